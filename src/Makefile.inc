@@ -192,6 +192,8 @@ src_libremus_a_SOURCES = \
 	src/store/disks.h \
 	src/store/extents.c \
 	src/store/extents.h \
+	src/store/formers.c \
+	src/store/formers.h \
 	src/store/held.c \
 	src/store/held.h \
 	src/store/iov_source.h \
@@ -221,6 +223,8 @@ src_libremus_a_SOURCES = \
 	src/store/store_epochs.c \
 	src/store/store_file.c \
 	src/store/store_file.h \
+	src/store/store_formers.c \
+	src/store/store_formers.h \
 	src/store/store_frames.c \
 	src/store/store_frames.h \
 	src/store/store_link.c \
@@ -509,6 +513,7 @@ src_remus_store_so_SOURCES = \
 	src/store/disk_file.c \
 	src/store/disk_wait.c \
 	src/store/extents.c \
+	src/store/formers.c \
 	src/store/held.c \
 	src/store/journal.c \
 	src/store/pair.c \
@@ -523,6 +528,7 @@ src_remus_store_so_SOURCES = \
 	src/store/store_copy.c \
 	src/store/store_epochs.c \
 	src/store/store_file.c \
+	src/store/store_formers.c \
 	src/store/store_frames.c \
 	src/store/store_link.c \
 	src/store/store_link_send.c \

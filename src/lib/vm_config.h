@@ -124,6 +124,7 @@ struct vm_config {
 	unsigned int disks;
 	unsigned int stored; /* of these, in the store: disk0, disk1, ... */
 	bool shared;	     /* these, all of them */
+	uint32_t former_copies; /* of the disks, on nodes that may come back */
 	char *durable;	     /* what a flush outlives: both (default) | memory */
 
 	/* the network */

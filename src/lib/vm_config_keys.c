@@ -32,6 +32,8 @@ static const struct key keys[] = {
 	{ "disk", .kind = &kind_disk, .times = VM_DISKS_MAX },
 	{ "durable", &kind_choice, AT(durable), .choices = "|both|memory|",
 	  .fallback = "both" },
+	{ "former_copies", &kind_u32, AT(former_copies), .min = 0, .max = VM_NODES_MAX - 2,
+	  .fallback = "3" },
 	{ "accel", &kind_accel, AT(accel), .fallback = "auto" },
 	{ "mac", .kind = &kind_mac },
 	{ "qemu_binary", &kind_program, AT(qemu_binary),

@@ -7,6 +7,7 @@
 struct backing {
 	struct backing_config config;
 	struct changes *changes[HELD_DISKS_MAX];
+	struct formers *formers;
 	struct journal *journal;
 	bool flushed; /* in the epoch that is being added */
 	bool equal;   /* both nodes' disks, but for epochs that are on their way */
@@ -24,6 +25,8 @@ int backing_open(struct backing **out, const struct backing_config *c)
 		rc = changes_open(&b->changes[i], &c->disk[i].map, c->disk[i].bytes,
 				  c->region_bytes);
 	if (rc == 0)
+		rc = formers_open(&b->formers, &c->formers, b->changes);
+	if (rc == 0)
 		rc = journal_open(&b->journal, &c->journal, c->journal_bytes, c->seed);
 	if (rc != 0)
 		backing_close(b);
@@ -38,6 +41,7 @@ void backing_close(struct backing *b)
 		return;
 	for (unsigned int i = 0; i < b->config.disks; i++)
 		changes_close(b->changes[i]);
+	formers_close(b->formers);
 	journal_close(b->journal);
 	free(b);
 }
@@ -77,13 +81,20 @@ int backing_end(struct backing *b)
 	return rc == 0 && b->flushed && !b->config.lazy ? journal_sync(b->journal) : rc;
 }
 
+/* As changes_mark(). */
+static bool mark_run(struct backing *b, const struct run *r)
+{
+	formers_mark(b->formers, r->disk, r->offset, r->bytes);
+	return changes_mark(b->changes[r->disk], r->offset, r->bytes);
+}
+
 static int mark(void *ctx, const struct run *r)
 {
 	struct backing *b = ctx;
 	int rc = check_range(b, r);
 
 	if (rc == 0)
-		changes_mark(b->changes[r->disk], r->offset, r->bytes);
+		mark_run(b, r);
 	return rc;
 }
 
@@ -186,7 +197,7 @@ int backing_through_mark(struct backing *b, const struct run *r)
 	if (rc == 0 && !journal_empty(b->journal))
 		rc = -EBUSY;
 	b->equal = false;
-	if (rc == 0 && !b->config.shared && changes_mark(b->changes[r->disk], r->offset, r->bytes))
+	if (rc == 0 && !b->config.shared && mark_run(b, r))
 		rc = changes_store(b->changes[r->disk]);
 	return rc;
 }
@@ -210,6 +221,15 @@ void backing_confirmed(struct backing *b, uint64_t epoch)
 		changes_confirmed(b->changes[i], epoch);
 		changes_cut(b->changes[i], journal_epoch(b->journal));
 	}
+}
+
+int backing_tidy(struct backing *b)
+{
+	int rc = formers_store(b->formers);
+
+	for (unsigned int i = 0; rc == 0 && i < b->config.disks; i++)
+		rc = changes_tidy(b->changes[i]);
+	return rc;
 }
 
 int backing_restart(struct backing *b, uint64_t epoch)
@@ -274,4 +294,9 @@ uint64_t backing_bytes(const struct backing *b, unsigned int disk)
 struct changes *backing_changes(struct backing *b, unsigned int disk)
 {
 	return b->changes[disk];
+}
+
+struct formers *backing_formers(struct backing *b)
+{
+	return b->formers;
 }

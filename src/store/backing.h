@@ -20,6 +20,7 @@
 #define REMUS_BACKING_H
 
 #include "changes.h"
+#include "formers.h"
 #include "held.h"
 #include "journal.h"
 
@@ -34,6 +35,7 @@ struct backing_config {
 	uint64_t region_bytes; /* of the maps; must not change */
 	struct store_file journal;
 	uint64_t journal_bytes;
+	struct formers_config formers; /* zeroes: none are kept */
 	uint64_t seed; /* random */
 	bool lazy; /* end() makes no epoch durable; settling does, as ever */
 	/* Both nodes write to these very disks, one at a time.  Nothing is marked, and
@@ -92,6 +94,8 @@ int backing_flush(const struct backing *b);
  * only from backing_equal() on, until a write goes through: what else the maps say, the
  * other node lacks whatever epoch it has. */
 void backing_confirmed(struct backing *b, uint64_t epoch);
+/* Marks that are gone leave the maps' files: changes_tidy(). */
+int backing_tidy(struct backing *b);
 /* The disks are this epoch from now on, durably, whatever the numbers were before.  The
  * journal has to be empty (else -EBUSY). */
 int backing_restart(struct backing *b, uint64_t epoch);
@@ -113,5 +117,6 @@ unsigned int backing_disks(const struct backing *b);
 uint64_t backing_bytes(const struct backing *b, unsigned int disk);
 /* What the other node may lack, complete when the journal is empty. */
 struct changes *backing_changes(struct backing *b, unsigned int disk);
+struct formers *backing_formers(struct backing *b); /* as complete as these */
 
 #endif

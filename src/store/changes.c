@@ -117,7 +117,9 @@ int changes_open(struct changes **out, const struct store_file *f,
 	c->recent = c->memory;
 	c->older = c->recent + words;
 	c->stored = c->older + words;
-	rc = load(c);
+	rc = store_file_sync(f);
+	if (rc == 0)
+		rc = load(c);
 	if (rc != 0) {
 		changes_close(c);
 		return rc;
@@ -149,6 +151,15 @@ bool changes_mark(struct changes *c, uint64_t offset, uint64_t bytes)
 		c->unstored |= (c->stored[r / 64] & bit) == 0;
 	}
 	return c->unstored;
+}
+
+void changes_add(struct changes *c, const struct changes *from)
+{
+	assert(c->regions == from->regions);
+	for (size_t i = 0; i < (size_t)c->sectors * WORDS; i++) {
+		c->recent[i] |= from->recent[i] | from->older[i];
+		c->unstored |= (c->recent[i] & ~c->stored[i]) != 0;
+	}
 }
 
 /* The marks of a sector: true if the file lacks some of them. */

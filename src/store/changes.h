@@ -43,6 +43,8 @@ void changes_close(struct changes *c); /* writes nothing; NULL is allowed */
 
 /* Before a write.  True: not before changes_store() has returned 0. */
 bool changes_mark(struct changes *c, uint64_t offset, uint64_t bytes);
+/* The same with all marks of another map of this disk. */
+void changes_add(struct changes *c, const struct changes *from);
 /* 0: all marks are on stable storage.  -errno: none of the writes that needed it
  * may be made; it can be tried again. */
 int changes_store(struct changes *c);

@@ -229,6 +229,8 @@ int journal_open(struct journal **out, const struct store_file *f, uint64_t byte
 	j->sum = XXH3_createState();
 	j->buf = malloc(CHUNK_BYTES);
 	if (j->sum != NULL && j->buf != NULL)
+		rc = store_file_sync(f);
+	if (rc == 0)
 		rc = read_slots(j, seed);
 	if (rc == 0)
 		rc = scan(j);

@@ -9,6 +9,7 @@
 #define MAGIC UINT64_C(0x3172696170736d72) /* "rmspair1" */
 #define BLOCK 4096u
 #define TORN UINT64_C(1)
+#define FORMERS UINT64_C(2)
 
 struct slot {
 	uint64_t magic, count, id, offered, flags, disks, sum;
@@ -21,7 +22,7 @@ static int note(struct pair *p, const struct pair *as)
 		.count = htole64(p->count + 1),
 		.id = htole64(as->id),
 		.offered = htole64(as->offered),
-		.flags = htole64(as->whole ? 0 : TORN),
+		.flags = htole64((as->whole ? 0 : TORN) | (as->formers ? FORMERS : 0)),
 		.disks = htole64(as->disks),
 	};
 	int rc;
@@ -56,9 +57,27 @@ int pair_note_disks(struct pair *p, uint64_t disks)
 	if (p->disks == disks)
 		return 0;
 	if (p->disks != 0)
-		as.id = as.offered = 0;
+		return pair_forget(p, disks);
 	as.disks = disks;
 	return note(p, &as);
+}
+
+int pair_forget(struct pair *p, uint64_t disks)
+{
+	struct pair as = *p;
+
+	as.id = as.offered = 0;
+	as.formers = false;
+	as.disks = disks;
+	return note(p, &as);
+}
+
+int pair_note_formers(struct pair *p, bool kept)
+{
+	struct pair as = *p;
+
+	as.formers = kept;
+	return p->formers == kept ? 0 : note(p, &as);
 }
 
 int pair_open(struct pair *p, const struct store_file *f)
@@ -66,12 +85,14 @@ int pair_open(struct pair *p, const struct store_file *f)
 	static const struct slot none;
 	unsigned int empty = 0;
 	bool found = false;
+	int rc = store_file_sync(f);
 
 	*p = (struct pair){ .file = *f, .whole = true };
 	for (unsigned int i = 0; i < 2; i++) {
 		struct slot s;
-		int rc = store_file_read(f, (uint64_t)i * BLOCK, &s, sizeof(s));
 
+		if (rc == 0)
+			rc = store_file_read(f, (uint64_t)i * BLOCK, &s, sizeof(s));
 		if (rc != 0)
 			return rc;
 		empty += memcmp(&s, &none, sizeof(s)) == 0;
@@ -84,6 +105,7 @@ int pair_open(struct pair *p, const struct store_file *f)
 		p->id = le64toh(s.id);
 		p->offered = le64toh(s.offered);
 		p->whole = (le64toh(s.flags) & TORN) == 0;
+		p->formers = (le64toh(s.flags) & FORMERS) != 0;
 		p->disks = le64toh(s.disks);
 	}
 	/* A first note that was torn by a loss of power leaves the other slot empty:
@@ -98,10 +120,15 @@ static bool match(uint64_t a, uint64_t b)
 	return a == b && a != 0;
 }
 
+bool pair_matches(const struct pair *p, uint64_t its_id, uint64_t its_offered)
+{
+	return match(p->id, its_id) || match(p->offered, its_id) || match(p->id, its_offered);
+}
+
 struct plan plan_link(const struct plan_facts *f)
 {
-	bool same = match(f->id, f->its_id) || match(f->offered, f->its_id) ||
-		    match(f->id, f->its_offered);
+	const struct pair ours = { .id = f->id, .offered = f->offered };
+	bool same = pair_matches(&ours, f->its_id, f->its_offered);
 	bool goes_on = same && !f->through && f->first != 0 && f->memory >= f->first &&
 		       f->memory >= f->committed && f->memory <= f->newest &&
 		       f->its_epoch == f->memory;

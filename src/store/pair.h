@@ -11,7 +11,7 @@
  *
  * So whoever fails in between, either the ids do not match, or the maps say enough: until
  * the primary notes it, its own marks are there, and a backup that has noted it is known
- * by what the primary offered.  A third node's id matches neither.
+ * by what the primary offered.  A third node's id matches neither: see formers.h.
  *
  * The file: two slots, written by turns, each in a block of its own, little-endian:
  *	magic 8 | count 8 | id 8 | offered 8 | flags 8 | disks 8 | XXH3-64 of all before 8
@@ -33,6 +33,9 @@ struct pair {
 	uint64_t disks; /* of which files all this is said; 0: not known */
 	/* Not whole: the disks are in the middle of a copy from the other node. */
 	bool whole;
+	/* The former copies have had every mark.  A version that knows none of them notes an
+	 * id, without this flag, before any mark goes. */
+	bool formers;
 };
 
 /* A file of zeroes: no id, whole.  Where neither slot is whole nobody knows: no id, not
@@ -42,6 +45,11 @@ int pair_open(struct pair *p, const struct store_file *f);
 int pair_note(struct pair *p, uint64_t id, uint64_t offered, bool whole);
 /* The disks are these files.  Others than before have no id. */
 int pair_note_disks(struct pair *p, uint64_t disks);
+/* They are these, and have nothing in common with any others.  Always writes. */
+int pair_forget(struct pair *p, uint64_t disks);
+int pair_note_formers(struct pair *p, bool kept);
+/* Whether the maps for these ids and for another node's say where the two differ. */
+bool pair_matches(const struct pair *p, uint64_t its_id, uint64_t its_offered);
 
 /* What the primary knows when a link begins. */
 struct plan_facts {

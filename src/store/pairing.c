@@ -1,17 +1,92 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "pairing.h"
 
+int pairing_open(struct backing *b, struct pair *p)
+{
+	struct formers *f = backing_formers(b);
+	int rc = formers_trim(f, p->formers ? formers_keep(f) : 0);
+
+	return rc == 0 ? pair_note_formers(p, formers_keep(f) > 0) : rc;
+}
+
+static int leave_behind(struct backing *b, struct pair *p)
+{
+	struct formers *f = backing_formers(b);
+	int place, rc;
+
+	if (p->id == 0 && p->offered == 0)
+		return 0;
+	place = formers_begin(f);
+	if (place < 0)
+		return place;
+	for (unsigned int i = 0; i < backing_disks(b); i++)
+		changes_add(formers_map(f, (unsigned int)place, i), backing_changes(b, i));
+	rc = formers_end(f, (unsigned int)place, p->id, p->offered);
+	return rc == 0 ? pair_note(p, 0, 0, p->whole) : rc;
+}
+
+/* The marks first, then the ids that they belong to. */
+static int take_up_again(struct backing *b, struct pair *p, unsigned int place)
+{
+	struct formers *f = backing_formers(b);
+	const struct pair *ids = formers_ids(f, place);
+	int rc = 0;
+
+	for (unsigned int i = 0; rc == 0 && i < backing_disks(b); i++) {
+		changes_add(backing_changes(b, i), formers_map(f, place, i));
+		rc = changes_store(backing_changes(b, i));
+	}
+	if (rc == 0)
+		rc = pair_note(p, ids->id, ids->offered, p->whole);
+	return rc == 0 ? formers_drop(f, place) : rc;
+}
+
+int pairing_meet(struct backing *b, struct pair *p, uint64_t its_id, uint64_t its_offered)
+{
+	struct formers *f = backing_formers(b);
+	int rc;
+
+	if (formers_keep(f) == 0)
+		return 0;
+	backing_apart(b);
+	rc = leave_behind(b, p);
+	for (unsigned int i = 0; rc == 0 && i <= formers_keep(f); i++) {
+		const struct pair *ids = formers_ids(f, i);
+
+		if (ids != NULL && pair_matches(ids, its_id, its_offered))
+			return take_up_again(b, p, i);
+	}
+	return rc == 0 ? formers_trim(f, formers_keep(f)) : rc;
+}
+
+static void add_marks(struct todo *todo, const struct changes *c)
+{
+	uint64_t offset, bytes;
+
+	for (uint64_t at = 0; changes_next(c, at, &offset, &bytes); at = offset + bytes)
+		todo_mark(todo, offset, bytes);
+}
+
+const struct pair *pairing_former(struct backing *b, unsigned int place,
+				  struct todo *const *marks)
+{
+	const struct formers *f = backing_formers(b);
+	const struct pair *ids = formers_ids(f, place);
+
+	for (unsigned int i = 0; ids != NULL && i < backing_disks(b); i++)
+		add_marks(marks[i], formers_map(f, place, i));
+	return ids;
+}
+
 void pairing_begin(struct backing *b, bool all, struct todo *const *todo)
 {
 	for (unsigned int i = 0; i < backing_disks(b); i++) {
 		struct changes *c = backing_changes(b, i);
-		uint64_t offset, bytes;
 
 		if (all)
 			todo_mark(todo[i], 0, backing_bytes(b, i));
-		for (uint64_t at = 0; !all && changes_next(c, at, &offset, &bytes);
-		     at = offset + bytes)
-			todo_mark(todo[i], offset, bytes);
+		else
+			add_marks(todo[i], c);
 		changes_recut(c, UINT64_MAX); /* until pairing_handed() */
 	}
 	backing_apart(b);
@@ -57,7 +132,8 @@ int pairing_acknowledged(struct backing *b, struct pair *p)
 /* The marks first, then the id that they belong to. */
 int pairing_adopt(struct backing *b, struct pair *p, uint64_t id)
 {
-	int rc = 0;
+	/* The primary's will come. */
+	int rc = formers_trim(backing_formers(b), 0);
 
 	backing_apart(b);
 	for (unsigned int i = 0; rc == 0 && i < backing_disks(b); i++)

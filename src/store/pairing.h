@@ -4,12 +4,14 @@
  * order that keeps the maps true whoever loses power in between (pair.h):
  *
  *	the primary			the backup
+ *	pairing_meet() ◀────── its ids
  *	pairing_begin()
  *	pairing_offer() ──── id, marks ────▶ pairing_adopt()
  *	pairing_handed() ◀───── noted ──────┘
  *	... the guest writes ... bytes ────▶ pairing_copied(), now and then
  *	the first epoch begins ── rest ────▶ pairing_taken()
  *	pairing_acknowledged() ◀────────────┘
+ *	pairing_former() ───── ids, marks ─▶ formers_begin(), formers_end()
  *
  * 0 or -errno; after an error the step was not taken, and can be tried again.  No locks.
  */
@@ -20,6 +22,12 @@
 #include "pair.h"
 #include "todo.h"
 
+/* After both were opened: former copies that may have missed a mark are forgotten. */
+int pairing_open(struct backing *b, struct pair *p);
+
+/* Between two of the guest's writes, with a backup whose ids do not match ours.  Ours become
+ * a former copy; and if the backup is one, its ids and marks are ours again. */
+int pairing_meet(struct backing *b, struct pair *p, uint64_t its_id, uint64_t its_offered);
 /* Between two of the guest's writes.  What may differ here, or `all`, is marked in todo,
  * where the backup's marks are already; and the guest's writes from here on are too. */
 void pairing_begin(struct backing *b, bool all, struct todo *const *todo);
@@ -31,6 +39,9 @@ int pairing_handed(struct backing *b, struct pair *p, uint64_t id);
 void pairing_clear(struct backing *b);
 /* The guest's first epoch is at the backup, and durably here. */
 int pairing_acknowledged(struct backing *b, struct pair *p);
+/* The former copy in this place, or NULL; its marks are added to `marks`. */
+const struct pair *pairing_former(struct backing *b, unsigned int place,
+				  struct todo *const *marks);
 
 /* All marks that came were made by changes_mark(). */
 int pairing_adopt(struct backing *b, struct pair *p, uint64_t id);

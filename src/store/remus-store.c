@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "jail.h"
+#include "formers.h"
 #include "store.h"
 #include "store_control.h"
 #include "store_link.h"
@@ -100,6 +101,16 @@ static int config_durable(const char *value)
 	return -1;
 }
 
+static int config_formers(const char *value)
+{
+	if (nbdkit_parse_unsigned("formers", value, &config.formers) != 0)
+		return -1;
+	if (config.formers <= FORMERS_MAX)
+		return 0;
+	nbdkit_error("formers=%s: at most %u", value, FORMERS_MAX);
+	return -1;
+}
+
 static int on_config(const char *key, const char *value)
 {
 	if (strcmp(key, "disk") == 0)
@@ -118,6 +129,8 @@ static int on_config(const char *key, const char *value)
 		return config_size(key, value, 0, &config.spill_bytes);
 	if (strcmp(key, "durable") == 0)
 		return config_durable(value);
+	if (strcmp(key, "formers") == 0)
+		return config_formers(value);
 	if (strcmp(key, "stale") == 0)
 		return config_bool(value, &config.stale);
 	if (strcmp(key, "shared") == 0)
@@ -366,6 +379,7 @@ static struct nbdkit_plugin plugin = {
 		       "memory=SIZE       for held writes (default: 128M)\n"
 		       "spill=SIZE        on disk, for more of them (default: 512M)\n"
 		       "durable=memory    the guest's flushes wait for no disk\n"
+		       "formers=N         remember N copies that other nodes have kept\n"
 		       "epoch=N           memory of epoch N waits here: write none above\n"
 		       "stale=yes         the other node went on: write no epoch",
 	.get_ready = on_get_ready,

@@ -123,10 +123,8 @@ void store_follow(struct store *s, uint64_t until)
 
 static int tidy(struct store *s)
 {
-	int rc = 0;
+	int rc = backing_tidy(s->backing);
 
-	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++)
-		rc = changes_tidy(backing_changes(s->backing, i));
 	s->tidied_ms = now_boot_ms();
 	return rc;
 }
@@ -153,6 +151,10 @@ static int confirm(struct store *s, uint64_t heard)
 	s->confirmed = heard;
 	s->confirmed_ms = now;
 	backing_confirmed(s->backing, heard);
+	if (s->copied != 0 && heard >= s->copied) { /* or a failure costs that copy again */
+		s->copied = 0;
+		return tidy(s);
+	}
 	return now - s->tidied_ms < TIDY_TIMES * s->config.tell_ms ? 0 : tidy(s);
 }
 

@@ -32,6 +32,7 @@ struct store_config {
 	struct store_disk disk[HELD_DISKS_MAX];
 	const char *state; /* a directory: journal, maps, spill file */
 	uint64_t memory_bytes, spill_bytes; /* chunks.h */
+	unsigned int formers; /* so many former copies are remembered: formers.h */
 	/* The other node went on without this one, whose disks are to be copied anew:
 	 * what the journal has is marked as different instead of written. */
 	bool stale;

@@ -22,12 +22,27 @@ bool copy_again(uint64_t before, uint64_t left)
 }
 
 /* ---- which ---- */
+int copy_make_todo(const struct store *s, struct todo **todo)
+{
+	for (unsigned int i = 0; i < s->config.disks; i++) {
+		todo[i] = todo_new(s->disk[i].bytes, s->region_bytes);
+		if (todo[i] == NULL)
+			return -ENOMEM;
+	}
+	return 0;
+}
+
 static int mark_held(void *ctx, unsigned int disk, const struct extent *e)
 {
-	struct store *s = ctx;
+	struct todo **todo = ctx;
 
-	todo_mark(s->todo[disk], e->offset, e->bytes);
+	todo_mark(todo[disk], e->offset, e->bytes);
 	return 0;
+}
+
+void copy_mark_held(struct store *s, struct todo **todo)
+{
+	held_each(s->held, mark_held, todo);
 }
 
 /* No write is under way. */
@@ -36,34 +51,37 @@ void copy_begin(struct sending *x)
 	struct store *s = x->store;
 
 	pairing_begin(s->backing, x->plan.all, s->todo);
-	held_each(s->held, mark_held, s);
+	copy_mark_held(s, s->todo);
+	for (unsigned int i = 0; i <= s->config.formers; i++)
+		x->has_formers |= formers_ids(backing_formers(s->backing), i) != NULL;
 	s->first = s->heard = 0;
 	s->copying = true;
 	s->link_state = STORE_LINK_COPYING;
 }
 
 /* ---- the new pair id ---- */
-static int send_marks(struct sending *x, unsigned int disk)
+int copy_send_marks(struct sending *x, enum word_what what, unsigned int disk,
+		    const struct todo *marks, uint64_t *digest)
 {
-	struct store *s = x->store;
-	struct word w = { .what = WORD_MARKS, .disk = disk,
-			  .detail = (unsigned int)__builtin_ctzll(s->region_bytes) };
+	struct word w = { .what = what, .disk = disk,
+			  .detail = (unsigned int)__builtin_ctzll(x->store->region_bytes),
+			  .rows = x->frame + STORE_FRAME_HEADER_BYTES + WORD_HEAD_BYTES };
 	uint64_t offset, bytes, at = 0;
 	int rc = 0;
 
-	while (rc == 0 && todo_next(s->todo[disk], at, &offset, &bytes)) {
-		word_put_row(x->frame, w.nrows++, offset, bytes, w.detail);
-		at = offset + bytes;
-		if (w.nrows < WORD_ROWS_MAX)
-			continue;
-		rc = link_put(x->link, x->frame,
-			      word_put(x->frame, STORE_FRAME_DATA, &w));
+	while (rc == 0) {
 		w.nrows = 0;
+		while (w.nrows < WORD_ROWS_MAX && todo_next(marks, at, &offset, &bytes)) {
+			word_put_row(x->frame, w.nrows++, offset, bytes, w.detail);
+			at = offset + bytes;
+		}
+		if (w.nrows == 0)
+			break;
+		if (digest != NULL)
+			*digest = word_digest(&w, *digest);
+		rc = link_put(x->link, x->frame, word_put(x->frame, STORE_FRAME_DATA, &w));
 	}
-	return rc != 0 || w.nrows == 0 ?
-		       rc :
-		       link_put(x->link, x->frame,
-				word_put(x->frame, STORE_FRAME_DATA, &w));
+	return rc;
 }
 
 /* Before the first byte. */
@@ -82,7 +100,7 @@ static int tell_base(struct sending *x)
 	rc = pairing_offer(&s->pair, x->have.id, w.number);
 	pthread_mutex_unlock(&s->disks);
 	for (unsigned int d = 0; rc == 0 && d < s->config.disks; d++)
-		rc = send_marks(x, d);
+		rc = copy_send_marks(x, WORD_MARKS, d, s->todo[d], NULL);
 	if (rc == 0)
 		rc = link_put(x->link, x->frame,
 			      word_put(x->frame, STORE_FRAME_DATA, &w));

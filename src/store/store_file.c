@@ -42,3 +42,45 @@ const struct store_file_ops store_file_nothing = {
 	.zero = zero_nothing,
 	.sync = sync_nothing,
 };
+
+static int part_read(void *ctx, uint64_t at, void *buf, size_t bytes)
+{
+	const struct store_file_part *p = ctx;
+
+	return store_file_read(&p->whole, p->at + at, buf, bytes);
+}
+
+static int part_write(void *ctx, uint64_t at, const struct iovec *iov, int iovs)
+{
+	const struct store_file_part *p = ctx;
+
+	return store_file_writev(&p->whole, p->at + at, iov, iovs);
+}
+
+static int part_zero(void *ctx, uint64_t at, uint64_t bytes, bool keep_room)
+{
+	const struct store_file_part *p = ctx;
+
+	return store_file_zero(&p->whole, p->at + at, bytes, keep_room);
+}
+
+static int part_sync(void *ctx)
+{
+	const struct store_file_part *p = ctx;
+
+	return store_file_sync(&p->whole);
+}
+
+struct store_file store_file_from(struct store_file_part *part, const struct store_file *whole,
+				  uint64_t at)
+{
+	static const struct store_file_ops ops = {
+		.read = part_read,
+		.write = part_write,
+		.zero = part_zero,
+		.sync = part_sync,
+	};
+
+	*part = (struct store_file_part){ *whole, at };
+	return (struct store_file){ &ops, part };
+}

@@ -3,6 +3,9 @@
  * store_file.h - what the store wants of a file or block device.  The disks, the
  * journal, the map of changed regions and the spill file are all reached through
  * this, so that the tests can put a disk there that loses power.
+ *
+ * Whoever opens one of the store's own files syncs it before reading: a store that was killed
+ * may have left a write that can be read, and that a loss of power would take back.
  */
 #ifndef REMUS_STORE_FILE_H
 #define REMUS_STORE_FILE_H
@@ -34,6 +37,14 @@ struct store_file {
 
 /* Zeroes, and what is written to it is gone.  Needs no context. */
 extern const struct store_file_ops store_file_nothing;
+
+/* What a file has from `at` on, as a file, for as long as `part` lives. */
+struct store_file_part {
+	struct store_file whole;
+	uint64_t at;
+};
+struct store_file store_file_from(struct store_file_part *part, const struct store_file *whole,
+				  uint64_t at);
 
 static inline int store_file_read(const struct store_file *f, uint64_t at,
 				  void *buf, size_t bytes)

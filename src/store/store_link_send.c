@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "pairing.h"
+#include "store_formers.h"
 #include "store_priv.h"
 #include "store_send.h"
 
@@ -107,8 +109,10 @@ static int hear_state(struct sending *x, struct todo **todo)
 		if (f.type != STORE_FRAME_STATE ||
 		    word_get(f.payload, f.payload_bytes, &w) != 0)
 			return -EBADMSG;
-		if (w.what == WORD_READY)
+		if (w.what == WORD_READY) {
+			x->keeps_formers = w.number == 1;
 			return x->have.disk == 0 ? -EBADMSG : 0;
+		}
 		if (w.what == WORD_HAVE && x->have.disk == 0)
 			rc = check_disks(x, &w);
 		else
@@ -119,6 +123,24 @@ static int hear_state(struct sending *x, struct todo **todo)
 }
 
 /* ---- the plan ---- */
+/* Another node than the last time may be one that had the disks before. */
+static int meet(struct sending *x)
+{
+	struct store *s = x->store;
+	int rc = 0;
+
+	pthread_mutex_lock(&s->disks);
+	pthread_rwlock_wrlock(&s->lock);
+	if (s->link == x->link && s->mode != STORE_BACKUP && !s->config.shared &&
+	    !pair_matches(&s->pair, x->have.id, x->have.offered)) {
+		s->first = s->heard = 0;
+		rc = pairing_meet(s->backing, &s->pair, x->have.id, x->have.offered);
+	}
+	pthread_rwlock_unlock(&s->lock);
+	pthread_mutex_unlock(&s->disks);
+	return rc == 0 ? 0 : link_fail(x->link, rc, "%s: %s", s->config.state, strerror(-rc));
+}
+
 static int decide(struct sending *x, struct todo **todo)
 {
 	struct store *s = x->store;
@@ -285,6 +307,7 @@ static int send_epoch(struct sending *x, uint64_t epoch)
 		if (x->store->link == x->link)
 			x->store->link_state = STORE_LINK_STEADY;
 		pthread_rwlock_unlock(&x->store->lock);
+		rc = store_formers_send(x);
 	}
 	return rc;
 }
@@ -326,16 +349,6 @@ static int put_frame(void *ctx, const uint8_t *frame, size_t bytes)
 	return link_put(x->link, frame, bytes);
 }
 
-static int make_todo(const struct store *s, struct todo **todo)
-{
-	for (unsigned int i = 0; i < s->config.disks; i++) {
-		todo[i] = todo_new(s->disk[i].bytes, s->region_bytes);
-		if (todo[i] == NULL)
-			return -ENOMEM;
-	}
-	return 0;
-}
-
 int link_send(struct link *l, uint64_t memory)
 {
 	struct store *s = l->store;
@@ -346,9 +359,11 @@ int link_send(struct link *l, uint64_t memory)
 	x.frame = malloc(STORE_FRAME_MAX);
 	x.piece = malloc(copy_piece_bytes(s));
 	if (rc == 0)
-		rc = x.frame == NULL || x.piece == NULL ? -ENOMEM : make_todo(s, todo);
+		rc = x.frame == NULL || x.piece == NULL ? -ENOMEM : copy_make_todo(s, todo);
 	if (rc == 0)
 		rc = hear_state(&x, todo);
+	if (rc == 0)
+		rc = meet(&x);
 	if (rc == 0)
 		rc = decide(&x, todo);
 	l->hear = hear;

@@ -16,6 +16,7 @@
 
 #include "pairing.h"
 #include "records.h"
+#include "store_formers.h"
 #include "store_link.h"
 #include "store_priv.h"
 #include "store_words.h"
@@ -44,6 +45,7 @@ struct taking {
 	struct range done[DONE_MAX];
 	size_t ndone;
 	uint64_t done_bytes;
+	struct former_coming former;
 };
 
 /* ---- the beginning ---- */
@@ -173,7 +175,7 @@ static int begin(struct taking *t, uint64_t memory)
 		rc = link_put(t->link, frame, word_put(frame, STORE_FRAME_STATE, &w));
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++)
 		rc = tell_marks(t, i, frame);
-	w = (struct word){ .what = WORD_READY };
+	w = (struct word){ .what = WORD_READY, .number = s->config.formers > 0 };
 	if (rc == 0)
 		rc = link_put(t->link, frame, word_put(frame, STORE_FRAME_STATE, &w));
 	free(frame);
@@ -212,21 +214,26 @@ static void leave(struct taking *t)
 static int take_marks(struct taking *t, const struct word *w)
 {
 	struct store *s = t->store;
-	struct changes *c;
-	int rc = 0;
+	int rc;
 
 	if (w->disk >= s->config.disks)
 		return -EBADMSG;
 	if (!enter(t))
 		return -ECONNRESET;
-	c = backing_changes(s->backing, w->disk);
-	for (size_t i = 0; rc == 0 && i < w->nrows; i++) {
-		uint64_t offset, bytes;
+	rc = word_mark(w, s->disk[w->disk].bytes, backing_changes(s->backing, w->disk));
+	leave(t);
+	return rc;
+}
 
-		rc = word_get_row(w, i, s->disk[w->disk].bytes, &offset, &bytes);
-		if (rc == 0)
-			changes_mark(c, offset, bytes);
-	}
+static int take_former(struct taking *t, const struct word *w)
+{
+	int rc;
+
+	if (!t->whole)
+		return -EBADMSG;
+	if (!enter(t))
+		return -ECONNRESET;
+	rc = store_formers_take(t->store, &t->former, w);
 	leave(t);
 	return rc;
 }
@@ -258,6 +265,8 @@ static int take_word(struct taking *t, const struct store_frame *f)
 
 	if (rc == 0 && w.what == WORD_MARKS)
 		return take_marks(t, &w);
+	if (rc == 0 && (w.what == WORD_FORMER_MARKS || w.what == WORD_FORMER))
+		return take_former(t, &w);
 	return rc == 0 && w.what == WORD_BASE ? take_base(t, w.number) : -EBADMSG;
 }
 
@@ -274,8 +283,7 @@ static int forget_done(struct taking *t)
 	for (size_t i = 0; i < t->ndone; i++)
 		pairing_copied(s->backing, t->done[i].disk, t->done[i].offset,
 			       t->done[i].bytes);
-	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++)
-		rc = changes_tidy(backing_changes(s->backing, i));
+	rc = backing_tidy(s->backing);
 	leave(t);
 	t->ndone = 0;
 	t->done_bytes = 0;
@@ -414,6 +422,7 @@ static int end_copy(struct taking *t, const struct end_word *e)
 	if (rc == 0) {
 		held_restart(s->held, e->epoch);
 		store_is_at(s, e->epoch);
+		s->copied = e->epoch;
 		s->anew = false;
 		s->whole = s->exact = true;
 		s->link_state = STORE_LINK_STEADY;

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "pairing.h"
 #include "rest.h"
 #include "store_priv.h"
 #include "util.h"
@@ -63,10 +64,33 @@ static int open_spill(struct store *s, int dir)
 	return s->config.spill_bytes == 0 ? 0 : disk_file_spill(&s->spill, dir, "spill");
 }
 
+static struct formers_config formers_config(struct store *s)
+{
+	struct formers_config c = {
+		.file = { &disk_file_ops, &s->formers_file },
+		.keep = s->config.formers,
+		.disks = s->config.disks,
+		.region_bytes = s->region_bytes,
+	};
+
+	for (unsigned int i = 0; i < c.disks; i++)
+		c.disk_bytes[i] = s->disk[i].bytes;
+	return c;
+}
+
+/* Of maps: a disk may have grown. */
+static int make_or_grow(struct disk_file *f, int dir, const char *name, uint64_t bytes)
+{
+	int rc = disk_file_make(f, dir, name, bytes);
+
+	return rc == 0 ? disk_file_grow(f, bytes) : rc;
+}
+
 static int open_own(struct store *s, int dir)
 {
 	char name[STORE_NAME_MAX + sizeof(".map")];
 	uint64_t region = s->region_bytes = region_bytes(s);
+	const struct formers_config formers = formers_config(s);
 	int rc;
 
 	if (s->config.shared) {
@@ -80,10 +104,10 @@ static int open_own(struct store *s, int dir)
 		uint64_t bytes = changes_file_bytes(s->disk[i].bytes, region);
 
 		snprintf(name, sizeof(name), "%s.map", s->config.disk[i].name);
-		rc = disk_file_make(&s->map[i], dir, name, bytes);
-		if (rc == 0) /* the disk may have grown */
-			rc = disk_file_grow(&s->map[i], bytes);
+		rc = make_or_grow(&s->map[i], dir, name, bytes);
 	}
+	if (rc == 0 && formers.keep > 0)
+		rc = make_or_grow(&s->formers_file, dir, "formers", formers_file_bytes(&formers));
 	if (rc == 0)
 		rc = disk_file_make(&s->pair_file, dir, "pair", PAIR_BYTES);
 	return rc == 0 ? open_spill(s, dir) : rc;
@@ -118,7 +142,7 @@ static int check_rest(struct store *s)
 		return 0;
 	s->config.say("another program has written to the disks since the guest ended: all "
 		      "of them will be copied to the other node");
-	return pair_note(&s->pair, 0, 0, s->pair.whole);
+	return pair_forget(&s->pair, s->pair.disks);
 }
 
 /* What the journal has: to the disks, or marked. */
@@ -145,6 +169,7 @@ static int open_backing(struct store *s)
 		.region_bytes = s->region_bytes,
 		.journal = own(s, &s->journal),
 		.journal_bytes = s->journal.bytes,
+		.formers = formers_config(s),
 		.lazy = s->config.lazy,
 		.shared = s->config.shared,
 	};
@@ -170,6 +195,8 @@ static int open_backing(struct store *s)
 	rc = check_identity(s);
 	if (rc == 0)
 		rc = check_rest(s);
+	if (rc == 0)
+		rc = pairing_open(s->backing, &s->pair);
 	return rc == 0 ? recover(s) : rc;
 }
 
@@ -235,7 +262,9 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	if (s == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "no memory");
 	s->config = *c;
-	s->journal.fd = s->spill.fd = s->pair_file.fd = -1;
+	if (c->shared)
+		s->config.formers = 0;
+	s->journal.fd = s->spill.fd = s->pair_file.fd = s->formers_file.fd = -1;
 	s->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		s->disk[i].fd = s->map[i].fd = -1;
@@ -287,6 +316,7 @@ void store_close(struct store *s)
 	disk_file_close(&s->journal);
 	disk_file_close(&s->spill);
 	disk_file_close(&s->pair_file);
+	disk_file_close(&s->formers_file);
 	if (s->news >= 0)
 		close(s->news);
 	pthread_cond_destroy(&s->done);

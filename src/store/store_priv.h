@@ -7,6 +7,7 @@
  *	store_open.c	its files
  *	store_snapshot.c an image of a disk
  *	store_link.c	a link's socket; _send.c and _copy.c the primary's, _take.c the backup's
+ *	store_formers.c	former copies, from the primary to the backup
  *
  * Locks, in this order:
  *
@@ -41,7 +42,7 @@ struct link;
 struct store {
 	struct store_config config;
 	struct disk_file disk[HELD_DISKS_MAX], map[HELD_DISKS_MAX], journal, spill,
-		pair_file;
+		pair_file, formers_file;
 	uint64_t region_bytes;
 	struct snapshot snapshot[HELD_DISKS_MAX]; /* in front of the disks */
 
@@ -52,6 +53,7 @@ struct store {
 	bool half; /* an epoch was written to the disks in part */
 	struct pair pair;
 	uint64_t paired; /* `first`, once the maps were cleared for it */
+	uint64_t copied; /* a backup's first epoch, while its maps have the copy's marks */
 	uint64_t confirmed, confirmed_ms, tidied_ms;
 
 	pthread_rwlock_t lock;

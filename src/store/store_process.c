@@ -24,7 +24,7 @@
 #endif
 
 #define LOOK_MS 5 /* does it accept? */
-#define WORDS_MAX (VM_DISKS_MAX + 13)
+#define WORDS_MAX (VM_DISKS_MAX + 15)
 
 static const char *const sockets[] = { "nbd", "store", "link" };
 
@@ -165,6 +165,7 @@ static int make_argv(const struct store_process_start *s, char **argv)
 	rc |= add(argv, &n, "link=%s/%s.link", c->run_dir, c->name);
 	rc |= add(argv, &n, "memory=%dM", STORE_MEMORY_MIB);
 	rc |= add(argv, &n, "spill=%dM", STORE_SPILL_MIB);
+	rc |= add(argv, &n, "formers=%u", c->former_copies);
 	if (c->shared)
 		rc |= add(argv, &n, "shared=yes");
 	if (c->durable != NULL && strcmp(c->durable, "memory") == 0)

@@ -7,6 +7,7 @@
 #include "records.h"
 #include "store_link.h"
 #include "store_words.h"
+#include "todo.h"
 
 struct sending {
 	struct link *link;
@@ -16,6 +17,7 @@ struct sending {
 	uint8_t *piece;	  /* copy_piece_bytes() */
 	uint64_t memory;  /* the epoch that the backup goes on from; 0: none */
 	struct word have; /* HAVE, as it came */
+	bool has_formers, keeps_formers; /* this node; the backup */
 	struct plan plan;
 	bool begins; /* with an epoch that has all that the backup lacks */
 	uint64_t id;	  /* the copy's new pair id, once it was told */
@@ -31,6 +33,12 @@ struct sending {
 
 /* ---- store_copy.c ---- */
 size_t copy_piece_bytes(const struct store *s);
+/* An empty one for each disk; the caller frees them, after -ENOMEM too. */
+int copy_make_todo(const struct store *s, struct todo **todo);
+void copy_mark_held(struct store *s, struct todo **todo); /* `lock` is held */
+/* As words of this kind, which go into the digest unless that is NULL. */
+int copy_send_marks(struct sending *x, enum word_what what, unsigned int disk,
+		    const struct todo *marks, uint64_t *digest);
 /* Takes part in the guest's writes from here on, with what the maps say. */
 void copy_begin(struct sending *x); /* `disks` is held, and `lock` for writing */
 /* COPY: until little is left, or it does not get less. */

@@ -5,6 +5,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <string.h>
+#include <xxhash.h>
 
 struct head {
 	uint8_t what, disk, detail, zero;
@@ -21,11 +22,11 @@ struct row {
 #define REGION_LOG2_MIN 12u /* CHANGES_REGION_MIN */
 #define REGION_LOG2_MAX 31u
 
-static size_t put_have(uint8_t *rest, const struct word *w)
+static size_t put_ids(uint8_t *rest, const struct word *w)
 {
 	uint64_t v[2 + HELD_DISKS_MAX] = { htole64(w->id), htole64(w->offered) };
 
-	assert(w->disk >= 1 && w->disk <= HELD_DISKS_MAX);
+	assert(w->disk <= HELD_DISKS_MAX);
 	for (unsigned int i = 0; i < w->disk; i++)
 		v[2 + i] = htole64(w->disk_bytes[i]);
 	memcpy(rest, v, (2 + w->disk) * sizeof(v[0]));
@@ -40,8 +41,9 @@ size_t word_put(uint8_t *buf, unsigned int type, const struct word *w)
 		.detail = (uint8_t)w->detail,
 		.number = htole64(w->number),
 	};
-	size_t rest = w->what == WORD_HAVE ? put_have(buf + REST_AT, w) :
-					     w->nrows * sizeof(struct row);
+	size_t rest = w->what == WORD_HAVE || w->what == WORD_FORMER ?
+			      put_ids(buf + REST_AT, w) :
+			      w->nrows * sizeof(struct row);
 
 	store_frame_put_header(buf, type, sizeof(h) + rest);
 	memcpy(buf + STORE_FRAME_HEADER_BYTES, &h, sizeof(h));
@@ -61,12 +63,11 @@ void word_put_row(uint8_t *buf, size_t i, uint64_t offset, uint64_t bytes,
 	memcpy(buf + REST_AT + i * sizeof(r), &r, sizeof(r));
 }
 
-static int get_have(const uint8_t *rest, size_t bytes, struct word *w)
+static int get_ids(const uint8_t *rest, size_t bytes, struct word *w)
 {
 	uint64_t v[2 + HELD_DISKS_MAX];
 
-	if (w->disk < 1 || w->disk > HELD_DISKS_MAX ||
-	    bytes != (2 + w->disk) * sizeof(v[0]))
+	if (w->disk > HELD_DISKS_MAX || bytes != (2 + w->disk) * sizeof(v[0]))
 		return -EBADMSG;
 	memcpy(v, rest, bytes);
 	w->id = le64toh(v[0]);
@@ -101,8 +102,11 @@ int word_get(const uint8_t *payload, size_t bytes, struct word *out)
 		return -EBADMSG;
 	switch (out->what) {
 	case WORD_HAVE:
-		return h.detail > 1 ? -EBADMSG : get_have(rest, bytes, out);
+		return h.detail > 1 || h.disk == 0 ? -EBADMSG : get_ids(rest, bytes, out);
+	case WORD_FORMER:
+		return h.detail != 0 || h.disk != 0 ? -EBADMSG : get_ids(rest, bytes, out);
 	case WORD_MARKS:
+	case WORD_FORMER_MARKS:
 		return get_marks(rest, bytes, out);
 	case WORD_BASE:
 	case WORD_READY:
@@ -129,6 +133,24 @@ int word_get_row(const struct word *w, size_t i, uint64_t disk_bytes, uint64_t *
 		*bytes = disk_bytes - *offset;
 	}
 	return 0;
+}
+
+int word_mark(const struct word *w, uint64_t disk_bytes, struct changes *c)
+{
+	for (size_t i = 0; i < w->nrows; i++) {
+		uint64_t offset, bytes;
+
+		if (word_get_row(w, i, disk_bytes, &offset, &bytes) != 0)
+			return -EBADMSG;
+		changes_mark(c, offset, bytes);
+	}
+	return 0;
+}
+
+uint64_t word_digest(const struct word *w, uint64_t before)
+{
+	return XXH3_64bits_withSeed(w->rows, w->nrows * sizeof(struct row),
+				    before + (w->disk << 8 | w->detail));
 }
 
 void end_put(uint8_t buf[END_FRAME_BYTES], const struct end_word *e)

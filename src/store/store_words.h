@@ -13,6 +13,7 @@
 #ifndef REMUS_STORE_WORDS_H
 #define REMUS_STORE_WORDS_H
 
+#include "changes.h"
 #include "held.h"
 #include "store_frames.h"
 
@@ -27,16 +28,20 @@ enum word_what {
 	/* DISK_STATE: what the backup has.  number: the epoch of its disks, disk: how
 	 * many, detail: 1, they are the primary's too; rest: pair id 8 | offered 8 | (bytes 8)... */
 	WORD_HAVE = 4,
-	WORD_READY = 5,	  /* DISK_STATE: all marks were told */
+	WORD_READY = 5,	  /* DISK_STATE: all marks were told; number: 1, it keeps former copies */
 	WORD_BASED = 6,	  /* DISK_STATE: this pair id is noted, and the marks before it */
 	WORD_SETTLED = 7, /* DISK_STATE: the epoch that is durably on its disks */
+	/* DISK_DATA, store_formers.h: as MARKS; then rest: pair id 8 | offered 8, and as the
+	 * number word_digest() of these. */
+	WORD_FORMER_MARKS = 8,
+	WORD_FORMER = 9,
 };
 
 struct word {
 	enum word_what what;
 	unsigned int disk, detail;
 	uint64_t number;
-	/* HAVE: */
+	/* HAVE, FORMER: */
 	uint64_t id, offered, disk_bytes[HELD_DISKS_MAX];
 	/* MARKS: */
 	const uint8_t *rows;
@@ -56,6 +61,10 @@ int word_get(const uint8_t *payload, size_t bytes, struct word *out);
 /* In bytes, cut at the disk's end.  -EBADMSG: it is none of the disk. */
 int word_get_row(const struct word *w, size_t i, uint64_t disk_bytes, uint64_t *offset,
 		 uint64_t *bytes);
+/* All rows into that disk's map, with the same error. */
+int word_mark(const struct word *w, uint64_t disk_bytes, struct changes *c);
+/* Of its rows and their disk, after the words that `before` is of (0: none). */
+uint64_t word_digest(const struct word *w, uint64_t before);
 
 #define END_FLUSHED UINT64_C(1) /* the guest flushed in it */
 #define END_FIRST UINT64_C(2)	/* the end of a copy */

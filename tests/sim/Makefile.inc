@@ -81,7 +81,8 @@ tests_sim_store_sim_SOURCES = \
 	tests/sim/store_resync.c \
 	tests/sim/store_sim.c \
 	tests/sim/store_world.h
-tests_sim_store_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=changes_mark
+tests_sim_store_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=changes_mark \
+	-Wl,--wrap=formers_mark -Wl,--wrap=formers_store
 tests_sim_store_sim_LDADD = $(REMUS_LIBS)
 
 # Any node of a cluster: which of them may have the machine.

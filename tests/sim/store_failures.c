@@ -8,18 +8,19 @@
 void arm(unsigned int percent)
 {
 	if (chance(percent))
-		nodes[draw(2)].host.fuse = 1 + (unsigned int)draw(12);
+		(chance(50) ? now.owner : now.other)->host.fuse = 1 + (unsigned int)draw(12);
 }
 
 void disarm(void)
 {
-	nodes[0].host.fuse = nodes[1].host.fuse = 0;
+	now.owner->host.fuse = now.other->host.fuse = 0;
 }
 
 void boot_alone(struct node *n)
 {
+	if (n != now.owner)
+		now.other = now.owner;
 	now.owner = n;
-	now.other = n == nodes ? nodes + 1 : nodes;
 	now.alone = true;
 	hold_anew();
 	guest_alone();
@@ -65,17 +66,18 @@ static void go_on_alone(void)
 
 bool recover(struct node *n, int make(struct backing *b, uint64_t until))
 {
-	bool cut = false;
+	bool cut = false, power_cut;
 
 	for (;;) {
-		n->host.fuse = chance(20) ? 1 + (unsigned int)draw(20) : 0;
+		n->host.fuse = chance(20) ? 1 + (unsigned int)draw(60) : 0;
 		start(n);
 		if (!n->host.dead)
 			expect(make(n->b, BACKING_ALL), "recover");
 		if (!n->host.dead)
 			break;
-		stop(n, true);
-		cut = true;
+		power_cut = chance(50);
+		stop(n, power_cut);
+		cut |= power_cut;
 		world.n->recover_cuts++;
 	}
 	n->host.fuse = 0;
@@ -114,11 +116,13 @@ void fail_protected(uint64_t which)
 
 void fail_alone(void)
 {
-	bool power_cut = now.owner->host.dead || chance(70);
+	bool power_cut = chance(70), midway = now.owner->host.dead;
 	struct image disks;
 
 	stop(now.owner, power_cut);
 	power_cut |= recover(now.owner, backing_settle);
+	if (midway) /* to the guest, whose last write may be missing, that is the same */
+		power_cut = backing_flush(now.owner->b) == 0;
 	image_read(&disks, now.owner->disks);
 	guest_boots(&disks, power_cut);
 	world.n->cold_boots++;

@@ -15,12 +15,21 @@
 #define JOURNAL_BYTES (UINT64_C(192) << 10)
 #define ON_THEIR_WAY 6u /* epochs without an acknowledgement, at most */
 
-struct node nodes[2];
+struct node nodes[NODES];
 struct now now;
+
+static struct formers_config formers_of(struct node *n, unsigned int keep)
+{
+	return (struct formers_config){ .file = { &sim_file_ops, &n->formers }, .keep = keep,
+					.disks = DISKS, .region_bytes = REGION,
+					.disk_bytes = { DISK_BYTES, DISK_BYTES } };
+}
 
 void nodes_init(void)
 {
-	for (unsigned int n = 0; n < 2; n++) {
+	const struct formers_config most = formers_of(nodes, NODES - 2);
+
+	for (unsigned int n = 0; n < NODES; n++) {
 		for (unsigned int d = 0; d < DISKS; d++) {
 			sim_file_init(&nodes[n].disks[d], &nodes[n].host, SIM_DISK,
 				      DISK_BYTES);
@@ -30,17 +39,21 @@ void nodes_init(void)
 		sim_file_init(&nodes[n].journal, &nodes[n].host, SIM_JOURNAL,
 			      JOURNAL_BYTES);
 		sim_file_init(&nodes[n].note, &nodes[n].host, SIM_MAP, PAIR_BYTES);
+		sim_file_init(&nodes[n].formers, &nodes[n].host, SIM_MAP,
+			      formers_file_bytes(&most));
 	}
 }
 
 const char *name(const struct node *n)
 {
-	return n == nodes ? "A" : "B";
+	static const char *const names[NODES] = { "A", "B", "C", "D" };
+
+	return names[n - nodes];
 }
 
 void expect(int rc, const char *what)
 {
-	if (rc < 0 && !(rc == -EIO && (nodes[0].host.dead || nodes[1].host.dead)))
+	if (rc < 0 && !(rc == -EIO && (now.owner->host.dead || now.other->host.dead)))
 		violate("%s: %s", what, strerror(-rc));
 }
 
@@ -54,6 +67,8 @@ void start(struct node *n)
 		.seed = draw(UINT64_MAX),
 	};
 
+	/* The definition may have been changed. */
+	c.formers = formers_of(n, chance(90) ? now.keep : (unsigned int)draw(NODES - 1));
 	for (unsigned int d = 0; d < DISKS; d++)
 		c.disk[d] = (struct backing_disk){
 			.file = { &sim_file_ops, &n->disks[d] },
@@ -63,6 +78,9 @@ void start(struct node *n)
 	expect(pair_open(&n->pair, &(struct store_file){ &sim_file_ops, &n->note }),
 	       "note");
 	expect(backing_open(&n->b, &c), "open");
+	n->pair.formers |= world.broken == FORMERS_TRUSTED;
+	if (n->b != NULL)
+		expect(pairing_open(n->b, &n->pair), "open");
 }
 
 void stop(struct node *n, bool power_cut)
@@ -72,7 +90,6 @@ void stop(struct node *n, bool power_cut)
 	world.n->store_deaths++;
 	tell("%s ends%s%s", name(n), power_cut ? ", and its host" : "",
 	     n->host.dead ? ", in the middle of something" : "");
-	power_cut |= n->host.dead;
 	n->host = (struct sim_host){ 0 };
 	if (!power_cut)
 		return;
@@ -83,6 +100,7 @@ void stop(struct node *n, bool power_cut)
 	}
 	sim_file_power_cut(&n->journal);
 	sim_file_power_cut(&n->note);
+	sim_file_power_cut(&n->formers);
 }
 
 void hold_anew(void)
@@ -323,8 +341,7 @@ static void step_protected(void)
 	else if (which < 96)
 		release();
 	else if (which < 97)
-		changes_tidy(backing_changes((chance(50) ? now.owner : now.other)->b,
-					     (unsigned int)draw(DISKS)));
+		backing_tidy((chance(50) ? now.owner : now.other)->b);
 	else
 		fail_protected(draw(3));
 }
@@ -360,16 +377,16 @@ void nodes_step(void)
 	uint64_t which = draw(100);
 
 	world.n->steps++;
-	arm(5);
+	arm(now.frail ? 50 : 5);
 	one_step(which);
-	if (nodes[0].host.dead || nodes[1].host.dead)
+	if (now.owner->host.dead || now.other->host.dead)
 		after_a_cut();
 	disarm();
 }
 
 void nodes_reset(void)
 {
-	for (unsigned int n = 0; n < 2; n++) {
+	for (unsigned int n = 0; n < NODES; n++) {
 		backing_close(nodes[n].b);
 		nodes[n].host = (struct sim_host){ 0 };
 		nodes[n].b = NULL;
@@ -379,11 +396,17 @@ void nodes_reset(void)
 		}
 		sim_file_clear(&nodes[n].journal);
 		sim_file_clear(&nodes[n].note);
+		sim_file_clear(&nodes[n].formers);
 	}
 	now.sealed = now.sent = now.acked = now.journalled = now.outside = 0;
 	now.paired = false;
 	now.todo = NULL;
 	now.lazy = chance(50);
+	now.frail = chance(25);
+	now.nodes = 2 + (unsigned int)draw(NODES - 1);
+	now.keep = 1 + (unsigned int)draw(NODES - 2);
+	now.owner = &nodes[0];
+	now.other = &nodes[1];
 	start(&nodes[0]);
 	boot_alone(&nodes[0]);
 }
@@ -395,7 +418,9 @@ void nodes_end(void)
 	if (!now.alone)
 		fail_protected(draw(3));
 	resync(false);
-	for (unsigned int n = 0; n < 2; n++) {
+	for (unsigned int n = 0; n < NODES; n++) {
+		if (&nodes[n] != now.owner && &nodes[n] != now.other)
+			continue;
 		image_read(&disks, nodes[n].disks);
 		if (memcmp(&disks, &guest, sizeof(disks)) != 0)
 			violate("end: %s has not what the guest wrote",

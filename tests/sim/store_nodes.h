@@ -7,25 +7,28 @@
 #include "store_world.h"
 
 #define REGION 4096u
+#define NODES 4u
 
 struct node {
 	struct sim_host host;
-	struct sim_file disks[DISKS], maps[DISKS], journal, note;
+	struct sim_file disks[DISKS], maps[DISKS], journal, note, formers;
 	struct pair pair;
 	struct backing *b; /* NULL: down */
 	uint64_t heard;	   /* on its way: what the other one has durably */
 };
 
-extern struct node nodes[2];
+extern struct node nodes[NODES];
 
 struct now {
 	struct node *owner, *other;
+	unsigned int nodes, keep; /* this schedule's: nodes in use, former copies */
 	bool alone;
 	bool lazy; /* this schedule: few flushes, and epochs stay in the journal */
+	bool frail; /* this schedule: stores often end in the middle of something */
 	struct held *held;
 	bool flushed; /* in the open epoch */
 	struct todo **todo; /* of a copy under way, or NULL */
-	bool paired;	    /* there was a copy */
+	bool paired;	    /* there was a copy between these two, and no other since */
 	bool told;	    /* the owner knows that it is done */
 	/* The newest epoch that was ...; all others at most `sealed`. */
 	uint64_t sealed, sent, acked, journalled, outside;
@@ -50,7 +53,7 @@ void arm(unsigned int percent); /* a host may lose power in the next calls */
 void disarm(void);
 void fail_protected(uint64_t which); /* 0: the owner, 1: the other one, 2: both */
 void fail_alone(void);
-void boot_alone(struct node *n);
+void boot_alone(struct node *n); /* one of the two */
 /* After a failure, and perhaps others in the middle of that: then true. */
 bool recover(struct node *n, int make(struct backing *b, uint64_t until));
 

@@ -32,6 +32,46 @@ static int abandon(struct backing *b, uint64_t until)
 	return backing_abandon(b);
 }
 
+/* Any node but the owner, of which all are down. */
+static void choose_other(void)
+{
+	struct node *n = &nodes[draw(now.nodes)];
+
+	if (n == now.owner || n == now.other)
+		return;
+	disarm();
+	now.other = n;
+	now.paired = false;
+}
+
+static void meet(void)
+{
+	struct pair *ours = &now.owner->pair;
+	const struct pair *its = &now.other->pair;
+
+	if (pair_matches(ours, its->id, its->offered))
+		return;
+	expect(pairing_meet(now.owner->b, ours, its->id, its->offered), "meet");
+	world.n->returns += pair_matches(ours, its->id, its->offered);
+}
+
+static void hand_on_former(unsigned int from)
+{
+	struct formers *ours = backing_formers(now.owner->b), *its = backing_formers(now.other->b);
+	const struct pair *ids = formers_ids(ours, from);
+	int to;
+
+	if (ids == NULL || formers_keep(its) == 0)
+		return;
+	to = formers_begin(its);
+	expect(to, "former");
+	if (!goes_on())
+		return;
+	for (unsigned int d = 0; d < DISKS; d++)
+		changes_add(formers_map(its, (unsigned int)to, d), formers_map(ours, from, d));
+	expect(formers_end(its, (unsigned int)to, ids->id, ids->offered), "former");
+}
+
 static void plan(void)
 {
 	const struct plan_facts f = {
@@ -113,7 +153,7 @@ static void forget(unsigned int disk, uint64_t offset, uint64_t bytes)
 	if (rc != 0)
 		return;
 	pairing_copied(now.other->b, disk, offset, bytes);
-	expect(changes_tidy(backing_changes(now.other->b, disk)), "tidy");
+	expect(backing_tidy(now.other->b), "tidy");
 }
 
 static void pass(bool running)
@@ -158,6 +198,8 @@ static bool begin_epochs(uint64_t epoch)
 	expect(pairing_taken(now.other->b, &now.other->pair, epoch), "taken");
 	if (!first && goes_on())
 		expect(backing_restart(now.owner->b, epoch), "restart");
+	for (unsigned int i = 0; i < NODES - 1 && !broken; i++)
+		hand_on_former(i);
 	return goes_on();
 }
 
@@ -185,6 +227,7 @@ void resync(bool faults)
 	uint64_t epoch = now.sealed + 1;
 	bool done;
 
+	choose_other();
 	recover(now.other, chance(50) ? abandon : backing_settle);
 	for (unsigned int d = 0; d < DISKS; d++)
 		if ((todo[d] = todo_new(DISK_BYTES, REGION)) == NULL)
@@ -193,8 +236,11 @@ void resync(bool faults)
 	faulty = faults;
 	handed = broken = false;
 	arm(faults ? 5 : 0);
-	plan();
-	offer();
+	meet();
+	if (goes_on()) {
+		plan();
+		offer();
+	}
 	if (goes_on())
 		pass(true);
 	done = goes_on() && begin_epochs(epoch);
@@ -212,7 +258,7 @@ void resync(bool faults)
 	guest_outside(epoch);
 	now.sealed = now.sent = now.acked = now.journalled = now.outside = epoch;
 	now.alone = now.told = false;
-	nodes[0].heard = nodes[1].heard = 0;
+	now.owner->heard = now.other->heard = 0;
 	world.n->resyncs++;
 	world.n->regions += DISKS * (DISK_BYTES + REGION - 1) / REGION;
 }

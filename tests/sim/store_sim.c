@@ -30,6 +30,9 @@ static const char *const rules[RULES] = {
 	[MISS_WRITES] = "miss-writes",
 	[CLEAR_EARLY] = "clear-early",
 	[FORGET_EARLY] = "forget-early",
+	[FORMERS_UNMARKED] = "formers-unmarked",
+	[FORMERS_UNSTORED] = "formers-unstored",
+	[FORMERS_TRUSTED] = "formers-trusted",
 };
 
 bool __real_changes_mark(struct changes *c, uint64_t offset, uint64_t bytes);
@@ -38,6 +41,23 @@ bool __wrap_changes_mark(struct changes *c, uint64_t offset, uint64_t bytes);
 bool __wrap_changes_mark(struct changes *c, uint64_t offset, uint64_t bytes)
 {
 	return world.broken != NO_MARKS && __real_changes_mark(c, offset, bytes);
+}
+
+void __real_formers_mark(struct formers *f, unsigned int disk, uint64_t offset, uint64_t bytes);
+void __wrap_formers_mark(struct formers *f, unsigned int disk, uint64_t offset, uint64_t bytes);
+
+void __wrap_formers_mark(struct formers *f, unsigned int disk, uint64_t offset, uint64_t bytes)
+{
+	if (world.broken != FORMERS_UNMARKED)
+		__real_formers_mark(f, disk, offset, bytes);
+}
+
+int __real_formers_store(struct formers *f);
+int __wrap_formers_store(struct formers *f);
+
+int __wrap_formers_store(struct formers *f)
+{
+	return world.broken == FORMERS_UNSTORED ? 0 : __real_formers_store(f);
 }
 
 uint64_t draw(uint64_t below)
@@ -98,11 +118,12 @@ static void print_counts(const void *counts)
 	       " epochs=%" PRIu64 " takeovers=%" PRIu64 " cold_boots=%" PRIu64
 	       " power_cuts=%" PRIu64 " store_deaths=%" PRIu64 " resyncs=%" PRIu64
 	       " resync_cuts=%" PRIu64 " recover_cuts=%" PRIu64
-	       " step_cuts=%" PRIu64 " resynced=%" PRIu64 " of_regions=%" PRIu64,
+	       " step_cuts=%" PRIu64 " resynced=%" PRIu64 " of_regions=%" PRIu64
+	       " returns=%" PRIu64,
 	       n->schedules, n->steps, n->reads, n->epochs, n->takeovers,
 	       n->cold_boots, n->power_cuts, n->store_deaths, n->resyncs,
 	       n->resync_cuts, n->recover_cuts, n->step_cuts, n->resynced,
-	       n->regions);
+	       n->regions, n->returns);
 }
 
 static void break_it(unsigned int rule)
@@ -119,7 +140,7 @@ int main(int argc, char **argv)
 {
 	const struct schedules s = {
 		.name = "store_sim",
-		.about = "A guest's disks on two nodes, through random failures.",
+		.about = "A guest's disks on two of up to four nodes, through random failures.",
 		.rules = rules,
 		.nrules = RULES,
 		.counts_bytes = sizeof(struct counts),

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * store_world.h - the disks of a guest on two nodes, through random failures, around
+ * store_world.h - the disks of a guest on two of up to four nodes, through random failures, around
  * the code of src/store.
  *
  *   store_sim.c    one schedule
@@ -44,12 +44,16 @@ enum rule {
 	MISS_WRITES,
 	CLEAR_EARLY,
 	FORGET_EARLY,
+	FORMERS_UNMARKED,
+	FORMERS_UNSTORED,
+	FORMERS_TRUSTED,
 	RULES
 };
 
 struct counts {
 	uint64_t schedules, steps, reads, epochs, takeovers, cold_boots,
-		power_cuts, store_deaths, resyncs, resync_cuts, recover_cuts, step_cuts, resynced, regions;
+		power_cuts, store_deaths, resyncs, resync_cuts, recover_cuts, step_cuts, resynced, regions,
+		returns;
 };
 
 struct world {
@@ -70,7 +74,7 @@ void tell(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /* ---- store_files.c ---- */
 enum sim_file_kind { SIM_DISK, SIM_MAP, SIM_JOURNAL };
 struct sim_old;
-/* It may lose power in the middle of a call of the store: after `fuse` more operations
+/* Its store may end in the middle of a call, alone or with the power: after `fuse` more operations
  * on files, if that is not 0. */
 struct sim_host {
 	unsigned int fuse;

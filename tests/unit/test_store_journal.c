@@ -15,6 +15,7 @@
 
 #include "changes.h"
 #include "journal.h"
+#include "pair.h"
 #include "store_ram.h"
 
 #define RING (JOURNAL_BYTES_MIN - 2 * JOURNAL_BLOCK)
@@ -326,6 +327,21 @@ static void a_mark_is_stored_once(void **state)
 	changes_close(c);
 }
 
+/* The store before may have been killed between a write and its sync. */
+static void nothing_is_believed_that_cannot_be_synced(void **state)
+{
+	struct journal *j = reopen(NULL);
+	struct changes *c;
+	struct pair p;
+
+	(void)state;
+	journal_close(j);
+	file.fail_syncs = -EIO;
+	assert_int_equal(journal_open(&j, &as_file, JOURNAL_BYTES_MIN, 77), -EIO);
+	assert_int_equal(changes_open(&c, &as_file, DISK, REGION), -EIO);
+	assert_int_equal(pair_open(&p, &as_file), -EIO);
+}
+
 static void only_marks_before_the_cut_are_confirmed(void **state)
 {
 	struct changes *c = equal_disks();
@@ -372,6 +388,7 @@ int main(void)
 		TEST(a_journal_that_was_never_finished_is_new),
 		TEST(an_empty_map_is_a_disk_that_was_never_copied),
 		TEST(a_mark_is_stored_once),
+		TEST(nothing_is_believed_that_cannot_be_synced),
 		TEST(only_marks_before_the_cut_are_confirmed),
 		TEST(a_torn_sector_means_all_its_regions),
 	};

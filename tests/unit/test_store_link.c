@@ -27,8 +27,10 @@
 #include "store.h"
 #include "store_frames.h"
 #include "store_link.h"
+#include "store_priv.h"
 
 #define DISKS 2u
+#define NODES 5u
 #define KEPT 16u /* epochs on their way, at most */
 
 static uint64_t disk_bytes[DISKS] = { (6 << 20) };
@@ -56,7 +58,8 @@ struct node {
 	char failed[STORE_FRAME_TEXT_MAX + 1];
 };
 
-static struct node nodes[2];
+static struct node nodes[NODES];
+static unsigned int in_use = 2, formers; /* of the nodes; store_config's */
 static struct node *owner, *other;
 static uint8_t guest[ALL_BYTES];
 static struct {
@@ -81,7 +84,7 @@ static void start(struct node *n, uint64_t epoch)
 	struct store_config c = { .disks = DISKS, .state = n->state, .epoch = epoch,
 				  .memory_bytes = 4 * CHUNK_BYTES,
 				  .spill_bytes = 8 * CHUNK_BYTES, .say = say,
-				  .shared = shared };
+				  .shared = shared, .formers = formers };
 	char err[300] = "";
 
 	for (unsigned int d = 0; d < DISKS; d++) {
@@ -219,7 +222,7 @@ static struct tape {
 		size_t bytes;
 		uint8_t *frame;
 	} at[32];
-} *tapes[2];
+} *tapes[NODES];
 
 static void record(struct tape *t, const uint8_t *frame, size_t bytes)
 {
@@ -417,6 +420,18 @@ static void go_alone(void)
 	}
 }
 
+/* No link is up. */
+static void go_on_with(struct node *n)
+{
+	if (n == owner || n == other)
+		return;
+	tell("  %c instead of %c", n->name, other->name);
+	stop(other);
+	start(other, 0);
+	other->memory = other->believes = 0;
+	other = n;
+}
+
 static void fail_somehow(void)
 {
 	unsigned int which = draw(3);
@@ -429,6 +444,8 @@ static void fail_somehow(void)
 		go_alone();
 	else
 		tell("  just the link");
+	if (in_use > 2)
+		go_on_with(&nodes[draw(in_use)]);
 	for (unsigned int i = draw(6); i > 0; i--)
 		guest_writes();
 }
@@ -490,7 +507,7 @@ static int setup(void **state)
 			    "/tmp/test_store_link.XXXXXX");
 	assert_non_null(mkdtemp(dir));
 	disk_bytes[1] = (2 << 20) + (shared ? 4096 : 512);
-	for (unsigned int i = 0; i < 2; i++) {
+	for (unsigned int i = 0; i < in_use; i++) {
 		struct node *n = &nodes[i];
 
 		*n = (struct node){ .name = (char)('A' + i), .fd = -1 };
@@ -521,15 +538,24 @@ static int setup_shared(void **state)
 	return setup(state);
 }
 
+static int setup_many(void **state)
+{
+	in_use = NODES;
+	formers = 2;
+	return setup(state);
+}
+
 static int teardown(void **state)
 {
 	char command[100];
 
 	(void)state;
-	stop(owner);
-	stop(other);
+	for (unsigned int i = 0; i < in_use; i++)
+		stop(&nodes[i]);
 	snprintf(command, sizeof(command), "rm -r %s", dir);
 	shared = false;
+	in_use = 2;
+	formers = 0;
 	return system(command);
 }
 
@@ -756,6 +782,152 @@ static void the_backup_s_disk_may_be_the_larger_one(void **state)
 		fail_msg("it says '%s', and the backup '%s'", other->failed, owner->failed);
 }
 
+/* ---- former copies ---- */
+#define REGION ((uint64_t)64 << 10)
+#define ALL_REGIONS 129u
+
+static void write_region(unsigned int region)
+{
+	uint8_t *p = guest + region * REGION;
+
+	(*p)++;
+	assert_int_equal(store_write(owner->store, 0, region * REGION, p, 512), 0);
+}
+
+static uint64_t regions_that_differ(const struct node *n)
+{
+	struct store_status st;
+
+	status(n, &st);
+	return (st.differs + REGION - 1) / REGION;
+}
+
+static void one_epoch(void)
+{
+	unsigned int fuse = 0;
+
+	seal();
+	assert_true(pump(TAKEN, sealed, &fuse, false));
+	acknowledge(sealed, true);
+}
+
+static bool has_marks(const struct node *n)
+{
+	uint64_t regions = 0;
+
+	pthread_mutex_lock(&n->store->disks);
+	for (unsigned int d = 0; d < DISKS; d++)
+		regions += changes_regions(backing_changes(n->store->backing, d));
+	pthread_mutex_unlock(&n->store->disks);
+	return regions > 0;
+}
+
+/* This node becomes the backup, until both know that they are equal.  Returns how many regions
+ * it had to be sent. */
+static uint64_t protect_by(char name)
+{
+	unsigned int fuse = 0;
+	uint64_t regions;
+
+	go_on_with(&nodes[name - 'A']);
+	link_up(other, STORE_FRAME_TAKE, 0);
+	link_up(owner, STORE_FRAME_SEND, 0);
+	assert_true(pump(PLANNED, 0, &fuse, false));
+	regions = regions_that_differ(owner);
+	one_epoch();
+	do
+		one_epoch();
+	while (has_marks(owner) || has_marks(other));
+	expect_disks(other, guest, "protected");
+	link_down(owner);
+	link_down(other);
+	return regions;
+}
+
+static void owner_is_lost(void)
+{
+	stop(owner);
+	start(owner, 0);
+	assert_int_equal(store_takeover(other->store, other->memory), 0);
+	swap();
+	owner->memory = 0;
+}
+
+static void restart_owner(void)
+{
+	assert_int_equal(store_through(owner->store), 0);
+	stop(owner);
+	start(owner, 0);
+}
+
+static void a_node_that_comes_back_is_sent_what_changed(void **state)
+{
+	(void)state;
+	assert_int_equal(protect_by('B'), ALL_REGIONS);
+	write_region(3); /* held, and in no map, when C is told of B */
+	assert_int_equal(protect_by('C'), ALL_REGIONS);
+	owner_is_lost();
+	write_region(5);
+	assert_int_equal(protect_by('D'), ALL_REGIONS);
+	owner_is_lost();
+	write_region(7);
+	restart_owner();
+	/* D has never seen these two. */
+	assert_int_equal(protect_by('B'), 3);
+	assert_int_equal(protect_by('A'), 2);
+	assert_int_equal(protect_by('C'), 1);
+}
+
+static void the_copy_that_changed_most_is_forgotten(void **state)
+{
+	(void)state;
+	for (char name = 'B'; name <= 'E'; name++) {
+		write_region((unsigned int)(name - 'A'));
+		protect_by(name);
+	}
+	assert_int_equal(protect_by('C'), 2);
+	assert_int_equal(protect_by('B'), ALL_REGIONS);
+}
+
+static void copies_that_were_not_kept_for_a_while_are_forgotten(void **state)
+{
+	(void)state;
+	protect_by('B');
+	protect_by('C');
+	formers = 0;
+	restart_owner();
+	write_region(1);
+	assert_int_equal(protect_by('C'), 1);
+	formers = 2;
+	restart_owner();
+	assert_int_equal(protect_by('B'), ALL_REGIONS);
+}
+
+static void a_backup_that_keeps_no_copies_is_told_of_none(void **state)
+{
+	(void)state;
+	formers = 0;
+	stop(&nodes[2]);
+	start(&nodes[2], 0);
+	protect_by('B');
+	protect_by('C');
+	assert_int_equal(protect_by('B'), 0);
+}
+
+static void copies_are_forgotten_when_others_wrote_to_a_disk(void **state)
+{
+	protect_by('C');
+	protect_by('B');
+	what_others_wrote_meanwhile_is_copied_too(state);
+	assert_int_equal(protect_by('C'), ALL_REGIONS);
+}
+
+static void disks_are_equal_whichever_node_comes(void **state)
+{
+	disks_are_equal_whatever_fails(state);
+}
+
+#define MANY(name) cmocka_unit_test_setup_teardown(name, setup_many, teardown)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 #define SHARED(name) cmocka_unit_test_setup_teardown(name, setup_shared, teardown)
 
@@ -767,6 +939,12 @@ int main(int argc, char **argv)
 		TEST(the_backup_s_disk_may_be_the_larger_one),
 		TEST(wrong_frames_end_a_link_and_nothing_else),
 		TEST(disks_are_equal_whatever_fails),
+		MANY(a_node_that_comes_back_is_sent_what_changed),
+		MANY(the_copy_that_changed_most_is_forgotten),
+		MANY(copies_that_were_not_kept_for_a_while_are_forgotten),
+		MANY(a_backup_that_keeps_no_copies_is_told_of_none),
+		MANY(copies_are_forgotten_when_others_wrote_to_a_disk),
+		MANY(disks_are_equal_whichever_node_comes),
 		SHARED(shared_disks_have_the_order_of_the_guest),
 		SHARED(shared_disks_are_the_guest_s_whatever_fails),
 	};
