@@ -144,8 +144,8 @@ validate() { # DIR, for the definition
 			"file system full, or read-only?"
 		return
 	}
-	out=$(remusctl check "$effective" 2>&1) || {
-		fail "$OCF_ERR_INSTALLED" "${out#remusctl: } ($again)"
+	findings=$(remusctl check "$effective" 2>&1) || {
+		fail "$OCF_ERR_INSTALLED" "${findings#remusctl: } ($again)"
 		return
 	}
 	belongs_here ||

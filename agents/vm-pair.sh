@@ -68,6 +68,15 @@ has_bond() {
 	esac
 }
 
+# remusd would wait for memory here, while another node may have it: a start that fails sends
+# the instance there.  What was kept has its memory already.
+has_room() {
+	is_of_many && ! is_left_here || return 0
+	lack=$(printf '%s\n' "$findings" | grep -o "[^ ]* has [0-9]* MiB free, less than the guest.*") ||
+		return 0
+	fail "$OCF_ERR_GENERIC" "$lack ($again)"
+}
+
 # ---- a node without an instance ----
 
 # Where nobody runs the machine, and this node knows of nobody who had it later, Pacemaker is

@@ -383,7 +383,10 @@ where_promoted() {
 # Nothing left to do, as `crm_resource --wait` has it, which sleeps 2 s before it looks.
 idle() {
 	quiet "$(asked)" timeout 20 crm_simulate --live-check --simulate \
-		--output-as=xml 2>/dev/null | has '<transition/>'
+		--output-as=xml 2>/dev/null | awk '/<transition/ { told = 1 }
+			# With a placement-strategy every transition has these.
+			/<[a-z]+_action / && !/load_stopped/ { busy = 1 }
+			END { exit !told || busy }'
 }
 no_failures() { local xml; xml=$(crm_xml) && ! has '<failure ' <<<"$xml"; }
 

@@ -21,14 +21,30 @@ vm_on_all() { # VM
 	done
 }
 
+create_vm1() { # [OPTION-OF-PCS...]
+	on alpha pcs "$@" resource create vm1 ocf:remus:vm config=/etc/remus/vm1.conf \
+		promotable notify=true
+}
+
+# The first copy is over for the maps too.
+little_differs() {
+	[ "$(vm_value vm1 "$B" .disks_differ_bytes)" -lt $((8 << 20)) ]
+}
+
+# In a part of the disk that the guest never uses, so that only a whole copy overwrites it.
+CANARY_AT=$((63 << 20))
+put_canary() {
+	printf canary | dd of="$(vm_image "$1")" bs=1 seek="$CANARY_AT" conv=notrunc status=none
+}
+has_canary() { printf canary | cmp -s -n 6 -i "$CANARY_AT:0" "$(vm_image "$1")" -; }
+
 # A cluster of three, and vm1 on two of them; with a client.
 any_node_begin() { # HOW-IT-STARTS [LINE...]
 	VMS=(vm1)
 	"$1" alpha beta gamma
 	vm_files vm1 "interval = 100ms" "shutdown_timeout = 2s" "${@:2}"
 	vm_on_all vm1
-	on alpha pcs resource create vm1 ocf:remus:vm config=/etc/remus/vm1.conf \
-		promotable notify=true
+	"${CREATE:-create_vm1}"
 	wait_for 120 "vm1 protected" protected_without none
 	wait_for 60 "rest in the cluster" idle
 	on alpha crm_mon -1A
@@ -36,22 +52,30 @@ any_node_begin() { # HOW-IT-STARTS [LINE...]
 }
 
 lost_in_turn() { # as any_node_begin
-	local VM_DISK=64M first lost
+	local VM_DISK=64M first lost n
 	any_node_begin "$@"
 	first=$P
 
 	# The copy's host: another node gets a copy.
 	lost=$B
+	wait_for 60 "maps with few marks" little_differs
 	node_crash "$lost"
+	for n in "${NODES[@]}"; do
+		[ "$n" = "$P" ] || put_canary "$n"
+	done
 	wait_for 120 "vm1 protected without $lost" protected_without "$lost"
+	not has_canary "$B"
 	[ "$P" = "$first" ]
 	watch_goes_on
 	node_rejoin "$lost"
 	wait_for 60 "rest in the cluster" idle
 
-	# The guest's host: the new copy goes on, and gets one itself.
+	# The guest's host: the new copy goes on, and gets one itself, on the node that has
+	# kept its disk.
+	wait_for 60 "maps with few marks" little_differs
 	node_crash "$P"
 	wait_for 120 "vm1 protected without $first" protected_without "$first"
+	has_canary "$lost"
 	watch_goes_on
 	node_rejoin "$first"
 	wait_for 60 "rest in the cluster" idle
@@ -95,4 +119,51 @@ case_any_node_drained() {
 	wait_for 60 "an answer of vm1" vm_ping vm1
 	[ "$(client_redis vm1 get last)" = word ]
 	on "$first" remusctl list --cluster
+}
+
+# As in ocf_remus_vm(7), "Placement"; but the nodes have too little of `cpu` for all resources.
+create_placed() {
+	local n pcs=(on alpha pcs -f /run/next.xml)
+	on alpha pcs cluster cib /run/next.xml
+	create_vm1 -f /run/next.xml
+	"${pcs[@]}" resource meta vm1-clone clone-max=2
+	"${pcs[@]}" property set placement-strategy=balanced
+	"${pcs[@]}" resource utilization vm1 memory=128 cpu=2
+	"${pcs[@]}" resource meta vm1 failure-timeout=10s
+	for n in "${NODES[@]}"; do
+		"${pcs[@]}" node utilization "$n" memory=1000000 cpu=3
+	done
+	"${pcs[@]}" constraint location vm1-clone prefers alpha=100 gamma=100
+	"${pcs[@]}" resource create other ocf:pacemaker:Dummy --disabled
+	"${pcs[@]}" resource utilization other memory=128 cpu=2
+	"${pcs[@]}" resource create helper ocf:pacemaker:Dummy
+	"${pcs[@]}" constraint colocation add helper with Promoted vm1-clone INFINITY influence=false
+	on alpha pcs cluster cib-push /run/next.xml --config
+}
+
+advised_of() { quiet "$P" attrd_updater -Q -n remus-vm1-options | has "$1"; }
+helper_is_on() { quiet "$1" crm_resource --locate -r helper | has "on: $1"; }
+
+# Constraints and utilization; a node without room gets the copy when it has some (fresh)
+case_any_node_placed() {
+	local VM_DISK=64M first second
+	CREATE=create_placed any_node_begin cluster_start
+	first=$P second=$B
+	[[ $P != beta && $B != beta ]]
+	helper_is_on "$P"
+	wait_for 60 "a word about capacities" advised_of "utilization cpu"
+	not advised_of "utilization memory"
+
+	on beta mount -o remount,size=200M /dev/shm
+	on beta fallocate -l 100M /dev/shm/others
+	node_crash "$first"
+	wait_for 120 "the helper beside the guest" helper_is_on "$second"
+	wait_for 60 "a start that is refused" grep -q "Result of start operation for vm1.*/dev/shm" \
+		"$(host_dir beta disk)/var/log/syslog"
+	watch_goes_on
+	on beta crm_mon -1A
+
+	on beta mount -o remount,size=2G /dev/shm
+	wait_for 120 "vm1 protected without $first" protected_without "$first"
+	watch_end vm1 "$first $second"
 }

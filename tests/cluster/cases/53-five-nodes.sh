@@ -6,7 +6,6 @@
 # the other until two are left, then all come back: once, or for an hour with --long.
 
 KILL_EVERY_S=120
-declare -A PLACES=() # of each guest, one after the other
 
 # "VM PRIMARY BACKUP" of those that are protected, by the word of the remusd that live.
 protected_pairs() {
@@ -18,24 +17,16 @@ protected_pairs() {
 	done
 }
 
-# Notes in BARE_S when each was first seen so.
-all_protected_without() { # NODE SINCE
-	local vm p b n=0
-	while read -r vm p b; do
-		[ "$b" != "$1" ] || continue
-		n=$((n + 1))
-		: "${BARE_S[$vm]:=$((SECONDS - $2))}"
-		[[ ${PLACES[$vm]:-} == *" $p" ]] || PLACES[$vm]+=" $p"
-	done < <(protected_pairs)
-	sleep 1 # five hosts are asked, which have much to do
-	[ "$n" -eq ${#VMS[@]} ]
+all_protected_without() { # NODE
+	sleep 2 # five hosts are asked, which have much to do
+	[ "$(protected_pairs | awk -v n="$1" '$3 != n' | wc -l)" -eq ${#VMS[@]} ]
 }
 
 all_heal() { # [LOST-NODE]
 	local vm pid pids=()
-	wait_for 400 "all protected" all_protected_without "${1:-none}" "$SECONDS"
+	wait_for 400 "all protected" all_protected_without "${1:-none}"
 	wait_for 200 "rest in the cluster" idle
-	wait_for 200 "all protected still" all_protected_without "${1:-none}" "$SECONDS"
+	wait_for 200 "all protected still" all_protected_without "${1:-none}"
 	for vm in "${VMS[@]}"; do
 		watch_goes_on "$vm" &
 		pids+=("$!")
@@ -45,14 +36,42 @@ all_heal() { # [LOST-NODE]
 	done
 }
 
+# "SECOND NODE" of each line of the hosts' logs that matches, the oldest first.
+logged() { # PATTERN
+	local n
+	for n in "${NODES[@]}"; do
+		sed -En "/$1/s/^(.{15}).*/\1/p" "$(host_dir "$n" disk)/var/log/syslog" |
+			date -f - "+%s $n"
+	done | sort -n
+}
+
+# Where Pacemaker has had the guest, one after the other.
+places_of() {
+	logged "Result of promote operation for $1 on" | cut -d ' ' -f 2 | uniq | paste -sd ' '
+}
+
+# For each of these words in the place of @, the seconds until it was logged: "MEDIAN MOST".
+logged_after() { # SECOND PATTERN WORD...
+	local word
+	for word in "${@:3}"; do
+		logged "${2/@/$word}" | awk -v t="$1" '$1 >= t && !n++ { print $1 - t }'
+	done | sort -n | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)], v[NR] }'
+}
+
 lose_one() { # NODE
-	local -A BARE_S=()
-	local hit vm due=$((SECONDS + KILL_EVERY_S))
-	hit=$(protected_pairs | awk -v n="$1" '$2 == n || $3 == n { print $1 }')
+	local hit guests at noticed started copying protected due=$((SECONDS + KILL_EVERY_S))
+	mapfile -t hit < <(protected_pairs | awk -v n="$1" '$2 == n || $3 == n { print $1 }')
+	guests=$(protected_pairs | awk -v n="$1" '$2 == n' | wc -l)
+	at=$(date +%s)
 	node_crash "$1"
 	all_heal "$1"
-	say "without $1: seconds until each of its machines was protected again:" \
-		"$(for vm in $hit; do echo "${BARE_S[$vm]}"; done | sort -n | paste -sd ' ')"
+	noticed=$(logged_after "$at" "Node @ state is now lost" "$1")
+	started=$(logged_after "$at" "Result of start operation for @ on" "${hit[@]}")
+	copying=$(logged_after "$at" " @: connected to " "${hit[@]}")
+	protected=$(logged_after "$at" " @: protected by " "${hit[@]}")
+	"${REPORT:-say}" lost="$1" guests="$guests" copies=$((${#hit[@]} - guests)) \
+		noticed="${noticed% *}" started="${started% *}" copying="${copying% *}" \
+		protected="${protected% *}" last="${protected#* }"
 	[ -z "$LONG" ] || [ "$SECONDS" -ge "$due" ] || sleep $((due - SECONDS))
 }
 
@@ -77,8 +96,7 @@ ten_machines() {
 
 # Ten machines on five nodes, three of which are lost in turn (fresh)
 case_five_nodes() {
-	local VM_DISK=32M TOKEN_MS=3000 WATCH_RATE=10 next=0 end n vm
-	local -A BARE_S=()
+	local VM_DISK=32M TOKEN_MS=3000 WATCH_RATE=10 next=0 end n vm wrong=0
 	cluster_start alpha beta gamma delta epsilon
 	# All of them have this one machine's load, for which Pacemaker would hold back.
 	on alpha pcs property set load-threshold=2000%
@@ -87,6 +105,7 @@ case_five_nodes() {
 	end=$((SECONDS + (${LONG:-0} ? 3600 : 1)))
 	while [ "$SECONDS" -lt "$end" ]; do
 		for _ in 1 2 3; do
+			[ "$next" -lt 3 ] || [ "$SECONDS" -lt "$end" ] || break
 			lose_one "${NODES[next++ % 5]}"
 		done
 		for n in "${NODES[@]}"; do
@@ -95,6 +114,7 @@ case_five_nodes() {
 		all_heal
 	done
 	for vm in "${VMS[@]}"; do
-		watch_end "$vm" "${PLACES[$vm]# }"
+		watch_end "$vm" "$(places_of "$vm")" || wrong=$((wrong + 1))
 	done
+	[ "$wrong" -eq 0 ]
 }
