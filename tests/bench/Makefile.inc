@@ -51,6 +51,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/guest_io.c \
 	tests/bench/lib.sh \
 	tests/bench/narrow.svg \
+	tests/bench/placement.py \
 	tests/bench/plot \
 	tests/bench/readme \
 	tests/bench/run \
@@ -73,11 +74,13 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_finding.sh \
 	tests/bench/table_first_copy.sh \
 	tests/bench/table_guest_disk.sh \
+	tests/bench/table_healing.sh \
 	tests/bench/table_latency.sh \
 	tests/bench/table_memory.sh \
 	tests/bench/table_narrow.sh \
 	tests/bench/table_path.sh \
 	tests/bench/table_pause.sh \
+	tests/bench/table_placement.sh \
 	tests/bench/table_release.sh \
 	tests/bench/table_scale.sh \
 	tests/bench/table_stream.sh \

@@ -1,0 +1,36 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# healing - how long machines are without protection when hosts of a larger cluster are lost.
+
+# shellcheck disable=SC2034 # for the case
+healing_rounds() {
+	local REPORT=cell WATCH_DIR=$LAB_DIR/watch LONG=1 vm
+	[ "$QUICK" = false ] || LONG=
+	. "$TESTS_DIR/cluster/cases/52-any-node.sh"
+	. "$TESTS_DIR/cluster/cases/53-five-nodes.sh"
+	mkdir "$WATCH_DIR"
+	cp "$BENCH_BIN/ackclient" "$LAB_DIR/"
+	case_five_nodes
+	echo "All clients together: $(for vm in "${VMS[@]}"; do watch_verdict "$vm"; done |
+		tr ' ' '\n' | awk -F = '{ sum[$1] += $2; if ($2 > most[$1]) most[$1] = $2 } END {
+			printf "%d writes acknowledged in %d minutes, %d lost, %d doubled, ",
+				sum["acked"], most["seconds"] / 60, sum["lost"], sum["duplicated"]
+			printf "%d connections broken; the longest silence was %d s.",
+				sum["reconnects"], most["blackout_ms"] / 1000 }')" >>"$NOTES"
+}
+
+table_healing() {
+	table healing "Ten machines with disks on five hosts, seconds from the loss of one" \
+		"lost|host|-" "guests|its guests|0" "copies|its copies|0" "noticed|noticed|0" \
+		"started|instance started|0" "copying|copy begun|0" "protected|protected|0" \
+		"last|the last one|0"
+	step "a cluster"
+	in_cluster healing_rounds
+	rows_of_cells
+	note "A host dies every two minutes; after each third one all come back. Times are" \
+		"medians of the machines that it had, by the hosts' logs. Guests of 128 MB with a" \
+		"disk of 32 MB, interval 400 ms; corosync's token is 3 s."
+	load_note
+	table_end
+}
