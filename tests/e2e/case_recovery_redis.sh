@@ -25,6 +25,7 @@ wait_until 20 says OK set kept 4711 || die "the second redis does not answer"
 client_begin
 
 epochs=$(get alpha .epochs) began=$(now_ms) before=$(kilobytes)
+bond=$(get alpha '[.generation, .resyncs] | tostring')
 # It answers none of these, so they go with one that is answered, over one connection.
 told=$(host_exec client python3 -c '
 import socket, sys
@@ -37,6 +38,7 @@ print(last)' "$VM_IP" "$faults")
 [ "$told" = ":$faults" ] || die "redis has counted '$told' of $faults"
 fact "$faults faults in $(($(now_ms) - began)) ms, beside $(($(get alpha .epochs) - epochs))" \
 	"checkpoints; remus-recovery had $before kB, then $(kilobytes) kB"
+get_is alpha '[.generation, .resyncs] | tostring' "$bond" || die "protection was interrupted"
 soon alpha .recoveries "$faults"
 says 4711 get kept || die "redis has lost its data"
 ctl alpha recoveries "$VM" | has debugCommand || die "the record does not name the function"

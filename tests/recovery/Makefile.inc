@@ -2,7 +2,7 @@
 # tests/recovery/Makefile.inc - one cmocka program per module of src/recovery.
 
 EXTRA_DIST += tests/recovery/run tests/recovery/users.py tests/recovery/beat.py \
-	tests/recovery/stood.py tests/recovery/server.h \
+	tests/recovery/stood.py tests/recovery/turns.py tests/recovery/server.h \
 	tests/recovery/server_poll.c tests/recovery/server_threads.c
 
 if HAVE_CMOCKA
