@@ -9,6 +9,7 @@ WITNESS_SOURCES = \
 	fence/vote_lease.h \
 	fence/witness.c \
 	fence/witness.h \
+	fence/witness_alive.c \
 	fence/witness_config.c \
 	fence/witness_config.h \
 	fence/witness_config_keys.c \

@@ -37,7 +37,7 @@ json_t *witness_refuse(struct witness_call *call, unsigned int *status,
 	return NULL;
 }
 
-static struct watched *find_vm(struct witness *w, const char *name)
+struct watched *witness_find_vm(struct witness *w, const char *name)
 {
 	for (unsigned int i = 0; i < w->c->vms; i++) {
 		if (strcmp(w->c->vm[i].name, name) == 0)
@@ -132,7 +132,7 @@ static json_t *on_ticket(struct witness_call *call, unsigned int *status)
 		return witness_refuse(call, status, 400, NULL);
 	if (strcmp(m.from, call->auth->node) != 0)
 		return witness_refuse(call, status, 400, "from: not who signed");
-	v = find_vm(call->w, m.vm);
+	v = witness_find_vm(call->w, m.vm);
 	if (v == NULL)
 		return witness_refuse(call, status, 400, "vm: not known here");
 	wrong = names_are_wrong(v, &m);
@@ -156,41 +156,6 @@ static json_t *on_ticket(struct witness_call *call, unsigned int *status)
 	return ticket_answer_to_json(&a);
 }
 
-/* ---- /v1/alive ---- */
-
-static json_t *on_alive(struct witness_call *call, unsigned int *status)
-{
-	struct evidence_report r = { 0 };
-	char name[VM_NAME_MAX + 1];
-	const json_t *o = call->body;
-	size_t n = sizeof(call->why);
-	uint64_t next_ms = 0;
-	struct watched *v;
-
-	if (member_name(o, "vm", false, name, call->why, n) < 0 ||
-	    member_text(o, "role", r.role, sizeof(r.role), call->why, n) < 0 ||
-	    member_text(o, "state", r.state, sizeof(r.state), call->why, n) <
-		    0 ||
-	    member_uint(o, "generation", 0, TICKET_GENERATION_MAX,
-			&r.generation, call->why, n) < 0 ||
-	    member_bool(o, "serving", &r.serving, call->why, n) < 0 ||
-	    member_bool(o, "ceased", &r.ceased, call->why, n) < 0 ||
-	    (json_object_get(o, "asking") != NULL &&
-	     member_bool(o, "asking", &r.asking, call->why, n) < 0) ||
-	    (json_object_get(o, "next_ms") != NULL &&
-	     member_uint(o, "next_ms", 1, 60000, &next_ms, call->why, n) < 0))
-		return witness_refuse(call, status, 400, NULL);
-	v = find_vm(call->w, name);
-	if (v == NULL)
-		return witness_refuse(call, status, 400, "vm: not known here");
-	r.next_ms = (uint32_t)next_ms;
-	if (evidence_reported(&v->evidence, call->auth->node, &r,
-			      call->now_ms) < 0)
-		return witness_refuse(call, status, 400, "not a node of this vm");
-	return json_pack("{s:o}", "ticket",
-			 ticket_to_json(&v->acceptor.stored.value));
-}
-
 /* ---- /v1/evidence ---- */
 
 static json_t *on_evidence(struct witness_call *call, unsigned int *status)
@@ -200,7 +165,7 @@ static json_t *on_evidence(struct witness_call *call, unsigned int *status)
 	if (member_name(call->body, "vm", true, only, call->why,
 			sizeof(call->why)) < 0)
 		return witness_refuse(call, status, 400, NULL);
-	if (only[0] != '\0' && find_vm(call->w, only) == NULL)
+	if (only[0] != '\0' && witness_find_vm(call->w, only) == NULL)
 		return witness_refuse(call, status, 400, "vm: not known here");
 	return witness_view(call->w, only, call->now_ms);
 }
@@ -212,7 +177,7 @@ static const struct {
 	handler on;
 } paths[] = {
 	{ "/v1/ticket", on_ticket },
-	{ "/v1/alive", on_alive },
+	{ "/v1/alive", witness_on_alive },
 	{ "/v1/vote", witness_on_vote },
 	{ "/v1/evidence", on_evidence },
 };

@@ -15,8 +15,8 @@
 
 #include "witness.h"
 
-#define HTTP_CONNECTIONS_MAX 512
-#define HTTP_PER_ADDRESS_MAX 128
+#define HTTP_CONNECTIONS_MAX 768
+#define HTTP_PER_ADDRESS_MAX 320
 #define HTTP_REQUEST_MS 5000
 #define HTTP_IDLE_MS 15000
 

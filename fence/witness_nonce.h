@@ -11,7 +11,7 @@
 
 #include "witness_auth.h"
 
-#define NONCES_MAX 16384 /* entries; 544 KiB in all */
+#define NONCES_MAX 65000 /* entries; 2 MiB in all */
 
 struct nonces; /* opaque */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* witness_priv.h - between witness.c, witness_view.c and witness_vote.c. */
+/* witness_priv.h - between witness.c, witness_alive.c, witness_view.c and witness_vote.c. */
 #ifndef REMUS_WITNESS_PRIV_H
 #define REMUS_WITNESS_PRIV_H
 
@@ -10,6 +10,10 @@ struct watched {
 	const struct witness_vm *config;
 	struct ticket_acceptor acceptor;
 	struct evidence evidence;
+	struct {
+		uint64_t number; /* 0: none */
+		struct ticket told;
+	} receipt[WITNESS_NODES_MAX]; /* of each node's last report */
 	uint64_t logged_ms; /* the last refusal that was logged */
 };
 
@@ -40,8 +44,10 @@ json_t *witness_refuse(struct witness_call *call, unsigned int *status,
 		       unsigned int with, const char *why);
 
 /* The answer, or NULL by witness_refuse(). */
+json_t *witness_on_alive(struct witness_call *call, unsigned int *status);
 json_t *witness_on_vote(struct witness_call *call, unsigned int *status);
 
+struct watched *witness_find_vm(struct witness *w, const char *name); /* or NULL */
 /* The ticket as accepted here; NULL: nothing yet. */
 const struct ticket *watched_ticket(const struct watched *v);
 

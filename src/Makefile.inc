@@ -147,6 +147,8 @@ src_libremus_a_SOURCES = \
 	src/ticket/arbiter_witness.c \
 	src/ticket/arbiter_witness_priv.h \
 	src/ticket/arbiter_witness_report.c \
+	src/ticket/report_board.c \
+	src/ticket/report_board.h \
 	src/ticket/ticket.c \
 	src/ticket/ticket.h \
 	src/ticket/ticket_acceptor.c \

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "when.h"
 
-static uint64_t later(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
+#include "util.h"
 
 static uint64_t for_output(const struct when *w)
 {
@@ -15,7 +12,7 @@ static uint64_t for_output(const struct when *w)
 	if (w->idle)
 		return w->ended_ns;
 	share = w->ended_ns + WHEN_RUN_SHARE * stopped;
-	return later(share < fixed ? share : fixed, w->ended_ns + WHEN_RUN_SHARE_MIN * stopped);
+	return max_u64(share < fixed ? share : fixed, w->ended_ns + WHEN_RUN_SHARE_MIN * stopped);
 }
 
 uint64_t when_next(const struct when *w)
@@ -26,5 +23,5 @@ uint64_t when_next(const struct when *w)
 		at = for_output(w);
 	else if (w->adapts && w->pages <= WHEN_QUIET_PAGES)
 		at = w->began_ns + WHEN_QUIET_TIMES * w->interval_ns;
-	return later(at, w->ended_ns + WHEN_RUN_MIN_NS);
+	return max_u64(at, w->ended_ns + WHEN_RUN_MIN_NS);
 }

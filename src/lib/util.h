@@ -29,6 +29,16 @@ static inline uint64_t now_boot_ms(void)
 /* All of it, however many writes that takes.  0 or -errno. */
 int write_fully(int fd, const void *data, size_t bytes);
 
+static inline uint64_t min_u64(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+static inline uint64_t max_u64(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
 #define ARRAY_LEN(a) (sizeof(a) / sizeof((a)[0]))
 
 #endif

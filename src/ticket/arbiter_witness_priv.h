@@ -9,6 +9,7 @@
 #include "arbiter.h"
 #include "clock_jump.h"
 #include "loop.h"
+#include "report_board.h"
 #include "ticket_courier.h"
 
 struct arbiter {
@@ -35,8 +36,15 @@ struct arbiter {
 	void *events_ctx;
 	uint64_t lease_ms;     /* as last passed on */
 	struct ticket seen[WITNESSES_MAX]; /* what each accepted last */
-	unsigned int report_ms;		/* until the next report */
+	unsigned int report_ms;		/* as promised in the last report */
 	unsigned int unanswered[WITNESSES_MAX]; /* reports in a row, in ms */
+	json_t *said;			/* the last report */
+	struct report_board *board;	/* NULL: every report is sent from here */
+	struct {
+		unsigned int under_way;
+		bool sole;    /* the next answer is to the last report */
+		bool welcome; /* its last answer had a receipt */
+	} reports[WITNESSES_MAX];
 	struct clock_jump *clock; /* NULL: nobody tells */
 };
 

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * arbiter_witness_report.c - every witness is told, several times a second, what
- * this node does; its answers tell what it has accepted, and that it is there.
+ * this node does; its answers tell what it has accepted, and that it is there.  While
+ * there is nothing new, one remusd of a node tells it for all (report_board.h).
  */
 #include <limits.h>
+#include <qb/qblog.h>
 #include <string.h>
 
 #include "arbiter_witness_priv.h"
@@ -44,6 +46,30 @@ static const struct ticket *has_moved(const struct arbiter *a)
 	return NULL;
 }
 
+static void pass_on(struct arbiter *a, const json_t *body, const char *key, bool holds)
+{
+	uint64_t receipts[WITNESS_RECEIPTS_MAX], now = now_boot_ms();
+	char err[128];
+	int n = member_receipts(body, key, receipts, err, sizeof(err));
+
+	for (int i = 0; i < n; i++)
+		report_board_answered(a->board, receipts[i], holds, now);
+}
+
+static void take_receipts(struct arbiter *a, unsigned int witness, const json_t *body)
+{
+	uint64_t receipt;
+	char err[128];
+
+	if (member_uint(body, "receipt", 1, INT64_MAX, &receipt, err, sizeof(err)) < 0)
+		return; /* a witness of a former version */
+	a->reports[witness].welcome = true;
+	if (a->reports[witness].sole)
+		report_board_pin(a->board, witness, receipt, now_boot_ms());
+	pass_on(a, body, "good", true);
+	pass_on(a, body, "void", false);
+}
+
 static void on_reported(void *ctx, unsigned int witness, int rc,
 			const json_t *body, const char *why)
 {
@@ -52,6 +78,8 @@ static void on_reported(void *ctx, unsigned int witness, int rc,
 	char err[128];
 
 	(void)why; /* who does not hear of us does not know: as it should */
+	a->reports[witness].under_way--;
+	a->reports[witness].welcome = false;
 	if (rc == 0)
 		a->unanswered[witness] = 0;
 	if (rc < 0 || member_ticket(body, "ticket", &a->seen[witness], err,
@@ -59,16 +87,19 @@ static void on_reported(void *ctx, unsigned int witness, int rc,
 		memset(&a->seen[witness], 0, sizeof(a->seen[witness]));
 		return;
 	}
+	take_receipts(a, witness, body);
 	/* While we ask, what is new may be of our own making. */
 	now = a->done == NULL && a->events != NULL ? has_moved(a) : NULL;
 	if (now != NULL)
 		a->events->moved(a->events_ctx, now);
 }
 
-static void report(struct arbiter *a, bool ceased)
+/* Into a->said.  True: it is not what was said last. */
+static bool write_report(struct arbiter *a, bool ceased)
 {
 	struct arbiter_report r = { .role = "backup", .state = "" };
 	json_t *body;
+	bool news;
 
 	if (a->events != NULL)
 		a->events->report(a->events_ctx, &r);
@@ -79,9 +110,29 @@ static void report(struct arbiter *a, bool ceased)
 			 r.serving && !ceased, "asking", r.asking && !ceased,
 			 "ceased", ceased, "next_ms", interval_ms(a, &r));
 	a->report_ms = interval_ms(a, &r);
-	for (unsigned int i = 0; body != NULL && i < a->cfg->witnesses; i++)
-		witness_client_post(a->client, i, "/v1/alive", body,
-				    on_reported, a);
+	news = !json_equal(body, a->said);
+	json_decref(a->said);
+	a->said = body;
+	return news;
+}
+
+/* One who is not heard there takes nobody's receipts along. */
+static void send_report(struct arbiter *a, unsigned int witness)
+{
+	uint64_t receipts[WITNESS_RECEIPTS_MAX];
+	bool sole = a->reports[witness].under_way == 0;
+	json_t *body = json_copy(a->said);
+	unsigned int n = 0;
+
+	report_board_pin(a->board, witness, 0, 0);
+	a->reports[witness].sole = false;
+	if (a->reports[witness].welcome)
+		n = report_board_collect(a->board, witness, now_boot_ms(), receipts);
+	if (json_object_set_new(body, "again", receipts_to_json(receipts, n)) == 0 &&
+	    witness_client_post(a->client, witness, "/v1/alive", body, on_reported, a) == 0) {
+		a->reports[witness].under_way++;
+		a->reports[witness].sole = sole;
+	}
 	json_decref(body);
 }
 
@@ -101,41 +152,73 @@ uint64_t arbiter_report_silent_ms(const struct arbiter *a)
 	return fewest;
 }
 
+/* Returns the time until the next look.  A ticket that has moved is told of with each
+ * answer, until this node has followed. */
+static unsigned int report(struct arbiter *a)
+{
+	bool news = write_report(a, false) || has_moved(a) != NULL;
+	uint64_t now = now_boot_ms(), next = now + a->report_ms + BOARD_SLACK_MS;
+	bool sent[WITNESSES_MAX];
+
+	for (unsigned int i = 0; i < a->cfg->witnesses; i++) {
+		uint64_t until = report_board_covered_until(a->board, i, a->report_ms);
+
+		sent[i] = news || until <= now;
+		if (sent[i])
+			send_report(a, i);
+		next = min_u64(next, sent[i] ? now + a->report_ms : until);
+	}
+	for (unsigned int i = 0; i < a->cfg->witnesses; i++)
+		if (sent[i] && a->unanswered[i] < UINT_MAX / 2)
+			a->unanswered[i] += (unsigned int)(next - now);
+	report_board_vouch(a->board, next + BOARD_SLACK_MS);
+	return (unsigned int)(next - now);
+}
+
 static void on_report_time(void *data)
 {
 	struct arbiter *a = data;
+	uint64_t ns = report(a) * NS_PER_MS;
 
-	report(a, false);
-	for (unsigned int i = 0; i < a->cfg->witnesses; i++)
-		if (a->unanswered[i] < UINT_MAX / 2)
-			a->unanswered[i] += a->report_ms;
-	a->report_armed = qb_loop_timer_add(a->loop, QB_LOOP_LOW,
-					    a->report_ms * NS_PER_MS, a,
-					    on_report_time,
+	a->report_armed = qb_loop_timer_add(a->loop, QB_LOOP_LOW, ns, a, on_report_time,
 					    &a->report_timer) == 0;
 }
 
-void arbiter_report_begin(struct arbiter *a)
-{
-	on_report_time(a);
-}
-
-void arbiter_report_end(struct arbiter *a)
+static void disarm(struct arbiter *a)
 {
 	if (a->report_armed)
 		qb_loop_timer_del(a->loop, a->report_timer);
 	a->report_armed = false;
 }
 
+void arbiter_report_begin(struct arbiter *a)
+{
+	int rc = report_board_open(&a->board, a->cfg, a->self);
+
+	if (rc < 0)
+		qb_log(LOG_WARNING, "%s: reports to the witnesses are not shared with other "
+		       "machines: %s: %s", a->cfg->name, a->cfg->run_dir, strerror(-rc));
+	on_report_time(a);
+}
+
+void arbiter_report_end(struct arbiter *a)
+{
+	disarm(a);
+	report_board_close(a->board);
+	json_decref(a->said);
+}
+
 void arbiter_report_hurry(struct arbiter *a)
 {
 	if (a->report_ms != FED_REPORT_MS)
 		return;
-	arbiter_report_end(a);
+	disarm(a);
 	on_report_time(a);
 }
 
 void arbiter_report_ceased(struct arbiter *a)
 {
-	report(a, true);
+	write_report(a, true);
+	for (unsigned int i = 0; i < a->cfg->witnesses; i++)
+		send_report(a, i);
 }

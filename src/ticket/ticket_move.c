@@ -37,11 +37,6 @@ static int may_cold_boot(const struct ticket *now, bool peer_is_dead,
 	       peer_is_dead;
 }
 
-static uint64_t max_u64(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
 int ticket_move(const struct ticket *now, const struct arbiter_request *r,
 		const char *self, const char *peer, struct ticket *next,
 		char *err, size_t err_bytes)

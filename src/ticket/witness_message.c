@@ -123,6 +123,36 @@ int member_name(const json_t *o, const char *key, bool maybe_empty,
 	return 0;
 }
 
+int member_receipts(const json_t *o, const char *key, uint64_t out[WITNESS_RECEIPTS_MAX],
+		    char *err, size_t err_bytes)
+{
+	const json_t *list = json_object_get(o, key);
+	size_t n = json_array_size(list);
+	bool good = list == NULL || (json_is_array(list) && n <= WITNESS_RECEIPTS_MAX);
+
+	for (size_t i = 0; good && i < n; i++) {
+		json_int_t receipt = json_integer_value(json_array_get(list, i));
+
+		good = receipt > 0;
+		out[i] = (uint64_t)receipt;
+	}
+	return good ? (int)n :
+		      set_err(err, err_bytes, -EBADMSG, "%s: expected up to %u numbers above 0", key,
+			      WITNESS_RECEIPTS_MAX);
+}
+
+json_t *receipts_to_json(const uint64_t *receipts, unsigned int n)
+{
+	json_t *list = json_array();
+
+	for (unsigned int i = 0; i < n; i++)
+		if (json_array_append_new(list, json_integer((json_int_t)receipts[i])) != 0) {
+			json_decref(list);
+			return NULL;
+		}
+	return list;
+}
+
 int member_ballot(const json_t *o, const char *key, struct ballot *out,
 		  char *err, size_t err_bytes)
 {

@@ -18,6 +18,7 @@
 #include "ticket_register.h"
 
 #define WITNESS_JSON_DEPTH_MAX 8
+#define WITNESS_RECEIPTS_MAX 256u /* in one report */
 
 /* One object and nothing behind it; nested no deeper than the bound, which is
  * looked at before anything is parsed.  NULL with a line. */
@@ -38,8 +39,12 @@ int member_ballot(const json_t *o, const char *key, struct ballot *out,
 		  char *err, size_t err_bytes);
 int member_ticket(const json_t *o, const char *key, struct ticket *out,
 		  char *err, size_t err_bytes);
+/* Returns how many; the member may be missing. */
+int member_receipts(const json_t *o, const char *key, uint64_t out[WITNESS_RECEIPTS_MAX],
+		    char *err, size_t err_bytes);
 
 /* NULL: out of memory. */
+json_t *receipts_to_json(const uint64_t *receipts, unsigned int n);
 json_t *ballot_to_json(const struct ballot *b);
 json_t *ticket_to_json(const struct ticket *t);
 

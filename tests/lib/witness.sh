@@ -43,7 +43,7 @@ witness_begin() {
 
 witness_host() { host_start "$1" - "$(witness_ip "$1")"; }
 
-# witness_define NAME VM=ADDRESS...
+# witness_define NAME VM[=ADDRESS]...
 witness_define() {
 	local name=$1 vm dir
 	dir=$(host_dir "$name" etc)
@@ -61,7 +61,7 @@ witness_define() {
 		printf 'node = %s\n' "alpha 1" "beta 2" "gamma 3"
 		for vm in "$@"; do
 			echo "vm = ${vm%%=*} ${WITNESS_NODES:-alpha beta}"
-			echo "probe = ${vm%%=*} tcp:${vm#*=}:6379"
+			[[ $vm != *=* ]] || echo "probe = ${vm%%=*} tcp:${vm#*=}:6379"
 		done
 	} >"$dir/remus-witness.conf"
 }

@@ -62,6 +62,7 @@ UNIT_TESTS = \
 	tests/unit/test_stage \
 	tests/unit/test_status \
 	tests/unit/test_snapshot \
+	tests/unit/test_report_board \
 	tests/unit/test_store \
 	tests/unit/test_store_ask \
 	tests/unit/test_store_extents \
@@ -306,6 +307,9 @@ tests_unit_test_snapshot_SOURCES = tests/unit/test_snapshot.c tests/unit/store_r
 tests_unit_test_snapshot_LDADD = $(UNIT_LIBS)
 tests_unit_test_store_SOURCES = tests/unit/test_store.c
 tests_unit_test_store_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_report_board_SOURCES = tests/unit/test_report_board.c
+tests_unit_test_report_board_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_store_ask_SOURCES = tests/unit/test_store_ask.c
 tests_unit_test_store_ask_LDADD = $(UNIT_LIBS)

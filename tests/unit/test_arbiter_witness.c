@@ -264,7 +264,7 @@ static int setup(void **state)
 	strcpy(w->cfg.name, "vm");
 	strcpy(w->cfg.node[0].name, "a");
 	strcpy(w->cfg.node[1].name, "b");
-	w->cfg.state_dir = w->dir;
+	w->cfg.state_dir = w->cfg.run_dir = w->dir;
 	w->cfg.witnesses = WITNESSES;
 	for (int i = 0; i < WITNESSES; i++)
 		snprintf(w->cfg.witness[i].name, 8, "w%d", i + 1);
@@ -287,6 +287,8 @@ static void remove_dir(const struct world *w)
 	char spare[sizeof(w->file) + 4];
 
 	snprintf(spare, sizeof(spare), "%s.new", w->file);
+	unlink(spare);
+	snprintf(spare, sizeof(spare), "%s/reports.board1", w->dir);
 	unlink(spare);
 	unlink(w->file);
 	rmdir(w->dir);

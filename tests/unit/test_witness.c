@@ -31,7 +31,7 @@ static int load(void *ctx, const char *vm, struct ticket_acceptor *a,
 	(void)ctx;
 	(void)err;
 	(void)err_bytes;
-	assert_string_equal(vm, "web");
+	assert_true(strcmp(vm, "web") == 0 || strcmp(vm, c.vm[1].name) == 0);
 	*a = on_disk;
 	return 0;
 }
@@ -419,6 +419,57 @@ static void a_report_vetoes_and_shows(void **state)
 	assert_non_null(strstr(reply.body, "\"seen_on\":\"alpha\""));
 }
 
+static json_int_t receipt; /* of the last of these reports */
+
+/* Returns whether the receipt that goes with it, if any, is good. */
+static bool report(const char *node, const char *vm, json_int_t again)
+{
+	char body[256];
+	json_t *answer;
+	size_t good;
+
+	snprintf(body, sizeof(body),
+		 "{\"vm\":\"%s\",\"role\":\"primary\",\"state\":\"alone\",\"generation\":1,"
+		 "\"serving\":true,\"ceased\":false,\"again\":[%.0lld]}", vm, again);
+	assert_int_equal(ask(node, "/v1/alive", body), 200);
+	answer = json_loads(reply.body, 0, NULL);
+	receipt = json_integer_value(json_object_get(answer, "receipt"));
+	good = json_array_size(json_object_get(answer, "good"));
+	assert_int_equal(good + json_array_size(json_object_get(answer, "void")), again != 0);
+	json_decref(answer);
+	return good > 0;
+}
+
+static void a_receipt_counts_as_its_report_until_something_changes(void **state)
+{
+	struct ticket_message m = prepare(1, TICKET_FOR_BOOT, "beta");
+	json_int_t first, second;
+
+	(void)state;
+	witness_free(w);
+	c.vm[c.vms++] = c.vm[0];
+	strcpy(c.vm[1].name, "db");
+	start();
+	report("alpha", "web", 0);
+	first = receipt;
+	pass(20000);
+	assert_true(report("alpha", "db", first));
+	assert_int_equal(ask_ticket("beta", &m).reply, TICKET_REFUSED_SEEN);
+
+	report("alpha", "web", 0);
+	second = receipt;
+	pass(2000);
+	assert_false(report("alpha", "db", first));
+	assert_false(report("beta", "db", second));
+	assert_int_equal(ask_ticket("beta", &m).reply, TICKET_PROMISE);
+
+	m = accept_alone(1, TICKET_FOR_BOOT, "beta");
+	assert_int_equal(ask_ticket("beta", &m).reply, TICKET_ACCEPTED);
+	assert_false(report("alpha", "db", second));
+	assert_int_equal(ask("alpha", "/v1/alive", "{\"again\":[0]}"), 400);
+	assert_non_null(strstr(reply.body, "again: expected"));
+}
+
 /* What was sent while it could not run is read in any order. */
 static void a_witness_that_dozed_believes_the_last_report_again(void **state)
 {
@@ -487,6 +538,7 @@ int main(void)
 		T(what_cannot_be_stored_has_not_happened),
 		T(a_restart_keeps_the_register_and_waits_for_leases),
 		T(a_report_vetoes_and_shows),
+		T(a_receipt_counts_as_its_report_until_something_changes),
 		T(a_witness_that_dozed_believes_the_last_report_again),
 		T(the_part_that_serves_has_the_vote),
 		T(who_could_not_look_has_not_seen),
