@@ -52,7 +52,7 @@ static void usage(FILE *f)
 		fprintf(f, "  %-9s%s\n", commands[i].name, commands[i].help);
 	fputs("\n"
 	      "  -j, --json         inspect, bench: print JSON\n"
-	      "  -m, --mode MODE    pack: off, fast (default), tight\n"
+	      "  -m, --mode MODE    pack: off, fast (default), tight, auto\n"
 	      "  -M, --memory SIZE  for old pages, the same to unpack (1G)\n\n"
 	      "Exit codes: 0 done; 1 malformed, or a failure; 2 wrong usage; "
 	      "3 cut off, all\nthat is whole is there; 130 interrupted.\n", f);
@@ -64,14 +64,24 @@ struct output {
 	size_t held;
 	uint64_t bytes;
 	bool failed;
+	struct stream_packer *follower; /* is told how long writes wait; or NULL */
 	uint8_t buf[OUTPUT_BYTES];
 };
+
+/* Time in which this thread did not work. */
+static uint64_t idle_ns(void)
+{
+	return now_mono_ns() - now_thread_ns();
+}
 
 static int write_all(struct output *o, const uint8_t *p, size_t bytes)
 {
 	while (bytes > 0) {
+		uint64_t before = idle_ns();
 		ssize_t n = write(STDOUT_FILENO, p, bytes);
 
+		if (n > 0 && o->follower != NULL)
+			stream_packer_waited(o->follower, max_u64(idle_ns(), before) - before);
 		if (n < 0 && errno == EINTR && !input_interrupted())
 			continue;
 		if (n < 0) {
@@ -173,6 +183,10 @@ static enum tool_exit pack_into(struct tool *t, struct output *o)
 		stream_packer_free(p);
 		return TOOL_FAILED;
 	}
+	if (t->follows) {
+		o->follower = p;
+		stream_packer_waited(p, 0);
+	}
 	rc = input_feed(&in, pack_feed, p);
 	if (rc == 0)
 		rc = stream_packer_finish(p);
@@ -268,9 +282,10 @@ static int parse_option(struct tool *t, int opt, const char *arg)
 		return 0;
 	case 'm':
 		t->mode_given = true;
-		if (!stream_mode_parse(arg, &t->mode))
+		t->follows = strcmp(arg, "auto") == 0;
+		if (!stream_mode_parse(t->follows ? "tight" : arg, &t->mode))
 			return set_err(t->err, sizeof(t->err), -EINVAL,
-				       "--mode is off, fast or tight, not '%s'",
+				       "--mode is off, fast, tight or auto, not '%s'",
 				       arg);
 		return 0;
 	case 'M':

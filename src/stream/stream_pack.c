@@ -19,6 +19,9 @@
 
 /* Page records worth a frame. */
 #define PAYLOAD_BYTES PAGE_PACK_RECORDS_BYTES
+/* About what zstd takes; and for how many bytes a link that was narrow is remembered. */
+#define TIGHT_NS_PER_BYTE 4u
+#define CREDIT_MAX (INT64_C(64) << 20)
 
 _Static_assert(STREAM_BYTES_MAX <= STREAM_STATE_BYTES &&
 		       STREAM_STATE_SCRATCH <= PAYLOAD_BYTES,
@@ -33,6 +36,8 @@ struct stream_packer {
 	stream_watch_fn *watch;
 	void *watch_ctx;
 	bool header_written, timed;
+	bool follows;	/* the speed of the output: */
+	int64_t credit; /* bytes of page records that are worth compressing */
 	uint64_t cache_bytes;
 	struct page_cache *cache; /* NULL in mode off */
 	struct page_packer *packer; /* mode tight */
@@ -131,7 +136,7 @@ static int add_bytes(struct stream_packer *p, const uint8_t *data, size_t bytes)
 
 static void begin_pages(struct stream_packer *p)
 {
-	if (p->mode == STREAM_TIGHT)
+	if (p->mode == STREAM_TIGHT && (!p->follows || p->credit > 0))
 		page_pack_begin(&p->w, p->payload, PAYLOAD_BYTES,
 				PAYLOAD_BYTES);
 	else
@@ -186,7 +191,8 @@ static int flush_pages(struct stream_packer *p)
 		return 0;
 	for (int k = 0; k < PAGE_KINDS; k++)
 		p->stats.records[k] += p->w.records[k];
-	if (p->packer != NULL) {
+	if (page_writer_has_columns(&p->w)) {
+		p->credit -= (int64_t)n;
 		n = page_pack(p->packer, p->packed, &p->w);
 		body = p->packed;
 	}
@@ -431,6 +437,14 @@ void stream_packer_free(struct stream_packer *p)
 void stream_packer_time(struct stream_packer *p)
 {
 	p->timed = true;
+}
+
+void stream_packer_waited(struct stream_packer *p, uint64_t ns)
+{
+	p->follows = true;
+	p->credit += (int64_t)(ns / TIGHT_NS_PER_BYTE);
+	if (p->credit > CREDIT_MAX)
+		p->credit = CREDIT_MAX;
 }
 
 void stream_packer_watch(struct stream_packer *p, stream_watch_fn *fn,

@@ -41,6 +41,10 @@ int stream_packer_new(struct stream_packer **out, enum stream_mode mode,
 void stream_packer_free(struct stream_packer *p); /* NULL is allowed */
 void stream_packer_time(struct stream_packer *p); /* measure codec_ns */
 
+/* In mode tight, from the first call on: pages go as in mode fast, but for as many as can be
+ * compressed in the time for which the output was waited for.  Also from within `write`. */
+void stream_packer_waited(struct stream_packer *p, uint64_t ns);
+
 /* Before pages are packed: `count` pages from data on, whose gfns are these.
  * What they were before is in the cache (NULL in mode off). */
 typedef void stream_watch_fn(void *ctx, const struct page_cache *cache,

@@ -25,6 +25,7 @@ struct tool {
 	bool json;
 	bool mode_given;
 	enum stream_mode mode;
+	bool follows; /* --mode auto: tight, as far as the output is slow */
 	uint64_t memory;
 	char **files;
 	int n_files;

@@ -32,7 +32,7 @@ says() { # says out|err WORDS
 
 for kind in xl,libxl,v3,end libxl,v2,hvm libxl,v3,strange v2,hvm,end; do
 	"$make_stream" "$kind" 4 1 >"$dir/in"
-	for mode in off fast tight; do
+	for mode in off fast tight auto; do
 		"$tool" --mode "$mode" pack "$dir/in" >"$dir/packed"
 		"$tool" unpack "$dir/packed" | cmp - "$dir/in" ||
 			complain "$kind, $mode: other bytes"

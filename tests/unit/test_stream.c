@@ -390,6 +390,37 @@ static void unpacking_gives_the_same_bytes(void **state)
 	}
 }
 
+static size_t packed_after_waiting(uint64_t ns)
+{
+	struct bytes packed = { 0 }, out;
+	struct stream_packer *p;
+
+	assert_int_equal(stream_packer_new(&p, STREAM_TIGHT, MEMORY, append, &packed), 0);
+	stream_packer_waited(p, ns);
+	assert_int_equal(stream_packer_feed(p, m.data, m.bytes), 0);
+	assert_int_equal(stream_packer_finish(p), 0);
+	stream_packer_free(p);
+	assert_int_equal(unpack(&out, MEMORY, packed.data, packed.bytes, 4096, NULL, 0), 0);
+	assert_int_equal(out.bytes, m.bytes);
+	assert_memory_equal(out.data, m.data, m.bytes);
+	free(out.data);
+	free(packed.data);
+	return packed.bytes;
+}
+
+static void the_longer_the_output_waits_the_more_is_compressed(void **state)
+{
+	size_t tight, some;
+
+	(void)state;
+	make_stream(&m, &recipes[2]);
+	tight = round_trip(STREAM_TIGHT, MEMORY, m.bytes, 30011, 0);
+	some = packed_after_waiting(1000);
+	assert_true(packed_after_waiting(0) > some && some > tight);
+	assert_int_equal(packed_after_waiting(1000000000), tight);
+	made_free(&m);
+}
+
 /* Unchanged pages of a second epoch cost a few bytes, and the list of them less
  * than their pfns. */
 static void an_epoch_of_unchanged_pages_is_small(void **state)
@@ -966,6 +997,7 @@ int main(void)
 		cmocka_unit_test(a_legacy_image_is_named_as_such),
 		cmocka_unit_test(unpacking_gives_the_same_bytes),
 		cmocka_unit_test(an_epoch_of_unchanged_pages_is_small),
+		cmocka_unit_test(the_longer_the_output_waits_the_more_is_compressed),
 		cmocka_unit_test(state_costs_what_changed),
 		cmocka_unit_test(state_of_any_length),
 		cmocka_unit_test(a_page_may_come_twice_in_a_record),
