@@ -13,7 +13,6 @@ import statistics
 import subprocess
 import sys
 import tempfile
-import time
 import xml.etree.ElementTree as ET
 
 GUEST_GB = 4
@@ -35,6 +34,11 @@ def result(vm, operation, rc, interval=0):
             f'operation="{operation}" transition-key="{key}" transition-magic="0:{rc};{key}" '
             f'call-id="{2 if interval else 1}" rc-code="{rc}" op-status="0" '
             f'interval="{interval}" op-digest="{RECURRING if interval else ONCE}"/>')
+
+
+def worked_s():
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return used.ru_utime + used.ru_stime
 
 
 class Cluster:
@@ -107,10 +111,10 @@ class Cluster:
         """{operation: [(vm, node)]} of the next transition."""
         cib, graph = self.dir / "cib.xml", self.dir / "graph.xml"
         cib.write_text(self.cib())
-        begin = time.monotonic()
+        begin = worked_s()
         subprocess.run(["crm_simulate", "-QR", "-x", cib, "-G", graph], check=True,
                        stdout=subprocess.DEVNULL, timeout=1800)
-        self.seconds.append(time.monotonic() - begin)
+        self.seconds.append(worked_s() - begin)
         actions = collections.defaultdict(list)
         for op in ET.parse(graph).iterfind("synapse/action_set/rsc_op"):
             vm = op.find("primitive").get("id").split(":")[0]

@@ -30,7 +30,7 @@ table_placement() {
 		"that had an instance there; moved: their memory, which is copied; to one: the most" \
 		"of it that one node gets. In all: back: GB moved when the three return; others:" \
 		"instances stopped on healthy nodes; ended: guests left without an instance." \
-		"decision, MB: time and memory of one run of crm_simulate."
+		"decision, MB: processor time and memory of one run of crm_simulate."
 	load_note
 	table_end
 }
