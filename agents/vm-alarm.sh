@@ -276,6 +276,9 @@ vm_cut() {
 	ocf_log warn "$NAME: $remus_peer is in the cluster, but cannot be" \
 		"reached for replication: its instance is restarted"
 	passes "$remus_peer" asyncmon 0
+	# That node may be dead, and corosync not know it yet.  Then crm_resource waits a minute
+	# for its answer, in which Pacemaker has much to do here.
+	flock -u 9 2>/dev/null
 	tell_failure "$remus_peer"
 	return 0
 }

@@ -70,6 +70,7 @@ stubs_make() {
 		;;
 	crm_resource)	# what was asked is in the calls
 		[ -z "$fail" ] || echo "<failure op_key=\"vm1_asyncmon_0\" node=\"$node\"/>" >>"$stubs/failures"
+		while [ -n "$fail" ] && [ -e "$stubs/no-answer" ]; do sleep 0.1; done
 		cat "$stubs/located" 2>/dev/null
 		exit 0
 		;;

@@ -547,8 +547,11 @@ expect $OK alpha start
 notify beta post start alpha
 wait_told beta "primary protected"
 : >"$STUBS/calls"
+: >"$STUBS/no-answer" # as from a host that is dead
 link_cut alpha repl
 wait_call "beta crm_resource --fail --resource $VM --node alpha"
+host_exec beta flock -w 20 /run/remus/$VM.queue true || wrong "all other actions wait for that"
+rm "$STUBS/no-answer"
 is "beta's gate" "$(status beta gate_state)" holding
 # Who watches the cut may have been faster than who publishes it.
 wait_told beta "primary waiting"
