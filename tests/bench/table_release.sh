@@ -18,38 +18,24 @@ hosts_with() { # ROOT
 	done
 }
 
-# Both versions by the same clock: QEMU's trace of its run state, "PID@SECONDS:runstate_set ...".
-STATES=/dev/shm/run-states
-traced_pair_up() { # INTERVAL
-	pair_up 256 "" "interval = $1" "qemu_arg = -msg" "qemu_arg = timestamp=on" \
-		"qemu_arg = -trace" "qemu_arg = runstate_set,file=$STATES"
-}
-
-stood_us() {
-	median <(host_exec alpha tail -n 400 "$STATES" | awk -F '[@:]' '
-		/\(paused\)$/ { since = $2 }
-		/\(running\)$/ && since { printf "%d\n", ($2 - since) * 1e6 }') 1 | grep . ||
-		give_up "QEMU has traced no pause"
-}
-
 # release_cell ROOT INTERVAL: a line with idle pause, idle CPU %, redis' pause, most SETs/s.
 release_cell() {
 	local ns idle cpu pause
 	step "$2, of $1"
 	hosts_with "$1"
-	traced_pair_up "$2"
+	pair_up 256 "" "interval = $2"
 	protect
 	sleep 2 # the backup tries a takeover out
 	ns=$(host_worked_ns alpha)
 	sleep "$RELEASE_S"
 	cpu=$(calc "($(host_worked_ns alpha) - $ns) / $RELEASE_S / 1e7")
-	idle=$(stood_us)
+	idle=$(status_of alpha .pause_us.p50)
 	pair_down
-	traced_pair_up "$2"
+	pair_up 256 "" "interval = $2" # status tells of all since its start
 	load_begin 2000
 	protect
 	sleep "$RELEASE_S"
-	pause=$(stood_us)
+	pause=$(status_of alpha .pause_us.p50)
 	load_end >/dev/null
 	load_begin 200000
 	sleep "$RELEASE_S"
