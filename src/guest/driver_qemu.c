@@ -69,10 +69,16 @@ void qemu_teardown(struct driver *d)
 void qemu_on_ended(void *ctx, const char *how)
 {
 	struct driver *d = ctx;
-	enum qemu_state was = d->state;
-	bool by_kill = d->by_kill, off = d->off;
 	char why[sizeof(d->why)];
+	enum qemu_state was;
+	bool by_kill, off;
 
+	/* Its last words may not have been read yet. */
+	if (d->qmp != NULL && d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING)
+		qmp_wait(d->qmp, 0);
+	was = d->state;
+	by_kill = d->by_kill;
+	off = d->off;
 	snprintf(why, sizeof(why), "%s", by_kill ? "ended on request" :
 		 d->dying && d->why[0] != '\0' ? d->why : how);
 	if (!by_kill && qemu_standby_ended(d, why))
@@ -106,7 +112,7 @@ void qemu_die(struct driver *d, const char *why)
 
 /* A closed connection mostly means that QEMU has just exited, and then its
  * exit tells more than the connection did. */
-static void on_closed(void *ctx, int rc, const char *why)
+void qemu_on_closed(void *ctx, int rc, const char *why)
 {
 	qemu_die(ctx, rc == -ENOTCONN || rc == -ECONNRESET ? "" : why);
 }
@@ -162,7 +168,7 @@ static void on_shutdown(struct driver *d, const json_t *data)
 	qemu_die(d, why);
 }
 
-static void on_event(void *ctx, const char *name, const json_t *data)
+void qemu_on_last_event(void *ctx, const char *name, const json_t *data)
 {
 	struct driver *d = ctx;
 
@@ -171,7 +177,15 @@ static void on_event(void *ctx, const char *name, const json_t *data)
 	} else if (strcmp(name, "GUEST_PANICKED") == 0) {
 		d->off = true; /* the backup's would as well */
 		qemu_die(d, "the guest panicked");
-	} else if (strcmp(name, "RESET") == 0) {
+	}
+}
+
+static void on_event(void *ctx, const char *name, const json_t *data)
+{
+	struct driver *d = ctx;
+
+	qemu_on_last_event(d, name, data);
+	if (strcmp(name, "RESET") == 0) {
 		d->resetting = false;
 		if (d->recover != NULL) /* another kernel comes */
 			qemu_recover_again(d->recover);
@@ -186,7 +200,7 @@ static void on_event(void *ctx, const char *name, const json_t *data)
 
 const struct qmp_ops qemu_qmp_ops = {
 	.event = on_event,
-	.closed = on_closed,
+	.closed = qemu_on_closed,
 };
 
 /* ---- trackers ---- */

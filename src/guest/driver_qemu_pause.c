@@ -30,16 +30,11 @@
 
 /* ---- the monitors ---- */
 
-static void on_closed(void *ctx, int rc, const char *why)
-{
-	qemu_die(ctx, rc == -ENOTCONN || rc == -ECONNRESET ? "" : why);
-}
-
 static void on_stop_event(void *ctx, const char *name, const json_t *data)
 {
 	struct driver *d = ctx;
 
-	(void)data;
+	qemu_on_last_event(d, name, data);
 	if (strcmp(name, "RESUME") == 0)
 		qemu_recover_stopped(d, false);
 	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_RUNNING &&
@@ -50,17 +45,10 @@ static void on_stop_event(void *ctx, const char *name, const json_t *data)
 		qemu_die(d, "QEMU stopped the guest after an emulation error");
 }
 
-static void no_event(void *ctx, const char *name, const json_t *data)
-{
-	(void)ctx;
-	(void)name;
-	(void)data;
-}
-
 static const struct qmp_ops ops[QEMU_PAUSE_MONITORS] = {
-	[QEMU_STOP] = { .event = on_stop_event, .closed = on_closed },
-	[QEMU_SAVE] = { .event = no_event, .closed = on_closed },
-	[QEMU_CONT] = { .event = no_event, .closed = on_closed },
+	[QEMU_STOP] = { .event = on_stop_event, .closed = qemu_on_closed },
+	[QEMU_SAVE] = { .event = qemu_on_last_event, .closed = qemu_on_closed },
+	[QEMU_CONT] = { .event = qemu_on_last_event, .closed = qemu_on_closed },
 };
 
 static void on_greeted(void *ctx, int rc, __attribute__((unused)) const json_t *value,

@@ -126,6 +126,11 @@ struct driver {
 /* ---- driver_qemu.c ---- */
 
 extern const struct qmp_ops qemu_qmp_ops;
+/* For the qmp_ops of every monitor.  Each is told that the guest has ended, and they are read
+ * in any order: one that did not listen would take what follows, a STOP or QEMU's exit, for
+ * a crash. */
+void qemu_on_last_event(void *ctx, const char *name, const json_t *data);
+void qemu_on_closed(void *ctx, int rc, const char *why);
 void qemu_teardown(struct driver *d);
 void qemu_clear_timer(struct driver *d);
 /* The emulator, but not the memory. */

@@ -29,6 +29,7 @@
 
 #include "config_value.h"
 #include "heard_guest.h"
+#include "qemu_cmdline.h"
 #include "qemu_firmware.h"
 #include "util.h"
 
@@ -36,6 +37,7 @@
 #define COUNT 0x200000
 #define WRONG 0x200008
 #define BOOTS 0x200010
+#define OFF 0x200018 /* not 0: it powers off */
 #define WAIT_MS 60000
 #define EPOCHS 15
 #define ops (&driver_qemu_ops)
@@ -66,6 +68,8 @@ __asm__(".section .rodata\n"
 	"	movl %ebx, 0x200000\n"
 	"	movl $20000, %ecx\n"
 	"2:	loop 2b\n"
+	"	cmpl $0, 0x200018\n"
+	"	jne 4f\n"
 	"	cmpl 0x100000 + payload_limit - payload, %ebx\n"
 	"	jne 1b\n"
 	"	cmpl $0, 0x100000 + payload_again - payload\n"
@@ -683,6 +687,37 @@ static void test_guest_powers_off(__attribute__((unused)) void **state)
 	destroy(&g);
 }
 
+static void power_off_now(void)
+{
+	const uint32_t now = 1;
+	char path[64];
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)qemu_pid(), QEMU_FD_RAM);
+	fd = open(path, O_WRONLY);
+	assert_int_equal(pwrite(fd, &now, sizeof(now), OFF), sizeof(now));
+	close(fd);
+}
+
+/* In a pause only its own monitors are read. */
+static void test_guest_powers_off_at_a_pause(__attribute__((unused)) void **state)
+{
+	struct guest g;
+	siginfo_t how;
+
+	create(&g, "vm");
+	boot(&g, NULL);
+	track(&g);
+	wait_count(&g, 1);
+	power_off_now();
+	assert_int_equal(waitid(P_PID, (id_t)qemu_pid(), &how, WEXITED | WNOWAIT), 0);
+	assert_int_equal(ops->suspend(g.d), 0);
+	wait_for(&g.gone, 1);
+	assert_string_equal(g.why, "the guest powered off");
+	assert_int_equal(g.expected, 0);
+	destroy(&g);
+}
+
 static void test_qemu_dies(__attribute__((unused)) void **state)
 {
 	struct guest g;
@@ -1078,6 +1113,7 @@ int main(void)
 		cmocka_unit_test(test_epoch_outlives_its_emulator),
 		cmocka_unit_test(test_takeover_is_tried_out),
 		cmocka_unit_test(test_guest_powers_off),
+		cmocka_unit_test(test_guest_powers_off_at_a_pause),
 		cmocka_unit_test(test_qemu_dies),
 		cmocka_unit_test(test_kill_at_any_time),
 		cmocka_unit_test(test_what_is_wrong_is_named),
