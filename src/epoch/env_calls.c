@@ -146,6 +146,11 @@ void driver_announce(struct env *env)
 	env->dops->announce(env->driver);
 }
 
+uint64_t driver_stood_us(const struct env *env)
+{
+	return env->dops->stood_us == NULL ? UINT64_MAX : env->dops->stood_us(env->driver);
+}
+
 bool driver_idle(const struct env *env)
 {
 	return env->dops->idle(env->driver);

@@ -172,7 +172,8 @@ void primary_resumed(struct primary *p, int rc, const char *why)
 	}
 	disks_valve(p->env->disks, false);
 	primary_pause_ended(p);
-	hist_add(&p->pause_us, (p->when.ended_ns - p->when.began_ns) / 1000);
+	hist_add(&p->pause_us, min_u64((p->when.ended_ns - p->when.began_ns) / 1000,
+				       driver_stood_us(p->env)));
 	p->epochs++;
 	primary_feed(p, EV_RESUMED);
 }

@@ -119,6 +119,10 @@ struct driver_ops {
 	/* SUSPENDED, after device_state(): -> resumed(). */
 	int (*resume)(struct driver *d);
 
+	/* Inside resumed(): the guest stood still for at most so long, by the hypervisor's own
+	 * word, without the time that commands and answers took.  NULL: it does not say. */
+	uint64_t (*stood_us)(struct driver *d);
+
 	/* The definition names other programs to recover.  NULL: the driver has no recovery. */
 	void (*recover)(struct driver *d);
 

@@ -45,10 +45,28 @@ static void on_stop_event(void *ctx, const char *name, const json_t *data)
 		qemu_die(d, "QEMU stopped the guest after an emulation error");
 }
 
+/* Here both come before the answer to `cont`. */
+static void on_cont_event(void *ctx, const char *name, const json_t *data)
+{
+	struct driver *d = ctx;
+
+	if (strcmp(name, "STOP") == 0)
+		d->stop_us = qmp_event_us(d->pause[QEMU_CONT]);
+	else if (strcmp(name, "RESUME") == 0)
+		d->resume_us = qmp_event_us(d->pause[QEMU_CONT]);
+	else
+		qemu_on_last_event(d, name, data);
+}
+
+uint64_t qemu_stood_us(struct driver *d)
+{
+	return d->resume_us > d->stop_us ? d->resume_us - d->stop_us : UINT64_MAX;
+}
+
 static const struct qmp_ops ops[QEMU_PAUSE_MONITORS] = {
 	[QEMU_STOP] = { .event = on_stop_event, .closed = qemu_on_closed },
 	[QEMU_SAVE] = { .event = qemu_on_last_event, .closed = qemu_on_closed },
-	[QEMU_CONT] = { .event = qemu_on_last_event, .closed = qemu_on_closed },
+	[QEMU_CONT] = { .event = on_cont_event, .closed = qemu_on_closed },
 };
 
 static void on_greeted(void *ctx, int rc, __attribute__((unused)) const json_t *value,

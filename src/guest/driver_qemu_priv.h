@@ -72,6 +72,7 @@ struct driver {
 	struct qemu_process *process;
 	struct qmp *qmp;
 	struct qmp *pause[QEMU_PAUSE_MONITORS];
+	uint64_t stop_us, resume_us; /* qmp_event_us() of the last STOP and RESUME */
 	struct qemu_files files;
 	struct qemu_blocks blocks; /* in the RAM file, behind the main memory */
 	char *kept; /* RAM file for the next standby; NULL: a blank one */
@@ -158,6 +159,7 @@ int qemu_attach_tracker(struct driver *d, char *err, size_t err_bytes);
 
 int qemu_suspend(struct driver *d);
 int qemu_resume(struct driver *d);
+uint64_t qemu_stood_us(struct driver *d);
 int qemu_reset(struct driver *d);
 /* Our ends of the monitors' sockets, which it takes over.  0 or -errno. */
 int qemu_pause_open(struct driver *d, int fd[QEMU_PAUSE_MONITORS], uint32_t ms);

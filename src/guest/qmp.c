@@ -40,6 +40,8 @@ struct qmp {
 	uint64_t next_id;
 	struct pending armed; /* sent but for its last byte; fn and name as given, id 0: none */
 
+	uint64_t event_us;
+
 	char *in;
 	size_t in_bytes, in_cap;
 	char *out;
@@ -166,6 +168,20 @@ static void answer(struct qmp *q, const json_t *msg)
 		qb_log(LOG_WARNING, "%s", why);
 }
 
+/* Both are -1 where QEMU has no clock (docs/interop/qmp-spec). */
+static uint64_t timestamp_us(const json_t *stamp)
+{
+	json_int_t s = json_integer_value(json_object_get(stamp, "seconds"));
+	json_int_t us = json_integer_value(json_object_get(stamp, "microseconds"));
+
+	return s < 0 || us < 0 ? 0 : (uint64_t)s * 1000000u + (uint64_t)us;
+}
+
+uint64_t qmp_event_us(const struct qmp *q)
+{
+	return q->event_us;
+}
+
 static void one_line(struct qmp *q, const char *line, size_t bytes)
 {
 	json_error_t je;
@@ -178,6 +194,7 @@ static void one_line(struct qmp *q, const char *line, size_t bytes)
 		return;
 	}
 	event = json_string_value(json_object_get(msg, "event"));
+	q->event_us = timestamp_us(json_object_get(msg, "timestamp"));
 	if (event != NULL)
 		q->ops->event(q->ctx, event, json_object_get(msg, "data"));
 	else if (json_object_get(msg, "return") != NULL ||

@@ -65,6 +65,9 @@ int qmp_fire(struct qmp *q);
  * may be gone afterwards if a callback destroyed it. */
 void qmp_wait(struct qmp *q, uint64_t us);
 
+/* Inside event(): when QEMU made it, by the time of day, which may jump.  0: not known. */
+uint64_t qmp_event_us(const struct qmp *q);
+
 /* No callback comes any more.  NULL is allowed. */
 void qmp_destroy(struct qmp *q);
 

@@ -687,6 +687,25 @@ static void test_guest_powers_off(__attribute__((unused)) void **state)
 	destroy(&g);
 }
 
+static void test_pause_is_from_stop_to_resume(__attribute__((unused)) void **state)
+{
+	uint64_t asked, stopped, let_go, answered;
+	struct guest g;
+
+	create(&g, "vm");
+	boot(&g, NULL);
+	asked = now_mono_ns();
+	suspend(&g);
+	stopped = now_mono_ns();
+	track(&g);
+	let_go = now_mono_ns();
+	resume(&g);
+	answered = now_mono_ns();
+	assert_in_range(ops->stood_us(g.d), (let_go - stopped) / 1000 + 1,
+			(answered - asked) / 1000);
+	destroy(&g);
+}
+
 static void power_off_now(void)
 {
 	const uint32_t now = 1;
@@ -1114,6 +1133,7 @@ int main(void)
 		cmocka_unit_test(test_takeover_is_tried_out),
 		cmocka_unit_test(test_guest_powers_off),
 		cmocka_unit_test(test_guest_powers_off_at_a_pause),
+		cmocka_unit_test(test_pause_is_from_stop_to_resume),
 		cmocka_unit_test(test_qemu_dies),
 		cmocka_unit_test(test_kill_at_any_time),
 		cmocka_unit_test(test_what_is_wrong_is_named),
