@@ -52,10 +52,10 @@ cleanups_begin
 
 # make_tmp VAR: a directory that goes away at the end (REMUS_KEEP=1 keeps it).
 make_tmp() {
-	local dir
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/remus-test.XXXXXX")
-	printf -v "$1" '%s' "$dir"
-	[ -n "${REMUS_KEEP:-}" ] || on_exit rm -rf "$dir"
+	# No variable of its own, which would hide the caller's of the same name.
+	printf -v "$1" '%s' "$(mktemp -d "${TMPDIR:-/tmp}/remus-test.XXXXXX")"
+	[ -d "${!1}" ] || die "no temporary directory"
+	[ -n "${REMUS_KEEP:-}" ] || on_exit rm -rf "${!1}"
 }
 
 # ---- waiting ----

@@ -15,6 +15,10 @@ packages_need build lab
 guest_image
 links_before=$(ip -o link | sort)
 
+dir=
+make_tmp dir
+[ -d "$dir" ] || die "make_tmp does not set a variable named dir"
+
 lab_start
 root=$LAB_DIR/root
 mkdir -p "$root/usr/sbin" "$root/etc/remus-lab"
