@@ -306,6 +306,22 @@ static void pump(struct arbiter *a)
 	arm(a);
 }
 
+/* The primary has gone on alone, and its guest is without protection for as long as this backup
+ * asks.  No round would tell: witnesses that see the guest promise nothing. */
+void arbiter_moved_meanwhile(struct arbiter *a, const struct ticket *now)
+{
+	struct ticket_outcome o;
+
+	if (!a->request.briefly || now->state != TICKET_ALONE || strcmp(now->holder, a->self) == 0)
+		return;
+	ticket_proposer_give_up(a->proposer);
+	if (ticket_proposer_outcome(a->proposer, &o)) {
+		snprintf(o.why, sizeof(o.why), "%s has gone on alone", now->holder);
+		round_over(a, &o);
+	}
+	pump(a);
+}
+
 /* This host may have been paused by its hypervisor, and the clock that the lease
  * is counted by with it. */
 static void on_clock_jump(void *ctx)

@@ -52,6 +52,9 @@ struct arbiter {
  * tell each other, where `none` does not outdo a copy that runs. */
 bool arbiter_is_later(const struct ticket *t, const struct ticket *than);
 
+/* A request is under way, and the ticket seems to be `now`. */
+void arbiter_moved_meanwhile(struct arbiter *a, const struct ticket *now);
+
 /* ---- arbiter_witness_report.c ---- */
 
 /* Tell them what this node does, now and from then on. */

@@ -88,9 +88,10 @@ static void on_reported(void *ctx, unsigned int witness, int rc,
 		return;
 	}
 	take_receipts(a, witness, body);
-	/* While we ask, what is new may be of our own making. */
-	now = a->done == NULL && a->events != NULL ? has_moved(a) : NULL;
-	if (now != NULL)
+	now = has_moved(a);
+	if (now != NULL && a->done != NULL) /* it may be of our own making */
+		arbiter_moved_meanwhile(a, now);
+	else if (now != NULL && a->events != NULL)
 		a->events->moved(a->events_ctx, now);
 }
 

@@ -447,6 +447,12 @@ void ticket_proposer_tick(struct ticket_proposer *p, uint64_t now_ms)
 	refresh_if_needed(p);
 }
 
+void ticket_proposer_give_up(struct ticket_proposer *p)
+{
+	if (p->phase != IDLE && !p->internal)
+		give_up(p);
+}
+
 void ticket_proposer_doubt(struct ticket_proposer *p, uint64_t now_ms)
 {
 	p->now_ms = now_ms;

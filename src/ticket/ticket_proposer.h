@@ -79,6 +79,9 @@ void ticket_proposer_answer(struct ticket_proposer *p, unsigned int from,
 /* Let time pass. */
 void ticket_proposer_tick(struct ticket_proposer *p, uint64_t now_ms);
 
+/* The round that was asked for ends now, as if its time were over. */
+void ticket_proposer_give_up(struct ticket_proposer *p);
+
 /* The clock of now_ms stood still for a while, nobody knows how long, as that of
  * a host that its hypervisor paused: no lease holds before a majority has
  * renewed it in answer to what is sent from here on. */

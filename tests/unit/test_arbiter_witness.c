@@ -456,6 +456,24 @@ static void not_when_the_other_went_on_alone(void **state)
 	is(w, 4, "alone(b)"); /* and it knows now */
 }
 
+/* For meanwhile the other cannot connect. */
+static void nor_is_it_tried_for_long_then(void **state)
+{
+	struct arbiter_request r = { .move = ARBITER_ACTIVATE, .briefly = true };
+	struct world *w = *state;
+
+	note(w, ticket_of(4, TICKET_PROTECTED, "b", "a"));
+	they_have(ticket_of(4, TICKET_ALONE, "b", ""));
+	witness[0].sees = witness[1].sees = "b served 3 ms ago";
+	assert_true(ask_with(w, &r) < 0);
+	assert_string_equal(w->why, "b has gone on alone");
+	is(w, 4, "protected(b,a)"); /* only a round tells for sure */
+	they_have(ticket_of(5, TICKET_PROTECTED, "b", "a"));
+	note(w, ticket_of(5, TICKET_PROTECTED, "b", "a"));
+	witness[0].sees = witness[1].sees = NULL;
+	assert_int_equal(ask_with(w, &r), 0);
+}
+
 /* Its epoch is of generation 4: of what was seen in 5 it may have nothing. */
 static void nor_another_generation_now_or_the_next_time(void **state)
 {
@@ -661,6 +679,7 @@ int main(void)
 		T(a_backup_takes_over_what_it_was_told),
 		T(not_while_the_other_is_seen),
 		T(not_when_the_other_went_on_alone),
+		T(nor_is_it_tried_for_long_then),
 		T(nor_another_generation_now_or_the_next_time),
 		T(a_boot_takes_it_away_only_from_whom_somebody_vouches_for),
 		T(also_from_its_own_backup),
