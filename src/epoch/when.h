@@ -24,7 +24,7 @@
 #define WHEN_RUN_SHARE_MIN 2
 #define WHEN_BUSY_NS 25000000u
 #define WHEN_QUIET_PAGES 256
-#define WHEN_QUIET_TIMES 5
+#define WHEN_QUIET_TIMES 8
 #define WHEN_RUN_MIN_NS 1000000u /* between two pauses, in any case */
 
 struct when {

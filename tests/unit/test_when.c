@@ -29,7 +29,7 @@ static void auto_is_soon_when_output_waits(void **state)
 			  .ended_ns = 1004 * MS };
 
 	(void)state;
-	assert_int_equal(when_next(&w), 1500 * MS);
+	assert_int_equal(when_next(&w), 1800 * MS);
 	w.pages = WHEN_QUIET_PAGES + 1;
 	assert_int_equal(when_next(&w), 1100 * MS);
 	w.waits = true;
