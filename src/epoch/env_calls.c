@@ -103,6 +103,12 @@ int driver_suspend(struct env *env)
 	return changes(env, env->dops->suspend(env->driver));
 }
 
+void driver_resume_ahead(struct env *env)
+{
+	if (env->dops->resume_ahead != NULL)
+		env->dops->resume_ahead(env->driver);
+}
+
 int driver_resume(struct env *env)
 {
 	guest_has_to_be(env, BIT(ENV_SUSPENDED), "resume");

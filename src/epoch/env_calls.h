@@ -29,6 +29,7 @@ void driver_changes(void *env, gfn_t page); /* a stage_changes_fn */
 void driver_committed(struct env *env, struct page_bitmap *changed,
 		     const void *state, size_t bytes);
 int driver_suspend(struct env *env);
+void driver_resume_ahead(struct env *env);
 int driver_resume(struct env *env);
 int driver_track_start(struct env *env, char *err, size_t err_bytes);
 int driver_collect(struct env *env, struct page_bitmap *dirty);

@@ -121,7 +121,7 @@ static void on_suspended(struct epoch *e, struct epoch_actions *out)
 	if (e->guest != GUEST_SUSPENDING)
 		return;
 	e->guest = GUEST_CAPTURING;
-	e->capture_valid = false;
+	e->capture_valid = e->resumes_ahead = false;
 	/* Nobody to capture for: resume when we may.  Or a new link, on which
 	 * the first epoch was not begun. */
 	if (e->link != EPOCH_LINK_STEADY)
@@ -145,6 +145,15 @@ static void on_suspend_failed(struct epoch *e, struct epoch_actions *out)
 	act(out, ACT_ARM_TICK);
 }
 
+/* A handover that is wanted after this takes the next epoch. */
+static void on_copied(struct epoch *e, struct epoch_actions *out)
+{
+	if (e->guest != GUEST_CAPTURING || e->handover != HANDOVER_NO || e->resumes_ahead)
+		return;
+	e->resumes_ahead = true;
+	act(out, ACT_RESUME_AHEAD);
+}
+
 static void on_captured(struct epoch *e, const struct epoch_event *ev,
 			struct epoch_actions *out)
 {
@@ -154,7 +163,7 @@ static void on_captured(struct epoch *e, const struct epoch_event *ev,
 		resume(e, out);
 		return;
 	}
-	if (e->handover == HANDOVER_WANTED) {
+	if (e->handover == HANDOVER_WANTED && !e->resumes_ahead) {
 		e->handover = HANDOVER_FINAL;
 		e->guest = GUEST_HELD;
 	} else if (ev->overflow) {
@@ -396,6 +405,7 @@ void epoch_step(struct epoch *e, const struct epoch_event *ev,
 	case EV_TICK: e->tick_due = true; break;
 	case EV_SUSPENDED: on_suspended(e, out); break;
 	case EV_SUSPEND_FAILED: on_suspend_failed(e, out); break;
+	case EV_COPIED: on_copied(e, out); break;
 	case EV_CAPTURED: on_captured(e, ev, out); break;
 	case EV_RESUMED: on_resumed(e, out); break;
 	case EV_SENT: on_sent(e, ev, out); break;
@@ -424,6 +434,7 @@ const char *epoch_event_to_str(enum epoch_event_type t)
 		[EV_TICK] = "tick",
 		[EV_SUSPENDED] = "suspended",
 		[EV_SUSPEND_FAILED] = "suspend-failed",
+		[EV_COPIED] = "copied",
 		[EV_CAPTURED] = "captured",
 		[EV_RESUMED] = "resumed",
 		[EV_SENT] = "sent",
@@ -445,6 +456,7 @@ const char *epoch_action_to_str(enum epoch_action_type t)
 		[ACT_LIVE_PASS] = "live-pass",
 		[ACT_SUSPEND] = "suspend",
 		[ACT_CAPTURE] = "capture",
+		[ACT_RESUME_AHEAD] = "resume-ahead",
 		[ACT_RESUME] = "resume",
 		[ACT_SEND] = "send",
 		[ACT_FORGET] = "forget",

@@ -88,6 +88,7 @@ struct epoch {
 	bool direct;		/* the open first epoch voids the old image */
 	bool started;
 	bool tick_due;
+	bool resumes_ahead;	/* RESUME_AHEAD was done for the present suspension */
 	bool capture_valid;	/* CAPTURE was done for the present suspension,
 				   and the link has not gone since */
 };
@@ -112,6 +113,8 @@ enum epoch_event_type {
 	EV_TICK,	   /* the interval is over, or a checkpoint is wanted */
 	EV_SUSPENDED,
 	EV_SUSPEND_FAILED, /* the guest runs on */
+	EV_COPIED,	   /* all of the epoch but the device state is out of the
+			      guest's reach: pages copied, disks sealed */
 	EV_CAPTURED,	   /* device state is in; `overflow`: pages remain that
 			      were not copied */
 	EV_RESUMED,
@@ -140,6 +143,7 @@ enum epoch_action_type {
 	ACT_LIVE_PASS,	  /* send what is dirty while the guest runs */
 	ACT_SUSPEND,
 	ACT_CAPTURE,	  /* barrier(`epoch`), collect, copy */
+	ACT_RESUME_AHEAD, /* RESUME will be the answer to EV_CAPTURED */
 	ACT_RESUME,
 	ACT_SEND,	  /* BEGIN (if not begun), pages, device, END `epoch` */
 	ACT_FORGET,	  /* the link is gone: everything in flight counts as

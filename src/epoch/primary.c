@@ -135,6 +135,7 @@ static void act_capture(struct primary *p, uint64_t epoch)
 	hist_add(&p->dirty_pages, p->capture.count);
 	if (capture_overflows(&p->capture))
 		p->held_pauses++;
+	primary_copied(p);
 }
 
 void primary_device_state(struct primary *p, int rc, const void *data,
@@ -142,16 +143,15 @@ void primary_device_state(struct primary *p, int rc, const void *data,
 {
 	struct inflight_slot *s;
 
-	if (rc == 0) {
-		rc = capture_device(&p->capture, data, bytes);
-		why = rc < 0 ? strerror(-rc) : "";
-	}
 	if (rc < 0) {
 		qb_log(LOG_ERR, "%s: device state: %s",
 		       primary_vm_name(p), why);
 		primary_feed(p, EV_SUSPEND_FAILED);
 		return;
 	}
+	/* The guest is still to be resumed, which the engine does without a link, too. */
+	if (capture_device(&p->capture, data, bytes) < 0 && p->engine.capture_valid)
+		primary_give_up_link(p, NULL, "no room for the state of the guest's devices");
 	s = inflight_find(&p->inflight, p->engine.captured);
 	if (s != NULL && p->engine.capture_valid)
 		s->captured_ns = now_mono_ns();
@@ -203,6 +203,7 @@ static void do_action(struct primary *p, const struct epoch_action *a)
 	case ACT_LIVE_PASS: primary_live_pass(p); break;
 	case ACT_SUSPEND: act_suspend(p); break;
 	case ACT_CAPTURE: act_capture(p, a->epoch); break;
+	case ACT_RESUME_AHEAD: driver_resume_ahead(p->env); break;
 	case ACT_RESUME: act_resume(p); break;
 	case ACT_SEND: primary_send_epoch(p, a->epoch); break;
 	case ACT_FORGET: primary_link_forget(p); break;

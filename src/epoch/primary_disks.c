@@ -167,6 +167,12 @@ static void captured(struct primary *p)
 	primary_feed_event(p, &ev);
 }
 
+void primary_copied(struct primary *p)
+{
+	if (!p->disks.sealing && !capture_overflows(&p->capture))
+		primary_feed(p, EV_COPIED);
+}
+
 static void on_sealed(void *ctx, int rc, uint64_t epoch, const char *why)
 {
 	struct primary *p = ctx;
@@ -175,6 +181,8 @@ static void on_sealed(void *ctx, int rc, uint64_t epoch, const char *why)
 	p->disks.sealing = false;
 	if (rc < 0) /* then the engine has the guest go on, without an epoch */
 		fail_link(p, why);
+	else
+		primary_copied(p);
 	captured(p);
 }
 

@@ -136,6 +136,8 @@ bool primary_disks_pass(struct primary *p);
 void primary_disks_seal(struct primary *p, uint64_t epoch);
 /* -> EV_CAPTURED, when that is so */
 void primary_captured(struct primary *p, bool overflow);
+/* The pages are captured: EV_COPIED likewise, unless they overflow. */
+void primary_copied(struct primary *p);
 /* This node is alone.  True: what the guest has written is on the disks; false: it will
  * be, and ACT_OPEN comes again then. */
 bool primary_disks_through(struct primary *p);

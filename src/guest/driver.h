@@ -118,7 +118,9 @@ struct driver_ops {
 	int (*suspend)(struct driver *d);
 	/* SUSPENDED, after device_state(): -> resumed(). */
 	int (*resume)(struct driver *d);
-
+	/* After suspended(): the guest may run as soon as its devices are saved.  The caller
+	 * promises resume(), or kill(), inside device_state(rc 0).  No event.  May be NULL. */
+	void (*resume_ahead)(struct driver *d);
 	/* Inside resumed(): the guest stood still for at most so long, by the hypervisor's own
 	 * word, without the time that commands and answers took.  NULL: it does not say. */
 	uint64_t (*stood_us)(struct driver *d);

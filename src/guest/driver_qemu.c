@@ -440,6 +440,7 @@ const struct driver_ops driver_qemu_ops = {
 	.tracker_name = qemu_tracker_name,
 	.suspend = qemu_suspend,
 	.resume = qemu_resume,
+	.resume_ahead = qemu_resume_ahead,
 	.stood_us = qemu_stood_us,
 	.recover = qemu_recover_changed,
 	.committed = qemu_committed,

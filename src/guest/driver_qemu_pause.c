@@ -2,16 +2,20 @@
 /*
  * driver_qemu_pause.c - one checkpoint, as QEMU sees it:
  *
- *   suspend()  --> stop                suspended <-- its answer; the caller copies pages
+ *   suspend()       --> stop           suspended <-- its answer; the caller copies pages
  *                                                    from here on, while
- *                  xen-save-devices-state            QEMU saves its devices
- *   device_state <-- its answer
- *   resume()   --> cont                resumed <-- its answer
+ *                       xen-save-devices-state       QEMU saves its devices
+ *   resume_ahead()  --> cont           which waits behind the save
+ *                                      device_state <-- the save's answer
+ *   resume()        --> cont, if that is still to do;  resumed <-- its answer
  *
- * Most of a pause was QEMU reading these words (qmp.h, qmp_arm()).  So each of the three has a
- * monitor of its own, which has read all of it but the last byte while the guest ran.  Events
- * come on each; what tells that QEMU has stopped the guest by itself is read where `stop` is
- * answered, for only there is it in order.  All other commands have the first monitor.
+ * QEMU is slow to read these words (qmp.h, qmp_arm()).  So `stop` and the save have a monitor
+ * each, which has read all but the last byte while the guest ran.  `cont` follows on that of the
+ * save, and so cannot overtake it; with the capability "oob" a monitor reads on while it has a
+ * command under way (handle_qmp_command() in monitor/qmp.c).
+ *
+ * Events come on each; what tells that QEMU has stopped the guest by itself is read where `stop`
+ * is answered, for only there is it in order.  All other commands have the first monitor.
  */
 #include <errno.h>
 #include <qb/qblog.h>
@@ -30,6 +34,11 @@
 
 /* ---- the monitors ---- */
 
+static bool ask_to_save(struct driver *d);
+
+/* QEMU carries out one command at a time, of all monitors (monitor_qmp_dispatcher_co() in
+ * monitor/qmp.c): once `stop` has made its event, the save cannot overtake it, and need not
+ * wait for its answer.  With recovery the event may be that of a fault which is over. */
 static void on_stop_event(void *ctx, const char *name, const json_t *data)
 {
 	struct driver *d = ctx;
@@ -43,17 +52,19 @@ static void on_stop_event(void *ctx, const char *name, const json_t *data)
 	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_RUNNING)
 		/* nobody asked: an internal error of KVM or of a device */
 		qemu_die(d, "QEMU stopped the guest after an emulation error");
+	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_STOPPING && d->recover == NULL)
+		ask_to_save(d);
 }
 
 /* Here both come before the answer to `cont`. */
-static void on_cont_event(void *ctx, const char *name, const json_t *data)
+static void on_save_event(void *ctx, const char *name, const json_t *data)
 {
 	struct driver *d = ctx;
 
 	if (strcmp(name, "STOP") == 0)
-		d->stop_us = qmp_event_us(d->pause[QEMU_CONT]);
+		d->stop_us = qmp_event_us(d->pause[QEMU_SAVE]);
 	else if (strcmp(name, "RESUME") == 0)
-		d->resume_us = qmp_event_us(d->pause[QEMU_CONT]);
+		d->resume_us = qmp_event_us(d->pause[QEMU_SAVE]);
 	else
 		qemu_on_last_event(d, name, data);
 }
@@ -65,8 +76,7 @@ uint64_t qemu_stood_us(struct driver *d)
 
 static const struct qmp_ops ops[QEMU_PAUSE_MONITORS] = {
 	[QEMU_STOP] = { .event = on_stop_event, .closed = qemu_on_closed },
-	[QEMU_SAVE] = { .event = qemu_on_last_event, .closed = qemu_on_closed },
-	[QEMU_CONT] = { .event = on_cont_event, .closed = qemu_on_closed },
+	[QEMU_SAVE] = { .event = on_save_event, .closed = qemu_on_closed },
 };
 
 static void on_greeted(void *ctx, int rc, __attribute__((unused)) const json_t *value,
@@ -89,8 +99,10 @@ int qemu_pause_open(struct driver *d, int fd[QEMU_PAUSE_MONITORS], uint32_t ms)
 			rc = qmp_create(&d->pause[i], d->loop, ours, &ops[i], d);
 		else
 			close(ours);
-		if (rc == 0)
-			rc = qmp_send(d->pause[i], &hello, 1);
+		if (rc < 0)
+			continue;
+		hello.args = json_pack("{s:[s]}", "enable", "oob");
+		rc = qmp_send(d->pause[i], &hello, 1);
 	}
 	return rc;
 }
@@ -107,17 +119,24 @@ static void on_stopped(void *ctx, int rc, const json_t *value, const char *why);
 static void on_saved(void *ctx, int rc, const json_t *value, const char *why);
 static void on_resumed(void *ctx, int rc, const json_t *value, const char *why);
 
-static struct qmp_command command(enum qemu_pause_monitor m)
+enum step { STOP, SAVE, CONT };
+
+static struct qmp *monitor(const struct driver *d, enum step s)
+{
+	return d->pause[s == STOP ? QEMU_STOP : QEMU_SAVE];
+}
+
+static struct qmp_command command(enum step s)
 {
 	struct qmp_command c = { .timeout_ms = COMMAND_MS };
 	char path[32];
 
-	switch (m) {
-	case QEMU_STOP:
+	switch (s) {
+	case STOP:
 		c.name = "stop";
 		c.fn = on_stopped;
 		break;
-	case QEMU_SAVE:
+	case SAVE:
 		/* live: false, for true would take the disks' images away from QEMU, and
 		 * `cont` open them again: they are no other host's (migration/savevm.c) */
 		snprintf(path, sizeof(path), "/proc/self/fd/%d", QEMU_FD_STATE);
@@ -132,74 +151,69 @@ static struct qmp_command command(enum qemu_pause_monitor m)
 	return c;
 }
 
-/* The guest runs: what its next pause takes.  What cannot be armed is sent whole. */
-void qemu_pause_arm(struct driver *d)
+/* What cannot be armed is sent whole. */
+static void arm(struct driver *d, enum step s)
 {
-	for (int i = 0; i < QEMU_PAUSE_MONITORS; i++) {
-		struct qmp_command c = command((enum qemu_pause_monitor)i);
+	struct qmp_command c = command(s);
 
-		qmp_arm(d->pause[i], &c); /* -EBUSY: it is still */
-	}
+	qmp_arm(monitor(d, s), &c); /* -EBUSY: it is still */
 }
 
-static int fire(struct driver *d, enum qemu_pause_monitor m)
+/* The guest runs: what its next pause takes. */
+void qemu_pause_arm(struct driver *d)
 {
-	int rc = qmp_fire(d->pause[m]);
+	arm(d, STOP);
+	arm(d, SAVE);
+}
+
+static int fire(struct driver *d, enum step s)
+{
+	int rc = qmp_fire(monitor(d, s));
 	struct qmp_command c;
 
 	if (rc != -EINVAL)
 		return rc;
-	c = command(m);
-	return qmp_send(d->pause[m], &c, 1);
+	c = command(s);
+	return qmp_send(monitor(d, s), &c, 1);
 }
 
 /* ---- the pause ---- */
 
-static void on_stopped(void *ctx, int rc, __attribute__((unused))
-		       const json_t *value, const char *why)
+static bool ask_to_save(struct driver *d)
 {
-	struct driver *d = ctx;
-
-	if (qemu_failed(d, rc, why))
-		return;
-	d->state = QEMU_SAVING;
-	if (fire(d, QEMU_SAVE) < 0) {
+	if (d->save != SAVE_DUE)
+		return true;
+	d->save = SAVE_ASKED;
+	if (fire(d, SAVE) < 0)
 		qemu_die(d, "cannot send QEMU a command");
-		return;
-	}
-	d->ev->suspended(d->ctx, 0, "");
+	else
+		arm(d, CONT);
+	return !d->dying;
 }
 
-static void on_goes_on(void *ctx, int rc, __attribute__((unused))
-		       const json_t *value, const char *why)
+static int ask_to_go_on(struct driver *d)
 {
-	struct driver *d = ctx;
+	int rc = d->cont_asked ? 0 : fire(d, CONT);
 
-	if (qemu_failed(d, rc, why))
-		return;
-	d->state = QEMU_RUNNING;
-	qemu_recover_resumed(d->recover);
-	qemu_pause_arm(d);
-	if (d->reset_wanted)
-		qemu_reset(d);
-	d->ev->device_state(d->ctx, -EIO, NULL, 0, d->why);
+	d->cont_asked = rc == 0;
+	return rc;
 }
 
-static void on_saved(void *ctx, int rc, __attribute__((unused))
-		     const json_t *value, const char *why)
+static void saved(struct driver *d)
 {
-	struct driver *d = ctx;
-	int64_t bytes = rc < 0 ? rc :
+	int64_t bytes = d->save_rc < 0 ? d->save_rc :
 			qemu_state_read(&d->files, QEMU_TAIL_MAX +
 					QEMU_FIRMWARE_ROOM +
 					d->guest_firmware_bytes);
 	size_t n;
 
 	if (bytes < 0) {
-		snprintf(d->why, sizeof(d->why), "%s", rc < 0 ? why :
-			 "cannot read the device state that QEMU saved");
+		if (d->save_rc == 0)
+			snprintf(d->why, sizeof(d->why),
+				 "cannot read the device state that QEMU saved");
 		d->state = QEMU_NOT_SAVED;
-		qemu_must_command(d, "cont", NULL, on_goes_on);
+		if (ask_to_go_on(d) < 0)
+			qemu_die(d, "cannot send QEMU a command");
 		return;
 	}
 	n = (size_t)bytes;
@@ -211,37 +225,56 @@ static void on_saved(void *ctx, int rc, __attribute__((unused))
 	d->ev->device_state(d->ctx, 0, d->files.state, n + d->tail_bytes, "");
 }
 
-/* The guest stands still until we have an answer of QEMU.  (After `cont` it
- * does not: that answer only tells us.) */
-static bool is_urgent(const struct driver *d)
+/* The two answers are read in any order. */
+static void on_stopped(void *ctx, int rc, __attribute__((unused))
+		       const json_t *value, const char *why)
 {
-	return d->pause[QEMU_STOP] != NULL && !d->dying &&
-	       (d->state == QEMU_STOPPING || d->state == QEMU_SAVING);
+	struct driver *d = ctx;
+
+	if (qemu_failed(d, rc, why))
+		return;
+	d->state = QEMU_SAVING;
+	if (ask_to_save(d))
+		d->ev->suspended(d->ctx, 0, "");
+	if (d->save == SAVE_ANSWERED && !d->dying)
+		saved(d);
 }
 
-/* While the guest stands still, nothing else is as urgent as QEMU's answers:
- * sending the last epoch and releasing its frames would make the pause longer
- * by what they take.  Bounded, so that a QEMU that hangs does not take the link
- * with it. */
+static void on_saved(void *ctx, int rc, __attribute__((unused))
+		     const json_t *value, const char *why)
+{
+	struct driver *d = ctx;
+
+	d->save = SAVE_ANSWERED;
+	d->save_rc = rc;
+	snprintf(d->why, sizeof(d->why), "%s", why);
+	if (d->state == QEMU_SAVING)
+		saved(d);
+}
+
+/* Until the pages are copied nothing else is as urgent: sending the last epoch and releasing
+ * its frames would make the pause longer by what they take.  Bounded, so that a QEMU that hangs
+ * does not take the link with it. */
 void qemu_hurry(void *data)
 {
 	struct driver *d = data;
 	uint64_t now = now_mono_ns(), end = now + HURRY_NS;
 
-	for (; is_urgent(d) && now < end; now = now_mono_ns())
-		qmp_wait(d->pause[d->state == QEMU_STOPPING ? QEMU_STOP : QEMU_SAVE],
-			 (end - now) / 1000 + 1);
+	for (; d->state == QEMU_STOPPING && !d->dying && now < end; now = now_mono_ns())
+		qmp_wait(d->pause[QEMU_STOP], (end - now) / 1000 + 1);
 }
 
 static int begin_pause(struct driver *d)
 {
-	int rc = fire(d, QEMU_STOP);
+	int rc = fire(d, STOP);
 
 	if (rc < 0) {
 		qemu_recover_resumed(d->recover);
 		return rc;
 	}
 	d->state = QEMU_STOPPING;
+	d->save = SAVE_DUE;
+	d->cont_asked = false;
 	loop_soon(&d->hurry); /* without it, it only takes longer */
 	return 0;
 }
@@ -277,6 +310,7 @@ static void on_resumed(void *ctx, int rc, __attribute__((unused))
 		       const json_t *value, const char *why)
 {
 	struct driver *d = ctx;
+	bool in_vain = d->state == QEMU_NOT_SAVED;
 
 	if (qemu_failed(d, rc, why))
 		return;
@@ -285,7 +319,16 @@ static void on_resumed(void *ctx, int rc, __attribute__((unused))
 	qemu_pause_arm(d);
 	if (d->reset_wanted)
 		qemu_reset(d);
-	d->ev->resumed(d->ctx, 0, "");
+	if (in_vain)
+		d->ev->device_state(d->ctx, -EIO, NULL, 0, d->why);
+	else
+		d->ev->resumed(d->ctx, 0, "");
+}
+
+void qemu_resume_ahead(struct driver *d)
+{
+	if (d->state == QEMU_SAVING && !d->dying)
+		ask_to_go_on(d); /* else resume() tries again */
 }
 
 int qemu_resume(struct driver *d)
@@ -294,7 +337,7 @@ int qemu_resume(struct driver *d)
 
 	if (d->state != QEMU_SUSPENDED || d->dying)
 		return -EINVAL;
-	rc = fire(d, QEMU_CONT);
+	rc = ask_to_go_on(d);
 	if (rc == 0)
 		d->state = QEMU_RESUMING;
 	return rc;

@@ -72,6 +72,9 @@ struct driver {
 	struct qemu_process *process;
 	struct qmp *qmp;
 	struct qmp *pause[QEMU_PAUSE_MONITORS];
+	enum { SAVE_DUE, SAVE_ASKED, SAVE_ANSWERED } save; /* of this pause */
+	int save_rc;
+	bool cont_asked;
 	uint64_t stop_us, resume_us; /* qmp_event_us() of the last STOP and RESUME */
 	struct qemu_files files;
 	struct qemu_blocks blocks; /* in the RAM file, behind the main memory */
@@ -159,6 +162,7 @@ int qemu_attach_tracker(struct driver *d, char *err, size_t err_bytes);
 
 int qemu_suspend(struct driver *d);
 int qemu_resume(struct driver *d);
+void qemu_resume_ahead(struct driver *d);
 uint64_t qemu_stood_us(struct driver *d);
 int qemu_reset(struct driver *d);
 /* Our ends of the monitors' sockets, which it takes over.  0 or -errno. */

@@ -26,6 +26,9 @@ enum qemu_leave {
 	QEMU_RUNAS,    /* -runas UID:GID */
 };
 
+/* Monitors for the commands of a checkpoint (driver_qemu_pause.c). */
+enum qemu_pause_monitor { QEMU_STOP = 0, QEMU_SAVE, QEMU_PAUSE_MONITORS };
+
 /* The descriptors that QEMU inherits, at these numbers in the new process. */
 enum qemu_fd {
 	QEMU_FD_QMP = 3,   /* stream socket: control */
@@ -35,11 +38,8 @@ enum qemu_fd {
 	QEMU_FD_LOAD = 7,  /* pipe from which a standby loads its state */
 	QEMU_FD_NETS = 8,  /* of the other cards: qemu_nic_fd() */
 	QEMU_FD_PAUSE = QEMU_FD_NETS + VM_NICS_MAX - 1, /* stream sockets: more control */
-	QEMU_FD_END = QEMU_FD_PAUSE + 3,
+	QEMU_FD_END = QEMU_FD_PAUSE + QEMU_PAUSE_MONITORS,
 };
-
-/* Monitors for one command each (driver_qemu_pause.c). */
-enum qemu_pause_monitor { QEMU_STOP = 0, QEMU_SAVE, QEMU_CONT, QEMU_PAUSE_MONITORS };
 
 struct qemu_start {
 	const struct vm_config *cfg;

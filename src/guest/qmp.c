@@ -330,14 +330,15 @@ void qmp_wait(struct qmp *q, uint64_t us)
 		on_fd(q->fd, p.revents, q);
 }
 
-/* Append one command to q->out; false when it does not fit. */
+/* Append one command to q->out; false when it does not fit.  `id` 0: without one. */
 static bool put_command(struct qmp *q, const struct qmp_command *c,
 			uint64_t id)
 {
-	json_t *msg = json_pack("{s:s, s:I}", "execute", c->name, "id",
-				(json_int_t)id);
+	json_t *msg = json_pack("{s:s}", "execute", c->name);
 	size_t n = 0, room = QMP_OUT_MAX - q->out_bytes;
 
+	if (msg != NULL && id != 0)
+		json_object_set_new(msg, "id", json_integer((json_int_t)id));
 	if (msg != NULL && c->args != NULL)
 		json_object_set(msg, "arguments", c->args);
 	if (msg != NULL)
@@ -409,7 +410,7 @@ int qmp_arm(struct qmp *q, const struct qmp_command *cmd)
 		rc = -ENOTCONN;
 	else if (q->armed.id != 0)
 		rc = -EBUSY;
-	else if (!put_command(q, cmd, q->next_id))
+	else if (!put_command(q, cmd, 0)) /* each byte costs, and answers are in order */
 		rc = -ENOMEM;
 	json_decref(cmd->args);
 	if (rc < 0) {

@@ -59,7 +59,7 @@ static void answer_suspend(struct driver *d)
 		return;
 	}
 	d->phase = G_SAVING;
-	d->runs = false;
+	d->runs = d->ahead = false;
 	answer_later(d);
 	d->ev->suspended(d->ctx, 0, "");
 }
@@ -76,6 +76,10 @@ static void answer_save(struct driver *d)
 	}
 	bytes = guest_save(d);
 	d->phase = G_SUSPENDED;
+	if (d->ahead)
+		guest_goes(d);
+	if (fails() && one_in(4)) /* more than anybody takes */
+		bytes = SIZE_MAX / 2;
 	d->ev->device_state(d->ctx, 0, d->device, bytes, "");
 }
 
@@ -246,6 +250,12 @@ static int sim_suspend(struct driver *d)
 	return 0;
 }
 
+static void sim_resume_ahead(struct driver *d)
+{
+	if (effect(d->n))
+		d->ahead = true;
+}
+
 static int sim_resume(struct driver *d)
 {
 	if (!effect(d->n))
@@ -253,7 +263,8 @@ static int sim_resume(struct driver *d)
 	expect(d, d->phase == G_SUSPENDED, "resume");
 	d->phase = G_RESUMING;
 	d->call++;
-	guest_goes(d);
+	if (!d->runs)
+		guest_goes(d);
 	answer_later(d);
 	return 0;
 }
@@ -363,6 +374,7 @@ const struct driver_ops sim_driver_ops = {
 	.tracker_name = sim_tracker_name,
 	.suspend = sim_suspend,
 	.resume = sim_resume,
+	.resume_ahead = sim_resume_ahead,
 	.committed = driver_mapped_committed,
 	.activate = sim_activate,
 	.announce = sim_announce,

@@ -33,6 +33,7 @@ struct driver {
 	enum guest_phase phase;
 	uint64_t call; /* answers to older calls do not come any more */
 	bool dying, runs, tracking;
+	bool ahead; /* resume_ahead() in this pause */
 	uint8_t *ram;
 	struct head head;
 	struct page_bitmap dirty;

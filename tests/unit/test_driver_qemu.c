@@ -706,6 +706,28 @@ static void test_pause_is_from_stop_to_resume(__attribute__((unused)) void **sta
 	destroy(&g);
 }
 
+/* `cont` is half sent by then. */
+static void test_guest_outlives_a_failed_save(__attribute__((unused)) void **state)
+{
+	struct guest g;
+	char path[64];
+
+	create(&g, "vm");
+	boot(&g, NULL);
+	track(&g);
+	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)qemu_pid(), QEMU_FD_STATE);
+	assert_int_equal(chmod(path, 0), 0);
+	assert_int_equal(ops->suspend(g.d), 0);
+	wait_for(&g.saved, 1);
+	assert_int_equal(g.rc, -EIO);
+	assert_non_null(strstr(g.why, "xen-save-devices-state"));
+	wait_count(&g, at(&g, COUNT) + 10);
+	assert_int_equal(chmod(path, 0666), 0);
+	suspend(&g);
+	resume(&g);
+	destroy(&g);
+}
+
 static void power_off_now(void)
 {
 	const uint32_t now = 1;
@@ -1134,6 +1156,7 @@ int main(void)
 		cmocka_unit_test(test_guest_powers_off),
 		cmocka_unit_test(test_guest_powers_off_at_a_pause),
 		cmocka_unit_test(test_pause_is_from_stop_to_resume),
+		cmocka_unit_test(test_guest_outlives_a_failed_save),
 		cmocka_unit_test(test_qemu_dies),
 		cmocka_unit_test(test_kill_at_any_time),
 		cmocka_unit_test(test_what_is_wrong_is_named),

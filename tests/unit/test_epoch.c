@@ -262,6 +262,27 @@ static void a_handover_asked_for_in_a_held_pause_lets_it_end(void **state)
 	assert_non_null(find(ACT_RESUME));
 }
 
+static void a_guest_that_resumes_ahead_is_handed_over_by_its_next_epoch(void **state)
+{
+	(void)state;
+	protect();
+	FEED(.type = EV_TICK);
+	FEED(.type = EV_SUSPENDED);
+	FEED(.type = EV_COPIED);
+	assert_non_null(find(ACT_RESUME_AHEAD));
+	FEED(.type = EV_HANDOVER);
+	FEED(.type = EV_CAPTURED);
+	assert_non_null(find(ACT_RESUME));
+	FEED(.type = EV_RESUMED);
+	FEED(.type = EV_SENT, .epoch = 2);
+	assert_non_null(find(ACT_SUSPEND));
+	FEED(.type = EV_SUSPENDED);
+	FEED(.type = EV_COPIED);
+	assert_null(find(ACT_RESUME_AHEAD));
+	FEED(.type = EV_CAPTURED);
+	assert_null(find(ACT_RESUME));
+}
+
 static void a_handover_ends_the_guest_after_its_last_ack(void **state)
 {
 	(void)state;
@@ -623,6 +644,7 @@ int main(void)
 		T(a_backup_gone_back_in_time_gets_everything),
 		T(a_pause_of_the_last_link_is_no_epoch),
 		T(a_handover_asked_for_in_a_held_pause_lets_it_end),
+		T(a_guest_that_resumes_ahead_is_handed_over_by_its_next_epoch),
 		T(a_handover_ends_the_guest_after_its_last_ack),
 		T(a_suspend_that_fails_at_once_waits_an_interval),
 		T(a_refused_move_leaves_it_alone),

@@ -47,7 +47,6 @@ static const char *joined(const struct qemu_start *s)
 /* A monitor for each of the three commands that a pause takes. */
 #define PAUSE "-chardev|socket,id=pause0,fd=15|-qmp|chardev:pause0|" \
 	"-chardev|socket,id=pause1,fd=16|-qmp|chardev:pause1|" \
-	"-chardev|socket,id=pause2,fd=17|-qmp|chardev:pause2|"
 
 static void test_primary(__attribute__((unused)) void **state)
 {

@@ -181,14 +181,14 @@ static void test_armed_but_for_the_last_byte(void **state)
 	assert_int_equal(qmp_fire(w->q), -EINVAL);
 	assert_int_equal(qmp_arm(w->q, &c), 0);
 	heard(w, buf, sizeof(buf));
-	assert_string_equal(buf, "{\"execute\":\"stop\",\"id\":1");
+	assert_string_equal(buf, "{\"execute\":\"stop\"");
 	assert_int_equal(qmp_arm(w->q, &c), -EBUSY);
 	assert_int_equal(send_one(w, "cont", LONG_MS), -EBUSY); /* it would be a part of it */
 	assert_int_equal(qmp_fire(w->q), 0);
 	heard(w, buf, sizeof(buf));
 	assert_string_equal(buf, "}");
 	assert_int_equal(qmp_fire(w->q), -EINVAL);
-	say(w, "{\"return\": {\"n\": 7}, \"id\": 1}\r\n");
+	say(w, "{\"return\": {\"n\": 7}}\r\n");
 	turn(w, 1);
 	assert_string_equal(w->log, "answer(7) ");
 	assert_int_equal(send_one(w, "cont", LONG_MS), 0);
