@@ -33,6 +33,7 @@ tests_bench_bench_encode_LDADD = $(REMUS_LIBS)
 
 tests_bench_bench_load_SOURCES = tests/bench/bench_load.c
 tests_bench_bench_qmp_SOURCES = tests/bench/bench_qmp.c
+tests_bench_bench_qmp_LDADD = $(JANSSON_LIBS)
 tests_bench_bench_seal_SOURCES = tests/bench/bench_seal.c
 tests_bench_bench_seal_LDADD = $(REMUS_LIBS)
 tests_bench_bench_tracker_SOURCES = tests/bench/bench_tracker.c
@@ -53,6 +54,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/narrow.svg \
 	tests/bench/placement.py \
 	tests/bench/plot \
+	tests/bench/qemu_events.py \
 	tests/bench/readme \
 	tests/bench/run \
 	tests/bench/scenario_configs.sh \
@@ -88,4 +90,8 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_takeover.sh \
 	tests/bench/table_throttle.sh \
 	tests/bench/table_tracker.sh \
-	tests/bench/table_xen.sh
+	tests/bench/table_workloads.sh \
+	tests/bench/table_xen.sh \
+	tests/bench/workload_clients.sh \
+	tests/bench/workload_guest.sh \
+	tests/bench/workload_image.sh

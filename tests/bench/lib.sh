@@ -220,6 +220,23 @@ qemu_words() {
 	host_exec "$1" bash -c 'tr "\0" "\n" <"/proc/$(pgrep -o qemu-system)/cmdline"'
 }
 
+# shellcheck disable=SC2034 # for the tables
+QEMU_EVENTS=(python3 "$BENCH_DIR/qemu_events.py" /run/events.qmp)
+
+# A line of the definition, for an emulator with one more monitor, at which QEMU_EVENTS listens.
+# By a static shell: the released version's preloaded library would take another for QEMU.
+observed_qemu() {
+	cat >"$LAB_DIR/qemu" <<-'END'
+	#!/bin/busybox sh
+	case $* in
+	*share=on*) set -- "$@" -qmp unix:/run/events.qmp,server=on,wait=off ;;
+	esac
+	exec qemu-system-x86_64 "$@"
+	END
+	chmod 755 "$LAB_DIR/qemu"
+	echo "qemu_binary = $LAB_DIR/qemu"
+}
+
 status_of() {
 	local v
 	v=$(vm_get "$1" "$2")

@@ -11,7 +11,9 @@ latency_row() {
 	s=$(host_exec alpha remusctl status "$VM" --json)
 	if [ "$1" = - ]; then
 		plain50[$3]=$(jq .p50_us <<<"$CLIENT")
-	elif [ "$1" != auto ]; then
+	elif [ "$1" = auto ]; then
+		bound=$(jq '2 + (.pause_us.p50 + .ack_us.p50) / 1000' <<<"$s")
+	else
 		bound=$(jq -n --argjson s "$s" --argjson i "$1" \
 			'$i + ($s.pause_us.p50 + $s.rtt_us) / 1000')
 	fi
@@ -27,14 +29,14 @@ latency_row() {
 }
 
 table_latency() {
-	local ms seconds=20 plain50=() intervals=(5 10 25 50 auto)
+	local ms seconds=10 plain50=() intervals=(5 10 25 50 auto)
 	if [ "$QUICK" = true ]; then
 		seconds=4 intervals=(10 25 auto)
 	fi
 	table latency "A redis round trip seen by the client, milliseconds" \
 		"interval|interval|-" "client|commands|-" "p50|p50|1" \
 		"p99|p99|1" "added|added p50|1" \
-		"bound|interval+pause+RTT|1" "pause|pause|1" "rtt|RTT|2" \
+		"bound|aim|1" "pause|pause|1" "rtt|RTT|2" \
 		"ack|ack|1"
 	step "unprotected"
 	pair_up 128 ""
@@ -55,11 +57,12 @@ table_latency() {
 		"of an interval is waited for each time. 17 a second: commands" \
 		"come at any time of an interval. pause, RTT (heartbeats) and" \
 		"ack (end of the pause to acknowledgement) are medians of" \
-		"status; ack has encoding, sending and committing in it."
+		"status; ack has encoding, sending and committing in it." \
+		"aim: interval + pause + RTT; for auto, pause + ack + 2."
 	plot '{kind: "lines", x: "interval", xlabel: "interval, ms",
 		panels: ["one by one", "17 a second" | {title: "Commands \(.)",
 		ylabel: "round trip, ms", where: {client: .}, upper_label: "p99",
 		y: [{key: "p50", label: "median", upper: "p99"},
-		{key: "bound", label: "interval + pause + RTT"}]}]}'
+		{key: "bound", label: "aim"}]}]}'
 	table_end
 }

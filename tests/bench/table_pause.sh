@@ -7,10 +7,11 @@
 PAUSE_INTERVAL_MS=25
 
 # The same command line, but for what remusd would have given it open: control
-# connection, RAM file, network.
+# connection, RAM file, network, disk.
 plain_words() {
 	sed -e 's|^socket,id=qmp,fd=.*|socket,id=qmp,path=/run/plain.qmp,server=on,wait=off|' \
-		-e 's|^socket,id=\(pause[0-9]\),fd=.*|null,id=\1|' \
+		-e 's|^socket,id=\(pause[0-9]\),fd=.*|socket,id=\1,path=/run/plain.\1,server=on,wait=off|' \
+		-e "s|^driver=nbd,.*|driver=file,node-name=drive0,filename=/var/lib/remus/$VM.img|" \
 		-e 's|mem-path=/proc/self/fd/[0-9]*|mem-path=/dev/shm/plain.ram|' \
 		-e 's|^dgram,id=net0,.*|tap,id=net0,ifname=plain0,script=no,downscript=no|' \
 		-e '/^-S$/d' "$1"
@@ -35,70 +36,65 @@ plain_begin() {
 plain_end() {
 	host_signal alpha plain TERM || :
 	wait_until 20 plain_ended || give_up "the plain QEMU does not end"
-	host_exec alpha rm -f /run/plain.qmp /dev/shm/plain.ram \
+	host_exec alpha rm -f /run/plain.{qmp,pause{0,1}} /dev/shm/plain.ram \
 		/dev/shm/plain.state
 	host_exec alpha ip link del plain0
 }
 
-# pause_cell MEGABYTES LOAD COUNT
+# pause_cell MEGABYTES PROCESSORS LOAD COUNT
 pause_cell() {
-	local mb=$1 load=$2 count=$3 ours ref words rate=""
-	words=$OUT/pause.words
-	step "$mb MB, $load: protected"
+	local mb=$1 cpus=$2 load=$3 count=$4 ours ref words=$OUT/pause.words VM_DISK=''
+	step "$mb MB, $cpus, $load: protected"
+	[[ $load != *disk ]] || VM_DISK=256M
 	pair_up "$mb" "$([ "$load" != memload ] || echo 20000,16)" \
-		"interval = $PAUSE_INTERVAL_MS"
+		"interval = $PAUSE_INTERVAL_MS" "cpus = $cpus"
 	qemu_words alpha >"$words"
+	[[ $load != redis* ]] || load_begin 2000
 	protect
-	[ "$load" != "redis 2000/s" ] || load_begin 2000
-	wait_epochs "$count"
+	sleep $((count * PAUSE_INTERVAL_MS / 1000)) # asking for status would take a processor
 	ours=$(host_exec alpha remusctl status "$VM" --json)
-	[ "$load" != "redis 2000/s" ] || rate=$(load_end)
+	[[ $load != redis* ]] || load_end >/dev/null
+	[ "$(jq -r .state <<<"$ours")" = protected ] || give_up "no longer protected"
 	[ "$load" = idle ] || [ "$(jq .dirty_pages.p50 <<<"$ours")" -gt 20 ] ||
 		give_up "$mb MB, $load: there is no load"
 	pair_down
 
-	step "$mb MB, $load: plain QEMU"
+	step "$mb MB, $cpus, $load: plain QEMU"
+	[ -z "$VM_DISK" ] || guest_disk "$(vm_image alpha)" "$VM_DISK"
 	plain_begin "$words"
 	rm -f "$words"
-	[ "$load" != "redis 2000/s" ] || load_begin 2000
-	ref=$(host_exec alpha "$BENCH_BIN/bench_qmp" /run/plain.qmp \
-		/dev/shm/plain.ram /dev/shm/plain.state "$PAUSE_INTERVAL_MS" \
-		"$count" "$(jq .dirty_pages.p50 <<<"$ours")")
-	[ "$load" != "redis 2000/s" ] || rate="$rate/$(load_end)"
+	[[ $load != redis* ]] || load_begin 2000
+	ref=$(host_exec alpha "$BENCH_BIN/bench_qmp" /run/plain.pause{0,1} \
+		/dev/shm/plain.state "$PAUSE_INTERVAL_MS" "$count")
+	[[ $load != redis* ]] || load_end >/dev/null
 	plain_end
-	row mb="$mb" load="$load" rate="$rate" \
-		dirty="$(jq .dirty_pages.p50 <<<"$ours")" \
-		p50="$(jq .pause_us.p50 <<<"$ours")" \
-		p99="$(jq .pause_us.p99 <<<"$ours")" \
-		ref50="$(jq .pause.p50 <<<"$ref")" \
-		ref99="$(jq .pause.p99 <<<"$ref")" \
-		parts="$(jq -r '[.stop, .save, .copy, .cont | .p50] |
-			join("+")' <<<"$ref")" \
+	row mb="$mb" cpus="$cpus" load="$load" \
+		dirty="$(jq .dirty_pages.p50 <<<"$ours")" track="$(jq .track_us.p50 <<<"$ours")" \
+		p50="$(jq .pause_us.p50 <<<"$ours")" p99="$(jq .pause_us.p99 <<<"$ours")" \
+		ref50="$(jq .pause.p50 <<<"$ref")" ref99="$(jq .pause.p99 <<<"$ref")" \
+		save="$(jq .save.p50 <<<"$ref")" \
 		ratio="$(jq -n --argjson a "$ours" --argjson b "$ref" \
 			'$a.pause_us.p50 / $b.pause.p50')"
 }
 
 table_pause() {
-	local mb load sizes=(128 256 512) count=1024
-	if [ "$QUICK" = true ]; then
-		sizes=(128) count=100
-	fi
-	table pause "Guest pause at $PAUSE_INTERVAL_MS ms, microseconds" \
-		"mb|MB|0" "load|load|-" "dirty|pages|0" "p50|p50|0" \
-		"p99|p99|0" "ref50|QEMU p50|0" "ref99|p99|0" \
-		"parts|stop+save+copy+cont|-" "ratio|p50/p50|2"
-	for mb in "${sizes[@]}"; do
-		for load in idle "redis 2000/s" memload; do
-			pause_cell "$mb" "$load" "$count"
-		done
+	local cell count=320
+	local cells=("128 1 "{idle,redis,redis+disk,memload} {"1024 4","8192 1"}" "{idle,redis})
+	[ "$QUICK" = false ] || cells=("128 1 "{idle,redis+disk}) count=80
+	table pause "Guest pause at $PAUSE_INTERVAL_MS ms, from STOP to RESUME, microseconds" \
+		"mb|MB|0" "cpus|CPUs|0" "load|load|-" "dirty|pages|0" "track|finding|0" \
+		"p50|p50|0" "p99|p99|0" "ref50|floor p50|0" "ref99|p99|0" "save|devices|0" \
+		"ratio|p50/floor|2"
+	for cell in "${cells[@]}"; do
+		# shellcheck disable=SC2086 # three words
+		pause_cell $cell "$count"
 	done
-	note "QEMU: a plain QEMU with the same guest and load, QMP stop," \
-		"xen-save-devices-state, memcpy of as many pages (the median)," \
-		"cont. Checkpoints measured, each: $count."
-	plot '{kind: "bars", x: "load", panels: ['"$(tr " " , <<<"${sizes[*]}")"'
-		| {title: "\(.) MB",
-		ylabel: "pause, us", where: {mb: .}, upper_label: "p99",
+	note "floor: a plain QEMU with the same guest and load, which only stops, saves its" \
+		"devices and goes on. About $count checkpoints each."
+	load_note
+	plot '{kind: "bars", x: "load", panels: [{title: "128 MB",
+		ylabel: "pause, us", where: {mb: 128}, upper_label: "p99",
 		y: [{key: "p50", label: "remusd", upper: "p99"},
-		{key: "ref50", label: "the least: QEMU", upper: "ref99"}]}]}'
+		{key: "ref50", label: "the floor", upper: "ref99"}]}]}'
 	table_end
 }

@@ -18,34 +18,59 @@ hosts_with() { # ROOT
 	done
 }
 
-# release_cell ROOT INTERVAL: a line with idle pause, idle CPU %, redis' pause, most SETs/s.
-release_cell() {
-	local ns idle cpu pause
-	step "$2, of $1"
-	hosts_with "$1"
-	pair_up 256 "" "interval = $2"
-	protect
-	sleep 2 # the backup tries a takeover out
-	ns=$(host_worked_ns alpha)
+# Not of status: the released version counts it otherwise.
+release_pause() {
+	host_exec alpha "${QEMU_EVENTS[@]}" pause "$RELEASE_S" || give_up "no pauses were seen"
+}
+
+release_cpu() {
+	local ns began
+	began=$(now_ms) ns=$(host_worked_ns alpha)
 	sleep "$RELEASE_S"
-	cpu=$(calc "($(host_worked_ns alpha) - $ns) / $RELEASE_S / 1e7")
-	idle=$(status_of alpha .pause_us.p50)
-	pair_down
-	pair_up 256 "" "interval = $2" # status tells of all since its start
-	load_begin 2000
-	protect
-	sleep "$RELEASE_S"
-	pause=$(status_of alpha .pause_us.p50)
-	load_end >/dev/null
+	calc "($(host_worked_ns alpha) - $ns) / ($(now_ms) - $began) / 1e4"
+}
+
+release_sets() {
 	load_begin 200000
-	sleep "$RELEASE_S"
-	echo "$idle $cpu $pause $(load_end)"
+	sleep 0.3
+	load_mark
+	sleep 1
+	load_end
+}
+
+# release_each NUMBER COMMAND: one more figure of that column, for each of the intervals.
+release_each() {
+	local interval
+	for interval in "${intervals[@]}"; do
+		host_exec alpha remusctl set "$VM" "interval=$interval" >/dev/null
+		"$2" >>"$dir/$version, $interval.$1"
+	done
+}
+
+release_round() { # VERSION ROOT INTERVAL...
+	local version=$1 intervals=("${@:3}") tracker
+	step "$version"
+	hosts_with "$2"
+	pair_up 256 "" "interval = $3" "$(observed_qemu)"
+	protect
+	tracker=$(status_of alpha .tracker)
+	[ "$tracker" = "${RELEASE_TRACKER:=$tracker}" ] ||
+		give_up "one tracks pages by $tracker, the other by $RELEASE_TRACKER"
+	sleep 2 # the backup tries a takeover out
+	release_each 1 release_pause
+	release_each 2 release_cpu
+	load_begin 2000
+	release_each 3 release_pause
+	load_end >/dev/null
+	for _ in $(seq "$RELEASE_S"); do
+		release_each 4 release_sets
+	done
 	pair_down
 }
 
 table_release() {
-	local RELEASE_S=5 rounds=3 dir='' what words n
-	[ "$QUICK" = false ] || RELEASE_S=1 rounds=1
+	local RELEASE_S=4 rounds=5 dir='' what words n
+	[ "$QUICK" = false ] || RELEASE_S=2 rounds=1
 	make_tmp dir
 	release_build
 	lab_once
@@ -53,20 +78,19 @@ table_release() {
 		"v1|idle: pause us|0" "r1|ratio|2" "v2|CPU %|1" "r2|ratio|2" \
 		"v3|redis: pause us|0" "r3|ratio|2" "v4|SETs/s|0" "r4|ratio|2"
 	for _ in $(seq "$rounds"); do
-		release_cell "$RELEASE_ROOT" 25 >>"$dir/released, 25"
-		release_cell "$PRODUCT_ROOT" 25 >>"$dir/this, 25"
-		release_cell "$PRODUCT_ROOT" auto >>"$dir/this, auto"
+		release_round released "$RELEASE_ROOT" 25
+		release_round this "$PRODUCT_ROOT" 25 auto
 	done
 	for what in "released, 25" "this, 25" "this, auto"; do
 		words=()
 		for n in 1 2 3 4; do
-			words+=("v$n=$(median "$dir/$what" "$n")" "r$n=$(calc \
-				"$(median "$dir/$what" "$n") / $(median "$dir/released, 25" "$n")")")
+			words+=("v$n=$(median "$dir/$what.$n" 1)" "r$n=$(calc \
+				"$(median "$dir/$what.$n" 1) / $(median "$dir/released, 25.$n" 1)")")
 		done
 		row what="$what" "${words[@]}"
 	done
 	note "ratio: to the first line. Each figure of $RELEASE_S s; medians of $rounds rounds, in" \
-		"which the three take turns. The pause of redis is at 2,000 SETs a second."
+		"which the two take turns. The pause of redis is at 2,000 SETs a second."
 	load_note
 	table_end
 }

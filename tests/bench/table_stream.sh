@@ -26,10 +26,41 @@ stream_whole() { # FILE MODE
 	jq -r --arg mode "$2" '.files[0].again.modes[$mode].ratio' "$1"
 }
 
+# stream_through FILE MODE MBIT: a line with bytes and milliseconds.
+stream_through() {
+	local began limit=()
+	[ "$3" = none ] || limit=(--rate-limit $(($3 * 125000)) --buffer-size 65536)
+	began=$(now_ms)
+	echo "$("$PRODUCT_ROOT/usr/bin/remus-stream" -m "$2" pack <"$1" |
+		pv --quiet "${limit[@]}" | wc -c) $(($(now_ms) - began))"
+}
+
+table_stream_link() { # FILE
+	local mbit mode words
+	table stream_link "remus-stream pack into a link" "mbit|Mbit/s|-" \
+		"fast_ms|fast: ms|0" "fast|ratio|1" "tight_ms|tight: ms|0" "tight|ratio|1" \
+		"auto_ms|auto: ms|0" "auto|ratio|1"
+	for mbit in none 1000 100; do
+		words=()
+		for mode in fast tight auto; do
+			for _ in 1 2 3; do
+				stream_through "$1" "$mode" "$mbit"
+			done >"$1.took"
+			words+=("${mode}_ms=$(median "$1.took" 2)"
+				"$mode=$(calc "$(stat -c %s "$1") / $(median "$1.took" 1)")")
+		done
+		row mbit="$mbit" "${words[@]}"
+	done
+	note "All $(($(stat -c %s "$1") >> 20)) MB of the capture ${1##*/}, its first copy too," \
+		"through a pipe that pv limits. Medians of three."
+	load_note
+	table_end
+}
+
 table_stream() {
 	local rounds=30 names=(idle redis redis2s text text2s memory) name line
 	local words dir=$OUT/stream.d stream=$PRODUCT_ROOT/usr/bin/remus-stream
-	[ "$QUICK" = false ] || rounds=3 names=(idle)
+	[ "$QUICK" = false ] || rounds=3 names=(text)
 	table stream "The codec on captures of xl remus, one processor" \
 		"file|capture|-" "pages|pages|0" "limit_gbs|memcmp GB/s|1" \
 		"fast|fast|2" "tight|tight|2" "xor_zstd|XOR+zstd|2" \
@@ -58,6 +89,7 @@ table_stream() {
 		"the table of QEMU's captures.  stream: all that xl remus sends there" \
 		"by what remus-stream makes of it."
 	load_note
-	rm -rf "$dir"
 	table_end
+	table_stream_link "$dir/text"
+	rm -rf "$dir"
 }

@@ -51,6 +51,11 @@ xen_load_end() {
 
 # ---- what is counted ----
 
+xen_watch_build() {
+	"${CC:-gcc}" -std=gnu11 -O2 -o "$LAB_DIR/pausewatch" \
+		"$TESTS_DIR/xen/pausewatch.c" -lxenctrl
+}
+
 xen_watch_begin() {
 	xen_put alpha "$LAB_DIR/pausewatch" /run/lab/pausewatch
 	host_spawn alpha pauses /run/lab/pausewatch \
@@ -61,7 +66,7 @@ xen_pauses() { xen_on alpha cat /var/log/lab-pauses.log </dev/null; }
 xen_has_pauses() { [ "$(xen_pauses | wc -l)" -ge "$1" ]; }
 
 # All that left alpha on the replication cable, headers of Ethernet too.
-xen_bytes() {
+alpha_sent() {
 	ip netns exec "$LAB_SWITCH" cat /sys/class/net/r-alpha/statistics/rx_bytes
 }
 
@@ -71,10 +76,10 @@ xen_measure() {
 	# The first copy, and what it brought up, are over.
 	n=$(xen_pauses | wc -l)
 	wait_until 60 xen_has_pauses $((n + 4)) || die "$1: no checkpoints"
-	a=$(xen_bytes)
+	a=$(alpha_sent)
 	n=$(xen_pauses | wc -l)
 	sleep "$4"
-	bytes=$(($(xen_bytes) - a))
+	bytes=$(($(alpha_sent) - a))
 	xen_pauses | tail -n "+$((n + 1))" >"$LAB_DIR/pauses"
 	n=$(wc -l <"$LAB_DIR/pauses")
 	[ "$n" -gt 4 ] || die "$1: $n checkpoints in $4 s"
@@ -101,8 +106,7 @@ xen_throttle() {
 
 # ---- the two ways ----
 
-xen_way_xl() { # LOAD MBIT SECONDS
-	xen_create alpha
+xl_remus_begin() {
 	# xl's receiver, and its greeting, on the end of a plain connection.
 	host_spawn beta receiver busybox nc -l -p 5002 -e \
 		/usr/sbin/xl migrate-receive -r
@@ -113,15 +117,24 @@ xen_way_xl() { # LOAD MBIT SECONDS
 	cat <&3 &
 	exec cat >&3
 	END
-	xen_watch_begin
-	xen_load_begin "$1"
 	host_spawn alpha xlremus xl remus -F -n -d -i "$XEN_INTERVAL_MS" -s "" \
 		"$XEN_VM" /run/lab/to-beta
-	xen_measure "xl remus" "$@"
-	xen_load_end "$1"
+}
+
+xl_remus_end() {
 	# No receiver first: when it hears nothing more it starts a twin.
 	host_signal beta receiver KILL </dev/null || :
 	host_signal alpha xlremus KILL </dev/null || : # ends by that
+}
+
+xen_way_xl() { # LOAD MBIT SECONDS
+	xen_create alpha
+	xen_watch_begin
+	xen_load_begin "$1"
+	xl_remus_begin
+	xen_measure "xl remus" "$@"
+	xen_load_end "$1"
+	xl_remus_end
 }
 
 xen_way_ours() {
@@ -149,8 +162,7 @@ xen_cell() (
 xen_cells() { # SECONDS LOAD MBIT...
 	local seconds=$1
 	shift
-	"${CC:-gcc}" -std=gnu11 -O2 -o "$LAB_DIR/pausewatch" \
-		"$TESTS_DIR/xen/pausewatch.c" -lxenctrl
+	xen_watch_build
 	while [ $# -gt 0 ]; do
 		xen_cell xl "$1" "$2" "$seconds"
 		xen_cell ours "$1" "$2" "$seconds"

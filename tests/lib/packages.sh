@@ -18,7 +18,7 @@ PACKAGES_LAB="iproute2 util-linux procps kmod cpio busybox-static redis-tools ip
 PACKAGES_CLUSTER="corosync pacemaker pacemaker-cli-utils pcs crmsh
 	resource-agents tcpdump"
 PACKAGES_QNETD="corosync-qnetd corosync-qdevice"
-PACKAGES_BENCH="liblz4-dev"
+PACKAGES_BENCH="liblz4-dev pv"
 PACKAGES_XEN="mmdebstrap dpkg-dev flex bison openssh-client python3"
 PACKAGES_DEBIAN="mmdebstrap openssh-client qemu-utils fdisk"
 PACKAGES_DEB="build-essential debhelper lintian mmdebstrap"

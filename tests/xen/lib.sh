@@ -154,13 +154,14 @@ xen_make_disk() {
 	rm -rf "$root"
 }
 
-# The guest of all labs, with drivers for Xen's network card and disks in front of it.
+# The guest of all labs, or XEN_GUEST_INITRD, with drivers for Xen's network card and disks in
+# front of it.
 xen_guest_initrd() {
 	local root=$LAB_DIR/guest.d
 	mkdir -p "$root/modules"
 	cp "$XEN_MODULES"/xen-{net,blk}front.ko "$root/modules/"
 	install -m 755 "$XEN_DIR/guest-front.sh" "$root/init-xen"
-	cat "$GUEST_INITRD"
+	cat "${XEN_GUEST_INITRD:-$GUEST_INITRD}"
 	xen_cpio "$root"
 	rm -rf "$root"
 }

@@ -1,0 +1,100 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# workloads - what a guest loses in all: ordinary servers and a build, unprotected and
+# protected; under Xen also by xl remus.
+
+# shellcheck source=tests/bench/table_xen.sh
+. "$BENCH_DIR/table_xen.sh"
+# shellcheck source=tests/bench/workload_image.sh
+. "$BENCH_DIR/workload_image.sh"
+# shellcheck source=tests/bench/workload_clients.sh
+. "$BENCH_DIR/workload_clients.sh"
+
+# workloads_measure HYPERVISOR PROTECTION WORK...: a cell each.
+workloads_measure() {
+	local work began bytes result rate p50 p99
+	for work in "${@:3}"; do
+		step "$1, $2: $work"
+		began=$(now_ms) bytes=$(alpha_sent)
+		result=$("workload_$work" "$WORKLOAD_S") || die "$work fails: $1, $2"
+		read -r rate p50 p99 <<<"$result"
+		cell on="$1" by="$2" work="$work" rate="$rate" p50="$p50" p99="$p99" \
+			mbit="$(calc "$(($(alpha_sent) - bytes)) / 125 / $(($(now_ms) - began))")"
+	done
+}
+
+# Caches are filled, and the emulator has translated the programs.
+workloads_warm() { WORKLOAD_S=3 workloads_measure warming up "$@" 3>/dev/null; }
+
+workloads_qemu() {
+	local works=(redis nginx pgbench build) interval
+	cp --sparse=always "$WORKLOAD/disk" "$(vm_image alpha)"
+	truncate -r "$WORKLOAD/disk" "$(vm_image beta)"
+	VM_WORDS=remus.disk=1 pair_up 1024 "" "disk = /var/lib/remus/$VM.img"
+	host_exec client redis-cli -h "$VM_IP" config set appendonly no >/dev/null
+	wait_until 60 workload_client /pgbin/pg_isready -h "$VM_IP" || give_up "no PostgreSQL"
+	workloads_warm "${works[@]}"
+	workloads_measure QEMU none "${works[@]}"
+	protect
+	for interval in auto 25ms 100ms; do
+		host_exec alpha remusctl set "$VM" "interval=$interval" >/dev/null
+		workloads_measure QEMU "$interval" "${works[@]}"
+		vm_state_is alpha protected || give_up "no longer protected"
+	done
+	pair_down
+}
+
+workloads_xl() (
+	cleanups_begin
+	hosts alpha beta
+	xen_create alpha
+	workloads_warm "$@"
+	workloads_measure Xen none "$@"
+	xen_watch_begin
+	xl_remus_begin
+	wait_until 120 xen_has_pauses 4 || die "xl remus makes no checkpoints"
+	host_signal alpha pauses TERM </dev/null
+	workloads_measure Xen "xl remus" "$@"
+	host_alive alpha xlremus </dev/null || die "xl remus has ended"
+	xl_remus_end
+)
+
+workloads_xen() {
+	xen_watch_build
+	workloads_xl redis nginx
+	pair_start
+	workloads_warm redis nginx
+	workloads_measure Xen "${XEN_INTERVAL_MS}ms" redis nginx
+	vm_state_is alpha protected || die "no longer protected"
+}
+
+# The lines of one work together, each beside the first of them.
+workloads_shares() {
+	jq -cs 'group_by(.on, .work)[] | .[0].rate as $all | .[] | .share = .rate / $all' \
+		"$ROWS" >"$ROWS.new"
+	mv "$ROWS.new" "$ROWS"
+}
+
+table_workloads() {
+	local WORKLOAD_S=12
+	[ "$QUICK" = false ] || WORKLOAD_S=6
+	lab_once
+	step "the guest's programs"
+	workload_image
+	table workloads "What a guest loses in all" "on|on|-" "work|work|-" "by|protection|-" \
+		"rate|rate|1" "share|share|2" "p50|p50 ms|1" "p99|p99|1" "mbit|sent Mbit/s|1"
+	CELLS=$OUT/$TABLE.cells
+	workloads_qemu 3>"$CELLS"
+	rows_of_cells
+	XEN_GUEST_INITRD=$GUEST_INITRD WORKLOAD_S=$((2 * WORKLOAD_S)) in_xen workloads_xen
+	rows_of_cells
+	guest_image # the lab's own again
+	workloads_shares
+	note "One run of $WORKLOAD_S s each, under Xen twice as long. rate: SETs," \
+		"requests or transactions a second; files built an hour. share: of the" \
+		"unprotected guest's. xl remus, at $XEN_INTERVAL_MS ms too," \
+		"holds no output back here."
+	load_note
+	table_end
+}
