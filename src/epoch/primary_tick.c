@@ -14,7 +14,7 @@
 
 /* Until the first look at a guest that has sent something.  The longer it goes on working, the
  * less often it is looked at. */
-#define LOOK_NS ((uint64_t)200000)
+#define LOOK_NS ((uint64_t)50000)
 
 static void on_tick(void *data)
 {
@@ -97,12 +97,13 @@ void primary_arm_tick(struct primary *p)
 void primary_pause_began(struct primary *p)
 {
 	p->when.began_ns = now_mono_ns();
+	p->when.idle = false;
 	disarm_look(p);
 }
 
 void primary_epoch_closed(struct primary *p, uint64_t pages)
 {
-	p->when.waits = p->when.idle = false;
+	p->when.waits = false;
 	p->when.pages = pages;
 }
 

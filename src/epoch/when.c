@@ -12,7 +12,7 @@ static uint64_t for_output(const struct when *w)
 	if (w->idle)
 		return w->ended_ns;
 	share = w->ended_ns + WHEN_RUN_SHARE * stopped;
-	return max_u64(share < fixed ? share : fixed, w->ended_ns + WHEN_RUN_SHARE_MIN * stopped);
+	return min_u64(share, fixed);
 }
 
 uint64_t when_next(const struct when *w)
@@ -23,5 +23,7 @@ uint64_t when_next(const struct when *w)
 		at = for_output(w);
 	else if (w->adapts && w->pages <= WHEN_QUIET_PAGES)
 		at = w->began_ns + WHEN_QUIET_TIMES * w->interval_ns;
+	if (w->adapts && !w->idle && w->ended_ns > w->began_ns)
+		at = max_u64(at, w->ended_ns + WHEN_RUN_SHARE_MIN * (w->ended_ns - w->began_ns));
 	return max_u64(at, w->ended_ns + WHEN_RUN_MIN_NS);
 }

@@ -94,7 +94,7 @@ static int fake_guest_fd(struct gate *g, unsigned int card)
 	return -EOPNOTSUPP;
 }
 
-void gate_fake_take_in(struct gate *g)
+static void take_in(struct gate *g)
 {
 	const struct frame *f;
 
@@ -105,6 +105,12 @@ void gate_fake_take_in(struct gate *g)
 	gate_core_pass(&g->core);
 }
 
+void gate_fake_take_in(struct gate *g)
+{
+	take_in(g);
+	gate_core_tell(&g->core);
+}
+
 static void fake_hold(struct gate *g, uint64_t epoch)
 {
 	gate_core_hold(&g->core, epoch);
@@ -112,7 +118,7 @@ static void fake_hold(struct gate *g, uint64_t epoch)
 
 static int fake_barrier(struct gate *g, uint64_t epoch)
 {
-	gate_fake_take_in(g);
+	take_in(g);
 	return gate_core_barrier(&g->core, epoch);
 }
 

@@ -21,6 +21,7 @@ tests_sim_failover_sim_SOURCES = \
 	tests/sim/sim_store_ask.c \
 	tests/sim/sim_store_copy.c \
 	tests/sim/sim_store_link.c \
+	tests/sim/sim_when.c \
 	tests/sim/sim_world.c
 
 # The simulation defines conn.h, the daemon's side of ipc.h, the store (disk_link.h,
@@ -38,6 +39,9 @@ SIM_WRAP = \
 	-Wl,--wrap=getrandom \
 	-Wl,--wrap=now_boot_ns \
 	-Wl,--wrap=now_mono_ns \
+	-Wl,--wrap=primary_feed \
+	-Wl,--wrap=primary_output_waits \
+	-Wl,--wrap=when_next \
 	-Wl,--wrap=receiver_apply \
 	-Wl,--wrap=receiver_drop \
 	-Wl,--wrap=intake_matches \

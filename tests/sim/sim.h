@@ -42,6 +42,7 @@ typedef void (*world_fn)(void *data, uint64_t arg);
 struct knobs {
 	uint64_t npages;
 	uint32_t interval_ms, max_in_flight;
+	bool interval_auto;
 	uint64_t capture_bytes, cache_bytes, gate_queue_bytes;
 	enum compression compression;
 	uint32_t link_timeout_ms;

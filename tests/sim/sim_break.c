@@ -15,6 +15,7 @@
 #include "receiver.h"
 #include "sender.h"
 #include "sim.h"
+#include "when.h"
 
 enum rule {
 	KEEP_ALL = 0,
@@ -28,6 +29,9 @@ enum rule {
 	DISK_LEFT,	 /* S2: the guest starts from what is on the disks */
 	DISK_AHEAD,	 /* S9: an epoch goes to the disks unacknowledged */
 	FLUSH_UNAWAITED, /* S9: and output leaves before a flush is kept here */
+	AHEAD_UNCOPIED,	 /* S2: the guest runs again before its epoch is out of its reach */
+	ALWAYS_IDLE,	 /* interval = auto: a guest that works is given no time */
+	NOBODY_WAITS,	 /* ... or output is no reason for a checkpoint */
 };
 
 static const char *const names[] = {
@@ -41,6 +45,9 @@ static const char *const names[] = {
 	[DISK_LEFT] = "disk-left",
 	[DISK_AHEAD] = "disk-ahead",
 	[FLUSH_UNAWAITED] = "flush-unawaited",
+	[AHEAD_UNCOPIED] = "ahead-uncopied",
+	[ALWAYS_IDLE] = "always-idle",
+	[NOBODY_WAITS] = "nobody-waits",
 };
 
 static enum rule broken;
@@ -59,7 +66,7 @@ const char *break_names(void)
 {
 	return "release-unacked commit-torn link-activates "
 	       "ack-after-activation stale-old-page no-digest output-ahead "
-	       "disk-left disk-ahead flush-unawaited";
+	       "disk-left disk-ahead flush-unawaited ahead-uncopied always-idle nobody-waits";
 }
 
 /* The epoch up to which the backup gets what the guest has sent. */
@@ -91,6 +98,8 @@ void __wrap_epoch_step(struct epoch *e, const struct epoch_event *ev,
 		       struct epoch_actions *out)
 {
 	__real_epoch_step(e, ev, out);
+	if (broken == AHEAD_UNCOPIED && ev->type == EV_SUSPENDED)
+		out->a[out->n++] = (struct epoch_action){ .type = ACT_RESUME_AHEAD };
 	if (broken != RELEASE_UNACKED || ev->type != EV_SENT ||
 	    out->n == EPOCH_ACTIONS_MAX)
 		return;
@@ -167,6 +176,18 @@ void __wrap_sender_distrust(struct sender *s, gfn_t gfn)
 {
 	if (broken != STALE_OLD_PAGE && broken != NO_DIGEST)
 		__real_sender_distrust(s, gfn);
+}
+
+uint64_t __real_when_next(const struct when *w);
+uint64_t __wrap_when_next(const struct when *w);
+
+uint64_t __wrap_when_next(const struct when *w)
+{
+	struct when told = *w;
+
+	told.idle |= broken == ALWAYS_IDLE;
+	told.waits &= broken != NOBODY_WAITS;
+	return __real_when_next(&told);
 }
 
 /* ---- disks ---- */

@@ -92,6 +92,7 @@ static void answer_resume(struct driver *d)
 		return;
 	}
 	d->phase = G_RUNNING;
+	d->pause.ended = world.now;
 	d->ev->resumed(d->ctx, 0, "");
 }
 
@@ -242,12 +243,20 @@ static int sim_suspend(struct driver *d)
 	if (!effect(d->n))
 		return 0;
 	expect(d, d->phase == G_RUNNING, "suspend");
+	memset(&d->pause, 0, sizeof(d->pause));
+	d->pause.began = world.now;
 	if (fails())
 		return -EIO;
 	d->phase = G_SUSPENDING;
 	d->call++;
 	answer_later(d);
 	return 0;
+}
+
+static bool sim_idle(struct driver *d)
+{
+	d->pause.idle |= one_in(20);
+	return d->pause.idle;
 }
 
 static void sim_resume_ahead(struct driver *d)
@@ -379,7 +388,7 @@ const struct driver_ops sim_driver_ops = {
 	.activate = sim_activate,
 	.announce = sim_announce,
 	.powerdown = sim_powerdown,
-	.idle = driver_never_idle,
+	.idle = sim_idle,
 	.reset = sim_reset,
 	.kill = sim_kill,
 	.fingerprint = sim_fingerprint,

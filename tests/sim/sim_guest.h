@@ -33,6 +33,11 @@ struct driver {
 	enum guest_phase phase;
 	uint64_t call; /* answers to older calls do not come any more */
 	bool dying, runs, tracking;
+	struct {
+		uint64_t began, ended; /* 0: not yet, or it failed */
+		uint64_t output;       /* when some began to wait after it; 0: none */
+		bool idle;	       /* the guest was found so after it */
+	} pause;		       /* the last one */
 	bool ahead; /* resume_ahead() in this pause */
 	uint8_t *ram;
 	struct head head;

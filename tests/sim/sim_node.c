@@ -225,6 +225,7 @@ static struct vm_config *config_of(const struct node *n)
 	strcpy(c->node[0].name, "a");
 	strcpy(c->node[1].name, "b");
 	c->interval_ms = k->interval_ms;
+	c->interval_auto = k->interval_auto;
 	c->max_in_flight = k->max_in_flight;
 	c->capture_bytes = k->capture_bytes;
 	c->cache_bytes = k->cache_bytes;

@@ -42,6 +42,9 @@ finds output-ahead S1
 finds disk-left S2
 finds disk-ahead S9
 finds flush-unawaited S9
+finds ahead-uncopied S2 S5
+finds always-idle share
+finds nobody-waits wait
 "$sim" --break no-such-rule >/dev/null 2>&1 && {
 	echo "test_broken_rules: a rule that there is not was broken"
 	failed=1

@@ -32,6 +32,9 @@ static void auto_is_soon_when_output_waits(void **state)
 	assert_int_equal(when_next(&w), 1800 * MS);
 	w.pages = WHEN_QUIET_PAGES + 1;
 	assert_int_equal(when_next(&w), 1100 * MS);
+	w.ended_ns = 1060 * MS;
+	assert_int_equal(when_next(&w), 1180 * MS);
+	w.ended_ns = 1004 * MS;
 	w.waits = true;
 	assert_int_equal(when_next(&w), 1025 * MS);
 	w.ended_ns = 1001 * MS;
