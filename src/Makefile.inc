@@ -274,6 +274,8 @@ src_libremus_a_SOURCES = \
 	src/guest/qemu_files.h \
 	src/guest/qemu_firmware.c \
 	src/guest/qemu_firmware.h \
+	src/guest/qemu_idle.c \
+	src/guest/qemu_idle.h \
 	src/guest/qemu_load.c \
 	src/guest/qemu_load.h \
 	src/guest/qemu_nics.c \

@@ -43,6 +43,7 @@ void qemu_drop_emulator(struct driver *d)
 	qmp_destroy(d->qmp);
 	d->qmp = NULL;
 	qemu_pause_close(d);
+	qemu_processors_forget(&d->processors);
 	qemu_process_free(d->process);
 	d->process = NULL;
 	qemu_load_close(&d->load);
@@ -374,7 +375,8 @@ static void say_gone(void *data)
 
 static bool qemu_idle(struct driver *d)
 {
-	return d->process != NULL && qemu_processors_sleep(qemu_process_pid(d->process));
+	return d->process != NULL &&
+	       qemu_processors_sleep(&d->processors, qemu_process_pid(d->process));
 }
 
 static void qemu_kill(struct driver *d)

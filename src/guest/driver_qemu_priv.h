@@ -18,6 +18,7 @@
 #include "loop.h"
 #include "qemu_blocks.h"
 #include "qemu_files.h"
+#include "qemu_idle.h"
 #include "qemu_load.h"
 #include "qemu_process.h"
 #include "qemu_recover.h"
@@ -70,6 +71,7 @@ struct driver {
 	char why[512];	/* of dying, or of QEMU_NOT_SAVED; "" */
 
 	struct qemu_process *process;
+	struct qemu_processors processors;
 	struct qmp *qmp;
 	struct qmp *pause[QEMU_PAUSE_MONITORS];
 	enum { SAVE_DUE, SAVE_ASKED, SAVE_ANSWERED } save; /* of this pause */

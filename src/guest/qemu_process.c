@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "qemu_process.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -147,46 +146,4 @@ void qemu_process_free(struct qemu_process *p)
 		return;
 	child_free(p->child);
 	free(p);
-}
-
-/* Its state, as in proc_pid_stat(5); 0: no processor's.  With debug-threads=on they are called
- * "CPU 0/KVM", "CPU 0/TCG" or "ALL CPUs/TCG" (accel/, the files *-accel-ops*.c). */
-static char processor_state(int tasks, const char *thread)
-{
-	char path[NAME_MAX + 8], line[48] = "", *end = NULL;
-	int fd;
-
-	snprintf(path, sizeof(path), "%s/stat", thread);
-	fd = thread[0] == '.' ? -1 : openat(tasks, path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return 0;
-	if (read(fd, line, sizeof(line) - 3) > 0 && strstr(line, "CPU") != NULL)
-		end = strrchr(line, ')');
-	close(fd);
-	return end == NULL ? 0 : end[2];
-}
-
-/* Not by its processor time: of another process that grows only with the kernel's ticks. */
-bool qemu_processors_sleep(pid_t qemu)
-{
-	bool sleep = false;
-	struct dirent *e;
-	char path[32];
-	DIR *tasks;
-
-	snprintf(path, sizeof(path), "/proc/%d/task", (int)qemu);
-	tasks = opendir(path);
-	if (tasks == NULL)
-		return false;
-	while ((e = readdir(tasks)) != NULL) {
-		char state = processor_state(dirfd(tasks), e->d_name);
-
-		if (state == 0)
-			continue;
-		sleep = state == 'S';
-		if (!sleep)
-			break;
-	}
-	closedir(tasks);
-	return sleep;
 }

@@ -51,9 +51,6 @@ void qemu_process_free(struct qemu_process *p);
 int qemu_version(const char *binary, char *out, size_t out_bytes, bool *sandbox,
 		 char *err, size_t err_bytes);
 
-/* Do all threads of the guest's processors sleep just now?  False when none is found. */
-bool qemu_processors_sleep(pid_t qemu);
-
 /* How it gives up root for `user`, so that it goes on to end with remusd, which takes
  * `preload` (leave_preload.c).  QEMU_STAYS_ROOT: it cannot, or there is no such user in
  * this container, or that one could not reach what is in `dir` (NULL: nothing).  At most 30 s
