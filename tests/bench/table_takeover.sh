@@ -34,7 +34,8 @@ takeover_rounds() {
 	local n
 	. "$TESTS_DIR/lib/witness.sh"
 	. "$TESTS_DIR/cluster/cases/70-witness.sh"
-	VMS=(vm1) WITNESSED=1 QDEVICE=1 VM_LINES="takeover = clients"$'\n'$(observed_qemu)
+	VMS=(vm1) WITNESSED=1 QDEVICE=1 VM_INTERVAL=25ms
+	VM_LINES="takeover = clients"$'\n'$(observed_qemu)
 	witnessed_cluster alpha beta
 	vm_make vm1
 	settled
@@ -65,6 +66,7 @@ table_takeover() {
 	limit_note "Until the guest is heard," heard 300
 	limit_note "The client's silence," answer 450
 	takeover_summary
+	note "The interval is the default, 25 ms."
 	note "From the end of the host: guest runs, until QEMU's event RESUME; guest heard," \
 		"until the first echo reply, of which one is asked for every 20 ms; Pacemaker" \
 		"agrees, until crm_mon shows the guest there. client's silence: the longest on" \

@@ -45,7 +45,8 @@ vm_make() {
 	shift
 	# No case depends on these two: others need the processor, and the guest has no ear
 	# for the power button.
-	vm_files "$vm" "interval = 100ms" "shutdown_timeout = 2s" ${VM_LINES:+"$VM_LINES"}
+	vm_files "$vm" "interval = ${VM_INTERVAL:-100ms}" "shutdown_timeout = 2s" \
+		${VM_LINES:+"$VM_LINES"}
 	on "$(any)" pcs resource create "$vm" ocf:remus:vm \
 		"config=/etc/remus/$vm.conf" "$@" promotable notify=true
 }
