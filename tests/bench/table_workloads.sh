@@ -61,6 +61,7 @@ workloads_xl() (
 )
 
 workloads_xen() {
+	export XEN_MEMORY=192
 	xen_watch_build
 	workloads_xl redis nginx
 	pair_start
