@@ -10,8 +10,8 @@ PAUSE_INTERVAL_MS=25
 # connection, RAM file, network, disk.
 plain_words() {
 	sed -e 's|^socket,id=qmp,fd=.*|socket,id=qmp,path=/run/plain.qmp,server=on,wait=off|' \
-		-e 's|^socket,id=\(pause[0-9]\),fd=.*|socket,id=\1,path=/run/plain.\1,server=on,wait=off|' \
-		-e "s|^driver=nbd,.*|driver=file,node-name=drive0,filename=/var/lib/remus/$VM.img|" \
+		-e 's|id=\(pause[0-9]\),fd=.*|id=\1,path=/run/plain.\1,server=on,wait=off|' \
+		-e "s|=nbd,.*|=file,node-name=drive0,filename=/var/lib/remus/$VM.img|" \
 		-e 's|mem-path=/proc/self/fd/[0-9]*|mem-path=/dev/shm/plain.ram|' \
 		-e 's|^dgram,id=net0,.*|tap,id=net0,ifname=plain0,script=no,downscript=no|' \
 		-e '/^-S$/d' "$1"
@@ -43,7 +43,8 @@ plain_end() {
 
 # pause_cell MEGABYTES PROCESSORS LOAD COUNT
 pause_cell() {
-	local mb=$1 cpus=$2 load=$3 count=$4 ours ref words=$OUT/pause.words VM_DISK=''
+	local mb=$1 cpus=$2 load=$3 count=$4 ours ref words VM_DISK=''
+	words=$OUT/pause.words
 	step "$mb MB, $cpus, $load: protected"
 	[[ $load != *disk ]] || VM_DISK=256M
 	pair_up "$mb" "$([ "$load" != memload ] || echo 20000,16)" \

@@ -69,7 +69,7 @@ release_round() { # VERSION ROOT INTERVAL...
 }
 
 table_release() {
-	local RELEASE_S=4 rounds=5 dir='' what words n
+	local RELEASE_S=4 rounds=5 dir='' what words n v
 	[ "$QUICK" = false ] || RELEASE_S=2 rounds=1
 	make_tmp dir
 	release_build
@@ -84,8 +84,8 @@ table_release() {
 	for what in "released, 25" "this, 25" "this, auto"; do
 		words=()
 		for n in 1 2 3 4; do
-			words+=("v$n=$(median "$dir/$what.$n" 1)" "r$n=$(calc \
-				"$(median "$dir/$what.$n" 1) / $(median "$dir/released, 25.$n" 1)")")
+			v=$(median "$dir/$what.$n" 1)
+			words+=("v$n=$v" "r$n=$(calc "$v / $(median "$dir/released, 25.$n" 1)")")
 		done
 		row what="$what" "${words[@]}"
 	done
