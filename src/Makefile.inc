@@ -45,6 +45,8 @@ src_libremus_a_SOURCES = \
 	src/lib/qemu_args.h \
 	src/lib/recover_policy.c \
 	src/lib/recover_policy.h \
+	src/lib/resting_timer.c \
+	src/lib/resting_timer.h \
 	src/lib/ring.c \
 	src/lib/ring.h \
 	src/lib/thread_pool.c \

@@ -7,6 +7,7 @@
 
 #include "primary_priv.h"
 #include "env_calls.h"
+#include "resting_timer.h"
 #include "util.h"
 
 /* A driver that is behind with its view of memory is asked again. */
@@ -46,7 +47,7 @@ void primary_pages_pass(struct primary *p)
 void primary_look_no_more(struct primary *p)
 {
 	if (p->look_armed)
-		qb_loop_timer_del(p->env->loop, p->look);
+		resting_timer_del(p->env->loop, p->look);
 	p->look_armed = false;
 }
 
@@ -77,7 +78,7 @@ static bool pass_goes_on(struct primary *p)
 		sender_live(p->sender, &p->todo);
 		return true;
 	}
-	p->look_armed = qb_loop_timer_add(p->env->loop, QB_LOOP_MED,
+	p->look_armed = resting_timer_add(p->env->loop, QB_LOOP_MED,
 					  LOOK_AGAIN_NS, p, on_look_again,
 					  &p->look) == 0;
 	return p->look_armed;

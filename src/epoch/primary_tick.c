@@ -10,6 +10,7 @@
 
 #include "env_calls.h"
 #include "primary_priv.h"
+#include "resting_timer.h"
 #include "util.h"
 
 /* Until the first look at a guest that has sent something.  The longer it goes on working, the
@@ -27,14 +28,14 @@ static void on_tick(void *data)
 static void disarm_look(struct primary *p)
 {
 	if (p->idle_armed)
-		qb_loop_timer_del(p->env->loop, p->idle_look);
+		resting_timer_del(p->env->loop, p->idle_look);
 	p->idle_armed = false;
 }
 
 void primary_disarm_tick(struct primary *p)
 {
 	if (p->tick_armed)
-		qb_loop_timer_del(p->env->loop, p->tick);
+		resting_timer_del(p->env->loop, p->tick);
 	p->tick_armed = false;
 	disarm_look(p);
 }
@@ -51,8 +52,8 @@ static void arm(struct primary *p, uint64_t soonest)
 	if (due < soonest)
 		due = soonest;
 	if (p->tick_armed)
-		qb_loop_timer_del(p->env->loop, p->tick);
-	p->tick_armed = qb_loop_timer_add(p->env->loop, QB_LOOP_HIGH, due > now ? due - now : 1,
+		resting_timer_del(p->env->loop, p->tick);
+	p->tick_armed = resting_timer_add(p->env->loop, QB_LOOP_HIGH, due > now ? due - now : 1,
 					  p, on_tick, &p->tick) == 0;
 	if (!p->tick_armed)
 		primary_feed(p, EV_TICK);
@@ -64,7 +65,7 @@ static void look_in(struct primary *p, uint64_t ns)
 {
 	disarm_look(p);
 	p->look_ns = ns;
-	p->idle_armed = qb_loop_timer_add(p->env->loop, QB_LOOP_HIGH, ns, p, on_look,
+	p->idle_armed = resting_timer_add(p->env->loop, QB_LOOP_HIGH, ns, p, on_look,
 					  &p->idle_look) == 0;
 }
 

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "env_calls.h"
+#include "resting_timer.h"
 #include "standby_priv.h"
 #include "util.h"
 
@@ -162,7 +163,7 @@ static void on_taken_over(void *ctx, int rc, uint64_t epoch, const char *why)
 		standby_start_guest(s);
 		return;
 	}
-	s->load_armed = qb_loop_timer_add(s->env->loop, QB_LOOP_HIGH, LOAD_AGAIN_NS, s,
+	s->load_armed = resting_timer_add(s->env->loop, QB_LOOP_HIGH, LOAD_AGAIN_NS, s,
 					  load_again, &s->load) == 0;
 	s->events->loading(s->ctx, -EAGAIN, why);
 }
@@ -178,7 +179,7 @@ void standby_disks_load(struct standby *s)
 void standby_disks_load_no_more(struct standby *s)
 {
 	if (s->load_armed)
-		qb_loop_timer_del(s->env->loop, s->load);
+		resting_timer_del(s->env->loop, s->load);
 	s->load_armed = false;
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "handshake.h"
+#include "resting_timer.h"
 #include "util.h"
 
 struct uplink {
@@ -43,7 +44,7 @@ int uplink_new(struct uplink **out, struct env *env,
 static void disarm(struct uplink *u)
 {
 	if (u->timer_armed)
-		qb_loop_timer_del(u->env->loop, u->timer);
+		resting_timer_del(u->env->loop, u->timer);
 	u->timer_armed = false;
 }
 
@@ -62,7 +63,7 @@ static void arm(struct uplink *u)
 	disarm(u);
 	if (u->leaves)
 		return;
-	if (qb_loop_timer_add(u->env->loop, QB_LOOP_MED,
+	if (resting_timer_add(u->env->loop, QB_LOOP_MED,
 			      (uint64_t)u->retry_ms * 1000000u, u, attempt,
 			      &u->timer) == 0)
 		u->timer_armed = true;

@@ -35,6 +35,7 @@
 #include <string.h>
 
 #include "plug_port.h"
+#include "resting_timer.h"
 #include "util.h"
 
 #define BURST_NS 5000000u
@@ -87,7 +88,7 @@ static void plug_destroy(struct gate *g)
 	if (g == NULL)
 		return;
 	if (g->timer_armed)
-		qb_loop_timer_del(g->loop, g->timer);
+		resting_timer_del(g->loop, g->timer);
 	close_ports(g);
 	g->io->close(g->io_ctx);
 	free(g->vm);
@@ -306,7 +307,7 @@ static void on_timer(void *data);
 static void arm_timer(struct gate *g)
 {
 	if (!g->timer_armed && g->loop != NULL)
-		g->timer_armed = qb_loop_timer_add(g->loop, QB_LOOP_HIGH,
+		g->timer_armed = resting_timer_add(g->loop, QB_LOOP_HIGH,
 						   BURST_NS, g, on_timer,
 						   &g->timer) == 0;
 }

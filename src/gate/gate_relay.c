@@ -39,6 +39,7 @@
 #include <unistd.h>
 
 #include "gate_core.h"
+#include "resting_timer.h"
 #include "segments.h"
 #include "tap.h"
 #include "util.h"
@@ -252,7 +253,7 @@ static void relay_destroy(struct gate *g)
 	if (g == NULL)
 		return;
 	if (g->timer_armed)
-		qb_loop_timer_del(g->loop, g->timer);
+		resting_timer_del(g->loop, g->timer);
 	for (unsigned int i = 0; i < g->ports; i++)
 		close_port(&g->port[i]);
 	gate_core_fini(&g->core);
@@ -396,7 +397,7 @@ static void on_timer(void *data);
 static void arm_timer(struct gate *g)
 {
 	if (!g->timer_armed)
-		g->timer_armed = qb_loop_timer_add(g->loop, QB_LOOP_MED,
+		g->timer_armed = resting_timer_add(g->loop, QB_LOOP_MED,
 						   CHECK_NS, g, on_timer,
 						   &g->timer) == 0;
 }

@@ -23,6 +23,7 @@
 
 #include "loop.h"
 #include "page_memory.h"
+#include "resting_timer.h"
 #include "util.h"
 #include "vm_config.h"
 
@@ -125,7 +126,7 @@ static void run(struct driver *d)
 		      BURSTS_PER_INTERVAL;
 
 	d->state = FAKE_RUNNING;
-	if (qb_loop_timer_add(d->loop, QB_LOOP_MED, ns, d, on_burst,
+	if (resting_timer_add(d->loop, QB_LOOP_MED, ns, d, on_burst,
 			      &d->timer) == 0)
 		d->timer_armed = true;
 }
@@ -133,7 +134,7 @@ static void run(struct driver *d)
 static void halt(struct driver *d)
 {
 	if (d->timer_armed)
-		qb_loop_timer_del(d->loop, d->timer);
+		resting_timer_del(d->loop, d->timer);
 	d->timer_armed = false;
 }
 

@@ -18,6 +18,7 @@
 
 #include "driver_qemu_priv.h"
 #include "qemu_firmware.h"
+#include "resting_timer.h"
 #include "util.h"
 
 /* ---- the end ---- */
@@ -25,7 +26,7 @@
 void qemu_clear_timer(struct driver *d)
 {
 	if (d->timer_set)
-		qb_loop_timer_del(d->loop, d->timer);
+		resting_timer_del(d->loop, d->timer);
 	d->timer_set = false;
 }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "driver_qemu_priv.h"
+#include "resting_timer.h"
 #include "util.h"
 
 #define STOPPED_NS ((uint64_t)1000000000)
@@ -53,7 +54,7 @@ void qemu_recover_begin(struct driver *d)
 void qemu_recover_end(struct driver *d)
 {
 	if (d->stopped_set)
-		qb_loop_timer_del(d->loop, d->stopped_timer);
+		resting_timer_del(d->loop, d->stopped_timer);
 	loop_soon_cancel(&d->turn);
 	qemu_recover_free(d->recover);
 	d->recover = NULL;
@@ -109,7 +110,7 @@ static void on_stopped_long(void *data)
 static void look_later(struct driver *d)
 {
 	if (!d->stopped_set)
-		d->stopped_set = qb_loop_timer_add(d->loop, QB_LOOP_LOW, STOPPED_NS, d,
+		d->stopped_set = resting_timer_add(d->loop, QB_LOOP_LOW, STOPPED_NS, d,
 						   on_stopped_long, &d->stopped_timer) == 0;
 }
 

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "driver_qemu_priv.h"
+#include "resting_timer.h"
 
 #define VNC_PORT 5900
 #define AGAIN_NS ((uint64_t)10 * 1000000000)
@@ -38,7 +39,7 @@ static void on_listening(void *ctx, int rc, const json_t *value, const char *why
 		qb_log(LOG_WARNING, "%s: no screen at vnc:%s, which is tried again: %s",
 		       d->cfg->name, at, why);
 	d->screen_told = true;
-	d->screen_set = qb_loop_timer_add(d->loop, QB_LOOP_LOW, AGAIN_NS, d, on_again,
+	d->screen_set = resting_timer_add(d->loop, QB_LOOP_LOW, AGAIN_NS, d, on_again,
 					  &d->screen_timer) == 0;
 }
 
@@ -64,6 +65,6 @@ void qemu_show_screen(struct driver *d)
 void qemu_hide_screen(struct driver *d)
 {
 	if (d->screen_set)
-		qb_loop_timer_del(d->loop, d->screen_timer);
+		resting_timer_del(d->loop, d->screen_timer);
 	d->screen_set = d->screen_told = false;
 }

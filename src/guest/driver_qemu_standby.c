@@ -26,6 +26,7 @@
 
 #include "driver_qemu_priv.h"
 #include "qemu_firmware.h"
+#include "resting_timer.h"
 #include "util.h"
 
 #define DELAY_MS_MIN 250
@@ -96,7 +97,7 @@ static void be_bare(struct driver *d, const char *why)
 	d->delay_ms = d->delay_ms == 0 ? DELAY_MS_MIN : d->delay_ms * 2;
 	if (d->delay_ms > DELAY_MS_MAX)
 		d->delay_ms = DELAY_MS_MAX;
-	d->timer_set = qb_loop_timer_add(d->loop, QB_LOOP_MED,
+	d->timer_set = resting_timer_add(d->loop, QB_LOOP_MED,
 					 d->delay_ms * NS_PER_MS, d, on_again,
 					 &d->timer) == 0;
 }
@@ -278,7 +279,7 @@ static int load(struct driver *d)
 	memcpy(data, d->wanted, d->wanted_bytes);
 	rc = qemu_load_write(&d->load, data, d->wanted_bytes);
 	if (rc == 0)
-		rc = qb_loop_timer_add(d->loop, QB_LOOP_MED,
+		rc = resting_timer_add(d->loop, QB_LOOP_MED,
 				       COMMAND_MS * NS_PER_MS, d, on_late,
 				       &d->timer);
 	d->timer_set = rc == 0;

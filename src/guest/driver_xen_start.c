@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "driver_xen_priv.h"
+#include "resting_timer.h"
 #include "util.h"
 
 #define PIPE_BYTES (1 << 20)
@@ -89,7 +90,7 @@ static void destroy_again(struct driver *d)
 {
 	qb_log(LOG_ERR, "%s: its domain is not destroyed: %s; it is tried "
 	       "again", d->cfg->name, d->why);
-	if (qb_loop_timer_add(d->loop, QB_LOOP_MED, DESTROY_AGAIN_NS, d,
+	if (resting_timer_add(d->loop, QB_LOOP_MED, DESTROY_AGAIN_NS, d,
 			      on_destroy_again, &d->timer) == 0)
 		d->timer_set = true;
 }
@@ -405,7 +406,7 @@ void xen_destroy(struct driver *d)
 	       !(d->stays && d->state == XEN_SUSPENDED);
 	loop_soon_cancel(&d->soon);
 	if (d->timer_set)
-		qb_loop_timer_del(d->loop, d->timer);
+		resting_timer_del(d->loop, d->timer);
 	xen_child_free(d->destroyer);
 	d->destroyer = NULL;
 	xen_child_free(d->helper);

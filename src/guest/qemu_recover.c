@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "child.h"
+#include "resting_timer.h"
 #include "turn.h"
 #include "unix_connect.h"
 #include "util.h"
@@ -360,8 +361,8 @@ static void tick_later(struct qemu_recover *r)
 	uint64_t ns = r->state == RECOVER_RELEASING ? NS_PER_MS : TICK_MS * NS_PER_MS;
 
 	if (r->timer_set)
-		qb_loop_timer_del(r->s.loop, r->timer);
-	r->timer_set = qb_loop_timer_add(r->s.loop, QB_LOOP_MED, ns, r, on_tick, &r->timer) == 0;
+		resting_timer_del(r->s.loop, r->timer);
+	r->timer_set = resting_timer_add(r->s.loop, QB_LOOP_MED, ns, r, on_tick, &r->timer) == 0;
 }
 
 /* ---- life ---- */
@@ -400,7 +401,7 @@ void qemu_recover_free(struct qemu_recover *r)
 	if (r == NULL)
 		return;
 	if (r->timer_set)
-		qb_loop_timer_del(r->s.loop, r->timer);
+		resting_timer_del(r->s.loop, r->timer);
 	child_free(r->child);
 	close_out(r);
 	drop_stub(r);

@@ -14,6 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "resting_timer.h"
 #include "util.h"
 
 #define QMP_BUFFER_START 4096
@@ -67,7 +68,7 @@ static void disconnect(struct qmp *q)
 		q->fd = -1;
 	}
 	if (q->timer_set)
-		qb_loop_timer_del(q->loop, q->timer);
+		resting_timer_del(q->loop, q->timer);
 	q->timer_set = false;
 }
 
@@ -100,7 +101,7 @@ static void arm_timer(struct qmp *q)
 		return;
 	at = q->pending[0].deadline_ns;
 	q->timer_at_ns = at > now ? at : now;
-	q->timer_set = qb_loop_timer_add(q->loop, QB_LOOP_MED,
+	q->timer_set = resting_timer_add(q->loop, QB_LOOP_MED,
 					 at > now ? at - now : 1, q, on_timer,
 					 &q->timer) == 0;
 }

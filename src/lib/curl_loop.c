@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stdlib.h>
 
+#include "resting_timer.h"
+
 struct curl_loop {
 	qb_loop_t *loop;
 	CURLM *multi;
@@ -73,11 +75,11 @@ static int set_timer(CURLM *multi __attribute__((unused)), long ms, void *data)
 	struct curl_loop *c = data;
 
 	if (c->timer_armed)
-		qb_loop_timer_del(c->loop, c->timer);
+		resting_timer_del(c->loop, c->timer);
 	c->timer_armed = false;
 	if (ms < 0)
 		return 0;
-	if (qb_loop_timer_add(c->loop, QB_LOOP_MED,
+	if (resting_timer_add(c->loop, QB_LOOP_MED,
 			      (uint64_t)ms * QB_TIME_NS_IN_MSEC, c, on_timer,
 			      &c->timer) != 0)
 		return -1;
@@ -148,7 +150,7 @@ void curl_loop_free(struct curl_loop *c)
 	if (c->multi != NULL)
 		curl_multi_cleanup(c->multi); /* takes its descriptors out */
 	if (c->timer_armed)
-		qb_loop_timer_del(c->loop, c->timer);
+		resting_timer_del(c->loop, c->timer);
 	free(c);
 	curl_global_cleanup();
 }

@@ -29,6 +29,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "resting_timer.h"
 #include "util.h"
 
 #define PRIORITY QB_LOOP_MED
@@ -63,9 +64,9 @@ void conn_tear_down(struct conn *c)
 {
 	c->state = DEAD;
 	if (c->timer != 0)
-		qb_loop_timer_del(c->loop, c->timer);
+		resting_timer_del(c->loop, c->timer);
 	if (c->kick != 0)
-		qb_loop_timer_del(c->loop, c->kick);
+		resting_timer_del(c->loop, c->kick);
 	c->timer = c->kick = 0;
 	if (c->events != 0)
 		qb_loop_poll_del(c->loop, c->polled_fd);
@@ -94,7 +95,7 @@ void conn_end(struct conn *c, int rc, const char *what)
 void conn_kick(struct conn *c)
 {
 	if (c->kick == 0 && c->state != DEAD)
-		qb_loop_timer_add(c->loop, PRIORITY, 0, c, on_kick, &c->kick);
+		resting_timer_add(c->loop, PRIORITY, 0, c, on_kick, &c->kick);
 }
 
 static uint64_t sooner(uint64_t a, uint64_t b)
@@ -111,7 +112,7 @@ static void arm_timer(struct conn *c)
 	if (c->state == UP)
 		due = sooner(c->received_ns + timeout,
 			     c->probed_ns + c->heartbeat_ms * NS_PER_MS);
-	qb_loop_timer_add(c->loop, PRIORITY, due > now ? due - now : 0, c,
+	resting_timer_add(c->loop, PRIORITY, due > now ? due - now : 0, c,
 			  on_timer, &c->timer);
 }
 
@@ -162,7 +163,7 @@ static void come_up(struct conn *c)
 	c->received_ns = now_mono_ns();
 	conn_send_probe(c);
 	if (c->timer != 0)
-		qb_loop_timer_del(c->loop, c->timer);
+		resting_timer_del(c->loop, c->timer);
 	arm_timer(c);
 	if (channel_pending(&c->channel))
 		conn_kick(c);

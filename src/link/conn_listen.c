@@ -22,6 +22,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "resting_timer.h"
 #include "util.h"
 
 #define ACCEPT_BURST 16
@@ -187,7 +188,7 @@ static int wait_for_address(struct conn_listener *l, int why)
 	if (strcmp(line, l->waits) != 0)
 		qb_log(LOG_WARNING, "%s: %s", l->identity, line);
 	memcpy(l->waits, line, sizeof(line));
-	return qb_loop_timer_add(l->params.loop, QB_LOOP_MED, RETRY_NS, l,
+	return resting_timer_add(l->params.loop, QB_LOOP_MED, RETRY_NS, l,
 				 on_retry, &l->retry);
 }
 
@@ -248,7 +249,7 @@ void conn_listener_close(struct conn_listener *l)
 	for (size_t i = 0; i < CONN_PENDING_MAX; i++)
 		conn_close(l->pending[i]);
 	if (l->retry != 0)
-		qb_loop_timer_del(l->params.loop, l->retry);
+		resting_timer_del(l->params.loop, l->retry);
 	if (l->polled)
 		qb_loop_poll_del(l->params.loop, l->fd);
 	if (l->fd >= 0)

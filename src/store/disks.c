@@ -11,6 +11,7 @@
 
 #include "disk_devices.h"
 #include "loop.h"
+#include "resting_timer.h"
 #include "store_ask.h"
 #include "store_process.h"
 #include "util.h"
@@ -77,7 +78,7 @@ static void hang_up(struct disks *d)
 	struct wait *w;
 
 	if (d->look_armed)
-		qb_loop_timer_del(d->loop, d->look);
+		resting_timer_del(d->loop, d->look);
 	d->look_armed = d->ready = d->asked = false;
 	d->through = NULL;
 	d->looks = d->fresh = 0;
@@ -128,7 +129,7 @@ static void look(void *data);
 
 static void look_again(struct disks *d)
 {
-	d->look_armed = qb_loop_timer_add(d->loop, QB_LOOP_LOW, LOOK_NS, d, look,
+	d->look_armed = resting_timer_add(d->loop, QB_LOOP_LOW, LOOK_NS, d, look,
 					  &d->look) == 0;
 }
 

@@ -16,6 +16,7 @@
 #include "child.h"
 #include "config_value.h"
 #include "disk_image.h"
+#include "resting_timer.h"
 #include "unix_connect.h"
 #include "util.h"
 
@@ -182,14 +183,14 @@ static int make_argv(const struct store_process_start *s, char **argv)
 static void clear_timer(struct store_process *p)
 {
 	if (p->timer_set)
-		qb_loop_timer_del(p->s.loop, p->timer);
+		resting_timer_del(p->s.loop, p->timer);
 	p->timer_set = false;
 }
 
 static void set_timer(struct store_process *p, uint64_t ms, void (*fn)(void *))
 {
 	clear_timer(p);
-	p->timer_set = qb_loop_timer_add(p->s.loop, QB_LOOP_MED, ms * NS_PER_MS,
+	p->timer_set = resting_timer_add(p->s.loop, QB_LOOP_MED, ms * NS_PER_MS,
 					 p, fn, &p->timer) == 0;
 }
 

@@ -22,6 +22,7 @@
 
 #include "arbiter_witness_priv.h"
 #include "permit_make.h"
+#include "resting_timer.h"
 #include "util.h"
 #include "witness_message.h"
 
@@ -269,9 +270,9 @@ static void arm(struct arbiter *a)
 	if (a->waits_quiet && a->quiet_at_ms < at)
 		at = a->quiet_at_ms;
 	if (a->timer_armed)
-		qb_loop_timer_del(a->loop, a->timer);
+		resting_timer_del(a->loop, a->timer);
 	a->timer_armed = at != UINT64_MAX &&
-			 qb_loop_timer_add(a->loop, QB_LOOP_HIGH,
+			 resting_timer_add(a->loop, QB_LOOP_HIGH,
 					   at <= now ? 0
 						     : (at - now) * NS_PER_MS,
 					   a, on_timer, &a->timer) == 0;
@@ -400,7 +401,7 @@ static void witness_destroy(struct arbiter *a)
 	if (a == NULL)
 		return;
 	if (a->timer_armed)
-		qb_loop_timer_del(a->loop, a->timer);
+		resting_timer_del(a->loop, a->timer);
 	arbiter_report_end(a);
 	clock_jump_free(a->clock);
 	loop_soon_cancel(&a->soon);

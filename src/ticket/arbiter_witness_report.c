@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "arbiter_witness_priv.h"
+#include "resting_timer.h"
 #include "util.h"
 #include "witness_message.h"
 
@@ -181,14 +182,14 @@ static void on_report_time(void *data)
 	struct arbiter *a = data;
 	uint64_t ns = report(a) * NS_PER_MS;
 
-	a->report_armed = qb_loop_timer_add(a->loop, QB_LOOP_LOW, ns, a, on_report_time,
+	a->report_armed = resting_timer_add(a->loop, QB_LOOP_LOW, ns, a, on_report_time,
 					    &a->report_timer) == 0;
 }
 
 static void disarm(struct arbiter *a)
 {
 	if (a->report_armed)
-		qb_loop_timer_del(a->loop, a->report_timer);
+		resting_timer_del(a->loop, a->report_timer);
 	a->report_armed = false;
 }
 

@@ -24,6 +24,7 @@
 
 #include "background.h"
 #include "log.h"
+#include "resting_timer.h"
 #include "util.h"
 #include "vm.h"
 #include "vm_config.h"
@@ -192,6 +193,7 @@ static int run(const struct options *o, struct vm_config *cfg, int self,
 		}
 	}
 	store_pid(lock_fd);
+	resting_timers_begin(loop);
 	rc = vm_new(&vm, cfg, self, loop, err, err_bytes);
 	if (rc < 0)
 		return rc;
@@ -210,6 +212,7 @@ static int run(const struct options *o, struct vm_config *cfg, int self,
 	qb_loop_run(loop);
 	vm_watch_end(vm);
 	vm_free(vm);
+	resting_timers_end();
 	qb_loop_destroy(loop);
 	return 0;
 }

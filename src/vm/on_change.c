@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "resting_timer.h"
 #include "util.h"
 
 extern char **environ;
@@ -128,7 +129,7 @@ static void on_timer(void *data)
 
 static int arm(struct on_change *o)
 {
-	int rc = qb_loop_timer_add(o->loop, QB_LOOP_LOW,
+	int rc = resting_timer_add(o->loop, QB_LOOP_LOW,
 				   (uint64_t)ON_CHANGE_MS * 1000000u, o,
 				   on_timer, &o->timer);
 
@@ -172,6 +173,6 @@ void on_change_free(struct on_change *o)
 	if (o == NULL)
 		return;
 	if (o->armed)
-		qb_loop_timer_del(o->loop, o->timer);
+		resting_timer_del(o->loop, o->timer);
 	free(o);
 }

@@ -10,6 +10,7 @@
 
 #include "apart.h"
 #include "env_calls.h"
+#include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
 #include "vm_move.h"
@@ -96,7 +97,7 @@ static void kill_guest(struct vm *vm)
 static void disarm_end(struct vm *vm)
 {
 	if (vm->end_armed)
-		qb_loop_timer_del(vm->env.loop, vm->end_timer);
+		resting_timer_del(vm->env.loop, vm->end_timer);
 	vm->end_armed = false;
 }
 
@@ -120,7 +121,7 @@ static void prepare(struct vm *vm);
 static void disarm_retry(struct vm *vm)
 {
 	if (vm->retry_armed)
-		qb_loop_timer_del(vm->env.loop, vm->retry);
+		resting_timer_del(vm->env.loop, vm->retry);
 	vm->retry_armed = false;
 }
 
@@ -145,7 +146,7 @@ static void prepare_again(struct vm *vm, const char *why)
 	}
 	vm_set_phase(vm, VM_PREPARING);
 	disarm_retry(vm);
-	if (qb_loop_timer_add(vm->env.loop, QB_LOOP_MED, delay * 1000000u, vm,
+	if (resting_timer_add(vm->env.loop, QB_LOOP_MED, delay * 1000000u, vm,
 			      on_retry, &vm->retry) == 0)
 		vm->retry_armed = true;
 }
@@ -398,7 +399,7 @@ void vm_end_guest(struct vm *vm)
 	vm->end_wanted = true;
 	/* Epochs go on meanwhile: what it says last is seen, too. */
 	if (ns != 0 && driver_powerdown(&vm->env) == 0 &&
-	    qb_loop_timer_add(vm->env.loop, QB_LOOP_MED, ns, vm, on_end_late,
+	    resting_timer_add(vm->env.loop, QB_LOOP_MED, ns, vm, on_end_late,
 			      &vm->end_timer) == 0)
 		vm->end_armed = true;
 	else

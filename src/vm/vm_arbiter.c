@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "resting_timer.h"
 #include "util.h"
 #include "env_calls.h"
 #include "vm_internal.h"
@@ -87,7 +88,7 @@ static void ask(void *data)
 static void ask_again(struct vm *vm)
 {
 	if (!vm->ask_armed)
-		vm->ask_armed = qb_loop_timer_add(vm->env.loop, QB_LOOP_MED,
+		vm->ask_armed = resting_timer_add(vm->env.loop, QB_LOOP_MED,
 						  ASK_AGAIN_MS * NS_PER_MS, vm,
 						  ask, &vm->ask_timer) == 0;
 }
@@ -101,7 +102,7 @@ void vm_unprotected(struct vm *vm)
 void vm_arbiter_forget(struct vm *vm)
 {
 	if (vm->ask_armed)
-		qb_loop_timer_del(vm->env.loop, vm->ask_timer);
+		resting_timer_del(vm->env.loop, vm->ask_timer);
 	vm->ask_armed = false;
 }
 

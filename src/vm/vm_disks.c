@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "env_calls.h"
+#include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -43,7 +44,7 @@ static void start_again(void *data)
 void vm_disks_later(struct vm *vm)
 {
 	if (!vm->disks_armed)
-		vm->disks_armed = qb_loop_timer_add(vm->env.loop, QB_LOOP_MED, AGAIN_NS,
+		vm->disks_armed = resting_timer_add(vm->env.loop, QB_LOOP_MED, AGAIN_NS,
 						    vm, start_again,
 						    &vm->disks_timer) == 0;
 }
@@ -51,7 +52,7 @@ void vm_disks_later(struct vm *vm)
 void vm_disks_no_more(struct vm *vm)
 {
 	if (vm->disks_armed)
-		qb_loop_timer_del(vm->env.loop, vm->disks_timer);
+		resting_timer_del(vm->env.loop, vm->disks_timer);
 	vm->disks_armed = false;
 }
 

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "env_calls.h"
+#include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -33,7 +34,7 @@ void vm_shutdown_yield(struct vm *vm)
 	if (!vm->may_yield || vm->waits != WAIT_DEMOTE || vm->phase != VM_PRIMARY)
 		return;
 	if (vm->end_armed)
-		qb_loop_timer_del(vm->env.loop, vm->end_timer);
+		resting_timer_del(vm->env.loop, vm->end_timer);
 	vm->end_armed = vm->end_wanted = vm->may_yield = false;
 	vm_pending_error(vm, "the guest was asked to power down, and another command came: see "
 			     "its status");
@@ -53,7 +54,7 @@ void vm_shut_down(struct vm *vm)
 		return;
 	}
 	if (driver_powerdown(&vm->env) < 0 ||
-	    qb_loop_timer_add(vm->env.loop, QB_LOOP_MED, ns, vm, on_late, &vm->end_timer) < 0) {
+	    resting_timer_add(vm->env.loop, QB_LOOP_MED, ns, vm, on_late, &vm->end_timer) < 0) {
 		vm_pending_error(vm, "the guest cannot be asked just now: try again");
 		return;
 	}

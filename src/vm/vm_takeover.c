@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "env_calls.h"
+#include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -71,7 +72,7 @@ static void on_time(void *data)
 static void disarm(struct vm *vm)
 {
 	if (vm->takeover_armed)
-		qb_loop_timer_del(vm->env.loop, vm->takeover_timer);
+		resting_timer_del(vm->env.loop, vm->takeover_timer);
 	vm->takeover_armed = false;
 }
 
@@ -86,7 +87,7 @@ static void happens(struct vm *vm, enum takeover_event e)
 	if (vm->takeover == TAKEOVER_ASKS)
 		ask(vm);
 	else if (vm->takeover == TAKEOVER_PAUSES)
-		vm->takeover_armed = qb_loop_timer_add(vm->env.loop, QB_LOOP_MED,
+		vm->takeover_armed = resting_timer_add(vm->env.loop, QB_LOOP_MED,
 						       PAUSE_MS * NS_PER_MS, vm, on_time,
 						       &vm->takeover_timer) == 0;
 }

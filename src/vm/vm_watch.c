@@ -15,6 +15,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "resting_timer.h"
 #include "util.h"
 #include "vm_history.h"
 #include "vm_internal.h"
@@ -87,7 +88,7 @@ static void arm(struct vm *vm)
 {
 	struct vm_watch *w = vm->watch;
 
-	w->armed = qb_loop_timer_add(vm->env.loop, QB_LOOP_LOW, (uint64_t)LOOK_MS * 1000000u, vm,
+	w->armed = resting_timer_add(vm->env.loop, QB_LOOP_LOW, (uint64_t)LOOK_MS * 1000000u, vm,
 				     on_timer, &w->timer) == 0;
 	if (!w->armed)
 		qb_log(LOG_WARNING, "%s: no timer: its last day is not kept",
@@ -125,7 +126,7 @@ void vm_watch_end(struct vm *vm)
 		return;
 	vm->watch = NULL;
 	if (w->armed)
-		qb_loop_timer_del(vm->env.loop, w->timer);
+		resting_timer_del(vm->env.loop, w->timer);
 	rc = history_store(w->history, vm->env.cfg->run_dir, vm->env.cfg->name);
 	if (rc < 0)
 		qb_log(LOG_INFO, "%s: its last day is not kept for the next remusd: %s",

@@ -45,6 +45,7 @@ UNIT_TESTS = \
 	tests/unit/test_page_record \
 	tests/unit/test_page_sums \
 	tests/unit/test_peer_ask \
+	tests/unit/test_resting_timer \
 	tests/unit/test_permit \
 	tests/unit/test_qemu_cmdline \
 	tests/unit/test_qemu_devices \
@@ -216,6 +217,9 @@ tests_unit_test_key_file_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_on_change_SOURCES = tests/unit/test_on_change.c
 tests_unit_test_on_change_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_resting_timer_SOURCES = tests/unit/test_resting_timer.c
+tests_unit_test_resting_timer_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_pace_SOURCES = tests/unit/test_pace.c tests/unit/fake_conn.h
 tests_unit_test_pace_LDADD = $(UNIT_LIBS)

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * resting_timer.h - timers of a qb_loop for which the process sleeps until they are due.
+ *
+ * libqb (2.0) sleeps whole milliseconds, rounded down (timerlist_msec_duration_to_expire() in
+ * include/tlist.h), and polls without a break for the rest.  So each of its timers costs up to a
+ * millisecond of a processor, often of the one on which the guest was about to answer.
+ *
+ * These are called like libqb's, and are libqb's on a loop that resting_timers_begin() was not
+ * given.  One loop in a process, and its thread only; for dozens of timers, not thousands.
+ */
+#ifndef REMUS_RESTING_TIMER_H
+#define REMUS_RESTING_TIMER_H
+
+#include <qb/qbloop.h>
+
+/* If it cannot, it says so in the log, and timers work as libqb's. */
+void resting_timers_begin(qb_loop_t *loop);
+/* Before the loop is destroyed.  What is not over yet never comes. */
+void resting_timers_end(void);
+
+/* fn comes once, from the loop, never early.  0 or -errno; *out is not 0, and out may be NULL. */
+int32_t resting_timer_add(qb_loop_t *loop, enum qb_loop_priority priority, uint64_t ns, void *data,
+			  qb_loop_timer_dispatch_fn fn, qb_loop_timer_handle *out);
+/* It does not come, even if it is due already. */
+void resting_timer_del(qb_loop_t *loop, qb_loop_timer_handle handle);
+
+#endif

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+/* after those four */
+#include <cmocka.h>
+
+#include <sys/epoll.h>
+
+#include "resting_timer.h"
+#include "util.h"
+
+#define HOUR_NS (3600000 * NS_PER_MS)
+#define UNUSED __attribute__((unused))
+
+struct alarm {
+	qb_loop_timer_handle handle;
+	uint64_t not_before_ns;
+	unsigned int came;
+	struct alarm *deletes;
+};
+
+static qb_loop_t *loop;
+static unsigned int polls, awaited;
+
+/* libqb calls this one. */
+__attribute__((visibility("default")))
+int epoll_wait(int fd, struct epoll_event *events, int n, int ms)
+{
+	polls++;
+	return epoll_pwait(fd, events, n, ms, NULL);
+}
+
+static void on_alarm(void *data)
+{
+	struct alarm *a = data;
+
+	assert_true(now_mono_ns() >= a->not_before_ns);
+	a->came++;
+	if (a->deletes != NULL)
+		resting_timer_del(loop, a->deletes->handle);
+	if (--awaited == 0)
+		qb_loop_stop(loop);
+}
+
+static void set(struct alarm *a, uint64_t ns)
+{
+	*a = (struct alarm){ .not_before_ns = now_mono_ns() + ns };
+	assert_int_equal(resting_timer_add(loop, QB_LOOP_MED, ns, a, on_alarm, &a->handle), 0);
+	assert_true(a->handle != 0);
+}
+
+static void await(unsigned int alarms)
+{
+	awaited = alarms;
+	qb_loop_run(loop);
+}
+
+static int begin(UNUSED void **state)
+{
+	loop = qb_loop_create();
+	resting_timers_begin(loop);
+	return 0;
+}
+
+static int end(UNUSED void **state)
+{
+	resting_timers_end();
+	qb_loop_destroy(loop);
+	return 0;
+}
+
+static void waiting_is_no_polling(UNUSED void **state)
+{
+	struct alarm a;
+
+	polls = 0;
+	for (int i = 0; i < 20; i++) {
+		set(&a, 900000);
+		await(1);
+	}
+	assert_in_range(polls, 20, 20 * 6);
+}
+
+static void each_comes_once_unless_deleted(UNUSED void **state)
+{
+	struct alarm late, never, a[60];
+
+	set(&late, HOUR_NS);
+	set(&never, UINT64_MAX);
+	for (uint64_t i = 0; i < 60; i++)
+		set(&a[i], i * 37 % 20 * 200000);
+	for (int i = 0; i < 60; i += 3)
+		resting_timer_del(loop, a[i].handle);
+	await(40);
+	for (int i = 0; i < 60; i++)
+		assert_int_equal(a[i].came, i % 3 != 0);
+	assert_int_equal(late.came + never.came, 0);
+}
+
+static void one_that_is_due_can_be_deleted(UNUSED void **state)
+{
+	struct alarm first, second, last;
+
+	set(&first, 20000);
+	set(&second, 20000);
+	set(&last, 2 * NS_PER_MS);
+	first.deletes = &second;
+	while (now_mono_ns() < last.not_before_ns)
+		;
+	await(2);
+	assert_int_equal(second.came, 0);
+	assert_int_equal(last.came, 1);
+}
+
+static void an_old_handle_deletes_nothing(UNUSED void **state)
+{
+	struct alarm old, next;
+
+	set(&old, 20000);
+	await(1);
+	set(&next, 20000);
+	resting_timer_del(loop, old.handle);
+	await(1);
+	assert_int_equal(next.came, 1);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(waiting_is_no_polling, begin, end),
+		cmocka_unit_test_setup_teardown(each_comes_once_unless_deleted, begin, end),
+		cmocka_unit_test_setup_teardown(one_that_is_due_can_be_deleted, begin, end),
+		cmocka_unit_test_setup_teardown(an_old_handle_deletes_nothing, begin, end),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
