@@ -42,6 +42,20 @@ get_is alpha '[.generation, .resyncs] | tostring' "$bond" || die "protection was
 soon alpha .recoveries "$faults"
 says 4711 get kept || die "redis has lost its data"
 ctl alpha recoveries "$VM" | has debugCommand || die "the record does not name the function"
+
+# A mistake of its own, mended in 2025 (redis, pull request 14163): a script that fails without a
+# message has it measure a string that is not there.
+told=$(redis eval 'error({})' 0 2>&1) || :
+[[ $told == *user_script* ]] || die "the script that failed was answered with '$told'"
+says 4711 get kept || die "redis has not outlived a script that failed"
+says 2 eval 'return 1 + 1' 0 || die "scripts do not work any more"
+if [[ $told == *"unknown error"* ]]; then
+	fact "this redis is mended: a script without a message is no fault"
+else
+	named() { ctl alpha recoveries "$VM" | has luaCallFunction; }
+	wait_until 20 named || die "the script's fault has no record"
+	fact "a script without a message: $(($(get alpha .recoveries) - faults)) faults, answered '$told'"
+fi
 protected_soon alpha
 client_goes_on
 
