@@ -413,6 +413,7 @@ src_libremus_a_SOURCES = \
 	src/vm/vm_move.h \
 	src/vm/vm_recoveries.c \
 	src/vm/vm_recoveries.h \
+	src/vm/vm_set.c \
 	src/vm/vm_shutdown.c \
 	src/vm/vm_start.c \
 	src/vm/vm_status.c \

@@ -42,7 +42,7 @@ static const struct ctl_command commands[] = {
 	{ "alone", ctl_action, TAKES_VM, "NAME",
 	  "primary: let output go without a backup", "remusctl alone web --peer-is-dead" },
 	{ "set", ctl_set, TAKES_VM | TAKES_MORE, "NAME KEY=VALUE...",
-	  "change interval, compression or recover at run time", "remusctl set web interval=50ms compression=tight" },
+	  "change interval, compression, peer or recover", "remusctl set web interval=50ms compression=tight" },
 	{ "recoveries", ctl_recoveries, TAKES_VM, "NAME", "memory errors that the guest's programs "
 	  "outlived", "remusctl recoveries web" },
 	{ "snapshot", ctl_snapshot, TAKES_VM | TAKES_MORE, "NAME FILE",

@@ -289,8 +289,13 @@ static int add_setting(json_t *request, const char *word, char *err,
 		free_words(programs);
 		return json_object_set_new(request, "recover", json_string(word + 8));
 	}
+	if (strncmp(word, "peer=", 5) == 0) {
+		if (json_object_set_new(request, "peer", json_string(word + 5)) < 0)
+			return set_err(err, err_bytes, -EINVAL, "peer is the name of a node");
+		return 0;
+	}
 	return set_err(err, err_bytes, -EINVAL,
-		       "'%s' cannot be set; interval=TIME, recover=PROGRAMS and "
+		       "'%s' cannot be set; interval=TIME, peer=NODE, recover=PROGRAMS and "
 		       "compression=" COMPRESSION_NAMES " can", word);
 }
 
@@ -300,7 +305,8 @@ enum ctl_exit ctl_set(const struct ctl *ctl, char *err, size_t err_bytes)
 
 	if (ctl->n_more == 0) {
 		json_decref(request);
-		set_err(err, err_bytes, -EINVAL, "set what? interval=TIME, recover=PROGRAMS or "
+		set_err(err, err_bytes, -EINVAL,
+			"set what? interval=TIME, peer=NODE, recover=PROGRAMS or "
 			"compression=" COMPRESSION_NAMES);
 		return CTL_USAGE;
 	}

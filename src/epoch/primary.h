@@ -48,6 +48,10 @@ void primary_alone(struct primary *p, const struct permit *permit);
 void primary_renewed(struct primary *p, const struct permit *permit);
 /* No backup, and no permit to go on without it. */
 bool primary_wants_alone(const struct primary *p);
+/* No backup, and for certain none that could take over: another node may become the peer, */
+bool primary_is_free(const struct primary *p);
+/* and has. */
+void primary_peer_changed(struct primary *p);
 /* Output leaves, by acknowledgement or by permit. */
 bool primary_serves(const struct primary *p);
 /* Begin a planned handover.  0; -EAGAIN: not protected. */

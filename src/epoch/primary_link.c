@@ -62,6 +62,13 @@ void primary_drop_link(struct primary *p, const char *text)
 	primary_give_up_link(p, &r, text);
 }
 
+void primary_peer_changed(struct primary *p)
+{
+	p->link_full = true; /* whatever it says that it has */
+	p->disks.why[0] = '\0';
+	uplink_anew(p->uplink);
+}
+
 static void on_hello(void *ctx, struct wire_hello *out)
 {
 	struct primary *p = ctx;

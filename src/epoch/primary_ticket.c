@@ -100,6 +100,16 @@ bool primary_wants_alone(const struct primary *p)
 	       !permit_live(&e->permit, now_boot_ns());
 }
 
+/* A move of the ticket whose end is unknown leaves no live permit. */
+bool primary_is_free(const struct primary *p)
+{
+	const struct epoch *e = &p->engine;
+
+	return !uplink_ready(p->uplink) && e->link == EPOCH_LINK_DOWN &&
+	       e->ticket == EPOCH_TICKET_ALONE && permit_live(&e->permit, now_boot_ns()) &&
+	       arbiter_ticket(p->env)->state == TICKET_ALONE;
+}
+
 bool primary_serves(const struct primary *p)
 {
 	const struct epoch *e = &p->engine;

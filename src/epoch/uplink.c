@@ -287,6 +287,15 @@ void uplink_stop(struct uplink *u)
 	u->started = false;
 }
 
+void uplink_anew(struct uplink *u)
+{
+	u->why[0] = '\0';
+	if (!u->started)
+		return;
+	uplink_stop(u);
+	uplink_start(u);
+}
+
 struct conn *uplink_conn(struct uplink *u)
 {
 	return u->ready ? u->conn : NULL;

@@ -54,6 +54,8 @@ void uplink_leave(struct uplink *u, const struct wire_refuse *why);
 void uplink_rest(struct uplink *u);
 /* Drop the connection, if there is one, and make no new one.  No down(). */
 void uplink_stop(struct uplink *u);
+/* The peer is another one.  Not while ready. */
+void uplink_anew(struct uplink *u);
 /* NULL while there is no ready connection. */
 struct conn *uplink_conn(struct uplink *u);
 /* Why the last attempt failed; "" when none did. */

@@ -205,6 +205,9 @@ uint64_t vm_config_image_bytes(const struct vm_config *c);
  * this node is one of node[] from then on. */
 int vm_config_self(struct vm_config *c, const char *name, char *err,
 		   size_t err_bytes);
+/* After that: another of listed[] is written over the other one of node[], so that who points
+ * there knows it.  0, or -ENOENT with a line. */
+int vm_config_set_peer(struct vm_config *c, const char *name, char *err, size_t err_bytes);
 
 /* "25", "25ms", "2 s": milliseconds in [min, max].  0 or -EINVAL. */
 int parse_ms(const char *text, uint32_t min, uint32_t max, uint32_t *out);

@@ -174,6 +174,20 @@ int vm_config_self(struct vm_config *c, const char *name, char *err,
 		       config_nodes_text(c, "'", names, sizeof(names)));
 }
 
+int vm_config_set_peer(struct vm_config *c, const char *name, char *err, size_t err_bytes)
+{
+	char names[CONFIG_NODES_TEXT_MAX];
+	int at = config_find_node(c, name);
+
+	if (at < 0 || strcmp(name, c->node[c->self].name) == 0)
+		return set_err(err, err_bytes, -ENOENT, "'%s' is no other node of %s: remusd was "
+			       "started with %s", name, c->name,
+			       config_nodes_text(c, "", names, sizeof(names)));
+	c->node[!c->self] = c->listed[at];
+	config_point_disks(c);
+	return 0;
+}
+
 /* ---- what no single line can show ---- */
 
 /* "2001:db8::1:7070" is an address too; it is meant as one where a host has it. */

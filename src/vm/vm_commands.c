@@ -11,7 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "recover_policy.h"
 #include "util.h"
 #include "env_calls.h"
 #include "vm_internal.h"
@@ -472,70 +471,6 @@ static void cmd_recoveries(struct vm *vm, struct ipc_request *req, const json_t 
 	ipc_reply_ok(req, recoveries_to_json(&vm->recoveries, IPC_REPLY_MAX / 2));
 }
 
-/* 0, or the answer has been given. */
-static int set_recover(struct vm *vm, struct ipc_request *req, const char *text)
-{
-	char **words = NULL, err[256] = "out of memory";
-	int rc = vm->env.dops->recover == NULL ? -EOPNOTSUPP :
-		 recover_words_read(&words, text, err, sizeof(err));
-
-	if (rc == -EOPNOTSUPP)
-		ipc_reply_error(req, "recover is only for driver qemu");
-	else if (rc < 0)
-		ipc_reply_error(req, "recover: %s", err);
-	if (rc < 0)
-		return rc;
-	free_words(vm->env.cfg->recover);
-	vm->env.cfg->recover = words;
-	vm->recoveries.state[0] = '\0';
-	driver_recover(&vm->env);
-	return 0;
-}
-
-static void cmd_set(struct vm *vm, struct ipc_request *req, const json_t *args)
-{
-	const char *interval = json_string_value(json_object_get(args,
-								 "interval"));
-	const char *compression = json_string_value(
-		json_object_get(args, "compression"));
-	const char *recover = json_string_value(json_object_get(args, "recover"));
-	struct vm_config *cfg = vm->env.cfg;
-	uint32_t ms = cfg->interval_ms;
-	bool adapts = cfg->interval_auto;
-	enum compression wanted = cfg->compression;
-
-	if (interval == NULL && compression == NULL && recover == NULL) {
-		ipc_reply_error(req, "set: expected interval=..., recover=... or "
-				     "compression=" COMPRESSION_NAMES);
-		return;
-	}
-	if (interval != NULL && parse_interval(interval, &ms, &adapts) < 0) {
-		ipc_reply_error(req, "interval=%s: expected auto, or %dms to %ds",
-				interval, VM_INTERVAL_MS_MIN,
-				VM_INTERVAL_MS_MAX / 1000);
-		return;
-	}
-	if (adapts && strcmp(cfg->gate, "plug") == 0) {
-		ipc_reply_error(req, "interval=auto is not for gate plug: the kernel does not "
-				     "tell when output waits");
-		return;
-	}
-	if (compression != NULL &&
-	    compression_from_str(compression, &wanted) < 0) {
-		ipc_reply_error(req, "compression=%s: expected one of "
-				COMPRESSION_NAMES, compression);
-		return;
-	}
-	if (recover != NULL && set_recover(vm, req, recover) < 0)
-		return;
-	cfg->interval_ms = ms;
-	cfg->interval_auto = adapts;
-	cfg->compression = wanted;
-	if (vm->primary != NULL)
-		primary_reconfigured(vm->primary);
-	ipc_reply_ok(req, NULL);
-}
-
 void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		const json_t *args)
 {
@@ -551,7 +486,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "reset", cmd_reset },
 		{ "activate", cmd_activate }, { "demote", cmd_demote },
 		{ "alone", cmd_alone },	      { "checkpoint", cmd_checkpoint },
-		{ "set", cmd_set },	      { "history", vm_history_reply },
+		{ "set", vm_set },	      { "history", vm_history_reply },
 		{ "recoveries", cmd_recoveries },
 	};
 

@@ -180,6 +180,11 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req);
 /* What an observer sees, as a line: role, state, connection, ticket. */
 void vm_look(void *ctx, char *line, size_t bytes);
 
+/* ---- vm_set.c ---- */
+
+/* Answers at once.  What is refused changes nothing. */
+void vm_set(struct vm *vm, struct ipc_request *req, const json_t *args);
+
 /* ---- vm_console.c ---- */
 
 /* Answers where the guest's serial console is. */

@@ -432,6 +432,7 @@ UNIT_SH = \
 	tests/unit/test_ctl_pair.sh \
 	tests/unit/test_full_disks.sh \
 	tests/unit/test_keep.sh \
+	tests/unit/test_set_peer.sh \
 	tests/unit/test_no_nic.sh \
 	tests/unit/test_remus_stream.sh \
 	tests/unit/test_start.sh \

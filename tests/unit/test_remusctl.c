@@ -158,7 +158,7 @@ static const struct {
 	{ "stop VM --peer-is-dead", "stop does not take --peer-is-dead" },
 	{ "protect VM --peer-is-dead",
 	  "protect does not take --peer-is-dead" },
-	{ "set VM", "set what? interval=TIME, recover=PROGRAMS or "
+	{ "set VM", "set what? interval=TIME, peer=NODE, recover=PROGRAMS or "
 		    "compression=off|fast|tight|auto|on" },
 	{ "set VM interval=4",
 	  "interval is a time from 5ms to 10000ms, or auto, not '4'" },
@@ -167,10 +167,10 @@ static const struct {
 	{ "set VM interval=", "interval is a time from 5ms to 10000ms, or auto, not "
 			      "''" },
 	{ "set VM compression=yes", "compression is one of off|fast|tight|auto|on, not 'yes'" },
-	{ "set VM memory=1G", "'memory=1G' cannot be set; interval=TIME, recover=PROGRAMS and "
+	{ "set VM memory=1G", "'memory=1G' cannot be set; interval=TIME, peer=NODE, recover=PROGRAMS and "
 			      "compression=off|fast|tight|auto|on can" },
 	{ "set VM interval=50 bogus",
-	  "'bogus' cannot be set; interval=TIME, recover=PROGRAMS and "
+	  "'bogus' cannot be set; interval=TIME, peer=NODE, recover=PROGRAMS and "
 	  "compression=off|fast|tight|auto|on can" },
 };
 
