@@ -24,6 +24,9 @@ ASSURE_EVERY_S=60
 # How long a demotion waits until the cluster knows the score again.
 SCORE_S=10
 
+# How long a peer counts as new.
+REPLACED_S=30
+
 # Numbers go to the cluster this seldom: each makes it think.
 NUMBERS_EVERY_S=60
 
@@ -417,6 +420,11 @@ untell() {
 	done
 }
 
+# What is told only where the guest runs.
+untell_guest() {
+	untell unprotected peer epoch lag_ms ratio pause_p99_us recoveries disks_differ_mb
+}
+
 # What somebody should see to: in the log, and in crm_mon until it is empty.
 advise() { # TOPIC TEXT
 	[ -n "$2" ] || {
@@ -453,6 +461,7 @@ publish() {
 	rate
 	set_score "$wanted" # reads the notes
 	if [ "$seen" != "$told_state" ]; then
+		former_state=$told_state
 		log_change "$told_state" "$seen"
 		case $told_state,$seen in
 		"primary "*,"backup "*) was_taken_away ;;
@@ -467,12 +476,14 @@ publish() {
 		tell state "$seen" && told_state=$seen
 		notes_write
 		case $seen in
-		"primary syncing") remind ;;
+		# A node that has just got the instance is no half that comes back.
+		"primary syncing") noted_within "$REPLACED_S" "$REPLACED" || remind ;;
 		"primary waiting") notice_cut ;;
 		esac
-		case $seen in
-		primary*) ;;
-		*) untell unprotected peer epoch lag_ms ratio pause_p99_us disks_differ_mb ;;
+		case $__OCF_ACTION,$former_state,$seen in
+		*,*,primary*) ;;
+		start,* | *,backup*,*) ;; # nothing is left of one, and a takeover may wait for this
+		*) untell_guest ;;
 		esac
 	fi
 	case $seen in
@@ -482,6 +493,8 @@ publish() {
 	remember_ticket "$remus_generation" "$remus_ticket"
 	time=$(now_s)
 	note_protection
+	# Each of them makes Pacemaker drop what it is about, which may be other guests' takeovers.
+	[ "$bare_since" -eq 0 ] || [ $((time - bare_since)) -ge "$GRACE_S" ] || return 0
 	if [ $((time - told_numbers)) -ge "$NUMBERS_EVERY_S" ]; then
 		tell_numbers
 		told_numbers=$time
@@ -512,5 +525,6 @@ publish_gone() { # [TELL]
 	notes_write
 	[ -z "$1" ] || "$1" "$SELF"
 	tell state failed
-	untell witnesses unprotected peer epoch lag_ms ratio pause_p99_us disks_differ_mb
+	untell witnesses
+	untell_guest
 }

@@ -101,6 +101,7 @@ until_role() { # ROLE SECONDS
 replace_peer() {
 	! ocf_is_probe && [ "$remus_link_up" != true ] && ! has_bond &&
 		[ "$remus_state" != failed ] && flock -n 9 2>/dev/null || return 1
+	remember_definition
 	lines=$(given_connection; wanted "node|pair" && echo "$lines") &&
 		new_peer=$(other_node) || return 1
 	case $new_peer in
@@ -111,9 +112,10 @@ replace_peer() {
 		printf '%s\n' "$lines" >"$UNFIT" || return 1
 	old_peer=$remus_peer
 	ocf_log info "$NAME: $new_peer takes the place of $old_peer"
-	if renew "node|pair"; then
+	if set_peer || { [ $? -eq 1 ] && renew "node|pair"; }; then
+		now_s >"$REPLACED"
 		rm -f "$PEER_GONE" # it told of the old one
-		[ "$remus_role" != primary ] || tell peer "$remus_peer"
+		[ "$remus_role" != primary ] || tell peer "$remus_peer" 5
 		[ -z "$changed" ] || apply_changes
 	else
 		ocf_log warn "$NAME: $new_peer cannot take the place of" \
@@ -121,6 +123,36 @@ replace_peer() {
 			"$RESOURCE tries again)"
 	fi
 	return 0
+}
+
+# A remusd that knows all nodes of $lines takes $new_peer while the guest runs.  1: it does not, or
+# is too old for that; 2: it has not answered.  Until that is certain the next remusd finds both
+# definitions, and takes the one that fits the ticket (start_kept).
+set_peer() {
+	effective=$STATE_DIR/$NAME.conf
+	[ "$remus_role" = primary ] && [ "$(printf '%s\n' "$lines" | grep '^node = ')" = \
+		"$(lines_of "$effective" node && echo "$lines")" ] &&
+		write_pair "$remus_peer" "$FORMER" || return 1
+	code=1
+	write_pair "$new_peer" "$effective" && ctl set "peer=$new_peer"
+	case $code in
+	0)
+		rm -f "$FORMER" "$UNFIT"
+		ask_status || remus_peer=$new_peer
+		;;
+	4)
+		rm -f "$UNFIT"
+		return 2
+		;;
+	*)
+		mv -f "$FORMER" "$effective"
+		return 1
+		;;
+	esac
+}
+
+write_pair() { # PEER FILE
+	sed "s/^pair = .*/pair = $SELF $1/" "$effective" >"$2.new" && mv -f "$2.new" "$2"
 }
 
 # ---- changed parameters ----

@@ -15,14 +15,14 @@ vm_stop() {
 		end_machine || return
 	fi
 	rm -f "$PEER_GONE" "$MOVING" "$CUT" "$HOOK" "$TO_RELOAD" "$FORMER" \
-		"$LEAVING" "$STATE_DIR/$NAME.start-log"
+		"$LEAVING" "$REPLACED" "$STATE_DIR/$NAME.start-log"
 	[ -n "$left" ] || rm -f "$KEPT" "$IN_FORCE"
 	forget_notes
 	offer || ocf_promotion_score -D >/dev/null 2>&1
 	forget_new_names
 	tell_in_force ""
-	untell state unprotected parameters options witnesses peer epoch lag_ms ratio \
-		pause_p99_us disks_differ_mb
+	untell state parameters options witnesses
+	untell_guest
 	return "$OCF_SUCCESS"
 }
 

@@ -9,6 +9,7 @@ HOSTS="alpha beta gamma"
 . "${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}/tests/agents/stage.sh"
 
 peer_is() { is "$1's peer" "$(status "$1" peer)" "$2"; }
+daemon_of() { host_exec "$1" cat "/run/remus/$VM.lock"; }
 protected_by() { # PRIMARY BACKUP
 	wait_told "$1" "primary protected"
 	wait_told "$2" "backup standby"
@@ -40,6 +41,7 @@ protected_by alpha gamma
 generation=$(status alpha generation)
 
 begin "the copy's host is lost: another node gets a copy"
+daemon=$(daemon_of alpha)
 lost gamma
 wait_told alpha "primary waiting"
 expect $PROMOTED alpha monitor # and it goes on alone
@@ -47,6 +49,13 @@ expect $OK beta start OCF_RESKEY_CRM_meta_notify_active_uname=alpha
 notify alpha post start beta
 protected_by alpha beta
 [ "$(status alpha generation)" -gt "$generation" ] || wrong "no new generation"
+is "alpha's remusd" "$(daemon_of alpha)" "$daemon"
+
+begin "the next remusd knows of that peer, too"
+ctl alpha keep "$VM"
+goes_on() { [ "$(daemon_of alpha)" != "$daemon" ] && [ "$(status alpha state)" = protected ]; }
+wait_until 30 goes_on || wrong "alpha does not go on"
+protected_by alpha beta
 
 begin "the guest's host is lost: the copy goes on, and who was there before holds nothing"
 lost alpha
