@@ -30,7 +30,8 @@ table_healing() {
 	rows_of_cells
 	note "A host dies every two minutes; after each third one all come back. Times are" \
 		"medians of the machines that it had, by the hosts' logs. Guests of 128 MB with a" \
-		"disk of 32 MB, interval 400 ms; corosync's token is 3 s."
+		"disk of 32 MB, interval 400 ms; corosync's token is 3 s. Pacemaker has" \
+		"node-action-limit=20, and comes before the emulators (nice -15)."
 	load_note
 	table_end
 }

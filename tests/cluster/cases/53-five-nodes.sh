@@ -58,12 +58,31 @@ logged_after() { # SECOND PATTERN WORD...
 	done | sort -n | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)], v[NR] }'
 }
 
+# By the logs: to ask the hosts would take the processors from what is measured.
+protections() { cat "$LAB_DIR"/*/disk/var/log/syslog | grep -c ': protected by .* in generation'; }
+has_protections() { [ "$(protections)" -ge "$1" ] || { sleep 1 && false; }; }
+
+# With kernel.sched_autogroup_enabled each session has an equal share of the processors: all
+# actions of a host together would get as much as one of this machine's twenty emulators.
+pacemaker_first() {
+	local n
+	[ -e /proc/self/autogroup ] || return 0
+	for n in "${NODES[@]}"; do
+		# shellcheck disable=SC2016 # expands in the host
+		on "$n" sh -c 'for pid in $(pgrep -P "$(cat /run/lab/pacemakerd.pid)"); do
+			echo -15 >"/proc/$pid/autogroup"; done' || say "$n: no larger share"
+	done
+}
+
 lose_one() { # NODE
-	local hit guests at noticed started copying protected due=$((SECONDS + KILL_EVERY_S))
+	local hit guests at before noticed started copying protected due=$((SECONDS + KILL_EVERY_S))
 	mapfile -t hit < <(protected_pairs | awk -v n="$1" '$2 == n || $3 == n { print $1 }')
 	guests=$(protected_pairs | awk -v n="$1" '$2 == n' | wc -l)
 	at=$(date +%s)
+	before=$(protections)
 	node_crash "$1"
+	link_heal "$1" svc # at a port that is down, each ear would look 1000 times a second
+	wait_for 400 "word of ${#hit[@]} protections" has_protections $((before + ${#hit[@]}))
 	all_heal "$1"
 	noticed=$(logged_after "$at" "Node @ state is now lost" "$1")
 	started=$(logged_after "$at" "Result of start operation for @ on" "${hit[@]}")
@@ -99,11 +118,12 @@ case_five_nodes() {
 	local VM_DISK=32M TOKEN_MS=3000 WATCH_RATE=10 next=0 end n vm wrong=0
 	cluster_start alpha beta gamma delta epsilon
 	# All of them have this one machine's load, for which Pacemaker would hold back.
-	on alpha pcs property set load-threshold=2000%
+	on alpha pcs property set load-threshold=2000% node-action-limit=20
 	ten_machines
 	all_heal
 	end=$((SECONDS + (${LONG:-0} ? 3600 : 1)))
 	while [ "$SECONDS" -lt "$end" ]; do
+		pacemaker_first
 		for _ in 1 2 3; do
 			[ "$next" -lt 3 ] || [ "$SECONDS" -lt "$end" ] || break
 			lose_one "${NODES[next++ % 5]}"
