@@ -313,7 +313,6 @@ begin_real() {
 ask() {
 	"$build/tests/witness/ask" "$1" "${URL[$1]}" "$DIR/key" "$2" "$3" "$4"
 }
-answers() { ask "$1" beta /v1/evidence '{}' | has '^0 '; }
 has_looked() { ask "$1" beta /v1/evidence '{}' | has "\"seen\":$2"; }
 all() {
 	local w
@@ -325,18 +324,20 @@ all() {
 read -r p1 p2 p3 service <<<"$(free_ports 4)"
 begin_real w1 "$p1" "$service"
 begin_real w2 "$p2" "$service"
-begin_real w3 "$p3" "$service"
-wait_until 20 all answers || die "$(cat "$DIR"/w?.err)"
 
-# change WITNESS NODE N PURPOSE VALUE: a round of one.
+# change WITNESS NODE PURPOSE VALUE: a round of one.  Each has a ballot of its own, for a witness
+# refuses one that it has accepted, and a round may have to be repeated.
+BALLOT=0
 change() {
-	local ballot="\"ballot\":{\"n\":$3,\"proposer\":\"0000000000000001\"}"
+	local ballot
+	BALLOT=$((BALLOT + 1))
+	ballot="\"ballot\":{\"n\":$BALLOT,\"proposer\":\"0000000000000001\"}"
 	ask "$1" "$2" /v1/ticket "{\"question\":\"prepare\",\"vm\":\"web\",
-		\"from\":\"$2\",\"purpose\":\"$4\",\"target\":\"\",$ballot}" |
+		\"from\":\"$2\",\"purpose\":\"$3\",\"target\":\"\",$ballot}" |
 		has '"promise"' || return 1
 	ask "$1" "$2" /v1/ticket "{\"question\":\"accept\",\"vm\":\"web\",
-		\"from\":\"$2\",\"purpose\":\"$4\",\"target\":\"\",$ballot,
-		\"lease_ms\":0,\"value\":$5}" | has '"accepted"'
+		\"from\":\"$2\",\"purpose\":\"$3\",\"target\":\"\",$ballot,
+		\"lease_ms\":0,\"value\":$4}" | has '"accepted"'
 }
 # report NODE ROLE STATE SERVING [TIMES]: to each witness; -TIMES goes on that often
 REPORTERS=()
@@ -359,10 +360,13 @@ reports_end() {
 	REPORTERS=()
 }
 on_exit reports_end
-wait_until 20 all change alpha 1 boot \
-	'{"generation":2,"state":"alone","holder":"alpha","backup":""}' ||
-	die "the witnesses do not give a ticket"
-all change alpha 2 protected \
+agrees() { wait_until 20 change "$@" || die "$1 does not give the ticket: $(cat "$DIR/$1.err")"; }
+BOOTED='{"generation":2,"state":"alone","holder":"alpha","backup":""}'
+agrees w1 alpha boot "$BOOTED"
+# Witnesses are not ready at the same moment.
+begin_real w3 "$p3" "$service"
+all agrees alpha boot "$BOOTED"
+all agrees alpha protected \
 	'{"generation":3,"state":"protected","holder":"alpha","backup":"beta"}'
 agent monitor
 is 0 "real: monitor"
