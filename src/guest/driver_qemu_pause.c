@@ -46,13 +46,12 @@ static void on_stop_event(void *ctx, const char *name, const json_t *data)
 	qemu_on_last_event(d, name, data);
 	if (strcmp(name, "RESUME") == 0)
 		qemu_recover_stopped(d, false);
-	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_RUNNING &&
-		 d->recover != NULL)
+	else if (strcmp(name, "STOP") == 0 && d->recover != NULL)
 		qemu_recover_stopped(d, true);
 	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_RUNNING)
 		/* nobody asked: an internal error of KVM or of a device */
 		qemu_die(d, "QEMU stopped the guest after an emulation error");
-	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_STOPPING && d->recover == NULL)
+	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_STOPPING)
 		ask_to_save(d);
 }
 
@@ -284,9 +283,11 @@ void qemu_take_turn(void *data)
 {
 	struct driver *d = data;
 
+	if (d->state == QEMU_STOPPING && !d->dying)
+		qmp_wait(d->pause[QEMU_STOP], 0); /* does the guest stand? */
 	if (d->state != QEMU_STOPPING || d->dying)
 		return;
-	if (!qemu_recover_pause(d->recover)) {
+	if (!qemu_recover_pause(d->recover, qemu_recover_stands(d))) {
 		usleep(TURN_US);
 		loop_soon(&d->turn);
 	} else if (begin_pause(d) < 0) {
@@ -300,7 +301,7 @@ int qemu_suspend(struct driver *d)
 		return -EINVAL;
 	if (d->resetting)
 		return -EBUSY;
-	if (qemu_recover_pause(d->recover))
+	if (d->recover == NULL)
 		return begin_pause(d);
 	d->state = QEMU_STOPPING;
 	return loop_soon(&d->turn);

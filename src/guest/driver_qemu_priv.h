@@ -122,6 +122,7 @@ struct driver {
 	struct qemu_recover *recover; /* NULL: it was never wanted of this emulator */
 	bool stub;		      /* QEMU's debugging stub is on, or will be */
 	struct loop_soon turn;	      /* STOPPING: `stop` is to be sent in our turn */
+	uint64_t stands_ns;	      /* since when, for whatever reason; 0: it runs */
 	uint64_t stopped_ns;	      /* when, by a fault or an error; 0: it runs */
 	qb_loop_timer_handle stopped_timer; /* to look which it was */
 	bool stopped_set;
@@ -180,8 +181,10 @@ void qemu_hurry(void *data);
 void qemu_recover_begin(struct driver *d);
 void qemu_recover_end(struct driver *d);
 void qemu_recover_changed(struct driver *d);
-/* The guest has stopped, and not for a checkpoint; or it runs again. */
+/* The guest has stopped, or it runs again. */
 void qemu_recover_stopped(struct driver *d, bool stopped);
+/* Perhaps at a fault.  Not for ever: nothing is to keep checkpoints away for good. */
+bool qemu_recover_stands(const struct driver *d);
 /* loop_soon() of d->turn */
 void qemu_take_turn(void *data);
 

@@ -59,7 +59,7 @@ void qemu_recover_end(struct driver *d)
 	qemu_recover_free(d->recover);
 	d->recover = NULL;
 	d->stub = d->stopped_set = false;
-	d->stopped_ns = 0;
+	d->stopped_ns = d->stands_ns = 0;
 }
 
 void qemu_recover_changed(struct driver *d)
@@ -116,7 +116,15 @@ static void look_later(struct driver *d)
 
 void qemu_recover_stopped(struct driver *d, bool stopped)
 {
-	d->stopped_ns = stopped ? now_mono_ns() : 0;
+	d->stands_ns = stopped ? now_mono_ns() : 0;
+	if (stopped && d->state != QEMU_RUNNING)
+		return; /* most likely for a checkpoint */
+	d->stopped_ns = d->stands_ns;
 	if (stopped)
 		look_later(d);
+}
+
+bool qemu_recover_stands(const struct driver *d)
+{
+	return d->stands_ns != 0 && now_mono_ns() - d->stands_ns < STOPPED_NS;
 }

@@ -274,6 +274,7 @@ static void released(struct qemu_recover *r)
 {
 	drop_stub(r);
 	turn_give(r->turn, TURN_RECOVERY);
+	atomic_store(&r->turn->asleep, 0);
 	atomic_store(&r->turn->beat, 0);
 	r->beat = 0;
 	r->state = RECOVER_OFF;
@@ -390,6 +391,7 @@ int qemu_recover_new(struct qemu_recover **out, const struct qemu_recover_start 
 		return rc;
 	}
 	atomic_store(&r->turn->runs, s->runs);
+	atomic_store(&r->turn->minds_sleep, 1);
 	begin(r);
 	tick_later(r);
 	*out = r;
@@ -416,9 +418,9 @@ void qemu_recover_runs(struct qemu_recover *r)
 		atomic_store(&r->turn->runs, 1);
 }
 
-bool qemu_recover_pause(struct qemu_recover *r)
+bool qemu_recover_pause(struct qemu_recover *r, bool stands)
 {
-	return r == NULL || turn_take(r->turn, TURN_CHECKPOINT);
+	return r == NULL || turn_take_unless_woken(r->turn, stands);
 }
 
 void qemu_recover_resumed(struct qemu_recover *r)

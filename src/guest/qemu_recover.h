@@ -47,8 +47,9 @@ void qemu_recover_free(struct qemu_recover *r);
 void qemu_recover_runs(struct qemu_recover *r);
 
 /* Before the guest is stopped for a checkpoint: true, and nobody else lets it go on until
- * _resumed(); false: in some tenths of a millisecond, ask again.  NULL is allowed: true. */
-bool qemu_recover_pause(struct qemu_recover *r);
+ * _resumed(); false: in some tenths of a millisecond, ask again.  `stands`: by QEMU's latest
+ * word it does so already.  NULL is allowed: true. */
+bool qemu_recover_pause(struct qemu_recover *r, bool stands);
 void qemu_recover_resumed(struct qemu_recover *r);
 
 /* Its kernel is another one now, or the definition has other programs: begin anew, with none at

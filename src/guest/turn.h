@@ -6,6 +6,9 @@
  * One page of memory that both processes have.  remusd never waits: it says that it wants the
  * turn, and looks again; recovery takes none while that is so.  Whoever has died is taken the
  * turn from by remusd, behind which nobody else writes here.
+ *
+ * After an upgrade the two are of different versions: a member never moves, and 0 is what a
+ * version means that does not know it.
  */
 #ifndef REMUS_TURN_H
 #define REMUS_TURN_H
@@ -20,6 +23,8 @@ struct turn {
 	_Atomic uint32_t of;	 /* enum turn_of */
 	_Atomic uint32_t wanted; /* by remusd */
 	_Atomic uint32_t runs;	 /* 0: a standby, which nobody but remusd may let run */
+	_Atomic uint16_t minds_sleep; /* remusd takes its turns by turn_take_unless_woken() */
+	_Atomic uint16_t asleep; /* recovery has no breakpoints, only watchpoints (doze.h) */
 	_Atomic uint64_t beat;	 /* recovery adds one several times a second */
 };
 
@@ -41,6 +46,16 @@ static inline void turn_give(struct turn *t, enum turn_of who)
 	if (who == TURN_CHECKPOINT)
 		atomic_store(&t->wanted, 0);
 	atomic_compare_exchange_strong(&t->of, &mine, TURN_FREE);
+}
+
+/* For a checkpoint, of a guest that `stands` or runs.  Its `cont` would let a guest run past the
+ * watchpoint at which it stands, and into the crash: recovery comes first then. */
+static inline bool turn_take_unless_woken(struct turn *t, bool stands)
+{
+	if (!stands || atomic_load(&t->asleep) == 0)
+		return turn_take(t, TURN_CHECKPOINT);
+	turn_give(t, TURN_CHECKPOINT);
+	return false;
 }
 
 #endif

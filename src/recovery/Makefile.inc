@@ -10,6 +10,8 @@ src_librecovery_a_SOURCES = \
 	src/recovery/cure.h \
 	src/recovery/cure_heap.c \
 	src/recovery/cure_leave.c \
+	src/recovery/doze.c \
+	src/recovery/doze.h \
 	src/recovery/fault.c \
 	src/recovery/fault.h \
 	src/recovery/frames.c \

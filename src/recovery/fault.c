@@ -11,15 +11,16 @@
 #define HANDLER_BYTES 32	  /* struct k_sigaction */
 #define NEAR_STACK UINT64_C(65536)
 #define PROBE UINT64_C(4096)
+#define THREADS_MAX 100000
 
 /* At the top of the thread's stack in the kernel, below 16 bytes where it may use FRED. */
-static bool read_saved(const struct kernel *k, uint64_t rsp, struct fault *f)
+static bool read_saved(const struct kernel *k, uint64_t rsp, uint64_t *at, struct regs *u)
 {
 	uint64_t top = (rsp & ~(KERNEL_STACK - 1)) + KERNEL_STACK;
 
 	for (uint64_t padding = 0; padding <= 16; padding += 16) {
-		f->saved = top - padding - sizeof(f->u);
-		if (kernel_read(k, f->saved, &f->u, sizeof(f->u)) && f->u.r[R_CS] == USER_CS)
+		*at = top - padding - sizeof(*u);
+		if (kernel_read(k, *at, u, sizeof(*u)) && u->r[R_CS] == USER_CS)
 			return true;
 	}
 	return false;
@@ -77,13 +78,32 @@ bool fault_read(const struct kernel *k, const struct gdb_regs *r, struct fault *
 	/* For another task, or with no handler allowed: the kernel itself is in trouble with it. */
 	if (!out->core && (r->r[GDB_RSI] != out->task || (uint32_t)r->r[GDB_RDX] != 0))
 		return false;
-	if (!program_of(k, out->task, &out->p) || !read_saved(k, r->r[GDB_RSP], out))
+	if (!program_of(k, out->task, &out->p) ||
+	    !read_saved(k, r->r[GDB_RSP], &out->saved, &out->u))
 		return false;
 	if (!out->core && info.code != SI_FROM_KERNEL &&
 	    (info.signal == SIGSEGV || info.signal == SIGBUS))
 		out->address = info.address;
 	read_task(k, out);
 	return true;
+}
+
+/* A system call leaves its number among the saved registers, and an exception or an interrupt
+ * REGS_NO_CALL (idtentry_body in arch/x86/entry/entry_64.S). */
+bool fault_may_be_under_way(const struct kernel *k, uint64_t task)
+{
+	uint64_t head = kernel_word(k, task + k->member[TASK_SIGNAL]) + k->member[SIGNAL_THREAD_LIST];
+	uint64_t at = kernel_word(k, head), saved;
+	struct regs u;
+
+	for (int i = 0; i < THREADS_MAX && at != 0 && at != head; i++, at = kernel_word(k, at)) {
+		uint64_t thread = at - k->member[TASK_THREAD_LIST];
+
+		if (read_saved(k, kernel_word(k, thread + k->member[TASK_STACK]), &saved, &u) &&
+		    u.r[R_ORIG_RAX] == REGS_NO_CALL)
+			return true;
+	}
+	return at != head;
 }
 
 /* ---- what kind? ---- */

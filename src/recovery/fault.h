@@ -45,6 +45,9 @@ struct fault {
 /* `r` stand at one of k's two breakpoints.  False: no program's fault, or none of a kind that
  * can be dealt with. */
 bool fault_read(const struct kernel *k, const struct gdb_regs *r, struct fault *out);
+/* Of the process of this task, in a guest that may run: false when each of its threads has been
+ * seen outside of the kernel's way from an exception to a signal.  True proves nothing. */
+bool fault_may_be_under_way(const struct kernel *k, uint64_t task);
 /* What kind of fault is it?  False: this cannot be told, so it is to take its way. */
 bool fault_judge(struct fault *f, struct program_files *files);
 

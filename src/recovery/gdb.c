@@ -78,15 +78,22 @@ static bool take(struct gdb *g, char *body, size_t room)
 	return true;
 }
 
+static bool is_hit(const char *body)
+{
+	return strncmp(body, "T05", 3) == 0;
+}
+
 static int answer(struct gdb *g, char *body, size_t room)
 {
 	uint64_t until = now_mono_ns() + GDB_ANSWER_MS * NS_PER_MS;
 	int rc = 0;
 
 	while (rc == 0) {
-		while (take(g, body, room))
+		while (take(g, body, room)) {
 			if (body[0] != 'T')
 				return 0;
+			g->hit |= is_hit(body);
+		}
 		rc = receive(g, until);
 	}
 	return rc;
@@ -99,7 +106,7 @@ int gdb_hit(struct gdb *g)
 
 	while (rc == 0) {
 		while (take(g, body, sizeof(body)))
-			hit |= strncmp(body, "T05", 3) == 0;
+			hit |= is_hit(body);
 		rc = receive(g, 0);
 		if (rc == -EPROTO) { /* a packet that long is none */
 			g->in_bytes = 0;
@@ -158,7 +165,7 @@ int gdb_read_regs(struct gdb *g, struct gdb_regs *out)
 
 	g->out_bytes = 0;
 	g->pending = 0;
-	g->full = false;
+	g->full = g->hit = false;
 	/* Of a guest that runs the stub takes the first character for the wish to stop it, and
 	 * nothing else (gdb_read_byte()).  So the first packet is one that nobody needs. */
 	queue(g, "qC");
@@ -240,6 +247,14 @@ void gdb_break_at(struct gdb *g, uint64_t va, bool on)
 	queue(g, body);
 }
 
+void gdb_watch_at(struct gdb *g, uint64_t va, uint32_t bytes, bool on)
+{
+	char body[48];
+
+	snprintf(body, sizeof(body), "%c3,%" PRIx64 ",%" PRIx32, on ? 'Z' : 'z', va, bytes);
+	queue(g, body);
+}
+
 int gdb_flush(struct gdb *g)
 {
 	unsigned int n = g->pending;
@@ -253,6 +268,19 @@ int gdb_flush(struct gdb *g)
 			rc = -EPROTO;
 	}
 	return rc;
+}
+
+int gdb_can_watch(struct gdb *g, uint64_t va)
+{
+	int rc;
+
+	gdb_watch_at(g, va, 1, true);
+	rc = gdb_flush(g);
+	if (rc < 0)
+		return rc == -EPROTO ? 0 : rc;
+	gdb_watch_at(g, va, 1, false);
+	rc = gdb_flush(g);
+	return rc < 0 ? rc : 1;
 }
 
 /* The stub acknowledges a packet and acts on it in one go (gdb_read_byte()): whoever has the

@@ -43,6 +43,7 @@ struct gdb {
 	char out[GDB_PACKET_MAX]; /* packets that go together */
 	size_t out_bytes;
 	unsigned int pending; /* answers to them that are to be "OK" */
+	bool hit;	      /* during the last gdb_read_regs() the stub told of one */
 	bool full;	      /* there was no room for one */
 };
 
@@ -62,7 +63,12 @@ void gdb_clear_xmm(struct gdb *g, unsigned int n);
 /* By the page tables that the processor has now, whatever the page's rights. */
 void gdb_write(struct gdb *g, uint64_t va, const void *data, size_t bytes);
 void gdb_break_at(struct gdb *g, uint64_t va, bool on);
+/* The guest stops behind an instruction that reads there. */
+void gdb_watch_at(struct gdb *g, uint64_t va, uint32_t bytes, bool on);
 int gdb_flush(struct gdb *g);
+/* Tried at `va`, with nothing left behind: 1 when the stub has such watchpoints, else 0.  QEMU has
+ * them in emulation, and not with KVM (kvm_arch_insert_hw_breakpoint() in target/i386/kvm/kvm.c). */
+int gdb_can_watch(struct gdb *g, uint64_t va);
 
 /* The guest runs when it returns 0. */
 int gdb_go_on(struct gdb *g);

@@ -29,6 +29,9 @@ static const char *const symbol_names[SYMBOLS][2] = {
 	[SYM_PAGES] = { "vmemmap_base" },
 	[SYM_TYPES] = { "__start_BTF" },
 	[SYM_TYPES_END] = { "__stop_BTF" },
+	[SYM_VDSO] = { "vdso_image_64", "vdso64_image" },
+	[SYM_VDSO_ON] = { "vdso64_enabled" },
+	[SYM_PRINT_FATAL] = { "print_fatal_signals" },
 };
 
 static const struct {
@@ -46,6 +49,9 @@ static const struct {
 	[TASK_LEADER] = { "task_struct", "group_leader" },
 	[TASK_SIGNAL] = { "task_struct", "signal" },
 	[SIGNAL_THREADS] = { "signal_struct", "nr_threads" },
+	[SIGNAL_THREAD_LIST] = { "signal_struct", "thread_head" },
+	[TASK_THREAD_LIST] = { "task_struct", "thread_node" },
+	[TASK_STACK] = { "task_struct", "stack" },
 	[TASK_IO] = { "task_struct", "ioac" },
 	[IO_READS] = { "task_io_accounting", "syscr" },
 	[IO_WRITES] = { "task_io_accounting", "syscw" },
@@ -247,15 +253,20 @@ static int64_t member(const struct btf *b, const struct btf_type *t, const char 
 	return -ENOENT;
 }
 
+static int64_t member_of(const struct btf *b, const char *type, const char *name)
+{
+	int id = btf__find_by_name_kind(b, type, BTF_KIND_STRUCT);
+
+	return id < 0 ? id : member(b, btf__type_by_id(b, (uint32_t)id), name, 8);
+}
+
 static int find_members(struct kernel *k, const struct btf *b, char *err, size_t err_bytes)
 {
 	int64_t at;
 	int id;
 
 	for (int i = 0; i < MEMBERS; i++) {
-		id = btf__find_by_name_kind(b, member_names[i].type, BTF_KIND_STRUCT);
-		at = id < 0 ? id : member(b, btf__type_by_id(b, (uint32_t)id),
-					  member_names[i].member, 8);
+		at = member_of(b, member_names[i].type, member_names[i].member);
 		if (at < 0)
 			return set_err(err, err_bytes, -ENOTSUP, "its structure %s has no %s",
 				       member_names[i].type, member_names[i].member);
@@ -264,6 +275,23 @@ static int find_members(struct kernel *k, const struct btf *b, char *err, size_t
 	id = btf__find_by_name_kind(b, "page", BTF_KIND_STRUCT);
 	k->page_bytes = id < 0 ? 64 : (uint32_t)btf__resolve_size(b, (uint32_t)id);
 	return 0;
+}
+
+/* Before it signals any fault of a program, the kernel looks into the vDSO's table of exceptions
+ * (fixup_vdso_exception() in arch/x86/entry/vdso/extable.c, called in kernel/traps.c and
+ * mm/fault.c there).  It need not read all three words of a table that is empty, and reads none
+ * after a boot with vdso=0.  get_signal() reads print_fatal_signals just before a core dump. */
+static void find_omens(struct kernel *k, const struct btf *b)
+{
+	int64_t at = member_of(b, "vdso_image", "extable_base");
+	uint64_t va = k->symbol[SYM_VDSO] + (uint64_t)at;
+
+	if (at < 0 || member_of(b, "vdso_image", "extable_len") != at + 8 ||
+	    member_of(b, "vdso_image", "extable") != at + 16 || kernel_word(k, va + 8) == 0 ||
+	    kernel_half(k, k->symbol[SYM_VDSO_ON]) == 0 || k->symbol[SYM_PRINT_FATAL] == 0)
+		return;
+	k->before_fault = (struct kernel_omen){ va, 24 };
+	k->before_core = (struct kernel_omen){ k->symbol[SYM_PRINT_FATAL], 4 };
 }
 
 static int no_print(enum libbpf_print_level level, const char *text, va_list ap)
@@ -289,6 +317,7 @@ static int read_types(struct kernel *k, char *err, size_t err_bytes)
 		return set_err(err, err_bytes, -ENOTSUP, "it has no description of its types "
 			       "(CONFIG_DEBUG_INFO_BTF)");
 	rc = find_members(k, b, err, err_bytes);
+	find_omens(k, b);
 	btf__free(b);
 	return rc;
 }
@@ -346,7 +375,7 @@ static int understand(struct kernel *k, const struct info *i, char *err, size_t 
 	free(s->names);
 	free(s->offsets);
 	free(s);
-	for (int n = 0; n < SYMBOLS && rc == 0; n++)
+	for (int n = 0; n < SYMBOLS_NEEDED && rc == 0; n++)
 		if (k->symbol[n] == 0)
 			rc = set_err(err, err_bytes, -ENOTSUP, "its symbols lack %s",
 				     symbol_names[n][0]);

@@ -31,12 +31,15 @@ enum kernel_symbol {
 	SYM_DIRECT,    /* page_offset_base: where all memory is mapped */
 	SYM_PAGES,     /* vmemmap_base: struct page for each page */
 	SYM_TYPES, SYM_TYPES_END,
+	SYMBOLS_NEEDED,
+	SYM_VDSO = SYMBOLS_NEEDED, SYM_VDSO_ON, SYM_PRINT_FATAL, /* for the omens */
 	SYMBOLS
 };
 
 enum kernel_member {
 	TASK_COMM = 0, TASK_PID, TASK_TGID, TASK_MM, TASK_FLAGS, TASK_CRED, TASK_SIGHAND,
 	TASK_TASKS, TASK_WAITS, TASK_LEADER, TASK_SIGNAL, SIGNAL_THREADS,
+	SIGNAL_THREAD_LIST, TASK_THREAD_LIST, TASK_STACK,
 	TASK_IO, IO_READS, IO_WRITES,
 	MM_PGD, MM_STACK, MM_TREE, TREE_ROOT,
 	VMA_START, VMA_END, VMA_PGOFF, VMA_FILE, VMA_FLAGS,
@@ -50,6 +53,12 @@ enum kernel_member {
 	MEMBERS
 };
 
+/* Data that the kernel reads on its way to a breakpoint, and hardly ever else (doze.h). */
+struct kernel_omen {
+	uint64_t va;
+	uint32_t bytes; /* 0: this kernel has none */
+};
+
 struct kernel {
 	struct guest_memory m;
 	char release[80];
@@ -58,6 +67,8 @@ struct kernel {
 	uint64_t direct, pages; /* values of SYM_DIRECT and SYM_PAGES */
 	uint32_t member[MEMBERS], page_bytes;
 	uint64_t on_fault, on_core; /* the breakpoints: a `nop` of HOOK_BYTES */
+	struct kernel_omen before_fault; /* three words, each read once */
+	struct kernel_omen before_core;
 	uint64_t leave;		/* where get_signal() takes its frame down ... */
 	uint32_t leave_frame;	/* ... and so many bytes it is above the registers it saved */
 };

@@ -57,7 +57,7 @@ static void *map(const char *path, size_t *bytes, int flags, char *err, size_t e
 
 static int configure(struct monitor_config *c, char **argv, char *err, size_t err_bytes)
 {
-	static struct turn own = { .runs = 1 };
+	static struct turn own = { .runs = 1, .minds_sleep = 1 };
 	size_t bytes;
 	int rc = 0;
 

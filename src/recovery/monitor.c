@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "doze.h"
 #include "history.h"
 #include "record.h"
 #include "surgery.h"
@@ -24,7 +25,9 @@ struct monitor {
 	const struct monitor_config *c;
 	struct kernel k;
 	struct gdb g;
-	bool armed;
+	enum doze doze;
+	uint64_t doze_ns; /* since when, or since the last hit */
+	bool may_doze;
 	bool sure;	 /* it is the kernel that runs, and not one before a reboot */
 	uint64_t cr3;	 /* of a processor, as last seen; 0: unknown */
 	uint64_t find_ns, copy_ns; /* when next */
@@ -75,11 +78,61 @@ static void give_turn(struct monitor *m)
 
 /* ---- breakpoints ---- */
 
-static int set_breakpoints(struct monitor *m, bool on)
+static bool is_armed(const struct monitor *m)
 {
-	gdb_break_at(&m->g, m->k.on_fault, on);
-	gdb_break_at(&m->g, m->k.on_core, on);
-	return gdb_flush(&m->g);
+	return m->doze != DOZE_UNARMED;
+}
+
+/* The guest stands.  The words wait for gdb_flush(). */
+static void become(struct monitor *m, enum doze to)
+{
+	const struct kernel *k = &m->k;
+	bool breaks = doze_breaks(to), watches = doze_watches(to);
+
+	if (breaks != doze_breaks(m->doze)) {
+		gdb_break_at(&m->g, k->on_fault, breaks);
+		gdb_break_at(&m->g, k->on_core, breaks);
+	}
+	if (watches != doze_watches(m->doze)) {
+		gdb_watch_at(&m->g, k->before_fault.va, k->before_fault.bytes, watches);
+		gdb_watch_at(&m->g, k->before_core.va, k->before_core.bytes, watches);
+	}
+	m->doze = to;
+	m->doze_ns = now_mono_ns();
+	atomic_store(&m->c->turn->asleep, to == DOZE_ASLEEP);
+}
+
+/* The guest stands. */
+static int find_out_doze(struct monitor *m)
+{
+	int rc = 0;
+
+	if (m->k.before_fault.bytes > 0 && atomic_load(&m->c->turn->minds_sleep) &&
+	    doze_suits(m->c->program, m->c->programs))
+		rc = gdb_can_watch(&m->g, m->k.before_fault.va);
+	m->may_doze = rc == 1;
+	return rc < 0 ? rc : 0;
+}
+
+static int doze_on(struct monitor *m, bool under_way)
+{
+	enum doze to = doze_next(m->doze, now_mono_ns() - m->doze_ns, under_way);
+	struct gdb_regs r;
+	int rc;
+
+	if (to == m->doze)
+		return 0;
+	rc = take_turn(m);
+	if (rc == 0)
+		rc = gdb_read_regs(&m->g, &r);
+	if (rc == 0) {
+		become(m, m->g.hit ? DOZE_AWAKE : to);
+		rc = gdb_flush(&m->g);
+	}
+	if (rc == 0)
+		rc = gdb_go_on(&m->g);
+	give_turn(m);
+	return rc;
 }
 
 static bool runs(const struct turn *t)
@@ -106,8 +159,9 @@ static int arm_here(struct monitor *m)
 		return rc;
 	m->cr3 = ran ? r.cr3 : 0; /* a standby has none yet */
 	if (!ran || kernel_runs(&m->k, r.cr3)) {
-		rc = set_breakpoints(m, true);
-		m->armed = rc == 0;
+		rc = find_out_doze(m);
+		become(m, DOZE_AWAKE);
+		rc = rc < 0 ? rc : gdb_flush(&m->g);
 		m->sure = ran;
 	}
 	return rc == 0 ? leave_alone(&m->g, m->c->turn, ran) : rc;
@@ -129,7 +183,7 @@ static int arm(struct monitor *m)
 		give_turn(m);
 		if (rc < 0)
 			return rc;
-		if (m->armed) {
+		if (is_armed(m)) {
 			snprintf(text, sizeof(text), "Linux %s", m->k.release);
 			tell(m, "armed", text);
 		}
@@ -204,9 +258,10 @@ static bool deal(struct monitor *m, const struct gdb_regs *r, struct fault *f, s
 /* Another kernel runs: what is there now are somebody else's instructions. */
 static int forget(struct monitor *m, const struct gdb_regs *r)
 {
-	int rc = set_breakpoints(m, false);
+	int rc;
 
-	m->armed = false;
+	become(m, DOZE_UNARMED);
+	rc = gdb_flush(&m->g);
 	m->cr3 = r->cr3;
 	m->find_ns = 0;
 	tell(m, "waits", "the guest has booted anew");
@@ -226,10 +281,11 @@ static int on_hit(struct monitor *m, uint64_t began)
 		return rc;
 	if (!kernel_runs(&m->k, r.cr3))
 		return forget(m, &r);
-	if (r.r[GDB_RIP] == m->k.on_fault || r.r[GDB_RIP] == m->k.on_core) {
+	if (is_armed(m))
+		become(m, DOZE_AWAKE);
+	if (r.r[GDB_RIP] == m->k.on_fault || r.r[GDB_RIP] == m->k.on_core)
 		told = deal(m, &r, &f, &cure, &rec.action);
-		rc = gdb_flush(&m->g);
-	}
+	rc = gdb_flush(&m->g);
 	if (rc == 0)
 		rc = gdb_go_on(&m->g);
 	if (rc < 0 || !told)
@@ -286,11 +342,13 @@ static void between(void *ctx)
 		m->trouble = listen_to_stub(m);
 }
 
-static void copy_programs(struct monitor *m)
+/* True: a fault may be under way in one of them. */
+static bool copy_programs(struct monitor *m)
 {
 	const struct kernel *k = &m->k;
 	uint64_t first = k->symbol[SYM_INIT_TASK] + k->member[TASK_TASKS], at = first;
 	uint64_t began = now_mono_ns(), took;
+	bool under_way = false;
 
 	for (int i = 0; i < TASKS_MAX; i++) {
 		char name[RECOVER_NAME_BYTES] = "";
@@ -302,12 +360,16 @@ static void copy_programs(struct monitor *m)
 			break;
 		task = at - k->member[TASK_TASKS];
 		kernel_read(k, task + k->member[TASK_COMM], name, sizeof(name) - 1);
-		if (policy_of(m, name) >= 0 && program_of(k, task, &p))
+		if (policy_of(m, name) < 0)
+			continue;
+		under_way |= m->doze == DOZE_DROWSY && fault_may_be_under_way(k, task);
+		if (program_of(k, task, &p))
 			past_take(m->past, &p, began, between, m);
 	}
 	took = now_mono_ns() - began;
 	m->copy_ns = began + took + (took * COPY_SHARE > COPY_MS * NS_PER_MS ?
 				     took * COPY_SHARE : COPY_MS * NS_PER_MS);
+	return under_way || at != first;
 }
 
 /* ---- all of it ---- */
@@ -320,12 +382,16 @@ static int step(struct monitor *m)
 	beat(m->c->turn);
 	if (gdb_hears(&m->g) || poll(&p, 1, m->find_at > 0 ? 0 : MONITOR_BEAT_MS) > 0)
 		rc = listen_to_stub(m);
-	else if (!m->armed && now_mono_ns() >= m->find_ns)
+	else if (!is_armed(m) && now_mono_ns() >= m->find_ns)
 		rc = arm(m);
-	if (rc == 0 && m->armed && !m->sure && runs(m->c->turn))
+	if (rc == 0 && is_armed(m) && !m->sure && runs(m->c->turn))
 		rc = make_sure(m);
-	if (rc == 0 && m->armed && now_mono_ns() >= m->copy_ns)
-		copy_programs(m);
+	if (rc == 0 && is_armed(m) && now_mono_ns() >= m->copy_ns) {
+		bool under_way = copy_programs(m);
+
+		if (m->trouble == 0 && m->may_doze && m->sure)
+			rc = doze_on(m, under_way);
+	}
 	return rc == 0 ? m->trouble : rc;
 }
 

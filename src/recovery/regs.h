@@ -17,6 +17,8 @@ enum reg {
 /* The first R_GENERAL are R15 to RDI. */
 #define R_GENERAL R_ORIG_RAX
 
+#define REGS_NO_CALL UINT64_MAX /* R_ORIG_RAX outside of a system call */
+
 struct regs {
 	uint64_t r[REGS];
 };

@@ -7,7 +7,6 @@
 
 #define RED_ZONE 128	  /* below the stack pointer, and in use (ABI, 3.2.2) */
 #define PF_SIGNALED 0x400 /* include/linux/sched.h */
-#define NO_CALL UINT64_MAX /* orig_rax: nothing is to be begun again */
 
 struct parcel {
 	uint64_t back; /* the return address */
@@ -52,7 +51,7 @@ static void set_regs(struct gdb *g, const struct fault *f, const struct regs *u)
 {
 	struct regs now = *u;
 
-	now.r[R_ORIG_RAX] = NO_CALL;
+	now.r[R_ORIG_RAX] = REGS_NO_CALL; /* nothing is to be begun again */
 	now.r[R_CS] = f->u.r[R_CS];
 	now.r[R_SS] = f->u.r[R_SS];
 	gdb_write(g, f->saved, &now, sizeof(now));

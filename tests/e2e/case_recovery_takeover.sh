@@ -15,8 +15,7 @@ armed_soon alpha
 armed_soon beta
 host_spawn client witness python3 "$USERS" "$VM_IP" 7000 --met null-read
 wait_until 10 grep -q ready "$LAB_DIR/client-witness.log" || die "no user is ready"
-host_spawn alpha beat python3 "$TESTS_DIR/recovery/beat.py" \
-	"$(recoverer alpha)"
+host_spawn alpha beat python3 "$TURN" beat "$(recoverer alpha)"
 wait_until 10 grep -q stopped "$LAB_DIR/alpha-beat.log" || die "recovery cannot be stopped"
 host_signal client witness USR1
 wait_until 10 grep -q sent "$LAB_DIR/client-witness.log" || die "the user says nothing"

@@ -9,6 +9,7 @@
 #   users [BUG...]                 twenty users count meanwhile; sets $users_said
 
 USERS=$TESTS_DIR/recovery/users.py
+TURN=$TESTS_DIR/recovery/turn.py
 
 server_in_guest() {
 	local more=$E2E_TMP/more

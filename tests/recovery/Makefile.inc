@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # tests/recovery/Makefile.inc - one cmocka program per module of src/recovery.
 
-EXTRA_DIST += tests/recovery/run tests/recovery/users.py tests/recovery/beat.py \
-	tests/recovery/stood.py tests/recovery/turns.py tests/recovery/server.h \
-	tests/recovery/server_poll.c tests/recovery/server_threads.c
+EXTRA_DIST += tests/recovery/run tests/recovery/users.py tests/recovery/turn.py \
+	tests/recovery/stood.py tests/recovery/turns.py tests/recovery/late.py \
+	tests/recovery/server.h \
+	tests/recovery/server_poll.c tests/recovery/server_threads.c tests/recovery/flat_kernel.h
 
 if HAVE_CMOCKA
 check_PROGRAMS += tests/recovery/test_recoveries
@@ -15,6 +16,7 @@ tests_recovery_test_recoveries_LDADD = $(REMUS_LIBS) $(CMOCKA_LIBS)
 if HAVE_RECOVERY
 RECOVERY_TESTS = \
 	tests/recovery/test_connections \
+	tests/recovery/test_doze \
 	tests/recovery/test_frames \
 	tests/recovery/test_gdb \
 	tests/recovery/test_history \
@@ -29,6 +31,8 @@ endif
 
 tests_recovery_test_connections_SOURCES = tests/recovery/test_connections.c
 tests_recovery_test_connections_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
+tests_recovery_test_doze_SOURCES = tests/recovery/test_doze.c
+tests_recovery_test_doze_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
 tests_recovery_test_frames_SOURCES = tests/recovery/test_frames.c
 tests_recovery_test_frames_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
 tests_recovery_test_gdb_SOURCES = tests/recovery/test_gdb.c

@@ -10,9 +10,8 @@
 #include <cmocka.h>
 
 #include "connections.h"
+#include "flat_kernel.h"
 
-/* Addresses are physical ones, and each member has a word of its own: so one block can be a
- * task and its table, or a file and its socket. */
 #define TASK 0x10000u
 #define FILES 0x11000u
 #define OF(fd) (0x20000u + 0x1000u * (fd))
@@ -20,15 +19,8 @@
 #define OURS 4
 #define OTHER 5
 
-static uint64_t ram[(2u << 20) / 8];
-static struct kernel k;
 static struct regs u;
 static struct connections suspects;
-
-static void set(uint64_t block, enum kernel_member m, uint64_t value)
-{
-	ram[(block + k.member[m]) / 8] = value;
-}
 
 static void attend(unsigned int fd, bool waits)
 {
@@ -50,14 +42,7 @@ static void open_socket(unsigned int fd, uint64_t state)
 /* Two connections between which nothing tells. */
 static int setup(__attribute__((unused)) void **state)
 {
-	memset(ram, 0, sizeof(ram));
-	ram[0x1000 / 8] = 0x2007;
-	ram[0x2000 / 8] = 0x3007;
-	ram[0x3000 / 8] = 0x87; /* one large page */
-	k.m = (struct guest_memory){ (const uint8_t *)ram, sizeof(ram), sizeof(ram), false };
-	k.tables = 0x1000;
-	for (uint32_t m = 0; m < MEMBERS; m++)
-		k.member[m] = m == QUEUE_HEAD ? 0 : 8 * m;
+	flat_kernel();
 	set(TASK, TASK_FILES, TASK);
 	set(TASK, FILES_TABLE, TASK);
 	set(TASK, TABLE_SIZE, 64);

@@ -95,8 +95,16 @@ static void registers_are_read(void **state)
 	assert_int_equal(gdb_read_regs(&g, &r), 0);
 	assert_int_equal(r.r[GDB_RIP], 0x4000);
 	assert_int_equal(r.gs_base, 5);
+	assert_false(g.hit);
 	end(&s);
 	assert_string_equal(s.heard, "$qC#b4$g#67");
+
+	/* the guest stood at a watchpoint already */
+	memcpy(strstr(text, "T02"), "T05", 3);
+	start(&s, &g);
+	assert_int_equal(gdb_read_regs(&g, &r), 0);
+	assert_true(g.hit);
+	end(&s);
 	free(text);
 }
 
@@ -132,6 +140,24 @@ static void a_refusal_is_told(void **state)
 	gdb_set_reg(&g, GDB_RSP, 1);
 	assert_int_equal(gdb_flush(&g), -EPROTO);
 	end(&s);
+}
+
+/* With KVM the answer is an empty packet. */
+static void watchpoints_are_tried(void **state)
+{
+	struct stub with = { .answers = { "+$OK#9a" }, .times = 2 };
+	struct stub without = { .answers = { "+$#00" }, .times = 1 };
+	struct gdb g;
+
+	(void)state;
+	start(&with, &g);
+	assert_int_equal(gdb_can_watch(&g, 0x1000), 1);
+	end(&with);
+	assert_string_equal(with.heard, "$Z3,1000,1#d7$z3,1000,1#f7");
+	start(&without, &g);
+	assert_int_equal(gdb_can_watch(&g, 0x1000), 0);
+	end(&without);
+	assert_string_equal(without.heard, "$Z3,1000,1#d7");
 }
 
 static void silence_ends(void **state)
@@ -180,6 +206,7 @@ int main(void)
 		cmocka_unit_test(registers_are_read),
 		cmocka_unit_test(changes_go_together),
 		cmocka_unit_test(a_refusal_is_told),
+		cmocka_unit_test(watchpoints_are_tried),
 		cmocka_unit_test(silence_ends),
 		cmocka_unit_test(a_guest_runs_only_when_the_stub_says_so),
 		cmocka_unit_test(too_much_at_once_is_refused),

@@ -1,0 +1,44 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# After a quiet time recovery has only watchpoints.  Every kind of fault wakes it, beside forty
+# checkpoints a second, also when it comes late to a guest that stands.
+
+# shellcheck source=/dev/null
+. "$TESTS_DIR/e2e/recovery.sh"
+
+asleep() { host_exec alpha python3 "$TURN" asleep "/proc/$(recoverer alpha)/fd/4"; }
+asleep_soon() { wait_until 30 asleep || die "recovery keeps its breakpoints"; }
+recorded() { ctl alpha recoveries "$VM" --json | has "$1"; }
+
+server_in_guest "$TESTS_DIR/recovery/server_poll.c"
+pair_up "recover = server"
+armed_soon alpha
+bond=$(get alpha '[.generation, .resyncs] | tostring')
+
+# One for each way that the kernel has from an exception to a signal.
+for bug in length-of-nothing crooked file-cut-short largest-division floating trap; do
+	asleep_soon
+	users "$bug" >/dev/null
+done
+for signal in SIGSEGV SIGBUS SIGFPE SIGILL; do
+	recorded "$signal" || die "no record of $signal"
+done
+
+asleep_soon
+# One process, among those of alpha and in the client's network.
+told=$(host_exec alpha nsenter --net=/proc/self/fd/7 python3 -B "$TESTS_DIR/recovery/late.py" \
+	"$(recoverer alpha)" "$VM_IP" 7000 length-of-nothing 7<"/run/netns/$(host_ns client)")
+[[ $told == length-of-nothing* ]] || die "recovery came late, and the user was told '$told'"
+
+# Without :aborts this one ends the server.
+asleep_soon
+! host_exec client python3 "$USERS" "$VM_IP" 7000 frees-stack >/dev/null || die "an abort was passed"
+wait_until 10 recorded SIGABRT || die "no record of the abort"
+get_is alpha '[.generation, .resyncs] | tostring' "$bond" || die "protection was interrupted"
+
+asleep_soon
+host_kill alpha
+must beta activate "$VM" --peer-is-dead
+armed_soon beta
+users length-of-nothing

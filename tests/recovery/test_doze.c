@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* test_doze.c - breakpoints give way to watchpoints, and no checkpoint runs a guest past one. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "doze.h"
+#include "fault.h"
+#include "flat_kernel.h"
+#include "turn.h"
+
+#define THREADS 3
+#define THREAD(n) (0x10000u + 0x1000u * (n))
+#define STACK(n) (0x40000u + 0x4000u * (n))
+#define GROUP 0x20000u
+
+static void both_are_set_while_a_thread_is_under_way(void **state)
+{
+	(void)state;
+	assert_int_equal(doze_next(DOZE_AWAKE, DOZE_AWAKE_NS - 1, false), DOZE_AWAKE);
+	assert_int_equal(doze_next(DOZE_AWAKE, UINT64_MAX, false), DOZE_DROWSY);
+	assert_true(doze_breaks(DOZE_DROWSY) && doze_watches(DOZE_DROWSY));
+	assert_int_equal(doze_next(DOZE_DROWSY, UINT64_MAX, true), DOZE_DROWSY);
+	assert_int_equal(doze_next(DOZE_DROWSY, 0, false), DOZE_ASLEEP);
+	assert_true(!doze_breaks(DOZE_ASLEEP) && doze_watches(DOZE_ASLEEP));
+	assert_int_equal(doze_next(DOZE_ASLEEP, UINT64_MAX, false), DOZE_ASLEEP);
+}
+
+static void entered(unsigned int thread, uint64_t call)
+{
+	struct regs u = { .r = { [R_CS] = 0x33, [R_ORIG_RAX] = call } };
+
+	memcpy(&ram[(STACK(thread + 1) - sizeof(u)) / 8], &u, sizeof(u));
+}
+
+static void any_thread_may_be_under_way(void **state)
+{
+	(void)state;
+	flat_kernel();
+	set(THREAD(0), TASK_SIGNAL, GROUP);
+	set(GROUP, SIGNAL_THREAD_LIST, THREAD(0) + k.member[TASK_THREAD_LIST]);
+	for (unsigned int n = 0; n < THREADS; n++) {
+		set(THREAD(n), TASK_THREAD_LIST,
+		    n + 1 < THREADS ? THREAD(n + 1) + k.member[TASK_THREAD_LIST] :
+				      GROUP + k.member[SIGNAL_THREAD_LIST]);
+		set(THREAD(n), TASK_STACK, STACK(n));
+		entered(n, 0);
+	}
+	for (unsigned int n = 0; n < THREADS; n++) {
+		assert_false(fault_may_be_under_way(&k, THREAD(0)));
+		entered(n, REGS_NO_CALL);
+		assert_true(fault_may_be_under_way(&k, THREAD(0)));
+		entered(n, 7);
+	}
+	/* a list that changes while it is read tells nothing: torn, or without an end */
+	set(THREAD(1), TASK_THREAD_LIST, 0);
+	assert_true(fault_may_be_under_way(&k, THREAD(0)));
+	set(THREAD(1), TASK_THREAD_LIST, THREAD(0) + k.member[TASK_THREAD_LIST]);
+	assert_true(fault_may_be_under_way(&k, THREAD(0)));
+}
+
+static void time_arms_nothing(void **state)
+{
+	(void)state;
+	assert_int_equal(doze_next(DOZE_UNARMED, UINT64_MAX, false), DOZE_UNARMED);
+	assert_false(doze_breaks(DOZE_UNARMED) || doze_watches(DOZE_UNARMED));
+}
+
+static void aborts_keep_the_breakpoints(void **state)
+{
+	struct recover_policy p[2] = { { .handlers = true } };
+
+	(void)state;
+	assert_true(doze_suits(p, 2));
+	p[1] = (struct recover_policy){ .aborts = true };
+	assert_false(doze_suits(p, 2));
+	p[1] = (struct recover_policy){ .asserts = true };
+	assert_false(doze_suits(p, 2));
+}
+
+static void a_checkpoint_waits_for_a_sleeper(void **state)
+{
+	struct turn t = { .asleep = 1 };
+
+	(void)state;
+	/* remusd has asked while recovery was falling asleep, and must not keep it out now */
+	assert_true(turn_take(&t, TURN_RECOVERY));
+	assert_false(turn_take_unless_woken(&t, false));
+	turn_give(&t, TURN_RECOVERY);
+	assert_false(turn_take_unless_woken(&t, true));
+	assert_true(turn_take(&t, TURN_RECOVERY));
+	atomic_store(&t.asleep, 0);
+	turn_give(&t, TURN_RECOVERY);
+	assert_true(turn_take_unless_woken(&t, true));
+}
+
+static void the_page_is_laid_out_as_ever(void **state)
+{
+	(void)state;
+	assert_int_equal(offsetof(struct turn, runs), 8);
+	assert_int_equal(offsetof(struct turn, beat), 16);
+	assert_int_equal(sizeof(struct turn), 24);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(both_are_set_while_a_thread_is_under_way),
+		cmocka_unit_test(any_thread_may_be_under_way),
+		cmocka_unit_test(time_arms_nothing),
+		cmocka_unit_test(aborts_keep_the_breakpoints),
+		cmocka_unit_test(a_checkpoint_waits_for_a_sleeper),
+		cmocka_unit_test(the_page_is_laid_out_as_ever),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
