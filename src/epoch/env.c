@@ -23,6 +23,14 @@ struct conn_params env_conn(const struct env *env, const struct conn_ops *ops, v
 	};
 }
 
+void env_conn_patient(const struct env *env, struct conn *c, bool patient)
+{
+	uint32_t ms = env->cfg->link_timeout_ms;
+
+	if (c != NULL)
+		conn_set_timeout(c, patient && ms < ENV_PATIENT_MS ? ENV_PATIENT_MS : ms);
+}
+
 void env_hello(const struct env *env, enum wire_role role,
 	       struct wire_hello *out)
 {

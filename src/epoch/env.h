@@ -62,4 +62,10 @@ void env_hello(const struct env *env, enum wire_role role,
 /* A connection of this VM's, between its nodes. */
 struct conn_params env_conn(const struct env *env, const struct conn_ops *ops, void *ctx);
 
+/* link_timeout is short where output waits for a dead backup, or a takeover for a dead primary.
+ * During the copy to a new backup neither does, and each break begins that copy anew: on a busy
+ * host it would never end.  So the connection is `patient` until then.  `c` may be NULL. */
+#define ENV_PATIENT_MS 1500
+void env_conn_patient(const struct env *env, struct conn *c, bool patient);
+
 #endif

@@ -124,6 +124,7 @@ static void act_capture(struct primary *p, uint64_t epoch)
 		primary_fail(p, "more epochs in flight than there may be");
 		return;
 	}
+	env_conn_patient(p->env, uplink_conn(p->uplink), false); /* output waits from here on */
 	primary_disks_seal(p, epoch);
 	began_ns = now_mono_ns();
 	primary_collect(p);

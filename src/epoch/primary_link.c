@@ -109,7 +109,7 @@ static void on_ready(void *ctx, struct conn *c, const struct wire_hello *peer)
 {
 	struct primary *p = ctx;
 
-	(void)c;
+	env_conn_patient(p->env, c, p->engine.ticket == EPOCH_TICKET_ALONE);
 	if (start_tracking(p) < 0) {
 		uplink_drop(p->uplink, NULL);
 		return;

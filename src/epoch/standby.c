@@ -92,6 +92,7 @@ static void store_ticket(struct standby *s)
 			  .state = TICKET_PROTECTED },
 	};
 
+	env_conn_patient(s->env, s->conn, false);
 	if (s->note_under_way)
 		return; /* it comes again, with the next ACK */
 	strcpy(r.told.holder, env_peer(s->env)->name);

@@ -110,6 +110,7 @@ static void on_alone_noted(void *ctx, int rc, const struct permit *permit,
 	if (c == NULL)
 		return;
 	if (rc == 0) {
+		env_conn_patient(s->env, c, true);
 		adopt(s, c);
 		return;
 	}

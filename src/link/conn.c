@@ -467,6 +467,12 @@ size_t conn_unsent_bytes(struct conn *c)
 	return c->out.used + channel_unsent(&c->channel) + (size_t)kernel;
 }
 
+/* The timer comes by for each heartbeat. */
+void conn_set_timeout(struct conn *c, uint32_t timeout_ms)
+{
+	c->timeout_ms = timeout_ms;
+}
+
 bool conn_overslept(const struct conn *c)
 {
 	return now_boot_ns() >= conn_awake_until(c);

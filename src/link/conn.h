@@ -112,6 +112,9 @@ void conn_rest(struct conn *c, bool again);
 void conn_wait(struct conn *c);
 void conn_go_on(struct conn *c);
 
+/* Another timeout_ms, which counts from what was heard last. */
+void conn_set_timeout(struct conn *c, uint32_t timeout_ms);
+
 /* Bytes not yet taken by the kernel: ours and the socket's send queue. */
 size_t conn_unsent_bytes(struct conn *c);
 

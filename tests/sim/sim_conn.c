@@ -146,6 +146,12 @@ size_t conn_unsent_bytes(struct conn *c)
 	return c->queued;
 }
 
+void conn_set_timeout(struct conn *c, uint32_t timeout_ms)
+{
+	if (usable(c, "conn_set_timeout"))
+		c->p.timeout_ms = timeout_ms;
+}
+
 bool conn_overslept(const struct conn *c)
 {
 	return world.now >= conn_awake_until(c);

@@ -111,7 +111,7 @@ static void end_down(struct conn *c, int rc, const char *why)
 static void watch(void *data, uint64_t arg)
 {
 	struct conn *c = data;
-	uint64_t limit = (uint64_t)c->p.timeout_ms * MS;
+	uint64_t limit = (uint64_t)c->p.timeout_ms * MS, beat = (uint64_t)c->p.heartbeat_ms * MS;
 
 	(void)arg;
 	if (c->state != END_UP)
@@ -128,7 +128,7 @@ static void watch(void *data, uint64_t arg)
 		end_down(c, -ETIMEDOUT, "silence");
 		return;
 	}
-	world_at(limit / 4 + rnd(limit / 8), c->node, watch, c, 0);
+	world_at(beat + rnd(beat / 2), c->node, watch, c, 0);
 }
 
 static void end_up(struct conn *c)
