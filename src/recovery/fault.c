@@ -36,10 +36,17 @@ static bool is_privileged(const struct kernel *k, uint64_t task, int32_t pid)
 	       kernel_half(k, cred + k->member[CRED_SUID]) != uid;
 }
 
+/* 0: the default; 1: ignored. */
+static uint64_t handler_of(const struct kernel *k, uint64_t task, int signal)
+{
+	return kernel_word(k, kernel_word(k, task + k->member[TASK_SIGHAND]) +
+			      k->member[SIGHAND_ACTION] + HANDLER_BYTES * (uint64_t)(signal - 1));
+}
+
 static void read_task(const struct kernel *k, struct fault *f)
 {
 	uint64_t leader = kernel_word(k, f->task + k->member[TASK_LEADER]);
-	uint64_t hand = kernel_word(k, f->task + k->member[TASK_SIGHAND]);
+	uint64_t handler = handler_of(k, f->task, f->signal);
 	uint64_t io = f->task + k->member[TASK_IO];
 	uint64_t group = kernel_word(k, f->task + k->member[TASK_SIGNAL]);
 
@@ -49,8 +56,10 @@ static void read_task(const struct kernel *k, struct fault *f)
 	f->name[sizeof(f->name) - 1] = '\0';
 	f->privileged = is_privileged(k, f->task, f->pid);
 	f->other_threads = kernel_half(k, group + k->member[SIGNAL_THREADS]) > 1;
-	f->own_handler = kernel_word(k, hand + k->member[SIGHAND_ACTION] +
-				     HANDLER_BYTES * (uint64_t)(f->signal - 1)) > 1;
+	f->own_handler = handler > 1;
+	/* What only reports crashes has no use for SIGPIPE.  Go and HotSpot have one handler for
+	 * all their signals, as strace -e rt_sigaction shows. */
+	f->runtime = f->own_handler && handler == handler_of(k, f->task, SIGPIPE);
 	f->marks = kernel_word(k, f->task + k->member[TASK_WAITS]) +
 		   kernel_word(k, io + k->member[IO_READS]) +
 		   kernel_word(k, io + k->member[IO_WRITES]);

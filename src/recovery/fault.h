@@ -27,6 +27,7 @@ struct fault {
 	bool core;	  /* the signal is past its handlers, and ends the program */
 	bool privileged;  /* not to be touched: process 1, or it has changed its user */
 	bool own_handler, other_threads;
+	bool runtime;	  /* that handler is a language's, to which such signals are part of its work */
 
 	/* fault_judge() */
 	enum ladder_fault kind;

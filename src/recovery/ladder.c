@@ -47,7 +47,7 @@ enum ladder_action ladder_next(enum ladder_fault fault, const struct ladder_hist
 {
 	const struct rung *r = ladders[fault];
 
-	if ((h->own_handler && !p->handlers) || h->minute > p->per_minute ||
+	if (h->runtime || (h->own_handler && !p->handlers) || h->minute > p->per_minute ||
 	    (fault == LADDER_ABORT && !p->aborts) || (fault == LADDER_ASSERT && !p->asserts))
 		return LADDER_LET_THROUGH;
 	for (; r->action != LADDER_LET_THROUGH; r++)

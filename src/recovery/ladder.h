@@ -45,6 +45,7 @@ struct ladder_history {
 	uint32_t tried;	     /* bit per action that was impossible this time */
 	bool other_threads;  /* the program would go on without this one */
 	bool own_handler;    /* the program handles this signal itself */
+	bool runtime;	     /* its language does, whatever the policy says: Go, Java */
 };
 
 enum ladder_action ladder_next(enum ladder_fault fault, const struct ladder_history *h,

@@ -225,6 +225,7 @@ static enum ladder_action climb(struct monitor *m, const struct gdb_regs *r, str
 		.minute = history_minute_add(&m->minute[policy], now_mono_ns()),
 		.other_threads = f->other_threads,
 		.own_handler = f->own_handler && !f->core,
+		.runtime = f->runtime,
 	};
 	const struct cure_sources s = { m->files, m->past, h.here };
 	enum ladder_action a;

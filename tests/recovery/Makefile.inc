@@ -17,6 +17,7 @@ if HAVE_RECOVERY
 RECOVERY_TESTS = \
 	tests/recovery/test_connections \
 	tests/recovery/test_doze \
+	tests/recovery/test_fault \
 	tests/recovery/test_frames \
 	tests/recovery/test_gdb \
 	tests/recovery/test_history \
@@ -33,6 +34,8 @@ tests_recovery_test_connections_SOURCES = tests/recovery/test_connections.c
 tests_recovery_test_connections_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
 tests_recovery_test_doze_SOURCES = tests/recovery/test_doze.c
 tests_recovery_test_doze_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
+tests_recovery_test_fault_SOURCES = tests/recovery/test_fault.c
+tests_recovery_test_fault_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
 tests_recovery_test_frames_SOURCES = tests/recovery/test_frames.c
 tests_recovery_test_frames_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
 tests_recovery_test_gdb_SOURCES = tests/recovery/test_gdb.c

@@ -7,14 +7,7 @@
 #include <cmocka.h>
 
 #include "doze.h"
-#include "fault.h"
-#include "flat_kernel.h"
 #include "turn.h"
-
-#define THREADS 3
-#define THREAD(n) (0x10000u + 0x1000u * (n))
-#define STACK(n) (0x40000u + 0x4000u * (n))
-#define GROUP 0x20000u
 
 static void both_are_set_while_a_thread_is_under_way(void **state)
 {
@@ -26,39 +19,6 @@ static void both_are_set_while_a_thread_is_under_way(void **state)
 	assert_int_equal(doze_next(DOZE_DROWSY, 0, false), DOZE_ASLEEP);
 	assert_true(!doze_breaks(DOZE_ASLEEP) && doze_watches(DOZE_ASLEEP));
 	assert_int_equal(doze_next(DOZE_ASLEEP, UINT64_MAX, false), DOZE_ASLEEP);
-}
-
-static void entered(unsigned int thread, uint64_t call)
-{
-	struct regs u = { .r = { [R_CS] = 0x33, [R_ORIG_RAX] = call } };
-
-	memcpy(&ram[(STACK(thread + 1) - sizeof(u)) / 8], &u, sizeof(u));
-}
-
-static void any_thread_may_be_under_way(void **state)
-{
-	(void)state;
-	flat_kernel();
-	set(THREAD(0), TASK_SIGNAL, GROUP);
-	set(GROUP, SIGNAL_THREAD_LIST, THREAD(0) + k.member[TASK_THREAD_LIST]);
-	for (unsigned int n = 0; n < THREADS; n++) {
-		set(THREAD(n), TASK_THREAD_LIST,
-		    n + 1 < THREADS ? THREAD(n + 1) + k.member[TASK_THREAD_LIST] :
-				      GROUP + k.member[SIGNAL_THREAD_LIST]);
-		set(THREAD(n), TASK_STACK, STACK(n));
-		entered(n, 0);
-	}
-	for (unsigned int n = 0; n < THREADS; n++) {
-		assert_false(fault_may_be_under_way(&k, THREAD(0)));
-		entered(n, REGS_NO_CALL);
-		assert_true(fault_may_be_under_way(&k, THREAD(0)));
-		entered(n, 7);
-	}
-	/* a list that changes while it is read tells nothing: torn, or without an end */
-	set(THREAD(1), TASK_THREAD_LIST, 0);
-	assert_true(fault_may_be_under_way(&k, THREAD(0)));
-	set(THREAD(1), TASK_THREAD_LIST, THREAD(0) + k.member[TASK_THREAD_LIST]);
-	assert_true(fault_may_be_under_way(&k, THREAD(0)));
 }
 
 static void time_arms_nothing(void **state)
@@ -108,7 +68,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_are_set_while_a_thread_is_under_way),
-		cmocka_unit_test(any_thread_may_be_under_way),
 		cmocka_unit_test(time_arms_nothing),
 		cmocka_unit_test(aborts_keep_the_breakpoints),
 		cmocka_unit_test(a_checkpoint_waits_for_a_sleeper),

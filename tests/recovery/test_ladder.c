@@ -84,6 +84,9 @@ static void what_is_not_allowed_is_a_crash(void **state)
 	assert_int_equal(ladder_next(LADDER_ASSERT, &h, &p), LADDER_LET_THROUGH);
 	h.own_handler = true;
 	assert_int_equal(ladder_next(LADDER_MEMORY, &h, &p), LADDER_RESTORE_PAGE);
+	h.runtime = true;
+	assert_int_equal(ladder_next(LADDER_MEMORY, &h, &p), LADDER_LET_THROUGH);
+	h.runtime = false;
 	p.handlers = false;
 	assert_int_equal(ladder_next(LADDER_MEMORY, &h, &p), LADDER_LET_THROUGH);
 }
