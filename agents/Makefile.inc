@@ -17,7 +17,8 @@ AGENT_PARTS = \
 	agents/vm-parameters.sh \
 	agents/vm-renew.sh \
 	agents/vm-shared.sh \
-	agents/vm-stop.sh
+	agents/vm-stop.sh \
+	agents/vm-together.sh
 EXTRA_DIST += agents/vm $(AGENT_PARTS)
 
 agentdir = $(ocfdir)/resource.d/remus

@@ -15,7 +15,7 @@ vm_stop() {
 		end_machine || return
 	fi
 	rm -f "$PEER_GONE" "$MOVING" "$CUT" "$HOOK" "$TO_RELOAD" "$FORMER" \
-		"$LEAVING" "$REPLACED" "$STATE_DIR/$NAME.start-log"
+		"$LEAVING" "$REPLACED" "$STATE_DIR/$NAME.due" "$STATE_DIR/$NAME.start-log"
 	[ -n "$left" ] || rm -f "$KEPT" "$IN_FORCE"
 	forget_notes
 	offer || ocf_promotion_score -D >/dev/null 2>&1

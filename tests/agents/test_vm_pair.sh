@@ -9,7 +9,6 @@ HOSTS="alpha beta gamma"
 . "${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}/tests/agents/stage.sh"
 
 peer_is() { is "$1's peer" "$(status "$1" peer)" "$2"; }
-daemon_of() { host_exec "$1" cat "/run/remus/$VM.lock"; }
 protected_by() { # PRIMARY BACKUP
 	wait_told "$1" "primary protected"
 	wait_told "$2" "backup standby"
@@ -41,7 +40,7 @@ protected_by alpha gamma
 generation=$(status alpha generation)
 
 begin "the copy's host is lost: another node gets a copy"
-daemon=$(daemon_of alpha)
+daemon=$(pid_of alpha)
 lost gamma
 wait_told alpha "primary waiting"
 expect $PROMOTED alpha monitor # and it goes on alone
@@ -49,11 +48,11 @@ expect $OK beta start OCF_RESKEY_CRM_meta_notify_active_uname=alpha
 notify alpha post start beta
 protected_by alpha beta
 [ "$(status alpha generation)" -gt "$generation" ] || wrong "no new generation"
-is "alpha's remusd" "$(daemon_of alpha)" "$daemon"
+is "alpha's remusd" "$(pid_of alpha)" "$daemon"
 
 begin "the next remusd knows of that peer, too"
 ctl alpha keep "$VM"
-goes_on() { [ "$(daemon_of alpha)" != "$daemon" ] && [ "$(status alpha state)" = protected ]; }
+goes_on() { [ "$(pid_of alpha)" != "$daemon" ] && [ "$(status alpha state)" = protected ]; }
 wait_until 30 goes_on || wrong "alpha does not go on"
 protected_by alpha beta
 
@@ -123,7 +122,16 @@ done
 
 begin "all lose power as soon as another node has taken over: what it showed is not forgotten"
 lost gamma
+# Another machine's promotion is announced there, too, and never begins.
+notify alpha pre promote alpha
+host_exec alpha test -s "/run/remus/$VM.due" || wrong "others do not learn of this promotion"
+host_exec alpha sh -c 'echo 999999999 >/run/remus/other.due'
+printf '#!/bin/sh\necho "sleep $1" >>%s\nexec /bin/sleep "$1"\n' "$STUBS/calls" |
+	install /dev/stdin "$STUBS/bin/sleep"
+: >"$STUBS/calls"
 expect $OK alpha promote
+is "what came first" "$(grep -m 1 -e '^sleep 0.05' -e 'ticket --update' "$STUBS/calls")" "sleep 0.05"
+host_exec alpha test ! -e "/run/remus/$VM.due" || wrong "others would wait for it still"
 is "the ticket" "$(stub_config remus-$VM-ticket)" "$(status alpha generation) alone(alpha)"
 lost alpha
 restart_host gamma
