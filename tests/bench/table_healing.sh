@@ -3,15 +3,15 @@
 #
 # healing - how long machines are without protection when hosts of a larger cluster are lost.
 
-# shellcheck disable=SC2034 # for the case
-healing_rounds() {
+# shellcheck disable=SC2034 # for the cases
+healing_rounds() { # FUNCTION
 	local REPORT=cell WATCH_DIR=$LAB_DIR/watch LONG=1 vm
 	[ "$QUICK" = false ] || LONG=
 	. "$TESTS_DIR/cluster/cases/52-any-node.sh"
 	. "$TESTS_DIR/cluster/cases/53-five-nodes.sh"
 	mkdir "$WATCH_DIR"
 	cp "$BENCH_BIN/ackclient" "$LAB_DIR/"
-	case_five_nodes
+	"$1"
 	echo "All clients together: $(for vm in "${VMS[@]}"; do watch_verdict "$vm"; done |
 		tr ' ' '\n' | awk -F = '{ sum[$1] += $2; if ($2 > most[$1]) most[$1] = $2 } END {
 			printf "%d writes acknowledged in %d minutes, %d lost, %d doubled, ",
@@ -20,18 +20,41 @@ healing_rounds() {
 				sum["reconnects"], most["blackout_ms"] / 1000 }')" >>"$NOTES"
 }
 
-table_healing() {
-	table healing "Ten machines with disks on five hosts, seconds from the loss of one" \
+# The guest's host and the copy's, by turns.
+# shellcheck disable=SC2034 # for the cases
+one_machine() {
+	local VM_DISK=32M WATCH_RATE=10 LONG='' role lost
+	any_node_begin cluster_start
+	for role in P B P B; do
+		protected_without none
+		lost=${!role}
+		lose_one "$lost"
+		node_rejoin "$lost"
+		all_heal
+	done
+	watch_end vm1 "$(places_of vm1)"
+}
+
+healing_table() { # NAME TITLE FUNCTION NOTE...
+	table "$1" "$2, seconds from the loss of one" \
 		"lost|host|-" "guests|its guests|0" "copies|its copies|0" "noticed|noticed|0" \
 		"started|instance started|0" "copying|copy begun|0" "protected|protected|0" \
 		"last|the last one|0"
 	step "a cluster"
-	in_cluster healing_rounds
+	in_cluster healing_rounds "$3"
 	rows_of_cells
-	note "A host dies every two minutes; after each third one all come back. Times are" \
+	note "${@:4}"
+	load_note
+	table_end
+}
+
+table_healing() {
+	healing_table healing "Ten machines with disks on five hosts" case_five_nodes \
+		"A host dies every two minutes; after each third one all come back. Times are" \
 		"medians of the machines that it had, by the hosts' logs. Guests of 128 MB with a" \
 		"disk of 32 MB, interval 400 ms; corosync's token is 3 s. Pacemaker has" \
 		"node-action-limit=20, and comes before the emulators (nice -15)."
-	load_note
-	table_end
+	healing_table healing_one "One machine with a disk on three hosts" one_machine \
+		"The same guest at an interval of 100 ms; corosync's token is 1 s. Each lost host" \
+		"comes back before the next one dies."
 }
