@@ -272,6 +272,7 @@ static int begin_pause(struct driver *d)
 		return rc;
 	}
 	d->state = QEMU_STOPPING;
+	d->stop_asked = true;
 	d->save = SAVE_DUE;
 	d->cont_asked = false;
 	loop_soon(&d->hurry); /* without it, it only takes longer */

@@ -122,6 +122,7 @@ struct driver {
 	struct qemu_recover *recover; /* NULL: it was never wanted of this emulator */
 	bool stub;		      /* QEMU's debugging stub is on, or will be */
 	struct loop_soon turn;	      /* STOPPING: `stop` is to be sent in our turn */
+	bool stop_asked;	      /* since the last RESUME */
 	uint64_t stands_ns;	      /* since when, for whatever reason; 0: it runs */
 	uint64_t stopped_ns;	      /* when, by a fault or an error; 0: it runs */
 	qb_loop_timer_handle stopped_timer; /* to look which it was */

@@ -117,8 +117,12 @@ static void look_later(struct driver *d)
 void qemu_recover_stopped(struct driver *d, bool stopped)
 {
 	d->stands_ns = stopped ? now_mono_ns() : 0;
+	if (!stopped)
+		d->stop_asked = false;
+	else if (!d->stop_asked)
+		qemu_recover_look(d->recover, qmp_event_us(d->pause[QEMU_STOP]));
 	if (stopped && d->state != QEMU_RUNNING)
-		return; /* most likely for a checkpoint */
+		return;
 	d->stopped_ns = d->stands_ns;
 	if (stopped)
 		look_later(d);

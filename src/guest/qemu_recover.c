@@ -429,6 +429,13 @@ void qemu_recover_resumed(struct qemu_recover *r)
 		turn_give(r->turn, TURN_CHECKPOINT);
 }
 
+void qemu_recover_look(struct qemu_recover *r, uint64_t stopped_us)
+{
+	atomic_store(&r->turn->stopped_us, stopped_us);
+	if (r->child != NULL)
+		child_signal(r->child, TURN_SIGNAL);
+}
+
 void qemu_recover_again(struct qemu_recover *r)
 {
 	r->ends = true;

@@ -52,6 +52,10 @@ void qemu_recover_runs(struct qemu_recover *r);
 bool qemu_recover_pause(struct qemu_recover *r, bool stands);
 void qemu_recover_resumed(struct qemu_recover *r);
 
+/* The guest has stopped at this time of QEMU's, and not for a checkpoint.  The stub of a newer
+ * QEMU does not say so itself (gdb.h). */
+void qemu_recover_look(struct qemu_recover *r, uint64_t stopped_us);
+
 /* Its kernel is another one now, or the definition has other programs: begin anew, with none at
  * all if none is wanted. */
 void qemu_recover_again(struct qemu_recover *r);

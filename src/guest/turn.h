@@ -13,8 +13,10 @@
 #ifndef REMUS_TURN_H
 #define REMUS_TURN_H
 
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 enum turn_of { TURN_FREE = 0, TURN_CHECKPOINT, TURN_RECOVERY };
@@ -26,7 +28,12 @@ struct turn {
 	_Atomic uint16_t minds_sleep; /* remusd takes its turns by turn_take_unless_woken() */
 	_Atomic uint16_t asleep; /* recovery has no breakpoints, only watchpoints (doze.h) */
 	_Atomic uint64_t beat;	 /* recovery adds one several times a second */
+	/* QEMU's time of day at its latest stop that was no checkpoint's; TURN_SIGNAL follows */
+	_Atomic uint64_t stopped_us;
 };
+
+#define TURN_BYTES_MIN offsetof(struct turn, stopped_us)
+#define TURN_SIGNAL SIGURG /* ignored by who does not know it */
 
 static inline bool turn_take(struct turn *t, enum turn_of who)
 {

@@ -10,6 +10,13 @@ enum doze doze_next(enum doze d, uint64_t lasted_ns, bool under_way)
 	return d;
 }
 
+enum doze doze_woken(enum doze d, bool told)
+{
+	if (d == DOZE_UNARMED)
+		return d;
+	return doze_watches(d) && !told ? DOZE_DROWSY : DOZE_AWAKE;
+}
+
 bool doze_suits(const struct recover_policy *program, unsigned int programs)
 {
 	for (unsigned int i = 0; i < programs; i++)

@@ -45,6 +45,9 @@ static inline bool doze_watches(enum doze d)
 /* What follows a state that has lasted so long without a hit.  `under_way`: a thread of the
  * programs may be between an exception and its signal. */
 enum doze doze_next(enum doze d, uint64_t lasted_ns, bool under_way);
+/* What follows a hit.  Until the stub has `told` of one, QEMU keeps a pointer to the watchpoint
+ * that was met (watchpoint_hit in gdbstub/system.c), so that stays. */
+enum doze doze_woken(enum doze d, bool told);
 /* Not where an abort is to be passed: the kernel reads only once on its way there. */
 bool doze_suits(const struct recover_policy *program, unsigned int programs);
 

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 
 #include "util.h"
 
@@ -14,6 +15,7 @@
 #define AT_SEGMENT_BASES (17 * 8 + 7 * 4) /* fs, gs, k_gs */
 #define AT_CONTROL (AT_SEGMENT_BASES + 3 * 8) /* cr0, cr2, cr3 */
 #define REGS_BYTES (AT_CONTROL + 3 * 8)
+#define UNDER_WAY_US 1000000 /* news of a stop is not older */
 
 void gdb_init(struct gdb *g, int fd)
 {
@@ -78,22 +80,15 @@ static bool take(struct gdb *g, char *body, size_t room)
 	return true;
 }
 
-static bool is_hit(const char *body)
-{
-	return strncmp(body, "T05", 3) == 0;
-}
-
 static int answer(struct gdb *g, char *body, size_t room)
 {
 	uint64_t until = now_mono_ns() + GDB_ANSWER_MS * NS_PER_MS;
 	int rc = 0;
 
 	while (rc == 0) {
-		while (take(g, body, room)) {
+		while (take(g, body, room))
 			if (body[0] != 'T')
 				return 0;
-			g->hit |= is_hit(body);
-		}
 		rc = receive(g, until);
 	}
 	return rc;
@@ -106,7 +101,7 @@ int gdb_hit(struct gdb *g)
 
 	while (rc == 0) {
 		while (take(g, body, sizeof(body)))
-			hit |= is_hit(body);
+			hit |= strncmp(body, "T05", 3) == 0;
 		rc = receive(g, 0);
 		if (rc == -EPROTO) { /* a packet that long is none */
 			g->in_bytes = 0;
@@ -114,6 +109,20 @@ int gdb_hit(struct gdb *g)
 		}
 	}
 	return rc == -EAGAIN ? hit : rc;
+}
+
+/* The clock of QMP's events. */
+static uint64_t time_of_day_us(void)
+{
+	struct timeval t;
+
+	gettimeofday(&t, NULL);
+	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_usec;
+}
+
+bool gdb_is_past(const struct gdb *g, uint64_t stop_us)
+{
+	return stop_us <= g->went_us && time_of_day_us() - g->went_us < UNDER_WAY_US;
 }
 
 /* ---- out ---- */
@@ -165,7 +174,7 @@ int gdb_read_regs(struct gdb *g, struct gdb_regs *out)
 
 	g->out_bytes = 0;
 	g->pending = 0;
-	g->full = g->hit = false;
+	g->full = false;
 	/* Of a guest that runs the stub takes the first character for the wish to stop it, and
 	 * nothing else (gdb_read_byte()).  So the first packet is one that nobody needs. */
 	queue(g, "qC");
@@ -292,6 +301,7 @@ static int last_word(struct gdb *g, const char *word)
 	int rc;
 
 	g->in_bytes = 0;
+	g->went_us = time_of_day_us();
 	queue(g, word);
 	g->pending = 0;
 	rc = send_out(g);

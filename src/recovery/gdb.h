@@ -7,6 +7,9 @@
  * stops the guest.  Hence no `+` is sent; the start of the next packet acknowledges as well.
  * What the stub tells by itself (T05...) is passed over.
  *
+ * QEMU 7.2 tells of every stop.  QEMU 10 tells only of the first one after our `c`, which may be
+ * a checkpoint's (allow_stop_reply in gdbstub/system.c): of the others remusd tells (turn.h).
+ *
  * Every call ends within GDB_ANSWER_MS: -ETIMEDOUT; -ECONNRESET: the emulator is gone;
  * -EPROTO: an answer of no known kind.
  */
@@ -43,7 +46,7 @@ struct gdb {
 	char out[GDB_PACKET_MAX]; /* packets that go together */
 	size_t out_bytes;
 	unsigned int pending; /* answers to them that are to be "OK" */
-	bool hit;	      /* during the last gdb_read_regs() the stub told of one */
+	uint64_t went_us;     /* time of day at which the guest was last let go on */
 	bool full;	      /* there was no room for one */
 };
 
@@ -83,5 +86,8 @@ static inline bool gdb_hears(const struct gdb *g)
 	return g->in_bytes > 0;
 }
 int gdb_hit(struct gdb *g);
+/* QEMU stopped the guest at this time of day: was that before we last let it go on?  A clock that
+ * was set errs towards false. */
+bool gdb_is_past(const struct gdb *g, uint64_t stop_us);
 
 #endif

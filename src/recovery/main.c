@@ -33,8 +33,8 @@ static volatile int stop;
 
 static void on_signal(int n)
 {
-	(void)n;
-	stop = 1;
+	if (n != TURN_SIGNAL) /* which only ends a wait */
+		stop = 1;
 }
 
 static void *map(const char *path, size_t *bytes, int flags, char *err, size_t err_bytes)
@@ -72,7 +72,7 @@ static int configure(struct monitor_config *c, char **argv, char *err, size_t er
 	c->turn = &own;
 	if (strcmp(argv[5], "-") != 0)
 		c->turn = map(argv[5], &bytes, O_RDWR, err, err_bytes);
-	if (c->turn == NULL || (c->turn != &own && bytes < sizeof(own)))
+	if (c->turn == NULL || (c->turn != &own && bytes < TURN_BYTES_MIN))
 		return -EINVAL;
 	c->out = open(argv[6], O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
 	if (c->out < 0)
@@ -113,6 +113,7 @@ int main(int argc, char **argv)
 	}
 	signal(SIGTERM, on_signal);
 	signal(SIGINT, on_signal);
+	signal(TURN_SIGNAL, on_signal);
 	signal(SIGPIPE, SIG_IGN);
 	rc = configure(&c, argv, err, sizeof(err));
 	if (rc == 0)

@@ -28,6 +28,7 @@ struct monitor {
 	enum doze doze;
 	uint64_t doze_ns; /* since when, or since the last hit */
 	bool may_doze;
+	uint64_t stopped_us; /* of struct turn, as last seen */
 	bool sure;	 /* it is the kernel that runs, and not one before a reboot */
 	uint64_t cr3;	 /* of a processor, as last seen; 0: unknown */
 	uint64_t find_ns, copy_ns; /* when next */
@@ -112,27 +113,6 @@ static int find_out_doze(struct monitor *m)
 		rc = gdb_can_watch(&m->g, m->k.before_fault.va);
 	m->may_doze = rc == 1;
 	return rc < 0 ? rc : 0;
-}
-
-static int doze_on(struct monitor *m, bool under_way)
-{
-	enum doze to = doze_next(m->doze, now_mono_ns() - m->doze_ns, under_way);
-	struct gdb_regs r;
-	int rc;
-
-	if (to == m->doze)
-		return 0;
-	rc = take_turn(m);
-	if (rc == 0)
-		rc = gdb_read_regs(&m->g, &r);
-	if (rc == 0) {
-		become(m, m->g.hit ? DOZE_AWAKE : to);
-		rc = gdb_flush(&m->g);
-	}
-	if (rc == 0)
-		rc = gdb_go_on(&m->g);
-	give_turn(m);
-	return rc;
 }
 
 static bool runs(const struct turn *t)
@@ -269,7 +249,7 @@ static int forget(struct monitor *m, const struct gdb_regs *r)
 	return rc == 0 ? gdb_go_on(&m->g) : rc;
 }
 
-static int on_hit(struct monitor *m, uint64_t began)
+static int on_hit(struct monitor *m, uint64_t began, bool by_stub)
 {
 	struct record rec = { .action = LADDER_LET_THROUGH };
 	struct cure cure = { .age = -1 };
@@ -282,8 +262,7 @@ static int on_hit(struct monitor *m, uint64_t began)
 		return rc;
 	if (!kernel_runs(&m->k, r.cr3))
 		return forget(m, &r);
-	if (is_armed(m))
-		become(m, DOZE_AWAKE);
+	become(m, doze_woken(m->doze, by_stub));
 	if (r.r[GDB_RIP] == m->k.on_fault || r.r[GDB_RIP] == m->k.on_core)
 		told = deal(m, &r, &f, &cure, &rec.action);
 	rc = gdb_flush(&m->g);
@@ -316,16 +295,74 @@ static int make_sure(struct monitor *m)
 	return rc;
 }
 
+static bool remusd_has_news(const struct monitor *m)
+{
+	return atomic_load(&m->c->turn->stopped_us) != m->stopped_us;
+}
+
+/* Waits so long; remusd's signal ends that. */
+static bool hears(struct monitor *m, int ms)
+{
+	struct pollfd p = { .fd = m->g.fd, .events = POLLIN };
+
+	return gdb_hears(&m->g) || remusd_has_news(m) || poll(&p, 1, ms) > 0 || remusd_has_news(m);
+}
+
+/* 1: the guest has stopped by itself, and *by_stub who says so; 0; -errno. */
+static int was_hit(struct monitor *m, bool *by_stub)
+{
+	uint64_t known_us = m->stopped_us;
+	int rc = gdb_hit(&m->g);
+
+	m->stopped_us = atomic_load(&m->c->turn->stopped_us);
+	*by_stub = rc > 0;
+	if (rc != 0)
+		return rc;
+	return m->stopped_us != known_us && is_armed(m) && !gdb_is_past(&m->g, m->stopped_us);
+}
+
 static int listen_to_stub(struct monitor *m)
 {
 	uint64_t began = now_mono_ns();
-	int rc = gdb_hit(&m->g);
+	bool by_stub;
+	int rc = was_hit(m, &by_stub);
 
 	if (rc <= 0)
 		return rc;
 	rc = take_turn(m);
 	if (rc == 0)
-		rc = on_hit(m, began);
+		rc = on_hit(m, began, by_stub);
+	give_turn(m);
+	return rc;
+}
+
+/* In our turn.  A hit that came before it outdates what was seen of the threads. */
+static int doze_to(struct monitor *m, enum doze to)
+{
+	struct gdb_regs r;
+	bool by_stub;
+	int rc = was_hit(m, &by_stub);
+
+	if (rc != 0)
+		return rc < 0 ? rc : on_hit(m, now_mono_ns(), by_stub);
+	rc = gdb_read_regs(&m->g, &r);
+	if (rc < 0)
+		return rc;
+	become(m, to);
+	rc = gdb_flush(&m->g);
+	return rc < 0 ? rc : gdb_go_on(&m->g);
+}
+
+static int doze_on(struct monitor *m, bool under_way)
+{
+	enum doze to = doze_next(m->doze, now_mono_ns() - m->doze_ns, under_way);
+	int rc;
+
+	if (to == m->doze)
+		return 0;
+	rc = take_turn(m);
+	if (rc == 0)
+		rc = doze_to(m, to);
 	give_turn(m);
 	return rc;
 }
@@ -336,10 +373,9 @@ static int listen_to_stub(struct monitor *m)
 static void between(void *ctx)
 {
 	struct monitor *m = ctx;
-	struct pollfd p = { .fd = m->g.fd, .events = POLLIN };
 
 	beat(m->c->turn);
-	if (m->trouble == 0 && (gdb_hears(&m->g) || poll(&p, 1, 0) > 0))
+	if (m->trouble == 0 && hears(m, 0))
 		m->trouble = listen_to_stub(m);
 }
 
@@ -370,18 +406,17 @@ static bool copy_programs(struct monitor *m)
 	took = now_mono_ns() - began;
 	m->copy_ns = began + took + (took * COPY_SHARE > COPY_MS * NS_PER_MS ?
 				     took * COPY_SHARE : COPY_MS * NS_PER_MS);
-	return under_way || at != first;
+	return under_way || at != first || m->doze_ns > began; /* a hit meanwhile */
 }
 
 /* ---- all of it ---- */
 
 static int step(struct monitor *m)
 {
-	struct pollfd p = { .fd = m->g.fd, .events = POLLIN };
 	int rc = 0;
 
 	beat(m->c->turn);
-	if (gdb_hears(&m->g) || poll(&p, 1, m->find_at > 0 ? 0 : MONITOR_BEAT_MS) > 0)
+	if (hears(m, m->find_at > 0 ? 0 : MONITOR_BEAT_MS))
 		rc = listen_to_stub(m);
 	else if (!is_armed(m) && now_mono_ns() >= m->find_ns)
 		rc = arm(m);

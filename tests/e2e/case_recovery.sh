@@ -14,7 +14,7 @@ is_another() { # HOST PID
 outlived() { vm_get "$1" .recoveries; }
 
 server_in_guest "$TESTS_DIR/recovery/server_threads.c"
-pair_up "recover = server:aborts:asserts:handlers"
+recovering_pair "server:aborts:asserts:handlers"
 armed_soon alpha
 client_begin
 users null-read heap-overflow lost-pointer lost-callers

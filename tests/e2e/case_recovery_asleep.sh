@@ -12,7 +12,7 @@ asleep_soon() { wait_until 30 asleep || die "recovery keeps its breakpoints"; }
 recorded() { ctl alpha recoveries "$VM" --json | has "$1"; }
 
 server_in_guest "$TESTS_DIR/recovery/server_poll.c"
-pair_up "recover = server"
+recovering_pair "server"
 armed_soon alpha
 bond=$(get alpha '[.generation, .resyncs] | tostring')
 

@@ -19,7 +19,7 @@ exec redis-server --port "$1" --save "" --protected-mode no --enable-debug-comma
 	--crash-memcheck-enabled no --logfile /dev/null
 END
 serve_in_guest
-VM_DISK=64M pair_up "recover = redis-server:handlers:faults=1000000"
+VM_DISK=64M recovering_pair "redis-server:handlers:faults=1000000"
 armed_soon alpha
 wait_until 20 says OK set kept 4711 || die "the second redis does not answer"
 client_begin

@@ -10,7 +10,7 @@
 stands_at_fault() { [ "$(vm_get alpha .epoch_committed)" -gt "$1" ]; }
 
 server_in_guest "$TESTS_DIR/recovery/server_threads.c"
-pair_up "recover = server:aborts:asserts:handlers"
+recovering_pair "server:aborts:asserts:handlers"
 armed_soon alpha
 armed_soon beta
 host_spawn client witness python3 "$USERS" "$VM_IP" 7000 --met null-read

@@ -5,6 +5,7 @@
 # at port 7000.
 #
 #   server_in_guest SERVER.c       before pair_up
+#   recovering_pair WORDS          pair_up with this `recover`; by OTHER_QEMU, if that names one
 #   armed HOST                     is recovery there?
 #   users [BUG...]                 twenty users count meanwhile; sets $users_said
 
@@ -25,6 +26,8 @@ serve_in_guest() {
 	(cd "$E2E_TMP/more" && find . | cpio --quiet -o -H newc -R 0:0) >>"$E2E_TMP/initrd"
 	GUEST_INITRD=$E2E_TMP/initrd
 }
+
+recovering_pair() { pair_up "recover = $1" ${OTHER_QEMU:+"qemu_binary = $OTHER_QEMU"}; }
 
 recoverer() { host_exec "$1" pgrep -f '^/usr/lib.*/remus-recovery'; }
 armed() { [[ $(vm_get "$1" .recovery) == armed* ]]; }

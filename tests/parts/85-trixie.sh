@@ -19,6 +19,7 @@ for suite in trixie trixie-backports; do
 	export OTHER_QEMU=$TRIXIE_QEMU
 	t_run "driver beside QEMU of $suite" between_qemus || :
 	t_run "guests beside QEMU of $suite" "$SRC/tests/e2e/run" versions || :
+	t_run "recovery under QEMU of $suite" "$SRC/tests/e2e/run" 'recovery*' || :
 done
 
 # From here on in there, also by t_make_check.

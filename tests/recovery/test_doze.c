@@ -21,6 +21,17 @@ static void both_are_set_while_a_thread_is_under_way(void **state)
 	assert_int_equal(doze_next(DOZE_ASLEEP, UINT64_MAX, false), DOZE_ASLEEP);
 }
 
+static void a_hit_brings_the_breakpoints_back(void **state)
+{
+	(void)state;
+	for (enum doze d = DOZE_AWAKE; d <= DOZE_ASLEEP; d++) {
+		assert_int_equal(doze_woken(d, true), DOZE_AWAKE);
+		assert_true(doze_breaks(doze_woken(d, false)));
+		assert_int_equal(doze_watches(doze_woken(d, false)), doze_watches(d));
+	}
+	assert_int_equal(doze_woken(DOZE_UNARMED, true), DOZE_UNARMED);
+}
+
 static void time_arms_nothing(void **state)
 {
 	(void)state;
@@ -61,13 +72,14 @@ static void the_page_is_laid_out_as_ever(void **state)
 	(void)state;
 	assert_int_equal(offsetof(struct turn, runs), 8);
 	assert_int_equal(offsetof(struct turn, beat), 16);
-	assert_int_equal(sizeof(struct turn), 24);
+	assert_int_equal(TURN_BYTES_MIN, 24);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_are_set_while_a_thread_is_under_way),
+		cmocka_unit_test(a_hit_brings_the_breakpoints_back),
 		cmocka_unit_test(time_arms_nothing),
 		cmocka_unit_test(aborts_keep_the_breakpoints),
 		cmocka_unit_test(a_checkpoint_waits_for_a_sleeper),

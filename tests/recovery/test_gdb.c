@@ -95,16 +95,8 @@ static void registers_are_read(void **state)
 	assert_int_equal(gdb_read_regs(&g, &r), 0);
 	assert_int_equal(r.r[GDB_RIP], 0x4000);
 	assert_int_equal(r.gs_base, 5);
-	assert_false(g.hit);
 	end(&s);
 	assert_string_equal(s.heard, "$qC#b4$g#67");
-
-	/* the guest stood at a watchpoint already */
-	memcpy(strstr(text, "T02"), "T05", 3);
-	start(&s, &g);
-	assert_int_equal(gdb_read_regs(&g, &r), 0);
-	assert_true(g.hit);
-	end(&s);
 	free(text);
 }
 
@@ -160,6 +152,21 @@ static void watchpoints_are_tried(void **state)
 	assert_string_equal(without.heard, "$Z3,1000,1#d7");
 }
 
+static void a_stop_is_news_unless_we_went_on_since(void **state)
+{
+	struct stub s = { .answers = { "+" }, .times = 1 };
+	struct gdb g;
+
+	(void)state;
+	start(&s, &g);
+	assert_false(gdb_is_past(&g, 1));
+	assert_int_equal(gdb_go_on(&g), 0);
+	end(&s);
+	assert_false(gdb_is_past(&g, g.went_us + 1));
+	g.went_us += UINT64_C(3600000000); /* the clock was set back by an hour */
+	assert_false(gdb_is_past(&g, g.went_us - 1));
+}
+
 static void silence_ends(void **state)
 {
 	struct stub s = { .answers = { NULL } };
@@ -207,6 +214,7 @@ int main(void)
 		cmocka_unit_test(changes_go_together),
 		cmocka_unit_test(a_refusal_is_told),
 		cmocka_unit_test(watchpoints_are_tried),
+		cmocka_unit_test(a_stop_is_news_unless_we_went_on_since),
 		cmocka_unit_test(silence_ends),
 		cmocka_unit_test(a_guest_runs_only_when_the_stub_says_so),
 		cmocka_unit_test(too_much_at_once_is_refused),
