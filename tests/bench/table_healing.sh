@@ -20,21 +20,6 @@ healing_rounds() { # FUNCTION
 				sum["reconnects"], most["blackout_ms"] / 1000 }')" >>"$NOTES"
 }
 
-# The guest's host and the copy's, by turns.
-# shellcheck disable=SC2034 # for the cases
-one_machine() {
-	local VM_DISK=32M WATCH_RATE=10 LONG='' role lost
-	any_node_begin cluster_start
-	for role in P B P B; do
-		protected_without none
-		lost=${!role}
-		lose_one "$lost"
-		node_rejoin "$lost"
-		all_heal
-	done
-	watch_end vm1 "$(places_of vm1)"
-}
-
 healing_table() { # NAME TITLE FUNCTION NOTE...
 	table "$1" "$2, seconds from the loss of one" \
 		"lost|host|-" "guests|its guests|0" "copies|its copies|0" "noticed|noticed|0" \
@@ -54,7 +39,4 @@ table_healing() {
 		"medians of the machines that it had, by the hosts' logs. Guests of 128 MB with a" \
 		"disk of 32 MB, interval 400 ms; corosync's token is 3 s. Pacemaker has" \
 		"node-action-limit=20, and comes before the emulators (nice -15)."
-	healing_table healing_one "One machine with a disk on three hosts" one_machine \
-		"The same guest at an interval of 100 ms; corosync's token is 1 s. Each lost host" \
-		"comes back before the next one dies."
 }
