@@ -473,6 +473,8 @@ publish() {
 		esac
 		# Not at once: at first there is little to tell.
 		told_numbers=$(($(now_s) - NUMBERS_EVERY_S + 10))
+		# A guest that comes back here begins its time without protection anew.
+		case $seen in primary*) ;; *) bare_since=0 ;; esac
 		tell state "$seen" && told_state=$seen
 		notes_write
 		case $seen in

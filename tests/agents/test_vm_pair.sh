@@ -57,9 +57,14 @@ wait_until 30 goes_on || wrong "alpha does not go on"
 protected_by alpha beta
 
 begin "the guest's host is lost: the copy goes on, and who was there before holds nothing"
+# As if the clients had taken the guest from there, long ago and while it had no protection.
+host_exec beta flock "/run/remus/$VM.queue" sed -i -e 's/^state=.*/state=primary waiting/' \
+	-e 's/^bare_since=.*/bare_since=-99/' "/run/remus/$VM.agent"
+expect $OK beta monitor
 lost alpha
 expect $OK beta promote
 wait_state beta active
+expect $PROMOTED beta monitor # not yet degraded
 restart_host gamma
 expect $OK gamma start OCF_RESKEY_CRM_meta_notify_active_uname=beta
 is "gamma's score" "$(stub_score gamma)" -INFINITY
