@@ -10,6 +10,7 @@
 #   users [BUG...]                 twenty users count meanwhile; sets $users_said
 
 USERS=$TESTS_DIR/recovery/users.py
+# shellcheck disable=SC2034 # for the cases
 TURN=$TESTS_DIR/recovery/turn.py
 
 server_in_guest() {

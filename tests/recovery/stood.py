@@ -3,8 +3,8 @@
 """stood.py QMP HOST PORT N [TURN]: one user meets a null pointer N times in a row.
 
 Prints how long the guest stood still for each, by the emulator's own clock: from its event STOP to
-the event RESUME.  With TURN (turn.py) each fault waits until recovery is asleep, and all stops until
-its answer are added up.
+the event RESUME.  With TURN (turn.py) each fault waits until recovery is asleep, and all stops
+until its answer are added up.
 """
 import json
 import socket
