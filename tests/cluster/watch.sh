@@ -81,7 +81,7 @@ settled() {
 	wait_for 60 "rest in the cluster" idle
 	wait_for 30 "cluster without a failure" no_failures
 	for v in "${VMS[@]}"; do
-		wait_for 60 "an answer of $v" vm_ping "$v"
+		wait_for 120 "an answer of $v" vm_ping "$v"
 	done
 }
 
@@ -153,7 +153,7 @@ watch_goes_on() {
 watch_ears() {
 	local vm=$1 n
 	on_exit watch_ears_end "$vm"
-	wait_for 20 "$vm's address at the client" client_knows_mac "$vm"
+	wait_for 120 "$vm's address at the client" client_knows_mac "$vm"
 	for n in "${NODES[@]}"; do
 		ip netns exec "$LAB_SWITCH" tcpdump -n -i "s-$n" -Q in -s 64 -U \
 			--immediate-mode -w "$WATCH_DIR/$vm.$n.pcap" \

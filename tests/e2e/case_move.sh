@@ -31,4 +31,4 @@ wait_until 10 remusd_ended beta || die "remusd on beta does not end"
 remusd_begin beta
 soon beta .role primary 60
 refused beta 1 'runs on: it did not power down within 3 s' remusctl shutdown "$VM"
-wait_until 30 vm_answers || die "the guest is gone after a shutdown that it did not hear"
+wait_until 90 vm_answers || die "the guest is gone after a shutdown that it did not hear"

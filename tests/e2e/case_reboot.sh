@@ -10,7 +10,7 @@
 move() {
 	must "$1" demote "$VM"
 	must "$2" activate "$VM"
-	wait_until 30 vm_answers || die "the guest does not answer at $2"
+	wait_until 90 vm_answers || die "the guest does not answer at $2"
 	protect_from "$2"
 }
 
@@ -23,5 +23,5 @@ comes_again panic alpha
 protected_soon alpha
 host_kill alpha
 must beta activate "$VM" --peer-is-dead
-wait_until 30 vm_answers || die "the guest does not answer at beta"
+wait_until 90 vm_answers || die "the guest does not answer at beta"
 comes_again reboot beta

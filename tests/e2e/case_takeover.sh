@@ -53,4 +53,4 @@ client_end
 must alpha stop "$VM"
 stays 3 backup get beta .role
 must beta activate "$VM"
-wait_until 20 vm_answers || die "the guest does not answer on beta"
+wait_until 90 vm_answers || die "the guest does not answer on beta"

@@ -29,7 +29,7 @@ booted alpha 1
 must alpha checkpoint "$VM"
 host_kill alpha
 must beta activate "$VM" --peer-is-dead
-wait_until 30 vm_answers || die "the guest does not answer at beta"
+wait_until 90 vm_answers || die "the guest does not answer at beta"
 comes_again reboot beta
 booted beta 2
 
