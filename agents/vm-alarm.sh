@@ -164,7 +164,7 @@ vm_died() {
 # next one.  That is no failure, of which Pacemaker would make an end.
 resume_kept() {
 	effective=$STATE_DIR/$NAME.conf
-	is_left_here && [ -e "$effective" ] && nothing_here || return 1
+	awaits_next && [ -e "$effective" ] && nothing_here || return 1
 	ocf_log info "$NAME: remusd was ended by remusctl keep: starting it again"
 	start_kept && watch_remusd
 }

@@ -286,6 +286,9 @@ nothing_here() {
 # 0: `remusctl keep` has left a guest, or an epoch, for the next remusd.
 is_left_here() { [ -e "$(run_dir)/$NAME.kept" ]; }
 
+# 0: it has ended remusd, also one that had nothing to leave.
+awaits_next() { is_left_here || [ -e "$(run_dir)/$NAME.again" ]; }
+
 # In place of an answer: 7 when proven, else an error.
 no_answer() { # WHAT-WAS-WANTED
 	if nothing_here; then

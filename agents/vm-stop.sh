@@ -16,6 +16,7 @@ vm_stop() {
 	fi
 	rm -f "$PEER_GONE" "$MOVING" "$CUT" "$HOOK" "$TO_RELOAD" "$FORMER" \
 		"$LEAVING" "$REPLACED" "$STATE_DIR/$NAME.due" "$STATE_DIR/$NAME.start-log"
+	rm -f "$(run_dir)/$NAME.again"
 	[ -n "$left" ] || rm -f "$KEPT" "$IN_FORCE"
 	forget_notes
 	offer || ocf_promotion_score -D >/dev/null 2>&1

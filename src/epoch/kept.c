@@ -330,6 +330,18 @@ void kept_clean(const char *ram_dir, const char *name, const char *used)
 	globfree(&found);
 }
 
+void kept_nothing(const char *run_dir, const char *name, bool ended)
+{
+	char path[PATH_MAX];
+
+	if (path_of(path, run_dir, name, ".again") < 0)
+		return;
+	if (ended)
+		mknod(path, S_IFREG | 0600, 0);
+	else
+		unlink(path);
+}
+
 void kept_forget(const char *run_dir, const char *name)
 {
 	char path[PATH_MAX];

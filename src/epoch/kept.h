@@ -10,6 +10,7 @@
  *   NAME.resumed  a guest was being started from it; it may have written to the
  *                 memory, so that nobody can go on from here unless that start
  *                 is known to have failed (kept_put_back())
+ *   NAME.again    empty: there was nothing to keep, but the end was no failure
  *
  * A line of JSON, then the device state, then frames, each behind its length in
  * two bytes, big-endian.  All is of this host and this boot: both files lie in
@@ -60,7 +61,10 @@ int kept_load(struct kept *k, const char *run_dir, const char *name, char *err,
 int kept_take(const char *run_dir, const char *name);
 /* That guest never ran. */
 void kept_put_back(const char *run_dir, const char *name);
-/* Remove both files; the memory is the driver's business. */
+/* Whether a remusd that holds nothing has ended for a next one.  If that cannot be noted, the
+ * cluster takes the end for a failure, and starts one too. */
+void kept_nothing(const char *run_dir, const char *name, bool ended);
+/* Remove NAME.kept and NAME.resumed; the memory is the driver's business. */
 void kept_forget(const char *run_dir, const char *name);
 /* Remove memory that a remusd which was killed left in ram_dir, all but `used`. */
 void kept_clean(const char *ram_dir, const char *name, const char *used);

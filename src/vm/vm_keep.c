@@ -6,6 +6,7 @@
  *   the guest runs here --> KEEPING: link closed, guest suspended,  --> ended
  *                           memory, devices and output kept
  *   an epoch is here    --> kept as it is                           --> ended
+ *   nothing is here     --> noted, for the cluster's agent          --> ended
  *
  *   started --> PREPARING on that memory --> BACKUP, as before
  *                                       '-> ACTIVATING --> PRIMARY
@@ -67,6 +68,12 @@ static void proceed(struct vm *vm)
 		give_up(vm, "the guest cannot be suspended");
 }
 
+static void keep_nothing(struct vm *vm)
+{
+	kept_nothing(vm->env.cfg->run_dir, name_of(vm), true);
+	vm_stop(vm);
+}
+
 static void keep_epoch(struct vm *vm)
 {
 	char err[512] = "out of memory";
@@ -78,11 +85,12 @@ static void keep_epoch(struct vm *vm)
 	if (rc == 0)
 		rc = store(vm, &k, err, sizeof(err));
 	kept_free(&k);
-	if (rc < 0 && rc != -ENODATA) {
+	if (rc == -ENODATA)
+		keep_nothing(vm);
+	else if (rc < 0)
 		vm_pending_error(vm, err);
-		return;
-	}
-	vm_stop(vm);
+	else
+		vm_stop(vm);
 }
 
 void vm_keep(struct vm *vm)
@@ -103,8 +111,8 @@ void vm_keep(struct vm *vm)
 		proceed(vm);
 		break;
 	case VM_BACKUP: keep_epoch(vm); break;
-	case VM_PREPARING:
-	case VM_FAILED: vm_stop(vm); break; /* what was kept still is */
+	case VM_PREPARING: keep_nothing(vm); break; /* what was kept still is */
+	case VM_FAILED: vm_stop(vm); break;
 	default: vm_pending_error(vm, "the role changes just now: try again");
 	}
 }
@@ -232,6 +240,7 @@ int vm_kept_find(struct vm *vm, char *err, size_t err_bytes)
 			     REMUS_PAGE_SIZE;
 	int rc;
 
+	kept_nothing(vm->env.cfg->run_dir, name_of(vm), false);
 	vm->kept = calloc(1, sizeof(*vm->kept));
 	if (vm->kept == NULL || kept_init(vm->kept) < 0) {
 		vm_kept_free(vm);

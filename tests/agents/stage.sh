@@ -101,6 +101,13 @@ state_is() { [ "$(status "$1" state)" = "$2" ]; }
 wait_state() { wait_until 20 state_is "$1" "$2" ||
 	wrong "$1 is $(status "$1" state), not $2"; }
 pid_of() { host_exec "$1" cat /run/remus/$VM.lock; }
+has_other_remusd() { [ "$(pid_of "$1")" != "$2" ] && [ -n "$(status "$1" state)" ]; } # HOST PID
+renewed() { # HOST
+	local pid
+	pid=$(pid_of "$1")
+	ctl "$1" keep $VM
+	wait_until 20 has_other_remusd "$1" "$pid" || wrong "nobody starts it on $1"
+}
 restart_host() { host_start "$1" "$(address_of "$1")" -; }
 both_see_each_other() { echo "$HOSTS" >"$STUBS/members"; }
 forget_node() { rm -f "$STUBS"/attr/*@"$1"; }

@@ -74,6 +74,17 @@ is "alpha's state" "$(stub_attr alpha remus-$VM-state)" "backup empty"
 is "alpha's score" "$(stub_score alpha)" 6
 is "beta's score" "$(stub_score beta)" 5
 
+begin "remusctl keep is no failure where there is nothing to keep"
+: >"$STUBS/calls"
+renewed alpha
+expect $OK alpha monitor
+! grep -q -- "--fail" "$STUBS/calls" || wrong "$(cat "$STUBS/calls")"
+# That excuses this one end, and not the next.
+host_exec alpha kill -s KILL "$(pid_of alpha)"
+wait_told alpha failed
+expect $OK alpha stop
+expect $OK alpha start
+
 begin "a remusd that is there but cannot be asked is well, and never 'not running'"
 no_remusctl=PATH=$STUBS/bin:/usr/bin:/bin
 expect $OK alpha monitor "$no_remusctl"
@@ -423,10 +434,8 @@ begin "remusd is ended by remusctl keep, and started again"
 epoch=$(status beta epoch_committed)
 for host in beta alpha; do
 	: >"$STUBS/calls"
-	pid=$(pid_of $host)
-	ctl $host keep $VM
-	another() { [ "$(pid_of $host)" != "$pid" ] && [ -n "$(status $host state)" ]; }
-	wait_until 20 another || wrong "nobody starts it on $host"
+	renewed $host
+	wait_state beta protected # what was told may be of the former remusd
 	wait_told beta "primary protected"
 	wait_told alpha "backup standby"
 	! grep -q -- "--fail" "$STUBS/calls" || wrong "$(cat "$STUBS/calls")"
