@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <pthread.h>
 #include <sys/socket.h>
+#include <sys/time.h>
 #include <unistd.h>
 
 #include "gdb.h"
@@ -152,9 +153,18 @@ static void watchpoints_are_tried(void **state)
 	assert_string_equal(without.heard, "$Z3,1000,1#d7");
 }
 
+static uint64_t time_of_day_us(void)
+{
+	struct timeval t;
+
+	gettimeofday(&t, NULL);
+	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_usec;
+}
+
 static void a_stop_is_news_unless_we_went_on_since(void **state)
 {
 	struct stub s = { .answers = { "+" }, .times = 1 };
+	unsigned int tries = 0;
 	struct gdb g;
 
 	(void)state;
@@ -163,6 +173,10 @@ static void a_stop_is_news_unless_we_went_on_since(void **state)
 	assert_int_equal(gdb_go_on(&g), 0);
 	end(&s);
 	assert_false(gdb_is_past(&g, g.went_us + 1));
+	do { /* again, if this process has had to wait */
+		assert_in_range(tries++, 0, 1000);
+		g.went_us = time_of_day_us();
+	} while (!gdb_is_past(&g, g.went_us - 1));
 	g.went_us += UINT64_C(3600000000); /* the clock was set back by an hour */
 	assert_false(gdb_is_past(&g, g.went_us - 1));
 }
