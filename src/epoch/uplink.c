@@ -67,7 +67,7 @@ static void arm(struct uplink *u)
 			      (uint64_t)u->retry_ms * 1000000u, u, attempt,
 			      &u->timer) == 0)
 		u->timer_armed = true;
-	u->retry_ms *= 2;
+	u->retry_ms += u->retry_ms / 4;
 	if (u->retry_ms > UPLINK_RETRY_MAX_MS)
 		u->retry_ms = UPLINK_RETRY_MAX_MS;
 }

@@ -3,7 +3,8 @@
  * uplink.h - the primary's way to its backup: connect, agree by HELLO, and do
  * so again by itself whenever the connection is lost.
  *
- * Retries start at UPLINK_RETRY_MIN_MS and double up to UPLINK_RETRY_MAX_MS.
+ * Retries start at UPLINK_RETRY_MIN_MS and grow by a quarter up to UPLINK_RETRY_MAX_MS: a backup
+ * that is getting ready is found soon after.
  */
 #ifndef REMUS_UPLINK_H
 #define REMUS_UPLINK_H
