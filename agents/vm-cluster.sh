@@ -185,8 +185,8 @@ may_cold_boot() {
 	$others
 	END
 	[ "$1" = for-sure ] || return 0
-	others=$(other_nodes)
-	for node in ${others:-$remus_peer}; do
+	is_of_many
+	for node in ${other_nodes:-$remus_peer}; do
 		one_of "$node" "$said" || has_none "$node" || return
 	done
 }
@@ -304,11 +304,20 @@ $1 $3"*) return 0 ;;
 	return 1
 }
 
+# ocf_promotion_score takes a dozen processes to learn that crm_attribute has -p, which it
+# has from feature set 3.10.0 on (ocf-shellfuncs of resource-agents 4.12).
+promotion_score() {
+	case $OCF_RESKEY_crm_feature_set in
+	3.[1-9][0-9].*) "$HA_SBIN_DIR/crm_attribute" -p "$@" ;;
+	*) ocf_promotion_score "$@" ;;
+	esac
+}
+
 set_score() {
 	notes_read
 	[ "$1" != "$told_score" ] || return 0
 	# Not -v: of "-v -INFINITY" crm_attribute makes the node FINITY.
-	out=$(ocf_promotion_score --update="$1" 2>&1) || {
+	out=$(promotion_score --update="$1" 2>&1) || {
 		ocf_log warn "$NAME: promotion score $1 is not set: $out"
 		return 1
 	}
@@ -353,7 +362,7 @@ score_is_known() {
 
 # Pacemaker's attribute manager may have it still, or not.
 tell_score_anew() {
-	ocf_promotion_score --update="$told_score" >/dev/null 2>&1
+	promotion_score --update="$told_score" >/dev/null 2>&1
 	remind
 }
 

@@ -47,19 +47,27 @@ remember_definition() { DEFINITION=$(definition); }
 # conf_get KEY: its value in the definition that is in force.
 conf_get() {
 	if [ -e "$IN_FORCE" ] && [ -e "$STATE_DIR/$NAME.conf" ]; then
-		cat "$STATE_DIR/$NAME.conf"
+		value_of "$1" <"$STATE_DIR/$NAME.conf"
 	else
-		definition
-	fi | value_of "$1"
+		definition | value_of "$1"
+	fi
 }
 
-value_of() { # KEY
-	sed -n "/^[[:blank:]]*$1[[:blank:]]*=/{
-		s/^[^=]*=[[:blank:]]*//
-		s/[[:blank:]]*\$//p
-		q
-	}"
+# The next line of a definition with this key; its value into $entry.  By the shell itself:
+# when a host is lost, each of its machines has a dozen actions, which wait for each other.
+next_entry() { # KEY
+	while read -r entry || [ -n "$entry" ]; do
+		case $entry in "$1"*=*) ;; *) continue ;; esac
+		entry=${entry#"$1"}
+		case ${entry%%=*} in *[![:blank:]]*) continue ;; esac
+		entry=${entry#*=}
+		entry=${entry#"${entry%%[![:blank:]]*}"}
+		return 0
+	done
+	return 1
 }
+
+value_of() { ! next_entry "$1" || printf '%s\n' "$entry"; } # KEY
 
 # The lines that the parameters put in the place of the definition's own.
 override_lines() {
@@ -98,10 +106,14 @@ override_lines() {
 # is overridden stays as a comment, so that a message names the right line.
 make_effective() { # DIR
 	lines=$(override_lines) || return
-	keys=$(printf '%s\n' "$lines" | sed 's/ *=.*//' | sort -u |
-		tr '\n' '|')
+	keys=
+	while read -r key _; do
+		keys="$keys$key|"
+	done <<-END
+	$lines
+	END
 	effective=$1/$NAME.conf
-	mkdir -p "$1" &&
+	{ [ -d "$1" ] || mkdir -p "$1"; } &&
 		{
 			definition |
 				sed -E "s/^[[:blank:]]*(${keys%|})[[:blank:]]*=/# &/"
@@ -244,7 +256,8 @@ lock_file() { echo "$(run_dir)/$NAME.lock"; }
 # Process ids of a remusd or an emulator of this machine; or of the store, whose requests to a
 # disk that hangs may still reach it, where another node has the same one.
 processes() {
-	word=$(printf '%s' "$NAME" | sed 's/[.]/[.]/g')
+	word=$NAME
+	case $word in *.*) word=$(printf '%s' "$NAME" | sed 's/[.]/[.]/g') ;; esac
 	# not "guest=", or grep would find itself
 	emulator="debug-threads=on,gues[t]=$word"
 	! has_shared_disks ||

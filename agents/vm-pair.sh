@@ -6,20 +6,28 @@
 # `pair` names to it; vm-renew.sh gives it another one, when that is safe.
 # shellcheck disable=SC2034,SC2154 # set by eval, or for who sources this
 
-# The names of a definition's nodes; of remusd's, if none is given.
-nodes_of() { # [DEFINITION]
-	sed -n 's/^[[:blank:]]*node[[:blank:]]*=[[:blank:]]*\([^[:blank:]]*\).*/\1/p' \
-		"${1:-$STATE_DIR/$NAME.conf}" 2>/dev/null
+# Of the definition that comes in: its nodes but this one, into $other_nodes.  0: there are
+# some to choose from.
+names_many() {
+	other_nodes='' node_count=0
+	while next_entry node; do
+		entry=${entry%%[[:blank:]]*}
+		node_count=$((node_count + 1))
+		[ "$entry" = "$SELF" ] || other_nodes="$other_nodes$entry "
+	done
+	[ "$node_count" -gt 2 ]
 }
-other_nodes() { nodes_of "$1" | grep -vFx "$SELF"; }
 
-# 0: there are some to choose from.
-is_of_many() { [ "$(nodes_of "$1" | wc -l)" -gt 2 ]; }
+# The same of remusd's definition.
+is_of_many() {
+	other_nodes=
+	[ -r "$STATE_DIR/$NAME.conf" ] && names_many <"$STATE_DIR/$NAME.conf"
+}
 
 # What the definition needs besides, when it has more than two nodes.
 add_pair() { # DEFINITION
-	is_of_many "$1" && ! grep -Eq '^[[:blank:]]*pair[[:blank:]]*=' "$1" || return 0
-	choose_peer "$(other_nodes "$1" | tr '\n' ' ')"
+	names_many <"$1" && ! next_entry pair <"$1" || return 0
+	choose_peer "$other_nodes"
 	echo "pair = $SELF $chosen" >>"$1"
 }
 
@@ -59,6 +67,13 @@ told_instances() {
 	done
 }
 
+# 0: by this notification the peer of this backup has the guest, or gets it.
+has_found_primary() {
+	[ "$remus_role" = backup ] && is_of_many &&
+		one_of "$remus_peer" "$OCF_RESKEY_CRM_meta_notify_promote_uname $OCF_RESKEY_CRM_meta_notify_promoted_uname" &&
+		! one_of "$remus_peer" "$OCF_RESKEY_CRM_meta_notify_demote_uname $OCF_RESKEY_CRM_meta_notify_stop_uname"
+}
+
 # 0: the peer may take over, or this node may from it: nobody else comes into question.
 has_bond() {
 	case $remus_role,$remus_state in
@@ -84,13 +99,13 @@ has_room() {
 # a node without an instance the promotion score counts once it was probed
 # (promotion_score_applies() in lib/pacemaker/pcmk_sched_promotable.c of 2.1.5 to 3.0).
 offer() {
-	definition | is_of_many - && read_ticket && cluster_ticket &&
+	definition | names_many && read_ticket && cluster_ticket &&
 		! is_left_behind || return 1
 	case " $(states | grep -v "^$SELF ") " in
 	*" primary "* | *" backup standby"*) return 1 ;;
 	esac
 	ocf_log info "$NAME: $SELF had it last, and asks for an instance"
-	ocf_promotion_score --update="$SCORE_OFFER" >/dev/null 2>&1
+	promotion_score --update="$SCORE_OFFER" >/dev/null 2>&1
 }
 
 # What this node would know by its remusd: remus_generation and remus_ticket.  1: nothing.
@@ -110,8 +125,8 @@ field() { printf '%s\n' "$text" | sed -n "s/.*\"$1\": *\"\{0,1\}\([^\",}]*\).*/\
 # Somebody runs it: where no instance is, none is asked for any more.
 decline_offers() {
 	is_of_many || return 0
-	there=$(states | sed 's/ .*//' | tr '\n' ' ')
-	for node in $(other_nodes); do
+	there=$(states | while read -r node _; do printf '%s ' "$node"; done)
+	for node in $other_nodes; do
 		one_of "$node" "$there" ||
 			attrd_updater -n "master-$RESOURCE" -N "$node" -D >/dev/null 2>&1
 	done

@@ -112,7 +112,11 @@ replace_peer() {
 		printf '%s\n' "$lines" >"$UNFIT" || return 1
 	old_peer=$remus_peer
 	ocf_log info "$NAME: $new_peer takes the place of $old_peer"
-	if set_peer || { [ $? -eq 1 ] && renew "node|pair"; }; then
+	set_peer
+	code=$?
+	if [ "$code" -eq 1 ] && [ -n "$promoting" ]; then
+		rm -f "$UNFIT" # another remusd may take long, and a late promotion ends the guest
+	elif [ "$code" -eq 0 ] || { [ "$code" -eq 1 ] && renew "node|pair"; }; then
 		now_s >"$REPLACED"
 		rm -f "$PEER_GONE" # it told of the old one
 		[ "$remus_role" != primary ] || tell peer "$remus_peer" 5

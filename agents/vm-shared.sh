@@ -2,13 +2,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # vm-shared.sh - disks that both nodes have are whole as long as one node at a time writes to
 # them: when the cluster says that a node was fenced, it cannot write any more.
-# shellcheck disable=SC2034 # $why is for who sources this
+# shellcheck disable=SC2034,SC2154 # $why is for who sources this, $entry from there
 
 # Of those that the guest writes to.
 has_shared_disks() {
-	definition | grep -E '^[[:blank:]]*disk[[:blank:]]*=' |
-		grep -Ev '[[:blank:]]readonly([[:blank:]]|$)' |
-		grep -Eq '[[:blank:]]shared([[:blank:]]|$)'
+	definition | {
+		while next_entry disk; do
+			case "$entry " in
+			*[[:blank:]]readonly[[:blank:]]*) ;;
+			*[[:blank:]]shared[[:blank:]]*) exit 0 ;;
+			esac
+		done
+		exit 1
+	}
 }
 
 # Lines "ID TYPE".

@@ -19,7 +19,7 @@ vm_stop() {
 	rm -f "$(run_dir)/$NAME.again"
 	[ -n "$left" ] || rm -f "$KEPT" "$IN_FORCE"
 	forget_notes
-	offer || ocf_promotion_score -D >/dev/null 2>&1
+	offer || promotion_score -D >/dev/null 2>&1
 	forget_new_names
 	tell_in_force ""
 	untell state parameters options witnesses

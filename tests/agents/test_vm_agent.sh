@@ -36,6 +36,15 @@ age=$(sh -c '. "$0"; noted $(($(date +%s) - 100)); echo $(($(now_s) - noted))' \
 	"$top/agents/vm-node.sh")
 [ "$age" -ge 99 ] && [ "$age" -le 110 ] || wrong "it is $age s old, not 100"
 
+begin "a definition's lines are read as remusd reads them"
+entries() { # KEY; of what comes in
+	sh -c '. "$0"; while next_entry "$1"; do printf "<%s>" "$entry"; done' \
+		"$top/agents/vm-node.sh" "$1"
+}
+is "the entries" "$(printf '%s\n' 'node=a 1' $' \tnode\t =  b = * \\ \t' '# node = c' \
+	'node_x = d' 'node x = e' 'name = node =' 'node =' | cat - <(printf 'node = last') |
+	entries node)" '<a 1><b = * \><><last>'
+
 begin "parameters that cannot be are refused"
 expect $OK alpha validate-all
 for bad in reconnect_wait=0 reconnect_wait=5s config=vm1.conf config=/etc/remus/vm1 cold_boot=maybe alone=walk \

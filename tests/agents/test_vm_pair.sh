@@ -16,7 +16,8 @@ protected_by() { # PRIMARY BACKUP
 	peer_is "$2" "$1"
 }
 # It leaves the peer as it is while remusd's hook has the turn.
-promoted_with() { notify "$1" post promote "$1" && [ "$(status "$1" peer)" = "$2" ]; }
+promoted_with() { expect $OK "$1" promote && [ "$(status "$1" peer)" = "$2" ]; }
+notified_of() { notify "$1" post promote "$1" && [ "$(status "$1" peer)" = "$2" ]; }
 # As after a power failure, and fencing.
 lost() { # HOST
 	host_kill "$1"
@@ -112,18 +113,45 @@ expect $OK alpha monitor
 expect $PROMOTED gamma monitor
 protected_by gamma alpha
 
-begin "the next copy's instance starts before the takeover: it is the peer before any monitor"
+begin "the next copy's instance starts before the takeover: the promotion makes it the peer"
+# Other node lines take another remusd, for which a promotion has no time.
+only_after_promotion() {
+	local conf daemon
+	conf=$(host_dir "$heir" etc)/$VM.conf daemon=$(pid_of "$heir")
+	echo "node = delta 10.77.1.4:7070" >>"$conf"
+	expect $OK "$heir" promote
+	is "$heir's remusd" "$(pid_of "$heir")" "$daemon"
+	peer_is "$heir" "$dead"
+	wait_until 30 notified_of "$heir" "$next" || peer_is "$heir" "$next"
+	sed -i '$d' "$conf"
+}
 for round in "gamma alpha beta" "alpha beta gamma" "beta gamma alpha"; do
 	read -r dead heir next <<<"$round"
 	lost "$dead"
 	expect $OK "$next" start "OCF_RESKEY_CRM_meta_notify_active_uname=$heir"
 	notify "$heir" post start "$next"
 	peer_is "$heir" "$dead"
-	expect $OK "$heir" promote
-	wait_until 30 promoted_with "$heir" "$next" || peer_is "$heir" "$next"
+	if [ "$heir" = beta ]; then
+		only_after_promotion
+	else
+		wait_until 30 promoted_with "$heir" "$next" || peer_is "$heir" "$next"
+	fi
 	protected_by "$heir" "$next"
 	restart_host "$dead"
 done
+
+begin "a new backup looks for another peer only if its own is not the one that has the guest"
+looks_around() { # NAME=VALUE...
+	: >"$STUBS/calls"
+	expect $OK beta notify OCF_RESKEY_CRM_meta_notify_{type=post,operation=start} "$@"
+	grep -q "^beta attrd_updater -Q -A -n remus-$VM-state" "$STUBS/calls"
+}
+expect $OK beta start
+peer_is beta gamma
+! looks_around OCF_RESKEY_CRM_meta_notify_promoted_uname=gamma || wrong "$(cat "$STUBS/calls")"
+wait_until 30 looks_around OCF_RESKEY_CRM_meta_notify_{promoted,stop}_uname=gamma ||
+	wrong "it stays with a node that leaves"
+expect $OK beta stop
 
 begin "all lose power as soon as another node has taken over: what it showed is not forgotten"
 lost gamma

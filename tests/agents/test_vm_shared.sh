@@ -6,6 +6,8 @@
 # shellcheck disable=SC2034,SC2317 # for what is sourced, and called by it
 set -eu
 src=${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
+# shellcheck source=agents/vm-node.sh
+. "$src/agents/vm-node.sh"
 # shellcheck source=agents/vm-shared.sh
 . "$src/agents/vm-shared.sh"
 
