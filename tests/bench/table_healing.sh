@@ -24,7 +24,7 @@ healing_table() { # NAME TITLE FUNCTION NOTE...
 	table "$1" "$2, seconds from the loss of one" \
 		"lost|host|-" "guests|its guests|0" "copies|its copies|0" "noticed|noticed|0" \
 		"started|instance started|0" "copying|copy begun|0" "protected|protected|0" \
-		"last|the last one|0"
+		"last|the last one|0" "busy|busy %|0"
 	step "a cluster"
 	in_cluster healing_rounds "$3"
 	rows_of_cells
@@ -37,6 +37,8 @@ table_healing() {
 	healing_table healing "Ten machines with disks on five hosts" case_five_nodes \
 		"A host dies every two minutes; after each third one all come back. Times are" \
 		"medians of the machines that it had, by the hosts' logs. Guests of 128 MB with a" \
-		"disk of 32 MB, interval 400 ms; corosync's token is 3 s. Pacemaker has" \
-		"node-action-limit=20, and comes before the emulators (nice -15)."
+		"disk of 32 MB, interval 1 s, idle but for a client that writes once a second;" \
+		"corosync's token is 3 s, and rests after two rounds. Pacemaker has" \
+		"node-action-limit=20, and comes before the emulators (nice -15). Busy are the" \
+		"processors that all hosts share, from noticed to protected."
 }

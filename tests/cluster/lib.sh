@@ -40,7 +40,9 @@
 # corosync.conf is what an administrator would write: knet, token 1000 ms (a
 # lost node is noticed about 1.5 s after its last word), two_node (which implies
 # wait_for_all) with two nodes; with three, a majority, and auto_tie_breaker off
-# because it makes no difference to an odd number.
+# because it makes no difference to an odd number.  TOKEN_ROUNDS: how often the
+# token goes round after a message, instead of 30 times; on cables without delay
+# that takes a processor.
 
 CLUSTER_DIR=$TESTS_DIR/cluster
 # shellcheck source-path=SCRIPTDIR source=power.sh
@@ -78,6 +80,7 @@ corosync_conf() {
 	    cluster_name: lab
 	    transport: knet
 	    token: $TOKEN_MS
+	    ${TOKEN_ROUNDS:+seqno_unchanged_const: $TOKEN_ROUNDS}
 	    crypto_cipher: none
 	    crypto_hash: none
 	}

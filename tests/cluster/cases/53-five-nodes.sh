@@ -60,7 +60,27 @@ logged_after() { # SECOND PATTERN WORD...
 
 # By the logs: to ask the hosts would take the processors from what is measured.
 protections() { cat "$LAB_DIR"/*/disk/var/log/syslog | grep -c ': protected by .* in generation'; }
-has_protections() { [ "$(protections)" -ge "$1" ] || { sleep 1 && false; }; }
+has_protections() {
+	note_processors
+	[ "$(protections)" -ge "$1" ] || { sleep 1 && false; }
+}
+
+# A line "SECOND cpu TICKS..." (proc(5)), of which the fourth and fifth are spent idle.
+note_processors() {
+	local ticks
+	read -r ticks </proc/stat
+	echo "$EPOCHSECONDS $ticks" >>"$WATCH_DIR/processors"
+}
+
+# Per cent of the time from one second to another in which this machine's processors worked.
+busy_share() { # FROM TO
+	awk -v from="$1" -v to="$2" '
+		{ idle = $6 + $7; busy = $3 + $4 + $5 + $8 + $9 + $10 }
+		$1 <= from { idle0 = idle; busy0 = busy }
+		$1 > to { exit }
+		END { printf "%d", 100 * (busy - busy0) / (busy - busy0 + idle - idle0) }' \
+		"$WATCH_DIR/processors"
+}
 
 # With kernel.sched_autogroup_enabled each session has an equal share of the processors: all
 # actions of a host together would get as much as one of this machine's twenty emulators.
@@ -90,7 +110,8 @@ lose_one() { # NODE
 	protected=$(logged_after "$at" " @: protected by " "${hit[@]}")
 	"${REPORT:-say}" lost="$1" guests="$guests" copies=$((${#hit[@]} - guests)) \
 		noticed="${noticed% *}" started="${started% *}" copying="${copying% *}" \
-		protected="${protected% *}" last="${protected#* }"
+		protected="${protected% *}" last="${protected#* }" \
+		busy="$(busy_share $((at + ${noticed% *})) $((at + ${protected% *})))"
 	[ -z "$LONG" ] || [ "$SECONDS" -ge "$due" ] || sleep $((due - SECONDS))
 }
 
@@ -101,11 +122,12 @@ ten_machines() {
 		vm=vm$i
 		VMS+=("$vm")
 		VM_ADDR[$vm]=10.77.2.$((9 + i)) VM_PORT[$vm]=$((7069 + i))
-		vm_files "$vm" "interval = 400ms" "link_timeout = 5s"
+		vm_files "$vm" "interval = 1s" "link_timeout = 5s"
 		vm_on_all "$vm"
 		on alpha pcs resource create "$vm" ocf:remus:vm "config=/etc/remus/$vm.conf" \
 			promotable notify=true interleave=true clone-max=2
 		wait_for 120 "an answer of $vm" vm_ping "$vm"
+		wait_for 60 "a quiet redis in $vm" client_redis "$vm" config set hz 1
 	done
 	wait_for 200 "rest in the cluster" idle
 	for vm in "${VMS[@]}"; do
@@ -115,7 +137,7 @@ ten_machines() {
 
 # Ten machines on five nodes, three of which are lost in turn (fresh)
 case_five_nodes() {
-	local VM_DISK=32M TOKEN_MS=3000 WATCH_RATE=10 next=0 end n vm wrong=0
+	local VM_DISK=32M TOKEN_MS=3000 TOKEN_ROUNDS=2 WATCH_RATE=2 next=0 end n vm wrong=0
 	cluster_start alpha beta gamma delta epsilon
 	# All of them have this one machine's load, for which Pacemaker would hold back.
 	on alpha pcs property set load-threshold=2000% node-action-limit=20
