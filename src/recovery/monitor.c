@@ -418,7 +418,8 @@ static int step(struct monitor *m)
 	beat(m->c->turn);
 	if (hears(m, m->find_at > 0 ? 0 : MONITOR_BEAT_MS))
 		rc = listen_to_stub(m);
-	else if (!is_armed(m) && now_mono_ns() >= m->find_ns)
+	/* Also then: the stub of QEMU 7.2 tells of each checkpoint, and may never be silent. */
+	if (rc == 0 && !is_armed(m) && now_mono_ns() >= m->find_ns)
 		rc = arm(m);
 	if (rc == 0 && is_armed(m) && !m->sure && runs(m->c->turn))
 		rc = make_sure(m);
