@@ -54,6 +54,7 @@ struct qemu_recover {
 
 	int stub; /* RELEASING; -1 */
 	unsigned int acks;
+	bool lets_run;	     /* what was said to it does */
 	uint64_t release_ns; /* when the trial began */
 	uint64_t release_end_ns;
 
@@ -152,6 +153,12 @@ static void begin_releasing(struct qemu_recover *r)
 	tick_later(r);
 }
 
+/* What it told last holds no more. */
+static void tell_ended(struct qemu_recover *r)
+{
+	take_line(r, "{\"event\": \"waits\", \"text\": \"its process has ended\"}");
+}
+
 static void on_ended(void *ctx, const char *why)
 {
 	struct qemu_recover *r = ctx;
@@ -167,6 +174,7 @@ static void on_ended(void *ctx, const char *why)
 	} else {
 		qb_log(LOG_WARNING, "%s: recovery: %s: the guest goes on without it, and it is "
 		       "tried again in %u s", name_of(r), why, r->delay_ms / 1000);
+		tell_ended(r);
 		later(r, r->delay_ms);
 		r->delay_ms = r->delay_ms * 2 > AGAIN_MAX_MS ? AGAIN_MAX_MS : r->delay_ms * 2;
 	}
@@ -242,7 +250,14 @@ static void begin(struct qemu_recover *r)
 	}
 }
 
-/* Twice as long for its start, in which it connects and looks for a kernel. */
+static uint64_t patience_ms(const struct qemu_recover *r)
+{
+	if (atomic_load(&r->turn->runs) == 0)
+		return RECOVER_HUNG_STANDBY_MS;
+	/* Twice as long for its start, in which it connects and looks for a kernel. */
+	return r->beat == 0 ? 2 * RECOVER_HUNG_MS : RECOVER_HUNG_MS;
+}
+
 static void look_at_beat(struct qemu_recover *r)
 {
 	uint64_t beat = atomic_load(&r->turn->beat), now = now_mono_ns();
@@ -252,7 +267,7 @@ static void look_at_beat(struct qemu_recover *r)
 		r->beat_ns = now;
 		if (now - r->began_ns > AGAIN_MAX_MS * NS_PER_MS) /* it has run for long */
 			r->delay_ms = RECOVER_AGAIN_MS;
-	} else if (now - r->beat_ns > (beat == 0 ? 2 : 1) * RECOVER_HUNG_MS * NS_PER_MS) {
+	} else if (now - r->beat_ns > patience_ms(r) * NS_PER_MS) {
 		qb_log(LOG_WARNING, "%s: recovery hangs", name_of(r));
 		r->beat_ns = now;
 		child_signal(r->child, SIGKILL);
@@ -291,7 +306,8 @@ static int on_stub(int32_t fd, int32_t revents, void *data)
 		return 0;
 	for (ssize_t i = 0; i < n; i++)
 		r->acks += text[i] == '+';
-	if (n <= 0) {
+	/* A standby that has been let run meanwhile stands again. */
+	if (n <= 0 || (r->acks >= 2 && !r->lets_run && atomic_load(&r->turn->runs) != 0)) {
 		drop_stub(r); /* again with the next tick */
 		r->release_ns = 0;
 	} else if (r->acks >= 2) {
@@ -301,13 +317,16 @@ static int on_stub(int32_t fd, int32_t revents, void *data)
 }
 
 /* A new connection stops the guest; behind `D` (detach) no breakpoint is left, and it runs.  The
- * first packet is there because a stub whose guest runs drops a character (gdb.c). */
+ * first packet is there because a stub whose guest runs drops a character (gdb.c).  A standby must
+ * not run: `?` takes its breakpoints away, too (handle_target_halt() in QEMU's gdbstub.c). */
 static void release(struct qemu_recover *r)
 {
-	static const char words[] = "$qC#b4$D#44";
+	const char *words;
 	char path[PATH_MAX];
 
 	drop_stub(r);
+	r->lets_run = atomic_load(&r->turn->runs) != 0;
+	words = r->lets_run ? "$qC#b4$D#44" : "$qC#b4$?#3f";
 	r->acks = 0;
 	r->release_ns = now_mono_ns();
 	if (!qemu_recover_socket(r->s.cfg, path, sizeof(path)))
@@ -315,7 +334,7 @@ static void release(struct qemu_recover *r)
 	r->stub = unix_connect(path, SOCK_STREAM);
 	if (r->stub >= 0 &&
 	    (qb_loop_poll_add(r->s.loop, QB_LOOP_HIGH, r->stub, POLLIN, r, on_stub) < 0 ||
-	     send(r->stub, words, sizeof(words) - 1, MSG_NOSIGNAL) < 0))
+	     send(r->stub, words, strlen(words), MSG_NOSIGNAL) < 0))
 		drop_stub(r);
 }
 
@@ -324,11 +343,6 @@ static void go_on_releasing(struct qemu_recover *r)
 {
 	uint64_t now = now_mono_ns();
 
-	if (atomic_load(&r->turn->runs) == 0) { /* `D` would let it run */
-		released(r);
-		r->again_ns = UINT64_MAX;
-		return;
-	}
 	if (atomic_load(&r->turn->of) == TURN_CHECKPOINT)
 		return; /* the guest stands for that, and comes back */
 	atomic_store(&r->turn->of, TURN_RECOVERY);
@@ -414,8 +428,10 @@ void qemu_recover_free(struct qemu_recover *r)
 
 void qemu_recover_runs(struct qemu_recover *r)
 {
-	if (r != NULL)
-		atomic_store(&r->turn->runs, 1);
+	if (r == NULL)
+		return;
+	atomic_store(&r->turn->runs, 1);
+	r->beat_ns = now_mono_ns();
 }
 
 bool qemu_recover_pause(struct qemu_recover *r, bool stands)

@@ -20,6 +20,7 @@
 #include "vm_config.h"
 
 #define RECOVER_HUNG_MS 500
+#define RECOVER_HUNG_STANDBY_MS 10000 /* nobody waits for it there */
 #define RECOVER_AGAIN_MS 5000 /* doubled each time, up to a minute */
 
 struct qemu_recover;

@@ -7,10 +7,6 @@
 # shellcheck source=/dev/null
 . "$TESTS_DIR/e2e/recovery.sh"
 
-is_another() { # HOST PID
-	local now
-	now=$(recoverer "$1") && [ "$now" != "$2" ]
-}
 outlived() { vm_get "$1" .recoveries; }
 
 server_in_guest "$TESTS_DIR/recovery/server_threads.c"
@@ -39,6 +35,7 @@ client_goes_on
 fact "recovery hung: the guest went on, $(($(now_ms) - begin)) ms for all of it"
 wait_until 30 is_another alpha "$pid" || die "recovery does not come back"
 armed_soon alpha
+users null-read
 
 must alpha move "$VM" --wait
 armed_soon beta

@@ -31,6 +31,10 @@ serve_in_guest() {
 recovering_pair() { pair_up "recover = $1" ${OTHER_QEMU:+"qemu_binary = $OTHER_QEMU"}; }
 
 recoverer() { host_exec "$1" pgrep -f '^/usr/lib.*/remus-recovery'; }
+is_another() { # HOST PID
+	local now
+	now=$(recoverer "$1") && [ "$now" != "$2" ]
+}
 armed() { [[ $(vm_get "$1" .recovery) == armed* ]]; }
 armed_soon() {
 	wait_until 20 armed "$1" || die "$1: recovery is '$(vm_get "$1" .recovery)'"
