@@ -186,6 +186,8 @@ src_libremus_a_SOURCES = \
 	src/store/disk_direct.h \
 	src/store/disk_file.c \
 	src/store/disk_file.h \
+	src/store/disk_identity.c \
+	src/store/disk_identity.h \
 	src/store/disk_image.c \
 	src/store/disk_image.h \
 	src/store/disk_link.c \
@@ -519,6 +521,7 @@ src_remus_store_so_SOURCES = \
 	src/store/disk_direct.c \
 	src/store/disk_file.c \
 	src/store/disk_wait.c \
+	src/store/disk_identity.c \
 	src/store/extents.c \
 	src/store/formers.c \
 	src/store/held.c \

@@ -41,7 +41,7 @@ void env_hello(const struct env *env, enum wire_role role,
 	out->version_max = WIRE_VERSION_MAX;
 	out->capabilities = HANDSHAKE_CAPABILITIES;
 	if (env->disks != NULL)
-		out->capabilities |= HANDSHAKE_CAP_DISKS;
+		out->capabilities |= HANDSHAKE_CAP_DISKS | HANDSHAKE_CAP_DISK_CHECKS;
 	out->role = (uint8_t)role;
 	out->ticket_state = (uint8_t)t->state;
 	out->generation = t->generation;

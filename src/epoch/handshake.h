@@ -20,6 +20,8 @@
 #define HANDSHAKE_CAP_RANGES 0x8u
 /* The guest writes to disks of its hosts (store_frames.h): both, or neither. */
 #define HANDSHAKE_CAP_DISKS 0x200u
+/* The store checks its disks, and knows the messages for that (remus-store(8)). */
+#define HANDSHAKE_CAP_DISK_CHECKS 0x800u
 /* A primary says so when it ends the guest on purpose (WIRE_REFUSE_ENDED): else a
  * connection that ends is a guest that may be lost. */
 #define HANDSHAKE_CAP_FAREWELL 0x10u

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "env_calls.h"
+#include "handshake.h"
 #include "primary_priv.h"
 
 /* ---- the link ---- */
@@ -121,7 +122,8 @@ bool primary_disks_connect(struct primary *p, uint64_t base)
 		return false;
 	primary_disks_disconnect(p);
 	p->disks.base = base;
-	rc = disks_link(p->env->disks, &p->disks.link, STORE_FRAME_SEND, base,
+	rc = disks_link(p->env->disks, &p->disks.link, STORE_FRAME_SEND,
+			(p->backup.capabilities & HANDSHAKE_CAP_DISK_CHECKS) != 0, base,
 			&link_events, p);
 	if (rc < 0)
 		fail_link(p, strerror(-rc));

@@ -82,7 +82,7 @@ static void connect_store(struct standby *s)
 {
 	int rc;
 
-	rc = disks_link(s->env->disks, &s->disks, STORE_FRAME_TAKE,
+	rc = disks_link(s->env->disks, &s->disks, STORE_FRAME_TAKE, s->disk_checks,
 			s->engine.committed, &link_events, s);
 	if (rc < 0)
 		fail_link(s, strerror(-rc));

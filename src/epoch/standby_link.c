@@ -156,6 +156,8 @@ static void got_hello(struct standby *s, struct conn *c,
 		v = handshake_judge(&local, &peer, env_peer(s->env)->name, &r);
 	if (v == HANDSHAKE_OK)
 		s->tells_end = (peer.capabilities & HANDSHAKE_CAP_FAREWELL) != 0;
+	if (v == HANDSHAKE_OK)
+		s->disk_checks = (peer.capabilities & HANDSHAKE_CAP_DISK_CHECKS) != 0;
 	if (v == HANDSHAKE_OK && not_ready != NULL) {
 		v = HANDSHAKE_REFUSE;
 		r.code = WIRE_REFUSE_BUSY;

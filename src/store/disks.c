@@ -427,13 +427,15 @@ void disks_forget(struct disks *d, const void *ctx)
 		d->through = NULL;
 }
 
-int disks_link(struct disks *d, struct disk_link **out, unsigned int role,
+int disks_link(struct disks *d, struct disk_link **out, unsigned int role, bool checks,
 	       uint64_t epoch, const struct disk_link_events *events, void *ctx)
 {
 	char path[PATH_MAX];
 
 	if (role == STORE_FRAME_TAKE)
 		d->writes = WRITES_TAKEN;
+	if (checks)
+		epoch |= STORE_PEER_CHECKS;
 	return !d->ready ? -ENOTCONN :
 			   disk_link_open(out, d->loop, socket_path(d, "link", path),
 					  role, epoch, events, ctx);

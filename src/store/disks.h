@@ -84,8 +84,8 @@ void disks_settle(struct disks *d, uint64_t epoch, void (*done)(void *ctx), void
 /* Whoever waits with this ctx hears no `done` any more. */
 void disks_forget(struct disks *d, const void *ctx);
 
-/* disk_link_open() to this store. */
-int disks_link(struct disks *d, struct disk_link **out, unsigned int role,
+/* disk_link_open() to this store.  `checks`: see STORE_PEER_CHECKS. */
+int disks_link(struct disks *d, struct disk_link **out, unsigned int role, bool checks,
 	       uint64_t epoch, const struct disk_link_events *events, void *ctx);
 
 struct disks_status {

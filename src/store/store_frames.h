@@ -42,6 +42,9 @@ enum store_frame_type {
 	STORE_FRAME_FAILED = 206, /* text, 1 to STORE_FRAME_TEXT_MAX bytes */
 };
 
+/* Added to the number of SEND and TAKE: the other node's store checks its disks. */
+#define STORE_PEER_CHECKS (UINT64_C(1) << 63)
+
 struct store_frame {
 	unsigned int type; /* enum store_frame_type */
 	const uint8_t *payload; /* in the buffer */

@@ -108,6 +108,8 @@ static int run(struct link *l)
 	while (rc == 0);
 	if (rc != 1)
 		return rc;
+	l->checks = (f.number & STORE_PEER_CHECKS) != 0;
+	f.number &= ~STORE_PEER_CHECKS;
 	if (f.type == STORE_FRAME_SEND)
 		return link_send(l, f.number);
 	if (f.type == STORE_FRAME_TAKE)

@@ -55,6 +55,7 @@ static int open_disks(struct store *s, char *err, size_t err_bytes)
 		if (rc != 0)
 			return set_err(err, err_bytes, rc, "%s: %s", path,
 				       strerror(-rc));
+		disk_identity_of(&s->disk[i], &s->identity[i]);
 	}
 	return 0;
 }

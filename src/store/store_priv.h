@@ -28,6 +28,7 @@
 #include "backing.h"
 #include "disk_direct.h"
 #include "disk_file.h"
+#include "disk_identity.h"
 #include "pair.h"
 #include "snapshot.h"
 #include "store.h"
@@ -45,6 +46,12 @@ struct store {
 		pair_file, formers_file;
 	uint64_t region_bytes;
 	struct snapshot snapshot[HELD_DISKS_MAX]; /* in front of the disks */
+	struct disk_identity identity[HELD_DISKS_MAX];
+
+	/* Counts the times that a disk may have been changed unseen: verification is due. */
+	_Atomic uint64_t unguarded;
+	_Atomic bool touched; /* another program had a disk open for writing, while in use */
+	_Atomic bool suspect; /* another program has written: nothing is repaired from here */
 
 	pthread_mutex_t links;
 

@@ -215,7 +215,7 @@ int disk_link_open(struct disk_link **out, qb_loop_t *loop, const char *path,
 	l->life = s->life;
 	l->node = n;
 	l->role = role;
-	l->memory = number;
+	l->memory = number & ~STORE_PEER_CHECKS;
 	l->events = events;
 	l->ctx = ctx;
 	l->room = (unsigned int)rnd_in(1, 6);
