@@ -229,6 +229,8 @@ src_libremus_a_SOURCES = \
 	src/store/store_epochs.c \
 	src/store/store_file.c \
 	src/store/store_file.h \
+	src/store/store_faults.c \
+	src/store/store_faults.h \
 	src/store/store_formers.c \
 	src/store/store_formers.h \
 	src/store/store_frames.c \
@@ -247,6 +249,8 @@ src_libremus_a_SOURCES = \
 	src/store/store_socket.h \
 	src/store/store_words.c \
 	src/store/store_words.h \
+	src/store/writeback.c \
+	src/store/writeback.h \
 	src/store/todo.c \
 	src/store/todo.h \
 	src/guest/driver.c \
@@ -538,6 +542,7 @@ src_remus_store_so_SOURCES = \
 	src/store/store_copy.c \
 	src/store/store_epochs.c \
 	src/store/store_file.c \
+	src/store/store_faults.c \
 	src/store/store_formers.c \
 	src/store/store_frames.c \
 	src/store/store_link.c \
@@ -547,6 +552,7 @@ src_remus_store_so_SOURCES = \
 	src/store/store_snapshot.c \
 	src/store/store_socket.c \
 	src/store/store_words.c \
+	src/store/writeback.c \
 	src/store/todo.c
 src_remus_store_so_CFLAGS = $(REMUS_CFLAGS) $(NBDKIT_CFLAGS) -fPIC \
 	-fvisibility=hidden

@@ -87,19 +87,21 @@ void primary_collect(struct primary *p)
 static void act_suspend(struct primary *p)
 {
 	primary_pause_began(p);
-	disks_valve(p->env->disks, true); /* a suspend waits for all writes */
-	if (driver_suspend(p->env) < 0)
+	primary_disks_pause(p);
+	if (driver_suspend(p->env) < 0) {
 		primary_feed(p, EV_SUSPEND_FAILED);
+		primary_disks_resumed(p);
+	}
 }
 
 void primary_suspended(struct primary *p, int rc, const char *why)
 {
-	if (rc < 0) {
+	if (rc < 0)
 		qb_log(LOG_ERR, "%s: cannot suspend: %s",
 		       primary_vm_name(p), why);
-		disks_valve(p->env->disks, false);
-	}
 	primary_feed(p, rc < 0 ? EV_SUSPEND_FAILED : EV_SUSPENDED);
+	if (rc < 0)
+		primary_disks_resumed(p);
 }
 
 void primary_fail(struct primary *p, const char *why)
@@ -148,6 +150,7 @@ void primary_device_state(struct primary *p, int rc, const void *data,
 		qb_log(LOG_ERR, "%s: device state: %s",
 		       primary_vm_name(p), why);
 		primary_feed(p, EV_SUSPEND_FAILED);
+		primary_disks_resumed(p);
 		return;
 	}
 	/* The guest is still to be resumed, which the engine does without a link, too. */
@@ -171,7 +174,7 @@ void primary_resumed(struct primary *p, int rc, const char *why)
 		primary_fail(p, why);
 		return;
 	}
-	disks_valve(p->env->disks, false);
+	primary_disks_resumed(p);
 	primary_pause_ended(p);
 	hist_add(&p->pause_us, min_u64((p->when.ended_ns - p->when.began_ns) / 1000,
 				       driver_stood_us(p->env)));

@@ -159,6 +159,36 @@ bool primary_disks_pass(struct primary *p)
 
 /* ---- the pause ---- */
 
+/* A suspend waits for all writes, and one that goes through may wait for free space.  Held, it
+ * completes.  A held flush promises nothing before its epoch, so the gate closes first. */
+void primary_disks_pause(struct primary *p)
+{
+	if (disks_go_through(p->env->disks)) {
+		gate_hold(p->env, p->engine.open);
+		disks_hold_writes(p->env->disks);
+		p->disks.reopen = true;
+	}
+	disks_valve(p->env->disks, true);
+}
+
+/* The engine knows whether output may leave. */
+static void offer_to_open(struct primary *p)
+{
+	struct epoch_event ev = { .type = EV_TICKET_RENEWED,
+				  .permit = p->engine.permit };
+
+	primary_feed_event(p, &ev);
+}
+
+void primary_disks_resumed(struct primary *p)
+{
+	disks_valve(p->env->disks, false);
+	if (!p->disks.reopen)
+		return;
+	p->disks.reopen = false;
+	offer_to_open(p); /* the pause may have made no epoch */
+}
+
 static void captured(struct primary *p)
 {
 	struct epoch_event ev = p->disks.captured;
@@ -206,22 +236,21 @@ void primary_captured(struct primary *p, bool overflow)
 
 /* ---- alone ---- */
 
-/* The engine knows whether output may still leave. */
 static void on_through(void *ctx, int rc, uint64_t epoch, const char *why)
 {
-	struct primary *p = ctx;
-	struct epoch_event ev = { .type = EV_TICKET_RENEWED,
-				  .permit = p->engine.permit };
-
 	(void)epoch;
 	(void)why; /* logged, and tried again */
 	if (rc == 0)
-		primary_feed_event(p, &ev);
+		offer_to_open(ctx);
 }
 
 /* S9: under the same ticket.  And before output leaves, which may tell of a flush. */
 bool primary_disks_through(struct primary *p)
 {
+	if (p->env->disks != NULL && p->engine.guest == GUEST_SUSPENDING) {
+		p->disks.reopen = true; /* see primary_disks_pause() */
+		return false;
+	}
 	return disks_through(p->env->disks, on_through, p);
 }
 

@@ -30,6 +30,7 @@ struct primary_disks {
 	bool direct;		/* and copies over it, */
 	bool copying;		/* just now */
 	uint64_t base;		/* epoch of memory that the backup has */
+	bool reopen;		/* the gate was closed for a pause, or stayed so */
 	bool sealing;		/* the guest waits for the store */
 	struct epoch_event captured; /* and for that the engine */
 	uint64_t safe;		/* the newest epoch that outlives this host's loss
@@ -133,6 +134,9 @@ void primary_disks_got(struct primary *p, const uint8_t *payload, size_t len);
 /* True: disks are copied first, and primary_pages_pass() follows. */
 bool primary_disks_pass(struct primary *p);
 /* The guest is suspended, and does not resume before the store has sealed. */
+/* Before a suspend; and when the guest runs again, or the suspend has failed. */
+void primary_disks_pause(struct primary *p);
+void primary_disks_resumed(struct primary *p);
 void primary_disks_seal(struct primary *p, uint64_t epoch);
 /* -> EV_CAPTURED, when that is so */
 void primary_captured(struct primary *p, bool overflow);

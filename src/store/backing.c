@@ -145,29 +145,41 @@ static int mark_epochs(struct backing *b, uint64_t until, backing_walk_fn *walk,
 	return rc == 0 ? store_marks(b) : rc;
 }
 
-int backing_settle_from(struct backing *b, uint64_t until, backing_walk_fn *walk,
-			void *from)
+static int write_epochs(struct backing *b, uint64_t until, backing_walk_fn *walk,
+			int (*synced)(void *from), void *from)
+{
+	int rc = walk(from, until, true, write_run, b);
+
+	if (rc == 0)
+		rc = backing_flush(b);
+	return rc == 0 && synced != NULL ? synced(from) : rc;
+}
+
+int backing_settle_checked(struct backing *b, uint64_t until, backing_walk_fn *walk,
+			   int (*synced)(void *from), void *from)
 {
 	uint64_t last = journal_epoch(b->journal);
 	int rc;
 
-	if (b->config.shared) {
-		rc = walk(from, until, true, write_run, b);
-		return rc == 0 ? backing_flush(b) : rc;
-	}
+	if (b->config.shared)
+		return write_epochs(b, until, walk, synced, from);
 	if (journal_empty(b->journal))
 		return 0;
 	if (until > last)
 		until = last;
 	rc = mark_epochs(b, until, walk, from);
 	if (rc == 0)
-		rc = walk(from, until, true, write_run, b);
-	if (rc == 0)
-		rc = backing_flush(b);
+		rc = write_epochs(b, until, walk, synced, from);
 	if (rc == 0)
 		rc = journal_walk(b->journal, until, NULL, NULL);
 	/* Released only now: a disk that failed gets all of it again. */
 	return rc == 0 ? journal_release(b->journal) : rc;
+}
+
+int backing_settle_from(struct backing *b, uint64_t until, backing_walk_fn *walk,
+			void *from)
+{
+	return backing_settle_checked(b, until, walk, NULL, from);
 }
 
 int backing_settle(struct backing *b, uint64_t until)

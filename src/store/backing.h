@@ -73,6 +73,10 @@ int backing_settle(struct backing *b, uint64_t until);
 typedef int backing_walk_fn(void *from, uint64_t until, bool data, run_fn *fn, void *ctx);
 int backing_settle_from(struct backing *b, uint64_t until, backing_walk_fn *walk,
 			void *from);
+/* Other threads sync the disks too, and may get the error of a write-back: synced() is called
+ * after the sync, and returns it.  Then the epochs stay in the journal.  NULL is allowed. */
+int backing_settle_checked(struct backing *b, uint64_t until, backing_walk_fn *walk,
+			   int (*synced)(void *from), void *from);
 /* The other node went on from an older epoch, or a newer one: what the journal has is
  * marked as different, and never written. */
 int backing_abandon(struct backing *b);

@@ -19,7 +19,7 @@ int disk_direct_open(struct disk_file *f, const char *path)
 {
 	int rc;
 
-	f->fd = open(path, O_RDWR | O_CLOEXEC | O_DIRECT);
+	*f = (struct disk_file){ .fd = open(path, O_RDWR | O_CLOEXEC | O_DIRECT) };
 	if (f->fd < 0)
 		return errno == EINVAL ? -EMEDIUMTYPE : -errno;
 	rc = disk_file_measure(f);
@@ -85,7 +85,7 @@ static int direct_read(void *ctx, uint64_t at, void *buf, size_t bytes)
 		at += p.bytes;
 		bytes -= p.bytes;
 	}
-	return rc;
+	return disk_file_did_read(ctx, rc);
 }
 
 /* `from` without iovecs: zeroes. */
@@ -114,7 +114,7 @@ static int write_piece(const struct disk_file *f, const struct piece *p,
 	return rc;
 }
 
-static int write_from(const struct disk_file *f, uint64_t at, uint64_t bytes,
+static int write_from(struct disk_file *f, uint64_t at, uint64_t bytes,
 		      struct iov_source from)
 {
 	int rc = 0;
@@ -126,7 +126,7 @@ static int write_from(const struct disk_file *f, uint64_t at, uint64_t bytes,
 		at += p.bytes;
 		bytes -= p.bytes;
 	}
-	return rc;
+	return disk_file_did_write(f, rc);
 }
 
 static int direct_write(void *ctx, uint64_t at, const struct iovec *iov, int iovs)
@@ -141,7 +141,7 @@ static int direct_write(void *ctx, uint64_t at, const struct iovec *iov, int iov
 /* Whole blocks by the file system or the device, which would have the ends in the cache. */
 static int direct_zero(void *ctx, uint64_t at, uint64_t bytes, bool keep_room)
 {
-	const struct disk_file *f = ctx;
+	struct disk_file *f = ctx;
 	uint64_t from = (at + DIRECT_BLOCK - 1) / DIRECT_BLOCK * DIRECT_BLOCK,
 		 to = (at + bytes) / DIRECT_BLOCK * DIRECT_BLOCK;
 	const struct iov_source zeroes = { NULL, 0 };

@@ -12,12 +12,13 @@
 #include <unistd.h>
 
 #include "disk_wait.h"
+#include "util.h"
 
 #define ZEROES_BYTES ((size_t)1 << 20)
 #define LONG_WRITE ((ssize_t)256 << 10)
 
-/* These three are watched.  fallocate() is not: of a device without such a command the
- * kernel writes all the zeroes within one call. */
+/* Reads, writes and syncs are watched.  fallocate() is not: of a device without such a
+ * command the kernel writes all the zeroes within one call. */
 static ssize_t read_at(int fd, void *buf, size_t bytes, uint64_t at)
 {
 	disk_wait *w = disk_wait_begin();
@@ -39,18 +40,25 @@ static ssize_t write_at(int fd, const struct iovec *iov, int iovs, uint64_t at)
 	return n;
 }
 
-static int sync_it(int fd)
+int disk_file_did_read(struct disk_file *f, int rc)
 {
-	disk_wait *w = disk_wait_begin();
-	int rc = fdatasync(fd);
-
-	disk_wait_end(w);
+	if (rc != 0) {
+		f->error = rc;
+		f->error_ns = now_mono_ns();
+	}
 	return rc;
+}
+
+int disk_file_did_write(struct disk_file *f, int rc)
+{
+	if (rc == 0)
+		f->writeback.written = true;
+	return disk_file_did_read(f, rc);
 }
 
 static int file_read(void *ctx, uint64_t at, void *buf, size_t bytes)
 {
-	const struct disk_file *f = ctx;
+	struct disk_file *f = ctx;
 	char *p = buf;
 
 	while (bytes > 0) {
@@ -58,8 +66,8 @@ static int file_read(void *ctx, uint64_t at, void *buf, size_t bytes)
 
 		if (n < 0 && errno == EINTR)
 			continue;
-		if (n <= 0)
-			return n < 0 ? -errno : -EIO; /* it became shorter */
+		if (n <= 0) /* 0: it became shorter */
+			return disk_file_did_read(f, n < 0 ? -errno : -EIO);
 		p += n;
 		at += (uint64_t)n;
 		bytes -= (size_t)n;
@@ -87,7 +95,7 @@ static int write_one(const struct disk_file *f, uint64_t at, const char *p,
 
 static int file_write(void *ctx, uint64_t at, const struct iovec *iov, int iovs)
 {
-	const struct disk_file *f = ctx;
+	struct disk_file *f = ctx;
 	ssize_t n = write_at(f->fd, iov, iovs, at);
 	size_t done = n > 0 ? (size_t)n : 0;
 
@@ -98,11 +106,11 @@ static int file_write(void *ctx, uint64_t at, const struct iovec *iov, int iovs)
 				   iov[i].iov_len - skip);
 
 		if (rc != 0)
-			return rc;
+			return disk_file_did_write(f, rc);
 		done -= skip;
 		at += iov[i].iov_len;
 	}
-	return 0;
+	return disk_file_did_write(f, 0);
 }
 
 static int write_zeroes(const struct disk_file *f, uint64_t at, uint64_t bytes)
@@ -123,10 +131,8 @@ static int write_zeroes(const struct disk_file *f, uint64_t at, uint64_t bytes)
 
 /* On a block device PUNCH_HOLE unmaps and reads as zeroes, or fails; ZERO_RANGE writes
  * zeroes by the device's own means, or the kernel's (blkdev_fallocate()). */
-static int file_zero(void *ctx, uint64_t at, uint64_t bytes, bool keep_room)
+static int zero(const struct disk_file *f, uint64_t at, uint64_t bytes, bool keep_room)
 {
-	const struct disk_file *f = ctx;
-
 	if (!keep_room && fallocate(f->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
 				    (off_t)at, (off_t)bytes) == 0)
 		return 0;
@@ -136,11 +142,16 @@ static int file_zero(void *ctx, uint64_t at, uint64_t bytes, bool keep_room)
 	return write_zeroes(f, at, bytes);
 }
 
+static int file_zero(void *ctx, uint64_t at, uint64_t bytes, bool keep_room)
+{
+	return disk_file_did_write(ctx, zero(ctx, at, bytes, keep_room));
+}
+
 static int file_sync(void *ctx)
 {
-	const struct disk_file *f = ctx;
+	struct disk_file *f = ctx;
 
-	return sync_it(f->fd) == 0 ? 0 : -errno;
+	return disk_file_did_read(f, writeback_sync(&f->writeback, f->fd));
 }
 
 const struct store_file_ops disk_file_ops = {
@@ -196,7 +207,7 @@ static int open_locked(struct disk_file *f, int dir, const char *path)
 {
 	int rc;
 
-	f->fd = openat(dir, path, O_RDWR | O_CLOEXEC);
+	*f = (struct disk_file){ .fd = openat(dir, path, O_RDWR | O_CLOEXEC) };
 	if (f->fd < 0)
 		return -errno;
 	rc = disk_file_measure(f);
@@ -211,6 +222,9 @@ int disk_file_open(struct disk_file *f, const char *path)
 		rc = -EINVAL;
 	if (rc != 0)
 		disk_file_close(f);
+	/* A store that was killed may have left the guest's writes in the page cache. */
+	writeback_expose_begin(&f->writeback);
+	writeback_expose_end(&f->writeback);
 	return rc;
 }
 

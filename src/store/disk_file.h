@@ -11,6 +11,7 @@
 #define REMUS_DISK_FILE_H
 
 #include "store_file.h"
+#include "writeback.h"
 
 #define DISK_SECTOR 512u
 
@@ -18,9 +19,16 @@ struct disk_file {
 	int fd;
 	bool device;
 	uint64_t bytes;
+	struct writeback writeback;
+	/* The newest request that failed, for messages: its -errno and its now_mono_ns(). */
+	_Atomic int error;
+	_Atomic uint64_t error_ns;
 };
 
 extern const struct store_file_ops disk_file_ops; /* ctx: struct disk_file */
+/* For other ops over a disk_file: the result of a read, or of a write.  They return rc. */
+int disk_file_did_read(struct disk_file *f, int rc);
+int disk_file_did_write(struct disk_file *f, int rc);
 
 /* The guest's disk: a file or a block device, as large as it is.  0; -EWOULDBLOCK:
  * somebody else uses it; -EINVAL: neither, empty, or no multiple of DISK_SECTOR. */

@@ -55,6 +55,7 @@ struct disks {
 	struct wait *waits;
 	enum writes writes;
 	bool asked; /* to write through */
+	bool stuck; /* committed epochs cannot be written; the store tries again by itself */
 	uint64_t sealing_ns; /* since then; 0: no */
 	disks_done through; /* who waits for that */
 	void *through_ctx;
@@ -63,7 +64,7 @@ struct disks {
 	qb_loop_timer_handle look;
 	bool look_armed;
 	struct disks_status status;
-	char why[160];
+	char why[240];
 	bool disk_hangs; /* then `status` may have no answer */
 	unsigned int looks; /* status was asked for so often, without an answer, */
 	unsigned int fresh; /* and this one, counted from the next answer, is for: */
@@ -79,7 +80,7 @@ static void hang_up(struct disks *d)
 
 	if (d->look_armed)
 		resting_timer_del(d->loop, d->look);
-	d->look_armed = d->ready = d->asked = false;
+	d->look_armed = d->ready = d->asked = d->stuck = false;
 	d->through = NULL;
 	d->looks = d->fresh = 0;
 	d->disk_hangs = false;
@@ -268,6 +269,13 @@ void disks_valve(struct disks *d, bool open)
 		store_ask(d->ask, open ? "valve open" : "valve close", NULL, NULL);
 }
 
+void disks_hold_writes(struct disks *d)
+{
+	d->writes = WRITES_HELD;
+	if (d->ready)
+		store_ask(d->ask, "hold", NULL, NULL); /* fails only where no guest runs */
+}
+
 void disks_seal(struct disks *d, uint64_t epoch, disks_done done, void *ctx)
 {
 	struct wait *w;
@@ -325,9 +333,10 @@ static void on_through(void *ctx, int rc, const char *text)
 		done(d->through_ctx, rc, 0, text);
 }
 
+/* Each attempt that fails uses up an epoch's number, and ends the link to a new backup. */
 static void go_through(struct disks *d)
 {
-	if (d->asked)
+	if (d->asked || d->stuck)
 		return;
 	d->asked = true;
 	store_ask(d->ask, "through", on_through, d);
@@ -337,6 +346,7 @@ bool disks_through(struct disks *d, disks_done done, void *ctx)
 {
 	if (d == NULL || (d->ready && d->writes == WRITES_THROUGH))
 		return true;
+	d->stuck &= ctx == d->through_ctx; /* a new caller is told the error */
 	d->through = done;
 	d->through_ctx = ctx;
 	if (!d->ready)
@@ -374,6 +384,11 @@ static void on_left(void *ctx, int rc, uint64_t epoch, const char *why)
 		       d->cfg->name, why);
 	d->writes = WRITES_TAKEN;
 	d->settled(d->settled_ctx);
+}
+
+bool disks_go_through(const struct disks *d)
+{
+	return d != NULL && (d->writes == WRITES_THROUGH || d->writes == WRITES_THROUGH_SOON);
 }
 
 bool disks_hold(const struct disks *d)
@@ -471,6 +486,8 @@ static void on_status(void *ctx, int rc, const char *text)
 		.failing = strncmp(word(text, "disks"), "failing", 7) == 0,
 		.differs = strtoull(word(text, "differs"), NULL, 10),
 	};
+	d->stuck = d->status.failing && strtoull(word(text, "committed"), NULL, 10) >
+						strtoull(word(text, "settled"), NULL, 10);
 	snprintf(d->why, sizeof(d->why), "the disks here fail: %s",
 		 word(text, "why"));
 	d->ready = true;

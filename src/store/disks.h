@@ -55,6 +55,9 @@ int disks_start(struct disks *d, uint64_t epoch, char *err, size_t err_bytes);
 
 /* Before the guest is suspended, and after it has resumed. */
 void disks_valve(struct disks *d, bool open);
+/* Before a suspend, while writes go through and the gate is closed: writes are held from now
+ * on, as after disks_seal().  A write that waits for free space then completes. */
+void disks_hold_writes(struct disks *d);
 /* The guest is suspended: what it has written belongs to this epoch; from now on writes
  * are held.  `done`: it may go on. */
 void disks_seal(struct disks *d, uint64_t epoch, disks_done done, void *ctx);
@@ -77,6 +80,8 @@ bool disks_discard(struct disks *d, disks_done done, void *ctx);
 bool disks_leave(struct disks *d, bool alone, void (*done)(void *ctx), void *ctx);
 /* What the guest here writes is held, and not on the disks yet. */
 bool disks_hold(const struct disks *d);
+/* It goes through, or will as soon as the store can. */
+bool disks_go_through(const struct disks *d);
 /* The store is to end, the guest here has: the disks get everything that it wrote, or, of
  * a backup, everything up to this epoch and nothing behind it.  `done` comes also when
  * that fails: the journal has it then.  The store is ready(). */

@@ -90,8 +90,13 @@ static int write_slot(struct journal *j, const struct mark *tail)
 	s.sum = htole64(XXH3_64bits(&s, offsetof(struct slot, sum)));
 	rc = store_file_write(&j->file, (j->slot_count + 1) % 2 * JOURNAL_BLOCK, &s,
 			      sizeof(s));
-	if (rc == 0)
-		rc = store_file_sync(&j->file);
+	if (rc != 0)
+		return rc;
+	rc = store_file_sync(&j->file);
+	/* The error may be that of a frame, and journal_sync() would not get it again. */
+	if (rc != 0 && j->durable.position != j->head.position &&
+	    tail->position != j->head.position)
+		j->failed = rc;
 	if (rc == 0) {
 		j->slot_count++;
 		j->tail = *tail;

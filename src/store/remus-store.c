@@ -23,6 +23,7 @@
 
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
 #define REQUEST_MAX (UINT32_C(32) << 20)
+#define RETRIES_PER_S 10u /* of a write that waits for space */
 #define NAME_LETTERS \
 	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 
@@ -294,28 +295,24 @@ static bool valve_is_open(void)
 	return st.use.valve;
 }
 
-/* Should a write be tried again that went through, and found no space?  QEMU stops a guest
- * for ENOSPC (werror=enospc, its default), and nobody would wake that when there is space
- * again.  So the write waits.  Not while a guest is being stopped, which waits for it: QEMU
- * keeps such a request, and issues it again when the guest goes on (hw/block/virtio-blk.c,
- * virtio_blk_handle_rw_error() and virtio_blk_dma_restart_cb()).  The valve is opened a
- * moment before a guest is stopped, and closed a moment after it went on; a second is longer
- * than both.  Nor for a guest that is gone: that ends the sleep. */
-static bool wait_for_space(int rc)
+/* Should a write be tried again that went through, and found no space?  The guest would get
+ * the error (werror=report), so the write waits.  A pause waits for every request; remusd
+ * therefore has writes held before it pauses the guest, and the next attempt succeeds.  A write
+ * fails only if the valve stays open for a second without that, or if the guest is gone, which
+ * ends the sleep. */
+static bool wait_for_space(int rc, unsigned int *paused)
 {
-	bool open;
-
 	if (rc != -ENOSPC && rc != -EDQUOT)
 		return false;
-	open = valve_is_open();
-	return nbdkit_nanosleep(1, 0) == 0 && !(open && valve_is_open());
+	*paused = valve_is_open() ? *paused + 1 : 0;
+	return *paused <= RETRIES_PER_S && nbdkit_nanosleep(0, 1000000000 / RETRIES_PER_S) == 0;
 }
 
 /* A flush that failed may have lost writes: the guest has to hear of it, and it is not for
  * QEMU to issue it again. */
-static int flush(void)
+static int flush(const void *handle)
 {
-	int rc = store_flush(store);
+	int rc = store_flush_disk(store, disk_of(handle));
 
 	return rc == -ENOSPC || rc == -EDQUOT ? -EIO : rc;
 }
@@ -323,28 +320,30 @@ static int flush(void)
 static int written(const void *handle, const char *what, int rc, uint32_t flags)
 {
 	if (rc == 0 && (flags & NBDKIT_FLAG_FUA) != 0)
-		rc = flush();
+		rc = flush(handle);
 	return result(handle, what, rc);
 }
 
 static int on_pwrite(void *handle, const void *buf, uint32_t count, uint64_t offset,
 		     uint32_t flags)
 {
+	unsigned int paused = 0;
 	int rc;
 
 	do
 		rc = store_write(store, disk_of(handle), offset, buf, count);
-	while (wait_for_space(rc));
+	while (wait_for_space(rc, &paused));
 	return written(handle, "write", rc, flags);
 }
 
 static int zero(void *handle, uint32_t count, uint64_t offset, bool trim)
 {
+	unsigned int paused = 0;
 	int rc;
 
 	do
 		rc = store_zero(store, disk_of(handle), offset, count, trim);
-	while (wait_for_space(rc));
+	while (wait_for_space(rc, &paused));
 	return rc;
 }
 
@@ -363,7 +362,7 @@ static int on_zero(void *handle, uint32_t count, uint64_t offset, uint32_t flags
 static int on_flush(void *handle, uint32_t flags)
 {
 	(void)flags;
-	return result(handle, "flush", flush());
+	return result(handle, "flush", flush(handle));
 }
 
 static struct nbdkit_plugin plugin = {

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "pairing.h"
+#include "store_faults.h"
 #include "store_priv.h"
 #include "util.h"
 
@@ -87,16 +88,29 @@ void store_drop_settled(struct store *s)
 		held_drop(s->held, e.epoch);
 }
 
+struct settling {
+	struct store *store;
+	uint64_t sync_failures; /* before the first write */
+};
+
 /* All that the journal has is held still: store_drop_settled() comes after it. */
 static int walk_held(void *from, uint64_t until, bool data, run_fn *fn, void *ctx)
 {
-	const struct store *s = from;
+	const struct settling *x = from;
 
-	return held_walk_many(s->held, s->at.settled, until, data, fn, ctx);
+	return held_walk_many(x->store->held, x->store->at.settled, until, data, fn, ctx);
+}
+
+static int check_synced(void *from)
+{
+	const struct settling *x = from;
+
+	return store_sync_error(x->store, x->sync_failures);
 }
 
 int store_settle(struct store *s, uint64_t until)
 {
+	struct settling x = { s, store_sync_failures(s) };
 	int rc;
 
 	if (s->config.shared) {
@@ -106,7 +120,7 @@ int store_settle(struct store *s, uint64_t until)
 			return 0;
 	}
 	s->half = true;
-	rc = backing_settle_from(s->backing, until, walk_held, s);
+	rc = backing_settle_checked(s->backing, until, walk_held, check_synced, &x);
 	s->half = rc != 0;
 	return rc;
 }
@@ -240,7 +254,7 @@ static int work(struct store *s)
 
 static void report(struct store *s, int rc)
 {
-	char text[200];
+	char text[STORE_FAULT_TEXT_BYTES + 120], why[STORE_FAULT_TEXT_BYTES];
 
 	if (rc == s->failed)
 		return;
@@ -248,7 +262,7 @@ static void report(struct store *s, int rc)
 		snprintf(text, sizeof(text),
 			 "epochs cannot be written to the journal or the disks: %s; "
 			 "they are kept, and it is tried again each second",
-			 strerror(-rc));
+			 store_fault_text(s, rc, why));
 	else
 		snprintf(text, sizeof(text), "epochs are written again");
 	s->config.say(text);
@@ -353,11 +367,15 @@ static int put_through(struct store *s, const struct run *r)
 	rc = backing_through_mark(s->backing, r);
 	pthread_mutex_unlock(&s->marks);
 	if (rc == 0) {
+		struct writeback *w = &s->disk[r->disk].writeback;
+
 		s->exact = false;
+		writeback_expose_begin(w);
 		rc = backing_through_write(s->backing, r);
+		writeback_expose_end(w);
 	}
 	if (rc != -ERANGE)
-		s->refused = rc;
+		s->refused[r->disk] = rc;
 	/* After it, and whatever became of it: todo.h. */
 	if (s->copying && rc != -ERANGE)
 		todo_mark(s->todo[r->disk], r->offset, r->bytes);
@@ -445,22 +463,45 @@ int store_zero(struct store *s, unsigned int disk, uint64_t offset, uint64_t byt
 	return bytes == 0 ? 0 : put(s, &r);
 }
 
-int store_flush(struct store *s)
+int store_flush_disk(struct store *s, unsigned int disk)
 {
+	const struct store_file f = store_disk(s, disk);
+	struct chunks_use use;
 	enum store_mode mode;
-	int rc = 0;
+	int rc = 0, lost;
 
 	pthread_rwlock_rdlock(&s->lock);
 	mode = s->mode;
-	if (mode == STORE_THROUGH)
-		s->refused = rc = backing_flush(s->backing);
 	pthread_rwlock_unlock(&s->lock);
-	if (mode != STORE_HELD)
-		return rc;
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->mode == STORE_HELD)
-		rc = held_flush(s->held);
+	if (mode == STORE_BACKUP)
+		return 0;
+	if (mode == STORE_HELD) {
+		pthread_rwlock_wrlock(&s->lock);
+		if (s->mode == STORE_HELD) /* else all that was held is durable by now */
+			rc = held_flush(s->held);
+		pthread_rwlock_unlock(&s->lock);
+	}
+	/* Also while writes are held: no epoch has what went through before. */
+	if (rc == 0 && writeback_exposed(&s->disk[disk].writeback))
+		rc = store_file_sync(&f);
+	pthread_rwlock_rdlock(&s->lock);
+	held_use(s->held, &use);
 	pthread_rwlock_unlock(&s->lock);
-	/* It went through meanwhile, and all that was held is durable. */
-	return rc;
+	/* QEMU flushes every disk when it pauses the guest, and `stop` ignores the result
+	 * (do_vm_stop() and qmp_stop()). */
+	lost = store_fault_for_flush(s, disk, mode, use.valve);
+	return rc != 0 ? rc : lost;
+}
+
+int store_flush(struct store *s)
+{
+	int first = 0;
+
+	for (unsigned int i = 0; i < s->config.disks; i++) {
+		int rc = store_flush_disk(s, i);
+
+		if (first == 0)
+			first = rc;
+	}
+	return first;
 }

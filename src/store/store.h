@@ -77,7 +77,9 @@ int store_write(struct store *s, unsigned int disk, uint64_t offset, const void 
 		uint64_t bytes);
 int store_zero(struct store *s, unsigned int disk, uint64_t offset, uint64_t bytes,
 	       bool trim);
-int store_flush(struct store *s);
+/* Fails if writes to this disk that went through were lost: store_faults.h. */
+int store_flush_disk(struct store *s, unsigned int disk);
+int store_flush(struct store *s); /* each disk; the first error */
 
 /* What remusd asks for, from any thread.  0 or -errno. */
 int store_hold(struct store *s); /* -EBUSY: no guest runs here */

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "disk_wait.h"
+#include "store_faults.h"
 #include "util.h"
 
 #define LINE_BYTES 2048 /* of requests */
@@ -96,6 +97,7 @@ static void status(struct store *s, char *answer)
 					     [STORE_LINK_STATE] = "state",
 					     [STORE_LINK_COPYING] = "copying",
 					     [STORE_LINK_STEADY] = "steady" };
+	char why[STORE_FAULT_TEXT_BYTES];
 	struct store_status st;
 	int n;
 
@@ -112,10 +114,8 @@ static void status(struct store *s, char *answer)
 		     st.failed != 0 ? "failing" : "good", st.whole ? "yes" : "no",
 		     st.differs, links[st.link]);
 	if (st.failed != 0)
-		snprintf(answer + n, STORE_ANSWER_MAX - (size_t)n, " why=%s%s",
-			 strerror(-st.failed),
-			 st.failed == -ENOSPC || st.failed == -EDQUOT ?
-				 ": make room, and it goes on" : "");
+		snprintf(answer + n, STORE_ANSWER_MAX - (size_t)n, " why=%s",
+			 store_fault_text(s, st.failed, why));
 }
 
 /* "WORD" or "WORD NUMBER", and nothing else. */

@@ -11,6 +11,7 @@
 #include <sys/random.h>
 
 #include "pairing.h"
+#include "store_faults.h"
 #include "store_priv.h"
 
 #define FEW_BYTES (UINT64_C(16) << 20)
@@ -113,7 +114,7 @@ int copy_based(struct sending *x)
 {
 	struct store *s = x->store;
 	/* Most of it before anybody has to wait. */
-	int rc = backing_flush(s->backing);
+	int rc = link_flush(x->link);
 
 	pthread_mutex_lock(&s->disks);
 	if (rc == 0)
@@ -279,10 +280,13 @@ int copy_while_running(struct sending *x, uint64_t *left)
 		*left = sum(x->store);
 	} while (rc == 0 && copy_again(before, *left));
 	/* So that the first epoch need not wait for it. */
-	return rc == 0 ? backing_flush(x->store->backing) : rc;
+	return rc == 0 ? link_flush(x->link) : rc;
 }
 
 int copy_rest(struct sending *x, uint64_t epoch)
 {
-	return copy_pass(x, epoch);
+	int rc = copy_pass(x, epoch);
+
+	/* The backup must not take an epoch that was read from pages which were then lost. */
+	return rc == 0 ? link_flush(x->link) : rc;
 }

@@ -3,11 +3,10 @@
 #include <errno.h>
 #include <sys/socket.h>
 
+#include "store_faults.h"
 #include "store_link.h"
 #include "store_priv.h"
 #include "util.h"
-
-#define UNREAD_MS 60000u
 
 void store_end_link(struct store *s)
 {
@@ -114,13 +113,15 @@ int store_through(struct store *s)
 		if (s->mode == STORE_BACKUP)
 			held_valve(s->held, false);
 		s->mode = STORE_THROUGH;
-		s->refused = 0;
+		store_faults_through(s);
 		s->anew = true;
 		s->paired = 0;
 	}
 	pthread_rwlock_unlock(&s->lock);
 	pthread_mutex_unlock(&s->disks);
 	store_room_again(s);
+	if (rc != 0)
+		store_wake(s); /* the thread tries again */
 	return rc;
 }
 
@@ -390,14 +391,6 @@ static uint64_t differs(struct store *s)
 	return sum;
 }
 
-/* A sector that cannot be read is told of for a while: others can. */
-static int other_errors(const struct store *s, enum store_mode mode)
-{
-	if (mode == STORE_THROUGH && s->refused != 0)
-		return s->refused;
-	return s->unread != 0 && now_boot_ms() - s->unread_ms < UNREAD_MS ? s->unread : 0;
-}
-
 void store_status(struct store *s, struct store_status *out)
 {
 	uint64_t bytes = differs(s);
@@ -416,5 +409,5 @@ void store_status(struct store *s, struct store_status *out)
 	out->failed = s->failed == STORE_JOURNAL_FULL ? 0 : s->failed;
 	pthread_mutex_unlock(&s->wake);
 	if (out->failed == 0)
-		out->failed = other_errors(s, out->mode);
+		out->failed = store_fault(s, out->mode);
 }

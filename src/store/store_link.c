@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "store_faults.h"
 #include "store_priv.h"
 
 /* As many frames on their way to remusd as the system allows. */
@@ -108,6 +109,7 @@ static int run(struct link *l)
 	while (rc == 0);
 	if (rc != 1)
 		return rc;
+	l->sync_failures = store_sync_failures(l->store);
 	l->checks = (f.number & STORE_PEER_CHECKS) != 0;
 	f.number &= ~STORE_PEER_CHECKS;
 	if (f.type == STORE_FRAME_SEND)

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "pairing.h"
+#include "store_faults.h"
 #include "store_formers.h"
 #include "store_priv.h"
 #include "store_send.h"
@@ -272,7 +273,7 @@ static int begin_from_disks(struct sending *x)
 {
 	struct store *s = x->store;
 	uint64_t committed;
-	int rc = backing_flush(s->backing);
+	int rc = link_flush(x->link);
 
 	pthread_rwlock_rdlock(&s->lock);
 	committed = s->at.committed;

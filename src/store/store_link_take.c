@@ -16,6 +16,7 @@
 
 #include "pairing.h"
 #include "records.h"
+#include "store_faults.h"
 #include "store_formers.h"
 #include "store_link.h"
 #include "store_priv.h"
@@ -74,6 +75,7 @@ static int keep_what_is_held(struct store *s, uint64_t memory)
 static int become_backup(struct taking *t, uint64_t memory)
 {
 	struct store *s = t->store;
+	char why[STORE_FAULT_TEXT_BYTES];
 	uint64_t epoch = s->at.committed;
 	int rc = 0;
 
@@ -93,7 +95,7 @@ static int become_backup(struct taking *t, uint64_t memory)
 	rc = store_go_back(s, epoch);
 	if (rc != 0)
 		return link_fail(t->link, rc, "the disks cannot be made epoch %" PRIu64
-				 ": %s", epoch, strerror(-rc));
+				 ": %s", epoch, store_fault_text(s, rc, why));
 	s->mode = STORE_BACKUP;
 	s->first = s->heard = 0;
 	held_valve(s->held, true); /* its bounds are kept by make_room() */
@@ -166,6 +168,8 @@ static int begin(struct taking *t, uint64_t memory)
 	pthread_rwlock_wrlock(&s->lock);
 	if (rc == 0)
 		rc = s->link == t->link ? become_backup(t, memory) : -ECONNRESET;
+	if (rc == 0)
+		store_faults_backup(s);
 	tell_what_we_have(s, &w);
 	t->first = s->config.shared;
 	t->whole = s->config.shared || w.number != 0;
@@ -274,7 +278,7 @@ static int take_word(struct taking *t, const struct store_frame *f)
 static int forget_done(struct taking *t)
 {
 	struct store *s = t->store;
-	int rc = backing_flush(s->backing);
+	int rc = link_flush(t->link);
 
 	if (rc != 0)
 		return rc;
@@ -411,7 +415,7 @@ static void begin_count(struct store *s, uint64_t epoch)
 static int end_copy(struct taking *t, const struct end_word *e)
 {
 	struct store *s = t->store;
-	int rc = backing_flush(s->backing);
+	int rc = link_flush(t->link);
 
 	pthread_mutex_lock(&s->disks);
 	pthread_rwlock_wrlock(&s->lock);
@@ -486,6 +490,7 @@ static int tell_news(struct taking *t)
 {
 	struct store *s = t->store;
 	uint64_t journalled, settled, now = now_boot_ms();
+	char why[STORE_FAULT_TEXT_BYTES];
 	size_t n = 0;
 	int rc = 0, failed;
 
@@ -502,7 +507,7 @@ static int tell_news(struct taking *t)
 	memmove(t->ends, t->ends + n, t->nends * sizeof(t->ends[0]));
 	if (rc == 0 && failed != 0 && failed != STORE_JOURNAL_FULL)
 		rc = link_fail(t->link, failed, "epochs cannot be written to the journal "
-			       "or the disks: %s", strerror(-failed));
+			       "or the disks: %s", store_fault_text(s, failed, why));
 	if (rc != 0 || !t->whole || settled == t->told || now - t->told_ms < s->config.tell_ms)
 		return rc;
 	t->told = settled;

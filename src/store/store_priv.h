@@ -92,8 +92,8 @@ struct store {
 	uint64_t events; /* how often store_await() had to look again */
 	unsigned int waiting;
 	int failed;
-	/* The same of what goes through: the newest write's or flush's error; 0: it had none. */
-	_Atomic int refused;
+	/* The same of what goes through: the newest write's error; 0: it had none. */
+	_Atomic int refused[HELD_DISKS_MAX];
 	_Atomic int unread; /* the newest read's that failed, at this time */
 	_Atomic uint64_t unread_ms;
 	_Atomic uint64_t differs; /* as store_status() found it last */

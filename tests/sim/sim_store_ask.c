@@ -164,7 +164,9 @@ static int do_it(struct store *s, struct question *q)
 		return store_through(s);
 	if (strcmp(q->line, "discard") == 0)
 		return store_discard(s);
-	if (strcmp(q->line, "status") == 0)
+	if (strcmp(q->line, "hold") == 0)
+		s->mode = s->mode == STORE_THROUGH ? STORE_HELD : s->mode;
+	else if (strcmp(q->line, "status") == 0)
 		snprintf(q->text, sizeof(q->text), "mode=%s disks=%s whole=%s differs=0",
 			 s->mode == STORE_THROUGH ? "through" : "held",
 			 store_failing(s) ? "failing" : "good",

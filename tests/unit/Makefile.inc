@@ -437,6 +437,7 @@ UNIT_SH = \
 	tests/unit/test_remus_stream.sh \
 	tests/unit/test_start.sh \
 	tests/unit/test_takeover_clients.sh \
+	tests/unit/test_store_errors.sh \
 	tests/unit/test_store_plugin.sh \
 	tests/unit/test_units.sh \
 	tests/unit/test_xen_verifier.sh
@@ -446,6 +447,7 @@ SOURCE_SH = \
 	tests/unit/test_layers.sh
 TESTS += $(UNIT_SH) $(SOURCE_SH)
 EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh
+EXTRA_DIST += tests/unit/store_nbdkit.sh
 
 # They start network namespaces, an emulator, or helpers that they kill or confine:
 # nothing for valgrind.

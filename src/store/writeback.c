@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "writeback.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "disk_wait.h"
+#include "util.h"
+
+/* The cache goes first: a resync that starts after the count must not read lost pages. */
+static void record_failure(struct writeback *w, int fd, int rc)
+{
+	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* fails only for a pipe */
+	w->error = rc;
+	w->written = false;
+	w->broken = true;
+	if (writeback_exposed(w)) {
+		w->lost_ms = now_boot_ms();
+		w->unreported = true;
+	}
+	w->failures++;
+}
+
+int writeback_sync(struct writeback *w, int fd)
+{
+	disk_wait *wait;
+	uint64_t ended;
+	bool written;
+	int rc;
+
+	pthread_mutex_lock(&w->lock);
+	ended = w->ended;
+	written = atomic_exchange(&w->written, false);
+	wait = disk_wait_begin();
+	rc = fdatasync(fd) == 0 ? 0 : -errno;
+	disk_wait_end(wait);
+	if (rc != 0)
+		record_failure(w, fd, rc);
+	else if (written)
+		w->broken = false;
+	w->synced = ended;
+	pthread_mutex_unlock(&w->lock);
+	return rc;
+}
+
+void writeback_expose_begin(struct writeback *w)
+{
+	w->begun++;
+}
+
+void writeback_expose_end(struct writeback *w)
+{
+	w->ended++;
+}
+
+bool writeback_exposed(const struct writeback *w)
+{
+	return w->begun != w->synced;
+}
+
+uint64_t writeback_failures(const struct writeback *w)
+{
+	return w->failures;
+}
+
+void writeback_forget_guest(struct writeback *w)
+{
+	pthread_mutex_lock(&w->lock);
+	w->synced = w->ended;
+	w->unreported = false;
+	w->lost_ms = 0;
+	pthread_mutex_unlock(&w->lock);
+}
