@@ -206,7 +206,7 @@ has_none() { # NODE
 
 notes_read() {
 	told_state='' told_score='' told_ticket='' told_numbers=$NEVER bare_since=0
-	told_witnesses='' assured=$NEVER
+	told_witnesses='' told_unfit='' assured=$NEVER
 	looked_at_options=$NEVER told_options='?'
 	[ -e "$NOTES" ] || return 0
 	while IFS='=' read -r key value; do
@@ -217,6 +217,7 @@ notes_read() {
 		numbers) noted "$value" && told_numbers=$noted ;;
 		bare_since) noted "$value" && bare_since=$noted ;;
 		witnesses) told_witnesses=$value ;;
+		unfit) told_unfit=$value ;;
 		assured) noted "$value" && assured=$noted ;;
 		looked_at_options) noted "$value" && looked_at_options=$noted ;;
 		options) told_options=$value ;;
@@ -229,7 +230,7 @@ notes_write() {
 		printf '%s=%s\n' state "$told_state" score "$told_score" \
 			ticket "$told_ticket" numbers "$told_numbers" \
 			bare_since "$bare_since" witnesses "$told_witnesses" \
-			assured "$assured" \
+			assured "$assured" unfit "$told_unfit" \
 			looked_at_options "$looked_at_options" \
 			options "$told_options" \
 			>"$NOTES.new" &&
@@ -256,6 +257,10 @@ rate() {
 		wanted=$SCORE_STANDBY
 		# Below a primary's of which the same is true, or the guest would go to and fro.
 		[ "$remus_disks" != failing ] || wanted=$SCORE_ILL
+		# A check has failed: the last resort, and no choice at all while the primary is
+		# there, whatever location constraints prefer.
+		[ -z "$remus_unfit" ] || wanted=$SCORE_ILL
+		[ -z "$remus_unfit" ] || [ "$remus_link_up" != true ] || wanted=$SCORE_NEVER
 		;;
 	"backup empty")
 		may_cold_boot as-known || return 0
@@ -411,6 +416,14 @@ tell_witnesses() {
 	notes_write
 }
 
+# The caller has read the notes.
+tell_unfit() {
+	[ "$remus_unfit" != "$told_unfit" ] || return 0
+	advise unfit "$remus_unfit" || return 0
+	told_unfit=$remus_unfit
+	notes_write
+}
+
 tell_numbers() {
 	tell peer "$remus_peer" 5
 	tell epoch "$remus_epoch_committed" 5
@@ -469,6 +482,7 @@ publish() {
 	tell_witnesses
 	rate
 	set_score "$wanted" # reads the notes
+	tell_unfit
 	if [ "$seen" != "$told_state" ]; then
 		former_state=$told_state
 		log_change "$told_state" "$seen"
@@ -536,6 +550,6 @@ publish_gone() { # [TELL]
 	notes_write
 	[ -z "$1" ] || "$1" "$SELF"
 	tell state failed
-	untell witnesses
+	untell witnesses unfit
 	untell_guest
 }

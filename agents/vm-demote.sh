@@ -97,6 +97,7 @@ peer_is_mistaken() {
 	ask_status && look || return 1
 	case $seen in
 	"primary protected" | "primary alone" | "primary active") return 0 ;;
+	"primary syncing") [ -z "$remus_unfit" ] || return 0 ;;
 	esac
 	return 1
 }

@@ -344,6 +344,8 @@ src_libremus_a_SOURCES = \
 	src/epoch/env_calls.h \
 	src/epoch/epoch.c \
 	src/epoch/epoch.h \
+	src/epoch/fitness.c \
+	src/epoch/fitness.h \
 	src/epoch/handshake.c \
 	src/epoch/handshake.h \
 	src/epoch/inflight.c \
@@ -409,6 +411,7 @@ src_libremus_a_SOURCES = \
 	src/vm/vm_commands.c \
 	src/vm/vm_console.c \
 	src/vm/vm_disks.c \
+	src/vm/vm_fitness.c \
 	src/vm/vm_internal.h \
 	src/vm/vm_keep.c \
 	src/vm/vm_history.c \

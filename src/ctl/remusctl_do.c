@@ -158,7 +158,8 @@ enum ctl_exit ctl_wait_protected(const struct ctl *ctl, char *err, size_t err_by
 		    strcmp(show_str(s, "state"), "protected") == 0)
 			break;
 		progress_show(&line, s);
-		if (moved(&last, s))
+		/* Checkpoints go on with an unfit backup, and bring no protection. */
+		if (moved(&last, s) && *show_str(s, "unfit") == '\0')
 			deadline = now_mono_ns() + wait_ns;
 		if (not_yet(s, deadline, err, err_bytes) < 0) {
 			x = CTL_REFUSED;

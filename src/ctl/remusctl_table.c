@@ -50,6 +50,8 @@ static void tell_primary(struct row *r, const json_t *s)
 		put(r, PROTECTION, PAINT_GOOD, "protected");
 	else if (show_output_waits(s))
 		put(r, PROTECTION, PAINT_BAD, "lost, output waits");
+	else if (!is(s, "unfit", ""))
+		put(r, PROTECTION, PAINT_BAD, "unfit, see status");
 	else if (show_percent(s) >= 0)
 		tell_copy(r, show_percent(s));
 	else if (is(s, "state", "syncing"))
@@ -62,7 +64,10 @@ static void tell_backup(struct row *r, const json_t *s)
 {
 	bool up = json_is_true(json_object_get(s, "link_up"));
 
-	if (is(s, "state", "standby")) {
+	if (up && !is(s, "unfit", "")) {
+		put(r, HERE, PAINT_NONE, "standby");
+		put(r, PROTECTION, PAINT_BAD, "unfit, see status");
+	} else if (is(s, "state", "standby")) {
 		put(r, HERE, PAINT_NONE, "standby");
 		put(r, PROTECTION, PAINT_GOOD, "can take over");
 	} else if (up) {

@@ -9,6 +9,7 @@
 #include "conn.h"
 #include "disks.h"
 #include "driver.h"
+#include "fitness.h"
 #include "gate.h"
 #include "vm_config.h"
 #include "wire.h"
@@ -37,6 +38,7 @@ struct env {
 	enum env_guest guest;
 	const struct gate_ops *gops;
 	struct gate *gate;
+	struct fitness fitness;
 	struct disks *disks; /* NULL: the guest writes to none */
 	const struct arbiter_ops *aops;
 	struct arbiter *arbiter;

@@ -22,6 +22,8 @@
 #define HANDSHAKE_CAP_DISKS 0x200u
 /* The store checks its disks, and knows the messages for that (remus-store(8)). */
 #define HANDSHAKE_CAP_DISK_CHECKS 0x800u
+/* Either side sends WIRE_FITNESS (fitness.h). */
+#define HANDSHAKE_CAP_FITNESS 0x2000u
 /* A primary says so when it ends the guest on purpose (WIRE_REFUSE_ENDED): else a
  * connection that ends is a guest that may be lost. */
 #define HANDSHAKE_CAP_FAREWELL 0x10u

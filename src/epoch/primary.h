@@ -80,6 +80,8 @@ void primary_output_waits(struct primary *p);
 void primary_reconfigured(struct primary *p);
 
 bool primary_link_up(const struct primary *p);
+/* Once a second: updates the backup's knowledge of this node (fitness.h). */
+void primary_send_fitness(struct primary *p);
 
 /* Events of the driver, passed on. */
 void primary_suspended(struct primary *p, int rc, const char *why);

@@ -50,6 +50,7 @@ void primary_give_up_link(struct primary *p, const struct wire_refuse *refuse,
 
 void primary_link_down(struct primary *p)
 {
+	fitness_link_reset(&p->fitness, 0);
 	primary_disks_disconnect(p);
 	primary_feed(p, EV_LINK_DOWN);
 }
@@ -115,6 +116,8 @@ static void on_ready(void *ctx, struct conn *c, const struct wire_hello *peer)
 		return;
 	}
 	p->backup = *peer;
+	fitness_link_reset(&p->fitness, peer->capabilities);
+	primary_send_fitness(p);
 	if (!primary_disks_connect(p, proven_epoch(p, peer)))
 		primary_begin_link(p, false);
 }
@@ -178,6 +181,11 @@ void primary_send_frame(struct primary *p, const uint8_t *frame, size_t bytes)
 		primary_drop_link(p, "no room for a small frame");
 }
 
+void primary_send_fitness(struct primary *p)
+{
+	fitness_send(p->env, ROLE_PRIMARY, &p->fitness, uplink_conn(p->uplink));
+}
+
 static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,
 		     size_t len)
 {
@@ -189,6 +197,10 @@ static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,
 	case WIRE_DISK_STATE: primary_disks_got(p, payload, len); break;
 	case WIRE_TICKET_ACK: primary_got_ticket_ack(p, payload, len); break;
 	case WIRE_HANDOVER_ACK: primary_got_handover_ack(p, payload, len); break;
+	case WIRE_FITNESS:
+		if (fitness_receive(p->env, &p->fitness, payload, len) < 0)
+			primary_drop_link(p, "malformed FITNESS");
+		break;
 	case WIRE_PROGRESS:
 		if (wire_get_progress(payload, len, &pr) < 0)
 			primary_drop_link(p, "malformed PROGRESS");

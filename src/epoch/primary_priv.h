@@ -77,6 +77,7 @@ struct primary {
 	uint64_t epochs, held_pauses, resyncs, resyncs_full;
 	struct primary_disks disks;
 	struct wire_hello backup; /* of the newest connection */
+	struct fitness_link fitness;
 	bool synced_before, link_full, handing_over;
 	uint64_t sync_total;
 	uint64_t lost_ns; /* when the link was lost last */

@@ -68,7 +68,8 @@ void primary_got_ticket_ack(struct primary *p, const uint8_t *payload,
 		primary_drop_link(p, "TICKET_ACK of another ticket");
 		return;
 	}
-	if (p->engine.ticket != EPOCH_TICKET_PROTECTED)
+	if (p->engine.ticket != EPOCH_TICKET_PROTECTED &&
+	    fitness_unfit(p->env, ROLE_PRIMARY, &p->fitness)[0] == '\0')
 		qb_log(LOG_NOTICE, "%s: protected by %s in generation %llu",
 		       primary_vm_name(p), env_peer(p->env)->name,
 		       (unsigned long long)t.generation);

@@ -64,6 +64,7 @@ static void send_ack(struct standby *s, uint64_t epoch, uint64_t chain)
 	struct wire_ack ack = { .epoch = epoch, .chain = chain };
 	uint8_t frame[WIRE_SMALL_MAX];
 
+	fitness_send(s->env, ROLE_BACKUP, &s->fitness, s->conn);
 	standby_send_frame(s, frame, wire_put_ack(frame, &ack));
 }
 
@@ -110,6 +111,7 @@ static void send_ticket_ack(struct standby *s)
 				 .state = WIRE_TICKET_PROTECTED };
 	uint8_t frame[WIRE_SMALL_MAX];
 
+	standby_check_fitness(s); /* the primary says "protected" on this frame */
 	standby_send_frame(s, frame,
 			   wire_put_ticket(frame, WIRE_TICKET_ACK, &t));
 }
@@ -381,6 +383,10 @@ void standby_got_frame(struct standby *s, unsigned int type,
 	case WIRE_TICKET: got_ticket(s, payload, len); break;
 	case WIRE_HANDOVER: got_handover(s, payload, len); break;
 	case WIRE_REFUSE: got_refuse(s, payload, len); break;
+	case WIRE_FITNESS:
+		if (fitness_receive(s->env, &s->fitness, payload, len) < 0)
+			standby_feed(s, CEV_DATA, false);
+		break;
 	default: standby_feed(s, CEV_DATA, false);
 	}
 }
@@ -530,18 +536,31 @@ uint64_t standby_epoch(const struct standby *s)
 	return s->engine.committed;
 }
 
+/* Why activation would fail; "": nothing is known against it. */
+static const char *activation_error(const struct standby *s)
+{
+	const char *why = driver_unfit(s->env);
+
+	return why[0] != '\0' ? why : s->env->aops->unfit(s->env->arbiter);
+}
+
+void standby_check_fitness(struct standby *s)
+{
+	fitness_set(s->env, FITNESS_ACTIVATION, activation_error(s));
+	fitness_send(s->env, ROLE_BACKUP, &s->fitness, s->conn);
+}
+
 void standby_status(const struct standby *s, struct vm_status *out)
 {
-	const char *unfit = driver_unfit(s->env);
+	const char *unfit = activation_error(s);
 	struct conn_stats cs;
 
-	if (unfit[0] == '\0')
-		unfit = s->env->aops->unfit(s->env->arbiter);
 	out->state = commit_restorable(&s->engine) && unfit[0] == '\0'
 			     ? STATE_STANDBY
 			     : STATE_SYNCING;
 	out->reason = unfit[0] != '\0' ? unfit
 					: conn_listener_waits(s->listener);
+	fitness_view(s->env, ROLE_BACKUP, &s->fitness, out);
 	out->epoch_committed = s->engine.committed;
 	out->link_up = s->conn != NULL;
 	if (s->conn != NULL) {

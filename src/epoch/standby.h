@@ -85,6 +85,9 @@ uint64_t standby_parted_ms(const struct standby *s);
 /* Epoch that load starts from. */
 uint64_t standby_epoch(const struct standby *s);
 
+/* Once a second: asks driver and arbiter whether activation would work, and updates the
+ * primary's knowledge of this node (fitness.h). */
+void standby_check_fitness(struct standby *s);
 void standby_status(const struct standby *s, struct vm_status *out);
 
 #endif

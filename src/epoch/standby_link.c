@@ -46,6 +46,7 @@ void standby_part(struct standby *s)
 {
 	s->conn = NULL;
 	s->parted_ms = now_boot_ms();
+	fitness_link_reset(&s->fitness, 0);
 }
 
 void standby_close_conn(struct standby *s)
@@ -88,6 +89,7 @@ static void adopt(struct standby *s, struct conn *c)
 	}
 	s->conn = c;
 	s->left = false;
+	fitness_link_reset(&s->fitness, s->capabilities);
 	our_hello(s, ROLE_BACKUP, &hello);
 	standby_feed(s, CEV_LINK_UP, true);
 	if (s->conn == NULL)
@@ -158,6 +160,7 @@ static void got_hello(struct standby *s, struct conn *c,
 		s->tells_end = (peer.capabilities & HANDSHAKE_CAP_FAREWELL) != 0;
 	if (v == HANDSHAKE_OK)
 		s->disk_checks = (peer.capabilities & HANDSHAKE_CAP_DISK_CHECKS) != 0;
+		s->capabilities = peer.capabilities;
 	if (v == HANDSHAKE_OK && not_ready != NULL) {
 		v = HANDSHAKE_REFUSE;
 		r.code = WIRE_REFUSE_BUSY;

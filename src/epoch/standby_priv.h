@@ -28,6 +28,8 @@ struct standby {
 	uint64_t parted_ms;
 	bool tells_end; /* that primary would (HANDSHAKE_CAP_FAREWELL) */
 	bool left;	/* and has */
+	uint32_t capabilities; /* of the newest HELLO that was acceptable */
+	struct fitness_link fitness;
 	struct conn *noting; /* HELLO held back until the ticket is stored */
 	bool note_under_way;
 	struct ticket noted; /* the last that the arbiter was asked to store */

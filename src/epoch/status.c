@@ -111,6 +111,7 @@ static void put_base(json_t *o, const struct vm_status *s)
 	put(o, "role", text(vm_role_to_str(s->role)));
 	put(o, "state", text(vm_state_to_str(s->state)));
 	put(o, "reason", text(s->reason));
+	put(o, "unfit", text(s->unfit));
 	put(o, "output_held_ms", number(s->output_held_ms));
 	put(o, "output_held", text(s->output_held));
 	put(o, "unprotected_ms", number(s->unprotected_ms));

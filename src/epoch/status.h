@@ -48,6 +48,7 @@ struct vm_status {
 	enum vm_role role;
 	enum vm_state state;
 	const char *reason;	 /* "" or one line */
+	const char *unfit;	 /* fitness.h: why "protected" is withheld; "" or NULL */
 	/* Output is held although the guest runs: for so long (0: it is not),
 	 * and why, and what ends it; "" */
 	uint64_t output_held_ms;
@@ -86,6 +87,11 @@ struct vm_status {
 	enum compression compression, codec; /* asked for, in use */
 	unsigned int encode_threads; /* in use; on a backup: asked for */
 };
+
+static inline bool status_is_unfit(const struct vm_status *s)
+{
+	return s->unfit != NULL && s->unfit[0] != '\0';
+}
 
 /* A new reference; ratio is bytes_raw / bytes_sent, 0 when nothing was sent. */
 json_t *status_to_json(const struct vm_status *s);

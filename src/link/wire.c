@@ -46,6 +46,7 @@ static const struct {
 	[WIRE_DISK_STATE] = { "DISK_STATE", 1, WIRE_DISK_MAX },
 	[WIRE_DISK_DATA] = { "DISK_DATA", 1, WIRE_DISK_MAX },
 	[WIRE_DISK_END] = { "DISK_END", 8, WIRE_DISK_MAX },
+	[WIRE_FITNESS] = { "FITNESS", 2, 2 + WIRE_TEXT_MAX },
 };
 
 static bool type_is_known(unsigned int type)
@@ -305,6 +306,16 @@ size_t wire_put_progress(uint8_t *buf, const struct wire_progress *m)
 	return finish(buf, WIRE_PROGRESS, p);
 }
 
+size_t wire_put_fitness(uint8_t *buf, const struct wire_fitness *m)
+{
+	size_t len = strnlen(m->text, WIRE_TEXT_MAX);
+	uint8_t *p = put_u16(buf + WIRE_HEADER_BYTES, (unsigned int)len);
+
+	for (size_t i = 0; i < len; i++)
+		p = put_u8(p, is_text_byte((uint8_t)m->text[i]) ? (uint8_t)m->text[i] : '?');
+	return finish(buf, WIRE_FITNESS, p);
+}
+
 size_t wire_put_output_frame(uint8_t *buf, const void *frame, size_t len)
 {
 	assert(len >= WIRE_OUTPUT_FRAME_MIN && len <= WIRE_OUTPUT_FRAME_MAX);
@@ -518,6 +529,14 @@ int wire_get_progress(const uint8_t *buf, size_t len, struct wire_progress *out)
 	struct cursor c = { buf, len, false };
 
 	out->page_records = get_u64(&c);
+	return done(&c, true);
+}
+
+int wire_get_fitness(const uint8_t *buf, size_t len, struct wire_fitness *out)
+{
+	struct cursor c = { buf, len, false };
+
+	get_string(&c, get_u16(&c), 0, WIRE_TEXT_MAX, is_text_byte, out->text);
 	return done(&c, true);
 }
 

@@ -49,6 +49,7 @@ enum wire_type {
 	WIRE_DISK_STATE = 15, /* both: what it has of the disks */
 	WIRE_DISK_DATA = 16,  /* primary: what was written to them */
 	WIRE_DISK_END = 17,   /* primary: all of an epoch's has come */
+	WIRE_FITNESS = 26,    /* both: why a takeover would fail (fitness.h) */
 };
 /* "?" for an unknown type. */
 const char *wire_type_to_str(unsigned int type);
@@ -162,6 +163,10 @@ struct wire_progress {
 	uint64_t page_records;
 };
 
+struct wire_fitness {
+	char text[WIRE_TEXT_MAX + 1]; /* printable ASCII; "": the sender is fit */
+};
+
 /* OUTPUT is a row of frames; each costs WIRE_OUTPUT_FRAME_BYTES and its own. */
 #define WIRE_OUTPUT_FRAME_BYTES 2
 #define WIRE_OUTPUT_FRAME_MIN 14
@@ -190,6 +195,7 @@ size_t wire_put_handover(uint8_t *buf, unsigned int type,
 			 const struct wire_handover *m); /* both HANDOVERs */
 size_t wire_put_heartbeat(uint8_t *buf, const struct wire_heartbeat *m);
 size_t wire_put_progress(uint8_t *buf, const struct wire_progress *m);
+size_t wire_put_fitness(uint8_t *buf, const struct wire_fitness *m);
 /* One frame of OUTPUT's payload; returns its bytes.  WIRE_OUTPUT_FRAME_MIN <=
  * len <= WIRE_OUTPUT_FRAME_MAX. */
 size_t wire_put_output_frame(uint8_t *buf, const void *frame, size_t len);
@@ -210,6 +216,7 @@ int wire_get_heartbeat(const uint8_t *buf, size_t len,
 		       struct wire_heartbeat *out);
 int wire_get_progress(const uint8_t *buf, size_t len,
 		      struct wire_progress *out);
+int wire_get_fitness(const uint8_t *buf, size_t len, struct wire_fitness *out);
 /* The frames of OUTPUT one by one, *at being 0 before the first: 1 with *frame
  * and *frame_len, which point into buf; 0 behind the last; -EBADMSG. */
 int wire_get_output_frame(const uint8_t *buf, size_t len, size_t *at,

@@ -10,7 +10,7 @@
 
 enum kind { GAUGE = 0, COUNTER, SUMMARY, STATES, INFO };
 
-enum only { ALWAYS = 0, PRIMARY, COPYING };
+enum only { ALWAYS = 0, PRIMARY, COPYING, UNFIT };
 
 struct family {
 	const char *name; /* without _total and _info */
@@ -37,6 +37,9 @@ static const struct family families[] = {
 	{ "remus_unprotected_seconds", GAUGE, "seconds",
 	  "For how long the guest has run without protection; 0 with it.",
 	  .key = "unprotected_ms", .factor = MS, .only = PRIMARY },
+	{ "remus_unfit", INFO, "",
+	  "The failed check that withholds protection; absent while there is none.",
+	  .key = "unfit", .only = UNFIT },
 	{ "remus_peer", INFO, "",
 	  "The other of the machine's two nodes.",
 	  .key = "peer" },
@@ -160,6 +163,7 @@ static bool has_meaning(const struct family *m, const json_t *status)
 	case ALWAYS: return true;
 	case PRIMARY: return is(status, "role", "primary");
 	case COPYING: return num(status, "sync_total_pages") > 0;
+	case UNFIT: return json_string_length(json_object_get(status, "unfit")) > 0;
 	}
 	return false;
 }
@@ -187,7 +191,8 @@ static void put_sample(FILE *f, const char *name, const char *end, const struct 
 	fputs("\",node=\"", f);
 	put_text(f, vm->node);
 	if (*label != '\0')
-		fprintf(f, "\",%s=\"%s", label, value);
+		fprintf(f, "\",%s=\"", label);
+	put_text(f, value);
 	fprintf(f, "\"} %.15g\n", v);
 }
 

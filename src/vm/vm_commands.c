@@ -388,7 +388,9 @@ static bool may_move(const struct vm *vm, struct ipc_request *req)
 		primary_view(vm->primary, &st);
 	else
 		standby_status(vm->standby, &st);
-	if (vm->phase == VM_PRIMARY && st.state != STATE_PROTECTED)
+	if (st.link_up && st.unfit[0] != '\0')
+		ipc_reply_error(req, "not protected, so not moved: %s", st.unfit);
+	else if (vm->phase == VM_PRIMARY && st.state != STATE_PROTECTED)
 		ipc_reply_error(req, "not protected, and a move would lose the guest: 'remusctl "
 				"protect %s --wait' first", name);
 	else if (!st.link_up && st.state != STATE_STANDBY)

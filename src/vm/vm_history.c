@@ -116,7 +116,8 @@ static void copy_reason(char out[HISTORY_REASON_MAX], const char *reason)
 static void count_second(struct minute *m, const struct vm_status *s)
 {
 	m->seconds++;
-	m->safe_s += s->state == STATE_STANDBY || (s->state == STATE_PROTECTED && s->link_up);
+	m->safe_s += (s->state == STATE_STANDBY && !status_is_unfit(s)) ||
+		     (s->state == STATE_PROTECTED && s->link_up);
 	/* It would be alone if it might go on. */
 	m->held_s += s->role == ROLE_PRIMARY && s->state == STATE_SYNCING && !s->link_up;
 }

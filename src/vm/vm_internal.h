@@ -180,6 +180,11 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req);
 /* What an observer sees, as a line: role, state, connection, ticket. */
 void vm_look(void *ctx, char *line, size_t bytes);
 
+/* ---- vm_fitness.c ---- */
+
+/* Once a second: collects this node's reasons against a takeover, and sends them. */
+void vm_check_fitness(struct vm *vm);
+
 /* ---- vm_set.c ---- */
 
 /* Answers at once.  What is refused changes nothing. */

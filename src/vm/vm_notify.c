@@ -84,7 +84,7 @@ static void primary_line(const struct vm_status *s, char *line, size_t bytes)
 
 	if (s->state == STATE_PROTECTED && s->link_up)
 		snprintf(line, bytes, "runs here, protected by %s", s->peer);
-	else if (s->state == STATE_PROTECTED || !s->link_up)
+	else if (s->state == STATE_PROTECTED || !s->link_up || status_is_unfit(s))
 		snprintf(line, bytes, "runs here, not protected%s%s%s", held,
 			 s->reason[0] == '\0' ? "" : ": ", s->reason);
 	else if (copied_percent(s) >= 0)
@@ -96,7 +96,9 @@ static void primary_line(const struct vm_status *s, char *line, size_t bytes)
 
 static void backup_line(const struct vm_status *s, char *line, size_t bytes)
 {
-	if (s->state == STATE_STANDBY)
+	if (status_is_unfit(s))
+		snprintf(line, bytes, "backup, unfit: %s", s->unfit);
+	else if (s->state == STATE_STANDBY)
 		snprintf(line, bytes, "backup, could take over from %s", s->peer);
 	else if (s->link_up)
 		snprintf(line, bytes, "backup, copying from %s", s->peer);

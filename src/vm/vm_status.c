@@ -107,10 +107,11 @@ void vm_look(void *ctx, char *line, size_t bytes)
 
 	fill_role(vm, &st, primary_view);
 	snprintf(line, bytes, "%s %s, link %s, generation %llu %s, "
-		 "witnesses %s",
+		 "witnesses %s%s",
 		 vm_role_to_str(st.role), vm_state_to_str(st.state),
 		 st.link_up ? "up" : "down", (unsigned long long)t->generation,
-		 ticket_to_str(t, ticket, sizeof(ticket)), witnesses_of(vm));
+		 ticket_to_str(t, ticket, sizeof(ticket)), witnesses_of(vm),
+		 status_is_unfit(&st) ? ", unfit" : "");
 }
 
 void vm_status_now(struct vm *vm, struct vm_status *st, char ticket[TICKET_STR_MAX])

@@ -53,6 +53,7 @@ canned() {
 	remus_reason='because'
 	remus_witnesses='${WITNESSES:-none}'
 	remus_disks='${DISKS:-none}'
+	remus_unfit='${UNFIT:-}'
 	END
 	rm -f "$STUBS/config/remus-$VM-ticket"
 	[ "$5" -ne $DEGRADED ] || ra alpha monitor \
@@ -160,6 +161,16 @@ canned primary protected true 'protected(alpha,beta)' $PROMOTED 500 \
 	"primary protected"
 canned backup standby true 'protected(beta,alpha)' $OK 400 "backup standby"
 DISKS=none
+
+begin "an unfit backup is named, and is promoted only when the primary is gone"
+UNFIT="beta: bridge br0 is down"
+canned primary syncing true 'protected(alpha,beta)' $DEGRADED 2000 "primary syncing"
+canned backup standby true 'protected(beta,alpha)' $OK $never "backup standby"
+is "the reason" "$(stub_attr alpha remus-$VM-unfit)" "$UNFIT"
+canned backup standby false 'protected(beta,alpha)' $OK 400 "backup standby"
+UNFIT=
+canned backup standby true 'protected(beta,alpha)' $OK 1000 "backup standby"
+is "the reason" "$(stub_attr alpha remus-$VM-unfit)" ""
 
 begin "demoted, because the cluster takes the other node for promoted too"
 canned primary alone false 'alone(alpha)' $DEGRADED 3000 "primary alone"

@@ -34,6 +34,7 @@ SIM_WRAP = \
 	-Wl,--wrap=disks_seal \
 	-Wl,--wrap=disks_takeover \
 	-Wl,--wrap=driver_find \
+	-Wl,--wrap=durable_file_check \
 	-Wl,--wrap=epoch_step \
 	-Wl,--wrap=gate_find \
 	-Wl,--wrap=getrandom \

@@ -41,6 +41,14 @@ int __wrap_ticket_load(struct ticket *t, const char *path, char *err,
 int __wrap_ticket_store(const struct ticket *t, const char *path, char *err,
 			size_t err_bytes);
 
+/* The tickets are not in files. */
+int __wrap_durable_file_check(const char *path);
+int __wrap_durable_file_check(const char *path)
+{
+	(void)path;
+	return 0;
+}
+
 static struct node *node_of_path(const char *path)
 {
 	return &nodes[path[0] == 'b'];

@@ -102,6 +102,8 @@ static const struct golden goldens[] = {
 	{ .type = WIRE_PROGRESS,
 	  BYTES(8, 0, 0, 0, 13, 0, 0, 0, LE64(0x0102030405060708)),
 	  .m.progress = { .page_records = 0x0102030405060708 } },
+	{ .type = WIRE_FITNESS, BYTES(4, 0, 0, 0, 26, 0, 0, 0, 2, 0, 'n', 'o'),
+	  .m.fitness = { .text = "no" } },
 };
 #define NGOLDENS (sizeof(goldens) / sizeof(goldens[0]))
 
@@ -282,6 +284,7 @@ static void header_bounds_the_length_by_type(void **state)
 		{ WIRE_PROGRESS, 8, 8 },	{ WIRE_OUTPUT, 16, 1048576 },
 		{ WIRE_DISK_STATE, 1, 131064 }, { WIRE_DISK_DATA, 1, 131064 },
 		{ WIRE_DISK_END, 8, 131064 },
+		{ WIRE_FITNESS, 2, 258 },
 	};
 
 	(void)state;
@@ -296,6 +299,8 @@ static void header_bounds_the_length_by_type(void **state)
 				 -EBADMSG);
 	}
 	for (unsigned int type = 0; type < 256; type++) {
+		if (type == WIRE_FITNESS)
+			continue;
 		if (type < 1 || type > WIRE_DISK_END)
 			assert_int_equal(header_rc(16, (uint8_t)type),
 					 -EBADMSG);

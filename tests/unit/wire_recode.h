@@ -23,6 +23,7 @@ union wire_any {
 	struct wire_handover handover;
 	struct wire_heartbeat heartbeat;
 	struct wire_progress progress;
+	struct wire_fitness fitness;
 };
 
 /* 0 or what the decoder said; -ENOENT for a type without a decoder. */
@@ -41,6 +42,7 @@ static inline int wire_get_any(unsigned int type, const uint8_t *p, size_t len,
 	case WIRE_HANDOVER_ACK: return wire_get_handover(p, len, &m->handover);
 	case WIRE_HEARTBEAT: return wire_get_heartbeat(p, len, &m->heartbeat);
 	case WIRE_PROGRESS: return wire_get_progress(p, len, &m->progress);
+	case WIRE_FITNESS: return wire_get_fitness(p, len, &m->fitness);
 	default: return -ENOENT;
 	}
 }
@@ -62,6 +64,7 @@ static inline size_t wire_put_any(unsigned int type, uint8_t *buf,
 		return wire_put_handover(buf, type, &m->handover);
 	case WIRE_HEARTBEAT: return wire_put_heartbeat(buf, &m->heartbeat);
 	case WIRE_PROGRESS: return wire_put_progress(buf, &m->progress);
+	case WIRE_FITNESS: return wire_put_fitness(buf, &m->fitness);
 	default: return 0;
 	}
 }

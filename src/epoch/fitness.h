@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * fitness.h - reasons why a takeover would fail or lose something although epochs are
+ * acknowledged (S11).
+ *
+ *   a check on either node --fitness_set()--> env --FITNESS frame--> the other node
+ *                                              '---- fitness_view() ----'
+ *
+ * A reason changes only what is reported: the primary is `syncing` instead of `protected`, and
+ * the status of both nodes has the reason.  Replication, the ticket and the gate are not
+ * touched, and the backup keeps its epoch and can be activated (S10).
+ */
+#ifndef REMUS_FITNESS_H
+#define REMUS_FITNESS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "status.h"
+#include "wire.h"
+
+struct conn;
+struct env;
+
+/* One for each check.  Of several reasons the first in this order is reported. */
+enum fitness_check {
+	FITNESS_ACTIVATION = 0, /* driver_ops.unfit, arbiter_ops.unfit; backup only */
+	FITNESS_MEMORY,
+	FITNESS_DISKS,
+	FITNESS_VERIFY,
+	FITNESS_NETWORK,	/* a primary's is reported, but is no obstacle to a takeover */
+	FITNESS_CHECKS
+};
+
+/* "NODE: REASON", or "". */
+#define FITNESS_LINE_BYTES (WIRE_NAME_MAX + 2 + WIRE_TEXT_MAX + 1)
+
+/* Of this node; in struct env.  All zero: fit. */
+struct fitness {
+	char line[FITNESS_CHECKS][FITNESS_LINE_BYTES];
+};
+
+/* Of one connection.  All zero: there is none. */
+struct fitness_link {
+	bool agreed; /* both HELLOs have HANDSHAKE_CAP_FITNESS */
+	char sent[WIRE_TEXT_MAX + 1];
+	char received[FITNESS_LINE_BYTES];
+};
+
+/* The verdict of a check on this node: one line with the cause and the next step, cut at
+ * WIRE_TEXT_MAX bytes; "": it passes.  It stands, also over a change of role, until the same
+ * check sets another.  Changes are logged.  The other node learns of it with the next
+ * acknowledgement, or within a second. */
+void fitness_set(struct env *env, enum fitness_check check, const char *why);
+
+/* ---- for the two roles ---- */
+
+/* A connection begins, with the peer's capabilities; or it has ended, with 0. */
+void fitness_link_reset(struct fitness_link *l, uint32_t capabilities);
+/* Sends FITNESS if the peer's knowledge is out of date.  `c` may be NULL.  With a full send queue
+ * the next call tries again. */
+void fitness_send(const struct env *env, enum vm_role role, struct fitness_link *l, struct conn *c);
+/* A FITNESS frame.  0; -EBADMSG: it is malformed, or was not agreed on. */
+int fitness_receive(const struct env *env, struct fitness_link *l, const uint8_t *payload,
+		    size_t len);
+/* The line that withholds "protected", this node's or the peer's; "": there is none. */
+const char *fitness_unfit(const struct env *env, enum vm_role role, const struct fitness_link *l);
+/* Completes a status whose state and reason are filled in.  This is the only place that
+ * withholds "protected". */
+void fitness_view(const struct env *env, enum vm_role role, const struct fitness_link *l,
+		  struct vm_status *st);
+
+#endif
