@@ -438,6 +438,17 @@ int standby_ready(struct standby *s)
 	return rc;
 }
 
+void standby_disconnect(struct standby *s)
+{
+	bool connected = s->conn != NULL;
+
+	conn_close(s->noting);
+	s->noting = NULL;
+	standby_close_conn(s);
+	if (connected)
+		standby_feed(s, CEV_LINK_DOWN, true);
+}
+
 void standby_close(struct standby *s)
 {
 	standby_close_conn(s);

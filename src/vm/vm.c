@@ -91,6 +91,8 @@ static void kill_guest(struct vm *vm)
 	/* Before the backup misses anything: the end of a guest takes a while. */
 	if (vm->primary != NULL && was_meant(vm, 1))
 		primary_farewell(vm->primary);
+	if (vm->env.guest == ENV_STANDBY)
+		standby_disconnect(vm->standby);
 	driver_kill(&vm->env);
 }
 
