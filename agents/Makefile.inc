@@ -11,6 +11,7 @@ AGENT_PARTS = \
 	agents/vm-clone.sh \
 	agents/vm-cluster.sh \
 	agents/vm-demote.sh \
+	agents/vm-disks.sh \
 	agents/vm-metadata.sh \
 	agents/vm-node.sh \
 	agents/vm-pair.sh \

@@ -160,7 +160,7 @@ may_cold_boot() {
 		why="no epoch is here to go on from, and the cluster does not tell who had the last: see cibadmin --query; then pcs resource cleanup $RESOURCE"
 		return 1
 	fi
-	if [ "$OCF_RESKEY_cold_boot" != always ] && is_left_behind; then
+	if [ "$OCF_RESKEY_cold_boot" != always ] && is_left_behind && ! disks_overrule_ticket; then
 		why="no epoch is here to go on from, and another node had $NAME last: the cluster knows $cluster_ticket of generation $cluster_generation, $SELF $remus_ticket of $remus_generation (cold_boot=always boots it here all the same)"
 		return 1
 	fi
@@ -184,6 +184,7 @@ may_cold_boot() {
 	done <<-END
 	$others
 	END
+	disks_may_boot "$said" || return 1
 	[ "$1" = for-sure ] || return 0
 	is_of_many
 	for node in ${other_nodes:-$remus_peer}; do
@@ -206,7 +207,7 @@ has_none() { # NODE
 
 notes_read() {
 	told_state='' told_score='' told_ticket='' told_numbers=$NEVER bare_since=0
-	told_witnesses='' told_unfit='' assured=$NEVER
+	told_witnesses='' told_unfit='' told_disks='' assured=$NEVER
 	looked_at_options=$NEVER told_options='?'
 	[ -e "$NOTES" ] || return 0
 	while IFS='=' read -r key value; do
@@ -218,6 +219,7 @@ notes_read() {
 		bare_since) noted "$value" && bare_since=$noted ;;
 		witnesses) told_witnesses=$value ;;
 		unfit) told_unfit=$value ;;
+		disks) told_disks=$value ;;
 		assured) noted "$value" && assured=$noted ;;
 		looked_at_options) noted "$value" && looked_at_options=$noted ;;
 		options) told_options=$value ;;
@@ -230,7 +232,7 @@ notes_write() {
 		printf '%s=%s\n' state "$told_state" score "$told_score" \
 			ticket "$told_ticket" numbers "$told_numbers" \
 			bare_since "$bare_since" witnesses "$told_witnesses" \
-			assured "$assured" unfit "$told_unfit" \
+			assured "$assured" unfit "$told_unfit" disks "$told_disks" \
 			looked_at_options "$looked_at_options" \
 			options "$told_options" \
 			>"$NOTES.new" &&
@@ -251,6 +253,8 @@ rate() {
 			wanted=$SCORE_ONLY
 		elif [ "$seen" = "primary protected" ] && is_better_there; then
 			wanted=$SCORE_UNSEEN
+		elif is_better_on_backup; then
+			wanted=$SCORE_UNSEEN
 		fi
 		;;
 	"backup standby")
@@ -261,6 +265,7 @@ rate() {
 		# there, whatever location constraints prefer.
 		[ -z "$remus_unfit" ] || wanted=$SCORE_ILL
 		[ -z "$remus_unfit" ] || [ "$remus_link_up" != true ] || wanted=$SCORE_NEVER
+		! has_changed_disks "$remus_peer" || wanted=$SCORE_STANDBY
 		;;
 	"backup empty")
 		may_cold_boot as-known || return 0
@@ -483,6 +488,7 @@ publish() {
 	rate
 	set_score "$wanted" # reads the notes
 	tell_unfit
+	tell_disks
 	if [ "$seen" != "$told_state" ]; then
 		former_state=$told_state
 		log_change "$told_state" "$seen"
@@ -550,6 +556,6 @@ publish_gone() { # [TELL]
 	notes_write
 	[ -z "$1" ] || "$1" "$SELF"
 	tell state failed
-	untell witnesses unfit
+	untell witnesses unfit disks
 	untell_guest
 }

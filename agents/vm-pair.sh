@@ -99,8 +99,12 @@ has_room() {
 # a node without an instance the promotion score counts once it was probed
 # (promotion_score_applies() in lib/pacemaker/pcmk_sched_promotable.c of 2.1.5 to 3.0).
 offer() {
-	definition | names_many && read_ticket && cluster_ticket &&
+	definition | names_many && cluster_ticket || return 1
+	if read_ticket; then
 		! is_left_behind || return 1
+	else # it has never run, and its data is here
+		[ "$cluster_generation" -eq 0 ] && [ "$(conf_get source)" = "$SELF" ] || return 1
+	fi
 	case " $(states | grep -v "^$SELF ") " in
 	*" primary "* | *" backup standby"*) return 1 ;;
 	esac

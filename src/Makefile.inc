@@ -200,6 +200,26 @@ src_libremus_a_SOURCES = \
 	src/store/extents.h \
 	src/store/formers.c \
 	src/store/formers.h \
+	src/store/boot_choice.c \
+	src/store/boot_choice.h \
+	src/store/disk_samples.c \
+	src/store/disk_samples.h \
+	src/store/guard.c \
+	src/store/guard.h \
+	src/store/guard_lineage.c \
+	src/store/guard_open.c \
+	src/store/guard_priv.h \
+	src/store/guard_record.c \
+	src/store/guard_record.h \
+	src/store/lineage.c \
+	src/store/lineage.h \
+	src/store/link_source.c \
+	src/store/link_source.h \
+	src/store/path_watch.c \
+	src/store/path_watch.h \
+	src/store/store_guard.c \
+	src/store/store_guard.h \
+	src/store/store_source.c \
 	src/store/held.c \
 	src/store/held.h \
 	src/store/iov_source.h \
@@ -213,8 +233,6 @@ src_libremus_a_SOURCES = \
 	src/store/pairing.h \
 	src/store/records.c \
 	src/store/records.h \
-	src/store/rest.c \
-	src/store/rest.h \
 	src/store/runs.c \
 	src/store/runs.h \
 	src/store/snapshot.c \
@@ -424,6 +442,10 @@ src_libremus_a_SOURCES = \
 	src/vm/vm_recoveries.h \
 	src/vm/vm_set.c \
 	src/vm/vm_shutdown.c \
+	src/vm/vm_source.c \
+	src/vm/vm_source.h \
+	src/vm/vm_source_peer.c \
+	src/vm/vm_source_text.c \
 	src/vm/vm_start.c \
 	src/vm/vm_status.c \
 	src/vm/vm_takeover.c \
@@ -474,10 +496,13 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_console.c \
 	src/ctl/remusctl_do.c \
 	src/ctl/remusctl_help.c \
+	src/ctl/remusctl_images.c \
+	src/ctl/remusctl_images.h \
 	src/ctl/remusctl_list.c \
 	src/ctl/remusctl_move.c \
 	src/ctl/remusctl_progress.c \
 	src/ctl/remusctl_recoveries.c \
+	src/ctl/remusctl_restore.c \
 	src/ctl/remusctl_screen.c \
 	src/ctl/remusctl_shell.c \
 	src/ctl/remusctl_show.c \
@@ -529,6 +554,15 @@ src_remus_store_so_SOURCES = \
 	src/store/disk_file.c \
 	src/store/disk_wait.c \
 	src/store/disk_identity.c \
+	src/store/disk_samples.c \
+	src/store/guard.c \
+	src/store/guard_lineage.c \
+	src/store/guard_open.c \
+	src/store/guard_record.c \
+	src/store/lineage.c \
+	src/store/link_source.c \
+	src/store/store_guard.c \
+	src/store/store_source.c \
 	src/store/extents.c \
 	src/store/formers.c \
 	src/store/held.c \
@@ -536,7 +570,6 @@ src_remus_store_so_SOURCES = \
 	src/store/pair.c \
 	src/store/pairing.c \
 	src/store/records.c \
-	src/store/rest.c \
 	src/store/remus-store.c \
 	src/store/runs.c \
 	src/store/snapshot.c \

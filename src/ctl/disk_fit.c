@@ -126,7 +126,11 @@ static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 	struct disk_image i;
 	int rc = disk_image_look(path, &i);
 
-	if (rc == -ENOENT && !d->readonly)
+	if (rc == -ENOENT && !d->readonly && vm_config_creates_disks(f->c) &&
+	    strncmp(path, "/dev/", 5) != 0)
+		say(f, HOST_FIT_NOTE, d, "does not exist: it is created, for the copy from %s",
+		    other_node(f));
+	else if (rc == -ENOENT && !d->readonly)
 		say(f, HOST_FIT_PROBLEM, d, "does not exist: make one as large as the one "
 		    "on %s (truncate -s BYTES, or lvcreate), or correct line %u",
 		    other_node(f), d->line);

@@ -19,7 +19,7 @@
 
 #define TIMEOUT_MS_DEFAULT 30000
 #define TIMEOUT_MS_MAX (3600 * 1000)
-#define ERR_BYTES 1024
+#define ERR_BYTES 1536
 
 /* ---- the command line ---- */
 
@@ -83,6 +83,12 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 			return set_err(err, err_bytes, -EINVAL,
 				       "--generation-above is a number, not "
 				       "'%s'", arg);
+		return 0;
+	case 'O':
+		ctl->stale = true;
+		return 0;
+	case 'U':
+		ctl->unattended = true;
 		return 0;
 	case 'K':
 		ctl->disk = arg;

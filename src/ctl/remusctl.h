@@ -28,6 +28,8 @@ struct ctl {
 	bool wait;		/* protect, move: until it is protected */
 	bool cluster;		/* list: of all nodes */
 	bool print;		/* check: the definition as it was understood */
+	bool stale;		/* snapshot: also of disks that are not current */
+	bool unattended;	/* start: no administrator chooses this node */
 	uint64_t generation_above; /* start: at least one more than this */
 	const char *disk;	/* snapshot: which one; NULL: the only one */
 	int timeout_ms;
@@ -114,6 +116,11 @@ enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes);
 /* ---- remusctl_snapshot.c ---- */
 
 enum ctl_exit ctl_snapshot(const struct ctl *ctl, char *err, size_t err_bytes);
+
+/* ---- remusctl_restore.c ---- */
+
+enum ctl_exit ctl_restore(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_source(const struct ctl *ctl, char *err, size_t err_bytes);
 
 /* ---- remusctl_recoveries.c ---- */
 

@@ -47,6 +47,10 @@ static const struct ctl_command commands[] = {
 	  "outlived", "remusctl recoveries web" },
 	{ "snapshot", ctl_snapshot, TAKES_VM | TAKES_MORE, "NAME FILE",
 	  "an image of the guest's disk, while it runs", "remusctl snapshot web /backup/web.img" },
+	{ "restore", ctl_restore, TAKES_VM | TAKES_MORE, "NAME FILE",
+	  "replace the guest's disk by an image, on all nodes", "remusctl restore web /backup/web.img" },
+	{ "source", ctl_source, TAKES_VM, "NAME",
+	  "this node's disks are right: discard the others' data", "remusctl source web" },
 	{ "check", ctl_check, TAKES_VM, "NAME|FILE", "is a definition right, and can this node "
 	  "run it?", "remusctl check web" },
 	{ "import", ctl_import, TAKES_OPTIONS, "FILE", "a definition out of libvirt's XML or "
@@ -72,7 +76,9 @@ static const struct ctl_option options[] = {
 	{ "generation-above", 'G', "N", "start", true,
 	  "the ticket's generation becomes larger than N" },
 	{ "print", 'P', "", "check", true, "print the definition as it is understood" },
-	{ "disk", 'K', "PATH", "snapshot", true, "which of several disks" },
+	{ "disk", 'K', "PATH", "snapshot restore", true, "which of several disks" },
+	{ "stale", 'O', "", "snapshot", true, "also of disks that may lack the guest's last writes" },
+	{ "unattended", 'U', "", "start", true, "a program decides: boot from no disk that is in doubt" },
 	{ "count", 'n', "N", "top", false, "end after N screens or lines" },
 	{ "config-dir", 'C', "DIR", NULL, false, "where definitions are (" REMUS_CONFDIR ")" },
 	{ "help", 'h', "", NULL, false, "print a command's usage" },

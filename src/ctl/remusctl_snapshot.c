@@ -14,24 +14,13 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
-#include "remusctl.h"
+#include "remusctl_images.h"
 #include "unix_connect.h"
 #include "util.h"
 #include "vm_config.h"
-
-struct image {
-	const struct vm_disk *disk;
-	char path[PATH_MAX];
-	char part[PATH_MAX]; /* its name meanwhile, where the file system wants one */
-	int fd;
-};
-
-struct images {
-	struct image of[VM_DISKS_MAX];
-	unsigned int n;
-};
 
 /* ---- the files ---- */
 
@@ -82,77 +71,7 @@ static void close_files(struct images *v)
 	}
 }
 
-/* ---- which disks ---- */
-
-static bool is_disk(const struct vm_disk *d, const char *path)
-{
-	return strcmp(d->path[0], path) == 0 || strcmp(d->path[1], path) == 0;
-}
-
-/* The one that is meant, of those in the store. */
-static const struct vm_disk *find_disk(const struct ctl *ctl, const struct vm_config *cfg,
-				       char *err, size_t err_bytes)
-{
-	const struct vm_disk *found = NULL;
-
-	if (cfg->stored == 0) {
-		set_err(err, err_bytes, -ENOENT, "%s: the guest writes to no disk",
-			cfg->path);
-		return NULL;
-	}
-	for (unsigned int i = 0; i < cfg->disks; i++)
-		if (!cfg->disk[i].readonly &&
-		    (ctl->disk == NULL || is_disk(&cfg->disk[i], ctl->disk))) {
-			if (found != NULL && ctl->disk == NULL) {
-				set_err(err, err_bytes, -EINVAL, "of which disk? --disk %s "
-					"or another one of %s; or name a directory, for "
-					"all of them", found->path[0], cfg->path);
-				return NULL;
-			}
-			found = &cfg->disk[i];
-		}
-	if (found == NULL)
-		set_err(err, err_bytes, -ENOENT, "%s: the guest writes to no disk '%s'",
-			cfg->path, ctl->disk);
-	return found;
-}
-
-static bool is_directory(const char *path)
-{
-	struct stat st;
-
-	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
-}
-
-/* A directory takes all of them, by the names that the store has for them. */
-static enum ctl_exit choose(const struct ctl *ctl, const struct vm_config *cfg,
-			    struct images *v, char *err, size_t err_bytes)
-{
-	const char *out = ctl->more[0];
-	const struct vm_disk *d = NULL;
-	bool all = ctl->disk == NULL && cfg->stored > 0 && is_directory(out);
-
-	if (!all && (d = find_disk(ctl, cfg, err, err_bytes)) == NULL)
-		return CTL_USAGE;
-	for (unsigned int i = 0; i < cfg->disks; i++) {
-		struct image *to = &v->of[v->n];
-		int n;
-
-		if (cfg->disk[i].readonly || (!all && &cfg->disk[i] != d))
-			continue;
-		*to = (struct image){ .disk = &cfg->disk[i], .fd = -1 };
-		n = all ? snprintf(to->path, sizeof(to->path), "%s/%s.disk%d", out,
-				   cfg->name, to->disk->number)
-			: snprintf(to->path, sizeof(to->path), "%s", out);
-		if (n >= (int)sizeof(to->path)) {
-			set_err(err, err_bytes, -ENAMETOOLONG, "%s: %s", out,
-				strerror(ENAMETOOLONG));
-			return CTL_USAGE;
-		}
-		v->n++;
-	}
-	return CTL_DONE;
-}
+/* ---- taking them ---- */
 
 /* The names of the disks with their files, and the answer, however long that takes. */
 static enum ctl_exit ask_store(int fd, const struct images *v, char *err,
@@ -196,13 +115,73 @@ static enum ctl_exit ask_store(int fd, const struct images *v, char *err,
 	return CTL_REFUSED;
 }
 
-static void tell(const struct ctl *ctl, struct vm_config *cfg, const struct images *v)
+/* ---- of which moment they are ---- */
+
+struct moment {
+	time_t time; /* 0: not known */
+	bool current;
+	char text[64];
+};
+
+static void set_moment(struct moment *m, time_t when, bool current)
+{
+	struct tm tm;
+
+	*m = (struct moment){ .time = when, .current = current };
+	if (when == 0 || gmtime_r(&when, &tm) == NULL ||
+	    strftime(m->text, sizeof(m->text), "%Y-%m-%d %H:%M:%S UTC", &tm) == 0)
+		strcpy(m->text, "an unknown time");
+}
+
+/* Version 0.1.0 tells only its role. */
+static bool is_current(const json_t *status)
+{
+	const json_t *current = json_object_get(status, "disks_current");
+
+	if (current != NULL)
+		return json_is_true(current);
+	return strcmp(show_str(status, "role"), "primary") == 0 ||
+	       (strcmp(show_str(status, "state"), "standby") == 0 &&
+		json_is_true(json_object_get(status, "link_up")));
+}
+
+static enum ctl_exit find_moment(const struct ctl *ctl, struct moment *m, char *err,
+				 size_t err_bytes)
+{
+	json_t *status = NULL;
+	time_t now = time(NULL);
+	enum ctl_exit x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &status, err,
+				      err_bytes);
+	bool current = is_current(status);
+
+	set_moment(m, current ? now : (time_t)show_num(status, "disks_written"), current);
+	if (x == CTL_DONE && !current && !ctl->stale && strcmp(show_str(status, "disks"), "torn") != 0) {
+		set_err(err, err_bytes, -ESTALE, "the disks here may be stale: they were last written "
+			"at %s, and this node is no connected backup of the guest: take the snapshot "
+			"on %s, or say --stale", m->text, show_str(status, "peer"));
+		x = CTL_REFUSED;
+	}
+	json_decref(status);
+	return x;
+}
+
+static int set_time(const struct image *i, const struct moment *m, char *err, size_t err_bytes)
+{
+	const struct timespec times[2] = { { .tv_nsec = UTIME_OMIT }, { .tv_sec = m->time } };
+
+	return m->time == 0 || futimens(i->fd, times) == 0 ? 0 :
+		set_err(err, err_bytes, -errno, "%s: %s", i->path, strerror(errno));
+}
+
+static void tell(const struct ctl *ctl, struct vm_config *cfg, const struct images *v,
+		 const struct moment *m)
 {
 	char why[200];
 	int self = vm_config_self(cfg, NULL, why, sizeof(why)) == 1;
 
 	if (ctl->json) {
-		puts("{\"ok\": true}");
+		printf("{\"ok\": true, \"time\": %lld, \"current\": %s}\n", (long long)m->time,
+		       m->current ? "true" : "false");
 		return;
 	}
 	for (unsigned int i = 0; i < v->n; i++)
@@ -211,13 +190,16 @@ static void tell(const struct ctl *ctl, struct vm_config *cfg, const struct imag
 		else
 			printf("%s: snapshot: done: %s is %s\n", ctl->vm,
 			       v->of[i].path, v->of[i].disk->path[self]);
+	fflush(stdout); /* whose lines are a script's */
+	fprintf(stderr, "%s: snapshot: of %s%s\n", ctl->vm, m->text, m->current ? "" : ", and stale");
 }
 
 static enum ctl_exit take(const struct ctl *ctl, struct vm_config *cfg,
 			  struct images *v, char *err, size_t err_bytes)
 {
-	enum ctl_exit x = choose(ctl, cfg, v, err, err_bytes);
+	enum ctl_exit x = images_choose(ctl, cfg, v, err, err_bytes);
 	char path[PATH_MAX];
+	struct moment moment;
 	int fd;
 
 	if (x != CTL_DONE)
@@ -233,14 +215,18 @@ static enum ctl_exit take(const struct ctl *ctl, struct vm_config *cfg,
 	for (unsigned int i = 0; x == CTL_DONE && i < v->n; i++)
 		if (make_file(&v->of[i], err, err_bytes) < 0)
 			x = CTL_REFUSED;
+	set_moment(&moment, time(NULL), true);
+	if (x == CTL_DONE && !cfg->shared)
+		x = find_moment(ctl, &moment, err, err_bytes);
 	if (x == CTL_DONE)
 		x = ask_store(fd, v, err, err_bytes);
 	close(fd);
 	for (unsigned int i = 0; x == CTL_DONE && i < v->n; i++)
-		if (name_file(&v->of[i], err, err_bytes) < 0)
+		if (set_time(&v->of[i], &moment, err, err_bytes) < 0 ||
+		    name_file(&v->of[i], err, err_bytes) < 0)
 			x = CTL_REFUSED;
 	if (x == CTL_DONE)
-		tell(ctl, cfg, v);
+		tell(ctl, cfg, v, &moment);
 	return x;
 }
 

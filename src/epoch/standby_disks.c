@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "env_calls.h"
+#include "handshake.h"
 #include "resting_timer.h"
 #include "standby_priv.h"
 #include "util.h"
@@ -82,7 +83,8 @@ static void connect_store(struct standby *s)
 {
 	int rc;
 
-	rc = disks_link(s->env->disks, &s->disks, STORE_FRAME_TAKE, s->disk_checks,
+	rc = disks_link(s->env->disks, &s->disks, STORE_FRAME_TAKE,
+			(s->capabilities & HANDSHAKE_CAP_DISK_CHECKS) != 0,
 			s->engine.committed, &link_events, s);
 	if (rc < 0)
 		fail_link(s, strerror(-rc));

@@ -159,7 +159,6 @@ static void got_hello(struct standby *s, struct conn *c,
 	if (v == HANDSHAKE_OK)
 		s->tells_end = (peer.capabilities & HANDSHAKE_CAP_FAREWELL) != 0;
 	if (v == HANDSHAKE_OK)
-		s->disk_checks = (peer.capabilities & HANDSHAKE_CAP_DISK_CHECKS) != 0;
 		s->capabilities = peer.capabilities;
 	if (v == HANDSHAKE_OK && not_ready != NULL) {
 		v = HANDSHAKE_REFUSE;

@@ -41,7 +41,6 @@ struct standby {
 	bool end_again; /* the same frame comes once more */
 	struct receiver *receiver; /* NULL unless the driver is STANDBY */
 	struct disk_link *disks; /* as long as conn; NULL: there are none */
-	bool disk_checks;	 /* the primary has HANDSHAKE_CAP_DISK_CHECKS */
 	uint64_t disks_taken;	 /* the newest epoch of which the store has all */
 	qb_loop_timer_handle load; /* LOADING: the disks are asked again */
 	bool load_armed;

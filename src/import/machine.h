@@ -140,6 +140,7 @@ int import_finish(struct import_machine *m);
 struct import_node {
 	char name[VM_NAME_MAX + 1];
 	char address[128]; /* as parse_address() prints it */
+	bool here;	   /* the host that runs the import */
 };
 
 /* The TAP interface of card `i`: at most 15 bytes, and no other machine's. */

@@ -191,7 +191,25 @@ static void put_args(FILE *f, const struct import_machine *m)
 	}
 }
 
-static void put_nodes(FILE *f, const struct import_node *node)
+/* Where the disks are, nobody guesses: the host of the import has them. */
+static void put_source(FILE *f, const struct import_machine *m, const struct import_node *node)
+{
+	bool writes = false;
+
+	for (unsigned int i = 0; i < m->disks; i++)
+		writes |= !m->disk[i].readonly;
+	if (!writes)
+		return;
+	for (int i = 0; node != NULL && i < 2; i++)
+		if (node[i].here) {
+			value(f, "source", node[i].name);
+			return;
+		}
+	fprintf(f, "# Fill in the node that has the disks' data; the other one gets a copy:\n"
+		"#source  = %s\n", node != NULL ? node[0].name : "alpha");
+}
+
+static void put_nodes(FILE *f, const struct import_machine *m, const struct import_node *node)
 {
 	fputc('\n', f);
 	if (node == NULL) {
@@ -204,6 +222,7 @@ static void put_nodes(FILE *f, const struct import_node *node)
 			fprintf(f, "%s %s\n", node[i].name, node[i].address);
 		}
 	}
+	put_source(f, m, node);
 	fputs("key_file = /etc/remus/key\n", f);
 }
 
@@ -247,5 +266,5 @@ void import_write(const struct import_machine *m, const struct import_node *node
 		value(f, "console", "on");
 	put_screen(f, m);
 	put_args(f, m);
-	put_nodes(f, node);
+	put_nodes(f, m, node);
 }

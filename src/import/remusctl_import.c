@@ -7,6 +7,7 @@
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/utsname.h>
 
 #include "config_value.h"
 #include "free_port.h"
@@ -163,6 +164,14 @@ static void choose_port(const struct ctl *ctl, struct asked *a, const char *name
 	}
 }
 
+static void find_this_node(struct asked *a)
+{
+	struct utsname u;
+
+	for (int i = 0; i < 2 && uname(&u) == 0; i++)
+		a->node[i].here = strcmp(a->node[i].name, u.nodename) == 0;
+}
+
 enum ctl_exit ctl_import(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	struct asked a = { 0 };
@@ -181,6 +190,7 @@ enum ctl_exit ctl_import(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (rc == 0) {
 		tell(&m.notes, "note: ");
 		choose_port(ctl, &a, m.name);
+		find_this_node(&a);
 		import_write(&m, a.nodes ? a.node : NULL, a.from, stdout);
 	} else {
 		tell(&m.refused, from); /* all that has to be changed, at once */

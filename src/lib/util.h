@@ -3,8 +3,10 @@
 #ifndef REMUS_UTIL_H
 #define REMUS_UTIL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 /* Write one line into err (always terminated, cut if too long) and return rc,
  * so that a failure is one statement:
@@ -28,6 +30,12 @@ static inline uint64_t now_boot_ms(void)
 
 /* All of it, however many writes that takes.  0 or -errno. */
 int write_fully(int fd, const void *data, size_t bytes);
+
+/* At least one byte. */
+static inline bool is_all_zero(const uint8_t *p, size_t bytes)
+{
+	return p[0] == 0 && memcmp(p, p + 1, bytes - 1) == 0;
+}
 
 static inline uint64_t min_u64(uint64_t a, uint64_t b)
 {

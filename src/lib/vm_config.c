@@ -132,6 +132,7 @@ void vm_config_free(struct vm_config *c)
 	free(c->tap);
 	free(c->bridge);
 	free(c->durable);
+	free(c->source);
 	free(c->key_file);
 	free(c->arbiter);
 	free(c->witness_key);

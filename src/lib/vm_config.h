@@ -125,6 +125,7 @@ struct vm_config {
 	unsigned int stored; /* of these, in the store: disk0, disk1, ... */
 	bool shared;	     /* these, all of them */
 	uint32_t former_copies; /* of the disks, on nodes that may come back */
+	char *source;	     /* the node that has their data at the first start; NULL: not said */
 	char *durable;	     /* what a flush outlives: both (default) | memory */
 
 	/* the network */
@@ -194,6 +195,9 @@ void vm_config_print(const struct vm_config *c, FILE *f);
 /* Is the firmware UEFI?  Is the machine QEMU's older one, i440FX (`pc`)? */
 bool vm_config_uefi(const struct vm_config *c);
 bool vm_config_pc(const struct vm_config *c);
+
+/* Are files of this node's disks that are missing created?  After vm_config_self(). */
+bool vm_config_creates_disks(const struct vm_config *c);
 
 /* The disk with its variables; NULL: none. */
 const struct vm_disk *vm_config_flash(const struct vm_config *c);

@@ -54,6 +54,7 @@ static const struct key keys[] = {
 	  .max = GIB, .fallback = "16M" },
 	{ "node", .kind = &kind_node, .times = VM_NODES_MAX },
 	{ "pair", .kind = &kind_pair },
+	{ "source", &kind_source, AT(source) },
 	{ "key_file", &kind_path, AT(key_file), .required = true },
 	{ "interval", &kind_interval, AT(interval_ms), .min = VM_INTERVAL_MS_MIN,
 	  .max = VM_INTERVAL_MS_MAX, .fallback = "25" },

@@ -91,6 +91,31 @@ static bool show_pair(const struct vm_config *c, const struct key *k,
 
 const struct kind kind_pair = { set_pair, show_pair, false };
 
+static int set_source(struct parse *p, const struct key *k, char *value)
+{
+	char *name = config_word(&value);
+
+	if (name == NULL || !vm_name_ok(name) || config_word(&value) != NULL)
+		return config_bad(p, p->line, "%s is the name of one node, as in %s = alpha", k->name,
+				  k->name);
+	return config_keep(&p->c->source, name);
+}
+
+static bool show_source(const struct vm_config *c, const struct key *k, unsigned int i, char *buf,
+			size_t bytes)
+{
+	(void)k;
+	snprintf(buf, bytes, "%s", c->source != NULL ? c->source : "");
+	return i == 0 && c->source != NULL;
+}
+
+const struct kind kind_source = { set_source, show_source, false };
+
+bool vm_config_creates_disks(const struct vm_config *c)
+{
+	return c->source != NULL && !c->shared && strcmp(c->source, c->node[c->self].name) != 0;
+}
+
 const char *config_nodes_text(const struct vm_config *c, const char *quote, char *buf,
 			      size_t bytes)
 {
@@ -230,6 +255,18 @@ static int check_two(struct parse *p, unsigned int i, unsigned int j)
 	return 0;
 }
 
+static int check_source(struct parse *p)
+{
+	const struct vm_config *c = p->c;
+	char names[CONFIG_NODES_TEXT_MAX];
+
+	if (c->source == NULL || config_find_node(c, c->source) >= 0)
+		return 0;
+	return config_bad(p, config_line_of(p, "source"), "source: '%s' is none of the nodes, which "
+			  "are %s; remove the line once the guest has run", c->source,
+			  config_nodes_text(c, "", names, sizeof(names)));
+}
+
 int config_check_nodes(struct parse *p)
 {
 	const struct vm_config *c = p->c;
@@ -246,7 +283,7 @@ int config_check_nodes(struct parse *p)
 		for (unsigned int i = 0; i < j; i++)
 			if (check_two(p, i, j) < 0)
 				return -EINVAL;
-	if (check_ports(p) < 0)
+	if (check_ports(p) < 0 || check_source(p) < 0)
 		return -EINVAL;
 	return choose_pair(p);
 }

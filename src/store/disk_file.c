@@ -203,11 +203,13 @@ int disk_file_measure(struct disk_file *f)
 	return S_ISREG(st.st_mode) ? 0 : -EINVAL;
 }
 
+/* O_EXCL: a block device that is mounted, or part of a volume group or an array, is refused, and
+ * cannot become so while it is open here.  Linux ignores it for a file (open(2)). */
 static int open_locked(struct disk_file *f, int dir, const char *path)
 {
 	int rc;
 
-	*f = (struct disk_file){ .fd = openat(dir, path, O_RDWR | O_CLOEXEC) };
+	*f = (struct disk_file){ .fd = openat(dir, path, O_RDWR | O_EXCL | O_CLOEXEC) };
 	if (f->fd < 0)
 		return -errno;
 	rc = disk_file_measure(f);

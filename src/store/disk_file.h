@@ -31,12 +31,12 @@ int disk_file_did_read(struct disk_file *f, int rc);
 int disk_file_did_write(struct disk_file *f, int rc);
 
 /* The guest's disk: a file or a block device, as large as it is.  0; -EWOULDBLOCK:
- * somebody else uses it; -EINVAL: neither, empty, or no multiple of DISK_SECTOR. */
+ * somebody else uses it; -EBUSY: the kernel does; -EINVAL: neither, empty, or no multiple of
+ * DISK_SECTOR. */
 int disk_file_open(struct disk_file *f, const char *path);
 /* What fd is, and how large.  0, -EINVAL: neither a file nor a block device, or -errno. */
 int disk_file_measure(struct disk_file *f);
-/* Another number for another file, wherever it is; 0 for a device, which nobody replaces
- * unseen: its size and its content are what it is. */
+/* Another number for another file, wherever it is; 0 for a device: disk_identity.h. */
 uint64_t disk_file_identity(const struct disk_file *f);
 /* How many of these bytes, from the first one on, take no room and read as zeroes, as
  * far as the file system says. */

@@ -11,6 +11,7 @@
 
 #include "disk_devices.h"
 #include "loop.h"
+#include "path_watch.h"
 #include "resting_timer.h"
 #include "store_ask.h"
 #include "store_process.h"
@@ -64,6 +65,9 @@ struct disks {
 	qb_loop_timer_handle look;
 	bool look_armed;
 	struct disks_status status;
+	bool has_summary, outdated;
+	struct disk_summary summary;
+	struct path_watch *paths;
 	char why[240];
 	bool disk_hangs; /* then `status` may have no answer */
 	unsigned int looks; /* status was asked for so often, without an answer, */
@@ -84,6 +88,9 @@ static void hang_up(struct disks *d)
 	d->through = NULL;
 	d->looks = d->fresh = 0;
 	d->disk_hangs = false;
+	d->has_summary = d->outdated = false;
+	path_watch_free(d->paths);
+	d->paths = NULL;
 	d->sealing_ns = 0;
 	store_ask_close(d->ask);
 	store_ask_close(d->later);
@@ -194,6 +201,14 @@ void disks_free(struct disks *d)
 	if (!d->stay)
 		disk_devices_detach(d->cfg);
 	free(d);
+}
+
+void disks_stop(struct disks *d)
+{
+	hang_up(d);
+	store_process_free(d->process);
+	d->process = NULL;
+	disk_devices_detach(d->cfg);
 }
 
 void disks_stay(struct disks *d)
@@ -368,9 +383,10 @@ static void on_rested(void *ctx, int rc, uint64_t epoch, const char *why)
 {
 	struct disks *d = ctx;
 
-	(void)rc; /* then it is not noticed when somebody else writes to them */
 	(void)epoch;
-	(void)why;
+	if (rc < 0)
+		qb_log(LOG_ERR, "%s: cannot record the disks as they are left, so a change by another "
+		       "program may go unnoticed until they are verified: %s", d->cfg->name, why);
 	d->settled(d->settled_ctx);
 }
 
@@ -428,7 +444,12 @@ void disks_settle(struct disks *d, uint64_t epoch, void (*done)(void *ctx), void
 	else if (epoch != 0)
 		ask(d, d->ask, "takeover", epoch, on_settled, d);
 	else
-		ask(d, d->ask, "through", 0, on_settled, d);
+		ask(d, d->ask, d->has_summary ? "finish" : "through", 0, on_settled, d);
+}
+
+void disks_request(struct disks *d, const char *line, uint64_t number, disks_done done, void *ctx)
+{
+	ask(d, d->ask, line, number, done, ctx);
 }
 
 void disks_forget(struct disks *d, const void *ctx)
@@ -469,6 +490,31 @@ static const char *word(const char *line, const char *key)
 	return "";
 }
 
+/* `keys`: eight hexadecimal digits for each disk of the store. */
+static void watch_paths(struct disks *d, const char *keys)
+{
+	const struct vm_config *c = d->cfg;
+	const char *path[VM_DISKS_MAX];
+	uint32_t key[VM_DISKS_MAX];
+	int rc = strspn(keys, "0123456789abcdef") == (size_t)8 * c->stored ? 0 : -EBADMSG;
+
+	for (unsigned int i = 0; rc == 0 && i < c->disks; i++) {
+		char digits[9] = "";
+		int n = c->disk[i].number;
+
+		if (c->disk[i].readonly)
+			continue;
+		memcpy(digits, keys + (size_t)8 * (size_t)n, 8);
+		key[n] = (uint32_t)strtoul(digits, NULL, 16);
+		path[n] = c->disk[i].path[c->self];
+	}
+	if (rc == 0)
+		rc = path_watch_new(&d->paths, path, key, c->stored);
+	if (rc < 0)
+		qb_log(LOG_ERR, "%s: cannot watch the paths of the disks, so one that is replaced is "
+		       "noticed only at the next start of remusd: %s", c->name, strerror(-rc));
+}
+
 static void on_status(void *ctx, int rc, const char *text)
 {
 	struct disks *d = ctx;
@@ -490,11 +536,16 @@ static void on_status(void *ctx, int rc, const char *text)
 						strtoull(word(text, "settled"), NULL, 10);
 	snprintf(d->why, sizeof(d->why), "the disks here fail: %s",
 		 word(text, "why"));
+	d->has_summary = disk_summary_from_hex(word(text, "summary"), &d->summary) == 0;
+	d->outdated = strncmp(word(text, "outdated"), "yes", 3) == 0;
+	if (first && d->has_summary)
+		watch_paths(d, word(text, "inodes"));
 	d->ready = true;
 	if (first)
 		d->events->ready(d->ctx, 0, "");
 	else if (fresh)
 		d->looked(d->looked_ctx);
+	d->events->looked(d->ctx);
 }
 
 static void ask_status(struct disks *d)
@@ -507,6 +558,8 @@ void disks_look(struct disks *d, void (*done)(void *ctx), void *ctx)
 {
 	if (!d->ready)
 		return;
+	if (d->has_summary) /* a failure is in the store's log, and comes again each second */
+		store_ask(d->ask, "check", NULL, NULL);
 	ask_status(d);
 	d->fresh = d->looks;
 	d->looked = done;
@@ -554,4 +607,19 @@ void disks_status(const struct disks *d, struct disks_status *out)
 	*out = d->status;
 	out->failing |= d->disk_hangs;
 	out->why = d->disk_hangs ? "a disk here does not answer" : d->why;
+}
+
+const struct disk_summary *disks_summary(const struct disks *d)
+{
+	return d != NULL && d->ready && d->has_summary ? &d->summary : NULL;
+}
+
+bool disks_outdated(const struct disks *d)
+{
+	return d->outdated;
+}
+
+int disks_moved(const struct disks *d, bool now)
+{
+	return path_watch_moved(d->paths, now);
 }

@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "disk_link.h"
+#include "lineage.h"
 #include "vm_config.h"
 
 struct disks;
@@ -31,6 +32,8 @@ struct disks_events {
 	/* May the store be started anew at no cost?  Then one that hangs is given up: gone()
 	 * comes with `lost` as ever. */
 	bool (*spare)(void *ctx);
+	/* The store has answered its status: after ready(), and about each second. */
+	void (*looked)(void *ctx);
 };
 
 /* rc 0, or -EIO with a line: what was asked for this epoch was not done. */
@@ -49,6 +52,9 @@ bool disks_ready(const struct disks *d);
  * the same; 0: none does.  0, also when it is there already, or on its way; -errno with a
  * line. */
 int disks_start(struct disks *d, uint64_t epoch, char *err, size_t err_bytes);
+
+/* Ends the store, which no guest uses, without gone(). */
+void disks_stop(struct disks *d);
 
 /* ---- what follows is for a store that is ready; on another one nothing happens, and
  * gone() has come or will; d may be NULL: there are no disks, and nothing to wait for ---- */
@@ -86,6 +92,8 @@ bool disks_go_through(const struct disks *d);
  * a backup, everything up to this epoch and nothing behind it.  `done` comes also when
  * that fails: the journal has it then.  The store is ready(). */
 void disks_settle(struct disks *d, uint64_t epoch, void (*done)(void *ctx), void *ctx);
+/* Any other request of remus-store(8); `number` 0: it has none. */
+void disks_request(struct disks *d, const char *line, uint64_t number, disks_done done, void *ctx);
 /* Whoever waits with this ctx hears no `done` any more. */
 void disks_forget(struct disks *d, const void *ctx);
 
@@ -102,5 +110,9 @@ struct disks_status {
 /* As of about a second ago; or, in `done`, of this moment, if the store is still there. */
 void disks_status(const struct disks *d, struct disks_status *out);
 void disks_look(struct disks *d, void (*done)(void *ctx), void *ctx);
+/* Of the same moment.  NULL: there are no disks, they are shared, or the store is not ready. */
+const struct disk_summary *disks_summary(const struct disks *d);
+bool disks_outdated(const struct disks *d); /* guard_outdated() */
+int disks_moved(const struct disks *d, bool now); /* path_watch_moved() */
 
 #endif

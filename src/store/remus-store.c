@@ -134,6 +134,8 @@ static int on_config(const char *key, const char *value)
 		return config_formers(value);
 	if (strcmp(key, "stale") == 0)
 		return config_bool(value, &config.stale);
+	if (strcmp(key, "create") == 0)
+		return config_bool(value, &config.create);
 	if (strcmp(key, "shared") == 0)
 		return config_bool(value, &config.shared);
 	nbdkit_error("remus-store knows no parameter '%s'", key);
@@ -379,6 +381,7 @@ static struct nbdkit_plugin plugin = {
 		       "spill=SIZE        on disk, for more of them (default: 512M)\n"
 		       "durable=memory    the guest's flushes wait for no disk\n"
 		       "formers=N         remember N copies that other nodes have kept\n"
+		       "create=yes        create missing files, for the other node's copy\n"
 		       "epoch=N           memory of epoch N waits here: write none above\n"
 		       "stale=yes         the other node went on: write no epoch",
 	.get_ready = on_get_ready,

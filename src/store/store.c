@@ -113,6 +113,8 @@ int store_settle(struct store *s, uint64_t until)
 	struct settling x = { s, store_sync_failures(s) };
 	int rc;
 
+	if (s->foreign)
+		return -ESTALE;
 	if (s->config.shared) {
 		if (until > s->at.journalled)
 			until = s->at.journalled;
@@ -303,7 +305,7 @@ int store_start(struct store *s)
 	int rc = -pthread_create(&s->thread, NULL, worker, s);
 
 	s->started = rc == 0;
-	return rc;
+	return rc == 0 ? store_guard_start(s) : rc;
 }
 
 void store_stop(struct store *s)
@@ -364,7 +366,9 @@ static int put_through(struct store *s, const struct run *r)
 	int rc;
 
 	pthread_mutex_lock(&s->marks);
-	rc = backing_through_mark(s->backing, r);
+	rc = store_depart(s);
+	if (rc == 0)
+		rc = backing_through_mark(s->backing, r);
 	pthread_mutex_unlock(&s->marks);
 	if (rc == 0) {
 		struct writeback *w = &s->disk[r->disk].writeback;

@@ -19,6 +19,7 @@
 #define REMUS_STORE_H
 
 #include "held.h"
+#include "lineage.h"
 
 #define STORE_NAME_MAX 32
 
@@ -46,6 +47,7 @@ struct store_config {
 	 * wrote is on them when the backup has acknowledged it; until then the backup holds it
 	 * as well, in memory, for a takeover. */
 	bool shared;
+	bool create; /* a disk's file that is missing is created, blank */
 	/* How long the nodes may wait before they tell each other what is on their disks,
 	 * so that the maps shrink.  0: it is told with each epoch. */
 	unsigned int tell_ms;
@@ -84,7 +86,8 @@ int store_flush(struct store *s); /* each disk; the first error */
 /* What remusd asks for, from any thread.  0 or -errno. */
 int store_hold(struct store *s); /* -EBUSY: no guest runs here */
 /* Commits all there is, and lets the guest wait until it is on the disks.  -EUCLEAN: the
- * disks are in the middle of a copy from the other node. */
+ * disks are in the middle of a copy from the other node; -ESTALE: they are not the ones that the
+ * last store left. */
 int store_through(struct store *s);
 /* held.h; the number has to be above store_status.epoch, but for the first one after
  * `through`.  -EBUSY: writes go through, and no link waits for a first epoch. */
@@ -116,9 +119,30 @@ struct store_image {
 int store_snapshot(struct store *s, const struct store_image *image, unsigned int images,
 		   bool (*wanted)(void *ctx), void *ctx, char *err, size_t err_bytes);
 
-/* Nothing is written any more until the next store_open(), which tells then whether
- * another program has written to the disks. */
+/* ---- which disks these are (guard.h); shared disks are not checked ---- */
+
+/* False: the disks are shared. */
+bool store_summary(struct store *s, struct disk_summary *out);
+bool store_outdated(struct store *s); /* guard_outdated() */
+unsigned int store_disks(const struct store *s);
+uint32_t store_disk_key(const struct store *s, unsigned int disk); /* path_watch.h */
+/* Checks now whether another program has written to the disks. */
+int store_check(struct store *s);
+/* The guest has ended, and nobody has seen what it wrote last: as store_through(), but the disks
+ * do not depart from the backup's by that. */
+int store_finish(struct store *s);
+/* Nothing is written any more until the next store_open(): records the disks as they are. */
 int store_rest(const struct store *s);
+/* The guest is about to boot from disks that are new, or that were found changed at the start.
+ * `claim`: boot_claims().  -ESTALE: they are in another condition; -EUCLEAN: torn. */
+int store_accept(struct store *s, bool claim);
+/* An administrator names these disks as the source.  They may then overwrite any that last changed
+ * before now, or at peer_changed_ms.  -EUCLEAN: torn; -EOPNOTSUPP: shared. */
+int store_name_source(struct store *s, uint64_t peer_changed_ms);
+/* Around a restore, each in a store of its own: the disks are torn from the first call to the
+ * second, which names them as the source. */
+int store_restore_begin(struct store *s);
+int store_restore_end(struct store *s);
 
 enum store_link_state { STORE_LINK_NONE, STORE_LINK_STATE, STORE_LINK_COPYING,
 			STORE_LINK_STEADY };

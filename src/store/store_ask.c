@@ -17,7 +17,7 @@
 
 #define QUESTIONS_MAX 64u /* under way */
 #define LINE_BYTES 64
-#define ANSWER_BYTES 1024
+#define ANSWER_BYTES 4096
 
 struct question {
 	store_answer answer;

@@ -18,6 +18,8 @@
 #define NOT_WHOLE \
 	"the disks are in the middle of a copy from the other node: boot there, or let " \
 	"it finish"
+#define NOT_OURS \
+	"another program has changed or replaced the disks: 'remusctl source' accepts them as they are"
 
 static void error(char *answer, int rc, const char *why)
 {
@@ -67,15 +69,15 @@ static void takeover(struct store *s, uint64_t n, char *answer)
 		      rc == -EBUSY   ? "a guest runs here already" :
 		      rc == -ENOENT  ? "the disks cannot be that epoch" :
 		      rc == -EUCLEAN ? NOT_WHOLE :
+		      rc == -ESTALE  ? NOT_OURS :
 				       NULL);
 }
 
-static void through(struct store *s, char *answer)
+/* Of a request that makes the disks the guest's. */
+static void used(int rc, char *answer)
 {
-	int rc = store_through(s);
-
 	if (rc != 0)
-		error(answer, rc, rc == -EUCLEAN ? NOT_WHOLE : NULL);
+		error(answer, rc, rc == -EUCLEAN ? NOT_WHOLE : rc == -ESTALE ? NOT_OURS : NULL);
 }
 
 static void discard(struct store *s, char *answer)
@@ -86,6 +88,22 @@ static void discard(struct store *s, char *answer)
 		error(answer, rc, NULL);
 	else
 		snprintf(answer, STORE_ANSWER_MAX, "ok epochs=%d", rc);
+}
+
+static int put_summary(struct store *s, char *to, size_t bytes)
+{
+	char hex[DISK_SUMMARY_HEX_BYTES];
+	struct disk_summary summary;
+	int n;
+
+	if (!store_summary(s, &summary))
+		return 0;
+	disk_summary_to_hex(hex, &summary);
+	n = snprintf(to, bytes, " outdated=%s summary=%s inodes=",
+		     store_outdated(s) ? "yes" : "no", hex);
+	for (unsigned int i = 0; i < store_disks(s); i++)
+		n += snprintf(to + n, bytes - (size_t)n, "%08" PRIx32, store_disk_key(s, i));
+	return n;
 }
 
 static void status(struct store *s, char *answer)
@@ -113,6 +131,7 @@ static void status(struct store *s, char *answer)
 		     st.journalled, st.settled, st.use.spill_failed ? "failed" : "good",
 		     st.failed != 0 ? "failing" : "good", st.whole ? "yes" : "no",
 		     st.differs, links[st.link]);
+	n += put_summary(s, answer + n, STORE_ANSWER_MAX - (size_t)n);
 	if (st.failed != 0)
 		snprintf(answer + n, STORE_ANSWER_MAX - (size_t)n, " why=%s",
 			 store_fault_text(s, st.failed, why));
@@ -159,7 +178,15 @@ void store_control_answer(struct store *s, const char *line,
 	else if (strcmp(line, "hold") == 0)
 		rc = store_hold(s);
 	else if (strcmp(line, "through") == 0)
-		through(s, answer);
+		used(store_through(s), answer);
+	else if (strcmp(line, "finish") == 0)
+		used(store_finish(s), answer);
+	else if (strcmp(line, "check") == 0)
+		rc = store_check(s);
+	else if (strcmp(line, "accept") == 0 || strcmp(line, "claim") == 0)
+		used(store_accept(s, line[0] == 'c'), answer);
+	else if (number_after(line, "source", &n))
+		used(store_name_source(s, n), answer);
 	else if (strcmp(line, "valve open") == 0)
 		store_valve(s, true);
 	else if (strcmp(line, "valve close") == 0)
@@ -167,7 +194,8 @@ void store_control_answer(struct store *s, const char *line,
 	else
 		error(answer, 0,
 		      "write seal N, commit N, await N, takeover N, discard, hold, "
-		      "through, rest, valve open|close, status or waits");
+		      "through, finish, rest, check, accept, claim, source N, valve open|close, "
+		      "status or waits");
 	if (rc != 0)
 		error(answer, rc, NULL);
 }

@@ -97,6 +97,9 @@ static int tell_base(struct sending *x)
 	if (getrandom(&w.number, sizeof(w.number), 0) != sizeof(w.number))
 		return -errno;
 	w.number |= 1; /* 0 is none */
+	rc = source_offer(x->link, x->frame);
+	if (rc != 0)
+		return rc;
 	pthread_mutex_lock(&s->disks);
 	rc = pairing_offer(&s->pair, x->have.id, w.number);
 	pthread_mutex_unlock(&s->disks);

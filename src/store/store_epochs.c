@@ -98,7 +98,8 @@ static int drain(struct store *s)
 	return write_until(s, BACKING_ALL);
 }
 
-int store_through(struct store *s)
+/* `seen`: what is held becomes the guest's past, which the backup lacks. */
+static int go_through(struct store *s, bool seen)
 {
 	int rc = 0;
 
@@ -107,7 +108,12 @@ int store_through(struct store *s)
 	if (s->mode != STORE_THROUGH) {
 		/* Before a disk changes that a copy may be reading. */
 		store_end_link(s);
-		rc = s->pair.whole ? drain(s) : -EUCLEAN;
+		s->departed = false;
+		rc = !s->pair.whole ? -EUCLEAN : s->foreign ? -ESTALE : 0;
+		if (rc == 0 && seen && s->mode == STORE_HELD && held_uncommitted(s->held))
+			rc = store_depart(s);
+		if (rc == 0)
+			rc = drain(s);
 	}
 	if (rc == 0 && s->mode != STORE_THROUGH) {
 		if (s->mode == STORE_BACKUP)
@@ -123,6 +129,16 @@ int store_through(struct store *s)
 	if (rc != 0)
 		store_wake(s); /* the thread tries again */
 	return rc;
+}
+
+int store_through(struct store *s)
+{
+	return go_through(s, true);
+}
+
+int store_finish(struct store *s)
+{
+	return go_through(s, false);
 }
 
 /* After `through` there is nothing in the journal, and nothing held but in the open
@@ -242,6 +258,8 @@ int store_takeover(struct store *s, uint64_t epoch)
 	pthread_rwlock_wrlock(&s->lock);
 	if (s->mode == STORE_HELD) {
 		rc = -EBUSY;
+	} else if (store_is_tainted(s)) {
+		rc = -ESTALE;
 	} else if (!s->exact) {
 		rc = -ENOENT;
 	} else if (!s->pair.whole) {

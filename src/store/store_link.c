@@ -134,7 +134,12 @@ static void say_why(struct link *l, int rc)
 	store_frame_put_header(frame, STORE_FRAME_FAILED, n);
 	memcpy(frame + STORE_FRAME_HEADER_BYTES, l->why, n);
 	l->hear = NULL;
-	link_put(l, frame, STORE_FRAME_HEADER_BYTES + n);
+	if (link_put(l, frame, STORE_FRAME_HEADER_BYTES + n) != 0)
+		return;
+	/* Closing a socket with unread frames resets it, and remusd would miss the reason. */
+	shutdown(l->fd, SHUT_WR);
+	while (recv(l->fd, l->in, STORE_FRAME_MAX + 1, 0) > 0)
+		continue;
 }
 
 /* remusd has closed it, before it asked for anything that ends a link. */

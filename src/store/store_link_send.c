@@ -27,7 +27,7 @@ static int hear_word(struct sending *x, const struct store_frame *f)
 		return -EBADMSG;
 	if (w.what == WORD_BASED) {
 		x->based_heard = w.number;
-		return 0;
+		return s->guard != NULL && w.number == x->id ? guard_shared(s->guard) : 0;
 	}
 	if (w.what != WORD_SETTLED)
 		return -EBADMSG;
@@ -53,7 +53,8 @@ static int hear(void *ctx, const struct store_frame *f)
 
 static int check_disks(struct sending *x, const struct word *have)
 {
-	const struct store *s = x->store;
+	struct store *s = x->store;
+	int rc;
 
 	if ((have->detail != 0) != s->config.shared)
 		return link_fail(x->link, 0, "the disks are shared by the definition %s, and "
@@ -63,9 +64,12 @@ static int check_disks(struct sending *x, const struct word *have)
 	if (have->disk != s->config.disks)
 		return link_fail(x->link, 0, "the guest has %u disks here, %u on the "
 				 "other node", s->config.disks, have->disk);
+	rc = source_judge(x->link, &x->source, have);
+	if (rc != 0)
+		return rc;
 	for (unsigned int i = 0; i < have->disk; i++)
 		/* A larger one will do, so that a disk can be enlarged there first. */
-		if (have->disk_bytes[i] < s->disk[i].bytes)
+		if (have->disk_bytes[i] < s->disk[i].bytes && !source_grows(&x->source, i, s))
 			return link_fail(x->link, 0, "disk %s has %" PRIu64 " bytes "
 					 "here, and %" PRIu64 " on the other node: "
 					 "enlarge it there", s->config.disk[i].name,
@@ -116,6 +120,8 @@ static int hear_state(struct sending *x, struct todo **todo)
 		}
 		if (w.what == WORD_HAVE && x->have.disk == 0)
 			rc = check_disks(x, &w);
+		else if ((w.what == WORD_SUMMARY || w.what == WORD_SAMPLES) && x->have.disk == 0)
+			rc = source_heard(x->link, &x->source, &w);
 		else
 			rc = w.what == WORD_MARKS ? take_marks(x, todo, &w) : -EBADMSG;
 		if (rc != 0)
@@ -176,6 +182,8 @@ static int decide(struct sending *x, struct todo **todo)
 		for (unsigned int i = 0; i < s->config.disks; i++)
 			s->todo[i] = todo[i];
 		copy_begin(x);
+		if (!x->plan.all)
+			source_compare(s, &x->source, todo);
 	} else {
 		x->sent = x->memory;
 		x->merge = s->at.epoch;
@@ -380,6 +388,7 @@ int link_send(struct link *l, uint64_t memory)
 	for (unsigned int i = 0; i < s->config.disks; i++)
 		todo_free(todo[i]);
 	records_out_fini(&x.out);
+	source_free(&x.source);
 	free(x.frame);
 	free(x.piece);
 	return rc;

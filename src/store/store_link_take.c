@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "link_source.h"
 #include "pairing.h"
 #include "records.h"
 #include "store_faults.h"
@@ -47,6 +48,7 @@ struct taking {
 	size_t ndone;
 	uint64_t done_bytes;
 	struct former_coming former;
+	struct link_source source;
 };
 
 /* ---- the beginning ---- */
@@ -92,7 +94,7 @@ static int become_backup(struct taking *t, uint64_t memory)
 	}
 	if (memory > epoch && memory <= s->at.epoch)
 		epoch = memory;
-	rc = store_go_back(s, epoch);
+	rc = s->foreign ? 0 : store_go_back(s, epoch);
 	if (rc != 0)
 		return link_fail(t->link, rc, "the disks cannot be made epoch %" PRIu64
 				 ": %s", epoch, store_fault_text(s, rc, why));
@@ -103,15 +105,16 @@ static int become_backup(struct taking *t, uint64_t memory)
 	return 0;
 }
 
-static void tell_what_we_have(const struct store *s, struct word *w)
+/* Of disks that another program has changed, neither epoch nor maps say anything. */
+static void tell_what_we_have(const struct store *s, bool tainted, struct word *w)
 {
 	*w = (struct word){
 		.what = WORD_HAVE,
 		.disk = s->config.disks,
 		.detail = s->config.shared,
-		.number = s->pair.whole && s->exact ? s->at.settled : 0,
-		.id = s->pair.id,
-		.offered = s->pair.offered,
+		.number = s->pair.whole && s->exact && !tainted ? s->at.settled : 0,
+		.id = tainted ? 0 : s->pair.id,
+		.offered = tainted ? 0 : s->pair.offered,
 	};
 	for (unsigned int i = 0; i < s->config.disks; i++)
 		w->disk_bytes[i] = s->disk[i].bytes;
@@ -170,11 +173,13 @@ static int begin(struct taking *t, uint64_t memory)
 		rc = s->link == t->link ? become_backup(t, memory) : -ECONNRESET;
 	if (rc == 0)
 		store_faults_backup(s);
-	tell_what_we_have(s, &w);
+	tell_what_we_have(s, store_is_tainted(s), &w);
 	t->first = s->config.shared;
 	t->whole = s->config.shared || w.number != 0;
 	pthread_rwlock_unlock(&s->lock);
 	pthread_mutex_unlock(&s->disks);
+	if (rc == 0)
+		rc = source_tell(t->link, frame);
 	if (rc == 0)
 		rc = link_put(t->link, frame, word_put(frame, STORE_FRAME_STATE, &w));
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++)
@@ -245,17 +250,19 @@ static int take_former(struct taking *t, const struct word *w)
 static int take_base(struct taking *t, uint64_t id)
 {
 	struct store *s = t->store;
-	int rc;
+	int rc = -ECONNRESET;
 
 	if (id == 0 || t->nends > 0)
 		return -EBADMSG;
-	if (!enter(t))
-		return -ECONNRESET;
-	rc = pairing_adopt(s->backing, &s->pair, id);
-	s->whole = s->pair.whole;
-	leave(t);
+	pthread_mutex_lock(&s->accepting);
+	if (enter(t)) {
+		rc = source_adopt(t->link, &t->source, id);
+		s->whole = s->pair.whole;
+		leave(t);
+	}
+	pthread_mutex_unlock(&s->accepting);
 	if (rc != 0)
-		return link_fail(t->link, rc, "%s: %s", s->config.state, strerror(-rc));
+		return rc;
 	t->copy = true;
 	t->whole = false;
 	return put_word(t, WORD_BASED, id);
@@ -271,6 +278,8 @@ static int take_word(struct taking *t, const struct store_frame *f)
 		return take_marks(t, &w);
 	if (rc == 0 && (w.what == WORD_FORMER_MARKS || w.what == WORD_FORMER))
 		return take_former(t, &w);
+	if (rc == 0 && (w.what == WORD_SUMMARY || w.what == WORD_SIZES))
+		return source_offered(t->link, &t->source, &w);
 	return rc == 0 && w.what == WORD_BASE ? take_base(t, w.number) : -EBADMSG;
 }
 

@@ -11,7 +11,6 @@
 #include <xxhash.h>
 
 #include "pairing.h"
-#include "rest.h"
 #include "store_priv.h"
 #include "util.h"
 
@@ -36,9 +35,16 @@ static int open_disks(struct store *s, char *err, size_t err_bytes)
 {
 	for (unsigned int i = 0; i < s->config.disks; i++) {
 		const char *path = s->config.disk[i].path;
-		int rc = s->config.shared ? disk_direct_open(&s->disk[i], path) :
-					    disk_file_open(&s->disk[i], path);
+		int rc = store_guard_prepare(s, i, err, err_bytes);
 
+		if (rc != 0)
+			return rc;
+		rc = s->config.shared ? disk_direct_open(&s->disk[i], path) :
+					disk_file_open(&s->disk[i], path);
+		if (rc == -EBUSY)
+			return set_err(err, err_bytes, rc, "%s: in use: it or a partition is "
+				       "mounted, part of a volume group or an array, or another "
+				       "store has it open (see lsblk)", path);
 		if (rc == -EWOULDBLOCK)
 			return set_err(err, err_bytes, rc,
 				       "%s: in use: a QEMU or another store has it "
@@ -121,41 +127,51 @@ static struct store_file own(const struct store *s, struct disk_file *f)
 						       &disk_file_ops, f };
 }
 
-/* -ESTALE: other files than before, and the journal has epochs of the former ones: they
- * may lack them if they were moved, and would be damaged by them if they are others. */
-static int check_identity(struct store *s)
+uint64_t store_files_key(const struct store *s)
 {
-	uint64_t files[HELD_DISKS_MAX], all;
+	uint64_t files[HELD_DISKS_MAX];
 
 	for (unsigned int i = 0; i < s->config.disks; i++)
 		files[i] = disk_file_identity(&s->disk[i]);
-	all = XXH3_64bits(files, s->config.disks * sizeof(files[0])) | 1;
-	if (s->pair.disks != 0 && s->pair.disks != all && !s->config.stale &&
-	    !backing_settled(s->backing))
-		return -ESTALE;
-	return pair_note_disks(&s->pair, all);
+	return XXH3_64bits(files, s->config.disks * sizeof(files[0])) | 1;
 }
 
-/* What the other node's disk has in common with a changed one, no map tells. */
-static int check_rest(struct store *s)
-{
-	if (!rest_broken(s->config.state, s->disk, s->config.disks))
-		return 0;
-	s->config.say("another program has written to the disks since the guest ended: all "
-		      "of them will be copied to the other node");
-	return pair_forget(&s->pair, s->pair.disks);
-}
-
-/* What the journal has: to the disks, or marked. */
-static int recover(struct store *s)
+int store_recover(struct store *s)
 {
 	uint64_t epoch = s->config.epoch != 0 ? s->config.epoch : BACKING_ALL;
-	int rc = s->config.stale ? backing_abandon(s->backing) :
-				   backing_settle(s->backing, epoch);
+	int rc;
 
+	if (s->guard != NULL)
+		guard_replaying(s->guard, true);
+	rc = s->config.stale ? backing_abandon(s->backing) : backing_settle(s->backing, epoch);
+	if (s->guard != NULL)
+		guard_replaying(s->guard, false);
 	return rc == 0 && backing_epoch(s->backing) > epoch ?
 		       backing_forget(s->backing, epoch) :
 		       rc;
+}
+
+/* The journal and the maps are of the disks that the last store left, and are kept for them. */
+static int check_disks(struct store *s)
+{
+	struct disk_summary found;
+	int rc;
+
+	store_summary(s, &found);
+	s->journal_waits = !backing_settled(s->backing);
+	s->foreign = found.condition >= DISKS_LOST;
+	if (s->foreign) {
+		s->config.say(found.condition == DISKS_CHANGED ?
+			      "another program has written to the disks" :
+			      "a disk is another one than before");
+		return pairing_open(s->backing, &s->pair);
+	}
+	rc = pair_note_disks(&s->pair, store_files_key(s));
+	if (rc == 0 && guard_maps_void(s->guard) && (s->pair.id != 0 || s->pair.offered != 0))
+		rc = pair_forget(&s->pair, s->pair.disks);
+	if (rc == 0)
+		rc = pairing_open(s->backing, &s->pair);
+	return rc == 0 ? store_recover(s) : rc;
 }
 
 static uint64_t hole(void *ctx, uint64_t at, uint64_t bytes)
@@ -163,7 +179,7 @@ static uint64_t hole(void *ctx, uint64_t at, uint64_t bytes)
 	return disk_file_hole(ctx, at, bytes);
 }
 
-static int open_backing(struct store *s)
+static int open_backing(struct store *s, int dir)
 {
 	struct backing_config c = {
 		.disks = s->config.disks,
@@ -184,21 +200,21 @@ static int open_backing(struct store *s)
 		struct store_file disk = store_disk(s, i);
 
 		snapshot_init(&s->snapshot[i], &disk, s->disk[i].bytes, hole);
+	}
+	rc = store_guard_open(s, dir, store_files_key(s));
+	if (rc != 0)
+		return rc;
+	for (unsigned int i = 0; i < c.disks; i++) {
+		const struct store_file bare = { &snapshot_ops, &s->snapshot[i] };
+
 		c.disk[i] = (struct backing_disk){
-			.file = { &snapshot_ops, &s->snapshot[i] },
+			.file = s->guard != NULL ? guard_file(s->guard, i) : bare,
 			.map = own(s, &s->map[i]),
 			.bytes = s->disk[i].bytes,
 		};
 	}
 	rc = backing_open(&s->backing, &c);
-	if (rc != 0 || s->config.shared)
-		return rc;
-	rc = check_identity(s);
-	if (rc == 0)
-		rc = check_rest(s);
-	if (rc == 0)
-		rc = pairing_open(s->backing, &s->pair);
-	return rc == 0 ? recover(s) : rc;
+	return rc != 0 || s->config.shared ? rc : check_disks(s);
 }
 
 static int open_all(struct store *s, char *err, size_t err_bytes)
@@ -219,25 +235,21 @@ static int open_all(struct store *s, char *err, size_t err_bytes)
 		return set_err(err, err_bytes, -errno, "%s: %s", state,
 			       strerror(errno));
 	rc = open_own(s, dir);
-	close(dir);
-	if (rc != 0)
+	if (rc != 0) {
+		close(dir);
 		return set_err(err, err_bytes, rc,
 			       "%s: the journal, a map or the spill file: %s", state,
 			       strerror(-rc));
+	}
 	pair = own(s, &s->pair_file);
 	rc = pair_open(&s->pair, &pair);
 	if (rc == 0)
-		rc = open_backing(s);
+		rc = open_backing(s, dir);
+	close(dir);
 	if (rc == -EUCLEAN)
 		return set_err(err, err_bytes, rc,
 			       "%s/journal is damaged: the disks may be in the middle "
 			       "of an epoch; copy them from the other node", state);
-	if (rc == -ESTALE)
-		return set_err(err, err_bytes, rc,
-			       "%s/journal has writes for other disk files than these: "
-			       "if they were only moved, remove %s/pair; if they were "
-			       "restored or made anew, remove %s/journal", state, state,
-			       state);
 	if (rc == -ERANGE)
 		return set_err(err, err_bytes, rc,
 			       "%s/journal has writes behind the end of a disk, which was "
@@ -273,6 +285,8 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	pthread_mutex_init(&s->marks, NULL);
 	pthread_mutex_init(&s->wake, NULL);
 	pthread_mutex_init(&s->links, NULL);
+	pthread_mutex_init(&s->accepting, NULL);
+	store_guard_init(&s->watch);
 	/* Readers one after another must not keep `seal` waiting. */
 	pthread_rwlockattr_init(&writers);
 	pthread_rwlockattr_setkind_np(&writers,
@@ -294,20 +308,17 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	}
 	store_is_at(s, backing_epoch(s->backing));
 	s->whole = s->pair.whole;
+	s->exact = s->exact && !s->foreign;
 	/* An emulator that waits here has no business to write, and the guest may run there. */
-	s->mode = s->whole && !s->config.shared ? STORE_THROUGH : STORE_BACKUP;
+	s->mode = s->whole && !s->config.shared && !s->foreign ? STORE_THROUGH : STORE_BACKUP;
 	*out = s;
 	return 0;
-}
-
-int store_rest(const struct store *s)
-{
-	return s->config.shared ? 0 : rest_note(s->config.state, s->disk, s->config.disks);
 }
 
 void store_close(struct store *s)
 {
 	store_stop(s);
+	store_guard_close(s);
 	held_free(s->held);
 	backing_close(s->backing);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++) {
@@ -328,6 +339,7 @@ void store_close(struct store *s)
 	pthread_mutex_destroy(&s->marks);
 	pthread_mutex_destroy(&s->disks);
 	pthread_mutex_destroy(&s->links);
+	pthread_mutex_destroy(&s->accepting);
 	free(s);
 }
 

@@ -5,6 +5,7 @@
  *	store.c		the thread that writes epochs; the guest's requests
  *	store_epochs.c	what remusd asks for
  *	store_open.c	its files
+ *	store_guard.c	whether another program changes them; store_source.c: accepting that
  *	store_snapshot.c an image of a disk
  *	store_link.c	a link's socket; _send.c and _copy.c the primary's, _take.c the backup's
  *	store_formers.c	former copies, from the primary to the backup
@@ -12,6 +13,7 @@
  * Locks, in this order:
  *
  *	links	one link at a time
+ *	accepting  a change of the disks' condition, with `suspect`
  *	disks	the journal and what is written from it, the pair's note: the thread that
  *		writes, links, and changes of mode
  *	lock	held writes, epochs and the mode: for reading by all requests that change
@@ -32,6 +34,7 @@
 #include "pair.h"
 #include "snapshot.h"
 #include "store.h"
+#include "store_guard.h"
 #include "todo.h"
 
 /* As `failed`: only until the next commit, unlike a disk that is. */
@@ -47,6 +50,15 @@ struct store {
 	uint64_t region_bytes;
 	struct snapshot snapshot[HELD_DISKS_MAX]; /* in front of the disks */
 	struct disk_identity identity[HELD_DISKS_MAX];
+	struct guard *guard; /* in front of the snapshots; NULL: the disks are shared */
+	struct store_watch watch;
+	pthread_mutex_t accepting;
+	/* They were not found as the last store left them: neither the journal nor anything else is
+	 * written to them until they are accepted, or a copy is allowed to overwrite them. */
+	_Atomic bool foreign;
+	bool journal_waits; /* then: it is not empty */
+	_Atomic bool departed; /* the lineage has advanced for the writes that go through */
+	_Atomic uint64_t peer_changed_ms; /* of the last summary that a link brought */
 
 	/* Counts the times that a disk may have been changed unseen: verification is due. */
 	_Atomic uint64_t unguarded;
@@ -116,6 +128,16 @@ int store_await_settled(struct store *s, uint64_t epoch);
 /* As of the end of an epoch, or STORE_NEWEST. */
 int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t offset,
 		  void *buf, uint64_t bytes);
+
+/* ---- store_open.c ---- */
+uint64_t store_files_key(const struct store *s); /* pair.disks */
+int store_recover(struct store *s); /* what the journal has: to the disks, or marked */
+
+/* ---- store_source.c ---- */
+/* Before the guest writes without a backup.  `marks` is held, or `lock` for writing. */
+int store_depart(struct store *s);
+/* The disks are not what the guest, its epochs and the maps assume. */
+bool store_is_tainted(struct store *s);
 
 /* ---- store_epochs.c ---- */
 /* What the link does from here on is void, and it ends soon.  `lock` for writing. */

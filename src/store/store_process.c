@@ -25,7 +25,7 @@
 #endif
 
 #define LOOK_MS 5 /* does it accept? */
-#define WORDS_MAX (VM_DISKS_MAX + 15)
+#define WORDS_MAX (VM_DISKS_MAX + 18)
 
 static const char *const sockets[] = { "nbd", "store", "link" };
 
@@ -96,11 +96,10 @@ static void remove_sockets(const struct vm_config *c)
 	}
 }
 
-static int make_state_dir(const struct vm_config *c, char *err, size_t err_bytes)
+int store_make_state_dir(const struct vm_config *c, char path[PATH_MAX], char *err,
+			 size_t err_bytes)
 {
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/%s.disks", c->state_dir, c->name);
+	snprintf(path, PATH_MAX, "%s/%s.disks", c->state_dir, c->name);
 	if (mkdir(path, 0700) < 0 && errno != EEXIST)
 		return set_err(err, err_bytes, -errno, "%s: %s", path,
 			       strerror(errno));
@@ -167,6 +166,8 @@ static int make_argv(const struct store_process_start *s, char **argv)
 	rc |= add(argv, &n, "memory=%dM", STORE_MEMORY_MIB);
 	rc |= add(argv, &n, "spill=%dM", STORE_SPILL_MIB);
 	rc |= add(argv, &n, "formers=%u", c->former_copies);
+	if (vm_config_creates_disks(c))
+		rc |= add(argv, &n, "create=yes");
 	if (c->shared)
 		rc |= add(argv, &n, "shared=yes");
 	if (c->durable != NULL && strcmp(c->durable, "memory") == 0)
@@ -259,7 +260,7 @@ int store_process_start(struct store_process **out,
 			size_t err_bytes)
 {
 	struct store_process *p = calloc(1, sizeof(*p));
-	char *argv[WORDS_MAX] = { NULL }, log[PATH_MAX];
+	char *argv[WORDS_MAX] = { NULL }, log[PATH_MAX], state[PATH_MAX];
 	struct child_start c = {
 		.loop = s->loop,
 		.what = "the store of the disks",
@@ -272,7 +273,7 @@ int store_process_start(struct store_process **out,
 	int rc = store_process_look(err, err_bytes);
 
 	if (rc == 0)
-		rc = make_state_dir(s->cfg, err, err_bytes);
+		rc = store_make_state_dir(s->cfg, state, err, err_bytes);
 	if (rc == 0)
 		rc = make_room(s->cfg, err, err_bytes);
 	if (rc == 0 && (p == NULL || make_argv(s, argv) < 0))

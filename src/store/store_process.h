@@ -17,6 +17,7 @@
 #ifndef REMUS_STORE_PROCESS_H
 #define REMUS_STORE_PROCESS_H
 
+#include <limits.h>
 #include <qb/qbloop.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -65,6 +66,15 @@ void store_process_stop(struct store_process *p);
 /* Kills it, if it still runs, and waits for its end; one that hangs on its disk has them
  * locked until it is gone.  No event comes.  NULL is allowed. */
 void store_process_free(struct store_process *p);
+
+/* Creates the store's directory, whose path goes into `path`.  0, or -errno with a line. */
+int store_make_state_dir(const struct vm_config *c, char path[PATH_MAX], char *err,
+			 size_t err_bytes);
+/* While somebody holds flock(2) on this file, remusd starts no store. */
+static inline void store_restore_lock_path(const struct vm_config *c, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s/%s.restore", c->run_dir, c->name);
+}
 
 /* Could it be started here?  0, or -ENOENT with what is missing and how to get it. */
 int store_process_look(char *err, size_t err_bytes);

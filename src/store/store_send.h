@@ -3,6 +3,7 @@
 #ifndef REMUS_STORE_SEND_H
 #define REMUS_STORE_SEND_H
 
+#include "link_source.h"
 #include "pair.h"
 #include "records.h"
 #include "store_link.h"
@@ -19,6 +20,7 @@ struct sending {
 	struct word have; /* HAVE, as it came */
 	bool has_formers, keeps_formers; /* this node; the backup */
 	struct plan plan;
+	struct link_source source;
 	bool begins; /* with an epoch that has all that the backup lacks */
 	uint64_t id;	  /* the copy's new pair id, once it was told */
 	bool based;	  /* the backup has noted it, and so have we */

@@ -108,6 +108,12 @@ int word_get(const uint8_t *payload, size_t bytes, struct word *out)
 	case WORD_MARKS:
 	case WORD_FORMER_MARKS:
 		return get_marks(rest, bytes, out);
+	case WORD_SUMMARY:
+	case WORD_SAMPLES:
+	case WORD_SIZES:
+		out->rows = rest;
+		out->nrows = bytes / sizeof(struct row);
+		return h.detail != 0 || bytes % sizeof(struct row) != 0 ? -EBADMSG : 0;
 	case WORD_BASE:
 	case WORD_READY:
 	case WORD_BASED:

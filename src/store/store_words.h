@@ -35,6 +35,10 @@ enum word_what {
 	 * number word_digest() of these. */
 	WORD_FORMER_MARKS = 8,
 	WORD_FORMER = 9,
+	/* link_source.h; rest: rows that are numbers of 8 bytes. */
+	WORD_SUMMARY = 10, /* either way: lineage.h */
+	WORD_SAMPLES = 11, /* DISK_STATE: the digests of a disk's samples; number: its bytes */
+	WORD_SIZES = 12,   /* DISK_DATA: the bytes of each disk */
 };
 
 struct word {

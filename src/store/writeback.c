@@ -22,7 +22,7 @@ static void record_failure(struct writeback *w, int fd, int rc)
 	w->failures++;
 }
 
-int writeback_sync(struct writeback *w, int fd)
+static int sync_by(struct writeback *w, int fd, int (*call)(int fd))
 {
 	disk_wait *wait;
 	uint64_t ended;
@@ -33,7 +33,7 @@ int writeback_sync(struct writeback *w, int fd)
 	ended = w->ended;
 	written = atomic_exchange(&w->written, false);
 	wait = disk_wait_begin();
-	rc = fdatasync(fd) == 0 ? 0 : -errno;
+	rc = call(fd) == 0 ? 0 : -errno;
 	disk_wait_end(wait);
 	if (rc != 0)
 		record_failure(w, fd, rc);
@@ -42,6 +42,16 @@ int writeback_sync(struct writeback *w, int fd)
 	w->synced = ended;
 	pthread_mutex_unlock(&w->lock);
 	return rc;
+}
+
+int writeback_sync(struct writeback *w, int fd)
+{
+	return sync_by(w, fd, fdatasync);
+}
+
+int writeback_sync_times(struct writeback *w, int fd)
+{
+	return sync_by(w, fd, fsync);
 }
 
 void writeback_expose_begin(struct writeback *w)

@@ -37,6 +37,7 @@ struct writeback {
 /* fdatasync(2); 0 or -errno.  A failure also drops the file's clean pages from the page cache,
  * so that later reads return what the disk has. */
 int writeback_sync(struct writeback *w, int fd);
+int writeback_sync_times(struct writeback *w, int fd); /* the same by fsync(2) */
 
 /* Around a write that cannot be repeated, whether it succeeds or not. */
 void writeback_expose_begin(struct writeback *w);

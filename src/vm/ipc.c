@@ -148,7 +148,7 @@ void ipc_reply_ok(struct ipc_request *req, json_t *more)
 
 void ipc_reply_error(struct ipc_request *req, const char *fmt, ...)
 {
-	char text[512];
+	char text[1024];
 	va_list ap;
 	json_t *j;
 

@@ -200,6 +200,7 @@ static void prepare(struct vm *vm)
 	gate_shut(&vm->env);
 	/* What a failed activation left is of a guest that is no more. */
 	standby_close(vm->standby);
+	vm_source_prepare(vm);
 	if (vm_disks_there(vm) && start_standby(vm, err, sizeof(err)) < 0)
 		prepare_again(vm, err);
 }
@@ -263,6 +264,8 @@ static void boot(struct vm *vm)
 		vm_fail(vm, err);
 		return;
 	}
+	if (!vm_source_accept(vm, on_through))
+		return;
 	/* Also what the last guest left. */
 	if (!disks_through(vm->env.disks, on_through, vm))
 		return;
@@ -273,6 +276,8 @@ static void boot(struct vm *vm)
 
 void vm_disks_come(struct vm *vm, int rc, const char *why)
 {
+	if (vm_source_store_came(vm, rc, why))
+		return;
 	if (vm->phase == VM_PREPARING && rc == 0)
 		prepare(vm);
 	else if (vm->phase == VM_PREPARING)
@@ -292,6 +297,7 @@ void vm_begin_boot(struct vm *vm, const struct permit *permit)
 	disarm_retry(vm);
 	vm->permit = *permit;
 	vm->took_over = false;
+	vm->source.accepted = false;
 	vm->reason[0] = '\0';
 	vm_kept_forget(vm);
 	standby_close(vm->standby);
@@ -384,6 +390,17 @@ void vm_step_down(struct vm *vm, const char *why)
 	snprintf(vm->reason, sizeof(vm->reason), "%s", why);
 	vm_set_phase(vm, VM_ENDING);
 	kill_guest(vm);
+}
+
+void vm_prepare_anew(struct vm *vm, const char *why)
+{
+	qb_log(LOG_WARNING, "%s: restarts as a backup: %s", name_of(vm), why);
+	snprintf(vm->reason, sizeof(vm->reason), "%s", why);
+	disarm_retry(vm);
+	vm_kept_forget(vm);
+	standby_close(vm->standby);
+	vm_set_phase(vm, VM_ENDING);
+	kill_guest(vm); /* -> on_gone() -> prepare() */
 }
 
 static void on_end_late(void *data)
@@ -647,12 +664,18 @@ static enum vm_role on_role(void *ctx, const char **not_ready)
 	}
 }
 
+static bool on_aside(void *ctx, struct conn *c, unsigned int type, const uint8_t *payload,
+		     size_t len)
+{
+	return vm_source_heard(ctx, c, type, payload, len) || vm_move_heard(ctx, c, type, payload, len);
+}
+
 static const struct standby_events standby_events = {
 	.role = on_role,
 	.superseded = on_superseded,
 	.loading = on_loading,
 	.parted = vm_parted,
-	.aside = vm_move_heard,
+	.aside = on_aside,
 };
 
 /* ---- life ---- */
@@ -797,6 +820,7 @@ void vm_free(struct vm *vm)
 	vm_takeover_forget(vm);
 	peer_ask_cancel(vm->peer_ask);
 	vm_move_free(vm);
+	vm_source_free(vm);
 	primary_free(vm->primary);
 	standby_free(vm->standby);
 	if (env->driver != NULL)

@@ -96,7 +96,11 @@ static void refused(struct vm *vm, int rc, const char *why,
 	else if (move == ARBITER_COLD_BOOT)
 		snprintf(line, sizeof(line), "%s: %s may have the guest; when it "
 			 "is certain that it does not run there, and will not, "
-			 "'remusctl start %s --peer-is-dead'", why, peer, name);
+			 "'remusctl start %s --peer-is-dead'%s", why, peer, name,
+			 vm->env.disks == NULL || vm->env.cfg->shared ||
+			 vm_source_peer(vm) == PEER_DISKS_HEARD ? "" :
+			 "; its disks cannot be compared with these now, and the guest would boot "
+			 "without any newer data that they have");
 	else
 		snprintf(line, sizeof(line), "%s: the guest went on without "
 			 "this node, whose epoch is old: start it on %s", why,
@@ -172,8 +176,10 @@ static void cmd_start(struct vm *vm, struct ipc_request *req,
 					vm->standby));
 		return;
 	}
-	if (take_pending(vm, req, WAIT_START))
-		vm_start(vm, &r, on_boot_granted);
+	if (!take_pending(vm, req, WAIT_START))
+		return;
+	vm->source.attended = !flag(args, "unattended");
+	vm_start(vm, &r, on_boot_granted);
 }
 
 static void on_activate_granted(void *ctx, int rc,
@@ -490,6 +496,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "alone", cmd_alone },	      { "checkpoint", cmd_checkpoint },
 		{ "set", vm_set },	      { "history", vm_history_reply },
 		{ "recoveries", cmd_recoveries },
+		{ "source", vm_source_name }, { "release", vm_source_release },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(commands); i++)

@@ -27,6 +27,10 @@ bool vm_disks_there(struct vm *vm)
 
 	if (d == NULL || disks_ready(d))
 		return true;
+	if (vm_source_restoring(vm)) {
+		vm_disks_later(vm);
+		return false;
+	}
 	rc = disks_start(d, epoch_here(vm), err, sizeof(err));
 	if (rc < 0)
 		vm_disks_come(vm, rc, err);
@@ -79,6 +83,7 @@ static void on_gone(void *ctx, bool lost, const char *why)
 
 	qb_log(LOG_ERR, "%s: the store of the disks is gone: %s", vm->env.cfg->name,
 	       why);
+	vm_source_store_gone(vm);
 	if (vm->settled != NULL) {
 		on_settled(vm);
 		return;
@@ -109,6 +114,7 @@ const struct disks_events vm_disks_events = {
 	.ready = on_ready,
 	.gone = on_gone,
 	.spare = is_spare,
+	.looked = vm_source_looked,
 };
 
 int vm_disks_bootable(const struct vm *vm, char *err, size_t err_bytes)
@@ -156,7 +162,9 @@ bool vm_disks_settle(struct vm *vm, bool ran_here, void (*done)(struct vm *vm))
 {
 	struct disks *d = vm->env.disks;
 
-	if (d == NULL || !disks_ready(d))
+	/* The journal stays with the disks that it is of. */
+	if (d == NULL || !disks_ready(d) ||
+	    (!ran_here && disks_summary(d) != NULL && disks_summary(d)->condition >= DISKS_LOST))
 		return false;
 	vm->settled = done;
 	disks_settle(d, ran_here ? 0 : standby_epoch(vm->standby), on_settled,

@@ -15,6 +15,7 @@
 #include "takeover.h"
 #include "vm.h"
 #include "vm_recoveries.h"
+#include "vm_source.h"
 
 enum vm_phase {
 	VM_PREPARING = 0, /* the driver gets ready to be a standby */
@@ -83,6 +84,7 @@ struct vm {
 	struct vm_watch *watch;	 /* vm_watch.h; NULL: nobody looks */
 	bool may_yield;			/* WAIT_DEMOTE is of the command shutdown */
 	struct recoveries recoveries;
+	struct vm_source source;
 	struct move *move;		/* vm_move.c; NULL: none is under way */
 };
 
@@ -97,6 +99,8 @@ void vm_begin_boot(struct vm *vm, const struct permit *permit);
 void vm_begin_activate(struct vm *vm, const struct permit *permit);
 /* Shut the gate, end the guest, and be a backup again. */
 void vm_step_down(struct vm *vm, const char *why);
+/* No guest runs here: discard the standby and its epoch, and prepare another. */
+void vm_prepare_anew(struct vm *vm, const char *why);
 /* End the guest in its own way, or by force when that takes too long; nobody is
  * to take over.  Be a backup again. */
 void vm_end_guest(struct vm *vm);

@@ -53,16 +53,38 @@ static void ask_peer(struct vm *vm)
 		ask_arbiter(vm);
 }
 
-/* Before the ticket says that the newest disks are here. */
-static void on_looked(void *ctx)
+/* Where the data is counts, not who had the ticket last: a peer with a newer one would end the
+ * guest that boots here. */
+static bool disks_allow(struct vm *vm, char *why, size_t why_bytes)
 {
-	struct vm *vm = ctx;
-	char err[512];
+	const struct peer_report *peer = &vm->source.peer;
+	uint64_t *above = &vm->start_request.told.generation;
+	enum boot_choice choice;
+
+	if (vm_disks_bootable(vm, why, why_bytes) < 0)
+		return false;
+	if (disks_summary(vm->env.disks) == NULL)
+		return true;
+	if (vm_source_peer(vm) == PEER_DISKS_HEARD && peer->runs && !vm->start_request.peer_is_dead)
+		return true; /* ask_peer() says so */
+	choice = vm_source_choose(vm, vm->source.attended, why, why_bytes);
+	if (vm_source_peer(vm) == PEER_DISKS_HEARD && !peer->runs && *above < peer->generation &&
+	    vm->start_request.peer_is_dead)
+		*above = peer->generation;
+	return choice <= BOOT_IF_ALONE;
+}
+
+/* Before the ticket says that the newest disks are here. */
+static void on_refreshed(struct vm *vm, const char *error)
+{
+	char why[VM_SOURCE_TEXT_BYTES];
 
 	if (vm->waits != WAIT_START || vm->peer_ask != NULL)
 		return;
-	if (vm_disks_bootable(vm, err, sizeof(err)) < 0)
-		vm_pending_error(vm, err);
+	if (error != NULL)
+		vm_pending_error(vm, error);
+	else if (!disks_allow(vm, why, sizeof(why)))
+		vm_pending_error(vm, why);
 	else
 		ask_peer(vm);
 }
@@ -72,8 +94,8 @@ void vm_start(struct vm *vm, const struct arbiter_request *r,
 {
 	vm->start_request = *r;
 	vm->start_done = done;
-	if (vm->env.disks != NULL && disks_ready(vm->env.disks))
-		disks_look(vm->env.disks, on_looked, vm);
+	if (vm->env.disks != NULL)
+		vm_source_refresh(vm, on_refreshed);
 	else
 		ask_peer(vm);
 }

@@ -107,11 +107,12 @@ void vm_look(void *ctx, char *line, size_t bytes)
 
 	fill_role(vm, &st, primary_view);
 	snprintf(line, bytes, "%s %s, link %s, generation %llu %s, "
-		 "witnesses %s%s",
+		 "witnesses %s%s, %s",
 		 vm_role_to_str(st.role), vm_state_to_str(st.state),
 		 st.link_up ? "up" : "down", (unsigned long long)t->generation,
 		 ticket_to_str(t, ticket, sizeof(ticket)), witnesses_of(vm),
-		 status_is_unfit(&st) ? ", unfit" : "");
+		 status_is_unfit(&st) ? ", unfit" : "",
+		 st.link_up || st.state == STATE_STANDBY ? "" : vm_source_boot(vm));
 }
 
 void vm_status_now(struct vm *vm, struct vm_status *st, char ticket[TICKET_STR_MAX])
@@ -121,6 +122,7 @@ void vm_status_now(struct vm *vm, struct vm_status *st, char ticket[TICKET_STR_M
 	if (vm->unprotected_ns != 0 && st->role == ROLE_PRIMARY && st->state != STATE_PROTECTED)
 		st->unprotected_ms = (now_mono_ns() - vm->unprotected_ns) / 1000000u + 1;
 	vm_disks_tell(vm, st); /* last: why they fail is the reason for the rest */
+	vm_source_tell(vm, st);
 }
 
 void vm_status_glance(struct vm *vm, struct vm_status *st)
@@ -136,9 +138,12 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req)
 {
 	char ticket[TICKET_STR_MAX];
 	struct vm_status st;
+	json_t *status;
 
 	vm_status_now(vm, &st, ticket);
-	ipc_reply_ok(req, status_to_json(&st));
+	status = status_to_json(&st);
+	vm_source_add_status(vm, &st, status);
+	ipc_reply_ok(req, status);
 	if (vm->on_change != NULL)
 		on_change_asked(vm->on_change);
 }

@@ -30,7 +30,8 @@ WATCH_RATE=${WATCH_RATE:-100}
 vm_files() {
 	local vm=$1 h
 	shift
-	VM=$vm VM_IP=${VM_ADDR[$vm]} VM_TAP=${vm}t0 vm_define "$@"
+	VM=$vm VM_IP=${VM_ADDR[$vm]} VM_TAP=${vm}t0 vm_define "$@" \
+		${VM_DISK:+"source = alpha"}
 	sed -i "s/:7070/:${VM_PORT[$vm]}/" "$(host_dir alpha etc)/$vm.conf" \
 		"$(host_dir beta etc)/$vm.conf"
 	[ -n "${WITNESSED:-}" ] || return 0

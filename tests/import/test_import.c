@@ -21,7 +21,7 @@
 
 static char dir[] = "/tmp/test_import.XXXXXX", key[64];
 static const struct import_node nodes[2] = {
-	{ "alpha", "192.0.2.1:7070" }, { "beta", "192.0.2.2:7070" },
+	{ "alpha", "192.0.2.1:7070", true }, { "beta", "192.0.2.2:7070", false },
 };
 
 static char *written(const struct import_machine *m, const char *from)

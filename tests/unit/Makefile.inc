@@ -431,6 +431,10 @@ UNIT_SH = \
 	tests/unit/test_check_nics.sh \
 	tests/unit/test_ctl_pair.sh \
 	tests/unit/test_full_disks.sh \
+	tests/unit/test_disk_changed.sh \
+	tests/unit/test_disk_source.sh \
+	tests/unit/test_disk_volumes.sh \
+	tests/unit/test_restore.sh \
 	tests/unit/test_keep.sh \
 	tests/unit/test_set_peer.sh \
 	tests/unit/test_no_nic.sh \
@@ -446,7 +450,7 @@ SOURCE_SH = \
 	tests/unit/test_docs.sh \
 	tests/unit/test_layers.sh
 TESTS += $(UNIT_SH) $(SOURCE_SH)
-EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh
+EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_disks.sh
 EXTRA_DIST += tests/unit/store_nbdkit.sh
 
 # They start network namespaces, an emulator, or helpers that they kill or confine:

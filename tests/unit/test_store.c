@@ -74,6 +74,7 @@ static int teardown(void **state)
 {
 	static const char *const names[] = { "state/journal", "state/vda.map",
 					     "state/vdb.map", "state/pair", "state/spill",
+					     "state/guard", "state/stamps", "state/rest",
 					     "state", "disk", "socket", "other", "vm.vda",
 					     "vm.vdb" };
 	char path[100];
@@ -237,16 +238,23 @@ static void a_guest_that_ran_alone_goes_on(void **state)
 	}
 }
 
+static void write_behind_its_back(const char *text)
+{
+	int fd = open(disk, O_WRONLY | O_CLOEXEC);
+
+	assert_int_equal(write(fd, text, strlen(text)), strlen(text));
+	close(fd);
+}
+
 static void another_disk_file_is_not_written_to(void **state)
 {
-	struct store_config c = { .disks = 1, .disk = { { .name = "vda", .path = disk } },
-				  .state = state_dir, .memory_bytes = 4 * CHUNK_BYTES,
-				  .say = say };
 	struct store *s = start();
+	struct disk_summary found;
 	struct held_epoch e;
-	char err[300] = "", other[100], pair[100];
+	char other[100], got[3];
 
 	(void)state;
+	assert_int_equal(store_write(s, 0, 0, "was", 3), 0);
 	assert_int_equal(store_hold(s), 0);
 	assert_int_equal(store_write(s, 0, 0, "new", 3), 0);
 	assert_int_equal(store_seal(s, 1, &e), 0);
@@ -256,12 +264,25 @@ static void another_disk_file_is_not_written_to(void **state)
 	assert_int_equal(rename(disk, other), 0);
 	close(open(disk, O_RDWR | O_CREAT | O_CLOEXEC, 0600));
 	assert_int_equal(truncate(disk, THREADS * AREA), 0);
-	assert_int_equal(store_open(&s, &c, err, sizeof(err)), -ESTALE);
-	assert_non_null(strstr(err, "if they were only moved, remove"));
-	snprintf(pair, sizeof(pair), "%s/pair", state_dir);
-	assert_int_equal(remove(pair), 0);
+	write_behind_its_back("old");
+	s = start();
+	assert_true(store_summary(s, &found));
+	assert_int_equal(found.condition, DISKS_REPLACED);
+	assert_true(found.unrecovered);
+	assert_int_equal(store_write(s, 0, 0, "bad", 3), -EROFS);
+	assert_int_equal(store_through(s), -ESTALE);
+	assert_int_equal(store_takeover(s, 1), -ESTALE);
+	assert_int_equal(store_accept(s, true), -ESTALE);
+	assert_int_equal(store_read(s, 0, 0, got, 3), 0);
+	assert_memory_equal(got, "old", 3);
+	store_close(s);
+
+	/* The journal has waited for the right one. */
+	assert_int_equal(rename(other, disk), 0);
 	s = start();
 	assert_int_equal(newest(s), 1);
+	assert_int_equal(store_read(s, 0, 0, got, 3), 0);
+	assert_memory_equal(got, "new", 3);
 	store_close(s);
 }
 

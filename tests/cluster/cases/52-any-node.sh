@@ -14,7 +14,9 @@ vm_on_all() { # VM
 	local h VM=$1
 	for h in "${NODES[@]:2}"; do
 		echo "node = $h 10.77.1.${NODE_ID[$h]}:${VM_PORT[$VM]}"
-		guest_disk "$(vm_image "$h")" "$VM_DISK" 2 >&2
+		# Only the first backup's disk is overwritten whatever it holds.
+		cp "$(vm_image alpha)" "$(vm_image "$h")"
+		cp "$(vm_image alpha)" "$(vm_image beta)"
 	done >>"$(host_dir alpha etc)/$VM.conf"
 	for h in "${NODES[@]:1}"; do
 		cp -p "$(host_dir alpha etc)/$VM".* "$(host_dir "$h" etc)/"
@@ -31,12 +33,19 @@ little_differs() {
 	[ "$(vm_value vm1 "$B" .disks_differ_bytes)" -lt $((8 << 20)) ]
 }
 
-# In a part of the disk that the guest never uses, so that only a whole copy overwrites it.
+# Zeroes that take room, in a part of the disk that the guest never uses: only a whole copy makes a
+# hole of them.  Neither the content nor the mtime changes, so the disk stays a known one.
 CANARY_AT=$((63 << 20))
 put_canary() {
-	printf canary | dd of="$(vm_image "$1")" bs=1 seek="$CANARY_AT" conv=notrunc status=none
+	touch -r "$(vm_image "$1")" "$LAB_DIR/mtime"
+	dd if=/dev/zero of="$(vm_image "$1")" bs=4k seek=$((CANARY_AT >> 12)) count=1 conv=notrunc,fsync \
+		status=none
+	touch -r "$LAB_DIR/mtime" "$(vm_image "$1")"
 }
-has_canary() { printf canary | cmp -s -n 6 -i "$CANARY_AT:0" "$(vm_image "$1")" -; }
+has_canary() {
+	qemu-img map -U -f raw --output=json --start-offset "$CANARY_AT" --max-length 4096 \
+		"$(vm_image "$1")" | jq -e '.[0].data' >/dev/null
+}
 
 # A cluster of three, and vm1 on two of them; with a client.
 any_node_begin() { # HOW-IT-STARTS [LINE...]

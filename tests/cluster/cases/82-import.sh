@@ -73,14 +73,13 @@ import_pretend() { # DIRECTORY
 	[ "\$1" != -p ] || shift
 	case \${!#} in
 	beta:/etc/remus/) to=$(host_dir beta etc) ;;
-	beta:$IMAGES/) to=$(host_dir beta disk$IMAGES) ;;
 	esac
 	cp -p "\${@:1:\$#-1}" "\$to/"
 	END
 	chmod 755 "$bin"/*
 }
 
-# A machine of libvirt's is protected by README's five commands, and outlives its host (fresh)
+# A machine of libvirt's is protected by README's four commands, and outlives its host (fresh)
 case_import() {
 	local bin=$LAB_DIR/pretended n
 	local NODE_DIRS="$NODE_DIRS $IMAGES"
@@ -94,7 +93,7 @@ case_import() {
 	import_pretend "$bin"
 	awk '/^PROTECT A MACHINE/ { on = 1 } /^HOW IT WORKS/ { on = 0 }
 		on && /^    / { print substr($0, 5) }' "$TESTS_DIR/../README" >"$bin/commands"
-	[ "$(grep -vc '^  ' "$bin/commands")" = 5 ] || die "not five commands in README"
+	[ "$(grep -vc '^  ' "$bin/commands")" = 4 ] || die "not four commands in README"
 	while IFS= read -r n; do # the same words in both
 		has -F -- "$n" <"$TESTS_DIR/../man/remus-import.7" ||
 			die "remus-import(7) does not say: $n"

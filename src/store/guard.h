@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * guard.h - are these the disks that the store left, with the content that it left (S11)?
+ *
+ * The guard stands in front of each disk and sees all of the store's own writes.  Any other
+ * change is another program's.  It keeps, durably (guard_record.h):
+ *
+ *	the identity	of each file or device, and its size
+ *	samples		digests of some regions (disk_samples.h).  A digest is withdrawn before its
+ *			region is written, and taken again when the region has become quiet.
+ *	times		a file's mtime, while the store does not write
+ *	the lineage	lineage.h
+ *
+ * Between two syncs the store's writes form a burst.  The mtime is read before and after each
+ * burst, and left in the page cache as a stamp, which survives the store but not the host.
+ *
+ * The record of disks that were replaced stays as it is until guard_accept() or guard_adopt():
+ * when the right ones come back, they are known again.
+ *
+ * Thread-safe.  guard_summary(), guard_outdated() and guard_unguarded() never block.  Functions
+ * return 0 or -errno; after an error the step was not taken.
+ */
+#ifndef REMUS_GUARD_H
+#define REMUS_GUARD_H
+
+#include "disk_samples.h"
+#include "held.h"
+#include "lineage.h"
+
+struct disk_facts {
+	uint64_t id;	/* disk_identity.h */
+	uint64_t bytes; /* now */
+	bool file;	/* then it has times: */
+	uint64_t mtime_ns, ctime_ns;
+	bool prompt; /* a write sets them before it returns: a local file system */
+};
+
+/* None is NULL.  Any thread calls them, with guard_config.ctx. */
+struct guard_ops {
+	int (*facts)(void *ctx, unsigned int disk, struct disk_facts *out);
+	/* The disk's content and its times are durable. */
+	int (*sync_times)(void *ctx, unsigned int disk);
+	uint64_t (*now_ns)(void *ctx); /* the clock of mtime */
+	uint64_t (*random)(void *ctx);
+};
+
+/* What a store of version 0.1.0 has left, if that was the last one here. */
+enum guard_legacy {
+	GUARD_NO_LEGACY,
+	GUARD_LEGACY_UNPAIRED,
+	GUARD_LEGACY_SAME,  /* these disks were paired, as far as it knew them */
+	GUARD_LEGACY_OTHER, /* other files were */
+};
+
+struct guard_config {
+	const struct guard_ops *ops;
+	void *ctx;
+	unsigned int disks;
+	struct sampled_disk disk[HELD_DISKS_MAX];
+	uint64_t directory[HELD_DISKS_MAX]; /* the identity of each file's directory */
+	struct store_file record; /* GUARD_RECORD_BYTES */
+	struct store_file stamps; /* GUARD_STAMPS_BYTES; never synced */
+	uint64_t boot_id, boot_ns; /* of this host: another number each time, and now_ns() then */
+	enum guard_legacy legacy;
+};
+
+#define GUARD_RECORD_BYTES (UINT64_C(160) << 10)
+#define GUARD_STAMPS_BYTES (UINT64_C(4) << 10)
+
+struct guard;
+
+/* Examines the disks, and writes to none. */
+int guard_open(struct guard **out, const struct guard_config *c);
+void guard_close(struct guard *g); /* writes nothing; NULL is allowed */
+
+/* The disk, for the store.  Writes to one that guard_open() found affected are dropped until
+ * guard_accept() or guard_adopt(), so that a journal can be applied to the others. */
+struct store_file guard_file(struct guard *g, unsigned int disk);
+
+/* Meanwhile writes come from the journal, and are no new change. */
+void guard_replaying(struct guard *g, bool on);
+
+/* All but `torn` and `unrecovered`. */
+void guard_summary(struct guard *g, struct disk_summary *out);
+/* The disks have changed since guard_open(), which alone can say what they are now. */
+bool guard_outdated(struct guard *g);
+/* How often a disk may have been changed without a trace, since and with guard_open(). */
+uint64_t guard_unguarded(struct guard *g);
+/* Whether the maps may be wrong: a blank disk has taken another's place, or there is no record. */
+bool guard_maps_void(const struct guard *g);
+/* The digests of a disk's samples, some of them SAMPLE_UNKNOWN, and their places. */
+void guard_samples(struct guard *g, unsigned int disk, struct sample_places *places,
+		   uint64_t digests[SAMPLES_MAX]);
+
+/* ---- while the store runs ---- */
+
+/* About each second: compares the times. */
+int guard_check(struct guard *g);
+/* Another program had this disk open for writing: compares the samples too. */
+int guard_inspect(struct guard *g, unsigned int disk);
+/* Verification has shown that another program has written to one of them. */
+int guard_distrust(struct guard *g);
+/* About every half minute: records what has been quiet since the last call.  `all`: the store
+ * has stopped writing, and everything is recorded. */
+int guard_refresh(struct guard *g, bool all);
+/* Reads up to `budget` more bytes for the digest of new disks.  1: there is more to read. */
+int guard_digest(struct guard *g, uint64_t budget);
+
+/* ---- the lineage ---- */
+
+/* The guest is about to write without a backup.  New disks begin a family. */
+int guard_advance(struct guard *g);
+/* A backup is about to adopt the lineage.  `checks`: it knows lineages at all. */
+int guard_share(struct guard *g, bool checks);
+/* It has. */
+int guard_shared(struct guard *g);
+/* The disks are about to be overwritten by a copy of this lineage; NULL: version 0.1.0 sends it.
+ * They are marked as torn already. */
+int guard_adopt(struct guard *g, const struct lineage *l);
+/* The disks count as they are now, whatever their condition.  `claim`: new ones are named as the
+ * source.  named_ms: an administrator names them, at this time; else 0. */
+int guard_accept(struct guard *g, bool claim, uint64_t named_ms);
+
+#endif

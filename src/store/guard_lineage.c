@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* guard_lineage.c - changes of the lineage, and of the disks that it is of. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "guard_priv.h"
+#include "util.h"
+
+/* ---- the digest of new disks ---- */
+
+static bool wants_digest(struct guard *g)
+{
+	bool wanted;
+
+	pthread_mutex_lock(&g->lock);
+	wanted = guard_condition(g) == DISKS_NEW && !g->digested;
+	pthread_mutex_unlock(&g->lock);
+	return wanted;
+}
+
+/* The store writes to new disks only after it has ended their being new. */
+int guard_digest(struct guard *g, uint64_t budget)
+{
+	int rc = 0;
+
+	pthread_mutex_lock(&g->reading);
+	while (rc == 0 && wants_digest(g)) {
+		unsigned int i = g->digest_disk;
+		uint64_t bytes = g->disk[i].content ? g->disk[i].places.disk_bytes : 0;
+
+		rc = disk_digest_step(&g->config.disk[i], bytes, budget, g->buf, &g->digest_at,
+				      &g->digest);
+		if (rc == 0 && g->digest_at < bytes)
+			rc = 1;
+		if (rc != 0)
+			break;
+		g->digest = g->digest * 31 + 1; /* which disk has the content counts */
+		g->digest_at = 0;
+		pthread_mutex_lock(&g->lock);
+		g->digested = ++g->digest_disk == g->config.disks;
+		guard_publish(g);
+		pthread_mutex_unlock(&g->lock);
+	}
+	pthread_mutex_unlock(&g->reading);
+	return rc;
+}
+
+/* ---- the lineage alone; `lock` is held ---- */
+
+static uint64_t draw(const struct guard *g)
+{
+	return g->config.ops->random(g->config.ctx);
+}
+
+static struct lineage advanced(const struct guard *g, bool claim)
+{
+	struct lineage l = g->record.lineage;
+	uint32_t content = 0;
+
+	if (g->record.is_new == 0) {
+		lineage_advance(&l, draw(g));
+		return l;
+	}
+	for (unsigned int i = 0; i < g->config.disks; i++)
+		content |= (uint32_t)g->disk[i].content << i;
+	lineage_found(&l, g->digested && guard_condition(g) == DISKS_NEW ? g->digest | 1 : 0,
+		      claim ? content : 0, draw(g));
+	return l;
+}
+
+static int set_lineage(struct guard *g, const struct lineage *l)
+{
+	const struct lineage was = g->record.lineage;
+	const uint64_t was_new = g->record.is_new;
+	int rc;
+
+	g->record.lineage = *l;
+	g->record.is_new = 0;
+	rc = guard_save(g);
+	if (rc != 0) {
+		g->record.lineage = was;
+		g->record.is_new = was_new;
+	}
+	guard_publish(g);
+	return rc;
+}
+
+int guard_advance(struct guard *g)
+{
+	struct lineage l;
+	int rc;
+
+	pthread_mutex_lock(&g->lock);
+	l = advanced(g, false);
+	g->record.changed_ms = max_u64(g->record.changed_ms, guard_now_ms(g));
+	rc = set_lineage(g, &l);
+	pthread_mutex_unlock(&g->lock);
+	return rc;
+}
+
+int guard_share(struct guard *g, bool checks)
+{
+	struct lineage l;
+	int rc = 0;
+
+	pthread_mutex_lock(&g->lock);
+	l = g->record.lineage.family == 0 ? advanced(g, false) : g->record.lineage;
+	if (!checks || (l.flags & LINEAGE_UNORDERED) != 0)
+		l.flags |= LINEAGE_UPGRADED;
+	l.flags &= ~(uint64_t)(LINEAGE_UNSHARED | LINEAGE_UNORDERED);
+	if (!checks)
+		l.flags |= LINEAGE_UNORDERED;
+	if (memcmp(&l, &g->record.lineage, sizeof(l)) != 0)
+		rc = set_lineage(g, &l);
+	pthread_mutex_unlock(&g->lock);
+	return rc;
+}
+
+static struct lineage as_paired(struct lineage l)
+{
+	l.claims = 0;
+	l.flags = (l.flags | LINEAGE_PAIRED) & ~(uint64_t)LINEAGE_UNSHARED;
+	return l;
+}
+
+int guard_shared(struct guard *g)
+{
+	struct lineage l;
+	int rc = 0;
+
+	pthread_mutex_lock(&g->lock);
+	l = g->record.lineage;
+	l.claims = 0;
+	l.flags |= LINEAGE_PAIRED;
+	if (memcmp(&l, &g->record.lineage, sizeof(l)) != 0)
+		rc = set_lineage(g, &l);
+	pthread_mutex_unlock(&g->lock);
+	return rc;
+}
+
+/* ---- with the disks as they are; `reading` and `lock` are held ---- */
+
+/* A running guest may be writing to it, so its samples are taken by guard_refresh(). */
+static int resume(struct guarded_disk *d, struct recorded_disk *r)
+{
+	const struct guard_config *c = &d->guard->config;
+	int rc = c->ops->facts(c->ctx, d->number, &d->facts);
+
+	if (rc == 0 && d->facts.bytes < d->places.disk_bytes)
+		rc = -ERANGE;
+	if (rc == 0 && !d->in_burst)
+		rc = guard_stamp(d, 0);
+	memset(r->digest, 0, sizeof(r->digest));
+	r->flags = (r->flags & RECORDED_FILE) | RECORDED_CONTENT;
+	return rc;
+}
+
+static int take_disks(struct guard *g, const struct lineage *l)
+{
+	size_t bytes = g->config.disks * sizeof(g->record.disk[0]);
+	struct recorded_disk *was = malloc(bytes);
+	int rc = 0;
+
+	if (was == NULL)
+		return -ENOMEM;
+	memcpy(was, g->record.disk, bytes);
+	for (unsigned int i = 0; rc == 0 && i < g->config.disks; i++)
+		if (g->disk[i].dropping)
+			rc = guard_survey(&g->disk[i], &g->record.disk[i]);
+		else if (g->disk[i].condition != DISKS_KNOWN)
+			rc = resume(&g->disk[i], &g->record.disk[i]);
+	if (rc == 0)
+		rc = set_lineage(g, l);
+	if (rc != 0)
+		memcpy(g->record.disk, was, bytes);
+	for (unsigned int i = 0; rc == 0 && i < g->config.disks; i++) {
+		g->disk[i].condition = DISKS_KNOWN;
+		g->disk[i].dropping = false;
+	}
+	if (rc == 0)
+		g->outdated = false;
+	guard_publish(g);
+	free(was);
+	return rc;
+}
+
+int guard_adopt(struct guard *g, const struct lineage *l)
+{
+	const struct lineage unordered = { .flags = LINEAGE_UNORDERED };
+	const struct lineage adopted = as_paired(l != NULL ? *l : unordered);
+	int rc;
+
+	pthread_mutex_lock(&g->reading);
+	pthread_mutex_lock(&g->lock);
+	rc = take_disks(g, &adopted);
+	pthread_mutex_unlock(&g->lock);
+	pthread_mutex_unlock(&g->reading);
+	return rc;
+}
+
+int guard_accept(struct guard *g, bool claim, uint64_t named_ms)
+{
+	struct lineage l;
+	int rc = 0;
+
+	pthread_mutex_lock(&g->reading);
+	pthread_mutex_lock(&g->lock);
+	if (named_ms != 0 || guard_condition(g) != DISKS_KNOWN) {
+		l = advanced(g, claim);
+		l.named_ms = max_u64(l.named_ms, named_ms);
+		g->record.changed_ms = max_u64(guard_now_ms(g), named_ms);
+		g->record.written_ms = g->summary.written_ms;
+		rc = take_disks(g, &l);
+	}
+	pthread_mutex_unlock(&g->lock);
+	pthread_mutex_unlock(&g->reading);
+	return rc;
+}

@@ -1,0 +1,313 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* guard_open.c - the condition in which a store finds its disks. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <xxhash.h>
+
+#include "guard_priv.h"
+#include "util.h"
+
+static int read_samples(struct guarded_disk *d, const struct sample_places *places, uint64_t *out)
+{
+	struct guard *g = d->guard;
+	int rc = 0;
+
+	for (unsigned int i = 0; rc == 0 && i < places->n; i++)
+		rc = sample_digest(&g->config.disk[d->number], places, i, g->buf, &out[i]);
+	return rc;
+}
+
+static void describe(const struct guarded_disk *d, const struct disk_facts *facts, bool content,
+		     struct recorded_disk *r)
+{
+	r->flags = RECORDED_AT_REST | (facts->file ? RECORDED_FILE : 0) |
+		   (content ? RECORDED_CONTENT : 0);
+	r->id = facts->id;
+	r->directory = d->guard->config.directory[d->number];
+	r->bytes = d->places.disk_bytes;
+	r->mtime_ns = facts->mtime_ns;
+	r->ctime_ns = facts->ctime_ns;
+}
+
+/* A file's times are recorded only when they are durable. */
+static int durable_facts(const struct guarded_disk *d, struct disk_facts *out)
+{
+	const struct guard_config *c = &d->guard->config;
+	int rc = c->ops->sync_times(c->ctx, d->number);
+
+	return rc == 0 ? c->ops->facts(c->ctx, d->number, out) : rc;
+}
+
+/* The times first: a write after them shows at the next check. */
+static int survey(struct guarded_disk *d, struct recorded_disk *r, const struct recorded_disk *was)
+{
+	struct guard *g = d->guard;
+	bool blank = true;
+	int rc = durable_facts(d, &d->facts);
+
+	memset(r, 0, sizeof(*r));
+	if (rc == 0)
+		rc = read_samples(d, &d->places, r->digest);
+	/* A blank disk takes long to read, and this one's samples say that it still is. */
+	if (rc == 0 && (was == NULL || (was->flags & RECORDED_CONTENT) != 0 || d->facts.file ||
+			was->id != d->facts.id || was->bytes != d->places.disk_bytes ||
+			memcmp(was->digest, r->digest, sizeof(r->digest)) != 0))
+		rc = disk_is_blank(&g->config.disk[d->number], &d->places, r->digest, g->buf,
+				   &blank);
+	describe(d, &d->facts, !blank, r);
+	return rc;
+}
+
+int guard_survey(struct guarded_disk *d, struct recorded_disk *r)
+{
+	return survey(d, r, NULL);
+}
+
+/* Against the recorded digests, at their places.  The disk is no smaller than it was. */
+static int samples_differ(struct guarded_disk *d, const struct recorded_disk *was,
+			  const struct recorded_disk *now, bool *differ)
+{
+	struct sample_places places = d->places;
+	uint64_t again[SAMPLES_MAX];
+	const uint64_t *found = now->digest;
+	int rc = 0;
+
+	if (was->bytes != now->bytes) {
+		samples_place(&d->guard->config.disk[d->number], was->bytes, &places);
+		rc = read_samples(d, &places, again);
+		found = again;
+	}
+	*differ = false;
+	for (unsigned int i = 0; rc == 0 && i < places.n; i++)
+		*differ |= was->digest[i] != SAMPLE_UNKNOWN && was->digest[i] != found[i];
+	return rc;
+}
+
+/* A copy that kept the mtime to the nanosecond: mv to another file system, cp -a. */
+static bool is_exact_copy(const struct recorded_disk *was, const struct recorded_disk *now)
+{
+	const uint64_t both = RECORDED_FILE | RECORDED_AT_REST;
+
+	return (was->flags & now->flags & both) == both && was->bytes == now->bytes &&
+	       was->mtime_ns == now->mtime_ns;
+}
+
+static enum disks_condition classify(const struct recorded_disk *was,
+				     const struct recorded_disk *now, bool altered, bool *maps_void)
+{
+	bool other = was->id != now->id && !is_exact_copy(was, now);
+	bool had_content = (was->flags & RECORDED_CONTENT) != 0;
+
+	altered |= (was->flags & RECORDED_CHANGED) != 0;
+	if ((now->flags & RECORDED_CONTENT) != 0) {
+		/* Without an identity, other content may well be another drive. */
+		if (other || (altered && now->id == 0))
+			return DISKS_REPLACED;
+		return altered ? DISKS_CHANGED : DISKS_KNOWN;
+	}
+	if (had_content && (other || altered))
+		return DISKS_LOST;
+	/* Wiped after a crash, in which its few samples with content were being written. */
+	if (had_content && now->digest[0] == SAMPLE_ZEROES && (was->flags & RECORDED_AT_REST) == 0)
+		return DISKS_LOST;
+	*maps_void |= other || altered;
+	return DISKS_KNOWN;
+}
+
+/* `now` gets what is there. */
+static int examine(struct guarded_disk *d, const struct recorded_disk *was,
+		   struct recorded_disk *now)
+{
+	struct guard *g = d->guard;
+	const struct guard_config *c = &g->config;
+	enum guard_evidence times = EVIDENCE_NONE;
+	struct guard_stamp stamp;
+	bool altered = d->places.disk_bytes < was->bytes;
+	int rc = store_file_read(&c->stamps, d->number * sizeof(stamp), &stamp, sizeof(stamp));
+
+	if (rc != 0)
+		return rc;
+	if (was->id == d->facts.id)
+		times = guard_times_evidence(was, &stamp, &d->facts, c->boot_id, c->boot_ns,
+					     c->ops->now_ns(c->ctx));
+	if (times == EVIDENCE_UNTOUCHED && !altered && (was->flags & RECORDED_CHANGED) == 0) {
+		*now = *was;
+		return 0;
+	}
+	rc = survey(d, now, was);
+	if (rc == 0 && !altered)
+		rc = samples_differ(d, was, now, &altered);
+	d->condition = classify(was, now, altered || times == EVIDENCE_WRITTEN, &g->maps_void);
+	g->unguarded = 1;
+	return rc;
+}
+
+/* A disk that the configuration has gained. */
+static int examine_added(struct guarded_disk *d, struct recorded_disk *now)
+{
+	int rc = guard_survey(d, now);
+
+	d->condition = (now->flags & RECORDED_CONTENT) != 0 ? DISKS_REPLACED : DISKS_KNOWN;
+	d->guard->maps_void = true;
+	return rc;
+}
+
+/* A file that was changed in place says when.  A device does not, but the last store may have seen
+ * it happen.  Another disk may have come at any time until now. */
+static uint64_t time_of_change(const struct guard *g)
+{
+	uint64_t now_ms = guard_now_ms(g), ms = 0;
+
+	for (unsigned int i = 0; i < g->config.disks; i++) {
+		const struct guarded_disk *d = &g->disk[i];
+		bool seen = g->record.noticed == 0 &&
+			    (g->record.disk[i].flags & RECORDED_CHANGED) != 0;
+
+		if (d->condition == DISKS_CHANGED && d->facts.prompt)
+			ms = max_u64(ms, min_u64(now_ms, d->facts.ctime_ns / NS_PER_MS));
+		else if (d->condition == DISKS_CHANGED && seen)
+			ms = max_u64(ms, g->record.noticed_ms);
+		else if (d->condition != DISKS_KNOWN || g->record.is_new != 0)
+			ms = now_ms;
+	}
+	return ms;
+}
+
+/* The same finding at the next start is no newer change, and an administrator's word still holds. */
+static void notice(struct guard *g, const struct recorded_disk *now)
+{
+	uint64_t sum = 1;
+
+	for (unsigned int i = 0; i < g->config.disks; i++)
+		if (g->record.is_new != 0 || g->disk[i].condition != DISKS_KNOWN)
+			sum = XXH3_64bits_withSeed(now[i].digest, sizeof(now[i].digest),
+						   sum + now[i].id + now[i].mtime_ns) | 1;
+	if (sum == g->record.noticed)
+		return;
+	g->record.noticed_ms = time_of_change(g);
+	g->record.noticed = sum;
+}
+
+static uint64_t newest_mtime_ms(const struct guard *g)
+{
+	uint64_t ns = 0;
+
+	for (unsigned int i = 0; i < g->config.disks; i++)
+		ns = max_u64(ns, g->disk[i].facts.mtime_ns);
+	return ns / NS_PER_MS;
+}
+
+/* There is nothing to compare with. */
+static int begin_record(struct guard *g, struct recorded_disk *now)
+{
+	struct guard_record *r = &g->record;
+	enum guard_legacy legacy = g->config.legacy;
+	bool content = false;
+	int rc = 0;
+
+	for (unsigned int i = 0; rc == 0 && i < g->config.disks; i++) {
+		rc = guard_survey(&g->disk[i], &now[i]);
+		content |= (now[i].flags & RECORDED_CONTENT) != 0;
+		r->disk[i] = now[i];
+	}
+	r->disks = g->config.disks;
+	r->is_new = !content || legacy == GUARD_NO_LEGACY || legacy == GUARD_LEGACY_UNPAIRED;
+	r->lineage = (struct lineage){ .flags = r->is_new != 0 ? 0 : LINEAGE_UNORDERED };
+	r->written_ms = newest_mtime_ms(g);
+	r->changed_ms = r->is_new != 0 ? 0 : guard_now_ms(g);
+	g->maps_void = r->is_new != 0;
+	g->unguarded = r->is_new == 0;
+	for (unsigned int i = 0; i < g->config.disks; i++)
+		if (legacy == GUARD_LEGACY_OTHER && content) {
+			r->disk[i].id = ~now[i].id;
+			r->disk[i].mtime_ns = 0;
+			g->disk[i].condition = DISKS_REPLACED;
+		}
+	return rc;
+}
+
+static int compare_with_record(struct guard *g, struct recorded_disk *now)
+{
+	struct guard_record *r = &g->record;
+	int rc = 0;
+
+	for (unsigned int i = 0; rc == 0 && i < g->config.disks; i++)
+		rc = i < r->disks ? examine(&g->disk[i], &r->disk[i], &now[i]) :
+				    examine_added(&g->disk[i], &now[i]);
+	for (unsigned int i = 0; rc == 0 && i < g->config.disks; i++)
+		if (g->disk[i].condition == DISKS_KNOWN)
+			r->disk[i] = now[i];
+		else if (i >= r->disks) /* an entry that no disk matches */
+			r->disk[i] = (struct recorded_disk){ .id = ~now[i].id,
+							     .bytes = now[i].bytes };
+	r->disks = g->config.disks;
+	return rc;
+}
+
+static int find_condition(struct guard *g)
+{
+	const struct guard_config *c = &g->config;
+	struct recorded_disk *now = calloc(c->disks, sizeof(*now));
+	int rc = now == NULL ? -ENOMEM : guard_record_load(&c->record, &g->record);
+
+	for (unsigned int i = 0; rc == 0 && i < c->disks; i++) {
+		rc = c->ops->facts(c->ctx, i, &g->disk[i].facts);
+		if (rc == 0)
+			samples_place(&c->disk[i], g->disk[i].facts.bytes, &g->disk[i].places);
+	}
+	if (rc == 0)
+		rc = g->record.disks == 0 || g->record.is_new != 0 || c->legacy != GUARD_NO_LEGACY ?
+			     begin_record(g, now) :
+			     compare_with_record(g, now);
+	for (unsigned int i = 0; rc == 0 && i < c->disks; i++) {
+		g->disk[i].content = (now[i].flags & RECORDED_CONTENT) != 0;
+		g->disk[i].dropping = g->disk[i].condition != DISKS_KNOWN;
+	}
+	if (rc == 0 && guard_condition(g) != DISKS_KNOWN)
+		notice(g, now);
+	free(now);
+	return rc == 0 ? guard_save(g) : rc;
+}
+
+int guard_open(struct guard **out, const struct guard_config *c)
+{
+	struct guard *g = calloc(1, sizeof(*g));
+	int rc;
+
+	if (g == NULL)
+		return -ENOMEM;
+	g->config = *c;
+	pthread_mutex_init(&g->reading, NULL);
+	pthread_mutex_init(&g->lock, NULL);
+	pthread_mutex_init(&g->view, NULL);
+	for (unsigned int i = 0; i < c->disks; i++) {
+		g->disk[i].guard = g;
+		g->disk[i].number = i;
+	}
+	g->buf = malloc(c->disk[0].sample_bytes);
+	rc = g->buf == NULL ? -ENOMEM : find_condition(g);
+	if (rc != 0) {
+		guard_close(g);
+		return rc;
+	}
+	guard_publish(g);
+	*out = g;
+	return 0;
+}
+
+void guard_close(struct guard *g)
+{
+	if (g == NULL)
+		return;
+	pthread_mutex_destroy(&g->view);
+	pthread_mutex_destroy(&g->lock);
+	pthread_mutex_destroy(&g->reading);
+	free(g->buf);
+	free(g);
+}
+
+bool guard_maps_void(const struct guard *g)
+{
+	return g->maps_void;
+}

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * guard_priv.h - what the files of the guard share.
+ *
+ *	guard_open.c	the condition in which the disks are found
+ *	guard.c		the store's writes, and the checks between them
+ *	guard_lineage.c	changes of the lineage, and of the disks that it is of
+ *
+ * Locks, in this order:
+ *
+ *	reading	`buf`, and the samples that are being read; held while disks are read
+ *	lock	the record and the bursts; held while the record is saved
+ *	view	the published summary; nothing blocks under it
+ */
+#ifndef REMUS_GUARD_PRIV_H
+#define REMUS_GUARD_PRIV_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "guard_record.h"
+
+struct guarded_disk {
+	struct guard *guard;
+	unsigned int number;
+	struct sample_places places;
+	enum disks_condition condition;
+	bool dropping; /* guard_file() */
+	bool content;
+	struct disk_facts facts; /* the times as of the end of the last burst */
+	bool in_burst;
+	unsigned int in_flight;
+	bool written; /* since the last guard_refresh() */
+	/* By sample: writes that began or ended since then, and those under way. */
+	bool touched[SAMPLES_MAX];
+	uint16_t writers[SAMPLES_MAX];
+};
+
+struct guard {
+	struct guard_config config;
+	pthread_mutex_t reading;
+	uint8_t *buf;
+	unsigned int digest_disk; /* of new disks: how far they were read, and the result */
+	uint64_t digest_at, digest;
+
+	pthread_mutex_t lock;
+	struct guard_record record;
+	bool unsaved; /* the record in memory says less than the file: save before a write */
+	struct guarded_disk disk[HELD_DISKS_MAX];
+	bool digested, maps_void, replaying;
+	_Atomic uint64_t unguarded;
+	_Atomic bool outdated;
+
+	pthread_mutex_t view;
+	struct disk_summary summary;
+};
+
+/* `lock` is held for all of these. */
+int guard_save(struct guard *g);
+void guard_publish(struct guard *g);
+enum disks_condition guard_condition(const struct guard *g);
+uint64_t guard_now_ms(const struct guard *g);
+int guard_stamp(struct guarded_disk *d, uint64_t writing);
+
+/* Reads a disk that nobody writes to, and fills in all of `r`.  `reading` is held. */
+int guard_survey(struct guarded_disk *d, struct recorded_disk *r);
+
+#endif

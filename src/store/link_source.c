@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "link_source.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "pairing.h"
+#include "store_priv.h"
+
+#define ROWS_AT (STORE_FRAME_HEADER_BYTES + WORD_HEAD_BYTES)
+#define NAME_IT "'remusctl status' shows both; 'remusctl source' on one node discards the other's"
+
+void source_free(struct link_source *x)
+{
+	free(x->samples);
+}
+
+static uint64_t row(const struct word *w, size_t i)
+{
+	uint64_t n;
+
+	memcpy(&n, w->rows + i * sizeof(n), sizeof(n));
+	return le64toh(n);
+}
+
+static int put_numbers(struct link *l, uint8_t *frame, unsigned int type, struct word *w,
+		       const uint64_t *numbers)
+{
+	for (size_t i = 0; i < w->nrows; i++) {
+		uint64_t n = htole64(numbers[i]);
+
+		memcpy(frame + ROWS_AT + i * sizeof(n), &n, sizeof(n));
+	}
+	return link_put(l, frame, word_put(frame, type, w));
+}
+
+static int put_summary(struct link *l, uint8_t *frame, unsigned int type)
+{
+	const struct word w = { .what = WORD_SUMMARY, .nrows = DISK_SUMMARY_BYTES / 8 };
+	struct disk_summary ours;
+
+	store_summary(l->store, &ours);
+	disk_summary_put(frame + ROWS_AT, &ours);
+	return link_put(l, frame, word_put(frame, type, &w));
+}
+
+static int get_summary(struct link *l, struct link_source *x, const struct word *w)
+{
+	int rc = disk_summary_get(w->rows, w->nrows * 8, &x->theirs);
+
+	x->heard = rc == 0;
+	if (x->heard)
+		l->store->peer_changed_ms = x->theirs.changed_ms;
+	return rc;
+}
+
+static const char *objection(const struct disk_summary *source, const struct disk_summary *target)
+{
+	if (source->condition != DISKS_KNOWN)
+		return "another program has changed the primary's disks";
+	switch (target->condition) {
+	case DISKS_NEW: return "the backup's disks have content of unknown origin";
+	case DISKS_CHANGED: return "another program has changed the backup's disks";
+	case DISKS_REPLACED: return "a disk of the backup's is another one than before, with content";
+	default: return "the backup's disks have writes that the primary's lack";
+	}
+}
+
+static int judge(struct link *l, const struct disk_summary *source,
+		 const struct disk_summary *target)
+{
+	switch (disks_may_overwrite(source, target)) {
+	case OVERWRITE_YES: return 0;
+	case OVERWRITE_UNDECIDED:
+		return link_fail(l, 0, "the backup is still reading its disks, to compare them");
+	case OVERWRITE_NO: break;
+	}
+	return link_fail(l, 0, "%s, so nothing is copied: " NAME_IT, objection(source, target));
+}
+
+/* ---- the primary ---- */
+
+static int get_samples(struct store *s, struct link_source *x, const struct word *w)
+{
+	if (w->disk >= s->config.disks || w->nrows > SAMPLES_MAX)
+		return 0; /* HAVE says that it has other disks */
+	if (x->samples == NULL)
+		x->samples = calloc((size_t)s->config.disks * SAMPLES_MAX, sizeof(*x->samples));
+	if (x->samples == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; w->number == s->disk[w->disk].bytes && i < w->nrows; i++)
+		x->samples[(size_t)w->disk * SAMPLES_MAX + i] = row(w, i);
+	return 0;
+}
+
+int source_heard(struct link *l, struct link_source *x, const struct word *w)
+{
+	return w->what == WORD_SUMMARY ? get_summary(l, x, w) : get_samples(l->store, x, w);
+}
+
+/* Version 0.1.0 tells only whether its disks were ever paired.  Ours never were: they are not the
+ * ones that it was paired with. */
+static int judge_unchecked(struct link *l, const struct disk_summary *ours, const struct word *have)
+{
+	const uint64_t related = LINEAGE_PAIRED | LINEAGE_UNORDERED | LINEAGE_UPGRADED;
+
+	if (ours->condition != DISKS_KNOWN)
+		return link_fail(l, 0, "%s, so nothing is copied: 'remusctl source' here discards "
+				 "the backup's", objection(ours, ours));
+	if (have->id == 0 || (ours->lineage.flags & related) != 0 || ours->lineage.named_ms != 0)
+		return 0;
+	return link_fail(l, 0, "the backup's disks have been in use, and the primary's are new, so "
+			 "nothing is copied: 'remusctl source' here discards the backup's");
+}
+
+/* A guest that writes through has departed from the backup, though it has not written yet: the
+ * lineage must not change between the offer and the first epoch. */
+int source_judge(struct link *l, const struct link_source *x, const struct word *have)
+{
+	struct store *s = l->store;
+	struct disk_summary ours;
+	int rc = 0;
+
+	if (s->guard == NULL || have->detail != 0)
+		return 0;
+	if (l->checks && !x->heard)
+		return -EBADMSG;
+	pthread_rwlock_rdlock(&s->lock);
+	pthread_mutex_lock(&s->marks);
+	if (s->mode == STORE_THROUGH)
+		rc = store_depart(s);
+	pthread_mutex_unlock(&s->marks);
+	pthread_rwlock_unlock(&s->lock);
+	if (rc != 0)
+		return link_fail(l, rc, "%s/guard: %s", s->config.state, strerror(-rc));
+	store_summary(s, &ours);
+	return l->checks ? judge(l, &ours, &x->theirs) : judge_unchecked(l, &ours, have);
+}
+
+/* A file with content keeps its size, unless an administrator has given that content up. */
+static bool may_grow(const struct disk_summary *source, const struct disk_summary *target,
+		     unsigned int disk)
+{
+	return (target->files >> disk & 1) != 0 && ((target->content >> disk & 1) == 0 ||
+						    source->lineage.named_ms > target->changed_ms);
+}
+
+bool source_grows(const struct link_source *x, unsigned int disk, struct store *s)
+{
+	struct disk_summary ours;
+
+	return x->heard && store_summary(s, &ours) && may_grow(&ours, &x->theirs, disk);
+}
+
+static bool is_marked(const struct todo *todo, uint64_t at)
+{
+	uint64_t offset, bytes;
+
+	return todo_next(todo, at, &offset, &bytes) && offset <= at;
+}
+
+/* A digest is withdrawn before its region is written, so one that is known is current. */
+void source_compare(struct store *s, const struct link_source *x, struct todo *const *todo)
+{
+	for (unsigned int d = 0; s->guard != NULL && x->samples != NULL && d < s->config.disks; d++) {
+		const uint64_t *theirs = x->samples + (size_t)d * SAMPLES_MAX;
+		uint64_t ours[SAMPLES_MAX];
+		struct sample_places places;
+		char text[200];
+
+		guard_samples(s->guard, d, &places, ours);
+		for (unsigned int i = 0; i < places.n; i++) {
+			if (ours[i] == theirs[i] || ours[i] == SAMPLE_UNKNOWN ||
+			    theirs[i] == SAMPLE_UNKNOWN ||
+			    is_marked(todo[d], places.at[i] / s->region_bytes * s->region_bytes))
+				continue;
+			snprintf(text, sizeof(text), "%s differs from the backup's where neither "
+				 "dirty bitmap has a bit: all of it is copied", s->config.disk[d].name);
+			s->config.say(text);
+			todo_mark(todo[d], 0, s->disk[d].bytes);
+			break;
+		}
+	}
+}
+
+int source_offer(struct link *l, uint8_t *frame)
+{
+	struct store *s = l->store;
+	struct word w = { .what = WORD_SIZES, .nrows = s->config.disks };
+	uint64_t sizes[HELD_DISKS_MAX];
+	int rc;
+
+	if (s->guard == NULL)
+		return 0;
+	rc = guard_share(s->guard, l->checks);
+	if (rc != 0)
+		return link_fail(l, rc, "%s/guard: %s", s->config.state, strerror(-rc));
+	if (!l->checks)
+		return 0;
+	for (unsigned int i = 0; i < s->config.disks; i++)
+		sizes[i] = s->disk[i].bytes;
+	rc = put_summary(l, frame, STORE_FRAME_DATA);
+	return rc == 0 ? put_numbers(l, frame, STORE_FRAME_DATA, &w, sizes) : rc;
+}
+
+/* ---- the backup ---- */
+
+int source_tell(struct link *l, uint8_t *frame)
+{
+	struct store *s = l->store;
+	bool tainted;
+	int rc;
+
+	if (s->guard == NULL || !l->checks)
+		return 0;
+	tainted = store_is_tainted(s);
+	rc = put_summary(l, frame, STORE_FRAME_STATE);
+	for (unsigned int d = 0; rc == 0 && !tainted && d < s->config.disks; d++) {
+		struct word w = { .what = WORD_SAMPLES, .disk = d };
+		uint64_t digests[SAMPLES_MAX];
+		struct sample_places places;
+
+		guard_samples(s->guard, d, &places, digests);
+		w.number = places.disk_bytes;
+		w.nrows = places.n;
+		rc = put_numbers(l, frame, STORE_FRAME_STATE, &w, digests);
+	}
+	return rc;
+}
+
+/* The summary that is offered says what the lineage will be.  Its bearer may have lost the
+ * flag UNORDERED by the offer, and with it the right to a backup of another family. */
+static int judge_offer(struct link *l, const struct link_source *x, struct disk_summary *ours)
+{
+	struct disk_summary source = x->theirs;
+	int rc = guard_check(l->store->guard);
+
+	if (rc != 0)
+		return link_fail(l, rc, "cannot check the backup's disks: %s", strerror(-rc));
+	store_summary(l->store, ours);
+	if (l->checks && !x->heard)
+		return -EBADMSG;
+	if (l->checks) {
+		if ((source.lineage.flags & LINEAGE_UPGRADED) != 0)
+			source.lineage.flags |= LINEAGE_UNORDERED;
+		return judge(l, &source, ours);
+	}
+	if (ours->content == 0 || ours->condition < DISKS_CHANGED)
+		return 0;
+	source.condition = DISKS_KNOWN;
+	return link_fail(l, 0, "%s, so nothing is copied: upgrade the primary, or replace them by "
+			 "blank ones", objection(&source, ours));
+}
+
+static int take_sizes(struct link *l, const struct link_source *x, const struct word *w)
+{
+	struct store *s = l->store;
+	struct disk_summary ours;
+	bool grown = false;
+	int rc = w->nrows == s->config.disks ? judge_offer(l, x, &ours) : -EBADMSG;
+
+	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++) {
+		if (row(w, i) <= s->disk[i].bytes)
+			continue;
+		if (row(w, i) > INT64_MAX || !may_grow(&x->theirs, &ours, i))
+			return -EBADMSG;
+		if (ftruncate(s->disk[i].fd, (off_t)row(w, i)) != 0)
+			return link_fail(l, -errno, "cannot enlarge %s on the backup: %s",
+					 s->config.disk[i].path, strerror(errno));
+		grown = true;
+	}
+	if (grown) {
+		s->config.say("the disks have the primary's size now: the store restarts");
+		_exit(EXIT_FAILURE); /* nbdkit would wait for the QEMU that is connected */
+	}
+	return rc;
+}
+
+int source_offered(struct link *l, struct link_source *x, const struct word *w)
+{
+	if (l->store->guard == NULL)
+		return -EBADMSG;
+	return w->what == WORD_SUMMARY ? get_summary(l, x, w) : take_sizes(l, x, w);
+}
+
+/* Torn first: whoever dies in between leaves disks that nothing boots from. */
+int source_adopt(struct link *l, const struct link_source *x, uint64_t id)
+{
+	struct store *s = l->store;
+	struct disk_summary ours;
+	int rc = judge_offer(l, x, &ours);
+
+	if (rc != 0)
+		return rc;
+	/* The primary may have planned by maps that are wrong. */
+	if (guard_outdated(s->guard))
+		return link_fail(l, 0, "another program is at work on the backup's disks");
+	rc = pair_note(&s->pair, s->pair.id, s->pair.offered, false);
+	if (rc == 0 && ours.condition >= DISKS_LOST)
+		rc = pair_forget(&s->pair, store_files_key(s));
+	if (rc == 0 && s->foreign)
+		rc = backing_abandon(s->backing);
+	if (rc == 0)
+		rc = guard_adopt(s->guard, l->checks ? &x->theirs.lineage : NULL);
+	if (rc == 0) {
+		s->foreign = s->suspect = s->touched = false;
+		rc = pairing_adopt(s->backing, &s->pair, id);
+	}
+	return rc == 0 ? 0 : link_fail(l, rc, "%s: %s", s->config.state, strerror(-rc));
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * path_watch.h - do the configuration's paths still lead to the disks that the store has open?
+ *
+ * A file that was renamed over, or a link that points elsewhere now, leaves the store with a disk
+ * that the next store will not find.  The confined store cannot follow paths, so remusd does: in a
+ * thread, since a path on a network file system may hang.
+ */
+#ifndef REMUS_PATH_WATCH_H
+#define REMUS_PATH_WATCH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/stat.h>
+
+#define PATH_WATCH_MAX 16u
+
+/* The same number for a path's stat(2) and for fstat(2) of the disk; valid within one boot. */
+static inline uint32_t path_watch_key(const struct stat *st)
+{
+	uint64_t n = S_ISBLK(st->st_mode) ? ~(uint64_t)st->st_rdev :
+					    (uint64_t)st->st_dev * 1000003u + (uint64_t)st->st_ino;
+
+	return (uint32_t)(n * UINT64_C(0x9e3779b97f4a7c15) >> 32);
+}
+
+struct path_watch;
+
+/* The paths are copied.  0 or -errno. */
+int path_watch_new(struct path_watch **out, const char *const *paths, const uint32_t *keys,
+		   unsigned int n);
+void path_watch_free(struct path_watch *w); /* does not wait; NULL is allowed */
+
+/* The index of a path that leads elsewhere, or has been missing for three seconds; -1: none.
+ * As of about a second ago; `now`: of this moment, which may block. */
+int path_watch_moved(struct path_watch *w, bool now);
+
+#endif

@@ -1,0 +1,446 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "store_guard.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <linux/magic.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <sys/inotify.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <time.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#include "guard_record.h"
+#include "path_watch.h"
+#include "store_priv.h"
+#include "util.h"
+
+#define CHECK_MS 1000
+#define REFRESH_MS 30000u
+#define DIGEST_STEP_BYTES (UINT64_C(16) << 20)
+#define DIGEST_AT_OPEN_BYTES (UINT64_C(128) << 20)
+#define CREATED_BYTES (1 << 20) /* until a primary tells the size */
+
+/* Version 0.1.0 removes a file of this name when it starts.  Without it the record is outdated. */
+#define MARKER "rest"
+
+#define ZFS_MAGIC 0x2fc12fc1
+#define BCACHEFS_MAGIC 0xca451a4e
+
+/* ---- struct guard_ops ---- */
+
+static uint64_t to_ns(struct timespec t)
+{
+	return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
+}
+
+/* NFS, CIFS and FUSE set the mtime when the data reach the server. */
+static bool is_local(int fd)
+{
+	struct statfs fs;
+
+	if (fstatfs(fd, &fs) != 0)
+		return false;
+	switch ((uint32_t)fs.f_type) {
+	case EXT4_SUPER_MAGIC:
+	case XFS_SUPER_MAGIC:
+	case BTRFS_SUPER_MAGIC:
+	case F2FS_SUPER_MAGIC:
+	case TMPFS_MAGIC:
+	case OVERLAYFS_SUPER_MAGIC:
+	case ZFS_MAGIC:
+	case BCACHEFS_MAGIC: return true;
+	default: return false;
+	}
+}
+
+static int facts(void *ctx, unsigned int disk, struct disk_facts *out)
+{
+	const struct store *s = ctx;
+	struct disk_file now = { .fd = s->disk[disk].fd };
+	struct stat st;
+	int rc;
+
+	*out = (struct disk_facts){ .id = s->identity[disk].id, .file = !s->disk[disk].device,
+				    .prompt = s->watch.prompt[disk] };
+	if (!out->file) {
+		rc = disk_file_measure(&now);
+		out->bytes = now.bytes;
+		return rc;
+	}
+	if (fstat(now.fd, &st) != 0)
+		return -errno;
+	out->bytes = (uint64_t)st.st_size;
+	out->mtime_ns = to_ns(st.st_mtim);
+	out->ctime_ns = to_ns(st.st_ctim);
+	return 0;
+}
+
+/* fdatasync(2) leaves the mtime out. */
+static int sync_times(void *ctx, unsigned int disk)
+{
+	struct store *s = ctx;
+
+	return writeback_sync_times(&s->disk[disk].writeback, s->disk[disk].fd);
+}
+
+static uint64_t now_ns(void *ctx)
+{
+	struct timespec t;
+
+	(void)ctx;
+	clock_gettime(CLOCK_REALTIME, &t);
+	return to_ns(t);
+}
+
+static uint64_t draw(void *ctx)
+{
+	uint64_t n;
+
+	return getrandom(&n, sizeof(n), 0) == sizeof(n) ? n : now_ns(ctx);
+}
+
+static uint64_t hole(void *ctx, uint64_t at, uint64_t bytes)
+{
+	return disk_file_hole(ctx, at, bytes);
+}
+
+/* ---- before a disk is opened ---- */
+
+static uint64_t directory_of(const char *path)
+{
+	char copy[PATH_MAX];
+	struct disk_file dir = { .fd = -1 };
+	uint64_t id;
+
+	snprintf(copy, sizeof(copy), "%s", path);
+	dir.fd = open(dirname(copy), O_PATH | O_DIRECTORY | O_CLOEXEC);
+	id = dir.fd < 0 ? 0 : disk_file_identity(&dir);
+	disk_file_close(&dir);
+	return id;
+}
+
+/* A file is not created below a mount point whose file system is missing. */
+static bool was_elsewhere(const struct store *s, unsigned int disk)
+{
+	struct guard_record *r = malloc(sizeof(*r));
+	struct disk_file f = { .fd = -1 };
+	const struct store_file file = { &disk_file_ops, &f };
+	char path[PATH_MAX];
+	bool elsewhere;
+
+	snprintf(path, sizeof(path), "%s/guard", s->config.state);
+	f.fd = open(path, O_RDONLY | O_CLOEXEC);
+	elsewhere = f.fd >= 0 &&
+		    (r == NULL || guard_record_load(&file, r) != 0 ||
+		     (disk < r->disks && r->is_new == 0 &&
+		      ((r->disk[disk].flags & RECORDED_FILE) == 0 ||
+		       r->disk[disk].directory != directory_of(s->config.disk[disk].path))));
+	disk_file_close(&f);
+	free(r);
+	return elsewhere;
+}
+
+static int create(const struct store *s, unsigned int disk, char *err, size_t err_bytes)
+{
+	const char *path = s->config.disk[disk].path;
+	char text[PATH_MAX + 80];
+	int fd, rc = 0;
+
+	if (strncmp(path, "/dev/", 5) == 0)
+		return 0; /* a volume: the open says that it is missing */
+	if (was_elsewhere(s, disk))
+		return set_err(err, err_bytes, -ENOENT, "%s is missing, and its directory is not the "
+			       "one that held it: mount its file system; on a new drive, create it "
+			       "with 'truncate -s 1M %s'", path, path);
+	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (fd < 0 || ftruncate(fd, CREATED_BYTES) != 0)
+		rc = -errno;
+	if (fd >= 0)
+		close(fd);
+	if (rc != 0)
+		return set_err(err, err_bytes, rc, "cannot create %s: %s", path, strerror(-rc));
+	snprintf(text, sizeof(text), "%s was missing: created it blank, for the primary's copy", path);
+	s->config.say(text);
+	return 0;
+}
+
+/* A read lease is refused while anybody has the file open for writing, a loop device too
+ * (fcntl(2), "Leases").  The signal for a lease that is broken meanwhile must not end us. */
+static bool has_writer(int fd)
+{
+	if (!is_local(fd) || fcntl(fd, F_SETSIG, SIGURG) != 0)
+		return false;
+	return fcntl(fd, F_SETLEASE, F_RDLCK) != 0 && errno == EAGAIN;
+}
+
+int store_guard_prepare(const struct store *s, unsigned int disk, char *err, size_t err_bytes)
+{
+	const char *path = s->config.disk[disk].path;
+	struct stat st;
+	bool busy;
+	int fd;
+
+	if (s->config.shared)
+		return 0;
+	if (lstat(path, &st) != 0)
+		return errno == ENOENT && s->config.create ? create(s, disk, err, err_bytes) : 0;
+	if (stat(path, &st) != 0 || !S_ISREG(st.st_mode))
+		return 0;
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd < 0)
+		return 0; /* the open for writing says why */
+	busy = has_writer(fd);
+	close(fd); /* and the lease with it */
+	return !busy ? 0 :
+		       set_err(err, err_bytes, -EBUSY, "%s: in use: a QEMU, another store, a loop "
+			       "device or another program has it open for writing (see fuser -v and "
+			       "losetup -j)", path);
+}
+
+/* ---- opening ---- */
+
+void store_guard_init(struct store_watch *w)
+{
+	w->record.fd = w->stamps.fd = w->inotify = w->stop = -1;
+}
+
+static uint64_t boot_id(void)
+{
+	char id[64];
+	int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
+	ssize_t n = fd < 0 ? -1 : read(fd, id, sizeof(id));
+
+	if (fd >= 0)
+		close(fd);
+	return n > 0 ? XXH3_64bits(id, (size_t)n) | 1 : 0;
+}
+
+static bool has_marker(int dir)
+{
+	struct stat st;
+
+	return fstatat(dir, MARKER, &st, 0) == 0 && st.st_size == 1;
+}
+
+static int put_marker(int dir)
+{
+	struct disk_file marker = { .fd = -1 };
+	int rc;
+
+	if (has_marker(dir))
+		return 0;
+	if (unlinkat(dir, MARKER, 0) != 0 && errno != ENOENT)
+		return -errno;
+	rc = disk_file_make(&marker, dir, MARKER, 1);
+	disk_file_close(&marker);
+	return rc;
+}
+
+static enum guard_legacy legacy_of(const struct pair *p, int dir, uint64_t files)
+{
+	if (has_marker(dir))
+		return GUARD_NO_LEGACY;
+	if (p->id == 0 && p->offered == 0)
+		return GUARD_LEGACY_UNPAIRED;
+	return p->disks == 0 || p->disks == files ? GUARD_LEGACY_SAME : GUARD_LEGACY_OTHER;
+}
+
+/* IN_CLOSE_WRITE: somebody else's descriptor, since ours stays open.  It is all that a block
+ * device shows of another writer. */
+static int watch_disks(struct store *s)
+{
+	struct store_watch *w = &s->watch;
+	char path[40];
+
+	w->inotify = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
+	for (unsigned int i = 0; w->inotify >= 0 && i < s->config.disks; i++) {
+		snprintf(path, sizeof(path), "/proc/self/fd/%d", s->disk[i].fd);
+		w->watch[i] = inotify_add_watch(w->inotify, path, IN_CLOSE_WRITE);
+		if (w->watch[i] < 0)
+			return -errno;
+	}
+	return w->inotify < 0 ? -errno : 0;
+}
+
+static int describe_disk(struct store *s, unsigned int i, struct guard_config *c)
+{
+	struct sample_places places;
+	struct stat st;
+
+	if (fstat(s->disk[i].fd, &st) != 0)
+		return -errno;
+	s->watch.inode[i] = path_watch_key(&st);
+	s->watch.prompt[i] = !s->disk[i].device && is_local(s->disk[i].fd);
+	c->directory[i] = directory_of(s->config.disk[i].path);
+	c->disk[i] = (struct sampled_disk){ .file = { &snapshot_ops, &s->snapshot[i] }, .hole = hole,
+					    .ctx = &s->disk[i], .sample_bytes = SAMPLE_BYTES,
+					    .spread = SAMPLES_SPREAD };
+	/* A device's samples are read at every start: all at once, in the drive's own order. */
+	samples_place(&c->disk[i], s->disk[i].bytes, &places);
+	for (unsigned int k = 0; s->disk[i].device && k < places.n; k++)
+		posix_fadvise(s->disk[i].fd, (off_t)places.at[k], SAMPLE_BYTES, POSIX_FADV_WILLNEED);
+	return 0;
+}
+
+static void say_error(const struct store *s, const char *what, int rc)
+{
+	char text[256];
+
+	snprintf(text, sizeof(text), "%s: %s", what, strerror(-rc));
+	s->config.say(text);
+}
+
+int store_guard_open(struct store *s, int dir, uint64_t files)
+{
+	static const struct guard_ops ops = { facts, sync_times, now_ns, draw };
+	struct store_watch *w = &s->watch;
+	struct guard_config c = {
+		.ops = &ops,
+		.ctx = s,
+		.disks = s->config.disks,
+		.record = { &disk_file_ops, &w->record },
+		.stamps = { &disk_file_ops, &w->stamps },
+		.boot_id = boot_id(),
+		.boot_ns = now_ns(NULL) - now_boot_ns(),
+		.legacy = legacy_of(&s->pair, dir, files),
+	};
+	int rc;
+
+	if (s->config.shared)
+		return 0;
+	rc = watch_disks(s);
+	if (rc != 0)
+		say_error(s, "cannot watch the disks for other writers (see fs.inotify in sysctl); "
+			  "only verification will find what they write to a block device", rc);
+	rc = disk_file_make(&w->record, dir, "guard", GUARD_RECORD_BYTES);
+	if (rc == 0)
+		rc = disk_file_make(&w->stamps, dir, "stamps", GUARD_STAMPS_BYTES);
+	for (unsigned int i = 0; rc == 0 && i < c.disks; i++)
+		rc = describe_disk(s, i, &c);
+	if (rc == 0)
+		rc = guard_open(&s->guard, &c);
+	if (rc == 0)
+		rc = put_marker(dir);
+	if (rc == 0)
+		rc = guard_digest(s->guard, DIGEST_AT_OPEN_BYTES);
+	if (rc >= 0)
+		s->unguarded += guard_unguarded(s->guard);
+	return rc < 0 ? rc : 0;
+}
+
+/* ---- the thread ---- */
+
+static int inspect_closed(struct store *s)
+{
+	struct inotify_event event[64];
+	ssize_t n = read(s->watch.inotify, event, sizeof(event));
+	int rc = 0;
+
+	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++) {
+		bool closed = false;
+
+		for (ssize_t k = 0; k < n / (ssize_t)sizeof(event[0]); k++)
+			closed |= event[k].wd == s->watch.watch[i];
+		if (closed) {
+			s->touched = true;
+			rc = guard_inspect(s->guard, i);
+		}
+	}
+	return rc;
+}
+
+struct watching {
+	uint64_t refreshed_ms, unguarded;
+	int failed;
+	bool digesting;
+};
+
+static int watch_once(struct store *s, struct watching *w, bool closed)
+{
+	struct disk_summary now;
+	int rc = closed ? inspect_closed(s) : 0;
+
+	if (rc == 0)
+		rc = guard_check(s->guard);
+	if (rc == 0 && now_boot_ms() - w->refreshed_ms >= REFRESH_MS) {
+		w->refreshed_ms = now_boot_ms();
+		rc = guard_refresh(s->guard, false);
+	}
+	if (rc == 0)
+		rc = guard_digest(s->guard, DIGEST_STEP_BYTES);
+	w->digesting = rc == 1;
+
+	pthread_mutex_lock(&s->accepting);
+	guard_summary(s->guard, &now);
+	if (rc >= 0 && s->suspect && now.condition == DISKS_KNOWN)
+		rc = guard_distrust(s->guard);
+	if (now.condition >= DISKS_CHANGED)
+		s->suspect = true;
+	pthread_mutex_unlock(&s->accepting);
+
+	if (guard_unguarded(s->guard) != w->unguarded) {
+		w->unguarded = guard_unguarded(s->guard);
+		s->unguarded++;
+		store_wake(s);
+	}
+	return rc < 0 ? rc : 0;
+}
+
+static void *watcher(void *ctx)
+{
+	struct store *s = ctx;
+	struct watching w = { .refreshed_ms = now_boot_ms(), .digesting = true,
+			      .unguarded = guard_unguarded(s->guard) };
+	struct pollfd p[] = { { .fd = s->watch.stop, .events = POLLIN },
+			      { .fd = s->watch.inotify, .events = POLLIN } };
+
+	for (;;) {
+		int ready = poll(p, ARRAY_LEN(p), w.digesting ? 0 : CHECK_MS), rc;
+
+		if (ready > 0 && p[0].revents != 0)
+			return NULL;
+		rc = watch_once(s, &w, ready > 0);
+		if (rc != 0 && rc != w.failed)
+			say_error(s, "cannot check the disks for changes by other programs", rc);
+		w.failed = rc;
+	}
+}
+
+int store_guard_start(struct store *s)
+{
+	struct store_watch *w = &s->watch;
+	int rc;
+
+	if (s->guard == NULL)
+		return 0;
+	w->stop = eventfd(0, EFD_CLOEXEC);
+	rc = w->stop < 0 ? -errno : -pthread_create(&w->thread, NULL, watcher, s);
+	w->started = rc == 0;
+	return rc;
+}
+
+void store_guard_close(struct store *s)
+{
+	struct store_watch *w = &s->watch;
+
+	if (w->started && eventfd_write(w->stop, 1) == 0)
+		pthread_join(w->thread, NULL);
+	guard_close(s->guard);
+	disk_file_close(&w->record);
+	disk_file_close(&w->stamps);
+	if (w->inotify >= 0)
+		close(w->inotify);
+	if (w->stop >= 0)
+		close(w->stop);
+}

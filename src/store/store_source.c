@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* store_source.c - the store's disks become the source: at a boot, or by an administrator. */
+#include <errno.h>
+#include <time.h>
+
+#include "store_priv.h"
+#include "util.h"
+
+bool store_summary(struct store *s, struct disk_summary *out)
+{
+	if (s->guard == NULL)
+		return false;
+	guard_summary(s->guard, out);
+	out->torn = !s->whole;
+	out->unrecovered = s->foreign && s->journal_waits;
+	return true;
+}
+
+bool store_outdated(struct store *s)
+{
+	return s->guard != NULL && guard_outdated(s->guard);
+}
+
+uint32_t store_disk_key(const struct store *s, unsigned int disk)
+{
+	return s->watch.inode[disk];
+}
+
+unsigned int store_disks(const struct store *s)
+{
+	return s->config.disks;
+}
+
+int store_check(struct store *s)
+{
+	return s->guard == NULL ? 0 : guard_check(s->guard);
+}
+
+int store_rest(const struct store *s)
+{
+	return s->guard == NULL ? 0 : guard_refresh(s->guard, true);
+}
+
+int store_depart(struct store *s)
+{
+	int rc = s->guard == NULL || s->departed ? 0 : guard_advance(s->guard);
+
+	s->departed = rc == 0;
+	return rc;
+}
+
+bool store_is_tainted(struct store *s)
+{
+	struct disk_summary now;
+
+	return store_summary(s, &now) && now.condition >= DISKS_LOST;
+}
+
+/* The journal goes to the disks that are as the store left them; the guard drops the rest.  A
+ * guest that waits here for its epoch can only be meant to find all of it. */
+static int recover_known(struct store *s, bool claim, uint64_t named_ms)
+{
+	int rc = s->config.epoch != 0 ? guard_accept(s->guard, claim, named_ms) : 0;
+
+	if (rc == 0)
+		rc = store_recover(s);
+	if (rc == -ERANGE) /* a smaller disk */
+		rc = backing_abandon(s->backing);
+	if (rc == 0 && s->config.epoch == 0)
+		rc = guard_accept(s->guard, claim, named_ms);
+	if (rc != 0)
+		return rc;
+	store_is_at(s, backing_epoch(s->backing));
+	held_valve(s->held, false);
+	s->foreign = false;
+	s->exact = true;
+	s->mode = s->whole ? STORE_THROUGH : STORE_BACKUP;
+	return 0;
+}
+
+/* All locks are held.  No map knows what another program wrote. */
+static int accept_disks(struct store *s, bool claim, uint64_t named_ms)
+{
+	int rc = 0;
+
+	store_end_link(s);
+	if (store_is_tainted(s))
+		rc = pair_forget(&s->pair, store_files_key(s));
+	if (rc == 0)
+		rc = s->foreign ? recover_known(s, claim, named_ms) :
+				  guard_accept(s->guard, claim, named_ms);
+	if (rc == 0)
+		s->suspect = s->touched = false;
+	return rc;
+}
+
+static void lock_all(struct store *s)
+{
+	pthread_mutex_lock(&s->accepting);
+	pthread_mutex_lock(&s->disks);
+	pthread_rwlock_wrlock(&s->lock);
+}
+
+static void unlock_all(struct store *s)
+{
+	pthread_rwlock_unlock(&s->lock);
+	pthread_mutex_unlock(&s->disks);
+	pthread_mutex_unlock(&s->accepting);
+}
+
+int store_accept(struct store *s, bool claim)
+{
+	struct disk_summary now;
+	int rc = 0;
+
+	lock_all(s);
+	if (!store_summary(s, &now) || now.condition == DISKS_KNOWN)
+		rc = 0;
+	else if (now.torn)
+		rc = -EUCLEAN;
+	else if (now.condition == DISKS_NEW || (now.condition == DISKS_CHANGED && s->foreign))
+		rc = accept_disks(s, claim, 0);
+	else
+		rc = -ESTALE;
+	unlock_all(s);
+	return rc;
+}
+
+/* The peer's clock may be ahead of ours. */
+static uint64_t naming_time(const struct store *s, uint64_t peer_changed_ms)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_REALTIME, &t);
+	return max_u64((uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / NS_PER_MS,
+		       max_u64(peer_changed_ms, s->peer_changed_ms)) + 1;
+}
+
+int store_name_source(struct store *s, uint64_t peer_changed_ms)
+{
+	int rc = s->guard == NULL ? -EOPNOTSUPP : guard_check(s->guard);
+
+	lock_all(s);
+	if (rc == 0)
+		rc = s->whole ? accept_disks(s, true, naming_time(s, peer_changed_ms)) : -EUCLEAN;
+	unlock_all(s);
+	return rc;
+}
+
+int store_restore_begin(struct store *s)
+{
+	int rc = s->guard == NULL ? -EOPNOTSUPP : 0;
+
+	lock_all(s);
+	if (rc == 0)
+		rc = pair_note(&s->pair, 0, 0, false);
+	s->whole = s->pair.whole;
+	unlock_all(s);
+	return rc;
+}
+
+int store_restore_end(struct store *s)
+{
+	int rc;
+
+	lock_all(s);
+	rc = pair_forget(&s->pair, store_files_key(s));
+	if (rc == 0)
+		rc = accept_disks(s, true, naming_time(s, 0));
+	if (rc == 0)
+		rc = pair_note(&s->pair, 0, 0, true);
+	s->whole = s->pair.whole;
+	unlock_all(s);
+	return rc == 0 ? store_rest(s) : rc;
+}

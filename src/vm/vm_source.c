@@ -1,0 +1,381 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm_source.c - see vm_source.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <qb/qblog.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "conn.h"
+#include "env_calls.h"
+#include "store_process.h"
+#include "util.h"
+#include "vm_internal.h"
+
+#define ASK_EVERY_MS 3000u
+#define ASK_UNCHECKED_EVERY_MS 60000u /* version 0.1.0 logs each question as an error */
+/* How long a command waits for the peer's store, or for a digest. */
+#define COMPARE_MS 25000u
+
+static bool is_idle(const struct vm *vm)
+{
+	return vm->phase == VM_PREPARING || vm->phase == VM_BACKUP || vm->phase == VM_FAILED;
+}
+
+static bool has_link(const struct vm *vm)
+{
+	struct vm_status st = { 0 };
+
+	standby_status(vm->standby, &st);
+	return st.link_up;
+}
+
+static bool has_epoch(const struct vm *vm)
+{
+	return vm->kept != NULL || (vm->phase == VM_BACKUP && standby_epoch(vm->standby) != 0);
+}
+
+/* ---- another store ---- */
+
+static void renew(struct vm *vm, const char *why)
+{
+	vm->source.renew = vm->source.patient = true;
+	vm_prepare_anew(vm, why);
+}
+
+bool vm_source_restoring(const struct vm *vm)
+{
+	char path[PATH_MAX];
+	bool locked;
+	int fd;
+
+	store_restore_lock_path(vm->env.cfg, path);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+	if (fd >= 0)
+		close(fd);
+	return locked;
+}
+
+void vm_source_prepare(struct vm *vm)
+{
+	struct vm_source *s = &vm->source;
+	const struct disk_summary *ours;
+
+	if (s->renew)
+		disks_stop(vm->env.disks);
+	s->renew = false;
+	if (s->releasing != NULL)
+		ipc_reply_ok(s->releasing, NULL);
+	s->releasing = NULL;
+	ours = disks_summary(vm->env.disks);
+	s->standby_bytes = ours != NULL ? ours->bytes : 0;
+}
+
+/* A protected primary holds its output until it knows that this backup is gone.  Pacemaker tells it
+ * so when it has stopped a failed instance, and then starts another. */
+static bool must_fail(const struct vm *vm)
+{
+	char resource[128];
+
+	return has_link(vm) && arbiter_ticket(&vm->env)->state == TICKET_PROTECTED &&
+	       *vm_cluster_resource(vm, resource, sizeof(resource)) != '\0';
+}
+
+/* True: the store, or this backup, has been given up.  An epoch without a primary may be the last
+ * copy, and stays with the disks that it has (S10). */
+static bool react(struct vm *vm, const struct disk_summary *ours, const char *trouble)
+{
+	if (vm->phase != VM_BACKUP && vm->phase != VM_PREPARING)
+		return false;
+	if (trouble[0] == '\0' && !disks_outdated(vm->env.disks)) {
+		/* The waiting QEMU has the disks' size on its command line. */
+		if (has_epoch(vm) || vm->source.standby_bytes == 0 ||
+		    vm->source.standby_bytes == ours->bytes)
+			return false;
+		renew(vm, "the disks have another size now");
+		return true;
+	}
+	if (has_epoch(vm) && !has_link(vm))
+		return false;
+	if (trouble[0] == '\0')
+		trouble = "another program has had the disks open for writing";
+	if (must_fail(vm)) {
+		standby_close(vm->standby);
+		vm_fail(vm, trouble);
+	} else {
+		renew(vm, trouble);
+	}
+	return true;
+}
+
+/* ---- before a command ---- */
+
+static void refreshed(struct vm *vm, const char *error)
+{
+	vm_source_done *done = vm->source.refreshed;
+
+	vm->source.refreshed = NULL;
+	vm->source.waits_for_store = vm->source.waits_for_peer = false;
+	if (done != NULL)
+		done(vm, error);
+}
+
+static void look(struct vm *vm);
+
+/* The command is an administrator's word that the epoch here is not wanted with other disks. */
+static void on_looked(void *ctx)
+{
+	struct vm *vm = ctx;
+	struct disks *d = vm->env.disks;
+	const struct disk_summary *ours = disks_summary(d);
+
+	if (vm->source.refreshed == NULL)
+		return;
+	if (ours == NULL) { /* shared; or the store is gone, which whoever needs it will find */
+		refreshed(vm, NULL);
+	} else if (is_idle(vm) && (disks_outdated(d) || disks_moved(d, true) >= 0 ||
+				   (ours->condition >= DISKS_LOST && has_epoch(vm)))) {
+		vm->source.waits_for_store = true;
+		renew(vm, "another program has changed or replaced the disks");
+	} else if (is_idle(vm)) {
+		vm->source.waits_for_peer = true;
+		vm_source_ask(vm);
+	} else {
+		refreshed(vm, NULL);
+	}
+}
+
+static void look(struct vm *vm)
+{
+	vm->source.waits_for_store = true;
+	if (vm_source_restoring(vm)) {
+		refreshed(vm, "a restore of its disks is under way");
+	} else if (vm_disks_there(vm)) {
+		vm->source.waits_for_store = false;
+		disks_look(vm->env.disks, on_looked, vm);
+	}
+}
+
+void vm_source_refresh(struct vm *vm, vm_source_done *done)
+{
+	if (vm->source.refreshed != NULL) {
+		done(vm, "another command is under way: try again when it is done");
+		return;
+	}
+	vm->source.refreshed = done;
+	vm->source.refresh_ms = now_boot_ms();
+	look(vm);
+}
+
+bool vm_source_store_came(struct vm *vm, int rc, const char *why)
+{
+	struct vm_source *s = &vm->source;
+
+	s->asked = false;
+	s->asked_ms = 0;
+	s->patient &= rc < 0;
+	if (s->waits_for_store && rc < 0)
+		refreshed(vm, why);
+	else if (s->waits_for_store)
+		look(vm);
+	if (!s->patient || vm->phase != VM_PREPARING)
+		return false;
+	if (strcmp(vm->reason, why) != 0)
+		qb_log(LOG_WARNING, "%s: waits for its disks: %s", vm->env.cfg->name, why);
+	snprintf(vm->reason, sizeof(vm->reason), "%s", why);
+	vm_disks_later(vm);
+	return true;
+}
+
+/* After BOOT_WAIT the next second's exchange comes here again. */
+void vm_source_peer_came(struct vm *vm)
+{
+	char why[VM_SOURCE_TEXT_BYTES];
+
+	if (!vm->source.waits_for_peer)
+		return;
+	if (disks_outdated(vm->env.disks) || disks_summary(vm->env.disks) == NULL) {
+		vm->source.waits_for_peer = false;
+		look(vm);
+	} else if (vm_source_choose(vm, vm->source.attended, why, sizeof(why)) != BOOT_WAIT ||
+		   now_boot_ms() - vm->source.refresh_ms >= COMPARE_MS) {
+		refreshed(vm, NULL);
+	}
+}
+
+/* ---- each second ---- */
+
+static bool is_news(const struct disk_summary *a, const struct disk_summary *b)
+{
+	return a->condition != b->condition || a->torn != b->torn || a->digest != b->digest ||
+	       memcmp(&a->lineage, &b->lineage, sizeof(a->lineage)) != 0;
+}
+
+/* A primary, and a backup that it serves or has served, learn of the peer by being asked. */
+static bool wants_exchange(const struct vm *vm, const struct disk_summary *ours)
+{
+	const struct vm_source *s = &vm->source;
+	uint64_t every_ms = vm_source_peer(vm) == PEER_DISKS_UNCHECKED ? ASK_UNCHECKED_EVERY_MS :
+									 ASK_EVERY_MS;
+
+	if (!is_idle(vm) || s->asking != NULL)
+		return false;
+	if (s->waits_for_peer || !s->asked || strcmp(s->peer.node, env_peer(&vm->env)->name) != 0)
+		return true;
+	if (has_link(vm) && ours->condition == DISKS_KNOWN)
+		return false;
+	return is_news(ours, &s->told) || now_boot_ms() - s->asked_ms >= every_ms;
+}
+
+void vm_source_looked(void *ctx)
+{
+	struct vm *vm = ctx;
+	const struct disk_summary *ours = disks_summary(vm->env.disks);
+	char trouble[WIRE_TEXT_MAX];
+
+	if (ours == NULL)
+		return;
+	fitness_set(&vm->env, FITNESS_DISKS, vm_source_trouble(vm, trouble, sizeof(trouble)));
+	if (vm->source.refreshed == NULL && react(vm, ours, trouble))
+		return;
+	if (wants_exchange(vm, ours))
+		vm_source_ask(vm);
+}
+
+/* ---- boot ---- */
+
+bool vm_source_accept(struct vm *vm, disks_done done)
+{
+	struct boot_facts f;
+
+	if (vm->source.accepted || !vm_source_facts(vm, vm->source.attended, &f))
+		return true;
+	vm->source.accepted = true;
+	disks_request(vm->env.disks, boot_claims(&f) ? "claim" : "accept", 0, done, vm);
+	return false;
+}
+
+/* ---- remusctl source ---- */
+
+static void answer_naming(struct vm *vm, const char *error)
+{
+	struct ipc_request *req = vm->source.naming;
+
+	vm->source.naming = NULL;
+	if (req != NULL && error != NULL)
+		ipc_reply_error(req, "%s", error);
+	else if (req != NULL)
+		ipc_reply_ok(req, json_pack("{s:s}", "message", "the other nodes' disks will be "
+					    "overwritten by these"));
+}
+
+/* So that a status after the answer shows it. */
+static void on_named_and_looked(void *ctx)
+{
+	answer_naming(ctx, NULL);
+}
+
+static void on_named(void *ctx, int rc, uint64_t number, const char *why)
+{
+	struct vm *vm = ctx;
+
+	(void)number;
+	if (rc < 0) {
+		answer_naming(vm, why);
+		return;
+	}
+	qb_log(LOG_WARNING, "%s: the disks of %s were named as the source", vm->env.cfg->name,
+	       env_self(&vm->env)->name);
+	disks_look(vm->env.disks, on_named_and_looked, vm);
+}
+
+static const char *objection(const struct vm *vm, const struct boot_facts *f)
+{
+	bool heard = f->peer == PEER_DISKS_HEARD;
+
+	if (is_idle(vm) && (has_link(vm) || (heard && vm->source.peer.runs)) &&
+	    !(heard && !vm->source.peer.runs))
+		return "the guest runs on the other node: shut it down first, or name that node";
+	if (!is_idle(vm) && disks_moved(vm->env.disks, true) >= 0)
+		return "the guest uses a disk that its path no longer leads to: put that back, or "
+		       "move the guest to the other node, or shut it down";
+	if (vm->primary == NULL && f->here.content == 0 && !(heard && f->there.content == 0))
+		return "the disks here are blank, and would replace all data: restore an image to "
+		       "them, or make the other node's blank too";
+	return NULL;
+}
+
+static void name(struct vm *vm, const char *error)
+{
+	struct boot_facts f;
+
+	if (error == NULL && !vm_source_facts(vm, true, &f))
+		error = "the disks here are not ready: see 'remusctl status'";
+	if (error == NULL)
+		error = objection(vm, &f);
+	if (error != NULL)
+		answer_naming(vm, error);
+	else
+		disks_request(vm->env.disks, "source",
+			      f.peer == PEER_DISKS_HEARD ? f.there.changed_ms + 1 : 1, on_named, vm);
+}
+
+static bool has_own_disks(const struct vm *vm, struct ipc_request *req)
+{
+	if (vm->env.disks == NULL)
+		ipc_reply_error(req, "the guest writes to no disk");
+	else if (vm->env.cfg->shared)
+		ipc_reply_error(req, "its disks are shared: both nodes have the same ones");
+	else if (vm->source.naming != NULL || vm->source.releasing != NULL ||
+		 (vm->waits != WAIT_NONE && vm->phase != VM_ACTIVATING))
+		ipc_reply_error(req, "another command is under way: try again when it is done");
+	else
+		return true;
+	return false;
+}
+
+void vm_source_name(struct vm *vm, struct ipc_request *req, const json_t *args)
+{
+	(void)args;
+	if (!has_own_disks(vm, req))
+		return;
+	vm->source.naming = req;
+	vm->source.attended = true;
+	vm_source_refresh(vm, name);
+}
+
+void vm_source_store_gone(struct vm *vm)
+{
+	if (vm->source.refreshed == NULL)
+		answer_naming(vm, "the store of the disks has ended: try again");
+}
+
+/* ---- remusctl restore ---- */
+
+void vm_source_release(struct vm *vm, struct ipc_request *req, const json_t *args)
+{
+	(void)args;
+	if (!has_own_disks(vm, req))
+		return;
+	if (!is_idle(vm) || (vm->kept != NULL && vm->kept->ran)) {
+		ipc_reply_error(req, "the guest runs here: shut it down first");
+	} else if (has_link(vm) ||
+		   (vm_source_peer(vm) == PEER_DISKS_HEARD && vm->source.peer.runs)) {
+		ipc_reply_error(req, "the guest runs on %s: shut it down first",
+				env_peer(&vm->env)->name);
+	} else {
+		vm->source.releasing = req;
+		renew(vm, "its disks are being restored");
+	}
+}
+
+void vm_source_free(struct vm *vm)
+{
+	conn_close(vm->source.asking);
+	conn_close(vm->source.asker);
+	vm->source.asking = vm->source.asker = NULL;
+}

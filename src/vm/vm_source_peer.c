@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vm_source_peer.c - two nodes tell each other of their disks, on a connection of its own:
+ *
+ *	HELLO ──▶    ◀── HELLO, DISK_STATE    DISK_STATE ──▶
+ *
+ * The first HELLO is one that version 0.1.0 refuses without any effect (peer_ask.h).
+ */
+#include <string.h>
+
+#include "conn.h"
+#include "env_calls.h"
+#include "util.h"
+#include "vm_internal.h"
+
+#define ASK_TIMEOUT_MS 3000u
+#define BELIEVED_MS 10000u
+/* A store that has not started by then is not waited for. */
+#define STARTING_MS 20000u
+
+enum peer_disks vm_source_peer(const struct vm *vm)
+{
+	const struct peer_report *r = &vm->source.peer;
+	uint64_t now = now_boot_ms();
+
+	if (strcmp(r->node, env_peer(&vm->env)->name) != 0)
+		return PEER_DISKS_SILENT;
+	if (r->state == PEER_DISKS_UNCHECKED)
+		return r->state; /* it is asked seldom */
+	if (now - r->heard_ms > BELIEVED_MS ||
+	    (r->state == PEER_DISKS_STARTING && now - r->starting_ms > STARTING_MS))
+		return PEER_DISKS_SILENT;
+	return r->state;
+}
+
+static void note(struct vm *vm, enum peer_disks state)
+{
+	struct peer_report *r = &vm->source.peer;
+
+	r->heard_ms = now_boot_ms();
+	if (state == PEER_DISKS_STARTING && r->state != state)
+		r->starting_ms = r->heard_ms;
+	r->state = state;
+	strcpy(r->node, env_peer(&vm->env)->name);
+}
+
+/* One byte says that the store is not ready. */
+static void send_summary(struct vm *vm, struct conn *c)
+{
+	uint8_t frame[WIRE_HEADER_BYTES + DISK_SUMMARY_BYTES] = { 0 };
+	const struct disk_summary *ours = disks_summary(vm->env.disks);
+	size_t bytes = ours != NULL && !disks_outdated(vm->env.disks) ? DISK_SUMMARY_BYTES : 1;
+
+	if (ours != NULL && vm->primary != NULL)
+		bytes = DISK_SUMMARY_BYTES; /* no other store will come */
+	if (bytes > 1)
+		disk_summary_put(frame + WIRE_HEADER_BYTES, ours);
+	conn_send(c, frame, wire_put_header(frame, WIRE_DISK_STATE, bytes) + bytes);
+}
+
+static void take_summary(struct vm *vm, const uint8_t *payload, size_t len)
+{
+	struct disk_summary theirs;
+
+	if (disk_summary_get(payload, len, &theirs) != 0) {
+		note(vm, PEER_DISKS_STARTING);
+		return;
+	}
+	vm->source.peer.summary = theirs;
+	note(vm, PEER_DISKS_HEARD);
+}
+
+static void send_hello(const struct vm *vm, struct conn *c, bool asks)
+{
+	bool runs = vm->primary != NULL || vm->phase == VM_CLEARING || vm->phase == VM_BOOTING ||
+		    vm->phase == VM_ACTIVATING;
+	uint8_t frame[WIRE_SMALL_MAX];
+	struct wire_hello h;
+
+	env_hello(&vm->env, asks || (runs && vm->phase != VM_FAILED) ? WIRE_ROLE_PRIMARY :
+								       WIRE_ROLE_BACKUP, &h);
+	h.capabilities |= VM_SOURCE_CAPABILITY;
+	if (asks) {
+		h.generation = 0;
+		h.ticket_state = WIRE_TICKET_NONE;
+	}
+	conn_send(c, frame, wire_put_hello(frame, &h));
+}
+
+static bool is_hello(const struct vm *vm, unsigned int type, const uint8_t *payload, size_t len,
+		     struct wire_hello *h)
+{
+	return type == WIRE_HELLO && wire_get_hello(payload, len, h) == 0 &&
+	       (h->capabilities & VM_SOURCE_CAPABILITY) != 0 && strcmp(h->vm, vm->env.cfg->name) == 0;
+}
+
+/* ---- we ask ---- */
+
+static void finish(struct vm *vm)
+{
+	vm->source.asking = NULL;
+	vm->source.asked = true;
+	vm_source_peer_came(vm);
+}
+
+static void on_up(void *ctx, struct conn *c)
+{
+	send_hello(ctx, c, true);
+}
+
+static void on_frame(void *ctx, struct conn *c, unsigned int type, const uint8_t *payload,
+		     size_t len)
+{
+	struct vm *vm = ctx;
+	struct wire_hello h;
+
+	if (is_hello(vm, type, payload, len, &h)) {
+		vm->source.peer.runs = h.role == WIRE_ROLE_PRIMARY;
+		vm->source.peer.generation = h.generation;
+		return;
+	}
+	if (type == WIRE_DISK_STATE) {
+		take_summary(vm, payload, len);
+		send_summary(vm, c);
+	} else {
+		note(vm, PEER_DISKS_UNCHECKED);
+	}
+	conn_close(c);
+	finish(vm);
+}
+
+static void on_room(void *ctx, struct conn *c)
+{
+	(void)ctx;
+	(void)c;
+}
+
+static void on_down(void *ctx, struct conn *c, int rc, const char *why)
+{
+	(void)c;
+	(void)rc;
+	(void)why; /* silence is an answer; the primary's connection logs its causes */
+	note(ctx, PEER_DISKS_SILENT);
+	finish(ctx);
+}
+
+void vm_source_ask(struct vm *vm)
+{
+	static const struct conn_ops ops = { on_up, on_frame, on_room, on_down };
+	const struct disk_summary *ours = disks_summary(vm->env.disks);
+	const struct vm_node *peer = env_peer(&vm->env);
+	struct conn_params p = env_conn(&vm->env, &ops, vm);
+	char err[256];
+
+	conn_close(vm->source.asking);
+	if (ours != NULL)
+		vm->source.told = *ours;
+	vm->source.asked_ms = now_boot_ms();
+	p.timeout_ms = ASK_TIMEOUT_MS;
+	if (conn_connect(&vm->source.asking, &p, (const struct sockaddr *)&peer->addr,
+			 peer->addr_bytes, err, sizeof(err)) < 0)
+		on_down(vm, NULL, 0, err);
+}
+
+/* ---- we are asked ---- */
+
+/* Any node of the VM gets an answer; only the peer's summary counts. */
+bool vm_source_heard(struct vm *vm, struct conn *c, unsigned int type, const uint8_t *payload,
+		     size_t len)
+{
+	struct wire_hello h;
+
+	if (c == vm->source.asker) {
+		vm->source.asker = NULL;
+		if (type == WIRE_DISK_STATE) {
+			vm->source.peer.runs = false;
+			take_summary(vm, payload, len);
+		}
+		if (type != 0)
+			conn_close(c);
+		return true;
+	}
+	if (vm->env.disks == NULL || !is_hello(vm, type, payload, len, &h))
+		return false;
+	send_hello(vm, c, false);
+	send_summary(vm, c);
+	if (strcmp(h.node, env_peer(&vm->env)->name) != 0) {
+		conn_close(c);
+		return true;
+	}
+	conn_close(vm->source.asker);
+	vm->source.asker = c;
+	return true;
+}

@@ -1,0 +1,95 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The walks of remus-disks(7): snapshot, restore, and a repair, with and without a remusd.
+[ -n "${TEST_HOSTNAME:-}" ] || ! unshare -u true 2>/dev/null ||
+	TEST_HOSTNAME=1 exec unshare -u "$BASH" "$0"
+# shellcheck source=tests/unit/two_disks.sh
+. "$(dirname "$0")/two_disks.sh"
+[ -n "${TEST_HOSTNAME:-}" ] || { echo "no host name of our own"; exit 77; }
+hostname a
+
+begin "a snapshot on the backup says of which moment it is"
+pair_of_files
+before=$(date +%s)
+out=$(ctl b --config-dir "$dir/b" snapshot vm1 "$dir/night.img" 2>&1)
+[[ $out =~ "snapshot: of 2"[-0-9]+\ [:0-9]+" UTC"$ ]] || fail "$out"
+[ "$(stat -c %Y "$dir/night.img")" -ge "$before" ]
+cmp "$dir/night.img" "$dir/b/disk"
+
+begin "a backup that was left behind gives one only when asked for it"
+down b
+goes_alone a
+writes a 2
+down a
+idle b
+refuses "may be stale.*--stale" b snapshot "$dir/old.img"
+[ ! -e "$dir/old.img" ]
+ctl b --config-dir "$dir/b" snapshot vm1 "$dir/old.img" --stale --json | grep -q '"current": false'
+idle a
+refuses "may be stale" b snapshot "$dir/older.img"
+run a snapshot "$dir/idle.img"
+
+begin "nothing is restored under a guest, nor from what is no image of the disk"
+boots a
+protects a
+before=$(sum a)
+refuses "runs here" a restore "$dir/night.img"
+refuses "runs on a" b restore "$dir/night.img"
+run a demote --end
+gzip -c "$dir/night.img" | head -c 1000 >"$dir/cut.gz"
+refuses "not a disk image" a restore "$dir/cut.gz"
+qemu-img convert -O qcow2 "$dir/night.img" "$dir/night.qcow2"
+refuses "qemu-img convert -O raw" a restore "$dir/night.qcow2"
+refuses "No such file" a restore "$dir/none.img"
+refuses "the disk itself" a restore "$dir/a/disk"
+[ "$(sum a)" = "$before" ] || fail "a refused restore has written"
+
+begin "restored while remusd runs"
+run a restore "$dir/night.img"
+cmp "$dir/night.img" "$dir/a/disk"
+[ "$(du -k "$dir/a/disk" | cut -f 1)" -lt 4096 ] || fail "the disk is not sparse any more"
+says a disks_boot only-here
+run a start --peer-is-dead --unattended
+protects a
+same
+has b 1
+
+begin "restored without a remusd, on the node with the older disk, from a larger image"
+run a demote
+run b activate
+down a
+goes_alone b
+writes b 3
+down b
+mkdir "$dir/all"
+cp "$dir/idle.img" "$dir/all/vm1.disk0"
+truncate -s 40M "$dir/all/vm1.disk0"
+run a restore "$dir/all"
+idle a b
+refuses "start it on a" b start --peer-is-dead
+run a start --peer-is-dead --unattended
+protects a
+same
+has b 2
+
+begin "a restore that is cut short boots nothing, and leaves the other node's disk"
+down b a
+before=$(sum b)
+truncate -s 64M "$dir/large.img"
+! (ulimit -f $((50 << 10)) && trap '' XFSZ && ctl a --config-dir "$dir/a" restore vm1 "$dir/large.img") \
+	2>"$dir/said" || fail "it is called done"
+grep -q "nothing boots" "$dir/said" || fail "$(cat "$dir/said")"
+idle a b
+refuses "in the middle" a start --peer-is-dead
+[ "$(sum b)" = "$before" ]
+down a b
+run a restore "$dir/all"
+
+begin "repaired in place, and named without a remusd"
+qemu-io -f raw -c "write -q -P 8 10320k 4k" "$dir/a/disk"
+run a source
+idle a b
+run a start --peer-is-dead --unattended
+protects a
+same
+has b 8 10320k
