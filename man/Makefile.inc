@@ -4,6 +4,7 @@
 dist_man_MANS = \
 	man/fence_clientprobe.8 \
 	man/ocf_remus_vm.7 \
+	man/remus-disks.7 \
 	man/remus-ha.7 \
 	man/remus-import.7 \
 	man/remus-metrics.8 \

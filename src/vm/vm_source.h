@@ -4,7 +4,7 @@
  * peer's (lineage.h), and what it does when another program changes them.
  *
  *	vm_source.c	  the checks, each second and before a command; `source` and `release`
- *	vm_source_peer.c  the exchange of summaries: remus-protocol(7), "COMPARING DISKS"
+ *	vm_source_peer.c  the exchange of summaries: remus-protocol(7), "COMPARE"
  *	vm_source_text.c  the result, for status and for refusals
  *
  * A store whose disks were changed or replaced under it is restarted, unless a guest or the last
