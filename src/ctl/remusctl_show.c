@@ -70,6 +70,8 @@ void show_summary(const json_t *s, char *buf, size_t bytes)
 	const char *reason = show_str(s, "reason");
 	int n;
 
+	if (*show_str(s, "disks_conflict") != '\0') /* which is too long for a line */
+		reason = "the nodes' disks differ, and the source has to be named";
 	if (show_output_waits(s)) {
 		n = snprintf(buf, bytes, "primary, its output waits for %s, "
 			     "which is not connected; %lld frames held",
@@ -102,6 +104,9 @@ const char *show_advice(const json_t *s, char *buf, size_t bytes)
 	else if (show_output_waits(s))
 		snprintf(buf, bytes, "output goes on when %s is back, or a "
 			 "majority of the witnesses agrees", peer);
+	else if (*show_str(s, "disks_conflict") != '\0')
+		snprintf(buf, bytes, "compare both in remusctl status %s; remusctl source %s on one "
+			 "node discards the other's data", vm, vm);
 	else if (is(s, "state", "standby") && !up)
 		snprintf(buf, bytes, "to run it here: remusctl activate %s; "
 			 "with --peer-is-dead when %s is", vm, peer);

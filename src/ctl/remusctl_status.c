@@ -37,9 +37,12 @@ static void rows_peer(FILE *f, const json_t *s)
 static void row_disks(FILE *f, const json_t *s)
 {
 	const char *peer = show_str(s, "peer"), *disks = show_str(s, "disks");
+	const char *condition = show_str(s, "disks_condition");
 	char differ[32];
 
-	if (strcmp(disks, "good") == 0)
+	if (strcmp(condition, "changed") == 0 || strcmp(condition, "replaced") == 0)
+		fprintf(f, "  %-10s %s by another program: see remus-disks(7)\n", "disks", condition);
+	else if (strcmp(disks, "good") == 0)
 		fprintf(f, "  %-10s %s may differ from %s's\n", "disks",
 			show_bytes((double)show_num(s, "disks_differ_bytes"),
 				   differ, sizeof(differ)), peer);
@@ -105,13 +108,17 @@ static void rows_traffic(FILE *f, const json_t *s)
 
 void show_status(FILE *f, const json_t *s)
 {
-	char summary[256], advice[256];
+	const char *conflict = show_str(s, "disks_conflict");
+	char summary[512], advice[256];
 
 	show_summary(s, summary, sizeof(summary));
 	fprintf(f, "%s on %s: %s\n", show_str(s, "vm"), show_str(s, "node"),
 		summary);
-	if (*show_advice(s, advice, sizeof(advice)) != '\0')
+	if (*show_advice(s, advice, sizeof(advice)) != '\0' &&
+	    (*conflict == '\0' || show_output_waits(s)))
 		fprintf(f, "  %-10s %s\n", "next", advice);
+	if (*conflict != '\0')
+		fprintf(f, "  %-10s %s\n", "next", conflict);
 	rows_peer(f, s);
 	rows_epochs(f, s);
 	rows_traffic(f, s);

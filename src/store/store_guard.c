@@ -29,7 +29,7 @@
 #define REFRESH_MS 30000u
 #define DIGEST_STEP_BYTES (UINT64_C(16) << 20)
 #define DIGEST_AT_OPEN_BYTES (UINT64_C(128) << 20)
-#define CREATED_BYTES (1 << 20) /* until a primary tells the size */
+#define CREATED_BYTES (64 << 10) /* less than any disk, until a primary tells the size */
 
 /* Version 0.1.0 removes a file of this name when it starts.  Without it the record is outdated. */
 #define MARKER "rest"
@@ -162,7 +162,7 @@ static int create(const struct store *s, unsigned int disk, char *err, size_t er
 	if (was_elsewhere(s, disk))
 		return set_err(err, err_bytes, -ENOENT, "%s is missing, and its directory is not the "
 			       "one that held it: mount its file system; on a new drive, create it "
-			       "with 'truncate -s 1M %s'", path, path);
+			       "with 'truncate -s 64K %s'", path, path);
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0 || ftruncate(fd, CREATED_BYTES) != 0)
 		rc = -errno;

@@ -297,13 +297,12 @@ static const char *objection(const struct vm *vm, const struct boot_facts *f)
 {
 	bool heard = f->peer == PEER_DISKS_HEARD;
 
-	if (is_idle(vm) && (has_link(vm) || (heard && vm->source.peer.runs)) &&
-	    !(heard && !vm->source.peer.runs))
+	if (is_idle(vm) && (heard ? vm->source.peer.runs : has_link(vm)))
 		return "the guest runs on the other node: shut it down first, or name that node";
 	if (!is_idle(vm) && disks_moved(vm->env.disks, true) >= 0)
 		return "the guest uses a disk that its path no longer leads to: put that back, or "
 		       "move the guest to the other node, or shut it down";
-	if (vm->primary == NULL && f->here.content == 0 && !(heard && f->there.content == 0))
+	if (!vm_source_runs(vm) && f->here.content == 0 && !(heard && f->there.content == 0))
 		return "the disks here are blank, and would replace all data: restore an image to "
 		       "them, or make the other node's blank too";
 	return NULL;

@@ -95,6 +95,7 @@ enum peer_disks vm_source_peer(const struct vm *vm);
 
 /* ---- vm_source_text.c ---- */
 
+bool vm_source_runs(const struct vm *vm); /* the guest, here */
 /* False: the store is not ready, or the disks are shared. */
 bool vm_source_facts(const struct vm *vm, bool attended, struct boot_facts *out);
 /* Whether the guest may boot here; else `why` says so, with the next step. */

@@ -49,10 +49,10 @@ static void send_summary(struct vm *vm, struct conn *c)
 {
 	uint8_t frame[WIRE_HEADER_BYTES + DISK_SUMMARY_BYTES] = { 0 };
 	const struct disk_summary *ours = disks_summary(vm->env.disks);
-	size_t bytes = ours != NULL && !disks_outdated(vm->env.disks) ? DISK_SUMMARY_BYTES : 1;
+	/* Under a guest no other store will come to classify the disks. */
+	bool final = vm_source_runs(vm) || !disks_outdated(vm->env.disks);
+	size_t bytes = ours != NULL && final ? DISK_SUMMARY_BYTES : 1;
 
-	if (ours != NULL && vm->primary != NULL)
-		bytes = DISK_SUMMARY_BYTES; /* no other store will come */
 	if (bytes > 1)
 		disk_summary_put(frame + WIRE_HEADER_BYTES, ours);
 	conn_send(c, frame, wire_put_header(frame, WIRE_DISK_STATE, bytes) + bytes);
@@ -72,13 +72,12 @@ static void take_summary(struct vm *vm, const uint8_t *payload, size_t len)
 
 static void send_hello(const struct vm *vm, struct conn *c, bool asks)
 {
-	bool runs = vm->primary != NULL || vm->phase == VM_CLEARING || vm->phase == VM_BOOTING ||
+	bool runs = vm_source_runs(vm) || vm->phase == VM_CLEARING || vm->phase == VM_BOOTING ||
 		    vm->phase == VM_ACTIVATING;
 	uint8_t frame[WIRE_SMALL_MAX];
 	struct wire_hello h;
 
-	env_hello(&vm->env, asks || (runs && vm->phase != VM_FAILED) ? WIRE_ROLE_PRIMARY :
-								       WIRE_ROLE_BACKUP, &h);
+	env_hello(&vm->env, asks || runs ? WIRE_ROLE_PRIMARY : WIRE_ROLE_BACKUP, &h);
 	h.capabilities |= VM_SOURCE_CAPABILITY;
 	if (asks) {
 		h.generation = 0;

@@ -10,6 +10,12 @@
 
 #define DESCRIPTION_BYTES 300
 
+/* A guest that has failed, or powered itself off, leaves its primary behind. */
+bool vm_source_runs(const struct vm *vm)
+{
+	return vm->primary != NULL && vm->phase != VM_FAILED;
+}
+
 bool vm_source_facts(const struct vm *vm, bool attended, struct boot_facts *out)
 {
 	const struct disk_summary *ours = disks_summary(vm->env.disks);
@@ -63,7 +69,7 @@ static const char *describe(const struct vm *vm, const struct disk_summary *s, b
 	int n = snprintf(out, DESCRIPTION_BYTES, "%s: %llu %s", node,
 			 (unsigned long long)(s->bytes >> (large ? 30 : 20)), large ? "GiB" : "MiB");
 
-	if (here ? vm->primary != NULL : vm->source.peer.runs)
+	if (here ? vm_source_runs(vm) : vm->source.peer.runs)
 		n += snprintf(out + n, DESCRIPTION_BYTES - (size_t)n, ", in use by the guest");
 	else if (s->content != 0)
 		n += snprintf(out + n, DESCRIPTION_BYTES - (size_t)n, ", last change %s",
@@ -162,7 +168,7 @@ const char *vm_source_boot(const struct vm *vm)
 {
 	struct boot_facts f;
 
-	if (!is_guarded(vm) || vm->primary != NULL)
+	if (!is_guarded(vm) || vm_source_runs(vm))
 		return "";
 	if (!vm_source_facts(vm, false, &f) || !vm->source.asked || disks_outdated(vm->env.disks))
 		return boot_choice_to_str(BOOT_WAIT);
@@ -172,7 +178,7 @@ const char *vm_source_boot(const struct vm *vm)
 /* The guest runs, and its disks may not overwrite the backup's.  Both nodes say the same. */
 static bool explain_no_copy(const struct vm *vm, const struct boot_facts *f, char *why, size_t bytes)
 {
-	bool here = vm->primary != NULL;
+	bool here = vm_source_runs(vm);
 	const char *self = env_self(&vm->env)->name, *peer = env_peer(&vm->env)->name;
 	char both[2 * DESCRIPTION_BYTES + 2];
 
@@ -198,7 +204,7 @@ static const char *conflict(struct vm *vm, const struct vm_status *st)
 	if (!vm_source_facts(vm, false, &f) || st->state == STATE_PROTECTED ||
 	    (st->state == STATE_STANDBY && st->link_up))
 		return why;
-	if (vm->primary != NULL || (f.peer == PEER_DISKS_HEARD && vm->source.peer.runs))
+	if (vm_source_runs(vm) || (f.peer == PEER_DISKS_HEARD && vm->source.peer.runs))
 		explain_no_copy(vm, &f, why, bytes);
 	else if (vm_source_choose(vm, false, why, bytes) != BOOT_CONFLICT)
 		why[0] = '\0';
@@ -261,7 +267,7 @@ void vm_source_add_status(struct vm *vm, const struct vm_status *st, json_t *sta
 	json_object_set_new(status, "disks_written",
 			    json_integer(ready ? (json_int_t)(f.here.written_ms / 1000) : 0));
 	json_object_set_new(status, "disks_boot", json_string(vm_source_boot(vm)));
-	if (vm->primary == NULL)
+	if (!vm_source_runs(vm))
 		vm_source_choose(vm, false, text, sizeof(text));
 	put_text(status, "disks_boot_why", text);
 	put_text(status, "disks_conflict", strcpy(text, conflict(vm, st)));

@@ -38,6 +38,8 @@ cp "$dir/a/disk" "$dir/b/disk"
 printf x | dd of="$dir/b/disk" bs=1 seek=$((20040 << 10)) conv=notrunc status=none
 idle a b
 says a reason "a: 32 MiB, last change 2.*; b: 32 MiB, last change 2.*remusctl source vm1"
+grep -q "next .*a: 32 MiB, .*; b: 32 MiB, .*discards the other node's data$" < <(ctl a status vm1) ||
+	fail "$(ctl b status vm1)"
 refuses "remusctl source vm1" b start --unattended
 cp "$dir/a/disk" "$dir/b/disk"
 says b disks_boot '^yes$'
