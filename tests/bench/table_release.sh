@@ -72,7 +72,7 @@ table_release() {
 	local RELEASE_S=4 rounds=5 dir='' what words n v
 	[ "$QUICK" = false ] || RELEASE_S=2 rounds=1
 	make_tmp dir
-	release_build
+	release_build "$FIRST_RELEASE"
 	lab_once
 	table release "The released version and this one" "what|version, interval|-" \
 		"v1|idle: pause us|0" "r1|ratio|2" "v2|CPU %|1" "r2|ratio|2" \

@@ -15,7 +15,10 @@
 #                           REMUS_CHECKOUT: the checkout, for a copy of it
 
 # What is in use, and has to get on with this version.
-RELEASE=5c62cdf
+RELEASE=6ef3218
+# The one before it, whose guests had no disks.
+# shellcheck disable=SC2034 # for those who source this
+FIRST_RELEASE=5c62cdf
 
 # Nothing that a build leaves in a checkout; git need not be there.
 BUILD_EXCLUDE=(--exclude=./.git --exclude='./build*' --exclude=./config.status

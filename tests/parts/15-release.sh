@@ -4,5 +4,6 @@
 # when: all
 # runs: idle
 
-build_release() (release_build)
-t_run "release builds" build_release
+build_release() (release_build "$1")
+t_run "release builds" build_release "$RELEASE"
+t_run "first release builds" build_release "$FIRST_RELEASE"

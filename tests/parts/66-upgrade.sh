@@ -4,4 +4,5 @@
 # when: all
 # runs: beside
 
-t_run "both ways" "$SRC/tests/upgrade"
+t_run "both ways, with a disk" "$SRC/tests/upgrade"
+t_run "both ways, with the first release" "$SRC/tests/upgrade" --release "$FIRST_RELEASE"

@@ -6,7 +6,7 @@
 
 # Nodes with the release, on which vm1 is protected; skips where it is not at hand.
 released() {
-	local root=$LAB_DIR/release
+	local root=$LAB_DIR/release VM_DISK=64M
 	release_build
 	VMS=(vm1)
 	if [ ! -d "$root" ]; then
@@ -14,7 +14,9 @@ released() {
 		install -D "$CLUSTER_DIR/fence_lab" "$root/usr/sbin/fence_lab"
 	fi
 	HOST_ROOT=$root cluster_start alpha beta
-	vm_make vm1
+	vm_files vm1 "interval = 100ms" "shutdown_timeout = 2s"
+	sed -i '/^source/d' "$(host_dir alpha etc)/vm1.conf" "$(host_dir beta etc)/vm1.conf"
+	create_vm1
 	settled
 	look
 }

@@ -67,7 +67,7 @@ case_disks() {
 	disabled
 	on "$P" pcs node unstandby "$B"
 	on "$P" rm /var/lib/remus/vm1.img
-	on "$P" truncate -s 1M /var/lib/remus/vm1.img
+	on "$P" truncate -s 64K /var/lib/remus/vm1.img
 	enabled
 	[ "$P" = "$good" ]
 	guest_has day friday
