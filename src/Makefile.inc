@@ -350,6 +350,8 @@ src_libremus_a_SOURCES = \
 	src/guest/xen_ops.h \
 	src/guest/xen_state.c \
 	src/guest/xen_state.h \
+	src/epoch/audit.c \
+	src/epoch/audit.h \
 	src/epoch/capture.c \
 	src/epoch/capture.h \
 	src/epoch/capture_digest.c \
@@ -378,6 +380,7 @@ src_libremus_a_SOURCES = \
 	src/epoch/pace.h \
 	src/epoch/primary.c \
 	src/epoch/primary.h \
+	src/epoch/primary_audit.c \
 	src/epoch/primary_disks.c \
 	src/epoch/primary_handover.c \
 	src/epoch/primary_link.c \
@@ -400,6 +403,7 @@ src_libremus_a_SOURCES = \
 	src/epoch/stage.h \
 	src/epoch/standby.c \
 	src/epoch/standby.h \
+	src/epoch/standby_audit.c \
 	src/epoch/standby_disks.c \
 	src/epoch/standby_link.c \
 	src/epoch/standby_priv.h \

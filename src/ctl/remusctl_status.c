@@ -54,6 +54,29 @@ static void row_disks(FILE *f, const json_t *s)
 			"the log\n", "disks");
 }
 
+static void rows_audit(FILE *f, const json_t *s)
+{
+	const char *audit = show_str(s, "memory_audit");
+	long long passes = show_num(s, "memory_audit_passes");
+	long long age_s = show_num(s, "memory_audit_age_ms") / 1000;
+	const char *limit = strcmp(audit, "partial") == 0
+				    ? "; the hypervisor's dirty log is not checked" : "";
+
+	if (strcmp(audit, "unsupported") == 0)
+		fprintf(f, "  %-10s not checked: upgrade remus-ha on %s\n", "memory",
+			show_str(s, "peer"));
+	else if (strcmp(audit, "failing") == 0)
+		fprintf(f, "  %-10s not checked: it cannot be read, see the log\n", "memory");
+	else if ((strcmp(audit, "on") == 0 || *limit != '\0') && passes == 0)
+		fprintf(f, "  %-10s first audit running for %lld s%s\n", "memory", age_s, limit);
+	else if (strcmp(audit, "on") == 0 || *limit != '\0')
+		fprintf(f, "  %-10s audit %lld completed %lld s ago%s\n", "memory", passes, age_s,
+			limit);
+	if (show_num(s, "memory_mismatches") > 0)
+		fprintf(f, "  %-10s %s (%lld in all; see MEMORY AUDIT in remusctl(8))\n", "ALARM",
+			show_str(s, "memory_alarm"), show_num(s, "memory_mismatches"));
+}
+
 static void rows_epochs(FILE *f, const json_t *s)
 {
 	long long total = show_num(s, "sync_total_pages");
@@ -73,6 +96,7 @@ static void rows_epochs(FILE *f, const json_t *s)
 		show_num2(s, "dirty_pages", "p99"),
 		show_num2(s, "dirty_pages", "max"));
 	row_us(f, s, "ack", "ack_us");
+	rows_audit(f, s);
 	row_disks(f, s);
 }
 

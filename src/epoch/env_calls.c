@@ -2,9 +2,12 @@
 /* env_calls.c - see env_calls.h. */
 #include "env_calls.h"
 
+#include <errno.h>
 #include <qb/qblog.h>
 #include <stdbool.h>
 #include <stdlib.h>
+
+#include "util.h"
 
 #define BIT(state) (1u << (state))
 /* The guest's memory is there, and may be looked at. */
@@ -125,6 +128,14 @@ int driver_collect(struct env *env, struct page_bitmap *dirty)
 {
 	guest_has_to_be(env, LIVES, "collect");
 	return env->dops->collect(env->driver, dirty);
+}
+
+int driver_next_tracker(struct env *env, char *err, size_t err_bytes)
+{
+	guest_has_to_be(env, LIVES, "next_tracker");
+	if (env->dops->next_tracker == NULL)
+		return set_err(err, err_bytes, -ENOENT, "driver %s has no other", env->dops->name);
+	return env->dops->next_tracker(env->driver, err, err_bytes);
 }
 
 int driver_settled(struct env *env, char *err, size_t err_bytes)

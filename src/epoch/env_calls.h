@@ -33,6 +33,7 @@ void driver_resume_ahead(struct env *env);
 int driver_resume(struct env *env);
 int driver_track_start(struct env *env, char *err, size_t err_bytes);
 int driver_collect(struct env *env, struct page_bitmap *dirty);
+int driver_next_tracker(struct env *env, char *err, size_t err_bytes);
 int driver_settled(struct env *env, char *err, size_t err_bytes);
 int driver_keep(struct env *env, char *path, char *err, size_t err_bytes);
 int driver_use(struct env *env, const char *path);

@@ -27,8 +27,11 @@
 /* A primary says so when it ends the guest on purpose (WIRE_REFUSE_ENDED): else a
  * connection that ends is a guest that may be lost. */
 #define HANDSHAKE_CAP_FAREWELL 0x10u
+/* The backup answers WIRE_AUDIT (audit.h). */
+#define HANDSHAKE_CAP_AUDIT 0x1000u
 #define HANDSHAKE_CAPABILITIES \
-	(WIRE_CAPABILITIES | HANDSHAKE_CAP_RANGES | HANDSHAKE_CAP_FAREWELL)
+	(HANDSHAKE_CAP_AUDIT | \
+	 WIRE_CAPABILITIES | HANDSHAKE_CAP_RANGES | HANDSHAKE_CAP_FAREWELL)
 /* `id`: driver_ops.machine().  0 tells nothing. */
 void handshake_tell_machine(struct wire_hello *out, uint64_t id);
 

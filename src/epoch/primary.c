@@ -257,6 +257,8 @@ static int primary_setup(struct primary *p)
 		rc = capture_init(&p->capture, ram, npages,
 				  cfg->capture_bytes);
 	if (rc == 0)
+		rc = audit_init(&p->audit.state, npages);
+	if (rc == 0)
 		rc = sender_new(&p->sender, &sp);
 	if (rc == 0)
 		rc = uplink_new(&p->uplink, p->env, &primary_uplink_events, p);
@@ -311,6 +313,7 @@ void primary_free(struct primary *p)
 		p->env->asker = NULL;
 	primary_disarm_tick(p);
 	primary_look_no_more(p);
+	primary_audit_free(p);
 	primary_disks_disconnect(p);
 	disks_forget(p->env->disks, p);
 	uplink_free(p->uplink);

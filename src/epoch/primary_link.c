@@ -18,6 +18,7 @@ void primary_link_forget(struct primary *p)
 
 	p->lost_ns = now_mono_ns();
 	primary_look_no_more(p);
+	primary_audit_stop(p);
 	sender_set_conn(p->sender, NULL, 0);
 	inflight_forget(&p->inflight, todo);
 	capture_done(&p->capture);
@@ -194,6 +195,7 @@ static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,
 
 	switch (type) {
 	case WIRE_ACK: primary_got_ack(p, payload, len); break;
+	case WIRE_AUDIT_ACK: primary_got_audit_ack(p, payload, len); break;
 	case WIRE_DISK_STATE: primary_disks_got(p, payload, len); break;
 	case WIRE_TICKET_ACK: primary_got_ticket_ack(p, payload, len); break;
 	case WIRE_HANDOVER_ACK: primary_got_handover_ack(p, payload, len); break;

@@ -7,6 +7,7 @@
  *   primary_send.c      an epoch is sent, and acknowledged
  *   primary_link.c      the connection
  *   primary_disks.c     the guest's disks
+ *   primary_audit.c     the memory audit
  *   primary_ticket.c    the ticket
  *   primary_handover.c  the guest is handed over
  *   primary_status.c    what is told of it
@@ -14,9 +15,11 @@
 #ifndef REMUS_PRIMARY_PRIV_H
 #define REMUS_PRIMARY_PRIV_H
 
+#include "audit.h"
 #include "capture.h"
 #include "epoch.h"
 #include "inflight.h"
+#include "page_view.h"
 #include "primary.h"
 #include "sender.h"
 #include "uplink.h"
@@ -38,6 +41,23 @@ struct primary_disks {
 	uint64_t ack;		/* the newest acknowledged on this connection */
 	uint64_t told;		/* the newest that was both */
 	char why[STORE_FRAME_TEXT_MAX + 16]; /* it ended the last connection */
+};
+
+struct primary_audit {
+	struct audit state;
+	struct page_view view; /* open while the audit runs */
+	qb_loop_timer_handle timer;
+	bool armed;
+	bool unreadable;      /* the last slice was */
+	uint64_t due_ns;      /* of the next slice */
+	uint64_t passed_ns;   /* when the last pass ended, or the first one began */
+	uint64_t mismatches;
+	uint64_t alarm_ns;    /* of the last one, */
+	bool repeats;	      /* which came before a whole pass had followed the one before it */
+	bool resending;	      /* no ACK since then */
+	bool replaced;	      /* the tracker is a slower one than the guest began with */
+	uint64_t doubt_until; /* not "protected" before so many slices are settled */
+	char alarm[512];
 };
 
 struct primary {
@@ -76,6 +96,7 @@ struct primary {
 	struct hist pause_us, dirty_pages, track_us, ack_us;
 	uint64_t epochs, held_pauses, resyncs, resyncs_full;
 	struct primary_disks disks;
+	struct primary_audit audit;
 	struct wire_hello backup; /* of the newest connection */
 	struct fitness_link fitness;
 	bool synced_before, link_full, handing_over;
@@ -152,6 +173,19 @@ void primary_disks_sent(struct primary *p, uint64_t epoch);
 void primary_acked(struct primary *p, uint64_t epoch);
 /* Again, for the guest is being handed over: it may be its disks that were waited for. */
 void primary_count_acks(struct primary *p);
+
+/* ---- primary_audit.c ---- */
+
+/* The backup has committed this epoch.  False: its memory differs; the link is dropped, and
+ * the ACK counts for nothing. */
+bool primary_audit_acked(struct primary *p, const struct inflight_slot *s);
+void primary_got_audit_ack(struct primary *p, const uint8_t *payload, size_t len);
+/* The link is gone. */
+void primary_audit_stop(struct primary *p);
+void primary_audit_free(struct primary *p);
+/* After the rest of primary_view() and of primary_status(). */
+void primary_audit_view(const struct primary *p, struct vm_status *out);
+void primary_audit_status(const struct primary *p, struct vm_status *out);
 
 /* ---- primary_link.c ---- */
 

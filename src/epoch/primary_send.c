@@ -146,6 +146,8 @@ void primary_got_ack(struct primary *p, const uint8_t *payload, size_t len)
 		primary_drop_link(p, "ACK of an epoch that was not sent so");
 		return;
 	}
+	if (!primary_audit_acked(p, s))
+		return;
 	if (s->captured_ns != 0) {
 		hist_add(&p->ack_us,
 			 (now_mono_ns() - s->captured_ns) / 1000);

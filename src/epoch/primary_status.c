@@ -56,6 +56,7 @@ void primary_view(const struct primary *p, struct vm_status *out)
 		out->reason = p->disks.why;
 	out->link_up = c != NULL;
 	fitness_view(p->env, ROLE_PRIMARY, &p->fitness, out);
+	primary_audit_view(p, out);
 }
 
 void primary_status(const struct primary *p, struct vm_status *out)
@@ -66,6 +67,7 @@ void primary_status(const struct primary *p, struct vm_status *out)
 
 	primary_view(p, out);
 	tell_held(p, out);
+	primary_audit_status(p, out);
 	out->epoch_committed = p->engine.acked;
 	out->pause_us = hist_quantiles(&p->pause_us);
 	out->dirty_pages = hist_quantiles(&p->dirty_pages);

@@ -49,6 +49,10 @@ static void arm(struct primary *p, uint64_t soonest)
 	p->when.adapts = cfg->interval_auto;
 	p->when.interval_ns = (uint64_t)cfg->interval_ms * 1000000u;
 	due = when_next(&p->when);
+	/* The interval was not chosen for that tracker, whose pauses could fill it. */
+	if (p->audit.replaced && p->when.ended_ns > p->when.began_ns)
+		due = max_u64(due, p->when.ended_ns +
+				   WHEN_RUN_SHARE_MIN * (p->when.ended_ns - p->when.began_ns));
 	if (due < soonest)
 		due = soonest;
 	if (p->tick_armed)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "intake_apart.h"
+#include "page_view.h"
 #include "util.h"
 
 struct receiver {
@@ -20,6 +21,7 @@ struct receiver {
 	size_t device_bytes, device_cap;
 	struct segments *output, *committed_output;
 	struct page_bitmap changed;
+	struct page_view view; /* of the image, from the first audit on */
 	stage_changes_fn *changes;
 	void *ctx;
 	bool direct;
@@ -121,6 +123,7 @@ void receiver_free(struct receiver *r)
 	close_intake(r);
 	segments_free(r->output);
 	segments_free(r->committed_output);
+	page_view_close(&r->view);
 	page_bitmap_free(&r->changed);
 	free(r->device);
 	free(r);
@@ -287,6 +290,13 @@ const void *receiver_device_state(const struct receiver *r, size_t *bytes)
 {
 	*bytes = r->device_bytes;
 	return r->device;
+}
+
+int receiver_digests(struct receiver *r, gfn_t first, unsigned int pages, uint32_t *out)
+{
+	if (r->view.ram == NULL)
+		page_view_open(&r->view, r->image);
+	return page_view_digests(&r->view, first, pages, out);
 }
 
 struct page_bitmap *receiver_changed(struct receiver *r)

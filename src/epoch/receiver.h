@@ -67,6 +67,8 @@ void receiver_drop(struct receiver *r);
 uint64_t receiver_records(const struct receiver *r);
 /* Device state of the committed epoch. */
 const void *receiver_device_state(const struct receiver *r, size_t *bytes);
+/* page_view_digests() of the committed epoch; what is staged does not count. */
+int receiver_digests(struct receiver *r, gfn_t first, unsigned int pages, uint32_t *out);
 /* Pages of the image that may have changed since these bits were cleared, which
  * is the caller's to do. */
 struct page_bitmap *receiver_changed(struct receiver *r);

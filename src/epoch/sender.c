@@ -107,6 +107,11 @@ void sender_rest(struct sender *s)
 		record_frame_rest(&s->frame);
 }
 
+void sender_set_ram(struct sender *s, const uint8_t *ram)
+{
+	s->p.ram = ram;
+}
+
 void sender_set_compression(struct sender *s, enum compression c)
 {
 	if (c == s->p.compression)

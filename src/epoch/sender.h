@@ -62,6 +62,8 @@ struct sender_params {
 /* 0 or -errno. */
 int sender_new(struct sender **out, const struct sender_params *p);
 void sender_free(struct sender *s);
+/* The guest's memory is read from here from now on.  Only without a connection. */
+void sender_set_ram(struct sender *s, const uint8_t *ram);
 /* AUTO begins with fast, and sees only what is sent from here on. */
 void sender_set_compression(struct sender *s, enum compression c);
 

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "env_calls.h"
+#include "handshake.h"
 #include "pace.h"
 #include "page_range.h"
 #include "standby_priv.h"
@@ -350,6 +351,11 @@ static void got_refuse(struct standby *s, const uint8_t *payload, size_t len)
 	qb_log(LOG_ERR, "%s: the primary refused us", standby_vm_name(s));
 	standby_close_conn(s);
 	standby_feed(s, CEV_LINK_DOWN, true);
+	if (known && r.code == WIRE_REFUSE_DIGEST) { /* S2: the guest never had this memory */
+		qb_log(LOG_CRIT, "%s: epoch %llu discarded: %s", standby_vm_name(s),
+		       (unsigned long long)s->engine.committed, r.text);
+		commit_init(&s->engine);
+	}
 	s->events->parted(s->ctx, STANDBY_LOST);
 }
 
@@ -369,6 +375,7 @@ void standby_got_frame(struct standby *s, unsigned int type,
 		     epoch_is_open(s) &&
 			     receiver_output(s->receiver, payload, len) == 0);
 		break;
+	case WIRE_AUDIT: standby_got_audit(s, payload, len); break;
 	case WIRE_END: got_end(s, payload, len); break;
 	case WIRE_DISK_STATE:
 		if (!standby_disks_got(s, type, payload, len))
@@ -575,6 +582,8 @@ void standby_status(const struct standby *s, struct vm_status *out)
 	out->epoch_committed = s->engine.committed;
 	out->link_up = s->conn != NULL;
 	if (s->conn != NULL) {
+		if ((s->capabilities & HANDSHAKE_CAP_AUDIT) == 0)
+			out->memory_audit = AUDIT_UNSUPPORTED;
 		conn_stats(s->conn, &cs);
 		out->rtt_us = cs.rtt_us;
 		out->silence_us = cs.silence_us;

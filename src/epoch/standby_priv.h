@@ -3,6 +3,7 @@
  * standby_priv.h - what the parts of standby.c share; nobody else includes it.
  *
  *   standby.c       the engine is fed, and does what it says
+ *   standby_audit.c the memory audit
  *   standby_disks.c the guest's disks
  *   standby_link.c  who connects, and the handshake
  */
@@ -67,6 +68,10 @@ void standby_got_frame(struct standby *s, unsigned int type,
 
 /* LOADING, and the disks are the epoch's. */
 void standby_start_guest(struct standby *s);
+
+/* ---- standby_audit.c ---- */
+
+void standby_got_audit(struct standby *s, const uint8_t *payload, size_t len);
 
 /* ---- standby_disks.c ---- */
 

@@ -167,6 +167,20 @@ static void put_measures(json_t *o, const struct vm_status *s)
 	put(o, "rss_bytes", number(s->rss_bytes));
 }
 
+static void put_audit(json_t *o, const struct vm_status *s)
+{
+	static const char *const states[] = {
+		[AUDIT_OFF] = "off", [AUDIT_ON] = "on", [AUDIT_PARTIAL] = "partial",
+		[AUDIT_UNSUPPORTED] = "unsupported", [AUDIT_FAILING] = "failing"
+	};
+
+	put(o, "memory_audit", text(states[s->memory_audit]));
+	put(o, "memory_audit_passes", number(s->memory_audit_passes));
+	put(o, "memory_audit_age_ms", number(s->memory_audit_age_ms));
+	put(o, "memory_mismatches", number(s->memory_mismatches));
+	put(o, "memory_alarm", text(s->memory_alarm));
+}
+
 json_t *status_to_json(const struct vm_status *s)
 {
 	json_t *o = json_object();
@@ -175,5 +189,6 @@ json_t *status_to_json(const struct vm_status *s)
 		return NULL;
 	put_base(o, s);
 	put_measures(o, s);
+	put_audit(o, s);
 	return o;
 }

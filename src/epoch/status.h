@@ -27,6 +27,14 @@ enum vm_state {
 };
 const char *vm_state_to_str(enum vm_state s);
 
+enum audit_state {
+	AUDIT_OFF = 0,	   /* this node runs no guest with a backup that has an epoch */
+	AUDIT_ON,
+	AUDIT_PARTIAL,	   /* of the copy that the driver has, not of the guest's own memory */
+	AUDIT_UNSUPPORTED, /* by the peer's version */
+	AUDIT_FAILING,	   /* the memory cannot be read */
+};
+
 struct quantiles {
 	uint64_t p50, p99, max;
 };
@@ -78,6 +86,9 @@ struct vm_status {
 	uint64_t epochs;	 /* checkpoints since start */
 	uint64_t held_pauses;	 /* pauses that had to wait for the link */
 	uint64_t memory_bytes;
+	enum audit_state memory_audit;
+	uint64_t memory_audit_passes, memory_audit_age_ms, memory_mismatches;
+	const char *memory_alarm; /* of the last mismatch; NULL or "": none */
 	uint64_t rss_bytes;
 	const char *disks;	 /* NULL: "none"; "good", "failing" or "torn" */
 	uint64_t disks_differ_bytes; /* what the other node may lack of them */

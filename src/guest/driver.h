@@ -111,6 +111,12 @@ struct driver_ops {
 	int (*settled)(struct driver *d, char *err, size_t err_bytes);
 	/* Name of the tracker in use; "none" before track_start(). */
 	const char *(*tracker_name)(struct driver *d);
+	/* After track_start(): the tracker has missed a write; go on with another one, which is
+	 * started.  ram() may be another one then.  It may take as long as copying the memory
+	 * does.  0, or -errno with a line: nothing has changed.  NULL: there is only one. */
+	int (*next_tracker)(struct driver *d, char *err, size_t err_bytes);
+	/* ram() is a copy made of what the tracker reports: it cannot show what that misses. */
+	bool copies_ram;
 
 	/* RUNNING: stop the guest and save its device state.
 	 * -> suspended(), then, if its rc was 0, -> device_state().  When

@@ -255,6 +255,17 @@ static int qemu_collect(struct driver *d, struct page_bitmap *dirty)
 	return d->tracker_ops->collect(d->tracker, dirty);
 }
 
+static int qemu_next_tracker(struct driver *d, char *err, size_t err_bytes)
+{
+	struct tracker_target t;
+
+	if (!d->tracking || d->dying)
+		return set_err(err, err_bytes, -ENOTCONN, "no guest runs");
+	qemu_target(d, &t);
+	return tracker_replace(&d->tracker, &d->tracker_ops, d->cfg->tracker, &t,
+			       d->cfg->link_timeout_ms, err, err_bytes);
+}
+
 static const char *qemu_tracker_name(struct driver *d)
 {
 	return d->tracking ? d->tracker_ops->name : "none";
@@ -441,6 +452,7 @@ const struct driver_ops driver_qemu_ops = {
 	.collect = qemu_collect,
 	.settled = driver_mapped_settled,
 	.tracker_name = qemu_tracker_name,
+	.next_tracker = qemu_next_tracker,
 	.suspend = qemu_suspend,
 	.resume = qemu_resume,
 	.resume_ahead = qemu_resume_ahead,

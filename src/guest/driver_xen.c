@@ -392,6 +392,7 @@ const struct driver_ops driver_xen_ops = {
 	.collect = collect,
 	.settled = settled,
 	.tracker_name = tracker_name,
+	.copies_ram = true,
 	.suspend = suspend,
 	.resume = resume,
 	.changes = xen_changes,

@@ -2,6 +2,7 @@
 #include "tracker.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <qb/qbdefs.h>
 #include <qb/qblog.h>
 #include <stdio.h>
@@ -9,6 +10,9 @@
 
 #include "tracker_maps.h"
 #include "util.h"
+
+/* Well below what any server compares in a millisecond. */
+#define COMPARE_BYTES_A_MS ((uint64_t)2 << 20)
 
 static const struct tracker_ops *const trackers[] = {
 	&tracker_pagemap_ops, &tracker_softdirty_ops, &tracker_compare_ops,
@@ -44,4 +48,59 @@ const struct tracker_ops *tracker_attach(struct tracker **out,
 			       trackers[i]->name, why);
 	}
 	return NULL;
+}
+
+/* proc_meminfo(5); 0: not known. */
+static uint64_t available_bytes(void)
+{
+	FILE *f = fopen("/proc/meminfo", "re");
+	uint64_t kb = 0;
+	char line[128];
+
+	if (f == NULL)
+		return 0;
+	while (fgets(line, sizeof(line), f) != NULL &&
+	       sscanf(line, "MemAvailable: %" SCNu64, &kb) != 1)
+		;
+	fclose(f);
+	return kb << 10;
+}
+
+static int may_compare(uint64_t bytes, uint32_t stall_ms, char *err, size_t err_bytes)
+{
+	if (bytes > stall_ms * COMPARE_BYTES_A_MS)
+		return set_err(err, err_bytes, -E2BIG, "compare is too slow for %" PRIu64 " MiB "
+			       "with link_timeout = %" PRIu32 "ms", bytes >> 20, stall_ms);
+	if (2 * bytes > available_bytes())
+		return set_err(err, err_bytes, -ENOMEM, "compare needs %" PRIu64 " MiB of free "
+			       "memory", 2 * bytes >> 20);
+	return 0;
+}
+
+int tracker_replace(struct tracker **t, const struct tracker_ops **ops, const char *want,
+		    const struct tracker_target *target, uint32_t stall_ms, char *err,
+		    size_t err_bytes)
+{
+	const struct tracker_ops *next = &tracker_compare_ops;
+	struct tracker *fresh;
+	int rc;
+
+	if (want != NULL && strcmp(want, "auto") != 0)
+		return set_err(err, err_bytes, -EPERM, "the configuration has tracker = %s", want);
+	if (*ops == next)
+		return set_err(err, err_bytes, -ENOENT, "no other tracker is left");
+	rc = may_compare(target->npages * REMUS_PAGE_SIZE, stall_ms, err, err_bytes);
+	if (rc == 0)
+		rc = next->attach(&fresh, target, err, err_bytes);
+	if (rc < 0)
+		return rc;
+	rc = next->start(fresh);
+	if (rc < 0) {
+		next->detach(fresh);
+		return set_err(err, err_bytes, rc, "tracker %s: %s", next->name, strerror(-rc));
+	}
+	(*ops)->detach(*t);
+	*t = fresh;
+	*ops = next;
+	return 0;
 }

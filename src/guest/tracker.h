@@ -84,4 +84,16 @@ const struct tracker_ops *tracker_attach(struct tracker **out,
 					 const struct tracker_target *t,
 					 char *err, size_t err_bytes);
 
+/* The tracker `*ops` has missed a write: attach and start the next one that a running process
+ * can be given, and detach this one.  That is compare.  soft-dirty is not: memory was not
+ * populated for it, and it goes by the same page table entries as pagemap.
+ *
+ * Nothing changes, and it returns -errno with a line, where `want` names a tracker, none is
+ * left, or compare would endanger the guest: its copy does not fit into the host's free memory,
+ * or a collection would take a good part of `stall_ms`, the time for which the caller may
+ * block. */
+int tracker_replace(struct tracker **t, const struct tracker_ops **ops, const char *want,
+		    const struct tracker_target *target, uint32_t stall_ms, char *err,
+		    size_t err_bytes);
+
 #endif

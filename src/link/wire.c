@@ -46,6 +46,8 @@ static const struct {
 	[WIRE_DISK_STATE] = { "DISK_STATE", 1, WIRE_DISK_MAX },
 	[WIRE_DISK_DATA] = { "DISK_DATA", 1, WIRE_DISK_MAX },
 	[WIRE_DISK_END] = { "DISK_END", 8, WIRE_DISK_MAX },
+	[WIRE_AUDIT] = { "AUDIT", 20, WIRE_AUDIT_MAX - WIRE_HEADER_BYTES },
+	[WIRE_AUDIT_ACK] = { "AUDIT_ACK", 48, 48 },
 	[WIRE_FITNESS] = { "FITNESS", 2, 2 + WIRE_TEXT_MAX },
 };
 
@@ -108,6 +110,19 @@ static bool end_is_valid(const struct wire_end *m)
 static bool heartbeat_is_valid(const struct wire_heartbeat *m)
 {
 	return (m->sent_ns == 0) != (m->echo_ns == 0);
+}
+
+static bool slice_is_valid(const struct wire_audit_slice *m)
+{
+	return m->first < NPAGES_MAX && m->pages >= 1 && m->pages <= WIRE_AUDIT_PAGES;
+}
+
+static bool audit_ack_is_valid(const struct wire_audit_ack *m)
+{
+	for (uint32_t i = m->slice.pages; i < WIRE_AUDIT_PAGES; i++)
+		if ((m->differs[i / 64] >> (i % 64) & 1) != 0)
+			return false;
+	return slice_is_valid(&m->slice);
 }
 
 /* ---- writing ---- */
@@ -314,6 +329,33 @@ size_t wire_put_fitness(uint8_t *buf, const struct wire_fitness *m)
 	for (size_t i = 0; i < len; i++)
 		p = put_u8(p, is_text_byte((uint8_t)m->text[i]) ? (uint8_t)m->text[i] : '?');
 	return finish(buf, WIRE_FITNESS, p);
+}
+
+static uint8_t *put_slice(uint8_t *p, const struct wire_audit_slice *m)
+{
+	assert(slice_is_valid(m));
+	p = put_u64(p, m->first);
+	p = put_u32(p, m->pages);
+	return put_u32(p, 0);
+}
+
+size_t wire_put_audit(uint8_t *buf, const struct wire_audit *m)
+{
+	uint8_t *p = put_slice(buf + WIRE_HEADER_BYTES, &m->slice);
+
+	for (uint32_t i = 0; i < m->slice.pages; i++)
+		p = put_u32(p, m->digests[i]);
+	return finish(buf, WIRE_AUDIT, p);
+}
+
+size_t wire_put_audit_ack(uint8_t *buf, const struct wire_audit_ack *m)
+{
+	uint8_t *p = put_slice(buf + WIRE_HEADER_BYTES, &m->slice);
+
+	assert(audit_ack_is_valid(m));
+	for (size_t i = 0; i < WIRE_AUDIT_PAGES / 64; i++)
+		p = put_u64(p, m->differs[i]);
+	return finish(buf, WIRE_AUDIT_ACK, p);
 }
 
 size_t wire_put_output_frame(uint8_t *buf, const void *frame, size_t len)
@@ -538,6 +580,35 @@ int wire_get_fitness(const uint8_t *buf, size_t len, struct wire_fitness *out)
 
 	get_string(&c, get_u16(&c), 0, WIRE_TEXT_MAX, is_text_byte, out->text);
 	return done(&c, true);
+}
+
+static void get_slice(struct cursor *c, struct wire_audit_slice *out)
+{
+	out->first = get_u64(c);
+	out->pages = get_u32(c);
+	get_zeros(c, 4);
+}
+
+int wire_get_audit(const uint8_t *buf, size_t len, struct wire_audit *out)
+{
+	struct cursor c = { buf, len, false };
+
+	get_slice(&c, &out->slice);
+	if (!slice_is_valid(&out->slice))
+		return -EBADMSG;
+	for (uint32_t i = 0; i < out->slice.pages; i++)
+		out->digests[i] = get_u32(&c);
+	return done(&c, true);
+}
+
+int wire_get_audit_ack(const uint8_t *buf, size_t len, struct wire_audit_ack *out)
+{
+	struct cursor c = { buf, len, false };
+
+	get_slice(&c, &out->slice);
+	for (size_t i = 0; i < WIRE_AUDIT_PAGES / 64; i++)
+		out->differs[i] = get_u64(&c);
+	return done(&c, audit_ack_is_valid(out));
 }
 
 int wire_get_output_frame(const uint8_t *buf, size_t len, size_t *at,

@@ -49,6 +49,9 @@ enum wire_type {
 	WIRE_DISK_STATE = 15, /* both: what it has of the disks */
 	WIRE_DISK_DATA = 16,  /* primary: what was written to them */
 	WIRE_DISK_END = 17,   /* primary: all of an epoch's has come */
+	/* in use when both HELLOs have HANDSHAKE_CAP_AUDIT */
+	WIRE_AUDIT = 24,      /* primary: digests of a slice of the guest's memory */
+	WIRE_AUDIT_ACK = 25,  /* backup: which of those pages differ here */
 	WIRE_FITNESS = 26,    /* both: why a takeover would fail (fitness.h) */
 };
 /* "?" for an unknown type. */
@@ -167,6 +170,24 @@ struct wire_fitness {
 	char text[WIRE_TEXT_MAX + 1]; /* printable ASCII; "": the sender is fit */
 };
 
+#define WIRE_AUDIT_PAGES 256
+
+struct wire_audit_slice {
+	uint64_t first; /* gfn */
+	uint32_t pages; /* 1..WIRE_AUDIT_PAGES */
+};
+
+struct wire_audit {
+	struct wire_audit_slice slice;
+	uint32_t digests[WIRE_AUDIT_PAGES]; /* digest_of_page() */
+};
+#define WIRE_AUDIT_MAX (WIRE_HEADER_BYTES + 16 + 4 * WIRE_AUDIT_PAGES) /* with its header */
+
+struct wire_audit_ack {
+	struct wire_audit_slice slice;
+	uint64_t differs[WIRE_AUDIT_PAGES / 64]; /* a bit for each page; the others 0 */
+};
+
 /* OUTPUT is a row of frames; each costs WIRE_OUTPUT_FRAME_BYTES and its own. */
 #define WIRE_OUTPUT_FRAME_BYTES 2
 #define WIRE_OUTPUT_FRAME_MIN 14
@@ -174,8 +195,8 @@ struct wire_fitness {
 
 #define WIRE_DISK_MAX (((size_t)128 << 10) - WIRE_HEADER_BYTES) /* payload */
 
-/* Longest encoding of any message but PAGES, DEVICE, OUTPUT and the DISKs, with
- * its header. */
+/* Longest encoding of any message but PAGES, DEVICE, OUTPUT, AUDIT and the DISKs,
+ * with its header. */
 #define WIRE_SMALL_MAX 512
 
 /* Encoders write header and payload into buf (WIRE_SMALL_MAX bytes) and return
@@ -196,6 +217,8 @@ size_t wire_put_handover(uint8_t *buf, unsigned int type,
 size_t wire_put_heartbeat(uint8_t *buf, const struct wire_heartbeat *m);
 size_t wire_put_progress(uint8_t *buf, const struct wire_progress *m);
 size_t wire_put_fitness(uint8_t *buf, const struct wire_fitness *m);
+size_t wire_put_audit(uint8_t *buf, const struct wire_audit *m); /* WIRE_AUDIT_MAX bytes */
+size_t wire_put_audit_ack(uint8_t *buf, const struct wire_audit_ack *m);
 /* One frame of OUTPUT's payload; returns its bytes.  WIRE_OUTPUT_FRAME_MIN <=
  * len <= WIRE_OUTPUT_FRAME_MAX. */
 size_t wire_put_output_frame(uint8_t *buf, const void *frame, size_t len);
@@ -217,6 +240,8 @@ int wire_get_heartbeat(const uint8_t *buf, size_t len,
 int wire_get_progress(const uint8_t *buf, size_t len,
 		      struct wire_progress *out);
 int wire_get_fitness(const uint8_t *buf, size_t len, struct wire_fitness *out);
+int wire_get_audit(const uint8_t *buf, size_t len, struct wire_audit *out);
+int wire_get_audit_ack(const uint8_t *buf, size_t len, struct wire_audit_ack *out);
 /* The frames of OUTPUT one by one, *at being 0 before the first: 1 with *frame
  * and *frame_len, which point into buf; 0 behind the last; -EBADMSG. */
 int wire_get_output_frame(const uint8_t *buf, size_t len, size_t *at,

@@ -49,6 +49,26 @@ groups:
             Look at free space and at the kernel's log on {{ $labels.node }} ('df', 'dmesg').
             Under Pacemaker, 'pcs resource move' brings the machine to the other node.
 
+      - alert: RemusMemoryDiffered
+        expr: increase(remus_memory_mismatches_total[1h]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The backup's memory of {{ $labels.vm }} differed from the guest's"
+          description: >-
+            All memory was sent again. On {{ $labels.node }}, 'remusctl status {{ $labels.vm }}'
+            names the tracker; MEMORY AUDIT in remusctl(8) says what to check.
+
+      - alert: RemusMemoryNotAudited
+        expr: remus_memory_audit{remus_memory_audit=~"unsupported|failing"} == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backup's memory of {{ $labels.vm }} is not checked"
+          description: >-
+            On {{ $labels.node }}, 'remusctl status {{ $labels.vm }}' says why.
+
       - alert: RemusNoAnswer
         expr: remus_up == 0
         for: 2m

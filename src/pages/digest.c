@@ -69,3 +69,8 @@ uint64_t digest_chain(uint64_t base_chain, uint64_t epoch, uint64_t digest)
 
 	return XXH3_64bits(le, sizeof(le));
 }
+
+uint32_t digest_of_page(const uint8_t *page)
+{
+	return (uint32_t)XXH3_64bits(page, REMUS_PAGE_SIZE);
+}

@@ -31,4 +31,7 @@ uint64_t digest_value(const struct digest *d);
 
 uint64_t digest_chain(uint64_t base_chain, uint64_t epoch, uint64_t digest);
 
+/* For the memory audit: the low 32 bits of XXH3-64 of one page's content. */
+uint32_t digest_of_page(const uint8_t *page);
+
 #endif

@@ -2,6 +2,7 @@
 #include "page_view.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,9 +12,12 @@
 #include <unistd.h>
 
 #include "codec_xrle.h"
+#include "digest.h"
 
 /* Enough to see that a page in use is among them. */
 #define FEW 4u
+/* Read and digested together: their copy stays in the processor's cache. */
+#define DIGESTED 16u
 
 struct mapped {
 	dev_t dev;
@@ -132,4 +136,20 @@ bool page_view_empty(const struct page_view *v, gfn_t first,
 	if (v->buf == NULL || !are_empty(v, first, few))
 		return false;
 	return pages == few || are_empty(v, first + few, pages - few);
+}
+
+int page_view_digests(const struct page_view *v, gfn_t first, unsigned int pages, uint32_t *out)
+{
+	for (unsigned int at = 0; at < pages; at += DIGESTED) {
+		unsigned int n = pages - at < DIGESTED ? pages - at : DIGESTED;
+		const uint8_t *content;
+
+		errno = EIO; /* of a short read */
+		content = look_at(v, first + at, n);
+		if (content == NULL)
+			return -errno;
+		for (unsigned int i = 0; i < n; i++)
+			out[at + i] = digest_of_page(content + i * REMUS_PAGE_SIZE);
+	}
+	return 0;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * page_view.h - looking for empty pages without touching them.
+ * page_view.h - reading pages without touching them.
  *
  * Guest memory is mostly a file on tmpfs, reserved but for the greater part never
  * written.  To read such a page through a mapping gives it memory, which takes the
@@ -35,5 +35,9 @@ void page_view_close(struct page_view *v);
 /* Are these pages, 1 to PAGE_VIEW_CHUNK, all zero?  Of those in use it reads few. */
 bool page_view_empty(const struct page_view *v, gfn_t first,
 		     unsigned int pages);
+
+/* digest_of_page() of each of these pages, any number.  A page that is being written gets the
+ * digest of some mixture of its contents.  0, or -errno: they cannot be read. */
+int page_view_digests(const struct page_view *v, gfn_t first, unsigned int pages, uint32_t *out);
 
 #endif

@@ -43,6 +43,7 @@ struct history {
 	struct minute now;
 	bool looked;
 	uint64_t last[COUNTERS];
+	uint64_t mismatches; /* at the last glance */
 };
 
 struct history *history_new(void)
@@ -122,12 +123,12 @@ static void count_second(struct minute *m, const struct vm_status *s)
 	m->held_s += s->role == ROLE_PRIMARY && s->state == STATE_SYNCING && !s->link_up;
 }
 
-static void note_change(struct history *h, int64_t at, const struct vm_status *s)
+static void note_change(struct history *h, int64_t at, const struct vm_status *s, bool anyway)
 {
 	const struct event *last = &h->d.event[(h->d.events - 1) % HISTORY_EVENTS];
 	struct event *e = &h->d.event[h->d.events % HISTORY_EVENTS];
 
-	if (h->d.events > 0 && last->role == s->role && last->state == s->state &&
+	if (!anyway && h->d.events > 0 && last->role == s->role && last->state == s->state &&
 	    last->link_up == s->link_up && last->generation == s->generation)
 		return;
 	memset(e, 0, sizeof(*e));
@@ -140,10 +141,23 @@ static void note_change(struct history *h, int64_t at, const struct vm_status *s
 	h->d.events++;
 }
 
+/* An event of its own: a small guest is protected again before the next glance. */
+static void note_mismatch(struct history *h, int64_t at, const struct vm_status *s)
+{
+	struct vm_status then = *s;
+
+	then.state = STATE_SYNCING;
+	then.reason = s->memory_alarm;
+	if (s->memory_mismatches > h->mismatches)
+		note_change(h, at, &then, true);
+	h->mismatches = s->memory_mismatches;
+}
+
 void history_glance(struct history *h, int64_t at, const struct vm_status *s)
 {
 	count_second(&h->now, s);
-	note_change(h, at, s);
+	note_mismatch(h, at, s);
+	note_change(h, at, s, false);
 }
 
 /* ---- telling ---- */

@@ -2,6 +2,7 @@
 # tests/bench/Makefile.inc - measurements; `make bench` builds them all.
 
 BENCHES = \
+	tests/bench/bench_audit \
 	tests/bench/bench_cache \
 	tests/bench/bench_capture \
 	tests/bench/bench_codec \
@@ -15,6 +16,9 @@ EXTRA_PROGRAMS += $(BENCHES)
 CLEANFILES += $(BENCHES)
 bench: $(BENCHES) $(sbin_PROGRAMS)
 .PHONY: bench
+
+tests_bench_bench_audit_SOURCES = tests/bench/bench_audit.c
+tests_bench_bench_audit_LDADD = $(REMUS_LIBS)
 
 tests_bench_bench_cache_SOURCES = tests/bench/bench_cache.c tests/bench/capture_file.h
 tests_bench_bench_cache_LDADD = $(REMUS_LIBS)
@@ -66,6 +70,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/scenarios \
 	tests/bench/show \
 	tests/bench/table_agent.sh \
+	tests/bench/table_audit.sh \
 	tests/bench/table_cache.sh \
 	tests/bench/table_capture.sh \
 	tests/bench/table_cluster.sh \

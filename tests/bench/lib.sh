@@ -146,6 +146,7 @@ bench_make() (
 			tests/bench/bench_codec tests/bench/bench_copy \
 			tests/bench/bench_encode tests/bench/bench_load \
 			tests/bench/bench_qmp tests/bench/bench_seal \
+			tests/bench/bench_audit \
 			tests/bench/bench_tracker \
 			"$1/bin/" &&
 		"${CC:-gcc}" -std=c11 -D_GNU_SOURCE -O2 -o "$1/bin/ackclient" \

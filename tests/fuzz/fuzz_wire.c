@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void check_recoding(unsigned int type, const uint8_t *payload,
 			   size_t len)
 {
-	uint8_t again[WIRE_SMALL_MAX];
+	uint8_t again[WIRE_AUDIT_MAX];
 	union wire_any m;
 	size_t bytes;
 
@@ -62,7 +62,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		size -= WIRE_HEADER_BYTES;
 		if (len > size)
 			len = size; /* a torn frame: the decoders must see it */
-		for (unsigned int type = 0; type < 16; type++)
+		for (unsigned int type = 0; type < 32; type++)
 			check_recoding(type, data, len);
 		walk_output(data, len);
 		data += len;

@@ -100,3 +100,36 @@ tests:
             value: 1
           - labels: '{alertname="RemusLinkFlaps", vm="web"}'
             value: 1
+
+  - name: a difference of memory is told of for an hour, memory that is not checked after one
+    interval: 30s
+    input_series:
+      - series: 'remus_memory_mismatches_total{vm="web",node="alpha"}'
+        values: '0x9 1x200'
+      - series: 'remus_memory_audit{vm="db",node="alpha",remus_memory_audit="unsupported"}'
+        values: '1x200'
+      - series: 'remus_memory_audit{vm="web",node="alpha",remus_memory_audit="on"}'
+        values: '1x200'
+    alert_rule_test:
+      - alertname: RemusMemoryDiffered
+        eval_time: 4m
+      - alertname: RemusMemoryDiffered
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: {vm: web, node: alpha, severity: critical}
+            exp_annotations:
+              summary: The backup's memory of web differed from the guest's
+              description: >-
+                All memory was sent again. On alpha, 'remusctl status web' names the tracker;
+                MEMORY AUDIT in remusctl(8) says what to check.
+      - alertname: RemusMemoryDiffered
+        eval_time: 70m
+      - alertname: RemusMemoryNotAudited
+        eval_time: 59m
+      - alertname: RemusMemoryNotAudited
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: {vm: db, node: alpha, remus_memory_audit: unsupported, severity: warning}
+            exp_annotations:
+              summary: The backup's memory of db is not checked
+              description: On alpha, 'remusctl status db' says why.

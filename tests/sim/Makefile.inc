@@ -29,6 +29,8 @@ tests_sim_failover_sim_SOURCES = \
 # members of libremus.a are not taken.  What cannot be left out that way is wrapped:
 # clocks, disk, and, for --break, the seams where a rule can be broken.
 SIM_WRAP = \
+	-Wl,--wrap=audit_step_ns \
+	-Wl,--wrap=driver_collect \
 	-Wl,--wrap=commit_step \
 	-Wl,--wrap=disks_await \
 	-Wl,--wrap=disks_seal \
@@ -40,6 +42,7 @@ SIM_WRAP = \
 	-Wl,--wrap=getrandom \
 	-Wl,--wrap=now_boot_ns \
 	-Wl,--wrap=now_mono_ns \
+	-Wl,--wrap=primary_audit_acked \
 	-Wl,--wrap=primary_feed \
 	-Wl,--wrap=primary_output_waits \
 	-Wl,--wrap=when_next \

@@ -10,6 +10,7 @@
 #include "commit.h"
 #include "disks.h"
 #include "epoch.h"
+#include "inflight.h"
 #include "intake.h"
 #include "permit_make.h"
 #include "receiver.h"
@@ -32,6 +33,7 @@ enum rule {
 	AHEAD_UNCOPIED,	 /* S2: the guest runs again before its epoch is out of its reach */
 	ALWAYS_IDLE,	 /* interval = auto: a guest that works is given no time */
 	NOBODY_WAITS,	 /* ... or output is no reason for a checkpoint */
+	LOSSY_TRACKER,	 /* S11: now and then a collection reports nothing */
 };
 
 static const char *const names[] = {
@@ -48,6 +50,7 @@ static const char *const names[] = {
 	[AHEAD_UNCOPIED] = "ahead-uncopied",
 	[ALWAYS_IDLE] = "always-idle",
 	[NOBODY_WAITS] = "nobody-waits",
+	[LOSSY_TRACKER] = "lossy-tracker",
 };
 
 static enum rule broken;
@@ -66,7 +69,8 @@ const char *break_names(void)
 {
 	return "release-unacked commit-torn link-activates "
 	       "ack-after-activation stale-old-page no-digest output-ahead "
-	       "disk-left disk-ahead flush-unawaited ahead-uncopied always-idle nobody-waits";
+	       "disk-left disk-ahead flush-unawaited ahead-uncopied always-idle nobody-waits "
+	       "lossy-tracker";
 }
 
 /* The epoch up to which the backup gets what the guest has sent. */
@@ -176,6 +180,39 @@ void __wrap_sender_distrust(struct sender *s, gfn_t gfn)
 {
 	if (broken != STALE_OLD_PAGE && broken != NO_DIGEST)
 		__real_sender_distrust(s, gfn);
+}
+
+/* ---- the memory audit ---- */
+
+uint64_t __wrap_audit_step_ns(uint64_t npages);
+bool __real_primary_audit_acked(struct primary *p, const struct inflight_slot *s);
+bool __wrap_primary_audit_acked(struct primary *p, const struct inflight_slot *s);
+int __real_driver_collect(struct env *env, struct page_bitmap *dirty);
+int __wrap_driver_collect(struct env *env, struct page_bitmap *dirty);
+
+/* Schedules are short. */
+uint64_t __wrap_audit_step_ns(uint64_t npages)
+{
+	(void)npages;
+	return rnd_in(MS, 300 * MS);
+}
+
+/* No audit while another rule is broken: it would find or repair the damage first. */
+bool __wrap_primary_audit_acked(struct primary *p, const struct inflight_slot *s)
+{
+	return (broken != KEEP_ALL && broken != LOSSY_TRACKER) || __real_primary_audit_acked(p, s);
+}
+
+int __wrap_driver_collect(struct env *env, struct page_bitmap *dirty)
+{
+	struct page_bitmap lost;
+	int rc;
+
+	if (broken != LOSSY_TRACKER || !one_in(4) || page_bitmap_init(&lost, dirty->npages) < 0)
+		return __real_driver_collect(env, dirty);
+	rc = __real_driver_collect(env, &lost);
+	page_bitmap_free(&lost);
+	return rc;
 }
 
 uint64_t __real_when_next(const struct when *w);

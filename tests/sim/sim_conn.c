@@ -43,6 +43,8 @@ static void note_refusal(struct conn *c, const uint8_t *frame, size_t bytes)
 		return;
 	say("%s: refuses: %s", c->node->name, r.text);
 	/* Nothing here corrupts a byte: the two daemons broke the rule. */
+	if (r.code == WIRE_REFUSE_DIGEST && strstr(r.text, "audit") != NULL)
+		violate("S11: the audit on %s finds other memory at the backup", c->node->name);
 	if (r.code == WIRE_REFUSE_DIGEST)
 		violate("S5: %s found a wrong digest", c->node->name);
 	if (r.code == WIRE_REFUSE_PROTOCOL)

@@ -45,6 +45,12 @@ finds flush-unawaited S9
 finds ahead-uncopied S2 S5
 finds always-idle share
 finds nobody-waits wait
+# The audit finds a tracker that loses writes, unless a takeover comes first.
+for seed in $(seq 100) none; do
+	[ "$seed" != none ] || { echo "test_broken_rules: lossy-tracker: not found"; failed=1; }
+	text=$("$sim" --schedules 1 --seed "$seed" --break lossy-tracker 2>&1) || :
+	[[ $text != *": S11: "* ]] || break
+done
 "$sim" --break no-such-rule >/dev/null 2>&1 && {
 	echo "test_broken_rules: a rule that there is not was broken"
 	failed=1

@@ -6,6 +6,7 @@ UNIT_TESTS = \
 	tests/unit/test_arbiter_operator \
 	tests/unit/test_arbiter_witness \
 	tests/unit/test_backing \
+	tests/unit/test_audit \
 	tests/unit/test_capture \
 	tests/unit/test_codec_xrle \
 	tests/unit/test_commit \
@@ -220,6 +221,9 @@ tests_unit_test_on_change_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_resting_timer_SOURCES = tests/unit/test_resting_timer.c
 tests_unit_test_resting_timer_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_audit_SOURCES = tests/unit/test_audit.c
+tests_unit_test_audit_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_pace_SOURCES = tests/unit/test_pace.c tests/unit/fake_conn.h
 tests_unit_test_pace_LDADD = $(UNIT_LIBS)
@@ -436,6 +440,7 @@ UNIT_SH = \
 	tests/unit/test_disk_volumes.sh \
 	tests/unit/test_restore.sh \
 	tests/unit/test_keep.sh \
+	tests/unit/test_memory_audit.sh \
 	tests/unit/test_set_peer.sh \
 	tests/unit/test_no_nic.sh \
 	tests/unit/test_remus_stream.sh \

@@ -543,6 +543,39 @@ static void test_names(__attribute__((unused)) void **state)
 	end(&w);
 }
 
+static void test_compare_replaces_a_tracker(__attribute__((unused)) void **state)
+{
+	const struct tracker_ops *ops, *first;
+	struct tracker_target huge;
+	struct tracker *t;
+	struct world w;
+	char err[256] = "";
+
+	begin(&w, true);
+	first = ops = tracker_attach(&t, "auto", &w.target, err, sizeof(err));
+	assert_int_equal(ops->start(t), 0);
+	huge = w.target;
+	huge.npages = (uint64_t)1 << 36;
+	if (first != &tracker_compare_ops) {
+		assert_int_equal(tracker_replace(&t, &ops, first->name, &w.target, 1500, err,
+						 sizeof(err)), -EPERM);
+		assert_int_equal(tracker_replace(&t, &ops, "auto", &huge, 1500, err, sizeof(err)),
+				 -E2BIG);
+		assert_int_equal(tracker_replace(&t, &ops, "auto", &huge, UINT32_MAX, err,
+						 sizeof(err)), -ENOMEM);
+		assert_ptr_equal(ops, first);
+		assert_int_equal(tracker_replace(&t, &ops, "auto", &w.target, 1500, err,
+						 sizeof(err)), 0);
+	}
+	w.ram[9 * REMUS_PAGE_SIZE] = 1; /* not by the writer's page tables */
+	assert_int_equal(ops->collect(t, &w.dirty), 0);
+	assert_true(page_bitmap_test(&w.dirty, 9));
+	assert_int_equal(tracker_replace(&t, &ops, NULL, &w.target, 1500, err, sizeof(err)),
+			 -ENOENT);
+	ops->detach(t);
+	end(&w);
+}
+
 #define EACH(test, ops) \
 	{ #test " (" #ops ")", test, NULL, NULL, (void *)&tracker_##ops##_ops }
 #define ALL(test) EACH(test, pagemap), EACH(test, softdirty), \
@@ -563,6 +596,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(test_pagemap_fails_when_process_is_dead),
 		cmocka_unit_test(test_process_without_the_mapping_is_refused),
 		cmocka_unit_test(test_names),
+		cmocka_unit_test(test_compare_replaces_a_tracker),
 	};
 
 	if (argc == 2 && strcmp(argv[1], "--writer") == 0)

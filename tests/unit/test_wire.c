@@ -2,6 +2,7 @@
 /* test_wire.c - the messages of remus-protocol(7), byte by byte. */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
@@ -104,6 +105,14 @@ static const struct golden goldens[] = {
 	  .m.progress = { .page_records = 0x0102030405060708 } },
 	{ .type = WIRE_FITNESS, BYTES(4, 0, 0, 0, 26, 0, 0, 0, 2, 0, 'n', 'o'),
 	  .m.fitness = { .text = "no" } },
+	{ .type = WIRE_AUDIT,
+	  BYTES(24, 0, 0, 0, 24, 0, 0, 0, LE64(0x300), 2, 0, 0, 0, 0, 0, 0, 0, 4, 3, 2, 1, 9, 0, 0,
+		0),
+	  .m.audit = { .slice = { 0x300, 2 }, .digests = { 0x01020304, 9 } } },
+	{ .type = WIRE_AUDIT_ACK,
+	  BYTES(48, 0, 0, 0, 25, 0, 0, 0, LE64(0x300), 65, 0, 0, 0, 0, 0, 0, 0, LE64(6), LE64(1),
+		LE64(0), LE64(0)),
+	  .m.audit_ack = { .slice = { 0x300, 65 }, .differs = { 6, 1 } } },
 };
 #define NGOLDENS (sizeof(goldens) / sizeof(goldens[0]))
 
@@ -285,6 +294,7 @@ static void header_bounds_the_length_by_type(void **state)
 		{ WIRE_DISK_STATE, 1, 131064 }, { WIRE_DISK_DATA, 1, 131064 },
 		{ WIRE_DISK_END, 8, 131064 },
 		{ WIRE_FITNESS, 2, 258 },
+		{ WIRE_AUDIT, 20, 1040 },	{ WIRE_AUDIT_ACK, 48, 48 },
 	};
 
 	(void)state;
@@ -299,9 +309,11 @@ static void header_bounds_the_length_by_type(void **state)
 				 -EBADMSG);
 	}
 	for (unsigned int type = 0; type < 256; type++) {
-		if (type == WIRE_FITNESS)
-			continue;
-		if (type < 1 || type > WIRE_DISK_END)
+		bool known = false;
+
+		for (size_t i = 0; i < sizeof(bounds) / sizeof(bounds[0]); i++)
+			known |= bounds[i].type == type;
+		if (!known)
 			assert_int_equal(header_rc(16, (uint8_t)type),
 					 -EBADMSG);
 	}
@@ -396,6 +408,10 @@ static void fields_out_of_range_are_refused(void **state)
 	assert_forbidden(WIRE_HELLO, 0, 13, 0x30); /* no power of two */
 	assert_forbidden(WIRE_HELLO, 0, 13, 0x08); /* 2048 */
 	assert_forbidden(WIRE_HELLO, 0, 17, 0);	   /* npages 0 */
+	assert_forbidden(WIRE_AUDIT, 0, 8, 3);	   /* more pages than digests */
+	assert_forbidden(WIRE_AUDIT, 0, 9, 1);	   /* 258 pages */
+	assert_forbidden(WIRE_AUDIT, 0, 5, 1);	   /* gfn beyond 2^40 */
+	assert_forbidden(WIRE_AUDIT_ACK, 0, 8, 64); /* a bit beyond its pages */
 	assert_forbidden(WIRE_HELLO, 0, 21, 1);	   /* npages > 2^40 */
 	assert_forbidden(WIRE_HELLO, 0, 80, 0);	   /* name lengths */
 	assert_forbidden(WIRE_HELLO, 0, 80, 3);

@@ -1,0 +1,40 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# The tracker of a running guest begins to lose writes.  The audit finds that out, another
+# tracker takes its place, and the takeover that follows loses nothing.
+LOSSY=/run/tracker-loses
+lossy_remusd() {
+	"${CC:-gcc}" -D_GNU_SOURCE -O2 -shared -fPIC -o "$LAB_DIR/lossy.so" \
+		"$TESTS_DIR/lib/lossy_tracker.c"
+	host_exec alpha bash -ec "
+		printf '%s\n' '#!/bin/sh' 'export LOSSY_WHILE=$LOSSY LD_PRELOAD=$LAB_DIR/lossy.so' \
+			'exec /usr/sbin/remusd \"\$@\"' >/usr/local/sbin/remusd
+		chmod 755 /usr/local/sbin/remusd"
+}
+
+export PAIR_PREPARE=lossy_remusd
+pair_up
+get_is alpha .tracker pagemap || skip "this kernel has no PAGEMAP_SCAN"
+client_begin
+client_goes_on
+wait_until 120 get_above alpha .memory_audit_passes 0 || die "no audit completes"
+get_is alpha .memory_mismatches 0 || die "a false alarm: $(get alpha .memory_alarm)"
+
+begin=$(now_ms)
+host_exec alpha touch "$LOSSY"
+soon alpha .memory_mismatches 1 120
+fact "found after $(($(now_ms) - begin)) ms: $(get alpha .memory_alarm)"
+[[ $(get alpha .memory_alarm) == *"tracker pagemap; replaced by compare" ]] ||
+	die "$(get alpha .memory_alarm)"
+protected_soon alpha
+get_is alpha .tracker compare || die "the tracker is $(get alpha .tracker)"
+get_above alpha .resyncs_full 0 || die "memory was not sent again"
+client_goes_on
+get_is alpha .memory_mismatches 1 || die "again: $(get alpha .memory_alarm)"
+
+host_kill alpha
+must beta activate "$VM" --peer-is-dead
+soon beta .state active
+client_goes_on
+client_end
