@@ -12,6 +12,7 @@ tests_sim_failover_sim_SOURCES = \
 	tests/sim/sim_gate.c \
 	tests/sim/sim_guest.c \
 	tests/sim/sim_guest.h \
+	tests/sim/sim_host.c \
 	tests/sim/sim_net.c \
 	tests/sim/sim_net.h \
 	tests/sim/sim_node.c \
@@ -22,7 +23,8 @@ tests_sim_failover_sim_SOURCES = \
 	tests/sim/sim_store_copy.c \
 	tests/sim/sim_store_link.c \
 	tests/sim/sim_when.c \
-	tests/sim/sim_world.c
+	tests/sim/sim_world.c \
+	tests/unit/emulated_avx512.c
 
 # The simulation defines conn.h, the daemon's side of ipc.h, the store (disk_link.h,
 # store_ask.h, store_process.h) and what is used of qb_loop itself, so that those
@@ -39,7 +41,6 @@ SIM_WRAP = \
 	-Wl,--wrap=durable_file_check \
 	-Wl,--wrap=epoch_step \
 	-Wl,--wrap=gate_find \
-	-Wl,--wrap=getrandom \
 	-Wl,--wrap=now_boot_ns \
 	-Wl,--wrap=now_mono_ns \
 	-Wl,--wrap=primary_audit_acked \
@@ -52,7 +53,19 @@ SIM_WRAP = \
 	-Wl,--wrap=sender_distrust \
 	-Wl,--wrap=ticket_load \
 	-Wl,--wrap=ticket_store
-tests_sim_failover_sim_LDFLAGS = $(AM_LDFLAGS) $(SIM_WRAP)
+# sim_host.c
+SIM_HOST_WRAP = \
+	-Wl,--wrap=ZSTD_compress2 \
+	-Wl,--wrap=apart_new \
+	-Wl,--wrap=getrandom \
+	-Wl,--wrap=page_sums_fast \
+	-Wl,--wrap=time \
+	-Wl,--wrap=xrle_decode \
+	-Wl,--wrap=xrle_decode_apart \
+	-Wl,--wrap=xrle_encode \
+	-Wl,--wrap=xrle_encode_apart \
+	-Wl,--wrap=xrle_encode_groups
+tests_sim_failover_sim_LDFLAGS = $(AM_LDFLAGS) $(SIM_WRAP) $(SIM_HOST_WRAP)
 tests_sim_failover_sim_LDADD = $(REMUS_LIBS)
 
 # The ticket alone, by many more schedules.
@@ -104,6 +117,7 @@ tests_sim_nodes_sim_LDADD = $(REMUS_LIBS)
 SIM_SH = \
 	tests/sim/test_failovers.sh \
 	tests/sim/test_nodes.sh \
+	tests/sim/test_same_schedule.sh \
 	tests/sim/test_store.sh \
 	tests/sim/test_ticket.sh
 # What they look for ends a schedule early: sanitizers see more of the others.

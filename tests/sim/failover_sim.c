@@ -3,7 +3,7 @@
  * failover_sim.c - many schedules, each drawn from a seed; see sim.h.
  *
  * failover_sim [--schedules N] [--failovers N] [--seed S] [--verbose]
- *		[--break RULE]
+ *		[--break RULE] [--cpu NAME]
  *
  * Schedule i of a run has the seed S + i.  Exit code 0: nothing was violated;
  * 1: something was; 2: wrong usage.
@@ -30,6 +30,7 @@ static void run_schedule(uint64_t seed, struct counts *n)
 	uint64_t limit = n->events + EVENTS_MAX;
 
 	world_reset(seed, n);
+	host_reset();
 	net_reset();
 	nodes_reset();
 	store_reset();
@@ -44,6 +45,7 @@ static void run_schedule(uint64_t seed, struct counts *n)
 	world_clear();
 	requests_clear();
 	n->schedules++;
+	n->digest += world.digest;
 }
 
 static void print_counts(FILE *f, const struct counts *n)
@@ -93,7 +95,7 @@ static int run_all(const struct options *o)
 		fail(o);
 	printf("failover_sim: ");
 	print_counts(stdout, &n);
-	printf(" violations=%d\n", rc);
+	printf(" digest=%016" PRIx64 " violations=%d\n", n.digest, rc);
 	return rc;
 }
 
@@ -102,13 +104,16 @@ static void usage(FILE *f)
 	fprintf(f,
 		"usage: failover_sim [--schedules N] [--failovers N] "
 		"[--seed S] [--verbose]\n"
-		"                    [--break RULE]\n"
+		"                    [--break RULE] [--cpu NAME]\n"
 		"Two nodes, a network and an operator in virtual time: "
 		"random crash points,\n"
 		"as many schedules as asked for and until there were so many "
 		"failovers.\n"
-		"Rules: %s\n",
+		"Rules: %s\nCPUs:",
 		break_names());
+	for (size_t i = 0; host_cpu_name(i) != NULL; i++)
+		fprintf(f, " %s", host_cpu_name(i));
+	fputc('\n', f);
 }
 
 static void log_to_stderr(void)
@@ -126,6 +131,7 @@ static const struct option long_options[] = {
 	{ "failovers", required_argument, NULL, 'f' },
 	{ "seed", required_argument, NULL, 's' },
 	{ "break", required_argument, NULL, 'b' },
+	{ "cpu", required_argument, NULL, 'c' },
 	{ "verbose", no_argument, NULL, 'v' },
 	{ "help", no_argument, NULL, 'h' },
 	{ NULL, 0, NULL, 0 },
@@ -142,7 +148,7 @@ static bool number(const char *text, uint64_t *out)
 /* 0: run; 1: help was shown; 2: wrong */
 static int parse(int argc, char **argv, struct options *o)
 {
-	bool ok = true;
+	bool ok = host_use_cpu(NULL);
 	int c;
 
 	while (ok && (c = getopt_long(argc, argv, "", long_options, NULL)) !=
@@ -155,6 +161,7 @@ static int parse(int argc, char **argv, struct options *o)
 			o->rule = optarg;
 			ok = break_rule(optarg) == 0;
 			break;
+		case 'c': ok = host_use_cpu(optarg); break;
 		case 'v': world.verbose = true; break;
 		case 'h': usage(stdout); return 1;
 		default: ok = false;
@@ -173,6 +180,12 @@ int main(int argc, char **argv)
 
 	if (rc != 0)
 		return rc == 1 ? 0 : rc;
+	rc = host_init();
+	if (rc < 0) {
+		fprintf(stderr, "failover_sim: cannot create a directory in $TMPDIR: %s\n",
+			strerror(-rc));
+		return 2;
+	}
 	if (world.verbose)
 		log_to_stderr();
 	rc = run_all(&o);

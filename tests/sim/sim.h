@@ -5,6 +5,7 @@
  *
  *   failover_sim.c  options, the loop over schedules, the last line
  *   sim_world.c     random numbers, virtual clock, event queue, qb_loop
+ *   sim_host.c      random bytes, date, files, compression and CPU, the same on any host
  *   sim_net.c       conn.h as a network in memory, with sim_conn.c
  *   sim_guest.c     a guest whose memory can be checked
  *   sim_driver.c    driver.h around it
@@ -18,6 +19,9 @@
  * is to crash does so at an effect: that one and all later ones do not happen
  * any more, whatever the code goes on to do until it returns to the loop.
  * Then its memory is given back; what is left is its disk.
+ *
+ * A seed means one schedule, whatever the host and the compiler.  C leaves the order of a call's
+ * arguments and of an initialiser's members open: at most one of them may draw a random number.
  */
 #ifndef REMUS_SIM_H
 #define REMUS_SIM_H
@@ -61,10 +65,12 @@ struct counts {
 	uint64_t partial, full, epochs, events;
 	uint64_t disk_boots, disk_takeovers, store_deaths;
 	uint64_t moves, moves_failed;
+	uint64_t digest; /* the sum of the schedules' digests */
 };
 
 struct world {
 	uint64_t seed, now, rng;
+	uint64_t digest; /* of each event's time, the numbers drawn, and all messages */
 	struct knobs k;
 	bool faults; /* hiccups of drivers and disks may happen */
 	bool verbose;
@@ -77,6 +83,7 @@ void world_reset(uint64_t seed, struct counts *n);
 /* Run the next event.  False: there is none. */
 bool world_step(void);
 void world_clear(void);
+void world_digest(const void *data, size_t bytes);
 
 uint64_t rnd(uint64_t n);			 /* 0..n-1 */
 uint64_t rnd_in(uint64_t low, uint64_t high);	 /* low..high */
@@ -92,6 +99,15 @@ uint64_t world_at(uint64_t delay_ns, struct node *n, world_fn fn, void *data,
 
 void violate(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+
+/* ---- sim_host.c ---- */
+
+int host_init(void); /* 0, or -errno of a temporary directory */
+void host_reset(void);
+/* The CPU-specific code paths that can run here; NULL after the last one. */
+const char *host_cpu_name(size_t i);
+/* Before the first schedule.  NULL: those that remusd would choose.  False: no such name. */
+bool host_use_cpu(const char *name);
 
 /* ---- sim_node.c ---- */
 
@@ -191,6 +207,8 @@ void store_node_gone(struct node *n, bool power);
 bool disk_read(const struct node *n, unsigned int region, uint64_t *out);
 /* All of it, however long that takes.  False: there is no store. */
 bool disk_load(const struct node *n, uint64_t *out);
+/* What is left for certain if the node loses power now. */
+void disk_durable(const struct node *n, uint64_t *out);
 bool disk_write(const struct node *n, unsigned int region, uint64_t value);
 bool disk_flush(const struct node *n);
 /* Trouble: it dies, hangs, or cannot write; and the end of all trouble. */

@@ -63,6 +63,7 @@ static void enqueue(struct conn *c, const uint8_t *data, size_t bytes)
 			return;
 		}
 		n = WIRE_HEADER_BYTES + h.payload_bytes;
+		world_digest(data, n);
 		note_begin(c, data, n);
 		note_refusal(c, data, n);
 		fifo_put(&c->queue, packet_new(data, n, 0));

@@ -261,10 +261,12 @@ static void nuisance(struct node *n)
 		return;
 	if (strcmp(cmd, "start") == 0)
 		give_up_peer(n);
-	if (strcmp(cmd, "set") == 0)
-		args = json_pack("{s:s, s:s}", "interval", intervals[rnd(5)],
-				 "compression",
+	if (strcmp(cmd, "set") == 0) {
+		const char *interval = intervals[rnd(5)];
+
+		args = json_pack("{s:s, s:s}", "interval", interval, "compression",
 				 compression_to_str((enum compression)rnd(4)));
+	}
 	if (strcmp(cmd, "demote") == 0)
 		args = json_pack("{s:b}", "end", (int)one_in(2));
 	command(n, cmd, args);
@@ -338,8 +340,11 @@ static void trouble(void)
 	}
 	if (net_is_cut() && one_in(2))
 		snatch(other(p));
-	if (one_in(4)) /* it is to meet the trouble at any step */
-		world_at(rnd(100 * MS), NULL, move_later, &nodes[rnd(2)], 0);
+	if (one_in(4)) { /* it is to meet the trouble at any step */
+		struct node *n = &nodes[rnd(2)];
+
+		world_at(rnd(100 * MS), NULL, move_later, n, 0);
+	}
 	if (world.k.disks && one_in(5))
 		store_trouble(&nodes[rnd(2)]);
 }

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/types.h>
+#include <xxhash.h>
 
 #include "sim.h"
 #include "util.h"
@@ -174,9 +174,15 @@ bool world_step(void)
 		return true;
 	}
 	world.n->events++;
+	world.digest = mix64(world.digest ^ world.now) ^ world.rng;
 	run(&e);
 	nodes_reap();
 	return true;
+}
+
+void world_digest(const void *data, size_t bytes)
+{
+	world.digest = XXH3_64bits_withSeed(data, bytes, world.digest);
 }
 
 void world_clear(void)
@@ -274,11 +280,10 @@ void qb_loop_stop(qb_loop_t *l)
 		n->stopped = true;
 }
 
-/* ---- what else is not the daemon's own (--wrap) ---- */
+/* ---- the clocks (--wrap) ---- */
 
 uint64_t __wrap_now_mono_ns(void);
 uint64_t __wrap_now_boot_ns(void);
-ssize_t __wrap_getrandom(void *buf, size_t bytes, unsigned int flags);
 
 uint64_t __wrap_now_mono_ns(void)
 {
@@ -288,16 +293,6 @@ uint64_t __wrap_now_mono_ns(void)
 uint64_t __wrap_now_boot_ns(void)
 {
 	return world.now;
-}
-
-ssize_t __wrap_getrandom(void *buf, size_t bytes, unsigned int flags)
-{
-	uint8_t *p = buf;
-
-	(void)flags;
-	for (size_t i = 0; i < bytes; i++)
-		p[i] = (uint8_t)rnd64();
-	return (ssize_t)bytes;
 }
 
 /* ---- a schedule ---- */

@@ -7,8 +7,11 @@
 
 void arm(unsigned int percent)
 {
-	if (chance(percent))
-		(chance(50) ? now.owner : now.other)->host.fuse = 1 + (unsigned int)draw(12);
+	if (chance(percent)) {
+		const unsigned int fuse = 1 + (unsigned int)draw(12);
+
+		(chance(50) ? now.owner : now.other)->host.fuse = fuse;
+	}
 }
 
 void disarm(void)

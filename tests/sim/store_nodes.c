@@ -143,8 +143,9 @@ void guest_writes(void)
 	static uint8_t data[DISK_BYTES];
 	uint64_t sector = draw(DISK_SECTORS);
 	struct iovec iov = { .iov_base = data };
+	const unsigned int disk = (unsigned int)draw(DISKS);
 	struct run r = {
-		.disk = (unsigned int)draw(DISKS),
+		.disk = disk,
 		.kind = chance(80) ? EXTENT_DATA :
 			chance(50) ? EXTENT_TRIM :
 				     EXTENT_ZERO,

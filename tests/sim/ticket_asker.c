@@ -12,11 +12,12 @@ static uint64_t asker_now(const struct asker *a)
 
 void asker_open(struct asker *a, unsigned int party, const char *name)
 {
+	const uint64_t proposer = rnd_in(1, INT64_MAX);
 	struct ticket_proposer_config c = {
 		.vm = "vm",
 		.self = a->name,
 		.witnesses = world.k.witnesses,
-		.proposer = rnd_in(1, INT64_MAX),
+		.proposer = proposer,
 		.seed = rnd_in(0, INT64_MAX),
 		.lease_ms = world.k.lease_ms,
 		.answer_ms = world.k.answer_ms,

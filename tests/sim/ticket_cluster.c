@@ -172,8 +172,14 @@ static void fault(void)
 	case 4: mend_all(); break;
 	case 5: world.cut[0][1] = world.cut[1][0] = rnd(2) != 0; break;
 	case 6:
-	case 7: node_crash(&nodes[rnd(world.k.nodes)], rnd_in(1, 500) * MS); break;
-	case 8: party_freeze((unsigned int)rnd(world.k.nodes), freeze_us()); break;
+	case 7:
+		p = (unsigned int)rnd(world.k.nodes);
+		node_crash(&nodes[p], rnd_in(1, 500) * MS);
+		break;
+	case 8:
+		p = (unsigned int)rnd(world.k.nodes);
+		party_freeze(p, freeze_us());
+		break;
 	case 9:
 		witness_crash(any_witness());
 		for (p = 0; rnd(3) == 0 && p < world.k.witnesses; p++)
