@@ -56,6 +56,7 @@ struct disks {
 	struct wait *waits;
 	enum writes writes;
 	bool asked; /* to write through */
+	bool overtaken; /* and to hold writes after that: the reply is out of date */
 	bool stuck; /* committed epochs cannot be written; the store tries again by itself */
 	uint64_t sealing_ns; /* since then; 0: no */
 	disks_done through; /* who waits for that */
@@ -329,6 +330,8 @@ void disks_takeover(struct disks *d, uint64_t epoch, disks_done done, void *ctx)
 	ask(d, d->ask, "takeover", epoch, done, ctx);
 }
 
+static void go_through(struct disks *d);
+
 static void on_through(void *ctx, int rc, const char *text)
 {
 	struct disks *d = ctx;
@@ -337,6 +340,10 @@ static void on_through(void *ctx, int rc, const char *text)
 	d->asked = false;
 	if (d->writes != WRITES_THROUGH_SOON)
 		return; /* sealed, or a backup, since then */
+	if (d->overtaken) {
+		go_through(d);
+		return;
+	}
 	if (rc < 0) {
 		qb_log(LOG_ERR, "%s: held writes cannot go to the disks, and wait: %s",
 		       d->cfg->name, text);
@@ -354,6 +361,7 @@ static void go_through(struct disks *d)
 	if (d->asked || d->stuck)
 		return;
 	d->asked = true;
+	d->overtaken = false;
 	store_ask(d->ask, "through", on_through, d);
 }
 
@@ -366,6 +374,7 @@ bool disks_through(struct disks *d, disks_done done, void *ctx)
 	d->through_ctx = ctx;
 	if (!d->ready)
 		return false; /* gone() has come or will */
+	d->overtaken |= d->writes != WRITES_THROUGH_SOON;
 	d->writes = WRITES_THROUGH_SOON;
 	go_through(d);
 	return false;

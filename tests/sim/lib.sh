@@ -54,7 +54,8 @@ finds_broken_rules() {
 	[ -n "$rules" ] || sim_fail "no rules"
 	for rule in $rules; do
 		rc=0
-		text=$("$SIM_PATH" --schedules "$1" --seed 1 --break "$rule" 2>&1) ||
+		text=$("$SIM_PATH" --schedules "$1" --seed "${REMUS_SIM_SEED:-1}" \
+			--break "$rule" 2>&1) ||
 			rc=$?
 		[[ $rc == 1 && $text == *"$SIM: seed "*": "*"--break $rule"* ]] ||
 			sim_fail "$rule: exit $rc, not found: $text"

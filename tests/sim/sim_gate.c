@@ -124,6 +124,24 @@ void outside_boot_disk(const struct node *n, uint64_t state, const uint64_t *dis
 	world.n->disk_boots++;
 }
 
+/* Few schedules cut the power of both nodes at the moment that would show this at a boot. */
+static void check_durable(const struct node *n, uint64_t state)
+{
+	const uint64_t *flushed = outside.flush[outside.state[state].flushed].disk;
+	uint64_t disk[DISK_REGIONS];
+
+	if (outside.state[state].flushed == outside.state[outside.tip].flushed)
+		return;
+	if (n->vm->primary != NULL && primary_handing_over(n->vm->primary))
+		return; /* a switchover does not wait for disks that fail (primary_disks.c) */
+	disk_durable(n, disk);
+	for (unsigned int r = 0; r < DISK_REGIONS; r++)
+		if (disk[r] >= outside.n || !wrote_before(flushed[r], disk[r]))
+			violate("S9: %s shows state %llu, and a loss of power would take the "
+				"flushed write of %llu", n->name, (unsigned long long)state,
+				(unsigned long long)flushed[r]);
+}
+
 void outside_reset(void)
 {
 	outside.n = 0;
@@ -166,6 +184,7 @@ static void seen(struct node *n, uint64_t state)
 		violate("S1: %s shows state %llu, which %llu does not follow",
 			n->name, (unsigned long long)state,
 			(unsigned long long)outside.tip);
+	check_durable(n, state);
 	outside.tip = state;
 }
 

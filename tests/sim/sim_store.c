@@ -346,6 +346,15 @@ bool disk_load(const struct node *n, uint64_t *out)
 	return s->up;
 }
 
+void disk_durable(const struct node *n, uint64_t *out)
+{
+	const struct store *s = &stores[n->id];
+
+	memcpy(out, s->safe, sizeof(s->safe));
+	for (size_t i = 0; i < s->synced; i++)
+		apply(out, &s->layer[i]);
+}
+
 bool disk_write(const struct node *n, unsigned int region, uint64_t value)
 {
 	struct store *s = answering(n);

@@ -5,27 +5,45 @@
 set -eu
 unset REMUS_STRICT # mistakes are made on purpose
 sim=${top_builddir:-.}/tests/sim/failover_sim
+first=${REMUS_SIM_SEED:-1}
+SCHEDULES=5000 # the rarest rule shows in about one of 40
+# A broken rule has many consequences, and any change of the daemon changes which one a seed
+# shows first.  The search passes over so many seeds that show another one.
+OTHERS_MAX=40
 failed=0
 
-finds() { # RULE PROPERTY...: the violation begins with one of them
-	local rule=$1 rc=0 text property
-	shift
-	text=$("$sim" --schedules 5000 --seed 1 --break "$rule" 2>&1) || rc=$?
-	if [ "$rc" -ne 1 ]; then
-		echo "test_broken_rules: $rule: exit $rc, not found: $text"
-		failed=1
-		return
-	fi
-	for property in "$@"; do
-		case $text in
-		*"failover_sim: seed "*": $property: "*"--break $rule"*)
-			echo "$rule: ${text%%$'\n'*}"
-			return
-			;;
-		esac
-	done
-	echo "test_broken_rules: $rule: found as something else: $text"
+fail() {
+	echo "test_broken_rules: $*"
 	failed=1
+}
+
+finds() { # RULE PROPERTY...: the violation begins with one of them
+	local rule=$1 seed=$first others rc text property
+	shift
+	for ((others = 0; others <= OTHERS_MAX; others++)); do
+		rc=0
+		text=$("$sim" --schedules $((first + SCHEDULES - seed)) --seed "$seed" \
+			--break "$rule" 2>&1) || rc=$?
+		if [[ $rc != 1 || $text != *"failover_sim: seed "*"--break $rule"* ]]; then
+			fail "$rule: exit $rc, not found: $text"
+			return
+		fi
+		text=${text#*failover_sim: seed }
+		text=${text%%$'\n'*}
+		seed=${text%%:*}
+		if ! "$sim" --schedules 1 --seed "$seed" >/dev/null; then
+			fail "seed $seed fails with all rules kept: fix that first"
+			exit 1
+		fi
+		for property; do
+			[[ $text == "$seed: $property: "* ]] || continue
+			echo "$rule: seed $text"
+			return
+		done
+		echo "$rule: passed over: seed $text"
+		seed=$((seed + 1))
+	done
+	fail "$rule: found only as something else than $*"
 }
 
 finds release-unacked S1

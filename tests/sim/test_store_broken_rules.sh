@@ -6,4 +6,5 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 
 sim store_sim
-finds_broken_rules 20000
+# The search ends at the first find; the rarest rule takes some 5,000 schedules.
+finds_broken_rules 150000

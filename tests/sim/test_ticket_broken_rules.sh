@@ -6,4 +6,5 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 
 sim ticket_sim
-finds_broken_rules 60000
+# The search ends at the first find; the rarest rule takes some 20,000 schedules.
+finds_broken_rules 500000
