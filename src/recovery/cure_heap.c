@@ -142,7 +142,7 @@ static bool restore_head(struct fault *f, const struct past *past, struct cure *
 	uint64_t v, size;
 
 	for (uint64_t i = 0; word(f, i, &v); i++)
-		for (uint64_t block = v; block <= v + 16; block += 16) {
+		for (uint64_t block = v; block - v <= 16; block += 16) {
 			if (!old_size(f, past, block, out, &size))
 				continue;
 			cure_write(out, block - 8, size, sizeof(size));

@@ -87,8 +87,11 @@ static void read_names(struct frames *f, uint64_t va, uint64_t bytes, frames_rea
 		return;
 	f->sym = read_table(sym, str - sym, read, ctx);
 	f->names = f->sym == NULL ? NULL : read_table(str, size, read, ctx);
-	if (f->names == NULL)
+	if (f->names == NULL) {
+		free(f->sym);
+		f->sym = NULL;
 		return;
+	}
 	f->syms = (str - sym) / sizeof(*f->sym);
 	f->names_bytes = size + 1;
 }
@@ -179,6 +182,12 @@ uint64_t frames_base(const struct frames *f)
 	return f->base;
 }
 
+size_t frames_bytes(const struct frames *f)
+{
+	return f == NULL ? 0 : f->pairs * sizeof(*f->table) + f->syms * sizeof(*f->sym) +
+				       f->names_bytes;
+}
+
 bool frames_name(const struct frames *f, uint64_t pc, char *name, uint64_t *start)
 {
 	uint64_t at = pc - f->bias;
@@ -260,6 +269,12 @@ struct run {
 	bool expression; /* the frame's end is one: not followed */
 };
 
+/* Wraps around: the product of the guest's numbers may be any. */
+static int64_t scaled(const struct run *s, uint64_t units)
+{
+	return (int64_t)(units * (uint64_t)s->data_unit);
+}
+
 static void saved(struct frame_rule *r, uint64_t reg, int64_t at)
 {
 	if (reg >= sizeof(DWARF) / sizeof(*DWARF))
@@ -297,7 +312,7 @@ static int extended(struct run *s, uint8_t op, struct bytes *b)
 	case 0x02: s->at += fixed(b, 1) * s->code_unit; break;
 	case 0x03: s->at += fixed(b, 2) * s->code_unit; break;
 	case 0x04: s->at += fixed(b, 4) * s->code_unit; break;
-	case 0x05: reg = uleb(b); saved(&s->now, reg, (int64_t)uleb(b) * s->data_unit); break;
+	case 0x05: reg = uleb(b); saved(&s->now, reg, scaled(s, uleb(b))); break;
 	case 0x06: restore(s, uleb(b)); break;
 	case 0x07: /* undefined */
 	case 0x08: as_before(&s->now, uleb(b)); break;
@@ -319,9 +334,9 @@ static int extended(struct run *s, uint8_t op, struct bytes *b)
 	case 0x0f: cfa(s, 16); skip(b, uleb(b)); break;
 	case 0x10:
 	case 0x16: as_before(&s->now, uleb(b)); skip(b, uleb(b)); break;
-	case 0x11: reg = uleb(b); saved(&s->now, reg, sleb(b) * s->data_unit); break;
-	case 0x12: cfa(s, uleb(b)); s->now.cfa_offset = sleb(b) * s->data_unit; break;
-	case 0x13: s->now.cfa_offset = sleb(b) * s->data_unit; break;
+	case 0x11: reg = uleb(b); saved(&s->now, reg, scaled(s, (uint64_t)sleb(b))); break;
+	case 0x12: cfa(s, uleb(b)); s->now.cfa_offset = scaled(s, (uint64_t)sleb(b)); break;
+	case 0x13: s->now.cfa_offset = scaled(s, (uint64_t)sleb(b)); break;
 	case 0x2e: uleb(b); break; /* GNU_args_size */
 	default: return -EBADMSG;
 	}
@@ -340,7 +355,7 @@ static int run(struct run *s, struct bytes *b, uint64_t pc)
 			s->at += (op & 0x3f) * s->code_unit;
 		} else if (op >> 6 == 2) {
 			reg = op & 0x3f;
-			saved(&s->now, reg, (int64_t)uleb(b) * s->data_unit);
+			saved(&s->now, reg, scaled(s, uleb(b)));
 		} else if (op >> 6 == 3) {
 			restore(s, op & 0x3f);
 		} else {

@@ -5,7 +5,7 @@
  * AMD64 supplement, 4.2.4; DWARF 4, 6.4; LSB Core 5, 10.6), and names after .dynsym.
  *
  * All of it is read through frames_read; whatever it returns, nothing here reads outside of
- * its buffers, loops without end or takes more than FRAMES_TABLE_MAX bytes.
+ * its buffers, loops without end or takes more than FRAMES_TABLE_MAX bytes for a table.
  */
 #ifndef REMUS_FRAMES_H
 #define REMUS_FRAMES_H
@@ -48,5 +48,6 @@ int frame_up(const struct frame_rule *rule, frames_read *read, void *ctx, struct
  * false: none. */
 bool frames_name(const struct frames *f, uint64_t pc, char *name, uint64_t *start);
 uint64_t frames_base(const struct frames *f);
+size_t frames_bytes(const struct frames *f); /* of its tables; NULL is allowed */
 
 #endif

@@ -15,6 +15,9 @@
 #define AT_SEGMENT_BASES (17 * 8 + 7 * 4) /* fs, gs, k_gs */
 #define AT_CONTROL (AT_SEGMENT_BASES + 3 * 8) /* cr0, cr2, cr3 */
 #define REGS_BYTES (AT_CONTROL + 3 * 8)
+/* After the deadline: the answer may lie there if this process was stalled, but a stub that talks
+ * without end must not hold it. */
+#define LATE_READS_MAX 64u
 #define UNDER_WAY_US 1000000 /* news of a stop is not older */
 
 void gdb_init(struct gdb *g, int fd)
@@ -80,18 +83,24 @@ static bool take(struct gdb *g, char *body, size_t room)
 	return true;
 }
 
-static int answer(struct gdb *g, char *body, size_t room)
+/* The next packet of at least `least` characters that does not tell of a stop. */
+static int answer_of(struct gdb *g, char *body, size_t room, size_t least)
 {
 	uint64_t until = now_mono_ns() + GDB_ANSWER_MS * NS_PER_MS;
 	int rc = 0;
 
-	while (rc == 0) {
+	for (unsigned int late = 0; rc == 0; late += now_mono_ns() >= until) {
 		while (take(g, body, room))
-			if (body[0] != 'T')
+			if (body[0] != 'T' && strlen(body) >= least)
 				return 0;
-		rc = receive(g, until);
+		rc = late == LATE_READS_MAX ? -ETIMEDOUT : receive(g, until);
 	}
 	return rc;
+}
+
+static int answer(struct gdb *g, char *body, size_t room)
+{
+	return answer_of(g, body, room, 0);
 }
 
 int gdb_hit(struct gdb *g)
@@ -99,10 +108,10 @@ int gdb_hit(struct gdb *g)
 	char body[GDB_PACKET_MAX];
 	int rc = 0, hit = 0;
 
-	while (rc == 0) {
+	for (unsigned int reads = 0; rc == 0; reads++) {
 		while (take(g, body, sizeof(body)))
 			hit |= strncmp(body, "T05", 3) == 0;
-		rc = receive(g, 0);
+		rc = reads == LATE_READS_MAX ? -EAGAIN : receive(g, 0);
 		if (rc == -EPROTO) { /* a packet that long is none */
 			g->in_bytes = 0;
 			rc = 0;
@@ -181,9 +190,8 @@ int gdb_read_regs(struct gdb *g, struct gdb_regs *out)
 	queue(g, "g");
 	g->pending = 0;
 	rc = send_out(g);
-	do /* answers of the last talk may still come */
-		rc = rc < 0 ? rc : answer(g, body, sizeof(body));
-	while (rc == 0 && strlen(body) < 2 * REGS_BYTES);
+	if (rc == 0) /* answers of the last talk may still come */
+		rc = answer_of(g, body, sizeof(body), 2 * REGS_BYTES);
 	if (rc < 0)
 		return rc;
 	for (size_t i = 0; i < ARRAY_LEN(out->r); i++)

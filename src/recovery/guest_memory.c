@@ -9,6 +9,7 @@
 #define USER UINT64_C(0x4)
 #define LARGE UINT64_C(0x80)
 #define GIB4 (UINT64_C(4) << 30)
+#define TABLES_MAX (UINT64_C(1) << 18) /* they map 512 GiB in small pages */
 
 uint64_t guest_below_4g(uint64_t bytes, bool q35)
 {
@@ -85,10 +86,18 @@ bool guest_read(const struct guest_memory *m, uint64_t tables, uint64_t va, void
 	return true;
 }
 
+void guest_text(char *text)
+{
+	for (; *text != '\0'; text++)
+		if (*text < ' ' || *text > '~')
+			*text = '?';
+}
+
 struct each {
 	const struct guest_memory *m;
 	bool (*fn)(void *ctx, uint64_t va, const uint8_t *page);
 	void *ctx;
+	uint64_t tables_left;
 };
 
 static bool each_page(const struct each *e, uint64_t pa, uint64_t va, int shift)
@@ -96,17 +105,21 @@ static bool each_page(const struct each *e, uint64_t pa, uint64_t va, int shift)
 	for (uint64_t at = 0; at < UINT64_C(1) << shift; at += GUEST_PAGE) {
 		const uint8_t *p = guest_physical(e->m, pa + at, GUEST_PAGE);
 
-		if (p != NULL && !e->fn(e->ctx, va + at, p))
+		if (p == NULL)
+			break; /* the hole below 4 GiB ends where any large page does */
+		if (!e->fn(e->ctx, va + at, p))
 			return false;
 	}
 	return true;
 }
 
-/* At most five deep.  A guest may have tables that lead to themselves: `fn` ends that. */
-static bool each_entry(const struct each *e, uint64_t table, uint64_t va, int shift, int top)
+/* At most five deep.  A guest may have tables that lead to themselves, and to no page. */
+static bool each_entry(struct each *e, uint64_t table, uint64_t va, int shift, int top)
 {
 	const uint64_t want = PRESENT | WRITABLE | USER;
 
+	if (e->tables_left-- == 0)
+		return false;
 	for (unsigned int n = 0; n < (shift == top ? 256u : 512u); n++) {
 		uint64_t t = entry(e->m, table, n), at = va | (uint64_t)n << shift;
 		bool go_on = true;
@@ -127,7 +140,8 @@ static bool each_entry(const struct each *e, uint64_t table, uint64_t va, int sh
 void guest_each_writable(const struct guest_memory *m, uint64_t tables,
 			 bool (*fn)(void *ctx, uint64_t va, const uint8_t *page), void *ctx)
 {
-	const struct each e = { m, fn, ctx };
+	const uint64_t pages = m->bytes / GUEST_PAGE;
+	struct each e = { m, fn, ctx, pages < TABLES_MAX ? pages : TABLES_MAX };
 	int top = m->five_levels ? 48 : 39;
 
 	each_entry(&e, tables, 0, top, top);

@@ -37,8 +37,11 @@ bool guest_walk(const struct guest_memory *m, uint64_t tables, uint64_t va,
 bool guest_read(const struct guest_memory *m, uint64_t tables, uint64_t va, void *to,
 		size_t bytes);
 
+/* Makes a string from the guest fit for a log and for JSON: printable ASCII, else '?'. */
+void guest_text(char *text);
+
 /* For each page of a program that it may write to, in the order of its addresses; false from
- * `fn` ends it. */
+ * `fn` ends it, and so do more page tables than a program can have. */
 void guest_each_writable(const struct guest_memory *m, uint64_t tables,
 			 bool (*fn)(void *ctx, uint64_t va, const uint8_t *page), void *ctx);
 

@@ -112,6 +112,13 @@ static uint64_t mask(unsigned int bits)
 	return bits >= 64 ? UINT64_MAX : (UINT64_C(1) << bits) - 1;
 }
 
+/* Of a part of a register: where it begins. */
+static unsigned int first_bit(ZydisRegister r)
+{
+	return r == ZYDIS_REGISTER_AH || r == ZYDIS_REGISTER_BH || r == ZYDIS_REGISTER_CH ||
+	       r == ZYDIS_REGISTER_DH ? 8 : 0;
+}
+
 static uint64_t operand(const ZydisDecodedOperand *o, uint64_t value, const struct regs *u)
 {
 	int r;
@@ -121,7 +128,7 @@ static uint64_t operand(const ZydisDecodedOperand *o, uint64_t value, const stru
 	if (o->type != ZYDIS_OPERAND_TYPE_REGISTER)
 		return value;
 	r = general(o->reg.value);
-	return r < 0 ? 0 : u->r[r];
+	return r < 0 ? 0 : u->r[r] >> first_bit(o->reg.value);
 }
 
 static void compare(const struct decoded *d, uint64_t value, struct regs *u)
@@ -145,6 +152,7 @@ static void compare(const struct decoded *d, uint64_t value, struct regs *u)
 
 static void put(struct regs *u, const ZydisDecodedOperand *o, uint64_t value)
 {
+	unsigned int shift = first_bit(o->reg.value);
 	int r = general(o->reg.value);
 
 	if (r < 0)
@@ -152,7 +160,7 @@ static void put(struct regs *u, const ZydisDecodedOperand *o, uint64_t value)
 	if (o->size >= 32) /* the upper half becomes 0 */
 		u->r[r] = value & mask(o->size);
 	else
-		u->r[r] = (u->r[r] & ~mask(o->size)) | (value & mask(o->size));
+		u->r[r] = (u->r[r] & ~(mask(o->size) << shift)) | (value & mask(o->size)) << shift;
 }
 
 /* With 0 in memory these leave their register as it is. */
@@ -191,11 +199,21 @@ static bool moves_elsewhere(const ZydisDecodedInstruction *i)
 	}
 }
 
+static bool moves_stack(const struct decoded *d)
+{
+	for (unsigned int n = 0; n < d->i.operand_count; n++)
+		if (d->op[n].type == ZYDIS_OPERAND_TYPE_REGISTER &&
+		    (d->op[n].actions & ZYDIS_OPERAND_ACTION_MASK_WRITE) != 0 &&
+		    general(d->op[n].reg.value) == R_RSP)
+			return true;
+	return false;
+}
+
 bool insn_skip(const uint8_t *code, size_t bytes, uint64_t value, struct regs *u)
 {
 	struct decoded d;
 
-	if (!decode(code, bytes, &d) || moves_elsewhere(&d.i))
+	if (!decode(code, bytes, &d) || moves_elsewhere(&d.i) || moves_stack(&d))
 		return false;
 	if (d.i.mnemonic == ZYDIS_MNEMONIC_DIV || d.i.mnemonic == ZYDIS_MNEMONIC_IDIV)
 		u->r[R_RAX] = u->r[R_RDX] = 0;

@@ -14,6 +14,8 @@
 #define TYPES_MAX (UINT64_C(64) << 20)
 #define NAMES_MAX 2000000u
 #define NAME_MAX_BYTES 512
+#define LAST_TOKEN_BYTES 64
+#define MEMBER_STEPS_MAX 20000u /* task_struct has some 300 members */
 #define FUNCTION_BYTES 8192
 #define PART_BYTES (UINT64_C(256) << 20)
 
@@ -149,7 +151,7 @@ struct symbols {
 	uint8_t *names;
 	int32_t *offsets;
 	uint16_t index[256];
-	char tokens[65536 + 1];
+	char tokens[UINT16_MAX + LAST_TOKEN_BYTES + 1];
 	uint64_t base;
 	uint32_t count;
 	size_t names_bytes;
@@ -169,7 +171,7 @@ static bool read_symbols(const struct kernel *k, const struct info *i, struct sy
 	s->base = kernel_word(k, base);
 	if (s->count == 0 || s->count > NAMES_MAX ||
 	    !kernel_read(k, index, s->index, sizeof(s->index)) ||
-	    !kernel_read(k, tokens, s->tokens, (size_t)s->index[255] + 64))
+	    !kernel_read(k, tokens, s->tokens, (size_t)s->index[255] + LAST_TOKEN_BYTES))
 		return false;
 	/* names are 12 bytes long on average, and what follows them is the kernel's as well */
 	s->names_bytes = (size_t)s->count * 20;
@@ -229,12 +231,13 @@ static void find_symbols(struct kernel *k, const struct symbols *s)
 
 /* ---- types ---- */
 
-/* Also within structures without a name.  Bytes, or -ENOENT. */
-static int64_t member(const struct btf *b, const struct btf_type *t, const char *name, int depth)
+/* Also within structures without a name, which may contain themselves.  Bytes, or -ENOENT. */
+static int64_t member(const struct btf *b, const struct btf_type *t, const char *name, int depth,
+		      unsigned int *steps)
 {
 	const struct btf_member *m = btf_members(t);
 
-	for (uint32_t i = 0; i < btf_vlen(t); i++) {
+	for (uint32_t i = 0; i < btf_vlen(t) && ++*steps < MEMBER_STEPS_MAX; i++) {
 		const char *own = btf__name_by_offset(b, m[i].name_off);
 		int64_t at = btf_member_bit_offset(t, i) / 8, in;
 		const struct btf_type *inner;
@@ -246,7 +249,7 @@ static int64_t member(const struct btf *b, const struct btf_type *t, const char 
 		inner = btf__type_by_id(b, m[i].type);
 		if (depth == 0 || inner == NULL || !btf_is_composite(inner))
 			continue;
-		in = member(b, inner, name, depth - 1);
+		in = member(b, inner, name, depth - 1, steps);
 		if (in >= 0)
 			return at + in;
 	}
@@ -256,8 +259,9 @@ static int64_t member(const struct btf *b, const struct btf_type *t, const char 
 static int64_t member_of(const struct btf *b, const char *type, const char *name)
 {
 	int id = btf__find_by_name_kind(b, type, BTF_KIND_STRUCT);
+	unsigned int steps = 0;
 
-	return id < 0 ? id : member(b, btf__type_by_id(b, (uint32_t)id), name, 8);
+	return id < 0 ? id : member(b, btf__type_by_id(b, (uint32_t)id), name, 8, &steps);
 }
 
 static int find_members(struct kernel *k, const struct btf *b, char *err, size_t err_bytes)
@@ -274,6 +278,8 @@ static int find_members(struct kernel *k, const struct btf *b, char *err, size_t
 	}
 	id = btf__find_by_name_kind(b, "page", BTF_KIND_STRUCT);
 	k->page_bytes = id < 0 ? 64 : (uint32_t)btf__resolve_size(b, (uint32_t)id);
+	if (k->page_bytes == 0)
+		return set_err(err, err_bytes, -ENOTSUP, "its structure page has no size");
 	return 0;
 }
 
@@ -368,6 +374,7 @@ static int understand(struct kernel *k, const struct info *i, char *err, size_t 
 		k->tables = tables - KERNEL_IMAGE + phys_base;
 		snprintf(k->release, sizeof(k->release), "%.*s",
 			 (int)strcspn(i->text + 10, "\n"), i->text + 10);
+		guest_text(k->release);
 		if (read_symbols(k, i, s))
 			find_symbols(k, s);
 		rc = 0;

@@ -7,6 +7,8 @@
 
 #define VM_EXEC UINT64_C(4) /* include/linux/mm.h */
 #define TREE_DEPTH_MAX 32
+#define NODE_WORDS 32 /* a node of a maple tree has 256 bytes */
+#define CODE_PAGES_MAX (1u << 18) /* searched for a system call: 1 GiB */
 #define USER_END UINT64_C(0x00ffffffffffffff)
 /* The file's first page may lie lower than its offset tells, by so many pages: linkers leave
  * gaps between the segments. */
@@ -37,7 +39,7 @@ static uint64_t descend(const struct kernel *k, uint64_t node, uint64_t va, uint
 	uint64_t at = node & ~UINT64_C(255), p = 0;
 	uint32_t i;
 
-	for (i = 0; i < n; i++) {
+	for (i = 0; i < n && i < NODE_WORDS; i++) {
 		p = kernel_word(k, at + pivots + i * 8);
 		if ((p == 0 && i > 0) || p >= *last) /* the last one has no pivot */
 			break;
@@ -146,8 +148,9 @@ struct file {
 };
 
 struct program_files {
-	struct file file[PROGRAM_FILES_MAX];
-	unsigned int n, oldest;
+	struct file file[PROGRAM_FILES_MAX]; /* the one that was used last comes first */
+	unsigned int n;
+	size_t bytes; /* of their tables */
 	uint64_t mm, stack, syscall; /* the last that program_syscall() found */
 };
 
@@ -177,27 +180,41 @@ static struct frames *open_frames(struct program *p, const struct area *a)
 	return NULL;
 }
 
+/* In place of the file at `from`. */
+static struct frames *put_first(struct program_files *f, unsigned int from, struct file file)
+{
+	memmove(f->file + 1, f->file, from * sizeof(file));
+	f->file[0] = file;
+	return file.frames;
+}
+
+static void make_room(struct program_files *f)
+{
+	while (f->n == PROGRAM_FILES_MAX ||
+	       (f->bytes > PROGRAM_FILES_BYTES_MAX && f->n >= PROGRAM_FILES_KEPT)) {
+		struct frames *last = f->file[--f->n].frames;
+
+		f->bytes -= frames_bytes(last);
+		frames_close(last);
+	}
+}
+
 struct frames *program_file(struct program_files *f, struct program *p, uint64_t pc)
 {
-	struct file *new;
+	struct file new;
 	struct area a;
 
 	for (unsigned int i = 0; i < f->n; i++)
 		if (f->file[i].mm == p->mm && f->file[i].stack == p->stack &&
 		    f->file[i].start <= pc && pc < f->file[i].end)
-			return f->file[i].frames;
+			return put_first(f, i, f->file[i]);
 	if (!program_area(p, pc, &a) || !a.executable)
 		return NULL;
-	if (f->n < PROGRAM_FILES_MAX) {
-		new = &f->file[f->n++];
-	} else {
-		new = &f->file[f->oldest];
-		f->oldest = (f->oldest + 1) % PROGRAM_FILES_MAX;
-		frames_close(new->frames);
-	}
-	*new = (struct file){ .mm = p->mm, .stack = p->stack, .start = a.start, .end = a.end,
-			      .frames = open_frames(p, &a) };
-	return new->frames;
+	new = (struct file){ .mm = p->mm, .stack = p->stack, .start = a.start, .end = a.end,
+			     .frames = open_frames(p, &a) };
+	f->bytes += frames_bytes(new.frames);
+	make_room(f);
+	return put_first(f, f->n++, new);
 }
 
 int program_up(struct program_files *f, struct program *p, struct regs *u, bool first,
@@ -233,6 +250,7 @@ static uint64_t find_syscall(const uint8_t *p)
 uint64_t program_syscall(struct program_files *f, struct program *p)
 {
 	struct area a = { .end = 0 };
+	unsigned int pages = 0;
 
 	if (f->mm == p->mm && f->stack == p->stack)
 		return f->syscall;
@@ -250,6 +268,8 @@ uint64_t program_syscall(struct program_files *f, struct program *p)
 
 			if (i < GUEST_PAGE)
 				return f->syscall = at + i;
+			if (++pages == CODE_PAGES_MAX)
+				return 0;
 		}
 	}
 	return 0;

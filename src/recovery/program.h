@@ -11,6 +11,9 @@
 #include "kernel.h"
 
 #define PROGRAM_FILES_MAX 256
+/* Of their tables together.  The last PROGRAM_FILES_KEPT that were used stay in any case. */
+#define PROGRAM_FILES_BYTES_MAX ((size_t)256 << 20)
+#define PROGRAM_FILES_KEPT 4
 
 struct program {
 	const struct kernel *k;
@@ -40,7 +43,8 @@ struct program_files;
 
 struct program_files *program_files_new(void); /* NULL: out of memory */
 void program_files_free(struct program_files *f);
-/* The one around `pc`; NULL: none, or its frames cannot be read. */
+/* The one around `pc`, valid until PROGRAM_FILES_KEPT others were asked for; NULL: none, or its
+ * frames cannot be read. */
 struct frames *program_file(struct program_files *f, struct program *p, uint64_t pc);
 /* From `u` to its caller: 0 with where the function began that was left, and its file; 1:
  * that was the thread's first; -errno.  `first`: `u` is where the thread stands, not a caller. */

@@ -24,6 +24,16 @@ static void put_line(int fd, json_t *o)
 	json_decref(o);
 }
 
+/* With bytes that are no UTF-8 there would be no record at all. */
+static json_t *printable(const char *from_guest)
+{
+	char text[256];
+
+	snprintf(text, sizeof(text), "%s", from_guest);
+	guest_text(text);
+	return json_string(text);
+}
+
 static json_t *trace(struct fault *f, struct program_files *files)
 {
 	json_t *a = json_array();
@@ -40,7 +50,7 @@ static json_t *trace(struct fault *f, struct program_files *files)
 		else
 			snprintf(text, sizeof(text), "+0x%" PRIx64,
 				 f->trace[i] - frames_base(file));
-		json_array_append_new(a, json_string(text));
+		json_array_append_new(a, printable(text));
 	}
 	return a;
 }
@@ -67,14 +77,14 @@ void record_write(int fd, const struct record *r, struct fault *f, const struct 
 	snprintf(at, sizeof(at), "0x%" PRIx64, f->u.r[R_RIP]);
 	for (int i = 0; f->name[i] != '\0'; i++) /* a guest may call it anything */
 		name[i] = f->name[i] > ' ' && f->name[i] < 127 ? f->name[i] : '?';
-	o = json_pack("{s:s, s:f, s:s, s:i, s:i, s:s, s:s, s:s, s:s, s:s, s:I, s:o}",
+	o = json_pack("{s:s, s:f, s:s, s:i, s:i, s:s, s:s, s:o, s:s, s:o, s:I, s:o}",
 		      "event", "fault",
 		      "time", (double)t.tv_sec + (double)t.tv_nsec / 1e9,
 		      "program", name, "pid", (int)f->pid, "thread", (int)f->tid,
 		      "signal", signal_name(f->signal), "at", at,
-		      "instruction", f->core ? f->entry : f->insn.text,
+		      "instruction", printable(f->core ? f->entry : f->insn.text),
 		      "action", ladder_action_to_str(r->action),
-		      "detail", r->action == LADDER_LET_THROUGH ? "" : c->text,
+		      "detail", printable(r->action == LADDER_LET_THROUGH ? "" : c->text),
 		      "stood_us", (json_int_t)(r->stood_ns / 1000), "trace", trace(f, files));
 	if (o != NULL && f->address != FAULT_NOWHERE) {
 		snprintf(at, sizeof(at), "0x%" PRIx64, f->address);

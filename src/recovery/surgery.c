@@ -7,6 +7,9 @@
 
 #define RED_ZONE 128	  /* below the stack pointer, and in use (ABI, 3.2.2) */
 #define PF_SIGNALED 0x400 /* include/linux/sched.h */
+/* The flags that a program may set by sigreturn(2): FIX_EFLAGS in
+ * arch/x86/include/asm/sighandling.h.  It can forge a parcel, and must not get IOPL by that. */
+#define USER_FLAGS UINT64_C(0x50dd5)
 
 struct parcel {
 	uint64_t back; /* the return address */
@@ -23,6 +26,8 @@ static bool can_write(const struct fault *f, uint64_t va, size_t bytes)
 {
 	struct guest_page g;
 
+	if (va + bytes < va)
+		return false;
 	for (uint64_t p = va & ~(GUEST_PAGE - 1); p < va + bytes; p += GUEST_PAGE)
 		if (!guest_walk(&f->p.k->m, f->p.tables, p, &g) || !g.user || !g.writable)
 			return false;
@@ -54,6 +59,7 @@ static void set_regs(struct gdb *g, const struct fault *f, const struct regs *u)
 	now.r[R_ORIG_RAX] = REGS_NO_CALL; /* nothing is to be begun again */
 	now.r[R_CS] = f->u.r[R_CS];
 	now.r[R_SS] = f->u.r[R_SS];
+	now.r[R_EFLAGS] = (u->r[R_EFLAGS] & USER_FLAGS) | (f->u.r[R_EFLAGS] & ~USER_FLAGS);
 	gdb_write(g, f->saved, &now, sizeof(now));
 }
 

@@ -4,7 +4,8 @@
 EXTRA_DIST += tests/recovery/run tests/recovery/users.py tests/recovery/turn.py \
 	tests/recovery/stood.py tests/recovery/turns.py tests/recovery/late.py \
 	tests/recovery/server.h \
-	tests/recovery/server_poll.c tests/recovery/server_threads.c tests/recovery/flat_kernel.h
+	tests/recovery/server_poll.c tests/recovery/server_threads.c tests/recovery/flat_kernel.h \
+	tests/recovery/small_elf.h tests/recovery/small_kernel.h tests/recovery/small_program.h
 
 if HAVE_CMOCKA
 check_PROGRAMS += tests/recovery/test_recoveries
@@ -22,8 +23,10 @@ RECOVERY_TESTS = \
 	tests/recovery/test_gdb \
 	tests/recovery/test_history \
 	tests/recovery/test_insn \
+	tests/recovery/test_kernel \
 	tests/recovery/test_ladder \
-	tests/recovery/test_past
+	tests/recovery/test_past \
+	tests/recovery/test_program
 
 if HAVE_CMOCKA
 check_PROGRAMS += $(RECOVERY_TESTS)
@@ -44,8 +47,12 @@ tests_recovery_test_history_SOURCES = tests/recovery/test_history.c
 tests_recovery_test_history_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
 tests_recovery_test_insn_SOURCES = tests/recovery/test_insn.c
 tests_recovery_test_insn_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
+tests_recovery_test_kernel_SOURCES = tests/recovery/test_kernel.c
+tests_recovery_test_kernel_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
 tests_recovery_test_ladder_SOURCES = tests/recovery/test_ladder.c
 tests_recovery_test_ladder_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
 tests_recovery_test_past_SOURCES = tests/recovery/test_past.c
 tests_recovery_test_past_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
+tests_recovery_test_program_SOURCES = tests/recovery/test_program.c
+tests_recovery_test_program_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
 endif

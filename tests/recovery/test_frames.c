@@ -15,6 +15,7 @@
 #include <link.h>
 
 #include "frames.h"
+#include "small_elf.h"
 
 #define FILE_MAX ((size_t)8 << 20)
 
@@ -164,12 +165,34 @@ static void wrong_tables_do_no_harm(void **state)
 	free(o.copy);
 }
 
+static void offsets_wrap_around(void **state)
+{
+	/* rbx is at 2^62 units of -8 */
+	static const uint8_t ops[] = {
+		0, 0x83, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x40
+	};
+	static struct small_elf e;
+	struct own o = { .base = 0x10000, .bytes = sizeof(e), .copy = (uint8_t *)&e };
+	struct frame_rule rule;
+	struct frames *f;
+
+	(void)state;
+	small_elf(&e);
+	memset(e.fde.rest, 0, sizeof(e.fde.rest));
+	memcpy(e.fde.rest, ops, sizeof(ops));
+	assert_int_equal(frames_open(&f, o.base, read_own, &o), 0);
+	assert_int_equal(frames_rule(f, o.base + ELF_AT(code), read_own, &o, &rule), 0);
+	assert_true((rule.saved & 1u << R_RBX) != 0 && rule.at[R_RBX] == 0);
+	frames_close(f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_frame_is_left_for_its_caller),
 		cmocka_unit_test(no_file_is_refused),
 		cmocka_unit_test(wrong_tables_do_no_harm),
+		cmocka_unit_test(offsets_wrap_around),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -195,6 +195,35 @@ static void silence_ends(void **state)
 	end(&s);
 }
 
+static void *chatter(void *data)
+{
+	static const char text[] = "$T02#b6$OK#9a";
+
+	while (send(*(int *)data, text, sizeof(text) - 1, MSG_NOSIGNAL) > 0)
+		;
+	return NULL;
+}
+
+static void chatter_ends(void **state)
+{
+	struct gdb_regs r;
+	pthread_t thread;
+	struct gdb g;
+	int pair[2];
+
+	(void)state;
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
+	assert_int_equal(pthread_create(&thread, NULL, chatter, &pair[1]), 0);
+	gdb_init(&g, pair[0]);
+	alarm(60);
+	assert_int_equal(gdb_read_regs(&g, &r), -ETIMEDOUT);
+	assert_int_equal(gdb_hit(&g), 0);
+	alarm(0);
+	close(pair[0]);
+	pthread_join(thread, NULL);
+	close(pair[1]);
+}
+
 static void a_guest_runs_only_when_the_stub_says_so(void **state)
 {
 	struct stub s = { .answers = { NULL } };
@@ -230,6 +259,7 @@ int main(void)
 		cmocka_unit_test(watchpoints_are_tried),
 		cmocka_unit_test(a_stop_is_news_unless_we_went_on_since),
 		cmocka_unit_test(silence_ends),
+		cmocka_unit_test(chatter_ends),
 		cmocka_unit_test(a_guest_runs_only_when_the_stub_says_so),
 		cmocka_unit_test(too_much_at_once_is_refused),
 	};

@@ -29,6 +29,7 @@ static const struct sample samples[] = {
 	{ "mov rax, [rdi+0x20]", { 0x48, 0x8b, 0x47, 0x20 }, 4, 3, R_RAX, 7, 3 },
 	{ "mov eax, [rdi]", { 0x8b, 0x07 }, 2, 5, R_RAX, UINT64_MAX, 5 },
 	{ "mov al, [rdi]", { 0x8a, 0x07 }, 2, 1, R_RAX, 0x1234, 0x1201 },
+	{ "mov ah, [rdi]", { 0x8a, 0x27 }, 2, 1, R_RAX, 0x51234, 0x50134 },
 	{ "movzx r9d, byte [rdi]", { 0x44, 0x0f, 0xb6, 0x0f }, 4, 2, R_R9, 99, 2 },
 	{ "mov [rdi], rax", { 0x48, 0x89, 0x07 }, 3, 1, R_RAX, 7, 7 },
 	{ "add rax, [rdi]", { 0x48, 0x03, 0x07 }, 3, 0, R_RAX, 7, 7 },
@@ -73,6 +74,7 @@ static void what_goes_elsewhere_is_not_skipped(void **state)
 	static const uint8_t codes[][3] = {
 		{ 0xff, 0x10 }, /* call [rax] */
 		{ 0xff, 0x20 }, /* jmp [rax] */
+		{ 0x48, 0x8b, 0x27 }, /* mov rsp, [rdi] */
 		{ 0xc3 }, { 0x55 }, { 0xc9 }, { 0x0f, 0x0b }, { 0x0f, 0x05 },
 	};
 	struct regs u = { .r = { [R_RIP] = RIP } }, same = u;

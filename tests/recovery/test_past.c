@@ -9,6 +9,8 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include <unistd.h>
+
 #include "past.h"
 
 #define RAM ((size_t)1 << 20)
@@ -125,6 +127,27 @@ static void a_guest_without_end_is_cut(void **state)
 	free(w.ram);
 }
 
+/* Three tables of 512 equal entries, then one without a page. */
+static void tables_without_end_and_without_pages_are_cut(void **state)
+{
+	struct past *past = past_new();
+	struct world w;
+
+	(void)state;
+	make(&w);
+	for (uint64_t n = 0; n < 512; n++) {
+		entry(&w, TABLES, n, 0x2007);
+		entry(&w, 0x2000, n, n % 2 == 0 ? 0x3007 : UINT64_C(1) << 40 | 0x87);
+		entry(&w, 0x3000, n, 0x5007);
+	}
+	alarm(60);
+	past_take(past, &w.p, 1, nothing, NULL);
+	alarm(0);
+	assert_int_equal(past_bytes(past), 0);
+	past_free(past);
+	free(w.ram);
+}
+
 static void the_oldest_program_gives_way(void **state)
 {
 	struct past *past = past_new();
@@ -153,6 +176,7 @@ int main(void)
 		cmocka_unit_test(memory_above_4g_lies_behind_the_rest),
 		cmocka_unit_test(each_age_has_its_copy),
 		cmocka_unit_test(a_guest_without_end_is_cut),
+		cmocka_unit_test(tables_without_end_and_without_pages_are_cut),
 		cmocka_unit_test(the_oldest_program_gives_way),
 	};
 
