@@ -398,6 +398,8 @@ static int hand_out(struct journal *j, uint64_t at, uint64_t end, run_fn *fn,
 		r.disk = le32toh(head.disk);
 		r.offset = le64toh(head.offset);
 		left = r.bytes = le64toh(head.bytes);
+		if (r.kind != EXTENT_DATA && r.kind != EXTENT_ZERO && r.kind != EXTENT_TRIM)
+			return -EBADMSG; /* it would be taken for a trim */
 		if (r.kind != EXTENT_DATA)
 			rc = fn(ctx, &r);
 		while (rc == 0 && r.kind == EXTENT_DATA && left > 0) {

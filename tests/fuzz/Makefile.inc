@@ -1,15 +1,30 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # tests/fuzz/Makefile.inc - libFuzzer targets (./configure CC=clang
-# --enable-fuzzers); run.sh builds and runs them.
+# --enable-fuzzers); tests/parts/60-fuzz.sh runs them.
 
 FUZZERS_ALL = \
+	tests/fuzz/fuzz_disk_files \
+	tests/fuzz/fuzz_disk_messages \
+	tests/fuzz/fuzz_evidence \
+	tests/fuzz/fuzz_intake \
 	tests/fuzz/fuzz_page_pack \
 	tests/fuzz/fuzz_page_record \
+	tests/fuzz/fuzz_qemu_stream \
+	tests/fuzz/fuzz_qmp \
+	tests/fuzz/fuzz_segments \
 	tests/fuzz/fuzz_stream \
 	tests/fuzz/fuzz_wire \
 	tests/fuzz/fuzz_xen_state
 if HAVE_LIBMICROHTTPD
 FUZZERS_ALL += tests/fuzz/fuzz_witness
+endif
+if HAVE_RECOVERY
+FUZZERS_ALL += \
+	tests/fuzz/fuzz_frames \
+	tests/fuzz/fuzz_gdb \
+	tests/fuzz/fuzz_insn \
+	tests/fuzz/fuzz_kernel \
+	tests/fuzz/fuzz_program
 endif
 if FUZZERS
 noinst_PROGRAMS += $(FUZZERS_ALL)
@@ -43,5 +58,57 @@ tests_fuzz_fuzz_witness_SOURCES = tests/fuzz/fuzz_witness.c
 tests_fuzz_fuzz_witness_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer,address,undefined
 tests_fuzz_fuzz_witness_LDADD = $(WITNESS_LIBS)
 
+# These write their own seeds (fuzz_input.h).
+FUZZER_LINK = $(AM_LDFLAGS) -fsanitize=fuzzer,address,undefined
+
+tests_fuzz_fuzz_disk_files_SOURCES = tests/fuzz/fuzz_disk_files.c
+tests_fuzz_fuzz_disk_files_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_disk_files_LDADD = $(REMUS_LIBS)
+
+tests_fuzz_fuzz_disk_messages_SOURCES = tests/fuzz/fuzz_disk_messages.c
+tests_fuzz_fuzz_disk_messages_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_disk_messages_LDADD = $(REMUS_LIBS)
+
+tests_fuzz_fuzz_evidence_SOURCES = tests/fuzz/fuzz_evidence.c
+tests_fuzz_fuzz_evidence_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_evidence_LDADD = $(FENCE_LIBS)
+
+tests_fuzz_fuzz_intake_SOURCES = tests/fuzz/fuzz_intake.c
+tests_fuzz_fuzz_intake_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_intake_LDADD = $(REMUS_LIBS)
+
+tests_fuzz_fuzz_qemu_stream_SOURCES = tests/fuzz/fuzz_qemu_stream.c
+tests_fuzz_fuzz_qemu_stream_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_qemu_stream_LDADD = $(REMUS_LIBS)
+
+tests_fuzz_fuzz_qmp_SOURCES = tests/fuzz/fuzz_qmp.c
+tests_fuzz_fuzz_qmp_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_qmp_LDADD = $(REMUS_LIBS)
+
+tests_fuzz_fuzz_segments_SOURCES = tests/fuzz/fuzz_segments.c
+tests_fuzz_fuzz_segments_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_segments_LDADD = $(REMUS_LIBS)
+
+tests_fuzz_fuzz_frames_SOURCES = tests/fuzz/fuzz_frames.c
+tests_fuzz_fuzz_frames_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_frames_LDADD = $(RECOVERY_ALL)
+
+tests_fuzz_fuzz_gdb_SOURCES = tests/fuzz/fuzz_gdb.c
+tests_fuzz_fuzz_gdb_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_gdb_LDADD = $(RECOVERY_ALL)
+
+tests_fuzz_fuzz_insn_SOURCES = tests/fuzz/fuzz_insn.c
+tests_fuzz_fuzz_insn_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_insn_LDADD = $(RECOVERY_ALL)
+
+tests_fuzz_fuzz_kernel_SOURCES = tests/fuzz/fuzz_kernel.c
+tests_fuzz_fuzz_kernel_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_kernel_LDADD = $(RECOVERY_ALL)
+
+tests_fuzz_fuzz_program_SOURCES = tests/fuzz/fuzz_program.c
+tests_fuzz_fuzz_program_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_program_LDADD = $(RECOVERY_ALL)
+
 EXTRA_DIST += \
-	tests/fuzz/corpus
+	tests/fuzz/corpus \
+	tests/fuzz/fuzz_input.h

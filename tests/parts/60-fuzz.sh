@@ -1,17 +1,23 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# the fuzz targets, two at a time, on a copy of the kept corpus
+# the fuzz targets, two at a time, on a copy of the kept corpus or on seeds of their own
 # runs: idle
 
 t_clang_build
 
+export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
+
 # -timeout: of one input, by the wall's clock, on a machine that others use too.
-fuzz_one() {
+fuzz_one() { # PROGRAM NAME SECONDS
 	local bin=$1 out=$PART_DIR/$2 rc=0 f
 	mkdir -p "$out/corpus" "$out/found"
-	[ ! -d "$SRC/tests/fuzz/corpus/$2" ] ||
+	if [ -d "$SRC/tests/fuzz/corpus/$2" ]; then
 		cp -r "$SRC/tests/fuzz/corpus/$2/." "$out/corpus/"
-	"$bin" -max_total_time="$FUZZ_SECONDS" -timeout=30 -rss_limit_mb=2048 \
+	else
+		REMUS_FUZZ_SEEDS=$out/corpus "$bin" -runs=0 || return
+		[ -e "$out/corpus/seed-1" ] || { echo "no seeds: see fuzz_input.h"; return 1; }
+	fi
+	"$bin" -seed="${REMUS_FUZZ_SEED:-1}" -max_total_time="$3" -timeout=30 -rss_limit_mb=2048 \
 		-print_final_stats=1 -artifact_prefix="$out/found/" \
 		"$out/corpus" || rc=$?
 	for f in "$out/found"/*; do
@@ -23,6 +29,9 @@ fuzz_one() {
 for bin in "$CLANG_BUILD"/tests/fuzz/fuzz_*; do
 	[[ -f $bin && -x $bin ]] || continue
 	name=${bin##*/fuzz_}
-	t_beside "$name for $FUZZ_SECONDS s" fuzz_one "$bin" "$name"
+	seconds=$FUZZ_SECONDS
+	# The many small ones.  libFuzzer stops in the second after its time.
+	[ -d "$SRC/tests/fuzz/corpus/$name" ] || seconds=$(((FUZZ_SECONDS + 2) / 3))
+	t_beside "$name for $seconds s" fuzz_one "$bin" "$name" "$seconds"
 done
 t_join

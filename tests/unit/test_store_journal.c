@@ -227,6 +227,25 @@ static void an_epoch_larger_than_the_ring_is_refused(void **state)
 	journal_close(j);
 }
 
+static int take_any(void *ctx, const struct run *r)
+{
+	(void)ctx;
+	(void)r;
+	return 0;
+}
+
+static void a_record_of_an_unknown_kind_is_refused(void **state)
+{
+	const struct run r = { .kind = (enum extent_kind)7, .bytes = 512 };
+	struct journal *j = reopen(NULL);
+
+	(void)state;
+	assert_true(journal_begin(j, 1, true) == 0 && journal_add(j, &r) == 0);
+	assert_true(journal_end(j) == 0 && journal_sync(j) == 0);
+	assert_int_equal(journal_walk(j, 1, take_any, NULL), -EBADMSG);
+	journal_close(j);
+}
+
 static void a_slot_may_be_torn_but_not_both(void **state)
 {
 	struct journal *j = reopen(NULL);
@@ -384,6 +403,7 @@ int main(void)
 		TEST(any_changed_byte_ends_the_row),
 		TEST(what_followed_a_lost_epoch_is_never_taken),
 		TEST(an_epoch_larger_than_the_ring_is_refused),
+		TEST(a_record_of_an_unknown_kind_is_refused),
 		TEST(a_slot_may_be_torn_but_not_both),
 		TEST(a_journal_that_was_never_finished_is_new),
 		TEST(an_empty_map_is_a_disk_that_was_never_copied),

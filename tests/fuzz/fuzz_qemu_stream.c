@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * fuzz_qemu_stream.c - any bytes as a device state from the peer.
+ *
+ * The tail is fit for a command line and encodes to the same values; the firmware lies within the
+ * state; QEMU gets the state's own sections, with at most one byte cleared.
+ */
+#include <errno.h>
+
+#include "fuzz_input.h"
+#include "page.h"
+#include "qemu_firmware.h"
+#include "qemu_stream.h"
+
+#define HEADER "QEVM\0\0\0\3"
+#define HEADER_BYTES 8
+
+static const uint8_t firmware[2 * REMUS_PAGE_SIZE] = { [REMUS_PAGE_SIZE + 5] = 0xea };
+
+static bool check_tail(const uint8_t *state, size_t bytes)
+{
+	uint8_t again[QEMU_TAIL_MAX];
+	struct qemu_tail t, back;
+
+	if (!qemu_tail_get(state, bytes, &t))
+		return false;
+	CHECK(t.machine[0] != '\0' && is_printable(t.machine) && is_printable(t.emulator));
+	CHECK(strpbrk(t.machine, " ,=/") == NULL);
+	CHECK(qemu_tail_get(again, qemu_tail_put(again, &t), &back));
+	CHECK(strcmp(t.machine, back.machine) == 0 && strcmp(t.emulator, back.emulator) == 0);
+	return true;
+}
+
+static bool check_stream(const uint8_t *state, size_t bytes, const uint8_t *ours, size_t our_bytes)
+{
+	size_t n, changed = 0;
+	uint8_t *out;
+	int rc = qemu_stream_make(&out, &n, state, bytes, ours, our_bytes);
+
+	if (bytes <= HEADER_BYTES || memcmp(state, HEADER, HEADER_BYTES) != 0) {
+		CHECK(rc == -EBADMSG);
+		return false;
+	}
+	CHECK(rc == 0 && n >= bytes && n - bytes <= QEMU_FIRMWARE_MAX + QEMU_FIRMWARE_MAX / 100);
+	CHECK(memcmp(out, HEADER, HEADER_BYTES) == 0 && (ours == NULL || n > bytes));
+	for (size_t i = HEADER_BYTES; i < bytes; i++)
+		if (out[n - bytes + i] != state[i])
+			CHECK(out[n - bytes + i] == 0 && changed++ == 0);
+	free(out);
+	return true;
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	const uint8_t *packed;
+	size_t n;
+
+	if (qemu_firmware_get(data, size, &packed, &n))
+		CHECK(packed >= data && n <= size && (size_t)(packed - data) <= size - n);
+	check_stream(data, size, NULL, 0);
+	accepted = check_stream(data, size, firmware, sizeof(firmware));
+	accepted = check_tail(data, size) && accepted;
+	return 0;
+}
+
+static void make_seeds(void)
+{
+	static const char sections[] = HEADER "\4\0\0\0\x21\x0a" "acpi_build\0\0\0\0\0\0\0\1"
+				       "\1\x7e\0\0\0\x21";
+	static uint8_t state[sizeof(sections) + sizeof(firmware) + QEMU_FIRMWARE_ROOM];
+	const struct qemu_tail t = { "pc-q35-7.2", "7.2.22" };
+	uint8_t tail[QEMU_TAIL_MAX], *packed;
+	size_t packed_bytes, n;
+
+	seed_bytes(sections, sizeof(sections));
+	seed_bytes(tail, qemu_tail_put(tail, &t));
+	seed_end();
+	CHECK(qemu_firmware_pack(firmware, sizeof(firmware), &packed, &packed_bytes) == 0);
+	n = qemu_firmware_put(state, 0, packed, packed_bytes); /* so without padding */
+	free(packed);
+	seed_bytes(sections, sizeof(sections));
+	seed_bytes(state, n);
+	seed_bytes(tail, qemu_tail_put(tail, &t));
+	seed_end();
+}
