@@ -300,8 +300,12 @@ src_libremus_a_SOURCES = \
 	src/guest/qemu_files.h \
 	src/guest/qemu_firmware.c \
 	src/guest/qemu_firmware.h \
+	src/guest/qemu_flash.c \
+	src/guest/qemu_flash.h \
 	src/guest/qemu_idle.c \
 	src/guest/qemu_idle.h \
+	src/guest/qemu_images.c \
+	src/guest/qemu_images.h \
 	src/guest/qemu_load.c \
 	src/guest/qemu_load.h \
 	src/guest/qemu_nics.c \

@@ -92,22 +92,13 @@ static bool in_use(const char *path, bool device)
 static void look_at_format(const struct fit *f, const struct vm_disk *d,
 			   const struct disk_image *i)
 {
-	char size[24];
+	char why[300];
 
-	if (d->format == VM_DISK_RAW && i->qcow2) {
-		say(f, HOST_FIT_PROBLEM, d, "is a qcow2 image: write format=qcow2 behind "
-		    "it");
-	} else if (d->format == VM_DISK_QCOW2 && !i->qcow2) {
-		say(f, HOST_FIT_PROBLEM, d, "is no qcow2 image: take format=qcow2 out, or "
-		    "make one as large as the other node's (qemu-img create -f qcow2)");
-	} else if (i->qcow2 && i->apart) {
-		say(f, HOST_FIT_PROBLEM, d, "has a part of its data in another file, which "
-		    "the other node would not get: 'qemu-img convert -O qcow2' makes one "
-		    "image of it");
-	} else if (i->qcow2 && !d->readonly && i->device && i->bytes < i->room) {
-		say(f, HOST_FIT_NOTE, d, "has no room for all that the guest may write: "
-		    "enlarge the device to %s", size_str(i->room, size));
-	}
+	if (disk_image_refused(d, i, why, sizeof(why)))
+		say(f, HOST_FIT_PROBLEM, d, "%s", why);
+	else if (d->format == VM_DISK_QCOW2 && i->blank)
+		say(f, HOST_FIT_NOTE, d, "is blank: the guest can boot here only after %s has "
+		    "copied its image", other_node(f));
 }
 
 static void tell_size(const struct fit *f, const struct vm_disk *d,

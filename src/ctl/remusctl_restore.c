@@ -159,7 +159,7 @@ static int check_format(const struct image *i, const struct disk_image *found, c
 			       "'qemu-img convert -O %s'", i->path,
 			       found->qcow2 ? "a qcow2 image" : "no qcow2 image",
 			       found->qcow2 ? "raw" : "qcow2", found->qcow2 ? "raw" : "qcow2");
-	if (found->qcow2 && found->apart)
+	if (found->backing_file || found->data_file)
 		return set_err(err, err_bytes, -EINVAL, "%s has data in another file: make one image of "
 			       "both with 'qemu-img convert -O qcow2'", i->path);
 	if (found->bytes == 0 || (!found->qcow2 && found->bytes % DISK_SECTOR != 0))

@@ -302,6 +302,7 @@ void qemu_make_tail(struct driver *d)
 	keep_firmware(d);
 	strcpy(t.machine, d->machine);
 	strcpy(t.emulator, d->emulator);
+	t.self_contained = d->self_contained && qemu_images_qcow2(d->cfg);
 	d->tail_bytes = t.machine[0] == '\0' ? 0 : qemu_tail_put(d->tail, &t);
 }
 
@@ -309,6 +310,8 @@ void qemu_make_tail(struct driver *d)
 
 static int qemu_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 {
+	struct qemu_images next;
+
 	if (path == NULL) {
 		d->files.stays = false;
 		return 0;
@@ -316,6 +319,9 @@ static int qemu_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 	if ((d->state != QEMU_SUSPENDED || d->dying) &&
 	    (d->state < QEMU_STANDBY || d->state > QEMU_BARE))
 		return set_err(err, err_bytes, -EINVAL, "no guest is at rest");
+	qemu_images_plan(d->cfg, QEMU_IMAGES_RUN, d->self_contained, &next);
+	if (d->state == QEMU_SUSPENDED && next.refusal[0] != '\0') /* it could not resume */
+		return set_err(err, err_bytes, -EMEDIUMTYPE, "%s", next.refusal);
 	return qemu_files_keep(&d->files, d->cfg->ram_dir, d->cfg->name, path,
 			       err, err_bytes);
 }

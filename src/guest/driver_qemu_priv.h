@@ -18,7 +18,9 @@
 #include "loop.h"
 #include "qemu_blocks.h"
 #include "qemu_files.h"
+#include "qemu_flash.h"
 #include "qemu_idle.h"
+#include "qemu_images.h"
 #include "qemu_load.h"
 #include "qemu_process.h"
 #include "qemu_recover.h"
@@ -80,6 +82,8 @@ struct driver {
 	uint64_t stop_us, resume_us; /* qmp_event_us() of the last STOP and RESUME */
 	struct qemu_files files;
 	struct qemu_blocks blocks; /* in the RAM file, behind the main memory */
+	struct qemu_images images; /* as this emulator has them */
+	bool self_contained;	   /* the guest uses no file beside them */
 	char *kept; /* RAM file for the next standby; NULL: a blank one */
 	bool have_net; /* the gate gave these, one for each card */
 	int net_fd[VM_NICS_MAX];
@@ -109,6 +113,8 @@ struct driver {
 	unsigned int trials;	  /* so many were in vain, one after the other */
 	bool tried;		  /* and it worked, or it cannot be told */
 	uint64_t trial_ns;	  /* none before */
+	uint64_t images_ns;	  /* no look at them before */
+	struct qemu_flash flash;
 	char unfit[512];
 
 	const struct tracker_ops *tracker_ops; /* NULL: not attached */

@@ -2,7 +2,7 @@
 /*
  * driver_qemu_standby.c - the emulator that waits, and taking over with it.
  *
- *              another machine type           ended            started
+ *           another machine type or disks     ended            started
  *   STANDBY ---------------------> REPLACING ------> RESTARTING ------> STANDBY
  *    |   ^                                             |     ^
  *    |   '- ended, also while ACTIVATING: RESTARTING   v     | after a while
@@ -11,7 +11,8 @@
  *
  * A guest keeps the machine type that it was booted with, whatever QEMU runs it
  * later: each device state tells it, and a standby of another type, which could
- * not load that state, gives way to one of the right type.
+ * not load that state, gives way to one of the right type.  So does one
+ * that has not the guest's disks (qemu_images.h).
  *
  * The memory of a committed epoch may be the last copy (S10).  It stays until
  * kill() or destroy(), however often emulators fail; an activate() waits for one
@@ -38,6 +39,7 @@
 #define TRIALS_MAX 5
 #define TRIAL_SOON_NS ((uint64_t)2000000000)
 #define TRIAL_LATER_NS ((uint64_t)60000000000)
+#define IMAGES_AGAIN_NS ((uint64_t)1000000000)
 
 void qemu_read_firmware(struct driver *d)
 {
@@ -69,12 +71,13 @@ void qemu_standby_free(struct driver *d)
 	d->trials = 0;
 	d->trial_ns = 0;
 	d->delay_ms = 0;
-	d->unfit[0] = '\0';
+	d->unfit[0] = d->images.refusal[0] = '\0';
+	qemu_flash_free(&d->flash);
 }
 
 const char *qemu_unfit(struct driver *d)
 {
-	return d->unfit;
+	return d->unfit[0] != '\0' ? d->unfit : d->images.refusal;
 }
 
 /* ---- another emulator over the same memory ---- */
@@ -109,6 +112,7 @@ static void start_again(struct driver *d)
 	qemu_drop_emulator(d);
 	d->dying = d->tried = false;
 	d->state = QEMU_RESTARTING;
+	d->flash.overwritten = true;
 	d->began_ns = now_mono_ns();
 	if (qemu_start_emulator(d, true, err, sizeof(err)) < 0)
 		be_bare(d, err);
@@ -152,22 +156,59 @@ static void told(const struct driver *d, const void *device_state, size_t bytes,
 		return;
 	strcpy(out->machine, d->own_machine);
 	strcpy(out->emulator, d->emulator);
+	out->self_contained = false;
 }
 
-static void replace(struct driver *d, const struct qemu_tail *t)
+static void restart(struct driver *d)
 {
 	end_trial(d);
-	qb_log(LOG_NOTICE, "%s: the guest is a %s, of QEMU %s; QEMU %s here "
-	       "gets ready for it", d->cfg->name,
-	       t->machine[0] != '\0' ? t->machine : "q35", t->emulator,
-	       d->emulator);
-	strcpy(d->machine, t->machine);
 	if (d->state == QEMU_STANDBY) {
 		d->state = QEMU_REPLACING;
 		qemu_die(d, "");
 	} else {
 		start_again(d);
 	}
+}
+
+static void replace(struct driver *d, const struct qemu_tail *t)
+{
+	qb_log(LOG_NOTICE, "%s: the guest is a %s, of QEMU %s; QEMU %s here "
+	       "gets ready for it", d->cfg->name,
+	       t->machine[0] != '\0' ? t->machine : "q35", t->emulator,
+	       d->emulator);
+	strcpy(d->machine, t->machine);
+	restart(d);
+}
+
+/* STANDBY, with an epoch.  Once for each emulator, since a disk may hang; and again while an
+ * image is refused. */
+static bool needs_other_images(struct driver *d)
+{
+	struct qemu_images plan;
+
+	if (now_mono_ns() < d->images_ns)
+		return false;
+	qemu_images_plan(d->cfg, QEMU_IMAGES_EPOCH, d->self_contained, &plan);
+	d->images_ns = UINT64_MAX;
+	if (plan.refusal[0] != '\0' && qemu_images_any(&d->images, QEMU_IMAGE_STAND_IN)) {
+		if (strcmp(plan.refusal, d->images.refusal) != 0)
+			qb_log(LOG_ERR, "%s: a takeover would fail: %s", d->cfg->name,
+			       plan.refusal);
+		strcpy(d->images.refusal, plan.refusal);
+		d->images_ns = now_mono_ns() + IMAGES_AGAIN_NS;
+	}
+	return qemu_images_outdated(&d->images, &plan);
+}
+
+/* STANDBY: the guest may run on the disks as this emulator has them. */
+static bool has_images(const struct driver *d)
+{
+	struct qemu_images plan;
+
+	if (qemu_images_any(&d->images, QEMU_IMAGE_STAND_IN))
+		return false;
+	qemu_images_plan(d->cfg, QEMU_IMAGES_RUN, d->self_contained, &plan);
+	return !qemu_images_outdated(&d->images, &plan);
 }
 
 /* ---- would it work? ---- */
@@ -238,17 +279,21 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 {
 	struct qemu_tail t;
 
-	(void)changed; /* ram() is mapped by the emulator */
 	d->committed = true;
+	told(d, device_state, bytes, &t);
+	d->self_contained = t.self_contained;
+	qemu_flash_committed(&d->flash, &d->blocks, d->files.ram, changed);
 	if (d->dying || (d->state != QEMU_STANDBY && d->state != QEMU_BARE))
 		return;
-	told(d, device_state, bytes, &t);
 	if (strcmp(t.machine, d->machine) != 0)
 		replace(d, &t);
-	else if (d->state == QEMU_STANDBY)
-		rehearse(d, device_state, bytes);
-	if (d->state == QEMU_STANDBY)
-		qemu_recover_begin(d); /* once for each emulator */
+	else if (d->state == QEMU_STANDBY && needs_other_images(d))
+		restart(d);
+	if (d->state != QEMU_STANDBY)
+		return;
+	qemu_flash_restore(&d->flash, &d->blocks, d->files.ram);
+	rehearse(d, device_state, bytes);
+	qemu_recover_begin(d); /* once for each emulator */
 }
 
 /* ---- taking over ---- */
@@ -297,10 +342,16 @@ static void go_on(struct driver *d)
 	struct qemu_tail t;
 
 	told(d, d->wanted, d->wanted_bytes, &t);
+	d->self_contained = t.self_contained;
 	if (strcmp(t.machine, d->machine) != 0) {
 		replace(d, &t); /* and from there back here */
 		return;
 	}
+	if (!has_images(d)) {
+		restart(d);
+		return;
+	}
+	qemu_flash_restore(&d->flash, &d->blocks, d->files.ram);
 	d->state = QEMU_ACTIVATING;
 	d->let_go = false;
 	if (load(d) < 0)
@@ -355,6 +406,7 @@ void qemu_activated(struct driver *d)
 	qemu_clear_timer(d);
 	qemu_load_close(&d->load);
 	d->state = QEMU_RUNNING;
+	d->self_contained = !qemu_images_any(&d->images, QEMU_IMAGE_LINKED);
 	qemu_make_tail(d);
 	qemu_standby_free(d);
 	qemu_show_screen(d);

@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "disk_image.h"
 #include "driver_qemu_priv.h"
 #include "qemu_nics.h"
 #include "qemu_uefi.h"
@@ -99,16 +100,40 @@ static void on_type(void *ctx, int rc, const json_t *value, const char *why)
 				  on_events);
 }
 
+static void ask_type(struct driver *d)
+{
+	qemu_must_command(d, "qom-get",
+			  json_pack("{s:s, s:s}", "path", "/machine", "property", "type"),
+			  on_type);
+}
+
+/* A header may have changed between our look and QEMU's. */
+static void on_nodes(void *ctx, int rc, const json_t *value, const char *why)
+{
+	struct driver *d = ctx;
+	char err[512];
+
+	if (qemu_failed(d, rc, why))
+		return;
+	if (qemu_images_verify(d->cfg, &d->images, value, err, sizeof(err)) < 0)
+		qemu_die(d, err);
+	else
+		ask_type(d);
+}
+
 /* qmp_capabilities is answered: the machine is built and RAM is mapped. */
 static void on_ready(void *ctx, int rc, __attribute__((unused))
 		     const json_t *value, const char *why)
 {
 	struct driver *d = ctx;
 
-	if (!qemu_failed(d, rc, why))
-		qemu_must_command(d, "qom-get",
-				  json_pack("{s:s, s:s}", "path", "/machine",
-					    "property", "type"), on_type);
+	if (qemu_failed(d, rc, why))
+		return;
+	if (qemu_images_qcow2(d->cfg))
+		qemu_must_command(d, "query-named-block-nodes", json_pack("{s:b}", "flat", 1),
+				  on_nodes);
+	else
+		ask_type(d);
 }
 
 static bool may_need_pagemap(const struct vm_config *cfg)
@@ -220,9 +245,29 @@ void qemu_start_words(const struct driver *d, struct qemu_start *out)
 		.sandbox = d->sandbox,
 		.leave = d->leave,
 		.have_net = d->have_net,
+		.images = &d->images,
 		.flash_bytes = qemu_blocks_flash(&d->blocks),
 		.populate = tracker_wants_populated(d->cfg->tracker),
 	};
+}
+
+static int plan_images(struct driver *d, bool incoming, char *err, size_t err_bytes)
+{
+	enum qemu_images_stage stage = QEMU_IMAGES_NO_EPOCH;
+
+	if (!incoming || d->wanted != NULL)
+		stage = QEMU_IMAGES_RUN;
+	else if (d->committed || d->kept != NULL)
+		stage = QEMU_IMAGES_EPOCH;
+	qemu_images_plan(d->cfg, stage, d->self_contained, &d->images);
+	d->images_ns = 0;
+	if (stage == QEMU_IMAGES_RUN && d->images.refusal[0] != '\0')
+		return set_err(err, err_bytes, -EMEDIUMTYPE, "%s", d->images.refusal);
+	if (qemu_images_any(&d->images, QEMU_IMAGE_LINKED))
+		qb_log(LOG_WARNING, "%s: the guest keeps its backing or data files, which are not "
+		       "replicated; it will not boot with them again: see 'remusctl check %s'",
+		       d->cfg->name, d->cfg->name);
+	return 0;
 }
 
 int qemu_start_emulator(struct driver *d, bool incoming, char *err,
@@ -230,8 +275,10 @@ int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 {
 	struct qemu_start s;
 	char **argv;
-	int rc = 0;
+	int rc = plan_images(d, incoming, err, err_bytes);
 
+	if (rc < 0)
+		return rc;
 	qemu_start_words(d, &s);
 	s.incoming = incoming;
 	if (incoming)
@@ -280,6 +327,7 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 	else
 		d->machine[0] = '\0';
 	d->unfit[0] = '\0';
+	d->self_contained = true; /* until a device state says otherwise */
 	d->have_net = net_fd != NULL;
 	if (d->have_net)
 		memcpy(d->net_fd, net_fd, cfg->nics * sizeof(*net_fd));
@@ -301,7 +349,9 @@ int qemu_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 			       "newer than QEMU %s here: choose one that both "
 			       "nodes have", d->cfg->path, d->cfg->machine,
 			       d->emulator);
-	rc = start(d, net_fd, QEMU_BOOTING, err, err_bytes);
+	rc = disk_images_bootable(d->cfg, err, err_bytes);
+	if (rc == 0)
+		rc = start(d, net_fd, QEMU_BOOTING, err, err_bytes);
 	if (rc == 0)
 		qemu_read_firmware(d);
 	return rc;

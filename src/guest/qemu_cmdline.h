@@ -52,6 +52,7 @@ struct qemu_start {
 	bool populate; /* touch all of RAM first (tracker_wants_populated) */
 	bool incoming; /* standby: wait for a device state */
 	uint64_t flash_bytes; /* of UEFI's variables */
+	const struct qemu_images *images; /* NULL: each image alone, in a file */
 	bool trial;    /* never to run: a private look at the memory, and no
 			  way out (qemu_trial.h) */
 };

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "qemu_images.h"
 #include "qemu_places.h"
 
 /* So long QEMU waits for a store that was started anew, as a standby's may be, and which
@@ -31,6 +32,21 @@ static const struct model {
 	[VM_DISK_FLASH] = { NULL, NULL }, /* qemu_uefi.c */
 };
 
+static struct qemu_image image_of(const struct qemu_start *s, unsigned int i)
+{
+	return s->images != NULL ? s->images->disk[i] : (struct qemu_image){ 0 };
+}
+
+/* The node "drive%u", on top of "image%u".  Only JSON can say null, which is "no backing file,
+ * whatever the header names" (BlockdevOptionsGenericCOWFormat in qapi/block-core.json). */
+static void qcow2(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
+{
+	qemu_option(w, "-blockdev", "{\"driver\":\"qcow2\",\"node-name\":\"drive%u\","
+		    "\"file\":\"image%u\",%s%s}", i, i,
+		    s->cfg->disk[i].readonly ? "\"read-only\":true" : "\"discard\":\"unmap\"",
+		    image_of(s, i).use == QEMU_IMAGE_LINKED ? "" : ",\"backing\":null");
+}
+
 /* The node "drive%u", from the store. */
 static void stored(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
 {
@@ -47,20 +63,25 @@ static void stored(struct qemu_words *w, const struct qemu_start *s, unsigned in
 	fputs(".nbd", w->f);
 	qemu_word_end(w);
 	if (!raw)
-		qemu_option(w, "-blockdev", "driver=qcow2,node-name=drive%u,"
-			    "file=image%u,discard=unmap", i, i);
+		qcow2(w, s, i);
 }
 
 /* -drive finds out whether it is a file or a device; -blockdev wants to be told. */
 static void read_only(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
 {
 	const struct vm_disk *d = &s->cfg->disk[i];
+	bool raw = d->format == VM_DISK_RAW;
 
-	qemu_word(w, "-drive");
-	fprintf(w->f, "if=none,id=drive%u,readonly=on,format=%s,file=", i,
-		d->format == VM_DISK_RAW ? "raw" : "qcow2");
+	qemu_word(w, raw ? "-drive" : "-blockdev");
+	if (raw)
+		fprintf(w->f, "if=none,id=drive%u,readonly=on,format=raw,file=", i);
+	else
+		fprintf(w->f, "driver=%s,node-name=image%u,read-only=on,filename=",
+			image_of(s, i).device ? "host_device" : "file", i);
 	qemu_word_value(w, d->path[s->cfg->self]);
 	qemu_word_end(w);
+	if (!raw)
+		qcow2(w, s, i);
 }
 
 /* Port or number on its bus: the one that it was given, or the next that nobody has. */
@@ -158,7 +179,7 @@ void qemu_disks_words(struct qemu_words *w, const struct qemu_start *s)
 		const struct vm_disk *d = &c->disk[i];
 
 		controller(w, c, i);
-		if (s->trial)
+		if (s->trial || image_of(s, i).use == QEMU_IMAGE_STAND_IN)
 			nothing(w, s, i);
 		else if (d->readonly)
 			read_only(w, s, i);

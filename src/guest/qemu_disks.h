@@ -4,7 +4,8 @@
  *
  * What the guest can write to, QEMU has from the store: run_dir/NAME.nbd, exports disk0,
  * disk1, ...  That socket must accept when QEMU starts.  What the guest can only read,
- * QEMU opens itself.  A trial has the same devices with nothing behind them.
+ * QEMU opens itself.  A trial has the same devices with nothing behind them, and so has a
+ * stand-in (qemu_images.h).
  *
  * A device does not depend on what is on its disk, which a standby's is not yet: QEMU would
  * guess a geometry from it.

@@ -152,8 +152,8 @@ int qemu_stream_make(uint8_t **out, size_t *out_bytes, const void *state,
 
 size_t qemu_tail_put(uint8_t out[QEMU_TAIL_MAX], const struct qemu_tail *t)
 {
-	int n = snprintf((char *)out, QEMU_TAIL_MAX, "machine=%s\nemulator=%s\n",
-			 t->machine, t->emulator);
+	int n = snprintf((char *)out, QEMU_TAIL_MAX, "machine=%s\nemulator=%s\n%s",
+			 t->machine, t->emulator, t->self_contained ? "links=no\n" : "");
 
 	_Static_assert(sizeof(t->machine) + sizeof(t->emulator) + 32 +
 				       TAIL_END_BYTES <= QEMU_TAIL_MAX,
@@ -205,6 +205,7 @@ bool qemu_tail_get(const void *state, size_t bytes, struct qemu_tail *out)
 		return false;
 	memcpy(text, at, n);
 	text[n] = '\0';
+	out->self_contained = strstr(text, "\nlinks=no\n") != NULL;
 	return value_of(text, "machine=", out->machine, sizeof(out->machine)) &&
 	       value_of(text, "emulator=", out->emulator,
 			sizeof(out->emulator));

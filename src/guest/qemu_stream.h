@@ -41,6 +41,7 @@
 struct qemu_tail {
 	char machine[48];  /* "pc-q35-7.2" */
 	char emulator[48]; /* "7.2.22": who saved it, for people */
+	bool self_contained; /* qemu_images.h; false also: it does not say */
 };
 
 /* Writes the tail and returns its bytes. */

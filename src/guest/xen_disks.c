@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "disk_devices.h"
+#include "disk_image.h"
 #include "util.h"
 
 void xen_disks_of(struct xen_disks *d, const struct vm_config *cfg)
@@ -61,6 +62,53 @@ int xen_disks_put(const struct xen_disks *d, const char *spec, char *out, size_t
 	}
 	snprintf(out, out_bytes, "%s", spec);
 	return -ENOENT;
+}
+
+/* xl-disk-configuration(5): all that follows "target=", or else the first parameter without a
+ * key, less its prefixes ("tap:qcow2:").  `rest` gets the remainder of the line. */
+static void split(const char *spec, char target[PATH_MAX], char rest[PATH_MAX])
+{
+	const char *at = NULL;
+	size_t n = 0;
+
+	for (const char *p = spec; p != NULL; p = strchr(p, ',')) {
+		p += *p == ',';
+		p += strspn(p, " \t");
+		if (strncmp(p, "target=", 7) == 0) {
+			at = p + 7;
+			n = strlen(at);
+			break;
+		}
+		if (at == NULL && p[strcspn(p, "=/,")] == '/') {
+			for (at = p; at[strcspn(at, ":/")] == ':';)
+				at = strchr(at, ':') + 1;
+			n = strcspn(at, ",");
+		}
+	}
+	if (at == NULL)
+		at = spec;
+	snprintf(target, PATH_MAX, "%.*s", (int)n, at);
+	snprintf(rest, PATH_MAX, "%.*s%s", (int)(at - spec), spec, at + n);
+}
+
+int xen_disks_check(const char *spec, char *err, size_t err_bytes)
+{
+	char target[PATH_MAX], rest[PATH_MAX], why[300];
+	struct disk_image i;
+	int rc;
+
+	split(spec, target, rest);
+	if (strcasestr(rest, "qcow") == NULL && strcasestr(rest, "qed") == NULL)
+		return 0;
+	if (strcasestr(rest, "qcow2") == NULL)
+		return set_err(err, err_bytes, -EOPNOTSUPP, "disk \"%s\" may have a backing file: "
+			       "convert it to raw or qcow2 (qemu-img convert)", spec);
+	rc = disk_image_peek(target, &i);
+	if (rc < 0)
+		return set_err(err, err_bytes, rc, "disk \"%s\" cannot be read: %s: give its "
+			       "absolute path", spec, strerror(-rc));
+	return !disk_image_linked(&i, why, sizeof(why)) ? 0 :
+		       set_err(err, err_bytes, -EMEDIUMTYPE, "disk %s %s", target, why);
 }
 
 int xen_disks_find(const struct xen_disks *d, const char *device)

@@ -25,6 +25,9 @@ void xen_disks_of(struct xen_disks *d, const struct vm_config *cfg);
  * -errno with a line: it cannot be in the store. */
 int xen_disks_put(const struct xen_disks *d, const char *spec, char *out, size_t out_bytes,
 		  char *err, size_t err_bytes);
+/* A disk of xl.cfg that is not the store's.  QEMU opens it as root, and libxl cannot tell it that
+ * there is no backing file.  0, or -errno with a line: it has, or may have, such a file. */
+int xen_disks_check(const char *spec, char *err, size_t err_bytes);
 /* Is this the store's? */
 int xen_disks_find(const struct xen_disks *d, const char *device); /* or -ENOENT */
 

@@ -145,8 +145,8 @@ static int disk_line(const char *path, const struct xen_disks *disks, char *out,
 
 		if (which >= 0)
 			found[which] = true;
-		else if (which != -ENOENT)
-			rc = which;
+		else
+			rc = which != -ENOENT ? which : xen_disks_check(spec, err, err_bytes);
 		at += (size_t)snprintf(out + at, at < out_bytes ? out_bytes - at : 0,
 				       "\"%s\",", word);
 	}
@@ -204,13 +204,12 @@ static int xen_create(void *xen, const char *cfg, const char *name,
 		      size_t err_bytes)
 {
 	char line[16384] = "";
-	int rc = disks->n == 0 ? 0 : disk_line(cfg, disks, line, sizeof(line), err,
-					       err_bytes);
+	int rc = disk_line(cfg, disks, line, sizeof(line), err, err_bytes);
 
 	if (rc < 0)
 		return rc;
 	forget_content(disks);
-	if (run_xl(cfg, name, line) < 0)
+	if (run_xl(cfg, name, disks->n == 0 ? "" : line) < 0)
 		return set_err(err, err_bytes, -EIO, "xl create %s failed; the "
 			       "log says why", cfg);
 	if (xen_find(xen, name, domid) < 0)

@@ -9,6 +9,7 @@
 #include <qb/qblog.h>
 #include <stdio.h>
 
+#include "disk_image.h"
 #include "vm_internal.h"
 #include "env_calls.h"
 
@@ -48,8 +49,12 @@ static void on_peer(void *ctx, enum peer_says says)
 
 static void ask_peer(struct vm *vm)
 {
-	if (vm->start_request.peer_is_dead ||
-	    peer_ask(&vm->peer_ask, &vm->env, on_peer, vm) < 0)
+	char err[512];
+
+	if (disk_images_bootable(vm->env.cfg, err, sizeof(err)) < 0) /* before the ticket moves */
+		vm_pending_error(vm, err);
+	else if (vm->start_request.peer_is_dead ||
+		 peer_ask(&vm->peer_ask, &vm->env, on_peer, vm) < 0)
 		ask_arbiter(vm);
 }
 

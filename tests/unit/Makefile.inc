@@ -52,6 +52,7 @@ UNIT_TESTS = \
 	tests/unit/test_qemu_devices \
 	tests/unit/test_qemu_disks \
 	tests/unit/test_qemu_idle \
+	tests/unit/test_qemu_images \
 	tests/unit/test_qemu_stream \
 	tests/unit/test_qmp \
 	tests/unit/test_receiver \
@@ -164,6 +165,7 @@ tests_unit_test_digest_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_disk_image_SOURCES = tests/unit/test_disk_image.c
 tests_unit_test_disk_image_LDADD = $(UNIT_LIBS)
+tests_unit_test_qemu_images_LDADD = $(UNIT_LIBS)
 tests_unit_test_disk_wait_SOURCES = tests/unit/test_disk_wait.c
 tests_unit_test_disk_wait_LDADD = $(UNIT_LIBS)
 

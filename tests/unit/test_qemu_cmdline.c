@@ -350,7 +350,8 @@ static void test_disks(__attribute__((unused)) void **state)
 		"-blockdev|driver=nbd,node-name=image2,export=disk1,"
 		"reconnect-delay=1000000,discard=unmap,server.type=unix,"
 		"server.path=/run/re,,mus/web,,1.nbd|"
-		"-blockdev|driver=qcow2,node-name=drive2,file=image2,discard=unmap|"
+		"-blockdev|{\"driver\":\"qcow2\",\"node-name\":\"drive2\",\"file\":\"image2\","
+		"\"discard\":\"unmap\",\"backing\":null}|"
 		"-device|scsi-hd,id=disk2,drive=drive2,bootindex=3,bus=scsi0.0,"
 		"scsi-id=0,cyls=16383,heads=16,secs=63,werror=report,"
 		"rerror=report|"));

@@ -29,7 +29,8 @@
 #include "with_store.h"
 
 #define RAM_BYTES ((uint64_t)16 << 20)
-#define DISK_BYTES ((size_t)1 << 20)
+#define DISK_BYTES ((size_t)10 << 20) /* the room of a qcow2 image of: */
+#define GUEST_BYTES ((size_t)1 << 20)
 #define WAIT_MS 60000
 #define EPOCHS 8
 #define ops (&driver_qemu_ops)
@@ -259,8 +260,7 @@ static void run(const char *fmt, ...)
 	assert_int_equal(system(command), 0);
 }
 
-/* Of the right format and size, as the backup's is when it gets its first copy; qcow2 with
- * room for what QEMU adds to it. */
+/* Of the right size; the backup's is blank until its first copy, also as qcow2. */
 static void put_disk(const char *path, enum vm_disk_format format, bool blank)
 {
 	int fd = open(path, O_RDWR | O_CREAT | O_TRUNC, 0600);
@@ -268,9 +268,9 @@ static void put_disk(const char *path, enum vm_disk_format format, bool blank)
 	assert_true(fd >= 0);
 	if (!blank)
 		assert_int_equal(write(fd, sector, 512), 512);
-	assert_int_equal(ftruncate(fd, (off_t)DISK_BYTES / 2), 0);
+	assert_int_equal(ftruncate(fd, (off_t)GUEST_BYTES), 0);
 	close(fd);
-	if (format == VM_DISK_QCOW2)
+	if (format == VM_DISK_QCOW2 && !blank)
 		run("qemu-img convert -f raw -O qcow2 -o cluster_size=4k '%s' '%s.q' "
 		    "&& mv '%s.q' '%s'", path, path, path, path);
 	assert_int_equal(truncate(path, (off_t)DISK_BYTES), 0);
@@ -438,8 +438,9 @@ static void taken_over(const struct vm_disk d[2])
 	}
 	memcpy(&count, ops->ram(b.g.d) + COUNT, sizeof(count));
 	wait_more(&a, COUNT, count + 3); /* what nobody will know of */
-	try_out(&a, &b);
 	wait_settled(&a, EPOCHS);
+	copy_disk(&a, &b);
+	try_out(&a, &b);
 	ops->kill(a.g.d);
 	wait_for(&a.g.gone, 1);
 	store_process_free(b.store); /* the standby gets another one */
@@ -481,6 +482,33 @@ static void test_qcow2_on_sata_and_a_cdrom(void **state)
 	taken_over(d);
 }
 
+/* remusd has found the header good, and QEMU finds another one. */
+static void test_a_data_file_that_comes_late_is_found(void **state)
+{
+	const struct vm_disk d[2] = {
+		{ .bus = VM_DISK_VIRTIO, .format = VM_DISK_QCOW2 },
+		{ .bus = VM_DISK_SCSI },
+	};
+	char qemu[100], err[512] = "";
+	struct node a;
+
+	(void)state;
+	create(&a, "a", d);
+	snprintf(qemu, sizeof(qemu), "%s/qemu", a.path);
+	run("cd %s && qemu-img create -q -f qcow2 -o data_file=$PWD/data late 1M && "
+	    "printf '%%s\\n' '#!/bin/sh' \"dd if=$PWD/late of='%s' conv=notrunc\" "
+	    "'exec qemu-system-x86_64 \"$@\"' >qemu && chmod +x qemu", a.path, a.disk);
+	a.g.cfg.qemu_binary = qemu;
+	if (ops->boot(a.g.d, NULL, err, sizeof(err)) < 0)
+		fail_msg("%s", err);
+	wait_for(&a.g.running, 1);
+	assert_true(a.g.rc < 0);
+	if (strstr(a.g.why, "got an external data file") == NULL)
+		fail_msg("%s", a.g.why);
+	assert_int_equal(ops->boot(a.g.d, NULL, err, sizeof(err)), -EMEDIUMTYPE);
+	destroy(&a);
+}
+
 static int make_all(void **state)
 {
 	(void)state;
@@ -503,6 +531,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_virtio_and_scsi),
 		cmocka_unit_test(test_qcow2_on_sata_and_a_cdrom),
+		cmocka_unit_test(test_a_data_file_that_comes_late_is_found),
 	};
 
 	if (!store_is_here())

@@ -153,8 +153,11 @@ static void what_is_wrong_with_its_disks_is_told(void **state)
 	size("a", 1 << 20);
 	check_disks(port, 0, "driver = fake\nstate_dir = @\ndisk = @/a");
 	has_err("/a has 1048576 bytes; the one on other-node must have as many");
-	check_disks(port, 1, "driver = fake\nstate_dir = @\ndisk = @/a format=qcow2");
-	has_err("/a is no qcow2 image: take format=qcow2 out, or make one");
+	check_disks(port, 0, "driver = fake\nstate_dir = @\ndisk = @/a format=qcow2");
+	has_err("/a is blank: the guest can boot here only after other-node");
+	size("b", 1 << 20);
+	check_disks(port, 1, "driver = fake\nstate_dir = @\ndisk = @/b format=qcow2");
+	has_err("/b is no qcow2 image: take format=qcow2 out, or make one");
 
 	magic[7] = 3;	      /* version */
 	magic[23] = 16;	      /* 64K clusters */

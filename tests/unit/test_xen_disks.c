@@ -5,7 +5,10 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -61,10 +64,43 @@ static void each_disk_is_told_from_the_others(void **state)
 	assert_int_equal(xen_disks_find(&d, "/dev/vg/web"), -ENOENT);
 }
 
+static void a_read_only_image_has_no_other_file(void **state)
+{
+	static const struct {
+		const char *before, *after;
+		int plain, linked;
+	} forms[] = {
+		{ "", ",qcow2,xvdb,ro", 0, -EMEDIUMTYPE },
+		{ "tap:qcow2:", ",xvdb,r", 0, -EMEDIUMTYPE },
+		{ "format=qcow2, script=/a/b, vdev=hdc, access=ro, target=", "", 0, -EMEDIUMTYPE },
+		{ "", ",raw,xvdb,ro", 0, 0 }, /* a name is no format */
+		{ "", ",qed,xvdb,ro", -EOPNOTSUPP, -EOPNOTSUPP },
+		{ "", ".none,qcow2,xvdb,ro", -ENOENT, -ENOENT },
+	};
+	char path[] = "/tmp/test_xen_disks.qcow2.XXXXXX", spec[200], err[512];
+	uint8_t head[512] = "QFI\xfb\0\0\0\3";
+	int fd = mkstemp(path);
+
+	(void)state;
+	for (; head[15] < 2; head[15]++) { /* where the backing file's name is */
+		assert_int_equal(pwrite(fd, head, sizeof(head), 0), sizeof(head));
+		for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+			snprintf(spec, sizeof(spec), "%s%s%s", forms[i].before, path,
+				 forms[i].after);
+			assert_int_equal(xen_disks_check(spec, err, sizeof(err)),
+					 head[15] == 0 ? forms[i].plain : forms[i].linked);
+		}
+	}
+	assert_int_equal(xen_disks_check(",,hdc,cdrom", err, sizeof(err)), 0);
+	close(fd);
+	unlink(path);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_disk_is_told_from_the_others),
+		cmocka_unit_test(a_read_only_image_has_no_other_file),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
