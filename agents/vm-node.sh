@@ -160,10 +160,25 @@ validate() { # DIR, for the definition
 		fail "$OCF_ERR_INSTALLED" "${findings#remusctl: } ($again)"
 		return
 	}
-	belongs_here ||
+	belongs_here || {
 		fail "$OCF_ERR_INSTALLED" "$effective: $SELF is not one of" \
 			"the nodes of $NAME: its node lines need the names" \
 			"that crm_node -l shows ($again)"
+		return
+	}
+	fits_here
+}
+
+# remusd judges, by the checks of `remusctl check`.  Its 3 is a problem that may pass: start
+# tries again until its timeout.  Its 2 is a node outside the pair, which start reports.
+fits_here() {
+	problems=$(remusd --check -c "$effective" --node "$SELF" "$NAME" 2>&1)
+	case $?,$__OCF_ACTION in
+	1,* | 3,validate-all)
+		problems=$(printf '%s\n' "$problems" | sed -n "s/^remusd: $NAME: //p" | head -n 1)
+		fail "$OCF_ERR_INSTALLED" "$problems ($again)"
+		;;
+	esac
 }
 
 # 0: witnesses decide which copy may be seen.

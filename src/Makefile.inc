@@ -417,6 +417,10 @@ src_libremus_a_SOURCES = \
 	src/epoch/uplink.h \
 	src/epoch/when.c \
 	src/epoch/when.h \
+	src/vm/disk_fit.c \
+	src/vm/disk_fit.h \
+	src/vm/host_fit.c \
+	src/vm/host_fit.h \
 	src/vm/ipc.c \
 	src/vm/ipc.h \
 	src/vm/ipc_client.c \
@@ -428,6 +432,10 @@ src_libremus_a_SOURCES = \
 	src/vm/on_change.h \
 	src/vm/peer_ask.c \
 	src/vm/peer_ask.h \
+	src/vm/port_owner.c \
+	src/vm/port_owner.h \
+	src/vm/start_check.c \
+	src/vm/start_check.h \
 	src/vm/takeover.c \
 	src/vm/takeover.h \
 	src/vm/vm.c \
@@ -490,12 +498,6 @@ src_remusd_LDADD = $(REMUS_LIBS)
 
 sbin_PROGRAMS += src/remusctl
 src_remusctl_SOURCES = \
-	src/ctl/disk_fit.c \
-	src/ctl/disk_fit.h \
-	src/ctl/host_fit.c \
-	src/ctl/host_fit.h \
-	src/ctl/port_owner.c \
-	src/ctl/port_owner.h \
 	src/ctl/remusctl.c \
 	src/ctl/remusctl.h \
 	src/ctl/remusctl_ask.c \

@@ -3,7 +3,7 @@
  * main.c - remusd: init, log, lock, VM, ready, loop, reverse teardown.
  *
  * Exit codes: 0 stopped as asked; 1 could not start, or failed; 2 usage or
- * configuration.
+ * configuration; 3 with --check only: it could not start yet.
  */
 #include <config.h>
 
@@ -25,6 +25,7 @@
 #include "background.h"
 #include "log.h"
 #include "resting_timer.h"
+#include "start_check.h"
 #include "util.h"
 #include "vm.h"
 #include "vm_config.h"
@@ -32,18 +33,19 @@
 #include "vm_watch.h"
 
 struct options {
-	bool foreground;
+	bool foreground, check;
 	int verbosity;
 	const char *config, *node, *name;
 };
 
 static void usage(FILE *to)
 {
-	fputs("usage: remusd [-f] [-v] [-c FILE] [--node NAME] VM\n"
+	fputs("usage: remusd [-f] [-v] [-c FILE] [--node NAME] [--check] VM\n"
 	      "  -f, --foreground  stay in the foreground, log to stderr\n"
 	      "  -v, --verbose     more log; twice: every action\n"
 	      "  -c, --config F    default " REMUS_CONFDIR "/VM.conf\n"
 	      "      --node NAME   this node's name, default `uname -n`\n"
+	      "      --check       start nothing, tell why it would be refused\n"
 	      "  -V, --version\n"
 	      "See remusd(8).\n",
 	      to);
@@ -57,6 +59,7 @@ static int parse(int argc, char **argv, struct options *o)
 		{ "verbose", no_argument, NULL, 'v' },
 		{ "config", required_argument, NULL, 'c' },
 		{ "node", required_argument, NULL, 'n' },
+		{ "check", no_argument, NULL, 'k' },
 		{ "version", no_argument, NULL, 'V' },
 		{ "help", no_argument, NULL, 'h' },
 		{ NULL, 0, NULL, 0 },
@@ -69,6 +72,7 @@ static int parse(int argc, char **argv, struct options *o)
 		case 'v': o->verbosity++; break;
 		case 'c': o->config = optarg; break;
 		case 'n': o->node = optarg; break;
+		case 'k': o->check = true; break;
 		case 'V': puts("remusd " PACKAGE_VERSION); return 1;
 		case 'h': usage(stdout); return 1;
 		default: usage(stderr); return 3;
@@ -103,7 +107,7 @@ static int load_config(const struct options *o, struct vm_config **cfg,
 			       "%s: defines VM %s, not %s", (*cfg)->path,
 			       (*cfg)->name, o->name);
 	*self = vm_config_self(*cfg, o->node, err, err_bytes);
-	if (*self >= 0 && !(*cfg)->paired)
+	if (*self >= 0 && !(*cfg)->paired && !o->check)
 		return set_err(err, err_bytes, -EINVAL, "%s: %s has %u nodes, of which "
 			       "Pacemaker's agent chooses two; without it, write pair = %s %s, "
 			       "or two others", (*cfg)->path, (*cfg)->name, (*cfg)->nodes,
@@ -217,6 +221,15 @@ static int run(const struct options *o, struct vm_config *cfg, int self,
 	return 0;
 }
 
+static int check(struct vm_config *cfg)
+{
+	enum start_verdict v = start_check(cfg, REMUS_CONFDIR);
+
+	vm_config_free(cfg);
+	log_fini();
+	return v == START_FIT ? 0 : v == START_NOT_YET ? 3 : 1;
+}
+
 int main(int argc, char **argv)
 {
 	struct options o = { 0 };
@@ -236,10 +249,16 @@ int main(int argc, char **argv)
 		log_fini();
 		return 2;
 	}
+	if (o.check)
+		return check(cfg);
 	fd = lock(cfg, err, sizeof(err));
 	if (fd < 0) {
 		vm_config_free(cfg);
 		rc = fd;
+	} else if (start_check_locked(cfg, REMUS_CONFDIR) != START_FIT) {
+		vm_config_free(cfg);
+		log_fini();
+		return 1;
 	} else {
 		rc = run(&o, cfg, self, fd, err, sizeof(err));
 	}

@@ -60,6 +60,15 @@ said "interval"
 expect $INSTALLED alpha start OCF_RESKEY_CRM_meta_on_node=gamma
 said "gamma is not one of the nodes"
 
+begin "what remusctl check finds fatal is fatal here, with its cause"
+conf=$(host_dir alpha etc)/$VM.conf
+echo "disk = /dev/null readonly" >>"$conf"
+for action in validate-all start; do
+	expect $INSTALLED alpha $action
+	said "ocf-exit-reason:disk /dev/null is neither a file nor a block device"
+done
+sed -i '$d' "$conf"
+
 begin "nothing here is 7, to a probe and to a stop, without any program too"
 probe $NOT_RUNNING alpha
 expect $NOT_RUNNING alpha monitor

@@ -447,6 +447,7 @@ UNIT_SH = \
 	tests/unit/test_no_nic.sh \
 	tests/unit/test_remus_stream.sh \
 	tests/unit/test_start.sh \
+	tests/unit/test_start_check.sh \
 	tests/unit/test_takeover_clients.sh \
 	tests/unit/test_store_errors.sh \
 	tests/unit/test_store_plugin.sh \

@@ -30,10 +30,10 @@ struct fit {
 	void *ctx;
 };
 
-static void tell(const struct fit *f, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
+static void tell(const struct fit *f, enum host_fit_kind kind, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
 
-static void tell(const struct fit *f, const char *fmt, ...)
+static void tell(const struct fit *f, enum host_fit_kind kind, const char *fmt, ...)
 {
 	char line[512];
 	va_list ap;
@@ -41,7 +41,7 @@ static void tell(const struct fit *f, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
-	f->tell(f->ctx, HOST_FIT_PROBLEM, line);
+	f->tell(f->ctx, kind, line);
 }
 
 /* As remusd wrote it into its lock, if that process is one still. */
@@ -101,22 +101,26 @@ static void look_at_emulator(const struct fit *f)
 	char want[24];
 
 	if (!in_path(c->qemu_binary))
-		tell(f, "there is no emulator %s: install qemu-system-x86 "
+		tell(f, HOST_FIT_PROBLEM,
+			"there is no emulator %s: install qemu-system-x86 "
 			"(Debian) or qemu-system-x86-core (Fedora), or set "
 			"qemu_binary", c->qemu_binary);
 	/* Every one of them has the default. */
 	else if (strcmp(c->machine, "q35") != 0 &&
 		 !qemu_lists_machine(c->qemu_binary, c->machine))
-		tell(f, "%s has no machine type %s: set machine to one that "
+		tell(f, HOST_FIT_PROBLEM,
+			"%s has no machine type %s: set machine to one that "
 			"'%s -machine help' lists on both nodes",
 		     c->qemu_binary, c->machine, c->qemu_binary);
 	if (c->accel == VM_ACCEL_KVM && access("/dev/kvm", R_OK | W_OK) < 0)
-		tell(f, "accel = kvm, but /dev/kvm cannot be used here: load "
+		tell(f, HOST_FIT_PROBLEM,
+			"accel = kvm, but /dev/kvm cannot be used here: load "
 			"the module kvm_intel or kvm_amd, or write accel = "
 			"auto");
 	if (f->remusd == 0 && statvfs(c->ram_dir, &fs) == 0 &&
 	    (uint64_t)fs.f_bavail * fs.f_frsize < c->memory_bytes)
-		tell(f, "%s has %llu MiB free, less than the guest's memory "
+		tell(f, HOST_FIT_TRANSIENT,
+			"%s has %llu MiB free, less than the guest's memory "
 			"of %s: enlarge it (mount -o remount,size=...)",
 		     c->ram_dir,
 		     (unsigned long long)fs.f_bavail * fs.f_frsize >> 20,
@@ -130,10 +134,12 @@ static void look_at_vlan(const struct fit *f, const struct vm_nic *n)
 	int rc = n->vlan == 0 ? 1 : bridge_vlan_filtering(n->bridge);
 
 	if (rc == -EOPNOTSUPP)
-		tell(f, "%s has vlan=%u, which needs a remusd that was built with "
+		tell(f, HOST_FIT_PROBLEM,
+			"%s has vlan=%u, which needs a remusd that was built with "
 			"libnl-route-3", n->tap, n->vlan);
 	else if (rc == 0)
-		tell(f, "%s has vlan=%u, but bridge %s does not tell VLANs apart: ip link "
+		tell(f, HOST_FIT_PROBLEM,
+			"%s has vlan=%u, but bridge %s does not tell VLANs apart: ip link "
 			"set %s type bridge vlan_filtering 1, or correct line %u", n->tap,
 		     n->vlan, n->bridge, n->bridge, n->line);
 }
@@ -151,10 +157,12 @@ static void look_at_bridge(const struct fit *f, const struct vm_nic *n)
 	if (ovs == 1 || (ovs < 0 && ovs != -ENOENT && geteuid() != 0))
 		return; /* only root may ask it */
 	if (there)
-		tell(f, "%s is an interface, but no bridge: correct the bridge of %s "
+		tell(f, HOST_FIT_PROBLEM,
+			"%s is an interface, but no bridge: correct the bridge of %s "
 			"(line %u)", n->bridge, n->tap, n->line);
 	else
-		tell(f, "there is no bridge %s: make it (ip link add %s type bridge), or "
+		tell(f, HOST_FIT_TRANSIENT,
+			"there is no bridge %s: make it (ip link add %s type bridge), or "
 			"correct the one of %s (line %u)", n->bridge, n->bridge, n->tap,
 		     n->line);
 }
@@ -166,15 +174,18 @@ static void look_at_interface(const struct fit *f, const struct vm_nic *n)
 
 	if (strcmp(f->c->gate, "plug") == 0) {
 		if (!there)
-			tell(f, "there is no interface %s, which gate plug wants to find: "
+			tell(f, HOST_FIT_TRANSIENT,
+				"there is no interface %s, which gate plug wants to find: "
 				"make it (ip tuntap add %s mode tap), or write gate = relay",
 			     n->tap, n->tap);
 		if (n->vlan != 0)
-			tell(f, "%s has vlan=%u, and gate plug leaves an interface as it "
+			tell(f, HOST_FIT_PROBLEM,
+				"%s has vlan=%u, and gate plug leaves an interface as it "
 				"is: write gate = relay, or correct line %u", n->tap,
 			     n->vlan, n->line);
 	} else if (there && f->remusd == 0) {
-		tell(f, "an interface %s exists already, and remusd makes its own: remove "
+		tell(f, HOST_FIT_TRANSIENT,
+			"an interface %s exists already, and remusd makes its own: remove "
 			"it (ip link del %s), or choose another name in line %u", n->tap,
 		     n->tap, n->line);
 	}
@@ -198,7 +209,7 @@ static void look_at_port(const struct fit *f)
 	pid_t pid;
 
 	if (!host_has_address(&n->addr))
-		tell(f, "%s is no address of this host, and remusd will wait "
+		tell(f, HOST_FIT_NOTE, "%s is no address of this host, and remusd will wait "
 			"for it: bring the interface up, or correct the "
 			"node's line", n->address);
 	if (f->address_told ||
@@ -206,10 +217,12 @@ static void look_at_port(const struct fit *f)
 	    (pid != 0 && pid == f->remusd))
 		return;
 	if (pid == 0)
-		tell(f, "somebody listens at %s already: choose another port",
+		tell(f, HOST_FIT_TRANSIENT,
+			"somebody listens at %s already: choose another port",
 		     n->address);
 	else
-		tell(f, "%s (process %ld) listens at %s already: choose "
+		tell(f, HOST_FIT_TRANSIENT,
+			"%s (process %ld) listens at %s already: choose "
 			"another port", name, (long)pid, n->address);
 }
 
@@ -244,19 +257,22 @@ static void compare(struct fit *f, struct vm_config *other)
 	for (int i = 0; i < 2; i++) {
 		if (strcmp(other->node[i].address, address) != 0)
 			continue;
-		tell(f, "%s is the address of %s too (%s): each machine needs "
+		tell(f, HOST_FIT_PROBLEM,
+			"%s is the address of %s too (%s): each machine needs "
 			"a port of its own", address, other->name, other->path);
 		f->address_told = true;
 	}
 	for (unsigned int i = 0; i < c->nics; i++)
 		if (has_interface(other, c->nic[i].tap))
-			tell(f, "tap %s is that of %s too (%s): each machine needs "
+			tell(f, HOST_FIT_PROBLEM,
+				"tap %s is that of %s too (%s): each machine needs "
 				"one of its own", c->nic[i].tap, other->name,
 			     other->path);
 	for (unsigned int i = 0; i < c->disks; i++)
 		if (has_disk(other, here, c->disk[i].path[f->self],
 			     c->disk[i].readonly))
-			tell(f, "disk %s is that of %s too (%s): each machine "
+			tell(f, HOST_FIT_PROBLEM,
+				"disk %s is that of %s too (%s): each machine "
 				"needs one of its own", c->disk[i].path[f->self],
 			     other->name, other->path);
 }

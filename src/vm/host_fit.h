@@ -2,6 +2,7 @@
 /*
  * host_fit.h - can this host run a machine?  What a definition names and what it
  * takes is looked for, so that it is known before remusd starts and stumbles.
+ * This is the one list of remusctl check, remusd and the agent (start_check.h).
  */
 #ifndef REMUS_HOST_FIT_H
 #define REMUS_HOST_FIT_H
@@ -9,8 +10,10 @@
 #include "vm_config.h"
 
 enum host_fit_kind {
-	HOST_FIT_PROBLEM, /* missing, or taken */
-	HOST_FIT_NOTE,	  /* good here, but worth a look */
+	HOST_FIT_PROBLEM,   /* fatal until an administrator acts */
+	HOST_FIT_TRANSIENT, /* fatal now, but may pass: in use, or not up yet */
+	HOST_FIT_NO_BOOT,   /* fatal for a boot here: what is in a disk, which a sync replaces */
+	HOST_FIT_NOTE,	    /* good here, but worth a look */
 };
 
 /* Called with a line for each thing. */

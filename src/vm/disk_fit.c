@@ -95,7 +95,7 @@ static void look_at_format(const struct fit *f, const struct vm_disk *d,
 	char why[300];
 
 	if (disk_image_refused(d, i, why, sizeof(why)))
-		say(f, HOST_FIT_PROBLEM, d, "%s", why);
+		say(f, HOST_FIT_NO_BOOT, d, "%s", why);
 	else if (d->format == VM_DISK_QCOW2 && i->blank)
 		say(f, HOST_FIT_NOTE, d, "is blank: the guest can boot here only after %s has "
 		    "copied its image", other_node(f));
@@ -141,7 +141,7 @@ static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 	if (d->shared) /* whoever has it open may be the other node */
 		return;
 	if (!f->runs && in_use(path, i.device))
-		say(f, HOST_FIT_PROBLEM, d, "is in use: end the program that has it open, "
+		say(f, HOST_FIT_TRANSIENT, d, "is in use: end the program that has it open, "
 		    "or unmount it");
 	if (on_network(path) && strcmp(d->path[0], d->path[1]) == 0)
 		say(f, HOST_FIT_NOTE, d, "is on a file system that other hosts can have: if "
