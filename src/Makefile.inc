@@ -130,8 +130,18 @@ src_libremus_a_SOURCES = \
 	src/gate/gate_fake.h \
 	src/gate/gate_plug.c \
 	src/gate/gate_relay.c \
+	src/gate/links.c \
+	src/gate/links.h \
+	src/gate/net_check.c \
+	src/gate/net_check.h \
+	src/gate/net_judge.c \
+	src/gate/net_judge.h \
+	src/gate/net_watch.c \
+	src/gate/net_watch.h \
 	src/gate/ovs.c \
 	src/gate/ovs.h \
+	src/gate/ovs_links.c \
+	src/gate/ovs_links.h \
 	src/gate/permit.c \
 	src/gate/permit.h \
 	src/gate/permit_make.h \
@@ -473,7 +483,7 @@ src_libremus_a_SOURCES = \
 # So is what includes Xen's headers, which want GNU's C.
 noinst_LIBRARIES += src/libremus_avx2.a src/libremus_avx512.a src/libremus_xen.a
 src_libremus_xen_a_SOURCES = src/guest/xen_libxl.c src/guest/xen_libxl_priv.h \
-	src/guest/xen_libxl_save.c
+	src/guest/xen_libxl_save.c src/guest/xen_vif.c src/guest/xen_vif.h
 src_libremus_xen_a_CFLAGS = $(AM_CFLAGS) $(XENLIGHT_CFLAGS) -std=gnu11
 src_libremus_avx2_a_SOURCES = src/pages/codec_xrle_avx2.c src/pages/page_sums_avx2.c
 src_libremus_avx2_a_CFLAGS = $(AM_CFLAGS)

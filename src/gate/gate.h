@@ -45,6 +45,7 @@ struct gate_config {
 	const struct vm_nic *nic; /* the guest's cards */
 	unsigned int nics;    /* 0: it has none, or (plug only) attach() will
 				 say what the interface is */
+	struct vm_nic vif;    /* with attach(): its bridge and VLAN, if they are known */
 	size_t queue_bytes;   /* bound of the frames held; the newest are dropped
 				 beyond it, and counted */
 	/* The first frame of the open epoch is held: called from the loop, once an epoch.
@@ -63,6 +64,11 @@ struct gate_stats {
 	uint64_t inbound;	/* frames passed towards the guest */
 	uint64_t inbound_dropped; /* the guest was too slow, or there is none;
 				     of these some come late (segments.h) */
+};
+
+struct gate_network {
+	char why[256];	     /* clients could not reach a guest here; "": no fault is known */
+	uint64_t recoveries; /* grows when the path was repaired, or has come back */
 };
 
 struct gate;
@@ -139,6 +145,10 @@ struct gate_ops {
 
 	enum gate_state (*state)(const struct gate *g);
 	void (*stats)(const struct gate *g, struct gate_stats *out);
+
+	/* The newest check of the interfaces, in any state (net_watch.h).  Called about once a
+	 * second; from the first call on, which may block, the gate also repairs them. */
+	void (*network)(struct gate *g, struct gate_network *out);
 
 	/* Removes every interface, queue and descriptor that create() made. */
 	void (*destroy)(struct gate *g);

@@ -211,6 +211,12 @@ void gate_fake_net_send(struct gate *g, size_t len)
 		g->core.n.inbound++;
 }
 
+static void fake_network(struct gate *g, struct gate_network *out)
+{
+	(void)g;
+	*out = (struct gate_network){ .why = "" };
+}
+
 const struct gate_ops gate_fake_ops = {
 	.name = "fake",
 	.create = fake_create,
@@ -225,5 +231,6 @@ const struct gate_ops gate_fake_ops = {
 	.shut = fake_shut,
 	.state = fake_state,
 	.stats = fake_stats,
+	.network = fake_network,
 	.destroy = fake_destroy,
 };

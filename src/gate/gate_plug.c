@@ -34,6 +34,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "net_watch.h"
 #include "plug_port.h"
 #include "resting_timer.h"
 #include "util.h"
@@ -47,6 +48,7 @@ struct gate {
 	char *vm;
 	struct plug_port port[VM_NICS_MAX];
 	unsigned int ports; /* 0: attach() will come */
+	struct net_watch *watch;
 	enum gate_state state;
 	uint64_t open_epoch;
 	struct permit ticket;
@@ -80,6 +82,7 @@ static int open_card(struct gate *g, const struct vm_nic *nic, char *err,
 		return set_err(err, err_bytes, -EOPNOTSUPP, "gate plug leaves '%s' "
 			       "as it is, also its VLAN: write gate = relay, or "
 			       "leave vlan out", nic->tap);
+	net_watch_add(g->watch, nic, NULL);
 	return open_port(g, nic->tap, err, err_bytes);
 }
 
@@ -89,6 +92,7 @@ static void plug_destroy(struct gate *g)
 		return;
 	if (g->timer_armed)
 		resting_timer_del(g->loop, g->timer);
+	net_watch_free(g->watch);
 	close_ports(g);
 	g->io->close(g->io_ctx);
 	free(g->vm);
@@ -105,7 +109,11 @@ int gate_plug_create_on(struct gate **out, const struct gate_config *cfg,
 	*out = NULL;
 	if (g != NULL)
 		g->vm = strdup(cfg->vm);
-	if (g == NULL || g->vm == NULL) {
+	if (g != NULL && g->vm != NULL)
+		g->watch = net_watch_new(g->vm);
+	if (g == NULL || g->watch == NULL) {
+		if (g != NULL)
+			free(g->vm);
 		free(g);
 		io->close(io_ctx);
 		return set_err(err, err_bytes, -ENOMEM, "gate of %s: no memory",
@@ -115,6 +123,8 @@ int gate_plug_create_on(struct gate **out, const struct gate_config *cfg,
 	g->io_ctx = io_ctx;
 	g->loop = loop;
 	g->limit = cfg->queue_bytes;
+	if (cfg->nics == 0)
+		net_watch_add(g->watch, &cfg->vif, NULL);
 	for (unsigned int i = 0; i < cfg->nics && rc == 0; i++)
 		rc = open_card(g, &cfg->nic[i], err, err_bytes);
 	if (rc < 0) {
@@ -182,6 +192,8 @@ static int plug_attach(struct gate *g, const char *name, char *err,
 		rc = set_up(g);
 	if (rc < 0)
 		close_ports(g);
+	else
+		net_watch_vif(g->watch, name);
 	return rc;
 }
 
@@ -358,6 +370,11 @@ static void plug_stats(const struct gate *g, struct gate_stats *out)
 		plug_port_stats(&g->port[i], out);
 }
 
+static void plug_network(struct gate *g, struct gate_network *out)
+{
+	net_watch_report(g->watch, out);
+}
+
 const struct gate_ops gate_plug_ops = {
 	.name = "plug",
 	.create = plug_create,
@@ -372,6 +389,7 @@ const struct gate_ops gate_plug_ops = {
 	.shut = plug_shut,
 	.state = plug_state,
 	.stats = plug_stats,
+	.network = plug_network,
 	.destroy = plug_destroy,
 };
 

@@ -39,6 +39,7 @@
 #include <unistd.h>
 
 #include "gate_core.h"
+#include "net_watch.h"
 #include "resting_timer.h"
 #include "segments.h"
 #include "tap.h"
@@ -67,6 +68,8 @@ struct gate {
 	qb_loop_t *loop;
 	struct port port[VM_NICS_MAX];
 	unsigned int ports;
+	struct net_watch *watch;
+	uint64_t recoveries; /* of the last report */
 	qb_loop_timer_handle timer;
 	bool timer_armed;
 	struct mmsghdr msgs[FRAME_BATCH];
@@ -169,7 +172,8 @@ static int32_t on_guest(int32_t fd, int32_t revents, void *data)
 	if (got < 0) {
 		qb_log(LOG_ERR, "%s: gate: the guest's socket for '%s': %s",
 		       p->gate->core.vm, p->tap.name, strerror(-got));
-		return -1;
+		qb_loop_poll_del(p->gate->loop, fd); /* as in on_tap() */
+		return 0;
 	}
 	gate_core_tell(&p->gate->core);
 	return 0;
@@ -221,10 +225,37 @@ static int32_t on_tap(int32_t fd, int32_t revents, void *data)
 			return 0;
 		qb_log(LOG_ERR, "%s: gate: tap '%s' is lost: %s", g->core.vm,
 		       p->tap.name, strerror(errno));
+		/* After a result of -1, libqb would leave the descriptor in its epoll set, and
+		 * sleep 100 ms for each of its events (lib/loop_poll_epoll.c). */
+		qb_loop_poll_del(g->loop, fd);
 		p->tap_watched = false;
-		return -1;
+		break;
 	}
 	return 0;
+}
+
+static int watch_tap(struct port *p)
+{
+	int rc = qb_loop_poll_add(p->gate->loop, QB_LOOP_MED, p->tap.fd, POLLIN, p, on_tap);
+
+	p->tap_watched = rc == 0;
+	return rc;
+}
+
+static void relay_network(struct gate *g, struct gate_network *out)
+{
+	bool repaired;
+
+	net_watch_report(g->watch, out);
+	repaired = out->recoveries != g->recoveries || out->why[0] == '\0';
+	g->recoveries = out->recoveries;
+	for (struct port *p = g->port; repaired && p < g->port + g->ports; p++) {
+		int rc = p->tap_watched ? 0 : watch_tap(p);
+
+		if (rc < 0)
+			set_err(out->why, sizeof(out->why), rc, "tap '%s': cannot be watched: %s",
+				p->tap.name, strerror(-rc));
+	}
 }
 
 /* ---- life ---- */
@@ -254,6 +285,7 @@ static void relay_destroy(struct gate *g)
 		return;
 	if (g->timer_armed)
 		resting_timer_del(g->loop, g->timer);
+	net_watch_free(g->watch);
 	for (unsigned int i = 0; i < g->ports; i++)
 		close_port(&g->port[i]);
 	gate_core_fini(&g->core);
@@ -277,12 +309,11 @@ static int open_port(struct gate *g, const struct vm_nic *nic, char *err,
 	rc = tap_open(&p->tap, nic, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	rc = qb_loop_poll_add(g->loop, QB_LOOP_MED, p->tap.fd, POLLIN, p,
-			      on_tap);
+	rc = watch_tap(p);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "tap '%s': cannot be watched: "
 			       "%s", nic->tap, strerror(-rc));
-	p->tap_watched = true;
+	net_watch_add(g->watch, nic, &p->tap);
 	return 0;
 }
 
@@ -298,6 +329,8 @@ static int relay_create(struct gate **out, const struct gate_config *cfg,
 			       cfg->vm);
 	g->loop = loop;
 	rc = gate_core_init(&g->core, cfg, &core_ops, g, err, err_bytes);
+	if (rc == 0 && (g->watch = net_watch_new(g->core.vm)) == NULL)
+		rc = set_err(err, err_bytes, -ENOMEM, "gate of %s: no memory", cfg->vm);
 	for (unsigned int i = 0; i < cfg->nics && rc == 0; i++)
 		rc = open_port(g, &cfg->nic[i], err, err_bytes);
 	if (rc < 0) {
@@ -459,5 +492,6 @@ const struct gate_ops gate_relay_ops = {
 	.shut = relay_shut,
 	.state = relay_state,
 	.stats = relay_stats,
+	.network = relay_network,
 	.destroy = relay_destroy,
 };

@@ -15,6 +15,7 @@
 
 #include "bridge_vlan.h"
 #include "host_net.h"
+#include "links.h"
 #include "ovs.h"
 #include "util.h"
 
@@ -146,42 +147,126 @@ static int join(int s, struct tap *t, const struct vm_nic *nic, char *err, size_
 	return ovs_add_port(nic->bridge, t->name, nic->vlan, err, err_bytes);
 }
 
-static int set_up(int s, const char *name)
+static int set_state(int s, const char *name, bool up)
 {
 	struct ifreq ifr;
 
 	set_name(&ifr, name);
 	if (ioctl(s, SIOCGIFFLAGS, &ifr) < 0)
 		return -errno;
-	ifr.ifr_flags |= IFF_UP;
+	ifr.ifr_flags = (short)(up ? ifr.ifr_flags | IFF_UP : ifr.ifr_flags & ~IFF_UP);
 	return ioctl(s, SIOCSIFFLAGS, &ifr) < 0 ? -errno : 0;
 }
 
-static int configure(struct tap *t, const struct vm_nic *nic, char *err,
-		     size_t err_bytes)
+/* For the ioctls.  The descriptor, or -errno with a line. */
+static int open_socket(const char *name, char *err, size_t err_bytes)
 {
-	const char *name = t->name;
 	int s = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	int rc;
+
+	return s >= 0 ? s : set_err(err, err_bytes, -errno, "tap '%s': no socket: %s", name,
+				    strerror(errno));
+}
+
+static int set_up(int s, const char *name, char *err, size_t err_bytes)
+{
+	int rc = set_state(s, name, true);
+
+	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "tap '%s': cannot be set up: %s", name,
+				     strerror(-rc));
+}
+
+/* The interface is down, and in no Linux bridge.  It comes up only when it is in its VLAN, so that
+ * no frame reaches another one. */
+static int configure(int s, struct tap *t, const struct vm_nic *nic, char *err, size_t err_bytes)
+{
+	int rc = set_high_mac(s, t->name);
+
+	if (rc < 0)
+		return set_err(err, err_bytes, rc, "tap '%s': cannot set its address: %s", t->name,
+			       strerror(-rc));
+	if (nic->bridge[0] != '\0')
+		rc = join(s, t, nic, err, err_bytes);
+	return rc < 0 ? rc : set_up(s, t->name, err, err_bytes);
+}
+
+/* ---- repairs ---- */
+
+/* If it stays in a bridge, joining fails and says so. */
+static void leave_bridge(int s, const char *name)
+{
+	struct links l = { 0 };
+	const struct link *port = links_read(&l) < 0 ? NULL : links_find(&l, name);
+	const struct link *br = port == NULL ? NULL : links_at(&l, port->master);
+	struct ifreq ifr;
+
+	if (br != NULL && br->kind == LINK_BRIDGE) {
+		set_name(&ifr, br->name);
+		ifr.ifr_ifindex = port->index;
+		ioctl(s, SIOCBRDELIF, &ifr);
+	}
+	links_free(&l);
+}
+
+int tap_rejoin(struct tap *t, const struct vm_nic *nic, char *err, size_t err_bytes)
+{
+	int s = open_socket(t->name, err, err_bytes), rc;
 
 	if (s < 0)
-		return set_err(err, err_bytes, -errno, "tap '%s': no socket: %s",
-			       name, strerror(errno));
-	rc = set_high_mac(s, name);
-	if (rc < 0)
-		set_err(err, err_bytes, rc, "tap '%s': cannot set its address: "
-			"%s", name, strerror(-rc));
-	if (rc == 0 && nic->bridge[0] != '\0')
-		rc = join(s, t, nic, err, err_bytes);
+		return s;
+	rc = set_state(s, t->name, false);
 	if (rc == 0) {
-		rc = set_up(s, name);
-		if (rc < 0)
-			set_err(err, err_bytes, rc, "tap '%s': cannot be set "
-				"up: %s", name, strerror(-rc));
+		leave_bridge(s, t->name);
+		rc = configure(s, t, nic, err, err_bytes);
+	} else {
+		set_err(err, err_bytes, rc, "tap '%s': cannot be set down: %s", t->name,
+			strerror(-rc));
 	}
 	close(s);
 	return rc;
 }
+
+int tap_rejoin_other(const char *name, const char *bridge, char *err, size_t err_bytes)
+{
+	struct vm_nic nic = { .vlan = 0 };
+	int s = open_socket(name, err, err_bytes), rc;
+
+	if (s < 0)
+		return s;
+	strcpy(nic.bridge, bridge);
+	rc = join_linux(s, name, &nic, err, err_bytes);
+	if (rc == 0)
+		rc = set_up(s, name, err, err_bytes);
+	close(s);
+	return rc;
+}
+
+int tap_set_up(const char *name, char *err, size_t err_bytes)
+{
+	int s = open_socket(name, err, err_bytes), rc;
+
+	if (s < 0)
+		return s;
+	rc = set_up(s, name, err, err_bytes);
+	close(s);
+	return rc;
+}
+
+/* Deleting the interface detaches the descriptor, which TUNSETIFF then takes again
+ * (tun_detach_all() and __tun_chr_ioctl() in drivers/net/tun.c). */
+int tap_recreate(struct tap *t, char *err, size_t err_bytes)
+{
+	struct ifreq ifr = { 0 };
+	int rc;
+
+	if (ioctl(t->fd, TUNGETIFF, &ifr) == 0)
+		return strcmp(ifr.ifr_name, t->name) == 0 ? 0 :
+		       set_err(err, err_bytes, -ENODEV, "tap '%s' was renamed: ip link set %s name "
+			       "%s", t->name, ifr.ifr_name, t->name);
+	rc = attach(t->fd, t->name, err, err_bytes);
+	return rc < 0 ? rc : set_err(err, err_bytes, 1, "%s was deleted", t->name);
+}
+
+/* ---- life ---- */
 
 void tap_close(struct tap *t)
 {
@@ -212,7 +297,7 @@ int tap_open(struct tap *t, const struct vm_nic *nic, char *err,
 			       strerror(errno));
 	rc = attach(t->fd, t->name, err, err_bytes);
 	if (rc == 0)
-		rc = configure(t, nic, err, err_bytes);
+		rc = tap_rejoin(t, nic, err, err_bytes);
 	if (rc < 0)
 		tap_close(t);
 	return rc;

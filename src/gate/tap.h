@@ -27,6 +27,19 @@ int tap_open(struct tap *t, const struct vm_nic *nic, char *err,
 /* One that is not open is allowed. */
 void tap_close(struct tap *t);
 
+/* Repairs.  Each may block (links.h, ovs.h), may be called by another thread than the one that uses
+ * t->fd, and returns -errno with a line in `err` on failure.  `err` is left alone when it
+ * returns 0. */
+
+/* Makes the interface again if it was deleted, down and in no bridge; t->fd stays the same.
+ * 0: it is there; 1, with a line: it was made again. */
+int tap_recreate(struct tap *t, char *err, size_t err_bytes);
+/* Takes it out of the Linux bridge that it is in, and configures it as tap_open() does. */
+int tap_rejoin(struct tap *t, const struct vm_nic *nic, char *err, size_t err_bytes);
+/* Puts any interface into a Linux bridge, and sets it up. */
+int tap_rejoin_other(const char *name, const char *bridge, char *err, size_t err_bytes);
+int tap_set_up(const char *name, char *err, size_t err_bytes);
+
 /* Is this a name that an interface can have, taken literally? */
 int tap_name_check(const char *name, const char *what, char *err,
 		   size_t err_bytes);

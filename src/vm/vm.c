@@ -14,6 +14,7 @@
 #include "util.h"
 #include "vm_internal.h"
 #include "vm_move.h"
+#include "xen_vif.h"
 
 /* A standby that dies is made ready again after this, doubling each time. */
 #define PREPARE_RETRY_MS 500
@@ -735,6 +736,8 @@ static int create_parts(struct vm *vm, char *err, size_t err_bytes)
 		return set_err(err, err_bytes, -EINVAL,
 			       "%s: this build has no arbiter %s", cfg->path,
 			       cfg->arbiter);
+	if (cfg->xl != NULL)
+		xen_vif_bridge(cfg->xl, XEN_XL_CONF, &gc.vif);
 	begin_apart(env);
 	rc = env->aops->create(&env->arbiter, cfg, env->self, env->loop, err,
 			       err_bytes);

@@ -3,8 +3,27 @@
 #include "env_calls.h"
 #include "vm_internal.h"
 
+/* A guest that could not be reached is announced again: switches may have its address on another
+ * port, or on none. */
+static void check_network(struct vm *vm)
+{
+	struct env *env = &vm->env;
+	struct gate_network net;
+
+	env->gops->network(env->gate, &net);
+	fitness_set(env, FITNESS_NETWORK, net.why);
+	if (net.why[0] != '\0' || net.recoveries == vm->network_recoveries)
+		return;
+	if (vm->phase == VM_PRIMARY && env->guest != ENV_RUNNING)
+		return; /* in a checkpoint: next time */
+	if (vm->phase == VM_PRIMARY)
+		driver_announce(env);
+	vm->network_recoveries = net.recoveries;
+}
+
 void vm_check_fitness(struct vm *vm)
 {
+	check_network(vm);
 	if (vm->primary != NULL) {
 		fitness_set(&vm->env, FITNESS_ACTIVATION, "");
 		primary_send_fitness(vm->primary);

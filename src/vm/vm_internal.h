@@ -81,6 +81,7 @@ struct vm {
 	struct kept *kept;	 /* from the last remusd, until it is in use */
 	bool keep_protects;	 /* KEEPING: it had, or looked for, a backup */
 	enum vm_keep_step keep_step;
+	uint64_t network_recoveries; /* gate.h; the guest was announced after these */
 	struct vm_watch *watch;	 /* vm_watch.h; NULL: nobody looks */
 	bool may_yield;			/* WAIT_DEMOTE is of the command shutdown */
 	struct recoveries recoveries;

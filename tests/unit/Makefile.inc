@@ -32,6 +32,7 @@ UNIT_TESTS = \
 	tests/unit/test_gate_fake \
 	tests/unit/test_gate_plug \
 	tests/unit/test_gate_relay \
+	tests/unit/test_net_check \
 	tests/unit/test_handshake \
 	tests/unit/test_inflight \
 	tests/unit/test_ipc \
@@ -184,6 +185,9 @@ tests_unit_test_frame_queue_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_gate_cards_SOURCES = tests/unit/test_gate_cards.c tests/unit/netns.h
 tests_unit_test_gate_cards_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_net_check_SOURCES = tests/unit/test_net_check.c tests/unit/netns.h
+tests_unit_test_net_check_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_gate_core_SOURCES = tests/unit/test_gate_core.c
 tests_unit_test_gate_core_LDADD = $(UNIT_LIBS)
@@ -445,6 +449,7 @@ UNIT_SH = \
 	tests/unit/test_memory_audit.sh \
 	tests/unit/test_set_peer.sh \
 	tests/unit/test_no_nic.sh \
+	tests/unit/test_unfit.sh \
 	tests/unit/test_remus_stream.sh \
 	tests/unit/test_start.sh \
 	tests/unit/test_start_check.sh \
@@ -470,6 +475,7 @@ VALGRIND_SKIP += \
 	tests/unit/test_gate_cards \
 	tests/unit/test_gate_plug \
 	tests/unit/test_gate_relay \
+	tests/unit/test_net_check \
 	tests/unit/test_jail \
 	tests/unit/test_qemu_disks \
 	tests/unit/test_store_process \

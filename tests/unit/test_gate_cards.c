@@ -394,8 +394,8 @@ static void open_vswitch_is_told_of_its_ports(void **state)
 	if (create(w, &nic, 1, err, sizeof(err)) < 0)
 		fail_msg("%s", err);
 	expect_said("--timeout=10 br-exists ovs0\n"
-		    "--timeout=10 -- --if-exists del-port tap0 -- --may-exist add-port ovs0 tap0 "
-		    "tag=20\n");
+		    "--timeout=10 --if-exists del-port tap0\n"
+		    "--timeout=10 --may-exist add-port ovs0 tap0 tag=20\n");
 	ops->destroy(w->g);
 	w->g = NULL;
 	expect_said("--timeout=10 --no-wait --if-exists del-port ovs0 tap0\n");

@@ -17,12 +17,19 @@ stays_at() { # HOST SECONDS
 
 says_witnesses() { [ "$(vm_value vm1 "$1" .witnesses)" = "$2" ]; }
 
+# The state of HOST's guest, and what crm_mon tells of it.
+shows_unfit() { # HOST TEXT
+	[ "$(vm_value vm1 "$1" .state)" = syncing ] &&
+		[[ $(crm_xml) == *"name=\"remus-vm1-unfit\" value=\"$2"* ]]
+}
+
 # witnesses: the cable to the clients is cut, of the primary alone (witnesses)
 case_w_client_cable() {
 	unplug "$P" svc
 	wait_for 30 "vm1 promoted on $B" promoted vm1-clone "$B"
 	watch_goes_on
-	wait_for 60 "vm1 protected" vm_protected vm1
+	wait_for 60 "$P named as unfit" \
+		shows_unfit "$B" "$P: uplink svc0 of bridge br0 has no carrier"
 	stays_at "$B" 15
 	plug "$P" svc
 	clean_settled

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * net_watch.h - runs net_check.h on a gate's interfaces every second.
+ *
+ * A thread does that: the kernel's RTNL lock and ovs-vsctl can block for longer than the peer
+ * waits for a heartbeat.  The thread moves no frame and does not log.  All calls are for the
+ * loop's thread.
+ */
+#ifndef REMUS_NET_WATCH_H
+#define REMUS_NET_WATCH_H
+
+#include "gate.h"
+#include "tap.h"
+
+struct net_watch;
+
+/* Watches nothing yet.  `vm` outlives it.  NULL: out of memory. */
+struct net_watch *net_watch_new(const char *vm);
+/* net_check_add(); before the first net_watch_report(). */
+void net_watch_add(struct net_watch *w, const struct vm_nic *nic, struct tap *tap);
+/* A new vif has this name. */
+void net_watch_vif(struct net_watch *w, const char *name);
+/* gate_ops.network().  The first call does the first check itself, and starts the thread. */
+void net_watch_report(struct net_watch *w, struct gate_network *out);
+/* Waits for a check that is under way.  NULL is allowed. */
+void net_watch_free(struct net_watch *w);
+
+#endif

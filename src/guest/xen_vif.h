@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* xen_vif.h - the bridge that a domain's vif will join, known before there is a vif. */
+#ifndef REMUS_XEN_VIF_H
+#define REMUS_XEN_VIF_H
+
+#include "vm_config.h"
+
+#define XEN_XL_CONF "/etc/xen/xl.conf"
+
+/* Fills in out->bridge and out->vlan from the first vif of `xl_cfg`, with the defaults of
+ * `xl_conf` (xl-network-configuration(5), xl.conf(5)).  They stay empty where that does not tell:
+ * no such file (`xl_cfg` may be NULL), a script other than vif-bridge and vif-openvswitch, a
+ * backend in another domain, a build without Xen. */
+void xen_vif_bridge(const char *xl_cfg, const char *xl_conf, struct vm_nic *out);
+
+#endif
