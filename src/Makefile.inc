@@ -29,6 +29,8 @@ src_libremus_a_SOURCES = \
 	src/lib/durable_file.h \
 	src/lib/jail.c \
 	src/lib/jail.h \
+	src/lib/jail_trace.c \
+	src/lib/jail_trace.h \
 	src/lib/json_file.c \
 	src/lib/json_file.h \
 	src/lib/host_net.c \
@@ -565,6 +567,7 @@ storelibdir = $(pkglibdir)
 storelib_PROGRAMS = src/remus-store.so
 src_remus_store_so_SOURCES = \
 	src/lib/jail.c \
+	src/lib/jail_trace.c \
 	src/lib/unix_connect.c \
 	src/lib/util.c \
 	src/store/backing.c \

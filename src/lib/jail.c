@@ -9,7 +9,7 @@
  * left to user nobody without capabilities is little.
  *
  * A refusal is an error rather than death, so that a C library that tries a newer
- * call first finds the older one.
+ * call first finds the older one.  The kernel logs it, and jail_trace.h shows it to tests.
  */
 #include "jail.h"
 
@@ -29,6 +29,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "jail_trace.h"
 #include "util.h"
 
 /* The same number in Debian and Fedora, and what the kernel shows for users that a
@@ -110,40 +111,46 @@ int jail_drop_rights(char *err, size_t err_bytes)
 
 #ifdef ARCH
 
-static const unsigned int refused_calls[] = {
-	SYS_execve, SYS_execveat, SYS_ptrace, SYS_process_vm_readv,
-	SYS_process_vm_writev, SYS_kill, SYS_tkill, SYS_tgkill,
-	SYS_rt_sigqueueinfo, SYS_rt_tgsigqueueinfo, SYS_unshare, SYS_setns,
-	SYS_mount, SYS_umount2, SYS_pivot_root, SYS_chroot, SYS_bpf,
-	SYS_perf_event_open, SYS_userfaultfd, SYS_add_key, SYS_request_key,
-	SYS_keyctl, SYS_unlinkat, SYS_mkdirat, SYS_linkat, SYS_symlinkat,
-	SYS_mknodat, SYS_fchmodat, SYS_fchownat, SYS_fchmod, SYS_fchown,
-	SYS_truncate, SYS_setxattr, SYS_shmget, SYS_msgget, SYS_semget,
+struct call {
+	unsigned int nr;
+	const char *name;
+};
+#define CALL(name) { SYS_##name, #name }
+
+static const struct call refused_calls[] = {
+	CALL(execve), CALL(execveat), CALL(ptrace), CALL(process_vm_readv),
+	CALL(process_vm_writev), CALL(kill), CALL(tkill), CALL(tgkill),
+	CALL(rt_sigqueueinfo), CALL(rt_tgsigqueueinfo), CALL(unshare), CALL(setns),
+	CALL(mount), CALL(umount2), CALL(pivot_root), CALL(chroot), CALL(bpf),
+	CALL(perf_event_open), CALL(userfaultfd), CALL(add_key), CALL(request_key),
+	CALL(keyctl), CALL(unlinkat), CALL(mkdirat), CALL(linkat), CALL(symlinkat),
+	CALL(mknodat), CALL(fchmodat), CALL(fchownat), CALL(fchmod), CALL(fchown),
+	CALL(truncate), CALL(setxattr), CALL(shmget), CALL(msgget), CALL(semget),
 #ifdef SYS_renameat
-	SYS_renameat,
+	CALL(renameat),
 #endif
-	SYS_renameat2,
+	CALL(renameat2),
 #ifdef SYS_unlink
-	SYS_unlink, SYS_mkdir, SYS_rmdir, SYS_link, SYS_symlink, SYS_rename,
-	SYS_mknod, SYS_chmod, SYS_chown, SYS_lchown, SYS_creat,
+	CALL(unlink), CALL(mkdir), CALL(rmdir), CALL(link), CALL(symlink), CALL(rename),
+	CALL(mknod), CALL(chmod), CALL(chown), CALL(lchown), CALL(creat),
 #endif
 #ifdef SYS_pidfd_open
-	SYS_pidfd_open, SYS_pidfd_send_signal,
+	CALL(pidfd_open), CALL(pidfd_send_signal),
 #endif
 #ifdef SYS_pidfd_getfd
-	SYS_pidfd_getfd,
+	CALL(pidfd_getfd),
 #endif
 #ifdef SYS_io_uring_setup
-	SYS_io_uring_setup,
+	CALL(io_uring_setup),
 #endif
 };
 
-static const unsigned int newer_calls[] = {
+static const struct call newer_calls[] = {
 #ifdef SYS_clone3
-	SYS_clone3,
+	CALL(clone3),
 #endif
 #ifdef SYS_openat2
-	SYS_openat2,
+	CALL(openat2),
 #endif
 };
 
@@ -156,7 +163,7 @@ static const unsigned int newer_calls[] = {
 #define CLONE_FLAGS_AT 0
 #endif
 
-#define REFUSED (SECCOMP_RET_ERRNO | EPERM)
+#define X32 0x40000000u /* the other numbers for the same calls */
 #define FIELD(name) (offsetof(struct seccomp_data, name))
 #define LOW_WORD(i) \
 	(FIELD(args) + 8 * (i) + \
@@ -165,6 +172,7 @@ static const unsigned int newer_calls[] = {
 struct program {
 	struct sock_filter code[192];
 	unsigned short n;
+	unsigned int refusal; /* the verdict on a refused call */
 };
 
 static void put(struct program *p, unsigned int code, unsigned int k,
@@ -174,12 +182,11 @@ static void put(struct program *p, unsigned int code, unsigned int k,
 						if_false, k };
 }
 
-static void put_calls(struct program *p, const unsigned int *calls, size_t n,
-		      unsigned int verdict)
+static void put_calls(struct program *p, const struct call *calls, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		put(p, BPF_JMP | BPF_JEQ | BPF_K, calls[i], 0, 1);
-		put(p, BPF_RET | BPF_K, verdict, 0, 0);
+		put(p, BPF_JMP | BPF_JEQ | BPF_K, calls[i].nr, 0, 1);
+		put(p, BPF_RET | BPF_K, p->refusal, 0, 0);
 	}
 }
 
@@ -191,60 +198,98 @@ static void put_flags(struct program *p, unsigned int call, unsigned int at,
 	put(p, BPF_LD | BPF_W | BPF_ABS, (unsigned int)LOW_WORD(at), 0, 0);
 	put(p, BPF_JMP | BPF_JSET | BPF_K, bits, 1, 0);
 	put(p, BPF_RET | BPF_K, SECCOMP_RET_ALLOW, 0, 0);
-	put(p, BPF_RET | BPF_K, REFUSED, 0, 0);
+	put(p, BPF_RET | BPF_K, p->refusal, 0, 0);
 }
 
-static void put_refused(struct program *p)
+static const char *name_of(unsigned int nr)
 {
-	put_calls(p, refused_calls, ARRAY_LEN(refused_calls), REFUSED);
-	/* Their flags are in memory, where a filter does not see them; a C
-	 * library goes on with the older call. */
-	put_calls(p, newer_calls, ARRAY_LEN(newer_calls),
-		  SECCOMP_RET_ERRNO | ENOSYS);
-#ifdef SYS_open
-	put_flags(p, SYS_open, 1, O_ACCMODE | O_CREAT | O_TRUNC);
-#endif
-	put_flags(p, SYS_openat, 2, O_ACCMODE | O_CREAT | O_TRUNC);
-	put_flags(p, SYS_clone, CLONE_FLAGS_AT, NAMESPACES);
+	for (size_t i = 0; i < ARRAY_LEN(refused_calls); i++)
+		if (refused_calls[i].nr == nr)
+			return refused_calls[i].name;
+	return nr == SYS_clone ? "clone of a namespace" : nr < X32 ? "open for writing" : "x32";
+}
+
+static void put_start(struct program *p)
+{
+	put(p, BPF_LD | BPF_W | BPF_ABS, FIELD(arch), 0, 0);
+	put(p, BPF_JMP | BPF_JEQ | BPF_K, ARCH, 1, 0);
+	put(p, BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS, 0, 0);
+	put(p, BPF_LD | BPF_W | BPF_ABS, FIELD(nr), 0, 0);
+}
+
+/* What is not refused by then is allowed. */
+static int install(struct program *p, unsigned int flags)
+{
+	struct sock_fprog prog = { .filter = p->code };
+
 	put(p, BPF_RET | BPF_K, SECCOMP_RET_ALLOW, 0, 0);
+	prog.len = p->n;
+	return syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &prog) < 0 ? -errno : 0;
 }
 
-int jail_close(char *err, size_t err_bytes)
+static int refuse_calls(bool trap)
 {
-	struct program p = { .n = 0 };
-	struct sock_fprog prog = { .filter = p.code };
-	int rc;
+	struct program p = { .refusal = trap ? SECCOMP_RET_TRAP : SECCOMP_RET_ERRNO | EPERM };
 
-	put(&p, BPF_LD | BPF_W | BPF_ABS, FIELD(arch), 0, 0);
-	put(&p, BPF_JMP | BPF_JEQ | BPF_K, ARCH, 1, 0);
-	put(&p, BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS, 0, 0);
-	put(&p, BPF_LD | BPF_W | BPF_ABS, FIELD(nr), 0, 0);
-	/* x32, the other numbers for the same calls */
-	put(&p, BPF_JMP | BPF_JGE | BPF_K, 0x40000000, 0, 1);
-	put(&p, BPF_RET | BPF_K, REFUSED, 0, 0);
-	put_refused(&p);
-	prog.len = p.n;
-	if (syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &prog) < 0) {
-		rc = -errno;
-		return set_err(err, err_bytes, rc, "no filter of system calls: "
-			       "%s", strerror(-rc));
-	}
-	return 0;
+	put_start(&p);
+	put(&p, BPF_JMP | BPF_JGE | BPF_K, X32, 0, 1);
+	put(&p, BPF_RET | BPF_K, p.refusal, 0, 0);
+	put_calls(&p, refused_calls, ARRAY_LEN(refused_calls));
+#ifdef SYS_open
+	put_flags(&p, SYS_open, 1, O_ACCMODE | O_CREAT | O_TRUNC);
+#endif
+	put_flags(&p, SYS_openat, 2, O_ACCMODE | O_CREAT | O_TRUNC);
+	put_flags(&p, SYS_clone, CLONE_FLAGS_AT, NAMESPACES);
+	return install(&p, SECCOMP_FILTER_FLAG_LOG);
+}
+
+/* Their flags are in memory, where a filter does not see them; a C library goes on with the older
+ * call.  That is no fault, so they have a filter that does not log. */
+static int hide_newer_calls(void)
+{
+	struct program p = { .refusal = SECCOMP_RET_ERRNO | ENOSYS };
+
+	put_start(&p);
+	put_calls(&p, newer_calls, ARRAY_LEN(newer_calls));
+	return install(&p, 0);
+}
+
+static int close_jail(bool trap, char *err, size_t err_bytes)
+{
+	int rc = refuse_calls(trap);
+
+	if (rc == 0)
+		rc = hide_newer_calls();
+	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "no filter of system calls: %s",
+				     strerror(-rc));
 }
 
 #else
 
-int jail_close(char *err, size_t err_bytes)
+static const char *name_of(unsigned int nr)
 {
+	(void)nr;
+	return "?";
+}
+
+static int close_jail(bool trap, char *err, size_t err_bytes)
+{
+	(void)trap;
 	return set_err(err, err_bytes, -ENOSYS,
 		       "no filter of system calls for this processor");
 }
 
 #endif
 
+int jail_close(char *err, size_t err_bytes)
+{
+	return close_jail(false, err, err_bytes);
+}
+
 int jail_confine(char *err, size_t err_bytes)
 {
+	bool trap = jail_trace_begin(name_of);
 	int rc = jail_drop_rights(err, err_bytes);
 
-	return rc < 0 ? rc : jail_close(err, err_bytes);
+	return rc < 0 ? rc : close_jail(trap, err, err_bytes);
 }

@@ -29,7 +29,7 @@ int jail_drop_rights(char *err, size_t err_bytes);
  * fails with EPERM.  0, or -errno with a line. */
 int jail_close(char *err, size_t err_bytes);
 
-/* Both, in this order. */
+/* Both, in this order; with jail_trace.h. */
 int jail_confine(char *err, size_t err_bytes);
 
 #endif

@@ -37,6 +37,9 @@
 #                                  0: as fast as it goes
 #   host_dir NAME etc|lib          its /etc/remus or /var/lib/remus, from outside
 #   host_running NAME              does anything of it run?
+#
+# A lab fails at its end if a confined program of any host was refused a system call
+# (src/lib/jail_trace.h).
 
 LAB_ID="rl$$"
 LAB_DIR=
@@ -48,6 +51,8 @@ lab_start() {
 	[ "$(id -u)" -eq 0 ] || skip "the lab needs root"
 	machine_lock shared # for those who have not taken it
 	make_tmp LAB_DIR
+	: >"$LAB_DIR/refused-calls"
+	on_exit lab_judge_refusals
 	on_exit lab_stop
 	lab_add_netns "$LAB_SWITCH"
 	lab_bridge brs
@@ -68,6 +73,13 @@ lab_bridge() {
 	ip -n "$LAB_SWITCH" link add "$1" type bridge forward_delay 0 \
 		stp_state 0 mcast_snooping 0
 	ip -n "$LAB_SWITCH" link set "$1" up
+}
+
+# As a cleanup it sets run_cleanups' exit status.
+lab_judge_refusals() {
+	[ -s "$LAB_DIR/refused-calls" ] || return 0
+	warn "refused system calls: $(sort -u "$LAB_DIR/refused-calls" | paste -sd ';')"
+	[ "$rc" -ne 0 ] || rc=1
 }
 
 lab_stop() {
@@ -94,6 +106,8 @@ host_init() {
 	mount -t tmpfs -o mode=755 tmpfs /run
 	mount -t tmpfs tmpfs /dev/shm
 	mkdir -p /run/lab /run/lock
+	: >/run/remus-refused-calls
+	mount --bind "$HOST_DISK/../refused-calls" /run/remus-refused-calls
 	local dir lower
 	for dir in /usr /etc /var/lib; do
 		lower=$dir
