@@ -43,6 +43,7 @@ struct daemon {
 	const struct witness_config *c;
 	struct store store;
 	struct witness *w;
+	int timer_rc;
 	struct prober *prober;
 	struct http *http;
 	qb_loop_t *loop;
@@ -140,8 +141,11 @@ static void on_tick(void *data)
 
 	witness_tick(d->w, boot_ms);
 	http_tick(d->http, boot_ms);
-	qb_loop_timer_add(d->loop, QB_LOOP_HIGH, TICK_MS * QB_TIME_NS_IN_MSEC,
-			  d, on_tick, &d->timer);
+	/* A witness without ticks is no use: exit, to be restarted. */
+	d->timer_rc = qb_loop_timer_add(d->loop, QB_LOOP_HIGH, TICK_MS * QB_TIME_NS_IN_MSEC, d,
+					on_tick, &d->timer);
+	if (d->timer_rc < 0)
+		qb_loop_stop(d->loop);
 }
 
 static int32_t on_signal(int32_t sig, void *data)
@@ -209,7 +213,11 @@ static int run(const struct options *o, const struct witness_config *c,
 		qb_log(LOG_NOTICE, "remus-witness " PACKAGE_VERSION ": %s",
 		       c->name);
 		on_tick(&d);
-		qb_loop_run(d.loop);
+		if (d.timer_rc == 0)
+			qb_loop_run(d.loop);
+		if (d.timer_rc < 0)
+			rc = set_err(err, err_bytes, -ENOMEM, "cannot set a timer: %s",
+				     strerror(-d.timer_rc));
 	}
 	stop(&d);
 	return rc;

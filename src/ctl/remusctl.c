@@ -254,7 +254,7 @@ int main(int argc, char **argv)
 	if (x != CTL_DONE)
 		print_failure(&ctl, x, err);
 	/* A full disk or a closed pipe must not look like a result. */
-	if (fflush(stdout) != 0 && x == CTL_DONE) {
+	if ((fflush(stdout) != 0 || ferror(stdout)) && x == CTL_DONE) {
 		fprintf(stderr, "remusctl: cannot write: %s\n", strerror(errno));
 		x = CTL_OUTCOME_UNKNOWN;
 	}

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <jansson.h>
+#include <qb/qblog.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -106,7 +107,8 @@ static int write_whole(const char *path, const struct text *t)
 	if (fd < 0)
 		return -errno;
 	rc = write_fully(fd, t->data, t->bytes);
-	close(fd);
+	if (close(fd) < 0 && rc == 0)
+		rc = -errno;
 	if (rc == 0 && rename(tmp, path) < 0)
 		rc = -errno;
 	if (rc < 0)
@@ -307,7 +309,12 @@ int kept_take(const char *run_dir, const char *name)
 
 void kept_put_back(const char *run_dir, const char *name)
 {
-	rename_kept(run_dir, name, ".resumed", ".kept");
+	int rc = rename_kept(run_dir, name, ".resumed", ".kept");
+
+	if (rc < 0 && rc != -ENOENT)
+		qb_log(LOG_ERR, "%s: cannot rename %s/%s.resumed to %s.kept: %s: the next remusd "
+		       "does not resume the guest without that", name, run_dir, name, name,
+		       strerror(-rc));
 }
 
 void kept_clean(const char *ram_dir, const char *name, const char *used)

@@ -90,7 +90,10 @@ static void renew(struct receiver *r)
 	qb_log(LOG_ERR, "the process that read the peer's pages has ended; another one "
 	       "takes its place");
 	close_intake(r);
-	open_intake(r);
+	if (open_intake(r) < 0) { /* one that lacks the device state must not be used */
+		qb_log(LOG_ERR, "cannot read the peer's pages: out of memory: restart remusd");
+		close_intake(r);
+	}
 }
 
 /* ---- the epoch ---- */

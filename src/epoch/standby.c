@@ -52,10 +52,15 @@ void standby_feed(struct standby *s, enum commit_event_type type, bool good)
 
 void standby_send_frame(struct standby *s, const uint8_t *frame, size_t bytes)
 {
-	/* A queue without room for a small frame is a peer that reads no
-	 * more; its time-out ends the connection. */
-	if (s->conn != NULL)
-		conn_send(s->conn, frame, bytes);
+	if (s->conn == NULL || conn_send(s->conn, frame, bytes) != -EAGAIN)
+		return;
+	/* The store's frames can fill the queue of a live connection.  The primary would wait for
+	 * this frame for ever; after a reconnection it learns from HELLO what is here. */
+	qb_log(LOG_ERR, "%s: connection of the primary dropped: its send queue is full",
+	       standby_vm_name(s));
+	standby_close_conn(s);
+	standby_feed(s, CEV_LINK_DOWN, true);
+	s->events->parted(s->ctx, STANDBY_CLOSED);
 }
 
 /* ---- actions ---- */

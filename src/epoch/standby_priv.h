@@ -60,7 +60,7 @@ static inline const char *standby_vm_name(const struct standby *s)
 /* ---- standby.c ---- */
 
 void standby_feed(struct standby *s, enum commit_event_type type, bool good);
-/* To the primary, if there is one. */
+/* To the primary, if there is one.  Without room for the frame the connection ends. */
 void standby_send_frame(struct standby *s, const uint8_t *frame, size_t bytes);
 /* A frame of the connection whose HELLO was agreed to. */
 void standby_got_frame(struct standby *s, unsigned int type,

@@ -131,8 +131,14 @@ int32_t resting_timer_add(qb_loop_t *loop, enum qb_loop_priority priority, uint6
 
 	if (all.loop != NULL && loop == all.loop && ns > SHORT_NS)
 		t = malloc(sizeof(*t));
-	if (t == NULL)
-		return qb_loop_timer_add(loop, priority, ns, data, fn, out);
+	if (t == NULL) {
+		int32_t rc = qb_loop_timer_add(loop, priority, ns, data, fn, out);
+
+		if (rc < 0) /* most callers can do nothing about it */
+			qb_log(LOG_CRIT, "cannot set a timer: %s: timeouts and retries may be "
+			       "missed; restart this process", strerror(-rc));
+		return rc;
+	}
 	now = now_mono_ns();
 	*t = (struct timer){ .due_ns = now + min_u64(ns, NEVER - now), .handle = OURS | ++all.made,
 			     .priority = priority, .fn = fn, .data = data };

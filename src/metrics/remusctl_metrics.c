@@ -105,6 +105,7 @@ static int parse(struct metrics *m, char *err, size_t err_bytes)
 	int argc = m->ctl.n_more + 1, opt, rc = 0;
 
 	opterr = 0;
+	optind = 0; /* options before the command have moved it */
 	while (rc == 0 && (opt = getopt_long(argc, argv, "t:h", longs, NULL)) != -1)
 		rc = take_option(m, opt, argv, err, err_bytes);
 	/* getopt gives an optional value only after '='. */

@@ -46,6 +46,7 @@ static int parse(struct options *o, char *err, size_t err_bytes)
 	int argc = o->ctl.n_more + 1, opt;
 
 	opterr = 0;
+	optind = 0; /* options before the command have moved it */
 	while ((opt = getopt_long(argc, argv, "o:h", longs, NULL)) != -1) {
 		switch (opt) {
 		case 'o': o->output = optarg; break;

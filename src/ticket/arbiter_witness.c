@@ -211,8 +211,9 @@ static void refused(struct arbiter *a, const struct ticket_outcome *o)
 	if (o->rc == -EPERM && a->asked == TICKET_FOR_BOOT &&
 	    take_away(a, &o->value))
 		return;
-	if (o->rc == -EPERM && is_worth_knowing(a, &o->value))
-		know(a, &o->value, why, sizeof(why));
+	if (o->rc == -EPERM && is_worth_knowing(a, &o->value) &&
+	    know(a, &o->value, why, sizeof(why)) < 0)
+		qb_log(LOG_ERR, "cannot store the newer ticket of the witnesses: %s", why);
 	finish(a, o->rc, NULL, o->why);
 }
 
