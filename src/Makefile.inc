@@ -206,6 +206,8 @@ src_libremus_a_SOURCES = \
 	src/store/disk_link.h \
 	src/store/disk_wait.c \
 	src/store/disk_wait.h \
+	src/store/disk_zero.c \
+	src/store/disk_zero.h \
 	src/store/disks.c \
 	src/store/disks.h \
 	src/store/extents.c \
@@ -576,6 +578,7 @@ src_remus_store_so_SOURCES = \
 	src/store/disk_direct.c \
 	src/store/disk_file.c \
 	src/store/disk_wait.c \
+	src/store/disk_zero.c \
 	src/store/disk_identity.c \
 	src/store/disk_samples.c \
 	src/store/guard.c \

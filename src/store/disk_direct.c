@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "disk_wait.h"
+#include "disk_zero.h"
 #include "iov_source.h"
 
 #define PIECE_BYTES ((size_t)256 << 10)
@@ -29,6 +30,8 @@ int disk_direct_open(struct disk_file *f, const char *path)
 		rc = -EMEDIUMTYPE;
 	if (rc != 0)
 		disk_file_close(f);
+	else
+		disk_file_probe(f);
 	return rc;
 }
 
@@ -138,19 +141,30 @@ static int direct_write(void *ctx, uint64_t at, const struct iovec *iov, int iov
 	return write_from(ctx, at, bytes, (struct iov_source){ iov, 0 });
 }
 
+/* Less than two blocks.  Zeroes that are there already may be a hole. */
+static int zero_part(struct disk_file *f, uint64_t at, uint64_t bytes, bool keep_room)
+{
+	uint8_t part[2 * DIRECT_BLOCK];
+	int rc = direct_read(f, at, part, bytes);
+
+	if (rc != 0 || (!keep_room && all_zeroes(part, bytes)))
+		return rc;
+	return bytes == 0 ? 0 : write_from(f, at, bytes, (struct iov_source){ NULL, 0 });
+}
+
 /* Whole blocks by the file system or the device, which would have the ends in the cache. */
 static int direct_zero(void *ctx, uint64_t at, uint64_t bytes, bool keep_room)
 {
-	struct disk_file *f = ctx;
 	uint64_t from = (at + DIRECT_BLOCK - 1) / DIRECT_BLOCK * DIRECT_BLOCK,
 		 to = (at + bytes) / DIRECT_BLOCK * DIRECT_BLOCK;
-	const struct iov_source zeroes = { NULL, 0 };
 	int rc;
 
-	if (from >= to || (disk_file_ops.zero(ctx, from, to - from, keep_room) != 0))
-		return write_from(f, at, bytes, zeroes);
-	rc = from > at ? write_from(f, at, from - at, zeroes) : 0;
-	return rc == 0 && at + bytes > to ? write_from(f, to, at + bytes - to, zeroes) : rc;
+	if (from >= to)
+		return zero_part(ctx, at, bytes, keep_room);
+	rc = disk_file_ops.zero(ctx, from, to - from, keep_room);
+	if (rc == 0)
+		rc = zero_part(ctx, at, from - at, keep_room);
+	return rc == 0 ? zero_part(ctx, to, at + bytes - to, keep_room) : rc;
 }
 
 static int direct_sync(void *ctx)

@@ -3,18 +3,17 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/falloc.h>
 #include <linux/fs.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "disk_wait.h"
+#include "disk_zero.h"
 #include "util.h"
 
-#define ZEROES_BYTES ((size_t)1 << 20)
 #define LONG_WRITE ((ssize_t)256 << 10)
 
 /* Reads, writes and syncs are watched.  fallocate() is not: of a device without such a
@@ -113,38 +112,9 @@ static int file_write(void *ctx, uint64_t at, const struct iovec *iov, int iovs)
 	return disk_file_did_write(f, 0);
 }
 
-static int write_zeroes(const struct disk_file *f, uint64_t at, uint64_t bytes)
-{
-	char *zeroes = calloc(1, ZEROES_BYTES);
-	int rc = zeroes == NULL ? -ENOMEM : 0;
-
-	while (rc == 0 && bytes > 0) {
-		size_t n = bytes < ZEROES_BYTES ? bytes : ZEROES_BYTES;
-
-		rc = write_one(f, at, zeroes, n);
-		at += n;
-		bytes -= n;
-	}
-	free(zeroes);
-	return rc;
-}
-
-/* On a block device PUNCH_HOLE unmaps and reads as zeroes, or fails; ZERO_RANGE writes
- * zeroes by the device's own means, or the kernel's (blkdev_fallocate()). */
-static int zero(const struct disk_file *f, uint64_t at, uint64_t bytes, bool keep_room)
-{
-	if (!keep_room && fallocate(f->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
-				    (off_t)at, (off_t)bytes) == 0)
-		return 0;
-	if (fallocate(f->fd, FALLOC_FL_ZERO_RANGE | FALLOC_FL_KEEP_SIZE, (off_t)at,
-		      (off_t)bytes) == 0)
-		return 0;
-	return write_zeroes(f, at, bytes);
-}
-
 static int file_zero(void *ctx, uint64_t at, uint64_t bytes, bool keep_room)
 {
-	return disk_file_did_write(ctx, zero(ctx, at, bytes, keep_room));
+	return disk_file_did_write(ctx, disk_zero(ctx, at, bytes, keep_room));
 }
 
 static int file_sync(void *ctx)
@@ -203,6 +173,17 @@ int disk_file_measure(struct disk_file *f)
 	return S_ISREG(st.st_mode) ? 0 : -EINVAL;
 }
 
+void disk_file_probe(struct disk_file *f)
+{
+	char dir[64];
+	struct stat st;
+
+	if (!f->device || fstat(f->fd, &st) != 0)
+		return;
+	snprintf(dir, sizeof(dir), "/sys/dev/block/%u:%u", major(st.st_rdev), minor(st.st_rdev));
+	f->stable_discard = disk_discard_is_stable(dir);
+}
+
 /* O_EXCL: a block device that is mounted, or part of a volume group or an array, is refused, and
  * cannot become so while it is open here.  Linux ignores it for a file (open(2)). */
 static int open_locked(struct disk_file *f, int dir, const char *path)
@@ -224,6 +205,8 @@ int disk_file_open(struct disk_file *f, const char *path)
 		rc = -EINVAL;
 	if (rc != 0)
 		disk_file_close(f);
+	else
+		disk_file_probe(f);
 	/* A store that was killed may have left the guest's writes in the page cache. */
 	writeback_expose_begin(&f->writeback);
 	writeback_expose_end(&f->writeback);

@@ -18,6 +18,7 @@
 struct disk_file {
 	int fd;
 	bool device;
+	bool stable_discard; /* disk_zero.h */
 	uint64_t bytes;
 	struct writeback writeback;
 	/* The newest request that failed, for messages: its -errno and its now_mono_ns(). */
@@ -36,6 +37,8 @@ int disk_file_did_write(struct disk_file *f, int rc);
 int disk_file_open(struct disk_file *f, const char *path);
 /* What fd is, and how large.  0, -EINVAL: neither a file nor a block device, or -errno. */
 int disk_file_measure(struct disk_file *f);
+/* How the guest's disk unmaps.  Reads sysfs: the functions that open a disk call it. */
+void disk_file_probe(struct disk_file *f);
 /* Another number for another file, wherever it is; 0 for a device: disk_identity.h. */
 uint64_t disk_file_identity(const struct disk_file *f);
 /* How many of these bytes, from the first one on, take no room and read as zeroes, as

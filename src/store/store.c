@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "disk_zero.h"
 #include "pairing.h"
 #include "store_faults.h"
 #include "store_priv.h"
@@ -88,17 +89,67 @@ void store_drop_settled(struct store *s)
 		held_drop(s->held, e.epoch);
 }
 
+/* All sealed epochs, to the journal.  `disks` is held. */
+static int journal_sealed(struct store *s)
+{
+	for (;;) {
+		struct held_epoch e;
+		bool more;
+		int rc;
+
+		pthread_rwlock_rdlock(&s->lock);
+		more = held_next(s->held, s->at.journalled, &e);
+		pthread_rwlock_unlock(&s->lock);
+		if (!more)
+			return 0;
+		rc = store_journal(s, &e);
+		if (rc != 0)
+			return rc;
+		pthread_rwlock_wrlock(&s->lock);
+		s->at.journalled = e.epoch;
+		pthread_rwlock_unlock(&s->lock);
+		tell_news(s);
+	}
+}
+
 struct settling {
 	struct store *store;
 	uint64_t sync_failures; /* before the first write */
+	bool journals;		/* newer epochs meanwhile; `lock` is not held */
+	run_fn *write;
+	void *ctx;
 };
+
+/* Zeroing gigabytes can take minutes, and the guest's output waits for the journal.  After an
+ * error there the thread's next round tries again, and reports it. */
+static int write_or_journal(void *ctx, const struct run *r)
+{
+	struct settling *x = ctx;
+	struct run slice = *r;
+	int rc = 0;
+
+	if (r->kind != EXTENT_TRIM && r->kind != EXTENT_ZERO)
+		return x->write(x->ctx, r);
+	for (uint64_t left = r->bytes; rc == 0 && left > 0; left -= slice.bytes) {
+		slice.offset = r->offset + r->bytes - left;
+		slice.bytes = disk_zero_slice(slice.offset, left);
+		rc = x->write(x->ctx, &slice);
+		x->journals = x->journals && journal_sealed(x->store) == 0;
+	}
+	return rc;
+}
 
 /* All that the journal has is held still: store_drop_settled() comes after it. */
 static int walk_held(void *from, uint64_t until, bool data, run_fn *fn, void *ctx)
 {
-	const struct settling *x = from;
+	struct settling *x = from;
+	const struct store *s = x->store;
 
-	return held_walk_many(x->store->held, x->store->at.settled, until, data, fn, ctx);
+	if (!data || !x->journals)
+		return held_walk_many(s->held, s->at.settled, until, data, fn, ctx);
+	x->write = fn;
+	x->ctx = ctx;
+	return held_walk_many(s->held, s->at.settled, until, true, write_or_journal, x);
 }
 
 static int check_synced(void *from)
@@ -108,9 +159,10 @@ static int check_synced(void *from)
 	return store_sync_error(x->store, x->sync_failures);
 }
 
-int store_settle(struct store *s, uint64_t until)
+static int write_epochs(struct store *s, uint64_t until, bool journals)
 {
-	struct settling x = { s, store_sync_failures(s) };
+	struct settling x = { .store = s, .sync_failures = store_sync_failures(s),
+			      .journals = journals };
 	int rc;
 
 	if (s->foreign)
@@ -125,6 +177,11 @@ int store_settle(struct store *s, uint64_t until)
 	rc = backing_settle_checked(s->backing, until, walk_held, check_synced, &x);
 	s->half = rc != 0;
 	return rc;
+}
+
+int store_settle(struct store *s, uint64_t until)
+{
+	return write_epochs(s, until, false);
 }
 
 void store_follow(struct store *s, uint64_t until)
@@ -204,7 +261,7 @@ static int settle(struct store *s)
 		rc = confirm(s, heard);
 	if (rc != 0 || until <= s->at.settled)
 		return rc;
-	rc = store_settle(s, until);
+	rc = write_epochs(s, until, true);
 	if (rc != 0)
 		return rc;
 	pthread_rwlock_wrlock(&s->lock);
@@ -217,26 +274,10 @@ static int settle(struct store *s)
 
 static int work(struct store *s)
 {
-	struct held_epoch e;
-	int rc = 0;
+	int rc;
 
 	pthread_mutex_lock(&s->disks);
-	while (rc == 0) {
-		bool more;
-
-		pthread_rwlock_rdlock(&s->lock);
-		more = held_next(s->held, s->at.journalled, &e);
-		pthread_rwlock_unlock(&s->lock);
-		if (!more)
-			break;
-		rc = store_journal(s, &e);
-		if (rc != 0)
-			break;
-		pthread_rwlock_wrlock(&s->lock);
-		s->at.journalled = e.epoch;
-		pthread_rwlock_unlock(&s->lock);
-		tell_news(s);
-	}
+	rc = journal_sealed(s);
 	/* A full journal is what settling is for; the next commit goes on. */
 	if (rc == 0 || rc == -ENOSPC) {
 		uint64_t before = s->at.settled;
@@ -360,9 +401,11 @@ int store_read(struct store *s, unsigned int disk, uint64_t offset, void *buf,
 	return store_read_at(s, STORE_NEWEST, disk, offset, buf, bytes);
 }
 
-/* Past the journal; the lock is held for reading. */
-static int put_through(struct store *s, const struct run *r)
+/* Past the journal; the lock is held for reading.  Of zeroes only a slice is written, so that
+ * a pause need not wait for the rest; *r becomes that rest. */
+static int put_through(struct store *s, struct run *r)
 {
+	struct run part = *r;
 	int rc;
 
 	pthread_mutex_lock(&s->marks);
@@ -370,19 +413,24 @@ static int put_through(struct store *s, const struct run *r)
 	if (rc == 0)
 		rc = backing_through_mark(s->backing, r);
 	pthread_mutex_unlock(&s->marks);
+	if (rc == -ERANGE)
+		return rc;
+	if (r->kind != EXTENT_DATA)
+		part.bytes = disk_zero_slice(r->offset, r->bytes);
 	if (rc == 0) {
 		struct writeback *w = &s->disk[r->disk].writeback;
 
 		s->exact = false;
 		writeback_expose_begin(w);
-		rc = backing_through_write(s->backing, r);
+		rc = backing_through_write(s->backing, &part);
 		writeback_expose_end(w);
 	}
-	if (rc != -ERANGE)
-		s->refused[r->disk] = rc;
+	s->refused[r->disk] = rc;
 	/* After it, and whatever became of it: todo.h. */
-	if (s->copying && rc != -ERANGE)
-		todo_mark(s->todo[r->disk], r->offset, r->bytes);
+	if (s->copying)
+		todo_mark(s->todo[r->disk], part.offset, part.bytes);
+	r->offset += part.bytes;
+	r->bytes -= part.bytes;
 	return rc;
 }
 
@@ -407,8 +455,10 @@ static void wait_for_room(struct store *s, uint64_t rooms)
 	pthread_mutex_unlock(&s->wake);
 }
 
-static int put(struct store *s, const struct run *r)
+static int put(struct store *s, const struct run *whole)
 {
+	struct run rest = *whole, *r = &rest;
+
 	for (;;) {
 		enum store_mode mode;
 		uint64_t rooms;
@@ -419,8 +469,10 @@ static int put(struct store *s, const struct run *r)
 		if (mode == STORE_THROUGH)
 			rc = put_through(s, r);
 		pthread_rwlock_unlock(&s->lock);
-		if (mode == STORE_THROUGH)
+		if (mode == STORE_THROUGH && (rc != 0 || r->bytes == 0))
 			return rc;
+		if (mode == STORE_THROUGH)
+			continue;
 		pthread_mutex_lock(&s->wake);
 		rooms = s->rooms;
 		pthread_mutex_unlock(&s->wake);

@@ -10,12 +10,12 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "disk_zero.h"
 #include "pairing.h"
 #include "store_faults.h"
 #include "store_priv.h"
 
 #define FEW_BYTES (UINT64_C(16) << 20)
-#define ZERO_BYTES ((size_t)64 << 10) /* looked at as one: a hole less is no loss */
 
 bool copy_again(uint64_t before, uint64_t left)
 {
@@ -139,18 +139,13 @@ struct piece {
 	uint64_t at, bytes;
 };
 
-static bool is_zero(const uint8_t *p, size_t bytes)
-{
-	return p[0] == 0 && memcmp(p, p + 1, bytes - 1) == 0;
-}
-
 static int send_run(struct sending *x, const struct piece *p, size_t from, size_t to,
 		    bool zero)
 {
 	struct iovec iov = { x->piece + from, to - from };
 	const struct run r = {
 		.disk = p->disk,
-		.kind = zero ? EXTENT_ZERO : EXTENT_DATA,
+		.kind = zero ? EXTENT_TRIM : EXTENT_DATA,
 		.offset = p->at + from,
 		.bytes = to - from,
 		.iov = &iov,
@@ -160,7 +155,7 @@ static int send_run(struct sending *x, const struct piece *p, size_t from, size_
 	return records_put(&x->out, &r);
 }
 
-/* Zeroes by themselves, where there are enough of them in a row. */
+/* Blocks of zeroes go as trims: a device does not say which of them are unmapped. */
 static int send_data(struct sending *x, const struct piece *p)
 {
 	size_t from = 0, at = 0;
@@ -171,8 +166,8 @@ static int send_data(struct sending *x, const struct piece *p)
 		return link_fail(x->link, rc, "disk %s cannot be read: %s",
 				 x->store->config.disk[p->disk].name, strerror(-rc));
 	while (rc == 0 && at < p->bytes) {
-		size_t n = p->bytes - at < ZERO_BYTES ? p->bytes - at : ZERO_BYTES;
-		bool z = is_zero(x->piece + at, n);
+		size_t n = p->bytes - at < DISK_ZERO_BLOCK ? p->bytes - at : DISK_ZERO_BLOCK;
+		bool z = all_zeroes(x->piece + at, n);
 
 		if (z != zero && at > from) {
 			rc = send_run(x, p, from, at, zero);
@@ -271,6 +266,32 @@ static uint64_t sum(const struct store *s)
 	return bytes;
 }
 
+static int await_based(struct sending *x)
+{
+	struct store_frame f;
+	int rc = 0;
+
+	while (rc == 0 && x->based_heard != x->id)
+		if ((rc = link_wait(x->link, -1, &f)) == 1)
+			rc = x->link->hear(x->link->ctx, &f);
+	return rc == 0 && !x->based ? copy_based(x) : rc;
+}
+
+/* A trim of a terabyte is one record, and the backup may work on it for minutes.  The first
+ * epoch, and with it the guest's output, must not queue behind that.  A backup of any version
+ * answers a repeated BASE when it has written all that came before. */
+static int await_backup(struct sending *x)
+{
+	const struct word w = { .what = WORD_BASE, .number = x->id };
+	int rc = await_based(x);
+
+	if (rc != 0)
+		return rc;
+	x->based_heard = 0;
+	rc = link_put(x->link, x->frame, word_put(x->frame, STORE_FRAME_DATA, &w));
+	return rc == 0 ? await_based(x) : rc;
+}
+
 int copy_while_running(struct sending *x, uint64_t *left)
 {
 	uint64_t before;
@@ -280,6 +301,8 @@ int copy_while_running(struct sending *x, uint64_t *left)
 	do {
 		before = *left;
 		rc = copy_pass(x, STORE_NEWEST);
+		if (rc == 0)
+			rc = await_backup(x);
 		*left = sum(x->store);
 	} while (rc == 0 && copy_again(before, *left));
 	/* So that the first epoch need not wait for it. */

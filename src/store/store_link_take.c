@@ -14,6 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "disk_zero.h"
 #include "link_source.h"
 #include "pairing.h"
 #include "records.h"
@@ -39,6 +40,7 @@ struct taking {
 	bool whole; /* epochs can follow */
 	bool first; /* of shared disks: the first epoch of this link is awaited */
 	bool copy;  /* BASE has come */
+	uint64_t base; /* with this id */
 	/* Epochs that are not in the journal yet, oldest first. */
 	uint64_t ends[ENDS_MAX];
 	size_t nends;
@@ -254,6 +256,9 @@ static int take_base(struct taking *t, uint64_t id)
 
 	if (id == 0 || t->nends > 0)
 		return -EBADMSG;
+	if (t->copy && id == t->base) /* repeated: all before it is written */
+		return put_word(t, WORD_BASED, id);
+	t->base = id;
 	pthread_mutex_lock(&s->accepting);
 	if (enter(t)) {
 		rc = source_adopt(t->link, &t->source, id);
@@ -319,12 +324,10 @@ static int add_done(struct taking *t, const struct run *r)
 		       0;
 }
 
-static int copy_run(struct taking *t, const struct run *r)
+static int copy_write(struct taking *t, const struct run *r)
 {
 	int rc;
 
-	if ((unsigned int)r->kind == RECORD_DONE)
-		return add_done(t, r);
 	if (!enter(t))
 		return -ECONNRESET;
 	rc = backing_through(t->store->backing, r);
@@ -333,6 +336,24 @@ static int copy_run(struct taking *t, const struct run *r)
 		return link_fail(t->link, rc, "disk %s cannot be written: %s",
 				 t->store->config.disk[r->disk].name, strerror(-rc));
 	return 0;
+}
+
+/* Copied zeroes take no room, also where the primary sends them as kind 2. */
+static int copy_run(struct taking *t, const struct run *r)
+{
+	struct run slice = { .disk = r->disk, .kind = EXTENT_TRIM };
+	int rc = 0;
+
+	if ((unsigned int)r->kind == RECORD_DONE)
+		return add_done(t, r);
+	if (r->kind != EXTENT_TRIM && r->kind != EXTENT_ZERO)
+		return copy_write(t, r);
+	for (uint64_t left = r->bytes; rc == 0 && left > 0; left -= slice.bytes) {
+		slice.offset = r->offset + r->bytes - left;
+		slice.bytes = disk_zero_slice(slice.offset, left);
+		rc = copy_write(t, &slice);
+	}
+	return rc;
 }
 
 /* ---- epochs ---- */

@@ -76,6 +76,7 @@ UNIT_TESTS = \
 	tests/unit/test_store_link \
 	tests/unit/test_store_pair \
 	tests/unit/test_store_process \
+	tests/unit/test_store_trim \
 	tests/unit/test_stream \
 	tests/unit/test_takeover \
 	tests/unit/test_thread_pool \
@@ -342,6 +343,10 @@ tests_unit_test_store_journal_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_disk_direct_SOURCES = tests/unit/test_disk_direct.c
 tests_unit_test_disk_direct_LDADD = $(UNIT_LIBS)
+tests_unit_test_store_trim_SOURCES = tests/unit/test_store_trim.c
+tests_unit_test_store_trim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fallocate,--wrap=fallocate64 \
+	-Wl,--wrap=fdatasync
+tests_unit_test_store_trim_LDADD = $(UNIT_LIBS)
 tests_unit_test_store_link_SOURCES = tests/unit/test_store_link.c
 tests_unit_test_store_link_LDADD = $(UNIT_LIBS)
 
@@ -456,6 +461,7 @@ UNIT_SH = \
 	tests/unit/test_takeover_clients.sh \
 	tests/unit/test_store_errors.sh \
 	tests/unit/test_store_plugin.sh \
+	tests/unit/test_store_thin.sh \
 	tests/unit/test_units.sh \
 	tests/unit/test_xen_verifier.sh
 # They read sources and manuals, and run nothing that was compiled.
@@ -464,7 +470,7 @@ SOURCE_SH = \
 	tests/unit/test_layers.sh
 TESTS += $(UNIT_SH) $(SOURCE_SH)
 EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_disks.sh
-EXTRA_DIST += tests/unit/store_nbdkit.sh
+EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py
 
 # They start network namespaces, an emulator, or helpers that they kill or confine:
 # nothing for valgrind.
