@@ -196,6 +196,8 @@ src_libremus_a_SOURCES = \
 	src/store/disk_devices.h \
 	src/store/disk_direct.c \
 	src/store/disk_direct.h \
+	src/store/disk_probe.c \
+	src/store/disk_probe.h \
 	src/store/disk_file.c \
 	src/store/disk_file.h \
 	src/store/disk_identity.c \
@@ -263,6 +265,8 @@ src_libremus_a_SOURCES = \
 	src/store/store_file.h \
 	src/store/store_faults.c \
 	src/store/store_faults.h \
+	src/store/store_shared.c \
+	src/store/store_shared.h \
 	src/store/store_formers.c \
 	src/store/store_formers.h \
 	src/store/store_frames.c \
@@ -576,6 +580,7 @@ src_remus_store_so_SOURCES = \
 	src/store/changes.c \
 	src/store/chunks.c \
 	src/store/disk_direct.c \
+	src/store/disk_probe.c \
 	src/store/disk_file.c \
 	src/store/disk_wait.c \
 	src/store/disk_zero.c \
@@ -605,6 +610,7 @@ src_remus_store_so_SOURCES = \
 	src/store/store_epochs.c \
 	src/store/store_file.c \
 	src/store/store_faults.c \
+	src/store/store_shared.c \
 	src/store/store_formers.c \
 	src/store/store_frames.c \
 	src/store/store_link.c \

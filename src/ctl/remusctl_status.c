@@ -42,6 +42,11 @@ static void row_disks(FILE *f, const json_t *s)
 
 	if (strcmp(condition, "changed") == 0 || strcmp(condition, "replaced") == 0)
 		fprintf(f, "  %-10s %s by another program: see remus-disks(7)\n", "disks", condition);
+	else if (strcmp(disks, "good") == 0 && strcmp(show_str(s, "disks_shared"), "proven") == 0)
+		fprintf(f, "  %-10s shared with %s: proven\n", "disks", peer);
+	else if (strcmp(disks, "good") == 0 && strcmp(show_str(s, "disks_shared"), "unproven") == 0)
+		fprintf(f, "  %-10s shared with %s: not proven; that needs a connection, and "
+			"this version on both nodes\n", "disks", peer);
 	else if (strcmp(disks, "good") == 0)
 		fprintf(f, "  %-10s %s may differ from %s's\n", "disks",
 			show_bytes((double)show_num(s, "disks_differ_bytes"),

@@ -35,11 +35,32 @@ static void fail_link(struct primary *p, const char *why)
 	primary_link_down(p);
 }
 
+/* Before its plan the store may have questions, one at a time, and the sender has no link yet. */
+static void pass_questions(struct primary *p)
+{
+	struct conn *c = uplink_conn(p->uplink);
+	uint64_t epoch;
+	size_t room;
+
+	while (disk_link_peek(p->disks.link) != 0) {
+		uint8_t *frame = conn_reserve(c, STORE_FRAME_MAX, &room);
+
+		if (frame == NULL) {
+			fail_link(p, "the send queue is full");
+			return;
+		}
+		conn_commit(c, disk_link_next(p->disks.link, frame, &epoch));
+	}
+}
+
 static void on_frames(void *ctx)
 {
 	struct primary *p = ctx;
 
-	sender_disks_frames(p->sender);
+	if (p->disks.planned)
+		sender_disks_frames(p->sender);
+	else
+		pass_questions(p);
 }
 
 static void on_room(void *ctx)

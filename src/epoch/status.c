@@ -135,6 +135,7 @@ static void put_base(json_t *o, const struct vm_status *s)
 	put(o, "encode_threads", number(s->encode_threads));
 	put(o, "memory_bytes", number(s->memory_bytes));
 	put(o, "disks", text(s->disks == NULL ? "none" : s->disks));
+	put(o, "disks_shared", text(s->disks_shared == NULL ? "no" : s->disks_shared));
 	put(o, "disks_differ_bytes", number(s->disks_differ_bytes));
 }
 

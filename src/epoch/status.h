@@ -91,6 +91,7 @@ struct vm_status {
 	const char *memory_alarm; /* of the last mismatch; NULL or "": none */
 	uint64_t rss_bytes;
 	const char *disks;	 /* NULL: "none"; "good", "failing" or "torn" */
+	const char *disks_shared; /* NULL: "no"; "proven" or "unproven" */
 	uint64_t disks_differ_bytes; /* what the other node may lack of them */
 	const char *recovery;	 /* NULL: "off" */
 	uint64_t recoveries;	 /* faults that programs of the guest outlived */

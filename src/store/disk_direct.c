@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "disk_probe.h"
 #include "disk_wait.h"
 #include "disk_zero.h"
 #include "iov_source.h"
@@ -49,6 +50,8 @@ static int whole(const struct disk_file *f, uint64_t at, uint8_t *buf, size_t by
 			continue;
 		if (n <= 0 || n % DIRECT_BLOCK != 0)
 			return n < 0 ? -errno : -EIO;
+		if (!write)
+			disk_probe_hide(at, buf, (size_t)n);
 		buf += n;
 		at += (uint64_t)n;
 		bytes -= (size_t)n;

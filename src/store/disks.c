@@ -538,6 +538,7 @@ static void on_status(void *ctx, int rc, const char *text)
 	}
 	d->status = (struct disks_status){
 		.whole = strncmp(word(text, "whole"), "no", 2) != 0,
+		.shared_proven = strncmp(word(text, "shared"), "proven", 6) == 0,
 		.failing = strncmp(word(text, "disks"), "failing", 7) == 0,
 		.differs = strtoull(word(text, "differs"), NULL, 10),
 	};

@@ -103,6 +103,7 @@ int disks_link(struct disks *d, struct disk_link **out, unsigned int role, bool 
 
 struct disks_status {
 	bool whole;	  /* the disks are not in the middle of a copy */
+	bool shared_proven; /* both nodes have shown that they see the same disks */
 	bool failing;	  /* the journal or a disk cannot be written */
 	const char *why;  /* then, until the loop goes on: a line */
 	uint64_t differs; /* bytes that the other node may lack */

@@ -12,6 +12,7 @@
 
 #include "disk_wait.h"
 #include "store_faults.h"
+#include "store_shared.h"
 #include "util.h"
 
 #define LINE_BYTES 2048 /* of requests */
@@ -132,6 +133,8 @@ static void status(struct store *s, char *answer)
 		     st.failed != 0 ? "failing" : "good", st.whole ? "yes" : "no",
 		     st.differs, links[st.link]);
 	n += put_summary(s, answer + n, STORE_ANSWER_MAX - (size_t)n);
+	n += snprintf(answer + n, STORE_ANSWER_MAX - (size_t)n, " shared=%s",
+		      store_shared_to_str(s));
 	if (st.failed != 0)
 		snprintf(answer + n, STORE_ANSWER_MAX - (size_t)n, " why=%s",
 			 store_fault_text(s, st.failed, why));

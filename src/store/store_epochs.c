@@ -6,6 +6,7 @@
 #include "store_faults.h"
 #include "store_link.h"
 #include "store_priv.h"
+#include "store_shared.h"
 #include "util.h"
 
 void store_end_link(struct store *s)
@@ -120,6 +121,7 @@ static int go_through(struct store *s, bool seen)
 			held_valve(s->held, false);
 		s->mode = STORE_THROUGH;
 		store_faults_through(s);
+		store_shared_tidy(s);
 		s->anew = true;
 		s->paired = 0;
 	}

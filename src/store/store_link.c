@@ -110,6 +110,7 @@ static int run(struct link *l)
 	if (rc != 1)
 		return rc;
 	l->sync_failures = store_sync_failures(l->store);
+	l->store->shared_proven = false;
 	l->checks = (f.number & STORE_PEER_CHECKS) != 0;
 	f.number &= ~STORE_PEER_CHECKS;
 	if (f.type == STORE_FRAME_SEND)

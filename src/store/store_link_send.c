@@ -16,6 +16,7 @@
 #include "store_formers.h"
 #include "store_priv.h"
 #include "store_send.h"
+#include "store_shared.h"
 
 /* ---- what the backup says ---- */
 static int hear_word(struct sending *x, const struct store_frame *f)
@@ -371,6 +372,8 @@ int link_send(struct link *l, uint64_t memory)
 		rc = x.frame == NULL || x.piece == NULL ? -ENOMEM : copy_make_todo(s, todo);
 	if (rc == 0)
 		rc = hear_state(&x, todo);
+	if (rc == 0)
+		rc = store_shared_prove(l);
 	if (rc == 0)
 		rc = meet(&x);
 	if (rc == 0)

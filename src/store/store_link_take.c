@@ -22,6 +22,7 @@
 #include "store_formers.h"
 #include "store_link.h"
 #include "store_priv.h"
+#include "store_shared.h"
 #include "store_words.h"
 #include "util.h"
 
@@ -549,6 +550,8 @@ static int take_frame(struct taking *t, const struct store_frame *f)
 {
 	if (f->type == STORE_FRAME_DATA)
 		return take_data(t, f);
+	if (f->type == STORE_FRAME_STATE)
+		return store_shared_answer(t->link, f);
 	return f->type == STORE_FRAME_END ? take_end(t, f) : -EBADMSG;
 }
 

@@ -66,6 +66,7 @@ struct store {
 	_Atomic bool suspect; /* another program has written: nothing is repaired from here */
 
 	pthread_mutex_t links;
+	_Atomic bool shared_proven; /* by the newest link: store_shared.h */
 
 	pthread_mutex_t disks;
 	struct backing *backing;

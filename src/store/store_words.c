@@ -114,6 +114,11 @@ int word_get(const uint8_t *payload, size_t bytes, struct word *out)
 		out->rows = rest;
 		out->nrows = bytes / sizeof(struct row);
 		return h.detail != 0 || bytes % sizeof(struct row) != 0 ? -EBADMSG : 0;
+	case WORD_SHARED_ASK:
+	case WORD_SHARED_SEEN:
+		return bytes != 0 || h.disk >= HELD_DISKS_MAX || h.detail > SHARED_BY_CTIME ?
+			       -EBADMSG : 0;
+	case WORD_SHARED_PROVEN:
 	case WORD_BASE:
 	case WORD_READY:
 	case WORD_BASED:

@@ -39,7 +39,13 @@ enum word_what {
 	WORD_SUMMARY = 10, /* either way: lineage.h */
 	WORD_SAMPLES = 11, /* DISK_STATE: the digests of a disk's samples; number: its bytes */
 	WORD_SIZES = 12,   /* DISK_DATA: the bytes of each disk */
+	/* DISK_STATE, store_shared.h; detail: enum shared_proof. */
+	WORD_SHARED_ASK = 24,  /* number: the sector's offset, or 0 */
+	WORD_SHARED_SEEN = 25, /* number: the answer */
+	WORD_SHARED_PROVEN = 26,
 };
+
+enum shared_proof { SHARED_BY_IDENTITY, SHARED_BY_SECTOR, SHARED_BY_CTIME };
 
 struct word {
 	enum word_what what;

@@ -138,12 +138,15 @@ void vm_disks_tell(const struct vm *vm, struct vm_status *st)
 	if (vm->env.disks == NULL)
 		return;
 	st->disks = "failing";
+	st->disks_shared = vm->env.cfg->shared ? "unproven" : NULL;
 	if (!disks_ready(vm->env.disks))
 		return;
 	disks_status(vm->env.disks, &now);
 	st->disks = now.failing ? "failing" : now.whole ? "good" : "torn";
 	if (now.failing)
 		st->reason = now.why;
+	if (now.shared_proven)
+		st->disks_shared = "proven";
 	st->disks_differ_bytes = now.differs;
 }
 

@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # The file system that a disk is on has no space left.  The backup's: the guest goes on
-# alone.  Then the primary's too: the guest waits for its disk.  With space again both go on by
-# themselves, and nothing is missing after a takeover.
+# alone.  Then the primary's too: the guest waits for its disk.  The backup gets space again,
+# and the pause of its first checkpoint gives the guest no error.  Nothing is missing after a
+# takeover.
 # shellcheck source=tests/e2e/disk.sh
 . "$TESTS_DIR/e2e/disk.sh"
 
@@ -47,10 +48,12 @@ fill alpha
 writes 1 || :
 writes 1 || :
 wait_until 20 get_is alpha .disks failing || die "alpha: $(get alpha .disks)"
-empty alpha
-client_goes_on
 empty beta
 protect_from alpha
+client_goes_on
+! host_exec alpha grep -a 'I/O error' "/run/$VM.console" || die "the guest got an error"
+empty alpha
+soon alpha .disks good 20
 client_goes_on
 
 host_kill alpha

@@ -461,6 +461,7 @@ UNIT_SH = \
 	tests/unit/test_takeover_clients.sh \
 	tests/unit/test_store_errors.sh \
 	tests/unit/test_store_plugin.sh \
+	tests/unit/test_store_shared.sh \
 	tests/unit/test_store_thin.sh \
 	tests/unit/test_units.sh \
 	tests/unit/test_xen_verifier.sh

@@ -93,7 +93,7 @@ static void json_has_every_member(void **state)
 {
 	static const char *const strings[] = {
 		"vm", "node", "role", "state", "reason", "ticket",
-		"witnesses", "peer", "output_held", "disks",
+		"witnesses", "peer", "output_held", "disks", "disks_shared",
 		"peer_address", "driver", "tracker", "recovery",
 	};
 	static const char *const numbers[] = {

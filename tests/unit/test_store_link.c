@@ -28,6 +28,7 @@
 #include "store_frames.h"
 #include "store_link.h"
 #include "store_priv.h"
+#include "store_shared.h"
 
 #define DISKS 2u
 #define NODES 5u
@@ -38,6 +39,7 @@ static uint64_t disk_bytes[DISKS] = { (6 << 20) };
 
 static char dir[64];
 static unsigned int seed;
+static bool checks; /* STORE_PEER_CHECKS */
 static bool verbose, shared; /* both nodes have the same disks */
 
 #define tell(...) (void)(verbose && (printf(__VA_ARGS__), putchar('\n')))
@@ -134,7 +136,7 @@ static void link_up(struct node *n, unsigned int type, uint64_t memory)
 	n->taken = 0;
 	n->failed[0] = '\0';
 	assert_int_equal(pthread_create(&n->thread, NULL, run_link, n), 0);
-	put_number(n, type, memory);
+	put_number(n, type, checks ? memory | STORE_PEER_CHECKS : memory);
 }
 
 static void stop(struct node *n)
@@ -534,7 +536,7 @@ static int setup(void **state)
 
 static int setup_shared(void **state)
 {
-	shared = true;
+	shared = checks = true;
 	return setup(state);
 }
 
@@ -553,7 +555,7 @@ static int teardown(void **state)
 	for (unsigned int i = 0; i < in_use; i++)
 		stop(&nodes[i]);
 	snprintf(command, sizeof(command), "rm -r %s", dir);
-	shared = false;
+	shared = checks = false;
 	in_use = 2;
 	formers = 0;
 	return system(command);
@@ -608,6 +610,111 @@ static void shared_disks_have_the_order_of_the_guest(void **state)
 		} while (second < n);
 	}
 	close(fd);
+}
+
+/* Else the first epoch, and the guest's output, would wait behind the backup's trims. */
+static void a_copy_ends_when_the_backup_has_written_it(void **state)
+{
+	struct pollfd p = { .events = POLLIN };
+	unsigned int fuse = 0;
+
+	(void)state;
+	link_up(other, STORE_FRAME_TAKE, 0);
+	link_up(owner, STORE_FRAME_SEND, 0);
+	assert_true(pump(PLANNED, 0, &fuse, false));
+	pthread_mutex_lock(&other->store->disks); /* it writes nothing */
+	put_number(owner, STORE_FRAME_COPY, 0);
+	p.fd = owner->fd;
+	while (poll(&p, 1, 200) > 0)
+		forward(owner, other);
+	pthread_mutex_unlock(&other->store->disks);
+	assert_false(owner->copied);
+	assert_true(pump(COPIED, 0, &fuse, false));
+}
+
+/* ---- the proof of shared disks ---- */
+static bool has_probe(void)
+{
+	static uint8_t area[1 << 20];
+	int fd = open(owner->disk[0], O_RDONLY | O_CLOEXEC);
+
+	assert_int_equal(pread(fd, area, sizeof(area), 0), sizeof(area));
+	close(fd);
+	return memcmp(area, guest, sizeof(area)) != 0;
+}
+
+/* Until the primary's first question is on its way. */
+static void begin_proof(void)
+{
+	struct pollfd p[2];
+
+	link_up(other, STORE_FRAME_TAKE, 0);
+	link_up(owner, STORE_FRAME_SEND, 0);
+	p[0] = (struct pollfd){ .fd = owner->fd, .events = POLLIN };
+	p[1] = (struct pollfd){ .fd = other->fd, .events = POLLIN };
+	while (poll(p, 2, 120000) > 0 && p[0].revents == 0)
+		forward(other, owner);
+}
+
+static void a_probe_is_hidden_and_removed_whoever_fails(void **state)
+{
+	(void)state;
+	memset(guest, 0xff, 8192);
+	assert_int_equal(store_write(owner->store, 0, 0, guest, 8192), 0);
+	begin_proof();
+	assert_true(has_probe());
+	expect_disks(owner, guest, "during the proof");
+	link_down(owner); /* the backup fails */
+	assert_false(has_probe());
+
+	begin_proof();
+	pthread_rwlock_wrlock(&owner->store->lock); /* the primary writes no more */
+	store_end_link(owner->store);
+	pthread_rwlock_unlock(&owner->store->lock);
+	stop(owner);
+	start(owner, 0);
+	link_down(other);
+	assert_true(has_probe());
+	expect_disks(other, guest, "after the primary's failure");
+	assert_int_equal(store_through(other->store), 0);
+	assert_false(has_probe());
+}
+
+static void the_guest_may_overwrite_a_probe(void **state)
+{
+	unsigned int fuse = 0;
+
+	(void)state;
+	begin_proof();
+	memset(guest + 512, 7, 512);
+	assert_int_equal(store_write(owner->store, 0, 512, guest + 512, 512), 0);
+	assert_true(pump(PLANNED, 0, &fuse, false));
+	assert_string_equal(store_shared_to_str(owner->store), "proven");
+	assert_false(has_probe());
+}
+
+static void a_world_wide_name_needs_no_probe(void **state)
+{
+	unsigned int fuse = 0;
+
+	(void)state;
+	owner->store->identity[0] = (struct disk_identity){ .id = 5, .global = true };
+	stop(other); /* with a copy, which a probe would find out */
+	strcat(other->disk[0], ".copy");
+	make_file(other->disk[0], disk_bytes[0]);
+	start(other, 0);
+	other->store->identity[0] = owner->store->identity[0];
+	assert_true(pair_up(&fuse, false));
+	assert_string_equal(store_shared_to_str(owner->store), "proven");
+}
+
+static void a_peer_without_checks_leaves_it_unproven(void **state)
+{
+	(void)state;
+	checks = false;
+	end_equal();
+	assert_string_equal(store_shared_to_str(owner->store), "unproven");
+	assert_string_equal(store_shared_to_str(other->store), "unproven");
 }
 
 /* ---- frames that are wrong ---- */
@@ -938,6 +1045,7 @@ int main(int argc, char **argv)
 		TEST(a_link_that_was_closed_before_it_was_served_is_nothing),
 		TEST(what_others_wrote_meanwhile_is_copied_too),
 		TEST(the_backup_s_disk_may_be_the_larger_one),
+		TEST(a_copy_ends_when_the_backup_has_written_it),
 		TEST(wrong_frames_end_a_link_and_nothing_else),
 		TEST(disks_are_equal_whatever_fails),
 		MANY(a_node_that_comes_back_is_sent_what_changed),
@@ -946,6 +1054,10 @@ int main(int argc, char **argv)
 		MANY(a_backup_that_keeps_no_copies_is_told_of_none),
 		MANY(copies_are_forgotten_when_others_wrote_to_a_disk),
 		MANY(disks_are_equal_whichever_node_comes),
+		SHARED(a_probe_is_hidden_and_removed_whoever_fails),
+		SHARED(the_guest_may_overwrite_a_probe),
+		SHARED(a_world_wide_name_needs_no_probe),
+		SHARED(a_peer_without_checks_leaves_it_unproven),
 		SHARED(shared_disks_have_the_order_of_the_guest),
 		SHARED(shared_disks_are_the_guest_s_whatever_fails),
 	};
