@@ -208,6 +208,7 @@ has_none() { # NODE
 notes_read() {
 	told_state='' told_score='' told_ticket='' told_numbers=$NEVER bare_since=0
 	told_witnesses='' told_unfit='' told_disks='' assured=$NEVER
+	told_verified=''
 	looked_at_options=$NEVER told_options='?'
 	[ -e "$NOTES" ] || return 0
 	while IFS='=' read -r key value; do
@@ -220,6 +221,7 @@ notes_read() {
 		witnesses) told_witnesses=$value ;;
 		unfit) told_unfit=$value ;;
 		disks) told_disks=$value ;;
+		verified) told_verified=$value ;;
 		assured) noted "$value" && assured=$noted ;;
 		looked_at_options) noted "$value" && looked_at_options=$noted ;;
 		options) told_options=$value ;;
@@ -233,6 +235,7 @@ notes_write() {
 			ticket "$told_ticket" numbers "$told_numbers" \
 			bare_since "$bare_since" witnesses "$told_witnesses" \
 			assured "$assured" unfit "$told_unfit" disks "$told_disks" \
+			verified "$told_verified" \
 			looked_at_options "$looked_at_options" \
 			options "$told_options" \
 			>"$NOTES.new" &&
@@ -429,6 +432,21 @@ tell_unfit() {
 	notes_write
 }
 
+# When the disks were last verified, and the result: it changes once for each pass.
+tell_verified() {
+	[ "$remus_verify_state" = idle ] && [ "$remus_link_up" = true ] || return 0
+	[ "${remus_verify_completed_at:-0}" -gt 0 ] || return 0
+	verified="$remus_verify_completed_at $remus_verify_result"
+	[ "$verified" != "$told_verified" ] || return 0
+	tell verified "$(date -u -d "@$remus_verify_completed_at" +%FT%RZ) $remus_verify_result" 5 ||
+		return 0
+	[ "$remus_verify_result" = equal ] ||
+		ocf_log warn "$NAME: verification of the disks: $remus_verify_result" \
+			"(see remusctl status $NAME)"
+	told_verified=$verified
+	notes_write
+}
+
 tell_numbers() {
 	tell peer "$remus_peer" 5
 	tell epoch "$remus_epoch_committed" 5
@@ -489,6 +507,7 @@ publish() {
 	set_score "$wanted" # reads the notes
 	tell_unfit
 	tell_disks
+	tell_verified
 	if [ "$seen" != "$told_state" ]; then
 		former_state=$told_state
 		log_change "$told_state" "$seen"
@@ -556,6 +575,6 @@ publish_gone() { # [TELL]
 	notes_write
 	[ -z "$1" ] || "$1" "$SELF"
 	tell state failed
-	untell witnesses unfit disks
+	untell witnesses unfit disks verified
 	untell_guest
 }

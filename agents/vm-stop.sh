@@ -22,7 +22,7 @@ vm_stop() {
 	offer || promotion_score -D >/dev/null 2>&1
 	forget_new_names
 	tell_in_force ""
-	untell state parameters options witnesses unfit disks
+	untell state parameters options witnesses unfit disks verified
 	untell_guest
 	return "$OCF_SUCCESS"
 }

@@ -67,6 +67,7 @@ src_libremus_a_SOURCES = \
 	src/lib/vm_config_kinds.c \
 	src/lib/vm_config_names.c \
 	src/lib/vm_config_nodes.c \
+	src/lib/vm_config_verify.c \
 	src/lib/vm_config_nics.c \
 	src/lib/vm_config_parse.h \
 	src/link/channel.c \
@@ -287,6 +288,23 @@ src_libremus_a_SOURCES = \
 	src/store/store_words.h \
 	src/store/writeback.c \
 	src/store/writeback.h \
+	src/store/verify.c \
+	src/store/verify.h \
+	src/store/verify_batch.c \
+	src/store/verify_batch.h \
+	src/store/verify_link.c \
+	src/store/verify_log.c \
+	src/store/verify_log.h \
+	src/store/verify_msg.c \
+	src/store/verify_msg.h \
+	src/store/verify_priv.h \
+	src/store/verify_read.c \
+	src/store/verify_read.h \
+	src/store/verify_state.c \
+	src/store/verify_state.h \
+	src/store/verify_status.c \
+	src/store/verify_status.h \
+	src/store/verify_worker.c \
 	src/store/todo.c \
 	src/store/todo.h \
 	src/guest/driver.c \
@@ -433,6 +451,8 @@ src_libremus_a_SOURCES = \
 	src/epoch/status.h \
 	src/epoch/uplink.c \
 	src/epoch/uplink.h \
+	src/epoch/verify_json.c \
+	src/epoch/verify_json.h \
 	src/epoch/when.c \
 	src/epoch/when.h \
 	src/vm/disk_fit.c \
@@ -483,6 +503,7 @@ src_libremus_a_SOURCES = \
 	src/vm/vm_start.c \
 	src/vm/vm_status.c \
 	src/vm/vm_takeover.c \
+	src/vm/vm_verify.c \
 	src/vm/vm_watch.c \
 	src/vm/vm_watch.h
 
@@ -538,6 +559,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_status.c \
 	src/ctl/remusctl_table.c \
 	src/ctl/remusctl_text.c \
+	src/ctl/remusctl_verify.c \
 	src/ctl/remusctl_top.c
 src_remusctl_LDADD = $(REMUS_LIBS)
 
@@ -621,6 +643,14 @@ src_remus_store_so_SOURCES = \
 	src/store/store_socket.c \
 	src/store/store_words.c \
 	src/store/writeback.c \
+	src/store/verify.c \
+	src/store/verify_batch.c \
+	src/store/verify_link.c \
+	src/store/verify_msg.c \
+	src/store/verify_read.c \
+	src/store/verify_state.c \
+	src/store/verify_status.c \
+	src/store/verify_worker.c \
 	src/store/todo.c
 src_remus_store_so_CFLAGS = $(REMUS_CFLAGS) $(NBDKIT_CFLAGS) -fPIC \
 	-fvisibility=hidden

@@ -18,6 +18,7 @@ enum ctl_exit {
 	CTL_OUTCOME_UNKNOWN = 4, /* asked, but not answered (in time) */
 	CTL_CANNOT_ASK = 5, /* this node lacks what asking takes: memory, shared
 			     * memory, descriptors; remusd may be well */
+	CTL_REPAIRED = 6, /* verify: the disks differed, and are equal now */
 };
 
 struct ctl {
@@ -121,6 +122,13 @@ enum ctl_exit ctl_snapshot(const struct ctl *ctl, char *err, size_t err_bytes);
 
 enum ctl_exit ctl_restore(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_source(const struct ctl *ctl, char *err, size_t err_bytes);
+
+/* ---- remusctl_verify.c ---- */
+
+enum ctl_exit ctl_verify(const struct ctl *ctl, char *err, size_t err_bytes);
+/* `before`, then when the disks were verified and with what result, in text that needs no
+ * escaping in HTML.  False, and nothing is written: there is nothing to verify. */
+bool show_verified(FILE *f, const char *before, const json_t *status);
 
 /* ---- remusctl_recoveries.c ---- */
 

@@ -51,6 +51,8 @@ static const struct ctl_command commands[] = {
 	  "replace the guest's disk by an image, on all nodes", "remusctl restore web /backup/web.img" },
 	{ "source", ctl_source, TAKES_VM, "NAME",
 	  "this node's disks are right: discard the others' data", "remusctl source web" },
+	{ "verify", ctl_verify, TAKES_VM, "NAME", "compare the disks of both nodes, and repair",
+	  "remusctl verify web" },
 	{ "check", ctl_check, TAKES_VM, "NAME|FILE", "is a definition right, and can this node "
 	  "run it?", "remusctl check web" },
 	{ "import", ctl_import, TAKES_OPTIONS, "FILE", "a definition out of libvirt's XML or "

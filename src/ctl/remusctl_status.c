@@ -103,6 +103,8 @@ static void rows_epochs(FILE *f, const json_t *s)
 	row_us(f, s, "ack", "ack_us");
 	rows_audit(f, s);
 	row_disks(f, s);
+	if (show_verified(f, "  verified   ", s))
+		putc('\n', f);
 }
 
 static void rows_traffic(FILE *f, const json_t *s)

@@ -60,10 +60,15 @@ int sender_send_disks(struct sender *s)
 /* An epoch's wait for their turn; the rest has none. */
 void sender_disks_frames(struct sender *s)
 {
+	sender_schedule(s);
+	sender_disks_state(s);
+}
+
+void sender_disks_state(struct sender *s)
+{
 	uint64_t epoch;
 
-	sender_schedule(s);
-	while (s->job == JOB_NONE && s->conn != NULL &&
+	while (s->job == JOB_NONE && s->conn != NULL && s->disks != NULL &&
 	       disk_link_peek(s->disks) == WIRE_DISK_STATE)
 		if (hand_on(s, &epoch) == 0)
 			return;

@@ -158,6 +158,7 @@ static int send_end(struct sender *s)
 	s->job = JOB_NONE;
 	s->open = false;
 	sender_rest(s);
+	sender_disks_state(s);
 	s->p.events->sent(s->p.ctx, s->epoch, end.chain);
 	return 0;
 }

@@ -120,6 +120,8 @@ int sender_empty(struct sender *s);
 /* JOB_DISKS, or what the open epoch has of the disks.  0: that was all; 1: there is
  * more; -EAGAIN: room(), or frames(), will come. */
 int sender_send_disks(struct sender *s);
+/* Between two epochs: the DISK_STATE frames that wait, and events for those to come. */
+void sender_disks_state(struct sender *s);
 
 /* ---- sender_end.c ---- */
 

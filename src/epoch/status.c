@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "verify_json.h"
+
 const char *vm_role_to_str(enum vm_role r)
 {
 	return r == ROLE_PRIMARY ? "primary" : "backup";
@@ -137,6 +139,7 @@ static void put_base(json_t *o, const struct vm_status *s)
 	put(o, "disks", text(s->disks == NULL ? "none" : s->disks));
 	put(o, "disks_shared", text(s->disks_shared == NULL ? "no" : s->disks_shared));
 	put(o, "disks_differ_bytes", number(s->disks_differ_bytes));
+	put(o, "verify", verify_to_json(&s->verify));
 }
 
 /* How well it does it. */

@@ -12,6 +12,7 @@
 
 #include "compression.h"
 #include "gate.h"
+#include "verify_status.h"
 
 enum vm_role { ROLE_BACKUP = 0, ROLE_PRIMARY };
 const char *vm_role_to_str(enum vm_role r); /* "backup", "primary" */
@@ -93,6 +94,7 @@ struct vm_status {
 	const char *disks;	 /* NULL: "none"; "good", "failing" or "torn" */
 	const char *disks_shared; /* NULL: "no"; "proven" or "unproven" */
 	uint64_t disks_differ_bytes; /* what the other node may lack of them */
+	struct verify_status verify;
 	const char *recovery;	 /* NULL: "off" */
 	uint64_t recoveries;	 /* faults that programs of the guest outlived */
 	const char *driver, *tracker;

@@ -127,6 +127,8 @@ struct vm_config {
 	uint32_t former_copies; /* of the disks, on nodes that may come back */
 	char *source;	     /* the node that has their data at the first start; NULL: not said */
 	char *durable;	     /* what a flush outlives: both (default) | memory */
+	uint32_t verify_every_s; /* 0: no schedule */
+	uint64_t verify_rate;	 /* bytes a second; 0: no bound */
 
 	/* the network */
 	char *gate;	       /* relay (default) | plug */

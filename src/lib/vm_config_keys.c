@@ -34,6 +34,8 @@ static const struct key keys[] = {
 	  .fallback = "both" },
 	{ "former_copies", &kind_u32, AT(former_copies), .min = 0, .max = VM_NODES_MAX - 2,
 	  .fallback = "3" },
+	{ "verify", .kind = &kind_verify, .fallback = "7d" },
+	{ "verify_rate", .kind = &kind_verify_rate, .fallback = "32M" },
 	{ "accel", &kind_accel, AT(accel), .fallback = "auto" },
 	{ "mac", .kind = &kind_mac },
 	{ "qemu_binary", &kind_program, AT(qemu_binary),

@@ -10,7 +10,7 @@
 
 enum kind { GAUGE = 0, COUNTER, SUMMARY, STATES, INFO };
 
-enum only { ALWAYS = 0, PRIMARY, COPYING, UNFIT };
+enum only { ALWAYS = 0, PRIMARY, COPYING, UNFIT, VERIFIABLE };
 
 struct family {
 	const char *name; /* without _total and _info */
@@ -121,6 +121,33 @@ static const struct family families[] = {
 	{ "remus_disks_differ_bytes", GAUGE, "bytes",
 	  "What the other node may lack of the disks.",
 	  .key = "disks_differ_bytes" },
+	{ "remus_verify", STATES, "",
+	  "Verification of the disks against the other node's, as in remusctl(8).",
+	  .key = "verify.state", .only = VERIFIABLE, .states = "idle waiting running" },
+	{ "remus_verify_completed_timestamp_seconds", GAUGE, "seconds",
+	  "When verification of the disks last completed; 0: never.",
+	  .key = "verify.completed_at", .only = VERIFIABLE },
+	{ "remus_verify_due_timestamp_seconds", GAUGE, "seconds",
+	  "When the next scheduled verification is due; 0 without a schedule.",
+	  .key = "verify.due_at", .only = VERIFIABLE },
+	{ "remus_verify_done_bytes", GAUGE, "bytes",
+	  "How far the newest verification has come.",
+	  .key = "verify.done_bytes", .only = VERIFIABLE },
+	{ "remus_verify_size_bytes", GAUGE, "bytes",
+	  "The size of all disks that verification compares.",
+	  .key = "verify.total_bytes", .only = VERIFIABLE },
+	{ "remus_verify_differed_bytes", GAUGE, "bytes",
+	  "What the newest verification has found to differ, repaired or not.",
+	  .key = "verify.differed_bytes", .only = VERIFIABLE },
+	{ "remus_verify_unrepaired_bytes", GAUGE, "bytes",
+	  "What is known to differ between the two nodes' disks now.",
+	  .key = "verify.unrepaired_bytes", .only = VERIFIABLE },
+	{ "remus_verify_unreadable_bytes", GAUGE, "bytes",
+	  "What the newest verification could not read on the primary.",
+	  .key = "verify.unreadable_bytes", .only = VERIFIABLE },
+	{ "remus_verify_repaired_bytes", COUNTER, "bytes",
+	  "What all verifications have repaired on the backup.",
+	  .key = "verify.repaired_bytes", .only = VERIFIABLE },
 	{ "remus_witnesses", STATES, "",
 	  "Whether a majority of the witnesses answers this node.",
 	  .key = "witnesses", .states = "none reached lost" },
@@ -171,6 +198,9 @@ static bool has_meaning(const struct family *m, const json_t *status)
 	switch (m->only) {
 	case ALWAYS: return true;
 	case PRIMARY: return is(status, "role", "primary");
+	case VERIFIABLE:
+		return member(status, "verify") != NULL &&
+		       !is(member(status, "verify"), "state", "none");
 	case COPYING: return num(status, "sync_total_pages") > 0;
 	case UNFIT: return json_string_length(json_object_get(status, "unfit")) > 0;
 	}
@@ -207,13 +237,14 @@ static void put_sample(FILE *f, const char *name, const char *end, const struct 
 
 static void put_states(FILE *f, const struct family *m, const struct metrics_vm *vm)
 {
+	const char *now = json_string_value(member(vm->status, m->key));
 	char all[80], *save = NULL;
 
-	if (member(vm->status, m->key) == NULL)
+	if (now == NULL)
 		return;
 	snprintf(all, sizeof(all), "%s", m->states);
 	for (char *s = strtok_r(all, " ", &save); s != NULL; s = strtok_r(NULL, " ", &save))
-		put_sample(f, m->name, "", vm, m->name, s, is(vm->status, m->key, s));
+		put_sample(f, m->name, "", vm, m->name, s, strcmp(now, s) == 0);
 }
 
 static void put_value(FILE *f, const struct family *m, const struct metrics_vm *vm)

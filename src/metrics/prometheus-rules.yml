@@ -69,6 +69,46 @@ groups:
           description: >-
             On {{ $labels.node }}, 'remusctl status {{ $labels.vm }}' says why.
 
+      - alert: RemusDisksDiffer
+        expr: remus_verify_unrepaired_bytes > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The disks of {{ $labels.vm }} differ between its nodes"
+          description: >-
+            A failover would give the guest other data than it wrote. On the primary,
+            'remusctl status {{ $labels.vm }}' says why they are not repaired.
+
+      - alert: RemusDisksRepaired
+        expr: increase(remus_verify_repaired_bytes_total[1d]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Verification has repaired the backup disks of {{ $labels.vm }}"
+          description: >-
+            A drive or another program has changed data. Check the drives of both nodes
+            ('smartctl', 'dmesg'); the store's log on the primary has the offsets.
+
+      - alert: RemusDisksUnreadable
+        expr: remus_verify_unreadable_bytes > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "Verification could not read a disk of {{ $labels.vm }} on its primary"
+          description: >-
+            Move the VM to the other node, and replace that drive.
+
+      - alert: RemusVerifyOverdue
+        expr: time() - (remus_verify_due_timestamp_seconds > 0) > 3 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "Verification of the disks of {{ $labels.vm }} is three days overdue"
+          description: >-
+            'remusctl verify {{ $labels.vm }}' shows its progress, or says why it cannot run.
+            Large disks may need a higher verify_rate.
+
       - alert: RemusNoAnswer
         expr: remus_up == 0
         for: 2m

@@ -125,6 +125,42 @@ static void put_now(FILE *f, const struct report *r)
 	fputs("</p>\n", f);
 }
 
+static void put_found(FILE *f, const json_t *verify, const char *key, const char *what)
+{
+	double bytes = json_number_value(json_object_get(verify, key));
+
+	if (bytes <= 0)
+		return;
+	putc(' ', f);
+	put_bytes(f, bytes);
+	fprintf(f, " %s.", what);
+}
+
+static void put_verified(FILE *f, const struct report *r)
+{
+	const json_t *v = json_object_get(r->status, "verify");
+	const char *state = text_of(v, "state");
+	int64_t at = json_integer_value(json_object_get(v, "completed_at"));
+	double total = json_number_value(json_object_get(v, "total_bytes"));
+
+	if (*state == '\0' || strcmp(state, "none") == 0)
+		return;
+	fputs(at == 0 ? "<p>The disks were never verified" : "<p>The disks were last verified ", f);
+	if (at != 0)
+		put_time(f, at, DATE);
+	fputs(strcmp(state, "idle") == 0 && strcmp(text_of(v, "result"), "equal") == 0 ?
+		      ", and were equal." : ".", f);
+	if (strcmp(state, "idle") != 0 && total > 0)
+		fprintf(f, " A verification is %s at %.0f %%.",
+			strcmp(state, "running") == 0 ? "running" : "waiting",
+			floor(json_number_value(json_object_get(v, "done_bytes")) * 100 / total));
+	put_found(f, v, "differed_bytes", "differed");
+	put_found(f, v, "unrepaired_bytes", "are not repaired");
+	put_found(f, v, "unreadable_bytes", "could not be read on the primary");
+	put_found(f, v, "repaired_bytes", "were repaired by all verifications");
+	fputs("</p>\n", f);
+}
+
 static void put_head(FILE *f, const struct report *r)
 {
 	const char *vm = text_of(r->status, "vm");
@@ -344,6 +380,7 @@ void report_write(FILE *f, const struct report *r)
 {
 	put_head(f, r);
 	put_now(f, r);
+	put_verified(f, r);
 	if (r->minutes > 0) {
 		put_tiles(f, r);
 		put_charts(f, r);

@@ -16,6 +16,7 @@
 #include "store_ask.h"
 #include "store_process.h"
 #include "util.h"
+#include "verify_log.h"
 
 #define LOOK_NS UINT64_C(1000000000)
 /* A store that does not answer for so long what takes no disk is given up: the guest
@@ -528,6 +529,7 @@ static void on_status(void *ctx, int rc, const char *text)
 {
 	struct disks *d = ctx;
 	bool first = !d->ready, fresh = d->fresh == 1;
+	const struct verify_status verified = d->status.verify;
 
 	d->looks--;
 	if (d->fresh > 0)
@@ -544,6 +546,8 @@ static void on_status(void *ctx, int rc, const char *text)
 	};
 	d->stuck = d->status.failing && strtoull(word(text, "committed"), NULL, 10) >
 						strtoull(word(text, "settled"), NULL, 10);
+	verify_status_get(text, &d->status.verify);
+	verify_log(d->cfg->name, &verified, &d->status.verify);
 	snprintf(d->why, sizeof(d->why), "the disks here fail: %s",
 		 word(text, "why"));
 	d->has_summary = disk_summary_from_hex(word(text, "summary"), &d->summary) == 0;

@@ -18,6 +18,7 @@
 
 #include "disk_link.h"
 #include "lineage.h"
+#include "verify_status.h"
 #include "vm_config.h"
 
 struct disks;
@@ -107,6 +108,7 @@ struct disks_status {
 	bool failing;	  /* the journal or a disk cannot be written */
 	const char *why;  /* then, until the loop goes on: a line */
 	uint64_t differs; /* bytes that the other node may lack */
+	struct verify_status verify;
 };
 /* As of about a second ago; or, in `done`, of this moment, if the store is still there. */
 void disks_status(const struct disks *d, struct disks_status *out);

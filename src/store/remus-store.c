@@ -132,6 +132,10 @@ static int on_config(const char *key, const char *value)
 		return config_durable(value);
 	if (strcmp(key, "formers") == 0)
 		return config_formers(value);
+	if (strcmp(key, "verify") == 0)
+		return nbdkit_parse_uint64_t(key, value, &config.verify_every_s);
+	if (strcmp(key, "verify_rate") == 0)
+		return config_size(key, value, 0, &config.verify_rate);
 	if (strcmp(key, "stale") == 0)
 		return config_bool(value, &config.stale);
 	if (strcmp(key, "create") == 0)
@@ -382,6 +386,8 @@ static struct nbdkit_plugin plugin = {
 		       "durable=memory    the guest's flushes wait for no disk\n"
 		       "formers=N         remember N copies that other nodes have kept\n"
 		       "create=yes        create missing files, for the other node's copy\n"
+		       "verify=SECONDS    between two verifications (default: 0, none)\n"
+		       "verify_rate=SIZE  that it reads each second (default: 0, no bound)\n"
 		       "epoch=N           memory of epoch N waits here: write none above\n"
 		       "stale=yes         the other node went on: write no epoch",
 	.get_ready = on_get_ready,

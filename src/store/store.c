@@ -14,6 +14,7 @@
 #include "store_faults.h"
 #include "store_priv.h"
 #include "util.h"
+#include "verify.h"
 
 /* As many times `tell_ms`: a region that leaves a map's file is marked there again before
  * its next write. */
@@ -346,7 +347,9 @@ int store_start(struct store *s)
 	int rc = -pthread_create(&s->thread, NULL, worker, s);
 
 	s->started = rc == 0;
-	return rc == 0 ? store_guard_start(s) : rc;
+	if (rc == 0)
+		rc = store_guard_start(s);
+	return rc == 0 ? verify_start(s) : rc;
 }
 
 void store_stop(struct store *s)

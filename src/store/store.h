@@ -51,6 +51,8 @@ struct store_config {
 	/* How long the nodes may wait before they tell each other what is on their disks,
 	 * so that the maps shrink.  0: it is told with each epoch. */
 	unsigned int tell_ms;
+	/* verify.h: seconds between two passes, 0: no schedule; bytes a second, 0: no bound. */
+	uint64_t verify_every_s, verify_rate;
 	/* From any thread: a line for the log. */
 	void (*say)(const char *text);
 };

@@ -14,6 +14,7 @@
 #include "store_faults.h"
 #include "store_shared.h"
 #include "util.h"
+#include "verify.h"
 
 #define LINE_BYTES 2048 /* of requests */
 #define NOT_WHOLE \
@@ -117,27 +118,40 @@ static void status(struct store *s, char *answer)
 					     [STORE_LINK_COPYING] = "copying",
 					     [STORE_LINK_STEADY] = "steady" };
 	char why[STORE_FAULT_TEXT_BYTES];
+	char words[VERIFY_STATUS_TEXT_MAX];
+	struct verify_status verified;
 	struct store_status st;
 	int n;
 
 	store_status(s, &st);
+	verify_status(s, &verified);
+	verify_status_put(words, &verified);
 	n = snprintf(answer, STORE_ANSWER_MAX,
 		     "ok mode=%s room=%s valve=%s memory_bytes=%" PRIu64
 		     " spill_bytes=%" PRIu64 " waiting=%u epoch=%" PRIu64
 		     " committed=%" PRIu64 " journalled=%" PRIu64 " settled=%" PRIu64
-		     " spill=%s disks=%s whole=%s differs=%" PRIu64 " link=%s",
+		     " spill=%s disks=%s whole=%s differs=%" PRIu64 " link=%s %s",
 		     modes[st.mode], chunks_state_to_str(st.room),
 		     st.use.valve ? "open" : "closed", st.use.memory_bytes,
 		     st.use.spill_bytes, st.waiting, st.epoch, st.committed,
 		     st.journalled, st.settled, st.use.spill_failed ? "failed" : "good",
 		     st.failed != 0 ? "failing" : "good", st.whole ? "yes" : "no",
-		     st.differs, links[st.link]);
+		     st.differs, links[st.link], words);
 	n += put_summary(s, answer + n, STORE_ANSWER_MAX - (size_t)n);
 	n += snprintf(answer + n, STORE_ANSWER_MAX - (size_t)n, " shared=%s",
 		      store_shared_to_str(s));
 	if (st.failed != 0)
 		snprintf(answer + n, STORE_ANSWER_MAX - (size_t)n, " why=%s",
 			 store_fault_text(s, st.failed, why));
+}
+
+static void verify(struct store *s, char *answer)
+{
+	char why[200];
+	int rc = verify_request(s, why, sizeof(why));
+
+	if (rc != 0)
+		error(answer, rc, why);
 }
 
 /* "WORD" or "WORD NUMBER", and nothing else. */
@@ -173,6 +187,8 @@ void store_control_answer(struct store *s, const char *line,
 		discard(s, answer);
 	else if (strcmp(line, "status") == 0)
 		status(s, answer);
+	else if (strcmp(line, "verify") == 0)
+		verify(s, answer);
 	else if (strcmp(line, "waits") == 0)
 		snprintf(answer, STORE_ANSWER_MAX, "ok disk_ms=%" PRIu64,
 			 disk_wait_ms());
@@ -198,7 +214,7 @@ void store_control_answer(struct store *s, const char *line,
 		error(answer, 0,
 		      "write seal N, commit N, await N, takeover N, discard, hold, "
 		      "through, finish, rest, check, accept, claim, source N, valve open|close, "
-		      "status or waits");
+		      "verify, status or waits");
 	if (rc != 0)
 		error(answer, rc, NULL);
 }

@@ -13,6 +13,8 @@
 
 #include "store_faults.h"
 #include "store_priv.h"
+#include "verify.h"
+#include "verify_msg.h"
 
 /* As many frames on their way to remusd as the system allows. */
 #define SEND_BUFFER (8 << 20)
@@ -30,9 +32,9 @@ static int receive(struct link *l, struct store_frame *f)
 		return 0;
 	if (n <= 0)
 		return -ECONNRESET;
-	return (size_t)n > STORE_FRAME_MAX || store_frame_get(l->in, (size_t)n, f) != 0 ?
-		       -EBADMSG :
-		       1;
+	if ((size_t)n > STORE_FRAME_MAX || store_frame_get(l->in, (size_t)n, f) != 0)
+		return -EBADMSG;
+	return verify_msg_type(f) != 0 ? verify_hear(l, f) : 1;
 }
 
 int link_wait(struct link *l, int ms, struct store_frame *f)
@@ -101,6 +103,7 @@ int link_fail(struct link *l, int rc, const char *fmt, ...)
 
 static int run(struct link *l)
 {
+	static _Atomic uint64_t links;
 	struct store_frame f;
 	int rc;
 
@@ -111,7 +114,11 @@ static int run(struct link *l)
 		return rc;
 	l->sync_failures = store_sync_failures(l->store);
 	l->store->shared_proven = false;
+	pthread_rwlock_wrlock(&l->store->lock);
 	l->checks = (f.number & STORE_PEER_CHECKS) != 0;
+	l->takes = f.type == STORE_FRAME_TAKE;
+	l->number = ++links;
+	pthread_rwlock_unlock(&l->store->lock);
 	f.number &= ~STORE_PEER_CHECKS;
 	if (f.type == STORE_FRAME_SEND)
 		return link_send(l, f.number);

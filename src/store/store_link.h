@@ -24,6 +24,8 @@ struct link {
 	int fd;
 	bool checks; /* the other store knows the messages that check disks */
 	uint64_t sync_failures; /* store_sync_failures() when it began */
+	bool takes;  /* this node is the backup */
+	uint64_t number; /* no other link has it; 0 until the first message */
 	uint8_t *in; /* STORE_FRAME_MAX + 1 */
 	/* A frame that came while another one waited for room.  0 to go on. */
 	int (*hear)(void *ctx, const struct store_frame *f);

@@ -17,6 +17,7 @@
 #include "store_priv.h"
 #include "store_send.h"
 #include "store_shared.h"
+#include "verify.h"
 
 /* ---- what the backup says ---- */
 static int hear_word(struct sending *x, const struct store_frame *f)
@@ -221,6 +222,14 @@ static int add(void *ctx, const struct run *r)
 	return records_put(ctx, r);
 }
 
+static int add_written(void *ctx, const struct run *r)
+{
+	struct sending *x = ctx;
+
+	verify_sending(x->store, r);
+	return add(&x->out, r);
+}
+
 /* The oldest epoch that was not sent.  It stays until it was given back. */
 static const struct layer *keep(struct sending *x, struct held_epoch *e)
 {
@@ -243,7 +252,7 @@ static int send_layer(struct sending *x, struct end_word *end)
 
 	if (l == NULL) /* it was committed, though nobody can have it */
 		return -ECONNRESET;
-	rc = held_walk_kept(s->held, l, add, &x->out);
+	rc = held_walk_kept(s->held, l, add_written, x);
 	pthread_rwlock_wrlock(&s->lock);
 	held_give_back(s->held, l);
 	pthread_rwlock_unlock(&s->lock);
@@ -296,8 +305,10 @@ static int begin_from_disks(struct sending *x)
 static int send_epoch(struct sending *x, uint64_t epoch)
 {
 	struct end_word end = { .epoch = epoch };
-	int rc = 0;
+	int rc = verify_epoch_begins(x->link, epoch, x->plan.all, add, &x->out);
 
+	if (rc != 0)
+		return rc;
 	if (x->store->config.shared && !x->first_sent) {
 		end.flags = END_FIRST | END_FLUSHED;
 		rc = begin_from_disks(x);

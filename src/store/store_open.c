@@ -13,6 +13,7 @@
 #include "pairing.h"
 #include "store_priv.h"
 #include "util.h"
+#include "verify.h"
 
 /* A map of 64 KiB regions for up to a terabyte, 2 MiB of it; then larger regions. */
 #define REGION_BYTES (UINT64_C(64) << 10)
@@ -302,6 +303,8 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	rc = s->news < 0 ? set_err(err, err_bytes, -errno, "eventfd: %s",
 				   strerror(errno)) :
 			   open_all(s, err, err_bytes);
+	if (rc == 0)
+		rc = verify_open(s, err, err_bytes);
 	if (rc != 0) {
 		store_close(s);
 		return rc;
@@ -317,6 +320,7 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 
 void store_close(struct store *s)
 {
+	verify_close(s);
 	store_stop(s);
 	store_guard_close(s);
 	held_free(s->held);

@@ -42,6 +42,7 @@
 #define STORE_NEWEST UINT64_MAX /* the open epoch's writes too */
 
 struct link;
+struct verifier;
 
 struct store {
 	struct store_config config;
@@ -64,6 +65,7 @@ struct store {
 	_Atomic uint64_t unguarded;
 	_Atomic bool touched; /* another program had a disk open for writing, while in use */
 	_Atomic bool suspect; /* another program has written: nothing is repaired from here */
+	struct verifier *verifier; /* NULL: the disks are shared */
 
 	pthread_mutex_t links;
 	_Atomic bool shared_proven; /* by the newest link: store_shared.h */

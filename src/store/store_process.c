@@ -25,7 +25,7 @@
 #endif
 
 #define LOOK_MS 5 /* does it accept? */
-#define WORDS_MAX (VM_DISKS_MAX + 18)
+#define WORDS_MAX (VM_DISKS_MAX + 24)
 
 static const char *const sockets[] = { "nbd", "store", "link" };
 
@@ -168,6 +168,8 @@ static int make_argv(const struct store_process_start *s, char **argv)
 	rc |= add(argv, &n, "formers=%u", c->former_copies);
 	if (vm_config_creates_disks(c))
 		rc |= add(argv, &n, "create=yes");
+	rc |= add(argv, &n, "verify=%u", c->verify_every_s);
+	rc |= add(argv, &n, "verify_rate=%" PRIu64, c->verify_rate);
 	if (c->shared)
 		rc |= add(argv, &n, "shared=yes");
 	if (c->durable != NULL && strcmp(c->durable, "memory") == 0)

@@ -24,6 +24,7 @@ static void check_network(struct vm *vm)
 void vm_check_fitness(struct vm *vm)
 {
 	check_network(vm);
+	vm_check_verify(vm);
 	if (vm->primary != NULL) {
 		fitness_set(&vm->env, FITNESS_ACTIVATION, "");
 		primary_send_fitness(vm->primary);

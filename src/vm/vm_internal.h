@@ -121,6 +121,8 @@ void vm_disks_no_more(struct vm *vm);
 /* May a guest boot from the disks here?  0, or -errno with a line. */
 int vm_disks_bootable(const struct vm *vm, char *err, size_t err_bytes);
 void vm_disks_tell(const struct vm *vm, struct vm_status *st);
+/* vm_verify.c: sets FITNESS_VERIFY by the store's newest report, and returns that. */
+struct verify_status vm_check_verify(struct vm *vm);
 /* The guest here is gone.  True: its disks are shared, and `done` comes when nothing is written
  * to them any more. */
 bool vm_disks_leave(struct vm *vm, void (*done)(struct vm *vm));

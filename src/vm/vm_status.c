@@ -118,6 +118,7 @@ void vm_look(void *ctx, char *line, size_t bytes)
 void vm_status_now(struct vm *vm, struct vm_status *st, char ticket[TICKET_STR_MAX])
 {
 	fill_common(vm, st, ticket, TICKET_STR_MAX);
+	st->verify = vm_check_verify(vm);
 	fill_role(vm, st, primary_status);
 	if (vm->unprotected_ns != 0 && st->role == ROLE_PRIMARY && st->state != STATE_PROTECTED)
 		st->unprotected_ms = (now_mono_ns() - vm->unprotected_ns) / 1000000u + 1;

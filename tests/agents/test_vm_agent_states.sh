@@ -54,6 +54,9 @@ canned() {
 	remus_witnesses='${WITNESSES:-none}'
 	remus_disks='${DISKS:-none}'
 	remus_unfit='${UNFIT:-}'
+	remus_verify_state='${VERIFY_STATE:-none}'
+	remus_verify_completed_at='${VERIFY_AT:-0}'
+	remus_verify_result='repaired'
 	END
 	rm -f "$STUBS/config/remus-$VM-ticket"
 	[ "$5" -ne $DEGRADED ] || ra alpha monitor \
@@ -171,6 +174,18 @@ canned backup standby false 'protected(beta,alpha)' $OK 400 "backup standby"
 UNFIT=
 canned backup standby true 'protected(beta,alpha)' $OK 1000 "backup standby"
 is "the reason" "$(stub_attr alpha remus-$VM-unfit)" ""
+
+begin "a verification is published once, when it has completed"
+VERIFY_STATE=running VERIFY_AT=1800000000
+canned backup standby true 'protected(beta,alpha)' $OK 1000 "backup standby"
+is "the last verification" "$(stub_attr alpha remus-$VM-verified)" ""
+VERIFY_STATE=idle
+canned backup standby true 'protected(beta,alpha)' $OK 1000 "backup standby"
+is "the last verification" "$(stub_attr alpha remus-$VM-verified)" "2027-01-15T08:00Z repaired"
+: >"$STUBS/calls"
+canned backup standby true 'protected(beta,alpha)' $OK 1000 "backup standby"
+! grep -q "remus-$VM-verified" "$STUBS/calls" || wrong "it publishes the same again"
+VERIFY_STATE=none
 
 begin "demoted, because the cluster takes the other node for promoted too"
 canned primary alone false 'alone(alpha)' $DEGRADED 3000 "primary alone"

@@ -133,3 +133,54 @@ tests:
             exp_annotations:
               summary: The backup's memory of db is not checked
               description: On alpha, 'remusctl status db' says why.
+
+  - name: a repair, and an overdue verification
+    interval: 1h
+    input_series:
+      - series: 'remus_verify_repaired_bytes_total{vm="web",node="alpha"}'
+        values: '0 0 65536x80'
+      - series: 'remus_verify_due_timestamp_seconds{vm="web",node="alpha"}'
+        values: '3600x80'
+      - series: 'remus_verify_due_timestamp_seconds{vm="off",node="alpha"}'
+        values: '0x80'
+    alert_rule_test:
+      - alertname: RemusDisksRepaired
+        eval_time: 1h
+      - alertname: RemusDisksRepaired
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {vm: web, node: alpha, severity: warning}
+            exp_annotations:
+              summary: Verification has repaired the backup disks of web
+              description: >-
+                A drive or another program has changed data. Check the drives of both nodes
+                ('smartctl', 'dmesg'); the store's log on the primary has the offsets.
+      - alertname: RemusVerifyOverdue
+        eval_time: 72h
+      - alertname: RemusVerifyOverdue
+        eval_time: 74h
+        exp_alerts:
+          - exp_labels: {vm: web, node: alpha, severity: warning}
+            exp_annotations:
+              summary: Verification of the disks of web is three days overdue
+              description: >-
+                'remusctl verify web' shows its progress, or says why it cannot run. Large disks
+                may need a higher verify_rate.
+
+  - name: a difference is reported when it is not repaired soon
+    interval: 30s
+    input_series:
+      - series: 'remus_verify_unrepaired_bytes{vm="web",node="alpha"}'
+        values: '65536x12'
+    alert_rule_test:
+      - alertname: RemusDisksDiffer
+        eval_time: 4m
+      - alertname: RemusDisksDiffer
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {vm: web, node: alpha, severity: critical}
+            exp_annotations:
+              summary: The disks of web differ between its nodes
+              description: >-
+                A failover would give the guest other data than it wrote. On the primary,
+                'remusctl status web' says why they are not repaired.

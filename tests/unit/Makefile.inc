@@ -77,6 +77,8 @@ UNIT_TESTS = \
 	tests/unit/test_store_pair \
 	tests/unit/test_store_process \
 	tests/unit/test_store_trim \
+	tests/unit/test_store_verify \
+	tests/unit/test_verify_parts \
 	tests/unit/test_stream \
 	tests/unit/test_takeover \
 	tests/unit/test_thread_pool \
@@ -359,6 +361,13 @@ tests_unit_test_store_process_SOURCES = tests/unit/test_store_process.c \
 tests_unit_test_store_process_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=qb_loop_timer_add
 tests_unit_test_store_process_LDADD = $(UNIT_LIBS)
 
+tests_unit_test_store_verify_SOURCES = tests/unit/test_store_verify.c
+tests_unit_test_store_verify_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread -Wl,--wrap=pread64
+tests_unit_test_store_verify_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_verify_parts_SOURCES = tests/unit/test_verify_parts.c tests/unit/store_ram.h
+tests_unit_test_verify_parts_LDADD = $(UNIT_LIBS)
+
 tests_unit_test_stream_SOURCES = tests/unit/test_stream.c tests/unit/stream_make.h \
 	tests/unit/pack_version2.h
 tests_unit_test_stream_LDADD = $(UNIT_LIBS)
@@ -464,6 +473,7 @@ UNIT_SH = \
 	tests/unit/test_store_shared.sh \
 	tests/unit/test_store_thin.sh \
 	tests/unit/test_units.sh \
+	tests/unit/test_verify.sh \
 	tests/unit/test_xen_verifier.sh
 # They read sources and manuals, and run nothing that was compiled.
 SOURCE_SH = \

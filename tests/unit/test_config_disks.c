@@ -48,6 +48,19 @@ static void disks_as_people_write_them(void **state)
 	understood(good, ARRAY_LEN(good), "disk firmware machine");
 }
 
+static void verification(void **state)
+{
+	struct vm_config *c = accepted("disk = /a");
+
+	(void)state;
+	assert_int_equal(c->verify_every_s, 7 * 86400);
+	assert_int_equal(c->verify_rate, 32 << 20);
+	vm_config_free(c);
+	c = accepted("verify = off\nverify_rate = unlimited");
+	assert_int_equal(c->verify_every_s + c->verify_rate, 0);
+	vm_config_free(c);
+}
+
 static void numbers_are_those_of_the_store(void **state)
 {
 	struct vm_config *c = accepted(
@@ -69,6 +82,9 @@ static void numbers_are_those_of_the_store(void **state)
 static const struct wrong_lines wrong[] = {
 	{ "disk =", 2, "disk has no value: take the line out to have the "
 		       "default" },
+	{ "verify = 7", 2, "verify is off, or a time up to 366d such as 7d, 12h or 30m, not '7'" },
+	{ "verify_rate = 1K", 2,
+	  "verify_rate is unlimited, or bytes a second from 1M to 1024G, not '1K'" },
 	{ "disk = # none", 2, "disk has no path" },
 	{ "disk = format=raw", 2, "disk has no path" },
 	{ "disk = web.img", 2, "disk begins with an absolute path, not 'web.img'" },
@@ -204,6 +220,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(disks_as_people_write_them),
 		cmocka_unit_test(numbers_are_those_of_the_store),
+		cmocka_unit_test(verification),
 		cmocka_unit_test(refuses_each_mistake_by_its_line),
 		cmocka_unit_test(what_is_printed_reads_the_same),
 	};

@@ -1,0 +1,378 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* verify.c - the verifier's life, and its thread that schedules, saves and reports. */
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#include "util.h"
+#include "verify_priv.h"
+
+#define NS_PER_S UINT64_C(1000000000)
+#define TICK_NS NS_PER_S /* progress is saved and reported so often */
+
+void verify_say(const struct store *s, const char *fmt, ...)
+{
+	char text[300];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	s->config.say(text);
+}
+
+void verify_wake(struct verifier *v)
+{
+	v->urgent = true;
+	pthread_cond_broadcast(&v->changed);
+}
+
+void verify_wait_until(struct verifier *v, uint64_t mono_ns)
+{
+	const struct timespec at = { (time_t)(mono_ns / NS_PER_S), (long)(mono_ns % NS_PER_S) };
+
+	pthread_cond_timedwait(&v->changed, &v->mutex, &at);
+}
+
+int verify_save(struct store *s)
+{
+	struct verifier *v = s->verifier;
+	const struct store_file f = { &disk_file_ops, &v->file };
+	struct verify_state now;
+	int rc = 0;
+
+	pthread_mutex_lock(&v->saving);
+	pthread_mutex_lock(&v->mutex);
+	now = v->state;
+	pthread_mutex_unlock(&v->mutex);
+	if (v->save_error != 0 || memcmp(&now, &v->saved, sizeof(now)) != 0)
+		rc = verify_state_save(&f, &now, &v->saves);
+	if (rc == 0)
+		v->saved = now;
+	else if (rc != v->save_error)
+		verify_say(s, "cannot write %s/verify: %s; retrying each second", s->config.state,
+			   strerror(-rc));
+	v->save_error = rc;
+	pthread_mutex_unlock(&v->saving);
+	return rc;
+}
+
+/* ---- decisions; `mutex` is held ---- */
+static void want(struct verifier *v, enum verify_flag what)
+{
+	verify_want(&v->state, what);
+	v->token++;
+	verify_wake(v);
+}
+
+static void notice_unguarded(struct store *s)
+{
+	struct verifier *v = s->verifier;
+	uint64_t count = s->unguarded;
+
+	if (count != v->unguarded)
+		want(v, VERIFY_WANT_OWED);
+	v->unguarded = count;
+}
+
+void verify_notice_suspect(struct store *s)
+{
+	struct verifier *v = s->verifier;
+	bool suspect = s->suspect;
+
+	if (v->was_suspect && !suspect)
+		v->state.flags &= ~(uint64_t)VERIFY_SELF_DAMAGED;
+	v->was_suspect = suspect;
+}
+
+/* The batches under way are void, and the next one begins at the cursor. */
+static void rewind_batches(struct verifier *v)
+{
+	v->generation++;
+	v->next = v->state.cursor;
+	v->open = 0;
+	pthread_cond_broadcast(&v->changed);
+}
+
+static void hear_backup(struct verifier *v, uint64_t link)
+{
+	if (v->link != link) {
+		verify_meet(&v->state, &v->heard, v->copied_all);
+		v->link = link;
+		v->peer_token = v->retry_ms = 0;
+		rewind_batches(v);
+	}
+	if (v->heard_token != v->peer_token) {
+		if ((v->heard.flags & VERIFY_WANT_REQUESTED) != 0)
+			verify_want(&v->state, VERIFY_WANT_REQUESTED);
+		if ((v->heard.flags & VERIFY_WANT_OWED) != 0)
+			verify_want(&v->state, VERIFY_WANT_OWED);
+	}
+	v->peer_token = v->heard_token;
+}
+
+/* It only has to differ from every other pass of these disks. */
+static uint64_t new_pass(const struct verifier *v)
+{
+	const uint64_t seed[] = { v->state.pass, now_boot_ns(), (uint64_t)time(NULL) };
+
+	return XXH3_64bits(seed, sizeof(seed)) | 1;
+}
+
+static void decide(struct store *s, const struct verify_peer *peer)
+{
+	struct verifier *v = s->verifier;
+
+	notice_unguarded(s);
+	verify_notice_suspect(s);
+	if (v->link != 0 && v->link != peer->link) {
+		v->link = 0;
+		rewind_batches(v);
+	}
+	if (peer->link != 0 && v->heard_link == peer->link &&
+	    (peer->backup || v->sending_link == peer->link)) {
+		v->heard_link = 0;
+		if (peer->backup)
+			verify_adopt(&v->state, &v->heard, v->heard_token == v->token);
+		else
+			hear_backup(v, peer->link);
+	}
+	if (v->link == 0 ||
+	    !verify_must_begin(&v->state, v->total, s->config.verify_every_s, (uint64_t)time(NULL),
+			       !s->suspect && now_boot_ms() >= v->retry_ms))
+		return;
+	verify_begin(&v->state, new_pass(v), v->total);
+	rewind_batches(v);
+}
+
+/* ---- the thread ---- */
+struct report {
+	uint64_t link, token; /* link 0: nothing is to be sent */
+	struct verify_state state;
+};
+
+/* The backup reports when a link begins and when it wants a pass; the primary each change. */
+static bool is_news(const struct report *now, const struct report *sent, bool backup)
+{
+	return now->link != 0 &&
+	       (now->link != sent->link || now->token != sent->token ||
+		(!backup && memcmp(&now->state, &sent->state, sizeof(now->state)) != 0));
+}
+
+static void step(struct store *s, struct report *sent)
+{
+	struct verifier *v = s->verifier;
+	const struct verify_peer peer = verify_peer(s);
+	uint8_t frame[VERIFY_STATE_FRAME_BYTES];
+	struct report now;
+
+	pthread_mutex_lock(&v->mutex);
+	decide(s, &peer);
+	now = peer.backup ? (struct report){ peer.link, v->token, v->state } :
+			    (struct report){ v->link, v->peer_token, v->state };
+	pthread_mutex_unlock(&v->mutex);
+	verify_save(s); /* logged and retried; the other node's copy is all the more useful */
+	if (is_news(&now, sent, peer.backup) &&
+	    verify_send(s, now.link, frame, verify_put_state(frame, &now.state, now.token)))
+		*sent = now;
+}
+
+static void *run(void *ctx)
+{
+	struct store *s = ctx;
+	struct verifier *v = s->verifier;
+	struct report sent = { 0 };
+
+	pthread_mutex_lock(&v->mutex);
+	while (!v->stop) {
+		uint64_t tick = now_mono_ns() + TICK_NS;
+
+		v->urgent = false;
+		pthread_mutex_unlock(&v->mutex);
+		step(s, &sent);
+		pthread_mutex_lock(&v->mutex);
+		while (!v->stop && !v->urgent && now_mono_ns() < tick)
+			verify_wait_until(v, tick);
+	}
+	pthread_mutex_unlock(&v->mutex);
+	return NULL;
+}
+
+/* ---- requests ---- */
+int verify_note_unguarded(struct store *s)
+{
+	if (s->verifier == NULL)
+		return 0;
+	pthread_mutex_lock(&s->verifier->mutex);
+	notice_unguarded(s);
+	pthread_mutex_unlock(&s->verifier->mutex);
+	return verify_save(s);
+}
+
+bool verify_is_current(struct store *s)
+{
+	struct verifier *v = s->verifier;
+	bool current;
+
+	if (v == NULL)
+		return true;
+	pthread_mutex_lock(&v->mutex);
+	current = v->unguarded == s->unguarded && verify_unrepaired(&v->state) == 0 &&
+		  (v->state.flags & (VERIFY_OWED | VERIFY_WANT_OWED)) == 0;
+	pthread_mutex_unlock(&v->mutex);
+	return current;
+}
+
+int verify_request(struct store *s, char *err, size_t err_bytes)
+{
+	enum verify_obstacle obstacle = verify_peer(s).obstacle;
+
+	if (s->verifier == NULL)
+		return set_err(err, err_bytes, -ENOTSUP,
+			       "the disks are shared, so there is no second copy to compare");
+	if (obstacle == VERIFY_NO_PEER || obstacle == VERIFY_OLD_PEER)
+		return set_err(err, err_bytes, -ENOTCONN, "%s", verify_obstacle_to_text(obstacle));
+	pthread_mutex_lock(&s->verifier->mutex);
+	want(s->verifier, VERIFY_WANT_REQUESTED);
+	pthread_mutex_unlock(&s->verifier->mutex);
+	return 0;
+}
+
+void verify_status(struct store *s, struct verify_status *out)
+{
+	struct verifier *v = s->verifier;
+	const struct verify_peer peer = verify_peer(s);
+	uint64_t now = (uint64_t)time(NULL);
+	struct verify_state st;
+
+	*out = (struct verify_status){ 0 };
+	if (v == NULL)
+		return;
+	pthread_mutex_lock(&v->mutex);
+	notice_unguarded(s);
+	st = v->state;
+	pthread_mutex_unlock(&v->mutex);
+	*out = (struct verify_status){
+		.phase = (st.flags & (VERIFY_RUNNING | VERIFY_WANTS)) == 0 ? VERIFY_PHASE_IDLE :
+			 peer.link == 0					   ? VERIFY_PHASE_WAITING :
+									     VERIFY_PHASE_RUNNING,
+		.obstacle = peer.link != 0 && !peer.backup && s->suspect ? VERIFY_SUSPECT :
+									   peer.obstacle,
+		.done_bytes = (st.flags & VERIFY_WANTS) != 0 ? 0 : st.cursor,
+		.total_bytes = st.total != 0 ? st.total : v->total,
+		.differed_bytes = st.differed,
+		.unreadable_bytes = st.unreadable,
+		.unrepaired_bytes = verify_unrepaired(&st),
+		.repaired_bytes = st.repaired,
+		.completed_at = st.completed_at,
+		.due_at = verify_due_at(&st, s->config.verify_every_s, now),
+	};
+}
+
+/* ---- life ---- */
+static struct verifier *verifier_new(void)
+{
+	struct verifier *v = calloc(1, sizeof(*v));
+	pthread_condattr_t monotonic;
+
+	if (v == NULL)
+		return NULL;
+	v->file.fd = -1;
+	v->generation = v->token = 1;
+	pthread_mutex_init(&v->saving, NULL);
+	pthread_mutex_init(&v->claiming, NULL);
+	pthread_mutex_init(&v->mutex, NULL);
+	pthread_condattr_init(&monotonic);
+	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+	pthread_cond_init(&v->changed, &monotonic);
+	pthread_condattr_destroy(&monotonic);
+	return v;
+}
+
+static int open_state(struct store *s)
+{
+	struct verifier *v = s->verifier;
+	const struct store_file f = { &disk_file_ops, &v->file };
+	int dir = open(s->config.state, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int rc = dir < 0 ? -errno : disk_file_make(&v->file, dir, "verify", VERIFY_FILE_BYTES);
+
+	if (dir >= 0)
+		close(dir);
+	if (rc == 0)
+		rc = disk_file_grow(&v->file, VERIFY_FILE_BYTES);
+	if (rc == 0)
+		rc = verify_state_load(&f, (uint64_t)time(NULL), &v->state, &v->saves);
+	return rc == 0 ? verify_note_unguarded(s) : rc;
+}
+
+int verify_open(struct store *s, char *err, size_t err_bytes)
+{
+	struct verifier *v;
+	int rc = 0;
+
+	if (s->config.shared)
+		return 0;
+	v = s->verifier = verifier_new();
+	for (unsigned int i = 0; v != NULL && rc == 0 && i < VERIFY_WORKERS; i++)
+		rc = verify_worker_init(&v->worker[i], s, i);
+	if (v == NULL || rc != 0)
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	for (unsigned int i = 0; i < s->config.disks; i++) {
+		verify_disk_open(&v->disk[i], &s->disk[i]);
+		v->total += s->disk[i].bytes;
+	}
+	rc = open_state(s);
+	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s/verify: %s", s->config.state,
+				     strerror(-rc));
+}
+
+int verify_start(struct store *s)
+{
+	struct verifier *v = s->verifier;
+	int rc;
+
+	if (v == NULL)
+		return 0;
+	rc = -pthread_create(&v->thread, NULL, run, s);
+	v->started = rc == 0;
+	for (struct verify_worker *w = v->worker; rc == 0 && w < v->worker + VERIFY_WORKERS; w++) {
+		rc = -pthread_create(&w->thread, NULL, verify_worker_run, w);
+		w->started = rc == 0;
+	}
+	return rc;
+}
+
+void verify_close(struct store *s)
+{
+	struct verifier *v = s->verifier;
+
+	if (v == NULL)
+		return;
+	pthread_mutex_lock(&v->mutex);
+	v->stop = true;
+	verify_wake(v);
+	pthread_mutex_unlock(&v->mutex);
+	for (struct verify_worker *w = v->worker; w < v->worker + VERIFY_WORKERS; w++) {
+		if (w->started)
+			pthread_join(w->thread, NULL);
+		verify_worker_fini(w);
+	}
+	if (v->started) {
+		pthread_join(v->thread, NULL);
+		verify_save(s);
+	}
+	for (unsigned int i = 0; i < s->config.disks; i++)
+		verify_disk_close(&v->disk[i]);
+	disk_file_close(&v->file);
+	pthread_cond_destroy(&v->changed);
+	pthread_mutex_destroy(&v->mutex);
+	pthread_mutex_destroy(&v->claiming);
+	pthread_mutex_destroy(&v->saving);
+	free(v);
+	s->verifier = NULL;
+}

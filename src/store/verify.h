@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * verify.h - online verification of the disks against the other node's (remus-safety(7), S11).
+ *
+ *	primary:  ASK ─▶ read and digest ─▶ compare ─▶ what differs: with the next epochs ─▶ ASK
+ *	backup:       └▶ read and digest ─▶ DIGESTS
+ *
+ * Threads of its own do the reading, so no epoch waits for it.  A repair travels as writes of an
+ * epoch to the backup alone, and counts when a new comparison has confirmed it.
+ * verify_batch.h compares, verify_state.h remembers.
+ *
+ * Shared disks have no verifier: every function here is allowed, and does nothing.
+ */
+#ifndef REMUS_VERIFY_H
+#define REMUS_VERIFY_H
+
+#include "runs.h"
+#include "store_link.h"
+#include "verify_status.h"
+
+/* ---- life ---- */
+/* The disks are open, and the process is not confined yet.  0 or -errno with a line. */
+int verify_open(struct store *s, char *err, size_t err_bytes);
+int verify_start(struct store *s); /* the threads; 0 or -errno */
+void verify_close(struct store *s); /* no link runs; also without verify_open() */
+
+/* ---- from any thread that holds none of the store's locks ---- */
+/* A pass from the start, unless a requested one is under way.  0, or -errno with a line. */
+int verify_request(struct store *s, char *err, size_t err_bytes);
+void verify_status(struct store *s, struct verify_status *out);
+/* Makes durable now what `unguarded` says; else that takes up to a second.  0 or -errno. */
+int verify_note_unguarded(struct store *s);
+/* ---- from any thread, with any locks ---- */
+/* Has a pass that began after the latest increment of `unguarded` completed, also before a
+ * restart, and is no difference known?  True too if there never was an increment. */
+bool verify_is_current(struct store *s);
+
+/* ---- from a link's thread ---- */
+/* A frame for which verify_msg_type() is not 0.  0 or -EBADMSG. */
+int verify_hear(struct link *l, const struct store_frame *f);
+/* The primary, before the writes of an epoch: fn gets the repairs that are ready.  `copied_all`:
+ * this link began with a full resync.  0, or what fn returned. */
+int verify_epoch_begins(struct link *l, uint64_t epoch, bool copied_all, run_fn *fn, void *ctx);
+/* The primary, before each write of the guest's that it sends. */
+void verify_sending(struct store *s, const struct run *r);
+
+#endif

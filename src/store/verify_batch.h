@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * verify_batch.h - the primary's comparison of one range of a disk, while the guest writes.
+ *
+ * In a round both nodes read their disks at some time after these have the same epoch.
+ * `written` has the sectors of all epochs since.  Those sectors are replaced on both nodes, and
+ * need no comparison; all others are as they were at that epoch.  So, for a unit:
+ *
+ *	equal digests			it is equal
+ *	unequal, nothing was written	it differs: `bad`
+ *	unequal, a part was written	its other sectors stay in `doubt`, for smaller units
+ *
+ * Units shrink from 64 KiB to 4 KiB to a sector, so a guest cannot keep a range in doubt.
+ *
+ * Pure, no locks.
+ */
+#ifndef REMUS_VERIFY_BATCH_H
+#define REMUS_VERIFY_BATCH_H
+
+#include "runs.h"
+#include "verify_msg.h"
+
+#define VERIFY_MAP_WORDS ((VERIFY_SPAN_MAX >> VERIFY_SECTOR_LOG2) / 64)
+
+struct verify_batch {
+	unsigned int disk;
+	uint64_t offset, bytes;
+	unsigned int rounds;
+	bool repaired;	     /* this is the comparison after a repair */
+	uint64_t unreadable; /* bytes, on the primary */
+	uint64_t doubt[VERIFY_MAP_WORDS], bad[VERIFY_MAP_WORDS], written[VERIFY_MAP_WORDS];
+};
+
+/* Whole sectors, at most VERIFY_SPAN_MAX.  All of it is in doubt. */
+void batch_begin(struct verify_batch *b, unsigned int disk, uint64_t offset, uint64_t bytes);
+/* The next round, but for its id and epoch; forgets `written`.  False: no doubt is left. */
+bool batch_ask(struct verify_batch *b, struct verify_ask *out);
+/* Any range of any disk. */
+void batch_written(struct verify_batch *b, unsigned int disk, uint64_t offset, uint64_t bytes);
+void batch_judge(struct verify_batch *b, const struct verify_ask *a, const uint64_t *ours,
+		 const uint64_t *theirs);
+uint64_t batch_bad_bytes(const struct verify_batch *b);
+
+/* The first unit of 64 KiB with a bad sector, at or after *at (from `offset`).  Returns its
+ * bytes; 0: there is none. */
+size_t batch_next_bad(const struct verify_batch *b, uint64_t *at);
+/* The writes that repair such a unit from `data`: its bad sectors that were not written.  Zeroes
+ * come as EXTENT_TRIM.  0, or what fn returned. */
+int batch_repair(const struct verify_batch *b, uint64_t at, const uint8_t *data, size_t bytes,
+		 run_fn *fn, void *ctx);
+/* After the repair: what was bad is in doubt again. */
+void batch_recheck(struct verify_batch *b);
+
+#endif

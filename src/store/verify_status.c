@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "verify_status.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util.h"
+
+static const char *const phases[] = { "none", "idle", "waiting", "running" };
+static const char *const obstacles[] = { "none", "no-peer", "old-peer", "resync", "suspect" };
+
+const char *verify_phase_to_str(enum verify_phase p)
+{
+	return phases[p];
+}
+
+const char *verify_obstacle_to_text(enum verify_obstacle o)
+{
+	switch (o) {
+	case VERIFY_NO_OBSTACLE: break;
+	case VERIFY_NO_PEER: return "the other node is not connected";
+	case VERIFY_OLD_PEER: return "the other node's remus-ha cannot verify disks: upgrade it";
+	case VERIFY_RESYNC: return "the disks are being copied to the backup";
+	case VERIFY_SUSPECT: return "the primary's disks may be the wrong ones";
+	}
+	return "";
+}
+
+const char *verify_result_to_str(const struct verify_status *s)
+{
+	if (s->unrepaired_bytes > 0)
+		return "differs";
+	if (s->unreadable_bytes > 0)
+		return "unreadable";
+	if (s->differed_bytes > 0)
+		return "repaired";
+	return s->completed_at != 0 ? "equal" : "none";
+}
+
+void verify_status_put(char text[VERIFY_STATUS_TEXT_MAX], const struct verify_status *s)
+{
+	snprintf(text, VERIFY_STATUS_TEXT_MAX,
+		 "verify=%s,%s,%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64
+		 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64,
+		 phases[s->phase], obstacles[s->obstacle], s->done_bytes, s->total_bytes,
+		 s->differed_bytes, s->unreadable_bytes, s->unrepaired_bytes, s->repaired_bytes,
+		 s->completed_at, s->due_at);
+}
+
+/* The index of the name at *at, which moves to the comma after it; -1: none. */
+static int get_name(const char **at, const char *const *names, size_t n)
+{
+	size_t len = strcspn(*at, ",");
+
+	for (size_t i = 0; i < n && (*at)[len] == ','; i++)
+		if (strlen(names[i]) == len && strncmp(*at, names[i], len) == 0) {
+			*at += len;
+			return (int)i;
+		}
+	return -1;
+}
+
+void verify_status_get(const char *line, struct verify_status *out)
+{
+	struct verify_status s;
+	uint64_t *const number[] = { &s.done_bytes,	  &s.total_bytes,      &s.differed_bytes,
+				     &s.unreadable_bytes, &s.unrepaired_bytes, &s.repaired_bytes,
+				     &s.completed_at,	  &s.due_at };
+	const char *at = strstr(line, "verify=");
+	int phase, obstacle;
+	char *end;
+
+	*out = (struct verify_status){ 0 };
+	if (at == NULL)
+		return;
+	at += strlen("verify=");
+	if ((phase = get_name(&at, phases, ARRAY_LEN(phases))) < 0)
+		return;
+	at++;
+	if ((obstacle = get_name(&at, obstacles, ARRAY_LEN(obstacles))) < 0)
+		return;
+	for (size_t i = 0; i < ARRAY_LEN(number); i++, at = end) {
+		if (*at != ',')
+			return;
+		*number[i] = strtoull(at + 1, &end, 10);
+	}
+	s.phase = (enum verify_phase)phase;
+	s.obstacle = (enum verify_obstacle)obstacle;
+	*out = s;
+}

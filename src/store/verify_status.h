@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* verify_status.h - verification as a store reports it: the words of its `status` line. */
+#ifndef REMUS_VERIFY_STATUS_H
+#define REMUS_VERIFY_STATUS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+enum verify_phase {
+	VERIFY_PHASE_NONE = 0, /* there is nothing to compare: no disks, or shared ones */
+	VERIFY_PHASE_IDLE,
+	VERIFY_PHASE_WAITING, /* due or interrupted; the obstacle says why */
+	VERIFY_PHASE_RUNNING,
+};
+
+enum verify_obstacle {
+	VERIFY_NO_OBSTACLE = 0,
+	VERIFY_NO_PEER,
+	VERIFY_OLD_PEER,
+	VERIFY_RESYNC,
+	VERIFY_SUSPECT, /* the primary compares, and repairs nothing */
+};
+
+struct verify_status {
+	enum verify_phase phase;
+	enum verify_obstacle obstacle;
+	uint64_t done_bytes, total_bytes;
+	uint64_t differed_bytes, unreadable_bytes; /* of the running pass, or else the last one */
+	uint64_t unrepaired_bytes;
+	uint64_t repaired_bytes;       /* by all passes */
+	uint64_t completed_at, due_at; /* seconds since 1970; 0: never */
+};
+
+const char *verify_phase_to_str(enum verify_phase p);
+/* A clause for a message; "" for none. */
+const char *verify_obstacle_to_text(enum verify_obstacle o);
+/* Of the last pass: "none", "equal", "repaired", "differs" or "unreadable". */
+const char *verify_result_to_str(const struct verify_status *s);
+
+/* "verify=PHASE,OBSTACLE,NUMBER,..." */
+#define VERIFY_STATUS_TEXT_MAX 200
+void verify_status_put(char text[VERIFY_STATUS_TEXT_MAX], const struct verify_status *s);
+/* Finds that word in a line.  Without a valid one *out is all zeroes. */
+void verify_status_get(const char *line, struct verify_status *out);
+
+#endif

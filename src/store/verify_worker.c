@@ -1,0 +1,346 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* verify_worker.c - a thread that compares batches on the primary, and digests on the backup. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "util.h"
+#include "verify_priv.h"
+
+#define UNIT (UINT64_C(1) << VERIFY_UNIT_LOG2)
+#define BATCH_BYTES_MAX (UINT64_C(64) << 20)
+#define BATCHES_A_SECOND 4u
+#define READS_A_SECOND 32u
+#define REPAIRS_MAX 2u		  /* of one batch */
+#define RETRY_MS (3600u * 1000u) /* after these have failed */
+
+/* ioprio_set(2): this thread; best effort, the lowest level.  The idle class may starve. */
+#define IOPRIO_THREAD 1
+#define IOPRIO_LOWEST (2 << 13 | 7)
+
+/* The share of the rate that is one read, or one batch. */
+static uint64_t share(const struct store *s, unsigned int a_second, uint64_t most)
+{
+	uint64_t bytes = s->config.verify_rate / a_second / UNIT * UNIT;
+
+	return s->config.verify_rate == 0 ? most : max_u64(UNIT, min_u64(bytes, most));
+}
+
+/* `mutex` is held. */
+static bool is_wanted(const struct verify_worker *w)
+{
+	const struct verifier *v = w->store->verifier;
+
+	return !v->stop && (w->generation != 0 ? w->generation == v->generation :
+						 w->next_ask.id == 0);
+}
+
+static bool may_read(void *ctx, size_t bytes)
+{
+	struct verify_worker *w = ctx;
+	struct verifier *v = w->store->verifier;
+	uint64_t rate = w->store->config.verify_rate, at;
+	bool wanted;
+
+	pthread_mutex_lock(&v->mutex);
+	at = max_u64(v->pace_ns, now_mono_ns());
+	if (rate != 0)
+		v->pace_ns = at + bytes * UINT64_C(1000000000) / rate;
+	while ((wanted = is_wanted(w)) && now_mono_ns() < at)
+		verify_wait_until(v, at);
+	pthread_mutex_unlock(&v->mutex);
+	return wanted && verify_peer(w->store).link == w->link;
+}
+
+static bool digest(struct verify_worker *w)
+{
+	struct store *s = w->store;
+
+	w->ours.id = w->ask.id;
+	return verify_await_settled(s, w->link, w->ask.epoch) &&
+	       verify_digest(&w->reader, &s->verifier->disk[w->ask.disk], &w->ask,
+			     w->ours.digest) == 0;
+}
+
+/* ---- the backup ---- */
+static void answer(struct verify_worker *w)
+{
+	if (digest(w))
+		verify_send(w->store, w->link, w->frame,
+			    verify_put_digests(w->frame, &w->ours, w->ask.units));
+}
+
+/* ---- the primary; false: the batch is void ---- */
+static bool begin_round(struct verify_worker *w)
+{
+	struct verifier *v = w->store->verifier;
+	bool more;
+
+	pthread_mutex_lock(&v->mutex);
+	more = batch_ask(&w->batch, &w->ask);
+	w->ask.id = ++w->asks * VERIFY_WORKERS + w->number;
+	w->ask.epoch = v->sending_epoch;
+	v->watchers += !w->watching;
+	w->watching = true;
+	pthread_mutex_unlock(&v->mutex);
+	return more;
+}
+
+static bool end_round(struct verify_worker *w)
+{
+	struct verifier *v = w->store->verifier;
+	bool wanted;
+
+	/* Once the link has ended, the disks get writes that no epoch has shown. */
+	if (verify_peer(w->store).link != w->link)
+		return false;
+	pthread_mutex_lock(&v->mutex);
+	while ((wanted = is_wanted(w)) && w->theirs.id != w->ask.id)
+		pthread_cond_wait(&v->changed, &v->mutex);
+	if (wanted)
+		batch_judge(&w->batch, &w->ask, w->ours.digest, w->theirs.digest);
+	pthread_mutex_unlock(&v->mutex);
+	return wanted;
+}
+
+static bool compare(struct verify_worker *w)
+{
+	while (begin_round(w))
+		if (!verify_send(w->store, w->link, w->frame, verify_put_ask(w->frame, &w->ask)) ||
+		    !digest(w) || !end_round(w))
+			return false;
+	return true;
+}
+
+/* What cannot be read is left out, and the next comparison finds it still bad. */
+static bool read_repair(struct verify_worker *w, uint64_t *at)
+{
+	const struct verify_batch *b = &w->batch;
+	size_t bytes, n = 0;
+
+	for (; n < VERIFY_REPAIR_UNITS && (bytes = batch_next_bad(b, at)) > 0; *at += UNIT) {
+		const uint8_t *data;
+		int rc = verify_read(&w->reader, &w->store->verifier->disk[b->disk],
+				     b->offset + *at, bytes, &data);
+
+		if (rc == -ECANCELED)
+			return false;
+		if (rc != 0)
+			continue;
+		memcpy(w->repair_unit[n].data, data, bytes);
+		w->repair_unit[n].at = *at;
+		w->repair_unit[n++].bytes = bytes;
+	}
+	w->repair_units = n;
+	return true;
+}
+
+static bool hand_over_repair(struct verify_worker *w)
+{
+	struct verifier *v = w->store->verifier;
+	bool wanted;
+
+	pthread_mutex_lock(&v->mutex);
+	w->repair = REPAIR_READY;
+	while (w->repair == REPAIR_SENDING || (w->repair == REPAIR_READY && is_wanted(w)))
+		pthread_cond_wait(&v->changed, &v->mutex);
+	w->repair = REPAIR_NONE;
+	wanted = is_wanted(w);
+	pthread_mutex_unlock(&v->mutex);
+	return wanted;
+}
+
+static bool repair(struct verify_worker *w)
+{
+	for (uint64_t at = 0; batch_next_bad(&w->batch, &at) > 0;)
+		if (!read_repair(w, &at) || !hand_over_repair(w))
+			return false;
+	batch_recheck(&w->batch);
+	return compare(w);
+}
+
+/* There is a difference.  S10: a disk that may be the wrong one is the source of nothing. */
+static bool may_repair(struct store *s, bool self_damaged)
+{
+	if (!s->suspect && (s->touched || self_damaged)) {
+		s->suspect = true;
+		verify_say(s, "verification repairs nothing from this node: %s", self_damaged ?
+			   "its disks were known to be damaged when it took over" :
+			   "another program had a disk open for writing");
+	}
+	return !s->suspect;
+}
+
+/* Durably, before anything is done about it. */
+static bool note_found(struct verify_worker *w, uint64_t end, uint64_t bytes)
+{
+	struct store *s = w->store;
+	struct verifier *v = s->verifier;
+	uint64_t first = 0;
+	bool wanted, damaged, repairable;
+
+	pthread_mutex_lock(&v->mutex);
+	verify_notice_suspect(s);
+	damaged = (v->state.flags & VERIFY_SELF_DAMAGED) != 0;
+	pthread_mutex_unlock(&v->mutex);
+	repairable = may_repair(s, damaged);
+	pthread_mutex_lock(&v->mutex);
+	verify_notice_suspect(s);
+	wanted = is_wanted(w);
+	if (wanted) {
+		v->open += bytes;
+		verify_found(&v->state, v->open, end, repairable);
+		verify_wake(v);
+	}
+	pthread_mutex_unlock(&v->mutex);
+	if (!wanted)
+		return false;
+	batch_next_bad(&w->batch, &first);
+	verify_say(s, "verification: disk %s differs from the backup's in %" PRIu64 " bytes, from "
+		   "offset %" PRIu64 " on", s->config.disk[w->batch.disk].name, bytes,
+		   w->batch.offset + first);
+	verify_save(s); /* after an error the cursor on file is still before this batch */
+	return true;
+}
+
+static void retire(struct verify_worker *w, uint64_t end, const struct verify_result *r)
+{
+	struct verifier *v = w->store->verifier;
+
+	pthread_mutex_lock(&v->mutex);
+	while (is_wanted(w) && v->state.cursor != end - w->batch.bytes)
+		pthread_cond_wait(&v->changed, &v->mutex);
+	if (is_wanted(w)) {
+		v->open -= r->found;
+		verify_retire(&v->state, end, r, (uint64_t)time(NULL));
+		if (r->left > 0)
+			v->retry_ms = w->store->suspect ? 0 : now_boot_ms() + RETRY_MS;
+		if (r->found > 0 || end == v->total)
+			verify_wake(v);
+		pthread_cond_broadcast(&v->changed);
+	}
+	pthread_mutex_unlock(&v->mutex);
+}
+
+static void run_batch(struct verify_worker *w, uint64_t end)
+{
+	struct store *s = w->store;
+	const char *disk = s->config.disk[w->batch.disk].name;
+	struct verify_result r = { 0 };
+
+	if (!compare(w))
+		return;
+	r.found = r.left = batch_bad_bytes(&w->batch);
+	r.unreadable = w->batch.unreadable;
+	if (r.found > 0 && !note_found(w, end, r.found))
+		return;
+	for (unsigned int i = 0; r.left > 0 && may_repair(s, false) && i < REPAIRS_MAX; i++) {
+		if (!repair(w))
+			return;
+		r.left = min_u64(r.found, batch_bad_bytes(&w->batch));
+	}
+	if (r.left > 0 && !s->suspect)
+		verify_say(s, "verification: %" PRIu64 " bytes of disk %s still differ after their "
+			   "repair: check the backup's drive", r.left, disk);
+	if (r.unreadable > 0)
+		verify_say(s, "verification: %" PRIu64 " bytes of disk %s after offset %" PRIu64
+			   " cannot be read here", r.unreadable, disk, w->batch.offset);
+	retire(w, end, &r);
+}
+
+/* `mutex` is held. */
+static bool has_batches(const struct verifier *v)
+{
+	return v->link != 0 && (v->state.flags & VERIFY_RUNNING) != 0 && v->next < v->total;
+}
+
+/* Returns the position of the batch's end; 0: there is none. */
+static uint64_t claim(struct verify_worker *w)
+{
+	struct store *s = w->store;
+	struct verifier *v = s->verifier;
+	uint64_t at, bytes, end = 0;
+	unsigned int disk = 0;
+	bool any;
+
+	pthread_mutex_lock(&v->claiming);
+	pthread_mutex_lock(&v->mutex);
+	any = has_batches(v);
+	at = v->next;
+	w->generation = v->generation;
+	w->link = v->link;
+	pthread_mutex_unlock(&v->mutex);
+	if (any) {
+		while (at >= s->disk[disk].bytes)
+			at -= s->disk[disk++].bytes;
+		bytes = verify_span(&v->disk[disk], at, share(s, BATCHES_A_SECOND, BATCH_BYTES_MAX),
+				    w->reader.piece_bytes);
+		batch_begin(&w->batch, disk, at, bytes);
+		pthread_mutex_lock(&v->mutex);
+		if (is_wanted(w))
+			end = v->next += bytes;
+		pthread_mutex_unlock(&v->mutex);
+	}
+	pthread_mutex_unlock(&v->claiming);
+	return end;
+}
+
+void *verify_worker_run(void *worker)
+{
+	struct verify_worker *w = worker;
+	struct verifier *v = w->store->verifier;
+	uint64_t end;
+
+	/* A hint for the I/O scheduler; the rate is the bound. */
+	(void)syscall(SYS_ioprio_set, IOPRIO_THREAD, 0, IOPRIO_LOWEST);
+	pthread_mutex_lock(&v->mutex);
+	while (!v->stop) {
+		if (w->next_ask.id != 0) {
+			w->ask = w->next_ask;
+			w->link = w->next_link;
+			w->next_ask.id = w->generation = 0;
+			pthread_mutex_unlock(&v->mutex);
+			answer(w);
+			pthread_mutex_lock(&v->mutex);
+		} else if (has_batches(v)) {
+			pthread_mutex_unlock(&v->mutex);
+			if ((end = claim(w)) != 0)
+				run_batch(w, end);
+			pthread_mutex_lock(&v->mutex);
+			v->watchers -= w->watching;
+			w->watching = false;
+			/* A void batch leaves a gap: claim no more until all begin again. */
+			if (end != 0 && is_wanted(w) && v->state.cursor < end) {
+				v->next = v->total;
+				verify_wake(v);
+			}
+		} else {
+			pthread_cond_wait(&v->changed, &v->mutex);
+		}
+	}
+	pthread_mutex_unlock(&v->mutex);
+	return NULL;
+}
+
+int verify_worker_init(struct verify_worker *w, struct store *s, unsigned int number)
+{
+	w->store = s;
+	w->number = number;
+	w->reader = (struct verify_reader){
+		.buffer = aligned_alloc(VERIFY_ALIGN, VERIFY_BUFFER_BYTES),
+		.piece_bytes = (size_t)share(s, READS_A_SECOND, VERIFY_PIECE_MAX),
+		.may_read = may_read,
+		.ctx = w,
+	};
+	w->frame = malloc(STORE_FRAME_MAX);
+	return w->reader.buffer == NULL || w->frame == NULL ? -ENOMEM : 0;
+}
+
+void verify_worker_fini(struct verify_worker *w)
+{
+	free(w->reader.buffer);
+	free(w->frame);
+}

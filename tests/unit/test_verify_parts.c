@@ -1,0 +1,230 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* test_verify_parts.c - the pure parts of verification: state, batches, messages, status. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "store_ram.h"
+#include "verify_batch.h"
+#include "verify_status.h"
+
+#define UNIT UINT64_C(65536)
+#define TOTAL (10 * UNIT)
+#define NOW UINT64_C(1800000000)
+#define WEEK UINT64_C(604800)
+
+static struct verify_state running(uint64_t pass)
+{
+	struct verify_state v = { .created_at = NOW, .completed_at = NOW };
+
+	verify_begin(&v, pass, TOTAL);
+	verify_retire(&v, 4 * UNIT, &(struct verify_result){ 0 }, NOW);
+	return v;
+}
+
+static void the_schedule(void **state)
+{
+	struct verify_state v = { .created_at = NOW };
+
+	(void)state;
+	assert_false(verify_must_begin(&v, TOTAL, WEEK, NOW + WEEK - 1, true));
+	assert_true(verify_must_begin(&v, TOTAL, WEEK, NOW + WEEK, true));
+	assert_false(verify_must_begin(&v, TOTAL, 0, NOW + WEEK, true));
+	assert_true(verify_must_begin(&v, TOTAL, WEEK, NOW - WEEK, true)); /* a clock set back */
+	v = running(1);
+	assert_false(verify_must_begin(&v, TOTAL, WEEK, NOW + WEEK, true));
+	assert_true(verify_must_begin(&v, TOTAL + UNIT, WEEK, NOW, true)); /* a disk has grown */
+}
+
+static void a_request_joins_only_a_requested_pass(void **state)
+{
+	struct verify_state v = running(1);
+
+	(void)state;
+	verify_want(&v, VERIFY_WANT_REQUESTED);
+	assert_true(verify_must_begin(&v, TOTAL, 0, NOW, true));
+	verify_begin(&v, 2, TOTAL);
+	verify_want(&v, VERIFY_WANT_REQUESTED);
+	assert_false(verify_must_begin(&v, TOTAL, 0, NOW, true));
+	verify_want(&v, VERIFY_WANT_OWED);
+	assert_true(verify_must_begin(&v, TOTAL, 0, NOW, true));
+}
+
+static void another_backup_begins_the_pass_again(void **state)
+{
+	struct verify_state v = running(1), same = v, other = { .created_at = NOW };
+
+	(void)state;
+	verify_found(&v, UNIT, 5 * UNIT, true);
+	verify_meet(&v, &same, false);
+	assert_false(verify_must_begin(&v, TOTAL, 0, NOW, true));
+	verify_meet(&v, &other, false);
+	assert_true(verify_must_begin(&v, TOTAL, 0, NOW, true));
+	assert_int_equal(v.completed_at, 0);
+	assert_int_equal(verify_unrepaired(&v), UNIT);
+	verify_meet(&v, &other, true);
+	assert_int_equal(verify_unrepaired(&v), 0);
+}
+
+static void a_torn_save_leaves_the_previous_state_and_owes_a_pass(void **state)
+{
+	struct verify_state first = running(1), second = running(2), got;
+	struct ram_file ram;
+	const struct store_file f = { &ram_file_ops, &ram };
+	uint64_t count;
+
+	(void)state;
+	ram_file_init(&ram, VERIFY_FILE_BYTES);
+	assert_int_equal(verify_state_load(&f, NOW, &got, &count), 0);
+	assert_int_equal(got.flags, 0);
+	assert_int_equal(verify_state_save(&f, &first, &count), 0);
+	assert_int_equal(verify_state_save(&f, &second, &count), 0);
+	assert_int_equal(verify_state_load(&f, NOW, &got, &count), 0);
+	assert_memory_equal(&got, &second, sizeof(got));
+	ram.bytes[40] ^= 1;
+	assert_int_equal(verify_state_load(&f, NOW, &got, &count), 0);
+	first.flags |= VERIFY_WANT_OWED;
+	assert_memory_equal(&got, &first, sizeof(got));
+	ram.fail_syncs = -EIO;
+	assert_int_equal(verify_state_save(&f, &second, &count), -EIO);
+	ram_file_fini(&ram);
+}
+
+static struct verify_batch batch;
+static struct verify_ask ask, got_ask;
+static struct verify_digests ours, theirs;
+
+static int note_run(void *ctx, const struct run *r)
+{
+	struct run **next = ctx;
+
+	*(*next)++ = *r;
+	return 0;
+}
+
+static void a_busy_unit_is_narrowed_to_sectors(void **state)
+{
+	static const size_t units[] = { 10, 16, 7 };
+
+	(void)state;
+	batch_begin(&batch, 1, UNIT, TOTAL);
+	for (size_t round = 0; round < 3; round++) {
+		assert_true(batch_ask(&batch, &ask));
+		assert_int_equal(ask.units, units[round]);
+		batch_written(&batch, 1, UNIT + 512, 512);
+		batch_written(&batch, 0, UNIT, TOTAL);
+		theirs.digest[0] = 1;
+		batch_judge(&batch, &ask, ours.digest, theirs.digest);
+	}
+	assert_false(batch_ask(&batch, &ask));
+	assert_int_equal(batch_bad_bytes(&batch), 512);
+}
+
+static void a_repair_leaves_out_what_was_written_since(void **state)
+{
+	static uint8_t data[UNIT] = { [100] = 1 };
+	struct run runs[8], *next = runs;
+
+	(void)state;
+	batch_begin(&batch, 0, UNIT, UNIT);
+	assert_true(batch_ask(&batch, &ask));
+	theirs.digest[0] = 1;
+	batch_judge(&batch, &ask, ours.digest, theirs.digest);
+	batch_written(&batch, 0, UNIT + 1024, 512);
+	assert_int_equal(batch_repair(&batch, 0, data, UNIT, note_run, &next), 0);
+	assert_int_equal(next - runs, 3);
+	assert_true(runs[0].kind == EXTENT_DATA && runs[0].offset == UNIT && runs[0].bytes == 1024);
+	assert_true(runs[1].kind == EXTENT_DATA && runs[1].offset == UNIT + 1536);
+	assert_true(runs[2].kind == EXTENT_TRIM && runs[2].bytes == UNIT - 4096);
+}
+
+/* What decodes encodes to the same meaning, and stays within its range. */
+static int decode(const uint8_t *frame, size_t bytes)
+{
+	struct store_frame f = { .type = STORE_FRAME_STATE,
+				 .payload_bytes = bytes - STORE_FRAME_HEADER_BYTES };
+	uint8_t *exact = malloc(f.payload_bytes); /* for the sanitizer */
+	struct verify_state v;
+	uint64_t token;
+	int rc = -EBADMSG;
+
+	f.payload = memcpy(exact, frame + STORE_FRAME_HEADER_BYTES, f.payload_bytes);
+	if (verify_msg_type(&f) == VERIFY_MSG_DIGESTS)
+		rc = verify_get_digests(&f, &theirs);
+	if (verify_msg_type(&f) == VERIFY_MSG_STATE && (rc = verify_get_state(&f, &v, &token)) == 0)
+		assert_true(v.cursor <= v.total);
+	if (verify_msg_type(&f) == VERIFY_MSG_ASK && (rc = verify_get_ask(&f, &got_ask)) == 0) {
+		assert_in_range(got_ask.units, 1, VERIFY_UNITS_MAX);
+		assert_true((uint64_t)got_ask.unit[got_ask.units - 1] << got_ask.unit_log2 <
+			    got_ask.bytes);
+	}
+	free(exact);
+	return rc;
+}
+
+static void cut_and_flip(uint8_t *frame, size_t bytes)
+{
+	for (size_t i = STORE_FRAME_HEADER_BYTES; i < bytes; i++) {
+		decode(frame, i + 1);
+		for (unsigned int bit = 0; bit < 8; bit++) {
+			frame[i] ^= (uint8_t)(1u << bit);
+			decode(frame, bytes);
+			frame[i] ^= (uint8_t)(1u << bit);
+		}
+	}
+	assert_int_equal(decode(frame, bytes), 0);
+}
+
+static void messages_of_any_bytes(void **state)
+{
+	static uint8_t frame[STORE_FRAME_MAX];
+	const struct verify_state v = running(1);
+
+	(void)state;
+	ask = (struct verify_ask){ .id = 7, .epoch = 9, .disk = 2, .unit_log2 = 12, .offset = UNIT,
+				   .bytes = TOTAL + 512, .units = 4, .unit = { 0, 1, 5, 160 } };
+	cut_and_flip(frame, verify_put_ask(frame, &ask));
+	assert_true(got_ask.id == 7 && got_ask.epoch == 9 && got_ask.units == 4);
+	assert_memory_equal(got_ask.unit, ask.unit, 4 * sizeof(ask.unit[0]));
+	ours = (struct verify_digests){ .id = 7, .digest = { 5, 0, VERIFY_UNREADABLE } };
+	cut_and_flip(frame, verify_put_digests(frame, &ours, 100));
+	assert_memory_equal(&theirs, &ours, sizeof(ours));
+	cut_and_flip(frame, verify_put_state(frame, &v, 3));
+}
+
+static void the_status_word(void **state)
+{
+	const struct verify_status s = { VERIFY_PHASE_WAITING, VERIFY_OLD_PEER, UINT64_MAX, 2, 3, 4,
+					 5, 6, 7, 8 };
+	char text[VERIFY_STATUS_TEXT_MAX];
+	struct verify_status got;
+
+	(void)state;
+	verify_status_put(text, &s);
+	verify_status_get(text, &got);
+	assert_memory_equal(&got, &s, sizeof(s));
+	for (size_t n = strlen(text) - 2; n > 0; n--) {
+		text[n] = '\0';
+		verify_status_get(text, &got);
+		assert_int_equal(got.phase, VERIFY_PHASE_NONE);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_schedule),
+		cmocka_unit_test(a_request_joins_only_a_requested_pass),
+		cmocka_unit_test(another_backup_begins_the_pass_again),
+		cmocka_unit_test(a_torn_save_leaves_the_previous_state_and_owes_a_pass),
+		cmocka_unit_test(a_busy_unit_is_narrowed_to_sectors),
+		cmocka_unit_test(a_repair_leaves_out_what_was_written_since),
+		cmocka_unit_test(messages_of_any_bytes),
+		cmocka_unit_test(the_status_word),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
