@@ -96,6 +96,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_takeover.sh \
 	tests/bench/table_throttle.sh \
 	tests/bench/table_tracker.sh \
+	tests/bench/table_verify.sh \
 	tests/bench/table_workloads.sh \
 	tests/bench/table_xen.sh \
 	tests/bench/workload_clients.sh \
