@@ -24,6 +24,7 @@
 #include "path_watch.h"
 #include "store_priv.h"
 #include "util.h"
+#include "verify.h"
 
 #define CHECK_MS 1000
 #define REFRESH_MS 30000u
@@ -36,6 +37,14 @@
 
 #define ZFS_MAGIC 0x2fc12fc1
 #define BCACHEFS_MAGIC 0xca451a4e
+
+static void say_error(const struct store *s, const char *what, int rc)
+{
+	char text[256];
+
+	snprintf(text, sizeof(text), "%s: %s", what, strerror(-rc));
+	s->config.say(text);
+}
 
 /* ---- struct guard_ops ---- */
 
@@ -176,12 +185,17 @@ static int create(const struct store *s, unsigned int disk, char *err, size_t er
 }
 
 /* A read lease is refused while anybody has the file open for writing, a loop device too
- * (fcntl(2), "Leases").  The signal for a lease that is broken meanwhile must not end us. */
-static bool has_writer(int fd)
+ * (fcntl(2), "Leases"); another user's file takes CAP_LEASE.  The signal for a lease that is broken
+ * meanwhile must not end us. */
+static bool has_writer(const struct store *s, int fd)
 {
-	if (!is_local(fd) || fcntl(fd, F_SETSIG, SIGURG) != 0)
+	if (!is_local(fd) ||
+	    (fcntl(fd, F_SETSIG, SIGURG) == 0 && fcntl(fd, F_SETLEASE, F_RDLCK) == 0))
 		return false;
-	return fcntl(fd, F_SETLEASE, F_RDLCK) != 0 && errno == EAGAIN;
+	if (errno == EAGAIN)
+		return true;
+	say_error(s, "cannot tell whether another program has a disk open for writing", -errno);
+	return false;
 }
 
 int store_guard_prepare(const struct store *s, unsigned int disk, char *err, size_t err_bytes)
@@ -200,7 +214,7 @@ int store_guard_prepare(const struct store *s, unsigned int disk, char *err, siz
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	if (fd < 0)
 		return 0; /* the open for writing says why */
-	busy = has_writer(fd);
+	busy = has_writer(s, fd);
 	close(fd); /* and the lease with it */
 	return !busy ? 0 :
 		       set_err(err, err_bytes, -EBUSY, "%s: in use: a QEMU, another store, a loop "
@@ -291,14 +305,6 @@ static int describe_disk(struct store *s, unsigned int i, struct guard_config *c
 	for (unsigned int k = 0; s->disk[i].device && k < places.n; k++)
 		posix_fadvise(s->disk[i].fd, (off_t)places.at[k], SAMPLE_BYTES, POSIX_FADV_WILLNEED);
 	return 0;
-}
-
-static void say_error(const struct store *s, const char *what, int rc)
-{
-	char text[256];
-
-	snprintf(text, sizeof(text), "%s: %s", what, strerror(-rc));
-	s->config.say(text);
 }
 
 int store_guard_open(struct store *s, int dir, uint64_t files)
@@ -394,6 +400,9 @@ static int watch_once(struct store *s, struct watching *w, bool closed)
 		s->unguarded++;
 		store_wake(s);
 	}
+	/* Verification has shown that it wrote nothing. */
+	if (rc >= 0 && s->touched && verify_is_current(s))
+		s->touched = false;
 	return rc < 0 ? rc : 0;
 }
 

@@ -226,9 +226,11 @@ static bool wants_exchange(const struct vm *vm, const struct disk_summary *ours)
 		return false;
 	if (s->waits_for_peer || !s->asked || strcmp(s->peer.node, env_peer(&vm->env)->name) != 0)
 		return true;
+	if (is_news(ours, &s->told))
+		return true;
 	if (has_link(vm) && ours->condition == DISKS_KNOWN)
 		return false;
-	return is_news(ours, &s->told) || now_boot_ms() - s->asked_ms >= every_ms;
+	return now_boot_ms() - s->asked_ms >= every_ms;
 }
 
 void vm_source_looked(void *ctx)

@@ -32,6 +32,7 @@ struct vm_status;
 struct peer_report {
 	enum peer_disks state;
 	struct disk_summary summary;
+	struct lineage ours; /* at that time: a copy that has begun since outdates the summary */
 	bool runs; /* the guest */
 	uint64_t generation;
 	char node[VM_NAME_MAX + 1];

@@ -60,6 +60,7 @@ static void send_summary(struct vm *vm, struct conn *c)
 
 static void take_summary(struct vm *vm, const uint8_t *payload, size_t len)
 {
+	const struct disk_summary *ours = disks_summary(vm->env.disks);
 	struct disk_summary theirs;
 
 	if (disk_summary_get(payload, len, &theirs) != 0) {
@@ -67,6 +68,8 @@ static void take_summary(struct vm *vm, const uint8_t *payload, size_t len)
 		return;
 	}
 	vm->source.peer.summary = theirs;
+	if (ours != NULL)
+		vm->source.peer.ours = ours->lineage;
 	note(vm, PEER_DISKS_HEARD);
 }
 

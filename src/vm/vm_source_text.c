@@ -183,6 +183,7 @@ static bool explain_no_copy(const struct vm *vm, const struct boot_facts *f, cha
 	char both[2 * DESCRIPTION_BYTES + 2];
 
 	if (f->peer != PEER_DISKS_HEARD ||
+	    memcmp(&f->here.lineage, &vm->source.peer.ours, sizeof(f->here.lineage)) != 0 ||
 	    disks_may_overwrite(here ? &f->here : &f->there, here ? &f->there : &f->here) !=
 		    OVERWRITE_NO)
 		return false;
