@@ -398,6 +398,7 @@ static int watch_once(struct store *s, struct watching *w, bool closed)
 	if (guard_unguarded(s->guard) != w->unguarded) {
 		w->unguarded = guard_unguarded(s->guard);
 		s->unguarded++;
+		rc = rc < 0 ? rc : verify_note_unguarded(s);
 		store_wake(s);
 	}
 	/* Verification has shown that it wrote nothing. */

@@ -305,6 +305,8 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 			   open_all(s, err, err_bytes);
 	if (rc == 0)
 		rc = verify_open(s, err, err_bytes);
+	if (rc == 0 && s->unguarded != 0 && (rc = verify_note_unguarded(s)) != 0)
+		set_err(err, err_bytes, rc, "%s/verify: %s", c->state, strerror(-rc));
 	if (rc != 0) {
 		store_close(s);
 		return rc;
