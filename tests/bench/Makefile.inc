@@ -76,6 +76,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_cluster.sh \
 	tests/bench/table_codec.sh \
 	tests/bench/table_disk.sh \
+	tests/bench/table_disk_start.sh \
 	tests/bench/table_encode.sh \
 	tests/bench/table_failover.sh \
 	tests/bench/table_finding.sh \
