@@ -301,7 +301,7 @@ int source_adopt(struct link *l, const struct link_source *x, uint64_t id)
 		return link_fail(l, 0, "another program is at work on the backup's disks");
 	rc = pair_note(&s->pair, s->pair.id, s->pair.offered, false);
 	if (rc == 0 && ours.condition >= DISKS_LOST)
-		rc = pair_forget(&s->pair, store_files_key(s));
+		rc = store_forget_pairs(s);
 	if (rc == 0 && s->foreign)
 		rc = backing_abandon(s->backing);
 	if (rc == 0)

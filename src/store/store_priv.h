@@ -141,6 +141,8 @@ int store_recover(struct store *s); /* what the journal has: to the disks, or ma
 int store_depart(struct store *s);
 /* The disks are not what the guest, its epochs and the maps assume. */
 bool store_is_tainted(struct store *s);
+/* No map says any more how any other node's disks differ.  `disks` is held. */
+int store_forget_pairs(struct store *s);
 
 /* ---- store_epochs.c ---- */
 /* What the link does from here on is void, and it ends soon.  `lock` for writing. */

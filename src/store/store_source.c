@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <time.h>
 
+#include "pairing.h"
 #include "store_priv.h"
 #include "util.h"
 
@@ -56,6 +57,13 @@ bool store_is_tainted(struct store *s)
 	return store_summary(s, &now) && now.condition >= DISKS_LOST;
 }
 
+int store_forget_pairs(struct store *s)
+{
+	int rc = pair_forget(&s->pair, store_files_key(s));
+
+	return rc == 0 ? pairing_open(s->backing, &s->pair) : rc;
+}
+
 /* The journal goes to the disks that are as the store left them; the guard drops the rest.  A
  * guest that waits here for its epoch can only be meant to find all of it. */
 static int recover_known(struct store *s, bool claim, uint64_t named_ms)
@@ -85,7 +93,7 @@ static int accept_disks(struct store *s, bool claim, uint64_t named_ms)
 
 	store_end_link(s);
 	if (store_is_tainted(s))
-		rc = pair_forget(&s->pair, store_files_key(s));
+		rc = store_forget_pairs(s);
 	if (rc == 0)
 		rc = s->foreign ? recover_known(s, claim, named_ms) :
 				  guard_accept(s->guard, claim, named_ms);
@@ -164,7 +172,7 @@ int store_restore_end(struct store *s)
 	int rc;
 
 	lock_all(s);
-	rc = pair_forget(&s->pair, store_files_key(s));
+	rc = store_forget_pairs(s);
 	if (rc == 0)
 		rc = accept_disks(s, true, naming_time(s, 0));
 	if (rc == 0)
