@@ -3,6 +3,7 @@
 # --enable-fuzzers); tests/parts/60-fuzz.sh runs them.
 
 FUZZERS_ALL = \
+	tests/fuzz/fuzz_disk_checks \
 	tests/fuzz/fuzz_disk_files \
 	tests/fuzz/fuzz_disk_messages \
 	tests/fuzz/fuzz_evidence \
@@ -60,6 +61,10 @@ tests_fuzz_fuzz_witness_LDADD = $(WITNESS_LIBS)
 
 # These write their own seeds (fuzz_input.h).
 FUZZER_LINK = $(AM_LDFLAGS) -fsanitize=fuzzer,address,undefined
+
+tests_fuzz_fuzz_disk_checks_SOURCES = tests/fuzz/fuzz_disk_checks.c
+tests_fuzz_fuzz_disk_checks_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_disk_checks_LDADD = $(REMUS_LIBS)
 
 tests_fuzz_fuzz_disk_files_SOURCES = tests/fuzz/fuzz_disk_files.c
 tests_fuzz_fuzz_disk_files_LDFLAGS = $(FUZZER_LINK)
