@@ -13,8 +13,10 @@ uint64_t guard_now_ms(const struct guard *g)
 
 int guard_save(struct guard *g)
 {
-	int rc = guard_record_save(&g->config.record, &g->record);
+	int rc;
 
+	g->record.saved_ms = guard_now_ms(g);
+	rc = guard_record_save(&g->config.record, &g->record);
 	g->unsaved = rc != 0;
 	return rc;
 }
@@ -44,6 +46,8 @@ void guard_publish(struct guard *g)
 	struct disk_summary s = { .lineage = g->record.lineage, .condition = guard_condition(g),
 				  .changed_ms = g->record.changed_ms };
 
+	/* A naming that these disks descend from is spent, whatever the clocks say. */
+	s.changed_ms = max_u64(s.changed_ms, s.lineage.named_ms);
 	if (s.condition == DISKS_KNOWN)
 		s.written_ms = g->record.written_ms;
 	else
@@ -166,8 +170,11 @@ static int end_burst(struct guarded_disk *d)
 	struct disk_facts now;
 	int rc = 0;
 
-	if (!d->in_burst || d->in_flight > 0)
+	if (!d->in_burst)
 		return 0;
+	/* Overlapping writes may go on for longer than a stamp is believed. */
+	if (d->in_flight > 0)
+		return d->facts.prompt ? guard_stamp(d, c->ops->now_ns(c->ctx)) : 0;
 	if (d->facts.prompt)
 		rc = c->ops->facts(c->ctx, d->number, &now);
 	if (rc == 0 && d->facts.prompt) {
@@ -178,15 +185,68 @@ static int end_burst(struct guarded_disk *d)
 	return rc;
 }
 
-/* What the write will make untrue leaves the record first. */
-static int withdraw(struct guarded_disk *d, unsigned int first, unsigned int end, bool data)
+static void set_flag(struct guarded_disk *d, uint64_t flag, bool on)
 {
+	uint64_t *flags = &d->guard->record.disk[d->number].flags;
+
+	d->guard->unsaved |= ((*flags & flag) != 0) != on;
+	*flags = on ? *flags | flag : *flags & ~flag;
+}
+
+static void flag_solid(struct guarded_disk *d)
+{
+	set_flag(d, RECORDED_SOLID, memchr(d->solid, true, d->places.n) != NULL);
+}
+
+void guard_note_solid(struct guarded_disk *d)
+{
+	const uint64_t *digest = d->guard->record.disk[d->number].digest;
+
+	for (unsigned int i = 0; i < d->places.n; i++)
+		if (digest[i] != SAMPLE_UNKNOWN)
+			d->solid[i] = digest[i] != SAMPLE_ZEROES;
+	flag_solid(d);
+}
+
+struct guarded_write {
+	struct guarded_disk *disk;
+	uint64_t at;
+	const struct iovec *iov; /* NULL: zeroes */
+	int iovs;
+	unsigned int first, end; /* samples */
+};
+
+/* Whether it puts anything but zeroes into that sample. */
+static bool fills(const struct guarded_write *w, unsigned int sample)
+{
+	const struct guarded_disk *d = w->disk;
+	uint64_t from = d->places.at[sample], at = w->at;
+	uint64_t to = from + d->guard->config.disk[d->number].sample_bytes;
+
+	for (int i = 0; i < w->iovs && at < to; at += w->iov[i++].iov_len) {
+		uint64_t low = max_u64(at, from), high = min_u64(at + w->iov[i].iov_len, to);
+		const uint8_t *data = w->iov[i].iov_base;
+
+		if (low < high && !is_all_zero(data + (low - at), high - low))
+			return true;
+	}
+	return false;
+}
+
+/* What the write will make untrue leaves the record first. */
+static int withdraw(const struct guarded_write *w)
+{
+	struct guarded_disk *d = w->disk;
 	struct guard *g = d->guard;
 	struct recorded_disk *r = &g->record.disk[d->number];
+	bool data = w->iov != NULL;
 
-	g->unsaved |= (r->flags & RECORDED_AT_REST) != 0;
-	r->flags &= ~(uint64_t)RECORDED_AT_REST;
-	for (unsigned int i = first; i < end; i++) {
+	set_flag(d, RECORDED_AT_REST, false);
+	for (unsigned int i = w->first; i < w->end; i++) {
+		if (!fills(w, i)) {
+			d->solid[i] = false;
+			d->filled[i] = 0;
+		}
 		/* Zeroes over zeroes: a trim of a whole disk costs no save. */
 		if (r->digest[i] == SAMPLE_UNKNOWN || (!data && r->digest[i] == SAMPLE_ZEROES))
 			continue;
@@ -195,34 +255,30 @@ static int withdraw(struct guarded_disk *d, unsigned int first, unsigned int end
 	}
 	if (data && !d->content) {
 		d->content = true;
-		g->unsaved = true;
 		guard_publish(g);
 	}
-	if (data && first < end)
-		r->flags |= RECORDED_CONTENT;
+	if (data)
+		set_flag(d, RECORDED_CONTENT, true);
+	if (w->first < w->end)
+		flag_solid(d);
 	return g->unsaved ? guard_save(g) : 0;
 }
 
-struct guarded_write {
-	struct guarded_disk *disk;
-	unsigned int first, end; /* samples */
-};
-
 /* 1: the write is to be dropped. */
-static int begin_write(struct guarded_write *w, uint64_t at, uint64_t bytes, bool data)
+static int begin_write(struct guarded_write *w, uint64_t bytes)
 {
 	struct guarded_disk *d = w->disk;
 	struct guard *g = d->guard;
 	int rc = 0;
 
-	samples_touched(&g->config.disk[d->number], &d->places, at, bytes, &w->first, &w->end);
+	samples_touched(&g->config.disk[d->number], &d->places, w->at, bytes, &w->first, &w->end);
 	pthread_mutex_lock(&g->lock);
 	if (d->dropping)
 		rc = 1;
 	else if (!d->in_burst)
 		rc = begin_burst(d);
 	if (rc == 0)
-		rc = withdraw(d, w->first, w->end, data);
+		rc = withdraw(w);
 	if (rc == 0) {
 		d->in_flight++;
 		for (unsigned int i = w->first; i < w->end; i++)
@@ -232,7 +288,7 @@ static int begin_write(struct guarded_write *w, uint64_t at, uint64_t bytes, boo
 	return rc;
 }
 
-static void end_write(const struct guarded_write *w)
+static void end_write(const struct guarded_write *w, int rc)
 {
 	struct guarded_disk *d = w->disk;
 
@@ -242,6 +298,8 @@ static void end_write(const struct guarded_write *w)
 	for (unsigned int i = w->first; i < w->end; i++) {
 		d->writers[i]--;
 		d->touched[i] = true;
+		if (rc == 0 && !d->solid[i] && d->filled[i] == 0 && fills(w, i))
+			d->filled[i] = d->syncs + 1;
 	}
 	pthread_mutex_unlock(&d->guard->lock);
 }
@@ -258,41 +316,63 @@ static int guarded_read(void *ctx, uint64_t at, void *buf, size_t bytes)
 
 static int guarded_write(void *ctx, uint64_t at, const struct iovec *iov, int iovs)
 {
-	struct guarded_write w = { .disk = ctx };
+	struct guarded_write w = { .disk = ctx, .at = at, .iov = iov, .iovs = iovs };
 	uint64_t bytes = 0;
 	int rc;
 
 	for (int i = 0; i < iovs; i++)
 		bytes += iov[i].iov_len;
-	rc = begin_write(&w, at, bytes, true);
+	rc = begin_write(&w, bytes);
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
 	rc = store_file_writev(inner(ctx), at, iov, iovs);
-	end_write(&w);
+	end_write(&w, rc);
 	return rc;
 }
 
 static int guarded_zero(void *ctx, uint64_t at, uint64_t bytes, bool keep_room)
 {
-	struct guarded_write w = { .disk = ctx };
-	int rc = begin_write(&w, at, bytes, false);
+	struct guarded_write w = { .disk = ctx, .at = at };
+	int rc = begin_write(&w, bytes);
 
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
 	rc = store_file_zero(inner(ctx), at, bytes, keep_room);
-	end_write(&w);
+	end_write(&w, rc);
 	return rc;
 }
 
-/* A burst that cannot be ended is no failure of the disk's sync; guard_check() reports it. */
+static int note_synced(struct guarded_disk *d, uint64_t sync)
+{
+	for (unsigned int i = 0; i < d->places.n; i++)
+		if (d->filled[i] != 0 && d->filled[i] <= sync) {
+			d->solid[i] = true;
+			d->filled[i] = 0;
+		}
+	if (d->dropping)
+		return 0;
+	flag_solid(d);
+	return d->guard->unsaved ? guard_save(d->guard) : 0;
+}
+
+/* A burst that cannot be ended is no failure of the disk's sync; guard_check() reports it.  A
+ * record that cannot be saved fails the next write. */
 static int guarded_sync(void *ctx)
 {
 	struct guarded_disk *d = ctx;
+	uint64_t sync;
+	int rc;
 
 	pthread_mutex_lock(&d->guard->lock);
 	end_burst(d);
+	sync = ++d->syncs;
 	pthread_mutex_unlock(&d->guard->lock);
-	return store_file_sync(inner(d));
+	rc = store_file_sync(inner(d));
+	pthread_mutex_lock(&d->guard->lock);
+	if (rc == 0)
+		note_synced(d, sync);
+	pthread_mutex_unlock(&d->guard->lock);
+	return rc;
 }
 
 struct store_file guard_file(struct guard *g, unsigned int disk)
@@ -317,8 +397,13 @@ void guard_replaying(struct guard *g, bool on)
 static int compare_samples(struct guarded_disk *d)
 {
 	struct guard *g = d->guard;
+	bool zeroes = true;
+	uint64_t syncs;
 	int rc = 0;
 
+	pthread_mutex_lock(&g->lock);
+	syncs = d->syncs;
+	pthread_mutex_unlock(&g->lock);
 	for (unsigned int i = 0; rc == 0 && i < d->places.n; i++) {
 		uint64_t found, known;
 
@@ -330,7 +415,14 @@ static int compare_samples(struct guarded_disk *d)
 		if (rc == 0 && known != SAMPLE_UNKNOWN && known != found)
 			rc = found_changed(d);
 		pthread_mutex_unlock(&g->lock);
+		zeroes &= found == SAMPLE_ZEROES;
 	}
+	/* Wiped, though the samples with data were being written.  After a sync meanwhile, the data
+	 * may be in a sample that was read before. */
+	pthread_mutex_lock(&g->lock);
+	if (rc == 0 && zeroes && syncs == d->syncs && memchr(d->solid, true, d->places.n) != NULL)
+		rc = found_changed(d);
+	pthread_mutex_unlock(&g->lock);
 	return rc;
 }
 
@@ -443,6 +535,7 @@ static int record_quiet(struct guarded_disk *d, const struct refresh *f)
 	for (unsigned int i = 0; i < d->places.n; i++)
 		if (f->wanted[i] && !d->touched[i] && d->writers[i] == 0)
 			r->digest[i] = f->digest[i];
+	guard_note_solid(d);
 	if (quiet) {
 		d->facts = f->facts;
 		r->mtime_ns = f->facts.mtime_ns;
@@ -457,13 +550,14 @@ static int refresh_disk(struct guarded_disk *d, bool all)
 {
 	struct guard *g = d->guard;
 	struct refresh f = { .rests = false };
-	bool written, any;
+	bool any;
 	int rc = 0;
 
 	pthread_mutex_lock(&g->lock);
-	written = d->written;
+	g->unsaved |= d->written; /* the time of the last write */
+	set_flag(d, RECORDED_UNGUARDED, false);
 	any = choose(d, all, &f);
-	if (!any && written) /* the time of the last write */
+	if (!any && g->unsaved)
 		rc = guard_save(g);
 	pthread_mutex_unlock(&g->lock);
 	if (!any)

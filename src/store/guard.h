@@ -84,7 +84,8 @@ void guard_replaying(struct guard *g, bool on);
 void guard_summary(struct guard *g, struct disk_summary *out);
 /* The disks have changed since guard_open(), which alone can say what they are now. */
 bool guard_outdated(struct guard *g);
-/* How often a disk may have been changed without a trace, since and with guard_open(). */
+/* How often a disk may have been changed without a trace, since and with guard_open().  What
+ * guard_open() has counted is counted again by the next one, until guard_refresh(). */
 uint64_t guard_unguarded(struct guard *g);
 /* Whether the maps may be wrong: a blank disk has taken another's place, or there is no record. */
 bool guard_maps_void(const struct guard *g);

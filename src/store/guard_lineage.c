@@ -152,6 +152,8 @@ static int resume(struct guarded_disk *d, struct recorded_disk *r)
 	if (rc == 0 && !d->in_burst)
 		rc = guard_stamp(d, 0);
 	memset(r->digest, 0, sizeof(r->digest));
+	memset(d->solid, 0, sizeof(d->solid));
+	memset(d->filled, 0, sizeof(d->filled));
 	r->flags = (r->flags & RECORDED_FILE) | RECORDED_CONTENT;
 	return rc;
 }
@@ -170,6 +172,8 @@ static int take_disks(struct guard *g, const struct lineage *l)
 			rc = guard_survey(&g->disk[i], &g->record.disk[i]);
 		else if (g->disk[i].condition != DISKS_KNOWN)
 			rc = resume(&g->disk[i], &g->record.disk[i]);
+	for (unsigned int i = 0; rc == 0 && i < g->config.disks; i++)
+		guard_note_solid(&g->disk[i]);
 	if (rc == 0)
 		rc = set_lineage(g, l);
 	if (rc != 0)
@@ -193,6 +197,7 @@ int guard_adopt(struct guard *g, const struct lineage *l)
 
 	pthread_mutex_lock(&g->reading);
 	pthread_mutex_lock(&g->lock);
+	g->record.changed_ms = max_u64(g->record.changed_ms, guard_now_ms(g));
 	rc = take_disks(g, &adopted);
 	pthread_mutex_unlock(&g->lock);
 	pthread_mutex_unlock(&g->reading);
@@ -208,7 +213,8 @@ int guard_accept(struct guard *g, bool claim, uint64_t named_ms)
 	pthread_mutex_lock(&g->lock);
 	if (named_ms != 0 || guard_condition(g) != DISKS_KNOWN) {
 		l = advanced(g, claim);
-		l.named_ms = max_u64(l.named_ms, named_ms);
+		if (named_ms != 0)
+			l.named_ms = max_u64(l.named_ms + 1, named_ms);
 		g->record.changed_ms = max_u64(guard_now_ms(g), named_ms);
 		g->record.written_ms = g->summary.written_ms;
 		rc = take_disks(g, &l);

@@ -8,6 +8,9 @@
 #include "guard_priv.h"
 #include "util.h"
 
+/* A store that writes saves its record with each guard_refresh(). */
+#define UNSAVED_MAX_MS 90000u
+
 static int read_samples(struct guarded_disk *d, const struct sample_places *places, uint64_t *out)
 {
 	struct guard *g = d->guard;
@@ -71,6 +74,7 @@ static int samples_differ(struct guarded_disk *d, const struct recorded_disk *wa
 	struct sample_places places = d->places;
 	uint64_t again[SAMPLES_MAX];
 	const uint64_t *found = now->digest;
+	bool wiped = (was->flags & RECORDED_SOLID) != 0;
 	int rc = 0;
 
 	if (was->bytes != now->bytes) {
@@ -79,24 +83,32 @@ static int samples_differ(struct guarded_disk *d, const struct recorded_disk *wa
 		found = again;
 	}
 	*differ = false;
-	for (unsigned int i = 0; rc == 0 && i < places.n; i++)
+	for (unsigned int i = 0; rc == 0 && i < places.n; i++) {
 		*differ |= was->digest[i] != SAMPLE_UNKNOWN && was->digest[i] != found[i];
+		wiped &= found[i] == SAMPLE_ZEROES;
+	}
+	*differ |= wiped;
 	return rc;
 }
 
-/* A copy that kept the mtime to the nanosecond: mv to another file system, cp -a. */
-static bool is_exact_copy(const struct recorded_disk *was, const struct recorded_disk *now)
+/* A copy that kept the mtime to the nanosecond: mv to another file system, cp -a.  The disks of
+ * one guest are often written within one tick of the clock. */
+static bool is_exact_copy(const struct guard *g, const struct recorded_disk *was,
+			  const struct recorded_disk *now)
 {
 	const uint64_t both = RECORDED_FILE | RECORDED_AT_REST;
 
+	for (unsigned int i = 0; i < g->record.disks; i++)
+		if (g->record.disk[i].id == now->id)
+			return false;
 	return (was->flags & now->flags & both) == both && was->bytes == now->bytes &&
 	       was->mtime_ns == now->mtime_ns;
 }
 
-static enum disks_condition classify(const struct recorded_disk *was,
-				     const struct recorded_disk *now, bool altered, bool *maps_void)
+static enum disks_condition classify(struct guard *g, const struct recorded_disk *was,
+				     const struct recorded_disk *now, bool altered)
 {
-	bool other = was->id != now->id && !is_exact_copy(was, now);
+	bool other = was->id != now->id && (altered || !is_exact_copy(g, was, now));
 	bool had_content = (was->flags & RECORDED_CONTENT) != 0;
 
 	altered |= (was->flags & RECORDED_CHANGED) != 0;
@@ -106,39 +118,43 @@ static enum disks_condition classify(const struct recorded_disk *was,
 			return DISKS_REPLACED;
 		return altered ? DISKS_CHANGED : DISKS_KNOWN;
 	}
-	if (had_content && (other || altered))
+	/* If not at rest, the guest may have trimmed it, or a crash undone its first write. */
+	if (had_content && (other || altered || (was->flags & RECORDED_AT_REST) != 0))
 		return DISKS_LOST;
-	/* Wiped after a crash, in which its few samples with content were being written. */
-	if (had_content && now->digest[0] == SAMPLE_ZEROES && (was->flags & RECORDED_AT_REST) == 0)
-		return DISKS_LOST;
-	*maps_void |= other || altered;
+	g->maps_void |= other || altered;
 	return DISKS_KNOWN;
 }
 
 /* `now` gets what is there. */
-static int examine(struct guarded_disk *d, const struct recorded_disk *was,
-		   struct recorded_disk *now)
+static int examine(struct guarded_disk *d, struct recorded_disk *was, struct recorded_disk *now)
 {
 	struct guard *g = d->guard;
 	const struct guard_config *c = &g->config;
 	enum guard_evidence times = EVIDENCE_NONE;
 	struct guard_stamp stamp;
+	/* The clock may have been set back while the host was down. */
+	uint64_t down_ns = max_u64(c->boot_ns, (g->record.saved_ms + UNSAVED_MAX_MS) * NS_PER_MS);
 	bool altered = d->places.disk_bytes < was->bytes;
 	int rc = store_file_read(&c->stamps, d->number * sizeof(stamp), &stamp, sizeof(stamp));
 
 	if (rc != 0)
 		return rc;
 	if (was->id == d->facts.id)
-		times = guard_times_evidence(was, &stamp, &d->facts, c->boot_id, c->boot_ns,
+		times = guard_times_evidence(was, &stamp, &d->facts, c->boot_id, down_ns,
 					     c->ops->now_ns(c->ctx));
 	if (times == EVIDENCE_UNTOUCHED && !altered && (was->flags & RECORDED_CHANGED) == 0) {
 		*now = *was;
+		g->unguarded |= (was->flags & RECORDED_UNGUARDED) != 0;
 		return 0;
 	}
 	rc = survey(d, now, was);
 	if (rc == 0 && !altered)
 		rc = samples_differ(d, was, now, &altered);
-	d->condition = classify(was, now, altered || times == EVIDENCE_WRITTEN, &g->maps_void);
+	d->condition = classify(g, was, now, altered || times == EVIDENCE_WRITTEN);
+	/* A stamp's evidence would be gone after the next reboot. */
+	if (times == EVIDENCE_WRITTEN && (was->flags & RECORDED_AT_REST) == 0)
+		was->flags |= RECORDED_CHANGED;
+	now->flags |= RECORDED_UNGUARDED;
 	g->unguarded = 1;
 	return rc;
 }
@@ -153,21 +169,17 @@ static int examine_added(struct guarded_disk *d, struct recorded_disk *now)
 	return rc;
 }
 
-/* A file that was changed in place says when.  A device does not, but the last store may have seen
- * it happen.  Another disk may have come at any time until now. */
+/* A file that was changed in place says when.  A device may have been written to, and another
+ * disk may have come, at any time until now. */
 static uint64_t time_of_change(const struct guard *g)
 {
 	uint64_t now_ms = guard_now_ms(g), ms = 0;
 
 	for (unsigned int i = 0; i < g->config.disks; i++) {
 		const struct guarded_disk *d = &g->disk[i];
-		bool seen = g->record.noticed == 0 &&
-			    (g->record.disk[i].flags & RECORDED_CHANGED) != 0;
 
 		if (d->condition == DISKS_CHANGED && d->facts.prompt)
 			ms = max_u64(ms, min_u64(now_ms, d->facts.ctime_ns / NS_PER_MS));
-		else if (d->condition == DISKS_CHANGED && seen)
-			ms = max_u64(ms, g->record.noticed_ms);
 		else if (d->condition != DISKS_KNOWN || g->record.is_new != 0)
 			ms = now_ms;
 	}
@@ -210,6 +222,7 @@ static int begin_record(struct guard *g, struct recorded_disk *now)
 		rc = guard_survey(&g->disk[i], &now[i]);
 		content |= (now[i].flags & RECORDED_CONTENT) != 0;
 		r->disk[i] = now[i];
+		r->disk[i].flags |= legacy == GUARD_LEGACY_SAME ? RECORDED_UNGUARDED : 0;
 	}
 	r->disks = g->config.disks;
 	r->is_new = !content || legacy == GUARD_NO_LEGACY || legacy == GUARD_LEGACY_UNPAIRED;
@@ -263,6 +276,8 @@ static int find_condition(struct guard *g)
 	for (unsigned int i = 0; rc == 0 && i < c->disks; i++) {
 		g->disk[i].content = (now[i].flags & RECORDED_CONTENT) != 0;
 		g->disk[i].dropping = g->disk[i].condition != DISKS_KNOWN;
+		if (!g->disk[i].dropping)
+			guard_note_solid(&g->disk[i]);
 	}
 	if (rc == 0 && guard_condition(g) != DISKS_KNOWN)
 		notice(g, now);

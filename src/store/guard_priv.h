@@ -34,6 +34,10 @@ struct guarded_disk {
 	/* By sample: writes that began or ended since then, and those under way. */
 	bool touched[SAMPLES_MAX];
 	uint16_t writers[SAMPLES_MAX];
+	/* By sample: it has data durably; it will have after the sync of this number, or 0. */
+	bool solid[SAMPLES_MAX];
+	uint64_t filled[SAMPLES_MAX];
+	uint64_t syncs; /* begun */
 };
 
 struct guard {
@@ -61,6 +65,8 @@ void guard_publish(struct guard *g);
 enum disks_condition guard_condition(const struct guard *g);
 uint64_t guard_now_ms(const struct guard *g);
 int guard_stamp(struct guarded_disk *d, uint64_t writing);
+/* After digests were recorded. */
+void guard_note_solid(struct guarded_disk *d);
 
 /* Reads a disk that nobody writes to, and fills in all of `r`.  `reading` is held. */
 int guard_survey(struct guarded_disk *d, struct recorded_disk *r);

@@ -95,17 +95,18 @@ enum guard_evidence guard_times_evidence(const struct recorded_disk *r,
 		/* chown(2) sets the ctime; so does a program that writes and resets the mtime. */
 		return now->ctime_ns == r->ctime_ns ? EVIDENCE_UNTOUCHED : EVIDENCE_NONE;
 	}
-	if (!now->prompt)
+	/* Our own mtimes may lie in the future, if the clock was set back. */
+	if (!now->prompt || now->mtime_ns == r->mtime_ns)
 		return EVIDENCE_NONE;
 	/* The host went down, and the newest mtime may be lost.  No store has run since. */
 	if (stamp->boot_id != boot_id)
 		return now->mtime_ns > boot_ns && now->mtime_ns <= now_ns ? EVIDENCE_WRITTEN :
 									    EVIDENCE_NONE;
+	if (now->mtime_ns == stamp->mtime_ns)
+		return EVIDENCE_NONE;
 	if (stamp->writing != 0)
 		return now->mtime_ns > stamp->writing + BURST_MAX_NS ? EVIDENCE_WRITTEN :
 								       EVIDENCE_NONE;
-	if (now->mtime_ns == stamp->mtime_ns)
-		return EVIDENCE_NONE;
 	/* A file system that was cut off and mounted again has lost its newest times, the ctime
 	 * too.  A copy that keeps its source's mtime has a new ctime. */
 	return now->ctime_ns > stamp->mtime_ns ? EVIDENCE_WRITTEN : EVIDENCE_NONE;

@@ -163,6 +163,11 @@ int store_restore_begin(struct store *s)
 	if (rc == 0)
 		rc = pair_note(&s->pair, 0, 0, false);
 	s->whole = s->pair.whole;
+	/* The next store may take a restored device for the old one, and apply the journal. */
+	if (rc == 0 && s->foreign)
+		rc = store_recover(s);
+	if (rc == -ERANGE)
+		rc = backing_abandon(s->backing);
 	unlock_all(s);
 	return rc;
 }
