@@ -106,6 +106,25 @@ tests_sim_store_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=changes_mark \
 	-Wl,--wrap=formers_mark -Wl,--wrap=formers_store
 tests_sim_store_sim_LDADD = $(REMUS_LIBS)
 
+# The same disks, and an administrator.  The simulation defines what link_source.c and
+# store_source.c call of the rest of the store.
+check_PROGRAMS += tests/sim/admin_sim
+tests_sim_admin_sim_SOURCES = \
+	tests/sim/admin_cluster.c \
+	tests/sim/admin_files.c \
+	tests/sim/admin_hands.c \
+	tests/sim/admin_link.c \
+	tests/sim/admin_oracle.c \
+	tests/sim/admin_sim.c \
+	tests/sim/admin_store.c \
+	tests/sim/admin_world.h \
+	tests/sim/schedules.c \
+	tests/sim/schedules.h
+tests_sim_admin_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_gettime \
+	-Wl,--wrap=disks_may_overwrite -Wl,--wrap=guard_accept -Wl,--wrap=guard_adopt \
+	-Wl,--wrap=guard_advance -Wl,--wrap=held_valve
+tests_sim_admin_sim_LDADD = $(REMUS_LIBS)
+
 # Any node of a cluster: which of them may have the machine.
 check_PROGRAMS += tests/sim/nodes_sim
 tests_sim_nodes_sim_SOURCES = \
@@ -115,6 +134,7 @@ tests_sim_nodes_sim_SOURCES = \
 tests_sim_nodes_sim_LDADD = $(REMUS_LIBS)
 
 SIM_SH = \
+	tests/sim/test_admin.sh \
 	tests/sim/test_failovers.sh \
 	tests/sim/test_nodes.sh \
 	tests/sim/test_same_schedule.sh \
@@ -122,6 +142,7 @@ SIM_SH = \
 	tests/sim/test_ticket.sh
 # What they look for ends a schedule early: sanitizers see more of the others.
 BROKEN_SH = \
+	tests/sim/test_admin_broken_rules.sh \
 	tests/sim/test_broken_rules.sh \
 	tests/sim/test_nodes_broken_rules.sh \
 	tests/sim/test_store_broken_rules.sh \

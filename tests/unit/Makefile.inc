@@ -72,6 +72,9 @@ UNIT_TESTS = \
 	tests/unit/test_store_extents \
 	tests/unit/test_store_held \
 	tests/unit/test_store_journal \
+	tests/unit/test_lineage \
+	tests/unit/test_guard \
+	tests/unit/test_disk_identity \
 	tests/unit/test_disk_direct \
 	tests/unit/test_store_link \
 	tests/unit/test_store_pair \
@@ -342,6 +345,15 @@ tests_unit_test_store_held_LDADD = $(UNIT_LIBS)
 tests_unit_test_store_journal_SOURCES = tests/unit/test_store_journal.c \
 	tests/unit/store_ram.h
 tests_unit_test_store_journal_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_lineage_SOURCES = tests/unit/test_lineage.c
+tests_unit_test_lineage_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_guard_SOURCES = tests/unit/test_guard.c
+tests_unit_test_guard_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_disk_identity_SOURCES = tests/unit/test_disk_identity.c
+tests_unit_test_disk_identity_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_disk_direct_SOURCES = tests/unit/test_disk_direct.c
 tests_unit_test_disk_direct_LDADD = $(UNIT_LIBS)

@@ -1,0 +1,358 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * admin_link.c - the steps of store_link_send.c and store_link_take.c, and the guest's writes.
+ * Epochs come one at a time; store_sim has the rest of their life.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "admin_world.h"
+#include "link_source.h"
+#include "pairing.h"
+
+#define UNSETTLED_MAX 3u
+
+static struct link sending, taking;
+static struct link_source at_primary, at_backup;
+static struct todo *todo[DISKS];
+static uint8_t frame[STORE_FRAME_MAX];
+static uint64_t pair_id, epoch;
+static bool uncommitted; /* the primary has an epoch that the backup may lack */
+
+/* ---- what link_source.c and store_source.c call ---- */
+
+int link_put(struct link *l, const uint8_t *data, size_t bytes)
+{
+	struct word w;
+	int rc = word_get(data + STORE_FRAME_HEADER_BYTES, bytes - STORE_FRAME_HEADER_BYTES, &w);
+
+	if (rc != 0)
+		return rc;
+	return l == &taking ? source_heard(&sending, &at_primary, &w) :
+			      source_offered(&taking, &at_backup, &w);
+}
+
+int link_fail(struct link *l, int rc, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(l->why, sizeof(l->why), fmt, ap);
+	va_end(ap);
+	return rc != 0 ? rc : -EPROTO;
+}
+
+void store_end_link(struct store *s)
+{
+	if (world.link != APART && (s == sending.store || s == taking.store))
+		link_end();
+}
+
+/* ---- the link ---- */
+
+/* The primary, if it lives, gets the ticket and goes on alone. */
+void link_end(void)
+{
+	struct node *p = world.primary;
+
+	if (world.link == STEADY && p != NULL && !p->dead) {
+		tell("%c goes on alone", name(p));
+		world.holders = 1u << (p - world.node);
+		p->s.departed = false;
+		p->s.mode = STORE_THROUGH;
+		if (!uncommitted || worked(p, store_depart(&p->s), "through"))
+			node_settle(p);
+	}
+	uncommitted = false;
+	source_free(&at_primary);
+	at_primary = at_backup = (struct link_source){ .heard = false };
+	for (unsigned int d = 0; d < DISKS; d++) {
+		todo_free(todo[d]);
+		todo[d] = NULL;
+	}
+	world.link = APART;
+	world.backup = NULL;
+}
+
+static bool goes_on(int rc)
+{
+	const char *why = sending.why[0] != '\0' ? sending.why : taking.why;
+
+	if (world.primary->dead || world.backup->dead)
+		return false;
+	if (rc >= 0)
+		return true;
+	if (rc != -EPROTO)
+		violate("link: %s", strerror(-rc));
+	if (!world.meddled)
+		violate("false alarm: %c to %c: %.60s", name(world.primary), name(world.backup),
+			why);
+	tell("%c to %c: %.60s", name(world.primary), name(world.backup), why);
+	world.n->refusals++;
+	link_end();
+	return false;
+}
+
+static void plan(struct store *p, struct store *b, const struct word *have)
+{
+	bool same = pair_matches(&p->pair, have->id, have->offered);
+	uint64_t offset, bytes;
+
+	FOR_DISKS(d) {
+		todo[d] = todo_new(DISK_BYTES, REGION);
+		if (todo[d] == NULL)
+			abort();
+		for (uint64_t at = 0;
+		     changes_next(backing_changes(b->backing, d), at, &offset, &bytes);
+		     at = offset + bytes)
+			todo_mark(todo[d], offset, bytes);
+	}
+	pairing_begin(p->backing, !same, todo);
+	if (same)
+		source_compare(p, &at_primary, todo);
+	tell("%c offers %c %s", name(world.primary), name(world.backup), same ? "marks" : "all");
+}
+
+void link_begin(struct node *backup)
+{
+	struct store *p = &world.primary->s, *b = &backup->s;
+	struct word have = { .what = WORD_HAVE, .disk = world.disks };
+
+	sending = (struct link){ .store = p, .checks = true };
+	taking = (struct link){ .store = b, .checks = true };
+	world.backup = backup;
+	world.link = OFFERED;
+	if (!node_settle(backup))
+		return;
+	b->mode = STORE_BACKUP;
+	if (!store_is_tainted(b)) {
+		have.id = b->pair.id;
+		have.offered = b->pair.offered;
+	}
+	if (!goes_on(source_tell(&taking, frame)) ||
+	    !goes_on(source_judge(&sending, &at_primary, &have)))
+		return;
+	if (!pair_matches(&p->pair, have.id, have.offered) &&
+	    !goes_on(pairing_meet(p->backing, &p->pair, have.id, have.offered)))
+		return;
+	plan(p, b, &have);
+	pair_id = draw(UINT64_MAX) | 1;
+	if (goes_on(source_offer(&sending, frame)))
+		goes_on(pairing_offer(&p->pair, have.id, pair_id));
+}
+
+static void adopt(struct store *p, struct store *b)
+{
+	struct node *backup = world.backup;
+	uint64_t offset, bytes;
+	int rc;
+
+	FOR_DISKS(d)
+		for (uint64_t at = 0; todo_next(todo[d], at, &offset, &bytes); at = offset + bytes)
+			changes_mark(backing_changes(b->backing, d), offset, bytes);
+	rc = source_adopt(&taking, &at_backup, pair_id);
+	if (rc == 0 || b->whole != b->pair.whole)
+		oracle_overwrites(world.primary, backup);
+	b->whole = b->pair.whole;
+	if (rc == 0 || backup->dead)
+		oracle_taken(backup, !backup->dead);
+	if (!goes_on(rc))
+		return;
+	tell("%c adopts", name(backup));
+	backup->naming = world.primary->naming;
+	backup->claimed = false;
+	world.link = COPYING;
+	if (!goes_on(guard_shared(p->guard)))
+		return;
+	world.primary->claimed = false;
+	rc = pairing_handed(p->backing, &p->pair, pair_id);
+	if (goes_on(rc) && rc == 1)
+		pairing_clear(p->backing);
+}
+
+struct piece {
+	struct run run;
+	struct iovec iov;
+	uint8_t data[SECTOR];
+};
+
+/* One sector; zeroes are a trim. */
+static const struct run *sector_run(struct piece *p, unsigned int disk, unsigned int sector,
+				    uint32_t value)
+{
+	*p = (struct piece){
+		.run = { .disk = disk, .kind = value != 0 ? EXTENT_DATA : EXTENT_TRIM,
+			 .offset = (uint64_t)sector * SECTOR, .bytes = SECTOR, .iov = &p->iov,
+			 .iovs = 1 },
+		.iov = { p->data, SECTOR },
+	};
+	memcpy(p->data, &value, sizeof(value));
+	return &p->run;
+}
+
+/* False: nothing is left, or a store has died. */
+static bool copy_region(void)
+{
+	uint64_t offset, bytes;
+	struct piece piece;
+
+	FOR_DISKS(d) {
+		const struct image *from = &world.primary->open[d]->now;
+
+		if (!todo_next(todo[d], 0, &offset, &bytes))
+			continue;
+		todo_take(todo[d], offset, REGION);
+		for (unsigned int i = (unsigned int)(offset / SECTOR);
+		     i < (offset + REGION) / SECTOR; i++)
+			if (!goes_on(backing_through(world.backup->s.backing,
+						     sector_run(&piece, d, i, from->at[i]))))
+				return false;
+		return true;
+	}
+	return false;
+}
+
+static void first_epoch(struct store *p, struct store *b)
+{
+	p->mode = STORE_HELD;
+	epoch = 1 + draw(1000);
+	if (!goes_on(backing_restart(p->backing, epoch)) ||
+	    !goes_on(pairing_taken(b->backing, &b->pair, epoch)))
+		return;
+	b->whole = b->pair.whole;
+	if (!goes_on(pairing_acknowledged(p->backing, &p->pair)))
+		return;
+	oracle_acknowledged();
+	world.link = STEADY;
+	world.holders |= 1u << (world.backup - world.node);
+	world.n->copies++;
+	tell("%c has a copy", name(world.backup));
+}
+
+void link_step(void)
+{
+	struct store *p = &world.primary->s, *b = &world.backup->s;
+
+	if (world.link == OFFERED) {
+		adopt(p, b);
+	} else if (world.link == COPYING) {
+		for (uint64_t regions = 1 + draw(24); regions > 0; regions--)
+			if (!copy_region()) {
+				if (goes_on(0))
+					first_epoch(p, b);
+				return;
+			}
+	} else if (node_settle(world.primary) && node_settle(world.backup)) {
+		backing_confirmed(p->backing, backing_durable(b->backing));
+		backing_confirmed(b->backing, backing_durable(p->backing));
+		if (goes_on(backing_tidy(p->backing)))
+			goes_on(backing_tidy(b->backing));
+	}
+}
+
+/* ---- the guest ---- */
+
+static bool journal(struct node *n, const struct run *r)
+{
+	struct backing *b = n->s.backing;
+	int rc;
+
+	if (n->unsettled >= UNSETTLED_MAX && !node_settle(n))
+		return false;
+	n->unsettled++;
+	rc = backing_begin(b, epoch, true);
+	if (rc == 0)
+		rc = backing_add(b, r);
+	return worked(n, rc == 0 ? backing_end(b) : rc, "journal");
+}
+
+static bool replicate(const struct run *r)
+{
+	epoch++;
+	uncommitted = !journal(world.backup, r);
+	return journal(world.primary, r) && !uncommitted;
+}
+
+static void write_run(const struct run *r)
+{
+	struct node *p = world.primary;
+	int rc;
+
+	if (world.link == STEADY) {
+		if (replicate(r))
+			oracle_acknowledged();
+		return;
+	}
+	rc = store_depart(&p->s);
+	if (worked(p, rc == 0 ? backing_through(p->s.backing, r) : rc, "write") &&
+	    world.link != APART)
+		todo_mark(todo[r->disk], r->offset, r->bytes);
+}
+
+void guest_writes(void)
+{
+	unsigned int disk = (unsigned int)draw(world.disks);
+	unsigned int sector = (unsigned int)draw(SECTORS);
+	struct piece piece;
+
+	if (chance(2)) {
+		tell("the guest trims disk %u", disk);
+		FOR_SECTORS(i)
+			oracle_guest_writes(disk, i, false);
+		sector_run(&piece, disk, 0, 0);
+		piece.run.bytes = DISK_BYTES;
+	} else {
+		uint32_t value = oracle_guest_writes(disk, sector, chance(90));
+
+		tell("the guest writes %u to %u:%u", value, disk, sector);
+		sector_run(&piece, disk, sector, value);
+	}
+	write_run(&piece.run);
+}
+
+void guest_flushes(void)
+{
+	if (worked(world.primary, backing_flush(world.primary->s.backing), "flush"))
+		oracle_acknowledged();
+}
+
+/* ---- verification ---- */
+
+static bool is_fit(struct node *n)
+{
+	return !n->dead && !store_is_tainted(&n->s) && !store_outdated(&n->s) && !node_moved(n);
+}
+
+bool link_is_protected(void)
+{
+	return world.link == STEADY && is_fit(world.primary) && is_fit(world.backup);
+}
+
+void link_verify(void)
+{
+	struct node *p = world.primary, *b = world.backup;
+	struct piece piece;
+
+	p->poke = b->poke = 0;
+	if (!link_is_protected() || !node_settle(p) || !node_settle(b))
+		return;
+	tell("verification");
+	FOR_DISKS(d)
+		FOR_SECTORS(i) {
+			uint32_t value = p->open[d]->now.at[i];
+
+			if (value == b->open[d]->now.at[i])
+				continue;
+			if (p->s.touched) {
+				worked(p, guard_distrust(p->s.guard), "distrust");
+				return;
+			}
+			if (!replicate(sector_run(&piece, d, i, value)))
+				return;
+			world.n->repairs++;
+		}
+	p->owed = b->owed = false;
+	world.latent &= world.nodes > 2;
+}
