@@ -207,6 +207,13 @@ int source_offer(struct link *l, uint8_t *frame)
 	return rc == 0 ? put_numbers(l, frame, STORE_FRAME_DATA, &w, sizes) : rc;
 }
 
+int source_unchanged(struct link *l)
+{
+	if (!store_is_tainted(l->store))
+		return 0;
+	return link_fail(l, 0, "another program has changed the primary's disks, so the copy ends");
+}
+
 /* ---- the backup ---- */
 
 int source_tell(struct link *l, uint8_t *frame)

@@ -42,6 +42,8 @@ bool source_grows(const struct link_source *x, unsigned int disk, struct store *
 void source_compare(struct store *s, const struct link_source *x, struct todo *const *todo);
 /* `frame`: STORE_FRAME_MAX bytes. */
 int source_offer(struct link *l, uint8_t *frame);
+/* Fails the link if the disks have been changed since: their copy must not become whole. */
+int source_unchanged(struct link *l);
 
 /* ---- the backup ---- */
 int source_tell(struct link *l, uint8_t *frame);

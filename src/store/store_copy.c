@@ -246,7 +246,9 @@ static int copy_pass(struct sending *x, uint64_t epoch)
 		uint64_t at = 0;
 
 		while (rc == 0 && todo_next(s->todo[d], at, &p.at, &p.bytes)) {
-			rc = copy_piece(x, &p);
+			rc = source_unchanged(x->link);
+			if (rc == 0)
+				rc = copy_piece(x, &p);
 			if (rc == 0 && epoch == STORE_NEWEST)
 				rc = say_done(x, &p);
 			at = p.at + p.bytes;
@@ -313,6 +315,8 @@ int copy_rest(struct sending *x, uint64_t epoch)
 {
 	int rc = copy_pass(x, epoch);
 
+	if (rc == 0)
+		rc = source_unchanged(x->link);
 	/* The backup must not take an epoch that was read from pages which were then lost. */
 	return rc == 0 ? link_flush(x->link) : rc;
 }

@@ -235,6 +235,8 @@ void link_step(void)
 {
 	struct store *p = &world.primary->s, *b = &world.backup->s;
 
+	if (world.link != STEADY && !goes_on(source_unchanged(&sending)))
+		return;
 	if (world.link == OFFERED) {
 		adopt(p, b);
 	} else if (world.link == COPYING) {

@@ -95,3 +95,23 @@ protects b
 same
 has a 5
 has a 9 0
+
+begin "the primary is changed while it is copied: that copy never becomes a backup"
+fresh
+image "$dir/a/disk" 7 1G
+qemu-io -f raw -c "write -q -P 7 16M 1008M" "$dir/a/disk"
+truncate -s 1G "$dir/b/disk"
+idle a b
+boots a
+store=$(pgrep -P "${pid[b]}" nbdkit)
+run a protect
+end=$((SECONDS + 60)) # eventually() looks too seldom
+until [ "$(stat -c %b "$dir/b/disk")" -gt 0 ]; do
+	[ "$SECONDS" -lt "$end" ] || fail "$step: no copy begins"
+done
+kill -STOP "$store"
+scribble a
+says a disks_condition changed
+kill -CONT "$store"
+eventually "a ends the copy" grep -q "changed the primary's disks, so the copy ends" "$dir/a.log"
+refuses "" b activate
