@@ -213,6 +213,8 @@ src_libremus_a_SOURCES = \
 	src/store/disk_zero.h \
 	src/store/disks.c \
 	src/store/disks.h \
+	src/store/disks_priv.h \
+	src/store/disks_watch.c \
 	src/store/extents.c \
 	src/store/extents.h \
 	src/store/formers.c \

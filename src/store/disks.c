@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "disks.h"
+#include "disks_priv.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -10,21 +10,8 @@
 #include <string.h>
 
 #include "disk_devices.h"
-#include "loop.h"
-#include "path_watch.h"
 #include "resting_timer.h"
-#include "store_ask.h"
-#include "store_process.h"
 #include "util.h"
-#include "verify_log.h"
-
-#define LOOK_NS UINT64_C(1000000000)
-/* A store that does not answer for so long what takes no disk is given up: the guest
- * stands still while it is sealed, or its output waits for this backup. */
-#define HANGS_NS UINT64_C(10000000000)
-/* So is a backup's whose disk has not answered for so long.  Linux gives a disk the same
- * time for a command (SD_TIMEOUT in drivers/scsi/sd.h). */
-#define DISK_HANGS_MS UINT64_C(30000)
 
 /* Who waits for an answer. */
 struct wait {
@@ -33,49 +20,6 @@ struct wait {
 	void *ctx;
 	uint64_t epoch;
 	uint64_t *since; /* when it was asked; 0 from the answer on */
-};
-
-/* What becomes of the guest's writes. */
-enum writes {
-	WRITES_HELD = 0,
-	WRITES_THROUGH_SOON, /* as wanted, and not yet so */
-	WRITES_THROUGH,
-	WRITES_TAKEN, /* there are none here, but the other node's */
-};
-
-struct disks {
-	const struct vm_config *cfg;
-	qb_loop_t *loop;
-	const struct disks_events *events;
-	void *ctx;
-	struct store_process *process; /* NULL: stopped */
-	bool ready;
-	bool stay; /* disks_stay() */
-	/* `later`: answers may take long, and nothing else waits behind them */
-	struct store_ask *ask, *later;
-	struct store_ask *pulse; /* answered while everything else hangs */
-	struct wait *waits;
-	enum writes writes;
-	bool asked; /* to write through */
-	bool overtaken; /* and to hold writes after that: the reply is out of date */
-	bool stuck; /* committed epochs cannot be written; the store tries again by itself */
-	uint64_t sealing_ns; /* since then; 0: no */
-	disks_done through; /* who waits for that */
-	void *through_ctx;
-	void (*settled)(void *ctx);
-	void *settled_ctx;
-	qb_loop_timer_handle look;
-	bool look_armed;
-	struct disks_status status;
-	bool has_summary, outdated;
-	struct disk_summary summary;
-	struct path_watch *paths;
-	char why[240];
-	bool disk_hangs; /* then `status` may have no answer */
-	unsigned int looks; /* status was asked for so often, without an answer, */
-	unsigned int fresh; /* and this one, counted from the next answer, is for: */
-	void (*looked)(void *ctx);
-	void *looked_ctx;
 };
 
 /* ---- the process ---- */
@@ -104,7 +48,7 @@ static void hang_up(struct disks *d)
 	}
 }
 
-static void is_gone(struct disks *d, const char *why)
+void disks_gone(struct disks *d, const char *why)
 {
 	bool was_ready = d->ready;
 	bool lost = d->writes == WRITES_HELD || d->writes == WRITES_THROUGH_SOON;
@@ -126,21 +70,13 @@ static void is_gone(struct disks *d, const char *why)
 
 static void on_lost(void *ctx, const char *why)
 {
-	is_gone(ctx, why);
+	disks_gone(ctx, why);
 }
 
 static void on_ended(void *ctx, bool expected, const char *why)
 {
 	(void)expected; /* we never ask it to */
-	is_gone(ctx, why);
-}
-
-static void look(void *data);
-
-static void look_again(struct disks *d)
-{
-	d->look_armed = resting_timer_add(d->loop, QB_LOOP_LOW, LOOK_NS, d, look,
-					  &d->look) == 0;
+	disks_gone(ctx, why);
 }
 
 /* The store's socket `what`: "store" or "link" (store_process.h). */
@@ -168,11 +104,11 @@ static void on_ready(void *ctx)
 	else
 		rc = disk_devices_attach(d->cfg, err, sizeof(err));
 	if (rc < 0) {
-		is_gone(d, err);
+		disks_gone(d, err);
 		return;
 	}
 	d->writes = d->cfg->shared ? WRITES_TAKEN : WRITES_THROUGH;
-	look(d); /* -> on_status(), the first time */
+	disks_watch(d); /* -> on_status(), the first time */
 }
 
 int disks_new(struct disks **out, const struct vm_config *cfg, qb_loop_t *loop,
@@ -331,8 +267,6 @@ void disks_takeover(struct disks *d, uint64_t epoch, disks_done done, void *ctx)
 	ask(d, d->ask, "takeover", epoch, done, ctx);
 }
 
-static void go_through(struct disks *d);
-
 static void on_through(void *ctx, int rc, const char *text)
 {
 	struct disks *d = ctx;
@@ -342,7 +276,7 @@ static void on_through(void *ctx, int rc, const char *text)
 	if (d->writes != WRITES_THROUGH_SOON)
 		return; /* sealed, or a backup, since then */
 	if (d->overtaken) {
-		go_through(d);
+		disks_ask_through(d);
 		return;
 	}
 	if (rc < 0) {
@@ -357,7 +291,7 @@ static void on_through(void *ctx, int rc, const char *text)
 }
 
 /* Each attempt that fails uses up an epoch's number, and ends the link to a new backup. */
-static void go_through(struct disks *d)
+void disks_ask_through(struct disks *d)
 {
 	if (d->asked || d->stuck)
 		return;
@@ -377,7 +311,7 @@ bool disks_through(struct disks *d, disks_done done, void *ctx)
 		return false; /* gone() has come or will */
 	d->overtaken |= d->writes != WRITES_THROUGH_SOON;
 	d->writes = WRITES_THROUGH_SOON;
-	go_through(d);
+	disks_ask_through(d);
 	return false;
 }
 
@@ -485,155 +419,4 @@ int disks_link(struct disks *d, struct disk_link **out, unsigned int role, bool 
 	return !d->ready ? -ENOTCONN :
 			   disk_link_open(out, d->loop, socket_path(d, "link", path),
 					  role, epoch, events, ctx);
-}
-
-/* ---- how it is ---- */
-
-/* "KEY=VALUE" among the words of a line; "" when there is none. */
-static const char *word(const char *line, const char *key)
-{
-	size_t n = strlen(key);
-
-	for (const char *at = line; (at = strstr(at, key)) != NULL; at += n)
-		if ((at == line || at[-1] == ' ') && at[n] == '=')
-			return at + n + 1;
-	return "";
-}
-
-/* `keys`: eight hexadecimal digits for each disk of the store. */
-static void watch_paths(struct disks *d, const char *keys)
-{
-	const struct vm_config *c = d->cfg;
-	const char *path[VM_DISKS_MAX];
-	uint32_t key[VM_DISKS_MAX];
-	int rc = strspn(keys, "0123456789abcdef") == (size_t)8 * c->stored ? 0 : -EBADMSG;
-
-	for (unsigned int i = 0; rc == 0 && i < c->disks; i++) {
-		char digits[9] = "";
-		int n = c->disk[i].number;
-
-		if (c->disk[i].readonly)
-			continue;
-		memcpy(digits, keys + (size_t)8 * (size_t)n, 8);
-		key[n] = (uint32_t)strtoul(digits, NULL, 16);
-		path[n] = c->disk[i].path[c->self];
-	}
-	if (rc == 0)
-		rc = path_watch_new(&d->paths, path, key, c->stored);
-	if (rc < 0)
-		qb_log(LOG_ERR, "%s: cannot watch the paths of the disks, so one that is replaced is "
-		       "noticed only at the next start of remusd: %s", c->name, strerror(-rc));
-}
-
-static void on_status(void *ctx, int rc, const char *text)
-{
-	struct disks *d = ctx;
-	bool first = !d->ready, fresh = d->fresh == 1;
-	const struct verify_status verified = d->status.verify;
-
-	d->looks--;
-	if (d->fresh > 0)
-		d->fresh--;
-	if (rc < 0) {
-		qb_log(LOG_ERR, "%s: the store tells no status: %s", d->cfg->name, text);
-		return;
-	}
-	d->status = (struct disks_status){
-		.whole = strncmp(word(text, "whole"), "no", 2) != 0,
-		.shared_proven = strncmp(word(text, "shared"), "proven", 6) == 0,
-		.failing = strncmp(word(text, "disks"), "failing", 7) == 0,
-		.differs = strtoull(word(text, "differs"), NULL, 10),
-	};
-	d->stuck = d->status.failing && strtoull(word(text, "committed"), NULL, 10) >
-						strtoull(word(text, "settled"), NULL, 10);
-	verify_status_get(text, &d->status.verify);
-	verify_log(d->cfg->name, &verified, &d->status.verify);
-	snprintf(d->why, sizeof(d->why), "the disks here fail: %s",
-		 word(text, "why"));
-	d->has_summary = disk_summary_from_hex(word(text, "summary"), &d->summary) == 0;
-	d->outdated = strncmp(word(text, "outdated"), "yes", 3) == 0;
-	if (first && d->has_summary)
-		watch_paths(d, word(text, "inodes"));
-	d->ready = true;
-	if (first)
-		d->events->ready(d->ctx, 0, "");
-	else if (fresh)
-		d->looked(d->looked_ctx);
-	d->events->looked(d->ctx);
-}
-
-static void ask_status(struct disks *d)
-{
-	d->looks++;
-	store_ask(d->ask, "status", on_status, d);
-}
-
-void disks_look(struct disks *d, void (*done)(void *ctx), void *ctx)
-{
-	if (!d->ready)
-		return;
-	if (d->has_summary) /* a failure is in the store's log, and comes again each second */
-		store_ask(d->ask, "check", NULL, NULL);
-	ask_status(d);
-	d->fresh = d->looks;
-	d->looked = done;
-	d->looked_ctx = ctx;
-}
-
-static void on_pulse(void *ctx, int rc, const char *text)
-{
-	struct disks *d = ctx;
-
-	d->disk_hangs = rc == 0 &&
-			strtoull(word(text, "disk_ms"), NULL, 10) > DISK_HANGS_MS;
-	if (d->disk_hangs && d->events->spare(d->ctx))
-		is_gone(d, "a disk does not answer");
-}
-
-static bool hangs(const struct disks *d)
-{
-	if (d->sealing_ns != 0)
-		return now_mono_ns() - d->sealing_ns > HANGS_NS;
-	return store_ask_waits_ns(d->pulse) > HANGS_NS && d->events->spare(d->ctx);
-}
-
-static void look(void *data)
-{
-	struct disks *d = data;
-
-	d->look_armed = false;
-	if (hangs(d)) {
-		is_gone(d, "it does not answer");
-		return;
-	}
-	if (store_ask_waits_ns(d->pulse) == 0)
-		store_ask(d->pulse, "waits", on_pulse, d);
-	/* One that is busy is asked when it has answered. */
-	if (store_ask_waits_ns(d->ask) == 0)
-		ask_status(d);
-	if (d->writes == WRITES_THROUGH_SOON)
-		go_through(d);
-	look_again(d);
-}
-
-void disks_status(const struct disks *d, struct disks_status *out)
-{
-	*out = d->status;
-	out->failing |= d->disk_hangs;
-	out->why = d->disk_hangs ? "a disk here does not answer" : d->why;
-}
-
-const struct disk_summary *disks_summary(const struct disks *d)
-{
-	return d != NULL && d->ready && d->has_summary ? &d->summary : NULL;
-}
-
-bool disks_outdated(const struct disks *d)
-{
-	return d->outdated;
-}
-
-int disks_moved(const struct disks *d, bool now)
-{
-	return path_watch_moved(d->paths, now);
 }

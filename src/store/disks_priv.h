@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* disks_priv.h - what disks.c and disks_watch.c share. */
+#ifndef REMUS_DISKS_PRIV_H
+#define REMUS_DISKS_PRIV_H
+
+#include "disks.h"
+#include "loop.h"
+#include "path_watch.h"
+#include "store_ask.h"
+#include "store_process.h"
+
+/* What becomes of the guest's writes. */
+enum writes {
+	WRITES_HELD = 0,
+	WRITES_THROUGH_SOON, /* as wanted, and not yet so */
+	WRITES_THROUGH,
+	WRITES_TAKEN, /* there are none here, but the other node's */
+};
+
+struct disks {
+	const struct vm_config *cfg;
+	qb_loop_t *loop;
+	const struct disks_events *events;
+	void *ctx;
+	struct store_process *process; /* NULL: stopped */
+	bool ready;
+	bool stay; /* disks_stay() */
+	/* `later`: answers may take long, and nothing else waits behind them */
+	struct store_ask *ask, *later;
+	struct store_ask *pulse; /* answered while everything else hangs */
+	struct wait *waits;
+	enum writes writes;
+	bool asked; /* to write through */
+	bool overtaken; /* and to hold writes after that: the reply is out of date */
+	bool stuck; /* committed epochs cannot be written; the store tries again by itself */
+	uint64_t sealing_ns; /* since then; 0: no */
+	disks_done through; /* who waits for that */
+	void *through_ctx;
+	void (*settled)(void *ctx);
+	void *settled_ctx;
+	qb_loop_timer_handle look;
+	bool look_armed;
+	struct disks_status status;
+	bool has_summary, outdated;
+	struct disk_summary summary;
+	struct path_watch *paths;
+	char why[240];
+	bool disk_hangs; /* then `status` may have no answer */
+	unsigned int looks; /* status was asked for so often, without an answer, */
+	unsigned int fresh; /* and this one, counted from the next answer, is for: */
+	void (*looked)(void *ctx);
+	void *looked_ctx;
+};
+
+void disks_gone(struct disks *d, const char *why); /* ends the store, and tells the owner */
+void disks_ask_through(struct disks *d);
+void disks_watch(void *data); /* now, and each second from then on */
+
+#endif
