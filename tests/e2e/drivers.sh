@@ -10,14 +10,17 @@
 OVER=$E2E_TMP/over
 
 drivers_over() {
-	local package dir
+	local package dir lock
 	package=$(guest_kernel_package)
 	dir=$(cache_dir)/drivers-$(sha256sum <<<"$*" | cut -c 1-8)-${package//[^A-Za-z0-9.-]/_}
 	[[ $GUEST_KERNEL == */kernel-"${dir##*/drivers-????????-}"* ]] ||
 		skip "the guest's kernel is not the one that can be downloaded"
+	exec {lock}>"$(cache_dir)/guest.lock" # guest_image removes what is fetched without it
+	flock "$lock"
 	[ -e "$dir/${!#}.ko" ] ||
 		GUEST_MODULES=$* GUEST_DISK_MODULES='' guest_kernel_fetch "$package" "$dir" ||
 		skip "cannot download $package"
+	exec {lock}>&-
 	mkdir -p "$OVER/modules"
 	for m; do
 		cp "$dir/$m.ko" "$OVER/modules/"
