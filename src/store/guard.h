@@ -101,6 +101,8 @@ int guard_check(struct guard *g);
 int guard_inspect(struct guard *g, unsigned int disk);
 /* Verification has shown that another program has written to one of them. */
 int guard_distrust(struct guard *g);
+/* The store has enlarged files, and restarts: that is no newer change of disks that are in doubt. */
+int guard_grown(struct guard *g);
 /* About every half minute: records what has been quiet since the last call.  `all`: the store
  * has stopped writing, and everything is recorded. */
 int guard_refresh(struct guard *g, bool all);

@@ -10,6 +10,7 @@
 
 /* A store that writes saves its record with each guard_refresh(). */
 #define UNSAVED_MAX_MS 90000u
+#define NOTICED_GROWN 2u /* no sum of notice(), which is odd */
 
 static int read_samples(struct guarded_disk *d, const struct sample_places *places, uint64_t *out)
 {
@@ -197,8 +198,22 @@ static void notice(struct guard *g, const struct recorded_disk *now)
 						   sum + now[i].id + now[i].mtime_ns) | 1;
 	if (sum == g->record.noticed)
 		return;
-	g->record.noticed_ms = time_of_change(g);
+	if (g->record.noticed != NOTICED_GROWN)
+		g->record.noticed_ms = time_of_change(g);
 	g->record.noticed = sum;
+}
+
+int guard_grown(struct guard *g)
+{
+	int rc = 0;
+
+	pthread_mutex_lock(&g->lock);
+	if (guard_condition(g) != DISKS_KNOWN) {
+		g->record.noticed = NOTICED_GROWN;
+		rc = guard_save(g);
+	}
+	pthread_mutex_unlock(&g->lock);
+	return rc;
 }
 
 static uint64_t newest_mtime_ms(const struct guard *g)

@@ -281,6 +281,9 @@ static int take_sizes(struct link *l, const struct link_source *x, const struct 
 		grown = true;
 	}
 	if (grown) {
+		rc = guard_grown(s->guard);
+		if (rc != 0)
+			return link_fail(l, rc, "%s/guard: %s", s->config.state, strerror(-rc));
 		s->config.say("the disks have the primary's size now: the store restarts");
 		_exit(EXIT_FAILURE); /* nbdkit would wait for the QEMU that is connected */
 	}

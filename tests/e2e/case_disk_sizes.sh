@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# The disk's file is enlarged on both hosts while the guest runs, and made smaller at one.
+# The disk's file is enlarged on both hosts while the guest runs, and made smaller at one:
+# that is a change by another program, and the file grows again once the source is named.
 # shellcheck source=tests/e2e/disk.sh
 . "$TESTS_DIR/e2e/disk.sh"
 
@@ -25,9 +26,10 @@ client_goes_on
 
 sized alpha 80M
 store_dies alpha
-wait_until 20 says beta "enlarge it there" || die "beta: $(get beta .reason)"
+wait_until 20 says beta "alpha: 80 MiB" || die "beta: $(get beta .reason)"
+says beta "changed by another program" || die "beta: $(get beta .reason)"
 fact "beta: $(get beta .reason)"
-sized alpha 96M
+must beta source "$VM"
 protected_soon beta
 client_goes_on
 client_end

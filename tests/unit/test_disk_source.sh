@@ -96,3 +96,12 @@ idle a b
 refuses "remusctl source vm1" a start --peer-is-dead
 boots b
 spares b a "never used"
+
+begin "a smaller file with other content grows and gets the copy, once the source is named"
+down a
+image "$dir/a/disk" 8 16M
+idle a
+says b reason "a: 16 MiB"
+run b source
+says b state '^protected$'
+same
