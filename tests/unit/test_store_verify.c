@@ -396,14 +396,24 @@ static void unreadable_sectors(void **state)
 	assert_string_equal(verify_result_to_str(&s), "unreadable");
 }
 
+/* Another program has had the disk open.  The link stands still, so that no pass can end. */
+static void touch(const struct node *n)
+{
+	assert_int_equal(close(open(n->disk[0], O_WRONLY | O_CLOEXEC)), 0);
+	UNTIL(n->store->touched && status(n).phase != VERIFY_PHASE_IDLE, poll(NULL, 0, 1));
+}
+
 static void nothing_is_repaired_from_a_touched_primary(void **state)
 {
 	(void)state;
-	primary->store->touched = true;
-	verify();
+	finish();
+	touch(primary);
+	finish();
+	UNTIL(!primary->store->touched, checkpoint());
 	assert_false(primary->store->suspect);
 	damage(primary, 0, 5000, "another program's");
-	assert_int_equal(verify().unrepaired_bytes, UNIT);
+	touch(primary);
+	assert_int_equal(finish().unrepaired_bytes, UNIT);
 	assert_true(primary->store->suspect);
 	assert_false(disks_are_equal());
 	assert_int_equal(status(backup).unrepaired_bytes, UNIT);
