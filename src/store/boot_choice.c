@@ -41,10 +41,10 @@ static enum boot_choice without_peer(const struct boot_facts *f)
 {
 	static const struct disk_summary blank = { .condition = DISKS_NEW };
 
-	if (wins(f->here, false, f->attended, &blank) != OVERWRITE_YES)
-		return BOOT_CONFLICT;
 	if (f->peer == PEER_DISKS_STARTING)
 		return BOOT_WAIT;
+	if (wins(f->here, false, f->attended, &blank) != OVERWRITE_YES)
+		return BOOT_CONFLICT;
 	if (f->here.condition != DISKS_NEW)
 		return BOOT_YES;
 	if (f->source == SOURCE_PEER || f->source == SOURCE_ELSEWHERE)

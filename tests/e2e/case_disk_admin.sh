@@ -58,6 +58,8 @@ all_off() { pair_stop "$P" "$B"; }
 all_on() {
 	remusd_begin alpha
 	remusd_begin beta
+	wait_until 60 has_condition alpha 'known|lost|replaced'
+	wait_until 60 has_condition beta 'known|lost|replaced'
 }
 boots_on_primary() {
 	boots "$P"
