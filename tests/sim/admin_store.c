@@ -4,6 +4,7 @@
 
 #include "admin_world.h"
 #include "pairing.h"
+#include "util.h"
 
 #define REFRESH_NS (30 * SECONDS)
 
@@ -252,7 +253,7 @@ void node_close(struct node *n)
 	/* The event is lost, and the change may have been recorded as the store's own. */
 	world.latent |= n->poked;
 	if (n->up)
-		n->ran_ns = clock_of(n);
+		n->ran_ns = max_u64(n->ran_ns, clock_of(n)); /* a clock may be set back */
 	n->up = n->dead = n->poked = false;
 	n->fuse = n->poke = 0;
 	for (unsigned int d = 0; d < DISKS; d++) {
