@@ -52,4 +52,9 @@ enum handshake_verdict handshake_judge(const struct wire_hello *local,
 int handshake_refusal_is_final(const struct wire_refuse *refuse,
 			       const struct wire_hello *local);
 
+/* A backup tells PROGRESS at the latest when it has taken in so many records that
+ * it has not told of.  Those of before HANDSHAKE_CAP_RANGES count further. */
+#define PACE_TOLD_RECORDS 1024u
+#define PACE_TOLD_RECORDS_OLD 8192u
+
 #endif

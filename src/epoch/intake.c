@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "capture.h"
 #include "digest.h"
 #include "page_pack.h"
 #include "page_range.h"
@@ -225,13 +224,13 @@ static int take_block(struct intake *in, const struct page_record *rec)
 int intake_device(struct intake *in, const uint8_t *payload, size_t len)
 {
 	return for_each_record(in, payload, len,
-			       CAPTURE_DEVICE_MAX / REMUS_PAGE_SIZE,
+			       WIRE_DEVICE_STATE_MAX / REMUS_PAGE_SIZE,
 			       take_block);
 }
 
 static bool device_fits(const struct intake *in, uint64_t bytes)
 {
-	return bytes <= CAPTURE_DEVICE_MAX &&
+	return bytes <= WIRE_DEVICE_STATE_MAX &&
 	       page_blocks((size_t)bytes) == in->device.blocks;
 }
 

@@ -12,7 +12,6 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "capture.h"
 #include "page_view.h"
 #include "util.h"
 
@@ -63,7 +62,7 @@ static void *map(int fd, uint64_t offset, size_t bytes)
 
 static size_t share_bytes(uint64_t npages)
 {
-	return WIRE_PAYLOAD_MAX + CAPTURE_DEVICE_MAX +
+	return WIRE_PAYLOAD_MAX + WIRE_DEVICE_STATE_MAX +
 	       page_blocks(page_bitmap_bytes(npages)) * REMUS_PAGE_SIZE;
 }
 
@@ -75,7 +74,7 @@ static int share_map(struct share *s, int fd, uint64_t npages)
 		return -ENOMEM;
 	s->device = s->payload + WIRE_PAYLOAD_MAX;
 	s->touched.npages = npages;
-	s->touched.words = (uint64_t *)(void *)(s->device + CAPTURE_DEVICE_MAX);
+	s->touched.words = (uint64_t *)(void *)(s->device + WIRE_DEVICE_STATE_MAX);
 	return 0;
 }
 
@@ -251,7 +250,7 @@ static int ask(struct intake_apart *in, const struct question *q, struct answer 
 		n = recv(in->fd, a, sizeof(*a), 0);
 	} while (n < 0 && errno == EINTR);
 	if (n != sizeof(*a) || a->rc > 1 || a->rc < -4095 ||
-	    a->device_bytes > CAPTURE_DEVICE_MAX) {
+	    a->device_bytes > WIRE_DEVICE_STATE_MAX) {
 		in->lost = true;
 		return -EIO;
 	}
@@ -344,7 +343,7 @@ int intake_apart_restore(struct intake_apart *in, const void *device, size_t byt
 	struct question q = { .what = TAKE_RESTORE, .bytes = (uint32_t)bytes };
 	struct answer a;
 
-	if (bytes > CAPTURE_DEVICE_MAX)
+	if (bytes > WIRE_DEVICE_STATE_MAX)
 		return -ENOMEM;
 	if (bytes > 0)
 		memcpy(in->share.device, device, bytes);

@@ -16,12 +16,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "handshake.h"
 #include "inflight.h"
 
-/* A backup tells PROGRESS at the latest when it has taken in so many records that
- * it has not told of.  Those of before HANDSHAKE_CAP_RANGES count further. */
-#define PACE_TOLD_RECORDS 1024u
-#define PACE_TOLD_RECORDS_OLD 8192u
 /* Where the backup tells often so many more may be under way: the link does not
  * stand still until the next word comes. */
 #define PACE_AHEAD_RECORDS 2048u

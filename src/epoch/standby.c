@@ -13,7 +13,6 @@
 
 #include "env_calls.h"
 #include "handshake.h"
-#include "pace.h"
 #include "page_range.h"
 #include "standby_priv.h"
 #include "util.h"

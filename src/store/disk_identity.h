@@ -8,6 +8,8 @@
 #ifndef REMUS_DISK_IDENTITY_H
 #define REMUS_DISK_IDENTITY_H
 
+#include <sys/stat.h>
+
 #include "disk_file.h"
 
 #define DISK_IDENTITY_TEXT_BYTES 96
@@ -24,5 +26,14 @@ struct disk_identity {
 void disk_identity_of(const struct disk_file *f, struct disk_identity *out);
 /* The same of a block device's directory in sysfs. */
 void disk_identity_from_sysfs(const char *dir, struct disk_identity *out);
+
+/* The same number for a path's stat(2) and for fstat(2) of the disk; valid within one boot. */
+static inline uint32_t path_watch_key(const struct stat *st)
+{
+	uint64_t n = S_ISBLK(st->st_mode) ? ~(uint64_t)st->st_rdev :
+					    (uint64_t)st->st_dev * 1000003u + (uint64_t)st->st_ino;
+
+	return (uint32_t)(n * UINT64_C(0x9e3779b97f4a7c15) >> 32);
+}
 
 #endif

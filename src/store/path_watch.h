@@ -11,18 +11,10 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <sys/stat.h>
+
+#include "disk_identity.h"
 
 #define PATH_WATCH_MAX 16u
-
-/* The same number for a path's stat(2) and for fstat(2) of the disk; valid within one boot. */
-static inline uint32_t path_watch_key(const struct stat *st)
-{
-	uint64_t n = S_ISBLK(st->st_mode) ? ~(uint64_t)st->st_rdev :
-					    (uint64_t)st->st_dev * 1000003u + (uint64_t)st->st_ino;
-
-	return (uint32_t)(n * UINT64_C(0x9e3779b97f4a7c15) >> 32);
-}
 
 struct path_watch;
 

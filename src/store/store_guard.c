@@ -21,7 +21,6 @@
 #include <xxhash.h>
 
 #include "guard_record.h"
-#include "path_watch.h"
 #include "store_priv.h"
 #include "util.h"
 #include "verify.h"
