@@ -58,7 +58,18 @@ EXTRA_DIST += .ci tests/check tests/demo tests/cluster tests/e2e tests/lib \
 	tests/packages tests/parts tests/upgrade src/debian
 
 include src/Makefile.inc
+include src/lib/Makefile.inc
+include src/link/Makefile.inc
+include src/pages/Makefile.inc
+include src/stream/Makefile.inc
+include src/gate/Makefile.inc
+include src/ticket/Makefile.inc
+include src/store/Makefile.inc
+include src/guest/Makefile.inc
+include src/epoch/Makefile.inc
 include src/recovery/Makefile.inc
+include src/vm/Makefile.inc
+include src/ctl/Makefile.inc
 include src/cluster/Makefile.inc
 include src/import/Makefile.inc
 include src/metrics/Makefile.inc

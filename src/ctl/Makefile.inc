@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# src/ctl/Makefile.inc - remusctl.
+
+sbin_PROGRAMS += src/remusctl
+src_remusctl_SOURCES = \
+	src/ctl/remusctl.c \
+	src/ctl/remusctl.h \
+	src/ctl/remusctl_ask.c \
+	src/ctl/remusctl_check.c \
+	src/ctl/remusctl_commands.c \
+	src/ctl/remusctl_console.c \
+	src/ctl/remusctl_do.c \
+	src/ctl/remusctl_help.c \
+	src/ctl/remusctl_images.c \
+	src/ctl/remusctl_images.h \
+	src/ctl/remusctl_list.c \
+	src/ctl/remusctl_move.c \
+	src/ctl/remusctl_progress.c \
+	src/ctl/remusctl_recoveries.c \
+	src/ctl/remusctl_restore.c \
+	src/ctl/remusctl_screen.c \
+	src/ctl/remusctl_shell.c \
+	src/ctl/remusctl_show.c \
+	src/ctl/remusctl_snapshot.c \
+	src/ctl/remusctl_status.c \
+	src/ctl/remusctl_table.c \
+	src/ctl/remusctl_text.c \
+	src/ctl/remusctl_verify.c \
+	src/ctl/remusctl_top.c
+src_remusctl_LDADD = $(REMUS_LIBS)
