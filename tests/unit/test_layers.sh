@@ -1,10 +1,15 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Each folder below src uses only those to its left, and only the three files
+# Each folder below src and fence uses only those before it, and only the files
 # that may make a permit can (remus-safety(7), S1).
 set -eu
-src=${top_srcdir:-$(dirname "$0")/../..}
-layers=(lib link pages stream gate ticket store guest epoch recovery vm ctl cluster import metrics)
+cd "${top_srcdir:-$(dirname "$0")/../..}"
+# Folders that are joined by a comma do not use each other.
+layers=(src/lib src/link src/pages src/stream src/gate src/ticket
+	src/store src/guest
+	src/epoch
+	src/recovery src/vm src/ctl src/cluster src/import src/metrics
+	fence)
 failed=0
 
 complain() {
@@ -12,36 +17,35 @@ complain() {
 	failed=1
 }
 
-declare -A layer_of
-files=0
+declare -A layer_of folder_of
 for i in "${!layers[@]}"; do
-	for header in "$src/src/${layers[i]}"/*.h; do
-		layer_of[${header##*/}]=$i
+	for folder in ${layers[i]//,/ }; do
+		layer_of[$folder]=$i
 	done
 done
-for folder in "$src"/src/*/; do
-	name=$(basename "$folder")
-	compgen -G "$folder*.[ch]" >/dev/null || continue # of packaging
-	[[ " ${layers[*]} " == *" $name "* ]] ||
-		complain "src/$name is no layer: give it its place in the list here"
+mapfile -t files < <(find src fence -name '*.[ch]' | LC_ALL=C sort)
+[ ${#files[@]} -gt 100 ] || complain "only ${#files[@]} files found below $PWD"
+for file in "${files[@]}"; do
+	[ -n "${layer_of[${file%/*}]:-}" ] ||
+		complain "$file is in no layer: give its folder a place in the list here"
+	[[ $file == *.h ]] || continue
+	[ -z "${folder_of[${file##*/}]:-}" ] ||
+		complain "$file: ${folder_of[${file##*/}]} has a header of that name too"
+	folder_of[${file##*/}]=${file%/*}
 done
-for i in "${!layers[@]}"; do
-	for file in "$src/src/${layers[i]}"/*.[ch]; do
-		files=$((files + 1))
-		while IFS= read -r header; do
-			[ "${layer_of[$header]:-0}" -le "$i" ] ||
-				complain "src/${layers[i]}/${file##*/} includes $header of src/${layers[${layer_of[$header]}]}"
-		done < <(sed -n 's/^#include "\([^"]*\)".*/\1/p' "$file")
-	done
-done
-[ "$files" -gt 100 ] || complain "only $files files found below $src/src"
+[ "$failed" -eq 0 ] || exit 1
+
+while IFS=: read -r file header; do
+	used=${folder_of[${header##*/}]:-${file%/*}} # else one that the build makes
+	[ "$used" = "${file%/*}" ] || [ "${layer_of[$used]}" -lt "${layer_of[${file%/*}]}" ] ||
+		complain "$file includes $header of $used"
+done < <(grep -o '^# *include "[^"]*' "${files[@]}" | sed 's/:.*"/:/')
 
 makers='src/epoch/epoch.c
 src/gate/permit.c
 src/ticket/arbiter_operator.c
 src/ticket/arbiter_witness.c'
-found=$(cd "$src" && grep -l '#include ["<]\(.*/\)\?permit_make\.h[">]' \
-	src/*/*.[ch] fence/*.[ch] | LC_ALL=C sort)
+found=$(grep -l '#include ["<]\(.*/\)\?permit_make\.h[">]' "${files[@]}")
 [ "$found" = "$makers" ] ||
 	complain "permit_make.h is for the epoch engine and the arbiters; it is included by:
 $found"
