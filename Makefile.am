@@ -20,6 +20,9 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/import \
 	-I$(top_srcdir)/src/metrics \
 	-I$(top_srcdir)/src/ctl \
+	-I$(top_srcdir)/fence/witness \
+	-I$(top_srcdir)/fence/qdevice \
+	-I$(top_srcdir)/fence/agent \
 	-DREMUS_CONFDIR='"$(confdir)"' \
 	-DREMUS_SBINDIR='"$(sbindir)"' \
 	-DREMUS_PKGLIBDIR='"$(pkglibdir)"'

@@ -12,15 +12,12 @@ TESTS += $(FENCE_TESTS)
 endif
 
 tests_fence_test_fence_core_SOURCES = tests/fence/test_fence_core.c tests/fence/sights.h
-tests_fence_test_fence_core_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/fence
 tests_fence_test_fence_core_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)
 
 tests_fence_test_fence_options_SOURCES = tests/fence/test_fence_options.c
-tests_fence_test_fence_options_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/fence
 tests_fence_test_fence_options_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)
 
 tests_fence_test_fence_sight_SOURCES = tests/fence/test_fence_sight.c tests/fence/sights.h
-tests_fence_test_fence_sight_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/fence
 tests_fence_test_fence_sight_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)
 
 FENCE_SH = tests/fence/test_fence_clientprobe.sh

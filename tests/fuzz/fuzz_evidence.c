@@ -7,7 +7,7 @@
  */
 #include <errno.h>
 
-#include "../../fence/fence_sight.h"
+#include "../../fence/agent/fence_sight.h"
 #include "config_value.h"
 #include "fuzz_input.h"
 #include "witness_message.h"

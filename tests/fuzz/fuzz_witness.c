@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../fence/witness.h"
+#include "../../fence/witness/witness.h"
 #include "witness_client.h"
 #include "witness_message.h"
 

@@ -13,15 +13,12 @@ endif
 VALGRIND_SKIP += tests/qdevice/test_qdevice_world
 
 tests_qdevice_test_qdevice_config_SOURCES = tests/qdevice/test_qdevice_config.c
-tests_qdevice_test_qdevice_config_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/fence
 tests_qdevice_test_qdevice_config_LDADD = $(QDEVICE_LIBS) $(CMOCKA_LIBS)
 
 tests_qdevice_test_qdevice_core_SOURCES = tests/qdevice/test_qdevice_core.c
-tests_qdevice_test_qdevice_core_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/fence
 tests_qdevice_test_qdevice_core_LDADD = $(QDEVICE_LIBS) $(CMOCKA_LIBS)
 
 tests_qdevice_test_qdevice_world_SOURCES = tests/qdevice/test_qdevice_world.c
-tests_qdevice_test_qdevice_world_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/fence
 tests_qdevice_test_qdevice_world_LDADD = $(QDEVICE_LIBS) $(CMOCKA_LIBS)
 
 QDEVICE_SH = tests/qdevice/test_qdevice_docs.sh

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What corosync.conf may say of the quorum device (fence/qdevice_config.h), and
- * the status that is shown (fence/qdevice_status.h). */
+/* What corosync.conf may say of the quorum device (fence/qdevice/qdevice_config.h), and
+ * the status that is shown (fence/qdevice/qdevice_status.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

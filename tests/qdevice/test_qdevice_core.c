@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When does a node cast the quorum device's vote (fence/qdevice_core.h)? */
+/* When does a node cast the quorum device's vote (fence/qdevice/qdevice_core.h)? */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -14,7 +14,7 @@ complain() {
 }
 
 keys=$(sed -n 's/.*strcmp(key, "\([a-z_]*\)") == 0.*/\1/p' \
-	"$src/fence/qdevice_config.c")
+	"$src/fence/qdevice/qdevice_config.c")
 [ -n "$keys" ] || complain "no keys found in qdevice_config.c"
 for key in $keys; do
 	grep -qxF -- ".It Ic $key" "$page" ||
@@ -29,7 +29,7 @@ for key in $ours; do
 done
 
 members=$(sed -n '/^static json_t \*witness_json/,/for the log/p' \
-	"$src/fence/qdevice_status.c" | grep -o '"[a-z_]*"' | tr -d '"' |
+	"$src/fence/qdevice/qdevice_status.c" | grep -o '"[a-z_]*"' | tr -d '"' |
 	sort -u)
 [ -n "$members" ] || complain "no members found in qdevice_status.c"
 for member in $members; do

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Many nodes with fence/qdevice_core.c, many witnesses with
- * fence/vote_lease.c, and between them a network that loses, delays and
+ * Many nodes with fence/qdevice/qdevice_core.c, many witnesses with
+ * fence/witness/vote_lease.c, and between them a network that loses, delays and
  * doubles; memberships that come and go, each node noticing at another time;
  * daemons that freeze and crash, witnesses that restart, clocks that drift.
  *

@@ -4,7 +4,7 @@
 
 #include "ticket_world.h"
 
-/* As fence/witness.c has them. */
+/* As fence/witness/witness.c has them. */
 #define BLINK_MS 500
 #define DOZE_MS 130
 

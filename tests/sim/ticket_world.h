@@ -31,7 +31,7 @@
 
 #include "ticket_acceptor.h"
 #include "ticket_proposer.h"
-#include "../../fence/witness_evidence.h"
+#include "../../fence/witness/witness_evidence.h"
 
 #define MS ((uint64_t)1000) /* all times of the world are in µs */
 #define NEVER UINT64_MAX

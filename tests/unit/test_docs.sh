@@ -40,7 +40,7 @@ for key in $(documented "$man/remus.conf.5"); do
 done
 
 keys=$(sed -n '/^static const struct key keys/,/^};/s/^\t{ "\([a-z_]*\)".*/\1/p' \
-	"$src/fence/witness_config_keys.c")
+	"$src/fence/witness/witness_config_keys.c")
 [ -n "$keys" ] || complain "no keys found in witness_config_keys.c"
 [ "$(sort <<<"$keys")" = "$(documented "$man/remus-witness.conf.5")" ] ||
 	complain "remus-witness.conf(5) and the program have other keys"

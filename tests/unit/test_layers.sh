@@ -9,7 +9,7 @@ layers=(src/lib src/link src/pages src/stream src/gate src/ticket
 	src/store src/guest
 	src/epoch
 	src/recovery src/vm src/ctl src/cluster src/import src/metrics
-	fence)
+	fence/witness fence/qdevice,fence/agent)
 failed=0
 
 complain() {

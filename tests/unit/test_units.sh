@@ -19,7 +19,7 @@ mkdir "$dir/bin"
 for program in remusd remusctl remus-witness remus-qdevice; do
 	ln -s /bin/true "$dir/bin/$program"
 done
-for unit in "$src"/src/*.service.in "$src"/fence/*.service.in; do
+for unit in "$src"/src/*.service.in "$src"/fence/*/*.service.in; do
 	name=$(basename "$unit" .in)
 	sed -e "s|@sbindir@|$dir/bin|g" -e "s|@bindir@|$dir/bin|g" \
 		-e 's|@confdir@|/etc/remus|g' "$unit" >"$dir/${name/@./@x.}"
@@ -29,7 +29,7 @@ done
 # A corosync to refer to, whether one is installed here or not.
 printf '[Service]\nExecStart=/bin/true\n' | tee "$dir/corosync.service" \
 	>"$dir/corosync-qdevice.service"
-cp -r "$src"/fence/*.service.d "$dir"
+cp -r "$src"/fence/*/*.service.d "$dir"
 if command -v systemd-analyze >/dev/null; then
 	SYSTEMD_UNIT_PATH="$dir:" systemd-analyze verify --man=no \
 		"$dir"/remus*.service "$dir"/corosync*.service >"$dir/said" 2>&1 ||

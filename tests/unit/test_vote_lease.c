@@ -10,7 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "../../fence/vote_lease.h"
+#include "../../fence/witness/vote_lease.h"
 
 #define LEASE 3000
 #define MAX 10000

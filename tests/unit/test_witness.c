@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "../../fence/witness.h"
-#include "../../fence/witness_nonce.h"
+#include "../../fence/witness/witness.h"
+#include "../../fence/witness/witness_nonce.h"
 #include "witness_client.h"
 #include "witness_message.h"
 

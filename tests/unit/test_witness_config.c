@@ -13,7 +13,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "../../fence/witness_config.h"
+#include "../../fence/witness/witness_config.h"
 #include "util.h"
 
 static char dir[64], path[128], key[128], err[1024];

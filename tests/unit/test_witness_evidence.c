@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "../../fence/witness_evidence.h"
+#include "../../fence/witness/witness_evidence.h"
 
 #define BEGIN 100000u
 #define WINDOW 1250u

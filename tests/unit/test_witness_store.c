@@ -13,7 +13,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "../../fence/witness_store.h"
+#include "../../fence/witness/witness_store.h"
 #include "util.h"
 
 static char dir[64], err[512];
