@@ -12,15 +12,6 @@ src_libremus_a_SOURCES += \
 	src/lib/clock_jump.h \
 	src/lib/compression.c \
 	src/lib/compression.h \
-	src/lib/config_amount.c \
-	src/lib/config_file.c \
-	src/lib/config_file.h \
-	src/lib/config_quote.c \
-	src/lib/config_quote.h \
-	src/lib/config_text.c \
-	src/lib/config_text.h \
-	src/lib/config_value.c \
-	src/lib/config_value.h \
 	src/lib/curl_loop.c \
 	src/lib/curl_loop.h \
 	src/lib/durable_file.c \
@@ -33,18 +24,12 @@ src_libremus_a_SOURCES += \
 	src/lib/jail_trace.h \
 	src/lib/json_file.c \
 	src/lib/json_file.h \
-	src/lib/key_file.c \
-	src/lib/key_file.h \
 	src/lib/log.c \
 	src/lib/log.h \
 	src/lib/loop.c \
 	src/lib/loop.h \
 	src/lib/near_name.c \
 	src/lib/near_name.h \
-	src/lib/qemu_args.c \
-	src/lib/qemu_args.h \
-	src/lib/recover_policy.c \
-	src/lib/recover_policy.h \
 	src/lib/resting_timer.c \
 	src/lib/resting_timer.h \
 	src/lib/ring.c \
@@ -55,16 +40,4 @@ src_libremus_a_SOURCES += \
 	src/lib/unix_connect.h \
 	src/lib/util.c \
 	src/lib/util.h \
-	src/lib/varint.h \
-	src/lib/vm_config.c \
-	src/lib/vm_config.h \
-	src/lib/vm_config_check.c \
-	src/lib/vm_config_devices.c \
-	src/lib/vm_config_disks.c \
-	src/lib/vm_config_keys.c \
-	src/lib/vm_config_kinds.c \
-	src/lib/vm_config_names.c \
-	src/lib/vm_config_nics.c \
-	src/lib/vm_config_nodes.c \
-	src/lib/vm_config_parse.h \
-	src/lib/vm_config_verify.c
+	src/lib/varint.h

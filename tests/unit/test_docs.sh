@@ -28,7 +28,7 @@ else
 fi
 
 keys=$(sed -n '/^static const struct key keys/,/^};/s/^\t{ "\([a-z_]*\)".*/\1/p' \
-	"$src/src/lib/vm_config_keys.c")
+	"$src/src/config/vm_config_keys.c")
 [ -n "$keys" ] || complain "no keys found in vm_config_keys.c"
 for key in $keys; do
 	documented "$man/remus.conf.5" | grep -qxF -- "$key" ||

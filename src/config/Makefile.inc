@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# src/config/Makefile.inc - the reader of remus.conf(5).
+
+src_libremus_a_SOURCES += \
+	src/config/config_amount.c \
+	src/config/config_file.c \
+	src/config/config_file.h \
+	src/config/config_quote.c \
+	src/config/config_quote.h \
+	src/config/config_text.c \
+	src/config/config_text.h \
+	src/config/config_value.c \
+	src/config/config_value.h \
+	src/config/key_file.c \
+	src/config/key_file.h \
+	src/config/qemu_args.c \
+	src/config/qemu_args.h \
+	src/config/recover_policy.c \
+	src/config/recover_policy.h \
+	src/config/vm_config.c \
+	src/config/vm_config.h \
+	src/config/vm_config_check.c \
+	src/config/vm_config_devices.c \
+	src/config/vm_config_disks.c \
+	src/config/vm_config_keys.c \
+	src/config/vm_config_kinds.c \
+	src/config/vm_config_names.c \
+	src/config/vm_config_nics.c \
+	src/config/vm_config_nodes.c \
+	src/config/vm_config_parse.h \
+	src/config/vm_config_verify.c
