@@ -7,6 +7,7 @@ AM_CPPFLAGS = \
 	-include $(top_builddir)/config.h \
 	-I$(top_srcdir)/src/lib \
 	-I$(top_srcdir)/src/config \
+	-I$(top_srcdir)/src/ipc \
 	-I$(top_srcdir)/src/link \
 	-I$(top_srcdir)/src/pages \
 	-I$(top_srcdir)/src/stream \
@@ -64,6 +65,7 @@ EXTRA_DIST += .ci tests/check tests/demo tests/cluster tests/e2e tests/lib \
 include src/Makefile.inc
 include src/lib/Makefile.inc
 include src/config/Makefile.inc
+include src/ipc/Makefile.inc
 include src/link/Makefile.inc
 include src/pages/Makefile.inc
 include src/stream/Makefile.inc

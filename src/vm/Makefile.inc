@@ -6,13 +6,6 @@ src_libremus_a_SOURCES += \
 	src/vm/disk_fit.h \
 	src/vm/host_fit.c \
 	src/vm/host_fit.h \
-	src/vm/ipc.c \
-	src/vm/ipc.h \
-	src/vm/ipc_client.c \
-	src/vm/ipc_name.h \
-	src/vm/ipc_priv.h \
-	src/vm/ipc_qb.c \
-	src/vm/ipc_socket.c \
 	src/vm/on_change.c \
 	src/vm/on_change.h \
 	src/vm/peer_ask.c \

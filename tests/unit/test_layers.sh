@@ -5,7 +5,7 @@
 set -eu
 cd "${top_srcdir:-$(dirname "$0")/../..}"
 # Folders that are joined by a comma do not use each other.
-layers=(src/lib src/config src/link src/pages src/stream src/gate src/ticket
+layers=(src/lib src/config src/ipc src/link src/pages src/stream src/gate src/ticket
 	src/store src/guest
 	src/epoch
 	src/recovery src/vm src/ctl src/cluster src/import src/metrics
