@@ -15,6 +15,10 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/ticket \
 	-I$(top_srcdir)/src/store \
 	-I$(top_srcdir)/src/guest \
+	-I$(top_srcdir)/src/guest/preload \
+	-I$(top_srcdir)/src/guest/dirty \
+	-I$(top_srcdir)/src/guest/qemu \
+	-I$(top_srcdir)/src/guest/xen \
 	-I$(top_srcdir)/src/epoch \
 	-I$(top_srcdir)/src/recovery \
 	-I$(top_srcdir)/src/vm \

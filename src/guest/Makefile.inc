@@ -2,92 +2,92 @@
 # src/guest/Makefile.inc - the drivers of the hypervisors.
 
 src_libremus_a_SOURCES += \
+	src/guest/dirty/tracker.c \
+	src/guest/dirty/tracker.h \
+	src/guest/dirty/tracker_compare.c \
+	src/guest/dirty/tracker_maps.c \
+	src/guest/dirty/tracker_maps.h \
+	src/guest/dirty/tracker_pagemap.c \
+	src/guest/dirty/tracker_softdirty.c \
 	src/guest/driver.c \
 	src/guest/driver.h \
 	src/guest/driver_fake.c \
-	src/guest/driver_qemu.c \
-	src/guest/driver_qemu_host.c \
-	src/guest/driver_qemu_pause.c \
-	src/guest/driver_qemu_priv.h \
-	src/guest/driver_qemu_recover.c \
-	src/guest/driver_qemu_screen.c \
-	src/guest/driver_qemu_standby.c \
-	src/guest/driver_qemu_start.c \
-	src/guest/driver_xen.c \
-	src/guest/driver_xen.h \
-	src/guest/driver_xen_feed.c \
-	src/guest/driver_xen_keep.c \
-	src/guest/driver_xen_priv.h \
-	src/guest/driver_xen_start.c \
 	src/guest/machine_id.c \
 	src/guest/machine_id.h \
-	src/guest/qemu_blocks.c \
-	src/guest/qemu_blocks.h \
-	src/guest/qemu_cmdline.c \
-	src/guest/qemu_cmdline.h \
-	src/guest/qemu_disks.c \
-	src/guest/qemu_disks.h \
-	src/guest/qemu_files.c \
-	src/guest/qemu_files.h \
-	src/guest/qemu_firmware.c \
-	src/guest/qemu_firmware.h \
-	src/guest/qemu_flash.c \
-	src/guest/qemu_flash.h \
-	src/guest/qemu_idle.c \
-	src/guest/qemu_idle.h \
-	src/guest/qemu_images.c \
-	src/guest/qemu_images.h \
-	src/guest/qemu_load.c \
-	src/guest/qemu_load.h \
-	src/guest/qemu_nics.c \
-	src/guest/qemu_nics.h \
-	src/guest/qemu_places.c \
-	src/guest/qemu_places.h \
-	src/guest/qemu_probe.c \
-	src/guest/qemu_process.c \
-	src/guest/qemu_process.h \
-	src/guest/qemu_recover.c \
-	src/guest/qemu_recover.h \
-	src/guest/qemu_screen.c \
-	src/guest/qemu_screen.h \
-	src/guest/qemu_stream.c \
-	src/guest/qemu_stream.h \
-	src/guest/qemu_trial.c \
-	src/guest/qemu_trial.h \
-	src/guest/qemu_uefi.c \
-	src/guest/qemu_uefi.h \
-	src/guest/qemu_words.c \
-	src/guest/qemu_words.h \
+	src/guest/qemu/driver_qemu.c \
+	src/guest/qemu/driver_qemu_host.c \
+	src/guest/qemu/driver_qemu_pause.c \
+	src/guest/qemu/driver_qemu_priv.h \
+	src/guest/qemu/driver_qemu_recover.c \
+	src/guest/qemu/driver_qemu_screen.c \
+	src/guest/qemu/driver_qemu_standby.c \
+	src/guest/qemu/driver_qemu_start.c \
+	src/guest/qemu/qemu_blocks.c \
+	src/guest/qemu/qemu_blocks.h \
+	src/guest/qemu/qemu_cmdline.c \
+	src/guest/qemu/qemu_cmdline.h \
+	src/guest/qemu/qemu_disks.c \
+	src/guest/qemu/qemu_disks.h \
+	src/guest/qemu/qemu_files.c \
+	src/guest/qemu/qemu_files.h \
+	src/guest/qemu/qemu_firmware.c \
+	src/guest/qemu/qemu_firmware.h \
+	src/guest/qemu/qemu_flash.c \
+	src/guest/qemu/qemu_flash.h \
+	src/guest/qemu/qemu_idle.c \
+	src/guest/qemu/qemu_idle.h \
+	src/guest/qemu/qemu_images.c \
+	src/guest/qemu/qemu_images.h \
+	src/guest/qemu/qemu_load.c \
+	src/guest/qemu/qemu_load.h \
+	src/guest/qemu/qemu_nics.c \
+	src/guest/qemu/qemu_nics.h \
+	src/guest/qemu/qemu_places.c \
+	src/guest/qemu/qemu_places.h \
+	src/guest/qemu/qemu_probe.c \
+	src/guest/qemu/qemu_process.c \
+	src/guest/qemu/qemu_process.h \
+	src/guest/qemu/qemu_recover.c \
+	src/guest/qemu/qemu_recover.h \
+	src/guest/qemu/qemu_screen.c \
+	src/guest/qemu/qemu_screen.h \
+	src/guest/qemu/qemu_stream.c \
+	src/guest/qemu/qemu_stream.h \
+	src/guest/qemu/qemu_trial.c \
+	src/guest/qemu/qemu_trial.h \
+	src/guest/qemu/qemu_uefi.c \
+	src/guest/qemu/qemu_uefi.h \
+	src/guest/qemu/qemu_words.c \
+	src/guest/qemu/qemu_words.h \
 	src/guest/qmp.c \
 	src/guest/qmp.h \
 	src/guest/ram_file.c \
 	src/guest/ram_file.h \
-	src/guest/tracker.c \
-	src/guest/tracker.h \
-	src/guest/tracker_compare.c \
-	src/guest/tracker_maps.c \
-	src/guest/tracker_maps.h \
-	src/guest/tracker_pagemap.c \
-	src/guest/tracker_softdirty.c \
 	src/guest/turn.h \
-	src/guest/xen_child.c \
-	src/guest/xen_child.h \
-	src/guest/xen_disks.c \
-	src/guest/xen_disks.h \
-	src/guest/xen_emulator.c \
-	src/guest/xen_emulator.h \
-	src/guest/xen_helper.c \
-	src/guest/xen_helper.h \
-	src/guest/xen_image.c \
-	src/guest/xen_image.h \
-	src/guest/xen_old.c \
-	src/guest/xen_old.h \
-	src/guest/xen_ops.h \
-	src/guest/xen_state.c \
-	src/guest/xen_state.h
+	src/guest/xen/driver_xen.c \
+	src/guest/xen/driver_xen.h \
+	src/guest/xen/driver_xen_feed.c \
+	src/guest/xen/driver_xen_keep.c \
+	src/guest/xen/driver_xen_priv.h \
+	src/guest/xen/driver_xen_start.c \
+	src/guest/xen/xen_child.c \
+	src/guest/xen/xen_child.h \
+	src/guest/xen/xen_disks.c \
+	src/guest/xen/xen_disks.h \
+	src/guest/xen/xen_emulator.c \
+	src/guest/xen/xen_emulator.h \
+	src/guest/xen/xen_helper.c \
+	src/guest/xen/xen_helper.h \
+	src/guest/xen/xen_image.c \
+	src/guest/xen/xen_image.h \
+	src/guest/xen/xen_old.c \
+	src/guest/xen/xen_old.h \
+	src/guest/xen/xen_ops.h \
+	src/guest/xen/xen_state.c \
+	src/guest/xen/xen_state.h
 
-src_libremus_xen_a_SOURCES = src/guest/xen_libxl.c src/guest/xen_libxl_priv.h \
-	src/guest/xen_libxl_save.c src/guest/xen_vif.c src/guest/xen_vif.h
+src_libremus_xen_a_SOURCES = src/guest/xen/xen_libxl.c src/guest/xen/xen_libxl_priv.h \
+	src/guest/xen/xen_libxl_save.c src/guest/xen/xen_vif.c src/guest/xen/xen_vif.h
 src_libremus_xen_a_CFLAGS = $(AM_CFLAGS) $(XENLIGHT_CFLAGS) -std=gnu11
 
 # Preloaded into the emulator, hence never with a sanitizer, and with nothing
@@ -95,12 +95,12 @@ src_libremus_xen_a_CFLAGS = $(AM_CFLAGS) $(XENLIGHT_CFLAGS) -std=gnu11
 tracklibdir = $(pkglibdir)
 tracklib_PROGRAMS = src/libremus-track.so
 src_libremus_track_so_SOURCES = \
-	src/guest/block_preload.c \
-	src/guest/block_preload.h \
-	src/guest/leave_preload.c \
-	src/guest/leave_preload.h \
-	src/guest/socket_preload.c \
-	src/guest/track_preload.c
+	src/guest/preload/block_preload.c \
+	src/guest/preload/block_preload.h \
+	src/guest/preload/leave_preload.c \
+	src/guest/preload/leave_preload.h \
+	src/guest/preload/socket_preload.c \
+	src/guest/preload/track_preload.c
 src_libremus_track_so_CFLAGS = $(REMUS_CFLAGS) -fPIC
 src_libremus_track_so_LDFLAGS = $(HARDEN_LDFLAGS) -shared -Wl,-soname,libremus-track.so
 src_libremus_track_so_LDADD = -ldl
