@@ -14,6 +14,7 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/gate \
 	-I$(top_srcdir)/src/ticket \
 	-I$(top_srcdir)/src/store \
+	-I$(top_srcdir)/src/disks \
 	-I$(top_srcdir)/src/guest \
 	-I$(top_srcdir)/src/guest/preload \
 	-I$(top_srcdir)/src/guest/dirty \
@@ -76,6 +77,7 @@ include src/stream/Makefile.inc
 include src/gate/Makefile.inc
 include src/ticket/Makefile.inc
 include src/store/Makefile.inc
+include src/disks/Makefile.inc
 include src/guest/Makefile.inc
 include src/epoch/Makefile.inc
 include src/recovery/Makefile.inc

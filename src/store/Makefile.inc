@@ -1,27 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # src/store/Makefile.inc - the nbdkit plugin that serves the guest's disks.
 
-src_libremus_a_SOURCES += \
+STORE_SOURCES = \
 	src/store/backing.c \
 	src/store/backing.h \
-	src/store/boot_choice.c \
-	src/store/boot_choice.h \
 	src/store/changes.c \
 	src/store/changes.h \
 	src/store/chunks.c \
 	src/store/chunks.h \
-	src/store/disk_devices.c \
-	src/store/disk_devices.h \
 	src/store/disk_direct.c \
 	src/store/disk_direct.h \
 	src/store/disk_file.c \
 	src/store/disk_file.h \
 	src/store/disk_identity.c \
 	src/store/disk_identity.h \
-	src/store/disk_image.c \
-	src/store/disk_image.h \
-	src/store/disk_link.c \
-	src/store/disk_link.h \
 	src/store/disk_probe.c \
 	src/store/disk_probe.h \
 	src/store/disk_samples.c \
@@ -30,10 +22,6 @@ src_libremus_a_SOURCES += \
 	src/store/disk_wait.h \
 	src/store/disk_zero.c \
 	src/store/disk_zero.h \
-	src/store/disks.c \
-	src/store/disks.h \
-	src/store/disks_priv.h \
-	src/store/disks_watch.c \
 	src/store/extents.c \
 	src/store/extents.h \
 	src/store/formers.c \
@@ -54,14 +42,10 @@ src_libremus_a_SOURCES += \
 	src/store/lineage.h \
 	src/store/link_source.c \
 	src/store/link_source.h \
-	src/store/nbd_device.c \
-	src/store/nbd_device.h \
 	src/store/pair.c \
 	src/store/pair.h \
 	src/store/pairing.c \
 	src/store/pairing.h \
-	src/store/path_watch.c \
-	src/store/path_watch.h \
 	src/store/records.c \
 	src/store/records.h \
 	src/store/runs.c \
@@ -70,8 +54,6 @@ src_libremus_a_SOURCES += \
 	src/store/snapshot.h \
 	src/store/store.c \
 	src/store/store.h \
-	src/store/store_ask.c \
-	src/store/store_ask.h \
 	src/store/store_control.c \
 	src/store/store_control.h \
 	src/store/store_copy.c \
@@ -92,8 +74,6 @@ src_libremus_a_SOURCES += \
 	src/store/store_link_take.c \
 	src/store/store_open.c \
 	src/store/store_priv.h \
-	src/store/store_process.c \
-	src/store/store_process.h \
 	src/store/store_send.h \
 	src/store/store_shared.c \
 	src/store/store_shared.h \
@@ -110,8 +90,6 @@ src_libremus_a_SOURCES += \
 	src/store/verify_batch.c \
 	src/store/verify_batch.h \
 	src/store/verify_link.c \
-	src/store/verify_log.c \
-	src/store/verify_log.h \
 	src/store/verify_msg.c \
 	src/store/verify_msg.h \
 	src/store/verify_priv.h \
@@ -124,6 +102,7 @@ src_libremus_a_SOURCES += \
 	src/store/verify_worker.c \
 	src/store/writeback.c \
 	src/store/writeback.h
+src_libremus_a_SOURCES += $(STORE_SOURCES)
 
 # Loaded by nbdkit.  Its threads run until the process ends: never unloaded.
 if HAVE_NBDKIT
@@ -134,60 +113,8 @@ src_remus_store_so_SOURCES = \
 	src/lib/jail_trace.c \
 	src/lib/unix_connect.c \
 	src/lib/util.c \
-	src/store/backing.c \
-	src/store/changes.c \
-	src/store/chunks.c \
-	src/store/disk_direct.c \
-	src/store/disk_probe.c \
-	src/store/disk_file.c \
-	src/store/disk_wait.c \
-	src/store/disk_zero.c \
-	src/store/disk_identity.c \
-	src/store/disk_samples.c \
-	src/store/guard.c \
-	src/store/guard_lineage.c \
-	src/store/guard_open.c \
-	src/store/guard_record.c \
-	src/store/lineage.c \
-	src/store/link_source.c \
-	src/store/store_guard.c \
-	src/store/store_source.c \
-	src/store/extents.c \
-	src/store/formers.c \
-	src/store/held.c \
-	src/store/journal.c \
-	src/store/pair.c \
-	src/store/pairing.c \
-	src/store/records.c \
 	src/store/remus-store.c \
-	src/store/runs.c \
-	src/store/snapshot.c \
-	src/store/store.c \
-	src/store/store_control.c \
-	src/store/store_copy.c \
-	src/store/store_epochs.c \
-	src/store/store_file.c \
-	src/store/store_faults.c \
-	src/store/store_shared.c \
-	src/store/store_formers.c \
-	src/store/store_frames.c \
-	src/store/store_link.c \
-	src/store/store_link_send.c \
-	src/store/store_link_take.c \
-	src/store/store_open.c \
-	src/store/store_snapshot.c \
-	src/store/store_socket.c \
-	src/store/store_words.c \
-	src/store/writeback.c \
-	src/store/verify.c \
-	src/store/verify_batch.c \
-	src/store/verify_link.c \
-	src/store/verify_msg.c \
-	src/store/verify_read.c \
-	src/store/verify_state.c \
-	src/store/verify_status.c \
-	src/store/verify_worker.c \
-	src/store/todo.c
+	$(STORE_SOURCES)
 src_remus_store_so_CFLAGS = $(REMUS_CFLAGS) $(NBDKIT_CFLAGS) -fPIC \
 	-fvisibility=hidden
 src_remus_store_so_LDFLAGS = $(HARDEN_LDFLAGS) -shared -Wl,-z,nodelete

@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# src/disks/Makefile.inc - remusd's side of the store.
+
+src_libremus_a_SOURCES += \
+	src/disks/boot_choice.c \
+	src/disks/boot_choice.h \
+	src/disks/disk_devices.c \
+	src/disks/disk_devices.h \
+	src/disks/disk_image.c \
+	src/disks/disk_image.h \
+	src/disks/disk_link.c \
+	src/disks/disk_link.h \
+	src/disks/disks.c \
+	src/disks/disks.h \
+	src/disks/disks_priv.h \
+	src/disks/disks_watch.c \
+	src/disks/nbd_device.c \
+	src/disks/nbd_device.h \
+	src/disks/path_watch.c \
+	src/disks/path_watch.h \
+	src/disks/store_ask.c \
+	src/disks/store_ask.h \
+	src/disks/store_process.c \
+	src/disks/store_process.h \
+	src/disks/verify_log.c \
+	src/disks/verify_log.h
