@@ -21,6 +21,8 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/guest/qemu \
 	-I$(top_srcdir)/src/guest/xen \
 	-I$(top_srcdir)/src/epoch \
+	-I$(top_srcdir)/src/epoch/primary \
+	-I$(top_srcdir)/src/epoch/backup \
 	-I$(top_srcdir)/src/recovery \
 	-I$(top_srcdir)/src/vm \
 	-I$(top_srcdir)/src/cluster \

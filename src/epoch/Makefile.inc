@@ -2,68 +2,68 @@
 # src/epoch/Makefile.inc - checkpoints, on the primary and on the backup.
 
 src_libremus_a_SOURCES += \
-	src/epoch/audit.c \
-	src/epoch/audit.h \
-	src/epoch/capture.c \
-	src/epoch/capture.h \
-	src/epoch/capture_digest.c \
-	src/epoch/capture_digest.h \
-	src/epoch/commit.c \
-	src/epoch/commit.h \
+	src/epoch/backup/commit.c \
+	src/epoch/backup/commit.h \
+	src/epoch/backup/intake.c \
+	src/epoch/backup/intake.h \
+	src/epoch/backup/intake_apart.c \
+	src/epoch/backup/intake_apart.h \
+	src/epoch/backup/receiver.c \
+	src/epoch/backup/receiver.h \
+	src/epoch/backup/stage.c \
+	src/epoch/backup/stage.h \
+	src/epoch/backup/standby.c \
+	src/epoch/backup/standby.h \
+	src/epoch/backup/standby_audit.c \
+	src/epoch/backup/standby_disks.c \
+	src/epoch/backup/standby_link.c \
+	src/epoch/backup/standby_priv.h \
 	src/epoch/env.c \
 	src/epoch/env.h \
 	src/epoch/env_calls.c \
 	src/epoch/env_calls.h \
-	src/epoch/epoch.c \
-	src/epoch/epoch.h \
 	src/epoch/fitness.c \
 	src/epoch/fitness.h \
 	src/epoch/handshake.c \
 	src/epoch/handshake.h \
-	src/epoch/inflight.c \
-	src/epoch/inflight.h \
-	src/epoch/intake.c \
-	src/epoch/intake.h \
-	src/epoch/intake_apart.c \
-	src/epoch/intake_apart.h \
 	src/epoch/kept.c \
 	src/epoch/kept.h \
-	src/epoch/pace.c \
-	src/epoch/pace.h \
-	src/epoch/primary.c \
-	src/epoch/primary.h \
-	src/epoch/primary_audit.c \
-	src/epoch/primary_disks.c \
-	src/epoch/primary_handover.c \
-	src/epoch/primary_link.c \
-	src/epoch/primary_priv.h \
-	src/epoch/primary_send.c \
-	src/epoch/primary_status.c \
-	src/epoch/primary_tick.c \
-	src/epoch/primary_ticket.c \
-	src/epoch/receiver.c \
-	src/epoch/receiver.h \
-	src/epoch/record_frame.c \
-	src/epoch/record_frame.h \
-	src/epoch/sender.c \
-	src/epoch/sender.h \
-	src/epoch/sender_disks.c \
-	src/epoch/sender_empty.c \
-	src/epoch/sender_end.c \
-	src/epoch/sender_priv.h \
-	src/epoch/stage.c \
-	src/epoch/stage.h \
-	src/epoch/standby.c \
-	src/epoch/standby.h \
-	src/epoch/standby_audit.c \
-	src/epoch/standby_disks.c \
-	src/epoch/standby_link.c \
-	src/epoch/standby_priv.h \
+	src/epoch/primary/audit.c \
+	src/epoch/primary/audit.h \
+	src/epoch/primary/capture.c \
+	src/epoch/primary/capture.h \
+	src/epoch/primary/capture_digest.c \
+	src/epoch/primary/capture_digest.h \
+	src/epoch/primary/epoch.c \
+	src/epoch/primary/epoch.h \
+	src/epoch/primary/inflight.c \
+	src/epoch/primary/inflight.h \
+	src/epoch/primary/pace.c \
+	src/epoch/primary/pace.h \
+	src/epoch/primary/primary.c \
+	src/epoch/primary/primary.h \
+	src/epoch/primary/primary_audit.c \
+	src/epoch/primary/primary_disks.c \
+	src/epoch/primary/primary_handover.c \
+	src/epoch/primary/primary_link.c \
+	src/epoch/primary/primary_priv.h \
+	src/epoch/primary/primary_send.c \
+	src/epoch/primary/primary_status.c \
+	src/epoch/primary/primary_tick.c \
+	src/epoch/primary/primary_ticket.c \
+	src/epoch/primary/record_frame.c \
+	src/epoch/primary/record_frame.h \
+	src/epoch/primary/sender.c \
+	src/epoch/primary/sender.h \
+	src/epoch/primary/sender_disks.c \
+	src/epoch/primary/sender_empty.c \
+	src/epoch/primary/sender_end.c \
+	src/epoch/primary/sender_priv.h \
+	src/epoch/primary/uplink.c \
+	src/epoch/primary/uplink.h \
+	src/epoch/primary/when.c \
+	src/epoch/primary/when.h \
 	src/epoch/status.c \
 	src/epoch/status.h \
-	src/epoch/uplink.c \
-	src/epoch/uplink.h \
 	src/epoch/verify_json.c \
-	src/epoch/verify_json.h \
-	src/epoch/when.c \
-	src/epoch/when.h
+	src/epoch/verify_json.h

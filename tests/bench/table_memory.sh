@@ -9,19 +9,19 @@
 #  both     BASE        program, libraries' data, TLS, loop      src/vm/main.c
 #           1 MiB       a frame being received                   src/link/conn.c
 #           G + 298320  frames that are held                     src/gate/frame_queue.h
-#           6 D         device state, in every form              src/epoch/sender.c,
+#           6 D         device state, in every form              src/epoch/primary/sender.c,
 #                                                 receiver.c, qemu_files.c
-#  primary  min(C, 4096 P) + 4 P   the copy and its list         src/epoch/capture.h
+#  primary  min(C, 4096 P) + 4 P   the copy and its list         src/epoch/primary/capture.h
 #           K (1 + 65 / 32768), or 4096 P + P / 8                src/pages/page_cache.h
 #           (K or 4096 P) (1 / 32 + 1 / 32768)  sums of these    src/pages/page_cache.h
-#           (F + 3) P / 8          bitmaps                       src/epoch/inflight.h
+#           (F + 3) P / 8          bitmaps                       src/epoch/primary/inflight.h
 #           128 KiB                the tracker pagemap (compare: 4096 P)
-#           640 KiB + 1 MiB        records to be packed, zstd    src/epoch/record_frame.c
+#           640 KiB + 1 MiB        records to be packed, zstd    src/epoch/primary/record_frame.c
 #           or, with T > 1,
 #           T (2.5 MiB + 1 MiB)    two payloads a thread, before
 #                                  and after, and zstd           src/pages/pack_queue.c
 #           (T - 1) 64 KiB         stacks, as far as used        src/lib/thread_pool.c
-#  backup   4096 E + 8 P           E pages of the largest epoch  src/epoch/stage.h
+#  backup   4096 E + 8 P           E pages of the largest epoch  src/epoch/backup/stage.h
 #                                  (after an epoch at most 16 MiB stay)
 #           1 MiB + 256 KiB        what is unpacked, zstd        src/pages/page_pack.c
 #  shared   4096 P      the guest's RAM file, mapped: the guest's own memory

@@ -8,7 +8,7 @@ cd "${top_srcdir:-$(dirname "$0")/../..}"
 layers=(src/lib src/config src/ipc src/link src/pages src/stream src/gate src/ticket
 	src/store src/disks
 	src/guest src/guest/preload,src/guest/dirty src/guest/qemu,src/guest/xen
-	src/epoch
+	src/epoch src/epoch/primary,src/epoch/backup
 	src/recovery src/vm src/ctl src/cluster src/import src/metrics
 	fence/witness fence/qdevice,fence/agent)
 failed=0
@@ -42,7 +42,7 @@ while IFS=: read -r file header; do
 		complain "$file includes $header of $used"
 done < <(grep -o '^# *include "[^"]*' "${files[@]}" | sed 's/:.*"/:/')
 
-makers='src/epoch/epoch.c
+makers='src/epoch/primary/epoch.c
 src/gate/permit.c
 src/ticket/arbiter_operator.c
 src/ticket/arbiter_witness.c'
