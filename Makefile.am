@@ -25,7 +25,6 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/epoch/backup \
 	-I$(top_srcdir)/src/recovery \
 	-I$(top_srcdir)/src/vm \
-	-I$(top_srcdir)/src/cluster \
 	-I$(top_srcdir)/src/import \
 	-I$(top_srcdir)/src/metrics \
 	-I$(top_srcdir)/src/ctl \
@@ -85,7 +84,6 @@ include src/epoch/Makefile.inc
 include src/recovery/Makefile.inc
 include src/vm/Makefile.inc
 include src/ctl/Makefile.inc
-include src/cluster/Makefile.inc
 include src/import/Makefile.inc
 include src/metrics/Makefile.inc
 include fence/Makefile.inc

@@ -28,3 +28,14 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_verify.c \
 	src/ctl/remusctl_top.c
 src_remusctl_LDADD = $(REMUS_LIBS)
+
+# What Pacemaker knows of the machines.
+noinst_LIBRARIES += src/ctl/libcluster.a
+src_ctl_libcluster_a_CFLAGS = $(AM_CFLAGS) $(LIBXML2_CFLAGS)
+src_ctl_libcluster_a_SOURCES = \
+	src/ctl/cluster_view.c \
+	src/ctl/cluster_view.h
+
+CLUSTER_LIBS = src/ctl/libcluster.a $(REMUS_LIBS) $(LIBXML2_LIBS)
+src_remusctl_SOURCES += src/ctl/remusctl_cluster.c
+src_remusctl_LDADD += $(CLUSTER_LIBS)
