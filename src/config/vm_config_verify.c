@@ -33,8 +33,10 @@ static int set_every(struct parse *p, const struct key *k, char *value)
 			p->c->verify_every_s = (uint32_t)n * units[i].seconds;
 			return 0;
 		}
-	return config_bad(p, p->line, "%s is off, or a time up to 366d such as 7d, 12h or 30m, "
-			  "not '%s'", k->name, value);
+	return config_bad(p, p->line,
+			  "%s is off, or a time up to 366d such as 7d, 12h or 30m, "
+			  "not '%s'",
+			  k->name, value);
 }
 
 static bool show_every(const struct vm_config *c, const struct key *k, unsigned int i, char *buf,
@@ -61,8 +63,10 @@ static int set_rate(struct parse *p, const struct key *k, char *value)
 	if (strcmp(value, "unlimited") == 0 ||
 	    (parse_bytes(value, rate) == 0 && *rate >= RATE_MIN && *rate <= RATE_MAX))
 		return 0;
-	return config_bad(p, p->line, "%s is unlimited, or bytes a second from 1M to 1024G, not "
-			  "'%s'%s", k->name, value, size_hint(value, RATE_MIN, RATE_MAX, hint));
+	return config_bad(p, p->line,
+			  "%s is unlimited, or bytes a second from 1M to 1024G, not "
+			  "'%s'%s",
+			  k->name, value, size_hint(value, RATE_MIN, RATE_MAX, hint));
 }
 
 static bool show_rate(const struct vm_config *c, const struct key *k, unsigned int i, char *buf,

@@ -19,24 +19,25 @@ static const struct vm_disk *find_disk(const struct ctl *ctl, const struct vm_co
 	const struct vm_disk *found = NULL;
 
 	if (cfg->stored == 0) {
-		set_err(err, err_bytes, -ENOENT, "%s: the guest writes to no disk",
-			cfg->path);
+		set_err(err, err_bytes, -ENOENT, "%s: the guest writes to no disk", cfg->path);
 		return NULL;
 	}
 	for (unsigned int i = 0; i < cfg->disks; i++)
 		if (!cfg->disk[i].readonly &&
 		    (ctl->disk == NULL || is_disk(&cfg->disk[i], ctl->disk))) {
 			if (found != NULL && ctl->disk == NULL) {
-				set_err(err, err_bytes, -EINVAL, "of which disk? --disk %s "
+				set_err(err, err_bytes, -EINVAL,
+					"of which disk? --disk %s "
 					"or another one of %s; or name a directory, for "
-					"all of them", found->path[0], cfg->path);
+					"all of them",
+					found->path[0], cfg->path);
 				return NULL;
 			}
 			found = &cfg->disk[i];
 		}
 	if (found == NULL)
-		set_err(err, err_bytes, -ENOENT, "%s: the guest writes to no disk '%s'",
-			cfg->path, ctl->disk);
+		set_err(err, err_bytes, -ENOENT, "%s: the guest writes to no disk '%s'", cfg->path,
+			ctl->disk);
 	return found;
 }
 
@@ -48,8 +49,8 @@ static bool is_directory(const char *path)
 }
 
 /* A directory takes all of them, by the names that the store has for them. */
-enum ctl_exit images_choose(const struct ctl *ctl, const struct vm_config *cfg,
-			    struct images *v, char *err, size_t err_bytes)
+enum ctl_exit images_choose(const struct ctl *ctl, const struct vm_config *cfg, struct images *v,
+			    char *err, size_t err_bytes)
 {
 	const char *out = ctl->more[0];
 	const struct vm_disk *d = NULL;
@@ -64,9 +65,9 @@ enum ctl_exit images_choose(const struct ctl *ctl, const struct vm_config *cfg,
 		if (cfg->disk[i].readonly || (!all && &cfg->disk[i] != d))
 			continue;
 		*to = (struct image){ .disk = &cfg->disk[i], .fd = -1 };
-		n = all ? snprintf(to->path, sizeof(to->path), "%s/%s.disk%d", out,
-				   cfg->name, to->disk->number)
-			: snprintf(to->path, sizeof(to->path), "%s", out);
+		n = all ? snprintf(to->path, sizeof(to->path), "%s/%s.disk%d", out, cfg->name,
+				   to->disk->number) :
+			  snprintf(to->path, sizeof(to->path), "%s", out);
 		if (n >= (int)sizeof(to->path)) {
 			set_err(err, err_bytes, -ENAMETOOLONG, "%s: %s", out,
 				strerror(ENAMETOOLONG));

@@ -55,7 +55,9 @@ static int with_store(const struct vm_config *cfg, int (*step)(struct store *s),
 		      size_t err_bytes)
 {
 	char state[PATH_MAX];
-	struct store_config c = { .state = state, .formers = cfg->former_copies, .say = say,
+	struct store_config c = { .state = state,
+				  .formers = cfg->former_copies,
+				  .say = say,
 				  .memory_bytes = (uint64_t)STORE_MEMORY_MIB << 20,
 				  .spill_bytes = (uint64_t)STORE_SPILL_MIB << 20 };
 	struct store *s;
@@ -74,17 +76,19 @@ static int with_store(const struct vm_config *cfg, int (*step)(struct store *s),
 	rc = step(s);
 	store_close(s);
 	if (rc == -EUCLEAN)
-		return set_err(err, err_bytes, rc, "the disks here are in the middle of a copy, or of "
+		return set_err(err, err_bytes, rc,
+			       "the disks here are in the middle of a copy, or of "
 			       "a restore: name the other node, or restore an image");
 	if (rc == -ENODATA)
-		return set_err(err, err_bytes, rc, "the disks here are blank, and would replace all "
+		return set_err(err, err_bytes, rc,
+			       "the disks here are blank, and would replace all "
 			       "data: restore an image to them");
 	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s: %s", state, strerror(-rc));
 }
 
 /* `node`: as remusd calls this one; NULL: there is none. */
-static enum ctl_exit load(const struct ctl *ctl, const char *node, struct vm_config **cfg, char *err,
-			  size_t err_bytes)
+static enum ctl_exit load(const struct ctl *ctl, const char *node, struct vm_config **cfg,
+			  char *err, size_t err_bytes)
 {
 	char path[PATH_MAX];
 
@@ -97,13 +101,15 @@ static enum ctl_exit load(const struct ctl *ctl, const char *node, struct vm_con
 		return CTL_USAGE;
 	}
 	if ((*cfg)->shared) {
-		set_err(err, err_bytes, -EINVAL, "its disks are shared, so there is one copy: stop the "
+		set_err(err, err_bytes, -EINVAL,
+			"its disks are shared, so there is one copy: stop the "
 			"VM on both nodes, and write to that");
 		return CTL_REFUSED;
 	}
 	snprintf(path, sizeof(path), "%s/%s.kept", (*cfg)->run_dir, (*cfg)->name);
 	if (node == NULL && access(path, F_OK) == 0) {
-		set_err(err, err_bytes, -EBUSY, "a preserved guest waits here for the next remusd: "
+		set_err(err, err_bytes, -EBUSY,
+			"a preserved guest waits here for the next remusd: "
 			"start that first");
 		return CTL_REFUSED;
 	}
@@ -115,8 +121,8 @@ static void print_done(const struct ctl *ctl)
 	if (ctl->json)
 		puts("{\"ok\": true}");
 	else
-		printf("%s: %s: done: the other nodes' disks will be overwritten by these\n", ctl->vm,
-		       ctl->cmd);
+		printf("%s: %s: done: the other nodes' disks will be overwritten by these\n",
+		       ctl->vm, ctl->cmd);
 }
 
 /* ---- source ---- */
@@ -155,16 +161,21 @@ static int check_format(const struct image *i, const struct disk_image *found, c
 			size_t err_bytes)
 {
 	if (found->qcow2 != (i->disk->format == VM_DISK_QCOW2))
-		return set_err(err, err_bytes, -EINVAL, "%s is %s, and the disk is %s: convert it with "
-			       "'qemu-img convert -O %s'", i->path,
-			       found->qcow2 ? "a qcow2 image" : "no qcow2 image",
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s is %s, and the disk is %s: convert it with "
+			       "'qemu-img convert -O %s'",
+			       i->path, found->qcow2 ? "a qcow2 image" : "no qcow2 image",
 			       found->qcow2 ? "raw" : "qcow2", found->qcow2 ? "raw" : "qcow2");
 	if (found->backing_file || found->data_file)
-		return set_err(err, err_bytes, -EINVAL, "%s has data in another file: make one image of "
-			       "both with 'qemu-img convert -O qcow2'", i->path);
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s has data in another file: make one image of "
+			       "both with 'qemu-img convert -O qcow2'",
+			       i->path);
 	if (found->bytes == 0 || (!found->qcow2 && found->bytes % DISK_SECTOR != 0))
-		return set_err(err, err_bytes, -EINVAL, "%s is empty, or no multiple of %u bytes: it is "
-			       "compressed or cut short, not a disk image", i->path, DISK_SECTOR);
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s is empty, or no multiple of %u bytes: it is "
+			       "compressed or cut short, not a disk image",
+			       i->path, DISK_SECTOR);
 	return 0;
 }
 
@@ -181,11 +192,15 @@ static int check_target(const struct image *i, const char *path, uint64_t bytes,
 		return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
 	if (fstat(i->fd, &from) == 0 && stat(path, &to) == 0 && from.st_dev == to.st_dev &&
 	    from.st_ino == to.st_ino)
-		return set_err(err, err_bytes, -EINVAL, "%s is the disk itself: 'remusctl source' uses "
-			       "it as it is", i->path);
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s is the disk itself: 'remusctl source' uses "
+			       "it as it is",
+			       i->path);
 	if (target.device && target.bytes < bytes)
-		return set_err(err, err_bytes, -ENOSPC, "%s has %llu bytes, and %s only %llu: enlarge "
-			       "the volume", i->path, (unsigned long long)bytes, path,
+		return set_err(err, err_bytes, -ENOSPC,
+			       "%s has %llu bytes, and %s only %llu: enlarge "
+			       "the volume",
+			       i->path, (unsigned long long)bytes, path,
 			       (unsigned long long)target.bytes);
 	return 0;
 }
@@ -203,7 +218,8 @@ static int open_image(const struct vm_config *cfg, struct image *i, char *err, s
 		return set_err(err, err_bytes, rc, "%s: %s", i->path,
 			       rc == -EINVAL ? "neither a file nor a block device" : strerror(-rc));
 	rc = check_format(i, &found, err, err_bytes);
-	return rc == 0 ? check_target(i, i->disk->path[cfg->self], found.bytes, err, err_bytes) : rc;
+	return rc == 0 ? check_target(i, i->disk->path[cfg->self], found.bytes, err, err_bytes) :
+			 rc;
 }
 
 /* ---- restore: the copy ---- */
@@ -220,7 +236,8 @@ static int create_missing(const char *path, char *err, size_t err_bytes)
 	rc = fd >= 0 && ftruncate(fd, PIECE_BYTES) == 0 ? 0 : -errno;
 	if (fd >= 0)
 		close(fd);
-	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "cannot create %s: %s", path, strerror(-rc));
+	return rc == 0 ? 0 :
+			 set_err(err, err_bytes, rc, "cannot create %s: %s", path, strerror(-rc));
 }
 
 /* Zeroes take no room, on a thin volume either. */
@@ -269,9 +286,11 @@ static int write_image(const struct vm_config *cfg, const struct image *i, char 
 	disk_file_close(&to);
 	free(buf);
 	return rc == 0 ? 0 :
-			 set_err(err, err_bytes, rc, "cannot copy %s to %s: %s; nothing boots from "
+			 set_err(err, err_bytes, rc,
+				 "cannot copy %s to %s: %s; nothing boots from "
 				 "that disk until a restore has succeeded, and the other node's is "
-				 "unchanged", i->path, path, strerror(-rc));
+				 "unchanged",
+				 i->path, path, strerror(-rc));
 }
 
 static int restore(const struct vm_config *cfg, const struct images *v, char *err, size_t err_bytes)
@@ -288,7 +307,8 @@ static int restore(const struct vm_config *cfg, const struct images *v, char *er
 }
 
 static enum ctl_exit take_and_restore(const struct ctl *ctl, const struct vm_config *cfg,
-				      bool has_remusd, struct images *v, char *err, size_t err_bytes)
+				      bool has_remusd, struct images *v, char *err,
+				      size_t err_bytes)
 {
 	enum ctl_exit x = images_choose(ctl, cfg, v, err, err_bytes);
 	json_t *reply = NULL;
@@ -320,7 +340,8 @@ enum ctl_exit ctl_restore(const struct ctl *ctl, char *err, size_t err_bytes)
 	bool has_remusd;
 
 	if (ctl->n_more != 1) {
-		set_err(err, err_bytes, -EINVAL, "restore takes the name of one image, or of a "
+		set_err(err, err_bytes, -EINVAL,
+			"restore takes the name of one image, or of a "
 			"snapshot's directory (remusctl help)");
 		return CTL_USAGE;
 	}

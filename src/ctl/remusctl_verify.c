@@ -70,11 +70,14 @@ bool show_verified(FILE *f, const char *before, const json_t *status)
 
 	if (*state == '\0' || strcmp(state, "none") == 0)
 		return false;
-	fprintf(f, "%s%s", before, show_num(v, "completed_at") == 0 ? "never" :
-		show_time(show_num(v, "completed_at"), when, sizeof(when)));
+	fprintf(f, "%s%s", before,
+		show_num(v, "completed_at") == 0 ?
+			"never" :
+			show_time(show_num(v, "completed_at"), when, sizeof(when)));
 	if (!idle)
-		fprintf(f, "; %s at %d %%", state, percent((double)show_num(v, "done_bytes"),
-							   (double)show_num(v, "total_bytes")));
+		fprintf(f, "; %s at %d %%", state,
+			percent((double)show_num(v, "done_bytes"),
+				(double)show_num(v, "total_bytes")));
 	if (show_num(v, "differed_bytes") > 0 || (idle && show_num(v, "completed_at") != 0)) {
 		fputs(": ", f);
 		put_result(f, v);
@@ -134,13 +137,17 @@ static enum ctl_exit request(struct asking *a, char *err, size_t err_bytes)
 	if (rc == -EACCES)
 		return set_err(err, err_bytes, CTL_REFUSED, "cannot verify: only root may");
 	if (rc != 0)
-		return set_err(err, err_bytes, CTL_NO_ANSWER, "cannot verify: no disk store answers "
-			       "on this node: run it on a node where 'remusctl status %s' shows the "
-			       "primary or the backup", vm);
+		return set_err(
+			err, err_bytes, CTL_NO_ANSWER,
+			"cannot verify: no disk store answers "
+			"on this node: run it on a node where 'remusctl status %s' shows the "
+			"primary or the backup",
+			vm);
 	if (strncmp(a->answer, "ok", 2) == 0)
 		return CTL_DONE;
 	if (strncmp(a->answer, "error write seal", 16) == 0)
-		return set_err(err, err_bytes, CTL_REFUSED, "cannot verify: the running remusd is "
+		return set_err(err, err_bytes, CTL_REFUSED,
+			       "cannot verify: the running remusd is "
 			       "older than this remusctl: restart it");
 	return set_err(err, err_bytes, CTL_REFUSED, "cannot verify: %s",
 		       a->answer + (strncmp(a->answer, "error ", 6) == 0 ? 6 : 0));
@@ -171,7 +178,8 @@ static void show_progress(struct watch *w, const char *vm, const struct verify_s
 	f = fmemopen(line, sizeof(line), "w");
 	if (f == NULL)
 		return;
-	fprintf(f, "%s: verify: %3d %% %s", vm, done, screen_bar(bar, sizeof(bar), done, BAR_CELLS));
+	fprintf(f, "%s: verify: %3d %% %s", vm, done,
+		screen_bar(bar, sizeof(bar), done, BAR_CELLS));
 	if (s->differed_bytes > 0 && s->done_bytes > 0)
 		fprintf(f, "  %s differed", show_bytes((double)s->differed_bytes, n, sizeof(n)));
 	if (s->phase == VERIFY_PHASE_WAITING) {
@@ -215,10 +223,11 @@ static enum ctl_exit follow(struct asking *a, struct verify_status *s, char *err
 	progress_end(&w.screen);
 	if (answers && s->phase == VERIFY_PHASE_IDLE)
 		return CTL_DONE;
-	return set_err(err, err_bytes, CTL_OUTCOME_UNKNOWN, "verification is at %d %%: %s; it "
+	return set_err(err, err_bytes, CTL_OUTCOME_UNKNOWN,
+		       "verification is at %d %%: %s; it "
 		       "continues automatically: see 'remusctl status %s'",
 		       percent((double)s->done_bytes, (double)s->total_bytes),
-		       !answers				 ? "the disk store does not answer" :
+		       !answers				? "the disk store does not answer" :
 		       s->phase == VERIFY_PHASE_RUNNING ? "the timeout has expired" :
 							  verify_obstacle_to_text(s->obstacle),
 		       ctl->vm);
@@ -231,11 +240,13 @@ static enum ctl_exit failure(const struct ctl *ctl, const struct verify_status *
 	char n[32];
 
 	if (s->unrepaired_bytes > 0)
-		return set_err(err, err_bytes, CTL_REFUSED, "the disks differ in %s, which could "
+		return set_err(err, err_bytes, CTL_REFUSED,
+			       "the disks differ in %s, which could "
 			       "not be repaired, and the VM is not protected: see 'remusctl status "
 			       "%s' on the primary",
 			       show_bytes((double)s->unrepaired_bytes, n, sizeof(n)), ctl->vm);
-	return set_err(err, err_bytes, CTL_REFUSED, "%s of the primary's disks could not be read: "
+	return set_err(err, err_bytes, CTL_REFUSED,
+		       "%s of the primary's disks could not be read: "
 		       "move the VM with 'remusctl move %s', and replace that drive",
 		       show_bytes((double)s->unreadable_bytes, n, sizeof(n)), ctl->vm);
 }
@@ -255,8 +266,8 @@ static enum ctl_exit report(const struct ctl *ctl, const struct verify_status *s
 		json_decref(j);
 	} else if (s->differed_bytes > 0) {
 		printf("%s: verify: repaired: %s of %s differed; the backup has the primary's data "
-		       "again\n", ctl->vm, show_bytes((double)s->differed_bytes, n, sizeof(n)),
-		       total);
+		       "again\n",
+		       ctl->vm, show_bytes((double)s->differed_bytes, n, sizeof(n)), total);
 	} else {
 		printf("%s: verify: equal: %s compared\n", ctl->vm, total);
 	}

@@ -4,8 +4,9 @@
 const char *boot_choice_to_str(enum boot_choice c)
 {
 	static const char *const names[] = {
-		[BOOT_YES] = "yes",   [BOOT_ONLY_HERE] = "only-here", [BOOT_IF_ALONE] = "if-alone",
-		[BOOT_WAIT] = "wait", [BOOT_THERE] = "no",	      [BOOT_CONFLICT] = "no",
+		[BOOT_YES] = "yes",	      [BOOT_ONLY_HERE] = "only-here",
+		[BOOT_IF_ALONE] = "if-alone", [BOOT_WAIT] = "wait",
+		[BOOT_THERE] = "no",	      [BOOT_CONFLICT] = "no",
 		[BOOT_NEVER] = "no",
 	};
 

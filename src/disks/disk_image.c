@@ -15,21 +15,29 @@
 #include "util.h"
 
 #define MIB (UINT64_C(1) << 20)
-#define HEADER_BYTES 104 /* of version 3 */
+#define HEADER_BYTES 104		/* of version 3 */
 #define BLANK_BYTES ((size_t)128 << 10) /* btrfs has its superblock at 64 KiB */
 #define CLUSTER_BITS_MIN 9
 #define CLUSTER_BITS_MAX 21
 #define GUEST_BYTES_MAX (UINT64_C(1) << 56)
 #define NEEDS_MAX (UINT64_C(1) << 62)
-#define SNAPSHOTS_MAX 65536		/* QEMU's limits, in block/qcow2.h */
+#define SNAPSHOTS_MAX 65536 /* QEMU's limits, in block/qcow2.h */
 #define L1_BYTES_MAX (32 * MIB)
-#define SCAN_BYTES (16 * MIB)		/* of L2 tables; a sample beyond that */
+#define SCAN_BYTES (16 * MIB) /* of L2 tables; a sample beyond that */
 
 /* Offsets in the header. */
 enum {
-	AT_VERSION = 4, AT_BACKING_FILE = 8, AT_CLUSTER_BITS = 20, AT_SIZE = 24, AT_CRYPT = 32,
-	AT_L1_ENTRIES = 36, AT_L1 = 40, AT_SNAPSHOTS = 60, AT_SNAPSHOT_TABLE = 64,
-	AT_INCOMPATIBLE = 72, AT_AUTOCLEAR = 88,
+	AT_VERSION = 4,
+	AT_BACKING_FILE = 8,
+	AT_CLUSTER_BITS = 20,
+	AT_SIZE = 24,
+	AT_CRYPT = 32,
+	AT_L1_ENTRIES = 36,
+	AT_L1 = 40,
+	AT_SNAPSHOTS = 60,
+	AT_SNAPSHOT_TABLE = 64,
+	AT_INCOMPATIBLE = 72,
+	AT_AUTOCLEAR = 88,
 };
 #define INCOMPATIBLE_DATA_FILE 4
 #define INCOMPATIBLE_EXTENDED_L2 16
@@ -154,8 +162,8 @@ static int add_snapshots(const struct qcow2 *q, struct disk_image *i)
 
 		if (rc < 0)
 			return rc;
-		valid = valid && is_cluster(q, big_endian(e + L1, 8)) &&
-			state <= GUEST_BYTES_MAX && disk <= GUEST_BYTES_MAX;
+		valid = valid && is_cluster(q, big_endian(e + L1, 8)) && state <= GUEST_BYTES_MAX &&
+			disk <= GUEST_BYTES_MAX;
 		add_needs(i, room_for(valid ? disk + state : i->guest_bytes, q->cluster_bits));
 		at += units(FIXED + extra + big_endian(e + ID, 2) + big_endian(e + NAME, 2), 8) * 8;
 	}
@@ -309,7 +317,8 @@ bool disk_image_linked(const struct disk_image *i, char *why, size_t why_bytes)
 {
 	if (!i->backing_file && !i->data_file)
 		return false;
-	snprintf(why, why_bytes, "has a part of its data in another file, which the other node "
+	snprintf(why, why_bytes,
+		 "has a part of its data in another file, which the other node "
 		 "would not get: if 'qemu-img info' names the %s file that you expect, "
 		 "'qemu-img convert -O qcow2' makes one image of both",
 		 i->data_file ? "data" : "backing");
@@ -327,9 +336,11 @@ static void say_too_small(const struct disk_image *i, char *why, size_t why_byte
 		beside = " beside its compressed clusters";
 		or_else = ", or unpack it (qemu-img convert -O qcow2)";
 	}
-	snprintf(why, why_bytes, "has no room for all that the guest may write%s: enlarge the "
-		 "%s to %" PRIu64 "M on both nodes (%s)%s", beside, i->device ? "device" : "file",
-		 i->needs / MIB, i->device ? "lvextend" : "truncate -s", or_else);
+	snprintf(why, why_bytes,
+		 "has no room for all that the guest may write%s: enlarge the "
+		 "%s to %" PRIu64 "M on both nodes (%s)%s",
+		 beside, i->device ? "device" : "file", i->needs / MIB,
+		 i->device ? "lvextend" : "truncate -s", or_else);
 }
 
 /* What no size mends; NULL: nothing. */
@@ -340,8 +351,9 @@ static const char *flaw(const struct vm_disk *d, const struct disk_image *i)
 	if (!i->qcow2 && d->readonly)
 		return "is no qcow2 image: take format=qcow2 out";
 	if (!i->qcow2)
-		return i->blank ? NULL : "is no qcow2 image: take format=qcow2 out, or make one; "
-					 "the backup's may also be blank";
+		return i->blank ? NULL :
+				  "is no qcow2 image: take format=qcow2 out, or make one; "
+				  "the backup's may also be blank";
 	if (i->guest_bytes == 0)
 		return "has an invalid qcow2 header: see 'qemu-img check', or restore the image";
 	if (i->encrypted)
@@ -388,9 +400,10 @@ int disk_images_bootable(const struct vm_config *c, char *err, size_t err_bytes)
 		if (disk_image_refused(d, &i, why, sizeof(why)))
 			return set_err(err, err_bytes, -EMEDIUMTYPE, "disk %s %s", path, why);
 		if (i.blank && d->format == VM_DISK_QCOW2)
-			return set_err(err, err_bytes, -ENODATA, "disk %s is blank, and no qcow2 "
-				       "image: start %s on the node that has the image", path,
-				       c->name);
+			return set_err(err, err_bytes, -ENODATA,
+				       "disk %s is blank, and no qcow2 "
+				       "image: start %s on the node that has the image",
+				       path, c->name);
 	}
 	return 0;
 }

@@ -30,11 +30,11 @@ struct disks {
 	struct store_ask *pulse; /* answered while everything else hangs */
 	struct wait *waits;
 	enum writes writes;
-	bool asked; /* to write through */
+	bool asked;	/* to write through */
 	bool overtaken; /* and to hold writes after that: the reply is out of date */
-	bool stuck; /* committed epochs cannot be written; the store tries again by itself */
+	bool stuck;	/* committed epochs cannot be written; the store tries again by itself */
 	uint64_t sealing_ns; /* since then; 0: no */
-	disks_done through; /* who waits for that */
+	disks_done through;  /* who waits for that */
 	void *through_ctx;
 	void (*settled)(void *ctx);
 	void *settled_ctx;
@@ -45,7 +45,7 @@ struct disks {
 	struct disk_summary summary;
 	struct path_watch *paths;
 	char why[240];
-	bool disk_hangs; /* then `status` may have no answer */
+	bool disk_hangs;    /* then `status` may have no answer */
 	unsigned int looks; /* status was asked for so often, without an answer, */
 	unsigned int fresh; /* and this one, counted from the next answer, is for: */
 	void (*looked)(void *ctx);

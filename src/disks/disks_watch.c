@@ -21,8 +21,8 @@
 
 static void look_again(struct disks *d)
 {
-	d->look_armed = resting_timer_add(d->loop, QB_LOOP_LOW, LOOK_NS, d, disks_watch,
-					  &d->look) == 0;
+	d->look_armed =
+		resting_timer_add(d->loop, QB_LOOP_LOW, LOOK_NS, d, disks_watch, &d->look) == 0;
 }
 
 /* "KEY=VALUE" among the words of a line; "" when there is none. */
@@ -57,8 +57,10 @@ static void watch_paths(struct disks *d, const char *keys)
 	if (rc == 0)
 		rc = path_watch_new(&d->paths, path, key, c->stored);
 	if (rc < 0)
-		qb_log(LOG_ERR, "%s: cannot watch the paths of the disks, so one that is replaced is "
-		       "noticed only at the next start of remusd: %s", c->name, strerror(-rc));
+		qb_log(LOG_ERR,
+		       "%s: cannot watch the paths of the disks, so one that is replaced is "
+		       "noticed only at the next start of remusd: %s",
+		       c->name, strerror(-rc));
 }
 
 static void on_status(void *ctx, int rc, const char *text)
@@ -84,8 +86,7 @@ static void on_status(void *ctx, int rc, const char *text)
 						strtoull(word(text, "settled"), NULL, 10);
 	verify_status_get(text, &d->status.verify);
 	verify_log(d->cfg->name, &verified, &d->status.verify);
-	snprintf(d->why, sizeof(d->why), "the disks here fail: %s",
-		 word(text, "why"));
+	snprintf(d->why, sizeof(d->why), "the disks here fail: %s", word(text, "why"));
 	d->has_summary = disk_summary_from_hex(word(text, "summary"), &d->summary) == 0;
 	d->outdated = strncmp(word(text, "outdated"), "yes", 3) == 0;
 	if (first && d->has_summary)
@@ -120,8 +121,7 @@ static void on_pulse(void *ctx, int rc, const char *text)
 {
 	struct disks *d = ctx;
 
-	d->disk_hangs = rc == 0 &&
-			strtoull(word(text, "disk_ms"), NULL, 10) > DISK_HANGS_MS;
+	d->disk_hangs = rc == 0 && strtoull(word(text, "disk_ms"), NULL, 10) > DISK_HANGS_MS;
 	if (d->disk_hangs && d->events->spare(d->ctx))
 		disks_gone(d, "a disk does not answer");
 }

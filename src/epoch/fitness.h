@@ -29,7 +29,7 @@ enum fitness_check {
 	FITNESS_MEMORY,
 	FITNESS_DISKS,
 	FITNESS_VERIFY,
-	FITNESS_NETWORK,	/* a primary's is reported, but is no obstacle to a takeover */
+	FITNESS_NETWORK, /* a primary's is reported, but is no obstacle to a takeover */
 	FITNESS_CHECKS
 };
 

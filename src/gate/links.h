@@ -26,10 +26,10 @@ struct link {
 	int index, master; /* master 0: none */
 	enum link_kind kind;
 	bool up, carrier;
-	bool has_address;	 /* other than link-local */
-	bool forwards, isolated; /* as a port */
-	bool filters, ovs;	 /* as a bridge: tells VLANs apart; is Open vSwitch's */
-	uint16_t pvid;		 /* VLAN of untagged frames; 0: none */
+	bool has_address;	     /* other than link-local */
+	bool forwards, isolated;     /* as a port */
+	bool filters, ovs;	     /* as a bridge: tells VLANs apart; is Open vSwitch's */
+	uint16_t pvid;		     /* VLAN of untagged frames; 0: none */
 	uint8_t vlans[VLAN_IDS / 8]; /* member of; for a bridge: the host itself is */
 };
 

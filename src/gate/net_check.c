@@ -18,7 +18,8 @@ void net_check_add(struct net_check *c, const struct vm_nic *nic, struct tap *ta
 	k->nic = *nic;
 	k->tap = tap;
 	k->on_ovs = tap != NULL && tap->ovs[0] != '\0';
-	k->path = (struct net_path){ .vlan = nic->vlan, .own = tap != NULL,
+	k->path = (struct net_path){ .vlan = nic->vlan,
+				     .own = tap != NULL,
 				     .joins = tap != NULL && nic->bridge[0] != '\0',
 				     .vif = nic->tap[0] == '\0' };
 	strcpy(k->path.port, nic->tap);
@@ -64,8 +65,9 @@ static int add_ovs(struct net_check *c, struct net_card *k)
 		rc = ovs_db_links(c->ovs, k->path.bridge, &c->links);
 	if (rc < 0)
 		return set_err(k->why, sizeof(k->why), rc, "bridge %s: %s: restart Open vSwitch",
-			       k->path.bridge, rc == -ESRCH ? "ovs-vswitchd does not run"
-							    : "its database does not answer");
+			       k->path.bridge,
+			       rc == -ESRCH ? "ovs-vswitchd does not run" :
+					      "its database does not answer");
 	k->on_ovs |= rc > 0;
 	return 0;
 }

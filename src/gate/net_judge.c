@@ -81,8 +81,10 @@ static enum net_verdict judge_uplink(struct net_path *p, const struct links *l,
 	if (k == NULL && p->uplink[0] == '\0')
 		return NET_GOOD;
 	if (k == NULL || k->kind < p->uplink_kind)
-		return SAY(NET_BAD, "bridge %s has lost its uplink %s: add one, or restart remusd "
-			   "if the host routes now", br->name, p->uplink);
+		return SAY(NET_BAD,
+			   "bridge %s has lost its uplink %s: add one, or restart remusd "
+			   "if the host routes now",
+			   br->name, p->uplink);
 	if (reach == NO_VLAN && p->uplink[0] == '\0' && link_has_vlan(br, vlan))
 		return NET_GOOD; /* the host routes for this VLAN */
 	if (reach == NO_VLAN)
@@ -98,12 +100,17 @@ static enum net_verdict judge_uplink(struct net_path *p, const struct links *l,
 		return SAY(NET_BAD, "uplink %s of bridge %s has no carrier: check cable and switch",
 			   k->name, br->name);
 	case BLOCKED:
-		return SAY(NET_BAD, "uplink %s of bridge %s does not forward: check its spanning "
-			   "tree state", k->name, br->name);
+		return SAY(NET_BAD,
+			   "uplink %s of bridge %s does not forward: check its spanning "
+			   "tree state",
+			   k->name, br->name);
 	case ISOLATED:
-		return SAY(NET_BAD, "%s and uplink %s of bridge %s are both isolated ports: bridge "
-			   "link set dev %s isolated off", p->port, k->name, br->name, k->name);
-	default: return NET_GOOD;
+		return SAY(NET_BAD,
+			   "%s and uplink %s of bridge %s are both isolated ports: bridge "
+			   "link set dev %s isolated off",
+			   p->port, k->name, br->name, k->name);
+	default:
+		return NET_GOOD;
 	}
 }
 
@@ -125,8 +132,8 @@ static enum net_verdict judge_port(struct net_path *p, const struct link *br,
 	if (port->master != br->index || p->must_join)
 		return SAY(repair, "%s is not a port of bridge %s%s", port->name, br->name,
 			   repair == NET_BAD ? ": add it again" : "");
-	if (br->filters && (vlan != 0 ? port->pvid != vlan
-				      : memcmp(port->vlans, none, sizeof(none)) == 0))
+	if (br->filters &&
+	    (vlan != 0 ? port->pvid != vlan : memcmp(port->vlans, none, sizeof(none)) == 0))
 		return SAY(repair, "%s has lost its VLAN on bridge %s", port->name, br->name);
 	if (!port->up)
 		return SAY(p->own || p->was_joined ? NET_SET_UP : NET_BAD, "%s is down",
@@ -134,8 +141,10 @@ static enum net_verdict judge_port(struct net_path *p, const struct link *br,
 	p->was_joined = true;
 	/* Somebody else's interface has no carrier until a guest uses it. */
 	if (!port->forwards && (p->own || port->carrier))
-		return SAY(NET_BAD, "port %s of bridge %s does not forward: check its spanning "
-			   "tree state", port->name, br->name);
+		return SAY(NET_BAD,
+			   "port %s of bridge %s does not forward: check its spanning "
+			   "tree state",
+			   port->name, br->name);
 	return NET_GOOD;
 }
 
@@ -150,8 +159,10 @@ enum net_verdict net_judge(struct net_path *p, const struct links *l, char *why,
 	if (port != NULL && (p->own || p->index == 0))
 		p->index = port->index;
 	if (!p->vif && port->index != p->index)
-		return SAY(NET_BAD, "interface %s was replaced, and the gate does not hold its "
-			   "output: restart remusd", p->port);
+		return SAY(NET_BAD,
+			   "interface %s was replaced, and the gate does not hold its "
+			   "output: restart remusd",
+			   p->port);
 	/* The next guest's vif, or Xen's hotplug script has not finished. */
 	if (p->vif && port != NULL &&
 	    (port->index != p->index || (!p->was_joined && (port->master == 0 || !port->up))))
@@ -163,8 +174,10 @@ enum net_verdict net_judge(struct net_path *p, const struct links *l, char *why,
 	if (br == NULL || br->kind != LINK_BRIDGE)
 		return SAY(NET_BAD, "there is no bridge %s: create it", p->bridge);
 	if (p->joins && vlan != 0 && !br->filters)
-		return SAY(NET_BAD, "bridge %s does not filter VLANs: ip link set %s type bridge "
-			   "vlan_filtering 1", br->name, br->name);
+		return SAY(NET_BAD,
+			   "bridge %s does not filter VLANs: ip link set %s type bridge "
+			   "vlan_filtering 1",
+			   br->name, br->name);
 	if (!br->up)
 		return SAY(NET_BAD, "bridge %s is down: ip link set %s up", br->name, br->name);
 	if (port != NULL)

@@ -32,9 +32,20 @@ struct ovs_db {
 int ovs_db_read(struct ovs_db **out)
 {
 	static const char *const words[] = {
-		"--format=json", "--", "--columns=_uuid,name,ports", "list", "Bridge", "--",
-		PORT_COLUMNS, "list", "Port", "--", "--columns=_uuid,name,type,ofport,link_state",
-		"list", "Interface", NULL,
+		"--format=json",
+		"--",
+		"--columns=_uuid,name,ports",
+		"list",
+		"Bridge",
+		"--",
+		PORT_COLUMNS,
+		"list",
+		"Port",
+		"--",
+		"--columns=_uuid,name,type,ofport,link_state",
+		"list",
+		"Interface",
+		NULL,
 	};
 	struct ovs_db *db = calloc(1, sizeof(*db));
 	FILE *f = NULL;

@@ -24,8 +24,9 @@
 static const struct {
 	const char *file, *label;
 } attributes[] = {
-	{ "dm/uuid", "UUID" },	 { "dm/name", "mapping" },	{ "md/uuid", "array" },
-	{ "wwid", "WWID" },	 { "device/wwid", "WWID" },	{ "serial", "serial" },
+	{ "dm/uuid", "UUID" },	       { "dm/name", "mapping" },
+	{ "md/uuid", "array" },	       { "wwid", "WWID" },
+	{ "device/wwid", "WWID" },     { "serial", "serial" },
 	{ "device/serial", "serial" }, { "device/image_id", "RBD image" },
 };
 
@@ -110,8 +111,8 @@ static bool loop_device(int fd, dev_t number, struct disk_identity *out)
 
 	if (major(number) != LOOP_MAJOR || ioctl(fd, LOOP_GET_STATUS64, &info) != 0)
 		return false;
-	snprintf(value, sizeof(value), "on inode %" PRIu64 " at %" PRIu64,
-		 (uint64_t)info.lo_inode, (uint64_t)info.lo_offset);
+	snprintf(value, sizeof(value), "on inode %" PRIu64 " at %" PRIu64, (uint64_t)info.lo_inode,
+		 (uint64_t)info.lo_offset);
 	*out = (struct disk_identity){ 0 };
 	set_identity(out, "loop device", value);
 	return true;

@@ -138,8 +138,9 @@ int disk_is_blank(const struct sampled_disk *d, const struct sample_places *p,
 	for (unsigned int i = 0; i < p->n; i++)
 		if (digests[i] != SAMPLE_ZEROES)
 			return 0;
-	for (uint64_t done = 0; rc == 0 && digest == 0 && at < p->disk_bytes &&
-				done < BLANK_READ_BYTES; done += d->sample_bytes)
+	for (uint64_t done = 0;
+	     rc == 0 && digest == 0 && at < p->disk_bytes && done < BLANK_READ_BYTES;
+	     done += d->sample_bytes)
 		rc = disk_digest_step(d, p->disk_bytes, 1, buf, &at, &digest);
 	*blank = rc == 0 && digest == 0;
 	return rc;

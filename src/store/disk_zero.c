@@ -25,8 +25,8 @@ static bool is_thin_pool(const char *uuid_file)
 
 	if (f != NULL)
 		fclose(f);
-	return read && (fnmatch("LVM-*-tpool\n", uuid, 0) == 0 ||
-			fnmatch("LVM-*-pool\n", uuid, 0) == 0);
+	return read &&
+	       (fnmatch("LVM-*-tpool\n", uuid, 0) == 0 || fnmatch("LVM-*-pool\n", uuid, 0) == 0);
 }
 
 static bool is_thin_volume(const char *dir)

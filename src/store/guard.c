@@ -43,7 +43,8 @@ enum disks_condition guard_condition(const struct guard *g)
 
 void guard_publish(struct guard *g)
 {
-	struct disk_summary s = { .lineage = g->record.lineage, .condition = guard_condition(g),
+	struct disk_summary s = { .lineage = g->record.lineage,
+				  .condition = guard_condition(g),
 				  .changed_ms = g->record.changed_ms };
 
 	/* A naming that these disks descend from is spent, whatever the clocks say. */
@@ -377,8 +378,10 @@ static int guarded_sync(void *ctx)
 
 struct store_file guard_file(struct guard *g, unsigned int disk)
 {
-	static const struct store_file_ops ops = { .read = guarded_read, .write = guarded_write,
-						   .zero = guarded_zero, .sync = guarded_sync };
+	static const struct store_file_ops ops = { .read = guarded_read,
+						   .write = guarded_write,
+						   .zero = guarded_zero,
+						   .sync = guarded_sync };
 
 	return (struct store_file){ &ops, &g->disk[disk] };
 }

@@ -58,8 +58,8 @@ struct guard_config {
 	unsigned int disks;
 	struct sampled_disk disk[HELD_DISKS_MAX];
 	uint64_t directory[HELD_DISKS_MAX]; /* the identity of each file's directory */
-	struct store_file record; /* GUARD_RECORD_BYTES */
-	struct store_file stamps; /* GUARD_STAMPS_BYTES; never synced */
+	struct store_file record;	    /* GUARD_RECORD_BYTES */
+	struct store_file stamps;	    /* GUARD_STAMPS_BYTES; never synced */
 	uint64_t boot_id, boot_ns; /* of this host: another number each time, and now_ns() then */
 	enum guard_legacy legacy;
 };

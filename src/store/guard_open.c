@@ -195,7 +195,8 @@ static void notice(struct guard *g, const struct recorded_disk *now)
 	for (unsigned int i = 0; i < g->config.disks; i++)
 		if (g->record.is_new != 0 || g->disk[i].condition != DISKS_KNOWN)
 			sum = XXH3_64bits_withSeed(now[i].digest, sizeof(now[i].digest),
-						   sum + now[i].id + now[i].mtime_ns) | 1;
+						   sum + now[i].id + now[i].mtime_ns) |
+			      1;
 	if (sum == g->record.noticed)
 		return;
 	if (g->record.noticed != NOTICED_GROWN)
@@ -267,8 +268,8 @@ static int compare_with_record(struct guard *g, struct recorded_disk *now)
 		if (g->disk[i].condition == DISKS_KNOWN)
 			r->disk[i] = now[i];
 		else if (i >= r->disks) /* an entry that no disk matches */
-			r->disk[i] = (struct recorded_disk){ .id = ~now[i].id,
-							     .bytes = now[i].bytes };
+			r->disk[i] =
+				(struct recorded_disk){ .id = ~now[i].id, .bytes = now[i].bytes };
 	r->disks = g->config.disks;
 	return rc;
 }

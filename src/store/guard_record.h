@@ -16,10 +16,10 @@
 #include "guard.h"
 
 #define RECORDED_FILE 1u
-#define RECORDED_AT_REST 2u /* no write since the times were recorded */
-#define RECORDED_CONTENT 4u /* not blank */
-#define RECORDED_CHANGED 8u /* by another program, and the times may not show it again */
-#define RECORDED_SOLID 16u  /* a sample has data, whichever writes a loss of power takes back */
+#define RECORDED_AT_REST 2u    /* no write since the times were recorded */
+#define RECORDED_CONTENT 4u    /* not blank */
+#define RECORDED_CHANGED 8u    /* by another program, and the times may not show it again */
+#define RECORDED_SOLID 16u     /* a sample has data, whichever writes a loss of power takes back */
 #define RECORDED_UNGUARDED 32u /* guard_unguarded() may not have been heard yet */
 
 struct recorded_disk {
@@ -28,8 +28,8 @@ struct recorded_disk {
 };
 
 struct guard_record {
-	uint64_t count; /* of saves */
-	uint64_t disks; /* 0: there is no record */
+	uint64_t count;	 /* of saves */
+	uint64_t disks;	 /* 0: there is no record */
 	uint64_t is_new; /* DISKS_NEW */
 	uint64_t saved_ms;
 	uint64_t changed_ms, written_ms; /* struct disk_summary */

@@ -23,8 +23,12 @@ const char *disks_condition_to_str(enum disks_condition c)
 
 void lineage_found(struct lineage *l, uint64_t origin, uint32_t claims, uint64_t random)
 {
-	*l = (struct lineage){ .family = random | 1, .count = 1, .id = { random | 1 },
-			       .origin = origin, .claims = claims, .flags = LINEAGE_UNSHARED };
+	*l = (struct lineage){ .family = random | 1,
+			       .count = 1,
+			       .id = { random | 1 },
+			       .origin = origin,
+			       .claims = claims,
+			       .flags = LINEAGE_UNSHARED };
 }
 
 /* An id that no other node has can stand for any number of departures, so that the ids reach

@@ -63,10 +63,14 @@ static const char *objection(const struct disk_summary *source, const struct dis
 	if (source->condition != DISKS_KNOWN)
 		return "another program has changed the primary's disks";
 	switch (target->condition) {
-	case DISKS_NEW: return "the backup's disks have content of unknown origin";
-	case DISKS_CHANGED: return "another program has changed the backup's disks";
-	case DISKS_REPLACED: return "a disk of the backup's is another one than before, with content";
-	default: return "the backup's disks have writes that the primary's lack";
+	case DISKS_NEW:
+		return "the backup's disks have content of unknown origin";
+	case DISKS_CHANGED:
+		return "another program has changed the backup's disks";
+	case DISKS_REPLACED:
+		return "a disk of the backup's is another one than before, with content";
+	default:
+		return "the backup's disks have writes that the primary's lack";
 	}
 }
 
@@ -74,10 +78,12 @@ static int judge(struct link *l, const struct disk_summary *source,
 		 const struct disk_summary *target)
 {
 	switch (disks_may_overwrite(source, target)) {
-	case OVERWRITE_YES: return 0;
+	case OVERWRITE_YES:
+		return 0;
 	case OVERWRITE_UNDECIDED:
 		return link_fail(l, 0, "the backup is still reading its disks, to compare them");
-	case OVERWRITE_NO: break;
+	case OVERWRITE_NO:
+		break;
 	}
 	return link_fail(l, 0, "%s, so nothing is copied: " NAME_IT, objection(source, target));
 }
@@ -109,11 +115,14 @@ static int judge_unchecked(struct link *l, const struct disk_summary *ours, cons
 	const uint64_t related = LINEAGE_PAIRED | LINEAGE_UNORDERED | LINEAGE_UPGRADED;
 
 	if (ours->condition != DISKS_KNOWN)
-		return link_fail(l, 0, "%s, so nothing is copied: 'remusctl source' here discards "
-				 "the backup's", objection(ours, ours));
+		return link_fail(l, 0,
+				 "%s, so nothing is copied: 'remusctl source' here discards "
+				 "the backup's",
+				 objection(ours, ours));
 	if (have->id == 0 || (ours->lineage.flags & related) != 0 || ours->lineage.named_ms != 0)
 		return 0;
-	return link_fail(l, 0, "the backup's disks have been in use, and the primary's are new, so "
+	return link_fail(l, 0,
+			 "the backup's disks have been in use, and the primary's are new, so "
 			 "nothing is copied: 'remusctl source' here discards the backup's");
 }
 
@@ -166,7 +175,8 @@ static bool is_marked(const struct todo *todo, uint64_t at)
 /* A digest is withdrawn before its region is written, so one that is known is current. */
 void source_compare(struct store *s, const struct link_source *x, struct todo *const *todo)
 {
-	for (unsigned int d = 0; s->guard != NULL && x->samples != NULL && d < s->config.disks; d++) {
+	for (unsigned int d = 0; s->guard != NULL && x->samples != NULL && d < s->config.disks;
+	     d++) {
 		const uint64_t *theirs = x->samples + (size_t)d * SAMPLES_MAX;
 		uint64_t ours[SAMPLES_MAX];
 		struct sample_places places;
@@ -178,8 +188,10 @@ void source_compare(struct store *s, const struct link_source *x, struct todo *c
 			    theirs[i] == SAMPLE_UNKNOWN ||
 			    is_marked(todo[d], places.at[i] / s->region_bytes * s->region_bytes))
 				continue;
-			snprintf(text, sizeof(text), "%s differs from the backup's where neither "
-				 "dirty bitmap has a bit: all of it is copied", s->config.disk[d].name);
+			snprintf(text, sizeof(text),
+				 "%s differs from the backup's where neither "
+				 "dirty bitmap has a bit: all of it is copied",
+				 s->config.disk[d].name);
 			s->config.say(text);
 			todo_mark(todo[d], 0, s->disk[d].bytes);
 			break;
@@ -259,8 +271,10 @@ static int judge_offer(struct link *l, const struct link_source *x, struct disk_
 	if (ours->content == 0 || ours->condition < DISKS_CHANGED)
 		return 0;
 	source.condition = DISKS_KNOWN;
-	return link_fail(l, 0, "%s, so nothing is copied: upgrade the primary, or replace them by "
-			 "blank ones", objection(&source, ours));
+	return link_fail(l, 0,
+			 "%s, so nothing is copied: upgrade the primary, or replace them by "
+			 "blank ones",
+			 objection(&source, ours));
 }
 
 static int take_sizes(struct link *l, const struct link_source *x, const struct word *w)

@@ -116,8 +116,9 @@ int link_flush(struct link *l)
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++)
 		if (s->disk[i].writeback.unreported)
 			rc = s->disk[i].writeback.error;
-	return rc == 0 ? 0 : link_fail(l, rc, "a write-back has failed: %s",
-				       store_fault_text(s, rc, text));
+	return rc == 0 ? 0 :
+			 link_fail(l, rc, "a write-back has failed: %s",
+				   store_fault_text(s, rc, text));
 }
 
 /* ---- the guest ---- */

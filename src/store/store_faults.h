@@ -21,8 +21,7 @@ int store_sync_error(const struct store *s, uint64_t failures);
 
 /* The answer to the guest's flush of one disk, after any sync that is due.  `paused`: the flush
  * may be QEMU's own, whose error the guest never sees; the loss then stays latched. */
-int store_fault_for_flush(struct store *s, unsigned int disk, enum store_mode mode,
-			  bool paused);
+int store_fault_for_flush(struct store *s, unsigned int disk, enum store_mode mode, bool paused);
 
 /* Syncs all disks.  Fails the link if any write-back has failed since the link began, or if
  * the guest has not been told of a loss: the other node could not tell it after a takeover. */

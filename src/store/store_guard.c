@@ -67,8 +67,10 @@ static bool is_local(int fd)
 	case TMPFS_MAGIC:
 	case OVERLAYFS_SUPER_MAGIC:
 	case ZFS_MAGIC:
-	case BCACHEFS_MAGIC: return true;
-	default: return false;
+	case BCACHEFS_MAGIC:
+		return true;
+	default:
+		return false;
 	}
 }
 
@@ -79,7 +81,8 @@ static int facts(void *ctx, unsigned int disk, struct disk_facts *out)
 	struct stat st;
 	int rc;
 
-	*out = (struct disk_facts){ .id = s->identity[disk].id, .file = !s->disk[disk].device,
+	*out = (struct disk_facts){ .id = s->identity[disk].id,
+				    .file = !s->disk[disk].device,
 				    .prompt = s->watch.prompt[disk] };
 	if (!out->file) {
 		rc = disk_file_measure(&now);
@@ -168,9 +171,11 @@ static int create(const struct store *s, unsigned int disk, char *err, size_t er
 	if (strncmp(path, "/dev/", 5) == 0)
 		return 0; /* a volume: the open says that it is missing */
 	if (was_elsewhere(s, disk))
-		return set_err(err, err_bytes, -ENOENT, "%s is missing, and its directory is not the "
+		return set_err(err, err_bytes, -ENOENT,
+			       "%s is missing, and its directory is not the "
 			       "one that held it: mount its file system; on a new drive, create it "
-			       "with 'truncate -s 64K %s'", path, path);
+			       "with 'truncate -s 64K %s'",
+			       path, path);
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0 || ftruncate(fd, CREATED_BYTES) != 0)
 		rc = -errno;
@@ -178,7 +183,8 @@ static int create(const struct store *s, unsigned int disk, char *err, size_t er
 		close(fd);
 	if (rc != 0)
 		return set_err(err, err_bytes, rc, "cannot create %s: %s", path, strerror(-rc));
-	snprintf(text, sizeof(text), "%s was missing: created it blank, for the primary's copy", path);
+	snprintf(text, sizeof(text), "%s was missing: created it blank, for the primary's copy",
+		 path);
 	s->config.say(text);
 	return 0;
 }
@@ -216,9 +222,11 @@ int store_guard_prepare(const struct store *s, unsigned int disk, char *err, siz
 	busy = has_writer(s, fd);
 	close(fd); /* and the lease with it */
 	return !busy ? 0 :
-		       set_err(err, err_bytes, -EBUSY, "%s: in use: a QEMU, another store, a loop "
+		       set_err(err, err_bytes, -EBUSY,
+			       "%s: in use: a QEMU, another store, a loop "
 			       "device or another program has it open for writing (see fuser -v and "
-			       "losetup -j)", path);
+			       "losetup -j)",
+			       path);
 }
 
 /* ---- opening ---- */
@@ -296,13 +304,16 @@ static int describe_disk(struct store *s, unsigned int i, struct guard_config *c
 	s->watch.inode[i] = path_watch_key(&st);
 	s->watch.prompt[i] = !s->disk[i].device && is_local(s->disk[i].fd);
 	c->directory[i] = directory_of(s->config.disk[i].path);
-	c->disk[i] = (struct sampled_disk){ .file = { &snapshot_ops, &s->snapshot[i] }, .hole = hole,
-					    .ctx = &s->disk[i], .sample_bytes = SAMPLE_BYTES,
+	c->disk[i] = (struct sampled_disk){ .file = { &snapshot_ops, &s->snapshot[i] },
+					    .hole = hole,
+					    .ctx = &s->disk[i],
+					    .sample_bytes = SAMPLE_BYTES,
 					    .spread = SAMPLES_SPREAD };
 	/* A device's samples are read at every start: all at once, in the drive's own order. */
 	samples_place(&c->disk[i], s->disk[i].bytes, &places);
 	for (unsigned int k = 0; s->disk[i].device && k < places.n; k++)
-		posix_fadvise(s->disk[i].fd, (off_t)places.at[k], SAMPLE_BYTES, POSIX_FADV_WILLNEED);
+		posix_fadvise(s->disk[i].fd, (off_t)places.at[k], SAMPLE_BYTES,
+			      POSIX_FADV_WILLNEED);
 	return 0;
 }
 
@@ -326,8 +337,10 @@ int store_guard_open(struct store *s, int dir, uint64_t files)
 		return 0;
 	rc = watch_disks(s);
 	if (rc != 0)
-		say_error(s, "cannot watch the disks for other writers (see fs.inotify in sysctl); "
-			  "only verification will find what they write to a block device", rc);
+		say_error(s,
+			  "cannot watch the disks for other writers (see fs.inotify in sysctl); "
+			  "only verification will find what they write to a block device",
+			  rc);
 	rc = disk_file_make(&w->record, dir, "guard", GUARD_RECORD_BYTES);
 	if (rc == 0)
 		rc = disk_file_make(&w->stamps, dir, "stamps", GUARD_STAMPS_BYTES);
@@ -409,7 +422,8 @@ static int watch_once(struct store *s, struct watching *w, bool closed)
 static void *watcher(void *ctx)
 {
 	struct store *s = ctx;
-	struct watching w = { .refreshed_ms = now_boot_ms(), .digesting = true,
+	struct watching w = { .refreshed_ms = now_boot_ms(),
+			      .digesting = true,
 			      .unguarded = guard_unguarded(s->guard) };
 	struct pollfd p[] = { { .fd = s->watch.stop, .events = POLLIN },
 			      { .fd = s->watch.inotify, .events = POLLIN } };

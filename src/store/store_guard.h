@@ -15,9 +15,9 @@ struct store;
 
 struct store_watch {
 	struct disk_file record, stamps;
-	bool prompt[HELD_DISKS_MAX]; /* struct disk_facts */
+	bool prompt[HELD_DISKS_MAX];	/* struct disk_facts */
 	uint32_t inode[HELD_DISKS_MAX]; /* path_watch_key() */
-	int inotify, stop; /* -1: none */
+	int inotify, stop;		/* -1: none */
 	int watch[HELD_DISKS_MAX];
 	pthread_t thread;
 	bool started;

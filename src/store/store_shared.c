@@ -46,9 +46,13 @@ static int look(struct store *s, const struct word *ask, uint64_t *seen)
 	struct disk_file *f = &s->disk[ask->disk];
 
 	switch ((enum shared_proof)ask->detail) {
-	case SHARED_BY_IDENTITY: *seen = global_id(s, ask->disk); return 0;
-	case SHARED_BY_SECTOR: return disk_probe_digest(f, ask->number, seen);
-	case SHARED_BY_CTIME: return disk_probe_ctime(f, seen);
+	case SHARED_BY_IDENTITY:
+		*seen = global_id(s, ask->disk);
+		return 0;
+	case SHARED_BY_SECTOR:
+		return disk_probe_digest(f, ask->number, seen);
+	case SHARED_BY_CTIME:
+		return disk_probe_ctime(f, seen);
 	}
 	return -EBADMSG;
 }
@@ -198,13 +202,17 @@ static int prove_disk(struct link *l, unsigned int disk)
 	if (rc == UNKNOWN && !l->store->disk[disk].device)
 		rc = by_ctime(l, disk);
 	if (rc == DIFFERENT)
-		return link_fail(l, 0, "disk %s (%s) is not shared: the other node does not see "
+		return link_fail(l, 0,
+				 "disk %s (%s) is not shared: the other node does not see "
 				 "what this one writes; check its path and mounts there, or "
-				 "remove the option shared", d->name, d->path);
+				 "remove the option shared",
+				 d->name, d->path);
 	if (rc == UNKNOWN)
-		return link_fail(l, 0, "cannot prove that disk %s (%s) is shared: it has no "
+		return link_fail(l, 0,
+				 "cannot prove that disk %s (%s) is shared: it has no "
 				 "common WWID and no unused sector in its first MiB; give it a "
-				 "partition table", d->name, d->path);
+				 "partition table",
+				 d->name, d->path);
 	return rc == SAME ? 0 : fail_disk(l, disk, rc);
 }
 

@@ -141,7 +141,8 @@ static uint64_t naming_time(const struct store *s, uint64_t peer_changed_ms)
 
 	clock_gettime(CLOCK_REALTIME, &t);
 	return max_u64((uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / NS_PER_MS,
-		       max_u64(peer_changed_ms, s->peer_changed_ms)) + 1;
+		       max_u64(peer_changed_ms, s->peer_changed_ms)) +
+	       1;
 }
 
 int store_name_source(struct store *s, uint64_t peer_changed_ms)

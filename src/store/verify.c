@@ -327,8 +327,9 @@ int verify_open(struct store *s, char *err, size_t err_bytes)
 		v->total += s->disk[i].bytes;
 	}
 	rc = open_state(s);
-	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s/verify: %s", s->config.state,
-				     strerror(-rc));
+	return rc == 0 ?
+		       0 :
+		       set_err(err, err_bytes, rc, "%s/verify: %s", s->config.state, strerror(-rc));
 }
 
 int verify_start(struct store *s)

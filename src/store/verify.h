@@ -21,7 +21,7 @@
 /* ---- life ---- */
 /* The disks are open, and the process is not confined yet.  0 or -errno with a line. */
 int verify_open(struct store *s, char *err, size_t err_bytes);
-int verify_start(struct store *s); /* the threads; 0 or -errno */
+int verify_start(struct store *s);  /* the threads; 0 or -errno */
 void verify_close(struct store *s); /* no link runs; also without verify_open() */
 
 /* ---- from any thread that holds none of the store's locks ---- */

@@ -28,20 +28,20 @@ static uint64_t mask(struct sectors s, uint64_t i)
 static void set(uint64_t *map, struct sectors s)
 {
 	EACH_WORD(i, s)
-		map[i] |= mask(s, i);
+	map[i] |= mask(s, i);
 }
 
 static void clear(uint64_t *map, struct sectors s)
 {
 	EACH_WORD(i, s)
-		map[i] &= ~mask(s, i);
+	map[i] &= ~mask(s, i);
 }
 
 static bool any(const uint64_t *map, struct sectors s)
 {
 	EACH_WORD(i, s)
-		if ((map[i] & mask(s, i)) != 0)
-			return true;
+	if ((map[i] & mask(s, i)) != 0)
+		return true;
 	return false;
 }
 
@@ -50,7 +50,7 @@ static uint64_t count_bytes(const uint64_t *map, struct sectors s)
 	uint64_t n = 0;
 
 	EACH_WORD(i, s)
-		n += (uint64_t)__builtin_popcountll(map[i] & mask(s, i));
+	n += (uint64_t)__builtin_popcountll(map[i] & mask(s, i));
 	return n * SECTOR;
 }
 
@@ -113,8 +113,8 @@ void batch_judge(struct verify_batch *b, const struct verify_ask *a, const uint6
 		 const uint64_t *theirs)
 {
 	for (size_t n = 0; n < a->units; n++) {
-		struct sectors s = part(b, (uint64_t)a->unit[n] << a->unit_log2,
-					UINT64_C(1) << a->unit_log2);
+		struct sectors s =
+			part(b, (uint64_t)a->unit[n] << a->unit_log2, UINT64_C(1) << a->unit_log2);
 		bool unreadable = ours[n] == VERIFY_UNREADABLE;
 
 		if (unreadable && !b->repaired) {
@@ -122,7 +122,7 @@ void batch_judge(struct verify_batch *b, const struct verify_ask *a, const uint6
 		} else if (unreadable || ours[n] != theirs[n]) {
 			if (any(b->written, s)) {
 				EACH_WORD(i, s)
-					b->doubt[i] &= ~(b->written[i] & mask(s, i));
+				b->doubt[i] &= ~(b->written[i] & mask(s, i));
 				continue;
 			}
 			set(b->bad, s);
@@ -168,8 +168,11 @@ int batch_repair(const struct verify_batch *b, uint64_t at, const uint8_t *data,
 	for (size_t from = 0, to; rc == 0 && from < bytes; from = to) {
 		enum repair how = repair_of(b, at, data, bytes, from);
 		struct iovec iov = { .iov_base = (void *)(uintptr_t)(data + from) };
-		struct run r = { .disk = b->disk, .offset = b->offset + at + from, .iov = &iov,
-				 .iovs = 1, .kind = how == DATA ? EXTENT_DATA : EXTENT_TRIM };
+		struct run r = { .disk = b->disk,
+				 .offset = b->offset + at + from,
+				 .iov = &iov,
+				 .iovs = 1,
+				 .kind = how == DATA ? EXTENT_DATA : EXTENT_TRIM };
 
 		for (to = from + SECTOR; to < bytes && repair_of(b, at, data, bytes, to) == how;)
 			to += SECTOR;
@@ -185,7 +188,7 @@ void batch_recheck(struct verify_batch *b)
 	const struct sectors s = whole(b);
 
 	EACH_WORD(i, s)
-		b->doubt[i] = b->bad[i] & mask(s, i);
+	b->doubt[i] = b->bad[i] & mask(s, i);
 	clear(b->bad, s);
 	b->rounds = 0;
 	b->repaired = true;

@@ -45,7 +45,8 @@ bool verify_send(struct store *s, uint64_t link, const uint8_t *frame, size_t by
 		pthread_rwlock_rdlock(&s->lock);
 		if (is_link(s, link))
 			rc = send(s->link->fd, frame, bytes, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ?
-				     -errno : 0;
+				     -errno :
+				     0;
 		full = rc == -EAGAIN || rc == -EINTR || rc == -ENOBUFS || rc == -ENOMEM;
 		if (rc != 0 && !full && is_link(s, link))
 			link_shut(s->link); /* or the peer would wait for ever */

@@ -30,9 +30,9 @@ struct verify_worker {
 	pthread_t thread;
 	bool started;
 	struct verify_reader reader;
-	uint8_t *frame;		/* STORE_FRAME_MAX */
-	uint64_t link;		/* the number of the link that it works for */
-	uint64_t generation;	/* the primary's, when the batch was claimed; 0: backup */
+	uint8_t *frame;	     /* STORE_FRAME_MAX */
+	uint64_t link;	     /* the number of the link that it works for */
+	uint64_t generation; /* the primary's, when the batch was claimed; 0: backup */
 	uint64_t asks;
 	struct verify_ask ask;
 	struct verify_digests ours;
@@ -54,7 +54,7 @@ struct verify_worker {
 
 /* The store's link, as verification sees it. */
 struct verify_peer {
-	uint64_t link; /* its number; 0: it is of no use, */
+	uint64_t link;		       /* its number; 0: it is of no use, */
 	enum verify_obstacle obstacle; /* for this reason */
 	bool backup;		       /* this node is */
 };

@@ -114,8 +114,8 @@ void verify_want(struct verify_state *v, enum verify_flag want)
 		v->flags |= want;
 }
 
-bool verify_must_begin(const struct verify_state *v, uint64_t total, uint64_t every_s,
-		       uint64_t now, bool retry)
+bool verify_must_begin(const struct verify_state *v, uint64_t total, uint64_t every_s, uint64_t now,
+		       bool retry)
 {
 	if ((v->flags & VERIFY_WANTS) != 0)
 		return true;

@@ -69,8 +69,8 @@ uint64_t verify_due_at(const struct verify_state *v, uint64_t every_s, uint64_t 
 /* A request joins a running pass that was requested too. */
 void verify_want(struct verify_state *v, enum verify_flag want);
 /* Is a pass to begin, from the start?  `retry`: what the last one left may be tried again. */
-bool verify_must_begin(const struct verify_state *v, uint64_t total, uint64_t every_s,
-		       uint64_t now, bool retry);
+bool verify_must_begin(const struct verify_state *v, uint64_t total, uint64_t every_s, uint64_t now,
+		       bool retry);
 void verify_begin(struct verify_state *v, uint64_t pass, uint64_t total);
 
 /* The batches under way have found `open` bytes in all, the newest in one that ends at `end`.

@@ -19,11 +19,16 @@ const char *verify_phase_to_str(enum verify_phase p)
 const char *verify_obstacle_to_text(enum verify_obstacle o)
 {
 	switch (o) {
-	case VERIFY_NO_OBSTACLE: break;
-	case VERIFY_NO_PEER: return "the other node is not connected";
-	case VERIFY_OLD_PEER: return "the other node's remus-ha cannot verify disks: upgrade it";
-	case VERIFY_RESYNC: return "the disks are being copied to the backup";
-	case VERIFY_SUSPECT: return "the primary's disks may be the wrong ones";
+	case VERIFY_NO_OBSTACLE:
+		break;
+	case VERIFY_NO_PEER:
+		return "the other node is not connected";
+	case VERIFY_OLD_PEER:
+		return "the other node's remus-ha cannot verify disks: upgrade it";
+	case VERIFY_RESYNC:
+		return "the disks are being copied to the backup";
+	case VERIFY_SUSPECT:
+		return "the primary's disks may be the wrong ones";
 	}
 	return "";
 }
@@ -42,8 +47,8 @@ const char *verify_result_to_str(const struct verify_status *s)
 void verify_status_put(char text[VERIFY_STATUS_TEXT_MAX], const struct verify_status *s)
 {
 	snprintf(text, VERIFY_STATUS_TEXT_MAX,
-		 "verify=%s,%s,%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64
-		 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64,
+		 "verify=%s,%s,%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64
+		 ",%" PRIu64 ",%" PRIu64,
 		 phases[s->phase], obstacles[s->obstacle], s->done_bytes, s->total_bytes,
 		 s->differed_bytes, s->unreadable_bytes, s->unrepaired_bytes, s->repaired_bytes,
 		 s->completed_at, s->due_at);
@@ -65,8 +70,9 @@ static int get_name(const char **at, const char *const *names, size_t n)
 void verify_status_get(const char *line, struct verify_status *out)
 {
 	struct verify_status s;
-	uint64_t *const number[] = { &s.done_bytes,	  &s.total_bytes,      &s.differed_bytes,
-				     &s.unreadable_bytes, &s.unrepaired_bytes, &s.repaired_bytes,
+	uint64_t *const number[] = { &s.done_bytes,	  &s.total_bytes,
+				     &s.differed_bytes,	  &s.unreadable_bytes,
+				     &s.unrepaired_bytes, &s.repaired_bytes,
 				     &s.completed_at,	  &s.due_at };
 	const char *at = strstr(line, "verify=");
 	int phase, obstacle;

@@ -14,7 +14,7 @@
 #define BATCH_BYTES_MAX (UINT64_C(64) << 20)
 #define BATCHES_A_SECOND 4u
 #define READS_A_SECOND 32u
-#define REPAIRS_MAX 2u		  /* of one batch */
+#define REPAIRS_MAX 2u		 /* of one batch */
 #define RETRY_MS (3600u * 1000u) /* after these have failed */
 
 /* ioprio_set(2): this thread; best effort, the lowest level.  The idle class may starve. */
@@ -34,8 +34,8 @@ static bool is_wanted(const struct verify_worker *w)
 {
 	const struct verifier *v = w->store->verifier;
 
-	return !v->stop && (w->generation != 0 ? w->generation == v->generation :
-						 w->next_ask.id == 0);
+	return !v->stop &&
+	       (w->generation != 0 ? w->generation == v->generation : w->next_ask.id == 0);
 }
 
 static bool may_read(void *ctx, size_t bytes)
@@ -167,9 +167,9 @@ static bool may_repair(struct store *s, bool self_damaged)
 {
 	if (!s->suspect && (s->touched || self_damaged)) {
 		s->suspect = true;
-		verify_say(s, "verification repairs nothing from this node: %s", self_damaged ?
-			   "its disks were known to be damaged when it took over" :
-			   "another program had a disk open for writing");
+		verify_say(s, "verification repairs nothing from this node: %s",
+			   self_damaged ? "its disks were known to be damaged when it took over" :
+					  "another program had a disk open for writing");
 	}
 	return !s->suspect;
 }
@@ -199,9 +199,10 @@ static bool note_found(struct verify_worker *w, uint64_t end, uint64_t bytes)
 	if (!wanted)
 		return false;
 	batch_next_bad(&w->batch, &first);
-	verify_say(s, "verification: disk %s differs from the backup's in %" PRIu64 " bytes, from "
-		   "offset %" PRIu64 " on", s->config.disk[w->batch.disk].name, bytes,
-		   w->batch.offset + first);
+	verify_say(s,
+		   "verification: disk %s differs from the backup's in %" PRIu64 " bytes, from "
+		   "offset %" PRIu64 " on",
+		   s->config.disk[w->batch.disk].name, bytes, w->batch.offset + first);
 	verify_save(s); /* after an error the cursor on file is still before this batch */
 	return true;
 }
@@ -243,11 +244,15 @@ static void run_batch(struct verify_worker *w, uint64_t end)
 		r.left = min_u64(r.found, batch_bad_bytes(&w->batch));
 	}
 	if (r.left > 0 && !s->suspect)
-		verify_say(s, "verification: %" PRIu64 " bytes of disk %s still differ after their "
-			   "repair: check the backup's drive", r.left, disk);
+		verify_say(s,
+			   "verification: %" PRIu64 " bytes of disk %s still differ after their "
+			   "repair: check the backup's drive",
+			   r.left, disk);
 	if (r.unreadable > 0)
-		verify_say(s, "verification: %" PRIu64 " bytes of disk %s after offset %" PRIu64
-			   " cannot be read here", r.unreadable, disk, w->batch.offset);
+		verify_say(s,
+			   "verification: %" PRIu64 " bytes of disk %s after offset %" PRIu64
+			   " cannot be read here",
+			   r.unreadable, disk, w->batch.offset);
 	retire(w, end, &r);
 }
 

@@ -271,7 +271,8 @@ static void answer_naming(struct vm *vm, const char *error)
 	if (req != NULL && error != NULL)
 		ipc_reply_error(req, "%s", error);
 	else if (req != NULL)
-		ipc_reply_ok(req, json_pack("{s:s}", "message", "the other nodes' disks will be "
+		ipc_reply_ok(req, json_pack("{s:s}", "message",
+					    "the other nodes' disks will be "
 					    "overwritten by these"));
 }
 
@@ -322,7 +323,8 @@ static void name(struct vm *vm, const char *error)
 		answer_naming(vm, error);
 	else
 		disks_request(vm->env.disks, "source",
-			      f.peer == PEER_DISKS_HEARD ? f.there.changed_ms + 1 : 1, on_named, vm);
+			      f.peer == PEER_DISKS_HEARD ? f.there.changed_ms + 1 : 1, on_named,
+			      vm);
 }
 
 static bool has_own_disks(const struct vm *vm, struct ipc_request *req)

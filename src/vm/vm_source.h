@@ -33,7 +33,7 @@ struct peer_report {
 	enum peer_disks state;
 	struct disk_summary summary;
 	struct lineage ours; /* at that time: a copy that has begun since outdates the summary */
-	bool runs; /* the guest */
+	bool runs;	     /* the guest */
 	uint64_t generation;
 	char node[VM_NAME_MAX + 1];
 	uint64_t heard_ms, starting_ms; /* now_boot_ms(): when, and since when it is STARTING */
@@ -57,8 +57,8 @@ struct vm_source {
 	bool waits_for_store, waits_for_peer;
 	uint64_t refresh_ms;
 	struct ipc_request *naming, *releasing;
-	bool attended; /* of the start that is under way */
-	bool accepted; /* by the store, for this boot */
+	bool attended;			/* of the start that is under way */
+	bool accepted;			/* by the store, for this boot */
 	char why[VM_SOURCE_TEXT_BYTES]; /* the status's reason points here */
 };
 

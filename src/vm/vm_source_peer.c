@@ -93,7 +93,8 @@ static bool is_hello(const struct vm *vm, unsigned int type, const uint8_t *payl
 		     struct wire_hello *h)
 {
 	return type == WIRE_HELLO && wire_get_hello(payload, len, h) == 0 &&
-	       (h->capabilities & VM_SOURCE_CAPABILITY) != 0 && strcmp(h->vm, vm->env.cfg->name) == 0;
+	       (h->capabilities & VM_SOURCE_CAPABILITY) != 0 &&
+	       strcmp(h->vm, vm->env.cfg->name) == 0;
 }
 
 /* ---- we ask ---- */

@@ -23,9 +23,11 @@ bool vm_source_facts(const struct vm *vm, bool attended, struct boot_facts *out)
 
 	if (ours == NULL)
 		return false;
-	*out = (struct boot_facts){ .here = *ours, .there = vm->source.peer.summary,
-				    .peer = vm_source_peer(vm), .attended = attended };
-	out->source = source == NULL ? SOURCE_UNNAMED :
+	*out = (struct boot_facts){ .here = *ours,
+				    .there = vm->source.peer.summary,
+				    .peer = vm_source_peer(vm),
+				    .attended = attended };
+	out->source = source == NULL				    ? SOURCE_UNNAMED :
 		      strcmp(source, env_self(&vm->env)->name) == 0 ? SOURCE_HERE :
 		      strcmp(source, env_peer(&vm->env)->name) == 0 ? SOURCE_PEER :
 								      SOURCE_ELSEWHERE;
@@ -67,7 +69,8 @@ static const char *describe(const struct vm *vm, const struct disk_summary *s, b
 	bool large = s->bytes >= UINT64_C(10) << 30;
 	char when[32];
 	int n = snprintf(out, DESCRIPTION_BYTES, "%s: %llu %s", node,
-			 (unsigned long long)(s->bytes >> (large ? 30 : 20)), large ? "GiB" : "MiB");
+			 (unsigned long long)(s->bytes >> (large ? 30 : 20)),
+			 large ? "GiB" : "MiB");
 
 	if (here ? vm_source_runs(vm) : vm->source.peer.runs)
 		n += snprintf(out + n, DESCRIPTION_BYTES - (size_t)n, ", in use by the guest");
@@ -79,9 +82,10 @@ static const char *describe(const struct vm *vm, const struct disk_summary *s, b
 			 path_of(vm, s->affected, here), what[s->condition]);
 	else
 		snprintf(out + n, DESCRIPTION_BYTES - (size_t)n, "%s",
-			 s->torn ? ", partly copied" :
-			 s->content == 0 ? ", blank" :
-			 s->condition == DISKS_NEW ? ", never used by this VM" : "");
+			 s->torn		   ? ", partly copied" :
+			 s->content == 0	   ? ", blank" :
+			 s->condition == DISKS_NEW ? ", never used by this VM" :
+						     "");
 	return out;
 }
 
@@ -96,7 +100,8 @@ static const char *describe_both(const struct vm *vm, const struct boot_facts *f
 	else
 		snprintf(there, sizeof(there), "%s: %s", env_peer(&vm->env)->name,
 			 f->peer == PEER_DISKS_UNCHECKED ? "runs version 0.1.0" : "no answer");
-	snprintf(out, 2 * DESCRIPTION_BYTES + 2, "%s; %s", describe(vm, &f->here, true, here), there);
+	snprintf(out, 2 * DESCRIPTION_BYTES + 2, "%s; %s", describe(vm, &f->here, true, here),
+		 there);
 	return out;
 }
 
@@ -110,24 +115,31 @@ static void explain(const struct vm *vm, const struct boot_facts *f, enum boot_c
 	describe_both(vm, f, both);
 	why[0] = '\0';
 	if (choice == BOOT_NEVER)
-		snprintf(why, bytes, "the disks here are in the middle of a copy from %s, or of a "
-			 "restore: start it on %s", peer, peer);
+		snprintf(why, bytes,
+			 "the disks here are in the middle of a copy from %s, or of a "
+			 "restore: start it on %s",
+			 peer, peer);
 	else if (choice == BOOT_WAIT)
 		snprintf(why, bytes, "the disks of the two nodes are still being compared");
 	else if (choice == BOOT_IF_ALONE)
-		snprintf(why, bytes, "the guest has never run on the disks here, and %s cannot be "
-			 "asked about its own (%s)", peer, both);
+		snprintf(why, bytes,
+			 "the guest has never run on the disks here, and %s cannot be "
+			 "asked about its own (%s)",
+			 peer, both);
 	else if (choice == BOOT_THERE && f->here.content == 0)
 		snprintf(why, bytes, "the disks here are blank (%s): start it on %s", both, source);
 	else if (choice == BOOT_THERE)
-		snprintf(why, bytes, "the disks here are %s (%s): start it on %s; 'remusctl source %s' "
+		snprintf(why, bytes,
+			 "the disks here are %s (%s): start it on %s; 'remusctl source %s' "
 			 "here would discard %s's newer data",
-			 f->here.condition == DISKS_KNOWN ? "older" : "not the source", both, source,
-			 name, source);
+			 f->here.condition == DISKS_KNOWN ? "older" : "not the source", both,
+			 source, name, source);
 	else if (choice == BOOT_CONFLICT)
-		snprintf(why, bytes, "neither node's disks are known to be the right ones (%s): run "
+		snprintf(why, bytes,
+			 "neither node's disks are known to be the right ones (%s): run "
 			 "'remusctl source %s' on the node that has them, which discards the other "
-			 "node's data", both, name);
+			 "node's data",
+			 both, name);
 }
 
 enum boot_choice vm_source_choose(const struct vm *vm, bool attended, char *why, size_t why_bytes)
@@ -154,7 +166,8 @@ const char *vm_source_trouble(const struct vm *vm, char *buf, size_t bytes)
 		snprintf(buf, bytes, "disks: %.150s was removed or replaced while it was in use",
 			 path_of(vm, UINT32_C(1) << moved, true));
 	else if (ours != NULL && ours->condition >= DISKS_CHANGED && disks_outdated(vm->env.disks))
-		snprintf(buf, bytes, "disks: another program has written to %.150s while it was in use",
+		snprintf(buf, bytes,
+			 "disks: another program has written to %.150s while it was in use",
 			 path_of(vm, ours->affected, true));
 	return buf;
 }
@@ -176,7 +189,8 @@ const char *vm_source_boot(const struct vm *vm)
 }
 
 /* The guest runs, and its disks may not overwrite the backup's.  Both nodes say the same. */
-static bool explain_no_copy(const struct vm *vm, const struct boot_facts *f, char *why, size_t bytes)
+static bool explain_no_copy(const struct vm *vm, const struct boot_facts *f, char *why,
+			    size_t bytes)
 {
 	bool here = vm_source_runs(vm);
 	const char *self = env_self(&vm->env)->name, *peer = env_peer(&vm->env)->name;
@@ -187,10 +201,13 @@ static bool explain_no_copy(const struct vm *vm, const struct boot_facts *f, cha
 	    disks_may_overwrite(here ? &f->here : &f->there, here ? &f->there : &f->here) !=
 		    OVERWRITE_NO)
 		return false;
-	snprintf(why, bytes, "disks: %s's are not overwritten, since they may hold newer or other data "
-		 "(%s): 'remusctl source %s' on %s discards that data; to keep it instead, shut the "
-		 "guest down and run that on %s", here ? peer : self, describe_both(vm, f, both),
-		 vm->env.cfg->name, here ? self : peer, here ? peer : self);
+	snprintf(
+		why, bytes,
+		"disks: %s's are not overwritten, since they may hold newer or other data "
+		"(%s): 'remusctl source %s' on %s discards that data; to keep it instead, shut the "
+		"guest down and run that on %s",
+		here ? peer : self, describe_both(vm, f, both), vm->env.cfg->name,
+		here ? self : peer, here ? peer : self);
 	return true;
 }
 

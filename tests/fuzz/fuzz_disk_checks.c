@@ -66,12 +66,15 @@ static bool check_ask(const struct store_frame *f)
 static bool check_verification(const uint8_t *data, size_t size)
 {
 	static struct verify_digests digests, second;
-	struct store_frame f = { .type = STORE_FRAME_STATE, .payload = data, .payload_bytes = size };
+	struct store_frame f = { .type = STORE_FRAME_STATE,
+				 .payload = data,
+				 .payload_bytes = size };
 	struct verify_state state;
 	uint64_t token;
 
 	switch (size == 0 ? 0 : verify_msg_type(&f)) {
-	case VERIFY_MSG_ASK: return check_ask(&f);
+	case VERIFY_MSG_ASK:
+		return check_ask(&f);
 	case VERIFY_MSG_DIGESTS:
 		if (verify_get_digests(&f, &digests) != 0)
 			return false;
@@ -86,7 +89,8 @@ static bool check_verification(const uint8_t *data, size_t size)
 		CHECK(verify_put_state(again, &state, token) == STORE_FRAME_HEADER_BYTES + size);
 		CHECK(memcmp(again + STORE_FRAME_HEADER_BYTES, data, size) == 0);
 		return true;
-	default: return false;
+	default:
+		return false;
 	}
 }
 
@@ -102,9 +106,9 @@ static bool check_qcow2(const uint8_t *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static bool (*const check[KINDS])(const uint8_t *data, size_t size) = {
-		check_summaries, check_verification, check_qcow2
-	};
+	static bool (*const check[KINDS])(const uint8_t *data, size_t size) = { check_summaries,
+										check_verification,
+										check_qcow2 };
 
 	accepted = size > 0 && check[data[0] % KINDS](data + 1, size - 1);
 	return 0;
@@ -119,12 +123,17 @@ static void seed_message(const uint8_t *frame, size_t bytes)
 
 static void make_seeds(void)
 {
-	static const struct verify_ask ask = { .id = 1, .epoch = 2, .unit_log2 = VERIFY_UNIT_LOG2,
-					       .bytes = 1 << 20, .units = 3, .unit = { 0, 1, 7 } };
+	static const struct verify_ask ask = { .id = 1,
+					       .epoch = 2,
+					       .unit_log2 = VERIFY_UNIT_LOG2,
+					       .bytes = 1 << 20,
+					       .units = 3,
+					       .unit = { 0, 1, 7 } };
 	static const struct verify_digests digests = { .id = 1, .digest = { 5, 0, 9 } };
 	/* Version 3, clusters of 64 KiB, 1 GiB. */
-	static const uint8_t header[112] = { 'Q', 'F', 'I', 0xfb, [7] = 3, [23] = 16, [28] = 0x40,
-					     [99] = 4, [103] = 104 };
+	static const uint8_t header[112] = {
+		'Q', 'F', 'I', 0xfb, [7] = 3, [23] = 16, [28] = 0x40, [99] = 4, [103] = 104
+	};
 	static uint8_t buf[STORE_FRAME_MAX];
 	struct disk_summary s = { .content = 1, .bytes = 1 << 20 };
 

@@ -83,8 +83,12 @@ static void correct_slot(size_t at)
 #define FRAME_HEAD 40
 
 static const struct image_part journal_parts[] = {
-	{ 0, 56 }, { JOURNAL_BLOCK, 56 }, { RING, 160 }, { RING + JOURNAL_BLOCK, 160 },
-	{ RING + 2 * JOURNAL_BLOCK, 160 }, { 0, 0 },
+	{ 0, 56 },
+	{ JOURNAL_BLOCK, 56 },
+	{ RING, 160 },
+	{ RING + JOURNAL_BLOCK, 160 },
+	{ RING + 2 * JOURNAL_BLOCK, 160 },
+	{ 0, 0 },
 };
 
 static void correct_journal(void)
@@ -230,10 +234,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	const bool correct = (how & CORRECT_SUMS) != 0;
 
 	switch (how % FILES) {
-	case JOURNAL: check_journal(&in, correct); break;
-	case MAP: check_map(&in, correct); break;
-	case PAIR: check_pair(&in, correct); break;
-	default: check_image(&in);
+	case JOURNAL:
+		check_journal(&in, correct);
+		break;
+	case MAP:
+		check_map(&in, correct);
+		break;
+	case PAIR:
+		check_pair(&in, correct);
+		break;
+	default:
+		check_image(&in);
 	}
 	return 0;
 }

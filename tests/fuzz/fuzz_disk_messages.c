@@ -123,7 +123,8 @@ static bool check_message(const uint8_t *data, size_t size)
 	CHECK(size <= STORE_FRAME_MAX && f.payload + f.payload_bytes == data + size);
 	switch (f.type) {
 	case STORE_FRAME_STATE:
-	case STORE_FRAME_DATA: return check_word(&f) || check_records(&f);
+	case STORE_FRAME_DATA:
+		return check_word(&f) || check_records(&f);
 	case STORE_FRAME_END:
 		if (end_get(f.payload, f.payload_bytes, &end) != 0)
 			return false;

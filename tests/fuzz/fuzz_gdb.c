@@ -24,11 +24,16 @@ static int ask(struct gdb *g, enum request what, const struct input *stub)
 	int rc;
 
 	switch (what) {
-	case READ_REGS: return gdb_read_regs(g, &r);
-	case DESCRIBE: return gdb_describe(g);
-	case CAN_WATCH: return gdb_can_watch(g, 0x1000);
-	case GO_ON: return gdb_go_on(g);
-	case HIT: return gdb_hit(g);
+	case READ_REGS:
+		return gdb_read_regs(g, &r);
+	case DESCRIBE:
+		return gdb_describe(g);
+	case CAN_WATCH:
+		return gdb_can_watch(g, 0x1000);
+	case GO_ON:
+		return gdb_go_on(g);
+	case HIT:
+		return gdb_hit(g);
 	default:
 		gdb_set_reg(g, GDB_RAX, 1);
 		gdb_write(g, 0x1000, "abc", 3);

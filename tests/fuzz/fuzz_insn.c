@@ -52,13 +52,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 static void make_seeds(void)
 {
 	static const char *const code[] = {
-		"\x48\x8b\x47\x20", /* mov rax, [rdi+0x20] */
-		"\x8a\x27",	    /* mov ah, [rdi] */
-		"\x83\x3f\x05",	    /* cmp dword [rdi], 5 */
-		"\x48\xf7\xf9",	    /* idiv rcx */
-		"\xf3\xaa",	    /* rep stosb */
-		"\xff\x17",	    /* call [rdi] */
-		"\xc5\xfe\x6f\x0f", /* vmovdqu ymm1, [rdi] */
+		"\x48\x8b\x47\x20",				/* mov rax, [rdi+0x20] */
+		"\x8a\x27",					/* mov ah, [rdi] */
+		"\x83\x3f\x05",					/* cmp dword [rdi], 5 */
+		"\x48\xf7\xf9",					/* idiv rcx */
+		"\xf3\xaa",					/* rep stosb */
+		"\xff\x17",					/* call [rdi] */
+		"\xc5\xfe\x6f\x0f",				/* vmovdqu ymm1, [rdi] */
 		"\x48\x83\xc4\x38\x5b\x5d\x41\x5c\x41\x5d\xc3", /* an epilogue */
 	};
 

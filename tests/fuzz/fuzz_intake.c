@@ -65,8 +65,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memset(old, 1, sizeof(old));
 	memset(image, 1, sizeof(image));
 	page_bitmap_clear_all(&touched);
-	intake_begin(intake, &(struct wire_begin){ .epoch = 1,
-						   .flags = direct ? WIRE_BEGIN_DIRECT : 0 });
+	intake_begin(intake,
+		     &(struct wire_begin){ .epoch = 1, .flags = direct ? WIRE_BEGIN_DIRECT : 0 });
 	accepted = take_all(intake, &in) == 0;
 	end.page_records = intake_records(intake);
 	CHECK(!accepted || (!intake_matches(intake, &end, why, sizeof(why)) && why[0] != '\0'));

@@ -19,12 +19,22 @@
 #define PRIVILEGED_FLAGS UINT64_C(0x1a7200) /* IF, IOPL, NT, VM, VIF, VIP */
 
 static const struct image_part parts[] = {
-	{ AT_REGS, sizeof(struct regs) }, { AT_INFO, 48 }, { AT_TREE, 96 }, { AT_CACHE, 72 },
-	{ AT_AREA(0), 168 }, { AT_TABLES, 8 }, { AT_TABLES + 0x1000, 8 }, { AT_TABLES + 0x2000, 8 },
-	{ AT_TABLES + 0x3000 + 128, 32 }, { AT_TASK, 8 * MEMBERS },
-	{ AT_SOCKET(0) + 8 * FILE_PRIVATE, 80 }, { AT_SOCKET(1) + 8 * FILE_PRIVATE, 80 },
-	{ AT_ELF, sizeof(struct small_elf) }, { AT_STACK + 0xf00, 128 },
-	{ AT_STACK + 0x800, 336 }, { 0, 0 },
+	{ AT_REGS, sizeof(struct regs) },
+	{ AT_INFO, 48 },
+	{ AT_TREE, 96 },
+	{ AT_CACHE, 72 },
+	{ AT_AREA(0), 168 },
+	{ AT_TABLES, 8 },
+	{ AT_TABLES + 0x1000, 8 },
+	{ AT_TABLES + 0x2000, 8 },
+	{ AT_TABLES + 0x3000 + 128, 32 },
+	{ AT_TASK, 8 * MEMBERS },
+	{ AT_SOCKET(0) + 8 * FILE_PRIVATE, 80 },
+	{ AT_SOCKET(1) + 8 * FILE_PRIVATE, 80 },
+	{ AT_ELF, sizeof(struct small_elf) },
+	{ AT_STACK + 0xf00, 128 },
+	{ AT_STACK + 0x800, 336 },
+	{ 0, 0 },
 };
 
 static void check_regs(const struct fault *f, const char *hex)

@@ -65,8 +65,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 static void make_seeds(void)
 {
-	static const char sections[] = HEADER "\4\0\0\0\x21\x0a" "acpi_build\0\0\0\0\0\0\0\1"
-				       "\1\x7e\0\0\0\x21";
+	static const char sections[] = HEADER "\4\0\0\0\x21\x0a"
+					      "acpi_build\0\0\0\0\0\0\0\1"
+					      "\1\x7e\0\0\0\x21";
 	static uint8_t state[sizeof(sections) + sizeof(firmware) + QEMU_FIRMWARE_ROOM];
 	const struct qemu_tail t = { .machine = "pc-q35-7.2", .emulator = "7.2.22" };
 	uint8_t tail[QEMU_TAIL_MAX], *packed;

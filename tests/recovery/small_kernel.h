@@ -39,9 +39,9 @@ static inline void put_symbols(void)
 		ram[AT_TOKENS + 2 * c] = (uint8_t)c;
 	}
 	for (int i = 0; i < SYMBOLS; i++) {
-		const int32_t at = i == SYM_TYPES	? AT_TYPES :
-				   i == SYM_TYPES_END	? AT_TYPES + TYPES_BYTES :
-							  AT_CODE;
+		const int32_t at = i == SYM_TYPES     ? AT_TYPES :
+				   i == SYM_TYPES_END ? AT_TYPES + TYPES_BYTES :
+							AT_CODE;
 
 		memcpy(ram + AT_OFFSETS + 4 * i, &(int32_t){ -1 - at }, 4);
 		*name = (uint8_t)sprintf((char *)name + 1, "T%s", symbol_names[i][0]);

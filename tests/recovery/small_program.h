@@ -119,9 +119,12 @@ static inline void small_program(void)
 	set(AT_TASK, MM_PGD, AT_TABLES);
 	*word_at(AT_INFO) = SIGSEGV;
 	*word_at(k.symbol[SYM_CURRENT]) = AT_TASK;
-	*saved_regs() = (struct regs){ .r = { [R_RIP] = LIBRARY + ELF_AT(code) + 1, [R_RBX] = 1,
-					      [R_RSP] = STACK_TOP, [R_EFLAGS] = 0x202,
-					      [R_CS] = 0x33, [R_SS] = 0x2b } };
+	*saved_regs() = (struct regs){ .r = { [R_RIP] = LIBRARY + ELF_AT(code) + 1,
+					      [R_RBX] = 1,
+					      [R_RSP] = STACK_TOP,
+					      [R_EFLAGS] = 0x202,
+					      [R_CS] = 0x33,
+					      [R_SS] = 0x2b } };
 	*word_at(AT_STACK + STACK_TOP - STACK + 8) = CALLER + ELF_AT(code) + 4;
 	small_elf((struct small_elf *)word_at(AT_ELF));
 	small_areas();

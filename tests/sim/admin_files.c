@@ -58,9 +58,8 @@ void medium_put(struct medium *m, const struct image *content, bool keep_mtime)
 static bool is_used(const struct node *n, const struct medium *m)
 {
 	FOR_DISKS(d)
-		if (m == n->path[d] || m == n->open[d] || m == n->spare[d] ||
-		    m == n->slot[d].medium)
-			return true;
+	if (m == n->path[d] || m == n->open[d] || m == n->spare[d] || m == n->slot[d].medium)
+		return true;
 	return false;
 }
 
@@ -92,8 +91,8 @@ static void put(struct medium *m, uint64_t at, uint32_t value)
 {
 	m->now.at[at / SECTOR] = value;
 	FOR_DISKS(d)
-		if (m->node->slot[d].medium == m)
-			m->node->slot[d].left.at[at / SECTOR] = value;
+	if (m->node->slot[d].medium == m)
+		m->node->slot[d].left.at[at / SECTOR] = value;
 	if (m->node->kind == NETWORK_FILE)
 		m->times_late = true;
 	else
@@ -149,17 +148,19 @@ int medium_sync_times(struct medium *m)
 	return rc;
 }
 
-const struct store_file_ops medium_ops = { .read = medium_read, .write = medium_write,
-					   .zero = medium_zero, .sync = medium_sync };
+const struct store_file_ops medium_ops = {
+	.read = medium_read, .write = medium_write, .zero = medium_zero, .sync = medium_sync
+};
 
 static void medium_loses_power(struct medium *m)
 {
-	FOR_SECTORS(i) {
+	FOR_SECTORS(i)
+	{
 		if (m->now.at[i] == m->durable.at[i] || chance(50))
 			continue;
 		FOR_DISKS(d)
-			if (m->node->slot[d].medium == m)
-				m->node->slot[d].left.at[i] = m->durable.at[i];
+		if (m->node->slot[d].medium == m)
+			m->node->slot[d].left.at[i] = m->durable.at[i];
 		m->now.at[i] = m->durable.at[i];
 	}
 	if (chance(50))
@@ -234,22 +235,30 @@ static int state_sync(void *ctx)
 	return 0;
 }
 
-const struct store_file_ops state_ops = { .read = state_read, .write = state_write,
-					  .zero = state_zero, .sync = state_sync };
+const struct store_file_ops state_ops = {
+	.read = state_read, .write = state_write, .zero = state_zero, .sync = state_sync
+};
 
 static uint64_t state_bytes(unsigned int file)
 {
-	const struct formers_config most = { .keep = NODES - 2, .disks = DISKS,
+	const struct formers_config most = { .keep = NODES - 2,
+					     .disks = DISKS,
 					     .region_bytes = REGION,
 					     .disk_bytes = { DISK_BYTES, DISK_BYTES } };
 
 	switch (file) {
-	case RECORD: return GUARD_RECORD_BYTES;
-	case STAMPS: return GUARD_STAMPS_BYTES;
-	case JOURNAL: return JOURNAL_BYTES_MIN;
-	case NOTE: return PAIR_BYTES;
-	case FORMERS: return formers_file_bytes(&most);
-	default: return changes_file_bytes(DISK_BYTES, REGION);
+	case RECORD:
+		return GUARD_RECORD_BYTES;
+	case STAMPS:
+		return GUARD_STAMPS_BYTES;
+	case JOURNAL:
+		return JOURNAL_BYTES_MIN;
+	case NOTE:
+		return PAIR_BYTES;
+	case FORMERS:
+		return formers_file_bytes(&most);
+	default:
+		return changes_file_bytes(DISK_BYTES, REGION);
 	}
 }
 
@@ -268,7 +277,7 @@ void state_remove(struct node *n)
 	n->owed = n->claimed = false;
 	n->naming = 0;
 	FOR_DISKS(d)
-		n->slot[d] = (struct slot){ .node = n, .disk = d };
+	n->slot[d] = (struct slot){ .node = n, .disk = d };
 }
 
 void files_lose_power(struct node *n)

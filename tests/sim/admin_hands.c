@@ -30,7 +30,7 @@ void hands_keep_image(const struct node *n)
 	uint64_t place = draw(IMAGES);
 
 	FOR_DISKS(d)
-		kept[place][d] = n->open[d]->now;
+	kept[place][d] = n->open[d]->now;
 }
 
 void hands_image(struct image *out, unsigned int disk)
@@ -51,7 +51,8 @@ void hands_install(void)
 
 	world.source = chance(50) ? first : NULL;
 	world.meddled = how == 9 && (world.source == NULL || world.nodes > 2);
-	FOR_DISKS(d) {
+	FOR_DISKS(d)
+	{
 		bool empty = how < 2 || (d > 0 && chance(40));
 
 		foreign(&image);
@@ -59,7 +60,8 @@ void hands_install(void)
 			image = blank;
 		for (unsigned int i = 0; i < IMAGES; i++)
 			kept[i][d] = image;
-		FOR_NODES(n) {
+		FOR_NODES(n)
+		{
 			other = how < 7 || empty ? blank : image;
 			if (how == 9 && !empty)
 				foreign(&other);
@@ -76,8 +78,8 @@ static bool close_medium(struct node *n, const struct medium *m)
 	bool open = false;
 
 	FOR_DISKS(d)
-		if (n->open[d] == m)
-			n->closed[d] = open = true;
+	if (n->open[d] == m)
+		n->closed[d] = open = true;
 	return open;
 }
 
@@ -109,8 +111,13 @@ static void change(struct node *n, unsigned int disk)
 	else
 		memset(&content, 0, sizeof(content));
 	tell("%c: disk %u is %s in place%s", name(n), disk,
-	     what == 0 ? "restored" : what == 1 ? "repaired" : "blanked",
-	     keep_mtime ? ", with its mtime" : unseen ? ", unseen" : at_once ? "" : ", slowly");
+	     what == 0 ? "restored" :
+	     what == 1 ? "repaired" :
+			 "blanked",
+	     keep_mtime ? ", with its mtime" :
+	     unseen	? ", unseen" :
+	     at_once	? "" :
+			  ", slowly");
 	world.n->changes++;
 	/* Until its next check a running store passes the change on, or overwrites it.  A copy
 	 * that was offered goes on. */
@@ -145,7 +152,9 @@ static void replace(struct node *n, unsigned int disk)
 	else if (what == 1)
 		hands_image(&content, disk);
 	tell("%c: disk %u is replaced by %s", name(n), disk,
-	     what == 0 ? "a copy" : what == 1 ? "an image" : "a blank one");
+	     what == 0 ? "a copy" :
+	     what == 1 ? "an image" :
+			 "a blank one");
 	if (n->kind == NAMELESS_DEVICE)
 		oracle_undated(&old->now, &content);
 	m = medium_new(n, &content);

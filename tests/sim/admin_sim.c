@@ -29,9 +29,9 @@ static const char *const rules[RULES] = {
 	[NO_VERIFICATION] = "no-verification",
 };
 
-#define WRAP(type, function, ...)               \
-	type __real_##function(__VA_ARGS__);    \
-	type __wrap_##function(__VA_ARGS__);    \
+#define WRAP(type, function, ...)            \
+	type __real_##function(__VA_ARGS__); \
+	type __wrap_##function(__VA_ARGS__); \
 	type __wrap_##function(__VA_ARGS__)
 
 WRAP(enum overwrite, disks_may_overwrite, const struct disk_summary *source,

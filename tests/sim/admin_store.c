@@ -18,7 +18,8 @@ static int facts(void *ctx, unsigned int disk, struct disk_facts *out)
 	if (!lives(n))
 		return -EIO;
 	*out = (struct disk_facts){ .id = world.broken == NO_IDENTITY ? 1 : m->id,
-				    .bytes = DISK_BYTES, .file = is_file(n),
+				    .bytes = DISK_BYTES,
+				    .file = is_file(n),
 				    .prompt = n->kind == LOCAL_FILE };
 	if (out->file) {
 		out->mtime_ns = world.broken == NO_TIMES ? 1 : m->times.mtime_ns;
@@ -102,9 +103,9 @@ uint64_t store_files_key(const struct store *s)
 	uint64_t key = 1;
 
 	FOR_NODES(n)
-		FOR_DISKS(d)
-			if (&n->s == s && is_file(n))
-				key = key * 31 + n->open[d]->id;
+	FOR_DISKS(d)
+	if (&n->s == s && is_file(n))
+		key = key * 31 + n->open[d]->id;
 	return key | 1;
 }
 
@@ -126,15 +127,20 @@ static struct store_file state(struct node *n, unsigned int file)
 static int open_guard(struct node *n)
 {
 	static const struct guard_ops ops = { facts, sync_times, now_ns, any_number };
-	struct guard_config c = { .ops = &ops, .ctx = n, .disks = world.disks,
-				  .record = state(n, RECORD), .stamps = state(n, STAMPS),
-				  .boot_id = n->boot_id, .boot_ns = n->boot_ns };
+	struct guard_config c = { .ops = &ops,
+				  .ctx = n,
+				  .disks = world.disks,
+				  .record = state(n, RECORD),
+				  .stamps = state(n, STAMPS),
+				  .boot_id = n->boot_id,
+				  .boot_ns = n->boot_ns };
 	int rc;
 
 	FOR_DISKS(d)
-		c.disk[d] = (struct sampled_disk){ .file = { &medium_ops, n->open[d] },
-						   .hole = no_hole, .sample_bytes = SECTOR,
-						   .spread = SPREAD };
+	c.disk[d] = (struct sampled_disk){ .file = { &medium_ops, n->open[d] },
+					   .hole = no_hole,
+					   .sample_bytes = SECTOR,
+					   .spread = SPREAD };
 	rc = guard_open(&n->s.guard, &c);
 	if (rc == 0 && !n->dead)
 		oracle_opened(n);
@@ -143,22 +149,24 @@ static int open_guard(struct node *n)
 
 static int open_backing(struct node *n)
 {
-	static const struct store_file_ops seen = { .read = seen_read, .write = seen_write,
-						    .zero = seen_zero, .sync = seen_sync };
+	static const struct store_file_ops seen = {
+		.read = seen_read, .write = seen_write, .zero = seen_zero, .sync = seen_sync
+	};
 	struct backing_config c = {
 		.disks = world.disks,
 		.region_bytes = REGION,
 		.journal = state(n, JOURNAL),
 		.journal_bytes = JOURNAL_BYTES_MIN,
-		.formers = { .file = state(n, FORMERS), .keep = world.nodes - 2,
-			     .disks = world.disks, .region_bytes = REGION,
+		.formers = { .file = state(n, FORMERS),
+			     .keep = world.nodes - 2,
+			     .disks = world.disks,
+			     .region_bytes = REGION,
 			     .disk_bytes = { DISK_BYTES, DISK_BYTES } },
 		.seed = draw(UINT64_MAX),
 	};
 
 	FOR_DISKS(d)
-		c.disk[d] = (struct backing_disk){ { &seen, &n->slot[d] }, state(n, MAP + d),
-						   DISK_BYTES };
+	c.disk[d] = (struct backing_disk){ { &seen, &n->slot[d] }, state(n, MAP + d), DISK_BYTES };
 	return backing_open(&n->s.backing, &c);
 }
 
@@ -217,7 +225,8 @@ bool node_start(struct node *n)
 	memset(s, 0, sizeof(*s));
 	s->config = (struct store_config){ .disks = world.disks, .state = "state", .say = say };
 	s->region_bytes = REGION;
-	FOR_DISKS(d) {
+	FOR_DISKS(d)
+	{
 		n->open[d] = n->path[d];
 		s->disk[d].bytes = DISK_BYTES;
 	}
@@ -238,8 +247,8 @@ bool node_start(struct node *n)
 	s->whole = s->pair.whole;
 	s->mode = s->whole && !s->foreign ? STORE_THROUGH : STORE_BACKUP;
 	tell("%c starts: %s%s, content %x", name(n),
-	     disks_condition_to_str(node_summary(n).condition),
-	     s->whole ? "" : ", torn", node_summary(n).content);
+	     disks_condition_to_str(node_summary(n).condition), s->whole ? "" : ", torn",
+	     node_summary(n).content);
 	check_trusted(n);
 	return true;
 }
@@ -271,7 +280,8 @@ void node_watch(struct node *n)
 	int rc = 0;
 
 	n->poke = 0;
-	FOR_DISKS(d) {
+	FOR_DISKS(d)
+	{
 		s->touched |= n->closed[d];
 		if (rc == 0 && n->closed[d] && world.broken != NO_INSPECTION)
 			rc = guard_inspect(s->guard, d);
@@ -306,9 +316,9 @@ void node_rest(struct node *n)
 	if (n->dead || !node_settle(n) || !worked(n, store_rest(&n->s), "rest"))
 		return;
 	FOR_DISKS(d)
-		if (node_summary(n).affected == 0 &&
-		    memcmp(&n->slot[d].left, &n->open[d]->now, sizeof(struct image)) == 0)
-			n->slot[d].rested = true;
+	if (node_summary(n).affected == 0 &&
+	    memcmp(&n->slot[d].left, &n->open[d]->now, sizeof(struct image)) == 0)
+		n->slot[d].rested = true;
 }
 
 bool node_moved(const struct node *n)

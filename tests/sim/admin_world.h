@@ -99,10 +99,10 @@ struct slot {
 	struct medium *medium; /* NULL: there is no record */
 	struct image left;
 	bool filled[SECTORS], solid[SECTORS]; /* with data; and synced since */
-	bool rested;   /* no write since a start or a clean stop */
-	bool burst;    /* a write since the last check */
-	bool rebooted; /* since the store ran */
-	bool vague;    /* a store died while it took another disk for this one */
+	bool rested;			      /* no write since a start or a clean stop */
+	bool burst;			      /* a write since the last check */
+	bool rebooted;			      /* since the store ran */
+	bool vague; /* a store died while it took another disk for this one */
 };
 
 struct node {

@@ -20,7 +20,7 @@
 #include "sim.h"
 #include "util.h"
 
-#define WRAP(type, name, ...) \
+#define WRAP(type, name, ...)            \
 	type __wrap_##name(__VA_ARGS__); \
 	type __wrap_##name(__VA_ARGS__)
 

@@ -54,8 +54,9 @@ static int ram_sync(void *ctx)
 	return 0;
 }
 
-static const struct store_file_ops ram = { .read = ram_read, .write = ram_write, .zero = ram_zero,
-					   .sync = ram_sync };
+static const struct store_file_ops ram = {
+	.read = ram_read, .write = ram_write, .zero = ram_zero, .sync = ram_sync
+};
 
 static uint64_t no_hole(void *ctx, uint64_t at, uint64_t bytes)
 {
@@ -98,9 +99,13 @@ static struct disk_summary summary(void)
 static struct disk_summary reopen(enum guard_legacy legacy)
 {
 	static const struct guard_ops ops = { facts, sync_times, tick, tick };
-	const struct guard_config c = { .ops = &ops, .disks = 1, .disk = { sampled },
-					.record = { &ram, record }, .stamps = { &ram, stamps },
-					.boot_id = 1, .legacy = legacy };
+	const struct guard_config c = { .ops = &ops,
+					.disks = 1,
+					.disk = { sampled },
+					.record = { &ram, record },
+					.stamps = { &ram, stamps },
+					.boot_id = 1,
+					.legacy = legacy };
 
 	guard_close(guard);
 	assert_int_equal(guard_open(&guard, &c), 0);
@@ -222,10 +227,12 @@ static void times_prove_this_much(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		const struct recorded_disk r = { .flags = rows[i].at_rest ? RECORDED_AT_REST : 0,
-						 .mtime_ns = 100 * S, .ctime_ns = 100 * S };
+						 .mtime_ns = 100 * S,
+						 .ctime_ns = 100 * S };
 		const struct guard_stamp stamp = { rows[i].rebooted, rows[i].writing * S, 100 * S };
-		struct disk_facts now = { 7, rows[i].grown, true, rows[i].mtime * S,
-					  rows[i].ctime * S, rows[i].prompt };
+		struct disk_facts now = {
+			7, rows[i].grown, true, rows[i].mtime * S, rows[i].ctime * S, rows[i].prompt
+		};
 
 		if (guard_times_evidence(&r, &stamp, &now, 0, 200 * S, 5000 * S) != rows[i].want)
 			fail_msg("row %zu", i);
@@ -266,8 +273,8 @@ static void one_byte_anywhere_is_content(void **state)
 static void put_empty_qcow2(void)
 {
 	static const uint8_t header[] = {
-		'Q', 'F', 'I', 0xfb, [7] = 3, [23] = 16, [28] = 0x40, [39] = 2, [45] = 3,
-		[53] = 1, [59] = 1, [99] = 4, [103] = 0x70,
+		'Q',	  'F',	    'I',      0xfb,	[7] = 3,  [23] = 16,	[28] = 0x40,
+		[39] = 2, [45] = 3, [53] = 1, [59] = 1, [99] = 4, [103] = 0x70,
 	};
 
 	memset(disk, 0, sizeof(disk));

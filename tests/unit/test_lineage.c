@@ -15,11 +15,23 @@
 #define CONDITION_AT (LINEAGE_NUMBERS * 8)
 
 static const struct disk_summary sample = {
-	.lineage = { .family = 0x0102030405060708, .count = 17, .id = { 3, [LINEAGE_IDS - 1] = 5 },
-		     .origin = 7, .named_ms = 9, .claims = 2, .flags = LINEAGE_PAIRED },
-	.condition = DISKS_CHANGED, .torn = true, .unrecovered = true, .content = 0x80000001,
-	.affected = 0x80000002, .files = 0x80000003, .digest = UINT64_MAX, .bytes = 11,
-	.changed_ms = 13, .written_ms = 15,
+	.lineage = { .family = 0x0102030405060708,
+		     .count = 17,
+		     .id = { 3, [LINEAGE_IDS - 1] = 5 },
+		     .origin = 7,
+		     .named_ms = 9,
+		     .claims = 2,
+		     .flags = LINEAGE_PAIRED },
+	.condition = DISKS_CHANGED,
+	.torn = true,
+	.unrecovered = true,
+	.content = 0x80000001,
+	.affected = 0x80000002,
+	.files = 0x80000003,
+	.digest = UINT64_MAX,
+	.bytes = 11,
+	.changed_ms = 13,
+	.written_ms = 15,
 };
 
 static void assert_sample(const struct disk_summary *s)
@@ -39,8 +51,8 @@ static void a_summary_comes_back_and_no_part_of_it(void **state)
 	(void)state;
 	disk_summary_put(data, &sample);
 	assert_memory_equal(data, "\x08\x07\x06\x05\x04\x03\x02\x01\x11", 9);
-	assert_memory_equal(data + CONDITION_AT,
-			    "\x03\x03\0\0\0\0\0\0\x01\0\0\x80\x02\0\0\x80", 16);
+	assert_memory_equal(data + CONDITION_AT, "\x03\x03\0\0\0\0\0\0\x01\0\0\x80\x02\0\0\x80",
+			    16);
 	assert_int_equal(disk_summary_get(data, DISK_SUMMARY_BYTES, &s), 0);
 	assert_sample(&s);
 	for (size_t n = 0; n <= sizeof(data); n++)
@@ -105,8 +117,10 @@ static void an_old_ancestor_is_included_unless_it_went_its_own_way(void **state)
 
 static struct disk_summary known(uint64_t family, uint64_t flags)
 {
-	return (struct disk_summary){ .lineage = { .family = family, .count = 1, .id = { family },
-						   .flags = flags }, .content = 1 };
+	return (struct disk_summary){
+		.lineage = { .family = family, .count = 1, .id = { family }, .flags = flags },
+		.content = 1
+	};
 }
 
 static bool overwrites(struct disk_summary source, struct disk_summary target)

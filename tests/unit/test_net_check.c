@@ -235,12 +235,13 @@ static struct link *add(struct links *l, const char *name, enum link_kind kind, 
 
 static void uplinks_count_by_kind_and_vlan(void **state)
 {
-	struct net_path p = { .port = "tap0", .bridge = "br0", .vlan = 20, .own = true,
-			      .joins = true };
+	struct net_path p = {
+		.port = "tap0", .bridge = "br0", .vlan = 20, .own = true, .joins = true
+	};
 	struct links *l = &check.links;
 	char why[NET_LINE_BYTES];
 
-#define JUDGED(verdict, text) \
+#define JUDGED(verdict, text)                                                          \
 	(why[0] = '\0', assert_int_equal(net_judge(&p, l, why, sizeof(why)), verdict), \
 	 assert_non_null(strstr(why, text)))
 	(void)state;
@@ -270,8 +271,9 @@ static void uplinks_count_by_kind_and_vlan(void **state)
 #define SWITCH "ovs-vswitchd --pidfile=switch.pid --detach --log-file=$PWD/log 2>/dev/null"
 #define OVS_BRIDGE \
 	VSCTL "add-br ovs0 -- set bridge ovs0 datapath_type=netdev -- add-port ovs0 v0 tag=20"
-#define STOP(name) "if [ -e " name ".pid ]; then kill $(cat " name ".pid); " \
-		   "while [ -e " name ".pid ]; do sleep 0.01; done; fi"
+#define STOP(name)                                                \
+	"if [ -e " name ".pid ]; then kill $(cat " name ".pid); " \
+	"while [ -e " name ".pid ]; do sleep 0.01; done; fi"
 
 static int end_ovs(void **state)
 {

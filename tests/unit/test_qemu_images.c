@@ -31,8 +31,8 @@ static void put(enum header h, bool readonly)
 	head[28] = h == LARGER ? 2 : 1;
 	head[79] = h == DATA ? 4 : 0;
 	assert_int_equal(pwrite(fd, head, sizeof(head), 0), sizeof(head));
-	cfg.disk[0] = (struct vm_disk){ .path = { path }, .format = VM_DISK_QCOW2,
-					.readonly = readonly };
+	cfg.disk[0] =
+		(struct vm_disk){ .path = { path }, .format = VM_DISK_QCOW2, .readonly = readonly };
 }
 
 static void each_header_has_its_use(void **state)

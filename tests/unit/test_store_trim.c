@@ -66,8 +66,11 @@ static void shell(const char *commands)
 
 static int setup(void **state)
 {
-	struct store_config c = { .disks = 1, .disk = { { "vda", path } }, .state = dir,
-				  .memory_bytes = 4 * CHUNK_BYTES, .say = say };
+	struct store_config c = { .disks = 1,
+				  .disk = { { "vda", path } },
+				  .state = dir,
+				  .memory_bytes = 4 * CHUNK_BYTES,
+				  .say = say };
 	char err[300];
 
 	(void)state;

@@ -71,8 +71,12 @@ ssize_t __wrap_pread64(int fd, void *buf, size_t bytes, off_t at)
 static void damage(const struct node *n, unsigned int disk, uint64_t at, const char *with)
 {
 	const struct iovec iov = { (void *)(uintptr_t)with, strlen(with) + 1 };
-	const struct run r = { .disk = disk, .kind = EXTENT_DATA, .offset = at,
-			       .bytes = iov.iov_len, .iov = &iov, .iovs = 1 };
+	const struct run r = { .disk = disk,
+			       .kind = EXTENT_DATA,
+			       .offset = at,
+			       .bytes = iov.iov_len,
+			       .iov = &iov,
+			       .iovs = 1 };
 
 	pthread_mutex_lock(&n->store->disks);
 	assert_int_equal(backing_through_write(n->store->backing, &r), 0);
@@ -88,8 +92,12 @@ static void say(const char *text)
 
 static void start(struct node *n)
 {
-	struct store_config c = { .disks = DISKS, .state = n->state, .say = say, .lazy = true,
-				  .memory_bytes = 16 * MB, .verify_rate = rate };
+	struct store_config c = { .disks = DISKS,
+				  .state = n->state,
+				  .say = say,
+				  .lazy = true,
+				  .memory_bytes = 16 * MB,
+				  .verify_rate = rate };
 	char err[300] = "";
 
 	for (unsigned int d = 0; d < DISKS; d++) {
@@ -162,10 +170,10 @@ static void pump(void)
 	forward(backup, primary);
 }
 
-#define UNTIL(condition, step)                                         \
+#define UNTIL(condition, step)                                                \
 	for (uint64_t end_ = now_boot_ms() + DEADLINE_MS; !(condition); step) \
-		if (now_boot_ms() > end_)                               \
-		fail_msg("never: %s", #condition)
+		if (now_boot_ms() > end_)                                     \
+	fail_msg("never: %s", #condition)
 
 /* One sector of the first unit in each epoch, and others at random. */
 static void write_some(void)
@@ -226,7 +234,8 @@ static void request(const struct node *n)
 static struct verify_status finish(void)
 {
 	UNTIL(status(backup).phase == VERIFY_PHASE_IDLE &&
-		      status(primary).phase == VERIFY_PHASE_IDLE, checkpoint());
+		      status(primary).phase == VERIFY_PHASE_IDLE,
+	      checkpoint());
 	return status(primary);
 }
 
@@ -510,8 +519,12 @@ static void a_peer_without_checks_gets_no_message(void **state)
 
 static void a_range_outside_the_disks_ends_the_link(void **state)
 {
-	static struct verify_ask ask = { .id = 3, .disk = 1, .unit_log2 = VERIFY_UNIT_LOG2,
-					 .offset = DATA_BYTES, .bytes = UNIT, .units = 1 };
+	static struct verify_ask ask = { .id = 3,
+					 .disk = 1,
+					 .unit_log2 = VERIFY_UNIT_LOG2,
+					 .offset = DATA_BYTES,
+					 .bytes = UNIT,
+					 .units = 1 };
 	static uint8_t frame[STORE_FRAME_MAX];
 
 	(void)state;

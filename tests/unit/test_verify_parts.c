@@ -184,8 +184,14 @@ static void messages_of_any_bytes(void **state)
 	const struct verify_state v = running(1);
 
 	(void)state;
-	ask = (struct verify_ask){ .id = 7, .epoch = 9, .disk = 2, .unit_log2 = 12, .offset = UNIT,
-				   .bytes = TOTAL + 512, .units = 4, .unit = { 0, 1, 5, 160 } };
+	ask = (struct verify_ask){ .id = 7,
+				   .epoch = 9,
+				   .disk = 2,
+				   .unit_log2 = 12,
+				   .offset = UNIT,
+				   .bytes = TOTAL + 512,
+				   .units = 4,
+				   .unit = { 0, 1, 5, 160 } };
 	cut_and_flip(frame, verify_put_ask(frame, &ask));
 	assert_true(got_ask.id == 7 && got_ask.epoch == 9 && got_ask.units == 4);
 	assert_memory_equal(got_ask.unit, ask.unit, 4 * sizeof(ask.unit[0]));
@@ -197,8 +203,9 @@ static void messages_of_any_bytes(void **state)
 
 static void the_status_word(void **state)
 {
-	const struct verify_status s = { VERIFY_PHASE_WAITING, VERIFY_OLD_PEER, UINT64_MAX, 2, 3, 4,
-					 5, 6, 7, 8 };
+	const struct verify_status s = {
+		VERIFY_PHASE_WAITING, VERIFY_OLD_PEER, UINT64_MAX, 2, 3, 4, 5, 6, 7, 8
+	};
 	char text[VERIFY_STATUS_TEXT_MAX];
 	struct verify_status got;
 

@@ -18,8 +18,10 @@ static bool is_inside(const struct wire_audit_slice *slice, uint64_t npages)
 /* Not an answer of "differs": the primary would blame its tracker. */
 static void refuse_unreadable(struct standby *s, gfn_t first, int rc)
 {
-	qb_log(LOG_ERR, "%s: memory audit: cannot read the guest's memory at page %#" PRIx64
-	       ": %s; see the kernel's log", standby_vm_name(s), first, strerror(-rc));
+	qb_log(LOG_ERR,
+	       "%s: memory audit: cannot read the guest's memory at page %#" PRIx64
+	       ": %s; see the kernel's log",
+	       standby_vm_name(s), first, strerror(-rc));
 	standby_refuse_conn(s, s->conn, WIRE_REFUSE_DIGEST, "the backup cannot read its memory");
 	standby_close_conn(s);
 	standby_feed(s, CEV_LINK_DOWN, true);

@@ -38,8 +38,8 @@
 #define AUDIT_UNANSWERED_MAX 64
 
 struct audit {
-	uint64_t slices;	     /* of WIRE_AUDIT_PAGES; the last one may have fewer */
-	uint64_t *open;		     /* by slice: the epoch that was open when it was read */
+	uint64_t slices; /* of WIRE_AUDIT_PAGES; the last one may have fewer */
+	uint64_t *open;	 /* by slice: the epoch that was open when it was read */
 	struct page_bitmap suspects;
 	/* Slices, counted on over all passes: settled <= answered <= asked. */
 	uint64_t asked, answered, settled;

@@ -45,8 +45,10 @@ static void arm(struct primary *p)
 static void note_read(struct primary *p, int rc, gfn_t first)
 {
 	if (rc < 0 && !p->audit.unreadable)
-		qb_log(LOG_ERR, "%s: memory audit: cannot read the guest's memory at page %#" PRIx64
-		       ": %s; see the kernel's log", primary_vm_name(p), first, strerror(-rc));
+		qb_log(LOG_ERR,
+		       "%s: memory audit: cannot read the guest's memory at page %#" PRIx64
+		       ": %s; see the kernel's log",
+		       primary_vm_name(p), first, strerror(-rc));
 	p->audit.unreadable = rc < 0;
 }
 
@@ -186,15 +188,17 @@ static void raise_alarm(struct primary *p, const struct audit_missed *missed)
 	a->resending = p->link_full = true;
 	primary_give_up_link(p, &refuse, refuse.text);
 	replace_tracker(p, outcome, sizeof(outcome));
-	snprintf(a->alarm, sizeof(a->alarm), "memory differed on %s (%" PRIu64 " page%s, first %#"
-		 PRIx64 "), unreported by tracker %s; %s", env_peer(p->env)->name, missed->pages,
-		 missed->pages == 1 ? "" : "s", missed->first, tracker, outcome);
+	snprintf(a->alarm, sizeof(a->alarm),
+		 "memory differed on %s (%" PRIu64 " page%s, first %#" PRIx64
+		 "), unreported by tracker %s; %s",
+		 env_peer(p->env)->name, missed->pages, missed->pages == 1 ? "" : "s",
+		 missed->first, tracker, outcome);
 	qb_log(LOG_CRIT, "%s: %s; all memory is sent again; see MEMORY AUDIT in remusctl(8)",
 	       primary_vm_name(p), a->alarm);
 	fitness_set(p->env, FITNESS_MEMORY,
 		    is_in_doubt(p) ? "memory differed on the backup: waiting for a complete audit "
-				     "without a difference"
-				   : "memory differed on the backup: sending all of it again");
+				     "without a difference" :
+				     "memory differed on the backup: sending all of it again");
 	p->events->unprotected(p->ctx);
 }
 
@@ -234,8 +238,8 @@ void primary_audit_status(const struct primary *p, struct vm_status *out)
 		out->memory_audit = AUDIT_UNSUPPORTED;
 	if (a->view.ram == NULL)
 		return;
-	out->memory_audit = a->unreadable	     ? AUDIT_FAILING
-			    : p->env->dops->copies_ram ? AUDIT_PARTIAL
-						       : AUDIT_ON;
+	out->memory_audit = a->unreadable	     ? AUDIT_FAILING :
+			    p->env->dops->copies_ram ? AUDIT_PARTIAL :
+						       AUDIT_ON;
 	out->memory_audit_age_ms = (now_mono_ns() - a->passed_ns) / NS_PER_MS;
 }

@@ -15,7 +15,9 @@
 #define COMPARE_BYTES_A_MS ((uint64_t)2 << 20)
 
 static const struct tracker_ops *const trackers[] = {
-	&tracker_pagemap_ops, &tracker_softdirty_ops, &tracker_compare_ops,
+	&tracker_pagemap_ops,
+	&tracker_softdirty_ops,
+	&tracker_compare_ops,
 };
 
 bool tracker_wants_populated(const char *want)
@@ -25,27 +27,23 @@ bool tracker_wants_populated(const char *want)
 	return strcmp(want, tracker_softdirty_ops.name) == 0;
 }
 
-const struct tracker_ops *tracker_attach(struct tracker **out,
-					 const char *want,
-					 const struct tracker_target *t,
-					 char *err, size_t err_bytes)
+const struct tracker_ops *tracker_attach(struct tracker **out, const char *want,
+					 const struct tracker_target *t, char *err,
+					 size_t err_bytes)
 {
 	bool any = want == NULL || strcmp(want, "auto") == 0;
 	char why[256] = "";
 
 	*out = NULL;
-	set_err(err, err_bytes, 0, "no tracker is called '%s'",
-		any ? "auto" : want);
+	set_err(err, err_bytes, 0, "no tracker is called '%s'", any ? "auto" : want);
 	for (size_t i = 0; i < ARRAY_LEN(trackers); i++) {
 		if (!any && strcmp(want, trackers[i]->name) != 0)
 			continue;
 		if (trackers[i]->attach(out, t, why, sizeof(why)) == 0)
 			return trackers[i];
-		set_err(err, err_bytes, 0, "tracker %s: %s", trackers[i]->name,
-			why);
+		set_err(err, err_bytes, 0, "tracker %s: %s", trackers[i]->name, why);
 		if (any)
-			qb_log(LOG_INFO, "tracker %s cannot be used: %s",
-			       trackers[i]->name, why);
+			qb_log(LOG_INFO, "tracker %s cannot be used: %s", trackers[i]->name, why);
 	}
 	return NULL;
 }
@@ -69,11 +67,15 @@ static uint64_t available_bytes(void)
 static int may_compare(uint64_t bytes, uint32_t stall_ms, char *err, size_t err_bytes)
 {
 	if (bytes > stall_ms * COMPARE_BYTES_A_MS)
-		return set_err(err, err_bytes, -E2BIG, "compare is too slow for %" PRIu64 " MiB "
-			       "with link_timeout = %" PRIu32 "ms", bytes >> 20, stall_ms);
+		return set_err(err, err_bytes, -E2BIG,
+			       "compare is too slow for %" PRIu64 " MiB "
+			       "with link_timeout = %" PRIu32 "ms",
+			       bytes >> 20, stall_ms);
 	if (2 * bytes > available_bytes())
-		return set_err(err, err_bytes, -ENOMEM, "compare needs %" PRIu64 " MiB of free "
-			       "memory", 2 * bytes >> 20);
+		return set_err(err, err_bytes, -ENOMEM,
+			       "compare needs %" PRIu64 " MiB of free "
+			       "memory",
+			       2 * bytes >> 20);
 	return 0;
 }
 

@@ -39,8 +39,8 @@ static void plan_qcow2(const struct vm_disk *d, const char *path, enum qemu_imag
 	}
 }
 
-void qemu_images_plan(const struct vm_config *c, enum qemu_images_stage stage,
-		      bool self_contained, struct qemu_images *out)
+void qemu_images_plan(const struct vm_config *c, enum qemu_images_stage stage, bool self_contained,
+		      struct qemu_images *out)
 {
 	memset(out, 0, sizeof(*out));
 	for (unsigned int n = 0; n < c->disks; n++) {
@@ -103,8 +103,8 @@ static bool is_alone(const json_t *nodes, unsigned int disk)
 	snprintf(name, sizeof(name), "drive%u", disk);
 	json_array_foreach(nodes, i, node) {
 		const char *is = json_string_value(json_object_get(node, "node-name"));
-		const json_t *of = json_object_get(json_object_get(node, "image"),
-						   "format-specific");
+		const json_t *of =
+			json_object_get(json_object_get(node, "image"), "format-specific");
 
 		if (is != NULL && strcmp(is, name) == 0)
 			return json_object_get(json_object_get(of, "data"), "data-file") == NULL;
@@ -118,8 +118,10 @@ int qemu_images_verify(const struct vm_config *c, const struct qemu_images *has,
 	for (unsigned int n = 0; n < c->disks; n++)
 		if (c->disk[n].format == VM_DISK_QCOW2 && has->disk[n].use == QEMU_IMAGE_ALONE &&
 		    !is_alone(nodes, n))
-			return set_err(err, err_bytes, -EPERM, "disk %s got an external data file "
+			return set_err(err, err_bytes, -EPERM,
+				       "disk %s got an external data file "
 				       "while QEMU started: see 'qemu-img info', and find out who "
-				       "wrote its header", c->disk[n].path[c->self]);
+				       "wrote its header",
+				       c->disk[n].path[c->self]);
 	return 0;
 }

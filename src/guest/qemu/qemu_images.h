@@ -49,8 +49,8 @@ struct qemu_images {
 
 /* Reads the headers.  `self_contained`: the guest is known to use no file beside its images.  An
  * image that cannot be read is no refusal: the store may still serve it, or else QEMU fails. */
-void qemu_images_plan(const struct vm_config *c, enum qemu_images_stage stage,
-		      bool self_contained, struct qemu_images *out);
+void qemu_images_plan(const struct vm_config *c, enum qemu_images_stage stage, bool self_contained,
+		      struct qemu_images *out);
 
 /* Has any disk this use? */
 bool qemu_images_any(const struct qemu_images *i, enum qemu_image_use use);
