@@ -365,14 +365,18 @@ static int inspect_closed(struct store *s)
 	ssize_t n = read(s->watch.inotify, event, sizeof(event));
 	int rc = 0;
 
-	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++) {
+	/* The events do not come again, so one disk's error must not hide the next disk's. */
+	for (unsigned int i = 0; i < s->config.disks; i++) {
 		bool closed = false;
 
 		for (ssize_t k = 0; k < n / (ssize_t)sizeof(event[0]); k++)
 			closed |= event[k].wd == s->watch.watch[i];
 		if (closed) {
+			int r;
+
 			s->touched = true;
-			rc = guard_inspect(s->guard, i);
+			r = guard_inspect(s->guard, i);
+			rc = rc == 0 ? r : rc;
 		}
 	}
 	return rc;
