@@ -51,8 +51,9 @@ static int lock_disks(const struct vm_config *cfg, char *err, size_t err_bytes)
 	return rc < 0 ? set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc)) : fd;
 }
 
-static int with_store(const struct vm_config *cfg, int (*step)(struct store *s), char *err,
-		      size_t err_bytes)
+/* `disks` is for the step. */
+static int with_store(const struct vm_config *cfg, int (*step)(struct store *s, uint32_t disks),
+		      uint32_t disks, char *err, size_t err_bytes)
 {
 	char state[PATH_MAX];
 	struct store_config c = { .state = state,
@@ -73,7 +74,7 @@ static int with_store(const struct vm_config *cfg, int (*step)(struct store *s),
 		rc = store_open(&s, &c, err, err_bytes);
 	if (rc != 0)
 		return rc;
-	rc = step(s);
+	rc = step(s, disks);
 	store_close(s);
 	if (rc == -EUCLEAN)
 		return set_err(err, err_bytes, rc,
@@ -81,8 +82,12 @@ static int with_store(const struct vm_config *cfg, int (*step)(struct store *s),
 			       "a restore: name the other node, or restore an image");
 	if (rc == -ENODATA)
 		return set_err(err, err_bytes, rc,
-			       "the disks here are blank, and would replace all "
-			       "data: restore an image to them");
+			       "a disk here is blank, and would replace the other node's data: "
+			       "restore an image to it");
+	if (rc == -ESTALE)
+		return set_err(err, err_bytes, rc,
+			       "the other disks here are not as the guest has left them, and would "
+			       "replace the other node's: restore it there, or restore all disks");
 	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s: %s", state, strerror(-rc));
 }
 
@@ -127,11 +132,13 @@ static void print_done(const struct ctl *ctl)
 
 /* ---- source ---- */
 
-static int name_source(struct store *s)
+static int name_source(struct store *s, uint32_t disks)
 {
 	struct disk_summary ours;
-	int rc = store_summary(s, &ours) && ours.content == 0 ? -ENODATA : store_name_source(s, 0);
+	bool blank = store_summary(s, &ours) && (ours.content == 0 || disks_blanked(&ours) != 0);
+	int rc = blank ? -ENODATA : store_name_source(s, 0);
 
+	(void)disks;
 	return rc == 0 ? store_rest(s) : rc;
 }
 
@@ -145,7 +152,7 @@ enum ctl_exit ctl_source(const struct ctl *ctl, char *err, size_t err_bytes)
 		return x;
 	x = load(ctl, NULL, &cfg, err, err_bytes);
 	lock = x == CTL_DONE ? lock_disks(cfg, err, err_bytes) : -1;
-	if (x == CTL_DONE && (lock < 0 || with_store(cfg, name_source, err, err_bytes) < 0))
+	if (x == CTL_DONE && (lock < 0 || with_store(cfg, name_source, 0, err, err_bytes) < 0))
 		x = CTL_REFUSED;
 	if (lock >= 0)
 		close(lock);
@@ -293,17 +300,26 @@ static int write_image(const struct vm_config *cfg, const struct image *i, char 
 				 i->path, path, strerror(-rc));
 }
 
+static int end_restore(struct store *s, uint32_t disks)
+{
+	(void)disks;
+	return store_restore_end(s);
+}
+
 static int restore(const struct vm_config *cfg, const struct images *v, char *err, size_t err_bytes)
 {
+	uint32_t disks = 0;
 	int rc = 0;
 
-	for (unsigned int i = 0; rc == 0 && i < v->n; i++)
+	for (unsigned int i = 0; rc == 0 && i < v->n; i++) {
+		disks |= UINT32_C(1) << v->of[i].disk->number;
 		rc = create_missing(v->of[i].disk->path[cfg->self], err, err_bytes);
+	}
 	if (rc == 0)
-		rc = with_store(cfg, store_restore_begin, err, err_bytes);
+		rc = with_store(cfg, store_restore_begin, disks, err, err_bytes);
 	for (unsigned int i = 0; rc == 0 && i < v->n; i++)
 		rc = write_image(cfg, &v->of[i], err, err_bytes);
-	return rc == 0 ? with_store(cfg, store_restore_end, err, err_bytes) : rc;
+	return rc == 0 ? with_store(cfg, end_restore, disks, err, err_bytes) : rc;
 }
 
 static enum ctl_exit take_and_restore(const struct ctl *ctl, const struct vm_config *cfg,
@@ -323,7 +339,10 @@ static enum ctl_exit take_and_restore(const struct ctl *ctl, const struct vm_con
 	if (lock < 0)
 		return CTL_REFUSED;
 	if (has_remusd)
-		x = ctl_request(ctl, json_pack("{s:s}", "cmd", "release"), &reply, err, err_bytes);
+		x = ctl_request(ctl,
+				json_pack("{s:s, s:b}", "cmd", "release", "partial",
+					  v->n < cfg->stored),
+				&reply, err, err_bytes);
 	json_decref(reply);
 	if (x == CTL_DONE && restore(cfg, v, err, err_bytes) < 0)
 		x = CTL_REFUSED;

@@ -29,7 +29,8 @@ static enum overwrite wins(struct disk_summary s, bool claims, bool attended,
 	if (s.condition == DISKS_NEW) {
 		lineage_found(&s.lineage, s.digest, claims ? s.content : 0, 0);
 		s.condition = DISKS_KNOWN;
-	} else if (s.condition == DISKS_CHANGED && attended && !s.unrecovered) {
+	} else if (s.condition == DISKS_CHANGED && attended && !s.unrecovered &&
+		   disks_blanked(&s) == 0) {
 		s.condition = DISKS_KNOWN;
 	}
 	verdict = disks_may_overwrite(&s, other);

@@ -21,6 +21,16 @@ const char *disks_condition_to_str(enum disks_condition c)
 	return names[c];
 }
 
+uint32_t disks_unknown(const struct disk_summary *s)
+{
+	return s->condition == DISKS_NEW ? UINT32_MAX : s->affected;
+}
+
+uint32_t disks_blanked(const struct disk_summary *s)
+{
+	return s->condition >= DISKS_LOST ? s->affected & ~s->content : 0;
+}
+
 void lineage_found(struct lineage *l, uint64_t origin, uint32_t claims, uint64_t random)
 {
 	*l = (struct lineage){ .family = random | 1,

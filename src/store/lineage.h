@@ -68,6 +68,11 @@ struct disk_summary {
 
 const char *disks_condition_to_str(enum disks_condition c);
 
+/* The disks that are not as the guest has left them: new, or affected. */
+uint32_t disks_unknown(const struct disk_summary *s);
+/* The disks that had content, and are blank now. */
+uint32_t disks_blanked(const struct disk_summary *s);
+
 /* A new family.  `random` is any number. */
 void lineage_found(struct lineage *l, uint64_t origin, uint32_t claims, uint64_t random);
 /* The disks depart from every other node's. */

@@ -25,6 +25,8 @@
 #include "store_file.h"
 
 #define PAIR_BYTES (UINT64_C(8) << 10)
+/* `offered` while there is no id, with a bit for each disk that is being restored. */
+#define PAIR_RESTORING (UINT64_C(0x72657374) << 32)
 
 struct pair {
 	struct store_file file;

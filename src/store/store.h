@@ -142,8 +142,9 @@ int store_accept(struct store *s, bool claim);
  * before now, or at peer_changed_ms.  -EUCLEAN: torn; -EOPNOTSUPP: shared. */
 int store_name_source(struct store *s, uint64_t peer_changed_ms);
 /* Around a restore, each in a store of its own: the disks are torn from the first call to the
- * second, which names them as the source. */
-int store_restore_begin(struct store *s);
+ * second, which names them all as the source.  `disks` has a bit for each that is restored;
+ * -ESTALE, and nothing is done, unless the others are whole and as the guest has left them. */
+int store_restore_begin(struct store *s, uint32_t disks);
 int store_restore_end(struct store *s);
 
 enum store_link_state { STORE_LINK_NONE, STORE_LINK_STATE, STORE_LINK_COPYING,

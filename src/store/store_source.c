@@ -156,13 +156,29 @@ int store_name_source(struct store *s, uint64_t peer_changed_ms)
 	return rc;
 }
 
-int store_restore_begin(struct store *s)
+/* A copy tears all disks, a restore those that it has noted. */
+static uint32_t torn_disks(const struct store *s)
 {
-	int rc = s->guard == NULL ? -EOPNOTSUPP : 0;
+	if (s->whole)
+		return 0;
+	return s->pair.id == 0 && s->pair.offered >> 32 == PAIR_RESTORING >> 32 ?
+		       (uint32_t)s->pair.offered :
+		       UINT32_MAX;
+}
+
+int store_restore_begin(struct store *s, uint32_t disks)
+{
+	const uint32_t others = (uint32_t)((UINT64_C(1) << s->config.disks) - 1) & ~disks;
+	struct disk_summary now;
+	int rc;
 
 	lock_all(s);
-	if (rc == 0)
-		rc = pair_note(&s->pair, 0, 0, false);
+	if (!store_summary(s, &now))
+		rc = -EOPNOTSUPP;
+	else if (((disks_unknown(&now) | torn_disks(s)) & others) != 0)
+		rc = -ESTALE;
+	else
+		rc = pair_note(&s->pair, 0, PAIR_RESTORING | disks, false);
 	s->whole = s->pair.whole;
 	/* The next store may take a restored device for the old one, and apply the journal. */
 	if (rc == 0 && s->foreign)

@@ -296,6 +296,17 @@ static void on_named(void *ctx, int rc, uint64_t number, const char *why)
 	disks_look(vm->env.disks, on_named_and_looked, vm);
 }
 
+/* Would a blank disk, other than one that the guest has left so, replace the peer's data? */
+static bool blank_would_win(const struct boot_facts *f)
+{
+	const struct disk_summary *here = &f->here;
+
+	if (f->peer != PEER_DISKS_HEARD)
+		return here->content == 0 || disks_blanked(here) != 0;
+	return ((here->content == 0 ? UINT32_MAX : disks_unknown(here) & ~here->content) &
+		f->there.content) != 0;
+}
+
 static const char *objection(const struct vm *vm, const struct boot_facts *f)
 {
 	bool heard = f->peer == PEER_DISKS_HEARD;
@@ -305,9 +316,9 @@ static const char *objection(const struct vm *vm, const struct boot_facts *f)
 	if (!is_idle(vm) && disks_moved(vm->env.disks, true) >= 0)
 		return "the guest uses a disk that its path no longer leads to: put that back, or "
 		       "move the guest to the other node, or shut it down";
-	if (!vm_source_runs(vm) && f->here.content == 0 && !(heard && f->there.content == 0))
-		return "the disks here are blank, and would replace all data: restore an image to "
-		       "them, or make the other node's blank too";
+	if (!vm_source_runs(vm) && blank_would_win(f))
+		return "a disk here is blank, and would replace the other node's data: restore an "
+		       "image to it, or make the other node's blank too";
 	return NULL;
 }
 
@@ -359,9 +370,16 @@ void vm_source_store_gone(struct vm *vm)
 
 /* ---- remusctl restore ---- */
 
+static bool peer_may_be_newer(const struct vm *vm)
+{
+	struct boot_facts f;
+
+	return vm_source_facts(vm, true, &f) && f.peer == PEER_DISKS_HEARD &&
+	       f.there.lineage.family != 0 && !lineage_includes(&f.here.lineage, &f.there.lineage);
+}
+
 void vm_source_release(struct vm *vm, struct ipc_request *req, const json_t *args)
 {
-	(void)args;
 	if (!has_own_disks(vm, req))
 		return;
 	if (!is_idle(vm) || (vm->kept != NULL && vm->kept->ran)) {
@@ -369,6 +387,11 @@ void vm_source_release(struct vm *vm, struct ipc_request *req, const json_t *arg
 	} else if (has_link(vm) ||
 		   (vm_source_peer(vm) == PEER_DISKS_HEARD && vm->source.peer.runs)) {
 		ipc_reply_error(req, "the guest runs on %s: shut it down first",
+				env_peer(&vm->env)->name);
+	} else if (json_is_true(json_object_get(args, "partial")) && peer_may_be_newer(vm)) {
+		ipc_reply_error(req,
+				"the other disks here may be older than %s's, and would replace "
+				"them: restore it there, or restore all disks",
 				env_peer(&vm->env)->name);
 	} else {
 		vm->source.releasing = req;

@@ -82,8 +82,7 @@ static void power_cut(struct node *n)
 static void reap(void)
 {
 	for (unsigned int round = 0; round < 2; round++)
-		FOR_NODES(n)
-		{
+		FOR_NODES(n) {
 			if (!n->dead)
 				continue;
 			tell("%c is killed", name(n));
@@ -135,12 +134,12 @@ static bool refresh(struct node *n)
 static void tick(uint64_t ns)
 {
 	FOR_NODES(n)
-	if (n->up && !n->dead && node_settle(n))
-		node_watch(n);
+		if (n->up && !n->dead && node_settle(n))
+			node_watch(n);
 	reap();
 	world.now_ns += ns;
 	FOR_NODES(n)
-	refresh(n);
+		refresh(n);
 	reap();
 	if (link_is_protected() && node_settle(world.primary) && node_settle(world.backup))
 		oracle_compare();
@@ -176,8 +175,8 @@ static bool agent_allows(const struct node *n, const struct node *peer, enum boo
 {
 	if (choice == BOOT_IF_ALONE)
 		FOR_NODES(other)
-	if (other != n && other->up)
-		return false;
+			if (other != n && other->up)
+				return false;
 	return world.holders == 0 || (world.holders & bit(n)) != 0 ||
 	       (choice == BOOT_ONLY_HERE && (world.holders & bit(peer)) != 0);
 }
@@ -186,10 +185,11 @@ static bool agent_allows(const struct node *n, const struct node *peer, enum boo
 static bool is_blind(const struct node *n, const struct node *peer)
 {
 	FOR_NODES(other)
-	FOR_DISKS(d)
-	if (other != peer && !is_blank(&other->path[d]->now) &&
-	    memcmp(&other->path[d]->now, &n->path[d]->now, sizeof(struct image)) != 0)
-		return true;
+		FOR_DISKS(d)
+			if (other != peer && !is_blank(&other->path[d]->now) &&
+			    memcmp(&other->path[d]->now, &n->path[d]->now, sizeof(struct image)) !=
+				    0)
+				return true;
 	return false;
 }
 
@@ -284,6 +284,11 @@ static bool with_store(struct node *n, int (*step)(struct store *s))
 	return true;
 }
 
+static int restore_all(struct store *s)
+{
+	return store_restore_begin(s, UINT32_MAX);
+}
+
 static void restore(struct node *n, bool to_the_end)
 {
 	struct image image[DISKS];
@@ -295,10 +300,9 @@ static void restore(struct node *n, bool to_the_end)
 	world.n->restores++;
 	oracle_named(n);
 	oracle_give_up_all_but(NULL);
-	if (!with_store(n, store_restore_begin))
+	if (!with_store(n, restore_all))
 		return;
-	FOR_DISKS(d)
-	{
+	FOR_DISKS(d) {
 		world.now_ns += 10 * MS;
 		hands_image(&image[d], d);
 		if (!to_the_end && chance(10))
@@ -311,8 +315,8 @@ static void restore(struct node *n, bool to_the_end)
 	if (!with_store(n, store_restore_end))
 		return;
 	FOR_DISKS(d)
-	if (memcmp(&image[d], &n->path[d]->now, sizeof(image[d])) != 0)
-		violate("%c: a restored disk differs from its image", name(n));
+		if (memcmp(&image[d], &n->path[d]->now, sizeof(image[d])) != 0)
+			violate("%c: a restored disk differs from its image", name(n));
 }
 
 /* ---- steps ---- */
@@ -401,7 +405,7 @@ void cluster_reset(void)
 	world.primary = NULL;
 	link_end();
 	FOR_NODES(n)
-	node_close(n);
+		node_close(n);
 	world.nodes = chance(60) ? 2 : 3 + (unsigned int)draw(2);
 	world.disks = 1 + (unsigned int)draw(DISKS);
 	world.skew_ns = skews_s[draw(ARRAY_LEN(skews_s))] * SECONDS;
@@ -411,8 +415,7 @@ void cluster_reset(void)
 	world.meddled = world.latent = false;
 	world.acting = NULL;
 	oracle_reset();
-	FOR_NODES(n)
-	{
+	FOR_NODES(n) {
 		n->kind = chance(30) ? LOCAL_FILE : (enum medium_kind)draw(KINDS);
 		n->ran_ns = 0;
 		memset(n->path, 0, sizeof(n->path));
@@ -470,8 +473,7 @@ void cluster_heal(void)
 	struct node *source;
 
 	tell("the end");
-	FOR_NODES(n)
-	{
+	FOR_NODES(n) {
 		cluster_stop(n);
 		node_start(n);
 	}
@@ -489,6 +491,6 @@ void cluster_heal(void)
 	if (world.primary == NULL)
 		violate("end: the guest does not boot");
 	FOR_NODES(n)
-	if (n != world.primary)
-		copy_to(n);
+		if (n != world.primary)
+			copy_to(n);
 }

@@ -58,8 +58,9 @@ void medium_put(struct medium *m, const struct image *content, bool keep_mtime)
 static bool is_used(const struct node *n, const struct medium *m)
 {
 	FOR_DISKS(d)
-	if (m == n->path[d] || m == n->open[d] || m == n->spare[d] || m == n->slot[d].medium)
-		return true;
+		if (m == n->path[d] || m == n->open[d] || m == n->spare[d] ||
+		    m == n->slot[d].medium)
+			return true;
 	return false;
 }
 
@@ -91,8 +92,8 @@ static void put(struct medium *m, uint64_t at, uint32_t value)
 {
 	m->now.at[at / SECTOR] = value;
 	FOR_DISKS(d)
-	if (m->node->slot[d].medium == m)
-		m->node->slot[d].left.at[at / SECTOR] = value;
+		if (m->node->slot[d].medium == m)
+			m->node->slot[d].left.at[at / SECTOR] = value;
 	if (m->node->kind == NETWORK_FILE)
 		m->times_late = true;
 	else
@@ -154,13 +155,12 @@ const struct store_file_ops medium_ops = {
 
 static void medium_loses_power(struct medium *m)
 {
-	FOR_SECTORS(i)
-	{
+	FOR_SECTORS(i) {
 		if (m->now.at[i] == m->durable.at[i] || chance(50))
 			continue;
 		FOR_DISKS(d)
-		if (m->node->slot[d].medium == m)
-			m->node->slot[d].left.at[i] = m->durable.at[i];
+			if (m->node->slot[d].medium == m)
+				m->node->slot[d].left.at[i] = m->durable.at[i];
 		m->now.at[i] = m->durable.at[i];
 	}
 	if (chance(50))
@@ -277,7 +277,7 @@ void state_remove(struct node *n)
 	n->owed = n->claimed = false;
 	n->naming = 0;
 	FOR_DISKS(d)
-	n->slot[d] = (struct slot){ .node = n, .disk = d };
+		n->slot[d] = (struct slot){ .node = n, .disk = d };
 }
 
 void files_lose_power(struct node *n)

@@ -30,7 +30,7 @@ void hands_keep_image(const struct node *n)
 	uint64_t place = draw(IMAGES);
 
 	FOR_DISKS(d)
-	kept[place][d] = n->open[d]->now;
+		kept[place][d] = n->open[d]->now;
 }
 
 void hands_image(struct image *out, unsigned int disk)
@@ -51,8 +51,7 @@ void hands_install(void)
 
 	world.source = chance(50) ? first : NULL;
 	world.meddled = how == 9 && (world.source == NULL || world.nodes > 2);
-	FOR_DISKS(d)
-	{
+	FOR_DISKS(d) {
 		bool empty = how < 2 || (d > 0 && chance(40));
 
 		foreign(&image);
@@ -60,8 +59,7 @@ void hands_install(void)
 			image = blank;
 		for (unsigned int i = 0; i < IMAGES; i++)
 			kept[i][d] = image;
-		FOR_NODES(n)
-		{
+		FOR_NODES(n) {
 			other = how < 7 || empty ? blank : image;
 			if (how == 9 && !empty)
 				foreign(&other);
@@ -78,8 +76,8 @@ static bool close_medium(struct node *n, const struct medium *m)
 	bool open = false;
 
 	FOR_DISKS(d)
-	if (n->open[d] == m)
-		n->closed[d] = open = true;
+		if (n->open[d] == m)
+			n->closed[d] = open = true;
 	return open;
 }
 

@@ -100,8 +100,7 @@ static void plan(struct store *p, struct store *b, const struct word *have)
 	bool same = pair_matches(&p->pair, have->id, have->offered);
 	uint64_t offset, bytes;
 
-	FOR_DISKS(d)
-	{
+	FOR_DISKS(d) {
 		todo[d] = todo_new(DISK_BYTES, REGION);
 		if (todo[d] == NULL)
 			abort();
@@ -151,8 +150,8 @@ static void adopt(struct store *p, struct store *b)
 	int rc;
 
 	FOR_DISKS(d)
-	for (uint64_t at = 0; todo_next(todo[d], at, &offset, &bytes); at = offset + bytes)
-		changes_mark(backing_changes(b->backing, d), offset, bytes);
+		for (uint64_t at = 0; todo_next(todo[d], at, &offset, &bytes); at = offset + bytes)
+			changes_mark(backing_changes(b->backing, d), offset, bytes);
 	rc = source_adopt(&taking, &at_backup, pair_id);
 	if (rc == 0 || b->whole != b->pair.whole)
 		oracle_overwrites(world.primary, backup);
@@ -202,8 +201,7 @@ static bool copy_region(void)
 	uint64_t offset, bytes;
 	struct piece piece;
 
-	FOR_DISKS(d)
-	{
+	FOR_DISKS(d) {
 		const struct image *from = &world.primary->open[d]->now;
 
 		if (!todo_next(todo[d], 0, &offset, &bytes))
@@ -307,7 +305,7 @@ void guest_writes(void)
 	if (chance(2)) {
 		tell("the guest trims disk %u", disk);
 		FOR_SECTORS(i)
-		oracle_guest_writes(disk, i, false);
+			oracle_guest_writes(disk, i, false);
 		sector_run(&piece, disk, 0, 0);
 		piece.run.bytes = DISK_BYTES;
 	} else {
@@ -347,20 +345,19 @@ void link_verify(void)
 		return;
 	tell("verification");
 	FOR_DISKS(d)
-	FOR_SECTORS(i)
-	{
-		uint32_t value = p->open[d]->now.at[i];
+		FOR_SECTORS(i) {
+			uint32_t value = p->open[d]->now.at[i];
 
-		if (value == b->open[d]->now.at[i])
-			continue;
-		if (p->s.touched) {
-			worked(p, guard_distrust(p->s.guard), "distrust");
-			return;
+			if (value == b->open[d]->now.at[i])
+				continue;
+			if (p->s.touched) {
+				worked(p, guard_distrust(p->s.guard), "distrust");
+				return;
+			}
+			if (!replicate(sector_run(&piece, d, i, value)))
+				return;
+			world.n->repairs++;
 		}
-		if (!replicate(sector_run(&piece, d, i, value)))
-			return;
-		world.n->repairs++;
-	}
 	p->owed = b->owed = false;
 	world.latent &= world.nodes > 2;
 }

@@ -71,7 +71,7 @@ uint32_t oracle_value(void)
 void oracle_guest_starts(const struct node *n)
 {
 	FOR_DISKS(d)
-	guest[d] = n->open[d]->now;
+		guest[d] = n->open[d]->now;
 	acknowledged = values;
 }
 
@@ -96,12 +96,12 @@ void oracle_acknowledged(void)
 void oracle_discharge(const struct image *a, const struct image *b)
 {
 	FOR_SECTORS(i)
-	if (a->at[i] != b->at[i]) {
-		give_up(a->at[i]);
-		give_up(b->at[i]);
-		/* A third node may come back after the verification. */
-		world.latent |= world.nodes > 2;
-	}
+		if (a->at[i] != b->at[i]) {
+			give_up(a->at[i]);
+			give_up(b->at[i]);
+			/* A third node may come back after the verification. */
+			world.latent |= world.nodes > 2;
+		}
 }
 
 void oracle_give_up_all_but(const struct node *n)
@@ -110,8 +110,8 @@ void oracle_give_up_all_but(const struct node *n)
 
 	memset(here, 0, values + 1);
 	FOR_DISKS(d)
-	FOR_SECTORS(i)
-	here[n != NULL ? n->path[d]->now.at[i] : 0] = true;
+		FOR_SECTORS(i)
+			here[n != NULL ? n->path[d]->now.at[i] : 0] = true;
 	for (uint32_t v = 1; v <= values; v++)
 		value[v].given_up |= !here[v];
 }
@@ -140,18 +140,17 @@ static bool is_excused(const struct node *source, const struct node *target, uin
 void oracle_overwrites(const struct node *source, const struct node *target)
 {
 	FOR_DISKS(d)
-	FOR_SECTORS(i)
-	{
-		uint32_t v = target->open[d]->now.at[i], by = source->open[d]->now.at[i];
+		FOR_SECTORS(i) {
+			uint32_t v = target->open[d]->now.at[i], by = source->open[d]->now.at[i];
 
-		if (v == 0 || descends(by, v))
-			continue;
-		if (counts(v) && !is_excused(source, target, v))
-			violate("%c overwrites good data of %c: %u at %u:%u with %u%s",
-				name(source), name(target), v, d, i, by,
-				is_blank(&source->open[d]->now) ? " (blank)" : "");
-		give_up(v);
-	}
+			if (v == 0 || descends(by, v))
+				continue;
+			if (counts(v) && !is_excused(source, target, v))
+				violate("%c overwrites good data of %c: %u at %u:%u with %u%s",
+					name(source), name(target), v, d, i, by,
+					is_blank(&source->open[d]->now) ? " (blank)" : "");
+			give_up(v);
+		}
 }
 
 /* ---- which changes are evident ---- */
@@ -167,8 +166,7 @@ void oracle_changed(struct medium *m, bool sets_mtime)
 {
 	const struct node *n = m->node;
 
-	FOR_DISKS(d)
-	{
+	FOR_DISKS(d) {
 		const struct slot *s = &n->slot[d];
 
 		if (s->medium != m || !is_file(n) || !sets_mtime)
@@ -186,11 +184,11 @@ void oracle_changed(struct medium *m, bool sets_mtime)
 void oracle_undated(const struct image *was, const struct image *now)
 {
 	FOR_SECTORS(i)
-	if (is_sampled(i) && was->at[i] != now->at[i])
-		return;
+		if (is_sampled(i) && was->at[i] != now->at[i])
+			return;
 	FOR_SECTORS(i)
-	if (was->at[i] != now->at[i])
-		value[now->at[i]].born_ns = 0;
+		if (was->at[i] != now->at[i])
+			value[now->at[i]].born_ns = 0;
 }
 
 static bool is_evident(const struct slot *s, const struct medium *m)
@@ -204,8 +202,7 @@ static bool is_evident(const struct slot *s, const struct medium *m)
 	/* A file's mtime, unless the store was writing too. */
 	if (m == s->medium && m->timed)
 		return true;
-	FOR_SECTORS(i)
-	{
+	FOR_SECTORS(i) {
 		if (!is_sampled(i))
 			continue;
 		/* A sample that the store has not written since it rested. */
@@ -232,11 +229,10 @@ static void review(const struct slot *s, const struct medium *m)
 void oracle_review(void)
 {
 	FOR_NODES(n)
-	FOR_DISKS(d)
-	{
-		review(&n->slot[d], n->path[d]);
-		review(&n->slot[d], n->open[d]);
-	}
+		FOR_DISKS(d) {
+			review(&n->slot[d], n->path[d]);
+			review(&n->slot[d], n->open[d]);
+		}
 }
 
 void oracle_store_writes(struct slot *s, uint64_t at, uint64_t bytes, bool data)
@@ -256,13 +252,12 @@ void oracle_store_synced(struct slot *s)
 {
 	if (s->medium == s->node->open[s->disk] && !differs(s, s->medium) && !s->node->s.foreign)
 		FOR_SECTORS(i)
-	s->solid[i] |= s->filled[i] && s->left.at[i] != 0;
+			s->solid[i] |= s->filled[i] && s->left.at[i] != 0;
 }
 
 void oracle_power_cut(struct node *n)
 {
-	FOR_DISKS(d)
-	{
+	FOR_DISKS(d) {
 		struct slot *s = &n->slot[d];
 
 		s->rebooted = true;
@@ -283,8 +278,7 @@ static void take(struct slot *s)
 
 void oracle_taken(struct node *n, bool surely)
 {
-	FOR_DISKS(d)
-	{
+	FOR_DISKS(d) {
 		struct slot *s = &n->slot[d];
 
 		/* A change that the store has not seen yet is taken along. */
@@ -299,8 +293,8 @@ void oracle_taken(struct node *n, bool surely)
 static bool has_precious(const struct image *i)
 {
 	FOR_SECTORS(k)
-	if (counts(i->at[k]))
-		return true;
+		if (counts(i->at[k]))
+			return true;
 	return false;
 }
 
@@ -327,8 +321,7 @@ void oracle_opened(struct node *n)
 {
 	const struct disk_summary seen = node_summary(n);
 
-	FOR_DISKS(d)
-	{
+	FOR_DISKS(d) {
 		struct slot *s = &n->slot[d];
 
 		if (seen.condition == DISKS_NEW && (s->medium == NULL || s->vague)) {
@@ -340,7 +333,7 @@ void oracle_opened(struct node *n)
 			s->rested = true;
 			s->burst = false;
 			FOR_SECTORS(i)
-			s->solid[i] = s->left.at[i] != 0;
+				s->solid[i] = s->left.at[i] != 0;
 		}
 	}
 }
@@ -349,8 +342,7 @@ void oracle_checked(struct node *n)
 {
 	const struct disk_summary seen = node_summary(n);
 
-	FOR_DISKS(d)
-	{
+	FOR_DISKS(d) {
 		struct slot *s = &n->slot[d];
 
 		s->burst &= n->s.foreign;
@@ -367,7 +359,7 @@ void oracle_compare(void)
 
 	world.n->compared++;
 	FOR_DISKS(d)
-	if (memcmp(&p->open[d]->now, &b->open[d]->now, sizeof(struct image)) != 0 && !p->owed &&
-	    !b->owed && !p->poked && !b->poked && !world.latent)
-		violate("protected, but disk %u of %c and %c differs", d, name(p), name(b));
+		if (memcmp(&p->open[d]->now, &b->open[d]->now, sizeof(struct image)) != 0 &&
+		    !p->owed && !b->owed && !p->poked && !b->poked && !world.latent)
+			violate("protected, but disk %u of %c and %c differs", d, name(p), name(b));
 }

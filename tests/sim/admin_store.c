@@ -103,9 +103,9 @@ uint64_t store_files_key(const struct store *s)
 	uint64_t key = 1;
 
 	FOR_NODES(n)
-	FOR_DISKS(d)
-	if (&n->s == s && is_file(n))
-		key = key * 31 + n->open[d]->id;
+		FOR_DISKS(d)
+			if (&n->s == s && is_file(n))
+				key = key * 31 + n->open[d]->id;
 	return key | 1;
 }
 
@@ -137,10 +137,10 @@ static int open_guard(struct node *n)
 	int rc;
 
 	FOR_DISKS(d)
-	c.disk[d] = (struct sampled_disk){ .file = { &medium_ops, n->open[d] },
-					   .hole = no_hole,
-					   .sample_bytes = SECTOR,
-					   .spread = SPREAD };
+		c.disk[d] = (struct sampled_disk){ .file = { &medium_ops, n->open[d] },
+						   .hole = no_hole,
+						   .sample_bytes = SECTOR,
+						   .spread = SPREAD };
 	rc = guard_open(&n->s.guard, &c);
 	if (rc == 0 && !n->dead)
 		oracle_opened(n);
@@ -166,7 +166,9 @@ static int open_backing(struct node *n)
 	};
 
 	FOR_DISKS(d)
-	c.disk[d] = (struct backing_disk){ { &seen, &n->slot[d] }, state(n, MAP + d), DISK_BYTES };
+		c.disk[d] = (struct backing_disk){ { &seen, &n->slot[d] },
+						   state(n, MAP + d),
+						   DISK_BYTES };
 	return backing_open(&n->s.backing, &c);
 }
 
@@ -225,8 +227,7 @@ bool node_start(struct node *n)
 	memset(s, 0, sizeof(*s));
 	s->config = (struct store_config){ .disks = world.disks, .state = "state", .say = say };
 	s->region_bytes = REGION;
-	FOR_DISKS(d)
-	{
+	FOR_DISKS(d) {
 		n->open[d] = n->path[d];
 		s->disk[d].bytes = DISK_BYTES;
 	}
@@ -280,8 +281,7 @@ void node_watch(struct node *n)
 	int rc = 0;
 
 	n->poke = 0;
-	FOR_DISKS(d)
-	{
+	FOR_DISKS(d) {
 		s->touched |= n->closed[d];
 		if (rc == 0 && n->closed[d] && world.broken != NO_INSPECTION)
 			rc = guard_inspect(s->guard, d);
@@ -316,9 +316,9 @@ void node_rest(struct node *n)
 	if (n->dead || !node_settle(n) || !worked(n, store_rest(&n->s), "rest"))
 		return;
 	FOR_DISKS(d)
-	if (node_summary(n).affected == 0 &&
-	    memcmp(&n->slot[d].left, &n->open[d]->now, sizeof(struct image)) == 0)
-		n->slot[d].rested = true;
+		if (node_summary(n).affected == 0 &&
+		    memcmp(&n->slot[d].left, &n->open[d]->now, sizeof(struct image)) == 0)
+			n->slot[d].rested = true;
 }
 
 bool node_moved(const struct node *n)

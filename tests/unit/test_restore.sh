@@ -93,3 +93,66 @@ run a start --peer-is-dead --unattended
 protects a
 same
 has b 8 10320k
+
+# ---- two disks: what is done to one must not make the other one a source ----
+
+pair_of_two() {
+	local n
+	fresh
+	for n in a b; do
+		echo "disk = $dir/$n/second" >>"$dir/$n/vm1.conf"
+		rm -f "$dir/$n/second"
+	done
+	image "$dir/a/disk" 7
+	image "$dir/a/second" 9
+	truncate -s 32M "$dir/b/disk" "$dir/b/second"
+	pair
+}
+blank() { truncate -s 0 "$1" && truncate -s 32M "$1"; }
+second_has_data() { cmp "$dir/second.img" "$dir/$1/second" || fail "$step: $1 has lost its second disk"; }
+image "$dir/second.img" 9
+
+begin "one disk is not restored on the node whose other disk is older"
+pair_of_two
+down b
+goes_alone a
+writes a 2
+down a
+idle a b
+refuses "may be older than a's" b restore "$dir/second.img" --disk "$dir/b/second"
+run a restore "$dir/second.img" --disk "$dir/a/second"
+idle a
+run a start --peer-is-dead --unattended
+protects a
+has b 2
+
+begin "a blank second disk does not become the source beside a repaired or restored first one"
+down b a
+blank "$dir/a/second"
+qemu-io -f raw -c "write -q -P 8 10320k 4k" "$dir/a/disk"
+refuses "not as the guest has left them" a restore "$dir/night.img" --disk "$dir/a/disk"
+refuses "a disk here is blank" a source
+idle a b
+refuses "a disk here is blank" a source
+refuses "remusctl source" a start --peer-is-dead
+second_has_data b
+
+begin "nor does a second disk that the guest has never had"
+down a b
+find "$dir/a/state" -mindepth 1 -delete
+refuses "not as the guest has left them" a restore "$dir/night.img" --disk "$dir/a/disk"
+idle a b
+refuses "a disk here is blank" a source
+
+begin "a restore that was cut short is repeated for the same disks"
+down a b
+! (ulimit -f $((50 << 10)) && trap '' XFSZ &&
+	ctl b --config-dir "$dir/b" restore vm1 "$dir/large.img" --disk "$dir/b/disk") 2>"$dir/said" ||
+	fail "it is called done"
+refuses "not as the guest has left them" b restore "$dir/second.img" --disk "$dir/b/second"
+run b restore "$dir/night.img" --disk "$dir/b/disk"
+idle a b
+run b start --peer-is-dead --unattended
+protects b
+same
+second_has_data a
