@@ -69,6 +69,7 @@ EXTRA_DIST += .ci tests/check tests/demo tests/cluster tests/e2e tests/lib \
 	tests/packages tests/parts tests/upgrade src/debian
 
 include src/Makefile.inc
+include src/version.mk
 include src/lib/Makefile.inc
 include src/config/Makefile.inc
 include src/ipc/Makefile.inc

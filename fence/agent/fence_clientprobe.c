@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #include "fence_run.h"
+#include "version.h"
 
 #define EXIT_OFF 2
 
@@ -148,7 +149,7 @@ int main(int argc, char **argv)
 	else if (o.action == ACTION_HELP)
 		fence_options_help(stdout);
 	else if (o.action == ACTION_VERSION)
-		puts(PACKAGE_STRING);
+		printf(PACKAGE_NAME " %s\n", remus_version);
 	else
 		code = act(&o);
 	/* A list that was cut off is not one. */

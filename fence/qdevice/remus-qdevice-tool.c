@@ -13,6 +13,7 @@
 #include "ipc.h"
 #include "log.h"
 #include "qdevice_status.h"
+#include "version.h"
 
 #define TIMEOUT_MS 3000
 
@@ -92,7 +93,7 @@ int main(int argc, char **argv)
 	while ((c = getopt_long(argc, argv, "jVh", longs, NULL)) != -1) {
 		switch (c) {
 		case 'j': as_json = true; break;
-		case 'V': puts("remus-qdevice-tool " PACKAGE_VERSION); return 0;
+		case 'V': printf("remus-qdevice-tool %s\n", remus_version); return 0;
 		case 'h': usage(stdout); return 0;
 		default: usage(stderr); return 2;
 		}

@@ -22,6 +22,7 @@
 #include "log.h"
 #include "qdevice_daemon.h"
 #include "qdevice_status.h"
+#include "version.h"
 
 #define COROSYNC_WAIT_MS 10000
 
@@ -252,7 +253,7 @@ static int parse(int argc, char **argv, struct options *o)
 		switch (c) {
 		case 'f': o->foreground = true; break;
 		case 'v': o->verbosity++; break;
-		case 'V': puts("remus-qdevice " PACKAGE_VERSION); return 1;
+		case 'V': printf("remus-qdevice %s\n", remus_version); return 1;
 		case 'h': usage(stdout); return 1;
 		default: usage(stderr); return 3;
 		}
@@ -338,7 +339,7 @@ static int run(struct daemon *d, const struct options *o, int report_fd)
 	if (report_fd >= 0)
 		background_report(report_fd, code);
 	if (rc == 0) {
-		qb_log(LOG_NOTICE, "remus-qdevice " PACKAGE_VERSION);
+		qb_log(LOG_NOTICE, "remus-qdevice %s", remus_version);
 		qb_loop_run(d->loop);
 		code = d->exit_code;
 	}

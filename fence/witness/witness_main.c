@@ -22,6 +22,7 @@
 #include "background.h"
 #include "log.h"
 #include "util.h"
+#include "version.h"
 #include "witness_http.h"
 #include "witness_probe.h"
 #include "witness_store.h"
@@ -93,7 +94,7 @@ static int parse(int argc, char **argv, struct options *o)
 		case 'C': o->task = CHECK_CONFIG; break;
 		case 'I': o->task = INIT; break;
 		case 'A': o->task = ADD_VM; o->vm = optarg; break;
-		case 'V': puts("remus-witness " PACKAGE_VERSION); return 1;
+		case 'V': printf("remus-witness %s\n", remus_version); return 1;
 		case 'h': usage(stdout); return 1;
 		default: usage(stderr); return 3;
 		}
@@ -210,7 +211,7 @@ static int run(const struct options *o, const struct witness_config *c,
 				   on_signal, &term);
 		qb_loop_signal_add(d.loop, QB_LOOP_HIGH, SIGINT, d.loop,
 				   on_signal, &intr);
-		qb_log(LOG_NOTICE, "remus-witness " PACKAGE_VERSION ": %s",
+		qb_log(LOG_NOTICE, "remus-witness %s: %s", remus_version,
 		       c->name);
 		on_tick(&d);
 		if (d.timer_rc == 0)

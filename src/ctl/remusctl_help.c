@@ -3,6 +3,7 @@
 #include <ctype.h>
 
 #include "remusctl.h"
+#include "version.h"
 
 #define OPTION_COLUMNS 26
 
@@ -74,8 +75,8 @@ enum ctl_exit ctl_version(const struct ctl *ctl, char *err, size_t err_bytes)
 	(void)err;
 	(void)err_bytes;
 	if (ctl->json)
-		puts("{\"name\": \"" PACKAGE "\", \"version\": \"" VERSION "\"}");
+		printf("{\"name\": \"" PACKAGE "\", \"version\": \"%s\"}\n", remus_version);
 	else
-		puts("remusctl (" PACKAGE ") " VERSION);
+		printf("remusctl (" PACKAGE ") %s\n", remus_version);
 	return CTL_DONE;
 }

@@ -33,6 +33,21 @@ static void rows_peer(FILE *f, const json_t *s)
 			: "");
 }
 
+/* A remusd of version 0.1.0 reports neither version. */
+static void row_version(FILE *f, const json_t *s)
+{
+	const char *own = show_str(s, "version"), *peer = show_str(s, "peer_version");
+
+	if (json_object_get(s, "version") == NULL)
+		return;
+	if (*peer == '\0')
+		fprintf(f, "  %-10s %s\n", "version", own);
+	else if (strcmp(own, peer) == 0)
+		fprintf(f, "  %-10s %s on both nodes\n", "version", own);
+	else
+		fprintf(f, "  %-10s %s; %s runs %s\n", "version", own, show_str(s, "peer"), peer);
+}
+
 /* Where there are any: what a copy still has to bring over, and what is wrong. */
 static void row_disks(FILE *f, const json_t *s)
 {
@@ -153,4 +168,5 @@ void show_status(FILE *f, const json_t *s)
 	rows_peer(f, s);
 	rows_epochs(f, s);
 	rows_traffic(f, s);
+	row_version(f, s);
 }

@@ -28,6 +28,8 @@ src_libremus_a_SOURCES += \
 	src/epoch/handshake.h \
 	src/epoch/kept.c \
 	src/epoch/kept.h \
+	src/epoch/peer_version.c \
+	src/epoch/peer_version.h \
 	src/epoch/primary/audit.c \
 	src/epoch/primary/audit.h \
 	src/epoch/primary/capture.c \

@@ -24,6 +24,8 @@
 #define HANDSHAKE_CAP_DISK_CHECKS 0x800u
 /* Either side sends WIRE_FITNESS (fitness.h). */
 #define HANDSHAKE_CAP_FITNESS 0x2000u
+/* Either side sends WIRE_BUILD (peer_version.h). */
+#define HANDSHAKE_CAP_BUILD 0x8000u
 /* A primary says so when it ends the guest on purpose (WIRE_REFUSE_ENDED): else a
  * connection that ends is a guest that may be lost. */
 #define HANDSHAKE_CAP_FAREWELL 0x10u

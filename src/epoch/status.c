@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "verify_json.h"
+#include "version.h"
 
 const char *vm_role_to_str(enum vm_role r)
 {
@@ -110,6 +111,7 @@ static void put_base(json_t *o, const struct vm_status *s)
 {
 	put(o, "vm", text(s->vm));
 	put(o, "node", text(s->node));
+	put(o, "version", text(remus_version));
 	put(o, "role", text(vm_role_to_str(s->role)));
 	put(o, "state", text(vm_state_to_str(s->state)));
 	put(o, "reason", text(s->reason));
@@ -123,6 +125,7 @@ static void put_base(json_t *o, const struct vm_status *s)
 	put(o, "epoch_committed", number(s->epoch_committed));
 	put(o, "peer", text(s->peer));
 	put(o, "peer_address", text(s->peer_address));
+	put(o, "peer_version", text(s->peer_version));
 	put(o, "link_up", json_boolean(s->link_up));
 	put(o, "recovery", text(s->recovery == NULL ? "off" : s->recovery));
 	put(o, "recoveries", number(s->recoveries));

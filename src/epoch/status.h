@@ -79,6 +79,7 @@ struct vm_status {
 	enum gate_state gate_state;
 	const char *peer;	 /* node name */
 	const char *peer_address;
+	const char *peer_version; /* NULL or "": not connected */
 	bool link_up;
 	uint64_t rtt_us, silence_us; /* conn.h */
 	uint64_t resyncs;	 /* syncs after the first, since start */

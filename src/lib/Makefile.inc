@@ -40,4 +40,6 @@ src_libremus_a_SOURCES += \
 	src/lib/unix_connect.h \
 	src/lib/util.c \
 	src/lib/util.h \
-	src/lib/varint.h
+	src/lib/varint.h \
+	src/lib/version.h
+nodist_src_libremus_a_SOURCES = src/lib/version.c

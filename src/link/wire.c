@@ -49,6 +49,7 @@ static const struct {
 	[WIRE_AUDIT] = { "AUDIT", 20, WIRE_AUDIT_MAX - WIRE_HEADER_BYTES },
 	[WIRE_AUDIT_ACK] = { "AUDIT_ACK", 48, 48 },
 	[WIRE_FITNESS] = { "FITNESS", 2, 2 + WIRE_TEXT_MAX },
+	[WIRE_BUILD] = { "BUILD", 2, 1 + WIRE_NAME_MAX },
 };
 
 static bool type_is_known(unsigned int type)
@@ -331,6 +332,11 @@ size_t wire_put_fitness(uint8_t *buf, const struct wire_fitness *m)
 	return finish(buf, WIRE_FITNESS, p);
 }
 
+size_t wire_put_build(uint8_t *buf, const struct wire_build *m)
+{
+	return finish(buf, WIRE_BUILD, put_name(buf + WIRE_HEADER_BYTES, m->version));
+}
+
 static uint8_t *put_slice(uint8_t *p, const struct wire_audit_slice *m)
 {
 	assert(slice_is_valid(m));
@@ -579,6 +585,14 @@ int wire_get_fitness(const uint8_t *buf, size_t len, struct wire_fitness *out)
 	struct cursor c = { buf, len, false };
 
 	get_string(&c, get_u16(&c), 0, WIRE_TEXT_MAX, is_text_byte, out->text);
+	return done(&c, true);
+}
+
+int wire_get_build(const uint8_t *buf, size_t len, struct wire_build *out)
+{
+	struct cursor c = { buf, len, false };
+
+	get_name(&c, out->version);
 	return done(&c, true);
 }
 

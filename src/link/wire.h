@@ -53,6 +53,7 @@ enum wire_type {
 	WIRE_AUDIT = 24,      /* primary: digests of a slice of the guest's memory */
 	WIRE_AUDIT_ACK = 25,  /* backup: which of those pages differ here */
 	WIRE_FITNESS = 26,    /* both: why a takeover would fail (fitness.h) */
+	WIRE_BUILD = 27,      /* both: the version of the sender (peer_version.h) */
 };
 /* "?" for an unknown type. */
 const char *wire_type_to_str(unsigned int type);
@@ -170,6 +171,10 @@ struct wire_fitness {
 	char text[WIRE_TEXT_MAX + 1]; /* printable ASCII; "": the sender is fit */
 };
 
+struct wire_build {
+	char version[WIRE_NAME_MAX + 1]; /* the bytes of a name */
+};
+
 #define WIRE_AUDIT_PAGES 256
 
 struct wire_audit_slice {
@@ -217,6 +222,7 @@ size_t wire_put_handover(uint8_t *buf, unsigned int type,
 size_t wire_put_heartbeat(uint8_t *buf, const struct wire_heartbeat *m);
 size_t wire_put_progress(uint8_t *buf, const struct wire_progress *m);
 size_t wire_put_fitness(uint8_t *buf, const struct wire_fitness *m);
+size_t wire_put_build(uint8_t *buf, const struct wire_build *m);
 size_t wire_put_audit(uint8_t *buf, const struct wire_audit *m); /* WIRE_AUDIT_MAX bytes */
 size_t wire_put_audit_ack(uint8_t *buf, const struct wire_audit_ack *m);
 /* One frame of OUTPUT's payload; returns its bytes.  WIRE_OUTPUT_FRAME_MIN <=
@@ -240,6 +246,7 @@ int wire_get_heartbeat(const uint8_t *buf, size_t len,
 int wire_get_progress(const uint8_t *buf, size_t len,
 		      struct wire_progress *out);
 int wire_get_fitness(const uint8_t *buf, size_t len, struct wire_fitness *out);
+int wire_get_build(const uint8_t *buf, size_t len, struct wire_build *out);
 int wire_get_audit(const uint8_t *buf, size_t len, struct wire_audit *out);
 int wire_get_audit_ack(const uint8_t *buf, size_t len, struct wire_audit_ack *out);
 /* The frames of OUTPUT one by one, *at being 0 before the first: 1 with *frame

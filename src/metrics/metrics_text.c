@@ -7,10 +7,11 @@
 #include <string.h>
 
 #include "util.h"
+#include "version.h"
 
 enum kind { GAUGE = 0, COUNTER, SUMMARY, STATES, INFO };
 
-enum only { ALWAYS = 0, PRIMARY, COPYING, UNFIT, VERIFIABLE };
+enum only { ALWAYS = 0, PRIMARY, COPYING, NOT_EMPTY, VERIFIABLE };
 
 struct family {
 	const char *name; /* without _total and _info */
@@ -39,10 +40,16 @@ static const struct family families[] = {
 	  .key = "unprotected_ms", .factor = MS, .only = PRIMARY },
 	{ "remus_unfit", INFO, "",
 	  "The failed check that withholds protection; absent while there is none.",
-	  .key = "unfit", .only = UNFIT },
+	  .key = "unfit", .only = NOT_EMPTY },
 	{ "remus_peer", INFO, "",
 	  "The other of the machine's two nodes.",
 	  .key = "peer" },
+	{ "remus_version", INFO, "",
+	  "Version of the VM's remusd on this node.",
+	  .key = "version", .only = NOT_EMPTY },
+	{ "remus_peer_version", INFO, "",
+	  "Version of the VM's remusd on the other node; absent without a connection.",
+	  .key = "peer_version", .only = NOT_EMPTY },
 	{ "remus_role", STATES, "",
 	  "What this node is to the machine.",
 	  .key = "role", .states = "primary backup" },
@@ -202,7 +209,7 @@ static bool has_meaning(const struct family *m, const json_t *status)
 		return member(status, "verify") != NULL &&
 		       !is(member(status, "verify"), "state", "none");
 	case COPYING: return num(status, "sync_total_pages") > 0;
-	case UNFIT: return json_string_length(json_object_get(status, "unfit")) > 0;
+	case NOT_EMPTY: return json_string_length(member(status, m->key)) > 0;
 	}
 	return false;
 }
@@ -331,7 +338,7 @@ void metrics_write(FILE *f, const struct metrics_vm *vms, size_t n, enum metrics
 	};
 
 	put_head(f, &build, format);
-	fputs("remus_build_info{version=\"" PACKAGE_VERSION "\"} 1\n", f);
+	fprintf(f, "remus_build_info{version=\"%s\"} 1\n", remus_version);
 	for (size_t i = 0; i < ARRAY_LEN(families); i++)
 		put_family(f, &families[i], vms, n, format);
 	if (format == METRICS_OPENMETRICS)

@@ -115,6 +115,7 @@ src_remus_store_so_SOURCES = \
 	src/lib/util.c \
 	src/store/remus-store.c \
 	$(STORE_SOURCES)
+nodist_src_remus_store_so_SOURCES = src/lib/version.c
 src_remus_store_so_CFLAGS = $(REMUS_CFLAGS) $(NBDKIT_CFLAGS) -fPIC \
 	-fvisibility=hidden
 src_remus_store_so_LDFLAGS = $(HARDEN_LDFLAGS) -shared -Wl,-z,nodelete

@@ -20,6 +20,7 @@
 #include "store_control.h"
 #include "store_link.h"
 #include "store_socket.h"
+#include "version.h"
 
 #define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
 #define REQUEST_MAX (UINT32_C(32) << 20)
@@ -373,7 +374,7 @@ static int on_flush(void *handle, uint32_t flags)
 
 static struct nbdkit_plugin plugin = {
 	.name = "remus-store",
-	.version = PACKAGE_VERSION,
+	.version = remus_version,
 	.longname = "remus-ha: a guest's disks by epochs",
 	.config = on_config,
 	.config_complete = on_config_complete,

@@ -13,6 +13,7 @@
 #include "page_cache.h"
 #include "stream_tool.h"
 #include "util.h"
+#include "version.h"
 #include "vm_config.h"
 
 #define MEMORY_DEFAULT ((uint64_t)1 << 30)
@@ -261,7 +262,7 @@ static enum tool_exit run_unpack(struct tool *t)
 static enum tool_exit run_version(struct tool *t)
 {
 	(void)t;
-	puts("remus-stream (" PACKAGE ") " VERSION);
+	printf("remus-stream (" PACKAGE ") %s\n", remus_version);
 	return TOOL_DONE;
 }
 

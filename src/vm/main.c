@@ -27,6 +27,7 @@
 #include "resting_timer.h"
 #include "start_check.h"
 #include "util.h"
+#include "version.h"
 #include "vm.h"
 #include "vm_config.h"
 #include "vm_notify.h"
@@ -73,7 +74,7 @@ static int parse(int argc, char **argv, struct options *o)
 		case 'c': o->config = optarg; break;
 		case 'n': o->node = optarg; break;
 		case 'k': o->check = true; break;
-		case 'V': puts("remusd " PACKAGE_VERSION); return 1;
+		case 'V': printf("remusd %s\n", remus_version); return 1;
 		case 'h': usage(stdout); return 1;
 		default: usage(stderr); return 3;
 		}
@@ -208,7 +209,7 @@ static int run(const struct options *o, struct vm_config *cfg, int self,
 		log_init("remusd", false, o->verbosity);
 		background_report(report, 0);
 	}
-	qb_log(LOG_NOTICE, "%s: remusd " PACKAGE_VERSION " on %s", cfg->name,
+	qb_log(LOG_NOTICE, "%s: remusd %s on %s", cfg->name, remus_version,
 	       cfg->node[self].name);
 	if (cfg->notes != NULL) /* lines, each with FILE:LINE */
 		qb_log(LOG_WARNING, "%s", cfg->notes);

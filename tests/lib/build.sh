@@ -33,6 +33,7 @@ build_tar() {
 
 build_copy() {
 	mkdir -p "$1" && build_tar | tar -C "$1" -xf - &&
+		"$TOP_DIR/src/version-suffix" "$TOP_DIR" >"$1/.commit" &&
 		(cd "$1" && ./autogen.sh)
 }
 
@@ -52,6 +53,7 @@ product_digest() {
 	{ build_tar --exclude='./tests/*/?*.*' --exclude=./tests/fuzz/corpus \
 		--exclude=./tests/unit/golden --exclude=./tests/demo \
 		--exclude=./tests/check --exclude=./tests/upgrade --mtime=@0 --owner=0 --group=0
+		"$TOP_DIR/src/version-suffix" "$TOP_DIR"
 		cat "$TOP_DIR"/tests/*/Makefile.inc; "${CC:-gcc}" --version; } |
 		sha256sum | cut -c 1-16
 }

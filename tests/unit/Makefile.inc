@@ -486,11 +486,13 @@ UNIT_SH = \
 	tests/unit/test_store_thin.sh \
 	tests/unit/test_units.sh \
 	tests/unit/test_verify.sh \
+	tests/unit/test_version.sh \
 	tests/unit/test_xen_verifier.sh
 # They read sources and manuals, and run nothing that was compiled.
 SOURCE_SH = \
 	tests/unit/test_docs.sh \
-	tests/unit/test_layers.sh
+	tests/unit/test_layers.sh \
+	tests/unit/test_version_build.sh
 TESTS += $(UNIT_SH) $(SOURCE_SH)
 EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_disks.sh
 EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py

@@ -105,6 +105,8 @@ static const struct golden goldens[] = {
 	  .m.progress = { .page_records = 0x0102030405060708 } },
 	{ .type = WIRE_FITNESS, BYTES(4, 0, 0, 0, 26, 0, 0, 0, 2, 0, 'n', 'o'),
 	  .m.fitness = { .text = "no" } },
+	{ .type = WIRE_BUILD, BYTES(4, 0, 0, 0, 27, 0, 0, 0, 3, '1', '.', '2'),
+	  .m.build = { .version = "1.2" } },
 	{ .type = WIRE_AUDIT,
 	  BYTES(24, 0, 0, 0, 24, 0, 0, 0, LE64(0x300), 2, 0, 0, 0, 0, 0, 0, 0, 4, 3, 2, 1, 9, 0, 0,
 		0),
@@ -293,7 +295,7 @@ static void header_bounds_the_length_by_type(void **state)
 		{ WIRE_PROGRESS, 8, 8 },	{ WIRE_OUTPUT, 16, 1048576 },
 		{ WIRE_DISK_STATE, 1, 131064 }, { WIRE_DISK_DATA, 1, 131064 },
 		{ WIRE_DISK_END, 8, 131064 },
-		{ WIRE_FITNESS, 2, 258 },
+		{ WIRE_FITNESS, 2, 258 },	{ WIRE_BUILD, 2, 65 },
 		{ WIRE_AUDIT, 20, 1040 },	{ WIRE_AUDIT_ACK, 48, 48 },
 	};
 
@@ -411,6 +413,7 @@ static void fields_out_of_range_are_refused(void **state)
 	assert_forbidden(WIRE_AUDIT, 0, 8, 3);	   /* more pages than digests */
 	assert_forbidden(WIRE_AUDIT, 0, 9, 1);	   /* 258 pages */
 	assert_forbidden(WIRE_AUDIT, 0, 5, 1);	   /* gfn beyond 2^40 */
+	assert_forbidden(WIRE_BUILD, 0, 1, 0x1b); /* would reach a terminal */
 	assert_forbidden(WIRE_AUDIT_ACK, 0, 8, 64); /* a bit beyond its pages */
 	assert_forbidden(WIRE_HELLO, 0, 21, 1);	   /* npages > 2^40 */
 	assert_forbidden(WIRE_HELLO, 0, 80, 0);	   /* name lengths */

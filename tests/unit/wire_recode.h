@@ -24,6 +24,7 @@ union wire_any {
 	struct wire_heartbeat heartbeat;
 	struct wire_progress progress;
 	struct wire_fitness fitness;
+	struct wire_build build;
 	struct wire_audit audit;
 	struct wire_audit_ack audit_ack;
 };
@@ -45,6 +46,7 @@ static inline int wire_get_any(unsigned int type, const uint8_t *p, size_t len,
 	case WIRE_HEARTBEAT: return wire_get_heartbeat(p, len, &m->heartbeat);
 	case WIRE_PROGRESS: return wire_get_progress(p, len, &m->progress);
 	case WIRE_FITNESS: return wire_get_fitness(p, len, &m->fitness);
+	case WIRE_BUILD: return wire_get_build(p, len, &m->build);
 	case WIRE_AUDIT: return wire_get_audit(p, len, &m->audit);
 	case WIRE_AUDIT_ACK: return wire_get_audit_ack(p, len, &m->audit_ack);
 	default: return -ENOENT;
@@ -69,6 +71,7 @@ static inline size_t wire_put_any(unsigned int type, uint8_t *buf,
 	case WIRE_HEARTBEAT: return wire_put_heartbeat(buf, &m->heartbeat);
 	case WIRE_PROGRESS: return wire_put_progress(buf, &m->progress);
 	case WIRE_FITNESS: return wire_put_fitness(buf, &m->fitness);
+	case WIRE_BUILD: return wire_put_build(buf, &m->build);
 	case WIRE_AUDIT: return wire_put_audit(buf, &m->audit);
 	case WIRE_AUDIT_ACK: return wire_put_audit_ack(buf, &m->audit_ack);
 	default: return 0;

@@ -398,6 +398,10 @@ void standby_got_frame(struct standby *s, unsigned int type,
 		if (fitness_receive(s->env, &s->fitness, payload, len) < 0)
 			standby_feed(s, CEV_DATA, false);
 		break;
+	case WIRE_BUILD:
+		if (peer_version_receive(&s->peer_version, payload, len) < 0)
+			standby_feed(s, CEV_DATA, false);
+		break;
 	default: standby_feed(s, CEV_DATA, false);
 	}
 }
@@ -586,6 +590,7 @@ void standby_status(const struct standby *s, struct vm_status *out)
 	out->epoch_committed = s->engine.committed;
 	out->link_up = s->conn != NULL;
 	if (s->conn != NULL) {
+		out->peer_version = s->peer_version.build.version;
 		if ((s->capabilities & HANDSHAKE_CAP_AUDIT) == 0)
 			out->memory_audit = AUDIT_UNSUPPORTED;
 		conn_stats(s->conn, &cs);

@@ -95,6 +95,8 @@ static void adopt(struct standby *s, struct conn *c)
 	if (s->conn == NULL)
 		return; /* activated meanwhile: refused */
 	standby_send_frame(s, frame, wire_put_hello(frame, &hello));
+	if (s->conn != NULL)
+		peer_version_begin(&s->peer_version, s->capabilities, c);
 	qb_log(LOG_NOTICE, "%s: connection of %s accepted", standby_vm_name(s),
 	       conn_peer_str(c));
 	standby_disks_connect(s);

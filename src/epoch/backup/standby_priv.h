@@ -12,6 +12,7 @@
 
 #include "commit.h"
 #include "conn.h"
+#include "peer_version.h"
 #include "receiver.h"
 #include "standby.h"
 
@@ -31,6 +32,7 @@ struct standby {
 	bool left;	/* and has */
 	uint32_t capabilities; /* of the newest HELLO that was acceptable */
 	struct fitness_link fitness;
+	struct peer_version peer_version;
 	struct conn *noting; /* HELLO held back until the ticket is stored */
 	bool note_under_way;
 	struct ticket noted; /* the last that the arbiter was asked to store */

@@ -117,6 +117,7 @@ static void on_ready(void *ctx, struct conn *c, const struct wire_hello *peer)
 		return;
 	}
 	p->backup = *peer;
+	peer_version_begin(&p->peer_version, peer->capabilities, c);
 	fitness_link_reset(&p->fitness, peer->capabilities);
 	primary_send_fitness(p);
 	if (!primary_disks_connect(p, proven_epoch(p, peer)))
@@ -202,6 +203,10 @@ static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,
 	case WIRE_FITNESS:
 		if (fitness_receive(p->env, &p->fitness, payload, len) < 0)
 			primary_drop_link(p, "malformed FITNESS");
+		break;
+	case WIRE_BUILD:
+		if (peer_version_receive(&p->peer_version, payload, len) < 0)
+			primary_drop_link(p, "malformed BUILD");
 		break;
 	case WIRE_PROGRESS:
 		if (wire_get_progress(payload, len, &pr) < 0)

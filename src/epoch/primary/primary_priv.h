@@ -20,6 +20,7 @@
 #include "epoch.h"
 #include "inflight.h"
 #include "page_view.h"
+#include "peer_version.h"
 #include "primary.h"
 #include "sender.h"
 #include "uplink.h"
@@ -99,6 +100,7 @@ struct primary {
 	struct primary_audit audit;
 	struct wire_hello backup; /* of the newest connection */
 	struct fitness_link fitness;
+	struct peer_version peer_version;
 	bool synced_before, link_full, handing_over;
 	uint64_t sync_total;
 	uint64_t lost_ns; /* when the link was lost last */

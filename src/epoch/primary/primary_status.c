@@ -55,6 +55,7 @@ void primary_view(const struct primary *p, struct vm_status *out)
 	if (p->disks.why[0] != '\0')
 		out->reason = p->disks.why;
 	out->link_up = c != NULL;
+	out->peer_version = c != NULL ? p->peer_version.build.version : "";
 	fitness_view(p->env, ROLE_PRIMARY, &p->fitness, out);
 	primary_audit_view(p, out);
 }
