@@ -191,7 +191,7 @@ static void show_progress(struct watch *w, const char *vm, const struct verify_s
 		fprintf(f, "  %u:%02u:%02u left", (unsigned int)(left_s / 3600),
 			(unsigned int)(left_s / 60 % 60), (unsigned int)(left_s % 60));
 	}
-	fclose(f);
+	(void)fclose(f); /* a line that is too long is shown as far as it fits */
 	w->screen.shown = screen_is(stderr);
 	if (w->screen.shown)
 		fprintf(stderr, "\r\033[K%.*s", columns > 1 ? columns - 1 : 79, line);

@@ -195,6 +195,8 @@ static int count_compressed(const struct qcow2 *q, const uint8_t *l1, size_t l1_
 
 	for (size_t at = 0; at < l1_bytes; at += 8)
 		tables += is_cluster(q, big_endian(l1 + at, 8) & ~ENTRY_COPIED);
+	if (tables == 0)
+		return 0;
 	stride = units(tables << q->cluster_bits, SCAN_BYTES);
 	for (size_t at = 0; at < l1_bytes; at += 8) {
 		uint64_t l2 = big_endian(l1 + at, 8) & ~ENTRY_COPIED;

@@ -34,7 +34,7 @@ static void update(const struct env *env, char line[FITNESS_LINE_BYTES], const c
 		qb_log(LOG_ERR, "%s: check failed on %s", env->cfg->name, now);
 	else
 		qb_log(LOG_NOTICE, "%s: resolved on %s", env->cfg->name, line);
-	strcpy(line, now);
+	snprintf(line, FITNESS_LINE_BYTES, "%s", now);
 }
 
 void fitness_set(struct env *env, enum fitness_check check, const char *why)
@@ -70,7 +70,7 @@ void fitness_send(const struct env *env, enum vm_role role, struct fitness_link 
 		return;
 	snprintf(m.text, sizeof(m.text), "%s", why);
 	if (conn_send(c, frame, wire_put_fitness(frame, &m)) == 0)
-		strcpy(l->sent, m.text);
+		snprintf(l->sent, sizeof(l->sent), "%s", m.text);
 }
 
 int fitness_receive(const struct env *env, struct fitness_link *l, const uint8_t *payload,

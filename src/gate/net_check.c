@@ -22,8 +22,8 @@ void net_check_add(struct net_check *c, const struct vm_nic *nic, struct tap *ta
 				     .own = tap != NULL,
 				     .joins = tap != NULL && nic->bridge[0] != '\0',
 				     .vif = nic->tap[0] == '\0' };
-	strcpy(k->path.port, nic->tap);
-	strcpy(k->path.bridge, nic->bridge);
+	snprintf(k->path.port, sizeof(k->path.port), "%s", nic->tap);
+	snprintf(k->path.bridge, sizeof(k->path.bridge), "%s", nic->bridge);
 }
 
 void net_check_vif(struct net_check *c, const char *name)
@@ -113,9 +113,9 @@ static void check_card(struct net_check *c, struct net_card *k)
 
 	if (made < 0)
 		return;
-	strcpy(before, k->why);
+	snprintf(before, sizeof(before), "%s", k->why);
 	if (made > 0) {
-		strcpy(c->repaired, before);
+		snprintf(c->repaired, sizeof(c->repaired), "%s", before);
 		k->backoff = 0;
 		k->path.must_join = k->path.joins;
 	}
@@ -126,15 +126,15 @@ static void check_card(struct net_check *c, struct net_card *k)
 	}
 	if (k->backoff > 0) {
 		k->backoff--;
-		strcpy(k->why, before);
+		snprintf(k->why, sizeof(k->why), "%s", before);
 		return;
 	}
-	strcpy(fault, made > 0 ? before : k->why);
+	snprintf(fault, sizeof(fault), "%s", made > 0 ? before : k->why);
 	forget_ovs(c);
 	if (repair(k, v) < 0 || is_repairable(judge(c, k)))
 		k->backoff = BACKOFF_CHECKS;
 	else
-		strcpy(c->repaired, fault);
+		snprintf(c->repaired, sizeof(c->repaired), "%s", fault);
 }
 
 const char *net_check_run(struct net_check *c)

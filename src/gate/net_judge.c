@@ -2,6 +2,7 @@
 /* net_judge.c - see net_judge.h. */
 #include "net_judge.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "util.h"
@@ -15,7 +16,7 @@ void net_follow(struct net_path *p, const struct links *l)
 
 	if (p->joins || br == NULL || br->kind != LINK_BRIDGE || strcmp(br->name, p->bridge) == 0)
 		return;
-	strcpy(p->bridge, br->name);
+	snprintf(p->bridge, sizeof(p->bridge), "%s", br->name);
 	p->uplink[0] = '\0';
 	p->uplink_kind = LINK_LOCAL;
 }
@@ -90,7 +91,7 @@ static enum net_verdict judge_uplink(struct net_path *p, const struct links *l,
 	if (reach == NO_VLAN)
 		return SAY(NET_BAD, "no uplink of bridge %s carries VLAN %u: add the VLAN to %s",
 			   br->name, vlan, k->name);
-	strcpy(p->uplink, k->name);
+	snprintf(p->uplink, sizeof(p->uplink), "%s", k->name);
 	p->uplink_kind = k->kind;
 	switch (reach) {
 	case DOWN:

@@ -55,7 +55,7 @@ static void check(struct net_watch *w)
 
 	pthread_mutex_lock(&w->lock);
 	if (w->check.repaired[0] != '\0') {
-		strcpy(w->repaired, w->check.repaired);
+		snprintf(w->repaired, sizeof(w->repaired), "%s", w->check.repaired);
 		w->now.recoveries++;
 	}
 	if (w->good == 0 || w->good >= GOOD_CHECKS || !w->was_good) {
@@ -144,7 +144,7 @@ void net_watch_report(struct net_watch *w, struct gate_network *out)
 	pthread_mutex_lock(&w->lock);
 	*out = w->now;
 	stuck = w->started && now_mono_ns() - w->checked_ns > STUCK_MS * NS_PER_MS;
-	strcpy(repaired, w->repaired);
+	snprintf(repaired, sizeof(repaired), "%s", w->repaired);
 	w->repaired[0] = '\0';
 	pthread_mutex_unlock(&w->lock);
 	if (stuck)

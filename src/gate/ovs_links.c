@@ -56,7 +56,7 @@ int ovs_db_read(struct ovs_db **out)
 		rc = db->table[i] == NULL ? -EBADMSG : 0;
 	}
 	if (f != NULL)
-		fclose(f);
+		(void)fclose(f); /* only read */
 	if (rc < 0)
 		ovs_db_free(db);
 	*out = rc < 0 ? NULL : db;

@@ -37,7 +37,7 @@ static void on_refusal(int sig, siginfo_t *info, void *context)
 	SET_RESULT((ucontext_t *)context, -EPERM);
 	if (atomic_exchange(&reported[call % CALLS], true))
 		return;
-	prctl(PR_GET_NAME, line);
+	(void)prctl(PR_GET_NAME, line); /* the call is worth reporting without a name too */
 	end = stpcpy(stpcpy(stpcpy(line + strlen(line), ": refused: "), call_name(call)), "\n");
 	if (write(trace_fd, line, (size_t)(end - line)) < 0)
 		atomic_store(&reported[call % CALLS], false);

@@ -15,7 +15,7 @@
 #define MAGIC "remus-ha probe 1"
 /* A checksum covers the unused entries of a GPT; the sectors after them belong to nothing. */
 #define GPT_MAGIC "EFI PART"
-#define GPT_END (6 * DIRECT_BLOCK) /* with sectors of 512 or 4096 bytes */
+#define GPT_END (UINT64_C(6) * DIRECT_BLOCK) /* with sectors of 512 or 4096 bytes */
 
 struct probe {
 	char magic[16];

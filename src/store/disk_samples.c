@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "disk_samples.h"
 
+#include <assert.h>
 #include <endian.h>
 #include <stdlib.h>
 #include <string.h>
@@ -80,6 +81,7 @@ int sample_digest(const struct sampled_disk *d, const struct sample_places *p, u
 int disk_digest_step(const struct sampled_disk *d, uint64_t disk_bytes, uint64_t budget,
 		     uint8_t *buf, uint64_t *at, uint64_t *digest)
 {
+	assert(d->sample_bytes > 0);
 	for (uint64_t done = 0; *at < disk_bytes && done < budget;) {
 		uint64_t hole = d->hole(d->ctx, *at, disk_bytes - *at);
 		size_t n = min_u64(d->sample_bytes, disk_bytes - *at);

@@ -24,7 +24,7 @@ static bool is_thin_pool(const char *uuid_file)
 	bool read = f != NULL && fgets(uuid, sizeof(uuid), f) != NULL;
 
 	if (f != NULL)
-		fclose(f);
+		(void)fclose(f); /* only read */
 	return read &&
 	       (fnmatch("LVM-*-tpool\n", uuid, 0) == 0 || fnmatch("LVM-*-pool\n", uuid, 0) == 0);
 }
@@ -130,7 +130,7 @@ static int trim(struct disk_file *f, uint64_t at, uint64_t end)
 	if (allocate(f, FALLOC_FL_PUNCH_HOLE, at, end))
 		return 0;
 	if (f->stable_discard) /* it may fail, or skip parts of chunks: reading finds those */
-		ioctl(f->fd, BLKDISCARD, range);
+		(void)ioctl(f->fd, BLKDISCARD, range);
 	return each_piece(f, at, end, clear_piece);
 }
 

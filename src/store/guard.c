@@ -224,6 +224,8 @@ static bool fills(const struct guarded_write *w, unsigned int sample)
 	uint64_t from = d->places.at[sample], at = w->at;
 	uint64_t to = from + d->guard->config.disk[d->number].sample_bytes;
 
+	if (w->iov == NULL)
+		return false;
 	for (int i = 0; i < w->iovs && at < to; at += w->iov[i++].iov_len) {
 		uint64_t low = max_u64(at, from), high = min_u64(at + w->iov[i].iov_len, to);
 		const uint8_t *data = w->iov[i].iov_base;
@@ -365,13 +367,13 @@ static int guarded_sync(void *ctx)
 	int rc;
 
 	pthread_mutex_lock(&d->guard->lock);
-	end_burst(d);
+	(void)end_burst(d);
 	sync = ++d->syncs;
 	pthread_mutex_unlock(&d->guard->lock);
 	rc = store_file_sync(inner(d));
 	pthread_mutex_lock(&d->guard->lock);
 	if (rc == 0)
-		note_synced(d, sync);
+		(void)note_synced(d, sync);
 	pthread_mutex_unlock(&d->guard->lock);
 	return rc;
 }

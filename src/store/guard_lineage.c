@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* guard_lineage.c - changes of the lineage, and of the disks that it is of. */
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -161,9 +162,11 @@ static int resume(struct guarded_disk *d, struct recorded_disk *r)
 static int take_disks(struct guard *g, const struct lineage *l)
 {
 	size_t bytes = g->config.disks * sizeof(g->record.disk[0]);
-	struct recorded_disk *was = malloc(bytes);
+	struct recorded_disk *was;
 	int rc = 0;
 
+	assert(bytes > 0);
+	was = malloc(bytes);
 	if (was == NULL)
 		return -ENOMEM;
 	memcpy(was, g->record.disk, bytes);

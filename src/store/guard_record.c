@@ -10,12 +10,13 @@
 #define MAGIC UINT64_C(0x3164726175676d72) /* "rmguard1" */
 #define SLOT_BYTES (GUARD_RECORD_BYTES / 2)
 #define HEAD_NUMBERS 2u
+#define HEAD_BYTES (HEAD_NUMBERS * sizeof(uint64_t))
 
 /* A burst ends with the next guard_check(); a store that has stalled for this long before its
  * write is not believed to have made it. */
 #define BURST_MAX_NS (UINT64_C(600) * 1000000000)
 
-_Static_assert(HEAD_NUMBERS * 8 + sizeof(struct guard_record) <= SLOT_BYTES, "a slot");
+_Static_assert(HEAD_BYTES + sizeof(struct guard_record) <= SLOT_BYTES, "a slot");
 _Static_assert(HELD_DISKS_MAX * sizeof(struct guard_stamp) <= GUARD_STAMPS_BYTES, "stamps");
 
 static size_t body_bytes(uint64_t disks)
@@ -61,7 +62,7 @@ int guard_record_load(const struct store_file *f, struct guard_record *out)
 int guard_record_save(const struct store_file *f, struct guard_record *r)
 {
 	size_t bytes = body_bytes(r->disks);
-	uint64_t *slot = malloc(HEAD_NUMBERS * 8 + bytes), *body;
+	uint64_t *slot = malloc(HEAD_BYTES + bytes), *body;
 	int rc;
 
 	if (slot == NULL)
@@ -72,7 +73,7 @@ int guard_record_save(const struct store_file *f, struct guard_record *r)
 	swap(body, bytes);
 	slot[0] = htole64(MAGIC);
 	slot[1] = htole64(XXH3_64bits(body, bytes));
-	rc = store_file_write(f, (r->count + 1) % 2 * SLOT_BYTES, slot, HEAD_NUMBERS * 8 + bytes);
+	rc = store_file_write(f, (r->count + 1) % 2 * SLOT_BYTES, slot, HEAD_BYTES + bytes);
 	if (rc == 0)
 		rc = store_file_sync(f);
 	if (rc == 0)

@@ -9,7 +9,7 @@
 #define TORN 0x100u
 #define UNRECOVERED 0x200u
 
-_Static_assert(sizeof(struct lineage) == LINEAGE_NUMBERS * 8, "a row of numbers");
+_Static_assert(sizeof(struct lineage) == LINEAGE_NUMBERS * sizeof(uint64_t), "a row of numbers");
 
 const char *disks_condition_to_str(enum disks_condition c)
 {

@@ -280,7 +280,7 @@ static int judge_offer(struct link *l, const struct link_source *x, struct disk_
 static int take_sizes(struct link *l, const struct link_source *x, const struct word *w)
 {
 	struct store *s = l->store;
-	struct disk_summary ours;
+	struct disk_summary ours = { 0 };
 	bool grown = false;
 	int rc = w->nrows == s->config.disks ? judge_offer(l, x, &ours) : -EBADMSG;
 
@@ -315,7 +315,7 @@ int source_offered(struct link *l, struct link_source *x, const struct word *w)
 int source_adopt(struct link *l, const struct link_source *x, uint64_t id)
 {
 	struct store *s = l->store;
-	struct disk_summary ours;
+	struct disk_summary ours = { 0 };
 	int rc = judge_offer(l, x, &ours);
 
 	if (rc != 0)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "store_shared.h"
 
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "disk_probe.h"
 #include "store_priv.h"
@@ -177,7 +177,8 @@ static int by_ctime(struct link *l, unsigned int disk)
 
 	touched = before;
 	for (unsigned int i = 0; rc == 0 && touched == before && i < TOUCHES_MAX; i++) {
-		poll(NULL, 0, i == 0 ? 0 : TOUCH_PAUSE_MS);
+		if (i > 0)
+			usleep(TOUCH_PAUSE_MS * 1000);
 		rc = alone_with(l, disk, disk_probe_touch);
 		if (rc == 0)
 			rc = disk_probe_ctime(f, &touched);

@@ -176,7 +176,8 @@ static void step(struct store *s, struct report *sent)
 	now = peer.backup ? (struct report){ peer.link, v->token, v->state } :
 			    (struct report){ v->link, v->peer_token, v->state };
 	pthread_mutex_unlock(&v->mutex);
-	verify_save(s); /* logged and retried; the other node's copy is all the more useful */
+	/* A failure is logged and retried; the other node's copy is all the more useful then. */
+	(void)verify_save(s);
 	if (is_news(&now, sent, peer.backup) &&
 	    verify_send(s, now.link, frame, verify_put_state(frame, &now.state, now.token)))
 		*sent = now;
@@ -365,7 +366,7 @@ void verify_close(struct store *s)
 	}
 	if (v->started) {
 		pthread_join(v->thread, NULL);
-		verify_save(s);
+		(void)verify_save(s); /* logged; the next store goes by the previous state */
 	}
 	for (unsigned int i = 0; i < s->config.disks; i++)
 		verify_disk_close(&v->disk[i]);

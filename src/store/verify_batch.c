@@ -23,25 +23,26 @@ static uint64_t mask(struct sectors s, uint64_t i)
 	return UINT64_MAX << low & UINT64_MAX >> (64 - high);
 }
 
+/* NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is a name to declare */
 #define EACH_WORD(i, s) for (uint64_t i = (s).from / 64; i * 64 < (s).to; i++)
 
 static void set(uint64_t *map, struct sectors s)
 {
 	EACH_WORD(i, s)
-	map[i] |= mask(s, i);
+		map[i] |= mask(s, i);
 }
 
 static void clear(uint64_t *map, struct sectors s)
 {
 	EACH_WORD(i, s)
-	map[i] &= ~mask(s, i);
+		map[i] &= ~mask(s, i);
 }
 
 static bool any(const uint64_t *map, struct sectors s)
 {
 	EACH_WORD(i, s)
-	if ((map[i] & mask(s, i)) != 0)
-		return true;
+		if ((map[i] & mask(s, i)) != 0)
+			return true;
 	return false;
 }
 
@@ -50,7 +51,7 @@ static uint64_t count_bytes(const uint64_t *map, struct sectors s)
 	uint64_t n = 0;
 
 	EACH_WORD(i, s)
-	n += (uint64_t)__builtin_popcountll(map[i] & mask(s, i));
+		n += (uint64_t)__builtin_popcountll(map[i] & mask(s, i));
 	return n * SECTOR;
 }
 
@@ -122,7 +123,7 @@ void batch_judge(struct verify_batch *b, const struct verify_ask *a, const uint6
 		} else if (unreadable || ours[n] != theirs[n]) {
 			if (any(b->written, s)) {
 				EACH_WORD(i, s)
-				b->doubt[i] &= ~(b->written[i] & mask(s, i));
+					b->doubt[i] &= ~(b->written[i] & mask(s, i));
 				continue;
 			}
 			set(b->bad, s);
@@ -188,7 +189,7 @@ void batch_recheck(struct verify_batch *b)
 	const struct sectors s = whole(b);
 
 	EACH_WORD(i, s)
-	b->doubt[i] = b->bad[i] & mask(s, i);
+		b->doubt[i] = b->bad[i] & mask(s, i);
 	clear(b->bad, s);
 	b->rounds = 0;
 	b->repaired = true;

@@ -14,8 +14,8 @@
 #define BATCH_BYTES_MAX (UINT64_C(64) << 20)
 #define BATCHES_A_SECOND 4u
 #define READS_A_SECOND 32u
-#define REPAIRS_MAX 2u		 /* of one batch */
-#define RETRY_MS (3600u * 1000u) /* after these have failed */
+#define REPAIRS_MAX 2u			 /* of one batch */
+#define RETRY_MS (UINT64_C(3600) * 1000) /* after these have failed */
 
 /* ioprio_set(2): this thread; best effort, the lowest level.  The idle class may starve. */
 #define IOPRIO_THREAD 1
@@ -203,7 +203,7 @@ static bool note_found(struct verify_worker *w, uint64_t end, uint64_t bytes)
 		   "verification: disk %s differs from the backup's in %" PRIu64 " bytes, from "
 		   "offset %" PRIu64 " on",
 		   s->config.disk[w->batch.disk].name, bytes, w->batch.offset + first);
-	verify_save(s); /* after an error the cursor on file is still before this batch */
+	(void)verify_save(s); /* after an error the cursor on file is still before this batch */
 	return true;
 }
 

@@ -76,6 +76,7 @@ static int by_value(const void *a, const void *b)
 static void measure(uint64_t mb, size_t windows)
 {
 	uint64_t step_ns = mb == 0 ? 0 : audit_step_ns(mb * MB_PAGES), cpu_ns = 0;
+	uint64_t steps = mb * MB_PAGES / WIRE_AUDIT_PAGES;
 	double ratio[WINDOWS_MAX], before = window(0);
 
 	for (size_t i = 0; i < windows; i++) {
@@ -89,7 +90,7 @@ static void measure(uint64_t mb, size_t windows)
 	}
 	qsort(ratio, windows, sizeof(*ratio), by_value);
 	printf("{\"mb\": %.0f, \"pass\": %.0f, \"cpu\": %.2f, \"guest\": %.4f}\n", (double)mb,
-	       (double)(mb * MB_PAGES / WIRE_AUDIT_PAGES * step_ns) / 1e9,
+	       (double)(steps * step_ns) / 1e9,
 	       100.0 * (double)cpu_ns / (double)(windows * WINDOW_NS), ratio[windows / 2]);
 }
 

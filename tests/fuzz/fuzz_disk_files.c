@@ -78,8 +78,8 @@ static void correct_slot(size_t at)
 
 /* ---- the journal; offsets as in journal.h ---- */
 
-#define RING (2 * JOURNAL_BLOCK)
-#define FRAMES 3
+#define RING ((size_t)2 * JOURNAL_BLOCK)
+#define FRAMES ((size_t)3)
 #define FRAME_HEAD 40
 
 static const struct image_part journal_parts[] = {
@@ -87,7 +87,7 @@ static const struct image_part journal_parts[] = {
 	{ JOURNAL_BLOCK, 56 },
 	{ RING, 160 },
 	{ RING + JOURNAL_BLOCK, 160 },
-	{ RING + 2 * JOURNAL_BLOCK, 160 },
+	{ RING + (size_t)2 * JOURNAL_BLOCK, 160 },
 	{ 0, 0 },
 };
 
@@ -154,7 +154,7 @@ static void check_journal(struct input *in, bool correct)
 	journal_close(j);
 
 	found = 0;
-	take_run(&written, &some_run);
+	CHECK(take_run(&written, &some_run) == 0);
 	CHECK(journal_open(&j, &f, file_bytes, 2) == 0 && journal_sync(j) == 0);
 	CHECK(journal_walk(j, 77, take_run, &found) == 0 && found == written);
 	journal_close(j);
@@ -165,7 +165,7 @@ static void check_journal(struct input *in, bool correct)
 #define REGION CHANGES_REGION_MIN
 #define DISK_BYTES (4000 * REGION + 512)
 
-static const struct image_part map_parts[] = { { 0, 2 * CHANGES_SECTOR }, { 0, 0 } };
+static const struct image_part map_parts[] = { { 0, (size_t)2 * CHANGES_SECTOR }, { 0, 0 } };
 
 static uint64_t marked_regions(const struct changes *c)
 {

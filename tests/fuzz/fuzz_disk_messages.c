@@ -160,11 +160,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	return 0;
 }
 
+static void seed_one(const uint8_t *frame, size_t bytes)
+{
+	seed_bytes(frame, bytes);
+	seed_end();
+}
+
 static int seed_frame(void *ctx, const uint8_t *frame, size_t bytes)
 {
 	(void)ctx;
-	seed_bytes(frame, bytes);
-	seed_end();
+	seed_one(frame, bytes);
 	return 0;
 }
 
@@ -176,12 +181,12 @@ static void seed_records(bool packed)
 
 	CHECK(records_out_init(&o, seed_frame, NULL) == 0);
 	o.plain = !packed;
-	records_put(&o, &(struct run){ 0, EXTENT_DATA, 4096, iov.iov_len, &iov, 1 });
-	records_put(&o, &(struct run){ 1, EXTENT_ZERO, 0, 65536, NULL, 0 });
-	records_put(&o, &(struct run){ 1, EXTENT_TRIM, 512, 512, NULL, 0 });
-	records_put(&o, &(struct run){ .kind = (enum extent_kind)RUN_BARRIER });
-	records_put_done(&o, 0, 0, DISK_BYTES);
-	records_flush(&o);
+	CHECK(records_put(&o, &(struct run){ 0, EXTENT_DATA, 4096, iov.iov_len, &iov, 1 }) == 0);
+	CHECK(records_put(&o, &(struct run){ 1, EXTENT_ZERO, 0, 65536, NULL, 0 }) == 0);
+	CHECK(records_put(&o, &(struct run){ 1, EXTENT_TRIM, 512, 512, NULL, 0 }) == 0);
+	CHECK(records_put(&o, &(struct run){ .kind = (enum extent_kind)RUN_BARRIER }) == 0);
+	CHECK(records_put_done(&o, 0, 0, DISK_BYTES) == 0);
+	CHECK(records_flush(&o) == 0);
 	records_out_fini(&o);
 }
 
@@ -200,15 +205,15 @@ static void make_seeds(void)
 	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
 		word_put_row(buf, 0, 0, 65536, 16);
 		word_put_row(buf, 1, DISK_BYTES - 512, 512, 16);
-		seed_frame(NULL, buf, word_put(buf, STORE_FRAME_STATE, &words[i]));
+		seed_one(buf, word_put(buf, STORE_FRAME_STATE, &words[i]));
 	}
 	for (unsigned int type = STORE_FRAME_SEND; type <= STORE_FRAME_TAKEN; type++)
-		seed_frame(NULL, buf, store_frame_put(buf, type, 1));
+		seed_one(buf, store_frame_put(buf, type, 1));
 	store_frame_put_header(buf, STORE_FRAME_FAILED, 4);
-	memcpy(buf + STORE_FRAME_HEADER_BYTES, "full", 4);
-	seed_frame(NULL, buf, STORE_FRAME_HEADER_BYTES + 4);
+	memcpy(buf + STORE_FRAME_HEADER_BYTES, "full", sizeof("full"));
+	seed_one(buf, STORE_FRAME_HEADER_BYTES + 4);
 	end_put(buf, &(struct end_word){ .epoch = 3, .records = 5, .flags = END_FLUSHED });
-	seed_frame(NULL, buf, END_FRAME_BYTES);
+	seed_one(buf, END_FRAME_BYTES);
 	seed_records(false);
 	seed_records(true);
 }

@@ -52,7 +52,7 @@ static inline uint8_t *input_chunk(struct input *in, size_t *bytes)
 
 	*bytes = input_number(in, 2);
 	*bytes = *bytes < in->left ? *bytes : in->left;
-	copy = malloc(*bytes);
+	copy = malloc(*bytes); /* NOLINT(*.UnixAPI): glibc and the sanitizer allocate 0 bytes */
 	CHECK(copy != NULL);
 	input_bytes(in, copy, *bytes);
 	return copy;

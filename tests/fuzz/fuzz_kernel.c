@@ -8,9 +8,11 @@
 #include "fuzz_input.h"
 
 static const struct image_part parts[] = {
-	{ AT_NUMBERS, 16 }, { AT_OFFSETS, 4 * SYMBOLS }, { AT_CODE, 32 },
-	{ AT_INFO, 400 },   { AT_NAMES, 256 },		 { AT_INDEX, 512 },
-	{ AT_TOKENS, 256 }, { AT_TYPES, 2400 },		 { 0, 0 },
+	{ AT_NUMBERS, 16 }, { AT_OFFSETS, sizeof(int32_t) * SYMBOLS },
+	{ AT_CODE, 32 },    { AT_INFO, 400 },
+	{ AT_NAMES, 256 },  { AT_INDEX, 512 },
+	{ AT_TOKENS, 256 }, { AT_TYPES, 2400 },
+	{ 0, 0 },
 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -28,7 +28,7 @@ static const struct image_part parts[] = {
 	{ AT_TABLES + 0x1000, 8 },
 	{ AT_TABLES + 0x2000, 8 },
 	{ AT_TABLES + 0x3000 + 128, 32 },
-	{ AT_TASK, 8 * MEMBERS },
+	{ AT_TASK, sizeof(uint64_t) * MEMBERS },
 	{ AT_SOCKET(0) + 8 * FILE_PRIVATE, 80 },
 	{ AT_SOCKET(1) + 8 * FILE_PRIVATE, 80 },
 	{ AT_ELF, sizeof(struct small_elf) },
@@ -172,7 +172,7 @@ static void make_seeds(void)
 
 	*word_at(AT_INFO) = SIGABRT;
 	saved_regs()->r[R_RSI] = STACK_TOP + 32;
-	strcpy((char *)word_at(top + 32), "free(): invalid size");
+	memcpy(word_at(top + 32), "free(): invalid size", sizeof("free(): invalid size"));
 	seed_program(LADDER_LEAVE_ABORT);
 
 	/* back from a system call that a fixup has made, with struct parcel of surgery.c */

@@ -24,7 +24,7 @@ static bool find_tcp(struct input *in, unsigned int ether_type)
 
 	if (ether_type == ETHERTYPE_IP) {
 		input_bytes(&peek, &v4, sizeof(v4));
-		head = v4.ihl * 4u;
+		head = v4.ihl * sizeof(uint32_t);
 		total = ntohs(v4.tot_len);
 		if (v4.version != 4 || v4.protocol != IPPROTO_TCP || head < sizeof(v4) ||
 		    (ntohs(v4.frag_off) & (IP_MF | IP_OFFMASK)) != 0)
@@ -55,8 +55,8 @@ static bool wants_reply(const uint8_t *frame, size_t len)
 		return false;
 	bytes = in.left;
 	input_bytes(&in, &tcp, sizeof(tcp));
-	return tcp.doff * 4u >= sizeof(tcp) && tcp.doff * 4u <= bytes && !tcp.rst &&
-	       (tcp.syn || tcp.fin || tcp.doff * 4u < bytes);
+	return tcp.doff * sizeof(uint32_t) >= sizeof(tcp) && tcp.doff * sizeof(uint32_t) <= bytes &&
+	       !tcp.rst && (tcp.syn || tcp.fin || tcp.doff * sizeof(uint32_t) < bytes);
 }
 
 struct given {

@@ -8,7 +8,7 @@
 #ifndef REMUS_SMALL_KERNEL_H
 #define REMUS_SMALL_KERNEL_H
 
-#include "kernel.c"
+#include "kernel.c" /* NOLINT(bugprone-suspicious-include): for its static tables */
 
 #define AT_TABLES 0x1000
 #define AT_INFO 0x4000
@@ -35,7 +35,7 @@ static inline void put_symbols(void)
 	uint8_t *name = ram + AT_NAMES;
 
 	for (uint16_t c = 0; c < 256; c++) {
-		memcpy(ram + AT_INDEX + 2 * c, &(uint16_t){ 2 * c }, 2);
+		memcpy(ram + AT_INDEX + sizeof(uint16_t) * c, &(uint16_t){ 2 * c }, 2);
 		ram[AT_TOKENS + 2 * c] = (uint8_t)c;
 	}
 	for (int i = 0; i < SYMBOLS; i++) {
@@ -43,7 +43,7 @@ static inline void put_symbols(void)
 				   i == SYM_TYPES_END ? AT_TYPES + TYPES_BYTES :
 							AT_CODE;
 
-		memcpy(ram + AT_OFFSETS + 4 * i, &(int32_t){ -1 - at }, 4);
+		memcpy(ram + AT_OFFSETS + sizeof(int32_t) * i, &(int32_t){ -1 - at }, 4);
 		*name = (uint8_t)sprintf((char *)name + 1, "T%s", symbol_names[i][0]);
 		name += 1 + *name;
 	}
@@ -83,14 +83,14 @@ static inline void small_kernel(struct btf *types)
 	put_word(AT_TABLES + 511 * 8, 0x2003);
 	put_word(0x2000 + 510 * 8, 0x3003);
 	put_word(0x3000, 0x83); /* one large page */
-	sprintf((char *)ram + AT_INFO,
-		"OSRELEASE=6.1.0\nSYMBOL(init_top_pgt)=ffffffff8000%x\nNUMBER(phys_base)=0\n"
-		"SYMBOL(kallsyms_names)=ffffffff8000%x\nSYMBOL(kallsyms_offsets)=ffffffff8000%x\n"
-		"SYMBOL(kallsyms_token_index)=ffffffff8000%x\n"
-		"SYMBOL(kallsyms_token_table)=ffffffff8000%x\n"
-		"SYMBOL(kallsyms_num_syms)=ffffffff8000%x\n"
-		"SYMBOL(kallsyms_relative_base)=ffffffff8000%x\n",
-		AT_TABLES, AT_NAMES, AT_OFFSETS, AT_INDEX, AT_TOKENS, AT_NUMBERS, AT_NUMBERS + 8);
+	snprintf((char *)ram + AT_INFO, AT_NUMBERS - AT_INFO,
+		 "OSRELEASE=6.1.0\nSYMBOL(init_top_pgt)=ffffffff8000%x\nNUMBER(phys_base)=0\n"
+		 "SYMBOL(kallsyms_names)=ffffffff8000%x\nSYMBOL(kallsyms_offsets)=ffffffff8000%x\n"
+		 "SYMBOL(kallsyms_token_index)=ffffffff8000%x\n"
+		 "SYMBOL(kallsyms_token_table)=ffffffff8000%x\n"
+		 "SYMBOL(kallsyms_num_syms)=ffffffff8000%x\n"
+		 "SYMBOL(kallsyms_relative_base)=ffffffff8000%x\n",
+		 AT_TABLES, AT_NAMES, AT_OFFSETS, AT_INDEX, AT_TOKENS, AT_NUMBERS, AT_NUMBERS + 8);
 	put_symbols();
 	memcpy(ram + AT_CODE, code, sizeof(code));
 	memcpy(ram + AT_TYPES, raw, bytes);

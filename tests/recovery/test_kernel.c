@@ -36,7 +36,7 @@ static void the_last_token_may_be_anywhere(void **state)
 {
 	(void)state;
 	small_kernel(small_types(64));
-	memset(ram + AT_INDEX + 2 * 255, 0xff, 2);
+	memset(ram + AT_INDEX + sizeof(uint16_t) * 255, 0xff, 2);
 	assert_int_equal(find(), 0);
 }
 
@@ -66,7 +66,7 @@ static void the_release_is_printable(void **state)
 {
 	(void)state;
 	small_kernel(small_types(64));
-	memcpy(ram + AT_INFO + strlen("OSRELEASE="), "\033\377", 2);
+	memcpy(ram + AT_INFO + strlen("OSRELEASE="), (uint8_t[]){ 033, 0377 }, 2);
 	assert_int_equal(find(), 0);
 	assert_string_equal(k.release, "??1.0");
 }

@@ -96,10 +96,10 @@ static void a_forged_parcel_gives_no_access_to_ports(void **state)
 	saved_regs()->r[R_RIP] = *word_at(AT_INFO + 16) = SURGERY_BACK;
 	saved_regs()->r[R_RSP] = STACK + 0x800;
 	*word_at(parcel) = UINT64_C(0x736d7572706c6168);
-	*word_at(parcel + 32 + 136 + 8 * R_EFLAGS) = iopl | carry;
+	*word_at(parcel + 32 + 136 + sizeof(uint64_t) * R_EFLAGS) = iopl | carry;
 	assert_true(fault_read(&k, &regs, &f));
 	assert_true(surgery_back(&g, &regs, &f, past, sources.files));
-	flags = strchr(g.out, ':') + 1 + 16 * R_EFLAGS;
+	flags = strchr(g.out, ':') + 1 + (size_t)16 * R_EFLAGS;
 	assert_memory_equal(flags, "0302000000000000", 16);
 }
 
@@ -120,9 +120,9 @@ static void a_fault_is_logged_whatever_its_names_are(void **state)
 
 	(void)state;
 	aborts();
-	strcpy(elf()->names + 1, "fr\377\033");
+	snprintf(elf()->names + 1, sizeof(elf()->names) - 1, "fr\377\033");
 	saved_regs()->r[R_RSI] = STACK_TOP + 32;
-	strcpy((char *)word_at(AT_STACK + 0xf00 + 32), "free(): \376");
+	snprintf((char *)word_at(AT_STACK + 0xf00 + 32), 32, "free(): \376");
 	find_cure(LADDER_LEAVE_ABORT);
 	assert_int_equal(pipe(fd), 0);
 	record_write(fd[1], &(struct record){ .action = LADDER_LEAVE_ABORT }, &f, &c,

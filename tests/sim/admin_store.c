@@ -323,5 +323,8 @@ void node_rest(struct node *n)
 
 bool node_moved(const struct node *n)
 {
-	return memcmp(n->path, n->open, world.disks * sizeof(n->path[0])) != 0;
+	FOR_DISKS(d)
+		if (n->path[d] != n->open[d])
+			return true;
+	return false;
 }

@@ -143,9 +143,11 @@ struct world {
 
 extern struct world world;
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): the argument is a name to declare */
 #define FOR_NODES(n) for (struct node *n = world.node; n < world.node + world.nodes; n++)
 #define FOR_DISKS(d) for (unsigned int d = 0; d < world.disks; d++)
 #define FOR_SECTORS(i) for (unsigned int i = 0; i < SECTORS; i++)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* ---- admin_sim.c ---- */
 /* At most one call in an expression, so that every compiler draws in the same order. */

@@ -74,9 +74,9 @@ static void a_page_is_missed_only_after_the_next_collection(void **state)
 	struct audit_missed missed;
 
 	(void)state;
-	answer(ask(7), NONE);
-	answer(ask(7), NONE);
-	answer(ask(7), NPAGES - 1);
+	assert_int_equal(answer(ask(7), NONE), 0);
+	assert_int_equal(answer(ask(7), NONE), 0);
+	assert_int_equal(answer(ask(7), NPAGES - 1), 0);
 	assert_int_equal(ack(6, NONE).pages, 0);
 	assert_int_equal(a.settled, 0);
 	missed = ack(7, NPAGES - 2);
@@ -88,8 +88,8 @@ static void a_page_is_missed_only_after_the_next_collection(void **state)
 static void any_epoch_in_flight_clears_a_suspect(void **state)
 {
 	(void)state;
-	answer(ask(7), 3);
-	answer(ask(7), 300);
+	assert_int_equal(answer(ask(7), 3), 0);
+	assert_int_equal(answer(ask(7), 300), 0);
 	assert_int_equal(ack(6, 3).pages, 0);
 	assert_int_equal(ack(7, 300).pages, 0);
 	assert_int_equal(a.settled, 2);
@@ -102,7 +102,7 @@ static void an_epoch_before_the_answer_clears_nothing(void **state)
 
 	(void)state;
 	assert_int_equal(ack(6, 3).pages, 0);
-	answer(s, 3);
+	assert_int_equal(answer(s, 3), 0);
 	assert_int_equal(ack(7, NONE).pages, 1);
 }
 
@@ -111,15 +111,15 @@ static void a_lost_link_repeats_what_was_not_settled(void **state)
 	struct wire_audit_slice s;
 
 	(void)state;
-	answer(ask(1), NONE);
+	assert_int_equal(answer(ask(1), NONE), 0);
 	ack(1, NONE);
-	answer(ask(2), 300);
+	assert_int_equal(answer(ask(2), 300), 0);
 	ask(2);
 	audit_rewind(&a);
 	assert_int_equal(ack(3, NONE).pages, 0);
 	s = ask(4);
 	assert_int_equal(s.first, WIRE_AUDIT_PAGES);
-	answer(s, NONE);
+	assert_int_equal(answer(s, NONE), 0);
 	assert_int_equal(ack(4, NONE).pages, 0);
 }
 
@@ -143,7 +143,7 @@ static void it_waits_for_answers_and_for_verdicts(void **state)
 
 	(void)state;
 	for (int i = 0; i < 3; i++)
-		answer(ask(1), NONE);
+		assert_int_equal(answer(ask(1), NONE), 0);
 	assert_false(audit_next(&a, &s));
 	ack(1, NONE);
 	assert_int_equal(ask(2).first, 0);
@@ -162,7 +162,7 @@ static uint64_t pass_ns(uint64_t npages)
 
 static void a_pass_takes_ten_minutes_at_most(void **state)
 {
-	const uint64_t longest_interval_ns = 8 * VM_INTERVAL_MS_MAX * NS_PER_MS; /* auto, idle */
+	const uint64_t longest_interval_ns = NS_PER_MS * 8 * VM_INTERVAL_MS_MAX; /* auto, idle */
 
 	(void)state;
 	for (uint64_t npages = 1; npages <= 64 * GIB_PAGES; npages += 1 + npages / 50)

@@ -16,7 +16,7 @@
 #include "guard_record.h"
 
 #define S UINT64_C(1000000000)
-#define CLUSTER 65536u
+#define CLUSTER ((size_t)65536)
 
 static uint8_t disk[2 << 20], record[GUARD_RECORD_BYTES], stamps[GUARD_STAMPS_BYTES];
 static uint8_t buf[SAMPLE_BYTES];
@@ -280,7 +280,7 @@ static void put_empty_qcow2(void)
 	memset(disk, 0, sizeof(disk));
 	memcpy(disk, header, sizeof(header));
 	disk[CLUSTER + 5] = 2;
-	memcpy(disk + 2 * CLUSTER, "\0\1\0\1\0\1\0\1", 8);
+	memcpy(disk + 2 * CLUSTER, (uint8_t[]){ 0, 1, 0, 1, 0, 1, 0, 1 }, 8);
 }
 
 static void a_qcow2_image_is_blank_without_clusters_and_snapshots(void **state)

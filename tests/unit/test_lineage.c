@@ -12,7 +12,7 @@
 
 #include "boot_choice.h"
 
-#define CONDITION_AT (LINEAGE_NUMBERS * 8)
+#define CONDITION_AT (LINEAGE_NUMBERS * sizeof(uint64_t))
 
 static const struct disk_summary sample = {
 	.lineage = { .family = 0x0102030405060708,
@@ -106,7 +106,7 @@ static void an_old_ancestor_is_included_unless_it_went_its_own_way(void **state)
 	a.flags = 0;
 	old = astray = a;
 	lineage_advance(&astray, 1000);
-	for (uint64_t i = 0; i < 3 * LINEAGE_IDS; i++) {
+	for (uint64_t i = 0; i < UINT64_C(3) * LINEAGE_IDS; i++) {
 		lineage_advance(&a, 4 + 2 * i);
 		a.flags = 0;
 		assert_true(lineage_includes(&a, &old));

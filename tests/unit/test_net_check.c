@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
+#include <stdio.h>
 
 #include "net_check.h"
 #include "netns.h"
@@ -33,10 +34,10 @@ static void sh(const char *line)
 /* The kernel passes a change of carrier on to a bridge up to a second later. */
 static void expect(const char *text)
 {
-	uint64_t end = test_ms() + 3 * DEADLINE_MS;
+	uint64_t end = test_ms() + UINT64_C(3) * DEADLINE_MS;
 	const char *why;
 
-	for (;; poll(NULL, 0, 10)) {
+	for (;; usleep(10000)) {
 		why = net_check_run(&check);
 		if (text[0] == '\0' ? why[0] == '\0' : strstr(why, text) != NULL)
 			return;
@@ -91,7 +92,7 @@ static void begin(const char *bridge, unsigned int vlan)
 	struct vm_nic nic = { .tap = "tap0", .vlan = vlan };
 	char err[300];
 
-	strcpy(nic.bridge, bridge);
+	snprintf(nic.bridge, sizeof(nic.bridge), "%s", bridge);
 	if (tap_open(&tap, &nic, err, sizeof(err)) < 0)
 		fail_msg("%s", err);
 	net_check_add(&check, &nic, &tap);
@@ -277,8 +278,9 @@ static void uplinks_count_by_kind_and_vlan(void **state)
 
 static int end_ovs(void **state)
 {
-	teardown(state);
-	return system(STOP("switch") "; " STOP("db"));
+	int rc = teardown(state);
+
+	return system(STOP("switch") "; " STOP("db")) != 0 || rc != 0;
 }
 
 static void open_vswitch(void **state)
@@ -302,7 +304,7 @@ static void open_vswitch(void **state)
 		 VSCTL "set bridge ovs0 stp_enable=false");
 	is_named(STOP("switch"), "ovs-vswitchd does not run", SWITCH);
 
-	teardown(state);
+	assert_int_equal(teardown(state), 0);
 	check = (struct net_check){ .cards = 0 };
 	sh(VSCTL "add-br fake20 ovs0 20");
 	begin("fake20", 0);

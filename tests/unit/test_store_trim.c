@@ -108,7 +108,7 @@ static void seal_then_look(unsigned int call)
 	struct held_epoch e;
 
 	if (call == 0 && store_write(store, 0, 0, "x", 1) == 0)
-		store_seal(store, 2, &e);
+		(void)store_seal(store, 2, &e); /* a failure shows in `seen` */
 	store_status(store, &seen);
 }
 

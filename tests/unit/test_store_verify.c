@@ -157,8 +157,9 @@ static void forward(struct node *from, const struct node *to)
 		from->taken = f.number;
 	if (f.type == STORE_FRAME_STATE && verify_msg_type(&f) != 0)
 		state_bytes += (uint64_t)n;
-	if (f.type < STORE_FRAME_SEND)
-		send(to->fd, buf, (size_t)n, MSG_NOSIGNAL);
+	/* The other store may have closed its end. */
+	if (f.type < STORE_FRAME_SEND && send(to->fd, buf, (size_t)n, MSG_NOSIGNAL) != n)
+		assert_true(errno == EPIPE || errno == ECONNRESET);
 }
 
 static void pump(void)
@@ -409,7 +410,7 @@ static void unreadable_sectors(void **state)
 static void touch(const struct node *n)
 {
 	assert_int_equal(close(open(n->disk[0], O_WRONLY | O_CLOEXEC)), 0);
-	UNTIL(n->store->touched && status(n).phase != VERIFY_PHASE_IDLE, poll(NULL, 0, 1));
+	UNTIL(n->store->touched && status(n).phase != VERIFY_PHASE_IDLE, usleep(1000));
 }
 
 static void nothing_is_repaired_from_a_touched_primary(void **state)

@@ -167,11 +167,12 @@ static int decode(const uint8_t *frame, size_t bytes)
 
 static void cut_and_flip(uint8_t *frame, size_t bytes)
 {
+	/* A damaged frame may be valid or not: decode() checks what it accepts. */
 	for (size_t i = STORE_FRAME_HEADER_BYTES; i < bytes; i++) {
-		decode(frame, i + 1);
+		(void)decode(frame, i + 1);
 		for (unsigned int bit = 0; bit < 8; bit++) {
 			frame[i] ^= (uint8_t)(1u << bit);
-			decode(frame, bytes);
+			(void)decode(frame, bytes);
 			frame[i] ^= (uint8_t)(1u << bit);
 		}
 	}

@@ -6,6 +6,7 @@
 #include <qb/qbdefs.h>
 #include <qb/qblog.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "tracker_maps.h"
@@ -51,16 +52,17 @@ const struct tracker_ops *tracker_attach(struct tracker **out, const char *want,
 /* proc_meminfo(5); 0: not known. */
 static uint64_t available_bytes(void)
 {
+	static const char key[] = "MemAvailable:";
 	FILE *f = fopen("/proc/meminfo", "re");
 	uint64_t kb = 0;
 	char line[128];
 
 	if (f == NULL)
 		return 0;
-	while (fgets(line, sizeof(line), f) != NULL &&
-	       sscanf(line, "MemAvailable: %" SCNu64, &kb) != 1)
-		;
-	fclose(f);
+	while (kb == 0 && fgets(line, sizeof(line), f) != NULL)
+		if (strncmp(line, key, strlen(key)) == 0)
+			kb = strtoull(line + strlen(key), NULL, 10);
+	(void)fclose(f); /* only read */
 	return kb << 10;
 }
 
@@ -94,7 +96,7 @@ int tracker_replace(struct tracker **t, const struct tracker_ops **ops, const ch
 	rc = may_compare(target->npages * REMUS_PAGE_SIZE, stall_ms, err, err_bytes);
 	if (rc == 0)
 		rc = next->attach(&fresh, target, err, err_bytes);
-	if (rc < 0)
+	if (rc != 0)
 		return rc;
 	rc = next->start(fresh);
 	if (rc < 0) {
