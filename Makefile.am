@@ -40,7 +40,7 @@ REMUS_CFLAGS = -std=c11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) \
 AM_CFLAGS = $(REMUS_CFLAGS) $(PIE_CFLAGS) $(SAN_CFLAGS) $(FUZZ_CFLAGS)
 AM_LDFLAGS = $(HARDEN_LDFLAGS) $(PIE_LDFLAGS)
 
-EXTRA_DIST = autogen.sh m4/remus.m4 .clang-format
+EXTRA_DIST = autogen.sh m4/remus.m4 .clang-format .clang-tidy tests/.clang-tidy
 CLEANFILES =
 ARFLAGS = cr
 noinst_LIBRARIES =
@@ -118,6 +118,18 @@ check-valgrind: $(check_PROGRAMS) $(bin_PROGRAMS) $(sbin_PROGRAMS)
 		LOG_FLAGS='-q --error-exitcode=99 --leak-check=full \
 			--errors-for-leak-kinds=definite --child-silent-after-fork=yes'
 .PHONY: check-valgrind
+
+# The lint of the C files, or of some: make tidy FILES=src/store/guard.c
+# Without _FORTIFY_SOURCE, whose macros hide the calls of the C library from the checks.
+LINT_C = $(BASH_PATH) $(top_srcdir)/tests/lib/lint_c.sh
+tidy: config.h
+	@$(LINT_C) tidy $(FILES) -- $(DEFS) $(DEFAULT_INCLUDES) $(AM_CPPFLAGS) $(CPPFLAGS) \
+		$(REMUS_CFLAGS) $(COROSYNC_CFLAGS) $(LIBMICROHTTPD_CFLAGS) $(LIBXML2_CFLAGS) \
+		$(NBDKIT_CFLAGS) $(RECOVERY_CFLAGS) $(XENLIGHT_CFLAGS) $(CMOCKA_CFLAGS) \
+		-U_FORTIFY_SOURCE -Wno-error -Wno-unknown-warning-option
+format:
+	@$(LINT_C) format $(FILES)
+.PHONY: tidy format
 
 # Packages for this machine's Debian, into deb/.
 deb: dist-gzip
