@@ -55,6 +55,15 @@ static inline void turn_give(struct turn *t, enum turn_of who)
 	atomic_compare_exchange_strong(&t->of, &mine, TURN_FREE);
 }
 
+/* A standby is about to get remusd's `cont`, which must not fall into an exchange with the stub: the
+ * stub would take recovery's next byte as a request to stop the guest.  remusd therefore has the
+ * turn, or wants it, until the guest runs and turn_give() is called. */
+static inline void turn_take_to_run(struct turn *t)
+{
+	turn_take(t, TURN_CHECKPOINT);
+	atomic_store(&t->runs, 1);
+}
+
 /* For a checkpoint, of a guest that `stands` or runs.  Its `cont` would let a guest run past the
  * watchpoint at which it stands, and into the crash: recovery comes first then. */
 static inline bool turn_take_unless_woken(struct turn *t, bool stands)

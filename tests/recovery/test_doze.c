@@ -67,6 +67,26 @@ static void a_checkpoint_waits_for_a_sleeper(void **state)
 	assert_true(turn_take_unless_woken(&t, true));
 }
 
+static void recovery_waits_until_a_standby_runs(void **state)
+{
+	struct turn t = { 0 }, busy = { .of = TURN_RECOVERY };
+
+	(void)state;
+	turn_take_to_run(&t);
+	assert_int_equal(t.runs, 1);
+	assert_false(turn_take(&t, TURN_RECOVERY));
+	turn_give(&t, TURN_CHECKPOINT);
+	assert_true(turn_take(&t, TURN_RECOVERY));
+
+	/* A takeover does not wait for a turn that recovery has, but recovery gets no new one. */
+	turn_take_to_run(&busy);
+	assert_int_equal(busy.runs, 1);
+	turn_give(&busy, TURN_RECOVERY);
+	assert_false(turn_take(&busy, TURN_RECOVERY));
+	turn_give(&busy, TURN_CHECKPOINT);
+	assert_true(turn_take(&busy, TURN_RECOVERY));
+}
+
 static void the_page_is_laid_out_as_ever(void **state)
 {
 	(void)state;
@@ -83,6 +103,7 @@ int main(void)
 		cmocka_unit_test(time_arms_nothing),
 		cmocka_unit_test(aborts_keep_the_breakpoints),
 		cmocka_unit_test(a_checkpoint_waits_for_a_sleeper),
+		cmocka_unit_test(recovery_waits_until_a_standby_runs),
 		cmocka_unit_test(the_page_is_laid_out_as_ever),
 	};
 

@@ -406,6 +406,7 @@ void qemu_activated(struct driver *d)
 	qemu_clear_timer(d);
 	qemu_load_close(&d->load);
 	d->state = QEMU_RUNNING;
+	qemu_recover_resumed(d->recover);
 	d->self_contained = !qemu_images_any(&d->images, QEMU_IMAGE_LINKED);
 	qemu_make_tail(d);
 	qemu_standby_free(d);

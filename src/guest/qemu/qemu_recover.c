@@ -430,7 +430,7 @@ void qemu_recover_runs(struct qemu_recover *r)
 {
 	if (r == NULL)
 		return;
-	atomic_store(&r->turn->runs, 1);
+	turn_take_to_run(r->turn);
 	r->beat_ns = now_mono_ns();
 }
 

@@ -44,7 +44,7 @@ int qemu_recover_new(struct qemu_recover **out, const struct qemu_recover_start 
 void qemu_recover_free(struct qemu_recover *r);
 
 /* The standby is about to be let run: a fault that the epoch holds is met at once, and dealt with.
- * NULL is allowed. */
+ * Recovery leaves the stub alone until qemu_recover_resumed().  NULL is allowed. */
 void qemu_recover_runs(struct qemu_recover *r);
 
 /* Before the guest is stopped for a checkpoint: true, and nobody else lets it go on until
