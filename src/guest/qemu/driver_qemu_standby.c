@@ -94,6 +94,7 @@ static void be_bare(struct driver *d, const char *why)
 	if (strcmp(said, d->unfit) != 0)
 		qb_log(LOG_ERR, "%s: %s", d->cfg->name, said);
 	strcpy(d->unfit, said);
+	qemu_recover_restarts(d->recover);
 	qemu_drop_emulator(d);
 	d->dying = false;
 	d->state = QEMU_BARE;
@@ -109,6 +110,7 @@ static void start_again(struct driver *d)
 {
 	char err[512];
 
+	qemu_recover_restarts(d->recover);
 	qemu_drop_emulator(d);
 	d->dying = d->tried = false;
 	d->state = QEMU_RESTARTING;

@@ -159,6 +159,17 @@ static void tell_ended(struct qemu_recover *r)
 	take_line(r, "{\"event\": \"waits\", \"text\": \"its process has ended\"}");
 }
 
+static bool is_wanted(const struct qemu_recover *r)
+{
+	return r->s.cfg->recover != NULL && r->s.cfg->recover[0] != NULL;
+}
+
+void qemu_recover_restarts(struct qemu_recover *r)
+{
+	if (r != NULL && is_wanted(r))
+		take_line(r, "{\"event\": \"waits\", \"text\": \"its process restarts\"}");
+}
+
 static void on_ended(void *ctx, const char *why)
 {
 	struct qemu_recover *r = ctx;
@@ -169,6 +180,7 @@ static void on_ended(void *ctx, const char *why)
 		read_out(r); /* its last lines */
 	close_out(r);
 	if (r->ends) {
+		qemu_recover_restarts(r);
 		r->delay_ms = RECOVER_AGAIN_MS;
 		later(r, 0);
 	} else {
@@ -236,7 +248,7 @@ static void begin(struct qemu_recover *r)
 {
 	char err[512];
 
-	if (r->s.cfg->recover == NULL || r->s.cfg->recover[0] == NULL)
+	if (!is_wanted(r))
 		return;
 	if (access(PROGRAM, X_OK) < 0) {
 		qb_log(LOG_WARNING, "%s: no recovery: %s: %s: remus-ha was built without it",

@@ -43,6 +43,10 @@ int qemu_recover_new(struct qemu_recover **out, const struct qemu_recover_start 
 /* The emulator is gone, or about to be.  NULL is allowed. */
 void qemu_recover_free(struct qemu_recover *r);
 
+/* Reports that recovery is no longer armed and will start again, as when a standby's QEMU is
+ * replaced.  NULL is allowed. */
+void qemu_recover_restarts(struct qemu_recover *r);
+
 /* The standby is about to be let run: a fault that the epoch holds is met at once, and dealt with.
  * Recovery leaves the stub alone until qemu_recover_resumed().  NULL is allowed. */
 void qemu_recover_runs(struct qemu_recover *r);
