@@ -7,17 +7,14 @@
 # shellcheck source=/dev/null
 . "$TESTS_DIR/e2e/recovery.sh"
 
-outlived() { vm_get "$1" .recoveries; }
-
 server_in_guest "$TESTS_DIR/recovery/server_threads.c"
 recovering_pair "server:aborts:asserts:handlers"
 armed_soon alpha
 client_begin
 users null-read heap-overflow lost-pointer lost-callers
 has 'lost-callers .*connection closed' <<<"${users_said:?}" || die "a thread left its user waiting"
-ctl alpha recoveries "$VM" >"$E2E_TMP/recoveries"
-cat "$E2E_TMP/recoveries"
-grep -q 'pointer restored' "$E2E_TMP/recoveries" || die "the pointer was not restored"
+recorded_soon alpha 'pointer restored'
+ctl alpha recoveries "$VM"
 
 pid=$(recoverer alpha)
 host_exec alpha kill -KILL "$pid"
@@ -35,11 +32,13 @@ client_goes_on
 fact "recovery hung: the guest went on, $(($(now_ms) - begin)) ms for all of it"
 wait_until 30 is_another alpha "$pid" || die "recovery does not come back"
 armed_soon alpha
+server_soon
 users null-read
 
 must alpha move "$VM" --wait
 armed_soon beta
 users null-write
+recorded_soon beta SIGSEGV
 must beta set "$VM" recover=none
-[ "$(outlived beta)" -gt 0 ] || die "beta counts nothing"
+get_above beta .recoveries 0 || die "beta counts nothing"
 client_end

@@ -10,6 +10,7 @@
 faults=${FAULTS:-30}
 redis() { host_exec client timeout 20 redis-cli -h "$VM_IP" -p 7000 "$@"; }
 says() { [ "$(redis "${@:2}")" = "$1" ]; } # WHAT COMMAND...
+recoverer_gone() { ! recoverer alpha; }
 kilobytes() { host_exec alpha awk '/^RssAnon/ { print $2 }' "/proc/$(recoverer alpha)/status"; }
 
 mkdir -p "$E2E_TMP/more/serve"
@@ -52,8 +53,7 @@ says 2 eval 'return 1 + 1' 0 || die "scripts do not work any more"
 if [[ $told == *"unknown error"* ]]; then
 	fact "this redis is mended: a script without a message is no fault"
 else
-	named() { ctl alpha recoveries "$VM" | has luaCallFunction; }
-	wait_until 20 named || die "the script's fault has no record"
+	recorded_soon alpha luaCallFunction
 	fact "a script without a message: $(($(get alpha .recoveries) - faults)) faults, answered '$told'"
 fi
 protected_soon alpha
@@ -61,6 +61,7 @@ client_goes_on
 
 must alpha set "$VM" recover=none
 soon alpha .recovery off
+wait_until 20 recoverer_gone || die "remus-recovery keeps running"
 redis debug segfault || :
 wait_until 30 says 0 exists kept || die "without recovery redis lives on, too"
 client_end

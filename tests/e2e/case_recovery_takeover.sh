@@ -52,7 +52,7 @@ until fault_in_epoch; do
 	host_signal alpha beat KILL
 	wait_until 60 user_ended || die "the user waits at alpha"
 	protected_soon alpha
-	wait_until 30 host_exec client python3 "$USERS" "$VM_IP" 7000 --ready || die "no server"
+	server_soon
 	armed_soon beta
 done
 host_kill alpha
@@ -62,6 +62,6 @@ grep -q 'answer: null-read' "$LAB_DIR/client-witness.log" ||
 	die "the user was told: $(tail -n 1 "$LAB_DIR/client-witness.log");" \
 		"beta: $(grep recovery "$LAB_DIR/beta-remusd.log" | tail -n 1)"
 fact "$(tail -n 1 "$LAB_DIR/client-witness.log")"
+wait_until 20 get_above beta .recoveries 0 || die "beta has dealt with no fault"
 ctl beta recoveries "$VM"
-[ "$(vm_get beta .recoveries)" -gt 0 ] || die "beta has dealt with no fault"
 users wild-read

@@ -26,6 +26,8 @@ demo_start() {
 	guest_on_alpha
 	as_root alpha remusctl protect "$VM" --wait
 	wait_until 30 armed || give_up "recovery is $(vm_get alpha .recovery)"
+	wait_until 60 host_exec client python3 "$lib/../recovery/users.py" "$VM_IP" 7000 --ready ||
+		give_up "the server does not answer"
 }
 
 demo_recovery() {
