@@ -71,7 +71,7 @@ case_third_node() {
 	settled
 	on alpha crm_mon -1
 	look
-	! located vm1-clone | has gamma
+	[[ $(located vm1-clone) != *gamma* ]]
 	watch_start
 	node_crash "$P"
 	wait_for 60 "vm1 promoted on $B" promoted vm1-clone "$B"
