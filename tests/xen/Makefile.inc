@@ -1,3 +1,4 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The Xen lab: nothing of it is built.
 EXTRA_DIST += tests/xen
+TESTS += tests/xen/test_nested.sh

@@ -181,31 +181,6 @@ outlives_its_host() { # COUNT
 	client_end
 }
 
-# In a process of its own, so that what it began ends with it.
-nested_try() ( # TYPE CMD...
-	set -e
-	cleanups_begin
-	XEN_TYPE=$1 "${@:2}"
-)
-
-# Two tries: QEMU's nested paging is not sound.
-nested_case() { # TYPE CMD...
-	local try rc
-	for try in 1 2; do
-		rc=0
-		set +e
-		nested_try "$@"
-		rc=$?
-		set -e
-		[ "$rc" -ne 0 ] || break
-		xen_guest_log alpha || :
-		xen_guest_log beta || :
-		xen_off
-	done
-	fact "$1: try $try of 2, exit $rc"
-	[ "$rc" -eq 0 ]
-}
-
 # A PVH guest outlives its host
 case_pvh() { nested_case pvh outlives_its_host 25; }
 
