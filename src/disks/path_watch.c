@@ -3,12 +3,14 @@
 
 #include <errno.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
+#include "thread.h"
+#include "util.h"
+
+#define LOOK_MS 1000
 /* udev removes and recreates a device's links when it handles an event. */
 #define MISSING_LOOKS 3u
 
@@ -50,7 +52,6 @@ static void *watch(void *ctx)
 {
 	struct path_watch *w = ctx;
 	unsigned int missed = 0;
-	struct timespec at;
 	bool missing = false, orphan = false;
 
 	pthread_mutex_lock(&w->lock);
@@ -65,28 +66,13 @@ static void *watch(void *ctx)
 		pthread_mutex_lock(&w->lock);
 		w->looking = false;
 		orphan = w->stop;
-		clock_gettime(CLOCK_MONOTONIC, &at);
-		at.tv_sec++;
 		if (!w->stop)
-			pthread_cond_clockwait(&w->wake, &w->lock, CLOCK_MONOTONIC, &at);
+			thread_wait_until(&w->wake, &w->lock, now_mono_ns() + LOOK_MS * NS_PER_MS);
 	}
 	pthread_mutex_unlock(&w->lock);
 	if (orphan)
 		destroy(w);
 	return NULL;
-}
-
-/* Signals are for the loop's thread. */
-static int start(struct path_watch *w)
-{
-	sigset_t all, before;
-	int rc;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &before);
-	rc = -pthread_create(&w->thread, NULL, watch, w);
-	pthread_sigmask(SIG_SETMASK, &before, NULL);
-	return rc;
 }
 
 int path_watch_new(struct path_watch **out, const char *const *paths, const uint32_t *keys,
@@ -106,7 +92,7 @@ int path_watch_new(struct path_watch **out, const char *const *paths, const uint
 		rc = w->path[i] == NULL ? -ENOMEM : 0;
 	}
 	if (rc == 0)
-		rc = start(w);
+		rc = thread_start(&w->thread, watch, w);
 	if (rc != 0)
 		destroy(w);
 	else

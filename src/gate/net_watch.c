@@ -4,16 +4,15 @@
 
 #include <pthread.h>
 #include <qb/qblog.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "net_check.h"
+#include "thread.h"
 #include "util.h"
 
-#define CHECK_S 1
+#define CHECK_MS 1000
 /* A fault counts at once, and ends after so many good checks: a flapping link stays bad. */
 #define GOOD_CHECKS 3
 /* A check that has not returned for so long is a fault itself. */
@@ -70,13 +69,11 @@ static void check(struct net_watch *w)
 /* False: it is to stop. */
 static bool rest(struct net_watch *w)
 {
-	struct timespec until;
+	uint64_t until_ns = now_mono_ns() + CHECK_MS * NS_PER_MS;
 	bool go_on;
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += CHECK_S;
 	pthread_mutex_lock(&w->lock);
-	while (!w->stop && pthread_cond_timedwait(&w->wake, &w->lock, &until) == 0)
+	while (!w->stop && thread_wait_until(&w->wake, &w->lock, until_ns))
 		;
 	go_on = !w->stop;
 	pthread_mutex_unlock(&w->lock);
@@ -95,16 +92,12 @@ static void *run(void *arg)
 struct net_watch *net_watch_new(const char *vm)
 {
 	struct net_watch *w = calloc(1, sizeof(*w));
-	pthread_condattr_t attr;
 
 	if (w == NULL)
 		return NULL;
 	w->vm = vm;
 	pthread_mutex_init(&w->lock, NULL);
-	pthread_condattr_init(&attr);
-	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-	pthread_cond_init(&w->wake, &attr);
-	pthread_condattr_destroy(&attr);
+	pthread_cond_init(&w->wake, NULL);
 	return w;
 }
 
@@ -123,13 +116,8 @@ void net_watch_vif(struct net_watch *w, const char *name)
 /* Without a thread, the next report checks and tries again. */
 static void start(struct net_watch *w)
 {
-	sigset_t all, was;
-
 	check(w);
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &was);
-	w->started = pthread_create(&w->thread, NULL, run, w) == 0;
-	pthread_sigmask(SIG_SETMASK, &was, NULL);
+	w->started = thread_start(&w->thread, run, w) == 0;
 	if (w->started)
 		pthread_setname_np(w->thread, "network");
 }

@@ -34,6 +34,8 @@ src_libremus_a_SOURCES += \
 	src/lib/resting_timer.h \
 	src/lib/ring.c \
 	src/lib/ring.h \
+	src/lib/thread.c \
+	src/lib/thread.h \
 	src/lib/thread_pool.c \
 	src/lib/thread_pool.h \
 	src/lib/unix_connect.c \

@@ -111,6 +111,7 @@ storelib_PROGRAMS = src/remus-store.so
 src_remus_store_so_SOURCES = \
 	src/lib/jail.c \
 	src/lib/jail_trace.c \
+	src/lib/thread.c \
 	src/lib/unix_connect.c \
 	src/lib/util.c \
 	src/store/remus-store.c \

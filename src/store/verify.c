@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "thread.h"
 #include "util.h"
 #include "verify_priv.h"
 
@@ -34,9 +35,7 @@ void verify_wake(struct verifier *v)
 
 void verify_wait_until(struct verifier *v, uint64_t mono_ns)
 {
-	const struct timespec at = { (time_t)(mono_ns / NS_PER_S), (long)(mono_ns % NS_PER_S) };
-
-	pthread_cond_timedwait(&v->changed, &v->mutex, &at);
+	thread_wait_until(&v->changed, &v->mutex, mono_ns);
 }
 
 int verify_save(struct store *s)
@@ -279,7 +278,6 @@ void verify_status(struct store *s, struct verify_status *out)
 static struct verifier *verifier_new(void)
 {
 	struct verifier *v = calloc(1, sizeof(*v));
-	pthread_condattr_t monotonic;
 
 	if (v == NULL)
 		return NULL;
@@ -288,10 +286,7 @@ static struct verifier *verifier_new(void)
 	pthread_mutex_init(&v->saving, NULL);
 	pthread_mutex_init(&v->claiming, NULL);
 	pthread_mutex_init(&v->mutex, NULL);
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&v->changed, &monotonic);
-	pthread_condattr_destroy(&monotonic);
+	pthread_cond_init(&v->changed, NULL);
 	return v;
 }
 

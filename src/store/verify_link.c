@@ -3,11 +3,12 @@
 #include <sys/socket.h>
 #include <time.h>
 
+#include "thread.h"
 #include "util.h"
 #include "verify_priv.h"
 
 #define SEND_AGAIN_NS 2000000
-#define POLL_S 1 /* a link's end wakes nobody */
+#define POLL_MS 1000 /* a link's end wakes nobody */
 
 /* `lock` is held. */
 static bool is_link(const struct store *s, uint64_t number)
@@ -60,7 +61,6 @@ bool verify_send(struct store *s, uint64_t link, const uint8_t *frame, size_t by
 bool verify_await_settled(struct store *s, uint64_t link, uint64_t epoch)
 {
 	for (;;) {
-		struct timespec until;
 		bool alive, settled;
 		uint64_t seen;
 
@@ -73,11 +73,9 @@ bool verify_await_settled(struct store *s, uint64_t link, uint64_t epoch)
 		pthread_rwlock_unlock(&s->lock);
 		if (!alive || settled)
 			return alive;
-		clock_gettime(CLOCK_REALTIME, &until);
-		until.tv_sec += POLL_S;
 		pthread_mutex_lock(&s->wake);
 		if (s->events == seen)
-			pthread_cond_timedwait(&s->done, &s->wake, &until);
+			thread_wait_until(&s->done, &s->wake, now_mono_ns() + POLL_MS * NS_PER_MS);
 		pthread_mutex_unlock(&s->wake);
 	}
 }
