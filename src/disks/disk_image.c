@@ -245,7 +245,7 @@ static int look_if_blank(int fd, struct disk_image *out)
 	ssize_t n = buf == NULL ? -1 : pread(fd, buf, BLANK_BYTES, 0);
 	int rc = n < 0 ? -errno : 0;
 
-	out->blank = n == 0 || (n > 0 && buf[0] == 0 && memcmp(buf, buf + 1, (size_t)n - 1) == 0);
+	out->blank = n == 0 || (n > 0 && is_all_zero(buf, (size_t)n));
 	free(buf);
 	return rc;
 }

@@ -15,9 +15,8 @@
 #ifndef REMUS_DISK_ZERO_H
 #define REMUS_DISK_ZERO_H
 
-#include <string.h>
-
 #include "disk_file.h"
+#include "util.h"
 
 #define DISK_ZERO_BLOCK 4096u
 #define DISK_ZERO_SLICE (UINT64_C(16) << 20)
@@ -33,7 +32,7 @@ static inline uint64_t disk_zero_slice(uint64_t at, uint64_t bytes)
 
 static inline bool all_zeroes(const uint8_t *p, size_t bytes)
 {
-	return bytes == 0 || (p[0] == 0 && memcmp(p, p + 1, bytes - 1) == 0);
+	return bytes == 0 || is_all_zero(p, bytes);
 }
 
 /* As store_file_ops.zero.  With O_DIRECT the range consists of whole DISK_ZERO_BLOCKs. */

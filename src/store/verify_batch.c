@@ -158,7 +158,7 @@ static enum repair repair_of(const struct verify_batch *b, uint64_t at, const ui
 
 	if (!any(b->bad, s) || any(b->written, s))
 		return SKIP;
-	return block[0] == 0 && memcmp(block, block + 1, n - 1) == 0 ? ZEROES : DATA;
+	return is_all_zero(block, n) ? ZEROES : DATA;
 }
 
 int batch_repair(const struct verify_batch *b, uint64_t at, const uint8_t *data, size_t bytes,

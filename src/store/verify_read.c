@@ -76,7 +76,7 @@ int verify_read(const struct verify_reader *r, const struct verify_disk *d, uint
 /* Never 0 or VERIFY_UNREADABLE but for their meanings. */
 static uint64_t digest_of(const uint8_t *p, size_t bytes)
 {
-	if (p[0] == 0 && memcmp(p, p + 1, bytes - 1) == 0)
+	if (is_all_zero(p, bytes))
 		return 0;
 	return (XXH3_64bits(p, bytes) & ~UINT64_C(2)) | 1;
 }
