@@ -9,6 +9,7 @@
 
 #include "env.h"
 #include "handshake.h"
+#include "util.h"
 
 /* Only bytes that the wire takes, so that both nodes show the same text. */
 static void make_line(char line[FITNESS_LINE_BYTES], const char *node, const char *why)
@@ -17,9 +18,7 @@ static void make_line(char line[FITNESS_LINE_BYTES], const char *node, const cha
 	if (why[0] != '\0')
 		snprintf(line, FITNESS_LINE_BYTES, "%.*s: %.*s", WIRE_NAME_MAX, node, WIRE_TEXT_MAX,
 			 why);
-	for (; *line != '\0'; line++)
-		if (*line < 0x20 || *line > 0x7e)
-			*line = '?';
+	replace_unprintable(line, strlen(line));
 }
 
 static void update(const struct env *env, char line[FITNESS_LINE_BYTES], const char *node,

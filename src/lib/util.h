@@ -37,6 +37,14 @@ static inline bool is_all_zero(const uint8_t *p, size_t bytes)
 	return p[0] == 0 && memcmp(p, p + 1, bytes - 1) == 0;
 }
 
+/* Each byte that is not printable ASCII becomes '?', a NUL too. */
+static inline void replace_unprintable(char *text, size_t bytes)
+{
+	for (size_t i = 0; i < bytes; i++)
+		if (text[i] < ' ' || text[i] > '~')
+			text[i] = '?';
+}
+
 static inline uint64_t min_u64(uint64_t a, uint64_t b)
 {
 	return a < b ? a : b;

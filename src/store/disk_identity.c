@@ -51,9 +51,7 @@ static bool read_attribute(const char *dir, const char *name, char value[VALUE_B
 		n--;
 	if (n <= 0)
 		return false;
-	for (ssize_t i = 0; i < n; i++)
-		if (value[i] < ' ' || value[i] > '~')
-			value[i] = '?';
+	replace_unprintable(value, (size_t)n);
 	value[n] = '\0';
 	return true;
 }
