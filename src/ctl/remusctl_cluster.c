@@ -6,11 +6,11 @@
 #include <string.h>
 #include <time.h>
 
+#include "child_run.h"
 #include "cluster_view.h"
 #include "remusctl.h"
 #include "util.h"
 
-#define CRM_MON "exec crm_mon --one-shot --output-as=xml 2>&1"
 #define XML_MAX ((size_t)64 << 20)
 
 enum { NAME, GUEST, COPY, PROTECTION, COLUMNS };
@@ -23,23 +23,22 @@ struct line {
 /* All that it prints; NULL with a line in `err`. */
 static char *ask_cluster(size_t *bytes, char *err, size_t err_bytes)
 {
-	FILE *p = popen(CRM_MON, "re");
-	char *text = NULL, chunk[65536], clean[400];
-	FILE *f = open_memstream(&text, bytes);
-	size_t all = 0, n;
-	int code;
+	static const char *const argv[] = { "crm_mon", "--one-shot", "--output-as=xml", NULL };
+	char *text = malloc(XML_MAX), clean[400];
+	int rc;
 
-	while (p != NULL && f != NULL && all < XML_MAX &&
-	       (n = fread(chunk, 1, sizeof(chunk), p)) > 0)
-		all += fwrite(chunk, 1, n, f);
-	code = p == NULL ? -1 : pclose(p);
-	if (f == NULL || fclose(f) != 0 || text == NULL) {
-		free(text);
+	if (text == NULL) {
 		set_err(err, err_bytes, -ENOMEM, "out of memory");
 		return NULL;
 	}
-	if (code == 0)
+	rc = child_run(&(struct child_run){ .argv = argv, .out = CHILD_CAPTURE,
+					    .err = CHILD_CAPTURE, .text = text,
+					    .text_bytes = XML_MAX });
+	*bytes = strlen(text);
+	if (rc == 0)
 		return text;
+	if (rc < 0)
+		snprintf(text, XML_MAX, "%s", strerror(-rc));
 	text[strcspn(text, "\n")] = '\0';
 	set_err(err, err_bytes, -ENOTCONN, "the cluster does not answer: does pacemaker run on "
 		"this node? (crm_mon: %s)", text_clean(text, clean, sizeof(clean)));

@@ -7,6 +7,7 @@
 
 #include <errno.h>
 
+#include "child_run.h"
 #include "util.h"
 
 #ifdef HAVE_LIBNL_ROUTE
@@ -26,7 +27,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "unix_connect.h"
@@ -199,14 +199,9 @@ static int find_family(struct talk *t)
 
 static void load_module(void)
 {
-	pid_t pid = fork();
+	static const char *const argv[] = { "modprobe", "nbd", NULL };
 
-	if (pid == 0) {
-		execlp("modprobe", "modprobe", "nbd", (char *)NULL);
-		_exit(127);
-	}
-	if (pid > 0)
-		waitpid(pid, NULL, 0);
+	child_run(&(struct child_run){ .argv = argv });
 }
 
 static int begin(struct talk *t, char *err, size_t err_bytes)

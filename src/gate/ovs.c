@@ -2,82 +2,39 @@
 #include "ovs.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <qb/qblog.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "child_run.h"
 #include "util.h"
 
 #define TEXT(n) #n
 #define SECONDS(n) TEXT(n)
-#define NOT_FOUND 127
 #define WORDS_MAX 32
-
-/* Not by fork(), which would copy the page tables of a large remusd.  The caller may be a thread
- * that blocks SIGALRM, on which --timeout relies.  `out` -1: the output is discarded. */
-static int spawn(pid_t *pid, const char *const *argv, int out, int errors)
-{
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attr;
-	sigset_t none;
-	int r;
-
-	sigemptyset(&none);
-	posix_spawnattr_init(&attr);
-	posix_spawnattr_setsigmask(&attr, &none);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
-	posix_spawn_file_actions_init(&files);
-	r = posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDWR, 0);
-	if (r == 0)
-		r = posix_spawn_file_actions_adddup2(&files, out < 0 ? STDIN_FILENO : out,
-						     STDOUT_FILENO);
-	if (r == 0)
-		r = posix_spawn_file_actions_adddup2(&files, errors, STDERR_FILENO);
-	if (r == 0)
-		r = posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-	if (r == 0)
-		r = posix_spawnp(pid, argv[0], &files, &attr, (char *const *)argv, environ);
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attr);
-	return -r;
-}
 
 /* Its exit status, or -errno; the first line of its errors in `said`. */
 static int vsctl_to(const char *const *argv, int out, char *said, size_t said_bytes)
 {
-	int fd[2], status = -1, rc;
-	size_t have = 0;
-	ssize_t n;
-	char c;
-	pid_t pid;
+	const struct child_run run = { .argv = argv, .in = CHILD_NULL, .out = out,
+				       .err = CHILD_CAPTURE, .text = said,
+				       .text_bytes = said_bytes };
+	int rc = child_run(&run);
 
-	said[0] = '\0';
-	if (pipe2(fd, O_CLOEXEC) < 0)
-		return -errno;
-	rc = spawn(&pid, argv, out, fd[1]);
-	close(fd[1]);
-	while (rc == 0 && ((n = read(fd[0], &c, 1)) > 0 || (n < 0 && errno == EINTR)))
-		if (n > 0 && have + 1 < said_bytes)
-			said[have++] = c;
-	close(fd[0]);
-	said[have] = '\0';
 	said[strcspn(said, "\r\n")] = '\0';
 	if (rc < 0)
 		return rc;
-	if (TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) != pid || !WIFEXITED(status))
+	if (!WIFEXITED(rc))
 		return -EIO;
-	return WEXITSTATUS(status) == NOT_FOUND ? -ENOENT : WEXITSTATUS(status);
+	return WEXITSTATUS(rc) == CHILD_NOT_FOUND ? -ENOENT : WEXITSTATUS(rc);
 }
 
 static int vsctl(const char *const *argv, char *said, size_t said_bytes)
 {
-	return vsctl_to(argv, -1, said, said_bytes);
+	return vsctl_to(argv, CHILD_NULL, said, said_bytes);
 }
 
 #define VSCTL "ovs-vsctl", "--timeout=" SECONDS(OVS_S)

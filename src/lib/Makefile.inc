@@ -8,6 +8,8 @@ src_libremus_a_SOURCES += \
 	src/lib/background.h \
 	src/lib/child.c \
 	src/lib/child.h \
+	src/lib/child_run.c \
+	src/lib/child_run.h \
 	src/lib/clock_jump.c \
 	src/lib/clock_jump.h \
 	src/lib/compression.c \

@@ -8,6 +8,7 @@ UNIT_TESTS = \
 	tests/unit/test_backing \
 	tests/unit/test_audit \
 	tests/unit/test_capture \
+	tests/unit/test_child_run \
 	tests/unit/test_codec_xrle \
 	tests/unit/test_commit \
 	tests/unit/test_compression \
@@ -132,6 +133,8 @@ tests_unit_test_arbiter_witness_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_capture_SOURCES = tests/unit/test_capture.c
 tests_unit_test_capture_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_child_run_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_codec_xrle_SOURCES = tests/unit/test_codec_xrle.c tests/unit/golden_vector.h \
 	tests/unit/avx512_in_c.h tests/unit/emulated_avx512.c
@@ -472,6 +475,7 @@ UNIT_SH = \
 	tests/unit/test_disk_volumes.sh \
 	tests/unit/test_restore.sh \
 	tests/unit/test_keep.sh \
+	tests/unit/test_list_cluster.sh \
 	tests/unit/test_memory_audit.sh \
 	tests/unit/test_set_peer.sh \
 	tests/unit/test_no_nic.sh \
@@ -501,6 +505,7 @@ EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py
 # nothing for valgrind.
 VALGRIND_SKIP += \
 	tests/unit/test_apart \
+	tests/unit/test_child_run \
 	tests/unit/test_driver_qemu \
 	tests/unit/test_driver_xen \
 	tests/unit/test_gate_cards \

@@ -6,7 +6,6 @@
 #include <grp.h>
 #include <limits.h>
 #include <linux/kvm.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,55 +15,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "child_run.h"
 #include "leave_preload.h"
 #include "qemu_process.h"
 #include "util.h"
 
-#define VERSION_WAIT_NS ((uint64_t)30000000000) /* a host may be very busy */
-
-/* `env`: NULL, ours; with another one a refusal is an answer, and not shown. */
-static void run_question(char **argv, char **env, int out) __attribute__((noreturn));
-
-static void run_question(char **argv, char **env, int out)
-{
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (dup2(out, STDOUT_FILENO) < 0)
-		_exit(126);
-	if (env != NULL)
-		dup2(open("/dev/null", O_WRONLY), STDERR_FILENO);
-	close_range(3, ~0u, 0);
-	execvpe(argv[0], argv, env != NULL ? env : environ);
-	_exit(errno == ENOENT ? 127 : 126);
-}
-
-/* As much as fits of all that comes until the end of file.  All of it is read,
- * because a writer whose pipe is closed early would seem to have failed. */
-static int read_answer(int fd, char *buf, size_t buf_bytes)
-{
-	uint64_t deadline = now_mono_ns() + VERSION_WAIT_NS;
-	size_t have = 0;
-	char more[512];
-
-	for (;;) {
-		struct pollfd pfd = { .fd = fd, .events = POLLIN };
-		uint64_t now = now_mono_ns();
-		ssize_t n;
-
-		if (now >= deadline)
-			return -ETIMEDOUT;
-		if (poll(&pfd, 1, (int)((deadline - now) / 1000000) + 1) <= 0)
-			continue;
-		n = read(fd, more, sizeof(more));
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n == 0)
-			break;
-		for (ssize_t i = 0; i < n && have + 1 < buf_bytes; i++)
-			buf[have++] = more[i];
-	}
-	buf[have] = '\0';
-	return 0;
-}
+#define VERSION_WAIT_MS 30000 /* a host may be very busy */
 
 static int version_result(const char *binary, int rc, int status,
 			  const char *line, char *err, size_t err_bytes)
@@ -72,7 +28,7 @@ static int version_result(const char *binary, int rc, int status,
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "%s --version: %s", binary,
 			       strerror(-rc));
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 127)
+	if (WIFEXITED(status) && WEXITSTATUS(status) == CHILD_NOT_FOUND)
 		return set_err(err, err_bytes, -ENOENT, "%s not found (is "
 			       "qemu-system-x86 installed?)", binary);
 	if (!WIFEXITED(status) || WEXITSTATUS(status) != 0 || line[0] == '\0')
@@ -81,26 +37,28 @@ static int version_result(const char *binary, int rc, int status,
 	return 0;
 }
 
-/* 0 or -errno; *status is that of waitpid(). */
+static int die_with_parent(void *ctx)
+{
+	(void)ctx;
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	return 0;
+}
+
+/* 0 or -errno; *status is that of waitpid().  `env`: NULL, ours; with another one a refusal is an
+ * answer, and not shown. */
 static int ask_with(char **env, char **argv, char *out, size_t out_bytes, int *status)
 {
-	int fd[2], rc;
-	pid_t pid;
+	const struct child_run run = { .argv = (const char *const *)argv, .env = env,
+				       .prepare = die_with_parent, .out = CHILD_CAPTURE,
+				       .err = env != NULL ? CHILD_NULL : CHILD_INHERIT,
+				       .text = out, .text_bytes = out_bytes,
+				       .timeout_ms = VERSION_WAIT_MS };
+	int rc = child_run(&run);
 
-	out[0] = '\0';
-	if (pipe2(fd, O_CLOEXEC) < 0)
-		return -errno;
-	pid = fork();
-	if (pid == 0)
-		run_question(argv, env, fd[1]);
-	close(fd[1]);
-	rc = pid < 0 ? -errno : read_answer(fd[0], out, out_bytes);
-	if (pid > 0 && rc < 0)
-		kill(pid, SIGKILL);
-	close(fd[0]);
-	if (pid > 0)
-		waitpid(pid, status, 0);
-	return rc;
+	if (rc < 0)
+		return rc;
+	*status = rc;
+	return 0;
 }
 
 static int ask(char **argv, char *out, size_t out_bytes, int *status)
@@ -127,17 +85,26 @@ int qemu_version(const char *binary, char *out, size_t out_bytes, bool *sandbox,
 	return version_result(binary, rc, status, out, err, err_bytes);
 }
 
+struct identity {
+	uid_t user;
+	const char *dir;
+};
+
+static int become(void *ctx)
+{
+	const struct identity *id = ctx;
+
+	return setgroups(0, NULL) < 0 || setresgid(id->user, id->user, id->user) < 0 ||
+	       setresuid(id->user, id->user, id->user) < 0 ||
+	       (id->dir != NULL && access(id->dir, X_OK) < 0);
+}
+
 /* A container may not have that user. */
 static bool may_become(uid_t user, const char *dir)
 {
-	int status = -1;
-	pid_t pid = fork();
+	struct identity id = { user, dir };
 
-	if (pid == 0)
-		_exit(setgroups(0, NULL) < 0 || setresgid(user, user, user) < 0 ||
-		      setresuid(user, user, user) < 0 ||
-		      (dir != NULL && access(dir, X_OK) < 0));
-	return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
+	return child_run(&(struct child_run){ .prepare = become, .ctx = &id }) == 0;
 }
 
 enum qemu_leave qemu_can_leave(const char *binary, const char *preload, uid_t user,

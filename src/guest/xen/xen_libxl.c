@@ -15,12 +15,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <libxl_utils.h>
 #include <libxlutil.h>
 
+#include "child_run.h"
 #include "util.h"
 #include "xen_libxl_priv.h"
 
@@ -167,23 +167,15 @@ static int disk_line(const char *path, const struct xen_disks *disks, char *out,
 static int run_xl(const char *cfg, const char *name, const char *disks)
 {
 	char word[160];
-	int status;
-	pid_t pid;
+	const char *const argv[] = { "xl", "create", "-q", "-e", "-p", cfg, word,
+				     *disks != '\0' ? disks : NULL, NULL };
+	int rc;
 
 	snprintf(word, sizeof(word), "name=\"%s\"", name);
-	pid = fork();
-	if (pid == 0) {
-		execlp("xl", "xl", "create", "-q", "-e", "-p", cfg, word,
-		       *disks != '\0' ? disks : NULL, (char *)NULL);
-		fprintf(stderr, "xl: %s\n", strerror(errno));
-		_exit(127);
-	}
-	if (pid < 0)
-		return -errno;
-	while (waitpid(pid, &status, 0) < 0)
-		if (errno != EINTR)
-			return -errno;
-	return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : -EIO;
+	rc = child_run(&(struct child_run){ .argv = argv });
+	if (rc < 0)
+		fprintf(stderr, "xl: %s\n", strerror(-rc));
+	return rc == 0 ? 0 : -EIO;
 }
 
 /* Of a device, this host may have read what was there before: its boot loader, and udev. */

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * child_run.h - run a program and wait for its end.  It blocks; child.h is for a program that runs
+ * beside the loop.  Any thread may call it.
+ *
+ * The program gets its standard streams and no other descriptor, and has no signal blocked.
+ */
+#ifndef REMUS_CHILD_RUN_H
+#define REMUS_CHILD_RUN_H
+
+#include <stddef.h>
+
+/* A standard stream is one of these, or a descriptor above 2, which stays the caller's. */
+#define CHILD_INHERIT 0
+#define CHILD_NULL (-1)	   /* /dev/null */
+#define CHILD_CAPTURE (-2) /* into `text`; not for `in` */
+
+/* Exit statuses, as a shell has them. */
+#define CHILD_CANNOT_RUN 126
+#define CHILD_NOT_FOUND 127
+
+struct child_run {
+	const char *const *argv; /* looked up in the caller's PATH; NULL: only prepare() runs */
+	char *const *env;	 /* the whole environment; NULL: the caller's */
+	int in, out, err;
+	/* Gets as much of the captured output as fits, and always a NUL; the rest is read and
+	 * discarded.  NULL if nothing is captured. */
+	char *text;
+	size_t text_bytes;
+	/* The child is killed if its captured output has not ended by then.  0: no limit. */
+	unsigned int timeout_ms;
+	/* Runs in the child before the program; a result other than 0 is the exit status.  It
+	 * costs a fork(), which copies the page tables of a large remusd.  NULL: nothing. */
+	int (*prepare)(void *ctx);
+	void *ctx;
+};
+
+/* The status of waitpid(), so 0 for success; or -errno, and -ETIMEDOUT.  No child remains.
+ * A program that cannot be executed is -errno, or exits with one of the two statuses above;
+ * with prepare() it is always the latter. */
+int child_run(const struct child_run *run);
+
+#endif

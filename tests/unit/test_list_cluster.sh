@@ -1,0 +1,26 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# `remusctl list --cluster` reads all that crm_mon prints, and reports why crm_mon failed.
+set -eu
+build=$(cd "${top_builddir:-.}" && pwd)
+dir=$(mktemp -d)
+trap 'rm -rf "$dir"' EXIT
+
+expect() { # SUCCEEDS TEXT
+	local said ok=yes
+	said=$(PATH=$dir "$build/src/remusctl" list --cluster --json 2>&1) || ok=no
+	[[ $ok == "$1" && $said == *"$2"* ]] && return
+	echo "${0##*/}: expected '$2' and success: $1; got $ok: $said"
+	exit 1
+}
+crm_mon() {
+	printf '#!/bin/sh\n%s\n' "$1" >"$dir/crm_mon"
+	chmod +x "$dir/crm_mon"
+}
+
+expect no "(crm_mon: No such file or directory)"
+crm_mon 'echo "Not connected" >&2; echo more; exit 102'
+expect no "does pacemaker run on this node? (crm_mon: Not connected)"
+grep -q '^#define HAVE_LIBXML2' "$build/config.h" || exit 0
+crm_mon 'printf "<pacemaker-result>%300000s<nodes/></pacemaker-result>" ""'
+expect yes "[]"
