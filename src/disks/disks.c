@@ -73,9 +73,8 @@ static void on_lost(void *ctx, const char *why)
 	disks_gone(ctx, why);
 }
 
-static void on_ended(void *ctx, bool expected, const char *why)
+static void on_ended(void *ctx, const char *why)
 {
-	(void)expected; /* we never ask it to */
 	disks_gone(ctx, why);
 }
 

@@ -32,8 +32,7 @@ static const char *const sockets[] = { "nbd", "store", "link" };
 struct store_process {
 	struct store_process_start s;
 	struct child *child;
-	bool stopping;
-	qb_loop_timer_handle timer; /* the next look, or SIGKILL after stop() */
+	qb_loop_timer_handle timer; /* the next look */
 	bool timer_set;
 };
 
@@ -209,7 +208,7 @@ static void on_ended(void *ctx, const char *why)
 	struct store_process *p = ctx;
 
 	clear_timer(p);
-	p->s.ended(p->s.ctx, p->stopping, why);
+	p->s.ended(p->s.ctx, why);
 }
 
 /* A connection that says nothing, where one costs nothing. */
@@ -300,25 +299,6 @@ int store_process_start(struct store_process **out,
 pid_t store_process_pid(const struct store_process *p)
 {
 	return child_pid(p->child);
-}
-
-static void on_late(void *data)
-{
-	struct store_process *p = data;
-
-	p->timer_set = false;
-	child_signal(p->child, SIGKILL);
-}
-
-void store_process_stop(struct store_process *p)
-{
-	if (p->stopping)
-		return;
-	p->stopping = true;
-	child_signal(p->child, SIGTERM);
-	set_timer(p, STORE_STOP_MS, on_late);
-	if (!p->timer_set)
-		child_signal(p->child, SIGKILL);
 }
 
 void store_process_free(struct store_process *p)

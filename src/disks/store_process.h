@@ -3,8 +3,8 @@
  * store_process.h - the store as a child of remusd: nbdkit with remus-store(8), one
  * process for all disks of a VM that are in the store (vm_config.stored, at least 1).
  *
- *   start() --> ready() --> (it runs) --> stop() --> ended(), expected
- *       '-----------'-----------'-- it ended by itself --> ended(), not expected
+ *   start() --> ready() --> (it runs) --> free()
+ *       '-----------'-----------'-- it ended by itself --> ended()
  *
  * Its sockets are run_dir/NAME.nbd, .store and .link, to which no other user can
  * connect, but to the first the emulator's (config_value.h); its journal and maps are in state_dir/NAME.disks, which is made where it is
@@ -32,9 +32,6 @@
 /* What the journal takes of state_dir, once and for all: see `state` in remus-store(8). */
 #define STORE_ROOM_BYTES ((uint64_t)(STORE_MEMORY_MIB + STORE_SPILL_MIB + 64) << 20)
 
-/* From stop() to SIGKILL. */
-#define STORE_STOP_MS 5000
-
 struct store_process;
 
 struct store_process_start {
@@ -47,10 +44,9 @@ struct store_process_start {
 	/* Once: all three sockets accept.  What the journal held is on the disks by then,
 	 * which may have taken long. */
 	void (*ready)(void *ctx);
-	/* Once, and the last event: it is gone and has been reaped.  `expected`: stop() was
-	 * called.  `why`: one line, with its last words.  Call store_process_free() some
-	 * time; it is allowed here. */
-	void (*ended)(void *ctx, bool expected, const char *why);
+	/* Once, and the last event: it is gone and has been reaped.  `why`: one line, with
+	 * its last words.  Call store_process_free() some time; it is allowed here. */
+	void (*ended)(void *ctx, const char *why);
 	void *ctx;
 };
 
@@ -60,9 +56,6 @@ int store_process_start(struct store_process **out,
 			const struct store_process_start *s, char *err,
 			size_t err_bytes);
 pid_t store_process_pid(const struct store_process *p);
-/* SIGTERM, and SIGKILL after STORE_STOP_MS; ended() follows from the loop.  Held writes
- * that no commit() took are gone then. */
-void store_process_stop(struct store_process *p);
 /* Kills it, if it still runs, and waits for its end; one that hangs on its disk has them
  * locked until it is gone.  No event comes.  NULL is allowed. */
 void store_process_free(struct store_process *p);

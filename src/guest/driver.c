@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "driver.h"
 
-#include <errno.h>
 #include <string.h>
 
 #include "util.h"
@@ -37,23 +36,6 @@ void driver_mapped_committed(struct driver *d, struct page_bitmap *changed,
 	(void)changed;
 	(void)device_state;
 	(void)bytes;
-}
-
-int driver_cannot_keep(struct driver *d, char *path, char *err,
-		       size_t err_bytes)
-{
-	(void)d;
-	if (path == NULL)
-		return 0;
-	path[0] = '\0';
-	return set_err(err, err_bytes, -EOPNOTSUPP, "the memory of this kind of "
-		       "machine cannot be kept without a remusd");
-}
-
-int driver_cannot_use(struct driver *d, const char *path)
-{
-	(void)d;
-	return path == NULL ? 0 : -EOPNOTSUPP;
 }
 
 bool driver_never_idle(struct driver *d)

@@ -214,11 +214,6 @@ int driver_mapped_settled(struct driver *d, char *err, size_t err_bytes);
 void driver_mapped_committed(struct driver *d, struct page_bitmap *changed,
 			     const void *device_state, size_t bytes);
 
-/* keep() and use() of drivers whose memory is no file. */
-int driver_cannot_keep(struct driver *d, char *path, char *err,
-		       size_t err_bytes);
-int driver_cannot_use(struct driver *d, const char *path);
-
 /* machine(), idle() and unfit() of drivers that know of nothing. */
 uint64_t driver_no_machine(struct driver *d);
 bool driver_never_idle(struct driver *d);

@@ -271,13 +271,6 @@ void backing_apart(struct backing *b)
 	b->equal = false;
 }
 
-int backing_equal(struct backing *b, uint64_t epoch)
-{
-	int rc = backing_restart(b, epoch);
-
-	return rc == 0 ? backing_paired(b, 0) : rc;
-}
-
 bool backing_settled(const struct backing *b)
 {
 	return journal_empty(b->journal);

@@ -95,7 +95,7 @@ int backing_through_write(const struct backing *b, const struct run *r);
 int backing_flush(const struct backing *b);
 
 /* The other node's disks are, on stable storage, what ours were at this epoch.  Heard
- * only from backing_equal() on, until a write goes through: what else the maps say, the
+ * only from backing_paired() on, until a write goes through: what else the maps say, the
  * other node lacks whatever epoch it has. */
 void backing_confirmed(struct backing *b, uint64_t epoch);
 /* Marks that are gone leave the maps' files: changes_tidy(). */
@@ -109,10 +109,6 @@ int backing_restart(struct backing *b, uint64_t epoch);
 int backing_paired(struct backing *b, uint64_t epoch);
 /* A copy begins: nothing is confirmed until backing_paired(). */
 void backing_apart(struct backing *b);
-/* The end of a resync, on both nodes, first where it was written to, while the guest
- * writes nothing: the disks are equal, and are this epoch from now on.  Syncs them
- * first.  -errno: they may still differ in what the maps say. */
-int backing_equal(struct backing *b, uint64_t epoch);
 
 bool backing_settled(const struct backing *b); /* the journal is empty */
 uint64_t backing_epoch(const struct backing *b);   /* the newest whole one */

@@ -60,7 +60,7 @@ static void begin(void *data, uint64_t arg)
 	if (p->freed)
 		return;
 	if (fails()) {
-		p->s.ended(p->s.ctx, false, "the model of a store did not start");
+		p->s.ended(p->s.ctx, "the model of a store did not start");
 		return;
 	}
 	say("%s: its store starts", p->store->n->name);
@@ -108,7 +108,7 @@ static void tell_end(void *data, uint64_t arg)
 
 	(void)arg;
 	if (!p->freed)
-		p->s.ended(p->s.ctx, false, "it was killed");
+		p->s.ended(p->s.ctx, "it was killed");
 }
 
 static void crash(struct store *s)

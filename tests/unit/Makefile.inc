@@ -373,7 +373,6 @@ tests_unit_test_store_pair_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_store_process_SOURCES = tests/unit/test_store_process.c \
 	tests/unit/with_store.h
-tests_unit_test_store_process_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=qb_loop_timer_add
 tests_unit_test_store_process_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_store_verify_SOURCES = tests/unit/test_store_verify.c

@@ -115,7 +115,7 @@ static qb_loop_t *loop;
 struct node {
 	struct guest g;
 	struct store_process *store;
-	int ready, ended, expected;
+	int ready, ended;
 	char path[64], disk[80], other[80];
 	char why[512];
 };
@@ -192,12 +192,11 @@ static void on_ready(void *ctx)
 	((struct node *)ctx)->ready++;
 }
 
-static void on_ended(void *ctx, bool expected, const char *why)
+static void on_ended(void *ctx, const char *why)
 {
 	struct node *n = ctx;
 
 	n->ended++;
-	n->expected = expected;
 	snprintf(n->why, sizeof(n->why), "%s", why);
 }
 

@@ -26,23 +26,7 @@ static qb_loop_t *loop;
 static struct vm_config cfg;
 static struct store_process *store;
 static int ready, ended;
-static bool expected;
 static char why[512];
-
-/* Nobody waits seconds here. */
-int32_t __real_qb_loop_timer_add(struct qb_loop *l, enum qb_loop_priority p,
-				 uint64_t ns, void *data, qb_loop_timer_dispatch_fn fn,
-				 qb_loop_timer_handle *out);
-int32_t __wrap_qb_loop_timer_add(struct qb_loop *l, enum qb_loop_priority p,
-				 uint64_t ns, void *data, qb_loop_timer_dispatch_fn fn,
-				 qb_loop_timer_handle *out);
-int32_t __wrap_qb_loop_timer_add(struct qb_loop *l, enum qb_loop_priority p,
-				 uint64_t ns, void *data, qb_loop_timer_dispatch_fn fn,
-				 qb_loop_timer_handle *out)
-{
-	return __real_qb_loop_timer_add(l, p, ns < 1000 * NS_PER_MS ? ns : ns / 10,
-					data, fn, out);
-}
 
 static void on_ready(void *ctx)
 {
@@ -51,11 +35,10 @@ static void on_ready(void *ctx)
 	qb_loop_stop(loop);
 }
 
-static void on_ended(void *ctx, bool exp, const char *text)
+static void on_ended(void *ctx, const char *text)
 {
 	(void)ctx;
 	ended++;
-	expected = exp;
 	snprintf(why, sizeof(why), "%s", text);
 	qb_loop_stop(loop);
 }
@@ -82,11 +65,10 @@ static void started(void)
 	assert_int_equal(ready, 1);
 }
 
-static void wait_end(bool exp)
+static void wait_end(void)
 {
 	qb_loop_run(loop);
 	assert_int_equal(ended, 1);
-	assert_int_equal(expected, exp);
 	assert_int_equal(kill(store_process_pid(store), 0), -1);
 	store_process_free(store);
 }
@@ -105,9 +87,7 @@ static void ready_when_all_can_connect(void **state)
 		assert_true(S_ISSOCK(st.st_mode));
 		assert_int_equal(st.st_mode & 022, 0); /* connect() is a write */
 	}
-	store_process_stop(store);
-	store_process_stop(store);
-	wait_end(true);
+	store_process_free(store);
 }
 
 /* It leaves its sockets there, which are no reason not to start another one. */
@@ -116,20 +96,11 @@ static void an_end_of_its_own_is_told(void **state)
 	(void)state;
 	started();
 	kill(store_process_pid(store), SIGKILL);
-	wait_end(false);
+	wait_end();
 	assert_non_null(strstr(why, "signal 9"));
 	started();
 	store_process_free(store);
 	assert_int_equal(ended, 0);
-}
-
-static void one_that_hangs_is_killed(void **state)
-{
-	(void)state;
-	started();
-	kill(store_process_pid(store), SIGSTOP);
-	store_process_stop(store);
-	wait_end(true);
 }
 
 static void a_disk_that_is_missing_is_named(void **state)
@@ -139,7 +110,6 @@ static void a_disk_that_is_missing_is_named(void **state)
 	start();
 	assert_int_equal(ready, 0);
 	assert_int_equal(ended, 1);
-	assert_false(expected);
 	if (strstr(why, second) == NULL || strstr(why, "No such file") == NULL)
 		fail_msg("%s", why);
 	store_process_free(store);
@@ -224,7 +194,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(ready_when_all_can_connect),
 		cmocka_unit_test(an_end_of_its_own_is_told),
-		cmocka_unit_test(one_that_hangs_is_killed),
 		cmocka_unit_test(a_plugin_that_cannot_be_loaded_is_named),
 		cmocka_unit_test(what_is_missing_here_is_named),
 		cmocka_unit_test(a_disk_that_is_missing_is_named),

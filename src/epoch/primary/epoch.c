@@ -416,36 +416,6 @@ void epoch_step(struct epoch *e, const struct epoch_event *ev,
 	advance(e, out);
 }
 
-const char *epoch_event_to_str(enum epoch_event_type t)
-{
-	static const char *const names[] = {
-		[EV_STARTED] = "started",
-		[EV_GUEST_GONE] = "guest-gone",
-		[EV_TICKET_ALONE] = "ticket-alone",
-		[EV_TICKET_KEPT] = "ticket-kept",
-		[EV_TICKET_BARE] = "ticket-bare",
-		[EV_TICKET_MOVED] = "ticket-moved",
-		[EV_TICKET_REFUSED] = "ticket-refused",
-		[EV_TICKET_RENEWED] = "ticket-renewed",
-		[EV_TICKET_TOLD] = "ticket-told",
-		[EV_LINK_READY] = "link-ready",
-		[EV_LINK_DOWN] = "link-down",
-		[EV_LIVE_DONE] = "live-done",
-		[EV_TICK] = "tick",
-		[EV_SUSPENDED] = "suspended",
-		[EV_SUSPEND_FAILED] = "suspend-failed",
-		[EV_COPIED] = "copied",
-		[EV_CAPTURED] = "captured",
-		[EV_RESUMED] = "resumed",
-		[EV_SENT] = "sent",
-		[EV_ACK] = "ack",
-		[EV_HANDOVER] = "handover",
-		[EV_HANDOVER_DONE] = "handover-done",
-	};
-
-	return names[t];
-}
-
 const char *epoch_action_to_str(enum epoch_action_type t)
 {
 	static const char *const names[] = {

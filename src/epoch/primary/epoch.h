@@ -123,7 +123,6 @@ enum epoch_event_type {
 	EV_HANDOVER,	   /* begin a planned handover */
 	EV_HANDOVER_DONE,  /* the backup has taken it */
 };
-const char *epoch_event_to_str(enum epoch_event_type t);
 
 struct epoch_event {
 	enum epoch_event_type type;
