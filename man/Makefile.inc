@@ -6,6 +6,7 @@ dist_man_MANS = \
 	man/ocf_remus_vm.7 \
 	man/remus-disks.7 \
 	man/remus-ha.7 \
+	man/remus-hacking.7 \
 	man/remus-import.7 \
 	man/remus-metrics.8 \
 	man/remus-page-records.7 \

@@ -211,7 +211,7 @@ void show_shell(FILE *f, json_t *status);
 
 enum ctl_exit ctl_top(const struct ctl *ctl, char *err, size_t err_bytes);
 
-/* ---- src/cluster, src/import, src/metrics ---- */
+/* ---- remusctl_cluster.c, src/import, src/metrics ---- */
 
 enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_bytes);
 

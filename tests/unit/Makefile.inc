@@ -494,6 +494,7 @@ UNIT_SH = \
 # They read sources and manuals, and run nothing that was compiled.
 SOURCE_SH = \
 	tests/unit/test_docs.sh \
+	tests/unit/test_hacking.sh \
 	tests/unit/test_layers.sh \
 	tests/unit/test_version_build.sh
 TESTS += $(UNIT_SH) $(SOURCE_SH)
