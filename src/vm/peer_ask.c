@@ -40,16 +40,26 @@ static void finish(struct peer_ask *a, enum peer_says says)
 	done(ctx, says);
 }
 
-static void on_up(void *ctx, struct conn *c)
+void peer_send_hello(const struct env *env, struct conn *c, enum wire_role role,
+		     uint32_t capabilities, bool asks)
 {
-	struct peer_ask *a = ctx;
 	struct wire_hello h;
 	uint8_t frame[WIRE_SMALL_MAX];
 
-	env_hello(a->env, WIRE_ROLE_PRIMARY, &h);
-	h.generation = 0;
-	h.ticket_state = WIRE_TICKET_NONE;
+	env_hello(env, role, &h);
+	h.capabilities |= capabilities;
+	if (asks) {
+		h.generation = 0;
+		h.ticket_state = WIRE_TICKET_NONE;
+	}
 	conn_send(c, frame, wire_put_hello(frame, &h));
+}
+
+static void on_up(void *ctx, struct conn *c)
+{
+	struct peer_ask *a = ctx;
+
+	peer_send_hello(a->env, c, WIRE_ROLE_PRIMARY, 0, true);
 }
 
 static void on_frame(void *ctx, struct conn *c, unsigned int type,

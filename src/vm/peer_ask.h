@@ -27,6 +27,11 @@ int peer_ask(struct peer_ask **out, struct env *env,
 /* `done` is not called.  NULL: nothing. */
 void peer_ask_cancel(struct peer_ask *a);
 
+/* The first frame on a connection that is up, with `capabilities` added to ours.  `asks`: it
+ * shows no ticket, as described above. */
+void peer_send_hello(const struct env *env, struct conn *c, enum wire_role role,
+		     uint32_t capabilities, bool asks);
+
 /* Pure: what a refusal of such a HELLO means (enum wire_refusal). */
 enum peer_says peer_says(unsigned int refusal, uint64_t generation);
 

@@ -11,6 +11,7 @@
 
 #include "conn.h"
 #include "env_calls.h"
+#include "peer_ask.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -192,16 +193,7 @@ static void runs(struct move *m)
 
 static void say_hello(const struct vm *vm, struct conn *c, enum wire_role role, bool asks)
 {
-	struct wire_hello h;
-	uint8_t frame[WIRE_SMALL_MAX];
-
-	env_hello(&vm->env, role, &h);
-	h.capabilities |= VM_MOVE_CAPABILITY;
-	if (asks) { /* of this every older peer says no, and does nothing (peer_ask.h) */
-		h.generation = 0;
-		h.ticket_state = WIRE_TICKET_NONE;
-	}
-	conn_send(c, frame, wire_put_hello(frame, &h));
+	peer_send_hello(&vm->env, c, role, VM_MOVE_CAPABILITY, asks);
 }
 
 static bool is_hello(const struct vm *vm, unsigned int type, const uint8_t *payload, size_t len,

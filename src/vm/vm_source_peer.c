@@ -10,6 +10,7 @@
 
 #include "conn.h"
 #include "env_calls.h"
+#include "peer_ask.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -77,16 +78,9 @@ static void send_hello(const struct vm *vm, struct conn *c, bool asks)
 {
 	bool runs = vm_source_runs(vm) || vm->phase == VM_CLEARING || vm->phase == VM_BOOTING ||
 		    vm->phase == VM_ACTIVATING;
-	uint8_t frame[WIRE_SMALL_MAX];
-	struct wire_hello h;
 
-	env_hello(&vm->env, asks || runs ? WIRE_ROLE_PRIMARY : WIRE_ROLE_BACKUP, &h);
-	h.capabilities |= VM_SOURCE_CAPABILITY;
-	if (asks) {
-		h.generation = 0;
-		h.ticket_state = WIRE_TICKET_NONE;
-	}
-	conn_send(c, frame, wire_put_hello(frame, &h));
+	peer_send_hello(&vm->env, c, asks || runs ? WIRE_ROLE_PRIMARY : WIRE_ROLE_BACKUP,
+			VM_SOURCE_CAPABILITY, asks);
 }
 
 static bool is_hello(const struct vm *vm, unsigned int type, const uint8_t *payload, size_t len,
