@@ -135,17 +135,16 @@ static void on_looked(void *ctx)
 
 	if (vm->source.refreshed == NULL)
 		return;
-	if (ours == NULL) { /* shared; or the store is gone, which whoever needs it will find */
+	/* No summary: the disks are shared, or the store is gone, which its users will notice. */
+	if (ours == NULL || !is_idle(vm)) {
 		refreshed(vm, NULL);
-	} else if (is_idle(vm) && (disks_outdated(d) || disks_moved(d, true) >= 0 ||
-				   (ours->condition >= DISKS_LOST && has_epoch(vm)))) {
+	} else if (disks_outdated(d) || disks_moved(d, true) >= 0 ||
+		   (ours->condition >= DISKS_LOST && has_epoch(vm))) {
 		vm->source.waits_for_store = true;
 		renew(vm, "another program has changed or replaced the disks");
-	} else if (is_idle(vm)) {
+	} else {
 		vm->source.waits_for_peer = true;
 		vm_source_ask(vm);
-	} else {
-		refreshed(vm, NULL);
 	}
 }
 

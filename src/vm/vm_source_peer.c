@@ -6,6 +6,7 @@
  *
  * The first HELLO is one that version 0.1.0 refuses without any effect (peer_ask.h).
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "conn.h"
@@ -42,7 +43,7 @@ static void note(struct vm *vm, enum peer_disks state)
 	if (state == PEER_DISKS_STARTING && r->state != state)
 		r->starting_ms = r->heard_ms;
 	r->state = state;
-	strcpy(r->node, env_peer(&vm->env)->name);
+	snprintf(r->node, sizeof(r->node), "%s", env_peer(&vm->env)->name);
 }
 
 /* One byte says that the store is not ready. */
@@ -56,7 +57,8 @@ static void send_summary(struct vm *vm, struct conn *c)
 
 	if (bytes > 1)
 		disk_summary_put(frame + WIRE_HEADER_BYTES, ours);
-	conn_send(c, frame, wire_put_header(frame, WIRE_DISK_STATE, bytes) + bytes);
+	/* The queue holds a HELLO at most; the end of the connection is reported separately. */
+	(void)conn_send(c, frame, wire_put_header(frame, WIRE_DISK_STATE, bytes) + bytes);
 }
 
 static void take_summary(struct vm *vm, const uint8_t *payload, size_t len)

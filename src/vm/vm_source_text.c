@@ -288,5 +288,6 @@ void vm_source_add_status(struct vm *vm, const struct vm_status *st, json_t *sta
 	if (!vm_source_runs(vm))
 		vm_source_choose(vm, false, text, sizeof(text));
 	put_text(status, "disks_boot_why", text);
-	put_text(status, "disks_conflict", strcpy(text, conflict(vm, st)));
+	snprintf(text, sizeof(text), "%s", conflict(vm, st));
+	put_text(status, "disks_conflict", text);
 }

@@ -16,7 +16,7 @@ export LC_ALL=C
 
 top=$(cd "$(dirname "$0")/../.." && pwd)
 : "${CLANG_FORMAT:=clang-format-14}" "${CLANG_TIDY:=clang-tidy-14}"
-# The steps after which the analyzer leaves a function.  Its own limit, 225000, takes several
+# The steps after which the analyzer leaves a function.  Its own limit, 225000, takes three
 # times as long: `make tidy TIDY_NODES=225000`.
 : "${TIDY_NODES:=30000}"
 

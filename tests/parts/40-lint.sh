@@ -1,7 +1,13 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# every shell file by shellcheck, every manual page by mandoc, Python by flake8
+# every shell file by shellcheck, every manual page by mandoc, Python by flake8, C by clang-tidy
 # runs: idle
+
+# For config.h and the compiler's flags.
+tidy() (
+	cd "$PART_DIR" && "$SRC/configure" --quiet --disable-dependency-tracking CFLAGS=-O0 &&
+		make -s tidy
+)
 
 cd "$SRC" || exit
 while IFS= read -r f; do
@@ -16,8 +22,8 @@ for f in man/*.[1-8]; do
 	[ ! -e "$f" ] || t_beside "$f" mandoc -T lint -W warning "$f"
 done
 # Older than this check:
-OLDER="tests/fence/fake_witness.py tests/unit/xrle_reference.py"
-while IFS= read -r f; do
-	[[ " $OLDER " == *" $f "* ]] || t_beside "$f" flake8 --max-line-length 100 "$f"
-done < <(find tests src agents fence -name '*.py' | sort)
+OLDER="tests/fence/fake_witness.py,tests/unit/xrle_reference.py"
+t_beside flake8 flake8 --max-line-length 100 --extend-exclude "$OLDER" tests src agents fence
+t_beside clang-format tests/lib/lint_c.sh check-format
+t_beside clang-tidy tidy
 t_join
