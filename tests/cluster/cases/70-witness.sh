@@ -218,7 +218,7 @@ stays_down() {
 
 # witnesses: each node sees others of them, and the nodes not each other (witnesses)
 case_w_asymmetric() {
-	local M
+	local M since=$EPOCHSECONDS
 	# The primary one of three, the backup the other two.
 	witness_block "$P" w2
 	witness_block "$P" w3
@@ -241,9 +241,42 @@ case_w_asymmetric() {
 	clean_settled
 	watch_goes_on
 	look
-	# When they meet, Pacemaker may go by the scores of the other half for
-	# a moment, and hand over.
+	[ "$P" = "$M" ] || moved_by_old_scores "$M" "$since"
 	watch_end vm1 "$(printf '%s\n' "$W" "$M" "$P" | uniq | paste -sd ' ')"
+}
+
+# The scheduler's inputs since then that had NODE demoted, the newest first.
+demotions() { # NODE EPOCHSECONDS
+	local n disk input
+	for n in "${NODES[@]}"; do
+		disk=$(host_dir "$n" disk)
+		awk -v node="$1" '/Actions: Demote +vm1:/ && $(NF - 1) == node { found = 1 }
+			/saving inputs in/ { if (found) print $NF; found = 0 }' \
+			"$disk/var/log/pacemaker/pacemaker.log" | while read -r input; do
+			find "$disk$input" -newermt "@$2" -printf '%T@ %p\n'
+		done
+	done | sort -rn | cut -d ' ' -f 2-
+}
+
+score_in() { # INPUT NODE
+	CIB_file=$1 cibadmin --query --xpath "//node_state[@uname='$2']//nvpair[@name='master-vm1']" \
+		2>/dev/null | sed -n 's/.* value="\([^"]*\)".*/\1/p' | grep . || echo none
+}
+
+# The only needless switchover that is tolerated (CAVEATS in ocf_remus_vm(7)): Pacemaker demoted
+# NODE when it had no primary's score for it, or a primary's score for its backup.
+moved_by_old_scores() { # NODE EPOCHSECONDS
+	local input own rival
+	for input in $(demotions "$1" "$2"); do
+		own=$(score_in "$input" "$1")
+		rival=$(score_in "$input" "$(other "$1")")
+		[ "$own" != -INFINITY ] || continue # the agent's, during the switchover
+		say "vm1 has left $1, whose score was $own against $rival (${input##*/})"
+		[[ ! $own =~ ^(500|2000|3000)$ || $rival =~ ^(2000|3000)$ ]]
+		return
+	done
+	say "vm1 has left $1, and Pacemaker has not demoted it for a score"
+	return 1
 }
 
 # Never two that may be seen.
@@ -309,7 +342,7 @@ keeps() {
 
 # witnesses: the lines between the nodes flap, each and both (witnesses)
 case_w_flapping() {
-	local end heard=$W
+	local end heard=$W since=$EPOCHSECONDS
 	end=$((SECONDS + ${FLAPS:-$([ -n "$LONG" ] && echo 600 || echo 30)}))
 	QUERY=$P
 	while [ "$SECONDS" -lt "$end" ]; do
@@ -323,16 +356,14 @@ case_w_flapping() {
 	done
 	comes_back "$B"
 	settled
-	look
-	[[ $heard == *"$P" ]] || heard+=" $P"
+	is_backup "$B" || moved
 	watch_end vm1 "$heard"
 }
 
-# As in w_asymmetric: when two halves meet, the cluster may hand over by what one
-# of them knew.  That loses nothing, and is borne once.
+# Once at most, and only by old scores.
 moved() {
 	say "$B has it"
-	[ "$heard" = "$W" ] || return 1
+	[ "$heard" = "$W" ] && moved_by_old_scores "$P" "$since" || return 1
 	heard+=" $B"
 	P=$B
 	B=$(other "$P")
