@@ -276,7 +276,7 @@ static void a_node_that_floods_is_alone_in_it(void **state)
 
 	(void)state;
 	for (int i = 0; i < NONCES_MAX; i++) {
-		snprintf(a.nonce, sizeof(a.nonce), "%032x", i * 16381);
+		snprintf(a.nonce, sizeof(a.nonce), "%04x%028x", i & 0xffff, 0);
 		witness_auth_sign(&a, &c.key, "POST", "/v1/alive", "[", 1);
 		assert_int_equal(post(&a, "/v1/alive", "["), 400);
 	}
