@@ -170,6 +170,9 @@ SAN_CFLAGS=
 AS_IF([test "x$enable_sanitizers" = xyes], [
 	AX_SAN="-fsanitize=address,undefined"
 	SAN_CFLAGS="$AX_SAN -fno-sanitize-recover=undefined -fno-omit-frame-pointer"
+	dnl Under the sanitizers gcc loses the ranges of loop counters, and warns of what cannot
+	dnl happen (gcc(1), -fsanitize=undefined).  Other builds keep the warning.
+	REMUS_TRY_CFLAG([-Wno-format-truncation], [SAN_CFLAGS])
 	remus_save_CFLAGS=$CFLAGS
 	CFLAGS="$CFLAGS $AX_SAN"
 	AC_MSG_CHECKING([whether $CC links with $AX_SAN])
