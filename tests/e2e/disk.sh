@@ -23,18 +23,6 @@
 
 export VM_DISK=${VM_DISK:-64M}
 
-# What their stores said, too.
-pair_logs() {
-	local h
-	[ -n "${E2E_LOGS:-}" ] || return 0
-	for h in alpha beta; do
-		! host_running "$h" || host_exec "$h" cat \
-			"/run/remus/$VM.store.log" >"$LAB_DIR/$h-store.log" \
-			2>/dev/null || :
-	done
-	cp "$LAB_DIR"/*.log "$E2E_LOGS/"
-}
-
 answers_of() { echo "$E2E_TMP/answers-$1"; }
 acked() { wc -l <"$(answers_of "$1")"; }
 acked_above() { [ "$(acked "$1")" -gt "$2" ]; }

@@ -87,7 +87,6 @@ qemu_gone() { ! qemu_pid "$1" >/dev/null; }
 pair_begin() {
 	vm_lab "$@"
 	${PAIR_PREPARE:-}
-	on_exit pair_logs
 	[ -z "${WITNESSED:-}" ] || pair_witnesses
 	remusd_begin alpha
 	remusd_begin beta
@@ -102,10 +101,6 @@ pair_witnesses() {
 		witness_lines >>"$(host_dir "$h" etc)/$VM.conf"
 		witness_key_to "$h"
 	done
-}
-
-pair_logs() {
-	[ -z "${E2E_LOGS:-}" ] || cp "$LAB_DIR"/*.log "$E2E_LOGS/"
 }
 
 pair_up() {

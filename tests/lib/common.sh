@@ -11,6 +11,7 @@ TESTS_DIR=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # shellcheck disable=SC2034 # for those who source this
 TOP_DIR=$(cd "$TESTS_DIR/.." && pwd)
 export PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
+. "$TESTS_DIR/lib/logs.sh"
 
 log() { printf '%s\n' "$*"; }
 warn() { printf '%s: %s\n' "${0##*/}" "$*" >&2; }

@@ -37,9 +37,11 @@
 #                                  0: as fast as it goes
 #   host_dir NAME etc|lib          its /etc/remus or /var/lib/remus, from outside
 #   host_running NAME              does anything of it run?
+#   lab_keep_case CASE OUTPUT      keeps the logs as they are now, where cases share a lab
 #
 # A lab fails at its end if a confined program of any host was refused a system call
-# (src/lib/jail_trace.h).
+# (src/lib/jail_trace.h).  A script that fails keeps its lab's logs (logs.sh) and says where.
+# With LAB_LOGS=DIR they go there whatever the end, and nothing is said.
 
 LAB_ID="rl$$"
 LAB_DIR=
@@ -52,8 +54,10 @@ lab_start() {
 	machine_lock shared # for those who have not taken it
 	make_tmp LAB_DIR
 	: >"$LAB_DIR/refused-calls"
+	logs_begin
 	on_exit lab_judge_refusals
 	on_exit lab_stop
+	on_exit lab_logs_at_end
 	lab_add_netns "$LAB_SWITCH"
 	lab_bridge brs
 	lab_bridge brr
@@ -80,6 +84,32 @@ lab_judge_refusals() {
 	[ -s "$LAB_DIR/refused-calls" ] || return 0
 	warn "refused system calls: $(sort -u "$LAB_DIR/refused-calls" | paste -sd ';')"
 	[ "$rc" -ne 0 ] || rc=1
+}
+
+lab_keep_logs() {
+	local file name
+	for file in "$LAB_DIR"/*/pids; do
+		name=$(basename "${file%/pids}")
+		[ -e "$file" ] && file=$(host_first "$name" 2>/dev/null) || continue
+		find "/proc/$file/root/run/" -maxdepth 2 -type f \
+			\( -name '*.console' -o -name '*.log' \) -exec cp -t "$LAB_DIR/$name" {} +
+	done
+	logs_copy "$LAB_DIR" "$1"
+}
+
+lab_keep_case() { # CASE OUTPUT
+	local dir
+	dir=$(logs_dir "$1") && cp "$2" "$dir/case.log" && lab_keep_logs "$dir" &&
+		echo "its logs are in $dir" || warn "cannot keep the logs of $1"
+}
+
+lab_logs_at_end() {
+	local dir
+	if [ -n "${LAB_LOGS:-}" ]; then
+		lab_keep_logs "$LAB_LOGS"
+	elif [[ $rc -ne 0 && $rc -ne 77 || -s $LAB_DIR/refused-calls ]]; then
+		dir=$(logs_dir "${0##*/}") && lab_keep_logs "$dir" && warn "the lab's logs are in $dir"
+	fi
 }
 
 lab_stop() {

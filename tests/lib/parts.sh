@@ -53,9 +53,13 @@ t_skip() { t_count skip "$1" 0 "$2"; }
 # Said again at the very end, by results.sh.
 t_again() { tee -a "$CHECK_DIR/$PART.failures"; }
 
-t_show() {
+t_show() { # NAME LOG
+	local kept
+	[ -s "$2" ] || return 0
+	kept=$(logs_dir "$1")/output.log
+	cp "$2" "$kept"
 	{
-		echo "    ---- $1: the last of $(wc -l <"$2") lines"
+		echo "    ---- $1: the last of $(wc -l <"$2") lines of $kept"
 		tail -n "${T_LINES:-60}" "$2" | sed 's/^/    | /'
 	} | t_again
 	echo "    ----"

@@ -48,6 +48,7 @@ results_show() {
 	results_seconds
 	results_list skip skipped
 	results_list fail failed
+	[ ! -d "${REMUS_LOGS:-}" ] || echo "the logs of what failed are in $REMUS_LOGS"
 	printf 'in %d s\n' "$SECONDS"
 	printf '%d passed, %d failed' "$passed" "$failed"
 	[ "$skipped" -eq 0 ] || printf ', %d skipped' "$skipped"

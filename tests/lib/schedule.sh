@@ -45,7 +45,7 @@ part_begin() { # FILE KIND [held]
 	local name
 	local run=(bash -euo pipefail -c "$PART_SCRIPT" "$SRC/tests" "$1")
 	name=$(part_name "$1")
-	local -x PART=$name PART_DIR=$CHECK_DIR/$name PART_IS_IDLE=
+	local -x PART=$name PART_DIR=$CHECK_DIR/$name PART_IS_IDLE='' REMUS_LOGS=$REMUS_LOGS/$name
 	PART_KIND[$name]=$2
 	PART_BEGAN[$name]=$SECONDS
 	printf '== %s: %s\n' "$name" "$(part_title "$1")" >"$CHECK_DIR/$name.out"
@@ -144,6 +144,7 @@ schedule_alone() { # FILE
 schedule() {
 	local file kind only_one=
 	[ $# -gt 1 ] || only_one=1
+	logs_begin
 	on_exit parts_end
 	PARTS_IDLE=()
 	for file; do

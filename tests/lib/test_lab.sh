@@ -91,6 +91,23 @@ host_start alpha 10.77.1.1 -
 [ -z "$can_ping" ] || wait_until 5 ping1 alpha 10.77.1.2 ||
 	die "alpha is not back on its network"
 
+# ---- a script that fails keeps its logs ----
+fails() (
+	cleanups_begin
+	LAB_ID+=f LAB_SWITCH+=f LAB_NETNS=()
+	export REMUS_LOGS=$dir/logs
+	lab_start
+	host_start gamma - -
+	host_spawn gamma talker sh -c 'echo said; echo shown >/run/vm.console; echo k >/etc/remus/vm.key'
+	wait_until 10 host_exec gamma test -s /etc/remus/vm.key
+	exit 1
+)
+said=$(fails 2>&1) && die "a lab that fails does not"
+[[ $said == *"logs are in $dir/logs/test_lab.sh" ]] || die "a failed lab says: $said"
+[ "$(cat "$dir"/logs/test_lab.sh/{gamma-talker.log,gamma/vm.console})" = $'said\nshown' ] ||
+	die "a failed lab's logs are not kept"
+[ -z "$(find "$dir/logs" -name '*.key')" ] || die "a key is kept with the logs"
+
 # ---- nothing stays ----
 netns=("${LAB_NETNS[@]}")
 lab_stop

@@ -14,7 +14,8 @@ make_tmp CHECK_DIR
 SRC=$TOP_DIR
 RESULTS=$CHECK_DIR/results
 MARKS=$CHECK_DIR/marks
-export CHECK_DIR SRC RESULTS MARKS
+REMUS_LOGS=$CHECK_DIR/logs
+export CHECK_DIR SRC RESULTS MARKS REMUS_LOGS
 parts=$CHECK_DIR/parts
 mkdir "$parts"
 
@@ -82,6 +83,7 @@ END
 run_all || complain "a good run fails"
 [ "$(tail -n 1 "$CHECK_DIR/shown")" = "10 passed, 0 failed" ] ||
 	complain "wrong last line"
+[ ! -e "$REMUS_LOGS" ] || complain "a good run keeps logs"
 [ "$(grep -o '^lab[12] says' "$CHECK_DIR/shown" | uniq -c | wc -l)" -eq 2 ] ||
 	complain "the parts' output is mixed"
 for name in first lab1 lab2 idle last; do
@@ -92,7 +94,7 @@ done
 # ---- one fails, and those beside it do not notice ----
 begin
 part 1-good beside <<<'t_run fine test -d /; wait_until 30 test -e "$MARKS/bad"'
-part 2-bad beside <<<': >"$MARKS/bad"; t_run wrong false'
+part 2-bad beside <<<': >"$MARKS/bad"; t_run wrong sh -c "echo because; exit 1"'
 part 3-dies beside <<<'t_run fine true; sleep 1000 & echo $! >"$MARKS/left"; exit 3'
 part 4-never idle <<<'kill -KILL $$'
 part 5-cases <<'END'
@@ -108,6 +110,9 @@ END
 ! run_all || complain "a run with failures passes"
 result pass "good: fine"
 result fail "bad: wrong"
+grep -qx because "$REMUS_LOGS/bad/wrong/output.log" || complain "a failed case's log is not kept"
+grep -q "^the logs of what failed are in $REMUS_LOGS\$" "$CHECK_DIR/shown" ||
+	complain "nobody is told where the logs are"
 result fail "dies: ended badly"
 result fail "never: ended badly"
 result pass "cases: one"$'\t'"goes well"
