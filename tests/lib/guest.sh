@@ -155,7 +155,8 @@ guest_image() {
 }
 
 guest_append() {
-	printf 'console=ttyS0 quiet panic=-1 remus.ip=%s remus.gw=%s' "$1" "$2"
+	# The self-tests of the kernel's ciphers are an eighth of the boot.
+	printf 'console=ttyS0 quiet panic=-1 cryptomgr.notests remus.ip=%s remus.gw=%s' "$1" "$2"
 	[ -z "${3:-}" ] || printf ' remus.load=%s' "$3"
 	[ $# -le 3 ] || printf ' %s' "${@:4}"
 	printf '\n'
