@@ -5,7 +5,7 @@
 #
 # A part is sourced in a process of its own, with `set -eu`, in an empty
 # directory $PART_DIR; $SRC is a copy of the sources with ./configure made,
-# $GCC_BUILD where the part gcc has built it (when that has run).  It counts with
+# $GCC_BUILD where t_gcc_build has built it.  It counts with
 #
 #   t_run NAME CMD...   run CMD, its output kept in a log: exit 0 passes, 77 is
 #                       skipped (the last line of output is the reason), all
@@ -18,6 +18,7 @@
 #   t_build DIR [CONFIGURE-ARG...]    configure and make in DIR, as one count
 #   t_gcc_build         see to it that $GCC_BUILD is there
 #   t_sanitized_build   the same of $SANITIZED_BUILD, with the tests' programs
+#   t_sanitized_product the labs of this part get that build
 #   t_clang_build       the same of $CLANG_BUILD, with the fuzz targets
 #   t_cases CMD...      run CMD, which prints "ok CASE ...", "not ok CASE: why" or
 #                       "skipped CASE: why" for each of its cases
@@ -149,10 +150,18 @@ t_build_once() { # DIR [CONFIGURE-ARG...]
 	exec {lock}>&-
 	return "$rc"
 }
-t_gcc_build() { t_build_once "$GCC_BUILD" CC=gcc; }
+t_gcc_build() { t_build_once "$GCC_BUILD" CC=gcc --enable-werror "${PRODUCT_CONFIGURE[@]}"; }
+# At -O1 it is built in two thirds of the time; -g1 is enough for a report's file and line.
 t_sanitized_build() {
 	local T_BUILD_TESTS=1
-	t_build_once "$SANITIZED_BUILD" CC=gcc --enable-sanitizers
+	t_build_once "$SANITIZED_BUILD" CC=gcc CFLAGS="-O1 -g1" --enable-werror \
+		--enable-sanitizers "${PRODUCT_CONFIGURE[@]}"
+}
+t_sanitized_product() {
+	t_sanitized_build
+	export REMUS_PRODUCT=$PART_DIR/product
+	t_run "make install" flock "$SANITIZED_BUILD.lock" \
+		make -s -C "$SANITIZED_BUILD" install DESTDIR="$REMUS_PRODUCT"
 }
 t_clang_build() {
 	t_build_once "$CLANG_BUILD" CC=clang --enable-werror --enable-fuzzers

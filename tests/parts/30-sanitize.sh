@@ -1,9 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# make check under AddressSanitizer and UndefinedBehaviorSanitizer
+# make check under AddressSanitizer and UndefinedBehaviorSanitizer, built with -Werror
 
 t_sanitized_build
-# Without what is no program of ours, and without the rules broken on purpose.  What many
-# failovers find, the part gcc finds sooner.
-export REMUS_SIM_FAILOVERS=250
-t_make_check "$SANITIZED_BUILD" check AGENT_SH= BROKEN_SH= SOURCE_SH= BENCH_SH=
+# The part distcheck has the long simulations, and the rules that are broken on purpose.
+export REMUS_SIM_SHORT=1
+t_make_check "$SANITIZED_BUILD" check BROKEN_SH=

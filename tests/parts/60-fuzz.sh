@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # the fuzz targets, two at a time, on a copy of the kept corpus or on seeds of their own
+# when: all
 # runs: idle
 
 t_clang_build

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # ocf:remus:vm under a real corosync, pacemaker and pcs; hosts fail
+# when: all
 # runs: beside
 
 long=(--except any_node_drained)

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # tests/demo, once for each way to fail, with a cluster and without one
+# when: all
 # runs: beside
 
 # The others are cases of the parts cluster and e2e.

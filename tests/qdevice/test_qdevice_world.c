@@ -27,7 +27,7 @@
 #define NODES 4
 #define WITNESSES 5
 #define STEP_MS 5
-#define ROUNDS 200	/* worlds */
+#define ROUNDS (getenv("REMUS_SIM_SHORT") != NULL ? 20u : 200u) /* worlds */
 #define STORM_MS 40000u /* how long each is troubled */
 #define QUIET_MS 40000u
 #define LEASE_MAX_MS 8000

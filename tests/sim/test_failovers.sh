@@ -8,6 +8,8 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 
 sim failover_sim
-holds --failovers "${REMUS_SIM_FAILOVERS:-850}" --schedules 100 --seed "${REMUS_SIM_SEED:-1}"
+failovers=850
+[ -z "${REMUS_SIM_SHORT:-}" ] || failovers=250
+holds --failovers "$failovers" --schedules 100 --seed "${REMUS_SIM_SEED:-1}"
 happened crashes handovers resyncs_partial resyncs_full disk_boots disk_takeovers \
 	store_deaths moves moves_failed
