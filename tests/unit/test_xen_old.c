@@ -16,7 +16,7 @@
 #include "xen_old.h"
 
 #define NPAGES 300
-#define ROUNDS 200
+#define ROUNDS (getenv("REMUS_VALGRIND") != NULL ? 10 : 200) /* a fork is slow there */
 
 static uint8_t *image;
 
