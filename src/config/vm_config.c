@@ -83,10 +83,11 @@ static int load(struct parse *p)
 	return rc;
 }
 
-int vm_config_load(struct vm_config **out, const char *path, char *err,
-		   size_t err_bytes)
+static int load_new(struct vm_config **out, const char *path, bool text_only, char *err,
+		    size_t err_bytes)
 {
-	struct parse p = { .path = path, .err = err, .err_bytes = err_bytes };
+	struct parse p = { .path = path, .text_only = text_only, .err = err,
+			   .err_bytes = err_bytes };
 	int rc;
 
 	*out = NULL;
@@ -103,6 +104,17 @@ int vm_config_load(struct vm_config **out, const char *path, char *err,
 	else
 		*out = p.c;
 	return rc;
+}
+
+int vm_config_load(struct vm_config **out, const char *path, char *err,
+		   size_t err_bytes)
+{
+	return load_new(out, path, false, err, err_bytes);
+}
+
+int vm_config_load_text(struct vm_config **out, const char *path, char *err, size_t err_bytes)
+{
+	return load_new(out, path, true, err, err_bytes);
 }
 
 void vm_config_free(struct vm_config *c)

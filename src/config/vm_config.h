@@ -188,6 +188,8 @@ struct vm_config {
  * bytes. */
 int vm_config_load(struct vm_config **out, const char *path, char *err,
 		   size_t err_bytes);
+/* The same without the key, and without checking the files that it names: for reports only. */
+int vm_config_load_text(struct vm_config **out, const char *path, char *err, size_t err_bytes);
 void vm_config_free(struct vm_config *c);
 
 /* The definition as it was understood, as lines that read the same again; keys

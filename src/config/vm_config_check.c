@@ -176,6 +176,8 @@ int config_check(struct parse *p)
 {
 	int rc = check_together(p);
 
+	if (p->text_only)
+		return rc;
 	if (rc == 0)
 		rc = check_files(p);
 	if (rc == 0)

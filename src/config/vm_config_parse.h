@@ -35,6 +35,7 @@ struct parse {
 	/* Of disk[].path_on[], until the nodes are known; "": of all. */
 	char disk_node[VM_DISKS_MAX][VM_NODES_MAX][VM_NAME_MAX + 1];
 	bool disk_ide[VM_DISKS_MAX]; /* the line says so */
+	bool text_only; /* the files that it names are not opened */
 	size_t n_args;
 	char *err;
 	size_t err_bytes;

@@ -3,6 +3,13 @@
 
 sbin_PROGRAMS += src/remusctl
 src_remusctl_SOURCES = \
+	src/ctl/doctor_cluster.c \
+	src/ctl/doctor_gather.h \
+	src/ctl/doctor_host.c \
+	src/ctl/doctor_judge.c \
+	src/ctl/doctor_judge.h \
+	src/ctl/doctor_peers.c \
+	src/ctl/doctor_vms.c \
 	src/ctl/remusctl.c \
 	src/ctl/remusctl.h \
 	src/ctl/remusctl_ask.c \
@@ -10,6 +17,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_commands.c \
 	src/ctl/remusctl_console.c \
 	src/ctl/remusctl_do.c \
+	src/ctl/remusctl_doctor.c \
 	src/ctl/remusctl_help.c \
 	src/ctl/remusctl_images.c \
 	src/ctl/remusctl_images.h \

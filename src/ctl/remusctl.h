@@ -226,6 +226,10 @@ enum ctl_exit ctl_list(const struct ctl *ctl, char *err, size_t err_bytes);
 /* An array with an object for each; NULL: there is no such folder. */
 json_t *list_machines(const struct ctl *ctl, char *err, size_t err_bytes);
 
+/* ---- remusctl_doctor.c ---- */
+
+enum ctl_exit ctl_doctor(const struct ctl *ctl, char *err, size_t err_bytes);
+
 /* ---- remusctl_check.c ---- */
 
 /* Has written everything itself when it fails without a line in `err`. */

@@ -55,6 +55,8 @@ static const struct ctl_command commands[] = {
 	  "remusctl verify web" },
 	{ "check", ctl_check, TAKES_VM, "NAME|FILE", "is a definition right, and can this node "
 	  "run it?", "remusctl check web" },
+	{ "doctor", ctl_doctor, 0, "", "is this host fit to run and protect VMs?",
+	  "remusctl doctor" },
 	{ "import", ctl_import, TAKES_OPTIONS, "FILE", "a definition out of libvirt's XML or "
 	  "Proxmox' qm config", "remusctl import web.xml > /etc/remus/web.conf" },
 	{ "metrics", ctl_metrics, TAKES_OPTIONS, "", "figures of all machines here, for Prometheus",

@@ -89,3 +89,5 @@ completes '' remusctl status vm1 --w
 completes 'console' remusctl help con
 completes 'compression=' remusctl set vm1 c
 completes '' remusctl list v
+completes 'doctor' remusctl doc
+completes '' remusctl --config-dir "$dir/a" doctor v

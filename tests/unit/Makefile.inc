@@ -58,6 +58,7 @@ UNIT_TESTS = \
 	tests/unit/test_qemu_stream \
 	tests/unit/test_qmp \
 	tests/unit/test_receiver \
+	tests/unit/test_doctor_judge \
 	tests/unit/test_remusctl \
 	tests/unit/test_remusctl_check \
 	tests/unit/test_remusctl_show \
@@ -296,6 +297,10 @@ tests_unit_test_remusctl_check_SOURCES = tests/unit/test_remusctl_check.c \
 	tests/unit/run_remusctl.h
 tests_unit_test_remusctl_check_LDADD = $(UNIT_LIBS)
 
+tests_unit_test_doctor_judge_SOURCES = tests/unit/test_doctor_judge.c \
+	src/ctl/doctor_judge.c
+tests_unit_test_doctor_judge_LDADD = $(UNIT_LIBS)
+
 tests_unit_test_remusctl_show_SOURCES = tests/unit/test_remusctl_show.c \
 	src/ctl/remusctl_show.c
 tests_unit_test_remusctl_show_LDADD = $(UNIT_LIBS)
@@ -468,6 +473,7 @@ tests_unit_make_stream_SOURCES = tests/unit/make_stream.c tests/unit/stream_make
 UNIT_SH = \
 	tests/unit/test_check_nics.sh \
 	tests/unit/test_ctl_pair.sh \
+	tests/unit/test_doctor.sh \
 	tests/unit/test_full_disks.sh \
 	tests/unit/test_disk_changed.sh \
 	tests/unit/test_disk_source.sh \

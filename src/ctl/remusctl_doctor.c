@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * remusctl_doctor.c - the command doctor: is this host fit?
+ *
+ * A sick host has things that block for ever: a dead NFS server, a hung QEMU or cluster.  This
+ * process therefore touches none of them.  The parts run in parallel in children, and send their
+ * findings through pipes; a part that has not finished at the deadline is a finding itself.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "doctor_gather.h"
+#include "remusctl.h"
+#include "util.h"
+
+#define LEVEL_COLUMNS 9
+#define TOPIC_COLUMNS 12
+
+static const struct part {
+	const char *topic;
+	void (*check)(const struct doctor *d);
+} parts[] = {
+	{ "host", doctor_check_host },
+	{ "vm", doctor_check_vms },
+	{ "peer", doctor_check_peers },
+	{ "cluster", doctor_check_cluster },
+};
+
+struct message {
+	enum { MESSAGE_FINDING, MESSAGE_STEP, MESSAGE_END } kind;
+	struct doctor_finding f;
+};
+
+_Static_assert(sizeof(struct message) <= PIPE_BUF, "a message is written and read at once");
+
+struct worker {
+	pid_t pid; /* -errno: it could not be started */
+	int fd;
+};
+
+struct report {
+	bool json;
+	json_t *findings;
+	unsigned int count[DOCTOR_LEVELS];
+	bool incomplete;
+};
+
+/* ---- in a child ---- */
+
+/* A lost message must not look like a finished part. */
+static void send_message(const struct doctor *d, const struct message *m)
+{
+	if (write_fully(d->fd, m, sizeof(*m)) < 0)
+		_exit(1);
+}
+
+void doctor_report(const struct doctor *d, struct doctor_finding f)
+{
+	send_message(d, &(struct message){ MESSAGE_FINDING, f });
+}
+
+void doctor_step(const struct doctor *d, const char *what)
+{
+	send_message(d, &(struct message){ MESSAGE_STEP,
+					   doctor_finding(DOCTOR_OK, "", "", "%s", what) });
+}
+
+/* It gives up the standard streams: a stuck child would keep a caller's pipe open. */
+static int work(const struct part *part, const struct doctor *d)
+{
+	int null = open("/dev/null", O_RDWR);
+
+	setpgid(0, 0);
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0)
+		return 1;
+	for (int i = 0; i <= STDERR_FILENO; i++)
+		if (null < 0 || dup2(null, i) < 0)
+			return 1;
+	part->check(d);
+	send_message(d, &(struct message){ .kind = MESSAGE_END });
+	return 0;
+}
+
+/* ---- the report ---- */
+
+static void print_finding(enum doctor_level level, const char *topic, const char *text,
+			  const char *advice)
+{
+	static const enum paint paints[DOCTOR_LEVELS] = {
+		[DOCTOR_OK] = PAINT_GOOD,
+		[DOCTOR_UNKNOWN] = PAINT_BUSY,
+		[DOCTOR_WARN] = PAINT_BUSY,
+		[DOCTOR_FAIL] = PAINT_BAD,
+	};
+
+	screen_put(stdout, doctor_level_to_str(level), LEVEL_COLUMNS, paints[level]);
+	printf("%-*s%s\n", TOPIC_COLUMNS, topic, text);
+	if (*advice != '\0')
+		printf("%*s-> %s\n", LEVEL_COLUMNS + TOPIC_COLUMNS, "", advice);
+	(void)fflush(stdout); /* main() reports an error */
+}
+
+static void add(struct report *r, struct doctor_finding f)
+{
+	char text[2 * sizeof(f.text)];
+
+	r->count[f.level]++;
+	text_clean(f.text, text, sizeof(text));
+	if (!r->json)
+		print_finding(f.level, f.topic, text, f.advice);
+	else if (json_array_append_new(r->findings,
+				       json_pack("{s:s, s:s, s:s, s:s}", "level",
+						 doctor_level_to_str(f.level), "topic", f.topic,
+						 "text", text, "advice", f.advice)) < 0)
+		r->incomplete = true;
+}
+
+static enum ctl_exit conclude(const struct report *r)
+{
+	enum ctl_exit x = r->incomplete ? CTL_OUTCOME_UNKNOWN : CTL_DONE;
+	json_t *j;
+
+	if (r->count[DOCTOR_FAIL] > 0)
+		x = CTL_REFUSED;
+	if (!r->json) {
+		printf("\n%u fail, %u warn, %u unknown\n", r->count[DOCTOR_FAIL],
+		       r->count[DOCTOR_WARN], r->count[DOCTOR_UNKNOWN]);
+		return x;
+	}
+	j = json_pack("{s:b, s:i, s:O}", "ok", x == CTL_DONE, "exit", (int)x, "findings",
+		      r->findings);
+	if (j == NULL)
+		return CTL_CANNOT_ASK;
+	ctl_print_json(j);
+	json_decref(j);
+	return x;
+}
+
+/* ---- the children ---- */
+
+static struct worker start(const struct part *part, const char *config_dir)
+{
+	int ends[2];
+	pid_t pid;
+
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return (struct worker){ -errno, -1 };
+	pid = fork();
+	if (pid == 0)
+		_exit(work(part, &(struct doctor){ config_dir, geteuid() == 0, ends[1] }));
+	if (pid < 0) {
+		pid = -errno;
+		close(ends[0]);
+	} else {
+		setpgid(pid, pid); /* the child may not have run yet */
+	}
+	close(ends[1]);
+	return (struct worker){ pid, pid < 0 ? -1 : ends[0] };
+}
+
+/* 0, -ETIMEDOUT or -EPIPE.  Messages that are waiting are read after the deadline too. */
+static int receive(int fd, uint64_t deadline_ns, struct message *m)
+{
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+	uint64_t now;
+
+	do {
+		now = min_u64(now_mono_ns(), deadline_ns);
+		if (poll(&p, 1, (int)((deadline_ns - now + NS_PER_MS - 1) / NS_PER_MS)) > 0)
+			return read(fd, m, sizeof(*m)) == (ssize_t)sizeof(*m) ? 0 : -EPIPE;
+	} while (now < deadline_ns);
+	return -ETIMEDOUT;
+}
+
+static void collect(struct report *r, const struct part *part, const struct worker *w,
+		    uint64_t deadline_ns)
+{
+	struct doctor_finding step = { .text = "the start" };
+	struct message m;
+	int rc = w->pid < 0 ? w->pid : 0;
+
+	while (rc == 0 && (rc = receive(w->fd, deadline_ns, &m)) == 0 && m.kind != MESSAGE_END) {
+		if (m.kind == MESSAGE_STEP)
+			step = m.f;
+		else
+			add(r, m.f);
+	}
+	if (rc == 0)
+		return;
+	r->incomplete = true;
+	if (rc == -ETIMEDOUT)
+		add(r, doctor_finding(DOCTOR_UNKNOWN, part->topic,
+				      "find out why it hangs, or raise --timeout",
+				      "timed out at %s; later checks were skipped", step.text));
+	else
+		add(r, doctor_finding(DOCTOR_UNKNOWN, part->topic,
+				      "check free memory and the limits on processes and files",
+				      "%s at %s; later checks were skipped",
+				      rc == -EPIPE ? "the check died" : strerror(-rc), step.text));
+}
+
+/* With the programs that it has started.  No waiting: it may be stuck in the kernel. */
+static void stop(const struct worker *w)
+{
+	if (w->pid < 0)
+		return;
+	kill(-w->pid, SIGKILL);
+	waitpid(w->pid, NULL, WNOHANG);
+	close(w->fd);
+}
+
+enum ctl_exit ctl_doctor(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	uint64_t deadline_ns = now_mono_ns() + (uint64_t)ctl->timeout_ms * NS_PER_MS;
+	struct worker workers[ARRAY_LEN(parts)];
+	struct report r = { .json = ctl->json };
+	enum ctl_exit x;
+
+	/* If it is ignored, a child's pid can be reused before stop(). */
+	(void)signal(SIGCHLD, SIG_DFL);
+	for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+		workers[i] = start(&parts[i], ctl->config_dir);
+	r.findings = json_array();
+	for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
+		collect(&r, &parts[i], &workers[i], deadline_ns);
+		stop(&workers[i]);
+	}
+	x = conclude(&r);
+	json_decref(r.findings);
+	if (x == CTL_CANNOT_ASK)
+		set_err(err, err_bytes, -ENOMEM, "out of memory");
+	return x;
+}
