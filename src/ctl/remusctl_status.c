@@ -97,6 +97,17 @@ static void rows_audit(FILE *f, const json_t *s)
 			show_str(s, "memory_alarm"), show_num(s, "memory_mismatches"));
 }
 
+static void row_clock(FILE *f, const json_t *s)
+{
+	const char *clock = show_str(s, "clock");
+
+	if (strcmp(clock, "kept") == 0)
+		fprintf(f, "  %-10s the guest keeps time\n", "clock");
+	else if (strcmp(clock, "loses") == 0)
+		fprintf(f, "  %-10s loses every pause, now %.1f s a minute: %s\n", "clock",
+			(double)show_num(s, "clock_loss_ppm") * 60 / 1e6, show_str(s, "clock_reason"));
+}
+
 static void rows_epochs(FILE *f, const json_t *s)
 {
 	long long total = show_num(s, "sync_total_pages");
@@ -116,6 +127,7 @@ static void rows_epochs(FILE *f, const json_t *s)
 		show_num2(s, "dirty_pages", "p99"),
 		show_num2(s, "dirty_pages", "max"));
 	row_us(f, s, "ack", "ack_us");
+	row_clock(f, s);
 	rows_audit(f, s);
 	row_disks(f, s);
 	if (show_verified(f, "  verified   ", s))

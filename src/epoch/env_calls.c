@@ -100,6 +100,13 @@ void driver_committed(struct env *env, struct page_bitmap *changed,
 	env->dops->committed(env->driver, changed, state, bytes);
 }
 
+void driver_committed_ago(struct env *env, uint64_t ns)
+{
+	guest_has_to_be(env, BIT(ENV_STANDBY), "committed_ago");
+	if (env->dops->committed_ago != NULL)
+		env->dops->committed_ago(env->driver, ns);
+}
+
 int driver_suspend(struct env *env)
 {
 	guest_has_to_be(env, BIT(ENV_RUNNING), "suspend");

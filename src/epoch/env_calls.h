@@ -28,6 +28,7 @@ bool driver_hears_of_changes(const struct env *env);
 void driver_changes(void *env, gfn_t page); /* a stage_changes_fn */
 void driver_committed(struct env *env, struct page_bitmap *changed,
 		     const void *state, size_t bytes);
+void driver_committed_ago(struct env *env, uint64_t ns);
 int driver_suspend(struct env *env);
 void driver_resume_ahead(struct env *env);
 int driver_resume(struct env *env);

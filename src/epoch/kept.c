@@ -81,14 +81,15 @@ static void add_frame(void *ctx, const void *frame, size_t len)
 static char *head_of(const struct kept *k, const char *name)
 {
 	json_t *o = json_pack("{s:i, s:s, s:b, s:b, s:I, s:I, s:I, s:s, s:I, "
-			      "s:I, s:I}", "format", FORMAT, "vm", name, "ran",
+			      "s:I, s:I, s:I}", "format", FORMAT, "vm", name, "ran",
 			      k->ran, "protect", k->protect, "stream",
 			      (json_int_t)k->stream, "epoch",
 			      (json_int_t)k->epoch, "chain",
 			      (json_int_t)k->chain, "ram", k->ram, "ram_bytes",
 			      (json_int_t)k->ram_bytes, "state_bytes",
 			      (json_int_t)k->state_bytes, "machine",
-			      (json_int_t)k->machine);
+			      (json_int_t)k->machine, "committed_ns",
+			      (json_int_t)k->committed_ns);
 	char *text = o == NULL ? NULL : json_dumps(o, JSON_COMPACT);
 
 	json_decref(o);
@@ -177,15 +178,17 @@ static int parse_head(struct kept *k, const char *text, size_t bytes,
 {
 	json_t *o = json_loadb(text, bytes, 0, NULL);
 	json_int_t stream, epoch, chain, ram_bytes, state_bytes, machine = 0;
+	json_int_t committed_ns = 0;
 	const char *vm, *ram;
 	int format, ran, protect, rc = -EBADMSG;
 
 	if (o != NULL &&
 	    json_unpack(o, "{s:i, s:s, s:b, s:b, s:I, s:I, s:I, s:s, s:I, s:I, "
-			"s?I}", "format", &format, "vm", &vm, "ran", &ran, "protect",
+			"s?I, s?I}", "format", &format, "vm", &vm, "ran", &ran, "protect",
 			&protect, "stream", &stream, "epoch", &epoch, "chain",
 			&chain, "ram", &ram, "ram_bytes", &ram_bytes,
-			"state_bytes", &state_bytes, "machine", &machine) == 0 &&
+			"state_bytes", &state_bytes, "machine", &machine,
+			"committed_ns", &committed_ns) == 0 &&
 	    format == FORMAT && strcmp(vm, name) == 0 &&
 	    strlen(ram) < sizeof(k->ram) && epoch > 0 && state_bytes > 0 &&
 	    (uint64_t)state_bytes <= KEPT_STATE_MAX) {
@@ -197,6 +200,7 @@ static int parse_head(struct kept *k, const char *text, size_t bytes,
 		k->ram_bytes = (uint64_t)ram_bytes;
 		k->state_bytes = (size_t)state_bytes;
 		k->machine = (uint64_t)machine;
+		k->committed_ns = (uint64_t)committed_ns;
 		strcpy(k->ram, ram);
 		rc = 0;
 	}

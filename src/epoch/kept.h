@@ -36,6 +36,7 @@ struct kept {
 	char ram[PATH_MAX];  /* file with the memory */
 	uint64_t ram_bytes;
 	uint64_t machine;    /* machine_id.h; 0: not known */
+	uint64_t committed_ns; /* now_mono_ns() of a backup's commit; 0: not known */
 	void *state;	     /* device state, by malloc() */
 	size_t state_bytes;
 	struct segments *output; /* sent by the guest, perhaps seen by nobody */

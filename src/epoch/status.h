@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "compression.h"
+#include "driver.h"
 #include "gate.h"
 #include "verify_status.h"
 
@@ -99,6 +100,7 @@ struct vm_status {
 	const char *recovery;	 /* NULL: "off" */
 	uint64_t recoveries;	 /* faults that programs of the guest outlived */
 	const char *driver, *tracker;
+	struct driver_clock clock;
 	enum compression compression, codec; /* asked for, in use */
 	unsigned int encode_threads; /* in use; on a backup: asked for */
 };

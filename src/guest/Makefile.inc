@@ -12,6 +12,8 @@ src_libremus_a_SOURCES += \
 	src/guest/driver.c \
 	src/guest/driver.h \
 	src/guest/driver_fake.c \
+	src/guest/guest_time.c \
+	src/guest/guest_time.h \
 	src/guest/machine_id.c \
 	src/guest/machine_id.h \
 	src/guest/qemu/driver_qemu.c \
@@ -24,6 +26,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/driver_qemu_start.c \
 	src/guest/qemu/qemu_blocks.c \
 	src/guest/qemu/qemu_blocks.h \
+	src/guest/qemu/qemu_clock.c \
+	src/guest/qemu/qemu_clock.h \
 	src/guest/qemu/qemu_cmdline.c \
 	src/guest/qemu/qemu_cmdline.h \
 	src/guest/qemu/qemu_disks.c \
@@ -97,6 +101,8 @@ tracklib_PROGRAMS = src/libremus-track.so
 src_libremus_track_so_SOURCES = \
 	src/guest/preload/block_preload.c \
 	src/guest/preload/block_preload.h \
+	src/guest/preload/clock_preload.c \
+	src/guest/preload/clock_preload.h \
 	src/guest/preload/leave_preload.c \
 	src/guest/preload/leave_preload.h \
 	src/guest/preload/socket_preload.c \

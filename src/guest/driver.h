@@ -64,6 +64,13 @@ struct driver_events {
 	void (*gone)(void *ctx, int expected, const char *why);
 };
 
+/* Whether the guest's clock keeps time.  The strings are constants. */
+struct driver_clock {
+	const char *state;  /* "kept" or "loses"; NULL: unknown */
+	const char *reason; /* why it loses */
+	uint32_t loss_ppm;  /* of the recent time */
+};
+
 struct driver;
 
 struct driver_ops {
@@ -130,6 +137,12 @@ struct driver_ops {
 	/* Inside resumed(): the guest stood still for at most so long, by the hypervisor's own
 	 * word, without the time that commands and answers took.  NULL: it does not say. */
 	uint64_t (*stood_us)(struct driver *d);
+
+	/* Any state; leaves `out` as it is without a guest.  NULL: the driver does not know. */
+	void (*clock)(struct driver *d, struct driver_clock *out);
+	/* STANDBY, after committed(): an earlier remusd committed that epoch, `ns` ago.  NULL: the
+	 * driver has no use for that. */
+	void (*committed_ago)(struct driver *d, uint64_t ns);
 
 	/* The definition names other programs to recover.  NULL: the driver has no recovery. */
 	void (*recover)(struct driver *d);

@@ -17,7 +17,7 @@
 
 #define CHILD_LEAVE_MS 1000
 #define CHILD_FDS_MAX 24
-#define CHILD_ENV_MAX 3
+#define CHILD_ENV_MAX 6
 
 struct child;
 

@@ -56,6 +56,7 @@ UNIT_TESTS = \
 	tests/unit/test_qemu_idle \
 	tests/unit/test_qemu_images \
 	tests/unit/test_qemu_stream \
+	tests/unit/test_guest_time \
 	tests/unit/test_qmp \
 	tests/unit/test_receiver \
 	tests/unit/test_doctor_judge \
@@ -282,6 +283,9 @@ tests_unit_test_qemu_disks_LDADD = $(UNIT_LIBS)
 tests_unit_test_qemu_stream_SOURCES = tests/unit/test_qemu_stream.c
 tests_unit_test_qemu_stream_LDADD = $(UNIT_LIBS)
 
+tests_unit_test_guest_time_SOURCES = tests/unit/test_guest_time.c
+tests_unit_test_guest_time_LDADD = $(UNIT_LIBS)
+
 tests_unit_test_qmp_SOURCES = tests/unit/test_qmp.c
 tests_unit_test_qmp_LDADD = $(UNIT_LIBS)
 
@@ -479,6 +483,7 @@ UNIT_SH = \
 	tests/unit/test_disk_source.sh \
 	tests/unit/test_disk_volumes.sh \
 	tests/unit/test_restore.sh \
+	tests/unit/test_guest_clock.sh \
 	tests/unit/test_keep.sh \
 	tests/unit/test_list_cluster.sh \
 	tests/unit/test_memory_audit.sh \
@@ -506,6 +511,7 @@ SOURCE_SH = \
 TESTS += $(UNIT_SH) $(SOURCE_SH)
 EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_disks.sh
 EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py
+EXTRA_DIST += tests/unit/clock_guest.S tests/unit/clock_ask.py
 
 # They start network namespaces, an emulator, or helpers that they kill or confine:
 # nothing for valgrind.

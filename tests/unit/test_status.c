@@ -94,14 +94,14 @@ static void json_has_every_member(void **state)
 	static const char *const strings[] = {
 		"vm", "node", "role", "state", "reason", "ticket",
 		"witnesses", "peer", "output_held", "disks", "disks_shared",
-		"peer_address", "driver", "tracker", "recovery",
+		"peer_address", "driver", "tracker", "recovery", "clock", "clock_reason",
 	};
 	static const char *const numbers[] = {
 		"generation", "epoch_committed", "interval_ms", "bytes_raw",
 		"bytes_sent", "lag_ms", "rtt_us", "silence_us", "resyncs",
 		"resyncs_full", "sync_done_pages", "sync_total_pages", "epochs",
 		"held_pauses", "memory_bytes", "rss_bytes", "output_held_ms",
-		"disks_differ_bytes", "recoveries",
+		"disks_differ_bytes", "recoveries", "clock_loss_ppm",
 	};
 	struct vm_status s = { .vm = "web", .role = ROLE_PRIMARY,
 			       .state = STATE_PROTECTED, .bytes_raw = 4096,

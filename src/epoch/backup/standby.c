@@ -497,6 +497,7 @@ int standby_keep(struct standby *s, struct kept *k)
 	k->stream = s->engine.stream;
 	k->epoch = s->engine.committed;
 	k->chain = s->engine.chain;
+	k->committed_ns = s->committed_ns;
 	receiver_drain_output(s->receiver, keep_segment, k);
 	state = receiver_device_state(s->receiver, &bytes);
 	return kept_set_state(k, state, bytes);
@@ -518,6 +519,10 @@ int standby_restore(struct standby *s, struct kept *k)
 	s->committed_ns = now_mono_ns();
 	driver_committed(s->env, receiver_changed(s->receiver), k->state,
 			k->state_bytes);
+	if (k->committed_ns != 0 && k->committed_ns < s->committed_ns) {
+		driver_committed_ago(s->env, s->committed_ns - k->committed_ns);
+		s->committed_ns = k->committed_ns;
+	}
 	return 0;
 }
 

@@ -48,6 +48,7 @@ void qemu_drop_emulator(struct driver *d)
 	qemu_process_free(d->process);
 	d->process = NULL;
 	qemu_load_close(&d->load);
+	qemu_clock_close(&d->clock);
 }
 
 static void forget_firmware(struct driver *d)
@@ -297,13 +298,23 @@ static void keep_firmware(struct driver *d)
 
 void qemu_make_tail(struct driver *d)
 {
-	struct qemu_tail t;
-
 	keep_firmware(d);
-	strcpy(t.machine, d->machine);
-	strcpy(t.emulator, d->emulator);
-	t.self_contained = d->self_contained && qemu_images_qcow2(d->cfg);
-	d->tail_bytes = t.machine[0] == '\0' ? 0 : qemu_tail_put(d->tail, &t);
+	strcpy(d->tail.machine, d->machine);
+	strcpy(d->tail.emulator, d->emulator);
+	d->tail.self_contained = d->self_contained && qemu_images_qcow2(d->cfg);
+}
+
+/* ---- the guest's clock ---- */
+
+static void qemu_clock(struct driver *d, struct driver_clock *out)
+{
+	if (d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING)
+		qemu_clock_tell(&d->clock, out);
+}
+
+static void qemu_committed_ago(struct driver *d, uint64_t ns)
+{
+	state_age_at_least(&d->clock.age, ns);
 }
 
 /* ---- memory that outlives us ---- */
@@ -463,6 +474,8 @@ const struct driver_ops driver_qemu_ops = {
 	.resume = qemu_resume,
 	.resume_ahead = qemu_resume_ahead,
 	.stood_us = qemu_stood_us,
+	.clock = qemu_clock,
+	.committed_ago = qemu_committed_ago,
 	.recover = qemu_recover_changed,
 	.committed = qemu_committed,
 	.activate = qemu_activate,

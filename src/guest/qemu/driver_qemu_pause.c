@@ -216,12 +216,14 @@ static void saved(struct driver *d)
 		return;
 	}
 	n = (size_t)bytes;
+	d->tail.stamp = qemu_clock_saved(&d->clock, d->files.state, n);
 	if (d->guest_firmware != NULL)
 		n = qemu_firmware_put(d->files.state, n, d->guest_firmware,
 				      d->guest_firmware_bytes);
-	memcpy((char *)d->files.state + n, d->tail, d->tail_bytes);
+	if (d->tail.machine[0] != '\0')
+		n += qemu_tail_put((uint8_t *)d->files.state + n, &d->tail);
 	d->state = QEMU_SUSPENDED;
-	d->ev->device_state(d->ctx, 0, d->files.state, n + d->tail_bytes, "");
+	d->ev->device_state(d->ctx, 0, d->files.state, n, "");
 }
 
 /* The two answers are read in any order. */

@@ -17,6 +17,7 @@
 #include "driver.h"
 #include "loop.h"
 #include "qemu_blocks.h"
+#include "qemu_clock.h"
 #include "qemu_files.h"
 #include "qemu_flash.h"
 #include "qemu_idle.h"
@@ -90,8 +91,8 @@ struct driver {
 	/* Type of the machine that is here, or is to be.  It belongs to the
 	 * guest from its boot on, and goes with it from host to host. */
 	char machine[VM_MACHINE_BYTES];
-	uint8_t tail[QEMU_TAIL_MAX];
-	size_t tail_bytes;
+	struct qemu_tail tail; /* without a machine: none is sent */
+	struct qemu_clock clock;
 	/* What it was booted with, packed: goes with it, too.  NULL: unknown. */
 	uint8_t *guest_firmware;
 	size_t guest_firmware_bytes;

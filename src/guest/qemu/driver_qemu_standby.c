@@ -68,6 +68,7 @@ void qemu_standby_free(struct driver *d)
 	end_trial(d);
 	d->committed = d->tried = false;
 	d->let_go = false;
+	d->clock.age = (struct state_age){ 0 };
 	d->trials = 0;
 	d->trial_ns = 0;
 	d->delay_ms = 0;
@@ -159,6 +160,7 @@ static void told(const struct driver *d, const void *device_state, size_t bytes,
 	strcpy(out->machine, d->own_machine);
 	strcpy(out->emulator, d->emulator);
 	out->self_contained = false;
+	out->stamp = (struct time_stamp){ 0 };
 }
 
 static void restart(struct driver *d)
@@ -283,6 +285,7 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 
 	d->committed = true;
 	told(d, device_state, bytes, &t);
+	qemu_clock_committed(&d->clock, t.stamp);
 	d->self_contained = t.self_contained;
 	qemu_flash_committed(&d->flash, &d->blocks, d->files.ram, changed);
 	if (d->dying || (d->state != QEMU_STANDBY && d->state != QEMU_BARE))
@@ -338,6 +341,17 @@ static int load(struct driver *d)
 	return rc;
 }
 
+static void advance_clock(struct driver *d, struct time_stamp stamp)
+{
+	unsigned long long ms;
+
+	if (!d->clock.age.known)
+		qemu_clock_committed(&d->clock, stamp);
+	ms = qemu_clock_load(&d->clock) / NS_PER_MS;
+	qb_log(LOG_INFO, "%s: the guest was stopped %llu ms ago; its clock %s", d->cfg->name, ms,
+	       qemu_clock_kept(&d->clock) ? "is advanced" : "loses that time");
+}
+
 /* STANDBY.  What fails from here on costs an emulator, not the epoch. */
 static void go_on(struct driver *d)
 {
@@ -356,6 +370,7 @@ static void go_on(struct driver *d)
 	qemu_flash_restore(&d->flash, &d->blocks, d->files.ram);
 	d->state = QEMU_ACTIVATING;
 	d->let_go = false;
+	advance_clock(d, t.stamp);
 	if (load(d) < 0)
 		qemu_die(d, "the device state cannot be handed to QEMU");
 }

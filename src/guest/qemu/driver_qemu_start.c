@@ -159,6 +159,7 @@ static int spawn(struct driver *d, char **argv, int qmp_fd,
 		.ended = qemu_on_ended,
 		.ctx = d,
 	};
+	int rc;
 
 	qemu_blocks_env(&d->blocks, QEMU_FD_RAM, false, blocks, sizeof(blocks));
 	memset(s.fd, -1, sizeof(s.fd));
@@ -171,7 +172,14 @@ static int spawn(struct driver *d, char **argv, int qmp_fd,
 	for (unsigned int i = 0; d->have_net && i < cfg->nics; i++)
 		s.fd[qemu_nic_fd(i)] = d->net_fd[i];
 	snprintf(log, sizeof(log), "%s/%s.qemu.log", cfg->run_dir, cfg->name);
-	return qemu_process_start(&d->process, &s, err, err_bytes);
+	rc = qemu_clock_open(&d->clock, d->kvm, &s.fd[QEMU_FD_CLOCK]);
+	if (rc < 0)
+		qb_log(LOG_WARNING, "%s: the guest's clock will lose time: cannot share a page with "
+		       "QEMU: %s", cfg->name, strerror(-rc));
+	rc = qemu_process_start(&d->process, &s, err, err_bytes);
+	if (s.fd[QEMU_FD_CLOCK] >= 0)
+		close(s.fd[QEMU_FD_CLOCK]);
+	return rc;
 }
 
 #define SOCKETS (1 + QEMU_PAUSE_MONITORS)

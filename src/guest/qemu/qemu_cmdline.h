@@ -38,7 +38,8 @@ enum qemu_fd {
 	QEMU_FD_LOAD = 7,  /* pipe from which a standby loads its state */
 	QEMU_FD_NETS = 8,  /* of the other cards: qemu_nic_fd() */
 	QEMU_FD_PAUSE = QEMU_FD_NETS + VM_NICS_MAX - 1, /* stream sockets: more control */
-	QEMU_FD_END = QEMU_FD_PAUSE + QEMU_PAUSE_MONITORS,
+	QEMU_FD_CLOCK = QEMU_FD_PAUSE + QEMU_PAUSE_MONITORS, /* clock_preload.h */
+	QEMU_FD_END,
 };
 
 struct qemu_start {

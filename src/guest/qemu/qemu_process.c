@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "child.h"
+#include "clock_preload.h"
 #include "util.h"
 
 _Static_assert(QEMU_FD_END <= CHILD_FDS_MAX, "too many descriptors");
@@ -53,14 +54,18 @@ static void prepare(void *ctx)
 
 /* For the preload library, also which mapping is the guest's RAM. */
 static void preload_env(const struct qemu_spawn *s, char *lib, char *file,
-			size_t bytes, char *env[4])
+			size_t bytes, char *env[CHILD_ENV_MAX + 1])
 {
+	static char clock[32];
 	struct stat st;
 
 	if (s->preload == NULL)
 		return;
 	snprintf(lib, bytes, "LD_PRELOAD=%s", s->preload);
 	*env++ = lib;
+	snprintf(clock, sizeof(clock), CLOCK_PAGE_ENV "=%d", QEMU_FD_CLOCK);
+	if (s->fd[QEMU_FD_CLOCK] >= 0)
+		*env++ = clock;
 	if (s->blocks != NULL)
 		*env++ = (char *)(uintptr_t)s->blocks;
 	if (!s->track || fstat(s->fd[QEMU_FD_RAM], &st) < 0)
@@ -98,7 +103,7 @@ int qemu_process_start(struct qemu_process **out, const struct qemu_spawn *s,
 		       char *err, size_t err_bytes)
 {
 	struct qemu_process *p = calloc(1, sizeof(*p));
-	char lib[PATH_MAX + 16], file[PATH_MAX + 16], *env[4] = { NULL };
+	char lib[PATH_MAX + 16], file[PATH_MAX + 16], *env[CHILD_ENV_MAX + 1] = { NULL };
 	struct child_start c = {
 		.loop = s->loop,
 		.what = "QEMU",

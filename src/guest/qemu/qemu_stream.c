@@ -7,6 +7,7 @@
 #include "qemu_stream.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -148,16 +149,40 @@ int qemu_stream_make(uint8_t **out, size_t *out_bytes, const void *state,
 	return rc;
 }
 
+/* ---- the clock ---- */
+
+/* Section "timer", version 2, has the TSC of TCG, 8 unused bytes and the clock (vmstate_timers in
+ * system/cpu-timers.c).  It is among the first. */
+bool qemu_stream_clock(const void *state, size_t bytes, uint64_t *ns)
+{
+	static const uint8_t name[] = "\x05" "timer\0\0\0\0\0\0\0\2";
+	const size_t clock_at = sizeof(name) - 1 + 16;
+	const uint8_t *begin = state, *at = memmem(state, bytes, name, sizeof(name) - 1);
+
+	if (at == NULL || at - begin < 5 || at[-5] != SECTION_FULL ||
+	    bytes - (size_t)(at - begin) < clock_at + 8)
+		return false;
+	*ns = 0;
+	for (size_t i = 0; i < 8; i++)
+		*ns = *ns << 8 | at[clock_at + i];
+	return true;
+}
+
 /* ---- the tail ---- */
+
+#define STAMP_BYTES (sizeof("stopped=.\n") + 32)
 
 size_t qemu_tail_put(uint8_t out[QEMU_TAIL_MAX], const struct qemu_tail *t)
 {
 	int n = snprintf((char *)out, QEMU_TAIL_MAX, "machine=%s\nemulator=%s\n%s",
 			 t->machine, t->emulator, t->self_contained ? "links=no\n" : "");
 
-	_Static_assert(sizeof(t->machine) + sizeof(t->emulator) + 32 +
+	_Static_assert(sizeof(t->machine) + sizeof(t->emulator) + 32 + STAMP_BYTES +
 				       TAIL_END_BYTES <= QEMU_TAIL_MAX,
 		       "both fit");
+	if (t->stamp.clock != 0)
+		n += snprintf((char *)out + n, STAMP_BYTES, "stopped=%016" PRIx64 ".%016" PRIx64 "\n",
+			      t->stamp.clock, t->stamp.ns);
 	out[n] = (uint8_t)n;
 	memcpy(out + n + 1, TAIL_MARK, TAIL_END_BYTES - 1);
 	return (size_t)n + TAIL_END_BYTES;
@@ -183,6 +208,17 @@ static bool value_of(const char *text, const char *key, char *out,
 	return true;
 }
 
+static struct time_stamp stamp_of(const char *text)
+{
+	static const char digits[] = "0123456789abcdef";
+	char v[STAMP_BYTES];
+
+	if (!value_of(text, "stopped=", v, sizeof(v)) || strspn(v, digits) != 16 || v[16] != '.' ||
+	    strspn(v + 17, digits) != 16)
+		return (struct time_stamp){ 0 };
+	return (struct time_stamp){ strtoull(v, NULL, 16), strtoull(v + 17, NULL, 16) };
+}
+
 /* Where its text begins, of *n bytes; NULL: there is none. */
 static const uint8_t *find_tail(const void *state, size_t bytes, size_t *n)
 {
@@ -205,6 +241,7 @@ bool qemu_tail_get(const void *state, size_t bytes, struct qemu_tail *out)
 		return false;
 	memcpy(text, at, n);
 	text[n] = '\0';
+	out->stamp = stamp_of(text);
 	out->self_contained = strstr(text, "\nlinks=no\n") != NULL;
 	return value_of(text, "machine=", out->machine, sizeof(out->machine)) &&
 	       value_of(text, "emulator=", out->emulator,

@@ -7,7 +7,7 @@
  *   sections      one a device, as QEMU saved them, and an end mark
  *   the firmware  packed, with its length and a mark behind it; not every
  *                 remusd sends one
- *   the tail      what machine that is
+ *   the tail      what machine that is, and when it was stopped
  *
  * The last two are remusd's own: QEMU reads no further than the end mark, whatever
  * its version.
@@ -36,18 +36,24 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define QEMU_TAIL_MAX 160
+#include "guest_time.h"
+
+#define QEMU_TAIL_MAX 200
 
 struct qemu_tail {
 	char machine[48];  /* "pc-q35-7.2" */
 	char emulator[48]; /* "7.2.22": who saved it, for people */
 	bool self_contained; /* qemu_images.h; false also: it does not say */
+	struct time_stamp stamp; /* qemu_clock.h */
 };
 
 /* Writes the tail and returns its bytes. */
 size_t qemu_tail_put(uint8_t out[QEMU_TAIL_MAX], const struct qemu_tail *t);
 /* False: there is none, not every remusd sends one. */
 bool qemu_tail_get(const void *state, size_t bytes, struct qemu_tail *out);
+
+/* QEMU's virtual clock in a state, which stands while the guest does.  False: not found. */
+bool qemu_stream_clock(const void *state, size_t bytes, uint64_t *ns);
 
 /* Puts a firmware, packed by qemu_firmware_pack(), behind `bytes` of a device
  * state, before its tail; returns the bytes of both.  `state` has room for

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "qemu_clock.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "qemu_stream.h"
+#include "util.h"
+
+static size_t read_text(const char *path, char *out, size_t room)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t n = fd < 0 ? 0 : read(fd, out, room);
+
+	if (fd >= 0)
+		close(fd);
+	return n < 0 ? 0 : (size_t)n;
+}
+
+/* The clock is that of one boot, shifted by a time namespace if there is one.  0: unknown. */
+static uint64_t name_own_clock(void)
+{
+	char text[256];
+	size_t n = read_text("/proc/sys/kernel/random/boot_id", text, 64);
+	uint64_t h = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
+
+	if (n == 0)
+		return 0;
+	n += read_text("/proc/self/timens_offsets", text + n, sizeof(text) - n);
+	for (size_t i = 0; i < n; i++)
+		h = (h ^ (uint8_t)text[i]) * UINT64_C(0x100000001b3);
+	return h | 1;
+}
+
+/* Sealed: a QEMU that could shorten the file would end remusd with SIGBUS. */
+static int share_page(struct qemu_clock *c, int fd)
+{
+	void *p;
+
+	if (ftruncate(fd, sizeof(*c->page)) < 0 ||
+	    fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) < 0)
+		return -errno;
+	p = mmap(NULL, sizeof(*c->page), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (p == MAP_FAILED)
+		return -errno;
+	c->page = p;
+	c->page->magic = CLOCK_PAGE_MAGIC;
+	return 0;
+}
+
+int qemu_clock_open(struct qemu_clock *c, bool kvm, int *fd)
+{
+	int rc;
+
+	qemu_clock_close(c);
+	c->kvm = kvm;
+	*fd = -1;
+	if (!kvm)
+		return 0;
+	c->own = name_own_clock();
+	*fd = memfd_create("remus-clock", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+	if (*fd < 0)
+		return -errno;
+	rc = share_page(c, *fd);
+	if (rc < 0) {
+		close(*fd);
+		*fd = -1;
+	}
+	return rc;
+}
+
+void qemu_clock_close(struct qemu_clock *c)
+{
+	if (c->page != NULL)
+		munmap((void *)(uintptr_t)c->page, sizeof(*c->page));
+	*c = (struct qemu_clock){ .own = c->own, .age = c->age };
+}
+
+/* QEMU reads kvmclock once when it builds the machine (kvmclock_realize()). */
+bool qemu_clock_kept(const struct qemu_clock *c)
+{
+	return c->page != NULL && c->page->read_ns != 0 && !c->bypassed;
+}
+
+struct time_stamp qemu_clock_saved(struct qemu_clock *c, const void *state, size_t bytes)
+{
+	uint64_t now = clock_page_now_ns(), stopped = now, guest_ns;
+
+	if (c->page != NULL) {
+		uint64_t read = c->page->read_ns, resumes = c->page->resumes;
+
+		c->bypassed = read <= c->saved_ns || read > now || resumes == 0;
+		if (!c->bypassed)
+			stopped = read;
+	}
+	c->saved_ns = stopped;
+	if (qemu_stream_clock(state, bytes, &guest_ns))
+		time_loss_add(&c->loss, stopped, guest_ns);
+	return (struct time_stamp){ c->kvm ? c->own : 0, stopped };
+}
+
+void qemu_clock_committed(struct qemu_clock *c, struct time_stamp stamp)
+{
+	state_age_arrived(&c->age, stamp, (struct time_stamp){ c->own, clock_page_now_ns() });
+}
+
+uint64_t qemu_clock_load(struct qemu_clock *c)
+{
+	uint64_t now = clock_page_now_ns(), age = state_age_ns(&c->age, now);
+
+	if (c->page != NULL) {
+		c->page->left_ns = now - age;
+		c->page->loads = 1;
+	}
+	return age;
+}
+
+void qemu_clock_tell(const struct qemu_clock *c, struct driver_clock *out)
+{
+	*out = (struct driver_clock){ .state = "kept", .reason = "" };
+	if (qemu_clock_kept(c))
+		return;
+	out->state = "loses";
+	out->reason = c->kvm ? "libremus-track.so does not see QEMU's kvmclock" :
+			       "QEMU runs without KVM";
+	out->loss_ppm = time_loss_ppm(&c->loss, clock_page_now_ns());
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * qemu_clock.h - remusd's side of keeping the guest's time; QEMU's is clock_preload.c.
+ *
+ * Under KVM each device state carries the time at which its guest was stopped.  The node that
+ * loads it has the guest's clocks advanced by its age.  Under TCG all clocks of the guest stand
+ * while it is stopped (cpu_disable_ticks() in system/cpu-timers.c), and QEMU has no function that
+ * advances them: the loss is only measured.
+ */
+#ifndef REMUS_QEMU_CLOCK_H
+#define REMUS_QEMU_CLOCK_H
+
+#include <stddef.h>
+
+#include "clock_preload.h"
+#include "driver.h"
+#include "guest_time.h"
+
+/* Begins as all zero. */
+struct qemu_clock {
+	uint64_t own; /* names this host's clock */
+	struct state_age age;
+	/* of one emulator */
+	bool kvm;
+	volatile struct clock_page *page; /* NULL: none */
+	uint64_t saved_ns;		  /* stamp of the last checkpoint */
+	bool bypassed;			  /* the library did not see its `stop`, or any `cont` */
+	struct time_loss loss;
+};
+
+/* An emulator is about to be started.  `*fd` is to be its QEMU_FD_CLOCK and to be closed then;
+ * -1: it needs none.  0, or -errno: it runs without, and its guest loses time. */
+int qemu_clock_open(struct qemu_clock *c, bool kvm, int *fd);
+void qemu_clock_close(struct qemu_clock *c);
+
+/* The guest has stopped, and this is its state as QEMU saved it.  Returns the state's stamp. */
+struct time_stamp qemu_clock_saved(struct qemu_clock *c, const void *state, size_t bytes);
+/* A state with this stamp is the one to go on from. */
+void qemu_clock_committed(struct qemu_clock *c, struct time_stamp stamp);
+/* That state is about to be loaded.  Returns its age in nanoseconds. */
+uint64_t qemu_clock_load(struct qemu_clock *c);
+
+/* The library is in force in this emulator. */
+bool qemu_clock_kept(const struct qemu_clock *c);
+/* Of a guest that runs. */
+void qemu_clock_tell(const struct qemu_clock *c, struct driver_clock *out);
+
+#endif
