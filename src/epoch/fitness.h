@@ -26,6 +26,7 @@ struct env;
 /* One for each check.  Of several reasons the first in this order is reported. */
 enum fitness_check {
 	FITNESS_ACTIVATION = 0, /* driver_ops.unfit, arbiter_ops.unfit; backup only */
+	FITNESS_HARDWARE,	/* driver_ops.unreplicated */
 	FITNESS_MEMORY,
 	FITNESS_DISKS,
 	FITNESS_VERIFY,

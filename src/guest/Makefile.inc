@@ -17,6 +17,7 @@ src_libremus_a_SOURCES += \
 	src/guest/machine_id.c \
 	src/guest/machine_id.h \
 	src/guest/qemu/driver_qemu.c \
+	src/guest/qemu/driver_qemu_hardware.c \
 	src/guest/qemu/driver_qemu_host.c \
 	src/guest/qemu/driver_qemu_pause.c \
 	src/guest/qemu/driver_qemu_priv.h \
@@ -51,6 +52,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_probe.c \
 	src/guest/qemu/qemu_process.c \
 	src/guest/qemu/qemu_process.h \
+	src/guest/qemu/qemu_ram_list.c \
+	src/guest/qemu/qemu_ram_list.h \
 	src/guest/qemu/qemu_recover.c \
 	src/guest/qemu/qemu_recover.h \
 	src/guest/qemu/qemu_screen.c \

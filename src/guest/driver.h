@@ -209,6 +209,9 @@ struct driver_ops {
 	 * kind.  "": nothing is known against it.  The epoch is worth keeping
 	 * all the same. */
 	const char *(*unfit)(struct driver *d);
+	/* In any state: a part of the guest that no checkpoint carries, as a line that is valid
+	 * until the next call.  "": there is none.  NULL: the driver's guests never have one. */
+	const char *(*unreplicated)(struct driver *d);
 
 	/* Ends the guest's process at once if there is one; no event. */
 	void (*destroy)(struct driver *d);

@@ -8,6 +8,7 @@ src_import_libimport_a_SOURCES = \
 	src/import/free_port.h \
 	src/import/machine.c \
 	src/import/machine.h \
+	src/import/machine_cpu.c \
 	src/import/machine_finish.c \
 	src/import/machine_rules.c \
 	src/import/machine_write.c \

@@ -136,6 +136,8 @@ void import_serial(struct import_machine *m, struct import_disk *d, const char *
 /* What can only be said of the whole: sorts the disks, finds places for devices without one,
  * joins the tunings.  0; -EINVAL: it is refused, see `refused`; -ENOMEM. */
 int import_finish(struct import_machine *m);
+/* A part of it: removes the CPU features that cannot be replicated, with a note. */
+void import_finish_cpu(struct import_machine *m);
 
 struct import_node {
 	char name[VM_NAME_MAX + 1];

@@ -228,6 +228,7 @@ int import_finish(struct import_machine *m)
 	finish_disks(m);
 	check_macs(m);
 	fill_places(m);
+	import_finish_cpu(m);
 	join_tunings(m);
 	if (m->failed != 0)
 		return m->failed;

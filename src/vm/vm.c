@@ -225,6 +225,7 @@ static void on_standby(void *ctx, int rc, const char *why)
 		prepare_again(vm, why);
 		return;
 	}
+	vm_check_hardware(vm);
 	vm->reason[0] = '\0';
 	vm->retries = 0;
 	vm_set_phase(vm, VM_BACKUP);
@@ -363,6 +364,7 @@ static void on_running(void *ctx, int rc, const char *why)
 		vm_fail(vm, why);
 		return;
 	}
+	vm_check_hardware(vm);
 	memset(&vm->permit, 0, sizeof(vm->permit));
 	vm->reason[0] = '\0';
 	if (vm->phase == VM_ACTIVATING)

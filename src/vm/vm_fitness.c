@@ -21,8 +21,17 @@ static void check_network(struct vm *vm)
 	vm->network_recoveries = net.recoveries;
 }
 
+void vm_check_hardware(struct vm *vm)
+{
+	struct env *env = &vm->env;
+
+	if (env->dops->unreplicated != NULL)
+		fitness_set(env, FITNESS_HARDWARE, env->dops->unreplicated(env->driver));
+}
+
 void vm_check_fitness(struct vm *vm)
 {
+	vm_check_hardware(vm);
 	check_network(vm);
 	vm_check_verify(vm);
 	if (vm->primary != NULL) {

@@ -191,6 +191,8 @@ void vm_look(void *ctx, char *line, size_t bytes);
 
 /* Once a second: collects this node's reasons against a takeover, and sends them. */
 void vm_check_fitness(struct vm *vm);
+/* One of its checks, for a guest or standby that has just started. */
+void vm_check_hardware(struct vm *vm);
 
 /* ---- vm_set.c ---- */
 

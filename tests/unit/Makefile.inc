@@ -55,6 +55,7 @@ UNIT_TESTS = \
 	tests/unit/test_qemu_disks \
 	tests/unit/test_qemu_idle \
 	tests/unit/test_qemu_images \
+	tests/unit/test_qemu_ram_list \
 	tests/unit/test_qemu_stream \
 	tests/unit/test_guest_time \
 	tests/unit/test_qmp \
@@ -280,6 +281,9 @@ tests_unit_test_qemu_disks_SOURCES = tests/unit/test_qemu_disks.c \
 	tests/unit/heard_guest.h tests/unit/with_store.h
 tests_unit_test_qemu_disks_LDADD = $(UNIT_LIBS)
 
+tests_unit_test_qemu_ram_list_SOURCES = tests/unit/test_qemu_ram_list.c
+tests_unit_test_qemu_ram_list_LDADD = $(UNIT_LIBS)
+
 tests_unit_test_qemu_stream_SOURCES = tests/unit/test_qemu_stream.c
 tests_unit_test_qemu_stream_LDADD = $(UNIT_LIBS)
 
@@ -479,6 +483,7 @@ UNIT_SH = \
 	tests/unit/test_ctl_pair.sh \
 	tests/unit/test_doctor.sh \
 	tests/unit/test_full_disks.sh \
+	tests/unit/test_guest_ram.sh \
 	tests/unit/test_disk_changed.sh \
 	tests/unit/test_disk_source.sh \
 	tests/unit/test_disk_volumes.sh \
@@ -512,6 +517,7 @@ TESTS += $(UNIT_SH) $(SOURCE_SH)
 EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_disks.sh
 EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py
 EXTRA_DIST += tests/unit/clock_guest.S tests/unit/clock_ask.py
+EXTRA_DIST += tests/unit/tiny_qemu.sh
 
 # They start network namespaces, an emulator, or helpers that they kill or confine:
 # nothing for valgrind.

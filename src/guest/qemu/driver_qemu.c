@@ -489,5 +489,6 @@ const struct driver_ops driver_qemu_ops = {
 	.use = qemu_use,
 	.machine = qemu_machine,
 	.unfit = qemu_unfit,
+	.unreplicated = qemu_unreplicated,
 	.destroy = qemu_destroy,
 };

@@ -6,6 +6,7 @@
  *   driver_qemu.c          the end, events, what the ops are
  *   driver_qemu_pause.c    checkpoints
  *   driver_qemu_host.c     what QEMU is here: fingerprint, machine_id.h
+ *   driver_qemu_hardware.c what each new QEMU says of the guest's hardware
  *   driver_qemu_start.c    boot and standby: QEMU started, and ready
  *   driver_qemu_recover.c  remus-recovery beside the guest
  *   driver_qemu_screen.c   the guest's screen
@@ -83,6 +84,7 @@ struct driver {
 	uint64_t stop_us, resume_us; /* qmp_event_us() of the last STOP and RESUME */
 	struct qemu_files files;
 	struct qemu_blocks blocks; /* in the RAM file, behind the main memory */
+	char unreplicated[256];	   /* why they are not all; "" */
 	struct qemu_images images; /* as this emulator has them */
 	bool self_contained;	   /* the guest uses no file beside them */
 	char *kept; /* RAM file for the next standby; NULL: a blank one */
@@ -212,8 +214,15 @@ uint64_t qemu_machine(struct driver *d);
  * that it was taken out of QEMU is refused by QEMU. */
 bool qemu_has_machine(const struct driver *d, const char *type);
 
+/* ---- driver_qemu_hardware.c: driver_ops.unreplicated ---- */
+
+/* The machine is built.  qemu_ask_type() follows the last answer. */
+void qemu_ask_hardware(struct driver *d);
+const char *qemu_unreplicated(struct driver *d);
+
 /* ---- driver_qemu_start.c: driver_ops.boot and .standby ---- */
 
+void qemu_ask_type(struct driver *d);
 int qemu_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes);
 int qemu_standby(struct driver *d, const int *net_fd, char *err,
 		 size_t err_bytes);

@@ -100,7 +100,7 @@ static void on_type(void *ctx, int rc, const json_t *value, const char *why)
 				  on_events);
 }
 
-static void ask_type(struct driver *d)
+void qemu_ask_type(struct driver *d)
 {
 	qemu_must_command(d, "qom-get",
 			  json_pack("{s:s, s:s}", "path", "/machine", "property", "type"),
@@ -118,7 +118,7 @@ static void on_nodes(void *ctx, int rc, const json_t *value, const char *why)
 	if (qemu_images_verify(d->cfg, &d->images, value, err, sizeof(err)) < 0)
 		qemu_die(d, err);
 	else
-		ask_type(d);
+		qemu_ask_hardware(d);
 }
 
 /* qmp_capabilities is answered: the machine is built and RAM is mapped. */
@@ -133,7 +133,7 @@ static void on_ready(void *ctx, int rc, __attribute__((unused))
 		qemu_must_command(d, "query-named-block-nodes", json_pack("{s:b}", "flat", 1),
 				  on_nodes);
 	else
-		ask_type(d);
+		qemu_ask_hardware(d);
 }
 
 static bool may_need_pagemap(const struct vm_config *cfg)

@@ -13,7 +13,7 @@
  * its version.
  *
  * Beside the main memory, and those of qemu_blocks.h, a machine of ours has these blocks,
- * and no others (qemu_args.c lets no device in that brings one):
+ * and with any other one it is not protected (qemu_ram_list.h):
  *
  *   pc.bios                the firmware.  A QEMU that was started with -incoming
  *                          leaves it empty (rom_reset() in hw/core/loader.c), so
