@@ -134,6 +134,7 @@ void vm_config_free(struct vm_config *c)
 	free(c->append);
 	free(c->qemu_binary);
 	free(c->machine);
+	free(c->cpu);
 	free(c->console);
 	free(c->display);
 	free(c->firmware);

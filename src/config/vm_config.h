@@ -104,6 +104,7 @@ struct vm_config {
 	uint64_t memory_bytes; /* multiple of 2 MiB */
 	uint32_t cpus;
 	uint32_t sockets, cores, threads; /* 0: QEMU's choice */
+	char *cpu;	       /* QEMU's -cpu; NULL: the host's */
 	char *kernel, *initrd, *append; /* NULL: not given */
 	enum vm_accel accel;
 	char mac[18];	       /* of `tap`; use nic[] */

@@ -56,6 +56,7 @@ static int check_xen(struct parse *p)
 		"cpus", "kernel", "initrd", "append", "accel", "mac",
 		"qemu_binary", "machine", "qemu_arg", "console", "ram_dir", "tracker",
 		"tap", "bridge", "nic", "display", "firmware", "sockets", "cores", "threads",
+		"cpu",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(not); i++)
@@ -80,6 +81,15 @@ static int check_xen(struct parse *p)
 	if (strcmp(p->c->gate, "plug") != 0)
 		return config_bad(p, config_line_of(p, "gate"),
 				  "driver xen needs gate plug");
+	return 0;
+}
+
+static int check_cpu(struct parse *p)
+{
+	for (char **a = p->c->qemu_args; p->c->cpu != NULL && a != NULL && *a != NULL; a++)
+		if (strcmp(*a, "-cpu") == 0 || strcmp(*a, "--cpu") == 0)
+			return config_bad(p, config_line_of(p, "cpu"),
+					  "cpu and qemu_arg = -cpu both name the CPU: keep cpu");
 	return 0;
 }
 
@@ -109,7 +119,7 @@ static int check_together(struct parse *p)
 	if (!xen && c->xl != NULL)
 		return config_bad(p, config_line_of(p, "xl"),
 				  "xl is only for driver xen");
-	if (config_check_nics(p) < 0 || config_check_devices(p) < 0)
+	if (check_cpu(p) < 0 || config_check_nics(p) < 0 || config_check_devices(p) < 0)
 		return -EINVAL;
 	if (c->link_timeout_ms < 2 * c->heartbeat_ms)
 		return config_bad(

@@ -25,6 +25,7 @@ static const struct key keys[] = {
 	{ "sockets", &kind_u32, AT(sockets), .min = 1, .max = 255 },
 	{ "cores", &kind_u32, AT(cores), .min = 1, .max = 255 },
 	{ "threads", &kind_u32, AT(threads), .min = 1, .max = 255 },
+	{ "cpu", &kind_cpu, AT(cpu) },
 	{ "firmware", &kind_firmware, AT(firmware), .fallback = "bios" },
 	{ "kernel", &kind_path, AT(kernel) },
 	{ "initrd", &kind_path, AT(initrd) },

@@ -173,6 +173,23 @@ static int set_machine(struct parse *p, const struct key *k, char *value)
 	return set_string(p, k, value);
 }
 
+/* It becomes the value of QEMU's -cpu, which is case-sensitive. */
+static int set_cpu(struct parse *p, const struct key *k, char *value)
+{
+	const char *c = value;
+
+	if (value[strspn(value, "0123456789")] == '\0')
+		return config_bad(p, p->line, "cpu is a model: write cpus = %s for the number",
+				  value);
+	while (isalnum((unsigned char)*c) || (*c != '\0' && strchr("._-+=,", *c) != NULL))
+		c++;
+	if (*c != '\0' || !isalnum((unsigned char)value[0]) || strcmp(value, "help") == 0)
+		return config_bad(p, p->line, "cpu is host or a model, and then features after "
+				  "commas, without spaces, such as Haswell-v4,pcid=off; not '%s'",
+				  value);
+	return set_string(p, k, value);
+}
+
 /* ---- one of a few words ---- */
 
 /* In any letter case: its number among "|a|b|", and in `word` how it is
@@ -377,6 +394,7 @@ const struct kind kind_append = { set_append, show_letter, .letter = true };
 const struct kind kind_path = { set_path, show_text, .letter = true };
 const struct kind kind_program = { set_program, show_text, .letter = true };
 const struct kind kind_choice = { set_choice, show_text, false };
+const struct kind kind_cpu = { set_cpu, show_text, false };
 const struct kind kind_machine = { set_machine, show_text, false };
 const struct kind kind_ifname = { set_ifname, show_text, false };
 const struct kind kind_accel = { set_accel, show_accel, false };

@@ -66,7 +66,7 @@ struct key {
 };
 
 extern const struct kind kind_name, kind_machine, kind_append, kind_path, kind_program,
-	kind_choice, kind_accel, kind_compression, kind_either, kind_u32,
+	kind_cpu, kind_choice, kind_accel, kind_compression, kind_either, kind_u32,
 	kind_time, kind_interval, kind_size, kind_mac, kind_ifname, kind_group, kind_node, kind_pair,
 	kind_witness, kind_args, kind_command, kind_disk, kind_nic, kind_console,
 	kind_display, kind_firmware, kind_recover, kind_source;

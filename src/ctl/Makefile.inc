@@ -22,6 +22,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_images.c \
 	src/ctl/remusctl_images.h \
 	src/ctl/remusctl_list.c \
+	src/ctl/remusctl_models.c \
 	src/ctl/remusctl_move.c \
 	src/ctl/remusctl_progress.c \
 	src/ctl/remusctl_recoveries.c \

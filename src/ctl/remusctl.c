@@ -90,6 +90,13 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 'U':
 		ctl->unattended = true;
 		return 0;
+	case 'M':
+		ctl->cpu_models = true;
+		return 0;
+	case 'N':
+		ctl->cpu_models = true;
+		ctl->among = arg;
+		return 0;
 	case 'K':
 		ctl->disk = arg;
 		return 0;

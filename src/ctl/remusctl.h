@@ -29,6 +29,8 @@ struct ctl {
 	bool wait;		/* protect, move: until it is protected */
 	bool cluster;		/* list: of all nodes */
 	bool print;		/* check: the definition as it was understood */
+	bool cpu_models;	/* check: list the CPU models instead */
+	const char *among;	/* only those in this file; NULL: all */
 	bool stale;		/* snapshot: also of disks that are not current */
 	bool unattended;	/* start: no administrator chooses this node */
 	uint64_t generation_above; /* start: at least one more than this */
@@ -77,6 +79,13 @@ const struct ctl_command *ctl_find_command(const char *name);
 /* -EINVAL, with a line that may know which one was meant. */
 int ctl_unknown_command(const char *name, char *err, size_t err_bytes);
 bool ctl_option_is_for(const struct ctl_option *o, const char *command);
+
+/* ---- remusctl_models.c ---- */
+
+struct vm_config;
+
+enum ctl_exit ctl_cpu_models(const struct ctl *ctl, const struct vm_config *cfg, char *err,
+			     size_t err_bytes);
 
 /* ---- remusctl_help.c ---- */
 

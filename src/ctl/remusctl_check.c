@@ -126,6 +126,14 @@ enum ctl_exit ctl_check(const struct ctl *ctl, char *err, size_t err_bytes)
 		json_decref(f.problems);
 		return CTL_USAGE;
 	}
+	if (ctl->cpu_models) {
+		enum ctl_exit status = ctl_cpu_models(ctl, cfg, err, err_bytes);
+
+		vm_config_free(cfg);
+		json_decref(f.notes);
+		json_decref(f.problems);
+		return status;
+	}
 	take_notes(&f, cfg);
 	/* Not an error: definitions are also checked elsewhere. */
 	self = vm_config_self(cfg, NULL, note, sizeof(note));

@@ -80,6 +80,8 @@ static const struct ctl_option options[] = {
 	{ "generation-above", 'G', "N", "start", true,
 	  "the ticket's generation becomes larger than N" },
 	{ "print", 'P', "", "check", true, "print the definition as it is understood" },
+	{ "cpu-models", 'M', "", "check", true, "list the CPU models of this node, best first" },
+	{ "among", 'N', "FILE", "check", true, "only those that another node has listed" },
 	{ "disk", 'K', "PATH", "snapshot restore", true, "which of several disks" },
 	{ "stale", 'O', "", "snapshot", true, "also if the disks here are not current" },
 	{ "unattended", 'U', "", "start", true, "boot from no disk that is in doubt" },

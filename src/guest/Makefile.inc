@@ -31,6 +31,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_clock.h \
 	src/guest/qemu/qemu_cmdline.c \
 	src/guest/qemu/qemu_cmdline.h \
+	src/guest/qemu/qemu_cpu.c \
+	src/guest/qemu/qemu_cpu.h \
 	src/guest/qemu/qemu_disks.c \
 	src/guest/qemu/qemu_disks.h \
 	src/guest/qemu/qemu_files.c \
@@ -45,6 +47,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_images.h \
 	src/guest/qemu/qemu_load.c \
 	src/guest/qemu/qemu_load.h \
+	src/guest/qemu/qemu_models.c \
+	src/guest/qemu/qemu_models.h \
 	src/guest/qemu/qemu_nics.c \
 	src/guest/qemu/qemu_nics.h \
 	src/guest/qemu/qemu_places.c \

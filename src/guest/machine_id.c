@@ -53,7 +53,8 @@ int machine_id_judge(uint64_t primary, const char *primary_node,
 	if (digest_of(primary) != digest_of(backup))
 		return set_err(err, err_bytes, -EXDEV, "the machine differs at "
 			       "%s (emulator %s) and %s (%s): compare cpus, "
-			       "accel, nic, machine, qemu_arg, processor",
+			       "accel, nic, machine, qemu_arg, processor; "
+			       "different processors need a model in cpu",
 			       primary_node, p, backup_node, b);
 	/* An emulator has the machine types of its own version and of those
 	 * before it. */

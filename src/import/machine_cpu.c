@@ -18,7 +18,8 @@ static bool needs_synic(const char *option, size_t bytes)
 	char name[32];
 	size_t n = 0;
 
-	for (size_t i = option[0] == '+'; i < bytes && option[i] != '=' && n + 1 < sizeof(name); i++)
+	for (size_t i = option[0] == '+'; i < bytes && option[i] != '=' && n + 1 < sizeof(name);
+	     i++)
 		name[n++] = (char)(option[i] == '_' ? '-' : option[i]);
 	name[n] = '\0';
 	for (size_t i = 0; i < ARRAY_LEN(need_synic); i++)

@@ -53,8 +53,11 @@ static bool check_stream(const uint8_t *state, size_t bytes, const uint8_t *ours
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const uint8_t *packed;
+	struct qemu_cpu cpu;
 	size_t n;
 
+	qemu_cpu_get(data, size, &cpu);
+	CHECK(cpu.n <= QEMU_CPU_WORDS_MAX);
 	if (qemu_firmware_get(data, size, &packed, &n))
 		CHECK(packed >= data && n <= size && (size_t)(packed - data) <= size - n);
 	check_stream(data, size, NULL, 0);

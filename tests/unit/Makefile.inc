@@ -51,6 +51,7 @@ UNIT_TESTS = \
 	tests/unit/test_resting_timer \
 	tests/unit/test_permit \
 	tests/unit/test_qemu_cmdline \
+	tests/unit/test_qemu_cpu \
 	tests/unit/test_qemu_devices \
 	tests/unit/test_qemu_disks \
 	tests/unit/test_qemu_idle \
@@ -281,6 +282,9 @@ tests_unit_test_qemu_disks_SOURCES = tests/unit/test_qemu_disks.c \
 	tests/unit/heard_guest.h tests/unit/with_store.h
 tests_unit_test_qemu_disks_LDADD = $(UNIT_LIBS)
 
+tests_unit_test_qemu_cpu_SOURCES = tests/unit/test_qemu_cpu.c
+tests_unit_test_qemu_cpu_LDADD = $(UNIT_LIBS)
+
 tests_unit_test_qemu_ram_list_SOURCES = tests/unit/test_qemu_ram_list.c
 tests_unit_test_qemu_ram_list_LDADD = $(UNIT_LIBS)
 
@@ -483,6 +487,8 @@ UNIT_SH = \
 	tests/unit/test_ctl_pair.sh \
 	tests/unit/test_doctor.sh \
 	tests/unit/test_full_disks.sh \
+	tests/unit/test_guest_cpu.sh \
+	tests/unit/test_guest_cpu_kvm.sh \
 	tests/unit/test_guest_ram.sh \
 	tests/unit/test_disk_changed.sh \
 	tests/unit/test_disk_source.sh \

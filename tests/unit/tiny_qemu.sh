@@ -7,7 +7,7 @@
 # shellcheck source=tests/unit/two_nodes.sh
 . "$(dirname "$0")/two_nodes.sh"
 
-command -v qemu-system-x86_64 >/dev/null || { echo "no qemu-system-x86_64"; exit 77; }
+qemu=$(command -v qemu-system-x86_64) || { echo "no qemu-system-x86_64"; exit 77; }
 export REMUS_TRACK_LIB=$build/src/libremus-track.so
 chmod 755 "$dir"
 
@@ -48,7 +48,7 @@ wait_for() { within "$1: $2 is $3" has "$@"; } # NODE KEY PATTERN
 # The node's QEMU gets these arguments after remusd's, as if its host were another one.
 qemu_of() { # NODE [ARG...]
 	printf '%s\n' '#!/bin/bash' "[[ \$* != *-accel* ]] || set -- \"\$@\" ${*:2}" \
-		'exec qemu-system-x86_64 "$@"' >"$dir/$1/qemu"
+		"exec $qemu \"\$@\"" >"$dir/$1/qemu"
 	chmod 755 "$dir/$1/qemu"
 }
 
@@ -84,7 +84,7 @@ pair() {
 peek() { # NODE ADDRESS
 	local p
 	for p in $(cat /proc/"${pid[$1]}"/task/*/children); do
-		! grep -qs 'pause0' "/proc/$p/cmdline" || od -An -tu4 -j $(($2)) -N 4 "/proc/$p/fd/4"
+		! grep -qs 'share=on' "/proc/$p/cmdline" || od -An -tu4 -j $(($2)) -N 4 "/proc/$p/fd/4"
 	done | tr -d ' '
 }
 counted_past() { [ "$(peek "$1" 0x1000)" -gt "$2" ]; }

@@ -84,6 +84,9 @@ void qemu_on_ended(void *ctx, const char *how)
 	off = d->off;
 	snprintf(why, sizeof(why), "%s", by_kill ? "ended on request" :
 		 d->dying && d->why[0] != '\0' ? d->why : how);
+	if (was == QEMU_BOOTING && strstr(why, "only-migratable") != NULL)
+		snprintf(why + strlen(why), sizeof(why) - strlen(why), "; it cannot be "
+			 "replicated: remove it from cpu or qemu_arg");
 	if (!by_kill && qemu_standby_ended(d, why))
 		return;
 	qemu_teardown(d);

@@ -6,9 +6,90 @@
  */
 #include <errno.h>
 #include <qb/qblog.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "driver_qemu_priv.h"
 #include "qemu_ram_list.h"
+
+/* ---- the CPU (qemu_cpu.h) ---- */
+
+/* KVM writes some pages of a nested guest through mappings of its own, such as that of the virtual
+ * APIC (nested_get_vmcs12_pages() in Linux's arch/x86/kvm/vmx/nested.c), where no tracker of
+ * QEMU's page tables sees it.  TCG has no such mappings.  A standby expects a guest that was booted
+ * in this way; the first device state tells. */
+void qemu_reset_cpu(struct driver *d)
+{
+	memset(&d->cpu, 0, sizeof(d->cpu));
+	if (d->kvm)
+		qemu_cpu_nesting(&d->cpu.hidden);
+}
+
+static void compare_cpu(struct driver *d)
+{
+	char names[120];
+
+	d->cpu.lacks[0] = '\0';
+	if (qemu_cpu_lacks(&d->cpu.guest, &d->cpu.here, names, sizeof(names)))
+		snprintf(d->cpu.lacks, sizeof(d->cpu.lacks),
+			 "this node lacks CPU features of the guest (%s): boot the guest with a "
+			 "common model, see cpu in remus.conf(5)",
+			 names);
+}
+
+void qemu_learn_cpu(struct driver *d, const void *device_state, size_t bytes)
+{
+	qemu_cpu_get(device_state, bytes, &d->cpu.guest);
+	compare_cpu(d);
+}
+
+bool qemu_needs_other_cpu(struct driver *d)
+{
+	if (d->cpu.cannot_hide || !qemu_cpu_hide(&d->cpu.hidden, &d->cpu.guest, &d->cpu.here))
+		return false;
+	qb_log(LOG_INFO, "%s: restarting the waiting QEMU with the guest's CPU features",
+	       d->cfg->name);
+	return true;
+}
+
+/* A guest with more features is better than an epoch that no emulator can run (S10). */
+void qemu_cpu_emulator_ended(struct driver *d, const char *why)
+{
+	if (d->cpu.hidden.n == 0 || !qemu_cpu_hide_refused(why))
+		return;
+	qb_log(LOG_WARNING, "%s: cannot hide CPU features; the guest will see more here: %s",
+	       d->cfg->name, why);
+	d->cpu.hidden.n = 0;
+	d->cpu.cannot_hide = true;
+}
+
+static void on_features(void *ctx, int r, const json_t *value, const char *why)
+{
+	struct driver *d = ctx;
+
+	if (qemu_cpu_parse(r < 0 ? NULL : value, &d->cpu.here) < 0)
+		qb_log(LOG_WARNING, "%s: cannot compare the CPU features with the other node's: %s",
+		       d->cfg->name, r < 0 ? why : "QEMU does not list them");
+	compare_cpu(d);
+	qemu_ask_type(d);
+}
+
+/* All vCPUs have the features of the first. */
+static void on_cpus(void *ctx, int r, const json_t *value, const char *why)
+{
+	const json_t *first = r < 0 ? NULL : json_array_get(value, 0);
+	const char *path = json_string_value(json_object_get(first, "qom-path"));
+
+	if (path == NULL)
+		on_features(ctx, r, NULL, why);
+	else
+		qemu_must_command(ctx, "qom-get",
+				  json_pack("{s:s, s:s}", "path", path, "property",
+					    "feature-words"),
+				  on_features);
+}
+
+/* ---- the memory (qemu_ram_list.h) ---- */
 
 static void on_ram_list(void *ctx, int r, const json_t *value, const char *why)
 {
@@ -23,7 +104,7 @@ static void on_ram_list(void *ctx, int r, const json_t *value, const char *why)
 		       d->cfg->name, r < 0 ? why : d->unreplicated);
 	if (rc != -ENXIO)
 		d->unreplicated[0] = '\0';
-	qemu_ask_type(d);
+	qemu_must_command(d, "query-cpus-fast", NULL, on_cpus);
 }
 
 void qemu_ask_hardware(struct driver *d)

@@ -202,7 +202,7 @@ static void saved(struct driver *d)
 {
 	int64_t bytes = d->save_rc < 0 ? d->save_rc :
 			qemu_state_read(&d->files, QEMU_TAIL_MAX +
-					QEMU_FIRMWARE_ROOM +
+					QEMU_CPU_ROOM + QEMU_FIRMWARE_ROOM +
 					d->guest_firmware_bytes);
 	size_t n;
 
@@ -217,6 +217,7 @@ static void saved(struct driver *d)
 	}
 	n = (size_t)bytes;
 	d->tail.stamp = qemu_clock_saved(&d->clock, d->files.state, n);
+	n = qemu_cpu_put(d->files.state, n, &d->cpu.here);
 	if (d->guest_firmware != NULL)
 		n = qemu_firmware_put(d->files.state, n, d->guest_firmware,
 				      d->guest_firmware_bytes);

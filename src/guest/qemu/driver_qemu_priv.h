@@ -99,6 +99,14 @@ struct driver {
 	uint8_t *guest_firmware;
 	size_t guest_firmware_bytes;
 
+	struct {
+		struct qemu_cpu here;	/* as this emulator has it */
+		struct qemu_cpu hidden; /* by its command line */
+		struct qemu_cpu guest;	/* of a standby: as the last device state has it */
+		bool cannot_hide;	/* QEMU has refused that */
+		char lacks[256];	/* of a standby: why it is unfit; "" */
+	} cpu;
+
 	char *firmware_path; /* of this host; NULL: not found */
 
 	/* of a standby */
@@ -219,6 +227,15 @@ bool qemu_has_machine(const struct driver *d, const char *type);
 /* The machine is built.  qemu_ask_type() follows the last answer. */
 void qemu_ask_hardware(struct driver *d);
 const char *qemu_unreplicated(struct driver *d);
+/* Before the first emulator of a guest or standby. */
+void qemu_reset_cpu(struct driver *d);
+/* A standby learns the guest's CPU from a device state. */
+void qemu_learn_cpu(struct driver *d, const void *device_state, size_t bytes);
+/* STANDBY, with the right machine type.  True: the emulator is to be restarted, with other
+ * features hidden. */
+bool qemu_needs_other_cpu(struct driver *d);
+/* A standby's emulator has exited, for this reason. */
+void qemu_cpu_emulator_ended(struct driver *d, const char *why);
 
 /* ---- driver_qemu_start.c: driver_ops.boot and .standby ---- */
 

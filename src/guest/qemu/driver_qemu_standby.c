@@ -12,7 +12,7 @@
  * A guest keeps the machine type that it was booted with, whatever QEMU runs it
  * later: each device state tells it, and a standby of another type, which could
  * not load that state, gives way to one of the right type.  So does one
- * that has not the guest's disks (qemu_images.h).
+ * that has not the guest's disks (qemu_images.h), or has more CPU features (qemu_cpu.h).
  *
  * The memory of a committed epoch may be the last copy (S10).  It stays until
  * kill() or destroy(), however often emulators fail; an activate() waits for one
@@ -72,12 +72,14 @@ void qemu_standby_free(struct driver *d)
 	d->trials = 0;
 	d->trial_ns = 0;
 	d->delay_ms = 0;
-	d->unfit[0] = d->images.refusal[0] = '\0';
+	d->unfit[0] = d->images.refusal[0] = d->cpu.lacks[0] = '\0';
 	qemu_flash_free(&d->flash);
 }
 
 const char *qemu_unfit(struct driver *d)
 {
+	if (d->cpu.lacks[0] != '\0')
+		return d->cpu.lacks;
 	return d->unfit[0] != '\0' ? d->unfit : d->images.refusal;
 }
 
@@ -141,6 +143,7 @@ bool qemu_standby_ended(struct driver *d, const char *why)
 	if (!holds_epoch(d))
 		return false;
 	end_trial(d);
+	qemu_cpu_emulator_ended(d, why);
 	if (now_mono_ns() - d->began_ns > LIVED_NS)
 		d->delay_ms = 0;
 	if (d->state == QEMU_REPLACING)
@@ -287,12 +290,13 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 	told(d, device_state, bytes, &t);
 	qemu_clock_committed(&d->clock, t.stamp);
 	d->self_contained = t.self_contained;
+	qemu_learn_cpu(d, device_state, bytes);
 	qemu_flash_committed(&d->flash, &d->blocks, d->files.ram, changed);
 	if (d->dying || (d->state != QEMU_STANDBY && d->state != QEMU_BARE))
 		return;
 	if (strcmp(t.machine, d->machine) != 0)
 		replace(d, &t);
-	else if (d->state == QEMU_STANDBY && needs_other_images(d))
+	else if (d->state == QEMU_STANDBY && (qemu_needs_other_cpu(d) || needs_other_images(d)))
 		restart(d);
 	if (d->state != QEMU_STANDBY)
 		return;
@@ -359,14 +363,17 @@ static void go_on(struct driver *d)
 
 	told(d, d->wanted, d->wanted_bytes, &t);
 	d->self_contained = t.self_contained;
+	qemu_learn_cpu(d, d->wanted, d->wanted_bytes);
 	if (strcmp(t.machine, d->machine) != 0) {
 		replace(d, &t); /* and from there back here */
 		return;
 	}
-	if (!has_images(d)) {
+	if (qemu_needs_other_cpu(d) || !has_images(d)) {
 		restart(d);
 		return;
 	}
+	if (d->cpu.lacks[0] != '\0') /* it may never use them, and has no better place (S10) */
+		qb_log(LOG_ERR, "%s: the guest may crash: %s", d->cfg->name, d->cpu.lacks);
 	qemu_flash_restore(&d->flash, &d->blocks, d->files.ram);
 	d->state = QEMU_ACTIVATING;
 	d->let_go = false;

@@ -254,6 +254,7 @@ void qemu_start_words(const struct driver *d, struct qemu_start *out)
 		.leave = d->leave,
 		.have_net = d->have_net,
 		.images = &d->images,
+		.hidden = &d->cpu.hidden,
 		.flash_bytes = qemu_blocks_flash(&d->blocks),
 		.populate = tracker_wants_populated(d->cfg->tracker),
 	};
@@ -289,6 +290,7 @@ int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 		return rc;
 	qemu_start_words(d, &s);
 	s.incoming = incoming;
+	s.only_migratable = !incoming;
 	if (incoming)
 		rc = qemu_load_open(&d->load);
 	if (rc < 0)
@@ -335,6 +337,7 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 	else
 		d->machine[0] = '\0';
 	d->unfit[0] = '\0';
+	qemu_reset_cpu(d);
 	d->self_contained = true; /* until a device state says otherwise */
 	d->have_net = net_fd != NULL;
 	if (d->have_net)

@@ -10,6 +10,7 @@
 #include <sys/un.h>
 
 #include "config_value.h"
+#include "qemu_cpu.h"
 #include "qemu_disks.h"
 #include "qemu_nics.h"
 #include "qemu_places.h"
@@ -39,6 +40,19 @@ static void processors(struct qemu_words *w, const struct vm_config *c)
 	qemu_word_end(w);
 }
 
+/* TCG has no "host". */
+static void cpu_model(struct qemu_words *w, const struct qemu_start *s)
+{
+	const char *cpu = s->cfg->cpu != NULL ? s->cfg->cpu : "host";
+
+	if (!s->kvm && qemu_cpu_follows_host(cpu))
+		qemu_option(w, "-cpu", "max%s", cpu + strcspn(cpu, ","));
+	else
+		qemu_option(w, "-cpu", "%s", cpu);
+	if (s->hidden != NULL)
+		qemu_cpu_hide_options(w, s->hidden);
+}
+
 static void machine(struct qemu_words *w, const struct qemu_start *s)
 {
 	const struct vm_config *c = s->cfg;
@@ -53,7 +67,7 @@ static void machine(struct qemu_words *w, const struct qemu_start *s)
 	qemu_word_end(w);
 	qemu_option(w, "-global", "migration.send-configuration=off");
 	qemu_option(w, "-accel", "%s", s->kvm ? "kvm" : "tcg");
-	qemu_option(w, "-cpu", "%s", s->kvm ? "host" : "max");
+	cpu_model(w, s);
 	processors(w, c);
 	qemu_option(w, "-m", "%" PRIu64 "M", mib);
 	qemu_option(w, "-object", "memory-backend-file,id=ram0,size=%" PRIu64
@@ -77,6 +91,8 @@ static void control(struct qemu_words *w, const struct qemu_start *s)
 		qemu_word_value(w, stub);
 		qemu_word_end(w);
 	}
+	if (s->only_migratable) /* xen-save-devices-state ignores migration blockers */
+		qemu_word(w, "-only-migratable");
 	if (s->incoming)
 		qemu_option(w, "-incoming", "defer");
 	qemu_word(w, "-S");
@@ -244,6 +260,8 @@ static void mix_newer(uint64_t *h, const struct vm_config *c)
 	}
 	if (strcmp(qemu_newest_machine(c), "q35") != 0)
 		mix(h, qemu_newest_machine(c));
+	if (c->cpu != NULL && strcmp(c->cpu, "host") != 0)
+		mix(h, c->cpu);
 }
 
 static void mix_all(uint64_t *h, const struct qemu_start *s,
@@ -289,7 +307,9 @@ void qemu_fingerprint(const struct qemu_start *s, const char *version,
 uint64_t qemu_digest(const struct qemu_start *s, const char *cpu)
 {
 	uint64_t h = UINT64_C(0xcbf29ce484222325);
+	char vendor[13];
 
-	mix_all(&h, s, "", cpu);
+	snprintf(vendor, sizeof(vendor), "%.12s", cpu);
+	mix_all(&h, s, "", qemu_cpu_follows_host(s->cfg->cpu) ? cpu : vendor);
 	return h;
 }

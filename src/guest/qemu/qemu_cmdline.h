@@ -42,6 +42,8 @@ enum qemu_fd {
 	QEMU_FD_END,
 };
 
+struct qemu_cpu;
+
 struct qemu_start {
 	const struct vm_config *cfg;
 	const char *machine; /* "pc-q35-7.2"; NULL: this QEMU's newest of
@@ -54,6 +56,9 @@ struct qemu_start {
 	bool incoming; /* standby: wait for a device state */
 	uint64_t flash_bytes; /* of UEFI's variables */
 	const struct qemu_images *images; /* NULL: each image alone, in a file */
+	const struct qemu_cpu *hidden; /* features that the guest is not to see; NULL: none */
+	bool only_migratable; /* QEMU refuses what it could not migrate.  For a boot only: a
+				 guest that runs already must be able to resume */
 	bool trial;    /* never to run: a private look at the memory, and no
 			  way out (qemu_trial.h) */
 };
@@ -64,7 +69,8 @@ struct qemu_start {
 char **qemu_cmdline_build(const struct qemu_start *s);
 
 /* Over what a standby must have in common whatever the versions: `cpu` is what
- * programs may rely on in the host's processor (used with kvm only). */
+ * programs may rely on in the host's processor (used with kvm only).  It begins with
+ * the vendor, 12 bytes, which is all that counts if the definition names a model. */
 uint64_t qemu_digest(const struct qemu_start *s, const char *cpu);
 
 /* 16 bytes over everything that a standby must have in common to be the very

@@ -83,6 +83,7 @@ static bool only_after_the_cause(const char *line)
 	const char *at = strstr(line, failed);
 
 	return strncmp(line, "Use -machine help", 17) == 0 ||
+	       strstr(line, "kvm_arch_init_vcpu failed") != NULL ||
 	       (at != NULL && strstr(at + sizeof(failed) - 1, ": ") == NULL);
 }
 

@@ -74,8 +74,8 @@ int qemu_ram_list_check(const char *list, bool screen, bool flash, char *err, si
 				       "no checkpoint carries RAM block %.80s: boot the "
 				       "guest without %s",
 				       name,
-				       matches("*synic-*", name) ? "hv-synic and hv-stimer"
-								 : "that device");
+				       matches("*synic-*", name) ? "hv-synic and hv-stimer" :
+								   "that device");
 		have_main = true;
 	}
 	return have_main ? 0 : set_err(err, err_bytes, -EBADMSG, "QEMU does not list them");

@@ -30,6 +30,11 @@
 /* Behind the firmware: its length, 4 bytes, and this. */
 #define FIRMWARE_MARK "remus-fw"
 #define FIRMWARE_END_BYTES (4 + sizeof(FIRMWARE_MARK) - 1)
+/* Behind the CPU's words: their number, 1 byte, and this.  A word is the leaf, 4 bytes; subleaf
+ * and register, 1 each; and the bits, 4. */
+#define CPU_MARK "remus-cp"
+#define CPU_END_BYTES (1 + sizeof(CPU_MARK) - 1)
+#define CPU_WORD_BYTES ((size_t)10)
 
 static const uint8_t header[HEADER_BYTES] = { 'Q', 'E', 'V', 'M', 0, 0, 0, 3 };
 
@@ -288,4 +293,53 @@ bool qemu_firmware_get(const void *state, size_t bytes, const uint8_t **packed,
 	*packed = end - n;
 	*packed_bytes = n;
 	return true;
+}
+
+/* ---- the CPU features that go with the state ---- */
+
+/* They end with a page, where the firmware begins: a reader finds them from there. */
+size_t qemu_cpu_put(uint8_t *state, size_t bytes, const struct qemu_cpu *cpu)
+{
+	size_t n = cpu->n * CPU_WORD_BYTES + CPU_END_BYTES;
+	size_t end = (bytes + n + REMUS_PAGE_SIZE - 1) / REMUS_PAGE_SIZE * REMUS_PAGE_SIZE;
+	uint8_t *p = state + end - n;
+
+	_Static_assert(REMUS_PAGE_SIZE + QEMU_CPU_WORDS_MAX * CPU_WORD_BYTES + CPU_END_BYTES <=
+			       QEMU_CPU_ROOM, "both fit");
+	memset(state + bytes, 0, end - n - bytes);
+	for (unsigned int i = 0; i < cpu->n; i++) {
+		p = put_be(p, cpu->word[i].leaf, 4);
+		p = put_be(p, cpu->word[i].subleaf, 1);
+		p = put_be(p, cpu->word[i].reg, 1);
+		p = put_be(p, cpu->word[i].bits, 4);
+	}
+	p = put_be(p, cpu->n, 1);
+	memcpy(p, CPU_MARK, CPU_END_BYTES - 1);
+	return end;
+}
+
+static uint32_t get_be32(const uint8_t *p)
+{
+	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
+}
+
+void qemu_cpu_get(const void *state, size_t bytes, struct qemu_cpu *out)
+{
+	const uint8_t *end, *p;
+	size_t n, before;
+
+	out->n = 0;
+	if (!qemu_firmware_get(state, bytes, &end, &n))
+		end = find_tail(state, bytes, &n);
+	before = end == NULL ? 0 : (size_t)(end - (const uint8_t *)state);
+	if (before < CPU_END_BYTES ||
+	    memcmp(end - CPU_END_BYTES + 1, CPU_MARK, CPU_END_BYTES - 1) != 0)
+		return;
+	end -= CPU_END_BYTES;
+	n = end[0];
+	if (n > QEMU_CPU_WORDS_MAX || n * CPU_WORD_BYTES > before - CPU_END_BYTES)
+		return;
+	for (p = end - n * CPU_WORD_BYTES; p < end; p += CPU_WORD_BYTES)
+		out->word[out->n++] =
+			(struct qemu_cpu_word){ get_be32(p), p[4], p[5], get_be32(p + 6) };
 }

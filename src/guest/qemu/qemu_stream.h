@@ -5,11 +5,12 @@
  *
  *   header        magic and version, 8 bytes
  *   sections      one a device, as QEMU saved them, and an end mark
+ *   the CPU       the guest's features (qemu_cpu.h); not every remusd sends them
  *   the firmware  packed, with its length and a mark behind it; not every
  *                 remusd sends one
  *   the tail      what machine that is, and when it was stopped
  *
- * The last two are remusd's own: QEMU reads no further than the end mark, whatever
+ * The last three are remusd's own: QEMU reads no further than the end mark, whatever
  * its version.
  *
  * Beside the main memory, and those of qemu_blocks.h, a machine of ours has these blocks,
@@ -37,6 +38,7 @@
 #include <stdint.h>
 
 #include "guest_time.h"
+#include "qemu_cpu.h"
 
 #define QEMU_TAIL_MAX 200
 
@@ -54,6 +56,13 @@ bool qemu_tail_get(const void *state, size_t bytes, struct qemu_tail *out);
 
 /* QEMU's virtual clock in a state, which stands while the guest does.  False: not found. */
 bool qemu_stream_clock(const void *state, size_t bytes, uint64_t *ns);
+
+/* Puts the CPU features behind `bytes` of a device state, and returns the bytes of both, which are
+ * whole pages.  `state` has room for QEMU_CPU_ROOM more. */
+#define QEMU_CPU_ROOM 8192
+size_t qemu_cpu_put(uint8_t *state, size_t bytes, const struct qemu_cpu *cpu);
+/* The same from a state with its tail.  `out` is empty if there are none. */
+void qemu_cpu_get(const void *state, size_t bytes, struct qemu_cpu *out);
 
 /* Puts a firmware, packed by qemu_firmware_pack(), behind `bytes` of a device
  * state, before its tail; returns the bytes of both.  `state` has room for

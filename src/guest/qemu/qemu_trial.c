@@ -2,6 +2,7 @@
 #include "qemu_trial.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,12 +36,30 @@ static bool tells_nothing(const char *why)
 	       strstr(why, "/virtio-") != NULL;
 }
 
+/* QEMU asserts that KVM takes the guest's MSRs (kvm_buf_set_msrs() in target/i386/kvm/kvm.c).
+ * Other signals come from outside, or from memory that has changed meanwhile. */
+static bool aborted(const char *why)
+{
+	char text[32];
+
+	snprintf(text, sizeof(text), "by signal %d ", SIGABRT);
+	return strstr(why, text) != NULL;
+}
+
 static void on_ended(void *ctx, const char *why)
 {
 	struct qemu_trial *t = ctx;
 	bool refused = t->state == LOADING && strstr(why, "signal") == NULL &&
 		       !tells_nothing(why);
+	const struct vm_config *cfg = t->s.start.cfg;
+	char line[400];
 
+	if (t->state == LOADING && aborted(why)) {
+		snprintf(line, sizeof(line), "QEMU aborted while loading the device state: see "
+			 "%.200s/%s.trial.log", cfg->run_dir, cfg->name);
+		t->s.done(t->s.ctx, TRIAL_BAD, line);
+		return;
+	}
 	t->s.done(t->s.ctx, refused ? TRIAL_BAD : TRIAL_UNKNOWN, why);
 }
 

@@ -23,7 +23,7 @@
 
 enum trial_verdict {
 	TRIAL_GOOD,
-	TRIAL_BAD,     /* QEMU refused the state: `why` is its reason */
+	TRIAL_BAD,     /* QEMU refused the state, or aborted on it: `why` is its reason */
 	TRIAL_UNKNOWN, /* it tells nothing of a takeover: no memory, too slow,
 			  or a queue of the guest's moved on meanwhile */
 };
