@@ -117,7 +117,8 @@ static void look_at_emulator(const struct fit *f)
 			"accel = kvm, but /dev/kvm cannot be used here: load "
 			"the module kvm_intel or kvm_amd, or write accel = "
 			"auto");
-	if (f->remusd == 0 && statvfs(c->ram_dir, &fs) == 0 &&
+	/* A hugetlbfs or tmpfs that has no limit reports no blocks at all. */
+	if (f->remusd == 0 && statvfs(c->ram_dir, &fs) == 0 && fs.f_blocks > 0 &&
 	    (uint64_t)fs.f_bavail * fs.f_frsize < c->memory_bytes)
 		tell(f, HOST_FIT_TRANSIENT,
 			"%s has %llu MiB free, less than the guest's memory "
