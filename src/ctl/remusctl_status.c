@@ -162,6 +162,8 @@ static void rows_traffic(FILE *f, const json_t *s)
 		show_str(s, "tracker"),
 		show_bytes((double)show_num(s, "rss_bytes"), rss,
 			   sizeof(rss)));
+	if (show_str(s, "tracker_reason")[0] != '\0')
+		fprintf(f, "  %-10s %s\n", "", show_str(s, "tracker_reason"));
 }
 
 void show_status(FILE *f, const json_t *s)

@@ -100,6 +100,7 @@ struct vm_status {
 	const char *recovery;	 /* NULL: "off" */
 	uint64_t recoveries;	 /* faults that programs of the guest outlived */
 	const char *driver, *tracker;
+	const char *tracker_reason; /* NULL or "": it is the best one, and proven */
 	struct driver_clock clock;
 	enum compression compression, codec; /* asked for, in use */
 	unsigned int encode_threads; /* in use; on a backup: asked for */

@@ -8,6 +8,8 @@ src_libremus_a_SOURCES += \
 	src/guest/dirty/tracker_maps.c \
 	src/guest/dirty/tracker_maps.h \
 	src/guest/dirty/tracker_pagemap.c \
+	src/guest/dirty/tracker_proof.c \
+	src/guest/dirty/tracker_proof.h \
 	src/guest/dirty/tracker_softdirty.c \
 	src/guest/driver.c \
 	src/guest/driver.h \

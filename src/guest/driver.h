@@ -118,6 +118,9 @@ struct driver_ops {
 	int (*settled)(struct driver *d, char *err, size_t err_bytes);
 	/* Name of the tracker in use; "none" before track_start(). */
 	const char *(*tracker_name)(struct driver *d);
+	/* Why no better one was chosen for the guest or the standby, or why it is untested; "":
+	 * neither is so.  NULL: there is only one. */
+	const char *(*tracker_reason)(struct driver *d);
 	/* After track_start(): the tracker has missed a write; go on with another one, which is
 	 * started.  ram() may be another one then.  It may take as long as copying the memory
 	 * does.  0, or -errno with a line: nothing has changed.  NULL: there is only one. */

@@ -75,6 +75,8 @@ static void fill_common(struct vm *vm, struct vm_status *st, char *ticket,
 	st->recoveries = vm->recoveries.count;
 	st->driver = env->dops->name;
 	st->tracker = env->dops->tracker_name(env->driver);
+	if (env->dops->tracker_reason != NULL)
+		st->tracker_reason = env->dops->tracker_reason(env->driver);
 	if (env->dops->clock != NULL)
 		env->dops->clock(env->driver, &st->clock);
 	st->compression = env->cfg->compression;

@@ -27,6 +27,7 @@
 #include <cmocka.h>
 
 #include "tracker.h"
+#include "tracker_proof.h"
 #include "util.h"
 
 #define NPAGES 4096u
@@ -576,6 +577,87 @@ static void test_compare_replaces_a_tracker(__attribute__((unused)) void **state
 	end(&w);
 }
 
+/* ---- the proof ---- */
+
+static void test_proof_changes_no_byte(void **state)
+{
+	const struct tracker_ops *ops = ops_of(state);
+	struct tracker *t;
+	struct world w;
+	char why[256] = "";
+
+	begin(&w, true);
+	t = attach(ops, &w);
+	memset(w.ram, 0x5a, BYTES);
+	assert_int_not_equal(tracker_prove(ops, t, &w.target, why, sizeof(why)), TRACKER_BLIND);
+	print_message("%s\n", why[0] == '\0' ? "proven" : why);
+	assert_int_equal(w.ram[0], 0x5a);
+	assert_memory_equal(w.ram, w.ram + 1, BYTES - 1);
+	ops->detach(t);
+	end(&w);
+}
+
+static int collections, blind_in, failing_in;
+
+/* As pagemap, but for the last page in one collection. */
+static int collect_badly(struct tracker *t, struct page_bitmap *dirty)
+{
+	int rc = tracker_pagemap_ops.collect(t, dirty);
+
+	if (++collections == blind_in)
+		page_bitmap_clear(dirty, NPAGES - 1);
+	return collections == failing_in ? -ETIMEDOUT : rc;
+}
+
+static void test_proof_finds_a_missed_write(__attribute__((unused)) void **state)
+{
+	struct tracker_ops ops = tracker_pagemap_ops;
+	struct tracker *t;
+	struct world w;
+	char why[256] = "";
+
+	begin(&w, true);
+	t = attach(&ops, &w);
+	ops.collect = collect_badly;
+	assert_int_equal(tracker_prove(&ops, t, &w.target, why, sizeof(why)), TRACKER_PROVEN);
+	for (blind_in = 1; blind_in <= 2; blind_in++) {
+		collections = 0;
+		assert_int_equal(tracker_prove(&ops, t, &w.target, why, sizeof(why)),
+				 TRACKER_BLIND);
+		assert_non_null(strstr(why, "page 4095"));
+	}
+	collections = 0;
+	failing_in = 1;
+	assert_int_equal(tracker_prove(&ops, t, &w.target, why, sizeof(why)), TRACKER_UNTESTED);
+	ops.detach(t);
+	end(&w);
+}
+
+static void test_unlocked_memory_is_not_for_soft_dirty(__attribute__((unused)) void **state)
+{
+	struct tracker *t;
+	struct world w;
+	char err[512] = "";
+
+	begin(&w, false);
+	assert_ptr_equal(tracker_attach(&t, "auto", &w.target, err, sizeof(err)),
+			 &tracker_compare_ops);
+	assert_non_null(strstr(err, "tracker pagemap cannot be used: "));
+	assert_non_null(strstr(err, "; tracker soft-dirty cannot be used: "));
+	tracker_compare_ops.detach(t);
+	end(&w);
+}
+
+static void test_compare_needs_room(__attribute__((unused)) void **state)
+{
+	const uint64_t huge = (uint64_t)1 << 36;
+	char err[256];
+
+	assert_int_equal(tracker_has_room(&tracker_compare_ops, NPAGES, err, sizeof(err)), 0);
+	assert_int_equal(tracker_has_room(&tracker_compare_ops, huge, err, sizeof(err)), -ENOMEM);
+	assert_int_equal(tracker_has_room(&tracker_pagemap_ops, huge, err, sizeof(err)), 0);
+}
+
 #define EACH(test, ops) \
 	{ #test " (" #ops ")", test, NULL, NULL, (void *)&tracker_##ops##_ops }
 #define ALL(test) EACH(test, pagemap), EACH(test, softdirty), \
@@ -597,6 +679,11 @@ int main(int argc, char **argv)
 		cmocka_unit_test(test_process_without_the_mapping_is_refused),
 		cmocka_unit_test(test_names),
 		cmocka_unit_test(test_compare_replaces_a_tracker),
+		EACH(test_proof_changes_no_byte, pagemap),
+		EACH(test_proof_changes_no_byte, softdirty),
+		cmocka_unit_test(test_proof_finds_a_missed_write),
+		cmocka_unit_test(test_unlocked_memory_is_not_for_soft_dirty),
+		cmocka_unit_test(test_compare_needs_room),
 	};
 
 	if (argc == 2 && strcmp(argv[1], "--writer") == 0)

@@ -87,11 +87,9 @@ static int start_tracking(struct primary *p)
 	if (p->tracking)
 		return 0;
 	rc = driver_track_start(p->env, err, sizeof(err));
-	if (rc < 0) {
-		qb_log(LOG_ERR, "%s: dirty tracking: %s",
-		       primary_vm_name(p), err);
+	fitness_set(p->env, FITNESS_MEMORY, rc < 0 ? err : "");
+	if (rc < 0)
 		return rc;
-	}
 	p->tracking = true;
 	page_bitmap_set_all(&p->todo);
 	return 0;
@@ -110,9 +108,15 @@ static uint64_t proven_epoch(const struct primary *p, const struct wire_hello *p
 static void on_ready(void *ctx, struct conn *c, const struct wire_hello *peer)
 {
 	struct primary *p = ctx;
+	int rc;
 
 	env_conn_patient(p->env, c, p->engine.ticket == EPOCH_TICKET_ALONE);
-	if (start_tracking(p) < 0) {
+	rc = start_tracking(p);
+	if (rc == -ENOMEM || rc == -EOPNOTSUPP) { /* which last */
+		uplink_rest(p->uplink);
+		return;
+	}
+	if (rc < 0) {
 		uplink_drop(p->uplink, NULL);
 		return;
 	}

@@ -4,12 +4,12 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <qb/qbdefs.h>
-#include <qb/qblog.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tracker_maps.h"
+#include "tracker_proof.h"
 #include "util.h"
 
 /* Well below what any server compares in a millisecond. */
@@ -28,24 +28,53 @@ bool tracker_wants_populated(const char *want)
 	return strcmp(want, tracker_softdirty_ops.name) == 0;
 }
 
+static void add_reason(char *text, size_t bytes, const char *name, const char *verdict,
+		       const char *why)
+{
+	size_t at = strlen(text);
+
+	snprintf(text + at, bytes - at, "%stracker %s %s: %s", at > 0 ? "; " : "", name, verdict,
+		 why);
+}
+
+/* A tracker that could not be tested is used: compare would cost more than the doubt, which the
+ * memory audit covers. */
+static bool attach_proven(struct tracker **out, const struct tracker_ops *ops,
+			  const struct tracker_target *t, char *reasons, size_t bytes)
+{
+	enum tracker_proof proof = TRACKER_PROVEN;
+	char why[256] = "";
+
+	if (ops->attach(out, t, why, sizeof(why)) < 0) {
+		add_reason(reasons, bytes, ops->name, "cannot be used", why);
+		return false;
+	}
+	if (ops != &tracker_compare_ops) /* which reads the memory itself */
+		proof = tracker_prove(ops, *out, t, why, sizeof(why));
+	if (proof == TRACKER_UNTESTED)
+		add_reason(reasons, bytes, ops->name, "is untested", why);
+	if (proof != TRACKER_BLIND)
+		return true;
+	add_reason(reasons, bytes, ops->name, "cannot be used", why);
+	ops->detach(*out);
+	*out = NULL;
+	return false;
+}
+
 const struct tracker_ops *tracker_attach(struct tracker **out, const char *want,
 					 const struct tracker_target *t, char *err,
 					 size_t err_bytes)
 {
 	bool any = want == NULL || strcmp(want, "auto") == 0;
-	char why[256] = "";
 
 	*out = NULL;
-	set_err(err, err_bytes, 0, "no tracker is called '%s'", any ? "auto" : want);
-	for (size_t i = 0; i < ARRAY_LEN(trackers); i++) {
-		if (!any && strcmp(want, trackers[i]->name) != 0)
-			continue;
-		if (trackers[i]->attach(out, t, why, sizeof(why)) == 0)
+	err[0] = '\0';
+	for (size_t i = 0; i < ARRAY_LEN(trackers); i++)
+		if ((any || strcmp(want, trackers[i]->name) == 0) &&
+		    attach_proven(out, trackers[i], t, err, err_bytes))
 			return trackers[i];
-		set_err(err, err_bytes, 0, "tracker %s: %s", trackers[i]->name, why);
-		if (any)
-			qb_log(LOG_INFO, "tracker %s cannot be used: %s", trackers[i]->name, why);
-	}
+	if (!any && err[0] == '\0')
+		set_err(err, err_bytes, 0, "no tracker is called '%s'", want);
 	return NULL;
 }
 
@@ -79,6 +108,21 @@ static int may_compare(uint64_t bytes, uint32_t stall_ms, char *err, size_t err_
 			       "memory",
 			       2 * bytes >> 20);
 	return 0;
+}
+
+int tracker_has_room(const struct tracker_ops *ops, uint64_t npages, char *err, size_t err_bytes)
+{
+	uint64_t bytes = npages * REMUS_PAGE_SIZE, available;
+
+	if (ops != &tracker_compare_ops)
+		return 0;
+	available = available_bytes();
+	if (available == 0 || bytes <= available)
+		return 0;
+	return set_err(err, err_bytes, -ENOMEM,
+		       "tracker compare needs %" PRIu64 " MiB of free memory: free some, or see "
+		       "tracker in remus.conf(5)",
+		       bytes >> 20);
 }
 
 int tracker_replace(struct tracker **t, const struct tracker_ops **ops, const char *want,

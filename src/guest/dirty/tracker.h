@@ -77,12 +77,18 @@ extern const struct tracker_ops tracker_compare_ops;
  * not mind, and touching takes seconds per GiB.  `want` as below. */
 bool tracker_wants_populated(const char *want);
 
-/* `want`: "auto" or a name.  Tries in the order above and returns the ops that
- * attached, its instance in *out.  NULL with a line in `err` when none did. */
+/* `want`: "auto" or a name.  Tries in the order above and returns the first ops that attached
+ * and did not fail the test of tracker_proof.h, its instance in *out.  `err` then says why
+ * better ones were passed over, and whether this one is untested; it is "" if neither is so.
+ * NULL with a line in `err` when there is none. */
 const struct tracker_ops *tracker_attach(struct tracker **out,
 					 const char *want,
 					 const struct tracker_target *t,
 					 char *err, size_t err_bytes);
+
+/* Before the first start(), in which compare fills its copy: a host that runs out of memory
+ * would end the guest.  0, or -ENOMEM with a line. */
+int tracker_has_room(const struct tracker_ops *ops, uint64_t npages, char *err, size_t err_bytes);
 
 /* The tracker `*ops` has missed a write: attach and start the next one that a running process
  * can be given, and detach this one.  That is compare.  soft-dirty is not: memory was not

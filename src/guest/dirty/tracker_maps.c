@@ -159,23 +159,34 @@ static bool starts_map(const struct ram_maps *m, uint64_t start)
 	return false;
 }
 
-bool ram_maps_locked(const struct ram_maps *m, pid_t pid)
+/* How many of them have this word among their VmFlags: proc_pid_smaps(5). */
+static size_t count_flag(const struct ram_maps *m, pid_t pid, const char *flag)
 {
 	FILE *f = open_proc(pid, "smaps");
 	uint64_t start, end;
 	char *line = NULL;
-	size_t cap = 0, locked = 0;
+	size_t cap = 0, found = 0;
 	bool ours = false;
 
 	while (f != NULL && getline(&line, &cap, f) > 0) {
 		if (sscanf(line, "%" SCNx64 "-%" SCNx64 " ", &start, &end) == 2)
 			ours = starts_map(m, start);
 		else if (ours && strncmp(line, "VmFlags:", 8) == 0 &&
-			 strstr(line, " lo ") != NULL)
-			locked++;
+			 strstr(line, flag) != NULL)
+			found++;
 	}
 	free(line);
 	if (f != NULL)
 		fclose(f);
-	return locked == m->n;
+	return found;
+}
+
+bool ram_maps_locked(const struct ram_maps *m, pid_t pid)
+{
+	return count_flag(m, pid, " lo ") == m->n;
+}
+
+bool ram_maps_hugetlb(const struct ram_maps *m, pid_t pid)
+{
+	return count_flag(m, pid, " ht ") > 0;
 }

@@ -34,6 +34,9 @@ int ram_maps_read(struct ram_maps *out, const struct tracker_target *t,
 /* Are all of them locked into memory (mlock)?  False also when unsure. */
 bool ram_maps_locked(const struct ram_maps *m, pid_t pid);
 
+/* Are they on a hugetlbfs? */
+bool ram_maps_hugetlb(const struct ram_maps *m, pid_t pid);
+
 /* Does this kernel have PAGEMAP_SCAN? */
 bool tracker_pagemap_in_kernel(void);
 

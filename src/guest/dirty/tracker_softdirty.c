@@ -226,6 +226,21 @@ static int open_files(struct tracker *s, char *err, size_t err_bytes)
 	return 0;
 }
 
+/* On a hugetlbfs no page has a bit of its own: pagemap_hugetlb_range() in fs/proc/task_mmu.c
+ * (Linux 6.1 and 6.12) shows only that of the whole mapping.  A page that is written, reclaimed
+ * and read again gets a new entry without the bit; locked memory is not reclaimed. */
+static int check_memory(const struct tracker *s, char *err, size_t err_bytes)
+{
+	if (ram_maps_locked(&s->maps, s->target.pid)) /* a hugetlbfs never is */
+		return 0;
+	if (ram_maps_hugetlb(&s->maps, s->target.pid))
+		return set_err(err, err_bytes, -EOPNOTSUPP,
+			       "it sees no writes on a hugetlbfs (put ram_dir on a tmpfs)");
+	return set_err(err, err_bytes, -EOPNOTSUPP,
+		       "the guest's memory is not locked, so swapping would hide writes "
+		       "(remusd needs CAP_IPC_LOCK and libremus-track.so)");
+}
+
 static int softdirty_attach(struct tracker **out,
 			    const struct tracker_target *t, char *err,
 			    size_t err_bytes)
@@ -242,6 +257,8 @@ static int softdirty_attach(struct tracker **out,
 	s->target = *t;
 	s->pagemap = s->clear_refs = -1;
 	rc = ram_maps_read(&s->maps, t, err, err_bytes);
+	if (rc == 0)
+		rc = check_memory(s, err, err_bytes);
 	if (rc == 0)
 		rc = open_files(s, err, err_bytes);
 	if (rc < 0) {

@@ -11,6 +11,7 @@
  * Nothing is protected here: that would give every page of RAM a page table
  * entry, which each scan then has to look at.  The memory is locked instead, as
  * far as it is ever touched, so that what has no entry was never written.
+ * soft-dirty needs that lock too, so it is taken on kernels without PAGEMAP_SCAN as well.
  *
  * It must never break the emulator: whatever fails, mmap() answers as it would
  * have without us, and one line on stderr says what failed.  The descriptor is
@@ -54,7 +55,7 @@ PUBLIC void *mmap(void *addr, size_t len, int prot, int flags, int fd,
 PUBLIC void *mmap64(void *addr, size_t len, int prot, int flags, int fd,
 		    off64_t offset);
 
-static bool wanted;
+static bool wanted, gave_up;
 static unsigned long long want_dev, want_ino;
 static int uffd = -1;
 
@@ -70,7 +71,7 @@ static void give_up(const char *what)
 {
 	fprintf(stderr, "libremus-track: %s: %s; pages will be tracked in "
 		"another way\n", what, strerror(errno));
-	wanted = false;
+	gave_up = true;
 }
 
 /* The system call where it is allowed, else the device node. */
@@ -126,10 +127,10 @@ static void track(void *addr, size_t len)
 	unsetenv("REMUS_TRACK_FILE");
 	unsetenv("REMUS_BLOCKS");
 	unsetenv("LD_PRELOAD");
-	if (!open_uffd())
-		return;
-	/* Not allowed?  Then scans cost more, and that is all. */
+	/* Not allowed?  The trackers see that: pagemap costs more, soft-dirty is not used. */
 	mlock2(addr, len, MLOCK_ONFAULT);
+	if (gave_up || !open_uffd())
+		return;
 	if (ioctl(uffd, UFFDIO_REGISTER, &reg) < 0)
 		give_up("cannot register the guest's RAM");
 }

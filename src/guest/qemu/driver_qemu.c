@@ -40,6 +40,7 @@ void qemu_drop_emulator(struct driver *d)
 		d->tracker_ops->detach(d->tracker);
 	d->tracker = NULL;
 	d->tracker_ops = NULL;
+	d->tracker_reason[0] = '\0';
 	d->tracking = false;
 	qmp_destroy(d->qmp);
 	d->qmp = NULL;
@@ -228,9 +229,13 @@ int qemu_attach_tracker(struct driver *d, char *err, size_t err_bytes)
 
 	qemu_target(d, &t);
 
-	d->tracker_ops = tracker_attach(&d->tracker, d->cfg->tracker, &t, err,
-					err_bytes);
-	return d->tracker_ops == NULL ? -EOPNOTSUPP : 0;
+	d->tracker_ops = tracker_attach(&d->tracker, d->cfg->tracker, &t, d->tracker_reason,
+					sizeof(d->tracker_reason));
+	if (d->tracker_ops == NULL)
+		return set_err(err, err_bytes, -EOPNOTSUPP, "%s", d->tracker_reason);
+	if (d->tracker_reason[0] != '\0')
+		qb_log(LOG_INFO, "%s: %s", d->cfg->name, d->tracker_reason);
+	return 0;
 }
 
 static int qemu_track_start(struct driver *d, char *err, size_t err_bytes)
@@ -244,6 +249,10 @@ static int qemu_track_start(struct driver *d, char *err, size_t err_bytes)
 		if (rc < 0)
 			return rc;
 	}
+	rc = d->tracking ? 0 : tracker_has_room(d->tracker_ops, d->files.ram_bytes >>
+						REMUS_PAGE_SHIFT, err, err_bytes);
+	if (rc < 0)
+		return rc;
 	rc = d->tracker_ops->start(d->tracker);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "tracker %s: %s",
@@ -273,6 +282,11 @@ static int qemu_next_tracker(struct driver *d, char *err, size_t err_bytes)
 static const char *qemu_tracker_name(struct driver *d)
 {
 	return d->tracking ? d->tracker_ops->name : "none";
+}
+
+static const char *qemu_tracker_reason(struct driver *d)
+{
+	return d->tracker_reason;
 }
 
 /* ---- what goes with each state ---- */
@@ -472,6 +486,7 @@ const struct driver_ops driver_qemu_ops = {
 	.collect = qemu_collect,
 	.settled = driver_mapped_settled,
 	.tracker_name = qemu_tracker_name,
+	.tracker_reason = qemu_tracker_reason,
 	.next_tracker = qemu_next_tracker,
 	.suspend = qemu_suspend,
 	.resume = qemu_resume,

@@ -29,7 +29,7 @@ static const char *preload(const struct vm_config *cfg)
 		lib = REMUS_PKGLIBDIR "/libremus-track.so";
 	if (access(lib, R_OK) == 0)
 		return lib;
-	qb_log(LOG_WARNING, "%s: %s: %s; no pagemap tracker, and QEMU runs as root",
+	qb_log(LOG_WARNING, "%s: %s: %s; only the tracker compare works, and QEMU runs as root",
 	       cfg->name, lib, strerror(errno));
 	return NULL;
 }

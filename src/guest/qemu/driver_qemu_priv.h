@@ -130,6 +130,7 @@ struct driver {
 
 	const struct tracker_ops *tracker_ops; /* NULL: not attached */
 	struct tracker *tracker;
+	char tracker_reason[512]; /* what tracker_attach() said */
 	bool tracking;
 
 	qb_loop_timer_handle timer; /* of QEMU_ACTIVATING */

@@ -136,10 +136,9 @@ static void on_ready(void *ctx, int rc, __attribute__((unused))
 		qemu_ask_hardware(d);
 }
 
-static bool may_need_pagemap(const struct vm_config *cfg)
+static bool may_use_page_tables(const struct vm_config *cfg)
 {
-	return cfg->tracker == NULL || strcmp(cfg->tracker, "auto") == 0 ||
-	       strcmp(cfg->tracker, "pagemap") == 0;
+	return cfg->tracker == NULL || strcmp(cfg->tracker, "compare") != 0;
 }
 
 static int spawn(struct driver *d, char **argv, int qmp_fd,
@@ -154,7 +153,7 @@ static int spawn(struct driver *d, char **argv, int qmp_fd,
 		.ram_dir = cfg->ram_dir,
 		.preload = d->preload,
 		.blocks = blocks,
-		.track = may_need_pagemap(cfg),
+		.track = may_use_page_tables(cfg),
 		.log_path = log,
 		.ended = qemu_on_ended,
 		.ctx = d,

@@ -27,7 +27,7 @@ struct qemu_spawn {
 	const char *ram_dir;	 /* for the error line */
 	const char *preload;	 /* libremus-track.so; NULL: not there */
 	const char *blocks;	 /* REMUS_BLOCKS=..., of qemu_blocks_env(); NULL: none */
-	bool track;		 /* it is to make ready for the tracker `pagemap` */
+	bool track;		 /* it is to make ready for pagemap and soft-dirty */
 	const char *log_path;	 /* its stdout and stderr; emptied first */
 	/* The process has ended and has been reaped; `why` says how in one
 	 * line, with the last line of its log.  Call qemu_process_free() some
