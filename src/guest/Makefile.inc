@@ -5,6 +5,8 @@ src_libremus_a_SOURCES += \
 	src/guest/dirty/tracker.c \
 	src/guest/dirty/tracker.h \
 	src/guest/dirty/tracker_compare.c \
+	src/guest/dirty/tracker_gaps.c \
+	src/guest/dirty/tracker_gaps.h \
 	src/guest/dirty/tracker_maps.c \
 	src/guest/dirty/tracker_maps.h \
 	src/guest/dirty/tracker_pagemap.c \

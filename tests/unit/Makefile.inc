@@ -96,6 +96,7 @@ UNIT_TESTS = \
 	tests/unit/test_ticket_proposer \
 	tests/unit/test_ticket_register \
 	tests/unit/test_tracker \
+	tests/unit/test_tracker_kvm \
 	tests/unit/test_util \
 	tests/unit/test_vm_config \
 	tests/unit/test_when \
@@ -421,6 +422,9 @@ tests_unit_test_ticket_register_LDADD = $(UNIT_LIBS)
 tests_unit_test_tracker_SOURCES = tests/unit/test_tracker.c
 tests_unit_test_tracker_LDADD = $(UNIT_LIBS)
 
+tests_unit_test_tracker_kvm_SOURCES = tests/unit/test_tracker_kvm.c
+tests_unit_test_tracker_kvm_LDADD = $(UNIT_LIBS) -ldl
+
 tests_unit_test_util_SOURCES = tests/unit/test_util.c
 tests_unit_test_util_LDADD = $(UNIT_LIBS)
 
@@ -540,6 +544,7 @@ VALGRIND_SKIP += \
 	tests/unit/test_qemu_disks \
 	tests/unit/test_store_process \
 	tests/unit/test_tracker \
+	tests/unit/test_tracker_kvm \
 	tests/unit/test_witness_apart
 
 # Thousands of links.

@@ -27,6 +27,7 @@
 #include <cmocka.h>
 
 #include "tracker.h"
+#include "tracker_gaps.h"
 #include "tracker_proof.h"
 #include "util.h"
 
@@ -201,6 +202,8 @@ static void order(struct world *w, int what, uint64_t gfn, uint64_t value)
 	wait_done(w);
 }
 
+static bool as_under_kvm;
+
 static void begin(struct world *w, bool preload)
 {
 	int pair[2];
@@ -222,7 +225,7 @@ static void begin(struct world *w, bool preload)
 	wait_done(w);
 	w->target = (struct tracker_target){
 		.pid = w->pid, .ram_path = "", .ram = w->ram, .npages = NPAGES,
-		.main_pages = NPAGES,
+		.main_pages = NPAGES, .kvm = as_under_kvm,
 	};
 	assert_int_equal(page_bitmap_init(&w->dirty, NPAGES), 0);
 }
@@ -658,6 +661,44 @@ static void test_compare_needs_room(__attribute__((unused)) void **state)
 	assert_int_equal(tracker_has_room(&tracker_pagemap_ops, huge, err, sizeof(err)), 0);
 }
 
+/* ---- under KVM ---- */
+
+static void add_gaps(struct tracker_gaps *g, unsigned int count, uint64_t pages)
+{
+	for (unsigned int i = 0; i < count; i++)
+		tracker_gaps_add(g, pages);
+}
+
+static void test_shortest_gaps_are_joined(__attribute__((unused)) void **state)
+{
+	struct tracker_gaps g = { 0 };
+
+	add_gaps(&g, 1000, 0);
+	assert_int_equal(tracker_gaps_join_below(&g), 1);
+	add_gaps(&g, TRACKER_CALLS, 100);
+	assert_int_equal(tracker_gaps_join_below(&g), 1);
+	add_gaps(&g, 1000, 3);
+	assert_int_equal(tracker_gaps_join_below(&g), 4);
+	add_gaps(&g, 1, 100);
+	assert_int_equal(tracker_gaps_join_below(&g), 0);
+	g.tail_pages = 1000000;
+	assert_int_equal(tracker_gaps_join_below(&g), 128);
+}
+
+static int under_kvm(__attribute__((unused)) void **state)
+{
+	as_under_kvm = true;
+	return 0;
+}
+
+static int not_under_kvm(__attribute__((unused)) void **state)
+{
+	as_under_kvm = false;
+	return 0;
+}
+
+#define KVM(test) \
+	{ #test " (KVM)", test, under_kvm, not_under_kvm, (void *)&tracker_pagemap_ops }
 #define EACH(test, ops) \
 	{ #test " (" #ops ")", test, NULL, NULL, (void *)&tracker_##ops##_ops }
 #define ALL(test) EACH(test, pagemap), EACH(test, softdirty), \
@@ -684,6 +725,12 @@ int main(int argc, char **argv)
 		cmocka_unit_test(test_proof_finds_a_missed_write),
 		cmocka_unit_test(test_unlocked_memory_is_not_for_soft_dirty),
 		cmocka_unit_test(test_compare_needs_room),
+		cmocka_unit_test(test_shortest_gaps_are_joined),
+		KVM(test_written_pages_are_reported),
+		KVM(test_first_touch_is_reported),
+		KVM(test_copy_converges_under_a_writer),
+		KVM(test_unlocked_memory_is_watched_whole),
+		KVM(test_untouched_units_come_one_by_one),
 	};
 
 	if (argc == 2 && strcmp(argv[1], "--writer") == 0)

@@ -37,6 +37,7 @@ struct tracker_target {
 	const uint8_t *ram;   /* our own mapping of the same file */
 	uint64_t npages;
 	uint64_t main_pages; /* the first ones, which have to be mapped, all */
+	bool kvm;	     /* the guest has page tables of KVM's beside the process's */
 };
 
 struct tracker_ops {

@@ -22,6 +22,9 @@
  * mapped once it was touched: it is locked (libremus-track.so does that), else
  * a page could be written, reclaimed, and look as if it had never been there.
  *
+ * Under KVM a first scan only finds the written pages, and further ones protect
+ * just those: tracker_gaps.h.
+ *
  * A write that comes before the scan has protected its page is reported; one
  * that comes later faults and marks the page anew.  The kernel flushes TLBs
  * before the call returns, so whoever copies pages after collect() sees every
@@ -37,6 +40,7 @@
 #include <unistd.h>
 
 #include "tracker.h"
+#include "tracker_gaps.h"
 #include "tracker_maps.h"
 #include "util.h"
 
@@ -70,6 +74,10 @@ struct pm_scan_arg {
 #endif
 
 #define REGIONS_MAX 4096
+/* The kernel's own buffer.  In a longer answer, walk_end may lie before the last region. */
+#define RUNS_BATCH 512
+/* Where a guest writes otherwise than in the last epoch, the rest is protected in one call. */
+#define CALLS_MAX (TRACKER_CALLS * 3 / 2)
 #define UNIT_SHIFT 21 /* what one page table maps */
 
 struct tracker {
@@ -78,11 +86,17 @@ struct tracker {
 	struct page_bitmap touched[RAM_MAPS_MAX]; /* by unit of each map */
 	int pagemap;
 	struct page_region region[REGIONS_MAX];
+	struct page_region run[RUNS_BATCH]; /* of scan_narrowly() */
+	struct tracker_gaps gaps; /* of this collection, so far */
+	uint64_t gap_start;	  /* the address behind the last run */
+	uint64_t join_below;	  /* tracker_gaps_join_below() of the last one */
+	size_t calls;		  /* that scan_narrowly() has made in this one */
 };
 
 enum look {
 	LOOK_PROBE,   /* would LOOK_WRITTEN work? */
 	LOOK_TOUCHED, /* what has page table entries? */
+	LOOK_WHERE,   /* what was written?  Change nothing */
 	LOOK_WRITTEN, /* what was written?  Protect it again */
 };
 
@@ -97,7 +111,7 @@ static int scan(struct tracker *p, enum look look, uint64_t start,
 		.start = start,
 		.end = end,
 		.vec = (uint64_t)(uintptr_t)p->region,
-		.vec_len = look == LOOK_PROBE ? 1 : REGIONS_MAX,
+		.vec_len = look == LOOK_PROBE ? 1 : look == LOOK_WHERE ? RUNS_BATCH : REGIONS_MAX,
 		.max_pages = look == LOOK_PROBE ? 1 : 0,
 		.return_mask = PAGE_IS_WRITTEN,
 	};
@@ -135,6 +149,14 @@ static void take(struct tracker *p, size_t i, enum look look,
 				      (r->end - r->start) >> REMUS_PAGE_SHIFT);
 }
 
+/* The pages from `start` to `end` are written, and those since the last such run are not. */
+static void note_gap(struct tracker *p, uint64_t start, uint64_t end)
+{
+	if (start > p->gap_start)
+		tracker_gaps_add(&p->gaps, (start - p->gap_start) >> REMUS_PAGE_SHIFT);
+	p->gap_start = end;
+}
+
 static int scan_range(struct tracker *p, size_t i, enum look look,
 		      uint64_t at, uint64_t end, struct page_bitmap *dirty)
 {
@@ -147,11 +169,53 @@ static int scan_range(struct tracker *p, size_t i, enum look look,
 			return n;
 		for (int k = 0; k < n; k++)
 			take(p, i, look, &p->region[k], dirty);
+		for (int k = 0; k < n && look == LOOK_WRITTEN && p->target.kvm; k++)
+			note_gap(p, p->region[k].start, p->region[k].end);
 		if (walked <= at) /* would go on for ever */
 			return -EIO;
 		at = walked;
 	}
 	return 0;
+}
+
+/* From `n` regions to runs, whose number is returned. */
+static int join_runs(struct tracker *p, int n)
+{
+	int runs = 0;
+
+	for (int k = 0; k < n; k++) {
+		const struct page_region *r = &p->region[k];
+
+		if (runs > 0 && (r->start - p->run[runs - 1].end) >> REMUS_PAGE_SHIFT < p->join_below)
+			p->run[runs - 1].end = r->end;
+		else
+			p->run[runs++] = *r;
+	}
+	return runs;
+}
+
+/* As scan_range() with LOOK_WRITTEN.  A page that is first written after LOOK_WHERE has passed it
+ * stays unprotected, so the next collection reports it. */
+static int scan_narrowly(struct tracker *p, size_t i, uint64_t at, uint64_t end,
+			 struct page_bitmap *dirty)
+{
+	uint64_t walked;
+	int n, rc = 0;
+
+	for (; at < end && rc == 0; at = walked) {
+		n = scan(p, LOOK_WHERE, at, end, &walked);
+		if (n < 0 || walked <= at)
+			return n < 0 ? n : -EIO;
+		n = join_runs(p, n);
+		p->calls += (size_t)n;
+		if (p->calls > CALLS_MAX) {
+			p->join_below = 0;
+			return scan_range(p, i, LOOK_WRITTEN, at, end, dirty);
+		}
+		for (int k = 0; k < n && rc == 0; k++)
+			rc = scan_range(p, i, LOOK_WRITTEN, p->run[k].start, p->run[k].end, dirty);
+	}
+	return rc;
 }
 
 static uint64_t unit_address(const struct ram_map *m, uint64_t unit)
@@ -180,8 +244,16 @@ static int scan_map(struct tracker *p, size_t i, enum look look,
 		for (end = u + 1; end < touched->npages; end++)
 			if (page_bitmap_test(touched, end) != want)
 				break;
-		rc = scan_range(p, i, look, unit_address(m, u),
-				unit_address(m, end), dirty);
+		p->gap_start = unit_address(m, u);
+		if (want && p->join_below > 0)
+			rc = scan_narrowly(p, i, unit_address(m, u),
+					   unit_address(m, end), dirty);
+		else
+			rc = scan_range(p, i, look, unit_address(m, u),
+					unit_address(m, end), dirty);
+		if (want && unit_address(m, end) > p->gap_start)
+			p->gaps.tail_pages += (unit_address(m, end) - p->gap_start) >>
+					      REMUS_PAGE_SHIFT;
 		u = end;
 	}
 	return rc;
@@ -202,6 +274,9 @@ static int scan_all(struct tracker *p, struct page_bitmap *dirty)
 {
 	int rc = 0;
 
+	p->join_below = p->target.kvm ? tracker_gaps_join_below(&p->gaps) : 0;
+	p->calls = 0;
+	memset(&p->gaps, 0, sizeof(p->gaps));
 	for (size_t i = 0; i < p->maps.n && rc == 0; i++) {
 		rc = scan_map(p, i, LOOK_TOUCHED, NULL);
 		if (rc == 0)

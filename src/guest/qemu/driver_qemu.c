@@ -220,6 +220,7 @@ void qemu_target(const struct driver *d, struct tracker_target *out)
 		.ram = d->files.ram,
 		.npages = d->files.ram_bytes >> REMUS_PAGE_SHIFT,
 		.main_pages = d->cfg->memory_bytes >> REMUS_PAGE_SHIFT,
+		.kvm = d->kvm,
 	};
 }
 
