@@ -102,6 +102,7 @@ include tests/witness/Makefile.inc
 include tests/sim/Makefile.inc
 include tests/fuzz/Makefile.inc
 include tests/bench/Makefile.inc
+include tests/kvm/Makefile.inc
 include tests/xen/Makefile.inc
 
 # The unit tests once more, each under valgrind: an error or a lost block of

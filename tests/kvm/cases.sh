@@ -1,0 +1,128 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# cases.sh - the cases of the KVM lab, for inside.sh: a function case_NAME each.  The comment
+# line above it has the kernels that it runs on, and its title.
+
+by_kernel() { if [ "$SERIES" = 6.1 ]; then echo "$1"; else echo "$2"; fi; } # ON-6.1 ON-6.12
+
+# 6.1 6.12: the primary is killed, and the guest goes on from its last checkpoint
+case_takeover() {
+	local step epoch
+	pair_up "interval = 200ms"
+	expect alpha tracker "$(by_kernel soft-dirty pagemap)"
+	expect alpha tracker_reason "$(by_kernel 'tracker pagemap cannot be used: *6.7)' '')"
+	step=$(step_of alpha last)
+	# The second epoch from here began after that step, whatever was in flight.
+	epoch=$(get alpha epochs)
+	wait_until "$PATIENCE" epochs_above $((epoch + 1)) || die "no checkpoints"
+	ctl alpha checkpoint
+	expect alpha memory_mismatches 0
+	kill_pid "${REMUSD[alpha]}" KILL
+	ctl beta activate --peer-is-dead
+	guest_resumed beta "$step"
+}
+epochs_above() { [ "$(get alpha epochs)" -gt "$1" ]; }
+
+huge_pages() {
+	echo 32 >/proc/sys/vm/nr_hugepages
+	on_exit eval 'echo 0 >/proc/sys/vm/nr_hugepages'
+	mkdir /run/huge
+	mount -t hugetlbfs huge /run/huge
+}
+
+# 6.1 6.12: no write is lost on a hugetlbfs
+case_hugetlbfs() {
+	huge_pages
+	pair_up "interval = 500ms" "ram_dir = /run/huge"
+	moves_whole_with "$(by_kernel compare pagemap)" \
+		"$(by_kernel '*soft-dirty cannot be used: it sees no writes on a hugetlbfs*' '')"
+}
+
+moves_whole_with() { # TRACKER REASON
+	local status
+	status=$(ctl alpha status)
+	moves_whole
+	[[ $status == *"tracker $1, "* ]] || die "the tracker was not $1: $status"
+	# shellcheck disable=SC2053 # a pattern
+	[[ $status == ${2:-*} ]] || die "status did not say why: $status"
+	[[ -n $2 || $status != *" is untested"* ]] || die "the tracker was not tested: $status"
+}
+
+# 6.1: a guest does not boot with tracker = soft-dirty on a hugetlbfs
+case_refusal() {
+	local said
+	huge_pages
+	nodes_up "tracker = soft-dirty" "ram_dir = /run/huge"
+	! said=$(ctl alpha start 2>&1) || die "it boots"
+	[[ $said == *"sees no writes on a hugetlbfs"* ]] || die "it said: $said"
+}
+
+# 6.12: without room for the copy of compare the guest runs on, and is protected when there is room
+case_room() {
+	echo "MemAvailable: 8192 kB" >"$DIR/meminfo"
+	mount --bind "$DIR/meminfo" /proc/meminfo
+	nodes_up "tracker = compare" "interval = 500ms"
+	ctl alpha start
+	ctl alpha protect
+	wait_until "$PATIENCE" status_has "compare needs 16 MiB of free memory" ||
+		die "status does not say why: $(ctl alpha status)"
+	guest_goes_on alpha
+	! is alpha state protected || die "it is protected"
+	echo "MemAvailable: 819200 kB" >"$DIR/meminfo"
+	soon alpha state protected
+}
+status_has() { ctl alpha status | has -F "$1"; }
+
+in_group() {
+	echo "$BASHPID" >"$GROUP/cgroup.procs"
+	exec "$@"
+}
+swapped_pages() { sed -n 's/^pswpout //p' /proc/vmstat; }
+
+# Within one epoch, pages are written, the host swaps out what it can, and they are read again.
+pair_swaps() { # LINE...
+	local before
+	GROUP=/sys/fs/cgroup/alpha$$
+	mkdir "$GROUP"
+	WRAPPER=(in_group "${WRAPPER[@]}")
+	pair_up "interval = 10s" "$@"
+	ctl alpha checkpoint
+	guest_goes_on alpha
+	before=$(swapped_pages)
+	echo 64M 2>/dev/null >"$GROUP/memory.reclaim" || : # EAGAIN: it found less
+	[ "$(swapped_pages)" -gt "$before" ] || die "the host has swapped nothing out"
+	guest_goes_on alpha
+}
+
+# 6.1 6.12: soft-dirty loses no write while the host swaps
+case_swap() {
+	pair_swaps "tracker = $(by_kernel auto soft-dirty)"
+	moves_whole_with soft-dirty ''
+}
+
+# 6.1 6.12: no write is lost while the host swaps memory that cannot be locked
+case_unlocked() {
+	WRAPPER=(prlimit --memlock=65536 setpriv "--bounding-set=-ipc_lock,-sys_resource")
+	pair_swaps
+	moves_whole_with "$(by_kernel compare pagemap)" \
+		"$(by_kernel "*soft-dirty cannot be used: the guest's memory is not locked*" '')"
+}
+
+kvm_faults() { cat /sys/kernel/debug/kvm/"$(qemu_of alpha)"-*/pf_taken; }
+
+# 6.12: pages that the guest only reads do not fault again after each checkpoint
+case_reads() {
+	local epochs faults dirty
+	pair_up "interval = 500ms"
+	wait_until "$PATIENCE" epochs_above 3 || die "no checkpoints"
+	epochs=$(get alpha epochs) faults=$(kvm_faults)
+	wait_until "$PATIENCE" epochs_above $((epochs + 10)) || die "no checkpoints"
+	faults=$(($(kvm_faults) - faults)) epochs=$(($(get alpha epochs) - epochs))
+	dirty=$(get alpha dirty_pages_p50)
+	echo "# $((faults / epochs)) faults of KVM an epoch, for $dirty dirty pages"
+	[ "$faults" -gt 0 ] || die "KVM counts no faults"
+	[ $((faults / epochs)) -le $((dirty * 3 / 2 + 50)) ] ||
+		die "$((faults / epochs)) faults of KVM an epoch, for $dirty dirty pages"
+	moves_whole_with pagemap ''
+}

@@ -1,0 +1,74 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# image.sh - what a host of the KVM lab boots.
+#
+#   kvm_kernel SERIES        sets KVM_KERNEL, a directory in the cache with vmlinuz and the
+#                            modules of Debian's newest kernel of that series (6.1, 6.12)
+#   kvm_initrd FILE          of those modules, busybox and host-init.sh
+#   kvm_tiny FILE            the guest, tiny.S
+#
+# The host has no root disk: its /usr is this machine's, read-only by 9p.
+#
+# Needs packages and common.
+
+# shellcheck source=tests/lib/archive.sh
+. "$TESTS_DIR/lib/archive.sh"
+
+# In the order of loading.  A kernel lacks some of them, or has them built in.
+KVM_MODULES="virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev virtio_pci
+	virtio_blk netfs fscache 9pnet 9pnet_virtio 9p veth irqbypass rng-core kvm ccp kvm-amd"
+
+kvm_kernel_package() {
+	apt-cache pkgnames "linux-image-$1." | grep -E '[0-9]-amd64$' | sort -V | tail -n 1
+}
+
+kvm_kernel_make() {
+	local tmp=$1 m patterns=()
+	[ -n "$2" ]
+	(cd "$tmp" && packages_apt download "$2")
+	mkdir -p "$tmp/x" "$tmp/out/modules"
+	for m in $KVM_MODULES; do
+		patterns+=("*/$m.ko*")
+	done
+	# tar fails for the modules that this kernel does not have.
+	dpkg-deb --fsys-tarfile "$tmp"/*.deb |
+		tar -C "$tmp/x" -x --wildcards '*/vmlinuz-*' "${patterns[@]}" || :
+	cp "$tmp"/x/boot/vmlinuz-* "$tmp/out/vmlinuz"
+	find "$tmp/x" -name '*.ko*' -exec cp -t "$tmp/out/modules" {} +
+	find "$tmp/out/modules" -name '*.xz' -exec unxz {} +
+	[ -e "$tmp/out/modules/kvm-amd.ko" ]
+}
+
+kvm_kernel() {
+	local package digest lock
+	exec {lock}>"$(cache_dir)/kvm.lock"
+	flock "$lock"
+	rm -rf --one-file-system "$(cache_dir)"/kvm-*.tmp.* # of one that was interrupted
+	package=$(kvm_kernel_package "$1") || {
+		packages_apt update || :
+		package=$(kvm_kernel_package "$1") || :
+	}
+	digest=$({ echo "$package $KVM_MODULES"; declare -f kvm_kernel_make; } | sha256sum)
+	archive_cached KVM_KERNEL "kvm-linux$1" "${digest:0:16}" kvm_kernel_make "$package"
+	exec {lock}>&-
+}
+
+kvm_initrd() {
+	local root=$1.d m
+	mkdir -p "$root/boot"
+	cp /bin/busybox "$root/boot/"
+	for m in $KVM_MODULES; do
+		[ -e "$KVM_KERNEL/modules/$m.ko" ] || continue
+		cp "$KVM_KERNEL/modules/$m.ko" "$root/boot/"
+		echo "$m.ko" >>"$root/boot/modules"
+	done
+	install "$TESTS_DIR/kvm/host-init.sh" "$root/init"
+	(cd "$root" && find . | cpio --quiet -o -H newc -R 0:0) >"$1"
+	rm -rf "$root"
+}
+
+kvm_tiny() {
+	"${CC:-gcc}" -m32 -c -o "$1.o" "$TESTS_DIR/kvm/tiny.S"
+	ld -m elf_i386 -n -Ttext=0x100000 -o "$1" "$1.o"
+}
