@@ -65,6 +65,14 @@ ctl b activate vm1 --peer-is-dead >/dev/null || fail "b does not take over"
 sees b $AES || fail "the feature is hidden"
 finish
 
+echo "- there the guest gains the feature, and move --wait does not wait for ever"
+pair
+wait_for a state protected
+status=0
+timeout 60 "$build/src/remusctl" move vm1 --wait --timeout 2 &>/dev/null || status=$?
+[[ $status != @(0|124) ]] || fail "move --wait has ended with $status"
+finish
+
 echo "- a trial that aborts is a refusal"
 define tcg
 printf '%s\n' '#!/bin/bash' "qemu=$qemu" >"$dir/b/qemu"
