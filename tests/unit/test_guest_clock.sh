@@ -24,7 +24,7 @@ more_epochs() { eventually has_epochs "$1" $(($(value "$1" epochs) + $2)); }
 protect() { ctl "$1" protect vm1; eventually is "$1" state protected; }
 # b's clocks are a day ahead of a's, as those of another host would be.
 up_b() {
-	ip netns exec "$other" unshare -T --monotonic 86400 --boottime 86400 \
+	nsenter --time="$ram/time" ip netns exec "$other" \
 		"$build/src/remusd" -f -v --node b -c "$dir/b/vm1.conf" vm1 2>>"$dir/b.log" &
 	pid[b]=$!
 }
@@ -76,7 +76,11 @@ fi
 trap - PIPE
 export REMUS_TRACK_LIB=$build/src/libremus-track.so
 ram=$(mktemp -d /dev/shm/remus-clock.XXXXXX)
-trap 'end; rm -rf "$ram"' EXIT
+trap 'end; umount -l "$ram/time" || :; rm -rf "$ram"' EXIT
+# Entered with nsenter: before Linux 6.2, unshare would move only remusd's children into it.
+: >"$ram/time"
+unshare --time="$ram/time" --monotonic 86400 --boottime 86400 --fork true ||
+	skip "cannot keep a time namespace"
 for n in a b; do
 	mkdir "$ram/$n"
 	sed -i '/^driver/d; s/^memory.*/memory = 16M/; /^ram_dir/d' "$dir/$n/vm1.conf"

@@ -60,6 +60,7 @@ int qemu_clock_open(struct qemu_clock *c, bool kvm, int *fd)
 	if (!kvm)
 		return 0;
 	c->own = name_own_clock();
+	c->opened_ns = clock_page_now_ns();
 	*fd = memfd_create("remus-clock", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 	if (*fd < 0)
 		return -errno;
@@ -78,10 +79,14 @@ void qemu_clock_close(struct qemu_clock *c)
 	*c = (struct qemu_clock){ .own = c->own, .age = c->age };
 }
 
-/* QEMU reads kvmclock once when it builds the machine (kvmclock_realize()). */
+/* QEMU reads kvmclock once when it builds the machine (kvmclock_realize()).  The time of that also
+ * shows that the library has our clock: in another time namespace it would advance the guest's by
+ * the difference. */
 bool qemu_clock_kept(const struct qemu_clock *c)
 {
-	return c->page != NULL && c->page->read_ns != 0 && !c->bypassed;
+	uint64_t read = c->page != NULL ? c->page->read_ns : 0;
+
+	return read > c->opened_ns && read <= clock_page_now_ns() && !c->bypassed;
 }
 
 struct time_stamp qemu_clock_saved(struct qemu_clock *c, const void *state, size_t bytes)
@@ -110,7 +115,7 @@ uint64_t qemu_clock_load(struct qemu_clock *c)
 {
 	uint64_t now = clock_page_now_ns(), age = state_age_ns(&c->age, now);
 
-	if (c->page != NULL) {
+	if (qemu_clock_kept(c)) {
 		c->page->left_ns = now - age;
 		c->page->loads = 1;
 	}

@@ -22,6 +22,7 @@ struct qemu_clock {
 	struct state_age age;
 	/* of one emulator */
 	bool kvm;
+	uint64_t opened_ns;
 	volatile struct clock_page *page; /* NULL: none */
 	uint64_t saved_ns;		  /* stamp of the last checkpoint */
 	bool bypassed;			  /* the library did not see its `stop`, or any `cont` */
