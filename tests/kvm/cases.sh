@@ -42,11 +42,12 @@ case_hugetlbfs() {
 moves_whole_with() { # TRACKER REASON
 	local status
 	status=$(ctl alpha status)
+	echo "$status"
 	moves_whole
-	[[ $status == *"tracker $1, "* ]] || die "the tracker was not $1: $status"
+	[[ $status == *"tracker $1, "* ]] || die "the tracker was not $1"
 	# shellcheck disable=SC2053 # a pattern
-	[[ $status == ${2:-*} ]] || die "status did not say why: $status"
-	[[ -n $2 || $status != *" is untested"* ]] || die "the tracker was not tested: $status"
+	[[ $status == ${2:-*} ]] || die "status did not say why"
+	[[ -n $2 || $status != *" is untested"* ]] || die "the tracker was not tested"
 }
 
 # 6.1: a guest does not boot with tracker = soft-dirty on a hugetlbfs
@@ -66,7 +67,7 @@ case_room() {
 	ctl alpha start
 	ctl alpha protect
 	wait_until "$PATIENCE" status_has "compare needs 16 MiB of free memory" ||
-		die "status does not say why: $(ctl alpha status)"
+		die "status does not say why"
 	guest_goes_on alpha
 	! is alpha state protected || die "it is protected"
 	echo "MemAvailable: 819200 kB" >"$DIR/meminfo"
