@@ -146,29 +146,54 @@ static bool is_info(const uint8_t *p, struct info *out)
 
 /* ---- symbols ---- */
 
+/* What an entry of kallsyms_offsets means: kallsyms_sym_address() in kernel/kallsyms.c. */
+enum offsets {
+	OFFSETS_PERCPU = 0, /* up to 6.14: absolute, or if negative the distance from the base */
+	OFFSETS_FROM_BASE,  /* 6.15 to 6.19: unsigned, from the base */
+	OFFSETS_FROM_SELF,  /* since 7.0: signed, from the entry's own address */
+};
+
 /* The tables of scripts/kallsyms.c. */
 struct symbols {
 	uint8_t *names;
 	int32_t *offsets;
 	uint16_t index[256];
 	char tokens[UINT16_MAX + LAST_TOKEN_BYTES + 1];
-	uint64_t base;
+	enum offsets meaning;
+	uint64_t base; /* kallsyms_relative_base; with OFFSETS_FROM_SELF where `offsets` is */
 	uint32_t count;
 	size_t names_bytes;
 };
 
+/* By the tables and not by the release, since distributions backport such changes.  A kernel is
+ * smaller than 2 GiB, so no unsigned offset looks negative. */
+static void find_meaning(const struct kernel *k, const struct info *i, uint64_t offsets,
+			 struct symbols *s)
+{
+	uint64_t base;
+
+	if (!symbol(i, "kallsyms_relative_base", &base)) {
+		s->meaning = OFFSETS_FROM_SELF;
+		s->base = offsets;
+		return;
+	}
+	s->meaning = OFFSETS_FROM_BASE;
+	s->base = kernel_word(k, base);
+	for (uint32_t n = 0; n < s->count; n++)
+		if (s->offsets[n] < 0)
+			s->meaning = OFFSETS_PERCPU;
+}
+
 static bool read_symbols(const struct kernel *k, const struct info *i, struct symbols *s)
 {
-	uint64_t names, offsets, index, tokens, count, base;
+	uint64_t names, offsets, index, tokens, count;
 
 	if (!symbol(i, "kallsyms_names", &names) || !symbol(i, "kallsyms_offsets", &offsets) ||
 	    !symbol(i, "kallsyms_token_index", &index) ||
 	    !symbol(i, "kallsyms_token_table", &tokens) ||
-	    !symbol(i, "kallsyms_num_syms", &count) ||
-	    !symbol(i, "kallsyms_relative_base", &base))
+	    !symbol(i, "kallsyms_num_syms", &count))
 		return false;
 	s->count = kernel_half(k, count);
-	s->base = kernel_word(k, base);
 	if (s->count == 0 || s->count > NAMES_MAX ||
 	    !kernel_read(k, index, s->index, sizeof(s->index)) ||
 	    !kernel_read(k, tokens, s->tokens, (size_t)s->index[255] + LAST_TOKEN_BYTES))
@@ -177,16 +202,22 @@ static bool read_symbols(const struct kernel *k, const struct info *i, struct sy
 	s->names_bytes = (size_t)s->count * 20;
 	s->names = malloc(s->names_bytes);
 	s->offsets = malloc(s->count * sizeof(*s->offsets));
-	return s->names != NULL && s->offsets != NULL &&
-	       kernel_read(k, names, s->names, s->names_bytes) &&
-	       kernel_read(k, offsets, s->offsets, s->count * sizeof(*s->offsets));
+	if (s->names == NULL || s->offsets == NULL ||
+	    !kernel_read(k, names, s->names, s->names_bytes) ||
+	    !kernel_read(k, offsets, s->offsets, s->count * sizeof(*s->offsets)))
+		return false;
+	find_meaning(k, i, offsets, s);
+	return true;
 }
 
-/* With CONFIG_KALLSYMS_ABSOLUTE_PERCPU (up to 6.14) what is not negative is absolute. */
 static uint64_t address(const struct symbols *s, uint32_t n)
 {
 	int64_t o = s->offsets[n];
 
+	if (s->meaning == OFFSETS_FROM_SELF)
+		return s->base + n * sizeof(*s->offsets) + (uint64_t)o;
+	if (s->meaning == OFFSETS_FROM_BASE)
+		return s->base + (uint64_t)o;
 	return o >= 0 ? (uint64_t)o : s->base - 1 - (uint64_t)o;
 }
 
@@ -227,6 +258,34 @@ static void find_symbols(struct kernel *k, const struct symbols *s)
 			compare(k, name + 1, address(s, i));
 		at += n;
 	}
+}
+
+/* VMCOREINFO names init_top_pgt too, which shows whether address() is right. */
+static bool addresses_are_wrong(const struct kernel *k, const struct info *i)
+{
+	uint64_t tables;
+
+	return symbol(i, "init_top_pgt", &tables) && k->symbol[SYM_TABLES] != tables;
+}
+
+static int look_up_symbols(struct kernel *k, const struct info *i, struct symbols *s, char *err,
+			   size_t err_bytes)
+{
+	if (!read_symbols(k, i, s))
+		return set_err(err, err_bytes, -ENOTSUP, "its symbol tables (kallsyms) cannot be "
+			       "read: Linux %s may have an unknown format", k->release);
+	find_symbols(k, s);
+	if (k->symbol[SYM_GET_SIGNAL] == 0)
+		return set_err(err, err_bytes, -ENOTSUP, "Linux %s encodes the names of its "
+			       "symbols (kallsyms) in an unknown way", k->release);
+	if (k->symbol[SYM_INIT_TASK] == 0)
+		return set_err(err, err_bytes, -ENOTSUP, "its symbols lack the variables "
+			       "(CONFIG_KALLSYMS_ALL)");
+	for (int n = 0; n < SYMBOLS_NEEDED; n++)
+		if (k->symbol[n] == 0)
+			return set_err(err, err_bytes, -ENOTSUP, "its symbols lack %s",
+				       symbol_names[n][0]);
+	return 0;
 }
 
 /* ---- types ---- */
@@ -330,17 +389,30 @@ static int read_types(struct kernel *k, char *err, size_t err_bytes)
 
 /* ---- all of it ---- */
 
+/* endbr64, or the `nop` that the kernel puts in its place: gen_endbr_poison() in
+ * arch/x86/include/asm/ibt.h, which has another one in 6.18 than in 6.12. */
+static bool is_mark(const uint8_t *code)
+{
+	static const uint8_t marks[][4] = {
+		{ 0xf3, 0x0f, 0x1e, 0xfa }, { 0x66, 0x0f, 0x1f, 0x00 }, { 0x0f, 0x1f, 0x40, 0xd6 },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(marks); i++)
+		if (memcmp(code, marks[i], sizeof(marks[i])) == 0)
+			return true;
+	return false;
+}
+
 /* Behind a mark for indirect calls, if there is one, which the kernel may have made a `nop`. */
 static uint64_t hook(const struct kernel *k, uint64_t va)
 {
-	static const uint8_t mark[] = { 0xf3, 0x0f, 0x1e, 0xfa }, no_mark[] = { 0x66, 0x0f, 0x1f, 0x00 };
 	static const uint8_t nop[HOOK_BYTES] = { 0x0f, 0x1f, 0x44, 0x00, 0x00 };
 	uint8_t b[4 + HOOK_BYTES];
 	size_t at;
 
 	if (!kernel_read(k, va, b, sizeof(b)))
 		return 0;
-	at = memcmp(b, mark, sizeof(mark)) == 0 || memcmp(b, no_mark, sizeof(no_mark)) == 0 ? 4 : 0;
+	at = is_mark(b) ? 4 : 0;
 	/* e8: somebody traces it */
 	return memcmp(b + at, nop, sizeof(nop)) == 0 || b[at] == 0xe8 ? va + at : 0;
 }
@@ -375,19 +447,17 @@ static int understand(struct kernel *k, const struct info *i, char *err, size_t 
 		snprintf(k->release, sizeof(k->release), "%.*s",
 			 (int)strcspn(i->text + 10, "\n"), i->text + 10);
 		guest_text(k->release);
-		if (read_symbols(k, i, s))
-			find_symbols(k, s);
-		rc = 0;
+		rc = look_up_symbols(k, i, s, err, err_bytes);
 	}
 	free(s->names);
 	free(s->offsets);
 	free(s);
-	for (int n = 0; n < SYMBOLS_NEEDED && rc == 0; n++)
-		if (k->symbol[n] == 0)
-			rc = set_err(err, err_bytes, -ENOTSUP, "its symbols lack %s",
-				     symbol_names[n][0]);
-	if (rc == 0)
+	if (rc == 0) {
 		rc = read_types(k, err, err_bytes);
+		if (rc < 0 && addresses_are_wrong(k, i))
+			set_err(err, err_bytes, rc, "Linux %s encodes the addresses of its symbols "
+				"(kallsyms) in an unknown way", k->release);
+	}
 	if (rc == 0 && find_leave(k) < 0)
 		rc = set_err(err, err_bytes, -ENOTSUP, "its get_signal() ends in an unknown way");
 	k->on_fault = hook(k, k->symbol[SYM_FAULT]);
@@ -427,14 +497,21 @@ int kernel_find(struct kernel *out, const struct guest_memory *m, uint64_t cr3, 
 	return rc != 0 && *at < m->bytes ? -EINPROGRESS : rc;
 }
 
-/* With page-table isolation a program's own tables are the second of two pages. */
-bool kernel_runs(const struct kernel *k, uint64_t cr3)
+static bool is_mapped_by(const struct kernel *k, uint64_t tables)
 {
 	struct guest_page a, b;
 	uint64_t va = k->symbol[SYM_FAULT];
 
-	return guest_walk(&k->m, cr3 & ~UINT64_C(0x1fff), va, &a) &&
-	       guest_walk(&k->m, k->tables, va, &b) && a.pa == b.pa;
+	return guest_walk(&k->m, tables, va, &a) && guest_walk(&k->m, k->tables, va, &b) &&
+	       a.pa == b.pa;
+}
+
+/* With page-table isolation a program's own tables are the second of two pages.  Without it newer
+ * kernels allocate one page, which may be an odd one: pgd_allocation_order() in
+ * arch/x86/include/asm/pgalloc.h. */
+bool kernel_runs(const struct kernel *k, uint64_t cr3)
+{
+	return is_mapped_by(k, cr3 & ~UINT64_C(0x1fff)) || is_mapped_by(k, cr3 & ~UINT64_C(0xfff));
 }
 
 bool kernel_read(const struct kernel *k, uint64_t va, void *to, size_t bytes)

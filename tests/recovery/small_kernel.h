@@ -41,6 +41,7 @@ static inline void put_symbols(void)
 	for (int i = 0; i < SYMBOLS; i++) {
 		const int32_t at = i == SYM_TYPES     ? AT_TYPES :
 				   i == SYM_TYPES_END ? AT_TYPES + TYPES_BYTES :
+				   i == SYM_TABLES    ? AT_TABLES :
 							AT_CODE;
 
 		memcpy(ram + AT_OFFSETS + sizeof(int32_t) * i, &(int32_t){ -1 - at }, 4);
