@@ -160,16 +160,15 @@ struct doctor_finding doctor_judge_huge_pages(const struct doctor_ram *r)
 {
 	if (r->fs == DOCTOR_FS_HUGETLBFS)
 		return doctor_finding(
-			DOCTOR_WARN, "huge_pages", USE_TMPFS " with huge=always",
+			DOCTOR_WARN, "huge_pages", USE_TMPFS,
 			"%s is a hugetlbfs: a checkpoint copies a whole huge page for one "
 			"written byte, and soft-dirty sees no writes there",
 			r->dir);
 	if (r->huge)
 		return doctor_finding(DOCTOR_OK, "huge_pages", "", "%s gives huge pages", r->dir);
-	return doctor_finding(
-		DOCTOR_NOTE, "huge_pages",
-		"optional: use a tmpfs with huge=always; see ram_dir in remus.conf(5)",
-		"%s gives no huge pages", r->dir);
+	return doctor_finding(DOCTOR_NOTE, "huge_pages",
+			      "optional, with Linux 6.7 or later: use a tmpfs with huge=always",
+			      "%s gives no huge pages", r->dir);
 }
 
 struct doctor_finding doctor_judge_memory(const struct doctor_memory *m)
@@ -194,7 +193,7 @@ struct doctor_finding doctor_judge_locking(const struct doctor_memory *m)
 		return doctor_finding(
 			DOCTOR_WARN, "locking",
 			"give remusd CAP_IPC_LOCK, or an unlimited RLIMIT_MEMLOCK",
-			"cannot lock guests' memory (%s): dirty tracking takes longer",
+			"cannot lock guests' memory (%s): pagemap is slower, and soft-dirty unusable",
 			strerror(m->lock_error));
 	return doctor_finding(DOCTOR_OK, "locking", "", "guests' memory can be locked");
 }
