@@ -27,6 +27,7 @@ struct env;
 enum fitness_check {
 	FITNESS_ACTIVATION = 0, /* driver_ops.unfit, arbiter_ops.unfit; backup only */
 	FITNESS_HARDWARE,	/* driver_ops.unreplicated */
+	FITNESS_TRACKER,	/* it cannot start */
 	FITNESS_MEMORY,
 	FITNESS_DISKS,
 	FITNESS_VERIFY,

@@ -132,7 +132,9 @@ void primary_audit_free(struct primary *p)
 {
 	primary_audit_stop(p);
 	audit_free(&p->audit.state);
-	fitness_set(p->env, FITNESS_MEMORY, ""); /* it was about this guest's tracker */
+	/* Both were about this guest's tracker. */
+	fitness_set(p->env, FITNESS_TRACKER, "");
+	fitness_set(p->env, FITNESS_MEMORY, "");
 }
 
 void primary_got_audit_ack(struct primary *p, const uint8_t *payload, size_t len)

@@ -87,7 +87,7 @@ static int start_tracking(struct primary *p)
 	if (p->tracking)
 		return 0;
 	rc = driver_track_start(p->env, err, sizeof(err));
-	fitness_set(p->env, FITNESS_MEMORY, rc < 0 ? err : "");
+	fitness_set(p->env, FITNESS_TRACKER, rc < 0 ? err : "");
 	if (rc < 0)
 		return rc;
 	p->tracking = true;
