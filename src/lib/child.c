@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "child.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -218,9 +219,10 @@ static int fork_child(struct child *c, const struct child_start *s)
 		     "/usr/sbin:/usr/bin:/sbin:/bin") < 0)
 		return -ENOMEM;
 	envp[n++] = (char *)"LC_ALL=C";
-	for (char *const *e = s->env; e != NULL && *e != NULL; e++)
-		if (n < CHILD_ENV_MAX + 2)
-			envp[n++] = *e;
+	for (char *const *e = s->env; e != NULL && *e != NULL; e++) {
+		assert(n < CHILD_ENV_MAX + 2);
+		envp[n++] = *e;
+	}
 	envp[n] = NULL;
 	c->pid = fork();
 	if (c->pid == 0)
