@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * sim_when.c - what remus.conf(5) promises of interval = auto, checked whenever the daemon's
+ * sim_when.c - what remus.conf(5) promises of the interval, checked whenever the daemon's
  * timer asks for a checkpoint, against the times that the guest has seen.
  */
 #include "primary_priv.h"
@@ -8,6 +8,7 @@
 #include "util.h"
 
 #define WAIT_NS (25 * MS) /* from the start of a pause, for a guest that works */
+#define STALL_NS (500 * MS)
 #define LATE_NS (2 * MS)
 
 void __real_primary_feed(struct primary *p, enum epoch_event_type type);
@@ -34,6 +35,13 @@ static void check(const struct driver *d)
 			(unsigned long long)((world.now - latest) / MS));
 }
 
+static void check_fixed(const struct driver *d)
+{
+	if (d->pause.ended > d->pause.began &&
+	    world.now < d->pause.ended + 2 * min_u64(d->pause.ended - d->pause.began, STALL_NS))
+		violate("share: %s's guest has not run twice as long as it stood", d->n->name);
+}
+
 void __wrap_primary_feed(struct primary *p, enum epoch_event_type type)
 {
 	const struct driver *d = p->env->driver;
@@ -41,6 +49,8 @@ void __wrap_primary_feed(struct primary *p, enum epoch_event_type type)
 	if (type == EV_TICK && p->env->cfg->interval_auto && d->pause.ended != 0 &&
 	    !d->n->crashed)
 		check(d);
+	if (type == EV_TICK && !p->env->cfg->interval_auto && !d->n->crashed)
+		check_fixed(d);
 	__real_primary_feed(p, type);
 }
 

@@ -19,8 +19,35 @@ static void fixed_counts_from_pause_to_pause(void **state)
 	assert_int_equal(when_next(&w), 1025 * MS);
 	w.waits = w.idle = true; /* which only `auto` knows */
 	assert_int_equal(when_next(&w), 1025 * MS);
+}
+
+static void fixed_leaves_the_guest_two_thirds(void **state)
+{
+	struct when w = { .interval_ns = 25 * MS, .began_ns = 1000 * MS, .ended_ns = 1008 * MS };
+
+	(void)state;
+	assert_int_equal(when_next(&w), 1025 * MS);
+	w.ended_ns = 1009 * MS;
+	assert_int_equal(when_next(&w), 1027 * MS);
 	w.ended_ns = 1040 * MS; /* a pause longer than the interval */
-	assert_int_equal(when_next(&w), 1041 * MS);
+	assert_int_equal(when_next(&w), 1120 * MS);
+	w.idle = true; /* left over from `auto` */
+	assert_int_equal(when_next(&w), 1120 * MS);
+	w.began_ns = 1120 * MS; /* and it fails */
+	assert_int_equal(when_next(&w), 1145 * MS);
+}
+
+static void fixed_does_not_repay_a_single_stall(void **state)
+{
+	struct when w = { .interval_ns = 25 * MS, .began_ns = 1000 * MS, .ended_ns = 31000 * MS,
+			  .previous_ns = 2 * MS };
+
+	(void)state;
+	assert_int_equal(when_next(&w), 32000 * MS);
+	w.previous_ns = 3000 * MS;
+	assert_int_equal(when_next(&w), 37000 * MS);
+	w.ended_ns = 3000 * MS; /* all pauses are long */
+	assert_int_equal(when_next(&w), 7000 * MS);
 }
 
 static void auto_is_soon_when_output_waits(void **state)
@@ -73,6 +100,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(fixed_counts_from_pause_to_pause),
+		cmocka_unit_test(fixed_leaves_the_guest_two_thirds),
+		cmocka_unit_test(fixed_does_not_repay_a_single_stall),
 		cmocka_unit_test(auto_is_soon_when_output_waits),
 		cmocka_unit_test(a_busy_guest_keeps_two_thirds_of_its_time),
 	};

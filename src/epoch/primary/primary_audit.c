@@ -167,7 +167,6 @@ static void replace_tracker(struct primary *p, char *outcome, size_t bytes)
 		snprintf(outcome, bytes, "it stays in use: %s", why);
 		return;
 	}
-	a->replaced = true;
 	a->doubt_until = 0;
 	p->capture.ram = driver_ram(p->env);
 	sender_set_ram(p->sender, p->capture.ram);

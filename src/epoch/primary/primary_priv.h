@@ -56,7 +56,6 @@ struct primary_audit {
 	uint64_t alarm_ns;    /* of the last one, */
 	bool repeats;	      /* which came before a whole pass had followed the one before it */
 	bool resending;	      /* no ACK since then */
-	bool replaced;	      /* the tracker is a slower one than the guest began with */
 	uint64_t doubt_until; /* not "protected" before so many slices are settled */
 	char alarm[512];
 };

@@ -49,10 +49,6 @@ static void arm(struct primary *p, uint64_t soonest)
 	p->when.adapts = cfg->interval_auto;
 	p->when.interval_ns = (uint64_t)cfg->interval_ms * 1000000u;
 	due = when_next(&p->when);
-	/* The interval was not chosen for that tracker, whose pauses could fill it. */
-	if (p->audit.replaced && p->when.ended_ns > p->when.began_ns)
-		due = max_u64(due, p->when.ended_ns +
-				   WHEN_RUN_SHARE_MIN * (p->when.ended_ns - p->when.began_ns));
 	if (due < soonest)
 		due = soonest;
 	if (p->tick_armed)
@@ -101,6 +97,7 @@ void primary_arm_tick(struct primary *p)
 
 void primary_pause_began(struct primary *p)
 {
+	p->when.previous_ns = when_stopped_ns(&p->when);
 	p->when.began_ns = now_mono_ns();
 	p->when.idle = false;
 	disarm_look(p);

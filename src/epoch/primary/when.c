@@ -3,6 +3,23 @@
 
 #include "util.h"
 
+uint64_t when_stopped_ns(const struct when *w)
+{
+	return w->ended_ns > w->began_ns ? w->ended_ns - w->began_ns : 0;
+}
+
+/* How long the guest runs at least before the next pause. */
+static uint64_t least_run_ns(const struct when *w)
+{
+	uint64_t stopped = when_stopped_ns(w);
+
+	if (!w->adapts)
+		stopped = min_u64(stopped, max_u64(w->previous_ns, WHEN_STALL_NS));
+	else if (w->idle)
+		stopped = 0;
+	return max_u64(WHEN_RUN_SHARE_MIN * stopped, WHEN_RUN_MIN_NS);
+}
+
 static uint64_t for_output(const struct when *w)
 {
 	uint64_t stopped = w->ended_ns - w->began_ns, fixed = w->began_ns + WHEN_BUSY_NS, share;
@@ -23,7 +40,5 @@ uint64_t when_next(const struct when *w)
 		at = for_output(w);
 	else if (w->adapts && w->pages <= WHEN_QUIET_PAGES)
 		at = w->began_ns + WHEN_QUIET_TIMES * w->interval_ns;
-	if (w->adapts && !w->idle && w->ended_ns > w->began_ns)
-		at = max_u64(at, w->ended_ns + WHEN_RUN_SHARE_MIN * (w->ended_ns - w->began_ns));
-	return max_u64(at, w->ended_ns + WHEN_RUN_MIN_NS);
+	return max_u64(at, w->ended_ns + least_run_ns(w));
 }

@@ -2,8 +2,12 @@
 /*
  * when.h - when the next checkpoint is due: `interval` of remus.conf(5).
  *
- * A fixed interval counts from the start of one pause to the start of the next.  With
- * `auto` a checkpoint comes as soon as output waits for one, but
+ * A fixed interval counts from the start of one pause to the start of the next, but the guest
+ * first runs WHEN_RUN_SHARE_MIN times as long as it was stopped.  Output waits for that time,
+ * so a pause counts beyond WHEN_STALL_NS only as far as the one before it was as long: a single
+ * stall of a disk or of the host is not followed by twice as long a silence.
+ *
+ * With `auto` a checkpoint comes as soon as output waits for one, but
  *
  *   - a guest that works runs WHEN_RUN_SHARE times as long as it was stopped, and so loses a
  *     tenth of its time, or what an interval of WHEN_BUSY_NS would take from it; but never
@@ -23,6 +27,7 @@
 #define WHEN_RUN_SHARE 9
 #define WHEN_RUN_SHARE_MIN 2
 #define WHEN_BUSY_NS 25000000u
+#define WHEN_STALL_NS 500000000u
 #define WHEN_QUIET_PAGES 256
 #define WHEN_QUIET_TIMES 8
 #define WHEN_RUN_MIN_NS 1000000u /* between two pauses, in any case */
@@ -31,10 +36,14 @@ struct when {
 	bool adapts;		     /* interval = auto */
 	uint64_t interval_ns;	     /* the fixed one; auto: without output */
 	uint64_t began_ns, ended_ns; /* of the last pause */
+	uint64_t previous_ns;	     /* the length of the pause before that */
 	uint64_t pages;		     /* of its epoch */
 	bool waits;		     /* output waits since then, */
 	bool idle;		     /* and the guest has nothing to do */
 };
+
+/* The length of the last pause; 0 while it lasts, or if it has failed. */
+uint64_t when_stopped_ns(const struct when *w);
 
 /* The time of the next checkpoint, in the clock of began_ns; it may be over. */
 uint64_t when_next(const struct when *w);
