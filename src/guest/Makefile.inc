@@ -72,6 +72,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_trial.h \
 	src/guest/qemu/qemu_uefi.c \
 	src/guest/qemu/qemu_uefi.h \
+	src/guest/qemu/qemu_virtio.c \
+	src/guest/qemu/qemu_virtio.h \
 	src/guest/qemu/qemu_words.c \
 	src/guest/qemu/qemu_words.h \
 	src/guest/qmp.c \

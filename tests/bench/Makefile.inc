@@ -84,6 +84,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_guest_disk.sh \
 	tests/bench/table_healing.sh \
 	tests/bench/table_healing_one.sh \
+	tests/bench/table_ioeventfd.sh \
 	tests/bench/table_latency.sh \
 	tests/bench/table_memory.sh \
 	tests/bench/table_narrow.sh \

@@ -24,7 +24,7 @@ PACKAGES_DEBIAN="mmdebstrap openssh-client qemu-utils fdisk"
 PACKAGES_DEB="build-essential debhelper lintian mmdebstrap"
 PACKAGES_CHECK="ccache clang llvm libclang-rt-14-dev valgrind shellcheck mandoc
 	tcpdump nftables resource-agents libxml2-utils openssl python3
-	nbdkit qemu-utils openvswitch-switch prometheus flake8 clang-format-14 clang-tidy-14"
+	nbdkit qemu-utils openvswitch-switch prometheus flake8 clang-format-14 clang-tidy-14 strace"
 
 packages_missing() {
 	local p have

@@ -499,6 +499,7 @@ UNIT_SH = \
 	tests/unit/test_disk_volumes.sh \
 	tests/unit/test_restore.sh \
 	tests/unit/test_guest_clock.sh \
+	tests/unit/test_ioeventfd.sh \
 	tests/unit/test_keep.sh \
 	tests/unit/test_list_cluster.sh \
 	tests/unit/test_memory_audit.sh \
@@ -527,7 +528,7 @@ TESTS += $(UNIT_SH) $(SOURCE_SH)
 EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_disks.sh
 EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py
 EXTRA_DIST += tests/unit/clock_guest.S tests/unit/clock_ask.py
-EXTRA_DIST += tests/unit/tiny_qemu.sh
+EXTRA_DIST += tests/unit/tiny_qemu.sh tests/unit/virtio_guest.S
 
 # They start network namespaces, an emulator, or helpers that they kill or confine:
 # nothing for valgrind.

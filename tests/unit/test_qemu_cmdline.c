@@ -154,7 +154,10 @@ static void test_kvm_payload_console(__attribute__((unused)) void **state)
 			       "-initrd|/boot/initrd|"
 			       "-append|console=ttyS0 quiet,x=%s|"
 			       "-uuid|x y|z|"));
-	assert_null(strstr(line, "virtio-net")); /* relay, but no descriptor */
+	assert_null(strstr(line, "|-device|virtio-net")); /* relay, but no descriptor */
+	assert_non_null(strstr(line, "|-global|virtio-blk-pci-base.ioeventfd=off|"));
+	s.kvm = false;
+	assert_null(strstr(joined(&s), "ioeventfd"));
 }
 
 /* A guest starts all the same where no socket's name has so many letters. */

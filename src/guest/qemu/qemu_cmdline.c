@@ -17,6 +17,7 @@
 #include "qemu_recover.h"
 #include "qemu_screen.h"
 #include "qemu_uefi.h"
+#include "qemu_virtio.h"
 #include "qemu_words.h"
 #include "util.h"
 
@@ -194,6 +195,7 @@ static void all_words(struct qemu_words *w, const struct qemu_start *s)
 	qemu_option(w, "-vga", "none");
 	machine(w, s);
 	control(w, s);
+	qemu_virtio_words(w, s);
 	qemu_args_buses(w, c);
 	qemu_nics_words(w, s);
 	console(w, s);
