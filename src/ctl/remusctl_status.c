@@ -108,6 +108,28 @@ static void row_clock(FILE *f, const json_t *s)
 			(double)show_num(s, "clock_loss_ppm") * 60 / 1e6, show_str(s, "clock_reason"));
 }
 
+static void rows_interval(FILE *f, const json_t *s)
+{
+	static const struct {
+		const char *limit, *cause;
+	} causes[] = {
+		{ "pause", "pauses would take more than a third of the guest's time" },
+		{ "link", "sending a checkpoint takes longer than the interval" },
+		{ "ack", "the backup's acknowledgements come too late" },
+		{ "host", "remusd does not get to run in time on this host" },
+	};
+	const char *limit = show_str(s, "interval_limit");
+	char actual[32];
+
+	for (size_t i = 0; i < sizeof(causes) / sizeof(*causes); i++) {
+		if (strcmp(limit, causes[i].limit) != 0)
+			continue;
+		fprintf(f, "  %-10s not kept: a checkpoint comes every %s (limit: %s)\n", "interval",
+			show_us(show_num(s, "interval_actual_us"), actual, sizeof(actual)), limit);
+		fprintf(f, "  %-10s %s: see THE PAUSE in remus-ha(7)\n", "", causes[i].cause);
+	}
+}
+
 static void rows_epochs(FILE *f, const json_t *s)
 {
 	long long total = show_num(s, "sync_total_pages");
@@ -118,6 +140,7 @@ static void rows_epochs(FILE *f, const json_t *s)
 		json_is_true(json_object_get(s, "interval_auto")) ?
 			"when output waits, else " : "",
 		show_num(s, "interval_ms"), show_num(s, "lag_ms"));
+	rows_interval(f, s);
 	if (strcmp(show_str(s, "state"), "syncing") == 0)
 		fprintf(f, "  %-10s %lld of %lld pages\n", "sync",
 			show_num(s, "sync_done_pages"), total);

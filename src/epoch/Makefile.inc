@@ -32,6 +32,8 @@ src_libremus_a_SOURCES += \
 	src/epoch/peer_version.h \
 	src/epoch/primary/audit.c \
 	src/epoch/primary/audit.h \
+	src/epoch/primary/cadence.c \
+	src/epoch/primary/cadence.h \
 	src/epoch/primary/capture.c \
 	src/epoch/primary/capture.h \
 	src/epoch/primary/capture_digest.c \

@@ -31,6 +31,17 @@ const char *vm_state_to_str(enum vm_state s)
 	return "?";
 }
 
+const char *interval_limit_to_str(enum interval_limit l)
+{
+	static const char *const names[INTERVAL_LIMITS] = {
+		[INTERVAL_LIMIT_NONE] = "none", [INTERVAL_LIMIT_PAUSE] = "pause",
+		[INTERVAL_LIMIT_LINK] = "link", [INTERVAL_LIMIT_ACK] = "ack",
+		[INTERVAL_LIMIT_HOST] = "host",
+	};
+
+	return names[l];
+}
+
 void hist_add(struct hist *h, uint64_t value)
 {
 	h->ring[h->n % HIST_SAMPLES] = value;
@@ -157,6 +168,8 @@ static void put_measures(json_t *o, const struct vm_status *s)
 			       : (double)s->bytes_raw / (double)s->bytes_sent;
 
 	put(o, "epochs", number(s->epochs));
+	put(o, "interval_actual_us", number(s->interval.actual_us));
+	put(o, "interval_limit", text(interval_limit_to_str(s->interval.limit)));
 	put(o, "pause_us", quantiles_json(&s->pause_us));
 	put(o, "dirty_pages", quantiles_json(&s->dirty_pages));
 	put(o, "track_us", quantiles_json(&s->track_us));

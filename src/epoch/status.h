@@ -37,6 +37,22 @@ enum audit_state {
 	AUDIT_FAILING,	   /* the memory cannot be read */
 };
 
+/* What keeps checkpoints from a fixed interval: primary/cadence.h. */
+enum interval_limit {
+	INTERVAL_LIMIT_NONE = 0,
+	INTERVAL_LIMIT_PAUSE, /* the guest's share of the time */
+	INTERVAL_LIMIT_LINK,  /* the last epoch is still being sent */
+	INTERVAL_LIMIT_ACK,   /* max_in_flight */
+	INTERVAL_LIMIT_HOST,  /* remusd's timer is late */
+};
+#define INTERVAL_LIMITS (INTERVAL_LIMIT_HOST + 1)
+const char *interval_limit_to_str(enum interval_limit l);
+
+struct interval_status {
+	uint64_t actual_us; /* the recent mean; 0: no checkpoints */
+	enum interval_limit limit;
+};
+
 struct quantiles {
 	uint64_t p50, p99, max;
 };
@@ -70,6 +86,7 @@ struct vm_status {
 	uint64_t epoch_committed;
 	uint32_t interval_ms;
 	bool interval_auto;
+	struct interval_status interval;
 	struct quantiles pause_us, dirty_pages, track_us, ack_us;
 	uint64_t bytes_raw, bytes_sent; /* of checkpoints: pages * 4096; wire
 					   bytes, everything counted */

@@ -2,9 +2,12 @@
 """When a guest stood and ran, by the times in QEMU's own events.
 
 qemu_events.py QMP_SOCKET pause SECONDS   the median from STOP to RESUME, in microseconds
+qemu_events.py QMP_SOCKET share COUNT     microseconds that it stood in COUNT pauses, and that it
+                                          ran after them; a pause counts for at most 500 ms
 qemu_events.py QMP_SOCKET resume          the next RESUME, in milliseconds since 1970
 """
 
+import itertools
 import json
 import socket
 import statistics
@@ -38,12 +41,21 @@ def pauses(seen):
             yield at - stopped
 
 
-def main(path, what, seconds=60):
-    seen = events(path, float(seconds))
-    if what == "pause":
-        print(statistics.median_low(pauses(seen)))
+def share(seen, count):
+    changes = (event for event in seen if event[0] in ("STOP", "RESUME"))
+    changes = itertools.dropwhile(lambda event: event[0] != "STOP", changes)
+    times = [at for _, at in itertools.islice(changes, 2 * count + 1)]
+    spans = [end - start for start, end in zip(times, times[1:])]
+    return sum(min(span, 500000) for span in spans[0::2]), sum(spans[1::2])
+
+
+def main(path, what, amount=60):
+    if what == "share":
+        print(*share(events(path, 60), int(amount)))
+    elif what == "pause":
+        print(statistics.median_low(pauses(events(path, float(amount)))))
     else:
-        print(next(at for name, at in seen if name == "RESUME") // 1000)
+        print(next(at for name, at in events(path, float(amount)) if name == "RESUME") // 1000)
 
 
 if __name__ == "__main__":

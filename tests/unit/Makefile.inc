@@ -100,6 +100,7 @@ UNIT_TESTS = \
 	tests/unit/test_util \
 	tests/unit/test_vm_config \
 	tests/unit/test_when \
+	tests/unit/test_cadence \
 	tests/unit/test_wire \
 	tests/unit/test_witness_apart \
 	tests/unit/test_witness_auth \
@@ -437,6 +438,9 @@ tests_unit_test_takeover_LDADD = $(UNIT_LIBS)
 tests_unit_test_qemu_idle_SOURCES = tests/unit/test_qemu_idle.c
 tests_unit_test_qemu_idle_LDADD = $(UNIT_LIBS)
 
+tests_unit_test_cadence_SOURCES = tests/unit/test_cadence.c
+tests_unit_test_cadence_LDADD = $(UNIT_LIBS)
+
 tests_unit_test_when_SOURCES = tests/unit/test_when.c
 tests_unit_test_when_LDADD = $(UNIT_LIBS)
 
@@ -499,6 +503,7 @@ UNIT_SH = \
 	tests/unit/test_disk_volumes.sh \
 	tests/unit/test_restore.sh \
 	tests/unit/test_guest_clock.sh \
+	tests/unit/test_interval.sh \
 	tests/unit/test_ioeventfd.sh \
 	tests/unit/test_keep.sh \
 	tests/unit/test_list_cluster.sh \

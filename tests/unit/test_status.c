@@ -95,14 +95,14 @@ static void json_has_every_member(void **state)
 		"vm", "node", "role", "state", "reason", "ticket",
 		"witnesses", "peer", "output_held", "disks", "disks_shared",
 		"peer_address", "driver", "tracker", "recovery", "clock", "clock_reason",
-		"tracker_reason",
+		"tracker_reason", "interval_limit",
 	};
 	static const char *const numbers[] = {
 		"generation", "epoch_committed", "interval_ms", "bytes_raw",
 		"bytes_sent", "lag_ms", "rtt_us", "silence_us", "resyncs",
 		"resyncs_full", "sync_done_pages", "sync_total_pages", "epochs",
 		"held_pauses", "memory_bytes", "rss_bytes", "output_held_ms",
-		"disks_differ_bytes", "recoveries", "clock_loss_ppm",
+		"disks_differ_bytes", "recoveries", "clock_loss_ppm", "interval_actual_us",
 	};
 	struct vm_status s = { .vm = "web", .role = ROLE_PRIMARY,
 			       .state = STATE_PROTECTED, .bytes_raw = 4096,

@@ -354,6 +354,7 @@ int primary_checkpoint(struct primary *p, checkpoint_done done, void *ctx)
 void primary_reconfigured(struct primary *p)
 {
 	sender_set_compression(p->sender, p->env->cfg->compression);
+	cadence_restart(&p->cadence, now_mono_ns());
 	if (p->tick_armed)
 		primary_arm_tick(p);
 }

@@ -17,6 +17,7 @@ void primary_link_forget(struct primary *p)
 	struct page_bitmap *todo = &p->todo;
 
 	p->lost_ns = now_mono_ns();
+	p->cadence = (struct cadence){ 0 };
 	primary_look_no_more(p);
 	primary_audit_stop(p);
 	sender_set_conn(p->sender, NULL, 0);

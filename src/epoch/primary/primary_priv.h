@@ -16,6 +16,7 @@
 #define REMUS_PRIMARY_PRIV_H
 
 #include "audit.h"
+#include "cadence.h"
 #include "capture.h"
 #include "epoch.h"
 #include "inflight.h"
@@ -84,6 +85,7 @@ struct primary {
 	qb_loop_timer_handle look; /* at a driver that is behind */
 	bool look_armed;
 	struct when when;	 /* the next pause */
+	struct cadence cadence;
 	qb_loop_timer_handle idle_look; /* at a guest whose output waits */
 	bool idle_armed;
 	uint64_t look_ns; /* until the next one */
@@ -131,6 +133,7 @@ void primary_disarm_tick(struct primary *p);
 void primary_pause_began(struct primary *p);
 void primary_epoch_closed(struct primary *p, uint64_t pages);
 void primary_pause_ended(struct primary *p);
+struct interval_status primary_interval(const struct primary *p);
 
 /* ---- primary_send.c ---- */
 

@@ -126,6 +126,7 @@ static void on_sent(void *ctx, uint64_t epoch, uint64_t chain)
 	p->sent_chain = chain;
 	capture_done(&p->capture);
 	primary_disks_sent(p, epoch);
+	cadence_sent(&p->cadence, now_mono_ns());
 	primary_feed_epoch(p, EV_SENT, epoch);
 }
 

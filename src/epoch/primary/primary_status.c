@@ -70,6 +70,7 @@ void primary_status(const struct primary *p, struct vm_status *out)
 	tell_held(p, out);
 	primary_audit_status(p, out);
 	out->epoch_committed = p->engine.acked;
+	out->interval = primary_interval(p);
 	out->pause_us = hist_quantiles(&p->pause_us);
 	out->dirty_pages = hist_quantiles(&p->dirty_pages);
 	out->track_us = hist_quantiles(&p->track_us);

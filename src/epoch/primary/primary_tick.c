@@ -22,6 +22,7 @@ static void on_tick(void *data)
 	struct primary *p = data;
 
 	p->tick_armed = false;
+	cadence_timer_fired(&p->cadence, now_mono_ns());
 	primary_feed(p, EV_TICK);
 }
 
@@ -95,10 +96,29 @@ void primary_arm_tick(struct primary *p)
 	arm_and_look(p, now_mono_ns() + WHEN_RUN_MIN_NS);
 }
 
+static struct cadence_plan plan(const struct primary *p, bool paused)
+{
+	const struct vm_config *cfg = p->env->cfg;
+
+	return (struct cadence_plan){
+		.interval_ns = cfg->interval_auto ? 0 : (uint64_t)cfg->interval_ms * 1000000u,
+		.due_ns = paused ? UINT64_MAX : when_next(&p->when),
+	};
+}
+
+struct interval_status primary_interval(const struct primary *p)
+{
+	return cadence_status(&p->cadence, plan(p, p->engine.guest != GUEST_RUNNING),
+			      now_mono_ns());
+}
+
 void primary_pause_began(struct primary *p)
 {
+	uint64_t now = now_mono_ns();
+
+	cadence_pause_began(&p->cadence, plan(p, false), now);
 	p->when.previous_ns = when_stopped_ns(&p->when);
-	p->when.began_ns = now_mono_ns();
+	p->when.began_ns = now;
 	p->when.idle = false;
 	disarm_look(p);
 }
@@ -107,6 +127,7 @@ void primary_epoch_closed(struct primary *p, uint64_t pages)
 {
 	p->when.waits = false;
 	p->when.pages = pages;
+	cadence_captured(&p->cadence, capture_overflows(&p->capture));
 }
 
 void primary_pause_ended(struct primary *p)
