@@ -12,6 +12,7 @@
 #   users [BUG...]                 twenty users count meanwhile; sets $users_said
 #   server_dies BUG                the bug ends the server, and init has started it again
 
+guest_as_shipped
 USERS=$TESTS_DIR/recovery/users.py
 # shellcheck disable=SC2034 # for the cases
 TURN=$TESTS_DIR/recovery/turn.py

@@ -8,6 +8,7 @@
 demo_packages="build lab"
 demo_logs() { vm_logs; }
 unset VM_DISK
+guest_as_shipped
 
 armed() { [[ $(vm_get alpha .recovery) == armed* ]]; }
 

@@ -8,6 +8,8 @@
 #   guest_image      sets GUEST_KERNEL and GUEST_INITRD; GUEST_VMLINUZ is the same
 #                    kernel for firmware that starts it, which takes seconds longer
 #   guest_append IP GATEWAY [LOAD [WORD...]]   prints a kernel command line
+#   guest_as_shipped     from now on without the words of GUEST_QUICK: for measurements, and
+#                    for recovery, which reads the kernel's code
 #   guest_disk IMAGE [SIZE [MIB]]    a disk for it; see there
 #   guest_disk_check IMAGE           is what is on it in order?
 #
@@ -25,14 +27,20 @@ GUEST_MODULES="virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev
 # Loaded only with remus.disk=1.
 GUEST_DISK_MODULES="virtio_blk crc32c_generic crc16 mbcache jbd2 ext4"
 GUEST_EFI_MODULES="efivarfs" # only with remus.efi=1
+# These save a quarter of a boot in emulation.  The first three turn off hardening.  With erms
+# or fsrm the kernel copies by "rep movsb", which TCG does byte by byte.
+GUEST_QUICK=${GUEST_QUICK-mitigations=off rodata=off init_on_alloc=0 clearcpuid=erms,fsrm}
+guest_as_shipped() { export GUEST_QUICK=; }
 
 # The package that linux-image-amd64 stands for just now, as NAME=VERSION;
 # without a package list, or offline, the newest kernel in the cache.
 guest_kernel_package() {
-	local name version
-	name=$(apt-cache depends --important linux-image-amd64 2>/dev/null |
+	local name version apt
+	# Where apt keeps no index, as in containers, each call would read all the lists.
+	apt=(apt-cache -o "Dir::Cache::pkgcache=$(cache_dir)/apt-index")
+	name=$("${apt[@]}" depends --important linux-image-amd64 2>/dev/null |
 		sed -n 's/^ *Depends: \(linux-image-[0-9].*\)/\1/p' | head -n 1)
-	version=$(apt-cache policy "${name:-none}" 2>/dev/null |
+	version=$("${apt[@]}" policy "${name:-none}" 2>/dev/null |
 		sed -n 's/^  Candidate: //p')
 	[ -z "$name" ] || [ -z "$version" ] || echo "$name=$version"
 }
@@ -157,6 +165,7 @@ guest_image() {
 guest_append() {
 	# The self-tests of the kernel's ciphers are an eighth of the boot.
 	printf 'console=ttyS0 quiet panic=-1 cryptomgr.notests remus.ip=%s remus.gw=%s' "$1" "$2"
+	printf '%s' "${GUEST_QUICK:+ $GUEST_QUICK}"
 	[ -z "${3:-}" ] || printf ' remus.load=%s' "$3"
 	[ $# -le 3 ] || printf ' %s' "${@:4}"
 	printf '\n'
