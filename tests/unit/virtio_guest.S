@@ -11,14 +11,15 @@
 	.set VIRTIO, 0x1af4
 	.set VIRTIO_BLK, 0x1001 << 16 | VIRTIO
 	.set QUEUE_PAGE, 8		/* registers in the I/O BAR */
+	.set QUEUE_SIZE, 12
 	.set QUEUE_NOTIFY, 16
 	.set STATUS, 18
 	.set requests, 0x1000
 	.set header, 0x1010		/* zeroes: read sector 0 */
 	.set data, 0x2000		/* the status byte follows it */
-	.set descriptors, 0x10000	/* a ring of 256 */
-	.set available, descriptors + 0x1000
-	.set used, descriptors + 0x2000
+	.set descriptors, 0x10000	/* 256 of them, or 1024 in Debian's QEMU 10.0 */
+	.set available, 0		/* from %ebp, which points past the descriptors */
+	.set used, 0x1000
 
 	/* Selects a register of the PCI function in %ebx, and leaves the data port in %dx. */
 	.macro config register
@@ -45,6 +46,7 @@ _start:	lgdtl %cs:gdt_at - _start
 	.code32
 1:	mov $16, %eax
 	mov %eax, %ds
+	mov %eax, %ss			/* for addresses from %ebp */
 	mov $1 << 31, %ebx
 	mov $0xc000, %esi
 device:	config 0
@@ -62,6 +64,11 @@ device:	config 0
 	cmp $VIRTIO_BLK, %ecx
 	jne 1f
 	put QUEUE_PAGE, (descriptors >> 12), %eax
+	lea QUEUE_SIZE(%esi), %edx
+	in %dx, %ax
+	movzwl %ax, %ebp
+	shl $4, %ebp
+	add $descriptors, %ebp
 	lea QUEUE_NOTIFY(%esi), %edi
 1:	put STATUS, 7, %al		/* and DRIVER_OK */
 next:	add $0x100, %esi
@@ -75,20 +82,20 @@ next:	add $0x100, %esi
 	movl $data, descriptors + 16
 	movl $4096 + 1, descriptors + 24
 	movl $2, descriptors + 28		/* written by the device */
-	movw $1, available			/* no interrupts */
+	movw $1, available(%ebp)		/* no interrupts */
 	mov %edi, %edx
 #if DEPTH == 0
 	incl requests
 1:	hlt
 	jmp 1b
 #endif
-wait:	mov available + 2, %ax
-	sub used + 2, %ax
+wait:	mov available + 2(%ebp), %ax
+	sub used + 2(%ebp), %ax
 	cmp $DEPTH, %ax
 	jae wait
 	incl requests
-	lock incw available + 2
-	testw $1, used				/* the device wants no notification */
+	lock incw available + 2(%ebp)
+	testw $1, used(%ebp)			/* the device wants no notification */
 	jnz wait
 	xor %eax, %eax
 	out %ax, %dx
