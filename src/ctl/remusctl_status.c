@@ -99,13 +99,15 @@ static void rows_audit(FILE *f, const json_t *s)
 
 static void row_clock(FILE *f, const json_t *s)
 {
-	const char *clock = show_str(s, "clock");
+	const char *clock = show_str(s, "clock"), *why = show_str(s, "clock_reason");
 
-	if (strcmp(clock, "kept") == 0)
+	if (strcmp(clock, "kept") == 0 && why[0] != '\0')
+		fprintf(f, "  %-10s kvmclock keeps time, the HPET does not: %s\n", "clock", why);
+	else if (strcmp(clock, "kept") == 0)
 		fprintf(f, "  %-10s the guest keeps time\n", "clock");
 	else if (strcmp(clock, "loses") == 0)
-		fprintf(f, "  %-10s loses every pause, now %.1f s a minute: %s\n", "clock",
-			(double)show_num(s, "clock_loss_ppm") * 60 / 1e6, show_str(s, "clock_reason"));
+		fprintf(f, "  %-10s loses time, now %.1f s a minute: %s\n", "clock",
+			(double)show_num(s, "clock_loss_ppm") * 60 / 1e6, why);
 }
 
 static void rows_interval(FILE *f, const json_t *s)

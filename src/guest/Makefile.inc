@@ -114,11 +114,14 @@ tracklib_PROGRAMS = src/libremus-track.so
 src_libremus_track_so_SOURCES = \
 	src/guest/preload/block_preload.c \
 	src/guest/preload/block_preload.h \
+	src/guest/preload/catch_up.h \
 	src/guest/preload/clock_preload.c \
 	src/guest/preload/clock_preload.h \
 	src/guest/preload/leave_preload.c \
 	src/guest/preload/leave_preload.h \
 	src/guest/preload/socket_preload.c \
+	src/guest/preload/ticks_preload.c \
+	src/guest/preload/ticks_preload.h \
 	src/guest/preload/track_preload.c
 src_libremus_track_so_CFLAGS = $(REMUS_CFLAGS) -fPIC
 src_libremus_track_so_LDFLAGS = $(HARDEN_LDFLAGS) -shared -Wl,-soname,libremus-track.so

@@ -67,7 +67,7 @@ struct driver_events {
 /* Whether the guest's clock keeps time.  The strings are constants. */
 struct driver_clock {
 	const char *state;  /* "kept" or "loses"; NULL: unknown */
-	const char *reason; /* why it loses */
+	const char *reason; /* why it loses; if kept, why the HPET and its like do, or "" */
 	uint32_t loss_ppm;  /* of the recent time */
 };
 

@@ -2,8 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # The host dies, its backup goes on; the host comes back, is made the backup,
-# and the other one dies.  Two failovers, one TCP connection.
+# and the other one dies.  Two failovers, one TCP connection, and a clock that keeps time.
+
+# shellcheck source=/dev/null
+. "$TESTS_DIR/e2e/clock.sh"
+
 pair_up
+clock_begin
 client_begin
 client_goes_on
 
@@ -25,3 +30,4 @@ must alpha activate "$VM" --peer-is-dead
 soon alpha .state active
 client_goes_on
 client_end
+clock_kept

@@ -2,7 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # interval = auto: a guest that answers, and one that has been silent, moves and outlives its host.
+# Its clock keeps time.
+
+# shellcheck source=/dev/null
+. "$TESTS_DIR/e2e/clock.sh"
+
 pair_up "interval = auto"
+clock_begin
 must alpha move "$VM" --wait
 protected_soon beta
 client_begin
@@ -11,3 +17,4 @@ host_kill beta
 must alpha activate "$VM" --peer-is-dead
 client_goes_on
 client_end
+clock_kept

@@ -8,7 +8,7 @@ conf=$(host_dir alpha etc)/$VM.conf
 for h in alpha beta; do
 	host_signal "$h" remusd TERM
 	conf=$(host_dir "$h" etc)/$VM.conf
-	sed -i 's|^append.*|append = console=ttyS0 quiet panic=-1 rdinit=/bin/busybox -- sh -c "/bin/busybox sleep 8; /bin/busybox poweroff -f"|' "$conf"
+	sed -i 's|^append.*|append = console=ttyS0 quiet panic=-1 no_timer_check rdinit=/bin/busybox -- sh -c "/bin/busybox sleep 8; /bin/busybox poweroff -f"|' "$conf"
 done
 for h in alpha beta; do
 	wait_until 5 remusd_ended "$h" || die "$h: remusd does not stop"

@@ -7,10 +7,16 @@
  * These bytes do something first:
  *
  *   k  turn kvmclock on      h  turn Hyper-V's reference page on
- *   w  start the watchdog ib700 with two seconds, and never feed it
+ *   p  turn the HPET and ACPI's timer on
+ *   f  feed the watchdog ib700, with four seconds, at each tick from now on
+ *   w  give it two seconds, and feed it no more
+ *   t  start the chipset's watchdog with ten minutes, after p
  */
 	.set ROM, 0xf0000
 	.set APIC, 0xfee00000
+	.set HPET, 0xfed00000
+	.set HPET_COUNT, HPET + 0xf0
+	.set ACPI, 0x600
 	.set SERIAL, 0x3f8
 	.set MSR_KVM_SYSTEM_TIME, 0x4b564d01
 	.set MSR_HV_REFERENCE_TSC, 0x40000021
@@ -21,8 +27,12 @@
 	.set reply, 0x203000
 	.set asked, reply
 	.set told, reply + 1
-	.set copies, reply + 5		/* kvmclock, Hyper-V's page, TSC, the RTC's seconds */
-	.set reply_end, copies + 32 + 24 + 8 + 1
+	.set stepped_back, reply + 5	/* the TSC or the HPET did, from one tick to the next */
+	.set copies, reply + 6		/* see `read` */
+	.set reply_end, copies + 32 + 24 + 4 + 8 + 4 + 4 + 1
+	.set last_tsc, reply + 256
+	.set last_hpet, last_tsc + 8
+	.set feeding, last_hpet + 4
 	.set stack, 0x205000
 
 	.macro put port, value
@@ -36,6 +46,17 @@
 	mov $\value, %eax
 	xor %edx, %edx
 	wrmsr
+	.endm
+
+	.macro put32 port, value
+	mov $\value, %eax
+	mov $\port, %dx
+	out %eax, %dx
+	.endm
+
+	.macro set_lpc register, value
+	put32 0xcf8, (0x8000f800 + \register)
+	put32 0xcfc, \value
 	.endm
 
 	.macro cmos index
@@ -87,6 +108,21 @@ tick:	mov $stack, %esp
 	jz 1f
 	andb $~PVCLOCK_GUEST_STOPPED, pvclock + 29	/* as Linux does */
 	incl told
+1:	rdtsc
+	xchg %eax, last_tsc
+	xchg %edx, last_tsc + 4
+	cmp %eax, last_tsc
+	mov last_tsc + 4, %eax
+	sbb %edx, %eax
+	jb 2f
+	mov HPET_COUNT, %eax
+	xchg %eax, last_hpet
+	cmp %eax, last_hpet
+	jns 1f
+2:	movb $1, stepped_back
+1:	cmpb $0, feeding
+	je 1f
+	put 0x443, 13
 1:	mov $SERIAL + 5, %dx
 	in %dx, %al
 	test $1, %al
@@ -101,10 +137,26 @@ tick:	mov $stack, %esp
 1:	cmp $'h', %bl
 	jne 1f
 	set_msr MSR_HV_REFERENCE_TSC, hv_page + 1
+1:	cmp $'p', %bl
+	jne 1f
+	movl $1, HPET + 0x10
+	set_lpc 0x40, ACPI + 1
+	set_lpc 0x44, 0x80
+1:	cmp $'t', %bl
+	jne 1f
+	mov $1000, %ax
+	mov $ACPI + 0x72, %dx
+	out %ax, %dx
+	put (ACPI + 0x60), 1
+1:	cmp $'f', %bl
+	jne 1f
+	movb $1, feeding
 1:	cmp $'w', %bl
 	jne read
+	movb $0, feeding
 	put 0x443, 14
 
+/* kvmclock, Hyper-V's page, HPET, TSC, HPET, ACPI's timer, the RTC's seconds */
 read:	mov $copies, %edi
 	mov $pvclock, %esi
 	mov $8, %ecx
@@ -112,9 +164,16 @@ read:	mov $copies, %edi
 	mov $hv_page, %esi
 	mov $6, %ecx
 	rep movsl
+	mov HPET_COUNT, %eax
+	stosl
 	rdtsc
 	stosl
 	mov %edx, %eax
+	stosl
+	mov HPET_COUNT, %eax
+	stosl
+	mov $ACPI + 8, %dx
+	in %dx, %eax
 	stosl
 	mov pvclock, %eax		/* both pages begin with a version */
 	cmp copies, %eax

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "catch_up.h"
 #include "guest_time.h"
 #include "qemu_stream.h"
 #include "util.h"
@@ -155,6 +156,62 @@ static void the_virtual_clock_is_found_or_not(void **state)
 	assert_false(qemu_stream_clock(s + 9, sizeof(s) - 10, &ns));
 }
 
+static void a_watchdog_is_found_if_it_may_run(void **state)
+{
+	static const char esb[] = "\x19"
+				  "0000:00:05.0/i6300esb_wdt";
+	char tco[] = "\5\x0b"
+		     "ich9_pm/tco\0\0\0\1"
+		     "eighteen registers"
+		     "\0";
+	const size_t n = sizeof(tco) - 1;
+
+	(void)state;
+	assert_true(qemu_stream_watchdog(esb, sizeof(esb) - 1));
+	assert_true(qemu_stream_watchdog(tco, n));
+	for (size_t less = 0; less < n; less++)
+		assert_false(qemu_stream_watchdog(tco, less));
+	tco[n - 1] = '\xff';
+	assert_false(qemu_stream_watchdog(tco, n));
+}
+
+/* Milliseconds that a guest runs, in turns of `turn_ms`, until its clock has made up for a stand. */
+static int64_t catch_up_ms(int64_t stand_ms, int64_t turn_ms, bool watchdog, int64_t longest_ms)
+{
+	const int64_t ms = (int64_t)MS;
+	int64_t spent = 0, behind = stand_ms * ms, turns = 0;
+
+	for (;; turns++) {
+		int64_t step =
+			catch_up_step(&spent, turns > 0 ? turn_ms * ms : 0, behind, watchdog);
+
+		assert_in_range(step, 1, longest_ms * ms);
+		behind -= step;
+		if (behind == 0)
+			return turns * turn_ms;
+	}
+}
+
+static void a_stand_is_made_up_in_steps_that_the_guest_earns(void **state)
+{
+	(void)state;
+	assert_int_equal(catch_up_ms(1000, 50, false, 1000), 0);
+	assert_int_equal(catch_up_ms(11000, 50, false, 1000), 1000);
+	assert_int_equal(catch_up_ms(11000, 1, false, 1000), 1000);
+	assert_int_equal(catch_up_ms(3000, 60000, false, 1000), 120000);
+	assert_int_equal(catch_up_ms(250, 50, true, 250), 0);
+	assert_int_equal(catch_up_ms(10250, 50, true, 250), 10000);
+}
+
+static void a_watchdog_that_appears_ends_the_hurry(void **state)
+{
+	int64_t spent = 0;
+
+	(void)state;
+	assert_int_equal(catch_up_step(&spent, 0, CATCH_UP_MAX_NS, false), CATCH_UP_STEP_NS);
+	assert_int_equal(catch_up_step(&spent, 50 * MS, CATCH_UP_MAX_NS, true), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -166,6 +223,9 @@ int main(void)
 		cmocka_unit_test(loss_follows_the_recent_pauses),
 		cmocka_unit_test(the_tail_carries_the_stamp),
 		cmocka_unit_test(the_virtual_clock_is_found_or_not),
+		cmocka_unit_test(a_watchdog_is_found_if_it_may_run),
+		cmocka_unit_test(a_stand_is_made_up_in_steps_that_the_guest_earns),
+		cmocka_unit_test(a_watchdog_that_appears_ends_the_hurry),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

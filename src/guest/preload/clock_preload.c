@@ -33,6 +33,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "ticks_preload.h"
+
 #define PUBLIC __attribute__((visibility("default")))
 #define LONG_PAUSE_NS 1000000000u
 #define MSR_TSC 0x10
@@ -57,8 +59,10 @@ __attribute__((constructor)) static void map_page(void)
 	if (pread(fd, &magic, sizeof(magic), 0) != sizeof(magic) || magic != CLOCK_PAGE_MAGIC)
 		return;
 	p = mmap(NULL, sizeof(*page), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-	if (p != MAP_FAILED)
-		page = p;
+	if (p == MAP_FAILED)
+		return;
+	page = p;
+	ticks_begin(page);
 }
 
 static int kernel(int fd, unsigned long request, void *arg)

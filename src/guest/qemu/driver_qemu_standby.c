@@ -351,7 +351,7 @@ static void advance_clock(struct driver *d, struct time_stamp stamp)
 
 	if (!d->clock.age.known)
 		qemu_clock_committed(&d->clock, stamp);
-	ms = qemu_clock_load(&d->clock) / NS_PER_MS;
+	ms = qemu_clock_load(&d->clock, d->wanted, d->wanted_bytes) / NS_PER_MS;
 	qb_log(LOG_INFO, "%s: the guest was stopped %llu ms ago; its clock %s", d->cfg->name, ms,
 	       qemu_clock_kept(&d->clock) ? "is advanced" : "loses that time");
 }

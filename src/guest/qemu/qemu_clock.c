@@ -9,6 +9,8 @@
 #include "qemu_stream.h"
 #include "util.h"
 
+#define FAR_BEHIND_NS UINT64_C(1000000000)
+
 static size_t read_text(const char *path, char *out, size_t room)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -56,9 +58,6 @@ int qemu_clock_open(struct qemu_clock *c, bool kvm, int *fd)
 
 	qemu_clock_close(c);
 	c->kvm = kvm;
-	*fd = -1;
-	if (!kvm)
-		return 0;
 	c->own = name_own_clock();
 	c->opened_ns = clock_page_now_ns();
 	*fd = memfd_create("remus-clock", MFD_CLOEXEC | MFD_ALLOW_SEALING);
@@ -79,31 +78,44 @@ void qemu_clock_close(struct qemu_clock *c)
 	*c = (struct qemu_clock){ .own = c->own, .age = c->age };
 }
 
-/* QEMU reads kvmclock once when it builds the machine (kvmclock_realize()).  The time of that also
- * shows that the library has our clock: in another time namespace it would advance the guest's by
- * the difference. */
+/* A time that the library has noted also shows that it has our clock: in another time namespace it
+ * would advance the guest's by the difference. */
+static bool is_since(uint64_t ns, uint64_t since_ns)
+{
+	return ns > since_ns && ns <= clock_page_now_ns();
+}
+
+static bool virtual_clock_kept(const struct qemu_clock *c)
+{
+	return c->page != NULL && is_since(c->page->proved_ns, c->opened_ns);
+}
+
+/* QEMU reads kvmclock once when it builds the machine (kvmclock_realize()). */
 bool qemu_clock_kept(const struct qemu_clock *c)
 {
-	uint64_t read = c->page != NULL ? c->page->read_ns : 0;
-
-	return read > c->opened_ns && read <= clock_page_now_ns() && !c->bypassed;
+	if (c->page == NULL || c->bypassed)
+		return false;
+	return c->kvm ? is_since(c->page->read_ns, c->opened_ns) : virtual_clock_kept(c);
 }
 
 struct time_stamp qemu_clock_saved(struct qemu_clock *c, const void *state, size_t bytes)
 {
-	uint64_t now = clock_page_now_ns(), stopped = now, guest_ns;
+	uint64_t stopped = clock_page_now_ns(), behind = 0, guest_ns;
 
 	if (c->page != NULL) {
-		uint64_t read = c->page->read_ns, resumes = c->page->resumes;
+		uint64_t seen = c->kvm ? c->page->read_ns : c->page->stopped_ns;
 
-		c->bypassed = read <= c->saved_ns || read > now || resumes == 0;
-		if (!c->bypassed)
-			stopped = read;
+		c->bypassed = !is_since(seen, c->saved_ns) || (c->kvm && c->page->resumes == 0);
+		if (!c->bypassed) {
+			stopped = seen;
+			behind = c->kvm ? 0 : min_u64(c->page->behind_ns, seen);
+		}
+		c->page->no_watchdog = !qemu_stream_watchdog(state, bytes);
 	}
 	c->saved_ns = stopped;
 	if (qemu_stream_clock(state, bytes, &guest_ns))
 		time_loss_add(&c->loss, stopped, guest_ns);
-	return (struct time_stamp){ c->kvm ? c->own : 0, stopped };
+	return (struct time_stamp){ c->own, stopped - behind };
 }
 
 void qemu_clock_committed(struct qemu_clock *c, struct time_stamp stamp)
@@ -111,24 +123,31 @@ void qemu_clock_committed(struct qemu_clock *c, struct time_stamp stamp)
 	state_age_arrived(&c->age, stamp, (struct time_stamp){ c->own, clock_page_now_ns() });
 }
 
-uint64_t qemu_clock_load(struct qemu_clock *c)
+uint64_t qemu_clock_load(struct qemu_clock *c, const void *state, size_t bytes)
 {
 	uint64_t now = clock_page_now_ns(), age = state_age_ns(&c->age, now);
 
 	if (qemu_clock_kept(c)) {
 		c->page->left_ns = now - age;
 		c->page->loads = 1;
+		c->page->no_watchdog = !qemu_stream_watchdog(state, bytes);
 	}
 	return age;
 }
 
 void qemu_clock_tell(const struct qemu_clock *c, struct driver_clock *out)
 {
-	*out = (struct driver_clock){ .state = "kept", .reason = "" };
-	if (qemu_clock_kept(c))
+	static const char stands[] = "libremus-track.so cannot advance QEMU's virtual clock";
+
+	*out = (struct driver_clock){ .state = "loses" };
+	if (!qemu_clock_kept(c)) {
+		out->reason = c->kvm ? "libremus-track.so does not see QEMU's kvmclock" : stands;
+	} else if (!c->kvm && c->page->behind_ns > FAR_BEHIND_NS) {
+		out->reason = "the guest has not yet run long enough to make up for its pauses";
+	} else {
+		out->state = "kept";
+		out->reason = virtual_clock_kept(c) ? "" : stands;
 		return;
-	out->state = "loses";
-	out->reason = c->kvm ? "libremus-track.so does not see QEMU's kvmclock" :
-			       "QEMU runs without KVM";
+	}
 	out->loss_ppm = time_loss_ppm(&c->loss, clock_page_now_ns());
 }

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * qemu_clock.h - remusd's side of keeping the guest's time; QEMU's is clock_preload.c.
+ * qemu_clock.h - remusd's side of keeping the guest's time; QEMU's is clock_preload.c for the clocks
+ * of KVM, and ticks_preload.c for the others.
  *
- * Under KVM each device state carries the time at which its guest was stopped.  The node that
- * loads it has the guest's clocks advanced by its age.  Under TCG all clocks of the guest stand
- * while it is stopped (cpu_disable_ticks() in system/cpu-timers.c), and QEMU has no function that
- * advances them: the loss is only measured.
+ * Each device state carries the time at which its guest was stopped; under TCG, less what its clock
+ * was behind then.  The node that loads it has the guest's clocks advanced by its age.
  */
 #ifndef REMUS_QEMU_CLOCK_H
 #define REMUS_QEMU_CLOCK_H
@@ -24,13 +23,13 @@ struct qemu_clock {
 	bool kvm;
 	uint64_t opened_ns;
 	volatile struct clock_page *page; /* NULL: none */
-	uint64_t saved_ns;		  /* stamp of the last checkpoint */
-	bool bypassed;			  /* the library did not see its `stop`, or any `cont` */
+	uint64_t saved_ns;		  /* when the last checkpoint stopped the guest */
+	bool bypassed;			  /* the library did not see that, or any `cont` */
 	struct time_loss loss;
 };
 
-/* An emulator is about to be started.  `*fd` is to be its QEMU_FD_CLOCK and to be closed then;
- * -1: it needs none.  0, or -errno: it runs without, and its guest loses time. */
+/* An emulator is about to be started.  `*fd` is to be its QEMU_FD_CLOCK and to be closed then.
+ * 0, or -errno with `*fd` -1: it runs without, and its guest loses time. */
 int qemu_clock_open(struct qemu_clock *c, bool kvm, int *fd);
 void qemu_clock_close(struct qemu_clock *c);
 
@@ -39,9 +38,9 @@ struct time_stamp qemu_clock_saved(struct qemu_clock *c, const void *state, size
 /* A state with this stamp is the one to go on from. */
 void qemu_clock_committed(struct qemu_clock *c, struct time_stamp stamp);
 /* That state is about to be loaded.  Returns its age in nanoseconds. */
-uint64_t qemu_clock_load(struct qemu_clock *c);
+uint64_t qemu_clock_load(struct qemu_clock *c, const void *state, size_t bytes);
 
-/* The library is in force in this emulator. */
+/* The library keeps the guest's main clock: kvmclock, or under TCG the virtual clock. */
 bool qemu_clock_kept(const struct qemu_clock *c);
 /* Of a guest that runs. */
 void qemu_clock_tell(const struct qemu_clock *c, struct driver_clock *out);

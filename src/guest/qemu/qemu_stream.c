@@ -173,6 +173,24 @@ bool qemu_stream_clock(const void *state, size_t bytes, uint64_t *ns)
 	return true;
 }
 
+/* Every q35 has the TCO timer.  Its deadline follows 18 bytes of registers, and is -1 while it is
+ * stopped (vmstate_tco_io_sts in hw/acpi/ich9_tco.c). */
+static bool tco_runs(const uint8_t *state, size_t bytes)
+{
+	static const uint8_t name[] = "\x0b" "ich9_pm/tco\0\0\0\1";
+	const size_t deadline_at = sizeof(name) - 1 + 18;
+	const uint8_t *at = memmem(state, bytes, name, sizeof(name) - 1);
+
+	return at != NULL && bytes - (size_t)(at - state) > deadline_at && at[deadline_at] != 0xff;
+}
+
+/* The other two of x86 are the sections "ib700_wdt" and "i6300esb_wdt" (hw/watchdog/). */
+bool qemu_stream_watchdog(const void *state, size_t bytes)
+{
+	return memmem(state, bytes, "ib700_wdt", 9) != NULL ||
+	       memmem(state, bytes, "i6300esb_wdt", 12) != NULL || tco_runs(state, bytes);
+}
+
 /* ---- the tail ---- */
 
 #define STAMP_BYTES (sizeof("stopped=.\n") + 32)

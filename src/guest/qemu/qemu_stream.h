@@ -54,8 +54,10 @@ size_t qemu_tail_put(uint8_t out[QEMU_TAIL_MAX], const struct qemu_tail *t);
 /* False: there is none, not every remusd sends one. */
 bool qemu_tail_get(const void *state, size_t bytes, struct qemu_tail *out);
 
-/* QEMU's virtual clock in a state, which stands while the guest does.  False: not found. */
+/* QEMU's virtual clock in a state.  False: not found. */
 bool qemu_stream_clock(const void *state, size_t bytes, uint64_t *ns);
+/* The machine has a watchdog device, or the guest has started the chipset's. */
+bool qemu_stream_watchdog(const void *state, size_t bytes);
 
 /* Puts the CPU features behind `bytes` of a device state, and returns the bytes of both, which are
  * whole pages.  `state` has room for QEMU_CPU_ROOM more. */
