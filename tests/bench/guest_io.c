@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * guest_io - the init of a guest that measures its disks, one request at a time, past its
- * own cache, and says how long each takes.  Linked statically; table_guest_disk.sh makes it.
+ * guest_io - the init of a guest that uses its disks, one request at a time, past its
+ * own cache.  Linked statically; table_guest_disk.sh makes it, and takes the time from outside.
  *
  * Words of the kernel's command line: io=COUNT, requests for each line.  Lines are
- *	io DISK WHAT MICROSECONDS
- * and "io end"; then the guest ends.
+ *	io DISK WHAT REQUESTS
+ * before the requests, "ok" or "failed" after them, and "io end"; then the guest ends.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -16,7 +16,7 @@
 #include <sys/reboot.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <time.h>
+#include <termios.h>
 #include <unistd.h>
 
 #define ROUNDS 5
@@ -30,31 +30,23 @@ static const struct {
 	{ "read-in-order", 0, LARGE }, { "write-in-order", 1, LARGE },
 };
 
-static double now_us(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (double)t.tv_sec * 1e6 + (double)t.tv_nsec / 1e3;
-}
-
-/* Microseconds for each; < 0: one failed. */
-static double measure(int fd, int kind, int count, char *buf)
+static const char *measure(const char *disk, int fd, int kind, int count, char *buf)
 {
 	int bytes = kinds[kind].bytes;
 	off_t blocks = lseek(fd, 0, SEEK_END) / bytes, at = 0;
-	double began = now_us();
 
 	if (bytes == LARGE)
 		count = count / 16 + 1;
+	printf("io %s %s %d\n", disk, kinds[kind].name, count);
+	tcdrain(STDOUT_FILENO);
 	for (int i = 0; i < count; i++) {
 		/* All over the disk, or in order. */
 		at = bytes == LARGE ? i % blocks : (at + 7919) % blocks;
 		if ((kinds[kind].write ? pwrite(fd, buf, (size_t)bytes, at * bytes) :
 					 pread(fd, buf, (size_t)bytes, at * bytes)) != bytes)
-			return -1;
+			return "failed";
 	}
-	return (now_us() - began) / count;
+	return "ok";
 }
 
 static int count_wanted(void)
@@ -99,6 +91,7 @@ int main(void)
 	mkdir("/dev", 0755);
 	mount("proc", "/proc", "proc", 0, "");
 	mount("dev", "/dev", "devtmpfs", 0, "");
+	setlinebuf(stdout);
 	load_modules();
 	count = count_wanted();
 	buf = aligned_alloc(4096, LARGE);
@@ -113,8 +106,7 @@ int main(void)
 	for (int r = 0; r < ROUNDS; r++)
 		for (int k = 0; k < 4; k++)
 			for (int d = 0; d < 3; d++)
-				printf("io %s %s %.1f\n", disks[d] + 5, kinds[k].name,
-				       measure(fd[d], k, count, buf));
+				puts(measure(disks[d] + 5, fd[d], k, count, buf));
 	printf("io end\n");
 	fflush(stdout);
 	reboot(RB_POWER_OFF);

@@ -19,6 +19,14 @@ guest_io_initrd() { # DIR
 	cat "$GUEST_INITRD" <(cd "$root" && find . | cpio --quiet -o -H newc) >"$1/initrd"
 }
 
+# Puts the microsecond of its arrival before each line.
+stamp_lines() {
+	local line
+	while IFS= read -r line; do
+		echo "${EPOCHREALTIME/[.,]/} ${line%$'\r'}"
+	done
+}
+
 # guest_io DIR COUNT: lines "DISK WHAT MICROSECONDS", the best of all rounds.
 guest_io() {
 	local dir=$1 disk=$1/image
@@ -35,13 +43,16 @@ guest_io() {
 		-drive "file=$disk-none,format=raw,if=virtio,cache=none" \
 		-drive "file=$disk-writeback,format=raw,if=virtio,cache=writeback" \
 		-drive "file=nbd+unix:///disk0?socket=$dir/nbd,format=raw,if=virtio" \
-		</dev/null >"$dir/out" 2>&1 || give_up "$(tail -n 3 "$dir/out")"
+		</dev/null 2>&1 | stamp_lines >"$dir/out" || :
 	disk_store_end
-	tr -d '\r' <"$dir/out" | awk '$1 == "io" && NF == 4 {
-			k = $2 " " $3
-			if (!(k in best) || $4 < best[k]) best[k] = $4
+	grep -q ' io end$' "$dir/out" || give_up "$(tail -n 3 "$dir/out")"
+	! grep -B 1 '^[0-9]* failed$' "$dir/out" >&2 || give_up "a request of the guest failed"
+	awk '$2 == "io" && NF == 5 { began = $1; k = $3 " " $4; requests = $5 }
+		$2 == "ok" {
+			us = ($1 - began) / requests
+			if (!(k in best) || us < best[k]) best[k] = us
 		}
-		END { for (k in best) print k, best[k] }'
+		END { for (k in best) print k, best[k] }' "$dir/out"
 }
 
 table_requests() {
@@ -73,7 +84,8 @@ table_requests() {
 	END
 	note "One at a time, past the guest's cache; the best of five rounds, in which the" \
 		"disks take turns. cache=none and cache=writeback: a plain virtio disk of" \
-		"QEMU, on an image beside the store's. protected: an epoch every 25 ms."
+		"QEMU, on an image beside the store's. protected: an epoch every 25 ms." \
+		"Timed by the host, at the guest's console."
 	load_note
 	table_end
 }
