@@ -152,8 +152,11 @@ t_build_once() { # DIR [CONFIGURE-ARG...]
 }
 t_gcc_build() { t_build_once "$GCC_BUILD" CC=gcc --enable-werror "${PRODUCT_CONFIGURE[@]}"; }
 # At -O1 it is built in two thirds of the time; -g1 is enough for a report's file and line.
+# No other build has these objects, so ccache need not run the preprocessor to look for them
+# (ccache(1), "The depend mode").  The same holds for clang's.
 t_sanitized_build() {
 	local T_BUILD_TESTS=1
+	local -x CCACHE_DEPEND=1
 	t_build_once "$SANITIZED_BUILD" CC=gcc CFLAGS="-O1 -g1" --enable-werror \
 		--enable-sanitizers "${PRODUCT_CONFIGURE[@]}"
 }
@@ -164,7 +167,8 @@ t_sanitized_product() {
 		make -s -C "$SANITIZED_BUILD" install DESTDIR="$REMUS_PRODUCT"
 }
 t_clang_build() {
-	t_build_once "$CLANG_BUILD" CC=clang --enable-werror --enable-fuzzers
+	local -x CCACHE_DEPEND=1
+	t_build_once "$CLANG_BUILD" CC=clang CFLAGS="-O1 -g1" --enable-werror --enable-fuzzers
 }
 
 # A runner that ends without having told of a case, or after a death of its
