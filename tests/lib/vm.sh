@@ -92,10 +92,16 @@ vm_missing() {
 }
 
 # vm_get HOST PATH: one value of `remusctl status --json`, by jq; empty when
-# nobody answers.
+# nobody answers.  It is asked ten times a second and jq takes 20 ms to start, so
+# a number or a text without escapes is read from its line of the top level.
 vm_get() {
-	host_exec "$1" remusctl status "$VM" --json 2>/dev/null |
-		jq -r "$2 // empty" 2>/dev/null || :
+	local json line=$'\n  "'${2#.}$'": ("([^"\\]*)"|([0-9]+)),?\n'
+	json=$(host_exec "$1" remusctl status "$VM" --json 2>/dev/null) || :
+	if [[ $2 =~ ^\.[a-z_]+$ && $json =~ $line ]]; then
+		echo "${BASH_REMATCH[2]}${BASH_REMATCH[3]}"
+	elif [ -n "$json" ]; then
+		jq -r "$2 // empty" <<<"$json" 2>/dev/null || :
+	fi
 }
 
 vm_state_is() { [ "$(vm_get "$1" .state)" = "$2" ]; }
