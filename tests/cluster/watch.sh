@@ -25,7 +25,9 @@ declare -A VM_ADDR=([vm1]=10.77.2.10 [vm2]=10.77.2.11)
 declare -A VM_PORT=([vm1]=7070 [vm2]=7071)
 declare -A WATCH_TAG=() WATCH_EARS=()
 VMS=(vm1)
-WATCH_RATE=${WATCH_RATE:-100}
+# Commands a second.  A protected guest answers one in an interval; one that runs alone would
+# take a third of a processor for 100.
+WATCH_RATE=${WATCH_RATE:-40}
 
 vm_files() {
 	local vm=$1 h

@@ -11,9 +11,9 @@ host_busy() {
 	done
 }
 pair_begin
-host_busy
 must alpha start "$VM"
 wait_until 60 vm_answers || die "the guest does not answer"
+host_busy
 begin=$(now_ms)
 protect_from alpha
 fact "protected after $(($(now_ms) - begin)) ms"

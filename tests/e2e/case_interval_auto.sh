@@ -11,7 +11,7 @@ pair_up "interval = auto"
 clock_begin
 must alpha move "$VM" --wait
 protected_soon beta
-client_begin
+client_begin --rate 0
 wait_until 60 client_is_past 200 || die "the client does not go on: $(client_last)"
 host_kill beta
 must alpha activate "$VM" --peer-is-dead

@@ -5,7 +5,7 @@
 # the other node is not well: the guest runs on, and the command says why.
 export VM_LOAD=400,8 VM_DISK=64M
 pair_up
-client_begin --rate 200
+client_begin
 must alpha move "$VM" --wait
 get_is beta .state protected || die "beta: $(get beta .state)"
 client_goes_on

@@ -5,7 +5,7 @@
 # by two threads.
 export VM_LOAD=400,8
 pair_up "encode_threads = 2" "compression = tight"
-client_begin --rate 200
+client_begin
 from=alpha
 for i in 1 2 3 4 5; do
 	to=$(peer_of "$from")

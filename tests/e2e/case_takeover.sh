@@ -15,7 +15,7 @@ takes_over() { # HOST
 }
 
 pair_up "takeover = clients"
-client_begin --rate 200
+client_begin
 client_goes_on
 
 host_kill alpha

@@ -43,6 +43,7 @@
 #define REPLY_MAX 4096u
 #define VERIFY_BATCH 64u
 #define TICK_MS 200
+#define CATCH_UP_NS 500000000u
 
 enum { VERDICT_GOOD = 0, VERDICT_BAD = 1, VERDICT_NONE = 2 };
 
@@ -425,29 +426,33 @@ static int take_up_again(bool incr)
 	return 0;
 }
 
-static void keep_rate(uint64_t n)
+/* Waits until the next command is due, and returns that time. */
+static uint64_t keep_rate(uint64_t last_due)
 {
-	uint64_t due, now;
+	uint64_t due, now = now_ns();
 	struct timespec ts;
 
 	if (opt.rate <= 0)
-		return;
-	due = run.began_ns + (uint64_t)((double)n * 1e9 / opt.rate);
-	/* What a stall has delayed is not caught up in a burst. */
-	for (now = now_ns(); now < due && !stop_asked; now = now_ns()) {
+		return now;
+	due = last_due + (uint64_t)(1e9 / opt.rate);
+	/* Of what a stall has delayed, only so much is caught up in a burst. */
+	if (due + CATCH_UP_NS < now)
+		return now - CATCH_UP_NS;
+	for (; now < due && !stop_asked; now = now_ns()) {
 		if (due - now > 100000000u)
 			due = now + 100000000u;
 		ts.tv_sec = 0;
 		ts.tv_nsec = (long)(due - now);
 		nanosleep(&ts, NULL);
 	}
+	return due;
 }
 
 static int write_on(void)
 {
 	uint64_t end = opt.seconds > 0 ?
 		run.began_ns + (uint64_t)(opt.seconds * 1e9) : UINT64_MAX;
-	uint64_t n;
+	uint64_t n, due = run.began_ns;
 	bool incr;
 
 	for (n = 0; !stop_asked && now_ns() < end; n++) {
@@ -456,7 +461,7 @@ static int write_on(void)
 		    (!opt.reconnect || take_up_again(incr)))
 			return -1;
 		show(false);
-		keep_rate(n + 1);
+		due = keep_rate(due);
 	}
 	return 0;
 }

@@ -102,6 +102,8 @@ has lost=0 duplicated=0 reconnects=0
 awk -v silence="$(value blackout_ms)" 'NR > 1 && $1 - last >= silence - 1 {
 	found = 1 } { last = $1 } END { exit !found }' "$tmp/answers" ||
 	die "$name: the silence is not between the answers"
+# 1.5 s of stall, of which 0.5 s are caught up: not the 400 commands of two seconds.
+[ "$(value acked)" -lt 300 ] || die "$name: all of the stall was caught up: $got"
 fake mute 21
 client 2 --stall-limit 1
 [[ $got == *error=no\ answer* ]] || die "$name: $got"
