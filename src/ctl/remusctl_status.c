@@ -194,6 +194,7 @@ static void rows_traffic(FILE *f, const json_t *s)
 void show_status(FILE *f, const json_t *s)
 {
 	const char *conflict = show_str(s, "disks_conflict");
+	const char *recovery = show_str(s, "recovery");
 	char summary[512], advice[256];
 
 	show_summary(s, summary, sizeof(summary));
@@ -207,5 +208,7 @@ void show_status(FILE *f, const json_t *s)
 	rows_peer(f, s);
 	rows_epochs(f, s);
 	rows_traffic(f, s);
+	if (*recovery != '\0' && strcmp(recovery, "off") != 0)
+		fprintf(f, "  %-10s %s\n", "recovery", recovery);
 	row_version(f, s);
 }

@@ -32,6 +32,7 @@ src_librecovery_a_SOURCES = \
 	src/recovery/monitor.h \
 	src/recovery/past.c \
 	src/recovery/past.h \
+	src/recovery/probe.h \
 	src/recovery/program.c \
 	src/recovery/program.h \
 	src/recovery/record.c \

@@ -34,6 +34,8 @@ static const char *const symbol_names[SYMBOLS][2] = {
 	[SYM_VDSO] = { "vdso_image_64", "vdso64_image" },
 	[SYM_VDSO_ON] = { "vdso64_enabled" },
 	[SYM_PRINT_FATAL] = { "print_fatal_signals" },
+	[SYM_TICK] = { "update_wall_time" },
+	[SYM_JIFFIES] = { "jiffies_64" },
 };
 
 static const struct {
@@ -462,6 +464,7 @@ static int understand(struct kernel *k, const struct info *i, char *err, size_t 
 		rc = set_err(err, err_bytes, -ENOTSUP, "its get_signal() ends in an unknown way");
 	k->on_fault = hook(k, k->symbol[SYM_FAULT]);
 	k->on_core = hook(k, k->symbol[SYM_CORE]);
+	k->on_tick = k->symbol[SYM_JIFFIES] != 0 ? hook(k, k->symbol[SYM_TICK]) : 0;
 	if (rc == 0 && (k->on_fault == 0 || k->on_core == 0))
 		rc = set_err(err, err_bytes, -ENOTSUP, "its functions have no room for a tracer "
 			     "(CONFIG_FUNCTION_TRACER)");

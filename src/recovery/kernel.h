@@ -33,6 +33,7 @@ enum kernel_symbol {
 	SYM_TYPES, SYM_TYPES_END,
 	SYMBOLS_NEEDED,
 	SYM_VDSO = SYMBOLS_NEEDED, SYM_VDSO_ON, SYM_PRINT_FATAL, /* for the omens */
+	SYM_TICK, SYM_JIFFIES, /* for probe.h */
 	SYMBOLS
 };
 
@@ -67,6 +68,7 @@ struct kernel {
 	uint64_t direct, pages; /* values of SYM_DIRECT and SYM_PAGES */
 	uint32_t member[MEMBERS], page_bytes;
 	uint64_t on_fault, on_core; /* the breakpoints: a `nop` of HOOK_BYTES */
+	uint64_t on_tick;	    /* that of probe.h; 0: this kernel has none */
 	struct kernel_omen before_fault; /* three words, each read once */
 	struct kernel_omen before_core;
 	uint64_t leave;		/* where get_signal() takes its frame down ... */

@@ -10,6 +10,7 @@
 
 #include "doze.h"
 #include "history.h"
+#include "probe.h"
 #include "record.h"
 #include "surgery.h"
 #include "util.h"
@@ -28,6 +29,7 @@ struct monitor {
 	enum doze doze;
 	uint64_t doze_ns; /* since when, or since the last hit */
 	bool may_doze;
+	struct probe probe;
 	uint64_t stopped_us; /* of struct turn, as last seen */
 	bool sure;	 /* it is the kernel that runs, and not one before a reboot */
 	uint64_t cr3;	 /* of a processor, as last seen; 0: unknown */
@@ -103,6 +105,50 @@ static void become(struct monitor *m, enum doze to)
 	atomic_store(&m->c->turn->asleep, to == DOZE_ASLEEP);
 }
 
+static void tell_armed(struct monitor *m, const char *untested)
+{
+	char text[256];
+
+	snprintf(text, sizeof(text), "Linux %s%s", m->k.release, untested);
+	tell(m, "armed", text);
+}
+
+static uint64_t jiffies(const struct monitor *m)
+{
+	return kernel_word(&m->k, m->k.symbol[SYM_JIFFIES]);
+}
+
+/* The guest stands.  The words wait for gdb_flush(). */
+static void probe_to(struct monitor *m, enum probe_state to)
+{
+	bool had = probe_has_breakpoint(&m->probe);
+
+	m->probe = (struct probe){ .state = to, .jiffies = jiffies(m) };
+	if (probe_has_breakpoint(&m->probe) != had)
+		gdb_break_at(&m->g, m->k.on_tick, !had);
+}
+
+/* Not in a standby, whose takeover would have to wait for it. */
+static void begin_probe(struct monitor *m)
+{
+	if (m->k.on_tick != 0 && m->probe.state == PROBE_UNSET)
+		probe_to(m, PROBE_SET);
+}
+
+static void judge_probe(struct monitor *m)
+{
+	if (probe_misses(&m->probe, jiffies(m)))
+		tell(m, "not armed", "a test breakpoint did not fire: use a host whose KVM has "
+				     "hardware breakpoints; nested KVM may lack them");
+}
+
+static bool is_at_breakpoint(const struct kernel *k, const struct gdb_regs *r)
+{
+	uint64_t at = r->r[GDB_RIP];
+
+	return at == k->on_fault || at == k->on_core || (at != 0 && at == k->on_tick);
+}
+
 /* The guest stands. */
 static int find_out_doze(struct monitor *m)
 {
@@ -141,6 +187,8 @@ static int arm_here(struct monitor *m)
 	if (!ran || kernel_runs(&m->k, r.cr3)) {
 		rc = find_out_doze(m);
 		become(m, DOZE_AWAKE);
+		if (ran)
+			begin_probe(m);
 		rc = rc < 0 ? rc : gdb_flush(&m->g);
 		m->sure = ran;
 	}
@@ -150,7 +198,6 @@ static int arm_here(struct monitor *m)
 static int arm(struct monitor *m)
 {
 	uint64_t began = now_mono_ns(), took;
-	char text[256];
 	int rc = kernel_find(&m->k, &m->c->memory, m->cr3, &m->find_at, m->why, sizeof(m->why));
 
 	if (rc == -EINPROGRESS)
@@ -163,10 +210,11 @@ static int arm(struct monitor *m)
 		give_turn(m);
 		if (rc < 0)
 			return rc;
-		if (is_armed(m)) {
-			snprintf(text, sizeof(text), "Linux %s", m->k.release);
-			tell(m, "armed", text);
-		}
+		if (m->probe.state == PROBE_SET)
+			tell(m, "waits", "the guest has not reached a test breakpoint yet");
+		else if (is_armed(m))
+			tell_armed(m, m->k.on_tick != 0 ? "; untested until the guest runs here" :
+							  "; untested: it lacks update_wall_time()");
 	} else {
 		tell(m, "waits", m->why);
 	}
@@ -242,6 +290,7 @@ static int forget(struct monitor *m, const struct gdb_regs *r)
 	int rc;
 
 	become(m, DOZE_UNARMED);
+	probe_to(m, PROBE_UNSET);
 	rc = gdb_flush(&m->g);
 	m->cr3 = r->cr3;
 	m->find_ns = 0;
@@ -265,6 +314,10 @@ static int on_hit(struct monitor *m, uint64_t began, bool by_stub)
 	become(m, doze_woken(m->doze, by_stub));
 	if (r.r[GDB_RIP] == m->k.on_fault || r.r[GDB_RIP] == m->k.on_core)
 		told = deal(m, &r, &f, &cure, &rec.action);
+	if (m->probe.state != PROBE_PROVEN && is_at_breakpoint(&m->k, &r)) {
+		probe_to(m, PROBE_PROVEN);
+		tell_armed(m, "");
+	}
 	rc = gdb_flush(&m->g);
 	if (rc == 0)
 		rc = gdb_go_on(&m->g);
@@ -278,6 +331,15 @@ static int on_hit(struct monitor *m, uint64_t began, bool by_stub)
 	return 0;
 }
 
+static int go_on_with_probe(struct monitor *m)
+{
+	int rc;
+
+	begin_probe(m);
+	rc = gdb_flush(&m->g);
+	return rc == 0 ? gdb_go_on(&m->g) : rc;
+}
+
 /* The standby runs now, of whose kernel only the memory told. */
 static int make_sure(struct monitor *m)
 {
@@ -289,7 +351,7 @@ static int make_sure(struct monitor *m)
 	if (rc == 0 && !kernel_runs(&m->k, r.cr3))
 		rc = forget(m, &r);
 	else if (rc == 0)
-		rc = gdb_go_on(&m->g);
+		rc = go_on_with_probe(m);
 	m->sure = true;
 	give_turn(m);
 	return rc;
@@ -418,15 +480,19 @@ static int step(struct monitor *m)
 	beat(m->c->turn);
 	if (hears(m, m->find_at > 0 ? 0 : MONITOR_BEAT_MS))
 		rc = listen_to_stub(m);
+	if (rc == 0)
+		judge_probe(m);
 	/* Also then: the stub of QEMU 7.2 tells of each checkpoint, and may never be silent. */
 	if (rc == 0 && !is_armed(m) && now_mono_ns() >= m->find_ns)
 		rc = arm(m);
 	if (rc == 0 && is_armed(m) && !m->sure && runs(m->c->turn))
 		rc = make_sure(m);
-	if (rc == 0 && is_armed(m) && now_mono_ns() >= m->copy_ns) {
+	if (rc == 0 && is_armed(m) && m->probe.state != PROBE_MISSED &&
+	    now_mono_ns() >= m->copy_ns) {
 		bool under_way = copy_programs(m);
 
-		if (m->trouble == 0 && m->may_doze && m->sure)
+		if (m->trouble == 0 && m->may_doze && m->sure &&
+		    !probe_has_breakpoint(&m->probe))
 			rc = doze_on(m, under_way);
 	}
 	return rc == 0 ? m->trouble : rc;

@@ -6,7 +6,8 @@
  *   force_sig_info_to_task()  every signal for a fault, before the program's own handler
  *   do_coredump()		every signal that ends a program with a dump, behind the handlers
  *
- * While nothing comes, watchpoints may take their place (doze.h).
+ * A third one shows that they fire (probe.h).  Afterwards, while nothing comes, watchpoints may
+ * take their place (doze.h).
  *
  * The emulator is spoken to only in our turn (turn.h), for at most some tenths of a second.  Any
  * trouble with it ends monitor_run(): its caller, or whoever watches the process, lets the guest

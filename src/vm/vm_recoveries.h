@@ -17,7 +17,7 @@
 struct recoveries {
 	json_t *records; /* the last ones, the oldest first; NULL: none yet */
 	uint64_t count;	 /* faults ever, without those that took their way */
-	char state[128]; /* "armed: Linux 6.1.0"; "": it is not wanted */
+	char state[256]; /* "armed: Linux 6.1.0"; "": it is not wanted */
 	uint64_t minute_ns;
 	unsigned int logged; /* in that minute */
 };

@@ -9,6 +9,7 @@
 
 stands_at_fault() { [ "$(vm_get alpha .epoch_committed)" -gt "$1" ]; }
 
+untested() { [[ $(vm_get "$1" .recovery) == armed*untested* ]]; }
 user_ended() { ! host_alive client witness; }
 ends() { grep -c 'recovery waits: its process has ended' "$LAB_DIR/$1-remusd.log" || :; }
 has_ended() { [ "$(ends "$1")" -gt "$2" ]; } # HOST TIMES-BEFORE
@@ -38,7 +39,7 @@ server_in_guest "$TESTS_DIR/recovery/server_threads.c"
 recovering_pair "server:aborts:asserts:handlers"
 
 # A standby, too, gets another process, and tells when it has none.
-armed_soon beta
+wait_until 20 untested beta || die "the standby's recovery is '$(vm_get beta .recovery)'"
 before=$(ends beta)
 host_exec beta kill -KILL "$(recoverer beta)"
 wait_until 20 has_ended beta "$before" || die "beta's recovery is '$(vm_get beta .recovery)'"
@@ -65,3 +66,4 @@ fact "$(tail -n 1 "$LAB_DIR/client-witness.log")"
 wait_until 20 get_above beta .recoveries 0 || die "beta has dealt with no fault"
 ctl beta recoveries "$VM"
 users wild-read
+! untested beta || die "beta's breakpoints are still untested"

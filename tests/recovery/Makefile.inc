@@ -3,6 +3,7 @@
 
 EXTRA_DIST += tests/recovery/run tests/recovery/users.py tests/recovery/turn.py \
 	tests/recovery/stood.py tests/recovery/turns.py tests/recovery/late.py \
+	tests/recovery/deaf_stub.py \
 	tests/recovery/server.h \
 	tests/recovery/server_poll.c tests/recovery/server_threads.c tests/recovery/flat_kernel.h \
 	tests/recovery/small_elf.h tests/recovery/small_kernel.h tests/recovery/small_program.h

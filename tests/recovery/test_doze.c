@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "doze.h"
+#include "probe.h"
 #include "turn.h"
 
 static void both_are_set_while_a_thread_is_under_way(void **state)
@@ -30,6 +31,18 @@ static void a_hit_brings_the_breakpoints_back(void **state)
 		assert_int_equal(doze_watches(doze_woken(d, false)), doze_watches(d));
 	}
 	assert_int_equal(doze_woken(DOZE_UNARMED, true), DOZE_UNARMED);
+}
+
+static void only_a_clock_that_advances_fails_the_probe(void **state)
+{
+	struct probe p = { .state = PROBE_SET };
+
+	(void)state;
+	for (uint64_t jiffies = 0; jiffies < 1000 * PROBE_CHANGES; jiffies++)
+		assert_false(probe_misses(&p, jiffies / 1000 * 1000));
+	assert_true(probe_misses(&p, 1));
+	assert_false(probe_misses(&p, 2));
+	assert_true(probe_has_breakpoint(&p));
 }
 
 static void time_arms_nothing(void **state)
@@ -100,6 +113,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_are_set_while_a_thread_is_under_way),
 		cmocka_unit_test(a_hit_brings_the_breakpoints_back),
+		cmocka_unit_test(only_a_clock_that_advances_fails_the_probe),
 		cmocka_unit_test(time_arms_nothing),
 		cmocka_unit_test(aborts_keep_the_breakpoints),
 		cmocka_unit_test(a_checkpoint_waits_for_a_sleeper),
