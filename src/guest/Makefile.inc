@@ -9,6 +9,8 @@ src_libremus_a_SOURCES += \
 	src/guest/dirty/tracker_gaps.h \
 	src/guest/dirty/tracker_maps.c \
 	src/guest/dirty/tracker_maps.h \
+	src/guest/dirty/tracker_observer.c \
+	src/guest/dirty/tracker_observer.h \
 	src/guest/dirty/tracker_pagemap.c \
 	src/guest/dirty/tracker_proof.c \
 	src/guest/dirty/tracker_proof.h \

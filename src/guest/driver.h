@@ -118,8 +118,8 @@ struct driver_ops {
 	int (*settled)(struct driver *d, char *err, size_t err_bytes);
 	/* Name of the tracker in use; "none" before track_start(). */
 	const char *(*tracker_name)(struct driver *d);
-	/* Why no better one was chosen for the guest or the standby, or why it is untested; "":
-	 * neither is so.  NULL: there is only one. */
+	/* Why no better one was chosen for the guest or the standby, or why it got no test writes;
+	 * "": neither is so.  NULL: there is only one. */
 	const char *(*tracker_reason)(struct driver *d);
 	/* After track_start(): the tracker has missed a write; go on with another one, which is
 	 * started.  ram() may be another one then.  It may take as long as copying the memory
@@ -212,8 +212,9 @@ struct driver_ops {
 	 * kind.  "": nothing is known against it.  The epoch is worth keeping
 	 * all the same. */
 	const char *(*unfit)(struct driver *d);
-	/* In any state: a part of the guest that no checkpoint carries, as a line that is valid
-	 * until the next call.  "": there is none.  NULL: the driver's guests never have one. */
+	/* In any state: a part of the guest that no checkpoint carries, or for which that is not
+	 * checked, as a line that is valid until the next call.  "": there is none.  NULL: the
+	 * driver's guests never have one. */
 	const char *(*unreplicated)(struct driver *d);
 
 	/* Ends the guest's process at once if there is one; no event. */

@@ -65,7 +65,7 @@ static void begin(struct capturer *c, const char *out)
 	struct capture_header h = { .npages = c->target.npages };
 	char err[256] = "";
 
-	c->ops = tracker_attach(&c->tracker, "auto", &c->target, err,
+	c->ops = tracker_attach(&c->tracker, "auto", &c->target, NULL, err,
 				sizeof(err));
 	if (c->ops == NULL) {
 		fprintf(stderr, "bench_capture: %s\n", err);

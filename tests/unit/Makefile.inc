@@ -535,6 +535,7 @@ EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_dis
 EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py
 EXTRA_DIST += tests/unit/tiny_qemu.sh tests/unit/virtio_guest.S
 EXTRA_DIST += tests/unit/clock_guest.S tests/unit/clock_ask.py tests/unit/guest_clock.sh
+EXTRA_DIST += tests/unit/no_vm_writev.py tests/unit/refusing_qemu.py
 
 # They start network namespaces, an emulator, or helpers that they kill or confine:
 # nothing for valgrind.

@@ -28,7 +28,7 @@
 
 #include "tracker.h"
 #include "tracker_gaps.h"
-#include "tracker_proof.h"
+#include "tracker_observer.h"
 #include "util.h"
 
 #define NPAGES 4096u
@@ -525,23 +525,23 @@ static void test_names(__attribute__((unused)) void **state)
 	char err[256] = "";
 
 	begin(&w, true);
-	ops = tracker_attach(&t, "auto", &w.target, err, sizeof(err));
+	ops = tracker_attach(&t, "auto", &w.target, NULL, err, sizeof(err));
 	assert_non_null(ops);
 	print_message("auto: %s\n", ops->name);
 	ops->detach(t);
-	ops = tracker_attach(&t, "compare", &w.target, err, sizeof(err));
+	ops = tracker_attach(&t, "compare", &w.target, NULL, err, sizeof(err));
 	assert_ptr_equal(ops, &tracker_compare_ops);
 	ops->detach(t);
-	assert_null(tracker_attach(&t, "guess", &w.target, err, sizeof(err)));
+	assert_null(tracker_attach(&t, "guess", &w.target, NULL, err, sizeof(err)));
 	assert_non_null(strstr(err, "guess"));
 	end(&w);
 	/* without the library, auto falls back to something that works */
 	begin(&w, false);
-	ops = tracker_attach(&t, NULL, &w.target, err, sizeof(err));
+	ops = tracker_attach(&t, NULL, &w.target, NULL, err, sizeof(err));
 	assert_non_null(ops);
 	assert_ptr_not_equal(ops, &tracker_pagemap_ops);
 	ops->detach(t);
-	assert_null(tracker_attach(&t, "pagemap", &w.target, err,
+	assert_null(tracker_attach(&t, "pagemap", &w.target, NULL, err,
 				   sizeof(err)));
 	assert_non_null(strstr(err, "pagemap"));
 	end(&w);
@@ -556,7 +556,7 @@ static void test_compare_replaces_a_tracker(__attribute__((unused)) void **state
 	char err[256] = "";
 
 	begin(&w, true);
-	first = ops = tracker_attach(&t, "auto", &w.target, err, sizeof(err));
+	first = ops = tracker_attach(&t, "auto", &w.target, NULL, err, sizeof(err));
 	assert_int_equal(ops->start(t), 0);
 	huge = w.target;
 	huge.npages = (uint64_t)1 << 36;
@@ -636,6 +636,59 @@ static void test_proof_finds_a_missed_write(__attribute__((unused)) void **state
 	end(&w);
 }
 
+static uint8_t observed_ram[4 * REMUS_PAGE_SIZE];
+static gfn_t to_report;
+
+static int start_nothing(__attribute__((unused)) struct tracker *t)
+{
+	return 0;
+}
+
+static int report_one(__attribute__((unused)) struct tracker *t, struct page_bitmap *dirty)
+{
+	page_bitmap_set(dirty, to_report);
+	return 0;
+}
+
+static const struct tracker_ops reports_one = { .start = start_nothing, .collect = report_one };
+
+/* The caller's bitmap has page 1 from an earlier collection. */
+static enum tracker_proof observe(struct tracker_observer *o, gfn_t written, gfn_t reported)
+{
+	struct page_bitmap dirty;
+
+	assert_int_equal(page_bitmap_init(&dirty, 4), 0);
+	page_bitmap_set(&dirty, 1);
+	observed_ram[written * REMUS_PAGE_SIZE]++;
+	to_report = reported;
+	assert_int_equal(tracker_observer_collect(o, &reports_one, NULL, &dirty), 0);
+	assert_true(page_bitmap_test(&dirty, 1) && page_bitmap_test(&dirty, reported));
+	page_bitmap_free(&dirty);
+	return o->proof;
+}
+
+static void test_the_guests_writes_prove_a_tracker(__attribute__((unused)) void **state)
+{
+	const struct tracker_target target = { .ram = observed_ram, .npages = 4 };
+	struct tracker_observer o = { 0 };
+
+	tracker_observer_begin(&o, &target);
+	assert_int_equal(observe(&o, 1, 1), TRACKER_UNTESTED);
+	assert_int_equal(observe(&o, 0, 1), TRACKER_UNTESTED); /* reported, but unchanged */
+	assert_int_equal(tracker_observer_start(&o, &reports_one, NULL), 0);
+	assert_int_equal(observe(&o, 1, 2), TRACKER_UNTESTED); /* maybe written before start() */
+	assert_int_equal(observe(&o, 2, 2), TRACKER_PROVEN);
+	assert_string_equal(tracker_observer_doubt(&o), "");
+	tracker_observer_end(&o);
+
+	tracker_observer_begin(&o, &target);
+	assert_int_equal(observe(&o, 1, 1), TRACKER_UNTESTED);
+	assert_int_equal(observe(&o, 1, 2), TRACKER_BLIND);
+	assert_int_equal(observe(&o, 2, 2), TRACKER_BLIND);
+	assert_non_null(strstr(tracker_observer_doubt(&o), "missed"));
+	tracker_observer_end(&o);
+}
+
 static void test_unlocked_memory_is_not_for_soft_dirty(__attribute__((unused)) void **state)
 {
 	struct tracker *t;
@@ -643,7 +696,7 @@ static void test_unlocked_memory_is_not_for_soft_dirty(__attribute__((unused)) v
 	char err[512] = "";
 
 	begin(&w, false);
-	assert_ptr_equal(tracker_attach(&t, "auto", &w.target, err, sizeof(err)),
+	assert_ptr_equal(tracker_attach(&t, "auto", &w.target, NULL, err, sizeof(err)),
 			 &tracker_compare_ops);
 	assert_non_null(strstr(err, "tracker pagemap cannot be used: "));
 	assert_non_null(strstr(err, "; tracker soft-dirty cannot be used: "));
@@ -723,6 +776,7 @@ int main(int argc, char **argv)
 		EACH(test_proof_changes_no_byte, pagemap),
 		EACH(test_proof_changes_no_byte, softdirty),
 		cmocka_unit_test(test_proof_finds_a_missed_write),
+		cmocka_unit_test(test_the_guests_writes_prove_a_tracker),
 		cmocka_unit_test(test_unlocked_memory_is_not_for_soft_dirty),
 		cmocka_unit_test(test_compare_needs_room),
 		cmocka_unit_test(test_shortest_gaps_are_joined),

@@ -37,10 +37,9 @@ static void add_reason(char *text, size_t bytes, const char *name, const char *v
 		 why);
 }
 
-/* A tracker that could not be tested is used: compare would cost more than the doubt, which the
- * memory audit covers. */
 static bool attach_proven(struct tracker **out, const struct tracker_ops *ops,
-			  const struct tracker_target *t, char *reasons, size_t bytes)
+			  const struct tracker_target *t, bool *untested, char *reasons,
+			  size_t bytes)
 {
 	enum tracker_proof proof = TRACKER_PROVEN;
 	char why[256] = "";
@@ -52,7 +51,9 @@ static bool attach_proven(struct tracker **out, const struct tracker_ops *ops,
 	if (ops != &tracker_compare_ops) /* which reads the memory itself */
 		proof = tracker_prove(ops, *out, t, why, sizeof(why));
 	if (proof == TRACKER_UNTESTED)
-		add_reason(reasons, bytes, ops->name, "is untested", why);
+		add_reason(reasons, bytes, ops->name, "got no test writes", why);
+	if (untested != NULL)
+		*untested = proof == TRACKER_UNTESTED;
 	if (proof != TRACKER_BLIND)
 		return true;
 	add_reason(reasons, bytes, ops->name, "cannot be used", why);
@@ -62,7 +63,7 @@ static bool attach_proven(struct tracker **out, const struct tracker_ops *ops,
 }
 
 const struct tracker_ops *tracker_attach(struct tracker **out, const char *want,
-					 const struct tracker_target *t, char *err,
+					 const struct tracker_target *t, bool *untested, char *err,
 					 size_t err_bytes)
 {
 	bool any = want == NULL || strcmp(want, "auto") == 0;
@@ -71,7 +72,7 @@ const struct tracker_ops *tracker_attach(struct tracker **out, const char *want,
 	err[0] = '\0';
 	for (size_t i = 0; i < ARRAY_LEN(trackers); i++)
 		if ((any || strcmp(want, trackers[i]->name) == 0) &&
-		    attach_proven(out, trackers[i], t, err, err_bytes))
+		    attach_proven(out, trackers[i], t, untested, err, err_bytes))
 			return trackers[i];
 	if (!any && err[0] == '\0')
 		set_err(err, err_bytes, 0, "no tracker is called '%s'", want);

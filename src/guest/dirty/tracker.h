@@ -80,12 +80,13 @@ bool tracker_wants_populated(const char *want);
 
 /* `want`: "auto" or a name.  Tries in the order above and returns the first ops that attached
  * and did not fail the test of tracker_proof.h, its instance in *out.  `err` then says why
- * better ones were passed over, and whether this one is untested; it is "" if neither is so.
+ * better ones were passed over, and why this one could not be tested; it is "" if neither is so.
+ * `untested` may be NULL; if it is set, tracker_observer.h has to make up for the test.
  * NULL with a line in `err` when there is none. */
 const struct tracker_ops *tracker_attach(struct tracker **out,
 					 const char *want,
 					 const struct tracker_target *t,
-					 char *err, size_t err_bytes);
+					 bool *untested, char *err, size_t err_bytes);
 
 /* Before the first start(), in which compare fills its copy: a host that runs out of memory
  * would end the guest.  0, or -ENOMEM with a line. */

@@ -41,6 +41,7 @@ void qemu_drop_emulator(struct driver *d)
 	d->tracker = NULL;
 	d->tracker_ops = NULL;
 	d->tracker_reason[0] = '\0';
+	tracker_observer_end(&d->observer);
 	d->tracking = false;
 	qmp_destroy(d->qmp);
 	d->qmp = NULL;
@@ -227,13 +228,16 @@ void qemu_target(const struct driver *d, struct tracker_target *out)
 int qemu_attach_tracker(struct driver *d, char *err, size_t err_bytes)
 {
 	struct tracker_target t;
+	bool untested = false;
 
 	qemu_target(d, &t);
 
-	d->tracker_ops = tracker_attach(&d->tracker, d->cfg->tracker, &t, d->tracker_reason,
-					sizeof(d->tracker_reason));
+	d->tracker_ops = tracker_attach(&d->tracker, d->cfg->tracker, &t, &untested,
+					d->tracker_reason, sizeof(d->tracker_reason));
 	if (d->tracker_ops == NULL)
 		return set_err(err, err_bytes, -EOPNOTSUPP, "%s", d->tracker_reason);
+	if (untested)
+		tracker_observer_begin(&d->observer, &t);
 	if (d->tracker_reason[0] != '\0')
 		qb_log(LOG_INFO, "%s: %s", d->cfg->name, d->tracker_reason);
 	return 0;
@@ -254,7 +258,7 @@ static int qemu_track_start(struct driver *d, char *err, size_t err_bytes)
 						REMUS_PAGE_SHIFT, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	rc = d->tracker_ops->start(d->tracker);
+	rc = tracker_observer_start(&d->observer, d->tracker_ops, d->tracker);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "tracker %s: %s",
 			       d->tracker_ops->name, strerror(-rc));
@@ -266,18 +270,22 @@ static int qemu_collect(struct driver *d, struct page_bitmap *dirty)
 {
 	if (!d->tracking)
 		return -EINVAL;
-	return d->tracker_ops->collect(d->tracker, dirty);
+	return tracker_observer_collect(&d->observer, d->tracker_ops, d->tracker, dirty);
 }
 
 static int qemu_next_tracker(struct driver *d, char *err, size_t err_bytes)
 {
 	struct tracker_target t;
+	int rc;
 
 	if (!d->tracking || d->dying)
 		return set_err(err, err_bytes, -ENOTCONN, "no guest runs");
 	qemu_target(d, &t);
-	return tracker_replace(&d->tracker, &d->tracker_ops, d->cfg->tracker, &t,
-			       d->cfg->link_timeout_ms, err, err_bytes);
+	rc = tracker_replace(&d->tracker, &d->tracker_ops, d->cfg->tracker, &t,
+			     d->cfg->link_timeout_ms, err, err_bytes);
+	if (rc == 0)
+		tracker_observer_end(&d->observer); /* compare needs no test */
+	return rc;
 }
 
 static const char *qemu_tracker_name(struct driver *d)

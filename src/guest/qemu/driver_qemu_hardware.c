@@ -2,7 +2,7 @@
 /*
  * driver_qemu_hardware.c - each new QEMU is asked what hardware it has built (S11).
  *
- * No answer ends a guest or a standby.  A question that QEMU refuses is logged.
+ * No answer ends a guest or a standby.  What QEMU does not tell withholds "protected".
  */
 #include <errno.h>
 #include <qb/qblog.h>
@@ -11,6 +11,13 @@
 
 #include "driver_qemu_priv.h"
 #include "qemu_ram_list.h"
+
+static void note_unchecked(struct driver *d, const char *what, int r, const char *why)
+{
+	snprintf(d->unreplicated, sizeof(d->unreplicated),
+		 "cannot check the guest's %s (%.120s): use a QEMU that lists them", what,
+		 r < 0 ? why : "the reply has an unknown form");
+}
 
 /* ---- the CPU (qemu_cpu.h) ---- */
 
@@ -68,8 +75,7 @@ static void on_features(void *ctx, int r, const json_t *value, const char *why)
 	struct driver *d = ctx;
 
 	if (qemu_cpu_parse(r < 0 ? NULL : value, &d->cpu.here) < 0)
-		qb_log(LOG_WARNING, "%s: cannot compare the CPU features with the other node's: %s",
-		       d->cfg->name, r < 0 ? why : "QEMU does not list them");
+		note_unchecked(d, "CPU features", r, why);
 	compare_cpu(d);
 	qemu_ask_type(d);
 }
@@ -91,20 +97,34 @@ static void on_cpus(void *ctx, int r, const json_t *value, const char *why)
 
 /* ---- the memory (qemu_ram_list.h) ---- */
 
+/* False: `text` is no such list. */
+static bool take_ram_list(struct driver *d, const json_t *text)
+{
+	d->unreplicated[0] = '\0';
+	return json_is_string(text) &&
+	       qemu_ram_list_check(json_string_value(text), d->cfg->display != NULL,
+				   qemu_blocks_flash(&d->blocks) != 0, d->unreplicated,
+				   sizeof(d->unreplicated)) != -EBADMSG;
+}
+
+static void on_ram_query(void *ctx, int r, const json_t *value, const char *why)
+{
+	struct driver *d = ctx;
+
+	if (!take_ram_list(d, r < 0 ? NULL : json_object_get(value, "human-readable-text")))
+		note_unchecked(d, "RAM blocks", r, why);
+	qemu_must_command(d, "query-cpus-fast", NULL, on_cpus);
+}
+
 static void on_ram_list(void *ctx, int r, const json_t *value, const char *why)
 {
 	struct driver *d = ctx;
-	const char *list = r < 0 ? NULL : json_string_value(value);
-	int rc = qemu_ram_list_check(list != NULL ? list : "", d->cfg->display != NULL,
-				     qemu_blocks_flash(&d->blocks) != 0, d->unreplicated,
-				     sizeof(d->unreplicated));
 
-	if (rc == -EBADMSG)
-		qb_log(LOG_WARNING, "%s: cannot check that all RAM blocks are replicated: %s",
-		       d->cfg->name, r < 0 ? why : d->unreplicated);
-	if (rc != -ENXIO)
-		d->unreplicated[0] = '\0';
-	qemu_must_command(d, "query-cpus-fast", NULL, on_cpus);
+	(void)why; /* the second refusal is reported */
+	if (take_ram_list(d, r < 0 ? NULL : value))
+		qemu_must_command(d, "query-cpus-fast", NULL, on_cpus);
+	else
+		qemu_must_command(d, QEMU_RAM_LIST_QUERY, NULL, on_ram_query);
 }
 
 void qemu_ask_hardware(struct driver *d)
@@ -115,5 +135,11 @@ void qemu_ask_hardware(struct driver *d)
 
 const char *qemu_unreplicated(struct driver *d)
 {
-	return d->state == QEMU_EMPTY ? "" : d->unreplicated;
+	bool runs = d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING;
+
+	if (d->state == QEMU_EMPTY)
+		return "";
+	if (d->unreplicated[0] != '\0' || !runs) /* a standby tracks nothing */
+		return d->unreplicated;
+	return tracker_observer_doubt(&d->observer);
 }

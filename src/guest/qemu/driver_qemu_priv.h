@@ -29,7 +29,7 @@
 #include "qemu_stream.h"
 #include "qemu_trial.h"
 #include "qmp.h"
-#include "tracker.h"
+#include "tracker_observer.h"
 #include "vm_config.h"
 
 #define COMMAND_MS 10000
@@ -131,6 +131,7 @@ struct driver {
 	const struct tracker_ops *tracker_ops; /* NULL: not attached */
 	struct tracker *tracker;
 	char tracker_reason[512]; /* what tracker_attach() said */
+	struct tracker_observer observer;
 	bool tracking;
 
 	qb_loop_timer_handle timer; /* of QEMU_ACTIVATING */

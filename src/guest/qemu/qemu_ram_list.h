@@ -12,9 +12,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The monitor command that prints the list.  x-query-ramblock prints the same, but it is
- * unstable, and -compat may forbid it. */
+/* The human monitor's command that prints the list, and the QMP command that prints the same
+ * (since QEMU 6.2).  The latter comes second: it is unstable, and -compat may forbid it. */
 #define QEMU_RAM_LIST_COMMAND "info ramblock"
+#define QEMU_RAM_LIST_QUERY "x-query-ramblock"
 
 /* `list`: the command's output.  `screen`, `flash`: qemu_blocks.h has that block.
  * 0: all memory is replicated.  -ENXIO, with a line that names the first block that is not.
