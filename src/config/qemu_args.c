@@ -6,6 +6,7 @@
  * give a guest an output or a memory that no checkpoint knows of, and gains
  * more with each version.
  */
+#include <ctype.h>
 #include <errno.h>
 #include <stdbool.h>
 #include <string.h>
@@ -165,6 +166,16 @@ bool qemu_arg_has_value(const char *name)
 	int i = find_allowed(name);
 
 	return i >= 0 && allowed[i].kind != NO_VALUE;
+}
+
+bool qemu_arg_is_cpu(const char *value)
+{
+	const char *c = value;
+
+	while (isalnum((unsigned char)*c) || (*c != '\0' && strchr("._-+=,", *c) != NULL))
+		c++;
+	return *c == '\0' && isalnum((unsigned char)value[0]) && strcmp(value, "help") != 0 &&
+	       value[strspn(value, "0123456789")] != '\0';
 }
 
 int qemu_args_check(char *const *args, char *err, size_t err_bytes)

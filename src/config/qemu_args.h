@@ -20,4 +20,7 @@ int qemu_args_check(char *const *args, char *err, size_t err_bytes);
 /* Is the word after `name` its value?  False for what is refused. */
 bool qemu_arg_has_value(const char *name);
 
+/* Has this value of -cpu the syntax of the key cpu? */
+bool qemu_arg_is_cpu(const char *value);
+
 #endif

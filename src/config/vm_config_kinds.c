@@ -13,6 +13,7 @@
 
 #include "config_quote.h"
 #include "config_value.h"
+#include "qemu_args.h"
 #include "util.h"
 #include "vm_config_parse.h"
 
@@ -176,14 +177,10 @@ static int set_machine(struct parse *p, const struct key *k, char *value)
 /* It becomes the value of QEMU's -cpu, which is case-sensitive. */
 static int set_cpu(struct parse *p, const struct key *k, char *value)
 {
-	const char *c = value;
-
 	if (value[strspn(value, "0123456789")] == '\0')
 		return config_bad(p, p->line, "cpu is a model: write cpus = %s for the number",
 				  value);
-	while (isalnum((unsigned char)*c) || (*c != '\0' && strchr("._-+=,", *c) != NULL))
-		c++;
-	if (*c != '\0' || !isalnum((unsigned char)value[0]) || strcmp(value, "help") == 0)
+	if (!qemu_arg_is_cpu(value))
 		return config_bad(p, p->line, "cpu is host or a model, and then features after "
 				  "commas, without spaces, such as Haswell-v4,pcid=off; not '%s'",
 				  value);

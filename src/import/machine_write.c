@@ -6,6 +6,7 @@
 #include "config_quote.h"
 #include "config_value.h"
 #include "machine.h"
+#include "qemu_args.h"
 #include "remusctl.h"
 #include "util.h"
 
@@ -175,13 +176,35 @@ static void put_screen(FILE *f, const struct import_machine *m)
 	fputc('\n', f);
 }
 
+static bool names_cpu(const struct import_arg *a)
+{
+	return a->value != NULL &&
+	       (strcmp(a->option, "-cpu") == 0 || strcmp(a->option, "--cpu") == 0);
+}
+
+/* QEMU takes the last -cpu.  NULL: there is none, or the key cannot have its text. */
+static const char *cpu_for_key(const struct import_machine *m)
+{
+	const char *cpu = NULL;
+
+	for (size_t i = 0; i < m->args; i++)
+		if (names_cpu(&m->arg[i]))
+			cpu = m->arg[i].value;
+	return cpu != NULL && qemu_arg_is_cpu(cpu) ? cpu : NULL;
+}
+
 static void put_args(FILE *f, const struct import_machine *m)
 {
+	const char *cpu = cpu_for_key(m);
 	char word[CONFIG_LINE_MAX], clean[CONFIG_LINE_MAX];
 
+	if (cpu != NULL)
+		value(f, "cpu", cpu);
 	for (size_t i = 0; i < m->args; i++) {
 		const struct import_arg *a = &m->arg[i];
 
+		if (cpu != NULL && names_cpu(a))
+			continue;
 		if (a->value != NULL && !import_quote(a->value, false, word, sizeof(word)))
 			fprintf(f, "# not carried over: %s: a definition cannot have this text: "
 				"%s\n", a->option, text_clean(a->value, clean, sizeof(clean)));
