@@ -51,18 +51,19 @@ static int lock_disks(const struct vm_config *cfg, char *err, size_t err_bytes)
 	return rc < 0 ? set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc)) : fd;
 }
 
-/* `disks` is for the step. */
-static int with_store(const struct vm_config *cfg, int (*step)(struct store *s, uint32_t disks),
-		      uint32_t disks, char *err, size_t err_bytes)
-{
+struct own_store {
+	struct store *s;
 	char state[PATH_MAX];
-	struct store_config c = { .state = state,
+};
+
+static int open_store(struct own_store *o, const struct vm_config *cfg, char *err, size_t err_bytes)
+{
+	struct store_config c = { .state = o->state,
 				  .formers = cfg->former_copies,
 				  .say = say,
 				  .memory_bytes = (uint64_t)STORE_MEMORY_MIB << 20,
 				  .spill_bytes = (uint64_t)STORE_SPILL_MIB << 20 };
-	struct store *s;
-	int rc = store_make_state_dir(cfg, state, err, err_bytes);
+	int rc = store_make_state_dir(cfg, o->state, err, err_bytes);
 
 	for (unsigned int i = 0; i < cfg->disks; i++)
 		if (!cfg->disk[i].readonly) {
@@ -70,12 +71,13 @@ static int with_store(const struct vm_config *cfg, int (*step)(struct store *s, 
 				 cfg->disk[i].number);
 			c.disk[c.disks++].path = cfg->disk[i].path[cfg->self];
 		}
-	if (rc == 0)
-		rc = store_open(&s, &c, err, err_bytes);
-	if (rc != 0)
-		return rc;
-	rc = step(s, disks);
-	store_close(s);
+	return rc == 0 ? store_open(&o->s, &c, err, err_bytes) : rc;
+}
+
+/* Returns `rc`, the result of what was done with the store, and explains it. */
+static int close_store(struct own_store *o, int rc, char *err, size_t err_bytes)
+{
+	store_close(o->s);
 	if (rc == -EUCLEAN)
 		return set_err(err, err_bytes, rc,
 			       "the disks here are in the middle of a copy, or of "
@@ -88,7 +90,7 @@ static int with_store(const struct vm_config *cfg, int (*step)(struct store *s, 
 		return set_err(err, err_bytes, rc,
 			       "the other disks here are not as the guest has left them, and would "
 			       "replace the other node's: restore it there, or restore all disks");
-	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s: %s", state, strerror(-rc));
+	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s: %s", o->state, strerror(-rc));
 }
 
 /* `node`: as remusd calls this one; NULL: there is none. */
@@ -132,14 +134,17 @@ static void print_done(const struct ctl *ctl)
 
 /* ---- source ---- */
 
-static int name_source(struct store *s, uint32_t disks)
+static int name_source(const struct vm_config *cfg, char *err, size_t err_bytes)
 {
 	struct disk_summary ours;
-	bool blank = store_summary(s, &ours) && (ours.content == 0 || disks_blanked(&ours) != 0);
-	int rc = blank ? -ENODATA : store_name_source(s, 0);
+	struct own_store o;
+	int rc = open_store(&o, cfg, err, err_bytes);
 
-	(void)disks;
-	return rc == 0 ? store_rest(s) : rc;
+	if (rc != 0)
+		return rc;
+	rc = store_summary(o.s, &ours) && disks_are_blank(&ours) ? -ENODATA :
+								   store_name_source(o.s, 0);
+	return close_store(&o, rc == 0 ? store_rest(o.s) : rc, err, err_bytes);
 }
 
 enum ctl_exit ctl_source(const struct ctl *ctl, char *err, size_t err_bytes)
@@ -152,7 +157,7 @@ enum ctl_exit ctl_source(const struct ctl *ctl, char *err, size_t err_bytes)
 		return x;
 	x = load(ctl, NULL, &cfg, err, err_bytes);
 	lock = x == CTL_DONE ? lock_disks(cfg, err, err_bytes) : -1;
-	if (x == CTL_DONE && (lock < 0 || with_store(cfg, name_source, 0, err, err_bytes) < 0))
+	if (x == CTL_DONE && (lock < 0 || name_source(cfg, err, err_bytes) < 0))
 		x = CTL_REFUSED;
 	if (lock >= 0)
 		close(lock);
@@ -300,14 +305,9 @@ static int write_image(const struct vm_config *cfg, const struct image *i, char 
 				 i->path, path, strerror(-rc));
 }
 
-static int end_restore(struct store *s, uint32_t disks)
-{
-	(void)disks;
-	return store_restore_end(s);
-}
-
 static int restore(const struct vm_config *cfg, const struct images *v, char *err, size_t err_bytes)
 {
+	struct own_store o;
 	uint32_t disks = 0;
 	int rc = 0;
 
@@ -316,10 +316,14 @@ static int restore(const struct vm_config *cfg, const struct images *v, char *er
 		rc = create_missing(v->of[i].disk->path[cfg->self], err, err_bytes);
 	}
 	if (rc == 0)
-		rc = with_store(cfg, store_restore_begin, disks, err, err_bytes);
+		rc = open_store(&o, cfg, err, err_bytes);
+	if (rc == 0)
+		rc = close_store(&o, store_restore_begin(o.s, disks), err, err_bytes);
 	for (unsigned int i = 0; rc == 0 && i < v->n; i++)
 		rc = write_image(cfg, &v->of[i], err, err_bytes);
-	return rc == 0 ? with_store(cfg, end_restore, disks, err, err_bytes) : rc;
+	if (rc == 0)
+		rc = open_store(&o, cfg, err, err_bytes);
+	return rc == 0 ? close_store(&o, store_restore_end(o.s), err, err_bytes) : rc;
 }
 
 static enum ctl_exit take_and_restore(const struct ctl *ctl, const struct vm_config *cfg,

@@ -37,6 +37,7 @@ static void hang_up(struct disks *d)
 	d->has_summary = d->outdated = false;
 	path_watch_free(d->paths);
 	d->paths = NULL;
+	d->paths_error = 0;
 	d->sealing_ns = 0;
 	store_ask_close(d->ask);
 	store_ask_close(d->later);

@@ -117,5 +117,7 @@ void disks_look(struct disks *d, void (*done)(void *ctx), void *ctx);
 const struct disk_summary *disks_summary(const struct disks *d);
 bool disks_outdated(const struct disks *d); /* guard_outdated() */
 int disks_moved(const struct disks *d, bool now); /* path_watch_moved() */
+/* -errno: the paths are not watched, which is tried again each second; else 0. */
+int disks_paths_error(const struct disks *d);
 
 #endif

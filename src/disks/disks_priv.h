@@ -44,6 +44,7 @@ struct disks {
 	bool has_summary, outdated;
 	struct disk_summary summary;
 	struct path_watch *paths;
+	int paths_error; /* why there is none, as -errno; 0 */
 	char why[240];
 	bool disk_hangs;    /* then `status` may have no answer */
 	unsigned int looks; /* status was asked for so often, without an answer, */

@@ -56,11 +56,7 @@ static void watch_paths(struct disks *d, const char *keys)
 	}
 	if (rc == 0)
 		rc = path_watch_new(&d->paths, path, key, c->stored);
-	if (rc < 0)
-		qb_log(LOG_ERR,
-		       "%s: cannot watch the paths of the disks, so one that is replaced is "
-		       "noticed only at the next start of remusd: %s",
-		       c->name, strerror(-rc));
+	d->paths_error = rc;
 }
 
 static void on_status(void *ctx, int rc, const char *text)
@@ -89,7 +85,7 @@ static void on_status(void *ctx, int rc, const char *text)
 	snprintf(d->why, sizeof(d->why), "the disks here fail: %s", word(text, "why"));
 	d->has_summary = disk_summary_from_hex(word(text, "summary"), &d->summary) == 0;
 	d->outdated = strncmp(word(text, "outdated"), "yes", 3) == 0;
-	if (first && d->has_summary)
+	if (d->has_summary && d->paths == NULL)
 		watch_paths(d, word(text, "inodes"));
 	d->ready = true;
 	if (first)
@@ -172,4 +168,9 @@ bool disks_outdated(const struct disks *d)
 int disks_moved(const struct disks *d, bool now)
 {
 	return path_watch_moved(d->paths, now);
+}
+
+int disks_paths_error(const struct disks *d)
+{
+	return d->paths_error;
 }

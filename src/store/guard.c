@@ -451,13 +451,23 @@ static int check_disk(struct guarded_disk *d, bool samples)
 	return rc;
 }
 
-int guard_check(struct guard *g)
+static int check_disks(struct guard *g, bool samples)
 {
 	int rc = 0;
 
 	for (unsigned int i = 0; rc == 0 && i < g->config.disks; i++)
-		rc = check_disk(&g->disk[i], false);
+		rc = check_disk(&g->disk[i], samples);
 	return rc;
+}
+
+int guard_check(struct guard *g)
+{
+	return check_disks(g, false);
+}
+
+int guard_check_samples(struct guard *g)
+{
+	return check_disks(g, true);
 }
 
 int guard_inspect(struct guard *g, unsigned int disk)

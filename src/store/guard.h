@@ -97,6 +97,8 @@ void guard_samples(struct guard *g, unsigned int disk, struct sample_places *pla
 
 /* About each second: compares the times. */
 int guard_check(struct guard *g);
+/* The same with the samples, where other writers would go unnoticed. */
+int guard_check_samples(struct guard *g);
 /* Another program had this disk open for writing: compares the samples too. */
 int guard_inspect(struct guard *g, unsigned int disk);
 /* Verification has shown that another program has written to one of them. */

@@ -31,6 +31,11 @@ uint32_t disks_blanked(const struct disk_summary *s)
 	return s->condition >= DISKS_LOST ? s->affected & ~s->content : 0;
 }
 
+bool disks_are_blank(const struct disk_summary *s)
+{
+	return s->content == 0 || disks_blanked(s) != 0;
+}
+
 void lineage_found(struct lineage *l, uint64_t origin, uint32_t claims, uint64_t random)
 {
 	*l = (struct lineage){ .family = random | 1,

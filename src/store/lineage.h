@@ -72,6 +72,8 @@ const char *disks_condition_to_str(enum disks_condition c);
 uint32_t disks_unknown(const struct disk_summary *s);
 /* The disks that had content, and are blank now. */
 uint32_t disks_blanked(const struct disk_summary *s);
+/* All disks are blank, or one is blanked: they cannot be the source for a node that is unheard. */
+bool disks_are_blank(const struct disk_summary *s);
 
 /* A new family.  `random` is any number. */
 void lineage_found(struct lineage *l, uint64_t origin, uint32_t claims, uint64_t random);

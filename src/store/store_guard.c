@@ -27,6 +27,7 @@
 
 #define CHECK_MS 1000
 #define REFRESH_MS 30000u
+#define UNWATCHED_MS 10000u /* the samples of a disk are about 17 MiB */
 #define DIGEST_STEP_BYTES (UINT64_C(16) << 20)
 #define DIGEST_AT_OPEN_BYTES (UINT64_C(128) << 20)
 #define CREATED_BYTES (64 << 10) /* less than any disk, until a primary tells the size */
@@ -336,10 +337,11 @@ int store_guard_open(struct store *s, int dir, uint64_t files)
 	if (s->config.shared)
 		return 0;
 	rc = watch_disks(s);
+	w->unwatched = rc != 0;
 	if (rc != 0)
 		say_error(s,
 			  "cannot watch the disks for other writers (see fs.inotify in sysctl); "
-			  "only verification will find what they write to a block device",
+			  "their samples are compared every 10 s instead",
 			  rc);
 	rc = disk_file_make(&w->record, dir, "guard", GUARD_RECORD_BYTES);
 	if (rc == 0)
@@ -383,7 +385,7 @@ static int inspect_closed(struct store *s)
 }
 
 struct watching {
-	uint64_t refreshed_ms, unguarded;
+	uint64_t refreshed_ms, sampled_ms, unguarded;
 	int failed;
 	bool digesting;
 };
@@ -395,6 +397,10 @@ static int watch_once(struct store *s, struct watching *w, bool closed)
 
 	if (rc == 0)
 		rc = guard_check(s->guard);
+	if (rc == 0 && s->watch.unwatched && now_boot_ms() - w->sampled_ms >= UNWATCHED_MS) {
+		w->sampled_ms = now_boot_ms();
+		rc = guard_check_samples(s->guard);
+	}
 	if (rc == 0 && now_boot_ms() - w->refreshed_ms >= REFRESH_MS) {
 		w->refreshed_ms = now_boot_ms();
 		rc = guard_refresh(s->guard, false);
@@ -427,6 +433,7 @@ static void *watcher(void *ctx)
 {
 	struct store *s = ctx;
 	struct watching w = { .refreshed_ms = now_boot_ms(),
+			      .sampled_ms = now_boot_ms(),
 			      .digesting = true,
 			      .unguarded = guard_unguarded(s->guard) };
 	struct pollfd p[] = { { .fd = s->watch.stop, .events = POLLIN },

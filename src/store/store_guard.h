@@ -21,6 +21,7 @@ struct store_watch {
 	int watch[HELD_DISKS_MAX];
 	pthread_t thread;
 	bool started;
+	bool unwatched; /* inotify has failed for a disk */
 };
 
 void store_guard_init(struct store_watch *w);

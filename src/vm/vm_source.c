@@ -208,6 +208,21 @@ void vm_source_peer_came(struct vm *vm)
 
 /* ---- each second ---- */
 
+/* Unlike trouble, paths that are not watched give nothing up. */
+static void set_fitness(struct vm *vm, const char *trouble)
+{
+	int rc = disks_paths_error(vm->env.disks);
+	char unwatched[WIRE_TEXT_MAX] = "";
+
+	if (rc < 0)
+		snprintf(
+			unwatched, sizeof(unwatched),
+			"disks: cannot watch their paths (%s): check remusd's limits on threads and "
+			"memory",
+			strerror(-rc));
+	fitness_set(&vm->env, FITNESS_DISKS, trouble[0] != '\0' ? trouble : unwatched);
+}
+
 static bool is_news(const struct disk_summary *a, const struct disk_summary *b)
 {
 	return a->condition != b->condition || a->torn != b->torn || a->digest != b->digest ||
@@ -240,7 +255,7 @@ void vm_source_looked(void *ctx)
 
 	if (ours == NULL)
 		return;
-	fitness_set(&vm->env, FITNESS_DISKS, vm_source_trouble(vm, trouble, sizeof(trouble)));
+	set_fitness(vm, vm_source_trouble(vm, trouble, sizeof(trouble)));
 	if (vm->source.refreshed == NULL && react(vm, ours, trouble))
 		return;
 	if (wants_exchange(vm, ours))
@@ -301,7 +316,7 @@ static bool blank_would_win(const struct boot_facts *f)
 	const struct disk_summary *here = &f->here;
 
 	if (f->peer != PEER_DISKS_HEARD)
-		return here->content == 0 || disks_blanked(here) != 0;
+		return disks_are_blank(here);
 	return ((here->content == 0 ? UINT32_MAX : disks_unknown(here) & ~here->content) &
 		f->there.content) != 0;
 }

@@ -4,7 +4,6 @@
 # whose RAM blocks, CPU or tracker cannot be checked.
 # shellcheck source=tests/unit/tiny_qemu.sh
 . "$(dirname "$0")/tiny_qemu.sh"
-here=$(cd "$(dirname "$0")" && pwd)
 
 echo "- QEMU has added a device with memory of its own"
 define tcg
@@ -32,7 +31,7 @@ finish
 # The node's QEMU does not know these QMP commands.
 refusing() { # NODE COMMAND[,COMMAND...] [ARG...]
 	qemu_of "$1" "${@:3}"
-	sed -i "\$s|exec|exec python3 $here/refusing_qemu.py $2|" "$dir/$1/qemu"
+	sed -i "\$s|exec|exec python3 $(realpath "${0%/*}")/refusing_qemu.py $2|" "$dir/$1/qemu"
 }
 
 echo "- a QEMU without the human monitor is asked in another way"
@@ -61,12 +60,7 @@ finish
 
 echo "- where test writes are forbidden, the guest's own writes prove the tracker"
 define tcg
-mkdir -p "$dir/confined/src"
-ln -s "$build/src/remusctl" "$dir/confined/src"
-printf '%s\n' '#!/bin/sh' "exec python3 $here/no_vm_writev.py $build/src/remusd \"\$@\"" \
-	>"$dir/confined/src/remusd"
-chmod 755 "$dir/confined/src/remusd"
-build=$dir/confined
+forbidden=process_vm_writev
 pair
 wait_for a state protected
 has a tracker compare && exit 0 # this kernel has no other, and it needs no test

@@ -5,6 +5,7 @@
 # its first line inside of them.
 #
 #   up NODE; ctl NODE CMD...; value NODE KEY; until_is NODE KEY VALUE; crash NODE
+#   forbidden=CALL    a system call that fails in each remusd that starts from now on
 set -eu
 build=$(cd "${top_builddir:-.}" && pwd)
 if [ -z "${TEST_TWO_NODES:-}" ]; then
@@ -79,6 +80,7 @@ until_is() { # NODE KEY VALUE
 up() {
 	local host=()
 	[ "$1" = a ] || host=(ip netns exec "$other")
+	[ -z "${forbidden:-}" ] || host+=(python3 "$(dirname "$0")/forbid_syscall.py" "$forbidden")
 	"${host[@]}" "$build/src/remusd" -f -v --node "$1" -c "$dir/$1/vm1.conf" vm1 \
 		2>>"$dir/$1.log" &
 	pid[$1]=$!
