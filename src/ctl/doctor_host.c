@@ -69,7 +69,7 @@ static bool has_soft_dirty(void)
 	return known && (entry & PAGEMAP_SOFT_DIRTY) != 0;
 }
 
-static void check_tracker(const struct doctor *d)
+static void check_tracker(const struct doctor *d, const struct doctor_vms *v)
 {
 	const char *library = getenv("REMUS_TRACK_LIB");
 	struct utsname u = { 0 };
@@ -84,6 +84,13 @@ static void check_tracker(const struct doctor *d)
 	k.soft_dirty = has_soft_dirty();
 	k.missing_library = access(library, R_OK) == 0 ? NULL : library;
 	doctor_report(d, doctor_judge_tracker(&k));
+	for (size_t i = 0; i < v->n; i++)
+		if (has_driver(v->vm[i], "qemu") && doctor_lacks_tracker(&k, v->vm[i]->tracker))
+			doctor_report(d,
+				      doctor_finding(DOCTOR_FAIL, "tracker",
+						     "set tracker = auto, or it does not boot here",
+						     "%s: this host lacks the tracker %s",
+						     v->vm[i]->name, v->vm[i]->tracker));
 }
 
 static void check_qemu(const struct doctor *d, const char *binary)
@@ -227,7 +234,7 @@ void doctor_check_host(const struct doctor *d)
 		qemu |= has_driver(v.vm[i], "qemu");
 	if (qemu || v.n == 0) {
 		check_kvm(d);
-		check_tracker(d);
+		check_tracker(d, &v);
 	}
 	check_memory(d, &v);
 	if (v.n == 0) {

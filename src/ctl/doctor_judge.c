@@ -89,6 +89,13 @@ struct doctor_finding doctor_judge_tracker(const struct doctor_kernel *k)
 					      "compare reads all of a guest's memory");
 }
 
+bool doctor_lacks_tracker(const struct doctor_kernel *k, const char *name)
+{
+	if (name != NULL && strcmp(name, "pagemap") == 0)
+		return k->missing_library != NULL || !k->pagemap_scan || !k->userfaultfd;
+	return name != NULL && strcmp(name, "soft-dirty") == 0 && !k->soft_dirty;
+}
+
 static bool parse_version(const char *line, unsigned int *major, unsigned int *minor)
 {
 	static const char head[] = "QEMU emulator version ";

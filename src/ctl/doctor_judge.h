@@ -50,6 +50,8 @@ struct doctor_kernel {
 };
 
 struct doctor_finding doctor_judge_tracker(const struct doctor_kernel *k);
+/* `name`: the key tracker of a VM, or NULL. */
+bool doctor_lacks_tracker(const struct doctor_kernel *k, const char *name);
 
 struct doctor_qemu {
 	const char *binary;

@@ -54,7 +54,9 @@ enum wire_type {
 	WIRE_AUDIT_ACK = 25,  /* backup: which of those pages differ here */
 	WIRE_FITNESS = 26,    /* both: why a takeover would fail (fitness.h) */
 	WIRE_BUILD = 27,      /* both: the version of the sender (peer_version.h) */
+	WIRE_MODELS = 28,     /* both: the CPU models that the sender can run (vm_models.h) */
 };
+#define WIRE_MODELS_MAX 8192
 /* "?" for an unknown type. */
 const char *wire_type_to_str(unsigned int type);
 

@@ -19,6 +19,7 @@
 #include "host_net.h"
 #include "ovs.h"
 #include "port_owner.h"
+#include "qemu_cpu.h"
 #include "qemu_process.h"
 
 struct fit {
@@ -112,6 +113,11 @@ static void look_at_emulator(const struct fit *f)
 			"%s has no machine type %s: set machine to one that "
 			"'%s -machine help' lists on both nodes",
 		     c->qemu_binary, c->machine, c->qemu_binary);
+	else if (!qemu_cpu_follows_host(c->cpu) && !qemu_lists_cpu(c->qemu_binary, c->cpu))
+		tell(f, HOST_FIT_PROBLEM,
+		     "%s has no CPU model %.*s: set cpu to one that 'remusctl check %s "
+		     "--cpu-models' lists",
+		     c->qemu_binary, (int)strcspn(c->cpu, ","), c->cpu, c->name);
 	if (c->accel == VM_ACCEL_KVM && access("/dev/kvm", R_OK | W_OK) < 0)
 		tell(f, HOST_FIT_PROBLEM,
 			"accel = kvm, but /dev/kvm cannot be used here: load "

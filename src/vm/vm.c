@@ -670,7 +670,9 @@ static enum vm_role on_role(void *ctx, const char **not_ready)
 static bool on_aside(void *ctx, struct conn *c, unsigned int type, const uint8_t *payload,
 		     size_t len)
 {
-	return vm_source_heard(ctx, c, type, payload, len) || vm_move_heard(ctx, c, type, payload, len);
+	return vm_source_heard(ctx, c, type, payload, len) ||
+	       vm_move_heard(ctx, c, type, payload, len) ||
+	       vm_models_heard(ctx, c, type, payload, len);
 }
 
 static const struct standby_events standby_events = {
@@ -825,6 +827,7 @@ void vm_free(struct vm *vm)
 	vm_takeover_forget(vm);
 	peer_ask_cancel(vm->peer_ask);
 	vm_move_free(vm);
+	vm_models_free(vm);
 	vm_source_free(vm);
 	primary_free(vm->primary);
 	standby_free(vm->standby);

@@ -495,7 +495,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "activate", cmd_activate }, { "demote", cmd_demote },
 		{ "alone", cmd_alone },	      { "checkpoint", cmd_checkpoint },
 		{ "set", vm_set },	      { "history", vm_history_reply },
-		{ "recoveries", cmd_recoveries },
+		{ "recoveries", cmd_recoveries }, { "cpu-models", vm_models_ask },
 		{ "source", vm_source_name }, { "release", vm_source_release },
 	};
 

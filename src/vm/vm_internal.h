@@ -14,6 +14,7 @@
 #include "status.h"
 #include "takeover.h"
 #include "vm.h"
+#include "vm_models.h"
 #include "vm_recoveries.h"
 #include "vm_source.h"
 
@@ -86,6 +87,7 @@ struct vm {
 	bool may_yield;			/* WAIT_DEMOTE is of the command shutdown */
 	struct recoveries recoveries;
 	struct vm_source source;
+	struct vm_models models;
 	struct move *move;		/* vm_move.c; NULL: none is under way */
 };
 

@@ -105,14 +105,15 @@ fi
 as=()
 
 echo "== an unfit host"
-define vm2 7071 "nic = t1 bridge=br9" "qemu_binary = $dir/bin/none"
+define vm2 7071 "nic = t1 bridge=br9" "qemu_binary = $dir/bin/none" "tracker = pagemap"
 printf 'colour\033 = red\n' >"$dir/a/bad.conf"
 ip link set up0 down
 token 300
-doctor
+REMUS_TRACK_LIB=$dir/none doctor
 says 1 "fail vm $dir/a/bad.conf:1: " "fail vm vm2: there is no bridge br9" \
 	"fail bridge vm1: uplink up0 of bridge br0 is down" "fail qemu $dir/bin/none not found" \
-	"warn ram_dir .* together need 12 MiB" "warn token .* 300 ms"
+	"warn ram_dir .* together need 12 MiB" "warn token .* 300 ms" \
+	"fail tracker vm2: this host lacks the tracker pagemap"
 [ "$(grep -c '^[a-z]* peer ' <<<"$out")" -eq 1 ] || fail "one line for a peer expected: $out"
 text=$(PATH=$dir/bin:$PATH "$build/src/remusctl" --config-dir "$dir/a" doctor) &&
 	fail "a failure exits with 0: $text"

@@ -100,15 +100,34 @@ both_up
 [[ $out == *wacom*"cannot be replicated"* ]] || fail "start says: $out"
 finish
 
-echo "- check finds the best model of both nodes"
+echo "- check finds the best model of both nodes, without remusd"
 define tcg
 check() { ctl a check "$dir/a/vm1.conf" "$@"; }
-all=$(check --cpu-models) || fail "no models"
+all=$(check --cpu-models 2>"$dir/notes") || fail "no models"
+grep -q "of this node alone" "$dir/notes" || fail "no note: $(<"$dir/notes")"
 [[ $all == *Opteron_G1-v1* && $all != *qemu32* && $all != *Icelake* ]] || fail "models: $all"
 out=$(printf '%s\n' Opteron_G1-v1 Icelake-Server-v1 Opteron_G2-v1 | check --among -)
 [ "$out" = $'Opteron_G2-v1\nOpteron_G1-v1' ] || fail "common models: $out"
 ! out=$(check --among /dev/null 2>&1) || fail "a model of nothing: $out"
 [[ $out == *"none of the models"* ]] || fail "check says: $out"
+
+echo "- and through remusd, beside a protected guest"
+common() { ctl "$1" check "$dir/$1/vm1.conf" --cpu-models --timeout 60 2>"$dir/notes"; }
+# b's QEMU has the best model only as an alias, which does not count.
+as_alias="s/\"name\": \"${all%%$'\n'*}\"/&, \"alias-of\": \"base\"/"
+sed -i "2i [[ \$* != *'-qmp stdio'* ]] || { $qemu \"\$@\" | sed '$as_alias'; exit; }" \
+	"$dir/b/qemu"
+pair
+wait_for a state protected
+resyncs=$(value a resyncs)
+for n in a b; do
+	out=$(common $n) && [ ! -s "$dir/notes" ] || fail "$n: $(<"$dir/notes")"
+	[ "$out" = "${all#*$'\n'}" ] || fail "$n: common models: $out"
+done
+has a state protected && has a resyncs "$resyncs" || fail "protection was interrupted"
+crash b
+[ "$(common a)" = "$all" ] && grep -q "b may lack" "$dir/notes" || fail "without b: $(<"$dir/notes")"
+finish
 
 echo "- mistakes in the key"
 refused() { # TEXT LINE...
@@ -117,4 +136,8 @@ refused() { # TEXT LINE...
 }
 refused "write cpus = 4" "cpu = 4"
 refused "without spaces" "cpu = Haswell, pcid=off"
+define tcg "cpu = Haswel,pcid=off"
+sed -i "s/^node = a/node = $(uname -n)/" "$dir/a/vm1.conf"
+out=$(check 2>&1) || :
+[[ $out == *"has no CPU model Haswel: "* ]] || fail "an unknown model: $out"
 refused "both name the CPU" "cpu = Haswell" "qemu_arg = -cpu max"

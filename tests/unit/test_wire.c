@@ -297,6 +297,7 @@ static void header_bounds_the_length_by_type(void **state)
 		{ WIRE_DISK_END, 8, 131064 },
 		{ WIRE_FITNESS, 2, 258 },	{ WIRE_BUILD, 2, 65 },
 		{ WIRE_AUDIT, 20, 1040 },	{ WIRE_AUDIT_ACK, 48, 48 },
+		{ WIRE_MODELS, 1, 8192 },
 	};
 
 	(void)state;

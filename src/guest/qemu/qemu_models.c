@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "child_run.h"
+#include "qemu_process.h"
 #include "util.h"
 
 #define ANSWERS_BYTES ((size_t)8 << 20) /* a model takes about 10 KiB */
@@ -155,8 +156,9 @@ static json_t *rank(json_t *expansions)
 	return names;
 }
 
-json_t *qemu_models(const char *binary, bool kvm, char *err, size_t err_bytes)
+json_t *qemu_models(const char *binary, enum vm_accel accel, char *err, size_t err_bytes)
 {
+	bool kvm = accel == VM_ACCEL_KVM || (accel == VM_ACCEL_AUTO && qemu_kvm_usable());
 	json_t *all, *expansions, *names;
 
 	all = ask(binary, kvm,

@@ -157,6 +157,28 @@ bool qemu_lists_machine(const char *binary, const char *type)
 	return false;
 }
 
+/* x86_cpu_list() in target/i386/cpu.c prints a line for each model, and then the features.  In
+ * QEMU 7.2 such a line begins with "x86 ", in 10.0 with two spaces. */
+bool qemu_lists_cpu(const char *binary, const char *cpu)
+{
+	char *argv[] = { (char *)binary, (char *)"-cpu", (char *)"help", NULL };
+	char list[65536], *save = NULL, *end;
+	size_t n = strcspn(cpu, ",");
+	int status = 0;
+
+	if (ask(argv, list, sizeof(list), &status) < 0 || status != 0)
+		return true;
+	end = strstr(list, "Recognized CPUID flags");
+	if (end == NULL)
+		return true;
+	*end = '\0';
+	for (char *word = strtok_r(list, " \n", &save); word != NULL;
+	     word = strtok_r(NULL, " \n", &save))
+		if (strlen(word) == n && strncmp(word, cpu, n) == 0)
+			return true;
+	return false;
+}
+
 /* First line of /proc/cpuinfo that begins with `key`. */
 static void cpuinfo(const char *key, char *out, size_t out_bytes)
 {

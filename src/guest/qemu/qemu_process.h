@@ -64,6 +64,8 @@ int qemu_data_dirs(const char *binary, char *out, size_t out_bytes);
 
 /* False: it says that it has no machine type `type`.  At most 30 s. */
 bool qemu_lists_machine(const char *binary, const char *type);
+/* The same for the model in `cpu`, a value of -cpu. */
+bool qemu_lists_cpu(const char *binary, const char *cpu);
 
 /* Is KVM usable?  Where the processor does not show the extensions, the device
  * may exist and yet not run a guest. */
