@@ -9,6 +9,8 @@
 #   archive_apt                how this machine's apt reaches them (a proxy, a
 #                              time-out), as options
 #   archive_root TMP VARIANT PACKAGES    TMP/root, by mmdebstrap(1)
+#   archive_source TMP PACKAGE PREFIX    TMP/src, of the newest source package whose
+#                              version begins so
 #   archive_cached VAR PREFIX DIGEST MAKE ARG...
 #                              VAR is a directory of the cache, which `MAKE TMP
 #                              ARG...` filled as TMP/out, now or some time before;
@@ -41,6 +43,26 @@ archive_root() {
 		--dpkgopt=force-unsafe-io \
 		"$(sed -n 's/.* \([a-z]*\) main$/\1/p' "$tmp/sources.list" |
 			head -n 1)" "$tmp/root" "$tmp/sources.list"
+}
+
+# By an apt of our own, which knows source packages.  The newest of them may be missing
+# where its binary is not.
+archive_source() {
+	local dir=$1/apt version apt
+	mkdir -p "$dir"/{lists/partial,cache/archives/partial,parts}
+	archive_sources deb-src >"$dir/sources.list"
+	apt=(-q -o "Dir::Etc::sourcelist=$dir/sources.list" -o "Dir::Etc::sourceparts=$dir/parts"
+		-o "Dir::Cache=$dir/cache" -o "Dir::State::lists=$dir/lists" -o APT::Sandbox::User=root)
+	apt-get "${apt[@]}" update || return 1
+	for version in $(apt-cache "${apt[@]}" showsrc --only-source "$2" |
+		sed -n 's/^Version: //p' | sort -rV); do
+		[[ $version == "$3"* ]] || continue
+		(cd "$1" && apt-get "${apt[@]}" source --download-only "$2=$version") || continue
+		(cd "$1" && dpkg-source --no-check -x "$2"_*.dsc src)
+		return
+	done
+	echo "no source package of $2 $3 can be had" >&2
+	return 1
 }
 
 archive_cached() {

@@ -20,6 +20,8 @@ PACKAGES_CLUSTER="corosync pacemaker pacemaker-cli-utils pcs crmsh
 PACKAGES_QNETD="corosync-qnetd corosync-qdevice"
 PACKAGES_BENCH="liblz4-dev pv"
 PACKAGES_XEN="mmdebstrap dpkg-dev flex bison openssh-client python3"
+PACKAGES_SVM="dpkg-dev meson ninja-build libglib2.0-dev libpixman-1-dev libattr1-dev
+	libcap-ng-dev libfdt-dev zlib1g-dev"
 PACKAGES_DEBIAN="mmdebstrap openssh-client qemu-utils fdisk"
 PACKAGES_DEB="build-essential debhelper lintian mmdebstrap"
 PACKAGES_CHECK="ccache clang llvm libclang-rt-14-dev valgrind shellcheck mandoc
@@ -101,6 +103,7 @@ packages_need() {
 		bench) list+=" $PACKAGES_BENCH" ;;
 		debian) list+=" $PACKAGES_DEBIAN" ;;
 		xen) list+=" $PACKAGES_XEN" ;;
+		svm) list+=" $PACKAGES_SVM" ;;
 		deb) list+=" $PACKAGES_DEB" ;;
 		check) list+=" $PACKAGES_CHECK" ;;
 		*) echo "packages_need: no group '$group'" >&2; return 1 ;;

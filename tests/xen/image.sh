@@ -43,40 +43,12 @@ XEN_NOT_MODULES="sound drivers/gpu drivers/media drivers/iio drivers/infiniband
 	drivers/power drivers/leds drivers/mmc drivers/i2c drivers/bluetooth
 	net/bluetooth net/wireless net/mac80211 fs/xfs fs/btrfs fs/ocfs2 fs/ceph"
 
-# ---- the archive ----
-
-# An apt of our own, which knows source packages.  Sets XEN_APT for its calls.
-xen_source_apt() {
-	mkdir -p "$1/lists/partial" "$1/cache/archives/partial" "$1/parts"
-	archive_sources deb-src >"$1/sources.list"
-	XEN_APT=(-q -o "Dir::Etc::sourcelist=$1/sources.list"
-		-o "Dir::Etc::sourceparts=$1/parts" -o "Dir::Cache=$1/cache"
-		-o "Dir::State::lists=$1/lists" -o APT::Sandbox::User=root)
-	apt-get "${XEN_APT[@]}" update
-}
-
 # ---- the hypervisor ----
-
-# The newest source package may be missing where its binary is not.
-xen_source() {
-	local version versions
-	xen_source_apt "$1/apt" || return 1
-	versions=$(apt-cache "${XEN_APT[@]}" showsrc --only-source xen |
-		sed -n "s/^Version: \($XEN_VERSION\.\)/\1/p" | sort -rV)
-	for version in $versions; do
-		(cd "$1" && apt-get "${XEN_APT[@]}" source --download-only \
-			"xen=$version") || continue
-		(cd "$1" && dpkg-source --no-check -x xen_*.dsc src)
-		return
-	done
-	echo "no source package of Xen $XEN_VERSION can be had" >&2
-	return 1
-}
 
 # Xen's own default has shadow paging; Debian's configuration leaves it out.
 xen_hypervisor_make() {
 	local tmp=$1
-	xen_source "$tmp" &&
+	archive_source "$tmp" xen "$XEN_VERSION." &&
 		make -C "$tmp/src/xen" XEN_TARGET_ARCH=x86_64 defconfig &&
 		grep -x CONFIG_SHADOW_PAGING=y "$tmp/src/xen/.config" &&
 		make -C "$tmp/src/xen" XEN_TARGET_ARCH=x86_64 \
@@ -145,7 +117,7 @@ xen_digest_root() {
 }
 
 xen_digest_hypervisor() {
-	{ declare -f xen_hypervisor_make xen_source
+	{ declare -f xen_hypervisor_make archive_source
 		apt-cache policy "xen-hypervisor-$XEN_VERSION-amd64" |
 			grep Candidate; } | sha256sum | cut -c 1-16
 }

@@ -37,10 +37,10 @@
 #
 # Needs packages, common, guest, hosts and image.
 
+# shellcheck source=tests/lib/svm_qemu.sh
+. "$TESTS_DIR/lib/svm_qemu.sh"
+
 XEN_DIR=$TESTS_DIR/xen
-# Each of what is taken away corrupts memory, or kills hosts or guests, under
-# QEMU's emulation: smap kills dom0, rdtscp PVH guests, vector state both.
-XEN_CPU=max,-smap,-smep,-pku,-la57,-umip,-avx,-avx2,-f16c,-fma,-xsave,-rdtscp
 XEN_HOST_MB=${XEN_HOST_MB:-2560}
 XEN_DOM0_MB=${XEN_DOM0_MB:-1024}
 XEN_PATIENCE=${XEN_PATIENCE:-10}
@@ -58,6 +58,7 @@ declare -A XEN_ID=([alpha]=1 [beta]=2)
 
 xen_lab() {
 	xen_image
+	svm_qemu
 	guest_image
 	lab_start
 	on_exit xen_off
@@ -73,6 +74,7 @@ xen_lab() {
 
 # A lab that another process has started, by its LAB_DIR.
 xen_join() {
+	svm_qemu
 	LAB_DIR=$(readlink -f "$1")
 	# shellcheck source=/dev/null
 	. "$LAB_DIR/names"
@@ -184,7 +186,7 @@ xen_power() {
 	[ -z "${XEN_STOCKED:-}" ] || xen=$XEN_STOCK
 	# shellcheck disable=SC2054 # QEMU's commas
 	XEN_ARGS=(-nodefaults -no-user-config -display none -no-reboot
-		-cpu "$XEN_CPU" -m "$XEN_HOST_MB"
+		-cpu "$SVM_CPU" -m "$XEN_HOST_MB"
 		-kernel "$xen"
 		-initrd "$XEN_KERNEL console=hvc0 quiet mitigations=off lab.name=$name lab.id=$id,$LAB_DIR/initrd"
 		-append "console=com1 com1=115200,8n1 dom0_mem=${XEN_DOM0_MB}M,max:${XEN_DOM0_MB}M bootscrub=0 spec-ctrl=no"
@@ -203,7 +205,7 @@ xen_power() {
 	xen_nic "$name" 3 "s-$name" brs
 	xen_nic "$name" 4 "c-$name" brc
 	# snapshot=on keeps what the host writes in TMPDIR, without a name.
-	TMPDIR=$LAB_DIR ip netns exec "$LAB_SWITCH" qemu-system-x86_64 \
+	TMPDIR=$LAB_DIR ip netns exec "$LAB_SWITCH" "${SVM_QEMU[@]}" \
 		-name "$LAB_ID-$name" "${XEN_ARGS[@]}" \
 		</dev/null >"$LAB_DIR/$name-qemu.log" 2>&1 &
 	echo $! >"$LAB_DIR/$name.pid"
@@ -379,7 +381,7 @@ xen_config() {
 	type = "$type"
 	kernel = "/lab/guest/$kernel"
 	ramdisk = "/lab/guest/$initrd"
-	extra = "console=hvc0 quiet panic=-1 rdinit=/init-xen remus.ip=$XEN_VM_IP/24 remus.gw=$XEN_CLIENT_IP${XEN_LOAD:+ remus.load=$XEN_LOAD}${XEN_GUEST_DISK:+ remus.disk=1}"
+	extra = "console=hvc0 quiet panic=-1 cryptomgr.notests rdinit=/init-xen remus.ip=$XEN_VM_IP/24 remus.gw=$XEN_CLIENT_IP${XEN_LOAD:+ remus.load=$XEN_LOAD}${XEN_GUEST_DISK:+ remus.disk=1}"
 	memory = ${XEN_MEMORY:-128}
 	vcpus = 1
 	vif = [ "mac=00:16:3e:77:02:10,bridge=br0$vif" ]
