@@ -109,6 +109,7 @@ pair_up() {
 	echo "remusd on both after $((EPOCHSECONDS - begin)) s"
 	must alpha start "$VM"
 	wait_until 60 vm_answers || die "the guest does not answer"
+	[ "$(vm_accel_on alpha)" = "$(vm_accel)" ] || die "accel is not $(vm_accel)"
 	echo "the guest answers after $((EPOCHSECONDS - begin)) s"
 	protect_from alpha
 	echo "protected after $((EPOCHSECONDS - begin)) s"

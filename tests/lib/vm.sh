@@ -29,6 +29,24 @@ vm_lab() {
 # VM_ROOT[HOST]: what is installed there, when it is not $PRODUCT_ROOT.
 declare -A VM_ROOT=()
 
+# vm_accel: what `accel = auto` is to choose on this machine, kvm or tcg.
+vm_accel() {
+	if [ -w /dev/kvm ] && grep -qwE 'vmx|svm' /proc/cpuinfo; then echo kvm; else echo tcg; fi
+}
+
+# vm_accel_on HOST: what its QEMU runs with.
+vm_accel_on() {
+	host_exec "$1" pgrep -a -x qemu-system-x86 | sed -n '1s/.* -accel \([a-z]*\).*/\1/p'
+}
+
+vm_accel_text() { # kvm|tcg
+	if [ "$1" = kvm ]; then
+		echo "guests run under the KVM of Linux $(uname -r)"
+	else
+		echo "guests are emulated (TCG): this machine has no /dev/kvm with VMX or SVM"
+	fi
+}
+
 vm_host() {
 	local n
 	n=$([ "$1" = alpha ] && echo 1 || echo 2)
