@@ -1,3 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The KVM lab: nothing of it is built.
+# The KVM lab, and the remusd that audits its tracker.
 EXTRA_DIST += tests/kvm
+
+check_PROGRAMS += tests/lib/remusd-audited
+tests_lib_remusd_audited_SOURCES = $(src_remusd_SOURCES) tests/lib/pause_audit.c
+tests_lib_remusd_audited_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ram_file_open,--wrap=driver_collect
+tests_lib_remusd_audited_LDADD = $(src_remusd_LDADD)

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # cases.sh - the cases of the KVM lab, for inside.sh: a function case_NAME each.  The comment
-# line above it has the kernels that it runs on, and its title.
+# line above it has the kernels that it runs on, and its title.  On a kernel in parentheses it
+# runs only with --all, or by its name.
 
 by_kernel() { if [ "$SERIES" = 6.1 ]; then echo "$1"; else echo "$2"; fi; } # ON-6.1 ON-6.12
 
@@ -127,3 +128,35 @@ case_reads() {
 		die "$((faults / epochs)) faults of KVM an epoch, for $dirty dirty pages"
 	moves_whole_with pagemap ''
 }
+
+# ---- Linux as the guest ----
+
+# (6.1) 6.12: Linux with a disk is taken over, and its client loses nothing
+case_linux() { e2e crash_disk; }
+
+# (6.1) (6.12): Linux with a disk moves there and back, and is kept over a restart of remusd
+case_move() { e2e move; }
+
+# (6.1) (6.12): Linux reboots after a move, a panic and a takeover
+case_reboot() { e2e reboot; }
+
+# (6.1) (6.12): Linux keeps the variables of its UEFI firmware
+case_uefi() { e2e uefi; }
+
+# (6.1) (6.12): Linux with two vCPUs is taken over
+case_vcpus() { VM_CPUS=2 e2e crash_disk; }
+
+# (6.1) (6.12): recovery finds that its breakpoints do not fire here, and says so
+case_recovery() { e2e recovery_unarmed; }
+
+# (6.1) (6.12): Pacemaker fences the host of Linux, and promotes the backup: tests/demo
+case_pacemaker() { "$TESTS_DIR/demo"; }
+
+# (6.1) (6.12): the kernel's tracker reports every changed page of Linux in 1,000 pauses
+case_audit() { TRACKER=$(by_kernel soft-dirty pagemap) e2e tracker_audit; }
+
+# (6.1): so does the tracker compare
+case_auditcompare() { TRACKER=compare e2e tracker_audit; }
+
+# (6.1) (6.12): Linux keeps time through twenty minutes of checkpoints, and a takeover
+case_clock() { e2e clock_long; }

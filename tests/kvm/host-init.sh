@@ -4,44 +4,60 @@
 #
 # host-init.sh - the first process of a host of the KVM lab.  It runs the cases that /lab/todo
 # names, leaves the exit status of each in /lab/out/CASE/status, and switches the host off.
+# /lab/env says where the tests, the product and the guest are.
 set -e
-/boot/busybox --install -s /boot
-export PATH=/boot
 
-mkdir -p /proc /sys /dev /etc /run /tmp /usr /lab /opt
-chmod 1777 /tmp
-mount -t proc proc /proc
-mount -t sysfs sys /sys
-mount -t devtmpfs dev /dev
-exec </dev/console >/dev/console 2>&1
-mkdir /dev/shm
+# The root is the machine's, with an overlay.  Namespaces can be entered only after switch_root.
+make_root() {
+	options=trans=virtio,version=9p2000.L,msize=512000
+	/boot/busybox --install -s /boot
+	mkdir -p /dev /machine /changes /new
+	mount -t devtmpfs dev /dev
+	exec </dev/console >/dev/console 2>&1
+	while read -r module; do
+		insmod "/boot/$module" || echo "host: $module does not load"
+	done </boot/modules
+	mount -t 9p -o "$options,ro,cache=loose" machine /machine
+	mount -t tmpfs changes /changes
+	mkdir /changes/upper /changes/work
+	cp -a /boot /init /changes/upper/
+	mount -t overlay -o lowerdir=/machine,upperdir=/changes/upper,workdir=/changes/work root /new
+	mkdir -p /new/lab /new/scratch
+	mount -t 9p -o "$options" lab /new/lab
+	mount -t ext4 /dev/vdb /new/scratch
+	chmod 1777 /new/scratch
+	# These hide the machine's own.
+	mount -t proc proc /new/proc
+	mount -t sysfs sys /new/sys
+	mount -t tmpfs run /new/run
+	mount --move /dev /new/dev
+	exec switch_root /new /init cases
+}
+
+export PATH=/boot
+[ "${1:-}" = cases ] || make_root
+
+mkdir /dev/shm /dev/pts /run/lock
 mount -t tmpfs shm /dev/shm
+mount -t devpts pts /dev/pts
 mount -t debugfs debug /sys/kernel/debug
 mount -t cgroup2 cgroup /sys/fs/cgroup
 echo +memory >/sys/fs/cgroup/cgroup.subtree_control
 ln -s /proc/self/fd /dev/fd
-while read -r module; do
-	insmod "/boot/$module" || echo "host: $module does not load"
-done </boot/modules
+ln -s /proc/self/fd/0 /dev/stdin
+ln -s /proc/self/fd/1 /dev/stdout
+ln -s /proc/self/fd/2 /dev/stderr
 mkswap /dev/vda
 swapon /dev/vda
-
-options=trans=virtio,version=9p2000.L,msize=512000
-mount -t 9p -o "$options,ro,cache=loose" usr /usr
-mount -t 9p -o "$options" lab /lab
-for dir in bin sbin lib lib64; do
-	ln -s "usr/$dir" "/$dir"
-done
-printf '%s\n' root:x:0:0::/:/bin/sh nobody:x:65534:65534::/:/bin/false >/etc/passwd
-printf '%s\n' root:x:0: nogroup:x:65534: >/etc/group
-tar -C /opt -xf /lab/files.tar
 echo "host: Linux $(uname -r) is up, with $(ls /dev/kvm)"
 
+# shellcheck source=/dev/null
+. /lab/env
 while read -r name; do
 	mkdir -p "/lab/out/$name"
 	status=0
-	PATH=/opt/sbin:/opt/bin:/usr/sbin:/usr/bin REMUS_TRACK_LIB=/opt/libremus-track.so \
-		/usr/bin/unshare -nm /bin/bash /opt/tests/kvm/inside.sh "$name" "/lab/out/$name" \
+	PATH=/usr/sbin:/usr/bin TMPDIR=/scratch \
+		/usr/bin/unshare -nm /bin/bash "$KVM_DIR/inside.sh" "$name" "/lab/out/$name" \
 		</dev/null >"/lab/out/$name/case.log" 2>&1 || status=$?
 	echo "$status" >"/lab/out/$name/status"
 done </lab/todo

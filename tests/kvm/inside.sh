@@ -6,8 +6,10 @@
 # dear in emulation.  CASE is NAME_SERIES.
 set -euo pipefail
 . "${0%/*}/../lib/common.sh"
+. "$TESTS_DIR/lib/vm.sh"
 . "$TESTS_DIR/kvm/cases.sh"
 
+LOGS=$2
 PATIENCE=120 # seconds of the host's clock
 # shellcheck disable=SC2034 # for cases.sh
 SERIES=${1##*_}
@@ -34,7 +36,7 @@ expect() { # NODE KEY PATTERN
 
 node_define() { # NODE LINE...
 	mkdir -p "$DIR/$1"/{run,state}
-	printf '%s\n' "name = vm1" "memory = 16M" "accel = kvm" "kernel = $TESTS_DIR/kvm/tiny" \
+	printf '%s\n' "name = vm1" "memory = 16M" "accel = kvm" "kernel = $KVM_FILES/tiny" \
 		"nic = none" "node = alpha 192.0.2.1:7070" "node = beta 192.0.2.2:7070" \
 		"key_file = $DIR/key" "link_timeout = 60s" "console = $DIR/$1.console" \
 		"run_dir = $DIR/$1/run" "state_dir = $DIR/$1/state" "${@:2}" >"$DIR/$1/vm1.conf"
@@ -49,6 +51,9 @@ node_up() { # NODE WRAPPER...
 }
 
 nodes_up() { # LINE...
+	PATH=$REMUS_PRODUCT/usr/sbin:$REMUS_PRODUCT/usr/bin:$PATH
+	REMUS_TRACK_LIB=$(find "$REMUS_PRODUCT" -name libremus-track.so)
+	export REMUS_TRACK_LIB
 	ip -b - <<-END
 		netns add alpha
 		netns add beta
@@ -128,8 +133,20 @@ moves_whole() {
 	guest_resumed beta "$step"
 }
 
+# ---- Linux as the guest ----
+
+e2e() { # CASE
+	export E2E_TMP
+	make_tmp E2E_TMP
+	cp "$KVM_FILES"/bin/* "$E2E_TMP/"
+	REMUS_ROOT=$REMUS_PRODUCT LAB_LOGS=$LOGS "$TESTS_DIR/e2e/run" --one "$1"
+}
+
+[ "$(vm_accel)" = kvm ] || die "this host has no KVM"
+export REMUS_LOGS=$LOGS
 mount -t tmpfs run /run
+mkdir /run/lock
 make_tmp DIR
 chmod 755 "$DIR"
-on_exit logs_copy "$DIR" "$2"
+on_exit logs_copy "$DIR" "$LOGS"
 "case_${1%_*}"

@@ -76,10 +76,11 @@ up_cs() {
 
 # wait_until SECONDS CMD ARG...: poll until CMD succeeds; 1 when it never did.  It
 # sleeps longer than CMD took, so that what is waited for has the processor.
+# REMUS_SLOW=N: on a host that is so many times slower, it waits so many times longer.
 wait_until() {
 	local begin now pause end
 	up_cs end
-	end=$((end + $1 * 100))
+	end=$((end + $1 * 100 * ${REMUS_SLOW:-1}))
 	shift
 	while up_cs begin; ! "$@" >/dev/null 2>&1; do
 		up_cs now

@@ -1,0 +1,35 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# when: asked
+#
+# All memory is compared in each of PAUSES pauses (1000), while the guest writes to its memory, its
+# disk and a client: TRACKER (auto) has reported every page that changed.
+export VM_LOAD=2000,8 VM_DISK=64M CLIENT_ASKS_S=20
+PAUSES=${PAUSES:-1000}
+
+audited_remusd() {
+	[ -e "$E2E_TMP/remusd-audited" ] || product_audited "$E2E_TMP/remusd-audited"
+	host_exec alpha install "$E2E_TMP/remusd-audited" /usr/sbin/remusd
+}
+
+sums() { grep '^audit: pauses' "$LAB_DIR/alpha-remusd.log" | tail -n 1; }
+pauses_above() {
+	local pauses
+	read -r _ _ pauses _ < <(sums)
+	[ "$pauses" -gt "$1" ]
+}
+
+PAIR_PREPARE=audited_remusd pair_up "tracker = ${TRACKER:-auto}" "link_timeout = 30s"
+tracker=$(get alpha .tracker)
+client_begin
+client_goes_on
+for ((n = 0; n < PAUSES; n += 50)); do
+	wait_until 120 pauses_above $((n + 50)) || die "the checkpoints have stopped: $(sums)"
+	sums
+done
+get_is alpha .tracker "$tracker" || die "$tracker was replaced: $(get alpha .memory_alarm)"
+client_end
+read -r _ _ pauses _ changed _ missed < <(sums)
+fact "$tracker: $changed changed pages in $pauses pauses, $missed of them unreported"
+[ "$changed" -gt $((10 * pauses)) ] || die "the guest has hardly worked"
+[ "$missed" -eq 0 ] || die "$(grep -m 1 'is missed' "$LAB_DIR/alpha-remusd.log")"

@@ -1,0 +1,6 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# every case under KVM: moves, reboots, UEFI, two vCPUs, Pacemaker, audits, the clock; hours
+# when: asked
+
+t_cases "$SRC/tests/kvm/run" --all
