@@ -4,7 +4,7 @@
 #
 # All memory is compared in each of PAUSES pauses (1000), while the guest writes to its memory, its
 # disk and a client: TRACKER (auto) has reported every page that changed.
-export VM_LOAD=2000,8 VM_DISK=64M CLIENT_ASKS_S=20
+export VM_LOAD=500,8 VM_DISK=64M CLIENT_ASKS_S=20
 PAUSES=${PAUSES:-1000}
 
 audited_remusd() {

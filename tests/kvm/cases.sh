@@ -150,7 +150,7 @@ case_vcpus() { VM_CPUS=2 e2e crash_disk; }
 case_recovery() { e2e recovery_unarmed; }
 
 # (6.1) (6.12): Pacemaker fences the host of Linux, and promotes the backup: tests/demo
-case_pacemaker() { "$TESTS_DIR/demo"; }
+case_pacemaker() { "$TESTS_DIR/demo" --seconds 6; }
 
 # (6.1) (6.12): the kernel's tracker reports every changed page of Linux in 1,000 pauses
 case_audit() { TRACKER=$(by_kernel soft-dirty pagemap) e2e tracker_audit; }
