@@ -32,7 +32,9 @@ writes() {
 }
 says_no_space() { [[ $(vm_get "$1" .reason) == *"No space left"* ]]; }
 
-export PAIR_PREPARE=disks_apart
+# Redis keeps several copies of each such value while its disk waits: 27 MB, for which the kernel of
+# a guest of 128 MB has killed it.
+export VM_MEMORY=192M PAIR_PREPARE=disks_apart
 pair_up
 client_begin --answers "$(answers_of e2e)"
 client_goes_on
