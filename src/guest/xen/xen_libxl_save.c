@@ -23,6 +23,7 @@
 /* Where libxl has its device models' sockets, and has their state saved. */
 #define QMP_SOCKET "/var/run/xen/qmp-libxl-%u"
 #define SAVED_STATE "/var/lib/xen/qemu-save.%u"
+#define DOMAIN_TYPE "/libxl/%u/type"
 #define PHYSMAP "/local/domain/0/device-model/%u/physmap"
 
 int xen_libxl_stopped(void *xen, uint32_t domid)
@@ -209,17 +210,22 @@ static int on_logdirty(uint32_t domid, unsigned int enable, void *data)
 	return xen_emulator_log_dirty(path, enable, s->why, sizeof(s->why));
 }
 
-/* Not known is an error: without its device model an HVM guest is not whole. */
+/* Not known is an error: without its device model an HVM guest is not whole.
+ * libxl_domain_info() calls a PVH guest HVM too; libxl itself goes by this key
+ * (libxl__domain_type() in tools/libs/light/libxl_dom.c). */
 static int find_type(struct saving *s)
 {
-	libxl_dominfo info;
-	int rc;
+	char path[64], *type;
+	unsigned int n;
 
-	libxl_dominfo_init(&info);
-	rc = libxl_domain_info(s->x->ctx, &info, s->domid) == 0 ? 0 : -EIO;
-	s->hvm = rc == 0 && info.domain_type == LIBXL_DOMAIN_TYPE_HVM;
-	libxl_dominfo_dispose(&info);
-	return rc;
+	snprintf(path, sizeof(path), DOMAIN_TYPE, s->domid);
+	type = xs_read(s->x->xs, XBT_NULL, path, &n);
+	if (type == NULL)
+		return set_err(s->why, sizeof(s->why), -EIO,
+			       "cannot read %s in xenstore: %s", path, strerror(errno));
+	s->hvm = strcmp(type, "hvm") == 0;
+	free(type);
+	return 0;
 }
 
 int xen_libxl_save(void *xen, uint32_t domid, int fd,
