@@ -3,4 +3,6 @@
 # every case under KVM: moves, reboots, UEFI, two vCPUs, Pacemaker, audits, the clock; hours
 # when: asked
 
-t_cases "$SRC/tests/kvm/run" --all
+t_cases "$SRC/tests/kvm/run" --all --except 'clock_*'
+KVM_SHIFT=3 t_cases "$SRC/tests/kvm/run" clock_6.1
+KVM_SHIFT=2 t_cases "$SRC/tests/kvm/run" clock_6.12
