@@ -187,11 +187,11 @@ case_pvh() { nested_case pvh outlives_its_host 25; }
 # An HVM guest outlives its host, and its device model goes on with it
 case_hvm() {
 	# So emulated it takes two seconds to suspend: an answer may take ten.
-	CLIENT_ASKS_S=30 XEN_INTERVAL=2s nested_case hvm outlives_its_host 5
+	XEN_INTERVAL=2s nested_case hvm outlives_its_host 5
 }
 
 # An HVM guest with a disk outlives its host, and its disk is in order
 case_hvm_disk() {
 	local XEN_GUEST_DISK=/var/lib/remus/$VM.img
-	CLIENT_ASKS_S=30 XEN_INTERVAL=2s nested_case hvm disk_outlives_its_host 5
+	XEN_INTERVAL=2s nested_case hvm disk_outlives_its_host 5
 }
