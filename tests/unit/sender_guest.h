@@ -46,7 +46,7 @@ struct world {
 	struct inflight inflight;
 	struct sender *sender;
 	bool held; /* the guest is, until the capture is sent */
-	bool live, sending, first;
+	bool live, ahead, sending, first;
 	bool deaf; /* a backup that takes no OUTPUT, no columns and no ranges */
 	uint32_t lacks; /* capabilities of any backup */
 	unsigned int ranges;

@@ -31,6 +31,8 @@ static inline void capture(struct world *w)
 	struct inflight_slot *s = inflight_find(&w->inflight, epoch);
 	struct snapshot *snap = w->snap[epoch % 16];
 
+	sender_live_stop(w->sender);
+	w->ahead = false;
 	w->next_epoch++;
 	if (s == NULL)
 		s = inflight_open(&w->inflight, epoch);
@@ -67,6 +69,10 @@ static inline void on_live_done(void *ctx)
 {
 	struct world *w = ctx;
 
+	if (w->ahead) {
+		w->ahead = false;
+		return;
+	}
 	assert_true(w->live);
 	/* Every bit is cleared as its page is sent. */
 	assert_int_equal(page_bitmap_count(&w->todo), 0);
@@ -171,7 +177,7 @@ static inline void lose_link(struct world *w)
 	for (gfn_t g = page_bitmap_next(todo, 0); g < NPAGES;
 	     g = page_bitmap_next(todo, g + 1))
 		sender_distrust(w->sender, g);
-	w->up = w->live = w->sending = w->held = false;
+	w->up = w->live = w->ahead = w->sending = w->held = false;
 	w->conn.on_reserve = NULL;
 	changing = NULL;
 	w->losses++;
@@ -416,6 +422,21 @@ static inline void maybe_capture(struct world *w)
 		capture(w);
 }
 
+/* Pages of the next epoch, while the guest runs; a pass under way gets more of them. */
+static inline void maybe_ahead(struct world *w)
+{
+	if (!w->up || w->live || w->sending || w->in_flight >= IN_FLIGHT)
+		return;
+	collect(w);
+	if (w->ahead)
+		return;
+	if (!sender_is_open(w->sender))
+		sender_begin(w->sender, STREAM, w->next_epoch, false, w->sent_chain,
+			     &inflight_open(&w->inflight, w->next_epoch)->pages);
+	w->ahead = true;
+	sender_ahead(w->sender, &w->todo);
+}
+
 static inline void room(struct world *w)
 {
 	if (!w->conn.room_wanted || w->conn.used > w->conn.max / 2)
@@ -431,7 +452,12 @@ static inline void one_step(struct world *w, unsigned int loss_in)
 		for (uint64_t n = rnd(w, 40); n > 0; n--)
 			guest_writes(w);
 		break;
-	case 1: maybe_capture(w); break;
+	case 1:
+		if (rnd(w, 3) == 0)
+			maybe_capture(w);
+		else
+			maybe_ahead(w);
+		break;
 	case 2: ack(w); break;
 	case 3: case 4: fake_turn_ms(w->patience_ms); break;
 	case 5: room(w); break;

@@ -402,6 +402,53 @@ static void all_that_is_sent_is_counted(void **state)
 	world_free(w);
 }
 
+static void a_pass_ahead_can_be_stopped_and_counts_for_its_checkpoint(void **state)
+{
+	struct world *w = world_new(3, RAM_BYTES, RAM_BYTES, COMPRESSION_FAST);
+	struct sender_stats before, after;
+
+	(void)state;
+	w->conn.max = sizeof(w->conn.queue);
+	connect_link(w);
+	final_epoch(w);
+	sender_stats(w->sender, &before);
+	page_bitmap_set_all(&w->dirty);
+	maybe_ahead(w);
+	assert_true(fake_turn());
+	sender_live_stop(w->sender);
+	settle(w);
+	assert_true(w->ahead); /* no live_done() */
+	assert_int_equal(page_bitmap_count(&w->todo), NPAGES - SENDER_SLICE_PAGES);
+	final_epoch(w);
+	sender_stats(w->sender, &after);
+	assert_int_equal(after.pages - before.pages, NPAGES);
+	assert_int_equal(after.bytes_raw - before.bytes_raw, RAM_BYTES);
+	assert_int_equal(after.live_bytes_raw, before.live_bytes_raw);
+	assert_int_equal(after.live_bytes_sent, before.live_bytes_sent);
+	assert_true(after.busy_ns > before.busy_ns);
+	world_free(w);
+}
+
+static void a_wait_for_room_is_counted_while_it_lasts(void **state)
+{
+	struct world *w = world_new(3, RAM_BYTES, RAM_BYTES, COMPRESSION_FAST);
+	struct sender_stats st;
+
+	(void)state;
+	connect_link(w);
+	while (fake_turn())
+		;
+	clock_ns += 1000000000;
+	sender_stats(w->sender, &st);
+	assert_in_range(st.link_wait_ns, 1000000000, 1001000000);
+	lose_link(w);
+	clock_ns += 1000000000;
+	sender_stats(w->sender, &st);
+	assert_in_range(st.link_wait_ns, 1000000000, 1001000000);
+	assert_int_equal(st.backup_wait_ns, 0);
+	world_free(w);
+}
+
 static void parameters_that_cannot_be_are_refused(void **state)
 {
 	struct sender_params p = { .npages = 100, .cache_bytes = 1,
@@ -429,6 +476,8 @@ int main(void)
 		cmocka_unit_test(given_up_is_given_up_without_an_event),
 		cmocka_unit_test(a_loop_that_takes_no_job_is_tried_again),
 		cmocka_unit_test(all_that_is_sent_is_counted),
+		cmocka_unit_test(a_pass_ahead_can_be_stopped_and_counts_for_its_checkpoint),
+		cmocka_unit_test(a_wait_for_room_is_counted_while_it_lasts),
 		cmocka_unit_test(parameters_that_cannot_be_are_refused),
 	};
 

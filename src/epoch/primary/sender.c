@@ -19,7 +19,7 @@ static void slice(void *data);
 
 void sender_schedule(struct sender *s)
 {
-	if (s->conn == NULL || s->job == JOB_NONE)
+	if (s->conn == NULL || (s->job == JOB_NONE && !s->open))
 		return;
 	if (loop_soon(&s->soon) < 0)
 		conn_want_room(s->conn); /* room() tries again */
@@ -73,6 +73,26 @@ int sender_new(struct sender **out, const struct sender_params *p)
 	return 0;
 }
 
+/* From now on time is added to that figure of the statistics; NULL: to none. */
+static void wait_for(struct sender *s, uint64_t *waited_ns)
+{
+	uint64_t now_ns;
+
+	if (waited_ns == s->waited_ns)
+		return;
+	now_ns = now_mono_ns();
+	if (s->waited_ns != NULL)
+		*s->waited_ns += now_ns - s->waits_since_ns;
+	s->waited_ns = waited_ns;
+	s->waits_since_ns = now_ns;
+}
+
+static void was_busy(struct sender *s, uint64_t ns)
+{
+	s->encode_ns += ns;
+	s->stats.busy_ns += ns;
+}
+
 /* What the threads have of the epoch that was being sent.  They read none of
  * it, and nothing that they made is there, when this returns. */
 static void give_up(struct sender *s)
@@ -83,6 +103,7 @@ static void give_up(struct sender *s)
 		capture_digest_stop(&s->apart, s->pool);
 	s->digest_apart = false;
 	s->waits_ns = 0;
+	wait_for(s, NULL);
 }
 
 void sender_free(struct sender *s)
@@ -162,10 +183,19 @@ bool sender_is_open(const struct sender *s)
 void sender_count(struct sender *s, size_t bytes)
 {
 	s->conn_bytes += bytes;
-	if (s->job == JOB_LIVE)
+	if (s->syncs)
 		s->stats.live_bytes_sent += bytes;
 	else
 		s->stats.bytes_sent += bytes;
+}
+
+void sender_count_pages(struct sender *s, uint64_t pages)
+{
+	s->stats.pages += pages;
+	if (s->syncs)
+		s->stats.live_bytes_raw += pages * REMUS_PAGE_SIZE;
+	else
+		s->stats.bytes_raw += pages * REMUS_PAGE_SIZE;
 }
 
 unsigned int sender_kinds(const struct sender *s)
@@ -199,7 +229,7 @@ void sender_begin(struct sender *s, uint64_t stream, uint64_t epoch,
 		.base_chain = direct ? 0 : base_chain,
 	};
 	s->open = true;
-	s->begun = false;
+	s->begun = s->syncs = false;
 	s->epoch = epoch;
 	s->base_chain = s->begin.base_chain;
 	s->records = 0;
@@ -210,16 +240,39 @@ void sender_begin(struct sender *s, uint64_t stream, uint64_t epoch,
 	send_begin(s);
 }
 
-void sender_live(struct sender *s, struct page_bitmap *todo)
+static void begin_pass(struct sender *s, struct page_bitmap *todo, bool syncs)
 {
 	if (s->conn == NULL)
 		return;
 	s->job = JOB_LIVE;
+	s->syncs = syncs;
 	s->todo = todo;
 	s->next = 0;
 	s->slice_left = 0;
 	sender_look_for_empty(s);
 	sender_schedule(s);
+}
+
+void sender_live(struct sender *s, struct page_bitmap *todo)
+{
+	begin_pass(s, todo, true);
+}
+
+void sender_ahead(struct sender *s, struct page_bitmap *todo)
+{
+	begin_pass(s, todo, false);
+}
+
+void sender_live_stop(struct sender *s)
+{
+	if (s->job != JOB_LIVE)
+		return;
+	page_view_close(&s->view);
+	wait_for(s, NULL);
+	s->job = JOB_NONE;
+	s->todo = NULL;
+	s->paced = false;
+	sender_schedule(s); /* for what is still being packed */
 }
 
 static void look_at_link(struct sender *s)
@@ -268,6 +321,7 @@ void sender_capture(struct sender *s, const struct capture *c)
 		return;
 	look_at_link(s);
 	s->job = JOB_CAPTURE;
+	s->syncs = false;
 	s->capture = c;
 	s->next = 0;
 	s->slice_left = 0;
@@ -358,11 +412,10 @@ static void page_is_sent(struct sender *s, const struct coming *c, uint8_t *old,
 	if (s->job == JOB_LIVE) {
 		page_bitmap_clear(s->todo, c->gfn);
 		s->next = c->gfn + 1;
-		s->stats.live_bytes_raw += REMUS_PAGE_SIZE;
 	} else {
 		s->next++;
-		s->stats.bytes_raw += REMUS_PAGE_SIZE;
 	}
+	sender_count_pages(s, 1);
 	s->records++;
 	pace_sent(&s->pace, 1);
 }
@@ -441,7 +494,7 @@ static void help_or_wait(struct sender *s)
 	uint64_t began_ns = now_mono_ns();
 
 	if (thread_pool_help(s->pool)) {
-		s->encode_ns += now_mono_ns() - began_ns;
+		was_busy(s, now_mono_ns() - began_ns);
 		sender_schedule(s);
 	} else if (thread_pool_wait(s->pool)) {
 		s->waits_ns = began_ns;
@@ -468,7 +521,7 @@ static int send_pages(struct sender *s)
 	int n = 1;
 
 	if (s->waits_ns != 0)
-		s->encode_ns += began_ns - s->waits_ns;
+		was_busy(s, began_ns - s->waits_ns);
 	s->waits_ns = 0;
 	s->paced = false;
 	if (s->slice_left == 0 && !pace_may_send(&s->pace) && begin_to_look(s))
@@ -486,7 +539,7 @@ static int send_pages(struct sender *s)
 		s->slice_left -= n > s->slice_left ? s->slice_left
 						   : n > 0 ? n : 0;
 	}
-	s->encode_ns += now_mono_ns() - began_ns;
+	was_busy(s, now_mono_ns() - began_ns);
 	return n;
 }
 
@@ -497,9 +550,17 @@ static void slice(void *data)
 	struct sender *s = data;
 	int rc;
 
-	if (s->conn == NULL || s->job == JOB_NONE || !send_begin(s))
+	if (s->conn == NULL || (s->open && !send_begin(s)))
 		return;
+	if (s->job == JOB_NONE) {
+		if (sender_push(s) == -EBUSY)
+			help_or_wait(s);
+		return;
+	}
+	wait_for(s, NULL);
 	rc = s->job == JOB_DISKS ? sender_send_disks(s) : send_pages(s);
+	if (rc == -EAGAIN && s->job != JOB_DISKS)
+		wait_for(s, s->paced ? &s->stats.backup_wait_ns : &s->stats.link_wait_ns);
 	if (rc == 0 && s->job != JOB_DISKS)
 		rc = s->job == JOB_LIVE ? end_live(s) : sender_end_capture(s);
 	if (rc == -EBUSY)
@@ -512,6 +573,10 @@ static void slice(void *data)
 void sender_stats(const struct sender *s, struct sender_stats *out)
 {
 	*out = s->stats;
+	if (s->waited_ns == &s->stats.link_wait_ns)
+		out->link_wait_ns += now_mono_ns() - s->waits_since_ns;
+	if (s->waited_ns == &s->stats.backup_wait_ns)
+		out->backup_wait_ns += now_mono_ns() - s->waits_since_ns;
 	out->compression = mode(s);
 	out->cache_bytes = page_cache_bytes(s->cache);
 	out->threads = s->pool != NULL ? s->p.threads : 1;

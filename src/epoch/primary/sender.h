@@ -94,8 +94,16 @@ bool sender_is_open(const struct sender *s);
 
 /* Send the pages set in `todo`, read from the running guest, clearing each bit
  * as its page is sent.  The tracker must have been armed before.
+ * The pass ascends once: of the bits that are set between two of its slices, those
+ * below the page that it has got to stay set.
  * -> live_done() */
 void sender_live(struct sender *s, struct page_bitmap *todo);
+/* The same, counted as a part of an ordinary checkpoint and not of a sync. */
+void sender_ahead(struct sender *s, struct page_bitmap *todo);
+/* The pass under way, if there is one, ends now, without live_done().  Pages that it has
+ * taken are sent, the others stay set in `todo`.  Nothing reads `todo` or the guest's
+ * memory after this; another pass or sender_capture() may follow at any time. */
+void sender_live_stop(struct sender *s);
 
 /* Send pages, device state and output of the capture, and END.
  * -> output(), sent() */
@@ -112,11 +120,15 @@ void sender_distrust(struct sender *s, gfn_t gfn);
 void sender_distrust_all(struct sender *s);
 
 struct sender_stats {
-	/* captured epochs: pages * REMUS_PAGE_SIZE, and all of their frames,
-	 * headers and device state counted */
+	/* checkpoints, with what was sent ahead: pages * REMUS_PAGE_SIZE, and all
+	 * of their frames, headers and device state counted */
 	uint64_t bytes_raw, bytes_sent;
-	/* the same of live passes, that is, of full and partial syncs */
+	/* the same of sender_live(), that is, of full and partial syncs */
 	uint64_t live_bytes_raw, live_bytes_sent;
+	uint64_t pages; /* taken so far, of both */
+	/* Time so far, a wait that still lasts included: encoding; without room in the
+	 * connection; and held back by pace.h until the backup has taken in more. */
+	uint64_t busy_ns, link_wait_ns, backup_wait_ns;
 	uint64_t cache_bytes;
 	/* what is in use: not AUTO, and TIGHT only when the backup takes it */
 	enum compression compression;

@@ -15,11 +15,10 @@ _Static_assert(PAGE_VIEW_CHUNK == 64, "a word of struct page_bitmap");
 
 void sender_look_for_empty(struct sender *s)
 {
-	bool worth = s->takes_ranges &&
+	bool worth = s->takes_ranges && s->syncs &&
 		     (s->begin.flags & WIRE_BEGIN_DIRECT) != 0;
 
 	page_view_close(&s->view);
-	s->empty.pages = 0;
 	s->seen = worth ? 0 : s->p.npages;
 	if (worth)
 		page_view_open(&s->view, s->p.ram);
@@ -65,9 +64,8 @@ static void range_is_sent(struct sender *s)
 	}
 	s->next = end;
 	s->records += records;
-	s->stats.live_bytes_raw += s->empty.pages * REMUS_PAGE_SIZE;
+	sender_count_pages(s, s->empty.pages);
 	pace_sent(&s->pace, records);
-	s->empty.pages = 0;
 }
 
 int sender_empty(struct sender *s)
@@ -76,8 +74,10 @@ int sender_empty(struct sender *s)
 	int rc, pages;
 	size_t bytes;
 
-	if (s->empty.pages == 0)
-		look(s);
+	/* One that found no room is looked for anew: the guest may have written it, and the
+	 * tracker's report be in `todo` by now. */
+	s->empty.pages = 0;
+	look(s);
 	if (s->empty.pages == 0)
 		return 0;
 	rc = sender_push(s); /* what was packed comes first */

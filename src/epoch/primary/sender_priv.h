@@ -56,6 +56,9 @@ struct sender {
 
 	/* what is being sent */
 	enum job job;
+	bool syncs;		       /* it counts as a sync */
+	uint64_t *waited_ns;	       /* in stats: what it waits for; or NULL */
+	uint64_t waits_since_ns;
 	struct page_bitmap *todo;      /* JOB_LIVE */
 	struct page_view view;	       /* open: empty ranges are looked for */
 	struct page_range empty;       /* found, and not sent */
@@ -97,6 +100,7 @@ struct sender {
 /* Go on from the loop, if there is anything to do. */
 void sender_schedule(struct sender *s);
 void sender_count(struct sender *s, size_t bytes);
+void sender_count_pages(struct sender *s, uint64_t pages);
 /* PAGE_ALLOW_... */
 unsigned int sender_kinds(const struct sender *s);
 /* Hand on what the threads have packed.  0: that was all; -EAGAIN when the
