@@ -52,11 +52,20 @@ static inline const uint8_t *page_block(uint8_t *scratch, const uint8_t *data,
 	return left >= REMUS_PAGE_SIZE ? data : page_padded(scratch, data, left);
 }
 
-/* A bitmap of pages: `words` holds bitmap_words(npages) 64-bit words, bit
- * (gfn % 64) of word (gfn / 64).  Bits at and above npages are always 0. */
+/*
+ * A bitmap of pages: `words` holds bitmap_words(npages) 64-bit words, bit
+ * (gfn % 64) of word (gfn / 64).  Bits at and above npages are always 0.
+ *
+ * Two levels of summaries have a bit for each word below them that is not 0.  Thus an
+ * operation costs in proportion to the bits that are set, plus one word for each gigabyte
+ * of pages.  Anybody may read `words`; only the functions here write to them, and only one
+ * thread at a time, whichever bits it changes.
+ */
 struct page_bitmap {
 	uint64_t npages;
 	uint64_t *words;
+	uint64_t *middle, *top;
+	uint64_t count;
 };
 
 static inline size_t bitmap_words(uint64_t npages)
@@ -64,10 +73,12 @@ static inline size_t bitmap_words(uint64_t npages)
 	return (size_t)((npages + 63) / 64);
 }
 
-/* What such a bitmap takes: a word more than its bits need. */
+/* What such a bitmap takes: its three levels, and a word more. */
 static inline size_t page_bitmap_bytes(uint64_t npages)
 {
-	return 8 * (bitmap_words(npages) + 1);
+	size_t words = bitmap_words(npages), middle = bitmap_words(words);
+
+	return 8 * (words + middle + bitmap_words(middle) + 1);
 }
 
 /* 0, or -ENOMEM.  All bits clear. */
@@ -77,9 +88,27 @@ void page_bitmap_clear_all(struct page_bitmap *b);
 void page_bitmap_set_all(struct page_bitmap *b);
 /* dst |= src; both must have the same npages. */
 void page_bitmap_or(struct page_bitmap *dst, const struct page_bitmap *src);
-uint64_t page_bitmap_count(const struct page_bitmap *b);
 /* First set bit at or after `from`; npages when there is none. */
 gfn_t page_bitmap_next(const struct page_bitmap *b, gfn_t from);
+/* First word at or after `from` that is not 0; bitmap_words(npages) when there is none. */
+size_t page_bitmap_next_word(const struct page_bitmap *b, size_t from);
+/* Sets page first + i for each bit i of `bits`.  `first` need not be a multiple of 64.
+ * Pages at and above npages are ignored. */
+void page_bitmap_set_bits(struct page_bitmap *b, gfn_t first, uint64_t bits);
+/* words[word] &= ~bits; the word must exist. */
+void page_bitmap_clear_in_word(struct page_bitmap *b, size_t word, uint64_t bits);
+
+/* A bitmap in page_bitmap_bytes(npages) of zeroes that the caller owns, for a process that
+ * reports pages to another through shared memory.  It is not freed, and only set. */
+void page_bitmap_place(struct page_bitmap *b, uint64_t npages, void *memory);
+/* The other process's part: moves the bits from that memory into `dst`, whatever it holds.
+ * It trusts no summary, and so reads every word. */
+void page_bitmap_take_placed(struct page_bitmap *dst, void *memory);
+
+static inline uint64_t page_bitmap_count(const struct page_bitmap *b)
+{
+	return b->count;
+}
 
 static inline bool page_bitmap_test(const struct page_bitmap *b, gfn_t gfn)
 {
@@ -88,12 +117,18 @@ static inline bool page_bitmap_test(const struct page_bitmap *b, gfn_t gfn)
 
 static inline void page_bitmap_set(struct page_bitmap *b, gfn_t gfn)
 {
-	b->words[gfn / 64] |= (uint64_t)1 << (gfn % 64);
+	size_t w = (size_t)(gfn / 64);
+
+	b->count += !page_bitmap_test(b, gfn);
+	b->words[w] |= (uint64_t)1 << (gfn % 64);
+	b->middle[w / 64] |= (uint64_t)1 << (w % 64);
+	b->top[w / 64 / 64] |= (uint64_t)1 << (w / 64 % 64);
 }
 
 static inline void page_bitmap_clear(struct page_bitmap *b, gfn_t gfn)
 {
-	b->words[gfn / 64] &= ~((uint64_t)1 << (gfn % 64));
+	if (page_bitmap_test(b, gfn))
+		page_bitmap_clear_in_word(b, (size_t)(gfn / 64), (uint64_t)1 << (gfn % 64));
 }
 
 /* Set `count` bits from `first`; the range must lie inside npages. */

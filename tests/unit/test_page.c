@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 #include <cmocka.h>
 
 #include "page.h"
@@ -123,6 +125,85 @@ static void set_clear_and_or_follow_the_model(void **state)
 	}
 }
 
+/* Over three words of the top level, in clusters, so that words of each level run empty. */
+static void summaries_follow_the_model(void **state)
+{
+	enum { PAGES = 2 * 64 * 64 * 64 + 77 };
+	static const gfn_t near[] = { 0, 4090, 64 * 64 * 64 - 70, PAGES - 130 };
+	static bool want[PAGES + 64];
+	struct page_bitmap b, sum;
+
+	(void)state;
+	assert_int_equal(page_bitmap_init(&b, PAGES), 0);
+	assert_int_equal(page_bitmap_init(&sum, PAGES), 0);
+	for (int round = 0; round < 3; round++) {
+		for (int i = 0; i < 40; i++) {
+			gfn_t g = near[rnd() % 4] + rnd() % 130;
+			uint64_t bits = rnd();
+
+			page_bitmap_set_bits(&b, g, bits);
+			for (unsigned int k = 0; k < 64; k++)
+				want[g + k] |= (bits >> k) & 1;
+		}
+		for (gfn_t g = near[round]; g < near[round] + 200; g++) {
+			page_bitmap_clear(&b, g);
+			want[g] = false;
+		}
+		same_as(&b, want);
+		page_bitmap_clear_all(&sum);
+		page_bitmap_or(&sum, &b);
+		assert_memory_equal(sum.words, b.words, page_bitmap_bytes(PAGES));
+		assert_int_equal(page_bitmap_count(&sum), page_bitmap_count(&b));
+	}
+	page_bitmap_free(&b);
+	page_bitmap_free(&sum);
+}
+
+/* Of 64 GB, only the first and the last words can be read at all. */
+static void words_without_bits_are_not_visited(void **state)
+{
+	const uint64_t npages = (uint64_t)1 << 24;
+	const size_t bytes = page_bitmap_bytes(npages), edge = (size_t)sysconf(_SC_PAGESIZE);
+	struct page_bitmap b[2];
+
+	(void)state;
+	for (int i = 0; i < 2; i++) {
+		uint8_t *memory = mmap(NULL, bytes, PROT_READ | PROT_WRITE,
+				       MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+		assert_ptr_not_equal(memory, MAP_FAILED);
+		assert_int_equal(mprotect(memory + edge, npages / 8 - 2 * edge, PROT_NONE), 0);
+		page_bitmap_place(&b[i], npages, memory);
+	}
+	page_bitmap_set(&b[0], 5);
+	page_bitmap_set(&b[0], npages - 1);
+	page_bitmap_or(&b[1], &b[0]);
+	assert_int_equal(page_bitmap_count(&b[1]), 2);
+	assert_int_equal(page_bitmap_next(&b[1], 6), npages - 1);
+	page_bitmap_clear_all(&b[1]);
+	assert_int_equal(page_bitmap_next(&b[1], 0), npages);
+	munmap(b[0].words, bytes);
+	munmap(b[1].words, bytes);
+}
+
+static void another_process_sets_no_bit_above(void **state)
+{
+	uint64_t memory[8];
+	bool want[70];
+	struct page_bitmap b;
+
+	(void)state;
+	assert_true(page_bitmap_bytes(70) <= sizeof(memory));
+	assert_int_equal(page_bitmap_init(&b, 70), 0);
+	memset(memory, 0xff, sizeof(memory));
+	memset(want, true, sizeof(want));
+	page_bitmap_take_placed(&b, memory);
+	same_as(&b, want);
+	page_bitmap_clear_all(&b);
+	page_bitmap_take_placed(&b, memory);
+	assert_int_equal(page_bitmap_count(&b), 0);
+	page_bitmap_free(&b);
+}
 
 int main(void)
 {
@@ -131,6 +212,9 @@ int main(void)
 		cmocka_unit_test(set_all_sets_no_bit_above),
 		cmocka_unit_test(every_range_sets_exactly_itself),
 		cmocka_unit_test(set_clear_and_or_follow_the_model),
+		cmocka_unit_test(summaries_follow_the_model),
+		cmocka_unit_test(words_without_bits_are_not_visited),
+		cmocka_unit_test(another_process_sets_no_bit_above),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

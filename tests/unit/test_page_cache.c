@@ -80,7 +80,7 @@ static void shape_follows_the_bound(void **state)
 
 	(void)state;
 	assert_int_equal(page_cache_capacity(c), 1000);
-	assert_int_equal(page_cache_bytes(c), 1000 * PAGE + 8 * ((1000 + 63) / 64 + 1));
+	assert_int_equal(page_cache_bytes(c), 1000 * PAGE + page_bitmap_bytes(1000));
 	page_cache_destroy(c);
 	c = create(1000, UINT64_MAX);
 	assert_int_equal(page_cache_capacity(c), 1000);
@@ -199,7 +199,7 @@ static bool keep_sums(struct page_cache *c)
 	}
 	assert_int_equal(rc, 0);
 	assert_int_equal(page_cache_bytes(c), before + places * PAGE / 32 +
-						      8 * ((places + 63) / 64 + 1));
+						      page_bitmap_bytes(places));
 	return true;
 }
 

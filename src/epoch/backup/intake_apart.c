@@ -73,8 +73,7 @@ static int share_map(struct share *s, int fd, uint64_t npages)
 	if (s->payload == NULL)
 		return -ENOMEM;
 	s->device = s->payload + WIRE_PAYLOAD_MAX;
-	s->touched.npages = npages;
-	s->touched.words = (uint64_t *)(void *)(s->device + WIRE_DEVICE_STATE_MAX);
+	page_bitmap_place(&s->touched, npages, s->device + WIRE_DEVICE_STATE_MAX);
 	return 0;
 }
 
@@ -313,9 +312,9 @@ const void *intake_apart_device_state(const struct intake_apart *in, size_t *byt
 	return in->share.device;
 }
 
-struct page_bitmap *intake_apart_touched(struct intake_apart *in)
+void intake_apart_take_touched(struct intake_apart *in, struct page_bitmap *changed)
 {
-	return &in->share.touched;
+	page_bitmap_take_placed(changed, in->share.touched.words);
 }
 
 uint64_t intake_apart_records(const struct intake_apart *in)

@@ -33,8 +33,8 @@ int intake_apart_device(struct intake_apart *in, const uint8_t *payload, size_t 
 bool intake_apart_matches(struct intake_apart *in, const struct wire_end *end, char *why,
 			  size_t why_bytes);
 const void *intake_apart_device_state(const struct intake_apart *in, size_t *bytes);
-/* As the process has set them; to clear them is the caller's to do, between epochs. */
-struct page_bitmap *intake_apart_touched(struct intake_apart *in);
+/* Between epochs: moves the pages that direct epochs have written into `changed`. */
+void intake_apart_take_touched(struct intake_apart *in, struct page_bitmap *changed);
 uint64_t intake_apart_records(const struct intake_apart *in);
 void intake_apart_committed(struct intake_apart *in);
 void intake_apart_drop(struct intake_apart *in);

@@ -222,18 +222,6 @@ bool receiver_apply(struct receiver *r, uint64_t pages)
 	return !r->direct && stage_commit_some(r->stage, &r->changed, pages);
 }
 
-/* Of a direct epoch; what is read here has set the bits in r->changed itself. */
-static void take_touched(struct receiver *r)
-{
-	struct page_bitmap *touched = intake_apart_touched(r->there);
-	uint64_t rest = r->npages % 64;
-
-	page_bitmap_or(&r->changed, touched);
-	page_bitmap_clear_all(touched);
-	if (rest != 0) /* whatever another process says */
-		r->changed.words[r->npages / 64] &= (UINT64_C(1) << rest) - 1;
-}
-
 void receiver_commit(struct receiver *r)
 {
 	struct segments *output = r->committed_output;
@@ -241,8 +229,8 @@ void receiver_commit(struct receiver *r)
 
 	if (!r->direct)
 		stage_commit(r->stage, &r->changed);
-	else if (r->there != NULL)
-		take_touched(r);
+	else if (r->there != NULL) /* what is read here has set the bits itself */
+		intake_apart_take_touched(r->there, &r->changed);
 	if (r->device_bytes > 0)
 		memcpy(r->device, state, r->device_bytes);
 	if (r->there != NULL)

@@ -70,8 +70,10 @@ int audit_answered(struct audit *a, const struct wire_audit_ack *m)
 
 	if (a->answered == a->asked || m->slice.first != s.first || m->slice.pages != s.pages)
 		return -EPROTO;
-	memcpy(a->suspects.words + s.first / 64, m->differs,
-	       bitmap_words(s.pages) * sizeof(*m->differs));
+	for (size_t i = 0; i < bitmap_words(s.pages); i++) {
+		page_bitmap_clear_in_word(&a->suspects, s.first / 64 + i, ~(uint64_t)0);
+		page_bitmap_set_bits(&a->suspects, s.first + i * 64, m->differs[i]);
+	}
 	a->answered++;
 	return 0;
 }
@@ -81,8 +83,9 @@ static void judge(struct audit *a, struct wire_audit_slice s, const struct page_
 		  bool last, struct audit_missed *missed)
 {
 	for (size_t w = s.first / 64; w < bitmap_words(s.first + s.pages); w++) {
-		uint64_t left = a->suspects.words[w] &= ~sent->words[w];
+		uint64_t left = a->suspects.words[w] & ~sent->words[w];
 
+		page_bitmap_clear_in_word(&a->suspects, w, sent->words[w]);
 		if (!last || left == 0)
 			continue;
 		if (missed->pages == 0)

@@ -46,7 +46,8 @@ static uint64_t list_pages(struct capture *c, const struct page_bitmap *dirty)
 {
 	uint64_t n = 0;
 
-	for (size_t w = 0; w < bitmap_words(dirty->npages); w++) {
+	for (size_t w = page_bitmap_next_word(dirty, 0); w < bitmap_words(dirty->npages);
+	     w = page_bitmap_next_word(dirty, w + 1)) {
 		uint64_t word = dirty->words[w];
 
 		while (word != 0) {
