@@ -31,8 +31,10 @@
 #define HANDSHAKE_CAP_FAREWELL 0x10u
 /* The backup answers WIRE_AUDIT (audit.h). */
 #define HANDSHAKE_CAP_AUDIT 0x1000u
+/* The backup takes epochs with WIRE_BEGIN_HASHED. */
+#define HANDSHAKE_CAP_HASHED 0x20u
 #define HANDSHAKE_CAPABILITIES \
-	(HANDSHAKE_CAP_AUDIT | \
+	(HANDSHAKE_CAP_AUDIT | HANDSHAKE_CAP_HASHED | \
 	 WIRE_CAPABILITIES | HANDSHAKE_CAP_RANGES | HANDSHAKE_CAP_FAREWELL)
 /* `id`: driver_ops.machine().  0 tells nothing. */
 void handshake_tell_machine(struct wire_hello *out, uint64_t id);

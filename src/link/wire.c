@@ -100,7 +100,7 @@ static bool hello_is_valid(const struct wire_hello *m)
 static bool begin_is_valid(const struct wire_begin *m)
 {
 	return m->stream != 0 && m->epoch >= 1 &&
-	       (m->flags & ~WIRE_BEGIN_DIRECT) == 0 &&
+	       (m->flags & ~(WIRE_BEGIN_DIRECT | WIRE_BEGIN_HASHED)) == 0 &&
 	       ((m->flags & WIRE_BEGIN_DIRECT) == 0 || m->base_chain == 0);
 }
 

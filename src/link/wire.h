@@ -125,6 +125,7 @@ struct wire_refuse {
 /* BEGIN: flags */
 #define WIRE_BEGIN_DIRECT 0x01u /* no earlier state is kept: pages go straight
 				   into the image (first or full sync) */
+#define WIRE_BEGIN_HASHED 0x02u /* the digest is of the pages' hashes (digest.h) */
 
 struct wire_begin {
 	uint64_t stream;

@@ -28,7 +28,8 @@ src_libremus_a_SOURCES += \
 	src/pages/page_view.c \
 	src/pages/page_view.h
 
-src_libremus_avx2_a_SOURCES = src/pages/codec_xrle_avx2.c src/pages/page_sums_avx2.c
+src_libremus_avx2_a_SOURCES = src/pages/codec_xrle_avx2.c src/pages/digest_avx2.c \
+	src/pages/page_sums_avx2.c
 src_libremus_avx2_a_CFLAGS = $(AM_CFLAGS)
 src_libremus_avx512_a_SOURCES = src/pages/codec_xrle_avx512.c src/pages/page_sums_avx512.c
 src_libremus_avx512_a_CFLAGS = $(AM_CFLAGS)

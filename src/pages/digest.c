@@ -2,11 +2,13 @@
 #include "digest.h"
 
 #include <endian.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <xxhash.h>
 
 struct digest {
 	XXH3_state_t *state;
+	bool hashed;
 };
 
 struct digest *digest_new(void)
@@ -35,12 +37,40 @@ void digest_free(struct digest *d)
 void digest_start(struct digest *d)
 {
 	XXH3_64bits_reset(d->state);
+	d->hashed = false;
+}
+
+void digest_start_hashed(struct digest *d)
+{
+	digest_start(d);
+	d->hashed = true;
+}
+
+uint64_t digest_hash(const uint8_t *page)
+{
+#ifdef __x86_64__
+	if (__builtin_cpu_supports("avx2") && __builtin_cpu_supports("bmi") &&
+	    __builtin_cpu_supports("bmi2"))
+		return digest_hash_avx2(page);
+#endif
+	return XXH3_64bits(page, REMUS_PAGE_SIZE);
+}
+
+void digest_hashed(struct digest *d, gfn_t gfn, uint64_t hash)
+{
+	uint64_t le[2] = { htole64(gfn), htole64(hash) };
+
+	XXH3_64bits_update(d->state, le, sizeof(le));
 }
 
 void digest_page(struct digest *d, gfn_t gfn, const uint8_t *page)
 {
 	uint64_t le = htole64(gfn);
 
+	if (d->hashed) {
+		digest_hashed(d, gfn, digest_hash(page));
+		return;
+	}
 	XXH3_64bits_update(d->state, &le, sizeof(le));
 	XXH3_64bits_update(d->state, page, REMUS_PAGE_SIZE);
 }
@@ -72,5 +102,5 @@ uint64_t digest_chain(uint64_t base_chain, uint64_t epoch, uint64_t digest)
 
 uint32_t digest_of_page(const uint8_t *page)
 {
-	return (uint32_t)XXH3_64bits(page, REMUS_PAGE_SIZE);
+	return (uint32_t)digest_hash(page);
 }

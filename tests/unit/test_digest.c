@@ -68,6 +68,28 @@ static void it_is_xxh3_of_gfns_pages_and_device_state(void **state)
 	digest_free(NULL);
 }
 
+static void hashes_stand_for_pages_where_that_is_asked_for(void **state)
+{
+	uint8_t flat[PAGES * 16 + DEVICE];
+	struct digest *d = digest_new();
+
+	(void)state;
+	digest_start_hashed(d);
+	for (size_t i = 0; i < PAGES; i++) {
+		put_le(flat + 16 * i, gfns[i]);
+		put_le(flat + 16 * i + 8, XXH3_64bits(page[i], REMUS_PAGE_SIZE));
+		if (i == 1)
+			digest_hashed(d, gfns[i], digest_hash(page[i]));
+		else
+			digest_page(d, gfns[i], page[i]);
+	}
+	memcpy(flat + sizeof(flat) - DEVICE, device, DEVICE);
+	digest_bytes(d, device, DEVICE);
+	assert_int_equal(digest_value(d), XXH3_64bits(flat, sizeof(flat)));
+	assert_int_not_equal(by_digest(d, gfns), XXH3_64bits(flat, sizeof(flat)));
+	digest_free(d);
+}
+
 static void a_new_one_is_started(void **state)
 {
 	struct digest *a = digest_new(), *b = digest_new();
@@ -154,6 +176,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_is_xxh3_of_gfns_pages_and_device_state),
+		cmocka_unit_test(hashes_stand_for_pages_where_that_is_asked_for),
 		cmocka_unit_test(a_new_one_is_started),
 		cmocka_unit_test(every_bit_and_the_order_count),
 		cmocka_unit_test(pieces_of_device_state_are_one),

@@ -426,7 +426,7 @@ static void fields_out_of_range_are_refused(void **state)
 	assert_forbidden(WIRE_REFUSE, 0, 4, 1);	 /* reserved */
 	assert_forbidden(WIRE_REFUSE, 0, 16, '\n');
 	assert_forbidden(WIRE_BEGIN, 0, 8, 0);	 /* epoch 0 */
-	assert_forbidden(WIRE_BEGIN, 0, 16, 2);	 /* unknown flag */
+	assert_forbidden(WIRE_BEGIN, 0, 16, 4);	 /* unknown flag */
 	assert_forbidden(WIRE_BEGIN, 0, 16, 1);	 /* DIRECT with a base */
 	assert_forbidden(WIRE_BEGIN, 0, 20, 1);	 /* reserved */
 	assert_forbidden(WIRE_BEGIN, 1, 0, 0);	 /* stream 0 */

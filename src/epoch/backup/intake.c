@@ -74,7 +74,10 @@ void intake_begin(struct intake *in, const struct wire_begin *b)
 	in->records = 0;
 	if (in->direct)
 		page_view_open(&in->view, in->image);
-	digest_start(in->digest);
+	if ((b->flags & WIRE_BEGIN_HASHED) != 0)
+		digest_start_hashed(in->digest);
+	else
+		digest_start(in->digest);
 }
 
 /* Hands each record of a payload to take(), which returns 0 or -errno. */

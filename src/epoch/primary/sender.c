@@ -160,6 +160,7 @@ void sender_set_conn(struct sender *s, struct conn *c, uint32_t capabilities)
 	s->takes_output = (capabilities & WIRE_CAP_OUTPUT) != 0;
 	s->takes_columns = (capabilities & WIRE_CAP_COLUMNS) != 0;
 	s->takes_ranges = (capabilities & HANDSHAKE_CAP_RANGES) != 0;
+	s->takes_hashed = (capabilities & HANDSHAKE_CAP_HASHED) != 0;
 	pace_start(&s->pace, s->takes_ranges ? PACE_TOLD_RECORDS
 					     : PACE_TOLD_RECORDS_OLD);
 	s->conn_bytes = 0;
@@ -225,7 +226,8 @@ void sender_begin(struct sender *s, uint64_t stream, uint64_t epoch,
 	s->begin = (struct wire_begin){
 		.stream = stream,
 		.epoch = epoch,
-		.flags = direct ? WIRE_BEGIN_DIRECT : 0,
+		.flags = (direct ? WIRE_BEGIN_DIRECT : 0) |
+			 (s->takes_hashed ? WIRE_BEGIN_HASHED : 0),
 		.base_chain = direct ? 0 : base_chain,
 	};
 	s->open = true;
@@ -236,7 +238,10 @@ void sender_begin(struct sender *s, uint64_t stream, uint64_t epoch,
 	s->sent = sent;
 	s->device_next = 0;
 	s->device_done = s->output_done = s->disks_done = false;
-	digest_start(s->digest);
+	if (s->takes_hashed)
+		digest_start_hashed(s->digest);
+	else
+		digest_start(s->digest);
 	send_begin(s);
 }
 

@@ -39,7 +39,7 @@ struct sender {
 	struct digest *digest;
 	struct loop_soon soon; /* the next slice */
 	struct thread_pool *pool; /* NULL: one thread does it all */
-	bool takes_output, takes_columns, takes_ranges; /* the backup */
+	bool takes_output, takes_columns, takes_ranges, takes_hashed; /* the backup */
 	struct compression_auto chooser;
 	struct record_frame frame;
 	struct segments *output;
