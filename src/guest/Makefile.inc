@@ -82,6 +82,9 @@ src_libremus_a_SOURCES += \
 	src/guest/qmp.h \
 	src/guest/ram_file.c \
 	src/guest/ram_file.h \
+	src/guest/rpc.c \
+	src/guest/rpc.h \
+	src/guest/rpc_wire.h \
 	src/guest/turn.h \
 	src/guest/xen/driver_xen.c \
 	src/guest/xen/driver_xen.h \
@@ -121,6 +124,8 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/clock_preload.h \
 	src/guest/preload/leave_preload.c \
 	src/guest/preload/leave_preload.h \
+	src/guest/preload/rpc_preload.c \
+	src/guest/preload/rpc_preload.h \
 	src/guest/preload/socket_preload.c \
 	src/guest/preload/ticks_preload.c \
 	src/guest/preload/ticks_preload.h \

@@ -61,6 +61,7 @@ UNIT_TESTS = \
 	tests/unit/test_guest_time \
 	tests/unit/test_qmp \
 	tests/unit/test_receiver \
+	tests/unit/test_rpc \
 	tests/unit/test_doctor_judge \
 	tests/unit/test_remusctl \
 	tests/unit/test_remusctl_check \
@@ -298,6 +299,8 @@ tests_unit_test_guest_time_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_qmp_SOURCES = tests/unit/test_qmp.c
 tests_unit_test_qmp_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_rpc_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_receiver_SOURCES = tests/unit/test_receiver.c tests/unit/children.h \
 	tests/unit/pack_version2.h

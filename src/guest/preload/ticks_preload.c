@@ -25,13 +25,12 @@
 #include <x86intrin.h>
 
 #include "catch_up.h"
+#include "rpc_preload.h"
 
 #define STEP_MS 50
 #define CLOSE_ENOUGH_NS 1000000
 #define RATE_SPAN_NS 1000000000
 
-/* QEMU exports these for its modules; NULL in any other program. */
-#define IMPORTED extern __attribute__((weak))
 IMPORTED void cpu_disable_ticks(void);
 IMPORTED void cpu_enable_ticks(void);
 IMPORTED int64_t cpu_get_clock(void);

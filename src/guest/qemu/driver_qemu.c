@@ -51,6 +51,8 @@ void qemu_drop_emulator(struct driver *d)
 	d->process = NULL;
 	qemu_load_close(&d->load);
 	qemu_clock_close(&d->clock);
+	rpc_close(d->rpc);
+	d->rpc = NULL;
 }
 
 static void forget_firmware(struct driver *d)

@@ -29,6 +29,7 @@
 #include "qemu_stream.h"
 #include "qemu_trial.h"
 #include "qmp.h"
+#include "rpc.h"
 #include "tracker_observer.h"
 #include "vm_config.h"
 
@@ -77,6 +78,7 @@ struct driver {
 	struct qemu_process *process;
 	struct qemu_processors processors;
 	struct qmp *qmp;
+	struct rpc *rpc; /* to libremus-track.so; NULL: none */
 	struct qmp *pause[QEMU_PAUSE_MONITORS];
 	enum { SAVE_DUE, SAVE_ASKED, SAVE_ANSWERED } save; /* of this pause */
 	int save_rc;

@@ -175,9 +175,15 @@ static int spawn(struct driver *d, char **argv, int qmp_fd,
 	if (rc < 0)
 		qb_log(LOG_WARNING, "%s: the guest's clock will lose time: cannot share a page with "
 		       "QEMU: %s", cfg->name, strerror(-rc));
+	rpc_close(d->rpc); /* of an emulator that could not be started */
+	rc = rpc_open(&d->rpc, d->loop, 0, &s.fd[QEMU_FD_RPC]);
+	if (rc < 0)
+		qb_log(LOG_WARNING, "%s: pauses will be longer: cannot open a channel to QEMU: %s",
+		       cfg->name, strerror(-rc));
 	rc = qemu_process_start(&d->process, &s, err, err_bytes);
-	if (s.fd[QEMU_FD_CLOCK] >= 0)
-		close(s.fd[QEMU_FD_CLOCK]);
+	for (int i = QEMU_FD_CLOCK; i <= QEMU_FD_RPC_FILE; i++)
+		if (s.fd[i] >= 0)
+			close(s.fd[i]);
 	return rc;
 }
 

@@ -39,6 +39,8 @@ enum qemu_fd {
 	QEMU_FD_NETS = 8,  /* of the other cards: qemu_nic_fd() */
 	QEMU_FD_PAUSE = QEMU_FD_NETS + VM_NICS_MAX - 1, /* stream sockets: more control */
 	QEMU_FD_CLOCK = QEMU_FD_PAUSE + QEMU_PAUSE_MONITORS, /* clock_preload.h */
+	QEMU_FD_RPC, /* rpc.h: its socket, */
+	QEMU_FD_RPC_FILE,
 	QEMU_FD_END,
 };
 

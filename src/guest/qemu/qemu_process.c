@@ -15,6 +15,7 @@
 
 #include "child.h"
 #include "clock_preload.h"
+#include "rpc_wire.h"
 #include "util.h"
 
 _Static_assert(QEMU_FD_END <= CHILD_FDS_MAX, "too many descriptors");
@@ -56,7 +57,7 @@ static void prepare(void *ctx)
 static void preload_env(const struct qemu_spawn *s, char *lib, char *file,
 			size_t bytes, char *env[CHILD_ENV_MAX + 1])
 {
-	static char clock[32];
+	static char clock[32], rpc[32];
 	struct stat st;
 
 	if (s->preload == NULL)
@@ -66,6 +67,10 @@ static void preload_env(const struct qemu_spawn *s, char *lib, char *file,
 	snprintf(clock, sizeof(clock), CLOCK_PAGE_ENV "=%d", QEMU_FD_CLOCK);
 	if (s->fd[QEMU_FD_CLOCK] >= 0)
 		*env++ = clock;
+	snprintf(rpc, sizeof(rpc), RPC_ENV "=%d,%d", QEMU_FD_RPC,
+		 QEMU_FD_RPC_FILE);
+	if (s->fd[QEMU_FD_RPC] >= 0)
+		*env++ = rpc;
 	if (s->blocks != NULL)
 		*env++ = (char *)(uintptr_t)s->blocks;
 	if (!s->track || fstat(s->fd[QEMU_FD_RAM], &st) < 0)

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * rpc_preload.c - in libremus-track.so: QEMU's main loop serves remusd's calls.
+ *
+ * A handler of qemu_set_fd_handler() is called with the big lock held, and only by the main loop
+ * itself: not by the nested loops in which a command of QMP waits for the disks (iohandler_ctx in
+ * util/main-loop.c, QEMU 7.2, 10.0 and 11.1).
+ */
+#include "rpc_preload.h"
+
+#include <errno.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+IMPORTED void qemu_set_fd_handler(int fd, void (*read)(void *), void (*write)(void *), void *data);
+IMPORTED unsigned int g_timeout_add(unsigned int ms, int (*fn)(void *), void *data); /* GLib's */
+
+static int echo(__attribute__((unused)) uint64_t *value)
+{
+	return 0;
+}
+
+static rpc_serve_fn server[RPC_CALLS] = { [RPC_ECHO] = echo };
+static struct rpc_page *page;
+static int socket_fd;
+
+void rpc_serve(enum rpc_call call, rpc_serve_fn fn)
+{
+	server[call] = fn;
+}
+
+struct rpc_page *rpc_shared_page(void)
+{
+	return page;
+}
+
+void *rpc_shared_bulk(void)
+{
+	return (uint8_t *)page + RPC_BULK_OFFSET;
+}
+
+/* False: there was none.  A reply finds room, for each call has one at most. */
+static bool serve_one(void)
+{
+	struct rpc_packet p;
+	ssize_t n = recv(socket_fd, &p, sizeof(p), MSG_DONTWAIT);
+
+	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+		return false;
+	if (n == sizeof(p)) {
+		p.rc = p.call < RPC_CALLS && server[p.call] != NULL ? server[p.call](&p.value) :
+								      -ENOSYS;
+		if (send(socket_fd, &p, sizeof(p), MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof(p))
+			return true;
+	}
+	qemu_set_fd_handler(socket_fd, NULL, NULL, NULL);
+	shutdown(socket_fd, SHUT_RDWR);
+	return false;
+}
+
+/* The steps of a pause follow each other without a turn of the main loop, which yet gets its turns. */
+static void on_readable(__attribute__((unused)) void *data)
+{
+	for (int i = 0; i < RPC_CALLS; i++)
+		if (!serve_one())
+			break;
+}
+
+static int on_main_loop(__attribute__((unused)) void *data)
+{
+	uint64_t served = 0;
+
+	qemu_set_fd_handler(socket_fd, on_readable, NULL, NULL);
+	for (int call = 0; call < RPC_CALLS; call++)
+		served |= (uint64_t)(server[call] != NULL) << call;
+	atomic_store(&page->served, served);
+	return false;
+}
+
+__attribute__((constructor)) static void begin(void)
+{
+	const char *text = getenv(RPC_ENV);
+	struct rpc_page head;
+	int file_fd;
+	void *p;
+
+	if (!qemu_set_fd_handler || !g_timeout_add || text == NULL ||
+	    sscanf(text, "%d,%d", &socket_fd, &file_fd) != 2 ||
+	    pread(file_fd, &head, sizeof(head), 0) != sizeof(head) || head.magic != RPC_MAGIC)
+		return;
+	p = mmap(NULL, RPC_BULK_OFFSET + head.bulk_bytes, PROT_READ | PROT_WRITE, MAP_SHARED,
+		 file_fd, 0);
+	if (p == MAP_FAILED) {
+		perror("libremus-track: cannot map the channel to remusd");
+		return;
+	}
+	page = p;
+	g_timeout_add(0, on_main_loop, NULL);
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * rpc_preload.h - the library's end of the channel to remusd (rpc_wire.h).
+ *
+ * A file that serves a call declares what it needs of QEMU as IMPORTED, checks in a constructor that
+ * none of it is NULL, and calls rpc_serve() there.  Without remusd's descriptors, and in a
+ * program that is not QEMU, no function is ever called.
+ */
+#ifndef REMUS_RPC_PRELOAD_H
+#define REMUS_RPC_PRELOAD_H
+
+#include <stdint.h>
+
+#include "rpc_wire.h"
+
+/* QEMU exports its functions for its modules.  Such a one is NULL if this program lacks it. */
+#define IMPORTED extern __attribute__((weak))
+
+/* Runs in QEMU's main thread, under its big lock, and not inside a command of QMP.  `*value` is the
+ * call's, and then the reply's.  0 or -errno. */
+typedef int (*rpc_serve_fn)(uint64_t *value);
+
+void rpc_serve(enum rpc_call call, rpc_serve_fn fn);
+
+/* Valid from the first call on, in any thread.  The bulk area has the page's bulk_bytes. */
+struct rpc_page *rpc_shared_page(void);
+void *rpc_shared_bulk(void);
+
+#endif

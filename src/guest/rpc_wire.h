@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * rpc_wire.h - what remusd (rpc.h) and libremus-track.so in one QEMU (rpc_preload.h)
+ * have in common: a socket of packets for calls and their replies, and a file that both map.
+ *
+ * The library carries out the calls in the order of their arrival, in QEMU's main loop and under its
+ * big lock.  Each gets one reply.  What a side wrote to the file before it sent a packet is there
+ * when the packet is read.
+ *
+ * An upgrade may replace the library under a running remusd.  Calls and members may be appended; a
+ * member reads as 0 if its writer does not know it.  Any other change needs another RPC_MAGIC.
+ */
+#ifndef REMUS_RPC_WIRE_H
+#define REMUS_RPC_WIRE_H
+
+#include <stdatomic.h>
+#include <stdint.h>
+
+/* In QEMU's environment: the descriptors, as "SOCKET,FILE" in decimal. */
+#define RPC_ENV "REMUS_RPC"
+#define RPC_MAGIC UINT64_C(0x72656d7563686e31)
+/* The file has a struct rpc_page, and from here on the bulk area. */
+#define RPC_BULK_OFFSET 4096
+
+enum rpc_call {
+	RPC_ECHO = 0, /* replies with its value */
+	RPC_SLOW,
+	RPC_STOP,
+	RPC_SAVE,
+	RPC_CONT,
+	RPC_CALLS,
+};
+
+struct rpc_packet {
+	uint32_t call;
+	int32_t rc; /* of a reply: 0 or -errno; -ENOSYS: the library does not serve the call */
+	uint64_t value;
+};
+
+struct rpc_page {
+	/* by remusd, before QEMU starts */
+	uint64_t magic, bulk_bytes;
+	/* by the library, when QEMU's main loop begins: bit N is set if it serves call N */
+	_Atomic uint64_t served;
+};
+
+#endif
