@@ -175,6 +175,11 @@ uint64_t driver_stood_us(const struct env *env)
 	return env->dops->stood_us == NULL ? UINT64_MAX : env->dops->stood_us(env->driver);
 }
 
+int driver_slow(struct env *env, uint32_t run_ppm)
+{
+	return env->dops->slow == NULL ? -EOPNOTSUPP : env->dops->slow(env->driver, run_ppm);
+}
+
 bool driver_idle(const struct env *env)
 {
 	return env->dops->idle(env->driver);

@@ -41,6 +41,7 @@ int driver_use(struct env *env, const char *path);
 void driver_announce(struct env *env);
 int driver_powerdown(struct env *env);
 uint64_t driver_stood_us(const struct env *env); /* UINT64_MAX: not known */
+int driver_slow(struct env *env, uint32_t run_ppm); /* -EOPNOTSUPP: it cannot */
 bool driver_idle(const struct env *env);
 int driver_reset(struct env *env);
 void driver_recover(struct env *env); /* where the driver has recovery */

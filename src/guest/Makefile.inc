@@ -29,6 +29,7 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/driver_qemu_priv.h \
 	src/guest/qemu/driver_qemu_recover.c \
 	src/guest/qemu/driver_qemu_screen.c \
+	src/guest/qemu/driver_qemu_slow.c \
 	src/guest/qemu/driver_qemu_standby.c \
 	src/guest/qemu/driver_qemu_start.c \
 	src/guest/qemu/qemu_blocks.c \
@@ -126,10 +127,13 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/leave_preload.h \
 	src/guest/preload/rpc_preload.c \
 	src/guest/preload/rpc_preload.h \
+	src/guest/preload/slices.h \
+	src/guest/preload/slow_preload.c \
+	src/guest/preload/slow_preload.h \
 	src/guest/preload/socket_preload.c \
 	src/guest/preload/ticks_preload.c \
 	src/guest/preload/ticks_preload.h \
 	src/guest/preload/track_preload.c
 src_libremus_track_so_CFLAGS = $(REMUS_CFLAGS) -fPIC
 src_libremus_track_so_LDFLAGS = $(HARDEN_LDFLAGS) -shared -Wl,-soname,libremus-track.so
-src_libremus_track_so_LDADD = -ldl
+src_libremus_track_so_LDADD = -ldl -lpthread

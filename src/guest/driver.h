@@ -28,6 +28,10 @@
 
 #include "page.h"
 
+/* Of slow(). */
+#define DRIVER_FULL_SPEED 1000000u
+#define DRIVER_SLOW_LAPSE_NS UINT64_C(1000000000)
+
 struct vm_config;
 
 struct driver_events {
@@ -140,6 +144,14 @@ struct driver_ops {
 	/* Inside resumed(): the guest stood still for at most so long, by the hypervisor's own
 	 * word, without the time that commands and answers took.  NULL: it does not say. */
 	uint64_t (*stood_us)(struct driver *d);
+
+	/* While there is a guest, also in a pause: each vCPU is to run for `run_ppm` millionths of
+	 * the time, in slices, with at most 3 ms between them.  The shortest slice that the host can
+	 * time limits how small the share gets: about 3 % on a host that is itself a guest.  Clocks
+	 * and devices run on.  It takes effect within a millisecond, and lapses after
+	 * DRIVER_SLOW_LAPSE_NS; a renewal costs no system call.  No event.  0, or -EOPNOTSUPP: this
+	 * guest cannot be slowed.  NULL: none can. */
+	int (*slow)(struct driver *d, uint32_t run_ppm);
 
 	/* Any state; leaves `out` as it is without a guest.  NULL: the driver does not know. */
 	void (*clock)(struct driver *d, struct driver_clock *out);

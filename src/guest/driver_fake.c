@@ -67,6 +67,8 @@ struct driver {
 	char *left; /* the one that keep() wrote */
 	qb_loop_timer_handle timer;
 	bool timer_armed;
+	uint32_t run_ppm, earned_ppm; /* slowed: a burst is due when a whole one is earned */
+	uint64_t slow_until_ns;
 };
 
 static void on_answer(void *data);
@@ -107,16 +109,33 @@ static void send_frame(struct driver *d)
 
 static void run(struct driver *d);
 
-static void on_burst(void *data)
+static bool may_burst(struct driver *d)
 {
-	struct driver *d = data;
+	if (now_mono_ns() >= d->slow_until_ns)
+		return true;
+	d->earned_ppm += d->run_ppm;
+	if (d->earned_ppm < DRIVER_FULL_SPEED)
+		return false;
+	d->earned_ppm -= DRIVER_FULL_SPEED;
+	return true;
+}
 
-	d->timer_armed = false;
+static void burst(struct driver *d)
+{
 	d->count++;
 	write_count(d, 0);
 	for (uint64_t i = 1; i < BURST_PAGES && i < d->npages; i++)
 		write_count(d, 1 + (d->count * 7 + i * 13) % (d->npages - 1));
 	send_frame(d);
+}
+
+static void on_burst(void *data)
+{
+	struct driver *d = data;
+
+	d->timer_armed = false;
+	if (may_burst(d))
+		burst(d);
 	run(d);
 }
 
@@ -147,6 +166,7 @@ static void empty(struct driver *d)
 	d->state = FAKE_EMPTY;
 	d->tracking = false;
 	d->nets = 0;
+	d->slow_until_ns = 0;
 }
 
 static int fill(struct driver *d, const int *net_fd, char *err,
@@ -361,6 +381,13 @@ static int fake_resume(struct driver *d)
 	return answer_later(d, ANSWER_RESUMED);
 }
 
+static int fake_slow(struct driver *d, uint32_t run_ppm)
+{
+	d->run_ppm = run_ppm;
+	d->slow_until_ns = run_ppm < DRIVER_FULL_SPEED ? now_mono_ns() + DRIVER_SLOW_LAPSE_NS : 0;
+	return 0;
+}
+
 static int fake_activate(struct driver *d, const void *state, size_t bytes,
 			 char *err, size_t err_bytes)
 {
@@ -433,6 +460,7 @@ const struct driver_ops driver_fake_ops = {
 	.tracker_name = fake_tracker_name,
 	.suspend = fake_suspend,
 	.resume = fake_resume,
+	.slow = fake_slow,
 	.committed = driver_mapped_committed,
 	.activate = fake_activate,
 	.announce = fake_announce,

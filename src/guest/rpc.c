@@ -144,7 +144,7 @@ int rpc_await(struct rpc *c, enum rpc_call call, uint64_t us, uint64_t *value)
 	for (int i = 0; s->state == SLOT_POSTED && i < RPC_CALLS; i++)
 		receive(c);
 	if (!c->delivering && next_for_listener(c) != NULL)
-		loop_soon(&c->soon);
+		(void)loop_soon(&c->soon); /* else with the next packet */
 	if (s->state == SLOT_POSTED)
 		return -ETIMEDOUT;
 	s->state = SLOT_FREE;

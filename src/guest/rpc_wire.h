@@ -24,7 +24,7 @@
 
 enum rpc_call {
 	RPC_ECHO = 0, /* replies with its value */
-	RPC_SLOW,
+	RPC_SLOW,     /* the vCPUs are to obey run_ppm, until it is whole or has lapsed */
 	RPC_STOP,
 	RPC_SAVE,
 	RPC_CONT,
@@ -42,6 +42,9 @@ struct rpc_page {
 	uint64_t magic, bulk_bytes;
 	/* by the library, when QEMU's main loop begins: bit N is set if it serves call N */
 	_Atomic uint64_t served;
+	/* by remusd, at any time: the vCPUs' share of the time, and when it lapses (CLOCK_MONOTONIC) */
+	_Atomic uint64_t slow_until_ns;
+	_Atomic uint32_t run_ppm;
 };
 
 #endif

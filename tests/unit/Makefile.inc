@@ -23,6 +23,7 @@ UNIT_TESTS = \
 	tests/unit/test_disk_image \
 	tests/unit/test_disk_wait \
 	tests/unit/test_driver_qemu \
+	tests/unit/test_driver_slow \
 	tests/unit/test_driver_xen \
 	tests/unit/test_clock_jump \
 	tests/unit/test_durable_file \
@@ -188,6 +189,9 @@ tests_unit_test_disk_wait_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_driver_qemu_SOURCES = tests/unit/test_driver_qemu.c tests/unit/heard_guest.h
 tests_unit_test_driver_qemu_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_driver_slow_SOURCES = tests/unit/test_driver_slow.c tests/unit/heard_guest.h
+tests_unit_test_driver_slow_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_clock_jump_SOURCES = tests/unit/test_clock_jump.c
 tests_unit_test_clock_jump_LDADD = $(UNIT_LIBS)

@@ -85,12 +85,15 @@ __attribute__((constructor)) static void begin(void)
 {
 	const char *text = getenv(RPC_ENV);
 	struct rpc_page head;
+	char *comma;
 	int file_fd;
 	void *p;
 
-	if (!qemu_set_fd_handler || !g_timeout_add || text == NULL ||
-	    sscanf(text, "%d,%d", &socket_fd, &file_fd) != 2 ||
-	    pread(file_fd, &head, sizeof(head), 0) != sizeof(head) || head.magic != RPC_MAGIC)
+	if (!qemu_set_fd_handler || !g_timeout_add || text == NULL)
+		return;
+	socket_fd = (int)strtol(text, &comma, 10);
+	file_fd = *comma == ',' ? (int)strtol(comma + 1, NULL, 10) : -1;
+	if (pread(file_fd, &head, sizeof(head), 0) != sizeof(head) || head.magic != RPC_MAGIC)
 		return;
 	p = mmap(NULL, RPC_BULK_OFFSET + head.bulk_bytes, PROT_READ | PROT_WRITE, MAP_SHARED,
 		 file_fd, 0);

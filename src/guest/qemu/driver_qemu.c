@@ -53,6 +53,7 @@ void qemu_drop_emulator(struct driver *d)
 	qemu_clock_close(&d->clock);
 	rpc_close(d->rpc);
 	d->rpc = NULL;
+	d->slow = (struct qemu_slow){ 0 };
 }
 
 static void forget_firmware(struct driver *d)
@@ -503,6 +504,7 @@ const struct driver_ops driver_qemu_ops = {
 	.resume = qemu_resume,
 	.resume_ahead = qemu_resume_ahead,
 	.stood_us = qemu_stood_us,
+	.slow = qemu_slow,
 	.clock = qemu_clock,
 	.committed_ago = qemu_committed_ago,
 	.recover = qemu_recover_changed,

@@ -5,6 +5,7 @@
  *
  *   driver_qemu.c          the end, events, what the ops are
  *   driver_qemu_pause.c    checkpoints
+ *   driver_qemu_slow.c     slowing the vCPUs
  *   driver_qemu_host.c     what QEMU is here: fingerprint, machine_id.h
  *   driver_qemu_hardware.c what each new QEMU says of the guest's hardware
  *   driver_qemu_start.c    boot and standby: QEMU started, and ready
@@ -109,6 +110,12 @@ struct driver {
 		char lacks[256];	/* of a standby: why it is unfit; "" */
 	} cpu;
 
+	struct qemu_slow {
+		uint64_t until_ns; /* 0: not slowed */
+		bool call_due;
+		int rc; /* < 0: this emulator cannot */
+	} slow;
+
 	char *firmware_path; /* of this host; NULL: not found */
 
 	/* of a standby */
@@ -209,6 +216,10 @@ void qemu_recover_stopped(struct driver *d, bool stopped);
 bool qemu_recover_stands(const struct driver *d);
 /* loop_soon() of d->turn */
 void qemu_take_turn(void *data);
+
+/* ---- driver_qemu_slow.c ---- */
+
+int qemu_slow(struct driver *d, uint32_t run_ppm);
 
 /* ---- driver_qemu_screen.c ---- */
 
