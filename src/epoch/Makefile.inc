@@ -18,6 +18,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/backup/standby_disks.c \
 	src/epoch/backup/standby_link.c \
 	src/epoch/backup/standby_priv.h \
+	src/epoch/backup/standby_resync.c \
 	src/epoch/env.c \
 	src/epoch/env.h \
 	src/epoch/env_calls.c \
@@ -51,6 +52,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/primary_handover.c \
 	src/epoch/primary/primary_link.c \
 	src/epoch/primary/primary_priv.h \
+	src/epoch/primary/primary_resync.c \
 	src/epoch/primary/primary_send.c \
 	src/epoch/primary/primary_status.c \
 	src/epoch/primary/primary_tick.c \
@@ -67,6 +69,8 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/uplink.h \
 	src/epoch/primary/when.c \
 	src/epoch/primary/when.h \
+	src/epoch/resync.c \
+	src/epoch/resync.h \
 	src/epoch/status.c \
 	src/epoch/status.h \
 	src/epoch/verify_json.c \

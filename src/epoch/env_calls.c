@@ -164,6 +164,14 @@ int driver_use(struct env *env, const char *path)
 	return env->dops->use(env->driver, path);
 }
 
+bool driver_leave_memory(struct env *env)
+{
+	if (env->dops->leave_memory == NULL)
+		return false;
+	env->dops->leave_memory(env->driver);
+	return true;
+}
+
 void driver_announce(struct env *env)
 {
 	guest_has_to_be(env, BIT(ENV_RUNNING), "announce");

@@ -33,6 +33,9 @@
 #define HANDSHAKE_CAP_AUDIT 0x1000u
 /* The backup takes epochs with WIRE_BEGIN_HASHED. */
 #define HANDSHAKE_CAP_HASHED 0x20u
+/* Memory is compared before all of it is sent (resync.h).  A backup with blank memory leaves
+ * the bit out. */
+#define HANDSHAKE_CAP_RESYNC 0x20000u
 #define HANDSHAKE_CAPABILITIES \
 	(HANDSHAKE_CAP_AUDIT | HANDSHAKE_CAP_HASHED | \
 	 WIRE_CAPABILITIES | HANDSHAKE_CAP_RANGES | HANDSHAKE_CAP_FAREWELL)

@@ -101,7 +101,7 @@ struct vm_status {
 	bool link_up;
 	uint64_t rtt_us, silence_us; /* conn.h */
 	uint64_t resyncs;	 /* syncs after the first, since start */
-	uint64_t resyncs_full;	 /* those that had to send everything */
+	uint64_t resyncs_full;	 /* those that had to look at everything */
 	uint64_t sync_done_pages, sync_total_pages; /* while syncing */
 	uint64_t epochs;	 /* checkpoints since start */
 	uint64_t held_pauses;	 /* pauses that had to wait for the link */

@@ -190,6 +190,10 @@ struct driver_ops {
 	 * one is blank.  0, -ENOMEM or -EOPNOTSUPP. */
 	int (*use)(struct driver *d, const char *path);
 
+	/* Before kill() of a guest that goes on at the other node: if standby() is the next to
+	 * need memory, it gets this, as it is.  NULL: it always gets blank memory. */
+	void (*leave_memory)(struct driver *d);
+
 	/* RUNNING: make the network learn the guest's new place; best effort,
 	 * no event. */
 	void (*announce)(struct driver *d);

@@ -46,6 +46,8 @@ static const struct {
 	[WIRE_DISK_STATE] = { "DISK_STATE", 1, WIRE_DISK_MAX },
 	[WIRE_DISK_DATA] = { "DISK_DATA", 1, WIRE_DISK_MAX },
 	[WIRE_DISK_END] = { "DISK_END", 8, WIRE_DISK_MAX },
+	[WIRE_RESYNC] = { "RESYNC", 24, 24 },
+	[WIRE_RESYNC_ACK] = { "RESYNC_ACK", 48, WIRE_RESYNC_ACK_MAX - WIRE_HEADER_BYTES },
 	[WIRE_AUDIT] = { "AUDIT", 20, WIRE_AUDIT_MAX - WIRE_HEADER_BYTES },
 	[WIRE_AUDIT_ACK] = { "AUDIT_ACK", 48, 48 },
 	[WIRE_FITNESS] = { "FITNESS", 2, 2 + WIRE_TEXT_MAX },
@@ -119,12 +121,18 @@ static bool slice_is_valid(const struct wire_audit_slice *m)
 	return m->first < NPAGES_MAX && m->pages >= 1 && m->pages <= WIRE_AUDIT_PAGES;
 }
 
-static bool audit_ack_is_valid(const struct wire_audit_ack *m)
+static bool has_bit(const uint64_t *bits, uint32_t i)
 {
-	for (uint32_t i = m->slice.pages; i < WIRE_AUDIT_PAGES; i++)
-		if ((m->differs[i / 64] >> (i % 64) & 1) != 0)
+	return (bits[i / 64] >> (i % 64) & 1) != 0;
+}
+
+/* A slice, and a bit for each of its pages. */
+static bool bits_are_valid(const struct wire_audit_slice *slice, const uint64_t *bits)
+{
+	for (uint32_t i = slice->pages; i < WIRE_AUDIT_PAGES; i++)
+		if (has_bit(bits, i))
 			return false;
-	return slice_is_valid(&m->slice);
+	return slice_is_valid(slice);
 }
 
 /* ---- writing ---- */
@@ -355,14 +363,35 @@ size_t wire_put_audit(uint8_t *buf, const struct wire_audit *m)
 	return finish(buf, WIRE_AUDIT, p);
 }
 
+static uint8_t *put_bits(uint8_t *p, const struct wire_audit_slice *slice, const uint64_t *bits)
+{
+	assert(bits_are_valid(slice, bits));
+	p = put_slice(p, slice);
+	for (size_t i = 0; i < WIRE_AUDIT_PAGES / 64; i++)
+		p = put_u64(p, bits[i]);
+	return p;
+}
+
 size_t wire_put_audit_ack(uint8_t *buf, const struct wire_audit_ack *m)
 {
-	uint8_t *p = put_slice(buf + WIRE_HEADER_BYTES, &m->slice);
+	return finish(buf, WIRE_AUDIT_ACK,
+		      put_bits(buf + WIRE_HEADER_BYTES, &m->slice, m->differs));
+}
 
-	assert(audit_ack_is_valid(m));
-	for (size_t i = 0; i < WIRE_AUDIT_PAGES / 64; i++)
-		p = put_u64(p, m->differs[i]);
-	return finish(buf, WIRE_AUDIT_ACK, p);
+size_t wire_put_resync(uint8_t *buf, const struct wire_resync *m)
+{
+	return finish(buf, WIRE_RESYNC,
+		      put_u64(put_slice(buf + WIRE_HEADER_BYTES, &m->slice), m->seed));
+}
+
+size_t wire_put_resync_ack(uint8_t *buf, const struct wire_resync_ack *m)
+{
+	uint8_t *p = put_bits(buf + WIRE_HEADER_BYTES, &m->slice, m->used);
+
+	for (uint32_t i = 0; i < m->slice.pages; i++)
+		if (has_bit(m->used, i))
+			p = put_u64(put_u64(p, m->digests[i].low), m->digests[i].high);
+	return finish(buf, WIRE_RESYNC_ACK, p);
 }
 
 size_t wire_put_output_frame(uint8_t *buf, const void *frame, size_t len)
@@ -616,14 +645,41 @@ int wire_get_audit(const uint8_t *buf, size_t len, struct wire_audit *out)
 	return done(&c, true);
 }
 
+static bool get_bits(struct cursor *c, struct wire_audit_slice *slice, uint64_t *bits)
+{
+	get_slice(c, slice);
+	for (size_t i = 0; i < WIRE_AUDIT_PAGES / 64; i++)
+		bits[i] = get_u64(c);
+	return bits_are_valid(slice, bits);
+}
+
 int wire_get_audit_ack(const uint8_t *buf, size_t len, struct wire_audit_ack *out)
+{
+	struct cursor c = { buf, len, false };
+	bool valid = get_bits(&c, &out->slice, out->differs);
+
+	return done(&c, valid);
+}
+
+int wire_get_resync(const uint8_t *buf, size_t len, struct wire_resync *out)
 {
 	struct cursor c = { buf, len, false };
 
 	get_slice(&c, &out->slice);
-	for (size_t i = 0; i < WIRE_AUDIT_PAGES / 64; i++)
-		out->differs[i] = get_u64(&c);
-	return done(&c, audit_ack_is_valid(out));
+	out->seed = get_u64(&c);
+	return done(&c, slice_is_valid(&out->slice));
+}
+
+int wire_get_resync_ack(const uint8_t *buf, size_t len, struct wire_resync_ack *out)
+{
+	struct cursor c = { buf, len, false };
+	bool valid = get_bits(&c, &out->slice, out->used);
+
+	for (uint32_t i = 0; i < WIRE_AUDIT_PAGES; i++) {
+		out->digests[i].low = has_bit(out->used, i) ? get_u64(&c) : 0;
+		out->digests[i].high = has_bit(out->used, i) ? get_u64(&c) : 0;
+	}
+	return done(&c, valid);
 }
 
 int wire_get_output_frame(const uint8_t *buf, size_t len, size_t *at,

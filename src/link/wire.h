@@ -49,6 +49,9 @@ enum wire_type {
 	WIRE_DISK_STATE = 15, /* both: what it has of the disks */
 	WIRE_DISK_DATA = 16,  /* primary: what was written to them */
 	WIRE_DISK_END = 17,   /* primary: all of an epoch's has come */
+	/* in use when both HELLOs have HANDSHAKE_CAP_RESYNC */
+	WIRE_RESYNC = 22,     /* primary: what does a slice of the backup's memory hold? */
+	WIRE_RESYNC_ACK = 23, /* backup: digests of its pages */
 	/* in use when both HELLOs have HANDSHAKE_CAP_AUDIT */
 	WIRE_AUDIT = 24,      /* primary: digests of a slice of the guest's memory */
 	WIRE_AUDIT_ACK = 25,  /* backup: which of those pages differ here */
@@ -196,6 +199,22 @@ struct wire_audit_ack {
 	uint64_t differs[WIRE_AUDIT_PAGES / 64]; /* a bit for each page; the others 0 */
 };
 
+struct wire_resync {
+	struct wire_audit_slice slice;
+	uint64_t seed;
+};
+
+struct wire_resync_digest {
+	uint64_t low, high;
+};
+
+struct wire_resync_ack {
+	struct wire_audit_slice slice;
+	uint64_t used[WIRE_AUDIT_PAGES / 64]; /* a bit for each page that is not empty */
+	struct wire_resync_digest digests[WIRE_AUDIT_PAGES]; /* by page; of the others 0 */
+};
+#define WIRE_RESYNC_ACK_MAX (WIRE_HEADER_BYTES + 48 + 16 * WIRE_AUDIT_PAGES) /* with its header */
+
 /* OUTPUT is a row of frames; each costs WIRE_OUTPUT_FRAME_BYTES and its own. */
 #define WIRE_OUTPUT_FRAME_BYTES 2
 #define WIRE_OUTPUT_FRAME_MIN 14
@@ -203,7 +222,7 @@ struct wire_audit_ack {
 
 #define WIRE_DISK_MAX (((size_t)128 << 10) - WIRE_HEADER_BYTES) /* payload */
 
-/* Longest encoding of any message but PAGES, DEVICE, OUTPUT, AUDIT and the DISKs,
+/* Longest encoding of any message but PAGES, DEVICE, OUTPUT, AUDIT, RESYNC_ACK and the DISKs,
  * with its header. */
 #define WIRE_SMALL_MAX 512
 
@@ -228,6 +247,8 @@ size_t wire_put_fitness(uint8_t *buf, const struct wire_fitness *m);
 size_t wire_put_build(uint8_t *buf, const struct wire_build *m);
 size_t wire_put_audit(uint8_t *buf, const struct wire_audit *m); /* WIRE_AUDIT_MAX bytes */
 size_t wire_put_audit_ack(uint8_t *buf, const struct wire_audit_ack *m);
+size_t wire_put_resync(uint8_t *buf, const struct wire_resync *m);
+size_t wire_put_resync_ack(uint8_t *buf, const struct wire_resync_ack *m); /* WIRE_RESYNC_ACK_MAX */
 /* One frame of OUTPUT's payload; returns its bytes.  WIRE_OUTPUT_FRAME_MIN <=
  * len <= WIRE_OUTPUT_FRAME_MAX. */
 size_t wire_put_output_frame(uint8_t *buf, const void *frame, size_t len);
@@ -252,6 +273,8 @@ int wire_get_fitness(const uint8_t *buf, size_t len, struct wire_fitness *out);
 int wire_get_build(const uint8_t *buf, size_t len, struct wire_build *out);
 int wire_get_audit(const uint8_t *buf, size_t len, struct wire_audit *out);
 int wire_get_audit_ack(const uint8_t *buf, size_t len, struct wire_audit_ack *out);
+int wire_get_resync(const uint8_t *buf, size_t len, struct wire_resync *out);
+int wire_get_resync_ack(const uint8_t *buf, size_t len, struct wire_resync_ack *out);
 /* The frames of OUTPUT one by one, *at being 0 before the first: 1 with *frame
  * and *frame_len, which point into buf; 0 behind the last; -EBADMSG. */
 int wire_get_output_frame(const uint8_t *buf, size_t len, size_t *at,

@@ -117,7 +117,7 @@ static const struct family families[] = {
 	  "How often a lost connection had to be made up for.",
 	  .key = "resyncs", .only = PRIMARY },
 	{ "remus_resyncs_full", COUNTER, "",
-	  "How often all of memory had to be sent for it.",
+	  "How often all of memory had to be compared or sent for it.",
 	  .key = "resyncs_full", .only = PRIMARY },
 	{ "remus_memory_audit", STATES, "",
 	  "Whether the guest's memory is being compared with the backup's, as in remusctl(8).",

@@ -56,7 +56,7 @@ groups:
         annotations:
           summary: "The backup's memory of {{ $labels.vm }} differed from the guest's"
           description: >-
-            All memory was sent again. On {{ $labels.node }}, 'remusctl status {{ $labels.vm }}'
+            A full resync has followed. On {{ $labels.node }}, 'remusctl status {{ $labels.vm }}'
             names the tracker; MEMORY AUDIT in remusctl(8) says what to check.
 
       - alert: RemusMemoryNotAudited

@@ -102,9 +102,7 @@ void page_view_close(struct page_view *v)
 	v->buf = NULL;
 }
 
-/* Their content; NULL: it cannot be read. */
-static const uint8_t *look_at(const struct page_view *v, gfn_t first,
-			      unsigned int pages)
+const uint8_t *page_view_read(const struct page_view *v, gfn_t first, unsigned int pages)
 {
 	size_t bytes = pages * REMUS_PAGE_SIZE;
 	uint64_t at = first * REMUS_PAGE_SIZE;
@@ -118,7 +116,7 @@ static const uint8_t *look_at(const struct page_view *v, gfn_t first,
 static bool are_empty(const struct page_view *v, gfn_t first,
 		      unsigned int pages)
 {
-	const uint8_t *content = look_at(v, first, pages);
+	const uint8_t *content = page_view_read(v, first, pages);
 
 	if (content == NULL)
 		return false;
@@ -145,7 +143,7 @@ int page_view_digests(const struct page_view *v, gfn_t first, unsigned int pages
 		const uint8_t *content;
 
 		errno = EIO; /* of a short read */
-		content = look_at(v, first + at, n);
+		content = page_view_read(v, first + at, n);
 		if (content == NULL)
 			return -errno;
 		for (unsigned int i = 0; i < n; i++)

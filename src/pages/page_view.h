@@ -32,6 +32,9 @@ void page_view_open(struct page_view *v, const uint8_t *ram);
 /* Also of a zeroed one, or twice. */
 void page_view_close(struct page_view *v);
 
+/* The content of 1 to PAGE_VIEW_CHUNK pages, until the next call; NULL: it cannot be read. */
+const uint8_t *page_view_read(const struct page_view *v, gfn_t first, unsigned int pages);
+
 /* Are these pages, 1 to PAGE_VIEW_CHUNK, all zero?  Of those in use it reads few. */
 bool page_view_empty(const struct page_view *v, gfn_t first,
 		     unsigned int pages);

@@ -209,7 +209,9 @@ static void prepare(struct vm *vm)
 static void on_standby(void *ctx, int rc, const char *why)
 {
 	struct vm *vm = ctx;
+	bool memory_left = vm->memory_left;
 
+	vm->memory_left = false;
 	driver_is(&vm->env, rc == 0 ? ENV_STANDBY : ENV_EMPTY);
 	if (vm->phase != VM_PREPARING)
 		return;
@@ -225,6 +227,8 @@ static void on_standby(void *ctx, int rc, const char *why)
 		prepare_again(vm, why);
 		return;
 	}
+	if (memory_left)
+		standby_has_memory(vm->standby);
 	vm_check_hardware(vm);
 	vm->reason[0] = '\0';
 	vm->retries = 0;
@@ -391,6 +395,9 @@ void vm_step_down(struct vm *vm, const char *why)
 {
 	qb_log(LOG_WARNING, "%s: steps down: %s", name_of(vm), why);
 	snprintf(vm->reason, sizeof(vm->reason), "%s", why);
+	/* Most of it will still be right when this node is the backup. */
+	if (vm->phase == VM_PRIMARY && !vm->end_wanted)
+		vm->memory_left = driver_leave_memory(&vm->env);
 	vm_set_phase(vm, VM_ENDING);
 	kill_guest(vm);
 }

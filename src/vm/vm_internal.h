@@ -52,6 +52,7 @@ struct vm {
 	struct primary *primary; /* only in VM_PRIMARY and while it ends */
 	struct permit permit;	 /* for BOOTING and ACTIVATING */
 	bool took_over;		 /* PRIMARY by activation: state `active` */
+	bool memory_left;	 /* by the last guest, for the next standby */
 	uint64_t unprotected_ns; /* PRIMARY: since when without a backup; 0: it has one */
 	struct ipc_request *pending; /* who waits for the phase to change */
 	enum vm_wait waits;	     /* and with which command */

@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void check_recoding(unsigned int type, const uint8_t *payload,
 			   size_t len)
 {
-	uint8_t again[WIRE_AUDIT_MAX];
+	uint8_t again[WIRE_RESYNC_ACK_MAX];
 	union wire_any m;
 	size_t bytes;
 

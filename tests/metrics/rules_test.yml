@@ -120,7 +120,7 @@ tests:
             exp_annotations:
               summary: The backup's memory of web differed from the guest's
               description: >-
-                All memory was sent again. On alpha, 'remusctl status web' names the tracker;
+                A full resync has followed. On alpha, 'remusctl status web' names the tracker;
                 MEMORY AUDIT in remusctl(8) says what to check.
       - alertname: RemusMemoryDiffered
         eval_time: 70m

@@ -7,6 +7,7 @@ UNIT_TESTS = \
 	tests/unit/test_arbiter_witness \
 	tests/unit/test_backing \
 	tests/unit/test_audit \
+	tests/unit/test_resync \
 	tests/unit/test_capture \
 	tests/unit/test_child_run \
 	tests/unit/test_codec_xrle \
@@ -250,6 +251,9 @@ tests_unit_test_resting_timer_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_audit_SOURCES = tests/unit/test_audit.c
 tests_unit_test_audit_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_resync_SOURCES = tests/unit/test_resync.c
+tests_unit_test_resync_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_pace_SOURCES = tests/unit/test_pace.c tests/unit/fake_conn.h
 tests_unit_test_pace_LDADD = $(UNIT_LIBS)
@@ -517,6 +521,7 @@ UNIT_SH = \
 	tests/unit/test_keep.sh \
 	tests/unit/test_list_cluster.sh \
 	tests/unit/test_memory_audit.sh \
+	tests/unit/test_resync.sh \
 	tests/unit/test_set_peer.sh \
 	tests/unit/test_no_nic.sh \
 	tests/unit/test_unfit.sh \

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A page changes unseen by a tracker that has no successor, as under Xen: the audit finds it, all
-# memory is sent again, and "protected" waits for an audit without a difference.
+# A page changes unseen by a tracker that has no successor, as under Xen: the audit finds it, what
+# differs is sent again, and "protected" waits for an audit without a difference.
 # shellcheck source=tests/unit/two_nodes.sh
 . "$(dirname "$0")/two_nodes.sh"
 
@@ -47,5 +47,6 @@ has "ALARM      $alarm" ctl a status vm1 || fail "$(ctl a status vm1)"
 has "$alarm" ctl a report vm1 || fail "not in the report"
 has 'remus_memory_mismatches_total{vm="vm1",node="a"} 1' ctl a metrics --config-dir "$dir/a" ||
 	fail "not in the metrics"
+has "memory compared with b" cat "$dir/a.log" || fail "all memory was sent"
 has "discarded: the memory audit found a difference" cat "$dir/b.log" ||
 	fail "b kept an epoch that the guest never had"

@@ -115,6 +115,13 @@ static const struct golden goldens[] = {
 	  BYTES(48, 0, 0, 0, 25, 0, 0, 0, LE64(0x300), 65, 0, 0, 0, 0, 0, 0, 0, LE64(6), LE64(1),
 		LE64(0), LE64(0)),
 	  .m.audit_ack = { .slice = { 0x300, 65 }, .differs = { 6, 1 } } },
+	{ .type = WIRE_RESYNC,
+	  BYTES(24, 0, 0, 0, 22, 0, 0, 0, LE64(0x300), 2, 0, 0, 0, 0, 0, 0, 0, LE64(0x5eed)),
+	  .m.resync = { .slice = { 0x300, 2 }, .seed = 0x5eed } },
+	{ .type = WIRE_RESYNC_ACK,
+	  BYTES(64, 0, 0, 0, 23, 0, 0, 0, LE64(0x300), 2, 0, 0, 0, 0, 0, 0, 0, LE64(2), LE64(0),
+		LE64(0), LE64(0), LE64(7), LE64(8)),
+	  .m.resync_ack = { .slice = { 0x300, 2 }, .used = { 2 }, .digests[1] = { 7, 8 } } },
 };
 #define NGOLDENS (sizeof(goldens) / sizeof(goldens[0]))
 
@@ -297,6 +304,7 @@ static void header_bounds_the_length_by_type(void **state)
 		{ WIRE_DISK_END, 8, 131064 },
 		{ WIRE_FITNESS, 2, 258 },	{ WIRE_BUILD, 2, 65 },
 		{ WIRE_AUDIT, 20, 1040 },	{ WIRE_AUDIT_ACK, 48, 48 },
+		{ WIRE_RESYNC, 24, 24 },	{ WIRE_RESYNC_ACK, 48, 4144 },
 		{ WIRE_MODELS, 1, 8192 },
 	};
 
@@ -416,6 +424,9 @@ static void fields_out_of_range_are_refused(void **state)
 	assert_forbidden(WIRE_AUDIT, 0, 5, 1);	   /* gfn beyond 2^40 */
 	assert_forbidden(WIRE_BUILD, 0, 1, 0x1b); /* would reach a terminal */
 	assert_forbidden(WIRE_AUDIT_ACK, 0, 8, 64); /* a bit beyond its pages */
+	assert_forbidden(WIRE_RESYNC, 0, 9, 1);	   /* 258 pages */
+	assert_forbidden(WIRE_RESYNC_ACK, 0, 8, 1); /* a bit beyond its pages */
+	assert_forbidden(WIRE_RESYNC_ACK, 0, 16, 3); /* more bits than digests */
 	assert_forbidden(WIRE_HELLO, 0, 21, 1);	   /* npages > 2^40 */
 	assert_forbidden(WIRE_HELLO, 0, 80, 0);	   /* name lengths */
 	assert_forbidden(WIRE_HELLO, 0, 80, 3);

@@ -27,6 +27,8 @@ union wire_any {
 	struct wire_build build;
 	struct wire_audit audit;
 	struct wire_audit_ack audit_ack;
+	struct wire_resync resync;
+	struct wire_resync_ack resync_ack;
 };
 
 /* 0 or what the decoder said; -ENOENT for a type without a decoder. */
@@ -49,11 +51,13 @@ static inline int wire_get_any(unsigned int type, const uint8_t *p, size_t len,
 	case WIRE_BUILD: return wire_get_build(p, len, &m->build);
 	case WIRE_AUDIT: return wire_get_audit(p, len, &m->audit);
 	case WIRE_AUDIT_ACK: return wire_get_audit_ack(p, len, &m->audit_ack);
+	case WIRE_RESYNC: return wire_get_resync(p, len, &m->resync);
+	case WIRE_RESYNC_ACK: return wire_get_resync_ack(p, len, &m->resync_ack);
 	default: return -ENOENT;
 	}
 }
 
-/* Bytes written into buf (WIRE_SMALL_MAX; WIRE_AUDIT_MAX for AUDIT), header included. */
+/* Bytes written into buf (at most WIRE_RESYNC_ACK_MAX), header included. */
 static inline size_t wire_put_any(unsigned int type, uint8_t *buf,
 				  const union wire_any *m)
 {
@@ -74,6 +78,8 @@ static inline size_t wire_put_any(unsigned int type, uint8_t *buf,
 	case WIRE_BUILD: return wire_put_build(buf, &m->build);
 	case WIRE_AUDIT: return wire_put_audit(buf, &m->audit);
 	case WIRE_AUDIT_ACK: return wire_put_audit_ack(buf, &m->audit_ack);
+	case WIRE_RESYNC: return wire_put_resync(buf, &m->resync);
+	case WIRE_RESYNC_ACK: return wire_put_resync_ack(buf, &m->resync_ack);
 	default: return 0;
 	}
 }

@@ -262,6 +262,7 @@ static void got_pages(struct standby *s, const uint8_t *payload, size_t len)
 		     receiver_pages(s->receiver, payload, len) == 0);
 	if (!epoch_is_open(s))
 		return;
+	s->has_memory = true;
 	pr.page_records = receiver_records(s->receiver);
 	/* A range is much to look at, and few records. */
 	rest_after_work(s, page_range_is(payload, len)
@@ -380,6 +381,7 @@ void standby_got_frame(struct standby *s, unsigned int type,
 			     receiver_output(s->receiver, payload, len) == 0);
 		break;
 	case WIRE_AUDIT: standby_got_audit(s, payload, len); break;
+	case WIRE_RESYNC: standby_got_resync(s, payload, len); break;
 	case WIRE_END: got_end(s, payload, len); break;
 	case WIRE_DISK_STATE:
 		if (!standby_disks_got(s, type, payload, len))
@@ -473,6 +475,7 @@ void standby_close(struct standby *s)
 	s->noting = NULL;
 	receiver_free(s->receiver);
 	s->receiver = NULL;
+	s->has_memory = false;
 	s->ends = false;
 	commit_init(&s->engine);
 }
@@ -515,6 +518,7 @@ int standby_restore(struct standby *s, struct kept *k)
 	if (rc < 0)
 		return rc;
 	segments_drain(k->output, 0, restore_segment, s->receiver);
+	s->has_memory = true;
 	commit_restore(&s->engine, k->stream, k->epoch, k->chain);
 	s->committed_ns = now_mono_ns();
 	driver_committed(s->env, receiver_changed(s->receiver), k->state,

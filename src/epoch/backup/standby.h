@@ -51,6 +51,8 @@ void standby_free(struct standby *s);
 /* The driver is STANDBY: its RAM image may be written to.  Call standby_close()
  * before the driver is made STANDBY again.  0 or -errno. */
 int standby_ready(struct standby *s);
+/* After that: the driver's memory is not blank, so a primary may compare it with its own. */
+void standby_has_memory(struct standby *s);
 /* The driver is about to be killed, and its RAM image to go: no more comes from the primary.
  * standby_epoch() stays. */
 void standby_disconnect(struct standby *s);

@@ -10,8 +10,10 @@
 #include "env_calls.h"
 #include "standby_priv.h"
 
-static bool is_inside(const struct wire_audit_slice *slice, uint64_t npages)
+bool standby_has_slice(const struct standby *s, const struct wire_audit_slice *slice)
 {
+	uint64_t npages = driver_npages(s->env);
+
 	return slice->first < npages && slice->pages <= npages - slice->first;
 }
 
@@ -37,7 +39,7 @@ void standby_got_audit(struct standby *s, const uint8_t *payload, size_t len)
 	int rc;
 
 	if (!commit_restorable(&s->engine) || wire_get_audit(payload, len, &m) < 0 ||
-	    !is_inside(&m.slice, driver_npages(s->env))) {
+	    !standby_has_slice(s, &m.slice)) {
 		standby_feed(s, CEV_DATA, false);
 		return;
 	}

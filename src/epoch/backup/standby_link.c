@@ -46,6 +46,7 @@ void standby_part(struct standby *s)
 {
 	s->conn = NULL;
 	s->parted_ms = now_boot_ms();
+	page_view_close(&s->resync_view);
 	fitness_link_reset(&s->fitness, 0);
 }
 
@@ -69,6 +70,8 @@ static void our_hello(struct standby *s, enum vm_role role,
 	env_hello(s->env,
 		  role == ROLE_PRIMARY ? WIRE_ROLE_PRIMARY : WIRE_ROLE_BACKUP,
 		  out);
+	if (role == ROLE_BACKUP && s->has_memory)
+		out->capabilities |= HANDSHAKE_CAP_RESYNC;
 	if (role == ROLE_BACKUP && commit_restorable(&s->engine)) {
 		out->have_stream = s->engine.stream;
 		out->have_epoch = s->engine.committed;

@@ -6,12 +6,14 @@
  *   standby_audit.c the memory audit
  *   standby_disks.c the guest's disks
  *   standby_link.c  who connects, and the handshake
+ *   standby_resync.c what is here already
  */
 #ifndef REMUS_STANDBY_PRIV_H
 #define REMUS_STANDBY_PRIV_H
 
 #include "commit.h"
 #include "conn.h"
+#include "page_view.h"
 #include "peer_version.h"
 #include "receiver.h"
 #include "standby.h"
@@ -43,6 +45,9 @@ struct standby {
 	bool ends;
 	bool end_again; /* the same frame comes once more */
 	struct receiver *receiver; /* NULL unless the driver is STANDBY */
+	bool has_memory;	   /* the driver's is not blank */
+	struct page_view resync_view; /* of it, from a connection's first RESYNC on */
+	bool resync_unreadable;	   /* and that is logged */
 	struct disk_link *disks; /* as long as conn; NULL: there are none */
 	uint64_t disks_taken;	 /* the newest epoch of which the store has all */
 	qb_loop_timer_handle load; /* LOADING: the disks are asked again */
@@ -74,6 +79,12 @@ void standby_start_guest(struct standby *s);
 /* ---- standby_audit.c ---- */
 
 void standby_got_audit(struct standby *s, const uint8_t *payload, size_t len);
+/* It lies inside the guest's memory. */
+bool standby_has_slice(const struct standby *s, const struct wire_audit_slice *slice);
+
+/* ---- standby_resync.c ---- */
+
+void standby_got_resync(struct standby *s, const uint8_t *payload, size_t len);
 
 /* ---- standby_disks.c ---- */
 

@@ -314,6 +314,7 @@ void primary_free(struct primary *p)
 	primary_disarm_tick(p);
 	primary_look_no_more(p);
 	primary_audit_free(p);
+	primary_resync_stop(p);
 	primary_disks_disconnect(p);
 	disks_forget(p->env->disks, p);
 	uplink_free(p->uplink);

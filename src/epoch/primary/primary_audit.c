@@ -194,12 +194,12 @@ static void raise_alarm(struct primary *p, const struct audit_missed *missed)
 		 "), unreported by tracker %s; %s",
 		 env_peer(p->env)->name, missed->pages, missed->pages == 1 ? "" : "s",
 		 missed->first, tracker, outcome);
-	qb_log(LOG_CRIT, "%s: %s; all memory is sent again; see MEMORY AUDIT in remusctl(8)",
+	qb_log(LOG_CRIT, "%s: %s; a full resync follows; see MEMORY AUDIT in remusctl(8)",
 	       primary_vm_name(p), a->alarm);
 	fitness_set(p->env, FITNESS_MEMORY,
 		    is_in_doubt(p) ? "memory differed on the backup: waiting for a complete audit "
 				     "without a difference" :
-				     "memory differed on the backup: sending all of it again");
+				     "memory differed on the backup: a full resync is under way");
 	p->events->unprotected(p->ctx);
 }
 

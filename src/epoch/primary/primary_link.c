@@ -20,6 +20,7 @@ void primary_link_forget(struct primary *p)
 	p->cadence = (struct cadence){ 0 };
 	primary_look_no_more(p);
 	primary_audit_stop(p);
+	primary_resync_stop(p);
 	sender_set_conn(p->sender, NULL, 0);
 	inflight_forget(&p->inflight, todo);
 	capture_done(&p->capture);
@@ -78,6 +79,7 @@ static void on_hello(void *ctx, struct wire_hello *out)
 
 	env_hello(p->env, WIRE_ROLE_PRIMARY, out);
 	out->stream = p->stream;
+	out->capabilities |= HANDSHAKE_CAP_RESYNC;
 }
 
 static int start_tracking(struct primary *p)
@@ -150,6 +152,7 @@ void primary_begin_link(struct primary *p, bool direct)
 		sender_distrust_all(p->sender);
 		inflight_restart(&p->inflight, 0, 0);
 	}
+	primary_resync_plan(p, base == 0);
 	p->link_full = false;
 	qb_log(LOG_NOTICE, "%s: connected to %s at %s: %s sync",
 	       primary_vm_name(p), peer->node, conn_peer_str(c), base == 0 ? "full" : "partial");
@@ -178,6 +181,7 @@ static void on_room(void *ctx)
 	struct primary *p = ctx;
 
 	sender_room(p->sender);
+	primary_resync_ask(p);
 }
 
 void primary_send_frame(struct primary *p, const uint8_t *frame, size_t bytes)
@@ -202,6 +206,7 @@ static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,
 	switch (type) {
 	case WIRE_ACK: primary_got_ack(p, payload, len); break;
 	case WIRE_AUDIT_ACK: primary_got_audit_ack(p, payload, len); break;
+	case WIRE_RESYNC_ACK: primary_got_resync_ack(p, payload, len); break;
 	case WIRE_DISK_STATE: primary_disks_got(p, payload, len); break;
 	case WIRE_TICKET_ACK: primary_got_ticket_ack(p, payload, len); break;
 	case WIRE_HANDOVER_ACK: primary_got_handover_ack(p, payload, len); break;

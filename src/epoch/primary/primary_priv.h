@@ -8,6 +8,7 @@
  *   primary_link.c      the connection
  *   primary_disks.c     the guest's disks
  *   primary_audit.c     the memory audit
+ *   primary_resync.c    what a returning backup has already
  *   primary_ticket.c    the ticket
  *   primary_handover.c  the guest is handed over
  *   primary_status.c    what is told of it
@@ -61,6 +62,13 @@ struct primary_audit {
 	char alarm[512];
 };
 
+struct primary_resync {
+	bool wanted;	       /* before the next live pass */
+	struct page_view view; /* open while it is under way */
+	uint64_t seed, began_ns;
+	gfn_t asked, answered; /* the pages below these */
+};
+
 struct primary {
 	struct env *env;
 	const struct primary_events *events;
@@ -99,6 +107,7 @@ struct primary {
 	uint64_t epochs, held_pauses, resyncs, resyncs_full;
 	struct primary_disks disks;
 	struct primary_audit audit;
+	struct primary_resync resync;
 	struct wire_hello backup; /* of the newest connection */
 	struct fitness_link fitness;
 	struct peer_version peer_version;
@@ -190,6 +199,17 @@ void primary_audit_free(struct primary *p);
 /* After the rest of primary_view() and of primary_status(). */
 void primary_audit_view(const struct primary *p, struct vm_status *out);
 void primary_audit_status(const struct primary *p, struct vm_status *out);
+
+/* ---- primary_resync.c ---- */
+
+/* A link begins; `all_unknown`: every page is in `todo`. */
+void primary_resync_plan(struct primary *p, bool all_unknown);
+/* True: memory is compared first, and primary_pages_pass() is called again. */
+bool primary_resync_begins(struct primary *p);
+/* The connection has room. */
+void primary_resync_ask(struct primary *p);
+void primary_got_resync_ack(struct primary *p, const uint8_t *payload, size_t len);
+void primary_resync_stop(struct primary *p);
 
 /* ---- primary_link.c ---- */
 

@@ -41,6 +41,8 @@ void primary_pages_pass(struct primary *p)
 {
 	primary_collect(p);
 	p->sync_total = page_bitmap_count(&p->todo);
+	if (primary_resync_begins(p))
+		return;
 	sender_live(p->sender, &p->todo);
 }
 

@@ -68,7 +68,8 @@ void qemu_teardown(struct driver *d)
 	qemu_drop_emulator(d);
 	qemu_standby_free(d);
 	forget_firmware(d);
-	qemu_files_free(&d->files);
+	if (!d->leaves_memory)
+		qemu_files_free(&d->files);
 	d->state = QEMU_EMPTY;
 	d->dying = d->by_kill = d->reset_wanted = d->resetting = d->off = false;
 }
@@ -381,6 +382,11 @@ static int qemu_use(struct driver *d, const char *path)
 	return 0;
 }
 
+static void qemu_leave_memory(struct driver *d)
+{
+	d->leaves_memory = d->files.ram != NULL && !d->files.stays;
+}
+
 /* ---- the rest ---- */
 
 static void qemu_announce(struct driver *d)
@@ -454,6 +460,7 @@ static void qemu_destroy(struct driver *d)
 	if (d == NULL)
 		return;
 	loop_soon_cancel(&d->soon);
+	d->leaves_memory = false;
 	qemu_teardown(d);
 	free(d->kept);
 	free(d->firmware_path);
@@ -518,6 +525,7 @@ const struct driver_ops driver_qemu_ops = {
 	.fingerprint = qemu_get_fingerprint,
 	.keep = qemu_keep,
 	.use = qemu_use,
+	.leave_memory = qemu_leave_memory,
 	.machine = qemu_machine,
 	.unfit = qemu_unfit,
 	.unreplicated = qemu_unreplicated,

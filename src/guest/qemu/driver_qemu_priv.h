@@ -91,6 +91,7 @@ struct driver {
 	struct qemu_images images; /* as this emulator has them */
 	bool self_contained;	   /* the guest uses no file beside them */
 	char *kept; /* RAM file for the next standby; NULL: a blank one */
+	bool leaves_memory; /* `files` outlive this guest, for the next standby */
 	bool have_net; /* the gate gave these, one for each card */
 	int net_fd[VM_NICS_MAX];
 	/* Type of the machine that is here, or is to be.  It belongs to the

@@ -316,6 +316,21 @@ static const char *wanted_machine(const struct driver *d)
 	       type;
 }
 
+/* A guest boots in blank memory.  A standby takes what was kept, or what the last guest left. */
+static int get_files(struct driver *d, bool standby, char *err, size_t err_bytes)
+{
+	const struct vm_config *cfg = d->cfg;
+	uint64_t bytes = vm_config_image_bytes(cfg);
+	bool left = d->leaves_memory;
+
+	d->leaves_memory = false;
+	if (left && standby && d->kept == NULL && d->files.ram_bytes == bytes)
+		return 0;
+	qemu_files_free(&d->files);
+	return qemu_files_create(&d->files, cfg->ram_dir, cfg->name, bytes,
+				 standby ? d->kept : NULL, err, err_bytes);
+}
+
 static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 		 char *err, size_t err_bytes)
 {
@@ -329,10 +344,7 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 	rc = qemu_blocks_of(cfg, &d->blocks, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	rc = qemu_files_create(&d->files, cfg->ram_dir, cfg->name,
-			       vm_config_image_bytes(cfg),
-			       state == QEMU_PREPARING ? d->kept : NULL, err,
-			       err_bytes);
+	rc = get_files(d, state == QEMU_PREPARING, err, err_bytes);
 	if (rc < 0)
 		return rc;
 	/* A standby begins with it too, for its guest is most likely of that
