@@ -15,6 +15,8 @@ src_libremus_a_SOURCES += \
 	src/pages/page.h \
 	src/pages/page_cache.c \
 	src/pages/page_cache.h \
+	src/pages/page_history.c \
+	src/pages/page_history.h \
 	src/pages/page_memory.c \
 	src/pages/page_memory.h \
 	src/pages/page_pack.c \

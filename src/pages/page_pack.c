@@ -170,7 +170,7 @@ size_t page_pack(struct page_packer *p, uint8_t *dst, struct page_writer *w)
 	form = at++;
 	at += varint_put(at, page_writer_records(w));
 	at += varint_put(at, heads);
-	n = pack_best(p, w, at, content, bytes, heads);
+	n = p != NULL ? pack_best(p, w, at, content, bytes, heads) : 0;
 	*form = n > 0 ? FORM_ZSTD : FORM_PLAIN;
 	if (n == 0) {
 		memcpy(at, content, bytes);

@@ -41,7 +41,7 @@ void page_pack_begin(struct page_writer *w, uint8_t *buf, size_t buf_bytes,
 /* The payload of what is in such a writer, with a record at least, into dst, which
  * has room for page_writer_bytes() bytes and does not overlap the writer's buffer.
  * Returns its bytes, which are never more than that: where zstd makes it no shorter,
- * or has no memory, it goes as it is. */
+ * or has no memory, or p is NULL, it goes as it is. */
 size_t page_pack(struct page_packer *p, uint8_t *dst, struct page_writer *w);
 
 struct page_unpacker;

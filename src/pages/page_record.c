@@ -166,6 +166,30 @@ static int put_delta(struct page_writer *w, uint8_t *p, const uint8_t *old,
 	return (int)varint_put(p, (uint64_t)r) + r;
 }
 
+/* Into columns, without the old page: each run of groups is a run of the delta. */
+static int put_groups(struct page_writer *w, uint8_t *p, const uint8_t *new,
+		      unsigned int groups)
+{
+	uint8_t *lengths = p + 1; /* 8 runs at most, of 4 bytes */
+	unsigned int end = 0;
+
+	while (groups != 0) {
+		unsigned int first = (unsigned int)__builtin_ctz(groups);
+		unsigned int n = (unsigned int)__builtin_ctz(~(groups >> first));
+
+		lengths += varint_put(lengths, (first - end) * PAGE_GROUP_BYTES);
+		lengths += varint_put(lengths, n * PAGE_GROUP_BYTES);
+		for (end = first; end < first + n; end++) {
+			memcpy(w->buf + w->heads_max + w->bytes,
+			       new + end * PAGE_GROUP_BYTES, PAGE_GROUP_BYTES);
+			w->bytes += PAGE_GROUP_BYTES;
+		}
+		groups &= ~0u << end;
+	}
+	*p = (uint8_t)(lengths - p - 1);
+	return (int)(lengths - p);
+}
+
 /* Write the body of the best kind at p, where at least REMUS_PAGE_SIZE bytes
  * are free, or PAGE_HEAD_MAX of columns.  Returns its bytes there. */
 static size_t put_body(struct page_writer *w, uint8_t *p, const uint8_t *old,
@@ -179,6 +203,11 @@ static size_t put_body(struct page_writer *w, uint8_t *p, const uint8_t *old,
 		r = put_delta(w, p, old, new, groups);
 	else if (old != NULL && (kinds & 1u << PAGE_SAME))
 		r = groups == 0 || page_equal(old, new) ? 0 : -ENOSPC;
+	else if (groups == 0)
+		r = 0;
+	else if (groups != PAGE_GROUPS_ALL && (kinds & 1u << PAGE_DELTA) &&
+		 page_writer_has_columns(w))
+		r = put_groups(w, p, new, groups);
 	if (r == 0 && (kinds & 1u << PAGE_SAME)) {
 		*kind = PAGE_SAME;
 		return 0;
@@ -202,8 +231,7 @@ static size_t put_body(struct page_writer *w, uint8_t *p, const uint8_t *old,
 	return REMUS_PAGE_SIZE;
 }
 
-/* For a page more, whatever it will be. */
-static bool has_room(const struct page_writer *w)
+bool page_writer_has_room(const struct page_writer *w)
 {
 	bool columns = page_writer_has_columns(w);
 	size_t head = w->used != 0 ? 0
@@ -247,7 +275,7 @@ int page_writer_add_groups(struct page_writer *w, gfn_t gfn, const uint8_t *old,
 
 	if (gfn < w->next || gfn >= PAGE_GFN_MAX)
 		return -EINVAL;
-	if (!has_room(w))
+	if (!page_writer_has_room(w))
 		return -ENOSPC;
 	if (w->used == 0)
 		p = put_header(w, p, gfn);

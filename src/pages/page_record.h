@@ -126,7 +126,10 @@ int page_writer_add(struct page_writer *w, gfn_t gfn, const uint8_t *old,
 		    enum page_kind *kind);
 
 /* The same record, of a page of which is known that it equals old outside
- * `groups` (page_sums.h); PAGE_GROUPS_ALL: nothing is known. */
+ * `groups` (page_sums.h); PAGE_GROUPS_ALL: nothing is known.
+ *
+ * Here old may be NULL although the receiver has the page.  Without a group the
+ * record is SAME; else, in columns, a DELTA whose runs are the whole groups. */
 int page_writer_add_groups(struct page_writer *w, gfn_t gfn, const uint8_t *old,
 			   const uint8_t *new, unsigned int groups,
 			   unsigned int kinds, enum page_kind *kind);
@@ -139,6 +142,9 @@ int page_writer_add_groups(struct page_writer *w, gfn_t gfn, const uint8_t *old,
  */
 void page_writer_update(const struct page_writer *w, uint8_t *page,
 			const uint8_t *new);
+
+/* For a page more, whatever it will be. */
+bool page_writer_has_room(const struct page_writer *w);
 
 /* Bytes of the payload so far; 0 before the first record: there is no payload
  * without a record. */

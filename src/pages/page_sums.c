@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/random.h>
+#include <xxhash.h>
 
 /* x^4 + x^3 + x + 1: what x^64 is in the field */
 #define REDUCED 0x1bu
@@ -46,6 +47,19 @@ static unsigned int sums(struct page_sums *out, const struct page_sums_key *key,
 
 	for (unsigned int i = 0; i < PAGE_GROUPS; i++) {
 		out->of[i] = sum(key->words, page + i * PAGE_GROUP_BYTES);
+		groups |= (unsigned int)(out->of[i] != kept->of[i]) << i;
+	}
+	return groups;
+}
+
+unsigned int page_sums_portable(struct page_sums *out, const struct page_sums_key *key,
+				const uint8_t *page, const struct page_sums *kept)
+{
+	unsigned int groups = 0;
+
+	for (unsigned int i = 0; i < PAGE_GROUPS; i++, page += PAGE_GROUP_BYTES) {
+		out->of[i] = XXH3_64bits_withSecret(page, PAGE_GROUP_BYTES, key->words,
+						    sizeof(key->words));
 		groups |= (unsigned int)(out->of[i] != kept->of[i]) << i;
 	}
 	return groups;

@@ -66,6 +66,10 @@ typedef unsigned int page_sums_fn(struct page_sums *out,
  * time than reading the old page. */
 page_sums_fn *page_sums_fast(void);
 
+/* Other sums, for processors without that: XXH3-64 of each group, with the key as its
+ * secret.  No bound is proven of these; the epoch's digest stands behind them too. */
+page_sums_fn page_sums_portable;
+
 /* All that this CPU can run; the first one runs anywhere, in microseconds a page:
  * the definition above, for tests. */
 struct page_sums_impl {

@@ -45,6 +45,7 @@ UNIT_TESTS = \
 	tests/unit/test_pace \
 	tests/unit/test_page \
 	tests/unit/test_page_cache \
+	tests/unit/test_page_history \
 	tests/unit/test_page_pack \
 	tests/unit/test_page_range \
 	tests/unit/test_page_record \
@@ -263,6 +264,9 @@ tests_unit_test_page_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_page_cache_SOURCES = tests/unit/test_page_cache.c
 tests_unit_test_page_cache_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_page_history_SOURCES = tests/unit/test_page_history.c
+tests_unit_test_page_history_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_page_pack_SOURCES = tests/unit/test_page_pack.c tests/unit/golden_vector.h \
 	tests/unit/pack_version2.h

@@ -155,37 +155,38 @@ static void every_change_is_seen(void **state)
 	fill(page, PAGE / 8);
 	memcpy(was, page, PAGE);
 	/* the definition takes microseconds, the others less: not each for all */
-	for (size_t i = n - 1; i < n; i++) {
-		all[i]->sums(&kept, &key, bytes, &none);
+	for (int portable = 0; portable <= 1; portable++) {
+		page_sums_fn *sums = portable ? page_sums_portable : all[n - 1]->sums;
+
+		sums(&kept, &key, bytes, &none);
 		for (size_t w = 0; w < PAGE / 8; w++) {
 			unsigned int group = 1u << w * 8 / PAGE_GROUP_BYTES;
 			size_t next = w ^ 1, far = w ^ 16;
 
 			for (unsigned int bit = 0; bit < 64; bit++) {
 				page[w] ^= (uint64_t)1 << bit;
-				assert_int_equal(all[i]->sums(&got, &key, bytes,
-							      &kept), group);
+				assert_int_equal(sums(&got, &key, bytes, &kept), group);
 				page[w] = was[w];
 			}
 			page[w] = ~page[w];
-			assert_int_equal(all[i]->sums(&got, &key, bytes, &kept),
+			assert_int_equal(sums(&got, &key, bytes, &kept),
 					 group);
 			page[next] = ~page[next];
-			assert_int_equal(all[i]->sums(&got, &key, bytes, &kept),
+			assert_int_equal(sums(&got, &key, bytes, &kept),
 					 group);
 			page[w] = was[next];
 			page[next] = was[w];
-			assert_int_equal(all[i]->sums(&got, &key, bytes, &kept),
+			assert_int_equal(sums(&got, &key, bytes, &kept),
 					 group);
 			page[next] = was[next];
 			page[w] = was[far];
 			page[far] = was[w];
-			assert_int_equal(all[i]->sums(&got, &key, bytes, &kept),
+			assert_int_equal(sums(&got, &key, bytes, &kept),
 					 group);
 			page[far] = was[far];
 			page[w] = was[w];
 		}
-		assert_int_equal(all[i]->sums(&got, &key, bytes, &kept), 0);
+		assert_int_equal(sums(&got, &key, bytes, &kept), 0);
 	}
 }
 
