@@ -150,10 +150,10 @@ struct vm_config {
 	uint32_t interval_ms;	 /* auto: the longest */
 	bool interval_auto;
 	uint32_t max_in_flight;	 /* epochs captured but not acknowledged */
-	uint64_t capture_bytes;	 /* bound of the copy made in the pause */
-	uint64_t cache_bytes;	 /* bound of the old-page cache */
+	uint64_t capture_bytes;	 /* bound of the copy made in the pause; 0: auto */
+	uint64_t cache_bytes;	 /* bound of the old-page cache; 0: auto */
 	enum compression compression;
-	uint32_t encode_threads; /* the loop's among them */
+	uint32_t encode_threads; /* the loop's among them; 0: auto */
 	uint32_t heartbeat_ms, link_timeout_ms;
 	uint32_t shutdown_timeout_ms; /* 0: the guest is not asked */
 

@@ -385,6 +385,32 @@ static bool show_size(const struct vm_config *c, const struct key *k,
 	return i == 0;
 }
 
+/* ---- or "auto", which leaves the member at 0 ---- */
+
+static int set_size_auto(struct parse *p, const struct key *k, char *value)
+{
+	return strcasecmp(value, "auto") == 0 ? 0 : set_size(p, k, value);
+}
+
+static bool show_size_auto(const struct vm_config *c, const struct key *k, unsigned int i,
+			   char *buf, size_t bytes)
+{
+	snprintf(buf, bytes, "auto");
+	return *(const uint64_t *)look(c, k) == 0 ? i == 0 : show_size(c, k, i, buf, bytes);
+}
+
+static int set_u32_auto(struct parse *p, const struct key *k, char *value)
+{
+	return strcasecmp(value, "auto") == 0 ? 0 : set_u32(p, k, value);
+}
+
+static bool show_u32_auto(const struct vm_config *c, const struct key *k, unsigned int i,
+			  char *buf, size_t bytes)
+{
+	snprintf(buf, bytes, "auto");
+	return *(const uint32_t *)look(c, k) == 0 ? i == 0 : show_u32(c, k, i, buf, bytes);
+}
+
 /* ---- the table ---- */
 
 const struct kind kind_append = { set_append, show_letter, .letter = true };
@@ -402,3 +428,5 @@ const struct kind kind_u32 = { set_u32, show_u32, false };
 const struct kind kind_time = { set_time, show_time, false };
 const struct kind kind_interval = { set_interval, show_interval, false };
 const struct kind kind_size = { set_size, show_size, false };
+const struct kind kind_size_auto = { set_size_auto, show_size_auto, false };
+const struct kind kind_u32_auto = { set_u32_auto, show_u32_auto, false };

@@ -37,8 +37,6 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/cadence.h \
 	src/epoch/primary/capture.c \
 	src/epoch/primary/capture.h \
-	src/epoch/primary/capture_digest.c \
-	src/epoch/primary/capture_digest.h \
 	src/epoch/primary/epoch.c \
 	src/epoch/primary/epoch.h \
 	src/epoch/primary/inflight.c \
@@ -61,9 +59,12 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/record_frame.h \
 	src/epoch/primary/sender.c \
 	src/epoch/primary/sender.h \
+	src/epoch/primary/sender_batch.c \
+	src/epoch/primary/sender_batch.h \
 	src/epoch/primary/sender_disks.c \
 	src/epoch/primary/sender_empty.c \
 	src/epoch/primary/sender_end.c \
+	src/epoch/primary/sender_pages.c \
 	src/epoch/primary/sender_priv.h \
 	src/epoch/primary/uplink.c \
 	src/epoch/primary/uplink.h \

@@ -51,7 +51,8 @@ static void change(struct compression_auto *a, bool tight)
 {
 	a->tight = tight;
 	a->trying = false;
-	a->behind = a->calm = a->lasted = a->acks = 0;
+	a->behind = a->calm = a->lasted = a->acks = a->windows = 0;
+	a->fast_rate = 0;
 }
 
 static void in_vain(struct compression_auto *a)
@@ -125,8 +126,9 @@ static bool can_gain(const struct compression_auto *a,
 	uint64_t ack = median_ack(a);
 
 	if (a->tight)
-		return s->encode_ns > dt / 2 || fast_would_do(a, s, dt);
-	return ack > s->encode_ns && worth(ack - s->encode_ns, ack);
+		return s->encode_ns + s->ahead_ns > dt / 2 || fast_would_do(a, s, dt);
+	return s->ahead_ns < dt / 4 && ack > s->encode_ns &&
+	       worth(ack - s->encode_ns, ack);
 }
 
 /* Both have been seen: go back, or stay. */
@@ -158,6 +160,8 @@ static void judge(struct compression_auto *a,
 	}
 	if (s->ack_ns != 0)
 		a->ack_ns[a->acks++ % COMPRESSION_TRIAL] = s->ack_ns;
+	if (a->saturated || (!a->tight && s->now_ns < a->held_ns))
+		return;
 	if (!a->tight && a->behind >= COMPRESSION_BEHIND) {
 		link_is_behind(a);
 	} else if (a->acks < COMPRESSION_TRIAL) {
@@ -192,9 +196,57 @@ enum compression compression_next(struct compression_auto *a,
 	return compression_now(a);
 }
 
-enum compression compression_full(struct compression_auto *a)
+/* ---- a sender that has no rest ---- */
+
+bool compression_wants_flow(const struct compression_auto *a, uint64_t now_ns)
 {
-	if (!a->tight)
-		link_is_behind(a);
+	return now_ns - a->window.now_ns >= COMPRESSION_WINDOW_NS;
+}
+
+/* Plain bytes a nanosecond.  What has only gone into the queue does not count. */
+static double flow_rate(const struct compression_flow *from,
+			const struct compression_flow *to)
+{
+	double sent = (double)(to->sent_bytes - from->sent_bytes);
+	double drained = sent + (double)from->unsent_bytes - (double)to->unsent_bytes;
+
+	return drained * (double)(to->plain_bytes - from->plain_bytes) / sent /
+	       (double)(to->now_ns - from->now_ns);
+}
+
+static void judge_flow(struct compression_auto *a, const struct compression_flow *f)
+{
+	uint64_t dt = f->now_ns - a->window.now_ns;
+	uint64_t busy = f->busy_ns - a->window.busy_ns;
+	uint64_t wait = f->wait_ns - a->window.wait_ns;
+	double rate = flow_rate(&a->window, f);
+
+	a->saturated = busy + wait > dt / 2;
+	if (!a->saturated)
+		return;
+	a->windows++;
+	if (!a->tight) {
+		if (wait < dt / 3 || f->now_ns < a->held_ns)
+			return;
+		change(a, true);
+		a->fast_rate = rate;
+	} else if (busy >= dt / 4 && rate < a->fast_rate * 9 / 8) {
+		change(a, false);
+		a->held_ns = f->now_ns + ((uint64_t)COMPRESSION_HOLD_NS << a->holds);
+		a->holds += a->holds < DOUBLED_MAX;
+	} else if (a->windows >= COMPRESSION_CALM || a->fast_rate <= 0) {
+		a->holds = 0;
+		if (wait < dt / 8)
+			change(a, false);
+	}
+}
+
+enum compression compression_flows(struct compression_auto *a,
+				   const struct compression_flow *f)
+{
+	/* Of the first one, and the first of a connection, nothing follows. */
+	if (a->window.now_ns != 0 && f->sent_bytes > a->window.sent_bytes)
+		judge_flow(a, f);
+	a->window = *f;
 	return compression_now(a);
 }

@@ -12,9 +12,8 @@
  * The rule of auto, once for each checkpoint:
  *
  *   fast -> tight   when something of an earlier checkpoint was still unsent
- *                   at COMPRESSION_BEHIND checkpoints in a row, or a frame
- *                   found the connection's queue full: the link is behind by
- *                   more than an interval.
+ *                   at COMPRESSION_BEHIND checkpoints in a row: the link is
+ *                   behind by more than an interval.
  *   otherwise       by trial.  What counts is the time from the end of the pause
  *                   to the acknowledgement, in which the clients wait for their
  *                   answers: it has encoding, link and backup in it.  When a
@@ -26,7 +25,8 @@
  *                   quarter; else it is fast.
  *
  * A trial that can gain nothing is not made.  Of tight: when less than
- * COMPRESSION_WORTH_NS, or than a quarter, goes by beside encoding.  Of fast:
+ * COMPRESSION_WORTH_NS, or than a quarter, goes by beside encoding, or when what
+ * is sent ahead takes a quarter of the interval already.  Of fast:
  * when, the link's rate being known, COMPRESSION_GAIN times the bytes of the
  * last checkpoint would take more than half an interval; unless encoding
  * takes more than half of one.
@@ -38,6 +38,19 @@
  * again, so that a link that has become wide is found.  off is never chosen:
  * fast sends a page as it is when that is shorter, and costs hardly more than
  * its copying then.
+ *
+ * While the sender is encoding or waiting for more than half of the time, as in a
+ * sync, another rule holds.  A full queue does not tell what the limit is: the link,
+ * or a processor that encrypts or takes pages in.  So the bytes of records that get
+ * through in each COMPRESSION_WINDOW_NS are measured, as they were before packing:
+ *
+ *   fast -> tight   when the sender waited for a third of the window.
+ *   tight stays     when packing took less than a quarter of the window.  Else
+ *   tight -> fast   when it carries less than nine eighths of what fast did.  Then
+ *                   no rule takes tight for COMPRESSION_HOLD_NS, doubled up to 16
+ *                   times that with each such result in a row.  And to measure fast
+ *                   anew, when the sender hardly waits and fast's rate is not known
+ *                   or older than COMPRESSION_CALM windows.
  *
  * Pure: no clocks, no system calls.
  */
@@ -63,6 +76,16 @@ int compression_from_str(const char *name, enum compression *out);
 #define COMPRESSION_GAIN 4u
 #define COMPRESSION_TRIAL 8u
 #define COMPRESSION_WORTH_NS 1000000u
+#define COMPRESSION_WINDOW_NS 100000000u
+#define COMPRESSION_HOLD_NS 2000000000u
+
+/* The sender's figures so far. */
+struct compression_flow {
+	uint64_t now_ns;
+	uint64_t busy_ns, wait_ns; /* encoding; for the link or the backup */
+	uint64_t plain_bytes;	   /* of records, before packing */
+	uint64_t sent_bytes, unsent_bytes; /* as in compression_sample */
+};
 
 /* Zeroed it is ready, and fast. */
 struct compression_auto {
@@ -78,6 +101,13 @@ struct compression_auto {
 	uint64_t last_ns, last_sent, last_unsent;
 	uint64_t rate;	       /* bytes a second, as seen; 0: never */
 	unsigned int age;      /* times that it was doubled since */
+
+	struct compression_flow window; /* at its beginning */
+	bool saturated;	       /* in the last one */
+	unsigned int windows;  /* such ones in the present mode */
+	double fast_rate;      /* tight: plain bytes a nanosecond before; or 0 */
+	uint64_t held_ns;      /* no tight before that */
+	unsigned int holds;    /* times that the hold was doubled */
 };
 
 /* What is known when a checkpoint is about to be encoded. */
@@ -86,6 +116,7 @@ struct compression_sample {
 	uint64_t sent_bytes;  /* ever given to this connection */
 	uint64_t unsent_bytes; /* of these, not yet taken by the network */
 	uint64_t encode_ns;   /* that the last checkpoint took to encode */
+	uint64_t ahead_ns;    /* and the pages sent since, while the guest ran */
 	/* From the end of the last checkpoint's pause to its acknowledgement,
 	 * or until now where there is none yet; 0: nothing was sent that could
 	 * be acknowledged. */
@@ -95,8 +126,10 @@ struct compression_sample {
 /* FAST or TIGHT, for this checkpoint. */
 enum compression compression_next(struct compression_auto *a,
 				  const struct compression_sample *s);
-/* The connection's queue was full.  TIGHT. */
-enum compression compression_full(struct compression_auto *a);
+/* To be asked before pages are encoded.  If so, compression_flows() is due. */
+bool compression_wants_flow(const struct compression_auto *a, uint64_t now_ns);
+enum compression compression_flows(struct compression_auto *a,
+				   const struct compression_flow *f);
 enum compression compression_now(const struct compression_auto *a);
 
 #endif

@@ -4,116 +4,71 @@
 #include "thread_pool.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
-#include <stdint.h>
+#include <stdbool.h>
 #include <stdlib.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
+
+#include "util.h"
 
 /* What zstd puts there is a few KiB. */
 #define STACK_BYTES ((size_t)512 << 10)
 
-struct member {
-	struct thread_pool *pool;
-	unsigned int who;
-	pthread_t thread;
-};
-
 struct thread_pool {
-	qb_loop_t *loop;
-	void (*ready)(void *ctx);
-	void *ctx;
-	int fd;	      /* eventfd: written when the loop is to look */
-	bool polled;
-
 	pthread_mutex_t lock;
 	pthread_cond_t work;  /* something was queued, or stop */
-	pthread_cond_t ended; /* a task that is to be cancelled */
+	pthread_cond_t ended; /* the last task that ran */
 	/* under the lock */
 	struct pool_task *first, **last;
-	unsigned int running; /* in other threads than the loop's */
-	bool news;	      /* one of these has ended */
-	bool wanted;	      /* the loop waits for that */
+	unsigned int running;
 	bool stop;
 
 	unsigned int threads, started;
-	struct member members[]; /* [0] is the loop's thread */
+	pthread_t members[]; /* [0] stands for the owner */
 };
 
-/* ---- under the lock ---- */
-
-static void append(struct thread_pool *p, struct pool_task *t)
+unsigned int thread_pool_size(unsigned int asked)
 {
-	t->state = POOL_TASK_QUEUED;
-	t->next = NULL;
-	*p->last = t;
-	p->last = &t->next;
+	cpu_set_t set;
+
+	if (asked != 0)
+		return asked;
+	/* sched_getaffinity(2): EINVAL where there are more than the set's 1024. */
+	if (sched_getaffinity(0, sizeof(set), &set) < 0)
+		return errno == EINVAL ? THREAD_POOL_AUTO_MAX : 1;
+	return (unsigned int)min_u64(THREAD_POOL_AUTO_MAX,
+				     max_u64(1, (uint64_t)CPU_COUNT(&set) / 2));
 }
 
-static void take_out(struct thread_pool *p, struct pool_task *t)
-{
-	struct pool_task **at = &p->first;
-
-	while (*at != t)
-		at = &(*at)->next;
-	*at = t->next;
-	if (p->last == &t->next)
-		p->last = at;
-}
-
-/* Run the first of the queue, which is not empty.  true: it has ended. */
-static bool run_first(struct thread_pool *p, unsigned int who)
+/* Under the lock: run the first of the queue, which is not empty. */
+static void run_first(struct thread_pool *p)
 {
 	struct pool_task *t = p->first;
-	bool more;
 
-	take_out(p, t);
-	t->state = POOL_TASK_RUNS;
+	p->first = t->next;
+	if (p->first == NULL)
+		p->last = &p->first;
+	p->running++;
 	pthread_mutex_unlock(&p->lock);
-	more = t->run(t, who);
+	t->run(t);
 	pthread_mutex_lock(&p->lock);
-	if (more && !t->cancelled) {
-		append(p, t);
-		return false;
-	}
-	t->state = POOL_TASK_IDLE;
-	if (t->cancelled)
+	if (--p->running == 0)
 		pthread_cond_signal(&p->ended);
-	return true;
-}
-
-static void tell_loop(struct thread_pool *p)
-{
-	uint64_t one = 1;
-
-	p->news = true;
-	/* It cannot be full: it is written once for each thread_pool_wait(). */
-	if (p->wanted && write(p->fd, &one, sizeof(one)) == sizeof(one))
-		p->wanted = false;
 }
 
 /* ---- the threads ---- */
 
 static void *work(void *arg)
 {
-	struct member *m = arg;
-	struct thread_pool *p = m->pool;
+	struct thread_pool *p = arg;
 
 	pthread_mutex_lock(&p->lock);
-	for (;;) {
-		bool ended;
-
-		while (p->first == NULL && !p->stop)
+	while (!p->stop) {
+		if (p->first != NULL)
+			run_first(p);
+		else
 			pthread_cond_wait(&p->work, &p->lock);
-		if (p->stop)
-			break;
-		p->running++;
-		ended = run_first(p, m->who);
-		p->running--;
-		if (ended)
-			tell_loop(p);
 	}
 	pthread_mutex_unlock(&p->lock);
 	return NULL;
@@ -131,35 +86,19 @@ static int start_threads(struct thread_pool *p)
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &was);
 	for (p->started = 1; p->started < p->threads; p->started++) {
-		struct member *m = &p->members[p->started];
-
-		m->pool = p;
-		m->who = p->started;
-		r = pthread_create(&m->thread, &attr, work, m);
+		r = pthread_create(&p->members[p->started], &attr, work, p);
 		if (r != 0)
 			break;
-		pthread_setname_np(m->thread, "encode");
+		pthread_setname_np(p->members[p->started], "encode");
 	}
 	pthread_sigmask(SIG_SETMASK, &was, NULL);
 	pthread_attr_destroy(&attr);
 	return -r;
 }
 
-/* ---- the loop's thread ---- */
+/* ---- the owner ---- */
 
-static int32_t on_event(int32_t fd, int32_t revents, void *data)
-{
-	struct thread_pool *p = data;
-	uint64_t n;
-
-	(void)revents;
-	if (read(fd, &n, sizeof(n)) == sizeof(n))
-		p->ready(p->ctx);
-	return 0;
-}
-
-int thread_pool_new(struct thread_pool **out, qb_loop_t *loop,
-		    unsigned int threads, void (*ready)(void *ctx), void *ctx)
+int thread_pool_new(struct thread_pool **out, unsigned int threads)
 {
 	struct thread_pool *p;
 	int rc;
@@ -168,21 +107,12 @@ int thread_pool_new(struct thread_pool **out, qb_loop_t *loop,
 	p = calloc(1, sizeof(*p) + threads * sizeof(p->members[0]));
 	if (p == NULL)
 		return -ENOMEM;
-	p->loop = loop;
-	p->ready = ready;
-	p->ctx = ctx;
 	p->threads = threads;
 	p->last = &p->first;
 	pthread_mutex_init(&p->lock, NULL);
 	pthread_cond_init(&p->work, NULL);
 	pthread_cond_init(&p->ended, NULL);
-	p->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	rc = p->fd < 0 ? -errno
-		       : qb_loop_poll_add(loop, QB_LOOP_HIGH, p->fd, POLLIN, p,
-					  on_event);
-	p->polled = rc == 0;
-	if (rc == 0)
-		rc = start_threads(p);
+	rc = start_threads(p);
 	if (rc < 0) {
 		thread_pool_free(p);
 		return rc;
@@ -200,75 +130,29 @@ void thread_pool_free(struct thread_pool *p)
 	pthread_cond_broadcast(&p->work);
 	pthread_mutex_unlock(&p->lock);
 	for (unsigned int i = 1; i < p->started; i++)
-		pthread_join(p->members[i].thread, NULL);
-	if (p->polled)
-		qb_loop_poll_del(p->loop, p->fd);
-	if (p->fd >= 0)
-		close(p->fd);
+		pthread_join(p->members[i], NULL);
 	pthread_cond_destroy(&p->ended);
 	pthread_cond_destroy(&p->work);
 	pthread_mutex_destroy(&p->lock);
 	free(p);
 }
 
-unsigned int thread_pool_threads(const struct thread_pool *p)
+void thread_pool_submit(struct thread_pool *p, struct pool_task *t)
 {
-	return p->threads;
-}
-
-void thread_pool_submit(struct thread_pool *p, struct pool_task *t, bool wake)
-{
+	t->next = NULL;
 	pthread_mutex_lock(&p->lock);
-	t->cancelled = false;
-	append(p, t);
-	if (wake)
-		pthread_cond_signal(&p->work);
+	*p->last = t;
+	p->last = &t->next;
 	pthread_mutex_unlock(&p->lock);
+	pthread_cond_signal(&p->work);
 }
 
-bool thread_pool_busy(struct thread_pool *p, const struct pool_task *t)
-{
-	bool busy;
-
-	pthread_mutex_lock(&p->lock);
-	busy = t->state != POOL_TASK_IDLE;
-	pthread_mutex_unlock(&p->lock);
-	return busy;
-}
-
-void thread_pool_cancel(struct thread_pool *p, struct pool_task *t)
+void thread_pool_finish(struct thread_pool *p)
 {
 	pthread_mutex_lock(&p->lock);
-	t->cancelled = true;
-	if (t->state == POOL_TASK_QUEUED) {
-		take_out(p, t);
-		t->state = POOL_TASK_IDLE;
-	}
-	while (t->state != POOL_TASK_IDLE)
+	while (p->first != NULL)
+		run_first(p);
+	while (p->running > 0)
 		pthread_cond_wait(&p->ended, &p->lock);
 	pthread_mutex_unlock(&p->lock);
-}
-
-bool thread_pool_help(struct thread_pool *p)
-{
-	bool any;
-
-	pthread_mutex_lock(&p->lock);
-	any = p->first != NULL;
-	if (any)
-		run_first(p, 0);
-	pthread_mutex_unlock(&p->lock);
-	return any;
-}
-
-bool thread_pool_wait(struct thread_pool *p)
-{
-	bool comes;
-
-	pthread_mutex_lock(&p->lock);
-	comes = !p->news && p->running > 0;
-	p->wanted = comes;
-	p->news = false;
-	pthread_mutex_unlock(&p->lock);
-	return comes;
 }

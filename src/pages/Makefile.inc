@@ -9,8 +9,6 @@ src_libremus_a_SOURCES += \
 	src/pages/codec_xrle_sse2.c \
 	src/pages/digest.c \
 	src/pages/digest.h \
-	src/pages/pack_queue.c \
-	src/pages/pack_queue.h \
 	src/pages/page.c \
 	src/pages/page.h \
 	src/pages/page_cache.c \

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "env_calls.h"
+#include "thread_pool.h"
 #include "util.h"
 #include "vm_internal.h"
 #include "vm_watch.h"
@@ -81,7 +82,7 @@ static void fill_common(struct vm *vm, struct vm_status *st, char *ticket,
 		env->dops->clock(env->driver, &st->clock);
 	st->compression = env->cfg->compression;
 	st->codec = st->compression;
-	st->encode_threads = env->cfg->encode_threads;
+	st->encode_threads = thread_pool_size(env->cfg->encode_threads);
 }
 
 /* `side` adds what a primary knows. */

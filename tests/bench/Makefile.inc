@@ -34,6 +34,7 @@ tests_bench_bench_copy_LDADD = $(REMUS_LIBS)
 
 tests_bench_bench_encode_SOURCES = tests/bench/bench_encode.c tests/bench/capture_file.h
 tests_bench_bench_encode_LDADD = $(REMUS_LIBS)
+tests_bench_bench_encode_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pace_may_send
 
 tests_bench_bench_load_SOURCES = tests/bench/bench_load.c
 tests_bench_bench_qmp_SOURCES = tests/bench/bench_qmp.c

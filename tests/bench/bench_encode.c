@@ -26,6 +26,7 @@
 #include "capture_file.h"
 #include "compression.h"
 #include "conn.h"
+#include "pace.h"
 #include "sender.h"
 
 #define TOGETHER 8
@@ -96,6 +97,15 @@ size_t conn_unsent_bytes(struct conn *c)
 {
 	(void)c;
 	return 0;
+}
+
+/* Nor has the backup any. */
+bool __wrap_pace_may_send(const struct pace *p);
+
+bool __wrap_pace_may_send(const struct pace *p)
+{
+	(void)p;
+	return true;
 }
 
 /* ---- what was captured ---- */
@@ -185,7 +195,7 @@ static struct sender *sender_of(int way)
 
 	if (sender_new(&s, &p) < 0)
 		die("memory");
-	sender_set_conn(s, (struct conn *)queue, WIRE_CAPABILITIES);
+	sender_set_conn(s, (struct conn *)queue, HANDSHAKE_CAPABILITIES);
 	return s;
 }
 

@@ -12,14 +12,11 @@
 #           6 D         device state, in every form              src/epoch/primary/sender.c,
 #                                                 receiver.c, qemu_files.c
 #  primary  min(C, 4096 P) + 4 P   the copy and its list         src/epoch/primary/capture.h
-#           K (1 + 65 / 32768), or 4096 P + P / 8                src/pages/page_cache.h
-#           (K or 4096 P) (1 / 32 + 1 / 32768)  sums of these    src/pages/page_cache.h
+#           min(K, 4096 P) (1 + 1 / 512) + 132 P   cache and sums src/pages/page_history.h
 #           (F + 3) P / 8          bitmaps                       src/epoch/primary/inflight.h
 #           128 KiB                the tracker pagemap (compare: 4096 P)
-#           640 KiB + 1 MiB        records to be packed, zstd    src/epoch/primary/record_frame.c
-#           or, with T > 1,
-#           T (2.5 MiB + 1 MiB)    two payloads a thread, before
-#                                  and after, and zstd           src/pages/pack_queue.c
+#           T (1 + 0.625 + 1) MiB + 3 MiB   frames that wait,
+#                                  columns, zstd                src/epoch/primary/record_frame.c
 #           (T - 1) 64 KiB         stacks, as far as used        src/lib/thread_pool.c
 #  backup   4096 E + 8 P           E pages of the largest epoch  src/epoch/backup/stage.h
 #                                  (after an epoch at most 16 MiB stay)
@@ -43,15 +40,11 @@ memory_bound() {
 			sum = 4096 * P + 8 * M + ipc
 		else {
 			sum = base + M + G + 298320 + 6 * D
-			if (role == "primary" && T > 1)
-				sum += 3.5 * T * M + (T - 1) * 65536
-			else
-				sum += (role == "primary" ? 1.625 : 1.25) * M
+			sum += (role == "primary" ? 2.625 * T + 3 : 1.25) * M
 			if (role == "primary") {
+				sum += (T - 1) * 65536
 				sum += min(C, 4096 * P) + 4 * P
-				sum += K < 4096 * P ? K * (1 + 65 / 32768) \
-					: 4096 * P + P / 8
-				sum += min(K, 4096 * P) * 1025 / 32768
+				sum += min(K, 4096 * P) * 513 / 512 + 132 * P
 				sum += (F + 3) * P / 8 + 131072
 			} else
 				sum += 4096 * e + 8 * P
@@ -100,7 +93,7 @@ table_memory() {
 		step "$mb MB"
 		pair_up "$mb" "" "max_in_flight = $MEM_IN_FLIGHT" \
 			"gate_queue = $((MEM_GATE_QUEUE >> 20))M" \
-			"capture = 64M" "cache = 64M"
+			"capture = 64M" "cache = 64M" "encode_threads = $MEM_THREADS"
 		protect
 		wait_epochs 80
 		memory_rows "$mb" "first copy"
@@ -108,7 +101,7 @@ table_memory() {
 		step "$mb MB, burst"
 		pair_up "$mb" 40000,16 "max_in_flight = $MEM_IN_FLIGHT" \
 			"gate_queue = $((MEM_GATE_QUEUE >> 20))M" \
-			"capture = 64M" "cache = 64M"
+			"capture = 64M" "cache = 64M" "encode_threads = $MEM_THREADS"
 		protect
 		wait_epochs 20
 		host_exec alpha remusctl set "$VM" interval=2s >/dev/null

@@ -237,6 +237,7 @@ static struct vm_config *config_of(const struct node *n)
 	c->max_in_flight = k->max_in_flight;
 	c->capture_bytes = k->capture_bytes;
 	c->cache_bytes = k->cache_bytes;
+	c->encode_threads = 1;
 	c->compression = k->compression;
 	c->link_timeout_ms = k->link_timeout_ms;
 	c->heartbeat_ms = k->link_timeout_ms / 4;

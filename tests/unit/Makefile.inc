@@ -336,7 +336,7 @@ tests_unit_test_remusctl_show_LDADD = $(UNIT_LIBS)
 
 sender_world = tests/unit/sender_world.h tests/unit/sender_guest.h \
 	tests/unit/fake_conn.h tests/unit/no_threads.h
-sender_wraps = $(AM_LDFLAGS) -Wl,--wrap=digest_page -Wl,--wrap=page_pack \
+sender_wraps = $(AM_LDFLAGS) -Wl,--wrap=page_history_write \
 	-Wl,--wrap=pthread_create -Wl,--wrap=now_mono_ns
 
 tests_unit_test_sender_SOURCES = tests/unit/test_sender.c $(sender_world)

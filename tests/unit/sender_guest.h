@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * sender_guest.h - of the world of sender_world.h: what is in it, the guest, the
- * clock, and the threads' speed.
+ * sender_guest.h - of the world of sender_world.h: what is in it, the guest, and the
+ * clock.
  *
  * The guest writes whenever it runs, also while a live pass reads; a write marks
- * the page in `dirty`, as a tracker does.  Linked with --wrap of digest_page,
- * page_pack, now_mono_ns and, for no_threads.h, pthread_create.
+ * the page in `dirty`, as a tracker does.  Linked with --wrap of now_mono_ns,
+ * page_history_write and, for no_threads.h, pthread_create.
  */
 #ifndef SENDER_GUEST_H
 #define SENDER_GUEST_H
@@ -19,6 +19,7 @@
 #include "handshake.h"
 #include "inflight.h"
 #include "no_threads.h"
+#include "page_history.h"
 #include "page_pack.h"
 #include "receiver.h"
 #include "sender.h"
@@ -51,7 +52,7 @@ struct world {
 	uint32_t lacks; /* capabilities of any backup */
 	unsigned int ranges;
 	bool never_packed;
-	unsigned int packed; /* payloads */
+	unsigned int packed, columns; /* payloads: by zstd; at all */
 	bool full; /* the backup found a wrong digest: trust nothing */
 	uint64_t next_epoch, sent_chain, sending_epoch;
 	unsigned int in_flight, passes;
@@ -70,12 +71,7 @@ struct world {
 	unsigned int commits, losses, partial, overflows, mismatches;
 	bool may_mismatch;
 	bool still; /* nobody writes while it is read */
-	int patience_ms; /* with threads, in a turn with nothing to do */
 	unsigned int backup_us; /* takes until it acknowledges */
-	/* all that the backup got, if that is kept */
-	bool keep;
-	uint8_t *kept;
-	size_t kept_bytes;
 };
 
 static inline uint64_t rnd(struct world *w, uint64_t n)
@@ -137,27 +133,34 @@ static inline void while_it_is_read(void *ctx)
 		guest_writes(w);
 }
 
-/* The page that is being sent changes when it has been encoded, and before
- * digest and cache have seen it: linked with --wrap=digest_page. */
+/* The page that is being sent changes when digest and sums have seen it, and
+ * before it is encoded: linked with --wrap=page_history_write. */
 static struct world *changing;
 
-void __wrap_digest_page(struct digest *d, gfn_t gfn, const uint8_t *page);
-void __real_digest_page(struct digest *d, gfn_t gfn, const uint8_t *page);
+void __wrap_page_history_write(struct page_history *h, struct page_writer *out, gfn_t gfn,
+			       const uint8_t *page, unsigned int parts);
+void __real_page_history_write(struct page_history *h, struct page_writer *out, gfn_t gfn,
+			       const uint8_t *page, unsigned int parts);
 
 static pthread_t loops_thread;
-static atomic_uint digested_apart; /* pages */
+static atomic_uint written_apart; /* pages */
+static void (*before_writing)(bool in_loops_thread);
 
-void __wrap_digest_page(struct digest *d, gfn_t gfn, const uint8_t *page)
+void __wrap_page_history_write(struct page_history *h, struct page_writer *out, gfn_t gfn,
+			       const uint8_t *page, unsigned int parts)
 {
+	bool in_loops_thread = pthread_equal(pthread_self(), loops_thread);
 	struct world *w = changing;
 
-	if (!pthread_equal(pthread_self(), loops_thread))
-		digested_apart++;
+	if (!in_loops_thread)
+		written_apart++;
 	else if (w != NULL && rnd(w, 4) == 0) {
 		w->ram[gfn * REMUS_PAGE_SIZE + rnd(w, REMUS_PAGE_SIZE)]++;
 		page_bitmap_set(&w->dirty, gfn);
 	}
-	__real_digest_page(d, gfn, page);
+	if (before_writing != NULL)
+		before_writing(in_loops_thread);
+	__real_page_history_write(h, out, gfn, page, parts);
 }
 
 /* ---- the time, which only passes when somebody asks, or the backup takes some:
@@ -170,39 +173,6 @@ uint64_t __wrap_now_mono_ns(void);
 uint64_t __wrap_now_mono_ns(void)
 {
 	return clock_ns += 1000;
-}
-
-/* ---- the threads: linked with --wrap ---- */
-
-static void (*before_packing)(bool in_loops_thread);
-static void (*after_packing)(void);
-
-size_t __wrap_page_pack(struct page_packer *p, uint8_t *dst,
-			struct page_writer *w);
-size_t __real_page_pack(struct page_packer *p, uint8_t *dst,
-			struct page_writer *w);
-
-size_t __wrap_page_pack(struct page_packer *p, uint8_t *dst,
-			struct page_writer *w)
-{
-	size_t n;
-
-	if (before_packing != NULL)
-		before_packing(pthread_equal(pthread_self(), loops_thread));
-	n = __real_page_pack(p, dst, w);
-	if (after_packing != NULL)
-		after_packing();
-	return n;
-}
-
-/* Mostly at once, at times later than what came after it. */
-static inline void now_and_then_slow(bool in_loops_thread)
-{
-	static atomic_uint calls;
-	static const useconds_t us[] = { 0, 200, 0, 0, 900, 50, 0 };
-
-	if (!in_loops_thread)
-		usleep(us[calls++ % ARRAY_LEN(us)]);
 }
 
 #endif

@@ -6,8 +6,7 @@
  * It does what primary.c and standby.c do with sender, capture, inflight and
  * receiver, and nothing of the engines; and it checks at each END that the image
  * is the guest's memory as it was captured.  The queue has little room, and at
- * times none.  Where several threads encode, each payload takes another time to
- * be packed.
+ * times none.
  */
 #ifndef SENDER_WORLD_H
 #define SENDER_WORLD_H
@@ -279,17 +278,10 @@ static inline void saw_payload(struct world *w, const uint8_t *payload)
 	assert_true(payload[0] == PAGE_RECORD_VERSION ||
 		    payload[0] == PAGE_COLUMNS_VERSION);
 	if (payload[0] == PAGE_COLUMNS_VERSION) {
-		assert_true(!w->deaf && !w->never_packed);
-		w->packed++;
+		assert_true(!w->deaf && !(w->never_packed && payload[1] != 0));
+		w->packed += payload[1] != 0;
+		w->columns++;
 	}
-}
-
-static inline void keep(struct world *w, size_t bytes)
-{
-	w->kept = realloc(w->kept, w->kept_bytes + bytes);
-	assert_non_null(w->kept);
-	memcpy(w->kept + w->kept_bytes, w->conn.queue, bytes);
-	w->kept_bytes += bytes;
 }
 
 /* One frame arrives; false when none was under way. */
@@ -300,8 +292,6 @@ static inline bool deliver(struct world *w)
 
 	if (!w->up || !fake_peek(&w->conn, &h, &payload))
 		return false;
-	if (w->keep)
-		keep(w, WIRE_HEADER_BYTES + h.payload_bytes);
 	switch (h.type) {
 	case WIRE_BEGIN: got_begin(w, payload, h.payload_bytes); break;
 	case WIRE_PAGES:
@@ -348,13 +338,10 @@ static inline struct world *world_of_threads(unsigned int threads, uint64_t seed
 
 	assert_non_null(w);
 	loops_thread = pthread_self();
-	before_packing = now_and_then_slow;
-	after_packing = NULL;
+	before_writing = NULL;
 	w->seed = seed;
 	w->next_epoch = 1;
-	/* room() comes at half of it, and must mean room for a payload */
-	w->conn.max = threads > 1 ? 600 << 10 : 96 << 10;
-	w->patience_ms = threads > 1;
+	w->conn.max = 96 << 10;
 	w->conn.ctx = w;
 	for (int i = 0; i < 16; i++)
 		assert_non_null(w->snap[i] = malloc(sizeof(*w->snap[i])));
@@ -393,7 +380,6 @@ static inline void world_free(struct world *w)
 	page_bitmap_free(&w->todo);
 	for (int i = 0; i < 16; i++)
 		free(w->snap[i]);
-	free(w->kept);
 	free(w);
 }
 
@@ -459,7 +445,7 @@ static inline void one_step(struct world *w, unsigned int loss_in)
 			maybe_ahead(w);
 		break;
 	case 2: ack(w); break;
-	case 3: case 4: fake_turn_ms(w->patience_ms); break;
+	case 3: case 4: fake_turn(); break;
 	case 5: room(w); break;
 	case 6:
 		/* as little room as can be, at any moment */
@@ -480,11 +466,9 @@ static inline void settle(struct world *w)
 	bool idle = false;
 
 	for (int i = 0; i < 100000; i++) {
-		idle = !fake_turn_ms(idle ? 100 : 0);
+		idle = !fake_turn();
 		w->conn.refuse_sends = false;
 		room(w);
-		while (w->keep && deliver(w))
-			; /* there is always room */
 		idle = !deliver(w) && idle && fake_due == NULL;
 		ack(w);
 		if (idle && w->up && !w->live && !w->sending)

@@ -247,15 +247,83 @@ static void one_long_checkpoint_changes_nothing(void **state)
 	assert_int_equal(run(&w, 100, &changes), 0);
 }
 
-static void a_full_queue_changes_at_once(void **state)
+/* A sender that always has pages, in MB a second.  Its queue takes 4 MB. */
+struct copy {
+	struct compression_auto a;
+	struct compression_flow f;
+	double link, fast, tight; /* that the link and either mode can do */
+	double gain;
+};
+
+/* For so many milliseconds; returns how many of them it was tight. */
+static unsigned int copy_for(struct copy *c, unsigned int ms)
 {
-	struct world w = quiet();
+	unsigned int tight_ms = 0;
+
+	for (; ms > 0; ms--) {
+		bool tight = compression_now(&c->a) == COMPRESSION_TIGHT;
+		double gain = tight ? c->gain : 1, can = (tight ? c->tight : c->fast) * 1e3 / gain;
+		double drained = c->link * 1e3, room = 4e6 - (double)c->f.unsent_bytes + drained;
+		double sent = can < room ? can : room, unsent = (double)c->f.unsent_bytes + sent;
+
+		tight_ms += tight;
+		c->f.now_ns += 1000000;
+		c->f.busy_ns += (uint64_t)(1e6 * sent / can);
+		c->f.wait_ns += (uint64_t)(1e6 - 1e6 * sent / can);
+		c->f.sent_bytes += (uint64_t)sent;
+		c->f.plain_bytes += (uint64_t)(sent * gain);
+		c->f.unsent_bytes = unsent > drained ? (uint64_t)(unsent - drained) : 0;
+		if (compression_wants_flow(&c->a, c->f.now_ns))
+			compression_flows(&c->a, &c->f);
+	}
+	return tight_ms;
+}
+
+static void a_sync_is_packed_where_the_link_is_the_limit(void **state)
+{
+	static const double links[] = { 1, 12, 120 };
 
 	(void)state;
-	step(&w);
-	assert_int_equal(compression_full(&w.a), COMPRESSION_TIGHT);
-	assert_int_equal(compression_full(&w.a), COMPRESSION_TIGHT);
-	assert_int_equal(step(&w), COMPRESSION_TIGHT);
+	for (size_t i = 0; i < sizeof(links) / sizeof(links[0]); i++) {
+		struct copy c = { .link = links[i], .fast = 3000, .tight = 200, .gain = 3 };
+
+		assert_in_range(copy_for(&c, 60000), 57000, 60000);
+		/* and not any more when it has become wide */
+		c.link = 1200;
+		assert_in_range(copy_for(&c, 60000), 0, 4500);
+	}
+}
+
+/* What takes the frames is the limit, so the queue is full; but zstd is slower still. */
+static void a_sync_is_not_packed_where_a_processor_is_the_limit(void **state)
+{
+	struct copy c = { .link = 350, .fast = 3000, .tight = 100, .gain = 3 };
+	struct compression_sample s = { .unsent_bytes = 4000000, .ack_ns = INTERVAL_NS };
+
+	(void)state;
+	assert_in_range(copy_for(&c, 3000), 100, 400);
+	assert_in_range(copy_for(&c, 60000), 100, 1000);
+	/* Checkpoints that find the queue full change nothing then. */
+	for (s.now_ns = c.f.now_ns; s.now_ns < c.f.now_ns + 1000000000; s.now_ns += INTERVAL_NS)
+		assert_int_equal(compression_next(&c.a, &s), COMPRESSION_FAST);
+	/* A link that gets narrow is found. */
+	c.link = 10;
+	copy_for(&c, 33000);
+	assert_int_equal(copy_for(&c, 10000), 10000);
+	/* Where nothing is waited for, nothing is tried. */
+	c = (struct copy){ .link = 5000, .fast = 3000, .tight = 100, .gain = 3 };
+	assert_int_equal(copy_for(&c, 10000), 0);
+}
+
+static void much_work_ahead_is_not_made_more(void **state)
+{
+	struct world w = quiet();
+	unsigned int changes;
+
+	(void)state;
+	w.backup_ns = 5000000;
+	w.s.ahead_ns = INTERVAL_NS / 3;
+	assert_int_equal(run(&w, 1000, &changes), 0);
 }
 
 /* Fast is too much for the link, tight leaves it idle, and the rate is not
@@ -288,7 +356,8 @@ static void a_link_between_the_two_is_not_tried_over_and_over(void **state)
 	w.rate = 10000 * MBIT;
 	for (unsigned int i = 0; i < 2000; i++)
 		step(&w);
-	compression_full(&w.a);
+	w.s.unsent_bytes = 1000000000;
+	run(&w, COMPRESSION_BEHIND, &changes);
 	assert_int_equal(w.a.doubled, 0);
 }
 
@@ -343,7 +412,9 @@ int main(void)
 		cmocka_unit_test(a_link_that_gets_wide_is_found),
 		cmocka_unit_test(what_is_late_at_times_is_no_narrow_link),
 		cmocka_unit_test(one_long_checkpoint_changes_nothing),
-		cmocka_unit_test(a_full_queue_changes_at_once),
+		cmocka_unit_test(a_sync_is_packed_where_the_link_is_the_limit),
+		cmocka_unit_test(a_sync_is_not_packed_where_a_processor_is_the_limit),
+		cmocka_unit_test(much_work_ahead_is_not_made_more),
 		cmocka_unit_test(
 			a_link_between_the_two_is_not_tried_over_and_over),
 		cmocka_unit_test(a_slow_processor_goes_back_to_fast),

@@ -116,7 +116,7 @@ static void empty_pages_wait_for_the_backup(void **state)
 	};
 	struct sender_params p = {
 		.npages = NPAGES, .cache_bytes = 64 * REMUS_PAGE_SIZE,
-		.events = &events, .compression = COMPRESSION_FAST,
+		.events = &events, .compression = COMPRESSION_FAST, .threads = 1,
 	};
 	struct conn *c = calloc(1, sizeof(*c));
 	uint8_t *ram = calloc(NPAGES, REMUS_PAGE_SIZE);

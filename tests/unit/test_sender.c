@@ -47,7 +47,7 @@ static const struct {
 
 static bool packed_enough(const struct world *w, size_t kind)
 {
-	return kinds_of_world[kind].compression < COMPRESSION_TIGHT ||
+	return kinds_of_world[kind].compression != COMPRESSION_TIGHT ||
 	       w->packed > 10;
 }
 
@@ -65,8 +65,6 @@ static void run_history(size_t kind, uint64_t seed, unsigned int loss_in)
 			   kinds_of_world[kind].compression ==
 				   COMPRESSION_FAST);
 	connect_link(w);
-	/* How much is done in a step is the threads' matter: where they get
-	 * little of the processor, it takes more steps. */
 	for (int i = 0; i < 6000 || (i < 600000 && !packed_enough(w, kind));
 	     i++) {
 		one_step(w, loss_in);
@@ -79,7 +77,7 @@ static void run_history(size_t kind, uint64_t seed, unsigned int loss_in)
 	final_epoch(w);
 	sender_stats(w->sender, &st);
 	assert_true(w->commits > 1);
-	assert_true(w->conn.refused > 0 || kinds_of_world[kind].threads > 1);
+	assert_true(w->conn.refused > 0);
 	assert_true(packed_enough(w, kind));
 	assert_true(st.bytes_sent > 0 && st.live_bytes_raw >= RAM_BYTES);
 	if (kinds_of_world[kind].capture_bytes == 0)
@@ -139,9 +137,8 @@ static void auto_goes_by_the_acknowledgement(void **state)
 	connect_link(w);
 	settle(w);
 	w->backup_us = 4000;
-	/* The first sync filled the connection's queue. */
-	assert_in_range(until_it_is(w, COMPRESSION_FAST), COMPRESSION_CALM - 1,
-			999);
+	/* That the first sync filled the connection's queue means nothing. */
+	assert_int_equal(until_it_is(w, COMPRESSION_FAST), 0);
 	assert_in_range(until_it_is(w, COMPRESSION_TIGHT), COMPRESSION_CALM - 1,
 			999);
 	assert_in_range(until_it_is(w, COMPRESSION_FAST), COMPRESSION_TRIAL,
@@ -398,7 +395,6 @@ static void all_that_is_sent_is_counted(void **state)
 	sender_stats(w->sender, &st);
 	assert_int_equal(st.bytes_raw, captured);
 	assert_int_equal(st.bytes_sent, wire);
-	assert_true(st.cache_bytes >= RAM_BYTES);
 	world_free(w);
 }
 
@@ -449,6 +445,64 @@ static void a_wait_for_room_is_counted_while_it_lasts(void **state)
 	world_free(w);
 }
 
+/* Bytes sent for a word that changes in every page. */
+static uint64_t cost_of_a_word(struct world *w)
+{
+	struct sender_stats before, after;
+
+	sender_stats(w->sender, &before);
+	for (gfn_t g = 0; g < NPAGES; g++)
+		w->ram[g * REMUS_PAGE_SIZE + rnd(w, REMUS_PAGE_SIZE)]++;
+	page_bitmap_set_all(&w->dirty);
+	final_epoch(w);
+	sender_stats(w->sender, &after);
+	return (after.bytes_sent - before.bytes_sent) / NPAGES;
+}
+
+/* Also to backups of the releases before HANDSHAKE_CAP_HASHED. */
+static void pages_that_no_cache_holds_go_as_their_changed_parts(void **state)
+{
+	static const uint32_t lacks[] = { 0, HANDSHAKE_CAP_HASHED, WIRE_CAP_COLUMNS };
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(lacks); i++) {
+		struct world *w = world_new(3, 8 * REMUS_PAGE_SIZE, RAM_BYTES, COMPRESSION_FAST);
+
+		w->lacks = lacks[i];
+		w->still = w->never_packed = true;
+		connect_link(w);
+		final_epoch(w);
+		assert_int_equal(w->columns, 0);
+		if (lacks[i] == WIRE_CAP_COLUMNS)
+			assert_true(cost_of_a_word(w) > 4000 && w->columns == 0);
+		else
+			assert_in_range(cost_of_a_word(w), 200, PAGE_GROUP_BYTES + 16);
+		world_free(w);
+	}
+}
+
+/* The first copy over a link of 10 MB/s. */
+static void auto_packs_for_a_link_that_it_waits_for(void **state)
+{
+	struct world *w = world_new(3, RAM_BYTES, RAM_BYTES, COMPRESSION_AUTO);
+
+	(void)state;
+	w->still = true;
+	memset(w->ram, 'x', RAM_BYTES);
+	connect_link(w);
+	while (w->live) {
+		size_t before = w->conn.used;
+
+		if (deliver(w))
+			clock_ns += (before - w->conn.used) * 100;
+		room(w);
+		fake_turn();
+	}
+	final_epoch(w);
+	assert_true(w->packed > 0);
+	world_free(w);
+}
+
 static void parameters_that_cannot_be_are_refused(void **state)
 {
 	struct sender_params p = { .npages = 100, .cache_bytes = 1,
@@ -478,6 +532,8 @@ int main(void)
 		cmocka_unit_test(all_that_is_sent_is_counted),
 		cmocka_unit_test(a_pass_ahead_can_be_stopped_and_counts_for_its_checkpoint),
 		cmocka_unit_test(a_wait_for_room_is_counted_while_it_lasts),
+		cmocka_unit_test(pages_that_no_cache_holds_go_as_their_changed_parts),
+		cmocka_unit_test(auto_packs_for_a_link_that_it_waits_for),
 		cmocka_unit_test(parameters_that_cannot_be_are_refused),
 	};
 

@@ -204,8 +204,8 @@ static const struct {
 	  "encode_threads is a number from 1 to 16, not '0'" },
 	{ 5, "encode_threads = 17", 5,
 	  "encode_threads is a number from 1 to 16, not '17'" },
-	{ 5, "encode_threads = auto", 5,
-	  "encode_threads is a number from 1 to 16, not 'auto'" },
+	{ 5, "encode_threads = many", 5,
+	  "encode_threads is a number from 1 to 16, not 'many'" },
 	{ 5, "driver = vmware", 5, "driver is one of qemu|xen|fake, not 'vmware'" },
 	{ 5, "driver = qemu|fake", 5,
 	  "driver is one of qemu|xen|fake, not 'qemu|fake'" },
@@ -461,10 +461,10 @@ static void takes_a_good_file_and_fills_in_the_rest(void **state)
 	assert_int_equal(c->key[0], 'k');
 	assert_int_equal(c->interval_ms, 25);
 	assert_int_equal(c->max_in_flight, 2);
-	assert_int_equal(c->capture_bytes, 64 << 20);
-	assert_int_equal(c->cache_bytes, 64 << 20);
+	assert_int_equal(c->capture_bytes, 0);
+	assert_int_equal(c->cache_bytes, 0);
 	assert_int_equal(c->compression, COMPRESSION_AUTO);
-	assert_int_equal(c->encode_threads, 1);
+	assert_int_equal(c->encode_threads, 0);
 	assert_int_equal(c->heartbeat_ms, 250);
 	assert_int_equal(c->link_timeout_ms, 1500);
 	assert_int_equal(c->group, 0);

@@ -19,6 +19,7 @@
 #include "page.h"
 
 #define CAPTURE_KEEP_BYTES ((size_t)32 << 20)
+#define CAPTURE_AUTO_BYTES ((uint64_t)64 << 20) /* of `capture = auto` */
 #define CAPTURE_DEVICE_MAX ((size_t)64 << 20)
 
 struct capture {

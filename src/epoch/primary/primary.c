@@ -255,7 +255,8 @@ static int primary_setup(struct primary *p)
 		rc = inflight_init(&p->inflight, cfg->max_in_flight, npages);
 	if (rc == 0)
 		rc = capture_init(&p->capture, ram, npages,
-				  cfg->capture_bytes);
+				  cfg->capture_bytes != 0 ? cfg->capture_bytes
+							  : CAPTURE_AUTO_BYTES);
 	if (rc == 0)
 		rc = audit_init(&p->audit.state, npages);
 	if (rc == 0)

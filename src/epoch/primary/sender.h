@@ -3,20 +3,19 @@
  * sender.h - the primary's side of an epoch's data: pages encoded straight into
  * the connection's queue, with the digest, at the pace of the connection.
  *
- * It keeps the page cache (the content that the backup has) and nothing of the
+ * It keeps what the backup has of each page (page_history.h) and nothing of the
  * protocol's decisions: epoch.c says what to send when.  One thing is being
  * sent at a time: a live pass, or a captured epoch.  Work is done in slices of
- * SENDER_SLICE_PAGES from the loop, so that nothing else waits long; a slice
- * ends when the connection has no room.
+ * SENDER_SLICE_PAGES for each thread from the loop, so that nothing else waits
+ * long.  Frames of a slice that find no room in the connection wait for it, and
+ * no more pages are taken meanwhile.
  *
  * What is packed together is at most a slice, and text is found again in other
  * pages of it: one thread that packs takes larger ones.
  *
- * With more than one thread the others pack (record_frame.h) and digest a
- * capture's pages (capture_digest.h).  What depends on the cache stays with the
- * loop's: XOR-RLE and the copy to the old page.  Every page comes in the order
- * in which one thread would send it, with the same bytes for any number of them
- * where the connection has room; live_done(), output() and END come behind all.
+ * Other threads help with a slice that is large enough, if the backup takes
+ * WIRE_BEGIN_HASHED, and only while the loop's thread is inside it.  Pages come
+ * in ascending order all the same; live_done(), output() and END come behind all.
  */
 #ifndef REMUS_SENDER_H
 #define REMUS_SENDER_H
@@ -52,9 +51,9 @@ struct sender_params {
 	qb_loop_t *loop;
 	const uint8_t *ram; /* guest memory, which may change while we read */
 	uint64_t npages;
-	uint64_t cache_bytes;
+	uint64_t cache_bytes; /* 0: by the guest's size */
 	enum compression compression;
-	unsigned int threads; /* that encode, the loop's among them; 0: 1 */
+	unsigned int threads; /* at most, the loop's among them; 0: by the host's */
 	const struct sender_events *events;
 	void *ctx;
 };
@@ -69,8 +68,7 @@ void sender_set_compression(struct sender *s, enum compression c);
 
 /* The connection to send to, or NULL when it is gone; `capabilities` are those
  * that both sides have.  Whatever was being sent is given up, with no event;
- * without a connection nothing is sent at all.  When this returns no thread
- * reads the capture; the guest's memory none ever does but the loop's. */
+ * without a connection nothing is sent at all. */
 void sender_set_conn(struct sender *s, struct conn *c, uint32_t capabilities);
 /* To be called by conn's room(). */
 void sender_room(struct sender *s);
@@ -129,7 +127,6 @@ struct sender_stats {
 	/* Time so far, a wait that still lasts included: encoding; without room in the
 	 * connection; and held back by pace.h until the backup has taken in more. */
 	uint64_t busy_ns, link_wait_ns, backup_wait_ns;
-	uint64_t cache_bytes;
 	/* what is in use: not AUTO, and TIGHT only when the backup takes it */
 	enum compression compression;
 	unsigned int threads;

@@ -47,7 +47,7 @@ static void look(struct sender *s)
 		return;
 	do
 		end += PAGE_VIEW_CHUNK;
-	while (end - chunk < SENDER_SLICE_PAGES_PACKED && !is_empty(s, end));
+	while (end - chunk < sender_slice_max(s) && !is_empty(s, end));
 	s->seen = end;
 }
 
@@ -59,7 +59,7 @@ static void range_is_sent(struct sender *s)
 	digest_range(s->digest, s->empty.first, s->empty.pages);
 	page_bitmap_set_range(s->sent, s->empty.first, s->empty.pages);
 	for (gfn_t g = s->empty.first; g < end; g++) {
-		page_cache_drop(s->cache, g);
+		page_history_emptied(s->history, g);
 		page_bitmap_clear(s->todo, g);
 	}
 	s->next = end;
@@ -71,7 +71,7 @@ static void range_is_sent(struct sender *s)
 int sender_empty(struct sender *s)
 {
 	uint8_t frame[WIRE_HEADER_BYTES + PAGE_RANGE_BYTES_MAX];
-	int rc, pages;
+	int pages;
 	size_t bytes;
 
 	/* One that found no room is looked for anew: the guest may have written it, and the
@@ -80,9 +80,6 @@ int sender_empty(struct sender *s)
 	look(s);
 	if (s->empty.pages == 0)
 		return 0;
-	rc = sender_push(s); /* what was packed comes first */
-	if (rc < 0)
-		return rc;
 	bytes = page_range_put(frame + WIRE_HEADER_BYTES, &s->empty);
 	wire_put_header(frame, WIRE_PAGES, bytes);
 	bytes += WIRE_HEADER_BYTES;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "sender_priv.h"
+#include "util.h"
 
 /* The device state goes as records too, one for each block of a page's size:
  * from one epoch to the next little of it changes. */
@@ -31,65 +32,65 @@ static const uint8_t *device_block(struct sender *s, uint64_t i)
 {
 	size_t at = (size_t)i * REMUS_PAGE_SIZE;
 
-	return page_block(s->scratch[0], s->capture->device + at,
+	return page_block(s->batches[0].copies[0], s->capture->device + at,
 			  s->capture->device_bytes - at);
 }
 
-static void fill_frame_of_device(struct sender *s, bool keep)
+static void write_device(struct sender *s, struct record_frames *f, uint64_t end)
 {
-	uint64_t blocks = device_blocks(s);
+	unsigned int kinds = sender_mode(s) == COMPRESSION_OFF ? PAGE_ALLOW_RAW
+							       : PAGE_ALLOW_ALL;
+	bool keep = s->device_keep;
 
-	for (; s->device_next < blocks; s->device_next++) {
+	for (; s->device_next < end; s->device_next++) {
 		uint64_t i = s->device_next;
 		uint8_t *kept = keep ? s->device_old + i * REMUS_PAGE_SIZE
 				     : NULL;
 		const uint8_t *old = i < s->device_old_blocks ? kept : NULL;
 		const uint8_t *block = device_block(s, i);
 
-		if (page_writer_add(&s->frame.w, i, old, block, sender_kinds(s),
-				    NULL) < 0)
-			return;
+		page_writer_add(record_frames_writer(f), i, old, block, kinds, NULL);
 		if (keep)
 			memcpy(kept, block, REMUS_PAGE_SIZE);
 	}
 }
 
-/* 0: all is in frames; -EAGAIN, -EBUSY */
+/* 0: all is handed on; -EAGAIN */
 static int send_device(struct sender *s)
 {
+	struct record_frames *f = &s->batches[0].frames;
 	uint64_t blocks = device_blocks(s);
-	int rc;
+	int rc = 0;
 
 	if (s->device_next == 0)
 		s->device_keep = keep_device_blocks(s, blocks);
-	while (s->device_next < blocks) {
-		rc = sender_begin_frame(s);
-		if (rc < 0)
-			return rc;
-		fill_frame_of_device(s, s->device_keep);
-		sender_count(s, record_frame_commit(&s->frame, WIRE_DEVICE,
-						  s->device_next < blocks));
+	while (rc == 0 && s->device_next < blocks) {
+		uint64_t n = min_u64(blocks - s->device_next, SENDER_SLICE_PAGES);
+		struct record_how how;
+		uint8_t *out;
+
+		if (sender_reserve(s, WIRE_DEVICE, (unsigned int)n, &how, &out) < 0)
+			return -EAGAIN;
+		record_frames_begin(f, &how, out);
+		write_device(s, f, s->device_next + n);
+		record_frames_end(f);
+		rc = sender_push(s);
 	}
-	return 0;
+	return rc;
 }
 
-/* 0: the digest is whole; -EBUSY */
-static int end_digest(struct sender *s)
+static void end_digest(struct sender *s)
 {
 	uint64_t blocks = device_blocks(s);
 
 	if (s->device_done)
-		return 0;
-	if (s->digest_apart && capture_digest_busy(&s->apart, s->pool))
-		return -EBUSY;
-	s->digest_apart = false;
+		return;
 	s->device_done = true;
 	s->device_old_blocks = s->device_keep ? blocks : 0;
 	if (blocks > 0)
 		digest_bytes(s->digest, s->capture->device,
 			     s->capture->device_bytes);
 	s->epoch_digest = digest_value(s->digest);
-	return 0;
 }
 
 struct output_writer {
@@ -157,7 +158,7 @@ static int send_end(struct sender *s)
 	pace_ended(&s->pace, s->epoch);
 	s->job = JOB_NONE;
 	s->open = false;
-	sender_rest(s);
+	s->ended_bytes = s->conn_bytes;
 	sender_disks_state(s);
 	s->p.events->sent(s->p.ctx, s->epoch, end.chain);
 	return 0;
@@ -167,13 +168,10 @@ int sender_end_capture(struct sender *s)
 {
 	int rc = send_device(s);
 
-	/* Behind all that was packed, and not only written. */
-	if (rc == 0)
-		rc = sender_push(s);
-	if (rc == 0)
-		rc = end_digest(s);
-	if (rc == 0)
-		rc = send_output(s);
+	if (rc < 0)
+		return rc;
+	end_digest(s);
+	rc = send_output(s);
 	if (rc == 0)
 		rc = sender_send_disks(s);
 	return rc == 0 ? send_end(s) : rc;

@@ -2,7 +2,8 @@
 /*
  * sender_priv.h - what the parts of sender.c share; nobody else includes it.
  *
- *   sender.c        its life, pages, slices of work
+ *   sender.c        its life, and its part of the loop
+ *   sender_pages.c  slices of pages, and the threads
  *   sender_empty.c  ranges of empty pages
  *   sender_disks.c  the guest's disks
  *   sender_end.c    device state, output and END
@@ -10,38 +11,34 @@
 #ifndef REMUS_SENDER_PRIV_H
 #define REMUS_SENDER_PRIV_H
 
-#include "capture_digest.h"
 #include "digest.h"
 #include "loop.h"
 #include "pace.h"
-#include "page_cache.h"
+#include "page_history.h"
 #include "page_range.h"
 #include "page_record.h"
 #include "page_view.h"
 #include "record_frame.h"
 #include "sender.h"
+#include "sender_batch.h"
 #include "thread_pool.h"
 #include "wire.h"
 
 enum job { JOB_NONE = 0, JOB_LIVE, JOB_CAPTURE, JOB_DISKS };
 
-/* A page that is looked at before its turn. */
-struct coming {
-	gfn_t gfn;
-	const uint8_t *page;
-	struct page_look look;
-};
-
 struct sender {
 	struct sender_params p;
 	struct conn *conn;
-	struct page_cache *cache;
+	struct page_history *history;
 	struct digest *digest;
 	struct loop_soon soon; /* the next slice */
 	struct thread_pool *pool; /* NULL: one thread does it all */
 	bool takes_output, takes_columns, takes_ranges, takes_hashed; /* the backup */
 	struct compression_auto chooser;
-	struct record_frame frame;
+	unsigned int threads;
+	struct sender_batch *batches; /* one for each */
+	struct sender_page *pages;    /* of a slice */
+	size_t room_max;	      /* that the connection ever had */
 	struct segments *output;
 	struct disk_link *disks; /* NULL: there are none */
 	struct pace pace;
@@ -65,17 +62,15 @@ struct sender {
 	gfn_t seen;		       /* up to there none is worth it */
 	const struct capture *capture; /* JOB_CAPTURE */
 	uint64_t next;		       /* gfn, or index into the capture */
-	int slice_left;		       /* pages; 0: a new one begins */
 	uint64_t device_next;	       /* block of the device state */
 	bool device_keep;	       /* it is kept in device_old */
 	bool device_done;	       /* and the digest is whole */
 	bool output_done, disks_done;
-	bool digest_apart;	       /* the capture's pages are digested by */
-	struct capture_digest apart;   /* the pool */
 	uint64_t epoch_digest;
 	uint64_t conn_bytes;	       /* given to this connection */
-	uint64_t encode_ns;	       /* of this epoch's pages */
-	uint64_t waits_ns;	       /* for the pool, since then; 0: no */
+	uint64_t ended_bytes;	       /* of them, up to the last END */
+	uint64_t plain_bytes;	       /* of all pages' frames, before packing */
+	uint64_t encode_ns, ahead_ns;  /* since the last capture began */
 
 	/* the last capture: since when its acknowledgement is waited for, 0 when
 	 * it is there, or nothing was captured; and how long it took */
@@ -87,12 +82,6 @@ struct sender {
 	uint64_t device_old_blocks, device_old_cap;
 
 	struct sender_stats stats;
-	/* of the frame that is being filled: a ring; where to look next */
-	unsigned int looked_at, taken;
-	uint64_t look_next;
-	struct coming coming[PAGE_LOOK_AHEAD];
-	uint8_t scratch[PAGE_LOOK_AHEAD][REMUS_PAGE_SIZE]
-		__attribute__((aligned(64)));
 };
 
 /* ---- sender.c ---- */
@@ -101,22 +90,33 @@ struct sender {
 void sender_schedule(struct sender *s);
 void sender_count(struct sender *s, size_t bytes);
 void sender_count_pages(struct sender *s, uint64_t pages);
-/* PAGE_ALLOW_... */
-unsigned int sender_kinds(const struct sender *s);
-/* Hand on what the threads have packed.  0: that was all; -EAGAIN when the
- * connection has no room, -EBUSY while they are at it. */
+/* What is in use, as far as the backup takes it. */
+enum compression sender_mode(const struct sender *s);
+
+/* ---- sender_pages.c ---- */
+
+/* 0 or -ENOMEM; sender_pages_free() in both cases. */
+int sender_pages_init(struct sender *s);
+void sender_pages_free(struct sender *s);
+/* Hand on the frames that wait.  0: that was all; -EAGAIN: room() will come.  Nothing of the
+ * epoch is sent, and nothing below is called, before it has said 0. */
 int sender_push(struct sender *s);
-/* 0, or as sender_push(). */
-int sender_begin_frame(struct sender *s);
-/* Memory for packing is given back as soon as nothing of it is in use. */
-void sender_rest(struct sender *s);
+void sender_drop_frames(struct sender *s);
+/* The arguments of record_frames_begin() for so many records of the first batch.  0 or
+ * -EAGAIN. */
+int sender_reserve(struct sender *s, unsigned int type, unsigned int records,
+		   struct record_how *how, uint8_t **out);
+unsigned int sender_slice_max(const struct sender *s); /* pages */
+bool sender_has_pages(const struct sender *s);
+/* One slice, in a live pass below the gfn `seen`.  0 or -EAGAIN. */
+int sender_take_pages(struct sender *s);
 
 /* ---- sender_empty.c ---- */
 
 /* A live pass begins. */
 void sender_look_for_empty(struct sender *s);
 /* Send the empty pages that come next in a live pass, if they are many.  Returns
- * the range's pages; 0: there are none before the gfn `seen`; -EAGAIN, -EBUSY */
+ * the range's pages; 0: there are none before the gfn `seen`; -EAGAIN */
 int sender_empty(struct sender *s);
 
 /* ---- sender_disks.c ---- */
@@ -129,7 +129,7 @@ void sender_disks_state(struct sender *s);
 
 /* ---- sender_end.c ---- */
 
-/* 0: END is sent; -EAGAIN, -EBUSY */
+/* 0: END is sent; -EAGAIN */
 int sender_end_capture(struct sender *s);
 
 #endif
