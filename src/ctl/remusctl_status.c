@@ -189,6 +189,8 @@ static void rows_traffic(FILE *f, const json_t *s)
 			   sizeof(rss)));
 	if (show_str(s, "tracker_reason")[0] != '\0')
 		fprintf(f, "  %-10s %s\n", "", show_str(s, "tracker_reason"));
+	if (show_str(s, "pause_by_reason")[0] != '\0')
+		fprintf(f, "  %-10s pauses use QMP: %s\n", "", show_str(s, "pause_by_reason"));
 }
 
 void show_status(FILE *f, const json_t *s)

@@ -23,6 +23,7 @@ src_libremus_a_SOURCES += \
 	src/guest/machine_id.c \
 	src/guest/machine_id.h \
 	src/guest/qemu/driver_qemu.c \
+	src/guest/qemu/driver_qemu_direct.c \
 	src/guest/qemu/driver_qemu_hardware.c \
 	src/guest/qemu/driver_qemu_host.c \
 	src/guest/qemu/driver_qemu_pause.c \
@@ -125,6 +126,7 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/clock_preload.h \
 	src/guest/preload/leave_preload.c \
 	src/guest/preload/leave_preload.h \
+	src/guest/preload/pause_preload.c \
 	src/guest/preload/rpc_preload.c \
 	src/guest/preload/rpc_preload.h \
 	src/guest/preload/slices.h \

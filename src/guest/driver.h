@@ -144,6 +144,9 @@ struct driver_ops {
 	/* Inside resumed(): the guest stood still for at most so long, by the hypervisor's own
 	 * word, without the time that commands and answers took.  NULL: it does not say. */
 	uint64_t (*stood_us)(struct driver *d);
+	/* Any state: how the guest is paused, "library" or "qmp", and in `*reason` why it is the
+	 * slower way, valid until the next call.  NULL, also as a member: that is not known. */
+	const char *(*pause_by)(struct driver *d, const char **reason);
 
 	/* While there is a guest, also in a pause: each vCPU is to run for `run_ppm` millionths of
 	 * the time, in slices, with at most 3 ms between them.  The shortest slice that the host can

@@ -25,8 +25,8 @@
 enum rpc_call {
 	RPC_ECHO = 0, /* replies with its value */
 	RPC_SLOW,     /* the vCPUs are to obey run_ppm, until it is whole or has lapsed */
-	RPC_STOP,
-	RPC_SAVE,
+	RPC_STOP,     /* replies 1 if it has made the event STOP */
+	RPC_SAVE,     /* of a stopped guest; the value is the descriptor of the file */
 	RPC_CONT,
 	RPC_CALLS,
 };

@@ -78,6 +78,8 @@ static void fill_common(struct vm *vm, struct vm_status *st, char *ticket,
 	st->tracker = env->dops->tracker_name(env->driver);
 	if (env->dops->tracker_reason != NULL)
 		st->tracker_reason = env->dops->tracker_reason(env->driver);
+	if (env->dops->pause_by != NULL)
+		st->pause_by = env->dops->pause_by(env->driver, &st->pause_by_reason);
 	if (env->dops->clock != NULL)
 		env->dops->clock(env->driver, &st->clock);
 	st->compression = env->cfg->compression;

@@ -18,9 +18,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -706,21 +708,111 @@ static void test_pause_is_from_stop_to_resume(__attribute__((unused)) void **sta
 	destroy(&g);
 }
 
-/* `cont` is half sent by then. */
+static bool paused_by(struct guest *g, const char *way, const char *reason)
+{
+	const char *why = "", *by = ops->pause_by(g->d, &why);
+
+	return by != NULL && strcmp(by, way) == 0 && strstr(why, reason) != NULL;
+}
+
+/* A busy host may need several checkpoints for the proof. */
+static void boot_until_direct(struct guest *g)
+{
+	create_with(g, "vm", getenv("REMUS_OTHER_QEMU"));
+	boot(g, NULL);
+	track(g);
+	for (int i = 0; i < 100 && !paused_by(g, "library", ""); i++) {
+		suspend(g);
+		resume(g);
+	}
+	assert_true(paused_by(g, "library", ""));
+}
+
+/* A copy of a descriptor of QEMU's; -1: not allowed here. */
+static int their_fd(int number)
+{
+	int pidfd = (int)syscall(SYS_pidfd_open, qemu_pid(), 0);
+	int fd = (int)syscall(SYS_pidfd_getfd, pidfd, number, 0);
+
+	close(pidfd);
+	return fd;
+}
+
+static void test_a_direct_pause_needs_no_command(__attribute__((unused)) void **state)
+{
+	struct guest g;
+	int fd, rpc, before, unread;
+
+	boot_until_direct(&g);
+	fd = their_fd(QEMU_FD_PAUSE + QEMU_STOP);
+	rpc = their_fd(QEMU_FD_RPC);
+	if (fd < 0) {
+		destroy(&g);
+		skip();
+	}
+	kill(qemu_pid(), SIGSTOP);
+	assert_int_equal(waitid(P_PID, (id_t)qemu_pid(), &(siginfo_t){ 0 }, WSTOPPED), 0);
+	assert_int_equal(ioctl(fd, FIONREAD, &before), 0);
+	assert_int_equal(ops->suspend(g.d), 0);
+	assert_int_equal(ioctl(fd, FIONREAD, &unread), 0);
+	assert_int_equal(unread, before);
+	assert_int_equal(ioctl(rpc, FIONREAD, &unread), 0);
+	assert_true(unread > 0);
+	close(fd);
+	close(rpc);
+	kill(qemu_pid(), SIGCONT);
+	wait_for(&g.saved, g.resumed + 1);
+	resume(&g);
+	assert_true(ops->stood_us(g.d) < UINT64_MAX);
+	destroy(&g);
+}
+
+/* The channel breaks before a pause, before its stop is answered, and before `cont`. */
+static void test_guest_outlives_its_channel(__attribute__((unused)) void **state)
+{
+	for (int when = 0; when < 3; when++) {
+		struct guest g;
+		int fd;
+
+		boot_until_direct(&g);
+		fd = their_fd(QEMU_FD_RPC);
+		if (fd < 0) {
+			destroy(&g);
+			skip();
+		}
+		if (when == 0)
+			shutdown(fd, SHUT_RDWR);
+		else if (when == 1)
+			shutdown(fd, SHUT_WR);
+		suspend(&g);
+		shutdown(fd, SHUT_RDWR);
+		close(fd);
+		resume(&g);
+		assert_true(paused_by(&g, "qmp", "libremus-track.so"));
+		suspend(&g);
+		resume(&g);
+		turn(10); /* no late event is taken for an error */
+		assert_int_equal(g.gone, 0);
+		destroy(&g);
+	}
+}
+
+/* The second save is QMP's, whose `cont` is half sent by then. */
 static void test_guest_outlives_a_failed_save(__attribute__((unused)) void **state)
 {
 	struct guest g;
 	char path[64];
 
-	create(&g, "vm");
-	boot(&g, NULL);
-	track(&g);
+	boot_until_direct(&g);
 	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)qemu_pid(), QEMU_FD_STATE);
 	assert_int_equal(chmod(path, 0), 0);
-	assert_int_equal(ops->suspend(g.d), 0);
-	wait_for(&g.saved, 1);
-	assert_int_equal(g.rc, -EIO);
-	assert_non_null(strstr(g.why, "xen-save-devices-state"));
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(ops->suspend(g.d), 0);
+		wait_for(&g.saved, g.saved + 1);
+		assert_int_equal(g.rc, -EIO);
+		assert_non_null(strstr(g.why, "xen-save-devices-state"));
+		assert_true(paused_by(&g, "qmp", "cannot save the devices"));
+	}
 	wait_count(&g, at(&g, COUNT) + 10);
 	assert_int_equal(chmod(path, 0666), 0);
 	suspend(&g);
@@ -1156,6 +1248,8 @@ int main(void)
 		cmocka_unit_test(test_guest_powers_off),
 		cmocka_unit_test(test_guest_powers_off_at_a_pause),
 		cmocka_unit_test(test_pause_is_from_stop_to_resume),
+		cmocka_unit_test(test_a_direct_pause_needs_no_command),
+		cmocka_unit_test(test_guest_outlives_its_channel),
 		cmocka_unit_test(test_guest_outlives_a_failed_save),
 		cmocka_unit_test(test_qemu_dies),
 		cmocka_unit_test(test_kill_at_any_time),

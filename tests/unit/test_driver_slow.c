@@ -217,10 +217,11 @@ static void obeys(enum vm_accel accel)
 	boot(&driver_qemu_ops, accel);
 	EVENTUALLY(is_free(window(0)));
 	EVENTUALLY(is_slowed(window(20000)));
-	for (int i = 0; i < 10; i++) {
+	for (int i = 0; i < 10 || ops->pause_by(g.d, &(const char *){ "" }) == NULL; i++) {
 		assert_int_equal(ops->slow(g.d, 2000), 0);
 		checkpoint();
 	}
+	assert_string_equal(ops->pause_by(g.d, &(const char *){ "" }), "library");
 	EVENTUALLY(is_slowed(window(20000)));
 	EVENTUALLY(is_free(window(DRIVER_FULL_SPEED)));
 	EVENTUALLY(is_slowed(window(2000)));

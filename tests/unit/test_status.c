@@ -95,7 +95,7 @@ static void json_has_every_member(void **state)
 		"vm", "node", "role", "state", "reason", "ticket",
 		"witnesses", "peer", "output_held", "disks", "disks_shared",
 		"peer_address", "driver", "tracker", "recovery", "clock", "clock_reason",
-		"tracker_reason", "interval_limit",
+		"pause_by", "pause_by_reason", "tracker_reason", "interval_limit",
 	};
 	static const char *const numbers[] = {
 		"generation", "epoch_committed", "interval_ms", "bytes_raw",

@@ -43,31 +43,25 @@ void *rpc_shared_bulk(void)
 	return (uint8_t *)page + RPC_BULK_OFFSET;
 }
 
-/* False: there was none.  A reply finds room, for each call has one at most. */
-static bool serve_one(void)
+/* One call in each turn of the main loop: a reset that the guest has asked for while it was being
+ * stopped is carried out before the save (main_loop_should_exit() in system/runstate.c).  A reply
+ * finds room, for each call has one at most. */
+static void on_readable(__attribute__((unused)) void *data)
 {
 	struct rpc_packet p;
 	ssize_t n = recv(socket_fd, &p, sizeof(p), MSG_DONTWAIT);
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
-		return false;
+		return;
 	if (n == sizeof(p)) {
-		p.rc = p.call < RPC_CALLS && server[p.call] != NULL ? server[p.call](&p.value) :
-								      -ENOSYS;
+		rpc_serve_fn fn = p.call < RPC_CALLS ? server[p.call] : NULL;
+
+		p.rc = fn != NULL ? fn(&p.value) : -ENOSYS;
 		if (send(socket_fd, &p, sizeof(p), MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof(p))
-			return true;
+			return;
 	}
 	qemu_set_fd_handler(socket_fd, NULL, NULL, NULL);
 	shutdown(socket_fd, SHUT_RDWR);
-	return false;
-}
-
-/* The steps of a pause follow each other without a turn of the main loop, which yet gets its turns. */
-static void on_readable(__attribute__((unused)) void *data)
-{
-	for (int i = 0; i < RPC_CALLS; i++)
-		if (!serve_one())
-			break;
 }
 
 static int on_main_loop(__attribute__((unused)) void *data)

@@ -53,6 +53,7 @@ void qemu_drop_emulator(struct driver *d)
 	qemu_clock_close(&d->clock);
 	rpc_close(d->rpc);
 	d->rpc = NULL;
+	d->direct = (struct qemu_direct){ 0 };
 	d->slow = (struct qemu_slow){ 0 };
 }
 
@@ -511,6 +512,7 @@ const struct driver_ops driver_qemu_ops = {
 	.resume = qemu_resume,
 	.resume_ahead = qemu_resume_ahead,
 	.stood_us = qemu_stood_us,
+	.pause_by = qemu_pause_by,
 	.slow = qemu_slow,
 	.clock = qemu_clock,
 	.committed_ago = qemu_committed_ago,

@@ -16,6 +16,8 @@
  *
  * Events come on each; what tells that QEMU has stopped the guest by itself is read where `stop`
  * is answered, for only there is it in order.  All other commands have the first monitor.
+ *
+ * Where it can, driver_qemu_direct.c has the same steps taken without any monitor.
  */
 #include <errno.h>
 #include <qb/qblog.h>
@@ -44,7 +46,9 @@ static void on_stop_event(void *ctx, const char *name, const json_t *data)
 	struct driver *d = ctx;
 
 	qemu_on_last_event(d, name, data);
-	if (strcmp(name, "RESUME") == 0)
+	if (strcmp(name, "STOP") == 0 && d->direct.stop_events > 0)
+		d->direct.stop_events--; /* it may be read after the end of its pause */
+	else if (strcmp(name, "RESUME") == 0)
 		qemu_recover_stopped(d, false);
 	else if (strcmp(name, "STOP") == 0 && d->recover != NULL)
 		qemu_recover_stopped(d, true);
@@ -114,10 +118,6 @@ void qemu_pause_close(struct driver *d)
 	}
 }
 
-static void on_stopped(void *ctx, int rc, const json_t *value, const char *why);
-static void on_saved(void *ctx, int rc, const json_t *value, const char *why);
-static void on_resumed(void *ctx, int rc, const json_t *value, const char *why);
-
 enum step { STOP, SAVE, CONT };
 
 static struct qmp *monitor(const struct driver *d, enum step s)
@@ -133,19 +133,19 @@ static struct qmp_command command(enum step s)
 	switch (s) {
 	case STOP:
 		c.name = "stop";
-		c.fn = on_stopped;
+		c.fn = qemu_pause_stopped;
 		break;
 	case SAVE:
 		/* live: false, for true would take the disks' images away from QEMU, and
 		 * `cont` open them again: they are no other host's (migration/savevm.c) */
 		snprintf(path, sizeof(path), "/proc/self/fd/%d", QEMU_FD_STATE);
 		c.name = "xen-save-devices-state";
-		c.fn = on_saved;
+		c.fn = qemu_pause_saved;
 		c.args = json_pack("{s:s, s:b}", "filename", path, "live", 0);
 		break;
 	default:
 		c.name = "cont";
-		c.fn = on_resumed;
+		c.fn = qemu_pause_resumed;
 	}
 	return c;
 }
@@ -192,8 +192,10 @@ static bool ask_to_save(struct driver *d)
 
 static int ask_to_go_on(struct driver *d)
 {
-	int rc = d->cont_asked ? 0 : fire(d, CONT);
+	int rc = 0;
 
+	if (!d->cont_asked)
+		rc = d->direct.now ? qemu_direct_cont(d) : fire(d, CONT);
 	d->cont_asked = rc == 0;
 	return rc;
 }
@@ -216,6 +218,8 @@ static void saved(struct driver *d)
 		return;
 	}
 	n = (size_t)bytes;
+	if (!d->cont_asked)
+		qemu_direct_prove(d, n);
 	d->tail.stamp = qemu_clock_saved(&d->clock, d->files.state, n);
 	n = qemu_cpu_put(d->files.state, n, &d->cpu.here);
 	if (d->guest_firmware != NULL)
@@ -228,7 +232,7 @@ static void saved(struct driver *d)
 }
 
 /* The two answers are read in any order. */
-static void on_stopped(void *ctx, int rc, __attribute__((unused))
+void qemu_pause_stopped(void *ctx, int rc, __attribute__((unused))
 		       const json_t *value, const char *why)
 {
 	struct driver *d = ctx;
@@ -242,7 +246,7 @@ static void on_stopped(void *ctx, int rc, __attribute__((unused))
 		saved(d);
 }
 
-static void on_saved(void *ctx, int rc, __attribute__((unused))
+void qemu_pause_saved(void *ctx, int rc, __attribute__((unused))
 		     const json_t *value, const char *why)
 {
 	struct driver *d = ctx;
@@ -262,13 +266,17 @@ void qemu_hurry(void *data)
 	struct driver *d = data;
 	uint64_t now = now_mono_ns(), end = now + HURRY_NS;
 
-	for (; d->state == QEMU_STOPPING && !d->dying && now < end; now = now_mono_ns())
-		qmp_wait(d->pause[QEMU_STOP], (end - now) / 1000 + 1);
+	for (; d->state == QEMU_STOPPING && !d->dying && now < end; now = now_mono_ns()) {
+		if (d->direct.now)
+			rpc_wait(d->rpc, (end - now) / 1000 + 1);
+		else
+			qmp_wait(d->pause[QEMU_STOP], (end - now) / 1000 + 1);
+	}
 }
 
 static int begin_pause(struct driver *d)
 {
-	int rc = fire(d, STOP);
+	int rc = qemu_direct_begin(d) ? 0 : fire(d, STOP);
 
 	if (rc < 0) {
 		qemu_recover_resumed(d->recover);
@@ -276,10 +284,18 @@ static int begin_pause(struct driver *d)
 	}
 	d->state = QEMU_STOPPING;
 	d->stop_asked = true;
-	d->save = SAVE_DUE;
+	d->save = d->direct.now ? SAVE_ASKED : SAVE_DUE;
+	d->stop_us = UINT64_MAX;
+	d->resume_us = 0;
 	d->cont_asked = false;
 	loop_soon(&d->hurry); /* without it, it only takes longer */
 	return 0;
+}
+
+void qemu_pause_again(struct driver *d)
+{
+	if (begin_pause(d) < 0)
+		qemu_die(d, "");
 }
 
 /* A fault of the guest's is being dealt with: that takes some tenths of a millisecond. */
@@ -311,7 +327,7 @@ int qemu_suspend(struct driver *d)
 	return loop_soon(&d->turn);
 }
 
-static void on_resumed(void *ctx, int rc, __attribute__((unused))
+void qemu_pause_resumed(void *ctx, int rc, __attribute__((unused))
 		       const json_t *value, const char *why)
 {
 	struct driver *d = ctx;
@@ -321,7 +337,8 @@ static void on_resumed(void *ctx, int rc, __attribute__((unused))
 		return;
 	d->state = QEMU_RUNNING;
 	qemu_recover_resumed(d->recover);
-	qemu_pause_arm(d);
+	if (!d->direct.now) /* else they still are */
+		qemu_pause_arm(d);
 	if (d->reset_wanted)
 		qemu_reset(d);
 	if (in_vain)
@@ -332,7 +349,7 @@ static void on_resumed(void *ctx, int rc, __attribute__((unused))
 
 void qemu_resume_ahead(struct driver *d)
 {
-	if (d->state == QEMU_SAVING && !d->dying)
+	if (d->state == QEMU_SAVING && !d->dying && !qemu_direct_needs_proof(d))
 		ask_to_go_on(d); /* else resume() tries again */
 }
 

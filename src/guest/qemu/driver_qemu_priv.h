@@ -5,6 +5,7 @@
  *
  *   driver_qemu.c          the end, events, what the ops are
  *   driver_qemu_pause.c    checkpoints
+ *   driver_qemu_direct.c   the same without QMP
  *   driver_qemu_slow.c     slowing the vCPUs
  *   driver_qemu_host.c     what QEMU is here: fingerprint, machine_id.h
  *   driver_qemu_hardware.c what each new QEMU says of the guest's hardware
@@ -111,6 +112,13 @@ struct driver {
 		char lacks[256];	/* of a standby: why it is unfit; "" */
 	} cpu;
 
+	struct qemu_direct {
+		bool proven;
+		bool now;		  /* the last pause, or this one, is the library's */
+		unsigned int stop_events; /* that its calls make, and that are not read yet */
+		unsigned int ticks;	  /* since the last call */
+		char why_not[128];	  /* it has failed in this emulator; "" */
+	} direct;
 	struct qemu_slow {
 		uint64_t until_ns; /* 0: not slowed */
 		bool call_due;
@@ -144,7 +152,7 @@ struct driver {
 	struct tracker_observer observer;
 	bool tracking;
 
-	qb_loop_timer_handle timer; /* of QEMU_ACTIVATING */
+	qb_loop_timer_handle timer; /* of QEMU_ACTIVATING, QEMU_BARE, or a direct pause */
 	bool timer_set;
 	qb_loop_timer_handle screen_timer; /* until the screen can listen */
 	bool screen_set, screen_told;
@@ -204,6 +212,23 @@ void qemu_pause_close(struct driver *d);
 void qemu_pause_arm(struct driver *d);
 /* loop_soon() of d->hurry */
 void qemu_hurry(void *data);
+/* The answers to the three steps; each is a qmp_answer_fn. */
+void qemu_pause_stopped(void *ctx, int rc, const json_t *value, const char *why);
+void qemu_pause_saved(void *ctx, int rc, const json_t *value, const char *why);
+void qemu_pause_resumed(void *ctx, int rc, const json_t *value, const char *why);
+/* STOPPING: the library has failed, and QMP is to begin this pause again. */
+void qemu_pause_again(struct driver *d);
+
+/* ---- driver_qemu_direct.c: driver_ops.pause_by ---- */
+
+const char *qemu_pause_by(struct driver *d, const char **reason);
+/* Posts the stop and the save.  False: this pause is QMP's. */
+bool qemu_direct_begin(struct driver *d);
+/* 0, or in SAVING -errno: call it again after the save. */
+int qemu_direct_cont(struct driver *d);
+bool qemu_direct_needs_proof(const struct driver *d);
+/* The guest is stopped, and d->files.state has the `bytes` that QMP has saved. */
+void qemu_direct_prove(struct driver *d, size_t bytes);
 
 /* ---- driver_qemu_recover.c: driver_ops.recover ---- */
 

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * pause_preload.c - in libremus-track.so: the steps of a pause, without QMP.
+ *
+ * These are the functions behind QMP's commands of the same names, so QEMU does all that it would do
+ * for those, events included.  Their parameters follow from QMP's schema, and are the same in QEMU
+ * 7.2, 10.0 and 11.1 (monitor/qmp-cmds.c, migration/savevm.c).
+ */
+#include <errno.h>
+#include <stdbool.h>
+#include <stdio.h>
+
+#include "rpc_preload.h"
+#include "slow_preload.h"
+
+IMPORTED void qmp_stop(void **error);
+IMPORTED void qmp_cont(void **error);
+IMPORTED void qmp_xen_save_devices_state(const char *path, bool has_live, bool live, void **error);
+IMPORTED bool runstate_is_running(void);
+IMPORTED const char *error_get_pretty(const void *error);
+IMPORTED void error_free(void *error);
+
+static int outcome(const char *command, void *error)
+{
+	if (error == NULL)
+		return 0;
+	fprintf(stderr, "libremus-track: %s: %s\n", command, error_get_pretty(error));
+	error_free(error);
+	return -EIO;
+}
+
+static int serve_stop(uint64_t *value)
+{
+	void *error = NULL;
+	bool ran = runstate_is_running();
+
+	slow_rouse();
+	qmp_stop(&error);
+	*value = ran && !runstate_is_running();
+	return outcome("stop", error);
+}
+
+/* QEMU would stop a running guest for the save, and resume it.  That state would be no epoch's. */
+static int serve_save(uint64_t *value)
+{
+	void *error = NULL;
+	char path[32];
+
+	if (runstate_is_running())
+		return -EBUSY;
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", (int)*value);
+	qmp_xen_save_devices_state(path, true, false, &error);
+	return outcome("xen-save-devices-state", error);
+}
+
+static int serve_cont(__attribute__((unused)) uint64_t *value)
+{
+	void *error = NULL;
+
+	qmp_cont(&error);
+	return outcome("cont", error);
+}
+
+__attribute__((constructor)) static void begin(void)
+{
+	if (!qmp_stop || !qmp_cont || !qmp_xen_save_devices_state || !runstate_is_running ||
+	    !error_get_pretty || !error_free)
+		return;
+	rpc_serve(RPC_STOP, serve_stop);
+	rpc_serve(RPC_SAVE, serve_save);
+	rpc_serve(RPC_CONT, serve_cont);
+}

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * driver_qemu_direct.c - a pause by calls to the library in QEMU (pause_preload.c), in the place of
+ * the commands of driver_qemu_pause.c.
+ *
+ * The stop and the save are posted together, so QEMU waits for remusd only before `cont`.
+ *
+ * The first pause of each QEMU is QMP's.  In it the library saves the devices once more, and must
+ * write the same state.  If it does not, or if any call fails later, QMP does the rest of that pause
+ * and all further ones.
+ */
+#include <errno.h>
+#include <qb/qblog.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "driver_qemu_priv.h"
+#include "resting_timer.h"
+#include "util.h"
+
+#define PROOF_US 200000
+/* KVM's timers and interrupt controllers run on in a pause, so two saves may differ a little. */
+#define PROOF_UNEQUAL_MAX 256
+#define TICK_MS 1000
+
+static void give_up(struct driver *d, const char *what, int rc)
+{
+	if (d->direct.why_not[0] != '\0')
+		return;
+	snprintf(d->direct.why_not, sizeof(d->direct.why_not), "libremus-track.so %s%s%s", what,
+		 rc < 0 ? ": " : "", rc < 0 ? strerror(-rc) : "");
+	if (rc != -EPIPE) /* QEMU has exited, which is reported */
+		qb_log(LOG_WARNING, "%s: pauses use QMP from now on: %s; see %s/%s.qemu.log",
+		       d->cfg->name, d->direct.why_not, d->cfg->run_dir, d->cfg->name);
+}
+
+/* "": nothing.  Recovery tells its own stops from ours by the order of QMP's events and replies. */
+static const char *obstacle(const struct driver *d)
+{
+	if (d->direct.why_not[0] != '\0')
+		return d->direct.why_not;
+	if (!rpc_serves(d->rpc, RPC_STOP))
+		return "libremus-track.so is not in QEMU, or QEMU does not export its commands";
+	return d->stub ? "recovery is on" : "";
+}
+
+const char *qemu_pause_by(struct driver *d, const char **reason)
+{
+	if (d->state < QEMU_RUNNING || d->state > QEMU_RESUMING)
+		return NULL;
+	*reason = obstacle(d);
+	if (**reason != '\0')
+		return "qmp";
+	return d->direct.proven ? "library" : NULL;
+}
+
+/* ---- the proof ---- */
+
+bool qemu_direct_needs_proof(const struct driver *d)
+{
+	return !d->direct.proven && obstacle(d)[0] == '\0';
+}
+
+static bool file_has(int fd, const uint8_t *state, size_t bytes)
+{
+	uint8_t part[4096];
+	size_t unequal = 0;
+	struct stat st;
+
+	if (fstat(fd, &st) < 0 || (uint64_t)st.st_size != bytes)
+		return false;
+	for (size_t at = 0; at < bytes; at += sizeof(part)) {
+		size_t n = min_u64(bytes - at, sizeof(part));
+
+		if (pread(fd, part, n, (off_t)at) != (ssize_t)n)
+			return false;
+		for (size_t i = 0; i < n; i++)
+			unequal += part[i] != state[at + i];
+	}
+	return unequal <= PROOF_UNEQUAL_MAX;
+}
+
+static void on_saved(void *ctx, int rc, uint64_t value);
+
+/* If the host is too busy, the next pause tries again. */
+void qemu_direct_prove(struct driver *d, size_t bytes)
+{
+	int rc;
+
+	if (!qemu_direct_needs_proof(d) || rpc_outstanding(d->rpc, RPC_SAVE))
+		return;
+	rpc_listen(d->rpc, RPC_SAVE, on_saved, d);
+	rc = ftruncate(d->files.state_fd, 0) < 0 ? -errno :
+						   rpc_post(d->rpc, RPC_SAVE, QEMU_FD_STATE);
+	if (rc == 0)
+		rc = rpc_await(d->rpc, RPC_SAVE, PROOF_US, NULL);
+	if (rc == 0 && file_has(d->files.state_fd, d->files.state, bytes))
+		d->direct.proven = true;
+	else if (rc == 0)
+		give_up(d, "saves another device state than QMP", 0);
+	else if (rc != -ETIMEDOUT)
+		give_up(d, "cannot save the devices", rc);
+}
+
+/* ---- the deadline ---- */
+
+static void on_tick(void *data);
+
+static void tick_later(struct driver *d)
+{
+	if (!d->timer_set)
+		d->timer_set = resting_timer_add(d->loop, QB_LOOP_MED, TICK_MS * NS_PER_MS, d,
+						 on_tick, &d->timer) == 0;
+}
+
+/* Ticks are counted, not time: a host that was frozen says nothing of QEMU. */
+static void on_tick(void *data)
+{
+	struct driver *d = data;
+	const char *command = rpc_outstanding(d->rpc, RPC_STOP) ? "stop" :
+			      rpc_outstanding(d->rpc, RPC_SAVE) ? "xen-save-devices-state" :
+			      rpc_outstanding(d->rpc, RPC_CONT) ? "cont" :
+								  NULL;
+	char why[80];
+
+	d->timer_set = false;
+	if (command == NULL)
+		return;
+	if (++d->direct.ticks <= COMMAND_MS / TICK_MS) {
+		tick_later(d);
+		return;
+	}
+	snprintf(why, sizeof(why), "QEMU did not answer '%s' in time", command);
+	qemu_die(d, why);
+}
+
+static int post(struct driver *d, enum rpc_call call, uint64_t value, rpc_reply_fn fn)
+{
+	int rc = rpc_post(d->rpc, call, value);
+
+	rpc_listen(d->rpc, call, fn, d);
+	d->direct.ticks = 0;
+	tick_later(d);
+	return rc;
+}
+
+/* ---- the pause ---- */
+
+static void on_stopped(void *ctx, int rc, uint64_t ran)
+{
+	struct driver *d = ctx;
+
+	if (d->dying || !d->direct.now)
+		return;
+	if (rc < 0) {
+		give_up(d, "cannot stop the guest", rc);
+		qemu_pause_again(d);
+		return;
+	}
+	if (ran == 0 && d->direct.stop_events > 0)
+		d->direct.stop_events--;
+	qemu_pause_stopped(d, 0, NULL, "");
+}
+
+static void on_saved(void *ctx, int rc, __attribute__((unused)) uint64_t value)
+{
+	struct driver *d = ctx;
+
+	if (d->dying || !d->direct.now)
+		return;
+	if (rc < 0)
+		give_up(d, "cannot save the devices", rc);
+	qemu_pause_saved(d, rc, NULL, rc < 0 ? "xen-save-devices-state failed" : "");
+}
+
+/* The monitors of the pause have half a command each, so this takes the one for everything. */
+static void cont_by_qmp(struct driver *d, int rc)
+{
+	give_up(d, "cannot resume the guest", rc);
+	qemu_must_command(d, "cont", NULL, qemu_pause_resumed);
+}
+
+static void on_resumed(void *ctx, int rc, __attribute__((unused)) uint64_t value)
+{
+	struct driver *d = ctx;
+
+	if (!d->dying) /* the times of STOP and RESUME, for qemu_stood_us() */
+		qmp_wait(d->pause[QEMU_SAVE], 0);
+	if (d->dying)
+		return;
+	if (rc < 0)
+		cont_by_qmp(d, rc);
+	else
+		qemu_pause_resumed(d, 0, NULL, "");
+}
+
+bool qemu_direct_begin(struct driver *d)
+{
+	int rc;
+
+	d->direct.now = d->direct.proven && obstacle(d)[0] == '\0';
+	if (!d->direct.now)
+		return false;
+	rc = post(d, RPC_STOP, 0, on_stopped);
+	if (rc == 0) {
+		d->direct.stop_events++;
+		rc = post(d, RPC_SAVE, QEMU_FD_STATE, on_saved);
+	}
+	if (rc < 0)
+		give_up(d, "cannot be called", rc);
+	d->direct.now = rc == 0;
+	return d->direct.now;
+}
+
+/* QMP's `cont` must not overtake the save. */
+int qemu_direct_cont(struct driver *d)
+{
+	int rc = post(d, RPC_CONT, 0, on_resumed);
+
+	if (rc == 0 || d->state == QEMU_SAVING)
+		return rc;
+	cont_by_qmp(d, rc);
+	return 0;
+}
