@@ -55,11 +55,14 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/captures \
 	tests/bench/cluster.sh \
 	tests/bench/guest_io.c \
+	tests/bench/hollow_preload.c \
+	tests/bench/large_scenarios.sh \
 	tests/bench/lib.sh \
 	tests/bench/narrow.svg \
 	tests/bench/placement.py \
 	tests/bench/plot \
 	tests/bench/qemu_events.py \
+	tests/bench/qemu_migrate.py \
 	tests/bench/readme \
 	tests/bench/run \
 	tests/bench/scenario_configs.sh \
@@ -86,6 +89,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_healing.sh \
 	tests/bench/table_healing_one.sh \
 	tests/bench/table_ioeventfd.sh \
+	tests/bench/table_large.sh \
 	tests/bench/table_latency.sh \
 	tests/bench/table_memory.sh \
 	tests/bench/table_narrow.sh \

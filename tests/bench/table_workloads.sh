@@ -27,13 +27,17 @@ workloads_measure() {
 # Caches are filled, and the emulator has translated the programs.
 workloads_warm() { WORKLOAD_S=3 workloads_measure warming up "$@" 3>/dev/null; }
 
-workloads_qemu() {
-	local works=(redis nginx pgbench build) interval
+workloads_up() { # LINE...
 	cp --sparse=always "$WORKLOAD/disk" "$(vm_image alpha)"
 	truncate -r "$WORKLOAD/disk" "$(vm_image beta)"
-	VM_WORDS=remus.disk=1 pair_up 1024 "" "disk = /var/lib/remus/$VM.img"
+	VM_WORDS=remus.disk=1 pair_up 1024 "" "disk = /var/lib/remus/$VM.img" "$@"
 	host_exec client redis-cli -h "$VM_IP" config set appendonly no >/dev/null
 	wait_until 60 workload_client /pgbin/pg_isready -h "$VM_IP" || give_up "no PostgreSQL"
+}
+
+workloads_qemu() {
+	local works=(redis nginx pgbench build) interval
+	workloads_up
 	workloads_warm "${works[@]}"
 	workloads_measure QEMU none "${works[@]}"
 	protect
