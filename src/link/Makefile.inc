@@ -13,6 +13,8 @@ src_libremus_a_SOURCES += \
 	src/link/tls.h \
 	src/link/tls_apart.c \
 	src/link/tls_apart.h \
+	src/link/tls_batch.c \
+	src/link/tls_batch.h \
 	src/link/tls_relay.c \
 	src/link/tls_relay.h \
 	src/link/wire.c \

@@ -20,7 +20,6 @@
 #include "util.h"
 
 #define BURST_BYTES ((size_t)512 << 10)
-#define TLS_RECORD_BYTES ((size_t)16384)
 
 /* ---- sending ---- */
 
@@ -28,8 +27,7 @@
 static void write_some(struct conn *c, size_t budget)
 {
 	while (c->out.used > 0 && budget > 0 && c->send_rc == 0) {
-		size_t bytes = c->out.used < TLS_RECORD_BYTES ?
-				       c->out.used : TLS_RECORD_BYTES;
+		size_t bytes = c->out.used < budget ? c->out.used : budget;
 		ssize_t n = channel_send(&c->channel, ring_head(&c->out), bytes,
 				     c->send_why, sizeof(c->send_why));
 
@@ -142,12 +140,11 @@ static void take_heartbeat(struct conn *c, const uint8_t *payload, size_t len)
 	}
 }
 
-/* Deliver the whole frames in `in`, up to the first after which the owner rests,
- * and move what is left to its front: less than one TLS record, unless it is a
- * frame, or the beginning of one, that stays in place. */
+/* Deliver the whole frames in `in`, up to the first after which the owner rests.
+ * When only the beginning of a frame is left, it is moved to the front. */
 static void deliver(struct conn *c)
 {
-	size_t at = 0;
+	size_t at = c->in_at;
 
 	c->rests = false;
 	while (!c->rests && c->in_bytes - at >= WIRE_HEADER_BYTES) {
@@ -171,6 +168,9 @@ static void deliver(struct conn *c)
 		if (!c->again)
 			at += WIRE_HEADER_BYTES + h.payload_bytes;
 	}
+	c->in_at = c->rests ? at : 0;
+	if (c->rests)
+		return;
 	if (at > 0)
 		memmove(c->in, c->in + at, c->in_bytes - at);
 	c->in_bytes -= at;
@@ -232,6 +232,13 @@ void conn_receive_some(struct conn *c)
 		c->in_bytes += (size_t)n;
 		taken += (size_t)n;
 		deliver(c);
+	}
+	/* An answer leaves before the owner goes on with its work. */
+	if (c->state == UP && c->rests && c->out.used > 0) {
+		write_some(c, BURST_BYTES);
+		conn_poll(c);
+		if (c->room_wanted)
+			conn_kick(c);
 	}
 	if (c->state != UP || c->waits)
 		return;

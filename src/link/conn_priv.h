@@ -39,6 +39,7 @@ struct conn {
 	struct ring out;
 	uint8_t *in; /* CONN_FRAME_MAX bytes, of which in_bytes are filled */
 	size_t in_bytes;
+	size_t in_at; /* delivered before a rest */
 	bool rests; /* whole frames may be left in `in`: conn_rest() */
 	bool again; /* the first of them was handed out before */
 	bool waits; /* and comes again after conn_go_on() */

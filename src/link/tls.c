@@ -15,6 +15,7 @@
 #endif
 #endif
 
+#include "tls_batch.h"
 #include "util.h"
 
 /* No ciphers with a SHA-384 hash: an external PSK is bound to SHA-256.  No PSK
@@ -32,6 +33,8 @@
 
 struct tls {
 	gnutls_session_t session;
+	int fd;
+	struct tls_batch *batch; /* NULL: GnuTLS uses fd itself */
 	enum tls_side side;
 	gnutls_psk_client_credentials_t client_cred;
 	gnutls_psk_server_credentials_t server_cred;
@@ -188,6 +191,7 @@ int tls_create(struct tls **out, enum tls_side side, int fd,
 	*out = NULL;
 	if (t == NULL)
 		goto fail;
+	t->fd = fd;
 	t->side = side;
 	t->identity = strdup(identity);
 	t->psk = malloc(psk_bytes > 0 ? psk_bytes : 1);
@@ -316,7 +320,25 @@ ssize_t tls_recv(struct tls *t, void *data, size_t bytes, char *err,
 
 bool tls_pending(const struct tls *t)
 {
-	return gnutls_record_check_pending(t->session) > 0;
+	return gnutls_record_check_pending(t->session) > 0 ||
+	       (t->batch != NULL && tls_batch_has_input(t->batch));
+}
+
+void tls_use_batches(struct tls *t)
+{
+	t->batch = tls_batch_attach(t->session, t->fd);
+}
+
+int tls_flush(struct tls *t, char *err, size_t err_bytes)
+{
+	int rc = t->batch != NULL ? tls_batch_flush(t->batch) : 0;
+
+	return rc == 0 || rc == -EAGAIN ? rc : set_err(err, err_bytes, rc, "%s", strerror(-rc));
+}
+
+bool tls_unflushed(const struct tls *t)
+{
+	return t->batch != NULL && tls_batch_has_output(t->batch);
 }
 
 void tls_bye(struct tls *t)
@@ -325,6 +347,8 @@ void tls_bye(struct tls *t)
 	 * either, and must not go before the record that waits. */
 	if (t->send_pending == 0)
 		gnutls_bye(t->session, GNUTLS_SHUT_WR);
+	if (t->batch != NULL)
+		(void)tls_batch_flush(t->batch); /* the peer then sees a cut */
 }
 
 void tls_destroy(struct tls *t)
@@ -339,6 +363,7 @@ void tls_destroy(struct tls *t)
 		gnutls_psk_free_server_credentials(t->server_cred);
 	if (t->psk != NULL)
 		explicit_bzero(t->psk, t->psk_bytes);
+	free(t->batch);
 	free(t->psk);
 	free(t->identity);
 	free(t);

@@ -51,6 +51,15 @@ ssize_t tls_recv(struct tls *t, void *data, size_t bytes, char *err,
  * will tell. */
 bool tls_pending(const struct tls *t);
 
+/* After the handshake: from now on many records share a system call, and tls_send() may
+ * keep up to about TLS_BATCH_BYTES until tls_flush().  Without memory nothing changes. */
+#define TLS_BATCH_BYTES ((size_t)256 << 10)
+void tls_use_batches(struct tls *t);
+/* 0: the kernel has all that tls_send() took.  -EAGAIN: call again when the fd is
+ * writable.  Other -errno: as tls_send(). */
+int tls_flush(struct tls *t, char *err, size_t err_bytes);
+bool tls_unflushed(const struct tls *t);
+
 /* Say goodbye (closing alert), as far as the kernel takes it at once. */
 void tls_bye(struct tls *t);
 

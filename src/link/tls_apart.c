@@ -34,6 +34,10 @@ static int begin(struct tls_apart *t, struct apart *a, enum tls_side side, int f
 		return -errno;
 	t->plain = plain[0];
 	ends[TLS_RELAY_PLAIN] = plain[1];
+	/* Best effort.  The kernel doubles it: one batch is written while another is read. */
+	for (size_t i = 0; i < 2; i++)
+		(void)setsockopt(plain[i], SOL_SOCKET, SO_SNDBUF, &(int){ TLS_BATCH_BYTES },
+				 sizeof(int));
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, words) < 0) {
 		rc = -errno;
 		close(plain[1]);

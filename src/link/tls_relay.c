@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define HALF_BYTES ((size_t)64 << 10)
+#define HALF_BYTES TLS_BATCH_BYTES
 
 /* One direction: data[at..end) waits. */
 struct half {
@@ -111,35 +111,51 @@ static bool move_in(struct relay *r)
 	return n > 0 || r->deaf;
 }
 
+static bool has_output(const struct relay *r)
+{
+	return r->out.at < r->out.end || (r->out_rc == 0 && tls_unflushed(r->tls));
+}
+
+/* False: the peer's socket is full. */
+static bool write_peer(struct relay *r)
+{
+	struct half *h = &r->out;
+	ssize_t n = 0;
+
+	while (r->out_rc == 0 && n >= 0 && h->at < h->end) {
+		n = tls_send(r->tls, h->data + h->at, h->end - h->at, r->said.why,
+			     sizeof(r->said.why));
+		if (n > 0)
+			took(h, (size_t)n);
+	}
+	if (r->out_rc == 0 && n >= 0)
+		n = tls_flush(r->tls, r->said.why, sizeof(r->said.why));
+	if (n == -EAGAIN)
+		return false;
+	if (n < 0)
+		r->out_rc = (int)n; /* what the peer said before is still read */
+	h->at = h->end = 0;
+	return true;
+}
+
 static bool move_out(struct relay *r)
 {
 	struct half *h = &r->out;
 	ssize_t n;
 
-	if (h->at == h->end && !r->out_over) {
+	if (!has_output(r) && !r->out_over) {
 		n = recv(r->fd[TLS_RELAY_PLAIN], h->data, HALF_BYTES, MSG_DONTWAIT);
 		if (n < 0 && (errno == EAGAIN || errno == EINTR))
 			return false;
 		r->out_over = n <= 0;
 		h->end = n > 0 ? (size_t)n : 0;
 	}
-	if (h->at == h->end)
-		return false;
-	n = r->out_rc != 0 ? (ssize_t)(h->end - h->at)
-			   : tls_send(r->tls, h->data + h->at, h->end - h->at,
-				      r->said.why, sizeof(r->said.why));
-	if (n == -EAGAIN)
-		return false;
-	if (n < 0)
-		r->out_rc = (int)n; /* what the peer said before is still read */
-	else
-		took(h, (size_t)n);
-	return true;
+	return has_output(r) && write_peer(r);
 }
 
 static void wait_for_more(const struct relay *r)
 {
-	bool to_peer = r->out.at < r->out.end, from_peer = r->in.at < r->in.end;
+	bool to_peer = has_output(r), from_peer = r->in.at < r->in.end;
 	struct pollfd p[] = {
 		{ .fd = r->fd[TLS_RELAY_PEER],
 		  .events = (short)((to_peer ? POLLOUT : 0) |
@@ -159,11 +175,12 @@ static void wait_for_more(const struct relay *r)
 
 static void relay(struct relay *r)
 {
+	tls_use_batches(r->tls);
 	for (;;) {
 		bool moved = move_in(r);
 
 		moved |= move_out(r);
-		if (r->out_over && r->out.at == r->out.end)
+		if (r->out_over && !has_output(r))
 			break;
 		if (r->in_over && r->in.at == r->in.end) {
 			say(r);
