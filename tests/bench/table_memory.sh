@@ -18,8 +18,8 @@
 #           T (1 + 0.625 + 1) MiB + 3 MiB   frames that wait,
 #                                  columns, zstd                src/epoch/primary/record_frame.c
 #           (T - 1) 64 KiB         stacks, as far as used        src/lib/thread_pool.c
-#  backup   4096 E + 8 P           E pages of the largest epoch  src/epoch/backup/stage.h
-#                                  (after an epoch at most 16 MiB stay)
+#  backup   4096 E + 28 P          E pages of the largest epoch  src/epoch/backup/stage.h
+#                                  (after an epoch at most 16 MiB, or 64 P, stay)
 #           1 MiB + 256 KiB        what is unpacked, zstd        src/pages/page_pack.c
 #  shared   4096 P      the guest's RAM file, mapped: the guest's own memory
 #           2 * 4 MiB   the send queue, mapped twice in a row    src/lib/ring.h
@@ -47,7 +47,7 @@ memory_bound() {
 				sum += min(K, 4096 * P) * 513 / 512 + 132 * P
 				sum += (F + 3) * P / 8 + 131072
 			} else
-				sum += 4096 * e + 8 * P
+				sum += 4096 * e + 28 * P
 		}
 		printf "%.1f\n", sum / M
 	}'

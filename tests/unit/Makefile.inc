@@ -506,6 +506,7 @@ check_PROGRAMS += tests/unit/make_stream
 tests_unit_make_stream_SOURCES = tests/unit/make_stream.c tests/unit/stream_make.h
 
 UNIT_SH = \
+	tests/unit/test_backup_reader.sh \
 	tests/unit/test_check_nics.sh \
 	tests/unit/test_ctl_pair.sh \
 	tests/unit/test_doctor.sh \

@@ -22,6 +22,7 @@
 #include "capture.h"
 #include "children.h"
 #include "digest.h"
+#include "handshake.h"
 #include "pack_version2.h"
 #include "page_memory.h"
 #include "page_pack.h"
@@ -151,7 +152,7 @@ static int feed(struct world *w, const uint8_t *payload, size_t len,
 	rc = device ? receiver_device(w->r, copy, len)
 		    : receiver_pages(w->r, copy, len);
 	free(copy);
-	return rc;
+	return rc < 0 ? rc : receiver_wait(w->r);
 }
 
 static void commit(struct world *w, const struct wire_end *end)
@@ -733,6 +734,125 @@ static void a_later_record_overrides_an_earlier_one(void **state)
 	assert_true(memcmp(w->image, w->next, BYTES) == 0);
 }
 
+/* ---- payloads that nobody waits for ---- */
+
+/* A pass over all pages, each of which changes in `bytes` places. */
+static void pass(struct world *w, struct digest *d, unsigned int bytes)
+{
+	struct page_writer p;
+
+	page_writer_init(&p, w->pages, sizeof(w->pages));
+	for (gfn_t g = 0; g < NPAGES; g++) {
+		uint8_t old[REMUS_PAGE_SIZE], *page = w->next + g * REMUS_PAGE_SIZE;
+
+		memcpy(old, page, sizeof(old));
+		for (unsigned int i = 0; i < bytes; i++)
+			page[rnd(w, REMUS_PAGE_SIZE)]++;
+		assert_int_equal(page_writer_add(&p, g, bytes > 50 ? NULL : old, page,
+						 PAGE_ALLOW_ALL, NULL), 0);
+		digest_page(d, g, page);
+	}
+	assert_int_equal(receiver_pages(w->r, w->pages, page_writer_bytes(&p)), 0);
+}
+
+/* More payloads, and more bytes, than the buffers hold. */
+static void an_epoch_comes_in_many_passes(void **state)
+{
+	struct world *w = *state;
+	struct digest *d = digest_new();
+
+	memcpy(w->next, w->before, BYTES);
+	for (int round = 0; round < 4; round++) {
+		struct wire_end end = { .page_records = 100 * NPAGES };
+
+		begin(w, round == 3);
+		digest_start(d);
+		for (int i = 0; i < 100; i++)
+			pass(w, d, round > 0 && i < 40 ? 51 : (unsigned int)i % 3);
+		end.epoch = w->epoch;
+		end.digest = digest_value(d);
+		w->chain = end.chain = digest_chain(w->chain, w->epoch, end.digest);
+		assert_true(receiver_matches(w->r, &end, NULL, 0));
+		assert_true(round == 3 || memcmp(w->image, w->before, BYTES) == 0);
+		receiver_commit(w->r);
+		assert_true(memcmp(w->image, w->next, BYTES) == 0);
+		memcpy(w->before, w->next, BYTES);
+	}
+	digest_free(d);
+}
+
+static void stop_loop(void *loop)
+{
+	qb_loop_stop(loop);
+}
+
+static void progress_and_errors_come_by_the_loop(void **state)
+{
+	struct world *w = *state;
+	struct digest *d;
+	qb_loop_t *loop;
+
+	if (apart == NULL)
+		return;
+	d = digest_new();
+	loop = qb_loop_create();
+	alarm(60);
+	assert_int_equal(receiver_watch(w->r, loop, stop_loop, loop), 0);
+	begin(w, false);
+	digest_start(d);
+	for (unsigned int i = 0; i < PACE_TOLD_RECORDS / NPAGES + 1; i++)
+		pass(w, d, 1);
+	while (receiver_records(w->r) == 0)
+		qb_loop_run(loop);
+	assert_int_equal(receiver_records(w->r), PACE_TOLD_RECORDS);
+	assert_int_equal(receiver_pages(w->r, (const uint8_t *)"bad", 3), 0);
+	while (receiver_error(w->r) == 0)
+		qb_loop_run(loop);
+	assert_int_equal(receiver_error(w->r), -EBADMSG);
+	alarm(0);
+	receiver_free(w->r);
+	w->r = NULL;
+	qb_loop_destroy(loop);
+	digest_free(d);
+}
+
+/* The rest of the epoch is right, and so is its END. */
+static void a_bad_payload_fails_its_own_epoch_alone(void **state)
+{
+	struct world *w = *state;
+	struct wire_end end;
+
+	if (apart == NULL)
+		return;
+	begin(w, false);
+	encode(w, true);
+	receiver_pages(w->r, (const uint8_t *)"bad", 3);
+	receiver_pages(w->r, w->pages, w->pages_len);
+	receiver_device(w->r, w->devs, w->devs_len);
+	end = right_end(w, true);
+	assert_false(receiver_matches(w->r, &end, NULL, 0));
+	assert_int_equal(receiver_error(w->r), -EBADMSG);
+	begin(w, false);
+	receiver_pages(w->r, (const uint8_t *)"bad", 3);
+	committed_is_untouched(w);
+	whole_epoch(w, false);
+}
+
+static void a_dropped_direct_epoch_writes_no_more(void **state)
+{
+	struct world *w = *state;
+	struct digest *d = digest_new();
+
+	begin(w, true);
+	digest_start(d);
+	for (int i = 0; i < 5; i++)
+		pass(w, d, 51);
+	receiver_drop(w->r);
+	assert_true(memcmp(w->image, w->next, BYTES) == 0);
+	guards_stand(w);
+	digest_free(d);
+}
+
 /* The process that reads: a child of a child of ours, which waits for nobody.  That of the
  * test before may still be ending. */
 static pid_t reader(void)
@@ -767,6 +887,36 @@ static void a_reader_that_is_lost_costs_the_open_epoch_alone(void **state)
 		whole_epoch(w, false);
 		change(w);
 	}
+}
+
+/* It has been acknowledged by then. */
+static void a_reader_that_is_lost_behind_the_match_costs_nothing(void **state)
+{
+	struct world *w = *state;
+	struct wire_end end;
+	pid_t pid;
+
+	if (apart == NULL)
+		return;
+	begin(w, false);
+	encode(w, true);
+	assert_int_equal(feed(w, w->pages, w->pages_len, false), 0);
+	assert_int_equal(feed(w, w->devs, w->devs_len, true), 0);
+	end = right_end(w, true);
+	assert_true(receiver_matches(w->r, &end, NULL, 0));
+	assert_true(receiver_apply(w->r, 3));
+	pid = reader();
+	assert_true(pid > 0);
+	assert_int_equal(kill(pid, SIGKILL), 0);
+	while (reader() == pid)
+		usleep(1000);
+	receiver_commit(w->r);
+	memcpy(w->before, w->next, BYTES);
+	memcpy(w->device, w->device_next, DEVICE_BYTES);
+	committed_is_untouched(w);
+	w->chain = end.chain;
+	change(w);
+	whole_epoch(w, false);
 }
 
 static int begin_apart(void **state)
@@ -813,7 +963,12 @@ int main(void)
 		TEST(device_state_is_bounded),
 		TEST(pages_behind_the_device_state_are_refused),
 		TEST(a_later_record_overrides_an_earlier_one),
+		TEST(an_epoch_comes_in_many_passes),
+		TEST(progress_and_errors_come_by_the_loop),
+		TEST(a_bad_payload_fails_its_own_epoch_alone),
+		TEST(a_dropped_direct_epoch_writes_no_more),
 		TEST(a_reader_that_is_lost_costs_the_open_epoch_alone),
+		TEST(a_reader_that_is_lost_behind_the_match_costs_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL) +

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <unistd.h>
 #include <cmocka.h>
 
 #include "stage.h"
@@ -49,44 +50,85 @@ static bool untouched(void)
 	return memcmp(image, before, BYTES) == 0;
 }
 
-static void a_page_is_a_copy_of_the_images_at_first(void **state)
+static const uint8_t *look(gfn_t g)
 {
-	(void)state;
-	for (gfn_t g = NPAGES; g-- > 0;) {
-		uint8_t *page = stage_page(stage, g);
+	static uint8_t page[REMUS_PAGE_SIZE];
 
-		assert_true(page < image || page >= image + BYTES);
-		assert_memory_equal(page, image + g * REMUS_PAGE_SIZE,
-				    REMUS_PAGE_SIZE);
-		assert_int_equal(stage_count(stage), NPAGES - g);
-	}
-	assert_true(untouched());
+	stage_read(stage, g, page);
+	return page;
 }
 
-static void a_staged_page_is_the_same_one_again(void **state)
+static void set_byte(struct stage *s, gfn_t g, size_t at, uint8_t value)
 {
-	uint8_t *page = stage_page(stage, 5);
+	uint8_t page[REMUS_PAGE_SIZE];
 
-	(void)state;
-	page[0] ^= 0xff;
-	stage_page(stage, 4);
-	stage_page(stage, 6);
-	assert_ptr_equal(stage_page(stage, 5), page);
-	assert_int_equal(page[0], before[5 * REMUS_PAGE_SIZE] ^ 0xff);
-	assert_int_equal(stage_count(stage), 3);
-	assert_true(untouched());
+	stage_read(s, g, page);
+	page[at] = value;
+	stage_write(s, g, page);
 }
 
-static void what_is_only_looked_at_is_not_staged(void **state)
+static void what_is_only_read_is_not_staged(void **state)
 {
-	uint8_t *page;
-
 	(void)state;
-	assert_ptr_equal(stage_look(stage, 5), image + 5 * REMUS_PAGE_SIZE);
+	for (gfn_t g = 0; g < NPAGES; g++)
+		assert_memory_equal(look(g), image + g * REMUS_PAGE_SIZE, REMUS_PAGE_SIZE);
 	assert_int_equal(stage_count(stage), 0);
-	page = stage_page(stage, 5);
-	assert_ptr_equal(stage_look(stage, 5), page);
-	assert_int_equal(stage_count(stage), 1);
+}
+
+/* Every page outgrows every room: the most that a stage can be asked to hold. */
+static void changes_grow_block_by_block(void **state)
+{
+	(void)state;
+	for (size_t at = 5; at < REMUS_PAGE_SIZE; at += 64)
+		for (gfn_t g = 0; g < NPAGES; g++) {
+			set_byte(stage, g, at, ++want[g * REMUS_PAGE_SIZE + at]);
+			assert_memory_equal(look(g), want + g * REMUS_PAGE_SIZE, REMUS_PAGE_SIZE);
+		}
+	assert_int_equal(stage_count(stage), 3 * NPAGES);
+	assert_true(untouched());
+	stage_commit(stage, NULL);
+	assert_memory_equal(image, want, BYTES);
+}
+
+static void a_change_that_is_taken_back_is_not_committed(void **state)
+{
+	(void)state;
+	for (size_t at = 0; at < REMUS_PAGE_SIZE; at += 64)
+		set_byte(stage, 5, at, (uint8_t)~image[5 * REMUS_PAGE_SIZE + at]);
+	stage_write(stage, 5, before + 5 * REMUS_PAGE_SIZE);
+	stage_commit(stage, NULL);
+	assert_true(untouched());
+}
+
+/* S8: the process that stages may write anything into the shared file. */
+static void forged_entries_stay_inside(void **state)
+{
+	const size_t bytes = stage_file_bytes(NPAGES - 2);
+	int fd = memfd_create("stage", MFD_CLOEXEC);
+	uint64_t *words;
+	struct stage *s;
+
+	(void)state;
+	assert_int_equal(ftruncate(fd, (off_t)bytes), 0);
+	words = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	assert_true(words != MAP_FAILED);
+	assert_int_equal(stage_new_shared(&s, image + REMUS_PAGE_SIZE, NPAGES - 2, fd, 0), 0);
+	for (int round = 0; round < 50; round++) {
+		for (size_t i = 0; i < 3 * 3 * NPAGES; i++) {
+			const uint64_t forged[] = { rnd(NPAGES), rnd(bytes / 32), ~rnd(70) };
+
+			words[i] = forged[rnd(3)];
+		}
+		stage_follow(s, UINT64_MAX);
+		stage_commit(s, NULL);
+	}
+	assert_false(untouched());
+	assert_memory_equal(image, before, REMUS_PAGE_SIZE);
+	assert_memory_equal(image + BYTES - REMUS_PAGE_SIZE, before + BYTES - REMUS_PAGE_SIZE,
+			    REMUS_PAGE_SIZE);
+	stage_free(s);
+	munmap(words, bytes);
+	close(fd);
 }
 
 static void what_is_written_whole_is_staged_like_any_other(void **state)
@@ -99,10 +141,9 @@ static void what_is_written_whole_is_staged_like_any_other(void **state)
 	assert_int_equal(stage_count(stage), 1);
 	memset(page, 0x77, REMUS_PAGE_SIZE);
 	assert_ptr_equal(stage_blank(stage, 3), page);
-	assert_ptr_equal(stage_page(stage, 3), page);
-	assert_int_equal(page[1], 0x77);
+	assert_int_equal(look(3)[1], 0x77);
 	assert_true(untouched());
-	stage_look(stage, 4);
+	look(4);
 	stage_commit(stage, &changed);
 	memset(before + 3 * REMUS_PAGE_SIZE, 0x77, REMUS_PAGE_SIZE);
 	assert_true(untouched());
@@ -124,9 +165,9 @@ static void random_epochs_commit_or_leave_no_trace(void **state)
 				memcpy(stage_blank(stage, g),
 				       want + g * REMUS_PAGE_SIZE,
 				       REMUS_PAGE_SIZE);
-			stage_page(stage, g)[at] = v;
+			set_byte(stage, g, at, v);
 			want[g * REMUS_PAGE_SIZE + at] = v;
-			assert_memory_equal(stage_look(stage, g),
+			assert_memory_equal(look(g),
 					    want + g * REMUS_PAGE_SIZE,
 					    REMUS_PAGE_SIZE);
 		}
@@ -162,26 +203,39 @@ static uint64_t resident(void *at, size_t bytes)
 
 static void memory_beyond_what_is_kept_is_given_back(void **state)
 {
-	const uint64_t npages = 2 * STAGE_KEEP_BYTES / REMUS_PAGE_SIZE;
+	const uint64_t npages = 2 * stage_keep_bytes(0) / REMUS_PAGE_SIZE;
 	uint8_t *big = calloc(npages, REMUS_PAGE_SIZE), *first;
 	struct stage *s;
 
 	(void)state;
 	assert_non_null(big);
 	assert_int_equal(stage_new(&s, big, npages), 0);
-	first = stage_page(s, 0);
+	first = stage_blank(s, 0);
 	assert_true(resident(first, npages * REMUS_PAGE_SIZE) < 600);
 	for (gfn_t g = 0; g < npages; g++)
-		stage_page(s, g)[0] = 1;
+		stage_blank(s, g)[0] = 1;
 	assert_int_equal(resident(first, npages * REMUS_PAGE_SIZE), npages);
 	stage_drop(s);
 	assert_true(resident(first, npages * REMUS_PAGE_SIZE) <=
-		    STAGE_KEEP_BYTES / REMUS_PAGE_SIZE);
+		    stage_keep_bytes(npages) / REMUS_PAGE_SIZE);
 	/* and it works as before */
-	stage_page(s, npages - 1)[7] = 9;
+	set_byte(s, npages - 1, 7, 9);
 	stage_commit(s, NULL);
 	assert_int_equal(big[(npages - 1) * REMUS_PAGE_SIZE + 7], 9);
 	assert_int_equal(big[0], 0);
+	/* a few changes take little, and a commit gives back as well */
+	for (gfn_t g = 0; g < npages; g++)
+		set_byte(s, g, 100, 1);
+	assert_true(resident(first, npages * REMUS_PAGE_SIZE) <= npages / 2);
+	for (gfn_t g = 0; g < npages; g++)
+		memset(stage_blank(s, g), (int)(g % 255 + 1), REMUS_PAGE_SIZE);
+	while (stage_commit_some(s, NULL, 1000))
+		;
+	assert_true(resident(first, npages * REMUS_PAGE_SIZE) <= npages / 2);
+	for (gfn_t g = 0; g < npages; g++) {
+		assert_int_equal(big[g * REMUS_PAGE_SIZE], g % 255 + 1);
+		assert_int_equal(big[(g + 1) * REMUS_PAGE_SIZE - 1], g % 255 + 1);
+	}
 	stage_free(s);
 	free(big);
 }
@@ -204,7 +258,7 @@ static void an_epoch_commits_by_and_by(void **state)
 		assert_int_equal(stage_count(stage), left);
 		assert_int_equal(page_bitmap_count(&changed), 20 - left);
 		for (gfn_t g = 0; g < NPAGES; g++)
-			assert_memory_equal(stage_look(stage, g),
+			assert_memory_equal(look(g),
 					    want + g * REMUS_PAGE_SIZE,
 					    REMUS_PAGE_SIZE);
 	}
@@ -258,9 +312,10 @@ static void too_many_pages_is_enomem(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(a_page_is_a_copy_of_the_images_at_first),
-		TEST(a_staged_page_is_the_same_one_again),
-		TEST(what_is_only_looked_at_is_not_staged),
+		TEST(what_is_only_read_is_not_staged),
+		TEST(changes_grow_block_by_block),
+		TEST(a_change_that_is_taken_back_is_not_committed),
+		TEST(forged_entries_stay_inside),
 		TEST(what_is_written_whole_is_staged_like_any_other),
 		TEST(random_epochs_commit_or_leave_no_trace),
 		TEST(an_epoch_commits_by_and_by),

@@ -98,12 +98,6 @@ static void on_data(struct commit *c, const struct commit_event *ev,
 		refuse(c, CACT_REFUSE_PROTOCOL, out);
 }
 
-bool commit_takes_end(const struct commit *c, const struct commit_event *ev)
-{
-	return c->link_up && ev->good && ev->epoch == c->open &&
-	       (c->state == COMMIT_STAGING || c->state == COMMIT_DIRECT);
-}
-
 static void on_end(struct commit *c, const struct commit_event *ev,
 		   struct commit_actions *out)
 {

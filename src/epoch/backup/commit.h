@@ -106,9 +106,6 @@ void commit_restore(struct commit *c, uint64_t stream, uint64_t epoch,
 void commit_step(struct commit *c, const struct commit_event *ev,
 		 struct commit_actions *out);
 
-/* Would this END commit the open epoch? */
-bool commit_takes_end(const struct commit *c, const struct commit_event *ev);
-
 /* Is there a committed epoch to take over from? */
 bool commit_restorable(const struct commit *c);
 

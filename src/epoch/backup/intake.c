@@ -9,6 +9,7 @@
 #include "page_pack.h"
 #include "page_range.h"
 #include "page_record.h"
+#include "page_run.h"
 #include "page_view.h"
 #include "util.h"
 
@@ -29,6 +30,7 @@ struct intake {
 	struct buffer committed; /* of the committed one */
 	struct page_bitmap *touched;
 	struct page_view view; /* of the image, in a direct epoch */
+	struct page_run run;   /* on its way there */
 	uint64_t base_chain;
 	uint64_t records;
 	bool direct;
@@ -80,6 +82,55 @@ void intake_begin(struct intake *in, const struct wire_begin *b)
 		digest_start(in->digest);
 }
 
+static void count_page(struct intake *in, gfn_t gfn, const uint8_t *page)
+{
+	digest_page(in->digest, gfn, page);
+	in->records++;
+}
+
+static bool is_whole_page(const struct page_record *rec)
+{
+	return rec->kind == PAGE_RAW || rec->kind == PAGE_ZERO;
+}
+
+static int take_staged(struct intake *in, const struct page_record *rec)
+{
+	_Alignas(64) uint8_t copy[REMUS_PAGE_SIZE];
+	uint8_t *page = is_whole_page(rec) ? stage_blank(in->stage, rec->gfn) : copy;
+	int rc;
+
+	if (page == copy)
+		stage_read(in->stage, rec->gfn, copy);
+	rc = page_record_apply(rec, page);
+	if (rc < 0)
+		return rc;
+	if (page == copy && rec->kind != PAGE_SAME)
+		stage_write(in->stage, rec->gfn, copy);
+	count_page(in, rec->gfn, page);
+	return 0;
+}
+
+/* A payload has no page twice: no record builds on one that still waits in the run. */
+static int take_direct(struct intake *in, const struct page_record *rec)
+{
+	static const uint8_t zero[REMUS_PAGE_SIZE];
+	uint8_t *page = in->image + (size_t)rec->gfn * REMUS_PAGE_SIZE;
+	const uint8_t *content = page;
+	int rc = 0;
+
+	if (is_whole_page(rec)) {
+		content = rec->kind == PAGE_RAW ? rec->data : zero;
+		page_run_add(&in->run, &in->view, in->image, rec->gfn, content);
+	} else {
+		rc = page_record_apply(rec, page);
+	}
+	if (rc < 0)
+		return rc;
+	page_bitmap_set(in->touched, rec->gfn);
+	count_page(in, rec->gfn, content);
+	return 0;
+}
+
 /* Hands each record of a payload to take(), which returns 0 or -errno. */
 static int for_each_record(struct intake *in, const uint8_t *payload,
 			   size_t len, uint64_t npages,
@@ -88,14 +139,18 @@ static int for_each_record(struct intake *in, const uint8_t *payload,
 {
 	struct page_payload plain;
 	struct page_reader reader;
-	struct page_record rec;
+	struct page_record rec, next;
 	uint64_t n = 0;
 	int rc = page_unpack(in->unpacker, payload, len, npages, &plain), more;
 
 	if (rc < 0)
 		return rc;
 	page_unpack_read(&plain, npages, &reader);
-	while ((more = page_reader_next(&reader, &rec)) == 1) {
+	for (more = page_reader_next(&reader, &next); more == 1;) {
+		rec = next;
+		more = page_reader_next(&reader, &next);
+		if (more == 1 && take == take_staged && !is_whole_page(&next))
+			stage_prefetch(in->stage, next.gfn);
 		rc = take(in, &rec);
 		if (rc < 0)
 			return rc;
@@ -104,38 +159,6 @@ static int for_each_record(struct intake *in, const uint8_t *payload,
 	if (more == 0 && plain.records != 0 && plain.records != n)
 		return -EBADMSG;
 	return more;
-}
-
-/* Where a record is applied: staged, and with its old content, only if it must
- * be. */
-static uint8_t *place_of(struct intake *in, const struct page_record *rec)
-{
-	if (in->direct)
-		return in->image + (size_t)rec->gfn * REMUS_PAGE_SIZE;
-	switch (rec->kind) {
-	case PAGE_SAME:
-		return stage_look(in->stage, rec->gfn);
-	case PAGE_ZERO:
-	case PAGE_RAW:
-		return stage_blank(in->stage, rec->gfn);
-	case PAGE_DELTA:
-		break;
-	}
-	return stage_page(in->stage, rec->gfn);
-}
-
-static int take_page(struct intake *in, const struct page_record *rec)
-{
-	uint8_t *page = place_of(in, rec);
-	int rc = page_record_apply(rec, page);
-
-	if (rc < 0)
-		return rc;
-	if (in->direct)
-		page_bitmap_set(in->touched, rec->gfn);
-	digest_page(in->digest, rec->gfn, page);
-	in->records++;
-	return 0;
 }
 
 /* Only what is not empty is written: the rest needs no memory. */
@@ -168,11 +191,16 @@ static int take_range(struct intake *in, const uint8_t *payload, size_t len)
 
 int intake_pages(struct intake *in, const uint8_t *payload, size_t len)
 {
+	int rc;
+
 	if (in->device.blocks > 0)
 		return -EBADMSG; /* the device state comes last */
 	if (page_range_is(payload, len))
 		return take_range(in, payload, len);
-	return for_each_record(in, payload, len, in->npages, take_page);
+	rc = for_each_record(in, payload, len, in->npages,
+			     in->direct ? take_direct : take_staged);
+	page_run_flush(&in->run, &in->view, in->image);
+	return rc;
 }
 
 static int grow(struct buffer *b, uint64_t blocks)

@@ -12,26 +12,37 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "handshake.h"
 #include "page_view.h"
 #include "util.h"
 
 /* For one payload, or one look at the digest: no machine is so busy. */
 #define ANSWER_S 30
+/* Payloads fill one of two buffers while the process reads the other.  The questions about
+ * both must fit into the socket, and END waits for all of them. */
+#define BUFFER_BYTES WIRE_PAYLOAD_MAX
+#define BUFFER_PAYLOADS 16u
 
 enum what {
 	TAKE_BEGIN = 1, TAKE_PAGES, TAKE_DEVICE, TAKE_END, TAKE_COMMITTED, TAKE_DROP,
 	TAKE_RESTORE,
+	TAKE_MARK, /* a buffer is full */
+	TAKE_WAIT,
 };
 
 struct question {
 	uint32_t what;
 	uint32_t bytes; /* of payload or device state, in the shared file */
+	uint32_t at;	/* of a payload, in the buffers */
+	uint64_t number; /* from 1 on */
 	struct wire_begin begin;
 	struct wire_end end;
 };
 
-/* To all but BEGIN, COMMITTED and DROP. */
+/* To all but BEGIN, COMMITTED and DROP; to a payload only if there is news. */
 struct answer {
+	uint64_t number;
+	uint32_t what;
 	int32_t rc; /* of END: 1, it matches */
 	uint32_t device_bytes;
 	uint64_t records, staged;
@@ -62,7 +73,7 @@ static void *map(int fd, uint64_t offset, size_t bytes)
 
 static size_t share_bytes(uint64_t npages)
 {
-	return WIRE_PAYLOAD_MAX + WIRE_DEVICE_STATE_MAX +
+	return 2 * BUFFER_BYTES + WIRE_DEVICE_STATE_MAX +
 	       page_blocks(page_bitmap_bytes(npages)) * REMUS_PAGE_SIZE;
 }
 
@@ -72,58 +83,88 @@ static int share_map(struct share *s, int fd, uint64_t npages)
 	s->payload = map(fd, 0, s->bytes);
 	if (s->payload == NULL)
 		return -ENOMEM;
-	s->device = s->payload + WIRE_PAYLOAD_MAX;
+	s->device = s->payload + 2 * BUFFER_BYTES;
 	page_bitmap_place(&s->touched, npages, s->device + WIRE_DEVICE_STATE_MAX);
 	return 0;
 }
 
 /* ---- the process ---- */
 
-static void answer(struct intake *in, struct stage *stage, struct share *s,
-		   const struct question *q, struct answer *a)
+struct reader {
+	struct intake *in;
+	struct stage *stage;
+	struct share *share;
+	uint64_t told; /* records */
+	int error;     /* of the open epoch, whose other payloads are skipped */
+};
+
+/* True: there is news. */
+static bool read_payload(struct reader *r, const struct question *q)
+{
+	const uint8_t *payload = r->share->payload + q->at;
+
+	if (r->error < 0)
+		return false;
+	r->error = q->what == TAKE_PAGES ? intake_pages(r->in, payload, q->bytes)
+					 : intake_device(r->in, payload, q->bytes);
+	if (r->error == 0 && intake_records(r->in) - r->told < PACE_TOLD_RECORDS)
+		return false;
+	r->told = intake_records(r->in);
+	return true;
+}
+
+static int read_end(struct reader *r, const struct question *q, struct answer *a)
 {
 	const void *state;
 	size_t bytes;
 
-	switch (q->what) {
-	case TAKE_PAGES: a->rc = intake_pages(in, s->payload, q->bytes); break;
-	case TAKE_DEVICE: a->rc = intake_device(in, s->payload, q->bytes); break;
-	case TAKE_RESTORE: a->rc = intake_restore(in, s->device, q->bytes); break;
-	case TAKE_END:
-		a->rc = intake_matches(in, &q->end, a->why, sizeof(a->why));
-		state = intake_device_state(in, &bytes);
-		if (a->rc == 0)
-			break;
-		if (bytes > 0)
-			memcpy(s->device, state, bytes);
-		a->device_bytes = (uint32_t)bytes;
-		break;
-	default: a->rc = -EINVAL;
-	}
-	a->records = intake_records(in);
-	a->staged = stage_count(stage);
+	if (r->error < 0 || !intake_matches(r->in, &q->end, a->why, sizeof(a->why)))
+		return r->error;
+	state = intake_device_state(r->in, &bytes);
+	if (bytes > 0)
+		memcpy(r->share->device, state, bytes);
+	a->device_bytes = (uint32_t)bytes;
+	return 1;
 }
 
-static void serve(struct intake *in, struct stage *stage, struct share *s, int fd)
+/* True: `a` is to be sent. */
+static bool answer(struct reader *r, const struct question *q, struct answer *a)
+{
+	switch (q->what) {
+	case TAKE_BEGIN:
+		intake_begin(r->in, &q->begin);
+		r->told = 0;
+		r->error = 0;
+		return false;
+	case TAKE_COMMITTED: intake_committed(r->in); return false;
+	case TAKE_DROP: intake_drop(r->in); return false;
+	case TAKE_PAGES:
+	case TAKE_DEVICE:
+		if (!read_payload(r, q))
+			return false;
+		a->rc = r->error;
+		break;
+	case TAKE_RESTORE: a->rc = intake_restore(r->in, r->share->device, q->bytes); break;
+	case TAKE_END: a->rc = read_end(r, q, a); break;
+	default: a->rc = r->error;
+	}
+	a->records = intake_records(r->in);
+	a->staged = stage_count(r->stage);
+	return true;
+}
+
+static void serve(struct reader *r, int fd)
 {
 	struct question q;
 
 	while (recv(fd, &q, sizeof(q), 0) == sizeof(q)) {
-		struct answer a = { .rc = 0 };
+		struct answer a = { .number = q.number, .what = q.what };
+		bool answers;
 
 		alarm(ANSWER_S); /* its end, when it never comes to one */
-		if (q.what == TAKE_BEGIN)
-			intake_begin(in, &q.begin);
-		else if (q.what == TAKE_COMMITTED)
-			intake_committed(in);
-		else if (q.what == TAKE_DROP)
-			intake_drop(in);
-		else
-			answer(in, stage, s, &q, &a);
+		answers = answer(r, &q, &a);
 		alarm(0);
-		if (q.what != TAKE_BEGIN && q.what != TAKE_COMMITTED &&
-		    q.what != TAKE_DROP &&
-		    send(fd, &a, sizeof(a), MSG_NOSIGNAL) != sizeof(a))
+		if (answers && send(fd, &a, sizeof(a), MSG_NOSIGNAL) != sizeof(a))
 			return;
 	}
 }
@@ -143,7 +184,7 @@ static void intake_process(const void *data, const int *fd)
 	    stage_new_shared(&stage, image, t->npages, fd[FD_SHARE], s.bytes) < 0 ||
 	    intake_new(&in, image, t->npages, stage, &s.touched) < 0)
 		return;
-	serve(in, stage, &s, fd[FD_ASK]);
+	serve(&(struct reader){ .in = in, .stage = stage, .share = &s }, fd[FD_ASK]);
 }
 
 /* ---- who asks ---- */
@@ -154,6 +195,12 @@ struct intake_apart {
 	struct stage *stage;
 	size_t device_bytes;
 	uint64_t records;
+	uint64_t asked, answered; /* numbers of questions */
+	uint64_t begun;		  /* answers to those before are of another epoch */
+	uint64_t mark;		  /* its answer frees the other buffer */
+	unsigned int buffer, payloads;
+	size_t filled;
+	int error;
 	bool lost;
 };
 
@@ -173,6 +220,7 @@ static int begin(struct intake_apart *in, struct apart *a, uint8_t *image, int i
 		return -errno;
 	in->fd = ends[0];
 	setsockopt(in->fd, SOL_SOCKET, SO_RCVTIMEO, &late, sizeof(late));
+	setsockopt(in->fd, SOL_SOCKET, SO_SNDTIMEO, &late, sizeof(late));
 	fd[FD_ASK] = ends[1];
 	fd[FD_IMAGE] = image_fd;
 	fd[FD_SHARE] = share_fd;
@@ -213,6 +261,7 @@ void intake_apart_free(struct intake_apart *in)
 {
 	if (in == NULL)
 		return;
+	intake_apart_wait(in); /* as in intake_apart_drop() */
 	if (in->fd >= 0)
 		close(in->fd); /* that ends the process */
 	stage_free(in->stage);
@@ -231,51 +280,113 @@ struct stage *intake_apart_stage(struct intake_apart *in)
 	return in->stage;
 }
 
-static int tell(struct intake_apart *in, const struct question *q)
+int intake_apart_fd(const struct intake_apart *in)
 {
-	if (!in->lost && send(in->fd, q, sizeof(*q), MSG_NOSIGNAL) != sizeof(*q))
-		in->lost = true;
-	return in->lost ? -EIO : 0;
+	return in->fd;
 }
 
-/* What it says is not believed where it could do harm. */
-static int ask(struct intake_apart *in, const struct question *q, struct answer *a)
+int intake_apart_error(const struct intake_apart *in)
+{
+	return in->lost ? -EIO : in->error;
+}
+
+/* The socket has room for all that can be unread, unless the process stands still. */
+static void tell(struct intake_apart *in, struct question *q)
+{
+	q->number = ++in->asked;
+	if (!in->lost && send(in->fd, q, sizeof(*q), MSG_NOSIGNAL) != sizeof(*q))
+		in->lost = true;
+}
+
+/* One answer; false: none.  What it says is not believed where it could do harm. */
+static bool hear(struct intake_apart *in, struct answer *a, int flags)
 {
 	ssize_t n;
 
-	if (tell(in, q) < 0)
-		return -EIO;
+	if (in->lost)
+		return false;
 	do {
-		n = recv(in->fd, a, sizeof(*a), 0);
+		n = recv(in->fd, a, sizeof(*a), flags);
 	} while (n < 0 && errno == EINTR);
-	if (n != sizeof(*a) || a->rc > 1 || a->rc < -4095 ||
-	    a->device_bytes > WIRE_DEVICE_STATE_MAX) {
-		in->lost = true;
-		return -EIO;
-	}
+	if (n < 0 && errno == EAGAIN && flags == MSG_DONTWAIT)
+		return false;
+	in->lost = n != sizeof(*a) || a->rc > 1 || a->rc < -4095 ||
+		   a->device_bytes > WIRE_DEVICE_STATE_MAX || a->number <= in->answered ||
+		   a->number > in->asked;
+	if (in->lost)
+		return false;
 	a->why[sizeof(a->why) - 1] = '\0';
+	in->answered = a->number;
+	if (a->number < in->begun || a->what == TAKE_MARK)
+		return true;
 	in->records = a->records;
+	if (in->error == 0 && a->rc < 0)
+		in->error = a->rc;
+	return true;
+}
+
+void intake_apart_listen(struct intake_apart *in)
+{
+	struct answer a;
+
+	hear(in, &a, MSG_DONTWAIT);
+}
+
+static int ask(struct intake_apart *in, struct question *q, struct answer *a)
+{
+	tell(in, q);
+	do {
+		if (!hear(in, a, 0))
+			return -EIO;
+	} while (a->number < q->number);
+	in->filled = in->payloads = 0; /* all is read */
 	return a->rc;
+}
+
+int intake_apart_wait(struct intake_apart *in)
+{
+	struct answer a;
+
+	if (in->payloads > 0)
+		ask(in, &(struct question){ .what = TAKE_WAIT }, &a);
+	return intake_apart_error(in);
 }
 
 void intake_apart_begin(struct intake_apart *in, const struct wire_begin *b)
 {
-	struct question q = { .what = TAKE_BEGIN, .begin = *b };
-
+	tell(in, &(struct question){ .what = TAKE_BEGIN, .begin = *b });
+	in->begun = in->asked;
 	in->records = 0;
-	tell(in, &q);
+	in->error = 0;
+}
+
+static void switch_buffers(struct intake_apart *in)
+{
+	struct answer a;
+
+	tell(in, &(struct question){ .what = TAKE_MARK });
+	while (in->answered < in->mark && hear(in, &a, 0))
+		;
+	in->mark = in->asked;
+	in->buffer ^= 1;
+	in->filled = in->payloads = 0;
 }
 
 static int take(struct intake_apart *in, enum what what, const uint8_t *payload,
 		size_t len)
 {
 	struct question q = { .what = what, .bytes = (uint32_t)len };
-	struct answer a;
 
 	if (len > WIRE_PAYLOAD_MAX)
 		return -EBADMSG;
-	memcpy(in->share.payload, payload, len);
-	return ask(in, &q, &a);
+	if (len > BUFFER_BYTES - in->filled || in->payloads == BUFFER_PAYLOADS)
+		switch_buffers(in);
+	q.at = (uint32_t)(in->buffer * BUFFER_BYTES + in->filled);
+	memcpy(in->share.payload + q.at, payload, len);
+	in->filled += len;
+	in->payloads++;
+	tell(in, &q);
+	return intake_apart_error(in);
 }
 
 int intake_apart_pages(struct intake_apart *in, const uint8_t *payload, size_t len)
@@ -296,7 +407,8 @@ bool intake_apart_matches(struct intake_apart *in, const struct wire_end *end, c
 	int rc = ask(in, &q, &a);
 
 	if (rc < 0)
-		set_err(why, why_bytes, rc, "the process that reads it has ended");
+		set_err(why, why_bytes, rc, "%s",
+			in->lost ? "the process that reads it has ended" : "a payload is invalid");
 	else if (rc == 0)
 		set_err(why, why_bytes, 0, "%s", a.why);
 	if (rc != 1)
@@ -324,17 +436,14 @@ uint64_t intake_apart_records(const struct intake_apart *in)
 
 void intake_apart_committed(struct intake_apart *in)
 {
-	const struct question q = { .what = TAKE_COMMITTED };
-
-	tell(in, &q);
+	tell(in, &(struct question){ .what = TAKE_COMMITTED });
 }
 
 void intake_apart_drop(struct intake_apart *in)
 {
-	const struct question q = { .what = TAKE_DROP };
-
+	intake_apart_wait(in); /* a direct epoch must write nothing after this */
 	stage_follow(in->stage, 0);
-	tell(in, &q);
+	tell(in, &(struct question){ .what = TAKE_DROP });
 }
 
 int intake_apart_restore(struct intake_apart *in, const void *device, size_t bytes)

@@ -5,7 +5,9 @@
  *
  *	payload ──copied──▶ that process reads it ──▶ pages in the stage ──▶ this one commits
  *
- * One call waits for its answer, as intake.h's does its work.  When the process is lost,
+ * Payloads are read while this process goes on: what is wrong with one shows in a later
+ * call.  A call waits for the process only when it says so, or when two megabytes or some
+ * dozen payloads are unread.  When the process is lost,
  * what was open is lost with it, and nothing else: the image is written to by this
  * process, but for a direct epoch.
  */
@@ -26,7 +28,18 @@ bool intake_apart_lost(const struct intake_apart *in);
 /* Filled by intake_apart_matches(). */
 struct stage *intake_apart_stage(struct intake_apart *in);
 
-/* intake.h; -EIO: it is lost */
+/* When this is readable, intake_apart_listen() is to be called; until the process is lost. */
+int intake_apart_fd(const struct intake_apart *in);
+/* Takes in what the process has reported: an error at once, and intake_apart_records() each
+ * time that they have grown by PACE_TOLD_RECORDS. */
+void intake_apart_listen(struct intake_apart *in);
+/* The first error known of the open epoch's payloads, or 0; -EIO: the process is lost. */
+int intake_apart_error(const struct intake_apart *in);
+/* The same, after it has read them all. */
+int intake_apart_wait(struct intake_apart *in);
+
+/* intake.h.  _pages() and _device() return intake_apart_error().  _matches(), _drop() and
+ * _restore() wait. */
 void intake_apart_begin(struct intake_apart *in, const struct wire_begin *b);
 int intake_apart_pages(struct intake_apart *in, const uint8_t *payload, size_t len);
 int intake_apart_device(struct intake_apart *in, const uint8_t *payload, size_t len);

@@ -2,6 +2,7 @@
 #include "receiver.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <qb/qblog.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,13 +25,50 @@ struct receiver {
 	struct page_view view; /* of the image, from the first audit on */
 	stage_changes_fn *changes;
 	void *ctx;
+	qb_loop_t *loop; /* NULL: nobody watches */
+	void (*news)(void *ctx);
+	void *news_ctx;
+	bool polls; /* for answers of `there` */
 	bool direct;
 };
 
 /* ---- who reads ---- */
 
+static void stop_polling(struct receiver *r)
+{
+	if (r->polls)
+		qb_loop_poll_del(r->loop, intake_apart_fd(r->there));
+	r->polls = false;
+}
+
+static int32_t on_answer(int32_t fd, int32_t revents, void *data)
+{
+	struct receiver *r = data;
+
+	(void)fd;
+	(void)revents;
+	intake_apart_listen(r->there);
+	if (intake_apart_lost(r->there))
+		stop_polling(r);
+	r->news(r->news_ctx);
+	return 0;
+}
+
+static int start_polling(struct receiver *r)
+{
+	int rc;
+
+	if (r->loop == NULL || r->there == NULL)
+		return 0;
+	rc = qb_loop_poll_add(r->loop, QB_LOOP_MED, intake_apart_fd(r->there), POLLIN, r,
+			      on_answer);
+	r->polls = rc == 0;
+	return rc;
+}
+
 static void close_intake(struct receiver *r)
 {
+	stop_polling(r);
 	if (r->here != NULL)
 		stage_free(r->stage);
 	intake_apart_free(r->there);
@@ -60,6 +98,8 @@ static int open_one(struct receiver *r)
 		rc = intake_apart_new(&r->there, r->apart, r->image, r->npages);
 		if (rc == 0)
 			rc = intake_apart_restore(r->there, r->device, r->device_bytes);
+		if (rc == 0)
+			rc = start_polling(r);
 		if (rc == 0) {
 			r->stage = intake_apart_stage(r->there);
 			return 0;
@@ -139,6 +179,14 @@ void receiver_tell(struct receiver *r, stage_changes_fn *fn, void *ctx)
 	stage_tell(r->stage, fn, ctx);
 }
 
+int receiver_watch(struct receiver *r, qb_loop_t *loop, void (*news)(void *ctx), void *ctx)
+{
+	r->loop = loop;
+	r->news = news;
+	r->news_ctx = ctx;
+	return start_polling(r);
+}
+
 void receiver_begin(struct receiver *r, const struct wire_begin *b)
 {
 	renew(r);
@@ -164,6 +212,16 @@ int receiver_device(struct receiver *r, const uint8_t *payload, size_t len)
 	if (r->there != NULL)
 		return intake_apart_device(r->there, payload, len);
 	return r->here != NULL ? intake_device(r->here, payload, len) : -ENOMEM;
+}
+
+int receiver_error(const struct receiver *r)
+{
+	return r->there != NULL ? intake_apart_error(r->there) : 0;
+}
+
+int receiver_wait(struct receiver *r)
+{
+	return r->there != NULL ? intake_apart_wait(r->there) : 0;
 }
 
 int receiver_output(struct receiver *r, const uint8_t *payload, size_t len)

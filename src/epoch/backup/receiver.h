@@ -10,6 +10,7 @@
 #ifndef REMUS_RECEIVER_H
 #define REMUS_RECEIVER_H
 
+#include <qb/qbloop.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -32,19 +33,28 @@ void receiver_free(struct receiver *r);
  * whatever it likes may change. */
 void receiver_tell(struct receiver *r, stage_changes_fn *fn, void *ctx);
 
+/* Payloads may be read beside the loop.  Then news() comes from the loop when
+ * receiver_error() or receiver_records() may have changed; the latter does each time that
+ * PACE_TOLD_RECORDS more are read.  0 or -errno. */
+int receiver_watch(struct receiver *r, qb_loop_t *loop, void (*news)(void *ctx), void *ctx);
+
 /* An epoch begins: staged beside the image, or direct into it. */
 void receiver_begin(struct receiver *r, const struct wire_begin *b);
 
 /* Payload of a PAGES or DEVICE frame.  0, -EBADMSG (PAGES behind DEVICE among
- * it) or -ENOMEM. */
+ * it), -ENOMEM or -EIO: of this payload or an earlier one of the epoch. */
 int receiver_pages(struct receiver *r, const uint8_t *payload, size_t len);
 int receiver_device(struct receiver *r, const uint8_t *payload, size_t len);
+/* Such an error that was found after those calls had returned, or 0. */
+int receiver_error(const struct receiver *r);
+/* The same, when all payloads are read. */
+int receiver_wait(struct receiver *r);
 
 /* Payload of an OUTPUT frame.  0 or -EBADMSG. */
 int receiver_output(struct receiver *r, const uint8_t *payload, size_t len);
 
 /* Does END describe exactly what was received?  Counts, lengths, digest and
- * chain.  On false `why` says what differs.  To be asked once an epoch; then
+ * chain.  On false `why` says what differs, or receiver_error() is set.  To be asked once an epoch; then
  * comes receiver_commit() or receiver_drop(). */
 bool receiver_matches(struct receiver *r, const struct wire_end *end,
 		      char *why, size_t why_bytes);
@@ -63,7 +73,7 @@ void receiver_put_output(struct receiver *r, const void *frame, size_t len);
 /* What was received of the open epoch is forgotten. */
 void receiver_drop(struct receiver *r);
 
-/* Page records since receiver_begin(). */
+/* Page records since receiver_begin(), as far as they are known to be read. */
 uint64_t receiver_records(const struct receiver *r);
 /* Device state of the committed epoch. */
 const void *receiver_device_state(const struct receiver *r, size_t *bytes);

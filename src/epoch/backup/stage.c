@@ -7,13 +7,33 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#include "codec_xrle.h"
+
+#define BLOCK ((size_t)XRLE_BLOCK_BYTES)
+#define PAGE_BLOCKS 64u
+/* A page gets the smallest room that holds its blocks, and a new entry when it outgrows that. */
+#define ROOM_SMALL 4u
+#define ROOM_MEDIUM 16u
+#define ROOMS 3u
+/* Entries between the prefetch of a page and its commit. */
+#define COMMIT_AHEAD 8u
+
+/* The other process may write anything here, at any time. */
+struct entry {
+	uint64_t blocks; /* bit i: block i of the page is staged */
+	uint64_t at;	 /* they follow each other from this block of `data` on; ascending */
+	uint32_t gfn;
+	uint32_t room; /* blocks */
+};
+
 struct stage {
 	uint8_t *image;
 	uint64_t npages;
-	uint8_t *pages;	  /* slot i at i * REMUS_PAGE_SIZE */
-	uint32_t *gfns;	  /* gfn of slot i */
-	uint32_t *slots;  /* 1 + slot of a gfn; 0: not staged */
+	uint8_t *data;
+	struct entry *entries;
+	uint32_t *slots; /* 1 + the newest entry of a gfn; 0: not staged */
 	uint64_t count;
+	uint64_t used; /* blocks of `data`; known only to the process that stages */
 	stage_changes_fn *changes;
 	void *ctx;
 	bool shared;
@@ -35,14 +55,20 @@ static void unreserve(void *p, size_t bytes)
 		munmap(p, bytes);
 }
 
-static size_t gfns_bytes(uint64_t npages)
+static size_t entries_bytes(uint64_t npages)
 {
-	return page_blocks(npages * sizeof(uint32_t)) * REMUS_PAGE_SIZE;
+	return page_blocks(npages * ROOMS * sizeof(struct entry)) * REMUS_PAGE_SIZE;
+}
+
+static size_t data_bytes(uint64_t npages)
+{
+	return page_blocks(npages * (ROOM_SMALL + ROOM_MEDIUM + PAGE_BLOCKS) * BLOCK) *
+	       REMUS_PAGE_SIZE;
 }
 
 size_t stage_file_bytes(uint64_t npages)
 {
-	return gfns_bytes(npages) + npages * REMUS_PAGE_SIZE;
+	return entries_bytes(npages) + data_bytes(npages);
 }
 
 int stage_new_shared(struct stage **out, uint8_t *image, uint64_t npages, int fd,
@@ -50,17 +76,17 @@ int stage_new_shared(struct stage **out, uint8_t *image, uint64_t npages, int fd
 {
 	struct stage *s = calloc(1, sizeof(*s));
 
-	if (s == NULL || npages >= UINT32_MAX) {
+	if (s == NULL || npages >= UINT32_MAX / ROOMS) {
 		free(s);
 		return -ENOMEM;
 	}
 	s->image = image;
 	s->npages = npages;
 	s->shared = fd >= 0;
-	s->gfns = reserve(gfns_bytes(npages), fd, offset);
-	s->pages = reserve(npages * REMUS_PAGE_SIZE, fd, offset + gfns_bytes(npages));
+	s->entries = reserve(entries_bytes(npages), fd, offset);
+	s->data = reserve(data_bytes(npages), fd, offset + entries_bytes(npages));
 	s->slots = reserve(npages * sizeof(*s->slots), -1, 0);
-	if (s->pages == NULL || s->gfns == NULL || s->slots == NULL) {
+	if (s->data == NULL || s->entries == NULL || s->slots == NULL) {
 		stage_free(s);
 		return -ENOMEM;
 	}
@@ -75,61 +101,92 @@ int stage_new(struct stage **out, uint8_t *image, uint64_t npages)
 
 void stage_follow(struct stage *s, uint64_t count)
 {
-	s->count = count < s->npages ? count : s->npages;
+	s->count = count < s->npages * ROOMS ? count : s->npages * ROOMS;
 }
 
 void stage_free(struct stage *s)
 {
 	if (s == NULL)
 		return;
-	unreserve(s->pages, s->npages * REMUS_PAGE_SIZE);
-	unreserve(s->gfns, gfns_bytes(s->npages));
+	unreserve(s->data, data_bytes(s->npages));
+	unreserve(s->entries, entries_bytes(s->npages));
 	unreserve(s->slots, s->npages * sizeof(*s->slots));
 	free(s);
 }
 
 /* NULL: not yet */
-static uint8_t *staged(const struct stage *s, gfn_t gfn)
+static struct entry *staged(const struct stage *s, gfn_t gfn)
 {
 	assert(gfn < s->npages);
-	return s->slots[gfn] == 0
-		       ? NULL
-		       : s->pages + (size_t)(s->slots[gfn] - 1) * REMUS_PAGE_SIZE;
+	return s->slots[gfn] == 0 ? NULL : &s->entries[s->slots[gfn] - 1];
 }
 
-/* It is not staged. */
-static uint8_t *stage_now(struct stage *s, gfn_t gfn)
+/* The place for these blocks of a page, which replace those that were staged. */
+static uint8_t *place(struct stage *s, gfn_t gfn, uint64_t blocks)
 {
-	uint8_t *page = s->pages + s->count * REMUS_PAGE_SIZE;
+	unsigned int n = (unsigned int)__builtin_popcountll(blocks);
+	struct entry *e = staged(s, gfn);
 
-	s->gfns[s->count++] = (uint32_t)gfn;
-	s->slots[gfn] = (uint32_t)s->count;
-	return page;
+	if (e == NULL || e->room < n) {
+		if (e != NULL)
+			e->blocks = 0;
+		e = &s->entries[s->count++];
+		e->gfn = (uint32_t)gfn;
+		e->at = s->used;
+		e->room = n > ROOM_MEDIUM ? PAGE_BLOCKS : n > ROOM_SMALL ? ROOM_MEDIUM : ROOM_SMALL;
+		s->used += e->room;
+		s->slots[gfn] = (uint32_t)s->count;
+	}
+	e->blocks = blocks;
+	return s->data + e->at * BLOCK;
+}
+
+static size_t first_block(uint64_t blocks)
+{
+	return (size_t)__builtin_ctzll(blocks) * BLOCK;
+}
+
+static void scatter(uint8_t *page, const uint8_t *from, uint64_t blocks)
+{
+	if (blocks == UINT64_MAX) {
+		page_copy(page, from);
+		return;
+	}
+	for (; blocks != 0; blocks &= blocks - 1, from += BLOCK)
+		memcpy(page + first_block(blocks), from, BLOCK);
 }
 
 uint8_t *stage_blank(struct stage *s, gfn_t gfn)
 {
-	uint8_t *page = staged(s, gfn);
-
-	return page != NULL ? page : stage_now(s, gfn);
+	return place(s, gfn, UINT64_MAX);
 }
 
-uint8_t *stage_look(struct stage *s, gfn_t gfn)
+void stage_read(const struct stage *s, gfn_t gfn, uint8_t *page)
 {
-	uint8_t *page = staged(s, gfn);
+	const struct entry *e = staged(s, gfn);
 
-	return page != NULL ? page : s->image + gfn * REMUS_PAGE_SIZE;
+	page_copy(page, s->image + gfn * REMUS_PAGE_SIZE);
+	if (e != NULL)
+		scatter(page, s->data + e->at * BLOCK, e->blocks);
 }
 
-uint8_t *stage_page(struct stage *s, gfn_t gfn)
+void stage_write(struct stage *s, gfn_t gfn, const uint8_t *page)
 {
-	uint8_t *page = staged(s, gfn);
+	uint8_t no_delta, *to;
+	uint64_t blocks;
 
-	if (page != NULL)
-		return page;
-	page = stage_now(s, gfn);
-	memcpy(page, s->image + gfn * REMUS_PAGE_SIZE, REMUS_PAGE_SIZE);
-	return page;
+	/* Without room for a delta the encoder only compares. */
+	(void)xrle_encode(&no_delta, 0, s->image + gfn * REMUS_PAGE_SIZE, page, &blocks);
+	for (to = place(s, gfn, blocks); blocks != 0; blocks &= blocks - 1, to += BLOCK)
+		memcpy(to, page + first_block(blocks), BLOCK);
+}
+
+void stage_prefetch(const struct stage *s, gfn_t gfn)
+{
+	__builtin_prefetch(&s->slots[gfn]);
+	/* For the walk of the page tables; more of the page gained nothing. */
+	for (size_t i = 0; i < 2; i++)
+		__builtin_prefetch(s->image + gfn * REMUS_PAGE_SIZE + i * BLOCK);
 }
 
 void stage_tell(struct stage *s, stage_changes_fn *fn, void *ctx)
@@ -143,49 +200,83 @@ uint64_t stage_count(const struct stage *s)
 	return s->count;
 }
 
-/* What goes beyond STAGE_KEEP_BYTES, of the places from..to. */
-static void give_back(struct stage *s, uint64_t from, uint64_t to)
+/* Of the entries from `first` on: the memory beyond stage_keep_bytes(). */
+static void give_back(struct stage *s, uint64_t first)
 {
-	const uint64_t kept = STAGE_KEEP_BYTES / REMUS_PAGE_SIZE;
+	const volatile struct entry *e = s->entries;
+	size_t from, to;
 
-	if (from < kept)
-		from = kept;
+	if (first == s->count)
+		return;
+	from = page_blocks(e[first].at * BLOCK) * REMUS_PAGE_SIZE;
+	to = (page_blocks(e[s->count - 1].at * BLOCK) + 1) * REMUS_PAGE_SIZE;
+	if (from < stage_keep_bytes(s->npages))
+		from = stage_keep_bytes(s->npages);
+	if (to > data_bytes(s->npages))
+		to = data_bytes(s->npages);
 	if (from < to)
-		madvise(s->pages + from * REMUS_PAGE_SIZE,
-			(to - from) * REMUS_PAGE_SIZE,
-			s->shared ? MADV_REMOVE : MADV_DONTNEED);
+		madvise(s->data + from, to - from, s->shared ? MADV_REMOVE : MADV_DONTNEED);
 }
 
 void stage_drop(struct stage *s)
 {
 	for (uint64_t i = 0; i < s->count; i++)
-		s->slots[s->gfns[i]] = 0;
-	give_back(s, 0, s->count);
-	s->count = 0;
+		s->slots[s->entries[i].gfn] = 0;
+	give_back(s, 0);
+	s->count = s->used = 0;
 }
 
-/* From the last one on, so that what is left is whole. */
+/* Entry i, read once.  It has no blocks if it points outside the image or the stage. */
+static struct entry checked_entry(const struct stage *s, uint64_t i)
+{
+	const volatile struct entry *from = &s->entries[i];
+	struct entry e = { .blocks = from->blocks, .at = from->at, .gfn = from->gfn };
+
+	if (e.gfn >= s->npages ||
+	    e.at > data_bytes(s->npages) / BLOCK - (uint64_t)__builtin_popcountll(e.blocks))
+		return (struct entry){ 0 };
+	return e;
+}
+
+static void prefetch_entry(const struct stage *s, struct entry e)
+{
+	for (unsigned int n = 0; n < ROOM_SMALL && e.blocks != 0; n++, e.blocks &= e.blocks - 1)
+		__builtin_prefetch(s->image + e.gfn * REMUS_PAGE_SIZE + first_block(e.blocks), 1);
+}
+
+static void commit_entry(struct stage *s, struct entry e, struct page_bitmap *changed)
+{
+	uint8_t *page = s->image + e.gfn * REMUS_PAGE_SIZE;
+
+	if (s->used != 0) /* else a look would only take memory */
+		s->slots[e.gfn] = 0;
+	if (e.blocks == 0)
+		return;
+	if (s->changes != NULL)
+		s->changes(s->ctx, e.gfn);
+	/* A read fault maps 16 pages of a tmpfs, and writable; a write fault maps one
+	 * (do_read_fault() and do_shared_fault() in Linux's mm/memory.c). */
+	(void)*(volatile uint8_t *)(page + first_block(e.blocks));
+	scatter(page, s->data + e.at * BLOCK, e.blocks);
+	if (changed != NULL)
+		page_bitmap_set(changed, e.gfn);
+}
+
+/* From the last one on, so that the memory behind it can be given back. */
 bool stage_commit_some(struct stage *s, struct page_bitmap *changed,
 		       uint64_t pages)
 {
-	uint64_t end = s->count > pages ? s->count - pages : 0, i = s->count;
+	uint64_t end = s->count > pages ? s->count - pages : 0;
 
-	while (i > end) {
-		gfn_t gfn = ((volatile uint32_t *)s->gfns)[--i];
-
-		if (gfn >= s->npages)
-			continue; /* the other process is not believed */
-		if (s->changes != NULL)
-			s->changes(s->ctx, gfn);
-		memcpy(s->image + gfn * REMUS_PAGE_SIZE,
-		       s->pages + i * REMUS_PAGE_SIZE, REMUS_PAGE_SIZE);
-		if (changed != NULL)
-			page_bitmap_set(changed, gfn);
-		if (s->slots[gfn] != 0) /* else a write would only take memory */
-			s->slots[gfn] = 0;
+	for (uint64_t i = s->count; i-- > end;) {
+		if (i >= COMMIT_AHEAD)
+			prefetch_entry(s, checked_entry(s, i - COMMIT_AHEAD));
+		commit_entry(s, checked_entry(s, i), changed);
 	}
-	give_back(s, end, s->count);
+	give_back(s, end);
 	s->count = end;
+	if (end == 0)
+		s->used = 0;
 	return end > 0;
 }
 

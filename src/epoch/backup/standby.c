@@ -19,27 +19,27 @@
 
 static void do_actions(struct standby *s, const struct commit_actions *out);
 
-static void step(struct standby *s, const struct commit_event *ev)
-{
-	struct commit_actions out;
-
-	commit_step(&s->engine, ev, &out);
-	do_actions(s, &out);
-}
-
-/* S2: half of an epoch is in the image, so the rest of it comes first. */
+/* S2: some of the committed epoch may not be in the image yet, so the rest comes first. */
 static void end_now(struct standby *s)
 {
+	const void *state;
+	size_t bytes;
+
 	if (!s->ends)
 		return;
 	s->ends = false;
-	step(s, &s->ending);
+	receiver_commit(s->receiver);
+	state = receiver_device_state(s->receiver, &bytes);
+	driver_committed(s->env, receiver_changed(s->receiver), state, bytes);
 }
 
 static void feed_event(struct standby *s, const struct commit_event *ev)
 {
+	struct commit_actions out;
+
 	end_now(s);
-	step(s, ev);
+	commit_step(&s->engine, ev, &out);
+	do_actions(s, &out);
 }
 
 void standby_feed(struct standby *s, enum commit_event_type type, bool good)
@@ -150,16 +150,15 @@ static void refuse(struct standby *s, unsigned int code, const char *text)
 		standby_refuse_conn(s, s->conn, code, text);
 }
 
+/* The whole epoch is in this host's memory, and nothing can fail any more: the ACK does not
+ * wait until a large one is in the image. */
 static void commit(struct standby *s)
 {
-	const void *state;
-	size_t bytes;
-
-	receiver_commit(s->receiver);
 	disks_commit(s->env->disks, s->engine.committed);
 	s->committed_ns = now_mono_ns();
-	state = receiver_device_state(s->receiver, &bytes);
-	driver_committed(s->env, receiver_changed(s->receiver), state, bytes);
+	s->ends = true;
+	if (!receiver_apply(s->receiver, STANDBY_APPLY_AT_ONCE))
+		end_now(s);
 }
 
 static void do_actions(struct standby *s, const struct commit_actions *out)
@@ -251,11 +250,32 @@ static void rest_after_work(struct standby *s, uint64_t records)
 	conn_rest(s->conn, false);
 }
 
+static void tell_progress(struct standby *s)
+{
+	struct wire_progress pr = { .page_records = receiver_records(s->receiver) };
+	uint8_t frame[WIRE_SMALL_MAX];
+
+	if (pr.page_records < s->told_progress + PACE_TOLD_RECORDS)
+		return;
+	s->told_progress = pr.page_records;
+	standby_send_frame(s, frame, wire_put_progress(frame, &pr));
+}
+
+static void on_news(void *ctx)
+{
+	struct standby *s = ctx;
+
+	if (!epoch_is_open(s))
+		return;
+	if (receiver_error(s->receiver) < 0)
+		standby_feed(s, CEV_DATA, false);
+	else
+		tell_progress(s);
+}
+
 static void got_pages(struct standby *s, const uint8_t *payload, size_t len)
 {
 	uint64_t before = epoch_is_open(s) ? receiver_records(s->receiver) : 0;
-	struct wire_progress pr;
-	uint8_t frame[WIRE_SMALL_MAX];
 
 	standby_feed(s, CEV_DATA,
 	     epoch_is_open(s) &&
@@ -263,15 +283,11 @@ static void got_pages(struct standby *s, const uint8_t *payload, size_t len)
 	if (!epoch_is_open(s))
 		return;
 	s->has_memory = true;
-	pr.page_records = receiver_records(s->receiver);
 	/* A range is much to look at, and few records. */
 	rest_after_work(s, page_range_is(payload, len)
 				   ? STANDBY_WORK_RECORDS
-				   : pr.page_records - before);
-	if (pr.page_records - s->told_progress < PACE_TOLD_RECORDS)
-		return;
-	s->told_progress = pr.page_records;
-	standby_send_frame(s, frame, wire_put_progress(frame, &pr));
+				   : receiver_records(s->receiver) - before);
+	tell_progress(s);
 }
 
 /* The frame comes again until all is in the image. */
@@ -305,16 +321,18 @@ static void got_end(struct standby *s, const uint8_t *payload, size_t len)
 	ev.epoch = end.epoch;
 	ev.chain = end.chain;
 	ev.good = receiver_matches(s->receiver, &end, why, sizeof(why));
+	if (!ev.good && receiver_error(s->receiver) < 0) {
+		standby_feed(s, CEV_DATA, false); /* no reason for a full resync */
+		return;
+	}
 	if (!ev.good)
 		qb_log(LOG_ERR, "%s: epoch %llu dropped: %s",
 		       standby_vm_name(s),
 		       (unsigned long long)end.epoch, why);
-	s->ends = ev.good && commit_takes_end(&s->engine, &ev);
-	s->ending = ev;
-	if (s->ends)
-		go_on_ending(s);
-	else
-		feed_event(s, &ev);
+	feed_event(s, &ev);
+	s->end_again = s->ends;
+	if (s->end_again)
+		conn_rest(s->conn, true);
 }
 
 static void got_ticket(struct standby *s, const uint8_t *payload, size_t len)
@@ -452,6 +470,8 @@ int standby_ready(struct standby *s)
 
 	if (rc == 0 && driver_hears_of_changes(s->env))
 		receiver_tell(s->receiver, driver_changes, s->env);
+	if (rc == 0)
+		rc = receiver_watch(s->receiver, s->env->loop, on_news, s);
 	return rc;
 }
 
@@ -553,6 +573,7 @@ static void put_segment(void *ctx, const void *frame, size_t len)
 
 void standby_put_output(struct standby *s)
 {
+	end_now(s);
 	receiver_drain_output(s->receiver, put_segment, s);
 }
 

@@ -22,6 +22,8 @@
  * pages that END brings into the image. */
 #define STANDBY_WORK_RECORDS 256u
 #define STANDBY_APPLY_PAGES 1024u
+/* So many of them before the ACK: fewer are not worth another turn. */
+#define STANDBY_APPLY_AT_ONCE 64u
 
 struct standby {
 	struct env *env;
@@ -39,9 +41,8 @@ struct standby {
 	bool note_under_way;
 	struct ticket noted; /* the last that the arbiter was asked to store */
 	struct commit engine;
-	/* END of an epoch that is right, while its pages come into the image: it
-	 * is committed before anything else happens. */
-	struct commit_event ending;
+	/* The committed epoch's pages are still coming into the image: that is
+	 * completed before anything else happens. */
 	bool ends;
 	bool end_again; /* the same frame comes once more */
 	struct receiver *receiver; /* NULL unless the driver is STANDBY */

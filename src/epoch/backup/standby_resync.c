@@ -16,7 +16,8 @@ void standby_has_memory(struct standby *s)
 /* Only before the first page of a direct epoch is the memory at rest, and worth nothing. */
 static bool may_compare(const struct standby *s)
 {
-	return s->engine.state == COMMIT_DIRECT && receiver_records(s->receiver) == 0;
+	return s->engine.state == COMMIT_DIRECT && receiver_wait(s->receiver) == 0 &&
+	       receiver_records(s->receiver) == 0;
 }
 
 static void begin(struct standby *s)
