@@ -5,12 +5,6 @@
 # shellcheck source=tests/unit/tiny_qemu.sh
 . "$(dirname "$0")/tiny_qemu.sh"
 
-MB=$((1024 * 1024))
-memory() { find "/proc/${pid[$1]}/fd" -lname "$dir/$1/ram/*" | head -n 1; }
-put() { dd of="$(memory "$1")" bs=4096 seek="$2" conv=notrunc status=none; } # NODE PAGE <DATA
-on_link() { awk '$1 == "va:" { print $2 + $10 }' /proc/net/dev; }
-mark() { before=$(on_link); }
-has_carried() { (($(on_link) - before >= $1 * MB)); }
 # The guest writes only to its first megabyte.
 is_protected() { # NODE
 	wait_for "$1" state protected
