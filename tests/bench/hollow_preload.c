@@ -3,8 +3,8 @@
  * hollow_preload.c - preloaded into remusd, lets a guest be larger than the host's memory.
  *
  * The RAM file is not reserved, and beyond its first 256 MB remusd sees zero pages instead of
- * it.  QEMU's mapping, its page tables and all bitmaps have their full size.  What the guest
- * writes beyond those 256 MB is not replicated.
+ * it.  QEMU's mapping, its page tables and all bitmaps have their full size.  Beyond those
+ * 256 MB the guest may write only zeros.
  */
 #include <fcntl.h>
 #include <stdlib.h>

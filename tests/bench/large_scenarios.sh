@@ -99,10 +99,10 @@ large_floor() {
 	large_watch $((LARGE_S / 2))
 }
 
-# large_steady MB STRIDE WRAPPER...: the same light work, whatever the size.
+# large_steady MB WORDS STRIDE WRAPPER...: the same light work, whatever the size.
 large_steady() {
-	large_up "$1" "${@:3}"
-	writer "$RAM" fill 0 1 "$2" >/dev/null
+	large_up "$1" "${@:4}"
+	writer "$RAM" fill 0 "$2" "$3" >/dev/null
 	large_calibrate 16 2000
 	large_protect
 	writer "$RAM" scatter 16 16 "$SPINS"
@@ -110,10 +110,10 @@ large_steady() {
 	large_memory "$1"
 }
 
-large_small() { large_steady 256 1; }
-large_big() { large_steady "$(large_mb 8192)" 1; }
-# One page in 2 MB is written, which gives QEMU all of its page tables.
-large_huge() { large_steady 65536 512 env "LD_PRELOAD=$WRITER_DIR/hollow.so"; }
+large_small() { large_steady 256 1 1; }
+large_big() { large_steady "$(large_mb 8192)" 1 1; }
+# A zero is written to one page in 2 MB, which gives QEMU all of its page tables.
+large_huge() { large_steady 65536 0 512 env "LD_PRELOAD=$WRITER_DIR/hollow.so"; }
 
 # large_busy MB RATE: every page is half noise, and the guest writes all over them.
 large_busy() {

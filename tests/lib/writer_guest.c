@@ -63,6 +63,7 @@ static void fill(struct writer *w)
 	for (uint64_t page = 0; page < w->order.pages; page += w->order.stride) {
 		uint64_t *to = page_at(w, page);
 
+		to[0] = 0; /* with no words, the page is only touched */
 		for (uint64_t i = 0; i < words; i++)
 			to[i] = x = next(x);
 		step(w, 0);
