@@ -132,6 +132,27 @@ static void rows_interval(FILE *f, const json_t *s)
 	}
 }
 
+static void rows_throttle(FILE *f, const json_t *s)
+{
+	static const struct {
+		const char *limit, *cause;
+	} causes[] = {
+		{ "link", "the link carries" },
+		{ "cpu", "this host encodes" },
+		{ "backup", "the backup takes in" },
+	};
+	const char *limit = show_str(s, "throttle_limit");
+
+	for (size_t i = 0; i < sizeof(causes) / sizeof(*causes); i++) {
+		if (strcmp(limit, causes[i].limit) != 0)
+			continue;
+		fprintf(f, "  %-10s the vCPUs are stopped %.1f %% of the time (limit: %s)\n",
+			"throttled", (double)show_num(s, "throttle_ppm") / 1e4, limit);
+		fprintf(f, "  %-10s the guest writes more than %s: see THE PAUSE in remus-ha(7)\n",
+			"", causes[i].cause);
+	}
+}
+
 static void rows_epochs(FILE *f, const json_t *s)
 {
 	long long total = show_num(s, "sync_total_pages");
@@ -143,6 +164,7 @@ static void rows_epochs(FILE *f, const json_t *s)
 			"when output waits, else " : "",
 		show_num(s, "interval_ms"), show_num(s, "lag_ms"));
 	rows_interval(f, s);
+	rows_throttle(f, s);
 	if (strcmp(show_str(s, "state"), "syncing") == 0)
 		fprintf(f, "  %-10s %lld of %lld pages\n", "sync",
 			show_num(s, "sync_done_pages"), total);

@@ -145,13 +145,17 @@ static void print_line(struct top *t, const json_t *s)
 	show_summary(s, summary, sizeof(summary));
 	printf("%s: %s; epoch %lld; pause_us p50 %lld p99 %lld; dirty_pages "
 	       "p50 %lld p99 %lld; ratio %.2f; lag_ms %lld; held %lld; "
-	       "epochs/s %.1f\n", show_str(s, "vm"), summary,
+	       "epochs/s %.1f", show_str(s, "vm"), summary,
 	       show_num(s, "epoch_committed"), show_num2(s, "pause_us", "p50"),
 	       show_num2(s, "pause_us", "p99"),
 	       show_num2(s, "dirty_pages", "p50"),
 	       show_num2(s, "dirty_pages", "p99"),
 	       json_number_value(json_object_get(s, "ratio")),
 	       show_num(s, "lag_ms"), show_num2(s, "gate", "held"), r.epochs);
+	if (show_num(s, "throttle_ppm") > 0)
+		printf("; throttled %.1f %% (%s)", (double)show_num(s, "throttle_ppm") / 1e4,
+		       show_str(s, "throttle_limit"));
+	putchar('\n');
 }
 
 static void show_silence(const struct top *t, const char *err)

@@ -45,12 +45,15 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/inflight.h \
 	src/epoch/primary/pace.c \
 	src/epoch/primary/pace.h \
+	src/epoch/primary/precopy.c \
+	src/epoch/primary/precopy.h \
 	src/epoch/primary/primary.c \
 	src/epoch/primary/primary.h \
 	src/epoch/primary/primary_audit.c \
 	src/epoch/primary/primary_disks.c \
 	src/epoch/primary/primary_handover.c \
 	src/epoch/primary/primary_link.c \
+	src/epoch/primary/primary_precopy.c \
 	src/epoch/primary/primary_priv.h \
 	src/epoch/primary/primary_resync.c \
 	src/epoch/primary/primary_send.c \
@@ -68,6 +71,10 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/sender_end.c \
 	src/epoch/primary/sender_pages.c \
 	src/epoch/primary/sender_priv.h \
+	src/epoch/primary/slowdown.c \
+	src/epoch/primary/slowdown.h \
+	src/epoch/primary/throttle.c \
+	src/epoch/primary/throttle.h \
 	src/epoch/primary/uplink.c \
 	src/epoch/primary/uplink.h \
 	src/epoch/primary/when.c \

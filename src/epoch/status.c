@@ -42,6 +42,11 @@ const char *interval_limit_to_str(enum interval_limit l)
 	return names[l];
 }
 
+static const char *const throttle_limits[THROTTLE_LIMITS] = {
+	[THROTTLE_LIMIT_NONE] = "none", [THROTTLE_LIMIT_CPU] = "cpu",
+	[THROTTLE_LIMIT_LINK] = "link", [THROTTLE_LIMIT_BACKUP] = "backup",
+};
+
 void hist_add(struct hist *h, uint64_t value)
 {
 	h->ring[h->n % HIST_SAMPLES] = value;
@@ -172,6 +177,10 @@ static void put_measures(json_t *o, const struct vm_status *s)
 	put(o, "epochs", number(s->epochs));
 	put(o, "interval_actual_us", number(s->interval.actual_us));
 	put(o, "interval_limit", text(interval_limit_to_str(s->interval.limit)));
+	put(o, "throttle_ppm", number(s->throttle.ppm));
+	put(o, "throttle_us", number(s->throttle.total_us));
+	put(o, "throttle_limit", text(throttle_limits[s->throttle.limit]));
+	put(o, "put_off_pauses", number(s->put_off_pauses));
 	put(o, "pause_us", quantiles_json(&s->pause_us));
 	put(o, "dirty_pages", quantiles_json(&s->dirty_pages));
 	put(o, "track_us", quantiles_json(&s->track_us));

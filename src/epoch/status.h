@@ -53,6 +53,21 @@ struct interval_status {
 	enum interval_limit limit;
 };
 
+/* What a guest is slowed for: primary/slowdown.h. */
+enum throttle_limit {
+	THROTTLE_LIMIT_NONE = 0,
+	THROTTLE_LIMIT_CPU,    /* encoding */
+	THROTTLE_LIMIT_LINK,   /* the connection has no room */
+	THROTTLE_LIMIT_BACKUP, /* it has not taken in what was sent */
+};
+#define THROTTLE_LIMITS (THROTTLE_LIMIT_BACKUP + 1)
+
+struct throttle_status {
+	uint32_t ppm;	   /* of the recent time, the vCPUs were stopped */
+	uint64_t total_us; /* the same since start */
+	enum throttle_limit limit;
+};
+
 struct quantiles {
 	uint64_t p50, p99, max;
 };
@@ -87,6 +102,7 @@ struct vm_status {
 	uint32_t interval_ms;
 	bool interval_auto;
 	struct interval_status interval;
+	struct throttle_status throttle;
 	struct quantiles pause_us, dirty_pages, track_us, ack_us;
 	uint64_t bytes_raw, bytes_sent; /* of checkpoints: pages * 4096; wire
 					   bytes, everything counted */
@@ -105,6 +121,7 @@ struct vm_status {
 	uint64_t sync_done_pages, sync_total_pages; /* while syncing */
 	uint64_t epochs;	 /* checkpoints since start */
 	uint64_t held_pauses;	 /* pauses that had to wait for the link */
+	uint64_t put_off_pauses; /* that found too many pages, and made no checkpoint */
 	uint64_t memory_bytes;
 	enum audit_state memory_audit;
 	uint64_t memory_audit_passes, memory_audit_age_ms, memory_mismatches;

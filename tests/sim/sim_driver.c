@@ -259,6 +259,13 @@ static bool sim_idle(struct driver *d)
 	return d->pause.idle;
 }
 
+/* The model's guest writes at its own pace all the same, as devices do. */
+static int sim_slow(struct driver *d, uint32_t run_ppm)
+{
+	expect(d, run_ppm > 0 && run_ppm <= 1000000, "slow");
+	return fails() ? -EOPNOTSUPP : 0;
+}
+
 static void sim_resume_ahead(struct driver *d)
 {
 	if (effect(d->n))
@@ -389,6 +396,7 @@ const struct driver_ops sim_driver_ops = {
 	.announce = sim_announce,
 	.powerdown = sim_powerdown,
 	.idle = sim_idle,
+	.slow = sim_slow,
 	.reset = sim_reset,
 	.kill = sim_kill,
 	.fingerprint = sim_fingerprint,

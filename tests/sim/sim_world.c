@@ -305,7 +305,8 @@ static void draw_knobs(struct knobs *k)
 	k->interval_ms = (uint32_t)rnd_in(VM_INTERVAL_MS_MIN, 40);
 	k->interval_auto = one_in(3);
 	k->max_in_flight = (uint32_t)rnd_in(1, one_in(3) ? 16 : 4);
-	k->capture_bytes = one_in(4) ? rnd(8) * 4096 : 512 * 4096;
+	/* A small one has pages sent before the pause, pauses put off, and guests held. */
+	k->capture_bytes = (one_in(2) ? rnd(one_in(2) ? 8 : 32) : 512) * 4096;
 	k->cache_bytes = one_in(3) ? rnd_in(8, 64) * 4096 : 1024 * 4096;
 	k->gate_queue_bytes = one_in(5) ? 16384 : 1 << 20;
 	k->compression = (enum compression)(rnd(8) / 2);

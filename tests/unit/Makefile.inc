@@ -105,6 +105,7 @@ UNIT_TESTS = \
 	tests/unit/test_vm_config \
 	tests/unit/test_when \
 	tests/unit/test_cadence \
+	tests/unit/test_precopy \
 	tests/unit/test_wire \
 	tests/unit/test_witness_apart \
 	tests/unit/test_witness_auth \
@@ -455,6 +456,9 @@ tests_unit_test_qemu_idle_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_cadence_SOURCES = tests/unit/test_cadence.c
 tests_unit_test_cadence_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_precopy_SOURCES = tests/unit/test_precopy.c
+tests_unit_test_precopy_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_when_SOURCES = tests/unit/test_when.c
 tests_unit_test_when_LDADD = $(UNIT_LIBS)

@@ -249,6 +249,28 @@ static void a_pause_of_the_last_link_is_no_epoch(void **state)
 	assert_non_null(find(ACT_BEGIN));
 }
 
+static void a_backlog_puts_the_pause_off_until_it_is_sent(void **state)
+{
+	(void)state;
+	protect();
+	FEED(.type = EV_TICK);
+	FEED(.type = EV_SUSPENDED, .behind = true);
+	assert_null(find(ACT_CAPTURE));
+	FEED(.type = EV_CAPTURED);
+	assert_non_null(find(ACT_RESUME));
+	FEED(.type = EV_RESUMED);
+	FEED(.type = EV_TICK);
+	assert_null(find(ACT_SUSPEND));
+	assert_non_null(find(ACT_PLAN));
+	FEED(.type = EV_PLANNED, .behind = true, .pass = true);
+	assert_int_equal(find(ACT_PASS)->epoch, 2);
+	FEED(.type = EV_PLANNED, .pass = true);
+	assert_null(find(ACT_PASS));
+	assert_non_null(find(ACT_SUSPEND));
+	FEED(.type = EV_SUSPENDED);
+	assert_int_equal(find(ACT_CAPTURE)->epoch, 2);
+}
+
 static void a_handover_asked_for_in_a_held_pause_lets_it_end(void **state)
 {
 	(void)state;
@@ -444,6 +466,7 @@ static void canonical(struct epoch *to, const struct epoch *from)
 	to->direct = from->direct;
 	to->started = from->started;
 	to->tick_due = from->tick_due;
+	to->behind = from->behind;
 	to->capture_valid = from->capture_valid;
 }
 
@@ -486,6 +509,12 @@ static void check_action(const struct epoch *was, const struct epoch_event *ev,
 	case ACT_SUSPEND:
 		assert_int_equal(e.guest, GUEST_SUSPENDING);
 		assert_true(epoch_in_flight(&e) < e.limits.max_in_flight);
+		break;
+	case ACT_PASS: /* a HANDOVER has to find no epoch open at the backup */
+		assert_int_equal(e.link, EPOCH_LINK_STEADY);
+		assert_int_equal(e.guest, GUEST_RUNNING);
+		assert_true(e.handover < HANDOVER_FINAL);
+		assert_int_equal(a->epoch, e.open);
 		break;
 	case ACT_CAPTURE:
 		assert_int_equal(ev->type, EV_SUSPENDED);
@@ -602,8 +631,11 @@ static void try_all(const struct epoch *was)
 		    t == EV_TICKET_RENEWED)
 			ev.permit = permit_from_ticket(PERMIT_FOREVER);
 		ev.pages = 1000;
-		ev.overflow = true;
+		ev.overflow = ev.pass = true;
 		try_event(was, ev);
+		ev.behind = true;
+		if (t == EV_PLANNED || t == EV_SUSPENDED)
+			try_event(was, ev);
 	}
 }
 
@@ -643,6 +675,7 @@ int main(void)
 		T(a_lost_link_shuts_what_was_protected),
 		T(a_backup_gone_back_in_time_gets_everything),
 		T(a_pause_of_the_last_link_is_no_epoch),
+		T(a_backlog_puts_the_pause_off_until_it_is_sent),
 		T(a_handover_asked_for_in_a_held_pause_lets_it_end),
 		T(a_guest_that_resumes_ahead_is_handed_over_by_its_next_epoch),
 		T(a_handover_ends_the_guest_after_its_last_ack),

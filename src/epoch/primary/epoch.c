@@ -70,7 +70,8 @@ static void open_if_alone(struct epoch *e, struct epoch_actions *out)
 static bool may_suspend(const struct epoch *e)
 {
 	return e->guest == GUEST_RUNNING && e->link == EPOCH_LINK_STEADY &&
-	       e->tick_due && epoch_in_flight(e) < e->limits.max_in_flight;
+	       e->tick_due && !e->behind &&
+	       epoch_in_flight(e) < e->limits.max_in_flight;
 }
 
 static void suspend(struct epoch *e, struct epoch_actions *out)
@@ -84,6 +85,13 @@ static void resume(struct epoch *e, struct epoch_actions *out)
 {
 	e->guest = GUEST_RESUMING;
 	act(out, ACT_RESUME);
+}
+
+static void want_checkpoint(struct epoch *e, struct epoch_actions *out)
+{
+	e->tick_due = true;
+	if (e->behind)
+		act(out, ACT_PLAN);
 }
 
 static void advance(struct epoch *e, struct epoch_actions *out)
@@ -116,7 +124,18 @@ static void on_started(struct epoch *e, const struct epoch_event *ev,
 	open_if_alone(e, out);
 }
 
-static void on_suspended(struct epoch *e, struct epoch_actions *out)
+static void on_planned(struct epoch *e, const struct epoch_event *ev,
+		       struct epoch_actions *out)
+{
+	if (e->guest != GUEST_RUNNING || !link_is_up(e))
+		return;
+	e->behind = ev->behind;
+	if (ev->pass && e->link == EPOCH_LINK_STEADY && !may_suspend(e))
+		act_epoch(out, ACT_PASS, e->open);
+}
+
+static void on_suspended(struct epoch *e, const struct epoch_event *ev,
+			 struct epoch_actions *out)
 {
 	if (e->guest != GUEST_SUSPENDING)
 		return;
@@ -125,6 +144,9 @@ static void on_suspended(struct epoch *e, struct epoch_actions *out)
 	/* Nobody to capture for: resume when we may.  Or a new link, on which
 	 * the first epoch was not begun. */
 	if (e->link != EPOCH_LINK_STEADY)
+		return;
+	e->behind = ev->behind;
+	if (e->behind)
 		return;
 	e->capture_valid = true;
 	e->captured = e->open++;
@@ -215,7 +237,7 @@ static void on_link_down(struct epoch *e, struct epoch_actions *out)
 		return;
 	e->link = EPOCH_LINK_DOWN;
 	e->lost = e->captured;
-	e->capture_valid = false;
+	e->capture_valid = e->behind = false;
 	act(out, ACT_FORGET);
 	/* The next session confirms the ticket anew before it releases: this
 	 * backup may have restarted from an empty disk. */
@@ -240,7 +262,7 @@ static void on_live_done(struct epoch *e, const struct epoch_event *ev,
 		return;
 	}
 	e->link = EPOCH_LINK_STEADY; /* its END comes with the first capture */
-	e->tick_due = true;
+	want_checkpoint(e, out);
 }
 
 static void on_sent(struct epoch *e, const struct epoch_event *ev,
@@ -281,14 +303,14 @@ static void on_ack(struct epoch *e, const struct epoch_event *ev,
 	}
 }
 
-static void on_handover(struct epoch *e)
+static void on_handover(struct epoch *e, struct epoch_actions *out)
 {
 	if (e->handover != HANDOVER_NO || !link_is_up(e) ||
 	    e->ticket != EPOCH_TICKET_PROTECTED)
 		return;
 	e->handover = HANDOVER_WANTED;
-	e->tick_due = true; /* not for ever: a suspend that fails is tried
-			       again after an interval, not at once */
+	want_checkpoint(e, out); /* not for ever: a suspend that fails is tried
+				    again after an interval, not at once */
 }
 
 static void on_handover_done(struct epoch *e, struct epoch_actions *out)
@@ -402,15 +424,16 @@ void epoch_step(struct epoch *e, const struct epoch_event *ev,
 	case EV_LINK_READY: on_link_ready(e, ev, out); break;
 	case EV_LINK_DOWN: on_link_down(e, out); break;
 	case EV_LIVE_DONE: on_live_done(e, ev, out); break;
-	case EV_TICK: e->tick_due = true; break;
-	case EV_SUSPENDED: on_suspended(e, out); break;
+	case EV_TICK: want_checkpoint(e, out); break;
+	case EV_PLANNED: on_planned(e, ev, out); break;
+	case EV_SUSPENDED: on_suspended(e, ev, out); break;
 	case EV_SUSPEND_FAILED: on_suspend_failed(e, out); break;
 	case EV_COPIED: on_copied(e, out); break;
 	case EV_CAPTURED: on_captured(e, ev, out); break;
 	case EV_RESUMED: on_resumed(e, out); break;
 	case EV_SENT: on_sent(e, ev, out); break;
 	case EV_ACK: on_ack(e, ev, out); break;
-	case EV_HANDOVER: on_handover(e); break;
+	case EV_HANDOVER: on_handover(e, out); break;
 	case EV_HANDOVER_DONE: on_handover_done(e, out); break;
 	}
 	advance(e, out);
@@ -424,6 +447,8 @@ const char *epoch_action_to_str(enum epoch_action_type t)
 		[ACT_HOLD] = "hold",
 		[ACT_BEGIN] = "begin",
 		[ACT_LIVE_PASS] = "live-pass",
+		[ACT_PLAN] = "plan",
+		[ACT_PASS] = "pass",
 		[ACT_SUSPEND] = "suspend",
 		[ACT_CAPTURE] = "capture",
 		[ACT_RESUME_AHEAD] = "resume-ahead",

@@ -3,7 +3,10 @@
  * epoch.h - the life of an epoch on the primary, as a pure state machine.
  *
  *   running --tick--> suspend --> capture --> resume --> send --> ack --> release
- *                     '------- the pause ------'
+ *   (passes)          '------- the pause ------'
+ *
+ * Passes send pages of the open epoch while the guest runs.  precopy.h says when,
+ * and whether the backlog is small enough for a pause.
  *
  * (state, event) -> (state, actions).  No clock, no socket, no memory: what an
  * action does is primary.c's business, and what it came to is the next event.
@@ -45,7 +48,7 @@ enum epoch_link {
 	EPOCH_LINK_DOWN = 0,
 	EPOCH_LINK_UP,	   /* handshake done; the first epoch not begun */
 	EPOCH_LINK_LIVE,   /* first epoch open, pages sent while guest runs */
-	EPOCH_LINK_STEADY, /* nothing of an epoch is open on the wire */
+	EPOCH_LINK_STEADY, /* only the open epoch may be begun on the wire */
 	EPOCH_LINK_SENDING,/* a captured epoch is being sent */
 };
 
@@ -88,6 +91,7 @@ struct epoch {
 	bool direct;		/* the open first epoch voids the old image */
 	bool started;
 	bool tick_due;
+	bool behind;		/* too many pages are dirty for a pause */
 	bool resumes_ahead;	/* RESUME_AHEAD was done for the present suspension */
 	bool capture_valid;	/* CAPTURE was done for the present suspension,
 				   and the link has not gone since */
@@ -111,7 +115,8 @@ enum epoch_event_type {
 	EV_LIVE_DONE,	   /* live pass handed to the connection; `pages`: dirty
 			      again by now */
 	EV_TICK,	   /* the interval is over, or a checkpoint is wanted */
-	EV_SUSPENDED,
+	EV_PLANNED,	   /* `behind`; `pass`: one is wanted, none is under way */
+	EV_SUSPENDED,	   /* `behind`: it is to make no epoch */
 	EV_SUSPEND_FAILED, /* the guest runs on */
 	EV_COPIED,	   /* all of the epoch but the device state is out of the
 			      guest's reach: pages copied, disks sealed */
@@ -128,7 +133,7 @@ struct epoch_event {
 	enum epoch_event_type type;
 	uint64_t epoch;
 	uint64_t pages;
-	bool overflow, direct;
+	bool overflow, direct, behind, pass;
 	struct permit permit;
 	uint64_t until_boot_ns;	/* LINK_READY, TICKET_TOLD, ACK: how long output
 				   may leave for it (CLOCK_BOOTTIME) */
@@ -140,8 +145,10 @@ enum epoch_action_type {
 	ACT_HOLD,	  /* gate.hold(epoch) */
 	ACT_BEGIN,	  /* BEGIN `epoch` on the wire; `direct` */
 	ACT_LIVE_PASS,	  /* send what is dirty while the guest runs */
+	ACT_PLAN,	  /* a checkpoint is due, and has to wait: EV_PLANNED */
+	ACT_PASS,	  /* BEGIN `epoch` (if not begun), and pages of it */
 	ACT_SUSPEND,
-	ACT_CAPTURE,	  /* barrier(`epoch`), collect, copy */
+	ACT_CAPTURE,	  /* barrier(`epoch`), copy */
 	ACT_RESUME_AHEAD, /* RESUME will be the answer to EV_CAPTURED */
 	ACT_RESUME,
 	ACT_SEND,	  /* BEGIN (if not begun), pages, device, END `epoch` */

@@ -32,7 +32,7 @@ struct inflight_slot *inflight_open(struct inflight *f, uint64_t epoch)
 			continue;
 		s->epoch = epoch;
 		s->chain = 0;
-		s->sent = false;
+		s->sent = s->syncs = false;
 		s->captured_ns = 0;
 		page_bitmap_clear_all(&s->pages);
 		return s;

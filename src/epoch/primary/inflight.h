@@ -20,6 +20,7 @@ struct inflight_slot {
 	uint64_t epoch; /* 0: free */
 	uint64_t chain; /* valid once sent */
 	bool sent;
+	bool syncs; /* the first of a connection */
 	uint64_t captured_ns;
 	struct page_bitmap pages;
 };

@@ -73,19 +73,27 @@ void primary_feed(struct primary *p, enum epoch_event_type type)
 /* ---- the pause: suspend, capture, resume ---- */
 
 /* A tracker that fails knows nothing: every page counts as dirty. */
-void primary_collect(struct primary *p)
+void primary_collect_into(struct primary *p, struct page_bitmap *dirty)
 {
-	int rc = driver_collect(p->env, &p->todo);
+	int rc = driver_collect(p->env, dirty);
 
 	if (rc == 0)
 		return;
 	qb_log(LOG_ERR, "%s: dirty tracking: %s: all pages count as dirty",
 	       primary_vm_name(p), strerror(-rc));
-	page_bitmap_set_all(&p->todo);
+	page_bitmap_set_all(dirty);
+}
+
+void primary_collect(struct primary *p)
+{
+	page_bitmap_or(&p->todo, &p->precopy.dirty);
+	page_bitmap_clear_all(&p->precopy.dirty);
+	primary_collect_into(p, &p->todo);
 }
 
 static void act_suspend(struct primary *p)
 {
+	primary_precopy_halt(p);
 	primary_pause_began(p);
 	primary_disks_pause(p);
 	if (driver_suspend(p->env) < 0) {
@@ -96,12 +104,21 @@ static void act_suspend(struct primary *p)
 
 void primary_suspended(struct primary *p, int rc, const char *why)
 {
-	if (rc < 0)
+	struct epoch_event ev = { .type = EV_SUSPENDED };
+	uint64_t began_ns = now_mono_ns();
+
+	if (rc < 0) {
 		qb_log(LOG_ERR, "%s: cannot suspend: %s",
 		       primary_vm_name(p), why);
-	primary_feed(p, rc < 0 ? EV_SUSPEND_FAILED : EV_SUSPENDED);
-	if (rc < 0)
+		primary_feed(p, EV_SUSPEND_FAILED);
 		primary_disks_resumed(p);
+		return;
+	}
+	if (p->engine.link == EPOCH_LINK_STEADY) {
+		ev.behind = p->when.put_off = !primary_precopy_takes(p);
+		hist_add(&p->track_us, (now_mono_ns() - began_ns) / 1000);
+	}
+	primary_feed_event(p, &ev);
 }
 
 void primary_fail(struct primary *p, const char *why)
@@ -112,30 +129,25 @@ void primary_fail(struct primary *p, const char *why)
 
 static void act_capture(struct primary *p, uint64_t epoch)
 {
-	struct inflight_slot *s = inflight_find(&p->inflight, epoch);
-	int rc = gate_barrier(p->env, epoch);
-	uint64_t began_ns;
+	struct inflight_slot *s;
+	uint64_t pages;
 
-	if (rc < 0) {
+	if (gate_barrier(p->env, epoch) < 0) {
 		primary_fail(p, "the gate cannot close an epoch");
 		return;
 	}
+	s = primary_slot(p, epoch);
 	if (s == NULL)
-		s = inflight_open(&p->inflight, epoch);
-	if (s == NULL) {
-		primary_fail(p, "more epochs in flight than there may be");
 		return;
-	}
 	env_conn_patient(p->env, uplink_conn(p->uplink), false); /* output waits from here on */
 	primary_disks_seal(p, epoch);
-	began_ns = now_mono_ns();
-	primary_collect(p);
-	hist_add(&p->track_us, (now_mono_ns() - began_ns) / 1000);
 	capture_pages(&p->capture, &p->todo);
 	page_bitmap_or(&s->pages, &p->todo);
 	page_bitmap_clear_all(&p->todo);
-	primary_epoch_closed(p, p->capture.count);
-	hist_add(&p->dirty_pages, p->capture.count);
+	pages = s->syncs ? p->capture.count : page_bitmap_count(&s->pages);
+	primary_epoch_closed(p, pages);
+	primary_precopy_captured(p, pages);
+	hist_add(&p->dirty_pages, pages);
 	if (capture_overflows(&p->capture))
 		p->held_pauses++;
 	primary_copied(p);
@@ -170,15 +182,21 @@ static void act_resume(struct primary *p)
 
 void primary_resumed(struct primary *p, int rc, const char *why)
 {
+	uint64_t pause_us;
+
 	if (rc < 0) {
 		primary_fail(p, why);
 		return;
 	}
 	primary_disks_resumed(p);
 	primary_pause_ended(p);
-	hist_add(&p->pause_us, min_u64((p->when.ended_ns - p->when.began_ns) / 1000,
-				       driver_stood_us(p->env)));
-	p->epochs++;
+	pause_us = min_u64(when_stopped_ns(&p->when) / 1000, driver_stood_us(p->env));
+	hist_add(&p->pause_us, pause_us);
+	primary_precopy_resumed(p, pause_us * 1000);
+	if (p->when.put_off)
+		p->put_off_pauses++;
+	else
+		p->epochs++;
 	primary_feed(p, EV_RESUMED);
 }
 
@@ -205,13 +223,18 @@ static void do_action(struct primary *p, const struct epoch_action *a)
 	case ACT_HOLD: gate_hold(p->env, a->epoch); break;
 	case ACT_BEGIN: primary_begin_epoch(p, a->epoch, a->direct); break;
 	case ACT_LIVE_PASS: primary_live_pass(p); break;
+	case ACT_PLAN: primary_precopy_plan(p); break;
+	case ACT_PASS: primary_precopy_send(p, a->epoch); break;
 	case ACT_SUSPEND: act_suspend(p); break;
 	case ACT_CAPTURE: act_capture(p, a->epoch); break;
 	case ACT_RESUME_AHEAD: driver_resume_ahead(p->env); break;
 	case ACT_RESUME: act_resume(p); break;
 	case ACT_SEND: primary_send_epoch(p, a->epoch); break;
 	case ACT_FORGET: primary_link_forget(p); break;
-	case ACT_ARM_TICK: primary_arm_tick(p); break;
+	case ACT_ARM_TICK:
+		primary_arm_tick(p);
+		primary_precopy_plan(p);
+		break;
 	case ACT_MOVE_TICKET: primary_move_ticket(p); break;
 	case ACT_TELL_TICKET: primary_tell_ticket(p); break;
 	case ACT_TELL_HANDOVER: primary_tell_handover(p, a->epoch); break;
@@ -251,6 +274,8 @@ static int primary_setup(struct primary *p)
 		if (getrandom(&p->stream, sizeof(p->stream), 0) < 0)
 			return -errno;
 	rc = page_bitmap_init(&p->todo, npages);
+	if (rc == 0)
+		rc = page_bitmap_init(&p->precopy.dirty, npages);
 	if (rc == 0)
 		rc = inflight_init(&p->inflight, cfg->max_in_flight, npages);
 	if (rc == 0)
@@ -293,6 +318,7 @@ int primary_new(struct primary **out, struct env *env, uint64_t first_epoch,
 		return set_err(err, err_bytes, rc, "primary: %s",
 			       strerror(-rc));
 	}
+	primary_precopy_forget(p);
 	*out = p;
 	if (permit_kind(permit) == PERMIT_NONE) {
 		p->lost_ns = now_mono_ns(); /* with the remusd before */
@@ -314,6 +340,7 @@ void primary_free(struct primary *p)
 		p->env->asker = NULL;
 	primary_disarm_tick(p);
 	primary_look_no_more(p);
+	primary_precopy_forget(p);
 	primary_audit_free(p);
 	primary_resync_stop(p);
 	primary_disks_disconnect(p);
@@ -323,6 +350,7 @@ void primary_free(struct primary *p)
 	capture_free(&p->capture);
 	inflight_free(&p->inflight);
 	page_bitmap_free(&p->todo);
+	page_bitmap_free(&p->precopy.dirty);
 	free(p);
 }
 

@@ -19,6 +19,7 @@ void primary_link_forget(struct primary *p)
 	p->lost_ns = now_mono_ns();
 	p->cadence = (struct cadence){ 0 };
 	primary_look_no_more(p);
+	primary_precopy_forget(p);
 	primary_audit_stop(p);
 	primary_resync_stop(p);
 	sender_set_conn(p->sender, NULL, 0);

@@ -5,6 +5,7 @@
  *   primary.c           the engine is fed, the pause, the actions
  *   primary_tick.c      when the next pause begins
  *   primary_send.c      an epoch is sent, and acknowledged
+ *   primary_precopy.c   pages are sent before the pause, and the guest is slowed
  *   primary_link.c      the connection
  *   primary_disks.c     the guest's disks
  *   primary_audit.c     the memory audit
@@ -23,8 +24,10 @@
 #include "inflight.h"
 #include "page_view.h"
 #include "peer_version.h"
+#include "precopy.h"
 #include "primary.h"
 #include "sender.h"
+#include "slowdown.h"
 #include "uplink.h"
 #include "when.h"
 
@@ -69,6 +72,20 @@ struct primary_resync {
 	gfn_t asked, answered; /* the pages below these */
 };
 
+struct primary_precopy {
+	struct precopy state;
+	struct page_bitmap dirty; /* collected, and not in `todo` yet */
+	qb_loop_timer_handle timer;
+	bool armed;
+	enum precopy_pass next_pass;
+	bool passing;		     /* the sender works on `todo` */
+	uint64_t taken, measured_ns; /* by the sender, when that was last measured */
+	uint64_t copied;	     /* by the last pause */
+	uint64_t capture_end;	     /* `taken` when that is sent */
+	uint32_t stopped_ppm;	     /* what the driver has agreed to */
+	struct slowdown slowdown;
+};
+
 struct primary {
 	struct env *env;
 	const struct primary_events *events;
@@ -94,6 +111,8 @@ struct primary {
 	bool look_armed;
 	struct when when;	 /* the next pause */
 	struct cadence cadence;
+	struct cadence_plan paused_plan; /* as it was when the last pause began */
+	struct primary_precopy precopy;
 	qb_loop_timer_handle idle_look; /* at a guest whose output waits */
 	bool idle_armed;
 	uint64_t look_ns; /* until the next one */
@@ -104,7 +123,7 @@ struct primary {
 	uint64_t checkpoint_epoch;
 
 	struct hist pause_us, dirty_pages, track_us, ack_us;
-	uint64_t epochs, held_pauses, resyncs, resyncs_full;
+	uint64_t epochs, held_pauses, put_off_pauses, resyncs, resyncs_full;
 	struct primary_disks disks;
 	struct primary_audit audit;
 	struct primary_resync resync;
@@ -128,7 +147,9 @@ void primary_feed_event(struct primary *p, const struct epoch_event *ev);
 void primary_feed_epoch(struct primary *p, enum epoch_event_type type,
 			uint64_t epoch);
 void primary_feed(struct primary *p, enum epoch_event_type type);
-/* What the guest has written since the last call is in `todo`. */
+/* What the guest has written since the last collection is added to `dirty`. */
+void primary_collect_into(struct primary *p, struct page_bitmap *dirty);
+/* All that is dirty is in `todo`.  Not while the sender works on that. */
 void primary_collect(struct primary *p);
 /* Output cannot be kept apart any more. */
 void primary_fail(struct primary *p, const char *why);
@@ -144,10 +165,33 @@ void primary_epoch_closed(struct primary *p, uint64_t pages);
 void primary_pause_ended(struct primary *p);
 struct interval_status primary_interval(const struct primary *p);
 
+/* ---- primary_precopy.c ---- */
+
+/* Something has changed: -> EV_PLANNED, if the guest runs and has a backup. */
+void primary_precopy_plan(struct primary *p);
+/* ACT_PASS, and its end. */
+void primary_precopy_send(struct primary *p, uint64_t epoch);
+void primary_precopy_passed(struct primary *p);
+/* A pass of a sync has begun, or ended. */
+void primary_precopy_sync(struct primary *p, bool passing);
+/* Before a suspend. */
+void primary_precopy_halt(struct primary *p);
+/* The guest is suspended: collect.  False: there are too many pages for a pause. */
+bool primary_precopy_takes(struct primary *p);
+void primary_precopy_captured(struct primary *p, uint64_t epoch_pages);
+void primary_precopy_resumed(struct primary *p, uint64_t pause_ns);
+/* There is no link: the guest runs at full speed. */
+void primary_precopy_forget(struct primary *p);
+struct throttle_status primary_precopy_status(const struct primary *p);
+
 /* ---- primary_send.c ---- */
 
 extern const struct sender_events primary_sender_events;
 void primary_begin_epoch(struct primary *p, uint64_t epoch, bool direct);
+/* Opened if need be.  NULL: primary_fail() was called. */
+struct inflight_slot *primary_slot(struct primary *p, uint64_t epoch);
+/* The same; BEGIN is queued if it was not. */
+struct inflight_slot *primary_open_epoch(struct primary *p, uint64_t epoch);
 void primary_live_pass(struct primary *p);
 /* Behind its part on the disks: the memory's. */
 void primary_pages_pass(struct primary *p);

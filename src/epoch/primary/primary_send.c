@@ -13,14 +13,34 @@
 /* A driver that is behind with its view of memory is asked again. */
 #define LOOK_AGAIN_NS 50000000u
 
+struct inflight_slot *primary_slot(struct primary *p, uint64_t epoch)
+{
+	struct inflight_slot *s = inflight_find(&p->inflight, epoch);
+
+	if (s == NULL)
+		s = inflight_open(&p->inflight, epoch);
+	if (s == NULL)
+		primary_fail(p, "more epochs in flight than there may be");
+	return s;
+}
+
+struct inflight_slot *primary_open_epoch(struct primary *p, uint64_t epoch)
+{
+	struct inflight_slot *s = primary_slot(p, epoch);
+
+	if (s != NULL && !sender_is_open(p->sender))
+		sender_begin(p->sender, p->stream, epoch, false, p->sent_chain,
+			     &s->pages);
+	return s;
+}
+
 void primary_begin_epoch(struct primary *p, uint64_t epoch, bool direct)
 {
-	struct inflight_slot *s = inflight_open(&p->inflight, epoch);
+	struct inflight_slot *s = primary_slot(p, epoch);
 
-	if (s == NULL) {
-		primary_fail(p, "more epochs in flight than there may be");
+	if (s == NULL)
 		return;
-	}
+	s->syncs = true;
 	sender_begin(p->sender, p->stream, epoch, direct, p->sent_chain,
 		     &s->pages);
 	if (p->synced_before)
@@ -44,6 +64,7 @@ void primary_pages_pass(struct primary *p)
 	if (primary_resync_begins(p))
 		return;
 	sender_live(p->sender, &p->todo);
+	primary_precopy_sync(p, true);
 }
 
 void primary_look_no_more(struct primary *p)
@@ -91,6 +112,11 @@ static void on_live_done(void *ctx)
 	struct primary *p = ctx;
 	struct epoch_event ev = { .type = EV_LIVE_DONE };
 
+	if (p->engine.link != EPOCH_LINK_LIVE) {
+		primary_precopy_passed(p);
+		return;
+	}
+	primary_precopy_sync(p, false);
 	primary_collect(p);
 	if (pass_goes_on(p))
 		return;
@@ -100,14 +126,9 @@ static void on_live_done(void *ctx)
 
 void primary_send_epoch(struct primary *p, uint64_t epoch)
 {
-	struct inflight_slot *s = inflight_find(&p->inflight, epoch);
-
-	if (s == NULL)
-		return; /* act_capture() failed, and said so */
-	if (!sender_is_open(p->sender))
-		sender_begin(p->sender, p->stream, epoch, false,
-			     p->sent_chain, &s->pages);
-	sender_capture(p->sender, &p->capture);
+	/* Else act_capture() has failed, and said so. */
+	if (inflight_find(&p->inflight, epoch) != NULL && primary_open_epoch(p, epoch) != NULL)
+		sender_capture(p->sender, &p->capture);
 }
 
 /* Its barrier has been: what the gate holds of it is all that there is. */
@@ -130,6 +151,7 @@ static void on_sent(void *ctx, uint64_t epoch, uint64_t chain)
 	primary_disks_sent(p, epoch);
 	cadence_sent(&p->cadence, now_mono_ns());
 	primary_feed_epoch(p, EV_SENT, epoch);
+	primary_precopy_plan(p);
 }
 
 const struct sender_events primary_sender_events = {

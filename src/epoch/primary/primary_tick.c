@@ -114,19 +114,18 @@ struct interval_status primary_interval(const struct primary *p)
 
 void primary_pause_began(struct primary *p)
 {
-	uint64_t now = now_mono_ns();
-
-	cadence_pause_began(&p->cadence, plan(p, false), now);
+	p->paused_plan = plan(p, false);
 	p->when.previous_ns = when_stopped_ns(&p->when);
-	p->when.began_ns = now;
-	p->when.idle = false;
-	disarm_look(p);
+	p->when.began_ns = now_mono_ns();
+	p->when.idle = p->when.put_off = false;
+	primary_disarm_tick(p);
 }
 
 void primary_epoch_closed(struct primary *p, uint64_t pages)
 {
 	p->when.waits = false;
 	p->when.pages = pages;
+	cadence_pause_began(&p->cadence, p->paused_plan, p->when.began_ns);
 	cadence_captured(&p->cadence, capture_overflows(&p->capture));
 }
 

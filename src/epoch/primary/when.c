@@ -36,7 +36,9 @@ uint64_t when_next(const struct when *w)
 {
 	uint64_t at = w->began_ns + w->interval_ns;
 
-	if (w->adapts && w->waits)
+	if (w->put_off)
+		at = w->ended_ns;
+	else if (w->adapts && w->waits)
 		at = for_output(w);
 	else if (w->adapts && w->pages <= WHEN_QUIET_PAGES)
 		at = w->began_ns + WHEN_QUIET_TIMES * w->interval_ns;

@@ -16,6 +16,9 @@
  *   - without output it is seldom: after the interval, or WHEN_QUIET_TIMES of them where
  *     the last epoch had so few pages that this makes no long pause.
  *
+ * A pause that has put its checkpoint off (precopy.h) is followed by the next as soon as the guest
+ * has had its share.
+ *
  * Pure.
  */
 #ifndef REMUS_WHEN_H
@@ -38,6 +41,7 @@ struct when {
 	uint64_t began_ns, ended_ns; /* of the last pause */
 	uint64_t previous_ns;	     /* the length of the pause before that */
 	uint64_t pages;		     /* of its epoch */
+	bool put_off;		     /* it has made none */
 	bool waits;		     /* output waits since then, */
 	bool idle;		     /* and the guest has nothing to do */
 };

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "precopy.h"
+
+#include "util.h"
+
+#define COPY_NS 1000 /* of a page that is in no cache, as measured */
+/* The pause's pages are to be sent in this time, in which clients wait. */
+#define AIM_CARRY_NS (8 * NS_PER_MS)
+#define GAP_LEAST_NS NS_PER_MS
+#define GAP_BEHIND_MOST_NS (16 * NS_PER_MS)
+/* Looks take at most one part in so many of remusd's time. */
+#define GAP_TIMES_COST 4
+#define PATIENCE_LEAST 8
+#define PATIENCE_MOST 256
+
+void precopy_init(struct precopy *c, uint64_t room, uint64_t now_ns)
+{
+	*c = (struct precopy){
+		.room = room,
+		.looked_ns = now_ns,
+		.began_ns = now_ns,
+		.patience = PATIENCE_LEAST,
+	};
+}
+
+/* ---- sizes ---- */
+
+/* The most that a pause copies: that makes it four times as long as it is anyway. */
+static uint64_t most(const struct precopy *c)
+{
+	uint64_t pages = max_u64(3 * c->floor_ns / COPY_NS, PRECOPY_TAKES_PAGES);
+
+	return max_u64(min_u64(pages, c->room), c->tolerated);
+}
+
+/* The most with which one begins: the guest has written more since the last look. */
+static uint64_t most_known(const struct precopy *c)
+{
+	return most(c) - min_u64(most(c) / 3, PRECOPY_AIM_PAGES);
+}
+
+static uint64_t aim(const struct precopy *c)
+{
+	uint64_t pages = throttle_carries(&c->throttle, AIM_CARRY_NS);
+
+	pages = min_u64(max_u64(pages, PRECOPY_AIM_LEAST_PAGES), PRECOPY_AIM_PAGES);
+	return min_u64(max_u64(pages, c->tolerated / 2), most_known(c));
+}
+
+static uint64_t total(const struct precopy_backlog *b)
+{
+	return b->fresh + b->again + b->sending;
+}
+
+/* ---- while the guest runs ---- */
+
+static void note_growth(struct precopy *c, uint64_t pages, uint64_t now_ns)
+{
+	throttle_grown(&c->throttle, pages, now_ns - c->looked_ns);
+	c->looked_ns = now_ns;
+}
+
+void precopy_looked(struct precopy *c, uint64_t pages, uint64_t began_ns, uint64_t now_ns)
+{
+	/* One look that the host has interrupted says nothing of the next. */
+	c->cost_ns = min_u64(now_ns - began_ns, 2 * c->cost_ns + GAP_LEAST_NS / GAP_TIMES_COST);
+	note_growth(c, pages, now_ns);
+}
+
+static void note_backlog(struct precopy *c, uint64_t pages, uint64_t now_ns)
+{
+	if (c->low == 0 || pages < c->low - c->low / 8) {
+		c->low = pages + 1;
+		c->low_ns = now_ns;
+		c->vain = 0;
+	} else if (++c->vain >= PRECOPY_VAIN_TIMES && now_ns - c->low_ns >= PRECOPY_VAIN_NS) {
+		c->given_up = true;
+	}
+}
+
+void precopy_passed(struct precopy *c, const struct precopy_backlog *b, uint64_t due_ns,
+		    uint64_t now_ns)
+{
+	if (now_ns >= due_ns)
+		note_backlog(c, total(b), now_ns);
+}
+
+static uint64_t next_look(const struct precopy *c, uint64_t work, bool urgent)
+{
+	uint64_t gap = c->gap_ns;
+
+	if (urgent) { /* eight times in what the backlog takes */
+		uint64_t in_least = max_u64(throttle_carries(&c->throttle, GAP_LEAST_NS), 1);
+
+		gap = min_u64(work / in_least / 8 * GAP_LEAST_NS, GAP_BEHIND_MOST_NS);
+	} else if (gap == 0) {
+		return 0;
+	}
+	return c->looked_ns + max_u64(max_u64(gap, GAP_LEAST_NS), GAP_TIMES_COST * c->cost_ns);
+}
+
+struct precopy_plan precopy_plan(struct precopy *c, const struct precopy_backlog *b,
+				 uint64_t due_ns, uint64_t now_ns)
+{
+	bool due = now_ns >= due_ns, too_many = total(b) > most_known(c);
+	uint64_t work = due && too_many ? total(b) : b->fresh + b->sending;
+	uint64_t in_time = due ? 0 : throttle_carries(&c->throttle, due_ns - now_ns);
+	struct precopy_plan plan = { .behind = !c->given_up && (too_many || work > aim(c)) };
+	bool late = work > aim(c) && work - aim(c) > in_time && (due || !c->hot);
+	bool urgent;
+
+	throttle_steer(&c->throttle, work, aim(c) / 2, late);
+	urgent = late || c->throttle.stopped_ppm != 0 || (due && plan.behind);
+	c->was_behind |= urgent;
+	c->repeated = max_u64(c->repeated, b->again);
+	if (due && too_many)
+		plan.pass = PRECOPY_ALL;
+	else if (b->fresh > 0)
+		plan.pass = PRECOPY_FRESH;
+	plan.look_ns = next_look(c, work, urgent);
+	/* Pages that wait for the pause, and are too many for it, are sent when it is due. */
+	if (plan.behind && !due && (plan.look_ns == 0 || plan.look_ns > due_ns))
+		plan.look_ns = due_ns;
+	return plan;
+}
+
+/* ---- the pause ---- */
+
+bool precopy_takes(struct precopy *c, uint64_t pages, uint64_t grown, uint64_t now_ns)
+{
+	note_growth(c, grown, now_ns);
+	if (pages <= most(c))
+		return true;
+	c->was_behind = true;
+	note_backlog(c, pages, now_ns);
+	return c->given_up;
+}
+
+/* It falls quickly once pauses are small again, and slowly in any case: the cause may be over
+ * while the guest goes on writing much. */
+static void tolerate(struct precopy *c, uint64_t copied)
+{
+	uint64_t part = 8 * copied < c->tolerated ? 8 : 256;
+
+	if (c->given_up)
+		c->tolerated = max_u64(c->tolerated, 4 * copied);
+	else
+		c->tolerated -= (c->tolerated + part - 1) / part;
+}
+
+static void judge_looks(struct precopy *c, uint64_t copied, uint64_t epoch_pages)
+{
+	if (c->was_behind || (c->gap_ns != 0 && copied <= epoch_pages - epoch_pages / 3)) {
+		c->resting = 0;
+		c->patience = PATIENCE_LEAST;
+	} else if (c->gap_ns != 0) {
+		c->resting = c->patience;
+		c->patience = (unsigned int)min_u64(2 * (uint64_t)c->patience, PATIENCE_MOST);
+	} else if (c->resting > 0) {
+		c->resting--;
+	}
+}
+
+void precopy_captured(struct precopy *c, uint64_t copied, uint64_t epoch_pages, uint64_t now_ns)
+{
+	tolerate(c, copied);
+	judge_looks(c, copied, epoch_pages);
+	/* A guest that comes back to its pages so soon has few others: at full speed it would
+	 * hardly dirty more of them. */
+	c->hot = c->repeated > epoch_pages / 5;
+	if (c->hot)
+		c->throttle.stopped_ppm = 0;
+	c->gap_ns = c->repeated = 0;
+	if (c->resting == 0 && epoch_pages > aim(c)) /* each look is to find half of the aim */
+		c->gap_ns = (now_ns - c->began_ns) / (2 * epoch_pages / aim(c)) + 1;
+	c->began_ns = now_ns;
+	c->was_behind = c->given_up = false;
+	c->low = 0;
+}
+
+void precopy_resumed(struct precopy *c, uint64_t copied, uint64_t pause_ns, uint64_t now_ns)
+{
+	uint64_t floor = pause_ns - min_u64(copied * COPY_NS, pause_ns);
+
+	/* A pause that the host has interrupted is no reason to make others longer. */
+	c->floor_ns = c->floor_ns == 0 ? floor : min_u64(floor, c->floor_ns + c->floor_ns / 16);
+	c->looked_ns = now_ns;
+}

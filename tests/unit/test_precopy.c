@@ -1,0 +1,336 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * precopy.h, throttle.h and slowdown.h, in a model of a guest and a link with a time of its own.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "page.h"
+#include "precopy.h"
+#include "slowdown.h"
+#include "util.h"
+
+#define MS NS_PER_MS
+#define STEP_NS (MS / 10)
+#define FLOOR_NS (2 * MS)
+#define INTERVAL_NS (25 * MS)
+#define PAGES (1u << 19)
+
+struct load {
+	double writes, carries; /* pages a second */
+	uint64_t set;		/* of the pages that are written; 0: all */
+	bool by_device;		/* which is not slowed */
+};
+
+struct seen {
+	uint64_t epochs, put_off, looks, sent, copied;
+	uint64_t longest_pause, longest_epoch;
+	double ran;
+};
+
+static struct model {
+	struct precopy c;
+	struct precopy_plan plan;
+	struct page_bitmap unseen, dirty, todo, sent;
+	uint64_t now, due, epoch_began, capture_left, random;
+	double writes, carries; /* owed */
+	bool passing;
+	struct seen seen;
+} m;
+
+static int setup(void **state)
+{
+	(void)state;
+	m = (struct model){ .now = MS, .due = INTERVAL_NS, .random = 1 };
+	precopy_init(&m.c, 16384, m.now);
+	return page_bitmap_init(&m.unseen, PAGES) | page_bitmap_init(&m.dirty, PAGES) |
+	       page_bitmap_init(&m.todo, PAGES) | page_bitmap_init(&m.sent, PAGES);
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	page_bitmap_free(&m.unseen);
+	page_bitmap_free(&m.dirty);
+	page_bitmap_free(&m.todo);
+	page_bitmap_free(&m.sent);
+	return 0;
+}
+
+static uint64_t move(struct page_bitmap *to, struct page_bitmap *from)
+{
+	uint64_t before = page_bitmap_count(to);
+
+	page_bitmap_or(to, from);
+	page_bitmap_clear_all(from);
+	return page_bitmap_count(to) - before;
+}
+
+#define EACH(g, b) \
+	for (gfn_t g = page_bitmap_next(b, 0); (g) < PAGES; (g) = page_bitmap_next(b, (g) + 1))
+
+static struct precopy_backlog backlog(void)
+{
+	struct precopy_backlog b = { .sending = page_bitmap_count(&m.todo) + m.capture_left };
+
+	for (size_t w = page_bitmap_next_word(&m.dirty, 0); w < PAGES / 64;
+	     w = page_bitmap_next_word(&m.dirty, w + 1))
+		b.again += (uint64_t)__builtin_popcountll(m.dirty.words[w] & m.sent.words[w]);
+	b.fresh = page_bitmap_count(&m.dirty) - b.again;
+	return b;
+}
+
+static void plan(void)
+{
+	struct precopy_backlog b = backlog();
+
+	m.plan = precopy_plan(&m.c, &b, m.due, m.now);
+	if (m.passing || m.capture_left > 0 || (m.now >= m.due && !m.plan.behind))
+		return;
+	EACH(g, &m.dirty)
+		if (m.plan.pass == PRECOPY_ALL || !page_bitmap_test(&m.sent, g)) {
+			page_bitmap_set(&m.todo, g);
+			page_bitmap_clear(&m.dirty, g);
+		}
+	m.passing = page_bitmap_count(&m.todo) > 0;
+}
+
+static void pause_guest(void)
+{
+	uint64_t grown = move(&m.dirty, &m.unseen), began = m.now, pages;
+
+	move(&m.todo, &m.dirty);
+	m.passing = false;
+	pages = page_bitmap_count(&m.todo);
+	if (precopy_takes(&m.c, pages, grown, m.now)) {
+		move(&m.sent, &m.todo);
+		precopy_captured(&m.c, pages, page_bitmap_count(&m.sent), m.now);
+		page_bitmap_clear_all(&m.sent);
+		m.capture_left = pages;
+		m.seen.longest_epoch = max_u64(m.seen.longest_epoch, m.now - m.epoch_began);
+		m.seen.epochs++;
+		m.seen.copied += pages;
+		m.epoch_began = m.now;
+		m.due = m.now + INTERVAL_NS;
+	} else {
+		m.seen.put_off++;
+		pages = 0;
+	}
+	m.now += FLOOR_NS + pages * 1000;
+	m.due = max_u64(m.due, pages == 0 ? 0 : m.now + 2 * (m.now - began));
+	m.seen.longest_pause = max_u64(m.seen.longest_pause, m.now - began);
+	precopy_resumed(&m.c, pages, m.now - began, m.now);
+	plan();
+}
+
+static void write_pages(const struct load *l)
+{
+	double share = (double)throttle_run_ppm(&m.c.throttle) / THROTTLE_FULL_PPM;
+
+	m.seen.ran += share * STEP_NS;
+	m.writes += l->writes * (l->by_device ? 1 : share) * STEP_NS / 1e9;
+	for (uint64_t n = (uint64_t)m.writes; n > 0; n--, m.writes--) {
+		m.random = m.random * 6364136223846793005u + 1442695040888963407u;
+		page_bitmap_set(&m.unseen, (m.random >> 33) % (l->set != 0 ? l->set : PAGES));
+	}
+}
+
+static void carry_pages(const struct load *l)
+{
+	uint64_t n;
+	struct precopy_backlog b;
+
+	if (!m.passing && m.capture_left == 0)
+		return;
+	m.carries += l->carries * STEP_NS / 1e9;
+	n = (uint64_t)m.carries;
+	m.carries -= (double)n;
+	n = min_u64(n, m.passing ? page_bitmap_count(&m.todo) : m.capture_left);
+	m.seen.sent += n;
+	if (!m.passing) {
+		m.capture_left -= n;
+		if (m.capture_left == 0)
+			plan();
+		return;
+	}
+	throttle_carried(&m.c.throttle, n, STEP_NS);
+	for (gfn_t g = 0; n > 0; n--) {
+		g = page_bitmap_next(&m.todo, g);
+		page_bitmap_clear(&m.todo, g);
+		page_bitmap_set(&m.sent, g);
+	}
+	if (page_bitmap_count(&m.todo) > 0)
+		return;
+	m.passing = false;
+	b = backlog();
+	precopy_passed(&m.c, &b, m.due, m.now);
+	plan();
+}
+
+static struct seen run(struct load l, uint64_t ms)
+{
+	uint64_t end = m.now + ms * MS;
+
+	m.seen = (struct seen){ 0 };
+	while (m.now < end) {
+		m.now += STEP_NS;
+		write_pages(&l);
+		carry_pages(&l);
+		if (m.plan.look_ns != 0 && m.now >= m.plan.look_ns) {
+			m.seen.looks++;
+			precopy_looked(&m.c, move(&m.dirty, &m.unseen), m.now, m.now);
+			plan();
+		}
+		if (m.now >= m.due && !m.plan.behind && m.capture_left == 0)
+			pause_guest();
+	}
+	m.seen.longest_epoch = max_u64(m.seen.longest_epoch, m.now - m.epoch_began);
+	m.seen.ran /= (double)(ms * MS);
+	return m.seen;
+}
+
+static struct seen settled(struct load l)
+{
+	run(l, 2000);
+	return run(l, 1000);
+}
+
+static void a_quiet_guest_is_left_alone(void **state)
+{
+	struct seen s = settled((struct load){ .writes = 8000, .carries = 300000 });
+
+	(void)state;
+	assert_int_equal(s.looks + s.put_off, 0);
+	assert_in_range(s.epochs, 39, 41);
+}
+
+static void scattered_pages_go_before_the_pause(void **state)
+{
+	struct seen s = settled((struct load){ .writes = 100000, .carries = 300000 });
+
+	(void)state;
+	assert_in_range(s.epochs, 39, 41);
+	assert_in_range(s.longest_pause, FLOOR_NS, FLOOR_NS + MS);
+	assert_in_range(s.looks, 2 * s.epochs, 6 * s.epochs);
+	assert_true(s.ran > 0.89); /* all but the pauses */
+}
+
+static void pages_that_are_always_written_are_seldom_sent_twice(void **state)
+{
+	struct seen s = settled((struct load){ .writes = 2e6, .carries = 300000, .set = 1500 });
+
+	(void)state;
+	assert_true(s.sent < s.copied + s.copied / 10);
+	assert_true(s.ran > 0.85);
+}
+
+static void a_fast_writer_is_slowed_to_what_is_carried(void **state)
+{
+	static const double carries[] = { 300000, 30000 };
+
+	for (size_t i = 0; i < ARRAY_LEN(carries); i++) {
+		struct seen s = settled((struct load){ .writes = 1e6, .carries = carries[i] });
+
+		assert_true(s.longest_pause <= 4 * FLOOR_NS);
+		assert_true(s.longest_epoch < 2 * INTERVAL_NS);
+		assert_true(s.ran * 1e6 > 0.7 * carries[i]);
+		teardown(state);
+		setup(state);
+	}
+}
+
+static void a_hot_set_too_large_for_a_pause_makes_none_long(void **state)
+{
+	struct seen s = settled((struct load){ .writes = 4e6, .carries = 500000, .set = 8000 });
+
+	(void)state;
+	assert_true(s.longest_pause <= 4 * FLOOR_NS);
+	assert_true(s.longest_epoch < 4 * INTERVAL_NS);
+	assert_true(s.ran > 0.35);
+}
+
+static void a_burst_makes_no_long_pause_and_is_over_afterwards(void **state)
+{
+	const struct load quiet = { .writes = 2000, .carries = 300000 };
+	struct seen s;
+
+	(void)state;
+	run(quiet, 200);
+	s = run((struct load){ .writes = 5e6, .carries = 300000 }, 300);
+	assert_true(s.put_off > 0);
+	assert_true(s.longest_pause <= 4 * FLOOR_NS);
+	s = run(quiet, 1000);
+	assert_true(s.longest_pause <= 4 * FLOOR_NS);
+	assert_true(s.ran > 0.85);
+	s = run(quiet, 1000);
+	assert_int_equal(s.looks, 0);
+	assert_in_range(s.epochs, 39, 41);
+}
+
+static void what_cannot_be_slowed_still_gets_checkpoints(void **state)
+{
+	struct load l = { .writes = 4e6, .carries = 300000, .set = 20000, .by_device = true };
+	struct seen s;
+
+	(void)state;
+	s = settled(l);
+	assert_true(s.epochs >= 5);
+	assert_true(s.ran > 0.3);
+	run((struct load){ .writes = 2000, .carries = 300000 }, 3000);
+	assert_true(m.c.tolerated < PRECOPY_TAKES_PAGES);
+}
+
+static void a_dead_link_slows_no_ordinary_guest(void **state)
+{
+	struct seen s;
+
+	(void)state;
+	settled((struct load){ .writes = 100000, .carries = 300000 });
+	s = run((struct load){ .writes = 100000, .carries = 0 }, 2000);
+	assert_true(s.ran > 0.99);
+	s = run((struct load){ .writes = 100000, .carries = 300000 }, 2000);
+	assert_true(s.longest_pause <= 4 * FLOOR_NS);
+	assert_true(s.epochs > 20);
+}
+
+static void the_status_tells_the_recent_share_and_its_limit(void **state)
+{
+	uint64_t spent[THROTTLE_LIMITS] = { [THROTTLE_LIMIT_CPU] = 5000 * MS }, now = 9000 * MS;
+	struct slowdown s = { 0 };
+
+	(void)state;
+	slowdown_note(&s, 0, spent, now);
+	assert_int_equal(slowdown_status(&s).limit, THROTTLE_LIMIT_NONE);
+	spent[THROTTLE_LIMIT_CPU] += 100 * MS;
+	spent[THROTTLE_LIMIT_LINK] += 800 * MS;
+	slowdown_note(&s, 750000, spent, now += 1000 * MS);
+	assert_int_equal(slowdown_status(&s).ppm, 750000);
+	assert_int_equal(slowdown_status(&s).limit, THROTTLE_LIMIT_LINK);
+	slowdown_note(&s, 0, spent, now + 2 * SLOWDOWN_WINDOW_NS);
+	assert_int_equal(slowdown_status(&s).ppm, 0);
+	assert_int_equal(slowdown_status(&s).limit, THROTTLE_LIMIT_NONE);
+	assert_int_equal(slowdown_status(&s).total_us, 750000);
+}
+
+#define MODEL(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		MODEL(a_quiet_guest_is_left_alone),
+		MODEL(scattered_pages_go_before_the_pause),
+		MODEL(pages_that_are_always_written_are_seldom_sent_twice),
+		MODEL(a_fast_writer_is_slowed_to_what_is_carried),
+		MODEL(a_hot_set_too_large_for_a_pause_makes_none_long),
+		MODEL(a_burst_makes_no_long_pause_and_is_over_afterwards),
+		MODEL(what_cannot_be_slowed_still_gets_checkpoints),
+		MODEL(a_dead_link_slows_no_ordinary_guest),
+		cmocka_unit_test(the_status_tells_the_recent_share_and_its_limit),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
