@@ -4,6 +4,10 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+
+/* calloc() may write all of a larger one, at a takeover; a mapping costs only what is used. */
+#define MAPPED_BYTES 32768
 
 static uint64_t bit(uint64_t i)
 {
@@ -34,10 +38,12 @@ void page_bitmap_place(struct page_bitmap *b, uint64_t npages, void *memory)
 
 int page_bitmap_init(struct page_bitmap *b, uint64_t npages)
 {
-	void *memory = calloc(1, page_bitmap_bytes(npages));
+	size_t bytes = page_bitmap_bytes(npages);
+	void *memory = bytes < MAPPED_BYTES ? calloc(1, bytes) :
+		mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
 	*b = (struct page_bitmap){ 0 };
-	if (memory == NULL)
+	if (memory == NULL || memory == MAP_FAILED)
 		return -ENOMEM;
 	page_bitmap_place(b, npages, memory);
 	return 0;
@@ -45,7 +51,12 @@ int page_bitmap_init(struct page_bitmap *b, uint64_t npages)
 
 void page_bitmap_free(struct page_bitmap *b)
 {
-	free(b->words);
+	size_t bytes = page_bitmap_bytes(b->npages);
+
+	if (bytes < MAPPED_BYTES)
+		free(b->words);
+	else
+		munmap(b->words, bytes);
 	*b = (struct page_bitmap){ 0 };
 }
 

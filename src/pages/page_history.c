@@ -78,6 +78,8 @@ static int map_memory(struct page_history *h)
 		return -ENOMEM;
 	/* Little is read of each page here, so finding it is much of the cost. */
 	(void)madvise(map, h->memory_bytes, MADV_HUGEPAGE);
+	/* fork() would copy the page tables, and make every page fault again. */
+	(void)madvise(map, h->memory_bytes, MADV_DONTFORK);
 	h->pages = h->memory = map;
 	h->sums = (void *)(h->memory + pages);
 	h->places = (void *)(h->memory + pages + sums);

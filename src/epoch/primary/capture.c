@@ -24,6 +24,8 @@ int capture_init(struct capture *c, const uint8_t *ram, uint64_t npages,
 		      MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 	if (copies == MAP_FAILED)
 		return -ENOMEM;
+	/* Else a fork() would make each of its pages fault in the next pause. */
+	(void)madvise(copies, c->copies_max * REMUS_PAGE_SIZE, MADV_DONTFORK);
 	c->copies = copies;
 	c->gfns = malloc(npages * sizeof(*c->gfns));
 	if (c->gfns == NULL) {

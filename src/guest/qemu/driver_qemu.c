@@ -454,6 +454,10 @@ static void qemu_kill(struct driver *d)
 	}
 	d->by_kill = true;
 	qemu_die(d, "");
+	/* A kept guest stands until both processes have ended.  The kernel takes their page
+	 * tables apart page by page: ours now, while it does QEMU's. */
+	if (d->files.stays)
+		qemu_files_unmap_pages(&d->files);
 }
 
 static void qemu_destroy(struct driver *d)

@@ -103,6 +103,11 @@ int qemu_files_keep(struct qemu_files *f, const char *ram_dir,
 	return 0;
 }
 
+void qemu_files_unmap_pages(struct qemu_files *f)
+{
+	(void)madvise(f->ram, f->ram_bytes, MADV_DONTNEED); /* else munmap() does it */
+}
+
 void qemu_files_free(struct qemu_files *f)
 {
 	if (f->ram != NULL)

@@ -37,6 +37,8 @@ int qemu_files_create(struct qemu_files *f, const char *ram_dir,
  * stays.  0 or -errno with a line. */
 int qemu_files_keep(struct qemu_files *f, const char *ram_dir,
 		    const char *name, char *path, char *err, size_t err_bytes);
+/* Drops this process's page tables of the memory.  Its content stays, and so does `ram`. */
+void qemu_files_unmap_pages(struct qemu_files *f);
 void qemu_files_free(struct qemu_files *f);
 
 /* The state file's content into f->state, with room for so many bytes behind it.

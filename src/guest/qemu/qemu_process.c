@@ -38,6 +38,15 @@ static void lift_limit(void)
 	(void)setrlimit(RLIMIT_MEMLOCK, &none);
 }
 
+/* As memory that was kept is.  fallocate() would look at each of its pages. */
+static bool is_reserved(int fd, uint64_t bytes)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && (uint64_t)st.st_size == bytes &&
+	       (uint64_t)st.st_blocks * 512 == bytes;
+}
+
 /* All of it now: a tmpfs that fills up later would be a SIGBUS, in remusd and
  * in the guest.  In the child rather than in remusd, because it takes a while. */
 static void prepare(void *ctx)
@@ -45,7 +54,7 @@ static void prepare(void *ctx)
 	const struct qemu_process *p = ctx;
 
 	lift_limit();
-	if (!p->ram ||
+	if (!p->ram || is_reserved(QEMU_FD_RAM, p->ram_bytes) ||
 	    fallocate(QEMU_FD_RAM, 0, 0, (off_t)p->ram_bytes) == 0)
 		return;
 	dprintf(STDERR_FILENO, "cannot reserve %" PRIu64 " MiB of guest RAM in"
