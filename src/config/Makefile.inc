@@ -27,5 +27,6 @@ src_libremus_a_SOURCES += \
 	src/config/vm_config_names.c \
 	src/config/vm_config_nics.c \
 	src/config/vm_config_nodes.c \
+	src/config/vm_config_onboard.c \
 	src/config/vm_config_parse.h \
 	src/config/vm_config_verify.c

@@ -68,6 +68,16 @@ struct vm_nic {
 #define VM_SERIAL_MAX 20 /* what virtio-blk and ATA have room for */
 
 enum vm_disk_format { VM_DISK_RAW = 0, VM_DISK_QCOW2 };
+/* The devices that QEMU adds to a machine by itself. */
+enum vm_onboard {
+	VM_ONBOARD_SATA = 1 << 0,
+	VM_ONBOARD_SMBUS = 1 << 1,
+	VM_ONBOARD_PS2 = 1 << 2,
+	VM_ONBOARD_HPET = 1 << 3,
+	VM_ONBOARD_VMPORT = 1 << 4,
+	VM_ONBOARD_ALL = (1 << 5) - 1,
+};
+
 enum vm_disk_bus {
 	VM_DISK_VIRTIO = 0,
 	VM_DISK_SCSI,
@@ -111,6 +121,7 @@ struct vm_config {
 	char *qemu_binary;     /* default qemu-system-x86_64, found in PATH */
 	char *machine;	       /* "pc-q35-7.2", or "q35" and "pc": the newest */
 	char *firmware;	       /* bios (default) | uefi | path of another one */
+	uint32_t onboard_off;  /* enum vm_onboard: what `onboard` does not name */
 	char **qemu_args;      /* further words, NULL-terminated */
 	bool serial;	       /* the guest has a serial port */
 	char *console;	       /* file for its output; NULL: none */
@@ -200,6 +211,11 @@ void vm_config_print(const struct vm_config *c, FILE *f);
 /* Is the firmware UEFI?  Is the machine QEMU's older one, i440FX (`pc`)? */
 bool vm_config_uefi(const struct vm_config *c);
 bool vm_config_pc(const struct vm_config *c);
+/* The onboard devices that the guest lacks: those that are neither named nor needed. */
+unsigned int vm_config_onboard_off(const struct vm_config *c);
+/* The value of `onboard` that names all devices but `off`. */
+#define VM_ONBOARD_TEXT_BYTES 32
+const char *vm_onboard_to_str(unsigned int off, char out[VM_ONBOARD_TEXT_BYTES]);
 
 /* Are files of this node's disks that are missing created?  After vm_config_self(). */
 bool vm_config_creates_disks(const struct vm_config *c);

@@ -42,6 +42,7 @@ static const struct key keys[] = {
 	{ "qemu_binary", &kind_program, AT(qemu_binary),
 	  .fallback = "qemu-system-x86_64" },
 	{ "machine", &kind_machine, AT(machine), .fallback = "q35" },
+	{ "onboard", .kind = &kind_onboard },
 	{ "qemu_arg", .kind = &kind_args, .times = UINT32_MAX },
 	{ "console", .kind = &kind_console },
 	{ "display", .kind = &kind_display },

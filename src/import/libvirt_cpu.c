@@ -170,6 +170,10 @@ static void other_features(struct libvirt *v, xmlNode *all, struct cpu *c)
 		add(c, "pmu", "off");
 	if (libvirt_attr_is(libvirt_child(all, "vmcoreinfo"), "state", "on"))
 		import_arg(v->m, "-device", "vmcoreinfo");
+	if (libvirt_attr_is(libvirt_child(all, "vmport"), "state", "off"))
+		v->m->onboard_off |= VM_ONBOARD_VMPORT;
+	if (libvirt_attr_is(libvirt_child(all, "ps2"), "state", "off"))
+		v->m->onboard_off |= VM_ONBOARD_PS2 | VM_ONBOARD_VMPORT;
 	if (libvirt_child(all, "acpi") == NULL)
 		import_changed(v->m, "no <acpi/>: the guest has ACPI now, by which remusd asks it "
 				     "to power itself down");
@@ -271,7 +275,7 @@ static void timer(struct libvirt *v, xmlNode *t, bool *slew)
 	else if (strcmp(name, "pit") == 0 && strcmp(policy, "discard") == 0)
 		import_arg(v->m, "-global", "kvm-pit.lost_tick_policy=discard");
 	else if (strcmp(name, "hpet") == 0 && libvirt_attr_is(t, "present", "no"))
-		import_changed(v->m, "no HPET: the guest has this timer now, besides its others");
+		v->m->onboard_off |= VM_ONBOARD_HPET;
 }
 
 void libvirt_clock(struct libvirt *v, xmlNode *n)

@@ -57,6 +57,7 @@ struct import_machine {
 	unsigned int cpus;
 	unsigned int sockets, cores, threads; /* 0: QEMU's choice */
 	char machine[VM_MACHINE_BYTES];	      /* "pc", "pc-q35-7.2" */
+	unsigned int onboard_off;	      /* enum vm_onboard: what the guest did not have */
 	char *firmware;			      /* NULL: bios */
 	char *kernel, *initrd, *append;	      /* NULL: none */
 	struct import_disk disk[VM_DISKS_MAX];

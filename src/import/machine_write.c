@@ -278,6 +278,8 @@ void import_write(const struct import_machine *m, const struct import_node *node
 	number(f, "cores", m->cores);
 	number(f, "threads", m->threads);
 	value(f, "machine", m->machine);
+	if (m->onboard_off != 0)
+		value(f, "onboard", vm_onboard_to_str(m->onboard_off, text));
 	value(f, "firmware", m->firmware);
 	value(f, "kernel", m->kernel);
 	value(f, "initrd", m->initrd);

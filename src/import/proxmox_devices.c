@@ -348,7 +348,7 @@ static void clock_words(struct pve *p)
 			   slew ? ",driftfix=slew" : "");
 	if (p->windows >= 6) {
 		import_arg(p->m, "-global", "kvm-pit.lost_tick_policy=discard");
-		import_changed(p->m, "no HPET: the guest has this timer now, besides its others");
+		p->m->onboard_off |= VM_ONBOARD_HPET;
 	}
 	import_arg(p->m, "-global", "%s.disable_s3=1", chip);
 	import_arg(p->m, "-global", "%s.disable_s4=1", chip);

@@ -3,7 +3,7 @@
  * firmware, processors. */
 #include "config_lines.h"
 
-#define KEYS "nic console display firmware cpus sockets cores threads machine interval"
+#define KEYS "nic console display firmware cpus sockets cores threads machine interval onboard"
 
 static const struct right_lines good[] = {
 	{ "nic = web0", "nic = web0 mac=52:54:00:d9:bc:91 model=virtio" },
@@ -23,6 +23,9 @@ static const struct right_lines good[] = {
 	  "cpus = 8\nsockets = 2\ncores = 2\nthreads = 2" },
 	{ "cpus = 6\nsockets = 2", "cpus = 6\nsockets = 2" },
 	{ "machine = PC", "machine = pc" },
+	{ "onboard = None", "onboard = none" },
+	{ "onboard = hpet SATA", "onboard = sata hpet" },
+	{ "onboard = all", "" },
 	{ "interval = AUTO", "interval = auto" },
 	{ "interval = 50", "interval = 50ms" },
 	{ "machine = pc-i440fx-7.2", "machine = pc-i440fx-7.2" },
@@ -55,6 +58,8 @@ static void tap_is_the_first_card(void **state)
 }
 
 static const struct wrong_lines wrong[] = {
+	{ "onboard = sata none", 2, "onboard is all, none, or a list such as 'sata smbus ps2 hpet "
+	  "vmport', not 'none'" },
 	{ "nic = web0 mode=virtio", 2, "nic: unknown word 'mode=virtio': is it model=?" },
 	{ "nic = web0 speed=1G", 2, "nic: unknown word 'speed=1G': there are bridge=..., vlan=N, "
 	  "mac=..., model=virtio|e1000e|e1000|rtl8139, at=BUS:SLOT.FN" },

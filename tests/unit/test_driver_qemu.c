@@ -708,6 +708,26 @@ static void test_pause_is_from_stop_to_resume(__attribute__((unused)) void **sta
 	destroy(&g);
 }
 
+static void test_no_onboard_device_is_saved(__attribute__((unused)) void **state)
+{
+	static const char *const sections[] = { "ich9_ahci", "ich9_smb", "pckbd", "\4hpet", "vmmouse" };
+
+	for (int lean = 0; lean < 2; lean++) {
+		struct guest g;
+
+		create_with(&g, "vm", getenv("REMUS_OTHER_QEMU"));
+		g.cfg.onboard_off = lean ? VM_ONBOARD_ALL : 0;
+		boot(&g, NULL);
+		track(&g);
+		wait_count(&g, 0);
+		suspend(&g);
+		for (size_t i = 0; i < ARRAY_LEN(sections); i++)
+			assert_int_equal(memmem(g.state, g.state_bytes, sections[i],
+						strlen(sections[i])) == NULL, lean);
+		destroy(&g);
+	}
+}
+
 static bool paused_by(struct guest *g, const char *way, const char *reason)
 {
 	const char *why = "", *by = ops->pause_by(g->d, &why);
@@ -1248,6 +1268,7 @@ int main(void)
 		cmocka_unit_test(test_guest_powers_off),
 		cmocka_unit_test(test_guest_powers_off_at_a_pause),
 		cmocka_unit_test(test_pause_is_from_stop_to_resume),
+		cmocka_unit_test(test_no_onboard_device_is_saved),
 		cmocka_unit_test(test_a_direct_pause_needs_no_command),
 		cmocka_unit_test(test_guest_outlives_its_channel),
 		cmocka_unit_test(test_guest_outlives_a_failed_save),

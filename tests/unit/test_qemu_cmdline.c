@@ -160,6 +160,25 @@ static void test_kvm_payload_console(__attribute__((unused)) void **state)
 	assert_null(strstr(joined(&s), "ioeventfd"));
 }
 
+static void test_onboard_devices(__attribute__((unused)) void **state)
+{
+	struct vm_config c = config();
+	struct qemu_start s = { .cfg = &c };
+	uint64_t with_all = qemu_digest(&s, "");
+
+	c.onboard_off = VM_ONBOARD_ALL;
+	assert_non_null(strstr(joined(&s), "=on,sata=off,smbus=off,i8042=off,hpet=off,vmport=off|"));
+	assert_int_not_equal(qemu_digest(&s, ""), with_all);
+	c.machine = (char *)"pc";
+	c.display = (char *)"127.0.0.1:1";
+	assert_non_null(strstr(joined(&s), "vmdesc=on,hpet=off,vmport=off|"));
+	c = config();
+	c.onboard_off = VM_ONBOARD_SATA | VM_ONBOARD_PS2;
+	c.disks = 1;
+	c.disk[0].bus = VM_DISK_SATA;
+	assert_int_equal(vm_config_onboard_off(&c), 0);
+}
+
 /* A guest starts all the same where no socket's name has so many letters. */
 static void test_console_of_a_long_place(__attribute__((unused)) void **state)
 {
@@ -565,6 +584,7 @@ int main(void)
 		cmocka_unit_test(test_buses_come_first_where_places_are_given),
 		cmocka_unit_test(test_processors_and_machine),
 		cmocka_unit_test(test_a_refusal_names_the_kind_of_machine),
+		cmocka_unit_test(test_onboard_devices),
 		cmocka_unit_test(test_primary),
 		cmocka_unit_test(test_it_gives_up_root),
 		cmocka_unit_test(test_standby_differs_by_incoming_only),

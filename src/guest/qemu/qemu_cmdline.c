@@ -54,6 +54,16 @@ static void cpu_model(struct qemu_words *w, const struct qemu_start *s)
 		qemu_cpu_hide_options(w, s->hidden);
 }
 
+/* Properties of the machine in QEMU 7.2, 10.0 and 11.1, in the order of enum vm_onboard. */
+static void onboard(struct qemu_words *w, const struct vm_config *c)
+{
+	static const char *const property[] = { "sata", "smbus", "i8042", "hpet", "vmport" };
+
+	for (unsigned int i = 0; i < ARRAY_LEN(property); i++)
+		if ((vm_config_onboard_off(c) & 1u << i) != 0)
+			fprintf(w->f, ",%s=off", property[i]);
+}
+
 static void machine(struct qemu_words *w, const struct qemu_start *s)
 {
 	const struct vm_config *c = s->cfg;
@@ -64,6 +74,7 @@ static void machine(struct qemu_words *w, const struct qemu_start *s)
 	qemu_word(w, "-machine");
 	fprintf(w->f, "%s,memory-backend=ram0,suppress-vmdesc=on",
 		s->machine != NULL ? s->machine : qemu_newest_machine(c));
+	onboard(w, c);
 	qemu_uefi_machine(w, c);
 	qemu_word_end(w);
 	qemu_option(w, "-global", "migration.send-configuration=off");
@@ -264,6 +275,8 @@ static void mix_newer(uint64_t *h, const struct vm_config *c)
 		mix(h, qemu_newest_machine(c));
 	if (c->cpu != NULL && strcmp(c->cpu, "host") != 0)
 		mix(h, c->cpu);
+	if (vm_config_onboard_off(c) != 0)
+		mix(h, vm_onboard_to_str(vm_config_onboard_off(c), line));
 }
 
 static void mix_all(uint64_t *h, const struct qemu_start *s,
