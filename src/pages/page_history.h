@@ -13,9 +13,9 @@
  * lately gets a place, and only one that was not loses it.  A guest that writes all over its
  * memory thus neither pays for the cache nor drives its hot pages out.
  *
- * Memory, for P guest pages and a cache of Q: 132 P + 4104 Q bytes at most, and 4 bytes for
- * each page that may be written between two calls of page_history_prepare().  The kernel
- * gives it as it is used.  No call but page_history_new() allocates.
+ * Memory, for P guest pages and a cache of Q: 132 P + 4104 Q bytes at most, and 20 KiB.  The
+ * kernel gives it as it is used.  No call but page_history_new() allocates.  The child of a
+ * fork() does not have it.
  */
 #ifndef REMUS_PAGE_HISTORY_H
 #define REMUS_PAGE_HISTORY_H

@@ -74,7 +74,7 @@ static void write_page(struct sender_batch *b, const struct sender_page *p, unsi
 	if (b->orders->history != NULL)
 		page_history_write(b->orders->history, w, p->gfn, p->content, parts);
 	else
-		page_writer_add(w, p->gfn, NULL, p->content, PAGE_ALLOW_RAW, NULL);
+		(void)page_writer_add(w, p->gfn, NULL, p->content, PAGE_ALLOW_RAW, NULL);
 }
 
 void sender_batch_run(struct pool_task *t)

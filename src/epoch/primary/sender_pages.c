@@ -20,7 +20,8 @@
 
 unsigned int sender_slice_max(const struct sender *s)
 {
-	return (unsigned int)max_u64(SENDER_SLICE_PAGES_PACKED, s->threads * SENDER_SLICE_PAGES);
+	return (unsigned int)max_u64(SENDER_SLICE_PAGES_PACKED,
+				     (uint64_t)s->threads * SENDER_SLICE_PAGES);
 }
 
 /* A guest is to be protected also where there can be no more threads. */
@@ -187,14 +188,14 @@ int sender_take_pages(struct sender *s)
 		.columns = s->takes_columns && mode != COMPRESSION_OFF,
 	};
 	unsigned int threads = s->takes_hashed ? s->threads : 1, batches;
-	unsigned int n = list_pages(s, threads == 1 && mode == COMPRESSION_TIGHT ?
-					       SENDER_SLICE_PAGES_PACKED :
-					       threads * SENDER_SLICE_PAGES);
+	bool packs_alone = threads == 1 && mode == COMPRESSION_TIGHT;
+	unsigned int n = list_pages(s, packs_alone ? SENDER_SLICE_PAGES_PACKED :
+						     threads * SENDER_SLICE_PAGES);
 	uint8_t *out;
 
 	if (n == 0)
 		return 0;
-	batches = (unsigned int)min_u64(threads, max_u64(1, n / BATCH_PAGES_MIN));
+	batches = (unsigned int)max_u64(1, min_u64(threads, n / BATCH_PAGES_MIN));
 	if (sender_reserve(s, WIRE_PAGES, first_of_batch(1, batches, n), &o.how, &out) < 0)
 		return -EAGAIN;
 	page_history_prepare(s->history, n);
