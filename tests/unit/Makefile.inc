@@ -567,6 +567,7 @@ VALGRIND_SKIP += \
 	tests/unit/test_apart \
 	tests/unit/test_child_run \
 	tests/unit/test_driver_qemu \
+	tests/unit/test_driver_slow \
 	tests/unit/test_driver_xen \
 	tests/unit/test_gate_cards \
 	tests/unit/test_gate_plug \

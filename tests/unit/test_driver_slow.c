@@ -92,6 +92,16 @@ static uint32_t count(size_t cpu)
 	return *(volatile uint32_t *)(void *)(ops->ram(g.d) + at);
 }
 
+static bool kvm_runs_it(void)
+{
+	for (int i = 0; i < 1000 && g.rc == 0 && g.gone == 0; i++) {
+		if (count(CPUS - 1) != 0)
+			return true;
+		turn(10);
+	}
+	return false;
+}
+
 static void boot(const struct driver_ops *driver, enum vm_accel accel)
 {
 	static char *args[] = { (char *)"-bios", rom_path, NULL };
@@ -113,8 +123,8 @@ static void boot(const struct driver_ops *driver, enum vm_accel accel)
 	    ops->boot(g.d, NULL, err, sizeof(err)) < 0)
 		fail_msg("%s", err);
 	EVENTUALLY(g.running == 1);
-	if (g.rc < 0 && accel == VM_ACCEL_KVM) {
-		print_message("SKIP: %s\n", g.why);
+	if (accel == VM_ACCEL_KVM && !kvm_runs_it()) {
+		print_message("SKIP: this KVM does not run the guest: %s\n", g.why);
 		skip();
 	}
 	assert_string_equal(g.why, "");
@@ -217,6 +227,10 @@ static void obeys(enum vm_accel accel)
 	boot(&driver_qemu_ops, accel);
 	EVENTUALLY(is_free(window(0)));
 	EVENTUALLY(is_slowed(window(20000)));
+	for (int i = 0; i < 20; i++) {
+		assert_int_equal(ops->slow(g.d, 20000), 0);
+		assert_false(ops->idle(g.d));
+	}
 	for (int i = 0; i < 10 || ops->pause_by(g.d, &(const char *){ "" }) == NULL; i++) {
 		assert_int_equal(ops->slow(g.d, 2000), 0);
 		checkpoint();
@@ -236,8 +250,10 @@ static void test_under_tcg(__attribute__((unused)) void **state)
 
 static void test_under_kvm(__attribute__((unused)) void **state)
 {
-	if (access("/dev/kvm", W_OK) < 0)
+	if (access("/dev/kvm", W_OK) < 0) {
+		print_message("SKIP: no /dev/kvm\n");
 		skip();
+	}
 	obeys(VM_ACCEL_KVM);
 }
 
@@ -327,7 +343,7 @@ int main(void)
 	if (fd < 0 || write_fully(fd, rom, ROM_BYTES) < 0)
 		return 1;
 	close(fd);
-	signal(SIGPIPE, SIG_IGN); /* as remusd does */
+	(void)signal(SIGPIPE, SIG_IGN); /* as remusd does */
 	loop = qb_loop_create();
 	rc = cmocka_run_group_tests(tests, NULL, NULL);
 	qb_loop_destroy(loop);

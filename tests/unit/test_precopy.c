@@ -92,10 +92,10 @@ static void plan(void)
 	if (m.passing || m.capture_left > 0 || (m.now >= m.due && !m.plan.behind))
 		return;
 	EACH(g, &m.dirty)
-		if (m.plan.pass == PRECOPY_ALL || !page_bitmap_test(&m.sent, g)) {
-			page_bitmap_set(&m.todo, g);
-			page_bitmap_clear(&m.dirty, g);
-		}
+	if (m.plan.pass == PRECOPY_ALL || !page_bitmap_test(&m.sent, g)) {
+		page_bitmap_set(&m.todo, g);
+		page_bitmap_clear(&m.dirty, g);
+	}
 	m.passing = page_bitmap_count(&m.todo) > 0;
 }
 

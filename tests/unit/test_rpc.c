@@ -123,8 +123,8 @@ static void test_an_invalid_packet_breaks_it(void **state)
 		reply_bytes(bad[i].p, bad[i].bytes);
 		assert_int_equal(rpc_await(c, RPC_ECHO, LONG_US, NULL), -EPIPE);
 		assert_false(rpc_serves(c, RPC_ECHO));
-		end(state);
-		begin(state);
+		assert_int_equal(end(state), 0);
+		assert_int_equal(begin(state), 0);
 	}
 }
 

@@ -96,7 +96,8 @@ static struct precopy_backlog backlog(struct primary *p)
 		b.again = count_common(dirty, sent);
 	b.fresh -= b.again;
 	if (p->engine.link == EPOCH_LINK_SENDING)
-		b.sending += p->precopy.capture_end - min_u64(pages_taken(p), p->precopy.capture_end);
+		b.sending +=
+			p->precopy.capture_end - min_u64(pages_taken(p), p->precopy.capture_end);
 	return b;
 }
 

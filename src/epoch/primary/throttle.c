@@ -67,6 +67,6 @@ void throttle_steer(struct throttle *t, uint64_t backlog, uint64_t wanted, bool 
 	allowed = within(ALLOWED_USUAL * carry + ((double)wanted - (double)backlog) / SETTLE_NS,
 			 ALLOWED_LEAST * carry, ALLOWED_MOST * carry);
 	share = allowed * (double)t->run_ns / (double)t->grown * THROTTLE_FULL_PPM;
-	t->stopped_ppm = THROTTLE_FULL_PPM -
-			 (uint32_t)within(share, THROTTLE_LEAST_PPM, THROTTLE_FULL_PPM);
+	t->stopped_ppm =
+		THROTTLE_FULL_PPM - (uint32_t)within(share, THROTTLE_LEAST_PPM, THROTTLE_FULL_PPM);
 }

@@ -438,9 +438,10 @@ static void say_gone(void *data)
 	d->ev->gone(d->ctx, 1, "no guest was there");
 }
 
+/* A slowed vCPU sleeps although it has work. */
 static bool qemu_idle(struct driver *d)
 {
-	return d->process != NULL &&
+	return d->process != NULL && now_mono_ns() >= d->slow.until_ns &&
 	       qemu_processors_sleep(&d->processors, qemu_process_pid(d->process));
 }
 
