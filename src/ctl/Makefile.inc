@@ -10,6 +10,12 @@ src_remusctl_SOURCES = \
 	src/ctl/doctor_judge.h \
 	src/ctl/doctor_peers.c \
 	src/ctl/doctor_vms.c \
+	src/ctl/estimate_model.c \
+	src/ctl/estimate_model.h \
+	src/ctl/estimate_qemu.c \
+	src/ctl/estimate_qemu.h \
+	src/ctl/estimate_sample.c \
+	src/ctl/estimate_sample.h \
 	src/ctl/remusctl.c \
 	src/ctl/remusctl.h \
 	src/ctl/remusctl_ask.c \
@@ -18,6 +24,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_console.c \
 	src/ctl/remusctl_do.c \
 	src/ctl/remusctl_doctor.c \
+	src/ctl/remusctl_estimate.c \
 	src/ctl/remusctl_help.c \
 	src/ctl/remusctl_images.c \
 	src/ctl/remusctl_images.h \

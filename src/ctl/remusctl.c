@@ -39,6 +39,30 @@ static int parse_timeout(const char *text, int *out)
 	return 0;
 }
 
+static int parse_estimate_option(struct ctl *ctl, int opt, const char *arg, char *err,
+				 size_t err_bytes)
+{
+	uint64_t v;
+	int ms;
+
+	if (opt == 'I') {
+		if (parse_ms(arg, VM_INTERVAL_MS_MIN, VM_INTERVAL_MS_MAX, &ctl->interval_ms) < 0)
+			return set_err(err, err_bytes, -EINVAL, "--interval is %d to %d ms, not '%s'",
+				       VM_INTERVAL_MS_MIN, VM_INTERVAL_MS_MAX, arg);
+	} else if (opt == 'T') {
+		if (parse_timeout(arg, &ms) < 0)
+			return set_err(err, err_bytes, -EINVAL,
+				       "--duration is 1 to 3600 seconds, not '%s'", arg);
+		ctl->duration_ms = (uint32_t)ms;
+	} else if (parse_uint(arg, 1, INT32_MAX, &v) < 0) {
+		return set_err(err, err_bytes, -EINVAL, "%s, not '%s'", opt == 'L' ?
+			       "--link is a number of Mbit/s, as 1000" : "--pid is a process id", arg);
+	} else {
+		*(opt == 'L' ? &ctl->link_mbit : &ctl->pid) = (uint32_t)v;
+	}
+	return 0;
+}
+
 static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 			size_t err_bytes)
 {
@@ -100,6 +124,11 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 'K':
 		ctl->disk = arg;
 		return 0;
+	case 'I':
+	case 'L':
+	case 'T':
+	case 'Q':
+		return parse_estimate_option(ctl, opt, arg, err, err_bytes);
 	case 'C':
 		ctl->config_dir = arg;
 		return 0;
@@ -163,12 +192,12 @@ static int check_options(const struct ctl *ctl, const char given[128], char *err
 	return 0;
 }
 
-/* `check` takes a file for a name. */
+/* `check` takes a file for a name, and `estimate` any name of libvirt's. */
 static int parse_name(struct ctl *ctl, const struct ctl_command *cmd, const char *word, char *err,
 		      size_t err_bytes)
 {
 	ctl->vm = word;
-	if (cmd->run == ctl_check || vm_name_ok(word))
+	if (cmd->run == ctl_check || cmd->run == ctl_estimate || vm_name_ok(word))
 		return 0;
 	return set_err(err, err_bytes, -EINVAL, "'%s' is not the name of a VM (remusctl list)", word);
 }

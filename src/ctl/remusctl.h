@@ -35,6 +35,7 @@ struct ctl {
 	bool unattended;	/* start: no administrator chooses this node */
 	uint64_t generation_above; /* start: at least one more than this */
 	const char *disk;	/* snapshot: which one; NULL: the only one */
+	uint32_t interval_ms, duration_ms, link_mbit, pid; /* estimate; 0: not given */
 	int timeout_ms;
 	bool timeout_given;
 	unsigned int count;	/* top: screens before it ends; 0: no end */
@@ -238,6 +239,10 @@ json_t *list_machines(const struct ctl *ctl, char *err, size_t err_bytes);
 /* ---- remusctl_doctor.c ---- */
 
 enum ctl_exit ctl_doctor(const struct ctl *ctl, char *err, size_t err_bytes);
+
+/* ---- remusctl_estimate.c ---- */
+
+enum ctl_exit ctl_estimate(const struct ctl *ctl, char *err, size_t err_bytes);
 
 /* ---- remusctl_check.c ---- */
 

@@ -87,6 +87,7 @@ completes 'vm1' remusctl --config-dir "$dir/a" status v
 completes '--wait' remusctl protect vm1 --w
 completes '' remusctl status vm1 --w
 completes 'console' remusctl help con
+completes 'vm1' remusctl --config-dir "$dir/a" estimate --link 1000 vm
 completes 'compression=' remusctl set vm1 c
 completes '' remusctl list v
 completes 'doctor' remusctl doc

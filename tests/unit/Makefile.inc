@@ -66,6 +66,7 @@ UNIT_TESTS = \
 	tests/unit/test_receiver \
 	tests/unit/test_rpc \
 	tests/unit/test_doctor_judge \
+	tests/unit/test_estimate_model \
 	tests/unit/test_remusctl \
 	tests/unit/test_remusctl_check \
 	tests/unit/test_remusctl_show \
@@ -331,6 +332,10 @@ tests_unit_test_doctor_judge_SOURCES = tests/unit/test_doctor_judge.c \
 	src/ctl/doctor_judge.c
 tests_unit_test_doctor_judge_LDADD = $(UNIT_LIBS)
 
+tests_unit_test_estimate_model_SOURCES = tests/unit/test_estimate_model.c \
+	src/ctl/estimate_model.c
+tests_unit_test_estimate_model_LDADD = $(UNIT_LIBS)
+
 tests_unit_test_remusctl_show_SOURCES = tests/unit/test_remusctl_show.c \
 	src/ctl/remusctl_show.c
 tests_unit_test_remusctl_show_LDADD = $(UNIT_LIBS)
@@ -514,6 +519,7 @@ UNIT_SH = \
 	tests/unit/test_check_nics.sh \
 	tests/unit/test_ctl_pair.sh \
 	tests/unit/test_doctor.sh \
+	tests/unit/test_estimate.sh \
 	tests/unit/test_full_disks.sh \
 	tests/unit/test_guest_cpu.sh \
 	tests/unit/test_guest_cpu_kvm.sh \
