@@ -129,7 +129,7 @@ struct vm_config {
 	struct vm_place display_at;
 	char *ram_dir;	       /* tmpfs for the RAM image; default /dev/shm */
 	char *xl;	       /* xl.cfg; NULL: attach only (driver xen) */
-	char *tracker;	       /* auto | pagemap | soft-dirty | compare */
+	char *tracker;	       /* auto | ring | log | pagemap | soft-dirty | compare */
 
 	/* its disks, in boot order */
 	struct vm_disk disk[VM_DISKS_MAX];

@@ -48,7 +48,7 @@ static const struct key keys[] = {
 	{ "display", .kind = &kind_display },
 	{ "ram_dir", &kind_path, AT(ram_dir), .fallback = "/dev/shm" },
 	{ "tracker", &kind_choice, AT(tracker),
-	  .choices = "|auto|pagemap|soft-dirty|compare|", .fallback = "auto" },
+	  .choices = "|auto|ring|log|pagemap|soft-dirty|compare|", .fallback = "auto" },
 	{ "xl", &kind_path, AT(xl) },
 	{ "gate", &kind_choice, AT(gate), .choices = "|relay|plug|fake|" },
 	{ "nic", .kind = &kind_nic, .times = VM_NICS_MAX },

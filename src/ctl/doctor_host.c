@@ -69,11 +69,19 @@ static bool has_soft_dirty(void)
 	return known && (entry & PAGEMAP_SOFT_DIRTY) != 0;
 }
 
+static bool has_log(const struct doctor *d, const char *binary, const char *library)
+{
+	doctor_step(d, binary);
+	return qemu_exports_log(binary, library);
+}
+
 static void check_tracker(const struct doctor *d, const struct doctor_vms *v)
 {
 	const char *library = getenv("REMUS_TRACK_LIB");
 	struct utsname u = { 0 };
 	struct doctor_kernel k = { .release = u.release };
+	const char *asked = NULL; /* the last QEMU */
+	bool all_log = true;
 
 	if (library == NULL)
 		library = REMUS_PKGLIBDIR "/libremus-track.so";
@@ -83,14 +91,24 @@ static void check_tracker(const struct doctor *d, const struct doctor_vms *v)
 	k.userfaultfd = has_userfaultfd();
 	k.soft_dirty = has_soft_dirty();
 	k.missing_library = access(library, R_OK) == 0 ? NULL : library;
-	doctor_report(d, doctor_judge_tracker(&k));
-	for (size_t i = 0; i < v->n; i++)
-		if (has_driver(v->vm[i], "qemu") && doctor_lacks_tracker(&k, v->vm[i]->tracker))
+	for (size_t i = 0; i < v->n; i++) {
+		const struct vm_config *vm = v->vm[i];
+
+		if (!has_driver(vm, "qemu"))
+			continue;
+		if (asked == NULL || strcmp(asked, vm->qemu_binary) != 0)
+			k.qemu_log = has_log(d, vm->qemu_binary, library);
+		asked = vm->qemu_binary;
+		all_log &= k.qemu_log;
+		if (doctor_lacks_tracker(&k, vm->tracker))
 			doctor_report(d,
 				      doctor_finding(DOCTOR_FAIL, "tracker",
 						     "set tracker = auto, or it does not boot here",
-						     "%s: this host lacks the tracker %s",
-						     v->vm[i]->name, v->vm[i]->tracker));
+						     "%s: this host lacks the tracker %s", vm->name,
+						     vm->tracker));
+	}
+	k.qemu_log = asked != NULL ? all_log : has_log(d, QEMU_BINARY, library);
+	doctor_report(d, doctor_judge_tracker(&k));
 }
 
 static void check_qemu(const struct doctor *d, const char *binary)
@@ -232,10 +250,8 @@ void doctor_check_host(const struct doctor *d)
 	doctor_vms_load(d, &v);
 	for (size_t i = 0; i < v.n; i++)
 		qemu |= has_driver(v.vm[i], "qemu");
-	if (qemu || v.n == 0) {
+	if (qemu || v.n == 0)
 		check_kvm(d);
-		check_tracker(d, &v);
-	}
 	check_memory(d, &v);
 	if (v.n == 0) {
 		check_ram_dir(d, DEFAULT_RAM_DIR, &v, 0);
@@ -247,5 +263,7 @@ void doctor_check_host(const struct doctor *d)
 	for (size_t i = 0; i < v.n; i++)
 		if (is_first_with_its_qemu(&v, i))
 			check_qemu(d, v.vm[i]->qemu_binary);
+	if (qemu || v.n == 0)
+		check_tracker(d, &v);
 	doctor_vms_free(&v);
 }

@@ -73,24 +73,30 @@ struct doctor_finding doctor_judge_tracker(const struct doctor_kernel *k)
 	if (k->missing_library != NULL)
 		return doctor_finding(
 			DOCTOR_WARN, "tracker", "install remus-ha again",
-			"%s is missing: there is no tracker pagemap, and QEMU runs as root",
+			"%s is missing: there is no tracker ring, log or pagemap, and QEMU runs as root",
 			k->missing_library);
+	if (k->qemu_log)
+		return doctor_finding(DOCTOR_OK, "tracker", "", "QEMU has the trackers ring and log");
 	if (k->pagemap_scan && k->userfaultfd)
-		return doctor_finding(DOCTOR_OK, "tracker", "", "Linux %s has the tracker pagemap",
-				      k->release);
+		return doctor_finding(DOCTOR_NOTE, "tracker",
+				      "for large guests, use a QEMU that is built with modules",
+				      "QEMU exports no log: the tracker pagemap reads all of a guest's "
+				      "page tables in every pause");
 	if (k->pagemap_scan) {
 		why = "gives no userfaultfd";
 		advice = "allow userfaultfd(2) in this container, or use a kernel with "
 			 "CONFIG_USERFAULTFD";
 	}
 	return doctor_finding(DOCTOR_WARN, "tracker", advice,
-			      "Linux %s %s: the tracker %s in every pause", k->release, why,
+			      "QEMU exports no log, and Linux %s %s: the tracker %s in every pause", k->release, why,
 			      k->soft_dirty ? "soft-dirty reads all of a guest's page tables" :
 					      "compare reads all of a guest's memory");
 }
 
 bool doctor_lacks_tracker(const struct doctor_kernel *k, const char *name)
 {
+	if (name != NULL && (strcmp(name, "ring") == 0 || strcmp(name, "log") == 0))
+		return !k->qemu_log;
 	if (name != NULL && strcmp(name, "pagemap") == 0)
 		return k->missing_library != NULL || !k->pagemap_scan || !k->userfaultfd;
 	return name != NULL && strcmp(name, "soft-dirty") == 0 && !k->soft_dirty;
@@ -168,13 +174,13 @@ struct doctor_finding doctor_judge_huge_pages(const struct doctor_ram *r)
 	if (r->fs == DOCTOR_FS_HUGETLBFS)
 		return doctor_finding(
 			DOCTOR_WARN, "huge_pages", USE_TMPFS,
-			"%s is a hugetlbfs: a checkpoint copies a whole huge page for one "
+			"%s is a hugetlbfs: pagemap reports a whole huge page for one "
 			"written byte, and soft-dirty sees no writes there",
 			r->dir);
 	if (r->huge)
 		return doctor_finding(DOCTOR_OK, "huge_pages", "", "%s gives huge pages", r->dir);
 	return doctor_finding(DOCTOR_NOTE, "huge_pages",
-			      "optional, with Linux 6.7 or later: use a tmpfs with huge=always",
+			      "optional, unless the tracker is soft-dirty: use a tmpfs with huge=always",
 			      "%s gives no huge pages", r->dir);
 }
 

@@ -7,6 +7,8 @@ src_libremus_a_SOURCES += \
 	src/guest/dirty/tracker_compare.c \
 	src/guest/dirty/tracker_gaps.c \
 	src/guest/dirty/tracker_gaps.h \
+	src/guest/dirty/tracker_log.c \
+	src/guest/dirty/tracker_log.h \
 	src/guest/dirty/tracker_maps.c \
 	src/guest/dirty/tracker_maps.h \
 	src/guest/dirty/tracker_observer.c \
@@ -20,6 +22,7 @@ src_libremus_a_SOURCES += \
 	src/guest/driver_fake.c \
 	src/guest/guest_time.c \
 	src/guest/guest_time.h \
+	src/guest/log_wire.h \
 	src/guest/machine_id.c \
 	src/guest/machine_id.h \
 	src/guest/qemu/driver_qemu.c \
@@ -126,6 +129,14 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/clock_preload.h \
 	src/guest/preload/leave_preload.c \
 	src/guest/preload/leave_preload.h \
+	src/guest/preload/log_devices.c \
+	src/guest/preload/log_kvm.c \
+	src/guest/preload/log_kvm.h \
+	src/guest/preload/log_kvm_proof.c \
+	src/guest/preload/log_preload.c \
+	src/guest/preload/log_preload.h \
+	src/guest/preload/log_qemu.c \
+	src/guest/preload/log_qemu.h \
 	src/guest/preload/pause_preload.c \
 	src/guest/preload/rpc_preload.c \
 	src/guest/preload/rpc_preload.h \

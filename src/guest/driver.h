@@ -111,7 +111,8 @@ struct driver_ops {
 	/* RUNNING or SUSPENDED: begin dirty tracking; everything written
 	 * before counts as unknown.  See tracker.h for the contract. */
 	int (*track_start)(struct driver *d, char *err, size_t err_bytes);
-	/* OR the pages written since track_start() or the last collect(). */
+	/* OR the pages written since track_start() or the last collect().  Only after
+	 * suspended() does it have to report them all; else some may be left to a later call. */
 	int (*collect)(struct driver *d, struct page_bitmap *dirty);
 	/* RUNNING, after track_start(): 1 when view and reports have caught up
 	 * with the guest, so that a suspend() now is a short pause; 0: not yet,

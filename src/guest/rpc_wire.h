@@ -28,6 +28,9 @@ enum rpc_call {
 	RPC_STOP,     /* replies 1 if it has made the event STOP */
 	RPC_SAVE,     /* of a stopped guest; the value is the descriptor of the file */
 	RPC_CONT,
+	RPC_LOG_SOME, /* log_wire.h */
+	RPC_LOG_ALL,
+	RPC_LOG_END,
 	RPC_CALLS,
 };
 

@@ -54,8 +54,10 @@ release_round() { # VERSION ROOT INTERVAL...
 	pair_up 256 "" "interval = $3" "$(observed_qemu)"
 	protect
 	tracker=$(status_of alpha .tracker)
-	[ "$tracker" = "${RELEASE_TRACKER:=$tracker}" ] ||
-		give_up "one tracks pages by $tracker, the other by $RELEASE_TRACKER"
+	case $tracker in ring | log) ;; *) # older releases have no log
+		[ "$tracker" = "${RELEASE_TRACKER:=$tracker}" ] ||
+			give_up "one tracks pages by $tracker, the other by $RELEASE_TRACKER" ;;
+	esac
 	sleep 2 # the backup tries a takeover out
 	release_each 1 release_pause
 	release_each 2 release_cpu

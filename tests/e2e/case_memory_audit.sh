@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # The tracker of a running guest begins to lose writes.  The audit finds that out, another
-# tracker takes its place, and the takeover that follows loses nothing.
+# tracker takes its place and fails likewise, and the takeover that follows loses nothing.
 LOSSY=/run/tracker-loses
 lossy_remusd() {
 	"${CC:-gcc}" -D_GNU_SOURCE -O2 -shared -fPIC -o "$LAB_DIR/lossy.so" \
@@ -15,23 +15,32 @@ lossy_remusd() {
 
 export PAIR_PREPARE=lossy_remusd
 pair_up
-get_is alpha .tracker pagemap || skip "this kernel has no PAGEMAP_SCAN"
+first=$(get alpha .tracker)
+[[ $first == log || $first == ring ]] || skip "$(get alpha .tracker_reason)"
 client_begin
 client_goes_on
 wait_until 120 get_above alpha .memory_audit_passes 0 || die "no audit completes"
 get_is alpha .memory_mismatches 0 || die "a false alarm: $(get alpha .memory_alarm)"
 
-begin=$(now_ms)
-host_exec alpha touch "$LOSSY"
-soon alpha .memory_mismatches 1 120
-fact "found after $(($(now_ms) - begin)) ms: $(get alpha .memory_alarm)"
-[[ $(get alpha .memory_alarm) == *"tracker pagemap; replaced by compare" ]] ||
-	die "$(get alpha .memory_alarm)"
-protected_soon alpha
-get_is alpha .tracker compare || die "the tracker is $(get alpha .tracker)"
-get_above alpha .resyncs_full 0 || die "memory was not sent again"
-client_goes_on
-get_is alpha .memory_mismatches 1 || die "again: $(get alpha .memory_alarm)"
+is_replaced() { # TRACKER FLAG ALARMS
+	local begin resyncs
+	begin=$(now_ms) resyncs=$(get alpha .resyncs_full)
+	host_exec alpha touch "$2"
+	soon alpha .memory_mismatches "$3" 120
+	fact "found after $(($(now_ms) - begin)) ms: $(get alpha .memory_alarm)"
+	protected_soon alpha
+	! get_is alpha .tracker "$1" || die "the tracker is still $1"
+	[[ $(get alpha .memory_alarm) == *"tracker $1; replaced by $(get alpha .tracker)" ]] ||
+		die "$(get alpha .memory_alarm)"
+	get_above alpha .resyncs_full "$resyncs" || die "memory was not sent again"
+	client_goes_on
+	get_is alpha .memory_mismatches "$3" || die "again: $(get alpha .memory_alarm)"
+}
+is_replaced "$first" "$LOSSY.log" 1
+if get_is alpha .tracker pagemap; then # Linux 6.7
+	is_replaced pagemap "$LOSSY" 2
+	get_is alpha .tracker compare || die "the tracker is $(get alpha .tracker)"
+fi
 
 host_kill alpha
 must beta activate "$VM" --peer-is-dead

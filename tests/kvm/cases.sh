@@ -11,8 +11,8 @@ by_kernel() { if [ "$SERIES" = 6.1 ]; then echo "$1"; else echo "$2"; fi; } # ON
 case_takeover() {
 	local step epoch
 	pair_up "interval = 200ms"
-	expect alpha tracker "$(by_kernel soft-dirty pagemap)"
-	expect alpha tracker_reason "$(by_kernel 'tracker pagemap cannot be used: *6.7)' '')"
+	expect alpha tracker ring
+	expect alpha tracker_reason ''
 	step=$(step_of alpha last)
 	# The second epoch from here began after that step, whatever was in flight.
 	epoch=$(get alpha epochs)
@@ -36,8 +36,14 @@ huge_pages() {
 case_hugetlbfs() {
 	huge_pages
 	pair_up "interval = 500ms" "ram_dir = /run/huge"
-	moves_whole_with "$(by_kernel compare pagemap)" \
-		"$(by_kernel '*soft-dirty cannot be used: it sees no writes on a hugetlbfs*' '')"
+	moves_whole_with ring ''
+}
+
+# (6.12): nor by pagemap
+case_hugepagemap() {
+	huge_pages
+	pair_up "interval = 500ms" "ram_dir = /run/huge" "tracker = pagemap"
+	moves_whole_with pagemap ''
 }
 
 moves_whole_with() { # TRACKER REASON
@@ -99,7 +105,7 @@ pair_swaps() { # LINE...
 
 # 6.1 6.12: soft-dirty loses no write while the host swaps
 case_swap() {
-	pair_swaps "tracker = $(by_kernel auto soft-dirty)"
+	pair_swaps "tracker = soft-dirty"
 	moves_whole_with soft-dirty ''
 }
 
@@ -107,16 +113,30 @@ case_swap() {
 case_unlocked() {
 	WRAPPER=(prlimit --memlock=65536 setpriv "--bounding-set=-ipc_lock,-sys_resource")
 	pair_swaps
-	moves_whole_with "$(by_kernel compare pagemap)" \
-		"$(by_kernel "*soft-dirty cannot be used: the guest's memory is not locked*" '')"
+	moves_whole_with ring ''
+}
+
+# (6.1) (6.12): nor without the library, and so without a log and a lock
+case_nolibrary() {
+	WRAPPER=(env REMUS_TRACK_LIB=/nowhere)
+	pair_swaps
+	moves_whole_with compare "*soft-dirty cannot be used: the guest's memory is not locked*"
 }
 
 kvm_faults() { cat /sys/kernel/debug/kvm/"$(qemu_of alpha)"-*/pf_taken; }
 
-# 6.12: pages that the guest only reads do not fault again after each checkpoint
-case_reads() {
+# 6.1 (6.12): pages that the guest only reads do not fault again after each checkpoint
+case_reads() { faults_only_for_writes ring; }
+
+# (6.1) (6.12): nor with KVM's bitmaps
+case_readslog() { faults_only_for_writes log; }
+
+# 6.12: nor with pagemap
+case_readspagemap() { faults_only_for_writes pagemap; }
+
+faults_only_for_writes() { # TRACKER
 	local epochs faults dirty
-	pair_up "interval = 500ms"
+	pair_up "interval = 500ms" "tracker = $1"
 	wait_until "$PATIENCE" epochs_above 3 || die "no checkpoints"
 	epochs=$(get alpha epochs) faults=$(kvm_faults)
 	wait_until "$PATIENCE" epochs_above $((epochs + 10)) || die "no checkpoints"
@@ -126,7 +146,7 @@ case_reads() {
 	[ "$faults" -gt 0 ] || die "KVM counts no faults"
 	[ $((faults / epochs)) -le $((dirty * 3 / 2 + 50)) ] ||
 		die "$((faults / epochs)) faults of KVM an epoch, for $dirty dirty pages"
-	moves_whole_with pagemap ''
+	moves_whole_with "$1" ''
 }
 
 # ---- Linux as the guest ----
@@ -152,8 +172,11 @@ case_recovery() { e2e recovery_unarmed; }
 # (6.1) (6.12): Pacemaker fences the host of Linux, and promotes the backup: tests/demo
 case_pacemaker() { "$TESTS_DIR/demo" --seconds 6; }
 
-# (6.1) (6.12): the kernel's tracker reports every changed page of Linux in 1,000 pauses
-case_audit() { TRACKER=$(by_kernel soft-dirty pagemap) e2e tracker_audit; }
+# (6.1) (6.12): the tracker ring reports every changed page of Linux in 1,000 pauses
+case_audit() { TRACKER=ring e2e tracker_audit; }
+
+# (6.1) (6.12): so does the kernel's tracker of page tables
+case_audittables() { TRACKER=$(by_kernel soft-dirty pagemap) e2e tracker_audit; }
 
 # (6.1): so does the tracker compare
 case_auditcompare() { TRACKER=compare e2e tracker_audit; }

@@ -531,6 +531,7 @@ UNIT_SH = \
 	tests/unit/test_restore.sh \
 	tests/unit/test_guest_clock.sh \
 	tests/unit/test_guest_clock_tcg.sh \
+	tests/unit/test_guest_log.sh \
 	tests/unit/test_interval.sh \
 	tests/unit/test_ioeventfd.sh \
 	tests/unit/test_keep.sh \
@@ -565,6 +566,7 @@ EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_dis
 EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py
 EXTRA_DIST += tests/unit/tiny_qemu.sh tests/unit/virtio_guest.S
 EXTRA_DIST += tests/unit/clock_guest.S tests/unit/clock_ask.py tests/unit/guest_clock.sh
+EXTRA_DIST += tests/unit/log_guest.S
 EXTRA_DIST += tests/unit/forbid_syscall.py tests/unit/refusing_qemu.py
 
 # They start network namespaces, an emulator, or helpers that they kill or confine:

@@ -46,7 +46,12 @@ static void the_remaining_tracker_is_named(void **state)
 	k.soft_dirty = k.pagemap_scan = true;
 	is(doctor_judge_tracker(&k), DOCTOR_WARN, "no userfaultfd: the tracker soft-dirty");
 	k.userfaultfd = true;
-	is(doctor_judge_tracker(&k), DOCTOR_OK, "pagemap");
+	is(doctor_judge_tracker(&k), DOCTOR_NOTE, "no log: the tracker pagemap");
+	assert_true(doctor_lacks_tracker(&k, "ring"));
+	k.qemu_log = true;
+	k.pagemap_scan = false;
+	is(doctor_judge_tracker(&k), DOCTOR_OK, "ring and log");
+	assert_false(doctor_lacks_tracker(&k, "ring"));
 	k.missing_library = "/lib/track.so";
 	is(doctor_judge_tracker(&k), DOCTOR_WARN, "/lib/track.so is missing");
 }

@@ -37,15 +37,8 @@ trap - PIPE
 
 clocks_keep_time
 watchdog_works
-tracker=$(value b tracker)
 
 step "status says when the library is not in force"
 is a clock unknown || fail "a backup has no guest"
 ctl b move vm1
 loses a "does not see QEMU's kvmclock"
-
-step "KVM needs no other tracker"
-accel=tcg cpu=max
-boot 25ms
-protect a
-is a tracker "$tracker" || fail "under KVM the tracker was $tracker"

@@ -60,6 +60,7 @@ finish
 
 echo "- where test writes are forbidden, the guest's own writes prove the tracker"
 define tcg
+sed -i '2i unset REMUS_RPC' "$dir"/?/qemu # no log, which is tested inside QEMU
 forbidden=process_vm_writev
 pair
 wait_for a state protected

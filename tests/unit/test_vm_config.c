@@ -223,7 +223,7 @@ static const struct {
 	  "machine is q35, pc or one of their versions, such as pc-q35-7.2 "
 	  "(qemu-system-x86_64 -machine help lists them), not 'pc-q35-'" },
 	{ 5, "tracker = magic", 5,
-	  "tracker is one of auto|pagemap|soft-dirty|compare, not 'magic'" },
+	  "tracker is one of auto|ring|log|pagemap|soft-dirty|compare, not 'magic'" },
 	{ 5, "gate = open", 5, "gate is one of relay|plug|fake, not 'open'" },
 	{ 5, "gate = fake", 5, "gate fake is only for driver fake" },
 	{ 5, "mac = 52:54:00:12:34", 5,

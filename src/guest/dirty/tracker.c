@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tracker_log.h"
 #include "tracker_maps.h"
 #include "tracker_proof.h"
 #include "util.h"
@@ -16,6 +17,8 @@
 #define COMPARE_BYTES_A_MS ((uint64_t)2 << 20)
 
 static const struct tracker_ops *const trackers[] = {
+	&tracker_ring_ops,
+	&tracker_log_ops,
 	&tracker_pagemap_ops,
 	&tracker_softdirty_ops,
 	&tracker_compare_ops,
@@ -26,6 +29,19 @@ bool tracker_wants_populated(const char *want)
 	if (want == NULL || strcmp(want, "auto") == 0)
 		return !tracker_pagemap_in_kernel();
 	return strcmp(want, tracker_softdirty_ops.name) == 0;
+}
+
+static bool is_log(const struct tracker_ops *ops)
+{
+	return ops == &tracker_ring_ops || ops == &tracker_log_ops;
+}
+
+/* False where a reason would say nothing, or the same as that of log. */
+static bool is_worth_trying(const struct tracker_ops *ops, const struct tracker_target *t)
+{
+	if (ops == &tracker_ring_ops)
+		return t->kvm && tracker_log_kind(t->rpc) != LOG_NONE;
+	return ops != &tracker_log_ops || t->qemu;
 }
 
 static void add_reason(char *text, size_t bytes, const char *name, const char *verdict,
@@ -48,7 +64,8 @@ static bool attach_proven(struct tracker **out, const struct tracker_ops *ops,
 		add_reason(reasons, bytes, ops->name, "cannot be used", why);
 		return false;
 	}
-	if (ops != &tracker_compare_ops) /* which reads the memory itself */
+	/* compare reads the memory itself, and a log was tested inside QEMU. */
+	if (ops != &tracker_compare_ops && !is_log(ops))
 		proof = tracker_prove(ops, *out, t, why, sizeof(why));
 	if (proof == TRACKER_UNTESTED)
 		add_reason(reasons, bytes, ops->name, "got no test writes", why);
@@ -71,7 +88,7 @@ const struct tracker_ops *tracker_attach(struct tracker **out, const char *want,
 	*out = NULL;
 	err[0] = '\0';
 	for (size_t i = 0; i < ARRAY_LEN(trackers); i++)
-		if ((any || strcmp(want, trackers[i]->name) == 0) &&
+		if ((any ? is_worth_trying(trackers[i], t) : strcmp(want, trackers[i]->name) == 0) &&
 		    attach_proven(out, trackers[i], t, untested, err, err_bytes))
 			return trackers[i];
 	if (!any && err[0] == '\0')
@@ -126,23 +143,43 @@ int tracker_has_room(const struct tracker_ops *ops, uint64_t npages, char *err, 
 		       bytes >> 20);
 }
 
+/* Attached and proven; NULL: none is. */
+static const struct tracker_ops *by_page_tables(struct tracker **out,
+						const struct tracker_target *t)
+{
+	const struct tracker_ops *ops = tracker_wants_populated(NULL) ? &tracker_softdirty_ops :
+									&tracker_pagemap_ops;
+	char reasons[256] = "";
+	bool untested;
+
+	if (!attach_proven(out, ops, t, &untested, reasons, sizeof(reasons)))
+		return NULL;
+	if (untested)
+		ops->detach(*out);
+	return untested ? NULL : ops;
+}
+
 int tracker_replace(struct tracker **t, const struct tracker_ops **ops, const char *want,
 		    const struct tracker_target *target, uint32_t stall_ms, char *err,
 		    size_t err_bytes)
 {
-	const struct tracker_ops *next = &tracker_compare_ops;
-	struct tracker *fresh;
+	const struct tracker_ops *next;
+	struct tracker *fresh = NULL;
 	int rc;
 
 	if (want != NULL && strcmp(want, "auto") != 0)
 		return set_err(err, err_bytes, -EPERM, "the configuration has tracker = %s", want);
-	if (*ops == next)
+	if (*ops == &tracker_compare_ops)
 		return set_err(err, err_bytes, -ENOENT, "no other tracker is left");
-	rc = may_compare(target->npages * REMUS_PAGE_SIZE, stall_ms, err, err_bytes);
-	if (rc == 0)
-		rc = next->attach(&fresh, target, err, err_bytes);
-	if (rc != 0)
-		return rc;
+	next = is_log(*ops) ? by_page_tables(&fresh, target) : NULL;
+	if (next == NULL) {
+		next = &tracker_compare_ops;
+		rc = may_compare(target->npages * REMUS_PAGE_SIZE, stall_ms, err, err_bytes);
+		if (rc == 0)
+			rc = next->attach(&fresh, target, err, err_bytes);
+		if (rc != 0)
+			return rc;
+	}
 	rc = next->start(fresh);
 	if (rc < 0) {
 		next->detach(fresh);

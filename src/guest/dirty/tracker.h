@@ -6,9 +6,12 @@
  * the pages that the emulator (guest or device emulation) wrote through its
  * mapping.  From best to always-works:
  *
+ *   ring        KVM's dirty rings for the vCPUs, and QEMU's log for its devices
+ *               (tracker_log.c).  Cost follows the dirty pages.
+ *   log         The same with KVM's bitmaps, or under TCG.
  *   pagemap     PAGEMAP_SCAN on /proc/PID/pagemap; the mapping is registered
  *               for asynchronous userfaultfd write protection by the preloaded
- *               libremus-track.so.  Cost follows the dirty pages.  Linux 6.7.
+ *               libremus-track.so.  Cost follows the touched memory.  Linux 6.7.
  *   soft-dirty  /proc/PID/clear_refs and pagemap bit 55.  Cost follows the
  *               mapped memory.
  *   compare     compares all of RAM with a copy.  Works everywhere.
@@ -29,6 +32,7 @@
 
 #include "page.h"
 
+struct rpc;
 struct tracker;
 
 struct tracker_target {
@@ -38,10 +42,12 @@ struct tracker_target {
 	uint64_t npages;
 	uint64_t main_pages; /* the first ones, which have to be mapped, all */
 	bool kvm;	     /* the guest has page tables of KVM's beside the process's */
+	bool qemu;	     /* the process is QEMU, and may have a log */
+	struct rpc *rpc;     /* to its library; NULL: none */
 };
 
 struct tracker_ops {
-	const char *name; /* "pagemap", "soft-dirty", "compare" */
+	const char *name; /* as above */
 
 	/* Attach to a running process that has mapped the RAM file already.  0; -EOPNOTSUPP when this kernel or
 	 * that process cannot do it (the caller tries the next tracker); other
@@ -59,8 +65,12 @@ struct tracker_ops {
 	 * caller must take every page as dirty. */
 	int (*collect)(struct tracker *t, struct page_bitmap *dirty);
 
+	/* As collect(), but cheap enough for every millisecond: it may leave
+	 * pages to a later call of either.  NULL: collect() has to do. */
+	int (*collect_live)(struct tracker *t, struct page_bitmap *dirty);
+
 	/* What the caller may copy guest pages from; the same until detach().
-	 * pagemap, soft-dirty: target->ram.  compare: its private copy, as of
+	 * All but compare: target->ram.  compare: its private copy, as of
 	 * the last start() or collect().  compare must have its readers there:
 	 * of a page that was 0, was copied live as 1, and is 0 again, it would
 	 * never learn that the reader holds a 1. */
@@ -69,6 +79,8 @@ struct tracker_ops {
 	void (*detach)(struct tracker *t);
 };
 
+extern const struct tracker_ops tracker_ring_ops;
+extern const struct tracker_ops tracker_log_ops;
 extern const struct tracker_ops tracker_pagemap_ops;
 extern const struct tracker_ops tracker_softdirty_ops;
 extern const struct tracker_ops tracker_compare_ops;
@@ -93,8 +105,8 @@ const struct tracker_ops *tracker_attach(struct tracker **out,
 int tracker_has_room(const struct tracker_ops *ops, uint64_t npages, char *err, size_t err_bytes);
 
 /* The tracker `*ops` has missed a write: attach and start the next one that a running process
- * can be given, and detach this one.  That is compare.  soft-dirty is not: memory was not
- * populated for it, and it goes by the same page table entries as pagemap.
+ * can be given, and detach this one.  After a log that is a tracker of page tables, if one
+ * passes its test.  Otherwise it is compare: soft-dirty goes by the same entries as pagemap.
  *
  * Nothing changes, and it returns -errno with a line, where `want` names a tracker, none is
  * left, or compare would endanger the guest: its copy does not fit into the host's free memory,

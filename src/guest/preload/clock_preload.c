@@ -33,6 +33,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "log_preload.h"
 #include "ticks_preload.h"
 
 #define PUBLIC __attribute__((visibility("default")))
@@ -156,7 +157,7 @@ int ioctl(int fd, unsigned long request, ...)
 	arg = va_arg(ap, void *);
 	va_end(ap);
 	if (page == NULL)
-		return kernel(fd, request, arg);
+		return log_ioctl(fd, request, arg);
 	switch ((uint32_t)request) { /* QEMU 7.2 passes an int, with its sign extended */
 	case KVM_GET_CLOCK:
 		return get_clock(fd, arg);
@@ -167,7 +168,7 @@ int ioctl(int fd, unsigned long request, ...)
 	case KVM_KVMCLOCK_CTRL:
 		return tell ? kernel(fd, request, arg) : 0;
 	default:
-		return kernel(fd, request, arg);
+		return log_ioctl(fd, request, arg);
 	}
 }
 

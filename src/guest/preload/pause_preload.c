@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "log_preload.h"
 #include "rpc_preload.h"
 #include "slow_preload.h"
 
@@ -36,6 +37,8 @@ static int serve_stop(uint64_t *value)
 
 	slow_rouse();
 	qmp_stop(&error);
+	if (error == NULL)
+		log_guest_stopped();
 	*value = ran && !runstate_is_running();
 	return outcome("stop", error);
 }

@@ -227,6 +227,8 @@ void qemu_target(const struct driver *d, struct tracker_target *out)
 		.npages = d->files.ram_bytes >> REMUS_PAGE_SHIFT,
 		.main_pages = d->cfg->memory_bytes >> REMUS_PAGE_SHIFT,
 		.kvm = d->kvm,
+		.qemu = true,
+		.rpc = d->rpc,
 	};
 }
 
@@ -275,6 +277,9 @@ static int qemu_collect(struct driver *d, struct page_bitmap *dirty)
 {
 	if (!d->tracking)
 		return -EINVAL;
+	if (d->tracker_ops->collect_live != NULL && d->state != QEMU_SAVING &&
+	    d->state != QEMU_SUSPENDED)
+		return d->tracker_ops->collect_live(d->tracker, dirty);
 	return tracker_observer_collect(&d->observer, d->tracker_ops, d->tracker, dirty);
 }
 
@@ -289,7 +294,7 @@ static int qemu_next_tracker(struct driver *d, char *err, size_t err_bytes)
 	rc = tracker_replace(&d->tracker, &d->tracker_ops, d->cfg->tracker, &t,
 			     d->cfg->link_timeout_ms, err, err_bytes);
 	if (rc == 0)
-		tracker_observer_end(&d->observer); /* compare needs no test */
+		tracker_observer_end(&d->observer); /* the next one is proven */
 	return rc;
 }
 

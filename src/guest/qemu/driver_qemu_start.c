@@ -15,6 +15,7 @@
 #include "driver_qemu_priv.h"
 #include "qemu_nics.h"
 #include "qemu_uefi.h"
+#include "tracker_log.h"
 #include "util.h"
 
 #define START_MS 30000 /* and per GiB, for which pages must be zeroed: */
@@ -141,6 +142,17 @@ static bool may_use_page_tables(const struct vm_config *cfg)
 	return cfg->tracker == NULL || strcmp(cfg->tracker, "compare") != 0;
 }
 
+static void ask_for_log(const struct driver *d)
+{
+	const uint64_t pages[LOG_PARTS] = {
+		[LOG_MAIN] = d->cfg->memory_bytes >> REMUS_PAGE_SHIFT,
+		[LOG_SCREEN] = d->cfg->display != NULL ? VM_VRAM_BYTES >> REMUS_PAGE_SHIFT : 0,
+		[LOG_FLASH] = qemu_blocks_flash(&d->blocks) >> REMUS_PAGE_SHIFT,
+	};
+
+	tracker_log_ask(d->rpc, d->cfg->tracker, pages);
+}
+
 static int spawn(struct driver *d, char **argv, int qmp_fd,
 		 const int pause_fd[QEMU_PAUSE_MONITORS], char *err, size_t err_bytes)
 {
@@ -176,10 +188,13 @@ static int spawn(struct driver *d, char **argv, int qmp_fd,
 		qb_log(LOG_WARNING, "%s: the guest's clock will lose time: cannot share a page with "
 		       "QEMU: %s", cfg->name, strerror(-rc));
 	rpc_close(d->rpc); /* of an emulator that could not be started */
-	rc = rpc_open(&d->rpc, d->loop, 0, &s.fd[QEMU_FD_RPC]);
+	rc = rpc_open(&d->rpc, d->loop,
+		      tracker_log_bulk_bytes(d->files.ram_bytes >> REMUS_PAGE_SHIFT),
+		      &s.fd[QEMU_FD_RPC]);
 	if (rc < 0)
 		qb_log(LOG_WARNING, "%s: pauses will be longer: cannot open a channel to QEMU: %s",
 		       cfg->name, strerror(-rc));
+	ask_for_log(d);
 	rc = qemu_process_start(&d->process, &s, err, err_bytes);
 	for (int i = QEMU_FD_CLOCK; i <= QEMU_FD_RPC_FILE; i++)
 		if (s.fd[i] >= 0)

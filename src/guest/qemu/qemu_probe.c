@@ -17,6 +17,7 @@
 
 #include "child_run.h"
 #include "leave_preload.h"
+#include "log_wire.h"
 #include "qemu_process.h"
 #include "util.h"
 
@@ -128,6 +129,17 @@ enum qemu_leave qemu_can_leave(const char *binary, const char *preload, uid_t us
 	argv[2] = strchr(to, '=') + 1;
 	return ask_with(env, argv, out, sizeof(out), &status) == 0 && status == 0 ?
 	       QEMU_RUNAS : QEMU_STAYS_ROOT;
+}
+
+bool qemu_exports_log(const char *binary, const char *preload)
+{
+	static char hello[] = LOG_HELLO_ENV "=1", version[] = "--version";
+	char lib[PATH_MAX + 16], out[256];
+	char *env[] = { lib, hello, NULL }, *argv[] = { (char *)binary, version, NULL };
+	int status;
+
+	snprintf(lib, sizeof(lib), "LD_PRELOAD=%s", preload);
+	return ask_with(env, argv, out, sizeof(out), &status) == 0 && strstr(out, LOG_HELLO) != NULL;
 }
 
 int qemu_data_dirs(const char *binary, char *out, size_t out_bytes)

@@ -58,6 +58,9 @@ int qemu_version(const char *binary, char *out, size_t out_bytes, bool *sandbox,
 enum qemu_leave qemu_can_leave(const char *binary, const char *preload, uid_t user,
 			       const char *dir);
 
+/* Does it export what the library `preload` needs to read its log of dirty pages?  At most 30 s. */
+bool qemu_exports_log(const char *binary, const char *preload);
+
 /* The directories where it looks for firmware, a line each, at most 30 s.  0 or
  * -errno. */
 int qemu_data_dirs(const char *binary, char *out, size_t out_bytes);
