@@ -150,9 +150,9 @@ struct driver_ops {
 	const char *(*pause_by)(struct driver *d, const char **reason);
 
 	/* While there is a guest, also in a pause: each vCPU is to run for `run_ppm` millionths of
-	 * the time, in slices, with at most 3 ms between them.  The shortest slice that the host can
-	 * time limits how small the share gets: about 3 % on a host that is itself a guest.  Clocks
-	 * and devices run on.  It takes effect within a millisecond, and lapses after
+	 * the time, in slices, with at most 3 ms between them; below 1 % with up to 100 ms.  No
+	 * slice is shorter than the host can time, so a small share is exceeded.  Clocks and devices
+	 * run on.  It takes effect within a millisecond, and lapses after
 	 * DRIVER_SLOW_LAPSE_NS; a renewal costs no system call.  No event.  0, or -EOPNOTSUPP: this
 	 * guest cannot be slowed.  NULL: none can. */
 	int (*slow)(struct driver *d, uint32_t run_ppm);

@@ -1,16 +1,16 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# when: asked
 #
 # A guest writes many times faster than the link carries, from before the first copy.  The copy
-# converges, the guest keeps running, and neither a switchover nor a failover loses a write.
+# converges, the guest is throttled and never waits in a pause for the link, the administrator is
+# told so, and neither a switchover nor a failover loses a write.
 # shellcheck source=tests/lib/writer.sh
 . "$TESTS_DIR/lib/writer.sh"
 
-MB=192 MBIT=400
+MB=12 MBIT=100
 
 outrun_define() {
-	writer_define $((MB + 16)) "$accel" "link_timeout = 10s"
+	writer_define $((MB + 16)) "$accel" "link_timeout = 10s" "capture = 4M" "compression = fast"
 	link_throttle alpha $MBIT
 }
 
@@ -27,8 +27,12 @@ outruns() { # HOST
 	read -r rate stall _ < <(writer "$(ram_on "$1")" watch 1000)
 	fact "$1: $rate pages a second, longest stall $stall us"
 	[ "$rate" -gt 0 ] || die "the guest stands still"
+	get_is "$1" .held_pauses 0 ||
+		die "a pause has waited for the link: $(ctl "$1" status "$VM")"
 	get_is "$1" .memory_mismatches 0 || die "the audit has found pages that differ"
 }
+
+says() { host_exec alpha remusctl "${@:2}" | grep "$1"; }
 
 dir=
 make_tmp dir
@@ -40,6 +44,11 @@ PAIR_PREPARE=outrun_define pair_begin
 vm_start alpha || die "the guest does not start"
 sum=$(writer "$(ram_on alpha)" sum $MB)
 outruns alpha
+wait_until 30 says 'throttled  *the vCPUs are stopped .* (limit: link)' status "$VM" ||
+	die "status does not tell of it: $(ctl alpha status "$VM")"
+wait_until 30 says '^remus_throttle_limit{.*"link"} 1$' metrics || die "no limit in the metrics"
+says '^remus_throttled_seconds_total{.*} [0.]*[1-9]' metrics || die "no time in the metrics"
+[[ $(host_exec alpha remusctl top "$VM" | head -n 1) == *"; throttled "* ]] || die "top is silent"
 
 exec {from}<"$(ram_on alpha)" {to}<"$(ram_on beta)"
 must alpha demote "$VM"

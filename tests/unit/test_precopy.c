@@ -99,6 +99,19 @@ static void plan(void)
 	m.passing = page_bitmap_count(&m.todo) > 0;
 }
 
+static void look(void)
+{
+	struct precopy_look l = { .reported = page_bitmap_count(&m.unseen),
+				  .before = page_bitmap_count(&m.dirty),
+				  .began_ns = m.now,
+				  .ended_ns = m.now };
+
+	l.after = l.before + move(&m.dirty, &m.unseen);
+	precopy_looked(&m.c, &l);
+	m.seen.looks++;
+	plan();
+}
+
 static void pause_guest(void)
 {
 	uint64_t grown = move(&m.dirty, &m.unseen), began = m.now, pages;
@@ -180,11 +193,8 @@ static struct seen run(struct load l, uint64_t ms)
 		m.now += STEP_NS;
 		write_pages(&l);
 		carry_pages(&l);
-		if (m.plan.look_ns != 0 && m.now >= m.plan.look_ns) {
-			m.seen.looks++;
-			precopy_looked(&m.c, move(&m.dirty, &m.unseen), m.now, m.now);
-			plan();
-		}
+		if (m.plan.look_ns != 0 && m.now >= m.plan.look_ns)
+			look();
 		if (m.now >= m.due && !m.plan.behind && m.capture_left == 0)
 			pause_guest();
 	}
@@ -251,6 +261,16 @@ static void a_hot_set_too_large_for_a_pause_makes_none_long(void **state)
 	assert_true(s.longest_pause <= 4 * FLOOR_NS);
 	assert_true(s.longest_epoch < 4 * INTERVAL_NS);
 	assert_true(s.ran > 0.35);
+}
+
+static void a_set_that_is_dirty_within_one_look_is_slowed_too(void **state)
+{
+	struct load l = { .writes = 3e6, .carries = 20000, .set = 7000 };
+	struct seen s = run(l, 4000);
+
+	(void)state;
+	assert_true(s.epochs > 3);
+	assert_true(s.longest_pause <= 4 * FLOOR_NS);
 }
 
 static void a_burst_makes_no_long_pause_and_is_over_afterwards(void **state)
@@ -326,6 +346,7 @@ int main(void)
 		MODEL(pages_that_are_always_written_are_seldom_sent_twice),
 		MODEL(a_fast_writer_is_slowed_to_what_is_carried),
 		MODEL(a_hot_set_too_large_for_a_pause_makes_none_long),
+		MODEL(a_set_that_is_dirty_within_one_look_is_slowed_too),
 		MODEL(a_burst_makes_no_long_pause_and_is_over_afterwards),
 		MODEL(what_cannot_be_slowed_still_gets_checkpoints),
 		MODEL(a_dead_link_slows_no_ordinary_guest),

@@ -60,11 +60,14 @@ static void note_growth(struct precopy *c, uint64_t pages, uint64_t now_ns)
 	c->looked_ns = now_ns;
 }
 
-void precopy_looked(struct precopy *c, uint64_t pages, uint64_t began_ns, uint64_t now_ns)
+void precopy_looked(struct precopy *c, const struct precopy_look *l)
 {
 	/* One look that the host has interrupted says nothing of the next. */
-	c->cost_ns = min_u64(now_ns - began_ns, 2 * c->cost_ns + GAP_LEAST_NS / GAP_TIMES_COST);
-	note_growth(c, pages, now_ns);
+	c->cost_ns =
+		min_u64(l->ended_ns - l->began_ns, 2 * c->cost_ns + GAP_LEAST_NS / GAP_TIMES_COST);
+	/* Writes to pages that are dirty anyway cost nothing, if a pause can take those.  If not, a
+	 * guest that has dirtied all that it uses would seem quiet, and never let a pass gain. */
+	note_growth(c, l->before > most_known(c) ? l->reported : l->after - l->before, l->ended_ns);
 }
 
 static void note_backlog(struct precopy *c, uint64_t pages, uint64_t now_ns)

@@ -71,8 +71,13 @@ struct precopy {
 /* Also for a new connection. */
 void precopy_init(struct precopy *c, uint64_t room, uint64_t now_ns);
 
-/* A collection outside of a pause has added so many pages to the backlog. */
-void precopy_looked(struct precopy *c, uint64_t pages, uint64_t began_ns, uint64_t now_ns);
+/* A collection outside of a pause. */
+struct precopy_look {
+	uint64_t reported;	/* pages */
+	uint64_t before, after; /* pages that wait for a pass */
+	uint64_t began_ns, ended_ns;
+};
+void precopy_looked(struct precopy *c, const struct precopy_look *l);
 /* A pass has ended, and left this backlog. */
 void precopy_passed(struct precopy *c, const struct precopy_backlog *b, uint64_t due_ns,
 		    uint64_t now_ns);

@@ -277,6 +277,8 @@ static int primary_setup(struct primary *p)
 	if (rc == 0)
 		rc = page_bitmap_init(&p->precopy.dirty, npages);
 	if (rc == 0)
+		rc = page_bitmap_init(&p->precopy.reported, npages);
+	if (rc == 0)
 		rc = inflight_init(&p->inflight, cfg->max_in_flight, npages);
 	if (rc == 0)
 		rc = capture_init(&p->capture, ram, npages,
@@ -351,6 +353,7 @@ void primary_free(struct primary *p)
 	inflight_free(&p->inflight);
 	page_bitmap_free(&p->todo);
 	page_bitmap_free(&p->precopy.dirty);
+	page_bitmap_free(&p->precopy.reported);
 	free(p);
 }
 

@@ -130,18 +130,28 @@ static void disarm(struct primary *p)
 	p->precopy.armed = false;
 }
 
+static void look(struct primary *p)
+{
+	struct primary_precopy *c = &p->precopy;
+	struct precopy_look l = { .before = page_bitmap_count(&c->dirty),
+				  .began_ns = now_mono_ns() };
+
+	primary_collect_into(p, &c->reported);
+	l.reported = page_bitmap_count(&c->reported);
+	page_bitmap_or(&c->dirty, &c->reported);
+	page_bitmap_clear_all(&c->reported);
+	l.after = page_bitmap_count(&c->dirty);
+	l.ended_ns = now_mono_ns();
+	precopy_looked(&c->state, &l);
+}
+
 static void on_look(void *data)
 {
 	struct primary *p = data;
-	struct primary_precopy *c = &p->precopy;
-	uint64_t began = now_mono_ns(), before = page_bitmap_count(&c->dirty);
 
-	c->armed = false;
-	if (is_active(p)) {
-		primary_collect_into(p, &c->dirty);
-		precopy_looked(&c->state, page_bitmap_count(&c->dirty) - before, began,
-			       now_mono_ns());
-	}
+	p->precopy.armed = false;
+	if (is_active(p))
+		look(p);
 	primary_precopy_plan(p);
 }
 

@@ -74,7 +74,8 @@ struct primary_resync {
 
 struct primary_precopy {
 	struct precopy state;
-	struct page_bitmap dirty; /* collected, and not in `todo` yet */
+	struct page_bitmap dirty;    /* collected, and not in `todo` yet */
+	struct page_bitmap reported; /* within a look */
 	qb_loop_timer_handle timer;
 	bool armed;
 	enum precopy_pass next_pass;

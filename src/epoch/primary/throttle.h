@@ -21,7 +21,7 @@
 #include <stdint.h>
 
 #define THROTTLE_FULL_PPM 1000000u
-#define THROTTLE_LEAST_PPM 2000u
+#define THROTTLE_LEAST_PPM 300u
 
 /* All zero at first. */
 struct throttle {

@@ -20,6 +20,9 @@
 #define SLICES_WHOLE_PPM 1000000
 #define SLICES_PERIOD_MIN_NS 1000000
 #define SLICES_PERIOD_MAX_NS 3000000
+/* Below this share slices get no shorter on any host, so periods get longer. */
+#define SLICES_TINY_PPM 10000
+#define SLICES_TINY_PERIOD_MAX_NS 100000000
 #define SLICE_MIN_NS 5000
 #define SLICE_WAYS_OUT 3 /* the shortest slice, in these */
 /* Longer periods keep a slice at least so long, as far as they can. */
@@ -42,6 +45,10 @@ static inline int64_t slices_clamp(int64_t n, int64_t least, int64_t most)
  * small changes of the share do not move its end. */
 static inline int64_t slices_period_ns(int64_t ppm)
 {
+	if (ppm < SLICES_TINY_PPM)
+		return slices_clamp(SLICES_PERIOD_MAX_NS / 1000000 * SLICES_TINY_PPM / ppm *
+					    1000000,
+				    SLICES_PERIOD_MAX_NS, SLICES_TINY_PERIOD_MAX_NS);
 	return slices_clamp((SLICE_WORTH_NS + ppm - 1) / ppm * 1000000, SLICES_PERIOD_MIN_NS,
 			    SLICES_PERIOD_MAX_NS);
 }
