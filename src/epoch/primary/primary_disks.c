@@ -265,11 +265,16 @@ static void on_through(void *ctx, int rc, uint64_t epoch, const char *why)
 		offer_to_open(ctx);
 }
 
-/* S9: under the same ticket.  And before output leaves, which may tell of a flush. */
+/* S9: under the same ticket.  And before output leaves, which may tell of a flush.
+ *
+ * A store that goes through again ends its link, and the copy would begin anew.  So writes and
+ * output stay held from a first pause that was put off until the one that follows it. */
 bool primary_disks_through(struct primary *p)
 {
-	if (p->env->disks != NULL && p->engine.guest == GUEST_SUSPENDING) {
+	if (p->env->disks != NULL && (p->engine.guest == GUEST_SUSPENDING || p->when.put_off)) {
 		p->disks.reopen = true; /* see primary_disks_pause() */
+		if (p->when.put_off)
+			env_conn_patient(p->env, uplink_conn(p->uplink), false);
 		return false;
 	}
 	return disks_through(p->env->disks, on_through, p);

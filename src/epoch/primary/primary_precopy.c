@@ -264,7 +264,7 @@ void primary_precopy_forget(struct primary *p)
 {
 	disarm(p);
 	slow(p, 0);
-	p->precopy.passing = false;
+	p->precopy.passing = p->when.put_off = false;
 	precopy_init(&p->precopy.state, p->capture.copies_max, now_mono_ns());
 }
 
