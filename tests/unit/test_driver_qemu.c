@@ -784,6 +784,10 @@ static void test_a_direct_pause_needs_no_command(__attribute__((unused)) void **
 	wait_for(&g.saved, g.resumed + 1);
 	resume(&g);
 	assert_true(ops->stood_us(g.d) < UINT64_MAX);
+	kill(qemu_pid(), SIGSTOP); /* it has a deadline all the same */
+	assert_int_equal(ops->suspend(g.d), 0);
+	wait_for(&g.gone, 1);
+	assert_string_equal(g.why, "QEMU did not answer 'stop' in time");
 	destroy(&g);
 }
 

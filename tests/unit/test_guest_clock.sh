@@ -37,8 +37,11 @@ trap - PIPE
 
 clocks_keep_time
 watchdog_works
+eventually is b pause_by library
 
 step "status says when the library is not in force"
 is a clock unknown || fail "a backup has no guest"
 ctl b move vm1
 loses a "does not see QEMU's kvmclock"
+is a pause_by qmp && ctl a status vm1 | grep "pauses use QMP: .* is not in QEMU" ||
+	fail "status does not say why pauses use QMP"
