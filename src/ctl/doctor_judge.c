@@ -76,19 +76,22 @@ struct doctor_finding doctor_judge_tracker(const struct doctor_kernel *k)
 			"%s is missing: there is no tracker ring, log or pagemap, and QEMU runs as root",
 			k->missing_library);
 	if (k->qemu_log)
-		return doctor_finding(DOCTOR_OK, "tracker", "", "QEMU has the trackers ring and log");
+		return doctor_finding(DOCTOR_OK, "tracker", "",
+				      "QEMU has the trackers ring and log");
 	if (k->pagemap_scan && k->userfaultfd)
-		return doctor_finding(DOCTOR_NOTE, "tracker",
-				      "for large guests, use a QEMU that is built with modules",
-				      "QEMU exports no log: the tracker pagemap reads all of a guest's "
-				      "page tables in every pause");
+		return doctor_finding(
+			DOCTOR_NOTE, "tracker",
+			"for large guests, use a QEMU that is built with modules",
+			"QEMU exports no log: the tracker pagemap reads all of a guest's "
+			"page tables in every pause");
 	if (k->pagemap_scan) {
 		why = "gives no userfaultfd";
 		advice = "allow userfaultfd(2) in this container, or use a kernel with "
 			 "CONFIG_USERFAULTFD";
 	}
 	return doctor_finding(DOCTOR_WARN, "tracker", advice,
-			      "QEMU exports no log, and Linux %s %s: the tracker %s in every pause", k->release, why,
+			      "QEMU exports no log, and Linux %s %s: the tracker %s in every pause",
+			      k->release, why,
 			      k->soft_dirty ? "soft-dirty reads all of a guest's page tables" :
 					      "compare reads all of a guest's memory");
 }
@@ -179,9 +182,10 @@ struct doctor_finding doctor_judge_huge_pages(const struct doctor_ram *r)
 			r->dir);
 	if (r->huge)
 		return doctor_finding(DOCTOR_OK, "huge_pages", "", "%s gives huge pages", r->dir);
-	return doctor_finding(DOCTOR_NOTE, "huge_pages",
-			      "optional, unless the tracker is soft-dirty: use a tmpfs with huge=always",
-			      "%s gives no huge pages", r->dir);
+	return doctor_finding(
+		DOCTOR_NOTE, "huge_pages",
+		"optional, unless the tracker is soft-dirty: use a tmpfs with huge=always",
+		"%s gives no huge pages", r->dir);
 }
 
 struct doctor_finding doctor_judge_memory(const struct doctor_memory *m)

@@ -294,7 +294,7 @@ static int64_t modelled_ppm(int64_t ppm, int64_t late_ns)
 		if (!slices_must_sleep(&s, ppm))
 			continue;
 		ns = slices_wake_ns(ppm, now) - now;
-		assert_in_range(ns, 1, 3000000);
+		assert_in_range(ns, 1, ppm < 10000 ? 100000000 : 3000000);
 		slices_pass(&s, ppm, ns, 0);
 		now += ns;
 	}
@@ -308,7 +308,8 @@ static void test_slices_add_up_to_the_share(__attribute__((unused)) void **state
 		if (ppm > 45000)
 			assert_in_range(modelled_ppm(ppm, 30000), ppm - ppm / 50, ppm + ppm / 50);
 	}
-	assert_in_range(modelled_ppm(2000, 30000), 39000, 41000); /* the guest still runs */
+	assert_in_range(modelled_ppm(10000, 30000), 39000, 41000); /* the guest still runs */
+	assert_in_range(modelled_ppm(2000, 30000), 7000, 9000);
 }
 
 static int end_guest(__attribute__((unused)) void **state)

@@ -17,11 +17,8 @@
 #define COMPARE_BYTES_A_MS ((uint64_t)2 << 20)
 
 static const struct tracker_ops *const trackers[] = {
-	&tracker_ring_ops,
-	&tracker_log_ops,
-	&tracker_pagemap_ops,
-	&tracker_softdirty_ops,
-	&tracker_compare_ops,
+	&tracker_ring_ops,	&tracker_log_ops,     &tracker_pagemap_ops,
+	&tracker_softdirty_ops, &tracker_compare_ops,
 };
 
 bool tracker_wants_populated(const char *want)
@@ -88,7 +85,8 @@ const struct tracker_ops *tracker_attach(struct tracker **out, const char *want,
 	*out = NULL;
 	err[0] = '\0';
 	for (size_t i = 0; i < ARRAY_LEN(trackers); i++)
-		if ((any ? is_worth_trying(trackers[i], t) : strcmp(want, trackers[i]->name) == 0) &&
+		if ((any ? is_worth_trying(trackers[i], t) :
+			   strcmp(want, trackers[i]->name) == 0) &&
 		    attach_proven(out, trackers[i], t, untested, err, err_bytes))
 			return trackers[i];
 	if (!any && err[0] == '\0')

@@ -133,7 +133,8 @@ static void take(struct tracker *t, struct page_bitmap *dirty)
 /* A call that has timed out before says nothing of later writes. */
 static int ask_for_all(struct tracker *t, uint64_t us)
 {
-	int rc = rpc_outstanding(t->rpc, RPC_LOG_ALL) ? rpc_await(t->rpc, RPC_LOG_ALL, us, NULL) : 0;
+	int rc = rpc_outstanding(t->rpc, RPC_LOG_ALL) ? rpc_await(t->rpc, RPC_LOG_ALL, us, NULL) :
+							0;
 
 	if (rc == 0)
 		rc = rpc_post(t->rpc, RPC_LOG_ALL, 0);

@@ -57,7 +57,8 @@ static uint64_t read_register(const struct controller *c, unsigned int port, uin
 {
 	uint64_t value = 0;
 
-	memory_region_dispatch_read(c->registers, PORT_REGISTERS(port) + offset, &value, MEMOP_32, 0);
+	memory_region_dispatch_read(c->registers, PORT_REGISTERS(port) + offset, &value, MEMOP_32,
+				    0);
 	return (uint32_t)value;
 }
 

@@ -38,7 +38,7 @@ struct log_kvm {
 	uint8_t *main; /* the main memory; may be set later, but before logging is asked for */
 	uint64_t main_bytes;
 
-	int system_fd, vm_fd; /* 0: no VM yet */
+	int system_fd, vm_fd;  /* 0: no VM yet */
 	uint32_t ring_entries; /* 0: bitmaps */
 	bool logging;	       /* of the main memory */
 	int error;	       /* -errno: the log is unusable for good */

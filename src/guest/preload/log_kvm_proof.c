@@ -21,11 +21,11 @@
 #define TSS_ADDRESS 0xfffbd000u
 
 static const uint8_t code[] = {
-	0x31, 0xdb,	  /* xor %bx, %bx */
+	0x31, 0xdb,	     /* xor %bx, %bx */
 	0xf0, 0x80, 0x0f, 0, /* 1: lock orb $0, (%bx) */
-	0x80, 0xc7, 0x10, /* add $0x10, %bh: the next page */
-	0xf4,		  /* hlt */
-	0xeb, 0xf6,	  /* jmp 1b */
+	0x80, 0xc7, 0x10,    /* add $0x10, %bh: the next page */
+	0xf4,		     /* hlt */
+	0xeb, 0xf6,	     /* jmp 1b */
 };
 
 static uint8_t *expected;
@@ -88,7 +88,8 @@ static const char *write_samples(struct log_kvm *k, int vcpu)
 	for (unsigned int i = 0; i < ROUNDS * SAMPLES; i++) {
 		expected = sample(k, i % SAMPLES);
 		seen = false;
-		if ((i % SAMPLES == 0 && k->kernel(vcpu, KVM_SET_REGS, &start) < 0) || !run(k, vcpu))
+		if ((i % SAMPLES == 0 && k->kernel(vcpu, KVM_SET_REGS, &start) < 0) ||
+		    !run(k, vcpu))
 			return "KVM cannot run a test VM";
 		if (log_kvm_collect(k) != 0 || !seen)
 			return "KVM has missed a test write to the guest's memory";

@@ -83,7 +83,8 @@ int log_ioctl(int fd, unsigned long request, void *arg)
 		kvm.written = on_written;
 		kvm.kernel = kernel;
 	}
-	return kvm.kernel != NULL ? log_kvm_ioctl(&kvm, fd, request, arg) : kernel(fd, request, arg);
+	return kvm.kernel != NULL ? log_kvm_ioctl(&kvm, fd, request, arg) :
+				    kernel(fd, request, arg);
 }
 
 /* ---- collections ---- */
@@ -208,7 +209,8 @@ static const char *prove(const struct log_share *s)
 
 	if (!log_qemu_exported() || !&tcg_allowed || !runstate_is_running ||
 	    !qemu_add_vm_change_state_handler ||
-	    (tcg_allowed && (!qemu_get_cpu || !run_on_cpu || !async_run_on_cpu || !tlb_reset_dirty)))
+	    (tcg_allowed &&
+	     (!qemu_get_cpu || !run_on_cpu || !async_run_on_cpu || !tlb_reset_dirty)))
 		return "this QEMU does not export the functions of its log";
 	why = log_qemu_find(block, s->pages);
 	if (why != NULL)

@@ -63,8 +63,9 @@ static int on_block(void *block, void *data)
 		first_block = block;
 	for (int i = 0; i < LOG_PARTS; i++) {
 		/* Machine types before 4.0 name the main memory by its path. */
-		if (b[i].host != NULL || (fnmatch(names[i], name, 0) != 0 &&
-					  (i != LOG_MAIN || fnmatch("/objects/ram0", name, 0) != 0)))
+		if (b[i].host != NULL ||
+		    (fnmatch(names[i], name, 0) != 0 &&
+		     (i != LOG_MAIN || fnmatch("/objects/ram0", name, 0) != 0)))
 			continue;
 		b[i].host = qemu_ram_get_host_addr(block);
 		b[i].pages = qemu_ram_get_used_length(block) / LOG_PAGE_BYTES;

@@ -56,11 +56,13 @@ static inline int64_t slices_period_ns(int64_t ppm)
 /* `ns` have passed, in which the vCPU was awake for `awake_ns`. */
 static inline void slices_pass(struct slices *s, int64_t ppm, int64_t ns, int64_t awake_ns)
 {
-	int64_t earned = slices_clamp(ns, 0, SLICES_REPAY_NS) * ppm / SLICES_WHOLE_PPM;
+	int64_t period = slices_period_ns(ppm);
+	int64_t saved = slices_clamp(period, SLICES_PERIOD_MAX_NS, INT64_MAX);
+	int64_t owed = slices_clamp(period, SLICES_REPAY_NS, INT64_MAX);
+	int64_t earned = slices_clamp(ns, 0, owed) * ppm / SLICES_WHOLE_PPM;
 
 	s->credit_ns = slices_clamp(s->credit_ns + earned - awake_ns,
-				    -SLICES_REPAY_NS * ppm / SLICES_WHOLE_PPM,
-				    SLICES_PERIOD_MAX_NS * ppm / SLICES_WHOLE_PPM);
+				    -owed * ppm / SLICES_WHOLE_PPM, saved * ppm / SLICES_WHOLE_PPM);
 }
 
 /* A slice has ended `ns` after its time. */
