@@ -7,9 +7,8 @@
  *
  * Payloads are read while this process goes on: what is wrong with one shows in a later
  * call.  A call waits for the process only when it says so, or when two megabytes or some
- * dozen payloads are unread.  When the process is lost,
- * what was open is lost with it, and nothing else: the image is written to by this
- * process, but for a direct epoch.
+ * dozen payloads are unread.  When the process is lost, what was open is lost with it, and
+ * nothing else: the image is written to by this process, but for a direct epoch.
  */
 #ifndef REMUS_INTAKE_APART_H
 #define REMUS_INTAKE_APART_H

@@ -5,6 +5,7 @@
  */
 #include "standby.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <qb/qblog.h>
 #include <stdio.h>
@@ -234,6 +235,7 @@ static void got_begin(struct standby *s, const uint8_t *payload, size_t len)
 	feed_event(s, &ev);
 	/* Refused, or open as the engine says: only then is it begun. */
 	if (epoch_is_open(s)) {
+		assert(!s->ends); /* S2: the stage is in the image */
 		receiver_begin(s->receiver, &b);
 		s->told_progress = 0;
 	}
