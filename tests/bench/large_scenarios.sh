@@ -197,13 +197,18 @@ large_migration() {
 	SCENARIO=copy figure speed.alone "$(calc "$mb * 1000 / $ms")"
 }
 
+# The unprotected guest gets faster while its caches fill: it is measured until that has ended.
 large_server() { # WORK
-	local result
-	"workload_$1" 2 >/dev/null
-	result=$("workload_$1" "$LARGE_S")
+	local result=0 before
+	for _ in 1 2 3 4 5; do
+		before=${result%% *}
+		result=$("workload_$1" "$LARGE_S") || result=0
+		[ "$(calc "($before > ${result%% *} * 0.9)")" = 0 ] || break
+	done
+	[ "$result" != 0 ] || give_up "$1 fails, unprotected"
 	figure rate.alone "${result%% *}"
 	protect
-	result=$("workload_$1" "$LARGE_S")
+	result=$("workload_$1" "$LARGE_S") || give_up "$1 fails, protected"
 	figure rate "${result%% *}"
 	large_status
 }
