@@ -2,6 +2,8 @@
 # src/link/Makefile.inc - the connection between the nodes.
 
 src_libremus_a_SOURCES += \
+	src/link/backlog.c \
+	src/link/backlog.h \
 	src/link/channel.c \
 	src/link/channel.h \
 	src/link/conn.c \

@@ -67,7 +67,9 @@ void conn_tear_down(struct conn *c)
 		resting_timer_del(c->loop, c->timer);
 	if (c->kick != 0)
 		resting_timer_del(c->loop, c->kick);
-	c->timer = c->kick = 0;
+	if (c->drain != 0)
+		resting_timer_del(c->loop, c->drain);
+	c->timer = c->kick = c->drain = 0;
 	if (c->events != 0)
 		qb_loop_poll_del(c->loop, c->polled_fd);
 	channel_close(&c->channel);
@@ -160,6 +162,7 @@ static void come_up(struct conn *c)
 	if (listener != NULL)
 		conn_listener_drop(listener, c, NULL);
 	c->state = UP;
+	backlog_init(&c->backlog);
 	c->received_ns = now_mono_ns();
 	conn_send_probe(c);
 	if (c->timer != 0)
@@ -458,13 +461,60 @@ void conn_go_on(struct conn *c)
 	conn_kick(c);
 }
 
-size_t conn_unsent_bytes(struct conn *c)
+/* SIOCOUTQ counts what is not acknowledged, SIOCOUTQNSD what is not sent: tcp_ioctl() in
+ * Linux. */
+static size_t queued_bytes(struct conn *c, unsigned long request)
 {
 	int kernel = 0;
 
-	if (c->fd < 0 || ioctl(c->fd, SIOCOUTQ, &kernel) < 0 || kernel < 0)
+	if (c->fd < 0 || ioctl(c->fd, request, &kernel) < 0 || kernel < 0)
 		kernel = 0;
 	return c->out.used + channel_unsent(&c->channel) + (size_t)kernel;
+}
+
+size_t conn_unsent_bytes(struct conn *c)
+{
+	return queued_bytes(c, SIOCOUTQ);
+}
+
+static void on_drain(void *data)
+{
+	struct conn *c = data;
+
+	c->drain = 0;
+	hold(c);
+	conn_offer_room(c);
+	let_go(c);
+}
+
+size_t conn_allowance(struct conn *c)
+{
+	struct backlog_sample s = { .given = c->stats.sent_bytes + c->out.used };
+	uint64_t bytes;
+
+	if (c->state != UP)
+		return 0;
+	bytes = backlog_allows(&c->backlog, s.given);
+	if (bytes > 0)
+		return bytes;
+	s.now_ns = now_mono_ns();
+	s.waiting = queued_bytes(c, SIOCOUTQNSD);
+	bytes = backlog_measure(&c->backlog, &s);
+	if (bytes > 0)
+		return bytes;
+	if (c->drain == 0 && resting_timer_add(c->loop, PRIORITY, backlog_wait_ns(&c->backlog), c,
+					       on_drain, &c->drain) < 0)
+		return BACKLOG_MIN_BYTES; /* nothing would wake the writer */
+	c->room_wanted = true;
+	return 0;
+}
+
+uint32_t conn_path_rtt_us(const struct conn *c)
+{
+	struct tcp_info info = { .tcpi_rtt = 0 };
+	socklen_t bytes = sizeof(info);
+
+	return getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &bytes) == 0 ? info.tcpi_rtt : 0;
 }
 
 /* The timer comes by for each heartbeat. */

@@ -98,6 +98,14 @@ int conn_send(struct conn *c, const void *frame, size_t bytes);
 uint8_t *conn_reserve(struct conn *c, size_t min_bytes, size_t *cap);
 void conn_commit(struct conn *c, size_t bytes);
 
+/* For bulk data ahead of something urgent: how many bytes may be queued now, so that only a
+ * few milliseconds' worth waits here and in the kernel (backlog.h).  0: none; then room()
+ * comes when it is worth asking again, or the connection is not up. */
+size_t conn_allowance(struct conn *c);
+
+/* TCP's estimate of the round trip; 0: not known. */
+uint32_t conn_path_rtt_us(const struct conn *c);
+
 /* Ask for one room() call even though nothing failed (it comes from the loop,
  * as soon as at most half of CONN_QUEUE_MAX is queued). */
 void conn_want_room(struct conn *c);

@@ -3,6 +3,7 @@
 #ifndef REMUS_CONN_PRIV_H
 #define REMUS_CONN_PRIV_H
 
+#include "backlog.h"
 #include "conn.h"
 #include "channel.h"
 #include "ring.h"
@@ -25,7 +26,7 @@ struct conn {
 	void *ctx;
 	struct conn_listener *listener; /* accepted, and not UP yet */
 	uint32_t heartbeat_ms, timeout_ms;
-	qb_loop_timer_handle timer, kick; /* 0: not armed */
+	qb_loop_timer_handle timer, kick, drain; /* 0: not armed */
 	uint64_t began_ns;    /* of connect and handshake */
 	uint64_t received_ns; /* when anything came last */
 	uint64_t probed_ns;   /* when the last heartbeat was sent */
@@ -37,6 +38,7 @@ struct conn {
 	int send_rc; /* a write failed; see conn_io.c */
 	char send_why[CONN_WHY_MAX];
 	struct ring out;
+	struct backlog backlog;
 	uint8_t *in; /* CONN_FRAME_MAX bytes, of which in_bytes are filled */
 	size_t in_bytes;
 	size_t in_at; /* delivered before a rest */

@@ -17,6 +17,7 @@ UNIT_TESTS = \
 	tests/unit/test_cluster_view \
 	tests/unit/test_config_disks \
 	tests/unit/test_config_forms \
+	tests/unit/test_backlog \
 	tests/unit/test_conn \
 	tests/unit/test_conn_listen \
 	tests/unit/test_conn_rest \
@@ -170,6 +171,9 @@ tests_unit_test_config_disks_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_config_forms_SOURCES = tests/unit/test_config_forms.c
 tests_unit_test_config_forms_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_backlog_SOURCES = tests/unit/test_backlog.c
+tests_unit_test_backlog_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_conn_SOURCES = tests/unit/test_conn.c tests/unit/conn_world.h
 tests_unit_test_conn_LDADD = $(UNIT_LIBS)

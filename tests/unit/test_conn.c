@@ -256,6 +256,44 @@ static void queue_is_bounded_and_room_comes(void **state)
 	raw_close(&r);
 }
 
+/* Whatever the kernel's buffers would take. */
+static bool fill_allowance(void *arg)
+{
+	static uint8_t frame[WIRE_HEADER_BYTES + 8192];
+	size_t *queued = arg;
+
+	wire_put_header(frame, WIRE_PAGES, 8192);
+	in_call = true;
+	while (conn_allowance(client.c) > 0 && conn_send(client.c, frame, sizeof(frame)) == 0)
+		*queued += sizeof(frame);
+	in_call = false;
+	return client.rooms >= 20;
+}
+
+static bool is_allowed(void *arg)
+{
+	(void)arg;
+	return conn_allowance(client.c) > 0;
+}
+
+static void little_is_allowed_to_wait_for_a_link_that_stands(void **state)
+{
+	size_t queued = 0;
+	struct raw r;
+
+	(void)state;
+	start_client_to_raw(&r, 8192);
+	assert_true(conn_path_rtt_us(client.c) > 0);
+	run_until(fill_allowance, &queued); /* room() comes although nothing moves */
+	assert_in_range(queued, 8192, CONN_QUEUE_MAX / 2);
+	raw_start_reading(&r);
+	run_until(is_allowed, NULL);
+	fill_allowance(&queued); /* closed with the timer armed */
+	conn_close(client.c);
+	settle();
+	raw_close(&r);
+}
+
 static void wanted_room_comes_from_the_loop(void **state)
 {
 	(void)state;
@@ -941,6 +979,7 @@ int main(void)
 		TEST(big_streams_cross_in_order),
 		TEST(big_stream_passes_a_tiny_socket_buffer),
 		TEST(queue_is_bounded_and_room_comes),
+		TEST(little_is_allowed_to_wait_for_a_link_that_stands),
 		TEST(wanted_room_comes_from_the_loop),
 		TEST(heartbeats_keep_an_idle_connection),
 		TEST(a_probe_is_answered_and_an_answer_is_not),

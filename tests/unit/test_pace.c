@@ -33,6 +33,27 @@ static void what_is_told_makes_room(void **state)
 	assert_true(pace_may_send(&p));
 }
 
+static void a_long_link_has_more_under_way(void **state)
+{
+	struct pace p;
+
+	(void)state;
+	pace_start(&p, PACE_TOLD_RECORDS);
+	pace_widen(&p, 10000);
+	pace_sent(&p, PACE_TOLD_RECORDS + PACE_AHEAD_RECORDS + 10000);
+	assert_true(pace_may_send(&p));
+	pace_sent(&p, 1);
+	assert_false(pace_may_send(&p));
+	pace_start(&p, PACE_TOLD_RECORDS);
+	pace_widen(&p, UINT32_MAX);
+	pace_sent(&p, PACE_TOLD_RECORDS + PACE_AHEAD_RECORDS + PACE_LONG_RECORDS + 1);
+	assert_false(pace_may_send(&p));
+	pace_start(&p, PACE_TOLD_RECORDS_OLD);
+	pace_widen(&p, 10000);
+	pace_sent(&p, PACE_TOLD_RECORDS_OLD + 1);
+	assert_false(pace_may_send(&p));
+}
+
 static void progress_is_that_of_the_oldest_epoch(void **state)
 {
 	struct pace p;
@@ -163,6 +184,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_is_told_makes_room),
+		cmocka_unit_test(a_long_link_has_more_under_way),
 		cmocka_unit_test(progress_is_that_of_the_oldest_epoch),
 		cmocka_unit_test(it_never_gets_stuck),
 		cmocka_unit_test(empty_pages_wait_for_the_backup),

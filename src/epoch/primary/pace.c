@@ -10,6 +10,12 @@ void pace_start(struct pace *p, uint64_t told_records)
 					 ? PACE_AHEAD_RECORDS : 0);
 }
 
+void pace_widen(struct pace *p, uint32_t rtt_us)
+{
+	if (p->max < PACE_TOLD_RECORDS_OLD) /* an old backup is deaf while it works */
+		p->max += rtt_us < PACE_LONG_RECORDS ? rtt_us : PACE_LONG_RECORDS;
+}
+
 bool pace_may_send(const struct pace *p)
 {
 	return p->sent - p->taken <= p->max;

@@ -35,6 +35,10 @@ struct pace {
 
 /* A new connection; the backup tells as often as that. */
 void pace_start(struct pace *p, uint64_t told_records);
+/* After pace_start(): the link has this round trip.  A record more may be under way for each
+ * microsecond, which is about as many as a backup can take in; at most PACE_LONG_RECORDS. */
+#define PACE_LONG_RECORDS 32768u
+void pace_widen(struct pace *p, uint32_t rtt_us);
 /* May more records be sent?  If not, one of pace_told() and pace_acked() will make
  * it so. */
 bool pace_may_send(const struct pace *p);
