@@ -93,6 +93,18 @@ void conn_want_room(struct conn *c)
 	(void)c;
 }
 
+size_t conn_allowance(struct conn *c)
+{
+	(void)c;
+	return CONN_QUEUE_MAX;
+}
+
+uint32_t conn_path_rtt_us(const struct conn *c)
+{
+	(void)c;
+	return 0;
+}
+
 size_t conn_unsent_bytes(struct conn *c)
 {
 	(void)c;

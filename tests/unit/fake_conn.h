@@ -23,6 +23,7 @@
 struct conn {
 	uint8_t queue[2 << 20];
 	size_t used, max;     /* bytes; max may be below what is used */
+	size_t allowed;	      /* to wait, by conn_allowance(); 0: any number */
 	uint8_t *reserved;
 	size_t reserved_cap;
 	bool room_wanted;
@@ -55,6 +56,20 @@ uint8_t *conn_reserve(struct conn *c, size_t min_bytes, size_t *cap)
 	c->reserved = malloc(*cap);
 	assert(c->reserved != NULL);
 	return c->reserved;
+}
+
+size_t conn_allowance(struct conn *c)
+{
+	if (c->allowed == 0)
+		return CONN_QUEUE_MAX;
+	c->room_wanted |= c->used >= c->allowed;
+	return c->used < c->allowed ? c->allowed - c->used : 0;
+}
+
+uint32_t conn_path_rtt_us(const struct conn *c)
+{
+	(void)c;
+	return 0;
 }
 
 size_t conn_unsent_bytes(struct conn *c)

@@ -180,6 +180,43 @@ static void empty_pages_wait_for_the_backup(void **state)
 	free(c);
 }
 
+static void little_is_sent_ahead_on_a_narrow_link(void **state)
+{
+	enum { PAGES = 300, ALLOWED = 40000 };
+	static const struct sender_events events = {
+		.live_done = on_live_done, .output = on_output, .sent = on_sent,
+	};
+	static uint8_t ram[PAGES * REMUS_PAGE_SIZE];
+	static struct conn c = { .max = sizeof(c.queue), .allowed = ALLOWED };
+	struct sender_params p = {
+		.ram = ram, .npages = PAGES, .cache_bytes = 64 * REMUS_PAGE_SIZE,
+		.events = &events, .compression = COMPRESSION_OFF,
+	};
+	struct page_bitmap todo, sent;
+	struct sender *s = NULL;
+
+	(void)state;
+	done = false;
+	assert_int_equal(page_bitmap_init(&todo, PAGES), 0);
+	assert_int_equal(page_bitmap_init(&sent, PAGES), 0);
+	assert_int_equal(sender_new(&s, &p), 0);
+	page_bitmap_set_all(&todo);
+	sender_set_conn(s, &c, 0);
+	sender_begin(s, 1, 2, false, 0, &sent);
+	sender_ahead(s, &todo);
+	while (!done) {
+		while (fake_turn())
+			;
+		assert_in_range(c.used, done ? 1 : ALLOWED, ALLOWED + 2 * REMUS_PAGE_SIZE);
+		c.used = 0;
+		sender_room(s);
+	}
+	assert_int_equal(page_bitmap_count(&sent), PAGES);
+	sender_free(s);
+	page_bitmap_free(&todo);
+	page_bitmap_free(&sent);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -188,6 +225,7 @@ int main(void)
 		cmocka_unit_test(progress_is_that_of_the_oldest_epoch),
 		cmocka_unit_test(it_never_gets_stuck),
 		cmocka_unit_test(empty_pages_wait_for_the_backup),
+		cmocka_unit_test(little_is_sent_ahead_on_a_narrow_link),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

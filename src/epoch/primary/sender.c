@@ -109,6 +109,9 @@ void sender_set_conn(struct sender *s, struct conn *c, uint32_t capabilities)
 	s->takes_hashed = (capabilities & HANDSHAKE_CAP_HASHED) != 0;
 	pace_start(&s->pace, s->takes_ranges ? PACE_TOLD_RECORDS
 					     : PACE_TOLD_RECORDS_OLD);
+	if (c != NULL)
+		pace_widen(&s->pace, conn_path_rtt_us(c));
+	s->page_bytes = REMUS_PAGE_SIZE;
 	s->conn_bytes = s->ended_bytes = s->room_max = 0;
 	s->ack_ns = s->unacked_since_ns = 0;
 	s->disks = NULL;

@@ -143,6 +143,8 @@ static unsigned int first_of_batch(unsigned int i, unsigned int batches, unsigne
 static void encode(struct sender *s, const struct batch_orders *o, unsigned int batches,
 		   unsigned int pages, uint8_t *out)
 {
+	uint64_t bytes = 0;
+
 	for (unsigned int i = 0; i < batches; i++) {
 		struct sender_batch *b = &s->batches[i];
 		unsigned int first = first_of_batch(i, batches, pages);
@@ -157,8 +159,12 @@ static void encode(struct sender *s, const struct batch_orders *o, unsigned int 
 	sender_batch_run(&s->batches[0].task);
 	if (batches > 1)
 		thread_pool_finish(s->pool);
-	for (unsigned int i = 0; i < batches; i++)
+	for (unsigned int i = 0; i < batches; i++) {
 		s->plain_bytes += s->batches[i].frames.plain_bytes;
+		bytes += s->batches[i].frames.bytes;
+	}
+	/* It rises at once and falls slowly: a slice that is too large cannot be taken back. */
+	s->page_bytes = max_u64(bytes / pages + 1, s->page_bytes - s->page_bytes / 4);
 }
 
 static void pages_are_taken(struct sender *s, const struct batch_orders *o, unsigned int n)
@@ -178,6 +184,18 @@ static void pages_are_taken(struct sender *s, const struct batch_orders *o, unsi
 	pace_sent(&s->pace, n);
 }
 
+/* What is sent ahead of a checkpoint delays its END, and so the guest's clients.  0: room()
+ * comes. */
+static unsigned int allowed_pages(struct sender *s, unsigned int max)
+{
+	size_t bytes;
+
+	if (s->job != JOB_LIVE || s->syncs)
+		return max;
+	bytes = conn_allowance(s->conn);
+	return bytes == 0 ? 0 : (unsigned int)min_u64(max, bytes / s->page_bytes + 1);
+}
+
 int sender_take_pages(struct sender *s)
 {
 	enum compression mode = sender_mode(s);
@@ -189,10 +207,13 @@ int sender_take_pages(struct sender *s)
 	};
 	unsigned int threads = s->takes_hashed ? s->threads : 1, batches;
 	bool packs_alone = threads == 1 && mode == COMPRESSION_TIGHT;
-	unsigned int n = list_pages(s, packs_alone ? SENDER_SLICE_PAGES_PACKED :
-						     threads * SENDER_SLICE_PAGES);
+	unsigned int max = allowed_pages(s, packs_alone ? SENDER_SLICE_PAGES_PACKED :
+							  threads * SENDER_SLICE_PAGES);
+	unsigned int n = list_pages(s, max);
 	uint8_t *out;
 
+	if (max == 0)
+		return -EAGAIN;
 	if (n == 0)
 		return 0;
 	batches = (unsigned int)max_u64(1, min_u64(threads, n / BATCH_PAGES_MIN));

@@ -53,6 +53,7 @@ struct sender {
 
 	/* what is being sent */
 	enum job job;
+	uint64_t page_bytes;	       /* on the wire, of each page lately */
 	bool syncs;		       /* it counts as a sync */
 	uint64_t *waited_ns;	       /* in stats: what it waits for; or NULL */
 	uint64_t waits_since_ns;
