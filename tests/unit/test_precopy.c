@@ -35,7 +35,7 @@ struct seen {
 static struct model {
 	struct precopy c;
 	struct precopy_plan plan;
-	struct page_bitmap unseen, dirty, todo, sent;
+	struct page_bitmap unseen, asked, dirty, todo, sent;
 	uint64_t now, due, epoch_began, capture_left, random;
 	double writes, carries; /* owed */
 	bool passing;
@@ -48,13 +48,15 @@ static int setup(void **state)
 	m = (struct model){ .now = MS, .due = INTERVAL_NS, .random = 1 };
 	precopy_init(&m.c, 16384, m.now);
 	return page_bitmap_init(&m.unseen, PAGES) | page_bitmap_init(&m.dirty, PAGES) |
-	       page_bitmap_init(&m.todo, PAGES) | page_bitmap_init(&m.sent, PAGES);
+	       page_bitmap_init(&m.todo, PAGES) | page_bitmap_init(&m.sent, PAGES) |
+	       page_bitmap_init(&m.asked, PAGES);
 }
 
 static int teardown(void **state)
 {
 	(void)state;
 	page_bitmap_free(&m.unseen);
+	page_bitmap_free(&m.asked);
 	page_bitmap_free(&m.dirty);
 	page_bitmap_free(&m.todo);
 	page_bitmap_free(&m.sent);
@@ -99,14 +101,16 @@ static void plan(void)
 	m.passing = page_bitmap_count(&m.todo) > 0;
 }
 
+/* As with the hypervisor's log, it gets what the one before it has asked for. */
 static void look(void)
 {
-	struct precopy_look l = { .reported = page_bitmap_count(&m.unseen),
+	struct precopy_look l = { .reported = page_bitmap_count(&m.asked),
 				  .before = page_bitmap_count(&m.dirty),
 				  .began_ns = m.now,
 				  .ended_ns = m.now };
 
-	l.after = l.before + move(&m.dirty, &m.unseen);
+	l.after = l.before + move(&m.dirty, &m.asked);
+	move(&m.asked, &m.unseen);
 	precopy_looked(&m.c, &l);
 	m.seen.looks++;
 	plan();
@@ -114,7 +118,7 @@ static void look(void)
 
 static void pause_guest(void)
 {
-	uint64_t grown = move(&m.dirty, &m.unseen), began = m.now, pages;
+	uint64_t grown = move(&m.dirty, &m.unseen) + move(&m.dirty, &m.asked), began = m.now, pages;
 
 	move(&m.todo, &m.dirty);
 	m.passing = false;

@@ -7,7 +7,7 @@
 /* The pause's pages are to be sent in this time, in which clients wait. */
 #define AIM_CARRY_NS (8 * NS_PER_MS)
 #define GAP_LEAST_NS NS_PER_MS
-#define GAP_BEHIND_MOST_NS (16 * NS_PER_MS)
+#define GAP_BEHIND_MOST_NS (8 * NS_PER_MS)
 /* Looks take at most one part in so many of remusd's time. */
 #define GAP_TIMES_COST 4
 #define PATIENCE_LEAST 8
@@ -70,15 +70,23 @@ void precopy_looked(struct precopy *c, const struct precopy_look *l)
 	note_growth(c, l->before > most_known(c) ? l->reported : l->after - l->before, l->ended_ns);
 }
 
+static bool is_gain(uint64_t pages, uint64_t before)
+{
+	return pages < before - before / 8;
+}
+
+/* A backlog may grow until the throttle has found its share: then shrinking counts from there. */
 static void note_backlog(struct precopy *c, uint64_t pages, uint64_t now_ns)
 {
-	if (c->low == 0 || pages < c->low - c->low / 8) {
+	if (c->low == 0 || is_gain(pages, c->low)) {
 		c->low = pages + 1;
 		c->low_ns = now_ns;
 		c->vain = 0;
-	} else if (++c->vain >= PRECOPY_VAIN_TIMES && now_ns - c->low_ns >= PRECOPY_VAIN_NS) {
+	} else if (!is_gain(pages, c->last) && ++c->vain >= PRECOPY_VAIN_TIMES &&
+		   now_ns - c->low_ns >= PRECOPY_VAIN_NS) {
 		c->given_up = true;
 	}
+	c->last = pages;
 }
 
 void precopy_passed(struct precopy *c, const struct precopy_backlog *b, uint64_t due_ns,
@@ -174,8 +182,8 @@ void precopy_captured(struct precopy *c, uint64_t copied, uint64_t epoch_pages, 
 	if (c->hot)
 		c->throttle.stopped_ppm = 0;
 	c->gap_ns = c->repeated = 0;
-	if (c->resting == 0 && epoch_pages > aim(c)) /* each look is to find half of the aim */
-		c->gap_ns = (now_ns - c->began_ns) / (2 * epoch_pages / aim(c)) + 1;
+	if (c->resting == 0 && epoch_pages > aim(c)) /* the pause gets what two looks would find */
+		c->gap_ns = (now_ns - c->began_ns) / (3 * epoch_pages / aim(c)) + 1;
 	c->began_ns = now_ns;
 	c->was_behind = c->given_up = false;
 	c->low = 0;

@@ -34,7 +34,7 @@
 #define PRECOPY_TAKES_PAGES 2048
 /* Passes are given up when, for so long and so often, the backlog has not shrunk by an eighth. */
 #define PRECOPY_VAIN_NS UINT64_C(250000000)
-#define PRECOPY_VAIN_TIMES 3
+#define PRECOPY_VAIN_TIMES 4
 
 struct precopy_backlog {
 	uint64_t fresh;	  /* dirty, and not yet sent in the open epoch */
@@ -64,7 +64,8 @@ struct precopy {
 	bool was_behind;
 	bool given_up;
 	uint64_t low, low_ns; /* the smallest backlog since it is due; 0: none */
-	unsigned int vain;    /* passes and pauses since then */
+	uint64_t last;	      /* the latest one */
+	unsigned int vain;    /* passes and pauses since then that gained nothing */
 	uint64_t tolerated;   /* pages */
 };
 

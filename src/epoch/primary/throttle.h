@@ -9,6 +9,9 @@
  * never allows less than half of what is carried: a guest that writes less is not slowed, however
  * large the backlog is, and for any other the backlog halves with each pass.
  *
+ * Rates jump, and short slices overrun.  What a guest has dirtied beyond its allowance is a debt,
+ * which it repays by a smaller share.
+ *
  * Time in which nothing is carried counts only once something is.  So a backup that has died slows
  * no guest more than it did while it lived.
  *
@@ -27,6 +30,8 @@
 struct throttle {
 	uint64_t carried, carry_ns, vain_ns;
 	uint64_t grown, run_ns, wall_ns;
+	double allowed;	      /* pages a nanosecond */
+	double debt;	      /* pages beyond that, since the guest is slowed */
 	uint32_t stopped_ppm; /* of the vCPUs' time */
 };
 
