@@ -103,6 +103,7 @@ UNIT_TESTS = \
 	tests/unit/test_ticket_register \
 	tests/unit/test_tracker \
 	tests/unit/test_tracker_kvm \
+	tests/unit/test_tracker_log_kvm \
 	tests/unit/test_util \
 	tests/unit/test_vm_config \
 	tests/unit/test_when \
@@ -450,6 +451,10 @@ tests_unit_test_tracker_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_tracker_kvm_SOURCES = tests/unit/test_tracker_kvm.c
 tests_unit_test_tracker_kvm_LDADD = $(UNIT_LIBS) -ldl
+
+tests_unit_test_tracker_log_kvm_SOURCES = tests/unit/test_tracker_log_kvm.c \
+	src/guest/preload/log_kvm.c src/guest/preload/log_kvm_proof.c
+tests_unit_test_tracker_log_kvm_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_util_SOURCES = tests/unit/test_util.c
 tests_unit_test_util_LDADD = $(UNIT_LIBS)

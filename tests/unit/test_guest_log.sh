@@ -44,8 +44,7 @@ FIRST=0x23f000 SECOND=0xfff000 # the last page in which each vCPU counts
 count() { # NODE ADDRESS
 	local child
 	for child in $(<"/proc/${pid[$1]}/task/${pid[$1]}/children"); do
-		[[ $(cat "/proc/$child/comm" 2>/dev/null) != qemu* ]] ||
-			grep -qz share=off "/proc/$child/cmdline" ||
+		! grep -qsz share=on "/proc/$child/cmdline" ||
 			echo $(($(od -An -tu4 -N4 -j $(($2)) "/proc/$child/fd/4")))
 	done
 }

@@ -150,39 +150,54 @@ static void take_entry(struct log_kvm *k, struct log_kvm_ring *r)
 
 /* A vCPU leaves the kernel 64 entries before its ring is full, but one emulated string instruction
  * can log more.  KVM then overwrites the oldest entries (kvm_dirty_ring_push() in
- * virt/kvm/dirty_ring.c), and goes on at a place that only its next entry shows.  The pages of the
+ * virt/kvm/dirty_ring.c), and goes on at a place that only its next entries show.  The pages of the
  * lost entries stay writable until logging begins again. */
-static void take_ring(struct log_kvm *k, struct log_kvm_ring *r)
+static void note_overrun(struct log_kvm *k, struct log_kvm_ring *r)
 {
-	uint32_t gap = 0, n = 0;
-
-	while (r->overrun && gap < k->ring_entries && !is_dirty(entry_at(k, r, gap)))
-		gap++;
-	if (gap == k->ring_entries)
-		return;
-	while (gap > 0 && is_dirty(entry_at(k, r, gap - 1))) /* logged behind the search */
-		gap--;
-	for (r->overrun = false; gap > 0; gap--)
-		take_entry(k, r);
-	for (; n < k->ring_entries && is_dirty(entry_at(k, r, 0)); n++)
-		take_entry(k, r);
-	if (n == k->ring_entries) {
-		r->overrun = true;
-		set_logging(k, false);
-	}
+	r->overrun = true;
+	set_logging(k, false);
 }
 
-static void take_rings(struct log_kvm *k)
+/* How many entries lie before the last dirty one, and that one. */
+static uint32_t extent(const struct log_kvm *k, const struct log_kvm_ring *r)
+{
+	uint32_t n = k->ring_entries;
+
+	while (n > 0 && !is_dirty(entry_at(k, r, n - 1)))
+		n--;
+	return n;
+}
+
+static void take_ring(struct log_kvm *k, struct log_kvm_ring *r)
+{
+	uint32_t least = r->overrun ? extent(k, r) : 0, n = 0;
+
+	for (; n < least || (n < k->ring_entries && is_dirty(entry_at(k, r, 0))); n++)
+		take_entry(k, r);
+	if (n == k->ring_entries)
+		note_overrun(k, r);
+	else if (n > 0)
+		r->overrun = false;
+}
+
+/* A running vCPU might overrun entries that are taken and not yet reset.  It will soon stop. */
+static bool is_about_to_fill(const struct log_kvm *k, const struct log_kvm_ring *r)
+{
+	return r->running && is_dirty(entry_at(k, r, k->ring_entries / 8 * 7));
+}
+
+static void take_rings(struct log_kvm *k, bool all)
 {
 	for (unsigned int i = 0; i < k->rings; i++)
-		take_ring(k, &k->ring[i]);
+		if (all || !is_about_to_fill(k, &k->ring[i]))
+			take_ring(k, &k->ring[i]);
 	flush_batch(k);
 }
 
 static void take_slot(struct log_kvm *k, const struct kvm_userspace_memory_region *s)
 {
 	if (k->ring_entries != 0)
-		take_rings(k);
+		take_rings(k, true);
 	else if (s != NULL)
 		take_bitmap(k, s);
 }
@@ -256,23 +271,38 @@ static int set_slot(struct log_kvm *k, unsigned long request, struct kvm_userspa
 	return r;
 }
 
-/* QEMU takes a full ring for an interruption, and enters the guest again. */
-static int run_vcpu(struct log_kvm *k, int fd, void *arg)
+/* A ring that is still full although nothing is in it was overrun: it is let go entry by entry. */
+static void empty_full_ring(struct log_kvm *k, struct log_kvm_ring *r)
 {
-	int r = k->kernel(fd, KVM_RUN, arg);
-	struct log_kvm_ring *ring = k->ring, *end = k->ring + k->rings;
-
-	while (ring < end && ring->fd != fd)
-		ring++;
-	if (r < 0 || ring == end || ring->run->exit_reason != KVM_EXIT_DIRTY_RING_FULL)
-		return r;
 	pthread_mutex_lock(&k->lock);
-	if (ring->overrun && !is_dirty(entry_at(k, ring, 0)))
-		take_entry(k, ring); /* the overrun alone keeps it full */
-	take_rings(k);
+	if (r->next == r->emptied_at &&
+	    (r->overrun ? extent(k, r) == 0 : !is_dirty(entry_at(k, r, 0)))) {
+		note_overrun(k, r);
+		take_entry(k, r);
+	}
+	take_rings(k, false);
+	r->emptied_at = r->next;
 	if (now_s() - k->collected_s > UNREAD_S)
 		set_logging(k, false);
 	pthread_mutex_unlock(&k->lock);
+}
+
+/* QEMU takes a full ring for an interruption, and enters the guest again. */
+static int run_vcpu(struct log_kvm *k, int fd, void *arg)
+{
+	struct log_kvm_ring *ring = k->ring, *end = k->ring + k->rings;
+	int r;
+
+	while (ring < end && ring->fd != fd)
+		ring++;
+	if (ring == end)
+		return k->kernel(fd, KVM_RUN, arg);
+	ring->running = true;
+	r = k->kernel(fd, KVM_RUN, arg);
+	ring->running = false;
+	if (r < 0 || ring->run->exit_reason != KVM_EXIT_DIRTY_RING_FULL)
+		return r;
+	empty_full_ring(k, ring);
 	errno = EINTR;
 	return -1;
 }
@@ -288,7 +318,10 @@ static int change(struct log_kvm *k, int fd, uint32_t request, void *arg)
 		return create_vcpu(k, arg);
 	if (request != KVM_GET_DIRTY_LOG)
 		return set_slot(k, request, arg);
-	take_slot(k, slot_of(k, ((struct kvm_dirty_log *)arg)->slot));
+	if (k->ring_entries != 0)
+		take_rings(k, false);
+	else
+		take_slot(k, slot_of(k, ((struct kvm_dirty_log *)arg)->slot));
 	return 0;
 }
 
@@ -325,7 +358,7 @@ int log_kvm_collect(struct log_kvm *k)
 
 	pthread_mutex_lock(&k->lock);
 	if (k->ring_entries != 0)
-		take_rings(k);
+		take_rings(k, false);
 	for (unsigned int i = 0; k->ring_entries == 0 && i < k->slots * LOG_KVM_SPACES; i++)
 		take_bitmap(k, &k->slot[i / k->slots][i % k->slots]);
 	rc = !k->logging;

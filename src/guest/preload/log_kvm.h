@@ -24,7 +24,8 @@ struct log_kvm_ring {
 	int fd;
 	struct kvm_run *run;
 	struct kvm_dirty_gfn *entry;
-	uint32_t next;
+	uint32_t next, emptied_at; /* `next` after the ring was last full */
+	_Atomic bool running;
 	bool overrun; /* `next` may lag behind the kernel's place */
 };
 
@@ -56,8 +57,9 @@ struct log_kvm {
 /* In place of ioctl(2), for all calls of the program. */
 int log_kvm_ioctl(struct log_kvm *k, int fd, unsigned long request, void *arg);
 
-/* Reports the written pages, and begins to log the main memory.  While vCPUs run, an Intel CPU
- * holds up to 512 pages back until its next exit (PML).  Returns 0; 1: the main memory was not
+/* Reports the written pages, and begins to log the main memory.  A running vCPU's pages may come
+ * later: up to 512 that an Intel CPU holds back (PML), and a ring that is almost full.
+ *  Returns 0; 1: the main memory was not
  * logged all the time since the last call; or -errno. */
 int log_kvm_collect(struct log_kvm *k);
 
