@@ -103,6 +103,7 @@ UNIT_TESTS = \
 	tests/unit/test_ticket_register \
 	tests/unit/test_tracker \
 	tests/unit/test_tracker_kvm \
+	tests/unit/test_tracker_log \
 	tests/unit/test_tracker_log_kvm \
 	tests/unit/test_util \
 	tests/unit/test_vm_config \
@@ -451,6 +452,9 @@ tests_unit_test_tracker_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_tracker_kvm_SOURCES = tests/unit/test_tracker_kvm.c
 tests_unit_test_tracker_kvm_LDADD = $(UNIT_LIBS) -ldl
+
+tests_unit_test_tracker_log_SOURCES = tests/unit/test_tracker_log.c
+tests_unit_test_tracker_log_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_tracker_log_kvm_SOURCES = tests/unit/test_tracker_log_kvm.c \
 	src/guest/preload/log_kvm.c src/guest/preload/log_kvm_proof.c

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * tracker_log.c - the trackers ring and log: libremus-track.so reads the hypervisor's log inside
- * QEMU, and sets bits in memory that it shares with remusd (log_wire.h).  They differ only there.
+ * QEMU, and sets bits in memory that it shares with remusd (log_wire.h).  Here the two are alike.
  */
 #include "tracker_log.h"
 

@@ -27,7 +27,7 @@
 
 /* Between pauses, QEMU's bitmap is read at most once in a millisecond for each 8 GB. */
 #define SCAN_PAGES_A_NS 2
-/* Less than 1 MB of the main memory is hidden behind VGA and ROMs, and up to 48 MB are SMM's. */
+/* A part of the main memory has no slot, behind VGA and ROMs.  At least a quarter has one. */
 #define COVERED_PART 4
 
 typedef void (*on_cpu_fn)(void *cpu, void *data);
