@@ -8,6 +8,8 @@ src_libremus_a_SOURCES += \
 	src/epoch/backup/intake.h \
 	src/epoch/backup/intake_apart.c \
 	src/epoch/backup/intake_apart.h \
+	src/epoch/backup/intake_threads.c \
+	src/epoch/backup/intake_threads.h \
 	src/epoch/backup/page_run.c \
 	src/epoch/backup/page_run.h \
 	src/epoch/backup/receiver.c \

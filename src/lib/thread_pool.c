@@ -7,13 +7,16 @@
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 
 #include "util.h"
 
 /* What zstd puts there is a few KiB. */
 #define STACK_BYTES ((size_t)512 << 10)
+#define SHARE_THREADS_MAX 16u
 
 struct thread_pool {
 	pthread_mutex_t lock;
@@ -63,6 +66,8 @@ static void *work(void *arg)
 {
 	struct thread_pool *p = arg;
 
+	/* Naming another thread opens a file for writing, which a jail refuses. */
+	prctl(PR_SET_NAME, "encode");
 	pthread_mutex_lock(&p->lock);
 	while (!p->stop) {
 		if (p->first != NULL)
@@ -89,7 +94,6 @@ static int start_threads(struct thread_pool *p)
 		r = pthread_create(&p->members[p->started], &attr, work, p);
 		if (r != 0)
 			break;
-		pthread_setname_np(p->members[p->started], "encode");
 	}
 	pthread_sigmask(SIG_SETMASK, &was, NULL);
 	pthread_attr_destroy(&attr);
@@ -155,4 +159,46 @@ void thread_pool_finish(struct thread_pool *p)
 	while (p->running > 0)
 		pthread_cond_wait(&p->ended, &p->lock);
 	pthread_mutex_unlock(&p->lock);
+}
+
+/* ---- many items of one kind ---- */
+
+struct share {
+	pool_share_fn *fn;
+	void *ctx;
+	size_t items, step;
+	atomic_size_t next;
+};
+
+struct share_task {
+	struct pool_task task; /* first */
+	struct share *share;
+};
+
+static void take_items(struct pool_task *t)
+{
+	struct share *s = ((struct share_task *)t)->share;
+	size_t first;
+
+	while ((first = atomic_fetch_add_explicit(&s->next, s->step, memory_order_relaxed)) <
+	       s->items)
+		s->fn(s->ctx, first, min_u64(s->step, s->items - first));
+}
+
+void thread_pool_share(struct thread_pool *p, size_t threads, size_t items, size_t step,
+		       pool_share_fn *fn, void *ctx)
+{
+	struct share s = { .fn = fn, .ctx = ctx, .items = items, .step = step };
+	struct share_task tasks[SHARE_THREADS_MAX];
+
+	threads = min_u64(min_u64(threads, (items + step - 1) / step),
+			  min_u64(p->threads, SHARE_THREADS_MAX));
+	for (size_t i = 1; i < threads; i++) {
+		tasks[i] = (struct share_task){ .task.run = take_items, .share = &s };
+		thread_pool_submit(p, &tasks[i].task);
+	}
+	tasks[0].share = &s;
+	take_items(&tasks[0].task);
+	if (threads > 1)
+		thread_pool_finish(p);
 }

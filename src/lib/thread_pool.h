@@ -17,6 +17,8 @@
 #ifndef REMUS_THREAD_POOL_H
 #define REMUS_THREAD_POOL_H
 
+#include <stddef.h>
+
 #define THREAD_POOL_AUTO_MAX 8
 
 struct thread_pool;
@@ -39,5 +41,12 @@ void thread_pool_free(struct thread_pool *p); /* NULL is allowed */
 void thread_pool_submit(struct thread_pool *p, struct pool_task *t);
 /* When this returns every task has ended, and what it wrote may be read. */
 void thread_pool_finish(struct thread_pool *p);
+
+/* Calls fn() for the items 0 to `items` - 1, at most `step` at a time, and returns when all are
+ * done.  Up to `threads` threads take part; for fewer than 2 none is woken.  No task may be under
+ * way. */
+typedef void pool_share_fn(void *ctx, size_t first, size_t n);
+void thread_pool_share(struct thread_pool *p, size_t threads, size_t items, size_t step,
+		       pool_share_fn *fn, void *ctx);
 
 #endif

@@ -273,6 +273,12 @@ int page_unpack(struct page_unpacker *u, const uint8_t *payload, size_t len,
 	return rc;
 }
 
+bool page_is_packed(const uint8_t *payload, size_t len)
+{
+	return len > 1 && (payload[0] == PAGE_PACK_VERSION ||
+			   (payload[0] == PAGE_COLUMNS_VERSION && payload[1] == FORM_ZSTD));
+}
+
 void page_unpack_read(const struct page_payload *p, uint64_t npages,
 		      struct page_reader *r)
 {

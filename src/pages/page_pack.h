@@ -16,6 +16,7 @@
 #ifndef REMUS_PAGE_PACK_H
 #define REMUS_PAGE_PACK_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -73,6 +74,9 @@ struct page_payload {
  */
 int page_unpack(struct page_unpacker *u, const uint8_t *payload, size_t len,
 		uint64_t npages, struct page_payload *out);
+
+/* Would page_unpack() have zstd read these bytes? */
+bool page_is_packed(const uint8_t *payload, size_t len);
 
 /* The reader of it, of the same npages or fewer. */
 void page_unpack_read(const struct page_payload *p, uint64_t npages,

@@ -3,7 +3,8 @@
  * fuzz_intake.c - any bytes as the payloads of an epoch at the backup: page records, ranges of zero
  * pages and the device state, in any order.
  *
- * A staged epoch leaves the image alone (S2); a direct one names each page that it changes.
+ * A staged epoch leaves the image alone (S2); a direct one names each page that it changes.  One with
+ * WIRE_BEGIN_HASHED takes the way of intake_threads.h, though its few pages wake no thread.
  */
 #include <errno.h>
 
@@ -11,6 +12,7 @@
 #include "intake.h"
 #include "page_range.h"
 #include "page_record.h"
+#include "thread_pool.h"
 
 #define PAGES 8
 enum payload { OF_PAGES, OF_DEVICE };
@@ -53,20 +55,26 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static struct page_bitmap touched;
 	static struct intake *intake;
 	static struct stage *stage;
+	static struct thread_pool *pool;
 	struct input in = { data, size };
-	const bool direct = input_number(&in, 1) == 1;
+	const uint64_t how = input_number(&in, 1);
+	const bool direct = how % 2 == 1;
+	const struct wire_begin begin = {
+		.epoch = 1,
+		.flags = (direct ? WIRE_BEGIN_DIRECT : 0) | (how / 2 == 1 ? WIRE_BEGIN_HASHED : 0),
+	};
 	struct wire_end end = { .epoch = 1, .device_bytes = input_number(&in, 2) };
 	char why[256] = "";
 
 	if (intake == NULL)
 		CHECK(page_bitmap_init(&touched, PAGES) == 0 &&
 		      stage_new(&stage, image[0], PAGES) == 0 &&
-		      intake_new(&intake, image[0], PAGES, stage, &touched) == 0);
+		      intake_new(&intake, image[0], PAGES, stage, &touched) == 0 &&
+		      thread_pool_new(&pool, 2) == 0 && intake_use_threads(intake, pool) == 0);
 	memset(old, 1, sizeof(old));
 	memset(image, 1, sizeof(image));
 	page_bitmap_clear_all(&touched);
-	intake_begin(intake,
-		     &(struct wire_begin){ .epoch = 1, .flags = direct ? WIRE_BEGIN_DIRECT : 0 });
+	intake_begin(intake, &begin);
 	accepted = take_all(intake, &in) == 0;
 	end.page_records = intake_records(intake);
 	CHECK(!accepted || (!intake_matches(intake, &end, why, sizeof(why)) && why[0] != '\0'));
@@ -96,11 +104,11 @@ static void make_seeds(void)
 {
 	uint8_t range[PAGE_RANGE_BYTES_MAX];
 
-	for (unsigned int direct = 0; direct < 2; direct++) {
-		seed_number(direct, 1);
+	for (unsigned int how = 0; how < 4; how++) {
+		seed_number(how, 1);
 		seed_number(3 * REMUS_PAGE_SIZE - 9, 2);
 		seed_records(OF_PAGES);
-		if (direct) {
+		if (how % 2 == 1) {
 			seed_number(OF_PAGES, 1);
 			seed_chunk(range, page_range_put(range, &(struct page_range){ 3, 5 }));
 		}

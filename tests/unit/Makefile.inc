@@ -65,6 +65,7 @@ UNIT_TESTS = \
 	tests/unit/test_guest_time \
 	tests/unit/test_qmp \
 	tests/unit/test_receiver \
+	tests/unit/test_receiver_threads \
 	tests/unit/test_rpc \
 	tests/unit/test_doctor_judge \
 	tests/unit/test_estimate_model \
@@ -326,6 +327,10 @@ tests_unit_test_receiver_SOURCES = tests/unit/test_receiver.c tests/unit/childre
 	tests/unit/pack_version2.h
 tests_unit_test_receiver_LDADD = $(UNIT_LIBS)
 
+tests_unit_test_receiver_threads_SOURCES = tests/unit/test_receiver_threads.c \
+	tests/unit/children.h
+tests_unit_test_receiver_threads_LDADD = $(UNIT_LIBS)
+
 tests_unit_test_remusctl_SOURCES = tests/unit/test_remusctl.c tests/unit/qb_leftovers.h \
 	tests/unit/run_remusctl.h
 tests_unit_test_remusctl_LDADD = $(UNIT_LIBS)
@@ -529,6 +534,7 @@ tests_unit_make_stream_SOURCES = tests/unit/make_stream.c tests/unit/stream_make
 
 UNIT_SH = \
 	tests/unit/test_backup_reader.sh \
+	tests/unit/test_backup_reader_threads.sh \
 	tests/unit/test_check_nics.sh \
 	tests/unit/test_ctl_pair.sh \
 	tests/unit/test_doctor.sh \

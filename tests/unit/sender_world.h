@@ -353,7 +353,7 @@ static inline struct world *world_of_threads(unsigned int threads, uint64_t seed
 				      capture_bytes), 0);
 	assert_int_equal(inflight_init(&w->inflight, IN_FLIGHT, NPAGES), 0);
 	assert_int_equal(sender_new(&w->sender, &p), 0);
-	assert_int_equal(receiver_new(&w->receiver, w->image, NPAGES, NULL), 0);
+	assert_int_equal(receiver_new(&w->receiver, w->image, NPAGES, NULL, 1), 0);
 	fill(w, w->ram, RAM_BYTES / 2);
 	memset(w->image, 0xee, RAM_BYTES); /* of an earlier life */
 	return w;

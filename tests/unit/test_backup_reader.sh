@@ -6,6 +6,7 @@
 . "$(dirname "$0")/two_nodes.sh"
 
 MB=32
+THREADS=${READER_THREADS:-1}
 
 reader() {
 	local child
@@ -33,6 +34,7 @@ marks() {
 }
 
 sed -i "s/^memory = .*/memory = ${MB}M/" "$dir"/?/vm1.conf
+sed -i "/^memory = /a encode_threads = $THREADS" "$dir"/?/vm1.conf
 up a
 up b
 until_is a state syncing
@@ -46,8 +48,10 @@ marks b read || fail "the backup lacks pages"
 
 first=$(reader)
 [ -n "$first" ] || fail "no remusd-pages on the backup"
-# AddressSanitizer's own memory faults as well.
-if ! grep -q asan "/proc/$first/maps"; then
+threads=$(find "/proc/$first/task" -mindepth 1 -maxdepth 1 | wc -l)
+[ "$threads" = "$THREADS" ] || fail "remusd-pages has $threads threads"
+# AddressSanitizer's own memory faults as well, and further threads write through the mapping.
+if [ "$THREADS" = 1 ] && ! grep -q asan "/proc/$first/maps"; then
 	faults=$(cut -d' ' -f10 "/proc/$first/stat")
 	[ "$faults" -lt $((MB * 256 / 2)) ] || fail "$faults page faults for $((MB * 256)) pages"
 fi

@@ -143,7 +143,7 @@ static void a_backup_writes_only_what_is_not_empty(void **state)
 	(void)state;
 	ram = map_file(&fd);
 	memset(ram + 500 * REMUS_PAGE_SIZE, 7, 3 * REMUS_PAGE_SIZE);
-	assert_int_equal(receiver_new(&r, ram, NPAGES, NULL), 0);
+	assert_int_equal(receiver_new(&r, ram, NPAGES, NULL, 1), 0);
 	receiver_begin(r, &direct);
 	assert_int_equal(receiver_pages(r, payload, len), 0);
 	assert_int_equal(receiver_records(r), NPAGES / PAGE_RANGE_A_RECORD);

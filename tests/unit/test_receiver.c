@@ -222,7 +222,7 @@ static int setup(void **state)
 		w->next[i] = (uint8_t)rnd(w, 256);
 	for (size_t i = 0; i < DEVICE_BYTES; i++)
 		w->device_next[i] = (uint8_t)rnd(w, 256);
-	if (receiver_new(&w->r, w->image, NPAGES, apart) < 0)
+	if (receiver_new(&w->r, w->image, NPAGES, apart, 1) < 0)
 		return -1;
 	whole_epoch(w, true);
 	change(w);
@@ -257,7 +257,7 @@ static void nothing_is_there_at_first(void **state)
 	struct world *w = *state;
 	size_t bytes = 7;
 
-	assert_int_equal(receiver_new(&r, w->image, NPAGES, apart), 0);
+	assert_int_equal(receiver_new(&r, w->image, NPAGES, apart, 1), 0);
 	receiver_device_state(r, &bytes);
 	assert_int_equal(bytes, 0);
 	assert_int_equal(receiver_records(r), 0);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "digest.h"
+#include "intake_threads.h"
 #include "page_pack.h"
 #include "page_range.h"
 #include "page_record.h"
@@ -31,9 +32,11 @@ struct intake {
 	struct page_bitmap *touched;
 	struct page_view view; /* of the image, in a direct epoch */
 	struct page_run run;   /* on its way there */
+	struct intake_threads *threads; /* or NULL */
 	uint64_t base_chain;
 	uint64_t records;
 	bool direct;
+	bool shares; /* the open epoch's pages go to `threads` */
 };
 
 int intake_new(struct intake **out, uint8_t *image, uint64_t npages, struct stage *stage,
@@ -61,11 +64,33 @@ void intake_free(struct intake *in)
 	if (in == NULL)
 		return;
 	page_view_close(&in->view);
+	intake_threads_free(in->threads);
 	digest_free(in->digest);
 	page_unpacker_free(in->unpacker);
 	free(in->device.data);
 	free(in->committed.data);
 	free(in);
+}
+
+int intake_use_threads(struct intake *in, struct thread_pool *pool)
+{
+	return intake_threads_new(&in->threads, pool);
+}
+
+static void begin_sharing(struct intake *in)
+{
+	const struct intake_target to = {
+		.image = in->image,
+		.npages = in->npages,
+		.stage = in->direct ? NULL : in->stage,
+		.view = &in->view,
+		.touched = in->touched,
+		.digest = in->digest,
+		.records = &in->records,
+	};
+
+	intake_threads_begin(in->threads, &to);
+	in->shares = true;
 }
 
 void intake_begin(struct intake *in, const struct wire_begin *b)
@@ -80,6 +105,14 @@ void intake_begin(struct intake *in, const struct wire_begin *b)
 		digest_start_hashed(in->digest);
 	else
 		digest_start(in->digest);
+	if ((b->flags & WIRE_BEGIN_HASHED) != 0 && in->threads != NULL)
+		begin_sharing(in);
+}
+
+void intake_expect(struct intake *in, const struct intake_payload *p, unsigned int n)
+{
+	if (in->shares)
+		intake_threads_expect(in->threads, p, n);
 }
 
 static void count_page(struct intake *in, gfn_t gfn, const uint8_t *page)
@@ -195,8 +228,12 @@ int intake_pages(struct intake *in, const uint8_t *payload, size_t len)
 
 	if (in->device.blocks > 0)
 		return -EBADMSG; /* the device state comes last */
-	if (page_range_is(payload, len))
-		return take_range(in, payload, len);
+	if (page_range_is(payload, len)) {
+		rc = in->shares ? intake_threads_skip(in->threads) : 0;
+		return rc < 0 ? rc : take_range(in, payload, len);
+	}
+	if (in->shares)
+		return intake_threads_take(in->threads, payload, len);
 	rc = for_each_record(in, payload, len, in->npages,
 			     in->direct ? take_direct : take_staged);
 	page_run_flush(&in->run, &in->view, in->image);
@@ -303,6 +340,7 @@ void intake_drop(struct intake *in)
 {
 	page_view_close(&in->view);
 	stage_drop(in->stage);
+	in->shares = false;
 	in->device.bytes = in->device.blocks = 0;
 }
 

@@ -15,16 +15,30 @@
 #include "stage.h"
 #include "wire.h"
 
+#define INTAKE_EXPECT_MAX 16u
+
 struct intake;
+
+struct intake_payload {
+	const uint8_t *data;
+	size_t bytes;
+};
 
 /* `image`, of npages writable pages, and the rest outlive it.  A direct epoch sets the bits
  * of the pages that it writes to in `touched`.  0 or -ENOMEM. */
 int intake_new(struct intake **out, uint8_t *image, uint64_t npages, struct stage *stage,
 	       struct page_bitmap *touched);
 void intake_free(struct intake *in); /* NULL is allowed */
+/* Before the first epoch: these threads, which outlive it, help with the pages of epochs that have
+ * WIRE_BEGIN_HASHED.  0 or -ENOMEM. */
+int intake_use_threads(struct intake *in, struct thread_pool *pool);
 
 /* An epoch begins: staged, or direct into the image.  What was open is dropped. */
 void intake_begin(struct intake *in, const struct wire_begin *b);
+/* The next calls are intake_pages() of these 1 to INTAKE_EXPECT_MAX payloads, which stay in place
+ * until the last of them returns or one fails.  Threads can then share them; the records and the
+ * error of one payload may show only in the call for a later one. */
+void intake_expect(struct intake *in, const struct intake_payload *p, unsigned int n);
 /* receiver.h */
 int intake_pages(struct intake *in, const uint8_t *payload, size_t len);
 int intake_device(struct intake *in, const uint8_t *payload, size_t len);

@@ -14,6 +14,7 @@
 
 #include "handshake.h"
 #include "page_view.h"
+#include "thread_pool.h"
 #include "util.h"
 
 /* For one payload, or one look at the digest: no machine is so busy. */
@@ -44,6 +45,7 @@ struct answer {
 	uint64_t number;
 	uint32_t what;
 	int32_t rc; /* of END: 1, it matches */
+	int32_t threads_rc;
 	uint32_t device_bytes;
 	uint64_t records, staged;
 	char why[256];
@@ -52,7 +54,7 @@ struct answer {
 enum { FD_ASK = 0, FD_IMAGE, FD_SHARE, FDS };
 
 struct task {
-	uint64_t npages, image_offset;
+	uint64_t npages, image_offset, threads;
 };
 
 /* The shared file, and behind it the stage's. */
@@ -96,6 +98,8 @@ struct reader {
 	struct share *share;
 	uint64_t told; /* records */
 	int error;     /* of the open epoch, whose other payloads are skipped */
+	bool has_threads;
+	int threads_rc;
 };
 
 /* True: there is news. */
@@ -153,38 +157,82 @@ static bool answer(struct reader *r, const struct question *q, struct answer *a)
 	return true;
 }
 
+/* False: nobody listens any more. */
+static bool serve_one(struct reader *r, int fd, const struct question *q)
+{
+	struct answer a = { .number = q->number, .what = q->what, .threads_rc = r->threads_rc };
+	bool answers;
+
+	alarm(ANSWER_S); /* its end, when it never comes to one */
+	answers = answer(r, q, &a);
+	alarm(0);
+	return !answers || send(fd, &a, sizeof(a), MSG_NOSIGNAL) == sizeof(a);
+}
+
+/* Adds the questions that wait behind q[0], up to the first that is not about pages: the further
+ * this process is behind, the more its threads have to share.  Returns how many there are. */
+static unsigned int look_ahead(struct reader *r, int fd, struct question q[INTAKE_EXPECT_MAX])
+{
+	struct intake_payload p[INTAKE_EXPECT_MAX];
+	unsigned int n = 1, payloads = 0;
+
+	while (q[n - 1].what == TAKE_PAGES) {
+		p[payloads++] = (struct intake_payload){ r->share->payload + q[n - 1].at,
+							 q[n - 1].bytes };
+		if (n == INTAKE_EXPECT_MAX || recv(fd, &q[n], sizeof(*q), MSG_DONTWAIT) != sizeof(*q))
+			break;
+		n++;
+	}
+	if (payloads > 1) {
+		alarm(ANSWER_S);
+		intake_expect(r->in, p, payloads);
+	}
+	return n;
+}
+
 static void serve(struct reader *r, int fd)
 {
-	struct question q;
+	struct question q[INTAKE_EXPECT_MAX];
 
-	while (recv(fd, &q, sizeof(q), 0) == sizeof(q)) {
-		struct answer a = { .number = q.number, .what = q.what };
-		bool answers;
+	while (recv(fd, q, sizeof(*q), 0) == sizeof(*q)) {
+		unsigned int n = r->has_threads && r->error == 0 ? look_ahead(r, fd, q) : 1;
 
-		alarm(ANSWER_S); /* its end, when it never comes to one */
-		answers = answer(r, &q, &a);
-		alarm(0);
-		if (answers && send(fd, &a, sizeof(a), MSG_NOSIGNAL) != sizeof(a))
-			return;
+		for (unsigned int i = 0; i < n; i++)
+			if (!serve_one(r, fd, &q[i]))
+				return;
 	}
+}
+
+/* They inherit the jail, and end with the process. */
+static void start_threads(struct reader *r, unsigned int threads)
+{
+	struct thread_pool *pool;
+
+	r->threads_rc = thread_pool_new(&pool, threads);
+	if (r->threads_rc == 0)
+		r->threads_rc = intake_use_threads(r->in, pool);
+	r->has_threads = r->threads_rc == 0;
+	if (!r->has_threads)
+		thread_pool_free(pool);
 }
 
 static void intake_process(const void *data, const int *fd)
 {
 	const struct task *t = data;
 	size_t image_bytes = t->npages * REMUS_PAGE_SIZE;
-	struct intake *in;
-	struct stage *stage;
 	struct share s;
+	struct reader r = { .share = &s };
 	uint8_t *image;
 
 	prctl(PR_SET_NAME, "remusd-pages");
 	image = map(fd[FD_IMAGE], t->image_offset, image_bytes);
 	if (image == NULL || share_map(&s, fd[FD_SHARE], t->npages) < 0 ||
-	    stage_new_shared(&stage, image, t->npages, fd[FD_SHARE], s.bytes) < 0 ||
-	    intake_new(&in, image, t->npages, stage, &s.touched) < 0)
+	    stage_new_shared(&r.stage, image, t->npages, fd[FD_SHARE], s.bytes) < 0 ||
+	    intake_new(&r.in, image, t->npages, r.stage, &s.touched) < 0)
 		return;
-	serve(&(struct reader){ .in = in, .stage = stage, .share = &s }, fd[FD_ASK]);
+	if (t->threads > 1)
+		start_threads(&r, (unsigned int)t->threads);
+	serve(&r, fd[FD_ASK]);
 }
 
 /* ---- who asks ---- */
@@ -200,7 +248,8 @@ struct intake_apart {
 	uint64_t mark;		  /* its answer frees the other buffer */
 	unsigned int buffer, payloads;
 	size_t filled;
-	int error;
+	unsigned int threads;
+	int error, threads_error;
 	bool lost;
 };
 
@@ -208,7 +257,7 @@ static int begin(struct intake_apart *in, struct apart *a, uint8_t *image, int i
 		 uint64_t image_offset, uint64_t npages, int share_fd)
 {
 	const struct timeval late = { .tv_sec = ANSWER_S };
-	const struct task t = { npages, image_offset };
+	const struct task t = { npages, image_offset, in->threads };
 	int ends[2], fd[FDS], rc = share_map(&in->share, share_fd, npages);
 
 	if (rc == 0)
@@ -230,7 +279,7 @@ static int begin(struct intake_apart *in, struct apart *a, uint8_t *image, int i
 }
 
 int intake_apart_new(struct intake_apart **out, struct apart *a, uint8_t *image,
-		     uint64_t npages)
+		     uint64_t npages, unsigned int threads)
 {
 	struct intake_apart *in = calloc(1, sizeof(*in));
 	int fd = memfd_create("remus-pages", MFD_CLOEXEC), rc = 0;
@@ -244,7 +293,7 @@ int intake_apart_new(struct intake_apart **out, struct apart *a, uint8_t *image,
 	else if (ftruncate(fd, (off_t)(share_bytes(npages) + stage_file_bytes(npages))) < 0)
 		rc = -errno;
 	if (in != NULL)
-		in->fd = -1;
+		*in = (struct intake_apart){ .fd = -1, .threads = threads };
 	if (rc == 0)
 		rc = begin(in, a, image, view.fd, view.offset, npages, fd);
 	if (fd >= 0)
@@ -273,6 +322,11 @@ void intake_apart_free(struct intake_apart *in)
 bool intake_apart_lost(const struct intake_apart *in)
 {
 	return in->lost;
+}
+
+int intake_apart_threads_error(const struct intake_apart *in)
+{
+	return in->threads_error;
 }
 
 struct stage *intake_apart_stage(struct intake_apart *in)
@@ -311,12 +365,14 @@ static bool hear(struct intake_apart *in, struct answer *a, int flags)
 	if (n < 0 && errno == EAGAIN && flags == MSG_DONTWAIT)
 		return false;
 	in->lost = n != sizeof(*a) || a->rc > 1 || a->rc < -4095 ||
+		   a->threads_rc > 0 || a->threads_rc < -4095 ||
 		   a->device_bytes > WIRE_DEVICE_STATE_MAX || a->number <= in->answered ||
 		   a->number > in->asked;
 	if (in->lost)
 		return false;
 	a->why[sizeof(a->why) - 1] = '\0';
 	in->answered = a->number;
+	in->threads_error = a->threads_rc;
 	if (a->number < in->begun || a->what == TAKE_MARK)
 		return true;
 	in->records = a->records;

@@ -18,12 +18,15 @@
 
 struct intake_apart;
 
-/* -EOPNOTSUPP: the image is not shared memory whose file this process has open. */
+/* The process reads with up to `threads` threads, at least 1.
+ * -EOPNOTSUPP: the image is not shared memory whose file this process has open. */
 int intake_apart_new(struct intake_apart **out, struct apart *a, uint8_t *image,
-		     uint64_t npages);
+		     uint64_t npages, unsigned int threads);
 void intake_apart_free(struct intake_apart *in); /* NULL is allowed */
 /* It has ended, or did not answer in time: no call succeeds any more. */
 bool intake_apart_lost(const struct intake_apart *in);
+/* Behind intake_apart_restore(): 0, or -errno: it could not start threads, and reads with one. */
+int intake_apart_threads_error(const struct intake_apart *in);
 /* Filled by intake_apart_matches(). */
 struct stage *intake_apart_stage(struct intake_apart *in);
 

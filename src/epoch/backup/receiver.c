@@ -9,12 +9,15 @@
 
 #include "intake_apart.h"
 #include "page_view.h"
+#include "thread_pool.h"
 #include "util.h"
 
 struct receiver {
 	uint8_t *image;
 	uint64_t npages;
 	struct apart *apart;
+	unsigned int threads;
+	struct thread_pool *pool;   /* of this process; NULL: one thread */
 	struct intake_apart *there; /* one of them reads, mostly this */
 	struct intake *here;
 	struct stage *stage; /* of the one that does */
@@ -78,12 +81,32 @@ static void close_intake(struct receiver *r)
 	r->stage = NULL;
 }
 
+/* A guest is to be protected also where there can be no more threads. */
+static void no_threads(const char *job, int rc)
+{
+	qb_log(LOG_WARNING, "no threads to %s pages with, one must do: %s", job, strerror(-rc));
+}
+
+static void start_threads(struct receiver *r, unsigned int asked)
+{
+	int rc;
+
+	r->threads = thread_pool_size(asked);
+	rc = r->threads > 1 ? thread_pool_new(&r->pool, r->threads) : 0;
+	if (rc == 0)
+		return;
+	no_threads("read and commit", rc);
+	r->threads = 1;
+}
+
 static int open_here(struct receiver *r)
 {
 	int rc = stage_new(&r->stage, r->image, r->npages);
 
 	if (rc == 0)
 		rc = intake_new(&r->here, r->image, r->npages, r->stage, &r->changed);
+	if (rc == 0 && r->pool != NULL)
+		rc = intake_use_threads(r->here, r->pool);
 	if (rc == 0)
 		rc = intake_restore(r->here, r->device, r->device_bytes);
 	return rc;
@@ -95,12 +118,14 @@ static int open_one(struct receiver *r)
 	int rc = 0;
 
 	if (r->apart != NULL) {
-		rc = intake_apart_new(&r->there, r->apart, r->image, r->npages);
+		rc = intake_apart_new(&r->there, r->apart, r->image, r->npages, r->threads);
 		if (rc == 0)
 			rc = intake_apart_restore(r->there, r->device, r->device_bytes);
 		if (rc == 0)
 			rc = start_polling(r);
 		if (rc == 0) {
+			if (intake_apart_threads_error(r->there) < 0)
+				no_threads("read", intake_apart_threads_error(r->there));
 			r->stage = intake_apart_stage(r->there);
 			return 0;
 		}
@@ -117,6 +142,8 @@ static int open_intake(struct receiver *r)
 {
 	int rc = open_one(r);
 
+	if (rc == 0 && r->pool != NULL)
+		rc = stage_use_threads(r->stage, r->pool);
 	if (rc == 0)
 		stage_tell(r->stage, r->changes, r->ctx);
 	return rc;
@@ -139,7 +166,7 @@ static void renew(struct receiver *r)
 /* ---- the epoch ---- */
 
 int receiver_new(struct receiver **out, uint8_t *image, uint64_t npages,
-		 struct apart *apart)
+		 struct apart *apart, unsigned int threads)
 {
 	struct receiver *r = calloc(1, sizeof(*r));
 
@@ -148,6 +175,7 @@ int receiver_new(struct receiver **out, uint8_t *image, uint64_t npages,
 	r->image = image;
 	r->npages = npages;
 	r->apart = apart;
+	start_threads(r, threads);
 	r->output = segments_new();
 	r->committed_output = segments_new();
 	if (r->output == NULL || r->committed_output == NULL ||
@@ -164,6 +192,7 @@ void receiver_free(struct receiver *r)
 	if (r == NULL)
 		return;
 	close_intake(r);
+	thread_pool_free(r->pool);
 	segments_free(r->output);
 	segments_free(r->committed_output);
 	page_view_close(&r->view);
@@ -278,6 +307,11 @@ bool receiver_matches(struct receiver *r, const struct wire_end *end, char *why,
 bool receiver_apply(struct receiver *r, uint64_t pages)
 {
 	return !r->direct && stage_commit_some(r->stage, &r->changed, pages);
+}
+
+unsigned int receiver_threads(const struct receiver *r)
+{
+	return r->threads;
 }
 
 void receiver_commit(struct receiver *r)

@@ -24,10 +24,10 @@ struct apart;
 struct receiver;
 
 /* `image`: npages writable pages that outlive the receiver.  What comes is read in a
- * process of `apart`'s, or, where that is NULL or cannot share the image, here.  0 or
- * -ENOMEM. */
+ * process of `apart`'s, or, where that is NULL or cannot share the image, here.  Up to
+ * `threads` threads, as for thread_pool_size(), read many pages and commit them.  0 or -ENOMEM. */
 int receiver_new(struct receiver **out, uint8_t *image, uint64_t npages,
-		 struct apart *apart);
+		 struct apart *apart, unsigned int threads);
 void receiver_free(struct receiver *r);
 /* Who is told before a page of the image changes; npages: a direct epoch begins, and
  * whatever it likes may change. */
@@ -63,6 +63,8 @@ bool receiver_matches(struct receiver *r, const struct wire_end *end,
  * time.  True: some are left.  The image is torn from then on, until
  * receiver_commit(), which must follow whatever comes. */
 bool receiver_apply(struct receiver *r, uint64_t pages);
+/* The threads that share a large receiver_apply(). */
+unsigned int receiver_threads(const struct receiver *r);
 /* Staged pages, device state and output become those of the committed epoch. */
 void receiver_commit(struct receiver *r);
 /* No epoch is open: the image is of a committed epoch with this device state.

@@ -3,11 +3,13 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 
 #include "codec_xrle.h"
+#include "thread_pool.h"
 
 #define BLOCK ((size_t)XRLE_BLOCK_BYTES)
 #define PAGE_BLOCKS 64u
@@ -17,6 +19,11 @@
 #define ROOMS 3u
 /* Entries between the prefetch of a page and its commit. */
 #define COMMIT_AHEAD 8u
+/* Entries of a commit: those that threads share at a time, those that are worth waking one, and
+ * those that it takes at once. */
+#define COMMIT_LIST 4096u
+#define COMMIT_THREAD 512u
+#define COMMIT_STEP 128u
 
 /* The other process may write anything here, at any time. */
 struct entry {
@@ -32,11 +39,14 @@ struct stage {
 	uint8_t *data;
 	struct entry *entries;
 	uint32_t *slots; /* 1 + the newest entry of a gfn; 0: not staged */
-	uint64_t count;
-	uint64_t used; /* blocks of `data`; known only to the process that stages */
 	stage_changes_fn *changes;
 	void *ctx;
+	struct thread_pool *pool; /* or NULL */
+	struct entry *list;	  /* checked entries, for its threads */
 	bool shared;
+	pthread_mutex_t lock; /* of stage_write_many(), for these two: */
+	uint64_t count;
+	uint64_t used; /* blocks of `data`; known only to the process that stages */
 };
 
 static void *reserve(size_t bytes, int fd, uint64_t offset)
@@ -80,6 +90,7 @@ int stage_new_shared(struct stage **out, uint8_t *image, uint64_t npages, int fd
 		free(s);
 		return -ENOMEM;
 	}
+	pthread_mutex_init(&s->lock, NULL);
 	s->image = image;
 	s->npages = npages;
 	s->shared = fd >= 0;
@@ -111,6 +122,8 @@ void stage_free(struct stage *s)
 	unreserve(s->data, data_bytes(s->npages));
 	unreserve(s->entries, entries_bytes(s->npages));
 	unreserve(s->slots, s->npages * sizeof(*s->slots));
+	pthread_mutex_destroy(&s->lock);
+	free(s->list);
 	free(s);
 }
 
@@ -170,15 +183,53 @@ void stage_read(const struct stage *s, gfn_t gfn, uint8_t *page)
 		scatter(page, s->data + e->at * BLOCK, e->blocks);
 }
 
-void stage_write(struct stage *s, gfn_t gfn, const uint8_t *page)
+uint64_t stage_differing(const struct stage *s, gfn_t gfn, const uint8_t *page)
 {
-	uint8_t no_delta, *to;
+	uint8_t no_delta;
 	uint64_t blocks;
 
 	/* Without room for a delta the encoder only compares. */
 	(void)xrle_encode(&no_delta, 0, s->image + gfn * REMUS_PAGE_SIZE, page, &blocks);
-	for (to = place(s, gfn, blocks); blocks != 0; blocks &= blocks - 1, to += BLOCK)
+	return blocks;
+}
+
+static void gather(uint8_t *to, const uint8_t *page, uint64_t blocks)
+{
+	if (blocks == UINT64_MAX) {
+		page_copy(to, page);
+		return;
+	}
+	for (; blocks != 0; blocks &= blocks - 1, to += BLOCK)
 		memcpy(to, page + first_block(blocks), BLOCK);
+}
+
+void stage_write(struct stage *s, gfn_t gfn, const uint8_t *page)
+{
+	uint64_t blocks = stage_differing(s, gfn, page);
+
+	gather(place(s, gfn, blocks), page, blocks);
+}
+
+void stage_write_many(struct stage *s, const struct stage_page *pages, unsigned int n)
+{
+	uint8_t *to[STAGE_WRITE_MAX];
+
+	assert(n <= STAGE_WRITE_MAX);
+	pthread_mutex_lock(&s->lock);
+	for (unsigned int i = 0; i < n; i++)
+		to[i] = place(s, pages[i].gfn, pages[i].blocks);
+	pthread_mutex_unlock(&s->lock);
+	for (unsigned int i = 0; i < n; i++)
+		gather(to[i], pages[i].content, pages[i].blocks);
+}
+
+int stage_use_threads(struct stage *s, struct thread_pool *pool)
+{
+	s->list = calloc(COMMIT_LIST, sizeof(*s->list));
+	if (s->list == NULL)
+		return -ENOMEM;
+	s->pool = pool;
+	return 0;
 }
 
 void stage_prefetch(const struct stage *s, gfn_t gfn)
@@ -244,22 +295,66 @@ static void prefetch_entry(const struct stage *s, struct entry e)
 		__builtin_prefetch(s->image + e.gfn * REMUS_PAGE_SIZE + first_block(e.blocks), 1);
 }
 
-static void commit_entry(struct stage *s, struct entry e, struct page_bitmap *changed)
+/* All of an entry's commit but the copy.  False: there is nothing to copy. */
+static bool note_entry(struct stage *s, struct entry e, struct page_bitmap *changed)
 {
-	uint8_t *page = s->image + e.gfn * REMUS_PAGE_SIZE;
-
 	if (s->used != 0) /* else a look would only take memory */
 		s->slots[e.gfn] = 0;
 	if (e.blocks == 0)
-		return;
+		return false;
 	if (s->changes != NULL)
 		s->changes(s->ctx, e.gfn);
+	if (changed != NULL)
+		page_bitmap_set(changed, e.gfn);
+	return true;
+}
+
+static void copy_entry(const struct stage *s, struct entry e)
+{
+	uint8_t *page = s->image + e.gfn * REMUS_PAGE_SIZE;
+
 	/* A read fault maps 16 pages of a tmpfs, and writable; a write fault maps one
 	 * (do_read_fault() and do_shared_fault() in Linux's mm/memory.c). */
 	(void)*(volatile uint8_t *)(page + first_block(e.blocks));
 	scatter(page, s->data + e.at * BLOCK, e.blocks);
-	if (changed != NULL)
-		page_bitmap_set(changed, e.gfn);
+}
+
+static void commit_alone(struct stage *s, struct page_bitmap *changed, uint64_t end)
+{
+	for (uint64_t i = s->count; i-- > end;) {
+		struct entry e = checked_entry(s, i);
+
+		if (i >= COMMIT_AHEAD)
+			prefetch_entry(s, checked_entry(s, i - COMMIT_AHEAD));
+		if (note_entry(s, e, changed))
+			copy_entry(s, e);
+	}
+}
+
+/* In any thread.  Of a page's entries only one has blocks, unless the other process forges them;
+ * then that page gets a mixture, which the process could write to the image as well. */
+static void copy_listed(void *ctx, size_t first, size_t n)
+{
+	const struct stage *s = ctx;
+
+	for (size_t i = first; i < first + n; i++) {
+		if (i + COMMIT_AHEAD < first + n)
+			prefetch_entry(s, s->list[i + COMMIT_AHEAD]);
+		copy_entry(s, s->list[i]);
+	}
+}
+
+static void commit_shared(struct stage *s, struct page_bitmap *changed, uint64_t end)
+{
+	for (uint64_t i = s->count; i > end;) {
+		size_t n = 0;
+
+		while (i > end && n < COMMIT_LIST) {
+			s->list[n] = checked_entry(s, --i);
+			n += note_entry(s, s->list[n], changed);
+		}
+		thread_pool_share(s->pool, n / COMMIT_THREAD, n, COMMIT_STEP, copy_listed, s);
+	}
 }
 
 /* From the last one on, so that the memory behind it can be given back. */
@@ -268,11 +363,10 @@ bool stage_commit_some(struct stage *s, struct page_bitmap *changed,
 {
 	uint64_t end = s->count > pages ? s->count - pages : 0;
 
-	for (uint64_t i = s->count; i-- > end;) {
-		if (i >= COMMIT_AHEAD)
-			prefetch_entry(s, checked_entry(s, i - COMMIT_AHEAD));
-		commit_entry(s, checked_entry(s, i), changed);
-	}
+	if (s->pool != NULL && s->count - end >= 2 * COMMIT_THREAD)
+		commit_shared(s, changed, end);
+	else
+		commit_alone(s, changed, end);
 	give_back(s, end);
 	s->count = end;
 	if (end == 0)

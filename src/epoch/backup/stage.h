@@ -27,6 +27,7 @@ static inline size_t stage_keep_bytes(uint64_t npages)
 }
 
 struct stage;
+struct thread_pool;
 
 /* Told before a page of the image changes. */
 typedef void stage_changes_fn(void *ctx, gfn_t page);
@@ -54,7 +55,24 @@ uint8_t *stage_blank(struct stage *s, gfn_t gfn);
 /* A hint: stage_read() of this page comes next. */
 void stage_prefetch(const struct stage *s, gfn_t gfn);
 
-/* Whom stage_commit() tells; NULL: nobody. */
+/* Several threads may call stage_read(), stage_prefetch() and these two at once, if no two of
+ * them have the same page.
+ *
+ *   stage_differing()   the blocks in which `page` differs from the image; bit i: block i
+ *   stage_write_many()  stage_write() of up to STAGE_WRITE_MAX different pages */
+#define STAGE_WRITE_MAX 16u
+struct stage_page {
+	gfn_t gfn;
+	const uint8_t *content;
+	uint64_t blocks; /* at least those that differ */
+};
+uint64_t stage_differing(const struct stage *s, gfn_t gfn, const uint8_t *page);
+void stage_write_many(struct stage *s, const struct stage_page *pages, unsigned int n);
+
+/* These threads, which outlive the stage, help to commit many entries.  0 or -ENOMEM. */
+int stage_use_threads(struct stage *s, struct thread_pool *pool);
+
+/* Whom stage_commit() tells, in the caller's thread; NULL: nobody. */
 void stage_tell(struct stage *s, stage_changes_fn *fn, void *ctx);
 
 /* Entries: one for each staged page, and up to two more where its changes have grown. */

@@ -295,7 +295,8 @@ static void got_pages(struct standby *s, const uint8_t *payload, size_t len)
 /* The frame comes again until all is in the image. */
 static void go_on_ending(struct standby *s)
 {
-	s->end_again = receiver_apply(s->receiver, STANDBY_APPLY_PAGES);
+	s->end_again = receiver_apply(s->receiver,
+				      (uint64_t)STANDBY_APPLY_PAGES * receiver_threads(s->receiver));
 	if (s->end_again)
 		conn_rest(s->conn, true);
 	else
@@ -468,7 +469,7 @@ void standby_free(struct standby *s)
 int standby_ready(struct standby *s)
 {
 	int rc = receiver_new(&s->receiver, driver_ram(s->env), driver_npages(s->env),
-			      s->env->apart);
+			      s->env->apart, s->env->cfg->encode_threads);
 
 	if (rc == 0 && driver_hears_of_changes(s->env))
 		receiver_tell(s->receiver, driver_changes, s->env);
