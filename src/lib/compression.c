@@ -51,7 +51,7 @@ static void change(struct compression_auto *a, bool tight)
 {
 	a->tight = tight;
 	a->trying = false;
-	a->behind = a->calm = a->lasted = a->acks = a->windows = 0;
+	a->behind = a->calm = a->lasted = a->acks = a->windows = a->futile = 0;
 	a->fast_rate = 0;
 }
 
@@ -214,6 +214,28 @@ static double flow_rate(const struct compression_flow *from,
 	       (double)(to->now_ns - from->now_ns);
 }
 
+static void hold_fast(struct compression_auto *a, uint64_t now_ns)
+{
+	change(a, false);
+	a->held_ns = now_ns + ((uint64_t)COMPRESSION_HOLD_NS << a->holds);
+	a->holds += a->holds < DOUBLED_MAX;
+}
+
+/* Other frames count as sent but not as plain, and could hide a gain. */
+static void look_at_gain(struct compression_auto *a, const struct compression_flow *f)
+{
+	const double little = 1.0 / 32;
+	double gain = (double)(f->plain_bytes - a->window.plain_bytes) /
+			      (double)(f->sent_bytes - a->window.sent_bytes) - 1;
+
+	if (!a->tight)
+		a->fast_others = -gain;
+	else if (gain > -little && gain < little && a->fast_others < 4 * little)
+		a->futile++;
+	else
+		a->futile = 0;
+}
+
 static void judge_flow(struct compression_auto *a, const struct compression_flow *f)
 {
 	uint64_t dt = f->now_ns - a->window.now_ns;
@@ -222,6 +244,11 @@ static void judge_flow(struct compression_auto *a, const struct compression_flow
 	double rate = flow_rate(&a->window, f);
 
 	a->saturated = busy + wait > dt / 2;
+	look_at_gain(a, f);
+	if (a->futile >= COMPRESSION_FUTILE) {
+		hold_fast(a, f->now_ns);
+		return;
+	}
 	if (!a->saturated)
 		return;
 	a->windows++;
@@ -231,11 +258,10 @@ static void judge_flow(struct compression_auto *a, const struct compression_flow
 		change(a, true);
 		a->fast_rate = rate;
 	} else if (busy >= dt / 4 && rate < a->fast_rate * 9 / 8) {
-		change(a, false);
-		a->held_ns = f->now_ns + ((uint64_t)COMPRESSION_HOLD_NS << a->holds);
-		a->holds += a->holds < DOUBLED_MAX;
+		hold_fast(a, f->now_ns);
 	} else if (a->windows >= COMPRESSION_CALM || a->fast_rate <= 0) {
-		a->holds = 0;
+		if (a->futile == 0)
+			a->holds = 0;
 		if (wait < dt / 8)
 			change(a, false);
 	}

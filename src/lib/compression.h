@@ -52,6 +52,10 @@
  *                   anew, when the sender hardly waits and fast's rate is not known
  *                   or older than COMPRESSION_CALM windows.
  *
+ * Whatever these rules say, tight is left for such a hold when packing has saved less than a
+ * thirty-second in COMPRESSION_FUTILE windows in a row, as with pages of noise.  Windows in
+ * which much else was sent, such as disks' blocks, do not show that.
+ *
  * Pure: no clocks, no system calls.
  */
 #ifndef REMUS_COMPRESSION_H
@@ -78,6 +82,7 @@ int compression_from_str(const char *name, enum compression *out);
 #define COMPRESSION_WORTH_NS 1000000u
 #define COMPRESSION_WINDOW_NS 100000000u
 #define COMPRESSION_HOLD_NS 2000000000u
+#define COMPRESSION_FUTILE 3u
 
 /* The sender's figures so far. */
 struct compression_flow {
@@ -106,6 +111,8 @@ struct compression_auto {
 	bool saturated;	       /* in the last one */
 	unsigned int windows;  /* such ones in the present mode */
 	double fast_rate;      /* tight: plain bytes a nanosecond before; or 0 */
+	double fast_others;    /* of what fast last sent, the share that was no pages */
+	unsigned int futile;   /* windows in a row in which packing saved nothing */
 	uint64_t held_ns;      /* no tight before that */
 	unsigned int holds;    /* times that the hold was doubled */
 };

@@ -253,6 +253,7 @@ struct copy {
 	struct compression_flow f;
 	double link, fast, tight; /* that the link and either mode can do */
 	double gain;
+	double disks; /* their share of what is sent */
 };
 
 /* For so many milliseconds; returns how many of them it was tight. */
@@ -271,7 +272,7 @@ static unsigned int copy_for(struct copy *c, unsigned int ms)
 		c->f.busy_ns += (uint64_t)(1e6 * sent / can);
 		c->f.wait_ns += (uint64_t)(1e6 - 1e6 * sent / can);
 		c->f.sent_bytes += (uint64_t)sent;
-		c->f.plain_bytes += (uint64_t)(sent * gain);
+		c->f.plain_bytes += (uint64_t)(sent * gain * (1 - c->disks));
 		c->f.unsent_bytes = unsent > drained ? (uint64_t)(unsent - drained) : 0;
 		if (compression_wants_flow(&c->a, c->f.now_ns))
 			compression_flows(&c->a, &c->f);
@@ -313,6 +314,22 @@ static void a_sync_is_not_packed_where_a_processor_is_the_limit(void **state)
 	/* Where nothing is waited for, nothing is tried. */
 	c = (struct copy){ .link = 5000, .fast = 3000, .tight = 100, .gain = 3 };
 	assert_int_equal(copy_for(&c, 10000), 0);
+}
+
+static void noise_is_not_packed_on_a_full_link(void **state)
+{
+	struct copy c = { .link = 120, .fast = 3000, .tight = 1000, .gain = 1.005 };
+
+	(void)state;
+	assert_in_range(copy_for(&c, 60000), 300, 2000);
+	assert_in_range(copy_for(&c, 100000), 300, 1300);
+	/* Pages that can be packed are found. */
+	c.gain = 1.5;
+	copy_for(&c, 33000);
+	assert_int_equal(copy_for(&c, 10000), 10000);
+	/* Here the disks add as much as packing saves. */
+	c = (struct copy){ .link = 12, .fast = 3000, .tight = 1000, .gain = 2, .disks = 0.5 };
+	assert_in_range(copy_for(&c, 60000), 57000, 60000);
 }
 
 static void much_work_ahead_is_not_made_more(void **state)
@@ -414,6 +431,7 @@ int main(void)
 		cmocka_unit_test(one_long_checkpoint_changes_nothing),
 		cmocka_unit_test(a_sync_is_packed_where_the_link_is_the_limit),
 		cmocka_unit_test(a_sync_is_not_packed_where_a_processor_is_the_limit),
+		cmocka_unit_test(noise_is_not_packed_on_a_full_link),
 		cmocka_unit_test(much_work_ahead_is_not_made_more),
 		cmocka_unit_test(
 			a_link_between_the_two_is_not_tried_over_and_over),
