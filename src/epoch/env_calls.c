@@ -172,6 +172,11 @@ bool driver_leave_memory(struct env *env)
 	return true;
 }
 
+bool driver_unmap_ahead(struct env *env, bool ours)
+{
+	return env->dops->unmap_ahead != NULL && env->dops->unmap_ahead(env->driver, ours);
+}
+
 void driver_announce(struct env *env)
 {
 	guest_has_to_be(env, BIT(ENV_RUNNING), "announce");

@@ -39,6 +39,7 @@ int driver_settled(struct env *env, char *err, size_t err_bytes);
 int driver_keep(struct env *env, char *path, char *err, size_t err_bytes);
 int driver_use(struct env *env, const char *path);
 bool driver_leave_memory(struct env *env); /* false: the driver cannot */
+bool driver_unmap_ahead(struct env *env, bool ours); /* false: no event comes */
 void driver_announce(struct env *env);
 int driver_powerdown(struct env *env);
 uint64_t driver_stood_us(const struct env *env); /* UINT64_MAX: not known */

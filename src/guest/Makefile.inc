@@ -36,6 +36,7 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/driver_qemu_slow.c \
 	src/guest/qemu/driver_qemu_standby.c \
 	src/guest/qemu/driver_qemu_start.c \
+	src/guest/qemu/driver_qemu_unmap.c \
 	src/guest/qemu/qemu_blocks.c \
 	src/guest/qemu/qemu_blocks.h \
 	src/guest/qemu/qemu_clock.c \
@@ -143,6 +144,9 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/slices.h \
 	src/guest/preload/slow_preload.c \
 	src/guest/preload/slow_preload.h \
+	src/guest/preload/unmap_preload.c \
+	src/guest/preload/unmap_preload.h \
+	src/guest/unmap_slice.h \
 	src/guest/preload/socket_preload.c \
 	src/guest/preload/ticks_preload.c \
 	src/guest/preload/ticks_preload.h \

@@ -51,6 +51,8 @@ struct driver_events {
 			     const char *why);
 	/* resume() is done. */
 	void (*resumed)(void *ctx, int rc, const char *why);
+	/* unmap_ahead() is done, or was given up. */
+	void (*unmapped)(void *ctx);
 	/* Of a driver whose guest's interface comes with the guest (boot() or
 	 * activate() is under way): it is there now, and the guest does not run
 	 * before this returns 0.  Else -errno with a line in `err`: it never
@@ -197,6 +199,12 @@ struct driver_ops {
 	/* Before kill() of a guest that goes on at the other node: if standby() is the next to
 	 * need memory, it gets this, as it is.  NULL: it always gets blank memory. */
 	void (*leave_memory)(struct driver *d);
+
+	/* A guest is here, and is soon to be suspended for good and killed: do now, while it runs,
+	 * what would make kill() slow.  `ours`: this process will exit too.  Checkpoints go on, and
+	 * the guest may as well stay.  True: unmapped() comes within seconds, unless gone() does.
+	 * False, or NULL: there is nothing to wait for. */
+	bool (*unmap_ahead)(struct driver *d, bool ours);
 
 	/* RUNNING: make the network learn the guest's new place; best effort,
 	 * no event. */

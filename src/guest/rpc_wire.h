@@ -31,6 +31,7 @@ enum rpc_call {
 	RPC_LOG_SOME, /* log_wire.h */
 	RPC_LOG_ALL,
 	RPC_LOG_END,
+	RPC_UNMAP, /* unmap_slice() of the main memory; the value is the offset, before and after */
 	RPC_CALLS,
 };
 

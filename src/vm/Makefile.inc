@@ -45,6 +45,7 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_start.c \
 	src/vm/vm_status.c \
 	src/vm/vm_takeover.c \
+	src/vm/vm_unmap.c \
 	src/vm/vm_verify.c \
 	src/vm/vm_watch.c \
 	src/vm/vm_watch.h

@@ -48,6 +48,7 @@ void vm_set_phase(struct vm *vm, enum vm_phase phase)
 	if (phase != VM_BACKUP)
 		vm_takeover_forget(vm);
 	vm_move_phase(vm);
+	vm_unmap_ends(vm);
 }
 
 void vm_pending_ok(struct vm *vm, json_t *more)
@@ -645,6 +646,7 @@ static const struct driver_events driver_events = {
 	.suspended = on_suspended,
 	.device_state = on_device_state,
 	.resumed = on_resumed,
+	.unmapped = vm_unmap_ends,
 	.gone = on_gone,
 };
 

@@ -300,6 +300,15 @@ static void cmd_alone(struct vm *vm, struct ipc_request *req,
 		ask(vm, &r, on_alone_granted);
 }
 
+/* In another phase the guest is ending anyway, and its end answers the command. */
+static void hand_over(struct vm *vm)
+{
+	if (vm->phase == VM_PRIMARY && primary_handover(vm->primary) < 0)
+		vm_pending_error(vm, "not protected: a handover would lose the "
+				     "guest: protect it first, or end it with "
+				     "--end");
+}
+
 static void cmd_demote(struct vm *vm, struct ipc_request *req,
 		       const json_t *args)
 {
@@ -317,10 +326,8 @@ static void cmd_demote(struct vm *vm, struct ipc_request *req,
 		return;
 	if (flag(args, "end"))
 		vm_end_guest(vm);
-	else if (primary_handover(vm->primary) < 0)
-		vm_pending_error(vm, "not protected: a handover would lose the "
-				     "guest: protect it first, or end it with "
-				     "--end");
+	else
+		vm_unmap_before_handover(vm, hand_over);
 }
 
 static void on_ended(void *ctx, int rc, const struct permit *permit,

@@ -76,6 +76,7 @@ struct vm {
 	char killed_for[256];	 /* why we end the driver; "": no reason of ours */
 	char refusal[256];	 /* the last of them, as it was logged */
 	void (*settled)(struct vm *vm); /* vm_disks_settle(), vm_disks_leave() */
+	void (*unmapped)(struct vm *vm); /* vm_unmap.c; NULL: nobody waits */
 	int gone_expected;		/* of the guest that is gone; see is_gone() */
 	char gone_why[512];
 	qb_loop_timer_handle disks_timer; /* to start the store again */
@@ -182,6 +183,15 @@ bool vm_kept_started(struct vm *vm, bool runs);
 /* Nobody is to go on from it any more. */
 void vm_kept_forget(struct vm *vm);
 void vm_kept_free(struct vm *vm);
+
+/* ---- vm_unmap.c ---- */
+
+/* `then` is called once: at once, when the driver is done, or as soon as the phase is no longer
+ * PRIMARY. */
+void vm_unmap_before_keep(struct vm *vm, void (*then)(struct vm *vm));
+void vm_unmap_before_handover(struct vm *vm, void (*then)(struct vm *vm));
+/* Of driver_events, and for each change of the phase. */
+void vm_unmap_ends(void *ctx);
 
 /* ---- vm_status.c ---- */
 

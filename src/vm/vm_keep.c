@@ -93,22 +93,36 @@ static void keep_epoch(struct vm *vm)
 		vm_stop(vm);
 }
 
-void vm_keep(struct vm *vm)
+/* What it wrote last has to wait for the backup, and would be lost with the store. */
+static bool refuses_shared(struct vm *vm)
 {
-	const struct env *env = &vm->env;
+	if (!vm->env.cfg->shared || !disks_hold(vm->env.disks))
+		return false;
+	vm_pending_error(vm, "its disks are shared, and the other node may go on from "
+			 "them meanwhile: hand the guest over by demote");
+	return true;
+}
 
-	/* What it wrote last has to wait for the backup, and would be lost with the store. */
-	if (vm->phase == VM_PRIMARY && env->cfg->shared && disks_hold(env->disks)) {
-		vm_pending_error(vm, "its disks are shared, and the other node may go on from "
-				 "them meanwhile: hand the guest over by demote");
+static void begin_keeping(struct vm *vm)
+{
+	if (vm->phase != VM_PRIMARY) {
+		vm_pending_error(vm, "the role changed meanwhile: see its status");
 		return;
 	}
+	if (refuses_shared(vm))
+		return;
+	vm->keep_protects = primary_wants_backup(vm->primary);
+	vm->keep_step = KEEP_WAITS;
+	vm_set_phase(vm, VM_KEEPING);
+	proceed(vm);
+}
+
+void vm_keep(struct vm *vm)
+{
 	switch (vm->phase) {
 	case VM_PRIMARY:
-		vm->keep_protects = primary_wants_backup(vm->primary);
-		vm->keep_step = KEEP_WAITS;
-		vm_set_phase(vm, VM_KEEPING);
-		proceed(vm);
+		if (!refuses_shared(vm))
+			vm_unmap_before_keep(vm, begin_keeping);
 		break;
 	case VM_BACKUP: keep_epoch(vm); break;
 	case VM_PREPARING: keep_nothing(vm); break; /* what was kept still is */

@@ -45,6 +45,7 @@ static void forget(struct move *m)
 
 	if (vm->waits == WAIT_MOVE)
 		vm->waits = WAIT_NONE;
+	vm->unmapped = NULL;
 	vm->move = NULL;
 	free(m);
 }
@@ -94,9 +95,9 @@ static void tell(const struct move *m, unsigned int type)
 	conn_send(m->conn, frame, wire_put_handover(frame, type, &h));
 }
 
-static void leave(struct move *m)
+static void hand_over(struct vm *vm)
 {
-	struct vm *vm = m->vm;
+	struct move *m = vm->move;
 
 	m->step = MOVE_LEAVES;
 	if (vm->phase != VM_PRIMARY)
@@ -104,6 +105,11 @@ static void leave(struct move *m)
 	else if (primary_handover(vm->primary) < 0)
 		fail(m, "not protected, and a move would lose the guest: 'remusctl protect %s "
 		     "--wait' on %s first", name_of(vm), env_self(&vm->env)->name);
+}
+
+static void leave(struct move *m)
+{
+	vm_unmap_before_handover(m->vm, hand_over);
 }
 
 /* Its last epoch is at the other node, and it is being ended. */

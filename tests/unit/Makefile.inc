@@ -559,6 +559,7 @@ UNIT_SH = \
 	tests/unit/test_page_parts.sh \
 	tests/unit/test_resync.sh \
 	tests/unit/test_guest_size.sh \
+	tests/unit/test_unmap_ahead.sh \
 	tests/unit/test_set_peer.sh \
 	tests/unit/test_no_nic.sh \
 	tests/unit/test_unfit.sh \

@@ -33,6 +33,7 @@
 #include <unistd.h>
 
 #include "block_preload.h"
+#include "unmap_preload.h"
 
 /* Linux 6.4 to 6.7; Debian 12's headers are older. */
 #ifndef UFFD_FEATURE_WP_HUGETLBFS_SHMEM
@@ -158,8 +159,10 @@ void *mmap64(void *addr, size_t len, int prot, int flags, int fd,
 	p = (void *)syscall(SYS_mmap, addr, len, prot, flags, fd, offset);
 	saved = errno;
 
-	if (p != MAP_FAILED && is_ram(prot, flags, fd))
+	if (p != MAP_FAILED && is_ram(prot, flags, fd)) {
 		track(p, (len + 4095) & ~(size_t)4095);
+		unmap_note_mapping(p, len, offset);
+	}
 	errno = saved;
 	return p;
 }

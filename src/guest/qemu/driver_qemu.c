@@ -34,6 +34,7 @@ void qemu_drop_emulator(struct driver *d)
 {
 	qemu_clear_timer(d);
 	qemu_hide_screen(d);
+	qemu_unmap_cancel(d);
 	qemu_recover_end(d);
 	loop_soon_cancel(&d->hurry);
 	if (d->tracker != NULL)
@@ -290,6 +291,8 @@ static int qemu_next_tracker(struct driver *d, char *err, size_t err_bytes)
 
 	if (!d->tracking || d->dying)
 		return set_err(err, err_bytes, -ENOTCONN, "no guest runs");
+	if (qemu_unmap_under_way(d))
+		return set_err(err, err_bytes, -EBUSY, "the guest is about to be moved or kept");
 	qemu_target(d, &t);
 	rc = tracker_replace(&d->tracker, &d->tracker_ops, d->cfg->tracker, &t,
 			     d->cfg->link_timeout_ms, err, err_bytes);
@@ -538,6 +541,7 @@ const struct driver_ops driver_qemu_ops = {
 	.keep = qemu_keep,
 	.use = qemu_use,
 	.leave_memory = qemu_leave_memory,
+	.unmap_ahead = qemu_unmap_ahead,
 	.machine = qemu_machine,
 	.unfit = qemu_unfit,
 	.unreplicated = qemu_unreplicated,

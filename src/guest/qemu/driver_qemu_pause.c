@@ -337,6 +337,7 @@ void qemu_pause_resumed(void *ctx, int rc, __attribute__((unused))
 		return;
 	d->state = QEMU_RUNNING;
 	qemu_recover_resumed(d->recover);
+	qemu_unmap_resumed(d);
 	if (!d->direct.now) /* else they still are */
 		qemu_pause_arm(d);
 	if (d->reset_wanted)

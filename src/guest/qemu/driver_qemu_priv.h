@@ -7,6 +7,7 @@
  *   driver_qemu_pause.c    checkpoints
  *   driver_qemu_direct.c   the same without QMP
  *   driver_qemu_slow.c     slowing the vCPUs
+ *   driver_qemu_unmap.c    dropping page tables ahead of QEMU's exit
  *   driver_qemu_host.c     what QEMU is here: fingerprint, machine_id.h
  *   driver_qemu_hardware.c what each new QEMU says of the guest's hardware
  *   driver_qemu_start.c    boot and standby: QEMU started, and ready
@@ -124,6 +125,13 @@ struct driver {
 		bool call_due;
 		int rc; /* < 0: this emulator cannot */
 	} slow;
+	struct qemu_unmap {
+		bool active; /* and `timer` is set */
+		bool ours;   /* remusd's mapping too */
+		uint64_t qemu_at, our_at; /* offsets of this pass */
+		uint64_t pass_bytes;	  /* mapped when it began */
+		qb_loop_timer_handle timer;
+	} unmap;
 
 	char *firmware_path; /* of this host; NULL: not found */
 
@@ -246,6 +254,16 @@ void qemu_take_turn(void *data);
 /* ---- driver_qemu_slow.c ---- */
 
 int qemu_slow(struct driver *d, uint32_t run_ppm);
+
+/* ---- driver_qemu_unmap.c ---- */
+
+bool qemu_unmap_ahead(struct driver *d, bool ours);
+/* A pause is over. */
+void qemu_unmap_resumed(struct driver *d);
+/* QEMU may still drop page table entries. */
+bool qemu_unmap_under_way(const struct driver *d);
+/* No event comes. */
+void qemu_unmap_cancel(struct driver *d);
 
 /* ---- driver_qemu_screen.c ---- */
 
