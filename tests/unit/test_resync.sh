@@ -18,8 +18,25 @@ keep() {
 	unset "pid[$1]"
 }
 
+# KVM where it runs this guest; the tracker then is ring, if KVM has dirty rings.
+kvm_runs() {
+	local ram=$dir/probe.ram end=$((SECONDS + 10)) probe count=0
+	"$qemu" -nodefaults -display none -accel kvm -cpu max -M q35,memory-backend=m -m 16M \
+		-object "memory-backend-file,id=m,size=16M,mem-path=$ram,share=on" \
+		-bios "$dir/firmware" 2>/dev/null &
+	probe=$!
+	while ((count < 2 && SECONDS < end)) && kill -0 $probe 2>/dev/null; do
+		sleep 0.05
+		count=$(od -An -tu4 -j 4096 -N 4 "$ram" 2>/dev/null) || count=0
+	done
+	{ kill -KILL $probe && wait $probe; } 2>/dev/null
+	((count >= 2))
+}
+accel=kvm
+kvm_runs || accel=tcg
+
 # Without the checkpoints in between, the link carries little else than the resync.
-define tcg
+define "$accel"
 sed -i 's/^memory = .*/memory = 32M/; s/^interval = .*/interval = 1s/' "$dir"/?/vm1.conf
 both_up
 ctl a start vm1 >/dev/null || fail "the guest does not start"
@@ -57,6 +74,26 @@ for to in b a; do
 	! has_carried 3 || fail "what the former primary had was sent again"
 	counts "$to"
 done
+
+echo "the former primary after a takeover, with writes that the backup never got"
+echo "accel = $accel, tracker = $(value a tracker)"
+contents() { tail -c +$((MB + 1)) "$(memory "$1")" | head -c $((31 * MB)) | cksum; }
+committed=$(contents b)
+ip link set va down
+head -c $((64 * 4096)) /dev/urandom | put a 500
+head -c 4096 /dev/zero | put a 2000
+printf x | put a 8190
+ctl b activate vm1 --peer-is-dead >/dev/null || fail "no takeover"
+ip link set va up
+mark
+ctl b protect vm1 >/dev/null
+is_protected b
+[ "$(contents a)" = "$committed" ] || fail "writes of the superseded guest have survived"
+! has_carried 3 || fail "what the former primary had was sent again"
+counts b
+ctl a move vm1 >/dev/null || fail "no move back"
+is_protected a
+counts a
 
 echo "a guest boots in blank memory"
 ctl a demote vm1 >/dev/null || fail "no demotion"
