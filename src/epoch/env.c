@@ -5,6 +5,7 @@
 
 #include "env_calls.h"
 #include "handshake.h"
+#include "thread_pool.h"
 
 struct conn_params env_conn(const struct env *env, const struct conn_ops *ops, void *ctx)
 {
@@ -16,6 +17,7 @@ struct conn_params env_conn(const struct env *env, const struct conn_ops *ops, v
 		.psk = cfg->key,
 		.psk_bytes = cfg->key_bytes,
 		.apart = env->apart,
+		.threads = thread_pool_size(cfg->encode_threads),
 		.heartbeat_ms = cfg->heartbeat_ms,
 		.timeout_ms = cfg->link_timeout_ms,
 		.ops = ops,

@@ -17,7 +17,13 @@ src_libremus_a_SOURCES += \
 	src/link/tls_apart.h \
 	src/link/tls_batch.c \
 	src/link/tls_batch.h \
+	src/link/tls_flow.c \
+	src/link/tls_flow.h \
+	src/link/tls_lanes.c \
+	src/link/tls_lanes.h \
 	src/link/tls_relay.c \
 	src/link/tls_relay.h \
+	src/link/tls_relay_lanes.c \
+	src/link/tls_relay_lanes.h \
 	src/link/wire.c \
 	src/link/wire.h

@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <qb/qblog.h>
 
-int channel_open(struct channel *c, struct apart *apart, enum tls_side side, int fd,
-		 const char *identity, const uint8_t *psk, size_t psk_bytes, char *err,
+int channel_open(struct channel *c, struct apart *apart, unsigned int threads, enum tls_side side,
+		 int fd, const char *identity, const uint8_t *psk, size_t psk_bytes, char *err,
 		 size_t err_bytes)
 {
 	int rc = apart == NULL ? -ESHUTDOWN :
-				 tls_apart_create(&c->apart, apart, side, fd, identity, psk,
-						  psk_bytes, err, err_bytes);
+				 tls_apart_create(&c->apart, apart, threads, side, fd, identity,
+						  psk, psk_bytes, err, err_bytes);
 
 	c->here = NULL;
 	if (rc == 0)

@@ -16,8 +16,8 @@ struct channel { /* one of them, or none */
 
 /* `apart` NULL: there is no such process.  One that has been lost is told in the log, and
  * done without. */
-int channel_open(struct channel *c, struct apart *apart, enum tls_side side, int fd,
-		 const char *identity, const uint8_t *psk, size_t psk_bytes, char *err,
+int channel_open(struct channel *c, struct apart *apart, unsigned int threads, enum tls_side side,
+		 int fd, const char *identity, const uint8_t *psk, size_t psk_bytes, char *err,
 		 size_t err_bytes);
 /* Which descriptor tells that it is to be called again; that of the socket is `fd`. */
 int channel_fd(const struct channel *c, int fd);

@@ -335,7 +335,7 @@ static int conn_new(struct conn **out, const struct conn_params *p, int fd,
 	c->began_ns = now_mono_ns();
 	snprintf(c->peer, sizeof(c->peer), "%s", peer);
 	set_options(fd, p->timeout_ms);
-	rc = channel_open(&c->channel, p->apart, side, fd, p->psk_identity, p->psk,
+	rc = channel_open(&c->channel, p->apart, p->threads, side, fd, p->psk_identity, p->psk,
 			  p->psk_bytes, err, err_bytes);
 	if (rc == 0) {
 		int events = side == TLS_CLIENT ? POLLOUT : POLLIN;

@@ -55,6 +55,7 @@ struct conn_params {
 	const uint8_t *psk;	  /* copied */
 	size_t psk_bytes;
 	struct apart *apart;	  /* TLS is done there; NULL: here */
+	unsigned int threads;	  /* the most that TLS uses in `apart`; 0 is 1 */
 	uint32_t heartbeat_ms;
 	uint32_t timeout_ms;	  /* also of connect and handshake */
 	const struct conn_ops *ops;

@@ -351,6 +351,11 @@ void tls_bye(struct tls *t)
 		(void)tls_batch_flush(t->batch); /* the peer then sees a cut */
 }
 
+gnutls_session_t tls_session(struct tls *t)
+{
+	return t->session;
+}
+
 void tls_destroy(struct tls *t)
 {
 	if (t == NULL)

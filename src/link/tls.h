@@ -63,6 +63,9 @@ bool tls_unflushed(const struct tls *t);
 /* Say goodbye (closing alert), as far as the kernel takes it at once. */
 void tls_bye(struct tls *t);
 
+/* The gnutls_session_t, for tls_lanes.c. */
+struct gnutls_session_int *tls_session(struct tls *t);
+
 /* NULL is allowed.  Forgets the key. */
 void tls_destroy(struct tls *t);
 

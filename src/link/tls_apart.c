@@ -2,6 +2,7 @@
 /* tls_apart.c - see tls_apart.h: who has the session.  Its process is in tls_relay.c. */
 #include <errno.h>
 #include <linux/sockios.h>
+#include <qb/qblog.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -17,11 +18,12 @@ struct tls_apart {
 	struct tls_said said; /* what it said last; when `over`, why */
 };
 
-static int begin(struct tls_apart *t, struct apart *a, enum tls_side side, int fd,
-		 const char *identity, const uint8_t *psk, size_t psk_bytes)
+static int begin(struct tls_apart *t, struct apart *a, unsigned int threads, enum tls_side side,
+		 int fd, const char *identity, const uint8_t *psk, size_t psk_bytes)
 {
 	struct tls_relay_task task = {
 		.side = side,
+		.threads = threads,
 		.identity_bytes = (uint32_t)strlen(identity),
 		.psk_bytes = (uint32_t)psk_bytes,
 	};
@@ -54,9 +56,9 @@ static int begin(struct tls_apart *t, struct apart *a, enum tls_side side, int f
 	return rc;
 }
 
-int tls_apart_create(struct tls_apart **out, struct apart *a, enum tls_side side, int fd,
-		     const char *identity, const uint8_t *psk, size_t psk_bytes,
-		     char *err, size_t err_bytes)
+int tls_apart_create(struct tls_apart **out, struct apart *a, unsigned int threads,
+		     enum tls_side side, int fd, const char *identity, const uint8_t *psk,
+		     size_t psk_bytes, char *err, size_t err_bytes)
 {
 	struct tls_apart *t = calloc(1, sizeof(*t));
 	int rc = -ENOMEM;
@@ -64,7 +66,7 @@ int tls_apart_create(struct tls_apart **out, struct apart *a, enum tls_side side
 	*out = NULL;
 	if (t != NULL) {
 		t->plain = t->words = -1;
-		rc = begin(t, a, side, fd, identity, psk, psk_bytes);
+		rc = begin(t, a, threads, side, fd, identity, psk, psk_bytes);
 	}
 	if (rc < 0) {
 		tls_apart_destroy(t);
@@ -112,6 +114,8 @@ int tls_apart_handshake(struct tls_apart *t, char *err, size_t err_bytes)
 		return rc;
 	if (t->said.rc < 0)
 		return set_err(err, err_bytes, t->said.rc, "%s", t->said.why);
+	if (t->said.why[0] != '\0')
+		qb_log(LOG_WARNING, "%s", t->said.why);
 	t->up = true;
 	return 0;
 }

@@ -19,8 +19,9 @@
 
 struct tls_apart;
 
-int tls_apart_create(struct tls_apart **out, struct apart *a, enum tls_side side,
-		     int fd, const char *identity, const uint8_t *psk,
+/* That process uses up to `threads` if the peer has several too (tls_lanes.h). */
+int tls_apart_create(struct tls_apart **out, struct apart *a, unsigned int threads,
+		     enum tls_side side, int fd, const char *identity, const uint8_t *psk,
 		     size_t psk_bytes, char *err, size_t err_bytes);
 /* What tells that something came, or that there is room: one descriptor until the
  * handshake is done, another from then on. */

@@ -11,6 +11,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "tls_lanes.h"
+#include "tls_relay_lanes.h"
+
 #define HALF_BYTES TLS_BATCH_BYTES
 
 /* One direction: data[at..end) waits. */
@@ -208,8 +211,14 @@ void tls_relay(const void *data, const int *fd)
 	r.said.rc = tls_create(&r.tls, (enum tls_side)t->side, fd[TLS_RELAY_PEER],
 			       identity, t->words + t->identity_bytes, t->psk_bytes,
 			       r.said.why, sizeof(r.said.why));
+	if (r.said.rc == 0 && t->threads > 1)
+		r.said.rc = tls_lanes_offer(r.tls, r.said.why, sizeof(r.said.why));
 	if (r.said.rc == 0)
 		r.said.rc = shake_hands(&r);
+	if (r.said.rc == 0 && tls_lanes_agreed(r.tls)) {
+		tls_relay_lanes(r.tls, (enum tls_side)t->side, t->threads, fd);
+		return;
+	}
 	say(&r);
 	if (r.said.rc == 0)
 		relay(&r);

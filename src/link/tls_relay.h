@@ -23,11 +23,12 @@ enum { TLS_RELAY_PEER = 0, TLS_RELAY_PLAIN, TLS_RELAY_WORDS, TLS_RELAY_FDS };
 
 struct tls_said {
 	int rc; /* 0: the key is proved; behind that: closed in order */
-	char why[300];
+	char why[300]; /* with "the key is proved": a warning, or empty */
 };
 
 struct tls_relay_task {
 	uint32_t side;
+	uint32_t threads; /* more than 1: lanes are offered */
 	uint32_t identity_bytes, psk_bytes; /* one behind the other in `words` */
 	uint8_t words[TLS_APART_WORDS_MAX];
 };

@@ -21,6 +21,7 @@ UNIT_TESTS = \
 	tests/unit/test_conn \
 	tests/unit/test_conn_listen \
 	tests/unit/test_conn_rest \
+	tests/unit/test_tls_lanes \
 	tests/unit/test_digest \
 	tests/unit/test_disk_image \
 	tests/unit/test_disk_wait \
@@ -188,6 +189,9 @@ tests_unit_test_conn_rest_LDADD = $(UNIT_LIBS)
 tests_unit_test_conn_listen_SOURCES = tests/unit/test_conn_listen.c \
 	tests/unit/conn_world.h tests/unit/netns.h
 tests_unit_test_conn_listen_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_tls_lanes_SOURCES = tests/unit/test_tls_lanes.c
+tests_unit_test_tls_lanes_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_digest_SOURCES = tests/unit/test_digest.c
 tests_unit_test_digest_LDADD = $(UNIT_LIBS)
@@ -557,6 +561,7 @@ UNIT_SH = \
 	tests/unit/test_list_cluster.sh \
 	tests/unit/test_memory_audit.sh \
 	tests/unit/test_page_parts.sh \
+	tests/unit/test_link_threads.sh \
 	tests/unit/test_resync.sh \
 	tests/unit/test_guest_size.sh \
 	tests/unit/test_unmap_ahead.sh \
@@ -604,6 +609,7 @@ VALGRIND_SKIP += \
 	tests/unit/test_jail \
 	tests/unit/test_qemu_disks \
 	tests/unit/test_store_process \
+	tests/unit/test_tls_lanes \
 	tests/unit/test_tracker \
 	tests/unit/test_tracker_kvm \
 	tests/unit/test_witness_apart

@@ -46,6 +46,7 @@ static const uint8_t other_key[32] = { 1, 2, 3, [31] = 5 };
 
 static qb_loop_t *loop;
 static struct apart *apart; /* conn.h; NULL: TLS is done here */
+static unsigned int threads; /* of each process in `apart` */
 static bool in_call; /* a callback must never come while this is set */
 static char log_text[65536];
 
@@ -198,6 +199,7 @@ static inline struct conn_params params_of(struct owner *o)
 		.psk = key,
 		.psk_bytes = sizeof(key),
 		.apart = apart,
+		.threads = threads,
 		/* beyond the deadline: no heartbeat helps a test along */
 		.heartbeat_ms = 200000,
 		.timeout_ms = 400000,
@@ -468,6 +470,13 @@ static inline int end_apart(void **state)
 	apart_free(apart);
 	apart = NULL;
 	return 0;
+}
+
+/* A raw peer offers no lanes (tls_lanes.h), like release 6ef3218. */
+static inline int begin_lanes(void **state)
+{
+	threads = 3;
+	return begin_apart(state);
 }
 
 /* Each test with TLS here, and in a process without rights; valgrind does not bear one. */

@@ -1017,6 +1017,8 @@ int main(void)
 
 	open_log();
 	failed = run_twice(tests);
+	if (getenv("REMUS_VALGRIND") == NULL)
+		failed += cmocka_run_group_tests(tests, begin_lanes, end_apart);
 	qb_log_fini();
 	return failed;
 }
