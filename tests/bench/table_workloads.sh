@@ -27,6 +27,7 @@ workloads_measure() {
 # Caches are filled, and the emulator has translated the programs.
 workloads_warm() { WORKLOAD_S=3 workloads_measure warming up "$@" 3>/dev/null; }
 
+# shellcheck disable=SC2120 # large_scenarios.sh has lines
 workloads_up() { # LINE...
 	cp --sparse=always "$WORKLOAD/disk" "$(vm_image alpha)"
 	truncate -r "$WORKLOAD/disk" "$(vm_image beta)"

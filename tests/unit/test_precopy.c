@@ -147,10 +147,13 @@ static void pause_guest(void)
 static void write_pages(const struct load *l)
 {
 	double share = (double)throttle_run_ppm(&m.c.throttle) / THROTTLE_FULL_PPM;
+	uint64_t n;
 
 	m.seen.ran += share * STEP_NS;
 	m.writes += l->writes * (l->by_device ? 1 : share) * STEP_NS / 1e9;
-	for (uint64_t n = (uint64_t)m.writes; n > 0; n--, m.writes--) {
+	n = (uint64_t)m.writes;
+	m.writes -= (double)n;
+	for (; n > 0; n--) {
 		m.random = m.random * 6364136223846793005u + 1442695040888963407u;
 		page_bitmap_set(&m.unseen, (m.random >> 33) % (l->set != 0 ? l->set : PAGES));
 	}
@@ -252,8 +255,8 @@ static void a_fast_writer_is_slowed_to_what_is_carried(void **state)
 		assert_true(s.longest_pause <= 4 * FLOOR_NS);
 		assert_true(s.longest_epoch < 2 * INTERVAL_NS);
 		assert_true(s.ran * 1e6 > 0.7 * carries[i]);
-		teardown(state);
-		setup(state);
+		assert_int_equal(teardown(state), 0);
+		assert_int_equal(setup(state), 0);
 	}
 }
 

@@ -46,8 +46,8 @@ static inline int64_t slices_clamp(int64_t n, int64_t least, int64_t most)
 static inline int64_t slices_period_ns(int64_t ppm)
 {
 	if (ppm < SLICES_TINY_PPM)
-		return slices_clamp(SLICES_PERIOD_MAX_NS / 1000000 * SLICES_TINY_PPM / ppm *
-					    1000000,
+		return slices_clamp((int64_t)SLICES_PERIOD_MAX_NS / 1000000 * SLICES_TINY_PPM /
+					    ppm * 1000000,
 				    SLICES_PERIOD_MAX_NS, SLICES_TINY_PERIOD_MAX_NS);
 	return slices_clamp((SLICE_WORTH_NS + ppm - 1) / ppm * 1000000, SLICES_PERIOD_MIN_NS,
 			    SLICES_PERIOD_MAX_NS);
