@@ -137,7 +137,7 @@ static void pause_guest(void)
 		m.seen.put_off++;
 		pages = 0;
 	}
-	m.now += FLOOR_NS + pages * 1000;
+	m.now += FLOOR_NS + pages * 2000;
 	m.due = max_u64(m.due, pages == 0 ? 0 : m.now + 2 * (m.now - began));
 	m.seen.longest_pause = max_u64(m.seen.longest_pause, m.now - began);
 	precopy_resumed(&m.c, pages, m.now - began, m.now);
@@ -232,8 +232,8 @@ static void scattered_pages_go_before_the_pause(void **state)
 	(void)state;
 	assert_in_range(s.epochs, 39, 41);
 	assert_in_range(s.longest_pause, FLOOR_NS, FLOOR_NS + MS);
-	assert_in_range(s.looks, 2 * s.epochs, 6 * s.epochs);
-	assert_true(s.ran > 0.89); /* all but the pauses */
+	assert_in_range(s.looks, 2 * s.epochs, 12 * s.epochs);
+	assert_true(s.ran > 0.88); /* all but the pauses */
 }
 
 static void pages_that_are_always_written_are_seldom_sent_twice(void **state)
@@ -242,7 +242,7 @@ static void pages_that_are_always_written_are_seldom_sent_twice(void **state)
 
 	(void)state;
 	assert_true(s.sent < s.copied + s.copied / 10);
-	assert_true(s.ran > 0.85);
+	assert_true(s.ran > 0.79); /* all but the pauses */
 }
 
 static void a_fast_writer_is_slowed_to_what_is_carried(void **state)

@@ -3,7 +3,7 @@
 
 #include "util.h"
 
-#define COPY_NS 1000 /* of a page that is in no cache, as measured */
+#define COPY_NS 2000 /* of a page that is in no cache, as measured */
 /* The pause's pages are to be sent in this time, in which clients wait. */
 #define AIM_CARRY_NS (8 * NS_PER_MS)
 #define GAP_LEAST_NS NS_PER_MS
@@ -183,7 +183,7 @@ void precopy_captured(struct precopy *c, uint64_t copied, uint64_t epoch_pages, 
 		c->throttle.stopped_ppm = 0;
 	c->gap_ns = c->repeated = 0;
 	if (c->resting == 0 && epoch_pages > aim(c)) /* the pause gets what two looks would find */
-		c->gap_ns = (now_ns - c->began_ns) / (3 * epoch_pages / aim(c)) + 1;
+		c->gap_ns = (now_ns - c->began_ns) / (5 * epoch_pages / aim(c)) + 1;
 	c->began_ns = now_ns;
 	c->was_behind = c->given_up = false;
 	c->low = 0;

@@ -27,7 +27,7 @@
 
 #include "throttle.h"
 
-/* What a pause is to be left with: a millisecond's copying, or less on a slow link. */
+/* What a pause is to be left with at most; less on a slow link. */
 #define PRECOPY_AIM_PAGES 1024
 #define PRECOPY_AIM_LEAST_PAGES 256
 /* A pause takes so many in any case, if the capture holds them; more if it is long anyway. */
