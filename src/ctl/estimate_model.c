@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "estimate_model.h"
 
-/* Rounded from the table `large` of tests/bench/RESULTS.  SIZING in remus-ha(7) names own_*. */
+/* Pause, ACK and first copy are rounded from the table `large` of tests/bench/RESULTS; the processor
+ * times are estimates.  SIZING in remus-ha(7) names own_*. */
 static const struct {
 	double pause_us, pause_page_us; /* the floor, and more for each page of an epoch */
 	double ack_us;			/* from the pause to the ACK of an empty epoch */
