@@ -10,6 +10,7 @@ AGENT_PARTS = \
 	agents/vm-alone.sh \
 	agents/vm-clone.sh \
 	agents/vm-cluster.sh \
+	agents/vm-decide.sh \
 	agents/vm-demote.sh \
 	agents/vm-disks.sh \
 	agents/vm-metadata.sh \

@@ -22,6 +22,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_check.c \
 	src/ctl/remusctl_commands.c \
 	src/ctl/remusctl_console.c \
+	src/ctl/remusctl_decide.c \
 	src/ctl/remusctl_do.c \
 	src/ctl/remusctl_doctor.c \
 	src/ctl/remusctl_estimate.c \
@@ -43,7 +44,16 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_text.c \
 	src/ctl/remusctl_verify.c \
 	src/ctl/remusctl_top.c
-src_remusctl_LDADD = $(REMUS_LIBS)
+src_remusctl_LDADD = $(DECIDE_LIBS)
+
+# The resource agent's decisions.
+noinst_LIBRARIES += src/ctl/libdecide.a
+src_ctl_libdecide_a_SOURCES = \
+	src/ctl/decide.c \
+	src/ctl/decide.h \
+	src/ctl/decide_ticket.c \
+	src/ctl/decide_ticket.h
+DECIDE_LIBS = src/ctl/libdecide.a $(REMUS_LIBS)
 
 # What Pacemaker knows of the machines.
 noinst_LIBRARIES += src/ctl/libcluster.a

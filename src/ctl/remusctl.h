@@ -236,6 +236,10 @@ enum ctl_exit ctl_list(const struct ctl *ctl, char *err, size_t err_bytes);
 /* An array with an object for each; NULL: there is no such folder. */
 json_t *list_machines(const struct ctl *ctl, char *err, size_t err_bytes);
 
+/* ---- remusctl_decide.c ---- */
+
+enum ctl_exit ctl_decide(const struct ctl *ctl, char *err, size_t err_bytes);
+
 /* ---- remusctl_doctor.c ---- */
 
 enum ctl_exit ctl_doctor(const struct ctl *ctl, char *err, size_t err_bytes);

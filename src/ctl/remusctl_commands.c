@@ -65,6 +65,9 @@ static const struct ctl_command commands[] = {
 	  "remusctl metrics" },
 	{ "report", ctl_report, TAKES_OPTIONS, "NAME", "a machine's last day as a page for a "
 	  "browser", "remusctl report web > web.html" },
+	{ "decide", ctl_decide, TAKES_MORE, "QUESTION KEY=VALUE...",
+	  "one of the resource agent's decisions, from facts",
+	  "remusctl decide behind self=beta 'ticket=2 none' 'cluster=3 alone(alpha)'" },
 	{ "version", ctl_version, 0, "", "print the version", "remusctl version" },
 	{ "help", ctl_help, TAKES_MORE, "[COMMAND]", "print this, or a command's options",
 	  "remusctl help protect" },
