@@ -20,6 +20,14 @@
 #                             again after the first from beta.  WORD reconnected:
 #                             the connection may have died (the guest was booted
 #                             anew), and only the ears are judged
+#
+# Every guest obeys its power button, and powers off in about a second (tests/lib/guest.sh).
+#   VM_BUTTON=SECONDS|deaf    before vm_files: the guest takes that much longer, or ignores it
+#   vm_button VM SECONDS|deaf the same for a running guest; stored on its disk, if it has one
+#   vm_boot_id VM             prints an id that is new after each boot; fails without a reply
+#   vm_last_shutdown VM       prints how the previous boot ended: clean, unclean or none; it
+#                             needs VM_DISK.  Without a disk, look for "guest: clean shutdown"
+#                             in the node's /run/VM.console
 
 declare -A VM_ADDR=([vm1]=10.77.2.10 [vm2]=10.77.2.11)
 declare -A VM_PORT=([vm1]=7070 [vm2]=7071)
@@ -30,7 +38,7 @@ VMS=(vm1)
 WATCH_RATE=${WATCH_RATE:-40}
 
 vm_files() {
-	local vm=$1 h
+	local vm=$1 h VM_WORDS="remus.button=${VM_BUTTON:-0} ${VM_WORDS:-}"
 	shift
 	VM=$vm VM_IP=${VM_ADDR[$vm]} VM_TAP=${vm}t0 vm_define "$@" \
 		${VM_DISK:+"source = alpha"}
@@ -46,16 +54,22 @@ vm_files() {
 vm_make() {
 	local vm=$1
 	shift
-	# No case depends on these two: others need the processor, and the guest has no ear
-	# for the power button.
-	vm_files "$vm" "interval = ${VM_INTERVAL:-100ms}" "shutdown_timeout = 2s" \
-		${VM_LINES:+"$VM_LINES"}
+	# No case depends on the interval, and others need the processor.
+	vm_files "$vm" "interval = ${VM_INTERVAL:-100ms}" ${VM_LINES:+"$VM_LINES"}
 	on "$(any)" pcs resource create "$vm" ocf:remus:vm \
 		"config=/etc/remus/$vm.conf" "$@" promotable notify=true
 }
 
 vm_value() { VM=$1 vm_get "$2" "$3"; }
 vm_ping() { VM_IP=${VM_ADDR[$1]} vm_answers; }
+
+vm_button() { [ "$(client_redis "$1" set button "$2")" = OK ]; }
+vm_boot_id() { vm_boot_field "$1" 1; }
+vm_last_shutdown() { vm_boot_field "$1" 2; }
+vm_boot_field() {
+	[[ $(client_redis "$1" config get syslog-ident) =~ ([0-9a-f-]{36})\ ([a-z]+) ]] &&
+		echo "${BASH_REMATCH[$2]}"
+}
 
 # ---- how it should be ----
 

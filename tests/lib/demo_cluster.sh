@@ -24,8 +24,7 @@ demo_start() {
 	cluster_start alpha beta
 
 	step "A virtual machine: one file, and one pcs command"
-	# The guest does not listen to a power button.
-	vm_files "$VM" "shutdown_timeout = 0"
+	vm_files "$VM"
 	show_definition
 	as_root alpha pcs resource create "$VM" ocf:remus:vm \
 		"config=/etc/remus/$VM.conf" promotable notify=true interleave=true

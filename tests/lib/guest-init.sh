@@ -1,7 +1,7 @@
 #!/bin/busybox sh
 # shellcheck shell=dash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# guest-init.sh - the first process of the test guest.
+# guest-init.sh - the first process of the test guest.  guest.sh describes its command line.
 
 /bin/busybox --install -s /bin
 export PATH=/bin
@@ -22,6 +22,7 @@ load=
 disk=
 door=
 efi=
+button=
 # shellcheck disable=SC2013 # words are wanted
 for word in $(cat /proc/cmdline); do
 	case $word in
@@ -31,6 +32,7 @@ for word in $(cat /proc/cmdline); do
 	remus.disk=*) disk=${word#*=} ;;
 	remus.door=*) door=${word#*=} ;;
 	remus.efi=*) efi=${word#*=} ;;
+	remus.button=*) button=${word#*=} ;;
 	esac
 done
 
@@ -44,6 +46,34 @@ packed_modules() { # FILE with their names
 	rm -f /tmp/module
 }
 
+# Each press is four events, which evdev hands to one read.
+obey_button() {
+	while dd bs=96 count=1 <&3 >/dev/null 2>&1; do
+		delay=$(printf 'GET button\r\nQUIT\r\n' | nc 127.0.0.1 6379 2>/dev/null |
+			tr -d '\r' | grep -xE 'deaf|[0-9]+')
+		echo "guest: power button: ${delay:=$button}"
+		[ "$delay" != deaf ] || continue
+		sleep "$delay"
+		kill -TERM -1 # all but process 1 and this one
+		while pidof redis-server >/dev/null; do
+			usleep 50000
+		done
+		if [ -n "$disk" ]; then
+			echo clean >/disk/shutdown
+			umount /disk
+		fi
+		echo "guest: clean shutdown"
+		poweroff -f
+	done
+}
+
+# Opened early: a press during the rest of the boot waits in the queue.
+if [ -n "$button" ]; then
+	[ -d /sys/module/button ] || packed_modules /modules/button-order
+	event=$(grep -l 'Power Button' /sys/class/input/event*/device/name | tail -n 1 | cut -d / -f 5)
+	exec 3<"/dev/input/$event"
+fi
+
 ip link set lo up
 [ -z "$ip" ] || ip addr add "$ip" dev eth0
 ip link set eth0 up
@@ -51,6 +81,7 @@ ip link set eth0 up
 
 echo 1 >/proc/sys/vm/overcommit_memory
 keeps="--appendonly no"
+last=none
 if [ -n "$disk" ]; then
 	packed_modules /modules/disk-order
 	mkdir -p /disk
@@ -60,6 +91,11 @@ if [ -n "$disk" ]; then
 		sleep 2
 	done
 	keeps="--dir /disk --appendonly yes --appendfsync always"
+	if [ -n "$button" ]; then
+		[ ! -e /disk/shutdown ] || read -r last </disk/shutdown
+		echo unclean >/disk/shutdown
+		sync
+	fi
 fi
 if [ -n "$efi" ]; then
 	packed_modules /modules/efi-order
@@ -70,9 +106,12 @@ if [ -n "$efi" ]; then
 	printf '\7\0\0\0%s' "$n" >$vars/RemusBoot$n-5f8b1e0a-3f0c-4f0e-9a55-1d2c3b4a5968
 	echo "guest: boot $n of this firmware"
 fi
+# An unused setting of redis is there from its first reply on, and is not stored on the disk.
+read -r boot </proc/sys/kernel/random/boot_id
 # shellcheck disable=SC2086 # words
 redis-server --save "" $keeps --protected-mode no --daemonize no \
-	--loglevel warning --tcp-keepalive 0 --timeout 0 &
+	--loglevel warning --tcp-keepalive 0 --timeout 0 --syslog-ident "$boot ${last:-unclean}" &
+[ -z "$button" ] || obey_button &
 if [ -n "$load" ]; then
 	memload "${load%%,*}" "$(expr "$load" : '.*,\(.*\)')" &
 fi

@@ -20,6 +20,14 @@
 # and begins with what it finds there.  With remus.door=1 it does what it is sent at
 # TCP port 2300: reboot, or panic.  With remus.efi=1 it keeps a variable of its
 # firmware's for each of its boots, and prints their number.
+#
+# With remus.button=SECONDS the guest obeys its power button: it keeps serving for that long,
+# then stops its services, unmounts its disk, prints "guest: clean shutdown" on its console and
+# powers off.  With remus.button=deaf it only prints each press; without the argument it has no
+# driver for the button.  The redis key "button", with the same values, overrides the argument.
+# "CONFIG GET syslog-ident" returns "BOOT-ID LAST".  The id is new after each boot.  LAST is how
+# the previous boot on this disk ended: clean, unclean, or none (first boot, no disk or no button).
+# tests/cluster/watch.sh has functions for all of this.
 
 GUEST_DIR=$TESTS_DIR/lib
 GUEST_MODULES="virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev
@@ -27,6 +35,7 @@ GUEST_MODULES="virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev
 # Loaded only with remus.disk=1.
 GUEST_DISK_MODULES="virtio_blk crc32c_generic crc16 mbcache jbd2 ext4"
 GUEST_EFI_MODULES="efivarfs" # only with remus.efi=1
+GUEST_BUTTON_MODULES="evdev button" # only with remus.button
 # These save a quarter of a boot in emulation.  The first three turn off hardening.  With erms
 # or fsrm the kernel copies by "rep movsb", which TCG does byte by byte.
 GUEST_QUICK=${GUEST_QUICK-mitigations=off rodata=off init_on_alloc=0 clearcpuid=erms,fsrm}
@@ -53,7 +62,7 @@ guest_kernel() {
 		packages_apt update || :
 		package=$(guest_kernel_package)
 	fi
-	dir=$cache/kernel-${package//[^A-Za-z0-9.-]/_}+efi
+	dir=$cache/kernel-${package//[^A-Za-z0-9.-]/_}+efi+button
 	if [ -z "$package" ] || { [ ! -e "$dir/vmlinux" ] &&
 		! guest_kernel_fetch "$package" "$dir"; }; then
 		dir=$(find "$cache" -maxdepth 1 -name 'kernel-*' |
@@ -94,7 +103,7 @@ guest_kernel_fetch() {
 		rm -rf "$tmp"
 		return 1
 	fi
-	for m in $GUEST_MODULES $GUEST_DISK_MODULES $GUEST_EFI_MODULES; do
+	for m in $GUEST_MODULES $GUEST_DISK_MODULES $GUEST_EFI_MODULES $GUEST_BUTTON_MODULES; do
 		find "$tmp/x/lib/modules" -name "$m.ko*" -exec \
 			cp {} "$tmp/" \;
 	done
@@ -130,12 +139,13 @@ guest_make_initrd() {
 	done
 	echo "$GUEST_MODULES" | tr -s ' \t\n' '\n' >"$root/modules/order"
 	# Packed: ext4 alone would be a tenth of the whole.
-	for m in $GUEST_DISK_MODULES $GUEST_EFI_MODULES; do
+	for m in $GUEST_DISK_MODULES $GUEST_EFI_MODULES $GUEST_BUTTON_MODULES; do
 		[ ! -e "$kernel/$m.ko" ] ||
 			gzip -9nc "$kernel/$m.ko" >"$root/modules/$m.ko.gz"
 	done
 	echo "$GUEST_DISK_MODULES" | tr ' ' '\n' >"$root/modules/disk-order"
 	echo "$GUEST_EFI_MODULES" >"$root/modules/efi-order"
+	echo "$GUEST_BUTTON_MODULES" | tr ' ' '\n' >"$root/modules/button-order"
 	# Device nodes need no mknod here: the kernel mounts nothing before
 	# /init, but init mounts devtmpfs before it opens anything.
 	(cd "$root" && find . -print0 | sort -z |

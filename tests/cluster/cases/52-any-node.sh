@@ -51,7 +51,7 @@ has_canary() {
 any_node_begin() { # HOW-IT-STARTS [LINE...]
 	VMS=(vm1)
 	"$1" alpha beta gamma
-	vm_files vm1 "interval = 100ms" "shutdown_timeout = 2s" "${@:2}"
+	vm_files vm1 "interval = 100ms" "${@:2}"
 	vm_on_all vm1
 	"${CREATE:-create_vm1}"
 	wait_for 120 "vm1 protected" protected_without none
@@ -103,7 +103,7 @@ case_w_any_node() { WITNESSED=1 lost_in_turn witnessed_cluster "takeover = clien
 
 # A node is drained, and the machine shut down: it boots where its newest disk is (fresh)
 case_any_node_drained() {
-	local VM_DISK=64M first lost
+	local VM_DISK=64M first lost boot
 	any_node_begin cluster_start
 
 	# For an update.
@@ -120,6 +120,7 @@ case_any_node_drained() {
 
 	# Shut down, and an instance may come to the node that has an older disk.
 	client_redis vm1 set last word
+	boot=$(vm_boot_id vm1)
 	on "$first" pcs resource disable vm1-clone
 	wait_for 60 "vm1 stopped" stopped vm1
 	on "$first" crm_mon -1A
@@ -127,6 +128,8 @@ case_any_node_drained() {
 	wait_for 120 "vm1 protected" protected_without none
 	wait_for 60 "an answer of vm1" vm_ping vm1
 	[ "$(client_redis vm1 get last)" = word ]
+	[ "$(vm_boot_id vm1)" != "$boot" ]
+	[ "$(vm_last_shutdown vm1)" = clean ]
 	on "$first" remusctl list --cluster
 }
 

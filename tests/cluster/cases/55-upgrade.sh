@@ -14,7 +14,7 @@ released() {
 		install -D "$CLUSTER_DIR/fence_lab" "$root/usr/sbin/fence_lab"
 	fi
 	HOST_ROOT=$root cluster_start alpha beta
-	vm_files vm1 "interval = 100ms" "shutdown_timeout = 2s"
+	vm_files vm1 "interval = 100ms"
 	sed -i '/^source/d' "$(host_dir alpha etc)/vm1.conf" "$(host_dir beta etc)/vm1.conf"
 	create_vm1
 	settled

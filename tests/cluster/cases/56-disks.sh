@@ -25,7 +25,7 @@ case_disks() {
 	local VM_DISK=64M good before
 	VMS=(vm1)
 	cluster_start alpha beta
-	vm_files vm1 "interval = 200ms" "link_timeout = 5s" "shutdown_timeout = 0"
+	vm_files vm1 "interval = 200ms" "link_timeout = 5s"
 	sed -i '/^source/d' "$(host_dir alpha etc)/vm1.conf" "$(host_dir beta etc)/vm1.conf"
 	before=$(sha256sum "$(vm_image alpha)" "$(vm_image beta)")
 	create_vm1
