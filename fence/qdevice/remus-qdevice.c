@@ -22,6 +22,7 @@
 #include "log.h"
 #include "qdevice_daemon.h"
 #include "qdevice_status.h"
+#include "signals.h"
 #include "version.h"
 
 #define COROSYNC_WAIT_MS 10000
@@ -326,7 +327,7 @@ static int run(struct daemon *d, const struct options *o, int report_fd)
 	if (d->loop == NULL)
 		return 1;
 	loop_soon_init(&d->reload, d->loop, reload, d);
-	signal(SIGPIPE, SIG_IGN);
+	signals_block_stray();
 	qb_loop_signal_add(d->loop, QB_LOOP_HIGH, SIGTERM, d, on_signal, &term);
 	qb_loop_signal_add(d->loop, QB_LOOP_HIGH, SIGINT, d, on_signal, &intr);
 	rc = start(d, err, sizeof(err));

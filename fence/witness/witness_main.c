@@ -21,6 +21,7 @@
 
 #include "background.h"
 #include "log.h"
+#include "signals.h"
 #include "util.h"
 #include "version.h"
 #include "witness_http.h"
@@ -199,7 +200,7 @@ static int run(const struct options *o, const struct witness_config *c,
 		if (report < 0)
 			return set_err(err, err_bytes, report, "cannot fork");
 	}
-	signal(SIGPIPE, SIG_IGN);
+	signals_block_stray();
 	rc = start(&d, err, err_bytes);
 	/* A start that fails is told by the exit code: see background.h. */
 	if (rc == 0 && !o->foreground) {

@@ -211,11 +211,15 @@ static int32_t on_exit_of(int32_t fd __attribute__((unused)),
 {
 	struct probe *p = data;
 	pid_t pid = p->pid;
-	int status;
+	siginfo_t end = { 0 };
+	int status = 0;
 
-	if (waitpid(pid, &status, WNOHANG) != pid)
+	/* Its number is ours only until it is reaped. */
+	if (waitid(P_PID, (id_t)pid, &end, WEXITED | WNOHANG | WNOWAIT) < 0 || end.si_pid != pid)
 		return 0;
 	kill(-pid, SIGKILL); /* what it left behind */
+	if (waitpid(pid, &status, WNOHANG) != pid)
+		return 0;
 	p->pid = 0;
 	end_fd(p);
 	if (p->killed)

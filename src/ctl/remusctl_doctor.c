@@ -17,6 +17,7 @@
 
 #include "doctor_gather.h"
 #include "remusctl.h"
+#include "signals.h"
 #include "util.h"
 
 #define LEVEL_COLUMNS 9
@@ -151,7 +152,7 @@ static struct worker start(const struct part *part, const char *config_dir)
 
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return (struct worker){ -errno, -1 };
-	pid = fork();
+	pid = signals_fork();
 	if (pid == 0)
 		_exit(work(part, &(struct doctor){ config_dir, geteuid() == 0, ends[1] }));
 	if (pid < 0) {

@@ -36,6 +36,8 @@ src_libremus_a_SOURCES += \
 	src/lib/resting_timer.h \
 	src/lib/ring.c \
 	src/lib/ring.h \
+	src/lib/signals.c \
+	src/lib/signals.h \
 	src/lib/thread.c \
 	src/lib/thread.h \
 	src/lib/thread_pool.c \

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "jail.h"
+#include "signals.h"
 #include "util.h"
 
 #define START_MS 10000
@@ -72,7 +73,7 @@ static void serve(void)
 	int fd[APART_FDS_MAX], fds;
 
 	while ((fds = next_task(&t, fd)) >= 0) {
-		pid_t pid = fork();
+		pid_t pid = signals_fork();
 
 		if (pid == 0) {
 			t.work(t.bytes, fd);
@@ -122,7 +123,7 @@ static int start(struct apart *a, const char *name, const void *secret, size_t b
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
 		return set_err(err, err_bytes, -errno, "%s", strerror(errno));
 	a->fd = ends[0];
-	a->pid = fork();
+	a->pid = signals_fork();
 	if (a->pid == 0)
 		run_process(name, ends[1], secret, bytes);
 	rc = a->pid < 0 ? set_err(err, err_bytes, -errno, "cannot fork: %s",

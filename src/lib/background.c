@@ -8,6 +8,8 @@
 #include <sys/types.h>
 #include <unistd.h>
 
+#include "signals.h"
+
 int background(void)
 {
 	char code = 1;
@@ -16,7 +18,7 @@ int background(void)
 
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return -errno;
-	pid = fork();
+	pid = signals_fork();
 	if (pid < 0)
 		return -errno;
 	if (pid > 0) {

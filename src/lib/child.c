@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "signals.h"
 #include "util.h"
 
 #define FD_ASIDE 64 /* above every number that the child is to get */
@@ -37,18 +38,6 @@ struct child {
 void child_fail(void)
 {
 	_exit(EXIT_CHILD);
-}
-
-/* A handler or an ignored SIGPIPE of the parent's is none of the program's business. */
-static void reset_signals(void)
-{
-	struct sigaction dfl = { .sa_handler = SIG_DFL };
-	sigset_t none;
-
-	for (int sig = 1; sig < NSIG; sig++)
-		sigaction(sig, &dfl, NULL);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
 /* Two passes, since a descriptor's number here may be another's there. */
@@ -89,7 +78,6 @@ static void run_child(const struct child_start *s, char *const *envp, int log,
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent)
 		child_fail(); /* the parent died before the prctl() */
 	setsid();
-	reset_signals();
 	place_fds(s, log);
 	if (s->prepare != NULL)
 		s->prepare(s->ctx);
@@ -224,7 +212,7 @@ static int fork_child(struct child *c, const struct child_start *s)
 		envp[n++] = *e;
 	}
 	envp[n] = NULL;
-	c->pid = fork();
+	c->pid = signals_fork();
 	if (c->pid == 0)
 		run_child(s, envp, c->log, self);
 	free(envp[0]);

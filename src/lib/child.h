@@ -5,7 +5,7 @@
  * It never outlives its parent: the kernel kills it when that dies, however that happens.
  * It inherits the descriptors that it is given and nothing else, stands in a session of its
  * own (a terminal's ^C is for the parent, which then decides) and has the signals' default
- * actions.
+ * actions, with the stray ones blocked (signals.h).
  */
 #ifndef REMUS_CHILD_H
 #define REMUS_CHILD_H

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "signals.h"
 #include "util.h"
 
 #define STREAMS 3
@@ -55,7 +56,6 @@ static pid_t start_by_spawn(const struct child_run *run, const int stream[STREAM
 static int in_child(const struct child_run *run, const int stream[STREAMS])
 {
 	int status = run->prepare(run->ctx);
-	sigset_t none;
 
 	if (status != 0 || run->argv == NULL)
 		return status;
@@ -66,15 +66,14 @@ static int in_child(const struct child_run *run, const int stream[STREAMS])
 			return CHILD_CANNOT_RUN;
 	}
 	close_range(STREAMS, ~0u, 0);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
+	signals_unblock_all();
 	execvpe(run->argv[0], (char *const *)run->argv, environment(run));
 	return errno == ENOENT ? CHILD_NOT_FOUND : CHILD_CANNOT_RUN;
 }
 
 static pid_t start_by_fork(const struct child_run *run, const int stream[STREAMS])
 {
-	pid_t pid = fork();
+	pid_t pid = signals_fork();
 
 	if (pid == 0)
 		_exit(in_child(run, stream));

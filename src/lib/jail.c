@@ -54,9 +54,6 @@ int jail_begin(const char *name, int fd)
 
 	prctl(PR_SET_NAME, name);
 	setsid();
-	signal(SIGTERM, SIG_DFL);
-	signal(SIGINT, SIG_DFL);
-	signal(SIGPIPE, SIG_IGN);
 	if (null < 0 || dup2(fd, JAIL_FD) < 0)
 		return -errno;
 	for (int i = 0; i < JAIL_FD; i++)

@@ -12,8 +12,8 @@
 
 #define JAIL_FD 3
 
-/* Behind fork(), in a child that is to be confined: it is called `name`, hangs on
- * no terminal and obeys no handler of its parent; its descriptors are JAIL_FD, which
+/* After signals_fork(), in a child that is to be confined: it is called `name` and has
+ * no terminal; its descriptors are JAIL_FD, which
  * is `fd`, and /dev/null as the three before.  0 or -errno. */
 int jail_begin(const char *name, int fd);
 

@@ -12,6 +12,7 @@
 #include "metrics_http.h"
 #include "metrics_text.h"
 #include "remusctl.h"
+#include "signals.h"
 #include "util.h"
 
 /* 9100 to 9999, which Prometheus keeps for exporters, are given away. */
@@ -168,7 +169,7 @@ static void on_signal(int sig)
 
 static enum ctl_exit serve(struct metrics *m, char *err, size_t err_bytes)
 {
-	struct sigaction end = { .sa_handler = on_signal }, none = { .sa_handler = SIG_IGN };
+	struct sigaction end = { .sa_handler = on_signal };
 	size_t len = strlen(m->listen);
 	struct vm_node where;
 	char text[160];
@@ -188,7 +189,7 @@ static enum ctl_exit serve(struct metrics *m, char *err, size_t err_bytes)
 		}
 	sigaction(SIGTERM, &end, NULL);
 	sigaction(SIGINT, &end, NULL);
-	sigaction(SIGPIPE, &none, NULL);
+	signals_block_stray();
 	return metrics_serve(&where, render, m, &ended, err, err_bytes) < 0 ? CTL_REFUSED
 									     : CTL_DONE;
 }

@@ -24,6 +24,7 @@
 
 #include "jail.h"
 #include "monitor.h"
+#include "signals.h"
 #include "unix_connect.h"
 #include "util.h"
 
@@ -114,7 +115,7 @@ int main(int argc, char **argv)
 	signal(SIGTERM, on_signal);
 	signal(SIGINT, on_signal);
 	signal(TURN_SIGNAL, on_signal);
-	signal(SIGPIPE, SIG_IGN);
+	signals_block_stray();
 	rc = configure(&c, argv, err, sizeof(err));
 	if (rc == 0)
 		rc = begin(&c, argv[4], err, sizeof(err));

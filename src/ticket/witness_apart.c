@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "jail.h"
+#include "signals.h"
 #include "util.h"
 
 #define START_MS 10000
@@ -223,7 +224,7 @@ static int start(struct witness_apart *a, const struct witness_apart_config *c,
 	/* The longest answer is one message. */
 	setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 	a->fd = ends[0];
-	a->pid = fork();
+	a->pid = signals_fork();
 	if (a->pid == 0)
 		run_process(ends[1], c);
 	rc = a->pid < 0 ? set_err(err, err_bytes, -errno, "cannot fork: %s",

@@ -25,6 +25,7 @@
 #include "background.h"
 #include "log.h"
 #include "resting_timer.h"
+#include "signals.h"
 #include "start_check.h"
 #include "util.h"
 #include "version.h"
@@ -202,7 +203,6 @@ static int run(const struct options *o, struct vm_config *cfg, int self,
 	rc = vm_new(&vm, cfg, self, loop, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	signal(SIGPIPE, SIG_IGN);
 	qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGTERM, vm, on_signal, &term);
 	qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGINT, vm, on_signal, &intr);
 	if (!o->foreground) {
@@ -241,6 +241,7 @@ int main(int argc, char **argv)
 	rc = parse(argc, argv, &o);
 	if (rc != 0)
 		return rc - 1;
+	signals_block_stray();
 	log_init("remusd", true, o.verbosity);
 	notify_init();
 	rc = load_config(&o, &cfg, &self, err, sizeof(err));

@@ -74,6 +74,7 @@ UNIT_TESTS = \
 	tests/unit/test_remusctl_check \
 	tests/unit/test_remusctl_show \
 	tests/unit/test_segments \
+	tests/unit/test_signals \
 	tests/unit/test_sender \
 	tests/unit/test_sender_threads \
 	tests/unit/test_stage \
@@ -247,6 +248,8 @@ tests_unit_test_ipc_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_segments_SOURCES = tests/unit/test_segments.c tests/unit/segment_frames.h
 tests_unit_test_segments_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_signals_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_apart_SOURCES = tests/unit/test_apart.c tests/unit/children.h
 tests_unit_test_apart_LDADD = $(UNIT_LIBS)
@@ -564,6 +567,7 @@ UNIT_SH = \
 	tests/unit/test_link_threads.sh \
 	tests/unit/test_resync.sh \
 	tests/unit/test_guest_size.sh \
+	tests/unit/test_harmless.sh \
 	tests/unit/test_unmap_ahead.sh \
 	tests/unit/test_set_peer.sh \
 	tests/unit/test_no_nic.sh \

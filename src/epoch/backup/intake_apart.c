@@ -3,6 +3,7 @@
 #include "intake_apart.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/time.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "handshake.h"
@@ -100,6 +102,7 @@ struct reader {
 	int error;     /* of the open epoch, whose other payloads are skipped */
 	bool has_threads;
 	int threads_rc;
+	timer_t deadline;
 };
 
 /* True: there is news. */
@@ -157,15 +160,21 @@ static bool answer(struct reader *r, const struct question *q, struct answer *a)
 	return true;
 }
 
+/* The process is killed after so long; 0: never.  Not alarm(): SIGALRM is blocked (signals.h). */
+static void set_deadline(const struct reader *r, time_t seconds)
+{
+	timer_settime(r->deadline, 0, &(struct itimerspec){ .it_value.tv_sec = seconds }, NULL);
+}
+
 /* False: nobody listens any more. */
 static bool serve_one(struct reader *r, int fd, const struct question *q)
 {
 	struct answer a = { .number = q->number, .what = q->what, .threads_rc = r->threads_rc };
 	bool answers;
 
-	alarm(ANSWER_S); /* its end, when it never comes to one */
+	set_deadline(r, ANSWER_S); /* its end, when it never comes to one */
 	answers = answer(r, q, &a);
-	alarm(0);
+	set_deadline(r, 0);
 	return !answers || send(fd, &a, sizeof(a), MSG_NOSIGNAL) == sizeof(a);
 }
 
@@ -184,7 +193,7 @@ static unsigned int look_ahead(struct reader *r, int fd, struct question q[INTAK
 		n++;
 	}
 	if (payloads > 1) {
-		alarm(ANSWER_S);
+		set_deadline(r, ANSWER_S);
 		intake_expect(r->in, p, payloads);
 	}
 	return n;
@@ -222,11 +231,13 @@ static void intake_process(const void *data, const int *fd)
 	size_t image_bytes = t->npages * REMUS_PAGE_SIZE;
 	struct share s;
 	struct reader r = { .share = &s };
+	struct sigevent killed = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGKILL };
 	uint8_t *image;
 
 	prctl(PR_SET_NAME, "remusd-pages");
 	image = map(fd[FD_IMAGE], t->image_offset, image_bytes);
 	if (image == NULL || share_map(&s, fd[FD_SHARE], t->npages) < 0 ||
+	    timer_create(CLOCK_MONOTONIC, &killed, &r.deadline) < 0 ||
 	    stage_new_shared(&r.stage, image, t->npages, fd[FD_SHARE], s.bytes) < 0 ||
 	    intake_new(&r.in, image, t->npages, r.stage, &s.touched) < 0)
 		return;

@@ -188,6 +188,8 @@ static int softdirty_collect(struct tracker *s, struct page_bitmap *dirty)
 
 	if (rc == 0)
 		rc = read_and_clear(s, dirty);
+	if (rc == 0 && !all_stopped(pid))
+		rc = -EINTR; /* a stray SIGCONT: it may have written between the two steps */
 	if (!was_stopped && kill(pid, SIGCONT) < 0 && rc == 0)
 		rc = -errno;
 	return rc;

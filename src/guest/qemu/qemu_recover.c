@@ -466,7 +466,7 @@ void qemu_recover_look(struct qemu_recover *r, uint64_t stopped_us)
 
 void qemu_recover_again(struct qemu_recover *r)
 {
-	r->ends = true;
+	r->ends = r->child != NULL;
 	if (r->child != NULL)
 		child_signal(r->child, SIGTERM);
 	else

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +15,7 @@
 
 #include <sys/pidfd.h>
 
+#include "signals.h"
 #include "util.h"
 
 #define FD_ASIDE 64 /* above every number that the child is to get */
@@ -59,16 +61,11 @@ static void run_child(const struct xen_child_params *p, int words, int log)
 	__attribute__((noreturn));
 static void run_child(const struct xen_child_params *p, int words, int log)
 {
-	struct sigaction act = { .sa_handler = SIG_DFL };
-	sigset_t none;
-
 	setsid(); /* and so a process group, with all that it starts */
-	for (int sig = 1; sig < NSIG; sig++)
-		sigaction(sig, &act, NULL);
-	act.sa_handler = SIG_IGN; /* an error of write() is enough */
-	sigaction(SIGPIPE, &act, NULL);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
+	/* libxl forks the device model, and later ends it with SIGHUP (kill_device_model() in
+	 * libxl_dm.c). */
+	if (pthread_atfork(NULL, NULL, signals_unblock_all) != 0)
+		_exit(127);
 	place_fds(p, words, log);
 	_exit(p->run(p->arg, FD_WORDS, p->out < 0 ? -1 : FD_OUT,
 		     p->in < 0 ? -1 : FD_IN));
@@ -181,7 +178,7 @@ static int start(struct xen_child *c, const struct xen_child_params *p)
 	}
 	setsockopt(pair[1], SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 	c->words = pair[0];
-	c->pid = fork();
+	c->pid = signals_fork();
 	if (c->pid == 0)
 		run_child(p, pair[1], log);
 	rc = c->pid < 0 ? -errno : watch(c);
@@ -206,6 +203,7 @@ int xen_child_start(struct xen_child **out, const struct xen_child_params *p,
 	if (rc < 0) {
 		if (c->pid > 0 && c->pidfd < 0) {
 			kill(-c->pid, SIGKILL);
+			kill(c->pid, SIGKILL); /* it may have no group yet */
 			waitpid(c->pid, NULL, 0);
 		}
 		xen_child_free(c);

@@ -1,0 +1,9 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# when: asked
+#
+# case_harmless.sh with 10,000 shots, while other programs want every CPU.  On a slow machine raise
+# CASE_SECONDS.
+export HARMLESS_SHOTS=${HARMLESS_SHOTS:-10000} HARMLESS_LOAD=${HARMLESS_LOAD:-$(nproc)}
+# shellcheck source=tests/e2e/case_harmless.sh
+. "$TESTS_DIR/e2e/case_harmless.sh"
