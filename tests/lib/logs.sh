@@ -21,6 +21,7 @@ logs_dir() {
 
 logs_copy() (
 	cd "$1" && find . -type f \( -name '*.log' -o -name '*.console' -o -name syslog \
-		-o -name refused-calls -o -name cib.xml -o -name '*.conf' \) \
+		-o -name refused-calls -o -name cib.xml -o -name '*.conf' \
+		-o -name '*.pcap' -o -name 'pe-*.bz2' \) \
 		-not -path './root/*' -exec cp --parents -t "$2" {} +
 )

@@ -1,0 +1,98 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The soak's judge finds each kind of violation in a lab's files, and none in a good run."""
+import contextlib
+import io
+import pathlib
+import struct
+import tempfile
+import time
+import unittest
+
+import judge
+
+START = int(time.mktime((2026, 12, 31, 23, 59, 30, 0, 0, -1)))  # the year changes in each run
+FIRST_BOOT = ["1 hello A none 0", "2 ack 1", "10 ack 2"]
+SECOND_BOOT = FIRST_BOOT + ["20 broke reset", "40 hello B clean 2", "41 ack 3"]
+
+
+def timed(lines):
+    return "".join(f"{START + int(at)} {text}\n" for at, text in (x.split(" ", 1) for x in lines))
+
+
+def verdict(client=FIRST_BOOT, journal=(), frames=((1, "alpha"),), activations=((0, "alpha"),)):
+    """The judge's last line if it fails, else the empty string."""
+    with tempfile.TemporaryDirectory() as directory:
+        lab = pathlib.Path(directory)
+        (lab / "soak.log").write_text(timed(["0 begin", *journal]))
+        (lab / "client-soak-vm1.log").write_text(timed(client) + "17")  # half a line
+        (lab / "watch").mkdir()
+        for node in ("alpha", "beta"):
+            (lab / f"watch/vm1.{node}.pcap").write_bytes(bytes(24) + b"".join(
+                struct.pack("=IIII", START + at, 0, 60, 60) + bytes(60)
+                for at, sender in frames if sender == node))
+            (lab / node / "disk/var/log").mkdir(parents=True)
+            (lab / node / "disk/var/log/syslog").write_text("".join(
+                time.strftime("%b %e %H:%M:%S", time.localtime(START + at)) +
+                " remusd[7]: vm1: took over here\n" for at, host in activations if host == node))
+        with contextlib.redirect_stdout(io.StringIO()) as out:
+            failed = judge.main("explain", directory)
+        return out.getvalue().splitlines()[-1] if failed else ""
+
+
+class Boots(unittest.TestCase):
+    def test_without_excuse(self):
+        self.assertIn("without an excuse", verdict(SECOND_BOOT))
+
+    def test_excused(self):
+        self.assertEqual("", verdict(SECOND_BOOT, ["9 excuse 1 vm1 disable"]))
+        self.assertEqual("", verdict(SECOND_BOOT, ["15 excuse 1 vm1 disable", "16 expired 1"]))
+
+    def test_excuse_does_not_fit(self):
+        for journal in (["3 excuse 1 vm1 disable", "9 expired 1"], ["41 excuse 1 vm1 disable"],
+                        ["15 excuse 1 vm2 disable"]):
+            self.assertIn("without an excuse", verdict(SECOND_BOOT, journal))
+
+    def test_excuse_counts_once(self):
+        self.assertIn("without an excuse",
+                      verdict(SECOND_BOOT + ["60 hello C clean 3"], ["9 excuse 1 vm1 disable"]))
+
+    def test_connection_breaks(self):
+        self.assertIn("TCP", verdict(FIRST_BOOT + ["11 broke reset", "12 hello A none 2"]))
+
+
+class Writes(unittest.TestCase):
+    def test_on_one_connection(self):
+        self.assertIn("lost", verdict(FIRST_BOOT + ["11 ack 2"]))
+        self.assertIn("duplicated", verdict(FIRST_BOOT + ["11 ack 4"]))
+
+    def test_across_an_excused_boot(self):
+        def stored(counter):
+            return verdict(FIRST_BOOT + [f"40 hello B clean {counter}"], ["9 excuse 1 vm1 disable"])
+        self.assertIn("lost", stored(1))
+        self.assertEqual("", stored(3))
+        self.assertIn("duplicated", stored(4))
+
+
+class SeenTwice(unittest.TestCase):
+    THERE_AND_BACK = [(1, "alpha"), (20, "beta"), (21, "beta"), (50, "alpha")]
+
+    def test_switchovers(self):
+        self.assertEqual("", verdict(frames=self.THERE_AND_BACK,
+                                     activations=[(0, "alpha"), (20, "beta"), (51, "alpha")]))
+
+    def test_old_copy_returns(self):
+        self.assertIn("twice", verdict(frames=self.THERE_AND_BACK,
+                                       activations=[(0, "alpha"), (5, "alpha"), (20, "beta")]))
+
+    def test_copies_alternate(self):
+        self.assertIn("twice", verdict(frames=[(1, "alpha"), (2, "beta"), (3, "alpha")],
+                                       activations=[(0, "alpha"), (2, "beta")]))
+
+    def test_old_boot_replies(self):
+        self.assertIn("twice",
+                      verdict(SECOND_BOOT + ["50 hello A none 3"], ["9 excuse 1 vm1 disable"]))
+
+
+if __name__ == "__main__":
+    unittest.main()
