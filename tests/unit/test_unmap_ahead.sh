@@ -81,6 +81,12 @@ maps_little "$process" || fail "QEMU maps $(mapped_mb "$process") MB"
 maps_little "${pid[a]}" || fail "remusd maps $(mapped_mb "${pid[a]}") MB"
 [ "$(sum_and_write a)" = "$sum" ] || fail "memory was lost"
 
+echo "statm cannot be read"
+mount --bind /dev/null "/proc/$process/statm"
+keep_in_vain
+umount "/proc/$process/statm"
+grep -q "will stand longer: cannot read in /proc/PID/statm" "$dir/a.log" || fail "nothing is logged"
+
 echo "QEMU dies meanwhile"
 kill -STOP "$process"
 ctl a keep vm1 2>"$dir/keep.log" &

@@ -9,6 +9,7 @@
  *
  * Only the length of the guest's stop depends on this.  Whatever fails, the caller goes on.
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <qb/qblog.h>
 #include <stdio.h>
@@ -27,27 +28,35 @@
 #define LONGEST_NS UINT64_C(10000000000)
 
 /* The third number of statm has the resident pages of files and of shared memory, but not those of
- * hugetlbfs, which are few (proc(5)).  0 if it cannot be read. */
-static uint64_t mapped_by(pid_t pid)
+ * hugetlbfs, which are few (proc(5)).  Adds them to *bytes; 0 or -errno. */
+static int add_mapped(pid_t pid, uint64_t *bytes)
 {
-	char path[32], line[160], *at = line;
+	char path[32], line[160] = "", *at = line, *end;
 	uint64_t pages = 0;
 	FILE *f;
+	int rc;
 
 	snprintf(path, sizeof(path), "/proc/%ld/statm", (long)pid);
 	f = fopen(path, "re");
 	if (f == NULL)
-		return 0;
-	if (fgets(line, sizeof(line), f) != NULL)
-		for (int i = 0; i < 3; i++)
-			pages = strtoull(at, &at, 10);
+		return -errno;
+	rc = fgets(line, sizeof(line), f) == NULL && ferror(f) ? -errno : 0;
 	(void)fclose(f);
-	return pages * REMUS_PAGE_SIZE;
+	for (int i = 0; i < 3 && rc == 0; i++, at = end) {
+		pages = strtoull(at, &end, 10);
+		rc = end == at ? -ENODATA : 0;
+	}
+	*bytes += pages * REMUS_PAGE_SIZE;
+	return rc;
 }
 
-static uint64_t mapped_bytes(const struct driver *d)
+static int mapped_bytes(const struct driver *d, uint64_t *bytes)
 {
-	return mapped_by(qemu_process_pid(d->process)) + (d->unmap.ours ? mapped_by(getpid()) : 0);
+	int rc;
+
+	*bytes = 0;
+	rc = add_mapped(qemu_process_pid(d->process), bytes);
+	return rc == 0 && d->unmap.ours ? add_mapped(getpid(), bytes) : rc;
 }
 
 /* With this rule all passes together take at most twice as long as the first. */
@@ -63,16 +72,22 @@ void qemu_unmap_cancel(struct driver *d)
 	d->unmap.active = false;
 }
 
+static void warn(const struct driver *d, const char *what, int rc)
+{
+	qb_log(LOG_WARNING, "%s: the guest will stand longer: cannot %s: %s", d->cfg->name, what,
+	       strerror(-rc));
+}
+
 static void finish(struct driver *d, int rc)
 {
+	uint64_t bytes;
+
 	qemu_unmap_cancel(d);
 	if (rc < 0)
-		qb_log(LOG_WARNING,
-		       "%s: the guest will stand longer: cannot unmap its memory ahead: %s",
-		       d->cfg->name, strerror(-rc));
-	else
+		warn(d, "unmap its memory ahead", rc);
+	else if (mapped_bytes(d, &bytes) == 0) /* begin_pass() has logged a failure */
 		qb_log(LOG_INFO, "%s: memory unmapped ahead, but for %" PRIu64 " MB", d->cfg->name,
-		       mapped_bytes(d) >> 20);
+		       bytes >> 20);
 	d->ev->unmapped(d->ctx);
 }
 
@@ -87,9 +102,12 @@ static void on_late(void *data)
 static bool begin_pass(struct driver *d)
 {
 	struct qemu_unmap *u = &d->unmap;
-	uint64_t bytes = mapped_bytes(d);
+	uint64_t bytes;
+	int rc = mapped_bytes(d, &bytes);
 
-	if (!pass_pays(bytes, u->pass_bytes))
+	if (rc < 0)
+		warn(d, "read in /proc/PID/statm how much memory is to be unmapped", rc);
+	if (rc < 0 || !pass_pays(bytes, u->pass_bytes))
 		return false;
 	u->pass_bytes = bytes;
 	u->qemu_at = 0;
@@ -141,6 +159,7 @@ bool qemu_unmap_under_way(const struct driver *d)
 bool qemu_unmap_ahead(struct driver *d, bool ours)
 {
 	struct qemu_unmap *u = &d->unmap;
+	int rc;
 
 	if (u->active)
 		return true;
@@ -148,7 +167,13 @@ bool qemu_unmap_ahead(struct driver *d, bool ours)
 		return false;
 	*u = (struct qemu_unmap){ .ours = ours, .pass_bytes = UINT64_MAX };
 	rpc_listen(d->rpc, RPC_UNMAP, on_reply, d);
-	u->active = begin_pass(d) && rpc_post(d->rpc, RPC_UNMAP, 0) == 0 &&
-		    resting_timer_add(d->loop, QB_LOOP_MED, LONGEST_NS, d, on_late, &u->timer) == 0;
+	if (!begin_pass(d))
+		return false;
+	rc = rpc_post(d->rpc, RPC_UNMAP, 0);
+	if (rc == 0)
+		rc = resting_timer_add(d->loop, QB_LOOP_MED, LONGEST_NS, d, on_late, &u->timer);
+	if (rc < 0)
+		warn(d, "unmap its memory ahead", rc);
+	u->active = rc == 0;
 	return u->active;
 }
