@@ -143,6 +143,9 @@ static void rows_throttle(FILE *f, const json_t *s)
 	};
 	const char *limit = show_str(s, "throttle_limit");
 
+	if (json_is_true(json_object_get(s, "throttle_refused")))
+		fprintf(f, "  %-10s the guest cannot be throttled, so pauses may be long: see "
+			"Throttling in remus-ha(7)\n", "throttle");
 	for (size_t i = 0; i < sizeof(causes) / sizeof(*causes); i++) {
 		if (strcmp(limit, causes[i].limit) != 0)
 			continue;
@@ -229,6 +232,9 @@ void show_status(FILE *f, const json_t *s)
 		fprintf(f, "  %-10s %s\n", "next", advice);
 	if (*conflict != '\0')
 		fprintf(f, "  %-10s %s\n", "next", conflict);
+	if (*show_str(s, "output_held") != '\0' && !show_output_waits(s))
+		fprintf(f, "  %-10s held for %lld ms: %s\n", "output",
+			show_num(s, "output_held_ms"), show_str(s, "output_held"));
 	rows_peer(f, s);
 	rows_epochs(f, s);
 	rows_traffic(f, s);

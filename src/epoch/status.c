@@ -180,6 +180,7 @@ static void put_measures(json_t *o, const struct vm_status *s)
 	put(o, "throttle_ppm", number(s->throttle.ppm));
 	put(o, "throttle_us", number(s->throttle.total_us));
 	put(o, "throttle_limit", text(throttle_limits[s->throttle.limit]));
+	put(o, "throttle_refused", json_boolean(s->throttle.refused));
 	put(o, "put_off_pauses", number(s->put_off_pauses));
 	put(o, "pause_us", quantiles_json(&s->pause_us));
 	put(o, "dirty_pages", quantiles_json(&s->dirty_pages));

@@ -66,6 +66,7 @@ struct throttle_status {
 	uint32_t ppm;	   /* of the recent time, the vCPUs were stopped */
 	uint64_t total_us; /* the same since start */
 	enum throttle_limit limit;
+	bool refused; /* the driver could not slow the guest when that was last needed */
 };
 
 struct quantiles {

@@ -535,6 +535,13 @@ tests_unit_test_witness_evidence_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_witness_store_SOURCES = tests/unit/test_witness_store.c
 tests_unit_test_witness_store_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
 
+# For test_precopy_status.sh.
+check_PROGRAMS += tests/unit/remusd-outrun
+tests_unit_remusd_outrun_SOURCES = $(src_remusd_SOURCES) tests/unit/outrun.c
+tests_unit_remusd_outrun_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=precopy_plan,--wrap=precopy_takes,--wrap=driver_slow
+tests_unit_remusd_outrun_LDADD = $(src_remusd_LDADD)
+
 # The shell test makes its streams with it.
 check_PROGRAMS += tests/unit/make_stream
 tests_unit_make_stream_SOURCES = tests/unit/make_stream.c tests/unit/stream_make.h
@@ -568,6 +575,7 @@ UNIT_SH = \
 	tests/unit/test_resync.sh \
 	tests/unit/test_guest_size.sh \
 	tests/unit/test_harmless.sh \
+	tests/unit/test_precopy_status.sh \
 	tests/unit/test_unmap_ahead.sh \
 	tests/unit/test_set_peer.sh \
 	tests/unit/test_no_nic.sh \

@@ -6,6 +6,7 @@
 #
 #   up NODE; ctl NODE CMD...; value NODE KEY; until_is NODE KEY VALUE; crash NODE
 #   forbidden=CALL    a system call that fails in each remusd that starts from now on
+#   remusd=PATH       another build of remusd
 #   wrapper=(CMD...)  a command that executes each of them
 set -eu
 build=$(cd "${top_builddir:-.}" && pwd)
@@ -83,7 +84,7 @@ up() {
 	local host=()
 	[ "$1" = a ] || host=(ip netns exec "$other")
 	[ -z "${forbidden:-}" ] || host+=(python3 "$(dirname "$0")/forbid_syscall.py" "$forbidden")
-	"${host[@]}" "${wrapper[@]}" "$build/src/remusd" -f -v --node "$1" -c "$dir/$1/vm1.conf" vm1 \
+	"${host[@]}" "${wrapper[@]}" "${remusd:-$build/src/remusd}" -f -v --node "$1" -c "$dir/$1/vm1.conf" vm1 \
 		2>>"$dir/$1.log" &
 	pid[$1]=$!
 }

@@ -207,6 +207,8 @@ void primary_disks_resumed(struct primary *p)
 	if (!p->disks.reopen)
 		return;
 	p->disks.reopen = false;
+	if (!p->when.put_off)
+		p->disks.held_ns = 0;
 	offer_to_open(p); /* the pause may have made no epoch */
 }
 
@@ -273,10 +275,14 @@ bool primary_disks_through(struct primary *p)
 {
 	if (p->env->disks != NULL && (p->engine.guest == GUEST_SUSPENDING || p->when.put_off)) {
 		p->disks.reopen = true; /* see primary_disks_pause() */
-		if (p->when.put_off)
-			env_conn_patient(p->env, uplink_conn(p->uplink), false);
+		if (!p->when.put_off)
+			return false;
+		env_conn_patient(p->env, uplink_conn(p->uplink), false);
+		if (p->disks.held_ns == 0)
+			p->disks.held_ns = p->when.began_ns;
 		return false;
 	}
+	p->disks.held_ns = 0;
 	return disks_through(p->env->disks, on_through, p);
 }
 

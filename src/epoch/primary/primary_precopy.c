@@ -8,6 +8,8 @@
  * the page, and would wipe out a write that was collected in between.
  */
 #include <qb/qbdefs.h>
+#include <qb/qblog.h>
+#include <string.h>
 
 #include "env_calls.h"
 #include "primary_priv.h"
@@ -114,11 +116,19 @@ static uint64_t due_ns(const struct primary *p)
 static void slow(struct primary *p, uint32_t stopped_ppm)
 {
 	struct primary_precopy *c = &p->precopy;
+	int rc;
 
 	if (stopped_ppm == 0 && c->stopped_ppm == 0)
 		return;
 	note_slowdown(p, &c->slowdown, now_mono_ns());
-	if (driver_slow(p->env, THROTTLE_FULL_PPM - stopped_ppm) < 0)
+	rc = driver_slow(p->env, THROTTLE_FULL_PPM - stopped_ppm);
+	if (rc < 0 && !c->refused)
+		qb_log(LOG_WARNING,
+		       "%s: cannot throttle the guest: %s: its pauses may be long; see Throttling in "
+		       "remus-ha(7)",
+		       primary_vm_name(p), strerror(-rc));
+	c->refused = rc < 0;
+	if (c->refused)
 		stopped_ppm = 0;
 	c->stopped_ppm = c->state.throttle.stopped_ppm = stopped_ppm;
 }
@@ -271,7 +281,10 @@ void primary_precopy_forget(struct primary *p)
 struct throttle_status primary_precopy_status(const struct primary *p)
 {
 	struct slowdown s = p->precopy.slowdown;
+	struct throttle_status out;
 
 	note_slowdown(p, &s, now_mono_ns());
-	return slowdown_status(&s);
+	out = slowdown_status(&s);
+	out.refused = p->precopy.refused;
+	return out;
 }

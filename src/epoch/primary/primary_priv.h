@@ -40,6 +40,7 @@ struct primary_disks {
 	bool copying;		/* just now */
 	uint64_t base;		/* epoch of memory that the backup has */
 	bool reopen;		/* the gate was closed for a pause, or stayed so */
+	uint64_t held_ns;	/* since then, by a pause that was put off; 0: not so */
 	bool sealing;		/* the guest waits for the store */
 	struct epoch_event captured; /* and for that the engine */
 	uint64_t safe;		/* the newest epoch that outlives this host's loss
@@ -84,6 +85,7 @@ struct primary_precopy {
 	uint64_t copied;	     /* by the last pause */
 	uint64_t capture_end;	     /* `taken` when that is sent */
 	uint32_t stopped_ppm;	     /* what the driver has agreed to */
+	bool refused;		     /* it did not, the last time */
 	struct slowdown slowdown;
 };
 

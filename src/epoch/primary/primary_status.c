@@ -20,6 +20,23 @@ static uint64_t lag_ms(const struct primary *p)
 	return since == 0 ? 0 : (now_mono_ns() - since) / 1000000u;
 }
 
+/* Never 0. */
+static uint64_t ms_since(uint64_t ns)
+{
+	return (now_mono_ns() - ns) / NS_PER_MS + 1;
+}
+
+/* See primary_disks_through(). */
+static void tell_put_off(const struct primary *p, struct vm_status *out)
+{
+	if (p->disks.held_ns == 0)
+		return;
+	out->output_held_ms = ms_since(p->disks.held_ns);
+	snprintf(out->output_held, sizeof(out->output_held),
+		 "the first checkpoint for %s was put off; output leaves again when the guest's "
+		 "dirty pages are sent", env_peer(p->env)->name);
+}
+
 /* The guest runs, and nobody hears of it: who looks has to learn that, and what to
  * do. */
 static void tell_held(const struct primary *p, struct vm_status *out)
@@ -27,9 +44,11 @@ static void tell_held(const struct primary *p, struct vm_status *out)
 	const char *peer = env_peer(p->env)->name, *why = uplink_why(p->uplink);
 	int n;
 
-	if (p->lost_ns == 0 || !primary_wants_alone(p))
+	if (p->lost_ns == 0 || !primary_wants_alone(p)) {
+		tell_put_off(p, out);
 		return;
-	out->output_held_ms = (now_mono_ns() - p->lost_ns) / 1000000u + 1;
+	}
+	out->output_held_ms = ms_since(p->lost_ns);
 	n = snprintf(out->output_held, sizeof(out->output_held),
 		     "the backup %s is lost%s%.200s; output leaves again when it "
 		     "is back, or ", peer, why[0] != '\0' ? ": " : "", why);
