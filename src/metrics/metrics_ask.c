@@ -27,26 +27,43 @@ struct asking {
 	atomic_int unknown;
 };
 
-/* As the definition calls this node, which is what remusd says too.  NULL: it is none, but
- * that of remus-witness(8), which lies beside them. */
-static char *this_node(const struct ctl *ctl, const char *vm)
+/* The agent has this file from an instance's start to its stop: HOOK in agents/vm-alarm.sh. */
+static bool may_have_instance(const char *vm)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "/run/remus/%s.hook", vm);
+	return access(path, F_OK) == 0 || errno != ENOENT;
+}
+
+static bool is_listed(const struct vm_config *cfg, const char *node)
+{
+	for (unsigned int i = 0; i < cfg->nodes; i++)
+		if (strcmp(cfg->listed[i].name, node) == 0)
+			return true;
+	return false;
+}
+
+/* Of a VM whose remusd does not answer: is one to run here, and what does the definition call this
+ * node?  vm->node stays NULL for the file of remus-witness(8), which lies beside the others. */
+static void read_definition(const struct ctl *ctl, struct metrics_vm *vm)
 {
 	char path[PATH_MAX], err[1024], name[HOST_NAME_MAX + 1] = "";
 	struct vm_config *cfg = NULL;
-	int self = -1, rc = -ENAMETOOLONG;
+	int rc = -ENAMETOOLONG;
 
-	if (snprintf(path, sizeof(path), "%s/%s.conf", ctl->config_dir, vm) < PATH_MAX)
+	if (snprintf(path, sizeof(path), "%s/%s.conf", ctl->config_dir, vm->vm) < PATH_MAX)
 		rc = vm_config_load(&cfg, path, err, sizeof(err));
-	if (rc < 0 && strcmp(vm, "witness") == 0)
-		return NULL;
-	if (rc == 0)
-		self = vm_config_self(cfg, NULL, err, sizeof(err));
-	if (self >= 0)
-		snprintf(name, sizeof(name), "%s", cfg->node[self].name);
-	else
-		gethostname(name, sizeof(name) - 1);
+	if (rc < 0 && strcmp(vm->vm, "witness") == 0)
+		return;
+	gethostname(name, sizeof(name) - 1);
+	vm->node = strdup(name);
+	if (rc == 0 && is_listed(cfg, name)) {
+		bool in_pair = cfg->paired && vm_config_self(cfg, name, err, sizeof(err)) >= 0;
+
+		vm->spare = !in_pair && !may_have_instance(vm->vm);
+	}
 	vm_config_free(cfg);
-	return strdup(name);
 }
 
 /* Leaves it without a node when nothing is known of it. */
@@ -68,7 +85,10 @@ static void ask_one(struct asking *a, struct metrics_vm *vm)
 		return;
 	}
 	node = json_string_value(json_object_get(vm->status, "node"));
-	vm->node = node != NULL ? strdup(node) : this_node(ctl, vm->vm);
+	if (node != NULL)
+		vm->node = strdup(node);
+	else
+		read_definition(ctl, vm);
 }
 
 static void *work(void *data)

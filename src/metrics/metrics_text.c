@@ -30,7 +30,10 @@ struct family {
 
 static const struct family families[] = {
 	{ "remus_up", GAUGE, "",
-	  "Whether the machine's remusd answers on this node.",
+	  "Whether the machine's remusd answers on this node; absent on a spare node.",
+	  .key = "" },
+	{ "remus_spare", GAUGE, "",
+	  "Whether this node is a spare: it could run a remusd of the VM, but is not meant to now.",
 	  .key = "" },
 	{ "remus_protected", GAUGE, "",
 	  "Whether the machine runs here and the other node could go on with it.",
@@ -210,10 +213,13 @@ static const json_t *member(const json_t *status, const char *key)
 	return json_object_get(json_object_get(status, outer), dot + 1);
 }
 
-static bool has_meaning(const struct family *m, const json_t *status)
+static bool has_meaning(const struct family *m, const struct metrics_vm *vm)
 {
+	const json_t *status = vm->status;
+
 	if (status == NULL)
-		return strcmp(m->name, "remus_up") == 0;
+		return strcmp(m->name, "remus_spare") == 0 ||
+		       (strcmp(m->name, "remus_up") == 0 && !vm->spare);
 	switch (m->only) {
 	case ALWAYS: return true;
 	case PRIMARY: return is(status, "role", "primary");
@@ -274,6 +280,8 @@ static void put_value(FILE *f, const struct family *m, const struct metrics_vm *
 
 	if (strcmp(m->name, "remus_up") == 0)
 		put_sample(f, m->name, "", vm, "", "", vm->status != NULL);
+	else if (strcmp(m->name, "remus_spare") == 0)
+		put_sample(f, m->name, "", vm, "", "", vm->spare);
 	else if (strcmp(m->name, "remus_protected") == 0)
 		put_sample(f, m->name, "", vm, "", "", is(vm->status, "role", "primary") &&
 			   is(vm->status, "state", "protected"));
@@ -333,7 +341,7 @@ static void put_family(FILE *f, const struct family *m, const struct metrics_vm 
 	bool begun = false;
 
 	for (size_t i = 0; i < n; i++) {
-		if (!has_meaning(m, vms[i].status))
+		if (!has_meaning(m, &vms[i]))
 			continue;
 		if (!begun)
 			put_head(f, m, format);

@@ -11,6 +11,7 @@
 #define REMUS_METRICS_TEXT_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 
@@ -19,6 +20,7 @@ enum metrics_format { METRICS_OPENMETRICS = 0, METRICS_PROMETHEUS };
 struct metrics_vm {
 	char *vm, *node;
 	json_t *status; /* remusd's answer; NULL: there is none */
+	bool spare;	/* and none is to run on this node */
 };
 
 /* All of them.  A member that an older remusd does not tell makes no sample. */

@@ -15,6 +15,21 @@ groups:
             If {{ $labels.node }} is lost now, the machine is down. On {{ $labels.node }},
             'remusctl status {{ $labels.vm }}' says why, and what to do.
 
+      # Needs every node of the VM scraped.  Releases before remus_spare have remus_up alone.
+      - alert: RemusRunsNowhere
+        expr: >-
+          group by (vm) (remus_up or remus_spare)
+          unless on (vm) remus_role{remus_role="primary"} == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No node reports that it runs {{ $labels.vm }}"
+          description: >-
+            'remusctl list --cluster' and 'crm_mon -1A' say why, or without Pacemaker
+            'remusctl status {{ $labels.vm }}' on its nodes. If the VM is not in use, remove its
+            configuration file from /etc/remus.
+
       - alert: RemusOutputHeld
         expr: remus_output_held_seconds > 10
         labels:
@@ -23,9 +38,9 @@ groups:
           summary: >-
             {{ $labels.vm }} has not answered its clients for {{ $value | humanizeDuration }}
           description: >-
-            It runs on {{ $labels.node }} and has lost its backup. Bring the other node back; or,
-            if that node is surely off, run 'remusctl alone {{ $labels.vm }} --peer-is-dead' on
-            {{ $labels.node }}.
+            'remusctl status {{ $labels.vm }}' on {{ $labels.node }} says why. If it has lost its
+            backup, bring the other node back; or, if that node is surely off, run
+            'remusctl alone {{ $labels.vm }} --peer-is-dead' on {{ $labels.node }}.
 
       - alert: RemusFailed
         expr: remus_state{remus_state="failed"} == 1

@@ -18,6 +18,10 @@ protected_by() { # PRIMARY BACKUP
 # It leaves the peer as it is while remusd's hook has the turn.
 promoted_with() { expect $OK "$1" promote && [ "$(status "$1" peer)" = "$2" ]; }
 notified_of() { notify "$1" post promote "$1" && [ "$(status "$1" peer)" = "$2" ]; }
+exports() { # HOST "NAME VALUE..."
+	is "$1's metrics" "$(ctl "$1" metrics --config-dir /etc/remus |
+		sed -n 's/^\(remus_up\|remus_spare\){.*}/\1/p' | paste -sd ' ')" "$2"
+}
 # As after a power failure, and fencing.
 lost() { # HOST
 	host_kill "$1"
@@ -39,6 +43,8 @@ expect $PROMOTED alpha monitor "$then"
 expect $OK gamma monitor "$then"
 protected_by alpha gamma
 generation=$(status alpha generation)
+exports beta 'remus_spare 1'
+exports gamma 'remus_up 1 remus_spare 0'
 
 begin "the copy's host is lost: another node gets a copy"
 daemon=$(pid_of alpha)

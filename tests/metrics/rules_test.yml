@@ -43,8 +43,9 @@ tests:
             exp_annotations:
               summary: web has not answered its clients for 1m 5s
               description: >-
-                It runs on alpha and has lost its backup. Bring the other node back; or, if that
-                node is surely off, run 'remusctl alone web --peer-is-dead' on alpha.
+                'remusctl status web' on alpha says why. If it has lost its backup, bring the other
+                node back; or, if that node is surely off, run 'remusctl alone web --peer-is-dead'
+                on alpha.
       - alertname: RemusOutputHeld
         eval_time: 2m
 
@@ -57,6 +58,8 @@ tests:
         values: '0 1x9'
       - series: 'remus_disks{vm="web",node="beta",remus_disks="good"}'
         values: '1 0x9'
+      - series: 'remus_role{vm="web",node="alpha",remus_role="primary"}'
+        values: '1x10'
       - series: 'remus_up{vm="web",node="beta"}'
         values: '1 0x9'
       - series: 'remus_witnesses{vm="web",node="beta",remus_witnesses="lost"}'
@@ -75,6 +78,32 @@ tests:
         eval_time: 6m
         exp_samples:
           - labels: '{alertname="RemusWitnessesLost"}'
+            value: 1
+
+  - name: a spare node raises no alert, but a VM that runs nowhere does
+    interval: 30s
+    input_series:
+      - series: 'remus_role{vm="web",node="alpha",remus_role="primary"}'
+        values: '1x9 stale'
+      - series: 'remus_up{vm="web",node="alpha"}'
+        values: '1x9 stale'
+      - series: 'remus_spare{vm="web",node="alpha"}'
+        values: '0x9 1x10'
+      - series: 'remus_spare{vm="web",node="gamma"}'
+        values: '1x20'
+      - series: 'remus_up{vm="idle",node="alpha"}'
+        values: '_x10 1x10'
+      - series: 'remus_role{vm="idle",node="alpha",remus_role="primary"}'
+        values: '_x10 0x10'
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 4m
+      - expr: count by (alertname, vm) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - labels: '{alertname="RemusRunsNowhere",vm="web"}'
+            value: 1
+          - labels: '{alertname="RemusRunsNowhere",vm="idle"}'
             value: 1
 
   - name: a slow link, and one that breaks

@@ -61,6 +61,27 @@ if chmod 755 "$dir" && said=$(setpriv --reuid 65534 --regid 65534 --clear-groups
 	! grep -q '^remus_up{vm="vm1"' <<<"$said" || fail "vm1 is said to be down"
 fi
 
+# ---- a VM with three nodes, of which no remusd runs ----
+
+mkdir "$dir/many"
+exports() { # NODE "NAME VALUE..." [instance]
+	# shellcheck disable=SC2016 # expands in there
+	said=$(unshare -mu sh -ec 'hostname "$0"; mount -t tmpfs none /run; mkdir /run/remus
+		[ -z "$1" ] || touch /run/remus/vm3.hook; "$2" metrics --config-dir "$3"' \
+		"$1" "${3:-}" "$build/src/remusctl" "$dir/many" |
+		sed -n 's/^\(remus_[a-z]*\){.*}/\1/p' | paste -sd ' ')
+	[ "$said" = "$2" ] || fail "$1 ${3:-}: '$said', not '$2'"
+}
+cp "$etc/vm3.conf" "$dir/many"
+exports a 'remus_up 0 remus_spare 0'
+echo 'node = c 192.0.2.3:7073' >>"$dir/many/vm3.conf"
+exports a 'remus_spare 1'
+exports a 'remus_up 0 remus_spare 0' instance
+exports misnamed 'remus_up 0 remus_spare 0'
+echo 'pair = a c' >>"$dir/many/vm3.conf"
+exports c 'remus_up 0 remus_spare 0'
+exports b 'remus_spare 1'
+
 # ---- over HTTP ----
 
 "$build/src/remusctl" metrics --config-dir "$etc" --timeout 300ms --listen 2>"$dir/http.log" &
