@@ -71,7 +71,7 @@ value_of() { ! next_entry "$1" || printf '%s\n' "$entry"; } # KEY
 
 # The lines that the parameters put in the place of the definition's own.
 override_lines() {
-	echo "on_change = /bin/sh $HOOK changed"
+	echo "on_change = /bin/sh $HOOK changed $RESOURCE" # remusd names it in messages
 	[ -z "$OCF_RESKEY_interval" ] || echo "interval = $OCF_RESKEY_interval"
 	[ -z "$OCF_RESKEY_compression" ] ||
 		echo "compression = $OCF_RESKEY_compression"

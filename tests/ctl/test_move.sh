@@ -56,8 +56,14 @@ until_is a role backup
 
 # ---- Pacemaker moves what it manages ----
 crash a
-printf "export OCF_RESOURCE_INSTANCE='web-server:0'\n" >"$dir/a/vm1.hook"
-echo "on_change = /bin/sh $dir/a/vm1.hook changed" >>"$dir/a/vm1.conf"
+printf "export OCF_RESOURCE_INSTANCE='unread:0'\n" >"$dir/a/vm1.hook"
+echo "on_change = /bin/sh $dir/a/vm1.hook changed web-server" >>"$dir/a/vm1.conf"
 up a
 until_is a role backup
 says a 1 "'pcs resource move web-server-clone a --promoted'" move vm1
+# The agent of 0.1.0 does not name the resource.
+crash a
+sed -i 's/ changed web-server$/ changed/' "$dir/a/vm1.conf"
+up a
+until_is a role backup
+says a 1 "'pcs resource move RESOURCE-clone a --promoted'" move vm1
