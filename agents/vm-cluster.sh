@@ -4,16 +4,7 @@
 # the newest ticket, promotion scores and attributes.
 # shellcheck disable=SC2034,SC2154 # set by who sources this, or by eval
 
-SCORE_ONLY=3000
-SCORE_PRIMARY=2000
-SCORE_STANDBY=1000
-SCORE_OFFER=900
-SCORE_UNSEEN=500
-SCORE_ILL=400
-SCORE_BOOT_HOLDER=10
-SCORE_BOOT_FIRST=6
-SCORE_BOOT=5
-SCORE_NEVER=-INFINITY
+SCORE_NEVER=-INFINITY # the others are in src/ctl/decide_score.c
 
 # In the notes: longer ago than any of the times below.
 NEVER=-999999
@@ -52,7 +43,7 @@ words() { # ATTRIBUTE
 }
 
 # The newest ticket that any primary had: "GENERATION TICKET", kept in the
-# cluster's configuration, where a loss of power does not lose it.  Into
+# cluster's configuration.  A loss of power may lose its latest change.  Into
 # cluster_generation and cluster_ticket; 1: cannot be told.
 cluster_ticket() {
 	cluster_generation=0
@@ -72,31 +63,29 @@ cluster_ticket() {
 	esac
 }
 
-# Within a generation: protected, then none (it ended), then alone.
-ticket_rank() {
-	case $1 in
-	protected*) echo 1 ;;
-	none) echo 2 ;;
-	*) echo 3 ;;
-	esac
+# 0: another node had the guest more recently than this one knows of; 1: not so; 2: no answer.
+is_left_behind() {
+	decide behind self="$SELF" ticket="$remus_generation $remus_ticket" \
+		cluster="$cluster_generation $cluster_ticket" || return 2
+	[ "$remus_answer" = yes ]
 }
 
-# 0: another node had the guest more recently than this one knows of.
-is_left_behind() {
-	[ "$remus_generation" -le "$cluster_generation" ] || return 1
-	case $cluster_ticket in
-	# Nobody else can have gone on from that; nor did this node, if it was about to boot
-	# the machine, and its ticket is older.  Without any, what it had is lost.
-	"alone($SELF)")
-		[ "$remus_generation" -eq 0 ] && [ "$cluster_generation" -gt 1 ]
-		return
-		;;
-	# What it has, a backup that knows of that ticket may lack still.
-	alone*) return 0 ;;
-	esac
-	[ "$remus_generation" -eq "$cluster_generation" ] || return 0
-	[ "$(ticket_rank "$remus_ticket")" -lt \
-		"$(ticket_rank "$cluster_ticket")" ]
+# What this node would know by its remusd: remus_generation and remus_ticket.  1: it has no
+# ticket; 2: that cannot be told.
+read_ticket() {
+	dir=$(conf_get state_dir)
+	decide ticket file="${dir:-/var/lib/remus}/$NAME.ticket" || return 2
+	remus_generation=${remus_answer_value%% *} remus_ticket=${remus_answer_value#* }
+	[ "$remus_generation" != 0 ]
+}
+
+# For a cold boot after the cluster has lost its latest ticket.  A probe does this: Pacemaker
+# probes each node that joins, and before it starts an instance (pcmk__probe_rsc_on_node() in
+# lib/pacemaker/pcmk_sched_probes.c).  A private attribute stays out of the CIB and so aborts no
+# transition (daemons/attrd/attrd_cib.c); both from 2.1.5 to 3.0.
+tell_own_ticket() {
+	out=$(attrd_updater --private -n "$(attr own-ticket)" -U "$remus_generation $remus_ticket" 2>&1) ||
+		ocf_log warn "$NAME: the cluster is not told the ticket of $SELF: $out"
 }
 
 # remember_ticket GENERATION TICKET
@@ -149,60 +138,6 @@ shown() { # NODE
 
 has_quorum() { [ "$(crm_node --quorum 2>/dev/null)" = 1 ]; }
 
-# 0: promote may boot the guest anew; 1: $why not.  With "for-sure": with proof, not
-# only as far as is known.
-may_cold_boot() {
-	if [ "$OCF_RESKEY_cold_boot" = never ]; then
-		why="no epoch is here to go on from, and cold_boot=never: boot it by hand, as ocf_remus_vm(7) says, or set cold_boot=when-no-state"
-		return 1
-	fi
-	if ! cluster_ticket; then
-		why="no epoch is here to go on from, and the cluster does not tell who had the last: see cibadmin --query; then pcs resource cleanup $RESOURCE"
-		return 1
-	fi
-	if [ "$OCF_RESKEY_cold_boot" != always ] && is_left_behind && ! disks_overrule_ticket; then
-		why="no epoch is here to go on from, and another node had $NAME last: the cluster knows $cluster_ticket of generation $cluster_generation, $SELF $remus_ticket of $remus_generation (cold_boot=always boots it here all the same)"
-		return 1
-	fi
-	said=
-	others=$(states)
-	while read -r node value; do
-		case $node in
-		'' | "$SELF") continue ;;
-		esac
-		case $value in
-		primary*)
-			why="$NAME runs on $node: pcs resource move brings it here"
-			return 1
-			;;
-		"backup standby")
-			why="$node holds an epoch of $NAME: promote it there"
-			return 1
-			;;
-		esac
-		said="$said $node"
-	done <<-END
-	$others
-	END
-	disks_may_boot "$said" || return 1
-	[ "$1" = for-sure ] || return 0
-	is_of_many
-	for node in ${other_nodes:-$remus_peer}; do
-		one_of "$node" "$said" || has_none "$node" || return
-	done
-}
-
-# 0: the node, which says nothing of the machine, does not run it.  1: $why that may be.
-has_none() { # NODE
-	if one_of "$1" "$OCF_RESKEY_CRM_meta_notify_active_uname $OCF_RESKEY_CRM_meta_notify_start_uname"; then
-		why="$1 has not said yet what it holds of $NAME: try again by pcs resource cleanup $RESOURCE"
-		return 1
-	fi
-	is_gone_for_sure "$1" && ! is_unclean "$1" && return 0
-	why="$1 is out of sight, and there is no fencing or no quorum: $NAME may run there; start it, or fence it"
-	return 1
-}
-
 # ---- the agent's notes: what was told to the cluster, and when ----
 
 notes_read() {
@@ -246,62 +181,18 @@ forget_notes() { rm -f "$NOTES" "$UNFIT"; }
 
 # ---- scores and attributes ----
 
-# The score of $seen, into $wanted.
+# The score of $seen, into $wanted.  1: no answer.
 rate() {
-	wanted=$SCORE_NEVER
-	case $seen in
-	primary*)
-		wanted=$SCORE_PRIMARY
-		if has_the_only_copy; then
-			wanted=$SCORE_ONLY
-		elif [ "$seen" = "primary protected" ] && is_better_there; then
-			wanted=$SCORE_UNSEEN
-		elif is_better_on_backup; then
-			wanted=$SCORE_UNSEEN
-		fi
-		;;
-	"backup standby")
-		wanted=$SCORE_STANDBY
-		# Below a primary's of which the same is true, or the guest would go to and fro.
-		[ "$remus_disks" != failing ] || wanted=$SCORE_ILL
-		# A check has failed: the last resort, and no choice at all while the primary is
-		# there, whatever location constraints prefer.
-		[ -z "$remus_unfit" ] || wanted=$SCORE_ILL
-		[ -z "$remus_unfit" ] || [ "$remus_link_up" != true ] || wanted=$SCORE_NEVER
-		! has_changed_disks "$remus_peer" || wanted=$SCORE_STANDBY
-		;;
-	"backup empty")
-		may_cold_boot as-known || return 0
-		case $remus_ticket in
-		*"($SELF)" | *"($SELF,"*) wanted=$SCORE_BOOT_HOLDER ;;
-		*)
-			wanted=$SCORE_BOOT
-			[ "$(printf '%s\n' "$SELF" "$remus_peer" | sort |
-				head -n 1)" != "$SELF" ] ||
-				wanted=$SCORE_BOOT_FIRST
-			;;
-		esac
-		# More than a node without an instance offers, or the instance would go there.
-		! is_of_many || wanted=$((SCORE_OFFER + wanted))
-		;;
-	esac
-}
-
-# A node that was fenced by its witnesses, and does not know it yet, comes back
-# with the score of what it was: protected.  Whoever took over from it must have
-# a higher one, until the cluster has heard from it.
-has_the_only_copy() {
-	[ "$remus_ticket" != "alone($SELF)" ] || return 0
 	notes_read
-	[ "$told_score" = "$SCORE_ONLY" ] && seems_primary "$remus_peer"
-}
-
-# Its disks cannot be written here.  Or clients do not reach this node, and reach the
-# other, which can go on with the guest as it is.  Who cannot be told to be reached is not.
-is_better_there() {
-	[ "$remus_disks" != failing ] || return 0
-	[ "$remus_witnesses" = lost ] && says "$remus_peer" witnesses reached &&
-		says "$remus_peer" state "backup standby"
+	callers_why=$why
+	if [ "$seen" = "backup empty" ]; then
+		is_of_many
+		decide_here score others="$other_nodes" states="$(states)"
+	else
+		decide_here score
+	fi
+	wanted=$remus_answer_value why=$callers_why
+	[ -n "$remus_answer" ]
 }
 
 seems_primary() { says "$1" state primary; } # NODE
@@ -503,8 +394,7 @@ publish() {
 	[ "$remus_link_up" != true ] || [ ! -e "$PEER_GONE" ] ||
 		rm -f "$PEER_GONE"
 	tell_witnesses
-	rate
-	set_score "$wanted" # reads the notes
+	! rate || set_score "$wanted" # either reads the notes
 	tell_unfit
 	tell_disks
 	tell_verified

@@ -18,34 +18,6 @@ await_comparison() {
 	done
 }
 
-# 0: they may be booted from; 1: $why not.  OTHERS: the other nodes that have an instance.
-disks_may_boot() { # OTHERS
-	why=$remus_disks_boot_why
-	case $remus_disks_boot in
-	no | wait) return 1 ;;
-	if-alone) [ -z "$1$(told_instances | grep -vxF "$SELF")" ] ;;
-	esac
-}
-
-# 0: the node that had the guest last has lost its disks, or an administrator has chosen these.
-disks_overrule_ticket() {
-	[ "$remus_disks_boot" = only-here ] || return 1
-	case $cluster_ticket in
-	*"($remus_peer)" | *"($remus_peer,$SELF)" | *"($SELF,$remus_peer)" | *"($SELF)") return 0 ;;
-	esac
-	! is_of_many
-}
-
-# 0: the guest runs here on disks that another program has changed, and the backup's are right.
-is_better_on_backup() {
-	[ "$remus_link_up" = true ] && [ "$remus_ticket" = "protected($SELF,$remus_peer)" ] &&
-		has_changed_disks "$SELF"
-}
-
-has_changed_disks() { # NODE
-	case $remus_unfit in "$1: disks: "*) ;; *) return 1 ;; esac
-}
-
 # The caller has read the notes.
 tell_disks() {
 	[ "$remus_disks_conflict" != "$told_disks" ] || return 0

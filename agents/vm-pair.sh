@@ -99,32 +99,12 @@ has_room() {
 # a node without an instance the promotion score counts once it was probed
 # (promotion_score_applies() in lib/pacemaker/pcmk_sched_promotable.c of 2.1.5 to 3.0).
 offer() {
-	definition | names_many && cluster_ticket || return 1
-	if read_ticket; then
-		! is_left_behind || return 1
-	else # it has never run, and its data is here
-		[ "$cluster_generation" -eq 0 ] && [ "$(conf_get source)" = "$SELF" ] || return 1
-	fi
-	case " $(states | grep -v "^$SELF ") " in
-	*" primary "* | *" backup standby"*) return 1 ;;
-	esac
+	definition | names_many || return 1
+	read_ticket
+	[ $? -ne 2 ] && decide_here offer && [ "$remus_answer" = yes ] || return 1
 	ocf_log info "$NAME: $SELF had it last, and asks for an instance"
-	promotion_score --update="$SCORE_OFFER" >/dev/null 2>&1
+	promotion_score --update="$remus_answer_value" >/dev/null 2>&1
 }
-
-# What this node would know by its remusd: remus_generation and remus_ticket.  1: nothing.
-read_ticket() {
-	dir=$(conf_get state_dir)
-	text=$(cat "${dir:-/var/lib/remus}/$NAME.ticket" 2>/dev/null) || return 1
-	remus_generation=$(field generation) holder=$(field holder) backup=$(field backup)
-	case $(field state) in
-	alone) remus_ticket="alone($holder)" ;;
-	protected) remus_ticket="protected($holder,$backup)" ;;
-	*) remus_ticket=none ;;
-	esac
-	case $remus_generation in '' | 0 | *[!0-9]*) return 1 ;; esac
-}
-field() { printf '%s\n' "$text" | sed -n "s/.*\"$1\": *\"\{0,1\}\([^\",}]*\).*/\1/p"; }
 
 # Somebody runs it: where no instance is, none is asked for any more.
 decline_offers() {

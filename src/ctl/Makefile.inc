@@ -51,6 +51,10 @@ noinst_LIBRARIES += src/ctl/libdecide.a
 src_ctl_libdecide_a_SOURCES = \
 	src/ctl/decide.c \
 	src/ctl/decide.h \
+	src/ctl/decide_boot.c \
+	src/ctl/decide_boot.h \
+	src/ctl/decide_score.c \
+	src/ctl/decide_score.h \
 	src/ctl/decide_ticket.c \
 	src/ctl/decide_ticket.h
 DECIDE_LIBS = src/ctl/libdecide.a $(REMUS_LIBS)

@@ -21,6 +21,8 @@ static bool is_bool(const char *value)
 /* NULL, or what the value should have been. */
 static const char *read_value(enum fact_kind kind, const char *value, void *to)
 {
+	char why[1]; /* remusd gives the details when it starts */
+
 	switch (kind) {
 	case FACT_BOOL:
 		*(bool *)to = *value == 't';
@@ -36,6 +38,9 @@ static const char *read_value(enum fact_kind kind, const char *value, void *to)
 		if (*value != '\0' && !decide_read_ticket(value, to))
 			return "a generation and a ticket, as '3 alone(alpha)'";
 		return NULL;
+	case FACT_TICKET_FILE:
+		return ticket_load(to, value, why, sizeof(why)) == 0 ? NULL :
+								       "a readable ticket file";
 	case FACT_WORD:
 		*(const char **)to = value;
 		return strpbrk(value, BLANKS) == NULL ? NULL : "one word";
@@ -111,14 +116,55 @@ bool answer_need(struct answer *a, const char *fact)
 	return answer_because(a, "need", "the answer depends on %s", fact);
 }
 
+/* Moves *rest past the separators, then past the text up to the next one. */
+static bool take(const char **rest, const char *separators, char to[DECIDE_WORD_BYTES])
+{
+	const char *at = *rest + strspn(*rest, separators);
+	size_t len = strcspn(at, separators), kept = min_u64(len, DECIDE_WORD_BYTES - 1);
+
+	memcpy(to, at, kept);
+	to[kept] = '\0';
+	*rest = at + len;
+	return len > 0;
+}
+
+bool decide_next_word(const char **rest, char word[DECIDE_WORD_BYTES])
+{
+	return take(rest, BLANKS, word);
+}
+
+bool decide_next_line(const char **rest, struct node_line *line)
+{
+	if (!take(rest, BLANKS, line->node))
+		return false;
+	*rest += strspn(*rest, " \t");
+	line->value[0] = '\0';
+	if (**rest != '\n')
+		take(rest, "\n", line->value);
+	return true;
+}
+
+bool decide_begins(const char *text, const char *begin)
+{
+	return strncmp(text, begin, strlen(begin)) == 0;
+}
+
 bool decide_one_of(const char *word, const char *words)
 {
-	while (*(words += strspn(words, BLANKS)) != '\0') {
-		size_t len = strcspn(words, BLANKS);
+	char next[DECIDE_WORD_BYTES];
 
-		if (len == strlen(word) && strncmp(words, word, len) == 0)
+	while (decide_next_word(&words, next))
+		if (strcmp(next, word) == 0)
 			return true;
-		words += len;
-	}
+	return false;
+}
+
+bool decide_says(const char *lines, const char *node, const char *begin)
+{
+	struct node_line l;
+
+	while (decide_next_line(&lines, &l))
+		if (strcmp(l.node, node) == 0 && decide_begins(l.value, begin))
+			return true;
 	return false;
 }

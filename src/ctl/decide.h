@@ -20,13 +20,14 @@ enum maybe { MAYBE_UNKNOWN = 0, MAYBE_NO, MAYBE_YES };
 
 /* An empty value is valid for each kind, because an older remusd lacks some of its status. */
 enum fact_kind {
-	FACT_BOOL,	 /* bool: true or false; else false */
-	FACT_NUMBER,	 /* uint64_t; else 0 */
-	FACT_WORD,	 /* const char *, without blanks; else "" */
-	FACT_TEXT,	 /* const char *; else "" */
-	FACT_TICKET,	 /* struct ticket: "GENERATION TICKET"; else none of generation 0 */
-	FACT_COSTLY,	 /* enum maybe: true or false; MAYBE_UNKNOWN if it is not given */
-	FACT_COSTLY_TEXT /* const char *; NULL if it is not given */
+	FACT_BOOL,	  /* bool: true or false; else false */
+	FACT_NUMBER,	  /* uint64_t; else 0 */
+	FACT_WORD,	  /* const char *, without blanks; else "" */
+	FACT_TEXT,	  /* const char *; else "" */
+	FACT_TICKET,	  /* struct ticket: "GENERATION TICKET"; else none of generation 0 */
+	FACT_TICKET_FILE, /* struct ticket, read from the file that the value names */
+	FACT_COSTLY,	  /* enum maybe: true or false; MAYBE_UNKNOWN if it is not given */
+	FACT_COSTLY_TEXT  /* const char *; NULL if it is not given */
 };
 
 struct fact {
@@ -66,7 +67,23 @@ bool answer_because(struct answer *a, const char *code, const char *why, ...)
 /* The code "need", with the name of a costly fact as the value. */
 bool answer_need(struct answer *a, const char *fact);
 
+/* ---- lists, as the agent passes them; what is too long for a buffer is cut ---- */
+
+#define DECIDE_WORD_BYTES 256
+
+/* A line "NODE VALUE" of a node attribute; the value may have blanks. */
+struct node_line {
+	char node[DECIDE_WORD_BYTES], value[DECIDE_WORD_BYTES];
+};
+
+/* These two take the next item off *rest.  False: there is none. */
+bool decide_next_word(const char **rest, char word[DECIDE_WORD_BYTES]);
+bool decide_next_line(const char **rest, struct node_line *line);
+
+bool decide_begins(const char *text, const char *begin);
 /* Is `word` among the blank-separated `words`?  The empty word never is. */
 bool decide_one_of(const char *word, const char *words);
+/* Is there a line of `node` whose value begins with `begin`? */
+bool decide_says(const char *lines, const char *node, const char *begin);
 
 #endif

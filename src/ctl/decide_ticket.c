@@ -2,6 +2,8 @@
 /* decide_ticket.c - which ticket is newer. */
 #include "decide_ticket.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "config_value.h"
@@ -66,6 +68,43 @@ bool decide_is_behind(const char *self, const struct ticket *own, const struct t
 	return own->generation == 0 && told->generation > 1;
 }
 
+/* The cluster gets `none` when the guest has ended, after every `alone` of that generation. */
+static bool has_missed(const struct ticket *cluster, const struct ticket *t)
+{
+	if (cluster->state == TICKET_NONE)
+		return t->generation > cluster->generation;
+	return ticket_cmp(t, cluster) > 0;
+}
+
+/* Pacemaker confirms a change of its configuration before a child process writes it to disk
+ * (daemons/based/based_io.c, 2.1.5 to 3.0).  remusd syncs its own ticket before it acts on it.  So
+ * after a power failure of all nodes only a node's own ticket may tell of the last takeover. */
+void decide_newest_ticket(const char *self, const struct ticket *own, const struct ticket *cluster,
+			  const char *nodes, struct newest_ticket *newest)
+{
+	struct node_line l;
+	struct ticket t;
+
+	*newest = (struct newest_ticket){ .ticket = *cluster };
+	if (has_missed(cluster, own)) {
+		newest->ticket = *own;
+		snprintf(newest->node, sizeof(newest->node), "%s", self);
+	}
+	while (decide_next_line(&nodes, &l)) {
+		int order;
+
+		if (strcmp(l.node, self) == 0 || !decide_read_ticket(l.value, &t) ||
+		    !has_missed(cluster, &t))
+			continue;
+		/* Of two holders in one generation neither may boot: an administrator decides. */
+		order = ticket_cmp(&t, &newest->ticket);
+		if (order > 0 || (order == 0 && decide_is_behind(self, own, &t))) {
+			newest->ticket = t;
+			memcpy(newest->node, l.node, sizeof(newest->node));
+		}
+	}
+}
+
 struct behind_facts {
 	const char *self;
 	struct ticket ticket, cluster;
@@ -87,3 +126,17 @@ static const struct fact behind_table[] = {
 
 const struct question question_behind = { "behind", behind_table, sizeof(struct behind_facts),
 					  behind };
+
+static void stored(const void *facts, struct answer *a)
+{
+	const struct ticket *t = facts;
+	char text[TICKET_STR_MAX];
+
+	a->code = "ticket";
+	snprintf(a->value, sizeof(a->value), "%" PRIu64 " %s", t->generation,
+		 ticket_to_str(t, text, sizeof(text)));
+}
+
+static const struct fact stored_table[] = { { "file", FACT_TICKET_FILE, 0 }, { 0 } };
+
+const struct question question_ticket = { "ticket", stored_table, sizeof(struct ticket), stored };

@@ -5,12 +5,18 @@
 #include <string.h>
 
 #include "decide.h"
+#include "decide_score.h"
 #include "decide_ticket.h"
 #include "remusctl.h"
 #include "util.h"
 
 static const struct question *const questions[] = {
+	&question_activate,
 	&question_behind,
+	&question_boot,
+	&question_offer,
+	&question_score,
+	&question_ticket,
 };
 
 static const struct question *find_question(const char *name, char *err, size_t err_bytes)

@@ -5,8 +5,10 @@ AGENT_SH = \
 	tests/agents/test_vm_agent.sh \
 	tests/agents/test_vm_agent_states.sh \
 	tests/agents/test_vm_changes.sh \
+	tests/agents/test_vm_decide.sh \
 	tests/agents/test_vm_full.sh \
 	tests/agents/test_vm_pair.sh \
 	tests/agents/test_vm_shared.sh
 TESTS += $(AGENT_SH)
-EXTRA_DIST += $(AGENT_SH) tests/agents/cluster_stubs.sh tests/agents/stage.sh
+EXTRA_DIST += $(AGENT_SH) tests/agents/cluster_stubs.sh tests/agents/stage.sh \
+	tests/agents/with_release

@@ -17,7 +17,7 @@ top=${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
 [ "$(id -u)" -eq 0 ] || skip "needs root, for namespaces"
 [ -r /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs ] ||
 	skip "needs ocf-shellfuncs (package resource-agents)"
-programs=${top_builddir:-$top}/src
+: "${programs:=${top_builddir:-$top}/src}"
 [ -x "$programs/remusd" ] || skip "remusd is not built"
 
 OK=0 ERROR=1 INSTALLED=5 CONFIGURED=6 NOT_RUNNING=7 PROMOTED=8 FAILED=9

@@ -31,6 +31,7 @@ mkdir "$LAB_DIR/canned"
 echo 0 >"$LAB_DIR/canned/late" # so many calls are not answered in time
 cat >"$LAB_DIR/canned/remusctl" <<END
 #!/bin/sh
+[ "\$1" != decide ] || exec "$programs/remusctl" "\$@"
 echo "\$@" >>"$LAB_DIR/canned/calls"
 n=\$(cat "$LAB_DIR/canned/late")
 [ "\$n" -eq 0 ] || { echo \$((n - 1)) >"$LAB_DIR/canned/late"; exit 4; }
@@ -91,7 +92,8 @@ canned backup standby false 'protected(beta,alpha)' $OK 1000 "backup standby"
 canned backup standby true 'alone(beta)' $OK $never "backup stale"
 canned backup standby true 'protected(alpha,beta)' $OK $never "backup stale"
 canned backup syncing true 'alone(beta)' $OK $never "backup syncing"
-canned backup syncing false 'alone(beta)' $OK 6 "backup empty"
+canned backup syncing false 'alone(beta)' $OK $never "backup empty"
+canned backup syncing false 'protected(beta,alpha)' $OK 6 "backup empty"
 canned backup syncing false 'alone(alpha)' $OK 10 "backup empty"
 mv "$LAB_DIR/aside" "$STUBS/attr/remus-$VM-state@beta"
 canned backup syncing false 'alone(alpha)' $OK $never "backup empty"
@@ -343,7 +345,7 @@ expect $OK alpha stop "${params[@]}"
 if command -v ocf-tester >/dev/null; then
 	begin "ocf-tester"
 	echo alpha >"$STUBS/members"
-	rm -f "$STUBS"/config/* "$(host_dir alpha lib)/$VM.ticket"
+	rm -f "$STUBS"/config/* "$STUBS"/attr/*-own-ticket@* "$(host_dir alpha lib)/$VM.ticket"
 	# Where nobody, as whom it asks for the metadata, can read it too.
 	host_exec alpha mkdir -p /run/agents
 	host_exec alpha cp -rp "$top/agents/." /run/agents

@@ -148,13 +148,13 @@ done
 
 begin "a new backup looks for another peer only if its own is not the one that has the guest"
 looks_around() { # NAME=VALUE...
-	: >"$STUBS/calls"
+	host_exec beta rm -rf "/run/remus/$VM.next" # the definition that it compares
 	expect $OK beta notify OCF_RESKEY_CRM_meta_notify_{type=post,operation=start} "$@"
-	grep -q "^beta attrd_updater -Q -A -n remus-$VM-state" "$STUBS/calls"
+	host_exec beta test -d "/run/remus/$VM.next"
 }
 expect $OK beta start
 peer_is beta gamma
-! looks_around OCF_RESKEY_CRM_meta_notify_promoted_uname=gamma || wrong "$(cat "$STUBS/calls")"
+! looks_around OCF_RESKEY_CRM_meta_notify_promoted_uname=gamma || wrong "it looks for another"
 wait_until 30 looks_around OCF_RESKEY_CRM_meta_notify_{promoted,stop}_uname=gamma ||
 	wrong "it stays with a node that leaves"
 expect $OK beta stop

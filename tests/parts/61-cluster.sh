@@ -4,7 +4,7 @@
 # when: all
 # runs: beside
 
-long=(--except any_node_drained)
+long=(--except any_node_drained --except lost_ticket)
 [ -z "${CHECK_LONG:-}" ] || long=(--all)
 t_cases "$SRC/tests/cluster/run" "${long[@]}" \
 	--except 'w_*' --except 't_*' --except 'qdevice_*' --except 'fence_*' \

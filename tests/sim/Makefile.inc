@@ -123,7 +123,7 @@ tests_sim_admin_sim_SOURCES = \
 tests_sim_admin_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_gettime \
 	-Wl,--wrap=disks_may_overwrite -Wl,--wrap=guard_accept -Wl,--wrap=guard_adopt \
 	-Wl,--wrap=guard_advance -Wl,--wrap=held_valve
-tests_sim_admin_sim_LDADD = $(REMUS_LIBS)
+tests_sim_admin_sim_LDADD = $(DECIDE_LIBS)
 
 # Any node of a cluster: which of them may have the machine.
 check_PROGRAMS += tests/sim/nodes_sim
@@ -131,7 +131,7 @@ tests_sim_nodes_sim_SOURCES = \
 	tests/sim/nodes_sim.c \
 	tests/sim/schedules.c \
 	tests/sim/schedules.h
-tests_sim_nodes_sim_LDADD = $(REMUS_LIBS)
+tests_sim_nodes_sim_LDADD = $(DECIDE_LIBS)
 
 SIM_SH = \
 	tests/sim/test_admin.sh \

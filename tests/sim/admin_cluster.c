@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * admin_cluster.c - what remusd, the agent and remusctl do with the stores (vm_source.c,
- * vm-disks.sh, remusctl_restore.c), and how hosts fail.  The ticket is always right here.
+ * admin_cluster.c - what remusd and remusctl do with the stores (vm_source.c, remusctl_restore.c),
+ * and how hosts fail.  The agent decides by decide_could_boot().  The ticket is always right here.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "admin_world.h"
 #include "boot_choice.h"
+#include "decide_boot.h"
+#include "decide_ticket.h"
 #include "util.h"
 
 static unsigned int hands_percent, fuse_percent;
@@ -171,14 +174,49 @@ static struct boot_facts facts_of(struct node *n, struct node *peer, bool attend
 	return f;
 }
 
+/* The names of the nodes in `set`, with a blank after each. */
+static const char *names_of(unsigned int set, char names[2 * NODES + 1])
+{
+	char *at = names;
+
+	FOR_NODES(n)
+		if ((set & bit(n)) != 0) {
+			*at++ = name(n);
+			*at++ = ' ';
+		}
+	*at = '\0';
+	return names;
+}
+
 static bool agent_allows(const struct node *n, const struct node *peer, enum boot_choice choice)
 {
-	if (choice == BOOT_IF_ALONE)
-		FOR_NODES(other)
-			if (other != n && other->up)
-				return false;
-	return world.holders == 0 || (world.holders & bit(n)) != 0 ||
-	       (choice == BOOT_ONLY_HERE && (world.holders & bit(peer)) != 0);
+	char self[2] = { name(n) }, other[2] = { 0 }, cluster[32] = "0 none";
+	char holders[2 * NODES + 1] = "", others[2 * NODES + 1], instances[2 * NODES + 1];
+	struct node_facts f = { .vm = "vm",
+				.self = self,
+				.peer = other,
+				.others = names_of(~bit(n), others),
+				.cold_boot = "",
+				.disks_boot = boot_choice_to_str(choice),
+				.disks_boot_why = "",
+				.cluster = cluster,
+				.tickets = "",
+				.states = "" };
+	struct answer a = { 0 };
+	unsigned int up = 0;
+
+	FOR_NODES(each)
+		up |= each->up ? bit(each) : 0;
+	f.instances = names_of(up, instances);
+	if (peer != NULL)
+		other[0] = name(peer);
+	if (strlen(names_of(world.holders, holders)) == 2)
+		snprintf(cluster, sizeof(cluster), "2 alone(%c)", holders[0]);
+	else if (world.holders != 0)
+		snprintf(cluster, sizeof(cluster), "2 protected(%c,%c)", holders[0], holders[2]);
+	if ((world.holders & bit(n)) != 0)
+		decide_read_ticket(cluster, &f.ticket);
+	return decide_could_boot(&f, &a);
 }
 
 /* The first boot could not ask a node that has other data. */

@@ -3,23 +3,28 @@
  * nodes_sim.c - a machine that any of three to six nodes may have, under Pacemaker: hosts
  * lose power one by one or all at once, at any moment, and come back.
  *
- * The tickets are moved by the daemon's own ticket_move(); what the agent and Pacemaker
- * decide is here as ocf_remus_vm(7) has it: two instances wherever there is room, a third node
- * in the place of a lost one, and who may boot the machine.  The rest is one number: each
- * state of the guest knows the one before it.
+ * The tickets are moved by the daemon's own ticket_move(), and the agent's decisions are those of
+ * decide_boot.h.  Pacemaker is modelled as ocf_remus_vm(7) has it: two instances wherever there is
+ * room, a third node in the place of a lost one, and a configuration that reaches the disk late.
+ * The rest is one number: each state of the guest knows the one before it.
  *
  *   - a guest that goes on, or boots from its disk, knows all that was seen of it
  *   - no copy costs a guest that runs
  *   - when all nodes are back, somebody runs it
+ *
+ * After the cluster has lost a ticket, the next boot happens only while all nodes are up.
+ * --break absent-node shows the limit that the manual states.
  */
 #include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "arbiter.h"
+#include "decide_boot.h"
 #include "schedules.h"
 #include "ticket.h"
 
@@ -28,7 +33,7 @@
 #define STEPS 300u
 #define STATES 4096u
 
-enum rule { KEPT, LATE_CLUSTER, ANY_TICKET, NO_OFFER, RULES };
+enum rule { KEPT, LATE_CLUSTER, ANY_TICKET, NO_OFFER, ONLY_CLUSTER, ABSENT_NODE, RULES };
 
 static const char *const rules[RULES] = {
 	/* The cluster hears of a takeover or a boot when the guest is seen already. */
@@ -37,10 +42,14 @@ static const char *const rules[RULES] = {
 	[ANY_TICKET] = "any-ticket",
 	/* Who had the machine last, and has no instance, waits for one. */
 	[NO_OFFER] = "no-offer",
+	/* The nodes do not report their own tickets. */
+	[ONLY_CLUSTER] = "only-cluster",
+	/* The cluster has lost a ticket, and promotes while a node is absent. */
+	[ABSENT_NODE] = "absent-node",
 };
 
 struct counts {
-	uint64_t schedules, steps, crashes, blackouts, replaced, takeovers, boots, moves;
+	uint64_t schedules, steps, crashes, blackouts, replaced, takeovers, boots, moves, forgotten;
 };
 
 struct node {
@@ -48,6 +57,7 @@ struct node {
 	bool up, instance, primary;
 	unsigned int peer;
 	struct ticket ticket; /* on its disk */
+	struct ticket probed; /* what it had when it came up */
 	unsigned int memory;  /* state of the guest, or of a whole epoch; 0: none */
 	unsigned int disk;    /* 0: torn */
 };
@@ -56,6 +66,8 @@ static struct {
 	struct node node[NODES_MAX];
 	unsigned int nodes;
 	struct ticket cluster; /* the newest, as Pacemaker's configuration has it */
+	struct ticket written; /* and as its file has it */
+	bool outdated;	       /* a power failure has cost it a change */
 	unsigned int before[STATES], states, seen;
 	uint64_t random;
 	struct counts *n;
@@ -122,6 +134,12 @@ static void blackout(void)
 		if (w.node[i].up)
 			crash(&w.node[i]);
 	w.n->blackouts++;
+	if (ticket_equal(&w.cluster, &w.written))
+		return;
+	w.cluster = w.written;
+	w.outdated = true;
+	w.n->forgotten++;
+	say("the cluster has lost its latest ticket");
 }
 
 static unsigned int up(void)
@@ -171,16 +189,51 @@ static void tell_cluster(uint64_t generation, const struct node *n)
 {
 	w.cluster = (struct ticket){ .generation = generation, .state = TICKET_ALONE };
 	strcpy(w.cluster.holder, n->name);
+	w.outdated = false;
 }
 
-/* The agent's is_left_behind(). */
-static bool left_behind(const struct node *n)
+/* "NODE GENERATION TICKET" and a line's end; or "GENERATION TICKET". */
+static char *put_ticket(char *at, const struct node *n, const struct ticket *t)
 {
-	if (broken == ANY_TICKET || n->ticket.generation > w.cluster.generation)
-		return false;
-	if (w.cluster.state == TICKET_ALONE)
-		return strcmp(w.cluster.holder, n->name) != 0 || n->ticket.generation == 0;
-	return ticket_cmp(&n->ticket, &w.cluster) < 0;
+	char text[TICKET_STR_MAX];
+
+	if (n != NULL)
+		at = stpcpy(stpcpy(at, n->name), " ");
+	at += sprintf(at, "%" PRIu64 " %s", t->generation, ticket_to_str(t, text, sizeof(text)));
+	return n != NULL ? stpcpy(at, "\n") : at;
+}
+
+/* What the agent on `n` decides while no node runs the guest; *a has the answer. */
+static bool agent(bool (*decide)(const struct node_facts *f, struct answer *a),
+		  const struct node *n, struct answer *a)
+{
+	char cluster[TICKET_STR_MAX + 32], tickets[NODES_MAX * sizeof(cluster)] = "", *at = tickets;
+	struct node_facts f = { .vm = "vm",
+				.self = n->name,
+				.peer = w.node[n->peer].name,
+				.others = "",
+				.cold_boot = broken == ANY_TICKET ? "always" : "",
+				.expected = "",
+				.ticket = n->ticket,
+				.disks_boot = "",
+				.cluster = cluster,
+				.tickets = tickets,
+				.states = "",
+				.gone = w.node[n->peer].name,
+				.source = "" };
+
+	put_ticket(cluster, NULL, &w.cluster);
+	for (unsigned int i = 0; i < w.nodes && broken != ONLY_CLUSTER; i++)
+		if (w.node[i].up)
+			at = put_ticket(at, &w.node[i], &w.node[i].probed);
+	return decide(&f, a);
+}
+
+static bool may(bool (*decide)(const struct node_facts *f, struct answer *a), const struct node *n)
+{
+	struct answer a;
+
+	return agent(decide, n, &a);
 }
 
 /* ---- the instances ---- */
@@ -230,10 +283,11 @@ static void offer(void)
 {
 	struct node *n = &w.node[draw(w.nodes)], *useless = NULL;
 
-	if (broken == NO_OFFER || primary() != NULL || !n->up || n->instance || left_behind(n))
+	if (broken == NO_OFFER || primary() != NULL || !n->up || n->instance ||
+	    !may(decide_offer, n))
 		return;
 	for (unsigned int i = 0; i < w.nodes; i++) {
-		if (w.node[i].instance && !left_behind(&w.node[i]))
+		if (w.node[i].instance && may(decide_could_boot, &w.node[i]))
 			return;
 		if (w.node[i].instance)
 			useless = &w.node[i];
@@ -329,7 +383,7 @@ static void activate(struct node *n)
 {
 	struct ticket before = w.cluster;
 
-	if (left_behind(n))
+	if (!may(decide_activate, n))
 		return;
 	if (broken != LATE_CLUSTER)
 		tell_cluster(n->ticket.generation, n);
@@ -351,12 +405,12 @@ static void activate(struct node *n)
 
 static void boot(struct node *n)
 {
-	uint64_t generation = n->ticket.generation > w.cluster.generation
-				      ? n->ticket.generation
-				      : w.cluster.generation;
+	struct answer a;
+	uint64_t generation;
 
-	if (left_behind(n))
+	if (!agent(decide_boot, n, &a))
 		return;
+	generation = strtoull(a.value, NULL, 10);
 	if (n->disk == 0)
 		violate("is to boot from a disk in the middle of a copy", n);
 	if (broken != LATE_CLUSTER)
@@ -383,9 +437,11 @@ static void promote(void)
 
 	if (primary() != NULL || up() * 2 <= w.nodes || !n->instance)
 		return;
+	if (w.outdated && up() < w.nodes && broken != ABSENT_NODE)
+		return;
 	if (may_take_over(n))
 		activate(n);
-	else if (other == NULL || !may_take_over(other) || left_behind(other))
+	else if (other == NULL || !may_take_over(other) || !may(decide_activate, other))
 		boot(n);
 }
 
@@ -406,11 +462,20 @@ static void hand_over(struct node *p)
 
 /* ---- schedules ---- */
 
+static void come_back(struct node *n)
+{
+	say("%s comes back", n->name);
+	n->up = true;
+	n->probed = n->ticket;
+}
+
 static void step(bool faults)
 {
 	struct node *p = primary(), *n = &w.node[draw(w.nodes)];
 
 	w.n->steps++;
+	if (draw(8) == 0)
+		w.written = w.cluster;
 	switch (draw(10)) {
 	case 0:
 		if (faults && n->up && (up() - 1) * 2 > w.nodes)
@@ -418,8 +483,7 @@ static void step(bool faults)
 		break;
 	case 1:
 		if (!n->up)
-			say("%s comes back", n->name);
-		n->up = true;
+			come_back(n);
 		break;
 	case 2:
 		start_one();
@@ -458,7 +522,7 @@ static void schedule(void)
 	}
 	w.states = w.seen = 1;
 	tell_cluster(1, w.node); /* it has been booted once */
-	w.node[0].ticket = w.cluster;
+	w.node[0].ticket = w.written = w.cluster;
 	for (unsigned int i = 0; i < STEPS; i++)
 		step(true);
 	for (unsigned int i = 0; i < 20 * STEPS && primary() == NULL; i++)
@@ -501,9 +565,10 @@ static void print(const void *counts)
 	const struct counts *n = counts;
 
 	printf("schedules=%" PRIu64 " steps=%" PRIu64 " crashes=%" PRIu64 " blackouts=%" PRIu64
-	       " replaced=%" PRIu64 " takeovers=%" PRIu64 " boots=%" PRIu64 " moves=%" PRIu64,
+	       " replaced=%" PRIu64 " takeovers=%" PRIu64 " boots=%" PRIu64 " moves=%" PRIu64
+	       " forgotten=%" PRIu64,
 	       n->schedules, n->steps, n->crashes, n->blackouts, n->replaced, n->takeovers,
-	       n->boots, n->moves);
+	       n->boots, n->moves, n->forgotten);
 }
 
 int main(int argc, char **argv)

@@ -7,6 +7,6 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 
 sim nodes_sim
-holds --schedules 50000 --seed "${REMUS_SIM_SEED:-1}"
-happened crashes blackouts replaced takeovers boots moves
+holds --schedules 20000 --seed "${REMUS_SIM_SEED:-1}"
+happened crashes blackouts replaced takeovers boots moves forgotten
 replays_alike

@@ -68,6 +68,7 @@ UNIT_TESTS = \
 	tests/unit/test_receiver \
 	tests/unit/test_receiver_threads \
 	tests/unit/test_rpc \
+	tests/unit/test_decide \
 	tests/unit/test_doctor_judge \
 	tests/unit/test_estimate_model \
 	tests/unit/test_remusctl \
@@ -349,6 +350,9 @@ tests_unit_test_remusctl_check_LDADD = $(UNIT_LIBS)
 tests_unit_test_doctor_judge_SOURCES = tests/unit/test_doctor_judge.c \
 	src/ctl/doctor_judge.c
 tests_unit_test_doctor_judge_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_decide_SOURCES = tests/unit/test_decide.c
+tests_unit_test_decide_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_estimate_model_SOURCES = tests/unit/test_estimate_model.c \
 	src/ctl/estimate_model.c
