@@ -10,6 +10,7 @@
 #                         the same path
 #   trixie_qemu SUITE     sets TRIXIE_QEMU, a program that runs the QEMU of SUITE
 #                         (trixie, trixie-backports) as this machine's own
+#   trixie_scheduler      sets TRIXIE_SCHEDULER, the same for Pacemaker's crm_simulate
 #
 # Each is made once, in the cache.  Needs packages and common.
 
@@ -125,4 +126,19 @@ trixie_qemu() {
 	chmod 755 "$TRIXIE_QEMU.new"
 	mv "$TRIXIE_QEMU.new" "$TRIXIE_QEMU"
 	export TRIXIE_QEMU
+}
+
+trixie_scheduler() {
+	local root
+	trixie_cached root scheduler-trixie extract trixie pacemaker-cli-utils
+	TRIXIE_SCHEDULER=$root/crm_simulate
+	cat >"$TRIXIE_SCHEDULER.new" <<-END
+	#!/bin/sh
+	PCMK_schema_directory=$root/usr/share/pacemaker \\
+		exec $root/usr/lib64/ld-linux-x86-64.so.2 \\
+		--library-path $root/usr/lib/x86_64-linux-gnu $root/usr/sbin/crm_simulate "\$@"
+	END
+	chmod 755 "$TRIXIE_SCHEDULER.new"
+	mv "$TRIXIE_SCHEDULER.new" "$TRIXIE_SCHEDULER"
+	export TRIXIE_SCHEDULER
 }
