@@ -13,12 +13,17 @@ AGENT_PARTS = \
 	agents/vm-decide.sh \
 	agents/vm-demote.sh \
 	agents/vm-disks.sh \
+	agents/vm-hold.sh \
+	agents/vm-leave.sh \
 	agents/vm-metadata.sh \
 	agents/vm-node.sh \
+	agents/vm-on-fail.sh \
 	agents/vm-pair.sh \
 	agents/vm-parameters.sh \
+	agents/vm-preserve.sh \
 	agents/vm-renew.sh \
 	agents/vm-shared.sh \
+	agents/vm-shutdown.sh \
 	agents/vm-stop.sh \
 	agents/vm-together.sh
 EXTRA_DIST += agents/vm $(AGENT_PARTS)

@@ -8,6 +8,7 @@
 #   NAME.hook cut       runs while a primary waits for a backup out of reach
 #   NAME.hook taken     a guest was taken away from here: Pacemaker is to look
 #   NAME.hook forgive   takes back, in Pacemaker's list of failures, what is over
+#   NAME.hook held      runs while the agent refuses to let go of the last copy (vm-hold.sh)
 #
 # The hook is a script that start writes: it has the resource's parameters, gets
 # into the queue of the actions (one at a time acts on this node's machine), and
@@ -115,6 +116,14 @@ hook_body() {
 		flock -w 10 8 || exit 0
 		agent taken
 		;;
+	held)
+		exec 8>"$STATE.holding"
+		flock -w 10 8 || exit 0
+		while sleep 2; do
+			(queue || exit 0; agent held 8>&-)
+			[ $? -ne 1 ] || break
+		done
+		;;
 	forgive) sleep 1 && agent forgive ;;
 	esac
 	END
@@ -178,6 +187,7 @@ vm_changed() {
 	before=$told_state
 	publish
 	[ "$seen" != "$before" ] || return 0
+	await_peer_stop
 	case $seen in
 	failed) tell_failure "$SELF" ;;
 	*) forgive_later ;;
@@ -260,8 +270,8 @@ vm_cut() {
 	ask_status || return 2
 	look
 	[ "$seen" = "primary waiting" ] || return 1
-	if [ -e "$PEER_GONE" ] || ! is_member "$remus_peer"; then
-		look_for_peer # fencing decides
+	if [ -e "$PEER_GONE" ] || ! is_member "$remus_peer" || has_stopped "$remus_peer"; then
+		look_for_peer # Pacemaker has decided, or fencing does
 		return 2
 	fi
 	! is_leaving "$remus_peer" || return 2 # the end of that is told

@@ -36,10 +36,18 @@ look_for_peer() {
 	esac
 	if [ -e "$PEER_GONE" ]; then
 		go_alone 0
-	elif ! is_member "$remus_peer" && is_gone_for_sure "$remus_peer" &&
-		is_offline_and_clean "$remus_peer"; then
+	elif is_fenced "$remus_peer" || has_stopped "$remus_peer"; then
 		peer_is_gone
 	fi
+}
+
+is_fenced() { ! is_member "$1" && is_gone_for_sure "$1" && is_offline_and_clean "$1"; } # NODE
+
+# By the latest result in Pacemaker's history, of a stop or of a probe.
+has_stopped() { # NODE
+	latest="//node_state[@uname='$1'][@join='member']//lrm_rsc_op[@id='${RESOURCE}_last_0']"
+	cibadmin --query --node-path --xpath \
+		"${latest}[@operation='stop' and @rc-code='0' or @rc-code='7']" >/dev/null 2>&1
 }
 
 peer_is_gone() {

@@ -54,6 +54,7 @@ attend_options() {
 	looked_at_options=$time
 	notes_write
 	wrong=
+	unblock # a node that died in a refusal has left it
 	ask_clone || return 0
 	complete_options
 	judge_clone
@@ -62,7 +63,6 @@ attend_options() {
 	ask_options "$CLONE"
 	ask_options //rsc_defaults
 	judge_resource
-	! is_of_many || judge_capacities
 	[ "$wrong" = "$told_options" ] || {
 		advise options "$wrong"
 		told_options=$wrong
@@ -209,19 +209,4 @@ judge_resource() {
 	! option migration-threshold || one_of "$option" "0 INFINITY" ||
 		option failure-timeout ||
 		object "migration-threshold: after so many failures a node gets no backup until pcs resource cleanup: set failure-timeout too"
-}
-
-# Pacemaker places clone after clone, each with both instances, and what runs on a node has no
-# claim to its capacity: tests/bench/placement.py --room 1.2 shows it.
-judge_capacities() {
-	cibadmin --query --xpath \
-		"//crm_config//nvpair[@name='placement-strategy'][@value!='default']" \
-		>/dev/null 2>&1 || return 0
-	for name in $(cibadmin --query --xpath "//primitive[@id='$RESOURCE']/utilization/nvpair" \
-		2>/dev/null | sed -n 's/.*<nvpair .*name="\([A-Za-z0-9._-]*\)".*/\1/p'); do
-		figure="utilization/nvpair[@name='$name']"
-		! cibadmin --query --xpath "//node/${figure}[@value < sum(//primitive/$figure/@value)]" \
-			>/dev/null 2>&1 ||
-			object "utilization $name: when nodes are full, Pacemaker ends a guest to make room for another one's copy: give each node more $name than all resources have together"
-	done
 }

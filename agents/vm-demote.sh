@@ -9,6 +9,11 @@ vm_demote() {
 	if ! ask_status "$HANGS_S" &&
 		! { { cannot_ask || may_be_last_copy; } &&
 			until_answers $(($(timeout_s) / 2)); }; then
+		! is_unaskable || ! hold || {
+			refusal
+			return
+		}
+		unblock
 		# Of what hangs nothing can be handed over, and its end is all
 		# that a stop, which comes next, could do for it.
 		nothing_here || {
@@ -29,33 +34,34 @@ vm_demote() {
 			keep "the cluster takes $remus_peer for promoted too," \
 				"but $SELF has the ticket"
 			return
-		elif peer_follows; then
-			# While the guest still runs; from here on each moment
-			# is one in which it does not.
-			now_s >"$MOVING"
-			set_score "$SCORE_NEVER"
-			if ! hand_over; then
-				why=$out
-				if has_it_alone; then
-					rm -f "$MOVING"
-					keep "$remus_peer has no whole copy"
-					return
-				fi
-				out=$why
-				false
-			fi
-		elif peer_stays; then
-			hand_over || end_guest
-		else
-			end_guest
 		fi
+		let_guest_go
+		case $remus_answer in
+		stay)
+			end_hold
+			keep "$why"
+			return
+			;;
+		refuse)
+			if hold; then
+				refusal
+			else
+				keep "it is the last copy" # the stop preserves it
+			fi
+			return
+			;;
+		failed) false ;;
+		esac
 		;;
 	*) ;;
 	esac || {
-		fail "$OCF_ERR_GENERIC" "demote: $out"
+		why=$out
+		unblock
+		fail "$OCF_ERR_GENERIC" "demote: $why"
 		return
 	}
 	note_demoted
+	peer_follows || end_hold # else the next monitor does: the promotion waits
 	if ! peer_follows && ask_status; then
 		# What ended here for good, nobody else had later.
 		[ "$remus_ticket" != none ] ||
@@ -63,6 +69,38 @@ vm_demote() {
 		publish
 	fi
 	return "$OCF_SUCCESS"
+}
+
+# $remus_answer is then stay, refuse, failed with $out, or any other: the guest has left.
+let_guest_go() {
+	[ "$remus_state" != syncing ] || ! peer_stays || await_sync
+	decide_leave
+	failure="$remus_peer cannot be reached, and resumes the guest from its last checkpoint"
+	if [ "$remus_answer" = hand-over ]; then
+		# While the guest still runs; from here on each moment is one in which it does not.
+		! peer_follows || {
+			now_s >"$MOVING"
+			set_score "$SCORE_NEVER"
+		}
+		! hand_over || return 0
+		failure=$out
+		rm -f "$MOVING"
+		remus_answer=end
+		! ask_status || decide_leave true
+	fi
+	case $remus_answer in
+	end) out=$failure remus_answer=failed ;; # the stop that follows ends it
+	shut-down) begin_shutdown ;;
+	esac
+}
+
+begin_shutdown() {
+	rm -f "$DEAF"
+	if ! one_of "$SELF" "$OCF_RESKEY_CRM_meta_notify_stop_uname"; then
+		press_and_end $((STARTED_S + $(timeout_s) - 5)) || remus_answer=failed
+	elif ! shut_down $((STARTED_S + $(timeout_s) - 5)); then
+		remus_answer=stay why="the guest is still shutting down"
+	fi
 }
 
 # By the cluster: nothing was taken away.
@@ -102,15 +140,6 @@ peer_is_mistaken() {
 	return 1
 }
 
-# The witnesses' ticket says that nobody else has what is here, or can be seen
-# with it.  When two halves of a cluster meet, this one's score may be missing for
-# a moment, and the other node is to be promoted whatever it has.
-has_it_alone() {
-	judged && ! one_of "$SELF" "$OCF_RESKEY_CRM_meta_notify_stop_uname" &&
-		ask_status && [ "$remus_role" = primary ] &&
-		[ "$remus_ticket" = "alone($SELF)" ]
-}
-
 # A failure would make Pacemaker stop it.  Until it is promoted again, which the
 # score asks for, monitor does not contradict.
 keep() { # WHY...
@@ -131,8 +160,14 @@ hand_over_kept() {
 		rm -f "$KEPT"
 		note_demoted
 	else
-		rm -f "$MOVING" # then the witnesses refuse the peer
-		ask_status && publish
+		rm -f "$MOVING"
+		ask_status || return 0
+		# The witnesses, or a ticket that is this node's alone, refuse the peer.
+		if judged || [ "$remus_ticket" = "alone($SELF)" ]; then
+			publish
+		else
+			kill_guest
+		fi
 	fi
 }
 
@@ -149,8 +184,4 @@ hand_over() {
 		sleep 0.2
 		ask_status || return 1
 	done
-}
-
-end_guest() {
-	ctl demote --end --timeout $(($(timeout_s) - 4))
 }

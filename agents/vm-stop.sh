@@ -12,19 +12,94 @@ vm_stop() {
 		left=yes
 		ocf_log warn "$NAME: not ended, but kept for the next start: $why"
 	else
-		end_machine || return
+		stop_as_decided || return
 	fi
+	forget_instance
+	end_hold
+	tell_preserved
+	return "$OCF_SUCCESS"
+}
+
+# 0: nothing runs here any more; $left says whether a copy is preserved.
+stop_as_decided() {
+	heard=$STARTED_S
+	if answers || { may_be_last_copy && until_answers $(($(timeout_s) / 4)); }; then
+		heard=
+		decide_leave
+	elif is_unaskable; then
+		remus_answer=refuse
+	else
+		remus_answer=end guest=false
+	fi
+	case $remus_answer in
+	end) [ "$guest" != true ] || kill_guest ;;
+	shut-down) shut_down_for_good ;;
+	await-peer) await_peer ;;
+	*)
+		save_last_copy
+		case $? in
+		0) left=yes && return 0 ;;
+		1)
+			refusal
+			return
+			;;
+		esac
+		ocf_log err "$NAME: neither can the stop be refused, nor the copy preserved: $out"
+		[ "$guest" != true ] || kill_guest
+		;;
+	esac
+	end_machine || {
+		unblock
+		return "$OCF_ERR_GENERIC"
+	}
+}
+
+# 0: it is preserved; 1: the stop is to be refused; 2: neither is possible.
+save_last_copy() {
+	case $remus_answer in
+	take-over)
+		promoting=1
+		! activate || ! hold || return 1
+		;;
+	refuse) ! hold || return 1 ;;
+	esac
+	! preserve "${why:-it is the last copy}" || return 0
+	[ "$remus_role" = primary ] && hold || return 2
+	return 1
+}
+
+# remusd runs with what may be the last copy, and this node lacks what asking takes.
+is_unaskable() {
+	cannot_ask && notes_read && case $told_state in
+	primary* | "backup standby") ! is_ordered_to_stop ;;
+	*) false ;;
+	esac
+}
+
+shut_down_for_good() {
+	shut_down "$(stop_deadline)" || {
+		report_forced_off
+		ctl stop --timeout "$HANGS_S"
+		until_nothing "$HANGS_S"
+	}
+	# What ended here for good, nobody else had later.
+	! read_ticket || [ "$remus_ticket" != none ] || remember_ticket "$remus_generation" none
+}
+
+# As if the host had died: an orderly end would tell the backup that there is nothing to resume.
+kill_guest() { nothing_here || kill_all; }
+
+forget_instance() {
 	rm -f "$PEER_GONE" "$MOVING" "$CUT" "$HOOK" "$TO_RELOAD" "$FORMER" \
-		"$LEAVING" "$REPLACED" "$STATE_DIR/$NAME.due" "$STATE_DIR/$NAME.start-log"
+		"$LEAVING" "$REPLACED" "$STATE_DIR/$NAME.due" "$STATE_DIR/$NAME.start-log" "$DEAF"
 	rm -f "$(run_dir)/$NAME.again"
-	[ -n "$left" ] || rm -f "$KEPT" "$IN_FORCE"
+	[ -n "$left" ] || [ -e "$PRESERVED" ] || rm -f "$KEPT" "$IN_FORCE"
 	forget_notes
 	offer || promotion_score -D >/dev/null 2>&1
 	forget_new_names
 	tell_in_force ""
 	untell state parameters options witnesses unfit disks verified
 	untell_guest
-	return "$OCF_SUCCESS"
 }
 
 # `remusctl keep`: nothing runs then, and the guest, or the epoch, waits in memory.
@@ -37,8 +112,9 @@ leave_here() {
 }
 
 end_machine() {
-	heard=$(now_s)
-	end=$((heard + $(timeout_s) * 3 / 4))
+	: "${heard:=$(now_s)}"
+	# Half of the time that a shutdown leaves is for an orderly end.
+	end=$((($(stop_deadline) + STARTED_S + $(timeout_s)) / 2))
 	told=no
 	until nothing_here; do
 		if answers; then
@@ -58,7 +134,7 @@ end_machine() {
 		fi
 		sleep 0.2
 	done
-	until_nothing "$(($(timeout_s) / 5 + 1))" || {
+	until_nothing $((STARTED_S + $(timeout_s) * 19 / 20 - $(now_s))) || {
 		fail "$OCF_ERR_GENERIC" "$NAME does not end: ${found% }; end it" \
 			"by hand, then pcs resource cleanup $RESOURCE"
 		return

@@ -39,6 +39,11 @@ static json_t *machine_of(json_t *vms, const char *attribute, const char *topic)
 	return json_object_set_new(vms, name, vm) == 0 ? vm : NULL;
 }
 
+/* Attributes that are shown as they are. */
+static const struct {
+	const char *topic, *member;
+} texts[] = { { "-waits", "waits" }, { "-forced-off", "forced_off" } };
+
 static void note(json_t *vms, const char *node, const char *attribute, const char *value,
 		 int64_t now)
 {
@@ -53,6 +58,12 @@ static void note(json_t *vms, const char *node, const char *attribute, const cha
 		json_object_set_new(vm, guest ? "primary" : "backup", json_string(node));
 		json_object_set_new(vm, guest ? "state" : "copy", json_string(word + 1));
 		return;
+	}
+	for (size_t i = 0; vm == NULL && *value != '\0' && i < ARRAY_LEN(texts); i++) {
+		json_t *of = machine_of(vms, attribute, texts[i].topic);
+
+		if (of != NULL)
+			json_object_set_new(of, texts[i].member, json_string(value));
 	}
 	vm = vm == NULL ? machine_of(vms, attribute, "-unprotected") : NULL;
 	since = strtoll(value, &end, 10);

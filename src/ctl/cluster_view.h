@@ -21,6 +21,8 @@
  *	state		of the guest, as `remusctl status` has it; "": it does not run
  *	copy		of the copy: standby, syncing, empty or stale; ""
  *	unprotected_s	how long the guest has run without protection, at the time `now`
+ *	waits		what a drain, or a suspended VM, waits for; absent if nothing does
+ *	forced_off	when and why the guest was last ended by force; absent if it was not
  *
  * NULL with a line in `err`: it is no such XML, or memory is short.
  */

@@ -123,6 +123,19 @@ static void print(const json_t *vms)
 	}
 }
 
+/* Below the table, because they are sentences. */
+static void print_notes(const json_t *vms)
+{
+	static const char *const members[] = { "waits", "forced_off" };
+	json_t *vm;
+	size_t i;
+
+	json_array_foreach(vms, i, vm)
+		for (size_t m = 0; m < ARRAY_LEN(members); m++)
+			if (*show_str(vm, members[m]) != '\0')
+				printf("%s: %s\n", show_str(vm, "vm"), show_str(vm, members[m]));
+}
+
 enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	size_t bytes;
@@ -136,8 +149,10 @@ enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_byte
 	if (vms == NULL)
 		return CTL_REFUSED;
 	json_clean(vms);
-	if (!ctl->json)
+	if (!ctl->json) {
 		print(vms);
+		print_notes(vms);
+	}
 	top = json_pack("{s:b, s:o}", "ok", 1, "vms", vms);
 	if (ctl->json)
 		ctl_print_json(top);

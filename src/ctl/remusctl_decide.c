@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "decide.h"
+#include "decide_leave.h"
 #include "decide_score.h"
 #include "decide_ticket.h"
 #include "remusctl.h"
@@ -14,6 +15,7 @@ static const struct question *const questions[] = {
 	&question_activate,
 	&question_behind,
 	&question_boot,
+	&question_leave,
 	&question_offer,
 	&question_score,
 	&question_ticket,

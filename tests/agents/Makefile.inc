@@ -7,7 +7,9 @@ AGENT_SH = \
 	tests/agents/test_vm_changes.sh \
 	tests/agents/test_vm_decide.sh \
 	tests/agents/test_vm_full.sh \
+	tests/agents/test_vm_on_fail.sh \
 	tests/agents/test_vm_pair.sh \
+	tests/agents/test_vm_preserve.sh \
 	tests/agents/test_vm_shared.sh
 TESTS += $(AGENT_SH)
 EXTRA_DIST += $(AGENT_SH) tests/agents/cluster_stubs.sh tests/agents/stage.sh \

@@ -50,6 +50,7 @@ stubs_make() {
 		--xpath) xpath=$2; shift ;;
 		-R) all=y ;;
 		--fail) fail=y ;;
+		--modify) exit 0 ;;
 		--default) default=$2; shift ;;
 		--set-name | -l) shift ;;
 		-D | --delete) do=delete ;;
@@ -85,6 +86,7 @@ stubs_make() {
 			echo "/cib/configuration/resources/clone[@id='vm1-clone']"
 			exit 0
 			;;
+		*lrm_rsc_op* | */operations*) exit 105 ;;
 		//primitive*) file=primitive ;;
 		//rsc_defaults*) file=rsc_defaults ;;
 		*) file= ;;

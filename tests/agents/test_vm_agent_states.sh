@@ -226,9 +226,10 @@ expect $OK alpha demote "$stand_in" "${both[@]}" \
 	"OCF_RESKEY_CRM_meta_notify_demote_uname=alpha beta"
 asked || wrong "it keeps the guest although both are demoted"
 : >"$LAB_DIR/canned/calls"
-expect $OK alpha demote "$stand_in" "${both[@]}" \
+expect $OK alpha demote "$stand_in" "${both[@]}" OCF_RESKEY_CRM_meta_timeout=8000 \
 	OCF_RESKEY_CRM_meta_notify_stop_uname=alpha
-asked || wrong "it keeps the guest although it is stopped"
+grep -q "^shutdown" "$LAB_DIR/canned/calls" || wrong "it keeps the guest although it is stopped"
+expect $OK alpha promote "$stand_in"
 canned primary syncing false 'protected(alpha,beta)' $DEGRADED 2000 \
 	"primary waiting"
 : >"$LAB_DIR/canned/calls"
@@ -238,27 +239,33 @@ asked || wrong "it keeps a guest that waits"
 begin "demoted for a node that has no whole copy"
 canned primary alone false 'alone(alpha)' $DEGRADED 3000 "primary alone"
 : >"$LAB_DIR/canned/refuse"
+echo "/cib/configuration/resources/clone/primitive[@id='$VM']" >"$STUBS/primitive"
 for_beta=(OCF_RESKEY_witnesses=w1=http://192.0.2.1:7071
+	OCF_RESKEY_CRM_meta_on_node=alpha OCF_RESKEY_CRM_meta_promoted_max=1
 	OCF_RESKEY_CRM_meta_notify_promoted_uname=alpha
 	"OCF_RESKEY_CRM_meta_notify_active_uname=alpha beta"
 	OCF_RESKEY_CRM_meta_notify_demote_uname=alpha
 	OCF_RESKEY_CRM_meta_notify_promote_uname=beta)
 : >"$LAB_DIR/canned/calls"
 expect $OK alpha demote "$stand_in" "${for_beta[@]}"
-asked || wrong "it does not try to hand over"
+! asked || wrong "it tries to hand over"
 is "alpha's score" "$(stub_score alpha)" 3000
 expect $OK alpha monitor "$stand_in"
 expect $OK alpha promote "$stand_in"
 expect $DEGRADED alpha monitor "$stand_in"
 # Nobody judges who may be seen; it is to be stopped anyway; the peer has a copy.
 expect $ERROR alpha demote "$stand_in" "${for_beta[@]:1}"
-said "not protected"
+said "the guest keeps running on alpha"
+grep -q "on-fail='block'" "$STUBS/calls" || wrong "Pacemaker would stop it"
 expect $ERROR alpha demote "$stand_in" "${for_beta[@]}" \
 	OCF_RESKEY_CRM_meta_notify_stop_uname=alpha
+said "the guest keeps running on alpha"
 canned primary syncing false 'protected(alpha,beta)' $DEGRADED 2000 \
 	"primary waiting"
+echo "backup standby" >"$STUBS/attr/remus-$VM-state@beta"
 expect $ERROR alpha demote "$stand_in" "${for_beta[@]}"
-rm "$LAB_DIR/canned/refuse"
+said "beta cannot be reached"
+rm "$LAB_DIR/canned/refuse" "$STUBS/primitive"
 mv "$LAB_DIR/aside" "$STUBS/attr/remus-$VM-state@beta"
 
 begin "a score that the cluster has lost is told anew, before a demotion for want of it"

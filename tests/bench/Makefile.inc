@@ -60,6 +60,8 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/lib.sh \
 	tests/bench/narrow.svg \
 	tests/bench/placement.py \
+	tests/bench/played_cluster.py \
+	tests/bench/random_plans.py \
 	tests/bench/plot \
 	tests/bench/qemu_events.py \
 	tests/bench/qemu_migrate.py \
@@ -96,6 +98,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_path.sh \
 	tests/bench/table_pause.sh \
 	tests/bench/table_placement.sh \
+	tests/bench/table_plans.sh \
 	tests/bench/table_release.sh \
 	tests/bench/table_scale.sh \
 	tests/bench/table_stream.sh \

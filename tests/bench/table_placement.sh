@@ -6,7 +6,8 @@
 placement_row() { # NODES MACHINES GROUP ROOM
 	local words
 	step "$1 nodes, $2 machines"
-	words=$("$BENCH_DIR/placement.py" "$1" "$2" "$3" --room "$4") || die "placement.py $*"
+	words=$(python3 -B "$BENCH_DIR/placement.py" "$1" "$2" "$3" --room "$4" \
+		--remusctl "$PRODUCT_ROOT/usr/sbin/remusctl") || die "placement.py $*"
 	# shellcheck disable=SC2086 # KEY=VALUE each
 	row nodes="$1" machines="$2" group="$3" room="$4" $words
 }
@@ -29,7 +30,7 @@ table_placement() {
 		"node's capacity, as a multiple of its share. For each loss, medians: hit: machines" \
 		"that had an instance there; moved: their memory, which is copied; to one: the most" \
 		"of it that one node gets. In all: back: GB moved when the three return; others:" \
-		"instances stopped on healthy nodes; ended: guests left without an instance." \
+		"instances stopped on healthy nodes; ended: guests that were ended." \
 		"decision, MB: processor time and memory of one run of crm_simulate."
 	load_note
 	table_end

@@ -16,6 +16,7 @@ UNIT_TESTS = \
 	tests/unit/test_config_devices \
 	tests/unit/test_cluster_view \
 	tests/unit/test_config_disks \
+	tests/unit/test_decide_leave \
 	tests/unit/test_config_forms \
 	tests/unit/test_backlog \
 	tests/unit/test_conn \
@@ -171,6 +172,9 @@ tests_unit_test_config_devices_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_cluster_view_SOURCES = tests/unit/test_cluster_view.c
 tests_unit_test_cluster_view_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
+
+tests_unit_test_decide_leave_SOURCES = tests/unit/test_decide_leave.c
+tests_unit_test_decide_leave_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_config_disks_SOURCES = tests/unit/test_config_disks.c tests/unit/config_lines.h
 tests_unit_test_config_disks_LDADD = $(UNIT_LIBS)

@@ -43,6 +43,14 @@ static void each_machine_has_its_two_nodes(void **state)
 		"\"copy\":\"standby\",\"unprotected_s\":0}]");
 }
 
+static void a_wait_is_shown_as_it_was_told(void **state)
+{
+	(void)state;
+	view_is(ALL(NODE("alpha", SAYS("web-waits", "for &lt;b&gt;") SAYS("db-waits", ""))),
+		"[{\"vm\":\"web\",\"primary\":\"\",\"backup\":\"\",\"state\":\"\",\"copy\":\"\","
+		"\"unprotected_s\":0,\"waits\":\"for <b>\"}]");
+}
+
 static void odd_words_are_no_machines(void **state)
 {
 	(void)state;
@@ -72,6 +80,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_machine_has_its_two_nodes),
+		cmocka_unit_test(a_wait_is_shown_as_it_was_told),
 		cmocka_unit_test(odd_words_are_no_machines),
 		cmocka_unit_test(what_is_no_xml_is_refused),
 	};

@@ -143,7 +143,7 @@ create_placed() {
 	"${pcs[@]}" resource utilization vm1 memory=128 cpu=2
 	"${pcs[@]}" resource meta vm1 failure-timeout=10s
 	for n in "${NODES[@]}"; do
-		"${pcs[@]}" node utilization "$n" memory=1000000 cpu=3
+		"${pcs[@]}" node utilization "$n" memory=1000 cpu=3
 	done
 	"${pcs[@]}" constraint location vm1-clone prefers alpha=100 gamma=100
 	"${pcs[@]}" resource create other ocf:pacemaker:Dummy --disabled
@@ -153,7 +153,6 @@ create_placed() {
 	on alpha pcs cluster cib-push /run/next.xml --config
 }
 
-advised_of() { quiet "$P" attrd_updater -Q -n remus-vm1-options | has "$1"; }
 helper_is_on() { quiet "$1" crm_resource --locate -r helper | has "on: $1"; }
 
 # Constraints and utilization; a node without room gets the copy when it has some (fresh)
@@ -163,8 +162,6 @@ case_any_node_placed() {
 	first=$P second=$B
 	[[ $P != beta && $B != beta ]]
 	helper_is_on "$P"
-	wait_for 60 "a word about capacities" advised_of "utilization cpu"
-	not advised_of "utilization memory"
 
 	on beta mount -o remount,size=200M /dev/shm
 	on beta fallocate -l 100M /dev/shm/others

@@ -1,0 +1,85 @@
+# shellcheck shell=sh
+# SPDX-License-Identifier: GPL-2.0-or-later
+# vm-leave.sh - the facts by which `remusctl decide leave` tells whether the guest, or its
+# replica, may end on this node.  src/ctl/decide_leave.h has the answers.
+# shellcheck disable=SC2034,SC2154 # set by eval, by the cluster, or for who sources this
+
+# How long a demotion waits for a sync to complete.  No other transition begins meanwhile.
+SYNC_GRACE_S=3
+
+# After ask_status.  The answer is in $remus_answer; without one, the copy must stay.
+decide_leave() { # [TRIED]
+	look
+	guest=false replica=false protected=false alone=false unfit=false witnesses=false stop=false
+	case $seen in
+	primary*) guest=true ;;
+	"backup standby") replica=true ;;
+	*)
+		remus_answer=end
+		return 0
+		;;
+	esac
+	[ "$seen" != "primary protected" ] || protected=true
+	[ "$remus_ticket" != "alone($SELF)" ] || alone=true
+	[ -z "$remus_unfit" ] || unfit=true
+	[ "$protected" = true ] || ! judged || witnesses=true
+	[ "$__OCF_ACTION" != stop ] || stop=true
+	decide leave "self=$SELF" "peer=$remus_peer" "stop=$stop" "guest=$guest" \
+		"replica=$replica" "protected=$protected" "alone=$alone" "unfit=$unfit" \
+		"link_up=$remus_link_up" "witnesses=$witnesses" "tried=$1" \
+		"active=$OCF_RESKEY_CRM_meta_notify_active_uname" \
+		"promoted=${OCF_RESKEY_CRM_meta_notify_promoted_uname:-$OCF_RESKEY_CRM_meta_notify_master_uname}" \
+		"starts=$OCF_RESKEY_CRM_meta_notify_start_uname" \
+		"stops=$OCF_RESKEY_CRM_meta_notify_stop_uname" \
+		"promotes=$OCF_RESKEY_CRM_meta_notify_promote_uname" \
+		"demotes=$OCF_RESKEY_CRM_meta_notify_demote_uname" || remus_answer=refuse
+}
+
+await_sync() {
+	end=$(($(now_s) + SYNC_GRACE_S))
+	while [ "$remus_state,$remus_link_up" = syncing,true ] && [ "$(now_s)" -lt "$end" ]; do
+		sleep 0.2
+		ask_status || return 0
+	done
+}
+
+# An action without on_node is not Pacemaker's: an administrator has typed it.
+learn_order() {
+	fact=stop
+	[ -n "$OCF_RESKEY_CRM_meta_on_node" ] || return 0
+	cibadmin --query --node-path --xpath "//primitive[@id='$RESOURCE']" >/dev/null 2>&1
+	case $? in
+	105 | 6) return 0 ;; # deleted
+	esac
+	# These two apply rules and defaults, as the scheduler does.
+	case $(meta_option target-role) in
+	[Ss][Tt][Oo][Pp]*) return 0 ;;
+	[Uu][Nn][Pp][Rr][Oo]* | [Ss][Ll][Aa]*) fact=pause ;;
+	*) fact= ;;
+	esac
+	[ "$(meta_option clone-max)" != 0 ] && ! has_property stop-all-resources || fact=stop
+}
+
+meta_option() { crm_resource --resource "$RESOURCE" --meta --get-parameter "$1" 2>/dev/null; }
+
+has_property() {
+	ocf_is_true "$(crm_attribute -q --type crm_config --name "$1" --query 2>/dev/null)"
+}
+
+is_ordered_to_stop() { learn_order && [ "$fact" = stop ]; }
+
+# The controller requests a shutdown by this node attribute, whose value is a time or 0
+# (pe__shutdown_requested() in lib/pengine/utils.c of 2.1.5 to 3.0).
+learn_leaving() {
+	fact=$(node_names "[transient_attributes//nvpair[@name='shutdown'][@value!='0']]")
+}
+
+node_names() { # PREDICATE of node_state
+	cibadmin --query --no-children --xpath "//node_state$1" 2>/dev/null |
+		sed -n 's/.*<node_state .*uname="\([^"]*\)".*/\1/p' | tr '\n' ' '
+}
+
+learn_quorum() { learn has_quorum; }
+learn_peer_replica() { learn says "$remus_peer" state "backup standby"; }
+learn_peer_guest() { learn seems_primary "$remus_peer"; }
+learn_peer_fenced() { learn is_fenced "$remus_peer"; }

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * decide_leave.h - Pacemaker demotes or stops an instance: may the guest, or its replica, end here?
+ *
+ * Only an order to stop the VM shuts a guest down.  No other plan ends the last copy (S10).
+ *
+ *	hand-over	send a last checkpoint to the peer, which then has the guest
+ *	end		what is here is not the last copy: end it without the power button
+ *	shut-down	press the power button
+ *	await-peer	the peer shuts the guest down, and needs this replica until then
+ *	stay		report the demotion as done; a stop or a promotion follows here
+ *	preserve	report the stop as done, and leave the copy in memory for the next start
+ *	take-over	the replica is the last copy: resume the guest from it, then refuse
+ *	refuse		fail with on-fail=block; the guest keeps running (agents/vm-hold.sh)
+ */
+#ifndef REMUS_DECIDE_LEAVE_H
+#define REMUS_DECIDE_LEAVE_H
+
+#include "decide.h"
+
+struct leave_facts {
+	const char *self, *peer;
+	bool stop;	  /* the action; else it is a demotion */
+	bool guest;	  /* the guest runs here */
+	bool replica;	  /* a complete and current replica is here */
+	bool protected;	  /* the guest's state */
+	bool alone;	  /* the ticket: no other node can resume the guest */
+	bool unfit;	  /* a check of the peer has failed */
+	bool link_up;	  /* to the peer */
+	bool witnesses;	  /* they decide which copy may be seen */
+	bool tried;	  /* a handover has failed in this action */
+	/* The nodes of Pacemaker's transition, as its notifications name them. */
+	const char *active, *promoted, *starts, *stops, *promotes, *demotes;
+
+	/* "stop": the VM is disabled or deleted; "pause": target-role=Unpromoted; else "". */
+	const char *order;
+	const char *leaving; /* the nodes whose Pacemaker is shutting down */
+	enum maybe quorum;
+	enum maybe peer_replica; /* the peer reports a complete replica */
+	enum maybe peer_guest;	 /* the peer reports a running guest */
+	enum maybe peer_fenced;	 /* it is offline, and fencing proves that */
+};
+
+void decide_leave(const struct leave_facts *f, struct answer *a);
+
+extern const struct question question_leave;
+
+#endif

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* May the guest, or its replica, end on node a?  Its peer is b. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+/* after those four */
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#include "decide_leave.h"
+#include "util.h"
+
+#define PROTECTED "guest=true,protected=true,link_up=true,active=a b,promoted=a,demotes=a,"
+#define SYNCING "guest=true,alone=true,link_up=true,active=a b,promoted=a,demotes=a,"
+#define CUT_OFF "guest=true,active=a b,promoted=a,demotes=a,"
+#define REPLICA "replica=true,stop=true,active=a b,promoted=b,"
+#define USUAL "order=,leaving=,quorum=true,"
+#define DISABLED "order=stop,leaving=,quorum=true,"
+#define NO_QUORUM "order=,leaving=,quorum=false,"
+
+static const struct {
+	const char *title, *facts, *answer;
+} rows[] = {
+	{ "a move", PROTECTED "promotes=b", "hand-over" },
+	{ "a drain", PROTECTED "stops=a,starts=c,promotes=b", "hand-over" },
+	{ "both instances move", PROTECTED "stops=a b,starts=c d", "need order" },
+	{ "both instances move", PROTECTED USUAL "stops=a b,starts=c d", "refuse" },
+	{ "no room anywhere", PROTECTED USUAL "stops=a b", "refuse" },
+	{ "the peer may not be promoted", PROTECTED USUAL "stops=a", "refuse" },
+	{ "target-role=Unpromoted", PROTECTED "order=pause,leaving=", "hand-over" },
+	{ "a drain in a sync", SYNCING USUAL "stops=a", "refuse" },
+	{ "a drain to an unfit replica",
+	  CUT_OFF USUAL "link_up=true,unfit=true,stops=a,peer_replica=true", "hand-over" },
+	{ "a move over a cut link", CUT_OFF USUAL "promotes=b,peer_replica=true", "end" },
+	{ "a move to a restarted peer", CUT_OFF USUAL "promotes=b,peer_replica=false", "refuse" },
+	{ "the peer dies in the handover", CUT_OFF USUAL "promotes=b,peer_replica=true,tried=true",
+	  "refuse" },
+	{ "the guest cannot pause", PROTECTED USUAL "promotes=b,tried=true", "end" },
+	{ "partitions merge", SYNCING USUAL "witnesses=true,promotes=b", "stay" },
+	{ "disable", PROTECTED DISABLED "stops=a b", "shut-down" },
+	{ "cluster stop --all", PROTECTED "order=,leaving=a b,quorum=true,stops=a b", "shut-down" },
+	{ "two of three shut down", PROTECTED "order=,leaving=a b,quorum=true,stops=a b,starts=c",
+	  "refuse" },
+	{ "a shutdown in a sync", SYNCING "order=,leaving=a,quorum=true,stops=a", "refuse" },
+	{ "a shutdown beside a drained peer", PROTECTED "order=,leaving=a,quorum=true,stops=a b",
+	  "hand-over" },
+	{ "quorum is lost", PROTECTED NO_QUORUM "stops=a b", "stay" },
+	{ "quorum is lost", PROTECTED NO_QUORUM "stops=a b,stop=true", "preserve" },
+	{ "a shutdown without quorum", PROTECTED "order=,leaving=a,quorum=false,stops=a b", "stay" },
+	{ "a restart", SYNCING USUAL "stops=a,starts=a,promotes=a", "stay" },
+	{ "a restart", SYNCING USUAL "stops=a,starts=a,promotes=a,stop=true", "preserve" },
+
+	{ "an empty backup", "stop=true", "end" },
+	{ "the backup is drained", REPLICA "link_up=true,stops=a", "end" },
+	{ "the backup is out of reach", REPLICA USUAL "stops=a,starts=a", "end" },
+	{ "disable, the guest runs", REPLICA DISABLED "link_up=true,stops=a b", "await-peer" },
+	{ "disable, the guest is off", REPLICA DISABLED "stops=a b", "end" },
+	{ "the replica loses quorum", REPLICA NO_QUORUM "stops=a", "preserve" },
+	{ "the primary is fenced", REPLICA USUAL "stops=a b,starts=c d,peer_fenced=true",
+	  "take-over" },
+	{ "the primary is out of sight", REPLICA USUAL "stops=a b,peer_fenced=false", "preserve" },
+	{ "the primary has handed over",
+	  REPLICA USUAL "stops=a b,demotes=b,peer_fenced=false,peer_guest=false", "take-over" },
+	{ "the primary has stayed",
+	  REPLICA USUAL "stops=a b,demotes=b,peer_fenced=false,peer_guest=true", "preserve" },
+};
+
+static void situations_have_their_answers(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		char text[512], *words[32], *rest, err[200] = "", got[512];
+		struct leave_facts f;
+		struct answer a = { 0 };
+		int n = 0;
+
+		snprintf(text, sizeof(text), "self=a,peer=b,%s", rows[i].facts);
+		for (char *w = strtok_r(text, ",", &rest); w != NULL; w = strtok_r(NULL, ",", &rest))
+			words[n++] = w;
+		decide_read_facts(&question_leave, words, n, &f, err, sizeof(err));
+		assert_string_equal(err, "");
+		decide_leave(&f, &a);
+		snprintf(got, sizeof(got), "%s%s%s", a.code, *a.value != '\0' ? " " : "", a.value);
+		if (strcmp(got, rows[i].answer) != 0)
+			fail_msg("%s: %s, not %s", rows[i].title, got, rows[i].answer);
+	}
+}
+
+static unsigned int draw(uint64_t *seed, unsigned int n)
+{
+	*seed = *seed * 6364136223846793005u + 1442695040888963407u;
+	return (unsigned int)(*seed >> 33) % n;
+}
+
+static struct leave_facts any_facts(uint64_t *s)
+{
+	static const char *const nodes[] = { " ", "a", "b", "a b", "c", "b c", "a c" };
+	static const char *const orders[] = { "", "", "stop", "pause" };
+	struct leave_facts f = { .self = "a", .peer = "b", .order = orders[draw(s, 4)] };
+	bool *flags[] = { &f.stop,  &f.guest,	&f.protected, &f.alone,
+			  &f.unfit, &f.link_up, &f.witnesses, &f.tried };
+	const char **lists[] = { &f.active,   &f.promoted, &f.starts, &f.stops,
+				 &f.promotes, &f.demotes,  &f.leaving };
+	enum maybe *costly[] = { &f.quorum, &f.peer_replica, &f.peer_guest, &f.peer_fenced };
+
+	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
+		*flags[i] = draw(s, 2);
+	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+		*lists[i] = nodes[draw(s, ARRAY_LEN(nodes))];
+	for (size_t i = 0; i < ARRAY_LEN(costly); i++)
+		*costly[i] = draw(s, 2) ? MAYBE_YES : MAYBE_NO;
+	f.replica = !f.guest;
+	return f;
+}
+
+static void no_plan_ends_the_last_copy(void **state)
+{
+	uint64_t seed = 1;
+
+	(void)state;
+	for (int i = 0; i < 100000; i++) {
+		struct leave_facts f = any_facts(&seed);
+		bool ordered = strcmp(f.order, "stop") == 0 || decide_one_of("a", f.leaving);
+		bool peer_stops = decide_one_of("b", f.stops);
+		struct answer a = { 0 };
+
+		decide_leave(&f, &a);
+		assert_string_not_equal(a.code, "need");
+		if (strcmp(a.code, "shut-down") == 0)
+			assert_true(ordered);
+		if (strcmp(a.code, "end") == 0 && f.guest)
+			assert_true(!peer_stops && (f.protected || f.peer_replica == MAYBE_YES));
+		if (strcmp(a.code, "end") == 0 && f.replica && f.stop)
+			assert_true(ordered || !peer_stops);
+		if (strcmp(a.code, "take-over") == 0)
+			assert_true(f.quorum == MAYBE_YES && !f.link_up &&
+				    (f.peer_fenced == MAYBE_YES || f.peer_guest == MAYBE_NO));
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(situations_have_their_answers),
+		cmocka_unit_test(no_plan_ends_the_last_copy),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
