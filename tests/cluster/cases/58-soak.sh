@@ -6,7 +6,7 @@
 # protected again.  remus-hacking(7) describes it and its variables; the parts are in ../soak.
 
 # Each kind of step, as often as it is to be drawn.
-SOAK_KINDS=(location location location colocation colocation stickiness utilization utilization
+SOAK_ALL_KINDS=(location location location colocation colocation stickiness utilization utilization
 	standby standby ban ban both both both move move clear refresh refresh cleanup maintenance
 	maintenance disable stop stop reboot reboot stop_all undo undo undo undo undo undo undo undo
 	crash crash crash cut_ring cut_ring kill kill kill kill cut cut cut slow slow)
@@ -44,8 +44,8 @@ soak_begin() {
 }
 
 soak_check() {
-	local n verdict
-	verdict=$(soak_judge check) || soak_fail "${verdict:-the judge has failed}"
+	local n
+	soak_judge check || exit 1
 	for n in "${SOAK_MEMBERS[@]}"; do
 		host_running "$n" || soak_fail "$n was fenced, and no fault had struck it"
 	done
@@ -54,7 +54,8 @@ soak_check() {
 
 soak_random_step() {
 	local kind vm node copies steps=$SOAK_STEPS
-	soak_pick kind "${SOAK_KINDS[@]}"
+	# shellcheck disable=SC2086 # a list
+	soak_pick kind $SOAK_KINDS
 	soak_pick vm "${VMS[@]}"
 	soak_pick_node "$vm"
 	"soak_do_$kind"
@@ -113,7 +114,7 @@ soak_report() {
 
 # A random administrator and random faults; only when it is named (fresh)
 case_soak() {
-	local VM_DISK=32M TOKEN_MS=8000 part end round_end
+	local VM_DISK=32M TOKEN_MS=8000 part kind end round_end
 	: "${SOAK_SEED:=$((SRANDOM % 1000000))}" "${SOAK_NODES:=4}" "${SOAK_VMS:=2}"
 	: "${SOAK_SECONDS:=$((${LONG:-0} ? 3600 : 300))}"
 	[[ "$SOAK_SEED $SOAK_SECONDS $SOAK_NODES $SOAK_VMS" =~ ^(0|[1-9][0-9]{0,8})\ [1-9][0-9]*\ [3-5]\ [1-3]$ ]] ||
@@ -121,6 +122,9 @@ case_soak() {
 	for part in state admin faults; do
 		# shellcheck source=/dev/null
 		. "$CLUSTER_DIR/soak/$part.sh"
+	done
+	for kind in ${SOAK_KINDS:=${SOAK_ALL_KINDS[*]}}; do
+		declare -F "soak_do_$kind" >/dev/null || die "SOAK_KINDS: no '$kind' in SOAK_ALL_KINDS"
 	done
 	SOAK_RANDOM=$SOAK_SEED
 	say "SOAK_SEED=$SOAK_SEED SOAK_SECONDS=$SOAK_SECONDS SOAK_NODES=$SOAK_NODES SOAK_VMS=$SOAK_VMS"

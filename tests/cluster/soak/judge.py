@@ -25,7 +25,7 @@ import time
 LOG_SLACK_S = 5
 ACTIVATION = re.compile(r"remusd\[\d+\]: .*?(\S+): (?:took over|booted) here")
 RELEVANT = re.compile(r"remusd\[|\bvm\(|Actions: |Result of (?!notify)(?!.* (power|helper) )"
-                      r"|controld.*(Peer .* terminated|Quorum|state is now)|error:|crit:"
+                      r"|controld.*(Peer .* terminated|Quorum|state is now)|: error:|: crit:"
                       r"|Calculated transition")
 
 Violation = collections.namedtuple("Violation", "begin end vm text")
@@ -33,7 +33,7 @@ Violation = collections.namedtuple("Violation", "begin end vm text")
 
 @dataclasses.dataclass
 class Excuse:
-    """It permits one new boot, of a guest that was silent at some time from begin to end."""
+    """It permits one new boot, of a guest that may have ended between begin and end."""
     vm: str
     cause: str
     begin: float
@@ -49,10 +49,11 @@ def clock(seconds):
 def judge_client(vm, events, excuses, counts):
     """Yields the violations in a client's events, which are (time, kind, arguments)."""
     excuses = sorted((e for e in excuses if e.vm == vm), key=lambda e: e.end)
-    boots, counter, heard = [], None, None
+    boots, counter, heard, broke = [], None, None, None
     for at, kind, args in events:
         if kind == "broke":
-            continue  # the next hello shows whether a boot explains it
+            broke = at  # the next hello shows whether a boot explains it
+            continue
         value = int(args[-1])
         problems = []
         if kind == "ack":
@@ -66,7 +67,7 @@ def judge_client(vm, events, excuses, counts):
             elif args[0] in boots:
                 problems.append("broke its TCP connection without a new boot")
             elif boots:
-                excuse = next((e for e in excuses if e.begin <= at and e.end >= heard), None)
+                excuse = next((e for e in excuses if e.begin <= broke and e.end >= heard), None)
                 if excuse:
                     excuses.remove(excuse)
                     counts[f"boots excused by {excuse.cause}, shutdown {args[1]}"] += 1
@@ -188,6 +189,7 @@ def main(command, directory):
                        time.time() - LOG_SLACK_S if command == "check" else math.inf)
     if command == "explain":
         explain(lab, journal, found)
+        return 0
     if command == "summary":
         counts.update(f"step {args[0]}" for _, kind, args in journal if kind == "step")
         counts.update(f"excuses for {excuse.cause}" for excuse in read_excuses(journal))

@@ -13,7 +13,8 @@ import judge
 
 START = int(time.mktime((2026, 12, 31, 23, 59, 30, 0, 0, -1)))  # the year changes in each run
 FIRST_BOOT = ["1 hello A none 0", "2 ack 1", "10 ack 2"]
-SECOND_BOOT = FIRST_BOOT + ["20 broke reset", "40 hello B clean 2", "41 ack 3"]
+BROKEN = FIRST_BOOT + ["20 broke reset"]
+SECOND_BOOT = BROKEN + ["40 hello B clean 2", "41 ack 3"]
 
 
 def timed(lines):
@@ -36,7 +37,8 @@ def verdict(client=FIRST_BOOT, journal=(), frames=((1, "alpha"),), activations=(
                 time.strftime("%b %e %H:%M:%S", time.localtime(START + at)) +
                 " remusd[7]: vm1: took over here\n" for at, host in activations if host == node))
         with contextlib.redirect_stdout(io.StringIO()) as out:
-            failed = judge.main("explain", directory)
+            judge.main("explain", directory)
+            failed = judge.main("summary", directory)
         return out.getvalue().splitlines()[-1] if failed else ""
 
 
@@ -49,16 +51,17 @@ class Boots(unittest.TestCase):
         self.assertEqual("", verdict(SECOND_BOOT, ["15 excuse 1 vm1 disable", "16 expired 1"]))
 
     def test_excuse_does_not_fit(self):
-        for journal in (["3 excuse 1 vm1 disable", "9 expired 1"], ["41 excuse 1 vm1 disable"],
+        for journal in (["3 excuse 1 vm1 disable", "9 expired 1"], ["21 excuse 1 vm1 disable"],
                         ["15 excuse 1 vm2 disable"]):
             self.assertIn("without an excuse", verdict(SECOND_BOOT, journal))
 
     def test_excuse_counts_once(self):
         self.assertIn("without an excuse",
-                      verdict(SECOND_BOOT + ["60 hello C clean 3"], ["9 excuse 1 vm1 disable"]))
+                      verdict(SECOND_BOOT + ["42 broke reset", "60 hello C clean 3"],
+                              ["9 excuse 1 vm1 disable"]))
 
     def test_connection_breaks(self):
-        self.assertIn("TCP", verdict(FIRST_BOOT + ["11 broke reset", "12 hello A none 2"]))
+        self.assertIn("TCP", verdict(BROKEN + ["21 hello A none 2"]))
 
 
 class Writes(unittest.TestCase):
@@ -68,7 +71,7 @@ class Writes(unittest.TestCase):
 
     def test_across_an_excused_boot(self):
         def stored(counter):
-            return verdict(FIRST_BOOT + [f"40 hello B clean {counter}"], ["9 excuse 1 vm1 disable"])
+            return verdict(BROKEN + [f"40 hello B clean {counter}"], ["9 excuse 1 vm1 disable"])
         self.assertIn("lost", stored(1))
         self.assertEqual("", stored(3))
         self.assertIn("duplicated", stored(4))
