@@ -32,6 +32,8 @@ src_libremus_a_SOURCES += \
 	src/lib/loop.h \
 	src/lib/near_name.c \
 	src/lib/near_name.h \
+	src/lib/oom.c \
+	src/lib/oom.h \
 	src/lib/resting_timer.c \
 	src/lib/resting_timer.h \
 	src/lib/ring.c \

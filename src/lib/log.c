@@ -16,6 +16,7 @@
 #define OUR_FILES "\\(^\\|/\\)\\(src\\|fence\\)/"
 
 static char ident_copy[128];
+static char last_failure[512];
 static bool started;
 
 /* Our own messages are ours to show; libqb's chatter about its sockets is
@@ -64,8 +65,15 @@ static void to_journal(int32_t target, struct qb_log_callsite *cs, struct timesp
 	put_journal(cs->priority > LOG_DEBUG ? LOG_DEBUG : cs->priority, text);
 }
 
+const char *log_last_failure(void)
+{
+	return last_failure;
+}
+
 void log_failure(const char *ident, const char *text)
 {
+	snprintf(last_failure, sizeof(last_failure), "%s: %s", ident, text);
+	last_failure[strcspn(last_failure, "\n")] = '\0';
 	if (log_is_journal(getenv("JOURNAL_STREAM"), STDERR_FILENO))
 		put_journal(LOG_ERR, text);
 	else

@@ -20,6 +20,8 @@ void log_fini(void);
 
 /* Why the program ends, for who started it: "ident: text" on stderr, whatever is logged where. */
 void log_failure(const char *ident, const char *text);
+/* The first line of the latest of these, with its "ident: "; "" if there was none. */
+const char *log_last_failure(void);
 
 /* Is `fd` the journal's?  `stream` is the variable JOURNAL_STREAM, "DEVICE:INODE" of the
  * descriptor that systemd opened (systemd.exec(5)); NULL and nonsense: no.  A descriptor

@@ -231,6 +231,14 @@ static int check(struct vm_config *cfg)
 	return v == START_FIT ? 0 : v == START_NOT_YET ? 3 : 1;
 }
 
+/* `systemctl status` shows the reason, and the agent reads it there. */
+static int failed(int code)
+{
+	notify_status(log_last_failure());
+	log_fini();
+	return code;
+}
+
 int main(int argc, char **argv)
 {
 	struct options o = { 0 };
@@ -248,8 +256,7 @@ int main(int argc, char **argv)
 	if (rc < 0) {
 		log_failure("remusd", err);
 		vm_config_free(cfg);
-		log_fini();
-		return 2;
+		return failed(2);
 	}
 	if (o.check)
 		return check(cfg);
@@ -259,13 +266,14 @@ int main(int argc, char **argv)
 		rc = fd;
 	} else if (start_check_locked(cfg, REMUS_CONFDIR) != START_FIT) {
 		vm_config_free(cfg);
-		log_fini();
-		return 1;
+		return failed(1);
 	} else {
 		rc = run(&o, cfg, self, fd, err, sizeof(err));
 	}
-	if (rc < 0)
+	if (rc < 0) {
 		log_failure("remusd", err);
+		return failed(1);
+	}
 	log_fini();
-	return rc < 0 ? 1 : 0;
+	return 0;
 }

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
+#include "oom.h"
 #include "resting_timer.h"
 #include "util.h"
 
@@ -32,7 +33,7 @@ struct on_change {
 
 /* posix_spawn(), not fork(): the guest's memory is mapped here, and a copy of
  * the page tables would be paid for by a pause. */
-static int spawn(struct on_change *o)
+static int spawn(struct on_change *o, char *const *argv)
 {
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attr;
@@ -60,8 +61,7 @@ static int spawn(struct on_change *o)
 						POSIX_SPAWN_SETSIGMASK |
 						POSIX_SPAWN_SETSIGDEF);
 	if (rc == 0)
-		rc = posix_spawn(&o->pid, o->argv[0], &files, &attr, o->argv,
-				 environ);
+		rc = posix_spawn(&o->pid, argv[0], &files, &attr, argv, environ);
 	posix_spawn_file_actions_destroy(&files);
 	posix_spawnattr_destroy(&attr);
 	return -rc;
@@ -69,8 +69,10 @@ static int spawn(struct on_change *o)
 
 static void start(struct on_change *o)
 {
-	int rc = spawn(o);
+	char **argv = oom_ordinary_argv(o->argv);
+	int rc = argv == NULL ? -ENOMEM : spawn(o, argv);
 
+	free(argv);
 	if (rc < 0) {
 		o->pid = 0;
 		qb_log(LOG_ERR, "on_change: cannot run %s: %s", o->argv[0],

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "child.h"
+#include "oom.h"
 #include "resting_timer.h"
 #include "turn.h"
 #include "unix_connect.h"
@@ -194,6 +195,14 @@ static void on_ended(void *ctx, const char *why)
 	begin_releasing(r);
 }
 
+/* Its memory snapshots are large, and the guest keeps running without it. */
+static void prepare_child(void *ctx)
+{
+	(void)ctx;
+	if (oom_become_ordinary() < 0)
+		dprintf(STDERR_FILENO, "cannot reset oom_score_adj\n");
+}
+
 static int start_child(struct qemu_recover *r, int out, const char *stub, char *err,
 		       size_t err_bytes)
 {
@@ -207,6 +216,7 @@ static int start_child(struct qemu_recover *r, int out, const char *stub, char *
 	struct child_start c = {
 		.loop = r->s.loop, .what = "remus-recovery", .argv = (char *const *)argv,
 		.fd = fd, .fds = FD_OUT + 1, .log = log, .ended = on_ended, .ctx = r,
+		.prepare = prepare_child,
 	};
 
 	snprintf(memory, sizeof(memory), "%" PRIu64, cfg->memory_bytes);
