@@ -129,17 +129,12 @@ hook_body() {
 	END
 }
 
-# In the background, in a session of its own, with nothing of ours open.
-run_hook() {
-	setsid sh "$HOOK" "$@" </dev/null >/dev/null 2>&1 8>&- 9>&- &
-}
-
 # ---- the end of remusd ----
 
 # As good as known, and without a fork: each monitor asks.
 watcher_lives() {
 	[ -r "$WATCHER" ] && read -r watcher <"$WATCHER" &&
-		read -r comm <"/proc/$watcher/comm" && [ "$comm" = sh ]
+		read -r comm <"/proc/$watcher/comm" && one_of "$comm" "sh systemd-run"
 } 2>/dev/null
 
 watch_remusd() {
@@ -172,10 +167,29 @@ vm_died() {
 # `remusctl keep` ends remusd, for an upgrade, and leaves the guest or the epoch for the
 # next one.  That is no failure, of which Pacemaker would make an end.
 resume_kept() {
-	effective=$STATE_DIR/$NAME.conf
-	awaits_next && [ -e "$effective" ] && nothing_here || return 1
+	awaits_next && [ -e "$STATE_DIR/$NAME.conf" ] && nothing_here || return 1
 	ocf_log info "$NAME: remusd was ended by remusctl keep: starting it again"
-	start_kept && watch_remusd
+	start_again && watch_remusd
+}
+
+# Holds the queue until a preserved guest has resumed.
+start_again() {
+	effective=$STATE_DIR/$NAME.conf
+	start_kept || return
+	notes_read
+	case $told_state in primary*) until_role primary 10 ;; esac
+	return 0
+}
+
+# After ask_status.  The remusd that exits for `remusctl keep`, and the next one at first, call
+# themselves an empty backup; Pacemaker would move or stop the guest for that.  A guest that has
+# not resumed within a minute is reported.
+is_guest_preserved() {
+	[ "$remus_role,$remus_link_up" = backup,false ] && [ "$remus_state" != failed ] || return 1
+	notes_read
+	case $told_state in primary*) ;; *) return 1 ;; esac
+	preserved=$(run_dir)/$NAME
+	[ -n "$(find "$preserved.kept" "$preserved.resumed" -mmin -1 2>/dev/null)" ]
 }
 
 # ---- changes ----

@@ -390,6 +390,7 @@ log_change() { # BEFORE NOW
 # Tell the cluster what ask_status() found, as far as it is news.
 publish() {
 	look
+	! is_guest_preserved || return 0
 	# Here it is: whatever was proven is no more so.
 	[ "$remus_link_up" != true ] || [ ! -e "$PEER_GONE" ] ||
 		rm -f "$PEER_GONE"

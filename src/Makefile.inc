@@ -20,14 +20,22 @@ REMUS_LIBS = src/libremus.a $(LIBQB_LIBS) $(GNUTLS_LIBS) $(JANSSON_LIBS) \
 
 if HAVE_SYSTEMD
 nodist_systemdsystemunit_DATA = src/remusd@.service
+pacemakerdropindir = $(systemdsystemunitdir)/pacemaker.service.d
+nodist_pacemakerdropin_DATA = src/remus-ha.conf
 endif
-CLEANFILES += src/remusd@.service
+unitscriptdir = $(pkgdatadir)
+dist_unitscript_SCRIPTS = src/remusd-unit
+CLEANFILES += src/remusd@.service src/remus-ha.conf
 EXTRA_DIST += src/remusd@.service.in src/example.conf
 src/remusd@.service: $(top_srcdir)/src/remusd@.service.in Makefile
 	@$(MKDIR_P) src
 	$(AM_V_GEN)$(SED) -e 's|[@]sbindir@|$(sbindir)|g' \
-		-e 's|[@]confdir@|$(confdir)|g' \
+		-e 's|[@]confdir@|$(confdir)|g' -e 's|[@]pkgdatadir@|$(pkgdatadir)|g' \
 		'$(top_srcdir)/src/remusd@.service.in' > $@.new && mv -f $@.new $@
+# The agent starts the unit without waiting for its dependencies, so Pacemaker waits for them.
+src/remus-ha.conf: src/remusd@.service
+	$(AM_V_GEN)grep -e '^\[Unit\]' -e '^After=' src/remusd@.service > $@.new && \
+		mv -f $@.new $@
 dist_doc_DATA = README src/example.conf
 
 bashcompletiondir = $(datadir)/bash-completion/completions

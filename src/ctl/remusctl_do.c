@@ -36,7 +36,8 @@ enum ctl_exit ctl_request(const struct ctl *ctl, json_t *request, json_t **reply
 		if (ctl_is_older(*reply))
 			set_err(err, err_bytes, -EIO, "its remusd is of an older version, which does "
 				"not know %s: 'systemctl restart remusd@%s' starts the new one, and "
-				"keeps the guest", ctl->cmd, ctl->vm);
+				"keeps the guest; under Pacemaker, 'remusctl keep %s' does",
+				ctl->cmd, ctl->vm, ctl->vm);
 		x = CTL_REFUSED;
 	}
 	return x;

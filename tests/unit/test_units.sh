@@ -19,10 +19,11 @@ mkdir "$dir/bin"
 for program in remusd remusctl remus-witness remus-qdevice; do
 	ln -s /bin/true "$dir/bin/$program"
 done
+cp "$src/src/remusd-unit" "$dir/bin"
 for unit in "$src"/src/*.service.in "$src"/fence/*/*.service.in; do
 	name=$(basename "$unit" .in)
 	sed -e "s|@sbindir@|$dir/bin|g" -e "s|@bindir@|$dir/bin|g" \
-		-e 's|@confdir@|/etc/remus|g' "$unit" >"$dir/${name/@./@x.}"
+		-e 's|@confdir@|/etc/remus|g' -e "s|@pkgdatadir@|$dir/bin|g" "$unit" >"$dir/${name/@./@x.}"
 	! grep -n '@[a-z]*@' "$dir/${name/@./@x.}" ||
 		complain "$name: see above: not replaced"
 done
@@ -57,9 +58,7 @@ fi
 stopping() {
 	local command
 
-	command=$(sed -n '/^ExecStop=/,/[^\\]$/{s/^ExecStop=-//;s/\\$//;p}' "$guest" |
-		tr '\n' ' ' | sed -e 's/%i/x/g' -e 's/%n/remusd@x.service/g' \
-			-e 's/\$\$/$/g')
+	command=$(sed -n 's/%i/x/g; s/^ExecStop=-//p' "$guest")
 	rm -f "$dir/bin/remusctl" "$dir/asked"
 	cat >"$dir/bin/remusctl" <<-END
 	#!/bin/sh
