@@ -13,4 +13,4 @@ AGENT_SH = \
 	tests/agents/test_vm_shared.sh
 TESTS += $(AGENT_SH)
 EXTRA_DIST += $(AGENT_SH) tests/agents/cluster_stubs.sh tests/agents/stage.sh \
-	tests/agents/with_release
+	tests/agents/with_release tests/agents/with_systemd.sh

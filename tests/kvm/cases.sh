@@ -123,6 +123,9 @@ case_nolibrary() {
 	moves_whole_with compare "*soft-dirty cannot be used: the guest's memory is not locked*"
 }
 
+# (6.1) (6.12): under systemd, the OOM killer takes a hook and spares the larger guest
+case_oom() { LAB_LOGS=$LOGS bash "$TESTS_DIR/kvm/oom.sh"; }
+
 kvm_faults() { cat /sys/kernel/debug/kvm/"$(qemu_of alpha)"-*/pf_taken; }
 
 # 6.1 (6.12): pages that the guest only reads do not fault again after each checkpoint

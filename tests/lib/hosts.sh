@@ -164,6 +164,7 @@ host_init() {
 	cd /
 	: >/run/lab/up.ok
 	trap 'exit 0' TERM
+	trap 'exec /run/lab/init' USR1 # systemd.sh
 	while :; do
 		sleep 3600 &
 		wait $!

@@ -17,6 +17,7 @@ PACKAGES_LAB="iproute2 util-linux procps kmod cpio busybox-static redis-tools ip
 	qemu-system-x86 qemu-utils jq python3 nbdkit e2fsprogs ovmf"
 PACKAGES_CLUSTER="corosync pacemaker pacemaker-cli-utils pcs crmsh
 	resource-agents tcpdump"
+PACKAGES_SYSTEMD="systemd"
 PACKAGES_QNETD="corosync-qnetd corosync-qdevice"
 PACKAGES_BENCH="liblz4-dev pv"
 PACKAGES_XEN="mmdebstrap dpkg-dev flex bison openssh-client python3"
@@ -99,6 +100,7 @@ packages_need() {
 		build) list+=" $PACKAGES_BUILD" ;;
 		lab) list+=" $PACKAGES_LAB" ;;
 		cluster) list+=" $PACKAGES_CLUSTER" ;;
+		systemd) list+=" $PACKAGES_SYSTEMD" ;;
 		qnetd) list+=" $PACKAGES_QNETD" ;;
 		bench) list+=" $PACKAGES_BENCH" ;;
 		debian) list+=" $PACKAGES_DEBIAN" ;;
