@@ -40,8 +40,14 @@ hold() {
 	watch_remusd
 	! ask_status || publish
 	tell_wait
+	bar_spare_nodes
 	run_hook held
 }
+
+# A constraint for the promoted role makes Pacemaker plan to promote a node that has no instance
+# yet, instead of the one with the replica.  A negative score does not affect placement
+# (pcmk__add_promotion_scores() in lib/pacemaker/pcmk_sched_promotable.c of 2.1.5 to 3.0).
+bar_spare_nodes() { score_spare_nodes "--update=$SCORE_NEVER"; }
 
 # An older agent may have written it.
 renew_hook() { grep -qs 'agent held' "$HOOK" || make_hook; }
@@ -222,7 +228,7 @@ stop_timeout_ms() {
 	value=$(cibadmin --query --no-children --xpath "$OPERATIONS/op[@name='stop']" 2>/dev/null |
 		sed -n 's/.*<op .*timeout="\([0-9][0-9]*\) *\([a-z]*\)".*/\1 \2/p' | head -n 1)
 	case $value in
-	'') echo 120000 ;;
+	'') echo 60000 ;;
 	*\ ms*) echo "${value% *}" ;;
 	*\ m*) echo $((${value% *} * 60000)) ;;
 	*\ h*) echo $((${value% *} * 3600000)) ;;

@@ -82,4 +82,8 @@ node_names() { # PREDICATE of node_state
 learn_quorum() { learn has_quorum; }
 learn_peer_replica() { learn says "$remus_peer" state "backup standby"; }
 learn_peer_guest() { learn seems_primary "$remus_peer"; }
-learn_peer_fenced() { learn is_fenced "$remus_peer"; }
+learn_peer_gone() { learn is_peer_gone; }
+
+is_peer_gone() {
+	is_fenced "$remus_peer" || { has_stopped "$remus_peer" && ! says "$remus_peer" state ""; }
+}

@@ -152,7 +152,7 @@ the guest go on without it. Only with alone=run. Default: 5.
 </parameters>
 <actions>
 <action name="start" timeout="60s"/>
-<action name="stop" timeout="120s"/>
+<action name="stop" timeout="60s"/>
 <action name="monitor" timeout="20s" interval="10s" depth="0" role="Promoted"/>
 <action name="monitor" timeout="20s" interval="11s" depth="0" role="Unpromoted"/>
 <action name="promote" timeout="60s"/>

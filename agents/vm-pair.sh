@@ -107,11 +107,14 @@ offer() {
 }
 
 # Somebody runs it: where no instance is, none is asked for any more.
-decline_offers() {
+decline_offers() { score_spare_nodes -D; }
+
+score_spare_nodes() { # OPTION of attrd_updater
 	is_of_many || return 0
 	there=$(states | while read -r node _; do printf '%s ' "$node"; done)
+	[ "$remus_link_up" != true ] || there="$there$remus_peer" # even if the query has failed
 	for node in $other_nodes; do
 		one_of "$node" "$there" ||
-			attrd_updater -n "master-$RESOURCE" -N "$node" -D >/dev/null 2>&1
+			attrd_updater -n "master-$RESOURCE" -N "$node" "$1" >/dev/null 2>&1
 	done
 }

@@ -45,6 +45,8 @@ attend_preserved() {
 discard_preserved() {
 	ocf_log warn "$NAME: discarding what was preserved on $SELF: the VM has been stopped," \
 		"or has run elsewhere"
+	[ "$(cat "$PRESERVED")" != primary ] || ! is_ordered_to_stop ||
+		advise forced-off "$(date -u +%FT%RZ) the guest was ended by force: it was suspended when the VM was stopped"
 	dir=$(conf_get ram_dir)
 	rm -f "$(run_dir)/$NAME.kept" "${dir:-/dev/shm}/remus-$NAME.kept."* "$KEPT" "$PRESERVED"
 	untell waits

@@ -96,9 +96,9 @@ static bool try_take_over(const struct leave_facts *f, struct answer *a)
 {
 	if (f->link_up || is_ordered(f, "pause") || decide_one_of(f->self, f->starts))
 		return true;
-	if (f->peer_fenced == MAYBE_UNKNOWN)
-		return answer_need(a, "peer_fenced");
-	if (f->peer_fenced == MAYBE_YES)
+	if (f->peer_gone == MAYBE_UNKNOWN)
+		return answer_need(a, "peer_gone");
+	if (f->peer_gone == MAYBE_YES)
 		return answer(a, "take-over");
 	/* A stop follows all demotions, but a demotion may have left the guest running. */
 	if (!decide_one_of(f->peer, f->demotes))
@@ -169,7 +169,7 @@ static const struct fact leave_table[] = {
 	FACT(leave_facts, quorum, FACT_COSTLY),
 	FACT(leave_facts, peer_replica, FACT_COSTLY),
 	FACT(leave_facts, peer_guest, FACT_COSTLY),
-	FACT(leave_facts, peer_fenced, FACT_COSTLY),
+	FACT(leave_facts, peer_gone, FACT_COSTLY),
 	{ 0 },
 };
 

@@ -38,7 +38,7 @@ struct leave_facts {
 	enum maybe quorum;
 	enum maybe peer_replica; /* the peer reports a complete replica */
 	enum maybe peer_guest;	 /* the peer reports a running guest */
-	enum maybe peer_fenced;	 /* it is offline, and fencing proves that */
+	enum maybe peer_gone;	 /* it was fenced, or stopped with nothing preserved */
 };
 
 void decide_leave(const struct leave_facts *f, struct answer *a);

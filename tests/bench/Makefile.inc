@@ -45,6 +45,7 @@ tests_bench_bench_tracker_SOURCES = tests/bench/bench_tracker.c
 tests_bench_bench_tracker_LDADD = $(REMUS_LIBS)
 
 BENCH_SH = \
+	tests/bench/test_plans.sh \
 	tests/bench/test_plot.sh \
 	tests/bench/test_readme.sh \
 	tests/bench/test_scenarios.sh

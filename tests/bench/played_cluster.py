@@ -22,8 +22,8 @@ PLAN = {"active": "active", "promoted": "promoted", "starts": "start", "stops": 
 
 def pairs(tag, name, values):
     return (f'<{tag} id="{name}">' + "".join(
-        f'<nvpair id="{name}-{k}" name="{k}" value="{v}"/>' for k, v in values.items()) +
-        f"</{tag}>")
+        f'<nvpair id="{name}-{i}" name="{k}" value="{v}"/>'
+        for i, (k, v) in enumerate(values.items())) + f"</{tag}>")
 
 
 def result(vm, operation, rc, interval=0, suffix="last_0"):
@@ -33,7 +33,7 @@ def result(vm, operation, rc, interval=0, suffix="last_0"):
     return (f'<lrm_rsc_op id="{name}" operation_key="{vm}_{operation}_{interval}" '
             f'operation="{operation}" transition-key="{key}" transition-magic="0:{rc};{key}" '
             f'call-id="{2 if interval else 1}" rc-code="{rc}" op-status="0" '
-            f'interval="{interval}" op-digest="{RECURRING if interval else ONCE}"/>')
+            f'last-rc-change="1" interval="{interval}" op-digest="{RECURRING if interval else ONCE}"/>')
 
 
 def worked_s():
@@ -62,6 +62,7 @@ class VM:
     instances: set = dataclasses.field(default_factory=set)
     promoted: str = ""
     blocked: tuple = ()  # (node, action)
+    barred: set = dataclasses.field(default_factory=set)  # without an instance, scored -INFINITY
     # As it is.
     guest: str = ""
     replica: str = ""
@@ -78,7 +79,7 @@ class VM:
         if node in self.preserved:
             return GUEST if self.preserved[node] == "guest" else REPLICA
         if node not in self.instances:
-            return None
+            return NEVER if node in self.barred else None
         if node == self.guest:
             return GUEST if self.replica else ONLY_COPY
         if node == self.replica:
@@ -130,6 +131,9 @@ class Cluster:
         here = [vm for vm in self.vms.values()
                 if vm.rack == node.rack and node.probed and not node.fenced]
         scores = {f"master-{vm.name}": vm.score(name) for vm in here if vm.score(name)}
+        for vm in (vm for vm in here if vm.blocked[:1] == (name,)):
+            scores[f"fail-count-{vm.name}#{vm.blocked[1]}_0"] = 1
+            scores[f"last-failure-{vm.name}#{vm.blocked[1]}_0"] = 1
         state = ('in_ccm="false" crmd="offline" join="down"' if node.lost else
                  'in_ccm="true" crmd="online" join="member"')
         return (f'<node_state id="{name}" uname="{name}" {state} '
@@ -184,7 +188,8 @@ class Cluster:
                  "link_up": bool(vm.guest and others), "quorum": True, "leaving": "",
                  "order": "stop" if vm.is_disabled() else "",
                  "peer_replica": peer == vm.replica, "peer_guest": peer == vm.guest,
-                 "peer_fenced": peer in self.nodes and self.nodes[peer].lost}
+                 "peer_gone": peer in self.nodes and
+                 (self.nodes[peer].lost or peer not in {*vm.instances, *vm.preserved})}
         facts |= {k: attributes[f"CRM_meta_notify_{v}_uname"] for k, v in PLAN.items()}
         words = [f"{k}={json.dumps(v) if isinstance(v, bool) else v}" for k, v in facts.items()]
         told = subprocess.run([self.remusctl, "--json", "decide", "leave", *words], check=True,
@@ -198,7 +203,7 @@ class Cluster:
         if answer == "take-over":
             vm.guest, vm.replica = node, ""
         if answer in ("refuse", "take-over"):
-            vm.blocked = (node, action)
+            vm.blocked, vm.barred = (node, action), set(self.nodes) - vm.instances
             return False
         if answer == "shut-down":
             vm.replica = ""
@@ -214,6 +219,7 @@ class Cluster:
 
     def start(self, vm, node):
         vm.instances.add(node)
+        vm.barred.discard(node)
         kind = vm.preserved.pop(node, None)
         if kind:
             setattr(vm, kind, node)
@@ -222,6 +228,7 @@ class Cluster:
         self.story.append(f"{vm.name}: promote on {node}")
         if vm.guest not in ("", node) and (vm.promoted or vm.replica != node):
             self.counts["twice"] += 1
+            self.story.append(f"{vm.name}: it runs on {vm.guest} too: {vm}")
         elif vm.lives() and node not in (vm.guest, vm.replica):
             self.counts["ended"] += 1  # a cold boot
         if vm.guest != node:
@@ -240,10 +247,13 @@ class Cluster:
             vm.preserved = {}
         elif lived and not vm.lives():
             self.counts["ended"] += 1
-        for action in ("start", "promote"):
-            for operation, node, _ in actions:
-                if operation == action:
-                    getattr(self, action)(vm, node)
+        started = [node for operation, node, _ in actions if operation == "start"]
+        for node in started:
+            self.start(vm, node)
+        for operation, node, _ in actions:
+            # The score that a start sets ends the transition.
+            if operation == "promote" and not (node in started and vm.score(node) == NEVER):
+                self.promote(vm, node)
 
     # ---- events ----
 

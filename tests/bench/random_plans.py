@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Random clusters and an impatient administrator: does any plan of Pacemaker's end a guest?
 
-Each cluster ends with one order to an unconstrained VM, which must be obeyed.  The program prints
-KEY=VALUE words, and fails if a guest was ended or promoted twice, or an order was not obeyed.
+Each cluster ends with one order to a VM with at most some preferences, which must be obeyed.
+The program prints KEY=VALUE words, and fails if a guest was ended or promoted twice, or an order
+was not obeyed.
 """
 import argparse
 import collections
@@ -82,6 +83,8 @@ class Administrator:
     def option(self):
         name, values = self.rng.choice((("resource-stickiness", (0, 1, 100, "INFINITY")),
                                         ("priority", (0, 1, 10)),
+                                        ("failure-timeout", ("1min",)),
+                                        ("migration-threshold", (1, 3)),
                                         ("clone-max", (1, 2, 2))))
         self.vm().options[name] = self.rng.choice(values)
 
@@ -140,9 +143,15 @@ class Administrator:
 
     def is_obeyed(self):
         vm, nodes = self.vm(), self.cluster.nodes
-        guest, replica = vm.guest, vm.replica
         order = self.rng.choice(["move", "standby", "ban", "disable"] +
                                 ["ban both"] * (len(nodes) > 2))
+        for _ in range(0 if order == "move" else self.rng.randint(0, 3)):
+            self.locate(vm, self.node().name, self.rng.choice(("50", "5000", "INFINITY")),
+                        self.rng.choice(("Started", "Promoted")))
+        self.cluster.heal()
+        guest, replica = vm.guest, vm.replica
+        if not guest or not replica or vm.blocked:
+            return False
         self.cluster.story.append(f"-- {order} {vm.name}")
         banned = {"ban": [guest], "ban both": [guest, replica]}.get(order, [])
         for node in banned:

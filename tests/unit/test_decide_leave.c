@@ -59,13 +59,13 @@ static const struct {
 	{ "disable, the guest runs", REPLICA DISABLED "link_up=true,stops=a b", "await-peer" },
 	{ "disable, the guest is off", REPLICA DISABLED "stops=a b", "end" },
 	{ "the replica loses quorum", REPLICA NO_QUORUM "stops=a", "preserve" },
-	{ "the primary is fenced", REPLICA USUAL "stops=a b,starts=c d,peer_fenced=true",
+	{ "the primary is fenced", REPLICA USUAL "stops=a b,starts=c d,peer_gone=true",
 	  "take-over" },
-	{ "the primary is out of sight", REPLICA USUAL "stops=a b,peer_fenced=false", "preserve" },
+	{ "the primary is out of sight", REPLICA USUAL "stops=a b,peer_gone=false", "preserve" },
 	{ "the primary has handed over",
-	  REPLICA USUAL "stops=a b,demotes=b,peer_fenced=false,peer_guest=false", "take-over" },
+	  REPLICA USUAL "stops=a b,demotes=b,peer_gone=false,peer_guest=false", "take-over" },
 	{ "the primary has stayed",
-	  REPLICA USUAL "stops=a b,demotes=b,peer_fenced=false,peer_guest=true", "preserve" },
+	  REPLICA USUAL "stops=a b,demotes=b,peer_gone=false,peer_guest=true", "preserve" },
 };
 
 static void situations_have_their_answers(void **state)
@@ -104,7 +104,7 @@ static struct leave_facts any_facts(uint64_t *s)
 			  &f.unfit, &f.link_up, &f.witnesses, &f.tried };
 	const char **lists[] = { &f.active,   &f.promoted, &f.starts, &f.stops,
 				 &f.promotes, &f.demotes,  &f.leaving };
-	enum maybe *costly[] = { &f.quorum, &f.peer_replica, &f.peer_guest, &f.peer_fenced };
+	enum maybe *costly[] = { &f.quorum, &f.peer_replica, &f.peer_guest, &f.peer_gone };
 
 	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
 		*flags[i] = draw(s, 2);
@@ -137,7 +137,7 @@ static void no_plan_ends_the_last_copy(void **state)
 			assert_true(ordered || !peer_stops);
 		if (strcmp(a.code, "take-over") == 0)
 			assert_true(f.quorum == MAYBE_YES && !f.link_up &&
-				    (f.peer_fenced == MAYBE_YES || f.peer_guest == MAYBE_NO));
+				    (f.peer_gone == MAYBE_YES || f.peer_guest == MAYBE_NO));
 	}
 }
 

@@ -135,7 +135,7 @@ case_shutdown_time() {
 	disabled_and_enabled has_forced_off
 	[ "$(vm_last_shutdown vm1)" = unclean ]
 	vm_button vm1 0
-	on "$P" pcs resource update vm1 op demote timeout=60s stop timeout=120s
+	on "$P" pcs resource update vm1 op demote timeout=60s stop timeout=60s
 }
 
 # The whole cluster is stopped: the guest is shut down cleanly (four)
