@@ -160,6 +160,7 @@ struct vm_config {
 	size_t key_bytes;
 	uint32_t interval_ms;	 /* auto: the longest */
 	bool interval_auto;
+	uint32_t parallel_syncs; /* of this host, before this one waits; 0: it never does */
 	uint32_t max_in_flight;	 /* epochs captured but not acknowledged */
 	uint64_t capture_bytes;	 /* bound of the copy made in the pause; 0: auto */
 	uint64_t cache_bytes;	 /* bound of the old-page cache; 0: auto */

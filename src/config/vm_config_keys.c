@@ -64,6 +64,8 @@ static const struct key keys[] = {
 	  .max = VM_INTERVAL_MS_MAX, .fallback = "25" },
 	{ "max_in_flight", &kind_u32, AT(max_in_flight), .min = 1, .max = 16,
 	  .fallback = "2" },
+	{ "parallel_syncs", &kind_u32, AT(parallel_syncs), .min = 0, .max = 1000,
+	  .fallback = "2" },
 	{ "capture", &kind_size_auto, AT(capture_bytes), .min = MIB, .max = 64 * GIB,
 	  .fallback = "auto" },
 	{ "cache", &kind_size_auto, AT(cache_bytes), .min = MIB, .max = 64 * GIB,

@@ -41,6 +41,8 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/cadence.h \
 	src/epoch/primary/capture.c \
 	src/epoch/primary/capture.h \
+	src/epoch/primary/copy_queue.c \
+	src/epoch/primary/copy_queue.h \
 	src/epoch/primary/epoch.c \
 	src/epoch/primary/epoch.h \
 	src/epoch/primary/inflight.c \
@@ -57,6 +59,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/primary_link.c \
 	src/epoch/primary/primary_precopy.c \
 	src/epoch/primary/primary_priv.h \
+	src/epoch/primary/primary_queue.c \
 	src/epoch/primary/primary_resync.c \
 	src/epoch/primary/primary_send.c \
 	src/epoch/primary/primary_status.c \

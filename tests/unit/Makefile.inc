@@ -114,6 +114,7 @@ UNIT_TESTS = \
 	tests/unit/test_vm_config \
 	tests/unit/test_when \
 	tests/unit/test_cadence \
+	tests/unit/test_copy_queue \
 	tests/unit/test_precopy \
 	tests/unit/test_wire \
 	tests/unit/test_witness_apart \
@@ -494,6 +495,8 @@ tests_unit_test_qemu_idle_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_cadence_SOURCES = tests/unit/test_cadence.c
 tests_unit_test_cadence_LDADD = $(UNIT_LIBS)
+tests_unit_test_copy_queue_SOURCES = tests/unit/test_copy_queue.c
+tests_unit_test_copy_queue_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_precopy_SOURCES = tests/unit/test_precopy.c
 tests_unit_test_precopy_LDADD = $(UNIT_LIBS)
@@ -574,6 +577,7 @@ UNIT_SH = \
 	tests/unit/test_guest_clock_tcg.sh \
 	tests/unit/test_guest_log.sh \
 	tests/unit/test_interval.sh \
+	tests/unit/test_sync_turns.sh \
 	tests/unit/test_ioeventfd.sh \
 	tests/unit/test_keep.sh \
 	tests/unit/test_list_cluster.sh \

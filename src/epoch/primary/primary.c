@@ -314,6 +314,7 @@ int primary_new(struct primary **out, struct env *env, uint64_t first_epoch,
 	p->events = events;
 	p->ctx = ctx;
 	epoch_init(&p->engine, &limits);
+	copy_queue_init(&p->turn.queue, env->cfg->run_dir, env->cfg->name);
 	rc = primary_setup(p);
 	if (rc < 0) {
 		primary_free(p);
@@ -330,6 +331,7 @@ int primary_new(struct primary **out, struct env *env, uint64_t first_epoch,
 	}
 	primary_feed_event(p, &ticket);
 	primary_feed_epoch(p, EV_STARTED, first_epoch);
+	primary_queue_expect(p);
 	return 0;
 }
 
@@ -345,6 +347,7 @@ void primary_free(struct primary *p)
 	primary_precopy_forget(p);
 	primary_audit_free(p);
 	primary_resync_stop(p);
+	primary_queue_leave(p);
 	primary_disks_disconnect(p);
 	disks_forget(p->env->disks, p);
 	uplink_free(p->uplink);

@@ -22,6 +22,7 @@ void primary_link_forget(struct primary *p)
 	primary_precopy_forget(p);
 	primary_audit_stop(p);
 	primary_resync_stop(p);
+	primary_queue_leave(p);
 	sender_set_conn(p->sender, NULL, 0);
 	inflight_forget(&p->inflight, todo);
 	capture_done(&p->capture);

@@ -10,6 +10,7 @@
  *   primary_disks.c     the guest's disks
  *   primary_audit.c     the memory audit
  *   primary_resync.c    what a returning backup has already
+ *   primary_queue.c     when an initial sync has its turn
  *   primary_ticket.c    the ticket
  *   primary_handover.c  the guest is handed over
  *   primary_status.c    what is told of it
@@ -20,6 +21,7 @@
 #include "audit.h"
 #include "cadence.h"
 #include "capture.h"
+#include "copy_queue.h"
 #include "epoch.h"
 #include "inflight.h"
 #include "page_view.h"
@@ -71,6 +73,15 @@ struct primary_resync {
 	struct page_view view; /* open while it is under way */
 	uint64_t seed, began_ns;
 	gfn_t asked, answered; /* the pages below these */
+};
+
+struct primary_turn {
+	struct copy_queue queue;
+	qb_loop_timer_handle timer;
+	bool armed;
+	bool is_broken;	   /* the queue has failed */
+	uint64_t progress; /* at the last poll */
+	char why[256];	   /* it waits; "": it does not */
 };
 
 struct primary_precopy {
@@ -130,6 +141,7 @@ struct primary {
 	struct primary_disks disks;
 	struct primary_audit audit;
 	struct primary_resync resync;
+	struct primary_turn turn;
 	struct wire_hello backup; /* of the newest connection */
 	struct fitness_link fitness;
 	struct peer_version peer_version;
@@ -257,6 +269,14 @@ bool primary_resync_begins(struct primary *p);
 void primary_resync_ask(struct primary *p);
 void primary_got_resync_ack(struct primary *p, const uint8_t *payload, size_t len);
 void primary_resync_stop(struct primary *p);
+
+/* ---- primary_queue.c ---- */
+
+/* The guest has just been left alone: for some seconds, larger syncs leave it a turn. */
+void primary_queue_expect(struct primary *p);
+/* Before a live pass.  False: it has to wait, and primary_live_pass() is called again. */
+bool primary_queue_admits(struct primary *p);
+void primary_queue_leave(struct primary *p);
 
 /* ---- primary_link.c ---- */
 

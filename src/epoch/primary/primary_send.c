@@ -53,7 +53,7 @@ static void on_live_done(void *ctx);
 
 void primary_live_pass(struct primary *p)
 {
-	if (!primary_disks_pass(p))
+	if (primary_queue_admits(p) && !primary_disks_pass(p))
 		primary_pages_pass(p);
 }
 

@@ -71,6 +71,8 @@ void primary_view(const struct primary *p, struct vm_status *out)
 		out->state = STATE_SYNCING;
 	if (c == NULL && uplink_started(p->uplink))
 		out->reason = uplink_why(p->uplink);
+	if (p->turn.why[0] != '\0')
+		out->reason = p->turn.why;
 	if (p->disks.why[0] != '\0')
 		out->reason = p->disks.why;
 	out->link_up = c != NULL;

@@ -81,6 +81,7 @@ void primary_alone(struct primary *p, const struct permit *permit)
 	struct epoch_event ev = { .type = EV_TICKET_ALONE, .permit = *permit };
 
 	primary_feed_event(p, &ev);
+	primary_queue_expect(p);
 }
 
 void primary_renewed(struct primary *p, const struct permit *permit)

@@ -371,6 +371,7 @@ void sender_stats(const struct sender *s, struct sender_stats *out)
 		out->link_wait_ns += now_mono_ns() - s->waits_since_ns;
 	if (s->waited_ns == &s->stats.backup_wait_ns)
 		out->backup_wait_ns += now_mono_ns() - s->waits_since_ns;
+	out->conn_bytes = s->conn_bytes;
 	out->compression = sender_mode(s);
 	out->threads = s->threads;
 }

@@ -124,6 +124,7 @@ struct sender_stats {
 	/* the same of sender_live(), that is, of full and partial syncs */
 	uint64_t live_bytes_raw, live_bytes_sent;
 	uint64_t pages; /* taken so far, of both */
+	uint64_t conn_bytes; /* given to this connection, the disks' included */
 	/* Time so far, a wait that still lasts included: encoding; without room in the
 	 * connection; and held back by pace.h until the backup has taken in more. */
 	uint64_t busy_ns, link_wait_ns, backup_wait_ns;
