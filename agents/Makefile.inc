@@ -25,7 +25,7 @@ AGENT_PARTS = \
 	agents/vm-shared.sh \
 	agents/vm-shutdown.sh \
 	agents/vm-stop.sh \
-	agents/vm-together.sh \
+	agents/vm-takeover.sh \
 	agents/vm-unit.sh
 EXTRA_DIST += agents/vm $(AGENT_PARTS)
 

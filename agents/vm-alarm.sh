@@ -7,6 +7,7 @@
 #                       by its lock; stop ends it
 #   NAME.hook cut       runs while a primary waits for a backup out of reach
 #   NAME.hook taken     a guest was taken away from here: Pacemaker is to look
+#   NAME.hook resume    the peer is fenced: see vm-takeover.sh
 #   NAME.hook forgive   takes back, in Pacemaker's list of failures, what is over
 #   NAME.hook held      runs while the agent refuses to let go of the last copy (vm-hold.sh)
 #
@@ -124,6 +125,12 @@ hook_body() {
 			[ $? -ne 1 ] || break
 		done
 		;;
+	resume)
+		# No long wait: the proof holds only while its notification lasts.
+		case " $2 " in *" ${OCF_RESOURCE_INSTANCE%%:*} "*)
+			exec 9>"$STATE.queue" && flock -w 2 9 && agent resume "$3"
+		esac
+		;;
 	forgive) sleep 1 && agent forgive ;;
 	esac
 	END
@@ -196,6 +203,7 @@ is_guest_preserved() {
 
 vm_changed() {
 	is_moving && return
+	await_other_takeovers
 	ask_status || return "$OCF_SUCCESS" # the watcher knows why
 	notes_read
 	before=$told_state

@@ -91,7 +91,7 @@ kill_guest() { nothing_here || kill_all; }
 
 forget_instance() {
 	rm -f "$PEER_GONE" "$MOVING" "$CUT" "$HOOK" "$TO_RELOAD" "$FORMER" \
-		"$LEAVING" "$REPLACED" "$STATE_DIR/$NAME.due" "$STATE_DIR/$NAME.start-log" "$DEAF"
+		"$LEAVING" "$REPLACED" "$STATE_DIR/$NAME.start-log" "$DEAF"
 	rm -f "$(run_dir)/$NAME.again"
 	close_unit
 	[ -n "$left" ] || [ -e "$PRESERVED" ] || rm -f "$KEPT" "$IN_FORCE"

@@ -161,16 +161,7 @@ expect $OK beta stop
 
 begin "all lose power as soon as another node has taken over: what it showed is not forgotten"
 lost gamma
-# Another machine's promotion is announced there, too, and never begins.
-notify alpha pre promote alpha
-host_exec alpha test -s "/run/remus/$VM.due" || wrong "others do not learn of this promotion"
-host_exec alpha sh -c 'echo 999999999 >/run/remus/other.due'
-printf '#!/bin/sh\necho "sleep $1" >>%s\nexec /bin/sleep "$1"\n' "$STUBS/calls" |
-	install /dev/stdin "$STUBS/bin/sleep"
-: >"$STUBS/calls"
 expect $OK alpha promote
-is "what came first" "$(grep -m 1 -e '^sleep 0.05' -e 'ticket --update' "$STUBS/calls")" "sleep 0.05"
-host_exec alpha test ! -e "/run/remus/$VM.due" || wrong "others would wait for it still"
 is "the ticket" "$(stub_config remus-$VM-ticket)" "$(status alpha generation) alone(alpha)"
 lost alpha
 restart_host gamma

@@ -1,58 +1,82 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# cluster - the host of the guest loses its power under corosync and pacemaker:
-# what the time until the client's next answer is made of.
+# cluster - a host with ten guests, and with one, loses its power under corosync and pacemaker,
+# which are set up by the recipes of ocf_remus_vm(7): how long until the client's next answer.
 
-cluster_rounds() {
+cluster_round() {
+	local last dc=no
+	[[ $(crm_xml) != *"<current_dc "*" name=\"$P\" id="*"with_quorum"* ]] || dc=yes
+	client_begin "${#NODES[@]}.${#VMS[@]}.$1"
+	hear_fakes "$B"
+	split_mark
+	host_kill "$P"
+	wait_for 60 "an answer" split_answered "$ANSWERS"
+	wait_for 20 "all guests" all_fakes_heard
+	end_fakes_ear
+	client_end
+	split_take "$B" host "$ANSWERS"
+	last=$({ fakes_heard; echo $((SPLIT_FROM + DETECTION_MS + DECISION_MS + HEARD_MS)); } |
+		sort -n | tail -n 1)
+	cell nodes=${#NODES[@]} guests=${#VMS[@]} dc=$dc detection="$DETECTION_MS" \
+		decision="$DECISION_MS" heard="$HEARD_MS" last=$((last - SPLIT_FROM)) \
+		total="$FAILOVER_MS" acked="$(jq .acked "$LAB_DIR/client.json")" \
+		bad="$(jq '.lost + .duplicated + .reconnects' "$LAB_DIR/client.json")"
+	node_rejoin "$P"
+	guests_rest "$B"
+}
+
+cluster_rounds() { # two|three ROUNDS
 	local n
-	one_vm
-	for ((n = 1; n <= $1; n++)); do
-		step "round $n"
-		look
-		client_begin "$n"
-		split_mark
-		host_kill "$P"
-		wait_for 60 "an answer" split_answered "$ANSWERS"
-		sleep 1
-		client_end
-		split_take "$B" host "$ANSWERS"
-		cell round="$n" detection="$DETECTION_MS" \
-			decision="$DECISION_MS" heard="$HEARD_MS" \
-			activation="$ACTIVATION_MS" \
-			visible="$((DETECTION_MS + DECISION_MS + HEARD_MS))" \
-			total="$FAILOVER_MS" \
-			acked="$(jq .acked "$LAB_DIR/client.json")" \
-			bad="$(jq '.lost + .duplicated + .reconnects' \
-				"$LAB_DIR/client.json")"
-		node_rejoin "$P"
-		settled
+	. "$TESTS_DIR/cluster/cases/53-five-nodes.sh"
+	. "$TESTS_DIR/cluster/cases/54-many-guests.sh"
+	recipe_cluster "$1"
+	make_guests 9
+	for ((n = 1; n <= $2; n++)); do
+		cluster_round "$n"
+	done
+	remove_fakes
+	for ((n = 1; n <= $2; n++)); do
+		cluster_round "$n"
 	done
 }
 
+remove_fakes() {
+	quiet "$P" cibadmin --delete-all --force --xpath "//clone[starts-with(@id,'vm0')]"
+	VMS=(vm1)
+	wait_for 100 "rest in the cluster" idle
+	quiet "$P" cibadmin --delete-all --force --xpath "//lrm_resource[starts-with(@id,'vm0')]"
+	guests_rest "$P"
+}
+
+# Of the medians.
+cluster_ratio() { # NODES KEY
+	jq -s --argjson nodes "$1" --arg key "$2" '
+		def median($guests): map(select(.nodes == $nodes and .guests == $guests)[$key]) |
+			sort | .[(length - 1) / 2 | floor];
+		median(10) / median(1) * 100 | round / 100' "$ROWS"
+}
+
 table_cluster() {
-	local n=3
+	local n=3 nodes recipes=([2]=two [3]=three)
 	[ "$QUICK" = false ] || n=1
-	table cluster "Pacemaker: the guest's host loses its power, milliseconds" \
-		"round|round|0" "detection|detection|0" "decision|decision|0" \
-		"heard|guest heard|0" "visible|sum|0" \
-		"activation|client's answer|0" "total|sum|0" \
+	table cluster "Pacemaker: the guests' host loses its power, milliseconds" \
+		"nodes|nodes|0" "guests|guests|0" "dc|DC|-" "detection|detection|0" \
+		"decision|decision|0" "heard|guest heard|0" "last|last guest|0" "total|client's silence|0" \
 		"acked|acknowledged|0" "bad|wrong|0"
-	step "a cluster"
-	in_cluster cluster_rounds "$n"
-	rows_of_cells
-	limit_note "Limit for the client's next answer after the crash, token 1000 ms:" \
-		total 4000
-	limit_note "Limit from the promote call until the guest is heard:" \
-		heard 300
-	limit_note "Limit from the promote call until the client's answer:" \
-		activation 300
-	note "detection: until corosync on the other node has a membership" \
-		"without the lost one (token and consensus of 1000 and 1200 ms)." \
-		"decision: until Pacemaker, the node fenced, calls promote." \
-		"guest heard, client's answer: both from there; the first echo" \
-		"reply (one is asked for every 20 ms), and the first answer on" \
-		"the one TCP connection, whose repeat timer doubles each time."
+	for nodes in "${!recipes[@]}"; do
+		step "$nodes nodes"
+		in_cluster cluster_rounds "${recipes[nodes]}" "$n"
+		rows_of_cells
+		note "Ten guests against one, $nodes nodes (limit 1.5): the client's silence" \
+			"$(cluster_ratio "$nodes" total), the last guest $(cluster_ratio "$nodes" last)."
+	done
+	note "detection: until corosync on the backup's node has a membership without the lost" \
+		"one. decision: from there until the node is fenced and the agent has recorded the" \
+		"ticket. guest heard: from there until the first echo reply (one is asked for every" \
+		"20 ms). last guest: from the loss until every guest has sent a frame. client's" \
+		"silence: from the loss until the next answer on its TCP connection."
+	note "DC: the lost host was Pacemaker's DC."
 	note "wrong: writes lost or doubled, and connections made again."
 	load_note
 	table_end

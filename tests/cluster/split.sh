@@ -9,8 +9,9 @@
 #   noticed  a host: corosync on the survivor has a membership without it.
 #            A process: the cluster counts a failure of the resource.
 #            A cable: the cluster reads that the guest is not protected.
-#   called   Pacemaker's executor begins the promote action there.  A cable:
-#            the last action of the agent before the answer.
+#   called   Pacemaker's executor begins the promote action there, or, if that is
+#            earlier, the agent records the takeover's ticket.  A cable: the last
+#            action of the agent before the answer.
 #   answer   the first that the client has after that (ackclient --answers).
 #            A TCP whose last segment got lost asks again only when its timer
 #            says so, which doubles each time: 0.2, 0.7, 1.6, 3.5, 7.3 s after
@@ -65,7 +66,7 @@ split_log() { # HOST KIND: file and pattern, a line each
 		;;
 	called)
 		echo "$logs/pacemaker/pacemaker.log"
-		echo "pacemaker-execd.* executing - rsc:$VM action:promote"
+		echo "pacemaker-execd.* executing - rsc:$VM action:promote|pacemaker-based.*remus-$VM-ticket.* alone\($1\)"
 		;;
 	any)
 		echo "$logs/pacemaker/pacemaker.log"

@@ -8,4 +8,4 @@ long=(--except any_node_drained --except lost_ticket)
 [ -z "${CHECK_LONG:-}" ] || long=(--all)
 t_cases "$SRC/tests/cluster/run" "${long[@]}" \
 	--except 'w_*' --except 't_*' --except 'qdevice_*' --except 'fence_*' \
-	--except 'systemd*' --except debian --except five_nodes
+	--except 'systemd*' --except debian --except five_nodes --except many_guests

@@ -3,4 +3,4 @@
 # ten machines on five nodes, of which three are lost in turn; with --long for an hour
 # when: asked
 
-t_cases "$SRC/tests/cluster/run" ${CHECK_LONG:+--long} five_nodes
+t_cases "$SRC/tests/cluster/run" ${CHECK_LONG:+--long} five_nodes many_guests
