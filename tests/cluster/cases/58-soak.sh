@@ -105,7 +105,7 @@ soak_recover() {
 
 # As a cleanup it sees run_cleanups' exit status.  The last line is the case's verdict.
 soak_report() {
-	soak_journal end
+	soak_journal end "${SOAK_FAILURE:-}"
 	[ "$rc" -eq 0 ] || soak_judge explain
 	echo "--- the soak with SOAK_SEED=$SOAK_SEED, after $((SECONDS - BEGIN_S)) s"
 	soak_judge summary || rc=1

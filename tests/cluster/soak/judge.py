@@ -7,7 +7,8 @@
     explain   prints the last steps, and the nodes' logs around the violation or the end
 
 It reads:
-    soak.log                 "TIME step KIND TEXT", "TIME excuse ID VM CAUSE", "TIME expired ID"
+    soak.log                 "TIME step KIND TEXT", "TIME excuse ID VM CAUSE", "TIME expired ID",
+                             "TIME end FAILURE"
     client-soak-VM.log       see client.py
     watch/VM.NODE.pcap       the VM's frames that left that node
     NODE/disk/var/log/syslog where a guest was booted or resumed
@@ -166,16 +167,17 @@ def violations(lab, journal, counts, frames_until):
 # ---- the reports ----
 
 def explain(lab, journal, found):
-    end = journal[-1][0]
-    first = found[0] if found else Violation(end - 60, end, None, "")
+    """Without a violation the cluster is stuck, and its last lines may be minutes old."""
+    end, _, cause = journal[-1]
+    named = re.search(r"vm\d|$", " ".join(cause))[0]
+    first = found[0] if found else Violation(journal[0][0], end, named, "")
     print("--- the last steps")
     for at, kind, args in [event for event in journal if event[0] <= first.end][-30:]:
         print(clock(at), kind, *args)
-    print(f"--- the nodes' logs from {clock(first.begin - 30)} on")
+    print("--- the nodes' logs")
     lines = [line for line in read_syslogs(lab, RELEVANT, journal[0][0])
-             if first.begin - 30 <= line[0] <= first.end + LOG_SLACK_S]
-    if found:
-        lines = [line for line in lines if first.vm in line[2] or not re.search(r"vm\d", line[2])]
+             if first.begin - 30 <= line[0] <= first.end + LOG_SLACK_S and
+             (first.vm in line[2] or not re.search(r"vm\d", line[2]))]
     lines.sort(key=lambda line: line[0])
     for at, node, text in lines[:150] if found else lines[-150:]:
         print(clock(at), f"{node:7}", re.sub(r"^pacemaker-|\[\d+\]| +(?= )", "", text)[:190])
