@@ -43,8 +43,12 @@ vm1_undisturbed() { # NODE
 }
 
 powers_off() { # NODE
+	local journal=$LAB_DIR/$1-journal.log stops
+	stops=$(grep -c "Stopping $VM1_UNIT" "$journal")
 	say "$1 shuts down"
 	systemd_poweroff "$1"
+	[ "$(grep -c "Stopping $VM1_UNIT" "$journal")" = "$stops" ] ||
+		die "systemd stopped the VM before Pacemaker did"
 	[ "$(<"$LAB_DIR/$1-without-storage.log")" = stopped ] ||
 		die "the storage stopped under: $(cat "$LAB_DIR/$1-without-storage.log")"
 }
