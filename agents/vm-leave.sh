@@ -55,9 +55,18 @@ learn_order() {
 	case $(meta_option target-role) in
 	[Ss][Tt][Oo][Pp]*) return 0 ;;
 	[Uu][Nn][Pp][Rr][Oo]* | [Ss][Ll][Aa]*) fact=pause ;;
-	*) fact= ;;
+	*) if holds_up_a_disable; then fact=dependency; else fact=; fi ;;
 	esac
 	[ "$(meta_option clone-max)" != 0 ] && ! has_property stop-all-resources || fact=stop
+}
+
+# The VM is ordered after something, and a disabled resource has not stopped yet.  That covers
+# chains and sets of constraints.
+holds_up_a_disable() {
+	cibadmin --query --node-path --xpath "//rsc_order[@then='$RESOURCE' or @then=$CLONE/@id or
+		.//resource_ref/@id=$CLONE/@id]" >/dev/null 2>&1 &&
+		crm_mon --one-shot --output-as=xml 2>/dev/null |
+		grep -q '<resource .* target_role="[Ss]topped".* active="true"'
 }
 
 meta_option() { crm_resource --resource "$RESOURCE" --meta --get-parameter "$1" 2>/dev/null; }

@@ -87,7 +87,12 @@ take_over_first() {
 		# The others wait here, and with them the starts of new instances.
 		flock -w "$PLAN_S" 7 || exit
 		! { noted_within "$PLAN_S" "$TAKEOVERS" && one_of "$remus_peer" "$rest"; } || exit
-		! is_member "$remus_peer" && await_fenced && has_quorum && can_fence || exit
+		! is_member "$remus_peer" || {
+			flock -u 7
+			take_over_from_stopped 7>&-
+			exit
+		}
+		await_fenced && has_quorum && can_fence || exit
 		echo "$(now_s) $lost" >"$TAKEOVERS"
 		due=$(planned_here free)
 		for hook in "$STATE_DIR"/*.hook; do
@@ -97,6 +102,13 @@ take_over_first() {
 		wait
 		[ -z "$due" ] || ocf_log info "${lost% } lost: takeover ahead of promotion for ${due% }"
 	) 7>>"$TAKEOVERS"
+}
+
+# A drain, or a failure of the primary's instance alone.  Its stop is the proof.
+take_over_from_stopped() {
+	[ -n "${OCF_RESKEY_CRM_meta_notify_start_uname# }" ] && [ "$remus_link_up" != true ] &&
+		has_stopped "$remus_peer" && has_quorum && ask_plan || return 0
+	sh "$HOOK" resume "$(planned_here free)" "$remus_peer" </dev/null >/dev/null 2>&1
 }
 
 # 0: the peer is among the $lost nodes of a new $plan.

@@ -4,6 +4,9 @@
 
 #include <string.h>
 
+#define NO_QUORUM "the node has no quorum"
+#define DEPENDENCY "a resource that is ordered before it is disabled"
+
 /* The steps below return false once they have answered, as answer_need() does. */
 static bool answer(struct answer *a, const char *code)
 {
@@ -23,11 +26,26 @@ static bool remains(const struct leave_facts *f, const char *node)
 	       !decide_one_of(node, f->stops) && !decide_one_of(node, f->starts);
 }
 
+static bool leaves_no_instance(const struct leave_facts *f)
+{
+	return !remains(f, f->peer) && f->starts[strspn(f->starts, " ")] == '\0';
+}
+
 /* This node shuts down, and no other one is to have an instance: that stops the VM. */
 static bool is_last_to_leave(const struct leave_facts *f)
 {
-	return decide_one_of(f->self, f->leaving) && !remains(f, f->peer) &&
-	       f->starts[strspn(f->starts, " ")] == '\0';
+	return decide_one_of(f->self, f->leaving) && leaves_no_instance(f);
+}
+
+/* A refusal would keep the disabled resource from stopping. */
+static bool makes_way(const struct leave_facts *f)
+{
+	return is_ordered(f, "dependency") && leaves_no_instance(f);
+}
+
+static bool suspend(const struct leave_facts *f, struct answer *a, const char *why)
+{
+	return answer_because(a, f->stop ? "preserve" : "stay", "%s", why);
 }
 
 /* The peer is to have the guest, if it can.  Without a promotion nobody would run it, except
@@ -36,8 +54,8 @@ static bool try_peer(const struct leave_facts *f, struct answer *a)
 {
 	if (!remains(f, f->peer) || f->alone)
 		return true;
-	if (!decide_one_of(f->peer, f->promotes) && f->order[0] == '\0' && !f->unfit &&
-	    !decide_one_of(f->self, f->leaving))
+	if (!decide_one_of(f->peer, f->promotes) && !is_ordered(f, "stop") &&
+	    !is_ordered(f, "pause") && !f->unfit && !decide_one_of(f->self, f->leaving))
 		return true;
 	if (!f->protected && f->peer_replica == MAYBE_UNKNOWN)
 		return answer_need(a, "peer_replica");
@@ -85,10 +103,11 @@ static bool guest_leaves(const struct leave_facts *f, struct answer *a)
 	if (!try_shut_down(f, a))
 		return false;
 	if (decide_one_of(f->self, f->starts) || decide_one_of(f->self, f->promotes))
-		return answer_because(a, f->stop ? "preserve" : "stay",
-				      "Pacemaker restarts the instance on %s", f->self);
+		return suspend(f, a, "Pacemaker restarts its instance");
 	if (f->quorum == MAYBE_NO && (stops || f->stop))
-		return answer_because(a, f->stop ? "preserve" : "stay", "%s has no quorum", f->self);
+		return suspend(f, a, NO_QUORUM);
+	if (makes_way(f) && (stops || f->stop))
+		return suspend(f, a, DEPENDENCY);
 	return answer(a, "refuse");
 }
 
@@ -123,12 +142,14 @@ static bool replica_leaves(const struct leave_facts *f, struct answer *a)
 	if (is_ordered(f, "stop") || (f->quorum == MAYBE_YES && is_last_to_leave(f)))
 		return answer(a, f->link_up && peer_stops ? "await-peer" : "end");
 	if (f->quorum == MAYBE_NO)
-		return answer_because(a, "preserve", "%s has no quorum", f->self);
+		return suspend(f, a, NO_QUORUM);
+	if (makes_way(f))
+		return suspend(f, a, DEPENDENCY);
 	/* This stop is the proof by which a guest runs without a backup that it cannot reach. */
 	if (remains(f, f->peer) && decide_one_of(f->peer, f->promoted) &&
 	    !decide_one_of(f->peer, f->demotes))
 		return answer(a, "end");
-	return try_take_over(f, a) && answer_because(a, "preserve", "it may be the last copy");
+	return try_take_over(f, a) && suspend(f, a, "it may be the last copy");
 }
 
 void decide_leave(const struct leave_facts *f, struct answer *a)

@@ -32,7 +32,8 @@ struct leave_facts {
 	/* The nodes of Pacemaker's transition, as its notifications name them. */
 	const char *active, *promoted, *starts, *stops, *promotes, *demotes;
 
-	/* "stop": the VM is disabled or deleted; "pause": target-role=Unpromoted; else "". */
+	/* "stop": the VM is disabled or deleted; "pause": target-role=Unpromoted; "dependency": a
+	 * resource that is ordered before it is being disabled; else "". */
 	const char *order;
 	const char *leaving; /* the nodes whose Pacemaker is shutting down */
 	enum maybe quorum;

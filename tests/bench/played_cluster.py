@@ -32,8 +32,8 @@ def result(vm, operation, rc, interval=0, suffix="last_0"):
     name = f"{vm}_monitor_{interval}" if interval else f"{vm}_{suffix}"
     return (f'<lrm_rsc_op id="{name}" operation_key="{vm}_{operation}_{interval}" '
             f'operation="{operation}" transition-key="{key}" transition-magic="0:{rc};{key}" '
-            f'call-id="{2 if interval else 1}" rc-code="{rc}" op-status="0" '
-            f'last-rc-change="1" interval="{interval}" op-digest="{RECURRING if interval else ONCE}"/>')
+            f'call-id="{2 if interval else 1}" rc-code="{rc}" op-status="0" last-rc-change="1" '
+            f'interval="{interval}" op-digest="{RECURRING if interval else ONCE}"/>')
 
 
 def worked_s():

@@ -50,6 +50,10 @@ static const struct {
 	{ "quorum is lost", PROTECTED NO_QUORUM "stops=a b", "stay" },
 	{ "quorum is lost", PROTECTED NO_QUORUM "stops=a b,stop=true", "preserve" },
 	{ "a shutdown without quorum", PROTECTED "order=,leaving=a,quorum=false,stops=a b", "stay" },
+	{ "its storage is disabled",
+	  PROTECTED "order=dependency,leaving=,quorum=true,stops=a b,stop=true", "preserve" },
+	{ "a drain beside a disable", SYNCING "order=dependency,leaving=,quorum=true,stops=a",
+	  "refuse" },
 	{ "a restart", SYNCING USUAL "stops=a,starts=a,promotes=a", "stay" },
 	{ "a restart", SYNCING USUAL "stops=a,starts=a,promotes=a,stop=true", "preserve" },
 
@@ -98,7 +102,7 @@ static unsigned int draw(uint64_t *seed, unsigned int n)
 static struct leave_facts any_facts(uint64_t *s)
 {
 	static const char *const nodes[] = { " ", "a", "b", "a b", "c", "b c", "a c" };
-	static const char *const orders[] = { "", "", "stop", "pause" };
+	static const char *const orders[] = { "", "dependency", "stop", "pause" };
 	struct leave_facts f = { .self = "a", .peer = "b", .order = orders[draw(s, 4)] };
 	bool *flags[] = { &f.stop,  &f.guest,	&f.protected, &f.alone,
 			  &f.unfit, &f.link_up, &f.witnesses, &f.tried };

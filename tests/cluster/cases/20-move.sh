@@ -40,8 +40,11 @@ case_standby() {
 	on "$B" pcs node unstandby "$P"
 	settled_at "$B"
 	watch_goes_on
-	watch_end vm1 "$P $B"
+	# pcs disables it first, for which the guest is suspended.
 	on "$B" pcs resource delete net-clone
+	settled_at "$B"
+	watch_goes_on
+	watch_end vm1 "$P $B"
 }
 
 interleaved() {
