@@ -24,6 +24,7 @@ vm_demote() {
 		no_answer "demote"
 		return
 	fi
+	await_restored
 	case $remus_role,$remus_state in
 	primary,failed | *,failed) ctl demote ;;
 	primary,*)

@@ -63,8 +63,8 @@ learn_order() {
 # The VM is ordered after something, and a disabled resource has not stopped yet.  That covers
 # chains and sets of constraints.
 holds_up_a_disable() {
-	cibadmin --query --node-path --xpath "//rsc_order[@then='$RESOURCE' or @then=$CLONE/@id or
-		.//resource_ref/@id=$CLONE/@id]" >/dev/null 2>&1 &&
+	after="@then='$RESOURCE' or @then=$CLONE/@id or .//resource_ref/@id=$CLONE/@id"
+	cibadmin --query --node-path --xpath "//rsc_order[$after]" >/dev/null 2>&1 &&
 		crm_mon --one-shot --output-as=xml 2>/dev/null |
 		grep -q '<resource .* target_role="[Ss]topped".* active="true"'
 }

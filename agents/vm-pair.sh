@@ -27,8 +27,19 @@ is_of_many() {
 # What the definition needs besides, when it has more than two nodes.
 add_pair() { # DEFINITION
 	names_many <"$1" && ! next_entry pair <"$1" || return 0
-	choose_peer "$other_nodes"
+	{ is_left_here && peer_by_ticket && one_of "$chosen" "$other_nodes"; } ||
+		choose_peer "$other_nodes"
 	echo "pair = $SELF $chosen" >>"$1"
+}
+
+# The other node of a ticket `protected`, into $chosen.  A preserved copy is valid only with it.
+peer_by_ticket() {
+	chosen=$(read_ticket && echo "$remus_ticket")
+	case $chosen in
+	"protected($SELF,"*) chosen=${chosen#*,} chosen=${chosen%?} ;;
+	"protected("*",$SELF)") chosen=${chosen#*(} chosen=${chosen%,*} ;;
+	*) return 1 ;;
+	esac
 }
 
 # One of these nodes, into $chosen.

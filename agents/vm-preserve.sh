@@ -48,8 +48,8 @@ discard_preserved() {
 	! grep -q '^primary' "$PRESERVED" || ! is_ordered_to_stop ||
 		advise forced-off "$(date -u +%FT%RZ) the guest was ended by force: it was suspended when the VM was stopped"
 	dir=$(conf_get ram_dir)
-	rm -f "$(run_dir)/$NAME.kept" "${dir:-/dev/shm}/remus-$NAME.kept."* "$KEPT" "$PRESERVED"
-	untell waits
+	rm -f "$(run_dir)/$NAME.kept" "${dir:-/dev/shm}/remus-$NAME.kept."* "$KEPT"
+	forget_preserved
 }
 
 # Before remusd starts, which resumes a preserved guest at once.
@@ -57,19 +57,33 @@ judge_preserved() {
 	read -r was _ 2>/dev/null <"$PRESERVED" || return 0
 	if is_superseded || { [ "$was" = primary ] && is_resumed_elsewhere; }; then
 		discard_preserved
-	else
-		rm -f "$PRESERVED"
-		untell waits
 	fi
+}
+
+# Only after a start has succeeded: the next one must judge again.
+forget_preserved() {
+	[ -e "$PRESERVED" ] || return 0
+	rm -f "$PRESERVED"
+	untell waits
 }
 
 # Its backup runs it, or is promoted in this transition.
 is_resumed_elsewhere() {
-	read_ticket || return 1
-	case $remus_ticket in "protected($SELF,"*) ;; *) return 1 ;; esac
-	node=${remus_ticket#*,} node=${node%?}
-	seems_primary "$node" || {
-		one_of "$node" "$OCF_RESKEY_CRM_meta_notify_promote_uname" &&
-			says "$node" state "backup standby"
+	peer_by_ticket || return 1
+	seems_primary "$chosen" || {
+		one_of "$chosen" "$OCF_RESKEY_CRM_meta_notify_promote_uname" &&
+			says "$chosen" state "backup standby"
 	}
+}
+
+# After ask_status.  Until remusd has restored what was preserved, it calls itself an empty
+# backup.  1: it still does.
+await_restored() {
+	end=
+	while [ "$remus_role,$remus_state,$remus_link_up" = backup,syncing,false ] &&
+		{ is_left_here || is_guest_preserved; }; do
+		[ "$(now_s)" -lt "${end:=$(($(now_s) + $(timeout_s) / 3))}" ] || return 1
+		sleep 0.2
+		ask_status || return 0
+	done
 }

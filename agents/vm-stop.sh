@@ -25,7 +25,7 @@ stop_as_decided() {
 	heard=$STARTED_S
 	if answers || { may_be_last_copy && until_answers $(($(timeout_s) / 4)); }; then
 		heard=
-		decide_leave
+		if await_restored; then decide_leave; else remus_answer=preserve; fi
 	elif is_unaskable; then
 		remus_answer=refuse
 	else

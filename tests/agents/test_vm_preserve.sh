@@ -3,6 +3,7 @@
 #
 # A stop for want of quorum preserves the guest.  It resumes, unless it has run elsewhere.
 set -eu
+HOSTS="alpha beta gamma"
 # shellcheck source=tests/agents/stage.sh
 . "${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}/tests/agents/stage.sh"
 
@@ -22,8 +23,8 @@ has_kept() { host_exec "$1" test -e "/run/remus/$VM.kept"; }
 not() { ! "$@"; }
 
 echo "/cib/configuration/resources/clone/primitive[@id='$VM']" >"$STUBS/primitive"
-expect $OK alpha start
-expect $OK beta start
+expect $OK alpha start "${NOTIFY}_start_uname=alpha beta"
+expect $OK beta start "${NOTIFY}_start_uname=alpha beta"
 expect $OK alpha promote
 wait_told alpha "primary protected"
 
@@ -58,4 +59,17 @@ rm "$STUBS/quorum"
 wait_until 20 not has_kept beta || wrong "beta keeps a guest that runs on alpha"
 wait_told beta ""
 is "beta's memory" "$(host_exec beta find /dev/shm -name "remus-$VM*")" ""
+
+begin "a preserved replica is the last copy, and the second instance comes to a third node"
+planned beta start
+wait_told alpha "primary protected"
+wait_told beta "backup standby"
+host_kill alpha
+forget_node alpha
+stopped_without_quorum beta
+rm "$STUBS/quorum"
+planned gamma start "${NOTIFY}_start_uname=beta gamma"
+planned beta start "${NOTIFY}_start_uname=beta gamma"
+is "beta's score" "$(stub_score beta)" 1000
+is "gamma's score" "$(stub_score gamma)" -INFINITY
 log ok
