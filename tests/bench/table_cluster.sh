@@ -4,14 +4,23 @@
 # cluster - a host with ten guests, and with one, loses its power under corosync and pacemaker,
 # which are set up by the recipes of ocf_remus_vm(7): how long until the client's next answer.
 
+# The guest has answered the client, and an echo request, after this millisecond.
+is_back() { [ -n "$(split_answer "$ANSWERS" "$1")" ] && [ "$(split_echoes | tail -n 1)" -gt "$1" ]; }
+
 cluster_round() {
 	local last dc=no
+	host_running "$P" || {
+		# So that one node has all new backups.
+		[ ${#NODES[@]} -eq 2 ] || wait_for 200 "all protected on $B" all_protected_on "$B"
+		node_rejoin "$P"
+		guests_rest "$B"
+	}
 	[[ $(crm_xml) != *"<current_dc "*" name=\"$P\" id="*"with_quorum"* ]] || dc=yes
 	client_begin "${#NODES[@]}.${#VMS[@]}.$1"
 	hear_fakes "$B"
 	split_mark
 	host_kill "$P"
-	wait_for 60 "an answer" split_answered "$ANSWERS"
+	wait_for 60 "an answer" is_back $(($(now_ms) + 5 * SPLIT_STRAY_MS))
 	wait_for 20 "all guests" all_fakes_heard
 	end_fakes_ear
 	client_end
@@ -22,8 +31,6 @@ cluster_round() {
 		decision="$DECISION_MS" heard="$HEARD_MS" last=$((last - SPLIT_FROM)) \
 		total="$FAILOVER_MS" acked="$(jq .acked "$LAB_DIR/client.json")" \
 		bad="$(jq '.lost + .duplicated + .reconnects' "$LAB_DIR/client.json")"
-	node_rejoin "$P"
-	guests_rest "$B"
 }
 
 cluster_rounds() { # two|three ROUNDS
@@ -42,31 +49,31 @@ cluster_rounds() { # two|three ROUNDS
 }
 
 remove_fakes() {
-	quiet "$P" cibadmin --delete-all --force --xpath "//clone[starts-with(@id,'vm0')]"
+	wait_for 100 "rest in the cluster" idle
+	quiet "$B" cibadmin --delete-all --force --xpath "//clone[starts-with(@id,'vm0')]"
 	VMS=(vm1)
 	wait_for 100 "rest in the cluster" idle
-	quiet "$P" cibadmin --delete-all --force --xpath "//lrm_resource[starts-with(@id,'vm0')]"
-	guests_rest "$P"
+	quiet "$B" cibadmin --delete-all --force --xpath "//lrm_resource[starts-with(@id,'vm0')]"
 }
 
 # Of the medians.
 cluster_ratio() { # NODES KEY
 	jq -s --argjson nodes "$1" --arg key "$2" '
 		def median($guests): map(select(.nodes == $nodes and .guests == $guests)[$key]) |
-			sort | .[(length - 1) / 2 | floor];
+			sort | (.[(length - 1) / 2 | floor] + .[length / 2 | floor]) / 2;
 		median(10) / median(1) * 100 | round / 100' "$ROWS"
 }
 
 table_cluster() {
-	local n=3 nodes recipes=([2]=two [3]=three)
-	[ "$QUICK" = false ] || n=1
+	local nodes recipes=([2]=two [3]=three) rounds=([2]=2 [3]=3)
+	[ "$QUICK" = false ] || rounds=([2]=1 [3]=1)
 	table cluster "Pacemaker: the guests' host loses its power, milliseconds" \
 		"nodes|nodes|0" "guests|guests|0" "dc|DC|-" "detection|detection|0" \
 		"decision|decision|0" "heard|guest heard|0" "last|last guest|0" "total|client's silence|0" \
 		"acked|acknowledged|0" "bad|wrong|0"
 	for nodes in "${!recipes[@]}"; do
 		step "$nodes nodes"
-		in_cluster cluster_rounds "${recipes[nodes]}" "$n"
+		in_cluster cluster_rounds "${recipes[nodes]}" "${rounds[nodes]}"
 		rows_of_cells
 		note "Ten guests against one, $nodes nodes (limit 1.5): the client's silence" \
 			"$(cluster_ratio "$nodes" total), the last guest $(cluster_ratio "$nodes" last)."
