@@ -178,6 +178,9 @@ def explain(lab, journal, found):
     lines = [line for line in read_syslogs(lab, RELEVANT, journal[0][0])
              if first.begin - 30 <= line[0] <= first.end + LOG_SLACK_S and
              (first.vm in line[2] or not re.search(r"vm\d", line[2]))]
+    # A transition's line names its input file, which matters only if there were actions.
+    planned = {line[:2] for line in lines if "Actions: " in line[2]}
+    lines = [line for line in lines if "Calculated" not in line[2] or line[:2] in planned]
     lines.sort(key=lambda line: line[0])
     for at, node, text in lines[:150] if found else lines[-150:]:
         print(clock(at), f"{node:7}", re.sub(r"^pacemaker-|\[\d+\]| +(?= )", "", text)[:190])
