@@ -21,6 +21,7 @@ AGENT_PARTS = \
 	agents/vm-pair.sh \
 	agents/vm-parameters.sh \
 	agents/vm-preserve.sh \
+	agents/vm-previous.sh \
 	agents/vm-renew.sh \
 	agents/vm-shared.sh \
 	agents/vm-shutdown.sh \

@@ -54,7 +54,9 @@ attend_options() {
 	looked_at_options=$time
 	notes_write
 	wrong=
-	unblock # a node that died in a refusal has left it
+	# A node that died in a refusal has left these.
+	unblock
+	drop_preference
 	ask_clone || return 0
 	complete_options
 	judge_clone
@@ -92,11 +94,15 @@ complete_options() {
 		put_right "$name" 1 "$ONE_COPY"
 }
 
+clone_id() {
+	cibadmin --query --node-path --xpath "$CLONE" 2>/dev/null |
+		sed -n "s/.*@id='\([^']*\)'.*/\1/p"
+}
+
 # Of the clone itself: crm_resource would prefer the primitive, where pcs writes what
 # stands behind "promotable meta", and where these options have no effect.
 put_right() { # OPTION VALUE REASON
-	clone=$(cibadmin --query --node-path --xpath "$CLONE" 2>/dev/null |
-		sed -n "s/.*@id='\([^']*\)'.*/\1/p")
+	clone=$(clone_id)
 	out=$(crm_resource --resource "$clone" --force --meta --set-parameter "$1" \
 		--parameter-value "$2" 2>&1) || {
 		object "$1=$2 is needed: $3 (pcs resource meta $clone $1=$2)"

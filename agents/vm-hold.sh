@@ -41,6 +41,7 @@ hold() {
 	! ask_status || publish
 	tell_wait
 	bar_spare_nodes
+	prefer_previous_replica
 	run_hook held
 }
 
@@ -60,8 +61,9 @@ refusal() {
 # For each action that shows the instance to be managed again.
 end_hold() {
 	[ -e "$HELD" ] || [ -e "$TRIED" ] || return 0
-	rm -f "$HELD" "$TRIED" "$TOLD" "$LINKED"
+	rm -f "$HELD" "$TRIED" "$TOLD" "$LINKED" "$PREFERRED"
 	unblock
+	drop_preference
 	untell waits
 }
 
@@ -71,8 +73,10 @@ tell_wait() {
 		wait="for Pacemaker to promote $remus_peer: see pcs constraint"
 		;;
 	"primary syncing")
-		pages=${remus_sync_total_pages:-0}
-		wait="for the sync to $remus_peer: memory $((100 * ${remus_sync_done_pages:-0} / (pages > 0 ? pages : 1))) %"
+		percent=0
+		[ "${remus_sync_done_pages:-0}" -le 0 ] ||
+			percent=$((100 * remus_sync_done_pages / remus_sync_total_pages))
+		wait="for the sync to $remus_peer: memory $percent %"
 		[ "${remus_disks:-none}" = none ] ||
 			wait="$wait, $((${remus_disks_differ_bytes:-0} >> 20)) MB of disks left"
 		wait="$wait${remus_reason:+ ($remus_reason)}"
@@ -91,12 +95,17 @@ circumstances() {
 	cib=$(cibadmin --query 2>/dev/null) || return 1
 	printf '%s\n' "$cib" "=$1" | sed -E -e 's/ crm-debug-origin="[^"]*"//' \
 		-e '/ name="(remus-|master-|fail-count-|last-failure-|last-lrm-refresh)/d' \
+		-e '/-remus-previous"/d' \
 		-e '/^=|<(rsc_|resource_ref|rule|expression|nvpair|node_state|clone|primitive)/!d' |
 		cksum
 }
 
 # 0: the hook is to call again.
 vm_held() {
+	# The hook has inherited the transition of the refusal.
+	for list in active promoted master start stop promote demote; do
+		unset "OCF_RESKEY_CRM_meta_notify_${list}_uname"
+	done
 	[ ! -e "$PRESERVED" ] || {
 		attend_preserved
 		return
@@ -108,6 +117,7 @@ vm_held() {
 	1) # not yet, or an administrator has cleaned it up
 		[ "$waited" -ge "$LISTED_S" ] || return 0
 		unblock
+		drop_preference
 		untell waits
 		rm -f "$HELD"
 		return 1

@@ -96,6 +96,7 @@ forget_instance() {
 	close_unit
 	[ -n "$left" ] || [ -e "$PRESERVED" ] || rm -f "$KEPT" "$IN_FORCE"
 	forget_notes
+	! read_ticket || tell_own_ticket
 	offer || promotion_score -D >/dev/null 2>&1
 	forget_new_names
 	tell_in_force ""

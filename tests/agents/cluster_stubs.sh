@@ -86,7 +86,7 @@ stubs_make() {
 			echo "/cib/configuration/resources/clone[@id='vm1-clone']"
 			exit 0
 			;;
-		*lrm_rsc_op* | */operations*) exit 105 ;;
+		*lrm_rsc_op* | */operations* | //rsc_location* | //rsc_order*) exit 105 ;;
 		//primitive*) file=primitive ;;
 		//rsc_defaults*) file=rsc_defaults ;;
 		*) file= ;;

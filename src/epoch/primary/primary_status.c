@@ -112,9 +112,11 @@ void primary_status(const struct primary *p, struct vm_status *out)
 	out->resyncs = p->resyncs;
 	out->resyncs_full = p->resyncs_full;
 	if (p->engine.link == EPOCH_LINK_LIVE) {
+		uint64_t left = page_bitmap_count(&p->todo);
+
+		/* The total is 0 while the disks go first. */
 		out->sync_total_pages = p->sync_total;
-		out->sync_done_pages = p->sync_total -
-				       page_bitmap_count(&p->todo);
+		out->sync_done_pages = p->sync_total > left ? p->sync_total - left : 0;
 	}
 	out->epochs = p->epochs;
 	out->held_pauses = p->held_pauses;

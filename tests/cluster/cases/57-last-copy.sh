@@ -25,7 +25,7 @@ stage_four() {
 	watch_start
 }
 
-has_no_trace() { ! quiet "$(asked)" cibadmin --query | has 'on-fail\|remus-vm1-waits" value="[^"]'; }
+has_no_trace() { ! quiet "$(asked)" cibadmin --query | has 'on-fail\|remus-previous\|remus-vm1-waits" value="[^"]'; }
 
 at_rest() {
 	wait_for 120 "vm1 protected" protected_without "${1:-none}"
@@ -188,4 +188,26 @@ case_no_quorum() {
 	watch_goes_on
 	watch_end vm1 "$first $second"
 	plug "$first" ring
+}
+
+is_torn() { [ "$(vm_value vm1 "$1" .disks)" = torn ]; }
+
+# A drain in the sync of a blank node: the guest goes to the node with a previous replica (fresh)
+case_previous_replica() {
+	local VM_DISK=64M VM_DISK_FILL=24 first second blank n
+	any_node_begin cluster_start
+	first=$P second=$B
+	for n in "${NODES[@]}"; do
+		[ "$n" = "$first" ] || [ "$n" = "$second" ] || blank=$n
+	done
+	link_throttle "$blank" 1
+	on "$first" pcs node standby "$second"
+	wait_for 120 "a sync to $blank" is_torn "$blank"
+	[ "$(vm_value vm1 "$first" .sync_done_pages)" -ge 0 ]
+	on "$first" pcs node unstandby "$second"
+	on "$first" pcs node standby "$first"
+	wait_for 120 "vm1 promoted on $second" promoted vm1-clone "$second"
+	link_throttle "$blank" 0
+	at_rest "$first"
+	watch_end vm1 "$first $second"
 }
