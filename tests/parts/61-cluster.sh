@@ -4,7 +4,8 @@
 # when: all
 # runs: beside
 
-long=(--except any_node_drained --except lost_ticket)
+long=(--except any_node_drained --except lost_ticket --except all_drained --except last_replica
+	--except shutdown_time --except previous_replica)
 [ -z "${CHECK_LONG:-}" ] || long=(--all)
 t_cases "$SRC/tests/cluster/run" "${long[@]}" \
 	--except 'w_*' --except 't_*' --except 'qdevice_*' --except 'fence_*' \
