@@ -86,7 +86,8 @@ static bool try_shut_down(const struct leave_facts *f, struct answer *a)
 
 static bool guest_leaves(const struct leave_facts *f, struct answer *a)
 {
-	bool to_peer = decide_one_of(f->peer, f->promotes), stops = decide_one_of(f->self, f->stops);
+	bool to_peer = decide_one_of(f->peer, f->promotes),
+	     stops = decide_one_of(f->self, f->stops);
 
 	/* A planned switchover costs no query. */
 	if (!f->stop && !f->tried && f->protected && to_peer && remains(f, f->peer))
@@ -168,30 +169,18 @@ static void leave(const void *facts, struct answer *a)
 }
 
 static const struct fact leave_table[] = {
-	FACT(leave_facts, self, FACT_WORD),
-	FACT(leave_facts, peer, FACT_WORD),
-	FACT(leave_facts, stop, FACT_BOOL),
-	FACT(leave_facts, guest, FACT_BOOL),
-	FACT(leave_facts, replica, FACT_BOOL),
-	FACT(leave_facts, protected, FACT_BOOL),
-	FACT(leave_facts, alone, FACT_BOOL),
-	FACT(leave_facts, unfit, FACT_BOOL),
-	FACT(leave_facts, link_up, FACT_BOOL),
-	FACT(leave_facts, witnesses, FACT_BOOL),
-	FACT(leave_facts, tried, FACT_BOOL),
-	FACT(leave_facts, active, FACT_TEXT),
-	FACT(leave_facts, promoted, FACT_TEXT),
-	FACT(leave_facts, starts, FACT_TEXT),
-	FACT(leave_facts, stops, FACT_TEXT),
-	FACT(leave_facts, promotes, FACT_TEXT),
-	FACT(leave_facts, demotes, FACT_TEXT),
-	FACT(leave_facts, order, FACT_COSTLY_TEXT),
-	FACT(leave_facts, leaving, FACT_COSTLY_TEXT),
-	FACT(leave_facts, quorum, FACT_COSTLY),
-	FACT(leave_facts, peer_replica, FACT_COSTLY),
-	FACT(leave_facts, peer_guest, FACT_COSTLY),
-	FACT(leave_facts, peer_gone, FACT_COSTLY),
-	{ 0 },
+	FACT(leave_facts, self, FACT_WORD),	      FACT(leave_facts, peer, FACT_WORD),
+	FACT(leave_facts, stop, FACT_BOOL),	      FACT(leave_facts, guest, FACT_BOOL),
+	FACT(leave_facts, replica, FACT_BOOL),	      FACT(leave_facts, protected, FACT_BOOL),
+	FACT(leave_facts, alone, FACT_BOOL),	      FACT(leave_facts, unfit, FACT_BOOL),
+	FACT(leave_facts, link_up, FACT_BOOL),	      FACT(leave_facts, witnesses, FACT_BOOL),
+	FACT(leave_facts, tried, FACT_BOOL),	      FACT(leave_facts, active, FACT_TEXT),
+	FACT(leave_facts, promoted, FACT_TEXT),	      FACT(leave_facts, starts, FACT_TEXT),
+	FACT(leave_facts, stops, FACT_TEXT),	      FACT(leave_facts, promotes, FACT_TEXT),
+	FACT(leave_facts, demotes, FACT_TEXT),	      FACT(leave_facts, order, FACT_COSTLY_TEXT),
+	FACT(leave_facts, leaving, FACT_COSTLY_TEXT), FACT(leave_facts, quorum, FACT_COSTLY),
+	FACT(leave_facts, peer_replica, FACT_COSTLY), FACT(leave_facts, peer_guest, FACT_COSTLY),
+	FACT(leave_facts, peer_gone, FACT_COSTLY),    { 0 },
 };
 
 const struct question question_leave = { "leave", leave_table, sizeof(struct leave_facts), leave };

@@ -20,15 +20,15 @@
 
 struct leave_facts {
 	const char *self, *peer;
-	bool stop;	  /* the action; else it is a demotion */
-	bool guest;	  /* the guest runs here */
-	bool replica;	  /* a complete and current replica is here */
-	bool protected;	  /* the guest's state */
-	bool alone;	  /* the ticket: no other node can resume the guest */
-	bool unfit;	  /* a check of the peer has failed */
-	bool link_up;	  /* to the peer */
-	bool witnesses;	  /* they decide which copy may be seen */
-	bool tried;	  /* a handover has failed in this action */
+	bool stop;	/* the action; else it is a demotion */
+	bool guest;	/* the guest runs here */
+	bool replica;	/* a complete and current replica is here */
+	bool protected; /* the guest's state */
+	bool alone;	/* the ticket: no other node can resume the guest */
+	bool unfit;	/* a check of the peer has failed */
+	bool link_up;	/* to the peer */
+	bool witnesses; /* they decide which copy may be seen */
+	bool tried;	/* a handover has failed in this action */
 	/* The nodes of Pacemaker's transition, as its notifications name them. */
 	const char *active, *promoted, *starts, *stops, *promotes, *demotes;
 

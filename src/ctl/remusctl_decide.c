@@ -12,13 +12,8 @@
 #include "util.h"
 
 static const struct question *const questions[] = {
-	&question_activate,
-	&question_behind,
-	&question_boot,
-	&question_leave,
-	&question_offer,
-	&question_score,
-	&question_ticket,
+	&question_activate, &question_behind, &question_boot,	&question_leave,
+	&question_offer,    &question_score,  &question_ticket,
 };
 
 static const struct question *find_question(const char *name, char *err, size_t err_bytes)

@@ -49,7 +49,8 @@ static const struct {
 	  "hand-over" },
 	{ "quorum is lost", PROTECTED NO_QUORUM "stops=a b", "stay" },
 	{ "quorum is lost", PROTECTED NO_QUORUM "stops=a b,stop=true", "preserve" },
-	{ "a shutdown without quorum", PROTECTED "order=,leaving=a,quorum=false,stops=a b", "stay" },
+	{ "a shutdown without quorum", PROTECTED "order=,leaving=a,quorum=false,stops=a b",
+	  "stay" },
 	{ "its storage is disabled",
 	  PROTECTED "order=dependency,leaving=,quorum=true,stops=a b,stop=true", "preserve" },
 	{ "a drain beside a disable", SYNCING "order=dependency,leaving=,quorum=true,stops=a",
@@ -82,10 +83,11 @@ static void situations_have_their_answers(void **state)
 		int n = 0;
 
 		snprintf(text, sizeof(text), "self=a,peer=b,%s", rows[i].facts);
-		for (char *w = strtok_r(text, ",", &rest); w != NULL; w = strtok_r(NULL, ",", &rest))
+		for (char *w = strtok_r(text, ",", &rest); w != NULL;
+		     w = strtok_r(NULL, ",", &rest))
 			words[n++] = w;
-		decide_read_facts(&question_leave, words, n, &f, err, sizeof(err));
-		assert_string_equal(err, "");
+		if (decide_read_facts(&question_leave, words, n, &f, err, sizeof(err)) < 0)
+			fail_msg("%s: %s", rows[i].title, err);
 		decide_leave(&f, &a);
 		snprintf(got, sizeof(got), "%s%s%s", a.code, *a.value != '\0' ? " " : "", a.value);
 		if (strcmp(got, rows[i].answer) != 0)
