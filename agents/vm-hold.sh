@@ -23,6 +23,8 @@ RETRY_S=300
 # How long a node that shuts down waits for another node to get an instance.
 SUCCESSOR_S=30
 PEER_STOP_S=3
+# A remusd that does not answer for so long hangs.
+SILENT_S=30
 # Each change of an attribute makes Pacemaker begin a new transition.
 PROGRESS_EVERY_S=5
 
@@ -127,9 +129,12 @@ vm_held() {
 		return
 		;;
 	esac
-	if ask_status; then
+	if ask_status || until_answers "$SILENT_S"; then
+		await_restored || return 0
 		attend_held
-	elif cannot_ask || ! nothing_here; then
+	elif cannot_ask; then
+		return 0
+	elif ! nothing_here; then
 		seen=silent
 	else
 		resume_kept && return 0
@@ -227,10 +232,10 @@ imagine_plan() { # LEAVING-NODES
 	OCF_RESKEY_CRM_meta_notify_stop_uname=$1
 	OCF_RESKEY_CRM_meta_notify_active_uname=$(states | cut -d ' ' -f 1 | tr '\n' ' ')
 	OCF_RESKEY_CRM_meta_notify_start_uname=
-	noted_within "$SUCCESSOR_S" "$LINKED" || return 0
-	for node in $(node_names "[@join='member']"); do
-		one_of "$node" "$1 $remus_peer" ||
-			OCF_RESKEY_CRM_meta_notify_start_uname=$node
+	successors=$OCF_RESKEY_CRM_meta_notify_active_uname
+	! noted_within "$SUCCESSOR_S" "$LINKED" || successors=$(node_names "[@join='member']")
+	for node in $successors; do
+		one_of "$node" "$1 $remus_peer" || OCF_RESKEY_CRM_meta_notify_start_uname=$node
 	done
 }
 
