@@ -304,10 +304,12 @@ class Cluster:
     def heal(self):
         """As if the administrator waited."""
         done = self.settle()
-        for _ in range(4):
-            if not self.sync():
+        for turn in range(5):
+            synced = self.sync()
+            # Every refusal is tried again once, and then after each change.
+            retried = (synced or turn == 0) and self.retry()
+            if not synced and not retried:
                 break
-            self.retry()
             for operation, nodes in self.settle().items():
                 done[operation] += nodes
         return done

@@ -17,7 +17,7 @@ plans_row() { # SCHEDULER AGENT CLUSTERS [OPTION]
 }
 
 table_plans() {
-	local clusters=170
+	local clusters=100
 	[ "$QUICK" = false ] || clusters=2
 	packages_need cluster
 	table plans "Pacemaker's scheduler: random configurations and events" \
@@ -28,7 +28,7 @@ table_plans() {
 	if [ "$QUICK" = false ]; then
 		trixie_scheduler
 		plans_row "$TRIXIE_SCHEDULER" remus "$clusters"
-		plans_row crm_simulate obedient 20 --obedient
+		plans_row crm_simulate obedient 10 --obedient
 	fi
 	note "2 to 6 nodes and 1 to 5 VMs; constraints, scores, capacities and options change, and" \
 		"nodes are drained and lost, often before a sync is complete. The agent's answers are" \
