@@ -23,7 +23,6 @@ table_placement() {
 	placement_row 16 100 16 8
 	if [ "$QUICK" = false ]; then
 		placement_row 32 300 16 8
-		placement_row 100 1000 10 5
 	fi
 	note "$(pacemakerd --version | sed -n 1p), placement-strategy=balanced, guests of 4 GB." \
 		"group: the nodes that a machine may have, by a rule; the three are of one. room: a" \
