@@ -37,9 +37,9 @@ struct fact {
 };
 
 /* A row of the table for a member of `struct type`; the fact has the member's name. */
-#define FACT(type, member, fact_kind)                                                       \
-	{                                                                                   \
-		.name = #member, .kind = fact_kind, .offset = offsetof(struct type, member) \
+#define FACT(type, member, fact_kind)                                                         \
+	{                                                                                     \
+		.name = #member, .kind = (fact_kind), .offset = offsetof(struct type, member) \
 	}
 
 struct answer {
