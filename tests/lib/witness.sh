@@ -16,6 +16,7 @@
 #   witness_crash NAME         its host loses its power; witness_start brings it
 #                              back with what it had stored
 #   witness_disk NAME full|ro|rw   full, read-only, or writable again
+#   witness_disk_back NAME         its state is on its own disk again
 #   witness_ready NAME         does it answer?
 #   witness_block HOST NAME, witness_unblock HOST NAME
 #                              nothing passes between the two (an asymmetric cut)
@@ -118,6 +119,20 @@ witness_disk() {
 		ro) mount -o remount,ro $d ;;
 		rw) mount -o remount,rw $d; rm -f $d/ballast ;;
 		esac' "$2"
+}
+
+# After witness_disk.  A crash would lose the tmpfs, and the witness would come back with the ticket
+# that it had before.
+witness_disk_back() {
+	witness_stop "$1"
+	# shellcheck disable=SC2016 # expands in the host
+	host_exec "$1" sh -ec 'd=/var/lib/remus/witness
+		rm -r /run/copy
+		cp -a $d /run/copy
+		umount $d
+		cp -a /run/copy/. $d
+		rm -r /run/copy'
+	witness_start "$1"
 }
 
 witness_crash() { host_kill "$1"; }

@@ -402,6 +402,7 @@ case_w_both_hosts() {
 
 # witnesses: one with a full disk decides, those that cannot write do not (witnesses)
 case_w_disks_full() {
+	local w
 	witness_disk w1 full
 	witness_disk w2 ro
 	witness_disk w3 ro
@@ -413,6 +414,9 @@ case_w_disks_full() {
 	watch_goes_on
 	witness_disk w1 rw
 	witness_disk w3 rw
+	for w in w1 w2 w3; do
+		witness_disk_back "$w"
+	done
 	node_rejoin "$P"
 	clean_settled
 	watch_end vm1 "$P $B"
