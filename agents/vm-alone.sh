@@ -46,8 +46,7 @@ is_fenced() { ! is_member "$1" && is_gone_for_sure "$1" && is_offline_and_clean 
 # By the latest result in Pacemaker's history, of a stop or of a probe.
 has_stopped() { # NODE
 	latest="//node_state[@uname='$1'][@join='member']//lrm_rsc_op[@id='${RESOURCE}_last_0']"
-	cibadmin --query --node-path --xpath \
-		"${latest}[@operation='stop' and @rc-code='0' or @rc-code='7']" >/dev/null 2>&1
+	cib_has "${latest}[@operation='stop' and @rc-code='0' or @rc-code='7']"
 }
 
 peer_is_gone() {

@@ -29,6 +29,17 @@ GRACE_S=20
 
 attr() { echo "remus-$NAME-$1"; }
 
+# 0: the CIB has a match; 1: it has none; 2: unknown.  A live CIB finds nothing for an XPath
+# with a newline.
+cib_has() { # XPATH
+	cibadmin --query --node-path --xpath "$1" >/dev/null 2>&1
+	case $? in
+	0) return 0 ;;
+	105 | 6) return 1 ;;
+	esac
+	return 2
+}
+
 # The word of everyone who has an instance, as lines "NODE VALUE" (the value may have blanks).
 states() { words state; }
 

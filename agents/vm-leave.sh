@@ -47,10 +47,8 @@ await_sync() {
 learn_order() {
 	fact=stop
 	[ -n "$OCF_RESKEY_CRM_meta_on_node" ] || return 0
-	cibadmin --query --node-path --xpath "//primitive[@id='$RESOURCE']" >/dev/null 2>&1
-	case $? in
-	105 | 6) return 0 ;; # deleted
-	esac
+	cib_has "//primitive[@id='$RESOURCE']"
+	[ $? -ne 1 ] || return 0 # deleted
 	# These two apply rules and defaults, as the scheduler does.
 	case $(meta_option target-role) in
 	[Ss][Tt][Oo][Pp]*) return 0 ;;
@@ -64,7 +62,7 @@ learn_order() {
 # chains and sets of constraints.
 holds_up_a_disable() {
 	after="@then='$RESOURCE' or @then=$CLONE/@id or .//resource_ref/@id=$CLONE/@id"
-	cibadmin --query --node-path --xpath "//rsc_order[$after]" >/dev/null 2>&1 &&
+	cib_has "//rsc_order[$after]" &&
 		crm_mon --one-shot --output-as=xml 2>/dev/null |
 		grep -q '<resource .* target_role="[Ss]topped".* active="true"'
 }

@@ -57,12 +57,5 @@ restore_op() { # ACTION
 # 0: Pacemaker's history has a failure of the action; 1: it has none; 2: unknown.
 is_listed() { # ACTION NODE, or "" for any
 	node="//node_state${2:+[@uname='$2']}"
-	cibadmin --query --node-path --xpath \
-		"$node//lrm_resource[@id='$RESOURCE']/lrm_rsc_op[@operation='$1'][@rc-code!='0']" \
-		>/dev/null 2>&1
-	case $? in
-	0) return 0 ;;
-	105 | 6) return 1 ;;
-	esac
-	return 2
+	cib_has "$node//lrm_resource[@id='$RESOURCE']/lrm_rsc_op[@operation='$1'][@rc-code!='0']"
 }

@@ -34,8 +34,7 @@ prefer_previous_replica() {
 disks_worth_a_switch() { echo $((${remus_sync_done_pages:-0} * 4096)); }
 
 drop_preference() {
-	cibadmin --query --node-path --xpath "//rsc_location[@id='$PREFERENCE']" >/dev/null 2>&1 ||
-		return 0
+	cib_has "//rsc_location[@id='$PREFERENCE']" || return 0
 	out=$(cibadmin --delete --xpath "//rsc_location[@id='$PREFERENCE']" 2>&1) ||
 		ocf_log warn "$NAME: cannot remove the constraint $PREFERENCE: $out"
 }

@@ -16,6 +16,8 @@ export CIB_file
 on_exit rm -f "$CIB_file"
 NAME=vm1 RESOURCE=vm1 STATE_DIR=/nowhere
 ocf_log() { die "$*"; }
+# shellcheck source=agents/vm-cluster.sh
+. "$top/agents/vm-cluster.sh"
 # shellcheck source=agents/vm-on-fail.sh
 . "$top/agents/vm-on-fail.sh"
 
