@@ -13,6 +13,7 @@ AGENT_PARTS = \
 	agents/vm-decide.sh \
 	agents/vm-demote.sh \
 	agents/vm-disks.sh \
+	agents/vm-hold-leave.sh \
 	agents/vm-hold.sh \
 	agents/vm-leave.sh \
 	agents/vm-metadata.sh \
