@@ -193,7 +193,7 @@ is_worth_a_retry() {
 retry() {
 	ocf_log info "$NAME: $seen on $SELF: Pacemaker decides again"
 	flock -u 9 2>/dev/null
-	timeout 30 crm_resource --cleanup --resource "$RESOURCE" --node "$SELF" >/dev/null 2>&1
+	forgive "$SELF" "$action"
 	# The next round finds the failure gone, or there again.
 	flock -w 30 9 || return 0
 	[ "$(cat "$HELD" 2>/dev/null)" != "$since $action" ] ||

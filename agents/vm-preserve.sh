@@ -8,7 +8,10 @@ PRESERVED=$STATE_DIR/$NAME.preserved # ROLE WHY
 
 preserve() { # WHY
 	leave_here || return 1
-	is_left_here || return 0 # a replica of shared disks cannot be kept
+	is_left_here || {
+		ocf_log warn "$NAME: the replica on $SELF is discarded: one of shared disks cannot be preserved"
+		return 0
+	}
 	ocf_log warn "$NAME: preserved in the memory of $SELF: $1"
 	echo "$was $1" >"$PRESERVED"
 }
