@@ -163,8 +163,10 @@ hand_over_kept() {
 	else
 		rm -f "$MOVING"
 		ask_status || return 0
-		# The witnesses, or a ticket that is this node's alone, refuse the peer.
-		if judged || [ "$remus_ticket" = "alone($SELF)" ]; then
+		# The witnesses, or a ticket that is this node's alone, refuse the peer.  So does
+		# its own agent if it has no replica.
+		if judged || [ "$remus_ticket" = "alone($SELF)" ] ||
+			! says "$remus_peer" state "backup standby"; then
 			publish
 		else
 			kill_guest

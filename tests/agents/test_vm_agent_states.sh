@@ -265,6 +265,15 @@ canned primary syncing false 'protected(alpha,beta)' $DEGRADED 2000 \
 echo "backup standby" >"$STUBS/attr/remus-$VM-state@beta"
 expect $ERROR alpha demote "$stand_in" "${for_beta[@]}"
 said "beta cannot be reached"
+# A guest that stayed, and a promotion of a peer that has lost its replica.
+echo "backup empty" >"$STUBS/attr/remus-$VM-state@beta"
+host_exec alpha sh -c "cut -d . -f 1 /proc/uptime >/run/remus/$VM.not-demoted"
+pid=$(pid_of alpha)
+: >"$LAB_DIR/canned/calls"
+expect $OK alpha notify "$stand_in" "${to_beta[@]}"
+asked || wrong "it does not try to hand over"
+host_exec alpha test -e "/proc/$pid/exe" || wrong "it has ended the last copy"
+host_exec alpha rm "/run/remus/$VM.not-demoted"
 rm "$LAB_DIR/canned/refuse" "$STUBS/primitive"
 mv "$LAB_DIR/aside" "$STUBS/attr/remus-$VM-state@beta"
 
