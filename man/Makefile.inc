@@ -17,6 +17,7 @@ dist_man_MANS = \
 	man/remus-store.8 \
 	man/remus-stream.1 \
 	man/remus-stream.5 \
+	man/remus-tasks.7 \
 	man/remus-witness-protocol.7 \
 	man/remus-witness.8 \
 	man/remus-witness.conf.5 \

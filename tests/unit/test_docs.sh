@@ -69,4 +69,10 @@ for command in $commands; do
 	grep -q "^\.It Cm $command\b" "$man/remus-stream.1" ||
 		complain "remus-stream(1) does not explain '$command'"
 done
+
+# shellcheck disable=SC2013 # names
+for task in $(sed -n 's/^\.\\" task: //p' "$man/remus-tasks.7"); do
+	grep -qs "^task_$task()" "$src/tests/cluster/tasks/$task.sh" ||
+		complain "tests/cluster/tasks has no check for the task '$task' of remus-tasks(7)"
+done
 exit "$failed"
