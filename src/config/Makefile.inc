@@ -22,6 +22,7 @@ src_libremus_a_SOURCES += \
 	src/config/vm_config_check.c \
 	src/config/vm_config_devices.c \
 	src/config/vm_config_disks.c \
+	src/config/vm_config_guest_agent.c \
 	src/config/vm_config_keys.c \
 	src/config/vm_config_kinds.c \
 	src/config/vm_config_names.c \

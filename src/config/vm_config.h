@@ -127,6 +127,8 @@ struct vm_config {
 	char *console;	       /* file for its output; NULL: none */
 	char *display;	       /* "127.0.0.1:1", for VNC; NULL: no screen */
 	struct vm_place display_at;
+	bool guest_agent;      /* the guest has a channel for qemu-ga */
+	struct vm_place guest_agent_at;
 	char *ram_dir;	       /* tmpfs for the RAM image; default /dev/shm */
 	char *xl;	       /* xl.cfg; NULL: attach only (driver xen) */
 	char *tracker;	       /* auto | ring | log | pagemap | soft-dirty | compare */
@@ -217,6 +219,10 @@ unsigned int vm_config_onboard_off(const struct vm_config *c);
 /* The value of `onboard` that names all devices but `off`. */
 #define VM_ONBOARD_TEXT_BYTES 32
 const char *vm_onboard_to_str(unsigned int off, char out[VM_ONBOARD_TEXT_BYTES]);
+
+/* Where QEMU listens for the guest agent's channel.  False: the path is too long. */
+#define VM_SOCKET_PATH_BYTES 108 /* of sun_path */
+bool vm_config_guest_agent_socket(const struct vm_config *c, char path[VM_SOCKET_PATH_BYTES]);
 
 /* Are files of this node's disks that are missing created?  After vm_config_self(). */
 bool vm_config_creates_disks(const struct vm_config *c);

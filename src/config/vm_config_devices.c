@@ -228,7 +228,7 @@ struct place_user {
 static int check_places(struct parse *p)
 {
 	const struct vm_config *c = p->c;
-	struct place_user u[VM_NICS_MAX + VM_DISKS_MAX + 1];
+	struct place_user u[VM_NICS_MAX + VM_DISKS_MAX + 2];
 	unsigned int n = 0;
 
 	for (unsigned int i = 0; i < c->nics; i++)
@@ -236,6 +236,8 @@ static int check_places(struct parse *p)
 	for (unsigned int i = 0; i < c->disks; i++)
 		u[n++] = (struct place_user){ &c->disk[i].at, "disk", c->disk[i].line };
 	u[n++] = (struct place_user){ &c->display_at, "display", config_line_of(p, "display") };
+	u[n++] = (struct place_user){ &c->guest_agent_at, "guest_agent",
+				      config_line_of(p, "guest_agent") };
 	for (unsigned int i = 0; i < n; i++)
 		for (unsigned int k = 0; k < i; k++)
 			if (u[i].at->given && u[k].at->given && u[i].at->bus == u[k].at->bus &&
@@ -254,5 +256,7 @@ int config_check_devices(struct parse *p)
 
 	if (rc == 0)
 		rc = check_firmware(p);
+	if (rc == 0)
+		rc = config_check_guest_agent(p);
 	return rc < 0 ? rc : check_places(p);
 }

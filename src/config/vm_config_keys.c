@@ -46,6 +46,7 @@ static const struct key keys[] = {
 	{ "qemu_arg", .kind = &kind_args, .times = UINT32_MAX },
 	{ "console", .kind = &kind_console },
 	{ "display", .kind = &kind_display },
+	{ "guest_agent", .kind = &kind_guest_agent },
 	{ "ram_dir", &kind_path, AT(ram_dir), .fallback = "/dev/shm" },
 	{ "tracker", &kind_choice, AT(tracker),
 	  .choices = "|auto|ring|log|pagemap|soft-dirty|compare|", .fallback = "auto" },

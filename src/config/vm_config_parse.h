@@ -71,6 +71,7 @@ extern const struct kind kind_name, kind_machine, kind_append, kind_path, kind_p
 	kind_witness, kind_args, kind_command, kind_disk, kind_nic, kind_console,
 	kind_display, kind_firmware, kind_recover, kind_source;
 extern const struct kind kind_onboard, kind_verify, kind_verify_rate;
+extern const struct kind kind_guest_agent;
 extern const struct kind kind_size_auto, kind_u32_auto; /* "auto" is 0 */
 
 /* Writes "FILE:LINE: ..." into p->err and returns -EINVAL. */
@@ -94,6 +95,7 @@ int config_check_nodes(struct parse *p); /* and chooses two of them */
 int config_check_disks(struct parse *p);
 int config_check_nics(struct parse *p);
 int config_check_devices(struct parse *p);
+int config_check_guest_agent(struct parse *p);
 
 /* For kinds of their own: a text into *slot; a path, as kind_path reads it; and a text as a
  * line may have it. */

@@ -53,6 +53,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_firmware.h \
 	src/guest/qemu/qemu_flash.c \
 	src/guest/qemu/qemu_flash.h \
+	src/guest/qemu/qemu_guest_agent.c \
+	src/guest/qemu/qemu_guest_agent.h \
 	src/guest/qemu/qemu_idle.c \
 	src/guest/qemu/qemu_idle.h \
 	src/guest/qemu/qemu_images.c \

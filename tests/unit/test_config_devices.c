@@ -3,7 +3,8 @@
  * firmware, processors. */
 #include "config_lines.h"
 
-#define KEYS "nic console display firmware cpus sockets cores threads machine interval onboard"
+#define KEYS "nic console display firmware cpus sockets cores threads machine interval onboard " \
+	"guest_agent"
 
 static const struct right_lines good[] = {
 	{ "nic = web0", "nic = web0 mac=52:54:00:d9:bc:91 model=virtio" },
@@ -16,6 +17,9 @@ static const struct right_lines good[] = {
 	{ "display = vnc:127.0.0.1:1", "display = vnc:127.0.0.1:1" },
 	{ "display = VNC:[::1]:20 at=00:01", "display = vnc:[::1]:20 at=00:01.0" },
 	{ "display = none", "display = none" },
+	{ "guest_agent = ON", "guest_agent = on" },
+	{ "guest_agent = on AT=03:00", "guest_agent = on at=03:00.0" },
+	{ "guest_agent = off", "guest_agent = off" },
 	{ "firmware = UEFI", "firmware = uefi" },
 	{ "firmware = /usr/share/OVMF/OVMF_CODE.fd",
 	  "firmware = /usr/share/OVMF/OVMF_CODE.fd" },
@@ -58,6 +62,11 @@ static void tap_is_the_first_card(void **state)
 }
 
 static const struct wrong_lines wrong[] = {
+	{ "guest_agent = yes", 2, "guest_agent is on or off, not 'yes'" },
+	{ "guest_agent = off at=00:05", 2, "guest_agent: unexpected 'at=00:05': write off, on, or "
+	  "on at=BUS:SLOT.FN" },
+	{ "guest_agent = on at=00:05\ndisk = /a at=00:05.0", 2,
+	  "guest_agent: at=00:05.0 is the place of disk in line 3" },
 	{ "onboard = sata none", 2, "onboard is all, none, or a list such as 'sata smbus ps2 hpet "
 	  "vmport', not 'none'" },
 	{ "nic = web0 mode=virtio", 2, "nic: unknown word 'mode=virtio': is it model=?" },

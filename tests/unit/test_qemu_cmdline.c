@@ -179,6 +179,25 @@ static void test_onboard_devices(__attribute__((unused)) void **state)
 	assert_int_equal(vm_config_onboard_off(&c), 0);
 }
 
+static void test_guest_agent(__attribute__((unused)) void **state)
+{
+	struct vm_config c = config();
+	struct qemu_start s = { .cfg = &c };
+	uint64_t without = qemu_digest(&s, ""), anywhere;
+
+	c.run_dir = (char *)"/run/remus";
+	c.guest_agent = true;
+	anywhere = qemu_digest(&s, "");
+	assert_int_not_equal(anywhere, without);
+	assert_non_null(strstr(joined(&s), "|socket,id=qga0,server=on,wait=off,"
+			       "path=/run/remus/web,,1.qga|"));
+	c.guest_agent_at = (struct vm_place){ true, 0, 9, 0 };
+	assert_int_not_equal(qemu_digest(&s, ""), anywhere);
+	assert_non_null(strstr(joined(&s), "ioeventfd=off,bus=pcie.0,addr=0x9.0x0|"));
+	s.trial = true;
+	assert_non_null(strstr(joined(&s), "|null,id=qga0|"));
+}
+
 /* A guest starts all the same where no socket's name has so many letters. */
 static void test_console_of_a_long_place(__attribute__((unused)) void **state)
 {
@@ -590,6 +609,7 @@ int main(void)
 		cmocka_unit_test(test_standby_differs_by_incoming_only),
 		cmocka_unit_test(test_trial_reaches_nobody),
 		cmocka_unit_test(test_kvm_payload_console),
+		cmocka_unit_test(test_guest_agent),
 		cmocka_unit_test(test_console_of_a_long_place),
 		cmocka_unit_test(test_plug_gate_takes_the_tap),
 		cmocka_unit_test(test_harmless_words_pass),

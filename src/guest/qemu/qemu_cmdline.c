@@ -12,6 +12,7 @@
 #include "config_value.h"
 #include "qemu_cpu.h"
 #include "qemu_disks.h"
+#include "qemu_guest_agent.h"
 #include "qemu_nics.h"
 #include "qemu_places.h"
 #include "qemu_recover.h"
@@ -214,6 +215,7 @@ static void all_words(struct qemu_words *w, const struct qemu_start *s)
 	qemu_screen_words(w, c);
 	qemu_disks_words(w, s);
 	payload(w, c);
+	qemu_guest_agent_words(w, s);
 }
 
 char **qemu_cmdline_build(const struct qemu_start *s)
@@ -275,6 +277,11 @@ static void mix_newer(uint64_t *h, const struct vm_config *c)
 		mix(h, qemu_newest_machine(c));
 	if (c->cpu != NULL && strcmp(c->cpu, "host") != 0)
 		mix(h, c->cpu);
+	if (c->guest_agent) {
+		snprintf(line, sizeof(line), "guest agent %d %u %u %u", c->guest_agent_at.given,
+			 c->guest_agent_at.bus, c->guest_agent_at.slot, c->guest_agent_at.function);
+		mix(h, line);
+	}
 	if (vm_config_onboard_off(c) != 0)
 		mix(h, vm_onboard_to_str(vm_config_onboard_off(c), line));
 }

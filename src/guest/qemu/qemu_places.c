@@ -13,6 +13,8 @@ static const struct vm_place *place_of(const struct vm_config *c, unsigned int i
 	i -= c->nics;
 	if (i < c->disks)
 		return &c->disk[i].at;
+	if (i == c->disks + 1)
+		return &c->guest_agent_at;
 	return i == c->disks ? &c->display_at : NULL;
 }
 
