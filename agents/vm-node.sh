@@ -71,7 +71,8 @@ value_of() { ! next_entry "$1" || printf '%s\n' "$entry"; } # KEY
 
 # The lines that the parameters put in the place of the definition's own.
 override_lines() {
-	echo "on_change = /bin/sh $HOOK changed $RESOURCE" # remusd names it in messages
+	# The first line: remusd finds the others by it, and the file (src/vm/vm_origin.c).
+	echo "on_change = /bin/sh $HOOK changed $RESOURCE $OCF_RESKEY_config"
 	[ -z "$OCF_RESKEY_interval" ] || echo "interval = $OCF_RESKEY_interval"
 	[ -z "$OCF_RESKEY_compression" ] ||
 		echo "compression = $OCF_RESKEY_compression"
@@ -314,8 +315,11 @@ nothing_here() {
 # 0: `remusctl keep` has left a guest, or an epoch, for the next remusd.
 is_left_here() { [ -e "$(run_dir)/$NAME.kept" ]; }
 
+# 0: the next remusd follows one that had nothing to leave.
+is_restarting() { [ -e "$(run_dir)/$NAME.again" ]; }
+
 # 0: it has ended remusd, also one that had nothing to leave.
-awaits_next() { is_left_here || [ -e "$(run_dir)/$NAME.again" ]; }
+awaits_next() { is_left_here || is_restarting; }
 
 # In place of an answer: 7 when proven, else an error.
 no_answer() { # WHAT-WAS-WANTED

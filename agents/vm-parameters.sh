@@ -248,8 +248,9 @@ apply_setting() { # KEY VALUE DEFAULT
 	# For the next remusd, after `remusctl keep`.
 	effective=$STATE_DIR/$NAME.conf
 	{
+		[ -n "$2" ] || echo "$1 = $value" # only the parameters stand after on_change
 		grep -Ev "^[[:blank:]]*$1[[:blank:]]*=" "$effective"
-		echo "$1 = $value"
+		[ -z "$2" ] || echo "$1 = $value"
 	} >"$effective.new" && mv -f "$effective.new" "$effective"
 	return 0
 }

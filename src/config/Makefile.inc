@@ -5,6 +5,8 @@ src_libremus_a_SOURCES += \
 	src/config/config_amount.c \
 	src/config/config_file.c \
 	src/config/config_file.h \
+	src/config/config_lines.c \
+	src/config/config_lines.h \
 	src/config/config_quote.c \
 	src/config/config_quote.h \
 	src/config/config_text.c \
@@ -21,6 +23,8 @@ src_libremus_a_SOURCES += \
 	src/config/vm_config.h \
 	src/config/vm_config_check.c \
 	src/config/vm_config_devices.c \
+	src/config/vm_config_diff.c \
+	src/config/vm_config_diff.h \
 	src/config/vm_config_disks.c \
 	src/config/vm_config_guest_agent.c \
 	src/config/vm_config_keys.c \

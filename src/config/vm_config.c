@@ -44,7 +44,25 @@ void config_note(struct parse *p, const char *fmt, ...)
 
 static int give(void *ctx, char *key, char *value)
 {
-	return config_give(ctx, key, value);
+	struct parse *p = ctx;
+	int rc = config_lines_add(&p->c->lines, key, value, p->line);
+
+	return rc < 0 ? rc : config_give(p, key, value);
+}
+
+static int give_lines(struct parse *p, const struct config_lines *lines)
+{
+	int rc = 0;
+
+	p->line = 1;
+	for (size_t i = 0; i < lines->count && rc == 0; i++) {
+		char *value = strdup(lines->entry[i].value); /* it is taken apart */
+
+		p->line = lines->entry[i].line;
+		rc = value == NULL ? -ENOMEM : give(p, lines->entry[i].key, value);
+		free(value);
+	}
+	return rc;
 }
 
 static int fill_computed(struct parse *p)
@@ -67,10 +85,10 @@ static int fill_computed(struct parse *p)
 	return c->gate == NULL ? -ENOMEM : 0;
 }
 
-static int load(struct parse *p)
+static int load(struct parse *p, const struct config_lines *lines)
 {
-	int rc = config_file_read(p->path, &p->line, give, p, p->err,
-				  p->err_bytes);
+	int rc = lines != NULL ? give_lines(p, lines)
+			       : config_file_read(p->path, &p->line, give, p, p->err, p->err_bytes);
 
 	if (rc == 0)
 		rc = config_fallbacks(p);
@@ -83,8 +101,9 @@ static int load(struct parse *p)
 	return rc;
 }
 
-static int load_new(struct vm_config **out, const char *path, bool text_only, char *err,
-		    size_t err_bytes)
+/* Without `lines`, the file is read. */
+int vm_config_load_lines(struct vm_config **out, const char *path, const struct config_lines *lines,
+			 bool text_only, char *err, size_t err_bytes)
 {
 	struct parse p = { .path = path, .text_only = text_only, .err = err,
 			   .err_bytes = err_bytes };
@@ -98,7 +117,7 @@ static int load_new(struct vm_config **out, const char *path, bool text_only, ch
 		rc = set_err(err, err_bytes, -ENOMEM, "%s: out of memory",
 			     path);
 	else
-		rc = load(&p);
+		rc = load(&p, lines);
 	if (rc < 0)
 		vm_config_free(p.c);
 	else
@@ -109,12 +128,12 @@ static int load_new(struct vm_config **out, const char *path, bool text_only, ch
 int vm_config_load(struct vm_config **out, const char *path, char *err,
 		   size_t err_bytes)
 {
-	return load_new(out, path, false, err, err_bytes);
+	return vm_config_load_lines(out, path, NULL, false, err, err_bytes);
 }
 
 int vm_config_load_text(struct vm_config **out, const char *path, char *err, size_t err_bytes)
 {
-	return load_new(out, path, true, err, err_bytes);
+	return vm_config_load_lines(out, path, NULL, true, err, err_bytes);
 }
 
 void vm_config_free(struct vm_config *c)
@@ -153,6 +172,7 @@ void vm_config_free(struct vm_config *c)
 	free(c->state_dir);
 	free(c->run_dir);
 	free(c->notes);
+	config_lines_free(&c->lines);
 	explicit_bzero(c, sizeof(*c));
 	free(c);
 }

@@ -17,6 +17,7 @@
 #include <sys/types.h>
 
 #include "compression.h"
+#include "config_lines.h"
 
 #define VM_NAME_MAX 64
 #define VM_KEY_BYTES_MIN 32 /* of random bytes in the key file */
@@ -191,6 +192,7 @@ struct vm_config {
 	char *state_dir;  /* default /var/lib/remus */
 	char *run_dir;	  /* default /run/remus */
 
+	struct config_lines lines; /* that it was made from */
 	uint64_t given;	  /* keys that the file has; vm_config_print() */
 	char *notes;	  /* lines "FILE:LINE: ..." about what was read, but
 			     perhaps not as it was meant; NULL: none */
@@ -205,6 +207,9 @@ int vm_config_load(struct vm_config **out, const char *path, char *err,
 		   size_t err_bytes);
 /* The same without the key, and without checking the files that it names: for reports only. */
 int vm_config_load_text(struct vm_config **out, const char *path, char *err, size_t err_bytes);
+/* Either of these, from lines in memory; `path` is for the messages. */
+int vm_config_load_lines(struct vm_config **out, const char *path, const struct config_lines *lines,
+			 bool text_only, char *err, size_t err_bytes);
 void vm_config_free(struct vm_config *c);
 
 /* The definition as it was understood, as lines that read the same again; keys
@@ -240,6 +245,8 @@ int vm_config_self(struct vm_config *c, const char *name, char *err,
 /* After that: another of listed[] is written over the other one of node[], so that who points
  * there knows it.  0, or -ENOENT with a line. */
 int vm_config_set_peer(struct vm_config *c, const char *name, char *err, size_t err_bytes);
+/* `c` has the node lines of `running`, and gets its pair and its self. */
+void vm_config_same_pair(struct vm_config *c, const struct vm_config *running);
 
 /* "25", "25ms", "2 s": milliseconds in [min, max].  0 or -EINVAL. */
 int parse_ms(const char *text, uint32_t min, uint32_t max, uint32_t *out);

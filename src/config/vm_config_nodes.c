@@ -213,6 +213,13 @@ int vm_config_set_peer(struct vm_config *c, const char *name, char *err, size_t 
 	return 0;
 }
 
+void vm_config_same_pair(struct vm_config *c, const struct vm_config *running)
+{
+	memcpy(c->node, running->node, sizeof(c->node));
+	c->self = running->self;
+	config_point_disks(c);
+}
+
 /* ---- what no single line can show ---- */
 
 /* "2001:db8::1:7070" is an address too; it is meant as one where a host has it. */

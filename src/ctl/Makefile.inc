@@ -35,6 +35,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_move.c \
 	src/ctl/remusctl_progress.c \
 	src/ctl/remusctl_recoveries.c \
+	src/ctl/remusctl_reload.c \
 	src/ctl/remusctl_restore.c \
 	src/ctl/remusctl_screen.c \
 	src/ctl/remusctl_shell.c \

@@ -144,6 +144,12 @@ bool show_verified(FILE *f, const char *before, const json_t *status);
 
 enum ctl_exit ctl_recoveries(const struct ctl *ctl, char *err, size_t err_bytes);
 
+/* ---- remusctl_reload.c ---- */
+
+enum ctl_exit ctl_reload(const struct ctl *ctl, char *err, size_t err_bytes);
+/* {key, before, after, effect} as a line. */
+void show_change(FILE *f, const json_t *change);
+
 /* ---- remusctl_status.c ---- */
 
 void show_status(FILE *f, const json_t *status);

@@ -43,6 +43,8 @@ static const struct ctl_command commands[] = {
 	  "primary: let output go without a backup", "remusctl alone web --peer-is-dead" },
 	{ "set", ctl_set, TAKES_VM | TAKES_MORE, "NAME KEY=VALUE...",
 	  "change interval, compression, peer or recover", "remusctl set web interval=50ms compression=tight" },
+	{ "reload", ctl_reload, TAKES_VM, "NAME", "remusd on this node reads the configuration again",
+	  "remusctl reload web" },
 	{ "recoveries", ctl_recoveries, TAKES_VM, "NAME", "memory errors that the guest's programs "
 	  "outlived", "remusctl recoveries web" },
 	{ "snapshot", ctl_snapshot, TAKES_VM | TAKES_MORE, "NAME FILE",

@@ -12,6 +12,8 @@ src_libremus_a_SOURCES += \
 	src/vm/peer_ask.h \
 	src/vm/port_owner.c \
 	src/vm/port_owner.h \
+	src/vm/reexec.c \
+	src/vm/reexec.h \
 	src/vm/start_check.c \
 	src/vm/start_check.h \
 	src/vm/takeover.c \
@@ -34,8 +36,11 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_move.h \
 	src/vm/vm_notify.c \
 	src/vm/vm_notify.h \
+	src/vm/vm_origin.c \
 	src/vm/vm_recoveries.c \
 	src/vm/vm_recoveries.h \
+	src/vm/vm_reload.c \
+	src/vm/vm_reload.h \
 	src/vm/vm_set.c \
 	src/vm/vm_shutdown.c \
 	src/vm/vm_source.c \

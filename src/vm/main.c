@@ -24,6 +24,7 @@
 
 #include "background.h"
 #include "log.h"
+#include "reexec.h"
 #include "resting_timer.h"
 #include "signals.h"
 #include "start_check.h"
@@ -36,6 +37,7 @@
 
 struct options {
 	bool foreground, check;
+	bool restarted; /* by an earlier remusd, which has left the foreground if it was to */
 	int verbosity;
 	const char *config, *node, *name;
 };
@@ -89,6 +91,18 @@ static int parse(int argc, char **argv, struct options *o)
 	return 0;
 }
 
+/* For `remusctl reload`: in the background the working directory is another one. */
+static int make_absolute(char **path)
+{
+	char *absolute = realpath(*path, NULL);
+
+	if (absolute == NULL)
+		return -1;
+	free(*path);
+	*path = absolute;
+	return 0;
+}
+
 static int load_config(const struct options *o, struct vm_config **cfg,
 		       int *self, char *err, size_t err_bytes)
 {
@@ -108,6 +122,8 @@ static int load_config(const struct options *o, struct vm_config **cfg,
 		return set_err(err, err_bytes, -EINVAL,
 			       "%s: defines VM %s, not %s", (*cfg)->path,
 			       (*cfg)->name, o->name);
+	if ((*cfg)->path[0] != '/' && !o->foreground && make_absolute(&(*cfg)->path) < 0)
+		return set_err(err, err_bytes, -EINVAL, "%s: %s", (*cfg)->path, strerror(errno));
 	*self = vm_config_self(*cfg, o->node, err, err_bytes);
 	if (*self >= 0 && !(*cfg)->paired && !o->check)
 		return set_err(err, err_bytes, -EINVAL, "%s: %s has %u nodes, of which "
@@ -147,6 +163,7 @@ static int lock(const struct vm_config *cfg, char *err, size_t err_bytes)
 		return set_err(err, err_bytes, rc, "%s: %s", path,
 			       strerror(-rc));
 	}
+	fd = reexec_lock(fd);
 	if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
 		close(fd);
 		return set_err(err, err_bytes, -EADDRINUSE,
@@ -179,6 +196,7 @@ static int32_t on_signal(int32_t sig, void *data)
 	return 0;
 }
 
+/* 1: the next remusd is to follow. */
 static int run(const struct options *o, struct vm_config *cfg, int self,
 	       int lock_fd, char *err, size_t err_bytes)
 {
@@ -191,7 +209,7 @@ static int run(const struct options *o, struct vm_config *cfg, int self,
 		vm_config_free(cfg);
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	}
-	if (!o->foreground) {
+	if (!o->foreground && !o->restarted) {
 		report = background();
 		if (report < 0) {
 			vm_config_free(cfg);
@@ -205,7 +223,7 @@ static int run(const struct options *o, struct vm_config *cfg, int self,
 		return rc;
 	qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGTERM, vm, on_signal, &term);
 	qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGINT, vm, on_signal, &intr);
-	if (!o->foreground) {
+	if (report >= 0) {
 		log_init("remusd", false, o->verbosity);
 		background_report(report, 0);
 	}
@@ -216,10 +234,11 @@ static int run(const struct options *o, struct vm_config *cfg, int self,
 	vm_watch_begin(vm);
 	qb_loop_run(loop);
 	vm_watch_end(vm);
+	rc = vm_restarts(vm);
 	vm_free(vm);
 	resting_timers_end();
 	qb_loop_destroy(loop);
-	return 0;
+	return rc;
 }
 
 static int check(struct vm_config *cfg)
@@ -246,11 +265,12 @@ int main(int argc, char **argv)
 	char err[1024] = "";
 	int rc, self = 0, fd;
 
+	o.restarted = reexec_init(argv);
 	rc = parse(argc, argv, &o);
 	if (rc != 0)
 		return rc - 1;
 	signals_block_stray();
-	log_init("remusd", true, o.verbosity);
+	log_init("remusd", o.foreground || !o.restarted, o.verbosity);
 	notify_init();
 	rc = load_config(&o, &cfg, &self, err, sizeof(err));
 	if (rc < 0) {
@@ -269,6 +289,10 @@ int main(int argc, char **argv)
 		return failed(1);
 	} else {
 		rc = run(&o, cfg, self, fd, err, sizeof(err));
+	}
+	if (rc > 0) {
+		rc = reexec(fd);
+		set_err(err, sizeof(err), rc, "cannot restart: %s", strerror(-rc));
 	}
 	if (rc < 0) {
 		log_failure("remusd", err);

@@ -29,6 +29,8 @@ int vm_new(struct vm **out, struct vm_config *cfg, int self, qb_loop_t *loop,
 
 /* Ends the guest if there is one, and stops the loop when it is gone. */
 void vm_stop(struct vm *vm);
+/* After the loop has ended: remusd is to execute itself again. */
+bool vm_restarts(const struct vm *vm);
 void vm_free(struct vm *vm);
 
 #endif

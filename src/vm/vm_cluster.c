@@ -3,8 +3,8 @@
  * vm_cluster.c - does Pacemaker manage this machine?  What is done by hand would then be
  * undone, so its own command is named.
  *
- * Its agent gives the definition an on_change of its own, `/bin/sh NAME.hook changed RESOURCE`
- * (agents/vm-node.sh).  The agent of 0.1.0 leaves the last word out.
+ * Its agent gives the definition an on_change of its own, `/bin/sh NAME.hook changed RESOURCE
+ * FILE` (agents/vm-node.sh).  The agent of 0.1.0 leaves the last two words out.
  */
 #include <stdio.h>
 #include <string.h>

@@ -16,6 +16,7 @@
 #include "vm_internal.h"
 #include "vm_watch.h"
 #include "vm_move.h"
+#include "vm_reload.h"
 
 static bool flag(const json_t *args, const char *key)
 {
@@ -498,7 +499,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "stop", cmd_stop },	      { "protect", cmd_protect },
 		{ "keep", cmd_keep },	      { "console", cmd_console },
 		{ "move", cmd_move },	      { "shutdown", cmd_shutdown },
-		{ "reset", cmd_reset },
+		{ "reset", cmd_reset },	      { "reload", vm_reload },
 		{ "activate", cmd_activate }, { "demote", cmd_demote },
 		{ "alone", cmd_alone },	      { "checkpoint", cmd_checkpoint },
 		{ "set", vm_set },	      { "history", vm_history_reply },

@@ -64,6 +64,7 @@ struct vm {
 	qb_loop_timer_handle retry;
 	bool retry_armed;
 	unsigned int retries;
+	bool restarts;		 /* STOPPING: the next remusd follows */
 	bool end_wanted;	 /* PRIMARY, ENDING: the guest is to end here */
 	qb_loop_timer_handle end_timer; /* it was asked, and has so long */
 	bool end_armed;
@@ -166,6 +167,8 @@ void vm_takeover_forget(struct vm *vm);
 
 /* A command waits for it: end this remusd, so that the next goes on. */
 void vm_keep(struct vm *vm);
+/* No guest is here: end this remusd, answer `req`, and execute the next one. */
+void vm_restart(struct vm *vm, struct ipc_request *req);
 /* The driver's answers in KEEPING. */
 void vm_keep_suspended(struct vm *vm, int rc, const char *why);
 void vm_keep_device_state(struct vm *vm, int rc, const void *data, size_t bytes,
@@ -211,6 +214,8 @@ void vm_check_hardware(struct vm *vm);
 
 /* Answers at once.  What is refused changes nothing. */
 void vm_set(struct vm *vm, struct ipc_request *req, const json_t *args);
+/* Takes `words`. */
+void vm_set_recover(struct vm *vm, char **words);
 
 /* ---- vm_console.c ---- */
 

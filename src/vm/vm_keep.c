@@ -74,6 +74,20 @@ static void keep_nothing(struct vm *vm)
 	vm_stop(vm);
 }
 
+void vm_restart(struct vm *vm, struct ipc_request *req)
+{
+	qb_log(LOG_NOTICE, "%s: restarting with the new configuration", name_of(vm));
+	vm->pending = req;
+	vm->waits = WAIT_STOP;
+	vm->restarts = true;
+	keep_nothing(vm);
+}
+
+bool vm_restarts(const struct vm *vm)
+{
+	return vm->restarts;
+}
+
 static void keep_epoch(struct vm *vm)
 {
 	char err[512] = "out of memory";

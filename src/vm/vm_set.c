@@ -34,6 +34,15 @@ static int set_peer(struct vm *vm, const char *node, char *err, size_t err_bytes
 	return 0;
 }
 
+void vm_set_recover(struct vm *vm, char **words)
+{
+	free_words(vm->env.cfg->recover);
+	vm->env.cfg->recover = words;
+	vm->recoveries.state[0] = '\0';
+	if (vm->env.dops->recover != NULL)
+		driver_recover(&vm->env);
+}
+
 /* 0, or the answer has been given. */
 static int set_recover(struct vm *vm, struct ipc_request *req, const char *text)
 {
@@ -47,10 +56,7 @@ static int set_recover(struct vm *vm, struct ipc_request *req, const char *text)
 		ipc_reply_error(req, "recover: %s", err);
 	if (rc < 0)
 		return rc;
-	free_words(vm->env.cfg->recover);
-	vm->env.cfg->recover = words;
-	vm->recoveries.state[0] = '\0';
-	driver_recover(&vm->env);
+	vm_set_recover(vm, words);
 	return 0;
 }
 

@@ -40,6 +40,7 @@ HARMLESS = {
     + [Form(5, "{vm} compression=" + value) for value in ("off", "fast", "tight", "auto")]
     + [Form(30, "{vm} recover=" + value) for value in ("redis-server", "other", "")]
     + [Form(5, "{vm} interval=never", "interval is a time")],
+    "reload": [Form(10, "{vm}")],
     "recoveries": [Form(10, "{vm}")],
     "snapshot": [Form(1, "{vm} {tmp}/image")],
     "verify": [Form(1, "{vm}")],
