@@ -85,6 +85,7 @@ enum vm_disk_bus {
 	VM_DISK_SATA,
 	VM_DISK_IDE,   /* of a machine `pc` only */
 	VM_DISK_FLASH, /* the variables of UEFI firmware */
+	VM_DISK_TPM,   /* the state of a TPM 2.0 */
 };
 
 struct vm_disk {
@@ -121,7 +122,7 @@ struct vm_config {
 	char mac[18];	       /* of `tap`; use nic[] */
 	char *qemu_binary;     /* default qemu-system-x86_64, found in PATH */
 	char *machine;	       /* "pc-q35-7.2", or "q35" and "pc": the newest */
-	char *firmware;	       /* bios (default) | uefi | path of another one */
+	char *firmware;	       /* bios (default) | uefi | uefi-secure | path of another one */
 	uint32_t onboard_off;  /* enum vm_onboard: what `onboard` does not name */
 	char **qemu_args;      /* further words, NULL-terminated */
 	bool serial;	       /* the guest has a serial port */
@@ -219,6 +220,8 @@ void vm_config_print(const struct vm_config *c, FILE *f);
 /* Is the firmware UEFI?  Is the machine QEMU's older one, i440FX (`pc`)? */
 bool vm_config_uefi(const struct vm_config *c);
 bool vm_config_pc(const struct vm_config *c);
+/* firmware = uefi-secure */
+bool vm_config_secure_boot(const struct vm_config *c);
 /* The onboard devices that the guest lacks: those that are neither named nor needed. */
 unsigned int vm_config_onboard_off(const struct vm_config *c);
 /* The value of `onboard` that names all devices but `off`. */
@@ -234,6 +237,13 @@ bool vm_config_creates_disks(const struct vm_config *c);
 
 /* The disk with its variables; NULL: none. */
 const struct vm_disk *vm_config_flash(const struct vm_config *c);
+/* The disk with the TPM's state; NULL: the VM has no TPM. */
+const struct vm_disk *vm_config_tpm(const struct vm_config *c);
+/* False for flash and tpm: the guest sees no drive, and cannot boot from it. */
+static inline bool vm_bus_is_drive(enum vm_disk_bus bus)
+{
+	return bus != VM_DISK_FLASH && bus != VM_DISK_TPM;
+}
 /* All that is replicated as memory: with the screen's, and room for the flash's. */
 uint64_t vm_config_image_bytes(const struct vm_config *c);
 

@@ -142,9 +142,11 @@ static int set_firmware(struct parse *p, const struct key *k, char *value)
 		value = strcpy(value, "bios");
 	else if (strcasecmp(value, "uefi") == 0)
 		value = strcpy(value, "uefi");
+	else if (strcasecmp(value, "uefi-secure") == 0)
+		value = strcpy(value, "uefi-secure");
 	else if (value[0] != '/')
-		return config_bad(p, p->line, "%s is one of bios|uefi, or the absolute path of "
-				  "UEFI firmware, not '%s'", k->name, value);
+		return config_bad(p, p->line, "%s is one of bios|uefi|uefi-secure, or the absolute "
+				  "path of UEFI firmware, not '%s'", k->name, value);
 	return config_keep(&p->c->firmware, value);
 }
 
@@ -174,12 +176,27 @@ bool vm_config_pc(const struct vm_config *c)
 				      strncmp(c->machine, "pc-i440fx", 9) == 0);
 }
 
-const struct vm_disk *vm_config_flash(const struct vm_config *c)
+bool vm_config_secure_boot(const struct vm_config *c)
+{
+	return c->firmware != NULL && strcmp(c->firmware, "uefi-secure") == 0;
+}
+
+static const struct vm_disk *disk_on(const struct vm_config *c, enum vm_disk_bus bus)
 {
 	for (unsigned int i = 0; i < c->disks; i++)
-		if (c->disk[i].bus == VM_DISK_FLASH)
+		if (c->disk[i].bus == bus)
 			return &c->disk[i];
 	return NULL;
+}
+
+const struct vm_disk *vm_config_flash(const struct vm_config *c)
+{
+	return disk_on(c, VM_DISK_FLASH);
+}
+
+const struct vm_disk *vm_config_tpm(const struct vm_config *c)
+{
+	return disk_on(c, VM_DISK_TPM);
 }
 
 uint64_t vm_config_image_bytes(const struct vm_config *c)
@@ -211,6 +228,14 @@ static int check_firmware(struct parse *p)
 
 	if (!vm_config_uefi(c))
 		return 0;
+	if (vm_config_secure_boot(c) && vm_config_pc(c))
+		return config_bad(p, config_line_of(p, "firmware"), "firmware = uefi-secure needs "
+				  "a q35 machine, not %s: change machine, or write firmware = uefi",
+				  c->machine);
+	if (vm_config_secure_boot(c) && vm_config_flash(c) == NULL)
+		return config_bad(p, config_line_of(p, "firmware"), "firmware = uefi-secure needs "
+				  "variables with its keys: add disk = PATH bus=flash, with a copy "
+				  "of OVMF_VARS_4M.ms.fd");
 	for (char **a = c->qemu_args; a != NULL && *a != NULL; a++)
 		if (strcmp(*a, "-bios") == 0 || strcmp(*a, "--bios") == 0)
 			return config_bad(p, config_line_of(p, "firmware"), "firmware = %s, and "

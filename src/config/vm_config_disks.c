@@ -25,11 +25,11 @@
 #define IDE_DRIVES 4 /* of i440FX's PIIX */
 #define UNIT_MAX 255
 #define SOCKET_PATH_MAX 107
-#define WORDS "format=raw|qcow2, bus=virtio|scsi|sata|ide|flash, serial=..., " \
+#define WORDS "format=raw|qcow2, bus=virtio|scsi|sata|ide|flash|tpm, serial=..., " \
 	"at=BUS:SLOT.FN, unit=N, readonly, shared"
 
 static const char *const formats[] = { "raw", "qcow2" };
-static const char *const buses[] = { "virtio", "scsi", "sata", "ide", "flash" };
+static const char *const buses[] = { "virtio", "scsi", "sata", "ide", "flash", "tpm" };
 
 /* What a line has said so far. */
 struct said {
@@ -108,7 +108,7 @@ static int read_bus(struct parse *p, struct said *s, const char *value)
 
 	if (i < 0)
 		return config_bad(p, p->line, "disk: bus is one of "
-				  "virtio|scsi|sata|ide|flash, not '%s'", value);
+				  "virtio|scsi|sata|ide|flash|tpm, not '%s'", value);
 	if (s->bus)
 		return config_bad(p, p->line, "disk: bus is given twice");
 	s->bus = true;
@@ -451,12 +451,15 @@ static int check_bus(struct parse *p, unsigned int i, unsigned int *on_bus)
 		d->bus = VM_DISK_SATA;
 	}
 	on_bus[d->bus]++;
+	if (d->bus == VM_DISK_TPM && on_bus[d->bus] > 1)
+		return config_bad(p, d->line, "disk: a VM has one TPM, and line %u has it",
+				  vm_config_tpm(p->c)->line);
 	for (size_t k = 0; k < ARRAY_LEN(drives); k++)
 		if (d->bus == drives[k].bus &&
 		    (on_bus[d->bus] > drives[k].max || d->unit1 > drives[k].max))
 			return config_bad(p, d->line, "disk: %s: take bus=virtio or scsi",
 					  drives[k].said);
-	if (d->unit1 != 0 && (d->bus == VM_DISK_VIRTIO || d->bus == VM_DISK_FLASH))
+	if (d->unit1 != 0 && (d->bus == VM_DISK_VIRTIO || !vm_bus_is_drive(d->bus)))
 		return config_bad(p, d->line, "disk: unit is for scsi, sata and ide");
 	if (d->at.given && d->bus != VM_DISK_VIRTIO && d->bus != VM_DISK_SCSI)
 		return config_bad(p, d->line, "disk: at is for virtio and scsi");
@@ -467,23 +470,23 @@ static int check_bus(struct parse *p, unsigned int i, unsigned int *on_bus)
 	return 0;
 }
 
-static int check_flash(struct parse *p, const struct vm_disk *d)
+static int check_no_drive(struct parse *p, const struct vm_disk *d)
 {
-	if (d->bus != VM_DISK_FLASH)
+	if (vm_bus_is_drive(d->bus))
 		return 0;
-	if (!vm_config_uefi(p->c))
+	if (d->bus == VM_DISK_FLASH && !vm_config_uefi(p->c))
 		return config_bad(p, d->line, "disk: bus=flash has the variables of UEFI: write "
 				  "firmware = uefi too");
 	if (d->readonly || d->format != VM_DISK_RAW || d->serial[0] != '\0')
-		return config_bad(p, d->line, "disk: with bus=flash it is a raw image that the "
-				  "guest writes to, without a serial number");
+		return config_bad(p, d->line, "disk: with bus=%s it is a raw image that the "
+				  "guest writes to, without a serial number", buses[d->bus]);
 	return 0;
 }
 
 int config_check_disks(struct parse *p)
 {
 	const struct vm_config *c = p->c;
-	unsigned int on_bus[VM_DISK_FLASH + 1] = { 0 };
+	unsigned int on_bus[ARRAY_LEN(buses)] = { 0 };
 	int rc = 0;
 
 	for (unsigned int i = 0; i < c->disks && rc == 0; i++) {
@@ -493,7 +496,7 @@ int config_check_disks(struct parse *p)
 		if (rc == 0)
 			rc = check_bus(p, i, on_bus);
 		if (rc == 0)
-			rc = check_flash(p, &c->disk[i]);
+			rc = check_no_drive(p, &c->disk[i]);
 	}
 	if (rc == 0) {
 		config_point_disks(p->c);

@@ -99,7 +99,15 @@ static const struct wrong_lines wrong[] = {
 	  "not tell when output waits" },
 	{ "console = tty", 2, "console is on, none, or an absolute path for what the guest prints "
 	  "there, not 'tty'" },
-	{ "firmware = ovmf", 2, "firmware is one of bios|uefi, or the absolute path of UEFI "
+	{ "firmware = uefi-secure", 2, "firmware = uefi-secure needs variables with its keys: add "
+	  "disk = PATH bus=flash, with a copy of OVMF_VARS_4M.ms.fd" },
+	{ "firmware = uefi-secure\nmachine = pc\ndisk = /v bus=flash", 2, "firmware = uefi-secure "
+	  "needs a q35 machine, not pc: change machine, or write firmware = uefi" },
+	{ "disk = /a bus=tpm\ndisk = /b bus=tpm", 3, "disk: a VM has one TPM, and line 2 has it" },
+	{ "disk = /a bus=tpm format=qcow2", 2, "disk: with bus=tpm it is a raw image that the "
+	  "guest writes to, without a serial number" },
+	{ "firmware = ovmf", 2, "firmware is one of bios|uefi|uefi-secure, or the absolute "
+	  "path of UEFI "
 	  "firmware, not 'ovmf'" },
 	{ "firmware = uefi\nqemu_arg = -bios /b", 2, "firmware = uefi, and -bios in qemu_arg: take "
 	  "one of them out" },

@@ -40,6 +40,8 @@ static const struct right_lines good[] = {
 	  "disk = /b format=raw bus=scsi at=00:05.0 unit=3" },
 	{ "firmware = uefi\ndisk = /vars bus=flash",
 	  "firmware = uefi\ndisk = /vars format=raw bus=flash" },
+	{ "firmware = UEFI-Secure\ndisk = /v bus=flash\ndisk = /t bus=tpm",
+	  "firmware = uefi-secure\ndisk = /v format=raw bus=flash\ndisk = /t format=raw bus=tpm" },
 };
 
 static void disks_as_people_write_them(void **state)
@@ -93,11 +95,11 @@ static const struct wrong_lines wrong[] = {
 	{ "disks = /a", 2, "unknown key 'disks': is it disk?" },
 	{ "disk = /srv/my disk.img", 2,
 	  "disk: unknown word 'disk.img': there are format=raw|qcow2, "
-	  "bus=virtio|scsi|sata|ide|flash, serial=..., at=BUS:SLOT.FN, unit=N, readonly, "
+	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, readonly, "
 	  "shared; a path with blanks stands in quotes" },
 	{ "disk = /a cache=none", 2,
 	  "disk: unknown word 'cache=none': there are format=raw|qcow2, "
-	  "bus=virtio|scsi|sata|ide|flash, serial=..., at=BUS:SLOT.FN, unit=N, readonly, "
+	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, readonly, "
 	  "shared; a path with blanks stands in quotes" },
 	{ "disk = /a read-only", 2,
 	  "disk: unknown word 'read-only': is it readonly?" },
@@ -110,7 +112,7 @@ static const struct wrong_lines wrong[] = {
 	  "one of others" },
 	{ "disk = /a format=raw format=raw", 2, "disk: format is given twice" },
 	{ "disk = /a bus=nvme", 2,
-	  "disk: bus is one of virtio|scsi|sata|ide|flash, not 'nvme'" },
+	  "disk: bus is one of virtio|scsi|sata|ide|flash|tpm, not 'nvme'" },
 	{ "disk = /a bus=scsi bus=sata", 2, "disk: bus is given twice" },
 	{ "disk = /a serial=", 2, "disk: serial is 1 to 20 ASCII letters, digits "
 				  "or any of '-_.', not ''" },

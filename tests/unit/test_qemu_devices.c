@@ -29,6 +29,9 @@ static const struct {
 	{ "display = vnc:127.0.0.1:1", " -vnc none -device VGA,id=video0,vgamem_mb=16 " },
 	{ "display = vnc:127.0.0.1:1 at=00:01\nmachine = pc", "vgamem_mb=16,bus=pci.0,addr=0x1.0x0 " },
 	{ "firmware = /dev/null", ",pflash0=firmware " },
+	{ "firmware = uefi-secure\ndisk = /vars bus=flash", ",smm=on,pflash0=firmware," },
+	{ "firmware = uefi-secure\ndisk = /vars bus=flash",
+	  " -global driver=cfi.pflash01,property=secure,value=on " },
 	{ "firmware = /dev/null", " -blockdev driver=file,node-name=firmware0,read-only=on,"
 				  "filename=/dev/null -blockdev driver=raw,node-name=firmware,"
 				  "read-only=on,file=firmware0" },

@@ -282,6 +282,8 @@ static void mix_newer(uint64_t *h, const struct vm_config *c)
 			 c->guest_agent_at.bus, c->guest_agent_at.slot, c->guest_agent_at.function);
 		mix(h, line);
 	}
+	if (vm_config_secure_boot(c))
+		mix(h, c->firmware);
 	if (vm_config_onboard_off(c) != 0)
 		mix(h, vm_onboard_to_str(vm_config_onboard_off(c), line));
 }

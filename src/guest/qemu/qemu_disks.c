@@ -178,6 +178,8 @@ void qemu_disks_words(struct qemu_words *w, const struct qemu_start *s)
 	for (unsigned int i = 0; i < c->disks; i++) {
 		const struct vm_disk *d = &c->disk[i];
 
+		if (d->bus == VM_DISK_TPM) /* QEMU does not open it */
+			continue;
 		controller(w, c, i);
 		if (s->trial || image_of(s, i).use == QEMU_IMAGE_STAND_IN)
 			nothing(w, s, i);

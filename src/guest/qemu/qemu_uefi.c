@@ -8,17 +8,25 @@
 
 #include "util.h"
 
-/* Without Secure Boot, which needs a machine with system management mode. */
-static const char *const places[] = {
-	"/usr/share/OVMF/OVMF_CODE_4M.fd",	 /* Debian, Ubuntu: ovmf */
-	"/usr/share/edk2/ovmf/OVMF_CODE.fd",	 /* Fedora, RHEL: edk2-ovmf */
-	"/usr/share/edk2/x64/OVMF_CODE.4m.fd",	 /* Arch: edk2-ovmf */
-	"/usr/share/qemu/ovmf-x86_64-4m-code.bin", /* SUSE: qemu-ovmf-x86_64 */
-	"/usr/share/pve-edk2-firmware/OVMF_CODE_4M.fd", /* Proxmox */
+/* The second build keeps its variables in system management mode, as Secure Boot needs. */
+static const char *const places[][2] = {
+	/* Debian, Ubuntu: ovmf */
+	{ "/usr/share/OVMF/OVMF_CODE_4M.fd", "/usr/share/OVMF/OVMF_CODE_4M.secboot.fd" },
+	/* Fedora, RHEL: edk2-ovmf */
+	{ "/usr/share/edk2/ovmf/OVMF_CODE.fd", "/usr/share/edk2/ovmf/OVMF_CODE.secboot.fd" },
+	/* Arch: edk2-ovmf */
+	{ "/usr/share/edk2/x64/OVMF_CODE.4m.fd", "/usr/share/edk2/x64/OVMF_CODE.secboot.4m.fd" },
+	/* SUSE: qemu-ovmf-x86_64 */
+	{ "/usr/share/qemu/ovmf-x86_64-4m-code.bin", "/usr/share/qemu/ovmf-x86_64-smm-code.bin" },
+	/* Proxmox */
+	{ "/usr/share/pve-edk2-firmware/OVMF_CODE_4M.fd",
+	  "/usr/share/pve-edk2-firmware/OVMF_CODE_4M.secboot.fd" },
 };
 
 const char *qemu_uefi_path(const struct vm_config *cfg, char *err, size_t err_bytes)
 {
+	bool secure = vm_config_secure_boot(cfg);
+
 	if (cfg->firmware[0] == '/') {
 		if (access(cfg->firmware, R_OK) == 0)
 			return cfg->firmware;
@@ -26,10 +34,10 @@ const char *qemu_uefi_path(const struct vm_config *cfg, char *err, size_t err_by
 		return NULL;
 	}
 	for (size_t i = 0; i < ARRAY_LEN(places); i++)
-		if (access(places[i], R_OK) == 0)
-			return places[i];
-	set_err(err, err_bytes, -ENOENT, "no UEFI firmware is installed here: apt install ovmf, or "
-		"write firmware = PATH");
+		if (access(places[i][secure], R_OK) == 0)
+			return places[i][secure];
+	set_err(err, err_bytes, -ENOENT, "no UEFI firmware%s is installed here: apt install ovmf, "
+		"or write firmware = PATH", secure ? " with Secure Boot" : "");
 	return NULL;
 }
 
@@ -39,6 +47,8 @@ void qemu_uefi_machine(struct qemu_words *w, const struct vm_config *cfg)
 
 	if (!vm_config_uefi(cfg))
 		return;
+	if (vm_config_secure_boot(cfg))
+		fputs(",smm=on", w->f);
 	fputs(",pflash0=firmware", w->f);
 	if (flash != NULL)
 		fprintf(w->f, ",pflash1=drive%d", (int)(flash - cfg->disk));
@@ -53,7 +63,12 @@ void qemu_uefi_words(struct qemu_words *w, const struct vm_config *cfg)
 		return;
 	qemu_word(w, "-blockdev");
 	fputs("driver=file,node-name=firmware0,read-only=on,filename=", w->f);
-	qemu_word_value(w, path != NULL ? path : places[0]); /* and QEMU says what is wrong */
+	/* Without one, QEMU says what is wrong. */
+	qemu_word_value(w, path != NULL ? path : places[0][vm_config_secure_boot(cfg)]);
 	qemu_word_end(w);
 	qemu_option(w, "-blockdev", "driver=raw,node-name=firmware,read-only=on,file=firmware0");
+	/* Only the firmware can write its variables then (pflash_mem_write_with_attrs() in
+	 * hw/block/pflash_cfi01.c of QEMU 7.2, 10.0 and 11.1). */
+	if (vm_config_secure_boot(cfg))
+		qemu_option(w, "-global", "driver=cfi.pflash01,property=secure,value=on");
 }
