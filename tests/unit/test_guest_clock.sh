@@ -6,18 +6,23 @@
 
 # True if QEMU alone runs the guest on this processor.
 runs() {
-	local rc=0
-	coproc timeout 60 qemu-system-x86_64 -nodefaults -display none -M q35 -m 16M -accel kvm \
-		-cpu "$1" -bios "$dir/guest" -serial stdio 2>>"$dir/probe.log"
-	pid[probe]=$COPROC_PID
+	local rc=0 to from
+	# No coproc: bash unsets its variables when it exits, and QEMU may abort at once.
+	rm -f "$dir"/probe.{in,out}
+	mkfifo "$dir"/probe.{in,out}
+	timeout 60 qemu-system-x86_64 -nodefaults -display none -M q35 -m 16M -accel kvm -cpu "$1" \
+		-bios "$dir/guest" -serial stdio <"$dir/probe.in" >"$dir/probe.out" 2>>"$dir/probe.log" &
+	pid[probe]=$!
+	exec {to}>"$dir/probe.in" {from}<"$dir/probe.out"
 	for _ in $(seq 100); do
 		rc=0
-		{ echo >&"${COPROC[1]}" && read -rt 0.2 <&"${COPROC[0]}"; } 2>/dev/null || rc=$?
+		{ echo >&"$to" && read -rt 0.2 <&"$from"; } 2>/dev/null || rc=$?
 		[ $rc -gt 128 ] || break
 	done
 	kill "${pid[probe]}" 2>/dev/null || :
 	wait "${pid[probe]}" || :
 	unset "pid[probe]"
+	exec {to}>&- {from}<&-
 	return $rc
 }
 
