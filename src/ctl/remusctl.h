@@ -149,6 +149,8 @@ enum ctl_exit ctl_recoveries(const struct ctl *ctl, char *err, size_t err_bytes)
 enum ctl_exit ctl_reload(const struct ctl *ctl, char *err, size_t err_bytes);
 /* {key, before, after, effect} as a line. */
 void show_change(FILE *f, const json_t *change);
+/* The rows of a status about the configuration files. */
+void show_config_rows(FILE *f, const json_t *status);
 
 /* ---- remusctl_status.c ---- */
 

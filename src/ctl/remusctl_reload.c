@@ -27,6 +27,37 @@ void show_change(FILE *f, const json_t *change)
 		value_of(change, "after"), when);
 }
 
+void show_config_rows(FILE *f, const json_t *s)
+{
+	const json_t *differs = json_object_get(s, "config_differs");
+	const json_t *unapplied = json_object_get(s, "config_unapplied");
+	const json_t *next = json_object_get(s, "config_next_boot");
+	const json_t *change;
+	bool needs_boot = false;
+	size_t i;
+
+	if (*show_str(s, "config_error") != '\0')
+		fprintf(f, "  %-10s %s\n", "bad file", show_str(s, "config_error"));
+	json_array_foreach(differs, i, change)
+		fprintf(f, "  %-10s %s: %s here, %s on %s\n", i == 0 ? "differs" : "",
+			show_str(change, "key"), value_of(change, "before"),
+			value_of(change, "after"), show_str(s, "peer"));
+	json_array_foreach(unapplied, i, change) {
+		fprintf(f, "  %-10s ", i == 0 ? "edited" : "");
+		show_change(f, change);
+		needs_boot |= strcmp(show_str(change, "effect"), "boot") == 0;
+	}
+	if (needs_boot)
+		fprintf(f,
+			"  %-10s a remusd that starts with this file may not match the running "
+			"guest: undo the edit, and use 'remusctl edit %s'\n",
+			"", show_str(s, "vm"));
+	json_array_foreach(next, i, change)
+		fprintf(f, "  %-10s %s: %s -> %s\n", i == 0 ? "next boot" : "",
+			show_str(change, "key"), value_of(change, "before"),
+			value_of(change, "after"));
+}
+
 enum ctl_exit ctl_reload(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	json_t *reply = NULL;

@@ -240,5 +240,6 @@ void show_status(FILE *f, const json_t *s)
 	rows_traffic(f, s);
 	if (*recovery != '\0' && strcmp(recovery, "off") != 0)
 		fprintf(f, "  %-10s %s\n", "recovery", recovery);
+	show_config_rows(f, s);
 	row_version(f, s);
 }

@@ -33,6 +33,8 @@ src_libremus_a_SOURCES += \
 	src/epoch/handshake.h \
 	src/epoch/kept.c \
 	src/epoch/kept.h \
+	src/epoch/peer_config.c \
+	src/epoch/peer_config.h \
 	src/epoch/peer_version.c \
 	src/epoch/peer_version.h \
 	src/epoch/primary/audit.c \

@@ -42,7 +42,7 @@ void env_hello(const struct env *env, enum wire_role role,
 	out->version_min = WIRE_VERSION_MIN;
 	out->version_max = WIRE_VERSION_MAX;
 	out->capabilities = HANDSHAKE_CAPABILITIES;
-	out->capabilities |= HANDSHAKE_CAP_FITNESS | HANDSHAKE_CAP_BUILD;
+	out->capabilities |= HANDSHAKE_CAP_FITNESS | HANDSHAKE_CAP_BUILD | HANDSHAKE_CAP_CONFIG;
 	if (env->disks != NULL)
 		out->capabilities |= HANDSHAKE_CAP_DISKS | HANDSHAKE_CAP_DISK_CHECKS;
 	out->role = (uint8_t)role;

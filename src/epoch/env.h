@@ -11,6 +11,7 @@
 #include "driver.h"
 #include "fitness.h"
 #include "gate.h"
+#include "peer_config.h"
 #include "vm_config.h"
 #include "wire.h"
 
@@ -39,6 +40,7 @@ struct env {
 	const struct gate_ops *gops;
 	struct gate *gate;
 	struct fitness fitness;
+	struct peer_config config;
 	struct disks *disks; /* NULL: the guest writes to none */
 	const struct arbiter_ops *aops;
 	struct arbiter *arbiter;

@@ -26,6 +26,8 @@
 #define HANDSHAKE_CAP_FITNESS 0x2000u
 /* Either side sends WIRE_BUILD (peer_version.h). */
 #define HANDSHAKE_CAP_BUILD 0x8000u
+/* Either side sends WIRE_CONFIG (peer_config.h). */
+#define HANDSHAKE_CAP_CONFIG 0x40u
 /* A primary says so when it ends the guest on purpose (WIRE_REFUSE_ENDED): else a
  * connection that ends is a guest that may be lost. */
 #define HANDSHAKE_CAP_FAREWELL 0x10u

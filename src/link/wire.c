@@ -53,6 +53,7 @@ static const struct {
 	[WIRE_FITNESS] = { "FITNESS", 2, 2 + WIRE_TEXT_MAX },
 	[WIRE_BUILD] = { "BUILD", 2, 1 + WIRE_NAME_MAX },
 	[WIRE_MODELS] = { "MODELS", 1, WIRE_MODELS_MAX },
+	[WIRE_CONFIG] = { "CONFIG", 1, WIRE_CONFIG_MAX },
 };
 
 static bool type_is_known(unsigned int type)

@@ -58,8 +58,10 @@ enum wire_type {
 	WIRE_FITNESS = 26,    /* both: why a takeover would fail (fitness.h) */
 	WIRE_BUILD = 27,      /* both: the version of the sender (peer_version.h) */
 	WIRE_MODELS = 28,     /* both: the CPU models that the sender can run (vm_models.h) */
+	WIRE_CONFIG = 29,     /* both: the values of the sender's file (peer_config.h) */
 };
 #define WIRE_MODELS_MAX 8192
+#define WIRE_CONFIG_MAX 32768
 /* "?" for an unknown type. */
 const char *wire_type_to_str(unsigned int type);
 

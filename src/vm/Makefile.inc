@@ -25,6 +25,8 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_commands.c \
 	src/vm/vm_console.c \
 	src/vm/vm_disks.c \
+	src/vm/vm_drift.c \
+	src/vm/vm_drift.h \
 	src/vm/vm_fitness.c \
 	src/vm/vm_history.c \
 	src/vm/vm_history.h \

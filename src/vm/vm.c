@@ -850,6 +850,8 @@ void vm_free(struct vm *vm)
 		env->aops->destroy(env->arbiter);
 	apart_free(env->apart);
 	vm_kept_free(vm);
+	vm_drift_free(vm);
+	peer_config_free(&env->config);
 	recoveries_clear(&vm->recoveries);
 	vm_config_free(env->cfg);
 	free(vm);

@@ -14,6 +14,7 @@
 #include "status.h"
 #include "takeover.h"
 #include "vm.h"
+#include "vm_drift.h"
 #include "vm_models.h"
 #include "vm_recoveries.h"
 #include "vm_source.h"
@@ -91,6 +92,7 @@ struct vm {
 	struct recoveries recoveries;
 	struct vm_source source;
 	struct vm_models models;
+	struct vm_drift drift;
 	struct move *move;		/* vm_move.c; NULL: none is under way */
 };
 

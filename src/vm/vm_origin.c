@@ -8,7 +8,6 @@
 #include <config.h>
 
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -65,14 +64,13 @@ static int merge(struct config_lines *to, const struct config_lines *file,
 	return rc;
 }
 
-int vm_origin_read(const struct vm *vm, struct config_lines *wanted, struct config_lines *in_force,
-		   char *err, size_t err_bytes)
+int vm_origin_read(const struct vm *vm, const char *path, struct config_lines *wanted,
+		   struct config_lines *in_force, char *err, size_t err_bytes)
 {
 	const struct config_lines *running = &vm->env.cfg->lines;
 	struct config_lines file = { 0 }, copy = { 0 };
 	size_t agents = running->count;
-	char path[PATH_MAX];
-	int rc = config_lines_read(&file, vm_origin_path(vm, path, sizeof(path)), err, err_bytes);
+	int rc = config_lines_read(&file, path, err, err_bytes);
 
 	if (rc == 0 && is_agents(vm)) { /* the agent changes its copy while remusd runs */
 		rc = config_lines_read(&copy, vm->env.cfg->path, err, err_bytes);

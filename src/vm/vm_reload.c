@@ -13,6 +13,7 @@
 
 struct reload {
 	struct vm *vm;
+	const char *path;
 	struct vm_config *before; /* the lines in force, without the changes of `remusctl set` */
 	struct vm_config *wanted; /* the whole file */
 	struct vm_config *next;	  /* as `wanted`, but with the running guest's boot keys */
@@ -76,9 +77,7 @@ static int load(struct reload *r, struct vm_config **out, const struct config_li
 		bool text_only)
 {
 	const struct env *env = &r->vm->env;
-	char path[PATH_MAX];
-	int rc = vm_config_load_lines(out, vm_origin_path(r->vm, path, sizeof(path)), lines,
-				      text_only, r->err, sizeof(r->err));
+	int rc = vm_config_load_lines(out, r->path, lines, text_only, r->err, sizeof(r->err));
 
 	if (rc == 0 && strcmp((*out)->name, env->cfg->name) != 0)
 		return set_err(r->err, sizeof(r->err), -EINVAL, "%s: defines VM %s, not %s",
@@ -89,7 +88,7 @@ static int load(struct reload *r, struct vm_config **out, const struct config_li
 static int read_all(struct reload *r, bool whole)
 {
 	struct config_lines wanted = { 0 }, in_force = { 0 };
-	int rc = vm_origin_read(r->vm, &wanted, &in_force, r->err, sizeof(r->err));
+	int rc = vm_origin_read(r->vm, r->path, &wanted, &in_force, r->err, sizeof(r->err));
 
 	if (rc == 0)
 		rc = load(r, &r->wanted, &wanted, !whole);
@@ -148,7 +147,10 @@ static int prepare_restart(struct reload *r)
 void vm_reload(struct vm *vm, struct ipc_request *req, const json_t *args)
 {
 	bool restart = json_is_true(json_object_get(args, "restart"));
-	struct reload r = { .vm = vm, .changes = json_array() };
+	char path[PATH_MAX];
+	struct reload r = { .vm = vm,
+			    .path = vm_origin_path(vm, path, sizeof(path)),
+			    .changes = json_array() };
 	int rc = restart ? prepare_restart(&r) : reload_live(&r);
 
 	if (rc < 0) {

@@ -23,11 +23,11 @@ void vm_reload(struct vm *vm, struct ipc_request *req, const json_t *args);
 
 /* The administrator's file.  Under Pacemaker remusd runs with the agent's copy of it. */
 const char *vm_origin_path(const struct vm *vm, char *buf, size_t bytes);
-/* `wanted` gets the lines of that file, with the resource's parameters in place.  `in_force`, which
+/* `wanted` gets the lines of `path`, with the resource's parameters in place.  `in_force`, which
  * may be NULL, gets those of the running guest for keys that need a boot, and `wanted` for the
  * others.  Both are to be freed in any case.  0, or -errno with a line. */
-int vm_origin_read(const struct vm *vm, struct config_lines *wanted, struct config_lines *in_force,
-		   char *err, size_t err_bytes);
+int vm_origin_read(const struct vm *vm, const char *path, struct config_lines *wanted,
+		   struct config_lines *in_force, char *err, size_t err_bytes);
 /* Under Pacemaker, these become the agent's copy for the next remusd.  0, or -errno with a line. */
 int vm_origin_store(const struct vm *vm, const struct config_lines *lines, char *err,
 		    size_t err_bytes);

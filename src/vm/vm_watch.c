@@ -57,6 +57,7 @@ static void look(struct vm *vm, struct vm_watch *w)
 	char ticket[TICKET_STR_MAX];
 	struct vm_status st;
 
+	vm_drift_check(vm);
 	vm_check_fitness(vm);
 	vm_status_glance(vm, &st);
 	if (st.role != ROLE_PRIMARY || st.state == STATE_PROTECTED)

@@ -11,6 +11,15 @@ reload_says() { # NODE LINE
 	grep -qF -- "$2" <<<"$out" || fail "reload does not say '$2': $out"
 }
 
+has_row() { ctl "$1" status vm1 | grep -q -- "$2"; }
+row() { # NODE PATTERN
+	local end=$((SECONDS + 30))
+	until has_row "$@"; do
+		[ $SECONDS -lt $end ] || fail "no row '$2': $(ctl "$1" status vm1)"
+		sleep 0.1
+	done
+}
+
 up a
 up b
 until_is a role backup
@@ -39,10 +48,21 @@ until_is a interval_ms 30
 until_is a memory_bytes $((2 << 20))
 reload_says a "memory: 2M -> 4M"
 
+echo "- both nodes report the difference while the guest is protected"
+row a "memory: 4M here, 2M on b"
+row b "memory: 2M here, 4M on a"
+row a "edited  *memory: 2M -> 4M (at the next boot)"
+! has_row b edited || fail "b's file was not edited"
+printf 'append = caf\xc3\xa9\nkernel = /bin/sh\n' | cat "$dir/b/vm1.conf" - >"$dir/b/vm1.conf.next"
+row b "next boot  *kernel: (none) -> /bin/sh"
+printf 'kernel = /bin/sh\nappend = caf\xc3\xa9\n' >>"$conf"
+row b 'append: (none) here, caf\\xc3\\xa9 on a'
+
 echo "- a bad file changes nothing"
 sed -i 's/^interval.*/interval = 40ms/' "$conf"
 echo "cpus = many" >>"$conf"
 reload_says a "$conf:$(wc -l <"$conf"): cpus is a number"
+row a "bad file  *$conf:.*cpus is a number"
 mv "$conf" "$dir/away"
 reload_says a "$conf: No such file"
 until_is a interval_ms 30

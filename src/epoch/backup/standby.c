@@ -421,6 +421,10 @@ void standby_got_frame(struct standby *s, unsigned int type,
 		if (fitness_receive(s->env, &s->fitness, payload, len) < 0)
 			standby_feed(s, CEV_DATA, false);
 		break;
+	case WIRE_CONFIG:
+		if (peer_config_receive(&s->env->config, payload, len) < 0)
+			standby_feed(s, CEV_DATA, false);
+		break;
 	case WIRE_BUILD:
 		if (peer_version_receive(&s->peer_version, payload, len) < 0)
 			standby_feed(s, CEV_DATA, false);
@@ -607,6 +611,7 @@ void standby_check_fitness(struct standby *s)
 {
 	fitness_set(s->env, FITNESS_ACTIVATION, activation_error(s));
 	fitness_send(s->env, ROLE_BACKUP, &s->fitness, s->conn);
+	peer_config_send(&s->env->config, s->conn);
 }
 
 void standby_status(const struct standby *s, struct vm_status *out)

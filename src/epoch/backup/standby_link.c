@@ -48,6 +48,7 @@ void standby_part(struct standby *s)
 	s->parted_ms = now_boot_ms();
 	page_view_close(&s->resync_view);
 	fitness_link_reset(&s->fitness, 0);
+	peer_config_reset(&s->env->config, 0);
 }
 
 void standby_close_conn(struct standby *s)
@@ -93,6 +94,7 @@ static void adopt(struct standby *s, struct conn *c)
 	s->conn = c;
 	s->left = false;
 	fitness_link_reset(&s->fitness, s->capabilities);
+	peer_config_reset(&s->env->config, s->capabilities);
 	our_hello(s, ROLE_BACKUP, &hello);
 	standby_feed(s, CEV_LINK_UP, true);
 	if (s->conn == NULL)

@@ -56,6 +56,7 @@ void primary_give_up_link(struct primary *p, const struct wire_refuse *refuse,
 void primary_link_down(struct primary *p)
 {
 	fitness_link_reset(&p->fitness, 0);
+	peer_config_reset(&p->env->config, 0);
 	primary_disks_disconnect(p);
 	primary_feed(p, EV_LINK_DOWN);
 }
@@ -128,6 +129,7 @@ static void on_ready(void *ctx, struct conn *c, const struct wire_hello *peer)
 	p->backup = *peer;
 	peer_version_begin(&p->peer_version, peer->capabilities, c);
 	fitness_link_reset(&p->fitness, peer->capabilities);
+	peer_config_reset(&p->env->config, peer->capabilities);
 	primary_send_fitness(p);
 	if (!primary_disks_connect(p, proven_epoch(p, peer)))
 		primary_begin_link(p, false);
@@ -197,6 +199,7 @@ void primary_send_frame(struct primary *p, const uint8_t *frame, size_t bytes)
 void primary_send_fitness(struct primary *p)
 {
 	fitness_send(p->env, ROLE_PRIMARY, &p->fitness, uplink_conn(p->uplink));
+	peer_config_send(&p->env->config, uplink_conn(p->uplink));
 }
 
 static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,
@@ -215,6 +218,10 @@ static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,
 	case WIRE_FITNESS:
 		if (fitness_receive(p->env, &p->fitness, payload, len) < 0)
 			primary_drop_link(p, "malformed FITNESS");
+		break;
+	case WIRE_CONFIG:
+		if (peer_config_receive(&p->env->config, payload, len) < 0)
+			primary_drop_link(p, "malformed CONFIG");
 		break;
 	case WIRE_BUILD:
 		if (peer_version_receive(&p->peer_version, payload, len) < 0)

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "peer_config.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "conn.h"
+#include "handshake.h"
+
+static bool is_allowed(uint8_t c)
+{
+	return c == '\n' || (c >= ' ' && c <= '~');
+}
+
+void peer_config_reset(struct peer_config *p, uint32_t capabilities)
+{
+	free(p->peer);
+	p->peer = NULL;
+	p->agreed = (capabilities & HANDSHAKE_CAP_CONFIG) != 0;
+	p->sent = false;
+}
+
+int peer_config_set(struct peer_config *p, const char *values)
+{
+	char *text = malloc(4 * strlen(values) + 2);
+	size_t at = 0;
+
+	if (text == NULL)
+		return -ENOMEM;
+	for (const uint8_t *c = (const uint8_t *)values; *c != '\0'; c++)
+		at += (size_t)sprintf(text + at, is_allowed(*c) ? "%c" : "\\x%02x", *c);
+	if (at == 0 || at > WIRE_CONFIG_MAX) /* no key, so nothing is compared */
+		memcpy(text, "\n", 2);
+	free(p->own);
+	p->own = text;
+	p->sent = false;
+	return 0;
+}
+
+void peer_config_send(struct peer_config *p, struct conn *c)
+{
+	uint8_t *frame;
+	size_t len;
+
+	if (c == NULL || !p->agreed || p->sent || p->own == NULL)
+		return;
+	len = strlen(p->own);
+	frame = malloc(WIRE_HEADER_BYTES + len);
+	if (frame == NULL)
+		return;
+	memcpy(frame + wire_put_header(frame, WIRE_CONFIG, len), p->own, len);
+	p->sent = conn_send(c, frame, WIRE_HEADER_BYTES + len) == 0;
+	free(frame);
+}
+
+int peer_config_receive(struct peer_config *p, const uint8_t *payload, size_t len)
+{
+	if (!p->agreed)
+		return -EBADMSG;
+	for (size_t i = 0; i < len; i++)
+		if (!is_allowed(payload[i]))
+			return -EBADMSG;
+	free(p->peer);
+	p->peer = strndup((const char *)payload, len); /* a report is not worth the connection */
+	return 0;
+}
+
+void peer_config_free(struct peer_config *p)
+{
+	free(p->own);
+	free(p->peer);
+	*p = (struct peer_config){ 0 };
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * peer_config.h - each node sends the other the values of its configuration file, for the status.
+ *
+ * Nothing is decided by them: the handshake compares what the running guest depends on.
+ */
+#ifndef REMUS_PEER_CONFIG_H
+#define REMUS_PEER_CONFIG_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct conn;
+
+/* In struct env.  The texts are those of vm_config_values(), in printable ASCII. */
+struct peer_config {
+	char *own;  /* NULL: not read yet */
+	char *peer; /* NULL: none has come on this connection */
+	bool agreed, sent;
+};
+
+/* A connection begins, with the peer's capabilities; or it has ended, with 0. */
+void peer_config_reset(struct peer_config *p, uint32_t capabilities);
+/* This node's file has been read; "": it is invalid.  Other bytes than printable ASCII are
+ * escaped, and a text beyond WIRE_CONFIG_MAX counts as "".  0 or -ENOMEM. */
+int peer_config_set(struct peer_config *p, const char *values);
+/* Sends CONFIG if the peer's knowledge is out of date.  `c` may be NULL.  With a full send queue
+ * the next call tries again. */
+void peer_config_send(struct peer_config *p, struct conn *c);
+/* A CONFIG frame.  0; -EBADMSG: it is malformed, or was not agreed on. */
+int peer_config_receive(struct peer_config *p, const uint8_t *payload, size_t len);
+void peer_config_free(struct peer_config *p);
+
+#endif
