@@ -27,6 +27,8 @@ src_libremus_a_SOURCES += \
 	src/config/vm_config_diff.h \
 	src/config/vm_config_disks.c \
 	src/config/vm_config_guest_agent.c \
+	src/config/vm_config_hotplug.c \
+	src/config/vm_config_hotplug.h \
 	src/config/vm_config_keys.c \
 	src/config/vm_config_kinds.c \
 	src/config/vm_config_names.c \

@@ -49,6 +49,7 @@ struct vm_place {
 	unsigned int bus, slot, function;
 };
 
+#define VM_SPARE_PORTS_MAX 4
 #define VM_NICS_MAX 8
 #define VM_VRAM_BYTES (16u << 20) /* of a screen: up to 2560 x 1600 */
 #define VM_FLASH_MAX (2u << 20) /* bytes of UEFI's variables */
@@ -104,6 +105,12 @@ struct vm_disk {
 	unsigned int line; /* that defines it, for errors about the path */
 };
 
+/* `disk = none`: a CD drive without a CD.  Its path is that word. */
+static inline bool vm_disk_empty(const struct vm_disk *d)
+{
+	return d->readonly && d->path[0] != NULL && d->path[0][0] != '/';
+}
+
 enum vm_accel { VM_ACCEL_AUTO = 0, VM_ACCEL_KVM, VM_ACCEL_TCG };
 
 struct vm_config {
@@ -124,6 +131,7 @@ struct vm_config {
 	char *machine;	       /* "pc-q35-7.2", or "q35" and "pc": the newest */
 	char *firmware;	       /* bios (default) | uefi | uefi-secure | path of another one */
 	uint32_t onboard_off;  /* enum vm_onboard: what `onboard` does not name */
+	uint32_t spare_ports;  /* vm_config_hotplug.h */
 	char **qemu_args;      /* further words, NULL-terminated */
 	bool serial;	       /* the guest has a serial port */
 	char *console;	       /* file for its output; NULL: none */

@@ -56,7 +56,7 @@ static int check_xen(struct parse *p)
 		"cpus", "kernel", "initrd", "append", "accel", "mac",
 		"qemu_binary", "machine", "qemu_arg", "console", "ram_dir", "tracker",
 		"tap", "bridge", "nic", "display", "firmware", "sockets", "cores", "threads",
-		"cpu", "onboard", "guest_agent",
+		"cpu", "onboard", "guest_agent", "spare_ports",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(not); i++)

@@ -4,6 +4,7 @@
  *
  *	disk = PATH [WORD...]			the same on all nodes
  *	disk = NODE:PATH NODE:PATH... [WORD...]
+ *	disk = none [WORD...]			an empty CD drive
  *
  * Whether there is such a disk is not looked at here: a guest that runs, and its
  * remusd, need their definition when a disk is away too.
@@ -19,6 +20,7 @@
 #include "config_value.h"
 #include "near_name.h"
 #include "util.h"
+#include "vm_config_hotplug.h"
 #include "vm_config_parse.h"
 
 #define SATA_PORTS 6 /* of q35's ICH9 */
@@ -71,6 +73,10 @@ static int read_path(struct parse *p, struct said *s, const char *word)
 
 	if (word[0] == '/')
 		return add_path(p, s, "", 0, word);
+	if (strcasecmp(word, "none") == 0) {
+		s->d->readonly = true;
+		return add_path(p, s, "", 0, "none");
+	}
 	if (colon == NULL || colon - word > VM_NAME_MAX)
 		return 1;
 	snprintf(node, sizeof(node), "%.*s", (int)(colon - word), word);
@@ -235,6 +241,10 @@ static int set_disk(struct parse *p, const struct key *k, char *value)
 		rc = check_quotes(p, d);
 	if (d->readonly && !s.bus)
 		d->bus = VM_DISK_IDE; /* which q35 has as SATA */
+	if (rc == 0 && d->path_on[0][0] != '/' &&
+	    (!vm_disk_is_cd(d) || d->format != VM_DISK_RAW))
+		rc = config_bad(p, p->line, "disk = none is an empty CD drive: it takes "
+				"bus=sata, ide or scsi, and no other format than raw");
 	p->disk_ide[p->c->disks] = s.bus && d->bus == VM_DISK_IDE;
 	d->line = p->line;
 	d->number = d->readonly ? -1 : (int)p->c->stored++;

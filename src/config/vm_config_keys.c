@@ -43,6 +43,8 @@ static const struct key keys[] = {
 	  .fallback = "qemu-system-x86_64" },
 	{ "machine", &kind_machine, AT(machine), .fallback = "q35" },
 	{ "onboard", .kind = &kind_onboard },
+	{ "spare_ports", &kind_u32, AT(spare_ports), .min = 0, .max = VM_SPARE_PORTS_MAX,
+	  .fallback = "0" },
 	{ "qemu_arg", .kind = &kind_args, .times = UINT32_MAX },
 	{ "console", .kind = &kind_console },
 	{ "display", .kind = &kind_display },

@@ -392,7 +392,7 @@ int disk_images_bootable(const struct vm_config *c, char *err, size_t err_bytes)
 		const char *path = d->path[c->self];
 		struct disk_image i;
 		char why[300];
-		int rc = disk_image_look(path, &i);
+		int rc = vm_disk_empty(d) ? -ENOMEDIUM : disk_image_look(path, &i);
 
 		if (rc < 0 && d->format == VM_DISK_RAW) /* the store or QEMU reports it */
 			continue;

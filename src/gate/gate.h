@@ -91,6 +91,13 @@ struct gate_ops {
 	 * needs no fd. */
 	int (*guest_fd)(struct gate *g, unsigned int card);
 
+	/* The guest's cards are these from now on, in any state.  A card is known by its TAP's
+	 * name.  One that stays keeps its interface, socket and held frames; the frames of one that
+	 * goes are dropped.  0, or -errno with a line: nothing has changed.  NULL: this gate's cards
+	 * are fixed. */
+	int (*set_nics)(struct gate *g, const struct vm_nic *nic, unsigned int nics, char *err,
+			size_t err_bytes);
+
 	/* The guest's interface is this one; it is there, and the guest does
 	 * not run.  Asked for once per guest whose driver makes the interface
 	 * together with the guest; a gate that makes the interface itself says

@@ -78,6 +78,7 @@ struct driver_clock {
 };
 
 struct driver;
+struct driver_hotplug;
 
 struct driver_ops {
 	const char *name; /* "qemu", "xen", "fake" */
@@ -244,6 +245,9 @@ struct driver_ops {
 	 * checked, as a line that is valid until the next call.  "": there is none.  NULL: the
 	 * driver's guests never have one. */
 	const char *(*unreplicated)(struct driver *d);
+
+	/* driver_hotplug.h.  NULL: the guest's devices change only at a boot. */
+	const struct driver_hotplug *hotplug;
 
 	/* Ends the guest's process at once if there is one; no event. */
 	void (*destroy)(struct driver *d);

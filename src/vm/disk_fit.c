@@ -176,7 +176,8 @@ void disk_fit(const struct vm_config *c, int self, bool runs, host_fit_fn *tell,
 	char err[512];
 
 	for (unsigned int i = 0; i < c->disks; i++)
-		look_at_disk(&f, &c->disk[i]);
+		if (!vm_disk_empty(&c->disk[i]))
+			look_at_disk(&f, &c->disk[i]);
 	if (c->stored == 0)
 		return;
 	if (store_process_look(err, sizeof(err)) < 0)

@@ -18,6 +18,7 @@ UNIT_TESTS = \
 	tests/unit/test_config_disks \
 	tests/unit/test_decide_leave \
 	tests/unit/test_config_forms \
+	tests/unit/test_config_hotplug \
 	tests/unit/test_backlog \
 	tests/unit/test_conn \
 	tests/unit/test_conn_listen \
@@ -310,6 +311,8 @@ tests_unit_test_permit_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_qemu_cmdline_SOURCES = tests/unit/test_qemu_cmdline.c
 tests_unit_test_qemu_cmdline_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_config_hotplug_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_qemu_devices_SOURCES = tests/unit/test_qemu_devices.c \
 	tests/unit/config_lines.h

@@ -47,6 +47,10 @@ static const struct {
 	{ "disk = /a bus=scsi at=02:00.0 unit=5", " -device virtio-scsi-pci,id=scsi0,bus=pci.2,"
 						  "addr=0x0.0x0 " },
 	{ "disk = /a bus=scsi at=02:00.0 unit=5", ",bus=scsi0.0,scsi-id=0,lun=5," },
+	{ "disk = none", " -device ide-cd,id=disk0,bootindex=1,bus=ide.0," },
+	{ "spare_ports = 2", " -device pcie-root-port,id=pci.241,chassis=241,port=241,bus=pcie.0,"
+			     "addr=0x1f.0x5 " },
+	{ "spare_ports = 1\ndisk = /a at=f0:00.0\ndisk = /b", ",id=disk0,drive=drive0,bootindex=2," },
 	{ "disk = /a at=03:00.0", ",bootindex=1,bus=pci.3,addr=0x0.0x0," },
 };
 

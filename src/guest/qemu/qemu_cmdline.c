@@ -286,6 +286,10 @@ static void mix_newer(uint64_t *h, const struct vm_config *c)
 		mix(h, c->firmware);
 	if (vm_config_onboard_off(c) != 0)
 		mix(h, vm_onboard_to_str(vm_config_onboard_off(c), line));
+	if (c->spare_ports != 0) {
+		snprintf(line, sizeof(line), "ports %" PRIu32, c->spare_ports);
+		mix(h, line);
+	}
 }
 
 static void mix_all(uint64_t *h, const struct qemu_start *s,

@@ -6,6 +6,7 @@
 
 #include "qemu_images.h"
 #include "qemu_places.h"
+#include "vm_config_hotplug.h"
 
 /* So long QEMU waits for a store that was started anew, as a standby's may be, and which
  * may have a journal to read: practically for ever.  After that time the guest would get
@@ -32,6 +33,17 @@ static const struct model {
 	[VM_DISK_FLASH] = { NULL, NULL }, /* qemu_uefi.c */
 };
 
+unsigned int qemu_disk_id(const struct vm_config *c, unsigned int i)
+{
+	unsigned int id = 0;
+
+	if (vm_disk_removable(c, &c->disk[i]))
+		return qemu_place_id(&c->disk[i].at);
+	while (i-- > 0)
+		id += !vm_disk_removable(c, &c->disk[i]);
+	return id;
+}
+
 static struct qemu_image image_of(const struct qemu_start *s, unsigned int i)
 {
 	return s->images != NULL ? s->images->disk[i] : (struct qemu_image){ 0 };
@@ -41,8 +53,10 @@ static struct qemu_image image_of(const struct qemu_start *s, unsigned int i)
  * whatever the header names" (BlockdevOptionsGenericCOWFormat in qapi/block-core.json). */
 static void qcow2(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
 {
+	unsigned int id = qemu_disk_id(s->cfg, i);
+
 	qemu_option(w, "-blockdev", "{\"driver\":\"qcow2\",\"node-name\":\"drive%u\","
-		    "\"file\":\"image%u\",%s%s}", i, i,
+		    "\"file\":\"image%u\",%s%s}", id, id,
 		    s->cfg->disk[i].readonly ? "\"read-only\":true" : "\"discard\":\"unmap\"",
 		    image_of(s, i).use == QEMU_IMAGE_LINKED ? "" : ",\"backing\":null");
 }
@@ -56,7 +70,7 @@ static void stored(struct qemu_words *w, const struct qemu_start *s, unsigned in
 	qemu_word(w, "-blockdev");
 	fprintf(w->f, "driver=nbd,node-name=%s%u,export=disk%d,reconnect-delay=%d,"
 		"discard=unmap,server.type=unix,server.path=",
-		raw ? "drive" : "image", i, d->number, RECONNECT_S);
+		raw ? "drive" : "image", qemu_disk_id(s->cfg, i), d->number, RECONNECT_S);
 	qemu_word_value(w, s->cfg->run_dir);
 	fputc('/', w->f);
 	qemu_word_value(w, s->cfg->name);
@@ -70,14 +84,15 @@ static void stored(struct qemu_words *w, const struct qemu_start *s, unsigned in
 static void read_only(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
 {
 	const struct vm_disk *d = &s->cfg->disk[i];
+	unsigned int id = qemu_disk_id(s->cfg, i);
 	bool raw = d->format == VM_DISK_RAW;
 
 	qemu_word(w, raw ? "-drive" : "-blockdev");
 	if (raw)
-		fprintf(w->f, "if=none,id=drive%u,readonly=on,format=raw,file=", i);
+		fprintf(w->f, "if=none,id=drive%u,readonly=on,format=raw,file=", id);
 	else
 		fprintf(w->f, "driver=%s,node-name=image%u,read-only=on,filename=",
-			image_of(s, i).device ? "host_device" : "file", i);
+			image_of(s, i).device ? "host_device" : "file", id);
 	qemu_word_value(w, d->path[s->cfg->self]);
 	qemu_word_end(w);
 	if (!raw)
@@ -132,8 +147,10 @@ static void device(struct qemu_words *w, const struct vm_config *c, unsigned int
 	bool cdrom = d->readonly && m->cdrom != NULL;
 
 	qemu_word(w, "-device");
-	fprintf(w->f, "%s,id=disk%u,drive=drive%u,bootindex=%u", cdrom ? m->cdrom :
-		m->disk, i, i, i + 1); /* 0 is the kernel's */
+	fprintf(w->f, "%s,id=disk%u", cdrom ? m->cdrom : m->disk, qemu_disk_id(c, i));
+	if (!vm_disk_empty(d))
+		fprintf(w->f, ",drive=drive%u", qemu_disk_id(c, i));
+	fprintf(w->f, ",bootindex=%u", i + 1); /* 0 is the kernel's */
 	on_bus(w, c, i);
 	if (d->serial[0] != '\0')
 		fprintf(w->f, ",serial=%s", d->serial);
@@ -164,11 +181,21 @@ static void nothing(struct qemu_words *w, const struct qemu_start *s, unsigned i
 	const struct vm_disk *d = &s->cfg->disk[i];
 
 	qemu_word(w, "-blockdev");
-	fprintf(w->f, "driver=null-co,node-name=drive%u,read-only=%s", i,
+	fprintf(w->f, "driver=null-co,node-name=drive%u,read-only=%s", qemu_disk_id(s->cfg, i),
 		d->readonly ? "on" : "off");
 	if (d->bus == VM_DISK_FLASH)
 		fprintf(w->f, ",read-zeroes=on,size=%" PRIu64, s->flash_bytes);
 	qemu_word_end(w);
+}
+
+static void medium(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
+{
+	if (s->trial || image_of(s, i).use == QEMU_IMAGE_STAND_IN)
+		nothing(w, s, i);
+	else if (s->cfg->disk[i].readonly)
+		read_only(w, s, i);
+	else
+		stored(w, s, i);
 }
 
 void qemu_disks_words(struct qemu_words *w, const struct qemu_start *s)
@@ -181,12 +208,8 @@ void qemu_disks_words(struct qemu_words *w, const struct qemu_start *s)
 		if (d->bus == VM_DISK_TPM) /* QEMU does not open it */
 			continue;
 		controller(w, c, i);
-		if (s->trial || image_of(s, i).use == QEMU_IMAGE_STAND_IN)
-			nothing(w, s, i);
-		else if (d->readonly)
-			read_only(w, s, i);
-		else
-			stored(w, s, i);
+		if (!vm_disk_empty(d))
+			medium(w, s, i);
 		if (d->bus != VM_DISK_FLASH) /* which -machine names */
 			device(w, c, i);
 	}

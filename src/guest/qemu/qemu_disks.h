@@ -20,6 +20,10 @@
 
 void qemu_disks_words(struct qemu_words *w, const struct qemu_start *s);
 
+/* The number in QEMU's names of c->disk[i]: device "diskN", nodes "driveN" and "imageN".  It stays
+ * when removable disks come and go. */
+unsigned int qemu_disk_id(const struct vm_config *c, unsigned int i);
+
 /* What both nodes must have in common of a disk, as text: not its path. */
 void qemu_disk_in_common(const struct vm_disk *d, char *out, size_t bytes);
 

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "disk_image.h"
+#include "qemu_disks.h"
 #include "util.h"
 
 /* A backup's file is enlarged to the primary's size when they pair. */
@@ -117,7 +118,7 @@ int qemu_images_verify(const struct vm_config *c, const struct qemu_images *has,
 {
 	for (unsigned int n = 0; n < c->disks; n++)
 		if (c->disk[n].format == VM_DISK_QCOW2 && has->disk[n].use == QEMU_IMAGE_ALONE &&
-		    !is_alone(nodes, n))
+		    !is_alone(nodes, qemu_disk_id(c, n)))
 			return set_err(err, err_bytes, -EPERM,
 				       "disk %s got an external data file "
 				       "while QEMU started: see 'qemu-img info', and find out who "

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "qemu_places.h"
+#include "vm_config_hotplug.h"
 
 static const char *const models[] = {
 	[VM_NIC_VIRTIO] = "virtio-net-pci",
@@ -16,6 +17,22 @@ static const char *const models[] = {
 int qemu_nic_fd(unsigned int card)
 {
 	return card == 0 ? QEMU_FD_NET : QEMU_FD_NETS + (int)card - 1;
+}
+
+unsigned int qemu_nic_id(const struct vm_config *c, unsigned int card)
+{
+	unsigned int id = 0;
+
+	if (vm_nic_removable(c, &c->nic[card]))
+		return qemu_place_id(&c->nic[card].at);
+	while (card-- > 0)
+		id += !vm_nic_removable(c, &c->nic[card]);
+	return id;
+}
+
+const char *qemu_nic_driver(const struct vm_nic *n)
+{
+	return models[n->model];
 }
 
 static bool uses_taps(const struct qemu_start *s)
@@ -30,14 +47,16 @@ bool qemu_nics_there(const struct qemu_start *s)
 
 static void netdev(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
 {
+	unsigned int id = qemu_nic_id(s->cfg, i);
+
 	if (s->trial) {
-		qemu_option(w, "-netdev", "hubport,id=net%u,hubid=%u", i, i);
+		qemu_option(w, "-netdev", "hubport,id=net%u,hubid=%u", id, i);
 	} else if (s->have_net) {
-		qemu_option(w, "-netdev", "dgram,id=net%u,local.type=fd,local.str=%d", i,
+		qemu_option(w, "-netdev", "dgram,id=net%u,local.type=fd,local.str=%d", id,
 			    qemu_nic_fd(i));
 	} else {
 		qemu_word(w, "-netdev");
-		fprintf(w->f, "tap,id=net%u,script=no,downscript=no,vhost=off,ifname=", i);
+		fprintf(w->f, "tap,id=net%u,script=no,downscript=no,vhost=off,ifname=", id);
 		qemu_word_value(w, s->cfg->nic[i].tap);
 		qemu_word_end(w);
 	}
@@ -48,9 +67,10 @@ static void netdev(struct qemu_words *w, const struct qemu_start *s, unsigned in
 static void device(struct qemu_words *w, const struct vm_config *c, unsigned int i)
 {
 	const struct vm_nic *n = &c->nic[i];
+	unsigned int id = qemu_nic_id(c, i);
 
 	qemu_word(w, "-device");
-	fprintf(w->f, "%s,id=nic%u,netdev=net%u,romfile=,mac=%s", models[n->model], i, i, n->mac);
+	fprintf(w->f, "%s,id=nic%u,netdev=net%u,romfile=,mac=%s", models[n->model], id, id, n->mac);
 	qemu_place(w, c, &n->at);
 	qemu_word_end(w);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "qemu_args.h"
+#include "vm_config_hotplug.h"
 
 /* i-th place of the definition; NULL behind the last one. */
 static const struct vm_place *place_of(const struct vm_config *c, unsigned int i)
@@ -48,6 +49,11 @@ void qemu_place(struct qemu_words *w, const struct vm_config *c, const struct vm
 		has_more_functions(c, at) ? ",multifunction=on" : "");
 }
 
+unsigned int qemu_place_id(const struct vm_place *at)
+{
+	return QEMU_PLACE_ID_FIRST + (at->bus << 5 | at->slot);
+}
+
 static bool has_places(const struct vm_config *c)
 {
 	const struct vm_place *at;
@@ -55,7 +61,7 @@ static bool has_places(const struct vm_config *c)
 	for (unsigned int i = 0; (at = place_of(c, i)) != NULL; i++)
 		if (at->given)
 			return true;
-	return false;
+	return c->spare_ports > 0; /* a device with a place may come at any time */
 }
 
 /* "pcie-root-port", "pci-bridge", "pcie-pci-bridge", ... */
@@ -84,8 +90,19 @@ static void args(struct qemu_words *w, const struct vm_config *c, bool buses)
 	}
 }
 
+/* The chipset leaves functions 4 to 7 of the last slot free (hw/i386/pc_q35.c).  Firmware numbers
+ * the buses in the order of their ports, so no other bus gets a new number. */
+static void spare_ports(struct qemu_words *w, const struct vm_config *c)
+{
+	for (unsigned int i = 0; i < c->spare_ports && !vm_config_pc(c); i++)
+		qemu_option(w, "-device",
+			    "pcie-root-port,id=pci.%u,chassis=%u,port=%u,bus=pcie.0,addr=0x1f.0x%x",
+			    VM_SPARE_BUS + i, VM_SPARE_BUS + i, VM_SPARE_BUS + i, 4 + i);
+}
+
 void qemu_args_buses(struct qemu_words *w, const struct vm_config *c)
 {
+	spare_ports(w, c);
 	args(w, c, true);
 }
 

@@ -20,7 +20,12 @@ const char *qemu_newest_machine(const struct vm_config *c);
 /* ",bus=...,addr=..." behind the other words of a -device; nothing, unless at->given. */
 void qemu_place(struct qemu_words *w, const struct vm_config *c, const struct vm_place *at);
 
-/* The words of qemu_arg, in two parts.  QEMU wants a bus before what sits on it, so where
+/* The number in QEMU's names of a removable device (vm_config_hotplug.h).  It follows from the
+ * address, so it stays when other devices come and go. */
+#define QEMU_PLACE_ID_FIRST 100u
+unsigned int qemu_place_id(const struct vm_place *at);
+
+/* The spare ports, and the words of qemu_arg in two parts.  QEMU wants a bus before what sits on it, so where
  * the definition gives a place to any device, its ports and bridges stand before all
  * devices.  Elsewhere the first part is empty: devices without a place get one by their
  * order, and a guest would find them moved. */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "qemu_disks.h"
 #include "util.h"
 
 /* The second build keeps its variables in system management mode, as Secure Boot needs. */
@@ -51,7 +52,8 @@ void qemu_uefi_machine(struct qemu_words *w, const struct vm_config *cfg)
 		fputs(",smm=on", w->f);
 	fputs(",pflash0=firmware", w->f);
 	if (flash != NULL)
-		fprintf(w->f, ",pflash1=drive%d", (int)(flash - cfg->disk));
+		fprintf(w->f, ",pflash1=drive%u",
+			qemu_disk_id(cfg, (unsigned int)(flash - cfg->disk)));
 }
 
 void qemu_uefi_words(struct qemu_words *w, const struct vm_config *cfg)
