@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* config_lines.h - a definition around the lines that a test is about. */
-#ifndef REMUS_CONFIG_LINES_H
-#define REMUS_CONFIG_LINES_H
+#ifndef REMUS_TEST_CONFIG_LINES_H
+#define REMUS_TEST_CONFIG_LINES_H
 
 #include <setjmp.h>
 #include <stdarg.h>
