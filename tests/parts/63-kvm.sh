@@ -4,4 +4,7 @@
 # when: all
 # runs: beside
 
-t_cases "$SRC/tests/kvm/run"
+# These hosts are the dearest lab.  Without --long, a case of both kernels runs on one.
+long=(--except '@(takeover_6.12|hugetlbfs_6.12|swap_6.12|unlocked_6.1)')
+[ -z "${CHECK_LONG:-}" ] || long=()
+t_cases "$SRC/tests/kvm/run" "${long[@]}"
