@@ -36,7 +36,7 @@ src/remusd@.service: $(top_srcdir)/src/remusd@.service.in Makefile
 src/remus-ha.conf: src/remusd@.service
 	$(AM_V_GEN)grep -e '^\[Unit\]' -e '^After=' src/remusd@.service > $@.new && \
 		mv -f $@.new $@
-dist_doc_DATA = README src/example.conf
+dist_doc_DATA = README src/example.conf tests/bench/RESULTS
 
 bashcompletiondir = $(datadir)/bash-completion/completions
 dist_bashcompletion_DATA = src/completion/remusctl
