@@ -23,6 +23,7 @@ AGENT_PARTS = \
 	agents/vm-parameters.sh \
 	agents/vm-preserve.sh \
 	agents/vm-previous.sh \
+	agents/vm-protect.sh \
 	agents/vm-renew.sh \
 	agents/vm-shared.sh \
 	agents/vm-shutdown.sh \

@@ -385,8 +385,9 @@ advise() { # TOPIC TEXT
 # One line for people, when protection comes or goes.
 log_change() { # BEFORE NOW
 	case $1,$2 in
+	*",primary protection-off") ocf_log info "$NAME: protection is switched off" ;;
 	"primary protected,primary "*)
-		ocf_log warn "$NAME: protection lost:" \
+		[ "$remus_protection_off" = true ] || ocf_log warn "$NAME: protection lost:" \
 			"${remus_reason:-$remus_state}"
 		;;
 	*",primary protected")
@@ -425,6 +426,7 @@ publish() {
 		told_numbers=$(($(now_s) - NUMBERS_EVERY_S + 10))
 		# A guest that comes back here begins its time without protection anew.
 		case $seen in primary*) ;; *) bare_since=0 ;; esac
+		[ "$told_state" != "primary protection-off" ] || bare_since=0
 		tell state "$seen" && told_state=$seen
 		notes_write
 		case $seen in

@@ -135,7 +135,7 @@ peer_is_mistaken() {
 	sleep 1
 	ask_status && look || return 1
 	case $seen in
-	"primary protected" | "primary alone" | "primary active") return 0 ;;
+	"primary protected" | "primary alone" | "primary active" | "primary protection-off") return 0 ;;
 	"primary syncing") [ -z "$remus_unfit" ] || return 0 ;;
 	esac
 	return 1

@@ -73,6 +73,9 @@ tell_wait() {
 	"primary protected")
 		wait="for Pacemaker to promote $remus_peer: see pcs constraint"
 		;;
+	"primary protection-off")
+		wait="for protection to be switched on: remusctl protect $NAME --on"
+		;;
 	"primary syncing")
 		percent=0
 		[ "${remus_sync_done_pages:-0}" -le 0 ] ||

@@ -338,7 +338,10 @@ look() {
 	case $remus_role,$remus_state,$remus_link_up in
 	*,failed,*) seen=failed ;;
 	primary,syncing,false) seen="primary waiting" ;;
-	primary,*) seen="primary $remus_state" ;;
+	primary,*)
+		seen="primary $remus_state"
+		[ "$remus_protection_off" != true ] || seen="primary protection-off"
+		;;
 	*,standby,*)
 		seen="backup stale"
 		! is_current || seen="backup standby"

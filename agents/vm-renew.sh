@@ -100,7 +100,8 @@ until_role() { # ROLE SECONDS
 # before is out of date.
 replace_peer() {
 	! ocf_is_probe && [ "$remus_link_up" != true ] && ! has_bond &&
-		[ "$remus_state" != failed ] && flock -n 9 2>/dev/null || return 1
+		[ "$remus_state" != failed ] && flock -n 9 2>/dev/null &&
+		! stays_unprotected || return 1
 	remember_definition
 	lines=$(given_connection; wanted "node|pair" && echo "$lines") &&
 		new_peer=$(other_node) || return 1

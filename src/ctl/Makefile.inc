@@ -34,6 +34,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_models.c \
 	src/ctl/remusctl_move.c \
 	src/ctl/remusctl_progress.c \
+	src/ctl/remusctl_protect.c \
 	src/ctl/remusctl_recoveries.c \
 	src/ctl/remusctl_reload.c \
 	src/ctl/remusctl_restore.c \
@@ -57,6 +58,8 @@ src_ctl_libdecide_a_SOURCES = \
 	src/ctl/decide_boot.h \
 	src/ctl/decide_leave.c \
 	src/ctl/decide_leave.h \
+	src/ctl/decide_protect.c \
+	src/ctl/decide_protect.h \
 	src/ctl/decide_score.c \
 	src/ctl/decide_score.h \
 	src/ctl/decide_ticket.c \

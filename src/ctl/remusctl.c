@@ -102,6 +102,12 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 'W':
 		ctl->wait = true;
 		return 0;
+	case '0':
+		ctl->off = true;
+		return 0;
+	case '1':
+		ctl->on = true;
+		return 0;
 	case 'G':
 		if (parse_uint(arg, 0, INT64_MAX, &ctl->generation_above) < 0)
 			return set_err(err, err_bytes, -EINVAL,

@@ -27,6 +27,7 @@ struct ctl {
 	bool peer_is_dead;
 	bool end;		/* demote: end the guest, no handover */
 	bool wait;		/* protect, move: until it is protected */
+	bool off, on;		/* protect: switch protection off, or on again */
 	bool cluster;		/* list: of all nodes */
 	bool print;		/* check: the definition as it was understood */
 	bool cpu_models;	/* check: list the CPU models instead */
@@ -124,6 +125,10 @@ enum ctl_exit ctl_shutdown(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_move(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes);
 
+/* ---- remusctl_protect.c ---- */
+
+enum ctl_exit ctl_protect(const struct ctl *ctl, char *err, size_t err_bytes);
+
 /* ---- remusctl_snapshot.c ---- */
 
 enum ctl_exit ctl_snapshot(const struct ctl *ctl, char *err, size_t err_bytes);
@@ -162,6 +167,8 @@ void show_status(FILE *f, const json_t *status);
 void show_summary(const json_t *status, char *buf, size_t bytes);
 /* Who runs the guest here has lost the backup, by whose word its output leaves. */
 bool show_output_waits(const json_t *status);
+/* `remusctl protect --off` is in force. */
+bool show_is_off(const json_t *status);
 /* How much of a copy to the backup is done: 0 to 100; -1: none is under way. */
 int show_percent(const json_t *status);
 /* What to do in this state, when there is something: "if beta is dead: ..."; "". */

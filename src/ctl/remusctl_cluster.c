@@ -79,6 +79,12 @@ static void tell(struct line *l, const json_t *vm)
 		strcpy(to, "protected");
 		return;
 	}
+	if (strcmp(state, "protection-off") == 0) {
+		l->paint = PAINT_BUSY;
+		snprintf(to, sizeof(l->cell[PROTECTION]), "switched off for %s",
+			 time_text(show_num(vm, "unprotected_s"), how_long, sizeof(how_long)));
+		return;
+	}
 	l->paint = strcmp(copy, "syncing") == 0 ? PAINT_BUSY : PAINT_BAD;
 	if (*state == '\0')
 		strcpy(to, strcmp(copy, "standby") == 0 ? "none runs, a copy is there"

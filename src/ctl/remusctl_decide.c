@@ -6,14 +6,15 @@
 
 #include "decide.h"
 #include "decide_leave.h"
+#include "decide_protect.h"
 #include "decide_score.h"
 #include "decide_ticket.h"
 #include "remusctl.h"
 #include "util.h"
 
 static const struct question *const questions[] = {
-	&question_activate, &question_behind, &question_boot,	&question_leave,
-	&question_offer,    &question_score,  &question_ticket,
+	&question_activate, &question_behind,  &question_boot,	&question_leave,
+	&question_offer,    &question_protect, &question_score, &question_ticket,
 };
 
 static const struct question *find_question(const char *name, char *err, size_t err_bytes)

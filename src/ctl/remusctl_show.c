@@ -56,6 +56,11 @@ bool show_output_waits(const json_t *s)
 	       is(json_object_get(s, "gate"), "state", "holding");
 }
 
+bool show_is_off(const json_t *s)
+{
+	return json_is_true(json_object_get(s, "protection_off"));
+}
+
 int show_percent(const json_t *s)
 {
 	long long total = show_num(s, "sync_total_pages"), done = show_num(s, "sync_done_pages");
@@ -107,6 +112,8 @@ const char *show_advice(const json_t *s, char *buf, size_t bytes)
 	else if (*show_str(s, "disks_conflict") != '\0')
 		snprintf(buf, bytes, "compare both in remusctl status %s; remusctl source %s on one "
 			 "node discards the other's data", vm, vm);
+	else if (show_is_off(s) && !is(s, "state", "failed"))
+		snprintf(buf, bytes, "to replicate it to %s again: remusctl protect %s --on", peer, vm);
 	else if (is(s, "state", "standby") && !up)
 		snprintf(buf, bytes, "to run it here: remusctl activate %s; "
 			 "with --peer-is-dead when %s is", vm, peer);

@@ -50,6 +50,8 @@ static void tell_primary(struct row *r, const json_t *s)
 		put(r, PROTECTION, PAINT_GOOD, "protected");
 	else if (show_output_waits(s))
 		put(r, PROTECTION, PAINT_BAD, "lost, output waits");
+	else if (show_is_off(s))
+		put(r, PROTECTION, PAINT_BUSY, "switched off");
 	else if (!is(s, "unfit", ""))
 		put(r, PROTECTION, PAINT_BAD, "unfit, see status");
 	else if (show_percent(s) >= 0)

@@ -59,6 +59,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/primary_disks.c \
 	src/epoch/primary/primary_handover.c \
 	src/epoch/primary/primary_link.c \
+	src/epoch/primary/primary_off.c \
 	src/epoch/primary/primary_precopy.c \
 	src/epoch/primary/primary_priv.h \
 	src/epoch/primary/primary_queue.c \

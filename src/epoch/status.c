@@ -135,6 +135,7 @@ static void put_base(json_t *o, const struct vm_status *s)
 	put(o, "output_held_ms", number(s->output_held_ms));
 	put(o, "output_held", text(s->output_held));
 	put(o, "unprotected_ms", number(s->unprotected_ms));
+	put(o, "protection_off", json_boolean(s->protection_off));
 	put(o, "generation", number(s->generation));
 	put(o, "ticket", text(s->ticket));
 	put(o, "witnesses", text(s->witnesses));

@@ -96,6 +96,7 @@ struct vm_status {
 	uint64_t output_held_ms;
 	char output_held[512];
 	uint64_t unprotected_ms; /* the guest has run without protection for so long */
+	bool protection_off;	 /* by `remusctl protect --off` */
 	uint64_t generation;
 	const char *ticket;	 /* "none", "protected(a,b)", "alone(a)" */
 	const char *witnesses;	 /* a majority: "reached" or "lost"; "none" */

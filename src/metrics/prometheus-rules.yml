@@ -5,7 +5,9 @@ groups:
   - name: remus-ha
     rules:
       - alert: RemusNotProtected
-        expr: remus_protected == 0 and ignoring (remus_role) remus_role{remus_role="primary"} == 1
+        expr: >-
+          remus_protected == 0 and ignoring (remus_role) remus_role{remus_role="primary"} == 1
+          unless remus_protection_off == 1
         for: 5m
         labels:
           severity: warning
@@ -14,6 +16,16 @@ groups:
           description: >-
             If {{ $labels.node }} is lost now, the machine is down. On {{ $labels.node }},
             'remusctl status {{ $labels.vm }}' says why, and what to do.
+
+      - alert: RemusProtectionLeftOff
+        expr: remus_protection_off == 1
+        for: 1d
+        labels:
+          severity: warning
+        annotations:
+          summary: "Protection of {{ $labels.vm }} has been switched off for a day"
+          description: >-
+            On {{ $labels.node }}, 'remusctl protect {{ $labels.vm }} --on' switches it on.
 
       # Needs every node of the VM scraped.  Releases before remus_spare have remus_up alone.
       - alert: RemusRunsNowhere

@@ -39,6 +39,8 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_notify.c \
 	src/vm/vm_notify.h \
 	src/vm/vm_origin.c \
+	src/vm/vm_protect.c \
+	src/vm/vm_protect.h \
 	src/vm/vm_recoveries.c \
 	src/vm/vm_recoveries.h \
 	src/vm/vm_reload.c \

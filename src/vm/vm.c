@@ -14,6 +14,7 @@
 #include "util.h"
 #include "vm_internal.h"
 #include "vm_move.h"
+#include "vm_protect.h"
 #include "xen_vif.h"
 
 /* A standby that dies is made ready again after this, doubling each time. */
@@ -379,6 +380,7 @@ static void on_running(void *ctx, int rc, const char *why)
 	qb_log(LOG_NOTICE, "%s: %s here", name_of(vm),
 	       vm->took_over ? "took over" :
 	       was_kept ? "goes on" : "booted");
+	vm_protect_guest_runs(vm, was_kept);
 	/* Nobody else does that where the clients decide. */
 	if (protect || (vm->took_over && vm->env.cfg->takeover_clients))
 		primary_protect(vm->primary);
@@ -499,6 +501,7 @@ static void on_unprotected(void *ctx)
 
 static const struct primary_events primary_events = {
 	.unprotected = on_unprotected,
+	.backup_empty = vm_protect_backup_empty,
 	.handed_over = on_handed_over,
 	.handover_failed = on_handover_failed,
 	.superseded = on_superseded,

@@ -17,6 +17,7 @@
 #include "vm_watch.h"
 #include "vm_move.h"
 #include "vm_reload.h"
+#include "vm_protect.h"
 
 static bool flag(const json_t *args, const char *key)
 {
@@ -442,11 +443,15 @@ static void cmd_console(struct vm *vm, struct ipc_request *req, const json_t *ar
 static void cmd_protect(struct vm *vm, struct ipc_request *req,
 			const json_t *args)
 {
+	if (wants_phase(vm, req, VM_PRIMARY, "protect"))
+		vm_protect(vm, req, flag(args, "on"));
+}
+
+static void cmd_protect_off(struct vm *vm, struct ipc_request *req, const json_t *args)
+{
 	(void)args;
-	if (!wants_phase(vm, req, VM_PRIMARY, "protect"))
-		return;
-	primary_protect(vm->primary);
-	ipc_reply_ok(req, NULL);
+	if (wants_phase(vm, req, VM_PRIMARY, "protect"))
+		vm_protect_off(vm, req);
 }
 
 /* ---- the rest ---- */
@@ -500,6 +505,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "keep", cmd_keep },	      { "console", cmd_console },
 		{ "move", cmd_move },	      { "shutdown", cmd_shutdown },
 		{ "reset", cmd_reset },	      { "reload", vm_reload },
+		{ "protect-off", cmd_protect_off },
 		{ "activate", cmd_activate }, { "demote", cmd_demote },
 		{ "alone", cmd_alone },	      { "checkpoint", cmd_checkpoint },
 		{ "set", vm_set },	      { "history", vm_history_reply },

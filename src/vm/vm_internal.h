@@ -72,6 +72,7 @@ struct vm {
 	qb_loop_timer_handle ask_timer; /* to ask the arbiter again */
 	bool ask_armed;
 	bool ticket_moved;	 /* not by us: to be asked about */
+	bool leaves_backup;	 /* vm_protect.c waits for the arbiter */
 	enum takeover takeover;	 /* BACKUP */
 	qb_loop_timer_handle takeover_timer;
 	bool takeover_armed;

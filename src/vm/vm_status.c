@@ -114,11 +114,11 @@ void vm_look(void *ctx, char *line, size_t bytes)
 
 	fill_role(vm, &st, primary_view);
 	snprintf(line, bytes, "%s %s, link %s, generation %llu %s, "
-		 "witnesses %s%s, %s",
+		 "witnesses %s%s%s, %s",
 		 vm_role_to_str(st.role), vm_state_to_str(st.state),
 		 st.link_up ? "up" : "down", (unsigned long long)t->generation,
 		 ticket_to_str(t, ticket, sizeof(ticket)), witnesses_of(vm),
-		 status_is_unfit(&st) ? ", unfit" : "",
+		 status_is_unfit(&st) ? ", unfit" : "", st.protection_off ? ", protection off" : "",
 		 st.link_up || st.state == STATE_STANDBY ? "" : vm_source_boot(vm));
 }
 

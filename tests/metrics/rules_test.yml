@@ -28,6 +28,28 @@ tests:
                 If alpha is lost now, the machine is down. On alpha, 'remusctl status web' says
                 why, and what to do.
 
+  - name: protection that is switched off is told of only after a day
+    interval: 1m
+    input_series:
+      - series: 'remus_protected{vm="web",node="alpha"}'
+        values: '0x1450'
+      - series: 'remus_role{vm="web",node="alpha",remus_role="primary"}'
+        values: '1x1450'
+      - series: 'remus_protection_off{vm="web",node="alpha"}'
+        values: '1x1450'
+    alert_rule_test:
+      - alertname: RemusNotProtected
+        eval_time: 1h
+      - alertname: RemusProtectionLeftOff
+        eval_time: 23h
+      - alertname: RemusProtectionLeftOff
+        eval_time: 24h1m
+        exp_alerts:
+          - exp_labels: {vm: web, node: alpha, severity: warning}
+            exp_annotations:
+              summary: Protection of web has been switched off for a day
+              description: On alpha, 'remusctl protect web --on' switches it on.
+
   - name: held output is told of at once, and while it lasts
     interval: 30s
     input_series:

@@ -89,6 +89,12 @@ says alpha "primary waiting"
 attribute $me "primary waiting"
 mails 3 "a short loss"
 
+says alpha "primary protection-off"
+says beta failed
+attribute $me "primary protection-off"
+mails 3 "a choice"
+says beta "backup standby"
+
 # ---- a takeover, and a machine that is gone ----
 
 printf '#!/bin/sh\n' >"$dir/bin/sleep"

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "decide_protect.h"
 #include "decide_score.h"
 #include "decide_ticket.h"
 #include "util.h"
@@ -258,6 +259,23 @@ static void offer_without_an_instance(void **state)
 	check(&question_offer, NODE, rows, ARRAY_LEN(rows));
 }
 
+static void protection_that_is_switched_off(void **state)
+{
+	static const struct row rows[] = {
+		{ "off=", "seek", NULL },
+		{ "off=false;held=true", "seek", NULL },
+		{ "off=true", "rest", NULL },
+		{ "off=true;held=true", "need leaving", NULL },
+		{ "off=true;held=true;leaving=a", "rest", NULL },
+		{ "off=true;held=true;leaving=a b", "need unmanaged", NULL },
+		{ "off=true;held=true;leaving=b;unmanaged=true", "rest", NULL },
+		{ "off=true;held=true;leaving=b;unmanaged=false", "switch-on", "b shuts down" },
+	};
+
+	(void)state;
+	check(&question_protect, "self=b;", rows, ARRAY_LEN(rows));
+}
+
 static void bad_facts_are_named(void **state)
 {
 	static const char *const rows[][2] = {
@@ -299,6 +317,7 @@ int main(void)
 		cmocka_unit_test(boot_by_the_other_nodes_and_the_disks),
 		cmocka_unit_test(activation),
 		cmocka_unit_test(offer_without_an_instance),
+		cmocka_unit_test(protection_that_is_switched_off),
 		cmocka_unit_test(bad_facts_are_named),
 	};
 

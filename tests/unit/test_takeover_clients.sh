@@ -88,6 +88,13 @@ for _ in 1 2 3; do
 	until_is a state protected
 done
 
+step "protection is switched off: the witnesses grant it, and the backup stays one"
+ctl a protect vm1 --off
+until_is a gate_state open
+until_is b ticket "alone(a)"
+! ctl b activate vm1 --peer-is-dead || fail "b has taken over from a stale checkpoint"
+ctl a protect vm1 --on --wait
+
 step "a primary that hangs, and goes on: it has lost the guest, and becomes the backup"
 signal a STOP
 until_is b role primary

@@ -26,6 +26,10 @@ struct primary_events {
 	void (*superseded)(void *ctx, uint64_t generation, const char *why);
 	/* The backup is lost; output waits unless the ticket is `alone`. */
 	void (*unprotected)(void *ctx);
+	/* Protection is off, and the backup has no checkpoint: ask for `alone`.  If it `knows`
+	 * that ticket, call primary_alone() then, else primary_off_continue().  It comes again
+	 * until then. */
+	void (*backup_empty)(void *ctx, bool knows);
 	/* Output could not be kept apart any more: the gate is shut. */
 	void (*failed)(void *ctx, const char *why);
 };
@@ -42,6 +46,13 @@ void primary_free(struct primary *p);
 
 /* Connect to the backup, and from now on whenever the link is lost. */
 void primary_protect(struct primary *p);
+/* Stop replicating, and make the backup unable to take over (primary_off.c). */
+void primary_switch_off(struct primary *p);
+void primary_off_continue(struct primary *p);
+bool primary_is_off(const struct primary *p);
+/* Replicate again; not while an `alone` for backup_empty() is being asked for.  False: the ticket
+ * has moved, and primary_alone() has to come first. */
+bool primary_switch_on(struct primary *p);
 /* The arbiter granted `alone`. */
 void primary_alone(struct primary *p, const struct permit *permit);
 /* The permit of that `alone` holds longer now. */

@@ -116,6 +116,10 @@ static void on_ready(void *ctx, struct conn *c, const struct wire_hello *peer)
 	struct primary *p = ctx;
 	int rc;
 
+	if (p->off) {
+		primary_off_connected(p, peer);
+		return;
+	}
 	env_conn_patient(p->env, c, p->engine.ticket == EPOCH_TICKET_ALONE);
 	rc = start_tracking(p);
 	if (rc == -ENOMEM || rc == -EOPNOTSUPP) { /* which last */

@@ -146,6 +146,8 @@ struct primary {
 	struct fitness_link fitness;
 	struct peer_version peer_version;
 	bool synced_before, link_full, handing_over;
+	bool off; /* primary_off.c */
+	unsigned int off_connections;
 	uint64_t sync_total;
 	uint64_t lost_ns; /* when the link was lost last */
 };
@@ -245,6 +247,11 @@ void primary_disks_sent(struct primary *p, uint64_t epoch);
 void primary_acked(struct primary *p, uint64_t epoch);
 /* Again, for the guest is being handed over: it may be its disks that were waited for. */
 void primary_count_acks(struct primary *p);
+
+/* ---- primary_off.c ---- */
+
+/* In place of a session, while protection is off. */
+void primary_off_connected(struct primary *p, const struct wire_hello *peer);
 
 /* ---- primary_audit.c ---- */
 

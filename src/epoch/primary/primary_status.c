@@ -75,6 +75,9 @@ void primary_view(const struct primary *p, struct vm_status *out)
 		out->reason = p->turn.why;
 	if (p->disks.why[0] != '\0')
 		out->reason = p->disks.why;
+	out->protection_off = p->off;
+	if (p->off && p->engine.ticket == EPOCH_TICKET_ALONE)
+		out->reason = "protection is switched off";
 	out->link_up = c != NULL;
 	out->peer_version = c != NULL ? p->peer_version.build.version : "";
 	fitness_view(p->env, ROLE_PRIMARY, &p->fitness, out);
