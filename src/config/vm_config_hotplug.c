@@ -93,7 +93,8 @@ static bool in_slot(const struct vm_place *at, unsigned int bus, unsigned int sl
 /* A device without an address behind a port counts for the port's only slot. */
 static unsigned int devices_in(const struct vm_config *c, unsigned int bus, unsigned int slot)
 {
-	unsigned int n = in_slot(&c->display_at, bus, slot) + in_slot(&c->guest_agent_at, bus, slot);
+	unsigned int n =
+		in_slot(&c->display_at, bus, slot) + in_slot(&c->guest_agent_at, bus, slot);
 	char **args = c->qemu_args;
 	const char *device;
 

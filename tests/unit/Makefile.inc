@@ -19,6 +19,7 @@ UNIT_TESTS = \
 	tests/unit/test_decide_leave \
 	tests/unit/test_config_forms \
 	tests/unit/test_config_hotplug \
+	tests/unit/test_config_diff \
 	tests/unit/test_backlog \
 	tests/unit/test_conn \
 	tests/unit/test_conn_listen \
@@ -313,6 +314,9 @@ tests_unit_test_qemu_cmdline_SOURCES = tests/unit/test_qemu_cmdline.c
 tests_unit_test_qemu_cmdline_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_config_hotplug_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_config_diff_SOURCES = tests/unit/test_config_diff.c tests/unit/config_lines.h
+tests_unit_test_config_diff_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_qemu_devices_SOURCES = tests/unit/test_qemu_devices.c \
 	tests/unit/config_lines.h

@@ -12,7 +12,8 @@ static void an_empty_drive(void **state)
 {
 	static const struct right_lines right[] = {
 		{ "disk = none", "disk = none format=raw bus=sata readonly" },
-		{ "disk = None bus=scsi unit=1", "disk = none format=raw bus=scsi readonly unit=1" },
+		{ "disk = None bus=scsi unit=1",
+		  "disk = none format=raw bus=scsi readonly unit=1" },
 	};
 	static const struct wrong_lines wrong[] = {
 		{ "disk = none bus=virtio", 2,
@@ -67,7 +68,8 @@ static void a_free_place_or_what_to_do(void **state)
 		{ PORTS, "f0:00" },
 		{ PORTS "disk = /a at=f0:00.0", "f1:00" },
 		{ "spare_ports = 1\ndisk = /a at=f0:00.0\n" ROOT_PORT, "03:00" },
-		{ "spare_ports = 1\ndisk = /a at=f0:00.0\n" ROOT_PORT ",hotplug=off", "no free port" },
+		{ "spare_ports = 1\ndisk = /a at=f0:00.0\n" ROOT_PORT ",hotplug=off",
+		  "no free port" },
 		{ "spare_ports = 1\ndisk = /a at=f0:00.0\n" ROOT_PORT
 		  "\nqemu_arg = -device virtio-rng-pci,bus=pci.3",
 		  "add spare_ports with 'remusctl edit web'" },
