@@ -132,6 +132,12 @@ monitor "$me
 Bcc: all@example.com" 191
 mails 7 "an odd recipient"
 ! grep -q '^Bcc' "$dir/mails" || fail "a recipient made a header"
+many=$(seq -f 'admin%g@example.com' -s ', ' 80)
+: >"$dir/mails"
+monitor "$many" 191
+[ "$(sed -n '/^To: /,/^Subject: /{/^Subject: /!p}' "$dir/mails" | tr -d '\n')" = "To: $many" ] ||
+	fail "a long list of recipients is cut"
+[ "$(wc -L <"$dir/mails")" -le 998 ] || fail "a line is too long for a mail"
 monitor "$dir/hook" 191
 [ "$(cat "$dir/hooked")" = "lost|web|beta|web runs on beta without protection|" ] ||
 	fail "the program got $(cat "$dir/hooked")"
