@@ -104,6 +104,20 @@ check_parameters() {
 
 # ---- which values are in force ----
 
+# Each value becomes one line of a file, where a second line would be read as another key.  A line
+# break is therefore a space: it separates the items of a list, and makes other values invalid.
+join_lines() {
+	for name in $PARAMETERS; do
+		eval "value=\$OCF_RESKEY_$name"
+		case $value in
+		*[[:cntrl:]]*)
+			value=$(printf '%s' "$value" | tr '\n\r' '  ')
+			eval "OCF_RESKEY_$name=\$value"
+			;;
+		esac
+	done
+}
+
 # Before anything else is done: $changed gets the names of the parameters that were
 # given another value since; what was given is in given_NAME.
 put_in_force() {

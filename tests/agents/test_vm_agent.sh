@@ -57,6 +57,9 @@ said "write one of: never when-no-state always; then pcs resource cleanup $VM"
 expect $INSTALLED alpha validate-all OCF_RESKEY_config=/etc/remus/no.conf
 expect $INSTALLED alpha validate-all OCF_RESKEY_interval=1ms
 said "interval"
+# A line break in a value makes no line of the configuration.
+expect $INSTALLED alpha validate-all OCF_RESKEY_interval=$'25ms\ncpus = 2'
+said "25ms cpus = 2"
 expect $INSTALLED alpha start OCF_RESKEY_CRM_meta_on_node=gamma
 said "gamma is not one of the nodes"
 
