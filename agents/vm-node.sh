@@ -157,7 +157,8 @@ validate() { # DIR, for the definition
 			"file system full, or read-only?"
 		return
 	}
-	findings=$(remusctl check "$effective" 2>&1) || {
+	# --print starts no QEMU on trial, which must not keep a running guest from its remusd.
+	findings=$(remusctl check --print "$effective" 2>&1) || {
 		fail "$OCF_ERR_INSTALLED" "${findings#remusctl: } ($again)"
 		return
 	}

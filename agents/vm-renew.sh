@@ -52,7 +52,7 @@ renew() { # KEYS
 	mkdir -p "${successor%/*}" && {
 		grep -Ev "^[[:blank:]]*($1)[[:blank:]]*=" "$effective"
 		printf '%s\n' "$lines"
-	} >"$successor" && out=$(remusctl check "$successor" 2>&1) &&
+	} >"$successor" && out=$(remusctl check --print "$successor" 2>&1) &&
 		cp -p "$effective" "$FORMER" && ctl keep || {
 		rm -f "$FORMER"
 		out=${out#remusctl: }

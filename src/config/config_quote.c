@@ -2,6 +2,7 @@
 #include "config_quote.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "util.h"
@@ -123,4 +124,31 @@ char *config_word(char **at)
 	}
 	*end = '\0';
 	return s;
+}
+
+/* Cuts `quoted` up. */
+static bool reads_as(char *quoted, const char *text, bool whole)
+{
+	char *at = config_uncomment(quoted), *word;
+
+	if (whole)
+		return config_unquote(&at) >= 0 && strcmp(at, text) == 0;
+	word = config_word(&at);
+	return word != NULL && strcmp(word, text) == 0 && config_word(&at) == NULL;
+}
+
+bool config_quote(const char *text, bool whole, char *buf, size_t bytes)
+{
+	for (size_t i = 0; i <= ARRAY_LEN(quotes); i++) {
+		const char *open = i == 0 ? "" : quotes[i - 1].open;
+		const char *close = i == 0 ? "" : quotes[i - 1].close;
+		bool same;
+
+		snprintf(buf, bytes, "%s%s%s", open, text, close);
+		same = reads_as(buf, text, whole);
+		snprintf(buf, bytes, "%s%s%s", open, text, close);
+		if (same)
+			return true;
+	}
+	return false;
 }

@@ -30,4 +30,8 @@ int config_unquote(char **value);
  * it.  NULL: there is none. */
 char *config_word(char **at);
 
+/* The reverse: writes `text` bare, or in the first quotes with which it reads back the same, as a
+ * `whole` value or as one word of several.  False: no quotes will do, or `buf` is too small. */
+bool config_quote(const char *text, bool whole, char *buf, size_t bytes);
+
 #endif

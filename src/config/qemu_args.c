@@ -17,7 +17,7 @@
 /* "virtio-rng*": any name that begins so. */
 static const char *const devices[] = {
 	"virtio-rng*", "pvpanic*", "i6300esb", "ib700", "vmgenid",
-	"vmcoreinfo", "pcie-root-port", "pcie-pci-bridge", "pci-bridge",
+	"vmcoreinfo", "pcie-root-port", "pcie-pci-bridge", "pci-bridge", "i82801b11-bridge",
 	"virtio-keyboard*", "virtio-mouse*", "virtio-tablet*", "qemu-xhci",
 	"usb-kbd", "usb-mouse", "usb-tablet", "isa-debug-exit", NULL,
 };

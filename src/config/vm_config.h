@@ -96,7 +96,10 @@ struct vm_disk {
 	enum vm_disk_bus bus;
 	bool readonly; /* the guest has it from the file itself, not from the
 			  store; on a bus other than virtio as a CD-ROM */
+	bool not_cdrom; /* media=disk: a readonly one on scsi is a disk */
 	bool shared; /* the other node has this very disk */
+	char revert[VM_NAME_MAX + 1]; /* qcow2 snapshot that each cold boot returns to; "" */
+	uint32_t sector_bytes, physical_sector_bytes; /* as the guest sees them; both 0: 512 */
 	char serial[VM_SERIAL_MAX + 1]; /* "": none */
 	struct vm_place at; /* with scsi: of the controller, at its first disk */
 	unsigned int unit1; /* port or SCSI number on its bus, plus 1; 0: the next */

@@ -26,9 +26,11 @@
 #define SATA_PORTS 6 /* of q35's ICH9 */
 #define IDE_DRIVES 4 /* of i440FX's PIIX */
 #define UNIT_MAX 255
+#define SECTOR_MIN 512
+#define SECTOR_MAX 32768
 #define SOCKET_PATH_MAX 107
 #define WORDS "format=raw|qcow2, bus=virtio|scsi|sata|ide|flash|tpm, serial=..., " \
-	"at=BUS:SLOT.FN, unit=N, readonly, shared"
+	"at=BUS:SLOT.FN, unit=N, sector=BYTES, media=disk, revert=SNAPSHOT, readonly, shared"
 
 static const char *const formats[] = { "raw", "qcow2" };
 static const char *const buses[] = { "virtio", "scsi", "sata", "ide", "flash", "tpm" };
@@ -160,10 +162,61 @@ static int read_unit(struct parse *p, struct said *s, const char *value)
 	return 0;
 }
 
+static bool parse_sector(const char *text, uint32_t *bytes)
+{
+	uint64_t v;
+
+	if (parse_uint(text, SECTOR_MIN, SECTOR_MAX, &v) < 0 || (v & (v - 1)) != 0)
+		return false;
+	*bytes = (uint32_t)v;
+	return true;
+}
+
+/* "4096", or "512/4096": logical and physical. */
+static int read_sector(struct parse *p, struct said *s, const char *value)
+{
+	const char *slash = strchr(value, '/');
+	struct vm_disk *d = s->d;
+	char logical[32];
+
+	if (d->sector_bytes != 0)
+		return config_bad(p, p->line, "disk: sector is given twice");
+	snprintf(logical, sizeof(logical), "%.*s", (int)strcspn(value, "/"), value);
+	if (!parse_sector(logical, &d->sector_bytes) ||
+	    !parse_sector(slash == NULL ? value : slash + 1, &d->physical_sector_bytes) ||
+	    d->physical_sector_bytes < d->sector_bytes)
+		return config_bad(p, p->line, "disk: sector is a power of two from %d to %d, or a "
+				  "logical and a larger physical size as in 512/4096, not '%s'",
+				  SECTOR_MIN, SECTOR_MAX, value);
+	if (d->physical_sector_bytes == SECTOR_MIN)
+		d->sector_bytes = d->physical_sector_bytes = 0;
+	return 0;
+}
+
+static int read_media(struct parse *p, struct said *s, const char *value)
+{
+	if (strcasecmp(value, "disk") != 0)
+		return config_bad(p, p->line, "disk: media can only be disk, not '%s': readonly "
+				  "alone makes a CD-ROM", value);
+	s->d->not_cdrom = true;
+	return 0;
+}
+
+static int read_revert(struct parse *p, struct said *s, const char *value)
+{
+	if (!vm_name_ok(value))
+		return config_bad(p, p->line, "disk: revert is a snapshot's name of 1 to %d ASCII "
+				  "letters, digits or any of '-_.', not '%s'", VM_NAME_MAX, value);
+	if (s->d->revert[0] != '\0')
+		return config_bad(p, p->line, "disk: revert is given twice");
+	snprintf(s->d->revert, sizeof(s->d->revert), "%s", value);
+	return 0;
+}
+
 static int unknown(struct parse *p, const char *word)
 {
 	static const char *const names[] = { "format", "bus", "serial", "at", "unit",
-					     "readonly", "shared" };
+					     "sector", "media", "revert", "readonly", "shared" };
 	char name[32];
 
 	snprintf(name, sizeof(name), "%.*s", (int)strcspn(word, "="), word);
@@ -171,7 +224,7 @@ static int unknown(struct parse *p, const char *word)
 		if (near_name(name, names[i]))
 			return config_bad(p, p->line, "disk: unknown word '%s': "
 					  "is it %s%s?", word, names[i],
-					  i < 5 ? "=" : "");
+					  i < 8 ? "=" : "");
 	if (strchr(word, '/') != NULL || p->c->disk[p->c->disks].path_on[0] == NULL)
 		return config_bad(p, p->line, "disk begins with an absolute path, "
 				  "not '%s'", word);
@@ -190,6 +243,9 @@ static int read_word(struct parse *p, struct said *s, const char *word)
 		{ "serial=", read_serial },
 		{ "at=", read_at },
 		{ "unit=", read_unit },
+		{ "sector=", read_sector },
+		{ "media=", read_media },
+		{ "revert=", read_revert },
 	};
 	int rc = read_path(p, s, word);
 
@@ -214,7 +270,7 @@ static int read_word(struct parse *p, struct said *s, const char *word)
 static int check_quotes(struct parse *p, const struct vm_disk *d)
 {
 	static const char *const words[] = { " format=", " bus=", " serial=", " at=",
-					     " unit=" };
+					     " unit=", " sector=", " media=", " revert=" };
 
 	for (int i = 0; i < VM_NODES_MAX && d->path_on[i] != NULL; i++)
 		for (size_t k = 0; k < ARRAY_LEN(words); k++)
@@ -254,31 +310,9 @@ static int set_disk(struct parse *p, const struct key *k, char *value)
 
 /* ---- as a line may have it ---- */
 
-static bool reads_the_same(const char *quoted, const char *word)
-{
-	char copy[CONFIG_LINE_MAX + 16], *at = copy, *got;
-
-	snprintf(copy, sizeof(copy), "%s", quoted);
-	at = config_uncomment(copy);
-	got = config_word(&at);
-	return got != NULL && strcmp(got, word) == 0 && config_word(&at) == NULL;
-}
-
-/* In the first quotes that leave it as it is. */
 static size_t put_word(const char *word, char *buf, size_t bytes)
 {
-	static const char *const quotes[][2] = {
-		{ "", "" },	      { "\"", "\"" },	      { "'", "'" },
-		{ "\u201c", "\u201d" }, { "\u2018", "\u2019" },
-		{ "\u201e", "\u201c" }, { "\u201d", "\u201d" },
-		{ "\u00ab", "\u00bb" },
-	};
-
-	for (size_t i = 0; i < ARRAY_LEN(quotes); i++) {
-		snprintf(buf, bytes, "%s%s%s", quotes[i][0], word, quotes[i][1]);
-		if (reads_the_same(buf, word))
-			break;
-	}
+	config_quote(word, false, buf, bytes);
 	return strlen(buf);
 }
 
@@ -321,6 +355,13 @@ static bool show_disk(const struct vm_config *c, const struct key *k,
 			       formats[d->format], buses[d->bus],
 			       d->serial[0] != '\0' ? " serial=" : "", d->serial,
 			       d->readonly ? " readonly" : "", d->shared ? " shared" : "");
+	if (d->not_cdrom && at < bytes)
+		at += (size_t)snprintf(buf + at, bytes - at, " media=disk");
+	if (d->revert[0] != '\0' && at < bytes)
+		at += (size_t)snprintf(buf + at, bytes - at, " revert=%s", d->revert);
+	if (d->sector_bytes != 0 && at < bytes)
+		at += (size_t)snprintf(buf + at, bytes - at, " sector=%u/%u", d->sector_bytes,
+				       d->physical_sector_bytes);
 	if (d->at.given && at < bytes)
 		at += (size_t)snprintf(buf + at, bytes - at, " at=%02x:%02x.%x", d->at.bus,
 				       d->at.slot, d->at.function);
@@ -471,12 +512,38 @@ static int check_bus(struct parse *p, unsigned int i, unsigned int *on_bus)
 					  drives[k].said);
 	if (d->unit1 != 0 && (d->bus == VM_DISK_VIRTIO || !vm_bus_is_drive(d->bus)))
 		return config_bad(p, d->line, "disk: unit is for scsi, sata and ide");
-	if (d->at.given && d->bus != VM_DISK_VIRTIO && d->bus != VM_DISK_SCSI)
-		return config_bad(p, d->line, "disk: at is for virtio and scsi");
+	if (d->at.given && d->bus != VM_DISK_VIRTIO && d->bus != VM_DISK_SCSI &&
+	    (d->bus != VM_DISK_SATA || !vm_config_pc(p->c)))
+		return config_bad(p, d->line, "disk: at is for virtio and scsi, and for sata with "
+				  "machine = pc");
 	for (const struct vm_disk *e = p->c->disk; e < d; e++)
 		if (d->unit1 != 0 && e->bus == d->bus && e->unit1 == d->unit1)
 			return config_bad(p, d->line, "disk: unit=%u is the one of line %u: each "
 					  "has to be another", d->unit1 - 1, e->line);
+	return 0;
+}
+
+/* An ATA disk is writable and has logical sectors of 512 bytes (ide_dev_initfn() and
+ * ide_init_drive() in QEMU's hw/ide). */
+static int check_medium(struct parse *p, struct vm_disk *d)
+{
+	bool ata = d->bus == VM_DISK_SATA || d->bus == VM_DISK_IDE;
+
+	if (!d->readonly || d->bus == VM_DISK_VIRTIO)
+		d->not_cdrom = false; /* it is a disk anyway */
+	if (d->not_cdrom && ata)
+		return config_bad(p, d->line, "disk: readonly with media=disk needs bus=virtio or "
+				  "bus=scsi");
+	if (d->revert[0] != '\0' && (d->readonly || d->format != VM_DISK_QCOW2))
+		return config_bad(p, d->line, "disk: revert needs a writable disk with "
+				  "format=qcow2");
+	if (d->sector_bytes == 0)
+		return 0;
+	if (!vm_bus_is_drive(d->bus) || (d->readonly && d->bus != VM_DISK_VIRTIO && !d->not_cdrom))
+		return config_bad(p, d->line, "disk: sector is not for a CD-ROM, flash or TPM");
+	if (ata && d->sector_bytes != SECTOR_MIN)
+		return config_bad(p, d->line, "disk: sata and ide have logical sectors of 512 "
+				  "bytes: write bus=virtio or bus=scsi");
 	return 0;
 }
 
@@ -505,6 +572,8 @@ int config_check_disks(struct parse *p)
 			rc = check_twice(p, i);
 		if (rc == 0)
 			rc = check_bus(p, i, on_bus);
+		if (rc == 0)
+			rc = check_medium(p, &p->c->disk[i]);
 		if (rc == 0)
 			rc = check_no_drive(p, &c->disk[i]);
 	}

@@ -44,16 +44,7 @@ static int set_string(struct parse *p, const struct key *k, char *value)
 /* Whatever may be in it: quotes around what would be read otherwise. */
 void config_show_text(const char *text, char *buf, size_t bytes)
 {
-	char copy[CONFIG_LINE_MAX + 1], *same = copy, quote;
-
-	snprintf(copy, sizeof(copy), "%s", text);
-	same = config_uncomment(copy);
-	if (config_unquote(&same) == 0 && strcmp(same, text) == 0) {
-		snprintf(buf, bytes, "%s", text);
-	} else {
-		quote = strchr(text, '"') == NULL ? '"' : '\'';
-		snprintf(buf, bytes, "%c%s%c", quote, text, quote);
-	}
+	config_quote(text, true, buf, bytes);
 }
 
 static bool show_text(const struct vm_config *c, const struct key *k,

@@ -179,11 +179,12 @@ static int set_args(struct parse *p, const struct key *k, char *value)
 static size_t put_word(const char *w, bool quote, size_t at, char *buf,
 		       size_t bytes)
 {
-	bool q = quote && (w[strcspn(w, " \t")] != '\0' || *w == '#');
-	const char *mark = !q ? "" : strchr(w, '"') == NULL ? "\"" : "'";
-	int r = snprintf(buf + at, bytes - at, "%s%s%s%s", at == 0 ? "" : " ",
-			 mark, w, mark);
+	char quoted[CONFIG_LINE_MAX + 16];
+	int r;
 
+	if (quote && config_quote(w, false, quoted, sizeof(quoted)))
+		w = quoted;
+	r = snprintf(buf + at, bytes - at, "%s%s", at == 0 ? "" : " ", w);
 	return r < 0 || (size_t)r >= bytes - at ? bytes - 1 : at + (size_t)r;
 }
 

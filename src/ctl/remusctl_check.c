@@ -5,7 +5,8 @@
  *
  * Asked by a machine's name it is about this node, and fails when remusd would.
  * Asked by a file it is about the file, which may be for another node, or for
- * later: then what is missing here is only told.
+ * later: then what is missing here is only told.  A file that QEMU refuses on
+ * trial is wrong either way.  --print makes no trial: the agent asks that often.
  */
 #include <errno.h>
 #include <limits.h>
@@ -71,7 +72,8 @@ static json_t *definition_of(const struct vm_config *cfg)
 	if (fclose(f) == 0)
 		for (char *l = strtok_r(text, "\n", &save); l != NULL;
 		     l = strtok_r(NULL, "\n", &save))
-			add(lines, l);
+			if (json_array_append_new(lines, json_string(l)) < 0)
+				add(lines, l); /* not UTF-8 */
 	free(text);
 	return lines;
 }
@@ -139,9 +141,11 @@ enum ctl_exit ctl_check(const struct ctl *ctl, char *err, size_t err_bytes)
 	self = vm_config_self(cfg, NULL, note, sizeof(note));
 	if (self < 0)
 		add(f.notes, note);
-	else
+	else if (ctl->print)
 		host_fit(cfg, self, ctl->config_dir, on_finding, &f);
-	ok = is_file || json_array_size(f.problems) == 0;
+	else
+		ok = host_fit_and_try(cfg, self, ctl->config_dir, on_finding, &f);
+	ok = ok && (is_file || json_array_size(f.problems) == 0);
 	if (ctl->json)
 		print_json(ctl, cfg, self, &f, ok);
 	else

@@ -47,6 +47,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_cpu.h \
 	src/guest/qemu/qemu_disks.c \
 	src/guest/qemu/qemu_disks.h \
+	src/guest/qemu/qemu_dry_run.c \
+	src/guest/qemu/qemu_dry_run.h \
 	src/guest/qemu/qemu_files.c \
 	src/guest/qemu/qemu_files.h \
 	src/guest/qemu/qemu_firmware.c \
@@ -74,6 +76,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_ram_list.h \
 	src/guest/qemu/qemu_recover.c \
 	src/guest/qemu/qemu_recover.h \
+	src/guest/qemu/qemu_revert.c \
+	src/guest/qemu/qemu_revert.h \
 	src/guest/qemu/qemu_screen.c \
 	src/guest/qemu/qemu_screen.h \
 	src/guest/qemu/qemu_stream.c \

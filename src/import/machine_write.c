@@ -14,25 +14,8 @@
 
 /* ---- text that reads the same again ---- */
 
-static bool reads_the_same(const char *quoted, const char *text, bool whole)
-{
-	char copy[CONFIG_LINE_MAX], *at = copy, *got;
-
-	snprintf(copy, sizeof(copy), "%s", quoted);
-	at = config_uncomment(copy);
-	if (whole)
-		return config_unquote(&at) >= 0 && strcmp(at, text) == 0;
-	got = config_word(&at);
-	return got != NULL && strcmp(got, text) == 0 && config_word(&at) == NULL;
-}
-
 bool import_quote(const char *text, bool whole, char *buf, size_t bytes)
 {
-	static const char *const quotes[][2] = {
-		{ "", "" },		{ "\"", "\"" },		{ "'", "'" },
-		{ "\u201c", "\u201d" }, { "\u2018", "\u2019" }, { "\u201e", "\u201c" },
-		{ "\u201d", "\u201d" }, { "\u00ab", "\u00bb" },
-	};
 	size_t n = strlen(text);
 
 	if (n == 0 || n > VALUE_MAX || n + 8 > bytes)
@@ -40,12 +23,7 @@ bool import_quote(const char *text, bool whole, char *buf, size_t bytes)
 	for (size_t i = 0; i < n; i++)
 		if ((unsigned char)text[i] < ' ' || text[i] == 0x7f)
 			return false;
-	for (size_t i = 0; i < ARRAY_LEN(quotes); i++) {
-		snprintf(buf, bytes, "%s%s%s", quotes[i][0], text, quotes[i][1]);
-		if (reads_the_same(buf, text, whole))
-			return true;
-	}
-	return false;
+	return config_quote(text, whole, buf, bytes);
 }
 
 /* ---- lines ---- */

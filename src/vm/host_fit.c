@@ -20,6 +20,7 @@
 #include "ovs.h"
 #include "port_owner.h"
 #include "qemu_cpu.h"
+#include "qemu_dry_run.h"
 #include "qemu_process.h"
 
 struct fit {
@@ -95,9 +96,11 @@ static bool in_path(const char *name)
 	return false;
 }
 
-static void look_at_emulator(const struct fit *f)
+/* False: something is missing without which QEMU cannot start. */
+static bool look_at_emulator(const struct fit *f)
 {
 	const struct vm_config *c = f->c;
+	bool there = false;
 	struct statvfs fs;
 	char want[24];
 
@@ -118,11 +121,15 @@ static void look_at_emulator(const struct fit *f)
 		     "%s has no CPU model %.*s: set cpu to one that 'remusctl check %s "
 		     "--cpu-models' lists",
 		     c->qemu_binary, (int)strcspn(c->cpu, ","), c->cpu, c->name);
-	if (c->accel == VM_ACCEL_KVM && access("/dev/kvm", R_OK | W_OK) < 0)
+	else
+		there = true;
+	if (c->accel == VM_ACCEL_KVM && access("/dev/kvm", R_OK | W_OK) < 0) {
+		there = false;
 		tell(f, HOST_FIT_PROBLEM,
 			"accel = kvm, but /dev/kvm cannot be used here: load "
 			"the module kvm_intel or kvm_amd, or write accel = "
 			"auto");
+	}
 	/* A hugetlbfs or tmpfs that has no limit reports no blocks at all. */
 	if (f->remusd == 0 && statvfs(c->ram_dir, &fs) == 0 && fs.f_blocks > 0 &&
 	    (uint64_t)fs.f_bavail * fs.f_frsize < c->memory_bytes)
@@ -132,6 +139,7 @@ static void look_at_emulator(const struct fit *f)
 		     c->ram_dir,
 		     (unsigned long long)fs.f_bavail * fs.f_frsize >> 20,
 		     size_str(c->memory_bytes, want));
+	return there;
 }
 
 /* ---- the network ---- */
@@ -308,16 +316,33 @@ static void look_at_others(struct fit *f, const char *dir)
 		closedir(d);
 }
 
-void host_fit(const struct vm_config *c, int self, const char *dir,
-	      host_fit_fn *fn, void *ctx)
+/* True: QEMU can be tried. */
+static bool look(const struct vm_config *c, int self, const char *dir, host_fit_fn *fn, void *ctx)
 {
 	struct fit f = { .c = c, .self = self, .tell = fn, .ctx = ctx,
 			 .remusd = own_remusd(c) };
+	bool qemu = strcmp(c->driver, "qemu") == 0 && look_at_emulator(&f);
 
-	if (strcmp(c->driver, "qemu") == 0)
-		look_at_emulator(&f);
 	disk_fit(c, self, f.remusd != 0, fn, ctx);
 	look_at_network(&f);
 	look_at_others(&f, dir);
 	look_at_port(&f);
+	return qemu;
+}
+
+void host_fit(const struct vm_config *c, int self, const char *dir,
+	      host_fit_fn *fn, void *ctx)
+{
+	look(c, self, dir, fn, ctx);
+}
+
+bool host_fit_and_try(const struct vm_config *c, int self, const char *dir, host_fit_fn *fn,
+		      void *ctx)
+{
+	char err[1024];
+	int rc = look(c, self, dir, fn, ctx) ? qemu_dry_run(c, err, sizeof(err)) : 0;
+
+	if (rc < 0)
+		fn(ctx, rc == -EINVAL ? HOST_FIT_PROBLEM : HOST_FIT_NOTE, err);
+	return rc != -EINVAL;
 }

@@ -25,4 +25,9 @@ typedef void host_fit_fn(void *ctx, enum host_fit_kind kind, const char *line);
 void host_fit(const struct vm_config *c, int self, const char *dir,
 	      host_fit_fn *tell, void *ctx);
 
+/* The same, and then QEMU is started on trial (qemu_dry_run.h), unless it or its machine type or
+ * CPU model is missing.  Its refusal is a HOST_FIT_PROBLEM, and the result is false. */
+bool host_fit_and_try(const struct vm_config *c, int self, const char *dir, host_fit_fn *tell,
+		      void *ctx);
+
 #endif

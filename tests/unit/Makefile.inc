@@ -568,6 +568,7 @@ UNIT_SH = \
 	tests/unit/test_backup_reader.sh \
 	tests/unit/test_backup_reader_threads.sh \
 	tests/unit/test_check_nics.sh \
+	tests/unit/test_check_trial.sh \
 	tests/unit/test_ctl_pair.sh \
 	tests/unit/test_doctor.sh \
 	tests/unit/test_estimate.sh \
@@ -576,6 +577,7 @@ UNIT_SH = \
 	tests/unit/test_guest_cpu_kvm.sh \
 	tests/unit/test_guest_ram.sh \
 	tests/unit/test_disk_changed.sh \
+	tests/unit/test_disk_options.sh \
 	tests/unit/test_disk_source.sh \
 	tests/unit/test_disk_volumes.sh \
 	tests/unit/test_disk_unwatched.sh \

@@ -95,12 +95,12 @@ static const struct wrong_lines wrong[] = {
 	{ "disks = /a", 2, "unknown key 'disks': is it disk?" },
 	{ "disk = /srv/my disk.img", 2,
 	  "disk: unknown word 'disk.img': there are format=raw|qcow2, "
-	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, readonly, "
-	  "shared; a path with blanks stands in quotes" },
+	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, sector=BYTES, "
+	  "media=disk, revert=SNAPSHOT, readonly, shared; a path with blanks stands in quotes" },
 	{ "disk = /a cache=none", 2,
 	  "disk: unknown word 'cache=none': there are format=raw|qcow2, "
-	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, readonly, "
-	  "shared; a path with blanks stands in quotes" },
+	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, sector=BYTES, "
+	  "media=disk, revert=SNAPSHOT, readonly, shared; a path with blanks stands in quotes" },
 	{ "disk = /a read-only", 2,
 	  "disk: unknown word 'read-only': is it readonly?" },
 	{ "disk = /a fromat=raw", 2,
@@ -165,7 +165,18 @@ static const struct wrong_lines wrong[] = {
 	  "disk: with bus=flash it is a raw image that the guest writes to, without a serial "
 	  "number" },
 	{ "disk = /a unit=1", 2, "disk: unit is for scsi, sata and ide" },
-	{ "disk = /a bus=sata at=00:05.0", 2, "disk: at is for virtio and scsi" },
+	{ "disk = /a bus=sata at=00:05.0", 2,
+	  "disk: at is for virtio and scsi, and for sata with machine = pc" },
+	{ "disk = /a sector=4096/512", 2, "disk: sector is a power of two from 512 to 32768, or a "
+	  "logical and a larger physical size as in 512/4096, not '4096/512'" },
+	{ "disk = /a sector=520", 2, "disk: sector is a power of two from 512 to 32768, or a "
+	  "logical and a larger physical size as in 512/4096, not '520'" },
+	{ "disk = /a bus=sata sector=4096", 2,
+	  "disk: sata and ide have logical sectors of 512 bytes: write bus=virtio or bus=scsi" },
+	{ "disk = /a readonly sector=4096", 2, "disk: sector is not for a CD-ROM, flash or TPM" },
+	{ "disk = /a readonly media=disk", 2,
+	  "disk: readonly with media=disk needs bus=virtio or bus=scsi" },
+	{ "disk = /a revert=clean", 2, "disk: revert needs a writable disk with format=qcow2" },
 	{ "disk = /a bus=sata unit=1\ndisk = /b bus=sata unit=1", 3,
 	  "disk: unit=1 is the one of line 2: each has to be another" },
 	{ "disk = /a at=5", 2, "disk: at=5 is no place such as 00:03.0, which is bus, slot and "
@@ -187,7 +198,7 @@ static void what_is_printed_reads_the_same(void **state)
 	static const char *const bits[] = {
 		"/a", "/b c", "alpha:/x", "beta:/y", " ", " ", " ", "\"", "\"",
 		"'", "\u201c", "\u201d", "#", ",", "format=qcow2", "readonly",
-		"serial=s", "bus=scsi", "\ndisk = /z",
+		"serial=s", "bus=scsi", "sector=512/4096", "media=disk", "revert=a", "\ndisk = /z",
 	};
 	char a[4096], b[4096], lines[1024], err[1024];
 	unsigned int seed = 1, taken = 0;

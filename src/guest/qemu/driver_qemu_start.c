@@ -153,7 +153,7 @@ static void ask_for_log(const struct driver *d)
 	tracker_log_ask(d->rpc, d->cfg->tracker, pages);
 }
 
-static int spawn(struct driver *d, char **argv, int qmp_fd,
+static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
 		 const int pause_fd[QEMU_PAUSE_MONITORS], char *err, size_t err_bytes)
 {
 	const struct vm_config *cfg = d->cfg;
@@ -166,6 +166,7 @@ static int spawn(struct driver *d, char **argv, int qmp_fd,
 		.preload = d->preload,
 		.blocks = blocks,
 		.track = may_use_page_tables(cfg),
+		.revert = boot ? cfg : NULL,
 		.log_path = log,
 		.ended = qemu_on_ended,
 		.ctx = d,
@@ -240,7 +241,7 @@ static int connect_monitors(struct driver *d, int ours[SOCKETS])
 	return rc < 0 ? rc : qemu_pause_open(d, ours + 1, ms);
 }
 
-static int spawn_and_connect(struct driver *d, char **argv, char *err,
+static int spawn_and_connect(struct driver *d, char **argv, bool boot, char *err,
 			     size_t err_bytes)
 {
 	int ours[SOCKETS], theirs[SOCKETS], rc;
@@ -252,7 +253,7 @@ static int spawn_and_connect(struct driver *d, char **argv, char *err,
 		set_err(err, err_bytes, rc, "cannot make a control connection: %s",
 			strerror(-rc));
 	else
-		rc = spawn(d, argv, theirs[0], theirs + 1, err, err_bytes);
+		rc = spawn(d, argv, boot, theirs[0], theirs + 1, err, err_bytes);
 	close_all(theirs);
 	qemu_load_given(&d->load);
 	if (rc == 0) {
@@ -317,7 +318,7 @@ int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 		return set_err(err, err_bytes, rc, "cannot make a pipe: %s",
 			       strerror(-rc));
 	argv = qemu_cmdline_build(&s);
-	rc = spawn_and_connect(d, argv, err, err_bytes);
+	rc = spawn_and_connect(d, argv, !incoming, err, err_bytes);
 	free(argv);
 	return rc;
 }

@@ -42,15 +42,42 @@ static void processors(struct qemu_words *w, const struct vm_config *c)
 	qemu_word_end(w);
 }
 
-/* TCG has no "host". */
+/* `option` has `bytes`: NAME, +NAME or NAME=VALUE.  QEMU reads '_' as '-'. */
+static bool is_vpindex(const char *option, size_t bytes)
+{
+	const char *name = option + (option[0] == '+');
+
+	return bytes >= 10 && (strncmp(name, "hv-vpindex", 10) == 0 ||
+			       strncmp(name, "hv_vpindex", 10) == 0);
+}
+
+/* TCG has no "host".  It ignores Hyper-V's features, but QEMU 7.2 exits on hv-vpindex
+ * (x86_cpu_pre_plug() in hw/i386/x86.c). */
+static void emulated_cpu(struct qemu_words *w, const char *cpu)
+{
+	size_t n = strcspn(cpu, ",");
+
+	qemu_word(w, "-cpu");
+	if (qemu_cpu_follows_host(cpu))
+		fputs("max", w->f);
+	else
+		fwrite(cpu, 1, n, w->f);
+	for (cpu += n; *cpu != '\0'; cpu += 1 + n) {
+		n = strcspn(cpu + 1, ",");
+		if (!is_vpindex(cpu + 1, n))
+			fwrite(cpu, 1, 1 + n, w->f);
+	}
+	qemu_word_end(w);
+}
+
 static void cpu_model(struct qemu_words *w, const struct qemu_start *s)
 {
 	const char *cpu = s->cfg->cpu != NULL ? s->cfg->cpu : "host";
 
-	if (!s->kvm && qemu_cpu_follows_host(cpu))
-		qemu_option(w, "-cpu", "max%s", cpu + strcspn(cpu, ","));
-	else
+	if (s->kvm)
 		qemu_option(w, "-cpu", "%s", cpu);
+	else
+		emulated_cpu(w, cpu);
 	if (s->hidden != NULL)
 		qemu_cpu_hide_options(w, s->hidden);
 }
@@ -83,16 +110,19 @@ static void machine(struct qemu_words *w, const struct qemu_start *s)
 	cpu_model(w, s);
 	processors(w, c);
 	qemu_option(w, "-m", "%" PRIu64 "M", mib);
-	qemu_option(w, "-object", "memory-backend-file,id=ram0,size=%" PRIu64
-		    "M,mem-path=/proc/self/fd/%d,share=%s%s", mib, QEMU_FD_RAM,
-		    s->trial ? "off" : "on", s->populate ? ",prealloc=on" : "");
+	if (s->dry) /* a memfd takes no memory, and reserves none, until it is written */
+		qemu_option(w, "-object", "memory-backend-memfd,id=ram0,size=%" PRIu64 "M", mib);
+	else
+		qemu_option(w, "-object", "memory-backend-file,id=ram0,size=%" PRIu64
+			    "M,mem-path=/proc/self/fd/%d,share=%s%s", mib, QEMU_FD_RAM,
+			    s->trial ? "off" : "on", s->populate ? ",prealloc=on" : "");
 }
 
 static void control(struct qemu_words *w, const struct qemu_start *s)
 {
 	char stub[PATH_MAX];
 
-	qemu_option(w, "-chardev", "socket,id=qmp,fd=%d", QEMU_FD_QMP);
+	qemu_option(w, "-chardev", "socket,id=qmp,fd=%d", s->dry ? 0 : QEMU_FD_QMP);
 	qemu_option(w, "-qmp", "chardev:qmp"); /* -mon is deprecated in QEMU 11.1 */
 	for (int i = 0; i < QEMU_PAUSE_MONITORS && !s->trial; i++) {
 		qemu_option(w, "-chardev", "socket,id=pause%d,fd=%d", i, QEMU_FD_PAUSE + i);
@@ -215,6 +245,8 @@ static void all_words(struct qemu_words *w, const struct qemu_start *s)
 	qemu_screen_words(w, c);
 	qemu_disks_words(w, s);
 	payload(w, c);
+	if (s->dry) /* the last one counts; qemu_arg may have locked all memory */
+		qemu_option(w, "-overcommit", "mem-lock=off");
 	qemu_guest_agent_words(w, s);
 }
 

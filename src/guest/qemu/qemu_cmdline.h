@@ -63,6 +63,8 @@ struct qemu_start {
 				 guest that runs already must be able to resume */
 	bool trial;    /* never to run: a private look at the memory, and no
 			  way out (qemu_trial.h) */
+	bool dry;      /* with `trial`: it inherits nothing but its monitor, on standard input
+			  (qemu_dry_run.h) */
 };
 
 /* A NULL-terminated argv in one block, to be given to free().  NULL: out of

@@ -144,7 +144,7 @@ static void device(struct qemu_words *w, const struct vm_config *c, unsigned int
 {
 	const struct vm_disk *d = &c->disk[i];
 	const struct model *m = &models[d->bus];
-	bool cdrom = d->readonly && m->cdrom != NULL;
+	bool cdrom = d->readonly && m->cdrom != NULL && !d->not_cdrom;
 
 	qemu_word(w, "-device");
 	fprintf(w->f, "%s,id=disk%u", cdrom ? m->cdrom : m->disk, qemu_disk_id(c, i));
@@ -154,6 +154,9 @@ static void device(struct qemu_words *w, const struct vm_config *c, unsigned int
 	on_bus(w, c, i);
 	if (d->serial[0] != '\0')
 		fprintf(w->f, ",serial=%s", d->serial);
+	if (d->sector_bytes != 0)
+		fprintf(w->f, ",logical_block_size=%" PRIu32 ",physical_block_size=%" PRIu32,
+			d->sector_bytes, d->physical_sector_bytes);
 	fprintf(w->f, "%s%s", cdrom ? "" : GEOMETRY, ERRORS);
 	qemu_word_end(w);
 }
@@ -172,7 +175,10 @@ static void controller(struct qemu_words *w, const struct vm_config *c, unsigned
 		qemu_place(w, c, &d->at);
 		qemu_word_end(w);
 	} else if (d->bus == VM_DISK_SATA && vm_config_pc(c)) {
-		qemu_option(w, "-device", "ich9-ahci,id=ahci0");
+		qemu_word(w, "-device");
+		fputs("ich9-ahci,id=ahci0", w->f);
+		qemu_place(w, c, &d->at);
+		qemu_word_end(w);
 	}
 }
 
@@ -223,6 +229,9 @@ void qemu_disk_in_common(const struct vm_disk *d, char *out, size_t bytes)
 	if (d->at.given && n > 0 && (size_t)n < bytes) /* neighbours do not know these */
 		n += snprintf(out + n, bytes - (size_t)n, " at %u %u %u", d->at.bus, d->at.slot,
 			      d->at.function);
+	if ((d->sector_bytes != 0 || d->not_cdrom) && n > 0 && (size_t)n < bytes)
+		n += snprintf(out + n, bytes - (size_t)n, " medium %d %" PRIu32 " %" PRIu32,
+			      d->not_cdrom, d->sector_bytes, d->physical_sector_bytes);
 	if (d->unit1 != 0 && n > 0 && (size_t)n < bytes)
 		snprintf(out + n, bytes - (size_t)n, " unit %u", d->unit1 - 1);
 }

@@ -62,6 +62,15 @@ static int ask_with(char **env, char **argv, char *out, size_t out_bytes, int *s
 	return 0;
 }
 
+int qemu_run(const char *const *argv, int in, unsigned int timeout_ms, char *text,
+	     size_t text_bytes)
+{
+	return child_run(&(struct child_run){ .argv = argv, .prepare = die_with_parent, .in = in,
+					      .out = CHILD_CAPTURE, .err = CHILD_CAPTURE,
+					      .text = text, .text_bytes = text_bytes,
+					      .timeout_ms = timeout_ms });
+}
+
 static int ask(char **argv, char *out, size_t out_bytes, int *status)
 {
 	return ask_with(NULL, argv, out, out_bytes, status);

@@ -15,6 +15,7 @@
 
 #include "child.h"
 #include "clock_preload.h"
+#include "qemu_revert.h"
 #include "rpc_wire.h"
 #include "util.h"
 
@@ -25,6 +26,7 @@ struct qemu_process {
 	uint64_t ram_bytes; /* what prepare() needs */
 	const char *ram_dir;
 	bool ram;
+	const struct vm_config *revert;
 	void (*ended)(void *ctx, const char *why);
 	void *ctx;
 };
@@ -52,7 +54,12 @@ static bool is_reserved(int fd, uint64_t bytes)
 static void prepare(void *ctx)
 {
 	const struct qemu_process *p = ctx;
+	char err[1024];
 
+	if (p->revert != NULL && qemu_revert_disks(p->revert, err, sizeof(err)) < 0) {
+		dprintf(STDERR_FILENO, "%s\n", err);
+		child_fail();
+	}
 	lift_limit();
 	if (!p->ram || is_reserved(QEMU_FD_RAM, p->ram_bytes) ||
 	    fallocate(QEMU_FD_RAM, 0, 0, (off_t)p->ram_bytes) == 0)
@@ -141,6 +148,7 @@ int qemu_process_start(struct qemu_process **out, const struct qemu_spawn *s,
 	p->ram = s->fd[QEMU_FD_RAM] >= 0;
 	p->ram_bytes = s->ram_bytes;
 	p->ram_dir = s->ram_dir;
+	p->revert = s->revert;
 	preload_env(s, lib, file, sizeof(lib), env);
 	rc = child_start(&p->child, &c, err, err_bytes);
 	if (rc < 0)

@@ -28,6 +28,7 @@ struct qemu_spawn {
 	const char *preload;	 /* libremus-track.so; NULL: not there */
 	const char *blocks;	 /* REMUS_BLOCKS=..., of qemu_blocks_env(); NULL: none */
 	bool track;		 /* it is to make ready for pagemap and soft-dirty */
+	const struct vm_config *revert; /* cold boot only: qemu_revert.h; else NULL */
 	const char *log_path;	 /* its stdout and stderr; emptied first */
 	/* The process has ended and has been reaped; `why` says how in one
 	 * line, with the last line of its log.  Call qemu_process_free() some
@@ -45,6 +46,11 @@ pid_t qemu_process_pid(const struct qemu_process *p);
 void qemu_process_kill(struct qemu_process *p);
 /* Kills it and waits for its end, if it still runs.  No ended() comes. */
 void qemu_process_free(struct qemu_process *p);
+
+/* Runs one of QEMU's programs, which ends with us, and captures both of its outputs in `text`.
+ * The other parameters and the result are those of child_run.h. */
+int qemu_run(const char *const *argv, int in, unsigned int timeout_ms, char *text,
+	     size_t text_bytes);
 
 /* First line of `BINARY --version`, and whether it takes -sandbox QEMU_SANDBOX_ROOT, at
  * most 30 s for each.  0 or -errno with a line. */
