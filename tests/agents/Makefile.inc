@@ -10,6 +10,7 @@ AGENT_SH = \
 	tests/agents/test_vm_on_fail.sh \
 	tests/agents/test_vm_pair.sh \
 	tests/agents/test_vm_preserve.sh \
+	tests/agents/test_vm_protect_off.sh \
 	tests/agents/test_vm_shared.sh \
 	tests/agents/test_vm_takeover.sh
 TESTS += $(AGENT_SH)
