@@ -3,7 +3,6 @@
 
 sbin_PROGRAMS += src/remusctl
 src_remusctl_SOURCES = \
-	src/ctl/config_change.h \
 	src/ctl/doctor_cluster.c \
 	src/ctl/doctor_gather.h \
 	src/ctl/doctor_host.c \
@@ -49,6 +48,40 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_top.c
 src_remusctl_LDADD = $(DECIDE_LIBS)
 
+# One configuration on all nodes.
+src_remusctl_SOURCES += \
+	src/ctl/config_change.c \
+	src/ctl/config_change.h \
+	src/ctl/config_doc.c \
+	src/ctl/config_doc.h \
+	src/ctl/config_plan.c \
+	src/ctl/config_plan.h \
+	src/ctl/node_allow.c \
+	src/ctl/node_allow.h \
+	src/ctl/node_files.c \
+	src/ctl/node_files.h \
+	src/ctl/node_group.c \
+	src/ctl/node_group.h \
+	src/ctl/node_link.c \
+	src/ctl/node_link.h \
+	src/ctl/node_remove.c \
+	src/ctl/node_remove.h \
+	src/ctl/node_session.c \
+	src/ctl/node_session.h \
+	src/ctl/remusctl_apply.c \
+	src/ctl/remusctl_remove.c \
+	src/ctl/remusctl_serve.c
+
+if HAVE_SYSTEMD
+nodist_systemdsystemunit_DATA += src/ctl/remus-node.service
+endif
+CLEANFILES += src/ctl/remus-node.service
+EXTRA_DIST += src/ctl/remus-node.service.in
+src/ctl/remus-node.service: $(top_srcdir)/src/ctl/remus-node.service.in Makefile
+	@$(MKDIR_P) src/ctl
+	$(AM_V_GEN)$(SED) -e 's|[@]sbindir@|$(sbindir)|g' -e 's|[@]confdir@|$(confdir)|g' \
+		'$(top_srcdir)/src/ctl/remus-node.service.in' > $@.new && mv -f $@.new $@
+
 # The resource agent's decisions.
 noinst_LIBRARIES += src/ctl/libdecide.a
 src_ctl_libdecide_a_SOURCES = \
@@ -70,6 +103,8 @@ DECIDE_LIBS = src/ctl/libdecide.a $(REMUS_LIBS)
 noinst_LIBRARIES += src/ctl/libcluster.a
 src_ctl_libcluster_a_CFLAGS = $(AM_CFLAGS) $(LIBXML2_CFLAGS)
 src_ctl_libcluster_a_SOURCES = \
+	src/ctl/cluster_remove.c \
+	src/ctl/cluster_remove.h \
 	src/ctl/cluster_view.c \
 	src/ctl/cluster_view.h
 

@@ -22,7 +22,7 @@ struct config_change;
 
 /* For ctl->vm, on any of its nodes.  It first completes or discards a change whose caller died.
  * It refuses if a node cannot be reached, unless --without names that node; and if the nodes'
- * configurations differ.  `ctl` must outlive the result. */
+ * configurations describe different hardware.  `ctl` must outlive the result. */
 enum ctl_exit config_change_open(struct config_change **out, const struct ctl *ctl, char *err,
 				 size_t err_bytes);
 /* Discards edits that were not committed.  NULL is allowed. */
@@ -81,5 +81,8 @@ enum ctl_exit config_change_commit(struct config_change *c, char *err, size_t er
  * can send them, so their arguments may select what the configuration lists, and nothing else. */
 enum ctl_exit config_change_ask(struct config_change *c, const char *node, json_t *request,
 				json_t **reply, char *err, size_t err_bytes);
+/* The same for a row of `operations` in node_session.c, which needs no remusd. */
+enum ctl_exit config_change_call(struct config_change *c, const char *node, json_t *request,
+				 json_t **reply, char *err, size_t err_bytes);
 
 #endif

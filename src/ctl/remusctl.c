@@ -117,6 +117,12 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 'O':
 		ctl->stale = true;
 		return 0;
+	case '8':
+		ctl->without = arg;
+		return 0;
+	case '9':
+		ctl->dry_run = true;
+		return 0;
 	case 'U':
 		ctl->unattended = true;
 		return 0;

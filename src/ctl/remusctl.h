@@ -37,6 +37,8 @@ struct ctl {
 	uint64_t generation_above; /* start: at least one more than this */
 	const char *disk;	/* snapshot: which one; NULL: the only one */
 	uint32_t interval_ms, duration_ms, link_mbit, pid; /* estimate; 0: not given */
+	const char *without;	/* nodes that are down, separated by commas; NULL: none */
+	bool dry_run;		/* apply: only show and check */
 	int timeout_ms;
 	bool timeout_given;
 	unsigned int count;	/* top: screens before it ends; 0: no end */
@@ -128,6 +130,15 @@ enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes);
 /* ---- remusctl_protect.c ---- */
 
 enum ctl_exit ctl_protect(const struct ctl *ctl, char *err, size_t err_bytes);
+
+/* ---- remusctl_apply.c, remusctl_remove.c, remusctl_serve.c ---- */
+
+enum ctl_exit ctl_apply(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_edit(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_remove(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_serve(const struct ctl *ctl, char *err, size_t err_bytes);
+/* Does remus-node(8) run for this directory? */
+bool ctl_is_served(const char *config_dir);
 
 /* ---- remusctl_snapshot.c ---- */
 

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config_plan.h"
 #include "host_fit.h"
 #include "remusctl.h"
 #include "vm_config.h"
@@ -34,6 +35,11 @@ static void on_finding(void *ctx, enum host_fit_kind kind, const char *line)
 	struct finding *f = ctx;
 
 	add(kind == HOST_FIT_NOTE ? f->notes : f->problems, line);
+}
+
+static void on_difference(void *notes, const char *line)
+{
+	add(notes, line);
 }
 
 static void take_notes(struct finding *f, const struct vm_config *cfg)
@@ -146,6 +152,8 @@ enum ctl_exit ctl_check(const struct ctl *ctl, char *err, size_t err_bytes)
 	else
 		ok = host_fit_and_try(cfg, self, ctl->config_dir, on_finding, &f);
 	ok = ok && (is_file || json_array_size(f.problems) == 0);
+	if (!is_file && !ctl->print)
+		config_compare_nodes(ctl, on_difference, f.notes);
 	if (ctl->json)
 		print_json(ctl, cfg, self, &f, ok);
 	else

@@ -8,11 +8,13 @@
 #include <errno.h>
 #include <qb/qblog.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "util.h"
 #include "env_calls.h"
+#include "vm_config_diff.h"
 #include "vm_internal.h"
 #include "vm_watch.h"
 #include "vm_move.h"
@@ -29,6 +31,20 @@ static void cmd_status(struct vm *vm, struct ipc_request *req,
 {
 	(void)args;
 	vm_status_reply(vm, req);
+}
+
+/* What remusd runs with: `remusctl apply` finds by it the file that describes the guest. */
+static void cmd_config(struct vm *vm, struct ipc_request *req, const json_t *args)
+{
+	char *values = vm_config_values(vm->env.cfg), *save = NULL;
+	json_t *lines = json_array();
+
+	(void)args;
+	for (char *l = values == NULL ? NULL : strtok_r(values, "\n", &save); l != NULL;
+	     l = strtok_r(NULL, "\n", &save))
+		json_array_append_new(lines, json_string(l)); /* but for those not in UTF-8 */
+	free(values);
+	ipc_reply_ok(req, json_pack("{s:o}", "values", lines));
 }
 
 /* ---- changes of role ---- */
@@ -510,6 +526,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "alone", cmd_alone },	      { "checkpoint", cmd_checkpoint },
 		{ "set", vm_set },	      { "history", vm_history_reply },
 		{ "recoveries", cmd_recoveries }, { "cpu-models", vm_models_ask },
+		{ "config", cmd_config },
 		{ "source", vm_source_name }, { "release", vm_source_release },
 	};
 

@@ -267,6 +267,13 @@ host_spawn() {
 		die "host $name: $tag did not start"
 }
 
+# remus-node(8), on a host without systemd.
+node_service() {
+	host_spawn "$1" remus-node remusctl serve
+	wait_until 60 host_exec "$1" sh -c '! flock -n /etc/remus true' ||
+		die "host $1: remus-node did not start"
+}
+
 host_signal() {
 	# shellcheck disable=SC2016
 	host_exec "$1" bash -c 'kill -s "$1" "$(cat "/run/lab/$0.pid")"' \

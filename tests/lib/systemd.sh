@@ -83,6 +83,8 @@ systemd_boot() {
 	host_exec "$host" bash -c "$(declare -f systemd_prepare); systemd_prepare"
 	sed -e "s|@sbindir@|${2:-/usr/sbin}|g" -e 's|@confdir@|/etc/remus|g' \
 		-e "s|@pkgdatadir@|$TOP_DIR/src|g" "$unit" | systemd_unit "$host" remusd@.service
+	sed -e "s|@sbindir@|${2:-/usr/sbin}|g" -e 's|@confdir@|/etc/remus|g' \
+		"$TOP_DIR/src/ctl/remus-node.service.in" | systemd_unit "$host" remus-node.service
 	grep -e '^\[Unit\]' -e '^After=' "$unit" |
 		systemd_unit "$host" pacemaker.service.d/remus-ha.conf
 	# Its directories would stay in the machine's /tmp.

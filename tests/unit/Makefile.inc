@@ -601,6 +601,8 @@ UNIT_SH = \
 	tests/unit/test_precopy_status.sh \
 	tests/unit/test_unmap_ahead.sh \
 	tests/unit/test_set_peer.sh \
+	tests/unit/test_apply.sh \
+	tests/unit/test_apply_faults.sh \
 	tests/unit/test_no_nic.sh \
 	tests/unit/test_unfit.sh \
 	tests/unit/test_remus_stream.sh \
@@ -623,6 +625,7 @@ SOURCE_SH = \
 	tests/unit/test_version_build.sh
 TESTS += $(UNIT_SH) $(SOURCE_SH)
 EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_disks.sh
+EXTRA_DIST += tests/unit/apply_lab.sh
 EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py
 EXTRA_DIST += tests/unit/tiny_qemu.sh tests/unit/virtio_guest.S
 EXTRA_DIST += tests/unit/clock_guest.S tests/unit/clock_ask.py tests/unit/guest_clock.sh

@@ -5,6 +5,8 @@
 # its first line inside of them.
 #
 #   up NODE; ctl NODE CMD...; value NODE KEY; until_is NODE KEY VALUE; crash NODE
+#   serve NODE        starts remus-node(8) there; crash NODE-service ends it
+#   admin NODE CMD... as ctl, with the node's configuration directory
 #   forbidden=CALL    a system call that fails in each remusd that starts from now on
 #   remusd=PATH       another build of remusd
 #   wrapper=(CMD...)  a command that executes each of them
@@ -92,4 +94,18 @@ crash() {
 	kill -KILL "${pid[$1]}"
 	{ wait "${pid[$1]}" || :; } 2>/dev/null
 	unset "pid[$1]"
+}
+admin() { ctl "$1" --config-dir "$dir/$1" "${@:2}"; }
+serve() {
+	local host=() i
+	[ "$1" = a ] || host=(ip netns exec "$other")
+	: >"$dir/$1-service.log"
+	"${host[@]}" "${wrapper[@]}" "$build/src/remusctl" --config-dir "${config_dir:-$dir/$1}" serve \
+		2>>"$dir/$1-service.log" &
+	pid[$1-service]=$!
+	for i in $(seq 600); do
+		! grep -q listening "$dir/$1-service.log" || return 0
+		sleep 0.05
+	done
+	fail "$1: remus-node does not start"
 }

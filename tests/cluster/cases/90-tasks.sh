@@ -132,6 +132,9 @@ case_tasks() {
 	VM_ADDR[web]=${VM_ADDR[vm1]} VM_PORT[web]=${VM_PORT[vm1]}
 	nodes_with_systemd
 	cluster_start alpha beta
+	for task in alpha beta; do
+		quiet "$task" systemctl start remus-node
+	done
 	web_create "${tasks[@]}"
 	for task in "${tasks[@]}"; do
 		walk_task "$task"

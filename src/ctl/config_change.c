@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* config_change.c - see config_change.h.  Each node's own files are edited. */
+#include "config_change.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "config_plan.h"
+#include "util.h"
+
+struct config_change {
+	struct node_group *group;
+	struct node_member *base; /* `index` counts in its NAME.conf */
+	struct node_key key;
+};
+
+static enum ctl_exit no_memory(char *err, size_t err_bytes)
+{
+	set_err(err, err_bytes, -ENOMEM, "out of memory");
+	return CTL_REFUSED;
+}
+
+static int copy_doc(const struct node_group *g, struct config_doc *to, const char *path,
+		    const char *text, char *err, size_t err_bytes)
+{
+	char *copy = text == NULL ? NULL : strdup(text);
+
+	if (text != NULL && copy == NULL)
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	return config_doc_set(to, g->ctl->vm, path, copy, err, err_bytes);
+}
+
+/* A node that was not in the pair at the last boot has the running guest in NAME.conf.next. */
+static int begin_member(struct config_change *c, struct node_member *m, char *err, size_t err_bytes)
+{
+	const struct node_files *f = &c->group->session.files;
+	const struct vm_config *base = c->base->conf.cfg;
+	bool valid = m->conf.cfg != NULL && (m->next.text == NULL || m->next.cfg != NULL);
+	bool fits = valid && config_boot_differences(m->conf.cfg, base) == 0;
+	int rc;
+
+	if (!fits &&
+	    (!valid || m->next.cfg == NULL || config_boot_differences(m->next.cfg, base) != 0))
+		return set_err(err, err_bytes, -ESTALE,
+			       "the configuration on %s is invalid or differs from that on %s: "
+			       "'remusctl check %s' shows how, and 'remusctl apply %s' repairs it",
+			       m->node.name, c->base->node.name, f->vm, f->vm);
+	rc = copy_doc(c->group, &m->new_conf, f->conf, fits ? m->conf.text : m->next.text, err,
+		      err_bytes);
+	if (rc == 0)
+		rc = copy_doc(c->group, &m->new_next, f->next, fits ? m->next.text : NULL, err,
+			      err_bytes);
+	return rc;
+}
+
+enum ctl_exit config_change_open(struct config_change **out, const struct ctl *ctl, char *err,
+				 size_t err_bytes)
+{
+	struct config_change *c = calloc(1, sizeof(*c));
+	enum ctl_exit x;
+
+	*out = NULL;
+	if (c == NULL)
+		return no_memory(err, err_bytes);
+	x = node_group_open(&c->group, ctl, GROUP_CHANGE, NULL, err, err_bytes);
+	if (x == CTL_DONE && (c->base = config_base(c->group, false)) == NULL) {
+		set_err(err, err_bytes, -ENOENT,
+			"no node has a valid configuration: see 'remusctl "
+			"check %s'",
+			ctl->vm);
+		x = CTL_USAGE;
+	}
+	for (unsigned int i = 0; x == CTL_DONE && i < c->group->members; i++)
+		if (begin_member(c, &c->group->member[i], err, err_bytes) < 0)
+			x = CTL_REFUSED;
+	if (x == CTL_DONE)
+		*out = c;
+	else
+		config_change_close(c);
+	return x;
+}
+
+void config_change_close(struct config_change *c)
+{
+	if (c == NULL)
+		return;
+	node_group_close(c->group);
+	explicit_bzero(c, sizeof(*c));
+	free(c);
+}
+
+const struct vm_config *config_change_config(const struct config_change *c)
+{
+	return c->base->new_conf.cfg;
+}
+
+unsigned int config_change_nodes(const struct config_change *c)
+{
+	return c->group->members;
+}
+
+const char *config_change_node(const struct config_change *c, unsigned int i)
+{
+	return c->group->member[i].node.name;
+}
+
+const json_t *config_change_status(const struct config_change *c, unsigned int i)
+{
+	return c->group->member[i].status;
+}
+
+const char *config_change_primary(const struct config_change *c)
+{
+	const struct node_member *m = node_group_primary(c->group);
+
+	return m == NULL ? NULL : m->node.name;
+}
+
+/* ---- edits ---- */
+
+struct edit {
+	const char *key, *value; /* no value: remove */
+	bool adds;
+	unsigned int index;
+	char device[PATH_MAX]; /* the path or TAP of that line; "": it is no device */
+};
+
+/* Empty CD drives have no path to tell them apart. */
+static void name_device(const struct vm_config *c, const char *key, unsigned int i,
+			char name[PATH_MAX])
+{
+	const struct vm_disk *d = &c->disk[i < c->disks ? i : 0];
+
+	name[0] = '\0';
+	if (strcmp(key, "nic") == 0 && i < c->nics)
+		snprintf(name, PATH_MAX, "%s", c->nic[i].tap);
+	else if (strcmp(key, "disk") == 0 && i < c->disks && d->path_on[0][0] == '/')
+		snprintf(name, PATH_MAX, "%s", d->path_on[0]);
+	else if (strcmp(key, "disk") == 0 && i < c->disks)
+		snprintf(name, PATH_MAX, "%s %u %u", d->path_on[0], (unsigned int)d->bus, d->unit1);
+}
+
+/* The index of the edit's device in `c`; -1: it is not there. */
+static int find_device(const struct vm_config *c, const struct edit *e)
+{
+	char name[PATH_MAX];
+
+	name_device(c, e->key, e->index, name);
+	if (strcmp(name, e->device) == 0)
+		return (int)e->index;
+	for (unsigned int i = 0; i < VM_DISKS_MAX + VM_NICS_MAX; i++) {
+		name_device(c, e->key, i, name);
+		if (strcmp(name, e->device) == 0)
+			return (int)i;
+	}
+	return -1;
+}
+
+static void swap_text(char **text, char *new)
+{
+	free(*text);
+	*text = new;
+}
+
+/* The first NIC may be written with the older keys. */
+static char *edit_nic(const struct config_doc *d, unsigned int i, const char *value)
+{
+	static const char *const older[] = { "bridge", "mac" };
+	char *text = config_doc_put(d->text, d->cfg->nic[i].line, "nic",
+				    value == NULL && d->cfg->nics == 1 ? "none" : value);
+
+	for (size_t k = 0; i == 0 && d->cfg->tap != NULL && k < ARRAY_LEN(older); k++)
+		if (text != NULL)
+			swap_text(&text, config_doc_take(text, "", older[k]));
+	return text;
+}
+
+static char *edited_text(const struct config_doc *d, const struct edit *e)
+{
+	int i = e->device[0] != '\0' ? find_device(d->cfg, e) : (int)e->index;
+	bool nic = strcmp(e->key, "nic") == 0;
+
+	if (e->adds && e->device[0] != '\0' && i >= 0)
+		return strdup(d->text);
+	if (e->adds)
+		return config_doc_put(
+			d->text, nic && d->cfg->no_nic ? config_doc_find(d->text, "nic", 0) : 0,
+			e->key, e->value);
+	if (i < 0)
+		return strdup(d->text);
+	if (nic && e->device[0] != '\0')
+		return edit_nic(d, (unsigned int)i, e->value);
+	return config_doc_put(d->text, config_doc_find(d->text, e->key, (unsigned int)i), e->key,
+			      e->value);
+}
+
+static int edit_doc(const struct config_change *c, struct config_doc *out,
+		    const struct config_doc *d, const struct edit *e, char *err, size_t err_bytes)
+{
+	char *text;
+
+	if (d->text == NULL)
+		return 0;
+	text = edited_text(d, e);
+	if (text == NULL)
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	return config_doc_set(out, c->group->ctl->vm, d->cfg->path, text, err, err_bytes);
+}
+
+/* NAME.conf.next may have the new device already. */
+static int name_new_device(const struct config_change *c, struct edit *e, char *err,
+			   size_t err_bytes)
+{
+	const struct vm_config *old = config_change_config(c);
+	struct config_doc trial = { 0 };
+	int rc = edit_doc(c, &trial, &c->base->new_conf, e, err, err_bytes);
+
+	e->index = strcmp(e->key, "nic") == 0 ? old->nics : old->disks;
+	if (rc == 0 && trial.cfg != NULL)
+		name_device(trial.cfg, e->key, e->index, e->device);
+	config_doc_free(&trial);
+	return rc;
+}
+
+static enum ctl_exit edit_all(struct config_change *c, struct edit *e, char *err, size_t err_bytes)
+{
+	struct config_doc conf[NODE_GROUP_MAX] = { 0 }, next[NODE_GROUP_MAX] = { 0 };
+	struct node_group *g = c->group;
+	struct edit of_next;
+	int rc = 0;
+
+	if (e->value != NULL && strpbrk(e->value, "\r\n") != NULL)
+		rc = set_err(err, err_bytes, -EINVAL, "the value of %s has a line break", e->key);
+	if (!e->adds)
+		name_device(config_change_config(c), e->key, e->index, e->device);
+	of_next = *e;
+	if (rc == 0 && e->adds)
+		rc = name_new_device(c, &of_next, err, err_bytes);
+	for (unsigned int i = 0; rc == 0 && i < g->members; i++) {
+		rc = edit_doc(c, &conf[i], &g->member[i].new_conf, e, err, err_bytes);
+		if (rc == 0)
+			rc = edit_doc(c, &next[i], &g->member[i].new_next, &of_next, err,
+				      err_bytes);
+	}
+	for (unsigned int i = 0; i < g->members; i++) {
+		config_doc_free(rc == 0 ? &g->member[i].new_conf : &conf[i]);
+		config_doc_free(rc == 0 ? &g->member[i].new_next : &next[i]);
+		if (rc < 0)
+			continue;
+		g->member[i].new_conf = conf[i];
+		g->member[i].new_next = next[i];
+	}
+	return rc == 0 ? CTL_DONE : CTL_USAGE;
+}
+
+enum ctl_exit config_change_add(struct config_change *c, const char *key, const char *value,
+				char *err, size_t err_bytes)
+{
+	return edit_all(c, &(struct edit){ key, value, .adds = true }, err, err_bytes);
+}
+
+enum ctl_exit config_change_replace(struct config_change *c, const char *key, unsigned int index,
+				    const char *value, char *err, size_t err_bytes)
+{
+	return edit_all(c, &(struct edit){ key, value, .index = index }, err, err_bytes);
+}
+
+enum ctl_exit config_change_remove(struct config_change *c, const char *key, unsigned int index,
+				   char *err, size_t err_bytes)
+{
+	return config_change_replace(c, key, index, NULL, err, err_bytes);
+}
+
+void config_change_set_key(struct config_change *c, const uint8_t *key, size_t bytes)
+{
+	c->key.bytes = (size_t)min_u64(bytes, sizeof(c->key.data));
+	memcpy(c->key.data, key, c->key.bytes);
+}
+
+enum ctl_exit config_change_commit(struct config_change *c, char *err, size_t err_bytes)
+{
+	struct node_change change = { .key = c->key.bytes > 0 ? &c->key : NULL };
+	enum ctl_exit x = node_group_install(c->group, &change, err, err_bytes);
+
+	if (x == CTL_DONE)
+		explicit_bzero(&c->key, sizeof(c->key));
+	return x;
+}
+
+/* ---- requests ---- */
+
+static enum ctl_exit find_member(struct config_change *c, const char *node, struct node_member **m,
+				 char *err, size_t err_bytes)
+{
+	struct node_group *g = c->group;
+	enum ctl_exit x = node == NULL ? node_group_refresh(g, err, err_bytes) : CTL_DONE;
+
+	*m = node == NULL ? node_group_primary(g) : NULL;
+	for (unsigned int i = 0; node != NULL && i < g->members; i++)
+		if (strcmp(g->member[i].node.name, node) == 0)
+			*m = &g->member[i];
+	if (x != CTL_DONE || *m != NULL)
+		return x;
+	if (node == NULL)
+		set_err(err, err_bytes, -ENOENT,
+			"the guest runs on none of the nodes: start it first");
+	else
+		set_err(err, err_bytes, -ENOENT, "%s does not take part in this command", node);
+	return CTL_NO_ANSWER;
+}
+
+static enum ctl_exit send_to(struct config_change *c, const char *node, bool to_remusd,
+			     json_t *request, json_t **reply, char *err, size_t err_bytes)
+{
+	struct node_member *m;
+	enum ctl_exit x = find_member(c, node, &m, err, err_bytes);
+
+	if (reply != NULL)
+		*reply = NULL;
+	if (x == CTL_DONE)
+		return (to_remusd ? node_group_ask : node_group_call)(c->group, m, request, reply,
+								      err, err_bytes);
+	json_decref(request);
+	return x;
+}
+
+enum ctl_exit config_change_ask(struct config_change *c, const char *node, json_t *request,
+				json_t **reply, char *err, size_t err_bytes)
+{
+	return send_to(c, node, true, request, reply, err, err_bytes);
+}
+
+enum ctl_exit config_change_call(struct config_change *c, const char *node, json_t *request,
+				 json_t **reply, char *err, size_t err_bytes)
+{
+	return send_to(c, node, false, request, reply, err, err_bytes);
+}

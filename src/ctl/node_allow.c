@@ -1,0 +1,365 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node_allow.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "config_file.h"
+#include "config_value.h"
+#include "util.h"
+#include "vm_config_diff.h"
+
+struct judge {
+	const struct node_files *files;
+	const struct vm_config *const *trusted;
+	const struct vm_config *wanted;
+	char *lines; /* "\nkey = value\n"...: the trusted values, and those of the allow files */
+	size_t lines_bytes;
+	node_refusal_fn *refuse;
+	void *ctx;
+	unsigned int refusals;
+};
+
+static void say(struct judge *j, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+static void say(struct judge *j, const char *fmt, ...)
+{
+	char line[2 * PATH_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(line, sizeof(line), fmt, ap);
+	va_end(ap);
+	j->refusals++;
+	j->refuse(j->ctx, line);
+}
+
+static void ask_for(struct judge *j, const char *key, const char *line_key, const char *value)
+{
+	say(j,
+	    "another node may not set this %s: on this node, add the line '%s = %s' to %s/%s.allow",
+	    key, line_key, value, j->files->dir, j->files->vm);
+}
+
+/* ---- the lines that are allowed ---- */
+
+static int add_line(void *ctx, char *key, char *value)
+{
+	fprintf(ctx, "%s = %s\n", key, value);
+	return 0;
+}
+
+static void add_file(struct judge *j, FILE *f, const char *vm)
+{
+	char path[PATH_MAX], err[PATH_MAX + 128];
+	unsigned int line;
+	int rc;
+
+	snprintf(path, sizeof(path), "%s/%s%sallow", j->files->dir, vm, *vm == '\0' ? "" : ".");
+	rc = config_file_read(path, &line, add_line, f, err, sizeof(err));
+	if (rc < 0 && rc != -ENOENT)
+		say(j, "%s", err);
+}
+
+static void add_values(struct judge *j, FILE *f, const struct vm_config *c)
+{
+	char *values = c == NULL ? NULL : vm_config_values(c);
+
+	if (values == NULL)
+		say(j, "out of memory");
+	else
+		fprintf(f, "%s\n", values);
+	free(values);
+}
+
+/* A new VM may have every default, and the key that all VMs can share. */
+static void add_defaults(struct judge *j, FILE *f)
+{
+	static const char text[] = "name = new\nmemory = 2M\nnic = none\nkey_file = /dev/null\n"
+				   "node = a 192.0.2.1\nnode = b 192.0.2.2\n";
+	struct vm_config *c;
+	char ignored[8];
+
+	(void)config_doc_load(&c, "new", "", text, false, ignored, sizeof(ignored));
+	add_values(j, f, c);
+	vm_config_free(c);
+	fprintf(f, "key_file = %s/key\n", j->files->dir);
+}
+
+static bool collect_lines(struct judge *j)
+{
+	FILE *f = open_memstream(&j->lines, &j->lines_bytes);
+
+	if (f == NULL)
+		return false;
+	fprintf(f, "\nkey_file = %s\ndriver = qemu\ngate = relay\n", j->files->key);
+	for (size_t i = 0; i < NODE_TRUSTED; i++)
+		if (j->trusted[i] != NULL)
+			add_values(j, f, j->trusted[i]);
+	if (j->trusted[0] == NULL)
+		add_defaults(j, f);
+	add_file(j, f, "");
+	add_file(j, f, j->files->vm);
+	return fclose(f) == 0;
+}
+
+static bool has_line(const struct judge *j, const char *key, const char *value)
+{
+	char line[CONFIG_LINE_MAX + 128];
+
+	return snprintf(line, sizeof(line), "\n%s = %s\n", key, value) < (int)sizeof(line) &&
+	       strstr(j->lines, line) != NULL;
+}
+
+/* ---- values ---- */
+
+static bool is_among(const char *key, const char *const *keys)
+{
+	while (*keys != NULL && strcmp(*keys, key) != 0)
+		keys++;
+	return *keys != NULL;
+}
+
+static bool is_guarded(const struct judge *j, const char *key, const char *value)
+{
+	static const char *const always[] = { "qemu_binary", "qemu_arg", "on_change", "group",
+					      "driver",	     "gate",	 NULL };
+	static const char *const judged_as_paths[] = { "disk",	   "kernel",  "initrd",
+						       "firmware", "console", NULL };
+	static const char *const not_of_this_host[] = { "append", "witness", "recover", NULL };
+
+	if (is_among(key, judged_as_paths) || is_among(key, not_of_this_host))
+		return false;
+	if (strcmp(key, "display") == 0) /* VNC asks for no password */
+		return j->wanted->display != NULL &&
+		       strncmp(j->wanted->display, "127.0.0.1:", 10) != 0 &&
+		       strncmp(j->wanted->display, "[::1]:", 6) != 0;
+	if (strcmp(key, "nic") == 0 || strcmp(key, "tap") == 0) /* plug holds any interface */
+		return strcmp(j->wanted->gate, "plug") == 0;
+	return is_among(key, always) || strchr(value, '/') != NULL;
+}
+
+static void judge_values(struct judge *j)
+{
+	char *values = vm_config_values(j->wanted), *save = NULL;
+
+	if (values == NULL) {
+		say(j, "out of memory");
+		return;
+	}
+	for (char *key = strtok_r(values, "\n", &save); key != NULL;
+	     key = strtok_r(NULL, "\n", &save)) {
+		char *value = strstr(key, " = ");
+
+		if (value == NULL)
+			continue;
+		*value = '\0';
+		value += 3;
+		if (is_guarded(j, key, value) && !has_line(j, key, value) && !has_line(j, key, "*"))
+			ask_for(j, key, key, value);
+	}
+	free(values);
+}
+
+/* ---- the files that a configuration names ---- */
+
+struct use {
+	const char *key, *path;
+	bool writes;
+};
+
+typedef bool use_fn(void *ctx, const struct use *u);
+
+static bool each_disk_use(const struct vm_config *c, const struct vm_disk *d, use_fn *fn, void *ctx)
+{
+	for (unsigned int n = 0; n < c->nodes; n++) {
+		struct use u = { "disk", node_disk_path(d, n), !d->readonly };
+
+		if (u.path[0] == '/' && node_may_be_self(&c->listed[n]) && fn(ctx, &u))
+			return true;
+	}
+	return false;
+}
+
+/* Until `fn` returns true. */
+static bool each_use(const struct vm_config *c, use_fn *fn, void *ctx)
+{
+	const struct use files[] = {
+		{ "kernel", c->kernel, false },
+		{ "initrd", c->initrd, false },
+		{ "firmware", c->firmware, false },
+		{ "console", c->console, true },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(files); i++)
+		if (files[i].path != NULL && files[i].path[0] == '/' && fn(ctx, &files[i]))
+			return true;
+	for (unsigned int i = 0; i < c->disks; i++)
+		if (each_disk_use(c, &c->disk[i], fn, ctx))
+			return true;
+	return false;
+}
+
+/* A path, and where it leads. */
+struct place {
+	const struct judge *judge;
+	const struct use *use;
+	char real[PATH_MAX], dir[PATH_MAX];
+	const char *name; /* in `real` */
+	bool device, linked;
+	char other[VM_NAME_MAX + 1]; /* the VM that has it */
+};
+
+/* A volume keeps the name of its link in /dev, since dm-3 tells nothing.  False: the path leads to
+ * no directory, or to something that is neither a file nor a block device. */
+static bool resolve(const char *path, struct place *p)
+{
+	const char *name = strrchr(path, '/') + 1;
+	char parent[PATH_MAX];
+	struct stat st;
+	bool exists = lstat(path, &st) == 0;
+
+	if (exists && (stat(path, &st) < 0 || !(S_ISREG(st.st_mode) || S_ISBLK(st.st_mode))))
+		return false;
+	p->device = exists && S_ISBLK(st.st_mode);
+	p->linked = exists && st.st_nlink > 1;
+	snprintf(parent, sizeof(parent), "%.*s", (int)(name - path), path);
+	if (realpath(parent, p->dir) == NULL)
+		return false;
+	if (exists && !(p->device && strncmp(p->dir, "/dev/", 5) == 0)) {
+		if (realpath(path, p->real) == NULL)
+			return false;
+	} else if (snprintf(p->real, sizeof(p->real), "%s/%s",
+			    strcmp(p->dir, "/") == 0 ? "" : p->dir, name) >= PATH_MAX) {
+		return false;
+	}
+	p->name = strrchr(p->real, '/') + 1;
+	snprintf(p->dir, sizeof(p->dir), "%.*s", (int)(p->name - 1 - p->real), p->real);
+	return true;
+}
+
+static bool is_present(void *ctx, const struct use *old)
+{
+	const struct use *u = ((struct place *)ctx)->use;
+
+	return strcmp(old->path, u->path) == 0 && strcmp(old->key, u->key) == 0 &&
+	       (old->writes || !u->writes);
+}
+
+static bool is_beside(void *ctx, const struct use *old)
+{
+	const struct place *p = ctx;
+	struct place there;
+
+	return strcmp(old->key, "console") != 0 && (old->writes || !p->use->writes) &&
+	       resolve(old->path, &there) && strcmp(there.dir, p->dir) == 0;
+}
+
+static bool collides(void *ctx, const struct use *theirs)
+{
+	const struct use *u = ((struct place *)ctx)->use;
+
+	return (theirs->writes || u->writes) && node_same_file(theirs->path, u->path);
+}
+
+static bool is_key_of(const struct vm_config *c, const char *path)
+{
+	return node_same_file(c->key_file, path) ||
+	       (c->witness_key != NULL && node_same_file(c->witness_key, path));
+}
+
+static bool belongs_to(void *ctx, const struct vm_config *other)
+{
+	struct place *p = ctx;
+
+	if (other == NULL || !(each_use(other, collides, p) || is_key_of(other, p->use->path)))
+		return false;
+	memcpy(p->other, other->name, sizeof(p->other));
+	return true;
+}
+
+static bool any_trusted(struct place *p, use_fn *fn)
+{
+	for (size_t i = 0; i < NODE_TRUSTED; i++)
+		if (p->judge->trusted[i] != NULL && each_use(p->judge->trusted[i], fn, p))
+			return true;
+	return false;
+}
+
+/* By a line `path = ` with the file or with a directory above it. */
+static bool is_listed(const struct place *p)
+{
+	static const char head[] = "\npath = ";
+	char given[PATH_MAX], real[PATH_MAX];
+
+	for (const char *at = p->judge->lines; (at = strstr(at, head)) != NULL;) {
+		size_t n;
+
+		at += strlen(head);
+		snprintf(given, sizeof(given), "%.*s", (int)strcspn(at, "\n"), at);
+		if (strcmp(given, p->use->path) == 0)
+			return true;
+		if (given[0] != '/' || realpath(given, real) == NULL)
+			continue;
+		n = strcmp(real, "/") == 0 ? 0 : strlen(real);
+		if (strncmp(p->real, real, n) == 0 && (p->real[n] == '/' || p->real[n] == '\0'))
+			return true;
+	}
+	return false;
+}
+
+/* What may lie beside a disk and yet be the host's: its volumes, and the files of remus-ha. */
+static bool may_be_the_hosts(const struct place *p)
+{
+	const struct judge *j = p->judge;
+	size_t n = strlen(j->files->vm);
+
+	if (p->device)
+		return strcmp(p->dir, "/dev") == 0 || strncmp(p->name, j->files->vm, n) != 0 ||
+		       strchr("-_.", p->name[n]) == NULL;
+	return p->linked || p->name[0] == '.' || strstr(p->name, ".ticket") != NULL ||
+	       strstr(p->name, ".history") != NULL || strncmp(p->real, "/dev/", 5) == 0 ||
+	       node_same_file(p->dir, j->files->dir) ||
+	       node_same_file(p->dir, j->wanted->run_dir) || is_key_of(j->wanted, p->real);
+}
+
+static bool judge_use(void *ctx, const struct use *u)
+{
+	struct judge *j = ctx;
+	struct place p = { .judge = j, .use = u };
+
+	if (any_trusted(&p, is_present))
+		return false;
+	if (strstr(u->path, "/../") != NULL)
+		say(j, "%s %s: write the path without '..'", u->key, u->path);
+	else if (!resolve(u->path, &p))
+		say(j,
+		    "%s %s is not a file or a block device here, and cannot be created: correct the "
+		    "path",
+		    u->key, u->path);
+	else if (node_files_others(j->files, belongs_to, &p))
+		say(j, "%s %s belongs to the VM %s: choose another file", u->key, u->path, p.other);
+	else if (!is_listed(&p) && (may_be_the_hosts(&p) || !any_trusted(&p, is_beside)))
+		ask_for(j, u->key, "path", u->path);
+	return false;
+}
+
+unsigned int node_allow(const struct node_files *f,
+			const struct vm_config *const trusted[NODE_TRUSTED],
+			const struct vm_config *wanted, node_refusal_fn *refuse, void *ctx)
+{
+	struct judge j = {
+		.files = f, .trusted = trusted, .wanted = wanted, .refuse = refuse, .ctx = ctx
+	};
+
+	if (collect_lines(&j)) {
+		judge_values(&j);
+		(void)each_use(wanted, judge_use, &j);
+	} else {
+		say(&j, "out of memory");
+	}
+	free(j.lines);
+	return j.refusals;
+}

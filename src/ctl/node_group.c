@@ -1,0 +1,531 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node_group.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/random.h>
+
+#include "key_file.h"
+#include "util.h"
+
+#define CONNECT_MS 10000
+#define LOOK_MS 3000
+#define REPLY_MS 5000 /* after the node's own wait */
+
+/* ---- requests ---- */
+
+static enum ctl_exit exchange(struct node_group *g, struct node_member *m, const json_t *request,
+			      json_t **reply, char *err, size_t err_bytes)
+{
+	int ms = g->ctl->timeout_ms + REPLY_MS;
+	char why[300] = "the connection was lost";
+
+	if (m == g->self) {
+		*reply = node_session_do(&g->session, request);
+		return CTL_DONE;
+	}
+	if (m->link != NULL && node_link_send(m->link, request, ms, why, sizeof(why)) == 0 &&
+	    node_link_receive(m->link, reply, ms, why, sizeof(why)) == 0)
+		return CTL_DONE;
+	node_link_close(m->link);
+	m->link = NULL;
+	set_err(err, err_bytes, -EIO, "lost remus-node on %s (%s)", m->node.name, why);
+	return CTL_OUTCOME_UNKNOWN;
+}
+
+enum ctl_exit node_group_call(struct node_group *g, struct node_member *m, json_t *request,
+			      json_t **reply, char *err, size_t err_bytes)
+{
+	enum ctl_exit x = CTL_REFUSED;
+	json_t *r = NULL;
+
+	if (json_object_set_new(request, "wait_ms", json_integer(g->ctl->timeout_ms)) < 0)
+		set_err(err, err_bytes, -ENOMEM, "out of memory");
+	else
+		x = exchange(g, m, request, &r, err, err_bytes);
+	json_decref(request);
+	json_clean(json_object_get(r, "reply"));
+	if (x == CTL_DONE && !json_is_true(json_object_get(r, "ok"))) {
+		long long code = show_num(r, "exit");
+
+		x = code > CTL_DONE && code <= CTL_CANNOT_ASK ? (enum ctl_exit)code : CTL_REFUSED;
+		set_err(err, err_bytes, -EIO, "on %s: %s", m->node.name, show_str(r, "error"));
+	}
+	if (reply != NULL)
+		*reply = r;
+	else
+		json_decref(r);
+	return x;
+}
+
+static enum ctl_exit ask_remusd(struct node_group *g, struct node_member *m, json_t *request,
+				json_t **reply, bool *absent, char *err, size_t err_bytes)
+{
+	json_t *r = NULL;
+	enum ctl_exit x =
+		node_group_call(g, m, json_pack("{s:s, s:o}", "op", "remusd", "request", request),
+				&r, err, err_bytes);
+
+	*absent = json_is_true(json_object_get(r, "absent"));
+	if (reply != NULL)
+		*reply = json_incref(json_object_get(r, "reply"));
+	json_decref(r);
+	return x;
+}
+
+enum ctl_exit node_group_ask(struct node_group *g, struct node_member *m, json_t *request,
+			     json_t **reply, char *err, size_t err_bytes)
+{
+	bool absent;
+
+	return ask_remusd(g, m, request, reply, &absent, err, err_bytes);
+}
+
+static enum ctl_exit order(struct node_group *g, struct node_member *m, const char *op,
+			   const char *id, char *err, size_t err_bytes)
+{
+	return node_group_call(g, m, json_pack("{s:s, s:s}", "op", op, "id", id), NULL, err,
+			       err_bytes);
+}
+
+static void take_doc(const struct node_group *g, const json_t *packed, const char *path,
+		     struct config_doc *d)
+{
+	char ignored[8]; /* an invalid file has no d->cfg */
+
+	(void)config_doc_set(d, g->ctl->vm, path, config_doc_unpack(packed, NULL), ignored,
+			     sizeof(ignored));
+}
+
+static enum ctl_exit read_all(struct node_group *g, char *err, size_t err_bytes)
+{
+	enum ctl_exit x = CTL_DONE;
+
+	for (struct node_member *m = g->member; x == CTL_DONE && m < g->member + g->members; m++) {
+		json_t *r = NULL;
+
+		x = node_group_call(g, m, json_pack("{s:s}", "op", "read"), &r, err, err_bytes);
+		take_doc(g, json_object_get(r, "conf"), g->session.files.conf, &m->conf);
+		take_doc(g, json_object_get(r, "next"), g->session.files.next, &m->next);
+		snprintf(m->id, sizeof(m->id), "%s", show_str(r, "id"));
+		snprintf(m->state, sizeof(m->state), "%s", show_str(r, "state"));
+		m->preserved = json_is_true(json_object_get(r, "preserved"));
+		json_decref(r);
+	}
+	return x;
+}
+
+enum ctl_exit node_group_refresh(struct node_group *g, char *err, size_t err_bytes)
+{
+	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
+		enum ctl_exit x;
+		bool absent;
+
+		json_decref(m->status);
+		x = ask_remusd(g, m, json_pack("{s:s}", "cmd", "status"), &m->status, &absent, err,
+			       err_bytes);
+		if (x != CTL_DONE && !absent)
+			return x;
+	}
+	*err = '\0';
+	return CTL_DONE;
+}
+
+static bool is_primary(const struct node_member *m)
+{
+	return strcmp(show_str(m->status, "role"), "primary") == 0;
+}
+
+struct node_member *node_group_primary(struct node_group *g)
+{
+	struct node_member *found = NULL;
+
+	for (struct node_member *m = g->member; m < g->member + g->members; m++)
+		if (is_primary(m) &&
+		    (found == NULL ||
+		     show_num(m->status, "generation") > show_num(found->status, "generation")))
+			found = m;
+	return found;
+}
+
+/* ---- the commit ---- */
+
+static enum ctl_exit reload_all(struct node_group *g, char *err, size_t err_bytes)
+{
+	enum ctl_exit x = node_group_refresh(g, err, err_bytes);
+
+	for (int primaries = 0; primaries < 2; primaries++)
+		for (struct node_member *m = g->member; m < g->member + g->members; m++)
+			if (x == CTL_DONE && m->status != NULL && is_primary(m) == primaries)
+				x = node_group_ask(g, m, json_pack("{s:s}", "cmd", "reload"), NULL,
+						   err, err_bytes);
+	return x;
+}
+
+/* A record that stays is removed by the next open. */
+static void forget_all(struct node_group *g)
+{
+	char ignored[8];
+
+	for (struct node_member *m = g->member; m < g->member + g->members; m++)
+		(void)order(g, m, "forget", "", ignored, sizeof(ignored));
+}
+
+static bool is_prepared(const struct node_member *m)
+{
+	return strcmp(m->state, "prepared") == 0;
+}
+
+static bool is_decided(const struct node_group *g, const char *id)
+{
+	for (const struct node_member *m = g->member; m < g->member + g->members; m++)
+		if (strcmp(m->id, id) == 0 && !is_prepared(m))
+			return true;
+	return false;
+}
+
+/* An absent node may have committed what these have only prepared.  Only an administrator who
+ * names it in --without overrules that. */
+static enum ctl_exit settle(struct node_group *g, enum node_group_mode mode, char *err,
+			    size_t err_bytes)
+{
+	bool recorded = false, decided = false;
+	enum ctl_exit x = CTL_DONE;
+	char why[512];
+
+	for (struct node_member *m = g->member; x == CTL_DONE && m < g->member + g->members; m++) {
+		recorded |= m->id[0] != '\0';
+		if (m->id[0] == '\0' || !is_decided(g, m->id))
+			continue;
+		decided = true;
+		x = order(g, m, "commit", m->id, err, err_bytes);
+	}
+	if (x != CTL_DONE || !recorded || (g->absent > 0 && mode == GROUP_SETTLE))
+		return x;
+	if (decided && reload_all(g, why, sizeof(why)) != CTL_DONE)
+		fprintf(stderr,
+			"remusctl: %s: an interrupted change is installed, but not in force: %s\n",
+			g->ctl->vm, text_clean(why, (char[512]){ 0 }, 512));
+	if (g->absent == 0 || !decided)
+		forget_all(g);
+	return read_all(g, err, err_bytes);
+}
+
+static json_t *prepare_request(const struct node_group *g, const struct node_member *m,
+			       const struct node_change *c, const char *id)
+{
+	return json_pack(
+		"{s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "op", "prepare", "id", id, "old_conf",
+		config_doc_pack_text(m->conf.text), "old_next", config_doc_pack_text(m->next.text),
+		"conf", config_doc_pack_text(m->new_conf.text), "next",
+		config_doc_pack_text(m->new_next.text), "own",
+		config_doc_pack_text(m == g->self ? c->own : NULL), "key",
+		c->key == NULL ? json_null() : config_doc_pack(c->key->data, c->key->bytes));
+}
+
+/* All nodes are asked, so that the administrator sees every reason at once. */
+static enum ctl_exit prepare_all(struct node_group *g, const struct node_change *c, const char *id,
+				 char *err, size_t err_bytes)
+{
+	enum ctl_exit x = CTL_DONE;
+	char why[1024], clean[1024];
+
+	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
+		json_t *r = NULL, *line;
+		size_t i;
+
+		if (node_group_call(g, m, prepare_request(g, m, c, id), &r, why, sizeof(why)) !=
+		    CTL_DONE) {
+			if (x == CTL_DONE)
+				set_err(err, err_bytes, -EIO, "nothing was changed: %s", why);
+			x = CTL_REFUSED;
+		}
+		json_array_foreach(json_object_get(r, "problems"), i, line)
+			if (json_is_string(line))
+				fprintf(stderr, "remusctl: %s: on %s: %s\n", g->ctl->vm,
+					m->node.name,
+					text_clean(json_string_value(line), clean, sizeof(clean)));
+		json_decref(r);
+	}
+	return x;
+}
+
+static enum ctl_exit commit_all(struct node_group *g, const char *id, char *err, size_t err_bytes)
+{
+	enum ctl_exit x = CTL_DONE;
+	char why[1024];
+
+	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
+		if (order(g, m, "commit", id, why, sizeof(why)) == CTL_DONE || x != CTL_DONE)
+			continue;
+		set_err(err, err_bytes, -EIO,
+			"%s: the nodes complete the change when remus-node works on all of them; "
+			"'remusctl check %s' shows whether they still differ",
+			why, g->ctl->vm);
+		x = CTL_OUTCOME_UNKNOWN;
+	}
+	return x;
+}
+
+static bool has_changes(const struct node_group *g)
+{
+	for (const struct node_member *m = g->member; m < g->member + g->members; m++)
+		if (!config_doc_same(m->conf.text, m->new_conf.text) ||
+		    !config_doc_same(m->next.text, m->new_next.text))
+			return true;
+	return false;
+}
+
+enum ctl_exit node_group_install(struct node_group *g, const struct node_change *c, char *err,
+				 size_t err_bytes)
+{
+	bool changes = c->key != NULL || has_changes(g);
+	enum ctl_exit x = CTL_DONE;
+	char id[40], why[1024];
+	uint64_t random[2];
+
+	if (c->trial)
+		return prepare_all(g, c, "", err, err_bytes);
+	if (getrandom(random, sizeof(random), 0) != sizeof(random)) {
+		set_err(err, err_bytes, -EIO, "getrandom: %s", strerror(errno));
+		return CTL_REFUSED;
+	}
+	snprintf(id, sizeof(id), "%016" PRIx64 "%016" PRIx64, random[0], random[1]);
+	if (changes && (x = prepare_all(g, c, id, err, err_bytes)) != CTL_DONE)
+		forget_all(g);
+	else if (changes)
+		x = commit_all(g, id, err, err_bytes);
+	if (x != CTL_DONE)
+		return x;
+	x = reload_all(g, why, sizeof(why));
+	if (changes)
+		forget_all(g);
+	if (read_all(g, err, err_bytes) != CTL_DONE && x == CTL_DONE)
+		return CTL_OUTCOME_UNKNOWN;
+	if (x == CTL_DONE)
+		return x;
+	set_err(err, err_bytes, -EIO, "the files are installed, but not in force: %s", why);
+	return CTL_OUTCOME_UNKNOWN;
+}
+
+/* ---- who takes part ---- */
+
+struct roster {
+	struct vm_node node[NODE_GROUP_MAX];
+	unsigned int nodes;
+	char self[VM_NAME_MAX + 1];
+	struct node_key key[2];
+};
+
+/* The first address of a name counts: that of the configuration in force. */
+static void enlist(struct roster *r, const struct vm_config *c)
+{
+	int self = c == NULL ? -1 : node_self(c);
+
+	if (self >= 0 && r->self[0] == '\0')
+		memcpy(r->self, c->listed[self].name, sizeof(r->self));
+	for (unsigned int i = 0; c != NULL && i < c->nodes && r->nodes < NODE_GROUP_MAX; i++) {
+		unsigned int at = 0;
+
+		while (at < r->nodes && strcmp(r->node[at].name, c->listed[i].name) != 0)
+			at++;
+		if (at == r->nodes)
+			r->node[r->nodes++] = c->listed[i];
+	}
+}
+
+static int by_name(const void *a, const void *b)
+{
+	return strcmp(((const struct vm_node *)a)->name, ((const struct vm_node *)b)->name);
+}
+
+/* `list` is separated by commas, and may be NULL. */
+static bool is_named(const char *list, const char *name)
+{
+	for (size_t n; list != NULL && *list != '\0'; list += n + (list[n] == ',')) {
+		n = strcspn(list, ",");
+		if (n == strlen(name) && strncmp(list, name, n) == 0)
+			return true;
+	}
+	return false;
+}
+
+static int read_keys(struct roster *r, const struct node_files *f, const struct vm_config *first,
+		     char *err, size_t err_bytes)
+{
+	char ignored[8];
+	int rc = first != NULL ? key_file_read(first->key_file, r->key[0].data, &r->key[0].bytes,
+					       err, err_bytes) :
+				 node_files_key(f, false, &r->key[0], err, err_bytes);
+
+	if (first == NULL || rc < 0) /* a node without a configuration has one key */
+		(void)node_files_key(f, true, &r->key[1], ignored, sizeof(ignored));
+	return rc;
+}
+
+static int make_roster(struct roster *r, const struct node_group *g, const struct vm_config *wanted,
+		       char *err, size_t err_bytes)
+{
+	const struct node_files *f = &g->session.files;
+	struct config_doc conf = { 0 }, next = { 0 }, recorded = { 0 };
+	json_t *change = node_files_change(f);
+	int rc = node_files_read(f, &conf, &next, err, err_bytes);
+
+	take_doc(g, json_object_get(change, "conf"), f->change, &recorded);
+	json_decref(change);
+	enlist(r, conf.cfg);
+	enlist(r, next.cfg);
+	enlist(r, recorded.cfg);
+	enlist(r, wanted);
+	qsort(r->node, r->nodes, sizeof(r->node[0]), by_name);
+	if (rc == 0 && r->nodes == 0)
+		rc = set_err(err, err_bytes, -ENOENT, "%s is %s: see 'remusctl %s%s'", f->conf,
+			     conf.text == NULL ? "missing" : "invalid",
+			     conf.text == NULL ? "list" : "check ", conf.text == NULL ? "" : f->vm);
+	else if (rc == 0 && r->self[0] == '\0')
+		rc = set_err(err, err_bytes, -ENOENT,
+			     "this host is not a node of %s: run the command on %s", f->vm,
+			     r->node[0].name);
+	if (rc == 0)
+		rc = read_keys(r, f,
+			       conf.text != NULL ? NULL :
+			       wanted != NULL	 ? wanted :
+						   recorded.cfg,
+			       err, err_bytes);
+	config_doc_free(&conf);
+	config_doc_free(&next);
+	config_doc_free(&recorded);
+	return rc;
+}
+
+/* While the key changes, either side may be ahead. */
+static int connect_member(struct node_group *g, struct node_member *m, const struct roster *r,
+			  int timeout_ms, char *err, size_t err_bytes)
+{
+	struct node_greeting greeting = { .second_key = false };
+	int rc = -EACCES;
+	char why[300];
+
+	snprintf(greeting.vm, sizeof(greeting.vm), "%s", g->ctl->vm);
+	for (unsigned int i = 0; rc == -EACCES && i < 4 && r->key[i / 2].bytes > 0; i++) {
+		greeting.second_key = i % 2 != 0;
+		rc = node_link_connect(&m->link, g->apart, &m->node, &greeting, &r->key[i / 2],
+				       timeout_ms, why, sizeof(why));
+	}
+	if (rc == -EACCES)
+		return set_err(err, err_bytes, rc,
+			       "%s does not accept the key: copy this node's key_file there; for a "
+			       "new VM it must be %s or %s/key",
+			       m->node.name, g->session.files.key, g->ctl->config_dir);
+	if (rc < 0)
+		return set_err(
+			err, err_bytes, rc,
+			"cannot reach remus-node on %s (%s): run 'systemctl enable --now "
+			"remus-node' there, after an upgrade if it has no such unit, and open "
+			"TCP port %d",
+			m->node.name, why, NODE_PORT);
+	return 0;
+}
+
+static int gather(struct node_group *g, const struct roster *r, enum node_group_mode mode,
+		  char *err, size_t err_bytes)
+{
+	int ms = (int)min_u64(mode == GROUP_LOOK ? LOOK_MS : CONNECT_MS,
+			      (uint64_t)g->ctl->timeout_ms);
+	char why[PATH_MAX];
+
+	for (unsigned int i = 0; i < r->nodes; i++) {
+		struct node_member *m = &g->member[g->members];
+
+		m->node = r->node[i];
+		if (strcmp(m->node.name, r->self) == 0) {
+			g->self = m;
+		} else if (is_named(g->ctl->without, m->node.name)) {
+			g->absent++;
+			continue;
+		} else if (connect_member(g, m, r, ms, why, sizeof(why)) < 0) {
+			if (mode == GROUP_CHANGE)
+				return set_err(err, err_bytes, -EHOSTUNREACH,
+					       "nothing was changed: %s; if that node is down, add "
+					       "--without %s",
+					       why, m->node.name);
+			json_array_append_new(g->unreached, json_string(why));
+			g->absent++;
+			continue;
+		}
+		g->members++;
+	}
+	return 0;
+}
+
+static enum ctl_exit begin(struct node_group *g, enum node_group_mode mode,
+			   const struct vm_config *wanted, char *err, size_t err_bytes)
+{
+	struct roster r = { .nodes = 0 };
+	enum ctl_exit x = CTL_DONE;
+	char why[256] = "";
+
+	if (apart_new(&g->apart, "remus-node-tls", why, 0, why, sizeof(why)) < 0) {
+		set_err(err, err_bytes, -EIO, "cannot start the sandbox for TLS: %s", why);
+		return CTL_CANNOT_ASK;
+	}
+	if (make_roster(&r, g, wanted, err, err_bytes) < 0)
+		x = CTL_USAGE;
+	else if (gather(g, &r, mode, err, err_bytes) < 0)
+		x = CTL_REFUSED;
+	explicit_bzero(r.key, sizeof(r.key));
+	if (x != CTL_DONE || mode == GROUP_LOOK)
+		return x == CTL_DONE ? read_all(g, err, err_bytes) : x;
+	for (unsigned int i = 0; x == CTL_DONE && i < g->members; i++)
+		x = order(g, &g->member[i], "lock", "", err, err_bytes);
+	if (x == CTL_DONE)
+		x = read_all(g, err, err_bytes);
+	if (x == CTL_DONE)
+		x = settle(g, mode, err, err_bytes);
+	if (x == CTL_DONE && mode == GROUP_CHANGE)
+		x = node_group_refresh(g, err, err_bytes);
+	return x == CTL_DONE ? x : CTL_REFUSED;
+}
+
+enum ctl_exit node_group_open(struct node_group **out, const struct ctl *ctl,
+			      enum node_group_mode mode, const struct vm_config *wanted, char *err,
+			      size_t err_bytes)
+{
+	struct node_group *g = calloc(1, sizeof(*g));
+	enum ctl_exit x;
+
+	*out = NULL;
+	if (g == NULL) {
+		set_err(err, err_bytes, -ENOMEM, "out of memory");
+		return CTL_REFUSED;
+	}
+	g->ctl = ctl;
+	g->unreached = json_array();
+	g->session.owner = true;
+	node_files_init(&g->session.files, ctl->config_dir, ctl->vm);
+	x = begin(g, mode, wanted, err, err_bytes);
+	if (x == CTL_DONE)
+		*out = g;
+	else
+		node_group_close(g);
+	return x;
+}
+
+void node_group_close(struct node_group *g)
+{
+	if (g == NULL)
+		return;
+	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
+		node_link_close(m->link);
+		config_doc_free(&m->conf);
+		config_doc_free(&m->next);
+		config_doc_free(&m->new_conf);
+		config_doc_free(&m->new_next);
+		json_decref(m->status);
+	}
+	node_files_unlock(&g->session.files);
+	apart_free(g->apart);
+	json_decref(g->unreached);
+	free(g);
+}

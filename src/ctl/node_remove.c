@@ -1,0 +1,405 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node_remove.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "child_run.h"
+#include "disk_file.h"
+#include "ipc.h"
+#include "journal.h"
+#include "remusctl.h"
+#include "ticket.h"
+#include "util.h"
+
+#define AGENT_DIR "/run/remus"
+#define STOP_MS 20000
+#define DEPTH_MAX 4
+
+struct removal {
+	const struct node_files *files;
+	const struct vm_config *const *cfg;
+	json_t *reply, *left;
+	char *err;
+	size_t err_bytes;
+};
+
+bool node_has_remusd(const char *vm)
+{
+	struct ipc_client *c = NULL;
+	char ignored[8];
+	int rc = ipc_connect(&c, vm, 1000, ignored, sizeof(ignored));
+
+	if (rc == 0)
+		ipc_disconnect(c);
+	return rc != -ENOENT;
+}
+
+bool node_has_preserved(const struct vm_config *c)
+{
+	char path[PATH_MAX];
+
+	if (c == NULL)
+		return false;
+	snprintf(path, sizeof(path), "%s/%s.kept", c->run_dir, c->name);
+	return access(path, F_OK) == 0;
+}
+
+const char *node_remove_obstacle(const json_t *status, bool preserved)
+{
+	if (strcmp(show_str(status, "role"), "primary") == 0)
+		return "the guest runs";
+	if (strcmp(show_str(status, "state"), "standby") == 0)
+		return "a replica of the guest could take over";
+	return preserved ? "a preserved guest waits for its remusd" : NULL;
+}
+
+/* ---- stop ---- */
+
+/* remusd's lock, so that none starts meanwhile.  The descriptor, or -errno with a line. */
+static int lock_out_remusd(const struct removal *r, int wait_ms)
+{
+	static const struct timespec pause = { .tv_nsec = 20 * NS_PER_MS };
+	uint64_t deadline = now_boot_ms() + (uint64_t)wait_ms;
+	const struct vm_config *c = r->cfg[0];
+	char path[PATH_MAX];
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/%s.lock", c->run_dir, c->name);
+	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0 && errno == ENOENT)
+		fd = open("/dev/null", O_RDONLY | O_CLOEXEC); /* none has run since the boot */
+	else
+		while (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) < 0) {
+			if (now_boot_ms() >= deadline) {
+				close(fd);
+				return set_err(r->err, r->err_bytes, -EBUSY,
+					       "remusd still runs: stop it, and try again");
+			}
+			nanosleep(&pause, NULL);
+		}
+	return fd >= 0 ? fd : set_err(r->err, r->err_bytes, -EIO, "%s: %s", path, strerror(errno));
+}
+
+static int stop_remusd(const struct removal *r)
+{
+	struct ctl ctl = { .vm = r->files->vm,
+			   .config_dir = r->files->dir,
+			   .cmd = "remove",
+			   .timeout_ms = STOP_MS };
+	json_t *status = NULL, *reply = NULL;
+	enum ctl_exit x = CTL_DONE;
+	const char *obstacle;
+
+	if (node_has_remusd(ctl.vm))
+		x = ctl_request(&ctl, json_pack("{s:s}", "cmd", "status"), &status, r->err,
+				r->err_bytes);
+	obstacle = node_remove_obstacle(status, node_has_preserved(r->cfg[0]));
+	if (x == CTL_DONE && obstacle == NULL && status != NULL)
+		x = ctl_request(&ctl, json_pack("{s:s}", "cmd", "stop"), &reply, r->err,
+				r->err_bytes);
+	json_decref(status);
+	json_decref(reply);
+	if (obstacle != NULL)
+		return set_err(r->err, r->err_bytes, -EBUSY, "%s", obstacle);
+	return x == CTL_DONE ? 0 : -EIO;
+}
+
+/* A journal that cannot be read counts as ahead. */
+static bool journal_is_ahead(const struct vm_config *c)
+{
+	struct disk_file file = { .fd = -1 };
+	struct journal *j = NULL;
+	char path[PATH_MAX];
+	bool ahead;
+
+	snprintf(path, sizeof(path), "%s/%s.disks/journal", c->state_dir, c->name);
+	file.fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (file.fd < 0)
+		return errno != ENOENT;
+	ahead = disk_file_measure(&file) < 0 ||
+		journal_open(&j, &(struct store_file){ &disk_file_ops, &file }, file.bytes, 0) <
+			0 ||
+		!journal_empty(j);
+	journal_close(j);
+	close(file.fd);
+	return ahead;
+}
+
+static int step_stop(const struct removal *r)
+{
+	const struct vm_config *c = r->cfg[0];
+	char path[PATH_MAX], ignored[8];
+	int fd, rc = stop_remusd(r);
+	struct ticket t;
+
+	if (rc < 0)
+		return rc;
+	fd = lock_out_remusd(r, STOP_MS);
+	if (fd < 0)
+		return fd;
+	snprintf(path, sizeof(path), "%s/%s.ticket", c->state_dir, c->name);
+	if (ticket_load(&t, path, ignored, sizeof(ignored)) == 0) {
+		json_object_set_new(r->reply, "generation", json_integer((json_int_t)t.generation));
+		json_object_set_new(r->reply, "ticket", json_integer(t.state));
+	}
+	rc = json_object_set_new(r->reply, "unwritten", json_boolean(journal_is_ahead(c)));
+	close(fd);
+	return rc == 0 ? 0 : set_err(r->err, r->err_bytes, -ENOMEM, "out of memory");
+}
+
+/* ---- files ---- */
+
+static void leave(const struct removal *r, const char *path, const char *why)
+{
+	char clean[PATH_MAX];
+
+	json_object_set_new(r->left, text_clean(path, clean, sizeof(clean)), json_string(why));
+}
+
+static bool names_file(void *path, const struct vm_config *c)
+{
+	const char *const files[] = { c ? c->kernel : NULL, c ? c->initrd : NULL,
+				      c ? c->firmware : NULL, c ? c->xl : NULL,
+				      c ? c->witness_key : NULL };
+
+	for (size_t i = 0; i < ARRAY_LEN(files); i++)
+		if (files[i] != NULL && node_same_file(files[i], path))
+			return true;
+	for (unsigned int i = 0; c != NULL && i < c->disks; i++)
+		for (unsigned int n = 0; n < c->nodes; n++)
+			if (node_same_file(node_disk_path(&c->disk[i], n), path))
+				return true;
+	return false;
+}
+
+static int remove_path(const struct removal *r, const char *path, unsigned int depth);
+
+/* NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX bounds it */
+static int remove_entries(const struct removal *r, const char *path, unsigned int depth)
+{
+	DIR *dir = opendir(path);
+	char inner[PATH_MAX];
+	struct dirent *e;
+	int rc = 0;
+
+	while (rc == 0 && dir != NULL && (e = readdir(dir)) != NULL)
+		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
+		    snprintf(inner, sizeof(inner), "%s/%s", path, e->d_name) < PATH_MAX)
+			rc = remove_path(r, inner, depth + 1);
+	if (dir != NULL)
+		closedir(dir);
+	return rc;
+}
+
+/* No image is deleted, wherever it lies.  Symbolic links are not followed. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static int remove_path(const struct removal *r, const char *path, unsigned int depth)
+{
+	char copy[PATH_MAX];
+	struct stat st;
+	int rc = 0;
+
+	snprintf(copy, sizeof(copy), "%s", path);
+	if (lstat(path, &st) < 0 && errno == ENOENT)
+		return 0;
+	if (names_file(copy, r->cfg[0]) || names_file(copy, r->cfg[1]) ||
+	    node_files_others(r->files, names_file, copy))
+		return 0;
+	if (lstat(path, &st) == 0 && S_ISDIR(st.st_mode) && depth < DEPTH_MAX)
+		rc = remove_entries(r, path, depth);
+	if (rc < 0 || remove(path) == 0 || errno == ENOENT)
+		return rc;
+	if (errno != ENOTEMPTY)
+		return set_err(r->err, r->err_bytes, -EIO, "cannot remove %s: %s", path,
+			       strerror(errno));
+	leave(r, path, "not empty");
+	return 0;
+}
+
+/* web.db.lock is not web's if there is a VM web.db. */
+static bool is_of_longer_name(const struct removal *r, const char *name)
+{
+	char path[PATH_MAX];
+
+	for (const char *dot = name + strlen(r->files->vm); (dot = strchr(dot + 1, '.')) != NULL;) {
+		snprintf(path, sizeof(path), "%s/%.*s.conf", r->files->dir, (int)(dot - name),
+			 name);
+		if (access(path, F_OK) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Is `end` one of `ends`, alone or before a dot? */
+static bool has_end(const char *end, const char *const *ends)
+{
+	for (; *ends != NULL; ends++)
+		if (strncmp(end, *ends, strlen(*ends)) == 0 &&
+		    strchr(".", end[strlen(*ends)]) != NULL)
+			return true;
+	return false;
+}
+
+/* The files DIR/PREFIXNAME.END; without `ends`, with any END. */
+static int sweep(const struct removal *r, const char *path, const char *prefix,
+		 const char *const *ends)
+{
+	char head[VM_NAME_MAX + 16], file[PATH_MAX];
+	size_t n = (size_t)snprintf(head, sizeof(head), "%s%s.", prefix, r->files->vm);
+	DIR *dir = opendir(path);
+	struct dirent *e;
+	int rc = 0;
+
+	if (dir == NULL && errno != ENOENT)
+		return set_err(r->err, r->err_bytes, -EIO, "%s: %s", path, strerror(errno));
+	while (rc == 0 && dir != NULL && (e = readdir(dir)) != NULL)
+		if (strncmp(e->d_name, head, n) == 0 &&
+		    (ends == NULL || has_end(e->d_name + n, ends)) &&
+		    !is_of_longer_name(r, e->d_name + strlen(prefix)) &&
+		    snprintf(file, sizeof(file), "%s/%s", path, e->d_name) < PATH_MAX)
+			rc = remove_path(r, file, 0);
+	if (dir != NULL)
+		closedir(dir);
+	return rc;
+}
+
+/* Only run_dir is all ours, unless it serves as another directory too. */
+static int remove_state(const struct removal *r, const struct vm_config *c)
+{
+	static const char *const state[] = { "ticket", "disks", "history", NULL };
+	static const char *const ram[] = { "kept", "ram", NULL };
+	static const char *const run[] = { "lock", "store", "link",    "nbd",	  "qemu",
+					   "copy", "again", "console", "resumed", NULL };
+	bool mixed = node_same_file(c->run_dir, c->state_dir) ||
+		     node_same_file(c->run_dir, r->files->dir);
+	int rc = sweep(r, c->state_dir, "", state);
+
+	if (rc == 0)
+		rc = sweep(r, c->ram_dir, "remus-", ram);
+	if (rc == 0)
+		rc = sweep(r, c->run_dir, "", mixed ? run : NULL);
+	return rc;
+}
+
+static void list_images(const struct removal *r, const struct vm_config *c)
+{
+	int self = node_self(c);
+
+	for (unsigned int i = 0; self >= 0 && i < c->disks; i++) {
+		const char *path = node_disk_path(&c->disk[i], (unsigned int)self);
+
+		if (path[0] == '/' && access(path, F_OK) == 0)
+			leave(r, path,
+			      c->disk[i].bus == VM_DISK_FLASH ? "UEFI variables" :
+			      c->disk[i].bus == VM_DISK_TPM   ? "TPM state" :
+								"disk");
+	}
+	if (c->console != NULL && access(c->console, F_OK) == 0)
+		leave(r, c->console, "console log");
+}
+
+static int systemctl(const char *verb, const char *unit)
+{
+	const char *const argv[] = { "systemctl", "--quiet", verb, unit, NULL };
+
+	return child_run(&(struct child_run){
+		.argv = argv, .in = CHILD_NULL, .out = CHILD_NULL, .err = CHILD_NULL });
+}
+
+static int disable_unit(const struct removal *r)
+{
+	char unit[VM_NAME_MAX + 32], pattern[PATH_MAX];
+	bool enabled;
+	glob_t found;
+
+	snprintf(unit, sizeof(unit), "remusd@%s.service", r->files->vm);
+	snprintf(pattern, sizeof(pattern), "/etc/systemd/system/*.wants/%s", unit);
+	enabled = glob(pattern, 0, NULL, &found) == 0;
+	globfree(&found);
+	if (access("/run/systemd/system", F_OK) == 0)
+		(void)systemctl("reset-failed", unit); /* fails for a unit that is not loaded */
+	if (enabled && systemctl("disable", unit) != 0)
+		return set_err(r->err, r->err_bytes, -EIO,
+			       "'systemctl disable %s' has failed: run it, and try again", unit);
+	return 0;
+}
+
+static int step_state(const struct removal *r)
+{
+	/* The unit and the agent do not belong to a VM of another directory. */
+	bool installed = node_same_file(r->files->dir, REMUS_CONFDIR);
+	int fd = lock_out_remusd(r, 0), rc = fd < 0 ? fd : 0;
+
+	if (rc == 0 && node_has_preserved(r->cfg[0]))
+		rc = set_err(r->err, r->err_bytes, -EBUSY, "%s", node_remove_obstacle(NULL, true));
+	if (rc == 0 && installed)
+		rc = disable_unit(r);
+	for (size_t i = 0; rc == 0 && i < 2 && r->cfg[i] != NULL; i++) {
+		rc = remove_state(r, r->cfg[i]);
+		list_images(r, r->cfg[i]);
+	}
+	if (rc == 0 && installed)
+		rc = sweep(r, AGENT_DIR, "", NULL);
+	if (fd >= 0)
+		close(fd);
+	return rc;
+}
+
+static int remove_key(const struct removal *r, const char *path)
+{
+	char other[PATH_MAX + 8];
+	int rc;
+
+	if (node_files_key_is_shared(r->files, path)) {
+		if (access(path, F_OK) == 0)
+			leave(r, path, "key, also of another VM");
+		return 0;
+	}
+	snprintf(other, sizeof(other), "%s.other", path);
+	rc = remove_path(r, other, DEPTH_MAX);
+	return rc < 0 ? rc : remove_path(r, path, DEPTH_MAX);
+}
+
+/* The key goes last: with it, a node that has lost its configuration still answers. */
+static int step_config(const struct removal *r)
+{
+	static const char *const ends[] = { "allow", "conf.next", "conf.new", NULL };
+	int rc = sweep(r, r->files->dir, "", ends);
+
+	if (rc == 0)
+		rc = node_files_forget(r->files, r->err, r->err_bytes);
+	if (rc == 0)
+		rc = remove_path(r, r->files->conf, DEPTH_MAX);
+	for (size_t i = 0; rc == 0 && i < 2 && r->cfg[i] != NULL; i++)
+		rc = remove_key(r, r->cfg[i]->key_file);
+	return rc;
+}
+
+int node_remove(const struct node_files *f, const struct vm_config *const cfg[2], const char *step,
+		json_t *reply, char *err, size_t err_bytes)
+{
+	struct removal r = { f, cfg, reply, json_object(), err, err_bytes };
+
+	if (json_object_set_new(reply, "left", r.left) < 0)
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	if (cfg[0] == NULL && access(f->conf, F_OK) == 0)
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s is invalid: 'remusctl apply %s' repairs it", f->conf, f->vm);
+	if (cfg[0] == NULL)
+		return 0;
+	if (strcmp(step, "stop") == 0)
+		return step_stop(&r);
+	if (strcmp(step, "state") == 0)
+		return step_state(&r);
+	if (strcmp(step, "config") == 0)
+		return step_config(&r);
+	return set_err(err, err_bytes, -ENOSYS, "remove has no step '%.40s'", step);
+}

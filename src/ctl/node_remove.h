@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* node_remove.h - what `remusctl remove` does on one node. */
+#ifndef REMUS_NODE_REMOVE_H
+#define REMUS_NODE_REMOVE_H
+
+#include "node_files.h"
+
+/* Does a remusd of the VM exist here, even one that does not answer? */
+bool node_has_remusd(const char *vm);
+/* Does a guest or a replica wait for the next remusd?  `c` may be NULL. */
+bool node_has_preserved(const struct vm_config *c);
+
+/* The steps, each of which all nodes finish before the next:
+ *
+ *	"stop"	  stops a remusd that has neither the guest nor a replica; replies with the ticket
+ *		  ("generation", "ticket") and "unwritten": the journal is ahead of the disks
+ *	"state"	  removes all but the configuration and the key; "left" lists the disk images
+ *	"config"  removes those; "left" lists a key that stays
+ *
+ * `cfg` is NAME.conf and NAME.conf.next, or NULL for either.  0, or -errno with a line. */
+int node_remove(const struct node_files *f, const struct vm_config *const cfg[2], const char *step,
+		json_t *reply, char *err, size_t err_bytes);
+
+/* Why the VM cannot be removed from a node with this status (which may be NULL); NULL: it can. */
+const char *node_remove_obstacle(const json_t *status, bool preserved);
+
+#endif

@@ -1,0 +1,342 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* remusctl_apply.c - the commands apply and edit. */
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "child_run.h"
+#include "config_plan.h"
+#include "config_value.h"
+#include "util.h"
+#include "vm_config_diff.h"
+
+struct apply {
+	const struct ctl *ctl;
+	struct node_files files;
+	struct config_doc wanted;
+	bool in_place;		 /* `wanted` is one of this node's files */
+	const char *edited_from; /* edit: the text that the editor got */
+	struct node_group *group;
+	json_t *changes, *notes;
+	const char *when; /* of the differences being listed; NULL: by their keys */
+};
+
+static json_t *clean_string(const char *text)
+{
+	char clean[2 * CONFIG_LINE_MAX];
+
+	return text == NULL ? json_null() : json_string(text_clean(text, clean, sizeof(clean)));
+}
+
+static void add_note(void *ctx, const char *line)
+{
+	json_array_append_new(((struct apply *)ctx)->notes, clean_string(line));
+}
+
+/* ---- what changes ---- */
+
+static void add_change(void *ctx, const char *key, const char *before, const char *after)
+{
+	struct apply *a = ctx;
+	const char *when = a->when;
+
+	if (when == NULL)
+		when = config_effect_of(key) == CONFIG_NOW ? "now" : "restart";
+	json_array_append_new(a->changes, json_pack("{s:s, s:o, s:o, s:s}", "key", key, "before",
+						    clean_string(before), "after",
+						    clean_string(after), "when", when));
+}
+
+static void add_shared_change(void *ctx, const char *key, const char *before, const char *after)
+{
+	if (!config_key_is_local(key))
+		add_change(ctx, key, before, after);
+}
+
+static void note_local_change(void *ctx, const char *key, const char *before, const char *after)
+{
+	char line[256];
+
+	if (!config_key_is_local(key))
+		return;
+	add_change(ctx, key, before, after);
+	snprintf(line, sizeof(line), "%s changes on this node only: apply it on each node", key);
+	add_note(ctx, line);
+}
+
+static void note_withdrawn(void *ctx, const char *key, const char *before, const char *after)
+{
+	char line[CONFIG_LINE_MAX + 128];
+
+	(void)after;
+	if (before == NULL || !config_key_waits(key) || config_key_is_local(key))
+		return;
+	snprintf(line, sizeof(line), "the next boot no longer gets %s = %s", key, before);
+	add_note(ctx, line);
+}
+
+struct overwritten {
+	struct apply *apply;
+	const char *node;
+};
+
+static void note_overwritten(void *ctx, const char *key, const char *before, const char *after)
+{
+	struct overwritten *o = ctx;
+	char line[2 * CONFIG_LINE_MAX + 256];
+
+	if (config_key_is_local(key))
+		return;
+	snprintf(line, sizeof(line), "%s differed: its %s was %s, not %s", o->node, key,
+		 before != NULL ? before : "missing", after != NULL ? after : "missing");
+	add_note(o->apply, line);
+}
+
+static int list_nodes(struct apply *a, const struct node_member *base)
+{
+	struct node_group *g = a->group;
+	char line[256];
+	int rc = 0;
+
+	for (struct node_member *m = g->member; rc >= 0 && m < g->member + g->members; m++) {
+		struct overwritten o = { a, m->node.name };
+
+		snprintf(line, sizeof(line), "%s had no valid configuration", m->node.name);
+		if (m->conf.cfg == NULL && base != NULL)
+			add_note(a, line);
+		else if (base != NULL && !(a->in_place && m == g->self))
+			rc = vm_config_diff(m->conf.cfg, base->conf.cfg, note_overwritten, &o);
+	}
+	if (g->absent > 0) {
+		snprintf(line, sizeof(line),
+			 "when %.64s is back, run 'remusctl apply %s' here again", a->ctl->without,
+			 a->ctl->vm);
+		add_note(a, line);
+	}
+	return rc;
+}
+
+static int list_changes(struct apply *a, const struct node_member *base)
+{
+	const struct node_member *self = a->group->self;
+	const struct vm_config *now = self->new_conf.cfg;
+	int rc = list_nodes(a, base);
+
+	if (base == NULL)
+		return rc;
+	a->when = config_in_use(a->group) ? NULL : "boot";
+	if (rc >= 0)
+		rc = vm_config_diff(base->conf.cfg, now, add_shared_change, a);
+	if (rc >= 0 && self->conf.cfg != NULL)
+		rc = vm_config_diff(self->conf.cfg, now, note_local_change, a);
+	a->when = "boot";
+	if (rc >= 0)
+		rc = vm_config_diff(now, a->wanted.cfg, add_shared_change, a);
+	if (rc >= 0)
+		rc = vm_config_diff(now, a->wanted.cfg, note_local_change, a);
+	if (rc >= 0 && base->next.cfg != NULL)
+		rc = vm_config_diff(base->next.cfg, a->wanted.cfg, note_withdrawn, a);
+	return rc;
+}
+
+static void print_changes(const struct apply *a, const char *when, const char *title)
+{
+	json_t *c;
+	size_t i;
+
+	json_array_foreach(a->changes, i, c) {
+		if (strcmp(show_str(c, "when"), when) != 0)
+			continue;
+		if (title != NULL)
+			printf("%s:\n", title);
+		title = NULL;
+		if (json_is_string(json_object_get(c, "before")))
+			printf("  - %s = %s\n", show_str(c, "key"), show_str(c, "before"));
+		if (json_is_string(json_object_get(c, "after")))
+			printf("  + %s = %s\n", show_str(c, "key"), show_str(c, "after"));
+	}
+}
+
+static void print_plan(const struct apply *a)
+{
+	json_t *line;
+	size_t i;
+
+	print_changes(a, "now", "Takes effect now");
+	print_changes(a, "restart", "Takes effect when remusd restarts, which keeps the guest");
+	print_changes(a, "boot", "Takes effect at the next boot");
+	json_array_foreach(a->notes, i, line)
+		printf("Note: %s\n", json_string_value(line));
+	fflush(stdout);
+}
+
+static void print_result(const struct apply *a)
+{
+	const struct node_group *g = a->group;
+	json_t *nodes = json_array(), *j;
+
+	if (!a->ctl->json)
+		printf("%s: %s: %s", a->ctl->vm, a->ctl->cmd,
+		       a->ctl->dry_run ? "not installed; it would be accepted by" : "installed on");
+	for (unsigned int i = 0; i < g->members; i++) {
+		json_array_append_new(nodes, json_string(g->member[i].node.name));
+		if (!a->ctl->json)
+			printf(" %s%s", g->member[i].node.name, i + 1 < g->members ? "," : "\n");
+	}
+	j = json_pack("{s:b, s:s, s:b, s:o, s:O, s:O}", "ok", 1, "vm", a->ctl->vm, "installed",
+		      !a->ctl->dry_run, "nodes", nodes, "changes", a->changes, "notes", a->notes);
+	if (a->ctl->json)
+		ctl_print_json(j);
+	json_decref(j);
+}
+
+/* ---- apply ---- */
+
+/* Of NAME.conf and NAME.conf.next, the one that was written last.  An install ends with the
+ * latter. */
+static const char *latest_file(const struct node_files *f)
+{
+	struct stat conf, next;
+
+	if (stat(f->next, &next) < 0)
+		return f->conf;
+	if (stat(f->conf, &conf) < 0 || conf.st_mtim.tv_sec < next.st_mtim.tv_sec)
+		return f->next;
+	return conf.st_mtim.tv_sec == next.st_mtim.tv_sec &&
+			       conf.st_mtim.tv_nsec <= next.st_mtim.tv_nsec ?
+		       f->next :
+		       f->conf;
+}
+
+static int load_wanted(struct apply *a, const char *path, char *err, size_t err_bytes)
+{
+	char *text;
+	int rc = config_doc_read(&text, path, err, err_bytes);
+
+	return rc < 0 ? rc : config_doc_set(&a->wanted, a->ctl->vm, path, text, err, err_bytes);
+}
+
+/* Another command may have come between the reading of this node's file and the lock. */
+static int check_current(const struct apply *a, char *err, size_t err_bytes)
+{
+	const struct node_member *self = a->group->self;
+	const char *text = a->in_place ? a->wanted.text : a->edited_from;
+	const char *latest = latest_file(&a->files);
+
+	if (text == NULL ||
+	    config_doc_same(text, latest == a->files.next ? self->next.text : self->conf.text))
+		return 0;
+	return set_err(err, err_bytes, -ESTALE,
+		       "nothing was changed: %s has changed meanwhile: run the command again",
+		       latest);
+}
+
+static enum ctl_exit install(struct apply *a, char *err, size_t err_bytes)
+{
+	struct node_change change = { .own = a->wanted.text, .trial = a->ctl->dry_run };
+	struct node_member *base;
+	enum ctl_exit x =
+		node_group_open(&a->group, a->ctl, GROUP_CHANGE, a->wanted.cfg, err, err_bytes);
+
+	if (x != CTL_DONE)
+		return x;
+	base = config_base(a->group, a->in_place);
+	if (check_current(a, err, err_bytes) < 0 ||
+	    config_plan(a->group, &a->wanted, base, err, err_bytes) < 0)
+		return CTL_REFUSED;
+	a->changes = json_array();
+	a->notes = json_array();
+	if (list_changes(a, base) < 0) {
+		set_err(err, err_bytes, -ENOMEM, "out of memory");
+		return CTL_REFUSED;
+	}
+	if (!a->ctl->json)
+		print_plan(a);
+	x = node_group_install(a->group, &change, err, err_bytes);
+	if (x == CTL_DONE)
+		print_result(a);
+	return x;
+}
+
+static enum ctl_exit apply_file(struct apply *a, const char *path, char *err, size_t err_bytes)
+{
+	enum ctl_exit x = CTL_USAGE;
+
+	if (load_wanted(a, path, err, err_bytes) == 0)
+		x = install(a, err, err_bytes);
+	node_group_close(a->group);
+	config_doc_free(&a->wanted);
+	json_decref(a->changes);
+	json_decref(a->notes);
+	return x;
+}
+
+enum ctl_exit ctl_apply(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	struct apply a = { .ctl = ctl };
+	const char *path;
+
+	if (ctl->n_more > 1) {
+		set_err(err, err_bytes, -EINVAL, "apply takes one file, not also '%s'",
+			ctl->more[1]);
+		return CTL_USAGE;
+	}
+	node_files_init(&a.files, ctl->config_dir, ctl->vm);
+	path = ctl->n_more == 1 ? ctl->more[0] : latest_file(&a.files);
+	a.in_place = node_same_file(path, latest_file(&a.files));
+	return apply_file(&a, path, err, err_bytes);
+}
+
+/* ---- edit ---- */
+
+/* As git and crontab do, it leaves the variable to a shell: it may have options. */
+static int run_editor(const char *path, char *err, size_t err_bytes)
+{
+	static const char script[] =
+		"editor=${VISUAL:-${EDITOR:-$(command -v editor || echo vi)}}; "
+		"eval \"exec $editor\" '\"$1\"'";
+	const char *const argv[] = { "sh", "-c", script, "sh", path, NULL };
+
+	if (child_run(&(struct child_run){ .argv = argv }) == 0)
+		return 0;
+	return set_err(err, err_bytes, -ECANCELED, "nothing was changed: the editor has failed");
+}
+
+static int write_draft(char *path, const char *text, char *err, size_t err_bytes)
+{
+	int fd = mkstemps(path, (int)strlen(".conf"));
+	int rc = fd < 0 ? -errno : write_fully(fd, text, strlen(text));
+
+	if (fd >= 0 && close(fd) < 0 && rc == 0)
+		rc = -errno;
+	return rc == 0 ? 0 :
+			 set_err(err, err_bytes, rc, "cannot write %s: %s", path, strerror(-rc));
+}
+
+enum ctl_exit ctl_edit(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	const char *tmp = getenv("TMPDIR");
+	struct apply a = { .ctl = ctl };
+	enum ctl_exit x = CTL_REFUSED;
+	char path[PATH_MAX], *text;
+
+	node_files_init(&a.files, ctl->config_dir, ctl->vm);
+	if (config_doc_read(&text, latest_file(&a.files), err, err_bytes) < 0)
+		return CTL_USAGE;
+	a.edited_from = text;
+	snprintf(path, sizeof(path), "%s/%s.XXXXXX.conf", tmp != NULL && *tmp == '/' ? tmp : "/tmp",
+		 ctl->vm);
+	if (write_draft(path, text, err, err_bytes) == 0) {
+		if (run_editor(path, err, err_bytes) == 0)
+			x = apply_file(&a, path, err, err_bytes);
+		if (x == CTL_DONE)
+			(void)unlink(path);
+		else
+			snprintf(err + strlen(err), err_bytes - strlen(err),
+				 "; your text is in %s, for 'remusctl apply %s FILE'", path,
+				 ctl->vm);
+	}
+	free(text);
+	return x;
+}

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * remusctl_remove.c - the command remove.
+ *
+ *	look ─▶ stop idle remusd ─▶ the cluster ─▶ each node's state ─▶ each node's configuration
+ *
+ * This node's configuration goes last, so that the command can be repeated after a failure.
+ */
+#include <errno.h>
+
+#include "cluster_remove.h"
+#include "node_group.h"
+#include "node_remove.h"
+#include "ticket.h"
+#include "util.h"
+
+struct removal {
+	const struct ctl *ctl;
+	struct node_group *group;
+	json_t *traces;	      /* in the cluster */
+	json_t *left;	      /* [{"node", "path", "what"}] */
+	const char *ran_last; /* NULL: the tickets do not tell */
+};
+
+static int check_stopped(const struct removal *r, char *err, size_t err_bytes)
+{
+	const char *resource = show_str(r->traces, "resource"), *vm = r->ctl->vm;
+	const struct node_group *g = r->group;
+	const struct node_member *primary = node_group_primary(r->group);
+	bool busy = json_is_true(json_object_get(r->traces, "enabled"));
+
+	for (const struct node_member *m = g->member; m < g->member + g->members; m++) {
+		const char *obstacle = node_remove_obstacle(m->status, m->preserved);
+
+		busy |= m->status != NULL;
+		if (obstacle == NULL || (primary != NULL && m != primary))
+			continue;
+		if (*resource != '\0')
+			return set_err(
+				err, err_bytes, -EBUSY,
+				"%s on %s: shut it down with 'pcs resource disable %s --wait'",
+				obstacle, m->node.name, resource);
+		return set_err(err, err_bytes, -EBUSY, "%s on %s: %s 'remusctl %s %s' there",
+			       obstacle, m->node.name,
+			       m->status == NULL ? "start remusd, and run" : "run",
+			       m == primary ? "shutdown" : "stop", vm);
+	}
+	if (*resource != '\0' && busy)
+		return set_err(err, err_bytes, -EBUSY,
+			       "Pacemaker may start it: run 'pcs resource disable %s --wait' first",
+			       resource);
+	return 0;
+}
+
+static enum ctl_exit step(struct removal *r, struct node_member *m, const char *name,
+			  json_t **reply, char *err, size_t err_bytes)
+{
+	json_t *own = NULL, *what;
+	enum ctl_exit x = node_group_call(r->group, m,
+					  json_pack("{s:s, s:s}", "op", "remove", "step", name),
+					  &own, err, err_bytes);
+	char clean[PATH_MAX];
+	const char *path;
+
+	json_clean(own);
+	json_object_foreach(json_object_get(own, "left"), path, what)
+		json_array_append_new(
+			r->left, json_pack("{s:s, s:s, s:O}", "node", m->node.name, "path",
+					   text_clean(path, clean, sizeof(clean)), "what", what));
+	if (reply != NULL)
+		*reply = own;
+	else
+		json_decref(own);
+	return x;
+}
+
+/* The journal of the node with the newest ticket may hold writes that clients saw confirmed. */
+static enum ctl_exit stop_all(struct removal *r, char *err, size_t err_bytes)
+{
+	const struct node_member *unwritten = NULL;
+	struct node_group *g = r->group;
+	struct ticket newest = { 0 };
+
+	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
+		json_t *reply = NULL;
+		enum ctl_exit x = step(r, m, "stop", &reply, err, err_bytes);
+		struct ticket t = { .generation = (uint64_t)show_num(reply, "generation"),
+				    .state = (enum ticket_state)(
+					    (unsigned)show_num(reply, "ticket") % 3) };
+		int order = ticket_cmp(&t, &newest);
+
+		if (order > 0)
+			unwritten = NULL;
+		if (order >= 0) {
+			newest = t;
+			r->ran_last = order > 0 ? m->node.name : NULL;
+		}
+		if (order >= 0 && json_is_true(json_object_get(reply, "unwritten")))
+			unwritten = m;
+		json_decref(reply);
+		if (x != CTL_DONE)
+			return x;
+	}
+	if (unwritten == NULL)
+		return CTL_DONE;
+	set_err(err, err_bytes, -EBUSY,
+		"the disks on %s lack writes that are in the journal: boot the guest and shut it down; "
+		"or, to lose them, delete %s.disks in state_dir there",
+		unwritten->node.name, r->ctl->vm);
+	return CTL_REFUSED;
+}
+
+static enum ctl_exit step_all(struct removal *r, const char *name, char *err, size_t err_bytes)
+{
+	struct node_group *g = r->group;
+	enum ctl_exit x = CTL_DONE;
+
+	for (struct node_member *m = g->member; x == CTL_DONE && m < g->member + g->members; m++)
+		if (m != g->self)
+			x = step(r, m, name, NULL, err, err_bytes);
+	return x == CTL_DONE ? step(r, g->self, name, NULL, err, err_bytes) : x;
+}
+
+/* Witnesses have no request that forgets a ticket: it would let a node undo their votes. */
+static void list_witnesses(struct removal *r)
+{
+	const struct vm_config *c = r->group->self->conf.cfg;
+	char path[128];
+
+	snprintf(path, sizeof(path), "/var/lib/remus-witness/%s.register", r->ctl->vm);
+	for (unsigned int i = 0; c != NULL && i < c->witnesses; i++)
+		json_array_append_new(r->left,
+				      json_pack("{s:s, s:s, s:s}", "node", c->witness[i].name,
+						"path", path, "what", "the witness's ticket"));
+}
+
+static void print_result(const struct removal *r)
+{
+	const char *resource = show_str(r->traces, "resource");
+	json_t *j = json_pack("{s:b, s:s, s:s, s:s?, s:O}", "ok", 1, "vm", r->ctl->vm, "resource",
+			      resource, "ran_last", r->ran_last, "left", r->left);
+	json_t *file;
+	size_t i;
+
+	if (r->ctl->json)
+		ctl_print_json(j);
+	json_decref(j);
+	if (r->ctl->json)
+		return;
+	printf("%s: remove: done on", r->ctl->vm);
+	for (i = 0; i < r->group->members; i++)
+		printf("%s %s", i > 0 ? "," : "", r->group->member[i].node.name);
+	printf("%s\n", *resource != '\0' ? ", and in the cluster" : "");
+	json_array_foreach(r->left, i, file)
+		printf("Left on %s: %s (%s)\n", show_str(file, "node"), show_str(file, "path"),
+		       show_str(file, "what"));
+	if (r->ran_last != NULL && json_array_size(r->left) > 0)
+		printf("The guest ran last on %s, so the disks there are the newest.\n",
+		       r->ran_last);
+	if (r->group->absent > 0)
+		printf("When %s is back, run 'remusctl remove %s' there, with all other nodes in "
+		       "--without.\n",
+		       r->ctl->without, r->ctl->vm);
+}
+
+static enum ctl_exit remove_all(struct removal *r, char *err, size_t err_bytes)
+{
+	enum ctl_exit x;
+
+	r->traces = cluster_traces(r->ctl->vm, err, err_bytes);
+	if (r->traces == NULL || check_stopped(r, err, err_bytes) < 0)
+		return CTL_REFUSED;
+	x = stop_all(r, err, err_bytes);
+	if (x == CTL_DONE && cluster_remove(r->traces, err, err_bytes) < 0)
+		x = CTL_REFUSED;
+	if (x == CTL_DONE)
+		x = step_all(r, "state", err, err_bytes);
+	if (x == CTL_DONE)
+		x = step_all(r, "config", err, err_bytes);
+	if (x != CTL_DONE)
+		return x;
+	list_witnesses(r);
+	print_result(r);
+	return CTL_DONE;
+}
+
+enum ctl_exit ctl_remove(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	struct removal r = { .ctl = ctl, .left = json_array() };
+	enum ctl_exit x = node_group_open(&r.group, ctl, GROUP_CHANGE, NULL, err, err_bytes);
+
+	if (x == CTL_DONE)
+		x = remove_all(&r, err, err_bytes);
+	node_group_close(r.group);
+	json_decref(r.traces);
+	json_decref(r.left);
+	return x;
+}

@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * remusctl_serve.c - the command serve: remus-node(8).
+ *
+ *	listener ─┬─ a process for each connection ── TLS, unprivileged
+ *	          '─ a process that settles interrupted changes, while there are any
+ *
+ * The listener reads neither the network nor a key, so a connection's processes know one VM's key.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <qb/qblog.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
+#include <sys/random.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "config_value.h"
+#include "log.h"
+#include "node_group.h"
+#include "signals.h"
+#include "util.h"
+
+#define CONNECTIONS_MAX 64
+#define PER_HOST_MAX 16 /* so that one host without a key cannot take them all */
+#define HANDSHAKE_MS 10000
+#define SEND_MS 30000
+#define SETTLE_EVERY_MS 2000
+
+struct connection {
+	pid_t pid; /* 0: free */
+	char host[INET6_ADDRSTRLEN + 20];
+};
+
+struct server {
+	const struct ctl *ctl;
+	int listener, dir;
+	struct connection connection[CONNECTIONS_MAX];
+	pid_t settler;
+	uint64_t settle_at_ms;
+};
+
+/* The service holds a shared lock on the directory. */
+bool ctl_is_served(const char *config_dir)
+{
+	int fd = open(config_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool served = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) < 0;
+
+	if (fd >= 0)
+		close(fd);
+	return served;
+}
+
+/* ---- a connection ---- */
+
+static int authenticate(struct node_link **link, struct node_session *s, struct apart *apart,
+			int fd, bool second_key, char *err, size_t err_bytes)
+{
+	struct node_key key;
+	char why[512];
+	bool has_key = node_files_key(&s->files, second_key, &key, why, sizeof(why)) == 0;
+	int rc;
+
+	/* With a random key, the caller does not learn which VMs are here. */
+	if (!has_key) {
+		key.bytes = sizeof(key.data);
+		if (getrandom(key.data, key.bytes, 0) != (ssize_t)key.bytes)
+			return set_err(err, err_bytes, -EIO, "getrandom: %s", strerror(errno));
+	}
+	rc = node_link_accept(link, apart, fd, s->files.vm, &key, HANDSHAKE_MS, err, err_bytes);
+	explicit_bzero(&key, sizeof(key));
+	return rc < 0 && !has_key ? set_err(err, err_bytes, rc, "%s", why) : rc;
+}
+
+static void log_request(const struct node_session *s, const char *host, const json_t *request,
+			const json_t *reply)
+{
+	const char *op = show_str(request, "op");
+	char clean[64];
+
+	text_clean(op, clean, sizeof(clean));
+	if (!json_is_true(json_object_get(reply, "ok")) && strcmp(op, "remusd") != 0)
+		qb_log(LOG_WARNING, "%s: %s from %s: %s", s->files.vm, clean, host,
+		       show_str(reply, "error"));
+	else if (strcmp(op, "commit") == 0 || strcmp(op, "remove") == 0)
+		qb_log(LOG_NOTICE, "%s: %s from %s: done", s->files.vm, clean, host);
+}
+
+static void answer(struct node_session *s, struct node_link *link, const char *host)
+{
+	char err[300];
+	json_t *request;
+	int rc;
+
+	while ((rc = node_link_receive(link, &request, -1, err, sizeof(err))) == 0) {
+		json_t *reply = node_session_do(s, request);
+
+		log_request(s, host, request, reply);
+		rc = node_link_send(link, reply, SEND_MS, err, sizeof(err));
+		json_decref(request);
+		json_decref(reply);
+		if (rc < 0)
+			break;
+	}
+	if (rc != -ESHUTDOWN)
+		qb_log(LOG_WARNING, "%s: lost %s: %s", s->files.vm, host, err);
+}
+
+static void serve_connection(const struct ctl *ctl, int fd, const char *host)
+{
+	struct node_session s = { .owner = false };
+	struct node_link *link = NULL;
+	struct apart *apart = NULL;
+	struct node_greeting g;
+	char err[600] = "";
+	int rc = node_link_greeting(fd, &g, HANDSHAKE_MS, err, sizeof(err));
+
+	if (rc == 0)
+		rc = apart_new(&apart, "remus-node-tls", err, 0, err, sizeof(err));
+	if (rc == 0) {
+		node_files_init(&s.files, ctl->config_dir, g.vm);
+		rc = authenticate(&link, &s, apart, fd, g.second_key, err, sizeof(err));
+	}
+	close(fd);
+	if (rc == 0) {
+		answer(&s, link, host);
+		node_files_unlock(&s.files);
+	} else {
+		qb_log(LOG_INFO, "refused %s: %s", host, err);
+	}
+	node_link_close(link);
+	apart_free(apart);
+}
+
+/* ---- interrupted changes ---- */
+
+static bool vm_of_change(const char *file, char vm[NAME_MAX + 1])
+{
+	const char *end = strrchr(file, '.');
+
+	if (file[0] != '.' || end == file || strcmp(end, ".change") != 0)
+		return false;
+	snprintf(vm, NAME_MAX + 1, "%.*s", (int)(end - file - 1), file + 1);
+	return vm_name_ok(vm);
+}
+
+/* A change whose command is alive holds this node's lock. */
+static void settle(const struct ctl *server, const char *vm)
+{
+	struct ctl ctl = *server;
+	struct node_group *g = NULL;
+	struct node_files f;
+	char err[1024];
+	int rc;
+
+	ctl.vm = vm;
+	node_files_init(&f, ctl.config_dir, vm);
+	rc = node_files_lock(&f, 0, err, sizeof(err));
+	node_files_unlock(&f);
+	if (rc == -EBUSY || access(f.change, F_OK) < 0)
+		return;
+	if (rc < 0 || node_group_open(&g, &ctl, GROUP_SETTLE, NULL, err, sizeof(err)) != CTL_DONE)
+		qb_log(LOG_WARNING, "%s: cannot settle an interrupted change: %s", vm, err);
+	else if (g->absent == 0)
+		qb_log(LOG_NOTICE, "%s: an interrupted change is settled", vm);
+	node_group_close(g);
+}
+
+/* Counts the recorded changes, and with `act` settles them. */
+static unsigned int each_change(const struct ctl *ctl, bool act)
+{
+	DIR *dir = opendir(ctl->config_dir);
+	char vm[NAME_MAX + 1];
+	unsigned int n = 0;
+	struct dirent *e;
+
+	while (dir != NULL && (e = readdir(dir)) != NULL) {
+		if (!vm_of_change(e->d_name, vm))
+			continue;
+		n++;
+		if (act)
+			settle(ctl, vm);
+	}
+	if (dir != NULL)
+		closedir(dir);
+	return n;
+}
+
+/* ---- the listener ---- */
+
+static pid_t start_child(struct server *s)
+{
+	pid_t parent = getpid(), pid = signals_fork();
+
+	if (pid < 0)
+		qb_log(LOG_ERR, "cannot fork: %s", strerror(errno));
+	if (pid != 0)
+		return pid;
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent)
+		_exit(1);
+	close(s->listener);
+	close(s->dir);
+	return 0;
+}
+
+static void reap(struct server *s)
+{
+	pid_t pid;
+
+	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
+		if (pid == s->settler)
+			s->settler = 0;
+		for (size_t i = 0; i < CONNECTIONS_MAX; i++)
+			if (s->connection[i].pid == pid)
+				s->connection[i].pid = 0;
+	}
+}
+
+static struct connection *admit(struct server *s, const char *host)
+{
+	struct connection *free_one = NULL;
+	unsigned int same = 0;
+
+	for (struct connection *c = s->connection; c < s->connection + CONNECTIONS_MAX; c++) {
+		if (c->pid <= 0)
+			free_one = c;
+		else
+			same += strcmp(c->host, host) == 0;
+	}
+	return same < PER_HOST_MAX ? free_one : NULL;
+}
+
+static void accept_one(struct server *s)
+{
+	struct sockaddr_storage from;
+	socklen_t bytes = sizeof(from);
+	int fd = accept4(s->listener, (struct sockaddr *)&from, &bytes,
+			 SOCK_NONBLOCK | SOCK_CLOEXEC);
+	struct connection *c, new = { .host = "?" };
+
+	if (fd < 0)
+		return;
+	(void)getnameinfo((struct sockaddr *)&from, bytes, new.host, sizeof(new.host), NULL, 0,
+			  NI_NUMERICHOST);
+	c = admit(s, new.host);
+	if (c == NULL) {
+		qb_log(LOG_WARNING, "refused %s: too many connections", new.host);
+	} else if ((new.pid = start_child(s)) == 0) {
+		serve_connection(s->ctl, fd,
+				 new.host + (strncmp(new.host, "::ffff:", 7) == 0 ? 7 : 0));
+		_exit(0);
+	} else {
+		*c = new;
+	}
+	close(fd);
+}
+
+static void start_settler(struct server *s)
+{
+	if (s->settler > 0 || now_boot_ms() < s->settle_at_ms)
+		return;
+	s->settle_at_ms = now_boot_ms() + SETTLE_EVERY_MS;
+	if (each_change(s->ctl, false) == 0 || (s->settler = start_child(s)) != 0)
+		return;
+	(void)each_change(s->ctl, true);
+	_exit(0);
+}
+
+/* On all addresses: those of the VMs' node lines change, and a new VM has none here yet. */
+static int listen_on(int family)
+{
+	struct sockaddr_in6 any6 = { .sin6_family = AF_INET6, .sin6_port = htons(NODE_PORT) };
+	struct sockaddr_in any4 = { .sin_family = AF_INET, .sin_port = htons(NODE_PORT) };
+	int rc, fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	bool six = family == AF_INET6;
+
+	if (fd < 0)
+		return -errno;
+	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)) == 0 &&
+	    (!six || setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){ 0 }, sizeof(int)) == 0) &&
+	    bind(fd, six ? (struct sockaddr *)&any6 : (struct sockaddr *)&any4,
+		 six ? sizeof(any6) : sizeof(any4)) == 0 &&
+	    listen(fd, CONNECTIONS_MAX) == 0)
+		return fd;
+	rc = -errno;
+	close(fd);
+	return rc;
+}
+
+enum ctl_exit ctl_serve(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	struct server s = { .ctl = ctl, .listener = listen_on(AF_INET6) };
+
+	if (s.listener == -EAFNOSUPPORT)
+		s.listener = listen_on(AF_INET);
+	if (s.listener < 0) {
+		set_err(err, err_bytes, s.listener, "cannot listen on TCP port %d: %s", NODE_PORT,
+			strerror(-s.listener));
+		return CTL_REFUSED;
+	}
+	s.dir = open(ctl->config_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (s.dir < 0 || flock(s.dir, LOCK_SH) < 0) {
+		set_err(err, err_bytes, -errno, "%s: %s", ctl->config_dir, strerror(errno));
+		return CTL_USAGE;
+	}
+	signals_block_stray();
+	log_init("remus-node", true, 0);
+	qb_log(LOG_INFO, "listening on TCP port %d", NODE_PORT);
+	for (;;) {
+		struct pollfd p = { .fd = s.listener, .events = POLLIN };
+		bool called;
+
+		start_settler(&s);
+		called = poll(&p, 1, SETTLE_EVERY_MS) > 0;
+		reap(&s);
+		if (called)
+			accept_one(&s);
+	}
+}

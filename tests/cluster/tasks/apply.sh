@@ -1,0 +1,19 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+
+task_apply() {
+	local node
+	types 3
+	[[ $TYPED == *now:*'+ interval = 80ms'*'next boot:'*'+ threads = 1'* ]] || die "apply says: $TYPED"
+	for node in alpha beta; do
+		[ "$(web_status $node .interval_ms)" = 80 ] || die "$node has not reloaded"
+		quiet $node grep -q ^threads /etc/remus/web.conf.next || die "nothing waits on $node"
+		! quiet $node grep -q ^threads /etc/remus/web.conf || die "web.conf has threads on $node"
+	done
+	types
+	[[ $TYPED != *' on beta, and'* ]] || die "the nodes differ"
+	types
+	for node in alpha beta; do
+		quiet $node test ! -e /etc/remus/web.conf.next || die "a change still waits on $node"
+	done
+}
