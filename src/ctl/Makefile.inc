@@ -36,6 +36,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_protect.c \
 	src/ctl/remusctl_recoveries.c \
 	src/ctl/remusctl_reload.c \
+	src/ctl/remusctl_resize.c \
 	src/ctl/remusctl_restore.c \
 	src/ctl/remusctl_screen.c \
 	src/ctl/remusctl_shell.c \

@@ -144,6 +144,10 @@ bool ctl_is_served(const char *config_dir);
 
 enum ctl_exit ctl_snapshot(const struct ctl *ctl, char *err, size_t err_bytes);
 
+/* ---- remusctl_resize.c ---- */
+
+enum ctl_exit ctl_resize(const struct ctl *ctl, char *err, size_t err_bytes);
+
 /* ---- remusctl_restore.c ---- */
 
 enum ctl_exit ctl_restore(const struct ctl *ctl, char *err, size_t err_bytes);

@@ -312,6 +312,33 @@ int disk_image_peek(const char *path, struct disk_image *out)
 	return open_and_look(path, false, out);
 }
 
+int disk_image_room(const char *path, uint64_t guest_bytes, uint64_t *out)
+{
+	uint8_t head[HEADER_BYTES];
+	struct disk_image i = { 0 };
+	struct qcow2 q = { .fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), .head = head };
+	int rc = q.fd < 0 ? -errno : look(q.fd, false, &i);
+
+	q.bytes = i.bytes;
+	if (rc == 0)
+		rc = read_at(&q, 0, head, sizeof(head));
+	if (rc == 0 && (!disk_image_parse(head, sizeof(head), &i) || i.guest_bytes == 0))
+		rc = -EMEDIUMTYPE;
+	if (rc == 0 && guest_bytes > GUEST_BYTES_MAX)
+		rc = -EFBIG;
+	if (rc == 0) {
+		q.cluster_bits = (unsigned int)big_endian(head + AT_CLUSTER_BITS, 4);
+		i.needs = room_for(guest_bytes, q.cluster_bits);
+		rc = add_snapshots(&q, &i);
+	}
+	if (rc == 0)
+		rc = add_compressed(&q, &i);
+	if (q.fd >= 0)
+		close(q.fd);
+	*out = max_u64(i.needs, i.bytes);
+	return rc;
+}
+
 /* ---- judging ---- */
 
 /* The other file is not named: QEMU's user may have written that name. */

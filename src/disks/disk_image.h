@@ -35,6 +35,9 @@ struct disk_image {
 int disk_image_look(const char *path, struct disk_image *out);
 /* The same of the header alone: `needs` and `room` leave out snapshots and compression. */
 int disk_image_peek(const char *path, struct disk_image *out);
+/* The bytes of this qcow2 image's file or device, once the disk in it has guest_bytes: no fewer than
+ * now.  As above, or -EMEDIUMTYPE: it is no such image; -EFBIG. */
+int disk_image_room(const char *path, uint64_t guest_bytes, uint64_t *out);
 
 /* The header of a qcow2 image, at most `bytes` of its beginning.  False: it is none. */
 bool disk_image_parse(const uint8_t *data, size_t bytes, struct disk_image *out);

@@ -42,7 +42,8 @@ static void hang_up(struct disks *d)
 	store_ask_close(d->ask);
 	store_ask_close(d->later);
 	store_ask_close(d->pulse);
-	d->ask = d->later = d->pulse = NULL;
+	store_ask_close(d->changes);
+	d->ask = d->later = d->pulse = d->changes = NULL;
 	while ((w = d->waits) != NULL) {
 		d->waits = w->next;
 		free(w);
@@ -99,6 +100,8 @@ static void on_ready(void *ctx)
 		rc = store_ask_open(&d->later, d->loop, control, on_lost, d);
 	if (rc == 0)
 		rc = store_ask_open(&d->pulse, d->loop, control, on_lost, d);
+	if (rc == 0)
+		rc = store_ask_open(&d->changes, d->loop, control, on_lost, d);
 	if (rc < 0)
 		set_err(err, sizeof(err), rc, "%s", strerror(-rc));
 	else
@@ -396,6 +399,11 @@ void disks_request(struct disks *d, const char *line, uint64_t number, disks_don
 	ask(d, d->ask, line, number, done, ctx);
 }
 
+void disks_change(struct disks *d, const char *line, uint64_t number, disks_done done, void *ctx)
+{
+	ask(d, d->changes, line, number, done, ctx);
+}
+
 void disks_forget(struct disks *d, const void *ctx)
 {
 	if (d == NULL)
@@ -407,16 +415,14 @@ void disks_forget(struct disks *d, const void *ctx)
 		d->through = NULL;
 }
 
-int disks_link(struct disks *d, struct disk_link **out, unsigned int role, bool checks,
+int disks_link(struct disks *d, struct disk_link **out, unsigned int role, uint64_t peer,
 	       uint64_t epoch, const struct disk_link_events *events, void *ctx)
 {
 	char path[PATH_MAX];
 
 	if (role == STORE_FRAME_TAKE)
 		d->writes = WRITES_TAKEN;
-	if (checks)
-		epoch |= STORE_PEER_CHECKS;
 	return !d->ready ? -ENOTCONN :
 			   disk_link_open(out, d->loop, socket_path(d, "link", path),
-					  role, epoch, events, ctx);
+					  role, epoch | peer, events, ctx);
 }

@@ -95,11 +95,13 @@ bool disks_go_through(const struct disks *d);
 void disks_settle(struct disks *d, uint64_t epoch, void (*done)(void *ctx), void *ctx);
 /* Any other request of remus-store(8); `number` 0: it has none. */
 void disks_request(struct disks *d, const char *line, uint64_t number, disks_done done, void *ctx);
+/* The same for one that changes the disks: it may take hours, and nothing else waits behind it. */
+void disks_change(struct disks *d, const char *line, uint64_t number, disks_done done, void *ctx);
 /* Whoever waits with this ctx hears no `done` any more. */
 void disks_forget(struct disks *d, const void *ctx);
 
-/* disk_link_open() to this store.  `checks`: see STORE_PEER_CHECKS. */
-int disks_link(struct disks *d, struct disk_link **out, unsigned int role, bool checks,
+/* disk_link_open() to this store.  `peer`: STORE_PEER_CHECKS and STORE_PEER_CHANGES, or 0. */
+int disks_link(struct disks *d, struct disk_link **out, unsigned int role, uint64_t peer,
 	       uint64_t epoch, const struct disk_link_events *events, void *ctx);
 
 struct disks_status {

@@ -27,7 +27,8 @@ struct disks {
 	bool stay; /* disks_stay() */
 	/* `later`: answers may take long, and nothing else waits behind them */
 	struct store_ask *ask, *later;
-	struct store_ask *pulse; /* answered while everything else hangs */
+	struct store_ask *pulse;   /* answered while everything else hangs */
+	struct store_ask *changes; /* disks_change() */
 	struct wait *waits;
 	enum writes writes;
 	bool asked;	/* to write through */

@@ -8,6 +8,7 @@
 
 #include "machine_id.h"
 #include "ticket.h"
+#include "store_frames.h"
 #include "util.h"
 
 static enum handshake_verdict refuse_with(struct wire_refuse *r,
@@ -219,4 +220,10 @@ int handshake_refusal_is_final(const struct wire_refuse *refuse,
 	return (refuse->code == WIRE_REFUSE_SUPERSEDED ||
 		refuse->code == WIRE_REFUSE_STALE) &&
 	       refuse->generation >= local->generation;
+}
+
+uint64_t handshake_store_peer(uint32_t capabilities)
+{
+	return ((capabilities & HANDSHAKE_CAP_DISK_CHECKS) != 0 ? STORE_PEER_CHECKS : 0) |
+	       ((capabilities & HANDSHAKE_CAP_DISK_CHANGES) != 0 ? STORE_PEER_CHANGES : 0);
 }

@@ -22,6 +22,8 @@
 #define HANDSHAKE_CAP_DISKS 0x200u
 /* The store checks its disks, and knows the messages for that (remus-store(8)). */
 #define HANDSHAKE_CAP_DISK_CHECKS 0x800u
+/* The store resizes, adds and drops disks while the guest runs. */
+#define HANDSHAKE_CAP_DISK_CHANGES 0x40000u
 /* Either side sends WIRE_FITNESS (fitness.h). */
 #define HANDSHAKE_CAP_FITNESS 0x2000u
 /* Either side sends WIRE_BUILD (peer_version.h). */
@@ -41,6 +43,8 @@
 #define HANDSHAKE_CAPABILITIES \
 	(HANDSHAKE_CAP_AUDIT | HANDSHAKE_CAP_HASHED | \
 	 WIRE_CAPABILITIES | HANDSHAKE_CAP_RANGES | HANDSHAKE_CAP_FAREWELL)
+/* What a peer with these capabilities adds to SEND and TAKE (store_frames.h). */
+uint64_t handshake_store_peer(uint32_t capabilities);
 /* `id`: driver_ops.machine().  0 tells nothing. */
 void handshake_tell_machine(struct wire_hello *out, uint64_t id);
 

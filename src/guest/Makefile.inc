@@ -76,6 +76,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_ram_list.h \
 	src/guest/qemu/qemu_recover.c \
 	src/guest/qemu/qemu_recover.h \
+	src/guest/qemu/qemu_resize.c \
+	src/guest/qemu/qemu_resize.h \
 	src/guest/qemu/qemu_revert.c \
 	src/guest/qemu/qemu_revert.h \
 	src/guest/qemu/qemu_screen.c \

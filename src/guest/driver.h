@@ -80,6 +80,9 @@ struct driver_clock {
 struct driver;
 struct driver_hotplug;
 
+/* rc 0 with the size that the guest sees, or -errno with a line. */
+typedef void (*driver_resized)(void *ctx, int rc, uint64_t bytes, const char *why);
+
 struct driver_ops {
 	const char *name; /* "qemu", "xen", "fake" */
 
@@ -224,6 +227,12 @@ struct driver_ops {
 	/* RUNNING or SUSPENDED: press the reset button, when it runs; no event.  0, or
 	 * -errno; -EOPNOTSUPP: it has none. */
 	int (*reset)(struct driver *d);
+
+	/* While there is a guest: it is to see cfg->disk[disk] with this size, for which the store has
+	 * room; 0: it is only measured.  0, then `done`, unless the guest ends first.  -EAGAIN: not
+	 * now; -EMEDIUMTYPE: not this image.  NULL: sizes change only at a boot. */
+	int (*resize_disk)(struct driver *d, unsigned int disk, uint64_t bytes, driver_resized done,
+			   void *ctx);
 
 	/* End the guest for good, in bounded time. -> gone(expected 1).
 	 * EMPTY: gone() comes all the same. */

@@ -33,6 +33,7 @@ STORE_SOURCES = \
 	src/store/guard_priv.h \
 	src/store/guard_record.c \
 	src/store/guard_record.h \
+	src/store/guard_resize.c \
 	src/store/held.c \
 	src/store/held.h \
 	src/store/iov_source.h \
@@ -46,6 +47,8 @@ STORE_SOURCES = \
 	src/store/pair.h \
 	src/store/pairing.c \
 	src/store/pairing.h \
+	src/store/peer_msg.c \
+	src/store/peer_msg.h \
 	src/store/records.c \
 	src/store/records.h \
 	src/store/runs.c \
@@ -73,7 +76,11 @@ STORE_SOURCES = \
 	src/store/store_link_send.c \
 	src/store/store_link_take.c \
 	src/store/store_open.c \
+	src/store/store_peer.c \
+	src/store/store_peer.h \
 	src/store/store_priv.h \
+	src/store/store_resize.c \
+	src/store/store_resize.h \
 	src/store/store_send.h \
 	src/store/store_shared.c \
 	src/store/store_shared.h \
@@ -81,6 +88,8 @@ STORE_SOURCES = \
 	src/store/store_socket.c \
 	src/store/store_socket.h \
 	src/store/store_source.c \
+	src/store/store_still.c \
+	src/store/store_still.h \
 	src/store/store_words.c \
 	src/store/store_words.h \
 	src/store/todo.c \

@@ -46,6 +46,16 @@ void backing_close(struct backing *b)
 	free(b);
 }
 
+int backing_grow(struct backing *b, unsigned int disk, uint64_t bytes)
+{
+	int rc = changes_grow(b->changes[disk], bytes);
+
+	if (rc != 0)
+		return rc;
+	b->config.disk[disk].bytes = bytes;
+	return changes_store(b->changes[disk]);
+}
+
 /* Not only a mistake: a disk that was made smaller, or another one. */
 static int check_range(const struct backing *b, const struct run *r)
 {

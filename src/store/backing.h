@@ -54,6 +54,8 @@ struct backing;
  * disks (journal.h: -EUCLEAN needs a resync of all). */
 int backing_open(struct backing **out, const struct backing_config *c);
 void backing_close(struct backing *b); /* writes nothing; NULL is allowed */
+/* The disk, and the file of its map, have grown.  The new part may differ. */
+int backing_grow(struct backing *b, unsigned int disk, uint64_t bytes);
 
 /* One whole epoch, numbered above all before it (else -EINVAL).  Once end() has
  * returned 0 it may be acknowledged: the journal has it, and durably where the guest

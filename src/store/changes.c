@@ -128,6 +128,31 @@ int changes_open(struct changes **out, const struct store_file *f,
 	return 0;
 }
 
+int changes_grow(struct changes *c, uint64_t disk_bytes)
+{
+	uint64_t regions = count_regions(disk_bytes, UINT64_C(1) << c->region_log2);
+	uint64_t was = c->disk_bytes;
+	size_t had = (size_t)c->sectors * WORDS * sizeof(uint64_t);
+	size_t words = (size_t)count_sectors(regions) * WORDS + 1;
+	uint64_t *memory;
+
+	if (disk_bytes <= was)
+		return 0;
+	memory = calloc(3 * words, sizeof(uint64_t));
+	if (memory == NULL)
+		return -ENOMEM;
+	c->recent = memcpy(memory, c->recent, had);
+	c->older = memcpy(memory + words, c->older, had);
+	c->stored = memcpy(memory + 2 * words, c->stored, had);
+	free(c->memory);
+	c->memory = memory;
+	c->disk_bytes = disk_bytes;
+	c->regions = regions;
+	c->sectors = count_sectors(regions);
+	changes_mark(c, was, disk_bytes - was);
+	return 0;
+}
+
 void changes_close(struct changes *c)
 {
 	if (c == NULL)

@@ -39,6 +39,8 @@ uint64_t changes_file_bytes(uint64_t disk_bytes, uint64_t region_bytes);
  * 0, -ENOMEM, or -errno of the file. */
 int changes_open(struct changes **out, const struct store_file *f,
 		 uint64_t disk_bytes, uint64_t region_bytes);
+/* The file has room for this size.  The new part is marked, as by changes_mark().  0 or -ENOMEM. */
+int changes_grow(struct changes *c, uint64_t disk_bytes);
 void changes_close(struct changes *c); /* writes nothing; NULL is allowed */
 
 /* Before a write.  True: not before changes_store() has returned 0. */

@@ -163,14 +163,16 @@ static int lock(int fd)
 int disk_file_measure(struct disk_file *f)
 {
 	struct stat st;
+	uint64_t bytes;
 
 	if (fstat(f->fd, &st) != 0)
 		return -errno;
 	f->device = S_ISBLK(st.st_mode);
-	f->bytes = (uint64_t)st.st_size;
-	if (f->device)
-		return ioctl(f->fd, BLKGETSIZE64, &f->bytes) == 0 ? 0 : -errno;
-	return S_ISREG(st.st_mode) ? 0 : -EINVAL;
+	bytes = (uint64_t)st.st_size;
+	if (f->device && ioctl(f->fd, BLKGETSIZE64, &bytes) != 0)
+		return -errno;
+	f->bytes = bytes;
+	return f->device || S_ISREG(st.st_mode) ? 0 : -EINVAL;
 }
 
 void disk_file_probe(struct disk_file *f)

@@ -19,7 +19,7 @@ struct disk_file {
 	int fd;
 	bool device;
 	bool stable_discard; /* disk_zero.h */
-	uint64_t bytes;
+	_Atomic uint64_t bytes;
 	struct writeback writeback;
 	/* The newest request that failed, for messages: its -errno and its now_mono_ns(). */
 	_Atomic int error;

@@ -84,6 +84,24 @@ static int open_place(struct formers *f, unsigned int place, struct changes *con
 	return rc;
 }
 
+static void configure(struct formers *f, const struct formers_config *c)
+{
+	f->config = *c;
+	f->sizes = XXH3_64bits(c->disk_bytes, c->disks * sizeof(c->disk_bytes[0])) | 1;
+}
+
+int formers_reset(struct formers *f, const struct formers_config *c)
+{
+	int rc = formers_trim(f, 0);
+
+	if (rc != 0)
+		return rc;
+	for (unsigned int i = 0; i < FORMERS_PLACES; i++)
+		close_maps(&f->place[i]);
+	configure(f, c);
+	return 0;
+}
+
 int formers_open(struct formers **out, const struct formers_config *c,
 		 struct changes *const *own)
 {
@@ -93,8 +111,7 @@ int formers_open(struct formers **out, const struct formers_config *c,
 	assert(c->keep <= FORMERS_MAX);
 	if (f == NULL)
 		return -ENOMEM;
-	f->config = *c;
-	f->sizes = XXH3_64bits(c->disk_bytes, c->disks * sizeof(c->disk_bytes[0])) | 1;
+	configure(f, c);
 	for (unsigned int i = 0; rc == 0 && c->keep > 0 && i < FORMERS_PLACES; i++)
 		rc = open_place(f, i, own);
 	if (rc != 0)

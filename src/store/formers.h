@@ -37,6 +37,8 @@ uint64_t formers_file_bytes(const struct formers_config *c);
 /* own: the disks' own maps, just opened.  Copies of disks of other sizes are forgotten. */
 int formers_open(struct formers **out, const struct formers_config *c,
 		 struct changes *const *own);
+/* The disks have other sizes: all copies are forgotten, also one that was begun. */
+int formers_reset(struct formers *f, const struct formers_config *c);
 void formers_close(struct formers *f); /* writes nothing; NULL is allowed */
 unsigned int formers_keep(const struct formers *f);
 

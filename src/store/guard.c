@@ -209,6 +209,15 @@ void guard_note_solid(struct guarded_disk *d)
 	flag_solid(d);
 }
 
+int guard_begin_change(struct guarded_disk *d)
+{
+	int rc = d->in_burst ? 0 : begin_burst(d);
+
+	set_flag(d, RECORDED_AT_REST, false);
+	d->written = true;
+	return rc == 0 && d->guard->unsaved ? guard_save(d->guard) : rc;
+}
+
 struct guarded_write {
 	struct guarded_disk *disk;
 	uint64_t at;

@@ -105,6 +105,11 @@ int guard_inspect(struct guard *g, unsigned int disk);
 int guard_distrust(struct guard *g);
 /* The store has enlarged files, and restarts: that is no newer change of disks that are in doubt. */
 int guard_grown(struct guard *g);
+/* The store makes a file longer, by extend(). */
+int guard_extend(struct guard *g, unsigned int disk, int (*extend)(void *ctx), void *ctx);
+/* The store serves so many bytes from now on, which the disk has durably.  No write is under way.
+ * After an error the size is recorded with the next write. */
+int guard_resize(struct guard *g, unsigned int disk, uint64_t bytes);
 /* About every half minute: records what has been quiet since the last call.  `all`: the store
  * has stopped writing, and everything is recorded. */
 int guard_refresh(struct guard *g, bool all);

@@ -4,6 +4,7 @@
  *
  *	guard_open.c	the condition in which the disks are found
  *	guard.c		the store's writes, and the checks between them
+ *	guard_resize.c	a disk that grows
  *	guard_lineage.c	changes of the lineage, and of the disks that it is of
  *
  * Locks, in this order:
@@ -65,6 +66,8 @@ void guard_publish(struct guard *g);
 enum disks_condition guard_condition(const struct guard *g);
 uint64_t guard_now_ms(const struct guard *g);
 int guard_stamp(struct guarded_disk *d, uint64_t writing);
+/* The store is about to change the mtime, and no sample. */
+int guard_begin_change(struct guarded_disk *d);
 /* After digests were recorded. */
 void guard_note_solid(struct guarded_disk *d);
 

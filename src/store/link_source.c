@@ -150,19 +150,21 @@ int source_judge(struct link *l, const struct link_source *x, const struct word 
 	return l->checks ? judge(l, &ours, &x->theirs) : judge_unchecked(l, &ours, have);
 }
 
-/* A file with content keeps its size, unless an administrator has given that content up. */
-static bool may_grow(const struct disk_summary *source, const struct disk_summary *target,
-		     unsigned int disk)
+/* The target may be overwritten.  A store that cannot resize disks enlarges a file with content
+ * only if an administrator has given that content up. */
+static bool may_grow(const struct link *l, const struct disk_summary *source,
+		     const struct disk_summary *target, unsigned int disk)
 {
-	return (target->files >> disk & 1) != 0 && ((target->content >> disk & 1) == 0 ||
-						    source->lineage.named_ms > target->changed_ms);
+	return (target->files >> disk & 1) != 0 &&
+	       (l->changes || (target->content >> disk & 1) == 0 ||
+		source->lineage.named_ms > target->changed_ms);
 }
 
-bool source_grows(const struct link_source *x, unsigned int disk, struct store *s)
+bool source_grows(const struct link *l, const struct link_source *x, unsigned int disk)
 {
 	struct disk_summary ours;
 
-	return x->heard && store_summary(s, &ours) && may_grow(&ours, &x->theirs, disk);
+	return x->heard && store_summary(l->store, &ours) && may_grow(l, &ours, &x->theirs, disk);
 }
 
 static bool is_marked(const struct todo *todo, uint64_t at)
@@ -287,7 +289,7 @@ static int take_sizes(struct link *l, const struct link_source *x, const struct 
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++) {
 		if (row(w, i) <= s->disk[i].bytes)
 			continue;
-		if (row(w, i) > INT64_MAX || !may_grow(&x->theirs, &ours, i))
+		if (row(w, i) > INT64_MAX || !may_grow(l, &x->theirs, &ours, i))
 			return -EBADMSG;
 		if (ftruncate(s->disk[i].fd, (off_t)row(w, i)) != 0)
 			return link_fail(l, -errno, "cannot enlarge %s on the backup: %s",

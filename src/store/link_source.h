@@ -37,7 +37,7 @@ void source_free(struct link_source *x);
 int source_heard(struct link *l, struct link_source *x, const struct word *w);
 int source_judge(struct link *l, const struct link_source *x, const struct word *have);
 /* Whether the backup enlarges this disk by itself. */
-bool source_grows(const struct link_source *x, unsigned int disk, struct store *s);
+bool source_grows(const struct link *l, const struct link_source *x, unsigned int disk);
 /* `todo` has all that the maps know.  A disk whose other samples differ is marked as a whole. */
 void source_compare(struct store *s, const struct link_source *x, struct todo *const *todo);
 /* `frame`: STORE_FRAME_MAX bytes. */

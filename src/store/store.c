@@ -12,6 +12,7 @@
 #include "disk_zero.h"
 #include "pairing.h"
 #include "store_faults.h"
+#include "store_peer.h"
 #include "store_priv.h"
 #include "util.h"
 #include "verify.h"
@@ -349,6 +350,8 @@ int store_start(struct store *s)
 	s->started = rc == 0;
 	if (rc == 0)
 		rc = store_guard_start(s);
+	if (rc == 0)
+		rc = store_peer_start(s);
 	return rc == 0 ? verify_start(s) : rc;
 }
 

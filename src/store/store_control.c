@@ -12,6 +12,7 @@
 
 #include "disk_wait.h"
 #include "store_faults.h"
+#include "store_resize.h"
 #include "store_shared.h"
 #include "util.h"
 #include "verify.h"
@@ -168,9 +169,32 @@ static bool number_after(const char *line, const char *word, uint64_t *n)
 	return errno == 0 && *end == '\0';
 }
 
+/* "WORD DISK NUMBER" */
+static bool disk_and_number(const char *line, const char *word, unsigned int *disk, uint64_t *n)
+{
+	char start[32];
+
+	for (*disk = 0; *disk < HELD_DISKS_MAX; ++*disk) {
+		snprintf(start, sizeof(start), "%s %u", word, *disk);
+		if (number_after(line, start, n))
+			return true;
+	}
+	return false;
+}
+
+static void resize(struct store *s, unsigned int disk, uint64_t bytes, char *answer)
+{
+	char why[STORE_ANSWER_MAX - 10];
+	int rc = store_resize(s, disk, bytes, why, sizeof(why));
+
+	if (rc != 0)
+		error(answer, rc, why);
+}
+
 void store_control_answer(struct store *s, const char *line,
 			  char answer[STORE_ANSWER_MAX])
 {
+	unsigned int disk;
 	uint64_t n;
 	int rc = 0;
 
@@ -206,6 +230,8 @@ void store_control_answer(struct store *s, const char *line,
 		used(store_accept(s, line[0] == 'c'), answer);
 	else if (number_after(line, "source", &n))
 		used(store_name_source(s, n), answer);
+	else if (disk_and_number(line, "resize", &disk, &n))
+		resize(s, disk, n, answer);
 	else if (strcmp(line, "valve open") == 0)
 		store_valve(s, true);
 	else if (strcmp(line, "valve close") == 0)
@@ -214,7 +240,7 @@ void store_control_answer(struct store *s, const char *line,
 		error(answer, 0,
 		      "write seal N, commit N, await N, takeover N, discard, hold, "
 		      "through, finish, rest, check, accept, claim, source N, valve open|close, "
-		      "verify, status or waits");
+		      "resize DISK N, verify, status or waits");
 	if (rc != 0)
 		error(answer, rc, NULL);
 }

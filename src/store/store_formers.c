@@ -78,6 +78,8 @@ int store_formers_take(struct store *s, struct former_coming *c, const struct wo
 			return rc;
 		*c = (struct former_coming){ .begun = true, .place = (unsigned int)rc };
 	}
+	if (formers_map(f, c->place, w->disk) == NULL) /* formers_reset() came between */
+		return -ECONNRESET;
 	if (w->what == WORD_FORMER_MARKS) {
 		c->digest = word_digest(w, c->digest);
 		return word_mark(w, s->disk[w->disk].bytes, formers_map(f, c->place, w->disk));

@@ -44,6 +44,8 @@ enum store_frame_type {
 
 /* Added to the number of SEND and TAKE: the other node's store checks its disks. */
 #define STORE_PEER_CHECKS (UINT64_C(1) << 63)
+/* The same: it changes disks while the guest runs (store_peer.h). */
+#define STORE_PEER_CHANGES (UINT64_C(1) << 62)
 
 struct store_frame {
 	unsigned int type; /* enum store_frame_type */

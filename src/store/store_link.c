@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "store_faults.h"
+#include "store_peer.h"
 #include "store_priv.h"
 #include "verify.h"
 #include "verify_msg.h"
@@ -34,6 +35,8 @@ static int receive(struct link *l, struct store_frame *f)
 		return -ECONNRESET;
 	if ((size_t)n > STORE_FRAME_MAX || store_frame_get(l->in, (size_t)n, f) != 0)
 		return -EBADMSG;
+	if (peer_msg_is(f))
+		return store_peer_hear(l, f);
 	return verify_msg_type(f) != 0 ? verify_hear(l, f) : 1;
 }
 
@@ -116,10 +119,11 @@ static int run(struct link *l)
 	l->store->shared_proven = false;
 	pthread_rwlock_wrlock(&l->store->lock);
 	l->checks = (f.number & STORE_PEER_CHECKS) != 0;
+	l->changes = (f.number & STORE_PEER_CHANGES) != 0;
 	l->takes = f.type == STORE_FRAME_TAKE;
 	l->number = ++links;
 	pthread_rwlock_unlock(&l->store->lock);
-	f.number &= ~STORE_PEER_CHECKS;
+	f.number &= ~(STORE_PEER_CHECKS | STORE_PEER_CHANGES);
 	if (f.type == STORE_FRAME_SEND)
 		return link_send(l, f.number);
 	if (f.type == STORE_FRAME_TAKE)

@@ -23,6 +23,7 @@ struct link {
 	struct store *store;
 	int fd;
 	bool checks; /* the other store knows the messages that check disks */
+	bool changes; /* and those that change them */
 	uint64_t sync_failures; /* store_sync_failures() when it began */
 	bool takes;  /* this node is the backup */
 	uint64_t number; /* no other link has it; 0 until the first message */

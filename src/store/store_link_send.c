@@ -69,14 +69,18 @@ static int check_disks(struct sending *x, const struct word *have)
 	rc = source_judge(x->link, &x->source, have);
 	if (rc != 0)
 		return rc;
-	for (unsigned int i = 0; i < have->disk; i++)
+	x->have = *have;
+	for (unsigned int i = 0; i < have->disk; i++) {
 		/* A larger one will do, so that a disk can be enlarged there first. */
-		if (have->disk_bytes[i] < s->disk[i].bytes && !source_grows(&x->source, i, s))
+		if (have->disk_bytes[i] >= s->disk[i].bytes)
+			continue;
+		if (!source_grows(x->link, &x->source, i))
 			return link_fail(x->link, 0, "disk %s has %" PRIu64 " bytes "
 					 "here, and %" PRIu64 " on the other node: "
 					 "enlarge it there", s->config.disk[i].name,
 					 s->disk[i].bytes, have->disk_bytes[i]);
-	x->have = *have;
+		x->have.number = 0; /* only a copy tells the sizes */
+	}
 	return 0;
 }
 

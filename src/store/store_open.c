@@ -11,6 +11,7 @@
 #include <xxhash.h>
 
 #include "pairing.h"
+#include "store_peer.h"
 #include "store_priv.h"
 #include "util.h"
 #include "verify.h"
@@ -72,7 +73,7 @@ static int open_spill(struct store *s, int dir)
 	return s->config.spill_bytes == 0 ? 0 : disk_file_spill(&s->spill, dir, "spill");
 }
 
-static struct formers_config formers_config(struct store *s)
+struct formers_config store_formers_config(struct store *s)
 {
 	struct formers_config c = {
 		.file = { &disk_file_ops, &s->formers_file },
@@ -84,6 +85,13 @@ static struct formers_config formers_config(struct store *s)
 	for (unsigned int i = 0; i < c.disks; i++)
 		c.disk_bytes[i] = s->disk[i].bytes;
 	return c;
+}
+
+int store_formers_reset(struct store *s, const struct formers_config *c)
+{
+	int rc = c->keep > 0 ? disk_file_grow(&s->formers_file, formers_file_bytes(c)) : 0;
+
+	return rc == 0 ? formers_reset(backing_formers(s->backing), c) : rc;
 }
 
 /* Of maps: a disk may have grown. */
@@ -98,7 +106,7 @@ static int open_own(struct store *s, int dir)
 {
 	char name[STORE_NAME_MAX + sizeof(".map")];
 	uint64_t region = s->region_bytes = region_bytes(s);
-	const struct formers_config formers = formers_config(s);
+	const struct formers_config formers = store_formers_config(s);
 	int rc;
 
 	if (s->config.shared) {
@@ -187,7 +195,7 @@ static int open_backing(struct store *s, int dir)
 		.region_bytes = s->region_bytes,
 		.journal = own(s, &s->journal),
 		.journal_bytes = s->journal.bytes,
-		.formers = formers_config(s),
+		.formers = store_formers_config(s),
 		.lazy = s->config.lazy,
 		.shared = s->config.shared,
 	};
@@ -286,6 +294,7 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	pthread_mutex_init(&s->marks, NULL);
 	pthread_mutex_init(&s->wake, NULL);
 	pthread_mutex_init(&s->links, NULL);
+	pthread_mutex_init(&s->changing, NULL);
 	pthread_mutex_init(&s->accepting, NULL);
 	store_guard_init(&s->watch);
 	/* Readers one after another must not keep `seal` waiting. */
@@ -322,6 +331,7 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 
 void store_close(struct store *s)
 {
+	store_peer_close(s);
 	verify_close(s);
 	store_stop(s);
 	store_guard_close(s);
@@ -345,6 +355,7 @@ void store_close(struct store *s)
 	pthread_mutex_destroy(&s->marks);
 	pthread_mutex_destroy(&s->disks);
 	pthread_mutex_destroy(&s->links);
+	pthread_mutex_destroy(&s->changing);
 	pthread_mutex_destroy(&s->accepting);
 	free(s);
 }

@@ -9,9 +9,11 @@
  *	store_snapshot.c an image of a disk
  *	store_link.c	a link's socket; _send.c and _copy.c the primary's, _take.c the backup's
  *	store_formers.c	former copies, from the primary to the backup
+ *	store_resize.c	a disk grows; store_peer.c has the backup take part
  *
  * Locks, in this order:
  *
+ *	changing  one change of the disks' sizes at a time
  *	links	one link at a time
  *	accepting  a change of the disks' condition, with `suspect`
  *	disks	the journal and what is written from it, the pair's note: the thread that
@@ -42,6 +44,7 @@
 #define STORE_NEWEST UINT64_MAX /* the open epoch's writes too */
 
 struct link;
+struct store_peer;
 struct verifier;
 
 struct store {
@@ -66,6 +69,9 @@ struct store {
 	_Atomic bool touched; /* another program had a disk open for writing, while in use */
 	_Atomic bool suspect; /* another program has written: nothing is repaired from here */
 	struct verifier *verifier; /* NULL: the disks are shared */
+
+	pthread_mutex_t changing;
+	struct store_peer *peer;
 
 	pthread_mutex_t links;
 	_Atomic bool shared_proven; /* by the newest link: store_shared.h */
@@ -133,10 +139,16 @@ int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t o
 		  void *buf, uint64_t bytes);
 
 /* ---- store_open.c ---- */
+struct formers_config store_formers_config(struct store *s);
+/* formers_reset(), with room in the file.  `disks` is held, and `lock` for writing. */
+int store_formers_reset(struct store *s, const struct formers_config *c);
 uint64_t store_files_key(const struct store *s); /* pair.disks */
 int store_recover(struct store *s); /* what the journal has: to the disks, or marked */
 
 /* ---- store_source.c ---- */
+/* `accepting`, `disks`, and `lock` for writing. */
+void store_lock_all(struct store *s);
+void store_unlock_all(struct store *s);
 /* Before the guest writes without a backup.  `marks` is held, or `lock` for writing. */
 int store_depart(struct store *s);
 /* The disks are not what the guest, its epochs and the maps assume. */

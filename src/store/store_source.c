@@ -102,14 +102,14 @@ static int accept_disks(struct store *s, bool claim, uint64_t named_ms)
 	return rc;
 }
 
-static void lock_all(struct store *s)
+void store_lock_all(struct store *s)
 {
 	pthread_mutex_lock(&s->accepting);
 	pthread_mutex_lock(&s->disks);
 	pthread_rwlock_wrlock(&s->lock);
 }
 
-static void unlock_all(struct store *s)
+void store_unlock_all(struct store *s)
 {
 	pthread_rwlock_unlock(&s->lock);
 	pthread_mutex_unlock(&s->disks);
@@ -121,7 +121,7 @@ int store_accept(struct store *s, bool claim)
 	struct disk_summary now;
 	int rc = 0;
 
-	lock_all(s);
+	store_lock_all(s);
 	if (!store_summary(s, &now) || now.condition == DISKS_KNOWN)
 		rc = 0;
 	else if (now.torn)
@@ -130,7 +130,7 @@ int store_accept(struct store *s, bool claim)
 		rc = accept_disks(s, claim, 0);
 	else
 		rc = -ESTALE;
-	unlock_all(s);
+	store_unlock_all(s);
 	return rc;
 }
 
@@ -149,10 +149,10 @@ int store_name_source(struct store *s, uint64_t peer_changed_ms)
 {
 	int rc = s->guard == NULL ? -EOPNOTSUPP : guard_check(s->guard);
 
-	lock_all(s);
+	store_lock_all(s);
 	if (rc == 0)
 		rc = s->whole ? accept_disks(s, true, naming_time(s, peer_changed_ms)) : -EUCLEAN;
-	unlock_all(s);
+	store_unlock_all(s);
 	return rc;
 }
 
@@ -172,7 +172,7 @@ int store_restore_begin(struct store *s, uint32_t disks)
 	struct disk_summary now;
 	int rc;
 
-	lock_all(s);
+	store_lock_all(s);
 	if (!store_summary(s, &now))
 		rc = -EOPNOTSUPP;
 	else if (((disks_unknown(&now) | torn_disks(s)) & others) != 0)
@@ -185,7 +185,7 @@ int store_restore_begin(struct store *s, uint32_t disks)
 		rc = store_recover(s);
 	if (rc == -ERANGE)
 		rc = backing_abandon(s->backing);
-	unlock_all(s);
+	store_unlock_all(s);
 	return rc;
 }
 
@@ -193,13 +193,13 @@ int store_restore_end(struct store *s)
 {
 	int rc;
 
-	lock_all(s);
+	store_lock_all(s);
 	rc = store_forget_pairs(s);
 	if (rc == 0)
 		rc = accept_disks(s, true, naming_time(s, 0));
 	if (rc == 0)
 		rc = pair_note(&s->pair, 0, 0, true);
 	s->whole = s->pair.whole;
-	unlock_all(s);
+	store_unlock_all(s);
 	return rc == 0 ? store_rest(s) : rc;
 }

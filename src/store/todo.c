@@ -61,6 +61,8 @@ void todo_take(struct todo *t, uint64_t offset, uint64_t bytes)
 {
 	uint64_t end = region_after(t, offset + bytes);
 
+	if (end > t->regions) /* the disk has grown since */
+		end = t->regions;
 	for (uint64_t r = offset >> t->region_log2; r < end; r = (r / 64 + 1) * 64) {
 		uint64_t bits = mask(r, end),
 			 old = atomic_fetch_and(&t->bits[r / 64], ~bits);

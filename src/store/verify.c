@@ -142,9 +142,11 @@ static void decide(struct store *s, const struct verify_peer *peer)
 			hear_backup(v, peer->link);
 	}
 	if (v->link == 0 ||
-	    !verify_must_begin(&v->state, v->total, s->config.verify_every_s, (uint64_t)time(NULL),
-			       !s->suspect && now_boot_ms() >= v->retry_ms))
+	    (!v->resized &&
+	     !verify_must_begin(&v->state, v->total, s->config.verify_every_s, (uint64_t)time(NULL),
+				!s->suspect && now_boot_ms() >= v->retry_ms)))
 		return;
+	v->resized = false;
 	verify_begin(&v->state, new_pass(v), v->total);
 	rewind_batches(v);
 }
@@ -212,6 +214,27 @@ int verify_note_unguarded(struct store *s)
 	notice_unguarded(s);
 	pthread_mutex_unlock(&s->verifier->mutex);
 	return verify_save(s);
+}
+
+/* A pass counts positions over all disks, so one that runs begins anew. */
+void verify_resize(struct store *s, unsigned int disk, uint64_t bytes)
+{
+	struct verifier *v = s->verifier;
+
+	if (v == NULL) {
+		s->disk[disk].bytes = bytes;
+		return;
+	}
+	pthread_mutex_lock(&v->claiming);
+	pthread_mutex_lock(&v->mutex);
+	v->total += bytes - s->disk[disk].bytes;
+	s->disk[disk].bytes = bytes;
+	rewind_batches(v);
+	v->next = v->total;
+	v->resized = (v->state.flags & VERIFY_RUNNING) != 0;
+	verify_wake(v);
+	pthread_mutex_unlock(&v->mutex);
+	pthread_mutex_unlock(&v->claiming);
 }
 
 bool verify_is_current(struct store *s)

@@ -9,7 +9,7 @@
  * epoch to the backup alone, and counts when a new comparison has confirmed it.
  * verify_batch.h compares, verify_state.h remembers.
  *
- * Shared disks have no verifier: every function here is allowed, and does nothing.
+ * Shared disks have no verifier: every function here is allowed, and verifies nothing.
  */
 #ifndef REMUS_VERIFY_H
 #define REMUS_VERIFY_H
@@ -31,6 +31,8 @@ void verify_status(struct store *s, struct verify_status *out);
 /* Makes durable now what `unguarded` says; else that takes up to a second.  0 or -errno. */
 int verify_note_unguarded(struct store *s);
 /* ---- from any thread, with any locks ---- */
+/* Sets the size that the store serves of a disk; shared disks too. */
+void verify_resize(struct store *s, unsigned int disk, uint64_t bytes);
 /* Has a pass that began after the latest increment of `unguarded` completed, also before a
  * restart, and is no difference known?  True too if there never was an increment. */
 bool verify_is_current(struct store *s);

@@ -91,6 +91,7 @@ struct verifier {
 	uint64_t retry_ms;   /* of what a pass has left */
 	uint64_t sending_link, sending_epoch;
 	bool copied_all;
+	bool resized; /* while a pass ran */
 	bool was_suspect;
 	_Atomic unsigned int watchers;
 	uint64_t pace_ns; /* when the next read may begin */

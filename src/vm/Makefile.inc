@@ -45,6 +45,8 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_recoveries.h \
 	src/vm/vm_reload.c \
 	src/vm/vm_reload.h \
+	src/vm/vm_resize.c \
+	src/vm/vm_resize.h \
 	src/vm/vm_set.c \
 	src/vm/vm_shutdown.c \
 	src/vm/vm_source.c \

@@ -13,6 +13,7 @@
 #include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
+#include "vm_resize.h"
 #include "vm_move.h"
 #include "vm_protect.h"
 #include "xen_vif.h"
@@ -842,6 +843,7 @@ void vm_free(struct vm *vm)
 	vm_models_free(vm);
 	vm_source_free(vm);
 	primary_free(vm->primary);
+	vm_resize_free(vm);
 	standby_free(vm->standby);
 	if (env->driver != NULL)
 		env->dops->destroy(env->driver);

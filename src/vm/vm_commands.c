@@ -16,6 +16,7 @@
 #include "env_calls.h"
 #include "vm_config_diff.h"
 #include "vm_internal.h"
+#include "vm_resize.h"
 #include "vm_watch.h"
 #include "vm_move.h"
 #include "vm_reload.h"
@@ -527,6 +528,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "set", vm_set },	      { "history", vm_history_reply },
 		{ "recoveries", cmd_recoveries }, { "cpu-models", vm_models_ask },
 		{ "config", cmd_config },
+		{ "resize", vm_resize },
 		{ "source", vm_source_name }, { "release", vm_source_release },
 	};
 

@@ -94,6 +94,7 @@ struct vm {
 	struct vm_source source;
 	struct vm_models models;
 	struct vm_drift drift;
+	struct resize *resize;		/* vm_resize.c; NULL: none is under way */
 	struct move *move;		/* vm_move.c; NULL: none is under way */
 };
 

@@ -85,6 +85,7 @@ UNIT_TESTS = \
 	tests/unit/test_status \
 	tests/unit/test_snapshot \
 	tests/unit/test_report_board \
+	tests/unit/test_peer_msg \
 	tests/unit/test_store \
 	tests/unit/test_store_ask \
 	tests/unit/test_store_extents \
@@ -402,6 +403,9 @@ tests_unit_test_backing_SOURCES = tests/unit/test_backing.c tests/unit/store_ram
 tests_unit_test_backing_LDADD = $(UNIT_LIBS)
 tests_unit_test_snapshot_SOURCES = tests/unit/test_snapshot.c tests/unit/store_ram.h
 tests_unit_test_snapshot_LDADD = $(UNIT_LIBS)
+tests_unit_test_peer_msg_SOURCES = tests/unit/test_peer_msg.c
+tests_unit_test_peer_msg_LDADD = $(UNIT_LIBS)
+
 tests_unit_test_store_SOURCES = tests/unit/test_store.c
 tests_unit_test_store_LDADD = $(UNIT_LIBS)
 

@@ -86,13 +86,14 @@ static void the_firmware_comes_first_without_empty_pages(void **state)
 
 static void the_tail_tells_the_machine(void **state)
 {
-	struct qemu_tail t = { "pc-q35-7.2", "7.2.22", true, { 0, 0 } }, got;
+	struct qemu_tail t = { "pc-q35-7.2", "7.2.22", true, { 0, 0 }, 0xffff }, got;
 	uint8_t buf[3 + QEMU_TAIL_MAX] = "abc";
 	size_t n = 3 + qemu_tail_put(buf + 3, &t);
 
 	(void)state;
 	assert_true(qemu_tail_get(buf, n, &got));
 	assert_true(got.self_contained);
+	assert_int_equal(got.resizes, t.resizes);
 	assert_string_equal(got.machine, t.machine);
 	assert_string_equal(got.emulator, t.emulator);
 	for (size_t cut = 1; cut <= n; cut++) {
@@ -130,7 +131,7 @@ static uint8_t *state_with(const uint8_t *packed, size_t packed_bytes,
 			   size_t *bytes)
 {
 	static const char in[] = STATE("\0");
-	struct qemu_tail t = { "pc-q35-7.2", "7.2.22", false, { 0, 0 } };
+	struct qemu_tail t = { "pc-q35-7.2", "7.2.22", false, { 0, 0 }, 0 };
 	uint8_t *state = malloc(BYTES(in) + packed_bytes + QEMU_FIRMWARE_ROOM +
 				QEMU_TAIL_MAX);
 	size_t n;

@@ -84,7 +84,7 @@ static void connect_store(struct standby *s)
 	int rc;
 
 	rc = disks_link(s->env->disks, &s->disks, STORE_FRAME_TAKE,
-			(s->capabilities & HANDSHAKE_CAP_DISK_CHECKS) != 0,
+			handshake_store_peer(s->capabilities),
 			s->engine.committed, &link_events, s);
 	if (rc < 0)
 		fail_link(s, strerror(-rc));

@@ -144,7 +144,7 @@ bool primary_disks_connect(struct primary *p, uint64_t base)
 	primary_disks_disconnect(p);
 	p->disks.base = base;
 	rc = disks_link(p->env->disks, &p->disks.link, STORE_FRAME_SEND,
-			(p->backup.capabilities & HANDSHAKE_CAP_DISK_CHECKS) != 0, base,
+			handshake_store_peer(p->backup.capabilities), base,
 			&link_events, p);
 	if (rc < 0)
 		fail_link(p, strerror(-rc));

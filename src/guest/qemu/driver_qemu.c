@@ -56,6 +56,7 @@ void qemu_drop_emulator(struct driver *d)
 	d->rpc = NULL;
 	d->direct = (struct qemu_direct){ 0 };
 	d->slow = (struct qemu_slow){ 0 };
+	d->resize = (struct qemu_resize){ 0 };
 }
 
 static void forget_firmware(struct driver *d)
@@ -70,6 +71,7 @@ void qemu_teardown(struct driver *d)
 	qemu_drop_emulator(d);
 	qemu_standby_free(d);
 	forget_firmware(d);
+	d->tail.resizes = 0;
 	if (!d->leaves_memory)
 		qemu_files_free(&d->files);
 	d->state = QEMU_EMPTY;
@@ -536,6 +538,7 @@ const struct driver_ops driver_qemu_ops = {
 	.powerdown = qemu_powerdown,
 	.idle = qemu_idle,
 	.reset = qemu_reset,
+	.resize_disk = qemu_resize_disk,
 	.kill = qemu_kill,
 	.fingerprint = qemu_get_fingerprint,
 	.keep = qemu_keep,

@@ -321,6 +321,8 @@ int qemu_suspend(struct driver *d)
 		return -EINVAL;
 	if (d->resetting)
 		return -EBUSY;
+	if (qemu_resize_defers_pause(d))
+		return 0;
 	if (d->recover == NULL)
 		return begin_pause(d);
 	d->state = QEMU_STOPPING;

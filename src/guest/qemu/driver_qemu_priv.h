@@ -29,6 +29,7 @@
 #include "qemu_load.h"
 #include "qemu_process.h"
 #include "qemu_recover.h"
+#include "qemu_resize.h"
 #include "qemu_stream.h"
 #include "qemu_trial.h"
 #include "qmp.h"
@@ -91,6 +92,7 @@ struct driver {
 	struct qemu_blocks blocks; /* in the RAM file, behind the main memory */
 	char unreplicated[256];	   /* why they are not all; "" */
 	struct qemu_images images; /* as this emulator has them */
+	struct qemu_resize resize;
 	bool self_contained;	   /* the guest uses no file beside them */
 	char *kept; /* RAM file for the next standby; NULL: a blank one */
 	bool leaves_memory; /* `files` outlive this guest, for the next standby */

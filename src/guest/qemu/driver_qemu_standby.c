@@ -164,6 +164,7 @@ static void told(const struct driver *d, const void *device_state, size_t bytes,
 	strcpy(out->emulator, d->emulator);
 	out->self_contained = false;
 	out->stamp = (struct time_stamp){ 0 };
+	out->resizes = 0;
 }
 
 static void restart(struct driver *d)
@@ -193,9 +194,10 @@ static bool needs_other_images(struct driver *d)
 {
 	struct qemu_images plan;
 
-	if (now_mono_ns() < d->images_ns)
+	if (now_mono_ns() < d->images_ns && d->images.resizes == d->tail.resizes)
 		return false;
 	qemu_images_plan(d->cfg, QEMU_IMAGES_EPOCH, d->self_contained, &plan);
+	plan.resizes = d->tail.resizes;
 	d->images_ns = UINT64_MAX;
 	if (plan.refusal[0] != '\0' && qemu_images_any(&d->images, QEMU_IMAGE_STAND_IN)) {
 		if (strcmp(plan.refusal, d->images.refusal) != 0)
@@ -215,6 +217,7 @@ static bool has_images(const struct driver *d)
 	if (qemu_images_any(&d->images, QEMU_IMAGE_STAND_IN))
 		return false;
 	qemu_images_plan(d->cfg, QEMU_IMAGES_RUN, d->self_contained, &plan);
+	plan.resizes = d->tail.resizes;
 	return !qemu_images_outdated(&d->images, &plan);
 }
 
@@ -290,6 +293,7 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 	told(d, device_state, bytes, &t);
 	qemu_clock_committed(&d->clock, t.stamp);
 	d->self_contained = t.self_contained;
+	d->tail.resizes = t.resizes;
 	qemu_learn_cpu(d, device_state, bytes);
 	qemu_flash_committed(&d->flash, &d->blocks, d->files.ram, changed);
 	if (d->dying || (d->state != QEMU_STANDBY && d->state != QEMU_BARE))
@@ -363,6 +367,7 @@ static void go_on(struct driver *d)
 
 	told(d, d->wanted, d->wanted_bytes, &t);
 	d->self_contained = t.self_contained;
+	d->tail.resizes = t.resizes;
 	qemu_learn_cpu(d, d->wanted, d->wanted_bytes);
 	if (strcmp(t.machine, d->machine) != 0) {
 		replace(d, &t); /* and from there back here */

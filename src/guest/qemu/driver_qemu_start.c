@@ -290,6 +290,7 @@ static int plan_images(struct driver *d, bool incoming, char *err, size_t err_by
 	else if (d->committed || d->kept != NULL)
 		stage = QEMU_IMAGES_EPOCH;
 	qemu_images_plan(d->cfg, stage, d->self_contained, &d->images);
+	d->images.resizes = d->tail.resizes;
 	d->images_ns = 0;
 	if (stage == QEMU_IMAGES_RUN && d->images.refusal[0] != '\0')
 		return set_err(err, err_bytes, -EMEDIUMTYPE, "%s", d->images.refusal);

@@ -80,6 +80,14 @@ static void stored(struct qemu_words *w, const struct qemu_start *s, unsigned in
 		qcow2(w, s, i);
 }
 
+json_t *qemu_disk_export(const struct vm_config *c, int number, json_t *node)
+{
+	return json_pack("{s:s, s:o, s:o, s:i, s:s, s:{s:s, s:o}}", "driver", "nbd", "node-name",
+			 node, "export", json_sprintf("disk%d", number), "reconnect-delay",
+			 RECONNECT_S, "discard", "unmap", "server", "type", "unix", "path",
+			 json_sprintf("%s/%s.nbd", c->run_dir, c->name));
+}
+
 /* -drive finds out whether it is a file or a device; -blockdev wants to be told. */
 static void read_only(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
 {

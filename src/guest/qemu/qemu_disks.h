@@ -15,6 +15,8 @@
 
 #include <stddef.h>
 
+#include <jansson.h>
+
 #include "qemu_cmdline.h"
 #include "qemu_words.h"
 
@@ -23,6 +25,9 @@ void qemu_disks_words(struct qemu_words *w, const struct qemu_start *s);
 /* The number in QEMU's names of c->disk[i]: device "diskN", nodes "driveN" and "imageN".  It stays
  * when removable disks come and go. */
 unsigned int qemu_disk_id(const struct vm_config *c, unsigned int i);
+
+/* The arguments of blockdev-add for an export of the store.  Takes `node`, its name. */
+json_t *qemu_disk_export(const struct vm_config *c, int number, json_t *node);
 
 /* What both nodes must have in common of a disk, as text: not its path. */
 void qemu_disk_in_common(const struct vm_disk *d, char *out, size_t bytes);

@@ -82,7 +82,7 @@ bool qemu_images_outdated(const struct qemu_images *has, const struct qemu_image
 		    differ(a->guest_bytes, b->guest_bytes))
 			return true;
 	}
-	return false;
+	return has->resizes != plan->resizes;
 }
 
 bool qemu_images_qcow2(const struct vm_config *c)

@@ -44,6 +44,7 @@ struct qemu_images {
 		bool device;
 		uint64_t bytes, guest_bytes; /* 0: unknown */
 	} disk[VM_DISKS_MAX];
+	uint16_t resizes;  /* of the guest, qemu_resize.h; set by the caller */
 	char refusal[512]; /* why a QEMU that starts now cannot run the guest; "" */
 };
 

@@ -194,6 +194,7 @@ bool qemu_stream_watchdog(const void *state, size_t bytes)
 /* ---- the tail ---- */
 
 #define STAMP_BYTES (sizeof("stopped=.\n") + 32)
+#define RESIZES_BYTES sizeof("resizes=ffff\n")
 
 size_t qemu_tail_put(uint8_t out[QEMU_TAIL_MAX], const struct qemu_tail *t)
 {
@@ -201,11 +202,13 @@ size_t qemu_tail_put(uint8_t out[QEMU_TAIL_MAX], const struct qemu_tail *t)
 			 t->machine, t->emulator, t->self_contained ? "links=no\n" : "");
 
 	_Static_assert(sizeof(t->machine) + sizeof(t->emulator) + 32 + STAMP_BYTES +
-				       TAIL_END_BYTES <= QEMU_TAIL_MAX,
+				       RESIZES_BYTES + TAIL_END_BYTES <= QEMU_TAIL_MAX,
 		       "both fit");
 	if (t->stamp.clock != 0)
 		n += snprintf((char *)out + n, STAMP_BYTES, "stopped=%016" PRIx64 ".%016" PRIx64 "\n",
 			      t->stamp.clock, t->stamp.ns);
+	if (t->resizes != 0)
+		n += snprintf((char *)out + n, RESIZES_BYTES, "resizes=%x\n", t->resizes);
 	out[n] = (uint8_t)n;
 	memcpy(out + n + 1, TAIL_MARK, TAIL_END_BYTES - 1);
 	return (size_t)n + TAIL_END_BYTES;
@@ -256,7 +259,7 @@ static const uint8_t *find_tail(const void *state, size_t bytes, size_t *n)
 
 bool qemu_tail_get(const void *state, size_t bytes, struct qemu_tail *out)
 {
-	char text[256];
+	char text[256], count[5];
 	size_t n;
 	const uint8_t *at = find_tail(state, bytes, &n);
 
@@ -265,6 +268,8 @@ bool qemu_tail_get(const void *state, size_t bytes, struct qemu_tail *out)
 	memcpy(text, at, n);
 	text[n] = '\0';
 	out->stamp = stamp_of(text);
+	out->resizes = value_of(text, "resizes=", count, sizeof(count)) ?
+			       (uint16_t)strtoul(count, NULL, 16) : 0;
 	out->self_contained = strstr(text, "\nlinks=no\n") != NULL;
 	return value_of(text, "machine=", out->machine, sizeof(out->machine)) &&
 	       value_of(text, "emulator=", out->emulator,

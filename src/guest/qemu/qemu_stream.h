@@ -47,6 +47,7 @@ struct qemu_tail {
 	char emulator[48]; /* "7.2.22": who saved it, for people */
 	bool self_contained; /* qemu_images.h; false also: it does not say */
 	struct time_stamp stamp; /* qemu_clock.h */
+	uint16_t resizes; /* qemu_resize.h */
 };
 
 /* Writes the tail and returns its bytes. */

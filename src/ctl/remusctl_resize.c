@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* remusctl_resize.c - remusctl resize. */
+#include <errno.h>
+#include <limits.h>
+
+#include "remusctl.h"
+#include "util.h"
+#include "vm_config.h"
+
+/* As it may be typed. */
+static const char *size_text(long long bytes, char out[24])
+{
+	static const char *const units[] = { "", "K", "M", "G", "T" };
+	size_t u = 0;
+
+	for (; u + 1 < ARRAY_LEN(units) && bytes > 0 && bytes % 1024 == 0; u++)
+		bytes /= 1024;
+	snprintf(out, 24, "%lld%s", bytes, units[u]);
+	return out;
+}
+
+static void print(const struct ctl *ctl, const json_t *reply)
+{
+	char now[24], before[24], path[PATH_MAX];
+
+	printf("%s: %s has %s now, and had %s\n", ctl->vm,
+	       text_clean(show_str(reply, "disk"), path, sizeof(path)),
+	       size_text(show_num(reply, "bytes"), now),
+	       size_text(show_num(reply, "bytes_before"), before));
+	printf("%s, grow the partition and the file system\n",
+	       json_is_true(json_object_get(reply, "notified")) ? "In the guest" :
+								  "In the guest, rescan the disk");
+}
+
+enum ctl_exit ctl_resize(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	const char *size = ctl->n_more == 1 ? ctl->more[0] : "";
+	struct ctl patient = *ctl;
+	bool more = size[0] == '+';
+	json_t *reply = NULL;
+	enum ctl_exit x;
+	uint64_t bytes;
+
+	if (parse_bytes(size + more, &bytes) < 0 || bytes == 0 || bytes > INT64_MAX) {
+		set_err(err, err_bytes, -EINVAL,
+			"resize takes one size, such as 20G, or +5G for so much more");
+		return CTL_USAGE;
+	}
+	if (!ctl->timeout_given) /* zeroing a device may take hours */
+		patient.timeout_ms = INT_MAX;
+	x = ctl_request(&patient,
+			json_pack("{s:s, s:I, s:b, s:s*}", "cmd", "resize", "bytes",
+				  (json_int_t)bytes, "more", more, "disk", ctl->disk),
+			&reply, err, err_bytes);
+	if (x == CTL_DONE && ctl->json)
+		ctl_print_json(reply);
+	else if (x == CTL_DONE)
+		print(ctl, reply);
+	json_decref(reply);
+	return x;
+}

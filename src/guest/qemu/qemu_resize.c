@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "qemu_resize.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "driver_qemu_priv.h"
+#include "qemu_disks.h"
+
+#define SPARE_NODE "resizing"
+/* These commands wait for the guest's writes, and a reply that is late ends the guest. */
+#define PATIENT_MS 3600000u
+
+enum step { ADD_SPARE, USE_SPARE, DELETE_OWN, ADD_OWN, USE_OWN, DELETE_SPARE, RESIZE, MEASURE };
+
+static json_t *node_name(const struct qemu_resize *r, bool top)
+{
+	return json_sprintf("%s%u", r->qcow2 && !top ? "image" : "drive", r->id);
+}
+
+/* All options of qemu_disks.c again: one that is left out would get its default. */
+static json_t *reopen(const struct driver *d, json_t *file)
+{
+	json_t *o = json_pack("{s:s, s:o, s:o, s:s}", "driver", "qcow2", "node-name",
+			      node_name(&d->resize, true), "file", file, "discard", "unmap");
+
+	json_object_set_new(o, "backing", json_null());
+	return json_pack("{s:[o]}", "options", o);
+}
+
+/* The command of this step, and its arguments. */
+static const char *command(const struct driver *d, json_t **args)
+{
+	const struct qemu_resize *r = &d->resize;
+	bool spare = r->step == ADD_SPARE || r->step == USE_SPARE || r->step == DELETE_SPARE;
+	json_t *node = spare ? json_string(SPARE_NODE) : node_name(r, r->step == RESIZE);
+
+	switch ((enum step)r->step) {
+	case ADD_SPARE:
+	case ADD_OWN:
+		*args = qemu_disk_export(d->cfg, r->number, node);
+		return "blockdev-add";
+	case USE_SPARE:
+	case USE_OWN:
+		*args = r->qcow2 ? reopen(d, node) :
+				   json_pack("{s:o, s:s, s:o}", "path",
+					     json_sprintf("/machine/peripheral/disk%u", r->id),
+					     "property", "drive", "value", node);
+		return r->qcow2 ? "blockdev-reopen" : "qom-set";
+	case DELETE_OWN:
+	case DELETE_SPARE:
+		*args = json_pack("{s:o}", "node-name", node);
+		return "blockdev-del";
+	case RESIZE:
+		*args = json_pack("{s:o, s:I}", "node-name", node, "size", (json_int_t)r->bytes);
+		return "block_resize";
+	case MEASURE:
+		break;
+	}
+	json_decref(node);
+	*args = NULL;
+	return "query-block";
+}
+
+/* In the reply to query-block; 0: the guest has no such disk. */
+static uint64_t measured(const struct qemu_resize *r, const json_t *blocks)
+{
+	const char *qdev;
+	char virtio[64], other[16];
+	json_int_t bytes;
+	json_t *block;
+	size_t i;
+
+	snprintf(virtio, sizeof(virtio), "/machine/peripheral/disk%u/virtio-backend", r->id);
+	snprintf(other, sizeof(other), "disk%u", r->id);
+	json_array_foreach(blocks, i, block)
+		if (json_unpack(block, "{s:s, s:{s:{s:I}}}", "qdev", &qdev, "inserted", "image",
+				"virtual-size", &bytes) == 0 &&
+		    (strcmp(qdev, virtio) == 0 || strcmp(qdev, other) == 0) && bytes > 0)
+			return (uint64_t)bytes;
+	return 0;
+}
+
+static void finish(struct driver *d, int rc, uint64_t bytes, const char *why)
+{
+	const struct qemu_resize r = d->resize;
+
+	d->resize = (struct qemu_resize){ 0 };
+	if (r.pause_waits && !d->dying) {
+		d->state = QEMU_RUNNING;
+		if (qemu_suspend(d) < 0)
+			qemu_die(d, "cannot send QEMU a command");
+	}
+	r.done(r.ctx, rc, bytes, why);
+}
+
+static void on_answer(void *ctx, int rc, const json_t *value, const char *why);
+
+static int take_step(struct driver *d)
+{
+	json_t *args;
+	const char *name = command(d, &args);
+
+	return qemu_command(d, name, args, on_answer, PATIENT_MS);
+}
+
+/* An attempt that failed may have left the spare node, or deleted the disk's own.  Where such an
+ * error has another cause, the next step fails too. */
+static void on_answer(void *ctx, int rc, const json_t *value, const char *why)
+{
+	struct driver *d = ctx;
+	struct qemu_resize *r = &d->resize;
+	uint64_t bytes;
+
+	if (rc < 0 && r->step != ADD_SPARE && r->step != DELETE_OWN) {
+		finish(d, rc, 0, why);
+	} else if (r->step == MEASURE) {
+		bytes = measured(r, value);
+		finish(d, bytes == 0 ? -ENOENT : 0, bytes,
+		       bytes == 0 ? "the guest does not have this disk" : "");
+	} else {
+		r->step++;
+		rc = take_step(d);
+		if (rc < 0)
+			finish(d, rc, 0, "cannot send QEMU a command");
+	}
+}
+
+int qemu_resize_disk(struct driver *d, unsigned int disk, uint64_t bytes, driver_resized done,
+		     void *ctx)
+{
+	const struct vm_disk *of = &d->cfg->disk[disk];
+	int rc;
+
+	if (d->state != QEMU_RUNNING || d->dying || d->resize.done != NULL)
+		return -EAGAIN;
+	if (of->format == VM_DISK_QCOW2 && !d->self_contained)
+		return -EMEDIUMTYPE;
+	d->resize = (struct qemu_resize){ .done = done,
+					  .ctx = ctx,
+					  .id = qemu_disk_id(d->cfg, disk),
+					  .number = of->number,
+					  .qcow2 = of->format == VM_DISK_QCOW2,
+					  .bytes = bytes,
+					  .step = bytes == 0 ? MEASURE : ADD_SPARE };
+	rc = take_step(d);
+	if (rc < 0)
+		d->resize.done = NULL;
+	else if (bytes != 0)
+		d->tail.resizes++;
+	return rc;
+}
+
+bool qemu_resize_defers_pause(struct driver *d)
+{
+	if (d->resize.done == NULL)
+		return false;
+	d->resize.pause_waits = true;
+	d->state = QEMU_STOPPING;
+	return true;
+}
