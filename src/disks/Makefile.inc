@@ -16,11 +16,15 @@ src_libremus_a_SOURCES += \
 	src/disks/disks_watch.c \
 	src/disks/nbd_device.c \
 	src/disks/nbd_device.h \
+	src/disks/nbd_export.c \
+	src/disks/nbd_export.h \
 	src/disks/path_watch.c \
 	src/disks/path_watch.h \
 	src/disks/store_ask.c \
 	src/disks/store_ask.h \
 	src/disks/store_process.c \
 	src/disks/store_process.h \
+	src/disks/tpm_image.c \
+	src/disks/tpm_image.h \
 	src/disks/verify_log.c \
 	src/disks/verify_log.h

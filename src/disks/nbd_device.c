@@ -29,95 +29,14 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "unix_connect.h"
+#include "nbd_export.h"
 
-#define OPTION_MAGIC UINT64_C(0x49484156454f5054) /* "IHAVEOPT" */
-#define SERVER_MAGIC UINT64_C(0x4e42444d41474943) /* "NBDMAGIC" */
-#define FIXED_NO_ZEROES 3 /* as flags of both sides */
-#define OPTION_EXPORT 1
 #define ANSWER_S 10
 /* From the end of a store to the next one: a guest that was kept may wait long. */
 #define DEAD_S UINT64_C(86400)
 /* The kernel takes a moment to see that a store has gone. */
 #define AGAIN_MS 10
 #define AGAIN_TIMES 300
-
-struct export {
-	int fd;
-	uint64_t bytes, flags;
-};
-
-/* ---- the handshake ---- */
-
-static int receive(int fd, void *to, size_t bytes)
-{
-	ssize_t n = recv(fd, to, bytes, MSG_WAITALL);
-
-	return n == (ssize_t)bytes ? 0 : n < 0 ? -errno : -ECONNRESET;
-}
-
-struct hello {
-	uint64_t server, option;
-	uint16_t flags;
-} __attribute__((packed));
-
-struct want {
-	uint32_t flags;
-	uint64_t magic;
-	uint32_t option, bytes;
-	char name[64];
-} __attribute__((packed));
-
-struct have {
-	uint64_t bytes;
-	uint16_t flags;
-} __attribute__((packed));
-
-static int shake_hands(int fd, const char *name, struct export *out)
-{
-	struct hello hello;
-	struct have have = { 0 };
-	struct want want = {
-		.flags = htobe32(FIXED_NO_ZEROES),
-		.magic = htobe64(OPTION_MAGIC),
-		.option = htobe32(OPTION_EXPORT),
-		.bytes = htobe32((uint32_t)strlen(name)),
-	};
-	int rc = receive(fd, &hello, sizeof(hello));
-
-	if (rc == 0 && (be64toh(hello.server) != SERVER_MAGIC ||
-			be64toh(hello.option) != OPTION_MAGIC ||
-			(be16toh(hello.flags) & FIXED_NO_ZEROES) != FIXED_NO_ZEROES ||
-			strlen(name) > sizeof(want.name)))
-		rc = -EPROTO;
-	if (rc < 0)
-		return rc;
-	memcpy(want.name, name, strlen(name));
-	rc = write_fully(fd, &want, offsetof(struct want, name) + strlen(name));
-	if (rc == 0)
-		rc = receive(fd, &have, sizeof(have));
-	out->bytes = be64toh(have.bytes);
-	out->flags = be16toh(have.flags);
-	return rc;
-}
-
-static int open_export(const char *socket, const char *name, struct export *out)
-{
-	const struct timeval late = { .tv_sec = ANSWER_S };
-	int rc;
-
-	out->fd = unix_connect(socket, SOCK_STREAM);
-	if (out->fd < 0)
-		return out->fd;
-	fcntl(out->fd, F_SETFL, 0);
-	setsockopt(out->fd, SOL_SOCKET, SO_RCVTIMEO, &late, sizeof(late));
-	rc = shake_hands(out->fd, name, out);
-	setsockopt(out->fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){ 0 },
-		   sizeof(struct timeval));
-	if (rc < 0)
-		close(out->fd);
-	return rc;
-}
 
 /* ---- the kernel ---- */
 
@@ -236,7 +155,7 @@ static void end(struct talk *t)
 }
 
 /* `index` < 0: a free device.  `name` keeps others' devices from being taken for ours. */
-static int set_up(struct talk *t, uint8_t cmd, int index, const struct export *e,
+static int set_up(struct talk *t, uint8_t cmd, int index, const struct nbd_export *e,
 		  const char *name)
 {
 	struct nl_msg *m = question(t->family, cmd);
@@ -273,7 +192,7 @@ static int index_of(const char *link)
 
 /* ---- both ---- */
 
-static int reconnect(struct talk *t, int index, const struct export *e, const char *name)
+static int reconnect(struct talk *t, int index, const struct nbd_export *e, const char *name)
 {
 	int rc = -ENODEV;
 
@@ -286,7 +205,7 @@ static int reconnect(struct talk *t, int index, const struct export *e, const ch
 	return rc;
 }
 
-static int connect_new(struct talk *t, const struct export *e, const char *link)
+static int connect_new(struct talk *t, const struct nbd_export *e, const char *link)
 {
 	char path[64];
 	int rc = set_up(t, NBD_CMD_CONNECT, -1, e, link);
@@ -301,9 +220,9 @@ static int connect_new(struct talk *t, const struct export *e, const char *link)
 int nbd_device_attach(const char *socket, const char *export, const char *link, char *err,
 		      size_t err_bytes)
 {
-	struct export e;
+	struct nbd_export e;
 	struct talk t;
-	int rc = open_export(socket, export, &e);
+	int rc = nbd_export_open(socket, export, ANSWER_S, &e);
 
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "%s of %s: %s", export, socket,

@@ -84,6 +84,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_screen.h \
 	src/guest/qemu/qemu_stream.c \
 	src/guest/qemu/qemu_stream.h \
+	src/guest/qemu/qemu_tpm.c \
+	src/guest/qemu/qemu_tpm.h \
 	src/guest/qemu/qemu_trial.c \
 	src/guest/qemu/qemu_trial.h \
 	src/guest/qemu/qemu_uefi.c \
@@ -99,6 +101,7 @@ src_libremus_a_SOURCES += \
 	src/guest/rpc.c \
 	src/guest/rpc.h \
 	src/guest/rpc_wire.h \
+	src/guest/tpm_wire.h \
 	src/guest/turn.h \
 	src/guest/xen/driver_xen.c \
 	src/guest/xen/driver_xen.h \
@@ -125,6 +128,22 @@ src_libremus_a_SOURCES += \
 src_libremus_xen_a_SOURCES = src/guest/xen/xen_libxl.c src/guest/xen/xen_libxl_priv.h \
 	src/guest/xen/xen_libxl_save.c src/guest/xen/xen_vif.c src/guest/xen/xen_vif.h
 src_libremus_xen_a_CFLAGS = $(AM_CFLAGS) $(XENLIGHT_CFLAGS) -std=gnu11
+
+tpmdir = $(pkglibdir)
+tpm_PROGRAMS = src/remus-tpm
+src_remus_tpm_SOURCES = \
+	src/guest/tpm/main.c \
+	src/guest/tpm/swtpm.c \
+	src/guest/tpm/swtpm.h \
+	src/guest/tpm/swtpm_wire.c \
+	src/guest/tpm/swtpm_wire.h \
+	src/guest/tpm/timed_io.c \
+	src/guest/tpm/timed_io.h \
+	src/guest/tpm/tpm_chip.c \
+	src/guest/tpm/tpm_chip.h \
+	src/guest/tpm/tpm_disk.c \
+	src/guest/tpm/tpm_disk.h
+src_remus_tpm_LDADD = $(REMUS_LIBS)
 
 # Preloaded into the emulator, hence never with a sanitizer, and with nothing
 # but libc.  Not by libtool: one shared object for one system needs none.

@@ -76,22 +76,27 @@ static int drop_capabilities(void)
 }
 
 /* Who is not root has the user that it was given. */
-static void become_nobody(void)
+static void become(uid_t user)
 {
 	if (geteuid() != 0 || setgroups(0, NULL) < 0 ||
-	    setresgid(NOBODY, NOBODY, NOBODY) < 0)
+	    setresgid(user, user, user) < 0)
 		return;
-	(void)!setresuid(NOBODY, NOBODY, NOBODY);
+	(void)!setresuid(user, user, user);
 }
 
 int jail_drop_rights(char *err, size_t err_bytes)
+{
+	return jail_drop_rights_to(NOBODY, err, err_bytes);
+}
+
+int jail_drop_rights_to(uid_t user, char *err, size_t err_bytes)
 {
 	int rc;
 
 	/* Fails without CAP_SETPCAP, and behind the last one. */
 	for (unsigned long cap = 0; cap < 64; cap++)
 		(void)prctl(PR_CAPBSET_DROP, cap, 0, 0, 0);
-	become_nobody();
+	become(user);
 	rc = drop_capabilities();
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "cannot give up "

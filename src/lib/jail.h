@@ -9,6 +9,7 @@
 #define REMUS_JAIL_H
 
 #include <stddef.h>
+#include <sys/types.h>
 
 #define JAIL_FD 3
 
@@ -22,6 +23,8 @@ int jail_begin(const char *name, int fd);
  * process is root and cannot become nobody, as in some containers, it goes on
  * as a root without capabilities. */
 int jail_drop_rights(char *err, size_t err_bytes);
+/* The same with another number for user and group. */
+int jail_drop_rights_to(uid_t user, char *err, size_t err_bytes);
 
 /* For a library that looks up names and connects: files can be read, as far as nobody
  * may, and sockets made.  No program can be started, no other process touched, nothing

@@ -4,6 +4,8 @@
 src_libremus_a_SOURCES += \
 	src/vm/disk_fit.c \
 	src/vm/disk_fit.h \
+	src/vm/firmware_fit.c \
+	src/vm/firmware_fit.h \
 	src/vm/host_fit.c \
 	src/vm/host_fit.h \
 	src/vm/on_change.c \

@@ -16,6 +16,7 @@
 #include "bridge_vlan.h"
 #include "config_value.h"
 #include "disk_fit.h"
+#include "firmware_fit.h"
 #include "host_net.h"
 #include "ovs.h"
 #include "port_owner.h"
@@ -316,18 +317,19 @@ static void look_at_others(struct fit *f, const char *dir)
 		closedir(d);
 }
 
-/* True: QEMU can be tried. */
-static bool look(const struct vm_config *c, int self, const char *dir, host_fit_fn *fn, void *ctx)
+/* 1: QEMU can be tried.  -EINVAL: it would refuse, for a reason that was reported. */
+static int look(const struct vm_config *c, int self, const char *dir, host_fit_fn *fn, void *ctx)
 {
 	struct fit f = { .c = c, .self = self, .tell = fn, .ctx = ctx,
 			 .remusd = own_remusd(c) };
 	bool qemu = strcmp(c->driver, "qemu") == 0 && look_at_emulator(&f);
+	bool firmware = firmware_fit(c, self, fn, ctx);
 
 	disk_fit(c, self, f.remusd != 0, fn, ctx);
 	look_at_network(&f);
 	look_at_others(&f, dir);
 	look_at_port(&f);
-	return qemu;
+	return firmware ? qemu : -EINVAL;
 }
 
 void host_fit(const struct vm_config *c, int self, const char *dir,
@@ -340,8 +342,11 @@ bool host_fit_and_try(const struct vm_config *c, int self, const char *dir, host
 		      void *ctx)
 {
 	char err[1024];
-	int rc = look(c, self, dir, fn, ctx) ? qemu_dry_run(c, err, sizeof(err)) : 0;
+	int rc = look(c, self, dir, fn, ctx);
 
+	if (rc <= 0)
+		return rc == 0;
+	rc = qemu_dry_run(c, err, sizeof(err));
 	if (rc < 0)
 		fn(ctx, rc == -EINVAL ? HOST_FIT_PROBLEM : HOST_FIT_NOTE, err);
 	return rc != -EINVAL;

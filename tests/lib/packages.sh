@@ -14,7 +14,7 @@ PACKAGES_BUILD="autoconf automake libtool make gcc libc6-dev pkg-config
 	libmicrohttpd-dev libvotequorum-dev libcmap-dev libxxhash-dev libzstd-dev libnl-3-dev libnl-route-3-dev libcmocka-dev xz-utils libxml2-dev
 	libxen-dev nbdkit-plugin-dev libbpf-dev libzydis-dev"
 PACKAGES_LAB="iproute2 util-linux procps kmod cpio busybox-static redis-tools iputils-ping
-	qemu-system-x86 qemu-utils jq python3 nbdkit e2fsprogs ovmf"
+	qemu-system-x86 qemu-utils jq python3 nbdkit e2fsprogs ovmf swtpm"
 PACKAGES_CLUSTER="corosync pacemaker pacemaker-cli-utils pcs crmsh
 	resource-agents tcpdump"
 PACKAGES_SYSTEMD="systemd"

@@ -28,6 +28,7 @@ UNIT_TESTS = \
 	tests/unit/test_digest \
 	tests/unit/test_disk_image \
 	tests/unit/test_disk_wait \
+	tests/unit/test_tpm_image \
 	tests/unit/test_driver_qemu \
 	tests/unit/test_driver_slow \
 	tests/unit/test_driver_xen \
@@ -208,6 +209,7 @@ tests_unit_test_digest_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_disk_image_SOURCES = tests/unit/test_disk_image.c
 tests_unit_test_disk_image_LDADD = $(UNIT_LIBS)
+tests_unit_test_tpm_image_LDADD = $(UNIT_LIBS)
 tests_unit_test_qemu_images_LDADD = $(UNIT_LIBS)
 tests_unit_test_disk_wait_SOURCES = tests/unit/test_disk_wait.c
 tests_unit_test_disk_wait_LDADD = $(UNIT_LIBS)
@@ -633,7 +635,7 @@ EXTRA_DIST += tests/unit/apply_lab.sh
 EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py
 EXTRA_DIST += tests/unit/tiny_qemu.sh tests/unit/virtio_guest.S
 EXTRA_DIST += tests/unit/clock_guest.S tests/unit/clock_ask.py tests/unit/guest_clock.sh
-EXTRA_DIST += tests/unit/log_guest.S
+EXTRA_DIST += tests/unit/log_guest.S tests/unit/tpm_guest.S tests/unit/guest_tpm.sh
 EXTRA_DIST += tests/unit/forbid_syscall.py tests/unit/refusing_qemu.py
 
 # They start network namespaces, an emulator, or helpers that they kill or confine:

@@ -7,7 +7,7 @@ cd "${top_srcdir:-$(dirname "$0")/../..}"
 # Folders that are joined by a comma do not use each other.
 layers=(src/lib src/config src/ipc src/link src/pages src/stream src/gate src/ticket
 	src/store src/disks
-	src/guest "src/guest/preload,src/guest/dirty" "src/guest/qemu,src/guest/xen"
+	src/guest "src/guest/preload,src/guest/dirty,src/guest/tpm" "src/guest/qemu,src/guest/xen"
 	src/epoch "src/epoch/primary,src/epoch/backup"
 	src/recovery src/vm src/ctl src/import src/metrics
 	fence/witness "fence/qdevice,fence/agent")

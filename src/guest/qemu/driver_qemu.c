@@ -50,6 +50,8 @@ void qemu_drop_emulator(struct driver *d)
 	qemu_processors_forget(&d->processors);
 	qemu_process_free(d->process);
 	d->process = NULL;
+	qemu_tpm_free(d->tpm);
+	d->tpm = NULL;
 	qemu_load_close(&d->load);
 	qemu_clock_close(&d->clock);
 	rpc_close(d->rpc);
@@ -97,6 +99,8 @@ void qemu_on_ended(void *ctx, const char *how)
 	if (was == QEMU_BOOTING && strstr(why, "only-migratable") != NULL)
 		snprintf(why + strlen(why), sizeof(why) - strlen(why), "; it cannot be "
 			 "replicated: remove it from cpu or qemu_arg");
+	if (was == QEMU_BOOTING && !by_kill && qemu_tpm_problem(d->tpm)[0] != '\0')
+		snprintf(why, sizeof(why), "%s", qemu_tpm_problem(d->tpm));
 	if (!by_kill && qemu_standby_ended(d, why))
 		return;
 	qemu_teardown(d);

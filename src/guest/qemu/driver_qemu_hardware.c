@@ -139,6 +139,8 @@ const char *qemu_unreplicated(struct driver *d)
 
 	if (d->state == QEMU_EMPTY)
 		return "";
+	if (qemu_tpm_problem(d->tpm)[0] != '\0')
+		return qemu_tpm_problem(d->tpm);
 	if (d->unreplicated[0] != '\0' || !runs) /* a standby tracks nothing */
 		return d->unreplicated;
 	return tracker_observer_doubt(&d->observer);

@@ -31,6 +31,7 @@
 #include "qemu_recover.h"
 #include "qemu_resize.h"
 #include "qemu_stream.h"
+#include "qemu_tpm.h"
 #include "qemu_trial.h"
 #include "qmp.h"
 #include "rpc.h"
@@ -81,6 +82,7 @@ struct driver {
 
 	struct qemu_process *process;
 	struct qemu_processors processors;
+	struct qemu_tpm *tpm; /* of this emulator; NULL: none */
 	struct qmp *qmp;
 	struct rpc *rpc; /* to libremus-track.so; NULL: none */
 	struct qmp *pause[QEMU_PAUSE_MONITORS];

@@ -80,6 +80,8 @@ const char *qemu_unfit(struct driver *d)
 {
 	if (d->cpu.lacks[0] != '\0')
 		return d->cpu.lacks;
+	if (qemu_tpm_problem(d->tpm)[0] != '\0')
+		return qemu_tpm_problem(d->tpm);
 	return d->unfit[0] != '\0' ? d->unfit : d->images.refusal;
 }
 
@@ -274,6 +276,8 @@ static void rehearse(struct driver *d, const void *device_state, size_t bytes)
 	uint8_t *data;
 	size_t n;
 
+	if (d->trial == NULL && qemu_tpm_problem(d->tpm)[0] != '\0')
+		return; /* it would fail, and be repeated late */
 	if (d->tried || (d->trial == NULL && now_mono_ns() < d->trial_ns))
 		return;
 	if (d->trial == NULL)
@@ -300,7 +304,8 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 		return;
 	if (strcmp(t.machine, d->machine) != 0)
 		replace(d, &t);
-	else if (d->state == QEMU_STANDBY && (qemu_needs_other_cpu(d) || needs_other_images(d)))
+	else if (d->state == QEMU_STANDBY &&
+		 (qemu_needs_other_cpu(d) || needs_other_images(d) || qemu_tpm_lost(d->tpm)))
 		restart(d);
 	if (d->state != QEMU_STANDBY)
 		return;
@@ -373,7 +378,7 @@ static void go_on(struct driver *d)
 		replace(d, &t); /* and from there back here */
 		return;
 	}
-	if (qemu_needs_other_cpu(d) || !has_images(d)) {
+	if (qemu_needs_other_cpu(d) || !has_images(d) || qemu_tpm_lost(d->tpm)) {
 		restart(d);
 		return;
 	}

@@ -15,6 +15,7 @@
 #include "driver_qemu_priv.h"
 #include "qemu_nics.h"
 #include "qemu_uefi.h"
+#include "tpm_image.h"
 #include "tracker_log.h"
 #include "util.h"
 
@@ -153,6 +154,14 @@ static void ask_for_log(const struct driver *d)
 	tracker_log_ask(d->rpc, d->cfg->tracker, pages);
 }
 
+static int start_tpm(struct driver *d, int *qemu_fd, char *err, size_t err_bytes)
+{
+	struct qemu_start s;
+
+	qemu_start_words(d, &s);
+	return qemu_tpm_start(&d->tpm, d->loop, &s, qemu_fd, err, err_bytes);
+}
+
 static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
 		 const int pause_fd[QEMU_PAUSE_MONITORS], char *err, size_t err_bytes)
 {
@@ -196,8 +205,10 @@ static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
 		qb_log(LOG_WARNING, "%s: pauses will be longer: cannot open a channel to QEMU: %s",
 		       cfg->name, strerror(-rc));
 	ask_for_log(d);
-	rc = qemu_process_start(&d->process, &s, err, err_bytes);
-	for (int i = QEMU_FD_CLOCK; i <= QEMU_FD_RPC_FILE; i++)
+	rc = start_tpm(d, &s.fd[QEMU_FD_TPM], err, err_bytes);
+	if (rc == 0)
+		rc = qemu_process_start(&d->process, &s, err, err_bytes);
+	for (int i = QEMU_FD_CLOCK; i <= QEMU_FD_TPM; i++)
 		if (s.fd[i] >= 0)
 			close(s.fd[i]);
 	return rc;
@@ -273,6 +284,7 @@ void qemu_start_words(const struct driver *d, struct qemu_start *out)
 		.kvm = d->kvm,
 		.sandbox = d->sandbox,
 		.leave = d->leave,
+		.tpm = qemu_tpm_device(d->cfg, d->version),
 		.have_net = d->have_net,
 		.images = &d->images,
 		.hidden = &d->cpu.hidden,
@@ -395,6 +407,8 @@ int qemu_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 			       "nodes have", d->cfg->path, d->cfg->machine,
 			       d->emulator);
 	rc = disk_images_bootable(d->cfg, err, err_bytes);
+	if (rc == 0 && vm_config_tpm(d->cfg) != NULL)
+		rc = tpm_image_check(vm_config_tpm(d->cfg)->path[d->cfg->self], err, err_bytes);
 	if (rc == 0)
 		rc = start(d, net_fd, QEMU_BOOTING, err, err_bytes);
 	if (rc == 0)

@@ -17,6 +17,7 @@
 #include "qemu_places.h"
 #include "qemu_recover.h"
 #include "qemu_screen.h"
+#include "qemu_tpm.h"
 #include "qemu_uefi.h"
 #include "qemu_virtio.h"
 #include "qemu_words.h"
@@ -242,6 +243,7 @@ static void all_words(struct qemu_words *w, const struct qemu_start *s)
 	qemu_nics_words(w, s);
 	console(w, s);
 	qemu_uefi_words(w, c);
+	qemu_tpm_words(w, s);
 	qemu_screen_words(w, c);
 	qemu_disks_words(w, s);
 	payload(w, c);

@@ -41,8 +41,11 @@ enum qemu_fd {
 	QEMU_FD_CLOCK = QEMU_FD_PAUSE + QEMU_PAUSE_MONITORS, /* clock_preload.h */
 	QEMU_FD_RPC, /* rpc.h: its socket, */
 	QEMU_FD_RPC_FILE,
+	QEMU_FD_TPM, /* stream socket to remus-tpm */
 	QEMU_FD_END,
 };
+
+enum qemu_tpm_device { QEMU_TPM_NONE = 0, QEMU_TPM_PLAIN, QEMU_TPM_WITH_PPI }; /* qemu_tpm.h */
 
 struct qemu_cpu;
 
@@ -53,6 +56,7 @@ struct qemu_start {
 	bool kvm;      /* what accel=auto came to */
 	bool sandbox;  /* -sandbox is known */
 	enum qemu_leave leave;
+	enum qemu_tpm_device tpm;
 	bool have_net; /* the cards' descriptors are there */
 	bool populate; /* touch all of RAM first (tracker_wants_populated) */
 	bool incoming; /* standby: wait for a device state */

@@ -20,11 +20,11 @@ static bool matches(const char *pattern, const char *name)
 	return fnmatch(pattern, name, 0) == 0;
 }
 
-/* qemu_stream.h says why these need no replication. */
+/* qemu_stream.h says why these need no replication, and qemu_tpm.c what is lost with tpm-ppi. */
 static bool is_rom(const char *name, const char *line)
 {
 	static const char *const roms[] = {
-		"pc.bios", "isa-bios", "system.flash0", "*.rom", "/rom@*",
+		"pc.bios", "isa-bios", "system.flash0", "*.rom", "/rom@*", "tpm-ppi",
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(roms); i++)

@@ -11,6 +11,7 @@
 
 #include "qemu_load.h"
 #include "qemu_process.h"
+#include "qemu_tpm.h"
 #include "qmp.h"
 #include "util.h"
 
@@ -22,6 +23,7 @@ struct qemu_trial {
 	struct qemu_trial_start s;
 	enum trial_state state;
 	struct qemu_process *process;
+	struct qemu_tpm *tpm;
 	struct qmp *qmp;
 	struct qemu_load load;
 };
@@ -54,6 +56,8 @@ static void on_ended(void *ctx, const char *why)
 	const struct vm_config *cfg = t->s.start.cfg;
 	char line[400];
 
+	if (refused && qemu_tpm_problem(t->tpm)[0] != '\0')
+		why = qemu_tpm_problem(t->tpm);
 	if (t->state == LOADING && aborted(why)) {
 		snprintf(line, sizeof(line), "QEMU aborted while loading the device state: see "
 			 "%.200s/%s.trial.log", cfg->run_dir, cfg->name);
@@ -142,7 +146,12 @@ static int spawn(struct qemu_trial *t, int qmp_fd, char *err, size_t err_bytes)
 	s.fd[QEMU_FD_LOAD] = t->load.qemu_end;
 	snprintf(log, sizeof(log), "%s/%s.trial.log", cfg->run_dir, cfg->name);
 	rc = argv == NULL ? set_err(err, err_bytes, -ENOMEM, "out of memory") :
-			    qemu_process_start(&t->process, &s, err, err_bytes);
+			    qemu_tpm_start(&t->tpm, t->s.loop, &t->s.start, &s.fd[QEMU_FD_TPM], err,
+					   err_bytes);
+	if (rc == 0)
+		rc = qemu_process_start(&t->process, &s, err, err_bytes);
+	if (s.fd[QEMU_FD_TPM] >= 0)
+		close(s.fd[QEMU_FD_TPM]);
 	free(argv);
 	return rc;
 }
@@ -220,6 +229,7 @@ void qemu_trial_free(struct qemu_trial *t)
 		return;
 	qmp_destroy(t->qmp);
 	qemu_process_free(t->process);
+	qemu_tpm_free(t->tpm);
 	qemu_load_close(&t->load);
 	free(t);
 }

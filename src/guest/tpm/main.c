@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * main.c - remus-tpm (tpm_wire.h): QEMU's requests to what it takes for swtpm.
+ *
+ * A checkpoint gets the state from memory, so it depends on neither swtpm nor the disk.
+ */
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "config_value.h"
+#include "jail.h"
+#include "tpm_chip.h"
+#include "util.h"
+
+#define CHECK_EVERY_MS 1000
+#define FILE_BYTES_MAX (4 << 20) /* of swtpm's storage, and of the log */
+
+/* For each command of swtpm_wire.h, PTM_CAP_... of QEMU's backends/tpm/tpm_ioctl.h. */
+#define CAPABILITIES 0x378f
+
+struct server {
+	struct tpm_chip chip;
+	int data_fd;		 /* -1: QEMU has not sent it yet */
+	struct time_budget qemu; /* remusd ends a QEMU that hangs */
+};
+
+static int reply(struct server *s, const uint32_t *words, size_t n)
+{
+	return swtpm_write_words(TPM_FD_QEMU, words, n, &s->qemu);
+}
+
+static int reply_result(struct server *s, bool ok)
+{
+	return reply(s, (uint32_t[]){ ok ? 0 : SWTPM_FAILED }, 1);
+}
+
+static struct tpm_blob *blob_of(struct server *s, uint32_t type)
+{
+	return type == SWTPM_PERMANENT ? &s->chip.state->permanent :
+	       type == SWTPM_VOLATILE  ? &s->chip.state->transient :
+					 NULL;
+}
+
+static int get_blob(struct server *s, const uint32_t *args)
+{
+	const struct tpm_blob *blob = blob_of(s, args[1]);
+	int rc;
+
+	if (blob == NULL || blob->bytes == 0)
+		return reply(s, (uint32_t[]){ SWTPM_NO_BLOB, 0, 0, 0 }, 4);
+	rc = reply(s, (uint32_t[]){ 0, 0, blob->bytes, blob->bytes }, 4);
+	return rc < 0 ? rc : timed_write(TPM_FD_QEMU, blob->data, blob->bytes, &s->qemu);
+}
+
+static int set_blob(struct server *s, const uint32_t *args)
+{
+	struct tpm_blob *blob = blob_of(s, args[1]);
+	int rc = blob == NULL || s->chip.on ? -EPROTO :
+					      tpm_blob_read(TPM_FD_QEMU, blob, args[2], &s->qemu);
+
+	return rc < 0 ? rc : reply_result(s, true);
+}
+
+static size_t argument_words(uint32_t command)
+{
+	switch (command) {
+	case SWTPM_GET_BLOB:
+	case SWTPM_SET_BLOB:
+		return 3;
+	case SWTPM_INIT:
+	case SWTPM_SET_LOCALITY:
+	case SWTPM_RESET_ESTABLISHED:
+	case SWTPM_SET_BUFFER_SIZE:
+		return 1;
+	default:
+		return 0;
+	}
+}
+
+static int answer(struct server *s, uint32_t command, const uint32_t *args)
+{
+	switch (command) {
+	case SWTPM_GET_CAPABILITY:
+		return reply(s, (uint32_t[]){ 0, CAPABILITIES }, 2);
+	case SWTPM_INIT:
+		return reply_result(s, tpm_chip_power_on(&s->chip, args[0] & SWTPM_INIT_RESUME));
+	case SWTPM_STOP:
+	case SWTPM_SHUTDOWN:
+		s->chip.on = false;
+		return reply_result(s, true);
+	case SWTPM_GET_ESTABLISHED: /* only a dynamic launch sets it, which QEMU lacks */
+		return reply(s, (uint32_t[]){ 0, 0 }, 2);
+	case SWTPM_RESET_ESTABLISHED:
+		return reply_result(s, true);
+	case SWTPM_SET_LOCALITY:
+		s->chip.locality = (uint8_t)(args[0] >> 24);
+		return reply_result(s, true);
+	case SWTPM_GET_BLOB:
+		return get_blob(s, args);
+	case SWTPM_SET_BLOB:
+		return set_blob(s, args);
+	case SWTPM_SET_DATA_FD:
+		return reply_result(s, s->data_fd >= 0);
+	case SWTPM_SET_BUFFER_SIZE:
+		return reply(
+			s, (uint32_t[]){ 0, TPM_MESSAGE_MAX, TPM_MESSAGE_MAX, TPM_MESSAGE_MAX }, 4);
+	default:
+		return -EPROTO;
+	}
+}
+
+/* QEMU writes a request in one piece. */
+static int read_command(struct server *s, uint32_t *command)
+{
+	union {
+		struct cmsghdr header;
+		char room[CMSG_SPACE(sizeof(int))];
+	} control = { 0 };
+	struct iovec iov = { command, sizeof(*command) };
+	struct msghdr m = { .msg_iov = &iov,
+			    .msg_iovlen = 1,
+			    .msg_control = &control,
+			    .msg_controllen = CMSG_LEN(sizeof(int)) };
+	ssize_t n = recvmsg(TPM_FD_QEMU, &m, MSG_CMSG_CLOEXEC);
+
+	if (n != (ssize_t)sizeof(*command))
+		return n > 0 ? -EPROTO : -EPIPE;
+	*command = be32toh(*command);
+	if (CMSG_FIRSTHDR(&m) == NULL || control.header.cmsg_type != SCM_RIGHTS)
+		return 0;
+	if (s->data_fd >= 0)
+		return -EPROTO;
+	memcpy(&s->data_fd, CMSG_DATA(&control.header), sizeof(s->data_fd));
+	return 0;
+}
+
+static int on_request(struct server *s)
+{
+	uint32_t command = 0, args[SWTPM_WORDS_MAX] = { 0 };
+	int rc = read_command(s, &command);
+
+	if (rc == 0)
+		rc = swtpm_read_words(TPM_FD_QEMU, args, argument_words(command), &s->qemu);
+	return rc < 0 ? rc : answer(s, command, args);
+}
+
+/* The size in the header is the guest's.  QEMU writes what the guest gave it in one piece. */
+static int on_tpm_command(struct server *s)
+{
+	struct tpm_message command, response;
+	ssize_t n = recv(s->data_fd, command.data, sizeof(command.data), 0);
+
+	if (n <= 0)
+		return -EPIPE;
+	command.bytes = (uint32_t)n;
+	tpm_chip_execute(&s->chip, &command, &response);
+	return timed_write(s->data_fd, response.data, response.bytes, &s->qemu);
+}
+
+/* A request that has waited for a check comes before the next one. */
+static int serve(struct server *s)
+{
+	uint64_t checked_ns = now_mono_ns();
+	int rc = 0;
+
+	while (rc == 0) {
+		struct pollfd p[] = { { TPM_FD_QEMU, POLLIN, 0 }, { s->data_fd, POLLIN, 0 } };
+
+		if (poll(p, ARRAY_LEN(p), CHECK_EVERY_MS) < 0 && errno != EINTR)
+			return -errno;
+		s->qemu.ms = INT_MAX;
+		if (p[0].revents != 0) {
+			rc = on_request(s);
+		} else if (p[1].revents != 0) {
+			rc = on_tpm_command(s);
+			checked_ns = now_mono_ns();
+		}
+		if (rc == 0 && now_mono_ns() - checked_ns >= CHECK_EVERY_MS * NS_PER_MS) {
+			tpm_chip_check(&s->chip);
+			checked_ns = now_mono_ns();
+		}
+	}
+	return rc;
+}
+
+/* No core file gets the secrets.  A change of user clears the parent-death signal. */
+static int confine(uid_t user, char *err, size_t err_bytes)
+{
+	const struct rlimit none = { 0, 0 }, file = { FILE_BYTES_MAX, FILE_BYTES_MAX };
+	pid_t parent = getppid();
+	int rc = user == 0 ? 0 : jail_drop_rights_to(user, err, err_bytes);
+
+	if (rc < 0)
+		return rc;
+	if (setrlimit(RLIMIT_CORE, &none) < 0 || setrlimit(RLIMIT_FSIZE, &file) < 0 ||
+	    close_range(TPM_FD_QEMU, ~0u, CLOSE_RANGE_CLOEXEC) < 0 ||
+	    prctl(PR_SET_PDEATHSIG, SIGKILL) < 0)
+		return set_err(err, err_bytes, -errno, "cannot confine itself: %s",
+			       strerror(errno));
+	return getppid() == parent ? 0 : set_err(err, err_bytes, -ESRCH, "remusd has exited");
+}
+
+int main(int argc, char **argv)
+{
+	struct server s = { .data_fd = -1 };
+	char err[256];
+	uint64_t user;
+	int rc;
+
+	if ((argc != 2 && argc != 4) || parse_uint(argv[1], 0, UINT32_MAX - 1, &user) < 0) {
+		fputs("remus-tpm is started by remusd: see TPM in remus.conf(5)\n", stderr);
+		return 2;
+	}
+	if (confine((uid_t)user, err, sizeof(err)) < 0) {
+		fprintf(stderr, "%s\n", err);
+		return 1;
+	}
+	tpm_chip_open(&s.chip, argv[2], argc == 4 ? argv[3] : NULL);
+	rc = serve(&s);
+	swtpm_stop(&s.chip.swtpm);
+	if (rc == -EPIPE) /* QEMU has exited */
+		return 0;
+	fprintf(stderr, "cannot serve QEMU: %s\n", strerror(-rc));
+	return 1;
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * tpm_chip.h - a TPM that survives its swtpm.
+ *
+ * `state` is the TPM, and swtpm only computes.  A command is a transaction: swtpm executes it, the
+ * new state is fetched, its permanent part is stored, and only then does the guest get the response.
+ * If a step fails, that swtpm is killed, and the next one begins with the state before the command.
+ *
+ * QEMU saves its devices only between commands (tpm_backend_finish_sync() in its
+ * backends/tpm/tpm_backend.c).  So the guest sees a response no earlier than in the epoch that has
+ * its write.  A checkpoint may have a state whose write is in the next epoch; a resume therefore
+ * stores the state again.
+ *
+ * No call blocks for as long as remusd waits for QEMU, which would end the guest.
+ */
+#ifndef REMUS_TPM_CHIP_H
+#define REMUS_TPM_CHIP_H
+
+#include "swtpm.h"
+#include "tpm_disk.h"
+#include "tpm_wire.h"
+
+struct tpm_chip {
+	struct tpm_state *state; /* never NULL */
+	struct tpm_disk disk;	 /* no socket: a trial */
+	uint8_t locality;
+	bool on;
+	/* private */
+	struct tpm_state *next;
+	struct swtpm swtpm;
+	bool disk_is_current;
+	char problem[TPM_PROBLEM_BYTES];
+};
+
+/* Once for each process.  Starts a swtpm that waits. */
+void tpm_chip_open(struct tpm_chip *t, const char *socket, const char *export);
+/* A boot or a reset; with `resume` the caller has filled in t->state.  False: the guest must not
+ * begin to run.  One that runs already is never refused (S10). */
+bool tpm_chip_power_on(struct tpm_chip *t, bool resume);
+/* `command` is the guest's, and may have any bytes.  There always is a response. */
+void tpm_chip_execute(struct tpm_chip *t, const struct tpm_message *command,
+		      struct tpm_message *response);
+/* Periodically: replaces a swtpm that has exited or hangs (S11). */
+void tpm_chip_check(struct tpm_chip *t);
+
+#endif

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * tpm_wire.h - how remusd starts remus-tpm, the process between QEMU and swtpm.
+ *
+ *	remus-tpm USER [SOCKET EXPORT]
+ *
+ * USER is the number of the user that it becomes; 0: it stays root.  The store's export has the
+ * TPM's permanent state.  Without one it serves a trial: it stores nothing, and refuses a device
+ * state that swtpm cannot load.
+ */
+#ifndef REMUS_TPM_WIRE_H
+#define REMUS_TPM_WIRE_H
+
+#define TPM_ENGINE "swtpm" /* looked up in PATH */
+#define TPM_PROBLEM_BYTES 256
+
+enum tpm_fd {
+	TPM_FD_QEMU = 3, /* stream socket: the control channel of QEMU's TPM back end */
+	/* SOCK_SEQPACKET: a text with its NUL whenever it changes, and before the reply to QEMU that
+	 * it explains: why the TPM does not work; "": it works again. */
+	TPM_FD_PROBLEM,
+	TPM_FD_END,
+};
+
+#endif

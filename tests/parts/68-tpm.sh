@@ -1,0 +1,9 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# a tiny guest's TPM survives its processes and its nodes
+# when: all
+# runs: beside
+
+packages_need lab
+t_gcc_build || exit 1
+t_run TPM env "top_builddir=$GCC_BUILD" bash "$SRC/tests/unit/guest_tpm.sh"
