@@ -34,6 +34,8 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_move.c \
 	src/ctl/remusctl_progress.c \
 	src/ctl/remusctl_protect.c \
+	src/ctl/remusctl_quiesce.c \
+	src/ctl/remusctl_quiesce.h \
 	src/ctl/remusctl_recoveries.c \
 	src/ctl/remusctl_reload.c \
 	src/ctl/remusctl_resize.c \

@@ -123,6 +123,9 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case '9':
 		ctl->dry_run = true;
 		return 0;
+	case 'Z':
+		ctl->quiesce = true;
+		return 0;
 	case 'U':
 		ctl->unattended = true;
 		return 0;

@@ -33,6 +33,7 @@ struct ctl {
 	bool cpu_models;	/* check: list the CPU models instead */
 	const char *among;	/* only those in this file; NULL: all */
 	bool stale;		/* snapshot: also of disks that are not current */
+	bool quiesce;		/* snapshot: freeze the guest's file systems */
 	bool unattended;	/* start: no administrator chooses this node */
 	uint64_t generation_above; /* start: at least one more than this */
 	const char *disk;	/* snapshot: which one; NULL: the only one */

@@ -103,6 +103,7 @@ static const struct ctl_option options[] = {
 	{ "among", 'N', "FILE", "check", true, "without remusd: only those of this list" },
 	{ "disk", 'K', "PATH", "snapshot restore resize", true, "which of several disks" },
 	{ "stale", 'O', "", "snapshot", true, "also if the disks here are not current" },
+	{ "quiesce", 'Z', "", "snapshot", true, "freeze the guest's file systems by its agent" },
 	{ "unattended", 'U', "", "start", true, "boot from no disk that is in doubt" },
 	{ "interval", 'I', "TIME", "estimate", true, "between checkpoints (the VM's, or 25ms)" },
 	{ "link", 'L', "MBIT", "estimate", true, "the link's speed in Mbit/s (10000)" },

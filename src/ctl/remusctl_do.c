@@ -253,7 +253,7 @@ enum ctl_exit ctl_shutdown(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (!ctl->timeout_given)
 		patient.timeout_ms = SHUTDOWN_MS;
 	if (screen_is(stderr))
-		fprintf(stderr, "%s: its power button is pressed; Ctrl-C ends only this wait\n",
+		fprintf(stderr, "%s: it is asked to power down; Ctrl-C ends only this wait\n",
 			ctl->vm);
 	x = do_request(&patient, json_pack("{s:s}", "cmd", "shutdown"), err, err_bytes);
 	if (x == CTL_DONE && !ctl->json)

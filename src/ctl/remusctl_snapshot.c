@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "remusctl_images.h"
+#include "remusctl_quiesce.h"
 #include "unix_connect.h"
 #include "util.h"
 #include "vm_config.h"
@@ -74,9 +75,10 @@ static void close_files(struct images *v)
 /* ---- taking them ---- */
 
 /* The names of the disks with their files, and the answer, however long that takes. */
-static enum ctl_exit ask_store(int fd, const struct images *v, char *err,
-			       size_t err_bytes)
+static enum ctl_exit ask_store(const struct ctl *ctl, struct quiesce *q, int fd,
+			       const struct images *v, char *err, size_t err_bytes)
 {
+	static const char begun[] = "begun\n";
 	struct pollfd p = { .fd = fd, .events = POLLIN };
 	char answer[1024], line[VM_DISKS_MAX * 16 + 16];
 	struct iovec iov = { .iov_base = line };
@@ -89,7 +91,8 @@ static enum ctl_exit ask_store(int fd, const struct images *v, char *err,
 	size_t n = 0;
 	ssize_t got;
 
-	iov.iov_len = (size_t)snprintf(line, sizeof(line), "snapshot");
+	iov.iov_len = (size_t)snprintf(line, sizeof(line),
+				       ctl->quiesce ? "snapshot-notify" : "snapshot");
 	with.align.cmsg_len = CMSG_LEN(v->n * sizeof(int));
 	for (unsigned int i = 0; i < v->n; i++) {
 		iov.iov_len += (size_t)snprintf(line + iov.iov_len,
@@ -105,6 +108,12 @@ static enum ctl_exit ask_store(int fd, const struct images *v, char *err,
 			continue;
 		got = recv(fd, answer + n, sizeof(answer) - 1 - n, 0);
 		n += got > 0 ? (size_t)got : 0;
+		if (n < strlen(begun) || memcmp(answer, begun, strlen(begun)) != 0)
+			continue;
+		if (quiesce_end(ctl, q, CTL_DONE, err, err_bytes) != CTL_DONE)
+			return CTL_REFUSED;
+		n -= strlen(begun);
+		memmove(answer, answer + strlen(begun), n);
 	}
 	answer[n] = '\0';
 	answer[strcspn(answer, "\n")] = '\0';
@@ -180,8 +189,8 @@ static void tell(const struct ctl *ctl, struct vm_config *cfg, const struct imag
 	int self = vm_config_self(cfg, NULL, why, sizeof(why)) == 1;
 
 	if (ctl->json) {
-		printf("{\"ok\": true, \"time\": %lld, \"current\": %s}\n", (long long)m->time,
-		       m->current ? "true" : "false");
+		printf("{\"ok\": true, \"time\": %lld, \"current\": %s%s}\n", (long long)m->time,
+		       m->current ? "true" : "false", ctl->quiesce ? ", \"quiesced\": true" : "");
 		return;
 	}
 	for (unsigned int i = 0; i < v->n; i++)
@@ -199,6 +208,7 @@ static enum ctl_exit take(const struct ctl *ctl, struct vm_config *cfg,
 {
 	enum ctl_exit x = images_choose(ctl, cfg, v, err, err_bytes);
 	char path[PATH_MAX];
+	struct quiesce quiesce = { 0 };
 	struct moment moment;
 	int fd;
 
@@ -218,8 +228,13 @@ static enum ctl_exit take(const struct ctl *ctl, struct vm_config *cfg,
 	set_moment(&moment, time(NULL), true);
 	if (x == CTL_DONE && !cfg->shared)
 		x = find_moment(ctl, &moment, err, err_bytes);
+	if (x == CTL_DONE && ctl->quiesce) {
+		x = quiesce_begin(ctl, &quiesce, fd, err, err_bytes);
+		set_moment(&moment, time(NULL), true);
+	}
 	if (x == CTL_DONE)
-		x = ask_store(fd, v, err, err_bytes);
+		x = ask_store(ctl, &quiesce, fd, v, err, err_bytes);
+	x = quiesce_end(ctl, &quiesce, x, err, err_bytes);
 	close(fd);
 	for (unsigned int i = 0; x == CTL_DONE && i < v->n; i++)
 		if (set_time(&v->of[i], &moment, err, err_bytes) < 0 ||

@@ -218,6 +218,27 @@ static void rows_traffic(FILE *f, const json_t *s)
 		fprintf(f, "  %-10s pauses use QMP: %s\n", "", show_str(s, "pause_by_reason"));
 }
 
+static void row_guest(FILE *f, const json_t *s)
+{
+	static const struct {
+		const char *state, *text;
+	} states[] = {
+		{ "responding", "its agent responds" },
+		{ "silent", "its agent does not respond: is qemu-ga running in the guest?" },
+		{ "frozen", "its file systems are frozen for a snapshot" },
+		{ "thawing", "its file systems may be frozen until its agent responds" },
+	};
+	const json_t *addresses = json_object_get(s, "guest_addresses");
+
+	for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++)
+		if (strcmp(show_str(s, "guest_agent"), states[i].state) == 0)
+			fprintf(f, "  %-10s %s\n", "guest", states[i].text);
+	for (size_t i = 0; i < json_array_size(addresses); i++)
+		if (json_is_string(json_array_get(addresses, i)))
+			fprintf(f, "  %-10s %s\n", i == 0 ? "addresses" : "",
+				json_string_value(json_array_get(addresses, i)));
+}
+
 void show_status(FILE *f, const json_t *s)
 {
 	const char *conflict = show_str(s, "disks_conflict");
@@ -236,6 +257,7 @@ void show_status(FILE *f, const json_t *s)
 		fprintf(f, "  %-10s held for %lld ms: %s\n", "output",
 			show_num(s, "output_held_ms"), show_str(s, "output_held"));
 	rows_peer(f, s);
+	row_guest(f, s);
 	rows_epochs(f, s);
 	rows_traffic(f, s);
 	if (*recovery != '\0' && strcmp(recovery, "off") != 0)

@@ -94,6 +94,10 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_virtio.h \
 	src/guest/qemu/qemu_words.c \
 	src/guest/qemu/qemu_words.h \
+	src/guest/qga.c \
+	src/guest/qga.h \
+	src/guest/qga_wire.c \
+	src/guest/qga_wire.h \
 	src/guest/qmp.c \
 	src/guest/qmp.h \
 	src/guest/ram_file.c \

@@ -245,10 +245,20 @@ void store_control_answer(struct store *s, const char *line,
 		error(answer, rc, NULL);
 }
 
+struct listener {
+	int fd;
+	bool notify; /* it waits to learn that the snapshot's moment has passed */
+};
+
+/* The first call comes after the snapshot has begun. */
 static bool is_heard(void *ctx)
 {
-	struct pollfd p = { .fd = *(const int *)ctx };
+	struct listener *l = ctx;
+	struct pollfd p = { .fd = l->fd };
 
+	if (l->notify && write_fully(l->fd, "begun\n", 6) != 0)
+		return false;
+	l->notify = false;
 	return poll(&p, 1, 0) == 0;
 }
 
@@ -314,8 +324,9 @@ static char *next_line(struct requests *r)
 }
 
 /* "DISK...", with a file for each. */
-static void snapshot(struct store *s, char *words, struct requests *r, char *answer)
+static void snapshot(struct store *s, char *words, struct requests *r, bool notify, char *answer)
 {
+	struct listener l = { r->from, notify };
 	struct store_image image[HELD_DISKS_MAX];
 	char why[STORE_ANSWER_MAX - 10], *save = NULL;
 	unsigned int n = 0;
@@ -328,7 +339,7 @@ static void snapshot(struct store *s, char *words, struct requests *r, char *ans
 		error(answer, 0, "snapshot takes names of disks, and a file with each");
 		return;
 	}
-	rc = store_snapshot(s, image, n, is_heard, &r->from, why, sizeof(why));
+	rc = store_snapshot(s, image, n, is_heard, &l, why, sizeof(why));
 	if (rc != 0)
 		error(answer, rc, why);
 	else
@@ -342,7 +353,9 @@ void store_control_run(struct store *s, int fd)
 
 	while ((end = next_line(&r)) != NULL) {
 		if (strncmp(r.line, "snapshot ", 9) == 0)
-			snapshot(s, r.line + 9, &r, answer);
+			snapshot(s, r.line + 9, &r, false, answer);
+		else if (strncmp(r.line, "snapshot-notify ", 16) == 0)
+			snapshot(s, r.line + 16, &r, true, answer);
 		else
 			store_control_answer(s, r.line, answer);
 		strcat(answer, "\n");

@@ -30,6 +30,8 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_drift.c \
 	src/vm/vm_drift.h \
 	src/vm/vm_fitness.c \
+	src/vm/vm_guest_agent.c \
+	src/vm/vm_guest_agent.h \
 	src/vm/vm_history.c \
 	src/vm/vm_history.h \
 	src/vm/vm_internal.h \

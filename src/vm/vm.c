@@ -49,6 +49,7 @@ void vm_set_phase(struct vm *vm, enum vm_phase phase)
 	vm->phase = phase;
 	if (phase != VM_BACKUP)
 		vm_takeover_forget(vm);
+	vm_guest_agent_phase(vm);
 	vm_move_phase(vm);
 	vm_unmap_ends(vm);
 }
@@ -431,7 +432,7 @@ void vm_end_guest(struct vm *vm)
 
 	vm->end_wanted = true;
 	/* Epochs go on meanwhile: what it says last is seen, too. */
-	if (ns != 0 && driver_powerdown(&vm->env) == 0 &&
+	if (ns != 0 && vm_guest_agent_powerdown(vm) == 0 &&
 	    resting_timer_add(vm->env.loop, QB_LOOP_MED, ns, vm, on_end_late,
 			      &vm->end_timer) == 0)
 		vm->end_armed = true;
@@ -839,6 +840,7 @@ void vm_free(struct vm *vm)
 	vm_arbiter_forget(vm);
 	vm_takeover_forget(vm);
 	peer_ask_cancel(vm->peer_ask);
+	vm_guest_agent_free(vm);
 	vm_move_free(vm);
 	vm_models_free(vm);
 	vm_source_free(vm);

@@ -15,6 +15,7 @@
 #include "takeover.h"
 #include "vm.h"
 #include "vm_drift.h"
+#include "vm_guest_agent.h"
 #include "vm_models.h"
 #include "vm_recoveries.h"
 #include "vm_source.h"
@@ -95,6 +96,7 @@ struct vm {
 	struct vm_models models;
 	struct vm_drift drift;
 	struct resize *resize;		/* vm_resize.c; NULL: none is under way */
+	struct guest_agent *guest_agent; /* NULL: none, or no guest runs here */
 	struct move *move;		/* vm_move.c; NULL: none is under way */
 };
 

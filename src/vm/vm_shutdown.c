@@ -21,6 +21,7 @@ static void on_late(void *data)
 
 	vm->end_armed = false;
 	vm->end_wanted = false; /* if it ends later, that is its own doing */
+	vm_guest_agent_cancel_powerdown(vm);
 	snprintf(why, sizeof(why), "the guest runs on: it did not power down within %u s "
 		 "(shutdown_timeout): shut it down from within ('remusctl console %s'), or end it by "
 		 "force: 'remusctl demote %s --end'", vm->env.cfg->shutdown_timeout_ms / 1000, name,
@@ -36,6 +37,7 @@ void vm_shutdown_yield(struct vm *vm)
 	if (vm->end_armed)
 		resting_timer_del(vm->env.loop, vm->end_timer);
 	vm->end_armed = vm->end_wanted = vm->may_yield = false;
+	vm_guest_agent_cancel_powerdown(vm);
 	vm_pending_error(vm, "the guest was asked to power down, and another command came: see "
 			     "its status");
 }
@@ -53,8 +55,9 @@ void vm_shut_down(struct vm *vm)
 		vm_pending_error(vm, why);
 		return;
 	}
-	if (driver_powerdown(&vm->env) < 0 ||
+	if (vm_guest_agent_powerdown(vm) < 0 ||
 	    resting_timer_add(vm->env.loop, QB_LOOP_MED, ns, vm, on_late, &vm->end_timer) < 0) {
+		vm_guest_agent_cancel_powerdown(vm);
 		vm_pending_error(vm, "the guest cannot be asked just now: try again");
 		return;
 	}

@@ -152,6 +152,7 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req)
 	status = status_to_json(&st);
 	vm_source_add_status(vm, &st, status);
 	vm_drift_add_status(vm, status);
+	vm_guest_agent_add_status(vm, status);
 	ipc_reply_ok(req, status);
 	if (vm->on_change != NULL)
 		on_change_asked(vm->on_change);

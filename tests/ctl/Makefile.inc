@@ -3,7 +3,9 @@
 
 CTL_SH = \
 	tests/ctl/test_console.sh \
+	tests/ctl/test_guest_agent.sh \
 	tests/ctl/test_move.sh \
 	tests/ctl/test_screens.sh
 TESTS += $(CTL_SH)
 EXTRA_DIST += $(CTL_SH) tests/ctl/on_terminal.py tests/ctl/serial_port.py
+EXTRA_DIST += tests/ctl/fake_guest_agent.py

@@ -68,6 +68,7 @@ UNIT_TESTS = \
 	tests/unit/test_qemu_ram_list \
 	tests/unit/test_qemu_stream \
 	tests/unit/test_guest_time \
+	tests/unit/test_qga_wire \
 	tests/unit/test_qmp \
 	tests/unit/test_receiver \
 	tests/unit/test_receiver_threads \
@@ -340,6 +341,9 @@ tests_unit_test_qemu_stream_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_guest_time_SOURCES = tests/unit/test_guest_time.c
 tests_unit_test_guest_time_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_qga_wire_SOURCES = tests/unit/test_qga_wire.c
+tests_unit_test_qga_wire_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_qmp_SOURCES = tests/unit/test_qmp.c
 tests_unit_test_qmp_LDADD = $(UNIT_LIBS)
