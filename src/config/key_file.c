@@ -5,9 +5,11 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -149,4 +151,18 @@ int key_file_read(const char *path, uint8_t key[VM_KEY_BYTES_MAX],
 	}
 	explicit_bzero(buf, sizeof(buf));
 	return rc;
+}
+
+int key_file_read_pair(const char *path, struct key_pair *keys, char *err, size_t err_bytes)
+{
+	char other[PATH_MAX + sizeof(KEY_FILE_OTHER)];
+	int rc;
+
+	memset(keys, 0, sizeof(*keys));
+	rc = key_file_read(path, keys->key, &keys->key_bytes, err, err_bytes);
+	if (rc < 0)
+		return rc;
+	snprintf(other, sizeof(other), "%s" KEY_FILE_OTHER, path);
+	rc = key_file_read(other, keys->other, &keys->other_bytes, err, err_bytes);
+	return rc == -ENOENT ? 0 : rc;
 }

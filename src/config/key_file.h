@@ -19,4 +19,15 @@
 int key_file_read(const char *path, uint8_t key[VM_KEY_BYTES_MAX],
 		  size_t *key_bytes, char *err, size_t err_bytes);
 
+/* While `remusctl rekey` changes a key, the old or the new one is in a second file. */
+#define KEY_FILE_OTHER ".other"
+
+struct key_pair {
+	uint8_t key[VM_KEY_BYTES_MAX], other[VM_KEY_BYTES_MAX];
+	size_t key_bytes, other_bytes; /* the latter is 0 without that file */
+};
+
+/* As key_file_read(), of both files. */
+int key_file_read_pair(const char *path, struct key_pair *keys, char *err, size_t err_bytes);
+
 #endif

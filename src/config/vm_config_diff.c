@@ -19,6 +19,7 @@ static const struct {
 	{ "recover", CONFIG_NOW },
 	{ "shutdown_timeout", CONFIG_NOW },
 	{ "parallel_syncs", CONFIG_NOW },
+	{ "key_file", CONFIG_NOW },
 	{ "source", CONFIG_AT_RESTART },
 	{ "verify", CONFIG_AT_RESTART },
 	{ "verify_rate", CONFIG_AT_RESTART },

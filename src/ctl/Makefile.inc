@@ -37,6 +37,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_quiesce.c \
 	src/ctl/remusctl_quiesce.h \
 	src/ctl/remusctl_recoveries.c \
+	src/ctl/remusctl_rekey.c \
 	src/ctl/remusctl_reload.c \
 	src/ctl/remusctl_resize.c \
 	src/ctl/remusctl_restore.c \
@@ -65,6 +66,8 @@ src_remusctl_SOURCES += \
 	src/ctl/node_files.h \
 	src/ctl/node_group.c \
 	src/ctl/node_group.h \
+	src/ctl/node_key.c \
+	src/ctl/node_key.h \
 	src/ctl/node_link.c \
 	src/ctl/node_link.h \
 	src/ctl/node_remove.c \

@@ -8,6 +8,7 @@
 
 #include "host_fit.h"
 #include "node_allow.h"
+#include "node_key.h"
 #include "node_remove.h"
 #include "remusctl.h"
 #include "util.h"
@@ -317,6 +318,11 @@ static int op_remove(struct call *c)
 			   sizeof(c->err));
 }
 
+static int op_key(struct call *c)
+{
+	return node_key_step(c->files, c->conf.cfg, c->request, c->reply, c->err, sizeof(c->err));
+}
+
 /* Each returns 0, or -errno with a line in c->err. */
 static const struct operation {
 	const char *name;
@@ -326,7 +332,7 @@ static const struct operation {
 	{ "lock", op_lock, false },	 { "read", op_read, false },
 	{ "prepare", op_prepare, true }, { "commit", op_commit, true },
 	{ "forget", op_forget, true },	 { "remusd", op_remusd, false },
-	{ "remove", op_remove, true },
+	{ "remove", op_remove, true },	 { "key", op_key, true },
 };
 
 static int dispatch(struct call *c)

@@ -16,6 +16,8 @@ struct conn_params env_conn(const struct env *env, const struct conn_ops *ops, v
 		.psk_identity = cfg->name,
 		.psk = cfg->key,
 		.psk_bytes = cfg->key_bytes,
+		.other_psk = env->other_key,
+		.other_psk_bytes = env->other_key_bytes,
 		.apart = env->apart,
 		.threads = thread_pool_size(cfg->encode_threads),
 		.heartbeat_ms = cfg->heartbeat_ms,

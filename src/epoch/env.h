@@ -33,6 +33,8 @@ struct env {
 	qb_loop_t *loop;
 	struct apart *apart; /* reads what peers send; NULL: remusd does */
 	struct vm_config *cfg;
+	uint8_t other_key[VM_KEY_BYTES_MAX]; /* key_file.h */
+	size_t other_key_bytes;
 	int self; /* index of this node in cfg->node */
 	const struct driver_ops *dops;
 	struct driver *driver;

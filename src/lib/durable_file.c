@@ -48,8 +48,7 @@ static int open_surely(const char *path, int flags)
 	return fd < 0 ? -errno : fd;
 }
 
-/* fsync the directory that holds `path`, so that a rename in it lasts. */
-static int sync_parent(const char *path)
+int durable_file_sync_dir(const char *path)
 {
 	char dir[PATH_MAX];
 	const char *slash = strrchr(path, '/');
@@ -205,7 +204,7 @@ int durable_file_write(const char *path, const void *data, size_t bytes)
 	if (rc == 0)
 		rc = change_names(spare, path);
 	if (rc == 0)
-		rc = sync_parent(path);
+		rc = durable_file_sync_dir(path);
 	/* Of no concern to what was just written; asked about by
 	 * durable_file_keep_room(). */
 	if (rc == 0)
@@ -241,7 +240,7 @@ int durable_file_keep_room(const char *path)
 	if (rc == 0)
 		rc = keep_room(spare);
 	if (rc == 0)
-		rc = sync_parent(path);
+		rc = durable_file_sync_dir(path);
 	if (rc == 0)
 		rc = give_room(path);
 	keep_descriptor();

@@ -24,6 +24,9 @@
  * new. */
 int durable_file_write(const char *path, const void *data, size_t bytes);
 
+/* fsync the directory that holds `path`, so that a rename in it lasts.  0 or -errno. */
+int durable_file_sync_dir(const char *path);
+
 /* Make the room that the next durable_file_write() of `path` needs, before it is
  * needed.  0; or -errno: that one may fail now.  `path` itself need not be there,
  * and keeps its content. */

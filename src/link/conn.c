@@ -39,10 +39,29 @@ static int32_t on_fd(int32_t fd, int32_t revents, void *data);
 static void on_timer(void *data);
 static void on_kick(void *data);
 
+/* What a second attempt needs. */
+struct redial {
+	struct conn_params params;
+	struct sockaddr_storage addr;
+	socklen_t addr_bytes;
+	uint8_t copies[]; /* the key, then the identity */
+};
+
+static int redial(struct conn *c, char *err, size_t err_bytes);
+
 /* ---- life and death ---- */
+
+static void forget_redial(struct conn *c)
+{
+	if (c->redial != NULL)
+		explicit_bzero(c->redial->copies, c->redial->params.psk_bytes);
+	free(c->redial);
+	c->redial = NULL;
+}
 
 static void conn_free(struct conn *c)
 {
+	forget_redial(c);
 	ring_free(&c->out);
 	free(c->in);
 	free(c);
@@ -161,6 +180,7 @@ static void come_up(struct conn *c)
 	c->listener = NULL;
 	if (listener != NULL)
 		conn_listener_drop(listener, c, NULL);
+	forget_redial(c);
 	c->state = UP;
 	backlog_init(&c->backlog);
 	c->received_ns = now_mono_ns();
@@ -183,7 +203,7 @@ static void shake_hands(struct conn *c)
 		come_up(c);
 	else if (rc == -EAGAIN)
 		conn_poll(c);
-	else
+	else if (c->redial == NULL || redial(c, why, sizeof(why)) < 0)
 		conn_end(c, rc, why);
 }
 
@@ -309,6 +329,80 @@ static void set_options(int fd, uint32_t timeout_ms)
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof(ms));
 }
 
+/* On c->fd, which is not polled yet. */
+static int open_channel(struct conn *c, const struct conn_params *p, enum tls_side side, char *err,
+			size_t err_bytes)
+{
+	int events = side == TLS_CLIENT ? POLLOUT : POLLIN;
+	int rc;
+
+	c->state = side == TLS_CLIENT ? CONNECTING : HANDSHAKE;
+	c->began_ns = now_mono_ns();
+	set_options(c->fd, p->timeout_ms);
+	rc = channel_open(&c->channel, p->apart, p->threads, side, c->fd, p->psk_identity, p->psk,
+			  p->psk_bytes, err, err_bytes);
+	if (rc < 0)
+		return rc;
+	c->polled_fd = c->fd;
+	rc = qb_loop_poll_add(c->loop, PRIORITY, c->fd, events, c, on_fd);
+	if (rc < 0)
+		return set_err(err, err_bytes, rc, "%s: cannot poll: %s", c->peer, strerror(-rc));
+	c->events = events;
+	return 0;
+}
+
+/* A socket that is connecting, or -errno. */
+static int dial(const struct sockaddr *addr, socklen_t addr_bytes)
+{
+	int fd = socket(addr->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int rc;
+
+	if (fd < 0)
+		return -errno;
+	if (connect(fd, addr, addr_bytes) == 0 || errno == EINPROGRESS)
+		return fd;
+	rc = -errno;
+	close(fd);
+	return rc;
+}
+
+/* After any failed handshake: a reset may overtake the alert that names the key. */
+static int redial(struct conn *c, char *err, size_t err_bytes)
+{
+	int fd = dial((struct sockaddr *)&c->redial->addr, c->redial->addr_bytes);
+	int rc;
+
+	if (fd < 0)
+		return fd;
+	conn_tear_down(c);
+	c->events = 0;
+	c->fd = fd;
+	rc = open_channel(c, &c->redial->params, TLS_CLIENT, err, err_bytes);
+	forget_redial(c);
+	if (rc == 0)
+		arm_timer(c);
+	return rc;
+}
+
+/* Without memory only the first key is tried. */
+static void plan_redial(struct conn *c, const struct conn_params *p, const struct sockaddr *addr,
+			socklen_t addr_bytes)
+{
+	size_t identity_bytes = strlen(p->psk_identity) + 1;
+	struct redial *r = malloc(sizeof(*r) + p->other_psk_bytes + identity_bytes);
+
+	if (r == NULL)
+		return;
+	r->params = *p;
+	r->params.psk = memcpy(r->copies, p->other_psk, p->other_psk_bytes);
+	r->params.psk_bytes = p->other_psk_bytes;
+	r->params.psk_identity = memcpy(r->copies + p->other_psk_bytes, p->psk_identity,
+					identity_bytes);
+	memcpy(&r->addr, addr, addr_bytes);
+	r->addr_bytes = addr_bytes;
+	c->redial = r;
+}
+
 /* Takes `fd`, also on failure. */
 static int conn_new(struct conn **out, const struct conn_params *p, int fd,
 		    enum tls_side side, const char *peer, char *err,
@@ -325,29 +419,14 @@ static int conn_new(struct conn **out, const struct conn_params *p, int fd,
 		return set_err(err, err_bytes, -ENOMEM, "%s: out of memory",
 			       peer);
 	}
-	c->state = side == TLS_CLIENT ? CONNECTING : HANDSHAKE;
 	c->loop = p->loop;
 	c->fd = fd;
 	c->ops = p->ops;
 	c->ctx = p->ctx;
 	c->heartbeat_ms = p->heartbeat_ms;
 	c->timeout_ms = p->timeout_ms;
-	c->began_ns = now_mono_ns();
 	snprintf(c->peer, sizeof(c->peer), "%s", peer);
-	set_options(fd, p->timeout_ms);
-	rc = channel_open(&c->channel, p->apart, p->threads, side, fd, p->psk_identity, p->psk,
-			  p->psk_bytes, err, err_bytes);
-	if (rc == 0) {
-		int events = side == TLS_CLIENT ? POLLOUT : POLLIN;
-
-		c->polled_fd = fd;
-		rc = qb_loop_poll_add(c->loop, PRIORITY, fd, events, c, on_fd);
-		if (rc < 0)
-			set_err(err, err_bytes, rc, "%s: cannot poll: %s", peer,
-				strerror(-rc));
-		else
-			c->events = events;
-	}
+	rc = open_channel(c, p, side, err, err_bytes);
 	if (rc < 0) {
 		conn_tear_down(c);
 		conn_free(c);
@@ -378,17 +457,13 @@ int conn_connect(struct conn **out, const struct conn_params *p,
 
 	*out = NULL;
 	conn_addr_to_str(peer, addr, addr_bytes);
-	fd = socket(addr->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC,
-		    0);
-	if (fd < 0 || (connect(fd, addr, addr_bytes) < 0 &&
-		       errno != EINPROGRESS)) {
-		rc = -errno;
-		if (fd >= 0)
-			close(fd);
-		return set_err(err, err_bytes, rc, "%s: %s", peer,
-			       strerror(-rc));
-	}
-	return conn_new(out, p, fd, TLS_CLIENT, peer, err, err_bytes);
+	fd = dial(addr, addr_bytes);
+	if (fd < 0)
+		return set_err(err, err_bytes, fd, "%s: %s", peer, strerror(-fd));
+	rc = conn_new(out, p, fd, TLS_CLIENT, peer, err, err_bytes);
+	if (*out != NULL && p->other_psk_bytes > 0)
+		plan_redial(*out, p, addr, addr_bytes);
+	return rc;
 }
 
 /* ---- the owner's calls ---- */

@@ -54,6 +54,8 @@ struct conn_params {
 	const char *psk_identity; /* the VM's name */
 	const uint8_t *psk;	  /* copied */
 	size_t psk_bytes;
+	const uint8_t *other_psk; /* conn_connect() tries it if the handshake fails; copied */
+	size_t other_psk_bytes;	  /* 0: there is none */
 	struct apart *apart;	  /* TLS is done there; NULL: here */
 	unsigned int threads;	  /* the most that TLS uses in `apart`; 0 is 1 */
 	uint32_t heartbeat_ms;
@@ -83,6 +85,8 @@ int conn_listen(struct conn_listener **out, const struct conn_params *p,
 		size_t err_bytes);
 /* "", or one line: what it waits for until it can listen. */
 const char *conn_listener_waits(const struct conn_listener *l);
+/* For the connections that are accepted from now on.  0 or -ENOMEM. */
+int conn_listener_set_psk(struct conn_listener *l, const uint8_t *psk, size_t psk_bytes);
 void conn_listener_close(struct conn_listener *l);
 
 /* Queue a whole frame; it is copied (the hot path uses conn_reserve below).

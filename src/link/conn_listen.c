@@ -140,17 +140,29 @@ static int open_socket(const struct sockaddr *addr, socklen_t addr_bytes)
 	return fd;
 }
 
+int conn_listener_set_psk(struct conn_listener *l, const uint8_t *psk, size_t psk_bytes)
+{
+	uint8_t *copy = malloc(psk_bytes > 0 ? psk_bytes : 1);
+
+	if (copy == NULL)
+		return -ENOMEM;
+	memcpy(copy, psk, psk_bytes);
+	if (l->psk != NULL)
+		explicit_bzero(l->psk, l->params.psk_bytes);
+	free(l->psk);
+	l->params.psk = l->psk = copy;
+	l->params.psk_bytes = psk_bytes;
+	return 0;
+}
+
 static int copy_params(struct conn_listener *l, const struct conn_params *p)
 {
 	l->identity = strdup(p->psk_identity);
-	l->psk = malloc(p->psk_bytes > 0 ? p->psk_bytes : 1);
-	if (l->identity == NULL || l->psk == NULL)
+	if (l->identity == NULL)
 		return -ENOMEM;
-	memcpy(l->psk, p->psk, p->psk_bytes);
 	l->params = *p;
 	l->params.psk_identity = l->identity;
-	l->params.psk = l->psk;
-	return 0;
+	return conn_listener_set_psk(l, p->psk, p->psk_bytes);
 }
 
 static int begin(struct conn_listener *l)

@@ -22,6 +22,7 @@ struct conn {
 	int events;    /* what the loop polls for */
 	int polled_fd; /* and of which descriptor; events 0: of none */
 	struct channel channel;
+	struct redial *redial; /* for other_psk; NULL: there is none, or it has been tried */
 	const struct conn_ops *ops;
 	void *ctx;
 	struct conn_listener *listener; /* accepted, and not UP yet */

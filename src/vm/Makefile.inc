@@ -36,6 +36,8 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_history.h \
 	src/vm/vm_internal.h \
 	src/vm/vm_keep.c \
+	src/vm/vm_key.c \
+	src/vm/vm_key.h \
 	src/vm/vm_models.c \
 	src/vm/vm_models.h \
 	src/vm/vm_move.c \

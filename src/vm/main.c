@@ -32,6 +32,7 @@
 #include "version.h"
 #include "vm.h"
 #include "vm_config.h"
+#include "vm_key.h"
 #include "vm_notify.h"
 #include "vm_watch.h"
 
@@ -231,6 +232,7 @@ static int run(const struct options *o, struct vm_config *cfg, int self,
 	       cfg->node[self].name);
 	if (cfg->notes != NULL) /* lines, each with FILE:LINE */
 		qb_log(LOG_WARNING, "%s", cfg->notes);
+	vm_key_begin(vm);
 	vm_watch_begin(vm);
 	qb_loop_run(loop);
 	vm_watch_end(vm);

@@ -20,6 +20,7 @@
 #include "vm_watch.h"
 #include "vm_move.h"
 #include "vm_reload.h"
+#include "vm_key.h"
 #include "vm_protect.h"
 
 static bool flag(const json_t *args, const char *key)
@@ -523,6 +524,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "move", cmd_move },	      { "shutdown", cmd_shutdown },
 		{ "reset", cmd_reset },	      { "reload", vm_reload },
 		{ "protect-off", cmd_protect_off },
+		{ "rekey", vm_rekey },
 		{ "freeze", vm_guest_agent_freeze }, { "thaw", vm_guest_agent_thaw },
 		{ "activate", cmd_activate }, { "demote", cmd_demote },
 		{ "alone", cmd_alone },	      { "checkpoint", cmd_checkpoint },

@@ -10,6 +10,7 @@
 #include "util.h"
 #include "vm_config_diff.h"
 #include "vm_internal.h"
+#include "vm_key.h"
 
 struct reload {
 	struct vm *vm;
@@ -56,10 +57,27 @@ static int reload_settings(struct reload *r)
 	return 0;
 }
 
+static int reload_key(struct reload *r)
+{
+	struct vm_config *cfg = r->vm->env.cfg;
+	char *path = r->next->key_file;
+	int rc;
+
+	if (strcmp(path, cfg->key_file) == 0)
+		return 0;
+	rc = vm_key_read(r->vm, path, r->err, sizeof(r->err));
+	if (rc == 0) {
+		r->next->key_file = cfg->key_file;
+		cfg->key_file = path;
+	}
+	return rc;
+}
+
 /* Each step moves its keys from r->next into the running configuration.  It returns 0, or -errno
  * with a line in r->err.  The next reload repeats all steps, so each must be idempotent. */
 static int (*const steps[])(struct reload *r) = {
 	reload_settings,
+	reload_key,
 };
 
 /* ---- reading ---- */

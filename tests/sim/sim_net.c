@@ -355,6 +355,14 @@ const char *conn_listener_waits(const struct conn_listener *l)
 	return "";
 }
 
+int conn_listener_set_psk(struct conn_listener *l, const uint8_t *psk, size_t psk_bytes)
+{
+	(void)l;
+	(void)psk;
+	(void)psk_bytes;
+	return 0;
+}
+
 void conn_listener_close(struct conn_listener *l)
 {
 	net.listener[l->node->id] = NULL;

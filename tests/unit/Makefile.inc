@@ -601,6 +601,7 @@ UNIT_SH = \
 	tests/unit/test_keep.sh \
 	tests/unit/test_reload.sh \
 	tests/unit/test_protect_off.sh \
+	tests/unit/test_rekey.sh \
 	tests/unit/test_list_cluster.sh \
 	tests/unit/test_memory_audit.sh \
 	tests/unit/test_page_parts.sh \

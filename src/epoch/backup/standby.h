@@ -47,6 +47,9 @@ int standby_new(struct standby **out, struct env *env,
 		const struct standby_events *events, void *ctx, char *err,
 		size_t err_bytes);
 void standby_free(struct standby *s);
+/* The key of the connections that are accepted from now on.  0 or -errno with a line. */
+int standby_set_key(struct standby *s, const uint8_t *key, size_t bytes, char *err,
+		    size_t err_bytes);
 
 /* The driver is STANDBY: its RAM image may be written to.  Call standby_close()
  * before the driver is made STANDBY again.  0 or -errno. */

@@ -60,6 +60,14 @@ void standby_close_conn(struct standby *s)
 	standby_part(s);
 }
 
+int standby_set_key(struct standby *s, const uint8_t *key, size_t bytes, char *err,
+		    size_t err_bytes)
+{
+	int rc = conn_listener_set_psk(s->listener, key, bytes);
+
+	return rc < 0 ? set_err(err, err_bytes, rc, "cannot change the key: %s", strerror(-rc)) : 0;
+}
+
 uint64_t standby_parted_ms(const struct standby *s)
 {
 	return s->conn == NULL ? s->parted_ms : 0;

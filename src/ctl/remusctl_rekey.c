@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * remusctl_rekey.c - `remusctl rekey`: the steps of node_key.h, each on all nodes and in force in
+ * each remusd before the next one begins.
+ *
+ * Wherever a run is interrupted, all nodes have this node's first key as one of their two.  So the
+ * next run begins by making that the first key everywhere.
+ */
+#include <errno.h>
+#include <string.h>
+#include <sys/random.h>
+
+#include "config_change.h"
+#include "config_quote.h"
+#include "node_files.h"
+#include "remusctl.h"
+#include "util.h"
+
+struct rekey {
+	const struct ctl *ctl;
+	struct config_change *change;
+	struct node_files files;
+	struct node_key old, new;
+	bool shared; /* on any node */
+	char *err;
+	size_t err_bytes;
+};
+
+/* Also where none ran at first.  One that starts later reads the files itself. */
+static enum ctl_exit tell_remusd(struct rekey *r, unsigned int i, const char *key_file, bool check)
+{
+	json_t *request =
+		json_pack("{s:s, s:s, s:b}", "cmd", "rekey", "key_file", key_file, "check", check);
+	enum ctl_exit x = config_change_ask(r->change, config_change_node(r->change, i), request,
+					    NULL, r->err, r->err_bytes);
+
+	return x == CTL_NO_ANSWER && config_change_status(r->change, i) == NULL ? CTL_DONE : x;
+}
+
+static enum ctl_exit step_on(struct rekey *r, unsigned int i, const char *step,
+			     const struct node_key *key)
+{
+	const char *node = config_change_node(r->change, i);
+	json_t *files = NULL,
+	       *request = json_pack("{s:s, s:s, s:o}", "op", "key", "step", step, "key",
+				    key == NULL ? json_null() :
+						  config_doc_pack(key->data, key->bytes));
+	enum ctl_exit x =
+		config_change_call(r->change, node, request, &files, r->err, r->err_bytes);
+
+	r->shared |= json_is_true(json_object_get(files, "shared"));
+	if (x == CTL_DONE)
+		x = tell_remusd(r, i, show_str(files, "key_file"), strcmp(step, "look") == 0);
+	json_decref(files);
+	return x;
+}
+
+static enum ctl_exit step_all(struct rekey *r, const char *step, const struct node_key *key)
+{
+	enum ctl_exit x = CTL_DONE;
+
+	for (unsigned int i = 0; x == CTL_DONE && i < config_change_nodes(r->change); i++)
+		x = step_on(r, i, step, key);
+	return x;
+}
+
+static bool takes_part(const struct rekey *r, const char *node)
+{
+	for (unsigned int i = 0; i < config_change_nodes(r->change); i++)
+		if (strcmp(config_change_node(r->change, i), node) == 0)
+			return true;
+	return false;
+}
+
+/* It would count as a backup, and could never connect again. */
+static enum ctl_exit refuse_absent_peer(const struct rekey *r)
+{
+	for (unsigned int i = 0; i < config_change_nodes(r->change); i++) {
+		const json_t *s = config_change_status(r->change, i);
+
+		if (json_is_true(json_object_get(s, "link_up")) &&
+		    !takes_part(r, show_str(s, "peer")))
+			return set_err(
+				r->err, r->err_bytes, CTL_REFUSED,
+				"nothing was changed: %s is connected to %s, so it needs the "
+				"new key too: leave out --without",
+				show_str(s, "peer"), config_change_node(r->change, i));
+	}
+	return CTL_DONE;
+}
+
+/* The key stays the same in this step. */
+static enum ctl_exit give_own_file(struct rekey *r)
+{
+	char value[PATH_MAX + 8];
+	enum ctl_exit x;
+
+	if (!config_quote(r->files.key, true, value, sizeof(value)))
+		return set_err(r->err, r->err_bytes, CTL_USAGE,
+			       "%s cannot be the value of key_file", r->files.key);
+	x = config_change_replace(r->change, "key_file", 0, value, r->err, r->err_bytes);
+	if (x != CTL_DONE)
+		return x;
+	config_change_set_key(r->change, r->old.data, r->old.bytes);
+	return config_change_commit(r->change, r->err, r->err_bytes);
+}
+
+static enum ctl_exit prepare(struct rekey *r)
+{
+	enum ctl_exit x = refuse_absent_peer(r);
+
+	if (x == CTL_DONE && node_files_key(&r->files, false, &r->old, r->err, r->err_bytes) < 0)
+		return CTL_USAGE;
+	r->new.bytes = VM_KEY_BYTES_MIN;
+	if (x == CTL_DONE && getrandom(r->new.data, r->new.bytes, 0) != (ssize_t)r->new.bytes)
+		return set_err(r->err, r->err_bytes, CTL_REFUSED, "getrandom: %s", strerror(errno));
+	if (x == CTL_DONE)
+		x = step_all(r, "look", NULL);
+	return x == CTL_DONE && r->shared ? give_own_file(r) : x;
+}
+
+static enum ctl_exit change_key(struct rekey *r)
+{
+	enum ctl_exit x = step_all(r, "use", &r->old);
+	char why[1024];
+
+	if (x == CTL_DONE)
+		x = step_all(r, "offer", &r->new);
+	if (x == CTL_DONE)
+		x = step_all(r, "use", &r->new);
+	if (x == CTL_DONE)
+		x = step_all(r, "forget", NULL);
+	if (x == CTL_DONE)
+		return x;
+	snprintf(why, sizeof(why), "%s", r->err);
+	set_err(r->err, r->err_bytes, -EIO,
+		"%s; the old key may still be valid, and the VM is not harmed: run 'remusctl rekey "
+		"%s' again",
+		why, r->ctl->vm);
+	return x;
+}
+
+static void report(const struct rekey *r)
+{
+	const char *vm = r->ctl->vm, *path = config_change_config(r->change)->key_file;
+	char clean[PATH_MAX];
+	json_t *j;
+
+	text_clean(path, clean, sizeof(clean));
+	if (r->ctl->json) {
+		j = json_pack("{s:b, s:s}", "ok", 1, "key_file", clean);
+		ctl_print_json(j);
+		json_decref(j);
+		return;
+	}
+	printf("%s: rekey: done: %s has a new key on %u nodes\n", vm, clean,
+	       config_change_nodes(r->change));
+	if (r->shared)
+		printf("%s: its previous key file is shared, and stays as it is for the others\n",
+		       vm);
+	if (r->ctl->without != NULL)
+		printf("%s: copy that file to %s before that node runs the VM again\n", vm,
+		       r->ctl->without);
+}
+
+enum ctl_exit ctl_rekey(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	struct rekey r = { .ctl = ctl, .err = err, .err_bytes = err_bytes };
+	enum ctl_exit x = config_change_open(&r.change, ctl, err, err_bytes);
+
+	node_files_init(&r.files, ctl->config_dir, ctl->vm);
+	if (x == CTL_DONE)
+		x = prepare(&r);
+	if (x == CTL_DONE)
+		x = change_key(&r);
+	if (x == CTL_DONE)
+		report(&r);
+	config_change_close(r.change);
+	explicit_bzero(&r, sizeof(r));
+	return x;
+}
