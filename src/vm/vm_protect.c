@@ -47,7 +47,8 @@ void vm_protect_guest_runs(struct vm *vm, bool kept)
 
 static bool switch_on(struct vm *vm)
 {
-	if (vm->leaves_backup || !primary_switch_on(vm->primary))
+	if ((vm->leaves_backup && primary_wants_alone(vm->primary)) ||
+	    !primary_switch_on(vm->primary))
 		return false;
 	remove_mark(vm);
 	qb_log(LOG_NOTICE, "%s: protection is switched on", vm->env.cfg->name);

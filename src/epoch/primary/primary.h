@@ -50,7 +50,7 @@ void primary_protect(struct primary *p);
 void primary_switch_off(struct primary *p);
 void primary_off_continue(struct primary *p);
 bool primary_is_off(const struct primary *p);
-/* Replicate again; not while an `alone` for backup_empty() is being asked for.  False: the ticket
+/* Replicate again; not while output waits for an answer to backup_empty().  False: the ticket
  * has moved, and primary_alone() has to come first. */
 bool primary_switch_on(struct primary *p);
 /* The arbiter granted `alone`. */
