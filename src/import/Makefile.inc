@@ -6,6 +6,8 @@ src_import_libimport_a_CFLAGS = $(AM_CFLAGS) $(LIBXML2_CFLAGS)
 src_import_libimport_a_SOURCES = \
 	src/import/free_port.c \
 	src/import/free_port.h \
+	src/import/import_tpm.c \
+	src/import/import_tpm.h \
 	src/import/machine.c \
 	src/import/machine.h \
 	src/import/machine_cpu.c \
@@ -30,7 +32,8 @@ libvirt_sources = \
 	src/import/libvirt_firmware.c \
 	src/import/libvirt_nics.c \
 	src/import/libvirt_pci.c \
-	src/import/libvirt_priv.h
+	src/import/libvirt_priv.h \
+	src/import/libvirt_tpm.c
 if HAVE_LIBXML2
 src_import_libimport_a_SOURCES += $(libvirt_sources)
 endif

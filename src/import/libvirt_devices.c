@@ -285,8 +285,7 @@ static const struct rule of_devices[] = {
 	LEFT_OUT("redirfilter", "USB redirection by SPICE: there is no SPICE; the guest runs "
 		 "without"),
 	LEFT_OUT("smartcard", "the smart card: it is the viewer's or this host's; use the network"),
-	LEFT_OUT("tpm", "the TPM: its state is in no checkpoint; suspend BitLocker, and whatever "
-		 "else keeps keys in it, before the first start"),
+	TAKEN("tpm", libvirt_tpm),
 	LEFT_OUT("parallel", "the parallel port: print by the network"),
 	LEFT_OUT("shmem", "memory shared with the host (<shmem>): what comes in there is in no "
 		 "checkpoint"),

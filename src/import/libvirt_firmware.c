@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "import_tpm.h"
 #include "libvirt_priv.h"
 #include "shell_word.h"
 #include "util.h"
@@ -18,22 +19,57 @@ static bool is_known(const char *path)
 	       strcasestr(path, "edk2") != NULL;
 }
 
+/* Of <firmware>: 1 or 0; -1: it does not say. */
+static int feature(struct libvirt *v, const char *name)
+{
+	xmlNode *n = libvirt_child(libvirt_child(v->os, "firmware"), "feature");
+
+	for (; n != NULL; n = libvirt_next(n, "feature"))
+		if (libvirt_attr_is(n, "name", name))
+			return libvirt_attr_is(n, "enabled", "yes");
+	return -1;
+}
+
+static bool is_secure_build(const char *path)
+{
+	static const char *const marks[] = { "secboot", "secure", "snakeoil", ".ms.", "-smm" };
+	const char *base = strrchr(path, '/');
+
+	for (size_t i = 0; i < ARRAY_LEN(marks); i++)
+		if (strstr(base != NULL ? base : path, marks[i]) != NULL)
+			return true;
+	return false;
+}
+
+/* Left to itself, libvirt takes the first firmware that fits the machine type.  On q35 that is the
+ * one with Secure Boot and keys (/usr/share/qemu/firmware of Debian's ovmf). */
+static bool has_secure_boot(struct libvirt *v, xmlNode *n, const char *path)
+{
+	int wanted = feature(v, "secure-boot"), keys = feature(v, "enrolled-keys");
+
+	if (libvirt_attr_is(n, "secure", "yes") || is_secure_build(path) || wanted == 1 || keys == 1)
+		return true;
+	return path[0] == '\0' && wanted != 0 && !libvirt_attr_is(n, "secure", "no") &&
+	       !import_is_pc(v->m);
+}
+
 /* Distributions have it at many places, and `uefi` finds it at the usual ones. */
 static void loader(struct libvirt *v, xmlNode *n)
 {
 	char path[4096];
+	bool secure = has_secure_boot(v, n, libvirt_text(n, path, sizeof(path)));
 
-	libvirt_text(n, path, sizeof(path));
-	if (libvirt_attr_is(n, "secure", "yes") || strstr(path, "secboot") != NULL ||
-	    strstr(path, ".ms.") != NULL)
-		import_changed(v->m, "Secure Boot: the firmware does not ask for signatures now; "
-				     "suspend BitLocker before the first start");
+	v->m->secure_boot_keys = secure && feature(v, "enrolled-keys") != 0;
 	import_keep(v->m, &v->m->firmware, is_known(path) ? "uefi" : path);
 	if (!is_known(path))
 		import_changed(v->m, "firmware %s: the file has to be on both nodes", path);
+	if (secure && is_known(path))
+		import_secure_boot(v->m);
+	else if (libvirt_attr_is(n, "secure", "yes"))
+		import_arg(v->m, "-global", "driver=cfi.pflash01,property=secure,value=on");
 }
 
-/* Before OVMF had 4 MB, the file had this name; some distributions still call it so. */
+/* Before OVMF had 4 MB, the file had these names; some distributions still call it so. */
 static void variables(struct libvirt *v, const char *path, const char *format)
 {
 	char code[4096], word[SHELL_WORD_BYTES];
@@ -42,11 +78,11 @@ static void variables(struct libvirt *v, const char *path, const char *format)
 	import_uefi_variables(v->m, path, format);
 	libvirt_text(libvirt_child(v->os, "loader"), code, sizeof(code));
 	base = strrchr(code, '/');
-	if (base != NULL && strcmp(base, "/OVMF_CODE.fd") == 0)
+	if (base != NULL && strncmp(base, "/OVMF_CODE.", 11) == 0 && strcasestr(base, "4m") == NULL)
 		import_changed(v->m, "firmware %s: it may be the older one of 2 MB, whose "
 				     "variables fit no other: if %s has 131072 bytes, replace it "
-				     "by an empty one, /usr/share/OVMF/OVMF_VARS_4M.fd", code,
-			       shell_word(path, word));
+				     "by an empty one, /usr/share/OVMF/OVMF_VARS_4M%s.fd", code,
+			       shell_word(path, word), v->m->secure_boot_keys ? ".ms" : "");
 }
 
 void libvirt_firmware(struct libvirt *v)
@@ -68,7 +104,8 @@ void libvirt_firmware(struct libvirt *v)
 		libvirt_attr(libvirt_child(nvram, "source"), "file", path, sizeof(path));
 	libvirt_attr(nvram, "format", format, sizeof(format));
 	if (path[0] == '\0')
-		import_uefi_empty(v->m, "the XML names no file with them");
+		import_uefi_empty(v->m, "the XML names no file with them (if the guest has run, take "
+				  "its file in /var/lib/libvirt/qemu/nvram instead)");
 	else
 		variables(v, path, format[0] == '\0' ? NULL : format);
 }

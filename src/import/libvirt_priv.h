@@ -98,6 +98,7 @@ void libvirt_processors(struct libvirt *v, xmlNode *domain);
 void libvirt_clock(struct libvirt *v, xmlNode *clock);
 void libvirt_smbios(struct libvirt *v, xmlNode *domain);
 void libvirt_firmware(struct libvirt *v);
+void libvirt_tpm(struct libvirt *v, xmlNode *tpm);
 /* All of them, since their order says what boots. */
 void libvirt_disks(struct libvirt *v);
 void libvirt_nic(struct libvirt *v, xmlNode *interface);

@@ -59,6 +59,7 @@ struct import_machine {
 	char machine[VM_MACHINE_BYTES];	      /* "pc", "pc-q35-7.2" */
 	unsigned int onboard_off;	      /* enum vm_onboard: what the guest did not have */
 	char *firmware;			      /* NULL: bios */
+	bool secure_boot_keys;		      /* new variables begin with them */
 	char *kernel, *initrd, *append;	      /* NULL: none */
 	struct import_disk disk[VM_DISKS_MAX];
 	unsigned int disks;

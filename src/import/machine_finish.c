@@ -129,7 +129,7 @@ static void finish_disks(struct import_machine *m)
 	number(m, VM_DISK_SATA, SATA_PORTS);
 	number(m, VM_DISK_SCSI, UNITS_MAX);
 	for (unsigned int i = 0; i < m->disks; i++) {
-		boots = boots || m->disk[i].bus != VM_DISK_FLASH;
+		boots = boots || vm_bus_is_drive(m->disk[i].bus);
 		if (m->disk[i].bus == VM_DISK_SCSI && m->scsi_at.given) {
 			m->disk[i].at = m->scsi_at;
 			m->scsi_at.given = false;

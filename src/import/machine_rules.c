@@ -229,8 +229,9 @@ void import_uefi_empty(struct import_machine *m, const char *why)
 		return;
 	}
 	import_changed(m, "UEFI's variables: %s, so they begin empty: cp "
-			  "/usr/share/OVMF/OVMF_VARS_4M.fd %s on both nodes; an installed Linux "
-			  "may need 'grub-install --removable' before", why, d->path);
+			  "/usr/share/OVMF/OVMF_VARS_4M%s.fd %s on both nodes; an installed Linux "
+			  "may need 'grub-install --removable' before", why,
+		       m->secure_boot_keys ? ".ms" : "", d->path);
 }
 
 /* ---- options for QEMU that the owner chose ---- */

@@ -76,7 +76,7 @@ static void put_place(FILE *f, const struct vm_place *at)
 
 static void put_disk(FILE *f, const struct import_disk *d)
 {
-	static const char *const buses[] = { "virtio", "scsi", "sata", "ide", "flash" };
+	static const char *const buses[] = { "virtio", "scsi", "sata", "ide", "flash", "tpm" };
 	char word[CONFIG_LINE_MAX];
 
 	import_quote(d->path, false, word, sizeof(word));

@@ -206,8 +206,7 @@ static const struct {
 	{ "hotplug", LEFT, "nothing is plugged in while checkpoints are made" },
 	{ "agent", LEFT, "the guest agent's answers would leave the guest before its checkpoint "
 	  "does; the guest is shut down by ACPI" },
-	{ "tpmstate0", LEFT, "a TPM's state is in no checkpoint; suspend BitLocker, and whatever "
-			     "else keeps keys in it, before the first start" },
+	{ "tpmstate0", READ, NULL },
 	{ "audio0", LEFT, "sound would leave the guest around the checkpoints" },
 	{ "keyboard", LEFT, "choose the keyboard in the guest" },
 	{ "spice_enhancements", LEFT, "there is no SPICE" },

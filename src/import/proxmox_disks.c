@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* proxmox_disks.c - scsiN, virtioN, sataN, ideN and efidisk0, and which of them boots. */
+/* proxmox_disks.c - scsiN, virtioN, sataN, ideN, efidisk0 and tpmstate0, and which of them boots. */
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "import_tpm.h"
 #include "proxmox_priv.h"
 #include "shell_word.h"
 #include "util.h"
@@ -242,16 +243,39 @@ static void take(struct pve *p, const char *key, const char *value, size_t kind,
 		snprintf(d->serial, sizeof(d->serial), "drive-%.12s", key);
 }
 
-/* A volume is larger than what is in it. */
-static void uefi_disk(struct pve *p, const char *disk)
+static void path_of(struct pve *p, const char *key, const char *disk, char path[PATH_BYTES])
 {
-	char volume[1024], path[PATH_BYTES], text[64], from[SHELL_WORD_BYTES];
-	const char *dot;
+	char volume[1024];
 
 	pve_part(disk, "file", volume, sizeof(volume));
 	if (volume[0] == '\0')
 		pve_part(disk, NULL, volume, sizeof(volume));
-	find_path(p, "efidisk0", volume, path);
+	find_path(p, key, volume, path);
+}
+
+/* Without a version, Proxmox starts a TPM 1.2 (start_swtpm() in QemuServer.pm). */
+static void tpm(struct pve *p)
+{
+	const char *disk = pve_get(p, "tpmstate0", NULL);
+	char path[PATH_BYTES], text[64];
+
+	if (disk == NULL)
+		return;
+	if (strcmp(pve_part(disk, "version", text, sizeof(text)), "v2.0") != 0) {
+		import_no_tpm(p->m, "tpmstate0, a TPM 1.2", "only version 2.0 is replicated");
+		return;
+	}
+	path_of(p, "tpmstate0", disk, path);
+	import_tpm(p->m, path, format_of(disk, path, text, sizeof(text)));
+}
+
+/* A volume is larger than what is in it. */
+static void uefi_disk(struct pve *p, const char *disk)
+{
+	char path[PATH_BYTES], text[64], from[SHELL_WORD_BYTES];
+	const char *dot;
+
+	path_of(p, "efidisk0", disk, path);
 	dot = strrchr(path, '.');
 	if (dot != NULL && strchr(dot, '/') == NULL) {
 		import_uefi_variables(p->m, path, format_of(disk, path, text, sizeof(text)));
@@ -268,13 +292,16 @@ static void uefi(struct pve *p)
 {
 	const char *disk = pve_get(p, "efidisk0", NULL);
 	char text[16];
+	bool keys;
 
 	if (strcmp(pve_get(p, "bios", "seabios"), "ovmf") != 0)
 		return;
 	import_keep(p->m, &p->m->firmware, "uefi");
-	if (strcmp(pve_part(disk, "pre-enrolled-keys", text, sizeof(text)), "1") == 0)
-		import_changed(p->m, "Secure Boot: the firmware does not ask for signatures now; "
-				     "suspend BitLocker before the first start");
+	/* On q35, efitype=4m is the build with Secure Boot, and the guest may have enrolled keys
+	 * itself (get_ovmf_files() in QemuServer/OVMF.pm). */
+	keys = strcmp(pve_part(disk, "pre-enrolled-keys", text, sizeof(text)), "1") == 0;
+	if (strcmp(pve_part(disk, "efitype", text, sizeof(text)), "4m") == 0 && (p->q35 || keys))
+		import_secure_boot(p->m);
 	if (disk == NULL)
 		import_uefi_empty(p->m, "it has no efidisk0");
 	else if (strcmp(pve_part(disk, "efitype", text, sizeof(text)), "4m") != 0)
@@ -296,4 +323,5 @@ void pve_disks(struct pve *p)
 				take(p, key, value, k, n);
 		}
 	uefi(p);
+	tpm(p);
 }

@@ -2,7 +2,7 @@
 # tests/import/Makefile.inc - machines of libvirt and Proxmox.
 
 IMPORT_TESTS = tests/import/test_import
-IMPORT_SH = tests/import/test_import_command.sh
+IMPORT_SH = tests/import/test_import_command.sh tests/import/test_import_tpm.sh
 if HAVE_CMOCKA
 check_PROGRAMS += $(IMPORT_TESTS)
 TESTS += $(IMPORT_TESTS)

@@ -78,7 +78,7 @@ static const struct sample {
 	{ "office-pc.xml", 3, 2 },
 #endif
 	{ "mail-pve.conf", 4, 2 },
-	{ "desk-pve-q35.conf", 2, 1 },
+	{ "desk-pve-q35.conf", 3, 1 },
 };
 
 static void becomes_the_expected_definition(void **state)

@@ -245,10 +245,12 @@ if [ -n "${TPM_SLOW:-}" ]; then
 fi
 finish
 
-echo "- a TPM from libvirt's directory keeps its counter"
+echo "- a TPM that import's command has copied keeps its counter"
 mkdir "$dir/libvirt"
 counts_without_remusd "dir=$dir/libvirt"
 seen=$count
-dd if="$dir/libvirt/tpm2-00.permall" of="$dir/a/tpm" bs=1M count=1 iflag=fullblock conv=sync \
-	status=none
+rm "$dir/a/tpm"
+printf '%s\n' "name: vm1" "memory: 16" "tpmstate0: $dir/libvirt/tpm2-00.permall,version=v2.0" |
+	ctl a import - 2>/dev/null |
+	sed -n "s|/var/lib/remus/vm1.tpm|$dir/a/tpm|g; s/.*is shut down: //p" | sh 2>/dev/null
 boots_after_seen a
