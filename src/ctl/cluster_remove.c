@@ -166,7 +166,7 @@ static bool saved_cib_mentions(const char *vm, char *buf)
 	if (f == NULL)
 		return false;
 	buf[fread(buf, 1, XML_MAX - 1, f)] = '\0';
-	fclose(f);
+	(void)fclose(f);
 	snprintf(file, sizeof(file), "/%s.conf\"", vm);
 	snprintf(attribute, sizeof(attribute), "\"remus-%s-ticket\"", vm);
 	return strstr(buf, file) != NULL || strstr(buf, attribute) != NULL;

@@ -13,6 +13,8 @@
 #include "config_value.h"
 #include "util.h"
 
+#define TEXT_MAX ((size_t)CONFIG_FILE_BYTES_MAX)
+
 static int split_lines(struct config_lines *lines, const char *file, const char *text, char *err,
 		       size_t err_bytes)
 {
@@ -41,7 +43,7 @@ int config_doc_load(struct vm_config **out, const char *vm, const char *path, co
 	int rc = shown == NULL ? -ENOMEM : split_lines(&lines, file, text, why, sizeof(why));
 
 	*out = NULL;
-	if (rc == 0 && strlen(text) > CONFIG_FILE_BYTES_MAX)
+	if (rc == 0 && strlen(text) > TEXT_MAX)
 		rc = set_err(why, sizeof(why), -EINVAL, "%s: file is longer than %d bytes", file,
 			     CONFIG_FILE_BYTES_MAX);
 	if (rc == 0)
@@ -80,13 +82,13 @@ static int read_decoded(char **text, FILE *f, char *why, size_t why_bytes)
 	size_t bytes;
 	int rc;
 
-	*text = malloc(CONFIG_FILE_BYTES_MAX + 1);
+	*text = malloc(TEXT_MAX + 1);
 	if (*text == NULL)
 		return set_err(why, why_bytes, -ENOMEM, "out of memory");
-	bytes = fread(*text, 1, CONFIG_FILE_BYTES_MAX + 1, f);
+	bytes = fread(*text, 1, TEXT_MAX + 1, f);
 	if (ferror(f))
 		return set_err(why, why_bytes, -EIO, "cannot read: %s", strerror(errno));
-	if (bytes > CONFIG_FILE_BYTES_MAX)
+	if (bytes > TEXT_MAX)
 		return set_err(why, why_bytes, -EINVAL, "file is longer than %d bytes",
 			       CONFIG_FILE_BYTES_MAX);
 	rc = config_text_decode(text, &bytes, why, why_bytes);
@@ -105,7 +107,7 @@ int config_doc_read(char **text, const char *path, char *err, size_t err_bytes)
 	if (f == NULL)
 		return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
 	rc = read_decoded(text, f, why, sizeof(why));
-	fclose(f);
+	(void)fclose(f);
 	if (rc == 0)
 		return 0;
 	free(*text);
@@ -247,7 +249,7 @@ static bool writer_begin(struct writer *w, const char *original)
 
 static void copy_line(struct writer *w, const struct line *l)
 {
-	fwrite(l->at, 1, (size_t)(l->next - l->at), w->f);
+	(void)fwrite(l->at, 1, (size_t)(l->next - l->at), w->f); /* writer_end() checks */
 	w->open = l->next == l->at + l->len;
 }
 

@@ -74,9 +74,10 @@ static char *running_values(struct node_group *g)
 		if (f != NULL && json_is_string(line))
 			fprintf(f, "%s\n", json_string_value(line));
 	json_decref(reply);
-	if (f != NULL)
-		fclose(f);
-	return text;
+	if (f == NULL || fclose(f) == 0)
+		return text;
+	free(text);
+	return NULL;
 }
 
 struct node_member *config_base(struct node_group *g, bool edited)
@@ -128,7 +129,7 @@ static int merge(const struct node_group *g, struct config_doc *out, const struc
 		 const struct config_doc *from, bool (*takes)(const char *key), char *err,
 		 size_t err_bytes)
 {
-	struct merge m = { strdup(doc->text), from->text, takes };
+	struct merge m = { doc->text == NULL ? NULL : strdup(doc->text), from->text, takes };
 
 	if ((from->cfg != NULL && vm_config_diff(doc->cfg, from->cfg, take_key, &m) < 0) ||
 	    m.text == NULL) {
@@ -199,7 +200,7 @@ static void tell_difference(void *ctx, const char *key, const char *ours, const 
 	struct comparison *c = ctx;
 	char line[2 * CONFIG_LINE_MAX + 512];
 
-	snprintf(line, sizeof(line), "%s is %s on %s, and %s on %s", key,
+	snprintf(line, sizeof(line), "%s is %s on %.64s, and %s on %.64s", key,
 		 ours != NULL ? ours : "missing", c->m->node.name,
 		 theirs != NULL ? theirs : "missing", c->other->node.name);
 	if (json_object_get(c->told, line) != NULL)
@@ -223,7 +224,7 @@ void config_compare(const struct node_member *m, const struct node_member *other
 	int rc = 0;
 
 	if (bad->conf.cfg == NULL || at_next_boot(bad) == NULL) {
-		snprintf(line, sizeof(line), "%s has %s configuration", bad->node.name,
+		snprintf(line, sizeof(line), "%.64s has %s configuration", bad->node.name,
 			 bad->conf.text == NULL ? "no" : "an invalid");
 		fn(ctx, line);
 	} else {

@@ -209,6 +209,7 @@ struct place {
 	char real[PATH_MAX], dir[PATH_MAX];
 	const char *name; /* in `real` */
 	bool device, linked;
+	bool unknown;		     /* an invalid configuration may name it */
 	char other[VM_NAME_MAX + 1]; /* the VM that has it */
 };
 
@@ -274,6 +275,7 @@ static bool belongs_to(void *ctx, const struct vm_config *other)
 {
 	struct place *p = ctx;
 
+	p->unknown |= other == NULL;
 	if (other == NULL || !(each_use(other, collides, p) || is_key_of(other, p->use->path)))
 		return false;
 	memcpy(p->other, other->name, sizeof(p->other));
@@ -341,7 +343,8 @@ static bool judge_use(void *ctx, const struct use *u)
 		    u->key, u->path);
 	else if (node_files_others(j->files, belongs_to, &p))
 		say(j, "%s %s belongs to the VM %s: choose another file", u->key, u->path, p.other);
-	else if (!is_listed(&p) && (may_be_the_hosts(&p) || !any_trusted(&p, is_beside)))
+	else if (!is_listed(&p) &&
+		 (p.unknown || may_be_the_hosts(&p) || !any_trusted(&p, is_beside)))
 		ask_for(j, u->key, "path", u->path);
 	return false;
 }

@@ -66,9 +66,9 @@ static int changed_conf(const struct node_files *f, const json_t *change, struct
 {
 	char *text = config_doc_unpack(json_object_get(change, "conf"), NULL);
 
-	if (text == NULL)
-		return set_err(err, err_bytes, -EINVAL, "%s is damaged: remove it", f->change);
-	return config_doc_set(d, f->vm, f->change, text, err, err_bytes);
+	set_err(err, err_bytes, -EINVAL, "%s is damaged: remove it", f->change);
+	(void)config_doc_set(d, f->vm, f->change, text, err, err_bytes);
+	return d->cfg != NULL ? 0 : -EINVAL;
 }
 
 /* ---- keys ---- */
@@ -149,7 +149,7 @@ int node_files_key(const struct node_files *f, bool second, struct node_key *key
 	if (path[0] != '/')
 		return set_err(err, err_bytes, -ENOKEY, "%s has no key_file", f->conf);
 	if (second)
-		strcat(path, ".other");
+		memcpy(path + strlen(path), ".other", sizeof(".other"));
 	return key_file_read(path, key->data, &key->bytes, err, err_bytes);
 }
 
@@ -163,16 +163,6 @@ static int unlink_spare(const char *path)
 	return unlink(spare) < 0 && errno != ENOENT ? -errno : 0;
 }
 
-static int sync_dir(const struct node_files *f)
-{
-	int fd = open(f->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int rc = fd < 0 || fsync(fd) < 0 ? -errno : 0;
-
-	if (fd >= 0)
-		close(fd);
-	return rc;
-}
-
 /* A symbolic link stays one. */
 static const char *target_of(const char *path, char buf[PATH_MAX])
 {
@@ -180,8 +170,8 @@ static const char *target_of(const char *path, char buf[PATH_MAX])
 }
 
 /* `content` as by config_doc_pack(); null removes the file. */
-static int put_file(const struct node_files *f, const char *path, const json_t *content,
-		    const json_t *change, char *err, size_t err_bytes)
+static int put_file(const char *path, const json_t *content, const json_t *change, char *err,
+		    size_t err_bytes)
 {
 	char buf[PATH_MAX], *data = NULL;
 	const char *target = target_of(path, buf);
@@ -189,7 +179,7 @@ static int put_file(const struct node_files *f, const char *path, const json_t *
 	int rc;
 
 	if (!json_is_string(content))
-		rc = unlink(path) < 0 && errno != ENOENT ? -errno : sync_dir(f);
+		rc = unlink(path) < 0 && errno != ENOENT ? -errno : durable_file_sync_dir(path);
 	else if ((data = config_doc_unpack(content, &bytes)) == NULL)
 		rc = -ENOMEM;
 	else
@@ -219,12 +209,12 @@ static int install(const struct node_files *f, json_t *change, char *err, size_t
 	int rc = changed_conf(f, change, &d, err, err_bytes);
 
 	if (rc == 0 && json_is_string(key))
-		rc = put_file(f, d.cfg->key_file, key, NULL, err, err_bytes);
+		rc = put_file(d.cfg->key_file, key, NULL, err, err_bytes);
 	config_doc_free(&d);
 	if (rc == 0)
-		rc = put_file(f, f->conf, json_object_get(change, "conf"), change, err, err_bytes);
+		rc = put_file(f->conf, json_object_get(change, "conf"), change, err, err_bytes);
 	if (rc == 0)
-		rc = put_file(f, f->next, json_object_get(change, "next"), change, err, err_bytes);
+		rc = put_file(f->next, json_object_get(change, "next"), change, err, err_bytes);
 	return rc < 0 ? rc : store_change(f, change, "installed", err, err_bytes);
 }
 
@@ -282,7 +272,7 @@ int node_files_forget(const struct node_files *f, char *err, size_t err_bytes)
 	if (access(f->change, F_OK) == 0)
 		for (size_t i = 0; i < ARRAY_LEN(paths); i++)
 			(void)unlink_spare(target_of(paths[i], buf)); /* only blank room */
-	return put_file(f, f->change, NULL, NULL, err, err_bytes);
+	return put_file(f->change, NULL, NULL, err, err_bytes);
 }
 
 /* ---- the lock ---- */

@@ -372,8 +372,11 @@ static int remove_key(const struct removal *r, const char *path)
 static int step_config(const struct removal *r)
 {
 	static const char *const ends[] = { "allow", "conf.next", "conf.new", NULL };
-	int rc = sweep(r, r->files->dir, "", ends);
+	int rc;
 
+	if (node_has_remusd(r->files->vm) || node_has_preserved(r->cfg[0]))
+		return set_err(r->err, r->err_bytes, -EBUSY, "the VM is in use again: stop it");
+	rc = sweep(r, r->files->dir, "", ends);
 	if (rc == 0)
 		rc = node_files_forget(r->files, r->err, r->err_bytes);
 	if (rc == 0)

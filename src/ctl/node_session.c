@@ -13,7 +13,7 @@
 #include "remusctl.h"
 #include "util.h"
 
-#define WAIT_MS_MAX (3600 * 1000)
+#define WAIT_MS_MAX 3600000
 
 /* The commands of remusd that another node may send. */
 static const char *const forwarded[] = {

@@ -88,7 +88,7 @@ static void note_overwritten(void *ctx, const char *key, const char *before, con
 
 	if (config_key_is_local(key))
 		return;
-	snprintf(line, sizeof(line), "%s differed: its %s was %s, not %s", o->node, key,
+	snprintf(line, sizeof(line), "%.64s differed: its %s was %s, not %s", o->node, key,
 		 before != NULL ? before : "missing", after != NULL ? after : "missing");
 	add_note(o->apply, line);
 }
@@ -102,7 +102,7 @@ static int list_nodes(struct apply *a, const struct node_member *base)
 	for (struct node_member *m = g->member; rc >= 0 && m < g->member + g->members; m++) {
 		struct overwritten o = { a, m->node.name };
 
-		snprintf(line, sizeof(line), "%s had no valid configuration", m->node.name);
+		snprintf(line, sizeof(line), "%.64s had no valid configuration", m->node.name);
 		if (m->conf.cfg == NULL && base != NULL)
 			add_note(a, line);
 		else if (base != NULL && !(a->in_place && m == g->self))
@@ -168,7 +168,7 @@ static void print_plan(const struct apply *a)
 	print_changes(a, "boot", "Takes effect at the next boot");
 	json_array_foreach(a->notes, i, line)
 		printf("Note: %s\n", json_string_value(line));
-	fflush(stdout);
+	(void)fflush(stdout); /* before a refusal; main() reports an error */
 }
 
 static void print_result(const struct apply *a)

@@ -15,6 +15,7 @@ UNIT_TESTS = \
 	tests/unit/test_compression \
 	tests/unit/test_config_devices \
 	tests/unit/test_cluster_view \
+	tests/unit/test_config_doc \
 	tests/unit/test_config_disks \
 	tests/unit/test_decide_leave \
 	tests/unit/test_config_forms \
@@ -570,6 +571,14 @@ tests_unit_remusd_outrun_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=precopy_plan,--wrap=precopy_takes,--wrap=driver_slow
 tests_unit_remusd_outrun_LDADD = $(src_remusd_LDADD)
 
+# It sends test_apply.sh's requests to remus-node.
+check_PROGRAMS += tests/unit/node_caller
+tests_unit_node_caller_SOURCES = tests/unit/node_caller.c src/ctl/node_link.c
+tests_unit_node_caller_LDADD = $(REMUS_LIBS)
+
+tests_unit_test_config_doc_SOURCES = tests/unit/test_config_doc.c src/ctl/config_doc.c
+tests_unit_test_config_doc_LDADD = $(UNIT_LIBS)
+
 # The shell test makes its streams with it.
 check_PROGRAMS += tests/unit/make_stream
 tests_unit_make_stream_SOURCES = tests/unit/make_stream.c tests/unit/stream_make.h
@@ -614,6 +623,7 @@ UNIT_SH = \
 	tests/unit/test_set_peer.sh \
 	tests/unit/test_apply.sh \
 	tests/unit/test_apply_faults.sh \
+	tests/unit/test_remove_disks.sh \
 	tests/unit/test_no_nic.sh \
 	tests/unit/test_unfit.sh \
 	tests/unit/test_remus_stream.sh \

@@ -143,6 +143,40 @@ done
 does a check vm1
 [[ $out != *" on b"* ]] || fail "$out"
 
+echo "-- requests that remusctl does not send"
+call() { out=$("$build/tests/unit/node_caller" 192.0.2.2 vm1 "$dir/key") || fail "b has hung up: $out"; }
+packed() { sed -e "$1" "$dir/b/vm1.conf" | base64 -w 0; }
+prepare="\"op\":\"prepare\",\"id\":\"1\",\"old_conf\":\"$(packed '')\""
+program=$(packed '$a on_change = /bin/true')
+before=$(files)
+call <<END
+{$prepare,"conf":"$(packed '')"}
+{"op":"lock"}
+{"op":"remusd","request":{"cmd":"stop"}}
+{"op":"commit","id":"1"}
+{$prepare,"conf":"$program","own":"$program"}
+{$prepare,"conf":"$(packed '')","key":"$(base64 <"$dir/key")"}
+{"op":"remove","step":"state"}
+{"op":"remove","step":"config"}
+END
+for refusal in 'needs the lock' "does not pass on 'stop'" 'not prepared' 'may not set this on_change' \
+	'key of another VM' 'remusd still runs'; do
+	says "$refusal"
+done
+RANDOM=1
+operations=(lock read prepare commit remusd remove other)
+members=(id conf next key own request step wait_ms)
+values=(null 1 -99999999999 1e300 '""' '"AA=="' '"="' '[]' '{"cmd":7}' '{"cmd":"status"}' '"../x"')
+for _ in $(seq 300); do
+	line="{\"op\":\"${operations[RANDOM % 7]}\",\"old_conf\":\"${old:=$(packed '')}\""
+	for member in "${members[@]}"; do
+		line+=",\"$member\":${values[RANDOM % ${#values[@]}]}"
+	done
+	echo "$line}"
+done >"$dir/requests"
+call <"$dir/requests"
+[ "$(files)" = "$before" ] || fail "a request has changed files: $(files)"
+
 echo "-- remove"
 refuses b 'the guest runs on a' remove vm1
 does a stop vm1

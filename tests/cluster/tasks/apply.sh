@@ -2,7 +2,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 task_apply() {
-	local node
+	local node said
+	# The confined service starts QEMU on trial.
+	! said=$(quiet alpha sh -c 'sed "\$a cpu = qemu64,absent=on" /etc/remus/web.conf |
+		remusctl apply web /dev/stdin' 2>&1) && [[ $said == *'on beta: QEMU does not start'* ]] ||
+		die "beta has not refused a CPU feature: $said"
 	types 3
 	[[ $TYPED == *now:*'+ interval = 80ms'*'next boot:'*'+ threads = 1'* ]] || die "apply says: $TYPED"
 	for node in alpha beta; do

@@ -7,6 +7,7 @@ task_remove() {
 	on alpha pcs constraint location web-clone prefers beta=1
 	! said=$(quiet beta remusctl remove web 2>&1) && [[ $said == *'pcs resource disable web'* ]] ||
 		die "remove has not refused a running guest: $said"
+	on beta systemctl enable remusd@web
 	client_ends
 	types_rest
 	WALK_OVER=1
@@ -17,6 +18,7 @@ task_remove() {
 			\( -name '*web.*' -o -name key \) 2>/dev/null) || :
 		[ -z "$left" ] || die "left on $node: $left"
 	done
+	! quiet beta systemctl --quiet is-enabled remusd@web || die "the unit is still enabled"
 	wait_for 60 "a CIB without web" not cib_mentions_web
 }
 
