@@ -20,6 +20,8 @@ static const struct {
 	{ "shutdown_timeout", CONFIG_NOW },
 	{ "parallel_syncs", CONFIG_NOW },
 	{ "key_file", CONFIG_NOW },
+	{ "disk", CONFIG_HOTPLUG },
+	{ "nic", CONFIG_HOTPLUG },
 	{ "source", CONFIG_AT_RESTART },
 	{ "verify", CONFIG_AT_RESTART },
 	{ "verify_rate", CONFIG_AT_RESTART },

@@ -131,7 +131,7 @@ bool vm_disk_removable(const struct vm_config *c, const struct vm_disk *d)
 
 bool vm_disk_is_cd(const struct vm_disk *d)
 {
-	return d->readonly &&
+	return d->readonly && !d->not_cdrom &&
 	       (d->bus == VM_DISK_SATA || d->bus == VM_DISK_IDE || d->bus == VM_DISK_SCSI);
 }
 
@@ -190,4 +190,112 @@ int vm_config_free_place(const struct vm_config *c, struct vm_place *out, char *
 		       vm_config_pc(c) || c->spare_ports == VM_SPARE_PORTS_MAX ? "the device" :
 										 "spare_ports",
 		       c->name);
+}
+
+/* ---- two configurations ---- */
+
+static bool same_place(const struct vm_place *a, const struct vm_place *b)
+{
+	return a->given == b->given && a->bus == b->bus && a->slot == b->slot &&
+	       a->function == b->function;
+}
+
+static bool same_nic(const struct vm_nic *a, const struct vm_nic *b)
+{
+	return strcmp(a->tap, b->tap) == 0 && strcmp(a->bridge, b->bridge) == 0 &&
+	       a->vlan == b->vlan && strcmp(a->mac, b->mac) == 0 && a->model == b->model &&
+	       same_place(&a->at, &b->at);
+}
+
+static bool same_drive(const struct vm_disk *a, const struct vm_disk *b)
+{
+	return a->format == b->format && a->bus == b->bus && a->readonly == b->readonly &&
+	       a->shared == b->shared && strcmp(a->serial, b->serial) == 0 &&
+	       same_place(&a->at, &b->at) && a->unit1 == b->unit1 && a->number == b->number &&
+	       a->not_cdrom == b->not_cdrom && strcmp(a->revert, b->revert) == 0 &&
+	       a->sector_bytes == b->sector_bytes &&
+	       a->physical_sector_bytes == b->physical_sector_bytes;
+}
+
+static bool same_disk(const struct vm_disk *a, const struct vm_disk *b)
+{
+	for (unsigned int i = 0; i < VM_NODES_MAX; i++)
+		if (strcmp(a->path_on[i] != NULL ? a->path_on[i] : "",
+			   b->path_on[i] != NULL ? b->path_on[i] : "") != 0)
+			return false;
+	return same_drive(a, b);
+}
+
+int vm_config_find_nic(const struct vm_config *c, const struct vm_nic *n)
+{
+	for (unsigned int i = 0; i < c->nics; i++)
+		if (same_nic(&c->nic[i], n))
+			return (int)i;
+	return -1;
+}
+
+int vm_config_find_disk(const struct vm_config *c, const struct vm_disk *d)
+{
+	for (unsigned int i = 0; i < c->disks; i++)
+		if (same_disk(&c->disk[i], d))
+			return (int)i;
+	return -1;
+}
+
+bool vm_config_same_nics(const struct vm_config *a, const struct vm_config *b)
+{
+	for (unsigned int i = 0; i < a->nics && i < b->nics; i++)
+		if (!same_nic(&a->nic[i], &b->nic[i]))
+			return false;
+	return a->nics == b->nics;
+}
+
+bool vm_config_same_disks(const struct vm_config *a, const struct vm_config *b)
+{
+	for (unsigned int i = 0; i < a->disks && i < b->disks; i++)
+		if (!same_disk(&a->disk[i], &b->disk[i]))
+			return false;
+	return a->disks == b->disks;
+}
+
+/* The fixed device at or after index *i, which is advanced past it; NULL after the last. */
+static const struct vm_nic *next_fixed_nic(const struct vm_config *c, unsigned int *i)
+{
+	while (*i < c->nics && vm_nic_removable(c, &c->nic[*i]))
+		++*i;
+	return *i < c->nics ? &c->nic[(*i)++] : NULL;
+}
+
+static const struct vm_disk *next_fixed_disk(const struct vm_config *c, unsigned int *i)
+{
+	while (*i < c->disks && vm_disk_removable(c, &c->disk[*i]))
+		++*i;
+	return *i < c->disks ? &c->disk[(*i)++] : NULL;
+}
+
+static bool same_fixed_nics(const struct vm_config *a, const struct vm_config *b)
+{
+	for (unsigned int i = 0, k = 0;;) {
+		const struct vm_nic *x = next_fixed_nic(a, &i), *y = next_fixed_nic(b, &k);
+
+		if (x == NULL || y == NULL || !same_nic(x, y))
+			return x == NULL && y == NULL;
+	}
+}
+
+static bool same_fixed_disks(const struct vm_config *a, const struct vm_config *b)
+{
+	for (unsigned int i = 0, k = 0;;) {
+		const struct vm_disk *x = next_fixed_disk(a, &i), *y = next_fixed_disk(b, &k);
+
+		if (x == NULL || y == NULL)
+			return x == NULL && y == NULL;
+		if (!(vm_disk_is_cd(x) && x->format == VM_DISK_RAW ? same_drive : same_disk)(x, y))
+			return false;
+	}
+}
+
+bool vm_config_same_fixed(const struct vm_config *a, const struct vm_config *b)
+{
+	return same_fixed_nics(a, b) && same_fixed_disks(a, b);
 }

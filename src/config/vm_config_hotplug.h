@@ -24,4 +24,14 @@ bool vm_disk_is_cd(const struct vm_disk *d);
 int vm_config_free_place(const struct vm_config *c, struct vm_place *out, char *err,
 			 size_t err_bytes);
 
+/* ---- two configurations of one VM ---- */
+
+/* The index of the device in `c` that equals this one of another configuration; -1: none. */
+int vm_config_find_nic(const struct vm_config *c, const struct vm_nic *n);
+int vm_config_find_disk(const struct vm_config *c, const struct vm_disk *d);
+bool vm_config_same_nics(const struct vm_config *a, const struct vm_config *b);
+bool vm_config_same_disks(const struct vm_config *a, const struct vm_config *b);
+/* They differ at most in removable devices and in CDs. */
+bool vm_config_same_fixed(const struct vm_config *a, const struct vm_config *b);
+
 #endif

@@ -23,6 +23,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_commands.c \
 	src/ctl/remusctl_console.c \
 	src/ctl/remusctl_decide.c \
+	src/ctl/remusctl_devices.c \
 	src/ctl/remusctl_do.c \
 	src/ctl/remusctl_doctor.c \
 	src/ctl/remusctl_estimate.c \

@@ -142,6 +142,13 @@ enum ctl_exit ctl_serve(const struct ctl *ctl, char *err, size_t err_bytes);
 /* Does remus-node(8) run for this directory? */
 bool ctl_is_served(const char *config_dir);
 
+/* ---- remusctl_devices.c ---- */
+
+enum ctl_exit ctl_attach(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_detach(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_insert(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_eject(const struct ctl *ctl, char *err, size_t err_bytes);
+
 /* ---- remusctl_snapshot.c ---- */
 
 enum ctl_exit ctl_snapshot(const struct ctl *ctl, char *err, size_t err_bytes);

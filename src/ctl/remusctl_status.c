@@ -239,6 +239,18 @@ static void row_guest(FILE *f, const json_t *s)
 				json_string_value(json_array_get(addresses, i)));
 }
 
+static void rows_absent(FILE *f, const json_t *s)
+{
+	const json_t *device;
+	size_t i;
+
+	json_array_foreach(json_object_get(s, "devices_absent"), i, device)
+		fprintf(f, "  %-10s %s %s is configured but not in the guest: run %s\n",
+			i == 0 ? "half done" : "", show_str(device, "kind"), show_str(device, "name"),
+			strcmp(show_str(device, "kind"), "cd") == 0 ? "insert or eject again" :
+								      "attach or detach again");
+}
+
 void show_status(FILE *f, const json_t *s)
 {
 	const char *conflict = show_str(s, "disks_conflict");
@@ -262,6 +274,7 @@ void show_status(FILE *f, const json_t *s)
 	rows_traffic(f, s);
 	if (*recovery != '\0' && strcmp(recovery, "off") != 0)
 		fprintf(f, "  %-10s %s\n", "recovery", recovery);
+	rows_absent(f, s);
 	show_config_rows(f, s);
 	row_version(f, s);
 }

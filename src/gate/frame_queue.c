@@ -178,6 +178,18 @@ void frame_queue_walk(const struct frame_queue *q, frame_queue_fn *fn,
 	}
 }
 
+static void renumber(void *ctx, const struct frame *f)
+{
+	const unsigned int *const *to = ctx;
+
+	((struct frame *)(uintptr_t)f)->card = (*to)[f->card];
+}
+
+void frame_queue_renumber(struct frame_queue *q, const unsigned int *to)
+{
+	frame_queue_walk(q, renumber, &to);
+}
+
 uint64_t frame_queue_clear(struct frame_queue *q)
 {
 	uint64_t n = q->frames;

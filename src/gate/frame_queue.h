@@ -71,6 +71,9 @@ typedef void frame_queue_fn(void *ctx, const struct frame *f);
 void frame_queue_walk(const struct frame_queue *q, frame_queue_fn *fn,
 		      void *ctx);
 
+/* Each frame of card N becomes one of card to[N]. */
+void frame_queue_renumber(struct frame_queue *q, const unsigned int *to);
+
 /* Drop everything; returns how many frames that were. */
 uint64_t frame_queue_clear(struct frame_queue *q);
 

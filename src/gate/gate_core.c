@@ -19,11 +19,17 @@
 #include "util.h"
 
 /* An address that the definition's reader let pass, which is always one. */
-static void learn_cards(struct gate_core *c, const struct gate_config *cfg)
+static void learn_cards(struct gate_core *c, const struct vm_nic *nic, unsigned int nics)
 {
-	for (c->cards = 0; c->cards < cfg->nics; c->cards++)
-		ether_aton_r(cfg->nic[c->cards].mac,
-			     (struct ether_addr *)(void *)c->mac[c->cards]);
+	for (c->cards = 0; c->cards < nics; c->cards++)
+		ether_aton_r(nic[c->cards].mac, (struct ether_addr *)(void *)c->mac[c->cards]);
+}
+
+void gate_core_set_cards(struct gate_core *c, const struct vm_nic *nic, unsigned int nics,
+			 const unsigned int to[GATE_NO_CARD + 1])
+{
+	learn_cards(c, nic, nics);
+	frame_queue_renumber(c->queue, to);
 }
 
 int gate_core_init(struct gate_core *c, const struct gate_config *cfg,
@@ -35,7 +41,7 @@ int gate_core_init(struct gate_core *c, const struct gate_config *cfg,
 	c->ctx = ctx;
 	c->waits = cfg->waits;
 	c->waits_ctx = cfg->waits_ctx;
-	learn_cards(c, cfg);
+	learn_cards(c, cfg->nic, cfg->nics);
 	if (cfg->queue_bytes < FRAME_SLOT_BYTES)
 		return set_err(err, err_bytes, -EINVAL,
 			       "gate of %s: a queue of %zu bytes cannot hold "
@@ -82,7 +88,7 @@ static void lapse(struct gate_core *c)
  * permit since the last frame. */
 static bool emit_oldest(struct gate_core *c, const struct frame *f)
 {
-	int rc = c->ops->emit(c->ctx, f->card, f->data, f->len);
+	int rc = f->card == GATE_NO_CARD ? -ENODEV : c->ops->emit(c->ctx, f->card, f->data, f->len);
 
 	frame_queue_pop(c->queue);
 	if (rc < 0)
@@ -199,7 +205,7 @@ static void keep_segment(void *ctx, const struct frame *f)
 {
 	const struct up_to *u = ctx;
 
-	if (f->epoch <= u->epoch)
+	if (f->epoch <= u->epoch && f->card != GATE_NO_CARD)
 		segments_put(u->out, f->data, f->len, 0);
 }
 

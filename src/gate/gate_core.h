@@ -53,6 +53,12 @@ int gate_core_init(struct gate_core *c, const struct gate_config *cfg,
 		   size_t err_bytes);
 void gate_core_fini(struct gate_core *c);
 
+/* The cards are `nic` from now on.  Card N becomes to[N]; GATE_NO_CARD: it is gone, and its frames
+ * are dropped when their turn comes.  to[GATE_NO_CARD] is GATE_NO_CARD. */
+#define GATE_NO_CARD VM_NICS_MAX
+void gate_core_set_cards(struct gate_core *c, const struct vm_nic *nic, unsigned int nics,
+			 const unsigned int to[GATE_NO_CARD + 1]);
+
 /* After frame_queue_reserve(c->queue): the frame received in iov[slot] is
  * tagged, or dropped and counted (CLOSED, a length that no frame has, bound). */
 void gate_core_take(struct gate_core *c, unsigned int card, unsigned int slot,

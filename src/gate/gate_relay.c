@@ -66,7 +66,7 @@ struct port {
 struct gate {
 	struct gate_core core;
 	qb_loop_t *loop;
-	struct port port[VM_NICS_MAX];
+	struct port *port[VM_NICS_MAX];
 	unsigned int ports;
 	struct net_watch *watch;
 	uint64_t recoveries; /* of the last report */
@@ -82,7 +82,7 @@ struct gate {
 static int emit(void *ctx, unsigned int card, const void *frame, size_t len)
 {
 	struct gate *g = ctx;
-	struct port *p = &g->port[card];
+	struct port *p = g->port[card];
 	ssize_t n;
 	int rc;
 
@@ -249,7 +249,8 @@ static void relay_network(struct gate *g, struct gate_network *out)
 	net_watch_report(g->watch, out);
 	repaired = out->recoveries != g->recoveries || out->why[0] == '\0';
 	g->recoveries = out->recoveries;
-	for (struct port *p = g->port; repaired && p < g->port + g->ports; p++) {
+	for (unsigned int i = 0; repaired && i < g->ports; i++) {
+		struct port *p = g->port[i];
 		int rc = p->tap_watched ? 0 : watch_tap(p);
 
 		if (rc < 0)
@@ -277,6 +278,7 @@ static void close_port(struct port *p)
 		qb_loop_poll_del(p->gate->loop, p->tap.fd);
 	tap_close(&p->tap);
 	segments_free(p->late);
+	free(p);
 }
 
 static void relay_destroy(struct gate *g)
@@ -287,23 +289,24 @@ static void relay_destroy(struct gate *g)
 		resting_timer_del(g->loop, g->timer);
 	net_watch_free(g->watch);
 	for (unsigned int i = 0; i < g->ports; i++)
-		close_port(&g->port[i]);
+		close_port(g->port[i]);
 	gate_core_fini(&g->core);
 	free(g);
 }
 
-/* The next one; what it has when it fails, close_port() gives back. */
-static int open_port(struct gate *g, const struct vm_nic *nic, char *err,
+/* What *out has after a failure, close_port() gives back. */
+static int open_port(struct gate *g, const struct vm_nic *nic, struct port **out, char *err,
 		     size_t err_bytes)
 {
-	struct port *p = &g->port[g->ports];
+	struct port *p = *out = malloc(sizeof(*p));
 	int rc;
 
-	*p = (struct port){ .gate = g, .card = g->ports, .ours = -1,
-			    .guests = -1, .tap.fd = -1 };
-	g->ports++;
-	p->late = segments_new();
-	if (p->late == NULL)
+	if (p != NULL)
+		*p = (struct port){
+			.gate = g, .card = GATE_NO_CARD, .ours = -1, .guests = -1,
+			.tap.fd = -1, .late = segments_new()
+		};
+	if (p == NULL || p->late == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "gate of %s: no memory",
 			       g->core.vm);
 	rc = tap_open(&p->tap, nic, err, err_bytes);
@@ -313,7 +316,65 @@ static int open_port(struct gate *g, const struct vm_nic *nic, char *err,
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "tap '%s': cannot be watched: "
 			       "%s", nic->tap, strerror(-rc));
-	net_watch_add(g->watch, nic, &p->tap);
+	return 0;
+}
+
+static struct port *find_port(const struct gate *g, const char *tap)
+{
+	for (unsigned int i = 0; i < g->ports; i++)
+		if (strcmp(g->port[i]->tap.name, tap) == 0)
+			return g->port[i];
+	return NULL;
+}
+
+/* port[i] becomes that of nic[i]: the gate's, or a new one whose card is GATE_NO_CARD. */
+static int open_ports(struct gate *g, const struct vm_nic *nic, unsigned int nics,
+		      struct port *port[VM_NICS_MAX], char *err, size_t err_bytes)
+{
+	int rc = 0;
+
+	for (unsigned int i = 0; i < nics && rc == 0; i++) {
+		port[i] = find_port(g, nic[i].tap);
+		if (port[i] == NULL)
+			rc = open_port(g, &nic[i], &port[i], err, err_bytes);
+	}
+	for (unsigned int i = 0; i < nics && rc < 0; i++)
+		if (port[i] != NULL && port[i]->card == GATE_NO_CARD)
+			close_port(port[i]);
+	return rc;
+}
+
+/* The watch's thread uses the TAPs, so it is replaced before one is closed. */
+static int relay_set_nics(struct gate *g, const struct vm_nic *nic, unsigned int nics, char *err,
+			  size_t err_bytes)
+{
+	struct net_watch *watch = net_watch_new(g->core.vm);
+	struct port *port[VM_NICS_MAX] = { NULL };
+	unsigned int to[GATE_NO_CARD + 1];
+	int rc = watch == NULL ?
+			 set_err(err, err_bytes, -ENOMEM, "gate of %s: no memory", g->core.vm) :
+			 open_ports(g, nic, nics, port, err, err_bytes);
+
+	if (rc < 0) {
+		net_watch_free(watch);
+		return rc;
+	}
+	net_watch_free(g->watch);
+	g->watch = watch;
+	for (unsigned int i = 0; i <= GATE_NO_CARD; i++)
+		to[i] = GATE_NO_CARD;
+	for (unsigned int i = 0; i < nics; i++) {
+		if (port[i]->card != GATE_NO_CARD)
+			to[port[i]->card] = i;
+		port[i]->card = i;
+		net_watch_add(watch, &nic[i], &port[i]->tap);
+	}
+	for (unsigned int i = 0; i < g->ports; i++)
+		if (to[i] == GATE_NO_CARD)
+			close_port(g->port[i]);
+	memcpy(g->port, port, sizeof(port));
+	g->ports = nics;
+	gate_core_set_cards(&g->core, nic, nics, to);
 	return 0;
 }
 
@@ -329,10 +390,8 @@ static int relay_create(struct gate **out, const struct gate_config *cfg,
 			       cfg->vm);
 	g->loop = loop;
 	rc = gate_core_init(&g->core, cfg, &core_ops, g, err, err_bytes);
-	if (rc == 0 && (g->watch = net_watch_new(g->core.vm)) == NULL)
-		rc = set_err(err, err_bytes, -ENOMEM, "gate of %s: no memory", cfg->vm);
-	for (unsigned int i = 0; i < cfg->nics && rc == 0; i++)
-		rc = open_port(g, &cfg->nic[i], err, err_bytes);
+	if (rc == 0)
+		rc = relay_set_nics(g, cfg->nic, cfg->nics, err, err_bytes);
 	if (rc < 0) {
 		relay_destroy(g);
 		return rc;
@@ -362,10 +421,10 @@ static int relay_attach(struct gate *g, const char *name, char *err,
 
 static int relay_guest_fd(struct gate *g, unsigned int card)
 {
-	struct port *p = &g->port[card];
+	struct port *p = card < g->ports ? g->port[card] : NULL;
 	int sv[2], rc;
 
-	if (card >= g->ports)
+	if (p == NULL)
 		return -EINVAL;
 	drop_pair(p);
 	segments_clear(p->late); /* another guest */
@@ -397,13 +456,13 @@ static int relay_barrier(struct gate *g, uint64_t epoch)
 	/* All of them before the one barrier: what any card has sent so far is of
 	 * this epoch. */
 	for (unsigned int i = 0; i < g->ports; i++) {
-		int rc = take_all(&g->port[i]);
+		int rc = take_all(g->port[i]);
 
 		if (rc == 0)
 			continue;
 		qb_log(LOG_ERR, "%s: gate: barrier: the guest's output for '%s' "
 		       "cannot be taken in: %s", g->core.vm,
-		       g->port[i].tap.name, strerror(-rc));
+		       g->port[i]->tap.name, strerror(-rc));
 		return rc;
 	}
 	return gate_core_barrier(&g->core, epoch);
@@ -456,8 +515,8 @@ static int relay_open(struct gate *g, const struct permit *p)
 	arm_timer(g);
 	/* It runs; before, its cards would not have taken them in. */
 	for (unsigned int i = 0; i < g->ports; i++)
-		segments_drain(g->port[i].late, now_boot_ns(), send_inbound,
-			       &g->port[i]);
+		segments_drain(g->port[i]->late, now_boot_ns(), send_inbound,
+			       g->port[i]);
 	return 0;
 }
 
@@ -465,7 +524,7 @@ static void relay_shut(struct gate *g)
 {
 	gate_core_shut(&g->core);
 	for (unsigned int i = 0; i < g->ports; i++)
-		take_all(&g->port[i]); /* CLOSED: counted as dropped */
+		take_all(g->port[i]); /* CLOSED: counted as dropped */
 }
 
 static enum gate_state relay_state(const struct gate *g)
@@ -482,6 +541,7 @@ const struct gate_ops gate_relay_ops = {
 	.name = "relay",
 	.create = relay_create,
 	.guest_fd = relay_guest_fd,
+	.set_nics = relay_set_nics,
 	.attach = relay_attach,
 	.hold = relay_hold,
 	.barrier = relay_barrier,

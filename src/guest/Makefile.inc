@@ -20,6 +20,7 @@ src_libremus_a_SOURCES += \
 	src/guest/driver.c \
 	src/guest/driver.h \
 	src/guest/driver_fake.c \
+	src/guest/driver_hotplug.h \
 	src/guest/guest_time.c \
 	src/guest/guest_time.h \
 	src/guest/log_wire.h \
@@ -29,6 +30,7 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/driver_qemu_direct.c \
 	src/guest/qemu/driver_qemu_hardware.c \
 	src/guest/qemu/driver_qemu_host.c \
+	src/guest/qemu/driver_qemu_hotplug.c \
 	src/guest/qemu/driver_qemu_pause.c \
 	src/guest/qemu/driver_qemu_priv.h \
 	src/guest/qemu/driver_qemu_recover.c \
@@ -45,6 +47,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_cmdline.h \
 	src/guest/qemu/qemu_cpu.c \
 	src/guest/qemu/qemu_cpu.h \
+	src/guest/qemu/qemu_devices.c \
+	src/guest/qemu/qemu_devices.h \
 	src/guest/qemu/qemu_disks.c \
 	src/guest/qemu/qemu_disks.h \
 	src/guest/qemu/qemu_dry_run.c \
@@ -69,6 +73,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_nics.h \
 	src/guest/qemu/qemu_places.c \
 	src/guest/qemu/qemu_places.h \
+	src/guest/qemu/qemu_plug.c \
+	src/guest/qemu/qemu_plug.h \
 	src/guest/qemu/qemu_probe.c \
 	src/guest/qemu/qemu_process.c \
 	src/guest/qemu/qemu_process.h \

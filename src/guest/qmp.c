@@ -402,6 +402,33 @@ int qmp_send(struct qmp *q, const struct qmp_command *cmd, size_t n)
 	return 0;
 }
 
+/* A space carries it.  QEMU keeps the last descriptor that it has received (tcp_chr_recv() in
+ * chardev/char-socket.c). */
+int qmp_pass_fd(struct qmp *q, int fd)
+{
+	union {
+		struct cmsghdr head;
+		char bytes[CMSG_SPACE(sizeof(fd))];
+	} control;
+	char space = ' ';
+	struct iovec iov = { &space, 1 };
+	struct msghdr m = { .msg_iov = &iov,
+			    .msg_iovlen = 1,
+			    .msg_control = &control,
+			    .msg_controllen = sizeof(control) };
+
+	if (q->dead)
+		return -ENOTCONN;
+	if (q->out_bytes > 0 || q->armed.id != 0)
+		return -EBUSY;
+	memset(&control, 0, sizeof(control));
+	control.head.cmsg_level = SOL_SOCKET;
+	control.head.cmsg_type = SCM_RIGHTS;
+	control.head.cmsg_len = CMSG_LEN(sizeof(fd));
+	memcpy(CMSG_DATA(&control.head), &fd, sizeof(fd));
+	return sendmsg(q->fd, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+}
+
 int qmp_arm(struct qmp *q, const struct qmp_command *cmd)
 {
 	size_t before = q->out_bytes;

@@ -52,6 +52,10 @@ int qmp_create(struct qmp **out, qb_loop_t *loop, int fd,
  * sent.  The args are released in any case. */
 int qmp_send(struct qmp *q, const struct qmp_command *cmd, size_t n);
 
+/* Gives QEMU a copy of `fd` for the next command that takes one: getfd or add-fd.  0, or -errno:
+ * -EBUSY while an earlier command is not completely sent. */
+int qmp_pass_fd(struct qmp *q, int fd);
+
 /* QEMU reads a command byte by byte, some 15 us each (monitor_can_read() in
  * monitor/monitor.c), and acts on its last one.  qmp_arm() sends all of one command but that,
  * qmp_fire() the rest, and the answer comes as to qmp_send().  In between nothing else may be

@@ -158,9 +158,7 @@ static void prepare_again(struct vm *vm, const char *why)
 		vm->retry_armed = true;
 }
 
-/* One for each card; *out is NULL when the gate needs none. */
-static int net_fds(struct vm *vm, int fd[VM_NICS_MAX], const int **out, char *err,
-		   size_t err_bytes)
+int vm_net_fds(struct vm *vm, int fd[VM_NICS_MAX], const int **out, char *err, size_t err_bytes)
 {
 	const struct vm_config *cfg = vm->env.cfg;
 
@@ -183,7 +181,7 @@ static int start_standby(struct vm *vm, char *err, size_t err_bytes)
 	int fd[VM_NICS_MAX], rc;
 	const int *net;
 
-	rc = net_fds(vm, fd, &net, err, err_bytes);
+	rc = vm_net_fds(vm, fd, &net, err, err_bytes);
 	return rc < 0 ? rc : driver_standby(&vm->env, net, err, err_bytes);
 }
 
@@ -192,7 +190,7 @@ static int start_guest(struct vm *vm, char *err, size_t err_bytes)
 	int fd[VM_NICS_MAX], rc;
 	const int *net;
 
-	rc = net_fds(vm, fd, &net, err, err_bytes);
+	rc = vm_net_fds(vm, fd, &net, err, err_bytes);
 	return rc < 0 ? rc : driver_boot(&vm->env, net, err, err_bytes);
 }
 

@@ -15,6 +15,7 @@
 #include "util.h"
 #include "env_calls.h"
 #include "vm_config_diff.h"
+#include "vm_devices.h"
 #include "vm_internal.h"
 #include "vm_resize.h"
 #include "vm_watch.h"
@@ -522,6 +523,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "stop", cmd_stop },	      { "protect", cmd_protect },
 		{ "keep", cmd_keep },	      { "console", cmd_console },
 		{ "move", cmd_move },	      { "shutdown", cmd_shutdown },
+		{ "plug", vm_plug },	      { "unplug", vm_unplug },
 		{ "reset", cmd_reset },	      { "reload", vm_reload },
 		{ "protect-off", cmd_protect_off },
 		{ "rekey", vm_rekey },

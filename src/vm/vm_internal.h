@@ -116,6 +116,8 @@ void vm_prepare_anew(struct vm *vm, const char *why);
 /* End the guest in its own way, or by force when that takes too long; nobody is
  * to take over.  Be a backup again. */
 void vm_end_guest(struct vm *vm);
+/* A new socket for each card; *out is NULL when the gate needs none.  0, or -errno with a line. */
+int vm_net_fds(struct vm *vm, int fd[VM_NICS_MAX], const int **out, char *err, size_t err_bytes);
 /* Answer who waits, if somebody does. */
 void vm_pending_ok(struct vm *vm, json_t *more);
 void vm_pending_error(struct vm *vm, const char *why);

@@ -9,6 +9,7 @@
 #include "env_calls.h"
 #include "util.h"
 #include "vm_config_diff.h"
+#include "vm_devices.h"
 #include "vm_internal.h"
 #include "vm_key.h"
 
@@ -73,9 +74,21 @@ static int reload_key(struct reload *r)
 	return rc;
 }
 
+static int check_devices(struct reload *r)
+{
+	return vm_devices_check(r->vm, r->next, r->err, sizeof(r->err));
+}
+
+static int take_devices(struct reload *r)
+{
+	return vm_devices_take(r->vm, r->next, r->err, sizeof(r->err));
+}
+
 /* Each step moves its keys from r->next into the running configuration.  It returns 0, or -errno
  * with a line in r->err.  The next reload repeats all steps, so each must be idempotent. */
 static int (*const steps[])(struct reload *r) = {
+	check_devices,
+	take_devices,
 	reload_settings,
 	reload_key,
 };

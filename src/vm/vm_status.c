@@ -7,6 +7,7 @@
 #include "env_calls.h"
 #include "thread_pool.h"
 #include "util.h"
+#include "vm_devices.h"
 #include "vm_internal.h"
 #include "vm_watch.h"
 
@@ -153,6 +154,7 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req)
 	vm_source_add_status(vm, &st, status);
 	vm_drift_add_status(vm, status);
 	vm_guest_agent_add_status(vm, status);
+	vm_devices_add_status(vm, status);
 	ipc_reply_ok(req, status);
 	if (vm->on_change != NULL)
 		on_change_asked(vm->on_change);

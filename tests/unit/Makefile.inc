@@ -64,6 +64,7 @@ UNIT_TESTS = \
 	tests/unit/test_qemu_cpu \
 	tests/unit/test_qemu_devices \
 	tests/unit/test_qemu_disks \
+	tests/unit/test_qemu_hotplug \
 	tests/unit/test_qemu_idle \
 	tests/unit/test_qemu_images \
 	tests/unit/test_qemu_ram_list \
@@ -319,6 +320,7 @@ tests_unit_test_qemu_cmdline_SOURCES = tests/unit/test_qemu_cmdline.c
 tests_unit_test_qemu_cmdline_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_config_hotplug_LDADD = $(UNIT_LIBS)
+tests_unit_test_qemu_hotplug_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_config_diff_SOURCES = tests/unit/test_config_diff.c tests/unit/config_lines.h
 tests_unit_test_config_diff_LDADD = $(UNIT_LIBS)
@@ -624,6 +626,7 @@ UNIT_SH = \
 	tests/unit/test_apply.sh \
 	tests/unit/test_apply_faults.sh \
 	tests/unit/test_remove_disks.sh \
+	tests/unit/test_hotplug.sh \
 	tests/unit/test_no_nic.sh \
 	tests/unit/test_unfit.sh \
 	tests/unit/test_remus_stream.sh \

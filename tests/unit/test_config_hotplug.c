@@ -91,12 +91,45 @@ static void a_free_place_or_what_to_do(void **state)
 	}
 }
 
+static void only_removable_devices_and_cds_may_differ(void **state)
+{
+	static const struct {
+		const char *lines;
+		bool live;
+	} rows[] = {
+		{ PORTS "nic = t0\ndisk = /a\ndisk = /cd readonly", true },
+		{ PORTS "nic = t0\nnic = t1 at=f0:00.0\ndisk = /a\ndisk = none", true },
+		{ PORTS
+		  "nic = t0\ndisk = /r readonly bus=virtio at=f0:00.0\ndisk = /a\ndisk = none",
+		  true },
+		{ PORTS "nic = t1 at=f0:00.0\nnic = t0\ndisk = /a\ndisk = none",
+		  false }, /* t0's MAC */
+		{ PORTS "nic = t0 vlan=2 bridge=b\ndisk = /a\ndisk = none", false },
+		{ PORTS "nic = t0\ndisk = /b\ndisk = none", false },
+		{ PORTS "nic = t0\ndisk = /a\ndisk = none unit=2", false },
+		{ PORTS "nic = t0\ndisk = /a", false },
+	};
+	struct vm_config *runs = accepted(PORTS "nic = t0\ndisk = /a\ndisk = none");
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct vm_config *c = accepted(rows[i].lines);
+
+		if (vm_config_same_fixed(runs, c) != rows[i].live ||
+		    vm_config_same_fixed(c, runs) != rows[i].live)
+			fail_msg("wrong for:\n%s", rows[i].lines);
+		vm_config_free(c);
+	}
+	vm_config_free(runs);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_empty_drive),
 		cmocka_unit_test(a_disk_is_removable_if_nothing_else_moves),
 		cmocka_unit_test(a_free_place_or_what_to_do),
+		cmocka_unit_test(only_removable_devices_and_cds_may_differ),
 	};
 
 	return cmocka_run_group_tests(tests, make_dir, drop_dir);

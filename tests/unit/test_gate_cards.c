@@ -205,6 +205,58 @@ static void one_barrier_is_for_both(void **state)
 	assert_int_equal(next_on(w->outside[1]), 3);
 }
 
+static void set_nics(struct world *w, const struct vm_nic *nic, unsigned int nics)
+{
+	char err[300] = "";
+
+	if (ops->set_nics(w->g, nic, nics, err, sizeof(err)) < 0)
+		fail_msg("%s", err);
+}
+
+/* The second card becomes the first, and a new one gets its number. */
+static void cards_come_and_go_while_frames_are_held(void **state)
+{
+	const struct vm_nic next[] = {
+		two[1], { .tap = "tap2", .bridge = "br0", .mac = "52:54:00:00:00:0c" }
+	};
+	struct world *w = *state;
+
+	begin(w, two);
+	send_on(w->guest[0], 1);
+	send_on(w->guest[1], 2);
+	assert_int_equal(ops->barrier(w->g, 1), 0);
+	set_nics(w, next, 2);
+	assert_int_equal(if_nametoindex("tap0"), 0);
+	send_on(ops->guest_fd(w->g, 1), 3);
+	send_on(w->guest[1], 4);
+	turn(w);
+	expect_silence(w, 0);
+	assert_int_equal(release(w, 1), 1);
+	assert_int_equal(next_on(w->outside[1]), 2);
+	expect_silence(w, 0);
+	assert_int_equal(ops->barrier(w->g, 2), 0);
+	assert_int_equal(release(w, 2), 2);
+	assert_int_equal(next_on(w->outside[0]), 3);
+	assert_int_equal(next_on(w->outside[1]), 4);
+}
+
+static void a_card_that_cannot_come_changes_nothing(void **state)
+{
+	const struct vm_nic next[] = {
+		two[1], { .tap = "tap2", .bridge = "br0" }, { .tap = "tap3", .bridge = "none" }
+	};
+	struct world *w = *state;
+	char err[300];
+
+	begin(w, two);
+	assert_true(ops->set_nics(w->g, next, 3, err, sizeof(err)) < 0);
+	assert_int_equal(if_nametoindex("tap2"), 0);
+	send_on(w->guest[0], 1);
+	assert_int_equal(ops->barrier(w->g, 1), 0);
+	assert_int_equal(release(w, 1), 1);
+	assert_int_equal(next_on(w->outside[0]), 1);
+}
+
 /* The gate's end of a pair, in this very process. */
 static int other_end(int guest)
 {
@@ -486,6 +538,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		CASE(one_barrier_is_for_both),
 		CASE(a_barrier_that_fails_for_one_fails_for_both),
+		CASE(cards_come_and_go_while_frames_are_held),
+		CASE(a_card_that_cannot_come_changes_nothing),
 		CASE(each_guest_card_hears_its_own_bridge),
 		CASE(what_is_put_leaves_by_the_card_that_sent_it),
 		CASE(a_guest_without_cards_has_a_gate_too),

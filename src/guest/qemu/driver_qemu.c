@@ -35,6 +35,7 @@ void qemu_drop_emulator(struct driver *d)
 	qemu_clear_timer(d);
 	qemu_hide_screen(d);
 	qemu_unmap_cancel(d);
+	qemu_hotplug_cancel(d);
 	qemu_recover_end(d);
 	loop_soon_cancel(&d->hurry);
 	if (d->tracker != NULL)
@@ -209,6 +210,8 @@ static void on_event(void *ctx, const char *name, const json_t *data)
 		d->resetting = false;
 		if (d->recover != NULL) /* another kernel comes */
 			qemu_recover_again(d->recover);
+	} else if (strcmp(name, "DEVICE_DELETED") == 0) {
+		qemu_on_device_deleted(d, data);
 	} else if (strcmp(name, "MIGRATION") == 0 &&
 		   d->state == QEMU_ACTIVATING) {
 		qemu_on_migration(d, data);
@@ -375,7 +378,7 @@ static int qemu_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 	if ((d->state != QEMU_SUSPENDED || d->dying) &&
 	    (d->state < QEMU_STANDBY || d->state > QEMU_BARE))
 		return set_err(err, err_bytes, -EINVAL, "no guest is at rest");
-	qemu_images_plan(d->cfg, QEMU_IMAGES_RUN, d->self_contained, &next);
+	qemu_images_plan(qemu_view(d), QEMU_IMAGES_RUN, d->self_contained, &next);
 	if (d->state == QEMU_SUSPENDED && next.refusal[0] != '\0') /* it could not resume */
 		return set_err(err, err_bytes, -EMEDIUMTYPE, "%s", next.refusal);
 	return qemu_files_keep(&d->files, d->cfg->ram_dir, d->cfg->name, path,
@@ -501,6 +504,7 @@ static int qemu_create(struct driver **out, const struct vm_config *cfg,
 	loop_soon_init(&d->soon, loop, say_gone, d);
 	loop_soon_init(&d->hurry, loop, qemu_hurry, d);
 	loop_soon_init(&d->turn, loop, qemu_take_turn, d);
+	loop_soon_init(&d->hotplug.soon, loop, qemu_hotplug_go_on, d);
 	qemu_load_init(&d->load, loop);
 	d->ev = ev;
 	d->ctx = ctx;
@@ -552,5 +556,6 @@ const struct driver_ops driver_qemu_ops = {
 	.machine = qemu_machine,
 	.unfit = qemu_unfit,
 	.unreplicated = qemu_unreplicated,
+	.hotplug = &qemu_hotplug_ops,
 	.destroy = qemu_destroy,
 };

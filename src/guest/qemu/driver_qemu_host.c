@@ -37,7 +37,8 @@ static const char *preload(const struct vm_config *cfg)
 int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 {
 	const struct vm_config *cfg = d->cfg;
-	struct qemu_start s = { .cfg = cfg, .have_net = true };
+	/* No removable device yet: those are compared with each checkpoint's instead. */
+	struct qemu_start s = { .cfg = qemu_view(d), .have_net = true };
 	char version[256], cpu[8192] = "", features[256] = "";
 	const char *binary = cfg->qemu_binary != NULL ? cfg->qemu_binary :
 							QEMU_BINARY;

@@ -203,7 +203,7 @@ static int ask_to_go_on(struct driver *d)
 static void saved(struct driver *d)
 {
 	int64_t bytes = d->save_rc < 0 ? d->save_rc :
-			qemu_state_read(&d->files, QEMU_TAIL_MAX +
+			qemu_state_read(&d->files, QEMU_TAIL_MAX + QEMU_DEVICES_ROOM +
 					QEMU_CPU_ROOM + QEMU_FIRMWARE_ROOM +
 					d->guest_firmware_bytes);
 	size_t n;
@@ -221,6 +221,7 @@ static void saved(struct driver *d)
 	if (!d->cont_asked)
 		qemu_direct_prove(d, n);
 	d->tail.stamp = qemu_clock_saved(&d->clock, d->files.state, n);
+	n = qemu_devices_put(d->files.state, n, &d->hotplug.paused);
 	n = qemu_cpu_put(d->files.state, n, &d->cpu.here);
 	if (d->guest_firmware != NULL)
 		n = qemu_firmware_put(d->files.state, n, d->guest_firmware,
@@ -319,7 +320,7 @@ int qemu_suspend(struct driver *d)
 {
 	if (d->state != QEMU_RUNNING || d->dying)
 		return -EINVAL;
-	if (d->resetting)
+	if (d->resetting || !qemu_hotplug_allows_pause(d))
 		return -EBUSY;
 	if (qemu_resize_defers_pause(d))
 		return 0;
@@ -344,6 +345,7 @@ void qemu_pause_resumed(void *ctx, int rc, __attribute__((unused))
 		qemu_pause_arm(d);
 	if (d->reset_wanted)
 		qemu_reset(d);
+	qemu_hotplug_go_on(d);
 	if (in_vain)
 		d->ev->device_state(d->ctx, -EIO, NULL, 0, d->why);
 	else

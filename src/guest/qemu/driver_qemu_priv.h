@@ -10,6 +10,7 @@
  *   driver_qemu_unmap.c    dropping page tables ahead of QEMU's exit
  *   driver_qemu_host.c     what QEMU is here: fingerprint, machine_id.h
  *   driver_qemu_hardware.c what each new QEMU says of the guest's hardware
+ *   driver_qemu_hotplug.c  devices that come and go
  *   driver_qemu_start.c    boot and standby: QEMU started, and ready
  *   driver_qemu_recover.c  remus-recovery beside the guest
  *   driver_qemu_screen.c   the guest's screen
@@ -22,11 +23,13 @@
 #include "loop.h"
 #include "qemu_blocks.h"
 #include "qemu_clock.h"
+#include "qemu_devices.h"
 #include "qemu_files.h"
 #include "qemu_flash.h"
 #include "qemu_idle.h"
 #include "qemu_images.h"
 #include "qemu_load.h"
+#include "qemu_plug.h"
 #include "qemu_process.h"
 #include "qemu_recover.h"
 #include "qemu_resize.h"
@@ -93,7 +96,7 @@ struct driver {
 	struct qemu_files files;
 	struct qemu_blocks blocks; /* in the RAM file, behind the main memory */
 	char unreplicated[256];	   /* why they are not all; "" */
-	struct qemu_images images; /* as this emulator has them */
+	struct qemu_images images; /* as this emulator was started; by qemu_view() */
 	struct qemu_resize resize;
 	bool self_contained;	   /* the guest uses no file beside them */
 	char *kept; /* RAM file for the next standby; NULL: a blank one */
@@ -136,6 +139,29 @@ struct driver {
 		uint64_t pass_bytes;	  /* mapped when it began */
 		qb_loop_timer_handle timer;
 	} unmap;
+
+	struct qemu_hotplug {
+		struct qemu_devices has;    /* this emulator */
+		struct qemu_devices open;   /* those whose disk or socket it may have open */
+		struct qemu_devices paused; /* `has` when the last pause began */
+		struct vm_config view;
+		/* of a standby */
+		struct qemu_devices checkpoint; /* if `told` */
+		bool told;
+		bool stale; /* the configuration has changed since this emulator started */
+		char unknown[256];
+		/* of a plug or unplug */
+		driver_plugged_fn *done; /* NULL: none is under way */
+		void *ctx;
+		struct driver_device device;
+		struct qemu_plug steps;
+		unsigned int next, plugs;
+		bool sent; /* the step `next` */
+		int fd;
+		uint64_t hold_until_ns;
+		char why[512]; /* it has failed; "" */
+		struct loop_soon soon;
+	} hotplug;
 
 	char *firmware_path; /* of this host; NULL: not found */
 
@@ -300,6 +326,26 @@ bool qemu_needs_other_cpu(struct driver *d);
 /* A standby's emulator has exited, for this reason. */
 void qemu_cpu_emulator_ended(struct driver *d, const char *why);
 
+/* ---- driver_qemu_hotplug.c ---- */
+
+extern const struct driver_hotplug qemu_hotplug_ops;
+/* The configuration with only the devices that this emulator has. */
+const struct vm_config *qemu_view(struct driver *d);
+/* Before an emulator starts. */
+void qemu_choose_devices(struct driver *d);
+/* A standby learns the guest's devices from a device state. */
+void qemu_learn_devices(struct driver *d, const void *device_state, size_t bytes);
+/* STANDBY.  True: the emulator is to be restarted. */
+bool qemu_needs_other_devices(struct driver *d);
+/* Why a standby cannot build the guest's devices; "". */
+const char *qemu_unknown_device(struct driver *d);
+/* RUNNING.  True: a pause is to begin now, and gets the present devices. */
+bool qemu_hotplug_allows_pause(struct driver *d);
+/* After each pause, and loop_soon() of d->hotplug.soon. */
+void qemu_hotplug_go_on(void *data);
+void qemu_hotplug_cancel(struct driver *d);
+void qemu_on_device_deleted(struct driver *d, const json_t *data);
+
 /* ---- driver_qemu_start.c: driver_ops.boot and .standby ---- */
 
 void qemu_ask_type(struct driver *d);
@@ -307,7 +353,7 @@ int qemu_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes);
 int qemu_standby(struct driver *d, const int *net_fd, char *err,
 		 size_t err_bytes);
 /* An emulator of machine type d->machine over the memory that is there. */
-void qemu_start_words(const struct driver *d, struct qemu_start *out);
+void qemu_start_words(struct driver *d, struct qemu_start *out);
 int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 			size_t err_bytes);
 

@@ -12,7 +12,8 @@
  * A guest keeps the machine type that it was booted with, whatever QEMU runs it
  * later: each device state tells it, and a standby of another type, which could
  * not load that state, gives way to one of the right type.  So does one
- * that has not the guest's disks (qemu_images.h), or has more CPU features (qemu_cpu.h).
+ * that has not the guest's disks (qemu_images.h) or devices (qemu_devices.h), or
+ * has more CPU features (qemu_cpu.h).
  *
  * The memory of a committed epoch may be the last copy (S10).  It stays until
  * kill() or destroy(), however often emulators fail; an activate() waits for one
@@ -66,7 +67,7 @@ void qemu_standby_free(struct driver *d)
 	d->firmware = d->wanted = NULL;
 	d->firmware_bytes = d->wanted_bytes = 0;
 	end_trial(d);
-	d->committed = d->tried = false;
+	d->committed = d->tried = d->hotplug.told = false;
 	d->let_go = false;
 	d->clock.age = (struct state_age){ 0 };
 	d->trials = 0;
@@ -78,6 +79,10 @@ void qemu_standby_free(struct driver *d)
 
 const char *qemu_unfit(struct driver *d)
 {
+	const char *unknown = qemu_unknown_device(d);
+
+	if (unknown[0] != '\0')
+		return unknown;
 	if (d->cpu.lacks[0] != '\0')
 		return d->cpu.lacks;
 	if (qemu_tpm_problem(d->tpm)[0] != '\0')
@@ -198,7 +203,7 @@ static bool needs_other_images(struct driver *d)
 
 	if (now_mono_ns() < d->images_ns && d->images.resizes == d->tail.resizes)
 		return false;
-	qemu_images_plan(d->cfg, QEMU_IMAGES_EPOCH, d->self_contained, &plan);
+	qemu_images_plan(qemu_view(d), QEMU_IMAGES_EPOCH, d->self_contained, &plan);
 	plan.resizes = d->tail.resizes;
 	d->images_ns = UINT64_MAX;
 	if (plan.refusal[0] != '\0' && qemu_images_any(&d->images, QEMU_IMAGE_STAND_IN)) {
@@ -212,13 +217,13 @@ static bool needs_other_images(struct driver *d)
 }
 
 /* STANDBY: the guest may run on the disks as this emulator has them. */
-static bool has_images(const struct driver *d)
+static bool has_images(struct driver *d)
 {
 	struct qemu_images plan;
 
 	if (qemu_images_any(&d->images, QEMU_IMAGE_STAND_IN))
 		return false;
-	qemu_images_plan(d->cfg, QEMU_IMAGES_RUN, d->self_contained, &plan);
+	qemu_images_plan(qemu_view(d), QEMU_IMAGES_RUN, d->self_contained, &plan);
 	plan.resizes = d->tail.resizes;
 	return !qemu_images_outdated(&d->images, &plan);
 }
@@ -299,13 +304,15 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 	d->self_contained = t.self_contained;
 	d->tail.resizes = t.resizes;
 	qemu_learn_cpu(d, device_state, bytes);
+	qemu_learn_devices(d, device_state, bytes);
 	qemu_flash_committed(&d->flash, &d->blocks, d->files.ram, changed);
 	if (d->dying || (d->state != QEMU_STANDBY && d->state != QEMU_BARE))
 		return;
 	if (strcmp(t.machine, d->machine) != 0)
 		replace(d, &t);
 	else if (d->state == QEMU_STANDBY &&
-		 (qemu_needs_other_cpu(d) || needs_other_images(d) || qemu_tpm_lost(d->tpm)))
+		 (qemu_needs_other_cpu(d) || qemu_needs_other_devices(d) ||
+		  needs_other_images(d) || qemu_tpm_lost(d->tpm)))
 		restart(d);
 	if (d->state != QEMU_STANDBY)
 		return;
@@ -374,11 +381,13 @@ static void go_on(struct driver *d)
 	d->self_contained = t.self_contained;
 	d->tail.resizes = t.resizes;
 	qemu_learn_cpu(d, d->wanted, d->wanted_bytes);
+	qemu_learn_devices(d, d->wanted, d->wanted_bytes);
 	if (strcmp(t.machine, d->machine) != 0) {
 		replace(d, &t); /* and from there back here */
 		return;
 	}
-	if (qemu_needs_other_cpu(d) || !has_images(d) || qemu_tpm_lost(d->tpm)) {
+	if (qemu_needs_other_cpu(d) || qemu_needs_other_devices(d) ||
+	    !has_images(d) || qemu_tpm_lost(d->tpm)) {
 		restart(d);
 		return;
 	}

@@ -117,7 +117,7 @@ static void on_nodes(void *ctx, int rc, const json_t *value, const char *why)
 
 	if (qemu_failed(d, rc, why))
 		return;
-	if (qemu_images_verify(d->cfg, &d->images, value, err, sizeof(err)) < 0)
+	if (qemu_images_verify(qemu_view(d), &d->images, value, err, sizeof(err)) < 0)
 		qemu_die(d, err);
 	else
 		qemu_ask_hardware(d);
@@ -190,8 +190,9 @@ static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
 	s.fd[QEMU_FD_LOAD] = d->load.qemu_end;
 	for (int i = 0; i < QEMU_PAUSE_MONITORS; i++)
 		s.fd[QEMU_FD_PAUSE + i] = pause_fd[i];
-	for (unsigned int i = 0; d->have_net && i < cfg->nics; i++)
-		s.fd[qemu_nic_fd(i)] = d->net_fd[i];
+	for (unsigned int i = 0, card = 0; d->have_net && i < cfg->nics; i++)
+		if (qemu_devices_has(&d->hotplug.has, cfg, driver_device_nth(cfg, i)))
+			s.fd[qemu_nic_fd(card++)] = d->net_fd[i];
 	snprintf(log, sizeof(log), "%s/%s.qemu.log", cfg->run_dir, cfg->name);
 	rc = qemu_clock_open(&d->clock, d->kvm, &s.fd[QEMU_FD_CLOCK]);
 	if (rc < 0)
@@ -276,10 +277,10 @@ static int spawn_and_connect(struct driver *d, char **argv, bool boot, char *err
 	return rc;
 }
 
-void qemu_start_words(const struct driver *d, struct qemu_start *out)
+void qemu_start_words(struct driver *d, struct qemu_start *out)
 {
 	*out = (struct qemu_start){
-		.cfg = d->cfg,
+		.cfg = qemu_view(d),
 		.machine = d->machine[0] != '\0' ? d->machine : NULL,
 		.kvm = d->kvm,
 		.sandbox = d->sandbox,
@@ -301,7 +302,7 @@ static int plan_images(struct driver *d, bool incoming, char *err, size_t err_by
 		stage = QEMU_IMAGES_RUN;
 	else if (d->committed || d->kept != NULL)
 		stage = QEMU_IMAGES_EPOCH;
-	qemu_images_plan(d->cfg, stage, d->self_contained, &d->images);
+	qemu_images_plan(qemu_view(d), stage, d->self_contained, &d->images);
 	d->images.resizes = d->tail.resizes;
 	d->images_ns = 0;
 	if (stage == QEMU_IMAGES_RUN && d->images.refusal[0] != '\0')
@@ -318,8 +319,10 @@ int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 {
 	struct qemu_start s;
 	char **argv;
-	int rc = plan_images(d, incoming, err, err_bytes);
+	int rc;
 
+	qemu_choose_devices(d);
+	rc = plan_images(d, incoming, err, err_bytes);
 	if (rc < 0)
 		return rc;
 	qemu_start_words(d, &s);

@@ -62,6 +62,7 @@ struct qemu_start {
 	bool incoming; /* standby: wait for a device state */
 	uint64_t flash_bytes; /* of UEFI's variables */
 	const struct qemu_images *images; /* NULL: each image alone, in a file */
+	const char *passed_image; /* qemu_plug.h: the path of a read-only image; else NULL */
 	const struct qemu_cpu *hidden; /* features that the guest is not to see; NULL: none */
 	bool only_migratable; /* QEMU refuses what it could not migrate.  For a boot only: a
 				 guest that runs already must be able to resume */

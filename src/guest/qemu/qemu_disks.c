@@ -94,14 +94,15 @@ static void read_only(struct qemu_words *w, const struct qemu_start *s, unsigned
 	const struct vm_disk *d = &s->cfg->disk[i];
 	unsigned int id = qemu_disk_id(s->cfg, i);
 	bool raw = d->format == VM_DISK_RAW;
+	bool drive = raw && s->passed_image == NULL;
 
-	qemu_word(w, raw ? "-drive" : "-blockdev");
-	if (raw)
+	qemu_word(w, drive ? "-drive" : "-blockdev");
+	if (drive)
 		fprintf(w->f, "if=none,id=drive%u,readonly=on,format=raw,file=", id);
 	else
-		fprintf(w->f, "driver=%s,node-name=image%u,read-only=on,filename=",
-			image_of(s, i).device ? "host_device" : "file", id);
-	qemu_word_value(w, d->path[s->cfg->self]);
+		fprintf(w->f, "driver=%s,node-name=%s%u,read-only=on,filename=",
+			image_of(s, i).device ? "host_device" : "file", raw ? "drive" : "image", id);
+	qemu_word_value(w, s->passed_image != NULL ? s->passed_image : d->path[s->cfg->self]);
 	qemu_word_end(w);
 	if (!raw)
 		qcow2(w, s, i);
@@ -210,6 +211,12 @@ static void medium(struct qemu_words *w, const struct qemu_start *s, unsigned in
 		read_only(w, s, i);
 	else
 		stored(w, s, i);
+}
+
+void qemu_disk_words(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
+{
+	medium(w, s, i);
+	device(w, s->cfg, i);
 }
 
 void qemu_disks_words(struct qemu_words *w, const struct qemu_start *s)

@@ -21,6 +21,8 @@
 #include "qemu_words.h"
 
 void qemu_disks_words(struct qemu_words *w, const struct qemu_start *s);
+/* Of one virtio disk. */
+void qemu_disk_words(struct qemu_words *w, const struct qemu_start *s, unsigned int i);
 
 /* The number in QEMU's names of c->disk[i]: device "diskN", nodes "driveN" and "imageN".  It stays
  * when removable disks come and go. */

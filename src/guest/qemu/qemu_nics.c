@@ -30,11 +30,6 @@ unsigned int qemu_nic_id(const struct vm_config *c, unsigned int card)
 	return id;
 }
 
-const char *qemu_nic_driver(const struct vm_nic *n)
-{
-	return models[n->model];
-}
-
 static bool uses_taps(const struct qemu_start *s)
 {
 	return !s->have_net && s->cfg->gate != NULL && strcmp(s->cfg->gate, "plug") == 0;
@@ -75,12 +70,16 @@ static void device(struct qemu_words *w, const struct vm_config *c, unsigned int
 	qemu_word_end(w);
 }
 
+void qemu_nic_words(struct qemu_words *w, const struct qemu_start *s, unsigned int card)
+{
+	netdev(w, s, card);
+	device(w, s->cfg, card);
+}
+
 void qemu_nics_words(struct qemu_words *w, const struct qemu_start *s)
 {
-	for (unsigned int i = 0; qemu_nics_there(s) && i < s->cfg->nics; i++) {
-		netdev(w, s, i);
-		device(w, s->cfg, i);
-	}
+	for (unsigned int i = 0; qemu_nics_there(s) && i < s->cfg->nics; i++)
+		qemu_nic_words(w, s, i);
 }
 
 void qemu_nic_in_common(const struct vm_config *c, unsigned int card, char *out, size_t bytes)

@@ -20,12 +20,11 @@ int qemu_nic_fd(unsigned int card);
 
 /* The number in QEMU's names of a card, "nicN" and "netN", as qemu_disk_id() is for a disk. */
 unsigned int qemu_nic_id(const struct vm_config *c, unsigned int card);
-/* QEMU's name of its model. */
-const char *qemu_nic_driver(const struct vm_nic *n);
 
 /* Has this guest any card?  Without descriptors there are none with gate relay. */
 bool qemu_nics_there(const struct qemu_start *s);
 
+void qemu_nic_words(struct qemu_words *w, const struct qemu_start *s, unsigned int card);
 void qemu_nics_words(struct qemu_words *w, const struct qemu_start *s);
 
 /* What both nodes must have in common of card `card`, as text.  "": nothing more than its

@@ -133,7 +133,8 @@ int qemu_resize_disk(struct driver *d, unsigned int disk, uint64_t bytes, driver
 	const struct vm_disk *of = &d->cfg->disk[disk];
 	int rc;
 
-	if (d->state != QEMU_RUNNING || d->dying || d->resize.done != NULL)
+	if (d->state != QEMU_RUNNING || d->dying || d->resize.done != NULL ||
+	    d->hotplug.done != NULL)
 		return -EAGAIN;
 	if (of->format == VM_DISK_QCOW2 && !d->self_contained)
 		return -EMEDIUMTYPE;

@@ -35,6 +35,11 @@
 #define CPU_MARK "remus-cp"
 #define CPU_END_BYTES (1 + sizeof(CPU_MARK) - 1)
 #define CPU_WORD_BYTES ((size_t)10)
+/* After the devices: the empty drives, 2 bytes; the devices' number, 1 byte; and this.  A device is
+ * its id, 2 bytes, and its digest, 4. */
+#define DEVICES_MARK "remus-dv"
+#define DEVICES_END_BYTES (3 + sizeof(DEVICES_MARK) - 1)
+#define DEVICE_BYTES ((size_t)6)
 
 static const uint8_t header[HEADER_BYTES] = { 'Q', 'E', 'V', 'M', 0, 0, 0, 3 };
 
@@ -346,23 +351,77 @@ static uint32_t get_be32(const uint8_t *p)
 	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
 }
 
-void qemu_cpu_get(const void *state, size_t bytes, struct qemu_cpu *out)
+/* The bytes up to the end of the CPU features; 0: there are none. */
+static size_t cpu_end(const void *state, size_t bytes)
 {
-	const uint8_t *end, *p;
+	const uint8_t *end;
 	size_t n, before;
 
-	out->n = 0;
 	if (!qemu_firmware_get(state, bytes, &end, &n))
 		end = find_tail(state, bytes, &n);
 	before = end == NULL ? 0 : (size_t)(end - (const uint8_t *)state);
 	if (before < CPU_END_BYTES ||
 	    memcmp(end - CPU_END_BYTES + 1, CPU_MARK, CPU_END_BYTES - 1) != 0)
+		return 0;
+	return before;
+}
+
+void qemu_cpu_get(const void *state, size_t bytes, struct qemu_cpu *out)
+{
+	size_t n, before = cpu_end(state, bytes);
+	const uint8_t *end, *p;
+
+	out->n = 0;
+	if (before == 0)
 		return;
-	end -= CPU_END_BYTES;
+	end = (const uint8_t *)state + before - CPU_END_BYTES;
 	n = end[0];
 	if (n > QEMU_CPU_WORDS_MAX || n * CPU_WORD_BYTES > before - CPU_END_BYTES)
 		return;
 	for (p = end - n * CPU_WORD_BYTES; p < end; p += CPU_WORD_BYTES)
 		out->word[out->n++] =
 			(struct qemu_cpu_word){ get_be32(p), p[4], p[5], get_be32(p + 6) };
+}
+
+/* ---- the devices that go with the state ---- */
+
+/* They end with a page, so the CPU features take exactly the next one.  Without a list, that place
+ * is inside QEMU's sections, where a guest could forge one; it would only spoil its own takeover. */
+size_t qemu_devices_put(uint8_t *state, size_t bytes, const struct qemu_devices *list)
+{
+	size_t n = list->n * DEVICE_BYTES + DEVICES_END_BYTES;
+	size_t end = (bytes + n + REMUS_PAGE_SIZE - 1) / REMUS_PAGE_SIZE * REMUS_PAGE_SIZE;
+	uint8_t *p = state + end - n;
+
+	_Static_assert(QEMU_CPU_WORDS_MAX * CPU_WORD_BYTES + CPU_END_BYTES <= REMUS_PAGE_SIZE,
+		       "the CPU features take one page");
+	if (list->n == 0 && list->empty == 0)
+		return bytes;
+	memset(state + bytes, 0, end - n - bytes);
+	for (unsigned int i = 0; i < list->n; i++) {
+		p = put_be(p, list->device[i].id, 2);
+		p = put_be(p, list->device[i].digest, 4);
+	}
+	p = put_be(p, list->empty, 2);
+	p = put_be(p, list->n, 1);
+	memcpy(p, DEVICES_MARK, sizeof(DEVICES_MARK) - 1);
+	return end;
+}
+
+void qemu_devices_get(const void *state, size_t bytes, struct qemu_devices *out)
+{
+	size_t before = cpu_end(state, bytes);
+	const uint8_t *end, *p;
+
+	*out = (struct qemu_devices){ 0 };
+	if (before < 2 * (size_t)REMUS_PAGE_SIZE)
+		return;
+	end = (const uint8_t *)state + before - REMUS_PAGE_SIZE - DEVICES_END_BYTES;
+	if (memcmp(end + 3, DEVICES_MARK, sizeof(DEVICES_MARK) - 1) != 0 ||
+	    end[2] > QEMU_DEVICES_MAX)
+		return;
+	out->empty = (uint16_t)(end[0] << 8 | end[1]);
+	for (p = end - end[2] * DEVICE_BYTES; p < end; p += DEVICE_BYTES)
+		out->device[out->n++] =
+			(struct qemu_device){ (uint16_t)(p[0] << 8 | p[1]), get_be32(p + 2) };
 }

@@ -5,12 +5,14 @@
  *
  *   header        magic and version, 8 bytes
  *   sections      one a device, as QEMU saved them, and an end mark
+ *   the devices   the removable ones and the empty CD drives (qemu_devices.h), if
+ *                 there are any
  *   the CPU       the guest's features (qemu_cpu.h); not every remusd sends them
  *   the firmware  packed, with its length and a mark behind it; not every
  *                 remusd sends one
  *   the tail      what machine that is, and when it was stopped
  *
- * The last three are remusd's own: QEMU reads no further than the end mark, whatever
+ * The last four are remusd's own: QEMU reads no further than the end mark, whatever
  * its version.
  *
  * Beside the main memory, and those of qemu_blocks.h, a machine of ours has these blocks,
@@ -39,6 +41,7 @@
 
 #include "guest_time.h"
 #include "qemu_cpu.h"
+#include "qemu_devices.h"
 
 #define QEMU_TAIL_MAX 200
 
@@ -59,6 +62,13 @@ bool qemu_tail_get(const void *state, size_t bytes, struct qemu_tail *out);
 bool qemu_stream_clock(const void *state, size_t bytes, uint64_t *ns);
 /* The machine has a watchdog device, or the guest has started the chipset's. */
 bool qemu_stream_watchdog(const void *state, size_t bytes);
+
+/* Puts a device list after `bytes` of a device state, unless it is all zero, and returns the bytes
+ * of both.  `state` has room for QEMU_DEVICES_ROOM more.  qemu_cpu_put() must follow. */
+#define QEMU_DEVICES_ROOM 8192
+size_t qemu_devices_put(uint8_t *state, size_t bytes, const struct qemu_devices *list);
+/* The same from a state with its tail. */
+void qemu_devices_get(const void *state, size_t bytes, struct qemu_devices *out);
 
 /* Puts the CPU features behind `bytes` of a device state, and returns the bytes of both, which are
  * whole pages.  `state` has room for QEMU_CPU_ROOM more. */

@@ -1,0 +1,507 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * remusctl_devices.c - attach, detach, insert and eject.
+ *
+ *	attach, insert:  the configuration on all nodes ─▶ plug ─▶ a checkpoint
+ *	detach, eject:   unplug ─▶ a checkpoint ─▶ the configuration on all nodes
+ *
+ * Each step can be repeated, so the same command completes what an earlier one has begun.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "config_change.h"
+#include "config_value.h"
+#include "driver_hotplug.h"
+#include "util.h"
+#include "vm_config_diff.h"
+#include "vm_config_hotplug.h"
+
+#define POLL_NS (100 * NS_PER_MS)
+/* A guest that boots misses the request.  A second one within 5 s would cancel the first on a
+ * native PCI Express slot. */
+#define ASK_AGAIN_NS (6000 * NS_PER_MS)
+#define VALUE_BYTES (CONFIG_LINE_MAX + 1)
+
+struct job {
+	const struct ctl *ctl;
+	struct config_change *change;
+	bool nic;	  /* attach, detach: or else a disk */
+	const char *what; /* the first word, without "nic=" or "disk="; NULL: none */
+	char done[PATH_MAX + 64];
+	char *err;
+	size_t err_bytes;
+};
+
+static enum ctl_exit refuse(struct job *j, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
+
+static enum ctl_exit refuse(struct job *j, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(j->err, j->err_bytes, fmt, ap);
+	va_end(ap);
+	return CTL_REFUSED;
+}
+
+static const struct vm_config *config(const struct job *j)
+{
+	return config_change_config(j->change);
+}
+
+static enum ctl_exit commit(struct job *j)
+{
+	return config_change_commit(j->change, j->err, j->err_bytes);
+}
+
+/* ---- lines ---- */
+
+/* With quotes if it needs them.  False: no line can hold it. */
+static bool append(char value[VALUE_BYTES], const char *word)
+{
+	const char *quote = strpbrk(word, " #'") != NULL ? "\"" : "";
+	size_t at = strlen(value);
+
+	return strpbrk(word, "\"\n\r\t") == NULL &&
+	       (size_t)snprintf(value + at, VALUE_BYTES - at, "%s%s%s%s", at == 0 ? "" : " ", quote,
+				word, quote) < VALUE_BYTES - at;
+}
+
+static enum ctl_exit unwritable(struct job *j)
+{
+	return refuse(j,
+		      "a line of the configuration cannot hold these words: they are too long, or "
+		      "have a double quote or a control character");
+}
+
+/* The device's line with all defaults spelled out.  False: out of memory. */
+static bool full_line(const struct vm_config *c, struct driver_device dev, char out[VALUE_BYTES])
+{
+	const char *key = dev.nic ? "\nnic = " : "\ndisk = ";
+	char *values = vm_config_values(c), *at = values;
+
+	/* With the older key `tap`, the first NIC has no such line. */
+	for (unsigned int i = dev.nic && c->tap != NULL; at != NULL && i <= dev.index; i++)
+		if ((at = strstr(at, key)) != NULL)
+			at += strlen(key);
+	if (at != NULL)
+		snprintf(out, VALUE_BYTES, "%.*s", (int)strcspn(at, "\n"), at);
+	free(values);
+	return at != NULL;
+}
+
+/* The words after the paths stay. */
+static enum ctl_exit set_medium(struct job *j, struct driver_device drive, const char *path)
+{
+	char line[VALUE_BYTES], value[VALUE_BYTES] = "";
+	const char *words = full_line(config(j), drive, line) ? strstr(line, " format=") : NULL;
+	enum ctl_exit x;
+
+	if (words == NULL || !append(value, path) || strlen(value) + strlen(words) >= VALUE_BYTES)
+		return unwritable(j);
+	memcpy(value + strlen(value), words, strlen(words) + 1);
+	x = config_change_replace(j->change, "disk", drive.index, value, j->err, j->err_bytes);
+	return x == CTL_DONE ? commit(j) : x;
+}
+
+/* A default MAC address follows from the NIC's position, which is about to change. */
+static enum ctl_exit pin_later_nics(struct job *j, struct driver_device gone)
+{
+	enum ctl_exit x = CTL_DONE;
+	char line[VALUE_BYTES];
+
+	for (unsigned int i = gone.index + 1; x == CTL_DONE && i < config(j)->nics; i++) {
+		struct driver_device dev = { true, i };
+
+		x = !full_line(config(j), dev, line) ?
+			    refuse(j, "out of memory") :
+			    config_change_replace(j->change, "nic", i, line, j->err, j->err_bytes);
+	}
+	return x;
+}
+
+/* ---- finding ---- */
+
+static const char *path_on(const struct vm_disk *d, unsigned int node)
+{
+	return d->path_on[d->path_on[1] == NULL ? 0 : node];
+}
+
+/* By any node's path, also after "NODE:". */
+static bool has_path(const struct vm_config *c, const struct vm_disk *d, const char *path)
+{
+	if (path[0] != '/' && strstr(path, ":/") != NULL)
+		path = strstr(path, ":/") + 1;
+	for (unsigned int n = 0; n < c->nodes; n++)
+		if (strcmp(path_on(d, n), path) == 0)
+			return true;
+	return false;
+}
+
+static bool find(const struct job *j, struct driver_device *out)
+{
+	const struct vm_config *c = config(j);
+
+	for (unsigned int i = 0; i < (j->nic ? c->nics : c->disks); i++) {
+		*out = (struct driver_device){ j->nic, i };
+		if (j->nic ? strcmp(c->nic[i].tap, j->what) == 0 ||
+				     strcasecmp(c->nic[i].mac, j->what) == 0 :
+			     has_path(c, &c->disk[i], j->what))
+			return true;
+	}
+	return false;
+}
+
+static bool is_removable(const struct vm_config *c, struct driver_device dev)
+{
+	return dev.nic ? vm_nic_removable(c, &c->nic[dev.index]) :
+			 vm_disk_removable(c, &c->disk[dev.index]);
+}
+
+/* The CD drives with this image ("none": the empty ones; NULL: the loaded ones), and the first. */
+static unsigned int drives_with(const struct job *j, const char *path, struct driver_device *first)
+{
+	const struct vm_config *c = config(j);
+	unsigned int n = 0;
+
+	for (unsigned int i = 0; i < c->disks; i++) {
+		const struct vm_disk *d = &c->disk[i];
+
+		if (vm_disk_is_cd(d) && (path == NULL ? !vm_disk_empty(d) : has_path(c, d, path)) &&
+		    n++ == 0)
+			*first = (struct driver_device){ false, i };
+	}
+	return n;
+}
+
+/* ---- the primary's remusd ---- */
+
+static const char *name_on_primary(const struct job *j, struct driver_device dev)
+{
+	const struct vm_config *c = config(j);
+	const char *primary = config_change_primary(j->change);
+	unsigned int n = 0;
+
+	while (primary != NULL && n + 1 < c->nodes && strcmp(c->listed[n].name, primary) != 0)
+		n++;
+	return dev.nic ? c->nic[dev.index].mac : path_on(&c->disk[dev.index], n);
+}
+
+static enum ctl_exit too_late(struct job *j, const char *cmd, struct driver_device dev)
+{
+	const struct vm_config *c = config(j);
+
+	if (strcmp(cmd, "plug") == 0)
+		return refuse(
+			j, "the backup has not acknowledged the change: see 'remusctl status %s'",
+			c->name);
+	return refuse(
+		j,
+		"the guest has not released %s, or the backup has not acknowledged that: %s in "
+		"the guest, and run this command again",
+		name_on_primary(j, dev), dev.nic ? "stop using it" : "unmount it");
+}
+
+/* `cmd`: "plug" or "unplug" (vm_devices.h). */
+static enum ctl_exit until_done(struct job *j, const char *cmd, struct driver_device dev)
+{
+	static const struct timespec pause = { .tv_nsec = POLL_NS };
+	uint64_t end_ns = now_mono_ns() + (uint64_t)j->ctl->timeout_ms * NS_PER_MS, ask_ns = 0;
+
+	for (;; nanosleep(&pause, NULL)) {
+		bool ask = now_mono_ns() >= ask_ns, done;
+		json_t *reply = NULL;
+		enum ctl_exit x = config_change_ask(
+			j->change, NULL,
+			json_pack("{s:s, s:i, s:s, s:b}", "cmd", cmd, dev.nic ? "nic" : "disk",
+				  (int)dev.index, "name", name_on_primary(j, dev), "ask", ask),
+			&reply, j->err, j->err_bytes);
+
+		done = json_is_true(json_object_get(reply, "done"));
+		json_decref(reply);
+		if (x != CTL_DONE || done)
+			return x;
+		if (now_mono_ns() >= end_ns)
+			return too_late(j, cmd, dev);
+		if (ask)
+			ask_ns = now_mono_ns() + ASK_AGAIN_NS;
+	}
+}
+
+/* ---- attach and detach ---- */
+
+static bool has_word(const struct job *j, const char *start)
+{
+	for (int i = 1; i < j->ctl->n_more; i++)
+		if (strncasecmp(j->ctl->more[i], start, strlen(start)) == 0)
+			return true;
+	return false;
+}
+
+/* The command's words, and what must not depend on the line's position. */
+static enum ctl_exit new_line(struct job *j, char value[VALUE_BYTES])
+{
+	char word[VM_NAME_MAX + 32], mac[18];
+	bool fits = append(value, j->what);
+	struct vm_place at;
+
+	for (int i = 1; i < j->ctl->n_more; i++)
+		fits = fits && append(value, j->ctl->more[i]);
+	if (!j->nic && !has_word(j, "bus="))
+		fits = fits && append(value, "bus=virtio");
+	if (j->nic && !has_word(j, "mac=")) {
+		snprintf(word, sizeof(word), "%s/%.16s", config(j)->name, j->what);
+		mac_from_name(word, mac);
+		snprintf(word, sizeof(word), "mac=%s", mac);
+		fits = fits && append(value, word);
+	}
+	if (!has_word(j, "at=")) {
+		if (vm_config_free_place(config(j), &at, j->err, j->err_bytes) < 0)
+			return CTL_REFUSED;
+		snprintf(word, sizeof(word), "at=%02x:%02x.0", at.bus, at.slot);
+		fits = fits && append(value, word);
+	}
+	return fits ? CTL_DONE : unwritable(j);
+}
+
+static enum ctl_exit check_removable(struct job *j, struct driver_device dev)
+{
+	const struct vm_config *c = config(j);
+
+	if (!dev.nic && vm_disk_is_cd(&c->disk[dev.index]))
+		return refuse(j, "%s is a CD: use insert and eject", j->what);
+	if (dev.nic && strcmp(c->gate, "relay") != 0)
+		return refuse(j,
+			      "with gate = %s, NICs change only at a boot: use 'remusctl edit %s'",
+			      c->gate, c->name);
+	if (!dev.nic && !c->disk[dev.index].readonly)
+		return refuse(j, "a writable disk changes only at a boot: use 'remusctl edit %s'",
+			      c->name);
+	if (is_removable(c, dev))
+		return CTL_DONE;
+	return refuse(
+		j,
+		"%s changes only at a boot: a NIC or virtio disk needs spare_ports and an at= "
+		"behind a port; use 'remusctl edit %s'",
+		j->what, c->name);
+}
+
+static enum ctl_exit add_line(struct job *j, struct driver_device *dev)
+{
+	char value[VALUE_BYTES] = "";
+	enum ctl_exit x = new_line(j, value);
+
+	if (x == CTL_DONE)
+		x = config_change_add(j->change, j->nic ? "nic" : "disk", value, j->err,
+				      j->err_bytes);
+	if (x == CTL_DONE && !find(j, dev))
+		x = refuse(j, "%s is no TAP name or path", j->what);
+	if (x == CTL_DONE)
+		x = check_removable(j, *dev);
+	return x == CTL_DONE ? commit(j) : x;
+}
+
+/* An earlier command has added the line. */
+static enum ctl_exit check_line(struct job *j, struct driver_device dev)
+{
+	char line[VALUE_BYTES];
+	enum ctl_exit x = check_removable(j, dev);
+
+	if (x == CTL_DONE && !full_line(config(j), dev, line))
+		return refuse(j, "out of memory");
+	for (int i = 1; x == CTL_DONE && i < j->ctl->n_more; i++)
+		if (strchr(j->ctl->more[i], '/') == NULL &&
+		    strcasestr(line, j->ctl->more[i]) == NULL)
+			return refuse(j, "%s is configured without %s: detach it first", j->what,
+				      j->ctl->more[i]);
+	return x;
+}
+
+static enum ctl_exit attach(struct job *j)
+{
+	struct driver_device dev;
+	enum ctl_exit x = find(j, &dev) ? check_line(j, dev) : add_line(j, &dev);
+
+	if (x != CTL_DONE)
+		return x;
+	snprintf(j->done, sizeof(j->done), "the guest has %s", name_on_primary(j, dev));
+	return until_done(j, "plug", dev);
+}
+
+static enum ctl_exit detach(struct job *j)
+{
+	struct driver_device dev;
+	enum ctl_exit x;
+
+	if (!find(j, &dev))
+		return refuse(j, "%s has no %s %s: see 'remusctl check %s --print'", j->ctl->vm,
+			      j->nic ? "NIC" : "disk", j->what, j->ctl->vm);
+	snprintf(j->done, sizeof(j->done), "the guest has released %s", name_on_primary(j, dev));
+	x = check_removable(j, dev);
+	if (x == CTL_DONE)
+		x = until_done(j, "unplug", dev);
+	if (x == CTL_DONE && dev.nic)
+		x = pin_later_nics(j, dev);
+	if (x == CTL_DONE)
+		x = config_change_remove(j->change, dev.nic ? "nic" : "disk", dev.index, j->err,
+					 j->err_bytes);
+	return x == CTL_DONE ? commit(j) : x;
+}
+
+/* ---- insert and eject ---- */
+
+static enum ctl_exit no_drive(struct job *j)
+{
+	return refuse(
+		j,
+		"%s has no CD drive: add 'disk = none' with 'remusctl edit %s', then shut the "
+		"guest down and start it",
+		j->ctl->vm, j->ctl->vm);
+}
+
+static enum ctl_exit empty_drive(struct job *j, struct driver_device drive)
+{
+	enum ctl_exit x = until_done(j, "unplug", drive);
+
+	return x == CTL_DONE ? set_medium(j, drive, "none") : x;
+}
+
+/* The CD of the only drive is replaced. */
+static enum ctl_exit make_room(struct job *j, struct driver_device *drive)
+{
+	unsigned int loaded;
+
+	if (drives_with(j, "none", drive) > 0)
+		return CTL_DONE;
+	loaded = drives_with(j, NULL, drive);
+	if (loaded == 0)
+		return no_drive(j);
+	if (loaded > 1)
+		return refuse(j, "all CD drives are loaded: run 'remusctl eject %s ISO' first",
+			      j->ctl->vm);
+	return empty_drive(j, *drive);
+}
+
+static enum ctl_exit insert(struct job *j)
+{
+	struct driver_device drive;
+	enum ctl_exit x = CTL_DONE;
+
+	if (j->what[0] != '/')
+		return refuse(j, "%s: give the absolute path that the image has on all nodes",
+			      j->what);
+	if (drives_with(j, j->what, &drive) == 0) {
+		if (access(j->what, R_OK) < 0)
+			return refuse(j, "%s: %s: all nodes need the image", j->what,
+				      strerror(errno));
+		x = make_room(j, &drive);
+		if (x == CTL_DONE)
+			x = set_medium(j, drive, j->what);
+	}
+	snprintf(j->done, sizeof(j->done), "the guest has %s", j->what);
+	return x == CTL_DONE ? until_done(j, "plug", drive) : x;
+}
+
+static enum ctl_exit eject(struct job *j)
+{
+	struct driver_device drive;
+	unsigned int n = drives_with(j, j->what, &drive);
+
+	snprintf(j->done, sizeof(j->done), "the drive is empty");
+	if (n == 0 && j->what != NULL)
+		return refuse(j, "no CD drive of %s has %s", j->ctl->vm, j->what);
+	if (n == 0)
+		return drives_with(j, "none", &drive) > 0 ? CTL_DONE : no_drive(j);
+	if (n > 1 && j->what == NULL)
+		return refuse(j, "%s has %u CDs: name one, as in 'remusctl eject %s %s'",
+			      j->ctl->vm, n, j->ctl->vm, name_on_primary(j, drive));
+	return empty_drive(j, drive);
+}
+
+/* ---- the commands ---- */
+
+/* The first commit only reloads: each remusd then has the file's devices, and is new enough. */
+static enum ctl_exit run(struct job *j, enum ctl_exit (*work)(struct job *j))
+{
+	const struct ctl *ctl = j->ctl;
+	enum ctl_exit x = config_change_open(&j->change, ctl, j->err, j->err_bytes);
+
+	if (x == CTL_DONE && strcmp(config(j)->driver, "qemu") != 0)
+		x = refuse(j, "with driver = %s, devices change only at a boot", config(j)->driver);
+	if (x == CTL_DONE && config_change_primary(j->change) == NULL)
+		x = refuse(j, "the guest does not run: start it, or use 'remusctl edit %s'",
+			   ctl->vm);
+	if (x == CTL_DONE)
+		x = commit(j);
+	if (x == CTL_DONE)
+		x = work(j);
+	config_change_close(j->change);
+	if (x == CTL_DONE && ctl->json) {
+		json_t *reply = json_pack("{s:b}", "ok", 1);
+
+		ctl_print_json(reply);
+		json_decref(reply);
+	} else if (x == CTL_DONE) {
+		printf("%s: %s: done: %s\n", ctl->vm, ctl->cmd, j->done);
+	}
+	return x;
+}
+
+static enum ctl_exit usage(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	set_err(err, err_bytes, -EINVAL, "usage: remusctl %s %s", ctl->cmd,
+		ctl_find_command(ctl->cmd)->words);
+	return CTL_USAGE;
+}
+
+static enum ctl_exit run_on_device(const struct ctl *ctl, enum ctl_exit (*work)(struct job *j),
+				   char *err, size_t err_bytes)
+{
+	const char *first = ctl->n_more > 0 ? ctl->more[0] : "";
+	struct job j = { .ctl = ctl, .err = err, .err_bytes = err_bytes };
+
+	j.nic = strncasecmp(first, "nic=", 4) == 0;
+	if (!j.nic && strncasecmp(first, "disk=", 5) != 0)
+		return usage(ctl, err, err_bytes);
+	j.what = strchr(first, '=') + 1;
+	return j.what[0] == '\0' ? usage(ctl, err, err_bytes) : run(&j, work);
+}
+
+static enum ctl_exit run_on_cd(const struct ctl *ctl, enum ctl_exit (*work)(struct job *j),
+			       char *err, size_t err_bytes)
+{
+	struct job j = { .ctl = ctl, .err = err, .err_bytes = err_bytes };
+
+	j.what = ctl->n_more > 0 ? ctl->more[0] : NULL;
+	return ctl->n_more > 1 ? usage(ctl, err, err_bytes) : run(&j, work);
+}
+
+enum ctl_exit ctl_attach(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	return run_on_device(ctl, attach, err, err_bytes);
+}
+
+enum ctl_exit ctl_detach(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	return ctl->n_more > 1 ? usage(ctl, err, err_bytes) :
+				 run_on_device(ctl, detach, err, err_bytes);
+}
+
+enum ctl_exit ctl_insert(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	return ctl->n_more == 0 ? usage(ctl, err, err_bytes) :
+				  run_on_cd(ctl, insert, err, err_bytes);
+}
+
+enum ctl_exit ctl_eject(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	return run_on_cd(ctl, eject, err, err_bytes);
+}
