@@ -17,7 +17,7 @@
 
 struct report_minute {
 	int64_t at;
-	const char *role, *state;
+	const char *role, *state, *kind; /* kind and what: vm_history.h */
 	bool link_up;
 	double epochs, pause_p50_us, pause_p99_us, ack_p99_us, lag_ms;
 	double seconds, safe_s, held_s;
@@ -26,7 +26,7 @@ struct report_minute {
 
 struct report_event {
 	int64_t at;
-	const char *role, *state, *reason;
+	const char *role, *state, *reason, *kind, *what;
 	bool link_up;
 	int64_t generation;
 };
@@ -58,11 +58,17 @@ enum report_care {
 	CARE_GOOD = 0, /* protected, or ready to take over */
 	CARE_BARE,     /* runs without protection, or is an empty backup */
 	CARE_FAILED,
+	CARE_UNCOUNTED, /* nobody wanted protection, or this node cannot know */
 	CARE_KINDS
 };
 enum report_care report_care(const char *state, bool link_up);
 /* Of all its seconds, the worst. */
 enum report_care report_minute_care(const struct report_minute *m);
+
+/* Does this kind of time count for the share of protected time?  NULL does. */
+bool report_counts(const char *kind);
+/* A row is shorter than a minute where its kind changes or remusd ends. */
+int64_t report_minute_s(const struct report_minute *m);
 
 /* ---- report_chart.c ---- */
 

@@ -115,7 +115,8 @@ static void gather(struct points *p, const struct report *r, const struct report
 		double v = value_of(&r->minute[i], l);
 
 		/* Without a backup nothing is measured: a gap. */
-		if (strcmp(r->minute[i].role, "primary") != 0 || !r->minute[i].link_up)
+		if (strcmp(r->minute[i].role, "primary") != 0 || !r->minute[i].link_up ||
+		    (l->rate && report_minute_s(&r->minute[i]) < MINUTE))
 			continue;
 		if (v > p->v[at])
 			p->v[at] = v;
@@ -217,7 +218,7 @@ static void put_rect(FILE *f, enum report_care care, double x, double width, dou
 /* A minute with seconds of both kinds is a good one, with a stub in it. */
 static bool is_mixed(const struct report_minute *m)
 {
-	return m->safe_s > 0 && m->safe_s < m->seconds;
+	return report_counts(m->kind) && m->safe_s > 0 && m->safe_s < m->seconds;
 }
 
 static enum report_care ground(const struct report_minute *m)
@@ -231,13 +232,13 @@ static void put_ground(FILE *f, const struct report *r, const struct report_span
 {
 	for (size_t i = 0, j; i < r->minutes; i = j) {
 		enum report_care care = ground(&r->minute[i]);
-		double from = x_of(s, r->minute[i].at - MINUTE);
+		double from = x_of(s, r->minute[i].at - report_minute_s(&r->minute[i]));
 
 		for (j = i + 1; j < r->minutes && r->minute[j].at - r->minute[j - 1].at < 90 &&
 				ground(&r->minute[j]) == care;)
 			j++;
 		put_rect(f, care, from, x_of(s, r->minute[j - 1].at) - from,
-			 care == CARE_GOOD ? HEIGHT : 60);
+			 care == CARE_GOOD ? HEIGHT : care == CARE_UNCOUNTED ? STUB_HEIGHT / 2 : 60);
 	}
 }
 
@@ -245,9 +246,10 @@ static void put_stubs(FILE *f, const struct report *r, const struct report_span 
 {
 	for (size_t i = 0; i < r->minutes; i++) {
 		const struct report_minute *m = &r->minute[i];
-		double from = x_of(s, m->at - MINUTE), width = x_of(s, m->at) - from;
+		double from = x_of(s, m->at - report_minute_s(m)), width = x_of(s, m->at) - from;
 
-		if (is_mixed(m))
+		/* A short outage has a row of its own, which may be too narrow to see. */
+		if (is_mixed(m) || (ground(m) == CARE_BARE && report_minute_s(m) < MINUTE))
 			put_rect(f, CARE_BARE, from, width < STUB_WIDTH ? STUB_WIDTH : width,
 				 STUB_HEIGHT + (60 - STUB_HEIGHT) * (1 - m->safe_s / m->seconds));
 	}

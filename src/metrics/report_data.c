@@ -36,6 +36,7 @@ static const struct column minute_columns[] = {
 	{ "sync_bytes_sent", NUMBER, OF(report_minute, sync_bytes_sent) },
 	{ "dropped", NUMBER, OF(report_minute, dropped) },
 	{ "resyncs", NUMBER, OF(report_minute, resyncs) },
+	{ "kind", TEXT, OF(report_minute, kind) },
 };
 
 static const struct column event_columns[] = {
@@ -45,6 +46,8 @@ static const struct column event_columns[] = {
 	{ "reason", TEXT, OF(report_event, reason) },
 	{ "link_up", YES, OF(report_event, link_up) },
 	{ "generation", WHOLE, OF(report_event, generation) },
+	{ "kind", TEXT, OF(report_event, kind) },
+	{ "what", TEXT, OF(report_event, what) },
 };
 
 static void set(char *member, enum type type, const json_t *value)

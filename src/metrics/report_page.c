@@ -27,6 +27,7 @@ static const char style[] =
 	".c0{fill:var(--good);border-color:var(--good)}"
 	".c1{fill:var(--bare);border-color:var(--bare)}"
 	".c2{fill:var(--failed);border-color:var(--failed)}.none{fill:var(--none)}"
+	".c3{fill:var(--soft);border-color:var(--soft)}"
 	"dl{display:grid;grid-template-columns:repeat(auto-fit,minmax(9.5rem,1fr));gap:.75rem;"
 	"margin:1.5rem 0 0}dl div{background:var(--card);padding:.75rem 1rem;max-width:18rem}"
 	"dt{color:var(--soft);font-size:.875rem}dd{margin:0;font-size:1.375rem;font-weight:600}"
@@ -101,19 +102,35 @@ static void put_bytes(FILE *f, double n)
 
 /* ---- now ---- */
 
+/* Status knows of protect --off; only the history knows why no guest runs. */
+static const char *kind_now(const struct report *r)
+{
+	const struct report_event *last = r->events > 0 ? &r->event[r->events - 1] : NULL;
+
+	if (json_is_true(json_object_get(r->status, "protection_off")))
+		return "protection-off";
+	if (last == NULL || json_is_true(json_object_get(r->status, "link_up")) ||
+	    strcmp(text_of(r->status, "role"), "backup") != 0 ||
+	    strcmp(last->kind, "protection-off") == 0)
+		return "";
+	return last->kind;
+}
+
 static void put_now(FILE *f, const struct report *r)
 {
 	const struct report_event now = {
 		.role = text_of(r->status, "role"),
 		.state = text_of(r->status, "state"),
 		.link_up = json_is_true(json_object_get(r->status, "link_up")),
+		.kind = kind_now(r),
 	};
 	const char *reason = text_of(r->status, "reason");
 	const char *held = text_of(r->status, "output_held");
 	char words[300];
 
 	report_words(&now, text_of(r->status, "peer"), words, sizeof(words));
-	fprintf(f, "<p class=\"now c%d\"><strong>", (int)report_care(now.state, now.link_up));
+	fprintf(f, "<p class=\"now c%d\"><strong>",
+		(int)(report_counts(now.kind) ? report_care(now.state, now.link_up) : CARE_UNCOUNTED));
 	report_html(f, words);
 	fputs("</strong>", f);
 	if (*held != '\0')
@@ -180,8 +197,9 @@ static void put_head(FILE *f, const struct report *r)
 /* ---- the day in figures ---- */
 
 struct sums {
-	size_t minutes, primary;
-	double seconds, safe_s, held_s;
+	size_t primary;
+	double seconds, safe_s, held_s, primary_s;
+	double no_remusd_s, uncounted_s;
 	double epochs, pause_p50_us, pause_p99_us, ack_p99_us, sent, copied, dropped;
 };
 
@@ -192,11 +210,17 @@ static double larger(double a, double b)
 
 static struct sums sum_up(const struct report_minute *m, size_t n)
 {
-	struct sums s = { .minutes = n };
+	struct sums s = { 0 };
 
 	for (size_t i = 0; i < n; i++) {
-		s.seconds += m[i].seconds;
-		s.safe_s += m[i].safe_s;
+		bool counts = report_counts(m[i].kind);
+
+		s.seconds += counts ? m[i].seconds : 0;
+		s.safe_s += counts ? m[i].safe_s : 0;
+		s.uncounted_s += counts ? 0 : m[i].seconds;
+		s.no_remusd_s += strcmp(m[i].kind, "no-remusd") == 0 ? m[i].seconds : 0;
+		if (strcmp(m[i].role, "primary") == 0)
+			s.primary_s += (double)report_minute_s(&m[i]);
 		s.held_s += m[i].held_s;
 		s.primary += strcmp(m[i].role, "primary") == 0;
 		s.epochs += m[i].epochs;
@@ -240,23 +264,65 @@ static double typical_pause_us(const struct report *r)
 	return middle;
 }
 
+static void put_duration(FILE *f, double seconds)
+{
+	long long minutes = (long long)seconds / 60;
+
+	if (minutes >= 60)
+		fprintf(f, "%lld h %lld min", minutes / 60, minutes % 60);
+	else if (minutes >= 2)
+		fprintf(f, "%lld min", minutes);
+	else
+		fprintf(f, "%.0f s", seconds);
+}
+
+static void put_time_tile(FILE *f, const char *title, double seconds, const char *note)
+{
+	if (seconds <= 0)
+		return;
+	fprintf(f, "<div><dt>%s</dt><dd>", title);
+	put_duration(f, seconds);
+	fprintf(f, "<small>%s</small></dd></div>", note);
+}
+
+static void put_failovers(FILE *f, const struct report *r)
+{
+	size_t n = 0;
+	int64_t last = 0;
+
+	for (size_t i = 0; i < r->events; i++)
+		if (strcmp(r->event[i].what, "takeover") == 0) {
+			last = r->event[i].at;
+			n++;
+		}
+	if (n == 0)
+		return;
+	fprintf(f, "<div><dt>Failovers</dt><dd>%zu<small>to this node, last ", n);
+	put_time(f, last, SECOND_OF_DAY);
+	fputs("</small></dd></div>", f);
+}
+
 static void put_tiles(FILE *f, const struct report *r)
 {
 	struct sums s = sum_up(r->minute, r->minutes);
 
-	fprintf(f, "<dl><div><dt>%s</dt><dd>%g %%<small>of ",
-		s.primary > 0 ? "Protected" : "Ready to take over",
-		safe_percent(&s));
-	if (s.minutes >= 60)
-		fprintf(f, "%zu h ", s.minutes / 60);
-	fprintf(f, "%zu min</small></dd></div>", s.minutes % 60);
+	fputs("<dl>", f);
+	if (s.seconds > 0) {
+		fprintf(f, "<div><dt>%s</dt><dd>%g %%<small>of ",
+			s.primary > 0 ? "Protected" : "Ready to take over", safe_percent(&s));
+		put_duration(f, s.seconds);
+		fputs("</small></dd></div>", f);
+	}
+	put_failovers(f, r);
+	put_time_tile(f, "Without remusd", s.no_remusd_s, "counted as not protected");
+	put_time_tile(f, "Not counted", s.uncounted_s, "see the events");
 	if (s.primary > 0) {
 		fprintf(f, "<div><dt>Pause of the guest</dt><dd>%.3g ms<small>99 %% below %.3g ms"
 			"</small></dd></div>", typical_pause_us(r) / 1000, s.pause_p99_us / 1000);
 		fputs("<div><dt>Checkpoints</dt><dd>", f);
 		put_count(f, s.epochs);
 		fprintf(f, "<small>%.3g a second</small></dd></div>",
-			s.epochs / (double)s.primary / 60);
+			s.epochs / s.primary_s);
 		fputs("<div><dt>Sent</dt><dd>", f);
 		put_bytes(f, s.sent + s.copied);
 		fputs("<small>", f);
@@ -302,7 +368,9 @@ static void put_charts(FILE *f, const struct report *r)
 	      "<span><svg class=\"key\" viewBox=\"0 0 24 8\" aria-hidden=\"true\">"
 	      "<rect class=\"c2\" y=\"3\" width=\"24\" height=\"5\"/></svg>failed</span>"
 	      "<span><svg class=\"key\" viewBox=\"0 0 24 8\" aria-hidden=\"true\">"
-	      "<rect class=\"none\" width=\"24\" height=\"8\"/></svg>no remusd</span></p>", f);
+	      "<rect class=\"c3\" y=\"6\" width=\"24\" height=\"2\"/></svg>not counted</span>"
+	      "<span><svg class=\"key\" viewBox=\"0 0 24 8\" aria-hidden=\"true\">"
+	      "<rect class=\"none\" width=\"24\" height=\"8\"/></svg>no record</span></p>", f);
 	report_band(f, r);
 	if (sum_up(r->minute, r->minutes).primary == 0) {
 		fputs("<p class=\"soft\">This node was the backup. The figures of checkpoints are "
@@ -336,7 +404,9 @@ static void put_events(FILE *f, const struct report *r)
 		fputs("<tr><td>", f);
 		put_time(f, e->at, SECOND_OF_DAY);
 		fputs("</td><td>", f);
+		fputs(*e->what != '\0' ? "<strong>" : "", f);
 		report_html(f, words);
+		fputs(*e->what != '\0' ? "</strong>" : "", f);
 		if (*e->reason != '\0') {
 			fputs("<br><small>", f);
 			report_html(f, e->reason);
@@ -353,8 +423,12 @@ static void put_hour(FILE *f, const struct report_minute *m, size_t n)
 
 	fputs("<tr><td>", f);
 	put_time(f, m->at, HOUR_OF_DAY);
-	fprintf(f, "</td><td>%g %%</td><td>%.0f</td><td>%.3g</td><td>%.3g</td><td>%.3g</td><td>",
-		safe_percent(&s), s.epochs, s.pause_p50_us / 1000,
+	if (s.seconds > 0)
+		fprintf(f, "</td><td>%g %%", safe_percent(&s));
+	else
+		fputs("</td><td>not counted", f);
+	fprintf(f, "</td><td>%.0f</td><td>%.3g</td><td>%.3g</td><td>%.3g</td><td>",
+		s.epochs, s.pause_p50_us / 1000,
 		s.pause_p99_us / 1000, s.ack_p99_us / 1000);
 	put_bytes(f, s.sent + s.copied);
 	fprintf(f, "</td><td>%.0f</td></tr>\n", s.dropped);

@@ -6,12 +6,14 @@
 
 static bool is(const char *a, const char *b)
 {
-	return strcmp(a, b) == 0;
+	return a != NULL && strcmp(a, b) == 0;
 }
 
 static void primary_words(const struct report_event *e, const char *peer, char *text, size_t bytes)
 {
-	if (is(e->state, "protected") && e->link_up)
+	if (is(e->kind, "protection-off"))
+		snprintf(text, bytes, "Runs here, and protection is switched off");
+	else if (is(e->state, "protected") && e->link_up)
 		snprintf(text, bytes, "Runs here, protected by %s", peer);
 	else if (is(e->state, "alone"))
 		snprintf(text, bytes, "Runs here alone, not protected");
@@ -23,10 +25,33 @@ static void primary_words(const struct report_event *e, const char *peer, char *
 		snprintf(text, bytes, "Runs here, not protected: %s is not connected", peer);
 }
 
+static void gap_words(const struct report_event *e, char *text, size_t bytes)
+{
+	snprintf(text, bytes, "%s; %s",
+		 is(e->what, "crash")	  ? "remusd crashed or was killed" :
+		 is(e->what, "host-down") ? "This host went down" :
+		 is(e->what, "stall")	  ? "remusd or its host stood still" :
+					    "remusd exited",
+		 report_counts(e->kind)	  ? "counted as not protected" :
+		 is(e->kind, "shut-down") ? "the VM is shut down" :
+					    "the time is not counted");
+}
+
 void report_words(const struct report_event *e, const char *peer, char *text, size_t bytes)
 {
-	if (is(e->state, "failed"))
+	if (is(e->what, "takeover"))
+		snprintf(text, bytes, "Failover: the guest resumed here");
+	else if (is(e->what, "switchover"))
+		snprintf(text, bytes, "Planned switchover: the guest moved here");
+	else if (e->what != NULL && *e->what != '\0')
+		gap_words(e, text, bytes);
+	else if (is(e->state, "failed"))
 		snprintf(text, bytes, "Failed");
+	else if (is(e->kind, "shut-down"))
+		snprintf(text, bytes, "Shut down");
+	else if (is(e->kind, "peer-left"))
+		snprintf(text, bytes, "Backup: the primary has shut the guest down, or is restarting "
+			 "its remusd");
 	else if (is(e->role, "primary"))
 		primary_words(e, peer, text, bytes);
 	else if (is(e->state, "standby"))
@@ -45,9 +70,21 @@ enum report_care report_care(const char *state, bool link_up)
 	return (is(state, "protected") && link_up) || is(state, "standby") ? CARE_GOOD : CARE_BARE;
 }
 
+bool report_counts(const char *kind)
+{
+	return kind == NULL || *kind == '\0' || is(kind, "no-remusd");
+}
+
+int64_t report_minute_s(const struct report_minute *m)
+{
+	return m->seconds > 0 && m->seconds < 60 ? (int64_t)m->seconds : 60;
+}
+
 enum report_care report_minute_care(const struct report_minute *m)
 {
 	enum report_care care = report_care(m->state, m->link_up);
 
+	if (!report_counts(m->kind))
+		return CARE_UNCOUNTED;
 	return care == CARE_GOOD && m->safe_s < m->seconds ? CARE_BARE : care;
 }

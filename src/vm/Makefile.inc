@@ -6,6 +6,9 @@ src_libremus_a_SOURCES += \
 	src/vm/disk_fit.h \
 	src/vm/firmware_fit.c \
 	src/vm/firmware_fit.h \
+	src/vm/history_file.c \
+	src/vm/history_file.h \
+	src/vm/history_rows.h \
 	src/vm/host_fit.c \
 	src/vm/host_fit.h \
 	src/vm/on_change.c \

@@ -16,6 +16,7 @@
 #include "vm_resize.h"
 #include "vm_move.h"
 #include "vm_protect.h"
+#include "vm_watch.h"
 #include "xen_vif.h"
 
 /* A standby that dies is made ready again after this, doubling each time. */
@@ -375,6 +376,8 @@ static void on_running(void *ctx, int rc, const char *why)
 	vm->reason[0] = '\0';
 	if (vm->phase == VM_ACTIVATING)
 		driver_announce(&vm->env);
+	if (vm->took_over)
+		vm_watch_resumed(vm, standby_handed_over(vm->standby));
 	standby_close(vm->standby);
 	vm_set_phase(vm, VM_PRIMARY);
 	qb_log(LOG_NOTICE, "%s: %s here", name_of(vm),
@@ -456,6 +459,7 @@ static void ended(struct vm *vm)
 {
 	struct arbiter_request r = { .move = ARBITER_ENDED };
 
+	vm_watch_shut_down(vm);
 	vm->end_wanted = false;
 	disarm_end(vm);
 	if (vm->env.disks != NULL || arbiter_ask(&vm->env, &r, on_end_noted, vm) < 0)
@@ -819,6 +823,8 @@ int vm_new(struct vm **out, struct vm_config *cfg, int self, qb_loop_t *loop,
 
 void vm_stop(struct vm *vm)
 {
+	if (vm->phase == VM_PRIMARY)
+		vm_watch_shut_down(vm);
 	vm_set_phase(vm, VM_STOPPING);
 	disarm_retry(vm);
 	disarm_end(vm);

@@ -14,6 +14,7 @@
 #include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
+#include "vm_watch.h"
 
 /* For a primary that is there again to connect. */
 #define PAUSE_MS 300
@@ -101,6 +102,8 @@ void vm_parted(void *ctx, enum standby_parting how)
 	};
 	struct vm *vm = ctx;
 
+	if (how == STANDBY_LEFT)
+		vm_watch_peer_left(vm);
 	if (is_wanted(vm))
 		happens(vm, events[how]);
 }

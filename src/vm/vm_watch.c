@@ -6,6 +6,8 @@
  *   each 10 s     the figures: p99 is of the last 1024 checkpoints, so that none of a minute
  *                 is missed at an interval of 10 ms and more
  *   each minute   a row
+ *
+ * The file is written each 10 s, and synced after an event and each minute.
  */
 #include "vm_watch.h"
 
@@ -15,6 +17,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "history_file.h"
 #include "resting_timer.h"
 #include "util.h"
 #include "vm_history.h"
@@ -26,9 +29,13 @@
 #define LOOK_MS 1000
 #define LOOKS_A_FIGURE 10
 #define LOOKS_A_MINUTE 60
+#define STALL_MS 10000 /* between two looks: remusd or its host stood still */
 
 struct vm_watch {
 	struct history *history;
+	struct history_file *file; /* NULL: the history is not stored */
+	int file_rc;		   /* as last logged */
+	uint64_t looked_ms;
 	qb_loop_timer_handle timer;
 	bool armed;
 	unsigned int looks;
@@ -52,6 +59,29 @@ static void tell_systemd(struct vm *vm, const struct vm_status *glance)
 	notify_status(line);
 }
 
+static void log_file_rc(const struct vm *vm, struct vm_watch *w, int rc)
+{
+	if (rc < 0 && rc != w->file_rc)
+		qb_log(LOG_WARNING, "%s: cannot store the history in %s: %s", vm->env.cfg->name,
+		       vm->env.cfg->state_dir, strerror(-rc));
+	w->file_rc = rc;
+}
+
+static void save(const struct vm *vm, struct vm_watch *w, bool sync)
+{
+	if (w->file != NULL)
+		log_file_rc(vm, w, history_save(w->history, w->file, now_s(), sync));
+}
+
+static void note_stall(struct vm_watch *w)
+{
+	uint64_t now = now_boot_ms();
+
+	if (w->looks > 0 && now - w->looked_ms >= STALL_MS)
+		history_stalled(w->history, now_s() - 1, (int64_t)((now - w->looked_ms) / 1000) - 1);
+	w->looked_ms = now;
+}
+
 static void look(struct vm *vm, struct vm_watch *w)
 {
 	char ticket[TICKET_STR_MAX];
@@ -64,6 +94,9 @@ static void look(struct vm *vm, struct vm_watch *w)
 		vm->unprotected_ns = 0;
 	else if (vm->unprotected_ns == 0)
 		vm->unprotected_ns = now_mono_ns();
+	note_stall(w);
+	if (vm->phase == VM_PRIMARY || (st.role == ROLE_BACKUP && st.link_up))
+		history_set_kind(w->history, HISTORY_WATCHED);
 	history_glance(w->history, now_s(), &st);
 	tell_systemd(vm, &st);
 	w->looks++;
@@ -73,6 +106,10 @@ static void look(struct vm *vm, struct vm_watch *w)
 	}
 	if (w->looks % LOOKS_A_MINUTE == 0)
 		history_minute(w->history, now_s());
+	if (history_has_news(w->history) || w->looks % LOOKS_A_MINUTE == 0)
+		save(vm, w, true);
+	else if (w->looks % LOOKS_A_FIGURE == 0)
+		save(vm, w, false);
 }
 
 static void arm(struct vm *vm);
@@ -110,10 +147,15 @@ void vm_watch_begin(struct vm *vm)
 		       vm->env.cfg->name);
 		return;
 	}
-	rc = history_load(w->history, vm->env.cfg->run_dir, vm->env.cfg->name);
+	rc = history_load(w->history, vm->env.cfg->state_dir, vm->env.cfg->run_dir,
+			  vm->env.cfg->name, now_s(), (int64_t)(now_boot_ms() / 1000));
+	if (rc > 0)
+		qb_log(LOG_WARNING, "%s: %d rows of its history are damaged, and dropped",
+		       vm->env.cfg->name, rc);
 	if (rc < 0 && rc != -ENOENT)
 		qb_log(LOG_INFO, "%s: what a former remusd kept of its last day cannot be read: "
 		       "%s", vm->env.cfg->name, strerror(-rc));
+	log_file_rc(vm, w, history_file_new(&w->file, vm->env.cfg->state_dir, vm->env.cfg->name));
 	vm->watch = w;
 	look(vm, w);
 	arm(vm);
@@ -122,19 +164,39 @@ void vm_watch_begin(struct vm *vm)
 void vm_watch_end(struct vm *vm)
 {
 	struct vm_watch *w = vm->watch;
-	int rc;
 
 	if (w == NULL)
 		return;
 	vm->watch = NULL;
 	if (w->armed)
 		resting_timer_del(vm->env.loop, w->timer);
-	rc = history_store(w->history, vm->env.cfg->run_dir, vm->env.cfg->name);
-	if (rc < 0)
-		qb_log(LOG_INFO, "%s: its last day is not kept for the next remusd: %s",
-		       vm->env.cfg->name, strerror(-rc));
+	note_stall(w);
+	history_exit(w->history, now_s(), vm->env.cfg->nodes > 2);
+	save(vm, w, false);
+	log_file_rc(vm, w, history_file_free(w->file));
 	history_free(w->history);
 	free(w);
+}
+
+void vm_watch_resumed(struct vm *vm, bool planned)
+{
+	if (vm->watch == NULL)
+		return;
+	note_stall(vm->watch);
+	history_resumed(vm->watch->history, now_s(), planned ? HISTORY_SWITCHOVER : HISTORY_TAKEOVER);
+	save(vm, vm->watch, true);
+}
+
+void vm_watch_shut_down(struct vm *vm)
+{
+	if (vm->watch != NULL)
+		history_set_kind(vm->watch->history, HISTORY_SHUT_DOWN);
+}
+
+void vm_watch_peer_left(struct vm *vm)
+{
+	if (vm->watch != NULL && !standby_handed_over(vm->standby))
+		history_set_kind(vm->watch->history, HISTORY_PEER_LEFT);
 }
 
 void vm_history_reply(struct vm *vm, struct ipc_request *req, const json_t *args)

@@ -17,6 +17,12 @@ struct vm_watch;
 void vm_watch_begin(struct vm *vm);
 void vm_watch_end(struct vm *vm);
 
+/* What a look cannot tell.  The guest has resumed here from the peer's checkpoint; it has ended
+ * here on request; the primary has ended the connection on purpose. */
+void vm_watch_resumed(struct vm *vm, bool planned);
+void vm_watch_shut_down(struct vm *vm);
+void vm_watch_peer_left(struct vm *vm);
+
 /* Answers `history`: { "what": "minutes" or "events", "after": N }; see history_json(). */
 void vm_history_reply(struct vm *vm, struct ipc_request *req, const json_t *args);
 

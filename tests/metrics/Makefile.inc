@@ -25,6 +25,7 @@ tests_metrics_test_vm_notify_LDADD = $(REMUS_LIBS) $(CMOCKA_LIBS)
 
 METRICS_SH = \
 	tests/metrics/test_alert.sh \
+	tests/metrics/test_incidents.sh \
 	tests/metrics/test_log.sh \
 	tests/metrics/test_metrics.sh \
 	tests/metrics/test_prometheus.sh

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The page of a machine's last day.  `test_report FILE` writes one to look at. */
+/* The page of a machine's last day.  `test_report FILE [incidents]` writes one to look at. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -32,7 +32,7 @@ static json_t *minutes_reply(json_t *rows)
 					     "pause_p50_us", "pause_p99_us", "ack_p99_us",
 					     "lag_ms", "seconds", "safe_s", "held_s",
 					     "bytes_raw", "bytes_sent", "sync_bytes_sent",
-					     "dropped", "resyncs", NULL };
+					     "dropped", "resyncs", "kind", NULL };
 
 	return json_pack("{s:b, s:o, s:o}", "ok", 1, "columns", columns(names), "minutes", rows);
 }
@@ -40,7 +40,7 @@ static json_t *minutes_reply(json_t *rows)
 static json_t *events_reply(json_t *rows)
 {
 	static const char *const names[] = { "at", "role", "state", "link_up", "generation",
-					     "reason", NULL };
+					     "reason", "kind", "what", NULL };
 
 	return json_pack("{s:b, s:o, s:o}", "ok", 1, "columns", columns(names), "events", rows);
 }
@@ -156,6 +156,59 @@ static void a_second_without_protection_is_seen(void **state)
 	json_decref(status);
 }
 
+/* A host that was down for an hour, a night without protection, and a failover. */
+static void take_incidents(struct report *r)
+{
+	static const struct {
+		int minutes;
+		const char *role, *state, *kind, *what;
+	} day[] = {
+		{ 300, "primary", "protected", "", "" },
+		{ 60, "backup", "syncing", "no-remusd", "host-down" },
+		{ 300, "backup", "standby", "", "" },
+		{ 0, "primary", "active", "", "takeover" },
+		{ 300, "primary", "protected", "", "" },
+		{ 120, "primary", "alone", "protection-off", "" },
+		{ 240, "primary", "protected", "", "" },
+		{ 120, "backup", "syncing", "shut-down", "" },
+	};
+	json_t *minutes = json_array(), *events = json_array();
+	int at = NOW - REPORT_SPAN_S;
+
+	for (size_t i = 0; i < sizeof(day) / sizeof(*day); i++) {
+		bool safe = *day[i].kind == '\0';
+
+		json_array_append_new(events, json_pack("[i, s, s, b, i, s, s, s]", at + 1, day[i].role,
+			day[i].state, safe, 1, "", day[i].kind, day[i].what));
+		for (int k = 0; k < day[i].minutes; k++)
+			json_array_append_new(minutes, json_pack(
+				"[i, s, s, b, i, i, i, i, i, i, i, i, i, i, i, i, i, s]", at += 60,
+				day[i].role, day[i].state, safe, 2400 * safe, 900, 2000, 3000, 25, 60,
+				60 * safe, 0, 0, 0, 0, 0, 0, day[i].kind));
+	}
+	take(r, minutes_reply(minutes));
+	take(r, events_reply(events));
+}
+
+static void outages_count_and_choices_do_not(void **state)
+{
+	json_t *status = status_of("web");
+	struct report r = { .status = status, .now = NOW };
+	char *text;
+
+	(void)state;
+	take_incidents(&r);
+	text = page(&r);
+	assert_non_null(strstr(text, "95 %<small>of 20 h 0 min"));
+	assert_non_null(strstr(text, "Without remusd</dt><dd>1 h 0 min"));
+	assert_non_null(strstr(text, "Not counted</dt><dd>4 h 0 min"));
+	assert_non_null(strstr(text, "Failovers</dt><dd>1<"));
+	assert_non_null(strstr(text, "This host went down; counted as not protected"));
+	free(text);
+	report_free(&r);
+	json_decref(status);
+}
+
 static void text_cannot_become_markup(void **state)
 {
 	json_t *status = status_of("\"><script>alert(1)</script>");
@@ -229,7 +282,7 @@ static void a_backup_has_no_charts(void **state)
 	json_decref(status);
 }
 
-static int write_one(const char *path)
+static int write_one(const char *path, bool incidents)
 {
 	json_t *status = status_of("web");
 	struct report r = { .status = status, .now = NOW };
@@ -237,8 +290,12 @@ static int write_one(const char *path)
 
 	if (f == NULL)
 		return 1;
-	take(&r, busy_day());
-	take(&r, its_events());
+	if (incidents) {
+		take_incidents(&r);
+	} else {
+		take(&r, busy_day());
+		take(&r, its_events());
+	}
 	report_write(f, &r);
 	report_free(&r);
 	json_decref(status);
@@ -250,6 +307,7 @@ int main(int argc, char **argv)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_day_becomes_a_page),
 		cmocka_unit_test(a_second_without_protection_is_seen),
+		cmocka_unit_test(outages_count_and_choices_do_not),
 		cmocka_unit_test(text_cannot_become_markup),
 		cmocka_unit_test(rows_of_another_day_are_dropped),
 		cmocka_unit_test(unknown_columns_are_passed_over),
@@ -257,7 +315,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(a_backup_has_no_charts),
 	};
 
-	if (argc == 2)
-		return write_one(argv[1]);
+	if (argc >= 2)
+		return write_one(argv[1], argc > 2);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,12 +8,14 @@
 #include <cmocka.h>
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include "vm_history.h"
+#include "history_file.h"
 
 static char dir[] = "/tmp/test_history.XXXXXX";
 
@@ -192,59 +194,183 @@ static void who_asks_on_after_a_restart_gets_all(void **state)
 	history_free(h);
 }
 
-static void the_next_remusd_goes_on_with_it(void **state)
+#define T0 1700000000
+#define LONG_UP 9999999
+
+static char path[64];
+
+/* A protected primary's remusd, after so many seconds. */
+static struct history *protected_for(int seconds)
 {
-	struct history *h = history_new(), *next = history_new();
+	struct history *h = history_new();
 	struct vm_status s = protected_by(1, 1);
-	char path[64];
-	json_int_t first;
-	json_t *j;
-	FILE *f;
 
-	(void)state;
-	history_look(h, &s);
-	history_minute(h, 77);
-	history_glance(h, 78, &s);
-	assert_int_equal(history_load(next, dir, "vm1"), -ENOENT);
-	assert_int_equal(history_store(h, dir, "vm1"), 0);
-	assert_int_equal(history_load(next, dir, "vm1"), 0);
-	assert_int_equal(read_all(next, "minutes", &first), 1);
-	assert_int_equal(first, 77);
-	history_free(next);
+	for (int i = 1; i <= seconds; i++) {
+		history_glance(h, T0 + i, &s);
+		if (i % 60 == 0)
+			history_minute(h, T0 + i);
+	}
+	return h;
+}
 
-	/* cut short, and with a byte of another meaning */
-	next = history_new();
-	snprintf(path, sizeof(path), "%s/vm1.history", dir);
-	assert_int_equal(truncate(path, 1000), 0);
-	assert_int_equal(history_load(next, dir, "vm1"), -EBADMSG);
-	assert_int_equal(history_store(h, dir, "vm1"), 0);
-	f = fopen(path, "r+");
-	assert_non_null(f);
-	assert_int_equal(fseek(f, -16, SEEK_END), 0);
-	fputs("a text, no end..", f);
-	fclose(f);
-	assert_int_equal(history_load(next, dir, "vm1"), -EBADMSG);
-	j = history_json(next, "events", 0);
-	assert_int_equal(json_array_size(json_object_get(j, "events")), 0);
-	json_decref(j);
-	unlink(path);
-	history_free(next);
+static void save_and_free(struct history *h, int64_t at)
+{
+	struct history_file *f;
+
+	assert_int_equal(history_file_new(&f, dir, "vm1"), 0);
+	assert_int_equal(history_save(h, f, at, false), 0);
+	assert_int_equal(history_file_free(f), 0);
 	history_free(h);
 }
 
-static void no_room_leaves_nothing_behind(void **state)
+static struct history *loaded(int64_t now, int64_t up_s)
 {
 	struct history *h = history_new();
 
+	assert_int_equal(history_load(h, dir, "/nowhere", "vm1", now, up_s), 0);
+	return h;
+}
+
+/* Of the last row. */
+static void ends_with(const struct history *h, const char *what, size_t column, const char *text)
+{
+	json_t *j = history_json(h, what, 0), *rows = json_object_get(j, what);
+
+	assert_string_equal(json_string_value(json_array_get(
+		json_array_get(rows, json_array_size(rows) - 1), column)), text);
+	json_decref(j);
+}
+
+static void has_gap(struct history *h, const char *what, const char *kind, int seconds, int safe_s)
+{
+	json_t *j = history_json(h, "minutes", 0);
+
+	ends_with(h, "events", 7, what);
+	ends_with(h, "minutes", 17, kind);
+	for (size_t i = 0; i < json_array_size(json_object_get(j, "minutes")); i++) {
+		seconds -= (int)figure(j, "minutes", i, "seconds");
+		safe_s -= (int)figure(j, "minutes", i, "safe_s");
+	}
+	assert_int_equal(seconds, 0);
+	assert_int_equal(safe_s, 0);
+	json_decref(j);
+	history_free(h);
+}
+
+static void time_without_remusd_is_unprotected(void **state)
+{
+	struct history *h;
+	json_int_t first;
+
 	(void)state;
-	assert_int_equal(history_store(h, "/nowhere", "vm1"), -ENOENT);
+	save_and_free(protected_for(90), T0 + 90);
+	has_gap(loaded(T0 + 500, LONG_UP), "crash", "no-remusd", 500, 90);
+	has_gap(loaded(T0 + 500, 30), "host-down", "no-remusd", 500, 90);
+	has_gap(loaded(T0 - 500, LONG_UP), "crash", "", 90, 90); /* the clock was set back */
+	h = loaded(T0 + 100000000, 30);
+	assert_int_equal(read_all(h, "minutes", &first), HISTORY_MINUTES);
+	assert_int_equal(first, T0 + 100000000 - 86400 + 60);
+	history_free(h);
+
+	h = protected_for(90);
+	history_exit(h, T0 + 90, false);
+	save_and_free(h, T0 + 90);
+	has_gap(loaded(T0 + 500, 30), "exit", "no-remusd", 500, 90);
+	h = protected_for(90);
+	history_stalled(h, T0 + 200, 110);
+	has_gap(h, "stall", "no-remusd", 200, 90);
+	unlink(path);
+}
+
+static void a_stopped_vm_and_a_replaced_node_are_not(void **state)
+{
+	struct vm_status empty = { .role = ROLE_BACKUP, .state = STATE_SYNCING };
+	struct history *h = protected_for(90);
+
+	(void)state;
+	history_exit(h, T0 + 90, true);
+	save_and_free(h, T0 + 90);
+	has_gap(loaded(T0 + 500, 30), "exit", "unknown", 500, 90);
+
+	h = protected_for(90);
+	history_set_kind(h, HISTORY_SHUT_DOWN);
+	history_exit(h, T0 + 90, true);
+	save_and_free(h, T0 + 90);
+	h = loaded(T0 + 500, 30);
+	history_glance(h, T0 + 501, &empty);
+	save_and_free(h, T0 + 501);
+	has_gap(loaded(T0 + 900, 30), "host-down", "shut-down", 900, 90);
+	unlink(path);
+}
+
+static void damage_costs_only_the_damaged_rows(void **state)
+{
+	unsigned int seed = 1;
+	json_int_t first;
+
+	(void)state;
+	for (int round = 0; round < 6; round++) {
+		struct history *h = history_new();
+		off_t at = rand_r(&seed) % 170000;
+		char noise[512];
+		int fd;
+
+		save_and_free(protected_for(60 * 1500), T0 + 60 * 1500); /* repairs the last round's */
+		for (size_t i = 0; i < sizeof(noise); i++)
+			noise[i] = (char)rand_r(&seed);
+		fd = open(path, O_WRONLY);
+		assert_int_equal(pwrite(fd, noise, sizeof(noise), at), sizeof(noise));
+		close(fd);
+		assert_in_range(history_load(h, dir, dir, "vm1", T0, LONG_UP), 5, 6);
+		assert_in_range(read_all(h, "minutes", &first), HISTORY_MINUTES - 6, HISTORY_MINUTES);
+		history_free(h);
+	}
+	save_and_free(protected_for(600), T0 + 600);
+	assert_int_equal(truncate(path, 600), 0);
+	has_gap(loaded(T0 + 600, LONG_UP), "crash", "no-remusd", 600, 300);
+	unlink(path);
+}
+
+/* Byte by byte: a header, two counts, 1440 rows of 104 bytes and 256 of 184. */
+static void the_file_of_6ef3218_is_read(void **state)
+{
+	static const uint32_t head[] = { 104, 184, 1, 0, 1, 0, T0 }, seconds[] = { 60, 59 };
+	const struct timespec times[2] = { { T0 + 5, 0 }, { T0 + 5, 0 } };
+	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
+	struct history *h = history_new();
+
+	(void)state;
+	assert_int_equal(write(fd, "remhist2", 8), 8);
+	assert_int_equal(write(fd, head, sizeof(head)), sizeof(head));
+	assert_int_equal(pwrite(fd, seconds, sizeof(seconds), 32 + 88), sizeof(seconds));
+	assert_int_equal(ftruncate(fd, 32 + 1440 * 104 + 256 * 184), 0);
+	assert_int_equal(futimens(fd, times), 0);
+	assert_int_equal(history_load(h, "/nowhere", dir, "vm1", T0 + 25, 1), 0);
+	has_gap(h, "exit", "unknown", 80, 59);
+	assert_int_equal(ftruncate(fd, 1000), 0);
+	h = history_new();
+	assert_int_equal(history_load(h, "/nowhere", dir, "vm1", T0 + 25, 1), -ENOENT);
+	history_free(h);
+	close(fd);
+	unlink(path);
+}
+
+static void a_failed_write_is_reported(void **state)
+{
+	struct history *h = history_new();
+	struct history_file *f;
+
+	(void)state;
+	assert_int_equal(history_file_new(&f, "/nowhere", "vm1"), 0);
+	history_save(h, f, T0, true);
+	assert_int_equal(history_file_free(f), -ENOENT);
 	history_free(h);
 }
 
 static int make_dir(void **state)
 {
 	(void)state;
-	return mkdtemp(dir) == NULL;
+	return mkdtemp(dir) == NULL || snprintf(path, sizeof(path), "%s/vm1.history", dir) < 0;
 }
 
 static int drop_dir(void **state)
@@ -261,8 +387,11 @@ int main(void)
 		cmocka_unit_test(a_reason_is_not_cut_within_a_letter),
 		cmocka_unit_test(it_is_a_day_and_no_more),
 		cmocka_unit_test(who_asks_on_after_a_restart_gets_all),
-		cmocka_unit_test(the_next_remusd_goes_on_with_it),
-		cmocka_unit_test(no_room_leaves_nothing_behind),
+		cmocka_unit_test(time_without_remusd_is_unprotected),
+		cmocka_unit_test(a_stopped_vm_and_a_replaced_node_are_not),
+		cmocka_unit_test(damage_costs_only_the_damaged_rows),
+		cmocka_unit_test(the_file_of_6ef3218_is_read),
+		cmocka_unit_test(a_failed_write_is_reported),
 	};
 
 	return cmocka_run_group_tests(tests, make_dir, drop_dir);

@@ -594,6 +594,11 @@ void standby_loaded(struct standby *s, bool runs)
 	standby_feed(s, CEV_LOADED, runs);
 }
 
+bool standby_handed_over(const struct standby *s)
+{
+	return s->engine.handed_over;
+}
+
 uint64_t standby_epoch(const struct standby *s)
 {
 	return s->engine.committed;

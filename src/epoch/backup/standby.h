@@ -92,6 +92,8 @@ void standby_loaded(struct standby *s, bool runs);
 uint64_t standby_parted_ms(const struct standby *s);
 /* Epoch that load starts from. */
 uint64_t standby_epoch(const struct standby *s);
+/* Is that epoch the last one of a planned switchover? */
+bool standby_handed_over(const struct standby *s);
 
 /* Once a second: asks driver and arbiter whether activation would work, and updates the
  * primary's knowledge of this node (fitness.h). */
