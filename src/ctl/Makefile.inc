@@ -59,6 +59,8 @@ src_remusctl_SOURCES += \
 	src/ctl/config_change.h \
 	src/ctl/config_doc.c \
 	src/ctl/config_doc.h \
+	src/ctl/config_next.c \
+	src/ctl/config_next.h \
 	src/ctl/config_plan.c \
 	src/ctl/config_plan.h \
 	src/ctl/node_allow.c \

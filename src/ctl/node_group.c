@@ -151,15 +151,17 @@ struct node_member *node_group_primary(struct node_group *g)
 
 /* ---- the commit ---- */
 
-static enum ctl_exit reload_all(struct node_group *g, char *err, size_t err_bytes)
+static enum ctl_exit reload_all(struct node_group *g, bool restart, char *err, size_t err_bytes)
 {
 	enum ctl_exit x = node_group_refresh(g, err, err_bytes);
 
 	for (int primaries = 0; primaries < 2; primaries++)
 		for (struct node_member *m = g->member; m < g->member + g->members; m++)
 			if (x == CTL_DONE && m->status != NULL && is_primary(m) == primaries)
-				x = node_group_ask(g, m, json_pack("{s:s}", "cmd", "reload"), NULL,
-						   err, err_bytes);
+				x = node_group_ask(g, m,
+						   json_pack("{s:s, s:b}", "cmd", "reload",
+							     "restart", restart),
+						   NULL, err, err_bytes);
 	return x;
 }
 
@@ -203,7 +205,7 @@ static enum ctl_exit settle(struct node_group *g, enum node_group_mode mode, cha
 	}
 	if (x != CTL_DONE || !recorded || (g->absent > 0 && mode == GROUP_SETTLE))
 		return x;
-	if (decided && reload_all(g, why, sizeof(why)) != CTL_DONE)
+	if (decided && reload_all(g, false, why, sizeof(why)) != CTL_DONE)
 		fprintf(stderr,
 			"remusctl: %s: an interrupted change is installed, but not in force: %s\n",
 			g->ctl->vm, text_clean(why, (char[512]){ 0 }, 512));
@@ -298,7 +300,7 @@ enum ctl_exit node_group_install(struct node_group *g, const struct node_change 
 		x = commit_all(g, id, err, err_bytes);
 	if (x != CTL_DONE)
 		return x;
-	x = reload_all(g, why, sizeof(why));
+	x = reload_all(g, c->restart, why, sizeof(why));
 	if (changes)
 		forget_all(g);
 	if (read_all(g, err, err_bytes) != CTL_DONE && x == CTL_DONE)

@@ -64,6 +64,7 @@ struct node_change {
 	const char *own;	    /* the administrator's text; NULL: each node's own was edited */
 	const struct node_key *key; /* NULL: it stays */
 	bool trial;		    /* only check */
+	bool restart;		    /* no guest runs: each remusd restarts with the files */
 };
 
 /* Installs each member's new_conf and new_next, and reloads; the results are those of

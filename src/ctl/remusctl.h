@@ -120,6 +120,7 @@ enum ctl_exit ctl_wait_protected(const struct ctl *ctl, char *err, size_t err_by
 void ctl_print_json(const json_t *j);
 /* ctl->cmd is what remusd is to do. */
 enum ctl_exit ctl_action(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_start(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_set(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_shutdown(const struct ctl *ctl, char *err, size_t err_bytes);
 

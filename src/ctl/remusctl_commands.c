@@ -19,7 +19,7 @@ static const struct ctl_command commands[] = {
 	  "remusctl top" },
 	{ "console", ctl_console, TAKES_VM, "NAME", "the guest's serial console; Ctrl-] ends it",
 	  "remusctl console web" },
-	{ "start", ctl_action, TAKES_VM, "NAME", "boot the guest, cold, on this node",
+	{ "start", ctl_start, TAKES_VM, "NAME", "boot the guest, cold, on this node",
 	  "remusctl start web" },
 	{ "protect", ctl_protect, TAKES_VM, "NAME", "begin to replicate to the other node",
 	  "remusctl protect web --wait" },

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "compression.h"
+#include "config_next.h"
 #include "remusctl.h"
 #include "recover_policy.h"
 #include "util.h"
@@ -227,6 +228,12 @@ enum ctl_exit ctl_action(const struct ctl *ctl, char *err, size_t err_bytes)
 	    strcmp(ctl->cmd, "demote") == 0)
 		print_where_to_activate(ctl);
 	return x;
+}
+
+enum ctl_exit ctl_start(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	config_next_take(ctl);
+	return ctl_action(ctl, err, err_bytes);
 }
 
 /* The guest takes its time, and remusd knows how much of it there is. */

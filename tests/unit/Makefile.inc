@@ -611,6 +611,7 @@ UNIT_SH = \
 	tests/unit/test_ioeventfd.sh \
 	tests/unit/test_keep.sh \
 	tests/unit/test_reload.sh \
+	tests/unit/test_next_boot.sh \
 	tests/unit/test_protect_off.sh \
 	tests/unit/test_rekey.sh \
 	tests/unit/test_list_cluster.sh \
