@@ -188,8 +188,8 @@ json_t *cluster_traces(const char *vm, char *err, size_t err_bytes)
 		rc = !saved_cib_mentions(vm, xml) ?
 			     0 :
 			     set_err(err, err_bytes, -ENOTCONN,
-				     "it is Pacemaker's, and the cluster does not answer: start the "
-				     "cluster on this node");
+				     "it is Pacemaker's, and the cluster does not answer: "
+				     "start the cluster on this node");
 	else if ((rc = read_cib(traces, xml, vm)) < 0)
 		set_err(err, err_bytes, rc, "cannot read the cluster's configuration: %s",
 			rc == -ENOSYS ? "this remusctl was built without libxml2" : strerror(-rc));

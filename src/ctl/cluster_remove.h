@@ -6,8 +6,8 @@
 #include <jansson.h>
 #include <stddef.h>
 
-/* {"resource": ID or "", "enabled": bool, "properties": [NAME...], "attributes": [[NODE, NAME]...]};
- * without a cluster all are empty.  NULL with a line: the cluster may know the VM, and cannot be
+/* {"resource": ID or "", "enabled": bool, "properties": [NAME], "attributes": [[NODE, NAME]]}.
+ * Without a cluster all are empty.  NULL with a line: the cluster may know the VM, and cannot be
  * asked. */
 json_t *cluster_traces(const char *vm, char *err, size_t err_bytes);
 

@@ -338,8 +338,8 @@ static bool judge_use(void *ctx, const struct use *u)
 		say(j, "%s %s: write the path without '..'", u->key, u->path);
 	else if (!resolve(u->path, &p))
 		say(j,
-		    "%s %s is not a file or a block device here, and cannot be created: correct the "
-		    "path",
+		    "%s %s is not a file or a block device here, and cannot be created: "
+		    "correct the path",
 		    u->key, u->path);
 	else if (node_files_others(j->files, belongs_to, &p))
 		say(j, "%s %s belongs to the VM %s: choose another file", u->key, u->path, p.other);

@@ -23,7 +23,7 @@ struct node_member {
 	struct config_doc conf, next;
 	struct config_doc new_conf, new_next; /* for node_group_install() */
 	char id[40], state[16];		      /* of its recorded change; "": none */
-	bool preserved;			      /* a guest or a replica waits for the next remusd */
+	bool preserved;			      /* a guest or a replica waits for remusd */
 	json_t *status;			      /* of its remusd; NULL: none runs */
 };
 

@@ -12,9 +12,9 @@ bool node_has_preserved(const struct vm_config *c);
 
 /* The steps, each of which all nodes finish before the next:
  *
- *	"stop"	  stops a remusd that has neither the guest nor a replica; replies with the ticket
- *		  ("generation", "ticket") and "unwritten": the journal is ahead of the disks
- *	"state"	  removes all but the configuration and the key; "left" lists the disk images
+ *	"stop"	  stops a remusd that has neither the guest nor a replica; replies with
+ *		  "generation", "ticket", and "unwritten": the journal is ahead of the disks
+ *	"state"	  removes all but the configuration and the key; "left" lists the images
  *	"config"  removes those; "left" lists a key that stays
  *
  * `cfg` is NAME.conf and NAME.conf.next, or NULL for either.  0, or -errno with a line. */

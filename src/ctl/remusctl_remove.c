@@ -104,8 +104,8 @@ static enum ctl_exit stop_all(struct removal *r, char *err, size_t err_bytes)
 	if (unwritten == NULL)
 		return CTL_DONE;
 	set_err(err, err_bytes, -EBUSY,
-		"the disks on %s lack writes that are in the journal: boot the guest and shut it down; "
-		"or, to lose them, delete %s.disks in state_dir there",
+		"the disks on %s lack writes that are in the journal: boot the guest and shut it "
+		"down; or, to lose them, delete %s.disks in state_dir there",
 		unwritten->node.name, r->ctl->vm);
 	return CTL_REFUSED;
 }

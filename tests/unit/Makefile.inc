@@ -578,6 +578,11 @@ check_PROGRAMS += tests/unit/node_caller
 tests_unit_node_caller_SOURCES = tests/unit/node_caller.c src/ctl/node_link.c
 tests_unit_node_caller_LDADD = $(REMUS_LIBS)
 
+check_PROGRAMS += tests/unit/remusctl-lines
+tests_unit_remusctl_lines_SOURCES = $(src_remusctl_SOURCES) tests/unit/change_lines.c
+tests_unit_remusctl_lines_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ctl_edit
+tests_unit_remusctl_lines_LDADD = $(src_remusctl_LDADD)
+
 tests_unit_test_config_doc_SOURCES = tests/unit/test_config_doc.c src/ctl/config_doc.c
 tests_unit_test_config_doc_LDADD = $(UNIT_LIBS)
 

@@ -43,7 +43,7 @@ on() {
 	local net=() wrapper
 	[ "$1" = a ] || net=(ip netns exec "$other")
 	enter "$1"
-	timeout 120 "${net[@]}" "${wrapper[@]}" "${tracer[@]}" "$build/src/remusctl" \
+	timeout 120 "${net[@]}" "${wrapper[@]}" "${tracer[@]}" "${remusctl:-$build/src/remusctl}" \
 		--config-dir "$top" "${@:2}"
 }
 does() { out=$(on "$@" 2>&1) || fail "remusctl ${*:2} on $1: $out"; }

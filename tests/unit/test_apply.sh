@@ -81,6 +81,29 @@ kernel = $top/private/secret|may not set this kernel
 console = $top/images/dangling|is not a file
 disk = $top/images/missing.iso readonly|cannot be read
 END
+
+echo "-- single lines, also where other changes wait"
+image() { echo "$top/images/$1.img readonly"; }
+wanted "\$a disk = $(image one)\ntap = t0\nmac = 52:54:00:00:00:01"
+does a apply vm1 "$dir/wanted"
+wanted "s/2M /4M /; \$a disk = $(image two)\ndisk = $(image one)\nnic = t0"
+cp "$dir/wanted" "$dir/a/vm1.conf.next"
+cp "$dir/wanted" "$dir/b/vm1.conf.next"
+remusctl=$build/tests/unit/remusctl-lines
+refuses a 'cpus is a number' edit vm1 <<<$'remove disk 0\nreplace cpus 0 many'
+does a edit vm1 <<END
+add disk 0 $(image two)
+remove disk 0
+remove nic 0
+replace cpus 0 2
+END
+wanted "\$a disk = $(image two)\nnic = none\ncpus = 2"
+both_have vm1.conf "$dir/wanted"
+sed -i 's/2M /4M /' "$dir/wanted"
+both_have vm1.conf.next "$dir/wanted"
+sed -i 's/2M /6M /' "$dir/b/vm1.conf"
+refuses a 'configuration on b is invalid or differs' edit vm1 <<<'replace cpus 0 3'
+unset remusctl
 does a apply vm1 "$dir/first"
 
 echo "-- while the guest runs"
