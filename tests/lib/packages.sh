@@ -18,6 +18,7 @@ PACKAGES_LAB="iproute2 util-linux procps kmod cpio busybox-static redis-tools ip
 PACKAGES_CLUSTER="corosync pacemaker pacemaker-cli-utils pcs crmsh
 	resource-agents tcpdump"
 PACKAGES_SYSTEMD="systemd"
+PACKAGES_SECURE_BOOT="cryptsetup-bin mtools tpm2-tools"
 PACKAGES_QNETD="corosync-qnetd corosync-qdevice"
 PACKAGES_BENCH="liblz4-dev pv"
 PACKAGES_XEN="mmdebstrap dpkg-dev flex bison openssh-client python3"
@@ -101,6 +102,7 @@ packages_need() {
 		lab) list+=" $PACKAGES_LAB" ;;
 		cluster) list+=" $PACKAGES_CLUSTER" ;;
 		systemd) list+=" $PACKAGES_SYSTEMD" ;;
+		secure_boot) list+=" $PACKAGES_SECURE_BOOT" ;;
 		qnetd) list+=" $PACKAGES_QNETD" ;;
 		bench) list+=" $PACKAGES_BENCH" ;;
 		debian) list+=" $PACKAGES_DEBIAN" ;;
