@@ -126,12 +126,15 @@ static int check_open(int fd, uint8_t *image, const char **why)
 	n = pread(fd, image, TPM_IMAGE_BYTES, 0);
 	if (n < 0)
 		return -errno;
-	if (n < TPM_IMAGE_BYTES)
-		*why = "is too small for a TPM's state: truncate -s 1M enlarges it";
-	else if (st.st_mode & (S_ISREG(st.st_mode) ? S_IRWXG | S_IRWXO : S_IRWXO))
+	if (st.st_mode & (S_ISREG(st.st_mode) ? S_IRWXG | S_IRWXO : S_IRWXO)) {
 		*why = "holds the TPM's secrets, and other users have access to it: chmod 600";
-	else
-		*why = tpm_image_parse(image, &state);
+		return -EMEDIUMTYPE;
+	}
+	if (n < TPM_IMAGE_BYTES) {
+		*why = "is too small for a TPM's state: truncate -s 1M enlarges it";
+		return n == 0 || is_all_zero(image, (size_t)n) ? -ENODATA : -EMEDIUMTYPE;
+	}
+	*why = tpm_image_parse(image, &state);
 	return *why == NULL ? 0 : -EMEDIUMTYPE;
 }
 

@@ -32,7 +32,8 @@ const char *tpm_image_parse(const uint8_t image[TPM_IMAGE_BYTES], struct tpm_ext
 uint32_t tpm_image_next_offset(struct tpm_extent current);
 void tpm_image_make_header(uint8_t header[TPM_IMAGE_HEADER_BYTES], struct tpm_extent state);
 
-/* May a guest boot with this file or device?  0, or -errno with a line. */
+/* May a guest boot with this file or device?  0, or -errno with a line: -EMEDIUMTYPE for
+ * its content or mode; -ENODATA if it is blank and too small, as a new backup's is. */
 int tpm_image_check(const char *path, char *err, size_t err_bytes);
 
 #endif

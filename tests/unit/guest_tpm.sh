@@ -7,7 +7,7 @@
 
 skip() { echo "$*"; exit 77; }
 export REMUS_STORE_PLUGIN=${REMUS_STORE_PLUGIN:-$build/src/remus-store.so}
-export REMUS_TPM_PROGRAM=$build/src/remus-tpm
+export REMUS_TPM_PROGRAM=${REMUS_TPM_PROGRAM:-$build/src/remus-tpm}
 swtpm=$(command -v swtpm) || skip "no swtpm"
 command -v nbdkit >/dev/null && [ -e "$REMUS_STORE_PLUGIN" ] || skip "no store"
 gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none \
@@ -201,13 +201,20 @@ counts_without_remusd "backend-uri=file://$dir/snapshot"
 if [ -n "${TPM_SLOW:-}" ]; then
 	starts b
 	protects a b
+	echo "- a move, and back"
+	must a move
+	wait_for b state protected
+	intact b
+	must b move
+	wait_for a state protected
+
 	echo "- swtpm hangs"
 	kill -STOP "$(engine a)"
 	intact a
 	[ "$(peek a $RETRIES)" -gt 0 ] || grep -q "swtpm does not reply" "$dir/a.log" ||
 		fail "nothing has timed out"
 
-	echo "- swtpm cannot be started for a while, and the guest moves meanwhile"
+	echo "- swtpm cannot be started for a while, and the guest is taken over meanwhile"
 	swtpm_is a "$MISSING"
 	kill -KILL "$(engine a)"
 	wait_for b unfit "a: the TPM does not work: cannot run swtpm*"

@@ -8,6 +8,10 @@
 
 #include <cmocka.h>
 
+#include <errno.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include "tpm_image.h"
 #include "util.h"
 
@@ -117,6 +121,27 @@ static void no_header_points_outside(void **state)
 	}
 }
 
+static void a_file_is_checked_for_mode_and_size(void **state)
+{
+	char path[] = "/tmp/test_tpm_image.XXXXXX", err[256];
+	int fd = mkstemp(path);
+
+	(void)state;
+	assert_int_equal(ftruncate(fd, 65536), 0);
+	assert_int_equal(tpm_image_check(path, err, sizeof(err)), -ENODATA);
+	put_state(0);
+	assert_int_equal(write_fully(fd, image, STATE_BYTES), 0);
+	assert_int_equal(tpm_image_check(path, err, sizeof(err)), -EMEDIUMTYPE);
+	assert_non_null(strstr(err, "truncate -s 1M"));
+	assert_int_equal(ftruncate(fd, TPM_IMAGE_BYTES), 0);
+	assert_int_equal(tpm_image_check(path, err, sizeof(err)), 0);
+	assert_int_equal(fchmod(fd, 0640), 0);
+	assert_int_equal(tpm_image_check(path, err, sizeof(err)), -EMEDIUMTYPE);
+	assert_non_null(strstr(err, "chmod 600"));
+	close(fd);
+	unlink(path);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -125,6 +150,7 @@ int main(void)
 		cmocka_unit_test(other_states_are_refused_by_name),
 		cmocka_unit_test(a_new_state_spares_the_header_and_the_current_one),
 		cmocka_unit_test(no_header_points_outside),
+		cmocka_unit_test(a_file_is_checked_for_mode_and_size),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
