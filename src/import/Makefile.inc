@@ -11,13 +11,17 @@ src_import_libimport_a_SOURCES = \
 	src/import/machine.c \
 	src/import/machine.h \
 	src/import/machine_cpu.c \
+	src/import/machine_disks.c \
 	src/import/machine_finish.c \
+	src/import/machine_fit.c \
 	src/import/machine_rules.c \
 	src/import/machine_write.c \
 	src/import/proxmox.c \
 	src/import/proxmox.h \
 	src/import/proxmox_devices.c \
 	src/import/proxmox_disks.c \
+	src/import/proxmox_lines.c \
+	src/import/proxmox_options.c \
 	src/import/proxmox_priv.h \
 	src/import/shell_word.c \
 	src/import/shell_word.h \
@@ -33,7 +37,8 @@ libvirt_sources = \
 	src/import/libvirt_nics.c \
 	src/import/libvirt_pci.c \
 	src/import/libvirt_priv.h \
-	src/import/libvirt_tpm.c
+	src/import/libvirt_tpm.c \
+	src/import/libvirt_unread.c
 if HAVE_LIBXML2
 src_import_libimport_a_SOURCES += $(libvirt_sources)
 endif

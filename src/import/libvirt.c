@@ -4,6 +4,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <libxml/parser.h>
 #include <libxml/xmlerror.h>
 #include <stdlib.h>
@@ -12,6 +13,9 @@
 #include "libvirt_priv.h"
 #include "util.h"
 
+#define TAGS_MAX 20000
+#define ATTRIBUTES_MAX 100
+
 /* ---- looking at elements ---- */
 
 static bool is(const xmlNode *n, const char *name)
@@ -19,20 +23,28 @@ static bool is(const xmlNode *n, const char *name)
 	return n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, name) == 0;
 }
 
+static xmlNode *marked(xmlNode *n)
+{
+	if (n != NULL)
+		libvirt_mark(&n->_private, LIBVIRT_READ);
+	return n;
+}
+
 xmlNode *libvirt_next(xmlNode *n, const char *name)
 {
 	for (n = n->next; n != NULL && !is(n, name);)
 		n = n->next;
-	return n;
+	return marked(n);
 }
 
 xmlNode *libvirt_child(xmlNode *n, const char *name)
 {
 	n = n == NULL ? NULL : n->children;
-	return n == NULL || is(n, name) ? n : libvirt_next(n, name);
+	return n == NULL || is(n, name) ? marked(n) : libvirt_next(n, name);
 }
 
-static const char *trimmed(xmlChar *text, char *buf, size_t bytes)
+/* `mark` may be NULL. */
+static const char *trimmed(xmlChar *text, void **mark, char *buf, size_t bytes)
 {
 	const char *s = text == NULL ? "" : (const char *)text;
 	size_t n;
@@ -42,25 +54,57 @@ static const char *trimmed(xmlChar *text, char *buf, size_t bytes)
 	while (n > 0 && isspace((unsigned char)s[n - 1]))
 		n--;
 	snprintf(buf, bytes, "%.*s", (int)(n < bytes ? n : bytes), s);
+	if (mark != NULL && n >= bytes)
+		libvirt_mark(mark, LIBVIRT_CUT);
 	xmlFree(text);
 	return buf;
 }
 
+static xmlAttr *attribute(xmlNode *n, const char *name)
+{
+	return n == NULL ? NULL : xmlHasNsProp(n, (const xmlChar *)name, NULL);
+}
+
+/* Without a mark. */
+static const char *peek(xmlNode *n, const char *name, char *buf, size_t bytes)
+{
+	return trimmed(n == NULL ? NULL : xmlGetNoNsProp(n, (const xmlChar *)name), NULL, buf,
+		       bytes);
+}
+
+bool libvirt_has_attr(xmlNode *n, const char *name)
+{
+	xmlAttr *a = attribute(n, name);
+
+	if (a != NULL)
+		libvirt_mark(&a->_private, LIBVIRT_READ);
+	return a != NULL;
+}
+
 const char *libvirt_attr(xmlNode *n, const char *name, char *buf, size_t bytes)
 {
-	return trimmed(n == NULL ? NULL : xmlGetNoNsProp(n, (const xmlChar *)name), buf, bytes);
+	if (!libvirt_has_attr(n, name))
+		return trimmed(NULL, NULL, buf, bytes);
+	return trimmed(xmlGetNoNsProp(n, (const xmlChar *)name), &attribute(n, name)->_private, buf,
+		       bytes);
 }
 
 const char *libvirt_text(xmlNode *n, char *buf, size_t bytes)
 {
-	return trimmed(n == NULL ? NULL : xmlNodeGetContent(n), buf, bytes);
+	if (n == NULL)
+		return trimmed(NULL, NULL, buf, bytes);
+	libvirt_mark(&n->_private, LIBVIRT_TEXT);
+	return trimmed(xmlNodeGetContent(n), &n->_private, buf, bytes);
 }
 
 bool libvirt_attr_is(xmlNode *n, const char *name, const char *value)
 {
 	char buf[64];
 
-	return strcmp(libvirt_attr(n, name, buf, sizeof(buf)), value) == 0;
+	if (strcmp(peek(n, name, buf, sizeof(buf)), value) != 0)
+		return false;
+	libvirt_has_attr(n, name);
+	return true;
 }
 
 unsigned int libvirt_number(xmlNode *n, const char *name, unsigned int otherwise)
@@ -68,10 +112,12 @@ unsigned int libvirt_number(xmlNode *n, const char *name, unsigned int otherwise
 	char buf[32], *end;
 	unsigned long v;
 
-	libvirt_attr(n, name, buf, sizeof(buf));
+	peek(n, name, buf, sizeof(buf));
 	v = strtoul(buf, &end, 0);
-	return !isdigit((unsigned char)buf[0]) || *end != '\0' || v > UINT32_MAX ?
-	       otherwise : (unsigned int)v;
+	if (!isdigit((unsigned char)buf[0]) || *end != '\0' || v > UINT32_MAX)
+		return otherwise;
+	libvirt_has_attr(n, name);
+	return (unsigned int)v;
 }
 
 static const struct rule *find_rule(const char *name, const struct rule *rules, size_t n)
@@ -83,71 +129,104 @@ static const struct rule *find_rule(const char *name, const struct rule *rules, 
 }
 
 void libvirt_walk(struct libvirt *v, xmlNode *n, const struct rule *rules, size_t rules_n,
-		  const char *where)
+		  bool once)
 {
-	for (xmlNode *c = n == NULL ? NULL : n->children; c != NULL; c = c->next) {
+	for (xmlNode *c = xmlFirstElementChild(n); c != NULL; c = xmlNextElementSibling(c)) {
 		const char *name = (const char *)c->name;
-		const struct rule *r;
+		const struct rule *r = find_rule(name, rules, rules_n);
 
-		if (c->type != XML_ELEMENT_NODE)
+		if (r == NULL || (once && libvirt_child(n, name) != c))
 			continue;
-		r = find_rule(name, rules, rules_n);
-		if (r == NULL)
-			import_left_out(v->m, "<%s> of %s: remusd has nothing like it; look in "
-					"libvirt's manual whether the guest needs it", name, where);
-		else if (r->take != NULL)
-			r->take(v, c);
-		else if (r->why != NULL)
-			import_left_out(v->m, "%s", r->why);
-		else if (r->tuning)
+		if (r->take != NULL) {
+			r->take(v, marked(c));
+			continue;
+		}
+		libvirt_reported(c);
+		if (r->tuning)
 			import_tuning(v->m, "<%s>", name);
+		else
+			import_left_out(v->m, "%s", r->why);
 	}
 }
 
-void libvirt_others(struct libvirt *v, xmlNode *n, const char *const *known, const char *where)
+/* libvirt finds their children by XPath, in all elements of the name. */
+static void join_repeated(xmlNode *domain)
 {
-	for (xmlNode *c = n == NULL ? NULL : n->children; c != NULL; c = c->next) {
-		const char *const *k = known;
+	static const char *const names[] = { "devices", "features", "os", "clock", "commandline" };
 
-		while (c->type == XML_ELEMENT_NODE && *k != NULL &&
-		       strcmp(*k, (const char *)c->name) != 0)
-			k++;
-		if (c->type == XML_ELEMENT_NODE && *k == NULL)
-			import_left_out(v->m, "<%s> of %s: remusd has nothing like it; look in "
-					"libvirt's manual whether the guest needs it",
-					(const char *)c->name, where);
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		xmlNode *first = libvirt_child(domain, names[i]), *c;
+
+		for (xmlNode *n = first; n != NULL && (n = libvirt_next(n, names[i])) != NULL;)
+			while ((c = xmlFirstElementChild(n)) != NULL) {
+				xmlUnlinkNode(c);
+				xmlAddChild(first, c);
+			}
 	}
 }
 
 /* ---- the machine as a whole ---- */
 
 /* Units as in libvirt's virScaleInteger(): KB is 1000 bytes, k and KiB are 1024. */
-static uint64_t memory_of(xmlNode *n)
+static uint64_t bytes_of(struct libvirt *v, xmlNode *n, const char *text)
 {
 	static const char letters[] = "bkmgtpe";
-	char text[32], unit[16], *end;
-	const char *letter;
 	uint64_t bytes, scale = 1;
+	char unit[16], *end;
 
-	libvirt_text(n, text, sizeof(text));
-	libvirt_attr(n, "unit", unit, sizeof(unit));
-	bytes = strtoull(text, &end, 10);
-	if (!isdigit((unsigned char)text[0]) || *end != '\0')
-		return 0;
-	if (unit[0] == '\0')
+	if (libvirt_attr(n, "unit", unit, sizeof(unit))[0] == '\0')
 		strcpy(unit, "KiB");
-	letter = strchr(letters, tolower((unsigned char)unit[0]));
-	for (long i = letter == NULL ? 0 : letter - letters; i > 0; i--)
+	bytes = strtoull(text, &end, 10);
+	if (!isdigit((unsigned char)text[0]) || *end != '\0' ||
+	    fnmatch("@(b?(yte?(s))|[kmgtpe]?(?(i)b))", unit, FNM_EXTMATCH | FNM_CASEFOLD) != 0) {
+		import_refuse(v->m, "<%s> is '%s' with the unit '%s': write a whole number, and a "
+			      "unit such as KiB, MiB or GiB", (const char *)n->name, text, unit);
+		return 0;
+	}
+	for (long i = strchr(letters, tolower((unsigned char)unit[0])) - letters; i > 0; i--)
 		scale *= strcasecmp(unit + 1, "b") == 0 ? 1000 : 1024;
 	return bytes > UINT64_MAX / scale ? UINT64_MAX : bytes * scale;
 }
 
+static uint64_t memory_of(struct libvirt *v, xmlNode *n)
+{
+	char text[32];
+
+	return n == NULL ? 0 : bytes_of(v, n, libvirt_text(n, text, sizeof(text)));
+}
+
+static uint64_t sum(uint64_t a, uint64_t b)
+{
+	return a > UINT64_MAX - b ? UINT64_MAX : a + b;
+}
+
+/* When a domain is defined, its NUMA cells and memory modules overrule <memory>:
+ * virDomainDefPostParseMemory().  0: it has no cells. */
+static uint64_t memory_of_cells(struct libvirt *v, xmlNode *domain)
+{
+	xmlNode *n = libvirt_child(libvirt_child(libvirt_child(domain, "cpu"), "numa"), "cell");
+	uint64_t all = 0;
+	char text[32];
+
+	for (; n != NULL; n = libvirt_next(n, "cell"))
+		all = sum(all, bytes_of(v, n, libvirt_attr(n, "memory", text, sizeof(text))));
+	n = all == 0 ? NULL : libvirt_child(v->devices, "memory");
+	for (; n != NULL; n = libvirt_next(n, "memory"))
+		all = sum(all, memory_of(v, libvirt_child(libvirt_child(n, "target"), "size")));
+	return all;
+}
+
 static void memory(struct libvirt *v, xmlNode *domain)
 {
-	xmlNode *now = libvirt_child(domain, "currentMemory");
-	uint64_t all = memory_of(libvirt_child(domain, "memory"));
-	uint64_t used = now == NULL ? all : memory_of(now);
+	uint64_t used = memory_of(v, libvirt_child(domain, "currentMemory"));
+	uint64_t all = memory_of(v, libvirt_child(domain, "memory"));
+	uint64_t cells = memory_of_cells(v, domain);
 
+	if (cells != 0 && all != 0 && cells != all)
+		import_changed(v->m, "<memory>: the guest has the sum of its NUMA cells, as under "
+			       "libvirt");
+	if (cells != 0)
+		all = cells;
 	if (all == 0)
 		all = used;
 	import_memory(v->m, all);
@@ -173,39 +252,77 @@ static void about(struct libvirt *v, xmlNode *n)
 {
 	xmlChar *text = xmlNodeGetContent(n);
 
+	libvirt_mark(&n->_private, LIBVIRT_TEXT);
 	if (text != NULL)
 		import_about(v->m, (const char *)text);
 	xmlFree(text);
 }
 
+/* libvirt takes 32 digits with dashes and blanks anywhere: virUUIDParse(). */
+bool libvirt_uuid(xmlNode *n, char out[LIBVIRT_UUID_BYTES])
+{
+	char text[128];
+	const char *c = libvirt_text(n, text, sizeof(text));
+	size_t at = 0;
+
+	for (; at < 36 && (isxdigit((unsigned char)*c) || *c == '-' || *c == ' '); c++) {
+		if (at == 8 || at == 13 || at == 18 || at == 23)
+			out[at++] = '-';
+		if (isxdigit((unsigned char)*c))
+			out[at++] = (char)tolower((unsigned char)*c);
+	}
+	out[at] = '\0';
+	return at == 36 && *c == '\0';
+}
+
+static bool uuid_of(struct libvirt *v, xmlNode *n, char out[LIBVIRT_UUID_BYTES])
+{
+	if (libvirt_uuid(n, out))
+		return true;
+	import_left_out(v->m, "<%s>: it is no UUID", (const char *)n->name);
+	return false;
+}
+
+/* The guest sees <hwuuid> in its place. */
 static void uuid(struct libvirt *v, xmlNode *n)
 {
-	char text[64];
+	xmlNode *seen = libvirt_child(n->parent, "hwuuid");
+	char text[LIBVIRT_UUID_BYTES];
 
-	libvirt_text(n, text, sizeof(text));
-	if (text[strspn(text, "0123456789abcdefABCDEF-")] != '\0' || text[0] == '\0')
-		import_left_out(v->m, "<uuid> %s: it is none", text);
-	else
+	if (seen != NULL && seen != n)
+		libvirt_reported(n);
+	else if (uuid_of(v, n, text))
 		import_arg(v->m, "-uuid", "%s", text);
 }
 
 static void genid(struct libvirt *v, xmlNode *n)
 {
-	char text[64];
+	char text[LIBVIRT_UUID_BYTES] = "auto";
 
-	libvirt_text(n, text, sizeof(text));
-	import_arg(v->m, "-device", "vmgenid,guid=%s", text[0] == '\0' ? "auto" : text);
+	if (n->children == NULL || uuid_of(v, n, text))
+		import_arg(v->m, "-device", "vmgenid,guid=%s", text);
 }
 
 static void event(struct libvirt *v, xmlNode *n)
 {
+	const char *name = (const char *)n->name;
 	char text[32];
 
 	libvirt_text(n, text, sizeof(text));
-	if ((strcmp((const char *)n->name, "on_reboot") == 0) != (strcmp(text, "restart") == 0) &&
-	    strcmp((const char *)n->name, "on_crash") != 0)
+	if (strcmp(text, strcmp(name, "on_reboot") == 0 ? "restart" : "destroy") != 0)
 		import_left_out(v->m, "<%s> %s: a guest that powers itself off stays off, and one "
-				"that reboots goes on", (const char *)n->name, text);
+				"that reboots goes on", name, text);
+}
+
+/* libvirt learns of a crash only from a panic device. */
+static void crash(struct libvirt *v, xmlNode *n)
+{
+	char text[32];
+
+	if (strcmp(libvirt_text(n, text, sizeof(text)), "destroy") != 0 &&
+	    libvirt_child(v->devices, "panic") != NULL)
+		import_left_out(v->m, "<on_crash> %s: remusd neither dumps nor restarts a guest "
+				"that panics", text);
 }
 
 static void power(struct libvirt *v, xmlNode *n)
@@ -225,6 +342,7 @@ static void env(struct libvirt *v, xmlNode *n)
 
 		import_left_out(v->m, "<qemu:env> %s: remusd gives QEMU no environment",
 				libvirt_attr(n, "name", text, sizeof(text)));
+		libvirt_reported(n);
 	}
 }
 
@@ -235,17 +353,10 @@ static void command_line(struct libvirt *v, xmlNode *n)
 }
 
 static const struct rule of_domain[] = {
-	/* read before */
-	IGNORED("name"), IGNORED("memory"), IGNORED("currentMemory"), IGNORED("vcpu"),
-	IGNORED("os"), IGNORED("features"), IGNORED("cpu"), IGNORED("devices"),
-	IGNORED("sysinfo"), IGNORED("vcpus"),
-	TAKEN("uuid", uuid), TAKEN("genid", genid), TAKEN("title", about),
+	TAKEN("uuid", uuid), TAKEN("hwuuid", uuid), TAKEN("genid", genid), TAKEN("title", about),
 	TAKEN("description", about), TAKEN("clock", libvirt_clock),
-	TAKEN("on_poweroff", event), TAKEN("on_reboot", event), TAKEN("on_crash", event),
-	IGNORED("on_lockfailure"), TAKEN("pm", power), TAKEN("commandline", command_line),
-	/* of programs around libvirt, and of a domain that runs */
-	IGNORED("metadata"), IGNORED("seclabel"), IGNORED("hwuuid"), IGNORED("bootloader"),
-	IGNORED("bootloader_args"), IGNORED("deprecated"),
+	TAKEN("on_poweroff", event), TAKEN("on_reboot", event), TAKEN("on_crash", crash),
+	TAKEN("pm", power), TAKEN("commandline", command_line),
 	TUNING("cputune"), TUNING("numatune"), TUNING("blkiotune"), TUNING("memtune"),
 	TUNING("memoryBacking"), TUNING("iothreads"), TUNING("iothreadids"), TUNING("resource"),
 	TUNING("defaultiothread"), TUNING("throttlegroups"), TUNING("perf"),
@@ -297,18 +408,20 @@ static void read_domain(struct import_machine *m, xmlNode *domain)
 	struct libvirt v = { .m = m, .os = libvirt_child(domain, "os"),
 			     .devices = libvirt_child(domain, "devices") };
 
+	join_repeated(domain);
 	if (!fit(&v, domain))
 		return;
 	name(&v, domain);
 	memory(&v, domain);
 	libvirt_controllers(&v);
 	libvirt_processors(&v, domain);
-	libvirt_walk(&v, domain, of_domain, ARRAY_LEN(of_domain), "the domain");
+	libvirt_walk(&v, domain, of_domain, ARRAY_LEN(of_domain), true);
 	libvirt_smbios(&v, domain);
 	libvirt_firmware(&v);
 	libvirt_disks(&v);
 	libvirt_devices(&v);
 	libvirt_buses(&v);
+	libvirt_unread(&v, domain);
 	if (!v.places && (m->disks > 0 || m->nics > 0))
 		import_changed(m, "the devices have no <address>, so QEMU chooses their places: "
 				  "for a guest that is installed, take the XML that 'virsh dumpxml "
@@ -422,14 +535,48 @@ static bool has_several(const char *text)
 	return first != NULL && domain_tag(strstr(first, "</domain>")) != NULL;
 }
 
+/* libxml2 2.9 compares each attribute of an element with all before it, and our own lists are
+ * searched from their start.  No value of an attribute holds a '<'. */
+static int check_size(const char *text, char *err, size_t err_bytes)
+{
+	unsigned int tags = 0, attributes = 0;
+	bool in_tag = false;
+	char quote = '\0';
+
+	for (; *text != '\0' && tags <= TAGS_MAX && attributes <= ATTRIBUTES_MAX; text++) {
+		if (*text == '<') {
+			in_tag = text[1] != '!';
+			tags++;
+			attributes = 0;
+			quote = '\0';
+		} else if (quote != '\0') {
+			quote = *text == quote ? '\0' : quote;
+		} else if (in_tag && (*text == '"' || *text == '\'')) {
+			quote = *text;
+			attributes++;
+		} else if (*text == '>') {
+			in_tag = false;
+		}
+	}
+	if (tags <= TAGS_MAX && attributes <= ATTRIBUTES_MAX)
+		return 0;
+	return set_err(err, err_bytes, -EINVAL, "it has more than %d %s, which no machine of "
+		       "libvirt's has: save it anew by 'virsh dumpxml NAME'",
+		       tags > TAGS_MAX ? TAGS_MAX : ATTRIBUTES_MAX,
+		       tags > TAGS_MAX ? "tags" : "attributes in one element");
+}
+
 int import_libvirt(struct import_machine *m, const char *text, size_t bytes, bool utf8, char *err,
 		   size_t err_bytes)
 {
 	const char *encoding = utf8 ? "UTF-8" : NULL;
 	char again[512];
-	xmlDoc *doc = parse(text, bytes, encoding, err, err_bytes);
-	int rc;
+	int rc = check_size(text, err, err_bytes);
+	xmlDoc *doc;
 
+	if (rc < 0)
+		return rc;
+	doc = parse(text, bytes, encoding, err, err_bytes);
 	if (doc == NULL && has_several(text))
 		return several(err, err_bytes);
 	if (doc == NULL && inner(&text, &bytes))

@@ -48,32 +48,39 @@ static void features(struct libvirt *v, xmlNode *cpu, struct cpu *c)
 
 	for (xmlNode *f = libvirt_child(cpu, "feature"); f != NULL;
 	     f = libvirt_next(f, "feature")) {
-		char name[64], policy[16];
+		char name[64];
 		const char *said = name;
+		bool off;
 
 		libvirt_attr(f, "name", name, sizeof(name));
-		libvirt_attr(f, "policy", policy, sizeof(policy));
+		off = libvirt_attr_is(f, "policy", "disable") ||
+		      libvirt_attr_is(f, "policy", "forbid");
 		for (size_t i = 0; i < ARRAY_LEN(names); i++)
 			if (strcmp(names[i][0], name) == 0)
 				said = names[i][1];
-		if (said == NULL || !is_word(said))
+		if (said == NULL)
 			continue;
-		if (strcmp(name, "invtsc") == 0 && strcmp(policy, "disable") != 0)
+		if (!is_word(said))
+			import_left_out(v->m, "CPU feature '%s': it is no name", name);
+		else if (strcmp(name, "invtsc") == 0 && !off)
 			import_left_out(v->m, "CPU feature invtsc: after a takeover the other "
 					      "host's counter goes on, which no host can promise "
 					      "to be the same");
 		else
-			add(c, said, strcmp(policy, "disable") == 0 ||
-				     strcmp(policy, "forbid") == 0 ? "off" : "on");
+			add(c, said, off ? "off" : "on");
 	}
 }
 
 /* Without a word of its own, libvirt lets QEMU choose, which takes qemu64. */
 static void model(struct libvirt *v, xmlNode *cpu, struct cpu *c)
 {
+	static const char *const modes[] = { "custom", "host-model", "host-passthrough", "maximum" };
 	char mode[32], name[64];
 
-	libvirt_attr(cpu, "mode", mode, sizeof(mode));
+	mode[0] = '\0';
+	for (size_t i = 0; i < ARRAY_LEN(modes); i++)
+		if (libvirt_attr_is(cpu, "mode", modes[i]))
+			snprintf(mode, sizeof(mode), "%s", modes[i]);
 	libvirt_text(libvirt_child(cpu, "model"), name, sizeof(name));
 	c->plain = strncmp(mode, "host-", 5) == 0 || strcmp(mode, "maximum") == 0;
 	if (strcmp(mode, "host-model") == 0)
@@ -81,9 +88,12 @@ static void model(struct libvirt *v, xmlNode *cpu, struct cpu *c)
 			       "has; both nodes need processors of one model");
 	if (c->plain)
 		strcpy(c->words, "max"); /* the same as `host`, which nothing but KVM knows */
-	else if (!is_word(name) || strchr(name, ' ') != NULL)
+	else if (!is_word(name) || strchr(name, ' ') != NULL) {
 		strcpy(c->words, "qemu64");
-	else if (strncmp(name, "cpu64-rhel", 10) == 0) {
+		if (name[0] != '\0')
+			import_changed(v->m, "CPU '%s': it is no model's name; it is qemu64 now",
+				       name);
+	} else if (strncmp(name, "cpu64-rhel", 10) == 0) {
 		strcpy(c->words, "kvm64");
 		import_changed(v->m,
 			       "CPU %s: it is kvm64 now, because only Red Hat's QEMU knows it",
@@ -114,6 +124,7 @@ static void hyperv(struct libvirt *v, xmlNode *n, struct cpu *c)
 		add(c, "hv-spinlocks", "0x1fff");
 		import_changed(v->m, "<hyperv> of the host's choice: the guest has the usual "
 			       "features by name, so that they are the same on both nodes");
+		libvirt_reported(n);
 		return;
 	}
 	for (n = n == NULL ? NULL : n->children; n != NULL; n = n->next) {
@@ -122,6 +133,7 @@ static void hyperv(struct libvirt *v, xmlNode *n, struct cpu *c)
 
 		if (n->type != XML_ELEMENT_NODE || !libvirt_attr_is(n, "state", "on"))
 			continue;
+		libvirt_mark(&n->_private, LIBVIRT_READ);
 		while (i < ARRAY_LEN(known) && strcmp(known[i], name) != 0)
 			i++;
 		if (i < ARRAY_LEN(known)) {
@@ -134,10 +146,15 @@ static void hyperv(struct libvirt *v, xmlNode *n, struct cpu *c)
 			add(c, "hv-spinlocks", value);
 		} else if (strcmp(name, "vendor_id") == 0 &&
 			   is_word(libvirt_attr(n, "value", value, sizeof(value)))) {
-			add(c, "hv-vendor-id", value);
+			/* The key `cpu` takes no space. */
+			if (strchr(value, ' ') == NULL)
+				add(c, "hv-vendor-id", value);
+			else
+				import_arg(v->m, "-global", "x86_64-cpu.hv-vendor-id=%s", value);
 		} else {
 			import_left_out(v->m, "<hyperv> feature %s: this version does not know it; "
 					"Windows runs without", name);
+			libvirt_reported(n);
 		}
 	}
 }
@@ -149,26 +166,37 @@ static void kvm(struct libvirt *v, xmlNode *n, struct cpu *c)
 
 		if (n->type != XML_ELEMENT_NODE || !libvirt_attr_is(n, "state", "on"))
 			continue;
+		libvirt_mark(&n->_private, LIBVIRT_READ);
 		if (strcmp(name, "hidden") == 0)
 			add(c, "kvm", "off");
 		else if (strcmp(name, "hint-dedicated") == 0)
 			add(c, "kvm-hint-dedicated", "on");
-		else
+		else if (libvirt_reported(n))
 			import_tuning(v->m, "KVM's %s", name);
 	}
 }
 
 static void other_features(struct libvirt *v, xmlNode *all, struct cpu *c)
 {
-	/* there in any machine of remusd's, or of no weight for a guest */
-	static const char *const there[] = { "acpi", "apic", "pae", "hyperv", "kvm", "pmu",
-					     "hap", "viridian", "vmcoreinfo", "smm", "privnet",
-					     "msrs", "gic", "tcg", "ps2" };
-	char name[32];
+	static const char *const switches[][3] = {
+		{ "pmu", "state", "pmu" },
+		{ "apic", "eoi", "kvm-pv-eoi" },
+		{ "pvspinlock", "state", "kvm-pv-unhalt" },
+	};
+	xmlNode *vmcoreinfo = libvirt_child(all, "vmcoreinfo");
 
-	if (libvirt_attr_is(libvirt_child(all, "pmu"), "state", "off"))
-		add(c, "pmu", "off");
-	if (libvirt_attr_is(libvirt_child(all, "vmcoreinfo"), "state", "on"))
+	for (size_t i = 0; i < ARRAY_LEN(switches); i++) {
+		xmlNode *n = libvirt_child(all, switches[i][0]);
+
+		if (libvirt_attr_is(n, switches[i][1], "off"))
+			add(c, switches[i][2], "off");
+		else if (libvirt_attr_is(n, switches[i][1], "on") ||
+			 (n != NULL && n->properties == NULL &&
+			  strcmp(switches[i][1], "state") == 0))
+			add(c, switches[i][2], "on");
+	}
+	if (libvirt_attr_is(vmcoreinfo, "state", "on") ||
+	    (vmcoreinfo != NULL && vmcoreinfo->properties == NULL))
 		import_arg(v->m, "-device", "vmcoreinfo");
 	if (libvirt_attr_is(libvirt_child(all, "vmport"), "state", "off"))
 		v->m->onboard_off |= VM_ONBOARD_VMPORT;
@@ -177,78 +205,81 @@ static void other_features(struct libvirt *v, xmlNode *all, struct cpu *c)
 	if (libvirt_child(all, "acpi") == NULL)
 		import_changed(v->m, "no <acpi/>: the guest has ACPI now, by which remusd asks it "
 				     "to power itself down");
-	for (xmlNode *n = all == NULL ? NULL : all->children; n != NULL; n = n->next) {
-		size_t i = 0;
-
-		if (n->type != XML_ELEMENT_NODE)
-			continue;
-		while (i < ARRAY_LEN(there) && strcmp(there[i], (const char *)n->name) != 0)
-			i++;
-		snprintf(name, sizeof(name), "%s", (const char *)n->name);
-		if (i == ARRAY_LEN(there) && !libvirt_attr_is(n, "state", "off"))
-			import_left_out(v->m, "<features> %s: the guest has what QEMU gives by "
-					"itself", name);
-	}
 }
 
 /* ---- how many ---- */
+
+/* <vcpus> overrules `current`: virDomainVcpuParse(). */
+static unsigned int plugged_in(xmlNode *domain, unsigned int current)
+{
+	xmlNode *all = libvirt_child(domain, "vcpus");
+	unsigned int enabled = 0;
+
+	for (xmlNode *n = libvirt_child(all, "vcpu"); n != NULL; n = libvirt_next(n, "vcpu"))
+		enabled += libvirt_attr_is(n, "enabled", "yes");
+	return enabled > 0 ? enabled : current;
+}
 
 static void how_many(struct libvirt *v, xmlNode *domain, xmlNode *cpu)
 {
 	xmlNode *n = libvirt_child(domain, "vcpu"), *t = libvirt_child(cpu, "topology");
 	char text[32];
-	unsigned int max, now;
+	unsigned int max, now, sockets, cores, threads;
 
 	libvirt_text(n, text, sizeof(text));
+	if (text[strspn(text, "0123456789")] != '\0' || strlen(text) > 9)
+		import_refuse(v->m, "<vcpu> is '%s': write a whole number", text);
 	max = text[0] == '\0' ? 1 : (unsigned int)strtoul(text, NULL, 10);
-	now = libvirt_number(n, "current", max);
+	now = plugged_in(domain, libvirt_number(n, "current", max));
 	if (now < max)
 		import_changed(v->m, "processors: the guest has the %u that were plugged in, of up "
 				     "to %u, because none is plugged in while checkpoints are "
 				     "made; write another cpus = for more", now, max);
-	if (libvirt_attr(n, "cpuset", text, sizeof(text))[0] != '\0')
-		import_tuning(v->m, "<vcpu cpuset>");
+	if (libvirt_number(t, "dies", 1) > 1 || libvirt_number(t, "clusters", 1) > 1)
+		import_changed(v->m, "dies and clusters of <topology>: their cores are those of the "
+			       "socket now");
 	/* libvirt says this to QEMU when the XML has no topology */
-	if (t == NULL)
-		import_cpus(v->m, now, now, 1, 1);
-	else
-		import_cpus(v->m, now, libvirt_number(t, "sockets", 1),
-			    libvirt_number(t, "dies", 1) * libvirt_number(t, "clusters", 1) *
-			    libvirt_number(t, "cores", 1), libvirt_number(t, "threads", 1));
-	if (libvirt_child(cpu, "numa") != NULL)
+	sockets = t == NULL ? max : libvirt_number(t, "sockets", 1);
+	cores = libvirt_number(t, "dies", 1) * libvirt_number(t, "clusters", 1) *
+		libvirt_number(t, "cores", 1);
+	threads = libvirt_number(t, "threads", 1);
+	if (sockets * cores * threads != max)
+		import_changed(v->m, "<topology> has %u processors and <vcpu> %u, which counts",
+			       sockets * cores * threads, max);
+	import_cpus(v->m, now, sockets, cores, threads);
+	if (libvirt_reported(libvirt_child(cpu, "numa")))
 		import_left_out(v->m, "<numa>: the guest has its memory and processors in one "
 				      "cell");
 }
 
-static bool has_hyperv_clock(xmlNode *domain)
+/* Those that are features of the CPU. */
+static void cpu_timers(xmlNode *domain, struct cpu *c)
 {
 	xmlNode *t = libvirt_child(libvirt_child(domain, "clock"), "timer");
 
-	for (; t != NULL; t = libvirt_next(t, "timer"))
+	for (; t != NULL; t = libvirt_next(t, "timer")) {
 		if (libvirt_attr_is(t, "name", "hypervclock") &&
 		    !libvirt_attr_is(t, "present", "no"))
-			return true;
-	return false;
+			add(c, "hv-time", "on");
+		if (libvirt_attr_is(t, "name", "kvmclock") && libvirt_attr_is(t, "present", "no"))
+			add(c, "kvmclock", "off");
+	}
 }
 
 void libvirt_processors(struct libvirt *v, xmlNode *domain)
 {
-	static const char *const known[] = { "model", "vendor", "feature", "topology", "numa",
-					     "cache", "maxphysaddr", NULL };
 	xmlNode *cpu = libvirt_child(domain, "cpu"), *all = libvirt_child(domain, "features");
 	struct cpu c = { .plain = false };
 
 	how_many(v, domain, cpu);
-	libvirt_others(v, cpu, known, "<cpu>");
-	if (libvirt_child(cpu, "cache") != NULL)
+	if (libvirt_reported(libvirt_child(cpu, "cache")))
 		import_tuning(v->m, "<cache> of <cpu>");
-	if (libvirt_attr_is(libvirt_child(cpu, "maxphysaddr"), "mode", "emulate"))
+	if (libvirt_reported(libvirt_child(cpu, "maxphysaddr")))
 		import_left_out(v->m, "<maxphysaddr>: the guest's addresses are as long as QEMU "
 				      "has them");
 	model(v, cpu, &c);
 	features(v, cpu, &c);
-	if (has_hyperv_clock(domain))
-		add(&c, "hv-time", "on");
+	cpu_timers(domain, &c);
 	hyperv(v, libvirt_child(all, "hyperv"), &c);
 	/* QEMU refuses the one without the other (kvm_hyperv_properties[] in its kvm.c). */
 	if (strstr(c.words, ",hv-stimer=on") != NULL && strstr(c.words, ",hv-time=on") == NULL)
@@ -266,32 +297,28 @@ void libvirt_processors(struct libvirt *v, xmlNode *domain)
 
 static void timer(struct libvirt *v, xmlNode *t, bool *slew)
 {
-	char name[32], policy[32];
-
-	libvirt_attr(t, "name", name, sizeof(name));
-	libvirt_attr(t, "tickpolicy", policy, sizeof(policy));
-	if (strcmp(name, "rtc") == 0 && strcmp(policy, "catchup") == 0)
+	if (libvirt_attr_is(t, "name", "rtc") && libvirt_attr_is(t, "tickpolicy", "catchup"))
 		*slew = true;
-	else if (strcmp(name, "pit") == 0 && strcmp(policy, "discard") == 0)
+	else if (libvirt_attr_is(t, "name", "pit") && libvirt_attr_is(t, "tickpolicy", "discard"))
 		import_arg(v->m, "-global", "kvm-pit.lost_tick_policy=discard");
-	else if (strcmp(name, "hpet") == 0 && libvirt_attr_is(t, "present", "no"))
+	else if (libvirt_attr_is(t, "name", "hpet") && libvirt_attr_is(t, "present", "no"))
 		v->m->onboard_off |= VM_ONBOARD_HPET;
 }
 
 void libvirt_clock(struct libvirt *v, xmlNode *n)
 {
-	char offset[32], adjustment[32];
+	bool zone = libvirt_attr_is(n, "offset", "timezone") && libvirt_has_attr(n, "timezone");
 	bool slew = false, local;
+	char adjustment[32];
 
-	libvirt_attr(n, "offset", offset, sizeof(offset));
 	libvirt_attr(n, "adjustment", adjustment, sizeof(adjustment));
-	local = strcmp(offset, "localtime") == 0 || strcmp(offset, "timezone") == 0 ||
+	local = zone || libvirt_attr_is(n, "offset", "localtime") ||
 		libvirt_attr_is(n, "basis", "localtime");
-	if (strcmp(offset, "timezone") == 0)
+	if (zone)
 		import_changed(v->m, "a clock by time zone: it has the hosts' local time now; set "
 			       "both nodes to the guest's zone");
-	if (strcmp(offset, "absolute") == 0 ||
-	    (strcmp(offset, "variable") == 0 && strtol(adjustment, NULL, 10) != 0))
+	if ((libvirt_attr_is(n, "offset", "absolute") && libvirt_has_attr(n, "start")) ||
+	    strtol(adjustment, NULL, 10) != 0)
 		import_changed(v->m, "a clock with an offset of its own: it begins with the host's "
 			       "time now; let the guest take the time from the network");
 	for (xmlNode *t = libvirt_child(n, "timer"); t != NULL; t = libvirt_next(t, "timer"))

@@ -13,18 +13,20 @@
 static void graphics(struct libvirt *v, xmlNode *n)
 {
 	struct import_machine *m = v->m;
-	char type[32], listen[64], text[8];
+	char type[32], listen[64];
 	unsigned int port = libvirt_number(n, "port", 0);
 
 	libvirt_attr(n, "type", type, sizeof(type));
 	if (v->has_screen) {
 		import_left_out(m, "a second display of type '%s': remusd has one, by VNC", type);
+		libvirt_reported(n);
 		return;
 	}
 	v->has_screen = m->screen = true;
 	if (strcmp(type, "vnc") != 0) {
 		import_changed(m, "display by %s: it is VNC now, on 127.0.0.1 of the node that "
 				  "runs the guest; reach it by ssh -L", type);
+		libvirt_reported(n);
 		return;
 	}
 	if (port >= 5900 && port <= 65535 && !libvirt_attr_is(n, "autoport", "yes"))
@@ -32,14 +34,16 @@ static void graphics(struct libvirt *v, xmlNode *n)
 	libvirt_attr(n, "listen", listen, sizeof(listen));
 	if (listen[0] == '\0')
 		libvirt_attr(libvirt_child(n, "listen"), "address", listen, sizeof(listen));
-	if (listen[0] != '\0' && strcmp(listen, "127.0.0.1") != 0)
+	if (listen[0] != '\0' && strcmp(listen, "127.0.0.1") != 0) {
+		libvirt_reported(libvirt_child(n, "listen"));
 		import_changed(m, "VNC on %s: it is on 127.0.0.1 of the node that runs the guest "
 				  "now, because it asks for no password; reach it by ssh -L",
 				  listen);
-	if (libvirt_attr(n, "passwd", text, sizeof(text))[0] != '\0')
+	}
+	if (libvirt_has_attr(n, "passwd"))
 		import_left_out(m, "VNC's password: remusd has none, so the display is on "
 				   "127.0.0.1");
-	if (libvirt_attr(n, "keymap", text, sizeof(text))[0] != '\0')
+	if (libvirt_has_attr(n, "keymap"))
 		import_left_out(m, "VNC's keymap: choose the keyboard in the guest");
 }
 
@@ -56,11 +60,12 @@ static void video(struct libvirt *v, xmlNode *n)
 	}
 	if (v->has_card || libvirt_attr_is(model, "primary", "no")) {
 		import_left_out(v->m, "a second video card: the guest has one");
+		libvirt_reported(n);
 		return;
 	}
 	v->has_card = v->m->screen = true;
 	libvirt_place(v, n, &v->m->screen_at);
-	if (type[0] != '\0' && strcmp(type, "vga") != 0)
+	if (type[0] != '\0' && strcmp(type, "vga") != 0 && libvirt_reported(model))
 		import_changed(v->m, "video card %s: it is QEMU's standard VGA now, which each "
 				     "system has a driver for", type);
 }
@@ -72,7 +77,7 @@ static void set_console(struct libvirt *v, xmlNode *n)
 	char type[32];
 
 	libvirt_attr(n, "type", type, sizeof(type));
-	if (!v->m->console && strcmp(type, "pty") != 0)
+	if (!v->m->console && strcmp(type, "pty") != 0 && libvirt_reported(n))
 		import_changed(v->m, "serial port by %s: it is at 'remusctl console %s' now", type,
 			       v->m->name);
 	v->m->console = true;
@@ -80,7 +85,7 @@ static void set_console(struct libvirt *v, xmlNode *n)
 
 static void serial(struct libvirt *v, xmlNode *n)
 {
-	if (v->serials++ > 0)
+	if (v->serials++ > 0 && libvirt_reported(n))
 		import_left_out(v->m, "a second serial port: the guest has one");
 	else
 		set_console(v, n);
@@ -89,12 +94,11 @@ static void serial(struct libvirt *v, xmlNode *n)
 /* The same port once more, but for virtio's. */
 static void console(struct libvirt *v, xmlNode *n)
 {
-	char type[32];
-
-	libvirt_attr(libvirt_child(n, "target"), "type", type, sizeof(type));
-	if (strcmp(type, "virtio") == 0)
+	if (libvirt_attr_is(libvirt_child(n, "target"), "type", "virtio") && libvirt_reported(n))
 		import_left_out(v->m, "a virtio console: let the guest use its serial port "
 				      "(console=ttyS0)");
+	else if (libvirt_child(v->devices, "serial") != NULL)
+		libvirt_reported(n); /* libvirt writes it as a copy of that */
 	else if (!v->m->console)
 		set_console(v, n);
 }
@@ -106,13 +110,14 @@ static void channel(struct libvirt *v, xmlNode *n)
 	libvirt_attr(libvirt_child(n, "target"), "name", name, sizeof(name));
 	if (name[0] == '\0')
 		libvirt_attr(n, "type", name, sizeof(name));
-	if (strcmp(name, "org.qemu.guest_agent.0") == 0)
-		import_left_out(v->m, "the guest agent: what it answers would leave the guest "
-				      "before its checkpoint does; the guest runs without, and is "
-				      "shut down by ACPI");
-	else
-		import_left_out(v->m, "channel %s: it would leave the guest around the "
-				      "checkpoints; use the network", name);
+	if (strcmp(name, "org.qemu.guest_agent.0") == 0 && !v->m->guest_agent) {
+		v->m->guest_agent = true;
+		libvirt_place(v, v->virtio_serial, &v->m->guest_agent_at);
+		return;
+	}
+	import_left_out(v->m, "channel %s: it would leave the guest around the checkpoints; use "
+			"the network", name);
+	libvirt_reported(n);
 }
 
 /* ---- small devices ---- */
@@ -129,7 +134,7 @@ static void rng(struct libvirt *v, xmlNode *n)
 		import_arg(v->m, "-object", "rng-random,id=objrng%u,filename=%s", i, file);
 	else
 		import_arg(v->m, "-object", "rng-builtin,id=objrng%u", i);
-	if (libvirt_attr_is(backend, "model", "egd"))
+	if (libvirt_attr_is(backend, "model", "egd") && libvirt_reported(backend))
 		import_changed(v->m, "random numbers from a daemon (egd): they come from the node "
 				     "that runs the guest now");
 	if (bytes > 0)
@@ -146,13 +151,13 @@ static void watchdog(struct libvirt *v, xmlNode *n)
 	libvirt_attr(n, "model", model, sizeof(model));
 	libvirt_attr(n, "action", action, sizeof(action));
 	if (strcmp(model, "i6300esb") == 0)
-		import_arg(v->m, "-device", "i6300esb,id=watchdog0%s",
+		import_arg(v->m, "-device", "i6300esb%s",
 			   libvirt_place_words(v, n, place, sizeof(place)));
 	else if (strcmp(model, "ib700") == 0)
-		import_arg(v->m, "-device", "ib700,id=watchdog0");
+		import_arg(v->m, "-device", "ib700");
 	else if (strcmp(model, "itco") == 0)
 		import_arg(v->m, "-global", "ICH9-LPC.noreboot=off");
-	else
+	else if (libvirt_reported(n))
 		import_left_out(v->m, "watchdog %s: take i6300esb", model);
 	if (action[0] != '\0' && strcmp(action, "reset") != 0)
 		import_changed(v->m, "watchdog's action '%s': it resets the guest now", action);
@@ -165,7 +170,7 @@ static void panic(struct libvirt *v, xmlNode *n)
 	libvirt_attr(n, "model", model, sizeof(model));
 	if (model[0] == '\0' || strcmp(model, "isa") == 0)
 		import_arg(v->m, "-device", "pvpanic");
-	else
+	else if (libvirt_reported(n))
 		import_left_out(v->m,
 				"panic device %s: remusd notices a guest that ends without it",
 				model);
@@ -196,13 +201,11 @@ static const char *usb_bus(struct libvirt *v)
 static const char *usb_port(xmlNode *n, char *buf, size_t bytes)
 {
 	xmlNode *a = libvirt_child(n, "address");
-	char port[16];
+	unsigned int port = libvirt_attr_is(a, "type", "usb") ? libvirt_number(a, "port", 0) : 0;
 
 	buf[0] = '\0';
-	libvirt_attr(a, "port", port, sizeof(port));
-	if (libvirt_attr_is(a, "type", "usb") && port[0] != '\0' &&
-	    port[strspn(port, "0123456789.")] == '\0')
-		snprintf(buf, bytes, ",port=%s", port);
+	if (port != 0) /* "1.2" is behind a hub, which is left out */
+		snprintf(buf, bytes, ",port=%u", port);
 	return buf;
 }
 
@@ -210,28 +213,31 @@ static void input(struct libvirt *v, xmlNode *n)
 {
 	static const char *const types[] = { "tablet", "mouse", "keyboard" };
 	static const char *const usb[] = { "usb-tablet", "usb-mouse", "usb-kbd" };
-	char type[32], bus[32], place[PLACE_BYTES];
+	char type[32], place[PLACE_BYTES];
 	size_t i = 0;
 
 	libvirt_attr(n, "type", type, sizeof(type));
-	libvirt_attr(n, "bus", bus, sizeof(bus));
 	while (i < ARRAY_LEN(types) && strcmp(types[i], type) != 0)
 		i++;
-	if (strcmp(bus, "ps2") == 0 || (bus[0] == '\0' && i > 0 && i < ARRAY_LEN(types)))
+	if (libvirt_attr_is(n, "bus", "ps2") ||
+	    (libvirt_attr_is(n, "bus", "") && i > 0 && i < ARRAY_LEN(types)))
 		return; /* the chipset's */
-	if (i == ARRAY_LEN(types))
+	if (i == ARRAY_LEN(types) && libvirt_reported(n))
 		import_left_out(v->m, "input device '%s': it is one of this host's, which no other "
 				"host can go on with", type);
-	else if (strcmp(bus, "virtio") == 0)
+	else if (libvirt_attr_is(n, "bus", "virtio"))
 		import_arg(v->m, "-device", "virtio-%s-pci,id=input%u%s", type, v->ids++,
 			   libvirt_place_words(v, n, place, sizeof(place)));
 	else if (!v->usb.off)
 		import_arg(v->m, "-device", "%s,id=input%u,bus=%s%s", usb[i], v->ids++, usb_bus(v),
 			   usb_port(n, place, sizeof(place)));
+	else if (libvirt_reported(n))
+		import_left_out(v->m, "input device '%s': the guest has no USB controller", type);
 }
 
 static void balloon(struct libvirt *v, xmlNode *n)
 {
+	libvirt_reported(n);
 	if (!libvirt_attr_is(n, "model", "none"))
 		import_left_out(v->m, "the balloon: a guest's memory is fixed while checkpoints "
 				      "are made");
@@ -268,13 +274,12 @@ static void filesystem(struct libvirt *v, xmlNode *n)
 	char dir[512];
 
 	libvirt_attr(libvirt_child(n, "target"), "dir", dir, sizeof(dir));
+	libvirt_reported(n);
 	import_left_out(v->m, "the host's folder that the guest mounts as '%s': what is read there "
 			"is in no checkpoint; share it by NFS, and correct the guest's fstab", dir);
 }
 
 static const struct rule of_devices[] = {
-	IGNORED("emulator"), IGNORED("controller"), IGNORED("disk"), IGNORED("hub"),
-	IGNORED("audio"), IGNORED("lease"),
 	TAKEN("interface", libvirt_nic), TAKEN("graphics", graphics), TAKEN("video", video),
 	TAKEN("serial", serial), TAKEN("console", console), TAKEN("channel", channel),
 	TAKEN("rng", rng), TAKEN("watchdog", watchdog), TAKEN("panic", panic),
@@ -301,7 +306,10 @@ static const struct rule of_devices[] = {
 
 void libvirt_devices(struct libvirt *v)
 {
-	libvirt_walk(v, v->devices, of_devices, ARRAY_LEN(of_devices), "<devices>");
+	libvirt_walk(v, v->devices, of_devices, ARRAY_LEN(of_devices), false);
+	if (v->has_screen && libvirt_child(v->devices, "video") == NULL)
+		import_changed(v->m, "video card cirrus, libvirt's default: it is QEMU's standard "
+			       "VGA now, which each system has a driver for");
 	if (v->usb.given && !v->usb.off && !v->usb.used)
 		import_left_out(v->m, "the USB controller: nothing that the guest keeps is on it");
 }

@@ -62,7 +62,7 @@ static void volume(struct libvirt *v, const struct one *o, xmlNode *source, char
 		       o->name, pool, pool, name, path);
 }
 
-/* False: there is none that remusd could have. */
+/* "" for an empty CD drive.  False: there is none that remusd could have. */
 static bool find_path(struct libvirt *v, const struct one *o, char path[PATH_BYTES])
 {
 	xmlNode *source = libvirt_child(o->node, "source");
@@ -71,26 +71,26 @@ static bool find_path(struct libvirt *v, const struct one *o, char path[PATH_BYT
 	libvirt_attr(o->node, "type", type, sizeof(type));
 	path[0] = '\0';
 	if (source == NULL && o->cdrom)
-		;
-	else if (strcmp(type, "network") == 0) {
+		return true;
+	if (libvirt_child(source, "slices") != NULL) {
+		import_refuse(v->m, "%s is a part of its file (<slices>): copy that part to an "
+			      "image of its own, and name that", o->name);
+		return false;
+	}
+	if (strcmp(type, "network") == 0) {
 		network_disk(v, o, source);
 		return false;
 	} else if (strcmp(type, "volume") == 0)
 		volume(v, o, source, path);
-	else if (strcmp(type, "dir") == 0 || strcmp(type, "vhostuser") == 0 ||
-		 strcmp(type, "vhostvdpa") == 0 || strcmp(type, "nvme") == 0) {
+	else if (strcmp(type, "file") != 0 && strcmp(type, "block") != 0 && type[0] != '\0') {
 		import_refuse(v->m, "%s is of type '%s', which another host cannot go on with: "
 				    "copy what is on it to an image, and name that", o->name, type);
 		return false;
 	} else if (libvirt_attr(source, "file", path, PATH_BYTES)[0] == '\0')
 		libvirt_attr(source, "dev", path, PATH_BYTES);
-	if (path[0] != '\0')
+	if (path[0] != '\0' || o->cdrom)
 		return true;
-	if (o->cdrom)
-		import_left_out(v->m, "%s: the CD-ROM drive is empty; add disk = PATH readonly for "
-				"one", o->name);
-	else
-		import_refuse(v->m, "%s has no <source>: name its file or device", o->name);
+	import_refuse(v->m, "%s has no <source>: name its file or device", o->name);
 	return false;
 }
 
@@ -131,7 +131,8 @@ static void set_unit(struct libvirt *v, const struct one *o, struct import_disk 
 		return;
 	}
 	v->places = true;
-	if (libvirt_number(a, "controller", 0) != 0 || libvirt_number(a, "target", 0) != 0)
+	if ((libvirt_number(a, "controller", 0) | libvirt_number(a, "target", 0)) != 0 ||
+	    (bus != 0 && d->bus != VM_DISK_IDE))
 		import_changed(v->m, "%s is at another controller or target: remusd has one for "
 				     "all, so it has another number there now", o->name);
 	else
@@ -161,6 +162,7 @@ static void set_bus(struct libvirt *v, const struct one *o, struct import_disk *
 		libvirt_place(v, o->node, &d->at);
 	} else if (strcmp(bus, "scsi") == 0) {
 		d->bus = VM_DISK_SCSI;
+		libvirt_place(v, v->scsi, &v->m->scsi_at);
 		if (strncmp(v->scsi_model, "virtio", 6) != 0)
 			import_changed(v->m, "SCSI controller %s: it is virtio-scsi now; Windows "
 					     "needs its driver before (virtio-win), or write "
@@ -172,6 +174,7 @@ static void set_bus(struct libvirt *v, const struct one *o, struct import_disk *
 		set_unit(v, o, d);
 	} else {
 		d->bus = VM_DISK_SATA;
+		libvirt_place(v, v->sata, &v->m->sata_at);
 		if (strcmp(bus, "sata") == 0 || strcmp(bus, "ide") == 0)
 			set_unit(v, o, d);
 		else
@@ -186,7 +189,8 @@ static void backing(struct libvirt *v, const struct one *o, const struct import_
 	xmlNode *b = libvirt_child(o->node, "backingStore");
 	char path[SHELL_WORD_BYTES];
 
-	if (libvirt_child(b, "source") != NULL && !d->readonly)
+	libvirt_reported(b); /* the image's header has the same */
+	if (libvirt_child(b, "source") != NULL && !d->throw_away)
 		import_changed(v->m, "%s has a backing file, and remusd replicates one file for a "
 				     "disk: join them while the guest is shut down: qemu-img "
 				     "rebase -b '' %s", o->name, shell_word(d->path, path));
@@ -194,16 +198,11 @@ static void backing(struct libvirt *v, const struct one *o, const struct import_
 
 static void others(struct libvirt *v, const struct one *o)
 {
-	static const char *const quiet[] = {
-		"driver", "source", "target", "address", "alias", "serial", "boot", "readonly",
-		"backingStore", "encryption", "auth",
-	};
 	static const struct {
 		const char *element, *why;
 	} left[] = {
 		{ "shareable", "this guest alone may write to its disk; take the disk from the "
 			       "other machines" },
-		{ "transient", "it keeps what the guest writes" },
 		{ "wwn", "look for its name below /dev/disk/by-id in the guest's fstab" },
 		{ "vendor", "the guest sees QEMU as the disk's maker" },
 		{ "product", "the guest sees QEMU's name for the disk" },
@@ -211,21 +210,10 @@ static void others(struct libvirt *v, const struct one *o)
 		{ "mirror", "a copy was under way: let it end before the disk is copied" },
 	};
 
-	for (xmlNode *n = o->node->children; n != NULL; n = n->next) {
-		const char *name = (const char *)n->name;
-		bool told = n->type != XML_ELEMENT_NODE;
-
-		for (size_t i = 0; i < ARRAY_LEN(quiet); i++)
-			told = told || strcmp(quiet[i], name) == 0;
-		for (size_t i = 0; i < ARRAY_LEN(left) && !told; i++) {
-			if (strcmp(left[i].element, name) == 0) {
-				import_left_out(v->m, "<%s> of %s: %s", name, o->name, left[i].why);
-				told = true;
-			}
-		}
-		if (!told)
-			import_tuning(v->m, "<%s> of %s", name, o->name); /* iotune, blockio, ... */
-	}
+	for (size_t i = 0; i < ARRAY_LEN(left); i++)
+		if (libvirt_reported(libvirt_child(o->node, left[i].element)))
+			import_left_out(v->m, "<%s> of %s: %s", left[i].element, o->name,
+					left[i].why);
 }
 
 static void tunings(struct libvirt *v, const struct one *o)
@@ -234,7 +222,8 @@ static void tunings(struct libvirt *v, const struct one *o)
 
 	for (xmlAttr *a = driver == NULL ? NULL : driver->properties; a != NULL; a = a->next)
 		if (strcmp((const char *)a->name, "name") != 0 &&
-		    strcmp((const char *)a->name, "type") != 0)
+		    strcmp((const char *)a->name, "type") != 0 &&
+		    libvirt_has_attr(driver, (const char *)a->name))
 			import_tuning(v->m, "%s of the disks", (const char *)a->name);
 }
 
@@ -248,25 +237,49 @@ static bool encrypted(struct libvirt *v, const struct one *o)
 	return true;
 }
 
+static void medium(struct libvirt *v, const struct one *o, const char *path, struct import_disk *d)
+{
+	xmlNode *blockio = libvirt_child(o->node, "blockio");
+	xmlNode *transient = libvirt_child(o->node, "transient");
+	char type[32];
+	const char *format = type;
+
+	if (libvirt_attr(libvirt_child(o->node, "driver"), "type", type, sizeof(type))[0] == '\0')
+		format = NULL;
+	d->readonly = o->cdrom;
+	if (libvirt_child(o->node, "readonly") != NULL && !o->cdrom)
+		import_write_protect(v->m, d, o->name);
+	if (path[0] == '\0') {
+		import_empty_drive(v->m, d);
+		return;
+	}
+	import_keep(v->m, &d->path, path);
+	if (!d->readonly && libvirt_reported(transient))
+		import_throw_away(v->m, d, o->name, format);
+	else
+		import_format(v->m, d, o->name, format);
+	if (format == NULL && strstr(path, ".qcow2") != NULL)
+		import_changed(v->m, "%s has no <driver type>, so it is raw, as libvirt takes it: "
+			       "write format=qcow2 if 'qemu-img info' says so", o->name);
+	import_sectors(v->m, d, o->name, libvirt_number(blockio, "logical_block_size", 0),
+		       libvirt_number(blockio, "physical_block_size", 0));
+}
+
 static void take(struct libvirt *v, const struct one *o)
 {
 	char path[PATH_BYTES], text[256];
 	struct import_disk *d;
 
 	others(v, o);
-	if (encrypted(v, o) || !find_path(v, o, path))
+	if (encrypted(v, o) || !find_path(v, o, path)) {
+		libvirt_reported(o->node);
 		return;
+	}
 	d = import_disk(v->m);
 	if (d == NULL)
 		return;
-	import_keep(v->m, &d->path, path);
-	d->readonly = o->cdrom || libvirt_child(o->node, "readonly") != NULL;
 	set_bus(v, o, d);
-	libvirt_attr(libvirt_child(o->node, "driver"), "type", text, sizeof(text));
-	import_format(v->m, d, o->name, text[0] == '\0' ? NULL : text);
-	if (text[0] == '\0' && strstr(path, ".qcow2") != NULL)
-		import_changed(v->m, "%s has no <driver type>, so it is raw, as libvirt takes it: "
-			       "write format=qcow2 if 'qemu-img info' says so", o->name);
+	medium(v, o, path, d);
 	libvirt_text(libvirt_child(o->node, "serial"), text, sizeof(text));
 	if (text[0] != '\0')
 		import_serial(v->m, d, o->name, text);
@@ -280,18 +293,19 @@ static void take(struct libvirt *v, const struct one *o)
 
 static bool look(struct libvirt *v, xmlNode *n, struct one *o)
 {
-	char device[32], bus[32];
+	char bus[32];
 
-	libvirt_attr(n, "device", device, sizeof(device));
-	*o = (struct one){ .node = n, .cdrom = strcmp(device, "cdrom") == 0 };
+	*o = (struct one){ .node = n, .cdrom = libvirt_attr_is(n, "device", "cdrom") };
 	libvirt_attr(libvirt_child(n, "target"), "dev", o->target, sizeof(o->target));
 	snprintf(o->name, sizeof(o->name), "%s %s", o->cdrom ? "CD-ROM" : "disk", o->target);
-	if (strcmp(device, "floppy") == 0 || strcmp(bus_of(o, bus, sizeof(bus)), "fdc") == 0) {
+	if (libvirt_attr_is(n, "device", "floppy") ||
+	    strcmp(bus_of(o, bus, sizeof(bus)), "fdc") == 0) {
 		import_left_out(v->m, "floppy disk %s: remusd has no floppy drive; copy its files "
 				"to an ISO image or a disk", o->target);
+		libvirt_reported(n);
 		return false;
 	}
-	if (strcmp(device, "lun") == 0)
+	if (libvirt_attr_is(n, "device", "lun"))
 		import_changed(v->m, "%s passed SCSI commands on to the device (device='lun'): it "
 				     "is a plain disk now", o->name);
 	return true;
@@ -337,13 +351,13 @@ static void boot_kinds(struct libvirt *v, struct one *all, unsigned int n)
 	xmlNode *b = libvirt_child(v->os, "boot");
 	unsigned int order = 1;
 
-	if (b != NULL && libvirt_attr_is(b, "dev", "network"))
-		import_left_out(v->m, "a boot from the network: the cards have no boot ROM; the "
-				      "guest boots from its disks");
 	for (; b != NULL; b = libvirt_next(b, "boot"), order++) {
 		bool cdrom = libvirt_attr_is(b, "dev", "cdrom");
 		unsigned int i = 0;
 
+		if (libvirt_attr_is(b, "dev", "network"))
+			import_left_out(v->m, "a boot from the network: the cards have no boot ROM; "
+					      "the guest boots from its disks");
 		if (!cdrom && !libvirt_attr_is(b, "dev", "hd"))
 			continue;
 		while (i < n && all[i].cdrom != cdrom)
@@ -368,5 +382,6 @@ void libvirt_disks(struct libvirt *v)
 		boot_kinds(v, all, n);
 	for (unsigned int i = 0; i < n; i++)
 		take(v, &all[i]);
-	v->m->scsi_at = v->scsi_at;
+	if (!import_has_bus(v->m, VM_DISK_SCSI) && libvirt_reported(v->scsi))
+		import_left_out(v->m, "the SCSI controller: it has no disk");
 }

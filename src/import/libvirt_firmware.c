@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* libvirt_firmware.c - <os> and <sysinfo>: how the guest boots, and what it is told of itself. */
 #include <ctype.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -114,7 +115,7 @@ static void boot_menu(struct libvirt *v)
 {
 	xmlNode *menu = libvirt_child(v->os, "bootmenu"), *bios = libvirt_child(v->os, "bios");
 	unsigned int splash = libvirt_number(menu, "timeout", 0);
-	unsigned int reboot = libvirt_number(bios, "rebootTimeout", 0);
+	unsigned int reboot = libvirt_number(bios, "rebootTimeout", UINT_MAX);
 	char words[96] = "";
 	size_t at = 0;
 
@@ -122,7 +123,7 @@ static void boot_menu(struct libvirt *v)
 		at += (size_t)snprintf(words, sizeof(words), ",menu=on");
 	if (at > 0 && splash > 0)
 		at += (size_t)snprintf(words + at, sizeof(words) - at, ",splash-time=%u", splash);
-	if (reboot > 0)
+	if (reboot != UINT_MAX)
 		at += (size_t)snprintf(words + at, sizeof(words) - at, ",reboot-timeout=%u",
 				       reboot);
 	if (at > 0)
@@ -153,10 +154,6 @@ static void kernel(struct libvirt *v)
 /* Windows finds its licence there. */
 static void acpi_tables(struct libvirt *v)
 {
-	static const char *const known[] = {
-		"type", "loader", "nvram", "boot", "bootmenu", "bios", "smbios", "kernel", "initrd",
-		"cmdline", "firmware", "acpi", NULL,
-	};
 	xmlNode *t = libvirt_child(libvirt_child(v->os, "acpi"), "table");
 
 	for (; t != NULL; t = libvirt_next(t, "table")) {
@@ -167,7 +164,6 @@ static void acpi_tables(struct libvirt *v)
 		import_changed(v->m, "ACPI table %s: the file has to be on both nodes", path);
 		free(file);
 	}
-	libvirt_others(v, v->os, known, "<os>");
 }
 
 /* ---- <sysinfo> ---- */
@@ -252,16 +248,18 @@ static void oem_strings(struct libvirt *v, xmlNode *n)
 static void fw_cfg(struct libvirt *v, xmlNode *n)
 {
 	for (xmlNode *e = libvirt_child(n, "entry"); e != NULL; e = libvirt_next(e, "entry")) {
-		char name[128], file[8], text[2048], *value;
+		char name[128], text[2048], *key, *value;
 
 		libvirt_attr(e, "name", name, sizeof(name));
-		if (libvirt_attr(e, "file", file, sizeof(file))[0] != '\0') {
+		if (libvirt_has_attr(e, "file")) {
 			import_left_out(v->m, "<sysinfo> file for %s: write it as a text, or add "
 					"-fw_cfg by qemu_arg", name);
 			continue;
 		}
 		value = import_escape(v->m, libvirt_text(e, text, sizeof(text)));
-		import_arg(v->m, "-fw_cfg", "name=%s,string=%s", name, value);
+		key = import_escape(v->m, name);
+		import_arg(v->m, "-fw_cfg", "name=%s,string=%s", key, value);
+		free(key);
 		free(value);
 	}
 }
@@ -271,6 +269,8 @@ static void smbios(struct libvirt *v, xmlNode *info)
 	for (xmlNode *n = info->children; n != NULL; n = n->next) {
 		if (n->type != XML_ELEMENT_NODE)
 			continue;
+		if (libvirt_child(n, "entry") != NULL)
+			libvirt_mark(&n->_private, LIBVIRT_READ);
 		if (strcmp((const char *)n->name, "oemStrings") == 0)
 			oem_strings(v, n);
 		else
@@ -293,6 +293,9 @@ void libvirt_smbios(struct libvirt *v, xmlNode *domain)
 		if (libvirt_attr_is(n, "type", "fwcfg"))
 			fw_cfg(v, n);
 		else if (libvirt_attr_is(mode, "mode", "sysinfo"))
-			smbios(v, n); /* else libvirt does not use it */
+			smbios(v, n);
+		else if (libvirt_reported(n))
+			import_left_out(v->m, "<sysinfo>: libvirt uses it only with <smbios "
+					"mode='sysinfo'/>");
 	}
 }

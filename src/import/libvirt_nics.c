@@ -43,6 +43,8 @@ static void attach(struct libvirt *v, xmlNode *i, struct import_nic *n, const ch
 	char type[32], name[64];
 
 	libvirt_attr(i, "type", type, sizeof(type));
+	if (strcmp(type, "bridge") != 0 && strcmp(type, "network") != 0)
+		libvirt_reported(source);
 	if (strcmp(type, "bridge") == 0)
 		set_bridge(v, n, card, libvirt_attr(source, "bridge", name, sizeof(name)));
 	else if (strcmp(type, "network") == 0)
@@ -92,11 +94,15 @@ static void vlan(struct libvirt *v, xmlNode *i, struct import_nic *n, const char
 
 	if (tag == NULL)
 		return;
-	if (libvirt_next(tag, "tag") != NULL || libvirt_attr_is(all, "trunk", "yes"))
+	if ((libvirt_next(tag, "tag") != NULL || libvirt_attr_is(all, "trunk", "yes")) &&
+	    libvirt_reported(all))
 		import_left_out(v->m, "the VLANs of %s: a card of remusd's is in one; give the "
 				      "guest a card for each, with vlan=N", card);
-	else
-		n->vlan = libvirt_number(tag, "id", 0) % 4095;
+	else if (n->bridge[0] != '\0' && libvirt_number(tag, "id", 0) < 4095)
+		n->vlan = libvirt_number(tag, "id", 0);
+	else if (libvirt_reported(all))
+		import_left_out(v->m, "VLAN %u of %s: write vlan= from 1 to 4094, together with "
+				"bridge=", libvirt_number(tag, "id", 0), card);
 }
 
 /* One that somebody chose: libvirt's own are left out of the XML, or begin so. */
@@ -128,23 +134,17 @@ static void others(struct libvirt *v, xmlNode *i, const char *card)
 		{ "acpi", "it numbered the card for the guest's firmware: its name in the guest "
 			  "may change from eno... to ens... or enp..." },
 	};
-	static const char *const known[] = {
-		"mac",	     "source",	    "target",  "model",	 "address", "alias",
-		"vlan",	     "virtualport", "link",    "driver", "tune",    "coalesce",
-		"bandwidth", "filterref",   "mtu",     "boot",	 "ip",	    "acpi",
-		"rom",	     "script",	    "backend", "guest",	 "route",   NULL,
-	};
+	static const char *const tunings[] = { "driver", "tune", "coalesce" };
 
 	for (size_t k = 0; k < ARRAY_LEN(left); k++)
-		if (libvirt_child(i, left[k].element) != NULL)
+		if (libvirt_reported(libvirt_child(i, left[k].element)))
 			import_left_out(v->m, "<%s> of %s: %s", left[k].element, card, left[k].why);
-	libvirt_others(v, i, known, card);
 	if (libvirt_attr_is(libvirt_child(i, "link"), "state", "down"))
 		import_changed(v->m, "%s was unplugged (<link state='down'>): it is connected now",
 			       card);
-	if (libvirt_child(i, "driver") != NULL || libvirt_child(i, "tune") != NULL ||
-	    libvirt_child(i, "coalesce") != NULL)
-		import_tuning(v->m, "queues and buffers of %s", card);
+	for (size_t k = 0; k < ARRAY_LEN(tunings); k++)
+		if (libvirt_reported(libvirt_child(i, tunings[k])))
+			import_tuning(v->m, "queues and buffers of %s", card);
 }
 
 void libvirt_nic(struct libvirt *v, xmlNode *i)

@@ -20,7 +20,7 @@ static const struct {
 	enum pci_kind kind;
 } pci_models[] = {
 	{ "pci-root", PCI_ROOT },	    { "pcie-root", PCI_ROOT },
-	{ "pcie-root-port", PCI_PORT },	    { "dmi-to-pci-bridge", PCI_TO_PCI },
+	{ "pcie-root-port", PCI_PORT },	    { "dmi-to-pci-bridge", PCI_DMI },
 	{ "pcie-to-pci-bridge", PCI_TO_PCI }, { "pci-bridge", PCI_BRIDGE },
 };
 
@@ -76,9 +76,11 @@ static void usb(struct libvirt *v, xmlNode *n)
 		v->usb.given = true;
 		return;
 	}
-	if (strcmp(model, "nec-xhci") == 0)
-		import_changed(v->m, "USB controller nec-xhci: it is qemu-xhci now, which each "
-				     "system has a driver for");
+	if (strstr(model, "xhci") != NULL && strcmp(model, "qemu-xhci") != 0)
+		import_changed(v->m, "USB controller %s: it is qemu-xhci now, which each "
+				     "system has a driver for", model);
+	if (strcmp(model, "ehci") == 0 || strstr(model, "ohci") != NULL)
+		import_changed(v->m, "USB controller %s: it is the chipset's now", model);
 	v->usb = (struct usb_bus){
 		.given = true, .xhci = strstr(model, "xhci") != NULL, .node = n,
 		.off = strcmp(model, "none") == 0, .ports = libvirt_number(n, "ports", 0),
@@ -87,20 +89,36 @@ static void usb(struct libvirt *v, xmlNode *n)
 
 static void scsi(struct libvirt *v, xmlNode *n)
 {
-	if (libvirt_number(n, "index", 0) != 0)
-		return; /* libvirt_disks.c tells of its disks */
-	own_place(v, n, &v->scsi_at);
+	if (libvirt_number(n, "index", 0) != 0) {
+		import_left_out(v->m, "a second SCSI controller: the guest has one for all disks");
+		libvirt_reported(n);
+		return;
+	}
+	v->scsi = n;
 	libvirt_attr(n, "model", v->scsi_model, sizeof(v->scsi_model));
+}
+
+/* q35 has the first one in its chipset. */
+static void sata(struct libvirt *v, xmlNode *n)
+{
+	if (libvirt_number(n, "index", 0) == 0 && import_is_pc(v->m))
+		v->sata = n;
+}
+
+static void virtio_serial(struct libvirt *v, xmlNode *n)
+{
+	if (v->virtio_serial == NULL)
+		v->virtio_serial = n;
 }
 
 static const struct {
 	const char *type;
 	void (*take)(struct libvirt *v, xmlNode *n);
 } controllers[] = {
-	{ "pci", pci }, { "usb", usb }, { "scsi", scsi },
+	{ "pci", pci }, { "usb", usb }, { "scsi", scsi }, { "sata", sata },
+	{ "virtio-serial", virtio_serial },
 	/* they are there with their disks, or their device is told of */
-	{ "sata", NULL }, { "ide", NULL }, { "fdc", NULL }, { "virtio-serial", NULL },
-	{ "ccid", NULL }, { "isa", NULL },
+	{ "ide", NULL }, { "fdc", NULL }, { "ccid", NULL }, { "isa", NULL },
 };
 
 void libvirt_controllers(struct libvirt *v)
@@ -113,7 +131,7 @@ void libvirt_controllers(struct libvirt *v)
 		libvirt_attr(n, "type", type, sizeof(type));
 		while (i < ARRAY_LEN(controllers) && strcmp(controllers[i].type, type) != 0)
 			i++;
-		if (i == ARRAY_LEN(controllers))
+		if (i == ARRAY_LEN(controllers) && libvirt_reported(n))
 			import_left_out(v->m, "a controller of type '%s': remusd has no such",
 					      type);
 		else if (controllers[i].take != NULL)
@@ -178,7 +196,10 @@ const char *libvirt_place_words(struct libvirt *v, xmlNode *n, char *buf, size_t
 	struct vm_place at;
 
 	libvirt_place(v, n, &at);
-	return words(v, &at, buf, bytes);
+	words(v, &at, buf, bytes);
+	if (at.given && libvirt_attr_is(libvirt_child(n, "address"), "multifunction", "on"))
+		snprintf(buf + strlen(buf), bytes - strlen(buf), ",multifunction=on");
+	return buf;
 }
 
 /* ---- the buses that are in use ---- */
@@ -214,6 +235,8 @@ static void write_bus(struct libvirt *v, unsigned int i)
 	if (b->kind == PCI_PORT)
 		import_arg(v->m, "-device", "pcie-root-port,id=pci.%u,port=0x%x,chassis=%u%s%s", i,
 			   b->port, b->chassis, place, b->multifunction ? ",multifunction=on" : "");
+	else if (b->kind == PCI_DMI) /* unlike the next one, it has a slot 0 */
+		import_arg(v->m, "-device", "i82801b11-bridge,id=pci.%u%s", i, place);
 	else if (b->kind == PCI_TO_PCI)
 		import_arg(v->m, "-device", "pcie-pci-bridge,id=pci.%u%s", i, place);
 	else
@@ -241,6 +264,6 @@ void libvirt_buses(struct libvirt *v)
 	import_args_first(v->m, args);
 	if (rest > 0)
 		import_left_out(v->m, "PCI ports without a device, behind the last one in use "
-				      "(%u): nothing is plugged in while checkpoints are made",
+				      "(%u): spare_ports has ports for new devices",
 				      rest);
 }

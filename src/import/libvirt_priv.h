@@ -2,8 +2,9 @@
 /*
  * libvirt_priv.h - what the parts of libvirt.c share.
  *
- * Each element is looked up in a table of what may stand there.  What is in no table is told by
- * its name, so that nothing is dropped in silence that a newer libvirt writes.
+ * The functions that look at an element, an attribute or a text mark it as read.  At the end,
+ * libvirt_unread() reports all that is not marked, so nothing is dropped in silence, not even
+ * what a newer libvirt writes.  Therefore read only what you carry over or report.
  */
 #ifndef REMUS_IMPORT_LIBVIRT_PRIV_H
 #define REMUS_IMPORT_LIBVIRT_PRIV_H
@@ -14,7 +15,7 @@
 
 #define CONTROLLERS_MAX 64
 
-enum pci_kind { PCI_ROOT, PCI_PORT, PCI_TO_PCI, PCI_BRIDGE, PCI_OTHER };
+enum pci_kind { PCI_ROOT, PCI_PORT, PCI_TO_PCI, PCI_DMI, PCI_BRIDGE, PCI_OTHER };
 
 /* A bus behind a port or a bridge, by its number in the XML. */
 struct pci_bus {
@@ -40,7 +41,7 @@ struct libvirt {
 	xmlNode *os, *devices;
 	struct pci_bus pci[CONTROLLERS_MAX];
 	struct usb_bus usb;	    /* the first one */
-	struct vm_place scsi_at;    /* of SCSI's first controller */
+	xmlNode *scsi, *sata, *virtio_serial; /* the first controller of each; NULL */
 	char scsi_model[32];
 	bool has_screen; /* <graphics> */
 	bool has_card;	 /* <video> */
@@ -57,18 +58,13 @@ struct rule {
 	bool tuning;	 /* it is one of the old host's */
 };
 
-/* With neither of these, it says nothing of the guest. */
-#define IGNORED(element) { element, NULL, NULL, false }
 #define TUNING(element) { element, NULL, NULL, true }
 #define LEFT_OUT(element, reason) { element, NULL, reason, false }
 #define TAKEN(element, function) { element, function, NULL, false }
 
-/* Each element below `n` by its rule; `where` names `n` for a note about one without. */
+/* Each element below `n` that has a rule.  `once`: only the first of each name. */
 void libvirt_walk(struct libvirt *v, xmlNode *n, const struct rule *rules, size_t rules_n,
-		  const char *where);
-
-/* Tells of each element below `n` that is not in `known`, which ends with NULL. */
-void libvirt_others(struct libvirt *v, xmlNode *n, const char *const *known, const char *where);
+		  bool once);
 
 /* The first element `name` below `n`; NULL.  `n` may be NULL. */
 xmlNode *libvirt_child(xmlNode *n, const char *name);
@@ -78,9 +74,37 @@ xmlNode *libvirt_next(xmlNode *n, const char *name);
  * `bytes`, and `buf` itself.  `n` may be NULL. */
 const char *libvirt_attr(xmlNode *n, const char *name, char *buf, size_t bytes);
 const char *libvirt_text(xmlNode *n, char *buf, size_t bytes);
+bool libvirt_has_attr(xmlNode *n, const char *name);
+/* Marks the attribute only if it has this value. */
 bool libvirt_attr_is(xmlNode *n, const char *name, const char *value);
 /* An attribute as a number, also hexadecimal; `otherwise`: there is none. */
 unsigned int libvirt_number(xmlNode *n, const char *name, unsigned int otherwise);
+
+/* The element's text in the usual form.  False: it is no UUID. */
+#define LIBVIRT_UUID_BYTES 37
+bool libvirt_uuid(xmlNode *n, char out[LIBVIRT_UUID_BYTES]);
+
+/* ---- libvirt_unread.c ---- */
+
+enum libvirt_mark {
+	LIBVIRT_READ = 1,
+	LIBVIRT_TEXT = 2,     /* an element's text was read */
+	LIBVIRT_CUT = 4,      /* the reader had no room for all of it */
+	LIBVIRT_REPORTED = 8, /* a note covers the element with all that is in it */
+};
+
+/* `mark` is the `_private` of an element or attribute. */
+void libvirt_mark(void **mark, enum libvirt_mark what);
+/* Marks `n` as LIBVIRT_REPORTED.  False: `n` is NULL. */
+bool libvirt_reported(xmlNode *n);
+void libvirt_unread(struct libvirt *v, xmlNode *domain);
+
+/* "devices/controller.usb/address" for an element below <domain>, with "@NAME=VALUE" after it
+ * for an attribute `a`. */
+#define LIBVIRT_PATH_BYTES 512
+void libvirt_path(const xmlNode *n, const xmlAttr *a, char path[LIBVIRT_PATH_BYTES]);
+/* May this path go without a note? */
+bool libvirt_is_harmless(const char *path);
 
 /* ---- libvirt_pci.c ---- */
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* libvirt_tpm.c - <tpm>, after "TPM device" in libvirt's formatdomain.rst. */
-#include <ctype.h>
 #include <limits.h>
 #include <string.h>
 
@@ -8,38 +7,16 @@
 #include "libvirt_priv.h"
 
 #define STATE_FILE "tpm2-00.permall"
-#define UUID_DIGITS 32
-
-/* As libvirt prints it, however the XML has it.  False: there is none. */
-static bool domain_uuid(struct libvirt *v, char out[UUID_DIGITS + 5])
-{
-	char text[64];
-	size_t digits = 0;
-
-	libvirt_text(libvirt_child(v->devices->parent, "uuid"), text, sizeof(text));
-	for (const char *c = text; *c != '\0'; c++) {
-		if (*c == '-' || *c == ' ')
-			continue;
-		if (!isxdigit((unsigned char)*c) || digits == UUID_DIGITS)
-			return false;
-		if (digits >= 8 && digits <= 20 && digits % 4 == 0)
-			*out++ = '-';
-		*out++ = (char)tolower((unsigned char)*c);
-		digits++;
-	}
-	*out = '\0';
-	return digits == UUID_DIGITS;
-}
 
 static bool find_state(struct libvirt *v, xmlNode *backend, char *path, size_t bytes)
 {
 	xmlNode *source = libvirt_child(backend, "source");
-	char given[PATH_MAX], uuid[UUID_DIGITS + 5];
+	char given[PATH_MAX], uuid[LIBVIRT_UUID_BYTES];
 
 	if (libvirt_attr(source, "path", given, sizeof(given))[0] != '\0')
 		snprintf(path, bytes, "%s%s", given,
 			 libvirt_attr_is(source, "type", "dir") ? "/" STATE_FILE : "");
-	else if (domain_uuid(v, uuid))
+	else if (libvirt_uuid(libvirt_child(v->devices->parent, "uuid"), uuid))
 		snprintf(path, bytes, "/var/lib/libvirt/swtpm/%s/tpm2/" STATE_FILE, uuid);
 	else
 		return false;
@@ -48,33 +25,22 @@ static bool find_state(struct libvirt *v, xmlNode *backend, char *path, size_t b
 
 static void emulator(struct libvirt *v, xmlNode *tpm, xmlNode *backend)
 {
-	/* The state has its banks and its profile. */
-	static const char *const known[] = { "source", "encryption", "active_pcr_banks", "profile",
-					     NULL };
 	xmlNode *profile = libvirt_child(backend, "profile");
 	char path[PATH_MAX + 32];
 
-	libvirt_others(v, backend, known, "the TPM's <backend>");
-	if (libvirt_child(backend, "encryption") != NULL)
+	if (libvirt_reported(libvirt_child(backend, "encryption")))
 		import_tpm_empty(v->m, "they are encrypted with a secret of libvirt's");
 	else if (!find_state(v, backend, path, sizeof(path)))
 		import_tpm_empty(v->m, "the XML has no <uuid> to find them by (virsh dumpxml has)");
 	else
 		import_tpm(v->m, path, "raw");
-	if (profile != NULL && !libvirt_attr_is(profile, "name", "null"))
+	if (profile != NULL && !libvirt_attr_is(profile, "name", "null") &&
+	    libvirt_reported(profile))
 		import_changed(v->m,
 			       "the TPM has a <profile>: all nodes need libtpms 0.10 or newer");
 	if (libvirt_attr_is(tpm, "model", "tpm-crb"))
 		import_changed(v->m, "TPM model tpm-crb: it is tpm-tis now, for which Windows and "
 				     "Linux have a driver");
-}
-
-static bool has_tpm(const struct import_machine *m)
-{
-	for (unsigned int i = 0; i < m->disks; i++)
-		if (m->disk[i].bus == VM_DISK_TPM)
-			return true;
-	return false;
 }
 
 void libvirt_tpm(struct libvirt *v, xmlNode *tpm)
@@ -84,11 +50,11 @@ void libvirt_tpm(struct libvirt *v, xmlNode *tpm)
 	if (libvirt_attr_is(backend, "type", "passthrough"))
 		import_refuse(v->m, "the host's own TPM (passthrough): no other host has its keys; "
 				    "take them out of it, and change the <backend> to an emulator");
-	else if (!libvirt_attr_is(backend, "type", "emulator"))
+	else if (!libvirt_attr_is(backend, "type", "emulator") && libvirt_reported(tpm))
 		import_no_tpm(v->m, "an external TPM", "the XML does not say where its state is");
-	else if (libvirt_attr_is(backend, "version", "1.2"))
+	else if (libvirt_attr_is(backend, "version", "1.2") && libvirt_reported(tpm))
 		import_no_tpm(v->m, "the TPM 1.2", "only version 2.0 is replicated");
-	else if (has_tpm(v->m))
+	else if (import_has_bus(v->m, VM_DISK_TPM) && libvirt_reported(tpm))
 		import_left_out(v->m, "a second <tpm>: a VM has one");
 	else
 		emulator(v, tpm, backend);

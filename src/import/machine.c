@@ -202,10 +202,25 @@ void import_keep(struct import_machine *m, char **slot, const char *text)
 		m->failed = -ENOMEM;
 }
 
+static void remove_empty_drive(struct import_machine *m)
+{
+	for (struct import_disk *d = m->disk; d < m->disk + m->disks; d++) {
+		if (!import_is_empty_drive(d))
+			continue;
+		import_left_out(m, "an empty CD drive: a VM has at most %d disks", VM_DISKS_MAX);
+		free(d->path);
+		memmove(d, d + 1, (size_t)(m->disk + --m->disks - d) * sizeof(*d));
+		return;
+	}
+}
+
 struct import_disk *import_disk(struct import_machine *m)
 {
-	struct import_disk *d = &m->disk[m->disks];
+	struct import_disk *d;
 
+	if (m->disks == VM_DISKS_MAX)
+		remove_empty_drive(m);
+	d = &m->disk[m->disks];
 	if (m->disks == VM_DISKS_MAX) {
 		import_refuse(m, "it has more than %d disks, which is the most for remusd: join "
 			      "some of them, or take CD-ROMs out", VM_DISKS_MAX);

@@ -20,11 +20,17 @@
 
 #include "vm_config.h"
 
+#define IMPORT_SNAPSHOT "clean"
+#define IMPORT_VALUE_MAX 3000 /* a line has CONFIG_LINE_MAX bytes for all of its words */
+
 struct import_disk {
-	char *path;
+	char *path; /* "none": an empty CD drive */
 	enum vm_disk_format format;
 	enum vm_disk_bus bus;
 	bool readonly; /* a CD-ROM, but for bus virtio */
+	bool not_cdrom; /* readonly, and a disk on any bus */
+	bool throw_away; /* each cold boot reverts it to IMPORT_SNAPSHOT */
+	unsigned int sector_bytes, physical_sector_bytes; /* 0: 512 */
 	char serial[VM_SERIAL_MAX + 1];
 	struct vm_place at; /* of a virtio disk; that of SCSI disks is scsi_at */
 	int unit;	    /* -1: the next */
@@ -64,12 +70,16 @@ struct import_machine {
 	struct import_disk disk[VM_DISKS_MAX];
 	unsigned int disks;
 	struct vm_place scsi_at; /* of the controller */
+	struct vm_place sata_at; /* the same, on a machine pc */
 	struct import_nic nic[VM_NICS_MAX];
 	unsigned int nics;
 	bool console;
 	bool screen;
 	unsigned int screen_port; /* 5900 and above; 0: one that follows from the name */
 	struct vm_place screen_at;
+	bool guest_agent;
+	struct vm_place guest_agent_at;
+	bool no_hotplug; /* its owner has turned that off: it gets no spare ports */
 	struct import_arg *arg;
 	size_t args;
 	uint32_t slots; /* of bus 0, a bit for each: where devices in arg[] are */
@@ -109,7 +119,8 @@ char *import_escape(struct import_machine *m, const char *text);
 /* A copy into *slot, which is freed before. */
 void import_keep(struct import_machine *m, char **slot, const char *text);
 
-/* The next one, zeroed, with unit -1; NULL: refused, because there are too many. */
+/* The next one, zeroed, with unit -1; NULL: refused, because there are too many.  An empty CD
+ * drive gives way, which moves the disks after it. */
 struct import_disk *import_disk(struct import_machine *m);
 struct import_nic *import_nic(struct import_machine *m);
 
@@ -135,10 +146,44 @@ void import_format(struct import_machine *m, struct import_disk *d, const char *
 void import_serial(struct import_machine *m, struct import_disk *d, const char *what,
 		   const char *serial);
 
+/* ---- machine_disks.c; call these when the disk has its bus, path and format ---- */
+
+/* A CD drive without a disc: sets the path. */
+void import_empty_drive(struct import_machine *m, struct import_disk *d);
+bool import_is_empty_drive(const struct import_disk *d);
+bool import_has_bus(const struct import_machine *m, enum vm_disk_bus bus);
+/* A disk that the guest cannot write to, and that is no CD-ROM. */
+void import_write_protect(struct import_machine *m, struct import_disk *d, const char *what);
+/* 0: not given. */
+void import_sectors(struct import_machine *m, struct import_disk *d, const char *what,
+		    unsigned int logical, unsigned int physical);
+/* What the guest writes lasts until it is shut down.  Takes the place of import_format(). */
+void import_throw_away(struct import_machine *m, struct import_disk *d, const char *what,
+		       const char *format);
+
+/* ---- machine_fit.c ---- */
+
+/* What a QEMU prints; "": not known. */
+struct import_qemu {
+	const char *machines;	/* -machine help */
+	const char *cpus;	/* -cpu help */
+	const char *properties; /* -device max-x86_64-cpu,help */
+};
+
+/* After import_finish(): replaces the machine type and CPU model, and removes the CPU features,
+ * that this QEMU lacks, each with a note. */
+void import_fit(struct import_machine *m, const struct import_qemu *q);
+/* The same for this host's QEMU, if it has one.  Not pure. */
+void import_fit_here(struct import_machine *m);
+
+/* ---- the whole ---- */
+
 /* What can only be said of the whole: sorts the disks, finds places for devices without one,
  * joins the tunings.  0; -EINVAL: it is refused, see `refused`; -ENOMEM. */
 int import_finish(struct import_machine *m);
-/* A part of it: removes the CPU features that cannot be replicated, with a note. */
+/* Is it -cpu? */
+bool import_names_cpu(const struct import_arg *a);
+/* A part of import_finish(): removes the CPU features that cannot be replicated, with a note. */
 void import_finish_cpu(struct import_machine *m);
 
 struct import_node {

@@ -47,6 +47,12 @@ static bool remove_synic(char *cpu)
 	return removed;
 }
 
+bool import_names_cpu(const struct import_arg *a)
+{
+	return a->value != NULL &&
+	       (strcmp(a->option, "-cpu") == 0 || strcmp(a->option, "--cpu") == 0);
+}
+
 void import_finish_cpu(struct import_machine *m)
 {
 	bool removed = false;
@@ -54,8 +60,7 @@ void import_finish_cpu(struct import_machine *m)
 	for (size_t i = 0; i < m->args; i++) {
 		const struct import_arg *a = &m->arg[i];
 
-		if (a->value != NULL &&
-		    (strcmp(a->option, "-cpu") == 0 || strcmp(a->option, "--cpu") == 0))
+		if (import_names_cpu(a))
 			removed = remove_synic(a->value) || removed;
 	}
 	if (removed)

@@ -16,6 +16,7 @@
 #define SATA_PORTS 6
 #define IDE_DRIVES 4
 #define UNITS_MAX 256
+#define ARGS_MAX 128 /* qemu_arg takes 256 words */
 
 /* ---- disks ---- */
 
@@ -39,8 +40,8 @@ static void check_paths(struct import_machine *m)
 	for (unsigned int i = 0; i < m->disks; i++) {
 		const struct import_disk *d = &m->disk[i];
 
-		if (d->path == NULL)
-			continue; /* out of memory */
+		if (d->path == NULL || import_is_empty_drive(d))
+			continue; /* NULL: out of memory */
 		if (d->path[0] != '/')
 			import_refuse(m, "disk '%s': a definition has whole paths, from / on: "
 					 "write this one so", d->path);
@@ -129,10 +130,15 @@ static void finish_disks(struct import_machine *m)
 	number(m, VM_DISK_SATA, SATA_PORTS);
 	number(m, VM_DISK_SCSI, UNITS_MAX);
 	for (unsigned int i = 0; i < m->disks; i++) {
-		boots = boots || vm_bus_is_drive(m->disk[i].bus);
+		boots = boots || (vm_bus_is_drive(m->disk[i].bus) &&
+				  !import_is_empty_drive(&m->disk[i]));
 		if (m->disk[i].bus == VM_DISK_SCSI && m->scsi_at.given) {
 			m->disk[i].at = m->scsi_at;
 			m->scsi_at.given = false;
+		}
+		if (m->disk[i].bus == VM_DISK_SATA && m->sata_at.given && import_is_pc(m)) {
+			m->disk[i].at = m->sata_at;
+			m->sata_at.given = false;
 		}
 	}
 	if (!boots)
@@ -166,10 +172,13 @@ static struct vm_place *place(struct import_machine *m, unsigned int i)
 	i -= m->nics;
 	if (i < m->disks)
 		return &m->disk[i].at;
-	return i == m->disks && m->screen ? &m->screen_at : NULL;
+	i -= m->disks;
+	if (m->screen && i-- == 0)
+		return &m->screen_at;
+	return i == 0 && m->guest_agent ? &m->guest_agent_at : NULL;
 }
 
-/* SCSI disks share their controller's, which stands at the first one. */
+/* SCSI disks share their controller's, which stands at the first one.  So do SATA disks on pc. */
 static bool wants_place(const struct import_machine *m, unsigned int i)
 {
 	const struct import_disk *d;
@@ -177,10 +186,12 @@ static bool wants_place(const struct import_machine *m, unsigned int i)
 	if (i < m->nics || i - m->nics >= m->disks)
 		return true;
 	d = &m->disk[i - m->nics];
-	for (const struct import_disk *e = m->disk; d->bus == VM_DISK_SCSI && e < d; e++)
-		if (e->bus == VM_DISK_SCSI)
+	if (d->bus != VM_DISK_SCSI && (d->bus != VM_DISK_SATA || !import_is_pc(m)))
+		return d->bus == VM_DISK_VIRTIO;
+	for (const struct import_disk *e = m->disk; e < d; e++)
+		if (e->bus == d->bus)
 			return false;
-	return d->bus == VM_DISK_VIRTIO || d->bus == VM_DISK_SCSI;
+	return true;
 }
 
 static void fill_places(struct import_machine *m)
@@ -208,6 +219,18 @@ static void fill_places(struct import_machine *m)
 	}
 }
 
+/* ---- what a configuration has no room for ---- */
+
+static void check_lengths(struct import_machine *m)
+{
+	if (m->append != NULL && strlen(m->append) > IMPORT_VALUE_MAX)
+		import_refuse(m, "the kernel's command line has more than %d bytes: shorten it",
+			      IMPORT_VALUE_MAX);
+	if (m->args > ARGS_MAX)
+		import_refuse(m, "it needs more than %d options for QEMU: remove PCI controllers or "
+			      "small devices", ARGS_MAX);
+}
+
 /* ---- notes ---- */
 
 static void join_tunings(struct import_machine *m)
@@ -229,6 +252,7 @@ int import_finish(struct import_machine *m)
 	check_macs(m);
 	fill_places(m);
 	import_finish_cpu(m);
+	check_lengths(m);
 	join_tunings(m);
 	if (m->failed != 0)
 		return m->failed;

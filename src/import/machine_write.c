@@ -10,15 +10,13 @@
 #include "remusctl.h"
 #include "util.h"
 
-#define VALUE_MAX 3000 /* a line has CONFIG_LINE_MAX bytes for all of its words */
-
 /* ---- text that reads the same again ---- */
 
 bool import_quote(const char *text, bool whole, char *buf, size_t bytes)
 {
 	size_t n = strlen(text);
 
-	if (n == 0 || n > VALUE_MAX || n + 8 > bytes)
+	if (n == 0 || n > IMPORT_VALUE_MAX || n + 8 > bytes)
 		return false;
 	for (size_t i = 0; i < n; i++)
 		if ((unsigned char)text[i] < ' ' || text[i] == 0x7f)
@@ -55,7 +53,7 @@ static void command_line(FILE *f, const char *text)
 	if (text == NULL || *text == '\0')
 		return;
 	key(f, "append");
-	for (size_t i = 0; i < VALUE_MAX && text[i] != '\0'; i++)
+	for (size_t i = 0; i < IMPORT_VALUE_MAX && text[i] != '\0'; i++)
 		fputc((unsigned char)text[i] < ' ' ? ' ' : text[i], f);
 	fputc('\n', f);
 }
@@ -87,6 +85,12 @@ static void put_disk(FILE *f, const struct import_disk *d)
 		fprintf(f, " serial=%s", d->serial);
 	if (d->readonly)
 		fputs(" readonly", f);
+	if (d->not_cdrom && d->bus != VM_DISK_VIRTIO)
+		fputs(" media=disk", f);
+	if (d->throw_away)
+		fputs(" revert=" IMPORT_SNAPSHOT, f);
+	if (d->sector_bytes != 0)
+		fprintf(f, " sector=%u/%u", d->sector_bytes, d->physical_sector_bytes);
 	put_place(f, &d->at);
 	if (d->unit >= 0)
 		fprintf(f, " unit=%d", d->unit);
@@ -154,10 +158,13 @@ static void put_screen(FILE *f, const struct import_machine *m)
 	fputc('\n', f);
 }
 
-static bool names_cpu(const struct import_arg *a)
+static void put_guest_agent(FILE *f, const struct import_machine *m)
 {
-	return a->value != NULL &&
-	       (strcmp(a->option, "-cpu") == 0 || strcmp(a->option, "--cpu") == 0);
+	if (!m->guest_agent)
+		return;
+	fputs("guest_agent = on", f);
+	put_place(f, &m->guest_agent_at);
+	fputc('\n', f);
 }
 
 /* QEMU takes the last -cpu.  NULL: there is none, or the key cannot have its text. */
@@ -166,7 +173,7 @@ static const char *cpu_for_key(const struct import_machine *m)
 	const char *cpu = NULL;
 
 	for (size_t i = 0; i < m->args; i++)
-		if (names_cpu(&m->arg[i]))
+		if (import_names_cpu(&m->arg[i]))
 			cpu = m->arg[i].value;
 	return cpu != NULL && qemu_arg_is_cpu(cpu) ? cpu : NULL;
 }
@@ -181,7 +188,7 @@ static void put_args(FILE *f, const struct import_machine *m)
 	for (size_t i = 0; i < m->args; i++) {
 		const struct import_arg *a = &m->arg[i];
 
-		if (cpu != NULL && names_cpu(a))
+		if (cpu != NULL && import_names_cpu(a))
 			continue;
 		if (a->value != NULL && !import_quote(a->value, false, word, sizeof(word)))
 			fprintf(f, "# not carried over: %s: a definition cannot have this text: "
@@ -268,6 +275,8 @@ void import_write(const struct import_machine *m, const struct import_node *node
 	if (m->console)
 		value(f, "console", "on");
 	put_screen(f, m);
+	put_guest_agent(f, m);
+	number(f, "spare_ports", m->no_hotplug ? 0 : VM_SPARE_PORTS_MAX);
 	put_args(f, m);
 	put_nodes(f, m, node);
 }

@@ -14,6 +14,9 @@
 
 #include "machine.h"
 
+/* Blanks a forum's [CODE] and [/CODE] out, which look like the heads of snapshots. */
+void proxmox_remove_tags(char *text);
+
 /* Does `text` look like one? */
 bool proxmox_is(const char *text);
 

@@ -49,7 +49,7 @@ static void q35_bridges(struct pve *p)
 	for (unsigned int i = 0; i < Q35_PORTS; i++)
 		import_arg(p->m, "-device", "pcie-root-port,id=pci.%u,port=%u,chassis=%u,"
 			   "bus=pcie.0,addr=0x1c.0x%x,multifunction=on", i + 1, i + 1, i + 1, i);
-	import_arg(p->m, "-device", "pcie-pci-bridge,id=pci.%u,bus=pcie.0,addr=0x1e", Q35_BRIDGE);
+	import_arg(p->m, "-device", "i82801b11-bridge,id=pci.%u,bus=pcie.0,addr=0x1e", Q35_BRIDGE);
 	for (unsigned int i = 0; i < last; i++)
 		import_arg(p->m, "-device",
 			   "pci-bridge,id=pci.%u,chassis_nr=%u,bus=pci.%u,addr=0x%x",
@@ -107,14 +107,16 @@ static void add(char *words, size_t bytes, const char *more)
 }
 
 /* "+aes;-pcid" */
-static void flags(const char *cpu, char *words, size_t bytes)
+static void flags(struct pve *p, const char *cpu, char *words, size_t bytes)
 {
-	char text[512], flag[80], *save = NULL;
+	char text[1024], flag[80], *save = NULL;
 
 	pve_part(cpu, "flags", text, sizeof(text));
 	for (char *f = strtok_r(text, ";", &save); f != NULL; f = strtok_r(NULL, ";", &save)) {
-		if (f[0] != '+' && f[0] != '-')
+		if (f[0] != '+' && f[0] != '-') {
+			import_left_out(p->m, "the flag %s of cpu: it has neither + nor -", f);
 			continue;
+		}
 		snprintf(flag, sizeof(flag), ",%.60s=%s", f + 1, f[0] == '+' ? "on" : "off");
 		add(words, bytes, flag);
 	}
@@ -131,14 +133,30 @@ static void hyperv(const struct pve *p, char *words, size_t bytes)
 		add(words, bytes, ",hv-relaxed=on,hv-synic=on,hv-stimer=on,hv-ipi=on");
 }
 
+/* Options that QEMU has under the same name. */
+static void cpu_numbers(struct pve *p, char *words, size_t bytes)
+{
+	static const char *const names[] = { "phys-bits", "guest-phys-bits", "level" };
+	char text[48];
+
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		if (pve_part(pve_get(p, "cpu", ""), names[i], text, sizeof(text))[0] == '\0')
+			continue;
+		if (i == 0 && strcmp(text, "host") == 0)
+			strcpy(text, ",host-phys-bits=on");
+		else
+			snprintf(text, sizeof(text), ",%s=%u", names[i],
+				 pve_option_number(p, "cpu", names[i], UINT32_MAX, 0));
+		add(words, bytes, text);
+	}
+}
+
 static void cpu_model(struct pve *p)
 {
 	const char *cpu = pve_get(p, "cpu", "kvm64");
-	char type[64], part[32], words[1024];
+	char type[64], part[32], words[IMPORT_VALUE_MAX];
 
-	pve_part(cpu, "cputype", type, sizeof(type));
-	if (type[0] == '\0')
-		pve_part(cpu, NULL, type, sizeof(type));
+	pve_main_part(cpu, "cputype", type, sizeof(type));
 	if (strncmp(type, "custom-", 7) == 0) {
 		import_changed(p->m, "cpu %s: what it is stands in Proxmox' cpu-models.conf; it is "
 				     "the host's own processor now", type);
@@ -148,9 +166,10 @@ static void cpu_model(struct pve *p)
 	for (size_t i = 0; i < ARRAY_LEN(models); i++)
 		if (strcmp(models[i].name, words) == 0)
 			snprintf(words, sizeof(words), "%s", models[i].words);
-	flags(cpu, words, sizeof(words));
+	flags(p, cpu, words, sizeof(words));
 	hyperv(p, words, sizeof(words));
-	if (strcmp(pve_part(cpu, "hidden", part, sizeof(part)), "1") == 0)
+	cpu_numbers(p, words, sizeof(words));
+	if (pve_option_on(p, "cpu", "hidden", false))
 		add(words, sizeof(words), ",kvm=off");
 	if (pve_part(cpu, "hv-vendor-id", part, sizeof(part))[0] != '\0') {
 		add(words, sizeof(words), ",hv-vendor-id=");
@@ -191,16 +210,21 @@ static void model_and_mac(struct pve *p, const char *key, const char *value, str
 		{ "virtio", VM_NIC_VIRTIO }, { "e1000e", VM_NIC_E1000E }, { "e1000", VM_NIC_E1000 },
 		{ "rtl8139", VM_NIC_RTL8139 }, { "e1000-82540em", VM_NIC_E1000 },
 	};
-	char model[32], mac[32];
+	static const char *const names[] = {
+		"virtio", "e1000", "e1000e", "rtl8139", "vmxnet3", "e1000-82540em", "e1000-82544gc",
+		"e1000-82545em", "i82551", "i82557b", "i82559er", "ne2k_isa", "ne2k_pci", "pcnet",
+	};
+	char model[32], mac[32], text[32];
 
 	pve_part(value, "model", model, sizeof(model));
 	pve_part(value, "macaddr", mac, sizeof(mac));
-	if (model[0] == '\0') {
-		size_t len = strcspn(value, "=,");
-
-		snprintf(model, sizeof(model), "%.*s", (int)len, value);
-		pve_part(value, model, mac, sizeof(mac));
-	}
+	if (model[0] == '\0')
+		pve_part(value, NULL, model, sizeof(model));
+	for (size_t i = 0; model[0] == '\0' && i < ARRAY_LEN(names); i++)
+		if (pve_part(value, names[i], text, sizeof(text))[0] != '\0') {
+			snprintf(model, sizeof(model), "%s", names[i]);
+			memcpy(mac, text, sizeof(mac));
+		}
 	if (parse_mac(mac, n->mac) < 0)
 		import_changed(p->m, "%s has no address that a card may have: it gets one that "
 				     "follows from the machine's name", key);
@@ -236,14 +260,15 @@ static void card(struct pve *p, const char *key, const char *value, unsigned int
 	else
 		import_changed(p->m, "%s has no bridge, but Proxmox' NAT: it reaches nobody until "
 			       "bridge= stands behind its nic", key);
-	n->vlan = (unsigned int)atoi(pve_part(value, "tag", text, sizeof(text))) % 4095;
+	n->vlan = pve_option_number(p, key, "tag", 4094, 0);
+	if (n->vlan != 0 && n->bridge[0] == '\0')
+		import_left_out(p->m, "tag=%u of %s: write vlan= together with bridge=", n->vlan,
+				key);
 	for (size_t k = 0; k < ARRAY_LEN(left); k++)
 		if (strcmp(pve_part(value, left[k][0], text, sizeof(text)), "0") > 0)
 			import_left_out(p->m, "%s of %s: %s", left[k][0], key, left[k][1]);
-	if (strcmp(pve_part(value, "link_down", text, sizeof(text)), "1") == 0)
+	if (pve_option_on(p, key, "link_down", false))
 		import_changed(p->m, "%s was unplugged (link_down): it is connected now", key);
-	if (pve_part(value, "queues", text, sizeof(text))[0] != '\0')
-		import_tuning(p->m, "queues of %s", key);
 	n->at = i < 6 ? pve_place(p, 0, 18 + i) : pve_place(p, 1, i - 5);
 }
 
@@ -251,12 +276,12 @@ static void card(struct pve *p, const char *key, const char *value, unsigned int
 
 static void screen(struct pve *p)
 {
-	const char *vga = pve_get(p, "vga", "std");
+	const char *vga = pve_get(p, "vga", "");
 	char type[32];
 
-	pve_part(vga, "type", type, sizeof(type));
-	if (type[0] == '\0')
-		pve_part(vga, NULL, type, sizeof(type));
+	pve_main_part(vga, "type", type, sizeof(type));
+	if (type[0] == '\0' && p->windows == 5) /* get_vga_properties() */
+		strcpy(type, "cirrus");
 	if (strcmp(type, "none") == 0 || strncmp(type, "serial", 6) == 0)
 		return;
 	p->m->screen = true;
@@ -296,7 +321,7 @@ static void usb(struct pve *p, const char *key, const char *value)
 
 static void tablet(struct pve *p)
 {
-	if (strcmp(pve_get(p, "tablet", "1"), "0") == 0 || !p->m->screen)
+	if (strcmp(pve_get(p, "tablet", p->m->screen ? "1" : "0"), "0") == 0)
 		return;
 	import_flag(p->m, "-usb");
 	import_arg(p->m, "-device", "usb-tablet,id=tablet,bus=usb-bus.0,port=1");
@@ -304,33 +329,67 @@ static void tablet(struct pve *p)
 
 static void rng(struct pve *p, const char *value)
 {
-	char source[128], place[48], bytes[16], period[16];
+	unsigned int bytes = pve_option_number(p, "rng0", "max_bytes", INT32_MAX, 1024);
+	char source[128], place[48], limit[64] = "";
 
 	if (value == NULL)
 		return;
-	pve_part(value, "source", source, sizeof(source));
-	pve_part(value, "max_bytes", bytes, sizeof(bytes));
-	pve_part(value, "period", period, sizeof(period));
+	pve_main_part(value, "source", source, sizeof(source));
+	if (strcmp(source, "/dev/random") != 0 && strcmp(source, "/dev/urandom") != 0) {
+		import_changed(p->m, "rng0 read the host's %s: it reads /dev/urandom now", source);
+		strcpy(source, "/dev/urandom");
+	}
+	if (bytes != 0) /* 0: no limit */
+		snprintf(limit, sizeof(limit), ",max-bytes=%u,period=%u", bytes,
+			 pve_option_number(p, "rng0", "period", INT32_MAX, 1000));
 	place_words(p, 1, 29, place);
-	import_arg(p->m, "-object", "rng-random,id=rng0,filename=%s",
-		   strcmp(source, "/dev/random") == 0 ? source : "/dev/urandom");
-	import_arg(p->m, "-device", "virtio-rng-pci,rng=rng0,max-bytes=%d,period=%d%s",
-		   bytes[0] == '\0' ? 1024 : atoi(bytes), period[0] == '\0' ? 1000 : atoi(period),
-		   place);
+	import_arg(p->m, "-object", "rng-random,id=rng0,filename=%s", source);
+	import_arg(p->m, "-device", "virtio-rng-pci,rng=rng0%s%s", limit, place);
 }
 
 static void watchdog(struct pve *p, const char *value)
 {
-	char place[48];
+	char place[48], text[32];
 
 	if (value == NULL)
 		return;
-	if (strstr(value, "ib700") != NULL) {
+	if (pve_part(value, "action", text, sizeof(text))[0] != '\0' && strcmp(text, "reset") != 0)
+		import_changed(p->m, "watchdog's action '%s': it resets the guest now", text);
+	if (strcmp(pve_main_part(value, "model", text, sizeof(text)), "ib700") == 0) {
 		import_arg(p->m, "-device", "ib700");
 		return;
 	}
+	if (text[0] != '\0' && strcmp(text, "i6300esb") != 0)
+		import_changed(p->m, "watchdog %s: it is i6300esb now", text);
 	place_words(p, 0, 4, place);
 	import_arg(p->m, "-device", "i6300esb%s", place);
+}
+
+static void guest_agent(struct pve *p)
+{
+	const char *value = pve_get(p, "agent", "0");
+	char text[32];
+
+	if (pve_main_part(value, "enabled", text, sizeof(text))[0] != '\0' && pve_boolean(text) < 0)
+		import_refuse(p->m, "agent: %s: write 1 or 0", value);
+	if (pve_boolean(text) != 1)
+		return;
+	p->m->guest_agent = true;
+	p->m->guest_agent_at = pve_place(p, 0, 8);
+	if (pve_part(value, "type", text, sizeof(text))[0] != '\0' && strcmp(text, "virtio") != 0)
+		import_changed(p->m, "the guest agent's channel was of type %s: it is virtio-serial "
+			       "now; set the guest's qemu-ga to that", text);
+}
+
+static void hotplug(struct pve *p)
+{
+	const char *kinds = pve_get(p, "hotplug", "1");
+
+	p->m->no_hotplug = strcmp(kinds, "1") != 0 && strstr(kinds, "disk") == NULL &&
+			   strstr(kinds, "network") == NULL;
+	if (strstr(kinds, "cpu") != NULL || strstr(kinds, "memory") != NULL)
+		import_left_out(p->m, "hotplug of CPUs and memory: both are fixed while the guest "
+				"runs");
 }
 
 /* ---- clock, SMBIOS, options of the owner's ---- */
@@ -350,8 +409,18 @@ static void clock_words(struct pve *p)
 		import_arg(p->m, "-global", "kvm-pit.lost_tick_policy=discard");
 		p->m->onboard_off |= VM_ONBOARD_HPET;
 	}
-	import_arg(p->m, "-global", "%s.disable_s3=1", chip);
-	import_arg(p->m, "-global", "%s.disable_s4=1", chip);
+	if (strncmp(pve_get(p, "ostype", ""), "l2", 2) == 0 && strchr(p->m->machine, '.') != NULL &&
+	    !pve_type_before(p, 10, 1, 0))
+		p->m->onboard_off |= VM_ONBOARD_HPET;
+	if (!pve_option_on(p, "machine", "enable-s3", false))
+		import_arg(p->m, "-global", "%s.disable_s3=1", chip);
+	if (!pve_option_on(p, "machine", "enable-s4", false))
+		import_arg(p->m, "-global", "%s.disable_s4=1", chip);
+	/* Older types have both by default: get_power_state_flags() in Machine.pm. */
+	if (pve_type_before(p, 9, 2, 1) && strstr(pve_get(p, "machine", ""), "enable-s") == NULL)
+		import_left_out(p->m, "suspend and hibernation (ACPI S3 and S4): a guest that "
+				"sleeps serves nobody; remove disable_s3 and disable_s4 to have "
+				"them");
 	if (strcmp(pve_get(p, "startdate", "now"), "now") != 0)
 		import_changed(p->m, "startdate: the guest's clock begins with the host's time");
 }
@@ -380,8 +449,8 @@ static void smbios(struct pve *p)
 	static const char *const parts[] = { "uuid", "manufacturer", "product", "version", "serial",
 					     "sku", "family" };
 	const char *value = pve_get(p, "smbios1", "");
-	char text[512], words[2048] = "type=1";
-	bool packed = strcmp(pve_part(value, "base64", text, sizeof(text)), "1") == 0;
+	char text[1024], words[2 * IMPORT_VALUE_MAX] = "type=1";
+	bool packed = pve_option_on(p, "smbios1", "base64", false);
 	size_t at = strlen(words);
 
 	for (size_t i = 0; i < ARRAY_LEN(parts) && at < sizeof(words); i++) {
@@ -389,6 +458,8 @@ static void smbios(struct pve *p)
 		char *plain;
 
 		in.size = (unsigned int)strlen(pve_part(value, parts[i], text, sizeof(text)));
+		if (in.size != 0 && i == 0 && !is_uuid(text))
+			import_left_out(p->m, "uuid=%s of smbios1: it is no UUID", text);
 		if (in.size == 0 || (i == 0 && !is_uuid(text)))
 			continue;
 		if (packed && i > 0 && gnutls_base64_decode2(&in, &out) == 0)
@@ -440,10 +511,14 @@ void pve_devices(struct pve *p)
 	tablet(p);
 	rng(p, pve_get(p, "rng0", NULL));
 	watchdog(p, pve_get(p, "watchdog", NULL));
+	guest_agent(p);
+	hotplug(p);
 	clock_words(p);
 	names_of_cards(p);
 	smbios(p);
 	if (is_uuid(genid))
 		import_arg(p->m, "-device", "vmgenid,guid=%s", genid);
+	else if (strcmp(genid, "0") != 0)
+		import_left_out(p->m, "vmgenid: %s: it is no UUID", genid);
 	owner_args(p);
 }

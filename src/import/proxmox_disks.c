@@ -112,9 +112,13 @@ static void on_scsi(struct pve *p, struct import_disk *d, int n)
 
 static void on_sata(struct pve *p, struct import_disk *d, int n)
 {
-	(void)p;
 	d->bus = VM_DISK_SATA;
 	d->unit = n;
+	if (p->q35)
+		import_changed(p->m, "the sata disks are at the chipset's SATA controller now, not "
+			       "at a second one of the same model");
+	else
+		p->m->sata_at = pve_place(p, 0, 7);
 }
 
 /* q35 has IDE drives at its SATA ports, the second and third changed over. */
@@ -135,9 +139,12 @@ static const struct {
 
 static bool is_cdrom(const struct pve *p, const char *key)
 {
+	const char *value = pve_get(p, key, "");
 	char media[16];
 
-	return strcmp(pve_part(pve_get(p, key, ""), "media", media, sizeof(media)), "cdrom") == 0;
+	if (pve_part(value, "media", media, sizeof(media))[0] == '\0')
+		return strstr(value, ":iso/") != NULL; /* as after the key `cdrom` */
+	return strcmp(media, "cdrom") == 0;
 }
 
 /* "order=scsi0;ide2;net0" */
@@ -146,11 +153,11 @@ static unsigned int in_order(const char *order, const char *key)
 	size_t len = strlen(key);
 
 	for (unsigned int i = 1; *order != '\0'; i++) {
-		size_t n = strcspn(order, ";");
+		size_t n = strcspn(order, "; ");
 
 		if (n == len && strncmp(order, key, n) == 0)
 			return i;
-		order += n + (order[n] == ';');
+		order += n + (order[n] != '\0');
 	}
 	return LATER;
 }
@@ -177,22 +184,37 @@ static unsigned int boot_of(const struct pve *p, const char *key)
 	return by_letters(p, legacy[0] != '\0' ? legacy : boot, key);
 }
 
+static void network_boot(struct pve *p)
+{
+	const char *boot = pve_get(p, "boot", "");
+	char text[512];
+
+	if (strstr(pve_part(boot, "order", text, sizeof(text)), "net") != NULL ||
+	    strchr(pve_main_part(boot, "legacy", text, sizeof(text)), 'n') != NULL)
+		import_left_out(p->m, "the boot from the network in 'boot: %s': the cards have no "
+				"boot ROM; the guest boots from its disks", boot);
+}
+
 /* ---- each of them ---- */
+
+static const char *volume_of(const char *value, char *buf, size_t bytes)
+{
+	if (pve_part(value, "volume", buf, bytes)[0] == '\0')
+		pve_main_part(value, "file", buf, bytes);
+	return buf;
+}
 
 static void others(struct pve *p, const char *key, const char *value, struct import_disk *d)
 {
-	static const char *const tuned[] = {
-		"cache",   "aio",	"iothread", "discard", "detect_zeroes", "ssd",
-		"backup",  "replicate", "mbps",	    "mbps_rd", "mbps_wr",	"iops",
-		"iops_rd", "iops_wr",	"queues",   "rerror",  "werror",
-	};
 	char text[256];
 
-	for (size_t i = 0; i < ARRAY_LEN(tuned); i++)
-		if (pve_part(value, tuned[i], text, sizeof(text))[0] != '\0')
-			import_tuning(p->m, "%s of the disks", tuned[i]);
-	if (pve_part(value, "serial", text, sizeof(text))[0] != '\0')
+	if (pve_part(value, "serial", text, sizeof(text))[0] != '\0') {
+		pve_unescape(text);
 		import_serial(p->m, d, key, text);
+	}
+	if (pve_option_on(p, key, "ssd", false))
+		import_left_out(p->m, "ssd of %s: the guest takes it for a rotating disk, and can "
+				"still trim it", key);
 	if (pve_part(value, "wwn", text, sizeof(text))[0] != '\0')
 		import_left_out(p->m, "wwn of %s: look for its name below /dev/disk/by-id in the "
 				"guest's fstab", key);
@@ -201,11 +223,7 @@ static void others(struct pve *p, const char *key, const char *value, struct imp
 /* True: there is no disk for a definition. */
 static bool no_disk(struct pve *p, const char *key, const char *volume, bool cdrom)
 {
-	if (strcmp(volume, "none") == 0)
-		import_left_out(p->m, "%s: the CD-ROM drive is empty; add disk = PATH readonly for "
-				      "one",
-				key);
-	else if (strcmp(volume, "cdrom") == 0)
+	if (strcmp(volume, "cdrom") == 0)
 		import_left_out(p->m, "%s is the host's own CD-ROM drive: copy the disc to an "
 				      "image on both nodes", key);
 	else if (cdrom && strstr(volume, "cloudinit") != NULL)
@@ -217,26 +235,43 @@ static bool no_disk(struct pve *p, const char *key, const char *volume, bool cdr
 	return true;
 }
 
+static void medium(struct pve *p, const char *key, const char *volume, struct import_disk *d)
+{
+	char path[PATH_BYTES], text[16];
+	const char *format;
+
+	find_path(p, key, volume, path);
+	import_keep(p->m, &d->path, path);
+	d->readonly = is_cdrom(p, key);
+	format = format_of(pve_get(p, key, ""), path, text, sizeof(text));
+	if (pve_option_on(p, key, "ro", false) && !d->readonly)
+		import_write_protect(p->m, d, key);
+	if (pve_option_on(p, key, "snapshot", false) && !d->readonly) {
+		char what[32];
+
+		snprintf(what, sizeof(what), "%.12s (snapshot=1)", key);
+		import_throw_away(p->m, d, what, format);
+	} else {
+		import_format(p->m, d, key, format);
+	}
+}
+
 static void take(struct pve *p, const char *key, const char *value, size_t kind, int n)
 {
-	char volume[1024], path[PATH_BYTES], format[16];
-	bool cdrom = is_cdrom(p, key);
+	char volume[1024];
 	struct import_disk *d;
 
-	pve_part(value, "file", volume, sizeof(volume));
-	if (volume[0] == '\0')
-		pve_part(value, NULL, volume, sizeof(volume));
-	if (no_disk(p, key, volume, cdrom))
+	if (no_disk(p, key, volume_of(value, volume, sizeof(volume)), is_cdrom(p, key)))
 		return;
 	d = import_disk(p->m);
 	if (d == NULL)
 		return;
 	kinds[kind].on(p, d, n);
-	find_path(p, key, volume, path);
-	import_keep(p->m, &d->path, path);
-	d->readonly = cdrom;
+	if (strcmp(volume, "none") == 0)
+		import_empty_drive(p->m, d);
+	else
+		medium(p, key, volume, d);
 	d->boot = boot_of(p, key);
-	import_format(p->m, d, key, cdrom ? "raw" : format_of(value, path, format, sizeof(format)));
 	others(p, key, value, d);
 	/* Proxmox' device_id, by which the guest finds it below /dev/disk/by-id */
 	if (d->bus == VM_DISK_SCSI && d->serial[0] == '\0')
@@ -247,10 +282,7 @@ static void path_of(struct pve *p, const char *key, const char *disk, char path[
 {
 	char volume[1024];
 
-	pve_part(disk, "file", volume, sizeof(volume));
-	if (volume[0] == '\0')
-		pve_part(disk, NULL, volume, sizeof(volume));
-	find_path(p, key, volume, path);
+	find_path(p, key, volume_of(disk, volume, sizeof(volume)), path);
 }
 
 /* Without a version, Proxmox starts a TPM 1.2 (start_swtpm() in QemuServer.pm). */
@@ -299,7 +331,7 @@ static void uefi(struct pve *p)
 	import_keep(p->m, &p->m->firmware, "uefi");
 	/* On q35, efitype=4m is the build with Secure Boot, and the guest may have enrolled keys
 	 * itself (get_ovmf_files() in QemuServer/OVMF.pm). */
-	keys = strcmp(pve_part(disk, "pre-enrolled-keys", text, sizeof(text)), "1") == 0;
+	keys = pve_option_on(p, "efidisk0", "pre-enrolled-keys", false);
 	if (strcmp(pve_part(disk, "efitype", text, sizeof(text)), "4m") == 0 && (p->q35 || keys))
 		import_secure_boot(p->m);
 	if (disk == NULL)
@@ -319,9 +351,10 @@ void pve_disks(struct pve *p)
 
 			snprintf(key, sizeof(key), "%s%d", kinds[k].kind, n);
 			value = pve_get(p, key, NULL);
-			if (value != NULL)
+			if (value != NULL && pve_is_key(key))
 				take(p, key, value, k, n);
 		}
+	network_boot(p);
 	uefi(p);
 	tpm(p);
 }

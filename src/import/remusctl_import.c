@@ -146,6 +146,10 @@ static int import(const struct asked *a, struct import_machine *m, char *err, si
 	free(text);
 	if (rc == 0)
 		rc = import_finish(m);
+	if (rc == 0) {
+		import_fit_here(m);
+		rc = m->failed;
+	}
 	if (rc == -ENOMEM)
 		set_err(err, err_bytes, rc, "%s: out of memory", a->from);
 	return rc;

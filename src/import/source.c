@@ -122,6 +122,7 @@ int import_text(struct import_machine *m, char **text, size_t *bytes, char *err,
 							"on a host with the packaged one");
 #endif
 	}
+	proxmox_remove_tags(*text);
 	if (proxmox_is(*text))
 		return import_proxmox(m, *text, err, err_bytes);
 	return unknown(*text, *bytes, err, err_bytes);

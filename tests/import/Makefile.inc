@@ -1,14 +1,22 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # tests/import/Makefile.inc - machines of libvirt and Proxmox.
 
-IMPORT_TESTS = tests/import/test_import
+IMPORT_TESTS = tests/import/test_import tests/import/test_import_meaning \
+	tests/import/test_import_nothing_lost
 IMPORT_SH = tests/import/test_import_command.sh tests/import/test_import_tpm.sh
 if HAVE_CMOCKA
 check_PROGRAMS += $(IMPORT_TESTS)
 TESTS += $(IMPORT_TESTS)
 endif
 TESTS += $(IMPORT_SH)
-EXTRA_DIST += $(IMPORT_SH) tests/import/data
+EXTRA_DIST += $(IMPORT_SH) tests/import/data tests/import/run_directory
 
 tests_import_test_import_SOURCES = tests/import/test_import.c src/ctl/remusctl_text.c
 tests_import_test_import_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
+tests_import_test_import_meaning_SOURCES = tests/import/test_import_meaning.c \
+	tests/import/imported.h src/ctl/remusctl_text.c
+tests_import_test_import_meaning_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
+tests_import_test_import_nothing_lost_SOURCES = tests/import/test_import_nothing_lost.c \
+	tests/import/imported.h src/ctl/remusctl_text.c
+tests_import_test_import_nothing_lost_CPPFLAGS = $(AM_CPPFLAGS) $(LIBXML2_CFLAGS)
+tests_import_test_import_nothing_lost_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)

@@ -74,7 +74,7 @@ static const struct sample {
 	unsigned int disks, nics;
 } samples[] = {
 #ifdef HAVE_LIBXML2
-	{ "shop-q35.xml", 3, 2 },
+	{ "shop-q35.xml", 4, 2 },
 	{ "office-pc.xml", 3, 2 },
 #endif
 	{ "mail-pve.conf", 4, 2 },

@@ -32,8 +32,8 @@ nodes='alpha=192.0.2.1,beta=[2001:db8::2]:7099'
 import_says 0 "$data/mail-pve.conf" --nodes "$nodes"
 has out 'node     = alpha 192.0.2.1:70'
 has out 'node     = beta [2001:db8::2]:7099'
-has err 'remusctl: note: not carried over: agent: '
-has out '# not carried over: agent: '
+has err 'remusctl: note: not carried over: onboot: '
+has out '# not carried over: onboot: '
 
 # as it stands, the definition is good
 umask 077

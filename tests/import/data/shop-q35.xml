@@ -92,7 +92,7 @@ qemu_arg = -hda /dev/sda</description>
       <address type='pci' domain='0x0000' bus='0x00' slot='0x02' function='0x6'/>
     </controller>
     <controller type='virtio-serial' index='0'>
-      <address type='pci' domain='0x0000' bus='0x07' slot='0x00' function='0x0'/>
+      <address type='pci' domain='0x0000' bus='0x06' slot='0x02' function='0x0'/>
     </controller>
     <interface type='bridge'>
       <mac address='52:54:00:0A:00:01'/>
