@@ -88,9 +88,11 @@ static int begin(struct plugging *p, char *err, size_t err_bytes)
 
 	if (p->wanted == DRIVER_ABSENT)
 		return ops->unplug(env->driver, p->device, on_done, p, err, err_bytes);
-	if (p->device.nic && (fd = gate_guest_fd(env, p->device.index)) < 0)
-		return set_err(err, err_bytes, fd, "gate %s gives no socket for the NIC: %s",
-			       env->gops->name, strerror(-fd));
+	if (p->device.nic && (fd = gate_guest_fd(env, p->device.index)) < 0) {
+		set_err(err, err_bytes, fd, "gate %s gives no socket for the NIC: %s",
+			env->gops->name, strerror(-fd));
+		return fd;
+	}
 	return ops->plug(env->driver, p->device, fd, on_done, p, err, err_bytes);
 }
 

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # A protected guest gets a CD, a NIC and a disk, and has them after a failover.  It loses them
-# again, and a second failover does not bring them back.  HOTPLUG_MACHINE=pc runs it on that type.
+# again, and a second failover does not bring them back.  A reboot moves no device.
+# HOTPLUG_LINES has more lines for the configuration, such as "machine = pc".
 # when: asked
 # shellcheck source=tests/e2e/hotplug.sh
 . "$TESTS_DIR/e2e/hotplug.sh"
@@ -20,7 +21,7 @@ second_nic_up() {
 second_answers() { [ "$(host_exec client timeout 5 redis-cli -h $SECOND_IP ping 2>&1)" = PONG ]; }
 addresses() { in_guest "ls /sys/bus/pci/devices"; }
 
-hotplug_up "machine = ${HOTPLUG_MACHINE:-q35}"
+hotplug_up "${HOTPLUG_LINES:-}"
 before=$(addresses)
 
 must alpha insert "$VM" $LIB/one.iso
@@ -55,3 +56,13 @@ in_guest "echo 1 >/sys/bus/pci/rescan"
 [ "$(addresses)" = "$before" ] || die "PCI devices: $before, and now: $(addresses)"
 fact "they were removed, and stayed away"
 client_end
+
+backup_returns
+must alpha attach "$VM" "disk=$LIB/data.img" readonly
+label_is vda data.img
+before=$(addresses)
+boot=$(in_guest "cat /proc/sys/kernel/random/boot_id")
+must "$primary" reset "$VM"
+guest_soon "grep -vc $boot /proc/sys/kernel/random/boot_id" 1
+label_is vda data.img
+[ "$(addresses)" = "$before" ] || die "PCI devices: $before, and after a reboot: $(addresses)"

@@ -21,7 +21,7 @@ image_over
 
 in_guest() {
 	# shellcheck disable=SC2016 # expands at the client
-	host_exec client timeout 60 bash -c 'exec 3<>"/dev/tcp/$0/7000" &&
+	host_exec client timeout 20 bash -c 'exec 3<>"/dev/tcp/$0/7000" &&
 		printf "(%s) </dev/null 2>/dev/null; exit\n" "$1" >&3 && cat <&3' "$VM_IP" "$1"
 }
 guest_says() { [ "$(in_guest "$1")" = "$2" ]; }
