@@ -246,7 +246,8 @@ static void rows_absent(FILE *f, const json_t *s)
 
 	json_array_foreach(json_object_get(s, "devices_absent"), i, device)
 		fprintf(f, "  %-10s %s %s is configured but not in the guest: run %s\n",
-			i == 0 ? "half done" : "", show_str(device, "kind"), show_str(device, "name"),
+			i == 0 ? "half done" : "", show_str(device, "kind"),
+			show_str(device, "name"),
 			strcmp(show_str(device, "kind"), "cd") == 0 ? "insert or eject again" :
 								      "attach or detach again");
 }

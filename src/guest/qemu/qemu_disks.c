@@ -101,7 +101,8 @@ static void read_only(struct qemu_words *w, const struct qemu_start *s, unsigned
 		fprintf(w->f, "if=none,id=drive%u,readonly=on,format=raw,file=", id);
 	else
 		fprintf(w->f, "driver=%s,node-name=%s%u,read-only=on,filename=",
-			image_of(s, i).device ? "host_device" : "file", raw ? "drive" : "image", id);
+			image_of(s, i).device ? "host_device" : "file",
+			raw ? "drive" : "image", id);
 	qemu_word_value(w, s->passed_image != NULL ? s->passed_image : d->path[s->cfg->self]);
 	qemu_word_end(w);
 	if (!raw)
