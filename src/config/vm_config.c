@@ -146,6 +146,8 @@ void vm_config_free(struct vm_config *c)
 	for (unsigned int i = 0; i < c->disks; i++)
 		for (unsigned int n = 0; n < VM_NODES_MAX; n++)
 			free(c->disk[i].path_on[n]);
+	for (unsigned int n = 0; n < VM_NODES_MAX; n++)
+		free(c->new_disk.path_on[n]);
 	free(c->path);
 	free(c->driver);
 	free(c->kernel);

@@ -103,8 +103,8 @@ struct vm_disk {
 	char serial[VM_SERIAL_MAX + 1]; /* "": none */
 	struct vm_place at; /* with scsi: of the controller, at its first disk */
 	unsigned int unit1; /* port or SCSI number on its bus, plus 1; 0: the next */
-	int number;	   /* N of the store's export "diskN": its place among
-			      those that can be written; -1: readonly */
+	int number; /* N of the store's export "diskN"; there may be gaps; -1: readonly */
+	bool numbered; /* its line says so */
 	unsigned int line; /* that defines it, for errors about the path */
 };
 
@@ -149,8 +149,9 @@ struct vm_config {
 	/* its disks, in boot order */
 	struct vm_disk disk[VM_DISKS_MAX];
 	unsigned int disks;
-	unsigned int stored; /* of these, in the store: disk0, disk1, ... */
+	unsigned int stored; /* of these, in the store */
 	bool shared;	     /* these, all of them */
+	struct vm_disk new_disk; /* is being attached, and no guest has it: vm_config_new_disk() */
 	uint32_t former_copies; /* of the disks, on nodes that may come back */
 	char *source;	     /* the node that has their data at the first start; NULL: not said */
 	char *durable;	     /* what a flush outlives: both (default) | memory */
@@ -268,6 +269,17 @@ int vm_config_self(struct vm_config *c, const char *name, char *err,
 int vm_config_set_peer(struct vm_config *c, const char *name, char *err, size_t err_bytes);
 /* `c` has the node lines of `running`, and gets its pair and its self. */
 void vm_config_same_pair(struct vm_config *c, const struct vm_config *running);
+
+/* NULL: none is being attached. */
+static inline const struct vm_disk *vm_config_new_disk(const struct vm_config *c)
+{
+	return c->new_disk.path_on[0] != NULL ? &c->new_disk : NULL;
+}
+
+/* The disk with this number in the store, or NULL. */
+const struct vm_disk *vm_config_stored(const struct vm_config *c, int number);
+/* The number of disk[i] if its line gave none. */
+int vm_config_default_number(const struct vm_config *c, unsigned int i);
 
 /* "25", "25ms", "2 s": milliseconds in [min, max].  0 or -EINVAL. */
 int parse_ms(const char *text, uint32_t min, uint32_t max, uint32_t *out);

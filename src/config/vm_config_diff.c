@@ -22,6 +22,7 @@ static const struct {
 	{ "key_file", CONFIG_NOW },
 	{ "disk", CONFIG_HOTPLUG },
 	{ "nic", CONFIG_HOTPLUG },
+	{ "new_disk", CONFIG_HOTPLUG },
 	{ "source", CONFIG_AT_RESTART },
 	{ "verify", CONFIG_AT_RESTART },
 	{ "verify_rate", CONFIG_AT_RESTART },

@@ -30,7 +30,8 @@
 #define SECTOR_MAX 32768
 #define SOCKET_PATH_MAX 107
 #define WORDS "format=raw|qcow2, bus=virtio|scsi|sata|ide|flash|tpm, serial=..., " \
-	"at=BUS:SLOT.FN, unit=N, sector=BYTES, media=disk, revert=SNAPSHOT, readonly, shared"
+	"at=BUS:SLOT.FN, unit=N, sector=BYTES, media=disk, revert=SNAPSHOT, number=N, " \
+	"readonly, shared"
 
 static const char *const formats[] = { "raw", "qcow2" };
 static const char *const buses[] = { "virtio", "scsi", "sata", "ide", "flash", "tpm" };
@@ -213,10 +214,25 @@ static int read_revert(struct parse *p, struct said *s, const char *value)
 	return 0;
 }
 
-static int unknown(struct parse *p, const char *word)
+static int read_number(struct parse *p, struct said *s, const char *value)
+{
+	uint64_t v;
+
+	if (s->d->numbered)
+		return config_bad(p, p->line, "disk: number is given twice");
+	if (parse_uint(value, 0, VM_DISKS_MAX - 1, &v) < 0)
+		return config_bad(p, p->line, "disk: number is from 0 to %d, not '%s'",
+				  VM_DISKS_MAX - 1, value);
+	s->d->numbered = true;
+	s->d->number = (int)v;
+	return 0;
+}
+
+static int unknown(struct parse *p, const struct said *s, const char *word)
 {
 	static const char *const names[] = { "format", "bus", "serial", "at", "unit",
-					     "sector", "media", "revert", "readonly", "shared" };
+					     "sector", "media", "revert", "number", "readonly",
+					     "shared" };
 	char name[32];
 
 	snprintf(name, sizeof(name), "%.*s", (int)strcspn(word, "="), word);
@@ -224,8 +240,8 @@ static int unknown(struct parse *p, const char *word)
 		if (near_name(name, names[i]))
 			return config_bad(p, p->line, "disk: unknown word '%s': "
 					  "is it %s%s?", word, names[i],
-					  i < 8 ? "=" : "");
-	if (strchr(word, '/') != NULL || p->c->disk[p->c->disks].path_on[0] == NULL)
+					  i < 9 ? "=" : "");
+	if (strchr(word, '/') != NULL || s->d->path_on[0] == NULL)
 		return config_bad(p, p->line, "disk begins with an absolute path, "
 				  "not '%s'", word);
 	return config_bad(p, p->line, "disk: unknown word '%s': there are " WORDS
@@ -246,6 +262,7 @@ static int read_word(struct parse *p, struct said *s, const char *word)
 		{ "sector=", read_sector },
 		{ "media=", read_media },
 		{ "revert=", read_revert },
+		{ "number=", read_number },
 	};
 	int rc = read_path(p, s, word);
 
@@ -262,7 +279,7 @@ static int read_word(struct parse *p, struct said *s, const char *word)
 	else if (strcasecmp(word, "readonly") == 0)
 		s->d->readonly = true;
 	else
-		return unknown(p, word);
+		return unknown(p, s, word);
 	return 0;
 }
 
@@ -281,29 +298,70 @@ static int check_quotes(struct parse *p, const struct vm_disk *d)
 	return 0;
 }
 
-static int set_disk(struct parse *p, const struct key *k, char *value)
+const struct vm_disk *vm_config_stored(const struct vm_config *c, int number)
 {
-	struct vm_disk *d = &p->c->disk[p->c->disks];
-	struct said s = { .d = d, .node = p->disk_node[p->c->disks] };
+	for (unsigned int i = 0; i < c->disks; i++)
+		if (!c->disk[i].readonly && c->disk[i].number == number)
+			return &c->disk[i];
+	return NULL;
+}
+
+int vm_config_default_number(const struct vm_config *c, unsigned int i)
+{
+	int next = 0;
+
+	for (unsigned int k = 0; k < i; k++)
+		if (!c->disk[k].readonly && c->disk[k].number >= next)
+			next = c->disk[k].number + 1;
+	return next;
+}
+
+static int read_disk(struct parse *p, const struct key *k, char *value, struct said *s)
+{
+	struct vm_disk *d = s->d;
 	char *word;
 	int rc = 0;
 
 	value = config_uncomment(value);
 	while (rc == 0 && (word = config_word(&value)) != NULL)
-		rc = read_word(p, &s, word);
+		rc = read_word(p, s, word);
 	if (rc == 0 && d->path_on[0] == NULL)
 		rc = config_bad(p, p->line, "%s has no path", k->name);
 	if (rc == 0)
 		rc = check_quotes(p, d);
-	if (d->readonly && !s.bus)
+	if (d->readonly && !s->bus)
 		d->bus = VM_DISK_IDE; /* which q35 has as SATA */
 	if (rc == 0 && d->path_on[0][0] != '/' &&
 	    (!vm_disk_is_cd(d) || d->format != VM_DISK_RAW))
 		rc = config_bad(p, p->line, "disk = none is an empty CD drive: it takes "
 				"bus=sata, ide or scsi, and no other format than raw");
-	p->disk_ide[p->c->disks] = s.bus && d->bus == VM_DISK_IDE;
+	if (rc == 0 && d->readonly && s->d->numbered)
+		rc = config_bad(p, p->line, "disk: a readonly disk has no number");
 	d->line = p->line;
-	d->number = d->readonly ? -1 : (int)p->c->stored++;
+	return rc;
+}
+
+static int set_new_disk(struct parse *p, const struct key *k, char *value)
+{
+	struct said s = { .d = &p->c->new_disk, .node = p->disk_node[VM_DISKS_MAX] };
+	int rc = read_disk(p, k, value, &s);
+
+	if (rc == 0 && !s.d->numbered)
+		rc = config_bad(p, p->line, "new_disk is written by 'remusctl attach', with a "
+				"number: for another disk at the next boot, write 'disk'");
+	return rc;
+}
+
+static int set_disk(struct parse *p, const struct key *k, char *value)
+{
+	struct vm_disk *d = &p->c->disk[p->c->disks];
+	struct said s = { .d = d, .node = p->disk_node[p->c->disks] };
+	int rc = read_disk(p, k, value, &s);
+
+	p->disk_ide[p->c->disks] = s.bus && d->bus == VM_DISK_IDE;
+	if (!s.d->numbered)
+		d->number = d->readonly ? -1 : vm_config_default_number(p->c, p->c->disks);
+	p->c->stored += !d->readonly;
 	p->c->disks++; /* also of a refused one, so that its paths are freed */
 	return rc;
 }
@@ -341,16 +399,11 @@ static size_t put_paths(const struct vm_config *c, const struct vm_disk *d, char
 	return at;
 }
 
-static bool show_disk(const struct vm_config *c, const struct key *k,
-		      unsigned int i, char *buf, size_t bytes)
+static void put_disk(const struct vm_config *c, const struct vm_disk *d, bool numbered, char *buf,
+		     size_t bytes)
 {
-	const struct vm_disk *d = &c->disk[i];
-	size_t at;
+	size_t at = put_paths(c, d, buf, bytes);
 
-	(void)k;
-	if (i >= c->disks)
-		return false;
-	at = put_paths(c, d, buf, bytes);
 	at += (size_t)snprintf(buf + at, bytes - at, " format=%s bus=%s%s%s%s%s",
 			       formats[d->format], buses[d->bus],
 			       d->serial[0] != '\0' ? " serial=" : "", d->serial,
@@ -366,11 +419,35 @@ static bool show_disk(const struct vm_config *c, const struct key *k,
 		at += (size_t)snprintf(buf + at, bytes - at, " at=%02x:%02x.%x", d->at.bus,
 				       d->at.slot, d->at.function);
 	if (d->unit1 != 0 && at < bytes)
-		snprintf(buf + at, bytes - at, " unit=%u", d->unit1 - 1);
+		at += (size_t)snprintf(buf + at, bytes - at, " unit=%u", d->unit1 - 1);
+	if (numbered && at < bytes)
+		snprintf(buf + at, bytes - at, " number=%d", d->number);
+}
+
+static bool show_disk(const struct vm_config *c, const struct key *k,
+		      unsigned int i, char *buf, size_t bytes)
+{
+	const struct vm_disk *d = &c->disk[i];
+
+	(void)k;
+	if (i >= c->disks)
+		return false;
+	put_disk(c, d, !d->readonly && d->number != vm_config_default_number(c, i), buf, bytes);
+	return true;
+}
+
+static bool show_new_disk(const struct vm_config *c, const struct key *k, unsigned int i, char *buf,
+			  size_t bytes)
+{
+	(void)k;
+	if (i > 0 || vm_config_new_disk(c) == NULL)
+		return false;
+	put_disk(c, &c->new_disk, true, buf, bytes);
 	return true;
 }
 
 const struct kind kind_disk = { set_disk, show_disk, .letter = true };
+const struct kind kind_new_disk = { set_new_disk, show_new_disk, .letter = true };
 
 /* ---- what no single line can show ---- */
 
@@ -386,6 +463,7 @@ void config_point_disks(struct vm_config *c)
 
 		for (unsigned int i = 0; i < c->disks; i++)
 			c->disk[i].path[k] = path_on(&c->disk[i], n);
+		c->new_disk.path[k] = path_on(&c->new_disk, n);
 	}
 }
 
@@ -422,13 +500,17 @@ static int assign_nodes(struct parse *p, struct vm_disk *d,
 	return 0;
 }
 
-/* The disk `i` beside those before it.  An image that nobody writes to may be
+/* The disk beside the first `before` ones.  An image that nobody writes to may be
  * there twice. */
-static int check_twice(struct parse *p, unsigned int i)
+static int check_twice(struct parse *p, const struct vm_disk *d, unsigned int before)
 {
-	const struct vm_disk *d = &p->c->disk[i], *e = p->c->disk;
-
-	for (; e < d; e++) {
+	if (d->number >= VM_DISKS_MAX)
+		return config_bad(p, d->line, "disk: give it a free number below %d, with number=N",
+				  VM_DISKS_MAX);
+	for (const struct vm_disk *e = p->c->disk; e < p->c->disk + before; e++) {
+		if (d->number >= 0 && d->number == e->number)
+			return config_bad(p, d->line, "disk: number %d is that of line %u: give "
+					  "it a free one", d->number, e->line);
 		for (unsigned int n = 0; n < p->c->nodes; n++)
 			if (strcmp(path_on(d, n), path_on(e, n)) == 0 &&
 			    !(d->readonly && e->readonly))
@@ -560,6 +642,32 @@ static int check_no_drive(struct parse *p, const struct vm_disk *d)
 	return 0;
 }
 
+/* Its other words are checked when its line becomes a disk's. */
+static int check_new_disk(struct parse *p)
+{
+	struct vm_disk *d = &p->c->new_disk;
+	int rc = assign_nodes(p, d, p->disk_node[VM_DISKS_MAX]);
+
+	if (rc == 0)
+		rc = check_twice(p, d, p->c->disks);
+	config_point_disks(p->c);
+	if (rc == 0 && d->shared != p->c->shared)
+		return config_bad(p, d->line, "a disk that is attached is shared if the VM's other "
+				  "disks are, and not otherwise");
+	return rc;
+}
+
+/* Xen's devices are counted. */
+static int check_no_gaps(struct parse *p)
+{
+	const struct vm_config *c = p->c;
+
+	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++)
+		if (d->number >= (int)c->stored)
+			return config_bad(p, d->line, "disk: with driver = xen, numbers have no gaps");
+	return 0;
+}
+
 int config_check_disks(struct parse *p)
 {
 	const struct vm_config *c = p->c;
@@ -569,7 +677,7 @@ int config_check_disks(struct parse *p)
 	for (unsigned int i = 0; i < c->disks && rc == 0; i++) {
 		rc = assign_nodes(p, &p->c->disk[i], p->disk_node[i]);
 		if (rc == 0)
-			rc = check_twice(p, i);
+			rc = check_twice(p, &c->disk[i], i);
 		if (rc == 0)
 			rc = check_bus(p, i, on_bus);
 		if (rc == 0)
@@ -581,8 +689,12 @@ int config_check_disks(struct parse *p)
 		config_point_disks(p->c);
 		rc = check_shared(p);
 	}
+	if (rc == 0 && vm_config_new_disk(c) != NULL)
+		rc = check_new_disk(p);
+	if (rc == 0 && strcmp(c->driver, "xen") == 0)
+		rc = check_no_gaps(p);
 	/* run_dir/NAME.store */
-	if (rc == 0 && c->stored > 0 &&
+	if (rc == 0 && (c->stored > 0 || vm_config_new_disk(c) != NULL) &&
 	    strlen(c->run_dir) + strlen(c->name) + 7 > SOCKET_PATH_MAX)
 		rc = config_bad(p, config_line_of(p, "run_dir"), "run_dir is too "
 				"long for the sockets of the disks: at most %zu "

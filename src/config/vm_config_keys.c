@@ -31,6 +31,7 @@ static const struct key keys[] = {
 	{ "initrd", &kind_path, AT(initrd) },
 	{ "append", &kind_append, AT(append) },
 	{ "disk", .kind = &kind_disk, .times = VM_DISKS_MAX },
+	{ "new_disk", .kind = &kind_new_disk },
 	{ "durable", &kind_choice, AT(durable), .choices = "|both|memory|",
 	  .fallback = "both" },
 	{ "former_copies", &kind_u32, AT(former_copies), .min = 0, .max = VM_NODES_MAX - 2,

@@ -33,7 +33,7 @@ struct parse {
 	char pair[2][VM_NAME_MAX + 1];
 	unsigned int witness_line[WITNESSES_MAX];
 	/* Of disk[].path_on[], until the nodes are known; "": of all. */
-	char disk_node[VM_DISKS_MAX][VM_NODES_MAX][VM_NAME_MAX + 1];
+	char disk_node[VM_DISKS_MAX + 1][VM_NODES_MAX][VM_NAME_MAX + 1]; /* the last: new_disk */
 	bool disk_ide[VM_DISKS_MAX]; /* the line says so */
 	bool text_only; /* the files that it names are not opened */
 	size_t n_args;
@@ -68,7 +68,7 @@ struct key {
 extern const struct kind kind_name, kind_machine, kind_append, kind_path, kind_program,
 	kind_cpu, kind_choice, kind_accel, kind_compression, kind_either, kind_u32,
 	kind_time, kind_interval, kind_size, kind_mac, kind_ifname, kind_group, kind_node, kind_pair,
-	kind_witness, kind_args, kind_command, kind_disk, kind_nic, kind_console,
+	kind_witness, kind_args, kind_command, kind_disk, kind_new_disk, kind_nic, kind_console,
 	kind_display, kind_firmware, kind_recover, kind_source;
 extern const struct kind kind_onboard, kind_verify, kind_verify_rate;
 extern const struct kind kind_guest_agent;

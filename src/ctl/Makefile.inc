@@ -3,6 +3,8 @@
 
 sbin_PROGRAMS += src/remusctl
 src_remusctl_SOURCES = \
+	src/ctl/disk_change.c \
+	src/ctl/disk_change.h \
 	src/ctl/doctor_cluster.c \
 	src/ctl/doctor_gather.h \
 	src/ctl/doctor_host.c \

@@ -126,8 +126,8 @@ static bool is_guarded(const struct judge *j, const char *key, const char *value
 {
 	static const char *const always[] = { "qemu_binary", "qemu_arg", "on_change", "group",
 					      "driver",	     "gate",	 NULL };
-	static const char *const judged_as_paths[] = { "disk",	   "kernel",  "initrd",
-						       "firmware", "console", NULL };
+	static const char *const judged_as_paths[] = { "disk",	  "kernel",   "initrd", "firmware",
+						       "console", "new_disk", NULL };
 	static const char *const not_of_this_host[] = { "append", "witness", "recover", NULL };
 
 	if (is_among(key, judged_as_paths) || is_among(key, not_of_this_host))
@@ -199,7 +199,7 @@ static bool each_use(const struct vm_config *c, use_fn *fn, void *ctx)
 	for (unsigned int i = 0; i < c->disks; i++)
 		if (each_disk_use(c, &c->disk[i], fn, ctx))
 			return true;
-	return false;
+	return vm_config_new_disk(c) != NULL && each_disk_use(c, &c->new_disk, fn, ctx);
 }
 
 /* A path, and where it leads. */

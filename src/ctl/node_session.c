@@ -17,7 +17,7 @@
 
 /* The commands of remusd that another node may send. */
 static const char *const forwarded[] = {
-	"status", "config", "reload", "resize", "plug", "unplug", "rekey",
+	"status", "config", "reload", "resize", "disks", "plug", "unplug", "rekey",
 };
 
 struct call {

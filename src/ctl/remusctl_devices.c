@@ -18,6 +18,7 @@
 
 #include "config_change.h"
 #include "config_value.h"
+#include "disk_change.h"
 #include "driver_hotplug.h"
 #include "util.h"
 #include "vm_config_diff.h"
@@ -246,6 +247,25 @@ static bool has_word(const struct job *j, const char *start)
 	return false;
 }
 
+/* "source=NODE" is the command's, and no part of the line. */
+static bool is_source(const struct job *j, int i)
+{
+	return !j->nic && strncasecmp(j->ctl->more[i], "source=", 7) == 0;
+}
+
+static const char *source(const struct job *j)
+{
+	for (int i = 1; i < j->ctl->n_more; i++)
+		if (is_source(j, i))
+			return j->ctl->more[i] + 7;
+	return NULL;
+}
+
+static bool is_writable(const struct job *j, struct driver_device dev)
+{
+	return !dev.nic && !config(j)->disk[dev.index].readonly;
+}
+
 /* The command's words, and what must not depend on the line's position. */
 static enum ctl_exit new_line(struct job *j, char value[VALUE_BYTES])
 {
@@ -254,7 +274,8 @@ static enum ctl_exit new_line(struct job *j, char value[VALUE_BYTES])
 	struct vm_place at;
 
 	for (int i = 1; i < j->ctl->n_more; i++)
-		fits = fits && append(value, j->ctl->more[i]);
+		if (!is_source(j, i))
+			fits = fits && append(value, j->ctl->more[i]);
 	if (!j->nic && !has_word(j, "bus="))
 		fits = fits && append(value, "bus=virtio");
 	if (j->nic && !has_word(j, "mac=")) {
@@ -267,6 +288,11 @@ static enum ctl_exit new_line(struct job *j, char value[VALUE_BYTES])
 		if (vm_config_free_place(config(j), &at, j->err, j->err_bytes) < 0)
 			return CTL_REFUSED;
 		snprintf(word, sizeof(word), "at=%02x:%02x.0", at.bus, at.slot);
+		fits = fits && append(value, word);
+	}
+	if (!j->nic && !has_word(j, "readonly") && !has_word(j, "number=") &&
+	    disk_change_free_number(config(j)) >= 0) {
+		snprintf(word, sizeof(word), "number=%d", disk_change_free_number(config(j)));
 		fits = fits && append(value, word);
 	}
 	return fits ? CTL_DONE : unwritable(j);
@@ -282,9 +308,6 @@ static enum ctl_exit check_removable(struct job *j, struct driver_device dev)
 		return refuse(j,
 			      "with gate = %s, NICs change only at a boot: use 'remusctl edit %s'",
 			      c->gate, c->name);
-	if (!dev.nic && !c->disk[dev.index].readonly)
-		return refuse(j, "a writable disk changes only at a boot: use 'remusctl edit %s'",
-			      c->name);
 	if (is_removable(c, dev))
 		return CTL_DONE;
 	return refuse(
@@ -299,6 +322,10 @@ static enum ctl_exit add_line(struct job *j, struct driver_device *dev)
 	char value[VALUE_BYTES] = "";
 	enum ctl_exit x = new_line(j, value);
 
+	/* That of an earlier command has the same number, and perhaps the same path. */
+	if (x == CTL_DONE && !j->nic && !has_word(j, "readonly") &&
+	    vm_config_new_disk(config(j)) != NULL)
+		x = config_change_remove(j->change, "new_disk", 0, j->err, j->err_bytes);
 	if (x == CTL_DONE)
 		x = config_change_add(j->change, j->nic ? "nic" : "disk", value, j->err,
 				      j->err_bytes);
@@ -306,7 +333,13 @@ static enum ctl_exit add_line(struct job *j, struct driver_device *dev)
 		x = refuse(j, "%s is no TAP name or path", j->what);
 	if (x == CTL_DONE)
 		x = check_removable(j, *dev);
-	return x == CTL_DONE ? commit(j) : x;
+	if (x != CTL_DONE || !is_writable(j, *dev))
+		return x == CTL_DONE ? commit(j) : x;
+	/* The line is valid, and comes back to this place when the disk has been copied. */
+	x = config_change_remove(j->change, "disk", dev->index, j->err, j->err_bytes);
+	return x == CTL_DONE ?
+		       disk_change_add(j->change, j->ctl, value, source(j), j->err, j->err_bytes) :
+		       x;
 }
 
 /* An earlier command has added the line. */
@@ -318,7 +351,7 @@ static enum ctl_exit check_line(struct job *j, struct driver_device dev)
 	if (x == CTL_DONE && !full_line(config(j), dev, line))
 		return refuse(j, "out of memory");
 	for (int i = 1; x == CTL_DONE && i < j->ctl->n_more; i++)
-		if (strchr(j->ctl->more[i], '/') == NULL &&
+		if (strchr(j->ctl->more[i], '/') == NULL && !is_source(j, i) &&
 		    strcasestr(line, j->ctl->more[i]) == NULL)
 			return refuse(j, "%s is configured without %s: detach it first", j->what,
 				      j->ctl->more[i]);
@@ -330,6 +363,8 @@ static enum ctl_exit attach(struct job *j)
 	struct driver_device dev;
 	enum ctl_exit x = find(j, &dev) ? check_line(j, dev) : add_line(j, &dev);
 
+	if (x == CTL_DONE && is_writable(j, dev))
+		x = disk_change_await(j->change, j->ctl, j->err, j->err_bytes);
 	if (x != CTL_DONE)
 		return x;
 	snprintf(j->done, sizeof(j->done), "the guest has %s", name_on_primary(j, dev));
@@ -341,6 +376,11 @@ static enum ctl_exit detach(struct job *j)
 	struct driver_device dev;
 	enum ctl_exit x;
 
+	if (!j->nic && vm_config_new_disk(config(j)) != NULL &&
+	    has_path(config(j), &config(j)->new_disk, j->what)) {
+		snprintf(j->done, sizeof(j->done), "%s will not be attached", j->what);
+		return disk_change_withdraw(j->change, j->ctl, j->err, j->err_bytes);
+	}
 	if (!find(j, &dev))
 		return refuse(j, "%s has no %s %s: see 'remusctl check %s --print'", j->ctl->vm,
 			      j->nic ? "NIC" : "disk", j->what, j->ctl->vm);
@@ -348,6 +388,8 @@ static enum ctl_exit detach(struct job *j)
 	x = check_removable(j, dev);
 	if (x == CTL_DONE)
 		x = until_done(j, "unplug", dev);
+	if (x == CTL_DONE && is_writable(j, dev))
+		return disk_change_remove(j->change, j->ctl, dev.index, j->err, j->err_bytes);
 	if (x == CTL_DONE && dev.nic)
 		x = pin_later_nics(j, dev);
 	if (x == CTL_DONE)

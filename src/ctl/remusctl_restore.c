@@ -67,10 +67,12 @@ static int open_store(struct own_store *o, const struct vm_config *cfg, char *er
 
 	for (unsigned int i = 0; i < cfg->disks; i++)
 		if (!cfg->disk[i].readonly) {
-			snprintf(c.disk[c.disks].name, sizeof(c.disk[0].name), "disk%d",
-				 cfg->disk[i].number);
-			c.disk[c.disks++].path = cfg->disk[i].path[cfg->self];
+			struct store_disk *d = &c.disk[cfg->disk[i].number];
+
+			snprintf(d->name, sizeof(d->name), "disk%d", cfg->disk[i].number);
+			d->path = cfg->disk[i].path[cfg->self];
 		}
+	c.disks = (unsigned int)vm_config_default_number(cfg, cfg->disks);
 	return rc == 0 ? store_open(&o->s, &c, err, err_bytes) : rc;
 }
 

@@ -12,12 +12,15 @@ src_libremus_a_SOURCES += \
 	src/disks/disk_link.h \
 	src/disks/disks.c \
 	src/disks/disks.h \
+	src/disks/disks_follow.c \
 	src/disks/disks_priv.h \
 	src/disks/disks_watch.c \
 	src/disks/nbd_device.c \
 	src/disks/nbd_device.h \
 	src/disks/nbd_export.c \
 	src/disks/nbd_export.h \
+	src/disks/new_disk.c \
+	src/disks/new_disk.h \
 	src/disks/path_watch.c \
 	src/disks/path_watch.h \
 	src/disks/store_ask.c \

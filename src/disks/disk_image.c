@@ -339,6 +339,18 @@ int disk_image_room(const char *path, uint64_t guest_bytes, uint64_t *out)
 	return rc;
 }
 
+/* Both nodes' are as large then, if they were made alike. */
+int disk_image_make_room(const struct vm_disk *d, const char *path, char *err, size_t err_bytes)
+{
+	struct disk_image image;
+
+	if (d->readonly || d->format != VM_DISK_QCOW2 || disk_image_look(path, &image) < 0 ||
+	    image.device || image.room <= image.bytes || truncate(path, (off_t)image.room) == 0)
+		return 0;
+	return set_err(err, err_bytes, -errno, "%s: no room for a qcow2 image that grows: %s", path,
+		       strerror(errno));
+}
+
 /* ---- judging ---- */
 
 /* The other file is not named: QEMU's user may have written that name. */

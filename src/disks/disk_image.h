@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * disk_image.h - what a disk's first bytes and its size say about it, and whether a guest may
- * boot from it.  Only reads, a bounded amount, and believes nothing that it reads (S8): QEMU's
+ * boot from it.  It reads a bounded amount, and believes nothing that it reads (S8): QEMU's
  * unprivileged user can write all of a qcow2 image.  After QEMU's docs/interop/qcow2.txt.
  *
  * The store serves a container of a fixed size, so a qcow2 image cannot grow on demand.  A file
@@ -38,6 +38,9 @@ int disk_image_peek(const char *path, struct disk_image *out);
 /* The bytes of this qcow2 image's file or device, once the disk in it has guest_bytes: no fewer than
  * now.  As above, or -EMEDIUMTYPE: it is no such image; -EFBIG. */
 int disk_image_room(const char *path, uint64_t guest_bytes, uint64_t *out);
+
+/* Enlarges the file of a writable qcow2 disk to its `room`.  0, or -errno with a line. */
+int disk_image_make_room(const struct vm_disk *d, const char *path, char *err, size_t err_bytes);
 
 /* The header of a qcow2 image, at most `bytes` of its beginning.  False: it is none. */
 bool disk_image_parse(const uint8_t *data, size_t bytes, struct disk_image *out);

@@ -120,7 +120,7 @@ int disks_new(struct disks **out, const struct vm_config *cfg, qb_loop_t *loop,
 	struct disks *d;
 
 	*out = NULL;
-	if (cfg->stored == 0)
+	if (!disks_needed(cfg))
 		return 0;
 	d = calloc(1, sizeof(*d));
 	if (d == NULL)
@@ -152,6 +152,11 @@ void disks_stop(struct disks *d)
 	disk_devices_detach(d->cfg);
 }
 
+void disks_tell(struct disks *d, const struct disks_events *events)
+{
+	d->events = events;
+}
+
 void disks_stay(struct disks *d)
 {
 	if (d != NULL)
@@ -174,8 +179,10 @@ int disks_start(struct disks *d, uint64_t epoch, char *err, size_t err_bytes)
 		.ctx = d,
 	};
 
-	return d->process != NULL ? 0 :
-				    store_process_start(&d->process, &s, err, err_bytes);
+	if (d->process != NULL)
+		return 0;
+	d->follow = (struct disks_follow){ .members = disks_configured(d->cfg) };
+	return store_process_start(&d->process, &s, err, err_bytes);
 }
 
 /* ---- questions ---- */
@@ -255,7 +262,8 @@ static void on_committed(void *ctx, int rc, uint64_t epoch, const char *why)
 
 void disks_commit(struct disks *d, uint64_t epoch)
 {
-	if (d != NULL)
+	/* A store that has just come knows none of the epochs before it. */
+	if (d != NULL && !(disks_empty(d) && d->writes == WRITES_THROUGH))
 		ask(d, d->ask, "commit", epoch, on_committed, d);
 }
 

@@ -40,10 +40,16 @@ struct disks_events {
 /* rc 0, or -EIO with a line: what was asked for this epoch was not done. */
 typedef void (*disks_done)(void *ctx, int rc, uint64_t epoch, const char *why);
 
-/* 0 with *out, or NULL there: the guest writes to no disk; -errno. */
+static inline bool disks_needed(const struct vm_config *cfg)
+{
+	return cfg->stored > 0 || vm_config_new_disk(cfg) != NULL;
+}
+
+/* 0 with *out, or NULL there: none are needed; -errno. */
 int disks_new(struct disks **out, const struct vm_config *cfg, qb_loop_t *loop,
 	      const struct disks_events *events, void *ctx);
 void disks_free(struct disks *d); /* ends the store; NULL is allowed */
+void disks_tell(struct disks *d, const struct disks_events *events); /* these from now on */
 /* A guest at rest stays here, and with it the devices that it has: what is asked of them
  * waits for the next store.  NULL is allowed. */
 void disks_stay(struct disks *d);
@@ -104,6 +110,19 @@ void disks_forget(struct disks *d, const void *ctx);
 int disks_link(struct disks *d, struct disk_link **out, unsigned int role, uint64_t peer,
 	       uint64_t epoch, const struct disk_link_events *events, void *ctx);
 
+/* ---- the configuration changes while the store runs ---- */
+
+uint32_t disks_configured(const struct vm_config *c); /* a bit for the number of each writable disk */
+/* Has the store take the next step: a disk joins or leaves, the new one is offered or withdrawn.
+ * 0: it has what the configuration says; -EAGAIN: call again; -EIO with a line: a step has failed,
+ * and the next call repeats it. */
+int disks_follow(struct disks *d, char *err, size_t err_bytes);
+/* Forgets an error that was not returned yet, and a new disk that its path no longer leads to. */
+void disks_follow_anew(struct disks *d);
+bool disks_differ(const struct disks *d);  /* the store has other disks than the configuration */
+bool disks_empty(const struct disks *d);   /* it has none */
+bool disks_offered(const struct disks *d); /* it has the configuration's new disk */
+
 struct disks_status {
 	bool whole;	  /* the disks are not in the middle of a copy */
 	bool shared_proven; /* both nodes have shown that they see the same disks */
@@ -118,7 +137,7 @@ void disks_look(struct disks *d, void (*done)(void *ctx), void *ctx);
 /* Of the same moment.  NULL: there are no disks, they are shared, or the store is not ready. */
 const struct disk_summary *disks_summary(const struct disks *d);
 bool disks_outdated(const struct disks *d); /* guard_outdated() */
-int disks_moved(const struct disks *d, bool now); /* path_watch_moved() */
+int disks_moved(const struct disks *d, bool now); /* path_watch_moved(), as a disk's number */
 /* -errno: the paths are not watched, which is tried again each second; else 0. */
 int disks_paths_error(const struct disks *d);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* disks_priv.h - what disks.c and disks_watch.c share. */
+/* disks_priv.h - what disks.c, disks_follow.c and disks_watch.c share. */
 #ifndef REMUS_DISKS_PRIV_H
 #define REMUS_DISKS_PRIV_H
 
@@ -17,6 +17,18 @@ enum writes {
 	WRITES_TAKEN, /* there are none here, but the other node's */
 };
 
+/* Of the store that runs. */
+struct disks_follow {
+	uint32_t members;	/* its disks, a bit for each number */
+	char offered[PATH_MAX]; /* its new disk; "": none */
+	int number;		/* of that */
+	uint32_t key;		/* path_watch_key() */
+	bool asked;
+	uint32_t changes;	/* the member that the request is about; 0: the new disk */
+	unsigned int old_looks; /* so many replies to status may be from before a change */
+	char error[512];
+};
+
 struct disks {
 	const struct vm_config *cfg;
 	qb_loop_t *loop;
@@ -29,6 +41,7 @@ struct disks {
 	struct store_ask *ask, *later;
 	struct store_ask *pulse;   /* answered while everything else hangs */
 	struct store_ask *changes; /* disks_change() */
+	struct disks_follow follow;
 	struct wait *waits;
 	enum writes writes;
 	bool asked;	/* to write through */
@@ -45,7 +58,8 @@ struct disks {
 	bool has_summary, outdated;
 	struct disk_summary summary;
 	struct path_watch *paths;
-	int paths_error; /* why there is none, as -errno; 0 */
+	int watched[VM_DISKS_MAX]; /* their numbers */
+	int paths_error;	   /* why there is none, as -errno; 0 */
 	char why[240];
 	bool disk_hangs;    /* then `status` may have no answer */
 	unsigned int looks; /* status was asked for so often, without an answer, */

@@ -42,30 +42,34 @@ static void watch_paths(struct disks *d, const char *keys)
 	const struct vm_config *c = d->cfg;
 	const char *path[VM_DISKS_MAX];
 	uint32_t key[VM_DISKS_MAX];
-	int rc = strspn(keys, "0123456789abcdef") == (size_t)8 * c->stored ? 0 : -EBADMSG;
+	int numbers = vm_config_default_number(c, c->disks), rc = 0;
+	unsigned int n = 0;
 
-	for (unsigned int i = 0; rc == 0 && i < c->disks; i++) {
+	if (strspn(keys, "0123456789abcdef") != (size_t)8 * (size_t)numbers)
+		rc = -EBADMSG;
+	for (int i = 0; rc == 0 && i < numbers; i++) {
 		char digits[9] = "";
-		int n = c->disk[i].number;
 
-		if (c->disk[i].readonly)
+		if (vm_config_stored(c, i) == NULL)
 			continue;
-		memcpy(digits, keys + (size_t)8 * (size_t)n, 8);
+		memcpy(digits, keys + (size_t)8 * (size_t)i, 8);
 		key[n] = (uint32_t)strtoul(digits, NULL, 16);
-		path[n] = c->disk[i].path[c->self];
+		d->watched[n] = i;
+		path[n++] = vm_config_stored(c, i)->path[c->self];
 	}
 	if (rc == 0)
-		rc = path_watch_new(&d->paths, path, key, c->stored);
+		rc = path_watch_new(&d->paths, path, key, n);
 	d->paths_error = rc;
 }
 
 static void on_status(void *ctx, int rc, const char *text)
 {
 	struct disks *d = ctx;
-	bool first = !d->ready, fresh = d->fresh == 1;
+	bool first = !d->ready, fresh = d->fresh == 1, current = d->follow.old_looks == 0;
 	const struct verify_status verified = d->status.verify;
 
 	d->looks--;
+	d->follow.old_looks -= !current;
 	if (d->fresh > 0)
 		d->fresh--;
 	if (rc < 0) {
@@ -85,7 +89,7 @@ static void on_status(void *ctx, int rc, const char *text)
 	snprintf(d->why, sizeof(d->why), "the disks here fail: %s", word(text, "why"));
 	d->has_summary = disk_summary_from_hex(word(text, "summary"), &d->summary) == 0;
 	d->outdated = strncmp(word(text, "outdated"), "yes", 3) == 0;
-	if (d->has_summary && d->paths == NULL)
+	if (d->has_summary && d->paths == NULL && current && !disks_differ(d) && !disks_empty(d))
 		watch_paths(d, word(text, "inodes"));
 	d->ready = true;
 	if (first)
@@ -167,7 +171,9 @@ bool disks_outdated(const struct disks *d)
 
 int disks_moved(const struct disks *d, bool now)
 {
-	return path_watch_moved(d->paths, now);
+	int i = disks_differ(d) ? -1 : path_watch_moved(d->paths, now);
+
+	return i < 0 ? -1 : d->watched[i];
 }
 
 int disks_paths_error(const struct disks *d)

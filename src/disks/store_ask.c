@@ -151,16 +151,40 @@ void store_ask_close(struct store_ask *a)
 		free(a);
 }
 
+static bool send_line(const struct store_ask *a, const char *line, const int *fd, size_t fds)
+{
+	struct iovec iov[] = { { (void *)(uintptr_t)line, strlen(line) },
+			       { (void *)(uintptr_t)"\n", 1 } };
+	union {
+		struct cmsghdr head;
+		char room[CMSG_SPACE(STORE_ASK_FILES_MAX * sizeof(int))];
+	} with;
+	struct msghdr m = { .msg_iov = iov, .msg_iovlen = ARRAY_LEN(iov) };
+
+	if (fds > 0) {
+		memset(&with, 0, sizeof(with));
+		with.head = (struct cmsghdr){ .cmsg_len = CMSG_LEN(fds * sizeof(int)),
+					      .cmsg_level = SOL_SOCKET,
+					      .cmsg_type = SCM_RIGHTS };
+		memcpy(with.room + CMSG_LEN(0), fd, fds * sizeof(int));
+		m.msg_control = &with;
+		m.msg_controllen = CMSG_SPACE(fds * sizeof(int));
+	}
+	return sendmsg(a->fd, &m, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)iov[0].iov_len + 1;
+}
+
 void store_ask(struct store_ask *a, const char *line, store_answer answer, void *ctx)
 {
-	char text[LINE_BYTES];
-	int n = snprintf(text, sizeof(text), "%s\n", line);
+	store_ask_files(a, line, NULL, 0, answer, ctx);
+}
 
+void store_ask_files(struct store_ask *a, const char *line, const int *fd, size_t fds,
+		     store_answer answer, void *ctx)
+{
 	if (a->why != NULL)
 		return;
 	/* A store that has read nothing of so many lines reads no more. */
-	if (a->count == QUESTIONS_MAX ||
-	    send(a->fd, text, (size_t)n, MSG_DONTWAIT | MSG_NOSIGNAL) != n) {
+	if (a->count == QUESTIONS_MAX || !send_line(a, line, fd, fds)) {
 		is_lost(a, "the store does not read its control socket");
 		return;
 	}

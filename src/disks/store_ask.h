@@ -26,6 +26,10 @@ void store_ask_close(struct store_ask *a);
 
 /* `answer` may be NULL.  What cannot be asked ends in lost(). */
 void store_ask(struct store_ask *a, const char *line, store_answer answer, void *ctx);
+/* With descriptors, which stay the caller's. */
+#define STORE_ASK_FILES_MAX 8u
+void store_ask_files(struct store_ask *a, const char *line, const int *fd, size_t fds,
+		     store_answer answer, void *ctx);
 /* "LINE N" */
 void store_ask_number(struct store_ask *a, const char *line, uint64_t n,
 		      store_answer answer, void *ctx);

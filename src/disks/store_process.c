@@ -105,24 +105,13 @@ int store_make_state_dir(const struct vm_config *c, char path[PATH_MAX], char *e
 	return 0;
 }
 
-/* An image in a file grows while the guest writes, but what the store serves has one size.
- * Both nodes' are as large then, if they were made alike. */
 static int make_room(const struct vm_config *c, char *err, size_t err_bytes)
 {
-	for (unsigned int i = 0; i < c->disks; i++) {
-		const struct vm_disk *d = &c->disk[i];
-		struct disk_image image;
+	int rc = 0;
 
-		if (d->readonly || d->format != VM_DISK_QCOW2 ||
-		    disk_image_look(d->path[c->self], &image) < 0 || image.device ||
-		    image.room <= image.bytes)
-			continue;
-		if (truncate(d->path[c->self], (off_t)image.room) < 0)
-			return set_err(err, err_bytes, -errno, "%s: no room for a "
-				       "qcow2 image that grows: %s",
-				       d->path[c->self], strerror(errno));
-	}
-	return 0;
+	for (unsigned int i = 0; rc == 0 && i < c->disks; i++)
+		rc = disk_image_make_room(&c->disk[i], c->disk[i].path[c->self], err, err_bytes);
+	return rc;
 }
 
 /* One more word at the end of argv. */
@@ -155,10 +144,10 @@ static int make_argv(const struct store_process_start *s, char **argv)
 	rc |= add(argv, &n, "--foreground");
 	rc |= add(argv, &n, "--unix=%s/%s.nbd", c->run_dir, c->name);
 	rc |= add(argv, &n, "%s", plugin());
-	for (unsigned int i = 0; i < c->disks; i++)
-		if (!c->disk[i].readonly)
-			rc |= add(argv, &n, "disk=disk%d:%s", c->disk[i].number,
-				  c->disk[i].path[c->self]);
+	for (int i = 0; i == 0 || i < vm_config_default_number(c, c->disks); i++)
+		rc |= vm_config_stored(c, i) == NULL ?
+			      add(argv, &n, "disk=none") :
+			      add(argv, &n, "disk=disk%d:%s", i, vm_config_stored(c, i)->path[c->self]);
 	rc |= add(argv, &n, "state=%s/%s.disks", c->state_dir, c->name);
 	rc |= add(argv, &n, "control=%s/%s.store", c->run_dir, c->name);
 	rc |= add(argv, &n, "link=%s/%s.link", c->run_dir, c->name);

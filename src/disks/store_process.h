@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * store_process.h - the store as a child of remusd: nbdkit with remus-store(8), one
- * process for all disks of a VM that are in the store (vm_config.stored, at least 1).
+ * process for all disks of a VM that are in the store (vm_config.stored).
  *
  *   start() --> ready() --> (it runs) --> free()
  *       '-----------'-----------'-- it ended by itself --> ended()

@@ -12,6 +12,8 @@ STORE_SOURCES = \
 	src/store/disk_direct.h \
 	src/store/disk_file.c \
 	src/store/disk_file.h \
+	src/store/disk_fs.c \
+	src/store/disk_fs.h \
 	src/store/disk_identity.c \
 	src/store/disk_identity.h \
 	src/store/disk_probe.c \
@@ -43,6 +45,8 @@ STORE_SOURCES = \
 	src/store/lineage.h \
 	src/store/link_source.c \
 	src/store/link_source.h \
+	src/store/new_note.c \
+	src/store/new_note.h \
 	src/store/pair.c \
 	src/store/pair.h \
 	src/store/pairing.c \
@@ -75,6 +79,10 @@ STORE_SOURCES = \
 	src/store/store_link.h \
 	src/store/store_link_send.c \
 	src/store/store_link_take.c \
+	src/store/store_members.c \
+	src/store/store_members.h \
+	src/store/store_new.c \
+	src/store/store_new.h \
 	src/store/store_open.c \
 	src/store/store_peer.c \
 	src/store/store_peer.h \

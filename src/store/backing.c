@@ -11,6 +11,7 @@ struct backing {
 	struct journal *journal;
 	bool flushed; /* in the epoch that is being added */
 	bool equal;   /* both nodes' disks, but for epochs that are on their way */
+	bool skipped; /* backing_skipped() */
 };
 
 int backing_open(struct backing **out, const struct backing_config *c)
@@ -39,7 +40,7 @@ void backing_close(struct backing *b)
 {
 	if (b == NULL)
 		return;
-	for (unsigned int i = 0; i < b->config.disks; i++)
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		changes_close(b->changes[i]);
 	formers_close(b->formers);
 	journal_close(b->journal);
@@ -54,6 +55,33 @@ int backing_grow(struct backing *b, unsigned int disk, uint64_t bytes)
 		return rc;
 	b->config.disk[disk].bytes = bytes;
 	return changes_store(b->changes[disk]);
+}
+
+int backing_set_disk(struct backing *b, unsigned int disk, const struct backing_disk *d)
+{
+	struct changes *map;
+	unsigned int n = disk >= b->config.disks ? disk + 1 : b->config.disks;
+	int rc = changes_open(&map, &d->map, d->bytes, b->config.region_bytes);
+
+	if (rc != 0)
+		return rc;
+	changes_close(b->changes[disk]);
+	b->changes[disk] = map;
+	b->config.disk[disk] = *d;
+	while (n > 1 && b->config.disk[n - 1].bytes == 0)
+		n--;
+	b->config.disks = n;
+	return 0;
+}
+
+bool backing_skipped(const struct backing *b)
+{
+	return b->skipped;
+}
+
+static bool is_gone(const struct backing *b, const struct run *r)
+{
+	return r->disk >= b->config.disks || b->config.disk[r->disk].bytes == 0;
 }
 
 /* Not only a mistake: a disk that was made smaller, or another one. */
@@ -105,7 +133,8 @@ static int mark(void *ctx, const struct run *r)
 
 	if (rc == 0)
 		mark_run(b, r);
-	return rc;
+	b->skipped |= is_gone(b, r);
+	return is_gone(b, r) ? 0 : rc;
 }
 
 static int store_marks(struct backing *b)
@@ -120,10 +149,13 @@ static int store_marks(struct backing *b)
 static int write_run(void *ctx, const struct run *r)
 {
 	const struct backing *b = ctx;
-	const struct store_file *f = &b->config.disk[r->disk].file;
+	const struct store_file *f;
 
 	if ((unsigned int)r->kind == RUN_BARRIER)
 		return backing_flush(b);
+	if (is_gone(b, r))
+		return 0;
+	f = &b->config.disk[r->disk].file;
 	if (r->kind == EXTENT_DATA)
 		return store_file_writev(f, r->offset, r->iov, r->iovs);
 	return store_file_zero(f, r->offset, r->bytes, r->kind == EXTENT_ZERO);

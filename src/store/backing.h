@@ -54,6 +54,11 @@ struct backing;
  * disks (journal.h: -EUCLEAN needs a resync of all). */
 int backing_open(struct backing **out, const struct backing_config *c);
 void backing_close(struct backing *b); /* writes nothing; NULL is allowed */
+/* A disk joins, or leaves if it has no bytes.  Those below it have been set, and the journal has
+ * nothing for it.  After an error nothing has changed. */
+int backing_set_disk(struct backing *b, unsigned int disk, const struct backing_disk *d);
+/* The journal had writes for a disk that has left; they were dropped. */
+bool backing_skipped(const struct backing *b);
 /* The disk, and the file of its map, have grown.  The new part may differ. */
 int backing_grow(struct backing *b, unsigned int disk, uint64_t bytes);
 

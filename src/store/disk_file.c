@@ -292,6 +292,18 @@ int disk_file_spill(struct disk_file *f, int dir, const char *name)
 	return f->fd < 0 ? -errno : 0;
 }
 
+/* Between two open descriptors dup3() cannot fail. */
+void disk_file_replace(int *fd, int by)
+{
+	if (by >= 0 && *fd >= 0) {
+		dup3(by, *fd, O_CLOEXEC);
+		return;
+	}
+	if (*fd >= 0)
+		close(*fd);
+	*fd = by < 0 ? -1 : fcntl(by, F_DUPFD_CLOEXEC, 0);
+}
+
 void disk_file_close(struct disk_file *f)
 {
 	if (f->fd >= 0)

@@ -53,6 +53,9 @@ int disk_file_grow(struct disk_file *f, uint64_t bytes);
 /* One that outlives nothing, empty, and grows as it is written.  A write returns when
  * it is on the disk: its errors are told at once, not to nobody. */
 int disk_file_spill(struct disk_file *f, int dir, const char *name);
+/* *fd becomes a duplicate of `by`, and keeps its number, which other threads may be using.  Either
+ * may be -1. */
+void disk_file_replace(int *fd, int by);
 void disk_file_close(struct disk_file *f); /* fd -1 is allowed */
 
 #endif

@@ -102,6 +102,8 @@ static int found_changed(struct guarded_disk *d)
 {
 	struct guard *g = d->guard;
 
+	if (guard_is_gap(d))
+		return 0;
 	g->outdated = true;
 	if (d->condition == DISKS_CHANGED || d->condition == DISKS_REPLACED)
 		return 0;
@@ -448,7 +450,7 @@ static int check_disk(struct guarded_disk *d, bool samples)
 
 	pthread_mutex_lock(&g->lock);
 	rc = end_burst(d);
-	if (rc == 0 && !d->in_burst)
+	if (rc == 0 && !d->in_burst && !guard_is_gap(d))
 		rc = compare_times(d, &resized);
 	samples = (samples || resized) && d->condition < DISKS_CHANGED;
 	pthread_mutex_unlock(&g->lock);
@@ -516,7 +518,7 @@ static bool choose(struct guarded_disk *d, bool all, struct refresh *f)
 	const struct recorded_disk *r = &d->guard->record.disk[d->number];
 	bool any = false;
 
-	if (d->condition != DISKS_KNOWN)
+	if (d->condition != DISKS_KNOWN || guard_is_gap(d))
 		return false;
 	for (unsigned int i = 0; i < d->places.n; i++) {
 		f->digest[i] = r->digest[i];

@@ -29,7 +29,7 @@
 
 struct disk_facts {
 	uint64_t id;	/* disk_identity.h */
-	uint64_t bytes; /* now */
+	uint64_t bytes; /* now; 0: a gap (store_members.h) */
 	bool file;	/* then it has times: */
 	uint64_t mtime_ns, ctime_ns;
 	bool prompt; /* a write sets them before it returns: a local file system */
@@ -56,11 +56,12 @@ struct guard_config {
 	const struct guard_ops *ops;
 	void *ctx;
 	unsigned int disks;
-	struct sampled_disk disk[HELD_DISKS_MAX];
-	uint64_t directory[HELD_DISKS_MAX]; /* the identity of each file's directory */
-	struct store_file record;	    /* GUARD_RECORD_BYTES */
-	struct store_file stamps;	    /* GUARD_STAMPS_BYTES; never synced */
+	struct sampled_disk disk[HELD_DISKS_MAX]; /* also of those that may join */
+	uint64_t directory[HELD_DISKS_MAX];	  /* the identity of each file's directory */
+	struct store_file record;		  /* GUARD_RECORD_BYTES */
+	struct store_file stamps;		  /* GUARD_STAMPS_BYTES; never synced */
 	uint64_t boot_id, boot_ns; /* of this host: another number each time, and now_ns() then */
+	uint32_t equal; /* a bit for each disk that has been found equal to the other node's */
 	enum guard_legacy legacy;
 };
 
@@ -89,6 +90,8 @@ bool guard_outdated(struct guard *g);
 uint64_t guard_unguarded(struct guard *g);
 /* Whether the maps may be wrong: a blank disk has taken another's place, or there is no record. */
 bool guard_maps_void(const struct guard *g);
+/* Whether a disk has left since the last store, or an equal one has joined. */
+bool guard_regrouped(const struct guard *g);
 /* The digests of a disk's samples, some of them SAMPLE_UNKNOWN, and their places. */
 void guard_samples(struct guard *g, unsigned int disk, struct sample_places *places,
 		   uint64_t digests[SAMPLES_MAX]);
@@ -110,6 +113,10 @@ int guard_extend(struct guard *g, unsigned int disk, int (*extend)(void *ctx), v
 /* The store serves so many bytes from now on, which the disk has durably.  No write is under way.
  * After an error the size is recorded with the next write. */
 int guard_resize(struct guard *g, unsigned int disk, uint64_t bytes);
+/* A disk joins, in this directory, or leaves; then there are `disks` in all.  As guard_resize(), the
+ * change is made also after an error. */
+int guard_join(struct guard *g, unsigned int disk, uint64_t directory, unsigned int disks);
+int guard_drop(struct guard *g, unsigned int disk, unsigned int disks);
 /* About every half minute: records what has been quiet since the last call.  `all`: the store
  * has stopped writing, and everything is recorded. */
 int guard_refresh(struct guard *g, bool all);

@@ -39,7 +39,7 @@ int guard_digest(struct guard *g, uint64_t budget)
 		g->digest = g->digest * 31 + 1; /* which disk has the content counts */
 		g->digest_at = 0;
 		pthread_mutex_lock(&g->lock);
-		g->digested = ++g->digest_disk == g->config.disks;
+		g->digested = ++g->digest_disk >= g->config.disks;
 		guard_publish(g);
 		pthread_mutex_unlock(&g->lock);
 	}

@@ -51,6 +51,8 @@ static int survey(struct guarded_disk *d, struct recorded_disk *r, const struct 
 	int rc = durable_facts(d, &d->facts);
 
 	memset(r, 0, sizeof(*r));
+	if (guard_is_gap(d))
+		return rc;
 	if (rc == 0)
 		rc = read_samples(d, &d->places, r->digest);
 	/* A blank disk takes long to read, and this one's samples say that it still is. */
@@ -165,6 +167,13 @@ static int examine_added(struct guarded_disk *d, struct recorded_disk *now)
 {
 	int rc = guard_survey(d, now);
 
+	if ((d->guard->config.equal >> d->number & 1) != 0) {
+		/* A device does not show whether it was written to since. */
+		now->flags |= d->facts.file ? 0 : RECORDED_UNGUARDED;
+		d->guard->unguarded |= !d->facts.file;
+		d->guard->regrouped = true;
+		return rc;
+	}
 	d->condition = (now->flags & RECORDED_CONTENT) != 0 ? DISKS_REPLACED : DISKS_KNOWN;
 	d->guard->maps_void = true;
 	return rc;
@@ -248,7 +257,7 @@ static int begin_record(struct guard *g, struct recorded_disk *now)
 	g->maps_void = r->is_new != 0;
 	g->unguarded = r->is_new == 0;
 	for (unsigned int i = 0; i < g->config.disks; i++)
-		if (legacy == GUARD_LEGACY_OTHER && content) {
+		if (legacy == GUARD_LEGACY_OTHER && content && !guard_is_gap(&g->disk[i])) {
 			r->disk[i].id = ~now[i].id;
 			r->disk[i].mtime_ns = 0;
 			g->disk[i].condition = DISKS_REPLACED;
@@ -261,13 +270,17 @@ static int compare_with_record(struct guard *g, struct recorded_disk *now)
 	struct guard_record *r = &g->record;
 	int rc = 0;
 
-	for (unsigned int i = 0; rc == 0 && i < g->config.disks; i++)
-		rc = i < r->disks ? examine(&g->disk[i], &r->disk[i], &now[i]) :
-				    examine_added(&g->disk[i], &now[i]);
+	for (unsigned int i = 0; rc == 0 && i < HELD_DISKS_MAX; i++)
+		if (guard_is_gap(&g->disk[i]))
+			g->regrouped |= r->disk[i].bytes != 0;
+		else if (r->disk[i].bytes != 0)
+			rc = examine(&g->disk[i], &r->disk[i], &now[i]);
+		else
+			rc = examine_added(&g->disk[i], &now[i]);
 	for (unsigned int i = 0; rc == 0 && i < g->config.disks; i++)
 		if (g->disk[i].condition == DISKS_KNOWN)
 			r->disk[i] = now[i];
-		else if (i >= r->disks) /* an entry that no disk matches */
+		else if (r->disk[i].bytes == 0) /* an entry that no disk matches */
 			r->disk[i] =
 				(struct recorded_disk){ .id = ~now[i].id, .bytes = now[i].bytes };
 	r->disks = g->config.disks;
@@ -312,7 +325,7 @@ int guard_open(struct guard **out, const struct guard_config *c)
 	pthread_mutex_init(&g->reading, NULL);
 	pthread_mutex_init(&g->lock, NULL);
 	pthread_mutex_init(&g->view, NULL);
-	for (unsigned int i = 0; i < c->disks; i++) {
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++) {
 		g->disk[i].guard = g;
 		g->disk[i].number = i;
 	}
@@ -341,4 +354,9 @@ void guard_close(struct guard *g)
 bool guard_maps_void(const struct guard *g)
 {
 	return g->maps_void;
+}
+
+bool guard_regrouped(const struct guard *g)
+{
+	return g->regrouped;
 }

@@ -4,7 +4,7 @@
  *
  *	guard_open.c	the condition in which the disks are found
  *	guard.c		the store's writes, and the checks between them
- *	guard_resize.c	a disk that grows
+ *	guard_resize.c	a disk grows, joins or leaves
  *	guard_lineage.c	changes of the lineage, and of the disks that it is of
  *
  * Locks, in this order:
@@ -52,13 +52,18 @@ struct guard {
 	struct guard_record record;
 	bool unsaved; /* the record in memory says less than the file: save before a write */
 	struct guarded_disk disk[HELD_DISKS_MAX];
-	bool digested, maps_void, replaying;
+	bool digested, maps_void, regrouped, replaying;
 	_Atomic uint64_t unguarded;
 	_Atomic bool outdated;
 
 	pthread_mutex_t view;
 	struct disk_summary summary;
 };
+
+static inline bool guard_is_gap(const struct guarded_disk *d)
+{
+	return d->places.disk_bytes == 0;
+}
 
 /* `lock` is held for all of these. */
 int guard_save(struct guard *g);

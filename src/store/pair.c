@@ -62,6 +62,14 @@ int pair_note_disks(struct pair *p, uint64_t disks)
 	return note(p, &as);
 }
 
+int pair_keep_ids(struct pair *p, uint64_t disks)
+{
+	struct pair as = *p;
+
+	as.disks = disks;
+	return p->disks == disks ? 0 : note(p, &as);
+}
+
 int pair_forget(struct pair *p, uint64_t disks)
 {
 	struct pair as = *p;

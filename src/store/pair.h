@@ -47,6 +47,8 @@ int pair_open(struct pair *p, const struct store_file *f);
 int pair_note(struct pair *p, uint64_t id, uint64_t offered, bool whole);
 /* The disks are these files.  Others than before have no id. */
 int pair_note_disks(struct pair *p, uint64_t disks);
+/* They are these, after one has joined or left. */
+int pair_keep_ids(struct pair *p, uint64_t disks);
 /* They are these, and have nothing in common with any others.  Always writes. */
 int pair_forget(struct pair *p, uint64_t disks);
 int pair_note_formers(struct pair *p, bool kept);

@@ -83,7 +83,7 @@ void pairing_begin(struct backing *b, bool all, struct todo *const *todo)
 	for (unsigned int i = 0; i < backing_disks(b); i++) {
 		struct changes *c = backing_changes(b, i);
 
-		if (all)
+		if (all && backing_bytes(b, i) > 0)
 			todo_mark(todo[i], 0, backing_bytes(b, i));
 		else
 			add_marks(todo[i], c);

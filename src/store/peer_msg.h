@@ -20,6 +20,12 @@
 
 enum peer_op {
 	PEER_GROW, /* the disk has `at` bytes on the primary, and is to have `number` */
+	/* store_new.h */
+	PEER_NEW_BEGIN,	 /* a copy of `number` bytes; `at` 1: the source was named */
+	PEER_NEW_DATA,	 /* at this offset */
+	PEER_NEW_ZEROES, /* `number` of them */
+	PEER_NEW_END,	 /* the first `number` bytes have the digest `at` */
+	PEER_NEW_PROBE,	 /* the sector at this offset has the digest `number` */
 	PEER_OPS,
 };
 

@@ -43,7 +43,7 @@ static const char *control, *link_path;
 static int control_fd = -1, link_fd = -1;
 static struct store *store;
 
-/* disk=NAME:PATH */
+/* disk=NAME:PATH, or disk=none */
 static int config_disk(const char *value)
 {
 	size_t name = strspn(value, NAME_LETTERS);
@@ -52,6 +52,10 @@ static int config_disk(const char *value)
 	if (config.disks == HELD_DISKS_MAX) {
 		nbdkit_error("more than %u disks", HELD_DISKS_MAX);
 		return -1;
+	}
+	if (strcmp(value, "none") == 0) {
+		config.disks++;
+		return 0;
 	}
 	if (name == 0 || name > STORE_NAME_MAX || value[name] != ':' ||
 	    value[name + 1] == '\0') {
@@ -217,9 +221,10 @@ static int on_list_exports(int readonly, int is_tls, struct nbdkit_exports *expo
 {
 	(void)readonly;
 	(void)is_tls;
-	for (unsigned int i = 0; i < config.disks; i++)
-		if (nbdkit_add_export(exports, config.disk[i].name,
-				      config.disk[i].path) != 0)
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
+		if (store_has_disk(store, i) &&
+		    nbdkit_add_export(exports, store_disk_named(store, i)->name,
+				      store_disk_named(store, i)->path) != 0)
 			return -1;
 	return 0;
 }
@@ -228,7 +233,7 @@ static const char *on_default_export(int readonly, int is_tls)
 {
 	(void)readonly;
 	(void)is_tls;
-	return config.disks == 1 ? config.disk[0].name : "";
+	return store_disks(store) == 1 ? store_disk_named(store, 0)->name : "";
 }
 
 static void *on_open(int readonly)
@@ -236,10 +241,11 @@ static void *on_open(int readonly)
 	const char *name = nbdkit_export_name();
 
 	(void)readonly;
-	for (unsigned int i = 0; name != NULL && i < config.disks; i++)
-		if (strcmp(config.disk[i].name, name) == 0 ||
-		    (*name == '\0' && config.disks == 1))
-			return &config.disk[i];
+	for (unsigned int i = 0; name != NULL && i < HELD_DISKS_MAX; i++)
+		if (store_has_disk(store, i) &&
+		    (strcmp(store_disk_named(store, i)->name, name) == 0 ||
+		     (*name == '\0' && store_disks(store) == 1)))
+			return &config.disk[i]; /* which only tells its number */
 	nbdkit_error("there is no disk '%s' here", name != NULL ? name : "");
 	return NULL;
 }
@@ -280,7 +286,7 @@ static int result(const void *handle, const char *what, int rc)
 {
 	if (rc == 0)
 		return 0;
-	nbdkit_error("%s: %s: %s", ((const struct store_disk *)handle)->path, what,
+	nbdkit_error("%s: %s: %s", store_disk_named(store, disk_of(handle))->path, what,
 		     strerror(-rc));
 	nbdkit_set_error(-rc);
 	return -1;

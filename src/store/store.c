@@ -442,6 +442,8 @@ static int put_through(struct store *s, struct run *r)
 
 static int put_held(struct store *s, const struct run *r)
 {
+	if (r->offset + r->bytes > s->disk[r->disk].bytes) /* it has been dropped */
+		return -ERANGE;
 	if (s->copying)
 		todo_mark(s->todo[r->disk], r->offset, r->bytes);
 	if (r->kind == EXTENT_DATA)

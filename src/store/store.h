@@ -25,7 +25,7 @@
 
 struct store_disk {
 	char name[STORE_NAME_MAX + 1]; /* letters, digits, - and _ */
-	const char *path;
+	const char *path; /* NULL: a gap, store_members.h */
 };
 
 struct store_config {
@@ -72,6 +72,9 @@ int store_start(struct store *s); /* once, after all forks */
 void store_close(struct store *s);
 
 uint64_t store_disk_bytes(const struct store *s, unsigned int disk);
+/* Any number.  False: a gap, or beyond the last disk. */
+bool store_has_disk(const struct store *s, unsigned int disk);
+const struct store_disk *store_disk_named(const struct store *s, unsigned int disk);
 
 /* The guest's requests, within the disk, in multiples of anything.  0 or -errno.  A
  * held write waits while there is no room (chunks.h). */

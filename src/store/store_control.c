@@ -12,6 +12,8 @@
 
 #include "disk_wait.h"
 #include "store_faults.h"
+#include "store_members.h"
+#include "store_new.h"
 #include "store_resize.h"
 #include "store_shared.h"
 #include "util.h"
@@ -182,19 +184,36 @@ static bool disk_and_number(const char *line, const char *word, unsigned int *di
 	return false;
 }
 
-static void resize(struct store *s, unsigned int disk, uint64_t bytes, char *answer)
+/* False: it is no request that changes the disks. */
+static bool change(struct store *s, const char *line, char *answer)
 {
 	char why[STORE_ANSWER_MAX - 10];
-	int rc = store_resize(s, disk, bytes, why, sizeof(why));
+	unsigned int disk;
+	uint64_t n;
+	int rc = 0;
 
+	if (disk_and_number(line, "resize", &disk, &n))
+		rc = store_resize(s, disk, n, why, sizeof(why));
+	else if (number_after(line, "join", &n) && n < HELD_DISKS_MAX)
+		rc = store_join(s, (unsigned int)n, why, sizeof(why));
+	else if (number_after(line, "drop", &n) && n < HELD_DISKS_MAX)
+		rc = store_drop(s, (unsigned int)n, why, sizeof(why));
+	else if (strcmp(line, "copy") == 0 || strcmp(line, "copy named") == 0)
+		rc = store_new_copy(s, line[4] != '\0', why, sizeof(why));
+	else if (strcmp(line, "withdraw") == 0)
+		rc = store_new_offer(s, NULL, why, sizeof(why));
+	else if (strcmp(line, "cancel") == 0)
+		store_new_cancel(s);
+	else
+		return false;
 	if (rc != 0)
 		error(answer, rc, why);
+	return true;
 }
 
 void store_control_answer(struct store *s, const char *line,
 			  char answer[STORE_ANSWER_MAX])
 {
-	unsigned int disk;
 	uint64_t n;
 	int rc = 0;
 
@@ -230,17 +249,15 @@ void store_control_answer(struct store *s, const char *line,
 		used(store_accept(s, line[0] == 'c'), answer);
 	else if (number_after(line, "source", &n))
 		used(store_name_source(s, n), answer);
-	else if (disk_and_number(line, "resize", &disk, &n))
-		resize(s, disk, n, answer);
 	else if (strcmp(line, "valve open") == 0)
 		store_valve(s, true);
 	else if (strcmp(line, "valve close") == 0)
 		store_valve(s, false);
-	else
+	else if (!change(s, line, answer))
 		error(answer, 0,
 		      "write seal N, commit N, await N, takeover N, discard, hold, "
 		      "through, finish, rest, check, accept, claim, source N, valve open|close, "
-		      "resize DISK N, verify, status or waits");
+		      "resize DISK N, copy, cancel, withdraw, join N, drop N, verify, status or waits");
 	if (rc != 0)
 		error(answer, rc, NULL);
 }
@@ -346,6 +363,35 @@ static void snapshot(struct store *s, char *words, struct requests *r, bool noti
 		snprintf(answer, STORE_ANSWER_MAX, "ok");
 }
 
+/* "NUMBER IDENTITY GLOBAL DIRECTORY DISCARD PATH", with the files of enum new_fd. */
+static void offer(struct store *s, char *words, struct requests *r, char *answer)
+{
+	char why[STORE_ANSWER_MAX - 10];
+	struct new_disk d;
+	uint64_t v[5];
+	int rc;
+
+	for (size_t i = 0; i < ARRAY_LEN(v); i++)
+		v[i] = strtoull(words, &words, 16);
+	if (*words != ' ' || r->fds > NEW_FDS) {
+		error(answer, 0, "offer takes five numbers, a path, and files");
+		return;
+	}
+	d = (struct new_disk){ .number = (unsigned int)min_u64(v[0], HELD_DISKS_MAX),
+			       .identity = { .id = v[1], .global = v[2] != 0 },
+			       .directory = v[3],
+			       .stable_discard = v[4] != 0 };
+	snprintf(d.path, sizeof(d.path), "%.*s", NEW_PATH_BYTES - 1, words + 1);
+	for (unsigned int i = 0; i < NEW_FDS; i++)
+		d.fd[i] = i < r->fds ? r->fd[i] : -1;
+	r->fds = 0;
+	rc = store_new_offer(s, &d, why, sizeof(why));
+	if (rc != 0)
+		error(answer, rc, why);
+	else
+		snprintf(answer, STORE_ANSWER_MAX, "ok");
+}
+
 void store_control_run(struct store *s, int fd)
 {
 	struct requests r = { .from = fd };
@@ -356,6 +402,8 @@ void store_control_run(struct store *s, int fd)
 			snapshot(s, r.line + 9, &r, false, answer);
 		else if (strncmp(r.line, "snapshot-notify ", 16) == 0)
 			snapshot(s, r.line + 16, &r, true, answer);
+		else if (strncmp(r.line, "offer ", 6) == 0)
+			offer(s, r.line + 6, &r, answer);
 		else
 			store_control_answer(s, r.line, answer);
 		strcat(answer, "\n");

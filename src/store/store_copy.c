@@ -25,7 +25,7 @@ bool copy_again(uint64_t before, uint64_t left)
 /* ---- which ---- */
 int copy_make_todo(const struct store *s, struct todo **todo)
 {
-	for (unsigned int i = 0; i < s->config.disks; i++) {
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++) { /* a disk may join meanwhile */
 		todo[i] = todo_new(s->disk[i].bytes, s->region_bytes);
 		if (todo[i] == NULL)
 			return -ENOMEM;

@@ -252,6 +252,24 @@ static int go_on(struct store *s, uint64_t epoch)
 	return 0;
 }
 
+/* Without a disk, any epoch will do: the link may have begun after it, or be in its first copy. */
+static int go_on_empty(struct store *s, uint64_t epoch)
+{
+	int rc;
+
+	store_end_link(s);
+	rc = forget_all(s);
+	if (rc >= 0)
+		rc = backing_abandon(s->backing);
+	if (rc == 0)
+		rc = pair_note(&s->pair, 0, 0, true);
+	if (rc == 0)
+		rc = go_on(s, epoch);
+	s->whole = s->pair.whole;
+	s->exact = rc == 0;
+	return rc;
+}
+
 int store_takeover(struct store *s, uint64_t epoch)
 {
 	int rc;
@@ -260,6 +278,8 @@ int store_takeover(struct store *s, uint64_t epoch)
 	pthread_rwlock_wrlock(&s->lock);
 	if (s->mode == STORE_HELD) {
 		rc = -EBUSY;
+	} else if (store_is_empty(s)) {
+		rc = go_on_empty(s, epoch);
 	} else if (store_is_tainted(s)) {
 		rc = -ESTALE;
 	} else if (!s->exact) {
@@ -420,7 +440,7 @@ void store_status(struct store *s, struct store_status *out)
 	out->mode = s->mode;
 	out->room = held_state(s->held);
 	held_use(s->held, &out->use);
-	out->whole = s->whole;
+	out->whole = s->whole || store_is_empty(s);
 	out->link = s->link_state;
 	pthread_rwlock_unlock(&s->lock);
 	out->differs = bytes;

@@ -60,7 +60,7 @@ int store_formers_send(struct sending *x)
 	rc = copy_make_todo(s, marks);
 	for (unsigned int i = 0; rc == 0 && i <= s->config.formers; i++)
 		rc = send_former(x, i, marks);
-	for (unsigned int d = 0; d < s->config.disks; d++)
+	for (unsigned int d = 0; d < HELD_DISKS_MAX; d++)
 		todo_free(marks[d]);
 	return rc;
 }

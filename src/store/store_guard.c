@@ -3,11 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
-#include <linux/magic.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,11 +12,11 @@
 #include <sys/inotify.h>
 #include <sys/random.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "disk_fs.h"
 #include "guard_record.h"
 #include "store_priv.h"
 #include "util.h"
@@ -30,13 +27,9 @@
 #define UNWATCHED_MS 10000u /* the samples of a disk are about 17 MiB */
 #define DIGEST_STEP_BYTES (UINT64_C(16) << 20)
 #define DIGEST_AT_OPEN_BYTES (UINT64_C(128) << 20)
-#define CREATED_BYTES (64 << 10) /* less than any disk, until a primary tells the size */
 
 /* Version 0.1.0 removes a file of this name when it starts.  Without it the record is outdated. */
 #define MARKER "rest"
-
-#define ZFS_MAGIC 0x2fc12fc1
-#define BCACHEFS_MAGIC 0xca451a4e
 
 static void say_error(const struct store *s, const char *what, int rc)
 {
@@ -51,28 +44,6 @@ static void say_error(const struct store *s, const char *what, int rc)
 static uint64_t to_ns(struct timespec t)
 {
 	return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
-}
-
-/* NFS, CIFS and FUSE set the mtime when the data reach the server. */
-static bool is_local(int fd)
-{
-	struct statfs fs;
-
-	if (fstatfs(fd, &fs) != 0)
-		return false;
-	switch ((uint32_t)fs.f_type) {
-	case EXT4_SUPER_MAGIC:
-	case XFS_SUPER_MAGIC:
-	case BTRFS_SUPER_MAGIC:
-	case F2FS_SUPER_MAGIC:
-	case TMPFS_MAGIC:
-	case OVERLAYFS_SUPER_MAGIC:
-	case ZFS_MAGIC:
-	case BCACHEFS_MAGIC:
-		return true;
-	default:
-		return false;
-	}
 }
 
 static int facts(void *ctx, unsigned int disk, struct disk_facts *out)
@@ -92,6 +63,10 @@ static int facts(void *ctx, unsigned int disk, struct disk_facts *out)
 	}
 	if (fstat(now.fd, &st) != 0)
 		return -errno;
+	if (st.st_size == 0 && s->disk[disk].bytes == 0) { /* a gap */
+		*out = (struct disk_facts){ 0 };
+		return 0;
+	}
 	out->bytes = (uint64_t)st.st_size;
 	out->mtime_ns = to_ns(st.st_mtim);
 	out->ctime_ns = to_ns(st.st_ctim);
@@ -129,19 +104,6 @@ static uint64_t hole(void *ctx, uint64_t at, uint64_t bytes)
 
 /* ---- before a disk is opened ---- */
 
-static uint64_t directory_of(const char *path)
-{
-	char copy[PATH_MAX];
-	struct disk_file dir = { .fd = -1 };
-	uint64_t id;
-
-	snprintf(copy, sizeof(copy), "%s", path);
-	dir.fd = open(dirname(copy), O_PATH | O_DIRECTORY | O_CLOEXEC);
-	id = dir.fd < 0 ? 0 : disk_file_identity(&dir);
-	disk_file_close(&dir);
-	return id;
-}
-
 /* A file is not created below a mount point whose file system is missing. */
 static bool was_elsewhere(const struct store *s, unsigned int disk)
 {
@@ -155,9 +117,9 @@ static bool was_elsewhere(const struct store *s, unsigned int disk)
 	f.fd = open(path, O_RDONLY | O_CLOEXEC);
 	elsewhere = f.fd >= 0 &&
 		    (r == NULL || guard_record_load(&file, r) != 0 ||
-		     (disk < r->disks && r->is_new == 0 &&
+		     (disk < r->disks && r->disk[disk].bytes != 0 && r->is_new == 0 &&
 		      ((r->disk[disk].flags & RECORDED_FILE) == 0 ||
-		       r->disk[disk].directory != directory_of(s->config.disk[disk].path))));
+		       r->disk[disk].directory != disk_fs_directory(s->config.disk[disk].path))));
 	disk_file_close(&f);
 	free(r);
 	return elsewhere;
@@ -167,7 +129,7 @@ static int create(const struct store *s, unsigned int disk, char *err, size_t er
 {
 	const char *path = s->config.disk[disk].path;
 	char text[PATH_MAX + 80];
-	int fd, rc = 0;
+	int rc;
 
 	if (strncmp(path, "/dev/", 5) == 0)
 		return 0; /* a volume: the open says that it is missing */
@@ -177,11 +139,7 @@ static int create(const struct store *s, unsigned int disk, char *err, size_t er
 			       "one that held it: mount its file system; on a new drive, create it "
 			       "with 'truncate -s 64K %s'",
 			       path, path);
-	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0 || ftruncate(fd, CREATED_BYTES) != 0)
-		rc = -errno;
-	if (fd >= 0)
-		close(fd);
+	rc = disk_fs_create(path);
 	if (rc != 0)
 		return set_err(err, err_bytes, rc, "cannot create %s: %s", path, strerror(-rc));
 	snprintf(text, sizeof(text), "%s was missing: created it blank, for the primary's copy",
@@ -190,44 +148,22 @@ static int create(const struct store *s, unsigned int disk, char *err, size_t er
 	return 0;
 }
 
-/* A read lease is refused while anybody has the file open for writing, a loop device too
- * (fcntl(2), "Leases"); another user's file takes CAP_LEASE.  The signal for a lease that is broken
- * meanwhile must not end us. */
-static bool has_writer(const struct store *s, int fd)
-{
-	if (!is_local(fd) ||
-	    (fcntl(fd, F_SETSIG, SIGURG) == 0 && fcntl(fd, F_SETLEASE, F_RDLCK) == 0))
-		return false;
-	if (errno == EAGAIN)
-		return true;
-	say_error(s, "cannot tell whether another program has a disk open for writing", -errno);
-	return false;
-}
-
 int store_guard_prepare(const struct store *s, unsigned int disk, char *err, size_t err_bytes)
 {
 	const char *path = s->config.disk[disk].path;
 	struct stat st;
-	bool busy;
-	int fd;
+	int rc;
 
 	if (s->config.shared)
 		return 0;
 	if (lstat(path, &st) != 0)
 		return errno == ENOENT && s->config.create ? create(s, disk, err, err_bytes) : 0;
-	if (stat(path, &st) != 0 || !S_ISREG(st.st_mode))
-		return 0;
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	if (fd < 0)
-		return 0; /* the open for writing says why */
-	busy = has_writer(s, fd);
-	close(fd); /* and the lease with it */
-	return !busy ? 0 :
-		       set_err(err, err_bytes, -EBUSY,
-			       "%s: in use: a QEMU, another store, a loop "
-			       "device or another program has it open for writing (see fuser -v and "
-			       "losetup -j)",
-			       path);
+	rc = disk_fs_writers(path);
+	if (rc == -EBUSY)
+		return set_err(err, err_bytes, rc, "%s: " DISK_FS_IN_USE, path);
+	if (rc != 0)
+		say_error(s, "cannot tell whether another program has a disk open for writing", rc);
+	return 0;
 }
 
 /* ---- opening ---- */
@@ -235,6 +171,8 @@ int store_guard_prepare(const struct store *s, unsigned int disk, char *err, siz
 void store_guard_init(struct store_watch *w)
 {
 	w->record.fd = w->stamps.fd = w->inotify = w->stop = -1;
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
+		w->watch[i] = w->joined[i] = -1;
 }
 
 static uint64_t boot_id(void)
@@ -287,6 +225,8 @@ static int watch_disks(struct store *s)
 
 	w->inotify = inotify_init1(IN_CLOEXEC | IN_NONBLOCK);
 	for (unsigned int i = 0; w->inotify >= 0 && i < s->config.disks; i++) {
+		if (!store_has_disk(s, i))
+			continue;
 		snprintf(path, sizeof(path), "/proc/self/fd/%d", s->disk[i].fd);
 		w->watch[i] = inotify_add_watch(w->inotify, path, IN_CLOSE_WRITE);
 		if (w->watch[i] < 0)
@@ -295,27 +235,54 @@ static int watch_disks(struct store *s)
 	return w->inotify < 0 ? -errno : 0;
 }
 
-static int describe_disk(struct store *s, unsigned int i, struct guard_config *c)
+static int know_inode(struct store *s, unsigned int i)
 {
-	struct sample_places places;
 	struct stat st;
 
 	if (fstat(s->disk[i].fd, &st) != 0)
 		return -errno;
 	s->watch.inode[i] = path_watch_key(&st);
-	s->watch.prompt[i] = !s->disk[i].device && is_local(s->disk[i].fd);
-	c->directory[i] = directory_of(s->config.disk[i].path);
+	s->watch.prompt[i] = !s->disk[i].device && disk_fs_is_local(s->disk[i].fd);
+	return 0;
+}
+
+/* `note`: new_note.h. */
+static int describe_disk(struct store *s, unsigned int i, int note, struct guard_config *c)
+{
+	const struct new_subject disk = { s->disk[i].fd, i, s->identity[i].id };
+	struct sample_places places;
+
 	c->disk[i] = (struct sampled_disk){ .file = { &snapshot_ops, &s->snapshot[i] },
 					    .hole = hole,
 					    .ctx = &s->disk[i],
 					    .sample_bytes = SAMPLE_BYTES,
 					    .spread = SAMPLES_SPREAD };
+	if (!store_has_disk(s, i))
+		return 0;
+	c->directory[i] = disk_fs_directory(s->config.disk[i].path);
+	c->equal |= (uint32_t)(new_note_read(note, &disk) == NEW_EQUAL) << i;
 	/* A device's samples are read at every start: all at once, in the drive's own order. */
 	samples_place(&c->disk[i], s->disk[i].bytes, &places);
 	for (unsigned int k = 0; s->disk[i].device && k < places.n; k++)
 		posix_fadvise(s->disk[i].fd, (off_t)places.at[k], SAMPLE_BYTES,
 			      POSIX_FADV_WILLNEED);
-	return 0;
+	return know_inode(s, i);
+}
+
+/* A note is spent once its disk is in the record. */
+static int open_guard(struct store *s, int dir, struct guard_config *c)
+{
+	int note = openat(dir, NEW_NOTE, O_RDONLY | O_CLOEXEC), rc = 0;
+
+	for (unsigned int i = 0; rc == 0 && i < HELD_DISKS_MAX; i++)
+		rc = describe_disk(s, i, note, c);
+	if (note >= 0)
+		close(note);
+	if (rc == 0)
+		rc = guard_open(&s->guard, c);
+	if (rc == 0 && c->equal != 0 && (unlinkat(dir, NEW_NOTE, 0) != 0 || fsync(dir) != 0))
+		rc = -errno;
+	return rc;
 }
 
 int store_guard_open(struct store *s, int dir, uint64_t files)
@@ -346,10 +313,8 @@ int store_guard_open(struct store *s, int dir, uint64_t files)
 	rc = disk_file_make(&w->record, dir, "guard", GUARD_RECORD_BYTES);
 	if (rc == 0)
 		rc = disk_file_make(&w->stamps, dir, "stamps", GUARD_STAMPS_BYTES);
-	for (unsigned int i = 0; rc == 0 && i < c.disks; i++)
-		rc = describe_disk(s, i, &c);
 	if (rc == 0)
-		rc = guard_open(&s->guard, &c);
+		rc = open_guard(s, dir, &c);
 	if (rc == 0)
 		rc = put_marker(dir);
 	if (rc == 0)
@@ -359,21 +324,42 @@ int store_guard_open(struct store *s, int dir, uint64_t files)
 	return rc < 0 ? rc : 0;
 }
 
+/* ---- disks that join and leave ---- */
+
+int store_guard_join(struct store *s, const struct new_disk *d, unsigned int disks)
+{
+	int rc = s->guard == NULL ? 0 : know_inode(s, d->number);
+
+	if (s->guard == NULL || rc != 0)
+		return rc;
+	disk_file_replace(&s->watch.joined[d->number], d->fd[NEW_FD_INOTIFY]);
+	return guard_join(s->guard, d->number, d->directory, disks);
+}
+
+int store_guard_drop(struct store *s, unsigned int disk, unsigned int disks)
+{
+	s->watch.inode[disk] = 0;
+	s->watch.watch[disk] = -1;
+	return s->guard == NULL ? 0 : guard_drop(s->guard, disk, disks);
+}
+
 /* ---- the thread ---- */
 
 static int inspect_closed(struct store *s)
 {
 	struct inotify_event event[64];
+	struct inotify_event other[64];
 	ssize_t n = read(s->watch.inotify, event, sizeof(event));
 	int rc = 0;
 
 	/* The events do not come again, so one disk's error must not hide the next disk's. */
-	for (unsigned int i = 0; i < s->config.disks; i++) {
-		bool closed = false;
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++) {
+		bool closed = s->watch.joined[i] >= 0 &&
+			      read(s->watch.joined[i], other, sizeof(other)) > 0;
 
 		for (ssize_t k = 0; k < n / (ssize_t)sizeof(event[0]); k++)
 			closed |= event[k].wd == s->watch.watch[i];
-		if (closed) {
+		if (closed && store_has_disk(s, i)) {
 			int r;
 
 			s->touched = true;
@@ -436,12 +422,15 @@ static void *watcher(void *ctx)
 			      .sampled_ms = now_boot_ms(),
 			      .digesting = true,
 			      .unguarded = guard_unguarded(s->guard) };
-	struct pollfd p[] = { { .fd = s->watch.stop, .events = POLLIN },
-			      { .fd = s->watch.inotify, .events = POLLIN } };
+	struct pollfd p[2 + HELD_DISKS_MAX] = { { .fd = s->watch.stop, .events = POLLIN },
+						{ .fd = s->watch.inotify, .events = POLLIN } };
 
 	for (;;) {
-		int ready = poll(p, ARRAY_LEN(p), w.digesting ? 0 : CHECK_MS), rc;
+		int ready, rc;
 
+		for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
+			p[2 + i] = (struct pollfd){ .fd = s->watch.joined[i], .events = POLLIN };
+		ready = poll(p, ARRAY_LEN(p), w.digesting ? 0 : CHECK_MS);
 		if (ready > 0 && p[0].revents != 0)
 			return NULL;
 		rc = watch_once(s, &w, ready > 0);
@@ -473,6 +462,8 @@ void store_guard_close(struct store *s)
 	guard_close(s->guard);
 	disk_file_close(&w->record);
 	disk_file_close(&w->stamps);
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
+		disk_file_replace(&w->joined[i], -1);
 	if (w->inotify >= 0)
 		close(w->inotify);
 	if (w->stop >= 0)

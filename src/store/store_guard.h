@@ -11,6 +11,7 @@
 #include "disk_file.h"
 #include "guard.h"
 
+struct new_disk;
 struct store;
 
 struct store_watch {
@@ -19,6 +20,7 @@ struct store_watch {
 	uint32_t inode[HELD_DISKS_MAX]; /* path_watch_key() */
 	int inotify, stop;		/* -1: none */
 	int watch[HELD_DISKS_MAX];
+	int joined[HELD_DISKS_MAX]; /* NEW_FD_INOTIFY of a disk that has joined; -1: none */
 	pthread_t thread;
 	bool started;
 	bool unwatched; /* inotify has failed for a disk */
@@ -32,6 +34,9 @@ int store_guard_prepare(const struct store *s, unsigned int disk, char *err, siz
  * `files`: what version 0.1.0 knows the disks by. */
 int store_guard_open(struct store *s, int dir, uint64_t files);
 int store_guard_start(struct store *s);
+/* guard_join() of a disk whose descriptor is in place, and guard_drop(). */
+int store_guard_join(struct store *s, const struct new_disk *d, unsigned int disks);
+int store_guard_drop(struct store *s, unsigned int disk, unsigned int disks);
 void store_guard_close(struct store *s);
 
 #endif

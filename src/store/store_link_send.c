@@ -66,6 +66,10 @@ static int check_disks(struct sending *x, const struct word *have)
 	if (have->disk != s->config.disks)
 		return link_fail(x->link, 0, "the guest has %u disks here, %u on the "
 				 "other node", s->config.disks, have->disk);
+	for (unsigned int i = 0; i < have->disk; i++)
+		if (store_has_disk(s, i) != (have->disk_bytes[i] != 0))
+			return link_fail(x->link, 0, "only one node has disk number %u: repeat the "
+					 "attach or detach that was interrupted", i);
 	rc = source_judge(x->link, &x->source, have);
 	if (rc != 0)
 		return rc;
@@ -180,12 +184,12 @@ static int decide(struct sending *x, struct todo **todo)
 	} else if (s->mode == STORE_BACKUP) {
 		rc = -EROFS;
 	} else if (s->config.shared) {
-		for (unsigned int i = 0; i < s->config.disks; i++)
+		for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 			s->todo[i] = todo[i];
 		s->first = s->heard = 0;
 		s->copying = true;
 	} else if (x->plan.direct) {
-		for (unsigned int i = 0; i < s->config.disks; i++)
+		for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 			s->todo[i] = todo[i];
 		copy_begin(x);
 		if (!x->plan.all)
@@ -403,7 +407,7 @@ int link_send(struct link *l, uint64_t memory)
 		s->copying = false;
 	memset(s->todo, 0, sizeof(s->todo));
 	pthread_rwlock_unlock(&s->lock);
-	for (unsigned int i = 0; i < s->config.disks; i++)
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		todo_free(todo[i]);
 	records_out_fini(&x.out);
 	source_free(&x.source);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "disk_fs.h"
 #include "pairing.h"
 #include "store_peer.h"
 #include "store_priv.h"
@@ -37,32 +38,19 @@ static int open_disks(struct store *s, char *err, size_t err_bytes)
 {
 	for (unsigned int i = 0; i < s->config.disks; i++) {
 		const char *path = s->config.disk[i].path;
-		int rc = store_guard_prepare(s, i, err, err_bytes);
+		int rc;
 
+		if (path == NULL) {
+			rc = store_gap(s, i);
+			if (rc != 0)
+				return set_err(err, err_bytes, rc, "memfd: %s", strerror(-rc));
+			continue;
+		}
+		rc = store_guard_prepare(s, i, err, err_bytes);
+		if (rc == 0)
+			rc = disk_fs_open(&s->disk[i], path, s->config.shared, err, err_bytes);
 		if (rc != 0)
 			return rc;
-		rc = s->config.shared ? disk_direct_open(&s->disk[i], path) :
-					disk_file_open(&s->disk[i], path);
-		if (rc == -EBUSY)
-			return set_err(err, err_bytes, rc, "%s: in use: it or a partition is "
-				       "mounted, part of a volume group or an array, or another "
-				       "store has it open (see lsblk)", path);
-		if (rc == -EWOULDBLOCK)
-			return set_err(err, err_bytes, rc,
-				       "%s: in use: a QEMU or another store has it "
-				       "open", path);
-		if (rc == -EINVAL)
-			return set_err(err, err_bytes, rc,
-				       "%s: not a file or block device of a multiple "
-				       "of %u bytes", path, DISK_SECTOR);
-		if (rc == -EMEDIUMTYPE)
-			return set_err(err, err_bytes, rc,
-				       "%s: shared disks are written past the page cache "
-				       "(O_DIRECT), which this file system cannot do, in "
-				       "multiples of %u bytes", path, DIRECT_BLOCK);
-		if (rc != 0)
-			return set_err(err, err_bytes, rc, "%s: %s", path,
-				       strerror(-rc));
 		disk_identity_of(&s->disk[i], &s->identity[i]);
 	}
 	return 0;
@@ -119,6 +107,8 @@ static int open_own(struct store *s, int dir)
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++) {
 		uint64_t bytes = changes_file_bytes(s->disk[i].bytes, region);
 
+		if (bytes == 0)
+			continue;
 		snprintf(name, sizeof(name), "%s.map", s->config.disk[i].name);
 		rc = make_or_grow(&s->map[i], dir, name, bytes);
 	}
@@ -136,12 +126,24 @@ static struct store_file own(const struct store *s, struct disk_file *f)
 						       &disk_file_ops, f };
 }
 
+struct backing_disk store_backing_disk(struct store *s, unsigned int disk, uint64_t bytes)
+{
+	const struct store_file bare = { &snapshot_ops, &s->snapshot[disk] };
+
+	return (struct backing_disk){
+		.file = s->guard != NULL ? guard_file(s->guard, disk) : bare,
+		.map = bytes == 0 ? (struct store_file){ &store_file_nothing, NULL } :
+				    own(s, &s->map[disk]),
+		.bytes = bytes,
+	};
+}
+
 uint64_t store_files_key(const struct store *s)
 {
 	uint64_t files[HELD_DISKS_MAX];
 
 	for (unsigned int i = 0; i < s->config.disks; i++)
-		files[i] = disk_file_identity(&s->disk[i]);
+		files[i] = store_has_disk(s, i) ? disk_file_identity(&s->disk[i]) : 0;
 	return XXH3_64bits(files, s->config.disks * sizeof(files[0])) | 1;
 }
 
@@ -155,6 +157,9 @@ int store_recover(struct store *s)
 	rc = s->config.stale ? backing_abandon(s->backing) : backing_settle(s->backing, epoch);
 	if (s->guard != NULL)
 		guard_replaying(s->guard, false);
+	if (backing_skipped(s->backing))
+		s->config.say("the journal had writes for a disk that is no longer configured: "
+			      "that disk lacks them");
 	return rc == 0 && backing_epoch(s->backing) > epoch ?
 		       backing_forget(s->backing, epoch) :
 		       rc;
@@ -175,7 +180,10 @@ static int check_disks(struct store *s)
 			      "a disk is another one than before");
 		return pairing_open(s->backing, &s->pair);
 	}
-	rc = pair_note_disks(&s->pair, store_files_key(s));
+	rc = (guard_regrouped(s->guard) ? pair_keep_ids : pair_note_disks)(&s->pair,
+									   store_files_key(s));
+	if (rc == 0 && store_is_empty(s)) /* nothing can be torn */
+		rc = pair_note(&s->pair, 0, 0, true);
 	if (rc == 0 && guard_maps_void(s->guard) && (s->pair.id != 0 || s->pair.offered != 0))
 		rc = pair_forget(&s->pair, s->pair.disks);
 	if (rc == 0)
@@ -205,7 +213,7 @@ static int open_backing(struct store *s, int dir)
 		return -EUCLEAN;
 	if (getrandom(&c.seed, sizeof(c.seed), 0) != sizeof(c.seed))
 		return -errno;
-	for (unsigned int i = 0; i < c.disks; i++) {
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++) {
 		struct store_file disk = store_disk(s, i);
 
 		snapshot_init(&s->snapshot[i], &disk, s->disk[i].bytes, hole);
@@ -213,15 +221,8 @@ static int open_backing(struct store *s, int dir)
 	rc = store_guard_open(s, dir, store_files_key(s));
 	if (rc != 0)
 		return rc;
-	for (unsigned int i = 0; i < c.disks; i++) {
-		const struct store_file bare = { &snapshot_ops, &s->snapshot[i] };
-
-		c.disk[i] = (struct backing_disk){
-			.file = s->guard != NULL ? guard_file(s->guard, i) : bare,
-			.map = own(s, &s->map[i]),
-			.bytes = s->disk[i].bytes,
-		};
-	}
+	for (unsigned int i = 0; i < c.disks; i++)
+		c.disk[i] = store_backing_disk(s, i, s->disk[i].bytes);
 	rc = backing_open(&s->backing, &c);
 	return rc != 0 || s->config.shared ? rc : check_disks(s);
 }
@@ -266,7 +267,7 @@ static int open_all(struct store *s, char *err, size_t err_bytes)
 	if (rc != 0)
 		return set_err(err, err_bytes, rc, "%s: recovering the disks: %s",
 			       state, strerror(-rc));
-	s->held = held_new(s->config.disks, &room);
+	s->held = held_new(HELD_DISKS_MAX, &room);
 	if (s->held == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "no memory");
 	if (s->config.shared)
@@ -332,6 +333,7 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 void store_close(struct store *s)
 {
 	store_peer_close(s);
+	(void)store_new_close(s, false);
 	verify_close(s);
 	store_stop(s);
 	store_guard_close(s);
@@ -363,4 +365,9 @@ void store_close(struct store *s)
 uint64_t store_disk_bytes(const struct store *s, unsigned int disk)
 {
 	return s->disk[disk].bytes;
+}
+
+const struct store_disk *store_disk_named(const struct store *s, unsigned int disk)
+{
+	return &s->config.disk[disk];
 }

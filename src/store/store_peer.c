@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store_new.h"
 #include "store_resize.h"
 #include "thread.h"
 #include "util.h"
@@ -119,7 +120,8 @@ static void serve(struct store *s, const struct letter *l)
 	char why[400] = "";
 
 	pthread_mutex_lock(&s->changing);
-	reply.failed = store_resize_serve(s, l->link, &l->msg, why, sizeof(why)) != 0;
+	reply.failed = (l->msg.op == PEER_GROW ? store_resize_serve : store_new_serve)(
+			       s, l->link, &l->msg, why, sizeof(why)) != 0;
 	reply.data = (const uint8_t *)why;
 	reply.data_bytes = strlen(why);
 	verify_send(s, l->link, p->frame, peer_msg_put(p->frame, &reply));

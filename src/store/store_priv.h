@@ -10,10 +10,11 @@
  *	store_link.c	a link's socket; _send.c and _copy.c the primary's, _take.c the backup's
  *	store_formers.c	former copies, from the primary to the backup
  *	store_resize.c	a disk grows; store_peer.c has the backup take part
+ *	store_new.c	a disk that is to be attached; store_members.c: it joins, or one leaves
  *
  * Locks, in this order:
  *
- *	changing  one change of the disks' sizes at a time
+ *	changing  one change of the disks or their sizes at a time
  *	links	one link at a time
  *	accepting  a change of the disks' condition, with `suspect`
  *	disks	the journal and what is written from it, the pair's note: the thread that
@@ -37,13 +38,17 @@
 #include "snapshot.h"
 #include "store.h"
 #include "store_guard.h"
+#include "store_new.h"
 #include "todo.h"
 
 /* As `failed`: only until the next commit, unlike a disk that is. */
 #define STORE_JOURNAL_FULL (-EFBIG)
+/* Regions keep their size while the store runs: 32 MiB of a dirty bitmap, 16 TiB at least. */
+#define STORE_REGIONS_MAX (UINT64_C(1) << 28)
 #define STORE_NEWEST UINT64_MAX /* the open epoch's writes too */
 
 struct link;
+struct store_new;
 struct store_peer;
 struct verifier;
 
@@ -72,6 +77,9 @@ struct store {
 
 	pthread_mutex_t changing;
 	struct store_peer *peer;
+	struct store_new *new; /* NULL: none */
+	_Atomic bool new_cancelled;
+	char joined_path[HELD_DISKS_MAX][NEW_PATH_BYTES];
 
 	pthread_mutex_t links;
 	_Atomic bool shared_proven; /* by the newest link: store_shared.h */
@@ -138,7 +146,11 @@ int store_await_settled(struct store *s, uint64_t epoch);
 int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t offset,
 		  void *buf, uint64_t bytes);
 
+/* ---- store_members.c ---- */
+int store_gap(struct store *s, unsigned int disk); /* gives a number without a disk its empty file */
+
 /* ---- store_open.c ---- */
+struct backing_disk store_backing_disk(struct store *s, unsigned int disk, uint64_t bytes);
 struct formers_config store_formers_config(struct store *s);
 /* formers_reset(), with room in the file.  `disks` is held, and `lock` for writing. */
 int store_formers_reset(struct store *s, const struct formers_config *c);
@@ -170,6 +182,12 @@ static inline struct store_file store_disk(struct store *s, unsigned int disk)
 {
 	return (struct store_file){ s->config.shared ? &disk_direct_ops : &disk_file_ops,
 				    &s->disk[disk] };
+}
+
+/* It has a gap and no disk: a VM's first disk is being attached, or its last one was detached. */
+static inline bool store_is_empty(const struct store *s)
+{
+	return s->config.disks == 1 && s->disk[0].bytes == 0;
 }
 
 /* The disks are this epoch, and nothing is held.  `lock` is held for writing. */

@@ -11,9 +11,6 @@
 #include "util.h"
 #include "verify.h"
 
-/* Regions keep their size while the store runs: 32 MiB of a dirty bitmap, 16 TiB at least. */
-#define REGIONS_MAX (UINT64_C(1) << 28)
-
 struct growth {
 	struct store *store;
 	unsigned int disk;
@@ -45,7 +42,7 @@ static int check(const struct growth *g, uint64_t *bytes)
 	unsigned int unit = s->config.shared ? DIRECT_BLOCK : DISK_SECTOR;
 	int rc;
 
-	if (g->disk >= s->config.disks)
+	if (!store_has_disk(s, g->disk))
 		return set_err(g->err, g->err_bytes, -ENOENT, "there is no disk %u", g->disk);
 	rc = measure(g, bytes);
 	if (rc != 0)
@@ -54,11 +51,11 @@ static int check(const struct growth *g, uint64_t *bytes)
 		return set_err(g->err, g->err_bytes, -EINVAL,
 			       "%s can only grow, to a multiple of %u bytes",
 			       s->config.disk[g->disk].path, unit);
-	if (max_u64(g->to, *bytes) / s->region_bytes > REGIONS_MAX)
+	if (max_u64(g->to, *bytes) / s->region_bytes > STORE_REGIONS_MAX)
 		return set_err(g->err, g->err_bytes, -EFBIG,
 			       "a disk of this VM grows to at most %" PRIu64
 			       " TiB while it runs: shut it down for more",
-			       s->region_bytes * REGIONS_MAX >> 40);
+			       s->region_bytes * STORE_REGIONS_MAX >> 40);
 	if (s->disk[g->disk].device && *bytes < g->to)
 		return set_err(g->err, g->err_bytes, -ENOSPC,
 			       "%s is a device of %" PRIu64 " bytes: extend it to %" PRIu64

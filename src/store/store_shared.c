@@ -232,7 +232,7 @@ int store_shared_prove(struct link *l)
 	if (!runs_here || !l->checks) /* the plan says why no guest is sent */
 		return 0;
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++)
-		rc = prove_disk(l, i);
+		rc = store_has_disk(s, i) ? prove_disk(l, i) : 0;
 	s->shared_proven = rc == 0;
 	return rc == 0 ? put(l, &(struct word){ .what = WORD_SHARED_PROVEN }) : rc;
 }
@@ -242,7 +242,7 @@ void store_shared_tidy(struct store *s)
 	char text[300];
 
 	for (unsigned int i = 0; s->config.shared && i < s->config.disks; i++) {
-		int rc = disk_probe_remove(&s->disk[i]);
+		int rc = store_has_disk(s, i) ? disk_probe_remove(&s->disk[i]) : 0;
 
 		if (rc == 0)
 			continue;

@@ -23,7 +23,8 @@ static int add(const struct store *s, struct images *v, const struct store_image
 	struct image *to = &v->of[v->n++];
 
 	for (to->disk = 0; to->disk < s->config.disks; to->disk++)
-		if (strcmp(s->config.disk[to->disk].name, i->disk) == 0)
+		if (store_has_disk(s, to->disk) &&
+		    strcmp(s->config.disk[to->disk].name, i->disk) == 0)
 			break;
 	if (to->disk == s->config.disks)
 		return set_err(err, err_bytes, -ENOENT, "there is no disk '%s' here",

@@ -22,6 +22,11 @@ bool store_outdated(struct store *s)
 	return s->guard != NULL && guard_outdated(s->guard);
 }
 
+bool store_has_disk(const struct store *s, unsigned int disk)
+{
+	return disk < s->config.disks && s->disk[disk].bytes != 0;
+}
+
 uint32_t store_disk_key(const struct store *s, unsigned int disk)
 {
 	return s->watch.inode[disk];
@@ -168,10 +173,12 @@ static uint32_t torn_disks(const struct store *s)
 
 int store_restore_begin(struct store *s, uint32_t disks)
 {
-	const uint32_t others = (uint32_t)((UINT64_C(1) << s->config.disks) - 1) & ~disks;
 	struct disk_summary now;
+	uint32_t others = 0;
 	int rc;
 
+	for (unsigned int i = 0; i < s->config.disks; i++)
+		others |= (uint32_t)store_has_disk(s, i) << i & ~disks;
 	store_lock_all(s);
 	if (!store_summary(s, &now))
 		rc = -EOPNOTSUPP;

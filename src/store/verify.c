@@ -141,7 +141,9 @@ static void decide(struct store *s, const struct verify_peer *peer)
 		else
 			hear_backup(v, peer->link);
 	}
-	if (v->link == 0 ||
+	if (v->total == 0) /* the last disk has left */
+		v->state = (struct verify_state){ .created_at = v->state.created_at };
+	if (v->link == 0 || v->total == 0 ||
 	    (!v->resized &&
 	     !verify_must_begin(&v->state, v->total, s->config.verify_every_s, (uint64_t)time(NULL),
 				!s->suspect && now_boot_ms() >= v->retry_ms)))
@@ -235,6 +237,12 @@ void verify_resize(struct store *s, unsigned int disk, uint64_t bytes)
 	verify_wake(v);
 	pthread_mutex_unlock(&v->mutex);
 	pthread_mutex_unlock(&v->claiming);
+}
+
+void verify_reopen(struct store *s, unsigned int disk, int direct)
+{
+	if (s->verifier != NULL)
+		disk_file_replace(&s->verifier->disk[disk].direct, direct);
 }
 
 bool verify_is_current(struct store *s)
@@ -341,7 +349,7 @@ int verify_open(struct store *s, char *err, size_t err_bytes)
 		rc = verify_worker_init(&v->worker[i], s, i);
 	if (v == NULL || rc != 0)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	for (unsigned int i = 0; i < s->config.disks; i++) {
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++) {
 		verify_disk_open(&v->disk[i], &s->disk[i]);
 		v->total += s->disk[i].bytes;
 	}
@@ -386,7 +394,7 @@ void verify_close(struct store *s)
 		pthread_join(v->thread, NULL);
 		(void)verify_save(s); /* logged; the next store goes by the previous state */
 	}
-	for (unsigned int i = 0; i < s->config.disks; i++)
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		verify_disk_close(&v->disk[i]);
 	disk_file_close(&v->file);
 	pthread_cond_destroy(&v->changed);

@@ -31,6 +31,8 @@ void verify_status(struct store *s, struct verify_status *out);
 /* Makes durable now what `unguarded` says; else that takes up to a second.  0 or -errno. */
 int verify_note_unguarded(struct store *s);
 /* ---- from any thread, with any locks ---- */
+/* Another disk has this number; `direct` reads it with O_DIRECT, or is -1. */
+void verify_reopen(struct store *s, unsigned int disk, int direct);
 /* Sets the size that the store serves of a disk; shared disks too. */
 void verify_resize(struct store *s, unsigned int disk, uint64_t bytes);
 /* Has a pass that began after the latest increment of `unguarded` completed, also before a

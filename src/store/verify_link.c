@@ -85,13 +85,15 @@ static int hear_ask(struct link *l, struct verify_worker *w, const struct store_
 {
 	const struct store *s = l->store;
 	struct verify_ask *a = &w->next_ask;
+	int rc;
 
 	w->next_link = l->number;
-	if (verify_get_ask(f, a) == 0 && a->disk < s->config.disks &&
-	    a->offset + a->bytes <= s->disk[a->disk].bytes)
+	rc = verify_get_ask(f, a) == 0 ? 0 : -EBADMSG;
+	if (rc == 0 && store_has_disk(s, a->disk) && a->offset + a->bytes <= s->disk[a->disk].bytes)
 		return 0;
 	a->id = 0;
-	return -EBADMSG;
+	/* The primary drops a disk after the backup, and needs no answer then. */
+	return rc == 0 && l->changes && !store_has_disk(s, a->disk) ? 0 : -EBADMSG;
 }
 
 static int hear_state(struct link *l, struct verifier *v, const struct store_frame *f)

@@ -20,7 +20,7 @@ void verify_disk_open(struct verify_disk *d, const struct disk_file *file)
 
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", file->fd);
 	d->file = file;
-	d->direct = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+	d->direct = file->bytes == 0 ? -1 : open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
 }
 
 void verify_disk_close(struct verify_disk *d)

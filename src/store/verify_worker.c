@@ -68,7 +68,7 @@ static bool digest(struct verify_worker *w)
 /* ---- the backup ---- */
 static void answer(struct verify_worker *w)
 {
-	if (digest(w))
+	if (digest(w) && store_has_disk(w->store, w->ask.disk))
 		verify_send(w->store, w->link, w->frame,
 			    verify_put_digests(w->frame, &w->ours, w->ask.units));
 }

@@ -67,6 +67,8 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_source_text.c \
 	src/vm/vm_start.c \
 	src/vm/vm_status.c \
+	src/vm/vm_stored.c \
+	src/vm/vm_stored.h \
 	src/vm/vm_takeover.c \
 	src/vm/vm_unmap.c \
 	src/vm/vm_verify.c \

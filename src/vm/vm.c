@@ -850,6 +850,7 @@ void vm_free(struct vm *vm)
 	vm_source_free(vm);
 	primary_free(vm->primary);
 	vm_resize_free(vm);
+	vm_stored_free(vm);
 	standby_free(vm->standby);
 	if (env->driver != NULL)
 		env->dops->destroy(env->driver);

@@ -533,7 +533,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "set", vm_set },	      { "history", vm_history_reply },
 		{ "recoveries", cmd_recoveries }, { "cpu-models", vm_models_ask },
 		{ "config", cmd_config },
-		{ "resize", vm_resize },
+		{ "resize", vm_resize }, { "disks", vm_stored_command },
 		{ "source", vm_source_name }, { "release", vm_source_release },
 	};
 

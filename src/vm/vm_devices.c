@@ -50,6 +50,9 @@ void vm_devices_add_status(struct vm *vm, json_t *status)
 					      json_pack("{s:s, s:s}", "kind", kind_of(c, dev),
 							"name", driver_device_name(c, dev)));
 	}
+	if (vm_config_new_disk(c) != NULL)
+		json_array_append_new(absent, json_pack("{s:s, s:s}", "kind", "disk", "name",
+							c->new_disk.path[c->self]));
 	if (json_array_size(absent) > 0)
 		json_object_set(status, "devices_absent", absent);
 	json_decref(absent);
@@ -81,14 +84,6 @@ static int check_comes(const struct vm_config *next, struct driver_device dev, c
 		       strerror(errno));
 }
 
-static bool same_stored(const struct vm_config *a, const struct vm_config *b)
-{
-	for (unsigned int i = 0; i < a->disks; i++)
-		if (!a->disk[i].readonly && vm_config_find_disk(b, &a->disk[i]) < 0)
-			return false;
-	return a->stored == b->stored;
-}
-
 static int check_possible(const struct vm *vm, const struct vm_config *next, char *err,
 			  size_t err_bytes)
 {
@@ -101,7 +96,7 @@ static int check_possible(const struct vm *vm, const struct vm_config *next, cha
 	if (!vm_config_same_nics(env->cfg, next) && strcmp(env->cfg->gate, "relay") != 0)
 		return set_err(err, err_bytes, -EOPNOTSUPP,
 			       "with gate %s, NICs change only at a boot", env->cfg->gate);
-	if (!vm_config_same_fixed(env->cfg, next) || !same_stored(env->cfg, next))
+	if (!vm_config_same_fixed(env->cfg, next))
 		return set_err(
 			err, err_bytes, -EINVAL,
 			"this change of a NIC or disk needs a boot: restore its line, and use "

@@ -62,6 +62,8 @@ void vm_disks_no_more(struct vm *vm)
 
 static void on_ready(void *ctx, int rc, const char *why)
 {
+	if (rc == 0)
+		vm_stored_follow(ctx);
 	vm_disks_come(ctx, rc, why);
 }
 

@@ -19,6 +19,7 @@
 #include "vm_models.h"
 #include "vm_recoveries.h"
 #include "vm_source.h"
+#include "vm_stored.h"
 
 enum vm_phase {
 	VM_PREPARING = 0, /* the driver gets ready to be a standby */
@@ -93,6 +94,7 @@ struct vm {
 	bool may_yield;			/* WAIT_DEMOTE is of the command shutdown */
 	struct recoveries recoveries;
 	struct vm_source source;
+	struct vm_stored stored;
 	struct vm_models models;
 	struct vm_drift drift;
 	struct resize *resize;		/* vm_resize.c; NULL: none is under way */

@@ -76,12 +76,17 @@ static int reload_key(struct reload *r)
 
 static int check_devices(struct reload *r)
 {
-	return vm_devices_check(r->vm, r->next, r->err, sizeof(r->err));
+	int rc = vm_devices_check(r->vm, r->next, r->err, sizeof(r->err));
+
+	return rc < 0 ? rc : vm_stored_check(r->vm, r->next, r->err, sizeof(r->err));
 }
 
 static int take_devices(struct reload *r)
 {
-	return vm_devices_take(r->vm, r->next, r->err, sizeof(r->err));
+	int rc = vm_devices_take(r->vm, r->next, r->err, sizeof(r->err));
+
+	vm_stored_take(r->vm, r->next);
+	return rc;
 }
 
 /* Each step moves its keys from r->next into the running configuration.  It returns 0, or -errno

@@ -57,16 +57,6 @@ static void fail(struct vm *vm, const char *why)
 	vm_resize_free(vm);
 }
 
-static const struct vm_disk *disk_of(const struct vm *vm)
-{
-	const struct vm_config *c = vm->env.cfg;
-
-	for (unsigned int i = 0; i < c->disks; i++)
-		if (c->disk[i].number == vm->resize->number)
-			return &c->disk[i];
-	return NULL;
-}
-
 static void succeed(struct vm *vm, const struct vm_disk *disk)
 {
 	const struct resize *r = vm->resize;
@@ -194,7 +184,7 @@ static void on_tick(void *ctx)
 static void advance(struct vm *vm)
 {
 	struct resize *r = vm->resize;
-	const struct vm_disk *disk = disk_of(vm);
+	const struct vm_disk *disk = vm_config_stored(vm->env.cfg, r->number);
 	char err[PATH_MAX + 100];
 	int rc = 0;
 

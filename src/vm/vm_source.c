@@ -40,7 +40,7 @@ static bool has_epoch(const struct vm *vm)
 
 /* ---- another store ---- */
 
-static void renew(struct vm *vm, const char *why)
+void vm_source_renew(struct vm *vm, const char *why)
 {
 	vm->source.renew = vm->source.patient = true;
 	vm_prepare_anew(vm, why);
@@ -96,7 +96,7 @@ static bool react(struct vm *vm, const struct disk_summary *ours, const char *tr
 		if (has_epoch(vm) || vm->source.standby_bytes == 0 ||
 		    vm->source.standby_bytes == ours->bytes)
 			return false;
-		renew(vm, "the disks have another size now");
+		vm_source_renew(vm, "the disks have another size now");
 		return true;
 	}
 	if (has_epoch(vm) && !has_link(vm))
@@ -107,7 +107,7 @@ static bool react(struct vm *vm, const struct disk_summary *ours, const char *tr
 		standby_close(vm->standby);
 		vm_fail(vm, trouble);
 	} else {
-		renew(vm, trouble);
+		vm_source_renew(vm, trouble);
 	}
 	return true;
 }
@@ -141,7 +141,7 @@ static void on_looked(void *ctx)
 	} else if (disks_outdated(d) || disks_moved(d, true) >= 0 ||
 		   (ours->condition >= DISKS_LOST && has_epoch(vm))) {
 		vm->source.waits_for_store = true;
-		renew(vm, "another program has changed or replaced the disks");
+		vm_source_renew(vm, "another program has changed or replaced the disks");
 	} else {
 		vm->source.waits_for_peer = true;
 		vm_source_ask(vm);
@@ -409,7 +409,7 @@ void vm_source_release(struct vm *vm, struct ipc_request *req, const json_t *arg
 				env_peer(&vm->env)->name);
 	} else {
 		vm->source.releasing = req;
-		renew(vm, "its disks are being restored");
+		vm_source_renew(vm, "its disks are being restored");
 	}
 }
 

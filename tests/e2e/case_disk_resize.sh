@@ -30,7 +30,6 @@ extend_volume() { # HOST: with leftovers
 	losetup -c "${loop[$1]}"
 }
 
-guest_with_shell
 PAIR_PREPARE=disks pair_up
 links=$(grep -c 'connected to beta' "$LAB_DIR/alpha-remusd.log")
 client_begin

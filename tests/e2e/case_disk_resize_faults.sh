@@ -16,7 +16,6 @@ finishes() { # HOST MIB
 	both_have "$2M"
 }
 
-guest_with_shell
 pair_up
 client_begin --answers "$(answers_of e2e)"
 client_goes_on

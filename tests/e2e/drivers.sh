@@ -5,6 +5,7 @@
 #
 #   drivers_over MODULE...   drivers of the guest's own kernel, loaded behind the others
 #   init_over SED            its first process, changed by this
+#   shell_over               a shell, for: in_guest COMMAND, and guest_soon COMMAND OUTPUT
 #   image_over               GUEST_INITRD is with them from now on
 
 OVER=$E2E_TMP/over
@@ -32,6 +33,23 @@ init_over() {
 	sed "$1" "$GUEST_DIR/guest-init.sh" >"$OVER/init"
 	! cmp -s "$GUEST_DIR/guest-init.sh" "$OVER/init" || die "guest-init.sh is not what '$1' changes"
 	chmod 755 "$OVER/init"
+}
+
+shell_over() {
+	mkdir -p "$OVER/serve"
+	# shellcheck disable=SC2016 # expands in the guest
+	printf '#!/bin/sh\nexec nc -ll -p "$1" -e /bin/sh\n' >"$OVER/serve/shell"
+	chmod 755 "$OVER/serve/shell"
+}
+
+in_guest() {
+	# shellcheck disable=SC2016 # expands at the client
+	host_exec client timeout 20 bash -c 'exec 3<>"/dev/tcp/$0/7000" &&
+		printf "(%s) </dev/null 2>/dev/null; exit\n" "$1" >&3 && cat <&3' "$VM_IP" "$1"
+}
+guest_says() { [ "$(in_guest "$1")" = "$2" ]; }
+guest_soon() { # COMMAND OUTPUT
+	wait_until 60 guest_says "$@" || die "the guest: $1: '$(in_guest "$1")', not '$2'"
 }
 
 image_over() {

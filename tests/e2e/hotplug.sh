@@ -4,7 +4,6 @@
 # hotplug.sh - a guest with a CD drive, spare ports and a shell, for the cases hotplug*.
 #
 #   hotplug_up [LINE...]   protected on alpha, with remus-node on both hosts and a client
-#   in_guest COMMAND       runs it in the guest's shell
 #   fail_over              the primary's host dies and comes back; $primary and $backup follow
 # shellcheck source=tests/e2e/drivers.sh
 . "$TESTS_DIR/e2e/drivers.sh"
@@ -13,21 +12,9 @@ LIB=/var/lib/remus
 primary=alpha backup=beta
 
 drivers_over virtio_blk scsi_common scsi_mod libata ata_generic ata_piix libahci ahci cdrom sr_mod
-mkdir "$OVER/serve"
-# shellcheck disable=SC2016 # expands in the guest
-printf '#!/bin/sh\nexec nc -ll -p "$1" -e /bin/sh\n' >"$OVER/serve/shell"
-chmod 755 "$OVER/serve/shell"
+shell_over
 image_over
 
-in_guest() {
-	# shellcheck disable=SC2016 # expands at the client
-	host_exec client timeout 20 bash -c 'exec 3<>"/dev/tcp/$0/7000" &&
-		printf "(%s) </dev/null 2>/dev/null; exit\n" "$1" >&3 && cat <&3' "$VM_IP" "$1"
-}
-guest_says() { [ "$(in_guest "$1")" = "$2" ]; }
-guest_soon() { # COMMAND OUTPUT
-	wait_until 60 guest_says "$@" || die "the guest: $1: '$(in_guest "$1")', not '$2'"
-}
 # From the medium, not from the guest's cache.
 label_is() { # DEVICE LABEL
 	guest_soon "dd if=/dev/$1 bs=2048 count=1 iflag=direct | head -n 1" "$2"

@@ -243,7 +243,8 @@ static struct vm_config *config_of(const struct node *n)
 	c->heartbeat_ms = k->link_timeout_ms / 4;
 	c->shutdown_timeout_ms = k->link_timeout_ms;
 	c->run_dir = strdup(n->name);
-	c->stored = k->disks;
+	c->stored = c->disks = k->disks;
+	c->disk[0].path[0] = c->disk[0].path[1] = "/simulated";
 	return c;
 }
 

@@ -295,6 +295,15 @@ void store_ask(struct store_ask *a, const char *line, store_answer answer, void 
 	store_ask_number(a, line, 0, answer, ctx);
 }
 
+/* No schedule attaches a disk. */
+void store_ask_files(struct store_ask *a, const char *line, const int *fd, size_t fds,
+		     store_answer answer, void *ctx)
+{
+	(void)fd;
+	(void)fds;
+	store_ask(a, line, answer, ctx);
+}
+
 uint64_t store_ask_waits_ns(const struct store_ask *a)
 {
 	return a->told == a->asked ?

@@ -63,6 +63,24 @@ static void verification(void **state)
 	vm_config_free(c);
 }
 
+static void numbers_may_have_gaps(void **state)
+{
+	struct vm_config *c = accepted("disk = /a\ndisk = /b number=3\ndisk = /c\n"
+				       "new_disk = beta:/e alpha:/d number=1");
+	char text[1024];
+
+	(void)state;
+	assert_int_equal(c->disks, 3);
+	assert_int_equal(c->stored, 3);
+	assert_null(vm_config_stored(c, 1));
+	assert_string_equal(vm_config_stored(c, 4)->path[0], "/c");
+	assert_string_equal(vm_config_new_disk(c)->path[1], "/e");
+	printed(c, "disk", text, sizeof(text));
+	assert_non_null(strstr(text, "/b format=raw bus=virtio number=3"));
+	assert_null(strstr(text, "number=4"));
+	vm_config_free(c);
+}
+
 static void numbers_are_those_of_the_store(void **state)
 {
 	struct vm_config *c = accepted(
@@ -96,11 +114,23 @@ static const struct wrong_lines wrong[] = {
 	{ "disk = /srv/my disk.img", 2,
 	  "disk: unknown word 'disk.img': there are format=raw|qcow2, "
 	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, sector=BYTES, "
-	  "media=disk, revert=SNAPSHOT, readonly, shared; a path with blanks stands in quotes" },
+	  "media=disk, revert=SNAPSHOT, number=N, readonly, shared; "
+	  "a path with blanks stands in quotes" },
 	{ "disk = /a cache=none", 2,
 	  "disk: unknown word 'cache=none': there are format=raw|qcow2, "
 	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, sector=BYTES, "
-	  "media=disk, revert=SNAPSHOT, readonly, shared; a path with blanks stands in quotes" },
+	  "media=disk, revert=SNAPSHOT, number=N, readonly, shared; "
+	  "a path with blanks stands in quotes" },
+	{ "disk = /a number=16", 2, "disk: number is from 0 to 15, not '16'" },
+	{ "disk = /a\ndisk = /b number=0", 3, "disk: number 0 is that of line 2: give it a free one" },
+	{ "disk = /a number=15\ndisk = /b", 3, "disk: give it a free number below 16, with number=N" },
+	{ "disk = /a readonly number=1", 2, "disk: a readonly disk has no number" },
+	{ "new_disk = /a", 2, "new_disk is written by 'remusctl attach', with a number: for another "
+	  "disk at the next boot, write 'disk'" },
+	{ "disk = /a\nnew_disk = /a number=1", 3,
+	  "disk '/a' is the one of line 2: each has to be another" },
+	{ "new_disk = /a shared number=0", 2,
+	  "a disk that is attached is shared if the VM's other disks are, and not otherwise" },
 	{ "disk = /a read-only", 2,
 	  "disk: unknown word 'read-only': is it readonly?" },
 	{ "disk = /a fromat=raw", 2,
@@ -233,6 +263,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(disks_as_people_write_them),
 		cmocka_unit_test(numbers_are_those_of_the_store),
+		cmocka_unit_test(numbers_may_have_gaps),
 		cmocka_unit_test(verification),
 		cmocka_unit_test(refuses_each_mistake_by_its_line),
 		cmocka_unit_test(what_is_printed_reads_the_same),

@@ -155,7 +155,8 @@ static void refuse(struct standby *s, unsigned int code, const char *text)
  * wait until a large one is in the image. */
 static void commit(struct standby *s)
 {
-	disks_commit(s->env->disks, s->engine.committed);
+	if ((s->capabilities & HANDSHAKE_CAP_DISKS) != 0)
+		disks_commit(s->env->disks, s->engine.committed);
 	s->committed_ns = now_mono_ns();
 	s->ends = true;
 	if (!receiver_apply(s->receiver, STANDBY_APPLY_AT_ONCE))

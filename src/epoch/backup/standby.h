@@ -100,4 +100,7 @@ bool standby_handed_over(const struct standby *s);
 void standby_check_fitness(struct standby *s);
 void standby_status(const struct standby *s, struct vm_status *out);
 
+/* The primary has a store, or may come back with one. */
+bool standby_needs_store(const struct standby *s);
+
 #endif

@@ -107,7 +107,7 @@ static void on_discarded(void *ctx, int rc, uint64_t epoch, const char *why)
 void standby_disks_connect(struct standby *s)
 {
 	standby_disks_disconnect(s);
-	if (s->env->disks != NULL &&
+	if (s->env->disks != NULL && (s->capabilities & HANDSHAKE_CAP_DISKS) != 0 &&
 	    !disks_discard(s->env->disks, on_discarded, s))
 		connect_store(s);
 }
@@ -117,6 +117,12 @@ void standby_disks_disconnect(struct standby *s)
 	disk_link_close(s->disks);
 	s->disks = NULL;
 	s->disks_taken = 0;
+}
+
+bool standby_needs_store(const struct standby *s)
+{
+	return s->conn != NULL ? (s->capabilities & HANDSHAKE_CAP_DISKS) != 0 :
+				 s->engine.committed != 0;
 }
 
 void standby_disks_room(struct standby *s)

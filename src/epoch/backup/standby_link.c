@@ -88,6 +88,13 @@ static void our_hello(struct standby *s, enum vm_role role,
 	}
 }
 
+/* The primary gets its first store after the backup, and gives up its last one before. */
+static void match_disks(const struct standby *s, uint32_t theirs, struct wire_hello *ours)
+{
+	if (s->env->cfg->stored == 0 && (theirs & HANDSHAKE_CAP_DISKS) == 0)
+		ours->capabilities &= ~HANDSHAKE_CAP_DISKS;
+}
+
 /* HELLO agreed: this is the connection now.  The same primary may come anew
  * before we noticed that its old connection is dead. */
 static void adopt(struct standby *s, struct conn *c)
@@ -104,6 +111,7 @@ static void adopt(struct standby *s, struct conn *c)
 	fitness_link_reset(&s->fitness, s->capabilities);
 	peer_config_reset(&s->env->config, s->capabilities);
 	our_hello(s, ROLE_BACKUP, &hello);
+	match_disks(s, s->capabilities, &hello);
 	standby_feed(s, CEV_LINK_UP, true);
 	if (s->conn == NULL)
 		return; /* activated meanwhile: refused */
@@ -169,6 +177,8 @@ static void got_hello(struct standby *s, struct conn *c,
 
 	our_hello(s, role, &local);
 	parsed = wire_get_hello(payload, len, &peer) == 0;
+	if (parsed)
+		match_disks(s, peer.capabilities, &local);
 	if (parsed)
 		v = handshake_judge(&local, &peer, env_peer(s->env)->name, &r);
 	if (v == HANDSHAKE_OK)

@@ -90,6 +90,10 @@ void primary_output_waits(struct primary *p);
 /* cfg->interval_ms or cfg->compression changed. */
 void primary_reconfigured(struct primary *p);
 
+/* env->disks becomes a store without disks that is ready, or NULL in the place of such a one.  The
+ * connection is made anew, and the backup keeps its epoch.  False: not now. */
+bool primary_set_disks(struct primary *p, struct disks *d);
+
 bool primary_link_up(const struct primary *p);
 /* Once a second: updates the backup's knowledge of this node (fitness.h). */
 void primary_send_fitness(struct primary *p);

@@ -107,11 +107,12 @@ static void on_said(void *ctx, unsigned int type, uint64_t number, const char *t
 	switch (type) {
 	case STORE_FRAME_PLAN:
 		p->disks.planned = true;
-		p->disks.direct = number != 0;
+		/* A store without disks has nothing to copy, so the backup keeps its epoch. */
+		p->disks.direct = number != 0 && !disks_empty(p->env->disks);
 		/* Shared disks are safe when they have it, and that may not be before. */
 		if (p->env->cfg->shared && p->disks.base != 0)
 			disks_commit(p->env->disks, p->disks.base);
-		if (p->disks.direct || p->disks.base == 0) /* the disks here have all of it */
+		if (number != 0 || p->disks.base == 0) /* the disks here have all of it */
 			primary_begin_link(p, p->disks.direct);
 		else
 			await_base(p);
@@ -284,6 +285,23 @@ bool primary_disks_through(struct primary *p)
 	}
 	p->disks.held_ns = 0;
 	return disks_through(p->env->disks, on_through, p);
+}
+
+/* ---- a store comes or goes ---- */
+
+bool primary_set_disks(struct primary *p, struct disks *d)
+{
+	struct wire_refuse r = { .code = WIRE_REFUSE_BUSY,
+				 .text = "the VM gets its first disk, or has lost its last one" };
+
+	if (p->engine.guest != GUEST_RUNNING || p->disks.sealing || p->disks.reopen ||
+	    p->when.put_off || primary_handing_over(p) || (d != NULL && !primary_link_up(p)))
+		return false;
+	primary_give_up_link(p, &r, r.text);
+	disks_forget(p->env->disks, p);
+	p->env->disks = d;
+	offer_to_open(p); /* it may have waited for the store */
+	return true;
 }
 
 /* ---- acknowledgements ---- */

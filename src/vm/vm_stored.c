@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vm_stored.h"
+
+#include <errno.h>
+#include <qb/qblog.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "env_calls.h"
+#include "new_disk.h"
+#include "resting_timer.h"
+#include "util.h"
+#include "vm_internal.h"
+
+#define SOON_MS 20u
+#define LATER_MS 1000u
+
+static void arm(struct vm *vm, uint64_t ms);
+
+static bool is_idle(const struct vm *vm)
+{
+	return vm->phase == VM_PREPARING || vm->phase == VM_BACKUP || vm->phase == VM_FAILED;
+}
+
+/* A guest, or an epoch of it, depends on the store. */
+static bool holds_guest(const struct vm *vm)
+{
+	return !is_idle(vm) || vm->kept != NULL || standby_epoch(vm->standby) != 0;
+}
+
+/* ---- the first store, and the last ---- */
+
+static void not_come(struct vm *vm, const char *why)
+{
+	snprintf(vm->stored.error, sizeof(vm->stored.error), "%s", why);
+	vm->stored.may_start = false;
+}
+
+static void on_coming_ready(void *ctx, int rc, const char *why)
+{
+	if (rc < 0)
+		not_come(ctx, why);
+}
+
+static void on_coming_gone(void *ctx, bool lost, const char *why)
+{
+	(void)lost;
+	not_come(ctx, why);
+}
+
+static bool is_spare(void *ctx)
+{
+	(void)ctx;
+	return true;
+}
+
+static void on_coming_looked(void *ctx)
+{
+	(void)ctx;
+}
+
+static bool set_store(struct vm *vm, struct disks *d)
+{
+	if (vm->waits != WAIT_NONE || vm->source.refreshed != NULL || vm->resize != NULL)
+		return false;
+	if (vm->phase == VM_PRIMARY)
+		return primary_set_disks(vm->primary, d);
+	if (!is_idle(vm) || (d == NULL && standby_needs_store(vm->standby)))
+		return false;
+	vm->env.disks = d;
+	return true;
+}
+
+static int start_store(struct vm *vm, char *err, size_t err_bytes)
+{
+	static const struct disks_events events = { on_coming_ready, on_coming_gone, is_spare,
+						    on_coming_looked };
+	struct vm_stored *s = &vm->stored;
+	int rc = 0;
+
+	if (!is_idle(vm) && !s->may_start)
+		return -EAGAIN;
+	if (s->coming == NULL && disks_new(&s->coming, vm->env.cfg, vm->env.loop, &events, vm) < 0)
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	if (!disks_ready(s->coming)) {
+		rc = disks_start(s->coming, 0, err, err_bytes);
+	} else if (set_store(vm, s->coming)) {
+		disks_tell(s->coming, &vm_disks_events);
+		s->coming = NULL;
+		s->may_start = false;
+	}
+	return rc < 0 ? rc : -EAGAIN;
+}
+
+/* The store has no disk, so nobody has to wait for this. */
+static bool end_store(struct vm *vm)
+{
+	struct disks *d = vm->env.disks;
+
+	if (!set_store(vm, NULL))
+		return false;
+	vm_disks_no_more(vm);
+	disks_free(d);
+	vm->env.cfg->shared = false;
+	fitness_set(&vm->env, FITNESS_DISKS, "");
+	return true;
+}
+
+/* ---- following ---- */
+
+static int follow(struct vm *vm, char *err, size_t err_bytes)
+{
+	struct disks *d = vm->env.disks;
+	int rc;
+
+	if (d == NULL && disks_needed(vm->env.cfg))
+		return start_store(vm, err, err_bytes);
+	disks_free(vm->stored.coming);
+	vm->stored.coming = NULL;
+	if (d == NULL)
+		return 0;
+	rc = disks_follow(d, err, err_bytes);
+	if (rc != -EIO || !disks_differ(d) || holds_guest(vm) || vm->phase == VM_FAILED)
+		return rc;
+	vm_source_renew(vm, "it has other disks now"); /* and the next resync copies them */
+	return -EAGAIN;
+}
+
+static bool is_at_work(const struct vm *vm)
+{
+	if (vm->env.disks != NULL)
+		return disks_ready(vm->env.disks);
+	return vm->stored.coming != NULL && vm->stored.error[0] == '\0';
+}
+
+static void on_timer(void *ctx)
+{
+	struct vm *vm = ctx;
+	struct vm_stored *s = &vm->stored;
+	char err[sizeof(s->error)] = "";
+	int rc = vm->phase == VM_STOPPING ? -EAGAIN : follow(vm, err, sizeof(err));
+
+	s->armed = false;
+	s->follows = rc != 0;
+	if (rc != -EAGAIN && rc != 0 && strcmp(err, s->error) != 0)
+		qb_log(vm->env.disks != NULL && disks_differ(vm->env.disks) ? LOG_ERR : LOG_INFO,
+		       "%s: the store does not follow the configuration: %s", vm->env.cfg->name,
+		       err);
+	if (rc != -EAGAIN)
+		memcpy(s->error, err, sizeof(err));
+	if (rc != 0)
+		arm(vm, rc == -EAGAIN && is_at_work(vm) ? SOON_MS : LATER_MS);
+	else if (vm->env.disks != NULL && !disks_needed(vm->env.cfg) && !end_store(vm))
+		arm(vm, vm->phase == VM_PRIMARY ? SOON_MS : LATER_MS);
+}
+
+static void disarm(struct vm *vm)
+{
+	if (vm->stored.armed)
+		resting_timer_del(vm->env.loop, vm->stored.timer);
+	vm->stored.armed = false;
+}
+
+static void arm(struct vm *vm, uint64_t ms)
+{
+	struct vm_stored *s = &vm->stored;
+
+	disarm(vm);
+	s->armed = resting_timer_add(vm->env.loop, QB_LOOP_MED, ms * NS_PER_MS, vm, on_timer,
+				     &s->timer) == 0;
+	if (!s->armed)
+		snprintf(s->error, sizeof(s->error), "out of memory");
+}
+
+void vm_stored_follow(struct vm *vm)
+{
+	const struct disks *d = vm->env.disks;
+	struct vm_stored *s = &vm->stored;
+
+	if (s->copy == STORED_COPY_RUNS && (d == NULL || !disks_offered(d))) {
+		disks_forget(vm->env.disks, s);
+		s->copy = STORED_COPY_NONE;
+	}
+	if (!s->follows && vm_config_new_disk(vm->env.cfg) == NULL &&
+	    (d == NULL || (!disks_differ(d) && !disks_empty(d))))
+		return;
+	s->follows = true;
+	s->error[0] = '\0';
+	arm(vm, 1);
+}
+
+void vm_stored_free(struct vm *vm)
+{
+	disarm(vm);
+	disks_free(vm->stored.coming);
+}
+
+/* ---- reload ---- */
+
+static bool is_same(const struct vm_config *c, const struct vm_disk *a, const struct vm_disk *b)
+{
+	return a != NULL && a->number == b->number &&
+	       strcmp(a->path[c->self], b->path[c->self]) == 0;
+}
+
+static bool may_join(const struct vm *vm, const struct vm_disk *d)
+{
+	const struct vm_config *c = vm->env.cfg;
+
+	if (vm->env.disks == NULL || d->shared != c->shared ||
+	    vm_config_stored(c, d->number) != NULL)
+		return false;
+	return !holds_guest(vm) ||
+	       (is_same(c, vm_config_new_disk(c), d) && (c->shared || new_disk_is_equal(c)));
+}
+
+int vm_stored_check(struct vm *vm, const struct vm_config *next, char *err, size_t err_bytes)
+{
+	const struct vm_config *c = vm->env.cfg;
+
+	for (const struct vm_disk *d = next->disk; d < next->disk + next->disks; d++)
+		if (!d->readonly && !is_same(c, vm_config_stored(c, d->number), d) &&
+		    !may_join(vm, d))
+			return set_err(err, err_bytes, -EINVAL,
+				       "disk %s is not known to be equal on both nodes, or has "
+				       "another number now: restore the lines, and use 'remusctl "
+				       "attach' or 'remusctl detach'",
+				       d->path[c->self]);
+	if (vm_config_new_disk(next) != NULL && next->new_disk.shared != c->shared)
+		return set_err(err, err_bytes, -EBUSY,
+			       "its shared disks are still open: try again");
+	return 0;
+}
+
+void vm_stored_take(struct vm *vm, struct vm_config *next)
+{
+	struct vm_config *c = vm->env.cfg;
+	const struct vm_disk old = c->new_disk;
+
+	vm->stored.follows |= vm_config_new_disk(c) != NULL;
+	c->stored = (unsigned int)__builtin_popcount(disks_configured(c));
+	c->new_disk = next->new_disk;
+	next->new_disk = old;
+	vm_stored_follow(vm);
+}
+
+/* ---- the command ---- */
+
+static void on_copied(void *ctx, int rc, uint64_t number, const char *why)
+{
+	struct vm_stored *s = ctx;
+
+	(void)number;
+	s->copy = rc < 0 ? STORED_COPY_FAILED : STORED_COPY_DONE;
+	snprintf(s->copy_error, sizeof(s->copy_error), "%s", why);
+}
+
+/* The steps return 0, -EAGAIN, or -errno with a line. */
+static int step_copy(struct vm *vm, const json_t *args, char *err, size_t err_bytes)
+{
+	struct vm_stored *s = &vm->stored;
+	struct disks *d = vm->env.disks;
+
+	if (vm->phase != VM_PRIMARY || d == NULL || !disks_ready(d) || !disks_offered(d))
+		return set_err(err, err_bytes, -ENOENT, "the guest or the new disk is not here");
+	if (json_is_true(json_object_get(args, "begin")) && s->copy != STORED_COPY_RUNS) {
+		s->copy = STORED_COPY_RUNS;
+		disks_change(d,
+			     json_is_true(json_object_get(args, "named")) ? "copy named" : "copy",
+			     0, on_copied, s);
+	}
+	if (s->copy == STORED_COPY_RUNS || s->copy == STORED_COPY_DONE)
+		return s->copy == STORED_COPY_DONE ? 0 : -EAGAIN;
+	return set_err(err, err_bytes, -EIO, "%s",
+		       s->copy == STORED_COPY_FAILED ? s->copy_error : "the copy was interrupted");
+}
+
+static int step_follow(struct vm *vm, const json_t *args, char *err, size_t err_bytes)
+{
+	struct vm_stored *s = &vm->stored;
+
+	if (json_is_true(json_object_get(args, "begin"))) {
+		if (json_is_true(json_object_get(args, "create")) &&
+		    vm_config_new_disk(vm->env.cfg) != NULL &&
+		    new_disk_create(vm->env.cfg, err, err_bytes) < 0)
+			return -EIO;
+		if (vm->env.disks != NULL)
+			disks_follow_anew(vm->env.disks);
+		s->may_start = vm->env.disks == NULL && disks_needed(vm->env.cfg);
+		vm_stored_follow(vm);
+	}
+	if (s->error[0] != '\0')
+		return set_err(err, err_bytes, -EIO, "%s", s->error);
+	return s->follows ? -EAGAIN : 0;
+}
+
+void vm_stored_command(struct vm *vm, struct ipc_request *req, const json_t *args)
+{
+	const char *step = json_string_value(json_object_get(args, "step"));
+	char err[PATH_MAX + 400] = "there is no such step, or no new disk";
+	int rc = -EINVAL;
+
+	if (step == NULL)
+		step = "";
+	if (strcmp(step, "follow") == 0)
+		rc = step_follow(vm, args, err, sizeof(err));
+	else if (strcmp(step, "copy") == 0)
+		rc = step_copy(vm, args, err, sizeof(err));
+	else if (strcmp(step, "check") == 0 && vm_config_new_disk(vm->env.cfg) != NULL)
+		rc = new_disk_check(vm->env.cfg, err, sizeof(err));
+	if (rc == 0 || rc == -EAGAIN)
+		ipc_reply_ok(req, json_pack("{s:b}", "done", rc == 0));
+	else
+		ipc_reply_error(req, "%s", err);
+}
