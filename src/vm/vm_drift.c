@@ -134,7 +134,7 @@ void vm_drift_add_status(struct vm *vm, json_t *status)
 {
 	const struct peer_config *link = &vm->env.config;
 	const struct vm_drift *d = &vm->drift;
-	char *running = vm_config_values(vm->env.cfg);
+	char *running = d->values[FILE_NOW] == NULL ? NULL : vm_config_values(vm->env.cfg);
 
 	json_object_set_new(status, "config_error", short_text(d->error));
 	json_object_set_new(status, "config_differs",
