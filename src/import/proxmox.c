@@ -187,7 +187,7 @@ const char *pve_part(const char *value, const char *name, char *buf, size_t byte
 		size_t n = strcspn(value, ","), eq = strcspn(value, "=");
 
 		if (name == NULL ? n > 0 && value[strcspn(value, "=,")] != '=' :
-		    eq == len && strncmp(value, name, len) == 0) {
+		    eq == len && eq < n && strncmp(value, name, len) == 0) {
 			size_t skip = name == NULL ? 0 : len + 1;
 
 			snprintf(buf, bytes, "%.*s", (int)(n - skip), value + skip);
