@@ -2,6 +2,7 @@
 /* gate.c - the gates of this build, by name. */
 #include "gate.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "util.h"
@@ -22,6 +23,15 @@ const struct gate_ops *gate_find(const char *name)
 		if (strcmp(gates[i]->name, name) == 0)
 			return gates[i];
 	return NULL;
+}
+
+int gate_fixed_nics(struct gate *g, const struct vm_nic *nic, unsigned int nics, char *err,
+		    size_t err_bytes)
+{
+	(void)g;
+	(void)nic;
+	(void)nics;
+	return set_err(err, err_bytes, -EOPNOTSUPP, "with this gate, NICs change only at a boot");
 }
 
 const char *gate_state_to_str(enum gate_state s)

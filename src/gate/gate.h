@@ -93,8 +93,7 @@ struct gate_ops {
 
 	/* The guest's cards are these from now on, in any state.  A card is known by its TAP's
 	 * name.  One that stays keeps its interface, socket and held frames; the frames of one that
-	 * goes are dropped.  0, or -errno with a line: nothing has changed.  NULL: this gate's cards
-	 * are fixed. */
+	 * goes are dropped.  0, or -errno with a line: nothing has changed. */
 	int (*set_nics)(struct gate *g, const struct vm_nic *nic, unsigned int nics, char *err,
 			size_t err_bytes);
 
@@ -168,5 +167,9 @@ extern const struct gate_ops gate_fake_ops;
 
 /* NULL when there is no gate of that name in this build. */
 const struct gate_ops *gate_find(const char *name);
+
+/* set_nics() of a gate whose cards are fixed. */
+int gate_fixed_nics(struct gate *g, const struct vm_nic *nic, unsigned int nics, char *err,
+		    size_t err_bytes);
 
 #endif

@@ -221,6 +221,7 @@ const struct gate_ops gate_fake_ops = {
 	.name = "fake",
 	.create = fake_create,
 	.guest_fd = fake_guest_fd,
+	.set_nics = gate_fixed_nics,
 	.attach = fake_attach,
 	.hold = fake_hold,
 	.barrier = fake_barrier,

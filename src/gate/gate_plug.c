@@ -379,6 +379,7 @@ const struct gate_ops gate_plug_ops = {
 	.name = "plug",
 	.create = plug_create,
 	.guest_fd = plug_guest_fd,
+	.set_nics = gate_fixed_nics,
 	.attach = plug_attach,
 	.hold = plug_hold,
 	.barrier = plug_barrier,
