@@ -24,6 +24,7 @@ static unsigned int version_of(const char *type, const char *kind, size_t n)
 {
 	unsigned int major, minor;
 
+	/* NOLINTNEXTLINE(cert-err34-c): two digits cannot overflow */
 	if (strncmp(type, kind, n) != 0 || sscanf(type + n, "%2u.%2u", &major, &minor) != 2)
 		return 0;
 	return 100 * major + minor;

@@ -123,6 +123,7 @@ bool pve_type_before(const struct pve *p, unsigned int major, unsigned int minor
 	const char *pve = strstr(pve_get(p, "machine", ""), "+pve");
 	unsigned int v[2];
 
+	/* NOLINTNEXTLINE(cert-err34-c): two digits cannot overflow */
 	if (version == NULL || sscanf(version, "-%2u.%2u", &v[0], &v[1]) != 2)
 		return false;
 	if (v[0] != major || v[1] != minor)

@@ -404,7 +404,7 @@ static int prove_shared(const struct job *j)
 			"cannot prove that %s is shared: give it a partition table",
 			j->new->disk.path);
 	else
-		did(j, rc, "write");
+		rc = did(j, rc, "write");
 	m.number >>= 1;
 	if (rc == 0)
 		rc = ask(j, m);
@@ -419,10 +419,13 @@ int store_new_copy(struct store *s, bool named, char *err, size_t err_bytes)
 
 	pthread_mutex_lock(&s->changing);
 	j.new = s->new;
-	rc = j.new == NULL ? set_err(err, err_bytes, -ENOENT, "there is no new disk") :
-			     store_peer_link(s, &j.link, err, err_bytes);
+	if (j.new == NULL) {
+		pthread_mutex_unlock(&s->changing);
+		return set_err(err, err_bytes, -ENOENT, "there is no new disk");
+	}
+	rc = store_peer_link(s, &j.link, err, err_bytes);
 	if (rc == -EOPNOTSUPP)
-		refused(&j, rc);
+		rc = refused(&j, rc);
 	if (rc == 0)
 		rc = did(&j, disk_file_measure(&j.new->file), "measure");
 	if (rc == 0)

@@ -162,7 +162,7 @@ static int serve_size(const struct growth *g, uint64_t bytes)
 		rc = set_err(g->err, g->err_bytes, -EAGAIN,
 			     "a backup came or went meanwhile: try again");
 	else if ((rc = take_size(s, g->disk, bytes)) != 0)
-		fail(g, rc, "record the size of");
+		rc = fail(g, rc, "record the size of");
 	store_still_end(s);
 	return rc;
 }
@@ -180,7 +180,7 @@ static int grow(struct growth *g, uint64_t bytes)
 		rc = zero_unserved(g);
 	/* A disk that is smaller than its record says counts as changed by another program. */
 	if (rc == 0 && (rc = writeback_sync_times(&f->writeback, f->fd)) != 0)
-		fail(g, rc, "sync");
+		rc = fail(g, rc, "sync");
 	if (rc == 0 && bytes > served)
 		rc = serve_size(g, bytes);
 	if (rc == 0 && s->guard != NULL)

@@ -164,7 +164,7 @@ static void too_many_attributes_are_refused_unparsed(void **state)
 	at += sprintf(at, "<domain");
 	for (int i = 0; i < ATTRIBUTES; i++)
 		at += sprintf(at, " a%d='>'", i);
-	strcpy(at, "/>");
+	memcpy(at, "/>", 3);
 	got = imported(xml, NULL);
 	assert_non_null(strstr(got, "refused: it has more than 100 attributes in one element"));
 	free(got);
@@ -210,11 +210,11 @@ static void random_lines_do_no_harm(void **state)
 
 	(void)state;
 	for (int round = 0; round < 1000; round++) {
-		char text[512] = VM;
+		char text[512] = VM, *at = text + strlen(text);
 
 		for (int i = 0; i < 12; i++) {
 			seed = seed * 1664525u + 1013904223u;
-			strcat(text, bits[(seed >> 8) % ARRAY_LEN(bits)]);
+			at += sprintf(at, "%s", bits[(seed >> 8) % ARRAY_LEN(bits)]);
 		}
 		free(imported(text, NULL));
 	}
