@@ -108,6 +108,12 @@ struct vm_disk {
 	unsigned int line; /* that defines it, for errors about the path */
 };
 
+/* Its path on listed[node]. */
+static inline const char *vm_disk_path(const struct vm_disk *d, unsigned int node)
+{
+	return d->path_on[d->path_on[1] == NULL ? 0 : node];
+}
+
 /* `disk = none`: a CD drive without a CD.  Its path is that word. */
 static inline bool vm_disk_empty(const struct vm_disk *d)
 {

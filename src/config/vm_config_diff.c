@@ -147,6 +147,8 @@ int config_diff(const char *before, const char *after, config_diff_fn *fn, void 
 	const struct key *k;
 	int count = 0, rc = 0;
 
+	if (strcmp(before, after) == 0) /* as for most requests of the status */
+		return 0;
 	for (size_t i = 0; rc == 0 && (k = config_key(i)) != NULL; i++) {
 		struct values a = { 0 }, b = { 0 };
 

@@ -451,19 +451,14 @@ const struct kind kind_new_disk = { set_new_disk, show_new_disk, .letter = true 
 
 /* ---- what no single line can show ---- */
 
-static const char *path_on(const struct vm_disk *d, unsigned int node)
-{
-	return d->path_on[d->path_on[1] == NULL ? 0 : node];
-}
-
 void config_point_disks(struct vm_config *c)
 {
 	for (int k = 0; k < 2; k++) {
 		unsigned int n = (unsigned int)config_find_node(c, c->node[k].name);
 
 		for (unsigned int i = 0; i < c->disks; i++)
-			c->disk[i].path[k] = path_on(&c->disk[i], n);
-		c->new_disk.path[k] = path_on(&c->new_disk, n);
+			c->disk[i].path[k] = vm_disk_path(&c->disk[i], n);
+		c->new_disk.path[k] = vm_disk_path(&c->new_disk, n);
 	}
 }
 
@@ -512,11 +507,11 @@ static int check_twice(struct parse *p, const struct vm_disk *d, unsigned int be
 			return config_bad(p, d->line, "disk: number %d is that of line %u: give "
 					  "it a free one", d->number, e->line);
 		for (unsigned int n = 0; n < p->c->nodes; n++)
-			if (strcmp(path_on(d, n), path_on(e, n)) == 0 &&
+			if (strcmp(vm_disk_path(d, n), vm_disk_path(e, n)) == 0 &&
 			    !(d->readonly && e->readonly))
 				return config_bad(p, d->line, "disk '%s' is the "
 						  "one of line %u: each has to "
-						  "be another", path_on(d, n),
+						  "be another", vm_disk_path(d, n),
 						  e->line);
 		if (d->serial[0] != '\0' && strcmp(d->serial, e->serial) == 0)
 			return config_bad(p, d->line, "disk: serial=%s is the "

@@ -175,7 +175,7 @@ typedef bool use_fn(void *ctx, const struct use *u);
 static bool each_disk_use(const struct vm_config *c, const struct vm_disk *d, use_fn *fn, void *ctx)
 {
 	for (unsigned int n = 0; n < c->nodes; n++) {
-		struct use u = { "disk", node_disk_path(d, n), !d->readonly };
+		struct use u = { "disk", vm_disk_path(d, n), !d->readonly };
 
 		if (u.path[0] == '/' && node_may_be_self(&c->listed[n]) && fn(ctx, &u))
 			return true;

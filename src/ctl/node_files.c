@@ -149,7 +149,7 @@ int node_files_key(const struct node_files *f, bool second, struct node_key *key
 	if (path[0] != '/')
 		return set_err(err, err_bytes, -ENOKEY, "%s has no key_file", f->conf);
 	if (second)
-		memcpy(path + strlen(path), ".other", sizeof(".other"));
+		memcpy(path + strlen(path), KEY_FILE_OTHER, sizeof(KEY_FILE_OTHER));
 	return key_file_read(path, key->data, &key->bytes, err, err_bytes);
 }
 
@@ -422,9 +422,4 @@ int node_self(const struct vm_config *c)
 		if (host_has_address(&c->listed[i].addr))
 			return (int)i;
 	return -1;
-}
-
-const char *node_disk_path(const struct vm_disk *d, unsigned int node)
-{
-	return d->path_on[d->path_on[1] == NULL ? 0 : node];
 }

@@ -63,7 +63,5 @@ bool node_same_file(const char *a, const char *b);
 bool node_may_be_self(const struct vm_node *n);
 /* This host's index in listed[], the name before the address; -1: none. */
 int node_self(const struct vm_config *c);
-/* The path of a disk on listed[node]. */
-const char *node_disk_path(const struct vm_disk *d, unsigned int node);
 
 #endif

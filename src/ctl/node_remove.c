@@ -15,6 +15,7 @@
 #include "disk_file.h"
 #include "ipc.h"
 #include "journal.h"
+#include "key_file.h"
 #include "remusctl.h"
 #include "ticket.h"
 #include "util.h"
@@ -175,7 +176,7 @@ static bool names_file(void *path, const struct vm_config *c)
 			return true;
 	for (unsigned int i = 0; c != NULL && i < c->disks; i++)
 		for (unsigned int n = 0; n < c->nodes; n++)
-			if (node_same_file(node_disk_path(&c->disk[i], n), path))
+			if (node_same_file(vm_disk_path(&c->disk[i], n), path))
 				return true;
 	return false;
 }
@@ -294,7 +295,7 @@ static void list_images(const struct removal *r, const struct vm_config *c)
 	int self = node_self(c);
 
 	for (unsigned int i = 0; self >= 0 && i < c->disks; i++) {
-		const char *path = node_disk_path(&c->disk[i], (unsigned int)self);
+		const char *path = vm_disk_path(&c->disk[i], (unsigned int)self);
 
 		if (path[0] == '/' && access(path, F_OK) == 0)
 			leave(r, path,
@@ -363,7 +364,7 @@ static int remove_key(const struct removal *r, const char *path)
 			leave(r, path, "key, also of another VM");
 		return 0;
 	}
-	snprintf(other, sizeof(other), "%s.other", path);
+	snprintf(other, sizeof(other), "%s" KEY_FILE_OTHER, path);
 	rc = remove_path(r, other, DEPTH_MAX);
 	return rc < 0 ? rc : remove_path(r, path, DEPTH_MAX);
 }

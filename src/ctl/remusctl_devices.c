@@ -131,18 +131,13 @@ static enum ctl_exit pin_later_nics(struct job *j, struct driver_device gone)
 
 /* ---- finding ---- */
 
-static const char *path_on(const struct vm_disk *d, unsigned int node)
-{
-	return d->path_on[d->path_on[1] == NULL ? 0 : node];
-}
-
 /* By any node's path, also after "NODE:". */
 static bool has_path(const struct vm_config *c, const struct vm_disk *d, const char *path)
 {
 	if (path[0] != '/' && strstr(path, ":/") != NULL)
 		path = strstr(path, ":/") + 1;
 	for (unsigned int n = 0; n < c->nodes; n++)
-		if (strcmp(path_on(d, n), path) == 0)
+		if (strcmp(vm_disk_path(d, n), path) == 0)
 			return true;
 	return false;
 }
@@ -159,12 +154,6 @@ static bool find(const struct job *j, struct driver_device *out)
 			return true;
 	}
 	return false;
-}
-
-static bool is_removable(const struct vm_config *c, struct driver_device dev)
-{
-	return dev.nic ? vm_nic_removable(c, &c->nic[dev.index]) :
-			 vm_disk_removable(c, &c->disk[dev.index]);
 }
 
 /* The CD drives with this image ("none": the empty ones; NULL: the loaded ones), and the first. */
@@ -193,7 +182,7 @@ static const char *name_on_primary(const struct job *j, struct driver_device dev
 
 	while (primary != NULL && n + 1 < c->nodes && strcmp(c->listed[n].name, primary) != 0)
 		n++;
-	return dev.nic ? c->nic[dev.index].mac : path_on(&c->disk[dev.index], n);
+	return dev.nic ? c->nic[dev.index].mac : vm_disk_path(&c->disk[dev.index], n);
 }
 
 static enum ctl_exit too_late(struct job *j, const char *cmd, struct driver_device dev)
@@ -308,7 +297,7 @@ static enum ctl_exit check_removable(struct job *j, struct driver_device dev)
 		return refuse(j,
 			      "with gate = %s, NICs change only at a boot: use 'remusctl edit %s'",
 			      c->gate, c->name);
-	if (is_removable(c, dev))
+	if (driver_device_removable(c, dev))
 		return CTL_DONE;
 	return refuse(
 		j,

@@ -3,21 +3,10 @@
 #include <errno.h>
 #include <limits.h>
 
+#include "config_value.h"
 #include "remusctl.h"
 #include "util.h"
 #include "vm_config.h"
-
-/* As it may be typed. */
-static const char *size_text(long long bytes, char out[24])
-{
-	static const char *const units[] = { "", "K", "M", "G", "T" };
-	size_t u = 0;
-
-	for (; u + 1 < ARRAY_LEN(units) && bytes > 0 && bytes % 1024 == 0; u++)
-		bytes /= 1024;
-	snprintf(out, 24, "%lld%s", bytes, units[u]);
-	return out;
-}
 
 static void print(const struct ctl *ctl, const json_t *reply)
 {
@@ -25,8 +14,8 @@ static void print(const struct ctl *ctl, const json_t *reply)
 
 	printf("%s: %s has %s now, and had %s\n", ctl->vm,
 	       text_clean(show_str(reply, "disk"), path, sizeof(path)),
-	       size_text(show_num(reply, "bytes"), now),
-	       size_text(show_num(reply, "bytes_before"), before));
+	       size_str((uint64_t)show_num(reply, "bytes"), now),
+	       size_str((uint64_t)show_num(reply, "bytes_before"), before));
 	printf("%s, grow the partition and the file system\n",
 	       json_is_true(json_object_get(reply, "notified")) ? "In the guest" :
 								  "In the guest, rescan the disk");

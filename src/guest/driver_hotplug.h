@@ -19,6 +19,7 @@
 #include <stddef.h>
 
 #include "vm_config.h"
+#include "vm_config_hotplug.h"
 
 struct driver;
 
@@ -38,6 +39,12 @@ static inline struct driver_device driver_device_nth(const struct vm_config *c, 
 static inline const char *driver_device_name(const struct vm_config *c, struct driver_device dev)
 {
 	return dev.nic ? c->nic[dev.index].mac : c->disk[dev.index].path[c->self];
+}
+
+static inline bool driver_device_removable(const struct vm_config *c, struct driver_device dev)
+{
+	return dev.nic ? vm_nic_removable(c, &c->nic[dev.index]) :
+			 vm_disk_removable(c, &c->disk[dev.index]);
 }
 
 enum driver_presence {

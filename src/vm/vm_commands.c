@@ -52,14 +52,12 @@ static void cmd_config(struct vm *vm, struct ipc_request *req, const json_t *arg
 
 /* ---- changes of role ---- */
 
-#define BUSY "another command is under way: try again when it is done"
-
 static bool take_pending(struct vm *vm, struct ipc_request *req,
 			 enum vm_wait what)
 {
 	vm_shutdown_yield(vm);
 	if (vm->pending != NULL || vm->waits != WAIT_NONE) {
-		ipc_reply_error(req, BUSY);
+		ipc_reply_error(req, VM_BUSY);
 		return false;
 	}
 	vm->may_yield = false;
@@ -448,7 +446,7 @@ static void cmd_move(struct vm *vm, struct ipc_request *req, const json_t *args)
 	if (vm->phase != VM_BACKUP && !wants_phase(vm, req, VM_PRIMARY, "move"))
 		return;
 	if (vm->pending != NULL || vm->waits != WAIT_NONE)
-		ipc_reply_error(req, BUSY);
+		ipc_reply_error(req, VM_BUSY);
 	else if (may_move(vm, req))
 		vm_move(vm, req);
 }

@@ -35,6 +35,8 @@ enum vm_phase {
 };
 const char *vm_phase_to_str(enum vm_phase p);
 
+#define VM_BUSY "another command is under way: try again when it is done"
+
 /* Commands that are answered later. */
 enum vm_wait { WAIT_NONE = 0, WAIT_START, WAIT_EPOCH, WAIT_ACTIVATE, WAIT_ALONE,
 	       WAIT_DEMOTE, WAIT_STOP, WAIT_MOVE };

@@ -129,7 +129,7 @@ static bool may_switch_off(struct vm *vm, struct ipc_request *req)
 	const struct env *env = &vm->env;
 
 	if (vm->waits != WAIT_NONE || primary_handing_over(vm->primary))
-		ipc_reply_error(req, "another command is under way: try again when it is done");
+		ipc_reply_error(req, VM_BUSY);
 	else if (env->aops->silent_ms(env->arbiter) >= WITNESSES_SILENT_MS)
 		ipc_reply_error(req,
 				"no majority of the witnesses answers, and without a backup the "

@@ -263,7 +263,7 @@ void vm_resize(struct vm *vm, struct ipc_request *req, const json_t *args)
 				"it there",
 				env_peer(&vm->env)->name);
 	else if (vm->resize != NULL || vm->waits != WAIT_NONE)
-		ipc_reply_error(req, "another command is under way: try again when it is done");
+		ipc_reply_error(req, VM_BUSY);
 	else if ((vm->resize = calloc(1, sizeof(*vm->resize))) == NULL)
 		ipc_reply_error(req, "out of memory");
 	else {

@@ -162,7 +162,7 @@ static void look(struct vm *vm)
 void vm_source_refresh(struct vm *vm, vm_source_done *done)
 {
 	if (vm->source.refreshed != NULL) {
-		done(vm, "another command is under way: try again when it is done");
+		done(vm, VM_BUSY);
 		return;
 	}
 	vm->source.refreshed = done;
@@ -360,7 +360,7 @@ static bool has_own_disks(const struct vm *vm, struct ipc_request *req)
 		ipc_reply_error(req, "its disks are shared: both nodes have the same ones");
 	else if (vm->source.naming != NULL || vm->source.releasing != NULL ||
 		 (vm->waits != WAIT_NONE && vm->phase != VM_ACTIVATING))
-		ipc_reply_error(req, "another command is under way: try again when it is done");
+		ipc_reply_error(req, VM_BUSY);
 	else
 		return true;
 	return false;

@@ -71,13 +71,15 @@ static void random_texts_differ_alike_in_both_directions(void **state)
 
 	(void)state;
 	for (int round = 0; round < 2000; round++) {
-		char text[2][128] = { "", "" };
+		char text[2][128] = { "", "" }, longer[130];
 
 		for (int side = 0; side < 2; side++)
 			for (int n = rand_r(&seed) % 24, at = 0; n > 0; n--)
 				at += sprintf(text[side] + at, "%s",
 					      parts[(size_t)rand_r(&seed) % ARRAY_LEN(parts)]);
 		assert_int_equal(config_diff(text[0], text[0], NULL, NULL), 0);
+		snprintf(longer, sizeof(longer), "%s\n", text[0]);
+		assert_int_equal(config_diff(text[0], longer, NULL, NULL), 0);
 		assert_int_equal(config_diff(text[0], text[1], NULL, NULL),
 				 config_diff(text[1], text[0], NULL, NULL));
 	}

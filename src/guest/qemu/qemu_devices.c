@@ -12,12 +12,6 @@
 
 _Static_assert(VM_DISKS_MAX <= 16, "qemu_devices.empty has too few bits");
 
-static bool is_removable(const struct vm_config *c, struct driver_device dev)
-{
-	return dev.nic ? vm_nic_removable(c, &c->nic[dev.index]) :
-			 vm_disk_removable(c, &c->disk[dev.index]);
-}
-
 bool qemu_device_is_cd(const struct vm_config *c, struct driver_device dev)
 {
 	return !dev.nic && vm_disk_is_cd(&c->disk[dev.index]) &&
@@ -26,7 +20,7 @@ bool qemu_device_is_cd(const struct vm_config *c, struct driver_device dev)
 
 bool qemu_device_optional(const struct vm_config *c, struct driver_device dev)
 {
-	return qemu_device_is_cd(c, dev) || is_removable(c, dev);
+	return qemu_device_is_cd(c, dev) || driver_device_removable(c, dev);
 }
 
 unsigned int qemu_device_id(const struct vm_config *c, struct driver_device dev)
@@ -59,7 +53,7 @@ bool qemu_devices_has(const struct qemu_devices *list, const struct vm_config *c
 {
 	if (qemu_device_is_cd(c, dev))
 		return (list->empty >> qemu_device_id(c, dev) & 1) == 0;
-	return !is_removable(c, dev) || find(list, qemu_device_id(c, dev)) != NULL;
+	return !driver_device_removable(c, dev) || find(list, qemu_device_id(c, dev)) != NULL;
 }
 
 void qemu_devices_set(struct qemu_devices *list, const struct vm_config *c,
