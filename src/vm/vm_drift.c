@@ -17,7 +17,7 @@
 #define LISTED_MAX 12
 #define VALUE_BYTES 200
 
-enum { FILE_NOW, FILE_NEXT };
+enum { FILE_NOW, FILE_NEXT, FILE_AGENTS };
 
 /* ---- the files ---- */
 
@@ -66,6 +66,8 @@ void vm_drift_check(struct vm *vm)
 
 	snprintf(next, sizeof(next), "%s.next", path);
 	changed |= has_changed(next, d->stamp[FILE_NEXT]);
+	if (path != vm->env.cfg->path)
+		changed |= has_changed(vm->env.cfg->path, d->stamp[FILE_AGENTS]);
 	if (!changed && vm->env.config.own != NULL)
 		return;
 	vm_drift_free(vm);
@@ -102,14 +104,25 @@ static json_t *short_text(const char *text)
 	return json_string(line);
 }
 
+static json_t *value_json(const char *text, bool whole)
+{
+	json_t *j = whole && text != NULL ? json_string(text) : NULL;
+
+	return j != NULL ? j : short_text(text); /* a file need not be UTF-8 */
+}
+
+json_t *vm_change_json(const char *key, const char *before, const char *after, bool whole)
+{
+	return json_pack("{s:s, s:o, s:o, s:s}", "key", key, "before", value_json(before, whole),
+			 "after", value_json(after, whole), "effect",
+			 config_effect_to_str(config_effect_of(key)));
+}
+
 /* The agent chooses the pair, and changes it while remusd runs. */
 static void add_difference(void *ctx, const char *key, const char *before, const char *after)
 {
 	if (json_array_size(ctx) < LISTED_MAX && strcmp(key, "pair") != 0)
-		json_array_append_new(ctx, json_pack("{s:s, s:o, s:o, s:s}", "key", key, "before",
-						     short_text(before), "after", short_text(after),
-						     "effect",
-						     config_effect_to_str(config_effect_of(key))));
+		json_array_append_new(ctx, vm_change_json(key, before, after, false));
 }
 
 /* `remusctl set` makes the other keys differ on purpose. */

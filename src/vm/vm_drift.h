@@ -7,13 +7,14 @@
 #define REMUS_VM_DRIFT_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 struct vm;
 
 /* All zero: nothing has been read. */
 struct vm_drift {
-	uint64_t stamp[2][3]; /* of the file and of NAME.conf.next, when they were read */
+	uint64_t stamp[3][3]; /* of the file, NAME.conf.next and the agent's copy, when read */
 	char *values[2];      /* vm_config_values(); NULL: missing or invalid */
 	char error[512];
 };
@@ -23,5 +24,8 @@ void vm_drift_check(struct vm *vm);
 /* Adds config_error, config_differs, config_unapplied and config_next_boot. */
 void vm_drift_add_status(struct vm *vm, json_t *status);
 void vm_drift_free(struct vm *vm);
+
+/* {key, before, after, effect}; NULL: out of memory.  Without `whole`, long values are cut. */
+json_t *vm_change_json(const char *key, const char *before, const char *after, bool whole);
 
 #endif

@@ -103,8 +103,7 @@ static int (*const steps[])(struct reload *r) = {
 static void note_change(void *ctx, const char *key, const char *before, const char *after)
 {
 	struct reload *r = ctx;
-	json_t *change = json_pack("{s:s, s:s?, s:s?, s:s}", "key", key, "before", before, "after",
-				   after, "effect", config_effect_to_str(config_effect_of(key)));
+	json_t *change = vm_change_json(key, before, after, true);
 
 	r->incomplete |= json_array_append_new(r->changes, change) < 0;
 }

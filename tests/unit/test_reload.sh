@@ -58,6 +58,10 @@ row b "next boot  *kernel: (none) -> /bin/sh"
 printf 'kernel = /bin/sh\nappend = caf\xc3\xa9\n' >>"$conf"
 row b 'append: (none) here, caf\\xc3\\xa9 on a'
 
+echo "- a value that is not UTF-8 is no obstacle"
+sed -i 's/caf\xc3\xa9/caf\xe9/' "$conf"
+reload_says a "append: (none) -> caf? (at the next boot)"
+
 echo "- a bad file changes nothing"
 sed -i 's/^interval.*/interval = 40ms/' "$conf"
 echo "cpus = many" >>"$conf"
@@ -88,3 +92,9 @@ until_is b compression_mode tight
 until_is b interval_ms 70
 until_is b memory_bytes $((2 << 20))
 until_is a state protected
+
+echo "- the status follows a parameter that the agent changes in its copy"
+cp "$dir/vm1.conf" "$conf"
+row a "interval: 50ms here, 70ms on b"
+sed -i 's/^interval = 70ms/interval = 90ms/' "$dir/b/vm1.conf"
+row a "interval: 50ms here, 90ms on b"
