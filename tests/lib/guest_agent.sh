@@ -22,7 +22,8 @@ guest_agent_program() (
 	echo "$dir/usr/sbin/qemu-ga"
 )
 
-guest_agent_files() {
+# In a subshell: drivers.sh has functions that a caller has too.
+guest_agent_files() (
 	local root=$1 program E2E_TMP=${E2E_TMP:-} OVER
 	program=$(guest_agent_program) || skip "cannot download qemu-guest-agent"
 	# shellcheck source=tests/e2e/drivers.sh
@@ -58,7 +59,7 @@ guest_agent_files() {
 	poweroff -f
 	END
 	chmod 755 "$root/serve/agent" "$root/agent/hook" "$root/sbin/shutdown"
-}
+)
 
 image_is_clean() {
 	local features

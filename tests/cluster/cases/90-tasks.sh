@@ -131,10 +131,9 @@ case_tasks() {
 	VMS=(web)
 	VM_ADDR[web]=${VM_ADDR[vm1]} VM_PORT[web]=${VM_PORT[vm1]}
 	nodes_with_systemd
+	# shellcheck disable=SC2317 # called by lib.sh, also after a node's reboot
+	node_join() { quiet "$1" timeout 120 systemctl start remus-node iscsid pacemaker; }
 	cluster_start alpha beta
-	for task in alpha beta; do
-		quiet "$task" systemctl start remus-node
-	done
 	web_create "${tasks[@]}"
 	for task in "${tasks[@]}"; do
 		walk_task "$task"

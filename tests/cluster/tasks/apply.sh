@@ -16,6 +16,7 @@ task_apply() {
 	done
 	types
 	[[ $TYPED != *' on beta, and'* ]] || die "the nodes differ"
+	[[ $TYPED != *'cannot reach'* ]] || die "the nodes were not compared"
 	types
 	for node in alpha beta; do
 		quiet $node test ! -e /etc/remus/web.conf.next || die "a change still waits on $node"
