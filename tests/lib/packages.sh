@@ -18,6 +18,7 @@ PACKAGES_LAB="iproute2 util-linux procps kmod cpio busybox-static redis-tools ip
 PACKAGES_CLUSTER="corosync pacemaker pacemaker-cli-utils pcs crmsh
 	resource-agents tcpdump"
 PACKAGES_SYSTEMD="systemd"
+PACKAGES_LIBVIRT="libvirt-daemon-system libvirt-clients libxml2-utils swtpm-tools"
 PACKAGES_SECURE_BOOT="cryptsetup-bin mtools tpm2-tools"
 PACKAGES_QNETD="corosync-qnetd corosync-qdevice"
 PACKAGES_BENCH="liblz4-dev pv"
@@ -75,6 +76,7 @@ packages_install() {
 		openvswitch-switch prometheus; do
 		[[ " $* " != *" ${daemon/pcsd/pcs} "* ]] || enabled+=" $daemon"
 	done
+	[[ " $* " != *" libvirt-daemon-system "* ]] || enabled+=" libvirtd libvirt-guests"
 	packages_apt install --no-install-recommends "$@" || rc=$?
 	[ -z "$policy" ] || rm -f "$policy"
 	# shellcheck disable=SC2086 # a list of words
@@ -102,6 +104,7 @@ packages_need() {
 		lab) list+=" $PACKAGES_LAB" ;;
 		cluster) list+=" $PACKAGES_CLUSTER" ;;
 		systemd) list+=" $PACKAGES_SYSTEMD" ;;
+		libvirt) list+=" $PACKAGES_LIBVIRT" ;;
 		secure_boot) list+=" $PACKAGES_SECURE_BOOT" ;;
 		qnetd) list+=" $PACKAGES_QNETD" ;;
 		bench) list+=" $PACKAGES_BENCH" ;;
