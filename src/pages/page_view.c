@@ -80,7 +80,7 @@ static int find_fd(const struct mapped *m)
 
 void page_view_open(struct page_view *v, const uint8_t *ram)
 {
-	struct mapped m;
+	struct mapped m = { 0 };
 
 	v->ram = ram;
 	v->fd = -1;
