@@ -110,6 +110,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_verify.sh \
 	tests/bench/table_workloads.sh \
 	tests/bench/table_xen.sh \
+	tests/bench/table_xen_workloads.sh \
 	tests/bench/workload_clients.sh \
 	tests/bench/workload_guest.sh \
 	tests/bench/workload_image.sh

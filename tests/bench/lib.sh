@@ -62,7 +62,7 @@ note() { printf '%s\n' "$*" >>"$NOTES"; }
 
 plot() { PLOT_JSON=$(jq -nc "$1"); }
 
-load_note() { note "The machine's load average before it: $LOAD_BEFORE."; }
+load_note() { note "Load average at the start: $LOAD_BEFORE."; }
 
 table_end() {
 	jq -s --arg table "$TABLE" --arg title "$TITLE" \
@@ -236,6 +236,11 @@ observed_qemu() {
 	END
 	chmod 755 "$LAB_DIR/qemu"
 	echo "qemu_binary = $LAB_DIR/qemu"
+}
+
+# All that left alpha on the replication cable, headers of Ethernet too.
+alpha_sent() {
+	ip netns exec "$LAB_SWITCH" cat /sys/class/net/r-alpha/statistics/rx_bytes
 }
 
 status_of() {

@@ -69,22 +69,20 @@ table_cluster() {
 	[ "$QUICK" = false ] || rounds=([2]=1 [3]=1)
 	table cluster "Pacemaker: the guests' host loses its power, milliseconds" \
 		"nodes|nodes|0" "guests|guests|0" "dc|DC|-" "detection|detection|0" \
-		"decision|decision|0" "heard|guest heard|0" "last|last guest|0" "total|client's silence|0" \
+		"decision|decision|0" "heard|first ping|0" "last|last guest|0" "total|client's silence|0" \
 		"acked|acknowledged|0" "bad|wrong|0"
 	for nodes in "${!recipes[@]}"; do
 		step "$nodes nodes"
 		in_cluster cluster_rounds "${recipes[nodes]}" "${rounds[nodes]}"
 		rows_of_cells
-		note "Ten guests against one, $nodes nodes (limit 1.5): the client's silence" \
+		note "Ten guests against one, $nodes nodes: the client's silence" \
 			"$(cluster_ratio "$nodes" total), the last guest $(cluster_ratio "$nodes" last)."
 	done
-	note "detection: until corosync on the backup's node has a membership without the lost" \
-		"one. decision: from there until the node is fenced and the agent has recorded the" \
-		"ticket. guest heard: from there until the first echo reply (one is asked for every" \
-		"20 ms). last guest: from the loss until every guest has sent a frame. client's" \
-		"silence: from the loss until the next answer on its TCP connection."
-	note "DC: the lost host was Pacemaker's DC."
-	note "wrong: writes lost or doubled, and connections made again."
+	note "DC: the failed host was Pacemaker's DC. detection: until corosync has a new" \
+		"membership. decision: from there until the node is fenced and the ticket is" \
+		"recorded. first ping: from there until the guest replies. last guest, client's" \
+		"silence: from the failure until every guest has sent a packet, and until the" \
+		"next reply over TCP. Nine of the ten guests are simulated."
 	load_note
 	table_end
 }

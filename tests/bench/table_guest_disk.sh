@@ -82,7 +82,7 @@ table_requests() {
 	read-in-order:256 KB in order, read
 	write-in-order:256 KB in order, written
 	END
-	note "One at a time, past the guest's cache; the best of five rounds, in which the" \
+	note "One at a time, bypassing the guest's cache; the best of five rounds, in which the" \
 		"disks take turns. cache=none and cache=writeback: a plain virtio disk of" \
 		"QEMU, on an image beside the store's. protected: an epoch every 25 ms." \
 		"Timed by the host, at the guest's console."
@@ -170,9 +170,9 @@ resync_row() { # SIZE
 table_resync() {
 	local DISK_FILL=512 DISK_ALONE_S=10 size
 	[ "$QUICK" = false ] || DISK_FILL=32 DISK_ALONE_S=2
-	table resync "A backup without a copy, and one that was away" "size|disk|-" \
-		"first_ms|first copy, ms|0" "first_mb|over the link, MB|0" \
-		"ms|protected again, ms|0" "mb|over the link, MB|0"
+	table resync "Initial sync, and resync of a backup that was away" "size|disk|-" \
+		"first_ms|initial sync, ms|0" "first_mb|over the link, MB|0" \
+		"ms|resync, ms|0" "mb|over the link, MB|0"
 	for size in 1G 100G; do
 		resync_row "$size"
 	done

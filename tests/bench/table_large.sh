@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# large - large and busy guests: this version, the last release, and the unprotected guest.
+# large - large and busy guests: protected and unprotected; on request by the last release too.
 #
 # For tuning, in the environment:
 #   LARGE_SCENARIOS   some of $LARGE_ALL
-#   LARGE_VERSIONS    this, release, or both
+#   LARGE_VERSIONS    this (the default), release, or both
 #   LARGE_S           seconds of each measurement
 #   LARGE_LINE        more lines of the configuration file
 #   LARGE_PIN=no      the vCPU gets no processor of its own
@@ -29,7 +29,7 @@ large_rows() {
 	small.p50|256 MB in use: pause, ms|
 	big.p50|$(large_mb 8192) MB in use: pause, ms|
 	big.p50/small.p50|  of that with 256 MB|<= 1.2
-	huge.finding|64 GB, hollow: finding, ms|< 1
+	huge.finding|64 GB, mostly empty: tracking, ms|< 1
 	huge.p50|  pause, ms|
 	scatter.rate|$(large_mb 5120) MB, scattered: pages/s|
 	scatter.rate/scatter.rate.alone|  share kept|>= 0.6
@@ -51,13 +51,13 @@ large_rows() {
 	burst.stall|  longest stall, ms|
 	burst.stall/floor.p50|  floors|<= 5
 	burst.ack_max|  longest acknowledgement, ms|
-	narrow.copy|1 Gbit/s, 512 MB: first copy, s|
+	narrow.copy|1 Gbit/s, 512 MB: initial sync, s|
 	narrow.rate|  pages/s|
 	narrow.stall|  longest stall, ms|
 	narrow.stall/floor.p50|  floors|<= 5
 	narrow.ack|  acknowledgement p50, ms|
 	narrow.ack_max|  longest, ms|
-	copy.speed|first copy of $(large_mb 2048) MB of noise, MB/s|
+	copy.speed|initial sync of $(large_mb 2048) MB of noise, MB/s|
 	copy.speed/copy.speed.alone|  of QEMU's migration|>= 1
 	redis.rate|redis, auto: SETs/s|
 	redis.rate/redis.rate.alone|  share kept|>= 0.65
@@ -110,7 +110,8 @@ large_run() { # SCENARIO VERSION ROOT
 }
 
 table_large() {
-	local versions=${LARGE_VERSIONS:-release this} dir='' scenario version LARGE_FAILED=''
+	local versions=${LARGE_VERSIONS:-this} dir='' scenario version LARGE_FAILED=''
+	local compared=()
 	local -A roots=([this]=$PRODUCT_ROOT)
 	[ "$QUICK" = false ] || LARGE_S=${LARGE_S:-4}
 	LARGE_S=${LARGE_S:-8}
@@ -121,14 +122,15 @@ table_large() {
 		[[ $version == this || $version == release ]] || die "no version $version: this, release"
 		[ "$version" = this ] || { release_build && roots[release]=$RELEASE_ROOT; }
 	done
+	[ -z "${roots[release]:-}" ] || compared=("release|by $RELEASE|-" "ratio|this/$RELEASE|2")
 	make_tmp dir
 	chmod 755 "$dir"
 	writer_build "$dir"
 	"${CC:-gcc}" -D_GNU_SOURCE -O2 -shared -fPIC -o "$dir/hollow.so" "$BENCH_DIR/hollow_preload.c"
 	touch "$dir"/{this,release,both}
 	BENCH_ACCEL=$(writer_accel)
-	table large "Large and busy guests" "what||-" "alone|unprotected|-" "release|$RELEASE|-" \
-		"this|this|-" "ratio|this/$RELEASE|2" "aim|aim|-" "met|met|-"
+	table large "Large and busy guests" "what||-" "alone|unprotected|-" "this|protected|-" \
+		"${compared[@]}" "aim|aim|-" "met|met|-"
 	for scenario in ${LARGE_SCENARIOS:-$LARGE_ALL}; do
 		if [ "$scenario" = migration ]; then
 			large_run migration both "$PRODUCT_ROOT"
@@ -142,7 +144,7 @@ table_large() {
 	note "The writer is a vCPU under ${BENCH_ACCEL^^}; redis and pgbench run under" \
 		"$(vm_accel | tr '[:lower:]' '[:upper:]'). Interval 25 ms, $LARGE_S s each. Trackers:" \
 		"$(awk '$1 ~ /tracker$/ { print $2 }' "$dir"/{release,this} | uniq | paste -sd ' ')." \
-		"The unprotected first copy is QEMU's own live migration over TLS."
+		"The unprotected initial sync is QEMU's own live migration over TLS."
 	load_note
 	table_end
 	[ -z "$LARGE_FAILED" ] || die "not measured:$LARGE_FAILED"

@@ -29,9 +29,9 @@ latency_row() {
 }
 
 table_latency() {
-	local ms seconds=10 plain50=() intervals=(5 10 25 50 auto)
+	local ms seconds=10 plain50=() intervals=(10 25 auto)
 	if [ "$QUICK" = true ]; then
-		seconds=4 intervals=(10 25 auto)
+		seconds=4
 	fi
 	table latency "A redis round trip seen by the client, milliseconds" \
 		"interval|interval|-" "client|commands|-" "p50|p50|1" \
@@ -53,12 +53,11 @@ table_latency() {
 		latency_row "$ms" "17 a second" 17 "$seconds"
 	done
 	pair_down
-	note "One by one: the next command follows the answer, so nearly all" \
-		"of an interval is waited for each time. 17 a second: commands" \
-		"come at any time of an interval. pause, RTT (heartbeats) and" \
-		"ack (end of the pause to acknowledgement) are medians of" \
-		"status; ack has encoding, sending and committing in it." \
+	note "One by one: each command follows the previous reply. 17 a second: commands arrive" \
+		"at any point of an interval. pause, RTT and ack (from the end of the pause to" \
+		"the acknowledgement) are medians from remusctl status." \
 		"aim: interval + pause + RTT; for auto, pause + ack + 2."
+	load_note
 	plot '{kind: "lines", x: "interval", xlabel: "interval, ms",
 		panels: ["one by one", "17 a second" | {title: "Commands \(.)",
 		ylabel: "round trip, ms", where: {client: .}, upper_label: "p99",

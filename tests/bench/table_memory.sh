@@ -82,7 +82,7 @@ memory_rows() {
 }
 
 table_memory() {
-	local mb sizes=(128 256 512)
+	local mb sizes=(128 2048)
 	[ "$QUICK" = false ] || sizes=(128)
 	MEM_IN_FLIGHT=4 MEM_GATE_QUEUE=$((8 << 20)) MEM_THREADS=1
 	table memory "Resident memory of remusd, MB" "mb|guest|0" "role|side|-" \
@@ -96,7 +96,7 @@ table_memory() {
 			"capture = 64M" "cache = 64M" "encode_threads = $MEM_THREADS"
 		protect
 		wait_epochs 80
-		memory_rows "$mb" "first copy"
+		memory_rows "$mb" "initial sync"
 		pair_down
 		step "$mb MB, burst"
 		pair_up "$mb" 40000,16 "max_in_flight = $MEM_IN_FLIGHT" \
@@ -113,12 +113,9 @@ table_memory() {
 		memory_rows "$mb" "a burst"
 		pair_down
 	done
-	note "own: private memory; its bound on the primary is capture + cache" \
-		"+ lists and buffers, on the backup the pages of the largest" \
-		"epoch + lists and buffers (the formula, term by term, is in" \
-		"tests/bench/table_memory.sh). shared: the guest's RAM, which" \
-		"is there anyway, and the send queue, mapped twice. A burst:" \
-		"some epochs of 2 s of a guest that writes 16 MB."
+	note "cache = 64M, capture = 64M. own: private memory of the main process. shared: the" \
+		"guest's RAM and the send queue. at most: calculated from the sizes of all" \
+		"buffers. A burst: three epochs of 2 s in which the guest rewrites 16 MB."
 	plot '{kind: "bars", x: "mb", xlabel: "guest, MB", panels: [
 		"primary", "backup" | {title: "\(.), after a burst",
 		ylabel: "MB", where: {role: ., when: "a burst"},

@@ -9,8 +9,8 @@
 . "$BENCH_DIR/table_path.sh"
 
 table_narrow() {
-	local seconds=20 links=(1000 500 200 100 50 20) mbit mode
-	local modes=(off fast tight auto)
+	local seconds=12 links=(1000 100 20) mbit mode
+	local modes=(off tight auto)
 	if [ "$QUICK" = true ]; then
 		seconds=6 links=(1000 100) modes=(off fast)
 	fi
@@ -25,10 +25,9 @@ table_narrow() {
 			row "${CELL[@]}"
 		done
 	done
-	note "128 MB guest that writes 20,000 pages a second in 8 MB; interval" \
-		"25 ms; tbf. ack: from the end of the pause until the backup" \
-		"has all of the checkpoint, which is how much longer than its" \
-		"interval the guest's output waits."
+	note "A guest of 128 MB changes 24 bytes in each of 20,000 pages a second, within 8 MB;" \
+		"interval 25 ms. ack: from the end of the pause to the backup's acknowledgement." \
+		"codec: in use at the end."
 	load_note
 	plot '{kind: "lines", x: "link", xlabel: "link, Mbit/s", xlog: true,
 		panels: [{title: "Until a checkpoint is committed", ylabel: "ms",

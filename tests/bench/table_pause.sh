@@ -83,7 +83,7 @@ table_pause() {
 	local cells=("128 1 "{idle,redis,redis+disk,memload} {"1024 4","8192 1"}" "{idle,redis})
 	[ "$QUICK" = false ] || cells=("128 1 "{idle,redis+disk}) count=80
 	table pause "Guest pause at $PAUSE_INTERVAL_MS ms, from STOP to RESUME, microseconds" \
-		"mb|MB|0" "cpus|CPUs|0" "load|load|-" "dirty|pages|0" "track|finding|0" \
+		"mb|MB|0" "cpus|CPUs|0" "load|load|-" "dirty|pages|0" "track|tracking|0" \
 		"p50|p50|0" "p99|p99|0" "ref50|floor p50|0" "ref99|p99|0" "save|devices|0" \
 		"ratio|p50/floor|2"
 	for cell in "${cells[@]}"; do
@@ -91,7 +91,7 @@ table_pause() {
 		pause_cell $cell "$count"
 	done
 	note "floor: a plain QEMU with the same guest and load, which only stops, saves its" \
-		"devices and goes on. About $count checkpoints each."
+		"devices and resumes. About $count checkpoints each."
 	load_note
 	plot '{kind: "bars", x: "load", panels: [{title: "128 MB",
 		ylabel: "pause, us", where: {mb: 128}, upper_label: "p99",

@@ -46,18 +46,15 @@ table_switchover() {
 	local n=6
 	[ "$QUICK" = false ] || n=2
 	table switchover "Pacemaker: planned switchover, milliseconds" \
-		"round|round|0" "way|way|-" "echo_gap|gap of echoes|0" \
-		"gap|of answers|0" "before|before the move|0" \
+		"round|round|0" "way|direction|-" "echo_gap|gap in pings|0" \
+		"gap|in replies|0" "before|before the move|0" \
 		"move|whole move|0" "bad|wrong|0"
 	step "a cluster"
 	in_cluster switchover_rounds "$n"
 	rows_of_cells
-	note "Gaps: the longest time between two echo replies (one is asked" \
-		"for every 20 ms), and between two answers on the client's TCP" \
-		"connection, during the move; before: of answers, in the 3 s" \
-		"before it. whole move: crm_resource --move --promoted until" \
-		"Pacemaker calls the guest promoted on the other node."
-	note "wrong: writes lost or doubled, and connections made again."
+	note "Gaps: the longest between replies to pings sent every 20 ms, and on the client's" \
+		"TCP connection. whole move: from crm_resource --move --promoted until Pacemaker" \
+		"shows the new primary."
 	load_note
 	table_end
 }

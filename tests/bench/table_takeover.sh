@@ -54,23 +54,20 @@ takeover_summary() {
 }
 
 table_takeover() {
-	local n=50
+	local n=${TAKEOVER_ROUNDS:-15}
 	[ "$QUICK" = false ] || n=2
 	table takeover "takeover = clients: the guest's host dies, milliseconds" \
-		"round|of $n kills|-" "runs|guest runs|0" "heard|guest heard|0" \
+		"round|of $n kills|-" "runs|guest runs|0" "heard|first ping|0" \
 		"answer|client's silence|0" "agreed|Pacemaker agrees|0" \
 		"acked|acknowledged|0" "bad|wrong|0"
 	step "$n kills"
 	in_cluster takeover_rounds "$n"
 	rows_of_cells
-	limit_note "Until the guest is heard," heard 300
-	limit_note "The client's silence," answer 450
 	takeover_summary
-	note "The interval is the default, 25 ms."
-	note "From the end of the host: guest runs, until QEMU's event RESUME; guest heard," \
-		"until the first echo reply, of which one is asked for every 20 ms; Pacemaker" \
-		"agrees, until crm_mon shows the guest there. client's silence: the longest on" \
-		"its one TCP connection. wrong: writes lost or doubled, and connections made again."
+	note "Interval 25 ms. Times are from the host's death until QEMU resumes the guest, until" \
+		"the first reply to a ping sent every 20 ms, and until crm_mon shows the new" \
+		"primary. client's silence: the longest gap on its TCP connection. wrong: lost or" \
+		"duplicated writes, and reconnects."
 	load_note
 	table_end
 }

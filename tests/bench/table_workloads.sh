@@ -2,10 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # workloads - what a guest loses in all: ordinary servers and a build, unprotected and
-# protected; under Xen also by xl remus.
+# protected.
 
-# shellcheck source=tests/bench/table_xen.sh
-. "$BENCH_DIR/table_xen.sh"
 # shellcheck source=tests/bench/workload_image.sh
 . "$BENCH_DIR/workload_image.sh"
 # shellcheck source=tests/bench/workload_clients.sh
@@ -50,31 +48,6 @@ workloads_qemu() {
 	pair_down
 }
 
-workloads_xl() (
-	cleanups_begin
-	hosts alpha beta
-	xen_create alpha
-	workloads_warm "$@"
-	workloads_measure Xen none "$@"
-	xen_watch_begin
-	xl_remus_begin
-	wait_until 120 xen_has_pauses 4 || die "xl remus makes no checkpoints"
-	host_signal alpha pauses TERM </dev/null
-	workloads_measure Xen "xl remus" "$@"
-	host_alive alpha xlremus </dev/null || die "xl remus has ended"
-	xl_remus_end
-)
-
-workloads_xen() {
-	export XEN_MEMORY=192
-	xen_watch_build
-	workloads_xl redis nginx
-	pair_start
-	workloads_warm redis nginx
-	workloads_measure Xen "${XEN_INTERVAL_MS}ms" redis nginx
-	vm_state_is alpha protected || die "no longer protected"
-}
-
 # The lines of one work together, each beside the first of them.
 workloads_shares() {
 	jq -cs 'group_by(.on, .work)[] | .[0].rate as $all | .[] | .share = .rate / $all' \
@@ -82,25 +55,29 @@ workloads_shares() {
 	mv "$ROWS.new" "$ROWS"
 }
 
-table_workloads() {
-	local WORKLOAD_S=12
-	[ "$QUICK" = false ] || WORKLOAD_S=6
+workloads_begin() { # NAME TITLE
+	[ "$QUICK" = false ] || WORKLOAD_S=$((WORKLOAD_S / 2))
 	lab_once
 	step "the guest's programs"
 	workload_image
-	table workloads "What a guest loses in all" "on|on|-" "work|work|-" "by|protection|-" \
-		"rate|rate|1" "share|share|2" "p50|p50 ms|1" "p99|p99|1" "mbit|sent Mbit/s|1"
-	CELLS=$OUT/$TABLE.cells
-	workloads_qemu 3>"$CELLS"
-	rows_of_cells
-	XEN_GUEST_INITRD=$GUEST_INITRD WORKLOAD_S=$((2 * WORKLOAD_S)) in_xen workloads_xen
+	table "$1" "$2" "work|workload|-" "by|protection|-" "rate|rate|1" "share|share|2" \
+		"p50|p50 ms|1" "p99|p99|1" "mbit|sent Mbit/s|1"
+}
+
+workloads_end() {
 	rows_of_cells
 	guest_image # the lab's own again
 	workloads_shares
-	note "One run of $WORKLOAD_S s each, under Xen twice as long. rate: SETs," \
-		"requests or transactions a second; files built an hour. share: of the" \
-		"unprotected guest's. xl remus, at $XEN_INTERVAL_MS ms too," \
-		"holds no output back here."
+	note "One run of $WORKLOAD_S s each. rate: SETs, requests or transactions a second; files" \
+		"built an hour. share: of the unprotected rate."
 	load_note
 	table_end
+}
+
+table_workloads() {
+	local WORKLOAD_S=12
+	workloads_begin workloads "Throughput of a guest, by checkpoint interval"
+	CELLS=$OUT/$TABLE.cells
+	workloads_qemu 3>"$CELLS"
+	workloads_end
 }

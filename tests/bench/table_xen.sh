@@ -65,11 +65,6 @@ xen_watch_begin() {
 xen_pauses() { xen_on alpha cat /var/log/lab-pauses.log </dev/null; }
 xen_has_pauses() { [ "$(xen_pauses | wc -l)" -ge "$1" ]; }
 
-# All that left alpha on the replication cable, headers of Ethernet too.
-alpha_sent() {
-	ip netns exec "$LAB_SWITCH" cat /sys/class/net/r-alpha/statistics/rx_bytes
-}
-
 # xen_measure WAY LOAD MBIT SECONDS
 xen_measure() {
 	local a n bytes

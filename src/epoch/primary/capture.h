@@ -8,6 +8,9 @@
  * do not fit are only named, and the guest stays suspended until they are sent
  * straight from its memory (overflow: rare, counted, shown in status).  What
  * goes beyond CAPTURE_KEEP_BYTES is given back after the epoch.
+ *
+ * The pause only copies.  Encoding there would take two to three times as long,
+ * because the reference page is not in the CPU's caches (tests/bench/run capture).
  */
 #ifndef REMUS_CAPTURE_H
 #define REMUS_CAPTURE_H
