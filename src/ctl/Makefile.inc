@@ -81,6 +81,7 @@ src_remusctl_SOURCES += \
 	src/ctl/node_session.h \
 	src/ctl/remusctl_apply.c \
 	src/ctl/remusctl_remove.c \
+	src/ctl/remusctl_remove.h \
 	src/ctl/remusctl_serve.c
 
 if HAVE_SYSTEMD

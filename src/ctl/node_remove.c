@@ -13,9 +13,11 @@
 
 #include "child_run.h"
 #include "disk_file.h"
+#include "disk_image.h"
 #include "ipc.h"
 #include "journal.h"
 #include "key_file.h"
+#include "lineage.h"
 #include "remusctl.h"
 #include "ticket.h"
 #include "util.h"
@@ -55,7 +57,8 @@ bool node_has_preserved(const struct vm_config *c)
 
 const char *node_remove_obstacle(const json_t *status, bool preserved)
 {
-	if (strcmp(show_str(status, "role"), "primary") == 0)
+	if (strcmp(show_str(status, "role"), "primary") == 0 &&
+	    strcmp(show_str(status, "state"), "failed") != 0)
 		return "the guest runs";
 	if (strcmp(show_str(status, "state"), "standby") == 0)
 		return "a replica of the guest could take over";
@@ -134,7 +137,48 @@ static bool journal_is_ahead(const struct vm_config *c)
 	return ahead;
 }
 
-static int step_stop(const struct removal *r)
+/* Disks that no store has opened are new, and get no journal just for this. */
+static int summarize(const struct removal *r, struct disk_summary *out)
+{
+	struct vm_config c = *r->cfg[0];
+	int self = node_self(&c);
+	char path[PATH_MAX];
+
+	if (self < 0)
+		return set_err(r->err, r->err_bytes, -ENOENT, "%s has no line for this node",
+			       r->files->conf);
+	*out = (struct disk_summary){ .condition = DISKS_NEW };
+	c.self = 0;
+	for (struct vm_disk *d = c.disk; d < c.disk + c.disks; d++) {
+		struct disk_image image;
+		int rc;
+
+		d->path[0] = vm_disk_path(d, (unsigned int)self);
+		rc = d->readonly ? -ENOENT : disk_image_peek(d->path[0], &image);
+		if (rc == 0 ? !image.blank : rc != -ENOENT)
+			out->content |= UINT32_C(1) << d->number;
+	}
+	snprintf(path, sizeof(path), "%s/%s.disks", c.state_dir, c.name);
+	if (access(path, F_OK) < 0 && errno == ENOENT)
+		return 0;
+	return ctl_disks_summary(&c, out, r->err, r->err_bytes);
+}
+
+static int reply_summary(const struct removal *r)
+{
+	char hex[DISK_SUMMARY_HEX_BYTES];
+	struct disk_summary s;
+	int rc = summarize(r, &s);
+
+	if (rc != 0)
+		return rc;
+	disk_summary_to_hex(hex, &s);
+	if (json_object_set_new(r->reply, "disks", json_string(hex)) < 0)
+		return set_err(r->err, r->err_bytes, -ENOMEM, "out of memory");
+	return 0;
+}
+
+static int step_stop(const struct removal *r, bool with_disks)
 {
 	const struct vm_config *c = r->cfg[0];
 	char path[PATH_MAX], ignored[8];
@@ -150,10 +194,14 @@ static int step_stop(const struct removal *r)
 	if (ticket_load(&t, path, ignored, sizeof(ignored)) == 0) {
 		json_object_set_new(r->reply, "generation", json_integer((json_int_t)t.generation));
 		json_object_set_new(r->reply, "ticket", json_integer(t.state));
+		json_object_set_new(r->reply, "holder", json_string(t.holder));
 	}
-	rc = json_object_set_new(r->reply, "unwritten", json_boolean(journal_is_ahead(c)));
+	if (with_disks && c->stored > 0 && !c->shared)
+		rc = reply_summary(r);
+	if (json_object_set_new(r->reply, "unwritten", json_boolean(journal_is_ahead(c))) < 0)
+		rc = set_err(r->err, r->err_bytes, -ENOMEM, "out of memory");
 	close(fd);
-	return rc == 0 ? 0 : set_err(r->err, r->err_bytes, -ENOMEM, "out of memory");
+	return rc;
 }
 
 /* ---- files ---- */
@@ -165,6 +213,14 @@ static void leave(const struct removal *r, const char *path, const char *why)
 	json_object_set_new(r->left, text_clean(path, clean, sizeof(clean)), json_string(why));
 }
 
+/* The disks, then one that is half attached, then NULL. */
+static const struct vm_disk *image_of(const struct vm_config *c, unsigned int i)
+{
+	if (c == NULL || i > c->disks)
+		return NULL;
+	return i < c->disks ? &c->disk[i] : vm_config_new_disk(c);
+}
+
 static bool names_file(void *path, const struct vm_config *c)
 {
 	const char *const files[] = { c ? c->kernel : NULL, c ? c->initrd : NULL,
@@ -174,9 +230,9 @@ static bool names_file(void *path, const struct vm_config *c)
 	for (size_t i = 0; i < ARRAY_LEN(files); i++)
 		if (files[i] != NULL && node_same_file(files[i], path))
 			return true;
-	for (unsigned int i = 0; c != NULL && i < c->disks; i++)
+	for (unsigned int i = 0; image_of(c, i) != NULL; i++)
 		for (unsigned int n = 0; n < c->nodes; n++)
-			if (node_same_file(vm_disk_path(&c->disk[i], n), path))
+			if (node_same_file(vm_disk_path(image_of(c, i), n), path))
 				return true;
 	return false;
 }
@@ -294,14 +350,15 @@ static void list_images(const struct removal *r, const struct vm_config *c)
 {
 	int self = node_self(c);
 
-	for (unsigned int i = 0; self >= 0 && i < c->disks; i++) {
-		const char *path = vm_disk_path(&c->disk[i], (unsigned int)self);
+	for (unsigned int i = 0; self >= 0 && image_of(c, i) != NULL; i++) {
+		const struct vm_disk *d = image_of(c, i);
+		const char *path = vm_disk_path(d, (unsigned int)self);
 
 		if (path[0] == '/' && access(path, F_OK) == 0)
 			leave(r, path,
-			      c->disk[i].bus == VM_DISK_FLASH ? "UEFI variables" :
-			      c->disk[i].bus == VM_DISK_TPM   ? "TPM state" :
-								"disk");
+			      d->bus == VM_DISK_FLASH ? "UEFI variables" :
+			      d->bus == VM_DISK_TPM   ? "TPM state" :
+							"disk");
 	}
 	if (c->console != NULL && access(c->console, F_OK) == 0)
 		leave(r, c->console, "console log");
@@ -372,7 +429,7 @@ static int remove_key(const struct removal *r, const char *path)
 /* The key goes last: with it, a node that has lost its configuration still answers. */
 static int step_config(const struct removal *r)
 {
-	static const char *const ends[] = { "allow", "conf.next", "conf.new", NULL };
+	static const char *const ends[] = { "allow", "conf.next", "conf.new", "libvirt.xml", NULL };
 	int rc;
 
 	if (node_has_remusd(r->files->vm) || node_has_preserved(r->cfg[0]))
@@ -400,7 +457,9 @@ int node_remove(const struct node_files *f, const struct vm_config *const cfg[2]
 	if (cfg[0] == NULL)
 		return 0;
 	if (strcmp(step, "stop") == 0)
-		return step_stop(&r);
+		return step_stop(&r, false);
+	if (strcmp(step, "disks") == 0)
+		return step_stop(&r, true);
 	if (strcmp(step, "state") == 0)
 		return step_state(&r);
 	if (strcmp(step, "config") == 0)

@@ -13,7 +13,9 @@ bool node_has_preserved(const struct vm_config *c);
 /* The steps, each of which all nodes finish before the next:
  *
  *	"stop"	  stops a remusd that has neither the guest nor a replica; replies with
- *		  "generation", "ticket", and "unwritten": the journal is ahead of the disks
+ *		  "generation", "ticket", "holder", and "unwritten": the journal is ahead of the disks
+ *	"disks"	  for export: the same, but applies the journal; "disks" is their summary
+ *		  (lineage.h), unless the VM has none or they are shared
  *	"state"	  removes all but the configuration and the key; "left" lists the images
  *	"config"  removes those; "left" lists a key that stays
  *

@@ -162,6 +162,11 @@ enum ctl_exit ctl_resize(const struct ctl *ctl, char *err, size_t err_bytes);
 
 enum ctl_exit ctl_restore(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_source(const struct ctl *ctl, char *err, size_t err_bytes);
+/* Applies the journal and checks the disks, as a store does when it starts.  They are not shared,
+ * and no remusd runs.  0, or -errno with a line. */
+struct disk_summary;
+int ctl_disks_summary(const struct vm_config *cfg, struct disk_summary *out, char *err,
+		      size_t err_bytes);
 
 /* ---- remusctl_verify.c ---- */
 

@@ -6,10 +6,11 @@
  *
  * This node's configuration goes last, so that the command can be repeated after a failure.
  */
+#include "remusctl_remove.h"
+
 #include <errno.h>
 
 #include "cluster_remove.h"
-#include "node_group.h"
 #include "node_remove.h"
 #include "ticket.h"
 #include "util.h"
@@ -22,13 +23,14 @@ struct removal {
 	const char *ran_last; /* NULL: the tickets do not tell */
 };
 
-static int check_stopped(const struct removal *r, char *err, size_t err_bytes)
+int ctl_check_stopped(struct node_group *g, const json_t *traces, char *err, size_t err_bytes)
 {
-	const char *resource = show_str(r->traces, "resource"), *vm = r->ctl->vm;
-	const struct node_group *g = r->group;
-	const struct node_member *primary = node_group_primary(r->group);
-	bool busy = json_is_true(json_object_get(r->traces, "enabled"));
+	const char *resource = show_str(traces, "resource"), *vm = g->ctl->vm;
+	const struct node_member *primary = node_group_primary(g);
+	bool busy = json_is_true(json_object_get(traces, "enabled"));
 
+	if (primary != NULL && node_remove_obstacle(primary->status, false) == NULL)
+		primary = NULL; /* its guest has powered itself off, or crashed */
 	for (const struct node_member *m = g->member; m < g->member + g->members; m++) {
 		const char *obstacle = node_remove_obstacle(m->status, m->preserved);
 
@@ -168,7 +170,7 @@ static enum ctl_exit remove_all(struct removal *r, char *err, size_t err_bytes)
 	enum ctl_exit x;
 
 	r->traces = cluster_traces(r->ctl->vm, err, err_bytes);
-	if (r->traces == NULL || check_stopped(r, err, err_bytes) < 0)
+	if (r->traces == NULL || ctl_check_stopped(r->group, r->traces, err, err_bytes) < 0)
 		return CTL_REFUSED;
 	x = stop_all(r, err, err_bytes);
 	if (x == CTL_DONE && cluster_remove(r->traces, err, err_bytes) < 0)

@@ -95,6 +95,25 @@ static int close_store(struct own_store *o, int rc, char *err, size_t err_bytes)
 	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s: %s", o->state, strerror(-rc));
 }
 
+int ctl_disks_summary(const struct vm_config *cfg, struct disk_summary *out, char *err,
+		      size_t err_bytes)
+{
+	struct own_store o;
+	int rc, lock = lock_disks(cfg, err, err_bytes);
+
+	if (lock < 0)
+		return lock;
+	rc = open_store(&o, cfg, err, err_bytes);
+	if (rc == 0) {
+		rc = store_rest(o.s);
+		if (rc == 0 && !store_summary(o.s, out))
+			rc = -EINVAL;
+		rc = close_store(&o, rc, err, err_bytes);
+	}
+	close(lock);
+	return rc;
+}
+
 /* `node`: as remusd calls this one; NULL: there is none. */
 static enum ctl_exit load(const struct ctl *ctl, const char *node, struct vm_config **cfg,
 			  char *err, size_t err_bytes)

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* remusctl_remove.h - what export shares with remove. */
+#ifndef REMUS_REMUSCTL_REMOVE_H
+#define REMUS_REMUSCTL_REMOVE_H
+
+#include "node_group.h"
+
+/* 0 if no node has the guest or a replica, and Pacemaker will not start it; else -EBUSY with a
+ * line.  `traces` is from cluster_traces(). */
+int ctl_check_stopped(struct node_group *g, const json_t *traces, char *err, size_t err_bytes);
+
+#endif
