@@ -26,3 +26,10 @@ dist_man_MANS = \
 	man/remus.conf.5 \
 	man/remusctl.8 \
 	man/remusd.8
+
+EXTRA_DIST += man/manual.css man/render-html
+
+html-local:
+	$(AM_V_GEN)$(BASH_PATH) $(top_srcdir)/man/render-html html
+	@echo "open $(abs_builddir)/html/index.html"
+CLEANFILES += html/*.html html/manual.css
