@@ -15,6 +15,7 @@ dist_man_MANS = \
 	man/remus-qdevice.8 \
 	man/remus-recovery.7 \
 	man/remus-safety.7 \
+	man/remus-security.7 \
 	man/remus-store.8 \
 	man/remus-stream.1 \
 	man/remus-stream.5 \
