@@ -4,6 +4,7 @@
 dist_man_MANS = \
 	man/fence_clientprobe.8 \
 	man/ocf_remus_vm.7 \
+	man/remus-checkpoints.7 \
 	man/remus-disks.7 \
 	man/remus-ha.7 \
 	man/remus-hacking.7 \
@@ -14,12 +15,16 @@ dist_man_MANS = \
 	man/remus-protocol.7 \
 	man/remus-qdevice.8 \
 	man/remus-recovery.7 \
+	man/remus-requirements.7 \
 	man/remus-safety.7 \
 	man/remus-security.7 \
+	man/remus-sizing.7 \
 	man/remus-store.8 \
 	man/remus-stream.1 \
 	man/remus-stream.5 \
 	man/remus-tasks.7 \
+	man/remus-tutorial.7 \
+	man/remus-upgrade.7 \
 	man/remus-witness-protocol.7 \
 	man/remus-witness.8 \
 	man/remus-witness.conf.5 \

@@ -2,20 +2,20 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2034,SC2153,SC2154 # set here for those who source it, and there
 #
-# A host with many guests dies, in a cluster that is set up by a recipe of ocf_remus_vm(7).
+# A host with many guests dies, in a cluster that is set up by a recipe of remus-tutorial(7).
 # vm1 is a real guest and has the client.  The others are fake, and come before it by name and
 # in Pacemaker's configuration.
 
 # The lines of "Recipe for WORD nodes".
 recipe() { # WORD
-	sed -n "/^\.Ss Recipe for $1 nodes/,/^\.Ed/{/^pcs /p}" "$TESTS_DIR/../man/ocf_remus_vm.7"
+	sed -n "/^\.Ss Recipe for $1 nodes/,/^\.Ed/{/^pcs /p}" "$TESTS_DIR/../man/remus-tutorial.7"
 }
 
 # The lab has no pcsd, by which pcs would copy corosync.conf to all nodes and have it reloaded.
 type_recipe() { # WORD
 	local lines line n
 	mapfile -t lines < <(recipe "$1")
-	[ ${#lines[@]} -gt 0 ] || die "ocf_remus_vm(7) has no recipe for $1 nodes"
+	[ ${#lines[@]} -gt 0 ] || die "remus-tutorial(7) has no recipe for $1 nodes"
 	for line in "${lines[@]}"; do
 		if [[ $line == "pcs cluster config "* ]]; then
 			for n in "${NODES[@]}"; do
