@@ -12,7 +12,7 @@ import resource
 import subprocess
 import xml.etree.ElementTree as ET
 
-# ocf_remus_vm(7), WHO IS PROMOTED
+# ocf_remus_vm(7), PROMOTION
 ONLY_COPY, GUEST, REPLICA, BOOT, NEVER = 3000, 2000, 1000, 905, "-INFINITY"
 # Pacemaker's digests of no parameters, and of a timeout of 20 s.
 ONCE, RECURRING = "f2317cad3d54cec5d7d7aa7d0bf35cf8", "4811cef7f7f94e3a35a70be7916cb2fd"

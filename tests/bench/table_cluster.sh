@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # cluster - a host with ten guests, and with one, loses its power under corosync and pacemaker,
-# which are set up by the recipes of ocf_remus_vm(7): how long until the client's next answer.
+# which are set up by the recipes of remus-tutorial(7): how long until the client's next answer.
 
 # The guest has answered the client, and an echo request, after this millisecond.
 is_back() { [ -n "$(split_answer "$ANSWERS" "$1")" ] && [ "$(split_echoes | tail -n 1)" -gt "$1" ]; }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# The wall clock of a Linux guest, read from outside: remus-ha(7), THE GUEST'S CLOCK.
+# The wall clock of a Linux guest, read from outside: remus-checkpoints(7), THE GUEST'S CLOCK.
 #
 #   clock_begin   note how far it is from ours
 #   clock_kept    it has lost no more than 250 ms since then

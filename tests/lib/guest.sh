@@ -176,7 +176,7 @@ guest_append() {
 	# The self-tests of the kernel's ciphers are an eighth of the boot.
 	printf 'console=ttyS0 quiet panic=-1 cryptomgr.notests remus.ip=%s remus.gw=%s' "$1" "$2"
 	printf '%s' "${GUEST_QUICK:+ $GUEST_QUICK}"
-	printf ' no_timer_check' # remus-ha(7), THE GUEST'S CLOCK
+	printf ' no_timer_check' # remus-checkpoints(7), THE GUEST'S CLOCK
 	[ -z "${3:-}" ] || printf ' remus.load=%s' "$3"
 	[ $# -le 3 ] || printf ' %s' "${@:4}"
 	printf '\n'

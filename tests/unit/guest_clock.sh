@@ -1,8 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # guest_clock.sh - for tests that source it: two nodes with clock_guest.S as their guest, and what
-# remus-ha(7), THE GUEST'S CLOCK, promises with KVM and without.  The sleeps are the time that the
-# guest must not lose.  The test sets $accel, $cpu, and $clocks, the keys that turn its clocks on.
+# remus-checkpoints(7), THE GUEST'S CLOCK, promises with KVM and without.  The sleeps
+# are the time that the guest must not lose.  The test sets $accel, $cpu, and $clocks,
+# the keys that turn its clocks on.
 # shellcheck disable=SC2154
 # shellcheck source=tests/unit/two_nodes.sh
 . "$(dirname "$0")/two_nodes.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A guest under KVM keeps time: remus-ha(7), THE GUEST'S CLOCK.
+# A guest under KVM keeps time: remus-checkpoints(7), THE GUEST'S CLOCK.
 # shellcheck source=tests/unit/guest_clock.sh
 . "$(dirname "$0")/guest_clock.sh"
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A fixed interval leaves the guest its share, and status says when and why it is not kept:
-# remus-ha(7), THE PAUSE.
+# remus-checkpoints(7), THE PAUSE.
 # shellcheck source=tests/unit/tiny_qemu.sh
 . "$(dirname "$0")/tiny_qemu.sh"
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Under KVM a pause registers no ioeventfd: remus-ha(7), THE PAUSE.
+# Under KVM a pause registers no ioeventfd: remus-checkpoints(7), THE PAUSE.
 # shellcheck source=tests/unit/tiny_qemu.sh
 . "$(dirname "$0")/tiny_qemu.sh"
 

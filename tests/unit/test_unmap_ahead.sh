@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # When a move or keep stops a guest, little of its memory is mapped any more, so that the exits
-# which the guest waits for are short: remus-ha(7), LIMITS.  The kernel counts the mapped pages.
+# which the guest waits for are short: remus-checkpoints(7).  The kernel counts the mapped pages.
 # shellcheck source=tests/unit/tiny_qemu.sh
 . "$(dirname "$0")/tiny_qemu.sh"
 # In a subshell, which keeps its traps to itself.
