@@ -21,7 +21,7 @@ for key in $keys; do
 		complain "remus-qdevice(8) does not explain '$key'"
 done
 # Beside these: corosync's own, which stand before ours.
-ours=$(sed -n '/^known to/,/^Changes/s/^\.It Ic \([a-z_]*\)$/\1/p' "$page")
+ours=$(sed -n '/^\.Ss The clientprobe section/,/^\.Sh /s/^\.It Ic \([a-z_]*\)$/\1/p' "$page")
 [ -n "$ours" ] || complain "no keys found in remus-qdevice(8)"
 for key in $ours; do
 	grep -qxF -- "$key" <<<"$keys" ||
