@@ -26,6 +26,7 @@ dist_man_MANS = \
 	man/remus-tutorial.7 \
 	man/remus-upgrade.7 \
 	man/remus-witness-protocol.7 \
+	man/remus-witness-tutorial.7 \
 	man/remus-witness.8 \
 	man/remus-witness.conf.5 \
 	man/remus-xen.7 \
