@@ -167,7 +167,7 @@ vm_died() {
 	! resume_kept || return 0
 	notes_read
 	[ "$told_state" != gone ] || return 0 # a monitor was faster
-	ocf_log err "$NAME: remusd has ended"
+	ocf_log err "$NAME: remusd has exited"
 	publish_gone tell_failure
 }
 
@@ -175,7 +175,7 @@ vm_died() {
 # next one.  That is no failure, of which Pacemaker would make an end.
 resume_kept() {
 	awaits_next && [ -e "$STATE_DIR/$NAME.conf" ] && nothing_here || return 1
-	ocf_log info "$NAME: remusd was ended by remusctl keep: starting it again"
+	ocf_log info "$NAME: remusd exited for remusctl keep: starting it again"
 	start_again && watch_remusd
 }
 
@@ -222,7 +222,7 @@ is_moving() { noted_within "$MOVING_S" "$MOVING"; }
 
 tell_failure() { # NODE
 	out=$(crm_resource --fail --resource "$RESOURCE" --node "$1" 2>&1) ||
-		ocf_log warn "$NAME: the cluster is not told of the failure" \
+		ocf_log warn "$NAME: cannot report the failure" \
 			"on $1: $out"
 }
 
@@ -233,7 +233,7 @@ tell_failure() { # NODE
 # that is done monitor does not contradict.
 has_taken_over() {
 	[ "$(conf_get takeover)" = clients ] || return 0
-	ocf_log warn "$NAME: the clients had $SELF take over: the cluster is to promote it"
+	ocf_log warn "$NAME: $SELF took over with the witnesses' consent: waiting for its promotion"
 	now_s >"$KEPT"
 }
 
@@ -256,11 +256,11 @@ vm_taken() {
 		known=$((known + 1))
 		believed_promoted "$SELF" || continue
 		known=0
-		ocf_log warn "$NAME: the cluster takes $SELF for promoted:" \
-			"it is to look"
+		ocf_log warn "$NAME: the cluster still treats $SELF as promoted:" \
+			"requesting a probe"
 		out=$(timeout 10 crm_resource --refresh --node "$SELF" \
 			--resource "$RESOURCE" 2>&1) ||
-			ocf_log warn "$NAME: no refresh on $SELF: $out"
+			ocf_log warn "$NAME: cannot refresh the resource on $SELF: $out"
 	done
 	forgive "$SELF" monitor
 }
@@ -306,7 +306,7 @@ vm_cut() {
 		;;
 	esac
 	ocf_log warn "$NAME: $remus_peer is in the cluster, but cannot be" \
-		"reached for replication: its instance is restarted"
+		"reached for replication: restarting its instance"
 	passes "$remus_peer" asyncmon 0
 	# That node may be dead, and corosync not know it yet.  Then crm_resource waits a minute
 	# for its answer, in which Pacemaker has much to do here.
@@ -372,7 +372,7 @@ await_listed() { # $node $operation $ms
 forgive() { # NODE OPERATION [INTERVAL]
 	out=$(crm_resource --cleanup --resource "$RESOURCE" --node "$1" \
 		--operation "$2" ${3:+--interval "$3"} 2>&1) || {
-		ocf_log warn "$NAME: no cleanup of $2 on $1: $out"
+		ocf_log warn "$NAME: cannot clean up $2 on $1: $out"
 		return 1
 	}
 }

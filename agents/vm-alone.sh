@@ -18,13 +18,13 @@ go_alone() { # SECONDS
 			# the newest state after this must know of it.
 			remember_ticket "$remus_generation" "alone($SELF)" &&
 				ctl alone --peer-is-dead && break
-			ocf_log warn "$NAME: cannot go on alone: $out"
+			ocf_log warn "$NAME: cannot continue without a backup: $out"
 		fi
 		[ "$(now_s)" -lt "$end" ] || return 0
 		sleep 0.2
 		ask_status || return 0
 	done
-	ocf_log warn "$NAME: goes on without a backup: $remus_peer is gone"
+	ocf_log warn "$NAME: continues without a backup: $remus_peer is gone"
 	ask_status
 }
 
@@ -52,7 +52,7 @@ has_stopped() { # NODE
 peer_is_gone() {
 	[ "$remus_role" = primary ] || return 0
 	if ! is_gone_for_sure "$remus_peer"; then
-		ocf_log warn "$NAME: $remus_peer is out of sight, and there is" \
+		ocf_log warn "$NAME: $remus_peer is unreachable, and there is" \
 			"no fencing or no quorum: the output waits"
 		return 0
 	fi

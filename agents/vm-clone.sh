@@ -10,7 +10,7 @@
 # shellcheck disable=SC2034,SC2154 # set by who sources this, or by eval
 
 OPTIONS_EVERY_S=600
-ONE_COPY="of one machine one copy runs"
+ONE_COPY="a VM may run on only one node"
 
 CLONE="//*[self::clone or self::master][.//primitive[@id='$RESOURCE']]"
 
@@ -81,13 +81,13 @@ limit_instances() {
 }
 
 set_clone_max() {
-	option clone-max || put_right clone-max 2 "one instance has the guest, and one the copy"
+	option clone-max || put_right clone-max 2 "a VM has one primary and one backup"
 }
 
 complete_options() {
 	! is_of_many || set_clone_max
 	option notify && ocf_is_true "$option" ||
-		put_right notify true "by notifications it learns what became of its peer"
+		put_right notify true "notifications tell the agent that the peer was stopped or fenced"
 	option interleave ||
 		put_right interleave true "without it, Pacemaker restarts the guest when a clone that is ordered before it starts on the other node"
 	! option promoted-max master-max || one_of "$option" "0 1" ||
@@ -145,8 +145,8 @@ forbid_second() {
 # promotable=false, or without the clone, it ends what it had promoted.  Nobody has asked
 # for an end of the machine in any of these cases.  (create_fake_resource(),
 # unpack_find_resource() and process_rsc_state() in lib/pengine/unpack.c of 2.1.5 to 3.0.)
-NOT_TWO="the guest and its backup are one machine, not two services"
-NEVER_PROMOTED="the guest runs where the machine is promoted"
+NOT_TWO="the guest and its backup are one VM, not two services"
+NEVER_PROMOTED="the guest runs on the promoted node"
 
 # To a probe.  As the option is set back, Pacemaker forgets the new names; had they an
 # instance that runs, it would be ended as one too many.
@@ -177,7 +177,7 @@ is_misled() {
 	ask_options "$CLONE"
 	ask_options //rsc_defaults
 	! option target-role || [ "$option" != Stopped ] || return 1
-	why="Pacemaker took it for another kind of service"
+	why="the clone's options changed its resource type"
 	case $place in
 	*/clone\[*)
 		! option globally-unique || ! ocf_is_true "$option" ||
@@ -186,7 +186,7 @@ is_misled() {
 			put_right promotable true "$NEVER_PROMOTED"
 		;;
 	*/master\[*) ;;
-	*) why="$RESOURCE is no clone: pcs resource promotable $RESOURCE makes it one" ;;
+	*) why="$RESOURCE is not a clone: pcs resource promotable $RESOURCE makes it one" ;;
 	esac
 }
 
@@ -198,21 +198,21 @@ judge_clone() {
 	! option interleave || ocf_is_true "$option" ||
 		object "interleave=$option restarts the guest when a clone that is ordered before it starts on the other node: set it to true"
 	! option globally-unique || ! ocf_is_true "$option" ||
-		object "globally-unique=$option takes the guest and its backup for two services: set it to false"
+		object "globally-unique=$option treats the guest and its backup as two services: set it to false"
 	! option clone-node-max || one_of "$option" "0 1" ||
-		object "clone-node-max=$option: a node has one instance of a machine: remove it"
+		object "clone-node-max=$option: a node has only one instance of a VM: remove it"
 	! option clone-max || [ "$option" != 1 ] ||
-		object "clone-max=1 leaves no place for the backup: set it to 2"
+		object "clone-max=1 leaves no instance for the backup: set it to 2"
 	! option clone-max || one_of "$option" "1 2" || ! is_of_many ||
-		object "clone-max=$option: a machine has one backup, and others would hold nothing: set it to 2"
+		object "clone-max=$option: a VM has one backup, and further instances would stay empty: set it to 2"
 }
 
 judge_resource() {
 	! option allow-migrate || ! ocf_is_true "$option" ||
-		object "allow-migrate=$option: a machine moves by promotion: remove it"
+		object "allow-migrate=$option: a VM moves by promotion: remove it"
 	! option requires || one_of "$option" "fencing unfencing" ||
 		object "requires=$option lets the backup take over before the other node is fenced: remove it"
 	! option migration-threshold || one_of "$option" "0 INFINITY" ||
 		option failure-timeout ||
-		object "migration-threshold: after so many failures a node gets no backup until pcs resource cleanup: set failure-timeout too"
+		object "migration-threshold: after that many failures a node gets no backup until pcs resource cleanup: set failure-timeout too"
 }

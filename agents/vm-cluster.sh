@@ -96,7 +96,7 @@ read_ticket() {
 # transition (daemons/attrd/attrd_cib.c); both from 2.1.5 to 3.0.
 tell_own_ticket() {
 	out=$(attrd_updater --private -n "$(attr own-ticket)" -U "$remus_generation $remus_ticket" 2>&1) ||
-		ocf_log warn "$NAME: the cluster is not told the ticket of $SELF: $out"
+		ocf_log warn "$NAME: cannot report the ticket of $SELF: $out"
 }
 
 # remember_ticket GENERATION TICKET
@@ -105,7 +105,7 @@ remember_ticket() {
 	[ "$1 $2" != "$told_ticket" ] || return 0
 	out=$(crm_attribute --type crm_config --set-name remus \
 		--name "$(attr ticket)" --update "$1 $2" 2>&1) || {
-		ocf_log warn "$NAME: the cluster does not keep the ticket: $out"
+		ocf_log warn "$NAME: cannot record the ticket in the cluster: $out"
 		return 1
 	}
 	told_ticket="$1 $2"
@@ -233,7 +233,7 @@ set_score() {
 	[ "$1" != "$told_score" ] || return 0
 	# Not -v: of "-v -INFINITY" crm_attribute makes the node FINITY.
 	out=$(promotion_score --update="$1" 2>&1) || {
-		ocf_log warn "$NAME: promotion score $1 is not set: $out"
+		ocf_log warn "$NAME: cannot set the promotion score $1: $out"
 		return 1
 	}
 	told_score=$1
@@ -287,7 +287,7 @@ tell_score_anew() {
 await_score() {
 	score_is_known && return 0
 	ocf_log warn "$NAME: the cluster has lost the score of $SELF, and would" \
-		"demote it: telling it anew"
+		"demote it: setting it again"
 	end=$(($(now_s) + SCORE_S))
 	until tell_score_anew; score_is_known; do
 		[ "$(now_s)" -lt "$end" ] || return 0
@@ -305,7 +305,7 @@ assure_score() {
 	notes_write
 	ask_score && [ -z "$known" ] || return 0
 	ocf_log warn "$NAME: the cluster has lost the score of $SELF:" \
-		"telling it anew"
+		"setting it again"
 	tell_score_anew
 }
 

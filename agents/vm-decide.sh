@@ -22,7 +22,7 @@ decide() { # QUESTION KEY=VALUE...
 		set -- "$@" "$remus_answer_value=$fact"
 	done
 	remus_answer=
-	why="remusctl does not decide: $(remusctl decide "$@" 2>&1 >/dev/null)"
+	why="remusctl decide failed: $(remusctl decide "$@" 2>&1 >/dev/null)"
 	ocf_log warn "$NAME: $why"
 	return 1
 }

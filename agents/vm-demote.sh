@@ -32,7 +32,7 @@ vm_demote() {
 			keep "$why"
 			return
 		elif peer_is_mistaken; then
-			keep "the cluster takes $remus_peer for promoted too," \
+			keep "the cluster treats $remus_peer as promoted too," \
 				"but $SELF has the ticket"
 			return
 		fi

@@ -12,36 +12,36 @@ meta_data() {
 <resource-agent name="vm" version="1.0">
 <version>1.1</version>
 <longdesc lang="en">
-A virtual machine that survives the loss of its host without noticing: its
-memory and devices are replicated to a second node by remusd, and its output is
-held until that node has all that led to it. Promoted is the node where the
-guest runs, Unpromoted the node that holds the last committed epoch. Create it
+A virtual machine that survives the loss of its host. remusd replicates its
+memory, devices and disks to a second node, and holds its output until that
+node has acknowledged the checkpoint. Promoted is the node where the
+guest runs, Unpromoted the node that holds the last checkpoint. Create it
 as a promotable clone with notify=true and interleave=true:
 
 pcs resource create vm1 ocf:remus:vm config=/etc/remus/vm1.conf promotable notify=true interleave=true
 
-Changing a parameter never ends the guest: interval, compression, cold_boot,
-alone and reconnect_wait change at once, the others when the machine has been
-stopped. See ocf_remus_vm(7).
+Changing a parameter never stops the guest: interval, compression, cold_boot,
+alone and reconnect_wait change at once. So do peers, port and authkey, with a
+short pause. The others wait until the VM has been stopped. See ocf_remus_vm(7).
 </longdesc>
 <shortdesc lang="en">Replicated virtual machine (Remus)</shortdesc>
 <parameters>
 
 <parameter name="config" required="1" unique="1" unique-group="config" reloadable="1">
 <longdesc lang="en">
-Absolute path of the machine's definition, remus.conf(5): NAME.conf, the same
-file on both nodes. NAME is the machine's name. The names in its two "node"
-lines must be the cluster's names of the two nodes.
+Absolute path of the VM's configuration, remus.conf(5): NAME.conf, the same
+file on all nodes. NAME is the VM's name. The names in its "node"
+lines must be the cluster's node names.
 </longdesc>
-<shortdesc lang="en">Definition of the machine</shortdesc>
+<shortdesc lang="en">VM configuration file</shortdesc>
 <content type="string"/>
 </parameter>
 
 <parameter name="interval" reloadable="1">
 <longdesc lang="en">
-Time from one checkpoint to the next: a number of milliseconds, or with "ms" or
-"s" behind it, from 5ms to 10s, or auto. Overrides "interval" of the definition, whose
-default is 25ms.
+Time from one checkpoint to the next: a number of milliseconds, or with the unit
+"ms" or "s", from 5ms to 10s, or auto. Overrides "interval" of the
+configuration, whose default is 25ms.
 </longdesc>
 <shortdesc lang="en">Checkpoint interval</shortdesc>
 <content type="string"/>
@@ -49,8 +49,8 @@ default is 25ms.
 
 <parameter name="compression" reloadable="1">
 <longdesc lang="en">
-How pages are made smaller: "off", "fast", "tight", or "auto", which is also "on".
-Overrides "compression" of the definition, whose default is "auto".
+Page compression: "off", "fast", "tight", or "auto" ("on" means "auto").
+Overrides "compression" of the configuration, whose default is "auto".
 </longdesc>
 <shortdesc lang="en">Compression of checkpoints</shortdesc>
 <content type="string"/>
@@ -58,9 +58,9 @@ Overrides "compression" of the definition, whose default is "auto".
 
 <parameter name="peers" reloadable="1">
 <longdesc lang="en">
-Where each of the two nodes listens for the other: two words NODE=ADDRESS or
+The replication address of each node, as a list of NODE=ADDRESS or
 NODE=ADDRESS:PORT, such as "alpha=192.0.2.1 beta=192.0.2.2". Overrides the
-"node" lines of the definition.
+"node" lines of the configuration.
 </longdesc>
 <shortdesc lang="en">Nodes and their replication addresses</shortdesc>
 <content type="string"/>
@@ -68,8 +68,8 @@ NODE=ADDRESS:PORT, such as "alpha=192.0.2.1 beta=192.0.2.2". Overrides the
 
 <parameter name="port" reloadable="1">
 <longdesc lang="en">
-TCP port at which the machine's remusd listens on both nodes. Each machine needs
-one of its own. Overrides the ports in "peers" and in the definition; 7070 where
+TCP port on which the VM's remusd listens on all nodes. Each VM needs
+one of its own. Overrides the ports in "peers" and in the configuration; 7070 where
 none is named.
 </longdesc>
 <shortdesc lang="en">Replication port</shortdesc>
@@ -78,8 +78,8 @@ none is named.
 
 <parameter name="authkey" reloadable="1">
 <longdesc lang="en">
-Absolute path of the key that proves one node to the other. Overrides "key_file"
-of the definition.
+Absolute path of the key that authenticates the nodes. Overrides "key_file"
+of the configuration.
 </longdesc>
 <shortdesc lang="en">Replication key file</shortdesc>
 <content type="string"/>
@@ -87,8 +87,8 @@ of the definition.
 
 <parameter name="gate" reloadable="1">
 <longdesc lang="en">
-Where the guest's output waits for the acknowledgement: "relay" or "plug".
-Overrides "gate" of the definition, whose default is "relay".
+The buffer that holds the guest's output until it is acknowledged: "relay" or "plug".
+Overrides "gate" of the configuration, whose default is "relay".
 </longdesc>
 <shortdesc lang="en">Output gate</shortdesc>
 <content type="string"/>
@@ -96,22 +96,22 @@ Overrides "gate" of the definition, whose default is "relay".
 
 <parameter name="cold_boot" reloadable="1">
 <longdesc lang="en">
-When promote may boot the guest anew, because there is no epoch to go on from:
+When promote may boot the guest because there is no checkpoint to resume from:
 "never"; "when-no-state": when it is known that no node runs the guest or holds
-an epoch of it, and no other node had it more recently than this one; "always":
+a checkpoint of it, and no other node had it more recently than this one; "always":
 also on a node that is known not to have had it last. No value boots a
 guest while another one may run. Default: when-no-state.
 </longdesc>
-<shortdesc lang="en">When to boot the guest anew</shortdesc>
+<shortdesc lang="en">When to cold-boot the guest</shortdesc>
 <content type="string" default="when-no-state"/>
 </parameter>
 
 <parameter name="alone" reloadable="1">
 <longdesc lang="en">
 What the guest does when its backup is lost. "run": as soon as the cluster has
-stopped or fenced the backup, output goes out without acknowledgements, and the
-machine is not protected until the backup is back. "freeze": output waits until
-a backup has caught up, whatever that takes. Default: run.
+stopped or fenced the backup, output is released without acknowledgements, and the
+VM is not protected until the backup is back. "freeze": output waits until
+a backup has caught up, however long that takes. Default: run.
 </longdesc>
 <shortdesc lang="en">Without a backup: run or freeze</shortdesc>
 <content type="string" default="run"/>
@@ -119,11 +119,11 @@ a backup has caught up, whatever that takes. Default: run.
 
 <parameter name="witnesses" reloadable="1">
 <longdesc lang="en">
-The service's clients that decide which copy may be seen, each with a
-remus-witness: NAME=URL, separated by blanks, such as
+The service's clients that decide which node may run the VM, each with a
+remus-witness: NAME=URL, separated by spaces, such as
 "w1=http://192.0.2.11:7071 w2=http://192.0.2.12:7071 w3=http://192.0.2.13:7071".
-Overrides "arbiter" and the "witness" lines of the definition. Default: as the
-definition has it; none: the cluster decides.
+Overrides "arbiter" and the "witness" lines of the configuration. Default: as in the
+configuration; without witnesses the cluster decides.
 </longdesc>
 <shortdesc lang="en">Witnesses and their URLs</shortdesc>
 <content type="string"/>
@@ -132,7 +132,7 @@ definition has it; none: the cluster decides.
 <parameter name="witness_key" reloadable="1">
 <longdesc lang="en">
 Absolute path of the key that nodes and witnesses share. Overrides "witness_key"
-of the definition.
+of the configuration.
 </longdesc>
 <shortdesc lang="en">Witnesses' key file</shortdesc>
 <content type="string"/>
@@ -141,11 +141,11 @@ of the definition.
 <parameter name="reconnect_wait" reloadable="1">
 <longdesc lang="en">
 How many seconds output waits for a backup that cannot be reached although its
-node is in the cluster, such as when the replication cable alone is cut. Then the
+node is in the cluster, such as when only the replication link is down. Then the
 cluster is asked to restart the backup's instance, which is the proof that lets
-the guest go on without it. Only with alone=run. Default: 5.
+the guest continue without it. Only with alone=run. Default: 5.
 </longdesc>
-<shortdesc lang="en">Seconds to wait for a backup out of reach</shortdesc>
+<shortdesc lang="en">Seconds to wait for an unreachable backup</shortdesc>
 <content type="integer" default="5"/>
 </parameter>
 

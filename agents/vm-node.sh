@@ -148,7 +148,7 @@ validate() { # DIR, for the definition
 		}
 	done
 	[ -r "$OCF_RESKEY_config" ] || {
-		fail "$OCF_ERR_INSTALLED" "$OCF_RESKEY_config is not on $SELF:" \
+		fail "$OCF_ERR_INSTALLED" "$OCF_RESKEY_config is missing on $SELF:" \
 			"copy it from the other node ($again)"
 		return
 	}

@@ -113,7 +113,7 @@ offer() {
 	definition | names_many || return 1
 	read_ticket
 	[ $? -ne 2 ] && decide_here offer && [ "$remus_answer" = yes ] || return 1
-	ocf_log info "$NAME: $SELF had it last, and asks for an instance"
+	ocf_log info "$NAME: $SELF ran the VM last, and requests an instance"
 	promotion_score --update="$remus_answer_value" >/dev/null 2>&1
 }
 

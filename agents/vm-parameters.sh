@@ -52,13 +52,13 @@ may_be_name() {
 	case $OCF_RESKEY_config in
 	/*.conf) ;;
 	*)
-		why="config=$OCF_RESKEY_config: write the absolute path of the definition, which ends in NAME.conf"
+		why="config=$OCF_RESKEY_config: write the absolute path of the configuration file, which ends in NAME.conf"
 		return 1
 		;;
 	esac
 	case $NAME in
 	'' | [!A-Za-z0-9]* | *[!A-Za-z0-9._-]*)
-		why="config=$OCF_RESKEY_config: a machine's name has letters, digits, '.', '_' and '-', not '$NAME'"
+		why="config=$OCF_RESKEY_config: a VM name may contain only letters, digits, '.', '_' and '-', not '$NAME'"
 		return 1
 		;;
 	esac
@@ -220,7 +220,7 @@ apply_changes() {
 stays() { # PARAMETER; $why
 	eval "OCF_RESKEY_$1=\$old_$1 old=\$old_$1"
 	waiting="$waiting $1"
-	[ -n "$old" ] && old="$1=$old" || old="the definition's $1"
+	[ -n "$old" ] && old="$1=$old" || old="the configuration's $1"
 	old_ones="$old_ones${old_ones:+; }$why; $old stays in force"
 }
 
@@ -240,7 +240,7 @@ apply() { # PARAMETER
 		return
 		;;
 	config)
-		why="config=$new is another machine, which needs a resource of its own"
+		why="config=$new is another VM, which needs a resource of its own"
 		;;
 	peers | port | authkey) ;;
 	*) waits "$1" ;;
@@ -272,7 +272,7 @@ apply_setting() { # KEY VALUE DEFAULT
 # Both instances get the new values at the same time, and both go on from what they had.
 apply_anew() {
 	if renew_connection; then
-		ocf_log info "$NAME: in force, by another remusd:$anew"
+		ocf_log info "$NAME: in force after a restart of remusd:$anew"
 		return
 	fi
 	because=$out

@@ -9,7 +9,7 @@ PRESERVED=$STATE_DIR/$NAME.preserved # ROLE WHY
 preserve() { # WHY
 	leave_here || return 1
 	is_left_here || {
-		ocf_log warn "$NAME: the replica on $SELF is discarded: one of shared disks cannot be preserved"
+		ocf_log warn "$NAME: the replica on $SELF is discarded: with shared disks it cannot be preserved"
 		return 0
 	}
 	ocf_log warn "$NAME: preserved in the memory of $SELF: $1"
@@ -46,7 +46,7 @@ attend_preserved() {
 }
 
 discard_preserved() {
-	ocf_log warn "$NAME: discarding what was preserved on $SELF: the VM has been stopped," \
+	ocf_log warn "$NAME: discarding the state preserved on $SELF: the VM has been stopped," \
 		"or has run elsewhere"
 	! grep -q '^primary' "$PRESERVED" || ! is_ordered_to_stop ||
 		advise forced-off "$(date -u +%FT%RZ) the guest was ended by force: it was suspended when the VM was stopped"

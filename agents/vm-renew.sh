@@ -77,7 +77,7 @@ start_kept() {
 			return
 		fi
 		refused=$(tail -n 1 "$log")
-		ocf_log warn "$NAME: goes on with the former definition: $refused"
+		ocf_log warn "$NAME: continues with the previous configuration: $refused"
 		mv -f "$FORMER" "$effective"
 	fi
 	start_remusd

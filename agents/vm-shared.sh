@@ -123,7 +123,7 @@ is_cut_off() { # NODE
 	find_devices "$1"
 	why=$unreadable
 	find_levels "$1" || return 1
-	why="no fence device switches $1 off: make one, or add $1 to its pcmk_host_list or pcmk_host_map"
+	why="no fence device switches $1 off: create one, or add $1 to its pcmk_host_list or pcmk_host_map"
 	[ -n "$powers" ] || return 1
 	why="no fencing level of $1 can succeed: each has a device that is missing, or not for $1 (pcs stonith level)"
 	covered=no
@@ -132,7 +132,7 @@ is_cut_off() { # NODE
 		case $weight in
 		power) covered=yes ;;
 		probe)
-			why="$level may fence $1 by itself, which goes on to write: put it into one level for $1 with a device that switches the node off (pcs stonith level add)"
+			why="$level may fence $1 by itself, which does not stop disk writes: put it into one level for $1 with a device that switches the node off (pcs stonith level add)"
 			return 1
 			;;
 		esac

@@ -10,7 +10,7 @@ vm_stop() {
 	left=
 	if is_misled && leave_here; then
 		left=yes
-		ocf_log warn "$NAME: not ended, but kept for the next start: $why"
+		ocf_log warn "$NAME: not stopped, but preserved for the next start: $why"
 	else
 		stop_as_decided || return
 	fi
@@ -44,7 +44,7 @@ stop_as_decided() {
 			return
 			;;
 		esac
-		ocf_log err "$NAME: neither can the stop be refused, nor the copy preserved: $out"
+		ocf_log err "$NAME: cannot refuse the stop or preserve the last copy: $out"
 		[ "$guest" != true ] || kill_guest
 		;;
 	esac
@@ -137,7 +137,7 @@ end_machine() {
 		sleep 0.2
 	done
 	until_nothing $((STARTED_S + $(timeout_s) * 19 / 20 - $(now_s))) || {
-		fail "$OCF_ERR_GENERIC" "$NAME does not end: ${found% }; end it" \
+		fail "$OCF_ERR_GENERIC" "cannot stop $NAME: ${found% }; kill it" \
 			"by hand, then pcs resource cleanup $RESOURCE"
 		return
 	}
@@ -156,7 +156,7 @@ answers() { ask_status "$HANGS_S"; }
 # The last resort.  remusd first: its guest ends with it, and without it no
 # frame passes.
 kill_all() {
-	ocf_log warn "$NAME: killing what does not end: ${found% }"
+	ocf_log warn "$NAME: killing the remaining processes: ${found% }"
 	lock=$(lock_file)
 	pid=$(cat "$lock" 2>/dev/null)
 	case $pid in

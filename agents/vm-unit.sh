@@ -40,7 +40,7 @@ run_remusd() {
 		esac
 		close_unit
 		ocf_log warn "$NAME: starting remusd outside $UNIT, without confinement or" \
-			"OOM protection: $trouble (mend that, then remusctl keep $NAME)"
+			"OOM protection: $trouble (fix that, then remusctl keep $NAME)"
 	fi
 	# Into a file: remusd must not hold this agent's output open.
 	remusd -c "$effective" --node "$SELF" "$NAME" </dev/null >"$log" 2>&1 9>&-

@@ -42,8 +42,8 @@ static int status(struct fence_run *r, const struct fence_options *o)
 	fence_run_look(r, &v);
 	p = fence_view_power(&v, o->plug, text, sizeof(text));
 	if (p == VIEW_UNKNOWN) {
-		fprintf(stderr, "fence_clientprobe: what %s does is not "
-			"known\n%s", o->plug, text);
+		fprintf(stderr,
+			"fence_clientprobe: cannot determine the status of %s\n%s", o->plug, text);
 		return EXIT_FAILURE;
 	}
 	printf("Status: %s\n", p == VIEW_ON ? "ON" : "OFF");

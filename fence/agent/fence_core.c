@@ -90,11 +90,12 @@ static void on_decided(struct fence_core *f, struct vm *v,
 	v->phase = DECIDED;
 	if (is_targets(f, &o->value)) { /* a fence makes no such thing */
 		fence_begin_failure(f);
-		fence_say(f, "the ticket of %s is still its\n", v->name);
+		fence_say(f, "it still holds the ticket of %s\n", v->name);
 	} else if (v->quiet_at_ms > deadline(f)) {
 		fence_begin_failure(f);
-		fence_say(f, "the ticket of %s is taken from it, but a lease may be "
-		    "used for %llu ms more, which is longer than `timeout'\n",
+		fence_say(f,
+		    "it has lost the ticket of %s, but a lease may be used for %llu ms more: raise "
+		    "`timeout'\n",
 		    v->name,
 		    (unsigned long long)(v->quiet_at_ms - f->now_ms));
 	}
@@ -182,7 +183,7 @@ static void done(struct fence_core *f)
 	for (unsigned int i = 0; i < f->vms; i++) {
 		if (f->vm[i].phase == NOT_ITS)
 			continue;
-		fence_say(f, "%s: %s has nothing of it; the ticket is %s\n",
+		fence_say(f, "%s: %s can no longer run it; the ticket is %s\n",
 		    f->vm[i].name, f->c.target,
 		    ticket_to_str(&f->vm[i].value, text, sizeof(text)));
 	}
@@ -291,14 +292,15 @@ static void out_of_time(struct fence_core *f)
 	}
 	fence_begin_failure(f);
 	if (open != NULL) {
-		fence_say(f, "nothing is known to be decided about %s in %u ms%s%s\n",
+		fence_say(f, "the witnesses confirmed no decision on %s within %u ms%s%s\n",
 		    open->name, f->c.timeout_ms,
 		    open->hint != NULL ? "; " : "",
 		    open->hint != NULL ? open->hint : "");
 		fence_say_words(f, open);
 	} else {
-		fence_say(f, "all is decided, but no majority says in %u ms that it "
-		    "sees nothing of it\n", f->c.timeout_ms);
+		fence_say(f,
+		    "its tickets are revoked, but no majority confirmed within %u ms that it has "
+		    "stopped serving\n", f->c.timeout_ms);
 		for (unsigned int i = 0; i < f->vms; i++) {
 			if (f->vm[i].phase == DECIDED)
 				fence_say_sights(f, f->vm[i].name);

@@ -82,7 +82,7 @@ static bool add_vm(struct fence_core *f, const char *name)
 		return true;
 	if (f->vms == SIGHT_VMS_MAX) {
 		fence_begin_failure(f);
-		fence_say(f, "more than %d virtual machines\n", SIGHT_VMS_MAX);
+		fence_say(f, "more than %d VMs\n", SIGHT_VMS_MAX);
 		return false;
 	}
 	strcpy(f->vm[f->vms++].name, name);
@@ -152,8 +152,7 @@ static bool find_vms(struct fence_core *f)
 	if (any)
 		return true;
 	fence_begin_failure(f);
-	fence_say(f, "no majority of the witnesses knows a virtual machine of "
-		     "it\n");
+	fence_say(f, "no majority of the witnesses knows a VM on that node\n");
 	for (unsigned int w = 0; w < f->c.witnesses; w++)
 		fence_say(f, "  %s: %s\n", fence_witness_name(f, w),
 			  f->sight[w] == NULL ? f->why[w] : "knows none");

@@ -8,18 +8,14 @@ static const char shortdesc[] =
 	"Fencing of replicated virtual machines by their clients";
 
 static const char longdesc[] =
-	"fence_clientprobe counts a node as fenced when a majority of the "
-	"witnesses (remus-witness, on the clients of the service) has decided "
-	"that no copy of a virtual machine on it can be seen again: its "
-	"tickets are another's or nobody's, and its leases are over.  While "
-	"the clients still see the node serve, it fails and says who sees "
-	"what.\n\n"
-	"It switches nothing off.  It holds back what the copies on the node "
-	"send, and nothing else: where disks or anything else is shared "
-	"between the nodes, and for resources other than virtual machines of "
-	"ocf:remus:vm, it is not enough alone.  Use it then in one level "
-	"beside a power device.  The action reboot is the same as off; there "
-	"is no action on.  See fence_clientprobe(8).";
+	"fence_clientprobe treats a node as fenced when a majority of the witnesses "
+	"(remus-witness, on the service's clients) has revoked its tickets and its leases have "
+	"expired.  No VM on that node can then reach a client.  While clients still see the node "
+	"serve, fencing fails and reports what each witness sees.\n\n"
+	"The agent does not power the node off; it only blocks the network output of its VMs.  "
+	"That is not enough for shared disks, or for resources other than ocf:remus:vm.  In those "
+	"cases, put it in one fencing level with a power fencing device.  The action reboot is the "
+	"same as off; there is no action on.  See fence_clientprobe(8).";
 
 static const char *const actions[] = {
 	"off",	       "reboot",   "status",   "monitor", "list",
@@ -81,8 +77,8 @@ void fence_options_metadata(FILE *out)
 void fence_options_help(FILE *out)
 {
 	fputs("usage: fence_clientprobe [options]\n"
-	      "Without options they are read from standard input, one "
-	      "key=value a line.\n\n", out);
+	      "Without arguments, options are read from standard input, one key=value per "
+	      "line.\n\n", out);
 	for (size_t i = 0; i < option_keys_count; i++) {
 		const struct option_key *k = &option_keys[i];
 

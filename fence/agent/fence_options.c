@@ -83,7 +83,7 @@ static int add_witness(struct fence_options *o, char *word, char *err,
 		if (strcmp(o->witness[i].name, word) == 0 ||
 		    strcmp(o->witness[i].url, url) == 0)
 			return set_err(err, err_bytes, -EINVAL,
-				       "witnesses: %s is %s once more", word,
+				       "witnesses: %s duplicates %s", word,
 				       o->witness[i].name);
 	}
 	if (o->witnesses == WITNESSES_MAX)
@@ -113,8 +113,7 @@ static int add_vm(struct fence_options *o, const char *word, char *err,
 {
 	if (!vm_name_ok(word))
 		return set_err(err, err_bytes, -EINVAL,
-			       "vms: '%.80s' is not the name of a virtual "
-			       "machine", word);
+			       "vms: '%.80s' is not the name of a VM", word);
 	for (unsigned int i = 0; i < o->vms; i++) {
 		if (strcmp(o->vm[i], word) == 0)
 			return 0;
@@ -137,7 +136,7 @@ static int set_vms(struct fence_options *o, const struct option_key *k,
 	     word != NULL && rc == 0; word = strtok_r(NULL, SEPARATORS, &save))
 		rc = add_vm(o, word, err, err_bytes);
 	if (rc == 0 && o->vms == 0)
-		rc = set_err(err, err_bytes, -EINVAL, "vms: names none");
+		rc = set_err(err, err_bytes, -EINVAL, "vms: the list is empty");
 	return rc;
 }
 
@@ -168,8 +167,8 @@ static int set_time(struct fence_options *o, const struct option_key *k,
 	    parse_ms(value, k->min, k->max, slot) == 0)
 		return 0;
 	return set_err(err, err_bytes, -EINVAL,
-		       "%s is a time from %u ms to %u s (a number alone is "
-		       "seconds), not '%.64s'",
+		       "%s must be a time from %u ms to %u s (a plain number means seconds), not "
+		       "'%.64s'",
 		       k->name, k->min, k->max / 1000, value);
 }
 
@@ -207,39 +206,37 @@ const struct option_key option_keys[] = {
 	  .deprecated = true,
 	  .help = "Node to fence, by its name in remus.conf" },
 	{ "nodename", '\0', "[node]", set_node, AT(nodename), .hidden = true,
-	  .help = "The same, as the fencer gives it" },
+	  .help = "Node to fence, as passed by Pacemaker" },
 	{ "witnesses", 'w', "[list]", set_witnesses, .type = "string",
 	  .required = true,
-	  .help = "The witnesses, NAME=URL each: all that remus.conf names, by "
-		  "the same names" },
+	  .help = "All witnesses of remus.conf, as NAME=URL with the same names" },
 	{ "key_file", 'k', "[file]", set_path, AT(key_file), .type = "string",
 	  .required = true,
 	  .help = "File with the secret that nodes and witnesses share" },
 	{ "ca_file", 'c', "[file]", set_path, AT(ca_file), .type = "string",
 	  .help = "For https: certificates to trust instead of the system's" },
 	{ "vms", 'm', "[list]", set_vms, .type = "string",
-	  .help = "Virtual machines to take from the node; default: all that "
-		  "a majority of the witnesses knows with it" },
+	  .help = "VMs to fence on the node; default: all that a majority of the witnesses lists "
+		  "for it" },
 	{ "timeout", 't', "[seconds]", set_time, AT(timeout_ms), .min = 1000,
 	  .max = FENCE_TIMEOUT_MS_MAX, .type = "second", .fallback = "30",
-	  .help = "When off and reboot fail at the latest; must be longer than "
-		  "the longest lease, and shorter than the cluster's own "
-		  "time-out" },
+	  .help = "Timeout of off and reboot; must be longer than the longest lease, and shorter "
+		  "than the cluster's fencing timeout" },
 	{ "grace", 'g', "[seconds]", set_time, AT(grace_ms), .min = 0,
 	  .max = FENCE_TIMEOUT_MS_MAX, .type = "second", .fallback = "5",
-	  .help = "How long clients may see the node before off and reboot "
-		  "fail, and how long a backup is waited for" },
+	  .help = "How long off and reboot keep waiting while witnesses still see the node, or for "
+		  "a backup to take over" },
 	{ "request_timeout", 'r', "[seconds]", set_time,
 	  AT(request_timeout_ms), .min = 50, .max = 60000, .type = "second",
-	  .fallback = "1", .help = "How long a witness may take to answer" },
+	  .fallback = "1", .help = "Timeout of one request to a witness" },
 	{ "self", 's', "[node]", set_node, AT(self), .type = "string",
-	  .help = "Name of the node that asks; default: uname -n" },
+	  .help = "Name of the local node; default: uname -n" },
 	{ "verbose", 'v', NULL, set_verbose, .type = "boolean",
-	  .help = "Say more" },
+	  .help = "Verbose output" },
 	{ "version", 'V', NULL, set_help, .type = "boolean",
 	  .help = "Print the version and exit" },
 	{ "help", 'h', NULL, set_help, .type = "boolean",
-	  .help = "Print how it is used and exit" },
+	  .help = "Print this help and exit" },
 };
 const size_t option_keys_count = ARRAY_LEN(option_keys);
 
@@ -308,7 +305,7 @@ static int set_from_words(struct fence_options *o, const struct option_key *k,
 	if (rest == NULL && *i + 1 < argc)
 		rest = argv[++*i];
 	if (rest == NULL)
-		return set_err(err, err_bytes, -EINVAL, "%.80s wants a value",
+		return set_err(err, err_bytes, -EINVAL, "%.80s needs a value",
 			       argv[*i]);
 	return set(o, k, rest, err, err_bytes);
 }
@@ -422,8 +419,8 @@ int fence_options_check(struct fence_options *o, char *err, size_t err_bytes)
 		strcpy(o->plug, o->port[0] != '\0' ? o->port : o->nodename);
 	if (o->action == ACTION_ON)
 		return set_err(err, err_bytes, -ENOTSUP,
-			       "'on' is not there: what was taken from a node "
-			       "comes back when it is protected again");
+			       "'on' is not supported: a fenced node rejoins when its VMs are "
+			       "protected again");
 	if (o->action >= ACTION_METADATA)
 		return 0;
 	if (o->witnesses == 0)
@@ -433,14 +430,13 @@ int fence_options_check(struct fence_options *o, char *err, size_t err_bytes)
 		return set_err(err, err_bytes, -EINVAL, "no key_file is given");
 	if (o->self[0] == '\0')
 		return set_err(err, err_bytes, -EINVAL,
-			       "this node's name is not one for remus: give "
-			       "`self'");
+			       "the host name is not a valid node name: set `self'");
 	if (wants_plug(o->action) && o->plug[0] == '\0')
-		return set_err(err, err_bytes, -EINVAL, "which node? (plug)");
+		return set_err(err, err_bytes, -EINVAL, "no node is given: set `plug'");
 	if ((o->action == ACTION_OFF || o->action == ACTION_REBOOT) &&
 	    strcmp(o->plug, o->self) == 0)
 		return set_err(err, err_bytes, -EINVAL,
-			       "%s is this node: none fences itself", o->plug);
+			       "%s is this node: a node cannot fence itself", o->plug);
 	if (o->grace_ms >= o->timeout_ms)
 		return set_err(err, err_bytes, -EINVAL,
 			       "grace must be shorter than timeout");

@@ -43,7 +43,7 @@ void fence_say_sights(struct fence_core *f, const char *vm)
 		else if (sight_seen_on(v, f->c.target, why))
 			fence_say(f, "  %s: %s\n", who, why);
 		else if (!sight_has_looked(v))
-			fence_say(f, "  %s: just started, not looked yet\n",
+			fence_say(f, "  %s: just started, no observations yet\n",
 				  who);
 		else
 			fence_say(f, "  %s: sees nothing of %s\n", who,

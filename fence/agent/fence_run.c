@@ -293,7 +293,7 @@ int fence_run_off(struct fence_run *r, char *text, size_t text_bytes)
 		qb_loop_run(r->loop);
 	if (fence_core_end(r->core) == FENCE_RUNS)
 		return set_err(text, text_bytes, -EIO,
-			       "%s is not fenced: the loop ended\n",
+			       "%s is not fenced: the event loop stopped\n",
 			       r->o->plug);
 	snprintf(text, text_bytes, "%s", fence_core_text(r->core));
 	return fence_core_end(r->core) == FENCE_DONE ? 0 : -EIO;

@@ -172,7 +172,7 @@ static int read_vms(struct sight *s, const json_t *list, char *err,
 		for (unsigned int k = 0; k < i; k++) {
 			if (strcmp(s->vm[k].name, v->name) == 0)
 				return set_err(err, err_bytes, -EBADMSG,
-					       "vm %s: there twice", v->name);
+					       "vm %s: listed twice", v->name);
 		}
 	}
 	return 0;
@@ -268,7 +268,7 @@ bool sight_seen_on(const struct sight_vm *v, const char *node,
 	    (v->seen_on[0] != '\0' && strcmp(v->seen_on, node) != 0))
 		return false;
 	snprintf(why, TICKET_WHY_MAX, "%s",
-		 v->why[0] != '\0' ? v->why : "seen, it does not say how");
+		 v->why[0] != '\0' ? v->why : "seen, no details given");
 	return true;
 }
 
@@ -302,7 +302,7 @@ bool sight_clear_of(const struct sight_vm *v, const char *node,
 	if (sight_seen_on(v, node, why))
 		return false;
 	if (!sight_has_looked(v))
-		snprintf(why, TICKET_WHY_MAX, "just started, not looked yet");
+		snprintf(why, TICKET_WHY_MAX, "just started, no observations yet");
 	else if (in_ticket(&v->ticket, node))
 		snprintf(why, TICKET_WHY_MAX, "the ticket is %s",
 			 ticket_to_str(&v->ticket, text, sizeof(text)));

@@ -95,7 +95,7 @@ static void say_vm(const struct fence_view *v, const char *vm,
 		else if (!sight_clear_of(s, node, why))
 			say(t, "  %s: %s: %s\n", v->witness[w].name, vm, why);
 		else
-			say(t, "  %s: %s: nothing of it\n",
+			say(t, "  %s: %s: no sign of the node\n",
 			    v->witness[w].name, vm);
 	}
 }
@@ -166,8 +166,7 @@ enum view_power fence_view_power(const struct fence_view *v, const char *node,
 		}
 	}
 	if (its == 0) {
-		say(&t, "  no majority of the witnesses knows a virtual "
-		    "machine of it\n");
+		say(&t, "  no majority of the witnesses knows a VM on that node\n");
 		return VIEW_UNKNOWN;
 	}
 	if (!knows_given(v, &t))

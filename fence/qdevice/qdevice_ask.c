@@ -73,7 +73,7 @@ static int understand(const json_t *body, struct qdevice_answer *a,
 		rc = member_text(body, "why", why, why_bytes, err,
 				 sizeof(err));
 	if (rc < 0)
-		return set_err(why, why_bytes, rc, "its answer: %s", err);
+		return set_err(why, why_bytes, rc, "invalid reply: %s", err);
 	a->lease_ms = (uint32_t)lease;
 	a->wait_ms = (uint32_t)wait;
 	return 0;
@@ -119,7 +119,7 @@ static void on_answer(void *ctx, unsigned int witness, int rc,
 
 void qdevice_ask(struct daemon *d, const struct qdevice_action *a)
 {
-	struct qdevice_answer failed = { .why = "it could not be asked" };
+	struct qdevice_answer failed = { .why = "cannot send the request" };
 	struct asked *asked = asked_new(d, a->id);
 	json_t *body = question(d, a->lease_ms);
 	int rc = -ENOMEM;

@@ -92,7 +92,7 @@ static void on_nodes(votequorum_handle_t vq,
 	ring.nodeid = ring_id.nodeid;
 	ring.seq = ring_id.seq;
 	if (entries > VOTE_NODES_MAX) {
-		qb_log(LOG_ERR, "%u members: no witness votes for more than "
+		qb_log(LOG_ERR, "%u members: witnesses support at most "
 				"%d", entries, VOTE_NODES_MAX);
 		entries = 0;
 	}
@@ -229,7 +229,7 @@ int qdevice_cluster_open(struct qdevice_cluster **out, qb_loop_t *loop,
 	}
 	qdevice_cluster_close(c);
 	return set_err(err, err_bytes, to_errno(e),
-		       "no corosync with votequorum answers here: %s",
+		       "cannot connect to corosync's votequorum service: %s",
 		       cs_strerror(e));
 }
 
@@ -349,7 +349,7 @@ int qdevice_cluster_config(struct qdevice_cluster *c,
 		return set_err(err, err_bytes, -ENODEV,
 			       "corosync.conf has no quorum device of model "
 			       QDEVICE_MODEL "%s%s",
-			       model[0] != '\0' ? ", but " : "", model);
+			       model[0] != '\0' ? "; its model is " : "", model);
 	get_uint(c, DEVICE "timeout", &cfg->timing.vote_timeout_ms);
 	get_uint(c, DEVICE "sync_timeout", &cfg->sync_timeout_ms);
 	get_uint(c, "runtime.votequorum.this_node_id", &cfg->nodeid);
@@ -384,7 +384,7 @@ int qdevice_cluster_register(struct qdevice_cluster *c, char *err,
 	if (e == CS_OK)
 		return 0;
 	return set_err(err, err_bytes, to_errno(e),
-		       "corosync does not take the quorum device: %s%s",
+		       "corosync rejects the quorum device: %s%s",
 		       cs_strerror(e),
 		       e == CS_ERR_EXIST ? " (another one is registered)" :
 		       e == CS_ERR_ACCESS ? " (see its log)" : "");

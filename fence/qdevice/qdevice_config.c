@@ -32,8 +32,8 @@ static int add_witness(struct qdevice_config *c, const char *name,
 			       "more than %d witnesses", WITNESSES_MAX);
 	if (!vm_name_ok(name) || !url_ok(url) || strlen(url) >= sizeof(w->url))
 		return set_err(err, err_bytes, -EINVAL,
-			       "a witness is NAME=http://ADDRESS:PORT (or "
-			       "https:), not '%.64s=%.64s'",
+			       "a witness must be NAME=http://ADDRESS:PORT (or https:), not "
+			       "'%.64s=%.64s'",
 			       name, url);
 	for (unsigned int i = 0; i < c->witnesses; i++) {
 		if (strcmp(c->witness[i].name, name) == 0)
@@ -41,8 +41,7 @@ static int add_witness(struct qdevice_config *c, const char *name,
 				       "witness %s is given twice", name);
 		if (strcmp(c->witness[i].url, url) == 0)
 			return set_err(err, err_bytes, -EINVAL,
-				       "%s is given twice, as %s and %s: one "
-				       "would count for two",
+				       "%s is given twice, as %s and %s: it would vote twice",
 				       url, c->witness[i].name, name);
 	}
 	strcpy(w->name, name);
@@ -87,7 +86,7 @@ static int set_path(char *out, const char *key, const char *value, char *err,
 {
 	if (value[0] != '/')
 		return set_err(err, err_bytes, -EINVAL,
-			       "%s must be a path from /, not '%.64s'", key,
+			       "%s must be an absolute path, not '%.64s'", key,
 			       value);
 	return set_text(out, QDEVICE_PATH_MAX, key, value, err, err_bytes);
 }
@@ -153,17 +152,16 @@ int qdevice_config_finish(struct qdevice_config *c, char *err, size_t err_bytes)
 
 	if (c->witnesses == 0)
 		return set_err(err, err_bytes, -EINVAL,
-			       "no witnesses: give witnesses="
-			       "\"NAME=http://ADDRESS:PORT ...\"");
+			       "no witnesses: set witnesses=\"NAME=http://ADDRESS:PORT ...\"");
 	if (!vm_name_ok(c->node))
 		return set_err(err, err_bytes, -EINVAL,
-			       "this node's name '%.64s' cannot be one to the "
-			       "witnesses: give node=NAME",
+			       "this node's name '%.64s' is not valid for the witnesses: set "
+			       "node=NAME",
 			       c->node);
 	if (!vm_name_ok(c->cluster))
 		return set_err(err, err_bytes, -EINVAL,
-			       "the cluster's name '%.64s' cannot be one to "
-			       "the witnesses: give cluster=NAME",
+			       "the cluster's name '%.64s' is not valid for the witnesses: set "
+			       "cluster=NAME",
 			       c->cluster);
 	if (c->timing.vote_timeout_ms > 30000)
 		return set_err(err, err_bytes, -EINVAL,

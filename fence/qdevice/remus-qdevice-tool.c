@@ -45,7 +45,7 @@ static int ask(json_t **reply, char *err, size_t err_bytes)
 		break;
 	case -EACCES:
 		snprintf(err, err_bytes,
-			 "you may not talk to the remus-qdevice of this node");
+			 "permission denied by remus-qdevice: run this as root");
 		break;
 	case -ETIMEDOUT:
 		snprintf(err, err_bytes,
@@ -70,8 +70,7 @@ static int status(bool as_json)
 	} else if (rc == 0) {
 		rc = qdevice_status_print(reply, stdout);
 		if (rc < 0)
-			snprintf(err, sizeof(err), "remus-qdevice's answer "
-						   "makes no sense");
+			snprintf(err, sizeof(err), "remus-qdevice sent an invalid reply");
 	}
 	json_decref(reply);
 	if (rc < 0)

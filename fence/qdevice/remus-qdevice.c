@@ -77,7 +77,7 @@ static void wake_me(struct daemon *d, uint64_t at_ms, uint64_t now)
 		return;
 	}
 	/* Without it the vote would not be taken back: better none at all. */
-	qb_log(LOG_CRIT, "no timer: ending");
+	qb_log(LOG_CRIT, "cannot create a timer: exiting");
 	d->exit_code = 1;
 	qb_loop_stop(d->loop);
 }
@@ -119,7 +119,7 @@ static void on_lost(void *ctx, const char *why)
 {
 	struct daemon *d = ctx;
 
-	qb_log(LOG_ERR, "%s: ending", why);
+	qb_log(LOG_ERR, "%s: exiting", why);
 	d->exit_code = 1;
 	qb_loop_stop(d->loop);
 }
@@ -152,8 +152,8 @@ static void log_config(const struct qdevice_config *c)
 	       c->witnesses == 1 ? "" : "es", t->lease_ms,
 	       t->vote_timeout_ms);
 	if (c->witnesses % 2 == 0)
-		qb_log(LOG_WARNING, "%u witnesses are no better than %u: with "
-				    "an even number no more may be lost",
+		qb_log(LOG_WARNING, "%u witnesses tolerate no more failures than %u: use an odd "
+				    "number",
 		       c->witnesses, c->witnesses - 1);
 }
 
@@ -196,14 +196,14 @@ static void reload(void *data)
 
 	rc = qdevice_cluster_config(d->cluster, &cfg, err, sizeof(err));
 	if (rc == -ENODEV) {
-		qb_log(LOG_NOTICE, "%s: ending", err);
+		qb_log(LOG_NOTICE, "%s: exiting", err);
 		qb_loop_stop(d->loop);
 		return;
 	}
 	if (rc == 0 && memcmp(&cfg, &d->cfg, sizeof(cfg)) != 0)
 		rc = use(d, &cfg, err, sizeof(err));
 	if (rc < 0)
-		qb_log(LOG_ERR, "%s: going on as before", err);
+		qb_log(LOG_ERR, "%s: the previous configuration stays in force", err);
 	qdevice_pump(d);
 }
 
@@ -232,7 +232,7 @@ static void usage(FILE *to)
 {
 	fputs("usage: remus-qdevice [-f] [-v]\n"
 	      "  -f, --foreground  stay in the foreground, log to stderr\n"
-	      "  -v, --verbose     more log\n"
+	      "  -v, --verbose     log more\n"
 	      "  -V, --version\n"
 	      "Its configuration is in corosync.conf; see remus-qdevice(8).\n",
 	      to);
@@ -290,7 +290,7 @@ static int start(struct daemon *d, char *err, size_t err_bytes)
 			      on_request, d, err, err_bytes);
 	if (rc == -EADDRINUSE)
 		return set_err(err, err_bytes, rc,
-			       "a remus-qdevice runs here already");
+			       "remus-qdevice is already running");
 	if (rc == 0)
 		rc = qdevice_cluster_open(&d->cluster, d->loop, &events, d,
 					  COROSYNC_WAIT_MS, err, err_bytes);

@@ -175,7 +175,7 @@ void vote_lease_on(struct vote_lease *v, const struct vote_request *r,
 	if (now_ms < v->hold_until_ms) {
 		a->wait_ms = left(v->hold_until_ms, now_ms);
 		snprintf(a->why, sizeof(a->why),
-			 "just started: leases of before may last %u ms more",
+			 "just started: earlier leases may last %u ms more",
 			 a->wait_ms);
 	} else if (g != NULL && strcmp(v->cluster, r->cluster) == 0 &&
 		   (r->ring_seq < g->ring_seq ||

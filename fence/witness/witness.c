@@ -77,7 +77,7 @@ static const char *names_are_wrong(const struct watched *v,
 	if ((m->value.holder[0] != '\0' &&
 	     !is_its_node(v, m->value.holder)) ||
 	    (m->value.backup[0] != '\0' && !is_its_node(v, m->value.backup)))
-		return "value: names who is not a node of this vm";
+		return "value: names a host that is not a node of this vm";
 	return NULL;
 }
 
@@ -89,10 +89,10 @@ static int keep(struct witness_call *call, struct watched *v)
 			      call->why, sizeof(call->why));
 
 	if (rc < 0 && !w->disk_failed)
-		qb_log(LOG_ERR, "%s; requests are refused until it can",
+		qb_log(LOG_ERR, "%s; requests are refused until the state can be stored",
 		       call->why);
 	else if (rc == 0 && w->disk_failed)
-		qb_log(LOG_NOTICE, "%s: stored again", v->config->name);
+		qb_log(LOG_NOTICE, "%s: the state can be stored again", v->config->name);
 	w->disk_failed = rc < 0;
 	return rc;
 }
@@ -131,7 +131,7 @@ static json_t *on_ticket(struct witness_call *call, unsigned int *status)
 				     sizeof(call->why)) < 0)
 		return witness_refuse(call, status, 400, NULL);
 	if (strcmp(m.from, call->auth->node) != 0)
-		return witness_refuse(call, status, 400, "from: not who signed");
+		return witness_refuse(call, status, 400, "from: does not match the signer");
 	v = witness_find_vm(call->w, m.vm);
 	if (v == NULL)
 		return witness_refuse(call, status, 400, "vm: not known here");
@@ -332,7 +332,7 @@ void witness_tick(struct witness *w, uint64_t boot_ms)
 	uint64_t away_ms = boot_ms - w->ticked_ms;
 
 	if (away_ms > BLINK_MS)
-		qb_log(LOG_NOTICE, "could not look for %llu ms",
+		qb_log(LOG_NOTICE, "stalled for %llu ms, without observing the service",
 		       (unsigned long long)away_ms);
 	for (unsigned int i = 0; i < w->c->vms && away_ms > DOZE_MS; i++) {
 		evidence_dozed(&w->vm[i].evidence, boot_ms);

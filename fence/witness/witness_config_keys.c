@@ -73,7 +73,7 @@ static int set_time(struct witness_parse *p, const struct key *k, char *value)
 
 	if (parse_ms(value, k->min, k->max, member(p, k)) < 0)
 		return bad(p, p->line,
-			   "%s is a time from %ums to %ums, not '%s'%s",
+			   "%s must be a time from %ums to %ums, not '%s'%s",
 			   k->name, k->min, k->max, value,
 			   time_hint(value, k->min, k->max, hint));
 	return 0;
@@ -104,8 +104,8 @@ static int set_listen(struct witness_parse *p, const struct key *k, char *value)
 	if (!has_port(text) ||
 	    parse_address(text, &c->listen[c->listens]) < 0)
 		return bad(p, p->line,
-			   "%s is ADDRESS or ADDRESS:PORT (numeric, IPv6 in "
-			   "brackets), not '%s'",
+			   "%s must be ADDRESS or ADDRESS:PORT (numeric, IPv6 in brackets), not "
+			   "'%s'",
 			   k->name, value);
 	c->listens++;
 	return 0;
@@ -122,7 +122,7 @@ static int set_node(struct witness_parse *p, const struct key *k, char *value)
 	if (!vm_name_ok(name) ||
 	    (*value != '\0' && parse_uint(value, 1, UINT32_MAX, &id) < 0))
 		return bad(p, p->line,
-			   "%s is NAME or NAME NODEID, not '%s %s'", k->name,
+			   "%s must be NAME or NAME NODEID, not '%s %s'", k->name,
 			   name, value);
 	for (unsigned int i = 0; i < c->nodes; i++) {
 		if (strcmp(c->node[i].name, name) == 0 ||
@@ -150,14 +150,15 @@ static int add_vm_node(struct witness_parse *p, struct witness_vm *vm, const cha
 	int n = find_node(p->c, name);
 
 	if (n < 0)
-		return bad(p, p->line, "vm %s: no node '%s' above", vm->name, name);
+		return bad(p, p->line, "vm %s: node '%s' is not declared above", vm->name, name);
 	for (unsigned int i = 0; i < vm->nodes; i++) {
 		if (vm->node[i] == (unsigned int)n)
-			return bad(p, p->line, "vm %s: twice the same node", vm->name);
+			return bad(p, p->line, "vm %s: a node is listed twice", vm->name);
 	}
 	if (vm->nodes == VM_NODES_MAX)
-		return bad(p, p->line, "vm %s: more than %d nodes: name those of its "
-			   "definition", vm->name, VM_NODES_MAX);
+		return bad(p, p->line,
+			   "vm %s: more than %d nodes: list only those in the VM's "
+			   "configuration", vm->name, VM_NODES_MAX);
 	vm->node[vm->nodes++] = (unsigned int)n;
 	return 0;
 }
@@ -170,10 +171,10 @@ static int set_vm(struct witness_parse *p, const struct key *k, char *value)
 	int rc = 0;
 
 	if (c->vms == WITNESS_VMS_MAX)
-		return bad(p, p->line, "more than %d machines",
+		return bad(p, p->line, "more than %d VMs",
 			   WITNESS_VMS_MAX);
 	if (!vm_name_ok(name) || *node == '\0' || *value == '\0')
-		return bad(p, p->line, "%s is NAME NODE NODE...", k->name);
+		return bad(p, p->line, "%s must be NAME NODE NODE...", k->name);
 	for (unsigned int i = 0; i < c->vms; i++) {
 		if (strcmp(c->vm[i].name, name) == 0)
 			return bad(p, p->line, "vm %s is given twice", name);
@@ -244,7 +245,7 @@ static int set_probe(struct witness_parse *p, const struct key *k, char *value)
 			vm = &c->vm[i];
 	}
 	if (vm == NULL)
-		return bad(p, p->line, "%s: no vm '%s' above", k->name, name);
+		return bad(p, p->line, "%s: vm '%s' is not declared above", k->name, name);
 	if (vm->probes == EVIDENCE_PROBES_MAX)
 		return bad(p, p->line, "vm %s: more than %d probes", name,
 			   EVIDENCE_PROBES_MAX);
@@ -262,9 +263,8 @@ static int set_probe(struct witness_parse *p, const struct key *k, char *value)
 	rc = probe_from_text(pr, value);
 	if (rc == -EINVAL)
 		return bad(p, p->line,
-			   "%s is VM and tcp:ADDRESS:PORT, icmp:ADDRESS, "
-			   "http://..., https://... or command:/PATH ARG..., "
-			   "not '%s'",
+			   "%s must be VM and tcp:ADDRESS:PORT, icmp:ADDRESS, http://..., "
+			   "https://... or command:/PATH ARG..., not '%s'",
 			   k->name, pr->text);
 	return rc;
 }
@@ -330,7 +330,7 @@ static int unknown(struct witness_parse *p, const char *name)
 {
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
 		if (near_name(name, keys[i].name))
-			return bad(p, p->line, "unknown key '%s': is it %s?",
+			return bad(p, p->line, "unknown key '%s': did you mean %s?",
 				   name, keys[i].name);
 	return bad(p, p->line, "unknown key '%s'", name);
 }
@@ -344,8 +344,7 @@ int witness_config_give(struct witness_parse *p, const char *name, char *value)
 	if (!is_to_the_letter(&keys[i], value)) {
 		value = config_uncomment(value);
 		if (config_unquote(&value) < 0)
-			return bad(p, p->line, "%s: the quote in %s has no "
-				   "partner: take it out", name, value);
+			return bad(p, p->line, "%s: unmatched quote in %s: remove it", name, value);
 	}
 	if (*value == '\0')
 		return bad(p, p->line, "%s has no value", name);

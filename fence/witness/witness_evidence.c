@@ -200,7 +200,8 @@ static bool primary_line(const struct evidence *e, int i, uint64_t now_ms,
 		return true;
 	if (!r->asking || !is_fresh(r, now_ms))
 		return false;
-	snprintf(why, EVIDENCE_WHY_MAX, "%s's remusd asked %llu ms ago to go on "
+	snprintf(why, EVIDENCE_WHY_MAX,
+		 "%s's remusd asked %llu ms ago to run "
 		 "alone", e->node[i], (unsigned long long)(now_ms - r->at_ms));
 	return true;
 }
@@ -235,7 +236,7 @@ bool evidence_against(const struct evidence *e, const struct ticket_message *m,
 		return false;
 	if (now_ms - e->looking_since_ms < e->window_ms) {
 		snprintf(why, EVIDENCE_WHY_MAX,
-			 "just started, not looked for %u ms yet",
+			 "just started, observing for less than %u ms",
 			 e->window_ms);
 		return true;
 	}

@@ -344,8 +344,8 @@ static int add_listener(struct http *h, const struct vm_node *n, char *err,
 		return set_err(err, err_bytes, -EIO,
 			       "cannot serve on %s%s", n->address,
 			       h->tls_certificate != NULL
-				       ? ": certificate and key are no pair, "
-					 "or no TLS in libmicrohttpd"
+				       ? ": the certificate does not match the key, or "
+					 "libmicrohttpd lacks TLS"
 				       : "");
 	}
 	h->listeners++;
@@ -369,7 +369,7 @@ static int read_text(char **out, const char *path, char *err, size_t err_bytes)
 	if (f != NULL)
 		fclose(f);
 	if (n == 0)
-		return set_err(err, err_bytes, -EINVAL, "%s: cannot read it",
+		return set_err(err, err_bytes, -EINVAL, "%s: the file is unreadable or empty",
 			       path);
 	return 0;
 }

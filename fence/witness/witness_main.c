@@ -55,15 +55,14 @@ struct daemon {
 static void usage(FILE *to)
 {
 	fputs("usage: remus-witness [-f] [-v] [-c FILE] [-k KEYFILE]\n"
-	      "       remus-witness [-c FILE] --check-config | --init |"
-	      " --add-vm VM\n"
+	      "       remus-witness [-c FILE] --check-config | --init | --add-vm VM\n"
 	      "  -f, --foreground    stay in the foreground, log to stderr\n"
-	      "  -v, --verbose       more log; twice: everything\n"
+	      "  -v, --verbose       log more; twice: everything\n"
 	      "  -c, --config FILE   default " CONFIG_DEFAULT "\n"
 	      "  -k, --key KEYFILE   instead of the configuration's key_file\n"
-	      "      --check-config  is it right?\n"
-	      "      --init          make the state of a new witness, once\n"
-	      "      --add-vm VM     make the empty register of a new machine\n"
+	      "      --check-config  check the configuration and exit\n"
+	      "      --init          create the state of a new witness, once\n"
+	      "      --add-vm VM     create the empty register of a new VM\n"
 	      "  -V, --version\n"
 	      "See remus-witness(8).\n",
 	      to);
@@ -101,7 +100,7 @@ static int parse(int argc, char **argv, struct options *o)
 		}
 	}
 	if (optind != argc) {
-		fprintf(stderr, "remus-witness: what is '%s'?\n",
+		fprintf(stderr, "remus-witness: unexpected argument '%s'\n",
 			argv[optind]);
 		usage(stderr);
 		return 3;

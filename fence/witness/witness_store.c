@@ -51,7 +51,7 @@ static int read_json(const char *path, json_t **out, char *err,
 			       strerror(-rc));
 	if (n > FILE_BYTES_MAX)
 		return set_err(err, err_bytes, -EBADMSG,
-			       "%s: longer than anything that belongs here",
+			       "%s: too large for a state file",
 			       path);
 	*out = witness_json_parse(text, (size_t)n, why, sizeof(why));
 	if (*out == NULL)
@@ -71,7 +71,7 @@ static void hand_over(const char *dir, const char *path)
 	snprintf(spare, sizeof(spare), "%s.new", path);
 	if (chown(path, st.st_uid, st.st_gid) < 0 ||
 	    (chown(spare, st.st_uid, st.st_gid) < 0 && errno != ENOENT))
-		fprintf(stderr, "%s: cannot give it to user %u\n", path,
+		fprintf(stderr, "%s: cannot change the owner to user %u\n", path,
 			(unsigned int)st.st_uid);
 }
 
@@ -100,11 +100,11 @@ static int register_from_json(const char *id, const char *vm,
 		rc = member_text(o, "id", text, sizeof(text), err, err_bytes);
 	if (rc == 0 && strcmp(text, id) != 0)
 		return set_err(err, err_bytes, -EBADMSG,
-			       "id: of another witness than identity");
+			       "id: does not match this witness's identity file");
 	if (rc == 0)
 		rc = member_text(o, "vm", text, sizeof(text), err, err_bytes);
 	if (rc == 0 && strcmp(text, vm) != 0)
-		return set_err(err, err_bytes, -EBADMSG, "vm: it is %s's",
+		return set_err(err, err_bytes, -EBADMSG, "vm: the register belongs to %s",
 			       text);
 	if (rc == 0)
 		rc = member_ballot(o, "promised", &a->stored.promised, err,
@@ -130,14 +130,13 @@ int store_load(const struct store *s, const char *vm,
 	int rc = path_of(path, s->dir, vm, ".register");
 
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "%s: too long a path",
+		return set_err(err, err_bytes, rc, "%s: the path is too long",
 			       s->dir);
 	rc = read_json(path, &o, err, err_bytes);
 	if (rc == -ENOENT)
 		return set_err(err, err_bytes, rc,
-			       "%s: missing; remus-witness --add-vm %s makes "
-			       "one, but only for a machine that this witness "
-			       "never kept",
+			       "%s: missing; remus-witness --add-vm %s creates it, but use that "
+			       "only for a VM that is new to this witness",
 			       path, vm);
 	if (rc < 0)
 		return rc;
@@ -148,8 +147,9 @@ int store_load(const struct store *s, const char *vm,
 			       why);
 	rc = durable_file_keep_room(path);
 	if (rc < 0)
-		qb_log(LOG_ERR, "%s: no room: %s; promises will be refused "
-		       "until there is", path, strerror(-rc));
+		qb_log(LOG_ERR,
+		       "%s: cannot reserve space: %s; ticket requests are refused until space is "
+		       "free", path, strerror(-rc));
 	return 0;
 }
 
@@ -160,7 +160,7 @@ int store_save(const struct store *s, const char *vm,
 	int rc = path_of(path, s->dir, vm, ".register");
 
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "%s: too long a path",
+		return set_err(err, err_bytes, rc, "%s: the path is too long",
 			       s->dir);
 	return json_file_store(path, register_to_json(s->id, vm, a), err,
 			       err_bytes);
@@ -181,9 +181,8 @@ static int read_identity(struct store *s, const struct witness_config *c,
 		rc = read_json(path, &o, err, err_bytes);
 	if (rc == -ENOENT)
 		return set_err(err, err_bytes, rc,
-			       "%s: missing; a new witness begins with "
-			       "remus-witness --init, one that lost its state "
-			       "as remus-witness(8) says",
+			       "%s: missing; for a new witness run remus-witness --init; if the "
+			       "state was lost, see remus-witness(8)",
 			       path);
 	if (rc < 0)
 		return rc;
@@ -217,9 +216,8 @@ static int take_lock(struct store *s, char *err, size_t err_bytes)
 	}
 	if (rc == -ENOENT)
 		return set_err(err, err_bytes, rc,
-			       "%s: missing; a new witness begins with "
-			       "remus-witness --init, one that lost its state "
-			       "as remus-witness(8) says",
+			       "%s: missing; for a new witness run remus-witness --init; if the "
+			       "state was lost, see remus-witness(8)",
 			       s->dir);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "%s: %s", path,
@@ -229,7 +227,7 @@ static int take_lock(struct store *s, char *err, size_t err_bytes)
 		close(s->lock_fd);
 		s->lock_fd = -1;
 		return set_err(err, err_bytes, -EADDRINUSE,
-			       "%s: a remus-witness runs here already", path);
+			       "%s: remus-witness is already running", path);
 	}
 	return 0;
 }
@@ -288,7 +286,7 @@ static int make_register(struct store *s, const char *vm, char *err,
 	int rc = path_of(path, s->dir, vm, ".register");
 
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "%s: too long a path",
+		return set_err(err, err_bytes, rc, "%s: the path is too long",
 			       s->dir);
 	rc = check_unused(path, err, err_bytes);
 	if (rc == 0)
@@ -324,9 +322,9 @@ static int init_locked(struct store *s, const struct witness_config *c,
 
 	if (rc == 0 && access(path, F_OK) == 0)
 		return set_err(err, err_bytes, -EEXIST,
-			       "%s: there already; this is done once", path);
+			       "%s: already exists; --init is only for a new witness", path);
 	if (gnutls_rnd(GNUTLS_RND_RANDOM, id, sizeof(id)) < 0)
-		return set_err(err, err_bytes, -EIO, "no random numbers");
+		return set_err(err, err_bytes, -EIO, "cannot get random numbers");
 	for (size_t i = 0; i < sizeof(id); i++)
 		snprintf(s->id + 2 * i, 3, "%02x", id[i]);
 	for (unsigned int i = 0; i < c->vms && rc == 0; i++)
@@ -369,7 +367,7 @@ int store_add(const struct witness_config *c, const char *vm, char *err,
 		return rc;
 	rc = path_of(path, s.dir, vm, ".register");
 	if (rc == 0 && access(path, F_OK) == 0)
-		rc = set_err(err, err_bytes, -EEXIST, "%s: there already",
+		rc = set_err(err, err_bytes, -EEXIST, "%s: already exists",
 			     path);
 	if (rc == 0)
 		rc = make_register(&s, vm, err, err_bytes);

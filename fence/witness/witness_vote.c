@@ -50,8 +50,7 @@ static int vote_from_json(struct vote_request *r, const json_t *o, char *err,
 	r->lease_ms = (uint32_t)ms;
 	if (!vote_request_ok(r))
 		return set_err(err, n, -EBADMSG,
-			       "members: expected rising ids, with nodeid "
-			       "among them");
+			       "members: expected ascending ids, with nodeid among them");
 	return 0;
 }
 
@@ -88,10 +87,9 @@ static const char *vote_is_wrong(const struct witness_call *call,
 	const struct witness_config *c = call->w->c;
 
 	if (c->cluster[0] != '\0' && strcmp(c->cluster, r->cluster) != 0)
-		return "cluster: not this witness's";
+		return "cluster: does not match this witness's configuration";
 	if (c->node[call->node].id != r->nodeid)
-		return "nodeid: not that of this node in this witness's "
-		       "configuration";
+		return "nodeid: does not match this node's id in the witness's configuration";
 	for (unsigned int i = 0; i < r->members.count; i++) {
 		bool known = false;
 

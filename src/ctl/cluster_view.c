@@ -126,7 +126,7 @@ json_t *cluster_view(const char *xml, size_t bytes, int64_t now, char *err, size
 				    XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
 	top = doc == NULL ? NULL : xmlDocGetRootElement(doc);
 	if (top == NULL) {
-		set_err(err, err_bytes, -EBADMSG, "what crm_mon prints is no XML");
+		set_err(err, err_bytes, -EBADMSG, "the output of crm_mon is not valid XML");
 	} else {
 		for (const xmlNode *n = top->children; n != NULL; n = n->next)
 			for (const xmlNode *node = is(n, "node_attributes") ? n->children : NULL;

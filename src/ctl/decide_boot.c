@@ -8,7 +8,7 @@
 
 #include "decide_ticket.h"
 
-#define NO_EPOCH "no epoch is here to go on from, and "
+#define NO_EPOCH "no checkpoint to resume from, and "
 
 const struct fact node_facts_table[] = {
 	FACT(node_facts, vm, FACT_TEXT),
@@ -64,8 +64,8 @@ static bool find_newest(const struct node_facts *f, struct newest_ticket *newest
 		return answer_need(a, "cluster");
 	if (!decide_read_ticket(f->cluster, &cluster))
 		return answer_because(a, "refuse",
-				      NO_EPOCH "the cluster does not tell who had the last: see "
-					       "cibadmin --query; then pcs resource cleanup %s",
+				      NO_EPOCH "the cluster's ticket cannot be read: see cibadmin "
+					       "--query; then pcs resource cleanup %s",
 				      f->resource);
 	if (f->tickets == NULL)
 		return answer_need(a, "tickets");
@@ -115,7 +115,7 @@ static bool tickets_allow(const struct node_facts *f, const struct newest_ticket
 	return answer_because(a, "refuse",
 			      NO_EPOCH
 			      "another node had %s last: %s (cold_boot=always boots it here "
-			      "all the same)",
+			      "anyway)",
 			      f->vm, compare(f, newest, text, sizeof(text)));
 }
 
@@ -137,8 +137,9 @@ static bool is_nowhere_else(const struct node_facts *f, struct answer *a)
 					      f->vm, l.node);
 		if (strcmp(l.value, "backup standby") == 0)
 			return answer_because(a, "refuse",
-					      "%s holds an epoch of %s: promote it there", l.node,
-					      f->vm);
+					      "%s holds a checkpoint of %s: promote it "
+					      "there",
+					      l.node, f->vm);
 	}
 	return true;
 }
@@ -191,7 +192,7 @@ static bool silent_nodes_have_none(const struct node_facts *f, struct answer *a)
 			return answer_need(a, "gone");
 		if (!decide_one_of(node, f->gone))
 			return answer_because(a, "refuse",
-					      "%s is out of sight, and there is no fencing or no "
+					      "%s is unreachable, and there is no fencing or no "
 					      "quorum: %s may run there; start it, or fence it",
 					      node, f->vm);
 	}
@@ -242,7 +243,8 @@ bool decide_activate(const struct node_facts *f, struct answer *a)
 	    !decide_is_behind(f->self, &f->ticket, &cluster.ticket))
 		return yes(a);
 	return answer_because(a, "refuse",
-			      "the epoch here is stale: %s; start the node that had it later",
+			      "the checkpoint here is stale: %s; start the node that ran the VM "
+			      "last",
 			      compare(f, &cluster, text, sizeof(text)));
 }
 

@@ -100,7 +100,7 @@ static bool guest_leaves(const struct leave_facts *f, struct answer *a)
 		return false;
 	/* When two partitions merge, this node's score may be missing for a moment. */
 	if (!f->stop && f->witnesses && f->alone && to_peer && !stops)
-		return answer_because(a, "stay", "%s has no whole copy", f->peer);
+		return answer_because(a, "stay", "%s has no complete replica", f->peer);
 	if (!try_shut_down(f, a))
 		return false;
 	if (decide_one_of(f->self, f->starts) || decide_one_of(f->self, f->promotes))

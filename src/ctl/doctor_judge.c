@@ -51,7 +51,7 @@ static struct doctor_finding no_kvm(const char *advice, const char *why)
 struct doctor_finding doctor_judge_kvm(const struct doctor_kvm *k)
 {
 	if (k->works)
-		return doctor_finding(DOCTOR_OK, "kvm", "", "/dev/kvm creates VMs");
+		return doctor_finding(DOCTOR_OK, "kvm", "", "/dev/kvm can create VMs");
 	if (!k->cpu_can)
 		return no_kvm("enable VT-x or AMD-V in the firmware; in a VM, enable nested "
 			      "virtualisation on its host",
@@ -62,7 +62,7 @@ struct doctor_finding doctor_judge_kvm(const struct doctor_kvm *k)
 	if (k->error != 0 && !k->root)
 		return doctor_finding(DOCTOR_UNKNOWN, "kvm", AS_ROOT, "cannot open /dev/kvm: %s",
 				      strerror(k->error));
-	return no_kvm("stop any other hypervisor, and see dmesg", "/dev/kvm creates no VM");
+	return no_kvm("stop any other hypervisor, and see dmesg", "/dev/kvm cannot create a VM");
 }
 
 struct doctor_finding doctor_judge_tracker(const struct doctor_kernel *k)
@@ -72,7 +72,7 @@ struct doctor_finding doctor_judge_tracker(const struct doctor_kernel *k)
 
 	if (k->missing_library != NULL)
 		return doctor_finding(
-			DOCTOR_WARN, "tracker", "install remus-ha again",
+			DOCTOR_WARN, "tracker", "reinstall remus-ha",
 			"%s is missing: there is no tracker ring, log or pagemap, and QEMU runs as root",
 			k->missing_library);
 	if (k->qemu_log)
@@ -82,15 +82,16 @@ struct doctor_finding doctor_judge_tracker(const struct doctor_kernel *k)
 		return doctor_finding(
 			DOCTOR_NOTE, "tracker",
 			"for large guests, use a QEMU that is built with modules",
-			"QEMU exports no log: the tracker pagemap reads all of a guest's "
+			"QEMU exports no dirty log: the tracker pagemap reads all of a guest's "
 			"page tables in every pause");
 	if (k->pagemap_scan) {
-		why = "gives no userfaultfd";
+		why = "does not allow userfaultfd";
 		advice = "allow userfaultfd(2) in this container, or use a kernel with "
 			 "CONFIG_USERFAULTFD";
 	}
 	return doctor_finding(DOCTOR_WARN, "tracker", advice,
-			      "QEMU exports no log, and Linux %s %s: the tracker %s in every pause",
+			      "QEMU exports no dirty log, and Linux %s %s: the tracker %s in every "
+			      "pause",
 			      k->release, why,
 			      k->soft_dirty ? "soft-dirty reads all of a guest's page tables" :
 					      "compare reads all of a guest's memory");
@@ -181,11 +182,12 @@ struct doctor_finding doctor_judge_huge_pages(const struct doctor_ram *r)
 			"written byte, and soft-dirty sees no writes there",
 			r->dir);
 	if (r->huge)
-		return doctor_finding(DOCTOR_OK, "huge_pages", "", "%s gives huge pages", r->dir);
+		return doctor_finding(DOCTOR_OK, "huge_pages", "", "%s provides huge pages",
+				      r->dir);
 	return doctor_finding(
 		DOCTOR_NOTE, "huge_pages",
 		"optional, unless the tracker is soft-dirty: use a tmpfs with huge=always",
-		"%s gives no huge pages", r->dir);
+		"%s provides no huge pages", r->dir);
 }
 
 struct doctor_finding doctor_judge_memory(const struct doctor_memory *m)
@@ -325,9 +327,9 @@ struct doctor_finding doctor_judge_fencing(const struct doctor_fencing *f)
 			"fencing is off: a primary that loses its backup's node holds its output");
 	if (f->devices == 0 && !f->watchdog)
 		return doctor_finding(DOCTOR_FAIL, "fencing",
-				      "pcs stonith create; see ocf_remus_vm(7)",
+				      "pcs stonith create; see remus-tutorial(7)",
 				      "fencing is on, but there is no fence device");
 	return doctor_finding(DOCTOR_OK, "fencing", "",
-			      "fencing is on, with %u device%s%s; not tried", f->devices,
+			      "fencing is on, with %u device%s%s; not tested", f->devices,
 			      f->devices == 1 ? "" : "s", f->watchdog ? " and a watchdog" : "");
 }

@@ -228,7 +228,8 @@ void doctor_check_vms(const struct doctor *d)
 		doctor_report(d, doctor_finding(
 					 DOCTOR_NOTE, "vm",
 					 "write one (remus.conf(5)), and run remusctl doctor again",
-					 "%s has no definition: bridges and peers are not checked",
+					 "%s has no VM configuration: bridges and peers are not "
+					 "checked",
 					 d->config_dir));
 	else if (n < 0)
 		doctor_report(

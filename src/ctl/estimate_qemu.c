@@ -176,7 +176,10 @@ int estimate_qemu_open(struct estimate_qemu *q, pid_t pid, char *err, size_t err
 			       "QEMU (process %d) has no guest memory: try again when the VM runs",
 			       (int)pid);
 	return set_err(err, err_bytes, rc, "cannot read the memory of QEMU (process %d): %s%s",
-		       (int)pid, strerror(-rc), rc == -EACCES || rc == -EPERM ? ": be root" : "");
+		       (int)pid, strerror(-rc),
+		       rc == -EACCES || rc == -EPERM ? ": run this as "
+						       "root" :
+						       "");
 }
 
 void estimate_qemu_close(struct estimate_qemu *q)

@@ -44,7 +44,7 @@ static int wait_for(int fd, short events, uint64_t deadline, char *err, size_t e
 		if (n < 0 && errno != EINTR)
 			return set_err(err, err_bytes, -EIO, "poll: %s", strerror(errno));
 	}
-	return set_err(err, err_bytes, -ETIMEDOUT, "no answer in time");
+	return set_err(err, err_bytes, -ETIMEDOUT, "timed out");
 }
 
 /* A host that dies holding a lock is noticed after 15 s (tcp(7)). */
@@ -155,7 +155,7 @@ int node_link_greeting(int fd, struct node_greeting *g, int timeout_ms, char *er
 	}
 	if (memcmp(b.magic, MAGIC, sizeof(MAGIC)) != 0 || b.vm[VM_NAME_MAX] != '\0' ||
 	    !vm_name_ok(b.vm))
-		return set_err(err, err_bytes, -EBADMSG, "not a greeting of remusctl");
+		return set_err(err, err_bytes, -EBADMSG, "the client is not remusctl");
 	memcpy(g->vm, b.vm, sizeof(g->vm));
 	g->second_key = b.second_key != 0;
 	return 0;
@@ -219,7 +219,8 @@ int node_link_receive(struct node_link *l, json_t **message, int timeout_ms, cha
 		return rc;
 	length = ntohl(length);
 	if (length == 0 || length > NODE_MESSAGE_MAX)
-		return set_err(err, err_bytes, -EBADMSG, "a message of %u bytes", length);
+		return set_err(err, err_bytes, -EBADMSG, "invalid message length: %u bytes",
+			       length);
 	text = malloc(length);
 	if (text == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");

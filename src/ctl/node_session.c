@@ -77,7 +77,7 @@ static int take_doc(struct call *c, const char *member, const char *path, struct
 
 	if (json_is_string(j) && (text == NULL || strlen(text) != bytes)) {
 		free(text);
-		return set_err(c->err, sizeof(c->err), -EBADMSG, "'%s' is not a text", member);
+		return set_err(c->err, sizeof(c->err), -EBADMSG, "'%s' is not a string", member);
 	}
 	return config_doc_set(d, c->files->vm, path, text, c->err, sizeof(c->err));
 }
@@ -189,11 +189,14 @@ static int check_key(struct call *c, const struct vm_config *cfg)
 		return 0;
 	free(config_doc_unpack(key, &bytes));
 	if (bytes < VM_KEY_BYTES_MIN || bytes > VM_KEY_BYTES_MAX)
-		return set_err(c->err, sizeof(c->err), -EINVAL, "a key of %zu bytes", bytes);
+		return set_err(c->err, sizeof(c->err), -EINVAL, "invalid key length: %zu bytes",
+			       bytes);
 	if (c->conf.cfg == NULL || (strcmp(cfg->key_file, c->files->key) != 0 &&
 				    strcmp(cfg->key_file, c->conf.cfg->key_file) != 0))
 		return set_err(c->err, sizeof(c->err), -EPERM,
-			       "a new key goes to the present key_file or to %s", c->files->key);
+			       "a new key can be written only to the current key_file or to "
+			       "%s",
+			       c->files->key);
 	if (node_files_key_is_shared(c->files, cfg->key_file) ||
 	    (cfg->witness_key != NULL && node_same_file(cfg->witness_key, cfg->key_file)))
 		return set_err(c->err, sizeof(c->err), -EPERM,
@@ -300,7 +303,7 @@ static int op_remusd(struct call *c)
 	if (!is_forwarded(ctl.cmd))
 		return set_err(
 			c->err, sizeof(c->err), -EPERM,
-			"remus-node does not pass on '%.40s': is it older than this remusctl?",
+			"remus-node does not forward '%.40s': is it older than this remusctl?",
 			ctl.cmd);
 	c->exit = ctl_request(&ctl, json_incref(request), &reply, c->err, sizeof(c->err));
 	if (reply != NULL && put(c, "reply", reply) < 0)

@@ -164,7 +164,7 @@ static void print_plan(const struct apply *a)
 	size_t i;
 
 	print_changes(a, "now", "Takes effect now");
-	print_changes(a, "restart", "Takes effect when remusd restarts, which keeps the guest");
+	print_changes(a, "restart", "Takes effect when remusd restarts, which preserves the guest");
 	print_changes(a, "boot", "Takes effect at the next boot");
 	json_array_foreach(a->notes, i, line)
 		printf("Note: %s\n", json_string_value(line));
@@ -278,7 +278,7 @@ enum ctl_exit ctl_apply(const struct ctl *ctl, char *err, size_t err_bytes)
 	const char *path;
 
 	if (ctl->n_more > 1) {
-		set_err(err, err_bytes, -EINVAL, "apply takes one file, not also '%s'",
+		set_err(err, err_bytes, -EINVAL, "apply takes one file: unexpected argument '%s'",
 			ctl->more[1]);
 		return CTL_USAGE;
 	}

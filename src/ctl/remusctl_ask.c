@@ -73,22 +73,23 @@ static void next_step(const struct ctl *ctl, const char *vm, int rc, char *err,
 	switch (rc) {
 	case -ENOENT:
 		if (access(path, F_OK) == 0)
-			snprintf(err, err_bytes, ": start it with 'systemctl "
-				 "start remusd@%s', or let Pacemaker do it if "
-				 "the machine is its resource", vm);
+			snprintf(err, err_bytes,
+				 ": start it with 'systemctl start remusd@%s', or let Pacemaker do "
+				 "it if it manages the VM", vm);
 		else if (find_near(ctl, vm, near))
 			snprintf(err, err_bytes, ", and there is no %s: did "
 				 "you mean %s?", path, near);
 		else
-			snprintf(err, err_bytes, ", and there is no %s: "
-				 "'remusctl list' shows the machines", path);
+			snprintf(err, err_bytes,
+				 ", and there is no %s: 'remusctl list' shows the VMs", path);
 		break;
 	case -ETIMEDOUT:
 		snprintf(err, err_bytes, ": see 'journalctl -t remusd'");
 		break;
 	case -EACCES:
-		snprintf(err, err_bytes, ": be root, or a member of the group "
-			 "in its definition");
+		snprintf(err, err_bytes,
+			 ": run this as root, or as a member of the group in the VM's "
+			 "configuration");
 		break;
 	default:
 		break;

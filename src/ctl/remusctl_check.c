@@ -129,7 +129,7 @@ enum ctl_exit ctl_check(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (rc < 0) {
 		if (rc == -ENOENT && !is_file)
 			snprintf(err + strlen(err), err_bytes - strlen(err),
-				 ": 'remusctl list' shows the machines");
+				 ": 'remusctl list' shows the VMs");
 		json_decref(f.notes);
 		json_decref(f.problems);
 		return CTL_USAGE;

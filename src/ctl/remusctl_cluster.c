@@ -87,17 +87,17 @@ static void tell(struct line *l, const json_t *vm)
 	}
 	l->paint = strcmp(copy, "syncing") == 0 ? PAINT_BUSY : PAINT_BAD;
 	if (*state == '\0')
-		strcpy(to, strcmp(copy, "standby") == 0 ? "none runs, a copy is there"
-							: "none runs");
+		strcpy(to, strcmp(copy, "standby") == 0 ? "not running, replica ready"
+							: "not running");
 	else
 		snprintf(to, sizeof(l->cell[PROTECTION]), "%s for %s",
-			 strcmp(copy, "syncing") == 0 ? "copying, none" : "none",
+			 strcmp(copy, "syncing") == 0 ? "syncing, none" : "none",
 			 time_text(show_num(vm, "unprotected_s"), how_long, sizeof(how_long)));
 }
 
 static void print(const json_t *vms)
 {
-	struct line head = { { "Name", "Guest", "Copy", "Protection" }, PAINT_HEAD }, l;
+	struct line head = { { "Name", "Guest", "Backup", "Protection" }, PAINT_HEAD }, l;
 	int width[COLUMNS] = { 0 }, all = -1;
 	json_t *vm;
 	size_t i;

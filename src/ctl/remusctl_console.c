@@ -180,8 +180,9 @@ static int take_lock(const char *path, int *fd, char *err, size_t err_bytes)
 		r = read(*fd, who, sizeof(who) - 1);
 		close(*fd);
 		*fd = -1;
-		return set_err(err, err_bytes, -EWOULDBLOCK, "%s has the console: one at a time",
-			       r > 0 ? who : "somebody else");
+		return set_err(err, err_bytes, -EWOULDBLOCK,
+			       "%s has the console: only one user can connect at a time",
+			       r > 0 ? who : "another user");
 	}
 	snprintf(who, sizeof(who), "%.40s on %.40s (process %ld)",
 		 pw == NULL ? "somebody" : pw->pw_name, tty == NULL ? "no terminal" : tty,
@@ -218,8 +219,9 @@ static int await_turn(const char *path, char *err, size_t err_bytes)
 
 	while (waits_in_line(path)) {
 		if (now_mono_ns() >= end)
-			return set_err(err, err_bytes, -EBUSY, "another program has the console, "
-				       "connected to %s: 'fuser %s' tells which", path, path);
+			return set_err(err, err_bytes, -EBUSY,
+				       "another program has the console, connected to %s: 'fuser "
+				       "%s' shows which", path, path);
 		nanosleep(&pause, NULL);
 	}
 	return 0;
@@ -233,8 +235,9 @@ static enum ctl_exit ask(const struct ctl *ctl, const char *cmd, json_t **reply,
 	enum ctl_exit x = ctl_request(ctl, json_pack("{s:s}", "cmd", cmd), reply, err, err_bytes);
 
 	if (x == CTL_REFUSED && ctl_is_older(*reply))
-		set_err(err, err_bytes, -EIO, "its remusd is of an older version, which has no "
-			"console: update remus-ha on both nodes, then move the guest");
+		set_err(err, err_bytes, -EIO,
+			"its remusd is too old to offer a console: upgrade remus-ha on both nodes, "
+			"then move the guest");
 	return x;
 }
 
@@ -286,13 +289,15 @@ static enum ctl_exit find_again(const struct ctl *ctl, struct console *c, int *l
 			 strcmp(show_str(s, "state"), "failed") == 0);
 	} while (!known && caught == 0 && now_mono_ns() < end);
 	if (known && strcmp(show_str(s, "state"), "failed") == 0)
-		set_err(err, err_bytes, -EIO, "the guest has ended: %s", show_str(s, "reason"));
+		set_err(err, err_bytes, -EIO, "the guest has stopped: %s", show_str(s, "reason"));
 	else if (known)
-		set_err(err, err_bytes, -EIO, "the guest runs on %s now: 'remusctl console %s' "
+		set_err(err, err_bytes, -EIO,
+			"the guest runs on %s now: run 'remusctl console %s' "
 			"there", show_str(s, "peer"), ctl->vm);
 	else
-		set_err(err, err_bytes, -EIO, "the guest is gone from here, and %s does not tell "
-			"of it: see 'remusctl status %s' on both nodes",
+		set_err(err, err_bytes, -EIO,
+			"the guest no longer runs here, and %s does not report it: see 'remusctl "
+			"status %s' on both nodes",
 			s == NULL ? "the other node" : show_str(s, "peer"), ctl->vm);
 	json_decref(s);
 	return CTL_REFUSED;
@@ -315,7 +320,7 @@ enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes)
 		catch_signals();
 	while (x == CTL_DONE && how == BY_GUEST) {
 		enter(&c);
-		note(&c, ctl->vm, "connected: Ctrl-] ends this, Enter shows a prompt");
+		note(&c, ctl->vm, "connected: Ctrl-] disconnects, Enter shows a prompt");
 		how = serve(&c);
 		leave(&c);
 		close(c.fd);
@@ -327,7 +332,7 @@ enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (lock >= 0)
 		close(lock);
 	if (how == BY_OUTPUT) {
-		set_err(err, err_bytes, -EPIPE, "cannot write what the guest prints");
+		set_err(err, err_bytes, -EPIPE, "cannot write the guest's output");
 		x = CTL_REFUSED;
 	}
 	return x;

@@ -35,9 +35,10 @@ enum ctl_exit ctl_request(const struct ctl *ctl, json_t *request, json_t **reply
 		set_err(err, err_bytes, -EIO, "%s",
 			show_str(*reply, "error"));
 		if (ctl_is_older(*reply))
-			set_err(err, err_bytes, -EIO, "its remusd is of an older version, which does "
-				"not know %s: 'systemctl restart remusd@%s' starts the new one, and "
-				"keeps the guest; under Pacemaker, 'remusctl keep %s' does",
+			set_err(err, err_bytes, -EIO,
+				"its remusd is too old to support %s: 'systemctl restart "
+				"remusd@%s' starts the new one, and preserves the guest; under "
+				"Pacemaker, use 'remusctl keep %s'",
 				ctl->cmd, ctl->vm, ctl->vm);
 		x = CTL_REFUSED;
 	}
@@ -247,8 +248,8 @@ static void print_how_to_boot(const struct ctl *ctl)
 
 	if (ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err, sizeof(err)) == CTL_DONE &&
 	    strncmp(show_str(s, "ticket"), "protected(", 10) == 0)
-		printf("%s: %s has its last moment; to boot it anew: remusctl start %s "
-		       "--peer-is-dead\n", ctl->vm, show_str(s, "peer"), ctl->vm);
+		printf("%s: %s still holds its last checkpoint; to boot it again: remusctl start "
+		       "%s --peer-is-dead\n", ctl->vm, show_str(s, "peer"), ctl->vm);
 	json_decref(s);
 }
 
@@ -260,7 +261,9 @@ enum ctl_exit ctl_shutdown(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (!ctl->timeout_given)
 		patient.timeout_ms = SHUTDOWN_MS;
 	if (screen_is(stderr))
-		fprintf(stderr, "%s: it is asked to power down; Ctrl-C ends only this wait\n",
+		fprintf(stderr,
+			"%s: waiting for the guest to power down; Ctrl-C does not cancel the "
+			"shutdown\n",
 			ctl->vm);
 	x = do_request(&patient, json_pack("{s:s}", "cmd", "shutdown"), err, err_bytes);
 	if (x == CTL_DONE && !ctl->json)
@@ -281,8 +284,8 @@ static int add_setting(json_t *request, const char *word, char *err,
 	if (strncmp(word, "interval=", 9) == 0) {
 		if (parse_interval(word + 9, &ms, &adapts) < 0)
 			return set_err(err, err_bytes, -EINVAL,
-				       "interval is a time from %dms to %dms, or auto, "
-				       "not '%s'", VM_INTERVAL_MS_MIN,
+				       "interval must be a time from %dms to %dms, or auto, not "
+				       "'%s'", VM_INTERVAL_MS_MIN,
 				       VM_INTERVAL_MS_MAX, word + 9);
 		return json_object_set_new(request, "interval",
 					   json_string(word + 9));
@@ -290,8 +293,7 @@ static int add_setting(json_t *request, const char *word, char *err,
 	if (strncmp(word, "compression=", 12) == 0) {
 		if (compression_from_str(word + 12, &c) < 0)
 			return set_err(err, err_bytes, -EINVAL,
-				       "compression is one of "
-				       COMPRESSION_NAMES ", not '%s'",
+				       "compression must be one of " COMPRESSION_NAMES ", not '%s'",
 				       word + 12);
 		return json_object_set_new(request, "compression",
 					   json_string(word + 12));
@@ -304,12 +306,12 @@ static int add_setting(json_t *request, const char *word, char *err,
 	}
 	if (strncmp(word, "peer=", 5) == 0) {
 		if (json_object_set_new(request, "peer", json_string(word + 5)) < 0)
-			return set_err(err, err_bytes, -EINVAL, "peer is the name of a node");
+			return set_err(err, err_bytes, -EINVAL, "peer must be the name of a node");
 		return 0;
 	}
 	return set_err(err, err_bytes, -EINVAL,
-		       "'%s' cannot be set; interval=TIME, peer=NODE, recover=PROGRAMS and "
-		       "compression=" COMPRESSION_NAMES " can", word);
+		       "'%s' cannot be set: use interval=TIME, peer=NODE, recover=PROGRAMS or "
+		       "compression=" COMPRESSION_NAMES, word);
 }
 
 enum ctl_exit ctl_set(const struct ctl *ctl, char *err, size_t err_bytes)
@@ -319,7 +321,7 @@ enum ctl_exit ctl_set(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (ctl->n_more == 0) {
 		json_decref(request);
 		set_err(err, err_bytes, -EINVAL,
-			"set what? interval=TIME, peer=NODE, recover=PROGRAMS or "
+			"set needs interval=TIME, peer=NODE, recover=PROGRAMS or "
 			"compression=" COMPRESSION_NAMES);
 		return CTL_USAGE;
 	}

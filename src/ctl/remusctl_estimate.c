@@ -26,11 +26,11 @@ static enum ctl_exit ask_remusd(const struct ctl *ctl, uint32_t *interval_ms, ch
 	if (x != CTL_DONE)
 		return x == CTL_NO_ANSWER ? CTL_DONE : x;
 	if (strcmp(show_str(status, "driver"), "qemu") != 0)
-		why = "only guests of QEMU can be measured";
+		why = "only QEMU guests can be measured";
 	else if (strcmp(show_str(status, "role"), "primary") != 0)
 		why = "the guest does not run on this node: run estimate where it does";
 	else if (strcmp(show_str(status, "state"), "protected") == 0)
-		why = "it is protected already: 'remusctl status' shows what that takes";
+		why = "it is protected already: 'remusctl status' shows the actual cost";
 	else if (!json_is_true(json_object_get(status, "interval_auto")) &&
 		 ms >= VM_INTERVAL_MS_MIN)
 		*interval_ms = (uint32_t)ms;

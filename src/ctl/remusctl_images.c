@@ -19,7 +19,7 @@ static const struct vm_disk *find_disk(const struct ctl *ctl, const struct vm_co
 	const struct vm_disk *found = NULL;
 
 	if (cfg->stored == 0) {
-		set_err(err, err_bytes, -ENOENT, "%s: the guest writes to no disk", cfg->path);
+		set_err(err, err_bytes, -ENOENT, "%s: the VM has no writable disk", cfg->path);
 		return NULL;
 	}
 	for (unsigned int i = 0; i < cfg->disks; i++)
@@ -27,16 +27,15 @@ static const struct vm_disk *find_disk(const struct ctl *ctl, const struct vm_co
 		    (ctl->disk == NULL || is_disk(&cfg->disk[i], ctl->disk))) {
 			if (found != NULL && ctl->disk == NULL) {
 				set_err(err, err_bytes, -EINVAL,
-					"of which disk? --disk %s "
-					"or another one of %s; or name a directory, for "
-					"all of them",
+					"the VM has several disks: choose one with --disk %s or "
+					"another path from %s, or name a directory for all of them",
 					found->path[0], cfg->path);
 				return NULL;
 			}
 			found = &cfg->disk[i];
 		}
 	if (found == NULL)
-		set_err(err, err_bytes, -ENOENT, "%s: the guest writes to no disk '%s'", cfg->path,
+		set_err(err, err_bytes, -ENOENT, "%s: the VM has no writable disk '%s'", cfg->path,
 			ctl->disk);
 	return found;
 }

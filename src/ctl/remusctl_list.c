@@ -54,8 +54,9 @@ static void list_one(const struct ctl *ctl, json_t *all, const char *file, bool 
 	if (vm_name_ok(vm))
 		json_array_append_new(all, one_vm(ctl, vm, path));
 	else if (!told)
-		fprintf(stderr, "remusctl: note: %s is skipped: a machine's "
-			"name has ASCII letters, digits and any of '-_.'\n",
+		fprintf(stderr,
+			"remusctl: note: %s is skipped: a VM name may contain only ASCII letters, "
+			"digits and '-_.'\n",
 			text_clean(path, clean, sizeof(clean)));
 }
 
@@ -68,8 +69,9 @@ json_t *list_machines(const struct ctl *ctl, char *err, size_t err_bytes)
 
 	if (n < 0) {
 		json_decref(all);
-		set_err(err, err_bytes, -errno, "%s: %s: definitions belong "
-			"there, see remus.conf(5)", ctl->config_dir,
+		set_err(err, err_bytes, -errno,
+			"%s: %s: VM configuration files belong there, see "
+			"remus.conf(5)", ctl->config_dir,
 			strerror(errno));
 		return NULL;
 	}

@@ -56,8 +56,9 @@ enum ctl_exit ctl_move(const struct ctl *ctl, char *err, size_t err_bytes)
 	char took[32];
 
 	if (x == CTL_REFUSED && ctl_is_older(reply))
-		set_err(err, err_bytes, -EIO, "its remusd is of an older version: 'remusctl demote "
-			"%s' where it runs, then 'remusctl activate %s' on the other node", ctl->vm,
+		set_err(err, err_bytes, -EIO,
+			"its remusd is too old to support move: run 'remusctl demote %s' on the "
+			"primary, then 'remusctl activate %s' on the other node", ctl->vm,
 			ctl->vm);
 	if (x == CTL_DONE && !ctl->json)
 		printf("%s: move: runs on %s, after %s\n", ctl->vm, show_str(reply, "runs_on"),

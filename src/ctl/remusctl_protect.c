@@ -59,7 +59,7 @@ enum ctl_exit ctl_protect(const struct ctl *ctl, char *err, size_t err_bytes)
 	struct ctl off = *ctl;
 
 	if (ctl->off && ctl->on)
-		return set_err(err, err_bytes, CTL_USAGE, "--off or --on, not both");
+		return set_err(err, err_bytes, CTL_USAGE, "use --off or --on, not both");
 	if (!ctl->off)
 		return ctl_action(ctl, err, err_bytes);
 	off.cmd = "protect --off"; /* for the message about an older remusd */

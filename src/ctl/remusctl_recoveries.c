@@ -12,7 +12,7 @@ static void show_trace(const json_t *trace)
 	size_t i;
 
 	json_array_foreach((json_t *)(uintptr_t)trace, i, frame)
-		printf("%s%s", i == 0 ? "    called by way of " : " < ", json_string_value(frame));
+		printf("%s%s", i == 0 ? "    called from " : " < ", json_string_value(frame));
 	if (i > 0)
 		putchar('\n');
 }
@@ -34,7 +34,7 @@ static void show_record(const json_t *r)
 	       detail[0] == '\0' ? "" : ": ", detail);
 	if (json_object_get(r, "from_ms_ago") != NULL)
 		printf(", as it was %lld ms before", show_num(r, "from_ms_ago"));
-	printf(" (the guest stood for %.1f ms)\n", (double)show_num(r, "stood_us") / 1000);
+	printf(" (the guest was paused for %.1f ms)\n", (double)show_num(r, "stood_us") / 1000);
 	show_trace(json_object_get(r, "trace"));
 }
 
@@ -51,7 +51,7 @@ enum ctl_exit ctl_recoveries(const struct ctl *ctl, char *err, size_t err_bytes)
 		json_clean(reply);
 		json_array_foreach(json_object_get(reply, "records"), i, r)
 			show_record(r);
-		printf("%s: recovery %s; %lld outlived\n", ctl->vm, show_str(reply, "recovery"),
+		printf("%s: recovery %s; %lld survived\n", ctl->vm, show_str(reply, "recovery"),
 		       show_num(reply, "recoveries"));
 	}
 	json_decref(reply);

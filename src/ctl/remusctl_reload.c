@@ -15,7 +15,7 @@ void show_change(FILE *f, const json_t *change)
 		const char *effect, *when;
 	} times[] = {
 		{ "now", "now" },
-		{ "hotplug", "when it is plugged, or at the next boot" },
+		{ "hotplug", "when it is hot-plugged, or at the next boot" },
 		{ "restart", "when remusd restarts" },
 	};
 	const char *when = "at the next boot";

@@ -82,15 +82,15 @@ static int close_store(struct own_store *o, int rc, char *err, size_t err_bytes)
 	store_close(o->s);
 	if (rc == -EUCLEAN)
 		return set_err(err, err_bytes, rc,
-			       "the disks here are in the middle of a copy, or of "
-			       "a restore: name the other node, or restore an image");
+			       "the disks here are inconsistent after an unfinished sync or "
+			       "restore: name the other node as the source, or restore an image");
 	if (rc == -ENODATA)
 		return set_err(err, err_bytes, rc,
 			       "a disk here is blank, and would replace the other node's data: "
 			       "restore an image to it");
 	if (rc == -ESTALE)
 		return set_err(err, err_bytes, rc,
-			       "the other disks here are not as the guest has left them, and would "
+			       "the other disks here are not as the guest left them, and would "
 			       "replace the other node's: restore it there, or restore all disks");
 	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s: %s", o->state, strerror(-rc));
 }
@@ -125,7 +125,7 @@ static enum ctl_exit load(const struct ctl *ctl, const char *node, struct vm_con
 	    vm_config_self(*cfg, node, err, err_bytes) < 0)
 		return CTL_USAGE;
 	if ((*cfg)->stored == 0) {
-		set_err(err, err_bytes, -ENOENT, "%s: the guest writes to no disk", path);
+		set_err(err, err_bytes, -ENOENT, "%s: the VM has no writable disk", path);
 		return CTL_USAGE;
 	}
 	if ((*cfg)->shared) {
@@ -137,8 +137,7 @@ static enum ctl_exit load(const struct ctl *ctl, const char *node, struct vm_con
 	snprintf(path, sizeof(path), "%s/%s.kept", (*cfg)->run_dir, (*cfg)->name);
 	if (node == NULL && access(path, F_OK) == 0) {
 		set_err(err, err_bytes, -EBUSY,
-			"a preserved guest waits here for the next remusd: "
-			"start that first");
+			"a preserved guest waits here for the next remusd: start remusd first");
 		return CTL_REFUSED;
 	}
 	return CTL_DONE;
@@ -197,7 +196,7 @@ static int check_format(const struct image *i, const struct disk_image *found, c
 		return set_err(err, err_bytes, -EINVAL,
 			       "%s is %s, and the disk is %s: convert it with "
 			       "'qemu-img convert -O %s'",
-			       i->path, found->qcow2 ? "a qcow2 image" : "no qcow2 image",
+			       i->path, found->qcow2 ? "a qcow2 image" : "not a qcow2 image",
 			       found->qcow2 ? "raw" : "qcow2", found->qcow2 ? "raw" : "qcow2");
 	if (found->backing_file || found->data_file)
 		return set_err(err, err_bytes, -EINVAL,
@@ -206,8 +205,8 @@ static int check_format(const struct image *i, const struct disk_image *found, c
 			       i->path);
 	if (found->bytes == 0 || (!found->qcow2 && found->bytes % DISK_SECTOR != 0))
 		return set_err(err, err_bytes, -EINVAL,
-			       "%s is empty, or no multiple of %u bytes: it is "
-			       "compressed or cut short, not a disk image",
+			       "%s is empty, or not a multiple of %u bytes: it is compressed or "
+			       "truncated, not a disk image",
 			       i->path, DISK_SECTOR);
 	return 0;
 }

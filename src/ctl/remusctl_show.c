@@ -104,27 +104,31 @@ const char *show_advice(const json_t *s, char *buf, size_t bytes)
 
 	buf[0] = '\0';
 	if (show_output_waits(s) && is(s, "witnesses", "none"))
-		snprintf(buf, bytes, "when %s is dead and will not run it: "
-			 "remusctl alone %s --peer-is-dead", peer, vm);
+		snprintf(buf, bytes,
+			 "if %s is certainly off: remusctl alone %s "
+			 "--peer-is-dead", peer, vm);
 	else if (show_output_waits(s))
-		snprintf(buf, bytes, "output goes on when %s is back, or a "
-			 "majority of the witnesses agrees", peer);
+		snprintf(buf, bytes,
+			 "output resumes when %s is back, or a majority of the witnesses "
+			 "agrees", peer);
 	else if (*show_str(s, "disks_conflict") != '\0')
 		snprintf(buf, bytes, "compare both in remusctl status %s; remusctl source %s on one "
 			 "node discards the other's data", vm, vm);
 	else if (show_is_off(s) && !is(s, "state", "failed"))
 		snprintf(buf, bytes, "to replicate it to %s again: remusctl protect %s --on", peer, vm);
 	else if (is(s, "state", "standby") && !up)
-		snprintf(buf, bytes, "to run it here: remusctl activate %s; "
-			 "with --peer-is-dead when %s is", vm, peer);
+		snprintf(buf, bytes,
+			 "to run it here: remusctl activate %s; add --peer-is-dead if %s is "
+			 "off", vm, peer);
 	else if (is(s, "role", "primary") && !up && *show_str(s, "reason") ==
 							    '\0' &&
 		 (is(s, "state", "alone") || is(s, "state", "active")))
 		snprintf(buf, bytes, "to replicate it to %s: remusctl protect "
 			 "%s", peer, vm);
 	else if (is(s, "state", "failed"))
-		snprintf(buf, bytes, "see whether %s can go on: remusctl "
-			 "status %s there; to boot it anew: remusctl start %s",
+		snprintf(buf, bytes,
+			 "check whether %s can take over: remusctl status %s there; to boot it "
+			 "again: remusctl start %s",
 			 peer, vm, vm);
 	return buf;
 }

@@ -120,7 +120,7 @@ static enum ctl_exit ask_store(const struct ctl *ctl, struct quiesce *q, int fd,
 	if (strcmp(answer, "ok") == 0)
 		return CTL_DONE;
 	set_err(err, err_bytes, -EIO, "%s", strncmp(answer, "error ", 6) == 0 ?
-		answer + 6 : "the store of the disks has ended: try again");
+		answer + 6 : "the disk store has exited: try again");
 	return CTL_REFUSED;
 }
 
@@ -165,9 +165,10 @@ static enum ctl_exit find_moment(const struct ctl *ctl, struct moment *m, char *
 
 	set_moment(m, current ? now : (time_t)show_num(status, "disks_written"), current);
 	if (x == CTL_DONE && !current && !ctl->stale && strcmp(show_str(status, "disks"), "torn") != 0) {
-		set_err(err, err_bytes, -ESTALE, "the disks here may be stale: they were last written "
-			"at %s, and this node is no connected backup of the guest: take the snapshot "
-			"on %s, or say --stale", m->text, show_str(status, "peer"));
+		set_err(err, err_bytes, -ESTALE,
+			"the disks here may be stale: they were last written at %s, and this node "
+			"is not a connected backup of the guest: take the snapshot on %s, or add "
+			"--stale", m->text, show_str(status, "peer"));
 		x = CTL_REFUSED;
 	}
 	json_decref(status);
@@ -200,7 +201,8 @@ static void tell(const struct ctl *ctl, struct vm_config *cfg, const struct imag
 			printf("%s: snapshot: done: %s is %s\n", ctl->vm,
 			       v->of[i].path, v->of[i].disk->path[self]);
 	fflush(stdout); /* whose lines are a script's */
-	fprintf(stderr, "%s: snapshot: of %s%s\n", ctl->vm, m->text, m->current ? "" : ", and stale");
+	fprintf(stderr,
+		"%s: snapshot: as of %s%s\n", ctl->vm, m->text, m->current ? "" : ", and stale");
 }
 
 static enum ctl_exit take(const struct ctl *ctl, struct vm_config *cfg,
@@ -219,7 +221,7 @@ static enum ctl_exit take(const struct ctl *ctl, struct vm_config *cfg,
 	if (fd < 0) {
 		set_err(err, err_bytes, fd, fd == -EACCES ?
 			"only root may take a snapshot" :
-			"its store does not run here: 'remusctl status' tells why");
+			"the disk store is not running on this node: 'remusctl status' shows why");
 		return fd == -EACCES ? CTL_REFUSED : CTL_NO_ANSWER;
 	}
 	for (unsigned int i = 0; x == CTL_DONE && i < v->n; i++)

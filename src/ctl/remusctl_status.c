@@ -67,11 +67,13 @@ static void row_disks(FILE *f, const json_t *s)
 			show_bytes((double)show_num(s, "disks_differ_bytes"),
 				   differ, sizeof(differ)), peer);
 	else if (strcmp(disks, "torn") == 0)
-		fprintf(f, "  %-10s in the middle of a copy from %s: nobody can "
-			"boot from them before it is whole\n", "disks", peer);
+		fprintf(f,
+			"  %-10s inconsistent: the VM cannot boot from them until the sync from %s "
+			"completes\n", "disks", peer);
 	else if (strcmp(disks, "failing") == 0)
-		fprintf(f, "  %-10s their store cannot write, or is not there: see "
-			"the log\n", "disks");
+		fprintf(f,
+			"  %-10s the disk store cannot write, or is not running: see the "
+			"log\n", "disks");
 }
 
 static void rows_audit(FILE *f, const json_t *s)
@@ -118,7 +120,7 @@ static void rows_interval(FILE *f, const json_t *s)
 		{ "pause", "pauses would take more than a third of the guest's time" },
 		{ "link", "sending a checkpoint takes longer than the interval" },
 		{ "ack", "the backup's acknowledgements come too late" },
-		{ "host", "remusd does not get to run in time on this host" },
+		{ "host", "remusd is not scheduled in time on this host" },
 	};
 	const char *limit = show_str(s, "interval_limit");
 	char actual[32];
@@ -128,7 +130,7 @@ static void rows_interval(FILE *f, const json_t *s)
 			continue;
 		fprintf(f, "  %-10s not kept: a checkpoint comes every %s (limit: %s)\n", "interval",
 			show_us(show_num(s, "interval_actual_us"), actual, sizeof(actual)), limit);
-		fprintf(f, "  %-10s %s: see THE PAUSE in remus-ha(7)\n", "", causes[i].cause);
+		fprintf(f, "  %-10s %s: see remus-troubleshooting(7)\n", "", causes[i].cause);
 	}
 }
 
@@ -139,19 +141,20 @@ static void rows_throttle(FILE *f, const json_t *s)
 	} causes[] = {
 		{ "link", "the link carries" },
 		{ "cpu", "this host encodes" },
-		{ "backup", "the backup takes in" },
+		{ "backup", "the backup can process" },
 	};
 	const char *limit = show_str(s, "throttle_limit");
 
 	if (json_is_true(json_object_get(s, "throttle_refused")))
-		fprintf(f, "  %-10s the guest cannot be throttled, so pauses may be long: see "
-			"Throttling in remus-ha(7)\n", "throttle");
+		fprintf(f,
+			"  %-10s the guest cannot be throttled, so pauses may be long: see "
+			"remus-troubleshooting(7)\n", "throttle");
 	for (size_t i = 0; i < sizeof(causes) / sizeof(*causes); i++) {
 		if (strcmp(limit, causes[i].limit) != 0)
 			continue;
 		fprintf(f, "  %-10s the vCPUs are stopped %.1f %% of the time (limit: %s)\n",
 			"throttled", (double)show_num(s, "throttle_ppm") / 1e4, limit);
-		fprintf(f, "  %-10s the guest writes more than %s: see THE PAUSE in remus-ha(7)\n",
+		fprintf(f, "  %-10s the guest writes more than %s: see remus-troubleshooting(7)\n",
 			"", causes[i].cause);
 	}
 }
@@ -204,10 +207,11 @@ static void rows_traffic(FILE *f, const json_t *s)
 		show_str(json_object_get(s, "gate"), "state"),
 		show_num2(s, "gate", "held"), show_num2(s, "gate", "released"),
 		show_num2(s, "gate", "dropped"));
-	fprintf(f, "  %-10s %lld, of these %lld of the whole memory\n",
+	fprintf(f, "  %-10s %lld, %lld of them full\n",
 		"resyncs", show_num(s, "resyncs"),
 		show_num(s, "resyncs_full"));
-	fprintf(f, "  %-10s driver %s, tracker %s, remusd takes %s of "
+	fprintf(f,
+		"  %-10s driver %s, tracker %s, remusd uses %s of "
 		"memory\n", "how", show_str(s, "driver"),
 		show_str(s, "tracker"),
 		show_bytes((double)show_num(s, "rss_bytes"), rss,

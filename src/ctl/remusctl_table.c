@@ -38,7 +38,7 @@ static void tell_copy(struct row *r, int percent)
 {
 	char bar[32];
 
-	snprintf(r->cell[PROTECTION], sizeof(r->cell[PROTECTION]), "copying %3d %% %s", percent,
+	snprintf(r->cell[PROTECTION], sizeof(r->cell[PROTECTION]), "syncing %3d %% %s", percent,
 		 screen_bar(bar, sizeof(bar), percent, BAR_CELLS));
 	r->paint[PROTECTION] = PAINT_BUSY;
 }
@@ -74,7 +74,7 @@ static void tell_backup(struct row *r, const json_t *s)
 		put(r, PROTECTION, PAINT_GOOD, "can take over");
 	} else if (up) {
 		put(r, HERE, PAINT_NONE, "standby");
-		put(r, PROTECTION, PAINT_BUSY, "copying");
+		put(r, PROTECTION, PAINT_BUSY, "syncing");
 	} else {
 		put(r, HERE, PAINT_NONE, "not running");
 		put(r, PROTECTION, PAINT_NONE, "none");

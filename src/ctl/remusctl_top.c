@@ -134,7 +134,7 @@ static void draw_screen(struct top *t, const json_t *s)
 	       show_num2(s, "gate", "held_bytes"));
 	if (strcmp(show_str(s, "state"), "syncing") == 0)
 		draw_bar(s);
-	fputs("q ends this screen, not the machine\n", stdout);
+	fputs("Press q to quit; the VM keeps running\n", stdout);
 }
 
 static void print_line(struct top *t, const json_t *s)
@@ -220,7 +220,7 @@ static enum ctl_exit all(struct top *t, char *err, size_t err_bytes)
 	} else if (t->screen) {
 		fputs("\033[H\033[2J", stdout);
 		table_print(stdout, vms, t->before, (double)(now - t->last.at_ns) / 1e9);
-		fputs("\nq ends this screen, not the machines\n", stdout);
+		fputs("\nPress q to quit; the VMs keep running\n", stdout);
 	} else {
 		print_lines(vms);
 	}

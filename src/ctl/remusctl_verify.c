@@ -135,7 +135,7 @@ static enum ctl_exit request(struct asking *a, char *err, size_t err_bytes)
 	int rc = ask(a, "verify\n");
 
 	if (rc == -EACCES)
-		return set_err(err, err_bytes, CTL_REFUSED, "cannot verify: only root may");
+		return set_err(err, err_bytes, CTL_REFUSED, "cannot verify: run this as root");
 	if (rc != 0)
 		return set_err(
 			err, err_bytes, CTL_NO_ANSWER,

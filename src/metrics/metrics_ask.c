@@ -162,7 +162,8 @@ int metrics_ask(const struct ctl *ctl, struct metrics_vm **vms, size_t *n, char 
 	int found = scandir(ctl->config_dir, &files, is_definition, alphasort);
 
 	if (found < 0)
-		return set_err(err, err_bytes, -errno, "%s: %s: definitions belong there, see "
+		return set_err(err, err_bytes, -errno,
+			       "%s: %s: VM configuration files belong there, see "
 			       "remus.conf(5)", ctl->config_dir, strerror(errno));
 	a.vms = calloc((size_t)found + 1, sizeof(*a.vms));
 	for (int i = 0; i < found; i++) {

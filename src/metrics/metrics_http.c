@@ -145,7 +145,8 @@ static int listen_on(const struct vm_node *where, char *err, size_t err_bytes)
 	int rc = 0, on = 1;
 
 	if (fd < 0)
-		return set_err(err, err_bytes, -errno, "no socket: %s", strerror(errno));
+		return set_err(err, err_bytes, -errno,
+			       "cannot create a socket: %s", strerror(errno));
 	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
 	if (bind(fd, (const struct sockaddr *)&where->addr, where->addr_bytes) < 0 ||
 	    listen(fd, HTTP_CLIENTS_MAX) < 0)
@@ -155,7 +156,8 @@ static int listen_on(const struct vm_node *where, char *err, size_t err_bytes)
 	close(fd);
 	return set_err(err, err_bytes, rc, "cannot listen on %s: %s%s", where->address,
 		       strerror(-rc),
-		       rc == -EADDRINUSE ? ": 'ss -ltnp' shows who does; --listen takes another"
+		       rc == -EADDRINUSE ? ": 'ss -ltnp' shows which process uses it; choose "
+					   "another with --listen"
 					 : "");
 }
 
@@ -209,9 +211,10 @@ int metrics_serve(const struct vm_node *where, metrics_render render, void *ctx,
 	(void)render;
 	(void)ctx;
 	(void)ended;
-	return set_err(err, err_bytes, -EOPNOTSUPP, "this build has no HTTP: build it with "
-		       "libmicrohttpd, or write 'remusctl metrics --format prometheus' into a "
-		       "file for node_exporter's textfile collector");
+	return set_err(err, err_bytes, -EOPNOTSUPP,
+		       "this build has no HTTP server: build it with libmicrohttpd, or write "
+		       "'remusctl metrics --format prometheus' into a file for node_exporter's "
+		       "textfile collector");
 }
 
 #endif

@@ -14,7 +14,7 @@ groups:
         annotations:
           summary: "{{ $labels.vm }} runs on {{ $labels.node }} without protection"
           description: >-
-            If {{ $labels.node }} is lost now, the machine is down. On {{ $labels.node }},
+            If {{ $labels.node }} is lost now, the VM is down. On {{ $labels.node }},
             'remusctl status {{ $labels.vm }}' says why, and what to do.
 
       - alert: RemusProtectionLeftOff
@@ -63,7 +63,7 @@ groups:
           summary: "{{ $labels.vm }} has failed on {{ $labels.node }}"
           description: >-
             On {{ $labels.node }}, 'remusctl status {{ $labels.vm }}' gives the reason. Under
-            Pacemaker, 'pcs resource cleanup' tries again when it is mended.
+            Pacemaker, 'pcs resource cleanup' tries again once the cause is fixed.
 
       - alert: RemusDisksFailing
         expr: remus_disks{remus_disks="failing"} == 1
@@ -73,8 +73,8 @@ groups:
         annotations:
           summary: "The disks of {{ $labels.vm }} cannot be written on {{ $labels.node }}"
           description: >-
-            Look at free space and at the kernel's log on {{ $labels.node }} ('df', 'dmesg').
-            Under Pacemaker, 'pcs resource move' brings the machine to the other node.
+            Check free space and the kernel log on {{ $labels.node }} ('df', 'dmesg').
+            Under Pacemaker, 'pcs resource move' moves the VM to the other node.
 
       - alert: RemusMemoryDiffered
         expr: increase(remus_memory_mismatches_total[1h]) > 0
@@ -84,7 +84,7 @@ groups:
           summary: "The backup's memory of {{ $labels.vm }} differed from the guest's"
           description: >-
             A full resync has followed. On {{ $labels.node }}, 'remusctl status {{ $labels.vm }}'
-            names the tracker; MEMORY AUDIT in remusctl(8) says what to check.
+            names the tracker; remus-troubleshooting(7) says what to check.
 
       - alert: RemusMemoryNotAudited
         expr: remus_memory_audit{remus_memory_audit=~"unsupported|failing"} == 1
@@ -145,7 +145,7 @@ groups:
           summary: "No remusd of {{ $labels.vm }} answers on {{ $labels.node }}"
           description: >-
             'remusctl status {{ $labels.vm }}' on {{ $labels.node }} says whether it hangs or does
-            not run, and how to start it. If the machine is not in use, remove its definition from
+            not run, and how to start it. If the VM is not in use, remove its configuration from
             /etc/remus.
 
       - alert: RemusLinkFlaps
@@ -153,9 +153,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The connection that protects {{ $labels.vm }} breaks again and again"
+          summary: "The connection that protects {{ $labels.vm }} keeps breaking"
           description: >-
-            It was made up for {{ $value | humanize }} times in 15 minutes. Look at cable, switch
+            It needed {{ $value | humanize }} resyncs in 15 minutes. Check cable, switch
             and 'ip -s link' on both nodes; 'journalctl -t remusd' has each break with its reason.
 
       - alert: RemusLag
@@ -164,10 +164,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Answers of {{ $labels.vm }} leave {{ $value | humanizeDuration }} late"
+          summary: "Replies of {{ $labels.vm }} leave {{ $value | humanizeDuration }} late"
           description: >-
-            The backup acknowledges too slowly. Look at what else uses the link and the other
-            node's processors; 'remusctl set {{ $labels.vm }} compression=tight' sends less.
+            The backup acknowledges too slowly. Check what else uses the link and the other
+            node's CPUs; 'remusctl set {{ $labels.vm }} compression=tight' sends less.
 
       - alert: RemusWitnessesLost
         expr: remus_witnesses{remus_witnesses="lost"} == 1
@@ -177,5 +177,5 @@ groups:
         annotations:
           summary: "{{ $labels.node }} reaches no majority of the witnesses of {{ $labels.vm }}"
           description: >-
-            Without one, nobody can take over. Look at the witnesses ('systemctl status
-            remus-witness') and at the way to them.
+            Failover needs a majority. Check the witnesses ('systemctl status
+            remus-witness') and the network path to them.

@@ -37,12 +37,12 @@ struct metrics {
 static void usage(void)
 {
 	puts("usage: remusctl metrics [--listen [ADDRESS:PORT]] [options]\n\n"
-	     "Print the figures of all machines of this node for Prometheus, or serve them\n"
+	     "Print the metrics of all VMs on this node for Prometheus, or serve them\n"
 	     "at http://" LISTEN_DEFAULT "/metrics\n\n"
 	     "      --listen [A:P]   serve them, there or at another address\n"
 	     "      --format F       openmetrics (default), or prometheus for its older format\n"
-	     "  -t, --timeout T      give a machine so long to answer (1s)\n"
-	     "      --config-dir DIR where definitions are (" REMUS_CONFDIR ")\n\n"
+	     "  -t, --timeout T      how long to wait for each remusd (1s)\n"
+	     "      --config-dir DIR configuration directory (" REMUS_CONFDIR ")\n\n"
 	     "Example: remusctl metrics | grep remus_protected\n"
 	     "See remus-metrics(8).");
 }
@@ -59,8 +59,8 @@ static int take_timeout(struct metrics *m, const char *text, char *err, size_t e
 	else if (strchr(text, 's') != NULL && parse_ms(text, 1, ASK_MS_MAX, &ms) == 0)
 		m->ctl.timeout_ms = (int)ms;
 	else
-		return set_err(err, err_bytes, -EINVAL, "--timeout is a time up to 60s, such as "
-			       "500ms, not '%s'", text);
+		return set_err(err, err_bytes, -EINVAL,
+			       "--timeout must be a time up to 60s, such as 500ms, not '%s'", text);
 	return 0;
 }
 
@@ -71,8 +71,8 @@ static int take_format(struct metrics *m, const char *text, char *err, size_t er
 	else if (strcmp(text, "prometheus") == 0)
 		m->format = METRICS_PROMETHEUS;
 	else
-		return set_err(err, err_bytes, -EINVAL, "--format is openmetrics or prometheus, "
-			       "not '%s'", text);
+		return set_err(err, err_bytes, -EINVAL,
+			       "--format must be openmetrics or prometheus, not '%s'", text);
 	return 0;
 }
 
@@ -88,8 +88,9 @@ static int take_option(struct metrics *m, int opt, char **argv, char *err, size_
 	case 'C': m->ctl.config_dir = optarg; return 0;
 	case 'h': m->help = true; return 0;
 	}
-	return set_err(err, err_bytes, -EINVAL, "unknown option, or one without its value: '%s' "
-		       "(remusctl metrics --help)", argv[optind - 1]);
+	return set_err(err, err_bytes, -EINVAL,
+		       "unknown option or missing value: '%s' (remusctl metrics "
+		       "--help)", argv[optind - 1]);
 }
 
 static int parse(struct metrics *m, char *err, size_t err_bytes)
@@ -113,8 +114,9 @@ static int parse(struct metrics *m, char *err, size_t err_bytes)
 	if (rc == 0 && m->listen_word && optind < argc)
 		m->listen = argv[optind++];
 	if (rc == 0 && optind < argc)
-		rc = set_err(err, err_bytes, -EINVAL, "metrics does not take '%s': it tells of all "
-			     "machines (remusctl metrics --help)", argv[optind]);
+		rc = set_err(err, err_bytes, -EINVAL,
+			     "metrics does not take '%s': it covers all VMs (remusctl metrics "
+			     "--help)", argv[optind]);
 	return rc;
 }
 

@@ -26,10 +26,10 @@ struct options {
 static void usage(void)
 {
 	puts("usage: remusctl report NAME [--output FILE]\n\n"
-	     "Write a machine's last day as one page of HTML: protection, pauses, lag, bytes\n"
+	     "Write a VM's last 24 hours as one HTML page: protection, pauses, lag, traffic\n"
 	     "and events.  It needs no network.\n\n"
-	     "  -o, --output FILE     where to; otherwise to standard output\n"
-	     "      --config-dir DIR  where definitions are (" REMUS_CONFDIR ")\n\n"
+	     "  -o, --output FILE     write to FILE instead of standard output\n"
+	     "      --config-dir DIR  configuration directory (" REMUS_CONFDIR ")\n\n"
 	     "Example: remusctl report web --output web.html\n"
 	     "See remus-metrics(8).");
 }
@@ -53,23 +53,27 @@ static int parse(struct options *o, char *err, size_t err_bytes)
 		case 'C': o->ctl.config_dir = optarg; break;
 		case 'h': o->help = true; return 0;
 		default:
-			return set_err(err, err_bytes, -EINVAL, "unknown option, or one without "
-				       "its value: '%s' (remusctl report --help)",
+			return set_err(err, err_bytes, -EINVAL,
+				       "unknown option or missing value: '%s' (remusctl report "
+				       "--help)",
 				       argv[optind - 1]);
 		}
 	}
 	if (optind == argc)
-		return set_err(err, err_bytes, -EINVAL, "report of which VM? (remusctl list)");
+		return set_err(err, err_bytes, -EINVAL,
+			       "report needs the name of a VM (remusctl list)");
 	if (optind + 1 < argc)
-		return set_err(err, err_bytes, -EINVAL, "report takes one VM: what is '%s'? "
-			       "(remusctl report --help)", argv[optind + 1]);
+		return set_err(err, err_bytes, -EINVAL,
+			       "report takes one VM: unexpected argument '%s' (remusctl report "
+			       "--help)", argv[optind + 1]);
 	o->ctl.vm = argv[optind];
 	if (!vm_name_ok(o->ctl.vm))
 		return set_err(err, err_bytes, -EINVAL, "'%s' is not the name of a VM "
 			       "(remusctl list)", o->ctl.vm);
 	if (o->output == NULL && isatty(STDOUT_FILENO))
-		return set_err(err, err_bytes, -EINVAL, "a page is nothing for a terminal: add "
-			       "--output %s.html", o->ctl.vm);
+		return set_err(err, err_bytes, -EINVAL,
+			       "will not write HTML to a terminal: add --output "
+			       "%s.html", o->ctl.vm);
 	return 0;
 }
 
@@ -106,7 +110,7 @@ static enum ctl_exit ask_history(const struct ctl *ctl, const char *what, struct
 		after = json_integer_value(json_object_get(reply, "next"));
 		if (report_take(r, reply) < 0) {
 			json_decref(reply);
-			set_err(err, err_bytes, -EBADMSG, "remusd's history makes no sense");
+			set_err(err, err_bytes, -EBADMSG, "remusd sent an invalid history");
 			return CTL_REFUSED;
 		}
 		json_decref(reply);

@@ -193,9 +193,10 @@ void report_chart(FILE *f, const struct report *r, const struct report_chart *c)
 	put_legend(f, c, p);
 	fputs("</p></figcaption><div class=\"plot\"><div class=\"y\" aria-hidden=\"true\">", f);
 	put_scale(f, top, c->unit);
-	fprintf(f, "</div><svg viewBox=\"0 0 1000 100\" preserveAspectRatio=\"none\" role=\"img\" "
-		"aria-label=\"%s over time; the table by the hour has the figures\">"
-		"<path class=\"grid\" d=\"M0 0h1000M0 50h1000M0 100h1000\"/>", c->title);
+	fprintf(f,
+		"</div><svg viewBox=\"0 0 1000 100\" preserveAspectRatio=\"none\" role=\"img\" "
+		"aria-label=\"%s over time; the hourly table has the values\"><path class=\"grid\" "
+		"d=\"M0 0h1000M0 50h1000M0 100h1000\"/>", c->title);
 	for (int i = 0; i < 2 && c->line[i].name != NULL; i++)
 		put_line(f, &p[i], top, gap_points(&s), i);
 	fputs("</svg><div class=\"x\" aria-hidden=\"true\">", f);

@@ -317,8 +317,9 @@ static void put_tiles(FILE *f, const struct report *r)
 	put_time_tile(f, "Without remusd", s.no_remusd_s, "counted as not protected");
 	put_time_tile(f, "Not counted", s.uncounted_s, "see the events");
 	if (s.primary > 0) {
-		fprintf(f, "<div><dt>Pause of the guest</dt><dd>%.3g ms<small>99 %% below %.3g ms"
-			"</small></dd></div>", typical_pause_us(r) / 1000, s.pause_p99_us / 1000);
+		fprintf(f,
+			"<div><dt>Checkpoint pause</dt><dd>%.3g ms<small>99 %% below %.3g "
+			"ms</small></dd></div>", typical_pause_us(r) / 1000, s.pause_p99_us / 1000);
 		fputs("<div><dt>Checkpoints</dt><dd>", f);
 		put_count(f, s.epochs);
 		fprintf(f, "<small>%.3g a second</small></dd></div>",
@@ -327,7 +328,7 @@ static void put_tiles(FILE *f, const struct report *r)
 		put_bytes(f, s.sent + s.copied);
 		fputs("<small>", f);
 		put_bytes(f, s.copied);
-		fputs(" of it whole copies</small></dd></div>", f);
+		fputs(" of it for syncs</small></dd></div>", f);
 	}
 	if (s.primary > 0) {
 		fprintf(f, "<div><dt>Output held</dt><dd>%.0f %s<small>",
@@ -343,18 +344,18 @@ static void put_tiles(FILE *f, const struct report *r)
 #define FIGURE(member) offsetof(struct report_minute, member)
 
 static const struct report_chart charts[] = {
-	{ "Pause of the guest", "How long each checkpoint stopped it.", "ms",
-	  { { "half of them below", FIGURE(pause_p50_us), 1e-3, false },
-	    { "99 % below", FIGURE(pause_p99_us), 1e-3, false } } },
-	{ "Lag of the backup",
-	  "How long an answer of the guest waits for the backup, at most.", "ms",
+	{ "Checkpoint pause", "How long each checkpoint paused the guest.", "ms",
+	  { { "median", FIGURE(pause_p50_us), 1e-3, false },
+	    { "99th percentile", FIGURE(pause_p99_us), 1e-3, false } } },
+	{ "Replication lag",
+	  "How long the guest's replies wait for the backup, at most.", "ms",
 	  { { "99 % acknowledged within", FIGURE(ack_p99_us), 1e-3, false },
 	    { "oldest state not acknowledged", FIGURE(lag_ms), 1, false } } },
-	{ "Memory sent", "What checkpoints had to send, and what went over the wire.", "MB/s",
+	{ "Memory sent", "Checkpoint traffic before and after compression.", "MB/s",
 	  { { "sent", FIGURE(bytes_sent), 1e-6, true },
 	    { "before compression", FIGURE(bytes_raw), 1e-6, true } } },
 	{ "Checkpoints",
-	  "How many there were each second; a guest that is silent needs fewer.", "/s",
+	  "Checkpoints per second; a guest without output needs fewer.", "/s",
 	  { { "checkpoints", FIGURE(epochs), 1, true }, { NULL, 0, 0, false } } },
 };
 
@@ -373,8 +374,8 @@ static void put_charts(FILE *f, const struct report *r)
 	      "<rect class=\"none\" width=\"24\" height=\"8\"/></svg>no record</span></p>", f);
 	report_band(f, r);
 	if (sum_up(r->minute, r->minutes).primary == 0) {
-		fputs("<p class=\"soft\">This node was the backup. The figures of checkpoints are "
-		      "where the guest runs: <code>remusctl report</code> on ", f);
+		fputs("<p class=\"soft\">This node was the backup. Checkpoint statistics are on "
+		      "the primary: run <code>remusctl report</code> on ", f);
 		report_html(f, text_of(r->status, "peer"));
 		fputs(".</p>\n", f);
 		return;
@@ -395,8 +396,8 @@ static void put_events(FILE *f, const struct report *r)
 		fputs("<p>Nothing has changed.</p>\n", f);
 		return;
 	}
-	fputs("<div class=\"wide\"><table><thead><tr><th scope=\"col\">Time</th>"
-	      "<th scope=\"col\">Since then</th></tr></thead><tbody>\n", f);
+	fputs("<div class=\"wide\"><table><thead><tr><th scope=\"col\">Time</th><th "
+	      "scope=\"col\">Event</th></tr></thead><tbody>\n", f);
 	for (size_t i = r->events; i-- > 0;) {
 		const struct report_event *e = &r->event[i];
 
@@ -436,12 +437,12 @@ static void put_hour(FILE *f, const struct report_minute *m, size_t n)
 
 static void put_hours(FILE *f, const struct report *r)
 {
-	fputs("<details><summary>By the hour</summary>"
-	      "<div class=\"wide\"><table class=\"n\"><thead><tr>"
-	      "<th scope=\"col\">Hour</th><th scope=\"col\">Protected</th>"
-	      "<th scope=\"col\">Checkpoints</th><th scope=\"col\">Pause, half (ms)</th>"
-	      "<th scope=\"col\">Pause, 99 % (ms)</th><th scope=\"col\">Lag, 99 % (ms)</th>"
-	      "<th scope=\"col\">Sent</th><th scope=\"col\">Dropped</th></tr></thead><tbody>\n", f);
+	fputs("<details><summary>By the hour</summary><div class=\"wide\"><table "
+	      "class=\"n\"><thead><tr><th scope=\"col\">Hour</th><th "
+	      "scope=\"col\">Protected</th><th scope=\"col\">Checkpoints</th><th "
+	      "scope=\"col\">Pause, median (ms)</th><th scope=\"col\">Pause, 99 % (ms)</th><th "
+	      "scope=\"col\">Lag, 99 % (ms)</th><th scope=\"col\">Sent</th><th "
+	      "scope=\"col\">Dropped</th></tr></thead><tbody>\n", f);
 	for (size_t i = 0, j; i < r->minutes; i = j) {
 		for (j = i + 1; j < r->minutes && r->minute[j].at / 3600 == r->minute[i].at / 3600;)
 			j++;
@@ -459,7 +460,7 @@ void report_write(FILE *f, const struct report *r)
 		put_tiles(f, r);
 		put_charts(f, r);
 	} else {
-		fputs("<p>There are no figures yet: remusd writes them down once a minute.</p>\n",
+		fputs("<p>There are no statistics yet: remusd records them once a minute.</p>\n",
 		      f);
 	}
 	put_events(f, r);

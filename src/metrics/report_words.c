@@ -20,7 +20,7 @@ static void primary_words(const struct report_event *e, const char *peer, char *
 	else if (is(e->state, "active"))
 		snprintf(text, bytes, "Took over, and runs here alone, not protected");
 	else if (e->link_up)
-		snprintf(text, bytes, "Runs here and is copied to %s, not yet protected", peer);
+		snprintf(text, bytes, "Runs here and is syncing to %s, not yet protected", peer);
 	else
 		snprintf(text, bytes, "Runs here, not protected: %s is not connected", peer);
 }
@@ -30,7 +30,7 @@ static void gap_words(const struct report_event *e, char *text, size_t bytes)
 	snprintf(text, bytes, "%s; %s",
 		 is(e->what, "crash")	  ? "remusd crashed or was killed" :
 		 is(e->what, "host-down") ? "This host went down" :
-		 is(e->what, "stall")	  ? "remusd or its host stood still" :
+		 is(e->what, "stall")	  ? "remusd or its host stalled" :
 					    "remusd exited",
 		 report_counts(e->kind)	  ? "counted as not protected" :
 		 is(e->kind, "shut-down") ? "the VM is shut down" :
@@ -58,7 +58,7 @@ void report_words(const struct report_event *e, const char *peer, char *text, si
 		snprintf(text, bytes, "Backup, ready to take over%s%s%s",
 			 e->link_up ? " from " : ": ", peer, e->link_up ? "" : " is not connected");
 	else if (e->link_up)
-		snprintf(text, bytes, "Backup, being filled by %s", peer);
+		snprintf(text, bytes, "Backup, syncing from %s", peer);
 	else
 		snprintf(text, bytes, "Backup, empty: %s is not connected", peer);
 }

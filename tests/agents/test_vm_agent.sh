@@ -245,7 +245,7 @@ expect $OK alpha notify "${second[@]}" OCF_RESKEY_CRM_meta_notify_type=pre \
 	OCF_RESKEY_CRM_meta_notify_operation=promote
 put_right promoted-max 1 || wrong "nobody forbids it"
 expect $ERROR beta promote "${second[@]}"
-said "one copy runs"
+said "may run on only one node"
 is "beta's role" "$(status beta role)" backup
 expect $OK beta monitor
 
@@ -274,7 +274,7 @@ in_force cold_boot=when-no-state
 attr_has() { [[ $(stub_attr alpha remus-$VM-parameters) == *"$1"* ]] ||
 	wrong "'$1' is not in: $(stub_attr alpha remus-$VM-parameters)"; }
 attr_has "write one of: never"
-attr_has "the definition's interval stays in force"
+attr_has "the configuration's interval stays in force"
 new=(OCF_RESKEY_config=/etc/remus/other.conf OCF_RESKEY_port=7171
 	OCF_RESKEY_witnesses=w1=http://192.0.2.1:7071)
 expect $OK alpha reload-agent "${new[@]}"

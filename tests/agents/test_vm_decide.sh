@@ -27,7 +27,7 @@ expect $OK alpha start
 expect $OK beta start OCF_RESKEY_CRM_meta_notify_active_uname=alpha
 score=$(stub_score alpha)
 refusing 99 $ERROR alpha promote OCF_RESKEY_CRM_meta_timeout=1000
-said "remusctl does not decide"
+said "remusctl decide failed"
 is "alpha's score" "$(stub_score alpha)" "$score"
 
 begin "a promotion waits for the answer"

@@ -42,10 +42,10 @@ says b 1 "runs on a: 'remusctl console vm1' there" console vm1
 
 plug_in
 until [ -S "$dir/a/run/vm1.console" ]; do sleep 0.05; done
-typed 0 'guest heard hello' see 'Ctrl-] ends this' type 'hello\r' see '# ' type '\x1d'
-typed 0 'guest heard' see 'Ctrl-] ends this' type '\x03\r' see 'guest heard ' signal TERM
+typed 0 'guest heard hello' see 'Ctrl-] disconnects' type 'hello\r' see '# ' type '\x1d'
+typed 0 'guest heard' see 'Ctrl-] disconnects' type '\x03\r' see 'guest heard ' signal TERM
 second="$build/src/remusctl console vm1 </dev/null 2>&1 | grep -q 'has the console'"
-typed 0 '' see 'Ctrl-] ends this' run "$second" type '\x1d'
+typed 0 '' see 'Ctrl-] disconnects' run "$second" type '\x1d'
 [[ $(printf 'one\ntwo\n' | ctl a console vm1) == *"heard one"*"heard two"* ]] ||
 	fail "nothing came through a pipe"
 
@@ -53,7 +53,7 @@ typed 0 '' see 'Ctrl-] ends this' run "$second" type '\x1d'
 renew="kill ${pid[port]}
 	python3 '$here/serial_port.py' '$dir/a/run/vm1.console' >/dev/null 2>&1 &
 	echo \$! >'$dir/port'"
-typed 0 'heard again' see 'Ctrl-] ends this' run "$renew" see 'Ctrl-] ends this' \
+typed 0 'heard again' see 'Ctrl-] disconnects' run "$renew" see 'Ctrl-] disconnects' \
 	type 'again\r' see 'heard again' type '\x1d'
 pid[port]=$(cat "$dir/port")
 
@@ -89,5 +89,5 @@ move="set -e; $build/src/remusctl demote vm1; kill ${pid[port]}
 	rm $dir/a/run/vm1.console
 	ip netns exec $other $build/src/remusctl activate vm1
 	ip netns exec $other $build/src/remusctl protect vm1"
-typed 1 "runs on b now: 'remusctl console vm1' there" see 'Ctrl-] ends this' run "$move"
+typed 1 "runs on b now: run 'remusctl console vm1' there" see 'Ctrl-] disconnects' run "$move"
 unset 'pid[port]'

@@ -51,7 +51,7 @@ up b
 ctl a protect vm1 --wait
 
 # ---- the power button; the machine is a backup without a guest then, on both nodes ----
-says a 0 'shutdown: done.*to boot it anew: remusctl start vm1 --peer-is-dead' shutdown vm1
+says a 0 'shutdown: done.*to boot it again: remusctl start vm1 --peer-is-dead' shutdown vm1
 until_is a role backup
 
 # ---- Pacemaker moves what it manages ----

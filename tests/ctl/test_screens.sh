@@ -54,7 +54,7 @@ ctl a protect vm1 --wait 2>"$dir/progress"
 NO_COLOR=1 shows 'Name +Here +Other node +Protection +Pause +Lag +Sent' 100x24 top --count 1
 NO_COLOR=1 shows 'vm1 +running +b +protected +[0-9.]+ [mu]?s +[0-9]+ ms +[0-9.]+ k?M?B/s' \
 	100x24 top --count 2
-shows 'q ends this screen' 80x24 top vm1 --count 1
+shows 'Press q to quit' 80x24 top vm1 --count 1
 [[ $(ctl a --config-dir "$dir/a" top --count 1) == "vm1: primary, protected" ]] ||
 	fail "top in a pipe is no line"
 

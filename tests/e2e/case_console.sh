@@ -29,11 +29,11 @@ at() {
 export PAIR_PREPARE=shell_on_the_console
 pair_up
 refused beta 1 "runs on alpha: 'remusctl console $VM' there" remusctl console "$VM"
-at alpha 0 '42 on Linux' see 'Ctrl-] ends this' type '\r' see '# ' \
+at alpha 0 '42 on Linux' see 'Ctrl-] disconnects' type '\r' see '# ' \
 	type 'mine=kept$((1+1)); echo $((6*7)) on $(uname -s)\r' see '42 on Linux' type '\x1d'
-at alpha 1 "runs on beta now: 'remusctl console $VM' there" see 'Ctrl-] ends this' \
+at alpha 1 "runs on beta now: run 'remusctl console $VM' there" see 'Ctrl-] disconnects' \
 	run "remusctl move $VM"
-at beta 0 '\[kept2\]' see 'Ctrl-] ends this' type '\r' see '# ' type 'echo [$mine]\r' \
+at beta 0 '\[kept2\]' see 'Ctrl-] disconnects' type '\r' see '# ' type 'echo [$mine]\r' \
 	see '[kept2]' type '\x1d'
 fact "the same shell at beta"
 [[ $(printf 'echo piped-$((2+3))\n' | host_exec beta remusctl console "$VM") == *piped-5* ]] ||

@@ -20,7 +20,7 @@ refused alpha 3 'did you mean vm1' remusctl status vn1
 refused alpha 2 "unknown command 'fly'" remusctl fly "$VM"
 refused alpha 2 'does not take --peer-is-dead' \
 	remusctl protect "$VM" --peer-is-dead
-refused alpha 2 'interval is a time' remusctl set "$VM" interval=1ms
+refused alpha 2 'interval must be a time' remusctl set "$VM" interval=1ms
 refused alpha 2 "'colour=red' cannot be set" remusctl set "$VM" colour=red
 
 # ---- definitions and keys ----

@@ -41,7 +41,7 @@ HARMLESS = {
     "set": [Form(10, "{vm} interval=" + value) for value in ("25ms", "100ms", "auto")]
     + [Form(5, "{vm} compression=" + value) for value in ("off", "fast", "tight", "auto")]
     + [Form(30, "{vm} recover=" + value) for value in ("redis-server", "other", "")]
-    + [Form(5, "{vm} interval=never", "interval is a time")],
+    + [Form(5, "{vm} interval=never", "interval must be a time")],
     "reload": [Form(10, "{vm}")],
     "recoveries": [Form(10, "{vm}")],
     "snapshot": [Form(1, "{vm} {tmp}/image")],

@@ -141,7 +141,7 @@ done
 
 stage "$PROTECTED" "$UNSEEN" "$NO_ALPHA,$STANDBY"
 agent on plug=alpha
-is 1 "on" "'on' is not there"
+is 1 "on" "'on' is not supported"
 agent validate-all
 is 0 "validate-all"
 touched w1 && die "validate-all asks"
@@ -157,9 +157,9 @@ agent list
 is 0 "list" -x "alpha,"
 said -x "beta," || fail "list: no beta"
 agent off plug=beta
-is 1 "oneself" "none fences itself"
+is 1 "oneself" "a node cannot fence itself"
 agent off plug=gamma
-is 1 "a node that nobody knows" "knows a virtual machine of it"
+is 1 "a node that nobody knows" "knows a VM on that node"
 agent off plug=alpha vms=db
 is 1 "a machine that nobody knows" "no majority of the witnesses knows db"
 ! touched w1 || die "w1 was asked for a ticket"
@@ -224,7 +224,7 @@ for how in silent trickle hangup badmac nomac replay request-mac longmac \
 	is 0 "w2 is $how" "the ticket is alone(beta)"
 	mode w3 "$how"
 	agent status plug=alpha
-	is 1 "status; w2 and w3 are $how" "is not known"
+	is 1 "status; w2 and w3 are $how" "cannot determine the status"
 done
 agent off plug=alpha timeout=1
 is 1 "off by a minority" "no majority of the 3 witnesses answers"
@@ -237,7 +237,7 @@ for how in silent hangup badmac replay notjson deep types nonsense cut 503; do
 	mode w2 "ticket $how"
 	mode w3 "ticket $how"
 	agent off plug=alpha timeout=1
-	is 1 "w2 and w3 are $how" "nothing is known to be decided about web"
+	is 1 "w2 and w3 are $how" "confirmed no decision on web"
 done
 stop w1
 stop w2

@@ -103,12 +103,12 @@ static void refused(void **state)
 	static const struct {
 		const char *text, *why;
 	} rows[] = {
-		{ BASE "action=off\n", "which node?" },
-		{ BASE "action=status\n", "which node?" },
-		{ BASE "action=on\nplug=alpha\n", "'on' is not there" },
+		{ BASE "action=off\n", "no node is given" },
+		{ BASE "action=status\n", "no node is given" },
+		{ BASE "action=on\nplug=alpha\n", "'on' is not supported" },
 		{ BASE "action=burn\n", "unknown action 'burn'" },
 		{ BASE "action=\n", "action is empty" },
-		{ BASE "plug=beta\n", "none fences itself" },
+		{ BASE "plug=beta\n", "a node cannot fence itself" },
 		{ BASE "plug=a/b\n", "not the name of a node" },
 		{ "plug=alpha\n", "no witnesses" },
 		{ "witnesses=\nplug=alpha\n", "witnesses is empty" },
@@ -118,20 +118,20 @@ static void refused(void **state)
 		{ "witnesses=w1=ftp://192.0.2.1:7071\n", "expected NAME=" },
 		{ "witnesses=w1=http://192.0.2.1\n", "expected NAME=" },
 		{ "witnesses=w1=http://a:1/x\n", "expected NAME=" },
-		{ "witnesses=w1=http://a:1 w1=http://b:1\n", "once more" },
-		{ "witnesses=w1=http://a:1 w2=http://a:1\n", "once more" },
+		{ "witnesses=w1=http://a:1 w1=http://b:1\n", "duplicates w1" },
+		{ "witnesses=w1=http://a:1 w2=http://a:1\n", "duplicates w1" },
 		{ "witnesses=a=http://a:1 b=http://b:1 c=http://c:1 "
 		  "d=http://d:1 e=http://e:1 f=http://f:1 g=http://g:1 "
 		  "h=http://h:1 i=http://i:1 j=http://j:1\n", "more than 9" },
 		{ BASE "key_file=witness.key\n", "absolute path" },
 		{ BASE "ca_file=/no/such\nplug=alpha\n", "ca_file '/no/such'" },
-		{ BASE "vms=a/b\n", "not the name of a virtual machine" },
-		{ BASE "vms=,\n", "vms: names none" },
-		{ BASE "timeout=0\n", "timeout is a time" },
-		{ BASE "timeout=-1\n", "timeout is a time" },
-		{ BASE "timeout=601\n", "timeout is a time" },
-		{ BASE "timeout=10x\n", "timeout is a time" },
-		{ BASE "timeout=4294967297\n", "timeout is a time" },
+		{ BASE "vms=a/b\n", "not the name of a VM" },
+		{ BASE "vms=,\n", "vms: the list is empty" },
+		{ BASE "timeout=0\n", "timeout must be a time" },
+		{ BASE "timeout=-1\n", "timeout must be a time" },
+		{ BASE "timeout=601\n", "timeout must be a time" },
+		{ BASE "timeout=10x\n", "timeout must be a time" },
+		{ BASE "timeout=4294967297\n", "timeout must be a time" },
 		{ BASE "plug=alpha\ntimeout=5\ngrace=5\n", "grace must be" },
 	};
 
@@ -148,7 +148,7 @@ static void refused(void **state)
 	assert_true(by_argv("-") < 0);
 	assert_true(by_argv("--") < 0);
 	assert_true(by_argv("-o") < 0);
-	assert_non_null(strstr(err, "wants a value"));
+	assert_non_null(strstr(err, "needs a value"));
 	assert_true(by_argv("--help=7") < 0);
 }
 

@@ -29,13 +29,13 @@ demo_start() {
 	as_root alpha pcs resource create "$VM" ocf:remus:vm \
 		"config=/etc/remus/$VM.conf" promotable notify=true interleave=true
 	wait_for 120 "the guest promoted, with a backup that has all of it" \
-		vm_protected "$VM" || give_up "it is not protected"
+		vm_protected "$VM" || give_up "the VM is not protected"
 	wait_for 60 "an answer of redis in the guest, at $VM_IP" vm_answers ||
 		give_up "no answer from the guest"
-	wait_for 60 "rest in the cluster" idle || give_up "it does not settle"
+	wait_for 60 "rest in the cluster" idle || give_up "the cluster does not settle"
 	as_root alpha crm_mon -1A
 	look
-	[ "$P" = alpha ] || say "(it runs on $P; so $P will be the one to fail)"
+	[ "$P" = alpha ] || say "(the VM runs on $P, so $P will be the one to fail)"
 }
 
 demo_fail() {
@@ -54,7 +54,7 @@ demo_fail() {
 		quiet "$P" kill -s KILL "$pid"
 		;;
 	link)
-		step "The replication cable of $P is cut; the heartbeat's is whole"
+		step "The replication link of $P is cut; the heartbeat link stays up"
 		split_mark
 		link_cut "$P" repl
 		;;
@@ -68,12 +68,12 @@ demo_fail() {
 	fi
 	wait_until 120 split_answered "$answers" ||
 		give_up "the guest does not answer any more"
-	say "The client has an answer again."
+	say "The client gets replies again."
 }
 
 demo_after() {
-	[ "$kill" != link ] || say "It goes on at $P, alone: first, Pacemaker" \
-		"has stopped the copy at $B for it."
+	[ "$kill" != link ] || say "The guest keeps running on $P, unprotected: Pacemaker" \
+		"has stopped the backup on $B."
 	[ "$kill" != host ] ||
 		note "the fence device: $(power_log | grep " off " | tail -n 1)"
 	as_root "$B" crm_mon -1A
@@ -83,15 +83,15 @@ demo_after() {
 		node_boot "$P"
 		node_join "$P"
 		;;
-	remusd) step "Pacemaker starts another one" ;;
+	remusd) step "Pacemaker restarts remusd" ;;
 	link)
-		step "The cable is whole again"
+		step "The link is repaired"
 		link_heal "$P" repl
 		;;
 	esac
 	wait_for 120 "a backup that has all of it, without a hand" \
-		vm_protected "$VM" || give_up "it is not protected again"
-	wait_for 60 "rest in the cluster" idle || give_up "it does not settle"
+		vm_protected "$VM" || give_up "the VM is not protected again"
+	wait_for 60 "rest in the cluster" idle || give_up "the cluster does not settle"
 	as_root "$B" crm_mon -1A
 }
 
@@ -99,7 +99,7 @@ demo_where() { where_promoted "$VM-clone"; }
 
 demo_end_guest() {
 	as_root "$1" pcs resource disable "$VM-clone"
-	wait_for 120 "its end" stopped "$VM-clone" || give_up "it does not end"
+	wait_for 120 "its end" stopped "$VM-clone" || give_up "the VM does not stop"
 }
 
 demo_boot_guest() { as_root "$1" pcs resource enable "$VM-clone"; }
@@ -110,10 +110,10 @@ demo_split() {
 	[ "$kill" != link ] || where=$P
 	split_ear_end
 	split_take "$where" "$kill" "$answers" || give_up "not measured"
-	note "$DETECTION_MS ms until it was noticed, $DECISION_MS ms until" \
+	note "$DETECTION_MS ms to detect the failure, $DECISION_MS ms until" \
 		"Pacemaker had decided, $HEARD_MS ms until the guest was" \
-		"heard again, and $((ACTIVATION_MS - HEARD_MS)) ms more until" \
-		"TCP had said again what was lost"
+		"on the network again, and $((ACTIVATION_MS - HEARD_MS)) ms more until" \
+		"TCP had retransmitted the lost segments"
 	split=" failover_ms=$FAILOVER_MS detection_ms=$DETECTION_MS"
 	split+=" decision_ms=$DECISION_MS activation_ms=$ACTIVATION_MS"
 }

@@ -15,7 +15,7 @@ demo_start() {
 	guest_on_alpha
 	note "redis in the guest answers at $VM_IP"
 
-	step "From now on beta has it all before the network sees any of it"
+	step "Protecting the VM: its output now waits until beta has the checkpoint"
 	as_root alpha remusctl protect "$VM"
 	wait_until 60 vm_state_is alpha protected ||
 		give_up "not protected: $(vm_get alpha .reason)"
@@ -37,7 +37,7 @@ demo_fail() {
 		host_signal alpha remusd KILL
 		;;
 	link)
-		step "The replication cable is cut; alpha and its guest live on"
+		step "The replication link is cut; alpha and its guest keep running"
 		link_cut alpha repl
 		;;
 	esac
@@ -62,9 +62,9 @@ frames_after() {
 	[ "$kill" = link ] || return 0
 	now=$(vm_get alpha .gate.released)
 	[[ -n $released && $now = "$released" ]] ||
-		give_up "alpha's gate let out frames: $released, then $now"
+		give_up "alpha's gate released frames: $released, then $now"
 	note "alpha's guest still runs, holding $(vm_get alpha .gate.held)" \
-		"frames; its gate let none out, and its cable carried none"
+		"frames; its gate released none, and its link carried none"
 }
 
 demo_after() {
@@ -78,7 +78,7 @@ remusd_has_ended() { ! host_alive "$1" remusd; }
 
 demo_end_guest() {
 	as_root "$1" remusctl stop "$VM"
-	wait_until 20 remusd_has_ended "$1" || give_up "remusd does not end"
+	wait_until 20 remusd_has_ended "$1" || give_up "remusd does not exit"
 }
 
 demo_boot_guest() {

@@ -33,9 +33,9 @@ demo_start() {
 
 demo_recovery() {
 	local rc=0 told=$tmp/users
-	step "Twenty users count in it, while another one meets each of its bugs"
+	step "Twenty users keep counters in it, while another one triggers each of its bugs"
 	host_exec client python3 "$lib/../recovery/users.py" "$VM_IP" 7000 | tee "$told" || rc=$?
-	step "What a developer learns of the last one"
+	step "The developer's record of the last crash"
 	say "alpha# remusctl recoveries $VM | tail -n 5"
 	note "$(host_exec alpha remusctl recoveries "$VM" | tail -n 5)"
 	[ -z "$keep" ] || stay

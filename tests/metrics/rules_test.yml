@@ -25,7 +25,7 @@ tests:
             exp_annotations:
               summary: web runs on alpha without protection
               description: >-
-                If alpha is lost now, the machine is down. On alpha, 'remusctl status web' says
+                If alpha is lost now, the VM is down. On alpha, 'remusctl status web' says
                 why, and what to do.
 
   - name: protection that is switched off is told of only after a day
@@ -172,7 +172,7 @@ tests:
               summary: The backup's memory of web differed from the guest's
               description: >-
                 A full resync has followed. On alpha, 'remusctl status web' names the tracker;
-                MEMORY AUDIT in remusctl(8) says what to check.
+                remus-troubleshooting(7) says what to check.
       - alertname: RemusMemoryDiffered
         eval_time: 70m
       - alertname: RemusMemoryNotAudited

@@ -142,12 +142,12 @@ monitor "$dir/hook" 191
 [ "$(cat "$dir/hooked")" = "lost|web|beta|web runs on beta without protection|" ] ||
 	fail "the program got $(cat "$dir/hooked")"
 ! monitor /nowhere 191 2>/dev/null || fail "nobody was told, and all is well"
-grep -q 'protection lost: /nowhere could not be told' "$dir/log" || fail "no word in the log"
+grep -q 'protection lost: /nowhere could not be notified' "$dir/log" || fail "no word in the log"
 ! monitor "$dir/missing" 191 2>/dev/null || fail "a missing program"
 ln -s "$dir/hook" "$dir/missing"
 : >"$dir/hooked"
 monitor "$dir/missing" 191
-[ -s "$dir/hooked" ] || fail "what could not be told is not told later"
+[ -s "$dir/hooked" ] || fail "what could not be notified is not told later"
 touch "$dir/refuse"
 : >"$dir/hooked"
 says alpha "primary protected"

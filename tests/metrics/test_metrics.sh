@@ -139,14 +139,14 @@ wrong_usage() { # PATTERN WORD...
 	[ "$rc" -eq 2 ] || fail "$*: exit code $rc: $said"
 	expect "$want"
 }
-wrong_usage "tells of all machines" metrics vm1
+wrong_usage "covers all VMs" metrics vm1
 wrong_usage "takes an address and a port" metrics --listen somewhere:80
 wrong_usage "openmetrics or prometheus, not 'json'" metrics --format json
 wrong_usage "up to 60s" metrics --timeout 0
-wrong_usage "definitions belong there" metrics --config-dir "$dir/none"
-wrong_usage "report of which VM" report
+wrong_usage "configuration files belong there" metrics --config-dir "$dir/none"
+wrong_usage "report needs the name of a VM" report
 wrong_usage "is not the name of a VM" report ../vm1
-wrong_usage "what is 'vm2'" report vm1 vm2
+wrong_usage "unexpected argument 'vm2'" report vm1 vm2
 
 # ---- the page ----
 

@@ -219,7 +219,7 @@ static void text_cannot_become_markup(void **state)
 	text = page(&r);
 	assert_null(strstr(text, "<script"));
 	assert_non_null(strstr(text, "&quot;&gt;&lt;script&gt;"));
-	assert_non_null(strstr(text, "no figures yet"));
+	assert_non_null(strstr(text, "no statistics yet"));
 	free(text);
 	report_free(&r);
 	json_decref(status);

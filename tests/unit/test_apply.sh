@@ -182,7 +182,7 @@ call <<END
 {"op":"remove","step":"state"}
 {"op":"remove","step":"config"}
 END
-for refusal in 'needs the lock' "does not pass on 'stop'" 'not prepared' 'may not set this on_change' \
+for refusal in 'needs the lock' "does not forward 'stop'" 'not prepared' 'may not set this on_change' \
 	'key of another VM' 'remusd still runs'; do
 	says "$refusal"
 done

@@ -72,7 +72,7 @@ static void what_is_no_xml_is_refused(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
 		assert_null(cluster_view(wrong[i], strlen(wrong[i]), 0, err, sizeof(err)));
-		assert_string_equal(err, "what crm_mon prints is no XML");
+		assert_string_equal(err, "the output of crm_mon is not valid XML");
 	}
 }
 

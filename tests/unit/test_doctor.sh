@@ -68,7 +68,7 @@ token 3000
 echo "== no definition"
 rm "$dir/a/vm1.conf"
 doctor
-says 0 "note vm $dir/a has no definition" "[a-z]+ kvm " "ok qemu .* 10.0" "[a-z]+ ram_dir /dev/shm"
+says 0 "note vm $dir/a has no VM configuration" "[a-z]+ kvm " "ok qemu .* 10.0" "[a-z]+ ram_dir /dev/shm"
 
 echo "== a fit host, which is left as it was"
 define vm1 7070 "nic = t0 bridge=br0"

@@ -32,7 +32,7 @@ static void kvm_that_a_user_may_not_open_is_unknown(void **state)
 	k.error = EACCES;
 	is(doctor_judge_kvm(&k), DOCTOR_UNKNOWN, "cannot open");
 	k.root = true;
-	is(doctor_judge_kvm(&k), DOCTOR_WARN, "creates no VM");
+	is(doctor_judge_kvm(&k), DOCTOR_WARN, "cannot create a VM");
 	k.works = true;
 	is(doctor_judge_kvm(&k), DOCTOR_OK, "");
 }
@@ -44,9 +44,9 @@ static void the_remaining_tracker_is_named(void **state)
 	(void)state;
 	is(doctor_judge_tracker(&k), DOCTOR_WARN, "lacks PAGEMAP_SCAN: the tracker compare");
 	k.soft_dirty = k.pagemap_scan = true;
-	is(doctor_judge_tracker(&k), DOCTOR_WARN, "no userfaultfd: the tracker soft-dirty");
+	is(doctor_judge_tracker(&k), DOCTOR_WARN, "not allow userfaultfd: the tracker soft-dirty");
 	k.userfaultfd = true;
-	is(doctor_judge_tracker(&k), DOCTOR_NOTE, "no log: the tracker pagemap");
+	is(doctor_judge_tracker(&k), DOCTOR_NOTE, "no dirty log: the tracker pagemap");
 	assert_true(doctor_lacks_tracker(&k, "ring"));
 	k.qemu_log = true;
 	k.pagemap_scan = false;

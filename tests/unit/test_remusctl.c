@@ -158,20 +158,22 @@ static const struct {
 	{ "stop VM --peer-is-dead", "stop does not take --peer-is-dead" },
 	{ "protect VM --peer-is-dead",
 	  "protect does not take --peer-is-dead" },
-	{ "set VM", "set what? interval=TIME, peer=NODE, recover=PROGRAMS or "
+	{ "set VM", "set needs interval=TIME, peer=NODE, recover=PROGRAMS or "
 		    "compression=off|fast|tight|auto|on" },
 	{ "set VM interval=4",
-	  "interval is a time from 5ms to 10000ms, or auto, not '4'" },
+	  "interval must be a time from 5ms to 10000ms, or auto, not '4'" },
 	{ "set VM interval=10001",
-	  "interval is a time from 5ms to 10000ms, or auto, not '10001'" },
-	{ "set VM interval=", "interval is a time from 5ms to 10000ms, or auto, not "
+	  "interval must be a time from 5ms to 10000ms, or auto, not '10001'" },
+	{ "set VM interval=", "interval must be a time from 5ms to 10000ms, or auto, not "
 			      "''" },
-	{ "set VM compression=yes", "compression is one of off|fast|tight|auto|on, not 'yes'" },
-	{ "set VM memory=1G", "'memory=1G' cannot be set; interval=TIME, peer=NODE, recover=PROGRAMS and "
-			      "compression=off|fast|tight|auto|on can" },
+	{ "set VM compression=yes",
+	  "compression must be one of off|fast|tight|auto|on, not 'yes'" },
+	{ "set VM memory=1G",
+	  "'memory=1G' cannot be set: use interval=TIME, peer=NODE, recover=PROGRAMS or "
+	  "compression=off|fast|tight|auto|on" },
 	{ "set VM interval=50 bogus",
-	  "'bogus' cannot be set; interval=TIME, peer=NODE, recover=PROGRAMS and "
-	  "compression=off|fast|tight|auto|on can" },
+	  "'bogus' cannot be set: use interval=TIME, peer=NODE, recover=PROGRAMS or "
+	  "compression=off|fast|tight|auto|on" },
 };
 
 static void wrong_usage_is_2(void **state)
@@ -218,7 +220,7 @@ static void nobody_there_is_3_and_never_called_stopped(void **state)
 		assert_int_equal(ctl(words), 3);
 		assert_err("remusctl: no-such-vm: no remusd of no-such-vm "
 			   "answers on this node, and there is no %s/no-such-vm"
-			   ".conf: 'remusctl list' shows the machines\n", dir);
+			   ".conf: 'remusctl list' shows the VMs\n", dir);
 		assert_out("%s", "");
 	}
 	assert_int_equal(ctl("--json status no-such-vm"), 3);
@@ -410,7 +412,7 @@ static void check_tells_good_from_bad(void **state)
 		"/dev/urandom', the same for both nodes\n");
 	assert_int_equal(ctl("--config-dir DIR check none"), 2);
 	assert_err("remusctl: %s/none.conf: No such file or directory: "
-		   "'remusctl list' shows the machines\n", dir);
+		   "'remusctl list' shows the VMs\n", dir);
 	drop("key"), drop("good.conf"), drop("bad.conf");
 }
 
@@ -428,7 +430,7 @@ static void list_shows_who_answers_and_who_does_not(void **state)
 	has(" Name ");
 	has("\n asleep ");
 	has("  unknown\n      no remusd of asleep answers on this node: start it with ");
-	snprintf(line, sizeof(line), "\n %s   running   beta         copying  25 %% [##........]\n",
+	snprintf(line, sizeof(line), "\n %s   running   beta         syncing  25 %% [##........]\n",
 		 vm);
 	has(line);
 	has("nokey': No such file or directory: make one");

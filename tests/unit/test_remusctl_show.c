@@ -28,13 +28,13 @@ static const struct {
 	    .gate.held = 12, .reason = "Connection refused" },
 	  "primary, its output waits for beta, which is not connected; 12 "
 	  "frames held (Connection refused)",
-	  "when beta is dead and will not run it: remusctl alone web "
+	  "if beta is certainly off: remusctl alone web "
 	  "--peer-is-dead" },
 	{ { P, .state = STATE_SYNCING, .gate_state = GATE_HOLDING,
 	    .witnesses = "lost" },
 	  "primary, its output waits for beta, which is not connected; 0 "
 	  "frames held",
-	  "output goes on when beta is back, or a majority of the witnesses "
+	  "output resumes when beta is back, or a majority of the witnesses "
 	  "agrees" },
 	{ { P, .state = STATE_ALONE, .gate_state = GATE_OPEN },
 	  "primary, alone", "to replicate it to beta: remusctl protect web" },
@@ -44,13 +44,13 @@ static const struct {
 	{ { B, .state = STATE_STANDBY, .link_up = true }, "backup, standby",
 	  "" },
 	{ { B, .state = STATE_STANDBY }, "backup, standby",
-	  "to run it here: remusctl activate web; with --peer-is-dead when "
-	  "beta is" },
+	  "to run it here: remusctl activate web; add --peer-is-dead if "
+	  "beta is off" },
 	{ { B, .state = STATE_SYNCING }, "backup, syncing", "" },
 	{ { P, .state = STATE_FAILED, .reason = "QEMU ended" },
 	  "primary, failed (QEMU ended)",
-	  "see whether beta can go on: remusctl status web there; to boot it "
-	  "anew: remusctl start web" },
+	  "check whether beta can take over: remusctl status web there; to boot it "
+	  "again: remusctl start web" },
 };
 
 static void each_state_has_its_words(void **state)

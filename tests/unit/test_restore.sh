@@ -12,7 +12,7 @@ begin "a snapshot on the backup says of which moment it is"
 pair_of_files
 before=$(date +%s)
 out=$(ctl b --config-dir "$dir/b" snapshot vm1 "$dir/night.img" 2>&1)
-[[ $out =~ "snapshot: of 2"[-0-9]+\ [:0-9]+" UTC"$ ]] || fail "$out"
+[[ $out =~ "snapshot: as of 2"[-0-9]+\ [:0-9]+" UTC"$ ]] || fail "$out"
 [ "$(stat -c %Y "$dir/night.img")" -ge "$before" ]
 cmp "$dir/night.img" "$dir/b/disk"
 
@@ -130,7 +130,7 @@ begin "a blank second disk does not become the source beside a repaired or resto
 down b a
 blank "$dir/a/second"
 qemu-io -f raw -c "write -q -P 8 10320k 4k" "$dir/a/disk"
-refuses "not as the guest has left them" a restore "$dir/night.img" --disk "$dir/a/disk"
+refuses "not as the guest left them" a restore "$dir/night.img" --disk "$dir/a/disk"
 refuses "a disk here is blank" a source
 idle a b
 refuses "a disk here is blank" a source
@@ -140,7 +140,7 @@ second_has_data b
 begin "nor does a second disk that the guest has never had"
 down a b
 find "$dir/a/state" -mindepth 1 -delete
-refuses "not as the guest has left them" a restore "$dir/night.img" --disk "$dir/a/disk"
+refuses "not as the guest left them" a restore "$dir/night.img" --disk "$dir/a/disk"
 idle a b
 refuses "a disk here is blank" a source
 
@@ -149,7 +149,7 @@ down a b
 ! (ulimit -f $((50 << 10)) && trap '' XFSZ &&
 	ctl b --config-dir "$dir/b" restore vm1 "$dir/large.img" --disk "$dir/b/disk") 2>"$dir/said" ||
 	fail "it is called done"
-refuses "not as the guest has left them" b restore "$dir/second.img" --disk "$dir/b/second"
+refuses "not as the guest left them" b restore "$dir/second.img" --disk "$dir/b/second"
 run b restore "$dir/night.img" --disk "$dir/b/disk"
 idle a b
 run b start --peer-is-dead --unattended

@@ -60,7 +60,7 @@ up a
 up b
 until_is b state syncing
 until ctl a start vm1 2>"$dir/said"; do
-	grep -q "not looked" "$dir/said" || fail "start: $(cat "$dir/said")"
+	grep -q "just started, observing" "$dir/said" || fail "start: $(cat "$dir/said")"
 done
 protected a
 

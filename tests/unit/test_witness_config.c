@@ -119,28 +119,28 @@ static void what_is_wrong_is_named_with_its_line(void **state)
 		{ "listen\n", ":3: 'listen' is not 'key = value'" },
 		{ "name = w2\n", ":3: name is given twice, first in line 1" },
 		{ "cluster = a b\n", ":3: cluster" },
-		{ "listen = localhost\n", ":3: listen is ADDRESS" },
-		{ "listen = 2001:db8::7\n", ":3: listen is ADDRESS" },
-		{ "listen = 192.0.2.1:0\n", ":3: listen is ADDRESS" },
-		{ "node = alpha x\n", ":3: node is NAME" },
-		{ "node = alpha 0\n", ":3: node is NAME" },
+		{ "listen = localhost\n", ":3: listen must be ADDRESS" },
+		{ "listen = 2001:db8::7\n", ":3: listen must be ADDRESS" },
+		{ "listen = 192.0.2.1:0\n", ":3: listen must be ADDRESS" },
+		{ "node = alpha x\n", ":3: node must be NAME" },
+		{ "node = alpha 0\n", ":3: node must be NAME" },
 		{ NODES "node = gamma 2\n", ":5: node gamma: this name or id" },
-		{ NODES "vm = web alpha\n", ":5: vm is NAME NODE NODE" },
-		{ NODES "vm = web alpha gamma\n", ":5: vm web: no node 'gamma'"
+		{ NODES "vm = web alpha\n", ":5: vm must be NAME NODE NODE" },
+		{ NODES "vm = web alpha gamma\n", ":5: vm web: node 'gamma' is not declared"
 		  " above" },
-		{ NODES "vm = web beta beta\n", ":5: vm web: twice" },
-		{ NODES "vm = web alpha beta alpha\n", ":5: vm web: twice" },
-		{ NODES "vm = web alpha beta gamma\n", ":5: vm web: no node 'gamma'" },
+		{ NODES "vm = web beta beta\n", ":5: vm web: a node is listed twice" },
+		{ NODES "vm = web alpha beta alpha\n", ":5: vm web: a node is listed twice" },
+		{ NODES "vm = web alpha beta gamma\n", ":5: vm web: node 'gamma' is not declared" },
 		{ VM "vm = web beta alpha\n", ":6: vm web is given twice" },
-		{ "probe = web tcp:192.0.2.1:80\n", ":3: probe: no vm 'web'" },
-		{ VM "probe = web tcp:192.0.2.1\n", ":6: probe is VM and" },
-		{ VM "probe = web tcp:host:80\n", ":6: probe is VM and" },
-		{ VM "probe = web icmp:192.0.2.1:80\n", ":6: probe is VM" },
-		{ VM "probe = web command:check\n", ":6: probe is VM and" },
-		{ VM "probe = web ftp://192.0.2.1/\n", ":6: probe is VM and" },
-		{ VM "probe = web\n", ":6: probe is VM and" },
-		{ NODES "lease_max = 100\n", ":5: lease_max is a time from" },
-		{ NODES "time_window = soon\n", ":5: time_window is a time" },
+		{ "probe = web tcp:192.0.2.1:80\n", ":3: probe: vm 'web' is not declared" },
+		{ VM "probe = web tcp:192.0.2.1\n", ":6: probe must be VM and" },
+		{ VM "probe = web tcp:host:80\n", ":6: probe must be VM and" },
+		{ VM "probe = web icmp:192.0.2.1:80\n", ":6: probe must be VM" },
+		{ VM "probe = web command:check\n", ":6: probe must be VM and" },
+		{ VM "probe = web ftp://192.0.2.1/\n", ":6: probe must be VM and" },
+		{ VM "probe = web\n", ":6: probe must be VM and" },
+		{ NODES "lease_max = 100\n", ":5: lease_max must be a time from" },
+		{ NODES "time_window = soon\n", ":5: time_window must be a time" },
 		{ NODES "state_dir = state\n", ":5: state_dir must be an" },
 		{ NODES "tls_key = /key\n", ":5: tls_certificate and tls_key" },
 		{ "", ":2: key 'node' is missing" },
@@ -180,7 +180,7 @@ static void it_is_read_as_people_write_it(void **state)
 	witness_config_free(c);
 	assert_int_equal(load(&c, NODES "lease_maximum = 5s\n"), -EINVAL);
 	assert_int_equal(load(&c, NODES "lease_mx = 5s\n"), -EINVAL);
-	assert_non_null(strstr(err, "unknown key 'lease_mx': is it lease_max?"));
+	assert_non_null(strstr(err, "unknown key 'lease_mx': did you mean lease_max?"));
 }
 
 static void the_key_is_judged(void **state)

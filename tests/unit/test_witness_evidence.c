@@ -71,7 +71,7 @@ static void not_looked_yet_is_not_nobody(void **state)
 {
 	(void)state;
 	assert_true(against_takeover(READY - 1));
-	assert_non_null(strstr(why, "not looked"));
+	assert_non_null(strstr(why, "just started, observing"));
 	assert_false(against_takeover(READY));
 	evidence_blinked(&e, READY + 10);
 	assert_true(against_takeover(READY + 11));

@@ -135,14 +135,14 @@ case_qdevice_add() {
 		([.witnesses[] | select(.verdict == "granted")] | length >= 2)'
 	# A second one of the same would speak against the first.
 	! quiet alpha remus-qdevice -f 2>"$LAB_DIR/qd.err" || return 1
-	has 'runs here already' <"$LAB_DIR/qd.err"
+	has 'is already running' <"$LAB_DIR/qd.err"
 	# Two witnesses are worth no more than one: said, but taken.
 	on alpha pcs --corosync_conf=/etc/corosync/corosync.conf quorum device \
 		update model "witnesses=w1=http://$(witness_ip w1):$WITNESS_PORT w2=http://$(witness_ip w2):$WITNESS_PORT" \
 		--force
 	on alpha corosync-cfgtool -R
 	wait_for 20 "the new witnesses" tool alpha '.witnesses | length == 2'
-	has 'even number' <"$LAB_DIR/alpha-qdevice.log"
+	has 'use an odd number' <"$LAB_DIR/alpha-qdevice.log"
 	wait_for 20 "the vote still" votes alpha
 	# A stop in order gives the vote back at once, not after the timeout.
 	host_signal alpha qdevice TERM
