@@ -14,4 +14,7 @@ int thread_start(pthread_t *out, void *(*run)(void *ctx), void *ctx);
  * clock that `cond` was initialised with does not matter. */
 bool thread_wait_until(pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t mono_ns);
 
+/* Joins the thread if it ends within `ms`; 0 only checks.  False: it still runs. */
+bool thread_join_within(pthread_t thread, unsigned int ms);
+
 #endif

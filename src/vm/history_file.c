@@ -297,7 +297,7 @@ int history_file_save(struct history_file *f, const struct days *d, bool sync)
 	return rc;
 }
 
-int history_file_free(struct history_file *f)
+int history_file_free(struct history_file *f, unsigned int wait_ms)
 {
 	int rc;
 
@@ -307,7 +307,10 @@ int history_file_free(struct history_file *f)
 	f->ends = true;
 	pthread_cond_signal(&f->wake);
 	pthread_mutex_unlock(&f->lock);
-	pthread_join(f->thread, NULL);
+	if (!thread_join_within(f->thread, wait_ms)) {
+		pthread_detach(f->thread);
+		return -ETIMEDOUT;
+	}
 	rc = f->rc;
 	free(f);
 	return rc;

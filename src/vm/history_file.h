@@ -23,7 +23,8 @@ int history_file_new(struct history_file **out, const char *state_dir, const cha
 /* Has a copy of `d` written, without waiting; `sync`: so that it survives a power failure.
  * Returns the result of the last write that has ended, 0 or -errno. */
 int history_file_save(struct history_file *f, const struct days *d, bool sync);
-/* Waits for the last write, and returns its result.  NULL is allowed. */
-int history_file_free(struct history_file *f);
+/* Waits for the last write, and returns its result.  -ETIMEDOUT after `wait_ms`: the thread and its
+ * memory are left to the exit of the process.  NULL is allowed. */
+int history_file_free(struct history_file *f, unsigned int wait_ms);
 
 #endif

@@ -30,6 +30,8 @@
 #define LOOKS_A_FIGURE 10
 #define LOOKS_A_MINUTE 60
 #define STALL_MS 10000 /* between two looks: remusd or its host stood still */
+#define LAST_WRITE_MS 2000
+#define LAST_WRITE_PAUSED_MS 100 /* a preserved guest is paused until remusd has exited */
 
 struct vm_watch {
 	struct history *history;
@@ -130,7 +132,8 @@ static void arm(struct vm *vm)
 	w->armed = resting_timer_add(vm->env.loop, QB_LOOP_LOW, (uint64_t)LOOK_MS * 1000000u, vm,
 				     on_timer, &w->timer) == 0;
 	if (!w->armed)
-		qb_log(LOG_WARNING, "%s: no timer: its last day is not kept",
+		qb_log(LOG_WARNING, "%s: cannot create a timer: the 24-hour history and the "
+		       "periodic checks are disabled",
 		       vm->env.cfg->name);
 }
 
@@ -143,18 +146,18 @@ void vm_watch_begin(struct vm *vm)
 		w->history = history_new();
 	if (w == NULL || w->history == NULL) {
 		free(w);
-		qb_log(LOG_WARNING, "%s: out of memory: its last day is not kept",
+		qb_log(LOG_WARNING, "%s: out of memory: the 24-hour history is disabled",
 		       vm->env.cfg->name);
 		return;
 	}
 	rc = history_load(w->history, vm->env.cfg->state_dir, vm->env.cfg->run_dir,
 			  vm->env.cfg->name, now_s(), (int64_t)(now_boot_ms() / 1000));
 	if (rc > 0)
-		qb_log(LOG_WARNING, "%s: %d rows of its history are damaged, and dropped",
+		qb_log(LOG_WARNING, "%s: dropped %d damaged rows of the history",
 		       vm->env.cfg->name, rc);
 	if (rc < 0 && rc != -ENOENT)
-		qb_log(LOG_INFO, "%s: what a former remusd kept of its last day cannot be read: "
-		       "%s", vm->env.cfg->name, strerror(-rc));
+		qb_log(LOG_INFO, "%s: cannot read the stored history: %s",
+		       vm->env.cfg->name, strerror(-rc));
 	log_file_rc(vm, w, history_file_new(&w->file, vm->env.cfg->state_dir, vm->env.cfg->name));
 	vm->watch = w;
 	look(vm, w);
@@ -173,7 +176,8 @@ void vm_watch_end(struct vm *vm)
 	note_stall(w);
 	history_exit(w->history, now_s(), vm->env.cfg->nodes > 2);
 	save(vm, w, false);
-	log_file_rc(vm, w, history_file_free(w->file));
+	log_file_rc(vm, w, history_file_free(w->file, vm->keep_step == KEEP_SUSPENDS ?
+						       LAST_WRITE_PAUSED_MS : LAST_WRITE_MS));
 	history_free(w->history);
 	free(w);
 }
@@ -205,7 +209,7 @@ void vm_history_reply(struct vm *vm, struct ipc_request *req, const json_t *args
 	json_int_t after = json_integer_value(json_object_get(args, "after"));
 
 	if (vm->watch == NULL)
-		ipc_reply_error(req, "no history is kept");
+		ipc_reply_error(req, "the history is disabled: see the log of remusd");
 	else if (what == NULL || (strcmp(what, "minutes") != 0 && strcmp(what, "events") != 0))
 		ipc_reply_error(req, "history: expected \"what\": \"minutes\" or \"events\"");
 	else

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "history_file.h"
@@ -219,7 +220,7 @@ static void save_and_free(struct history *h, int64_t at)
 
 	assert_int_equal(history_file_new(&f, dir, "vm1"), 0);
 	assert_int_equal(history_save(h, f, at, false), 0);
-	assert_int_equal(history_file_free(f), 0);
+	assert_int_equal(history_file_free(f, 60000), 0);
 	history_free(h);
 }
 
@@ -363,8 +364,42 @@ static void a_failed_write_is_reported(void **state)
 	(void)state;
 	assert_int_equal(history_file_new(&f, "/nowhere", "vm1"), 0);
 	history_save(h, f, T0, true);
-	assert_int_equal(history_file_free(f), -ENOENT);
+	assert_int_equal(history_file_free(f, 60000), -ENOENT);
 	history_free(h);
+}
+
+static _Atomic bool sync_hangs, in_sync;
+
+int fsync(int fd)
+{
+	for (in_sync = sync_hangs; sync_hangs;)
+		pause();
+	return fdatasync(fd);
+}
+
+/* In a child, since the thread never ends. */
+static void a_hanging_write_is_given_up(void **state)
+{
+	static const struct days empty;
+	struct history_file *f;
+	pid_t pid = fork();
+	int status;
+
+	(void)state;
+	if (pid == 0) {
+		alarm(30);
+		sync_hangs = true;
+		if (history_file_new(&f, dir, "vm1") < 0 || history_file_save(f, &empty, true) < 0)
+			_exit(1);
+		while (!in_sync)
+			usleep(1000);
+		if (history_file_free(f, 10) == -ETIMEDOUT)
+			execlp("true", "true", NULL); /* without a check for leaks */
+		_exit(1);
+	}
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, 0);
+	unlink(path);
 }
 
 static int make_dir(void **state)
@@ -392,6 +427,7 @@ int main(void)
 		cmocka_unit_test(damage_costs_only_the_damaged_rows),
 		cmocka_unit_test(the_file_of_6ef3218_is_read),
 		cmocka_unit_test(a_failed_write_is_reported),
+		cmocka_unit_test(a_hanging_write_is_given_up),
 	};
 
 	return cmocka_run_group_tests(tests, make_dir, drop_dir);
