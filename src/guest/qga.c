@@ -2,8 +2,10 @@
 /*
  * qga.c - see qga.h.
  *
- * The connection lasts as long as QEMU does.  A paused QEMU would not tell the guest that it was
- * closed (virtconsole_enable_backend() in hw/char/virtio-console.c).
+ * The connection stays open between exchanges.  It is replaced only when the agent does not answer
+ * a synchronisation, so no reply that is awaited gets lost.  That drops the requests that have piled
+ * up, and QEMU tells the guest again that the host is connected (chr_event() in
+ * hw/char/virtio-console.c): a Linux guest that has missed this cannot write to the port.
  */
 #include "qga.h"
 
@@ -96,6 +98,8 @@ static void on_timeout(void *data)
 	struct qga *q = data;
 
 	q->timer = 0;
+	if (!q->sent)
+		disconnect(q);
 	fail(q, -ETIMEDOUT, "the guest agent does not respond");
 }
 
@@ -171,9 +175,7 @@ int qga_ask(struct qga *q, const struct qga_request *r)
 	q->request = *r;
 	q->sent = false;
 	bytes = qga_wire_begin(&q->wire, ++q->id, line);
-	/* The socket fills up while no agent reads.  The replies of one that starts must be read
-	 * all the same, so the exchange goes on, and times out. */
-	if (send(q->fd, line, bytes, MSG_NOSIGNAL) < 0 && errno != EAGAIN) {
+	if (send(q->fd, line, bytes, MSG_NOSIGNAL) < 0) {
 		rc = -errno;
 		disconnect(q);
 		return rc;

@@ -4,7 +4,8 @@
 
 DIRECTORY/frozen exists while the guest is frozen, and DIRECTORY/log lists the commands.  A file
 DIRECTORY/COMMAND changes the next such command: its bytes are sent instead of the reply, after
-the command has taken effect.  While DIRECTORY/COMMAND.wait exists, the command hangs.
+the command has taken effect.  While DIRECTORY/COMMAND.wait exists, the command hangs.  With
+DIRECTORY/COMMAND.deaf, the connection passes nothing after that command's reply.
 """
 import json
 import socket
@@ -49,6 +50,9 @@ def serve(channel: socket.socket, folder: Path) -> None:
         if line.startswith(b"\xff"):
             channel.sendall(b'{"error": {"desc": "JSON parse error, stray byte"}}\n')
         channel.sendall(reply)
+        if other.with_suffix(".deaf").exists():
+            other.with_suffix(".deaf").unlink()
+            channel.makefile("rb").read()
 
 
 def main() -> None:

@@ -74,6 +74,10 @@ no_snapshot freeze '{"error": {"desc": "a\\u001b[2J\\nb"}}' "reports: a?[2J?b"
 no_snapshot thaw '{"return": 0}' "the freeze did not last"
 no_snapshot thaw "$(head -c 200000 /dev/zero | tr '\0' '[')" "sends too much"
 
+echo "- the thaw times out, and only a new connection works"
+touch "$agent/guest-fsfreeze-freeze.deaf"
+no_snapshot freeze '{"return": 1}' "the thaw is not confirmed"
+
 echo "- remusctl is killed"
 touch "$agent/guest-fsfreeze-freeze.wait"
 : >"$agent/log"

@@ -85,6 +85,7 @@ freeze_begins alpha 600
 must alpha checkpoint "$VM"
 host_kill alpha
 must beta activate "$VM" --peer-is-dead
+agent_soon beta silent # remusd has closed the channel
 hook go
 thawed_on beta "after a takeover in the middle of the request"
 client_end
