@@ -53,6 +53,28 @@ static int begin_member(struct config_change *c, struct node_member *m, char *er
 	return rc;
 }
 
+static bool takes_part(const struct node_group *g, const char *node)
+{
+	for (const struct node_member *m = g->member; m < g->member + g->members; m++)
+		if (strcmp(m->node.name, node) == 0)
+			return true;
+	return false;
+}
+
+/* It would count as a backup, without the device or the key. */
+static enum ctl_exit refuse_absent_peer(const struct node_group *g, char *err, size_t err_bytes)
+{
+	for (const struct node_member *m = g->member; m < g->member + g->members; m++)
+		if (json_is_true(json_object_get(m->status, "link_up")) &&
+		    !takes_part(g, show_str(m->status, "peer")))
+			return set_err(
+				err, err_bytes, CTL_REFUSED,
+				"nothing was changed: %s is connected to %s, so it needs the "
+				"change too: leave out --without",
+				show_str(m->status, "peer"), m->node.name);
+	return CTL_DONE;
+}
+
 enum ctl_exit config_change_open(struct config_change **out, const struct ctl *ctl, char *err,
 				 size_t err_bytes)
 {
@@ -63,6 +85,10 @@ enum ctl_exit config_change_open(struct config_change **out, const struct ctl *c
 	if (c == NULL)
 		return no_memory(err, err_bytes);
 	x = node_group_open(&c->group, ctl, GROUP_CHANGE, NULL, err, err_bytes);
+	if (x == CTL_DONE)
+		x = node_group_check_versions(c->group, err, err_bytes);
+	if (x == CTL_DONE)
+		x = refuse_absent_peer(c->group, err, err_bytes);
 	if (x == CTL_DONE && (c->base = config_base(c->group, false)) == NULL) {
 		set_err(err, err_bytes, -ENOENT,
 			"no node has a valid configuration: see 'remusctl "

@@ -149,6 +149,22 @@ struct node_member *node_group_primary(struct node_group *g)
 	return found;
 }
 
+enum ctl_exit node_group_check_versions(const struct node_group *g, char *err, size_t err_bytes)
+{
+	for (const struct node_member *m = g->member; m < g->member + g->members; m++) {
+		bool own = m->status != NULL &&
+			   json_object_get(m->status, "config_differs") == NULL;
+
+		if (own || strcmp(show_str(m->status, "peer_version"), "0.1.0") == 0)
+			return set_err(
+				err, err_bytes, CTL_REFUSED,
+				"nothing was changed: remusd on %s is version 0.1.0: upgrade "
+				"and restart it first; see remus-upgrade(7)",
+				own ? m->node.name : show_str(m->status, "peer"));
+	}
+	return CTL_DONE;
+}
+
 /* ---- the commit ---- */
 
 static enum ctl_exit reload_all(struct node_group *g, bool restart, char *err, size_t err_bytes)
@@ -283,10 +299,12 @@ enum ctl_exit node_group_install(struct node_group *g, const struct node_change 
 				 size_t err_bytes)
 {
 	bool changes = c->key != NULL || has_changes(g);
-	enum ctl_exit x = CTL_DONE;
+	enum ctl_exit x = node_group_check_versions(g, err, err_bytes);
 	char id[40], why[1024];
 	uint64_t random[2];
 
+	if (x != CTL_DONE)
+		return x;
 	if (c->trial)
 		return prepare_all(g, c, "", err, err_bytes);
 	if (getrandom(random, sizeof(random), 0) != sizeof(random)) {

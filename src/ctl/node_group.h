@@ -59,6 +59,8 @@ enum ctl_exit node_group_ask(struct node_group *g, struct node_member *m, json_t
 /* Asks for each member's status again. */
 enum ctl_exit node_group_refresh(struct node_group *g, char *err, size_t err_bytes);
 struct node_member *node_group_primary(struct node_group *g); /* NULL: none */
+/* Refuses if a member's remusd, or one that is connected to it, is too old to reload. */
+enum ctl_exit node_group_check_versions(const struct node_group *g, char *err, size_t err_bytes);
 
 struct node_change {
 	const char *own;	    /* the administrator's text; NULL: each node's own was edited */

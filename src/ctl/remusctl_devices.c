@@ -78,9 +78,9 @@ static bool append(char value[VALUE_BYTES], const char *word)
 
 static enum ctl_exit unwritable(struct job *j)
 {
-	return refuse(j,
-		      "a line of the configuration cannot hold these words: they are too long, or "
-		      "have a double quote or a control character");
+	return refuse(
+		j, "a line of the configuration cannot hold these arguments: they are too long, or "
+		   "have a double quote or a control character");
 }
 
 /* The device's line with all defaults spelled out.  False: out of memory. */
@@ -185,10 +185,14 @@ static const char *name_on_primary(const struct job *j, struct driver_device dev
 	return dev.nic ? c->nic[dev.index].mac : vm_disk_path(&c->disk[dev.index], n);
 }
 
-static enum ctl_exit too_late(struct job *j, const char *cmd, struct driver_device dev)
+static enum ctl_exit too_late(struct job *j, const char *cmd, struct driver_device dev,
+			      const char *waits)
 {
 	const struct vm_config *c = config(j);
 
+	if (waits[0] != '\0')
+		return refuse(j, "%s: see 'remusctl status %s', and run this command again", waits,
+			      c->name);
 	if (strcmp(cmd, "plug") == 0)
 		return refuse(
 			j, "the backup has not acknowledged the change: see 'remusctl status %s'",
@@ -209,6 +213,7 @@ static enum ctl_exit until_done(struct job *j, const char *cmd, struct driver_de
 	for (;; nanosleep(&pause, NULL)) {
 		bool ask = now_mono_ns() >= ask_ns, done;
 		json_t *reply = NULL;
+		char waits[512];
 		enum ctl_exit x = config_change_ask(
 			j->change, NULL,
 			json_pack("{s:s, s:i, s:s, s:b}", "cmd", cmd, dev.nic ? "nic" : "disk",
@@ -216,12 +221,13 @@ static enum ctl_exit until_done(struct job *j, const char *cmd, struct driver_de
 			&reply, j->err, j->err_bytes);
 
 		done = json_is_true(json_object_get(reply, "done"));
+		snprintf(waits, sizeof(waits), "%s", show_str(reply, "waits"));
 		json_decref(reply);
 		if (x != CTL_DONE || done)
 			return x;
 		if (now_mono_ns() >= end_ns)
-			return too_late(j, cmd, dev);
-		if (ask)
+			return too_late(j, cmd, dev, waits);
+		if (ask && waits[0] == '\0')
 			ask_ns = now_mono_ns() + ASK_AGAIN_NS;
 	}
 }
@@ -319,7 +325,7 @@ static enum ctl_exit add_line(struct job *j, struct driver_device *dev)
 		x = config_change_add(j->change, j->nic ? "nic" : "disk", value, j->err,
 				      j->err_bytes);
 	if (x == CTL_DONE && !find(j, dev))
-		x = refuse(j, "%s is no TAP name or path", j->what);
+		x = refuse(j, "%s is not a TAP name or path", j->what);
 	if (x == CTL_DONE)
 		x = check_removable(j, *dev);
 	if (x != CTL_DONE || !is_writable(j, *dev))
@@ -459,7 +465,7 @@ static enum ctl_exit eject(struct job *j)
 
 /* ---- the commands ---- */
 
-/* The first commit only reloads: each remusd then has the file's devices, and is new enough. */
+/* The first commit only reloads: each remusd then has the file's devices. */
 static enum ctl_exit run(struct job *j, enum ctl_exit (*work)(struct job *j))
 {
 	const struct ctl *ctl = j->ctl;

@@ -64,31 +64,6 @@ static enum ctl_exit step_all(struct rekey *r, const char *step, const struct no
 	return x;
 }
 
-static bool takes_part(const struct rekey *r, const char *node)
-{
-	for (unsigned int i = 0; i < config_change_nodes(r->change); i++)
-		if (strcmp(config_change_node(r->change, i), node) == 0)
-			return true;
-	return false;
-}
-
-/* It would count as a backup, and could never connect again. */
-static enum ctl_exit refuse_absent_peer(const struct rekey *r)
-{
-	for (unsigned int i = 0; i < config_change_nodes(r->change); i++) {
-		const json_t *s = config_change_status(r->change, i);
-
-		if (json_is_true(json_object_get(s, "link_up")) &&
-		    !takes_part(r, show_str(s, "peer")))
-			return set_err(
-				r->err, r->err_bytes, CTL_REFUSED,
-				"nothing was changed: %s is connected to %s, so it needs the "
-				"new key too: leave out --without",
-				show_str(s, "peer"), config_change_node(r->change, i));
-	}
-	return CTL_DONE;
-}
-
 /* The key stays the same in this step. */
 static enum ctl_exit give_own_file(struct rekey *r)
 {
@@ -107,15 +82,14 @@ static enum ctl_exit give_own_file(struct rekey *r)
 
 static enum ctl_exit prepare(struct rekey *r)
 {
-	enum ctl_exit x = refuse_absent_peer(r);
+	enum ctl_exit x;
 
-	if (x == CTL_DONE && node_files_key(&r->files, false, &r->old, r->err, r->err_bytes) < 0)
+	if (node_files_key(&r->files, false, &r->old, r->err, r->err_bytes) < 0)
 		return CTL_USAGE;
 	r->new.bytes = VM_KEY_BYTES_MIN;
-	if (x == CTL_DONE && getrandom(r->new.data, r->new.bytes, 0) != (ssize_t)r->new.bytes)
+	if (getrandom(r->new.data, r->new.bytes, 0) != (ssize_t)r->new.bytes)
 		return set_err(r->err, r->err_bytes, CTL_REFUSED, "getrandom: %s", strerror(errno));
-	if (x == CTL_DONE)
-		x = step_all(r, "look", NULL);
+	x = step_all(r, "look", NULL);
 	return x == CTL_DONE && r->shared ? give_own_file(r) : x;
 }
 

@@ -32,7 +32,7 @@ enum ctl_exit ctl_resize(const struct ctl *ctl, char *err, size_t err_bytes)
 
 	if (parse_bytes(size + more, &bytes) < 0 || bytes == 0 || bytes > INT64_MAX) {
 		set_err(err, err_bytes, -EINVAL,
-			"resize takes one size, such as 20G, or +5G for so much more");
+			"resize takes one size, such as 20G, or +5G to add that much");
 		return CTL_USAGE;
 	}
 	if (!ctl->timeout_given) /* zeroing a device may take hours */

@@ -31,6 +31,7 @@ enum fitness_check {
 	FITNESS_MEMORY,
 	FITNESS_DISKS,
 	FITNESS_VERIFY,
+	FITNESS_IMAGES,	 /* CDs and read-only disks; the primary compares them */
 	FITNESS_NETWORK, /* a primary's is reported, but is no obstacle to a takeover */
 	FITNESS_CHECKS
 };

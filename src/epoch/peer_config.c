@@ -20,6 +20,9 @@ void peer_config_reset(struct peer_config *p, uint32_t capabilities)
 	p->peer = NULL;
 	p->agreed = (capabilities & HANDSHAKE_CAP_CONFIG) != 0;
 	p->sent = false;
+	p->unsupported = capabilities != 0 && !p->agreed;
+	if (p->unsupported && p->changed != NULL)
+		p->changed(p->ctx);
 }
 
 int peer_config_set(struct peer_config *p, const char *values)
@@ -31,12 +34,22 @@ int peer_config_set(struct peer_config *p, const char *values)
 		return -ENOMEM;
 	for (const uint8_t *c = (const uint8_t *)values; *c != '\0'; c++)
 		at += (size_t)sprintf(text + at, is_allowed(*c) ? "%c" : "\\x%02x", *c);
-	if (at == 0 || at > WIRE_CONFIG_MAX) /* no key, so nothing is compared */
+	if (at == 0 ||
+	    at > WIRE_CONFIG_MAX - sizeof(p->images)) /* no key, so nothing is compared */
 		memcpy(text, "\n", 2);
 	free(p->own);
 	p->own = text;
 	p->sent = false;
 	return 0;
+}
+
+bool peer_config_set_images(struct peer_config *p, const char *lines)
+{
+	if (strcmp(p->images, lines) == 0)
+		return false;
+	snprintf(p->images, sizeof(p->images), "%s", lines);
+	p->sent = false;
+	return true;
 }
 
 void peer_config_send(struct peer_config *p, struct conn *c)
@@ -46,11 +59,12 @@ void peer_config_send(struct peer_config *p, struct conn *c)
 
 	if (c == NULL || !p->agreed || p->sent || p->own == NULL)
 		return;
-	len = strlen(p->own);
-	frame = malloc(WIRE_HEADER_BYTES + len);
+	len = strlen(p->own) + strlen(p->images);
+	frame = malloc(WIRE_HEADER_BYTES + len + 1);
 	if (frame == NULL)
 		return;
-	memcpy(frame + wire_put_header(frame, WIRE_CONFIG, len), p->own, len);
+	snprintf((char *)frame + wire_put_header(frame, WIRE_CONFIG, len), len + 1, "%s%s", p->own,
+		 p->images);
 	p->sent = conn_send(c, frame, WIRE_HEADER_BYTES + len) == 0;
 	free(frame);
 }
@@ -64,6 +78,8 @@ int peer_config_receive(struct peer_config *p, const uint8_t *payload, size_t le
 			return -EBADMSG;
 	free(p->peer);
 	p->peer = strndup((const char *)payload, len); /* a report is not worth the connection */
+	if (p->changed != NULL)
+		p->changed(p->ctx);
 	return 0;
 }
 

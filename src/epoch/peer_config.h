@@ -2,7 +2,8 @@
 /*
  * peer_config.h - each node sends the other the values of its configuration file, for the status.
  *
- * Nothing is decided by them: the handshake compares what the running guest depends on.
+ * Nothing is decided by them: the handshake compares what the running guest depends on.  The
+ * digests of the read-only images follow them in the same frame (vm_images.h).
  */
 #ifndef REMUS_PEER_CONFIG_H
 #define REMUS_PEER_CONFIG_H
@@ -13,18 +14,27 @@
 
 struct conn;
 
+#define PEER_CONFIG_IMAGES_BYTES 640
+
 /* In struct env.  The texts are those of vm_config_values(), in printable ASCII. */
 struct peer_config {
 	char *own;  /* NULL: not read yet */
 	char *peer; /* NULL: none has come on this connection */
+	char images[PEER_CONFIG_IMAGES_BYTES];
 	bool agreed, sent;
+	bool unsupported; /* the connected peer is version 0.1.0 */
+	/* A frame has come, or such a peer has connected.  May be NULL. */
+	void (*changed)(void *ctx);
+	void *ctx;
 };
 
 /* A connection begins, with the peer's capabilities; or it has ended, with 0. */
 void peer_config_reset(struct peer_config *p, uint32_t capabilities);
 /* This node's file has been read; "": it is invalid.  Other bytes than printable ASCII are
- * escaped, and a text beyond WIRE_CONFIG_MAX counts as "".  0 or -ENOMEM. */
+ * escaped, and a text that is too long counts as "".  0 or -ENOMEM. */
 int peer_config_set(struct peer_config *p, const char *values);
+/* True: these lines are new. */
+bool peer_config_set_images(struct peer_config *p, const char *lines);
 /* Sends CONFIG if the peer's knowledge is out of date.  `c` may be NULL.  With a full send queue
  * the next call tries again. */
 void peer_config_send(struct peer_config *p, struct conn *c);

@@ -36,4 +36,6 @@ src_libremus_a_SOURCES += \
 	src/gate/segments.c \
 	src/gate/segments.h \
 	src/gate/tap.c \
-	src/gate/tap.h
+	src/gate/tap.h \
+	src/gate/tap_worker.c \
+	src/gate/tap_worker.h

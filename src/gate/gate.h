@@ -93,7 +93,8 @@ struct gate_ops {
 
 	/* The guest's cards are these from now on, in any state.  A card is known by its TAP's
 	 * name.  One that stays keeps its interface, socket and held frames; the frames of one that
-	 * goes are dropped.  0, or -errno with a line: nothing has changed. */
+	 * goes are dropped.  0, or -errno with a line: nothing has changed.  -EINPROGRESS, without
+	 * a line: a thread prepares the change; call again. */
 	int (*set_nics)(struct gate *g, const struct vm_nic *nic, unsigned int nics, char *err,
 			size_t err_bytes);
 

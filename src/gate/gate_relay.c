@@ -42,7 +42,7 @@
 #include "net_watch.h"
 #include "resting_timer.h"
 #include "segments.h"
-#include "tap.h"
+#include "tap_worker.h"
 #include "util.h"
 
 #define SOCKET_BYTES (4 << 20)
@@ -69,6 +69,7 @@ struct gate {
 	struct port *port[VM_NICS_MAX];
 	unsigned int ports;
 	struct net_watch *watch;
+	struct tap_worker worker;
 	uint64_t recoveries; /* of the last report */
 	qb_loop_timer_handle timer;
 	bool timer_armed;
@@ -271,12 +272,12 @@ static void drop_pair(struct port *p)
 	p->ours = p->guests = -1;
 }
 
-static void close_port(struct port *p)
+/* Its TAP stays open. */
+static void free_port(struct port *p)
 {
 	drop_pair(p);
 	if (p->tap_watched)
 		qb_loop_poll_del(p->gate->loop, p->tap.fd);
-	tap_close(&p->tap);
 	segments_free(p->late);
 	free(p);
 }
@@ -288,14 +289,19 @@ static void relay_destroy(struct gate *g)
 	if (g->timer_armed)
 		resting_timer_del(g->loop, g->timer);
 	net_watch_free(g->watch);
-	for (unsigned int i = 0; i < g->ports; i++)
-		close_port(g->port[i]);
+	for (unsigned int i = 0; i < g->ports; i++) {
+		struct tap tap = g->port[i]->tap;
+
+		free_port(g->port[i]);
+		tap_close(&tap);
+	}
+	tap_worker_fini(&g->worker);
 	gate_core_fini(&g->core);
 	free(g);
 }
 
-/* What *out has after a failure, close_port() gives back. */
-static int open_port(struct gate *g, const struct vm_nic *nic, struct port **out, char *err,
+/* What *out has after a failure, free_port() gives back. */
+static int open_port(struct gate *g, const struct tap *tap, struct port **out, char *err,
 		     size_t err_bytes)
 {
 	struct port *p = *out = malloc(sizeof(*p));
@@ -304,18 +310,15 @@ static int open_port(struct gate *g, const struct vm_nic *nic, struct port **out
 	if (p != NULL)
 		*p = (struct port){
 			.gate = g, .card = GATE_NO_CARD, .ours = -1, .guests = -1,
-			.tap.fd = -1, .late = segments_new()
+			.tap = *tap, .late = segments_new()
 		};
 	if (p == NULL || p->late == NULL)
-		return set_err(err, err_bytes, -ENOMEM, "gate of %s: no memory",
+		return set_err(err, err_bytes, -ENOMEM, "gate of %s: out of memory",
 			       g->core.vm);
-	rc = tap_open(&p->tap, nic, err, err_bytes);
-	if (rc < 0)
-		return rc;
 	rc = watch_tap(p);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "tap '%s': cannot be watched: "
-			       "%s", nic->tap, strerror(-rc));
+			       "%s", tap->name, strerror(-rc));
 	return 0;
 }
 
@@ -327,55 +330,73 @@ static struct port *find_port(const struct gate *g, const char *tap)
 	return NULL;
 }
 
-/* port[i] becomes that of nic[i]: the gate's, or a new one whose card is GATE_NO_CARD. */
-static int open_ports(struct gate *g, const struct vm_nic *nic, unsigned int nics,
+static int open_taps(struct gate *g, const struct vm_nic *nic, unsigned int nics, bool blocks,
+		     char *err, size_t err_bytes)
+{
+	struct vm_nic fresh[VM_NICS_MAX] = { 0 };
+	unsigned int n = 0;
+
+	for (unsigned int i = 0; i < nics; i++)
+		if (find_port(g, nic[i].tap) == NULL)
+			fresh[n++] = nic[i];
+	return tap_worker_open(&g->worker, fresh, n, blocks, err, err_bytes);
+}
+
+/* port[i] becomes that of nic[i]: the gate's, or a new one whose card is GATE_NO_CARD.  The watch
+ * is left without a thread, which would use the TAPs that go. */
+static int open_ports(struct gate *g, const struct vm_nic *nic, unsigned int nics, bool first,
 		      struct port *port[VM_NICS_MAX], char *err, size_t err_bytes)
 {
-	int rc = 0;
+	const struct tap *tap = g->worker.tap;
+	int rc = open_taps(g, nic, nics, first, err, err_bytes);
 
 	for (unsigned int i = 0; i < nics && rc == 0; i++) {
 		port[i] = find_port(g, nic[i].tap);
 		if (port[i] == NULL)
-			rc = open_port(g, &nic[i], &port[i], err, err_bytes);
+			rc = open_port(g, tap++, &port[i], err, err_bytes);
 	}
+	if (rc == 0 && !first && !net_watch_clear(g->watch))
+		rc = -EINPROGRESS;
 	for (unsigned int i = 0; i < nics && rc < 0; i++)
 		if (port[i] != NULL && port[i]->card == GATE_NO_CARD)
-			close_port(port[i]);
+			free_port(port[i]);
 	return rc;
 }
 
-/* The watch's thread uses the TAPs, so it is replaced before one is closed. */
-static int relay_set_nics(struct gate *g, const struct vm_nic *nic, unsigned int nics, char *err,
-			  size_t err_bytes)
+static int set_ports(struct gate *g, const struct vm_nic *nic, unsigned int nics, bool first,
+		     char *err, size_t err_bytes)
 {
-	struct net_watch *watch = net_watch_new(g->core.vm);
 	struct port *port[VM_NICS_MAX] = { NULL };
-	unsigned int to[GATE_NO_CARD + 1];
-	int rc = watch == NULL ?
-			 set_err(err, err_bytes, -ENOMEM, "gate of %s: no memory", g->core.vm) :
-			 open_ports(g, nic, nics, port, err, err_bytes);
+	struct tap gone[VM_NICS_MAX] = { 0 };
+	unsigned int to[GATE_NO_CARD + 1], n = 0;
+	int rc = open_ports(g, nic, nics, first, port, err, err_bytes);
 
-	if (rc < 0) {
-		net_watch_free(watch);
+	if (rc != 0)
 		return rc;
-	}
-	net_watch_free(g->watch);
-	g->watch = watch;
 	for (unsigned int i = 0; i <= GATE_NO_CARD; i++)
 		to[i] = GATE_NO_CARD;
 	for (unsigned int i = 0; i < nics; i++) {
 		if (port[i]->card != GATE_NO_CARD)
 			to[port[i]->card] = i;
 		port[i]->card = i;
-		net_watch_add(watch, &nic[i], &port[i]->tap);
+		net_watch_add(g->watch, &nic[i], &port[i]->tap);
 	}
 	for (unsigned int i = 0; i < g->ports; i++)
-		if (to[i] == GATE_NO_CARD)
-			close_port(g->port[i]);
+		if (to[i] == GATE_NO_CARD) {
+			gone[n++] = g->port[i]->tap;
+			free_port(g->port[i]);
+		}
+	tap_worker_exchange(&g->worker, gone, n);
 	memcpy(g->port, port, sizeof(port));
 	g->ports = nics;
 	gate_core_set_cards(&g->core, nic, nics, to);
 	return 0;
+}
+
+static int relay_set_nics(struct gate *g, const struct vm_nic *nic, unsigned int nics, char *err,
+			  size_t err_bytes)
+{
+	return set_ports(g, nic, nics, false, err, err_bytes);
 }
 
 static int relay_create(struct gate **out, const struct gate_config *cfg,
@@ -386,12 +407,14 @@ static int relay_create(struct gate **out, const struct gate_config *cfg,
 
 	*out = NULL;
 	if (g == NULL)
-		return set_err(err, err_bytes, -ENOMEM, "gate of %s: no memory",
+		return set_err(err, err_bytes, -ENOMEM, "gate of %s: out of memory",
 			       cfg->vm);
 	g->loop = loop;
 	rc = gate_core_init(&g->core, cfg, &core_ops, g, err, err_bytes);
+	if (rc == 0 && (g->watch = net_watch_new(g->core.vm)) == NULL)
+		rc = set_err(err, err_bytes, -ENOMEM, "gate of %s: out of memory", cfg->vm);
 	if (rc == 0)
-		rc = relay_set_nics(g, cfg->nic, cfg->nics, err, err_bytes);
+		rc = set_ports(g, cfg->nic, cfg->nics, true, err, err_bytes);
 	if (rc < 0) {
 		relay_destroy(g);
 		return rc;
@@ -461,7 +484,7 @@ static int relay_barrier(struct gate *g, uint64_t epoch)
 		if (rc == 0)
 			continue;
 		qb_log(LOG_ERR, "%s: gate: barrier: the guest's output for '%s' "
-		       "cannot be taken in: %s", g->core.vm,
+		       "cannot be read: %s", g->core.vm,
 		       g->port[i]->tap.name, strerror(-rc));
 		return rc;
 	}

@@ -22,6 +22,7 @@ struct net_watch {
 	const char *vm;
 	pthread_t thread;
 	bool started;
+	bool cleared; /* a guest may be running: the loop does no check */
 
 	/* The checking thread's. */
 	struct net_check check;
@@ -30,7 +31,7 @@ struct net_watch {
 
 	pthread_mutex_t lock; /* for the rest */
 	pthread_cond_t wake;
-	bool stop;
+	bool stop, checking;
 	char new_vif[IFNAMSIZ];
 	char repaired[NET_LINE_BYTES]; /* to be logged */
 	uint64_t checked_ns;
@@ -73,9 +74,10 @@ static bool rest(struct net_watch *w)
 	bool go_on;
 
 	pthread_mutex_lock(&w->lock);
+	w->checking = false;
 	while (!w->stop && thread_wait_until(&w->wake, &w->lock, until_ns))
 		;
-	go_on = !w->stop;
+	go_on = w->checking = !w->stop;
 	pthread_mutex_unlock(&w->lock);
 	return go_on;
 }
@@ -106,6 +108,24 @@ void net_watch_add(struct net_watch *w, const struct vm_nic *nic, struct tap *ta
 	net_check_add(&w->check, nic, tap);
 }
 
+bool net_watch_clear(struct net_watch *w)
+{
+	pthread_mutex_lock(&w->lock);
+	w->stop = !w->checking;
+	pthread_cond_signal(&w->wake);
+	pthread_mutex_unlock(&w->lock);
+	if (!w->stop)
+		return false;
+	if (w->started)
+		pthread_join(w->thread, NULL);
+	w->started = w->stop = w->was_good = false;
+	w->cleared = true;
+	w->checked_ns = now_mono_ns();
+	net_check_fini(&w->check);
+	memset(&w->check, 0, sizeof(w->check));
+	return true;
+}
+
 void net_watch_vif(struct net_watch *w, const char *name)
 {
 	pthread_mutex_lock(&w->lock);
@@ -116,7 +136,9 @@ void net_watch_vif(struct net_watch *w, const char *name)
 /* Without a thread, the next report checks and tries again. */
 static void start(struct net_watch *w)
 {
-	check(w);
+	if (!w->cleared)
+		check(w);
+	w->cleared = false;
 	w->started = thread_start(&w->thread, run, w) == 0;
 	if (w->started)
 		pthread_setname_np(w->thread, "network");
@@ -127,7 +149,7 @@ void net_watch_report(struct net_watch *w, struct gate_network *out)
 	char repaired[NET_LINE_BYTES];
 	bool stuck;
 
-	if (!w->started && w->check.cards > 0)
+	if (!w->started && (w->check.cards > 0 || w->cleared))
 		start(w);
 	pthread_mutex_lock(&w->lock);
 	*out = w->now;
@@ -136,8 +158,7 @@ void net_watch_report(struct net_watch *w, struct gate_network *out)
 	w->repaired[0] = '\0';
 	pthread_mutex_unlock(&w->lock);
 	if (stuck)
-		strcpy(out->why, "the check of the network does not return: see whether ip link "
-				 "hangs too");
+		strcpy(out->why, "the network check hangs: see whether 'ip link' hangs too");
 	if (repaired[0] != '\0')
 		qb_log(LOG_WARNING, "%s: network repaired: %s", w->vm, repaired);
 }

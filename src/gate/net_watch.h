@@ -16,8 +16,11 @@ struct net_watch;
 
 /* Watches nothing yet.  `vm` outlives it.  NULL: out of memory. */
 struct net_watch *net_watch_new(const char *vm);
-/* net_check_add(); before the first net_watch_report(). */
+/* net_check_add(); before the first net_watch_report(), or after net_watch_clear(). */
 void net_watch_add(struct net_watch *w, const struct vm_nic *nic, struct tap *tap);
+/* Stops the thread and forgets the interfaces, so that others can be added.  The report stands
+ * until the next thread has checked those.  False: a check is under way, and nothing is done. */
+bool net_watch_clear(struct net_watch *w);
 /* A new vif has this name. */
 void net_watch_vif(struct net_watch *w, const char *name);
 /* gate_ops.network().  The first call does the first check itself, and starts the thread. */

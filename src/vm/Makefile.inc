@@ -11,6 +11,8 @@ src_libremus_a_SOURCES += \
 	src/vm/history_rows.h \
 	src/vm/host_fit.c \
 	src/vm/host_fit.h \
+	src/vm/image_digest.c \
+	src/vm/image_digest.h \
 	src/vm/on_change.c \
 	src/vm/on_change.h \
 	src/vm/peer_ask.c \
@@ -40,6 +42,8 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_guest_agent.h \
 	src/vm/vm_history.c \
 	src/vm/vm_history.h \
+	src/vm/vm_images.c \
+	src/vm/vm_images.h \
 	src/vm/vm_internal.h \
 	src/vm/vm_keep.c \
 	src/vm/vm_key.c \

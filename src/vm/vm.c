@@ -845,6 +845,8 @@ void vm_free(struct vm *vm)
 	vm_takeover_forget(vm);
 	peer_ask_cancel(vm->peer_ask);
 	vm_guest_agent_free(vm);
+	vm_images_free(vm);
+	vm_reload_free(vm);
 	vm_move_free(vm);
 	vm_models_free(vm);
 	vm_source_free(vm);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "driver_hotplug.h"
+#include "qemu_disks.h"
 #include "util.h"
 #include "vm_config_hotplug.h"
 #include "vm_internal.h"
@@ -33,6 +34,11 @@ static bool holds_guest(const struct vm *vm)
 static enum driver_presence presence(const struct vm *vm, struct driver_device dev)
 {
 	return holds_guest(vm) ? vm->env.dops->hotplug->has(vm->env.driver, dev) : DRIVER_ABSENT;
+}
+
+bool vm_devices_has(const struct vm *vm, struct driver_device dev)
+{
+	return vm->env.dops->hotplug == NULL || presence(vm, dev) == DRIVER_PRESENT;
 }
 
 void vm_devices_add_status(struct vm *vm, json_t *status)
@@ -70,6 +76,19 @@ static int check_leaves(const struct vm *vm, struct driver_device dev, char *err
 	return set_err(err, err_bytes, -EBUSY,
 		       "the guest still has %s %s: restore its line, and use 'remusctl %s'", kind,
 		       driver_device_name(c, dev), strcmp(kind, "cd") == 0 ? "eject" : "detach");
+}
+
+/* A backup that has missed a swap catches up in this way; vm_images.h checks the new image. */
+static bool is_swapped(const struct vm *vm, const struct vm_config *next, struct driver_device dev)
+{
+	const struct vm_config *c = vm->env.cfg;
+
+	if (vm->phase != VM_BACKUP || dev.nic || !c->disk[dev.index].readonly)
+		return false;
+	for (unsigned int i = 0; i < next->disks; i++)
+		if (qemu_disk_id(next, i) == qemu_disk_id(c, dev.index))
+			return next->disk[i].readonly && !vm_disk_empty(&next->disk[i]);
+	return false;
 }
 
 /* The waiting QEMU could not start without the image. */
@@ -158,7 +177,8 @@ int vm_devices_check(struct vm *vm, const struct vm_config *next, char *err, siz
 	if (rc == 0)
 		rc = check_taps(c, next, err, err_bytes);
 	for (unsigned int i = 0; rc == 0 && i < c->nics + c->disks; i++)
-		if (!is_in(next, c, driver_device_nth(c, i)))
+		if (!is_in(next, c, driver_device_nth(c, i)) &&
+		    !is_swapped(vm, next, driver_device_nth(c, i)))
 			rc = check_leaves(vm, driver_device_nth(c, i), err, err_bytes);
 	for (unsigned int i = 0; rc == 0 && i < next->nics + next->disks; i++)
 		if (!is_in(c, next, driver_device_nth(next, i)))

@@ -11,6 +11,8 @@
 #include <jansson.h>
 #include <stddef.h>
 
+#include "driver_hotplug.h"
+
 struct ipc_request;
 struct vm;
 struct vm_config;
@@ -19,17 +21,20 @@ struct vm_config;
 
 /* May the NICs and disks become those of `next`?  0, or -errno with a line. */
 int vm_devices_check(struct vm *vm, const struct vm_config *next, char *err, size_t err_bytes);
-/* After that, they do.  `next` gets those that go.  0, or -errno with a line. */
+/* After that, they do.  `next` gets those that go.  0; -EINPROGRESS: nothing has changed yet,
+ * check and call again; or -errno with a line. */
 int vm_devices_take(struct vm *vm, struct vm_config *next, char *err, size_t err_bytes);
+/* Does the guest that runs here, or the last checkpoint, have this device? */
+bool vm_devices_has(const struct vm *vm, struct driver_device dev);
 /* "devices_absent": [{kind, name}], if the guest lacks a configured device. */
 void vm_devices_add_status(struct vm *vm, json_t *status);
 
 /* ---- vm_devices_plug.c ---- */
 
 /* The request has "nic" or "disk" with an index into the configuration, and "name": the MAC address
- * or this node's path.  The reply has "done": the change is made, and a connected backup has a
- * checkpoint with it.  Otherwise the caller repeats the request.  An unplug asks the guest only
- * with "ask". */
+ * or this node's path.  The reply has "done": the change is made, and no backup can take over
+ * without it.  Otherwise the caller repeats the request, and "waits" may have the reason.  An unplug
+ * asks the guest only with "ask". */
 void vm_plug(struct vm *vm, struct ipc_request *req, const json_t *args);
 void vm_unplug(struct vm *vm, struct ipc_request *req, const json_t *args);
 

@@ -23,6 +23,11 @@ static void reply(struct ipc_request *req, bool done)
 	ipc_reply_ok(req, json_pack("{s:b}", "done", done));
 }
 
+static void reply_waits(struct ipc_request *req, const char *why)
+{
+	ipc_reply_ok(req, json_pack("{s:b, s:o?}", "done", false, "waits", json_string(why)));
+}
+
 static void on_checkpoint(void *ctx, int rc, __attribute__((unused)) uint64_t epoch)
 {
 	reply(ctx, rc == 0);
@@ -40,7 +45,7 @@ static void answer(const struct plugging *p)
 	if (p->vm->phase == VM_PRIMARY && presence(p) == p->wanted)
 		rc = primary_checkpoint(p->vm->primary, on_checkpoint, p->req);
 	if (rc < 0)
-		reply(p->req, rc == -EAGAIN); /* no backup is connected */
+		reply(p->req, rc == -EAGAIN && primary_is_free(p->vm->primary));
 }
 
 static void on_done(void *ctx, int rc, const char *why)
@@ -52,6 +57,9 @@ static void on_done(void *ctx, int rc, const char *why)
 		qb_log(LOG_ERR, "%s: %s: %s", c->name, driver_device_name(c, p->device), why);
 		ipc_reply_error(p->req, "%s", why);
 	} else {
+		p->vm->devices_changed = true;
+		if (p->vm->phase == VM_PRIMARY)
+			vm_images_check(p->vm);
 		answer(p);
 	}
 	free(p);
@@ -78,6 +86,21 @@ static int find(struct plugging *p, const json_t *args, char *err, size_t err_by
 			       "remusd does not have this device: run 'remusctl reload %s'",
 			       env->cfg->name);
 	return 0;
+}
+
+/* -EAGAIN: the caller is to repeat the request. */
+static int check_backup(const struct plugging *p, char *err, size_t err_bytes)
+{
+	const struct env *env = &p->vm->env;
+
+	if (primary_wants_alone(p->vm->primary))
+		return set_err(
+			err, err_bytes, -EAGAIN,
+			"the backup %s is not connected, and could take over without the change",
+			env_peer(env)->name);
+	if (p->wanted == DRIVER_ABSENT || p->device.nic)
+		return 0;
+	return vm_images_compare(p->vm, p->device.index, err, err_bytes);
 }
 
 static int begin(struct plugging *p, char *err, size_t err_bytes)
@@ -117,11 +140,15 @@ static void change(struct vm *vm, struct ipc_request *req, const json_t *args,
 		*p = (struct plugging){ .vm = vm, .req = req, .wanted = wanted };
 		rc = find(p, args, err, sizeof(err));
 	}
+	if (rc == 0)
+		rc = check_backup(p, err, sizeof(err));
 	if (rc == 0 && !has_work(p, args))
 		answer(p);
 	else if (rc == 0 && (rc = begin(p, err, sizeof(err))) == 0)
 		return; /* on_done() has it */
-	if (rc < 0)
+	if (rc == -EAGAIN)
+		reply_waits(req, err);
+	else if (rc < 0)
 		ipc_reply_error(req, "%s", err);
 	free(p);
 }

@@ -27,6 +27,7 @@ void vm_check_hardware(struct vm *vm)
 
 	if (env->dops->unreplicated != NULL)
 		fitness_set(env, FITNESS_HARDWARE, env->dops->unreplicated(env->driver));
+	vm_images_check(vm);
 }
 
 void vm_check_fitness(struct vm *vm)

@@ -16,8 +16,10 @@
 #include "vm.h"
 #include "vm_drift.h"
 #include "vm_guest_agent.h"
+#include "vm_images.h"
 #include "vm_models.h"
 #include "vm_recoveries.h"
+#include "vm_reload.h"
 #include "vm_source.h"
 #include "vm_stored.h"
 
@@ -99,6 +101,10 @@ struct vm {
 	struct vm_stored stored;
 	struct vm_models models;
 	struct vm_drift drift;
+	struct vm_images *images;	/* NULL: there has been none */
+	bool devices_changed;		/* of the guest that runs here, by this remusd */
+	struct ipc_request *reloading;	/* waits for the gate, with reload_timer */
+	qb_loop_timer_handle reload_timer;
 	struct resize *resize;		/* vm_resize.c; NULL: none is under way */
 	struct guest_agent *guest_agent; /* NULL: none, or no guest runs here */
 	struct move *move;		/* vm_move.c; NULL: none is under way */

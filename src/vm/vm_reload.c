@@ -7,11 +7,14 @@
 #include <string.h>
 
 #include "env_calls.h"
+#include "resting_timer.h"
 #include "util.h"
 #include "vm_config_diff.h"
 #include "vm_devices.h"
 #include "vm_internal.h"
 #include "vm_key.h"
+
+#define REPEAT_NS (25 * NS_PER_MS)
 
 struct reload {
 	struct vm *vm;
@@ -85,7 +88,10 @@ static int take_devices(struct reload *r)
 {
 	int rc = vm_devices_take(r->vm, r->next, r->err, sizeof(r->err));
 
+	if (rc == -EINPROGRESS)
+		return rc;
 	vm_stored_take(r->vm, r->next);
+	vm_images_reloaded(r->vm);
 	return rc;
 }
 
@@ -179,6 +185,34 @@ static int prepare_restart(struct reload *r)
 	return rc < 0 ? rc : vm_origin_store(vm, &r->wanted->lines, r->err, sizeof(r->err));
 }
 
+static void on_repeat(void *ctx)
+{
+	struct vm *vm = ctx;
+	struct ipc_request *req = vm->reloading;
+
+	vm->reloading = NULL;
+	vm_reload(vm, req, NULL);
+}
+
+/* The gate is opening a TAP.  The whole reload is repeated, since the role may change meanwhile. */
+static void repeat_soon(struct vm *vm, struct ipc_request *req)
+{
+	if (vm->reloading != NULL)
+		ipc_reply_error(req, VM_BUSY);
+	else if (resting_timer_add(vm->env.loop, QB_LOOP_LOW, REPEAT_NS, vm, on_repeat,
+				   &vm->reload_timer) < 0)
+		ipc_reply_error(req, "out of memory");
+	else
+		vm->reloading = req;
+}
+
+void vm_reload_free(struct vm *vm)
+{
+	if (vm->reloading != NULL)
+		resting_timer_del(vm->env.loop, vm->reload_timer);
+	vm->reloading = NULL;
+}
+
 void vm_reload(struct vm *vm, struct ipc_request *req, const json_t *args)
 {
 	bool restart = json_is_true(json_object_get(args, "restart"));
@@ -188,7 +222,9 @@ void vm_reload(struct vm *vm, struct ipc_request *req, const json_t *args)
 			    .changes = json_array() };
 	int rc = restart ? prepare_restart(&r) : reload_live(&r);
 
-	if (rc < 0) {
+	if (rc == -EINPROGRESS) {
+		repeat_soon(vm, req);
+	} else if (rc < 0) {
 		qb_log(LOG_ERR, "%s: cannot reload: %s", vm->env.cfg->name, r.err);
 		ipc_reply_error(req, "%s", r.err);
 	} else if (restart) {

@@ -161,14 +161,25 @@ static int enlarge(struct vm *vm, const struct vm_disk *disk, char *err, size_t 
 	return 0;
 }
 
-/* Without a backup there is nothing to wait for. */
+static int check_backup(const struct vm *vm, char *err, size_t err_bytes)
+{
+	if (!primary_wants_alone(vm->primary))
+		return 0;
+	return set_err(
+		err, err_bytes, -ENOTCONN,
+		"the backup %s is not connected, and could take over without the change: see "
+		"'remusctl status %s'",
+		env_peer(&vm->env)->name, vm->env.cfg->name);
+}
+
+/* Without a backup that could take over, there is nothing to wait for. */
 static int checkpoint(struct vm *vm)
 {
 	int rc = disks_hold(vm->env.disks) ?
 			 primary_checkpoint(vm->primary, on_checkpoint, &vm->resize) :
 			 -EAGAIN;
 
-	if (rc == -EAGAIN)
+	if (rc == -EAGAIN && (!disks_hold(vm->env.disks) || primary_is_free(vm->primary)))
 		vm->resize->step++;
 	return rc == 0 ? 0 : -EAGAIN;
 }
@@ -196,7 +207,7 @@ static void advance(struct vm *vm)
 		succeed(vm, disk);
 		return;
 	}
-	if (!r->asked) {
+	if (!r->asked && (rc = check_backup(vm, err, sizeof(err))) == 0) {
 		rc = r->step == ENLARGE	   ? enlarge(vm, disk, err, sizeof(err)) :
 		     r->step == CHECKPOINT ? checkpoint(vm) :
 					     ask_driver(vm, disk, err, sizeof(err));
@@ -230,7 +241,8 @@ static const struct vm_disk *find_disk(const struct vm_config *c, const char *pa
 		if (d->readonly || !vm_bus_is_drive(d->bus) || (path != NULL && !is_at(c, d, path)))
 			continue;
 		if (found != NULL) {
-			ipc_reply_error(req, "it has several disks: name one, as with --disk %s",
+			ipc_reply_error(req,
+					"the VM has several disks: name one, as with --disk %s",
 					found->path[c->self]);
 			return NULL;
 		}

@@ -633,6 +633,7 @@ UNIT_SH = \
 	tests/unit/test_apply_faults.sh \
 	tests/unit/test_remove_disks.sh \
 	tests/unit/test_hotplug.sh \
+	tests/unit/test_images.sh \
 	tests/unit/test_no_nic.sh \
 	tests/unit/test_unfit.sh \
 	tests/unit/test_remus_stream.sh \
@@ -686,3 +687,4 @@ VALGRIND_SKIP += \
 VALGRIND_SKIP += tests/unit/test_store_link
 
 EXTRA_DIST += tests/unit/xrle_reference.py tests/unit/golden
+EXTRA_DIST += tests/unit/changes_with_release.sh tests/unit/media_lab.sh

@@ -205,11 +205,21 @@ static void one_barrier_is_for_both(void **state)
 	assert_int_equal(next_on(w->outside[1]), 3);
 }
 
+static int try_nics(struct world *w, const struct vm_nic *nic, unsigned int nics, char *err,
+		    size_t err_bytes)
+{
+	int rc;
+
+	while ((rc = ops->set_nics(w->g, nic, nics, err, err_bytes)) == -EINPROGRESS)
+		usleep(1000);
+	return rc;
+}
+
 static void set_nics(struct world *w, const struct vm_nic *nic, unsigned int nics)
 {
 	char err[300] = "";
 
-	if (ops->set_nics(w->g, nic, nics, err, sizeof(err)) < 0)
+	if (try_nics(w, nic, nics, err, sizeof(err)) < 0)
 		fail_msg("%s", err);
 }
 
@@ -249,7 +259,7 @@ static void a_card_that_cannot_come_changes_nothing(void **state)
 	char err[300];
 
 	begin(w, two);
-	assert_true(ops->set_nics(w->g, next, 3, err, sizeof(err)) < 0);
+	assert_true(try_nics(w, next, 3, err, sizeof(err)) < 0);
 	assert_int_equal(if_nametoindex("tap2"), 0);
 	send_on(w->guest[0], 1);
 	assert_int_equal(ops->barrier(w->g, 1), 0);

@@ -29,6 +29,19 @@ waits_with() { # NODE PATTERN
 	done 2>/dev/null | grep -q -- "share=on.*$2"
 }
 
+# An Open vSwitch that hangs while $dir/hangs exists, and then refuses the port.
+mkdir "$dir/bin"
+cat >"$dir/bin/ovs-vsctl" <<END
+#!/bin/sh
+[ "\$3" != br9 ] || exit 2
+[ "\$3" = add-port ] || exit 0
+touch $dir/hangs
+while [ -e $dir/hangs ]; do sleep 0.05; done
+exit 1
+END
+chmod 755 "$dir/bin/ovs-vsctl"
+PATH=$dir/bin:$PATH
+
 services
 for n in a b; do
 	enter $n
@@ -45,8 +58,18 @@ refuses a "absolute path" insert vm1 cd.iso
 refuses a "only-here.iso" insert vm1 "$top/images/only-here.iso"
 refuses a "has no NIC t9" detach vm1 nic=t9
 refuses a "br9" attach vm1 nic=t1 bridge=br9
-refuses a "cannot hold these words" attach vm1 nic=t1 $'vlan=1\ncpus = 2'
+refuses a "cannot hold these arguments" attach vm1 nic=t1 $'vlan=1\ncpus = 2'
 refuses a "changes only at a boot" attach vm1 nic=t1 at=00:05.0
+
+sed -i 's/^nic.*/nic = t5 bridge=ovs0 at=f0:00.0/' "$dir/a/vm1.conf"
+refuses a "cannot join bridge" reload vm1 &
+pid[reload]=$!
+eventually "ovs-vsctl hangs" test -e "$dir/hangs"
+does a checkpoint vm1
+rm "$dir/hangs"
+wait "${pid[reload]}"
+unset "pid[reload]"
+cp "$dir"/{b,a}/vm1.conf
 
 does b insert vm1 "$top/images/cd.iso"
 does a attach vm1 nic=t1

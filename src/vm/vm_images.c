@@ -1,0 +1,330 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vm_images.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <qb/qblog.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "image_digest.h"
+#include "qemu_disks.h"
+#include "resting_timer.h"
+#include "thread.h"
+#include "util.h"
+#include "vm_devices.h"
+#include "vm_internal.h"
+
+#define POLL_NS (10 * NS_PER_MS)
+#define STUCK_NS (60000 * NS_PER_MS)
+#define EXIT_MS 100
+#define LINE_BYTES 40
+
+struct image {
+	unsigned int id;
+	char path[PATH_MAX];
+	struct image_digest digest;
+	bool pending;
+	bool in_use; /* by a guest that runs here */
+	bool pinned; /* it was read while in use: QEMU keeps that file, wherever the path leads */
+};
+
+struct image_list {
+	unsigned int n;
+	struct image of[VM_DISKS_MAX];
+};
+
+struct vm_images {
+	struct image_list now;
+	struct image_list reading; /* the thread's copy */
+	pthread_t thread;
+	uint64_t began_ns; /* 0: there is no thread */
+	bool outdated;	   /* it began before a reload */
+	qb_loop_timer_handle timer;
+};
+
+static bool is_image(const struct vm_disk *d)
+{
+	return d->readonly && !vm_disk_empty(d);
+}
+
+static struct image *find(struct image_list *l, unsigned int id, const char *path)
+{
+	for (struct image *m = l->of; m < l->of + l->n; m++)
+		if (m->id == id && strcmp(m->path, path) == 0)
+			return m;
+	return NULL;
+}
+
+static struct image *image_of(const struct vm *vm, unsigned int index)
+{
+	const struct vm_config *c = vm->env.cfg;
+
+	if (vm->images == NULL || !is_image(&c->disk[index]))
+		return NULL;
+	return find(&vm->images->now, qemu_disk_id(c, index), c->disk[index].path[c->self]);
+}
+
+static bool guest_has(const struct vm *vm, unsigned int index)
+{
+	return vm_devices_has(vm, (struct driver_device){ .index = index });
+}
+
+/* ---- comparing ---- */
+
+/* The rest of the peer's text from the image's digest on; NULL: it has no such image. */
+static const char *peers_digest(const char *text, unsigned int id)
+{
+	char start[LINE_BYTES];
+	int n = snprintf(start, sizeof(start), "\nimage %u ", id);
+
+	text = strstr(text, start);
+	return text == NULL ? NULL : text + n;
+}
+
+static int compare(const struct env *env, const struct image *m, char *err, size_t err_bytes)
+{
+	const char *theirs = peers_digest(env->config.peer, m->id), *peer = env_peer(env)->name;
+
+	if (theirs == NULL)
+		return set_err(err, err_bytes, -EAGAIN,
+			       "the configuration on %s lacks %s: run 'remusctl apply %s'", peer,
+			       m->path, env->cfg->name);
+	if (m->pending || strncmp(theirs, "pending\n", 8) == 0)
+		return set_err(err, err_bytes, -EAGAIN, "%s is being compared with the image on %s",
+			       m->path, peer);
+	if (m->digest.rc < 0)
+		return set_err(err, err_bytes, -EXDEV, "cannot read %s: %s", m->path,
+			       strerror(-m->digest.rc));
+	if (strncmp(theirs, "unreadable\n", 11) == 0)
+		return set_err(err, err_bytes, -EXDEV,
+			       "%s cannot read its image for %s: copy the file there", peer,
+			       m->path);
+	if (strtoull(theirs, NULL, 16) == m->digest.value)
+		return 0;
+	return set_err(err, err_bytes, -EXDEV,
+		       "%s has a different image for %s: copy the file there, or run 'remusctl "
+		       "apply %s' if the paths differ",
+		       peer, m->path, env->cfg->name);
+}
+
+int vm_images_compare(const struct vm *vm, unsigned int index, char *err, size_t err_bytes)
+{
+	const struct env *env = &vm->env;
+	const struct image *m = image_of(vm, index);
+
+	if (!is_image(&env->cfg->disk[index]) || !env->config.agreed)
+		return 0;
+	if (m == NULL || env->config.peer == NULL)
+		return set_err(err, err_bytes, -EAGAIN, "the image has not been compared with %s",
+			       env_peer(env)->name);
+	return compare(env, m, err, err_bytes);
+}
+
+/* Without news from the backup, the verdict stands as long as that may take over. */
+static void judge(void *ctx)
+{
+	struct vm *vm = ctx;
+	struct env *env = &vm->env;
+	char why[WIRE_TEXT_MAX + 1] = "";
+
+	if (vm->phase != VM_PRIMARY || (env->config.peer == NULL && !env->config.unsupported))
+		return;
+	if (env->config.unsupported && vm->devices_changed)
+		snprintf(why, sizeof(why),
+			 "%s runs version 0.1.0, and the guest's devices have changed: upgrade it",
+			 env_peer(env)->name);
+	for (unsigned int i = 0; why[0] == '\0' && i < env->cfg->disks; i++)
+		if (guest_has(vm, i))
+			(void)vm_images_compare(vm, i, why, sizeof(why));
+	fitness_set(env, FITNESS_IMAGES, why);
+}
+
+static void on_peer(void *ctx)
+{
+	struct vm *vm = ctx;
+
+	if (vm->env.config.unsupported && vm->images != NULL && vm->images->now.n > 0)
+		qb_log(LOG_NOTICE,
+		       "%s: CDs and read-only disks are not compared: %s runs version 0.1.0",
+		       vm->env.cfg->name, env_peer(&vm->env)->name);
+	judge(vm);
+}
+
+static void publish(struct vm *vm)
+{
+	const struct vm_images *s = vm->images;
+	bool stuck = s->began_ns != 0 && now_mono_ns() - s->began_ns > STUCK_NS;
+	char text[VM_DISKS_MAX * LINE_BYTES] = "", *at = text;
+
+	_Static_assert(sizeof(text) <= PEER_CONFIG_IMAGES_BYTES, "the lines fit");
+	for (const struct image *m = s->now.of; m < s->now.of + s->now.n; m++)
+		if (stuck || m->pending || m->digest.rc < 0)
+			at += snprintf(at, LINE_BYTES, "image %u %s\n", m->id,
+				       m->pending && !stuck ? "pending" : "unreadable");
+		else
+			at += snprintf(at, LINE_BYTES, "image %u %016" PRIx64 "\n", m->id,
+				       m->digest.value);
+	if (peer_config_set_images(&vm->env.config, text) && vm->phase == VM_BACKUP)
+		standby_check_fitness(vm->standby);
+}
+
+/* ---- reading ---- */
+
+static void *read_all(void *ctx)
+{
+	struct image_list *l = ctx;
+
+	for (struct image *m = l->of; m < l->of + l->n; m++)
+		image_digest_update(&m->digest, m->path, m->pinned);
+	return NULL;
+}
+
+static void take_results(struct vm *vm)
+{
+	const struct driver_hotplug *hotplug = vm->env.dops->hotplug;
+	struct vm_images *s = vm->images;
+	bool changed = false;
+
+	for (const struct image *r = s->reading.of; r < s->reading.of + s->reading.n; r++) {
+		struct image *m = find(&s->now, r->id, r->path);
+
+		if (m == NULL)
+			continue;
+		changed |= m->digest.value != 0 && m->digest.value != r->digest.value;
+		m->digest = r->digest;
+		m->pending = m->pending && s->outdated;
+		m->pinned = m->in_use && r->in_use;
+	}
+	/* The waiting QEMU has the previous file open, or knows its previous size. */
+	if (changed && hotplug != NULL && !hotplug->busy(vm->env.driver))
+		hotplug->changed(vm->env.driver, NULL);
+}
+
+static void on_timer(void *ctx);
+
+/* Without a timer, the next check polls. */
+static void poll_soon(struct vm *vm)
+{
+	struct vm_images *s = vm->images;
+
+	if (s->began_ns != 0 && s->timer == 0 &&
+	    resting_timer_add(vm->env.loop, QB_LOOP_LOW, POLL_NS, vm, on_timer, &s->timer) < 0)
+		s->timer = 0;
+}
+
+static void on_timer(void *ctx)
+{
+	struct vm *vm = ctx;
+	struct vm_images *s = vm->images;
+
+	s->timer = 0;
+	if (!thread_join_within(s->thread, 0)) {
+		poll_soon(vm);
+		return;
+	}
+	s->began_ns = 0;
+	take_results(vm);
+	publish(vm);
+	judge(vm);
+}
+
+static void begin_reading(struct vm_images *s)
+{
+	int rc;
+
+	if (s->began_ns != 0 || s->now.n == 0)
+		return;
+	s->reading = s->now;
+	s->outdated = false;
+	rc = thread_start(&s->thread, read_all, &s->reading);
+	if (rc == 0)
+		s->began_ns = now_mono_ns();
+	for (unsigned int i = 0; rc < 0 && i < s->now.n; i++)
+		s->now.of[i].digest.rc = rc;
+}
+
+/* ---- the list ---- */
+
+static bool is_configured(const struct vm *vm, const struct image *m)
+{
+	for (unsigned int i = 0; i < vm->env.cfg->disks; i++)
+		if (image_of(vm, i) == m)
+			return true;
+	return false;
+}
+
+static void follow_config(struct vm *vm, bool reloaded)
+{
+	const struct vm_config *c = vm->env.cfg;
+	struct image_list *l = &vm->images->now;
+
+	for (unsigned int i = l->n; i-- > 0;)
+		if (!is_configured(vm, &l->of[i]))
+			memmove(&l->of[i], &l->of[--l->n], sizeof(l->of[i]));
+	for (unsigned int i = 0; i < c->disks; i++) {
+		struct image *m = image_of(vm, i);
+
+		if (!is_image(&c->disk[i]))
+			continue;
+		if (m == NULL) {
+			m = &l->of[l->n++];
+			*m = (struct image){ .id = qemu_disk_id(c, i), .pending = true };
+			snprintf(m->path, sizeof(m->path), "%s", c->disk[i].path[c->self]);
+		}
+		m->in_use = vm->primary != NULL && guest_has(vm, i);
+		m->pinned = m->pinned && m->in_use;
+		m->pending = m->pending || (reloaded && !guest_has(vm, i));
+	}
+	vm->images->outdated |= reloaded;
+}
+
+static void check(struct vm *vm, bool reloaded)
+{
+	struct env *env = &vm->env;
+
+	env->config.changed = on_peer;
+	env->config.ctx = vm;
+	for (unsigned int i = 0; vm->images == NULL && i < env->cfg->disks; i++)
+		if (is_image(&env->cfg->disk[i])) /* without memory it counts as not compared */
+			vm->images = calloc(1, sizeof(*vm->images));
+	if (vm->primary == NULL)
+		vm->devices_changed = false;
+	if (vm->primary == NULL || primary_is_free(vm->primary))
+		fitness_set(env, FITNESS_IMAGES, "");
+	if (vm->images != NULL) {
+		follow_config(vm, reloaded);
+		begin_reading(vm->images);
+		poll_soon(vm);
+		publish(vm);
+	}
+	judge(vm);
+}
+
+void vm_images_check(struct vm *vm)
+{
+	check(vm, false);
+}
+
+void vm_images_reloaded(struct vm *vm)
+{
+	check(vm, true);
+}
+
+void vm_images_free(struct vm *vm)
+{
+	struct vm_images *s = vm->images;
+
+	vm->env.config.changed = NULL;
+	vm->images = NULL;
+	if (s == NULL)
+		return;
+	if (s->timer != 0)
+		resting_timer_del(vm->env.loop, s->timer);
+	if (s->began_ns == 0 || thread_join_within(s->thread, EXIT_MS))
+		free(s);
+	else
+		pthread_detach(s->thread); /* it keeps `s` until remusd has exited */
+}
