@@ -25,7 +25,12 @@ shut_down() { # UNTIL
 			command : >"$DEAF"
 			return 1
 			;;
-		1,) [ $(($(now_s) - began)) -gt 1 ] || is_off || press_and_end "$1" || return 1 ;;
+		1,)
+			[ $(($(now_s) - began)) -gt 1 ] || is_off || {
+				press_and_end "$1"
+				return
+			}
+			;;
 		*) return 1 ;;
 		esac
 	done
@@ -36,8 +41,14 @@ shut_down() { # UNTIL
 
 is_off() { ask_status && { [ "$remus_role" != primary ] || [ "$remus_state" = failed ]; }; }
 
-# For a remusd without the command shutdown.
-press_and_end() { ctl demote --end --timeout $(($1 - $(now_s) + 1)); } # UNTIL
+# For a demotion without a stop, and for a remusd that refuses the command shutdown.
+press_and_end() { # UNTIL
+	ctl demote --end --timeout $(($1 - $(now_s) + 1)) || return
+	case $out in
+	*"by force"*) report_forced_off "raise shutdown_timeout" ;;
+	*) untell forced-off ;;
+	esac
+}
 
 # When a stop must begin to end what is left.
 stop_deadline() {
@@ -46,13 +57,13 @@ stop_deadline() {
 }
 
 # The attribute stays until the next clean shutdown on this node.
-report_forced_off() {
+report_forced_off() { # [CURE]
 	case $(definition | value_of shutdown_timeout) in
 	0 | 0[a-z]*) return 0 ;; # the guest is known to ignore the button
 	'') cure="raise the timeout of the operation stop" ;;
 	*) cure="raise shutdown_timeout" ;;
 	esac
-	advise forced-off "$(date -u +%FT%RZ) the guest did not power down in time and was ended by force: make it obey its power button, or $cure"
+	advise forced-off "$(date -u +%FT%RZ) the guest did not power down in time and was ended by force: make it obey its power button, or ${1:-$cure}"
 }
 
 # A guest that lost its backup in the middle of its shutdown would have its output held.

@@ -19,6 +19,8 @@
 #include "vm_watch.h"
 #include "xen_vif.h"
 
+/* agents/vm-shutdown.sh looks for "by force". */
+#define FORCED "the guest did not power down in time, and was powered off by force"
 /* A standby that dies is made ready again after this, doubling each time. */
 #define PREPARE_RETRY_MS 500
 #define PREPARE_RETRIES_MAX 6
@@ -238,7 +240,8 @@ static void on_standby(void *ctx, int rc, const char *why)
 	vm_set_phase(vm, VM_BACKUP);
 	/* Another command may wait for the arbiter meanwhile. */
 	if (vm->waits == WAIT_DEMOTE)
-		vm_pending_ok(vm, NULL);
+		vm_pending_ok(vm, json_pack("{s:s*}", "message", vm->end_forced ? FORCED : NULL));
+	vm->end_forced = false;
 	vm_epoch_is_here(vm);
 }
 
@@ -424,6 +427,7 @@ static void on_end_late(void *data)
 	struct vm *vm = data;
 
 	vm->end_armed = false;
+	vm->end_forced = true;
 	vm_step_down(vm, "the guest did not power itself down in time");
 }
 

@@ -75,6 +75,7 @@ struct vm {
 	bool end_wanted;	 /* PRIMARY, ENDING: the guest is to end here */
 	qb_loop_timer_handle end_timer; /* it was asked, and has so long */
 	bool end_armed;
+	bool end_forced; /* that time has run out */
 	qb_loop_timer_handle ask_timer; /* to ask the arbiter again */
 	bool ask_armed;
 	bool ticket_moved;	 /* not by us: to be asked about */

@@ -6,6 +6,7 @@ AGENT_SH = \
 	tests/agents/test_vm_agent_states.sh \
 	tests/agents/test_vm_changes.sh \
 	tests/agents/test_vm_decide.sh \
+	tests/agents/test_vm_forced_off.sh \
 	tests/agents/test_vm_full.sh \
 	tests/agents/test_vm_on_fail.sh \
 	tests/agents/test_vm_pair.sh \

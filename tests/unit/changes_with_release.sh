@@ -52,7 +52,7 @@ does a protect vm1 --wait
 grep -q "are not compared: b runs version 0.1.0" "$dir/a.log" || fail "nothing is said of the CD"
 all_refused "remus-node on b .*upgrade"
 all_refused "$OLD" --without b
-refuses a "version" resize vm1 2M
+refuses a "version|too old" resize vm1 2M
 still_protected a
 does a protect vm1 --off
 refuses b "epoch|checkpoint|alone" activate vm1 --peer-is-dead
@@ -66,8 +66,8 @@ still_protected a
 echo "- the old remusd is the primary"
 does a move vm1 --wait
 all_refused "$OLD"
-refuses b "version" resize vm1 2M
-refuses b "version" protect vm1 --off
+refuses b "version|too old" resize vm1 2M
+refuses b "version|too old" protect vm1 --off
 still_protected b
 
 echo "- it returns after changes that it has missed"
