@@ -27,6 +27,7 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/vm \
 	-I$(top_srcdir)/src/import \
 	-I$(top_srcdir)/src/metrics \
+	-I$(top_srcdir)/src/libvirt \
 	-I$(top_srcdir)/src/ctl \
 	-I$(top_srcdir)/fence/witness \
 	-I$(top_srcdir)/fence/qdevice \
@@ -87,6 +88,7 @@ include src/vm/Makefile.inc
 include src/ctl/Makefile.inc
 include src/import/Makefile.inc
 include src/metrics/Makefile.inc
+include src/libvirt/Makefile.inc
 include fence/Makefile.inc
 include agents/Makefile.inc
 include man/Makefile.inc
@@ -94,6 +96,7 @@ include tests/unit/Makefile.inc
 include tests/recovery/Makefile.inc
 include tests/import/Makefile.inc
 include tests/metrics/Makefile.inc
+include tests/libvirt/Makefile.inc
 include tests/ctl/Makefile.inc
 include tests/agents/Makefile.inc
 include tests/fence/Makefile.inc

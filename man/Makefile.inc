@@ -9,6 +9,7 @@ dist_man_MANS = \
 	man/remus-ha.7 \
 	man/remus-hacking.7 \
 	man/remus-import.7 \
+	man/remus-libvirt.7 \
 	man/remus-metrics.8 \
 	man/remus-node.8 \
 	man/remus-page-records.7 \

@@ -18,7 +18,8 @@ PACKAGES_LAB="iproute2 util-linux procps kmod cpio busybox-static redis-tools ip
 PACKAGES_CLUSTER="corosync pacemaker pacemaker-cli-utils pcs crmsh
 	resource-agents tcpdump"
 PACKAGES_SYSTEMD="systemd"
-PACKAGES_LIBVIRT="libvirt-daemon-system libvirt-clients libxml2-utils swtpm-tools"
+PACKAGES_LIBVIRT="libvirt-daemon-system libvirt-clients libxml2-utils swtpm-tools
+	python3-libvirt dbus systemd-container"
 PACKAGES_SECURE_BOOT="cryptsetup-bin mtools tpm2-tools"
 PACKAGES_QNETD="corosync-qnetd corosync-qdevice"
 PACKAGES_BENCH="liblz4-dev pv"

@@ -16,11 +16,12 @@ complain() {
 # ---- as systemd sees them ----
 
 mkdir "$dir/bin"
-for program in remusd remusctl remus-witness remus-qdevice; do
+for program in remusd remusctl remus-libvirt remus-witness remus-qdevice; do
 	ln -s /bin/true "$dir/bin/$program"
 done
 cp "$src/src/remusd-unit" "$dir/bin"
-for unit in "$src"/src/*.service.in "$src"/src/ctl/*.service.in "$src"/fence/*/*.service.in; do
+for unit in "$src"/src/*.service.in "$src"/src/{ctl,libvirt}/*.service.in \
+	"$src"/fence/*/*.service.in; do
 	name=$(basename "$unit" .in)
 	sed -e "s|@sbindir@|$dir/bin|g" -e "s|@bindir@|$dir/bin|g" \
 		-e 's|@confdir@|/etc/remus|g' -e "s|@pkgdatadir@|$dir/bin|g" "$unit" >"$dir/${name/@./@x.}"

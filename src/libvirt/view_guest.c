@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* view_guest.c - see view_guest.h.  It sends remusd no request that changes anything. */
+#include "view_guest.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/pidfd.h>
+#include <unistd.h>
+
+#include "config_value.h"
+#include "ipc_name.h"
+#include "util.h"
+#include "view_proc.h"
+
+#define VNC_PORT 5900
+/* New attempts would fill the queue of a stalled remusd, and the agent would be turned away. */
+#define PATIENCE_MS 3600000
+
+/* ---- the configuration ---- */
+
+static const char *value_of(const json_t *values, const char *key)
+{
+	size_t n = strlen(key);
+
+	for (size_t i = 0; i < json_array_size(values); i++) {
+		const char *line = json_string_value(json_array_get(values, i));
+
+		if (line != NULL && strncmp(line, key, n) == 0 && strncmp(line + n, " = ", 3) == 0)
+			return line + n + 3;
+	}
+	return "";
+}
+
+static int parse_display(struct view_guest *g, const char *value)
+{
+	char number[8];
+	uint64_t n;
+
+	if (strcmp(value, "none") == 0)
+		return 0;
+	if (sscanf(value, "vnc:[%45[0-9a-fA-F:.]]:%7s", g->vnc_host, number) != 2 &&
+	    sscanf(value, "vnc:%45[0-9.]:%7s", g->vnc_host, number) != 2)
+		return -EINVAL;
+	if (parse_uint(number, 0, UINT16_MAX - VNC_PORT, &n) < 0)
+		return -EINVAL;
+	g->vnc_port = VNC_PORT + (unsigned int)n;
+	return 0;
+}
+
+/* The agent's on_change names the resource: see vm_cluster.c. */
+static void parse_resource(struct view_guest *g, const char *on_change)
+{
+	const char *hook = strstr(on_change, ".hook");
+
+	if (hook == NULL || sscanf(hook, "%*s changed %127[A-Za-z0-9_.-]", g->resource) != 1)
+		g->resource[0] = '\0';
+}
+
+int view_guest_parse(struct view_guest *g, const json_t *values)
+{
+	const char *name = value_of(values, "name"), *machine = value_of(values, "machine");
+	uint64_t cpus;
+
+	memset(g, 0, sizeof(*g));
+	if (!vm_name_ok(name) || parse_bytes(value_of(values, "memory"), &g->memory_bytes) < 0 ||
+	    parse_uint(value_of(values, "cpus"), 1, VIEW_CPUS_MAX, &cpus) < 0)
+		return -EINVAL;
+	snprintf(g->name, sizeof(g->name), "%s", name);
+	g->cpus = (unsigned int)cpus;
+	g->pc = strcmp(machine, "pc") == 0 || strstr(machine, "i440fx") != NULL;
+	if (strcmp(value_of(values, "console"), "none") == 0 ||
+	    snprintf(g->console, sizeof(g->console), "%s/%s.console", value_of(values, "run_dir"),
+		     name) >= (int)sizeof(g->console))
+		g->console[0] = '\0';
+	parse_resource(g, value_of(values, "on_change"));
+	return parse_display(g, value_of(values, "display"));
+}
+
+/* ---- remusd ---- */
+
+pid_t view_guest_remusd(const char *name)
+{
+	struct sockaddr_un address;
+	struct ucred peer = { 0 };
+	socklen_t address_bytes = ipc_socket_address(&address, name), bytes = sizeof(peer);
+	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	pid_t pid;
+
+	if (fd < 0)
+		return -errno;
+	if (connect(fd, (struct sockaddr *)&address, address_bytes) < 0 ||
+	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &bytes) < 0)
+		pid = errno == ECONNREFUSED ? -ENOENT : -errno;
+	else
+		pid = peer.uid == 0 && peer.pid > 0 ? peer.pid : -ENOENT;
+	close(fd);
+	return pid;
+}
+
+static int ask(const char *name, const char *cmd, json_t **reply, char *err, size_t err_bytes)
+{
+	json_auto_t *request = json_pack("{s:s}", "cmd", cmd);
+	struct ipc_client *c;
+	int rc = ipc_connect(&c, name, PATIENCE_MS, err, err_bytes);
+
+	if (rc == 0)
+		rc = ipc_call(c, request, PATIENCE_MS, reply, err, err_bytes);
+	ipc_disconnect(c);
+	return rc == -ECONNRESET ? -ENOENT : rc;
+}
+
+static bool member_is(const json_t *object, const char *key, const char *value)
+{
+	const char *is = json_string_value(json_object_get(object, key));
+
+	return is != NULL && strcmp(is, value) == 0;
+}
+
+int view_guest_runs(const char *name, char *err, size_t err_bytes)
+{
+	json_auto_t *status = NULL;
+	int rc = ask(name, "status", &status, err, err_bytes);
+
+	if (rc < 0)
+		return rc;
+	if (!member_is(status, "role", "primary") || member_is(status, "state", "failed"))
+		return 0;
+	if (!member_is(status, "driver", "qemu"))
+		return set_err(err, err_bytes, -ENOTSUP, "only VMs with driver = qemu are shown");
+	return 1;
+}
+
+/* ---- QEMU ---- */
+
+/* A QEMU that remusd starts on trial does not share the guest's memory (qemu_cmdline.c). */
+static bool has_guest_memory(pid_t pid)
+{
+	FILE *f = view_proc_open("%d/cmdline", (int)pid);
+	bool found = false;
+	char *arg = NULL;
+	size_t room = 0;
+
+	if (f == NULL)
+		return false;
+	while (!found && getdelim(&arg, &room, '\0', f) > 0)
+		found = strstr(arg, ",id=ram0,") != NULL && strstr(arg, ",share=on") != NULL;
+	free(arg);
+	(void)fclose(f); /* only read */
+	return found;
+}
+
+static pid_t find_qemu(pid_t remusd)
+{
+	DIR *all = opendir("/proc");
+	struct view_proc_stat st;
+	pid_t pid;
+
+	if (all == NULL)
+		return 0;
+	while ((pid = view_proc_next(all)) != 0)
+		if (view_proc_stat(pid, 0, &st) == 0 && st.parent == remusd &&
+		    has_guest_memory(pid))
+			break;
+	closedir(all);
+	return pid;
+}
+
+/* By their names, as in qemu_idle.c.  A thread that a vCPU starts inherits the name, but is listed
+ * after it.  False until QEMU has started them all. */
+static bool find_vcpus(struct view_guest *g)
+{
+	DIR *threads = view_proc_threads(g->qemu);
+	unsigned int missing = g->cpus;
+	struct view_proc_stat st;
+	pid_t tid;
+
+	if (threads == NULL)
+		return false;
+	while (missing > 0 && (tid = view_proc_next(threads)) != 0) {
+		unsigned long i;
+
+		if (view_proc_stat(g->qemu, tid, &st) < 0)
+			continue;
+		i = strncmp(st.name, "CPU ", 4) == 0 ? strtoul(st.name + 4, NULL, 10) : g->cpus;
+		if (i < g->cpus && g->vcpu[i] == 0) {
+			g->vcpu[i] = tid;
+			g->kvm = strstr(st.name, "/KVM") != NULL;
+			missing--;
+		} else if (strcmp(st.name, "ALL CPUs/TCG") == 0) {
+			g->vcpu[0] = tid;
+			missing = 0;
+		}
+	}
+	closedir(threads);
+	return missing == 0;
+}
+
+int view_guest_find(struct view_guest *g, const char *name, char *err, size_t err_bytes)
+{
+	json_auto_t *config = NULL;
+	int rc = view_guest_runs(name, err, err_bytes);
+
+	if (rc <= 0)
+		return rc < 0 ? rc : -EAGAIN;
+	rc = ask(name, "config", &config, err, err_bytes);
+	if (rc < 0)
+		return rc;
+	if (view_guest_parse(g, json_object_get(config, "values")) < 0)
+		return set_err(err, err_bytes, -EPROTO,
+			       "remusd does not report its configuration: upgrade it to version "
+			       "0.2.0, see remus-upgrade(7)");
+	g->qemu = find_qemu(view_guest_remusd(name));
+	if (g->qemu == 0 || !find_vcpus(g))
+		return -EAGAIN;
+	rc = pidfd_open(g->qemu, 0);
+	if (rc < 0)
+		return set_err(err, err_bytes, errno == ESRCH ? -EAGAIN : -errno,
+			       "cannot watch QEMU: %s", strerror(errno));
+	return rc;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* view_guest.h - a guest that runs on this node, as far as libvirt is to know it. */
+#ifndef REMUS_VIEW_GUEST_H
+#define REMUS_VIEW_GUEST_H
+
+#include <jansson.h>
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "vm_config.h"
+
+#define VIEW_CPUS_MAX 255
+
+struct view_guest {
+	char name[VM_NAME_MAX + 1];
+	char resource[128]; /* Pacemaker's; "": no cluster manages the VM */
+	uint64_t memory_bytes;
+	unsigned int cpus;
+	bool pc;			    /* i440FX, not Q35 */
+	char console[VM_SOCKET_PATH_BYTES]; /* QEMU's socket; "": none */
+	char vnc_host[INET6_ADDRSTRLEN];
+	unsigned int vnc_port; /* 0: no display */
+
+	pid_t qemu;
+	pid_t vcpu[VIEW_CPUS_MAX]; /* threads; 0: the first vCPU's thread runs this one too */
+	bool kvm;
+};
+
+/* The process of the VM's remusd; -ENOENT if none of root's listens, or another -errno. */
+pid_t view_guest_remusd(const char *name);
+
+/* 1: this node runs the guest; 0: it does not; -errno with a line, and -ENOENT without a remusd.
+ * This and the next one block while remusd hangs. */
+int view_guest_runs(const char *name, char *err, size_t err_bytes);
+
+/* Fills *g, and returns a pidfd of its QEMU.  -EAGAIN: no guest runs here now; other -errno as
+ * above. */
+int view_guest_find(struct view_guest *g, const char *name, char *err, size_t err_bytes);
+
+/* Fills the members before `qemu` from the `values` of remusd's reply to "config".  0 or -EINVAL. */
+int view_guest_parse(struct view_guest *g, const json_t *values);
+
+#endif

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * view_xml.c - see view_xml.h.
+ *
+ * The domain names no disk, NIC, firmware or TPM, so libvirt and its clients have nothing of the
+ * guest's to relabel, lock or delete.  view_guest_parse() admits no character that XML would escape.
+ */
+#include "view_xml.h"
+
+#include <inttypes.h>
+#include <xxhash.h>
+
+#include "util.h"
+
+/* Version 8 of RFC 9562. */
+void view_xml_uuid(const char *name, char out[VIEW_UUID_BYTES])
+{
+	XXH128_hash_t h = XXH3_128bits(name, strlen(name));
+	char hex[33];
+
+	snprintf(hex, sizeof(hex), "%016" PRIx64 "%016" PRIx64, h.high64, h.low64);
+	snprintf(out, VIEW_UUID_BYTES, "%.8s-%.4s-8%.3s-8%.3s-%.12s", hex, hex + 8, hex + 13,
+		 hex + 17, hex + 20);
+}
+
+static void identity(FILE *f, const struct view_guest *g)
+{
+	char uuid[VIEW_UUID_BYTES];
+
+	view_xml_uuid(g->name, uuid);
+	fprintf(f, "<name>%s</name>\n<uuid>%s</uuid>\n", g->name, uuid);
+	fputs("<metadata><remus:view xmlns:remus='" VIEW_NAMESPACE "'/></metadata>\n", f);
+	fputs("<description>remus-ha runs this VM; see remus-libvirt(7).\n", f);
+	if (g->resource[0] != '\0')
+		fprintf(f, "Start: pcs resource enable %s\nShut down: pcs resource disable %s\n",
+			g->resource, g->resource);
+	else
+		fprintf(f, "Start: remusctl start %s\nShut down: remusctl shutdown %s\n", g->name,
+			g->name);
+	fprintf(f, "Protection: remusctl status %s</description>\n", g->name);
+}
+
+static void devices(FILE *f, const struct view_guest *g)
+{
+	/* libvirtd's AppArmor profile lets it execute what is in /usr/sbin, but not in /usr/lib. */
+	fputs("<devices>\n<emulator>" REMUS_SBINDIR "/remus-libvirt</emulator>\n"
+	      "<controller type='usb' model='none'/>\n<memballoon model='none'/>\n",
+	      f);
+	if (g->console[0] != '\0')
+		fputs("<serial type='pty'/>\n", f);
+	if (g->vnc_port != 0)
+		fprintf(f,
+			"<graphics type='vnc' autoport='no' port='%u' listen='%s'/>\n"
+			"<video><model type='none'/></video>\n",
+			g->vnc_port, g->vnc_host);
+	fputs("</devices>\n", f);
+}
+
+/* A domain's AppArmor or SELinux profile admits only QEMU, and a label for a driver that the host
+ * lacks is an error (virSecurityManagerCheckModel()).  The stand-in gives up root by itself. */
+static void labels(FILE *f, const char *capabilities)
+{
+	if (strstr(capabilities, "<model>apparmor</model>") != NULL)
+		fputs("<seclabel type='none' model='apparmor'/>\n", f);
+	if (strstr(capabilities, "<model>selinux</model>") != NULL)
+		fputs("<seclabel type='none' model='selinux'/>\n", f);
+	fputs("<seclabel type='static' model='dac' relabel='no'><label>+0:+0</label></seclabel>\n",
+	      f);
+}
+
+void view_xml_write(FILE *f, const struct view_guest *g, const char *capabilities)
+{
+	bool kvm = g->kvm && strstr(capabilities, "<domain type='kvm'") != NULL;
+
+	fprintf(f, "<domain type='%s'>\n", kvm ? "kvm" : "qemu");
+	identity(f, g);
+	fprintf(f, "<memory unit='KiB'>%" PRIu64 "</memory>\n<vcpu>%u</vcpu>\n",
+		g->memory_bytes >> 10, g->cpus);
+	fprintf(f, "<os><type arch='x86_64' machine='%s'>hvm</type></os>\n", g->pc ? "pc" : "q35");
+	/* libvirt would compare a named model with the features that the monitor lists. */
+	fprintf(f, "<cpu mode='%s' check='none'/>\n", kvm ? "host-passthrough" : "maximum");
+	devices(f, g);
+	labels(f, capabilities);
+	fputs("</domain>\n", f);
+}
