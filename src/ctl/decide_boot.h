@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * decide_boot.h - whether a node may run the guest: by a cold boot or from its epoch; and whether
- * a node without an instance asks for one.  ocf_remus_vm(7), WHO IS PROMOTED, is the contract.
+ * a node without an instance asks for one.  ocf_remus_vm(7), PROMOTION, is the contract.
  *
  * Each function returns true with the code "yes".  Otherwise the code is "refuse", "wait" (the
  * answer may change within seconds) or "need" (decide.h).

@@ -2,7 +2,7 @@
 #include "estimate_model.h"
 
 /* Pause, ACK and first copy are rounded from the table `large` of tests/bench/RESULTS; the processor
- * times are estimates.  SIZING in remus-ha(7) names own_*. */
+ * times are estimates.  remus-sizing(7) names own_*. */
 static const struct {
 	double pause_us, pause_page_us; /* the floor, and more for each page of an epoch */
 	double ack_us;			/* from the pause to the ACK of an empty epoch */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* remusctl_estimate.c - what protecting a running VM would take; SIZING in remus-ha(7). */
+/* remusctl_estimate.c - what protecting a running VM would take; remus-sizing(7). */
 #include "config_value.h"
 #include "estimate_sample.h"
 #include "page.h"

@@ -1,0 +1,81 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2034,SC2153 # set here for those who source it
+#
+# remus-tutorial(7) with Pacemaker, on hosts with systemd and pcsd that have no cluster yet.
+
+# shellcheck source=tests/lib/tutorial.sh
+. "$TESTS_DIR/lib/tutorial.sh"
+
+TUTORIAL_WANTS=/etc/systemd/system/multi-user.target.wants
+
+# fence_lab, which accepts and ignores the parameters of an IPMI device.
+tutorial_fence_agent() {
+	local parameter='<parameter name="%s"><getopt mixed=""/><content type="string"/></parameter>'
+	# shellcheck disable=SC2059 # a format
+	sed "s|<parameters>|&$(printf "$parameter" ip lanplus username password)|" \
+		"$CLUSTER_DIR/fence_lab"
+}
+
+# A host's /etc does not survive a boot in the lab, so the caller names the enabled units.
+tutorial_boot() { # NODE [UNIT...]
+	local unit
+	NODE_DIRS="$NODE_DIRS /boot" node_boot "$1"
+	quiet "$1" ip addr replace "192.0.2.${NODE_ID[$1]}/24" dev repl0
+	quiet "$1" ip addr replace "198.51.100.${NODE_ID[$1]}/24" dev br0
+	printf '%s\n' "127.0.0.1 localhost" "198.51.100.1 alpha" "198.51.100.2 beta" |
+		quiet "$1" sh -c 'cat >/etc/hosts'
+	tutorial_fence_agent | quiet "$1" install /dev/stdin /usr/sbin/fence_ipmilan
+	quiet "$1" mkdir -p /var/log/{pcsd,corosync}
+	for unit in pcsd.service pcsd-ruby.service; do
+		systemd_unit "$1" "$unit" <"/usr/lib/systemd/system/$unit"
+	done
+	quiet "$1" systemctl daemon-reload
+	[ $# -gt 1 ] || return 0
+	quiet "$1" timeout 180 systemctl start "${@:2}"
+	wait_for 60 "$1 online" online "$1"
+}
+
+# remus-tutorial(7): from two bare hosts to a failover, under one connection (fresh)
+case_tutorial() {
+	local TUTORIAL_INPUT=$'tutorial\ntutorial' enabled n
+	NODES=(alpha beta) VMS=(web)
+	nodes_with_systemd
+	tutorial_begin
+	quiet client ip addr replace 198.51.100.100/24 dev svc0
+	for n in alpha beta; do
+		node_prepare "$n" # for `pcs cluster destroy` to delete
+		tutorial_boot "$n"
+	done
+	tutorial_type host alpha beta
+	tutorial_type cluster_software alpha beta
+	tutorial_type cluster_setup alpha
+	has "Online: alpha beta" <<<"$TYPED"
+	mapfile -t enabled < <(quiet beta ls "$TUTORIAL_WANTS")
+	tutorial_type cluster_fencing alpha
+	not host_running beta
+	tutorial_boot beta "${enabled[@]}"
+	tutorial_type cluster_recipe alpha
+	[[ $(quiet beta corosync-cmapctl -g runtime.config.totem.token) == *"= 1000" ]]
+
+	tutorial_vm
+	tutorial_type cluster_create alpha
+	wait_for 120 "web protected" all_protected
+	promoted web-clone alpha
+	tutorial_type doctor alpha beta
+	tutorial_connect
+
+	node_crash alpha
+	wait_for 120 "web promoted on beta" promoted web-clone beta
+	tutorial_client_is_served
+	tutorial_boot alpha "${enabled[@]}"
+	wait_for 120 "web protected" all_protected
+	tutorial_type cluster_watch beta
+	tutorial_type cluster_move beta
+	wait_for 60 "web promoted on alpha" promoted web-clone alpha
+	tutorial_client_is_served
+
+	tutorial_type cluster_remove alpha
+	not quiet beta test -e /etc/remus/web.conf
+	tutorial_end plain_
+}
