@@ -117,6 +117,23 @@ static int list_nodes(struct apply *a, const struct node_member *base)
 	return rc;
 }
 
+/* Such a disk has no history that would say which node's content is right (lineage.h). */
+static void note_added_disks(struct apply *a, const struct vm_config *before)
+{
+	const struct vm_config *c = a->wanted.cfg;
+	char line[CONFIG_LINE_MAX + 256];
+
+	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++) {
+		if (d->readonly || d->shared || vm_config_stored(before, d->number) != NULL)
+			continue;
+		snprintf(line, sizeof(line),
+			 "unless %s is blank, the next boot may wait for 'remusctl source %s': see "
+			 "remus-disks(7)",
+			 vm_disk_path(d, 0), c->name);
+		add_note(a, line);
+	}
+}
+
 static int list_changes(struct apply *a, const struct node_member *base)
 {
 	const struct node_member *self = a->group->self;
@@ -125,6 +142,7 @@ static int list_changes(struct apply *a, const struct node_member *base)
 
 	if (base == NULL)
 		return rc;
+	note_added_disks(a, base->conf.cfg);
 	a->when = config_in_use(a->group) ? NULL : "boot";
 	if (rc >= 0)
 		rc = vm_config_diff(base->conf.cfg, now, add_shared_change, a);

@@ -69,3 +69,9 @@ eventually "b has a checkpoint" has_value b state standby
 unfit_for a "b has a different image for $images/three.iso"
 does a apply vm1
 does a protect vm1 --wait
+
+echo "- apply warns of a disk that can hold up the next boot"
+truncate -s 1M "$dir"/{a,b}/images/data.img
+wanted "\$a disk = $images/data.img"
+does a apply vm1 "$dir/wanted" --dry-run
+says "unless $images/data.img is blank.*remusctl source"
