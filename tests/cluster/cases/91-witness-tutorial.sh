@@ -76,7 +76,7 @@ wt_cluster() {
 		for n in alpha beta; do
 			on alpha pcs stonith create "ipmi-$n" fence_lab "pcmk_host_list=$n"
 		done
-		on alpha pcs property set stonith-action=off priority-fencing-delay=5s
+		on alpha pcs property set priority-fencing-delay=5s
 	}
 	cluster_start alpha beta
 	quiet alpha sh -c 'cat >/usr/local/bin/scp; chmod +x /usr/local/bin/scp' <<-END
@@ -91,7 +91,7 @@ wt_cluster() {
 wt_types_without_pcsd() {
 	local command="${TO_TYPE[0]#*# } --corosync_conf /etc/corosync/corosync.conf"
 	TO_TYPE=({alpha,beta}"# $command" "alpha# corosync-cfgtool -R"
-		{alpha,beta}"# systemctl start corosync-qdevice" "${TO_TYPE[@]:1}")
+		{alpha,beta}"# systemctl enable --now corosync-qdevice" "${TO_TYPE[@]:1}")
 	types 5
 }
 
@@ -139,7 +139,7 @@ case_witness_tutorial() {
 	local TO_TYPE=() TYPED w
 	packages_need systemd qnetd
 	VMS=(web)
-	VM_ADDR[web]=${VM_ADDR[vm1]} VM_PORT[web]=${VM_PORT[vm1]}
+	VM_ADDR['web']=${VM_ADDR[vm1]} VM_PORT['web']=${VM_PORT[vm1]}
 	nodes_with_systemd
 	for w in "${WITNESSES[@]}"; do
 		wt_witness_host "$w"
