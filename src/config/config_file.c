@@ -35,7 +35,7 @@ static int check_owner(const struct reading *r)
 	struct stat st;
 
 	if (fstat(fileno(r->file), &st) < 0 || !S_ISREG(st.st_mode))
-		return bad(r, -EINVAL, "not a plain file");
+		return bad(r, -EINVAL, "not a regular file");
 	if (st.st_uid != 0 && st.st_uid != geteuid()) {
 		snprintf(why, sizeof(why), "the file belongs to user %u; it "
 					   "must belong to root",
@@ -43,7 +43,7 @@ static int check_owner(const struct reading *r)
 		return bad(r, -EINVAL, why);
 	}
 	if ((st.st_mode & S_IWOTH) != 0)
-		return bad(r, -EINVAL, "the file is writable for everybody");
+		return bad(r, -EINVAL, "the file is world-writable: chmod o-w it");
 	return 0;
 }
 

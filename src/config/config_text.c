@@ -88,8 +88,7 @@ static int from_utf16(char **text, size_t *bytes, size_t mark, bool little,
 		if (c == UINT32_MAX) {
 			free(out);
 			return set_err(why, why_bytes, -EINVAL,
-				       "the file is broken UTF-16: save it as "
-				       "UTF-8");
+				       "the file is invalid UTF-16: save it as UTF-8");
 		}
 		end = put_utf8(end, c);
 	}

@@ -70,7 +70,7 @@ static int check_stat(const char *path, int fd, char *err, size_t err_bytes)
 			       strerror(errno));
 	if (!S_ISREG(st.st_mode))
 		return set_err(err, err_bytes, -EINVAL,
-			       "key_file '%s' is not a plain file", path);
+			       "key_file '%s' is not a regular file", path);
 	if (st.st_uid != 0 && st.st_uid != geteuid())
 		return set_err(err, err_bytes, -EINVAL,
 			       "key_file '%s' belongs to user %u; it must "
@@ -79,9 +79,8 @@ static int check_stat(const char *path, int fd, char *err, size_t err_bytes)
 	if ((st.st_mode & 077) != 0 &&
 	    ((st.st_mode & 07) != 0 || !acl_is_ours(fd)))
 		return set_err(err, err_bytes, -EINVAL,
-			       "key_file '%s' has mode %04o, open to group "
-			       "or others; chmod it to 0600, and take a new "
-			       "key if anybody may have read it",
+			       "key_file '%s' has mode %04o, open to group or others; chmod it "
+			       "to 0600, and replace the key if anybody may have read it",
 			       path, (unsigned int)st.st_mode & 07777);
 	return 0;
 }

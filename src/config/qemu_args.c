@@ -52,8 +52,8 @@ static const struct {
 };
 
 #define DISK "use the key 'disk', or it would not be replicated"
-#define NET "it would reach the network around the gate"
-#define OUTPUT "it is an output around the gate"
+#define NET "its network traffic would bypass the gate"
+#define OUTPUT "its output would bypass the gate"
 #define OURS "remusd sets this itself"
 
 static const struct {
@@ -134,8 +134,8 @@ static int refuse(const char *given, const char *name, char *err,
 		  size_t err_bytes)
 {
 	if (name[0] != '-')
-		return set_err(err, err_bytes, -EINVAL, "'%s' is refused: a "
-			       "word of its own is a disk image: " DISK,
+		return set_err(err, err_bytes, -EINVAL,
+			       "'%s' is refused: QEMU treats a bare argument as a disk: " DISK,
 			       given);
 	for (size_t i = 0; i < ARRAY_LEN(refused); i++)
 		if (strcmp(refused[i].name, name) == 0)

@@ -38,13 +38,14 @@ static int option(struct recover_policy *p, const char *word, char *err, size_t 
 		n = strtoul(word + 7, &end, 10);
 		if (word[7] < '0' || word[7] > '9' || *end != '\0' || n == 0 ||
 		    n > PER_MINUTE_MAX)
-			return set_err(err, err_bytes, -EINVAL, "'%.40s': faults a minute are a "
-				       "number from 1 to %d", word, PER_MINUTE_MAX);
+			return set_err(err, err_bytes, -EINVAL,
+				       "'%.40s': faults per minute must be a number from 1 to %d",
+				       word, PER_MINUTE_MAX);
 		p->per_minute = (unsigned int)n;
 	} else {
-		return set_err(err, err_bytes, -EINVAL, "'%.40s' is unknown: behind the program's "
-			       "name stand aborts, asserts, handlers or faults=N, each behind a "
-			       "colon", word);
+		return set_err(err, err_bytes, -EINVAL,
+			       "'%.40s' is unknown: the options after the program's name are "
+			       "aborts, asserts, handlers and faults=N, each after a colon", word);
 	}
 	return 0;
 }

@@ -22,20 +22,20 @@ static int check_witnesses(struct parse *p)
 
 	if (!wanted && c->witnesses > 0)
 		return config_bad(p, p->witness_line[0],
-				  "witness without arbiter = witness");
+				  "witness needs arbiter = witness");
 	if (wanted && c->witnesses == 0)
 		return config_bad(p, config_line_of(p, "arbiter"),
-				  "arbiter = witness without a 'witness'");
+				  "arbiter = witness needs a 'witness'");
 	if (wanted && c->witness_key == NULL)
 		return config_bad(p, config_line_of(p, "arbiter"),
-				  "arbiter = witness without 'witness_key'");
+				  "arbiter = witness needs 'witness_key'");
 	if (c->takeover_clients && !wanted)
 		return config_bad(p, config_line_of(p, "takeover"),
-				  "takeover = clients without arbiter = witness");
+				  "takeover = clients needs arbiter = witness");
 	if (c->takeover_clients && !c->alone_run)
 		return config_bad(p, config_line_of(p, "takeover"),
-				  "takeover = clients is not for alone = freeze: the backup "
-				  "would run alone");
+				  "takeover = clients cannot be used with alone = freeze: after "
+				  "a takeover the VM would run unprotected");
 	for (unsigned int i = 0; i < c->witnesses; i++)
 		for (unsigned int j = 0; j < i; j++)
 			if (strcmp(c->witness[i].name, c->witness[j].name) ==
@@ -43,7 +43,7 @@ static int check_witnesses(struct parse *p)
 			    strcmp(c->witness[i].url, c->witness[j].url) == 0)
 				return config_bad(
 					p, p->witness_line[i],
-					"witness %s is witness %s of line %u",
+					"witness %s duplicates witness %s of line %u",
 					c->witness[i].name, c->witness[j].name,
 					p->witness_line[j]);
 	return 0;
@@ -62,8 +62,8 @@ static int check_xen(struct parse *p)
 	for (size_t i = 0; i < ARRAY_LEN(not); i++)
 		if (config_given(p, not[i]))
 			return config_bad(p, config_line_of(p, not[i]),
-					  "%s is not for driver xen: xl.cfg "
-					  "describes the guest", not[i]);
+					  "%s cannot be used with driver xen: xl.cfg describes "
+					  "the VM", not[i]);
 	for (unsigned int i = 0; i < p->c->disks; i++) {
 		const struct vm_disk *d = &p->c->disk[i];
 
@@ -71,13 +71,15 @@ static int check_xen(struct parse *p)
 			return config_bad(p, d->line, "with driver xen only raw images "
 					  "and devices are replicated");
 		if (d->readonly || d->bus != VM_DISK_VIRTIO || d->serial[0] != '\0')
-			return config_bad(p, d->line, "with driver xen a disk has a path "
-					  "alone: xl.cfg says the rest%s",
-					  d->readonly ? ", and has read-only disks" : "");
+			return config_bad(p, d->line,
+					  "with driver xen a disk takes only a path: xl.cfg has "
+					  "its options%s",
+					  d->readonly ? ", and the read-only disks" : "");
 	}
 	if (config_given(p, "recover"))
-		return config_bad(p, config_line_of(p, "recover"), "recover is not for driver xen: "
-				  "it works by QEMU's debugging stub (remus-recovery(7))");
+		return config_bad(p, config_line_of(p, "recover"),
+				  "recover cannot be used with driver xen: it needs QEMU's gdb "
+				  "stub (remus-recovery(7))");
 	if (strcmp(p->c->gate, "plug") != 0)
 		return config_bad(p, config_line_of(p, "gate"),
 				  "driver xen needs gate plug");
@@ -104,16 +106,17 @@ static int check_together(struct parse *p)
 				  "memory must be a multiple of 2M");
 	if (c->initrd != NULL && c->kernel == NULL)
 		return config_bad(p, config_line_of(p, "initrd"),
-				  "initrd without kernel");
+				  "initrd needs kernel");
 	if (c->append != NULL && c->kernel == NULL)
 		return config_bad(p, config_line_of(p, "append"),
-				  "append without kernel");
+				  "append needs kernel");
 	if (!fake && strcmp(c->gate, "fake") == 0)
 		return config_bad(p, config_line_of(p, "gate"),
 				  "gate fake is only for driver fake");
 	if (c->interval_auto && strcmp(c->gate, "plug") == 0)
-		return config_bad(p, config_line_of(p, "interval"), "interval = auto is not for "
-				  "gate plug: the kernel does not tell when output waits");
+		return config_bad(p, config_line_of(p, "interval"),
+				  "interval = auto cannot be used with gate plug: the kernel "
+				  "does not report waiting output");
 	if (xen && check_xen(p) < 0)
 		return -EINVAL;
 	if (!xen && c->xl != NULL)
@@ -143,7 +146,7 @@ static int check_readable(struct parse *p, const char *key, const char *path)
 				  path, strerror(errno));
 	if (!S_ISREG(st.st_mode))
 		return config_bad(p, config_line_of(p, key),
-				  "%s '%s' is not a plain file", key, path);
+				  "%s '%s' is not a regular file", key, path);
 	return 0;
 }
 

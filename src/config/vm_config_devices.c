@@ -29,8 +29,9 @@ int config_place(struct parse *p, const char *what, const char *value, struct vm
 		value += 5;
 	if (sscanf(value, "%2x:%2x%n.%1x%n", &bus, &slot, &n, &function, &n) < 2 || n < 0 ||
 	    value[n] != '\0' || strpbrk(value, " +-") != NULL || slot > 31 || function > 7)
-		return config_bad(p, p->line, "%s: at=%s is no place such as 00:03.0, which is "
-				  "bus, slot and function as lspci shows them", what, value);
+		return config_bad(p, p->line,
+				  "%s: at=%s is not a PCI address such as 00:03.0 (bus, slot and "
+				  "function, as lspci shows them)", what, value);
 	*out = (struct vm_place){ true, bus, slot, function };
 	return 0;
 }
@@ -49,8 +50,9 @@ static int set_console(struct parse *p, const struct key *k, char *value)
 		return rc;
 	p->c->serial = strcasecmp(value, "none") != 0;
 	if (p->c->serial && value[0] != '/')
-		return config_bad(p, p->line, "console is on, none, or an absolute path for what "
-				  "the guest prints there, not '%s'", value);
+		return config_bad(p, p->line,
+				  "console must be on, none, or the absolute path of a log file, "
+				  "not '%s'", value);
 	return p->c->serial ? config_keep(&p->c->console, value) : 0;
 }
 
@@ -97,13 +99,15 @@ static int set_display(struct parse *p, const struct key *k, char *value)
 	if (what != NULL && strcasecmp(what, "none") == 0 && config_word(&value) == NULL)
 		return 0;
 	if (what == NULL || strncasecmp(what, "vnc:", 4) != 0 || !vnc_ok(what + 4))
-		return config_bad(p, p->line, "%s is vnc:ADDRESS:N, as in vnc:127.0.0.1:1 for "
-				  "port 5901, or none, not '%s'", k->name,
+		return config_bad(p, p->line,
+				  "%s must be vnc:ADDRESS:N, as in vnc:127.0.0.1:1 for port "
+				  "5901, or none, not '%s'", k->name,
 				  what == NULL ? "" : what);
 	p->c->display = strdup(what + 4);
 	while (rc == 0 && (word = config_word(&value)) != NULL) {
 		if (strncasecmp(word, "at=", 3) != 0)
-			return config_bad(p, p->line, "%s: unknown word '%s': there is "
+			return config_bad(p, p->line,
+					  "%s: unknown option '%s': the only one is "
 					  "at=BUS:SLOT.FN", k->name, word);
 		rc = config_place(p, k->name, word + 3, &p->c->display_at);
 	}
@@ -145,8 +149,9 @@ static int set_firmware(struct parse *p, const struct key *k, char *value)
 	else if (strcasecmp(value, "uefi-secure") == 0)
 		value = strcpy(value, "uefi-secure");
 	else if (value[0] != '/')
-		return config_bad(p, p->line, "%s is one of bios|uefi|uefi-secure, or the absolute "
-				  "path of UEFI firmware, not '%s'", k->name, value);
+		return config_bad(p, p->line,
+				  "%s must be one of bios|uefi|uefi-secure, or the absolute path "
+				  "of UEFI firmware, not '%s'", k->name, value);
 	return config_keep(&p->c->firmware, value);
 }
 
@@ -229,8 +234,9 @@ static int check_firmware(struct parse *p)
 	if (!vm_config_uefi(c))
 		return 0;
 	if (vm_config_secure_boot(c) && vm_config_pc(c))
-		return config_bad(p, config_line_of(p, "firmware"), "firmware = uefi-secure needs "
-				  "a q35 machine, not %s: change machine, or write firmware = uefi",
+		return config_bad(p, config_line_of(p, "firmware"),
+				  "firmware = uefi-secure needs a q35 machine type, not %s: "
+				  "change machine, or write firmware = uefi",
 				  c->machine);
 	if (vm_config_secure_boot(c) && vm_config_flash(c) == NULL)
 		return config_bad(p, config_line_of(p, "firmware"), "firmware = uefi-secure needs "
@@ -238,8 +244,9 @@ static int check_firmware(struct parse *p)
 				  "of OVMF_VARS_4M.ms.fd");
 	for (char **a = c->qemu_args; a != NULL && *a != NULL; a++)
 		if (strcmp(*a, "-bios") == 0 || strcmp(*a, "--bios") == 0)
-			return config_bad(p, config_line_of(p, "firmware"), "firmware = %s, and "
-					  "-bios in qemu_arg: take one of them out", c->firmware);
+			return config_bad(p, config_line_of(p, "firmware"),
+					  "firmware = %s conflicts with -bios in qemu_arg: "
+					  "remove one of them", c->firmware);
 	return 0;
 }
 
@@ -268,8 +275,9 @@ static int check_places(struct parse *p)
 			if (u[i].at->given && u[k].at->given && u[i].at->bus == u[k].at->bus &&
 			    u[i].at->slot == u[k].at->slot &&
 			    u[i].at->function == u[k].at->function)
-				return config_bad(p, u[i].line, "%s: at=%02x:%02x.%x is the place of "
-						  "%s in line %u", u[i].what, u[i].at->bus,
+				return config_bad(p, u[i].line,
+						  "%s: at=%02x:%02x.%x is already used by %s in "
+						  "line %u", u[i].what, u[i].at->bus,
 						  u[i].at->slot, u[i].at->function, u[k].what,
 						  u[k].line);
 	return 0;

@@ -51,18 +51,19 @@ static int add_path(struct parse *p, struct said *s, const char *node,
 	while (i < VM_NODES_MAX && s->d->path_on[i] != NULL)
 		i++;
 	if (strncmp(path, "//", 2) == 0 && node_len > 0)
-		return config_bad(p, p->line, "disk: %.*s:%s is an address: "
-				  "attach it to the hosts, and name the device "
-				  "that it becomes there", (int)node_len, node,
+		return config_bad(p, p->line,
+				  "disk: %.*s:%s is a network address: attach the disk to the "
+				  "hosts, and name its block device", (int)node_len, node,
 				  path);
 	if (i > 0 && (s->node[0][0] == '\0' || node_len == 0))
-		return config_bad(p, p->line, "disk: '%s' and '%s': one path for "
-				  "both nodes, or one for each, as in "
-				  "alpha:/dev/vg0/web beta:/dev/vg1/web",
+		return config_bad(p, p->line,
+				  "disk: '%s' and '%s': give one path for both nodes, or one for "
+				  "each, as in alpha:/dev/vg0/web beta:/dev/vg1/web",
 				  s->d->path_on[i - 1], path);
 	if (i == VM_NODES_MAX)
-		return config_bad(p, p->line, "disk: '%s' is one path too many: a machine has "
-				  "%d nodes at most", path, VM_NODES_MAX);
+		return config_bad(p, p->line,
+				  "disk: '%s' is one path too many: a VM has %d nodes at most",
+				  path, VM_NODES_MAX);
 	snprintf(s->node[i], sizeof(s->node[i]), "%.*s", (int)node_len, node);
 	s->d->path_on[i] = strdup(path);
 	return s->d->path_on[i] == NULL ? -ENOMEM : 0;
@@ -101,8 +102,9 @@ static int read_format(struct parse *p, struct said *s, const char *value)
 	int i = one_of(formats, ARRAY_LEN(formats), value);
 
 	if (i < 0)
-		return config_bad(p, p->line, "disk: format is one of raw|qcow2, "
-				  "not '%s': qemu-img convert makes one of others",
+		return config_bad(p, p->line,
+				  "disk: format must be one of raw|qcow2, not '%s': convert the "
+				  "image with qemu-img convert",
 				  value);
 	if (s->format)
 		return config_bad(p, p->line, "disk: format is given twice");
@@ -116,8 +118,9 @@ static int read_bus(struct parse *p, struct said *s, const char *value)
 	int i = one_of(buses, ARRAY_LEN(buses), value);
 
 	if (i < 0)
-		return config_bad(p, p->line, "disk: bus is one of "
-				  "virtio|scsi|sata|ide|flash|tpm, not '%s'", value);
+		return config_bad(p, p->line,
+				  "disk: bus must be one of virtio|scsi|sata|ide|flash|tpm, not "
+				  "'%s'", value);
 	if (s->bus)
 		return config_bad(p, p->line, "disk: bus is given twice");
 	s->bus = true;
@@ -134,8 +137,9 @@ static int read_serial(struct parse *p, struct said *s, const char *value)
 		good = good && (isalnum((unsigned char)*c) ||
 				strchr("-_.", *c) != NULL);
 	if (!good)
-		return config_bad(p, p->line, "disk: serial is 1 to %d ASCII "
-				  "letters, digits or any of '-_.', not '%s'",
+		return config_bad(p, p->line,
+				  "disk: serial must be 1 to %d ASCII letters, digits or any of "
+				  "'-_.', not '%s'",
 				  VM_SERIAL_MAX, value);
 	if (s->d->serial[0] != '\0')
 		return config_bad(p, p->line, "disk: serial is given twice");
@@ -157,7 +161,7 @@ static int read_unit(struct parse *p, struct said *s, const char *value)
 	if (s->d->unit1 != 0)
 		return config_bad(p, p->line, "disk: unit is given twice");
 	if (parse_uint(value, 0, UNIT_MAX, &v) < 0)
-		return config_bad(p, p->line, "disk: unit is a number from 0 to %d, not '%s'",
+		return config_bad(p, p->line, "disk: unit must be a number from 0 to %d, not '%s'",
 				  UNIT_MAX, value);
 	s->d->unit1 = (unsigned int)v + 1;
 	return 0;
@@ -186,7 +190,8 @@ static int read_sector(struct parse *p, struct said *s, const char *value)
 	if (!parse_sector(logical, &d->sector_bytes) ||
 	    !parse_sector(slash == NULL ? value : slash + 1, &d->physical_sector_bytes) ||
 	    d->physical_sector_bytes < d->sector_bytes)
-		return config_bad(p, p->line, "disk: sector is a power of two from %d to %d, or a "
+		return config_bad(p, p->line,
+				  "disk: sector must be a power of two from %d to %d, or a "
 				  "logical and a larger physical size as in 512/4096, not '%s'",
 				  SECTOR_MIN, SECTOR_MAX, value);
 	if (d->physical_sector_bytes == SECTOR_MIN)
@@ -206,7 +211,8 @@ static int read_media(struct parse *p, struct said *s, const char *value)
 static int read_revert(struct parse *p, struct said *s, const char *value)
 {
 	if (!vm_name_ok(value))
-		return config_bad(p, p->line, "disk: revert is a snapshot's name of 1 to %d ASCII "
+		return config_bad(p, p->line,
+				  "disk: revert must be a snapshot's name of 1 to %d ASCII "
 				  "letters, digits or any of '-_.', not '%s'", VM_NAME_MAX, value);
 	if (s->d->revert[0] != '\0')
 		return config_bad(p, p->line, "disk: revert is given twice");
@@ -221,7 +227,7 @@ static int read_number(struct parse *p, struct said *s, const char *value)
 	if (s->d->numbered)
 		return config_bad(p, p->line, "disk: number is given twice");
 	if (parse_uint(value, 0, VM_DISKS_MAX - 1, &v) < 0)
-		return config_bad(p, p->line, "disk: number is from 0 to %d, not '%s'",
+		return config_bad(p, p->line, "disk: number must be from 0 to %d, not '%s'",
 				  VM_DISKS_MAX - 1, value);
 	s->d->numbered = true;
 	s->d->number = (int)v;
@@ -238,14 +244,16 @@ static int unknown(struct parse *p, const struct said *s, const char *word)
 	snprintf(name, sizeof(name), "%.*s", (int)strcspn(word, "="), word);
 	for (size_t i = 0; i < ARRAY_LEN(names); i++)
 		if (near_name(name, names[i]))
-			return config_bad(p, p->line, "disk: unknown word '%s': "
-					  "is it %s%s?", word, names[i],
+			return config_bad(p, p->line,
+					  "disk: unknown option '%s': did you mean %s%s?",
+					  word, names[i],
 					  i < 9 ? "=" : "");
 	if (strchr(word, '/') != NULL || s->d->path_on[0] == NULL)
-		return config_bad(p, p->line, "disk begins with an absolute path, "
-				  "not '%s'", word);
-	return config_bad(p, p->line, "disk: unknown word '%s': there are " WORDS
-			  "; a path with blanks stands in quotes", word);
+		return config_bad(p, p->line, "disk must begin with an absolute path, not '%s'",
+				  word);
+	return config_bad(p, p->line,
+			  "disk: unknown option '%s': the options are " WORDS "; put a path with "
+			  "spaces in quotes", word);
 }
 
 static int read_word(struct parse *p, struct said *s, const char *word)
@@ -333,8 +341,9 @@ static int read_disk(struct parse *p, const struct key *k, char *value, struct s
 		d->bus = VM_DISK_IDE; /* which q35 has as SATA */
 	if (rc == 0 && d->path_on[0][0] != '/' &&
 	    (!vm_disk_is_cd(d) || d->format != VM_DISK_RAW))
-		rc = config_bad(p, p->line, "disk = none is an empty CD drive: it takes "
-				"bus=sata, ide or scsi, and no other format than raw");
+		rc = config_bad(p, p->line,
+				"disk = none is an empty CD drive: it takes bus=sata, ide or "
+				"scsi, and only format=raw");
 	if (rc == 0 && d->readonly && s->d->numbered)
 		rc = config_bad(p, p->line, "disk: a readonly disk has no number");
 	d->line = p->line;
@@ -477,8 +486,9 @@ static int assign_nodes(struct parse *p, struct vm_disk *d,
 		int n = config_find_node(c, node[i]);
 
 		if (n < 0)
-			return config_bad(p, d->line, "disk: '%s' is none of the "
-					  "nodes, which are %s", node[i],
+			return config_bad(p, d->line,
+					  "disk: '%s' is not one of the nodes, which are %s",
+					  node[i],
 					  config_nodes_text(c, "", names, sizeof(names)));
 		if (found[n] != NULL)
 			twice = node[i];
@@ -489,8 +499,9 @@ static int assign_nodes(struct parse *p, struct vm_disk *d,
 	if (on < c->nodes)
 		return config_bad(p, d->line, "disk has no path on node %s", c->listed[on].name);
 	if (twice != NULL)
-		return config_bad(p, d->line, "disk has two paths on node %s: each disk has a "
-				  "line of its own", twice);
+		return config_bad(p, d->line,
+				  "disk has two paths on node %s: give each disk its own line",
+				  twice);
 	memcpy(d->path_on, found, sizeof(found));
 	return 0;
 }
@@ -504,19 +515,19 @@ static int check_twice(struct parse *p, const struct vm_disk *d, unsigned int be
 				  VM_DISKS_MAX);
 	for (const struct vm_disk *e = p->c->disk; e < p->c->disk + before; e++) {
 		if (d->number >= 0 && d->number == e->number)
-			return config_bad(p, d->line, "disk: number %d is that of line %u: give "
-					  "it a free one", d->number, e->line);
+			return config_bad(p, d->line,
+					  "disk: number %d is already used in line %u: give it a "
+					  "free one", d->number, e->line);
 		for (unsigned int n = 0; n < p->c->nodes; n++)
 			if (strcmp(vm_disk_path(d, n), vm_disk_path(e, n)) == 0 &&
 			    !(d->readonly && e->readonly))
-				return config_bad(p, d->line, "disk '%s' is the "
-						  "one of line %u: each has to "
-						  "be another", vm_disk_path(d, n),
+				return config_bad(p, d->line,
+						  "disk '%s' is already used in line %u",
+						  vm_disk_path(d, n),
 						  e->line);
 		if (d->serial[0] != '\0' && strcmp(d->serial, e->serial) == 0)
-			return config_bad(p, d->line, "disk: serial=%s is the "
-					  "one of line %u: each has to be "
-					  "another", d->serial, e->line);
+			return config_bad(p, d->line, "disk: serial=%s is already used in line %u",
+					  d->serial, e->line);
 	}
 	return 0;
 }
@@ -536,24 +547,27 @@ static int check_shared(struct parse *p)
 		if (first == NULL)
 			first = d;
 		if (d->shared != first->shared)
-			return config_bad(p, d->line, "disk: this one is%s shared, and that "
-					  "of line %u is%s: share all, or give each node "
-					  "disks of its own", d->shared ? "" : " not",
+			return config_bad(p, d->line,
+					  "disk: this one is%s shared, and the one in line %u "
+					  "is%s: share all, or give each node disks of its own",
+					  d->shared ? "" : " not",
 					  first->line, first->shared ? "" : " not");
 	}
 	c->shared = first != NULL && first->shared;
 	if (!c->shared)
 		return 0;
 	if (strcmp(c->arbiter, "witness") == 0)
-		return config_bad(p, first->line, "disk: shared needs fencing that switches a "
-				  "host off, and witnesses do not: take arbiter = operator, "
-				  "or give each node a disk of its own");
+		return config_bad(p, first->line,
+				  "disk: shared needs power fencing, which witnesses do not "
+				  "provide: use arbiter = operator, or give each node a disk of "
+				  "its own");
 	if (strcmp(c->driver, "xen") == 0)
 		return config_bad(p, first->line, "disk: shared is not supported with driver = "
 				  "xen: give each node a disk of its own");
 	if (c->durable != NULL && strcmp(c->durable, "memory") == 0)
-		return config_bad(p, first->line, "disk: shared is not for durable = memory: "
-				  "take that line out");
+		return config_bad(p, first->line,
+				  "disk: shared cannot be used with durable = memory: remove "
+				  "that line");
 	return 0;
 }
 
@@ -565,17 +579,18 @@ static int check_bus(struct parse *p, unsigned int i, unsigned int *on_bus)
 		unsigned int max;
 		const char *said;
 	} drives[] = {
-		{ VM_DISK_SATA, SATA_PORTS, "a machine has 6 SATA ports" },
-		{ VM_DISK_IDE, IDE_DRIVES, "a machine has room for 4 IDE drives" },
-		{ VM_DISK_FLASH, 1, "a machine has one flash for its variables" },
+		{ VM_DISK_SATA, SATA_PORTS, "a VM has 6 SATA ports" },
+		{ VM_DISK_IDE, IDE_DRIVES, "a VM has at most 4 IDE drives" },
+		{ VM_DISK_FLASH, 1, "a VM has one flash for its UEFI variables" },
 	};
 	struct vm_disk *d = &p->c->disk[i];
 
 	if (d->bus == VM_DISK_IDE && !vm_config_pc(p->c)) {
 		p->line = d->line;
 		if (p->disk_ide[i])
-			config_note(p, "disk: bus=ide is taken as sata: a q35 machine has no "
-				    "older one");
+			config_note(p,
+				    "disk: bus=ide is treated as sata: machine type q35 has no "
+				    "IDE controller");
 		d->bus = VM_DISK_SATA;
 	}
 	on_bus[d->bus]++;
@@ -585,18 +600,19 @@ static int check_bus(struct parse *p, unsigned int i, unsigned int *on_bus)
 	for (size_t k = 0; k < ARRAY_LEN(drives); k++)
 		if (d->bus == drives[k].bus &&
 		    (on_bus[d->bus] > drives[k].max || d->unit1 > drives[k].max))
-			return config_bad(p, d->line, "disk: %s: take bus=virtio or scsi",
+			return config_bad(p, d->line, "disk: %s: use bus=virtio or scsi",
 					  drives[k].said);
 	if (d->unit1 != 0 && (d->bus == VM_DISK_VIRTIO || !vm_bus_is_drive(d->bus)))
-		return config_bad(p, d->line, "disk: unit is for scsi, sata and ide");
+		return config_bad(p, d->line, "disk: unit is only for scsi, sata and ide");
 	if (d->at.given && d->bus != VM_DISK_VIRTIO && d->bus != VM_DISK_SCSI &&
 	    (d->bus != VM_DISK_SATA || !vm_config_pc(p->c)))
-		return config_bad(p, d->line, "disk: at is for virtio and scsi, and for sata with "
+		return config_bad(p, d->line,
+				  "disk: at is only for virtio and scsi, and for sata with "
 				  "machine = pc");
 	for (const struct vm_disk *e = p->c->disk; e < d; e++)
 		if (d->unit1 != 0 && e->bus == d->bus && e->unit1 == d->unit1)
-			return config_bad(p, d->line, "disk: unit=%u is the one of line %u: each "
-					  "has to be another", d->unit1 - 1, e->line);
+			return config_bad(p, d->line, "disk: unit=%u is already used in line %u",
+					  d->unit1 - 1, e->line);
 	return 0;
 }
 
@@ -617,7 +633,8 @@ static int check_medium(struct parse *p, struct vm_disk *d)
 	if (d->sector_bytes == 0)
 		return 0;
 	if (!vm_bus_is_drive(d->bus) || (d->readonly && d->bus != VM_DISK_VIRTIO && !d->not_cdrom))
-		return config_bad(p, d->line, "disk: sector is not for a CD-ROM, flash or TPM");
+		return config_bad(p, d->line,
+				  "disk: sector cannot be used with a CD-ROM, flash or TPM");
 	if (ata && d->sector_bytes != SECTOR_MIN)
 		return config_bad(p, d->line, "disk: sata and ide have logical sectors of 512 "
 				  "bytes: write bus=virtio or bus=scsi");
@@ -629,11 +646,13 @@ static int check_no_drive(struct parse *p, const struct vm_disk *d)
 	if (vm_bus_is_drive(d->bus))
 		return 0;
 	if (d->bus == VM_DISK_FLASH && !vm_config_uefi(p->c))
-		return config_bad(p, d->line, "disk: bus=flash has the variables of UEFI: write "
-				  "firmware = uefi too");
+		return config_bad(p, d->line,
+				  "disk: bus=flash holds UEFI variables: write firmware = uefi "
+				  "too");
 	if (d->readonly || d->format != VM_DISK_RAW || d->serial[0] != '\0')
-		return config_bad(p, d->line, "disk: with bus=%s it is a raw image that the "
-				  "guest writes to, without a serial number", buses[d->bus]);
+		return config_bad(p, d->line,
+				  "disk: bus=%s needs a writable raw image without a serial "
+				  "number", buses[d->bus]);
 	return 0;
 }
 
@@ -647,8 +666,9 @@ static int check_new_disk(struct parse *p)
 		rc = check_twice(p, d, p->c->disks);
 	config_point_disks(p->c);
 	if (rc == 0 && d->shared != p->c->shared)
-		return config_bad(p, d->line, "a disk that is attached is shared if the VM's other "
-				  "disks are, and not otherwise");
+		return config_bad(p, d->line,
+				  "an attached disk must be shared if, and only if, the VM's "
+				  "other disks are");
 	return rc;
 }
 
@@ -659,7 +679,8 @@ static int check_no_gaps(struct parse *p)
 
 	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++)
 		if (d->number >= (int)c->stored)
-			return config_bad(p, d->line, "disk: with driver = xen, numbers have no gaps");
+			return config_bad(p, d->line,
+					  "disk: with driver = xen, numbers must have no gaps");
 	return 0;
 }
 
@@ -691,8 +712,8 @@ int config_check_disks(struct parse *p)
 	/* run_dir/NAME.store */
 	if (rc == 0 && (c->stored > 0 || vm_config_new_disk(c) != NULL) &&
 	    strlen(c->run_dir) + strlen(c->name) + 7 > SOCKET_PATH_MAX)
-		rc = config_bad(p, config_line_of(p, "run_dir"), "run_dir is too "
-				"long for the sockets of the disks: at most %zu "
+		rc = config_bad(p, config_line_of(p, "run_dir"),
+				"run_dir is too long for the disk store's sockets: at most %zu "
 				"bytes", SOCKET_PATH_MAX - 7 - strlen(c->name));
 	return rc;
 }

@@ -14,7 +14,7 @@ static int set_guest_agent(struct parse *p, const struct key *k, char *value)
 
 	p->c->guest_agent = what != NULL && strcasecmp(what, "on") == 0;
 	if (!p->c->guest_agent && (what == NULL || strcasecmp(what, "off") != 0))
-		return config_bad(p, p->line, "%s is on or off, not '%s'", k->name,
+		return config_bad(p, p->line, "%s must be on or off, not '%s'", k->name,
 				  what == NULL ? "" : what);
 	while (rc == 0 && (word = config_word(&value)) != NULL) {
 		if (!p->c->guest_agent || p->c->guest_agent_at.given ||

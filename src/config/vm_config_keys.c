@@ -139,7 +139,7 @@ static int unknown(struct parse *p, const char *name)
 	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
 		if (near_name(name, keys[i].name))
 			return config_bad(p, p->line,
-					  "unknown key '%s': is it %s?", name,
+					  "unknown key '%s': did you mean %s?", name,
 					  keys[i].name);
 	return config_bad(p, p->line, "unknown key '%s'", name);
 }
@@ -151,15 +151,14 @@ int config_meant(struct parse *p, const struct key *k, char **value)
 	*value = config_uncomment(*value);
 	rc = config_unquote(value);
 	if (rc < 0)
-		return config_bad(p, p->line, "%s: the quote in %s has no "
-				  "partner: take it out", k->name, *value);
+		return config_bad(p, p->line, "%s: the quote in %s is unmatched: remove it",
+				  k->name, *value);
 	if (rc > 0)
 		config_note(p, "the quotes around %s are not part of %s",
 			    *value, k->name);
 	if (**value == '\0')
 		return config_bad(p, p->line, "%s has no value%s", k->name,
-				  k->required ? "" : ": take the line out to "
-						     "have the default");
+				  k->required ? "" : ": remove the line to use the default");
 	return 0;
 }
 

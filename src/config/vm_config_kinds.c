@@ -80,13 +80,14 @@ static int set_append(struct parse *p, const struct key *k, char *value)
 	text = config_uncomment(copy);
 	len = (size_t)(text - copy) + strlen(text);
 	if (value[len] != '\0')
-		config_note(p, "%s has '%s' to its end, which is no comment "
-			    "there: give a comment a line of its own", k->name,
+		config_note(p,
+			    "%s includes '%s', which is not treated as a comment: put a comment "
+			    "on its own line", k->name,
 			    value + len + strspn(value + len, " \t"));
 	if (config_unquote(&text) != 0)
-		config_note(p, "%s has its quotes from the file, and the "
-			    "guest's kernel gets them: take them out, unless "
-			    "they are meant for it", k->name);
+		config_note(p,
+			    "%s is passed to the guest's kernel with its quotes: remove them, "
+			    "unless they are intended", k->name);
 	return set_string(p, k, value);
 }
 
@@ -129,8 +130,8 @@ static int set_ifname(struct parse *p, const struct key *k, char *value)
 {
 	if (!ifname_ok(value))
 		return config_bad(p, p->line,
-				  "%s '%s' is not a name for a network "
-				  "interface (at most 15 bytes, no '/')",
+				  "%s '%s' is not a valid network interface name (at most 15 "
+				  "bytes, no '/')",
 				  k->name, value);
 	return set_string(p, k, value);
 }
@@ -158,9 +159,10 @@ static int set_machine(struct parse *p, const struct key *k, char *value)
 		c++;
 	}
 	if (*c != '\0' || c - value >= VM_MACHINE_BYTES || !is_machine(value))
-		return config_bad(p, p->line, "%s is q35, pc or one of their "
-				  "versions, such as pc-q35-7.2 (qemu-system-"
-				  "x86_64 -machine help lists them), not '%s'",
+		return config_bad(p, p->line,
+				  "%s must be q35, pc or one of their versions, such as "
+				  "pc-q35-7.2 (qemu-system-x86_64 -machine help lists them), not "
+				  "'%s'",
 				  k->name, value);
 	return set_string(p, k, value);
 }
@@ -169,11 +171,13 @@ static int set_machine(struct parse *p, const struct key *k, char *value)
 static int set_cpu(struct parse *p, const struct key *k, char *value)
 {
 	if (value[strspn(value, "0123456789")] == '\0')
-		return config_bad(p, p->line, "cpu is a model: write cpus = %s for the number",
+		return config_bad(p, p->line,
+				  "cpu names a CPU model: write cpus = %s for the number of vCPUs",
 				  value);
 	if (!qemu_arg_is_cpu(value))
-		return config_bad(p, p->line, "cpu is host or a model, and then features after "
-				  "commas, without spaces, such as Haswell-v4,pcid=off; not '%s'",
+		return config_bad(p, p->line,
+				  "cpu must be host or a model, and then features after commas, "
+				  "without spaces, such as Haswell-v4,pcid=off; not '%s'",
 				  value);
 	return set_string(p, k, value);
 }
@@ -198,7 +202,7 @@ static int choose(const char *choices, const char *value, char word[32])
 
 static int bad_choice(struct parse *p, const struct key *k, const char *value)
 {
-	return config_bad(p, p->line, "%s is one of %.*s, not '%s'", k->name,
+	return config_bad(p, p->line, "%s must be one of %.*s, not '%s'", k->name,
 			  (int)strlen(k->choices) - 2, k->choices + 1, value);
 }
 
@@ -220,7 +224,7 @@ static int set_accel(struct parse *p, const struct key *k, char *value)
 
 	if (i < 0)
 		return config_bad(p, p->line,
-				  "accel is one of auto|kvm|tcg, not '%s'",
+				  "accel must be one of auto|kvm|tcg, not '%s'",
 				  value);
 	*(enum vm_accel *)member(p, k) = (enum vm_accel)i;
 	return 0;
@@ -242,8 +246,9 @@ static int set_compression(struct parse *p, const struct key *k, char *value)
 
 	if (choose("|" COMPRESSION_NAMES "|", value, word) < 0 ||
 	    compression_from_str(word, member(p, k)) < 0)
-		return config_bad(p, p->line, "compression is one of "
-				  COMPRESSION_NAMES ", not '%s'", value);
+		return config_bad(p, p->line,
+				  "compression must be one of " COMPRESSION_NAMES ", not '%s'",
+				  value);
 	return 0;
 }
 
@@ -286,8 +291,7 @@ static int set_u32(struct parse *p, const struct key *k, char *value)
 
 	if (parse_uint(value, k->min, k->max, &v) < 0)
 		return config_bad(p, p->line,
-				  "%s is a number from %llu to %llu, not "
-				  "'%s'",
+				  "%s must be a number from %llu to %llu, not '%s'",
 				  k->name, (unsigned long long)k->min,
 				  (unsigned long long)k->max, value);
 	*(uint32_t *)member(p, k) = (uint32_t)v;
@@ -310,7 +314,7 @@ static int set_time(struct parse *p, const struct key *k, char *value)
 
 	if (parse_ms(value, min, max, member(p, k)) < 0)
 		return config_bad(p, p->line,
-				  "%s is a time from %ums to %ums, not '%s'%s",
+				  "%s must be a time from %ums to %ums, not '%s'%s",
 				  k->name, min, max, value,
 				  time_hint(value, min, max, hint));
 	return 0;
@@ -358,7 +362,7 @@ static int set_size(struct parse *p, const struct key *k, char *value)
 
 	if (parse_bytes(value, &v) < 0 || v < k->min || v > k->max)
 		return config_bad(p, p->line,
-				  "%s is a size from %s to %s, not '%s'%s",
+				  "%s must be a size from %s to %s, not '%s'%s",
 				  k->name, size_str(k->min, lo),
 				  size_str(k->max, hi), value,
 				  size_hint(value, k->min, k->max, hint));

@@ -31,8 +31,8 @@ static int set_name(struct parse *p, const struct key *k, char *value)
 	base = base == NULL ? p->path : base + 1;
 	if (strncmp(base, value, len) != 0 || strcmp(base + len, ".conf") != 0)
 		return config_bad(p, p->line,
-				  "name '%s' does not fit the file, which "
-				  "would have to be %s.conf",
+				  "name '%s' does not match the file name, which would have to "
+				  "be %s.conf",
 				  value, value);
 	memcpy(p->c->name, value, len + 1);
 	return 0;
@@ -91,8 +91,8 @@ static int set_witness(struct parse *p, const struct key *k, char *value)
 	if (!vm_name_ok(name) || !url_ok(url) || config_word(&value) != NULL ||
 	    strlen(url) >= sizeof(w->url))
 		return config_bad(p, p->line,
-				  "%s is NAME http://ADDRESS:PORT (or https:), "
-				  "not '%s %.64s'",
+				  "%s must be NAME http://ADDRESS:PORT (or https:), not '%s "
+				  "%.64s'",
 				  k->name, name, url);
 	strcpy(w->name, name);
 	strcpy(w->url, url);
@@ -117,7 +117,7 @@ static int add_word(struct parse *p, const struct key *k, char ***list,
 	char **words = *list;
 
 	if (*n >= WORDS_MAX)
-		return config_bad(p, p->line, "more than %d words in %s",
+		return config_bad(p, p->line, "more than %d arguments in %s",
 				  WORDS_MAX, k->name);
 	words = realloc(words, (*n + 2) * sizeof(*words));
 	if (words == NULL)
@@ -140,15 +140,14 @@ static int set_command(struct parse *p, const struct key *k, char *value)
 		return rc;
 	if (value[0] != '/')
 		return config_bad(p, p->line,
-				  "%s begins with the absolute path of a "
-				  "program, not '%s'",
+				  "%s must begin with the absolute path of a program, not '%s'",
 				  k->name, value);
 	for (char *w = strtok_r(value, " \t", &save); w != NULL && rc == 0;
 	     w = strtok_r(NULL, " \t", &save)) {
 		if (strcmp(w, "#") == 0 || w[0] == '"' || w[0] == '\'')
-			config_note(p, "the program of %s gets the word %s as "
-				    "it stands: there is no shell, and no "
-				    "comment behind it", k->name, w);
+			config_note(p,
+				    "the program of %s gets the argument %s literally: quotes "
+				    "and comments are not interpreted", k->name, w);
 		rc = add_word(p, k, &p->c->on_change, &n, w);
 	}
 	return rc;

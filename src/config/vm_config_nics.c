@@ -24,8 +24,9 @@ static const char *const models[] = { "virtio", "e1000e", "e1000", "rtl8139" };
 static int read_bridge(struct parse *p, struct vm_nic *n, const char *value)
 {
 	if (!ifname_ok(value))
-		return config_bad(p, p->line, "nic: bridge '%s' is not a name for a network "
-				  "interface (at most 15 bytes, no '/')", value);
+		return config_bad(p, p->line,
+				  "nic: bridge '%s' is not a valid network interface name (at "
+				  "most 15 bytes, no '/')", value);
 	strcpy(n->bridge, value);
 	return 0;
 }
@@ -35,7 +36,8 @@ static int read_vlan(struct parse *p, struct vm_nic *n, const char *value)
 	uint64_t v;
 
 	if (parse_uint(value, 1, 4094, &v) < 0)
-		return config_bad(p, p->line, "nic: vlan is a number from 1 to 4094, not '%s'",
+		return config_bad(p, p->line,
+				  "nic: vlan must be a number from 1 to 4094, not '%s'",
 				  value);
 	n->vlan = (unsigned int)v;
 	return 0;
@@ -57,8 +59,8 @@ static int read_model(struct parse *p, struct vm_nic *n, const char *value)
 			return 0;
 		}
 	}
-	return config_bad(p, p->line, "nic: model is one of virtio|e1000e|e1000|rtl8139, not "
-			  "'%s'", value);
+	return config_bad(p, p->line,
+			  "nic: model must be one of virtio|e1000e|e1000|rtl8139, not '%s'", value);
 }
 
 static int read_at(struct parse *p, struct vm_nic *n, const char *value)
@@ -81,9 +83,10 @@ static int unknown(struct parse *p, const char *word)
 	snprintf(name, sizeof(name), "%.*s=", (int)strcspn(word, "="), word);
 	for (size_t i = 0; i < ARRAY_LEN(words); i++)
 		if (near_name(name, words[i].name))
-			return config_bad(p, p->line, "nic: unknown word '%s': is it %s?", word,
+			return config_bad(p, p->line, "nic: unknown option '%s': did you mean %s?",
+					  word,
 					  words[i].name);
-	return config_bad(p, p->line, "nic: unknown word '%s': there are " WORDS, word);
+	return config_bad(p, p->line, "nic: unknown option '%s': the options are " WORDS, word);
 }
 
 /* `seen`: a bit for each of words[]. */
@@ -116,8 +119,9 @@ static int set_nic(struct parse *p, const struct key *k, char *value)
 		return 0;
 	}
 	if (tap == NULL || !ifname_ok(tap) || strchr(tap, '=') != NULL)
-		return config_bad(p, p->line, "%s begins with the name of the TAP interface (at "
-				  "most 15 bytes), as in web0 bridge=br0, not '%s'", k->name,
+		return config_bad(p, p->line,
+				  "%s must begin with the name of the TAP interface (at most 15 "
+				  "bytes), as in web0 bridge=br0, not '%s'", k->name,
 				  tap == NULL ? "" : tap);
 	strcpy(n->tap, tap);
 	n->line = p->line;
@@ -165,18 +169,19 @@ static int take_older(struct parse *p)
 	struct vm_nic *n = &c->nic[0];
 
 	if (c->tap == NULL && c->bridge != NULL)
-		return config_bad(p, config_line_of(p, "bridge"), "bridge without tap");
+		return config_bad(p, config_line_of(p, "bridge"), "bridge needs tap");
 	if (c->tap == NULL && config_given(p, "mac") && c->nics > 0)
-		return config_bad(p, config_line_of(p, "mac"), "mac is for tap: write mac=%s "
-				  "behind the card of line %u", c->mac, n->line);
+		return config_bad(p, config_line_of(p, "mac"),
+				  "mac is only for tap: add mac=%s to the NIC in line %u",
+				  c->mac, n->line);
 	if (c->tap == NULL)
 		return 0;
 	if (c->bridge != NULL && strcmp(c->bridge, c->tap) == 0)
 		return config_bad(p, config_line_of(p, "bridge"), "tap and bridge are both called "
 				  "'%s'", c->tap);
 	if (c->nics == VM_NICS_MAX)
-		return config_bad(p, config_line_of(p, "tap"), "tap is one network card more than "
-				  "%d", VM_NICS_MAX);
+		return config_bad(p, config_line_of(p, "tap"), "tap exceeds the limit of %d NICs",
+				  VM_NICS_MAX);
 	memmove(n + 1, n, c->nics * sizeof(*n));
 	memset(n, 0, sizeof(*n));
 	strcpy(n->tap, c->tap);
@@ -201,17 +206,18 @@ static int check_one(struct parse *p, unsigned int i)
 	const struct vm_nic *n = &p->c->nic[i];
 
 	if (strcmp(n->tap, n->bridge) == 0)
-		return config_bad(p, n->line, "nic: card and bridge are both called '%s'", n->tap);
+		return config_bad(p, n->line, "nic: tap and bridge are both called '%s'", n->tap);
 	if (n->vlan != 0 && n->bridge[0] == '\0')
-		return config_bad(p, n->line, "nic: vlan=%u is a port's of a bridge: name the "
-				  "bridge too", n->vlan);
+		return config_bad(p, n->line,
+				  "nic: vlan=%u applies to a bridge port: name the bridge too",
+				  n->vlan);
 	for (const struct vm_nic *o = p->c->nic; o < n; o++) {
 		if (strcmp(o->tap, n->tap) == 0)
-			return config_bad(p, n->line, "nic: '%s' is the card of line %u: each has "
-					  "to be another", n->tap, o->line);
+			return config_bad(p, n->line, "nic: '%s' is already used in line %u",
+					  n->tap, o->line);
 		if (strcasecmp(o->mac, n->mac) == 0)
-			return config_bad(p, n->line, "nic: mac=%s is the one of line %u: each has "
-					  "to be another", n->mac, o->line);
+			return config_bad(p, n->line, "nic: mac=%s is already used in line %u",
+					  n->mac, o->line);
 	}
 	return 0;
 }
@@ -222,15 +228,16 @@ int config_check_nics(struct parse *p)
 	int rc = take_older(p);
 
 	if (rc == 0 && c->no_nic && c->nics > 0)
-		rc = config_bad(p, config_line_of(p, "nic"), "nic = none, and the card of line %u: "
-				"take one of them out", c->nic[0].line);
+		rc = config_bad(p, config_line_of(p, "nic"),
+				"nic = none conflicts with the NIC in line %u: remove one of them",
+				c->nic[0].line);
 	for (unsigned int i = 0; i < c->nics && rc == 0; i++) {
 		if (c->nic[i].mac[0] == '\0')
 			make_mac(c, i, c->nic[i].mac);
 		rc = check_one(p, i);
 	}
 	if (rc == 0 && c->nics == 0 && !c->no_nic && strcmp(c->driver, "qemu") == 0)
-		rc = config_bad(p, p->line, "key 'nic' is missing: nic = web0 bridge=br0, or "
-				"nic = none");
+		rc = config_bad(p, p->line,
+				"key 'nic' is missing: write nic = web0 bridge=br0, or nic = none");
 	return rc;
 }

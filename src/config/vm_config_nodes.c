@@ -41,7 +41,7 @@ static int set_node(struct parse *p, const struct key *k, char *value)
 
 	if (address == NULL || !vm_name_ok(name) || config_word(&value) != NULL)
 		return config_bad(p, p->line,
-				  "%s is NAME ADDRESS:PORT, not '%s%s%s'",
+				  "%s must be NAME ADDRESS:PORT, not '%s%s%s'",
 				  k->name, name, address == NULL ? "" : " ",
 				  address == NULL ? "" : address);
 	if (parse_address(address, n) < 0)
@@ -74,8 +74,8 @@ static int set_pair(struct parse *p, const struct key *k, char *value)
 
 	if (b == NULL || !vm_name_ok(a) || !vm_name_ok(b) || config_word(&value) != NULL ||
 	    strcmp(a, b) == 0)
-		return config_bad(p, p->line, "%s has the names of two nodes, as in %s = alpha "
-				  "beta", k->name, k->name);
+		return config_bad(p, p->line, "%s must name two nodes, as in %s = alpha beta",
+				  k->name, k->name);
 	strcpy(p->pair[0], a);
 	strcpy(p->pair[1], b);
 	return 0;
@@ -96,7 +96,8 @@ static int set_source(struct parse *p, const struct key *k, char *value)
 	char *name = config_word(&value);
 
 	if (name == NULL || !vm_name_ok(name) || config_word(&value) != NULL)
-		return config_bad(p, p->line, "%s is the name of one node, as in %s = alpha", k->name,
+		return config_bad(p, p->line, "%s must be the name of one node, as in %s = alpha",
+				  k->name,
 				  k->name);
 	return config_keep(&p->c->source, name);
 }
@@ -159,8 +160,9 @@ static int choose_pair(struct parse *p)
 		int n = config_find_node(c, p->pair[i]);
 
 		if (n < 0)
-			return config_bad(p, config_line_of(p, "pair"), "pair: '%s' is none of "
-					  "the nodes, which are %s", p->pair[i],
+			return config_bad(p, config_line_of(p, "pair"),
+					  "pair: '%s' is not one of the nodes, which are %s",
+					  p->pair[i],
 					  config_nodes_text(c, "", names, sizeof(names)));
 		at[i] = (unsigned int)n;
 	}
@@ -189,8 +191,9 @@ int vm_config_self(struct vm_config *c, const char *name, char *err,
 			return c->self = i;
 	}
 	if (at >= 0)
-		return set_err(err, err_bytes, -ENOENT, "%s: %s is between %s and %s now, and "
-			       "not on %s", c->path, c->name, c->node[0].name, c->node[1].name,
+		return set_err(err, err_bytes, -ENOENT,
+			       "%s: %s is replicated between %s and %s now, not on %s",
+			       c->path, c->name, c->node[0].name, c->node[1].name,
 			       name);
 	return set_err(err, err_bytes, -ENOENT,
 		       "%s: this node is called '%s', but the nodes of %s are "
@@ -205,8 +208,9 @@ int vm_config_set_peer(struct vm_config *c, const char *name, char *err, size_t 
 	int at = config_find_node(c, name);
 
 	if (at < 0 || strcmp(name, c->node[c->self].name) == 0)
-		return set_err(err, err_bytes, -ENOENT, "'%s' is no other node of %s: remusd was "
-			       "started with %s", name, c->name,
+		return set_err(err, err_bytes, -ENOENT,
+			       "'%s' is not another node of %s: remusd was started with %s",
+			       name, c->name,
 			       config_nodes_text(c, "", names, sizeof(names)));
 	c->node[!c->self] = c->listed[at];
 	config_point_disks(c);
@@ -239,8 +243,8 @@ static int check_ports(struct parse *p)
 		while (*colon != ':')
 			colon--;
 		return config_bad(p, p->node_line[i],
-				  "node %s: a port or a part of the address? "
-				  "Write %.*s]%.*s, or %s", n[i].name,
+				  "node %s: the last number may be a port or part of the "
+				  "address: write %.*s]%.*s, or %s", n[i].name,
 				  (int)(colon - n[i].address), n[i].address,
 				  (int)strcspn(colon, "]"), colon,
 				  n[i].address);
@@ -269,8 +273,9 @@ static int check_source(struct parse *p)
 
 	if (c->source == NULL || config_find_node(c, c->source) >= 0)
 		return 0;
-	return config_bad(p, config_line_of(p, "source"), "source: '%s' is none of the nodes, which "
-			  "are %s; remove the line once the guest has run", c->source,
+	return config_bad(p, config_line_of(p, "source"),
+			  "source: '%s' is not one of the nodes, which are %s; remove the line "
+			  "once the guest has run", c->source,
 			  config_nodes_text(c, "", names, sizeof(names)));
 }
 

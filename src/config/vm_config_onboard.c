@@ -29,8 +29,8 @@ static int set_onboard(struct parse *p, const struct key *k, char *value)
 	while ((word = config_word(&value)) != NULL) {
 		if (bit_of(word) == 0)
 			return config_bad(p, p->line,
-					  "%s is all, none, or a list such as 'sata smbus ps2 hpet "
-					  "vmport', not '%s'",
+					  "%s must be all, none, or a list such as 'sata smbus "
+					  "ps2 hpet vmport', not '%s'",
 					  k->name, word);
 		p->c->onboard_off &= ~bit_of(word);
 	}

@@ -34,8 +34,7 @@ static int set_every(struct parse *p, const struct key *k, char *value)
 			return 0;
 		}
 	return config_bad(p, p->line,
-			  "%s is off, or a time up to 366d such as 7d, 12h or 30m, "
-			  "not '%s'",
+			  "%s must be off, or a time up to 366d such as 7d, 12h or 30m, not '%s'",
 			  k->name, value);
 }
 
@@ -64,8 +63,7 @@ static int set_rate(struct parse *p, const struct key *k, char *value)
 	    (parse_bytes(value, rate) == 0 && *rate >= RATE_MIN && *rate <= RATE_MAX))
 		return 0;
 	return config_bad(p, p->line,
-			  "%s is unlimited, or bytes a second from 1M to 1024G, not "
-			  "'%s'%s",
+			  "%s must be unlimited, or bytes per second from 1M to 1024G, not '%s'%s",
 			  k->name, value, size_hint(value, RATE_MIN, RATE_MAX, hint));
 }
 

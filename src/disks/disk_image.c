@@ -347,7 +347,8 @@ int disk_image_make_room(const struct vm_disk *d, const char *path, char *err, s
 	if (d->readonly || d->format != VM_DISK_QCOW2 || disk_image_look(path, &image) < 0 ||
 	    image.device || image.room <= image.bytes || truncate(path, (off_t)image.room) == 0)
 		return 0;
-	return set_err(err, err_bytes, -errno, "%s: no room for a qcow2 image that grows: %s", path,
+	return set_err(err, err_bytes, -errno,
+		       "%s: cannot reserve space for the qcow2 image to grow: %s", path,
 		       strerror(errno));
 }
 
@@ -371,15 +372,15 @@ static void say_too_small(const struct disk_image *i, char *why, size_t why_byte
 	const char *beside = "", *or_else = "";
 
 	if (i->snapshots > 0) {
-		beside = " beside its internal snapshots";
+		beside = " besides its internal snapshots";
 		or_else = ", or delete the snapshots (qemu-img snapshot -d)";
 	} else if (i->compressed) {
-		beside = " beside its compressed clusters";
-		or_else = ", or unpack it (qemu-img convert -O qcow2)";
+		beside = " besides its compressed clusters";
+		or_else = ", or decompress it (qemu-img convert -O qcow2)";
 	}
 	snprintf(why, why_bytes,
-		 "has no room for all that the guest may write%s: enlarge the "
-		 "%s to %" PRIu64 "M on both nodes (%s)%s",
+		 "is too small for all that the guest may write%s: enlarge the %s to "
+		 "%" PRIu64 "M on both nodes (%s)%s",
 		 beside, i->device ? "device" : "file", i->needs / MIB,
 		 i->device ? "lvextend" : "truncate -s", or_else);
 }
@@ -388,13 +389,13 @@ static void say_too_small(const struct disk_image *i, char *why, size_t why_byte
 static const char *flaw(const struct vm_disk *d, const struct disk_image *i)
 {
 	if (d->format == VM_DISK_RAW)
-		return i->qcow2 ? "is a qcow2 image: write format=qcow2 behind it" : NULL;
+		return i->qcow2 ? "is a qcow2 image: add format=qcow2 to its line" : NULL;
 	if (!i->qcow2 && d->readonly)
-		return "is no qcow2 image: take format=qcow2 out";
+		return "is not a qcow2 image: remove format=qcow2";
 	if (!i->qcow2)
 		return i->blank ? NULL :
-				  "is no qcow2 image: take format=qcow2 out, or make one; "
-				  "the backup's may also be blank";
+				  "is not a qcow2 image: remove format=qcow2, or create an "
+				  "image; the backup's may also be blank";
 	if (i->guest_bytes == 0)
 		return "has an invalid qcow2 header: see 'qemu-img check', or restore the image";
 	if (i->encrypted)
@@ -442,8 +443,8 @@ int disk_images_bootable(const struct vm_config *c, char *err, size_t err_bytes)
 			return set_err(err, err_bytes, -EMEDIUMTYPE, "disk %s %s", path, why);
 		if (i.blank && d->format == VM_DISK_QCOW2)
 			return set_err(err, err_bytes, -ENODATA,
-				       "disk %s is blank, and no qcow2 "
-				       "image: start %s on the node that has the image",
+				       "disk %s is blank, not a qcow2 image: start %s on the "
+				       "node that has the image",
 				       path, c->name);
 	}
 	return 0;

@@ -211,7 +211,7 @@ static struct wait *ask(struct disks *d, struct store_ask *whom, const char *lin
 		return NULL;
 	w = calloc(1, sizeof(*w));
 	if (w == NULL) {
-		qb_log(LOG_CRIT, "%s: no memory to wait for the store", d->cfg->name);
+		qb_log(LOG_CRIT, "%s: cannot wait for the disk store: out of memory", d->cfg->name);
 		return NULL;
 	}
 	*w = (struct wait){ .next = d->waits, .here = &d->waits, .done = done,
@@ -256,7 +256,7 @@ static void on_committed(void *ctx, int rc, uint64_t epoch, const char *why)
 	struct disks *d = ctx;
 
 	if (rc < 0)
-		qb_log(LOG_ERR, "%s: the store does not commit epoch %" PRIu64 ": %s",
+		qb_log(LOG_ERR, "%s: the disk store cannot commit epoch %" PRIu64 ": %s",
 		       d->cfg->name, epoch, why);
 }
 
@@ -291,7 +291,7 @@ static void on_through(void *ctx, int rc, const char *text)
 		return;
 	}
 	if (rc < 0) {
-		qb_log(LOG_ERR, "%s: held writes cannot go to the disks, and wait: %s",
+		qb_log(LOG_ERR, "%s: cannot write the held writes to the disks yet: %s",
 		       d->cfg->name, text);
 	} else {
 		d->writes = WRITES_THROUGH;
@@ -340,7 +340,8 @@ static void on_rested(void *ctx, int rc, uint64_t epoch, const char *why)
 
 	(void)epoch;
 	if (rc < 0)
-		qb_log(LOG_ERR, "%s: cannot record the disks as they are left, so a change by another "
+		qb_log(LOG_ERR,
+		       "%s: cannot record the final state of the disks, so a change by another "
 		       "program may go unnoticed until they are verified: %s", d->cfg->name, why);
 	d->settled(d->settled_ctx);
 }
@@ -351,7 +352,7 @@ static void on_left(void *ctx, int rc, uint64_t epoch, const char *why)
 
 	(void)epoch;
 	if (rc < 0)
-		qb_log(LOG_ERR, "%s: what the guest wrote last is not on the disks: %s",
+		qb_log(LOG_ERR, "%s: the guest's last writes are not on the disks: %s",
 		       d->cfg->name, why);
 	d->writes = WRITES_TAKEN;
 	d->settled(d->settled_ctx);
@@ -385,8 +386,9 @@ static void on_settled(void *ctx, int rc, uint64_t epoch, const char *why)
 	if (rc == 0 && ask(d, d->ask, "rest", 0, on_rested, d) != NULL)
 		return;
 	if (rc < 0)
-		qb_log(LOG_ERR, "%s: what the guest wrote last is in the journal, and "
-		       "not on the disks: %s", d->cfg->name, why);
+		qb_log(LOG_ERR,
+		       "%s: the guest's last writes are in the journal, and not on the disks: %s",
+		       d->cfg->name, why);
 	d->settled(d->settled_ctx);
 }
 

@@ -73,7 +73,7 @@ static void on_status(void *ctx, int rc, const char *text)
 	if (d->fresh > 0)
 		d->fresh--;
 	if (rc < 0) {
-		qb_log(LOG_ERR, "%s: the store tells no status: %s", d->cfg->name, text);
+		qb_log(LOG_ERR, "%s: cannot get the disk store's status: %s", d->cfg->name, text);
 		return;
 	}
 	d->status = (struct disks_status){
@@ -123,7 +123,7 @@ static void on_pulse(void *ctx, int rc, const char *text)
 
 	d->disk_hangs = rc == 0 && strtoull(word(text, "disk_ms"), NULL, 10) > DISK_HANGS_MS;
 	if (d->disk_hangs && d->events->spare(d->ctx))
-		disks_gone(d, "a disk does not answer");
+		disks_gone(d, "a disk does not respond");
 }
 
 static bool hangs(const struct disks *d)
@@ -139,7 +139,7 @@ void disks_watch(void *data)
 
 	d->look_armed = false;
 	if (hangs(d)) {
-		disks_gone(d, "it does not answer");
+		disks_gone(d, "it does not respond");
 		return;
 	}
 	if (store_ask_waits_ns(d->pulse) == 0)
@@ -156,7 +156,7 @@ void disks_status(const struct disks *d, struct disks_status *out)
 {
 	*out = d->status;
 	out->failing |= d->disk_hangs;
-	out->why = d->disk_hangs ? "a disk here does not answer" : d->why;
+	out->why = d->disk_hangs ? "a disk here does not respond" : d->why;
 }
 
 const struct disk_summary *disks_summary(const struct disks *d)

@@ -143,9 +143,9 @@ static int begin(struct talk *t, char *err, size_t err_bytes)
 	if (rc == 0)
 		return 0;
 	return set_err(err, err_bytes, rc, rc == -ENOENT ?
-		       "the kernel has no module nbd: say 'modprobe nbd', and write nbd "
-		       "into /etc/modules-load.d/remus.conf" :
-		       "the kernel does not answer about nbd: %s", strerror(-rc));
+		       "the kernel module nbd is not loaded: run 'modprobe nbd', and add nbd to "
+		       "/etc/modules-load.d/remus.conf" :
+		       "cannot query the kernel's nbd driver: %s", strerror(-rc));
 }
 
 static void end(struct talk *t)
@@ -231,7 +231,8 @@ int nbd_device_attach(const char *socket, const char *export, const char *link, 
 	if (rc == 0 && reconnect(&t, index_of(link), &e, link) < 0) {
 		rc = connect_new(&t, &e, link);
 		if (rc < 0)
-			set_err(err, err_bytes, rc, "no block device for %s: %s", export,
+			set_err(err, err_bytes, rc, "cannot create a block device for %s: %s",
+				export,
 				strerror(-rc));
 	}
 	end(&t);

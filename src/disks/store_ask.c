@@ -63,7 +63,7 @@ static bool take_line(struct store_ask *a, char *line)
 
 	if (a->count == 0 || (strncmp(line, "ok", 2) != 0 &&
 			      strncmp(line, "error", 5) != 0)) {
-		is_lost(a, "the store says what nobody asked for");
+		is_lost(a, "the disk store sent an unexpected message");
 		return false;
 	}
 	if (line[0] == 'e')
@@ -109,7 +109,7 @@ static int32_t on_fd(int32_t fd, int32_t revents, void *data)
 			return 0;
 	}
 	if (a->in_bytes == sizeof(a->in))
-		is_lost(a, "the store's answer has no end");
+		is_lost(a, "the store's reply is too long");
 	return 0;
 }
 

@@ -64,12 +64,13 @@ static bool in_path(const char *program)
 int store_process_look(char *err, size_t err_bytes)
 {
 	if (!in_path("nbdkit"))
-		return set_err(err, err_bytes, -ENOENT, "a guest with disks needs "
-			       "nbdkit, which is not here: install the package "
-			       "nbdkit");
+		return set_err(err, err_bytes, -ENOENT,
+			       "a VM with disks needs nbdkit, which is missing: install the "
+			       "package nbdkit");
 	if (access(plugin(), R_OK) < 0)
-		return set_err(err, err_bytes, -ENOENT, "a guest with disks needs "
-			       "%s: %s: remus-ha was built without remus-store",
+		return set_err(err, err_bytes, -ENOENT,
+			       "a VM with disks needs %s: %s: remus-ha was built without "
+			       "remus-store",
 			       plugin(), strerror(errno));
 	return 0;
 }
@@ -253,7 +254,7 @@ int store_process_start(struct store_process **out,
 	char *argv[WORDS_MAX] = { NULL }, log[PATH_MAX], state[PATH_MAX];
 	struct child_start c = {
 		.loop = s->loop,
-		.what = "the store of the disks",
+		.what = "the disk store",
 		.argv = argv,
 		.log = log,
 		.idle_words = idle_words,

@@ -24,8 +24,9 @@ static void broken(const struct env *env, const char *call, const char *is)
 		abort();
 	}
 	if (!said)
-		qb_log(LOG_ERR, "%s: a mistake of remusd's: %s was called, and "
-		       "it is %s; please report it", env->cfg->name, call, is);
+		qb_log(LOG_ERR,
+		       "%s: internal error: %s was called, and it is %s; please report it",
+		       env->cfg->name, call, is);
 	said = true;
 }
 
@@ -141,7 +142,8 @@ int driver_next_tracker(struct env *env, char *err, size_t err_bytes)
 {
 	guest_has_to_be(env, LIVES, "next_tracker");
 	if (env->dops->next_tracker == NULL)
-		return set_err(err, err_bytes, -ENOENT, "driver %s has no other", env->dops->name);
+		return set_err(err, err_bytes, -ENOENT, "driver %s has no other tracker",
+			       env->dops->name);
 	return env->dops->next_tracker(env->driver, err, err_bytes);
 }
 
@@ -255,7 +257,7 @@ int gate_attach(struct env *env, const char *name, char *err, size_t err_bytes)
 void gate_hold(struct env *env, uint64_t epoch)
 {
 	if (epoch == 0)
-		broken(env, "hold", "of no epoch");
+		broken(env, "hold", "without an epoch");
 	env->gops->hold(env->gate, epoch);
 }
 
@@ -279,14 +281,14 @@ void gate_put(struct env *env, const void *frame, size_t len)
 int gate_release(struct env *env, const struct permit *p)
 {
 	if (permit_kind(p) != PERMIT_ACK)
-		broken(env, "release", "no acknowledgement");
+		broken(env, "release", "without an acknowledgement");
 	return env->gops->release(env->gate, p);
 }
 
 int gate_open(struct env *env, const struct permit *p)
 {
 	if (permit_kind(p) != PERMIT_TICKET)
-		broken(env, "open", "no ticket");
+		broken(env, "open", "without a ticket");
 	return env->gops->open(env->gate, p);
 }
 
@@ -301,7 +303,7 @@ int arbiter_ask(struct env *env, const struct arbiter_request *r,
 		arbiter_done done, void *ctx)
 {
 	if (r->move == ARBITER_NOTE && r->told.holder[0] == '\0')
-		broken(env, "request", "nobody's ticket to be noted");
+		broken(env, "request", "a ticket without a holder");
 	return env->aops->request(env->arbiter, r, done, ctx);
 }
 

@@ -98,8 +98,8 @@ static enum handshake_verdict judge_roles(const struct wire_hello *local,
 	    remote->ticket_state == WIRE_TICKET_ALONE)
 		return refuse_with(r, HANDSHAKE_REFUSE, local,
 				   WIRE_REFUSE_BUSY,
-				   "%s ended %s in generation %llu, of which "
-				   "%s does not know: boot it anew there",
+				   "%s stopped %s in generation %llu, which %s does not know: "
+				   "boot it again there",
 				   local->node, local->vm,
 				   (unsigned long long)local->generation,
 				   remote->node);
@@ -142,8 +142,8 @@ static int judge_machines(const struct wire_hello *local,
 	     HANDSHAKE_CAP_MACHINE) == 0)
 		return memcmp(local->fingerprint, remote->fingerprint,
 			      sizeof(local->fingerprint)) == 0 ? 0 :
-			set_err(why, why_bytes, -EXDEV, "%s and %s differ in "
-				"emulator version or machine",
+			set_err(why, why_bytes, -EXDEV,
+				"%s and %s differ in hypervisor version or VM hardware",
 				local->node, remote->node);
 	if (local->role == remote->role)
 		return 0; /* no guest is to go from one to the other */
@@ -164,8 +164,9 @@ static int judge_disks(const struct wire_hello *local,
 
 	if (here == there)
 		return 0;
-	return set_err(why, why_bytes, -EXDEV, "%s has disks for %s, %s has none: "
-		       "write the same definition on both nodes",
+	return set_err(why, why_bytes, -EXDEV,
+		       "%s has disks for %s, %s has none: use the same configuration on both "
+		       "nodes",
 		       here ? local->node : remote->node, local->vm,
 		       here ? remote->node : local->node);
 }
@@ -206,7 +207,8 @@ enum handshake_verdict handshake_judge(const struct wire_hello *local,
 				   WIRE_REFUSE_GEOMETRY, "%s", why);
 	if (strcmp(local->node, remote->node) == 0)
 		return refuse_with(r, HANDSHAKE_REFUSE, local, WIRE_REFUSE_ROLE,
-				   "node %s met itself", local->node);
+				   "node %s connected to itself: check the node lines",
+				   local->node);
 	if (strcmp(peer_node, remote->node) != 0)
 		return refuse_with(r, HANDSHAKE_REFUSE, local, WIRE_REFUSE_ROLE,
 				   "the peer of %s is %s, not %s", local->node,

@@ -279,14 +279,14 @@ int kept_load(struct kept *k, const char *run_dir, const char *name, char *err,
 		if (rc == -ENOENT)
 			return 0;
 		if (rc == 0)
-			return set_err(err, err_bytes, -ESTALE, "%s: remusd "
-				       "ended while it started the guest that "
-				       "was kept: its memory may have changed",
+			return set_err(err, err_bytes, -ESTALE,
+				       "%s: remusd exited while it was resuming the preserved "
+				       "guest: its memory may have changed",
 				       path);
 	}
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "%s: cannot go on from it: "
-			       "%s", path, rc == -ESTALE ? "the memory that "
+		return set_err(err, err_bytes, rc, "%s: cannot resume from it: %s",
+			       path, rc == -ESTALE ? "the memory that "
 			       "belongs to it is gone" : rc == -EBADMSG ?
 			       "it is damaged, or of another version" :
 			       strerror(-rc));

@@ -130,9 +130,10 @@ int bridge_vlan_join(const char *port, const char *bridge, unsigned int vlan, ch
 	int rc = look(bridge, &b);
 
 	if (rc == 0 && !b.filtering)
-		return set_err(err, err_bytes, -EINVAL, "tap '%s': vlan=%u, but bridge '%s' does "
-			       "not tell VLANs apart: ip link set %s type bridge vlan_filtering 1, "
-			       "or leave vlan out", port, vlan, bridge, bridge);
+		return set_err(err, err_bytes, -EINVAL,
+			       "tap '%s': vlan=%u, but bridge '%s' does not filter VLANs: ip "
+			       "link set %s type bridge vlan_filtering 1, or leave vlan out",
+			       port, vlan, bridge, bridge);
 	if (rc == 0)
 		rc = change(RTM_SETLINK, port, BRIDGE_VLAN_INFO_PVID | BRIDGE_VLAN_INFO_UNTAGGED,
 			    (uint16_t)vlan);

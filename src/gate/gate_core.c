@@ -52,7 +52,7 @@ int gate_core_init(struct gate_core *c, const struct gate_config *cfg,
 	if (c->vm == NULL || c->queue == NULL) {
 		gate_core_fini(c);
 		return set_err(err, err_bytes, -ENOMEM,
-			       "gate of %s: no memory for a queue of %zu bytes",
+			       "gate of %s: cannot allocate a queue of %zu bytes",
 			       cfg->vm, cfg->queue_bytes);
 	}
 	return 0;
@@ -79,8 +79,9 @@ static void leave_open(struct gate_core *c)
 
 static void lapse(struct gate_core *c)
 {
-	qb_log(LOG_WARNING, "%s: gate: the ticket has run out; output of epoch "
-	       "%" PRIu64 " is held", c->vm, c->open_epoch);
+	qb_log(LOG_WARNING,
+	       "%s: gate: the ticket's lease has expired; output of epoch %" PRIu64 " is held",
+	       c->vm, c->open_epoch);
 	leave_open(c);
 }
 
@@ -171,8 +172,9 @@ void gate_core_hold(struct gate_core *c, uint64_t epoch)
 	if (c->state == GATE_HOLDING && epoch < c->open_epoch) {
 		/* To tag what comes with an older number could let it out with
 		 * an acknowledgement that is under way. */
-		qb_log(LOG_ERR, "%s: gate: asked to hold epoch %" PRIu64
-		       " while %" PRIu64 " is open; goes on with that one",
+		qb_log(LOG_ERR,
+		       "%s: gate: asked to hold epoch %" PRIu64 " while %" PRIu64 " is open; "
+		       "continuing with the open epoch",
 		       c->vm, epoch, c->open_epoch);
 		return;
 	}
@@ -234,9 +236,9 @@ int gate_core_release(struct gate_core *c, const struct permit *p)
 	while (n < INT_MAX && (f = frame_queue_peek(c->queue)) != NULL &&
 	       f->epoch <= limit) {
 		if (!permit_in_time(p, c->ops->now_boot_ns(c->ctx))) {
-			qb_log(LOG_WARNING, "%s: gate: the acknowledgement of "
-			       "epoch %" PRIu64 " is too old by now; output "
-			       "is held", c->vm, permit_epoch(p));
+			qb_log(LOG_WARNING,
+			       "%s: gate: the acknowledgement of epoch %" PRIu64 " has expired; "
+			       "output is held", c->vm, permit_epoch(p));
 			break;
 		}
 		n += emit_oldest(c, f);

@@ -59,7 +59,7 @@ static int fake_create(struct gate **out, const struct gate_config *cfg,
 	(void)loop;
 	*out = NULL;
 	if (g == NULL)
-		return set_err(err, err_bytes, -ENOMEM, "gate of %s: no memory",
+		return set_err(err, err_bytes, -ENOMEM, "gate of %s: out of memory",
 			       cfg->vm);
 	g->output = nobody_sees;
 	rc = gate_core_init(&g->core, cfg, &core_ops, g, err, err_bytes);
@@ -71,7 +71,7 @@ static int fake_create(struct gate **out, const struct gate_config *cfg,
 	if (g->wire == NULL) {
 		gate_core_fini(&g->core);
 		free(g);
-		return set_err(err, err_bytes, -ENOMEM, "gate of %s: no memory",
+		return set_err(err, err_bytes, -ENOMEM, "gate of %s: out of memory",
 			       cfg->vm);
 	}
 	set_err(err, err_bytes, 0, "%s", "");

@@ -79,8 +79,8 @@ static int open_card(struct gate *g, const struct vm_nic *nic, char *err,
 		     size_t err_bytes)
 {
 	if (nic->vlan != 0)
-		return set_err(err, err_bytes, -EOPNOTSUPP, "gate plug leaves '%s' "
-			       "as it is, also its VLAN: write gate = relay, or "
+		return set_err(err, err_bytes, -EOPNOTSUPP,
+			       "gate plug cannot set the VLAN of '%s': write gate = relay, or "
 			       "leave vlan out", nic->tap);
 	net_watch_add(g->watch, nic, NULL);
 	return open_port(g, nic->tap, err, err_bytes);
@@ -116,7 +116,7 @@ int gate_plug_create_on(struct gate **out, const struct gate_config *cfg,
 			free(g->vm);
 		free(g);
 		io->close(io_ctx);
-		return set_err(err, err_bytes, -ENOMEM, "gate of %s: no memory",
+		return set_err(err, err_bytes, -ENOMEM, "gate of %s: out of memory",
 			       cfg->vm);
 	}
 	g->io = io;
@@ -145,7 +145,7 @@ static int plug_create(struct gate **out, const struct gate_config *cfg,
 	*out = NULL;
 	if (rc < 0)
 		return set_err(err, err_bytes, rc,
-			       "gate of %s: no rtnetlink socket: %s", cfg->vm,
+			       "gate of %s: cannot open an rtnetlink socket: %s", cfg->vm,
 			       strerror(-rc));
 	return gate_plug_create_on(out, cfg, loop, &plug_kernel_io, ctx, err,
 				   err_bytes);
@@ -208,8 +208,9 @@ static void leave_open(struct gate *g)
 static void plug_hold(struct gate *g, uint64_t epoch)
 {
 	if (g->state == GATE_HOLDING && epoch < g->open_epoch) {
-		qb_log(LOG_ERR, "%s: gate: asked to hold epoch %" PRIu64
-		       " while %" PRIu64 " is open; goes on with that one",
+		qb_log(LOG_ERR,
+		       "%s: gate: asked to hold epoch %" PRIu64 " while %" PRIu64 " is open; "
+		       "continuing with the open epoch",
 		       g->vm, epoch, g->open_epoch);
 		return;
 	}
@@ -232,8 +233,9 @@ static bool burst_once(struct gate *g, struct plug_port *p)
 	if (plug_port_close_set(p, g->open_epoch) < 0)
 		return false;
 	if (!ticket_live(g)) {
-		qb_log(LOG_WARNING, "%s: gate: the ticket has run out; output "
-		       "of epoch %" PRIu64 " is held", g->vm, g->open_epoch);
+		qb_log(LOG_WARNING,
+		       "%s: gate: the ticket's lease has expired; output of epoch %" PRIu64 " is "
+		       "held", g->vm, g->open_epoch);
 		leave_open(g);
 		return false;
 	}
@@ -303,9 +305,9 @@ static int plug_release(struct gate *g, const struct permit *permit)
 		    p->closed_epoch >= g->open_epoch)
 			continue;
 		if (!permit_in_time(permit, now_boot_ns())) {
-			qb_log(LOG_WARNING, "%s: gate: the acknowledgement of "
-			       "epoch %" PRIu64 " is too old by now; output is "
-			       "held", g->vm, permit_epoch(permit));
+			qb_log(LOG_WARNING,
+			       "%s: gate: the acknowledgement of epoch %" PRIu64 " has expired; "
+			       "output is held", g->vm, permit_epoch(permit));
 			break;
 		}
 		rc = plug_port_release_set(p);

@@ -171,7 +171,7 @@ static int32_t on_guest(int32_t fd, int32_t revents, void *data)
 	for (i = 0; i < BATCHES_PER_CALL && got > 0; i++)
 		got = take_batch(p);
 	if (got < 0) {
-		qb_log(LOG_ERR, "%s: gate: the guest's socket for '%s': %s",
+		qb_log(LOG_ERR, "%s: gate: cannot read the guest's socket for '%s': %s",
 		       p->gate->core.vm, p->tap.name, strerror(-got));
 		qb_loop_poll_del(p->gate->loop, fd); /* as in on_tap() */
 		return 0;
@@ -255,7 +255,7 @@ static void relay_network(struct gate *g, struct gate_network *out)
 		int rc = p->tap_watched ? 0 : watch_tap(p);
 
 		if (rc < 0)
-			set_err(out->why, sizeof(out->why), rc, "tap '%s': cannot be watched: %s",
+			set_err(out->why, sizeof(out->why), rc, "tap '%s': cannot poll it: %s",
 				p->tap.name, strerror(-rc));
 	}
 }
@@ -317,8 +317,8 @@ static int open_port(struct gate *g, const struct tap *tap, struct port **out, c
 			       g->core.vm);
 	rc = watch_tap(p);
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "tap '%s': cannot be watched: "
-			       "%s", tap->name, strerror(-rc));
+		return set_err(err, err_bytes, rc, "tap '%s': cannot poll it: %s",
+			       tap->name, strerror(-rc));
 	return 0;
 }
 

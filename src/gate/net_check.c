@@ -67,7 +67,7 @@ static int add_ovs(struct net_check *c, struct net_card *k)
 		return set_err(k->why, sizeof(k->why), rc, "bridge %s: %s: restart Open vSwitch",
 			       k->path.bridge,
 			       rc == -ESRCH ? "ovs-vswitchd does not run" :
-					      "its database does not answer");
+					      "its database does not respond");
 	k->on_ovs |= rc > 0;
 	return 0;
 }

@@ -101,6 +101,6 @@ void ovs_del_port(const char *bridge, const char *port)
 	int rc = vsctl(argv, said, sizeof(said));
 
 	if (rc != 0)
-		qb_log(LOG_WARNING, "tap '%s': is still a port of bridge '%s' of Open vSwitch: %s",
+		qb_log(LOG_WARNING, "tap '%s': cannot leave bridge '%s' of Open vSwitch: %s",
 		       port, bridge, rc < 0 ? strerror(-rc) : said);
 }

@@ -55,7 +55,7 @@ static int ifb_set(struct plug_port *p, bool up)
 
 	rc = say(p, rc, msg);
 	if (rc < 0)
-		qb_log(LOG_ERR, "%s: gate: '%s' cannot be set %s: %s", p->vm,
+		qb_log(LOG_ERR, "%s: gate: cannot set '%s' %s: %s", p->vm,
 		       p->ifb_name, up ? "up" : "down", strerror(-rc));
 	return rc;
 }
@@ -82,7 +82,7 @@ int plug_port_renew(struct plug_port *p)
 	rc = plug_msg_plug_add(&msg, p->ifb, p->limit);
 	rc = say(p, rc, msg);
 	if (rc < 0)
-		qb_log(LOG_ERR, "%s: gate: no plug on '%s': %s", p->vm,
+		qb_log(LOG_ERR, "%s: gate: cannot add a plug qdisc to '%s': %s", p->vm,
 		       p->ifb_name, strerror(-rc));
 	else
 		p->closed = false;
@@ -113,7 +113,7 @@ static int make_ifb(struct plug_port *p, char *err, size_t err_bytes)
 			rc = -ENODEV;
 		if (rc < 0)
 			return set_err(err, err_bytes, rc,
-				       "gate plug on '%s': no IFB '%s': %s%s",
+				       "gate plug on '%s': cannot create IFB '%s': %s%s",
 				       p->vif_name, p->ifb_name, strerror(-rc),
 				       rc == -EOPNOTSUPP ? " (kernel has no "
 				       "ifb; use gate=relay)" : "");
@@ -132,7 +132,7 @@ static int make_plug(struct plug_port *p, char *err, size_t err_bytes)
 			       "use gate=relay", p->vif_name, strerror(-rc));
 	if (rc < 0)
 		return set_err(err, err_bytes, rc,
-			       "gate plug on '%s': no plug on '%s': %s",
+			       "gate plug on '%s': cannot add a plug qdisc to '%s': %s",
 			       p->vif_name, p->ifb_name, strerror(-rc));
 	return 0;
 }
@@ -147,18 +147,17 @@ static int make_redirect(struct plug_port *p, char *err, size_t err_bytes)
 	p->ingress_made = rc == 0;
 	if (rc == -EEXIST && p->ifb_made)
 		return set_err(err, err_bytes, rc,
-			       "gate plug on '%s': it has an ingress queue of "
-			       "others; expected none (tc qdisc del dev %s "
-			       "ingress)", p->vif_name, p->vif_name);
+			       "gate plug on '%s': it already has an ingress qdisc: remove that "
+			       "(tc qdisc del dev %s ingress)", p->vif_name, p->vif_name);
 	if (rc < 0 && rc != -EEXIST)
 		return set_err(err, err_bytes, rc,
-			       "gate plug on '%s': no ingress queue: %s",
+			       "gate plug on '%s': cannot add an ingress qdisc: %s",
 			       p->vif_name, strerror(-rc));
 	rc = plug_msg_redirect_add(&msg, p->vif, p->ifb);
 	rc = say(p, rc, msg);
 	if (rc < 0 && rc != -EEXIST)
 		return set_err(err, err_bytes, rc,
-			       "gate plug on '%s': no redirection to '%s': %s",
+			       "gate plug on '%s': cannot redirect to '%s': %s",
 			       p->vif_name, p->ifb_name, strerror(-rc));
 	p->ifb_made = p->ingress_made = true; /* ours to remove from now on */
 	return 0;
@@ -191,8 +190,8 @@ int plug_port_open(struct plug_port *p, const char *vif, char *err, size_t err_b
 	p->vif = p->io->ifindex(p->io_ctx, vif);
 	if (p->vif == 0)
 		return set_err(err, err_bytes, -ENODEV,
-			       "gate plug: there is no interface '%s'; one "
-			       "that the guest's output comes in by expected",
+			       "gate plug: there is no interface '%s': name the one that carries "
+			       "the guest's output",
 			       vif);
 	rc = make_ifb(p, err, err_bytes);
 	if (rc == 0)

@@ -34,8 +34,8 @@ int tap_name_check(const char *name, const char *what, char *err,
 
 	if (name == NULL || name[0] == '\0' || strlen(name) >= IFNAMSIZ)
 		return set_err(err, err_bytes, -EINVAL,
-			       "%s '%s': an interface name of 1 to %d bytes "
-			       "expected", what, name == NULL ? "" : name,
+			       "%s '%s': an interface name must have 1 to %d bytes",
+			       what, name == NULL ? "" : name,
 			       IFNAMSIZ - 1);
 	/* '%' would make the kernel choose another name. */
 	for (p = name; *p != '\0'; p++)
@@ -70,11 +70,11 @@ static int attach(int fd, const char *name, char *err, size_t err_bytes)
 	rc = -errno;
 	if (rc == -EBUSY || if_nametoindex(name) != 0)
 		return set_err(err, err_bytes, -EEXIST,
-			       "tap '%s': an interface of that name exists "
-			       "already; remusd makes its own", name);
-	return set_err(err, err_bytes, rc, "tap '%s': cannot be made: %s%s",
+			       "tap '%s': an interface of that name exists already; remusd "
+			       "creates its own", name);
+	return set_err(err, err_bytes, rc, "tap '%s': cannot be created: %s%s",
 		       name, strerror(-rc),
-		       rc == -EPERM ? " (CAP_NET_ADMIN expected)" : "");
+		       rc == -EPERM ? " (it needs CAP_NET_ADMIN)" : "");
 }
 
 /* A bridge without an address of its own takes the lowest of its ports'; one
@@ -129,7 +129,7 @@ static int join(int s, struct tap *t, const struct vm_nic *nic, char *err, size_
 	bool linux_has = there && host_has_bridge(nic->bridge);
 	int ovs = linux_has ? 0 : ovs_has_bridge(nic->bridge), rc;
 	const char *but = ovs < 0 && ovs != -ENOENT ?
-			  "; Open vSwitch does not answer: try ovs-vsctl show" : "";
+			  "; Open vSwitch does not respond: try ovs-vsctl show" : "";
 
 	if (!there && ovs != 1)
 		return set_err(err, err_bytes, -ENODEV, "tap '%s': there is no bridge '%s'%s",
@@ -139,8 +139,9 @@ static int join(int s, struct tap *t, const struct vm_nic *nic, char *err, size_
 			       t->name, nic->bridge, but);
 	rc = there ? take_mtu(s, t->name, nic->bridge) : 0;
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "tap '%s': cannot take the MTU of bridge '%s': "
-			       "%s", t->name, nic->bridge, strerror(-rc));
+		return set_err(err, err_bytes, rc,
+			       "tap '%s': cannot adopt the MTU of bridge '%s': %s",
+			       t->name, nic->bridge, strerror(-rc));
 	if (ovs != 1)
 		return join_linux(s, t->name, nic, err, err_bytes);
 	strcpy(t->ovs, nic->bridge);
@@ -163,7 +164,8 @@ static int open_socket(const char *name, char *err, size_t err_bytes)
 {
 	int s = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
-	return s >= 0 ? s : set_err(err, err_bytes, -errno, "tap '%s': no socket: %s", name,
+	return s >= 0 ? s : set_err(err, err_bytes, -errno, "tap '%s': cannot open a socket: %s",
+				    name,
 				    strerror(errno));
 }
 
@@ -171,7 +173,7 @@ static int set_up(int s, const char *name, char *err, size_t err_bytes)
 {
 	int rc = set_state(s, name, true);
 
-	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "tap '%s': cannot be set up: %s", name,
+	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "tap '%s': cannot be brought up: %s", name,
 				     strerror(-rc));
 }
 
@@ -218,7 +220,7 @@ int tap_rejoin(struct tap *t, const struct vm_nic *nic, char *err, size_t err_by
 		leave_bridge(s, t->name);
 		rc = configure(s, t, nic, err, err_bytes);
 	} else {
-		set_err(err, err_bytes, rc, "tap '%s': cannot be set down: %s", t->name,
+		set_err(err, err_bytes, rc, "tap '%s': cannot be brought down: %s", t->name,
 			strerror(-rc));
 	}
 	close(s);

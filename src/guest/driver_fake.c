@@ -173,12 +173,12 @@ static int fill(struct driver *d, const int *net_fd, char *err,
 		size_t err_bytes)
 {
 	if (d->state != FAKE_EMPTY)
-		return set_err(err, err_bytes, -EBUSY, "a guest is there");
+		return set_err(err, err_bytes, -EBUSY, "a guest already exists here");
 	if (page_memory_init(&d->memory, d->npages) < 0)
-		return set_err(err, err_bytes, -ENOMEM, "no memory");
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	if (page_bitmap_init(&d->dirty, d->npages) < 0) {
 		page_memory_free(&d->memory);
-		return set_err(err, err_bytes, -ENOMEM, "no memory");
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	}
 	d->ram = d->memory.pages;
 	d->nets = net_fd == NULL ? 0 : d->cfg->nics;
@@ -302,7 +302,8 @@ static int fake_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 		return 0;
 	}
 	if (d->state != FAKE_SUSPENDED && d->state != FAKE_STANDBY)
-		return set_err(err, err_bytes, -EINVAL, "no guest is at rest");
+		return set_err(err, err_bytes, -EINVAL,
+			       "there is no paused guest or replica to preserve");
 	snprintf(path, PATH_MAX, "%s/remus-%s.kept.XXXXXX", d->cfg->ram_dir,
 		 d->cfg->name);
 	fd = mkostemp(path, O_CLOEXEC);

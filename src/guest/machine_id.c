@@ -51,18 +51,18 @@ int machine_id_judge(uint64_t primary, const char *primary_node,
 	version_text(primary, p);
 	version_text(backup, b);
 	if (digest_of(primary) != digest_of(backup))
-		return set_err(err, err_bytes, -EXDEV, "the machine differs at "
-			       "%s (emulator %s) and %s (%s): compare cpus, "
-			       "accel, nic, machine, qemu_arg, processor; "
-			       "different processors need a model in cpu",
+		return set_err(err, err_bytes, -EXDEV,
+			       "the VM's hardware differs on %s (QEMU %s) and %s (%s): compare "
+			       "cpus, accel, nic, machine, qemu_arg, host CPU; different CPUs "
+			       "need a model in cpu",
 			       primary_node, p, backup_node, b);
 	/* An emulator has the machine types of its own version and of those
 	 * before it. */
 	if (type > (uint32_t)(backup >> 48))
-		return set_err(err, err_bytes, -EXDEV, "%s has a %s-%u.%u "
-			       "under QEMU %s, which QEMU %s of %s lacks: "
-			       "upgrade that, or boot the guest anew with "
-			       "machine = %s-%u.%u", primary_node,
+		return set_err(err, err_bytes, -EXDEV,
+			       "%s has machine type %s-%u.%u under QEMU %s, which QEMU %s on %s "
+			       "lacks: upgrade that, or boot the guest again with machine = "
+			       "%s-%u.%u", primary_node,
 			       kind_of(primary), type >> 8, type & 255, p, b, backup_node,
 			       kind_of(primary), (unsigned int)(backup >> 56) & 255,
 			       (unsigned int)(backup >> 48) & 255);

@@ -153,7 +153,7 @@ static void answer(struct qmp *q, const json_t *msg)
 	if (q->npending == 0 ||
 	    (id != NULL && (uint64_t)json_integer_value(id) !=
 	     q->pending[0].id)) {
-		fail(q, -EPROTO, "QEMU answered what nobody asked");
+		fail(q, -EPROTO, "QEMU sent an unexpected reply");
 		return;
 	}
 	p = q->pending[0];
@@ -191,7 +191,7 @@ static void one_line(struct qmp *q, const char *line, size_t bytes)
 
 	if (!json_is_object(msg)) {
 		json_decref(msg);
-		fail(q, -EPROTO, "QEMU sent a line that is no JSON object");
+		fail(q, -EPROTO, "QEMU sent a line that is not a JSON object");
 		return;
 	}
 	event = json_string_value(json_object_get(msg, "event"));
@@ -202,7 +202,7 @@ static void one_line(struct qmp *q, const char *line, size_t bytes)
 		 json_object_get(msg, "error") != NULL)
 		answer(q, msg);
 	else if (json_object_get(msg, "QMP") == NULL) /* the greeting */
-		fail(q, -EPROTO, "QEMU sent a message of no known kind");
+		fail(q, -EPROTO, "QEMU sent a message of unknown type");
 	json_decref(msg);
 }
 

@@ -229,15 +229,16 @@ int ipc_server_start(struct ipc_server **out, qb_loop_t *loop, const char *vm,
 		free(s);
 		if (rc == -EADDRINUSE)
 			return set_err(err, err_bytes, rc,
-				       "a remusd of %s runs here already", vm);
+				       "a remusd for %s is already running here", vm);
 		return set_err(err, err_bytes, rc,
 			       "ipc: cannot listen for %s: %s", vm,
 			       strerror(-rc));
 	}
 	rc = ipc_socket_open(&s->socket, s, loop, vm);
 	if (rc < 0)
-		qb_log(LOG_WARNING, "%s: ipc: no socket: %s; remusctl will not "
-		       "get through while /dev/shm is full", vm, strerror(-rc));
+		qb_log(LOG_WARNING,
+		       "%s: ipc: cannot create the control socket: %s; remusctl cannot connect "
+		       "while /dev/shm is full", vm, strerror(-rc));
 	*out = s;
 	return 0;
 }
@@ -247,7 +248,7 @@ void ipc_server_stop(struct ipc_server *s)
 	if (s == NULL)
 		return;
 	while (s->requests != NULL)
-		ipc_reply_error(s->requests, "remusd is ending");
+		ipc_reply_error(s->requests, "remusd is exiting");
 	ipc_socket_close(s->socket);
 	ipc_qb_close(s->qb);
 	free(s);

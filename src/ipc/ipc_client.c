@@ -43,7 +43,7 @@ static int connect_error(int rc, const char *vm, char *err, size_t err_bytes)
 	case -EACCES:
 	case -EPERM:
 		return set_err(err, err_bytes, -EACCES,
-			       "you may not talk to the remusd of %s", vm);
+			       "permission to connect to the remusd of %s is denied", vm);
 	}
 	return set_err(err, err_bytes, rc, "cannot connect to the remusd of "
 		       "%s: %s", vm, strerror(-rc));
@@ -132,8 +132,8 @@ static int check_server(struct ipc_client *c, const char *vm, char *err,
 		return connect_error(rc, vm, err, err_bytes);
 	if (!is_believed(uid))
 		return set_err(err, err_bytes, -EACCES,
-			       "what answers for %s belongs to user %u, not to "
-			       "root", vm, (unsigned int)uid);
+			       "the control socket of %s belongs to user %u, not to root",
+			       vm, (unsigned int)uid);
 	return 0;
 }
 
@@ -268,14 +268,13 @@ static int call_error(int rc, char *err, size_t err_bytes)
 	switch (rc) {
 	case -ETIMEDOUT:
 		return set_err(err, err_bytes, rc,
-			       "no answer in time; the outcome is unknown");
+			       "no reply in time; the outcome is unknown");
 	case -ENOTCONN:
 	case -ECONNREFUSED:
 	case -ECONNRESET:
 	case -EPIPE:
 		return set_err(err, err_bytes, -ECONNRESET,
-			       "remusd ended before it answered; the outcome "
-			       "is unknown");
+			       "remusd exited before it replied; the outcome is unknown");
 	case -EMSGSIZE:
 		return set_err(err, err_bytes, rc, "the request is too long");
 	}
@@ -303,8 +302,8 @@ int ipc_call(struct ipc_client *c, const json_t *request, int timeout_ms,
 		return 0;
 	json_decref(*reply);
 	*reply = NULL;
-	return set_err(err, err_bytes, -EBADMSG, "remusd's answer makes no "
-		       "sense; the outcome is unknown");
+	return set_err(err, err_bytes, -EBADMSG,
+		       "remusd's reply is invalid; the outcome is unknown");
 }
 
 void ipc_disconnect(struct ipc_client *c)

@@ -66,7 +66,7 @@ static void qb_send(void *conn, const struct iovec iov[2])
 	ssize_t r = qb_ipcs_response_sendv(conn, iov, 2);
 
 	if (r < 0)
-		qb_log(LOG_WARNING, "ipc: a reply could not be sent: %s",
+		qb_log(LOG_WARNING, "ipc: cannot send a reply: %s",
 		       strerror((int)-r));
 }
 

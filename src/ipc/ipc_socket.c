@@ -67,7 +67,7 @@ static void socket_send(void *conn, const struct iovec iov[2])
 
 	/* Who does not read its replies misses them. */
 	if (sendmsg(c->fd, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
-		qb_log(LOG_WARNING, "ipc: a reply could not be sent: %s",
+		qb_log(LOG_WARNING, "ipc: cannot send a reply: %s",
 		       strerror(errno));
 }
 

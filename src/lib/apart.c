@@ -134,7 +134,7 @@ static int start(struct apart *a, const char *name, const void *secret, size_t b
 		return rc;
 	if (wait_until(a->fd, POLLIN, START_MS) != 1 ||
 	    recv(a->fd, &r, sizeof(r), 0) != sizeof(r))
-		return set_err(err, err_bytes, -EIO, "it does not start");
+		return set_err(err, err_bytes, -EIO, "its process does not start");
 	return r.rc == 0 ? 0 : set_err(err, err_bytes, r.rc, "%s", r.why);
 }
 
@@ -187,8 +187,9 @@ int apart_begin(struct apart *a, apart_work *work, const void *task, size_t byte
 	if (!a->lost)
 		return (int)n;
 	/* Not begun anew: by now there are secrets in memory that it must not have. */
-	qb_log(LOG_ERR, "the process without rights has ended: what others send is read by "
-	       "this one from now on");
+	qb_log(LOG_ERR,
+	       "the sandbox process has exited: parsing network input with full privileges until "
+	       "the next restart");
 	return -ESHUTDOWN;
 }
 

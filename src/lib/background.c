@@ -40,6 +40,6 @@ void background_report(int fd, int code)
 	for (int i = 0; i <= 2 && null >= 0; i++)
 		dup2(null, i);
 	if (write(fd, &byte, 1) != 1)
-		qb_log(LOG_WARNING, "the starter did not wait");
+		qb_log(LOG_WARNING, "cannot report the start to the parent process");
 	close(fd);
 }

@@ -123,7 +123,7 @@ static void describe_end(const struct child *c, int known, int status,
 
 	last_words(c, line, sizeof(line));
 	if (known && WIFSIGNALED(status))
-		snprintf(why, why_bytes, "%s was ended by signal %d (%s)",
+		snprintf(why, why_bytes, "%s was killed by signal %d (%s)",
 			 c->what, WTERMSIG(status), strsignal(WTERMSIG(status)));
 	else if (known && WEXITSTATUS(status) == EXIT_CHILD && line[0] != '\0')
 		snprintf(why, why_bytes, "%s", line);

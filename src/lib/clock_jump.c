@@ -47,8 +47,7 @@ static int32_t on_readable(int32_t fd, int32_t revents, void *data)
 		if (errno != ECANCELED)
 			return 0;
 		if (arm(fd) < 0)
-			qb_log(LOG_ERR, "no timer: jumps of the clock go "
-			       "unnoticed");
+			qb_log(LOG_ERR, "cannot set a timer: clock jumps are no longer detected");
 	} /* else it is due: armed again, it would be so for ever */
 	j->jumped(j->ctx);
 	return 0;

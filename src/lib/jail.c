@@ -99,8 +99,7 @@ int jail_drop_rights_to(uid_t user, char *err, size_t err_bytes)
 	become(user);
 	rc = drop_capabilities();
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "cannot give up "
-			       "capabilities: %s", strerror(-rc));
+		return set_err(err, err_bytes, rc, "cannot drop capabilities: %s", strerror(-rc));
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ||
 	    prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) < 0) {
 		rc = -errno;
@@ -262,7 +261,8 @@ static int close_jail(bool trap, char *err, size_t err_bytes)
 
 	if (rc == 0)
 		rc = hide_newer_calls();
-	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "no filter of system calls: %s",
+	return rc == 0 ? 0 : set_err(err, err_bytes, rc,
+				     "cannot install the system call filter: %s",
 				     strerror(-rc));
 }
 
@@ -278,7 +278,7 @@ static int close_jail(bool trap, char *err, size_t err_bytes)
 {
 	(void)trap;
 	return set_err(err, err_bytes, -ENOSYS,
-		       "no filter of system calls for this processor");
+		       "there is no system call filter for this CPU architecture");
 }
 
 #endif

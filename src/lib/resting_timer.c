@@ -97,7 +97,7 @@ void resting_timers_begin(qb_loop_t *loop)
 	int rc = fd < 0 ? -errno : qb_loop_poll_add(loop, QB_LOOP_HIGH, fd, POLLIN, NULL, on_ring);
 
 	if (rc < 0) {
-		qb_log(LOG_WARNING, "no timerfd (%s): waiting costs more processor time",
+		qb_log(LOG_WARNING, "cannot create a timerfd (%s): waiting costs more CPU time",
 		       strerror(-rc));
 		if (fd >= 0)
 			close(fd);

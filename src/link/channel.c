@@ -17,7 +17,8 @@ int channel_open(struct channel *c, struct apart *apart, unsigned int threads, e
 		return 0;
 	c->apart = NULL;
 	if (rc != -ESHUTDOWN)
-		qb_log(LOG_ERR, "%s: %s: it is done by remusd itself", identity, err);
+		qb_log(LOG_ERR, "%s: %s; remusd handles TLS itself, with full privileges",
+		       identity, err);
 	return tls_create(&c->here, side, fd, identity, psk, psk_bytes, err, err_bytes);
 }
 

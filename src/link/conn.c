@@ -174,7 +174,7 @@ static void come_up(struct conn *c)
 	rc = ring_init(&c->out, CONN_QUEUE_MAX);
 	c->in = malloc(CONN_FRAME_MAX);
 	if (rc < 0 || c->in == NULL) {
-		conn_end(c, rc < 0 ? rc : -ENOMEM, "no memory for the queues");
+		conn_end(c, rc < 0 ? rc : -ENOMEM, "cannot allocate the queues");
 		return;
 	}
 	c->listener = NULL;
@@ -291,8 +291,8 @@ static void on_timer(void *data)
 		check_silence(c);
 	else if (age >= c->timeout_ms * NS_PER_MS)
 		conn_end(c, -ETIMEDOUT, c->state == CONNECTING ?
-					   "no answer to connect" :
-					   "no answer in the TLS handshake");
+					   "the connection attempt timed out" :
+					   "the TLS handshake timed out");
 	if (c->state == UP &&
 	    now_mono_ns() - c->probed_ns >= c->heartbeat_ms * NS_PER_MS)
 		conn_send_probe(c);

@@ -114,7 +114,7 @@ static void end_malformed(struct conn *c, unsigned int type)
 	uint8_t frame[WIRE_SMALL_MAX];
 	char why[CONN_WHY_MAX];
 
-	snprintf(m.text, sizeof(m.text), "malformed frame, type %u (%s)", type,
+	snprintf(m.text, sizeof(m.text), "malformed message, type %u (%s)", type,
 		 wire_type_to_str(type));
 	queue_small(c, frame, wire_put_refuse(frame, &m));
 	snprintf(why, sizeof(why), "%s: the peer sent a %s", c->peer, m.text);
@@ -179,7 +179,8 @@ static void deliver(struct conn *c)
 static void end_of_input(struct conn *c, ssize_t n, const char *why)
 {
 	if (n == 0 && c->in_bytes > 0)
-		conn_end(c, -ECONNRESET, "the peer closed in the middle of a frame");
+		conn_end(c, -ECONNRESET,
+			 "the peer closed the connection in the middle of a message");
 	else if (n == 0)
 		conn_end(c, -ESHUTDOWN, "the peer closed the connection");
 	else

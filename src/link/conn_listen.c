@@ -214,7 +214,7 @@ static void on_retry(void *data)
 	if (rc < 0)
 		wait_for_address(l, rc);
 	else
-		qb_log(LOG_NOTICE, "%s: the address is there: listening",
+		qb_log(LOG_NOTICE, "%s: the address is available now: listening",
 		       l->identity);
 }
 

@@ -95,7 +95,7 @@ static int fail(struct tls *t, int r, char *err, size_t err_bytes)
 	int saved_errno = errno;
 
 	if (r == GNUTLS_E_FATAL_ALERT_RECEIVED)
-		return set_err(err, err_bytes, -EPROTO, "TLS: the peer says: %s",
+		return set_err(err, err_bytes, -EPROTO, "TLS: alert from the peer: %s",
 			       alert_name(t));
 	if (r == GNUTLS_E_PREMATURE_TERMINATION)
 		return set_err(err, err_bytes, -ECONNRESET,
@@ -241,10 +241,10 @@ static int handshake_failed(struct tls *t, int r, char *err, size_t err_bytes)
 		return rc;
 	if (t->identity_unknown)
 		return set_err(err, err_bytes, -EACCES,
-			       "the peer asks for another VM than \"%s\"",
+			       "the peer requests a VM other than \"%s\"",
 			       t->identity);
 	return set_err(err, err_bytes, -EACCES,
-		       "the peer has another key or VM name than \"%s\"",
+		       "the peer has another key, or a VM name other than \"%s\"",
 		       t->identity);
 }
 

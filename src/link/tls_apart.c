@@ -70,7 +70,7 @@ int tls_apart_create(struct tls_apart **out, struct apart *a, unsigned int threa
 	}
 	if (rc < 0) {
 		tls_apart_destroy(t);
-		return set_err(err, err_bytes, rc, "no process for TLS: %s",
+		return set_err(err, err_bytes, rc, "cannot start the TLS process: %s",
 			       strerror(-rc));
 	}
 	*out = t;
@@ -98,7 +98,7 @@ static int listen_to(struct tls_apart *t)
 	if (n == sizeof(t->said) && t->said.rc <= 0 && t->said.rc > -4096)
 		return 0;
 	t->said.rc = set_err(t->said.why, sizeof(t->said.why), -ECONNRESET,
-			     "the process of this connection has ended");
+			     "the TLS process of this connection has exited");
 	return 0;
 }
 

@@ -107,7 +107,7 @@ static bool skip(struct fault *f, const struct cure_sources *s, struct cure *out
 	if (f->insn.writes)
 		snprintf(out->text, sizeof(out->text), "a write is dropped");
 	else
-		snprintf(out->text, sizeof(out->text), "a read gives %" PRIu64, value);
+		snprintf(out->text, sizeof(out->text), "a read returns %" PRIu64, value);
 	return true;
 }
 
@@ -126,7 +126,7 @@ static bool give_back(struct fault *f, const struct cure_sources *s, struct cure
 		out->u.r[R_RSP] += sizeof(back);
 	}
 	out->u.r[R_RAX] = 0;
-	snprintf(out->text, sizeof(out->text), "a call to nowhere gives 0");
+	snprintf(out->text, sizeof(out->text), "a call to an invalid address returns 0");
 	return true;
 }
 
@@ -136,7 +136,7 @@ static bool end_thread(struct fault *f, struct cure *out)
 	out->call = out->suspects.n > 0 ? SYS_poll : SYS_exit;
 	out->arg[2] = CONNECTIONS_WAIT_MS;
 	out->ends = true;
-	snprintf(out->text, sizeof(out->text), "the other threads go on");
+	snprintf(out->text, sizeof(out->text), "the other threads keep running");
 	return true;
 }
 

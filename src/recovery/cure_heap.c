@@ -150,8 +150,9 @@ static bool restore_head(struct fault *f, const struct past *past, struct cure *
 			out->u.r[R_RSP] -= 8;
 			out->u.r[R_RDI] = block;
 			out->u.r[R_RIP] = f->entry_start;
-			snprintf(out->text, sizeof(out->text), "the head of the block at 0x%"
-				 PRIx64 ", which is then freed", block);
+			snprintf(out->text, sizeof(out->text),
+				 "the header of the block at 0x%" PRIx64 ", which is then freed",
+				 block);
 			return true;
 		}
 	return false;
@@ -170,7 +171,7 @@ bool cure_heap(struct fault *f, const struct cure_sources *s, struct cure *out)
 	if (frees && restore_head(f, s->past, out))
 		return true;
 	out->u.r[R_RAX] = 0;
-	snprintf(out->text, sizeof(out->text), "%s gives 0%s%s", f->entry, heap ? ": " : "",
+	snprintf(out->text, sizeof(out->text), "%s returns 0%s%s", f->entry, heap ? ": " : "",
 		 heap ? message : "");
 	return true;
 }

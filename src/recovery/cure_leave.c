@@ -35,7 +35,7 @@ static void say(struct cure *out, struct frames *file, uint64_t start, unsigned 
 	if (!frames_name(file, start, name, &at))
 		snprintf(name, sizeof(name), "the function at +0x%" PRIx64,
 			 start - frames_base(file));
-	snprintf(out->text, sizeof(out->text), "%s gives %" PRId64 "%s", name, value,
+	snprintf(out->text, sizeof(out->text), "%s returns %" PRId64 "%s", name, value,
 		 frames > 1 ? ", with all that it called" : "");
 }
 
@@ -58,7 +58,7 @@ static bool leave_circle(struct fault *f, const struct cure_sources *s, struct c
 	}
 	out->u = before;
 	out->u.r[R_RAX] = 0;
-	snprintf(out->text, sizeof(out->text), "a recursion gives 0");
+	snprintf(out->text, sizeof(out->text), "a recursion returns 0");
 	return true;
 }
 
@@ -144,8 +144,8 @@ static bool leave_smashed(struct fault *f, const struct cure_sources *s, const s
 		if (frame_up(&r, program_read, &f->p, &out->u) != 0 || !is_whole(f, s, out->u))
 			continue;
 		out->u.r[R_RAX] = FAILED;
-		snprintf(out->text, sizeof(out->text), "the stack was smashed: its function and "
-			 "the one that called it give -1");
+		snprintf(out->text, sizeof(out->text),
+			 "the stack was smashed: the function and its caller return -1");
 		return true;
 	}
 	return false;

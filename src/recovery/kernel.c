@@ -466,8 +466,8 @@ static int understand(struct kernel *k, const struct info *i, char *err, size_t 
 	k->on_core = hook(k, k->symbol[SYM_CORE]);
 	k->on_tick = k->symbol[SYM_JIFFIES] != 0 ? hook(k, k->symbol[SYM_TICK]) : 0;
 	if (rc == 0 && (k->on_fault == 0 || k->on_core == 0))
-		rc = set_err(err, err_bytes, -ENOTSUP, "its functions have no room for a tracer "
-			     "(CONFIG_FUNCTION_TRACER)");
+		rc = set_err(err, err_bytes, -ENOTSUP,
+			     "its functions have no tracing hooks (CONFIG_FUNCTION_TRACER)");
 	k->direct = kernel_word(k, k->symbol[SYM_DIRECT]);
 	k->pages = kernel_word(k, k->symbol[SYM_PAGES]);
 	return rc;
@@ -493,8 +493,9 @@ int kernel_find(struct kernel *out, const struct guest_memory *m, uint64_t cr3, 
 		*out = (struct kernel){ .m = *m };
 		rc = understand(out, i, err, err_bytes);
 		if (rc == 0 && cr3 != 0 && !kernel_runs(out, cr3))
-			rc = set_err(err, err_bytes, -EAGAIN, "only what is left of a kernel that "
-				     "ran before is in the guest's memory");
+			rc = set_err(err, err_bytes, -EAGAIN,
+				     "the guest's memory holds only the remains of a previous "
+				     "kernel");
 	}
 	free(i);
 	return rc != 0 && *at < m->bytes ? -EINPROGRESS : rc;

@@ -68,7 +68,8 @@ static int configure(struct monitor_config *c, char **argv, char *err, size_t er
 	if (c->memory.ram == NULL)
 		return -EINVAL;
 	if (c->memory.bytes == 0 || c->memory.bytes > bytes)
-		return set_err(err, err_bytes, -EINVAL, "%s: no %s bytes are there", argv[1],
+		return set_err(err, err_bytes, -EINVAL, "%s: invalid memory size %s for this file",
+			       argv[1],
 			       argv[2]);
 	c->turn = &own;
 	if (strcmp(argv[5], "-") != 0)

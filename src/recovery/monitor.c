@@ -294,7 +294,7 @@ static int forget(struct monitor *m, const struct gdb_regs *r)
 	rc = gdb_flush(&m->g);
 	m->cr3 = r->cr3;
 	m->find_ns = 0;
-	tell(m, "waits", "the guest has booted anew");
+	tell(m, "waits", "the guest has rebooted");
 	return rc == 0 ? gdb_go_on(&m->g) : rc;
 }
 
@@ -537,7 +537,7 @@ int monitor_run(const struct monitor_config *c, const volatile int *stop, char *
 	while (rc == 0 && !*stop)
 		rc = step(m);
 	if (rc < 0)
-		set_err(err, err_bytes, rc, "the emulator's debugging stub: %s", strerror(-rc));
+		set_err(err, err_bytes, rc, "QEMU's gdb stub: %s", strerror(-rc));
 	disarm(m);
 	program_files_free(m->files);
 	past_free(m->past);

@@ -103,14 +103,13 @@ int disk_fs_open(struct disk_file *f, const char *path, bool shared, char *err, 
 			       path);
 	if (rc == -EINVAL)
 		return set_err(err, err_bytes, rc,
-			       "%s: not a file or block device of a multiple "
-			       "of %u bytes",
+			       "%s: not a file or block device whose size is a multiple of %u "
+			       "bytes",
 			       path, DISK_SECTOR);
 	if (rc == -EMEDIUMTYPE)
 		return set_err(err, err_bytes, rc,
-			       "%s: shared disks are written past the page cache "
-			       "(O_DIRECT), which this file system cannot do, in "
-			       "multiples of %u bytes",
+			       "%s: shared disks bypass the page cache: they need a file system "
+			       "with O_DIRECT, and a size that is a multiple of %u bytes",
 			       path, DIRECT_BLOCK);
 	if (rc != 0)
 		return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));

@@ -68,7 +68,7 @@ static const char *objection(const struct disk_summary *source, const struct dis
 	case DISKS_CHANGED:
 		return "another program has changed the backup's disks";
 	case DISKS_REPLACED:
-		return "a disk of the backup's is another one than before, with content";
+		return "a disk of the backup was replaced by one that is not blank";
 	default:
 		return "the backup's disks have writes that the primary's lack";
 	}
@@ -191,8 +191,8 @@ void source_compare(struct store *s, const struct link_source *x, struct todo *c
 			    is_marked(todo[d], places.at[i] / s->region_bytes * s->region_bytes))
 				continue;
 			snprintf(text, sizeof(text),
-				 "%s differs from the backup's where neither "
-				 "dirty bitmap has a bit: all of it is copied",
+				 "%s differs from the backup's where neither dirty bitmap has a "
+				 "bit: a full resync follows",
 				 s->config.disk[d].name);
 			s->config.say(text);
 			todo_mark(todo[d], 0, s->disk[d].bytes);
@@ -225,7 +225,9 @@ int source_unchanged(struct link *l)
 {
 	if (!store_is_tainted(l->store))
 		return 0;
-	return link_fail(l, 0, "another program has changed the primary's disks, so the copy ends");
+	return link_fail(l, 0,
+			 "another program has changed the primary's disks, so the resync is "
+			 "aborted");
 }
 
 /* ---- the backup ---- */
@@ -324,7 +326,7 @@ int source_adopt(struct link *l, const struct link_source *x, uint64_t id)
 		return rc;
 	/* The primary may have planned by maps that are wrong. */
 	if (guard_outdated(s->guard))
-		return link_fail(l, 0, "another program is at work on the backup's disks");
+		return link_fail(l, 0, "another program is using the backup's disks");
 	rc = pair_note(&s->pair, s->pair.id, s->pair.offered, false);
 	if (rc == 0 && ours.condition >= DISKS_LOST)
 		rc = store_forget_pairs(s);

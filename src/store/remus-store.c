@@ -59,8 +59,8 @@ static int config_disk(const char *value)
 	}
 	if (name == 0 || name > STORE_NAME_MAX || value[name] != ':' ||
 	    value[name + 1] == '\0') {
-		nbdkit_error("disk=%s: write disk=NAME:PATH, the name of up to %d "
-			     "letters, digits, - and _", value, STORE_NAME_MAX);
+		nbdkit_error("disk=%s: write disk=NAME:PATH, with a name of up to %d letters, "
+			     "digits, - and _", value, STORE_NAME_MAX);
 		return -1;
 	}
 	memcpy(d->name, value, name);
@@ -83,7 +83,7 @@ static int config_size(const char *key, const char *value, uint64_t min,
 	if (n < 0)
 		return -1;
 	if ((uint64_t)n < min) {
-		nbdkit_error("%s=%s: at least %" PRIu64 "M", key, value, min >> 20);
+		nbdkit_error("%s=%s: must be at least %" PRIu64 "M", key, value, min >> 20);
 		return -1;
 	}
 	*out = (uint64_t)n;
@@ -113,7 +113,7 @@ static int config_formers(const char *value)
 		return -1;
 	if (config.formers <= FORMERS_MAX)
 		return 0;
-	nbdkit_error("formers=%s: at most %u", value, FORMERS_MAX);
+	nbdkit_error("formers=%s: must be at most %u", value, FORMERS_MAX);
 	return -1;
 }
 
@@ -147,7 +147,7 @@ static int on_config(const char *key, const char *value)
 		return config_bool(value, &config.create);
 	if (strcmp(key, "shared") == 0)
 		return config_bool(value, &config.shared);
-	nbdkit_error("remus-store knows no parameter '%s'", key);
+	nbdkit_error("remus-store has no parameter '%s'", key);
 	return -1;
 }
 
@@ -194,7 +194,7 @@ static void give_up_rights(void)
 
 	prctl(PR_GET_PDEATHSIG, &end_with_it);
 	if (jail_confine(err, sizeof(err)) < 0)
-		nbdkit_error("the rights of this process stay what they were: %s", err);
+		nbdkit_error("cannot drop privileges: %s", err);
 	/* Another user's process is not asked to end with its parent any more: prctl(2). */
 	prctl(PR_SET_PDEATHSIG, end_with_it);
 	if (end_with_it != 0 && getppid() != parent)
@@ -213,7 +213,7 @@ static int on_after_fork(void)
 	if (rc == 0 && link_fd >= 0)
 		rc = store_serve(store, link_fd, store_link_run);
 	if (rc != 0)
-		nbdkit_error("threads: %s", strerror(-rc));
+		nbdkit_error("cannot start threads: %s", strerror(-rc));
 	return rc == 0 ? 0 : -1;
 }
 
@@ -381,22 +381,22 @@ static int on_flush(void *handle, uint32_t flags)
 static struct nbdkit_plugin plugin = {
 	.name = "remus-store",
 	.version = remus_version,
-	.longname = "remus-ha: a guest's disks by epochs",
+	.longname = "remus-ha disk replication store",
 	.config = on_config,
 	.config_complete = on_config_complete,
 	.config_help = "disk=NAME:PATH    (required, repeated) an export and its disk\n"
-		       "state=DIRECTORY   (required) for the journal and the maps\n"
-		       "control=SOCKET    (required) where remusd asks\n"
+		       "state=DIRECTORY   (required) for the journal and the dirty bitmaps\n"
+		       "control=SOCKET    (required) for remusd's requests\n"
 		       "link=SOCKET       for the epochs from and to the other node\n"
 		       "memory=SIZE       for held writes (default: 128M)\n"
-		       "spill=SIZE        on disk, for more of them (default: 512M)\n"
-		       "durable=memory    the guest's flushes wait for no disk\n"
-		       "formers=N         remember N copies that other nodes have kept\n"
-		       "create=yes        create missing files, for the other node's copy\n"
+		       "spill=SIZE        disk space for further held writes (default: 512M)\n"
+		       "durable=memory    the guest's flushes do not wait for a disk\n"
+		       "formers=N         keep dirty bitmaps for N previous replicas\n"
+		       "create=yes        create missing files, for the initial sync\n"
 		       "verify=SECONDS    between two verifications (default: 0, none)\n"
-		       "verify_rate=SIZE  that it reads each second (default: 0, no bound)\n"
-		       "epoch=N           memory of epoch N waits here: write none above\n"
-		       "stale=yes         the other node went on: write no epoch",
+		       "verify_rate=SIZE  bytes verified per second (default: 0, no limit)\n"
+		       "epoch=N           the memory here is at epoch N: write no later epoch\n"
+		       "stale=yes         the VM has continued on the other node: write no epoch",
 	.get_ready = on_get_ready,
 	.after_fork = on_after_fork,
 	.list_exports = on_list_exports,

@@ -305,8 +305,8 @@ static void report(struct store *s, int rc)
 		return;
 	if (rc != 0)
 		snprintf(text, sizeof(text),
-			 "epochs cannot be written to the journal or the disks: %s; "
-			 "they are kept, and it is tried again each second",
+			 "epochs cannot be written to the journal or the disks: %s; retaining "
+			 "them, and retrying each second",
 			 store_fault_text(s, rc, why));
 	else
 		snprintf(text, sizeof(text), "epochs are written again");

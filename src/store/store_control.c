@@ -21,8 +21,8 @@
 
 #define LINE_BYTES 2048 /* of requests */
 #define NOT_WHOLE \
-	"the disks are in the middle of a copy from the other node: boot there, or let " \
-	"it finish"
+	"the disks are in the middle of a resync from the other node: boot there, or let it " \
+	"finish"
 #define NOT_OURS \
 	"another program has changed or replaced the disks: 'remusctl source' accepts them as they are"
 
@@ -72,7 +72,7 @@ static void takeover(struct store *s, uint64_t n, char *answer)
 	if (rc != 0)
 		error(answer, rc,
 		      rc == -EBUSY   ? "a guest runs here already" :
-		      rc == -ENOENT  ? "the disks cannot be that epoch" :
+		      rc == -ENOENT  ? "the disks cannot be brought to that epoch" :
 		      rc == -EUCLEAN ? NOT_WHOLE :
 		      rc == -ESTALE  ? NOT_OURS :
 				       NULL);

@@ -68,7 +68,7 @@ const char *store_fault_text(const struct store *s, int rc, char text[STORE_FAUL
 	if (has_lost_writes(s, rc))
 		next = ": writes were lost; repair the storage, then check the guest's data";
 	else if (rc == -ENOSPC || rc == -EDQUOT)
-		next = ": make room, and it goes on";
+		next = ": free some space, and writing resumes";
 	if (c.what == NULL)
 		snprintf(text, STORE_FAULT_TEXT_BYTES, "%s%s", strerror(-rc), next);
 	else

@@ -142,8 +142,8 @@ static int create(const struct store *s, unsigned int disk, char *err, size_t er
 	rc = disk_fs_create(path);
 	if (rc != 0)
 		return set_err(err, err_bytes, rc, "cannot create %s: %s", path, strerror(-rc));
-	snprintf(text, sizeof(text), "%s was missing: created it blank, for the primary's copy",
-		 path);
+	snprintf(text, sizeof(text),
+		 "%s was missing: created it blank, for a full resync from the primary", path);
 	s->config.say(text);
 	return 0;
 }

@@ -140,7 +140,7 @@ static void say_why(struct link *l, int rc)
 		return;
 	if (l->why[0] == '\0')
 		snprintf(l->why, sizeof(l->why), "%s",
-			 rc == -EBADMSG ? "a frame that cannot be" : strerror(-rc));
+			 rc == -EBADMSG ? "an invalid message" : strerror(-rc));
 	l->store->config.say(l->why);
 	n = strlen(l->why);
 	store_frame_put_header(frame, STORE_FRAME_FAILED, n);

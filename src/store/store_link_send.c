@@ -59,8 +59,9 @@ static int check_disks(struct sending *x, const struct word *have)
 	int rc;
 
 	if ((have->detail != 0) != s->config.shared)
-		return link_fail(x->link, 0, "the disks are shared by the definition %s, and "
-				 "not by that %s: write the same on both",
+		return link_fail(x->link, 0,
+				 "the disks are configured as shared %s, but not %s: use the "
+				 "same configuration on both nodes",
 				 s->config.shared ? "here" : "on the other node",
 				 s->config.shared ? "on the other node" : "here");
 	if (have->disk != s->config.disks)
@@ -202,7 +203,7 @@ static int decide(struct sending *x, struct todo **todo)
 	pthread_rwlock_unlock(&s->lock);
 	pthread_mutex_unlock(&s->disks);
 	if (rc == -EROFS)
-		return link_fail(x->link, 0, "no guest runs here to be sent");
+		return link_fail(x->link, 0, "cannot send the disks: no guest runs here");
 	return rc == 0 ? link_put_number(x->link, STORE_FRAME_PLAN, x->plan.direct) :
 			 rc;
 }

@@ -85,8 +85,9 @@ static int become_backup(struct taking *t, uint64_t memory)
 	int rc = 0;
 
 	if (s->mode == STORE_HELD && held_uncommitted(s->held))
-		return link_fail(t->link, 0, "the guest's writes are held here, and "
-				 "were not acknowledged: say discard, or through");
+		return link_fail(t->link, 0,
+				 "the guest's writes are held here, and were not acknowledged: "
+				 "request discard or through first");
 	if (s->config.shared) {
 		rc = keep_what_is_held(s, memory);
 		if (rc == 0)
@@ -99,8 +100,9 @@ static int become_backup(struct taking *t, uint64_t memory)
 		epoch = memory;
 	rc = s->foreign ? 0 : store_go_back(s, epoch);
 	if (rc != 0)
-		return link_fail(t->link, rc, "the disks cannot be made epoch %" PRIu64
-				 ": %s", epoch, store_fault_text(s, rc, why));
+		return link_fail(t->link, rc,
+				 "the disks cannot be brought to epoch %" PRIu64 ": %s",
+				 epoch, store_fault_text(s, rc, why));
 	s->mode = STORE_BACKUP;
 	s->first = s->heard = 0;
 	held_valve(s->held, true); /* its bounds are kept by make_room() */
@@ -158,7 +160,7 @@ static void look_at_sizes(const struct store *s)
 
 		if (disk_file_measure(&now) != 0 || now.bytes == s->disk[i].bytes)
 			continue;
-		s->config.say("a disk has another size now: the store begins anew");
+		s->config.say("a disk's size has changed: the store restarts");
 		_exit(EXIT_FAILURE); /* nbdkit would wait for the emulator that is connected */
 	}
 }
@@ -423,7 +425,7 @@ static int take_data(struct taking *t, const struct store_frame *f)
 	if (f->payload[0] > RECORDS_PACKED)
 		return take_word(t, f);
 	if (!t->whole && !t->copy)
-		return link_fail(t->link, 0, "writes come without a copy before them");
+		return link_fail(t->link, 0, "writes arrived before the initial sync");
 	rc = t->whole ? make_room(t) : 0;
 	return rc == 0 ? records_get(&t->in, f->payload, f->payload_bytes, take_run, t) :
 			 rc;
@@ -511,8 +513,8 @@ static int take_end(struct taking *t, const struct store_frame *f)
 	    (!t->copy && !t->whole))
 		return -EBADMSG;
 	if (e.records != sum.records || e.digest != sum.digest)
-		return link_fail(t->link, 0, "epoch %" PRIu64 " of the disks was damaged "
-				 "on its way", e.epoch);
+		return link_fail(t->link, 0,
+				 "epoch %" PRIu64 " of the disks was damaged in transit", e.epoch);
 	return t->copy ? end_copy(t, &e) : seal(t, &e);
 }
 

@@ -139,7 +139,7 @@ int store_join(struct store *s, unsigned int disk, char *err, size_t err_bytes)
 				 "the new disk is not known to equal the other node's: detach it, "
 				 "and attach it again");
 	if (rc == 0)
-		report(s, store_new_close(s, true), "remove the new disk's note");
+		report(s, store_new_close(s, true), "remove the new disk's state file");
 	pthread_mutex_unlock(&s->changing);
 	return rc;
 }

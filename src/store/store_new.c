@@ -256,8 +256,8 @@ static int serve_end(const struct job *j, uint64_t bytes, uint64_t theirs)
 		rc = digest(j, bytes, &ours);
 	if (rc == 0 && ours != theirs)
 		return set_err(j->err, j->err_bytes, -EIO,
-			       "%s differs from the primary's after the copy: see that nothing "
-			       "writes to either, and check the drives",
+			       "%s differs from the primary's after the copy: ensure that "
+			       "nothing writes to either, and check the drives",
 			       j->new->disk.path);
 	if (rc == 0)
 		rc = extend(j, bytes);

@@ -177,7 +177,7 @@ static int check_disks(struct store *s)
 	if (s->foreign) {
 		s->config.say(found.condition == DISKS_CHANGED ?
 			      "another program has written to the disks" :
-			      "a disk is another one than before");
+			      "a disk was replaced");
 		return pairing_open(s->backing, &s->pair);
 	}
 	rc = (guard_regrouped(s->guard) ? pair_keep_ids : pair_note_disks)(&s->pair,
@@ -248,7 +248,8 @@ static int open_all(struct store *s, char *err, size_t err_bytes)
 	if (rc != 0) {
 		close(dir);
 		return set_err(err, err_bytes, rc,
-			       "%s: the journal, a map or the spill file: %s", state,
+			       "%s: cannot open the journal, a dirty bitmap or the spill file: %s",
+			       state,
 			       strerror(-rc));
 	}
 	pair = own(s, &s->pair_file);
@@ -262,14 +263,14 @@ static int open_all(struct store *s, char *err, size_t err_bytes)
 			       "of an epoch; copy them from the other node", state);
 	if (rc == -ERANGE)
 		return set_err(err, err_bytes, rc,
-			       "%s/journal has writes behind the end of a disk, which was "
-			       "made smaller: make it as large as before", state);
+			       "%s/journal has writes beyond the end of a disk, which has "
+			       "shrunk: restore its previous size", state);
 	if (rc != 0)
-		return set_err(err, err_bytes, rc, "%s: recovering the disks: %s",
+		return set_err(err, err_bytes, rc, "%s: cannot recover the disks: %s",
 			       state, strerror(-rc));
 	s->held = held_new(HELD_DISKS_MAX, &room);
 	if (s->held == NULL)
-		return set_err(err, err_bytes, -ENOMEM, "no memory");
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	if (s->config.shared)
 		held_in_order(s->held);
 	return 0;
@@ -283,7 +284,7 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	int rc;
 
 	if (s == NULL)
-		return set_err(err, err_bytes, -ENOMEM, "no memory");
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	s->config = *c;
 	if (c->shared)
 		s->config.formers = 0;

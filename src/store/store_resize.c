@@ -160,7 +160,7 @@ static int serve_size(const struct growth *g, uint64_t bytes)
 	if (g->link != 0 ? s->link == NULL || s->link->number != g->link :
 			   s->link != NULL || s->mode != STORE_THROUGH)
 		rc = set_err(g->err, g->err_bytes, -EAGAIN,
-			     "a backup came or went meanwhile: try again");
+			     "a backup connected or disconnected meanwhile: try again");
 	else if ((rc = take_size(s, g->disk, bytes)) != 0)
 		rc = fail(g, rc, "record the size of");
 	store_still_end(s);
@@ -222,8 +222,8 @@ int store_resize(struct store *s, unsigned int disk, uint64_t bytes, char *err, 
 	rc = check(&g, &found);
 	if (rc == 0 && found > bytes)
 		rc = set_err(err, err_bytes, -EINVAL,
-			     "%s has %" PRIu64 " bytes already, and is never made smaller: name "
-			     "at least that size",
+			     "%s has %" PRIu64 " bytes already, and cannot shrink: name at least "
+			     "that size",
 			     s->config.disk[disk].path, found);
 	if (rc == 0)
 		g.from = s->disk[disk].bytes;

@@ -65,12 +65,13 @@ static int begin(struct store *s, struct images *v, char *err, size_t err_bytes)
 	pthread_mutex_lock(&s->disks);
 	pthread_rwlock_wrlock(&s->lock);
 	if (!s->pair.whole)
-		rc = set_err(err, err_bytes, -EUCLEAN, "the disks here are in the middle "
-			     "of a copy: take it at the other node, or let the copy "
-			     "finish");
+		rc = set_err(err, err_bytes, -EUCLEAN,
+			     "the disks here are in the middle of a resync: take the snapshot on "
+			     "the other node, or let the resync finish");
 	else if (s->half)
-		rc = set_err(err, err_bytes, -EIO, "an epoch is on the disks in part, for "
-			     "they cannot be written: see the log");
+		rc = set_err(err, err_bytes, -EIO,
+			     "the disks cannot be written, and hold only part of an epoch: see "
+			     "the log");
 	else
 		rc = begin_all(s, v);
 	pthread_rwlock_unlock(&s->lock);
@@ -78,7 +79,7 @@ static int begin(struct store *s, struct images *v, char *err, size_t err_bytes)
 	if (rc == -EBUSY)
 		set_err(err, err_bytes, rc, "another snapshot of this disk is under way");
 	else if (rc == -ENOMEM)
-		set_err(err, err_bytes, rc, "no memory");
+		set_err(err, err_bytes, rc, "out of memory");
 	return rc;
 }
 
@@ -91,7 +92,7 @@ static int copy(struct store *s, struct image *i, bool (*wanted)(void *ctx), voi
 		rc = snapshot_step(&s->snapshot[i->disk]);
 	while (rc == 1 && wanted(ctx));
 	if (rc == 1)
-		return set_err(err, err_bytes, -ECANCELED, "nobody waits for it any more");
+		return set_err(err, err_bytes, -ECANCELED, "the requester has disconnected");
 	if (rc == 0 && fsync(i->out.fd) != 0)
 		rc = -errno;
 	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s", strerror(-rc));
@@ -106,8 +107,9 @@ int store_snapshot(struct store *s, const struct store_image *image, unsigned in
 
 	store_status(s, &st);
 	if (s->config.shared && st.mode == STORE_BACKUP)
-		return set_err(err, err_bytes, -EROFS, "the guest does not run here, and the "
-			       "other node may write to these disks: take the image there");
+		return set_err(err, err_bytes, -EROFS,
+			       "the guest does not run here, and the other node may write to "
+			       "these disks: take the snapshot there");
 	for (unsigned int i = 0; rc == 0 && i < images; i++)
 		rc = add(s, &v, &image[i], err, err_bytes);
 	if (rc == 0)

@@ -34,16 +34,16 @@ static enum tool_exit run_help(struct tool *);
 
 static const struct command commands[] = {
 	{ "inspect", tool_inspect, true, false,
-	  "what is in a stream, packed or not" },
+	  "show the contents of a stream, packed or not" },
 	{ "pack", run_pack, true, false,
-	  "pack a stream; unpacking gives the same bytes" },
-	{ "unpack", run_unpack, true, false, "the stream again" },
+	  "compress a stream; unpacking gives the same bytes" },
+	{ "unpack", run_unpack, true, false, "restore the original stream" },
 	{ "verify", tool_verify, true, false,
-	  "read all of a stream, packed or not; is it whole?" },
+	  "check that a stream, packed or not, is valid and complete" },
 	{ "bench", tool_bench, true, true,
-	  "how small and how fast, in each mode" },
+	  "measure size and speed in each mode" },
 	{ "version", run_version, false, false, "print the version" },
-	{ "help", run_help, false, false, "print this" },
+	{ "help", run_help, false, false, "print this help" },
 };
 
 static void usage(FILE *f)
@@ -54,9 +54,10 @@ static void usage(FILE *f)
 	fputs("\n"
 	      "  -j, --json         inspect, bench: print JSON\n"
 	      "  -m, --mode MODE    pack: off, fast (default), tight, auto\n"
-	      "  -M, --memory SIZE  for old pages, the same to unpack (1G)\n\n"
-	      "Exit codes: 0 done; 1 malformed, or a failure; 2 wrong usage; "
-	      "3 cut off, all\nthat is whole is there; 130 interrupted.\n", f);
+	      "  -M, --memory SIZE  page cache; unpack needs as much (1G)\n"
+	      "\n"
+	      "Exit codes: 0 done; 1 malformed, or a failure; 2 wrong usage; 3 cut off, but\n"
+	      "valid up to there; 130 interrupted.\n", f);
 }
 
 /* ---- output ---- */
@@ -124,8 +125,8 @@ static bool is_terminal(struct tool *t)
 {
 	if (!isatty(STDOUT_FILENO))
 		return false;
-	set_err(t->err, sizeof(t->err), 0, "%s writes no text: send it to a "
-		"file or a pipe", t->cmd);
+	set_err(t->err, sizeof(t->err), 0,
+		"%s writes binary data: redirect it to a file or a pipe", t->cmd);
 	return true;
 }
 
@@ -286,14 +287,14 @@ static int parse_option(struct tool *t, int opt, const char *arg)
 		t->follows = strcmp(arg, "auto") == 0;
 		if (!stream_mode_parse(t->follows ? "tight" : arg, &t->mode))
 			return set_err(t->err, sizeof(t->err), -EINVAL,
-				       "--mode is off, fast, tight or auto, not '%s'",
+				       "--mode must be off, fast, tight or auto, not '%s'",
 				       arg);
 		return 0;
 	case 'M':
 		if (parse_bytes(arg, &t->memory) < 0 ||
 		    t->memory < PAGE_CACHE_BYTES_MIN || t->memory > MEMORY_MAX)
 			return set_err(t->err, sizeof(t->err), -EINVAL,
-				       "--memory is a size from 32K, not '%s'",
+				       "--memory must be a size of at least 32K, not '%s'",
 				       arg);
 		return 0;
 	case 'h':
@@ -304,7 +305,7 @@ static int parse_option(struct tool *t, int opt, const char *arg)
 		return 0;
 	}
 	return set_err(t->err, sizeof(t->err), -EINVAL,
-		       "unknown option, or one without its value: '%s'", arg);
+		       "unknown option, or missing value: '%s'", arg);
 }
 
 static int parse_options(struct tool *t, int argc, char **argv)
@@ -338,12 +339,12 @@ static int check_words(struct tool *t, const struct command *c)
 	}
 	if (c->takes_files && t->n_files == 0)
 		return set_err(t->err, sizeof(t->err), -EINVAL,
-			       "%s which files?", t->cmd);
+			       "%s needs at least one file", t->cmd);
 	for (int i = 0; c->takes_files && i < t->n_files; i++) {
 		if (strcmp(t->files[i], "-") == 0)
 			return set_err(t->err, sizeof(t->err), -EINVAL,
-				       "%s reads a file several times: it "
-				       "takes no pipe", t->cmd);
+				       "%s reads its input several times, so it cannot read a "
+				       "pipe", t->cmd);
 	}
 	if (t->n_files > (c->takes_files ? t->n_files : c->takes_file))
 		return set_err(t->err, sizeof(t->err), -EINVAL,
@@ -363,7 +364,7 @@ static int parse_words(struct tool *t, const struct command **cmd, int n,
 {
 	if (t->cmd == NULL && n == 0)
 		return set_err(t->err, sizeof(t->err), -EINVAL,
-			       "which command? (remus-stream help)");
+			       "no command given (remus-stream help)");
 	if (t->cmd == NULL) {
 		t->cmd = *words++;
 		n--;

@@ -27,8 +27,8 @@ static void print_text(const char *file, const struct file_result *r)
 		print_speed(r, m, &r->mode[m].all);
 	if (r->first_bytes == 0 || r->pages == r->first_pages)
 		return;
-	printf("  behind the first epoch: %" PRIu64 " pages, %" PRIu64
-	       " bytes\n", r->pages - r->first_pages,
+	printf("  after the first epoch: %" PRIu64 " pages, %" PRIu64 " bytes\n",
+	       r->pages - r->first_pages,
 	       r->bytes - r->first_bytes);
 	for (int m = 0; m < STREAM_MODES; m++)
 		print_speed(r, m, &r->mode[m].again);

@@ -473,7 +473,7 @@ enum tool_exit bench_file(struct tool *t, const char *file,
 	int passes = 0;
 
 	if (x == TOOL_DONE && !begin_parts(r)) {
-		set_err(t->err, sizeof(t->err), 0, "%s: no memory", file);
+		set_err(t->err, sizeof(t->err), 0, "%s: out of memory", file);
 		x = TOOL_FAILED;
 	}
 	while (x == TOOL_DONE && !(passes > 0 && is_enough(passes, r->bytes))) {
@@ -483,8 +483,8 @@ enum tool_exit bench_file(struct tool *t, const char *file,
 	for (int m = 0; m < STREAM_MODES; m++)
 		same = same && r->mode[m].roundtrip;
 	if (x == TOOL_DONE && !same) {
-		set_err(t->err, sizeof(t->err), 0, "%s: what was unpacked is "
-			"not what was packed", file);
+		set_err(t->err, sizeof(t->err), 0,
+			"%s: the unpacked data differs from the original", file);
 		x = TOOL_FAILED;
 	}
 	end_parts(r);

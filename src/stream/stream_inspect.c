@@ -136,7 +136,7 @@ static void text_end(struct inspector *v, const struct input *in)
 		print_headers(stream_parser_info(v->s.parser));
 	if (v->epoch.bytes > 0 && !stream_parser_info(v->s.parser)->ended)
 		printf("%8s %14" PRIu64 " %14" PRIu64 " %10" PRIu64 " %8" PRIu64
-		       " %8" PRIu64 "\n", "not all", v->epoch.begin,
+		       " %8" PRIu64 "\n", "partial", v->epoch.begin,
 		       v->epoch.bytes, v->epoch.pages, v->epoch.absent,
 		       v->epoch.records);
 	printf("%8s %14s %14" PRIu64 " %10" PRIu64 " %8" PRIu64 " %8" PRIu64
@@ -240,11 +240,11 @@ enum tool_exit tool_verify(struct tool *t)
 		printf("%s: good: %s, %" PRIu64 " epoch%s, %" PRIu64 " pages, %"
 		       PRIu64 " bytes\n", t->files[0],
 		       stream_parser_info(v.s.parser)->ended
-		       ? "ends with END" : "ends behind a checkpoint, without "
-		       "END", v.epochs, v.epochs == 1 ? "" : "s", v.all.pages,
+		       ? "ends with END" : "ends after a checkpoint, without END",
+		       v.epochs, v.epochs == 1 ? "" : "s", v.all.pages,
 		       v.all.bytes);
 	if (x == TOOL_DONE && stream_parser_info(v.s.parser)->trailer_bytes > 0)
-		printf("%s: %" PRIu64 " bytes of them follow the END\n",
+		printf("%s: %" PRIu64 " of these bytes follow the END\n",
 		       t->files[0],
 		       stream_parser_info(v.s.parser)->trailer_bytes);
 	any_stream_fini(&v.s);

@@ -139,8 +139,7 @@ static int start(struct stream_parser *p)
 		p->want = LIBXC_HEADER_BYTES;
 		p->what = "libxc's headers";
 	} else {
-		return bad(p, 0, "no stream of xl, libxl or libxc begins "
-			   "here");
+		return bad(p, 0, "not an xl, libxl or libxc stream");
 	}
 	return 0;
 }
@@ -151,11 +150,11 @@ static int xl_header(struct stream_parser *p)
 	uint32_t flags = le32(p->held + 36), more = le32(p->held + 44);
 
 	if (memcmp(p->held, XL_MAGIC, XL_MAGIC_BYTES) != 0)
-		return bad(p, 0, "this is not the header of xl");
+		return bad(p, 0, "not an xl header");
 	if (le32(p->held + 32) != XL_BYTE_ORDER)
-		return bad(p, 32, "xl's header has another byte order");
+		return bad(p, 32, "xl's header has an unsupported byte order");
 	if (!(flags & XL_STREAM_V2))
-		return bad(p, 36, "a legacy stream, of Xen 4.5 or older");
+		return bad(p, 36, "legacy streams, of Xen 4.5 or older, are not supported");
 	if (more > STREAM_RECORD_MAX)
 		return bad(p, 44, "xl's header claims %" PRIu32 " bytes of "
 			   "configuration", more);
@@ -172,12 +171,12 @@ static int libxl_header(struct stream_parser *p)
 
 	p->what = "libxl's header";
 	if (memcmp(p->held, LIBXL_MAGIC, 8) != 0)
-		return bad(p, 0, "no libxl stream behind xl's header");
+		return bad(p, 0, "no libxl stream after xl's header");
 	if (version != LIBXL_VERSION)
-		return bad(p, 8, "libxl stream of version %" PRIu32
-			   "; known is %d", version, LIBXL_VERSION);
+		return bad(p, 8, "libxl stream of version %" PRIu32 "; only %d is supported",
+			   version, LIBXL_VERSION);
 	if (options & OPTION_BIG_ENDIAN)
-		return bad(p, 12, "a big-endian libxl stream");
+		return bad(p, 12, "a big-endian libxl stream is not supported");
 	p->info.has_libxl = true;
 	p->info.libxl_version = version;
 	p->info.legacy = options & OPTION_LEGACY;
@@ -194,18 +193,19 @@ static int libxc_header(struct stream_parser *p)
 
 	if (memcmp(p->held, LIBXC_MARKER, 8) != 0 ||
 	    be32(p->held + 8) != LIBXC_ID)
-		return bad(p, 0, "no libxc stream behind LIBXC_CONTEXT");
+		return bad(p, 0, "no libxc stream after LIBXC_CONTEXT");
 	if (version != 2 && version != 3)
-		return bad(p, 12, "libxc stream of version %" PRIu32
-			   "; known are 2 and 3", version);
+		return bad(p, 12,
+			   "libxc stream of version %" PRIu32 "; only 2 and 3 are supported",
+			   version);
 	if (options & OPTION_BIG_ENDIAN)
-		return bad(p, 16, "a big-endian libxc stream");
+		return bad(p, 16, "a big-endian libxc stream is not supported");
 	p->info.guest_type = le32(p->held + 24);
 	if (strcmp(stream_guest_name(p->info.guest_type), "?") == 0)
 		return bad(p, 24, "a guest of unknown type %" PRIu32,
 			   p->info.guest_type);
 	if (shift != REMUS_PAGE_SHIFT)
-		return bad(p, 28, "pages of 2^%u bytes", shift);
+		return bad(p, 28, "pages of 2^%u bytes are not supported", shift);
 	p->info.libxc_version = version;
 	p->info.xen_major = le32(p->held + 32);
 	p->info.xen_minor = le32(p->held + 36);
@@ -245,7 +245,7 @@ static int check_record(struct stream_parser *p, enum stream_layer layer,
 		return bad(p, 4, "%s claims %" PRIu32 " bytes; at most %" PRIu32
 			   " are allowed", p->what, length, STREAM_RECORD_MAX);
 	if (no_body && length != 0)
-		return bad(p, 4, "%s with %" PRIu32 " bytes; it has none",
+		return bad(p, 4, "%s with %" PRIu32 " bytes; it must be empty",
 			   p->what, length);
 	return 0;
 }
@@ -320,7 +320,7 @@ static int page_count(struct stream_parser *p)
 	uint32_t length = le32(p->held + 4), count = le32(p->held + 8);
 
 	if (count == 0)
-		return bad(p, 8, "PAGE_DATA of no pages");
+		return bad(p, 8, "PAGE_DATA without pages");
 	if (length < 8 || count > (length - 8) / 8)
 		return bad(p, 8, "PAGE_DATA of %" PRIu32 " bytes claims %"
 			   PRIu32 " pages", length, count);
@@ -497,8 +497,7 @@ int stream_parser_finish(struct stream_parser *p)
 	if (p->info.ended || (end == p->info.whole_bytes && end > 0))
 		return 0;
 	if (p->state == START && !may_begin(p))
-		return p->failed = bad(p, 0, "no stream of xl, libxl or libxc "
-				       "begins here");
+		return p->failed = bad(p, 0, "not an xl, libxl or libxc stream");
 	if (p->have > 0) {
 		size_t n = p->have;
 
@@ -507,9 +506,9 @@ int stream_parser_finish(struct stream_parser *p)
 		if (p->failed != 0)
 			return p->failed;
 	}
-	set_err(p->err, sizeof(p->err), 0, "cut off at offset %" PRIu64
-		", in or behind %s of epoch %" PRIu64 "; whole are %" PRIu64
-		" bytes", end, p->what, p->info.checkpoints + 1,
+	set_err(p->err, sizeof(p->err), 0,
+		"cut off at offset %" PRIu64 ", in or after %s of epoch %" PRIu64 "; %" PRIu64 " "
+		"bytes are complete", end, p->what, p->info.checkpoints + 1,
 		p->info.whole_bytes);
 	return 1;
 }

@@ -87,25 +87,25 @@ static int header(struct stream_unpacker *u)
 		return bad(u, "this is not a packed stream");
 	u->version = stream_get16(h + 8);
 	if (u->version < 1 || u->version > STREAM_PACK_VERSION)
-		return bad(u, "packed by another version, %u", u->version);
+		return bad(u, "packed in an unsupported format version, %u", u->version);
 	if (stream_checksum(u->sum, h, 20, h, 0) != stream_get32(h + 20))
 		return bad(u, "the checksum of the header is wrong");
 	u->mode = (enum stream_mode)stream_get16(h + 10);
 	if (cache_bytes > u->memory_max)
-		return bad(u, "it needs %" PRIu64 " bytes of memory; allowed "
-			   "are %" PRIu64 " (--memory)", cache_bytes,
+		return bad(u,
+			   "unpacking needs %" PRIu64 " bytes of memory; the limit is "
+			   "%" PRIu64 " (--memory)", cache_bytes,
 			   u->memory_max);
 	if (cache_bytes > 0) {
 		int rc = page_cache_create(&u->cache, STREAM_CACHED_PAGES,
 					   cache_bytes);
 
 		if (rc == -EINVAL)
-			return bad(u, "a cache of %" PRIu64 " bytes",
+			return bad(u, "invalid cache size of %" PRIu64 " bytes",
 				   cache_bytes);
 		if (rc < 0)
 			return set_err(u->err, sizeof(u->err), rc,
-				       "no memory for a cache of %" PRIu64
-				       " bytes", cache_bytes);
+				       "cannot allocate a cache of %" PRIu64 " bytes", cache_bytes);
 		page_cache_use_huge_pages(u->cache);
 	}
 	return 0;
@@ -218,7 +218,7 @@ static int one_page(struct stream_unpacker *u, const struct page_record *rec)
 	if (rec->gfn != u->next)
 		return bad(u, "pages are missing");
 	if (!known && change)
-		return bad(u, "a change of a page that is not known");
+		return bad(u, "a delta for a page that is not cached");
 	if (must_give(u, gfn, known))
 		rc = give_gathered(u);
 	if (cached) {
@@ -298,10 +298,10 @@ static int changed(struct stream_unpacker *u)
 static int mark(struct stream_unpacker *u)
 {
 	if (u->frame.length != STREAM_MARK_BYTES)
-		return bad(u, "a mark of %" PRIu32 " bytes", u->frame.length);
+		return bad(u, "an invalid mark of %" PRIu32 " bytes", u->frame.length);
 	if (stream_get64(u->held + 1) != u->bytes ||
 	    stream_get64(u->held + 9) != digest_value(u->all))
-		return bad(u, "what was unpacked is not what was packed");
+		return bad(u, "the unpacked data differs from the original");
 	if (u->frame.type == FRAME_CHECKPOINT) {
 		stream_state_checkpoint(u->others);
 		return u->write(u->ctx, u->held, 0, true);
@@ -317,7 +317,7 @@ static int take(struct stream_unpacker *u)
 	uint8_t type = u->frame.type;
 
 	if (u->tail && type != FRAME_TAIL && type != FRAME_END)
-		return bad(u, "a frame behind the tail");
+		return bad(u, "a frame after the tail");
 	if (u->next < u->pages && type != FRAME_PAGES && type != FRAME_TAIL &&
 	    type != FRAME_END)
 		return bad(u, "pages are missing");
@@ -394,7 +394,7 @@ int stream_unpacker_feed(struct stream_unpacker *u, const void *data,
 		size_t n = u->want - u->have;
 
 		if (u->state == ENDED) {
-			u->failed = bad(u, "something follows the end");
+			u->failed = bad(u, "data follows the end");
 			break;
 		}
 		n = n < bytes ? n : bytes;
@@ -415,9 +415,9 @@ int stream_unpacker_finish(struct stream_unpacker *u)
 	if (u->state == HEADER)
 		return u->failed = bad(u, "this is not a packed stream");
 	if (u->state != ENDED) {
-		set_err(u->err, sizeof(u->err), 0, "the packed stream is cut "
-			"off at offset %" PRIu64 "; %" PRIu64 " bytes of the "
-			"stream are there", u->offset, u->bytes);
+		set_err(u->err, sizeof(u->err), 0,
+			"the packed stream is cut off at offset %" PRIu64 "; %" PRIu64 " bytes "
+			"of the stream were unpacked", u->offset, u->bytes);
 		return 2;
 	}
 	if (!u->cut)
@@ -473,7 +473,7 @@ void stream_unpacker_time(struct stream_unpacker *u)
 
 const char *stream_unpacker_error(const struct stream_unpacker *u)
 {
-	return u->failed == -ENOMEM && u->err[0] == '\0' ? "no memory" : u->err;
+	return u->failed == -ENOMEM && u->err[0] == '\0' ? "out of memory" : u->err;
 }
 
 uint64_t stream_unpacker_bytes(const struct stream_unpacker *u)

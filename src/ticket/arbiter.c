@@ -37,8 +37,9 @@ int arbiter_load(struct ticket *t, char path[PATH_MAX],
 		return rc;
 	rc = durable_file_keep_room(path);
 	if (rc < 0)
-		qb_log(LOG_ERR, "%s: %s: no room for the ticket: %s; a "
-		       "takeover will fail until there is", cfg->name, path,
+		qb_log(LOG_ERR,
+		       "%s: %s: cannot reserve space for the ticket: %s; a takeover will fail "
+		       "until that is fixed", cfg->name, path,
 		       strerror(-rc));
 	return 0;
 }

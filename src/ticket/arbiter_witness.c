@@ -287,7 +287,7 @@ static bool boot_after_fence(struct arbiter *a)
 	a->waits_quiet = false;
 	if (begin_round(a, TICKET_FOR_BOOT, NULL) == 0)
 		return true;
-	finish(a, -EBUSY, NULL, "a round is under way");
+	finish(a, -EBUSY, NULL, "another request to the witnesses is under way");
 	return false;
 }
 
@@ -318,7 +318,7 @@ void arbiter_moved_meanwhile(struct arbiter *a, const struct ticket *now)
 		return;
 	ticket_proposer_give_up(a->proposer);
 	if (ticket_proposer_outcome(a->proposer, &o)) {
-		snprintf(o.why, sizeof(o.why), "%s has gone on alone", now->holder);
+		snprintf(o.why, sizeof(o.why), "%s has continued without this node", now->holder);
 		round_over(a, &o);
 	}
 	pump(a);
@@ -435,12 +435,13 @@ static int witness_create(struct arbiter **out, const struct vm_config *cfg,
 		return rc;
 	}
 	if (cfg->witnesses % 2 == 0)
-		qb_log(LOG_WARNING, "%s: %u witnesses: no more of them may be "
-		       "lost than of %u", cfg->name, cfg->witnesses,
+		qb_log(LOG_WARNING,
+		       "%s: %u witnesses tolerate no more failures than %u: use an odd number",
+		       cfg->name, cfg->witnesses,
 		       cfg->witnesses - 1);
 	rc = clock_jump_watch(&a->clock, loop, on_clock_jump, a);
 	if (rc < 0)
-		qb_log(LOG_WARNING, "%s: jumps of the clock go unnoticed: %s",
+		qb_log(LOG_WARNING, "%s: cannot detect clock jumps: %s",
 		       cfg->name, strerror(-rc));
 	arbiter_report_begin(a);
 	*out = a;

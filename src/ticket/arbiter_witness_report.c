@@ -198,8 +198,9 @@ void arbiter_report_begin(struct arbiter *a)
 	int rc = report_board_open(&a->board, a->cfg, a->self);
 
 	if (rc < 0)
-		qb_log(LOG_WARNING, "%s: reports to the witnesses are not shared with other "
-		       "machines: %s: %s", a->cfg->name, a->cfg->run_dir, strerror(-rc));
+		qb_log(LOG_WARNING,
+		       "%s: reports to the witnesses are not shared with other VMs: %s: %s",
+		       a->cfg->name, a->cfg->run_dir, strerror(-rc));
 	on_report_time(a);
 }
 

@@ -110,7 +110,7 @@ int ticket_load(struct ticket *t, const char *path, char *err,
 	}
 	if (!S_ISREG(st.st_mode) || st.st_size > FILE_BYTES_MAX)
 		return set_err(err, err_bytes, -EBADMSG,
-			       "%s: not a ticket: no file, or too long", path);
+			       "%s: not a ticket: not a regular file, or too long", path);
 	o = json_load_file(path, JSON_REJECT_DUPLICATES, &je);
 	if (o == NULL)
 		return set_err(err, err_bytes, -EBADMSG,

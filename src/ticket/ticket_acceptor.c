@@ -58,10 +58,10 @@ static const char *bad_round(const struct ticket_message *m)
 	if (!ballot_is_sound(&m->ballot))
 		return "no ballot";
 	if ((unsigned int)m->purpose > TICKET_FOR_FENCE)
-		return "no such purpose";
+		return "unknown purpose";
 	if (m->purpose == TICKET_FOR_FENCE &&
 	    (m->target[0] == '\0' || strcmp(m->target, m->from) == 0))
-		return "fencing nobody, or oneself";
+		return "the fencing target is missing, or is the sender";
 	return NULL;
 }
 
@@ -69,12 +69,12 @@ static const char *bad_value(const struct ticket_message *m,
 			     uint32_t lease_max_ms)
 {
 	if (!ticket_is_sound(&m->value))
-		return "no such ticket";
+		return "invalid ticket";
 	if (m->lease_ms == 0)
-		return m->question == TICKET_RENEW ? "a lease of no time" :
+		return m->question == TICKET_RENEW ? "a lease of 0 ms" :
 						     NULL;
 	if (!alone_of(&m->value, m->from))
-		return "a lease of another's ticket";
+		return "a lease on another node's ticket";
 	if (m->lease_ms < TICKET_LEASE_MS_MIN ||
 	    m->lease_ms > TICKET_LEASE_MS_MAX || m->lease_ms > lease_max_ms)
 		return "lease too short or too long for this witness";
@@ -87,7 +87,7 @@ static const char *bad_message(const struct ticket_message *m,
 	const char *why = NULL;
 
 	if (m->from[0] == '\0' || strcmp(m->from, ANYBODY) == 0)
-		return "from nobody";
+		return "invalid sender";
 	switch (m->question) {
 	case TICKET_PREPARE:
 		return bad_round(m);
@@ -97,7 +97,7 @@ static const char *bad_message(const struct ticket_message *m,
 	case TICKET_RENEW:
 		return bad_value(m, lease_max_ms);
 	}
-	return "no such question";
+	return "unknown request";
 }
 
 /* ---- the three questions ---- */

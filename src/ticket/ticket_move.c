@@ -88,8 +88,7 @@ int ticket_move(const struct ticket *now, const struct arbiter_request *r,
 		ok = false;
 	if (!ok)
 		return set_err(err, err_bytes, -EPERM,
-			       "the ticket is %s of generation %llu: no %s on "
-			       "%s",
+			       "the ticket is %s of generation %llu: %s is refused on %s",
 			       ticket_to_str(now, str, sizeof(str)),
 			       (unsigned long long)now->generation,
 			       arbiter_move_to_str(r->move), self);
@@ -100,10 +99,10 @@ const char *arbiter_move_to_str(enum arbiter_move m)
 {
 	static const char *const names[] = {
 		[ARBITER_COLD_BOOT] = "cold boot",
-		[ARBITER_ALONE] = "going on alone",
+		[ARBITER_ALONE] = "running alone",
 		[ARBITER_PROTECTED] = "protection",
 		[ARBITER_ACTIVATE] = "activation",
-		[ARBITER_NOTE] = "older ticket",
+		[ARBITER_NOTE] = "an older ticket",
 		[ARBITER_ENDED] = "end",
 	};
 

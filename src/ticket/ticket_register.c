@@ -170,9 +170,10 @@ int ticket_may_boot(const struct ticket *now, const struct ticket *known, const 
 	if (above > now->generation || is_alone(now, self) ||
 	    (known->generation == now->generation && ticket_had_part(known, self)))
 		return 0;
-	return set_err(err, err_bytes, -EPERM, "other nodes than %s had it last, and may "
-		       "still run it: start it there, or, when they are off, with "
-		       "--peer-is-dead --generation-above %llu", self,
+	return set_err(err, err_bytes, -EPERM,
+		       "nodes other than %s had the VM last, and may still run it: start it "
+		       "there, or, when they are off, with --peer-is-dead --generation-above %llu",
+		       self,
 		       (unsigned long long)now->generation + 1);
 }
 
@@ -267,7 +268,7 @@ int ticket_change(const struct ticket *now, const struct ticket_message *m,
 	if (ok)
 		return 0;
 	return set_err(err, err_bytes, -EPERM,
-		       "the ticket is %s of generation %llu: no %s for %s",
+		       "the ticket is %s of generation %llu: %s is refused for %s",
 		       ticket_to_str(now, str, sizeof(str)),
 		       (unsigned long long)now->generation,
 		       ticket_purpose_to_str(m->purpose), m->from);

@@ -208,8 +208,7 @@ static int wait_for_start(struct witness_apart *a, char *err, size_t err_bytes)
 		n = poll(&p, 1, START_MS);
 	} while (n < 0 && errno == EINTR);
 	if (n != 1 || read_answer(a) != 1)
-		return set_err(err, err_bytes, -EIO, "the process for them does "
-			       "not start");
+		return set_err(err, err_bytes, -EIO, "the sandbox process does not start");
 	return a->answer.rc == 0 ? 0 : set_err(err, err_bytes, a->answer.rc,
 					       "%s", a->answer.why);
 }

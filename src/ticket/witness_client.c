@@ -229,10 +229,10 @@ static int read_answer(struct witness_client *c, const struct post *p,
 	if (witness_auth_check_answer(&p->auth, &c->key, 200, a->body,
 				      a->body_bytes, a->auth) < 0)
 		return set_err(why, why_bytes, -EBADMSG,
-			       "the answer's signature is wrong");
+			       "the reply's signature is wrong");
 	*body = witness_json_parse(a->body, a->body_bytes, text, sizeof(text));
 	if (*body == NULL)
-		return set_err(why, why_bytes, -EBADMSG, "the answer is %s",
+		return set_err(why, why_bytes, -EBADMSG, "the reply is %s",
 			       text);
 	return 0;
 }
@@ -288,7 +288,7 @@ static void on_lost(void *data)
 {
 	static const struct transfer_answer lost = {
 		.rc = -EIO,
-		.why = "the process that asks the witnesses has ended",
+		.why = "the process that queries the witnesses has exited",
 	};
 	struct witness_client *c = data;
 	struct post *p = first_apart(c);
@@ -304,8 +304,9 @@ static void on_gone(void *ctx)
 {
 	struct witness_client *c = ctx;
 
-	qb_log(LOG_ERR, "the process that asks the witnesses has ended: from now "
-	       "on this one does so itself, until it is started again");
+	qb_log(LOG_ERR,
+	       "the process that queries the witnesses has exited: querying them with full "
+	       "privileges until the next restart");
 	c->apart = NULL;
 	loop_soon(&c->lost);
 }
@@ -341,8 +342,7 @@ static void start_apart(struct witness_client *c,
 	char why[256];
 
 	if (witness_apart_new(&c->apart, &a, loop, why, sizeof(why)) < 0)
-		qb_log(LOG_WARNING, "witnesses are asked with all rights of this "
-		       "process: %s", why);
+		qb_log(LOG_WARNING, "querying the witnesses with full privileges: %s", why);
 }
 
 static int check_url(const char *url, char *err, size_t err_bytes)
@@ -411,7 +411,7 @@ int witness_client_new(struct witness_client **out,
 {
 	*out = NULL;
 	return set_err(err, err_bytes, -ENOSYS,
-		       "built without libcurl: no witnesses");
+		       "cannot use witnesses: built without libcurl");
 }
 
 void witness_client_free(struct witness_client *c __attribute__((unused)))

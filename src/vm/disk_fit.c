@@ -119,11 +119,13 @@ static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 
 	if (rc == -ENOENT && !d->readonly && vm_config_creates_disks(f->c) &&
 	    strncmp(path, "/dev/", 5) != 0)
-		say(f, HOST_FIT_NOTE, d, "does not exist: it is created, for the copy from %s",
+		say(f, HOST_FIT_NOTE, d,
+		    "does not exist: it will be created for the initial sync from %s",
 		    other_node(f));
 	else if (rc == -ENOENT && !d->readonly)
-		say(f, HOST_FIT_PROBLEM, d, "does not exist: make one as large as the one "
-		    "on %s (truncate -s BYTES, or lvcreate), or correct line %u",
+		say(f, HOST_FIT_PROBLEM, d,
+		    "does not exist: create one as large as the one on %s (truncate -s BYTES, or "
+		    "lvcreate), or correct line %u",
 		    other_node(f), d->line);
 	else if (rc == -EINVAL)
 		say(f, HOST_FIT_PROBLEM, d, "is neither a file nor a block device: correct "
@@ -132,8 +134,9 @@ static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 		say(f, HOST_FIT_PROBLEM, d, "cannot be read: %s: correct line %u",
 		    strerror(-rc), d->line);
 	else if (i.bytes == 0 || (!i.qcow2 && !d->readonly && i.bytes % 512 != 0))
-		say(f, HOST_FIT_PROBLEM, d, "has %" PRIu64 " bytes, which is no disk's "
-		    "size: truncate -s makes it a multiple of 512", i.bytes);
+		say(f, HOST_FIT_PROBLEM, d,
+		    "has %" PRIu64 " bytes, which is not a valid disk size: truncate -s makes it "
+		    "a multiple of 512", i.bytes);
 	else
 		look_at_format(f, d, &i);
 	if (rc < 0 || d->readonly)
@@ -141,11 +144,12 @@ static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 	if (d->shared) /* whoever has it open may be the other node */
 		return;
 	if (!f->runs && in_use(path, i.device))
-		say(f, HOST_FIT_TRANSIENT, d, "is in use: end the program that has it open, "
-		    "or unmount it");
+		say(f, HOST_FIT_TRANSIENT, d,
+		    "is in use: stop the program that has it open, or unmount it");
 	if (on_network(path) && strcmp(d->path[0], d->path[1]) == 0)
-		say(f, HOST_FIT_NOTE, d, "is on a file system that other hosts can have: if "
-		    "%s sees the same file, write shared behind it",
+		say(f, HOST_FIT_NOTE, d,
+		    "is on a network or cluster file system: if %s sees the same file, add the "
+		    "option shared",
 		    other_node(f));
 	tell_size(f, d, &i);
 }
@@ -162,8 +166,9 @@ static void look_at_room(const struct fit *f)
 	if (access(journal, F_OK) == 0 || statvfs(c->state_dir, &fs) < 0 ||
 	    (uint64_t)fs.f_bavail * fs.f_frsize >= STORE_ROOM_BYTES)
 		return;
-	snprintf(line, sizeof(line), "%s has %" PRIu64 " MiB free, and the journal of the "
-		 "disks takes %s: make room, or set state_dir", c->state_dir,
+	snprintf(line, sizeof(line),
+		 "%s has %" PRIu64 " MiB free, and the disk journal needs %s: free some space, "
+		 "or set state_dir", c->state_dir,
 		 (uint64_t)fs.f_bavail * fs.f_frsize >> 20,
 		 size_str(STORE_ROOM_BYTES, want));
 	f->tell(f->ctx, HOST_FIT_PROBLEM, line);

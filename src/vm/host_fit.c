@@ -107,9 +107,8 @@ static bool look_at_emulator(const struct fit *f)
 
 	if (!in_path(c->qemu_binary))
 		tell(f, HOST_FIT_PROBLEM,
-			"there is no emulator %s: install qemu-system-x86 "
-			"(Debian) or qemu-system-x86-core (Fedora), or set "
-			"qemu_binary", c->qemu_binary);
+			"cannot find the QEMU binary %s: install qemu-system-x86 (Debian) or "
+			"qemu-system-x86-core (Fedora), or set qemu_binary", c->qemu_binary);
 	/* Every one of them has the default. */
 	else if (strcmp(c->machine, "q35") != 0 &&
 		 !qemu_lists_machine(c->qemu_binary, c->machine))
@@ -155,8 +154,8 @@ static void look_at_vlan(const struct fit *f, const struct vm_nic *n)
 			"libnl-route-3", n->tap, n->vlan);
 	else if (rc == 0)
 		tell(f, HOST_FIT_PROBLEM,
-			"%s has vlan=%u, but bridge %s does not tell VLANs apart: ip link "
-			"set %s type bridge vlan_filtering 1, or correct line %u", n->tap,
+			"%s has vlan=%u, but bridge %s does not filter VLANs: ip link set %s "
+			"type bridge vlan_filtering 1, or correct line %u", n->tap,
 		     n->vlan, n->bridge, n->bridge, n->line);
 }
 
@@ -174,12 +173,12 @@ static void look_at_bridge(const struct fit *f, const struct vm_nic *n)
 		return; /* only root may ask it */
 	if (there)
 		tell(f, HOST_FIT_PROBLEM,
-			"%s is an interface, but no bridge: correct the bridge of %s "
-			"(line %u)", n->bridge, n->tap, n->line);
+			"%s is an interface, but not a bridge: correct the bridge of %s (line %u)",
+		     n->bridge, n->tap, n->line);
 	else
 		tell(f, HOST_FIT_TRANSIENT,
-			"there is no bridge %s: make it (ip link add %s type bridge), or "
-			"correct the one of %s (line %u)", n->bridge, n->bridge, n->tap,
+			"there is no bridge %s: create it (ip link add %s type bridge), or "
+			"correct the bridge of %s (line %u)", n->bridge, n->bridge, n->tap,
 		     n->line);
 }
 
@@ -191,18 +190,18 @@ static void look_at_interface(const struct fit *f, const struct vm_nic *n)
 	if (strcmp(f->c->gate, "plug") == 0) {
 		if (!there)
 			tell(f, HOST_FIT_TRANSIENT,
-				"there is no interface %s, which gate plug wants to find: "
-				"make it (ip tuntap add %s mode tap), or write gate = relay",
+				"there is no interface %s, which gate plug needs: create it (ip "
+				"tuntap add %s mode tap), or write gate = relay",
 			     n->tap, n->tap);
 		if (n->vlan != 0)
 			tell(f, HOST_FIT_PROBLEM,
-				"%s has vlan=%u, and gate plug leaves an interface as it "
-				"is: write gate = relay, or correct line %u", n->tap,
+				"%s has vlan=%u, but gate plug cannot set a VLAN: write gate = "
+				"relay, or correct line %u", n->tap,
 			     n->vlan, n->line);
 	} else if (there && f->remusd == 0) {
 		tell(f, HOST_FIT_TRANSIENT,
-			"an interface %s exists already, and remusd makes its own: remove "
-			"it (ip link del %s), or choose another name in line %u", n->tap,
+			"an interface %s exists already, and remusd creates its own: remove it "
+			"(ip link del %s), or choose another name in line %u", n->tap,
 		     n->tap, n->line);
 	}
 }
@@ -225,16 +224,16 @@ static void look_at_port(const struct fit *f)
 	pid_t pid;
 
 	if (!host_has_address(&n->addr))
-		tell(f, HOST_FIT_NOTE, "%s is no address of this host, and remusd will wait "
-			"for it: bring the interface up, or correct the "
-			"node's line", n->address);
+		tell(f, HOST_FIT_NOTE,
+		     "%s is not an address of this host, and remusd will wait for it: bring the "
+		     "interface up, or correct the node's line", n->address);
 	if (f->address_told ||
 	    port_owner(&n->addr, &pid, name, sizeof(name)) == 0 ||
 	    (pid != 0 && pid == f->remusd))
 		return;
 	if (pid == 0)
 		tell(f, HOST_FIT_TRANSIENT,
-			"somebody listens at %s already: choose another port",
+			"another process listens at %s already: choose another port",
 		     n->address);
 	else
 		tell(f, HOST_FIT_TRANSIENT,
@@ -274,22 +273,22 @@ static void compare(struct fit *f, struct vm_config *other)
 		if (strcmp(other->node[i].address, address) != 0)
 			continue;
 		tell(f, HOST_FIT_PROBLEM,
-			"%s is the address of %s too (%s): each machine needs "
-			"a port of its own", address, other->name, other->path);
+			"%s is the address of %s too (%s): each VM needs a port of its own",
+		     address, other->name, other->path);
 		f->address_told = true;
 	}
 	for (unsigned int i = 0; i < c->nics; i++)
 		if (has_interface(other, c->nic[i].tap))
 			tell(f, HOST_FIT_PROBLEM,
-				"tap %s is that of %s too (%s): each machine needs "
-				"one of its own", c->nic[i].tap, other->name,
+				"tap %s is used by %s too (%s): each VM needs one of its own",
+			     c->nic[i].tap, other->name,
 			     other->path);
 	for (unsigned int i = 0; i < c->disks; i++)
 		if (has_disk(other, here, c->disk[i].path[f->self],
 			     c->disk[i].readonly))
 			tell(f, HOST_FIT_PROBLEM,
-				"disk %s is that of %s too (%s): each machine "
-				"needs one of its own", c->disk[i].path[f->self],
+				"disk %s is used by %s too (%s): each VM needs one of its own",
+			     c->disk[i].path[f->self],
 			     other->name, other->path);
 }
 

@@ -47,11 +47,11 @@ static void usage(FILE *to)
 {
 	fputs("usage: remusd [-f] [-v] [-c FILE] [--node NAME] [--check] VM\n"
 	      "  -f, --foreground  stay in the foreground, log to stderr\n"
-	      "  -v, --verbose     more log; twice: every action\n"
-	      "  -c, --config F    default " REMUS_CONFDIR "/VM.conf\n"
+	      "  -v, --verbose     log more; twice: log every action\n"
+	      "  -c, --config F    configuration file, default " REMUS_CONFDIR "/VM.conf\n"
 	      "      --node NAME   this node's name, default `uname -n`\n"
-	      "      --check       start nothing, tell why it would be refused\n"
-	      "  -V, --version\n"
+	      "      --check       report what would prevent a start, and exit\n"
+	      "  -V, --version     print the version\n"
 	      "See remusd(8).\n",
 	      to);
 }
@@ -127,9 +127,10 @@ static int load_config(const struct options *o, struct vm_config **cfg,
 		return set_err(err, err_bytes, -EINVAL, "%s: %s", (*cfg)->path, strerror(errno));
 	*self = vm_config_self(*cfg, o->node, err, err_bytes);
 	if (*self >= 0 && !(*cfg)->paired && !o->check)
-		return set_err(err, err_bytes, -EINVAL, "%s: %s has %u nodes, of which "
-			       "Pacemaker's agent chooses two; without it, write pair = %s %s, "
-			       "or two others", (*cfg)->path, (*cfg)->name, (*cfg)->nodes,
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s: %s has %u nodes, of which Pacemaker's agent chooses two; "
+			       "without Pacemaker, write pair = %s %s, or two others",
+			       (*cfg)->path, (*cfg)->name, (*cfg)->nodes,
 			       (*cfg)->node[0].name, (*cfg)->node[1].name);
 	return *self < 0 ? *self : 0;
 }
@@ -168,7 +169,7 @@ static int lock(const struct vm_config *cfg, char *err, size_t err_bytes)
 	if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
 		close(fd);
 		return set_err(err, err_bytes, -EADDRINUSE,
-			       "%s: a remusd of %s runs here already", path,
+			       "%s: a remusd for %s is already running here", path,
 			       cfg->name);
 	}
 	return fd;
@@ -184,15 +185,14 @@ static void store_pid(int fd)
 
 	if (ftruncate(fd, 0) == 0 && pwrite(fd, line, (size_t)n, 0) == n)
 		return;
-	qb_log(LOG_WARNING, "cannot write this process's number into the lock: "
-	       "%s", strerror(errno));
+	qb_log(LOG_WARNING, "cannot write the PID to the lock file: %s", strerror(errno));
 	if (ftruncate(fd, 0) < 0)
-		qb_log(LOG_WARNING, "nor empty it");
+		qb_log(LOG_WARNING, "cannot truncate the lock file");
 }
 
 static int32_t on_signal(int32_t sig, void *data)
 {
-	qb_log(LOG_NOTICE, "signal %d: ending the guest and stopping", sig);
+	qb_log(LOG_NOTICE, "signal %d: stopping the guest and exiting", sig);
 	vm_stop(data);
 	return 0;
 }

@@ -92,7 +92,7 @@ static void reap(struct on_change *o)
 		if (now_mono_ns() - o->began_ns <
 		    (uint64_t)ON_CHANGE_MAX_MS * 1000000u)
 			return;
-		qb_log(LOG_ERR, "on_change: %s does not end: killed",
+		qb_log(LOG_ERR, "on_change: %s timed out and was killed",
 		       o->argv[0]);
 		kill(-o->pid, SIGKILL);
 		o->began_ns = now_mono_ns(); /* once is enough */
@@ -126,7 +126,7 @@ static void on_timer(void *data)
 		start(o);
 	}
 	if (arm(o) < 0)
-		qb_log(LOG_ERR, "on_change: no timer: changes are not told");
+		qb_log(LOG_ERR, "on_change: cannot set a timer: changes are not reported");
 }
 
 static int arm(struct on_change *o)

@@ -71,7 +71,7 @@ static void on_frame(void *ctx, struct conn *c, unsigned int type,
 
 	if (type == WIRE_REFUSE && wire_get_refuse(payload, len, &r) == 0) {
 		says = peer_says(r.code, r.generation);
-		qb_log(LOG_INFO, "%s: asked before the start: %s",
+		qb_log(LOG_INFO, "%s: the peer's reply before the start: %s",
 		       a->env->cfg->name, r.text);
 	} else if (type == WIRE_HELLO) {
 		says = PEER_HAS_NONE;
@@ -92,7 +92,7 @@ static void on_down(void *ctx, struct conn *c, int rc, const char *why)
 
 	(void)c;
 	(void)rc;
-	qb_log(LOG_NOTICE, "%s: the peer cannot be asked before the start: %s",
+	qb_log(LOG_NOTICE, "%s: cannot query the peer before the start: %s",
 	       a->env->cfg->name, why);
 	finish(a, PEER_SILENT);
 }
@@ -122,8 +122,8 @@ int peer_ask(struct peer_ask **out, struct env *env,
 	rc = conn_connect(&a->conn, &p, (const struct sockaddr *)&peer->addr,
 			  peer->addr_bytes, err, sizeof(err));
 	if (rc < 0) {
-		qb_log(LOG_NOTICE, "%s: the peer cannot be asked before the "
-		       "start: %s", cfg->name, err);
+		qb_log(LOG_NOTICE, "%s: cannot query the peer before the start: %s",
+		       cfg->name, err);
 		free(a);
 		return rc;
 	}

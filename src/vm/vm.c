@@ -171,8 +171,8 @@ int vm_net_fds(struct vm *vm, int fd[VM_NICS_MAX], const int **out, char *err, s
 		if (fd[i] == -EOPNOTSUPP)
 			return 0;
 		if (fd[i] < 0)
-			return set_err(err, err_bytes, fd[i], "no socket for network "
-				       "card %s: %s", cfg->nic[i].tap,
+			return set_err(err, err_bytes, fd[i], "cannot get a socket for NIC %s: %s",
+				       cfg->nic[i].tap,
 				       strerror(-fd[i]));
 	}
 	*out = fd;
@@ -385,7 +385,7 @@ static void on_running(void *ctx, int rc, const char *why)
 	vm_set_phase(vm, VM_PRIMARY);
 	qb_log(LOG_NOTICE, "%s: %s here", name_of(vm),
 	       vm->took_over ? "took over" :
-	       was_kept ? "goes on" : "booted");
+	       was_kept ? "resumed" : "booted");
 	vm_protect_guest_runs(vm, was_kept);
 	/* Nobody else does that where the clients decide. */
 	if (protect || (vm->took_over && vm->env.cfg->takeover_clients))
@@ -442,7 +442,7 @@ void vm_end_guest(struct vm *vm)
 			      &vm->end_timer) == 0)
 		vm->end_armed = true;
 	else
-		vm_step_down(vm, "ended on request");
+		vm_step_down(vm, "stopped on request");
 }
 
 static void on_end_noted(void *ctx, int rc, const struct permit *permit,
@@ -673,9 +673,9 @@ static enum vm_role on_role(void *ctx, const char **not_ready)
 	switch (vm->phase) {
 	case VM_BACKUP:
 		if (vm->env.disks != NULL && !disks_ready(vm->env.disks))
-			*not_ready = "the disks there do not answer";
+			*not_ready = "the disks there do not respond";
 		if (vm->takeover == TAKEOVER_ASKS)
-			*not_ready = "it asks the witnesses whether to take over";
+			*not_ready = "it is asking the witnesses whether to take over";
 		return ROLE_BACKUP;
 	case VM_PRIMARY:
 	case VM_KEEPING:
@@ -713,8 +713,9 @@ static void begin_apart(struct env *env)
 
 	if (apart_new(&env->apart, "remusd-peer", env->cfg->key, sizeof(env->cfg->key),
 		      err, sizeof(err)) < 0)
-		qb_log(LOG_WARNING, "%s: no process without rights for what the peer "
-		       "sends: %s: remusd reads it itself", env->cfg->name, err);
+		qb_log(LOG_WARNING,
+		       "%s: cannot start the sandbox: %s; parsing the peer's data with full "
+		       "privileges", env->cfg->name, err);
 }
 
 /* Of a guest without cards the kernel has nothing to hold, and no interface for that. */

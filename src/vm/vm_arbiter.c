@@ -55,15 +55,15 @@ static void on_granted(void *ctx, int rc, const struct permit *permit,
 		return;
 	if (rc == 0 && permit != NULL) {
 		vm->ticket_moved = false;
-		qb_log(LOG_WARNING, "%s: goes on without a backup: the "
-		       "witnesses agree", vm->env.cfg->name);
+		qb_log(LOG_WARNING, "%s: keeps running without a backup: the witnesses agree",
+		       vm->env.cfg->name);
 		vm->refusal[0] = '\0';
 		primary_alone(vm->primary, permit);
 		return;
 	}
 	/* Once, and not five times a second. */
 	if (strncmp(vm->refusal, why, sizeof(vm->refusal) - 1) != 0)
-		qb_log(LOG_WARNING, "%s: may not go on without a backup: %s",
+		qb_log(LOG_WARNING, "%s: may not run without a backup: %s",
 		       vm->env.cfg->name, why);
 	snprintf(vm->refusal, sizeof(vm->refusal), "%s", why);
 	if (rc == -EPERM && !is_ours(vm, arbiter_ticket(&vm->env)))
@@ -129,7 +129,7 @@ static void on_moved(void *ctx, const struct ticket *now)
 		vm_takeover_moved(vm, is_ours(vm, now));
 	if (vm->phase != VM_PRIMARY || vm->ticket_moved)
 		return;
-	qb_log(LOG_WARNING, "%s: the witnesses have another ticket",
+	qb_log(LOG_WARNING, "%s: the witnesses have a different ticket",
 	       vm->env.cfg->name);
 	vm->ticket_moved = true;
 	ask_again(vm);

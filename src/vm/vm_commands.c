@@ -73,11 +73,12 @@ static void phase_advice(const struct vm *vm, char *buf, size_t bytes)
 	const char *name = vm->env.cfg->name;
 
 	if (vm->phase == VM_BACKUP)
-		snprintf(buf, bytes, "say it where the guest runs, or start it "
-			 "first ('remusctl status %s' on %s tells)", name,
+		snprintf(buf, bytes,
+			 "run the command where the guest runs, or start it first (see 'remusctl "
+			 "status %s' on %s)", name,
 			 env_peer(&vm->env)->name);
 	else if (vm->phase == VM_FAILED)
-		snprintf(buf, bytes, "'remusctl start %s' boots it anew", name);
+		snprintf(buf, bytes, "'remusctl start %s' boots it again", name);
 	else
 		snprintf(buf, bytes, "try again in a moment");
 }
@@ -108,26 +109,28 @@ static void refused(struct vm *vm, int rc, const char *why,
 	if (rc != -EPERM || vm->env.aops->judges)
 		snprintf(line, sizeof(line), "%s", why);
 	else if (move == ARBITER_ALONE)
-		snprintf(line, sizeof(line), "%s: %s may take over at any time; "
-			 "when it is certain that it will not (it is switched "
-			 "off), 'remusctl alone %s --peer-is-dead'", why, peer,
+		snprintf(line, sizeof(line),
+			 "%s: %s may take over at any time; when it is certain that it will not "
+			 "(it is switched off), run 'remusctl alone %s --peer-is-dead'", why, peer,
 			 name);
 	else if (move == ARBITER_COLD_BOOT)
-		snprintf(line, sizeof(line), "%s: %s may have the guest; when it "
-			 "is certain that it does not run there, and will not, "
-			 "'remusctl start %s --peer-is-dead'%s", why, peer, name,
+		snprintf(line, sizeof(line),
+			 "%s: %s may have the guest; when it is certain that it does not run "
+			 "there, and will not, run 'remusctl start %s --peer-is-dead'%s",
+			 why, peer, name,
 			 vm->env.disks == NULL || vm->env.cfg->shared ||
 			 vm_source_peer(vm) == PEER_DISKS_HEARD ? "" :
 			 "; its disks cannot be compared with these now, and the guest would boot "
 			 "without any newer data that they have");
 	else
-		snprintf(line, sizeof(line), "%s: the guest went on without "
-			 "this node, whose epoch is old: start it on %s", why,
+		snprintf(line, sizeof(line),
+			 "%s: the guest kept running without this node, whose checkpoint is "
+			 "outdated: start it on %s", why,
 			 peer);
 	vm_pending_error(vm, line);
 }
 
-#define ROLE_CHANGED "the role changed meanwhile: see its status"
+#define ROLE_CHANGED "the role changed meanwhile: see 'remusctl status'"
 
 static void ask(struct vm *vm, const struct arbiter_request *r,
 		arbiter_done done)
@@ -178,19 +181,18 @@ static void cmd_start(struct vm *vm, struct ipc_request *req,
 	    !wants_phase(vm, req, VM_BACKUP, "start"))
 		return;
 	if (!r.peer_is_dead && vm->kept != NULL) {
-		ipc_reply_error(req, "this node holds the guest that the last "
-				     "remusd kept: stop and start remusd to go "
-				     "on from it, or say --peer-is-dead to boot "
-				     "anew and lose it");
+		ipc_reply_error(req,
+				"this node holds a guest that the previous remusd preserved: "
+				"restart remusd to resume it, or add --peer-is-dead to discard "
+				"it and boot again");
 		return;
 	}
 	/* A committed epoch is worth more than a fresh boot. */
 	if (!r.peer_is_dead && vm->phase == VM_BACKUP &&
 	    standby_may_activate(vm->standby, true, err, sizeof(err)) == 0) {
 		ipc_reply_error(req,
-				"this node holds epoch %llu of the running "
-				"guest: activate it, or say --peer-is-dead to "
-				"boot anew and lose it",
+				"this node holds epoch %llu of the running guest: activate it, "
+				"or add --peer-is-dead to discard it and boot again",
 				(unsigned long long)standby_epoch(
 					vm->standby));
 		return;
@@ -272,7 +274,7 @@ static void cmd_activate(struct vm *vm, struct ipc_request *req,
 				  sizeof(err));
 	if (rc < 0) {
 		ipc_reply_error(req, "%s%s", err, rc == -ENODATA ?
-				": 'remusctl start' boots it anew" : "");
+				": 'remusctl start' boots it again" : "");
 		return;
 	}
 	if (!take_pending(vm, req, WAIT_ACTIVATE))
@@ -309,9 +311,9 @@ static void cmd_alone(struct vm *vm, struct ipc_request *req,
 	if (!wants_phase(vm, req, VM_PRIMARY, "alone"))
 		return;
 	if (primary_link_up(vm->primary)) {
-		ipc_reply_error(req, "the backup %s is connected: it would be "
-				     "left behind; to do without it, first "
-				     "'remusctl stop %s' there",
+		ipc_reply_error(req,
+				"the backup %s is connected: to run without it, first run "
+				"'remusctl stop %s' there",
 				env_peer(&vm->env)->name, vm->env.cfg->name);
 		return;
 	}
@@ -323,9 +325,9 @@ static void cmd_alone(struct vm *vm, struct ipc_request *req,
 static void hand_over(struct vm *vm)
 {
 	if (vm->phase == VM_PRIMARY && primary_handover(vm->primary) < 0)
-		vm_pending_error(vm, "not protected: a handover would lose the "
-				     "guest: protect it first, or end it with "
-				     "--end");
+		vm_pending_error(vm,
+				 "not protected: a switchover would lose the guest: protect it "
+				 "first, or stop it with --end");
 }
 
 static void cmd_demote(struct vm *vm, struct ipc_request *req,
@@ -397,8 +399,9 @@ static void cmd_reset(struct vm *vm, struct ipc_request *req, const json_t *args
 	if (rc == 0)
 		ipc_reply_ok(req, NULL);
 	else if (rc == -EOPNOTSUPP)
-		ipc_reply_error(req, "a domain of Xen has no reset button: 'remusctl shutdown %s', then "
-				"'remusctl start %s'", vm->env.cfg->name, vm->env.cfg->name);
+		ipc_reply_error(req,
+				"a Xen domain has no reset button: run 'remusctl shutdown %s', "
+				"then 'remusctl start %s'", vm->env.cfg->name, vm->env.cfg->name);
 	else
 		ipc_reply_error(req, "the guest cannot be reached just now: try again");
 }
@@ -412,7 +415,8 @@ static bool may_move(const struct vm *vm, struct ipc_request *req)
 	char resource[128];
 
 	if (*vm_cluster_resource(vm, resource, sizeof(resource)) != '\0') {
-		ipc_reply_error(req, "Pacemaker manages this machine, and moves it: 'pcs resource move "
+		ipc_reply_error(req,
+				"Pacemaker manages this VM: move it with 'pcs resource move "
 				"%s-clone %s --promoted'", resource, to);
 		return false;
 	}
@@ -423,17 +427,21 @@ static bool may_move(const struct vm *vm, struct ipc_request *req)
 	if (st.link_up && st.unfit[0] != '\0')
 		ipc_reply_error(req, "not protected, so not moved: %s", st.unfit);
 	else if (vm->phase == VM_PRIMARY && st.state != STATE_PROTECTED)
-		ipc_reply_error(req, "not protected, and a move would lose the guest: 'remusctl "
-				"protect %s --wait' first", name);
+		ipc_reply_error(req,
+				"not protected, and a switchover would lose the guest: run "
+				"'remusctl protect %s --wait' first", name);
 	else if (!st.link_up && st.state != STATE_STANDBY)
 		ipc_reply_error(req, "no guest is here, and %s is not connected: see 'remusctl status "
 				"%s' there", peer, name);
 	else if (!st.link_up)
-		ipc_reply_error(req, "%s is not connected: to run the guest here, 'remusctl activate "
-				"%s'; with --peer-is-dead when %s is", peer, name, peer);
+		ipc_reply_error(req,
+				"%s is not connected: to run the guest here, use 'remusctl "
+				"activate %s'; add --peer-is-dead if %s is off", peer, name, peer);
 	else if (vm->phase == VM_BACKUP && st.state != STATE_STANDBY)
-		ipc_reply_error(req, "%s has no whole copy of the guest yet%s%s: see 'remusctl status "
-				"%s'", to, st.reason != NULL && *st.reason != '\0' ? ": " : "",
+		ipc_reply_error(req,
+				"%s has no complete replica of the guest yet%s%s: see 'remusctl "
+				"status %s'",
+				to, st.reason != NULL && *st.reason != '\0' ? ": " : "",
 				st.reason == NULL ? "" : st.reason, name);
 	else
 		return true;

@@ -26,7 +26,7 @@ static void not_here(struct vm *vm, struct ipc_request *req)
 	if (vm->phase == VM_BACKUP)
 		standby_status(vm->standby, &st);
 	if (st.link_up)
-		ipc_reply_error(req, "the guest runs on %s: 'remusctl console %s' there", peer,
+		ipc_reply_error(req, "the guest runs on %s: run 'remusctl console %s' there", peer,
 				name);
 	else
 		ipc_reply_error(req, "the guest does not run here (%s), and %s is not connected: "
@@ -65,19 +65,21 @@ void vm_console(struct vm *vm, struct ipc_request *req)
 		return;
 	}
 	if (strcmp(cfg->driver, "xen") == 0) {
-		ipc_reply_error(req, "a Xen domain's console is Xen's: 'xl console %s'", cfg->name);
+		ipc_reply_error(req, "Xen provides a domain's console: run 'xl console %s'",
+				cfg->name);
 		return;
 	}
 	if (!cfg->serial) {
-		ipc_reply_error(req, "its definition has no console: write 'console = on' there, "
-				"the same on both nodes, and boot the guest anew");
+		ipc_reply_error(req,
+				"its configuration has no console: write 'console = on' on both "
+				"nodes, and boot the guest again");
 		return;
 	}
 	snprintf(path, sizeof(path), "%s/%s.console", cfg->run_dir, cfg->name);
 	snprintf(lock, sizeof(lock), "%s.lock", path);
 	if (strlen(path) >= sizeof(((struct sockaddr_un *)NULL)->sun_path)) {
-		ipc_reply_error(req, "%s is longer than a socket's name may be: give the machine "
-				"a shorter run_dir", path);
+		ipc_reply_error(req, "%s is too long for a socket path: choose a shorter run_dir",
+				path);
 		return;
 	}
 	if (lstat(path, &st) < 0 || !S_ISSOCK(st.st_mode)) {

@@ -83,7 +83,7 @@ static void on_gone(void *ctx, bool lost, const char *why)
 {
 	struct vm *vm = ctx;
 
-	qb_log(LOG_ERR, "%s: the store of the disks is gone: %s", vm->env.cfg->name,
+	qb_log(LOG_ERR, "%s: the disk store is gone: %s", vm->env.cfg->name,
 	       why);
 	vm_source_store_gone(vm);
 	if (vm->settled != NULL) {
@@ -96,7 +96,7 @@ static void on_gone(void *ctx, bool lost, const char *why)
 		vm_disks_there(vm);
 		return;
 	}
-	snprintf(vm->killed_for, sizeof(vm->killed_for), "the store of the disks: %s",
+	snprintf(vm->killed_for, sizeof(vm->killed_for), "the disk store: %s",
 		 why);
 	gate_shut(&vm->env);
 	driver_kill(&vm->env);
@@ -128,8 +128,9 @@ int vm_disks_bootable(const struct vm *vm, char *err, size_t err_bytes)
 		return 0;
 	disks_status(vm->env.disks, &st);
 	return st.whole ? 0 :
-			  set_err(err, err_bytes, -EUCLEAN, "the disks here are in the "
-				  "middle of a copy from %s: start it on %s", peer,
+			  set_err(err, err_bytes, -EUCLEAN,
+				  "the disks here are in the middle of a resync from %s: start "
+				  "it on %s", peer,
 				  peer);
 }
 

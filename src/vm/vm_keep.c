@@ -36,7 +36,7 @@ static const char *name_of(const struct vm *vm)
 
 static void give_up(struct vm *vm, const char *why)
 {
-	qb_log(LOG_ERR, "%s: not kept: %s", name_of(vm), why);
+	qb_log(LOG_ERR, "%s: cannot preserve the guest: %s", name_of(vm), why);
 	vm_set_phase(vm, VM_PRIMARY);
 	if (vm->keep_protects)
 		primary_protect(vm->primary);
@@ -112,15 +112,16 @@ static bool refuses_shared(struct vm *vm)
 {
 	if (!vm->env.cfg->shared || !disks_hold(vm->env.disks))
 		return false;
-	vm_pending_error(vm, "its disks are shared, and the other node may go on from "
-			 "them meanwhile: hand the guest over by demote");
+	vm_pending_error(vm,
+			 "its disks are shared, and the other node may take over and write to "
+			 "them meanwhile: switch over with demote instead");
 	return true;
 }
 
 static void begin_keeping(struct vm *vm)
 {
 	if (vm->phase != VM_PRIMARY) {
-		vm_pending_error(vm, "the role changed meanwhile: see its status");
+		vm_pending_error(vm, "the role changed meanwhile: see 'remusctl status'");
 		return;
 	}
 	if (refuses_shared(vm))
@@ -141,7 +142,7 @@ void vm_keep(struct vm *vm)
 	case VM_BACKUP: keep_epoch(vm); break;
 	case VM_PREPARING: keep_nothing(vm); break; /* what was kept still is */
 	case VM_FAILED: vm_stop(vm); break;
-	default: vm_pending_error(vm, "the role changes just now: try again");
+	default: vm_pending_error(vm, "the role is changing: try again");
 	}
 }
 
@@ -170,7 +171,7 @@ static int keep_guest(struct vm *vm, const void *data, size_t bytes, char *err,
 		gate_segments(&vm->env, k.epoch, k.output);
 		rc = store(vm, &k, err, err_bytes);
 	} else {
-		set_err(err, err_bytes, rc, "the devices' state: %s",
+		set_err(err, err_bytes, rc, "cannot save the device state: %s",
 			strerror(-rc));
 	}
 	kept_free(&k);
@@ -187,7 +188,7 @@ void vm_keep_device_state(struct vm *vm, int rc, const void *data, size_t bytes,
 		give_up(vm, why);
 	} else if (keep_guest(vm, data, bytes, vm->reason,
 			      sizeof(vm->reason)) == 0) {
-		qb_log(LOG_NOTICE, "%s: the guest is kept for the next remusd",
+		qb_log(LOG_NOTICE, "%s: the guest is preserved for the next remusd",
 		       name_of(vm));
 		disks_stay(vm->env.disks);
 		vm_stop(vm);
@@ -251,11 +252,12 @@ static int judge_machine(const struct vm *vm, char *err, size_t err_bytes)
 	char why[256];
 
 	if (here == 0 || vm->kept->machine == 0 ||
-	    machine_id_judge(vm->kept->machine, "the guest that was kept", here,
-			     "this definition", why, sizeof(why)) == 0)
+	    machine_id_judge(vm->kept->machine, "the preserved guest", here,
+			     "this configuration", why, sizeof(why)) == 0)
 		return 1;
-	return set_err(err, err_bytes, -EINVAL, "%s: %s: write what was there, "
-		       "or remove %s/%s.kept to lose the guest",
+	return set_err(err, err_bytes, -EINVAL,
+		       "%s: %s: restore the previous configuration, or remove %s/%s.kept to "
+		       "discard the guest",
 		       vm->env.cfg->path, why, vm->env.cfg->run_dir,
 		       name_of(vm));
 }
@@ -282,21 +284,20 @@ int vm_kept_find(struct vm *vm, char *err, size_t err_bytes)
 		vm_kept_free(vm);
 	if (rc == 1 && vm->kept->ran && !is_holder(vm)) {
 		/* Somebody decided so; nobody may ever see this guest again. */
-		rc = set_err(err, err_bytes, -ESTALE, "the ticket is no more "
-			     "with the guest that was kept here");
+		rc = set_err(err, err_bytes, -ESTALE, "this node no longer holds the ticket");
 	}
 	if (rc == 1 && vm->kept->ran && t->state == TICKET_PROTECTED &&
 	    strcmp(t->backup, peer) != 0)
-		return set_err(err, err_bytes, -EINVAL, "%s: %s has the place of "
-			       "%s, which may still take over: write %s back, "
-			       "and say 'remusctl alone %s --peer-is-dead' "
-			       "before another one comes", vm->env.cfg->path,
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s: %s replaces %s, which may still take over: configure %s "
+			       "again, and run 'remusctl alone %s --peer-is-dead' before you "
+			       "change the peer", vm->env.cfg->path,
 			       peer, t->backup, t->backup, name_of(vm));
 	if (rc == 1 && vm->kept->ram_bytes != ram_bytes)
 		/* No reason to lose it: the definition can be put right. */
-		return set_err(err, err_bytes, -EINVAL, "%s: memory is %lluM "
-			       "here, but %s was kept with %lluM: write that, "
-			       "or remove %s/%s.kept to lose the guest",
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s: memory is %lluM here, but %s was preserved with %lluM: "
+			       "restore that value, or remove %s/%s.kept to discard the guest",
 			       vm->env.cfg->path,
 			       (unsigned long long)(ram_bytes >> 20),
 			       name_of(vm),
@@ -309,7 +310,7 @@ int vm_kept_find(struct vm *vm, char *err, size_t err_bytes)
 	if (rc != -ESTALE && rc != -EBADMSG)
 		return rc < 0 ? rc : 0;
 	/* It can never be gone on from, and is as large as the guest. */
-	qb_log(LOG_CRIT, "%s: given up: %s", name_of(vm), err);
+	qb_log(LOG_CRIT, "%s: discarding the preserved state: %s", name_of(vm), err);
 	kept_clean(vm->env.cfg->ram_dir, name_of(vm), "");
 	forget(vm);
 	return 0;
@@ -320,8 +321,7 @@ static void go_on(struct vm *vm, const struct permit *permit)
 	int rc = kept_take(vm->env.cfg->run_dir, name_of(vm));
 
 	if (rc < 0) {
-		vm_fail(vm, "the guest that was kept cannot be marked as "
-			    "started");
+		vm_fail(vm, "cannot mark the preserved guest as started");
 		return;
 	}
 	vm_begin_activate(vm, permit);
@@ -337,7 +337,7 @@ static void on_still_alone(void *ctx, int rc, const struct permit *permit,
 	if (vm->phase != VM_PREPARING || vm->kept == NULL)
 		return;
 	if (rc < 0)
-		qb_log(LOG_WARNING, "%s: output waits: %s", name_of(vm), why);
+		qb_log(LOG_WARNING, "%s: output is held: %s", name_of(vm), why);
 	go_on(vm, rc == 0 && permit != NULL ? permit : &none);
 }
 
@@ -351,7 +351,7 @@ int vm_kept_ready(struct vm *vm)
 	if (rc < 0)
 		return rc;
 	if (!vm->kept->ran) {
-		qb_log(LOG_NOTICE, "%s: epoch %llu was kept, and is here again",
+		qb_log(LOG_NOTICE, "%s: restored the preserved epoch %llu",
 		       name_of(vm), (unsigned long long)vm->kept->epoch);
 		forget(vm);
 		return 0;

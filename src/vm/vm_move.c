@@ -103,8 +103,9 @@ static void hand_over(struct vm *vm)
 	if (vm->phase != VM_PRIMARY)
 		fail(m, "%s does not run on %s any more", name_of(vm), env_self(&vm->env)->name);
 	else if (primary_handover(vm->primary) < 0)
-		fail(m, "not protected, and a move would lose the guest: 'remusctl protect %s "
-		     "--wait' on %s first", name_of(vm), env_self(&vm->env)->name);
+		fail(m,
+		     "not protected, and a switchover would lose the guest: run 'remusctl "
+		     "protect %s --wait' on %s first", name_of(vm), env_self(&vm->env)->name);
 }
 
 static void leave(struct move *m)
@@ -127,7 +128,8 @@ static int call_peer(struct move *m, char *err, size_t err_bytes);
 
 static void not_told(struct move *m, const char *why)
 {
-	fail(m, "the guest has ended here with all that it had, and %s cannot be told (%s): "
+	fail(m,
+	     "the guest has stopped here with nothing lost, but %s cannot be notified (%s): run "
 	     "'remusctl activate %s' there", peer_of(m->vm), why, name_of(m->vm));
 }
 
@@ -177,12 +179,12 @@ static void start(struct move *m, const struct wire_handover *h)
 	m->step = MOVE_STARTS;
 	if (vm->phase != VM_BACKUP || standby_epoch(vm->standby) != h->epoch ||
 	    arbiter_ticket(&vm->env)->generation != h->generation)
-		fail(m, "%s does not have epoch %llu, at which the guest ended",
+		fail(m, "%s does not have epoch %llu, at which the guest stopped",
 		     env_self(&vm->env)->name, (unsigned long long)h->epoch);
 	else if (standby_may_activate(vm->standby, vm->env.aops->judges, err, sizeof(err)) < 0)
 		fail(m, "%s", err);
 	else if (arbiter_ask(&vm->env, &r, on_granted, vm) < 0)
-		fail(m, "the arbiter is busy: 'remusctl activate %s' on %s", name_of(vm),
+		fail(m, "the arbiter is busy: run 'remusctl activate %s' on %s", name_of(vm),
 		     env_self(&vm->env)->name);
 }
 
@@ -219,7 +221,7 @@ static void ready(struct move *m)
 	if (m->epoch > 0)
 		tell(m, WIRE_HANDOVER_ACK);
 	else
-		fail(m, "%s has no whole copy of the guest yet", env_self(&m->vm->env)->name);
+		fail(m, "%s has no complete replica of the guest yet", env_self(&m->vm->env)->name);
 }
 
 static void tell_older(struct move *m)
@@ -227,7 +229,8 @@ static void tell_older(struct move *m)
 	const char *name = name_of(m->vm), *peer = peer_of(m->vm);
 	const char *self = env_self(&m->vm->env)->name;
 
-	fail(m, "the remusd on %s is of an older version: 'remusctl demote %s' on %s, then "
+	fail(m,
+	     "the remusd on %s is of an older version: run 'remusctl demote %s' on %s, then "
 	     "'remusctl activate %s' on %s", peer, name, m->from ? self : peer, name,
 	     m->from ? peer : self);
 }
@@ -244,7 +247,7 @@ static void got_hello(struct move *m, unsigned int type, const uint8_t *payload,
 	else if (!is_hello(m->vm, type, payload, len, &h))
 		tell_older(m);
 	else if (h.role != (m->from ? WIRE_ROLE_BACKUP : WIRE_ROLE_PRIMARY))
-		fail(m, "%s is no %s of %s", peer_of(m->vm), m->from ? "backup" : "primary",
+		fail(m, "%s is not the %s of %s", peer_of(m->vm), m->from ? "backup" : "primary",
 		     name_of(m->vm));
 	else if (m->step == MOVE_ENDED)
 		tell_ended(m);
@@ -286,12 +289,14 @@ static void lost(struct move *m, const char *why)
 	else if (m->step == MOVE_ENDED)
 		not_told(m, why);
 	else if (m->step == MOVE_STARTS && m->from)
-		fail(m, "the guest has ended here, and %s was told to go on with it, but is out of "
-		     "reach (%s): see 'remusctl status %s' there; if it does not run, 'remusctl "
-		     "activate %s'", peer, why, name, name);
+		fail(m,
+		     "the guest has stopped here, and %s was asked to resume it, but is "
+		     "unreachable (%s): see 'remusctl status %s' there; if it does not run, use "
+		     "'remusctl activate %s'", peer, why, name, name);
 	else if (m->step == MOVE_LEAVES && !m->from)
-		fail(m, "%s is out of reach (%s): see 'remusctl status %s' there; if the guest does "
-		     "not run, 'remusctl activate %s' here", peer, why, name, name);
+		fail(m,
+		     "%s is unreachable (%s): see 'remusctl status %s' there; if the guest does "
+		     "not run, use 'remusctl activate %s' here", peer, why, name, name);
 	/* else: it still stays or ends here, and ended() tells; or it starts here */
 }
 
@@ -389,7 +394,7 @@ bool vm_move_heard(void *ctx, struct conn *c, unsigned int type, const uint8_t *
 
 	if (vm->move != NULL && vm->move->conn == c) {
 		if (type == 0)
-			lost(vm->move, "the connection has ended");
+			lost(vm->move, "the connection was closed");
 		else
 			got_frame(vm->move, type, payload, len);
 		return true;
@@ -421,7 +426,7 @@ void vm_move_phase(struct vm *vm)
 	else if (!m->from && m->step == MOVE_STARTS && vm->phase == VM_PRIMARY)
 		runs(m);
 	else if (vm->phase == VM_STOPPING)
-		fail(m, "the remusd on %s was told to end", env_self(&vm->env)->name);
+		fail(m, "the remusd on %s was asked to exit", env_self(&vm->env)->name);
 	else if (vm->phase == VM_FAILED && m->step != MOVE_ENDED &&
 		 !(m->from && m->step == MOVE_STARTS))
 		fail(m, "failed on %s: %s", env_self(&vm->env)->name, vm->reason);

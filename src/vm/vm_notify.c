@@ -88,10 +88,10 @@ static void primary_line(const struct vm_status *s, char *line, size_t bytes)
 		snprintf(line, bytes, "runs here, not protected%s%s%s", held,
 			 s->reason[0] == '\0' ? "" : ": ", s->reason);
 	else if (copied_percent(s) >= 0)
-		snprintf(line, bytes, "runs here, not protected%s: copying to %s, %d %%", held,
+		snprintf(line, bytes, "runs here, not protected%s: syncing to %s, %d %%", held,
 			 s->peer, copied_percent(s));
 	else
-		snprintf(line, bytes, "runs here, not protected%s: copying to %s", held, s->peer);
+		snprintf(line, bytes, "runs here, not protected%s: syncing to %s", held, s->peer);
 }
 
 static void backup_line(const struct vm_status *s, char *line, size_t bytes)
@@ -101,7 +101,7 @@ static void backup_line(const struct vm_status *s, char *line, size_t bytes)
 	else if (s->state == STATE_STANDBY)
 		snprintf(line, bytes, "backup, could take over from %s", s->peer);
 	else if (s->link_up)
-		snprintf(line, bytes, "backup, copying from %s", s->peer);
+		snprintf(line, bytes, "backup, syncing from %s", s->peer);
 	else
 		snprintf(line, bytes, "backup, empty: waits for %s%s%s", s->peer,
 			 s->reason[0] == '\0' ? "" : ": ", s->reason);

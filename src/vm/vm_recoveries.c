@@ -53,8 +53,8 @@ bool recoveries_add(struct recoveries *r, const json_t *record, uint64_t now_ns,
 	snprintf(line, bytes, "recovery: %s[%d]: %s at %s: %s%s%s%s", text(record, "program"),
 		 number(record, "pid"), text(record, "signal"), text(record, "at"),
 		 text(record, "action"), detail[0] == '\0' ? "" : ": ", detail,
-		 r->logged < RECOVERIES_LOGGED ? "" : "; more of this minute are in 'remusctl "
-						      "recoveries' alone");
+		 r->logged < RECOVERIES_LOGGED ? "" : "; further ones in this minute appear only "
+						      "in 'remusctl recoveries'");
 	return true;
 }
 

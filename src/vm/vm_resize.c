@@ -106,8 +106,7 @@ static void on_measured(void *ctx, int rc, uint64_t bytes, const char *why)
 		vm->resize->bytes += vm->resize->more ? bytes : 0;
 		if (vm->resize->bytes < bytes) {
 			rc = set_err(text, sizeof(text), -EINVAL,
-				     "the disk has %" PRIu64 " bytes, and is never made smaller",
-				     bytes);
+				     "the disk has %" PRIu64 " bytes, and cannot shrink", bytes);
 			why = text;
 		}
 	}
@@ -264,7 +263,7 @@ void vm_resize(struct vm *vm, struct ipc_request *req, const json_t *args)
 	if (disk == NULL)
 		return;
 	if (bytes <= 0 || bytes > INT64_MAX / 2 || bytes % DISK_SECTOR != 0)
-		ipc_reply_error(req, "a disk's size is a multiple of %u bytes, such as 20G",
+		ipc_reply_error(req, "a disk's size must be a multiple of %u bytes, such as 20G",
 				DISK_SECTOR);
 	else if (vm->env.dops->resize_disk == NULL)
 		ipc_reply_error(req, "driver %s cannot resize a disk: see remus-disks(7)",

@@ -18,14 +18,16 @@ static int set_peer(struct vm *vm, const char *node, char *err, size_t err_bytes
 	if (strcmp(node, peer) == 0)
 		return 0;
 	if (vm->phase != VM_PRIMARY)
-		return set_err(err, err_bytes, -EPERM, "say it where the guest runs: %s is %s here",
+		return set_err(err, err_bytes, -EPERM,
+			       "run the command where the guest runs: %s is %s here",
 			       name, vm_phase_to_str(vm->phase));
 	if (primary_link_up(vm->primary))
-		return set_err(err, err_bytes, -EPERM, "the backup %s is connected: first "
-			       "'remusctl stop %s' there", peer, name);
+		return set_err(err, err_bytes, -EPERM,
+			       "the backup %s is connected: first run 'remusctl stop %s' there",
+			       peer, name);
 	if (!primary_is_free(vm->primary))
-		return set_err(err, err_bytes, -EPERM, "%s may still take over: first 'remusctl "
-			       "alone %s'", peer, name);
+		return set_err(err, err_bytes, -EPERM,
+			       "%s may still take over: first run 'remusctl alone %s'", peer, name);
 	rc = vm_config_set_peer(vm->env.cfg, node, err, err_bytes);
 	if (rc < 0)
 		return rc;
@@ -86,8 +88,9 @@ void vm_set(struct vm *vm, struct ipc_request *req, const json_t *args)
 		return;
 	}
 	if (adapts && strcmp(cfg->gate, "plug") == 0) {
-		ipc_reply_error(req, "interval=auto is not for gate plug: the kernel does not "
-				     "tell when output waits");
+		ipc_reply_error(req,
+				"interval=auto cannot be used with gate plug: the kernel does "
+				"not report waiting output");
 		return;
 	}
 	if (compression != NULL &&

@@ -22,9 +22,10 @@ static void on_late(void *data)
 	vm->end_armed = false;
 	vm->end_wanted = false; /* if it ends later, that is its own doing */
 	vm_guest_agent_cancel_powerdown(vm);
-	snprintf(why, sizeof(why), "the guest runs on: it did not power down within %u s "
-		 "(shutdown_timeout): shut it down from within ('remusctl console %s'), or end it by "
-		 "force: 'remusctl demote %s --end'", vm->env.cfg->shutdown_timeout_ms / 1000, name,
+	snprintf(why, sizeof(why),
+		 "the guest keeps running: it did not power down within %u s (shutdown_timeout): "
+		 "shut it down from within ('remusctl console %s'), or stop it by force: "
+		 "'remusctl demote %s --end'", vm->env.cfg->shutdown_timeout_ms / 1000, name,
 		 name);
 	if (vm->waits == WAIT_DEMOTE)
 		vm_pending_error(vm, why);
@@ -38,8 +39,9 @@ void vm_shutdown_yield(struct vm *vm)
 		resting_timer_del(vm->env.loop, vm->end_timer);
 	vm->end_armed = vm->end_wanted = vm->may_yield = false;
 	vm_guest_agent_cancel_powerdown(vm);
-	vm_pending_error(vm, "the guest was asked to power down, and another command came: see "
-			     "its status");
+	vm_pending_error(vm,
+			 "the guest was asked to power down, but another command intervened: see "
+			 "'remusctl status'");
 }
 
 void vm_shut_down(struct vm *vm)
@@ -49,8 +51,9 @@ void vm_shut_down(struct vm *vm)
 	char why[256];
 
 	if (ns == 0) {
-		snprintf(why, sizeof(why), "shutdown_timeout = 0 says that the guest does not listen to "
-			 "its power button: 'remusctl demote %s --end' ends it by force",
+		snprintf(why, sizeof(why),
+			 "shutdown_timeout = 0 means that the guest ignores its power button: "
+			 "'remusctl demote %s --end' stops it by force",
 			 vm->env.cfg->name);
 		vm_pending_error(vm, why);
 		return;
@@ -58,7 +61,7 @@ void vm_shut_down(struct vm *vm)
 	if (vm_guest_agent_powerdown(vm) < 0 ||
 	    resting_timer_add(vm->env.loop, QB_LOOP_MED, ns, vm, on_late, &vm->end_timer) < 0) {
 		vm_guest_agent_cancel_powerdown(vm);
-		vm_pending_error(vm, "the guest cannot be asked just now: try again");
+		vm_pending_error(vm, "cannot press the guest's power button just now: try again");
 		return;
 	}
 	vm->end_armed = vm->end_wanted = vm->may_yield = true;

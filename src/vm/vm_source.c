@@ -96,7 +96,7 @@ static bool react(struct vm *vm, const struct disk_summary *ours, const char *tr
 		if (has_epoch(vm) || vm->source.standby_bytes == 0 ||
 		    vm->source.standby_bytes == ours->bytes)
 			return false;
-		vm_source_renew(vm, "the disks have another size now");
+		vm_source_renew(vm, "a disk's size has changed");
 		return true;
 	}
 	if (has_epoch(vm) && !has_link(vm))
@@ -379,7 +379,7 @@ void vm_source_name(struct vm *vm, struct ipc_request *req, const json_t *args)
 void vm_source_store_gone(struct vm *vm)
 {
 	if (vm->source.refreshed == NULL)
-		answer_naming(vm, "the store of the disks has ended: try again");
+		answer_naming(vm, "the disk store has exited: try again");
 }
 
 /* ---- remusctl restore ---- */

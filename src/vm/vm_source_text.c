@@ -63,7 +63,7 @@ static const char *describe(const struct vm *vm, const struct disk_summary *s, b
 	static const char *const what[] = {
 		[DISKS_LOST] = "is blank now",
 		[DISKS_CHANGED] = "was changed by another program",
-		[DISKS_REPLACED] = "is another disk than before",
+		[DISKS_REPLACED] = "was replaced",
 	};
 	const char *node = here ? env_self(&vm->env)->name : env_peer(&vm->env)->name;
 	bool large = s->bytes >= UINT64_C(10) << 30;
@@ -116,8 +116,8 @@ static void explain(const struct vm *vm, const struct boot_facts *f, enum boot_c
 	why[0] = '\0';
 	if (choice == BOOT_NEVER)
 		snprintf(why, bytes,
-			 "the disks here are in the middle of a copy from %s, or of a "
-			 "restore: start it on %s",
+			 "the disks here are in the middle of a resync from %s, or of a restore: "
+			 "start it on %s",
 			 peer, peer);
 	else if (choice == BOOT_WAIT)
 		snprintf(why, bytes, "the disks of the two nodes are still being compared");

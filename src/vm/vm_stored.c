@@ -122,7 +122,7 @@ static int follow(struct vm *vm, char *err, size_t err_bytes)
 	rc = disks_follow(d, err, err_bytes);
 	if (rc != -EIO || !disks_differ(d) || holds_guest(vm) || vm->phase == VM_FAILED)
 		return rc;
-	vm_source_renew(vm, "it has other disks now"); /* and the next resync copies them */
+	vm_source_renew(vm, "its set of disks has changed"); /* and the next resync copies them */
 	return -EAGAIN;
 }
 

@@ -38,7 +38,7 @@ says a 1 'does not run here .*status vm1' console vm1
 until ctl a start vm1 >/dev/null 2>&1; do sleep 0.05; done
 says a 1 'started without .*older remusd' console vm1
 ctl a protect vm1 --wait
-says b 1 "runs on a: 'remusctl console vm1' there" console vm1
+says b 1 "runs on a: run 'remusctl console vm1' there" console vm1
 
 plug_in
 until [ -S "$dir/a/run/vm1.console" ]; do sleep 0.05; done
@@ -63,7 +63,7 @@ cp "$build/src/remusctl" "$dir/remusctl"
 as() { setpriv --reuid=65534 --regid="$1" --clear-groups "${@:2}"; }
 [[ $(echo three | as games "$dir/remusctl" console vm1 2>&1) == *"heard three"* ]] ||
 	fail "the group games cannot use the console"
-[[ $(as nogroup "$dir/remusctl" console vm1 </dev/null 2>&1) == *"you may not talk to"* ]] ||
+[[ $(as nogroup "$dir/remusctl" console vm1 </dev/null 2>&1) == *"permission to connect to the remusd of vm1 is denied"* ]] ||
 	fail "anybody can ask for the console"
 ! as nogroup python3 -c "
 import socket

@@ -30,7 +30,7 @@ says b 0 'runs on b, after .*protected by a' move vm1 --wait
 
 # ---- the other node hangs, or is gone: the guest stays ----
 kill -STOP "${pid[a]}"
-says b 1 'a cannot be asked|not protected|goes on here' move vm1
+says b 1 'a cannot be asked|not protected|keeps running here' move vm1
 kill -CONT "${pid[a]}"
 [ "$(value b role)" = primary ] || fail "b: the guest has left for a node that hangs"
 until_is b state protected
@@ -44,7 +44,7 @@ until_is b state protected
 # ---- the one that runs it is gone: what to type is said, and nothing happens by itself ----
 crash b
 until_is a link_up false
-says a 1 "b is not connected: .*'remusctl activate vm1'; with --peer-is-dead when b is" move vm1
+says a 1 "b is not connected: .*'remusctl activate vm1'; add --peer-is-dead if b is off" move vm1
 [ "$(value a role)" = backup ] || fail "a: took over without being told"
 says a 0 ': done' activate vm1 --peer-is-dead
 up b

@@ -28,7 +28,7 @@ at() {
 
 export PAIR_PREPARE=shell_on_the_console
 pair_up
-refused beta 1 "runs on alpha: 'remusctl console $VM' there" remusctl console "$VM"
+refused beta 1 "runs on alpha: run 'remusctl console $VM' there" remusctl console "$VM"
 at alpha 0 '42 on Linux' see 'Ctrl-] disconnects' type '\r' see '# ' \
 	type 'mine=kept$((1+1)); echo $((6*7)) on $(uname -s)\r' see '42 on Linux' type '\x1d'
 at alpha 1 "runs on beta now: run 'remusctl console $VM' there" see 'Ctrl-] disconnects' \

@@ -162,7 +162,7 @@ primary_drives_swapped() {
 	plug "$P" "$drive"
 	all_on
 	before=$(sum "$drive")
-	refused "$P" 1 "another disk" remusctl start "$VM" --peer-is-dead
+	refused "$P" 1 "was replaced" remusctl start "$VM" --peer-is-dead
 	[ "$(sum "$drive")" = "$before" ] || die "the other drive was written to"
 	plug "$P" "$right"
 	boots_on_primary

@@ -38,7 +38,7 @@ client_goes_on
 refused alpha 2 'takes one size' remusctl resize "$VM" big
 refused alpha 1 'several disks' remusctl resize "$VM" 96M
 refused alpha 1 'writes to no disk /srv/x' remusctl resize "$VM" 96M --disk /srv/x
-refused alpha 1 'never made smaller' remusctl resize "$VM" 32M --disk "$RAW"
+refused alpha 1 'cannot shrink' remusctl resize "$VM" 32M --disk "$RAW"
 refused alpha 1 'multiple of 512' remusctl resize "$VM" +100 --disk "$RAW"
 refused beta 1 'if it runs on alpha' remusctl resize "$VM" 96M --disk "$RAW"
 extend_volume alpha

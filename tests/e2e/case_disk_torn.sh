@@ -17,7 +17,7 @@ must alpha protect "$VM"
 soon beta .disks torn 20
 host_kill alpha
 writer_dies one
-refused beta 1 'middle of a copy' remusctl start "$VM" --peer-is-dead
+refused beta 1 'middle of a resync' remusctl start "$VM" --peer-is-dead
 refused beta 1 'no committed epoch' remusctl activate "$VM" --peer-is-dead
 
 link_throttle alpha 0

@@ -58,7 +58,7 @@ wait_until 60 reason_has "$primary" "at=f0:00.0 is missing" || die "the missing 
 host_kill "$primary"
 ctl "$backup" activate "$VM" --peer-is-dead &
 activation=$!
-wait_until 60 grep -q 'no emulator waits here' "$LAB_DIR/$backup-remusd.log" ||
+wait_until 60 grep -q 'no waiting QEMU here' "$LAB_DIR/$backup-remusd.log" ||
 	die "the takeover does not wait"
 add_nic "$backup"
 wait_until 60 ctl "$backup" reload "$VM" || die "no reload during the takeover"

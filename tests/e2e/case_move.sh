@@ -17,7 +17,7 @@ client_goes_on
 protected_soon beta
 
 host_signal alpha remusd STOP
-refused beta 1 'cannot be asked|the guest goes on here|not protected' remusctl move "$VM"
+refused beta 1 'cannot be asked|the guest keeps running here|not protected' remusctl move "$VM"
 host_signal alpha remusd CONT
 get_is beta .role primary || die "beta: $(get beta .role)"
 protected_soon beta
@@ -30,5 +30,5 @@ must beta keep "$VM"
 wait_until 10 remusd_ended beta || die "remusd on beta does not end"
 remusd_begin beta
 soon beta .role primary 60
-refused beta 1 'runs on: it did not power down within 3 s' remusctl shutdown "$VM"
+refused beta 1 'keeps running: it did not power down within 3 s' remusctl shutdown "$VM"
 wait_until 90 vm_answers || die "the guest is gone after a shutdown that it did not hear"

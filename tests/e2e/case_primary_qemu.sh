@@ -14,7 +14,7 @@ soon alpha .state failed
 fact "alpha: $(get alpha .reason)"
 frames=$(vm_frames_out alpha)
 link_soon beta false
-refused alpha 1 'failed here: QEMU was ended by signal 9' \
+refused alpha 1 'failed here: QEMU was killed by signal 9' \
 	remusctl checkpoint "$VM"
 must beta activate "$VM"
 client_goes_on

@@ -11,9 +11,9 @@ stands_at_fault() { [ "$(vm_get alpha .epoch_committed)" -gt "$1" ]; }
 
 untested() { [[ $(vm_get "$1" .recovery) == armed*untested* ]]; }
 user_ended() { ! host_alive client witness; }
-ends() { grep -c 'recovery waits: its process has ended' "$LAB_DIR/$1-remusd.log" || :; }
+ends() { grep -c 'recovery waits: its process has exited' "$LAB_DIR/$1-remusd.log" || :; }
 has_ended() { [ "$(ends "$1")" -gt "$2" ]; } # HOST TIMES-BEFORE
-hangs() { grep -c 'recovery hangs\|the guest stands still' "$LAB_DIR/alpha-remusd.log" || :; }
+hangs() { grep -c 'recovery hangs\|the guest has stalled' "$LAB_DIR/alpha-remusd.log" || :; }
 
 # Then alpha is frozen.  1: on a busy machine its remusd has not waited for recovery so long.
 fault_in_epoch() {

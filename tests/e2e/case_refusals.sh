@@ -13,7 +13,7 @@ refused alpha 1 'checkpoint is possible only as primary' \
 refused alpha 1 'alone is possible only as primary' \
 	remusctl alone "$VM" --peer-is-dead
 refused alpha 1 'no committed epoch' remusctl activate "$VM"
-refused alpha 1 'a remusd of vm1 runs here already' remusd -f "$VM"
+refused alpha 1 'a remusd for vm1 is already running here' remusd -f "$VM"
 refused client 3 '.' remusctl status "$VM"
 refused alpha 3 '.' remusctl status other
 refused alpha 3 'did you mean vm1' remusctl status vn1
@@ -87,7 +87,7 @@ refused beta 1 'this node holds epoch' remusctl start "$VM"
 refused beta 1 'protect is possible only as primary' remusctl protect "$VM"
 refused alpha 1 'the backup beta is connected' \
 	remusctl alone "$VM" --peer-is-dead
-refused alpha 1 'a remusd of vm1 runs here already' remusd -f "$VM"
+refused alpha 1 'a remusd for vm1 is already running here' remusd -f "$VM"
 must alpha start "$VM" # it runs: nothing to do
 
 # ---- strangers at the port of replication: no key, no answer ----

@@ -57,7 +57,7 @@ if chmod 755 "$dir" && said=$(setpriv --reuid 65534 --regid 65534 --clear-groups
 	! said=$(setpriv --reuid 65534 --regid 65534 --clear-groups \
 		"$build/src/remusctl" metrics --config-dir "$etc" --timeout 300ms 2>&1) ||
 		fail "nobody may ask: $said"
-	expect 'vm1: you may not talk to the remusd of vm1'
+	expect 'vm1: permission to connect to the remusd of vm1 is denied'
 	! grep -q '^remus_up{vm="vm1"' <<<"$said" || fail "vm1 is said to be down"
 fi
 

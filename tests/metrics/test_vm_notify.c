@@ -37,7 +37,7 @@ static void each_state_has_its_words(void **state)
 	s.state = STATE_SYNCING;
 	s.sync_total_pages = 1000;
 	s.sync_done_pages = 437;
-	line_is(&s, "runs here, not protected: copying to beta, 43 %");
+	line_is(&s, "runs here, not protected: syncing to beta, 43 %");
 	s.link_up = false;
 	s.output_held_ms = 1;
 	s.reason = "no route\nREADY=0";

@@ -62,7 +62,7 @@ static void a_function_is_left(void **state)
 {
 	(void)state;
 	find_cure(LADDER_LEAVE);
-	assert_string_equal(c.text, "free gives 0");
+	assert_string_equal(c.text, "free returns 0");
 	assert_int_equal(c.u.r[R_RIP], CALLER + ELF_AT(code) + 4);
 	assert_int_equal(program_syscall(sources.files, &f.p), LIBRARY + ELF_AT(code) + 4);
 }
@@ -74,7 +74,7 @@ static void a_small_negative_number_is_no_block(void **state)
 	aborts();
 	saved_regs()->r[R_RCX] = (uint64_t)-32;
 	find_cure(LADDER_LEAVE_ABORT);
-	assert_string_equal(c.text, "free gives 0");
+	assert_string_equal(c.text, "free returns 0");
 }
 
 static void an_area_without_end_is_not_searched_through(void **state)
@@ -133,7 +133,7 @@ static void a_fault_is_logged_whatever_its_names_are(void **state)
 	assert_true(n > 0);
 	j = json_loadb(line, (size_t)n, 0, NULL);
 	assert_string_equal(json_string_value(json_object_get(j, "detail")),
-			    "fr?? gives 0: free(): ?");
+			    "fr?? returns 0: free(): ?");
 	json_decref(j);
 }
 

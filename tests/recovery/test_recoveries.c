@@ -15,7 +15,7 @@ static json_t *fault(const char *action)
 {
 	return json_pack("{s:s, s:s, s:i, s:s, s:s, s:s, s:s}", "event", "fault", "program",
 			 "server", "pid", 7, "signal", "SIGSEGV", "at", "0x10", "action", action,
-			 "detail", "a read gives 0");
+			 "detail", "a read returns 0");
 }
 
 static void faults_are_counted_and_kept(void **state)
@@ -32,8 +32,9 @@ static void faults_are_counted_and_kept(void **state)
 	json_decref(f);
 	f = fault("instruction skipped");
 	assert_true(recoveries_add(&r, f, 1, line, sizeof(line)));
-	assert_string_equal(line, "recovery: server[7]: SIGSEGV at 0x10: instruction skipped: "
-			    "a read gives 0");
+	assert_string_equal(line,
+			    "recovery: server[7]: SIGSEGV at 0x10: instruction skipped: a read "
+			    "returns 0");
 	for (int i = 0; i < 300; i++)
 		logged += recoveries_add(&r, f, 2, line, sizeof(line));
 	assert_int_equal(logged, RECOVERIES_LOGGED - 1);

@@ -244,10 +244,10 @@ if [ -n "${TPM_SLOW:-}" ]; then
 	starts a
 	protects b a
 	kill -KILL "$(helper b)"
-	within "it is logged" grep -q "remus-tpm was ended by signal 9" "$dir/b.log"
+	within "it is logged" grep -q "remus-tpm was killed by signal 9" "$dir/b.log"
 	failed() { [ "$(peek b $ERROR)" -ne 0 ]; }
 	within "the guest gets an error" failed
-	wait_for b unfit "b: the TPM does not work: remus-tpm was ended*"
+	wait_for b unfit "b: the TPM does not work: remus-tpm was killed*"
 	within "b runs alone" run b alone --peer-is-dead
 fi
 finish

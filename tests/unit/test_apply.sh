@@ -30,7 +30,7 @@ echo "-- invalid files"
 wanted 's/2M/2MB/'
 refuses a "$dir/wanted:3: memory" apply vm1 "$dir/wanted"
 wanted 's/= vm1/= vm2/'
-refuses a "name 'vm2' does not fit" apply vm1 "$dir/wanted"
+refuses a "name 'vm2' does not match" apply vm1 "$dir/wanted"
 
 echo "-- a stopped VM gets everything at once, however the file was saved"
 chmod 640 "$dir/b/vm1.conf"
@@ -90,7 +90,7 @@ wanted "s/2M /4M /; \$a disk = $(image two)\ndisk = $(image one)\nnic = t0"
 cp "$dir/wanted" "$dir/a/vm1.conf.next"
 cp "$dir/wanted" "$dir/b/vm1.conf.next"
 remusctl=$build/tests/unit/remusctl-lines
-refuses a 'cpus is a number' edit vm1 <<<$'remove disk 0\nreplace cpus 0 many'
+refuses a 'cpus must be a number' edit vm1 <<<$'remove disk 0\nreplace cpus 0 many'
 does a edit vm1 <<END
 add disk 0 $(image two)
 remove disk 0

@@ -466,7 +466,7 @@ static void nor_is_it_tried_for_long_then(void **state)
 	they_have(ticket_of(4, TICKET_ALONE, "b", ""));
 	witness[0].sees = witness[1].sees = "b served 3 ms ago";
 	assert_true(ask_with(w, &r) < 0);
-	assert_string_equal(w->why, "b has gone on alone");
+	assert_string_equal(w->why, "b has continued without this node");
 	is(w, 4, "protected(b,a)"); /* only a round tells for sure */
 	they_have(ticket_of(5, TICKET_PROTECTED, "b", "a"));
 	note(w, ticket_of(5, TICKET_PROTECTED, "b", "a"));

@@ -60,16 +60,16 @@ put web 7070 "nic = none"
 says
 put web 7070 "nic = a0 bridge=br0 vlan=7" "nic = b0 bridge=br9" "nic = taken bridge=lo"
 says "a0 has vlan=7, " \
-	"there is no bridge br9: make it .* of b0 (line 10)" \
-	"lo is an interface, but no bridge: correct the bridge of taken (line 11)" \
+	"there is no bridge br9: create it .* of b0 (line 10)" \
+	"lo is an interface, but not a bridge: correct the bridge of taken (line 11)" \
 	"an interface taken exists already, .* in line 11"
 put web 7070 "nic = a0" "nic = b0"
 put db 7071 "nic = x0" "nic = b0 bridge=br0"
-says "tap b0 is that of db too"
+says "tap b0 is used by db too"
 rm "$dir/db.conf"
 put web 7070 "gate = plug" "nic = taken" "nic = b0 bridge=ovs0 vlan=7"
 sed -i '/^driver/d' "$dir/web.conf"
 printf '#!/bin/sh\n' >"$dir/bin/qemu-system-x86_64"
 chmod +x "$dir/bin/qemu-system-x86_64"
-says "there is no interface b0, which gate plug wants to find" \
-	"b0 has vlan=7, and gate plug leaves an interface as it is: write gate = relay"
+says "there is no interface b0, which gate plug needs" \
+	"b0 has vlan=7, but gate plug cannot set a VLAN: write gate = relay"

@@ -100,120 +100,125 @@ static void numbers_are_those_of_the_store(void **state)
 }
 
 static const struct wrong_lines wrong[] = {
-	{ "disk =", 2, "disk has no value: take the line out to have the "
-		       "default" },
-	{ "verify = 7", 2, "verify is off, or a time up to 366d such as 7d, 12h or 30m, not '7'" },
+	{ "disk =", 2, "disk has no value: remove the line to use the default" },
+	{ "verify = 7", 2,
+	  "verify must be off, or a time up to 366d such as 7d, 12h or 30m, not '7'" },
 	{ "verify_rate = 1K", 2,
-	  "verify_rate is unlimited, or bytes a second from 1M to 1024G, not '1K'" },
+	  "verify_rate must be unlimited, or bytes per second from 1M to 1024G, not '1K'" },
 	{ "disk = # none", 2, "disk has no path" },
 	{ "disk = format=raw", 2, "disk has no path" },
-	{ "disk = web.img", 2, "disk begins with an absolute path, not 'web.img'" },
+	{ "disk = web.img", 2, "disk must begin with an absolute path, not 'web.img'" },
 	{ "disk = ./web.img", 2,
-	  "disk begins with an absolute path, not './web.img'" },
-	{ "disks = /a", 2, "unknown key 'disks': is it disk?" },
+	  "disk must begin with an absolute path, not './web.img'" },
+	{ "disks = /a", 2, "unknown key 'disks': did you mean disk?" },
 	{ "disk = /srv/my disk.img", 2,
-	  "disk: unknown word 'disk.img': there are format=raw|qcow2, "
-	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, sector=BYTES, "
-	  "media=disk, revert=SNAPSHOT, number=N, readonly, shared; "
-	  "a path with blanks stands in quotes" },
+	  "disk: unknown option 'disk.img': the options are format=raw|qcow2, "
+	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, "
+	  "sector=BYTES, media=disk, revert=SNAPSHOT, number=N, readonly, shared; put a path "
+	  "with spaces in quotes" },
 	{ "disk = /a cache=none", 2,
-	  "disk: unknown word 'cache=none': there are format=raw|qcow2, "
-	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, sector=BYTES, "
-	  "media=disk, revert=SNAPSHOT, number=N, readonly, shared; "
-	  "a path with blanks stands in quotes" },
-	{ "disk = /a number=16", 2, "disk: number is from 0 to 15, not '16'" },
-	{ "disk = /a\ndisk = /b number=0", 3, "disk: number 0 is that of line 2: give it a free one" },
+	  "disk: unknown option 'cache=none': the options are format=raw|qcow2, "
+	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, "
+	  "sector=BYTES, media=disk, revert=SNAPSHOT, number=N, readonly, shared; put a path "
+	  "with spaces in quotes" },
+	{ "disk = /a number=16", 2, "disk: number must be from 0 to 15, not '16'" },
+	{ "disk = /a\ndisk = /b number=0", 3,
+	  "disk: number 0 is already used in line 2: give it a free one" },
 	{ "disk = /a number=15\ndisk = /b", 3, "disk: give it a free number below 16, with number=N" },
 	{ "disk = /a readonly number=1", 2, "disk: a readonly disk has no number" },
 	{ "new_disk = /a", 2, "new_disk is written by 'remusctl attach', with a number: for another "
 	  "disk at the next boot, write 'disk'" },
 	{ "disk = /a\nnew_disk = /a number=1", 3,
-	  "disk '/a' is the one of line 2: each has to be another" },
+	  "disk '/a' is already used in line 2" },
 	{ "new_disk = /a shared number=0", 2,
-	  "a disk that is attached is shared if the VM's other disks are, and not otherwise" },
+	  "an attached disk must be shared if, and only if, the VM's other disks are" },
 	{ "disk = /a read-only", 2,
-	  "disk: unknown word 'read-only': is it readonly?" },
+	  "disk: unknown option 'read-only': did you mean readonly?" },
 	{ "disk = /a fromat=raw", 2,
-	  "disk: unknown word 'fromat=raw': is it format=?" },
+	  "disk: unknown option 'fromat=raw': did you mean format=?" },
 	{ "disk = \"/a format=qcow2\"", 2, "disk: put the quotes around the path "
 					   "only, not around '/a format=qcow2'" },
 	{ "disk = /a format=vmdk", 2,
-	  "disk: format is one of raw|qcow2, not 'vmdk': qemu-img convert makes "
-	  "one of others" },
+	  "disk: format must be one of raw|qcow2, not 'vmdk': convert the image with qemu-img "
+	  "convert" },
 	{ "disk = /a format=raw format=raw", 2, "disk: format is given twice" },
 	{ "disk = /a bus=nvme", 2,
-	  "disk: bus is one of virtio|scsi|sata|ide|flash|tpm, not 'nvme'" },
+	  "disk: bus must be one of virtio|scsi|sata|ide|flash|tpm, not 'nvme'" },
 	{ "disk = /a bus=scsi bus=sata", 2, "disk: bus is given twice" },
-	{ "disk = /a serial=", 2, "disk: serial is 1 to 20 ASCII letters, digits "
-				  "or any of '-_.', not ''" },
-	{ "disk = /a serial=a,b", 2, "disk: serial is 1 to 20 ASCII letters, "
-				     "digits or any of '-_.', not 'a,b'" },
+	{ "disk = /a serial=", 2,
+	  "disk: serial must be 1 to 20 ASCII letters, digits or any of '-_.', not ''" },
+	{ "disk = /a serial=a,b", 2,
+	  "disk: serial must be 1 to 20 ASCII letters, digits or any of '-_.', not 'a,b'" },
 	{ "disk = /a serial=123456789012345678901", 2,
-	  "disk: serial is 1 to 20 ASCII letters, digits or any of '-_.', not "
+	  "disk: serial must be 1 to 20 ASCII letters, digits or any of '-_.', not "
 	  "'123456789012345678901'" },
 	{ "disk = /a serial=x serial=x", 2, "disk: serial is given twice" },
 	{ "disk = /a shared\ndisk = /i readonly\ndisk = /b", 4,
-	  "disk: this one is not shared, and that of line 2 is: share all, or give "
-	  "each node disks of its own" },
+	  "disk: this one is not shared, and the one in line 2 is: share all, or give each node "
+	  "disks of its own" },
 	{ "disk = /a\ndisk = /b SHARED", 3,
-	  "disk: this one is shared, and that of line 2 is not: share all, or give "
-	  "each node disks of its own" },
+	  "disk: this one is shared, and the one in line 2 is not: share all, or give each node "
+	  "disks of its own" },
 	{ "durable = memory\ndisk = /a shared", 3,
-	  "disk: shared is not for durable = memory: take that line out" },
+	  "disk: shared cannot be used with durable = memory: remove that line" },
 	{ "disk = nbd://192.0.2.9/a", 2,
-	  "disk: nbd://192.0.2.9/a is an address: attach it to the hosts, and "
-	  "name the device that it becomes there" },
-	{ "disk = /a /b", 2, "disk: '/a' and '/b': one path for both nodes, or one "
-			     "for each, as in alpha:/dev/vg0/web beta:/dev/vg1/web" },
+	  "disk: nbd://192.0.2.9/a is a network address: attach the disk to the hosts, and name "
+	  "its block device" },
+	{ "disk = /a /b", 2,
+	  "disk: '/a' and '/b': give one path for both nodes, or one for each, as in "
+	  "alpha:/dev/vg0/web beta:/dev/vg1/web" },
 	{ "disk = alpha:/a /b", 2,
-	  "disk: '/a' and '/b': one path for both nodes, or one for each, as in "
+	  "disk: '/a' and '/b': give one path for both nodes, or one for each, as in "
 	  "alpha:/dev/vg0/web beta:/dev/vg1/web" },
 	{ "disk = alpha:/a beta:/b beta:/c", 2,
-	  "disk has two paths on node beta: each disk has a line of its own" },
+	  "disk has two paths on node beta: give each disk its own line" },
 	{ "disk = alpha:/a", 2, "disk has no path on node beta" },
 	{ "disk = beta:/a beta:/b", 2, "disk has no path on node alpha" },
 	{ "disk = beta:/b alpha:/a\nnode = gamma 192.0.2.3", 2,
 	  "disk has no path on node gamma" },
 	{ "disk = alpha:/a gamma:/b", 2,
-	  "disk: 'gamma' is none of the nodes, which are alpha and beta" },
+	  "disk: 'gamma' is not one of the nodes, which are alpha and beta" },
 	{ "disk = /a\ndisk = beta:/a alpha:/b", 3,
-	  "disk '/a' is the one of line 2: each has to be another" },
+	  "disk '/a' is already used in line 2" },
 	{ "disk = /a readonly\ndisk = /a", 3,
-	  "disk '/a' is the one of line 2: each has to be another" },
+	  "disk '/a' is already used in line 2" },
 	{ "disk = /a serial=x\n\ndisk = /b serial=x", 4,
-	  "disk: serial=x is the one of line 2: each has to be another" },
+	  "disk: serial=x is already used in line 2" },
 	{ "disk = /a readonly\ndisk = /a readonly\ndisk = /a readonly\n"
 	  "disk = /a readonly\ndisk = /a readonly\ndisk = /a readonly\n"
 	  "disk = /b bus=sata", 8,
-	  "disk: a machine has 6 SATA ports: take bus=virtio or scsi" },
+	  "disk: a VM has 6 SATA ports: use bus=virtio or scsi" },
 	{ "machine = pc\ndisk = /a bus=ide\ndisk = /b bus=ide\ndisk = /c bus=ide\n"
 	  "disk = /d bus=ide\ndisk = /e bus=ide", 7,
-	  "disk: a machine has room for 4 IDE drives: take bus=virtio or scsi" },
+	  "disk: a VM has at most 4 IDE drives: use bus=virtio or scsi" },
 	{ "disk = /a bus=flash", 2,
-	  "disk: bus=flash has the variables of UEFI: write firmware = uefi too" },
+	  "disk: bus=flash holds UEFI variables: write firmware = uefi too" },
 	{ "firmware = uefi\ndisk = /a bus=flash readonly", 3,
-	  "disk: with bus=flash it is a raw image that the guest writes to, without a serial "
-	  "number" },
-	{ "disk = /a unit=1", 2, "disk: unit is for scsi, sata and ide" },
+	  "disk: bus=flash needs a writable raw image without a serial number" },
+	{ "disk = /a unit=1", 2, "disk: unit is only for scsi, sata and ide" },
 	{ "disk = /a bus=sata at=00:05.0", 2,
-	  "disk: at is for virtio and scsi, and for sata with machine = pc" },
-	{ "disk = /a sector=4096/512", 2, "disk: sector is a power of two from 512 to 32768, or a "
-	  "logical and a larger physical size as in 512/4096, not '4096/512'" },
-	{ "disk = /a sector=520", 2, "disk: sector is a power of two from 512 to 32768, or a "
-	  "logical and a larger physical size as in 512/4096, not '520'" },
+	  "disk: at is only for virtio and scsi, and for sata with machine = pc" },
+	{ "disk = /a sector=4096/512", 2,
+	  "disk: sector must be a power of two from 512 to 32768, or a logical and a larger "
+	  "physical size as in 512/4096, not '4096/512'" },
+	{ "disk = /a sector=520", 2,
+	  "disk: sector must be a power of two from 512 to 32768, or a logical and a larger "
+	  "physical size as in 512/4096, not '520'" },
 	{ "disk = /a bus=sata sector=4096", 2,
 	  "disk: sata and ide have logical sectors of 512 bytes: write bus=virtio or bus=scsi" },
-	{ "disk = /a readonly sector=4096", 2, "disk: sector is not for a CD-ROM, flash or TPM" },
+	{ "disk = /a readonly sector=4096", 2,
+	  "disk: sector cannot be used with a CD-ROM, flash or TPM" },
 	{ "disk = /a readonly media=disk", 2,
 	  "disk: readonly with media=disk needs bus=virtio or bus=scsi" },
 	{ "disk = /a revert=clean", 2, "disk: revert needs a writable disk with format=qcow2" },
 	{ "disk = /a bus=sata unit=1\ndisk = /b bus=sata unit=1", 3,
-	  "disk: unit=1 is the one of line 2: each has to be another" },
-	{ "disk = /a at=5", 2, "disk: at=5 is no place such as 00:03.0, which is bus, slot and "
-	  "function as lspci shows them" },
+	  "disk: unit=1 is already used in line 2" },
+	{ "disk = /a at=5", 2,
+	  "disk: at=5 is not a PCI address such as 00:03.0 (bus, slot and function, as lspci "
+	  "shows them)" },
 	{ "disk = /a\nrun_dir = /run/a-name/that-is/too-long-for-the/path-of-a/"
 	  "socket/which-linux/limits-to-108/bytes-with-its/nul", 3,
-	  "run_dir is too long for the sockets of the disks: at most 97 bytes" },
+	  "run_dir is too long for the disk store's sockets: at most 97 bytes" },
 };
 
 static void refuses_each_mistake_by_its_line(void **state)

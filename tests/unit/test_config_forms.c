@@ -125,10 +125,10 @@ static void utf16_that_is_broken_is_refused(void **state)
 		size_t n;
 		const char *want;
 	} bad[] = {
-		{ "\xff\xfe" "a", 3, "broken UTF-16" },
-		{ "\xff\xfe\x00\xd8", 4, "broken UTF-16" },
-		{ "\xff\xfe\x00\xd8" "a\0", 6, "broken UTF-16" },
-		{ "\xff\xfe\x00\xdc" "a\0", 6, "broken UTF-16" },
+		{ "\xff\xfe" "a", 3, "invalid UTF-16" },
+		{ "\xff\xfe\x00\xd8", 4, "invalid UTF-16" },
+		{ "\xff\xfe\x00\xd8" "a\0", 6, "invalid UTF-16" },
+		{ "\xff\xfe\x00\xdc" "a\0", 6, "invalid UTF-16" },
 		{ "\xff\xfe\0\0a\0\0\0", 8, "UTF-32: save it as UTF-8" },
 		{ "\xff\xfe" "a\0\0\0b\0", 8, "control character 0x00" },
 	};
@@ -316,8 +316,9 @@ static void a_port_behind_bare_ipv6_is_asked_about(void **state)
 	(void)state;
 	a = with_line(text, 7, "node = alpha 2001:db8::1:7070");
 	b = understood(a, strlen(a), NULL);
-	if (strstr(b, ":7: node alpha: a port or a part of the address? Write "
-		      "[2001:db8::1]:7070, or [2001:db8::1:7070]:7070") == NULL)
+	if (strstr(b,
+		   ":7: node alpha: the last number may be a port or part of the address: write "
+		   "[2001:db8::1]:7070, or [2001:db8::1:7070]:7070") == NULL)
 		fail_msg("%s", b);
 	free(a);
 	free(b);

@@ -17,8 +17,8 @@ static void an_empty_drive(void **state)
 	};
 	static const struct wrong_lines wrong[] = {
 		{ "disk = none bus=virtio", 2,
-		  "disk = none is an empty CD drive: it takes bus=sata, ide or scsi, and no other "
-		  "format than raw" },
+		  "disk = none is an empty CD drive: it takes bus=sata, ide or scsi, and only "
+		  "format=raw" },
 	};
 	struct vm_config *c = accepted("disk = none\ndisk = none\ndisk = /none readonly");
 

@@ -400,7 +400,7 @@ static void wrong_identity_is_refused(void **state)
 	run_until(is_down, &client);
 	run_until(log_says_refused, NULL);
 	assert_int_equal(client.down_rc, -EACCES); /* as with a wrong key */
-	assert_non_null(strstr(log_text, "another VM than \"db\""));
+	assert_non_null(strstr(log_text, "a VM other than \"db\""));
 	assert_int_equal(client.ups + server.ups + server.downs, 0);
 	stop_both();
 }
@@ -820,7 +820,7 @@ static void a_frame_cut_by_the_end_is_dropped(void **state)
 	run_until(is_down, &server);
 	assert_int_equal(server.frames, 0);
 	assert_int_equal(server.down_rc, -ECONNRESET);
-	assert_non_null(strstr(server.why, "middle of a frame"));
+	assert_non_null(strstr(server.why, "middle of a message"));
 	stop_raw(&r);
 }
 

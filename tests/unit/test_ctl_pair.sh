@@ -94,14 +94,14 @@ up b
 until_says a 0 'backup, syncing' status vm1
 until_says b 0 'backup, syncing' status vm1
 says a 1 'no committed epoch .*remusctl start' activate vm1
-says a 1 'say it where the guest runs' protect vm1
+says a 1 'run the command where the guest runs' protect vm1
 until_says a 0 ': done' start vm1
 says a 0 'next +to replicate it to b: remusctl protect vm1' status vm1
 says b 1 "runs on a already: to move it here, 'remusctl demote vm1' there" \
 	start vm1
 says a 1 'protect it first' demote vm1
 says a 0 'protected by b' protect vm1 --wait
-says a 1 "first 'remusctl stop vm1' there" alone vm1
+says a 1 "first run 'remusctl stop vm1' there" alone vm1
 
 # ---- the backup dies: nobody sees the guest, and everybody is told ----
 kill -KILL "${pid[b]}"

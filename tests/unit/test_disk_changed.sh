@@ -65,7 +65,7 @@ ln "$dir/b/disk" "$dir/b/right"
 renamed_over b
 says b disks_condition replaced
 goes_alone a
-spares a b "disk is another disk than before"
+spares a b "disk was replaced"
 mv "$dir/b/right" "$dir/b/disk"
 says a state '^protected$'
 same
@@ -87,7 +87,7 @@ same
 begin "renamed over while remusd waits: the deleted file is not served"
 run b demote --end
 renamed_over b
-refuses "$dir/b/disk is another disk" b start --peer-is-dead
+refuses "$dir/b/disk was replaced" b start --peer-is-dead
 run b source
 boots b
 writes b 5
@@ -113,5 +113,6 @@ kill -STOP "$store"
 scribble a
 says a disks_condition changed
 kill -CONT "$store"
-eventually "a ends the copy" grep -q "changed the primary's disks, so the copy ends" "$dir/a.log"
+eventually "a ends the copy" \
+	grep -q "changed the primary's disks, so the resync is aborted" "$dir/a.log"
 refuses "" b activate

@@ -100,9 +100,9 @@ static void what_cannot_work_is_refused(void **state)
 	run("printf '\\2' | dd of=image bs=1 seek=35 conv=notrunc status=none");
 	judged(true, "is encrypted");
 	run("rm image && truncate -s 1M image");
-	judged(false, "is blank, and no qcow2 image: start web on");
+	judged(false, "is blank, not a qcow2 image: start web on");
 	run("echo x | dd of=image bs=1 seek=1024 conv=notrunc status=none");
-	judged(false, "is no qcow2 image");
+	judged(false, "is not a qcow2 image");
 }
 
 /* Its other node's has the same size, so it is not enlarged again. */
@@ -115,7 +115,7 @@ static void a_served_file_is_refused_until_it_has_room(void **state)
 	assert_int_equal(disk_image_look(path, &d), 0);
 	run("qemu-img snapshot -c one image");
 	assert_int_equal(truncate(path, (off_t)d.room), 0);
-	judged(false, "beside its internal snapshots: enlarge the file to 2066M on both nodes");
+	judged(false, "besides its internal snapshots: enlarge the file to 2066M on both nodes");
 	judged(true, NULL);
 	run("truncate -s 2066M image");
 	judged(false, NULL);

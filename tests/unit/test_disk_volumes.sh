@@ -23,7 +23,7 @@ writes a 2
 image "$dir/other.drive" 9 48M
 volume b "$dir/other.drive"
 idle b
-spares a b "b: 48 MiB, last change unknown, .*/disk is another disk"
+spares a b "b: 48 MiB, last change unknown, .*/disk was replaced"
 
 begin "the right drive comes back under another device name"
 losetup -d "$right"
@@ -40,7 +40,7 @@ image "$dir/third.drive" 8
 volume a "$dir/third.drive"
 before=$(sum a)
 idle a b
-refuses "is another disk" a start --peer-is-dead
+refuses "was replaced" a start --peer-is-dead
 down a
 [ "$(sum a)" = "$before" ] || fail "the other drive was written to"
 ln -sfn "$right" "$dir/a/disk"

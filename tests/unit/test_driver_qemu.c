@@ -615,7 +615,7 @@ static void on_log(__attribute__((unused)) int32_t target,
 		   __attribute__((unused)) struct timespec *when,
 		   const char *line)
 {
-	would_work |= strstr(line, "it would work") != NULL;
+	would_work |= strstr(line, "trial succeeded") != NULL;
 }
 
 static int hear_log(void)

@@ -875,7 +875,7 @@ static void memory_that_has_no_place_is_told(void **state)
 	boot_well(&g);
 	here->too_big = true;
 	track_in_vain(&g, err, sizeof(err));
-	assert_non_null(strstr(err, "more memory than the definition"));
+	assert_non_null(strstr(err, "more memory than the configuration"));
 	assert_false(named(here, "vm1")->stopped);
 	assert_int_equal(g.gone, 0);
 	unmake(&g);

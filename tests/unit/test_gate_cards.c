@@ -466,7 +466,7 @@ static void open_vswitch_is_told_of_its_ports(void **state)
 	assert_non_null(strstr(err, "ovs-vsctl: no such tag"));
 	strcpy(nic.bridge, "dead");
 	assert_true(create(w, &nic, 1, err, sizeof(err)) < 0);
-	assert_non_null(strstr(err, "Open vSwitch does not answer"));
+	assert_non_null(strstr(err, "Open vSwitch does not respond"));
 	strcpy(nic.bridge, "o0"); /* an interface, and no bridge */
 	assert_true(create(w, &nic, 1, err, sizeof(err)) < 0);
 	assert_non_null(strstr(err, "'o0' is not a bridge"));

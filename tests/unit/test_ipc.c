@@ -314,7 +314,7 @@ static void a_reply_may_come_later(void **state)
 	assert_int_equal(ipc_call(a, req, 50, &reply, err, sizeof(err)),
 			 -ETIMEDOUT);
 	assert_null(reply);
-	assert_string_equal(err, "no answer in time; the outcome is unknown");
+	assert_string_equal(err, "no reply in time; the outcome is unknown");
 	/* ...is answered through b, and is not taken for the next one's. */
 	assert_ok(call(b, json_pack("{s:s}", "cmd", "release")));
 	reply = call(a, json_pack("{s:s, s:i}", "cmd", "echo", "x", 1));
@@ -370,7 +370,7 @@ static void a_stopping_server_answers_what_waits(void **state)
 
 	(void)state;
 	assert_error(call(c, json_pack("{s:s}", "cmd", "stop")),
-		     "remusd is ending");
+		     "remusd is exiting");
 	ipc_disconnect(c);
 	assert_int_equal(waitpid(server, NULL, 0), server);
 	server = 0;
@@ -386,8 +386,7 @@ static void a_dying_server_is_no_success(void **state)
 	assert_int_equal(ipc_call(c, req, WAIT_MS, &reply, err, sizeof(err)),
 			 -ECONNRESET);
 	assert_null(reply);
-	assert_string_equal(err, "remusd ended before it answered; the "
-				 "outcome is unknown");
+	assert_string_equal(err, "remusd exited before it replied; the outcome is unknown");
 	assert_int_equal(ipc_call(c, req, WAIT_MS, &reply, err, sizeof(err)),
 			 -ECONNRESET);
 	json_decref(req);
@@ -438,7 +437,7 @@ static void a_second_server_of_one_name_is_refused(void **state)
 	assert_int_equal(ipc_server_start(&second, l, vm, 0, handle, &loop,
 					  err, sizeof(err)), -EADDRINUSE);
 	assert_null(second);
-	snprintf(want, sizeof(want), "a remusd of %s runs here already", vm);
+	snprintf(want, sizeof(want), "a remusd for %s is already running here", vm);
 	assert_string_equal(err, want);
 	qb_loop_destroy(l);
 }

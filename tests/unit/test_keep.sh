@@ -73,7 +73,7 @@ sed -i.old 's/^node = b /node = c /' "$dir/a/vm1.conf"
 keep a
 up a
 wait "${pid[a]}" && fail "a forgot that b may take over"
-grep -q "c has the place of b, which may still take over" "$dir/a.log" ||
+grep -q "c replaces b, which may still take over" "$dir/a.log" ||
 	fail "it does not say why"
 cp "$dir/a/vm1.conf.old" "$dir/a/vm1.conf"
 up a
@@ -92,7 +92,7 @@ keep a
 sed -i 's/^memory = .*/memory = 4M/' "$dir/a/vm1.conf"
 up a
 wait "${pid[a]}" && fail "a guest of 2M runs in 4M"
-grep -q "memory is 4M here, but vm1 was kept with 2M" "$dir/a.log" ||
+grep -q "memory is 4M here, but vm1 was preserved with 2M" "$dir/a.log" ||
 	fail "it does not say why"
 sed -i 's/^memory = .*/memory = 2M/' "$dir/a/vm1.conf"
 up a
@@ -103,4 +103,4 @@ keep a
 : >"$dir/a/run/vm1.kept"
 up a
 until_is a role backup
-grep -q 'vm1.kept: cannot go on from it' "$dir/a.log" || fail "it is not named"
+grep -q 'vm1.kept: cannot resume from it' "$dir/a.log" || fail "it is not named"

@@ -310,7 +310,7 @@ static void open_vswitch(void **state)
 	begin("fake20", 0);
 	is_repaired(VSCTL "clear port tap0 tag", "lost its VLAN");
 	sh(STOP("db"));
-	expect("its database does not answer");
+	expect("its database does not respond");
 }
 
 /* ---- the bridge of a Xen domain ---- */

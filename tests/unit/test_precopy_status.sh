@@ -10,7 +10,7 @@ export OUTRUN_DIR=$dir
 above() { [ "$(value a "$1")" -gt "$2" ]; } # KEY NUMBER
 shows() { ctl a status vm1 | grep -q "$1" || fail "$step: no '$1' in: $(ctl a status vm1)"; }
 is_put_off() {
-	says a output_held 'first checkpoint for b was put off'
+	says a output_held 'first checkpoint for b was postponed'
 	eventually "the time counts across pauses" above output_held_ms 300
 	shows 'output  *held for [0-9]* ms: the first checkpoint'
 }

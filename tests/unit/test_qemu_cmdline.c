@@ -346,7 +346,7 @@ static void test_a_refusal_names_the_kind_of_machine(__attribute__((unused)) voi
 	assert_int_equal(machine_id_judge(machine_id_make(newer, newer | MACHINE_I440FX, 1), "a",
 					  machine_id_make(old, 0, 1), "b", err, sizeof(err)),
 			 -EXDEV);
-	assert_non_null(strstr(err, "a has a pc-i440fx-10.0 under"));
+	assert_non_null(strstr(err, "a has machine type pc-i440fx-10.0 under"));
 	assert_non_null(strstr(err, "machine = pc-i440fx-7.2"));
 }
 

@@ -127,10 +127,10 @@ static void refuses_what_is_no_flash(void **state)
 		off_t bytes;
 		const char *want;
 	} wrong[] = {
-		{ 0, "is no file with UEFI's variables" },
-		{ 540000, "is no file with UEFI's variables" },
-		{ 4 << 20, "is no file with UEFI's variables" },
-		{ 131072, "older firmware, of 2 MB" },
+		{ 0, "is not a UEFI variable store" },
+		{ 540000, "is not a UEFI variable store" },
+		{ 4 << 20, "is not a UEFI variable store" },
+		{ 131072, "older, 2 MB firmware" },
 	};
 	struct vm_config *c = with_flash(false);
 	struct qemu_blocks b;

@@ -357,7 +357,7 @@ static void on_log(int32_t target, struct qb_log_callsite *cs, struct timespec *
 	(void)target;
 	(void)cs;
 	(void)when;
-	would_work |= strstr(line, "it would work") != NULL;
+	would_work |= strstr(line, "trial succeeded") != NULL;
 }
 
 /* The trial has no disks, and yet takes the state of a guest that has. */

@@ -247,7 +247,7 @@ static void a_refusal_names_both_versions(void **state)
 	judged(machine_id_make(q10, q10, 1), machine_id_make(q7, q7, 1),
 	       "10.0.3", "7.2.22");
 	judged(machine_id_make(q10, q10, 1), machine_id_make(q7, 0, 1),
-	       "alpha has a pc-q35-10.0", "machine = pc-q35-7.2");
+	       "alpha has machine type pc-q35-10.0", "machine = pc-q35-7.2");
 	judged(machine_id_make(q10, q7, 1), machine_id_make(q7, 0, 2), "10.0.3",
 	       "7.2.22");
 	assert_int_not_equal(machine_id_make(0, 0, 0), 0);

@@ -81,7 +81,7 @@ cmp "$dir/out" "$dir/cut" || complain "the tail is not kept"
 rc_is 3 "$tool" verify "$dir/cut"
 rc_is 3 "$tool" verify "$dir/packed"
 rc_is 3 "$tool" inspect "$dir/cut"
-says out 'not all'
+says out 'partial'
 "$tool" pack "$dir/in" >"$dir/whole"
 head -c 100000 "$dir/whole" >"$dir/packed"
 rc_is 3 "$tool" unpack "$dir/packed"

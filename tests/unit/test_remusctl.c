@@ -256,8 +256,8 @@ static void no_answer_in_time_is_4(void **state)
 {
 	(void)state;
 	assert_int_equal(ctl("--timeout 300ms checkpoint VM"), 4);
-	assert_err("remusctl: %s: no answer in time; the outcome is "
-		   "unknown: see 'remusctl status %s'\n", vm, vm);
+	assert_err("remusctl: %s: no reply in time; the outcome is unknown: see 'remusctl status "
+		   "%s'\n", vm, vm);
 	assert_out("%s", "");
 	assert_int_equal(ctl("-j --timeout 300ms checkpoint VM"), 4);
 	has("\"exit\": 4");
@@ -267,8 +267,8 @@ static void a_remusd_that_dies_before_its_answer_is_4(void **state)
 {
 	(void)state;
 	assert_int_equal(ctl("demote VM"), 4);
-	assert_err("remusctl: %s: remusd ended before it answered; the "
-		   "outcome is unknown: see 'remusctl status %s'\n", vm, vm);
+	assert_err("remusctl: %s: remusd exited before it replied; the outcome is unknown: see "
+		   "'remusctl status %s'\n", vm, vm);
 	assert_out("%s", "");
 }
 

@@ -70,12 +70,12 @@ static void what_this_node_lacks_is_told(void **state)
 	assert_int_equal(listen(fd, 1), 0);
 	put_conf_here("two", port, "driver = fake\ntap = two0\nbridge = lo");
 	assert_int_equal(ctl("--config-dir DIR check two"), 1);
-	has_err("two: lo is an interface, but no bridge: correct");
+	has_err("two: lo is an interface, but not a bridge: correct");
 	put_conf_here("two", port, "tap = lo\nbridge = no-such-bridge\n"
 				   "qemu_binary = /no/such/qemu");
 	assert_int_equal(ctl("--config-dir DIR check two"), 1);
-	has_err("remusctl: two: there is no emulator /no/such/qemu: install");
-	has_err("remusctl: two: there is no bridge no-such-bridge: make it");
+	has_err("remusctl: two: cannot find the QEMU binary /no/such/qemu: install");
+	has_err("remusctl: two: there is no bridge no-such-bridge: create it");
 	has_err("two: an interface lo exists already");
 	has_err("is the address of one too (");
 	assert_null(strstr(errs, "process"));
@@ -144,9 +144,9 @@ static void what_is_wrong_with_its_disks_is_told(void **state)
 	check_disks(port, 1, "driver = fake\nstate_dir = @\ndisk = @/none\n"
 			     "disk = @/a\ndisk = @/b\ndisk = @\ndisk = /dev/null\n"
 			     "disk = @/c.iso readonly");
-	has_err("/none does not exist: make one as large as the one on other-node");
-	has_err("/a has 0 bytes, which is no disk's size");
-	has_err("/b has 1 bytes, which is no disk's size");
+	has_err("/none does not exist: create one as large as the one on other-node");
+	has_err("/a has 0 bytes, which is not a valid disk size");
+	has_err("/b has 1 bytes, which is not a valid disk size");
 	has_err(" is neither a file nor a block device: correct line 8");
 	has_err("disk /dev/null is neither a file nor a block device");
 	has_err("/c.iso cannot be read: No such file or directory: correct line 10");
@@ -157,7 +157,7 @@ static void what_is_wrong_with_its_disks_is_told(void **state)
 	has_err("/a is blank: the guest can boot here only after other-node");
 	size("b", 1 << 20);
 	check_disks(port, 1, "driver = fake\nstate_dir = @\ndisk = @/b format=qcow2");
-	has_err("/b is no qcow2 image: take format=qcow2 out, or make one");
+	has_err("/b is not a qcow2 image: remove format=qcow2, or create an image");
 
 	magic[7] = 3;	      /* version */
 	magic[23] = 16;	      /* 64K clusters */
@@ -166,7 +166,7 @@ static void what_is_wrong_with_its_disks_is_told(void **state)
 	lock = open(path, O_RDWR | O_CLOEXEC);
 	assert_int_equal(write(lock, magic, 104), 104);
 	check_disks(port, 1, "driver = fake\nstate_dir = @\ndisk = @/q");
-	has_err("/q is a qcow2 image: write format=qcow2 behind it");
+	has_err("/q is a qcow2 image: add format=qcow2 to its line");
 	check_disks(port, 0, "driver = fake\nstate_dir = @\ndisk = @/q format=qcow2");
 	has_err("/q has 26214400 bytes; the one on other-node must have as many");
 	assert_int_equal(pwrite(lock, "x", 1, 15), 1);
@@ -179,13 +179,13 @@ static void what_is_wrong_with_its_disks_is_told(void **state)
 	lock = open(path, O_RDONLY | O_CLOEXEC);
 	assert_int_equal(fcntl(lock, F_OFD_SETLK, &l), 0);
 	check_disks(port, 1, "driver = fake\nstate_dir = @\ndisk = @/a");
-	has_err("/a is in use: end the program that has it open, or unmount it");
+	has_err("/a is in use: stop the program that has it open, or unmount it");
 	close(lock);
 
 	snprintf(path, sizeof(path), "driver = fake\ndisk = %s/a", dir);
 	put_conf_here("other", port + 1, path);
 	check_disks(port, 1, "driver = fake\nstate_dir = @\ndisk = @/a");
-	has_err("/a is that of other too (");
+	has_err("/a is used by other too (");
 	drop("other.conf");
 
 	drop("nbdkit");

@@ -26,7 +26,7 @@ until_is a state protected
 generation=$(value a generation)
 
 refused a "the backup b is connected" peer=c
-refused b "say it where the guest runs" peer=c
+refused b "run the command where the guest runs" peer=c
 ctl a set vm1 peer=b # said twice
 
 # It has an epoch still, with which it comes back below.
@@ -37,7 +37,7 @@ until_is a link_up false
 refused a "b may still take over" peer=c
 ctl a alone vm1 --peer-is-dead
 for n in a d ""; do
-	refused a "'$n' is no other node of vm1: remusd was started with a, b and c" "peer=$n"
+	refused a "'$n' is not another node of vm1: remusd was started with a, b and c" "peer=$n"
 done
 refused a "one after the other" peer=c recover=none
 

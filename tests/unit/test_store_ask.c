@@ -178,7 +178,7 @@ static void nonsense_and_an_end_are_told_once(void **state)
 	(void)state;
 	open_ask();
 	store_says("ok\n"); /* to no question */
-	expect("lost: the store says what nobody asked for");
+	expect("lost: the disk store sent an unexpected message");
 	close(store);
 	open_ask();
 	store_ask(ask, "status", on_answer, "a");
@@ -187,7 +187,7 @@ static void nonsense_and_an_end_are_told_once(void **state)
 	open_ask();
 	store_ask(ask, "status", on_answer, "a");
 	store_says("hello\n");
-	expect("lost: the store says what nobody asked for");
+	expect("lost: the disk store sent an unexpected message");
 }
 
 static void a_store_that_reads_nothing_is_lost(void **state)

@@ -177,7 +177,7 @@ static void lies_are_refused_with_their_offset(void **state)
 		uint32_t value;
 		const char *why;
 	} lies[] = {
-		{ 0, 0, "offset 0: no stream" },
+		{ 0, 0, "offset 0: not an xl, libxl or libxc stream" },
 		{ 8, 0, "offset 0: no libxc stream" },
 		{ 12, 0x09000000, "offset 12: libxc stream of version 9" },
 		{ 16, 0x00000100, "offset 16: a big-endian" },
@@ -192,7 +192,7 @@ static void lies_are_refused_with_their_offset(void **state)
 		{ 116, 0, "offset 120: PAGE_DATA of 0 bytes" },
 		{ 116, 0xffffffff, "offset 116: PAGE_DATA claims" },
 		{ 116, 128 << 20, "offset 116: PAGE_DATA of 134217728 bytes" },
-		{ 120, 0, "offset 120: PAGE_DATA of no pages" },
+		{ 120, 0, "offset 120: PAGE_DATA without pages" },
 		{ 120, 95, "offset 116: PAGE_DATA of " },
 		{ 120, 60000, "bytes claims 60000 pages" },
 		{ 120, 0xffffffff, "bytes claims 4294967295 pages" },
@@ -780,7 +780,7 @@ static void older_versions_are_still_unpacked(void **state)
 		set_version(old, version);
 		assert_int_equal(unpack(&out, MEMORY, old, n, 100, err,
 					sizeof(err)), -EBADMSG);
-		assert_non_null(strstr(err, "another version"));
+		assert_non_null(strstr(err, "unsupported format version"));
 	}
 }
 
@@ -834,7 +834,7 @@ static void hostile_frames_are_refused(void **state)
 		size_t bytes[2];
 		const char *why;
 	} c[] = {
-		{ "DP", { names, same }, { 3, 3 }, "not known" },
+		{ "DP", { names, same }, { 3, 3 }, "not cached" },
 		{ "DP", { names, late }, { 3, 3 }, "malformed" },
 		{ "DP", { pair, late }, { 4, 3 }, "pages are missing" },
 		{ "DP", { names, two }, { 3, 4 }, "malformed" },
@@ -847,10 +847,10 @@ static void hostile_frames_are_refused(void **state)
 		{ "DP", { none, zero }, { 2, 3 }, "names pages" },
 		{ "DP", { below, zero }, { 3, 3 }, "names pages" },
 		{ "DP", { names, zero }, { 2, 3 }, "names pages" },
-		{ "TB", { names, names }, { 3, 3 }, "behind the tail" },
-		{ "BC", { names, odd }, { 3, 17 }, "not what was packed" },
-		{ "BE", { names, wrong }, { 3, 17 }, "not what was packed" },
-		{ "BE", { names, odd }, { 3, 16 }, "a mark of 16" },
+		{ "TB", { names, names }, { 3, 3 }, "after the tail" },
+		{ "BC", { names, odd }, { 3, 17 }, "differs from the original" },
+		{ "BE", { names, wrong }, { 3, 17 }, "differs from the original" },
+		{ "BE", { names, odd }, { 3, 16 }, "an invalid mark of 16" },
 		{ "BX", { names, odd }, { 3, 3 }, "unknown type 0x58" },
 		{ "BS", { names, empty }, { 3, 2 }, "the last epoch" },
 		{ "BS", { names, half }, { 3, 5 }, "the last epoch" },

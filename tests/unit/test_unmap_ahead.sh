@@ -68,7 +68,7 @@ ctl b activate vm1 >/dev/null || fail "no activation"
 [ "$(sum_and_write b)" = "$sum" ] || fail "a write was lost"
 ctl b protect vm1 --wait >/dev/null || fail "not protected"
 ctl a move vm1 >/dev/null || fail "no move back"
-grep -q "memory unmapped ahead" "$dir/b.log" || fail "move has not unmapped the memory"
+grep -q "memory unmapped in advance" "$dir/b.log" || fail "move has not unmapped the memory"
 [ "$(sum_and_write a)" = "$sum" ] || fail "a write was lost"
 
 echo "keep"
@@ -85,7 +85,7 @@ echo "statm cannot be read"
 mount --bind /dev/null "/proc/$process/statm"
 keep_in_vain
 umount "/proc/$process/statm"
-grep -q "will stand longer: cannot read in /proc/PID/statm" "$dir/a.log" || fail "nothing is logged"
+grep -q "will be paused longer: cannot read in /proc/PID/statm" "$dir/a.log" || fail "nothing is logged"
 
 echo "QEMU dies meanwhile"
 kill -STOP "$process"

@@ -136,15 +136,14 @@ static const struct {
 	{ 5, "colour = red", 5, "unknown key 'colour'" },
 	{ 5, "nonsense", 5, "'nonsense' is not 'key = value'" },
 	{ 5, "= 5", 5, "unknown key ''" },
-	{ 5, "cpus =", 5, "cpus has no value: take the line out to have the "
-			  "default" },
+	{ 5, "cpus =", 5, "cpus has no value: remove the line to use the default" },
 	{ 5, "cpus = 1\a", 5, "control character 0x07" },
 	{ 5, "link-timeout = 1s", 5,
-	  "unknown key 'link-timeout': is it link_timeout?" },
+	  "unknown key 'link-timeout': did you mean link_timeout?" },
 	{ 5, "bridge = 'br0", 5,
-	  "bridge: the quote in 'br0 has no partner: take it out" },
+	  "bridge: the quote in 'br0 is unmatched: remove it" },
 	{ 5, "bridge = # none", 5,
-	  "bridge has no value: take the line out to have the default" },
+	  "bridge has no value: remove the line to use the default" },
 	{ 5, "name = web", 5, "name is given twice, first in line 2: keep one of "
 			   "them" },
 	{ 11, "memory = 1G", 11, "memory is given twice, first in line 3: "
@@ -152,79 +151,73 @@ static const struct {
 	/* missing */
 	{ 2, NULL, 9, "key 'name' is missing" },
 	{ 3, NULL, 9, "key 'memory' is missing" },
-	{ 7, NULL, 9, "key 'nic' is missing: nic = web0 bridge=br0, or nic = none" },
+	{ 7, NULL, 9, "key 'nic' is missing: write nic = web0 bridge=br0, or nic = none" },
 	{ 9, NULL, 9, "a second 'node' is missing; it must be given for both "
 		      "nodes" },
 	{ 10, NULL, 9, "key 'key_file' is missing" },
 	/* the name */
-	{ 2, "name = web2", 2, "name 'web2' does not fit the file, which "
-			       "would have to be web2.conf" },
-	{ 2, "name = we", 2, "name 'we' does not fit the file, which would "
-			     "have to be we.conf" },
+	{ 2, "name = web2", 2,
+	  "name 'web2' does not match the file name, which would have to be web2.conf" },
+	{ 2, "name = we", 2,
+	  "name 'we' does not match the file name, which would have to be we.conf" },
 	{ 2, "name = ../web", 2, "name '../web' is not 1 to 64 ASCII "
 				 "letters, digits or any of '-_.'" },
 	/* values out of range or of another kind */
-	{ 3, "memory = 0", 3, "memory is a size from 2M to 1T, not '0'" },
-	{ 3, "memory = 2T", 3, "memory is a size from 2M to 1T, not '2T'" },
-	{ 3, "memory = -1M", 3, "memory is a size from 2M to 1T, not '-1M'" },
-	{ 3, "memory = 64MB", 3, "memory is a size from 2M to 1T, not '64MB': "
-				 "write 64M" },
-	{ 3, "memory = 0.5G", 3, "memory is a size from 2M to 1T, not '0.5G': "
-				 "write 512M" },
-	{ 3, "memory = 512", 3, "memory is a size from 2M to 1T, not '512': "
-				"write 512M" },
+	{ 3, "memory = 0", 3, "memory must be a size from 2M to 1T, not '0'" },
+	{ 3, "memory = 2T", 3, "memory must be a size from 2M to 1T, not '2T'" },
+	{ 3, "memory = -1M", 3, "memory must be a size from 2M to 1T, not '-1M'" },
+	{ 3, "memory = 64MB", 3, "memory must be a size from 2M to 1T, not '64MB': write 64M" },
+	{ 3, "memory = 0.5G", 3, "memory must be a size from 2M to 1T, not '0.5G': write 512M" },
+	{ 3, "memory = 512", 3, "memory must be a size from 2M to 1T, not '512': write 512M" },
 	{ 3, "memory = 1.024G", 3,
-	  "memory is a size from 2M to 1T, not '1.024G'" },
+	  "memory must be a size from 2M to 1T, not '1.024G'" },
 	{ 3, "memory = 3M", 3, "memory must be a multiple of 2M" },
 	{ 3, "memory = 99999999999999999999G", 3,
-	  "memory is a size from 2M to 1T, not '99999999999999999999G'" },
-	{ 5, "cpus = 0", 5, "cpus is a number from 1 to 255, not '0'" },
-	{ 5, "cpus = 2x", 5, "cpus is a number from 1 to 255, not '2x'" },
+	  "memory must be a size from 2M to 1T, not '99999999999999999999G'" },
+	{ 5, "cpus = 0", 5, "cpus must be a number from 1 to 255, not '0'" },
+	{ 5, "cpus = 2x", 5, "cpus must be a number from 1 to 255, not '2x'" },
 	{ 5, "interval = 4", 5,
-	  "interval is a time from 5ms to 10000ms, not '4'" },
+	  "interval must be a time from 5ms to 10000ms, not '4'" },
 	{ 5, "interval = 11s", 5,
-	  "interval is a time from 5ms to 10000ms, not '11s'" },
+	  "interval must be a time from 5ms to 10000ms, not '11s'" },
 	{ 5, "interval = 5 minutes", 5,
-	  "interval is a time from 5ms to 10000ms, not '5 minutes'" },
+	  "interval must be a time from 5ms to 10000ms, not '5 minutes'" },
 	{ 5, "interval = 18446744073709551617s", 5,
-	  "interval is a time from 5ms to 10000ms, not "
-	  "'18446744073709551617s'" },
+	  "interval must be a time from 5ms to 10000ms, not '18446744073709551617s'" },
 	{ 5, "max_in_flight = 17", 5,
-	  "max_in_flight is a number from 1 to 16, not '17'" },
-	{ 5, "capture = 4K", 5, "capture is a size from 1M to 64G, not '4K'" },
-	{ 5, "cache = 1", 5, "cache is a size from 1M to 64G, not '1': "
-			    "write 1M" },
+	  "max_in_flight must be a number from 1 to 16, not '17'" },
+	{ 5, "capture = 4K", 5, "capture must be a size from 1M to 64G, not '4K'" },
+	{ 5, "cache = 1", 5, "cache must be a size from 1M to 64G, not '1': write 1M" },
 	{ 5, "gate_queue = 2G", 5,
-	  "gate_queue is a size from 64K to 1G, not '2G'" },
+	  "gate_queue must be a size from 64K to 1G, not '2G'" },
 	{ 5, "compression = maybe", 5,
-	  "compression is one of off|fast|tight|auto|on, not 'maybe'" },
+	  "compression must be one of off|fast|tight|auto|on, not 'maybe'" },
 	{ 5, "compression = o", 5,
-	  "compression is one of off|fast|tight|auto|on, not 'o'" },
+	  "compression must be one of off|fast|tight|auto|on, not 'o'" },
 	{ 5, "encode_threads = 0", 5,
-	  "encode_threads is a number from 1 to 16, not '0'" },
+	  "encode_threads must be a number from 1 to 16, not '0'" },
 	{ 5, "encode_threads = 17", 5,
-	  "encode_threads is a number from 1 to 16, not '17'" },
+	  "encode_threads must be a number from 1 to 16, not '17'" },
 	{ 5, "encode_threads = many", 5,
-	  "encode_threads is a number from 1 to 16, not 'many'" },
-	{ 5, "driver = vmware", 5, "driver is one of qemu|xen|fake, not 'vmware'" },
+	  "encode_threads must be a number from 1 to 16, not 'many'" },
+	{ 5, "driver = vmware", 5, "driver must be one of qemu|xen|fake, not 'vmware'" },
 	{ 5, "driver = qemu|fake", 5,
-	  "driver is one of qemu|xen|fake, not 'qemu|fake'" },
+	  "driver must be one of qemu|xen|fake, not 'qemu|fake'" },
 	{ 5, "xl = /etc/xen/web.cfg", 5, "xl is only for driver xen" },
 	{ 5, "xl = web.cfg", 5, "xl must be an absolute path, not 'web.cfg'" },
-	{ 5, "accel = fast", 5, "accel is one of auto|kvm|tcg, not 'fast'" },
+	{ 5, "accel = fast", 5, "accel must be one of auto|kvm|tcg, not 'fast'" },
 	{ 5, "machine = microvm", 5,
-	  "machine is q35, pc or one of their versions, such as pc-q35-7.2 "
+	  "machine must be q35, pc or one of their versions, such as pc-q35-7.2 "
 	  "(qemu-system-x86_64 -machine help lists them), not 'microvm'" },
 	{ 5, "machine = pc-q35-7.2,smm=off", 5,
-	  "machine is q35, pc or one of their versions, such as pc-q35-7.2 "
-	  "(qemu-system-x86_64 -machine help lists them), not "
-	  "'pc-q35-7.2,smm=off'" },
+	  "machine must be q35, pc or one of their versions, such as pc-q35-7.2 "
+	  "(qemu-system-x86_64 -machine help lists them), not 'pc-q35-7.2,smm=off'" },
 	{ 5, "machine = pc-q35-", 5,
-	  "machine is q35, pc or one of their versions, such as pc-q35-7.2 "
+	  "machine must be q35, pc or one of their versions, such as pc-q35-7.2 "
 	  "(qemu-system-x86_64 -machine help lists them), not 'pc-q35-'" },
 	{ 5, "tracker = magic", 5,
-	  "tracker is one of auto|ring|log|pagemap|soft-dirty|compare, not 'magic'" },
-	{ 5, "gate = open", 5, "gate is one of relay|plug|fake, not 'open'" },
+	  "tracker must be one of auto|ring|log|pagemap|soft-dirty|compare, not 'magic'" },
+	{ 5, "gate = open", 5, "gate must be one of relay|plug|fake, not 'open'" },
 	{ 5, "gate = fake", 5, "gate fake is only for driver fake" },
 	{ 5, "mac = 52:54:00:12:34", 5,
 	  "mac '52:54:00:12:34' is not a unicast Ethernet address such as "
@@ -233,54 +226,51 @@ static const struct {
 	  "mac '53:54:00:12:34:56' is not a unicast Ethernet address such as "
 	  "52:54:00:12:34:56" },
 	{ 7, "tap = a-name-of-16-byt", 7,
-	  "tap 'a-name-of-16-byt' is not a name for a network interface (at "
-	  "most 15 bytes, no '/')" },
+	  "tap 'a-name-of-16-byt' is not a valid network interface name (at most 15 bytes, no "
+	  "'/')" },
 	{ 7, "tap = tap%d", 7,
-	  "tap 'tap%d' is not a name for a network interface (at most 15 "
-	  "bytes, no '/')" },
+	  "tap 'tap%d' is not a valid network interface name (at most 15 bytes, no '/')" },
 	{ 5, "bridge = web0", 5, "tap and bridge are both called 'web0'" },
 	{ 5, "group = no-such-group-here", 5,
 	  "group 'no-such-group-here': no such group on this node" },
-	{ 5, "console = log", 5, "console is on, none, or an absolute path for what "
-	  "the guest prints there, not 'log'" },
+	{ 5, "console = log", 5,
+	  "console must be on, none, or the absolute path of a log file, not 'log'" },
 	{ 5, "link_timeout = 499", 5,
 	  "link_timeout (499 ms) is less than twice heartbeat (250 ms)" },
 	{ 5, "heartbeat = 1s", 10,
 	  "link_timeout (1500 ms) is less than twice heartbeat (1000 ms)" },
 	/* witnesses */
 	{ 5, "arbiter = witness", 5,
-	  "arbiter = witness without a 'witness'" },
+	  "arbiter = witness needs a 'witness'" },
 	{ 5, "witness = w1 http://192.0.2.9:7071", 5,
-	  "witness without arbiter = witness" },
+	  "witness needs arbiter = witness" },
 	{ 5, "arbiter = witness\nwitness = w1 http://192.0.2.9:7071", 5,
-	  "arbiter = witness without 'witness_key'" },
+	  "arbiter = witness needs 'witness_key'" },
 	{ 5, "arbiter = witness\nwitness_key = @/key\n"
 	     "witness = w1 http://192.0.2.9:7071\n"
 	     "witness = w1 http://192.0.2.10:7071", 8,
-	  "witness w1 is witness w1 of line 7" },
+	  "witness w1 duplicates witness w1 of line 7" },
 	{ 5, "witness = w1", 5,
-	  "witness is NAME http://ADDRESS:PORT (or https:), not 'w1 '" },
+	  "witness must be NAME http://ADDRESS:PORT (or https:), not 'w1 '" },
 	{ 5, "witness = w1 ftp://192.0.2.9:7071", 5,
-	  "witness is NAME http://ADDRESS:PORT (or https:), not 'w1 "
-	  "ftp://192.0.2.9:7071'" },
+	  "witness must be NAME http://ADDRESS:PORT (or https:), not 'w1 ftp://192.0.2.9:7071'" },
 	{ 5, "witness = w1 http://192.0.2.9", 5,
-	  "witness is NAME http://ADDRESS:PORT (or https:), not 'w1 "
-	  "http://192.0.2.9'" },
+	  "witness must be NAME http://ADDRESS:PORT (or https:), not 'w1 http://192.0.2.9'" },
 	{ 5, "witness = w1 http://a@192.0.2.9:1", 5,
-	  "witness is NAME http://ADDRESS:PORT (or https:), not 'w1 "
-	  "http://a@192.0.2.9:1'" },
+	  "witness must be NAME http://ADDRESS:PORT (or https:), not 'w1 http://a@192.0.2.9:1'" },
 	{ 5, "alone = maybe", 5,
-	  "alone is one of run|freeze, not 'maybe'" },
+	  "alone must be one of run|freeze, not 'maybe'" },
 	{ 5, "takeover = clients", 5,
-	  "takeover = clients without arbiter = witness" },
+	  "takeover = clients needs arbiter = witness" },
 	{ 5, "arbiter = witness\nwitness_key = @/key\n"
 	     "witness = w1 http://192.0.2.9:7071\n"
 	     "alone = freeze\ntakeover = clients", 9,
-	  "takeover = clients is not for alone = freeze: the backup would run alone" },
+	  "takeover = clients cannot be used with alone = freeze: after a takeover the VM would "
+	  "run unprotected" },
 	{ 5, "lease = 100ms", 5,
-	  "lease is a time from 500ms to 60000ms, not '100ms'" },
+	  "lease must be a time from 500ms to 60000ms, not '100ms'" },
 	/* nodes */
-	{ 8, "node = alpha", 8, "node is NAME ADDRESS:PORT, not 'alpha'" },
+	{ 8, "node = alpha", 8, "node must be NAME ADDRESS:PORT, not 'alpha'" },
 	{ 8, "node = alpha host.example:7070", 8,
 	  "node alpha: 'host.example:7070' is not ADDRESS:PORT (numeric, IPv6 "
 	  "in brackets)" },
@@ -303,18 +293,18 @@ static const struct {
 	{ 11, "node = gamma 192.0.2.1:7071", 11,
 	  "two nodes have the address 192.0.2.1:7071" },
 	{ 11, "pair = alpha", 11,
-	  "pair has the names of two nodes, as in pair = alpha beta" },
+	  "pair must name two nodes, as in pair = alpha beta" },
 	{ 11, "pair = alpha alpha", 11,
-	  "pair has the names of two nodes, as in pair = alpha beta" },
+	  "pair must name two nodes, as in pair = alpha beta" },
 	{ 11, "pair = alpha delta\nnode = gamma 192.0.2.3", 11,
-	  "pair: 'delta' is none of the nodes, which are alpha, beta and gamma" },
+	  "pair: 'delta' is not one of the nodes, which are alpha, beta and gamma" },
 	/* files */
 	{ 4, "kernel = @/none", 4, "kernel '@/none': No such file or "
 				   "directory" },
-	{ 4, "kernel = @", 4, "kernel '@' is not a plain file" },
+	{ 4, "kernel = @", 4, "kernel '@' is not a regular file" },
 	{ 5, "initrd = @/none", 5, "initrd '@/none': No such file or "
 				   "directory" },
-	{ 4, NULL, 5, "append without kernel" },
+	{ 4, NULL, 5, "append needs kernel" },
 	{ 5, "ram_dir = @/none", 5, "ram_dir '@/none' is not a directory" },
 	{ 10, "key_file = @/none", 10,
 	  "key_file '@/none': No such file or directory: make one with 'head "
@@ -341,9 +331,8 @@ static void refuses_a_key_that_is_no_secret(void **state)
 	for (size_t i = 0; i < ARRAY_LEN(open_modes); i++) {
 		put_key(32, open_modes[i]);
 		snprintf(want, sizeof(want),
-			 "key_file '@/key' has mode %04o, open to group or "
-			 "others; chmod it to 0600, and take a new key if "
-			 "anybody may have read it",
+			 "key_file '@/key' has mode %04o, open to group or others; chmod it to "
+			 "0600, and replace the key if anybody may have read it",
 			 (unsigned int)open_modes[i]);
 		refused(10, want);
 	}
@@ -378,7 +367,7 @@ static void refuses_a_file_that_is_not_a_definition(void **state)
 	(void)state;
 	put_conf(0, NULL);
 	assert_int_equal(chmod(conf, 0646), 0);
-	refused(1, "the file is writable for everybody");
+	refused(1, "the file is world-writable: chmod o-w it");
 	put(conf, "", 0, 0644);
 	refused(1, "key 'name' is missing");
 	put(conf, "name = web\nmemory\0 = 5\n", 23, 0644);
@@ -406,8 +395,8 @@ static void two_names_for_one_file(void **state)
 	assert_int_equal(link(conf, copy), 0);
 	assert_int_equal(vm_config_load(&c, copy, err, sizeof(err)), -EINVAL);
 	snprintf(want, sizeof(want),
-		 "%s:2: name 'web' does not fit the file, which would have to "
-		 "be web.conf", copy);
+		 "%s:2: name 'web' does not match the file name, which would have to be web.conf",
+		 copy);
 	assert_string_equal(err, want);
 	unlink(copy);
 }
@@ -602,12 +591,13 @@ static void xen_has_its_guest_from_xl_cfg(void **state)
 	put_xen("xl = @/none.cfg");
 	refused(7, "xl '@/none.cfg': No such file or directory");
 	put_xen("tap = vif1.0");
-	refused(7, "tap is not for driver xen: xl.cfg describes the guest");
+	refused(7, "tap cannot be used with driver xen: xl.cfg describes the VM");
 	put_xen("cpus = 2");
-	refused(7, "cpus is not for driver xen: xl.cfg describes the guest");
+	refused(7, "cpus cannot be used with driver xen: xl.cfg describes the VM");
 	put_xen("recover = nginx");
-	refused(7, "recover is not for driver xen: it works by QEMU's debugging stub "
-		   "(remus-recovery(7))");
+	refused(7,
+		"recover cannot be used with driver xen: it needs QEMU's gdb stub "
+		"(remus-recovery(7))");
 	put_xen("gate = relay");
 	refused(7, "driver xen needs gate plug");
 	put_xen("disk = /dev/vg/web");
@@ -617,8 +607,9 @@ static void xen_has_its_guest_from_xl_cfg(void **state)
 	put_xen("disk = /srv/web.qcow2 format=qcow2");
 	refused(7, "with driver xen only raw images and devices are replicated");
 	put_xen("disk = /srv/tools.iso readonly");
-	refused(7, "with driver xen a disk has a path alone: xl.cfg says the rest, and has "
-		   "read-only disks");
+	refused(7,
+		"with driver xen a disk takes only a path: xl.cfg has its options, and the "
+		"read-only disks");
 }
 
 static void finds_itself_among_the_nodes(void **state)
@@ -676,7 +667,7 @@ static void two_of_many_nodes(void **state)
 	assert_string_equal(c->disk[0].path[1], "/g");
 	assert_int_equal(vm_config_self(c, "gamma", err, sizeof(err)), 1);
 	assert_int_equal(vm_config_self(c, "alpha", err, sizeof(err)), -ENOENT);
-	assert_non_null(strstr(err, "web is between beta and gamma now, and not on alpha"));
+	assert_non_null(strstr(err, "web is replicated between beta and gamma now, not on alpha"));
 	assert_non_null(f);
 	vm_config_print(c, f);
 	assert_int_equal(fclose(f), 0);

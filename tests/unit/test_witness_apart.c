@@ -257,7 +257,7 @@ static void what_is_not_signed_is_no_answer(void **state)
 {
 	(void)state;
 	w.forged = true;
-	ask(-EBADMSG, "the answer's signature is wrong");
+	ask(-EBADMSG, "the reply's signature is wrong");
 	w.status = 503;
 	w.body = "{\"error\":\"later\\u0007\"}";
 	ask(-EBUSY, "HTTP status 503: later?");

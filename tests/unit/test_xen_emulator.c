@@ -113,7 +113,7 @@ static void a_context_that_is_none_is_refused(void **state)
 	unlink(path);
 	refused(-ENOENT, "No such file");
 	write_it(0);
-	refused(-EBADMSG, "state of the device model");
+	refused(-EBADMSG, "device model's state");
 	assert_int_equal(truncate(path, ((off_t)8 << 20) + 1), 0);
 	refused(-E2BIG, "too long");
 }

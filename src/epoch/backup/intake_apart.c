@@ -475,7 +475,7 @@ bool intake_apart_matches(struct intake_apart *in, const struct wire_end *end, c
 
 	if (rc < 0)
 		set_err(why, why_bytes, rc, "%s",
-			in->lost ? "the process that reads it has ended" : "a payload is invalid");
+			in->lost ? "the decoding process has exited" : "a payload is invalid");
 	else if (rc == 0)
 		set_err(why, why_bytes, 0, "%s", a.why);
 	if (rc != 1)

@@ -84,7 +84,8 @@ static void close_intake(struct receiver *r)
 /* A guest is to be protected also where there can be no more threads. */
 static void no_threads(const char *job, int rc)
 {
-	qb_log(LOG_WARNING, "no threads to %s pages with, one must do: %s", job, strerror(-rc));
+	qb_log(LOG_WARNING, "cannot start threads to %s pages: %s; using one thread",
+	       job, strerror(-rc));
 }
 
 static void start_threads(struct receiver *r, unsigned int asked)
@@ -131,7 +132,8 @@ static int open_one(struct receiver *r)
 		}
 		/* A driver's memory that is not to be shared; what was told already. */
 		qb_log(rc == -EOPNOTSUPP || rc == -ESHUTDOWN ? LOG_INFO : LOG_ERR,
-		       "no process to read pages in: %s: it is done by remusd itself",
+		       "cannot start the sandbox for pages: %s; remusd decodes them itself, with "
+		       "full privileges",
 		       strerror(-rc));
 		close_intake(r);
 	}
@@ -154,8 +156,7 @@ static void renew(struct receiver *r)
 {
 	if (r->there == NULL || !intake_apart_lost(r->there))
 		return;
-	qb_log(LOG_ERR, "the process that read the peer's pages has ended; another one "
-	       "takes its place");
+	qb_log(LOG_ERR, "the process that decodes the peer's pages has exited; starting another");
 	close_intake(r);
 	if (open_intake(r) < 0) { /* one that lacks the device state must not be used */
 		qb_log(LOG_ERR, "cannot read the peer's pages: out of memory: restart remusd");
@@ -300,7 +301,7 @@ bool receiver_matches(struct receiver *r, const struct wire_end *end, char *why,
 	open_device_state(r, &bytes);
 	if (make_room(r, bytes) == 0)
 		return true;
-	set_err(why, why_bytes, 0, "no memory for the device state");
+	set_err(why, why_bytes, 0, "cannot allocate the device state");
 	return false;
 }
 

@@ -56,7 +56,7 @@ void standby_send_frame(struct standby *s, const uint8_t *frame, size_t bytes)
 		return;
 	/* The store's frames can fill the queue of a live connection.  The primary would wait for
 	 * this frame for ever; after a reconnection it learns from HELLO what is here. */
-	qb_log(LOG_ERR, "%s: connection of the primary dropped: its send queue is full",
+	qb_log(LOG_ERR, "%s: connection from the primary dropped: its send queue is full",
 	       standby_vm_name(s));
 	standby_close_conn(s);
 	standby_feed(s, CEV_LINK_DOWN, true);
@@ -186,7 +186,7 @@ static void do_actions(struct standby *s, const struct commit_actions *out)
 			break;
 		case CACT_REFUSE_PROTOCOL:
 			refuse(s, WIRE_REFUSE_PROTOCOL,
-			       "a frame malformed or out of order");
+			       "a message is malformed or out of order");
 			break;
 		case CACT_REFUSE_DIGEST:
 			refuse(s, WIRE_REFUSE_DIGEST,
@@ -371,11 +371,11 @@ static void got_refuse(struct standby *s, const uint8_t *payload, size_t len)
 	bool known = wire_get_refuse(payload, len, &r) == 0;
 
 	if (known && r.code == WIRE_REFUSE_ENDED) {
-		qb_log(LOG_INFO, "%s: the primary says: %s", standby_vm_name(s), r.text);
+		qb_log(LOG_INFO, "%s: the primary reports: %s", standby_vm_name(s), r.text);
 		s->left = true;
 		return;
 	}
-	qb_log(LOG_ERR, "%s: the primary refused us", standby_vm_name(s));
+	qb_log(LOG_ERR, "%s: the primary refused this node", standby_vm_name(s));
 	standby_close_conn(s);
 	standby_feed(s, CEV_LINK_DOWN, true);
 	if (known && r.code == WIRE_REFUSE_DIGEST) { /* S2: the guest never had this memory */
@@ -563,11 +563,11 @@ int standby_may_activate(const struct standby *s, bool peer_is_dead, char *err,
 {
 	if (!commit_restorable(&s->engine))
 		return set_err(err, err_bytes, -ENODATA,
-			       "no committed epoch is here to start from");
+			       "this node has no committed epoch to start from");
 	if (s->conn != NULL && !peer_is_dead && !s->engine.handed_over)
 		return set_err(err, err_bytes, -EBUSY,
-			       "the primary %s is connected: use demote there, "
-			       "or say --peer-is-dead",
+			       "the primary %s is connected: use demote there, or add "
+			       "--peer-is-dead",
 			       env_peer(s->env)->name);
 	return 0;
 }

@@ -63,13 +63,13 @@ static void on_said(void *ctx, unsigned int type, uint64_t number, const char *t
 		on_room(s);
 		break;
 	case STORE_FRAME_FAILED: fail_link(s, text); break;
-	default: fail_link(s, "the store says what nobody asked for");
+	default: fail_link(s, "the disk store sent an unexpected message");
 	}
 }
 
 static void on_down(void *ctx)
 {
-	fail_link(ctx, "the store has ended the link");
+	fail_link(ctx, "the store has closed the link");
 }
 
 static const struct disk_link_events link_events = {

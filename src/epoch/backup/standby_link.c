@@ -23,7 +23,7 @@ void standby_refuse_conn(struct standby *s, struct conn *c, unsigned int code,
 
 	strncpy(r.text, text, WIRE_TEXT_MAX);
 	conn_send(c, frame, wire_put_refuse(frame, &r));
-	qb_log(LOG_ERR, "%s: connection of %s refused: %s", standby_vm_name(s),
+	qb_log(LOG_ERR, "%s: connection from %s refused: %s", standby_vm_name(s),
 	       conn_peer_str(c), text);
 }
 
@@ -118,7 +118,7 @@ static void adopt(struct standby *s, struct conn *c)
 	standby_send_frame(s, frame, wire_put_hello(frame, &hello));
 	if (s->conn != NULL)
 		peer_version_begin(&s->peer_version, s->capabilities, c);
-	qb_log(LOG_NOTICE, "%s: connection of %s accepted", standby_vm_name(s),
+	qb_log(LOG_NOTICE, "%s: connection from %s accepted", standby_vm_name(s),
 	       conn_peer_str(c));
 	standby_disks_connect(s);
 }
@@ -199,7 +199,7 @@ static void got_hello(struct standby *s, struct conn *c,
 		return;
 	if (v == HANDSHAKE_OK) {
 		r.code = WIRE_REFUSE_BUSY;
-		snprintf(r.text, sizeof(r.text), "another one is under way");
+		snprintf(r.text, sizeof(r.text), "another request is under way");
 	}
 	standby_refuse_conn(s, c, r.code, r.text);
 	conn_close(c);
@@ -252,7 +252,7 @@ static void on_down(void *ctx, struct conn *c, int rc, const char *why)
 		s->events->aside(s->ctx, c, 0, NULL, 0);
 	if (c != s->conn)
 		return;
-	qb_log(LOG_WARNING, "%s: connection of the primary is gone: %s",
+	qb_log(LOG_WARNING, "%s: connection from the primary lost: %s",
 	       standby_vm_name(s), why);
 	standby_disks_disconnect(s);
 	standby_part(s);

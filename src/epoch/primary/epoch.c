@@ -343,7 +343,7 @@ static void on_ticket_alone(struct epoch *e, const struct epoch_event *ev,
 	e->ticket = EPOCH_TICKET_ALONE;
 	e->permit = ev->permit;
 	if (drop) {
-		act(out, ACT_DROP_LINK)->why = "going on alone was granted";
+		act(out, ACT_DROP_LINK)->why = "running alone was granted";
 		return; /* EV_LINK_DOWN opens */
 	}
 	/* With the first epoch captured and under way the gate already holds;
@@ -391,7 +391,7 @@ static void on_ticket_refused(struct epoch *e, const struct epoch_event *ev,
 	 * connection leads to the next try. */
 	e->ticket = EPOCH_TICKET_ALONE;
 	if (link_is_up(e))
-		act(out, ACT_DROP_LINK)->why = "the ticket was not moved";
+		act(out, ACT_DROP_LINK)->why = "the ticket could not be updated";
 	else
 		open_if_alone(e, out);
 }

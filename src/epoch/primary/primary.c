@@ -159,7 +159,7 @@ void primary_device_state(struct primary *p, int rc, const void *data,
 	struct inflight_slot *s;
 
 	if (rc < 0) {
-		qb_log(LOG_ERR, "%s: device state: %s",
+		qb_log(LOG_ERR, "%s: cannot save the device state: %s",
 		       primary_vm_name(p), why);
 		primary_feed(p, EV_SUSPEND_FAILED);
 		primary_disks_resumed(p);
@@ -167,7 +167,7 @@ void primary_device_state(struct primary *p, int rc, const void *data,
 	}
 	/* The guest is still to be resumed, which the engine does without a link, too. */
 	if (capture_device(&p->capture, data, bytes) < 0 && p->engine.capture_valid)
-		primary_give_up_link(p, NULL, "no room for the state of the guest's devices");
+		primary_give_up_link(p, NULL, "cannot buffer the guest's device state");
 	s = inflight_find(&p->inflight, p->engine.captured);
 	if (s != NULL && p->engine.capture_valid)
 		s->captured_ns = now_mono_ns();
@@ -207,7 +207,7 @@ static void act_open(struct primary *p, const struct permit *permit)
 	if (!primary_disks_through(p))
 		return; /* it comes again */
 	if (gate_open(p->env, permit) < 0)
-		qb_log(LOG_ERR, "%s: the gate stays shut: no live ticket",
+		qb_log(LOG_ERR, "%s: the gate stays closed: this node has no valid ticket",
 		       primary_vm_name(p));
 }
 
@@ -404,7 +404,7 @@ void primary_farewell(struct primary *p)
 {
 	struct wire_refuse r = { .code = WIRE_REFUSE_ENDED,
 				 .generation = primary_generation(p),
-				 .text = "the guest was ended on purpose" };
+				 .text = "the guest was stopped on purpose" };
 
 	if (uplink_ready(p->uplink) &&
 	    (p->backup.capabilities & HANDSHAKE_CAP_FAREWELL) != 0)

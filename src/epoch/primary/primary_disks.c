@@ -72,7 +72,7 @@ static void on_room(void *ctx)
 
 static void on_down(void *ctx)
 {
-	fail_link(ctx, "the store has ended the link");
+	fail_link(ctx, "the store has closed the link");
 }
 
 /* What the backup holds may have to be let out here, too. */
@@ -125,7 +125,7 @@ static void on_said(void *ctx, unsigned int type, uint64_t number, const char *t
 		primary_pages_pass(p);
 		break;
 	case STORE_FRAME_FAILED: fail_link(p, text); break;
-	default: fail_link(p, "the store says what nobody asked for");
+	default: fail_link(p, "the disk store sent an unexpected message");
 	}
 }
 
@@ -164,7 +164,7 @@ void primary_disks_disconnect(struct primary *p)
 void primary_disks_got(struct primary *p, const uint8_t *payload, size_t len)
 {
 	if (p->disks.link == NULL)
-		primary_drop_link(p, "DISK_STATE, and there are no disks");
+		primary_drop_link(p, "DISK_STATE for a VM without disks");
 	else if (disk_link_put(p->disks.link, WIRE_DISK_STATE, payload, len) == -EAGAIN)
 		conn_wait(uplink_conn(p->uplink));
 }

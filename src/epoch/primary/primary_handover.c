@@ -38,7 +38,7 @@ void primary_got_handover_ack(struct primary *p, const uint8_t *payload,
 
 	if (wire_get_handover(payload, len, &h) < 0 ||
 	    h.epoch != p->engine.acked || h.generation != primary_generation(p)) {
-		primary_drop_link(p, "HANDOVER_ACK of another handover");
+		primary_drop_link(p, "HANDOVER_ACK does not match the switchover in progress");
 		return;
 	}
 	primary_feed(p, EV_HANDOVER_DONE);

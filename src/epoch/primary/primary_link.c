@@ -34,9 +34,9 @@ void primary_link_forget(struct primary *p)
 	primary_checkpoint_ended(p, -ENOTCONN);
 	if (p->handing_over) {
 		p->handing_over = false;
-		p->events->handover_failed(p->ctx, "the backup was lost on "
-						   "the way: the guest goes "
-						   "on here");
+		p->events->handover_failed(p->ctx,
+					   "the backup was lost during the switchover: the guest "
+					   "keeps running here");
 	}
 }
 
@@ -197,7 +197,7 @@ void primary_send_frame(struct primary *p, const uint8_t *frame, size_t bytes)
 	struct conn *c = uplink_conn(p->uplink);
 
 	if (c != NULL && conn_send(c, frame, bytes) < 0)
-		primary_drop_link(p, "no room for a small frame");
+		primary_drop_link(p, "cannot queue a control message");
 }
 
 void primary_send_fitness(struct primary *p)
@@ -237,7 +237,7 @@ static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,
 		else
 			sender_progress(p->sender, pr.page_records);
 		break;
-	default: primary_drop_link(p, "a frame that no backup sends");
+	default: primary_drop_link(p, "unexpected message from the backup");
 	}
 }
 

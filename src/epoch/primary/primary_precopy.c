@@ -124,8 +124,8 @@ static void slow(struct primary *p, uint32_t stopped_ppm)
 	rc = driver_slow(p->env, THROTTLE_FULL_PPM - stopped_ppm);
 	if (rc < 0 && !c->refused)
 		qb_log(LOG_WARNING,
-		       "%s: cannot throttle the guest: %s: its pauses may be long; see Throttling in "
-		       "remus-ha(7)",
+		       "%s: cannot throttle the guest: %s: its pauses may be long; see "
+		       "Throttling in remus-checkpoints(7)",
 		       primary_vm_name(p), strerror(-rc));
 	c->refused = rc < 0;
 	if (c->refused)

@@ -43,7 +43,7 @@ static uint64_t progress(const struct primary *p)
 static void check(struct primary *p, int rc)
 {
 	if (rc < 0 && !p->turn.is_broken)
-		qb_log(LOG_WARNING, "%s: cannot queue its sync in %s: %s; it takes no turns",
+		qb_log(LOG_WARNING, "%s: cannot queue its sync in %s: %s; ignoring parallel_syncs",
 		       primary_vm_name(p), p->env->cfg->run_dir, strerror(-rc));
 	p->turn.is_broken |= rc < 0;
 }

@@ -67,7 +67,8 @@ bool primary_resync_begins(struct primary *p)
 		return false;
 	*r = (struct primary_resync){ .began_ns = now_mono_ns() };
 	if (getrandom(&r->seed, sizeof(r->seed), 0) != sizeof(r->seed)) {
-		qb_log(LOG_WARNING, "%s: no random number to compare memory with: all is sent",
+		qb_log(LOG_WARNING,
+		       "%s: cannot get a random seed to compare memory: sending all pages",
 		       primary_vm_name(p));
 		return false;
 	}

@@ -20,7 +20,7 @@ struct inflight_slot *primary_slot(struct primary *p, uint64_t epoch)
 	if (s == NULL)
 		s = inflight_open(&p->inflight, epoch);
 	if (s == NULL)
-		primary_fail(p, "more epochs in flight than there may be");
+		primary_fail(p, "too many epochs in flight");
 	return s;
 }
 
@@ -168,7 +168,7 @@ void primary_got_ack(struct primary *p, const uint8_t *payload, size_t len)
 	if (wire_get_ack(payload, len, &ack) < 0 ||
 	    (s = inflight_find(&p->inflight, ack.epoch)) == NULL ||
 	    !s->sent || s->chain != ack.chain) {
-		primary_drop_link(p, "ACK of an epoch that was not sent so");
+		primary_drop_link(p, "ACK does not match an epoch in flight");
 		return;
 	}
 	if (!primary_audit_acked(p, s))

@@ -33,7 +33,7 @@ static void tell_put_off(const struct primary *p, struct vm_status *out)
 		return;
 	out->output_held_ms = ms_since(p->disks.held_ns);
 	snprintf(out->output_held, sizeof(out->output_held),
-		 "the first checkpoint for %s was put off; output leaves again when the guest's "
+		 "the first checkpoint for %s was postponed; output is released when the guest's "
 		 "dirty pages are sent", env_peer(p->env)->name);
 }
 
@@ -50,15 +50,15 @@ static void tell_held(const struct primary *p, struct vm_status *out)
 	}
 	out->output_held_ms = ms_since(p->lost_ns);
 	n = snprintf(out->output_held, sizeof(out->output_held),
-		     "the backup %s is lost%s%.200s; output leaves again when it "
-		     "is back, or ", peer, why[0] != '\0' ? ": " : "", why);
+		     "the backup %s is lost%s%.200s; output is released when it is back, or ",
+		     peer, why[0] != '\0' ? ": " : "", why);
 	if (p->env->aops->judges)
 		snprintf(out->output_held + n, sizeof(out->output_held) - n,
 			 "when the witnesses grant it");
 	else
 		snprintf(out->output_held + n, sizeof(out->output_held) - n,
-			 "after remusctl alone %s --peer-is-dead, if %s is "
-			 "surely off", primary_vm_name(p), peer);
+			 "after remusctl alone %s --peer-is-dead, if %s is certainly off",
+			 primary_vm_name(p), peer);
 }
 
 void primary_view(const struct primary *p, struct vm_status *out)

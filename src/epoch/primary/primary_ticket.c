@@ -65,7 +65,7 @@ void primary_got_ticket_ack(struct primary *p, const uint8_t *payload,
 	if (wire_get_ticket(payload, len, &t) < 0 ||
 	    t.generation != primary_generation(p) ||
 	    t.state != WIRE_TICKET_PROTECTED) {
-		primary_drop_link(p, "TICKET_ACK of another ticket");
+		primary_drop_link(p, "TICKET_ACK does not match the ticket that was sent");
 		return;
 	}
 	if (p->engine.ticket != EPOCH_TICKET_PROTECTED &&

@@ -35,7 +35,7 @@ static void start_threads(struct sender *s)
 	rc = thread_pool_new(&s->pool, s->threads);
 	if (rc == 0)
 		return;
-	qb_log(LOG_WARNING, "no threads to encode with, one must do: %s", strerror(-rc));
+	qb_log(LOG_WARNING, "cannot start encoder threads: %s; using one thread", strerror(-rc));
 	s->threads = 1;
 }
 

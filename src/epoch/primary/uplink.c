@@ -183,14 +183,14 @@ static void on_frame(void *ctx, struct conn *c, unsigned int type,
 		 * nobody may see it come from here any more.  A backup that
 		 * still is one says in its HELLO what it has. */
 		conn_close(c);
-		lost(u, false, "this process stood still for too long");
+		lost(u, false, "this process stalled for too long");
 	} else if (u->ready) {
 		u->events->frame(u->ctx, type, payload, len);
 	} else if (type == WIRE_HELLO) {
 		got_hello(u, c, payload, len);
 	} else {
 		conn_close(c);
-		lost(u, false, "frame before HELLO");
+		lost(u, false, "a message arrived before HELLO");
 	}
 }
 

@@ -38,7 +38,7 @@ static int compare_attach(struct tracker **out, const struct tracker_target *t,
 	if (c->copy == MAP_FAILED) {
 		free(c);
 		return set_err(err, err_bytes, -ENOMEM,
-			       "no memory for a copy of the guest's RAM");
+			       "cannot allocate a copy of the guest's RAM");
 	}
 	(void)madvise(c->copy, c->bytes, MADV_DONTFORK); /* no page tables for a fork() to copy */
 	*out = c;

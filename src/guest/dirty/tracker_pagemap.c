@@ -295,12 +295,12 @@ static int probe(struct tracker *p, char *err, size_t err_bytes)
 		r = scan(p, LOOK_PROBE, p->maps.map[i].start,
 			 p->maps.map[i].end, &walked);
 	if (r == -EPERM)
-		return set_err(err, err_bytes, -EOPNOTSUPP, "the guest's RAM is"
-			       " not registered (libremus-track.so was not"
-			       " loaded, or says why in the emulator's log)");
+		return set_err(err, err_bytes, -EOPNOTSUPP,
+			       "the guest's RAM is not registered (libremus-track.so was not "
+			       "loaded, or says why in QEMU's log)");
 	if (r < 0)
 		return set_err(err, err_bytes, -EOPNOTSUPP,
-			       "no PAGEMAP_SCAN here (%s; it needs Linux 6.7)",
+			       "cannot use PAGEMAP_SCAN (%s; it needs Linux 6.7)",
 			       strerror(-r));
 	return 0;
 }

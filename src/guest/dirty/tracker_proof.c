@@ -82,7 +82,7 @@ static enum tracker_proof run_rounds(struct proof *p, const struct tracker_ops *
 		page_bitmap_clear_all(&p->dirty);
 		rc = ops->collect(t, &p->dirty);
 		if (rc < 0)
-			return untested("cannot collect", rc, why, why_bytes);
+			return untested("cannot collect dirty pages", rc, why, why_bytes);
 		if (find_missed(p, &missed)) {
 			set_err(why, why_bytes, 0,
 				"it missed a test write to page %" PRIu64 " of the guest's memory",

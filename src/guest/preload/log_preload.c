@@ -211,7 +211,7 @@ static const char *prove(const struct log_share *s)
 	    !qemu_add_vm_change_state_handler ||
 	    (tcg_allowed &&
 	     (!qemu_get_cpu || !run_on_cpu || !async_run_on_cpu || !tlb_reset_dirty)))
-		return "this QEMU does not export the functions of its log";
+		return "this QEMU does not export the functions of its dirty log";
 	why = log_qemu_find(block, s->pages);
 	if (why != NULL)
 		return why;

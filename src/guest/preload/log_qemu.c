@@ -156,11 +156,11 @@ const char *log_qemu_begin(const struct log_block block[LOG_PARTS])
 		if (end < block[i].first_bit + block[i].pages)
 			end = block[i].first_bit + block[i].pages;
 	if (end == 0 || !find_chunks((size_t)((end + CHUNK_PAGES - 1) / CHUNK_PAGES)))
-		return "this QEMU's log has an unknown form";
+		return "this QEMU's dirty log has an unknown form";
 	memory_global_dirty_log_start(REASON, NULL);
 	for (int i = 0; i < LOG_PARTS; i++)
 		if (!log_qemu_runs() || !prove(&block[i]))
-			return "QEMU's log has missed a test write to the guest's memory";
+			return "QEMU's dirty log has missed a test write to the guest's memory";
 	return NULL;
 }
 

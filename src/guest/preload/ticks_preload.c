@@ -121,7 +121,7 @@ static bool load(int64_t ticks, int64_t clock_ns)
 static void give_up(const char *why)
 {
 	page->proved_ns = 0;
-	fprintf(stderr, "libremus-track: QEMU's virtual clock will stand in pauses: %s\n", why);
+	fprintf(stderr, "libremus-track: QEMU's virtual clock will stop during pauses: %s\n", why);
 }
 
 /* `ticking`: the guest is not stopped.  The section has its meaning only while the clock stands. */

@@ -95,7 +95,7 @@ void qemu_on_ended(void *ctx, const char *how)
 	was = d->state;
 	by_kill = d->by_kill;
 	off = d->off;
-	snprintf(why, sizeof(why), "%s", by_kill ? "ended on request" :
+	snprintf(why, sizeof(why), "%s", by_kill ? "stopped on request" :
 		 d->dying && d->why[0] != '\0' ? d->why : how);
 	if (was == QEMU_BOOTING && strstr(why, "only-migratable") != NULL)
 		snprintf(why + strlen(why), sizeof(why) - strlen(why), "; it cannot be "
@@ -301,7 +301,8 @@ static int qemu_next_tracker(struct driver *d, char *err, size_t err_bytes)
 	if (!d->tracking || d->dying)
 		return set_err(err, err_bytes, -ENOTCONN, "no guest runs");
 	if (qemu_unmap_under_way(d))
-		return set_err(err, err_bytes, -EBUSY, "the guest is about to be moved or kept");
+		return set_err(err, err_bytes, -EBUSY,
+			       "the guest is about to be moved or preserved");
 	qemu_target(d, &t);
 	rc = tracker_replace(&d->tracker, &d->tracker_ops, d->cfg->tracker, &t,
 			     d->cfg->link_timeout_ms, err, err_bytes);
@@ -377,7 +378,8 @@ static int qemu_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 	}
 	if ((d->state != QEMU_SUSPENDED || d->dying) &&
 	    (d->state < QEMU_STANDBY || d->state > QEMU_BARE))
-		return set_err(err, err_bytes, -EINVAL, "no guest is at rest");
+		return set_err(err, err_bytes, -EINVAL,
+			       "there is no paused guest or replica to preserve");
 	qemu_images_plan(qemu_view(d), QEMU_IMAGES_RUN, d->self_contained, &next);
 	if (d->state == QEMU_SUSPENDED && next.refusal[0] != '\0') /* it could not resume */
 		return set_err(err, err_bytes, -EMEDIUMTYPE, "%s", next.refusal);
@@ -452,7 +454,7 @@ static void say_gone(void *data)
 {
 	struct driver *d = data;
 
-	d->ev->gone(d->ctx, 1, "no guest was there");
+	d->ev->gone(d->ctx, 1, "no guest was running");
 }
 
 /* A slowed vCPU sleeps although it has work. */

@@ -43,7 +43,7 @@ static const char *obstacle(const struct driver *d)
 		return d->direct.why_not;
 	if (!rpc_serves(d->rpc, RPC_STOP))
 		return "libremus-track.so is not in QEMU, or QEMU does not export its commands";
-	return d->stub ? "recovery is on" : "";
+	return d->stub ? "crash recovery is on" : "";
 }
 
 const char *qemu_pause_by(struct driver *d, const char **reason)
@@ -99,7 +99,7 @@ void qemu_direct_prove(struct driver *d, size_t bytes)
 	if (rc == 0 && file_has(d->files.state_fd, d->files.state, bytes))
 		d->direct.proven = true;
 	else if (rc == 0)
-		give_up(d, "saves another device state than QMP", 0);
+		give_up(d, "saves a device state that differs from QMP's", 0);
 	else if (rc != -ETIMEDOUT)
 		give_up(d, "cannot save the devices", rc);
 }

@@ -58,8 +58,9 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 					  user_from_name(cfg->name),
 					  cfg->stored > 0 ? cfg->run_dir : NULL);
 	if (d->preload != NULL && d->leave == QEMU_STAYS_ROOT)
-		qb_log(LOG_WARNING, "%s: QEMU runs as root: it cannot become a user of its "
-		       "own here, or could not reach its disks by %s then", cfg->name,
+		qb_log(LOG_WARNING,
+		       "%s: QEMU runs as root: it cannot switch to an unprivileged user here, or "
+		       "that user could not reach the disks through %s", cfg->name,
 		       cfg->run_dir);
 	d->kvm = cfg->accel == VM_ACCEL_KVM ||
 		 (cfg->accel == VM_ACCEL_AUTO && qemu_kvm_usable());
@@ -69,14 +70,15 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 	if (!vm_config_uefi(cfg)) /* which is in flashes of its own: qemu_uefi.h */
 		d->firmware_path = qemu_firmware_find(binary, cfg->qemu_args, err, err_bytes);
 	if (d->firmware_path == NULL && !vm_config_uefi(cfg))
-		qb_log(LOG_WARNING, "%s: a guest that is taken over here will "
-		       "not outlive a reboot: %s", cfg->name, err);
+		qb_log(LOG_WARNING,
+		       "%s: a guest that is taken over here will not survive a reboot: %s",
+		       cfg->name, err);
 	qemu_host_features(features, sizeof(features));
 	d->digest = qemu_digest(&s, features);
 	/* "QEMU emulator version 7.2.22 (Debian ...)" */
 	if (sscanf(version, "QEMU emulator version %u.%u.%u", &v[0], &v[1],
 		   &v[2]) < 2)
-		qb_log(LOG_WARNING, "%s: no version in '%s'", cfg->name,
+		qb_log(LOG_WARNING, "%s: cannot find QEMU's version in '%s'", cfg->name,
 		       version);
 	d->version = MACHINE_VERSION(v[0], v[1], v[2]);
 	snprintf(d->emulator, sizeof(d->emulator), "%u.%u.%u", v[0], v[1],

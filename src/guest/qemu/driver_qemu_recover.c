@@ -32,14 +32,15 @@ static void on_stub(void *ctx, int rc, const json_t *value, const char *why)
 
 	if (rc == 0 && (said == NULL || strncmp(said, "Waiting", 7) != 0)) {
 		rc = -1;
-		why = said == NULL ? "it does not say why" : said;
+		why = said == NULL ? "no reason given" : said;
 	}
 	if (rc == 0 && d->recover == NULL) {
 		rc = qemu_recover_new(&d->recover, &s);
 		why = strerror(-rc);
 	}
 	if (rc < 0)
-		qb_log(LOG_WARNING, "%s: no recovery: QEMU's debugging stub: %s", d->cfg->name, why);
+		qb_log(LOG_WARNING, "%s: cannot start crash recovery: QEMU's gdb stub: %s",
+		       d->cfg->name, why);
 }
 
 void qemu_recover_begin(struct driver *d)

@@ -32,11 +32,11 @@ static void on_listening(void *ctx, int rc, const json_t *value, const char *why
 
 	(void)value;
 	if (rc == 0) {
-		qb_log(LOG_INFO, "%s: the screen is at vnc:%s", d->cfg->name, at);
+		qb_log(LOG_INFO, "%s: the display is at vnc:%s", d->cfg->name, at);
 		return;
 	}
 	if (!d->screen_told)
-		qb_log(LOG_WARNING, "%s: no screen at vnc:%s, which is tried again: %s",
+		qb_log(LOG_WARNING, "%s: cannot open the display at vnc:%s: %s; retrying",
 		       d->cfg->name, at, why);
 	d->screen_told = true;
 	d->screen_set = resting_timer_add(d->loop, QB_LOOP_LOW, AGAIN_NS, d, on_again,

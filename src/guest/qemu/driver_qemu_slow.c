@@ -22,7 +22,7 @@ static void on_reply(void *ctx, int rc, __attribute__((unused)) uint64_t value)
 	if (rc == 0)
 		call_if_due(d);
 	else if (rc != -EPIPE)
-		qb_log(LOG_WARNING, "%s: QEMU cannot slow the vCPUs: %s", d->cfg->name,
+		qb_log(LOG_WARNING, "%s: QEMU cannot throttle the vCPUs: %s", d->cfg->name,
 		       strerror(-rc));
 }
 

@@ -49,8 +49,9 @@ void qemu_read_firmware(struct driver *d)
 				    &d->firmware_bytes);
 
 	if (rc < 0)
-		qb_log(LOG_WARNING, "%s: a guest that is taken over here will "
-		       "not outlive a reboot: %s: %s", d->cfg->name,
+		qb_log(LOG_WARNING,
+		       "%s: a guest that is taken over here will not survive a reboot: %s: %s",
+		       d->cfg->name,
 		       d->firmware_path, strerror(-rc));
 }
 
@@ -99,8 +100,8 @@ static void be_bare(struct driver *d, const char *why)
 {
 	char said[sizeof(d->unfit)];
 
-	snprintf(said, sizeof(said), "no emulator waits here (QEMU %s, %s): "
-		 "%.350s", d->emulator, d->machine, why);
+	snprintf(said, sizeof(said), "there is no waiting QEMU here (QEMU %s, %s): %.350s",
+		 d->emulator, d->machine, why);
 	if (strcmp(said, d->unfit) != 0)
 		qb_log(LOG_ERR, "%s: %s", d->cfg->name, said);
 	strcpy(d->unfit, said);
@@ -187,8 +188,9 @@ static void restart(struct driver *d)
 
 static void replace(struct driver *d, const struct qemu_tail *t)
 {
-	qb_log(LOG_NOTICE, "%s: the guest is a %s, of QEMU %s; QEMU %s here "
-	       "gets ready for it", d->cfg->name,
+	qb_log(LOG_NOTICE,
+	       "%s: the VM has machine type %s, under QEMU %s; preparing QEMU %s here for it",
+	       d->cfg->name,
 	       t->machine[0] != '\0' ? t->machine : "q35", t->emulator,
 	       d->emulator);
 	strcpy(d->machine, t->machine);
@@ -244,12 +246,12 @@ static void on_tried(void *ctx, enum trial_verdict v, const char *why)
 	d->trial_ns = now_mono_ns() +
 		      (d->trials < TRIALS_BAD ? TRIAL_SOON_NS : TRIAL_LATER_NS);
 	if (v == TRIAL_GOOD) {
-		qb_log(LOG_INFO, "%s: takeover tried out: it would work",
+		qb_log(LOG_INFO, "%s: the takeover trial succeeded",
 		       d->cfg->name);
 		d->unfit[0] = '\0';
 	}
 	if (v == TRIAL_UNKNOWN)
-		qb_log(LOG_INFO, "%s: takeover not tried out: %s", d->cfg->name,
+		qb_log(LOG_INFO, "%s: the takeover trial gave no result: %s", d->cfg->name,
 		       why);
 	if (v != TRIAL_BAD || d->trials < TRIALS_BAD)
 		return;

@@ -89,8 +89,8 @@ static void on_type(void *ctx, int rc, const json_t *value, const char *why)
 			snprintf(d->machine, sizeof(d->machine), "%.*s",
 				 (int)n - 8, type);
 		else
-			qb_log(LOG_WARNING, "%s: QEMU does not tell its "
-			       "machine type: %s", d->cfg->name, why);
+			qb_log(LOG_WARNING, "%s: QEMU does not report its machine type: %s",
+			       d->cfg->name, why);
 		strcpy(d->own_machine, d->machine);
 	}
 	if (d->state == QEMU_BOOTING)
@@ -262,7 +262,7 @@ static int spawn_and_connect(struct driver *d, char **argv, bool boot, char *err
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	rc = open_pairs(ours, theirs);
 	if (rc < 0)
-		set_err(err, err_bytes, rc, "cannot make a control connection: %s",
+		set_err(err, err_bytes, rc, "cannot create a control connection: %s",
 			strerror(-rc));
 	else
 		rc = spawn(d, argv, boot, theirs[0], theirs + 1, err, err_bytes);
@@ -331,7 +331,7 @@ int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 	if (incoming)
 		rc = qemu_load_open(&d->load);
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "cannot make a pipe: %s",
+		return set_err(err, err_bytes, rc, "cannot create a pipe: %s",
 			       strerror(-rc));
 	argv = qemu_cmdline_build(&s);
 	rc = spawn_and_connect(d, argv, !incoming, err, err_bytes);
@@ -370,7 +370,7 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 	int rc;
 
 	if (d->state != QEMU_EMPTY)
-		return set_err(err, err_bytes, -EBUSY, "a guest is there");
+		return set_err(err, err_bytes, -EBUSY, "a guest already exists here");
 	if (vm_config_uefi(cfg) && qemu_uefi_path(cfg, err, err_bytes) == NULL)
 		return -ENOENT;
 	rc = qemu_blocks_of(cfg, &d->blocks, err, err_bytes);

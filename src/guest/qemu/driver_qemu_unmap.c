@@ -74,8 +74,8 @@ void qemu_unmap_cancel(struct driver *d)
 
 static void warn(const struct driver *d, const char *what, int rc)
 {
-	qb_log(LOG_WARNING, "%s: the guest will stand longer: cannot %s: %s", d->cfg->name, what,
-	       strerror(-rc));
+	qb_log(LOG_WARNING, "%s: the guest will be paused longer: cannot %s: %s", d->cfg->name,
+	       what, strerror(-rc));
 }
 
 static void finish(struct driver *d, int rc)
@@ -84,10 +84,10 @@ static void finish(struct driver *d, int rc)
 
 	qemu_unmap_cancel(d);
 	if (rc < 0)
-		warn(d, "unmap its memory ahead", rc);
+		warn(d, "unmap its memory in advance", rc);
 	else if (mapped_bytes(d, &bytes) == 0) /* begin_pass() has logged a failure */
-		qb_log(LOG_INFO, "%s: memory unmapped ahead, but for %" PRIu64 " MB", d->cfg->name,
-		       bytes >> 20);
+		qb_log(LOG_INFO, "%s: memory unmapped in advance, except for %" PRIu64 " MB",
+		       d->cfg->name, bytes >> 20);
 	d->ev->unmapped(d->ctx);
 }
 
@@ -173,7 +173,7 @@ bool qemu_unmap_ahead(struct driver *d, bool ours)
 	if (rc == 0)
 		rc = resting_timer_add(d->loop, QB_LOOP_MED, LONGEST_NS, d, on_late, &u->timer);
 	if (rc < 0)
-		warn(d, "unmap its memory ahead", rc);
+		warn(d, "unmap its memory in advance", rc);
 	u->active = rc == 0;
 	return u->active;
 }

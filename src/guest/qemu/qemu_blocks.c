@@ -21,11 +21,13 @@ static int check_flash(const struct vm_config *cfg, const struct vm_disk *d, uin
 	const char *path = d->path[cfg->self];
 
 	if (bytes == ROM_BYTES)
-		return set_err(err, err_bytes, -EINVAL, "%s has the variables of an older firmware, "
-			       "of 2 MB: take the one of 4 MB, and its OVMF_VARS_4M.fd", path);
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s has the variables of an older, 2 MB firmware: use the 4 MB "
+			       "firmware and its OVMF_VARS_4M.fd", path);
 	if (bytes == 0 || bytes % FLASH_SECTOR != 0 || bytes > VM_FLASH_MAX)
-		return set_err(err, err_bytes, -EINVAL, "%s is no file with UEFI's variables, such as "
-			       "a copy of OVMF_VARS_4M.fd: it has %" PRIu64 " bytes", path, bytes);
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s is not a UEFI variable store, such as a copy of "
+			       "OVMF_VARS_4M.fd: it has %" PRIu64 " bytes", path, bytes);
 	return 0;
 }
 
@@ -40,7 +42,7 @@ int qemu_blocks_of(const struct vm_config *cfg, struct qemu_blocks *out, char *e
 	memset(out, 0, sizeof(*out));
 	if (cfg->display != NULL) {
 		out->block[out->n++] = (struct qemu_block){
-			"the screen's memory", VM_VRAM_BYTES, at };
+			"the video memory", VM_VRAM_BYTES, at };
 		at += VM_VRAM_BYTES;
 	}
 	if (flash == NULL)
@@ -50,7 +52,7 @@ int qemu_blocks_of(const struct vm_config *cfg, struct qemu_blocks *out, char *e
 		return set_err(err, err_bytes, rc, "%s: %s", flash->path[cfg->self], strerror(-rc));
 	rc = check_flash(cfg, flash, i.bytes, err, err_bytes);
 	if (rc == 0)
-		out->block[out->n++] = (struct qemu_block){ "the variables of its firmware",
+		out->block[out->n++] = (struct qemu_block){ "the UEFI variables",
 							    i.bytes, at };
 	return rc;
 }

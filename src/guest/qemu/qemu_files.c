@@ -35,8 +35,8 @@ static int create_ram(struct qemu_files *f, const char *dir, const char *name,
 		return f->ram_fd;
 	if (fstatfs(f->ram_fd, &fs) == 0 && fs.f_type != TMPFS_MAGIC &&
 	    fs.f_type != HUGETLBFS_MAGIC)
-		qb_log(LOG_WARNING, "%s is no tmpfs: guest memory there is "
-		       "written to disk", dir);
+		qb_log(LOG_WARNING, "%s is not a tmpfs: guest memory there is written to disk",
+		       dir);
 	if (ftruncate(f->ram_fd, (off_t)f->ram_bytes) < 0)
 		return -errno;
 	f->ram = mmap(NULL, f->ram_bytes, PROT_READ | PROT_WRITE, MAP_SHARED,
@@ -96,8 +96,8 @@ int qemu_files_keep(struct qemu_files *f, const char *ram_dir,
 	int rc = f->named != NULL ? 0 : give_name(f, ram_dir, name);
 
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "the guest's memory in %s "
-			       "cannot be kept: %s", ram_dir, strerror(-rc));
+		return set_err(err, err_bytes, rc, "cannot preserve the guest's memory in %s: %s",
+			       ram_dir, strerror(-rc));
 	strcpy(path, f->named);
 	f->stays = true;
 	return 0;

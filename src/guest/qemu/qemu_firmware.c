@@ -52,8 +52,8 @@ char *qemu_firmware_find(const char *binary, char *const *qemu_args, char *err,
 		    access(path, R_OK) == 0)
 			return strdup(path);
 	}
-	set_err(err, err_bytes, -ENOENT, "%s is in none of the directories "
-		"that %s -L help tells", name, binary);
+	set_err(err, err_bytes, -ENOENT, "%s is in none of the directories that %s -L help lists",
+		name, binary);
 	return NULL;
 }
 

@@ -71,7 +71,7 @@ static json_t *ask(const char *binary, bool kvm, json_t *commands, char *err, si
 		answers = answers_by_id(run.text);
 	if (answers == NULL || json_object_size(answers) != json_array_size(commands)) {
 		set_err(err, err_bytes, -EIO, "cannot ask %s for its CPU models: %s", binary,
-			r < 0 ? strerror(-r) : "it does not answer; check qemu_binary and accel");
+			r < 0 ? strerror(-r) : "it does not respond; check qemu_binary and accel");
 		json_decref(answers);
 		answers = NULL;
 	}

@@ -157,7 +157,7 @@ static void begin_releasing(struct qemu_recover *r)
 /* What it told last holds no more. */
 static void tell_ended(struct qemu_recover *r)
 {
-	take_line(r, "{\"event\": \"waits\", \"text\": \"its process has ended\"}");
+	take_line(r, "{\"event\": \"waits\", \"text\": \"its process has exited\"}");
 }
 
 static bool is_wanted(const struct qemu_recover *r)
@@ -185,8 +185,9 @@ static void on_ended(void *ctx, const char *why)
 		r->delay_ms = RECOVER_AGAIN_MS;
 		later(r, 0);
 	} else {
-		qb_log(LOG_WARNING, "%s: recovery: %s: the guest goes on without it, and it is "
-		       "tried again in %u s", name_of(r), why, r->delay_ms / 1000);
+		qb_log(LOG_WARNING,
+		       "%s: recovery: %s: the guest keeps running without it; retrying in %u s",
+		       name_of(r), why, r->delay_ms / 1000);
 		tell_ended(r);
 		later(r, r->delay_ms);
 		r->delay_ms = r->delay_ms * 2 > AGAIN_MAX_MS ? AGAIN_MAX_MS : r->delay_ms * 2;
@@ -237,7 +238,7 @@ static int start(struct qemu_recover *r, char *err, size_t err_bytes)
 	if (!qemu_recover_socket(r->s.cfg, stub, sizeof(stub)))
 		return set_err(err, err_bytes, -ENAMETOOLONG, "the path of run_dir is too long");
 	if (pipe2(p, O_CLOEXEC | O_NONBLOCK) < 0)
-		return set_err(err, err_bytes, -errno, "no pipe: %s", strerror(errno));
+		return set_err(err, err_bytes, -errno, "cannot create a pipe: %s", strerror(errno));
 	rc = start_child(r, p[1], stub, err, err_bytes);
 	close(p[1]);
 	if (rc == 0)
@@ -261,7 +262,8 @@ static void begin(struct qemu_recover *r)
 	if (!is_wanted(r))
 		return;
 	if (access(PROGRAM, X_OK) < 0) {
-		qb_log(LOG_WARNING, "%s: no recovery: %s: %s: remus-ha was built without it",
+		qb_log(LOG_WARNING,
+		       "%s: cannot start crash recovery: %s: %s: remus-ha was built without it",
 		       name_of(r), PROGRAM, strerror(errno));
 		r->again_ns = UINT64_MAX;
 		return;
@@ -290,7 +292,7 @@ static void look_at_beat(struct qemu_recover *r)
 		if (now - r->began_ns > AGAIN_MAX_MS * NS_PER_MS) /* it has run for long */
 			r->delay_ms = RECOVER_AGAIN_MS;
 	} else if (now - r->beat_ns > patience_ms(r) * NS_PER_MS) {
-		qb_log(LOG_WARNING, "%s: recovery hangs", name_of(r));
+		qb_log(LOG_WARNING, "%s: crash recovery hangs", name_of(r));
 		r->beat_ns = now;
 		child_signal(r->child, SIGKILL);
 	}
@@ -369,7 +371,7 @@ static void go_on_releasing(struct qemu_recover *r)
 		return; /* the guest stands for that, and comes back */
 	atomic_store(&r->turn->of, TURN_RECOVERY);
 	if (now > r->release_end_ns) { /* the checkpoints must go on */
-		qb_log(LOG_ERR, "%s: recovery: QEMU's debugging stub does not answer", name_of(r));
+		qb_log(LOG_ERR, "%s: recovery: QEMU's gdb stub does not respond", name_of(r));
 		released(r);
 		return;
 	}
@@ -485,7 +487,7 @@ void qemu_recover_again(struct qemu_recover *r)
 
 void qemu_recover_unfreeze(struct qemu_recover *r)
 {
-	qb_log(LOG_WARNING, "%s: recovery: the guest stands still", name_of(r));
+	qb_log(LOG_WARNING, "%s: recovery: the guest has stalled", name_of(r));
 	if (r->child != NULL)
 		child_signal(r->child, SIGKILL);
 	else if (r->state == RECOVER_OFF)

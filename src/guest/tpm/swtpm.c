@@ -119,7 +119,7 @@ void swtpm_fail(struct swtpm *s, int rc, char *err, size_t err_bytes)
 	int status = reap(s);
 
 	if (rc == -EPIPE && WIFSIGNALED(status))
-		snprintf(err, err_bytes, "swtpm was ended by signal %d", WTERMSIG(status));
+		snprintf(err, err_bytes, "swtpm was killed by signal %d", WTERMSIG(status));
 	else if (rc == -EPIPE && WEXITSTATUS(status) == CHILD_NOT_FOUND)
 		snprintf(err, err_bytes, "cannot run swtpm: install the package swtpm");
 	else if (rc == -EPIPE)

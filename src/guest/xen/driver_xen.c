@@ -175,7 +175,7 @@ void xen_saved(struct driver *d, int rc, const char *why)
 	d->settled = false;
 	if (rc == 0 && again && !d->broken) {
 		rc = begin_stream(d);
-		why = "a new stream cannot be begun";
+		why = "cannot start a new stream";
 		if (rc == 0 && asked)
 			rc = xen_child_say(d->helper, XEN_SUSPEND);
 		if (rc == 0)
@@ -201,8 +201,8 @@ static int track_start(struct driver *d, char *err, size_t err_bytes)
 	if (d->stream == XEN_STREAM_NONE) {
 		rc = begin_stream(d);
 		if (rc < 0)
-			return set_err(err, err_bytes, rc, "no stream can be "
-				       "begun: %s", strerror(-rc));
+			return set_err(err, err_bytes, rc, "cannot start a stream: %s",
+				       strerror(-rc));
 	}
 	d->tracking = true;
 	return 0;
@@ -337,7 +337,7 @@ static void say_gone(void *data)
 {
 	struct driver *d = data;
 
-	d->ev->gone(d->ctx, 1, "no guest was there");
+	d->ev->gone(d->ctx, 1, "no guest was running");
 }
 
 int driver_xen_create_on(struct driver **out, const struct xen_ops *xen,

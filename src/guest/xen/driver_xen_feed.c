@@ -193,7 +193,7 @@ static int start_restore(struct driver *d, const struct xen_state *s,
 	xen_disks_of(&t.disks, d->cfg);
 	if (config == NULL || pipe2(ends, O_CLOEXEC) < 0) {
 		free(config);
-		return set_err(err, err_bytes, -ENOMEM, "no pipe");
+		return set_err(err, err_bytes, -ENOMEM, "cannot create a pipe");
 	}
 	fcntl(ends[0], F_SETPIPE_SZ, PIPE_BYTES);
 	rc = xen_start_helper(d, &t, ends[0], err, err_bytes);
@@ -269,7 +269,7 @@ void xen_committed(struct driver *d, struct page_bitmap *changed,
 		return;
 	}
 	if (give(d, state, bytes, err, sizeof(err)) < 0) {
-		qb_log(LOG_ERR, "%s: no standby domain: %s", d->cfg->name,
+		qb_log(LOG_ERR, "%s: cannot create the standby domain: %s", d->cfg->name,
 		       err);
 		d->feed_ns = now_mono_ns() + RETRY_NS;
 		if (d->helper != NULL)

@@ -79,14 +79,15 @@ int xen_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 		return xen_use(d, NULL);
 	}
 	if ((d->state != XEN_SUSPENDED && d->state != XEN_STANDBY) || d->leaving)
-		return set_err(err, err_bytes, -EINVAL, "no guest is at rest");
+		return set_err(err, err_bytes, -EINVAL,
+			       "there is no paused guest or replica to preserve");
 	rc = make_file(d, path);
 	if (rc == 0 && (d->kept = strdup(path)) == NULL) {
 		unlink(path);
 		rc = -ENOMEM;
 	}
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "it cannot be kept in %s: %s",
+		return set_err(err, err_bytes, rc, "cannot preserve the guest in %s: %s",
 			       d->cfg->ram_dir, strerror(-rc));
 	d->stays = true;
 	return 0;

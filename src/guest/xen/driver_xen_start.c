@@ -65,7 +65,7 @@ static void over(struct driver *d)
 	char why[sizeof(d->why)];
 
 	snprintf(why, sizeof(why), "%s",
-		 by_kill ? "ended on request" : d->why);
+		 by_kill ? "stopped on request" : d->why);
 	reset(d);
 	qb_log(by_kill ? LOG_INFO : LOG_ERR, "%s: %s", d->cfg->name, why);
 	if (by_kill)
@@ -88,8 +88,7 @@ static void on_destroy_again(void *data)
 
 static void destroy_again(struct driver *d)
 {
-	qb_log(LOG_ERR, "%s: its domain is not destroyed: %s; it is tried "
-	       "again", d->cfg->name, d->why);
+	qb_log(LOG_ERR, "%s: cannot destroy its domain: %s; retrying", d->cfg->name, d->why);
 	if (resting_timer_add(d->loop, QB_LOOP_MED, DESTROY_AGAIN_NS, d,
 			      on_destroy_again, &d->timer) == 0)
 		d->timer_set = true;
@@ -202,7 +201,7 @@ static void built(struct driver *d, const struct xen_say *m,
 	qb_log(LOG_INFO, "%s: domain %u, its interface %s", d->cfg->name,
 	       m->domid, m->vif);
 	if (xen_child_say(d->helper, XEN_GO) < 0)
-		xen_die(d, "the helper does not listen");
+		xen_die(d, "cannot send the helper a message");
 }
 
 static void runs(struct driver *d)
@@ -261,8 +260,8 @@ static void on_helper_ended(void *ctx, int code)
 	if (!d->leaving && xen_feed_lost(d))
 		return;
 	if (!d->leaving)
-		snprintf(d->why, sizeof(d->why), "the helper ended with %d; "
-			 "%.300s may say why", code, d->log);
+		snprintf(d->why, sizeof(d->why), "the helper exited with status %d; see %.300s",
+			 code, d->log);
 	d->leaving = true;
 	/* One that xl made may not be marked yet; of what failed before it
 	 * ran, only what is marked as ours. */
@@ -287,7 +286,7 @@ int xen_start_helper(struct driver *d, const struct xen_task *task, int from,
 	int ends[2], rc;
 
 	if (pipe2(ends, O_CLOEXEC) < 0)
-		return set_err(err, err_bytes, -errno, "no pipe: %s",
+		return set_err(err, err_bytes, -errno, "cannot create a pipe: %s",
 			       strerror(errno));
 	/* The guest stands still while its pages go through here. */
 	fcntl(ends[0], F_SETPIPE_SZ, PIPE_BYTES);
@@ -325,7 +324,7 @@ int xen_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 	(void)net_fd;
 	xen_disks_of(&t.disks, d->cfg);
 	if (d->state != XEN_EMPTY)
-		return set_err(err, err_bytes, -EBUSY, "a guest is there");
+		return set_err(err, err_bytes, -EBUSY, "a guest already exists here");
 	if (xen_image_new(&d->image, d->npages) < 0)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	rc = xen_start_helper(d, &t, -1, err, err_bytes);
@@ -342,7 +341,7 @@ int xen_standby(struct driver *d, const int *net_fd, char *err, size_t err_bytes
 
 	(void)net_fd;
 	if (d->state != XEN_EMPTY)
-		return set_err(err, err_bytes, -EBUSY, "a guest is there");
+		return set_err(err, err_bytes, -EBUSY, "a guest already exists here");
 	d->destroy_all = false;
 	rc = fork_destroyer(d, false, err, err_bytes);
 	if (rc == 0)
@@ -390,8 +389,8 @@ static void destroy_now(struct driver *d)
 
 	if (fork_destroyer(d, all, err, sizeof(err)) < 0 ||
 	    xen_child_wait(d->destroyer) != 0)
-		qb_log(LOG_CRIT, "%s: its domain is not destroyed; its output "
-		       "stays held", d->cfg->name);
+		qb_log(LOG_CRIT, "%s: cannot destroy its domain; its output stays held",
+		       d->cfg->name);
 	xen_child_free(d->destroyer);
 	d->destroyer = NULL;
 }

@@ -170,7 +170,7 @@ int xen_emulator_add_context(struct xen_bytes *out, const char *path, char *err,
 		rc = add_file(out, fd, (size_t)st.st_size);
 	if (fd >= 0)
 		close(fd);
-	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "the state of the "
-				     "device model, %s: %s", path,
+	return rc == 0 ? 0 : set_err(err, err_bytes, rc,
+				     "cannot read the device model's state, %s: %s", path,
 				     strerror(-rc));
 }

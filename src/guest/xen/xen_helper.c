@@ -170,7 +170,7 @@ static int on_postcopy(void *ctx)
 	if (w != XEN_RESUME)
 		return 0;
 	if (go_on(h) < 0) {
-		snprintf(h->why, sizeof(h->why), "it cannot be resumed");
+		snprintf(h->why, sizeof(h->why), "the domain cannot be resumed");
 		h->gone = true;
 		return 0;
 	}
@@ -206,7 +206,7 @@ static void save(struct helper *h)
 	if (h->leave)
 		return;
 	if (h->stopped && !h->gone && !h->orphan && go_on(h) < 0) {
-		snprintf(h->why, sizeof(h->why), "it cannot be resumed");
+		snprintf(h->why, sizeof(h->why), "the domain cannot be resumed");
 		h->gone = true;
 	}
 	if (!h->gone && !h->orphan)
@@ -278,14 +278,14 @@ static int launch(struct helper *h, struct xen_domain *d, const char *old)
 	if (rc < 0)
 		return fail(h, "the domain's configuration is too long");
 	if (h->ops->mark(h->xen, h->domid) < 0)
-		return fail(h, "the domain cannot be marked as ours");
+		return fail(h, "the domain cannot be marked as remusd's");
 	h->went = wait_word(h, XEN_GO, XEN_GO) >= 0;
 	if (!h->went)
 		return is_spared(h) ? 0 : serve(h); /* the end */
 	if (old != NULL)
 		rc = h->ops->rename(h->xen, h->domid, old, h->t->name);
 	if (rc < 0)
-		return fail(h, "the domain cannot be given its name");
+		return fail(h, "the domain cannot be renamed");
 	if (h->ops->unpause(h->xen, h->domid) < 0)
 		return fail(h, "the domain cannot be unpaused");
 	say(h, XEN_RUNNING, 0, "");
@@ -332,10 +332,11 @@ static int boot(struct helper *h)
 	if (rc == 0)
 		return attach(h);
 	if (rc != -ENOENT)
-		return fail(h, "domains cannot be looked for");
+		return fail(h, "cannot list the domains");
 	if (t->cfg == NULL) {
-		snprintf(err, sizeof(err), "no domain %s runs here, and the "
-			 "definition has no xl to boot it from", t->name);
+		snprintf(err, sizeof(err),
+			 "no domain %s runs here, and the configuration has no xl to boot it from",
+			 t->name);
 		return fail_with(h, -ENOENT, err);
 	}
 	if (h->ops->create(h->xen, t->cfg, t->name, &t->disks, &h->domid, err,

@@ -164,8 +164,8 @@ static int make_place(struct xen_image *i, uint64_t pfn, uint64_t *place)
 
 	if (!find_run(i, first, &run) && add_run(i, first) < 0)
 		return set_err(i->err, sizeof(i->err), -EFBIG,
-			       "the domain has more memory than the definition "
-			       "says: page %llx has no place",
+			       "the domain has more memory than the configuration says: page "
+			       "%llx is out of range",
 			       (unsigned long long)pfn);
 	i->last = run;
 	*place = (uint64_t)run * XEN_RUN_PAGES + (pfn - first);
@@ -179,7 +179,7 @@ static int keep(struct xen_image *i, struct xen_bytes *b, const uint8_t *data,
 {
 	if (bytes > XEN_RECORDS_MAX - b->bytes)
 		return set_err(i->err, sizeof(i->err), -E2BIG,
-			       "more than %zu MiB of records that are no pages",
+			       "more than %zu MiB of records other than pages",
 			       XEN_RECORDS_MAX >> 20);
 	if (xen_bytes_add(b, data, bytes) < 0)
 		return set_err(i->err, sizeof(i->err), -ENOMEM,
@@ -198,7 +198,7 @@ static void epoch_begins(struct xen_image *i)
 static int out_of_place(struct xen_image *i, const struct stream_event *ev)
 {
 	return set_err(i->err, sizeof(i->err), -EPROTO,
-		       "record %s in a stream of checkpoints",
+		       "unexpected record %s in a stream of checkpoints",
 		       stream_record_name(ev->layer, ev->type));
 }
 

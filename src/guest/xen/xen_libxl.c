@@ -88,8 +88,8 @@ static int xen_open(void **xen, char *err, size_t err_bytes)
 	x->xc = xc_interface_open(&x->log.vtable, NULL, 0);
 	x->xs = xs_open(0);
 	if (x->ctx == NULL || x->xc == NULL || x->xs == NULL) {
-		int rc = xen_bad(x, err, err_bytes, "no Xen that can be talked"
-				 " to (is this a dom0, with its daemons?)");
+		int rc = xen_bad(x, err, err_bytes,
+				 "cannot connect to Xen (is this a dom0, and do its daemons run?)");
 
 		xen_close(x);
 		return rc;
@@ -106,8 +106,8 @@ static int xen_version(char *out, size_t bytes, char *err, size_t err_bytes)
 	if (xc != NULL)
 		xc_interface_close(xc);
 	if (v < 0)
-		return set_err(err, err_bytes, -ENODEV, "driver xen: there is "
-			       "no Xen below (is this a dom0?)");
+		return set_err(err, err_bytes, -ENODEV,
+			       "driver xen: this host does not run under Xen (is this a dom0?)");
 	snprintf(out, bytes, "%d.%d", v >> 16, v & 0xffff);
 	return 0;
 }
@@ -205,8 +205,8 @@ static int xen_create(void *xen, const char *cfg, const char *name,
 		return set_err(err, err_bytes, -EIO, "xl create %s failed; the "
 			       "log says why", cfg);
 	if (xen_find(xen, name, domid) < 0)
-		return set_err(err, err_bytes, -EIO, "xl create %s left no "
-			       "domain %s", cfg, name);
+		return set_err(err, err_bytes, -EIO, "xl create %s did not create domain %s",
+			       cfg, name);
 	return 0;
 }
 
@@ -228,16 +228,17 @@ static int check_hvm(const libxl_domain_config *c, char *err, size_t err_bytes)
 	if (b->device_model_version ==
 		    LIBXL_DEVICE_MODEL_VERSION_QEMU_XEN_TRADITIONAL ||
 	    is_on(b->device_model_stubdomain))
-		return unfit(err, err_bytes, "its device model is not QEMU in "
-			     "dom0, whose state alone is replicated");
+		return unfit(err, err_bytes,
+			     "its device model is not QEMU in dom0, the only one whose state is "
+			     "replicated");
 	if (is_on(b->nested_hvm) || is_on(b->u.hvm.nested_hvm))
 		return unfit(err, err_bytes, "it has nestedhvm, whose state "
 			     "Xen does not save");
 	for (int i = 0; i < c->num_nics; i++)
 		if (c->nics[i].nictype != LIBXL_NIC_TYPE_VIF)
-			return unfit(err, err_bytes, "its vif has an emulated "
-				     "card too, whose output the gate does not "
-				     "hold; add type=vif to the vif");
+			return unfit(err, err_bytes,
+				     "its vif has an emulated NIC too, whose output the gate "
+				     "does not hold; add type=vif to the vif");
 	return 0;
 }
 
@@ -255,8 +256,7 @@ static int check_kind(struct xen *x, const libxl_domain_config *c, char *err,
 		return unfit(err, err_bytes, "a guest of unknown type");
 	libxl_physinfo_init(&p);
 	if (libxl_get_physinfo(x->ctx, &p) != 0)
-		return xen_bad(x, err, err_bytes, "the hypervisor does not say "
-			       "what it can do");
+		return xen_bad(x, err, err_bytes, "cannot query the hypervisor's capabilities");
 	shadow = p.cap_shadow;
 	libxl_physinfo_dispose(&p);
 	if (!shadow)
@@ -283,8 +283,9 @@ static int check_disks(const libxl_domain_config *c, const struct xen_disks *dis
 				       d->pdev_path != NULL ? d->pdev_path : "");
 	}
 	return stored == disks->n ? 0 :
-		unfit(err, err_bytes, "it has not the disks of the definition: end it, and "
-		      "let remusctl start it");
+		unfit(err, err_bytes,
+		      "its disks differ from the configuration: shut it down, and let remusctl "
+		      "start it");
 }
 
 static int check_devices(const libxl_domain_config *c, const struct xen_disks *disks,
@@ -296,14 +297,14 @@ static int check_devices(const libxl_domain_config *c, const struct xen_disks *d
 		return rc;
 	if (c->num_pcidevs > 0 || c->num_rdms > 0 || c->num_dtdevs > 0 ||
 	    c->num_usbctrls > 0 || c->num_usbdevs > 0)
-		return unfit(err, err_bytes, "it has a device of this host's");
+		return unfit(err, err_bytes, "it has a passed-through host device");
 	if (c->num_vtpms > 0 || c->num_p9s > 0 || c->num_pvcallsifs > 0 ||
 	    c->num_vdispls > 0 || c->num_vsnds > 0)
 		return unfit(err, err_bytes, "it has a device whose state is "
 			     "not replicated");
 	if (c->num_nics != 1)
-		return unfit(err, err_bytes, "it has not exactly one vif, and "
-			     "the gate holds the output of one");
+		return unfit(err, err_bytes,
+			     "it must have exactly one vif: the gate holds the output of only one");
 	return 0;
 }
 
@@ -315,8 +316,8 @@ static int check(struct xen *x, const libxl_domain_config *c, uint64_t memory_by
 	if (rc == 0)
 		rc = check_devices(c, disks, err, err_bytes);
 	if (rc == 0 && c->b_info.max_memkb > memory_bytes / 1024)
-		rc = set_err(err, err_bytes, -EOPNOTSUPP, "it has up to %llu "
-			     "MiB of memory, and the definition says %llu",
+		rc = set_err(err, err_bytes, -EOPNOTSUPP,
+			     "it has up to %llu MiB of memory, and the configuration says %llu",
 			     (unsigned long long)c->b_info.max_memkb / 1024,
 			     (unsigned long long)memory_bytes >> 20);
 	return rc;
@@ -351,8 +352,7 @@ static int xen_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
 
 	libxl_domain_config_init(&c);
 	if (libxl_retrieve_domain_configuration(x->ctx, domid, &c, NULL) != 0) {
-		rc = xen_bad(x, err, err_bytes, "its configuration cannot be "
-			     "had");
+		rc = xen_bad(x, err, err_bytes, "its configuration cannot be retrieved");
 		goto out;
 	}
 	rc = check(x, &c, memory_bytes, disks, err, err_bytes);
@@ -441,7 +441,7 @@ static const char *how_it_ended(libxl_shutdown_reason r)
 	case LIBXL_SHUTDOWN_REASON_REBOOT: return "the guest rebooted";
 	case LIBXL_SHUTDOWN_REASON_CRASH: return "the guest crashed";
 	case LIBXL_SHUTDOWN_REASON_WATCHDOG:
-		return "the guest's watchdog ended it";
+		return "the guest's watchdog stopped it";
 	default: return "the guest was shut down";
 	}
 }

@@ -141,7 +141,7 @@ static int add_physmap(struct saving *s)
 	free(entries);
 	free(pairs.data);
 	return rc < 0 ? set_err(s->why, sizeof(s->why), rc,
-				"%s of xenstore cannot be had: %s", path,
+				"cannot read %s in xenstore: %s", path,
 				strerror(-rc))
 		      : 0;
 }

@@ -168,9 +168,9 @@ int xen_state_parse(struct xen_state *s, const void *data, size_t bytes,
 	uint64_t want;
 
 	if (bytes < FIXED_BYTES || memcmp(at, MAGIC, 8) != 0)
-		return bad(err, err_bytes, "not one of a domain of Xen");
+		return bad(err, err_bytes, "not from a Xen domain");
 	if (get32(at + 8) != XEN_STATE_VERSION)
-		return bad(err, err_bytes, "of another version");
+		return bad(err, err_bytes, "unsupported version");
 	s->runs = get32(at + 12);
 	s->config_bytes = get32(at + 16);
 	s->head_bytes = get32(at + 20);
@@ -182,7 +182,7 @@ int xen_state_parse(struct xen_state *s, const void *data, size_t bytes,
 	       s->config_bytes + (uint64_t)s->head_bytes + s->tail_bytes +
 	       s->emulator_bytes;
 	if (want != bytes)
-		return bad(err, err_bytes, "its lengths do not fit");
+		return bad(err, err_bytes, "its lengths are inconsistent");
 	if (s->config_bytes > XEN_CONFIG_MAX || s->head_bytes < HEAD_MIN)
 		return bad(err, err_bytes, "a length is wrong");
 	s->config = (const char *)at + FIXED_BYTES;
@@ -198,7 +198,7 @@ int xen_state_parse(struct xen_state *s, const void *data, size_t bytes,
 	if (check_types(s) < 0)
 		return bad(err, err_bytes, "a page of unknown type");
 	if (check_emulator(s) < 0)
-		return bad(err, err_bytes, "no records of a device model");
+		return bad(err, err_bytes, "invalid device model records");
 	return 0;
 }
 
