@@ -274,8 +274,7 @@ static bool takes_options(int argc, char **argv)
 {
 	const struct ctl_command *cmd = argc < 2 ? NULL : ctl_find_command(argv[1]);
 
-	return cmd != NULL && (cmd->takes & TAKES_OPTIONS) != 0 &&
-	       (argc < 3 || strcmp(argv[2], "--help") != 0);
+	return cmd != NULL && (cmd->takes & TAKES_OPTIONS) != 0;
 }
 
 static enum ctl_exit run(struct ctl *ctl, int argc, char **argv, char *err, size_t err_bytes)

@@ -269,6 +269,7 @@ enum ctl_exit ctl_top(const struct ctl *ctl, char *err, size_t err_bytes);
 /* ---- remusctl_cluster.c, src/import, src/metrics ---- */
 
 enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_export(const struct ctl *ctl, char *err, size_t err_bytes);
 
 /* With options of their own: all words behind the command are ctl->more. */
 enum ctl_exit ctl_import(const struct ctl *ctl, char *err, size_t err_bytes);

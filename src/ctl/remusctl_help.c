@@ -35,21 +35,19 @@ static void help_for_all(FILE *f)
 		fprintf(f, "  %-11s%s\n", c[i].name, c[i].help);
 	fputs("\nremusctl COMMAND --help shows its options and an example; all take\n\n", f);
 	print_options(f, "");
-	fputs("\nExit codes: 0 done; 1 remusd refused or failed; 2 wrong usage or\n"
-	      "configuration; 3 no remusd answers (which does not mean that the guest is\n"
-	      "stopped); 4 no answer in time (the outcome is unknown); 5 this node lacks\n"
-	      "memory or descriptors for asking.\n", f);
+	fputs("\nExit status: 0 done; 1 refused or failed; 2 wrong usage or configuration;\n"
+	      "3 no remusd responds (the guest may still be running); 4 no reply in time (the\n"
+	      "outcome is unknown); 5 this node is out of memory or file descriptors; 6 verify\n"
+	      "found differences and repaired them.\n", f);
 }
 
 static void help_for(FILE *f, const struct ctl_command *c)
 {
-	fprintf(f, "usage: remusctl %s%s%s%s\n\n%c%s\n\n", c->name, *c->words == '\0' ? "" : " ",
-		c->words, (c->takes & TAKES_OPTIONS) != 0 ? "" : " [options]",
-		toupper((unsigned char)*c->help), c->help + 1);
-	if ((c->takes & TAKES_OPTIONS) == 0) {
-		print_options(f, c->name);
-		putc('\n', f);
-	}
+	fprintf(f, "usage: remusctl %s%s%s [options]\n\n%c%s\n\n", c->name,
+		*c->words == '\0' ? "" : " ", c->words, toupper((unsigned char)*c->help),
+		c->help + 1);
+	print_options(f, c->name);
+	putc('\n', f);
 	fprintf(f, "Example:\n  %s\n\nMore is in remusctl(8).\n", c->example);
 }
 
@@ -61,6 +59,14 @@ enum ctl_exit ctl_help(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (topic == NULL) {
 		help_for_all(stdout);
 		return CTL_DONE;
+	}
+	if (c != NULL && (c->takes & TAKES_OPTIONS) != 0) {
+		char option[] = "--help", *words[] = { ctl->more[0], option, NULL };
+		struct ctl own = *ctl;
+
+		own.more = words + 1;
+		own.n_more = 1;
+		return c->run(&own, err, err_bytes);
 	}
 	if (c != NULL) {
 		help_for(stdout, c);

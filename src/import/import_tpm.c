@@ -43,11 +43,15 @@ void import_tpm(struct import_machine *m, const char *path, const char *format)
 	if (copy == NULL)
 		return;
 	shell_word(path, word);
-	import_changed(m,
-		       "the TPM's contents: copy them once the old VM is shut down: (umask 077; "
-		       "%s if=%s of=%s bs=1M count=1 && truncate -s 1M %s)",
-		       strcmp(format, "raw") == 0 ? "dd conv=excl" : "qemu-img dd -O raw", word,
-		       copy, copy);
+	if (m->host != NULL)
+		import_keep(m, &m->tpm_state, path);
+	else
+		import_changed(
+			m,
+			"the TPM's contents: copy them once the old VM is shut down: (umask 077; "
+			"%s if=%s of=%s bs=1M count=1 && truncate -s 1M %s)",
+			strcmp(format, "raw") == 0 ? "dd conv=excl" : "qemu-img dd -O raw", word,
+			copy, copy);
 	import_changed(m, "the TPM's PCRs may differ, since firmware and devices do: have the "
 			  "recovery key of BitLocker or LUKS ready for the first start");
 }

@@ -370,6 +370,16 @@ static const struct rule of_domain[] = {
 
 /* ---- what can be no machine of remusd's ---- */
 
+static bool is_view(xmlNode *domain)
+{
+	xmlNode *n = libvirt_child(libvirt_child(domain, "metadata"), "view");
+
+	for (; n != NULL; n = libvirt_next(n, "view"))
+		if (n->ns != NULL && xmlStrEqual(n->ns->href, (const xmlChar *)"urn:remus-ha:view"))
+			return true;
+	return false;
+}
+
 static bool fit(struct libvirt *v, xmlNode *domain)
 {
 	char type[32], arch[32], os[32], machine[64];
@@ -379,7 +389,9 @@ static bool fit(struct libvirt *v, xmlNode *domain)
 	libvirt_attr(n, "arch", arch, sizeof(arch));
 	libvirt_attr(n, "machine", machine, sizeof(machine));
 	libvirt_text(n, os, sizeof(os));
-	if (strcmp(type, "xen") == 0)
+	if (is_view(domain))
+		import_refuse(v->m, "it only shows a VM that remusd already runs (remusctl list)");
+	else if (strcmp(type, "xen") == 0)
 		import_refuse(v->m, "it is a domain of Xen, which is protected as it is: "
 			      "remus-xen(7)");
 	else if (strcmp(type, "kvm") != 0 && strcmp(type, "qemu") != 0 && type[0] != '\0')

@@ -54,6 +54,8 @@ static void volume(struct libvirt *v, const struct one *o, xmlNode *source, char
 
 	libvirt_attr(source, "pool", pool, sizeof(pool));
 	libvirt_attr(source, "volume", name, sizeof(name));
+	if (v->m->host != NULL && v->m->host->volume(pool, name, path, PATH_BYTES))
+		return;
 	known = strcmp(pool, "default") == 0;
 	snprintf(path, PATH_BYTES, known ? "/var/lib/libvirt/images/%s%s" : "/path/to/%s/%s",
 		 known ? "" : pool, name);
@@ -206,10 +208,13 @@ static void others(struct libvirt *v, const struct one *o)
 		{ "wwn", "look for its name below /dev/disk/by-id in the guest's fstab" },
 		{ "vendor", "the guest sees QEMU as the disk's maker" },
 		{ "product", "the guest sees QEMU's name for the disk" },
-		{ "geometry", "the guest sees the usual one" },
 		{ "mirror", "a copy was under way: let it end before the disk is copied" },
 	};
+	xmlNode *g = libvirt_child(o->node, "geometry");
 
+	if (!(libvirt_attr_is(g, "cyls", "16383") && libvirt_attr_is(g, "heads", "16") &&
+	      libvirt_attr_is(g, "secs", "63")) && libvirt_reported(g))
+		import_left_out(v->m, "<geometry> of %s: the guest sees 16383/16/63", o->name);
 	for (size_t i = 0; i < ARRAY_LEN(left); i++)
 		if (libvirt_reported(libvirt_child(o->node, left[i].element)))
 			import_left_out(v->m, "<%s> of %s: %s", left[i].element, o->name,

@@ -89,7 +89,7 @@ static void variables(struct libvirt *v, const char *path, const char *format)
 void libvirt_firmware(struct libvirt *v)
 {
 	xmlNode *n = libvirt_child(v->os, "loader"), *nvram = libvirt_child(v->os, "nvram");
-	char path[4096], format[16];
+	char path[4096], format[16], name[256];
 
 	libvirt_text(n, path, sizeof(path));
 	if (libvirt_attr_is(n, "type", "rom") && strstr(path, "OVMF") == NULL) {
@@ -104,7 +104,9 @@ void libvirt_firmware(struct libvirt *v)
 	if (path[0] == '\0')
 		libvirt_attr(libvirt_child(nvram, "source"), "file", path, sizeof(path));
 	libvirt_attr(nvram, "format", format, sizeof(format));
-	if (path[0] == '\0')
+	libvirt_text(libvirt_child(v->os->parent, "name"), name, sizeof(name));
+	if (path[0] == '\0' &&
+	    (v->m->host == NULL || !v->m->host->nvram(name, path, sizeof(path))))
 		import_uefi_empty(v->m, "the XML names no file with them (if the guest has run, take "
 				  "its file in /var/lib/libvirt/qemu/nvram instead)");
 	else

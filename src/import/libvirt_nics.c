@@ -22,6 +22,8 @@ static void network(struct libvirt *v, xmlNode *source, struct import_nic *n, co
 
 	libvirt_attr(source, "network", net, sizeof(net));
 	libvirt_attr(source, "bridge", bridge, sizeof(bridge));
+	if (bridge[0] == '\0' && v->m->host != NULL)
+		v->m->host->bridge(net, bridge, sizeof(bridge));
 	if (bridge[0] == '\0' && strcmp(net, "default") == 0)
 		strcpy(bridge, "virbr0"); /* of libvirt's own default.xml */
 	if (bridge[0] == '\0') {

@@ -12,6 +12,7 @@
 
 #include "libvirt_priv.h"
 #include "util.h"
+#include "vm_config_hotplug.h"
 
 /* ---- controllers ---- */
 
@@ -154,6 +155,18 @@ static bool reachable(struct libvirt *v, unsigned int bus)
 	return true;
 }
 
+/* A port where spare_ports puts one, as in an exported domain. */
+static bool is_spare(const struct pci_bus *b)
+{
+	return b->kind == PCI_PORT && b->at.bus == 0 && b->at.slot == 0x1f && b->at.function >= 4;
+}
+
+static unsigned int bus_number(const struct libvirt *v, unsigned int bus)
+{
+	return bus < CONTROLLERS_MAX && is_spare(&v->pci[bus]) ?
+		       VM_SPARE_BUS + v->pci[bus].at.function - 4 : bus;
+}
+
 void libvirt_place(struct libvirt *v, xmlNode *n, struct vm_place *at)
 {
 	if (!own_place(v, n, at))
@@ -167,11 +180,13 @@ void libvirt_place(struct libvirt *v, xmlNode *n, struct vm_place *at)
 	}
 	for (unsigned int bus = at->bus; bus != 0; bus = v->pci[bus].at.bus)
 		v->pci[bus].wanted = true;
+	at->bus = bus_number(v, at->bus);
 }
 
 static void bus_name(const struct libvirt *v, unsigned int bus, char out[16])
 {
-	snprintf(out, 16, "%s.%u", bus == 0 && !import_is_pc(v->m) ? "pcie" : "pci", bus);
+	snprintf(out, 16, "%s.%u", bus == 0 && !import_is_pc(v->m) ? "pcie" : "pci",
+		 bus_number(v, bus));
 }
 
 static const char *words(struct libvirt *v, const struct vm_place *at, char *buf, size_t bytes)
@@ -226,7 +241,7 @@ static void write_bus(struct libvirt *v, unsigned int i)
 	struct pci_bus *b = &v->pci[i];
 	char place[48];
 
-	if (b->written)
+	if (b->written || is_spare(b))
 		return;
 	b->written = true;
 	if (b->at.bus != 0)
@@ -259,7 +274,7 @@ void libvirt_buses(struct libvirt *v)
 		if (b->given && b->order != 0 && b->order <= last && b->kind != PCI_OTHER)
 			write_bus(v, i);
 		else
-			rest += b->given;
+			rest += b->given && !is_spare(b);
 	}
 	import_args_first(v->m, args);
 	if (rest > 0)

@@ -5,8 +5,7 @@
 
 #include "import_tpm.h"
 #include "libvirt_priv.h"
-
-#define STATE_FILE "tpm2-00.permall"
+#include "tpm_copy.h"
 
 static bool find_state(struct libvirt *v, xmlNode *backend, char *path, size_t bytes)
 {
@@ -15,9 +14,9 @@ static bool find_state(struct libvirt *v, xmlNode *backend, char *path, size_t b
 
 	if (libvirt_attr(source, "path", given, sizeof(given))[0] != '\0')
 		snprintf(path, bytes, "%s%s", given,
-			 libvirt_attr_is(source, "type", "dir") ? "/" STATE_FILE : "");
+			 libvirt_attr_is(source, "type", "dir") ? "/" LIBVIRT_TPM_FILE : "");
 	else if (libvirt_uuid(libvirt_child(v->devices->parent, "uuid"), uuid))
-		snprintf(path, bytes, "/var/lib/libvirt/swtpm/%s/tpm2/" STATE_FILE, uuid);
+		snprintf(path, bytes, LIBVIRT_TPM_DIR "/%s/tpm2/" LIBVIRT_TPM_FILE, uuid);
 	else
 		return false;
 	return true;

@@ -60,6 +60,7 @@ static const char *const harmless[] = {
 	"devices/input@bus=usb",
 	"devices/input/address@@(type=usb|bus=0)",
 	"devices/interface/link@state=up",
+	"devices/interface/rom@enabled=no",
 	"devices/interface/virtualport@type=openvswitch",
 	"devices/panic/address@@(type=isa|iobase=0x505)",
 	"devices/rng@model=virtio",

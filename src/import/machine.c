@@ -26,6 +26,7 @@ void import_free(struct import_machine *m)
 		free(m->arg[i].value);
 	}
 	free(m->arg);
+	free(m->tpm_state);
 	free(m->firmware);
 	free(m->kernel);
 	free(m->initrd);

@@ -56,7 +56,16 @@ struct import_lines {
 	size_t n;
 };
 
+/* Finds what a domain's XML only refers to.  Each may block.  False: it is not known. */
+struct import_host {
+	bool (*bridge)(const char *network, char *out, size_t bytes);
+	bool (*volume)(const char *pool, const char *volume, char *out, size_t bytes);
+	bool (*nvram)(const char *domain, char *out, size_t bytes);
+};
+
 struct import_machine {
+	const struct import_host *host; /* NULL: the text is all there is */
+	char *tpm_state;		/* with `host`: the file that the caller copies; NULL */
 	char name[VM_NAME_MAX + 1];
 	struct import_lines about; /* the owner's own words, for comments */
 	uint64_t memory_bytes;

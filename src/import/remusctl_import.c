@@ -8,9 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 #include "config_value.h"
 #include "free_port.h"
+#include "import_domain.h"
 #include "remusctl.h"
 #include "source.h"
 #include "util.h"
@@ -21,18 +23,22 @@ struct asked {
 	struct import_node node[2];
 	bool port[2]; /* the address has one */
 	bool nodes, help;
+	struct import_domain domain; /* without a name: a file is imported */
+	char from_domain[300];
 };
 
 static void usage(void)
 {
-	puts("usage: remusctl import FILE [--nodes A=ADDRESS,B=ADDRESS] [--name NAME]\n\n"
-	     "Prints a definition of remus.conf(5) for a machine of libvirt (the XML of virsh\n"
-	     "dumpxml) or of Proxmox (the text of qm config).  FILE may be - for standard "
-	     "input.\n\n"
+	puts("usage: remusctl import FILE|--domain DOMAIN [options]\n\n"
+	     "Prints a configuration for a VM from libvirt (virsh dumpxml) or Proxmox\n"
+	     "(qm config).  FILE may be - for standard input.\n\n"
+	     "      --domain DOMAIN              take it from libvirt, and undefine it there\n"
 	     "      --nodes A=ADDRESS,B=ADDRESS  both nodes, as 'uname -n' calls them\n"
-	     "      --name NAME                  another name than it has\n\n"
-	     "  virsh dumpxml web | remusctl import - --nodes alpha=192.0.2.1,beta=192.0.2.2 \\\n"
-	     "      > /etc/remus/web.conf");
+	     "      --name NAME                  rename the VM\n\n"
+	     "Example:\n"
+	     "  remusctl import --domain web --nodes alpha=192.0.2.1,beta=192.0.2.2 \\\n"
+	     "      > /etc/remus/web.conf\n\n"
+	     "More is in remus-import(7).");
 }
 
 /* Did somebody name a port?  An address alone has none. */
@@ -85,6 +91,9 @@ static int parse_option(struct asked *a, int opt, char *err, size_t err_bytes)
 				       "digits or any of '-_.', not '%s'", VM_NAME_MAX, optarg);
 		a->name = optarg;
 		return 0;
+	case 'd':
+		a->domain.name = optarg;
+		return 0;
 	case 'h':
 		a->help = true;
 		return 0;
@@ -98,6 +107,7 @@ static int parse_words(const struct ctl *ctl, struct asked *a, char *err, size_t
 	static const struct option longs[] = {
 		{ "nodes", required_argument, NULL, 'N' },
 		{ "name", required_argument, NULL, 'n' },
+		{ "domain", required_argument, NULL, 'd' },
 		{ "help", no_argument, NULL, 'h' },
 		{ NULL, 0, NULL, 0 },
 	};
@@ -110,6 +120,12 @@ static int parse_words(const struct ctl *ctl, struct asked *a, char *err, size_t
 		rc = parse_option(a, opt, err, err_bytes);
 	if (rc < 0 || a->help)
 		return rc;
+	if (a->domain.name != NULL) {
+		snprintf(a->from_domain, sizeof(a->from_domain), "domain %s", a->domain.name);
+		a->from = a->from_domain;
+		return n == optind ? 0 : set_err(err, err_bytes, -EINVAL, "import takes a file or "
+						 "--domain, not both");
+	}
 	if (n - optind != 1)
 		return set_err(err, err_bytes, -EINVAL, n == optind ? "import which file? - is "
 			       "standard input (remusctl import --help)" : "import takes one file "
@@ -135,9 +151,13 @@ static int import(const struct asked *a, struct import_machine *m, char *err, si
 	size_t bytes;
 	int rc;
 
-	if (a->name != NULL)
-		import_name(m, a->name);
-	rc = import_read(a->file, &text, &bytes, err, err_bytes);
+	if (a->domain.xml != NULL) {
+		bytes = strlen(a->domain.xml);
+		text = strdup(a->domain.xml);
+		rc = text == NULL ? -ENOMEM : 0;
+	} else {
+		rc = import_read(a->file, &text, &bytes, err, err_bytes);
+	}
 	if (rc == 0) {
 		rc = import_text(m, &text, &bytes, why, sizeof(why));
 		if (rc < 0)
@@ -176,29 +196,64 @@ static void find_this_node(struct asked *a)
 		a->node[i].here = strcmp(a->node[i].name, u.nodename) == 0;
 }
 
+/* Only once the configuration is safe.  A pipe or a terminal cannot be synced. */
+static int leave_libvirt(const struct import_domain *d, char *err, size_t err_bytes)
+{
+	int rc;
+
+	if (fflush(stdout) != 0 || ferror(stdout) || (fsync(STDOUT_FILENO) < 0 && errno != EINVAL))
+		return set_err(err, err_bytes, -EIO, "cannot write the configuration: %s; nothing "
+			       "was changed in libvirt", strerror(errno));
+	if (d->uuid[0] == '\0') {
+		fprintf(stderr, "remusctl: libvirt no longer has the domain: this configuration is "
+			"made from %s, and lacks all changes since the import\n", d->saved);
+		return 0;
+	}
+	rc = import_domain_undefine(d, err, err_bytes);
+	if (rc == 0)
+		fprintf(stderr, "remusctl: the domain is undefined in libvirt; its XML is saved as "
+			"%s\n", d->saved);
+	return rc;
+}
+
+static enum ctl_exit import_and_print(const struct ctl *ctl, struct asked *a,
+				      struct import_machine *m, char *err, size_t err_bytes)
+{
+	struct import_domain *d = a->domain.name != NULL ? &a->domain : NULL;
+	char from[320];
+
+	if (a->name != NULL)
+		import_name(m, a->name);
+	if (d != NULL && import_domain_fetch(d, ctl->config_dir, m, err, err_bytes) < 0)
+		return CTL_REFUSED;
+	if (import(a, m, err, err_bytes) < 0) {
+		snprintf(from, sizeof(from), "%s: ", a->from);
+		tell(&m->refused, from); /* all that has to be changed, at once */
+		return CTL_USAGE;
+	}
+	if (d != NULL && import_domain_save(d, m, err, err_bytes) < 0)
+		return CTL_REFUSED;
+	tell(&m->notes, "note: ");
+	choose_port(ctl, a, m->name);
+	find_this_node(a);
+	import_write(m, a->nodes ? a->node : NULL, a->from, stdout);
+	return d != NULL && leave_libvirt(d, err, err_bytes) < 0 ? CTL_REFUSED : CTL_DONE;
+}
+
 enum ctl_exit ctl_import(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	struct asked a = { 0 };
 	struct import_machine m = { 0 };
-	char from[300];
-	int rc = parse_words(ctl, &a, err, err_bytes);
+	enum ctl_exit x;
 
-	if (rc < 0)
+	if (parse_words(ctl, &a, err, err_bytes) < 0)
 		return CTL_USAGE;
 	if (a.help) {
 		usage();
 		return CTL_DONE;
 	}
-	rc = import(&a, &m, err, err_bytes);
-	snprintf(from, sizeof(from), "%s: ", a.from);
-	if (rc == 0) {
-		tell(&m.notes, "note: ");
-		choose_port(ctl, &a, m.name);
-		find_this_node(&a);
-		import_write(&m, a.nodes ? a.node : NULL, a.from, stdout);
-	} else {
-		tell(&m.refused, from); /* all that has to be changed, at once */
-	}
+	x = import_and_print(ctl, &a, &m, err, err_bytes);
+	free(a.domain.xml);
 	import_free(&m);
-	return rc == 0 ? CTL_DONE : CTL_USAGE;
+	return x;
 }

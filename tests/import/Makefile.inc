@@ -3,13 +3,15 @@
 
 IMPORT_TESTS = tests/import/test_import tests/import/test_import_meaning \
 	tests/import/test_import_nothing_lost
-IMPORT_SH = tests/import/test_import_command.sh tests/import/test_import_tpm.sh
+IMPORT_SH = tests/import/test_import_command.sh tests/import/test_import_tpm.sh \
+	tests/unit/test_export_disks.sh
 if HAVE_CMOCKA
 check_PROGRAMS += $(IMPORT_TESTS)
 TESTS += $(IMPORT_TESTS)
 endif
 TESTS += $(IMPORT_SH)
-EXTRA_DIST += $(IMPORT_SH) tests/import/data tests/import/run_directory
+EXTRA_DIST += $(IMPORT_SH) tests/import/data tests/import/run_directory \
+	tests/import/round_trip.py tests/import/with_libvirt
 
 tests_import_test_import_SOURCES = tests/import/test_import.c src/ctl/remusctl_text.c
 tests_import_test_import_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)

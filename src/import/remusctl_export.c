@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * remusctl_export.c - the command export.
+ *
+ *	the XML ─▶ is it shut down? ─▶ each node's disks ─▶ are these the newest? ─▶ TPM ─▶ print
+ *
+ * The VM stays on its nodes until `remusctl remove`, and can boot there again.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cluster_remove.h"
+#include "disk_file.h"
+#include "export.h"
+#include "export_choice.h"
+#include "import_domain.h"
+#include "remusctl_remove.h"
+#include "tpm_copy.h"
+#include "util.h"
+
+static enum ctl_exit ask_node(struct node_group *g, struct node_member *m, struct export_node *n,
+			      char *err, size_t err_bytes)
+{
+	json_t *r = NULL;
+	enum ctl_exit x = node_group_call(
+		g, m, json_pack("{s:s, s:s}", "op", "remove", "step", "disks"), &r, err, err_bytes);
+
+	*n = (struct export_node){
+		.name = m->node.name,
+		.ticket.generation = (uint64_t)show_num(r, "generation"),
+		.ticket.state = (enum ticket_state)((unsigned int)show_num(r, "ticket") % 3),
+		.unwritten = json_is_true(json_object_get(r, "unwritten")),
+		.disks.condition = DISKS_NEW,
+	};
+	snprintf(n->ticket.holder, sizeof(n->ticket.holder), "%s", show_str(r, "holder"));
+	if (x == CTL_DONE && json_object_get(r, "disks") != NULL &&
+	    disk_summary_from_hex(show_str(r, "disks"), &n->disks) < 0) {
+		set_err(err, err_bytes, -EBADMSG, "%s sent an invalid summary of its disks",
+			n->name);
+		x = CTL_REFUSED;
+	}
+	json_decref(r);
+	return x;
+}
+
+static int check_unused(const struct vm_config *c, unsigned int node, char *err, size_t err_bytes)
+{
+	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++) {
+		struct disk_file f = { .fd = -1 };
+		int rc = d->readonly ? 0 : disk_file_open(&f, vm_disk_path(d, node));
+
+		disk_file_close(&f);
+		if (rc == -EWOULDBLOCK || rc == -EBUSY)
+			return set_err(
+				err, err_bytes, rc,
+				"disk %s is in use: stop the program that has it, or unmount it",
+				vm_disk_path(d, node));
+		if (rc < 0 && rc != -EINVAL) /* a qcow2 image may have any size */
+			return set_err(err, err_bytes, rc, "cannot open disk %s: %s",
+				       vm_disk_path(d, node), strerror(-rc));
+	}
+	return 0;
+}
+
+static enum ctl_exit check_nodes(struct node_group *g, const struct vm_config *c, char *err,
+				 size_t err_bytes)
+{
+	json_t *traces = cluster_traces(c->name, err, err_bytes);
+	struct export_node node[NODE_GROUP_MAX];
+	enum ctl_exit x = CTL_DONE;
+
+	if (traces == NULL || ctl_check_stopped(g, traces, err, err_bytes) < 0)
+		x = CTL_REFUSED;
+	json_decref(traces);
+	for (unsigned int i = 0; x == CTL_DONE && i < g->members; i++)
+		x = ask_node(g, &g->member[i], &node[i], err, err_bytes);
+	if (x == CTL_DONE &&
+	    export_choose(c, node, g->members, &node[g->self - g->member], err, err_bytes) < 0)
+		x = CTL_REFUSED;
+	return x;
+}
+
+static void print_notes(const struct ctl *ctl, const struct vm_config *c, char *notes)
+{
+	char path[PATH_MAX], clean[2 * PATH_MAX], *save = NULL;
+
+	for (char *l = strtok_r(notes, "\n", &save); l != NULL; l = strtok_r(NULL, "\n", &save))
+		fprintf(stderr, "remusctl: note: %s\n", text_clean(l, clean, sizeof(clean)));
+	snprintf(path, sizeof(path), "%s.next", c->path);
+	if (access(path, F_OK) == 0)
+		fprintf(stderr,
+			"remusctl: note: not carried over: the changes in %s, which wait "
+			"for the next boot\n",
+			path);
+	snprintf(path, sizeof(path), "%s/%s" IMPORT_XML_SUFFIX, ctl->config_dir, c->name);
+	if (access(path, F_OK) == 0)
+		fprintf(stderr,
+			"remusctl: note: the devices that the import left out are in %s, "
+			"until the VM is removed\n",
+			path);
+	if (vm_config_tpm(c) != NULL)
+		fputs("remusctl: note: the TPM's PCRs may differ under libvirt: have the recovery "
+		      "key of BitLocker or LUKS ready\n",
+		      stderr);
+	if (ctl->dry_run)
+		fputs("remusctl: dry run: do not start this domain: the disks here may be stale or "
+		      "in use\n",
+		      stderr);
+	else
+		fprintf(stderr,
+			"remusctl: run 'remusctl remove %s' before you start the domain, "
+			"and start it on this node\n",
+			c->name);
+}
+
+/* `g` is NULL in a dry run. */
+static enum ctl_exit export_vm(const struct ctl *ctl, struct node_group *g,
+			       const struct vm_config *c, char *err, size_t err_bytes)
+{
+	const struct vm_disk *tpm = vm_config_tpm(c);
+	int self = node_self(c);
+	unsigned int node = self < 0 ? 0 : (unsigned int)self; /* a dry run works on any host */
+	struct exported e;
+	enum ctl_exit x = export_domain(&e, c, node, err, err_bytes) < 0 ? CTL_USAGE : CTL_DONE;
+
+	if (x == CTL_DONE && g != NULL)
+		x = check_nodes(g, c, err, err_bytes);
+	if (x == CTL_DONE && g != NULL &&
+	    (check_unused(c, node, err, err_bytes) < 0 ||
+	     (tpm != NULL && tpm_copy_out(vm_disk_path(tpm, node), e.uuid, err, err_bytes) < 0)))
+		x = CTL_REFUSED;
+	if (x == CTL_DONE) {
+		print_notes(ctl, c, e.notes);
+		if (g == NULL)
+			puts("<!-- A dry run. Do not start this domain: its disks were not checked. -->");
+		fputs(e.xml, stdout);
+	}
+	free(e.xml);
+	free(e.notes);
+	return x;
+}
+
+enum ctl_exit ctl_export(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	struct node_group *g = NULL;
+	struct vm_config *c = NULL;
+	enum ctl_exit x = CTL_DONE;
+	char path[PATH_MAX];
+
+	if (ctl->json) {
+		set_err(err, err_bytes, -EINVAL, "export prints XML, and does not take --json");
+		return CTL_USAGE;
+	}
+	if (!ctl->dry_run)
+		x = node_group_open(&g, ctl, GROUP_CHANGE, NULL, err, err_bytes);
+	snprintf(path, sizeof(path), "%s/%s.conf", ctl->config_dir, ctl->vm);
+	if (x == CTL_DONE && vm_config_load_text(&c, path, err, err_bytes) < 0)
+		x = CTL_USAGE;
+	if (x == CTL_DONE)
+		x = export_vm(ctl, g, c, err, err_bytes);
+	vm_config_free(c);
+	node_group_close(g);
+	return x;
+}
