@@ -244,8 +244,8 @@ static void name(struct libvirt *v, xmlNode *domain)
 
 	libvirt_text(libvirt_child(domain, "name"), text, sizeof(text));
 	if (v->m->name[0] == '\0' && !import_name(v->m, text))
-		import_refuse(v->m, "its name '%s' has no letter that a definition's may have: "
-			      "give one by --name", text);
+		import_refuse(v->m, "its name '%s' has no ASCII letter or digit: choose another "
+			      "with --name", text);
 }
 
 static void about(struct libvirt *v, xmlNode *n)
@@ -279,7 +279,7 @@ static bool uuid_of(struct libvirt *v, xmlNode *n, char out[LIBVIRT_UUID_BYTES])
 {
 	if (libvirt_uuid(n, out))
 		return true;
-	import_left_out(v->m, "<%s>: it is no UUID", (const char *)n->name);
+	import_left_out(v->m, "<%s>: it is not a UUID", (const char *)n->name);
 	return false;
 }
 
@@ -311,7 +311,7 @@ static void event(struct libvirt *v, xmlNode *n)
 	libvirt_text(n, text, sizeof(text));
 	if (strcmp(text, strcmp(name, "on_reboot") == 0 ? "restart" : "destroy") != 0)
 		import_left_out(v->m, "<%s> %s: a guest that powers itself off stays off, and one "
-				"that reboots goes on", name, text);
+				"that reboots keeps running", name, text);
 }
 
 /* libvirt learns of a crash only from a panic device. */
@@ -361,8 +361,8 @@ static const struct rule of_domain[] = {
 	TUNING("memoryBacking"), TUNING("iothreads"), TUNING("iothreadids"), TUNING("resource"),
 	TUNING("defaultiothread"), TUNING("throttlegroups"), TUNING("perf"),
 	TUNING("keywrap"), TUNING("idmap"), TUNING("capabilities"),
-	LEFT_OUT("maxMemory", "<maxMemory>: memory cannot be plugged in while checkpoints are "
-		 "made; write a larger memory = if the guest may need it"),
+	LEFT_OUT("maxMemory", "<maxMemory>: remusd cannot hot-plug memory; increase memory = if "
+		 "the guest needs more"),
 	LEFT_OUT("launchSecurity", "<launchSecurity>: remusd has to read the guest's memory, so it "
 		 "cannot be encrypted; a guest that insists on it does not boot"),
 	LEFT_OUT("override", "<qemu:override>: remusd sets the properties of devices itself"),
@@ -392,22 +392,23 @@ static bool fit(struct libvirt *v, xmlNode *domain)
 	if (is_view(domain))
 		import_refuse(v->m, "it only shows a VM that remusd already runs (remusctl list)");
 	else if (strcmp(type, "xen") == 0)
-		import_refuse(v->m, "it is a domain of Xen, which is protected as it is: "
-			      "remus-xen(7)");
+		import_refuse(v->m,
+			      "it is a Xen domain, which is protected as it is: remus-xen(7)");
 	else if (strcmp(type, "kvm") != 0 && strcmp(type, "qemu") != 0 && type[0] != '\0')
-		import_refuse(v->m, "it is of type '%s', and remusd runs machines of QEMU and KVM: "
-			      "import one of those", type);
+		import_refuse(v->m,
+			      "it is of type '%s', and remusd imports only QEMU and KVM domains",
+			      type);
 	else if (strcmp(os, "hvm") != 0 && os[0] != '\0')
 		import_refuse(v->m, "its <os> is of type '%s', and not a full virtual machine "
 			      "(hvm)", os);
 	else if (arch[0] != '\0' && strcmp(arch, "x86_64") != 0 && strcmp(arch, "i686") != 0)
-		import_refuse(v->m, "it is for %s, and remusd runs machines of x86_64 alone: "
-			      "install the guest's system anew for that", arch);
+		import_refuse(v->m, "it is for %s, and remusd runs only x86_64 VMs: reinstall the "
+			      "guest for x86_64", arch);
 	if (v->m->refused.n > 0)
 		return false;
 	if (strcmp(arch, "i686") == 0)
-		import_changed(v->m, "arch i686: its processor has 64 bits too now, which a system "
-			       "of 32 bits does not notice");
+		import_changed(v->m, "arch i686: the CPU is 64-bit now, which a 32-bit guest does "
+			       "not notice");
 	if (strcmp(type, "qemu") == 0)
 		import_changed(v->m, "type 'qemu': it runs on KVM where that works; write accel = "
 			       "tcg to have it emulated");
@@ -435,9 +436,9 @@ static void read_domain(struct import_machine *m, xmlNode *domain)
 	libvirt_buses(&v);
 	libvirt_unread(&v, domain);
 	if (!v.places && (m->disks > 0 || m->nics > 0))
-		import_changed(m, "the devices have no <address>, so QEMU chooses their places: "
-				  "for a guest that is installed, take the XML that 'virsh dumpxml "
-				  "%s' prints", m->name);
+		import_changed(m, "the devices have no <address>, so QEMU chooses their PCI "
+				  "addresses: for an installed guest, use the XML that 'virsh "
+				  "dumpxml %s' prints", m->name);
 }
 
 /* ---- the document ---- */
@@ -445,13 +446,13 @@ static void read_domain(struct import_machine *m, xmlNode *domain)
 static const struct {
 	const char *root, *what;
 } others[] = {
-	{ "network", "a network of libvirt" }, { "pool", "a storage pool of libvirt" },
-	{ "volume", "a volume of libvirt" }, { "domainbackup", "a backup job of libvirt" },
-	{ "domainCapabilities", "what a host of libvirt can do" },
-	{ "capabilities", "what a host of libvirt can do" },
-	{ "Envelope", "an OVF of VMware or VirtualBox: make a domain of it by virt-v2v" },
-	{ "VirtualBox", "a machine of VirtualBox: make a domain of it by virt-v2v" },
-	{ "html", "a page for browsers" },
+	{ "network", "a libvirt network" }, { "pool", "a libvirt storage pool" },
+	{ "volume", "a libvirt volume" }, { "domainbackup", "a libvirt backup job" },
+	{ "domainCapabilities", "a libvirt host's capabilities" },
+	{ "capabilities", "a libvirt host's capabilities" },
+	{ "Envelope", "an OVF file from VMware or VirtualBox: convert it with virt-v2v" },
+	{ "VirtualBox", "a VirtualBox VM: convert it with virt-v2v" },
+	{ "html", "a web page" },
 };
 
 /* The domain itself, or the one within a snapshot, a checkpoint, libvirt's file in /run, or a
@@ -463,8 +464,8 @@ static xmlNode *find_domain(xmlNode *n)
 
 static int several(char *err, size_t err_bytes)
 {
-	return set_err(err, err_bytes, -EINVAL, "there are several machines in it: save each in a "
-						"file of its own (virsh dumpxml NAME)");
+	return set_err(err, err_bytes, -EINVAL, "there are several VMs in it: save each in a file "
+						"of its own (virsh dumpxml NAME)");
 }
 
 static int check_root(xmlNode *root, char *err, size_t err_bytes)
@@ -478,10 +479,11 @@ static int check_root(xmlNode *root, char *err, size_t err_bytes)
 		return 0;
 	for (size_t i = 0; i < ARRAY_LEN(others); i++)
 		if (strcmp(name, others[i].root) == 0)
-			return set_err(err, err_bytes, -EINVAL, "it is %s, not a machine: 'virsh "
-				       "dumpxml NAME' prints one", others[i].what);
+			return set_err(err, err_bytes, -EINVAL,
+				       "it is %s, not a VM: 'virsh dumpxml NAME' prints one",
+				       others[i].what);
 	return set_err(err, err_bytes, -EINVAL, "its XML begins with <%.64s>, not with <domain>: "
-		       "'virsh dumpxml NAME' prints a machine", name);
+		       "'virsh dumpxml NAME' prints a VM", name);
 }
 
 static void be_quiet(void *ctx, const char *fmt, ...)
@@ -505,8 +507,9 @@ static xmlDoc *parse(const char *text, size_t bytes, const char *encoding, char 
 				XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_NOCDATA);
 	e = xmlCtxtGetLastError(ctx);
 	if (doc == NULL)
-		set_err(err, err_bytes, 0, "line %d: the XML is broken: %.*s: save it anew by "
-			"'virsh dumpxml NAME'", e == NULL ? 1 : e->line,
+		set_err(err, err_bytes, 0,
+			"line %d: the XML is broken: %.*s: save it again with 'virsh dumpxml NAME'",
+			e == NULL ? 1 : e->line,
 			e == NULL || e->message == NULL ? 0 : (int)strcspn(e->message, "\n"),
 			e == NULL || e->message == NULL ? "" : e->message);
 	xmlFreeParserCtxt(ctx);
@@ -572,8 +575,8 @@ static int check_size(const char *text, char *err, size_t err_bytes)
 	}
 	if (tags <= TAGS_MAX && attributes <= ATTRIBUTES_MAX)
 		return 0;
-	return set_err(err, err_bytes, -EINVAL, "it has more than %d %s, which no machine of "
-		       "libvirt's has: save it anew by 'virsh dumpxml NAME'",
+	return set_err(err, err_bytes, -EINVAL, "it has more than %d %s, which no libvirt domain "
+		       "has: save it again with 'virsh dumpxml NAME'",
 		       tags > TAGS_MAX ? TAGS_MAX : ATTRIBUTES_MAX,
 		       tags > TAGS_MAX ? "tags" : "attributes in one element");
 }
@@ -600,7 +603,7 @@ int import_libvirt(struct import_machine *m, const char *text, size_t bytes, boo
 		return -EINVAL;
 	/* Entities of its own could grow without end. */
 	rc = doc->intSubset != NULL ? set_err(err, err_bytes, -EINVAL, "it has a <!DOCTYPE>, which "
-					      "no machine of libvirt's has: take that out") :
+					      "no libvirt domain has: remove it") :
 	     check_root(xmlDocGetRootElement(doc), err, err_bytes);
 	if (rc == 0)
 		read_domain(m, find_domain(xmlDocGetRootElement(doc)));

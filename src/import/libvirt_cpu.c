@@ -61,11 +61,10 @@ static void features(struct libvirt *v, xmlNode *cpu, struct cpu *c)
 		if (said == NULL)
 			continue;
 		if (!is_word(said))
-			import_left_out(v->m, "CPU feature '%s': it is no name", name);
+			import_left_out(v->m, "CPU feature '%s': the name is invalid", name);
 		else if (strcmp(name, "invtsc") == 0 && !off)
-			import_left_out(v->m, "CPU feature invtsc: after a takeover the other "
-					      "host's counter goes on, which no host can promise "
-					      "to be the same");
+			import_left_out(v->m, "CPU feature invtsc: the TSC may have another rate "
+					      "after a failover");
 		else
 			add(c, said, off ? "off" : "on");
 	}
@@ -84,14 +83,14 @@ static void model(struct libvirt *v, xmlNode *cpu, struct cpu *c)
 	libvirt_text(libvirt_child(cpu, "model"), name, sizeof(name));
 	c->plain = strncmp(mode, "host-", 5) == 0 || strcmp(mode, "maximum") == 0;
 	if (strcmp(mode, "host-model") == 0)
-		import_changed(v->m, "CPU host-model: the guest has all that this host's processor "
-			       "has; both nodes need processors of one model");
+		import_changed(v->m, "CPU host-model: the guest gets all features of this host's "
+			       "CPU; both nodes need the same CPU model");
 	if (c->plain)
 		strcpy(c->words, "max"); /* the same as `host`, which nothing but KVM knows */
 	else if (!is_word(name) || strchr(name, ' ') != NULL) {
 		strcpy(c->words, "qemu64");
 		if (name[0] != '\0')
-			import_changed(v->m, "CPU '%s': it is no model's name; it is qemu64 now",
+			import_changed(v->m, "CPU '%s': the name is invalid; it is qemu64 now",
 				       name);
 	} else if (strncmp(name, "cpu64-rhel", 10) == 0) {
 		strcpy(c->words, "kvm64");
@@ -203,8 +202,8 @@ static void other_features(struct libvirt *v, xmlNode *all, struct cpu *c)
 	if (libvirt_attr_is(libvirt_child(all, "ps2"), "state", "off"))
 		v->m->onboard_off |= VM_ONBOARD_PS2 | VM_ONBOARD_VMPORT;
 	if (libvirt_child(all, "acpi") == NULL)
-		import_changed(v->m, "no <acpi/>: the guest has ACPI now, by which remusd asks it "
-				     "to power itself down");
+		import_changed(v->m, "no <acpi/>: the guest has ACPI now, which remusd needs for a "
+				     "clean shutdown");
 }
 
 /* ---- how many ---- */
@@ -232,9 +231,9 @@ static void how_many(struct libvirt *v, xmlNode *domain, xmlNode *cpu)
 	max = text[0] == '\0' ? 1 : (unsigned int)strtoul(text, NULL, 10);
 	now = plugged_in(domain, libvirt_number(n, "current", max));
 	if (now < max)
-		import_changed(v->m, "processors: the guest has the %u that were plugged in, of up "
-				     "to %u, because none is plugged in while checkpoints are "
-				     "made; write another cpus = for more", now, max);
+		import_changed(v->m, "vCPUs: the guest has the %u that were plugged in, of up to "
+				     "%u, because remusd cannot hot-plug CPUs; increase cpus = for "
+				     "more", now, max);
 	if (libvirt_number(t, "dies", 1) > 1 || libvirt_number(t, "clusters", 1) > 1)
 		import_changed(v->m, "dies and clusters of <topology>: their cores are those of the "
 			       "socket now");
@@ -244,12 +243,11 @@ static void how_many(struct libvirt *v, xmlNode *domain, xmlNode *cpu)
 		libvirt_number(t, "cores", 1);
 	threads = libvirt_number(t, "threads", 1);
 	if (sockets * cores * threads != max)
-		import_changed(v->m, "<topology> has %u processors and <vcpu> %u, which counts",
+		import_changed(v->m, "<topology> has %u vCPUs and <vcpu> %u, which applies",
 			       sockets * cores * threads, max);
 	import_cpus(v->m, now, sockets, cores, threads);
 	if (libvirt_reported(libvirt_child(cpu, "numa")))
-		import_left_out(v->m, "<numa>: the guest has its memory and processors in one "
-				      "cell");
+		import_left_out(v->m, "<numa>: the guest has its memory and vCPUs in one cell");
 }
 
 /* Those that are features of the CPU. */
@@ -275,8 +273,7 @@ void libvirt_processors(struct libvirt *v, xmlNode *domain)
 	if (libvirt_reported(libvirt_child(cpu, "cache")))
 		import_tuning(v->m, "<cache> of <cpu>");
 	if (libvirt_reported(libvirt_child(cpu, "maxphysaddr")))
-		import_left_out(v->m, "<maxphysaddr>: the guest's addresses are as long as QEMU "
-				      "has them");
+		import_left_out(v->m, "<maxphysaddr>: the guest gets QEMU's default address width");
 	model(v, cpu, &c);
 	features(v, cpu, &c);
 	cpu_timers(domain, &c);
@@ -287,7 +284,7 @@ void libvirt_processors(struct libvirt *v, xmlNode *domain)
 	kvm(v, libvirt_child(all, "kvm"), &c);
 	other_features(v, all, &c);
 	if (c.lost > 0)
-		import_left_out(v->m, "%u CPU features: a definition's line has no room for them",
+		import_left_out(v->m, "%u CPU features: they do not fit into one line",
 				c.lost);
 	if (!c.plain)
 		import_arg(v->m, "-cpu", "%s", c.words);
@@ -320,7 +317,7 @@ void libvirt_clock(struct libvirt *v, xmlNode *n)
 	if ((libvirt_attr_is(n, "offset", "absolute") && libvirt_has_attr(n, "start")) ||
 	    strtol(adjustment, NULL, 10) != 0)
 		import_changed(v->m, "a clock with an offset of its own: it begins with the host's "
-			       "time now; let the guest take the time from the network");
+			       "time now; use NTP in the guest");
 	for (xmlNode *t = libvirt_child(n, "timer"); t != NULL; t = libvirt_next(t, "timer"))
 		timer(v, t, &slew);
 	if (local || slew)

@@ -25,7 +25,7 @@ static void graphics(struct libvirt *v, xmlNode *n)
 	v->has_screen = m->screen = true;
 	if (strcmp(type, "vnc") != 0) {
 		import_changed(m, "display by %s: it is VNC now, on 127.0.0.1 of the node that "
-				  "runs the guest; reach it by ssh -L", type);
+				  "runs the guest; connect with ssh -L", type);
 		libvirt_reported(n);
 		return;
 	}
@@ -37,7 +37,7 @@ static void graphics(struct libvirt *v, xmlNode *n)
 	if (listen[0] != '\0' && strcmp(listen, "127.0.0.1") != 0) {
 		libvirt_reported(libvirt_child(n, "listen"));
 		import_changed(m, "VNC on %s: it is on 127.0.0.1 of the node that runs the guest "
-				  "now, because it asks for no password; reach it by ssh -L",
+				  "now, because it asks for no password; connect with ssh -L",
 				  listen);
 	}
 	if (libvirt_has_attr(n, "passwd"))
@@ -66,8 +66,8 @@ static void video(struct libvirt *v, xmlNode *n)
 	v->has_card = v->m->screen = true;
 	libvirt_place(v, n, &v->m->screen_at);
 	if (type[0] != '\0' && strcmp(type, "vga") != 0 && libvirt_reported(model))
-		import_changed(v->m, "video card %s: it is QEMU's standard VGA now, which each "
-				     "system has a driver for", type);
+		import_changed(v->m, "video card %s: it is QEMU's standard VGA now, which needs no "
+				     "extra driver", type);
 }
 
 /* ---- serial console ---- */
@@ -115,8 +115,8 @@ static void channel(struct libvirt *v, xmlNode *n)
 		libvirt_place(v, v->virtio_serial, &v->m->guest_agent_at);
 		return;
 	}
-	import_left_out(v->m, "channel %s: it would leave the guest around the checkpoints; use "
-			"the network", name);
+	import_left_out(v->m, "channel %s: its output would bypass the gate; use the network",
+			name);
 	libvirt_reported(n);
 }
 
@@ -158,7 +158,7 @@ static void watchdog(struct libvirt *v, xmlNode *n)
 	else if (strcmp(model, "itco") == 0)
 		import_arg(v->m, "-global", "ICH9-LPC.noreboot=off");
 	else if (libvirt_reported(n))
-		import_left_out(v->m, "watchdog %s: take i6300esb", model);
+		import_left_out(v->m, "watchdog %s: use i6300esb", model);
 	if (action[0] != '\0' && strcmp(action, "reset") != 0)
 		import_changed(v->m, "watchdog's action '%s': it resets the guest now", action);
 }
@@ -172,7 +172,7 @@ static void panic(struct libvirt *v, xmlNode *n)
 		import_arg(v->m, "-device", "pvpanic");
 	else if (libvirt_reported(n))
 		import_left_out(v->m,
-				"panic device %s: remusd notices a guest that ends without it",
+				"panic device %s: remusd does not use it",
 				model);
 }
 
@@ -223,8 +223,9 @@ static void input(struct libvirt *v, xmlNode *n)
 	    (libvirt_attr_is(n, "bus", "") && i > 0 && i < ARRAY_LEN(types)))
 		return; /* the chipset's */
 	if (i == ARRAY_LEN(types) && libvirt_reported(n))
-		import_left_out(v->m, "input device '%s': it is one of this host's, which no other "
-				"host can go on with", type);
+		import_left_out(v->m,
+				"input device '%s': it is a host device, which cannot fail over",
+				type);
 	else if (libvirt_attr_is(n, "bus", "virtio"))
 		import_arg(v->m, "-device", "virtio-%s-pci,id=input%u%s", type, v->ids++,
 			   libvirt_place_words(v, n, place, sizeof(place)));
@@ -239,8 +240,7 @@ static void balloon(struct libvirt *v, xmlNode *n)
 {
 	libvirt_reported(n);
 	if (!libvirt_attr_is(n, "model", "none"))
-		import_left_out(v->m, "the balloon: a guest's memory is fixed while checkpoints "
-				      "are made");
+		import_left_out(v->m, "the balloon: a guest's memory is fixed under replication");
 }
 
 /* ---- what belongs to the host ---- */
@@ -253,20 +253,20 @@ static void hostdev(struct libvirt *v, xmlNode *n)
 	libvirt_attr(n, "type", type, sizeof(type));
 	if (strcmp(type, "pci") == 0)
 		import_refuse(v->m, "it has the host's PCI device %02x:%02x.%x (<hostdev>), which "
-				    "no other host can go on with: take it out in the guest, and "
-				    "remove <hostdev>", libvirt_number(a, "bus", 0),
+				    "cannot fail over: stop using it in the guest, and remove "
+				    "<hostdev>", libvirt_number(a, "bus", 0),
 				    libvirt_number(a, "slot", 0),
 			      libvirt_number(a, "function", 0));
 	else if (strcmp(type, "usb") == 0)
-		import_refuse(v->m, "it has the host's USB device %04x:%04x (<hostdev>), which no "
-			      "other host can go on with: reach it by the network (usbip, or a "
-			      "device server), and remove <hostdev>",
+		import_refuse(v->m, "it has the host's USB device %04x:%04x (<hostdev>), which "
+			      "cannot fail over: use it over the network (usbip, or a device "
+			      "server), and remove <hostdev>",
 			      libvirt_number(libvirt_child(source, "vendor"), "id", 0),
 			      libvirt_number(libvirt_child(source, "product"), "id", 0));
 	else
-		import_refuse(v->m, "it has a device of the host's, of type '%s' (<hostdev>), "
-				    "which no other host can go on with: take it out in the guest, "
-				    "and remove <hostdev>", type);
+		import_refuse(v->m, "it has a host device of type '%s' (<hostdev>), which cannot "
+				    "fail over: stop using it in the guest, and remove <hostdev>",
+				    type);
 }
 
 static void filesystem(struct libvirt *v, xmlNode *n)
@@ -275,8 +275,8 @@ static void filesystem(struct libvirt *v, xmlNode *n)
 
 	libvirt_attr(libvirt_child(n, "target"), "dir", dir, sizeof(dir));
 	libvirt_reported(n);
-	import_left_out(v->m, "the host's folder that the guest mounts as '%s': what is read there "
-			"is in no checkpoint; share it by NFS, and correct the guest's fstab", dir);
+	import_left_out(v->m, "the shared folder that the guest mounts as '%s': it is not "
+			"replicated; share it by NFS, and correct the guest's fstab", dir);
 }
 
 static const struct rule of_devices[] = {
@@ -285,23 +285,22 @@ static const struct rule of_devices[] = {
 	TAKEN("rng", rng), TAKEN("watchdog", watchdog), TAKEN("panic", panic),
 	TAKEN("input", input), TAKEN("memballoon", balloon), TAKEN("hostdev", hostdev),
 	TAKEN("filesystem", filesystem),
-	LEFT_OUT("sound", "the sound card: sound would leave the guest around the checkpoints"),
+	LEFT_OUT("sound", "the sound card: its output would bypass the gate"),
 	LEFT_OUT("redirdev", "USB redirection by SPICE: there is no SPICE; the guest runs without"),
 	LEFT_OUT("redirfilter", "USB redirection by SPICE: there is no SPICE; the guest runs "
 		 "without"),
-	LEFT_OUT("smartcard", "the smart card: it is the viewer's or this host's; use the network"),
+	LEFT_OUT("smartcard",
+		 "the smart card: it belongs to the viewer or the host; use the network"),
 	TAKEN("tpm", libvirt_tpm),
-	LEFT_OUT("parallel", "the parallel port: print by the network"),
-	LEFT_OUT("shmem", "memory shared with the host (<shmem>): what comes in there is in no "
-		 "checkpoint"),
+	LEFT_OUT("parallel", "the parallel port: print over the network"),
+	LEFT_OUT("shmem", "memory shared with the host (<shmem>): it is not replicated"),
 	LEFT_OUT("memory", "a memory module (<memory>): all memory is one piece now, which a guest "
 		 "does not notice after it has booted"),
-	LEFT_OUT("vsock", "<vsock>: it would leave the guest around the checkpoints; use the "
-		 "network"),
-	LEFT_OUT("crypto", "<crypto>: the guest's own processor encrypts"),
-	LEFT_OUT("iommu", "<iommu>: it serves devices of the host alone"),
-	LEFT_OUT("nvram", "<nvram> among the devices: it is of POWER machines"),
-	LEFT_OUT("pstore", "<pstore>: let the guest keep its crashes on a disk"),
+	LEFT_OUT("vsock", "<vsock>: its output would bypass the gate; use the network"),
+	LEFT_OUT("crypto", "<crypto>: the guest encrypts on its vCPUs"),
+	LEFT_OUT("iommu", "<iommu>: it serves only host devices"),
+	LEFT_OUT("nvram", "<nvram> among the devices: it is for POWER only"),
+	LEFT_OUT("pstore", "<pstore>: store the guest's crash logs on a disk"),
 };
 
 void libvirt_devices(struct libvirt *v)
@@ -309,9 +308,9 @@ void libvirt_devices(struct libvirt *v)
 	libvirt_walk(v, v->devices, of_devices, ARRAY_LEN(of_devices), false);
 	if (v->has_screen && libvirt_child(v->devices, "video") == NULL)
 		import_changed(v->m, "video card cirrus, libvirt's default: it is QEMU's standard "
-			       "VGA now, which each system has a driver for");
+			       "VGA now, which needs no extra driver");
 	if (v->usb.given && !v->usb.off && !v->usb.used)
-		import_left_out(v->m, "the USB controller: nothing that the guest keeps is on it");
+		import_left_out(v->m, "the USB controller: no remaining device uses it");
 }
 
 /* ---- options that were given past libvirt ---- */

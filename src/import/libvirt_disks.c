@@ -34,7 +34,7 @@ static void network_disk(struct libvirt *v, const struct one *o, xmlNode *source
 	libvirt_attr(source, "protocol", protocol, sizeof(protocol));
 	libvirt_attr(source, "name", name, sizeof(name));
 	if (o->cdrom)
-		import_left_out(v->m, "%s: its image is at another host (%s): copy it to both "
+		import_left_out(v->m, "%s: its image is on another host (%s): copy it to both "
 				      "nodes, and add disk = PATH readonly", o->name, protocol);
 	else if (strcmp(protocol, "rbd") == 0)
 		import_refuse(v->m, "%s is the RBD image %s, which remusd cannot open itself: "
@@ -59,7 +59,7 @@ static void volume(struct libvirt *v, const struct one *o, xmlNode *source, char
 	known = strcmp(pool, "default") == 0;
 	snprintf(path, PATH_BYTES, known ? "/var/lib/libvirt/images/%s%s" : "/path/to/%s/%s",
 		 known ? "" : pool, name);
-	import_changed(v->m, "%s is a volume of libvirt's pool %s, whose folder is not in the XML: "
+	import_changed(v->m, "%s is a volume in the pool %s, whose directory is not in the XML: "
 		       "'virsh vol-path --pool %s %s' prints its path; correct the line of %s",
 		       o->name, pool, pool, name, path);
 }
@@ -85,8 +85,8 @@ static bool find_path(struct libvirt *v, const struct one *o, char path[PATH_BYT
 	} else if (strcmp(type, "volume") == 0)
 		volume(v, o, source, path);
 	else if (strcmp(type, "file") != 0 && strcmp(type, "block") != 0 && type[0] != '\0') {
-		import_refuse(v->m, "%s is of type '%s', which another host cannot go on with: "
-				    "copy what is on it to an image, and name that", o->name, type);
+		import_refuse(v->m, "%s is of type '%s', which cannot fail over: copy what is on "
+				    "it to an image, and name that", o->name, type);
 		return false;
 	} else if (libvirt_attr(source, "file", path, PATH_BYTES)[0] == '\0')
 		libvirt_attr(source, "dev", path, PATH_BYTES);
@@ -167,8 +167,8 @@ static void set_bus(struct libvirt *v, const struct one *o, struct import_disk *
 		libvirt_place(v, v->scsi, &v->m->scsi_at);
 		if (strncmp(v->scsi_model, "virtio", 6) != 0)
 			import_changed(v->m, "SCSI controller %s: it is virtio-scsi now; Windows "
-					     "needs its driver before (virtio-win), or write "
-					     "bus=sata",
+					     "needs its driver installed first (virtio-win), or "
+					     "write bus=sata",
 				       v->scsi_model[0] == '\0' ? "lsilogic" : v->scsi_model);
 		set_unit(v, o, d);
 	} else if (strcmp(bus, "ide") == 0 && import_is_pc(v->m)) {
@@ -194,7 +194,7 @@ static void backing(struct libvirt *v, const struct one *o, const struct import_
 	libvirt_reported(b); /* the image's header has the same */
 	if (libvirt_child(b, "source") != NULL && !d->throw_away)
 		import_changed(v->m, "%s has a backing file, and remusd replicates one file for a "
-				     "disk: join them while the guest is shut down: qemu-img "
+				     "disk: merge them while the guest is shut down: qemu-img "
 				     "rebase -b '' %s", o->name, shell_word(d->path, path));
 }
 
@@ -203,12 +203,12 @@ static void others(struct libvirt *v, const struct one *o)
 	static const struct {
 		const char *element, *why;
 	} left[] = {
-		{ "shareable", "this guest alone may write to its disk; take the disk from the "
-			       "other machines" },
+		{ "shareable", "only this guest may write to the disk; detach it from the other "
+			       "VMs" },
 		{ "wwn", "look for its name below /dev/disk/by-id in the guest's fstab" },
 		{ "vendor", "the guest sees QEMU as the disk's maker" },
 		{ "product", "the guest sees QEMU's name for the disk" },
-		{ "mirror", "a copy was under way: let it end before the disk is copied" },
+		{ "mirror", "a block job is running: wait until it is complete" },
 	};
 	xmlNode *g = libvirt_child(o->node, "geometry");
 
@@ -237,8 +237,8 @@ static bool encrypted(struct libvirt *v, const struct one *o)
 	if (libvirt_child(o->node, "encryption") == NULL &&
 	    libvirt_child(libvirt_child(o->node, "source"), "encryption") == NULL)
 		return false;
-	import_refuse(v->m, "%s is encrypted by a secret of libvirt's, which remusd does not have: "
-		      "convert it by qemu-img, and let the guest or the hosts encrypt", o->name);
+	import_refuse(v->m, "%s is encrypted with a libvirt secret, which remusd does not have: "
+		      "convert it with qemu-img, and let the guest or the hosts encrypt", o->name);
 	return true;
 }
 
@@ -264,7 +264,7 @@ static void medium(struct libvirt *v, const struct one *o, const char *path, str
 	else
 		import_format(v->m, d, o->name, format);
 	if (format == NULL && strstr(path, ".qcow2") != NULL)
-		import_changed(v->m, "%s has no <driver type>, so it is raw, as libvirt takes it: "
+		import_changed(v->m, "%s has no <driver type>, so it is raw, as under libvirt: "
 			       "write format=qcow2 if 'qemu-img info' says so", o->name);
 	import_sectors(v->m, d, o->name, libvirt_number(blockio, "logical_block_size", 0),
 		       libvirt_number(blockio, "physical_block_size", 0));
@@ -361,7 +361,7 @@ static void boot_kinds(struct libvirt *v, struct one *all, unsigned int n)
 		unsigned int i = 0;
 
 		if (libvirt_attr_is(b, "dev", "network"))
-			import_left_out(v->m, "a boot from the network: the cards have no boot ROM; "
+			import_left_out(v->m, "a boot from the network: the NICs have no boot ROM; "
 					      "the guest boots from its disks");
 		if (!cdrom && !libvirt_attr_is(b, "dev", "hd"))
 			continue;

@@ -220,7 +220,7 @@ static void block(struct libvirt *v, xmlNode *n)
 			break;
 		}
 		if (i == ARRAY_LEN(entries)) {
-			import_left_out(v->m, "<sysinfo> %s %s: QEMU has no word for it",
+			import_left_out(v->m, "<sysinfo> %s %s: QEMU has no such field",
 					(const char *)n->name, name);
 			continue;
 		}
@@ -288,8 +288,8 @@ void libvirt_smbios(struct libvirt *v, xmlNode *domain)
 	kernel(v);
 	acpi_tables(v);
 	if (libvirt_attr_is(mode, "mode", "host"))
-		import_changed(v->m, "SMBIOS of the host: each node would show another machine; "
-				     "give the guest what 'dmidecode -t system' prints in it, by "
+		import_changed(v->m, "SMBIOS of the host: it would differ between the nodes; give "
+				     "the guest what 'dmidecode -t system' prints in it, by "
 				     "qemu_arg = -smbios type=1,...");
 	for (; n != NULL; n = libvirt_next(n, "sysinfo")) {
 		if (libvirt_attr_is(n, "type", "fwcfg"))

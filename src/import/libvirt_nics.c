@@ -11,8 +11,8 @@ static void set_bridge(struct libvirt *v, struct import_nic *n, const char *card
 	if (ifname_ok(name))
 		snprintf(n->bridge, sizeof(n->bridge), "%.15s", name);
 	else
-		import_left_out(v->m, "bridge '%s' of %s: no network interface is called so; write "
-				"bridge= behind its nic", name, card);
+		import_left_out(v->m, "bridge '%s' of %s: the name is invalid; add bridge= to its "
+				"nic line", name, card);
 }
 
 /* A domain that runs tells the bridge too. */
@@ -28,15 +28,15 @@ static void network(struct libvirt *v, xmlNode *source, struct import_nic *n, co
 		strcpy(bridge, "virbr0"); /* of libvirt's own default.xml */
 	if (bridge[0] == '\0') {
 		import_changed(v->m, "%s is in libvirt's network '%s', whose bridge is not in the "
-			       "XML: 'virsh net-info %s' prints it; write bridge= behind its nic",
+			       "XML: 'virsh net-info %s' prints it; add bridge= to its nic line",
 			       card, net, net);
 		return;
 	}
 	set_bridge(v, n, card, bridge);
 	if (strncmp(bridge, "virbr", 5) == 0)
-		import_changed(v->m, "%s is in %s, a network of this host alone, where connections "
-			       "end at a takeover: write the bridge of a network that both hosts "
-			       "are in", card, bridge);
+		import_changed(v->m, "%s is in %s, a host-local network, whose connections break "
+			       "at a failover: write the bridge of a network that both hosts are "
+			       "in", card, bridge);
 }
 
 static void attach(struct libvirt *v, xmlNode *i, struct import_nic *n, const char *card)
@@ -52,15 +52,15 @@ static void attach(struct libvirt *v, xmlNode *i, struct import_nic *n, const ch
 	else if (strcmp(type, "network") == 0)
 		network(v, source, n, card);
 	else if (strcmp(type, "hostdev") == 0)
-		import_refuse(v->m, "%s is a device of the host, which no other host can go on "
-				    "with: make it <interface type='bridge'>", card);
+		import_refuse(v->m, "%s is a device of the host, which cannot fail over: make it "
+				    "<interface type='bridge'>", card);
 	else if (strcmp(type, "direct") == 0)
 		import_changed(v->m, "%s is on %s of the host by macvtap: make a bridge with that "
-			       "interface on both hosts, and write bridge= behind its nic", card,
+			       "interface on both hosts, and add bridge= to its nic line", card,
 			       libvirt_attr(source, "dev", name, sizeof(name)));
 	else
-		import_changed(v->m, "%s is of type '%s', which has no bridge: it reaches nobody "
-			       "until bridge= stands behind its nic", card, type);
+		import_changed(v->m, "%s is of type '%s', which has no bridge: it is disconnected "
+			       "until you add bridge= to its nic line", card, type);
 }
 
 /* libvirt's own choice without a model: qemuDomainDefaultNetModel(). */
@@ -98,8 +98,8 @@ static void vlan(struct libvirt *v, xmlNode *i, struct import_nic *n, const char
 		return;
 	if ((libvirt_next(tag, "tag") != NULL || libvirt_attr_is(all, "trunk", "yes")) &&
 	    libvirt_reported(all))
-		import_left_out(v->m, "the VLANs of %s: a card of remusd's is in one; give the "
-				      "guest a card for each, with vlan=N", card);
+		import_left_out(v->m, "the VLANs of %s: a NIC can be in only one; give the guest a "
+				      "NIC for each, with vlan=N", card);
 	else if (n->bridge[0] != '\0' && libvirt_number(tag, "id", 0) < 4095)
 		n->vlan = libvirt_number(tag, "id", 0);
 	else if (libvirt_reported(all))
@@ -118,7 +118,7 @@ static void tap(struct libvirt *v, xmlNode *i, const char *card)
 		if (strncmp(name, made[k], strlen(made[k])) == 0)
 			return;
 	if (name[0] != '\0')
-		import_changed(v->m, "%s is called %s on the host: it has the name behind nic = "
+		import_changed(v->m, "%s is called %s on the host: it has the name in its nic line "
 				     "now; correct firewalls that name it", card, name);
 }
 
@@ -127,14 +127,14 @@ static void others(struct libvirt *v, xmlNode *i, const char *card)
 	static const struct {
 		const char *element, *why;
 	} left[] = {
-		{ "bandwidth", "tc(8) on the host's interface limits a card" },
-		{ "filterref", "libvirt's filters are not there: write rules for the bridge, for "
+		{ "bandwidth", "tc(8) on the host's interface limits a NIC" },
+		{ "filterref", "libvirt's filters no longer apply: write rules for the bridge, for "
 			       "example by nft(8), on both nodes" },
 		{ "mtu", "set it in the guest, and at the bridge" },
-		{ "boot", "a card has no boot ROM: the guest boots from its disks" },
+		{ "boot", "a NIC has no boot ROM: the guest boots from its disks" },
 		{ "ip", "the hosts' own configuration gives addresses" },
-		{ "acpi", "it numbered the card for the guest's firmware: its name in the guest "
-			  "may change from eno... to ens... or enp..." },
+		{ "acpi", "it numbered the NIC for the guest's firmware: its name in the guest may "
+			  "change from eno... to ens... or enp..." },
 	};
 	static const char *const tunings[] = { "driver", "tune", "coalesce" };
 
@@ -157,13 +157,14 @@ void libvirt_nic(struct libvirt *v, xmlNode *i)
 	if (n == NULL)
 		return;
 	libvirt_attr(libvirt_child(i, "mac"), "address", mac, sizeof(mac));
-	snprintf(card, sizeof(card), "network card %u", v->m->nics);
+	snprintf(card, sizeof(card), "NIC %u", v->m->nics);
 	if (mac[0] == '\0')
-		import_changed(v->m, "%s has no <mac>: it gets an address that follows from the "
-			       "machine's name", card);
+		import_changed(v->m,
+			       "%s has no <mac>: it gets an address derived from the VM's name",
+			       card);
 	else if (parse_mac(mac, n->mac) < 0)
-		import_changed(v->m, "%s has the address '%s', which is no card's: it gets one of "
-				     "its own", card, mac);
+		import_changed(v->m, "%s has the address '%s', which is invalid: it gets a "
+				     "generated one", card, mac);
 	attach(v, i, n, card);
 	model(v, i, n, card);
 	vlan(v, i, n, card);

@@ -78,8 +78,8 @@ static void usb(struct libvirt *v, xmlNode *n)
 		return;
 	}
 	if (strstr(model, "xhci") != NULL && strcmp(model, "qemu-xhci") != 0)
-		import_changed(v->m, "USB controller %s: it is qemu-xhci now, which each "
-				     "system has a driver for", model);
+		import_changed(v->m, "USB controller %s: it is qemu-xhci now, which needs no extra "
+				     "driver", model);
 	if (strcmp(model, "ehci") == 0 || strstr(model, "ohci") != NULL)
 		import_changed(v->m, "USB controller %s: it is the chipset's now", model);
 	v->usb = (struct usb_bus){
@@ -133,7 +133,8 @@ void libvirt_controllers(struct libvirt *v)
 		while (i < ARRAY_LEN(controllers) && strcmp(controllers[i].type, type) != 0)
 			i++;
 		if (i == ARRAY_LEN(controllers) && libvirt_reported(n))
-			import_left_out(v->m, "a controller of type '%s': remusd has no such",
+			import_left_out(v->m,
+					"a controller of type '%s': remusd does not support it",
 					      type);
 		else if (controllers[i].take != NULL)
 			controllers[i].take(v, n);
@@ -172,8 +173,8 @@ void libvirt_place(struct libvirt *v, xmlNode *n, struct vm_place *at)
 	if (!own_place(v, n, at))
 		return;
 	if (!reachable(v, at->bus)) {
-		import_changed(v->m, "the place of <%s> on bus %u: it is another one now, because "
-			       "remusd cannot make that bus; a guest may give a network card "
+		import_changed(v->m, "the PCI address of <%s> on bus %u: it is another one now, "
+			       "because remusd cannot make that bus; a guest may give a NIC "
 			       "another name", (const char *)n->name, at->bus);
 		at->given = false;
 		return;
@@ -278,7 +279,7 @@ void libvirt_buses(struct libvirt *v)
 	}
 	import_args_first(v->m, args);
 	if (rest > 0)
-		import_left_out(v->m, "PCI ports without a device, behind the last one in use "
-				      "(%u): spare_ports has ports for new devices",
+		import_left_out(v->m, "PCI ports without a device, after the last one in use (%u): "
+				      "spare_ports has ports for new devices",
 				      rest);
 }

@@ -28,7 +28,7 @@ static void emulator(struct libvirt *v, xmlNode *tpm, xmlNode *backend)
 	char path[PATH_MAX + 32];
 
 	if (libvirt_reported(libvirt_child(backend, "encryption")))
-		import_tpm_empty(v->m, "they are encrypted with a secret of libvirt's");
+		import_tpm_empty(v->m, "they are encrypted with a libvirt secret");
 	else if (!find_state(v, backend, path, sizeof(path)))
 		import_tpm_empty(v->m, "the XML has no <uuid> to find them by (virsh dumpxml has)");
 	else

@@ -198,8 +198,8 @@ static void report(struct libvirt *v, const xmlNode *n, const xmlAttr *a)
 		import_tuning(v->m, "%s", text);
 	else
 		import_left_out(v->m,
-				"%s: remusd has nothing like it, or it is there twice; look "
-				"in libvirt's manual whether the guest needs it",
+				"%s: remusd has no equivalent, or it is there twice; look in "
+				"libvirt's manual whether the guest needs it",
 				text);
 }
 

@@ -223,8 +223,8 @@ struct import_disk *import_disk(struct import_machine *m)
 		remove_empty_drive(m);
 	d = &m->disk[m->disks];
 	if (m->disks == VM_DISKS_MAX) {
-		import_refuse(m, "it has more than %d disks, which is the most for remusd: join "
-			      "some of them, or take CD-ROMs out", VM_DISKS_MAX);
+		import_refuse(m, "it has more than %d disks, which is remusd's limit: merge some, "
+			      "or remove CD drives", VM_DISKS_MAX);
 		return NULL;
 	}
 	m->disks++;
@@ -237,8 +237,8 @@ struct import_nic *import_nic(struct import_machine *m)
 	struct import_nic *n = &m->nic[m->nics];
 
 	if (m->nics == VM_NICS_MAX) {
-		import_refuse(m, "it has more than %d network cards, which is the most for "
-			      "remusd: take some of them out", VM_NICS_MAX);
+		import_refuse(m, "it has more than %d NICs, which is remusd's limit: remove some",
+			      VM_NICS_MAX);
 		return NULL;
 	}
 	m->nics++;

@@ -43,15 +43,14 @@ static void check_paths(struct import_machine *m)
 		if (d->path == NULL || import_is_empty_drive(d))
 			continue; /* NULL: out of memory */
 		if (d->path[0] != '/')
-			import_refuse(m, "disk '%s': a definition has whole paths, from / on: "
-					 "write this one so", d->path);
+			import_refuse(m, "disk '%s': the path must be absolute", d->path);
 		else if (!import_quote(d->path, false, word, sizeof(word)))
-			import_refuse(m, "disk '%s': a definition cannot have this path: rename "
+			import_refuse(m, "disk '%s': a configuration cannot hold this path: rename "
 					 "the file", d->path);
 		for (unsigned int k = 0; k < i; k++)
 			if (m->disk[k].path != NULL && strcmp(m->disk[k].path, d->path) == 0 &&
 			    !(d->readonly && m->disk[k].readonly))
-				import_refuse(m, "disk '%s' is there twice: take one of them out",
+				import_refuse(m, "disk '%s' is there twice: remove one",
 					      d->path);
 	}
 }
@@ -81,8 +80,8 @@ static void spread(struct import_machine *m, enum vm_disk_bus bus, unsigned int 
 
 		if (d->bus != bus || ++n <= max)
 			continue;
-		import_changed(m, "disk %s: a machine has %u ports of its kind, so it is on "
-			       "virtio-scsi now, whose driver the guest needs", d->path, max);
+		import_changed(m, "disk %s: its bus has only %u ports, so it is on virtio-scsi "
+			       "now, whose driver the guest needs", d->path, max);
 		d->bus = VM_DISK_SCSI;
 		d->unit = -1;
 	}
@@ -100,7 +99,7 @@ static void number(struct import_machine *m, enum vm_disk_bus bus, int max)
 			continue;
 		if (d->unit >= max || taken[d->unit]) {
 			import_changed(m, "disk %s: it has another port, because its own is taken, "
-				       "or is none of a machine's %d", d->path, max);
+				       "or is beyond the bus's %d", d->path, max);
 			d->unit = -1;
 		} else {
 			taken[d->unit] = true;
@@ -155,8 +154,8 @@ static void check_macs(struct import_machine *m)
 		for (unsigned int k = 0; k < i && n->mac[0] != '\0'; k++) {
 			if (strcmp(m->nic[k].mac, n->mac) != 0)
 				continue;
-			import_changed(m, "network card %u: another one has its address %s too, so "
-				       "it gets one of its own", i + 1, n->mac);
+			import_changed(m, "NIC %u: another one has its address %s too, so it gets "
+				       "one of its own", i + 1, n->mac);
 			n->mac[0] = '\0';
 		}
 	}
@@ -242,8 +241,8 @@ static void join_tunings(struct import_machine *m)
 		at += (size_t)snprintf(text + at, sizeof(text) - at, "%s%s", i == 0 ? "" : ", ",
 				       m->tunings.line[i]);
 	if (at > 0)
-		import_left_out(m, "%s: by these the old host served the guest, which does not "
-				"see them; remusd does without", text);
+		import_left_out(m, "%s: these are settings of the old host, which the guest does "
+				"not see", text);
 }
 
 int import_finish(struct import_machine *m)

@@ -39,8 +39,8 @@ bool import_name(struct import_machine *m, const char *name)
 		n--;
 	m->name[n] = '\0';
 	if (n > 0 && strcmp(name, m->name) != 0)
-		import_changed(m, "name '%s': it is %s now, because a definition's name has "
-			       "ASCII letters, digits and '-_.' alone (--name gives another)",
+		import_changed(m, "name '%s': it is %s now, because a VM's name has only ASCII "
+			       "letters, digits and '-_.' (--name gives another)",
 			       name, m->name);
 	return n > 0;
 }
@@ -69,7 +69,7 @@ void import_machine_type(struct import_machine *m, const char *type)
 	}
 	if (now != type && strcmp(now, "pc") == 0 && strncmp(type, "pc", 2) != 0 &&
 	    strncmp(type, "rhel", 4) != 0) {
-		import_refuse(m, "machine %s: remusd runs the types pc and q35 alone", type);
+		import_refuse(m, "machine %s: remusd runs only the machine types pc and q35", type);
 		return;
 	}
 	snprintf(m->machine, sizeof(m->machine), "%s", now);
@@ -90,12 +90,11 @@ void import_memory(struct import_machine *m, uint64_t bytes)
 	char was[24], now[24];
 
 	if (bytes == 0) {
-		import_refuse(m, "it says nothing of its memory, or that it is 0: correct that "
-			      "first");
+		import_refuse(m, "its memory size is missing or 0: correct that first");
 		return;
 	}
 	if (bytes > MEMORY_MAX) {
-		import_refuse(m, "it has more memory than 1T, which is the most for remusd");
+		import_refuse(m, "it has more memory than 1T, which is remusd's limit");
 		return;
 	}
 	m->memory_bytes = (bytes + MEMORY_STEP - 1) / MEMORY_STEP * MEMORY_STEP;
@@ -110,15 +109,15 @@ void import_cpus(struct import_machine *m, unsigned int cpus, unsigned int socke
 	uint64_t in_socket = (uint64_t)cores * threads;
 
 	if (cpus > CPUS_MAX)
-		import_changed(m, "%u processors: it has %d now, the most for remusd", cpus,
+		import_changed(m, "%u vCPUs: it has %d now, remusd's limit", cpus,
 			       CPUS_MAX);
 	m->cpus = cpus > CPUS_MAX ? CPUS_MAX : cpus == 0 ? 1 : cpus;
 	m->sockets = m->cores = m->threads = 0;
 	if (sockets == 0 || in_socket == 0 || (m->cpus == 1 && sockets * in_socket == 1))
 		return;
 	if (m->cpus % in_socket != 0) {
-		import_changed(m, "%u sockets of %u cores of %u threads are not %u processors: "
-			       "QEMU arranges them", sockets, cores, threads, m->cpus);
+		import_changed(m, "%u sockets of %u cores of %u threads are not %u vCPUs: QEMU "
+			       "arranges them", sockets, cores, threads, m->cpus);
 		return;
 	}
 	m->sockets = (unsigned int)(m->cpus / in_socket);
@@ -152,8 +151,8 @@ static void convert(struct import_machine *m, struct import_disk *d, const char 
 		m->failed = -ENOMEM;
 		return;
 	}
-	import_changed(m, "%s is a %s image, which remusd does not read: make another one before "
-		       "the first start: qemu-img convert -O %s %s %s", what, from, to,
+	import_changed(m, "%s is a %s image, which remusd does not read: convert it before the "
+		       "first start: qemu-img convert -O %s %s %s", what, from, to,
 		       shell_word(d->path, a), shell_word(copy, b));
 	free(d->path);
 	d->path = copy;
@@ -183,16 +182,16 @@ void import_serial(struct import_machine *m, struct import_disk *d, const char *
 
 	for (const char *c = serial; *c != '\0' && c < serial + VM_SERIAL_MAX; c++) {
 		if (!isalnum((unsigned char)*c) && strchr("-_.", *c) == NULL) {
-			import_left_out(m, "serial number '%s' of %s: it may have ASCII letters, "
-					"digits and '-_.' alone; look for its name below "
+			import_left_out(m, "serial number '%s' of %s: only ASCII letters, digits "
+					"and '-_.' are allowed; look for its name below "
 					"/dev/disk/by-id in the guest's fstab", serial, what);
 			return;
 		}
 	}
 	snprintf(d->serial, sizeof(d->serial), "%s", serial);
 	if (n > VM_SERIAL_MAX && d->bus == VM_DISK_SCSI)
-		import_changed(m, "serial number '%s' of %s: it is cut to %d letters; look for its "
-			       "name below /dev/disk/by-id in the guest's fstab", serial, what,
+		import_changed(m, "serial number '%s' of %s: it is cut to %d characters; look for "
+			       "its name below /dev/disk/by-id in the guest's fstab", serial, what,
 			       VM_SERIAL_MAX);
 }
 
@@ -230,7 +229,7 @@ void import_uefi_empty(struct import_machine *m, const char *why)
 	}
 	import_changed(m, "UEFI's variables: %s, so they begin empty: cp "
 			  "/usr/share/OVMF/OVMF_VARS_4M%s.fd %s on both nodes; an installed Linux "
-			  "may need 'grub-install --removable' before", why,
+			  "may need 'grub-install --removable' first", why,
 		       m->secure_boot_keys ? ".ms" : "", d->path);
 }
 

@@ -42,7 +42,8 @@ static void value(FILE *f, const char *name, const char *text)
 		key(f, name);
 		fprintf(f, "%s\n", word);
 	} else {
-		fprintf(f, "# not carried over: %s: a definition cannot have this text: %s\n", name,
+		fprintf(f, "# not carried over: %s: a configuration cannot hold this text: %s\n",
+			name,
 			text_clean(text, clean, sizeof(clean)));
 	}
 }
@@ -191,7 +192,7 @@ static void put_args(FILE *f, const struct import_machine *m)
 		if (cpu != NULL && import_names_cpu(a))
 			continue;
 		if (a->value != NULL && !import_quote(a->value, false, word, sizeof(word)))
-			fprintf(f, "# not carried over: %s: a definition cannot have this text: "
+			fprintf(f, "# not carried over: %s: a configuration cannot hold this text: "
 				"%s\n", a->option, text_clean(a->value, clean, sizeof(clean)));
 		else
 			fprintf(f, "qemu_arg = %s%s%s\n", a->option, a->value == NULL ? "" : " ",
@@ -250,7 +251,7 @@ void import_write(const struct import_machine *m, const struct import_node *node
 {
 	char text[1024], size[24];
 
-	fprintf(f, "# /etc/remus/%s.conf, made of %s by remusctl import: remus-import(7)\n",
+	fprintf(f, "# /etc/remus/%s.conf, made from %s by remusctl import: remus-import(7)\n",
 		m->name, text_clean(from, text, sizeof(text)));
 	comments(f, &m->about);
 	comments(f, &m->notes);

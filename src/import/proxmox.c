@@ -99,8 +99,7 @@ static void section(struct pve *p, const char *line)
 		import_left_out(p->m, "changes that wait for the guest's next start (%s): shut it "
 				      "down first, and import then", line);
 	else if (strncmp(line, "[special:", 9) != 0)
-		import_left_out(p->m, "snapshot %s: the disk that is copied has its present state "
-				"alone", line);
+		import_left_out(p->m, "snapshot %s: only the current state is imported", line);
 }
 
 /* In a section only a second VM is of interest: a snapshot has one name. */
@@ -118,7 +117,7 @@ static int take_line(struct pve *p, char *line, char *err, size_t err_bytes)
 
 	if (line[0] != '#' && !split(line, &key, &value)) {
 		if (!pve_is_decoration(line))
-			import_left_out(p->m, "the line '%s': it is no 'key: value'", line);
+			import_left_out(p->m, "the line '%s': it is not 'key: value'", line);
 		return 0;
 	}
 	if (line[0] != '#' && strcmp(key, "description") != 0)
@@ -162,8 +161,8 @@ static int take_lines(struct pve *p, char *text, char *err, size_t err_bytes)
 		}
 	}
 	if (rc == 0 && p->several)
-		return set_err(err, err_bytes, -EINVAL, "there are several machines in it, or keys "
-			       "with two values: save each in a file of its own (qm config ID)");
+		return set_err(err, err_bytes, -EINVAL, "there are several VMs in it, or keys with "
+			       "two values: save each in a file of its own (qm config ID)");
 	if (rc == 0 && p->n == 0)
 		return set_err(err, err_bytes, -EINVAL, "it has no key before its first [section]: "
 			       "save all that 'qm config ID' prints, and nothing else");
@@ -256,19 +255,19 @@ static const struct {
 	{ "autostart", LEFT, "Pacemaker restarts a VM that has failed" },
 	{ "vmstate", LEFT, "the guest is hibernated, and would boot as after a power cut: resume "
 			   "it and shut it down first" },
-	{ "onboot", LEFT, "Pacemaker, or 'systemctl enable remusd@NAME', starts a machine" },
-	{ "startup", LEFT, "Pacemaker's constraints give an order of start" },
-	{ "hookscript", LEFT, "on_change = starts a program when the machine's state changes" },
+	{ "onboot", LEFT, "Pacemaker, or 'systemctl enable remusd@NAME', starts a VM" },
+	{ "startup", LEFT, "Pacemaker's constraints set the start order" },
+	{ "hookscript", LEFT, "on_change = starts a program when the VM's state changes" },
 	{ "tpmstate0", READ, NULL },
-	{ "audio0", LEFT, "sound would leave the guest around the checkpoints" },
+	{ "audio0", LEFT, "its output would bypass the gate" },
 	{ "keyboard", LEFT, "choose the keyboard in the guest" },
 	{ "spice_enhancements", LEFT, "there is no SPICE" },
-	{ "ivshmem", LEFT, "what comes in by memory shared with the host is in no checkpoint" },
-	{ "virtiofs*", LEFT, "what is read from a folder of the host is in no checkpoint; share it "
-			     "by NFS, and correct the guest's fstab" },
-	{ "parallel*", LEFT, "print by the network" },
+	{ "ivshmem", LEFT, "memory shared with the host is not replicated" },
+	{ "virtiofs*", LEFT, "a shared folder is not replicated; share it by NFS, and correct the "
+			     "guest's fstab" },
+	{ "parallel*", LEFT, "print over the network" },
 	{ "unused*", LEFT, "the guest does not have this disk" },
-	{ "acpi", LEFT_IF_0, "the guest has ACPI, by which remusd asks it to power itself down" },
+	{ "acpi", LEFT_IF_0, "the guest has ACPI, which remusd needs for a clean shutdown" },
 	{ "amd-sev", LEFT, "remusd has to read the guest's memory, so it cannot be encrypted" },
 	{ "intel-tdx", LEFT, "remusd has to read the guest's memory, so it cannot be encrypted" },
 	{ "ci@(custom|password|type|upgrade|user)", LEFT,
@@ -277,8 +276,8 @@ static const struct {
 	{ "searchdomain", LEFT, "the guest has had its settings from cloud-init" },
 	{ "sshkeys", LEFT, "the guest has had its settings from cloud-init" },
 	{ "ipconfig*", LEFT, "the guest has had its settings from cloud-init" },
-	{ "hostpci*", REFUSED, "is a PCI device of the host, which no other host can go on with: "
-			       "take it out in the guest, and remove this line" },
+	{ "hostpci*", REFUSED, "is a PCI device of the host, which cannot fail over: stop using it "
+			       "in the guest, and remove this line" },
 };
 
 static bool fits(const char *pattern, const char *key)
@@ -380,8 +379,8 @@ static void memory(struct pve *p)
 	else
 		import_memory(p->m, mib << 20);
 	if (strcmp(pve_get(p, "balloon", "1"), "0") != 0)
-		import_left_out(p->m, "the balloon: a guest's memory is fixed while checkpoints are "
-				"made, so it has all of it");
+		import_left_out(p->m, "the balloon: a guest's memory is fixed under replication, "
+				"so it has all of it");
 }
 
 /* Windows without a version runs as 5.1, or as the QEMU that created it if that was 9.1 or newer:
@@ -425,11 +424,11 @@ static void check_kind(struct pve *p)
 	const char *arch = pve_get(p, "arch", "x86_64");
 
 	if (strcmp(arch, "x86_64") != 0)
-		import_refuse(p->m, "it is for %s, and remusd runs machines of x86_64 alone: "
-				    "install the guest's system anew for that", arch);
+		import_refuse(p->m, "it is for %s, and remusd runs only x86_64 VMs: reinstall the "
+				    "guest for x86_64", arch);
 	if (strcmp(pve_get(p, "template", "0"), "1") == 0)
-		import_refuse(p->m, "it is a template, whose disks other machines read: clone it, "
-				    "and import the clone (qm clone ID NEW --full)");
+		import_refuse(p->m, "it is a template, whose disks other VMs read: clone it, and "
+				    "import the clone (qm clone ID NEW --full)");
 	if (fnmatch("@(seabios|ovmf)", pve_get(p, "bios", "ovmf"), FNM_EXTMATCH) != 0)
 		import_refuse(p->m, "bios: %s: write seabios or ovmf", pve_get(p, "bios", ""));
 	if (strcmp(pve_get(p, "bios", ""), "ovmf") != 0 && pve_get(p, "efidisk0", NULL) != NULL)
@@ -463,8 +462,8 @@ int import_proxmox(struct import_machine *m, char *text, char *err, size_t err_b
 	if (rc < 0)
 		return rc;
 	if (pve_get(&p, "rootfs", NULL) != NULL)
-		return set_err(err, err_bytes, -EINVAL, "it is a container of Proxmox, not a "
-							"virtual machine: 'qm list' shows those");
+		return set_err(err, err_bytes, -EINVAL, "it is a Proxmox container, not a VM: 'qm "
+							"list' shows those");
 	for (size_t i = 0; i < p.n; i++)
 		decide(&p, p.line[i].key, p.line[i].value);
 	check_kind(&p);

@@ -158,8 +158,8 @@ static void cpu_model(struct pve *p)
 
 	pve_main_part(cpu, "cputype", type, sizeof(type));
 	if (strncmp(type, "custom-", 7) == 0) {
-		import_changed(p->m, "cpu %s: what it is stands in Proxmox' cpu-models.conf; it is "
-				     "the host's own processor now", type);
+		import_changed(p->m, "cpu %s: it is defined in Proxmox's cpu-models.conf; the "
+				     "guest has the host's CPU now", type);
 		strcpy(type, "host");
 	}
 	snprintf(words, sizeof(words), "%s", type[0] == '\0' ? "kvm64" : type);
@@ -187,7 +187,7 @@ void pve_processors(struct pve *p)
 
 	if (now > 0 && now < all)
 		import_changed(p->m, "vcpus: the guest has the %u that were plugged in, of up to "
-				     "%u, because none is plugged in while checkpoints are made",
+				     "%u, because remusd cannot hot-plug CPUs",
 				     now, all);
 	import_cpus(p->m, now > 0 && now < all ? now : all, sockets, cores, 1);
 	if (strcmp(pve_get(p, "bios", "seabios"), "ovmf") == 0)
@@ -226,8 +226,8 @@ static void model_and_mac(struct pve *p, const char *key, const char *value, str
 			memcpy(mac, text, sizeof(mac));
 		}
 	if (parse_mac(mac, n->mac) < 0)
-		import_changed(p->m, "%s has no address that a card may have: it gets one that "
-				     "follows from the machine's name", key);
+		import_changed(p->m, "%s has no valid MAC address: it gets one derived from the "
+				     "VM's name", key);
 	for (size_t i = 0; i < ARRAY_LEN(all); i++) {
 		if (strcmp(all[i].name, model) == 0) {
 			n->model = all[i].model;
@@ -242,10 +242,10 @@ static void model_and_mac(struct pve *p, const char *key, const char *value, str
 static void card(struct pve *p, const char *key, const char *value, unsigned int i)
 {
 	static const char *const left[][2] = {
-		{ "firewall", "Proxmox' firewall is not there: write rules for the bridge, for "
-			      "example by nft(8), on both nodes" },
-		{ "rate", "tc(8) on the host's interface limits a card" },
-		{ "trunks", "a card of remusd's is in one VLAN; give the guest a card for each" },
+		{ "firewall", "Proxmox's firewall no longer applies: write rules for the bridge, "
+			      "for example by nft(8), on both nodes" },
+		{ "rate", "tc(8) on the host's interface limits a NIC" },
+		{ "trunks", "a NIC can be in only one VLAN; give the guest a NIC for each" },
 		{ "mtu", "set it in the guest, and at the bridge" },
 	};
 	struct import_nic *n = import_nic(p->m);
@@ -258,8 +258,8 @@ static void card(struct pve *p, const char *key, const char *value, unsigned int
 	if (ifname_ok(text))
 		snprintf(n->bridge, sizeof(n->bridge), "%.15s", text);
 	else
-		import_changed(p->m, "%s has no bridge, but Proxmox' NAT: it reaches nobody until "
-			       "bridge= stands behind its nic", key);
+		import_changed(p->m, "%s has no bridge, but Proxmox's NAT: it is disconnected "
+			       "until you add bridge= to its nic line", key);
 	n->vlan = pve_option_number(p, key, "tag", 4094, 0);
 	if (n->vlan != 0 && n->bridge[0] == '\0')
 		import_left_out(p->m, "tag=%u of %s: write vlan= together with bridge=", n->vlan,
@@ -287,8 +287,8 @@ static void screen(struct pve *p)
 	p->m->screen = true;
 	p->m->screen_at = (struct vm_place){ .given = true, .slot = p->q35 ? 1 : 2 };
 	if (type[0] != '\0' && strcmp(type, "std") != 0)
-		import_changed(p->m, "vga %s: it is QEMU's standard VGA now, by VNC, which each "
-				     "system has a driver for", type);
+		import_changed(p->m, "vga %s: it is QEMU's standard VGA now, by VNC, which needs "
+				     "no extra driver", type);
 }
 
 static void serials(struct pve *p)
@@ -314,9 +314,9 @@ static void usb(struct pve *p, const char *key, const char *value)
 	if (strstr(value, "spice") != NULL)
 		import_left_out(p->m, "%s: USB by SPICE: there is no SPICE", key);
 	else
-		import_refuse(p->m, "%s (%s) is a USB device of the host, which no other host can "
-				    "go on with: reach it by the network (usbip, or a device "
-				    "server), and remove this line", key, value);
+		import_refuse(p->m, "%s (%s) is a USB device of the host, which cannot fail over: "
+				    "use it over the network (usbip, or a device server), and "
+				    "remove this line", key, value);
 }
 
 static void tablet(struct pve *p)
@@ -418,9 +418,8 @@ static void clock_words(struct pve *p)
 		import_arg(p->m, "-global", "%s.disable_s4=1", chip);
 	/* Older types have both by default: get_power_state_flags() in Machine.pm. */
 	if (pve_type_before(p, 9, 2, 1) && strstr(pve_get(p, "machine", ""), "enable-s") == NULL)
-		import_left_out(p->m, "suspend and hibernation (ACPI S3 and S4): a guest that "
-				"sleeps serves nobody; remove disable_s3 and disable_s4 to have "
-				"them");
+		import_left_out(p->m, "suspend and hibernation (ACPI S3 and S4): a sleeping guest "
+				"serves no clients; remove disable_s3 and disable_s4 to have them");
 	if (strcmp(pve_get(p, "startdate", "now"), "now") != 0)
 		import_changed(p->m, "startdate: the guest's clock begins with the host's time");
 }
@@ -459,7 +458,7 @@ static void smbios(struct pve *p)
 
 		in.size = (unsigned int)strlen(pve_part(value, parts[i], text, sizeof(text)));
 		if (in.size != 0 && i == 0 && !is_uuid(text))
-			import_left_out(p->m, "uuid=%s of smbios1: it is no UUID", text);
+			import_left_out(p->m, "uuid=%s of smbios1: it is not a UUID", text);
 		if (in.size == 0 || (i == 0 && !is_uuid(text)))
 			continue;
 		if (packed && i > 0 && gnutls_base64_decode2(&in, &out) == 0)
@@ -519,6 +518,6 @@ void pve_devices(struct pve *p)
 	if (is_uuid(genid))
 		import_arg(p->m, "-device", "vmgenid,guid=%s", genid);
 	else if (strcmp(genid, "0") != 0)
-		import_left_out(p->m, "vmgenid: %s: it is no UUID", genid);
+		import_left_out(p->m, "vmgenid: %s: it is not a UUID", genid);
 	owner_args(p);
 }

@@ -62,7 +62,7 @@ static void find_path(struct pve *p, const char *key, const char *volume, char p
 	}
 	snprintf(storage, sizeof(storage), "%.*s", (int)(colon - volume), volume);
 	if (!known_storage(storage, own_volume(p, key, colon + 1), path))
-		import_changed(p->m, "%s is on the storage '%s', whose place is not in this text: "
+		import_changed(p->m, "%s is on the storage '%s', whose path is not in this text: "
 				     "'pvesm path %s' prints it at the Proxmox host; correct the "
 				     "line of %s",
 			       key, storage, volume, path);
@@ -102,7 +102,7 @@ static void on_scsi(struct pve *p, struct import_disk *d, int n)
 	d->unit = n;
 	if (strncmp(type, "virtio-scsi", 11) != 0)
 		import_changed(p->m, "scsihw %s: it is virtio-scsi now; Windows needs its driver "
-				     "before (virtio-win), or write bus=sata", type);
+				     "installed first (virtio-win), or write bus=sata", type);
 	if (p->m->scsi_at.given && single)
 		import_changed(p->m, "scsihw virtio-scsi-single: the disks share one controller "
 				     "now, where each had one of its own");
@@ -191,7 +191,7 @@ static void network_boot(struct pve *p)
 
 	if (strstr(pve_part(boot, "order", text, sizeof(text)), "net") != NULL ||
 	    strchr(pve_main_part(boot, "legacy", text, sizeof(text)), 'n') != NULL)
-		import_left_out(p->m, "the boot from the network in 'boot: %s': the cards have no "
+		import_left_out(p->m, "the boot from the network in 'boot: %s': the NICs have no "
 				"boot ROM; the guest boots from its disks", boot);
 }
 
@@ -213,7 +213,7 @@ static void others(struct pve *p, const char *key, const char *value, struct imp
 		import_serial(p->m, d, key, text);
 	}
 	if (pve_option_on(p, key, "ssd", false))
-		import_left_out(p->m, "ssd of %s: the guest takes it for a rotating disk, and can "
+		import_left_out(p->m, "ssd of %s: the guest treats it as a rotating disk, and can "
 				"still trim it", key);
 	if (pve_part(value, "wwn", text, sizeof(text))[0] != '\0')
 		import_left_out(p->m, "wwn of %s: look for its name below /dev/disk/by-id in the "
@@ -228,8 +228,8 @@ static bool no_disk(struct pve *p, const char *key, const char *volume, bool cdr
 				      "image on both nodes", key);
 	else if (cdrom && strstr(volume, "cloudinit") != NULL)
 		import_left_out(p->m, "%s has the settings for cloud-init: create "
-				      "/etc/cloud/cloud-init.disabled in the guest before, or it "
-				      "may configure itself anew without them", key);
+				      "/etc/cloud/cloud-init.disabled in the guest first, or it "
+				      "may reconfigure itself without them", key);
 	else
 		return false;
 	return true;
@@ -315,8 +315,9 @@ static void uefi_disk(struct pve *p, const char *disk)
 	}
 	shell_word(path, from);
 	snprintf(path, sizeof(path), "/var/lib/remus/%s_VARS.fd", p->m->name);
-	import_changed(p->m, "efidisk0 is a volume, which is larger than the variables in it: take "
-			     "them out: dd if=%s of=%s bs=%d count=1", from, path, VARIABLES_BYTES);
+	import_changed(p->m, "efidisk0 is a volume, which is larger than the variables in it: "
+			     "extract them: dd if=%s of=%s bs=%d count=1",
+			     from, path, VARIABLES_BYTES);
 	import_uefi_variables(p->m, path, NULL);
 }
 
@@ -337,7 +338,7 @@ static void uefi(struct pve *p)
 	if (disk == NULL)
 		import_uefi_empty(p->m, "it has no efidisk0");
 	else if (strcmp(pve_part(disk, "efitype", text, sizeof(text)), "4m") != 0)
-		import_uefi_empty(p->m, "those in efidisk0 fit the older firmware of 2 MB alone");
+		import_uefi_empty(p->m, "those in efidisk0 fit only the older firmware of 2 MB");
 	else
 		uefi_disk(p, disk);
 }

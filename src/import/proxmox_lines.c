@@ -146,7 +146,7 @@ static int keep(struct pve *p, const char *key, const char *value, char *err, si
 		return set_err(err, err_bytes, -EINVAL, "it has more than %d keys", PVE_KEYS_MAX);
 	if (i < p->n && strcmp(p->line[i].value, value) != 0) {
 		p->several = p->several || ++p->repeats > 1 || among(identities, key);
-		import_left_out(p->m, "the earlier line of %s: the last one counts, as in Proxmox",
+		import_left_out(p->m, "the earlier line of %s: the last one applies, as in Proxmox",
 				key);
 	}
 	p->n += i == p->n;
@@ -176,8 +176,8 @@ int pve_add_line(struct pve *p, const char *key, char *value, char *err, size_t 
 	*second++ = colon[1] = '\0';
 	trim(value, " \t>"); /* nano marks a line that it cuts with '>' */
 	import_changed(p->m,
-		       "the line of %s has that of %s in it: they are read as two; compare "
-		       "them with 'qm config', for the first may be cut",
+		       "the line of %s has that of %s in it: they are read as two; compare them "
+		       "with 'qm config', because the first may be cut",
 		       key, second);
 	rc = keep(p, key, value, err, err_bytes);
 	return rc < 0 ? rc : keep(p, second, colon + 2, err, err_bytes);

@@ -59,8 +59,8 @@ static void judge(struct pve *p, const struct format *f, const char *key, const 
 		import_tuning(p->m, "%s of %s", name, f == formats ? "the disks" : key);
 	else if (named && !matches(f->read, name))
 		import_left_out(p->m,
-				"%.*s of %s: remusd has nothing like it; look in qm.conf(5) "
-				"of Proxmox whether the guest needs it",
+				"%.*s of %s: remusd has no equivalent; look in qm.conf(5) of "
+				"Proxmox whether the guest needs it",
 				(int)bytes, part, key);
 	else if (strlen(first) != bytes - (named ? name_bytes + 1 : 0) ||
 		 strncmp(part + bytes - strlen(first), first, strlen(first)) != 0)

@@ -39,9 +39,9 @@ int import_read(const char *path, char **text, size_t *bytes, char *err, size_t 
 				     strerror(errno));
 	}
 	if (rc == 0 && *bytes > IMPORT_BYTES_MAX)
-		rc = set_err(err, err_bytes, -EFBIG, "%s is larger than 10 MB, which no machine's "
-			     "definition is: name the file that 'virsh dumpxml' or 'qm config' "
-			     "prints", path);
+		rc = set_err(err, err_bytes, -EFBIG, "%s is larger than 10 MB, too large for a "
+			     "VM's configuration: name the file that 'virsh dumpxml' or 'qm "
+			     "config' prints", path);
 	if (f != stdin)
 		fclose(f);
 	if (rc == 0)
@@ -55,12 +55,12 @@ static const struct {
 	const char *begin, *what;
 } kinds[] = {
 	{ "QFI\xfb", "a qcow2 disk image" },
-	{ "KDMV", "a disk image of VMware" },
+	{ "KDMV", "a VMware disk image" },
 	{ "\x7f" "ELF", "a program" },
 	{ "PK\x03\x04", "a zip archive: unpack it first" },
-	{ "\x1f\x8b", "packed by gzip: unpack it first" },
+	{ "\x1f\x8b", "compressed with gzip: unpack it first" },
 	{ "{", "JSON" },
-	{ ".encoding", "a machine of VMware: make a domain of it by virt-v2v" },
+	{ ".encoding", "a VMware VM: convert it with virt-v2v" },
 };
 
 static const struct {
@@ -68,11 +68,10 @@ static const struct {
 } texts[] = {
 	{ "&lt;domain", "the source of a web page, whose '&lt;' stand for '<': copy the text as "
 			"the browser shows it" },
-	{ "key_file", "a definition of remusd's already: 'remusctl check FILE' looks at it" },
-	{ "virtualHW.version", "a machine of VMware: make a domain of it by virt-v2v" },
-	{ "builder", "perhaps a domain of Xen (xl.cfg), which is protected as it is: "
-		     "remus-xen(7)" },
-	{ "qemu-system", "perhaps a command line of QEMU: write a definition by remus.conf(5)" },
+	{ "key_file", "a remus-ha configuration already: 'remusctl check FILE' checks it" },
+	{ "virtualHW.version", "a VMware VM: convert it with virt-v2v" },
+	{ "builder", "perhaps a Xen domain (xl.cfg), which is protected as it is: remus-xen(7)" },
+	{ "qemu-system", "perhaps a QEMU command line: write a configuration as in remus.conf(5)" },
 };
 
 static int unknown(const char *text, size_t bytes, char *err, size_t err_bytes)
@@ -90,8 +89,8 @@ static int unknown(const char *text, size_t bytes, char *err, size_t err_bytes)
 		if (strstr(text, texts[i].has) != NULL)
 			return set_err(err, err_bytes, -EINVAL, "it is %s; %s", texts[i].what,
 								next);
-	return set_err(err, err_bytes, -EINVAL, "it is neither a domain of libvirt's nor a machine "
-		       "of Proxmox': %s", next);
+	return set_err(err, err_bytes, -EINVAL,
+		       "it is neither a libvirt domain nor a Proxmox VM: %s", next);
 }
 
 static bool is_xml(const char *text)

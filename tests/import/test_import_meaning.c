@@ -62,7 +62,7 @@ static void proxmox_lines_are_read_as_proxmox_does(void **state)
 
 static void pasted_text_is_read_or_refused(void **state)
 {
-	static const char several[] = "refused: there are several machines in it";
+	static const char several[] = "refused: there are several VMs in it";
 	static const struct example all[] = {
 		{ "[CODE]\n" VM "[/CODE]\n", "name     = web", "snapshot" },
 		{ "[code=text]" VM "memory: 64[/code]", "memory   = 64M", NULL },
@@ -128,9 +128,7 @@ static void xml_is_read_as_libvirt_does(void **state)
 		{ DOMAIN("<memory unit='GB'>2</memory>"), "memory   = 1908M", NULL },
 		{ DOMAIN("<memory unit='gigs'>2</memory>"), "refused: <memory> is '2'", NULL },
 		{ WITH("<memory>8192</memory>"),
-		  "<memory>: remusd has nothing like it, or it is "
-		  "there twice",
-		  "= 8M" },
+		  "<memory>: remusd has no equivalent, or it is there twice", "= 8M" },
 		{ DOMAIN("<cpu><numa><cell memory='1' unit='G'/>"
 			 "<cell memory='1048576'/></numa></cpu>"),
 		  "memory   = 2G", NULL },
