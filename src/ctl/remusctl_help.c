@@ -33,7 +33,7 @@ static void help_for_all(FILE *f)
 	fputs("usage: remusctl COMMAND [NAME] [options]\n\n", f);
 	for (size_t i = 0; i < n; i++)
 		fprintf(f, "  %-11s%s\n", c[i].name, c[i].help);
-	fputs("\nremusctl COMMAND --help shows its options and an example; all take\n\n", f);
+	fputs("\nremusctl COMMAND --help shows its options and an example; most take\n\n", f);
 	print_options(f, "");
 	fputs("\nExit status: 0 done; 1 refused or failed; 2 wrong usage or configuration;\n"
 	      "3 no remusd responds (the guest may still be running); 4 no reply in time (the\n"

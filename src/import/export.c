@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* export.c - the domain as a whole; see export.h. */
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <xxhash.h>
 
 #include "export_priv.h"
@@ -31,6 +33,36 @@ static void note_other_keys(struct exporter *x)
 		    config_lines_find(l, 0, l->entry[i].key) == i)
 			fprintf(f, " %s", l->entry[i].key);
 	fputc('\n', f);
+}
+
+/* remusd opens files as root.  libvirt gives them to QEMU's user, but not their directories. */
+static void note_unreachable(struct exporter *x, const char *path)
+{
+	char dir[PATH_MAX];
+	struct stat st;
+
+	for (const char *end = path; end != NULL && (end = strchr(end + 1, '/')) != NULL;) {
+		snprintf(dir, sizeof(dir), "%.*s", (int)(end - path), path);
+		if (stat(dir, &st) < 0 || (st.st_mode & S_IXOTH) != 0)
+			continue;
+		export_note(
+			x,
+			"libvirt's QEMU may be unable to enter %s: once the VM is removed, move "
+			"%s to /var/lib/libvirt/images, and correct the XML",
+			dir, path);
+		return;
+	}
+}
+
+static void note_files(struct exporter *x)
+{
+	const struct vm_config *c = x->cfg;
+
+	note_unreachable(x, c->kernel);
+	note_unreachable(x, c->initrd);
+	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++)
+		if (d->bus != VM_DISK_TPM)
+			note_unreachable(x, vm_disk_path(d, x->node));
 }
 
 /* The same at each export, because libvirt finds the TPM's state by it.  Version 8 of RFC 9562. */
@@ -136,6 +168,7 @@ static void domain(struct exporter *x, const char *firmware)
 	chipset(x);
 	export_devices(x);
 	note_other_keys(x);
+	note_files(x);
 	join_parts(x);
 }
 
@@ -170,7 +203,7 @@ int export_domain(struct exported *out, const struct vm_config *c, unsigned int 
 		  size_t err_bytes)
 {
 	struct exporter x = { .cfg = c, .node = node };
-	const char *firmware = NULL;
+	const char *firmware = c->firmware[0] == '/' ? c->firmware : NULL;
 
 	*out = (struct exported){ 0 };
 	if (strcmp(c->driver, "qemu") != 0)
@@ -179,7 +212,8 @@ int export_domain(struct exported *out, const struct vm_config *c, unsigned int 
 			"%s has driver = %s, and only QEMU VMs can be exported; a Xen domain "
 			"still has its xl.cfg",
 			c->path, c->driver);
-	if (vm_config_uefi(c) && (firmware = qemu_uefi_path(c, err, err_bytes)) == NULL)
+	if (vm_config_uefi(c) && firmware == NULL &&
+	    (firmware = qemu_uefi_path(c, err, err_bytes)) == NULL)
 		return -ENOENT;
 	x.kvm = c->accel == VM_ACCEL_KVM || (c->accel == VM_ACCEL_AUTO && qemu_kvm_usable());
 	if (!write_all(&x, firmware, out))

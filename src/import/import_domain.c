@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,6 +16,7 @@
 #include "util.h"
 
 #define VIRSH_MS 120000
+#define STATE_DIR "/var/lib/remus" /* an imported VM has the default */
 #define UUID_LEN 36
 #define ARGS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
@@ -190,7 +192,7 @@ static int check_name_is_free(const struct import_domain *d, const char *vm, cha
 	bool other = rc == 0 && strstr(saved, d->uuid) == NULL;
 
 	free(saved);
-	snprintf(ticket, sizeof(ticket), "/var/lib/remus/%s.ticket", vm);
+	snprintf(ticket, sizeof(ticket), STATE_DIR "/%s.ticket", vm);
 	if (other || access(ticket, F_OK) == 0)
 		return set_err(
 			err, err_bytes, -EEXIST,
@@ -204,8 +206,12 @@ static int copy_tpm(struct import_machine *m, char *err, size_t err_bytes)
 {
 	int rc = 0;
 
+	if (m->tpm_state == NULL)
+		return 0;
+	if (mkdir(STATE_DIR, 0700) < 0 && errno != EEXIST)
+		return set_err(err, err_bytes, -errno, STATE_DIR ": %s", strerror(errno));
 	for (const struct import_disk *k = m->disk; k < m->disk + m->disks; k++)
-		if (k->bus == VM_DISK_TPM && m->tpm_state != NULL)
+		if (k->bus == VM_DISK_TPM)
 			rc = tpm_copy_in(m->tpm_state, k->path, err, err_bytes);
 	if (rc > 0)
 		import_changed(m, "the TPM is blank: %s does not exist", m->tpm_state);

@@ -49,6 +49,7 @@ HARMLESS = {
     "check": [Form(1, "{vm}"), Form(5, "{vm} --print")],
     "doctor": [Form(1, "", r"\d+ fail")],
     "estimate": [Form(1, "{vm} --duration 1", "protected already", NOT_PRIMARY)],
+    "export": [Form(3, "{vm} --dry-run")],
     "import": [Form(3, "/dev/null", "it is empty")],
     "metrics": [Form(10, "")],
     "report": [Form(5, "{vm}")],

@@ -142,7 +142,7 @@ static const struct {
 	{ DOMAIN("<disk type='network'><source protocol='iscsi' name='iqn/1'/><target dev='vda'/>"
 		 "</disk>"), "disk vda is reached by iscsi (iqn/1)" },
 	{ DOMAIN("<disk type='file'><source file='a.img'/><target dev='vda'/></disk>"),
-	  "disk 'a.img': a definition has whole paths, from / on" },
+	  "disk 'a.img': the path must be absolute" },
 	{ "<domain type='kvm'><os><type arch='aarch64'>hvm</type></os></domain>",
 	  "it is for aarch64, and remusd runs machines of x86_64 alone" },
 	{ "<domain type='xen'/>", "it is a Xen domain, which is protected as it is" },

@@ -3,14 +3,15 @@
 # shellcheck disable=SC2034,SC2153 # set here for those who source it
 #
 # README, "PROTECT A MACHINE": its commands as they stand there, but for the addresses.
-# What a node of the lab does not have is pretended: virsh, and scp to beta.
+# libvirt is real; scp to beta is fake.
 
-IMAGES=/var/lib/libvirt/images
+# shellcheck source=tests/lib/libvirt.sh
+. "$TESTS_DIR/lib/libvirt.sh"
 
 # As virt-install makes them; its own kernel saves the installation.
 import_xml() {
 	cat <<-END
-	<domain type='kvm'>
+	<domain type='qemu'>
 	  <name>web</name>
 	  <uuid>6f0a3c1e-54a2-4b55-9d0f-2f1d6f0b7a11</uuid>
 	  <memory unit='KiB'>131072</memory>
@@ -28,7 +29,7 @@ import_xml() {
 	    <emulator>/usr/bin/qemu-system-x86_64</emulator>
 	    <disk type='file' device='disk'>
 	      <driver name='qemu' type='qcow2' discard='unmap'/>
-	      <source file='$IMAGES/web.qcow2'/>
+	      <source file='$LIBVIRT_IMAGES/web.qcow2'/>
 	      <target dev='vda' bus='virtio'/>
 	      <address type='pci' domain='0x0000' bus='0x04' slot='0x00' function='0x0'/>
 	    </disk>
@@ -60,14 +61,9 @@ import_xml() {
 	END
 }
 
-import_pretend() { # DIRECTORY
+import_fake_scp() { # DIRECTORY
 	local bin=$1
 	mkdir -p "$bin"
-	import_xml >"$bin/web.xml"
-	cat >"$bin/virsh" <<-END
-	#!/bin/bash -eu
-	[ "\$*" = "dumpxml web" ] && cat $bin/web.xml
-	END
 	cat >"$bin/scp" <<-END
 	#!/bin/bash -eu
 	[ "\$1" != -p ] || shift
@@ -82,16 +78,16 @@ import_pretend() { # DIRECTORY
 # A machine of libvirt's is protected by README's four commands, and outlives its host (fresh)
 case_import() {
 	local bin=$LAB_DIR/pretended n
-	local NODE_DIRS="$NODE_DIRS $IMAGES"
+	local NODE_DIRS="$NODE_DIRS /var/lib/libvirt"
 	VMS=(web)
 	VM_ADDR[web]=${VM_ADDR[vm1]}
 	for n in alpha beta; do
-		mkdir -p "$(host_dir "$n" disk$IMAGES)"
+		mkdir -p "$(host_dir "$n" "disk$LIBVIRT_IMAGES")"
 	done
 	guest_disk "$LAB_DIR/web.img"
-	qemu-img convert -O qcow2 "$LAB_DIR/web.img" "$(host_dir alpha disk$IMAGES)/web.qcow2"
-	import_pretend "$bin"
-	awk '/^PROTECT A MACHINE/ { on = 1 } /^HOW IT WORKS/ { on = 0 }
+	qemu-img convert -O qcow2 "$LAB_DIR/web.img" "$(host_dir alpha "disk$LIBVIRT_IMAGES")/web.qcow2"
+	import_fake_scp "$bin"
+	awk '/^[A-Z ]+$/ { on = /^PROTECT A / }
 		on && /^    / { print substr($0, 5) }' "$TESTS_DIR/../README" >"$bin/commands"
 	[ "$(grep -vc '^  ' "$bin/commands")" = 4 ] || die "not four commands in README"
 	while IFS= read -r n; do # the same words in both
@@ -100,8 +96,12 @@ case_import() {
 	done < <(sed 's/ *\\$//; s/^ *//' "$bin/commands")
 	sed -i 's/192\.0\.2\./10.77.1./g' "$bin/commands"
 
+	packages_need libvirt
 	cluster_start alpha beta
+	libvirt_start alpha
+	import_xml | virsh_on alpha define /dev/stdin
 	on alpha env "PATH=$bin:$PATH" bash -e "$bin/commands"
+	not virsh_on alpha start web
 	settled
 	P=$(where_promoted web-clone)
 	watch_start web

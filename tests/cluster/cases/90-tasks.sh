@@ -18,7 +18,7 @@
 #   runs_on NODE       waits until the guest runs there; call it after each move
 #   web_status NODE PATH   a value of `remusctl status --json`, by jq
 #   client_ends        judges the client now: before a task that shuts the guest down
-#   WALK_OVER=1        the task has removed the VM
+#   WALK_OVER=1        the task has removed the VM; one that brings it back clears this
 #
 # An optional before_NAME() runs before the VM is created.  It may add lines to the array
 # WEB_LINES (the configuration) and files to the directory $WEB_FILES (the guest's root).
@@ -101,12 +101,12 @@ web_create() { # TASK...
 
 walk_task() { # TASK
 	local TO_TYPE TYPED
-	if ! promoted web-clone alpha; then
+	if [ -z "$WALK_OVER" ] && ! promoted web-clone alpha; then
 		on alpha pcs resource move web-clone alpha --promoted
 		runs_on alpha
 		settled
 	fi
-	if [ -z "$WALK_HOSTS" ]; then
+	if [ -z "$WALK_OVER$WALK_HOSTS" ]; then
 		watch_start web
 		WALK_HOSTS=alpha
 	fi

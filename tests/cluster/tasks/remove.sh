@@ -3,7 +3,8 @@
 # shellcheck disable=SC2034 # for 90-tasks.sh
 
 task_remove() {
-	local node said left
+	local node said left disk
+	disk=$(quiet alpha grep -om 1 '/var/[^ ]*/web.img' /etc/remus/web.conf) # export moves it
 	on alpha pcs constraint location web-clone prefers beta=1
 	! said=$(quiet beta remusctl remove web 2>&1) && [[ $said == *'pcs resource disable web'* ]] ||
 		die "remove has not refused a running guest: $said"
@@ -12,8 +13,8 @@ task_remove() {
 	types_rest
 	WALK_OVER=1
 	for node in alpha beta; do
-		[[ $TYPED == *"Left on $node: /var/lib/remus/web.img (disk)"* ]] || die "no disk is listed"
-		quiet $node test -s /var/lib/remus/web.img || die "the disk on $node is gone"
+		[[ $TYPED == *"Left on $node: $disk (disk)"* ]] || die "no disk is listed"
+		quiet $node test -s "$disk" || die "the disk on $node is gone"
 		left=$(quiet $node find /etc/remus /run/remus /dev/shm /var/lib/remus/web.{ticket,disks,history}* \
 			\( -name '*web.*' -o -name key \) 2>/dev/null) || :
 		[ -z "$left" ] || die "left on $node: $left"
