@@ -55,7 +55,7 @@ static char *virsh(const char *const *args, char *err, size_t err_bytes)
 	run.text = run.err < 0 ? NULL : malloc(run.text_bytes);
 	status = run.text == NULL ? -errno : child_run(&run);
 	if (status != 0) {
-		explain(args[0], status, run.err, err, err_bytes);
+		(void)explain(args[0], status, run.err, err, err_bytes);
 		free(run.text);
 		run.text = NULL;
 	}

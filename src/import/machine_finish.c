@@ -205,7 +205,9 @@ static void fill_places(struct import_machine *m)
 			taken |= UINT32_C(1) << at->slot;
 	}
 	for (unsigned int i = 0; given && (at = place(m, i)) != NULL; i++) {
-		unsigned int slot = 3;
+		/* QEMU creates the agent's controller after the devices of qemu_arg, which take
+		 * the first free slots if they have no address. */
+		unsigned int slot = at == &m->guest_agent_at ? 0x18 : 3;
 
 		if (at->given || !wants_place(m, i))
 			continue;

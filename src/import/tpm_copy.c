@@ -91,9 +91,8 @@ static bool is_later(struct timespec a, struct timespec b)
 	return a.tv_sec != b.tv_sec ? a.tv_sec > b.tv_sec : a.tv_nsec > b.tv_nsec;
 }
 
-/* What libvirt has is usually the state from before the import.  It moves up one directory, since
- * libvirt manufactures a TPM only in an empty one.  libvirt sets the new file's owner at the boot
- * (qemuTPMEmulatorCreateStorage()). */
+/* What libvirt has is usually the state from before the import.  It moves up one directory.
+ * libvirt sets the new file's owner at the boot (src/qemu/qemu_tpm.c). */
 static int to_libvirt(const struct image *from, const struct image *to, char *err, size_t err_bytes)
 {
 	char previous[PATH_MAX];

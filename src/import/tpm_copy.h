@@ -9,7 +9,7 @@
 
 #include <stddef.h>
 
-/* Of the system daemon: DIR/UUID/tpm2/FILE (qemuTPMEmulatorStorageBuildPath() in qemu_tpm.c). */
+/* Of the system daemon: DIR/UUID/tpm2/FILE (libvirt's src/qemu/qemu_tpm.c). */
 #define LIBVIRT_TPM_DIR "/var/lib/libvirt/swtpm"
 #define LIBVIRT_TPM_FILE "tpm2-00.permall"
 

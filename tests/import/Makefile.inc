@@ -2,7 +2,7 @@
 # tests/import/Makefile.inc - machines of libvirt and Proxmox.
 
 IMPORT_TESTS = tests/import/test_import tests/import/test_import_meaning \
-	tests/import/test_import_nothing_lost
+	tests/import/test_import_nothing_lost tests/import/test_export
 IMPORT_SH = tests/import/test_import_command.sh tests/import/test_import_tpm.sh \
 	tests/unit/test_export_disks.sh
 if HAVE_CMOCKA
@@ -13,6 +13,8 @@ TESTS += $(IMPORT_SH)
 EXTRA_DIST += $(IMPORT_SH) tests/import/data tests/import/run_directory \
 	tests/import/round_trip.py tests/import/with_libvirt
 
+tests_import_test_export_SOURCES = tests/import/test_export.c src/ctl/remusctl_text.c
+tests_import_test_export_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
 tests_import_test_import_SOURCES = tests/import/test_import.c src/ctl/remusctl_text.c
 tests_import_test_import_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
 tests_import_test_import_meaning_SOURCES = tests/import/test_import_meaning.c \
