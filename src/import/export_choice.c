@@ -7,6 +7,14 @@
 #include "boot_choice.h"
 #include "util.h"
 
+/* After a shutdown both have the same ticket, and only the primary has the guest's last writes. */
+static bool ran_later(const struct export_node *peer, const struct export_node *self)
+{
+	int order = ticket_cmp(&peer->ticket, &self->ticket);
+
+	return order > 0 || (order == 0 && strcmp(self->ticket.holder, peer->name) == 0);
+}
+
 /* `peer` may be NULL. */
 static enum boot_choice against(const struct vm_config *c, const struct export_node *self,
 				const struct export_node *peer)
@@ -21,8 +29,7 @@ static enum boot_choice against(const struct vm_config *c, const struct export_n
 	f.peer = PEER_DISKS_HEARD;
 	f.there = peer->disks;
 	choice = boot_choose(&f);
-	return choice == BOOT_YES && ticket_cmp(&peer->ticket, &self->ticket) > 0 ? BOOT_THERE :
-										    choice;
+	return choice == BOOT_YES && ran_later(peer, self) ? BOOT_THERE : choice;
 }
 
 static int judge(const struct vm_config *c, enum boot_choice choice, const char *other, char *err,
