@@ -24,6 +24,7 @@ dist_man_MANS = \
 	man/remus-stream.1 \
 	man/remus-stream.5 \
 	man/remus-tasks.7 \
+	man/remus-troubleshooting.7 \
 	man/remus-tutorial.7 \
 	man/remus-upgrade.7 \
 	man/remus-witness-protocol.7 \

@@ -653,6 +653,7 @@ SOURCE_SH = \
 	tests/unit/test_docs.sh \
 	tests/unit/test_hacking.sh \
 	tests/unit/test_layers.sh \
+	tests/unit/test_troubleshooting.sh \
 	tests/unit/test_version_build.sh
 TESTS += $(UNIT_SH) $(SOURCE_SH)
 EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_disks.sh
