@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # This guest's kernel comes from QEMU; tests/e2e/case_secure_boot.sh has signed loaders and LUKS.
 
+# UEFI needs the compressed kernel.  OVMF 2022.11 crashes while it loads that into 256M.
 before_tpm() {
-	export VM_MEMORY=256M GUEST_KERNEL=$GUEST_VMLINUZ # UEFI needs the compressed kernel
+	export VM_MEMORY=384M GUEST_KERNEL=$GUEST_VMLINUZ
 }
 
 web_tpms_are() { [ "$(in_guest 'ls /sys/class/tpm | wc -l' 2>/dev/null)" = "$1" ]; }
@@ -13,7 +14,7 @@ task_tpm() {
 	on alpha cp /etc/remus/web.conf /run/web.bios
 	client_ends
 	types $((${#TO_TYPE[@]} - 2))
-	wait_for 300 "web with a TPM" web_tpms_are 1
+	wait_for 180 "web with a TPM" web_tpms_are 1
 	types
 	[[ $TYPED == *"Secure boot enabled"* ]] || die "Secure Boot is off"
 	types
