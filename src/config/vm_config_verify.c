@@ -2,6 +2,7 @@
 /* vm_config_verify.c - the keys `verify` and `verify_rate`. */
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "config_value.h"
 #include "util.h"
@@ -24,7 +25,7 @@ static int set_every(struct parse *p, const struct key *k, char *value)
 	uint64_t n;
 
 	p->c->verify_every_s = 0;
-	if (strcmp(value, "off") == 0)
+	if (strcasecmp(value, "off") == 0)
 		return 0;
 	snprintf(digits, sizeof(digits), "%.*s", (int)last, value);
 	for (size_t i = 0; i < ARRAY_LEN(units) && last < sizeof(digits); i++)
@@ -59,7 +60,7 @@ static int set_rate(struct parse *p, const struct key *k, char *value)
 	char hint[48];
 
 	*rate = 0;
-	if (strcmp(value, "unlimited") == 0 ||
+	if (strcasecmp(value, "unlimited") == 0 ||
 	    (parse_bytes(value, rate) == 0 && *rate >= RATE_MIN && *rate <= RATE_MAX))
 		return 0;
 	return config_bad(p, p->line,

@@ -58,7 +58,7 @@ static void verification(void **state)
 	assert_int_equal(c->verify_every_s, 7 * 86400);
 	assert_int_equal(c->verify_rate, 32 << 20);
 	vm_config_free(c);
-	c = accepted("verify = off\nverify_rate = unlimited");
+	c = accepted("verify = OFF\nverify_rate = Unlimited");
 	assert_int_equal(c->verify_every_s + c->verify_rate, 0);
 	vm_config_free(c);
 }
