@@ -98,6 +98,7 @@ include tests/import/Makefile.inc
 include tests/metrics/Makefile.inc
 include tests/libvirt/Makefile.inc
 include tests/ctl/Makefile.inc
+include tests/manual/Makefile.inc
 include tests/agents/Makefile.inc
 include tests/fence/Makefile.inc
 include tests/qdevice/Makefile.inc
