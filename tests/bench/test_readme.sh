@@ -72,7 +72,7 @@ made monitors 5 false
 changed=$(diff "$here/RESULTS" "$TMP/RESULTS" | grep -c '^[0-9]') || :
 [ "$changed" -le 3 ] || die "more than one table of RESULTS changed"
 
-quoted=$(sed -n '/^MEASURED$/,/^WHERE /s/^    \([a-z]\+\)  .*/\1/p' "$here/../../README")
+quoted=$(sed -n '/^MEASURED$/,/^THE MANUAL/s/^    \([a-z]\+\)  .*/\1/p' "$here/../../README")
 [ -n "$quoted" ] || die "README quotes no table under MEASURED"
 for name in $quoted; do
 	grep -qx "== $name" "$here/RESULTS" || die "README quotes '$name', which RESULTS lacks"
