@@ -32,7 +32,7 @@
 static const char usage[] =
 	"usage: " PROGRAM " [--no-statistics]\n"
 	"Shows the VMs that remus-ha runs on this node as libvirt domains: remus-libvirt(7).\n"
-	"  --no-statistics  mount nothing; libvirt does not get the guests' CPU and memory use\n";
+	"  --no-statistics  mount nothing; the domains then appear idle\n";
 
 /* `followers` maps the names of VMs to pids. */
 static void reap(json_t *followers)

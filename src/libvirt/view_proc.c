@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 /* As proc_pid_stat(5) numbers them. */
-enum { FIELD_PARENT = 4, FIELD_USER = 14, FIELD_SYSTEM = 15 };
+enum { FIELD_PARENT = 4, FIELD_USER = 14, FIELD_SYSTEM = 15, FIELD_RSS = 24 };
 
 FILE *view_proc_open(const char *fmt, ...)
 {
@@ -43,7 +43,7 @@ int view_proc_stat(pid_t pid, pid_t tid, struct view_proc_stat *out)
 {
 	FILE *f = tid == 0 ? view_proc_open("%d/stat", (int)pid) :
 			     view_proc_open("%d/task/%d/stat", (int)pid, (int)tid);
-	uint64_t field[FIELD_SYSTEM + 1], tick_us = 1000000 / (uint64_t)sysconf(_SC_CLK_TCK);
+	uint64_t field[FIELD_RSS + 1], tick_us = 1000000 / (uint64_t)sysconf(_SC_CLK_TCK);
 	char text[512], *name, *at;
 
 	if (f == NULL)
@@ -56,10 +56,11 @@ int view_proc_stat(pid_t pid, pid_t tid, struct view_proc_stat *out)
 		return -ESRCH;
 	snprintf(out->name, sizeof(out->name), "%.*s", (int)(at - name - 1), name + 1);
 	at += strlen(") S");
-	for (int i = FIELD_PARENT; i <= FIELD_SYSTEM; i++)
+	for (int i = FIELD_PARENT; i <= FIELD_RSS; i++)
 		field[i] = strtoull(at, &at, 10);
 	out->parent = (pid_t)field[FIELD_PARENT];
 	out->user_us = field[FIELD_USER] * tick_us;
 	out->system_us = field[FIELD_SYSTEM] * tick_us;
+	out->resident_bytes = field[FIELD_RSS] * (uint64_t)sysconf(_SC_PAGESIZE);
 	return 0;
 }

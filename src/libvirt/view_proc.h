@@ -11,7 +11,7 @@
 struct view_proc_stat {
 	char name[16];
 	pid_t parent;
-	uint64_t user_us, system_us;
+	uint64_t user_us, system_us, resident_bytes;
 };
 
 /* A file below /proc, for reading; NULL with errno. */

@@ -3,13 +3,16 @@
  * view_qmp.c - see view_qmp.h.
  *
  * The commands are those of qemuProcessLaunch(), qemuProcessRefreshState(), qemuProcessReconnect()
- * and the statistics, in libvirt's src/qemu, for a domain as view_xml.c writes it.
+ * and the statistics, in libvirt's src/qemu, for a domain as view_xml.c writes it.  They suffice
+ * for libvirt 9.0, 11.3 and 12.8.
  */
 #include "view_qmp.h"
 
 #include <stdio.h>
 
 #include "util.h"
+
+#define POLLING "guest-stats-polling-interval"
 
 static const struct {
 	const char *command, *result;
@@ -25,17 +28,20 @@ static const struct {
 	{ "query-fdsets", "[]", false },
 	{ "query-iothreads", "[]", false },
 	{ "query-jobs", "[]", false },
+	{ "query-machines", "[]", false },
 	{ "query-migrate", "{}", false },
 	{ "query-migrate-capabilities", "[]", false },
 	{ "query-migrate-parameters", "{}", false },
 	{ "query-named-block-nodes", "[]", false },
 	{ "query-stats", "[]", false },
 	{ "query-stats-schemas", "[]", false },
+	{ "query-target", "{\"arch\": \"x86_64\"}", false },
 	{ "query-dirty-rate",
 	  "{\"status\": \"unstarted\", \"start-time\": 0, \"calc-time\": 0, "
 	  "\"mode\": \"page-sampling\"}",
 	  false },
 	{ "qom-get", "[]", true }, /* the CPU's unavailable-features */
+	{ "balloon", "{}", true },
 	{ "set-action", "{}", true },
 	{ "set_password", "{}", true }, /* vnc_password in qemu.conf */
 	{ "expire_password", "{}", true },
@@ -77,6 +83,34 @@ static json_t *chardevs(const struct view_qmp *q)
 		return json_array();
 	return json_pack("[{s:s, s:s+, s:b}]", "label", "charserial0", "filename", "pty:", q->pty,
 			 "frontend-open", true);
+}
+
+/* virt-manager takes the memory use only from a balloon's statistics, so the domain has a balloon
+ * that reports what is not resident as unused.  NULL: the request is for something else. */
+static json_t *balloon(const struct view_qmp *q, const char *command, json_t *arguments)
+{
+	json_int_t total = (json_int_t)q->guest->memory_bytes;
+	json_int_t used = (json_int_t)min_u64(q->resident_bytes, q->guest->memory_bytes);
+	const char *path, *property = "";
+
+	if (strcmp(command, "query-balloon") == 0)
+		return json_pack("{s:I}", "actual", total);
+	if (json_unpack(arguments, "{s:s, s?s}", "path", &path, "property", &property) < 0)
+		return NULL;
+	if (strcmp(command, "qom-list") == 0 && strcmp(path, "/machine/peripheral") == 0)
+		return json_pack("[{s:s, s:s}]", "name", "balloon0", "type",
+				 "child<virtio-balloon-pci>");
+	if (strcmp(path, "/machine/peripheral/balloon0") != 0)
+		return NULL;
+	if (strcmp(command, "qom-list") == 0)
+		return json_pack("[{s:s, s:s}]", "name", POLLING, "type", "int");
+	if (strcmp(command, "qom-set") == 0 && strcmp(property, POLLING) == 0)
+		return json_object();
+	if (strcmp(command, "qom-get") == 0 && strcmp(property, "guest-stats") == 0)
+		return json_pack("{s:I, s:{s:I, s:I}}", "last-update", (json_int_t)q->measured,
+				 "stats", "stat-total-memory", total, "stat-free-memory",
+				 total - used);
+	return NULL;
 }
 
 /* NULL: refused. */
@@ -125,6 +159,8 @@ static json_t *refusal(const struct view_guest *g, const char *command)
 	else if (strcmp(command, "stop") == 0)
 		snprintf(advice, sizeof(advice),
 			 "it cannot be paused or saved; 'remusctl snapshot' saves its disks");
+	else if (strcmp(command, "send-key") == 0 || strcmp(command, "screendump") == 0)
+		snprintf(advice, sizeof(advice), "use a VNC viewer");
 	else
 		snprintf(advice, sizeof(advice),
 			 "remus-tasks(7) has the commands to change or move it");
@@ -140,7 +176,9 @@ json_t *view_qmp_reply(struct view_qmp *q, const json_t *request, enum view_qmp_
 	*action = VIEW_QMP_NOTHING;
 	if (command == NULL)
 		command = "";
-	result = result_of(q, command, action);
+	result = balloon(q, command, json_object_get(request, "arguments"));
+	if (result == NULL)
+		result = result_of(q, command, action);
 	reply = result != NULL ? json_pack("{s:o}", "return", result) :
 				 json_pack("{s:o}", "error", refusal(q->guest, command));
 	if (id != NULL)

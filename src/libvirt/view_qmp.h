@@ -12,9 +12,11 @@
 
 struct view_qmp {
 	const struct view_guest *guest;
-	const pid_t *thread; /* the stand-in's, one for each vCPU */
-	const char *pty;     /* "": no console */
-	bool started;	     /* libvirt has sent "cont" */
+	const pid_t *thread;	 /* the stand-in's, one for each vCPU */
+	const char *pty;	 /* "": no console */
+	uint64_t resident_bytes; /* of the guest's QEMU */
+	time_t measured;	 /* when */
+	bool started;		 /* libvirt has sent "cont" */
 };
 
 /* What the caller does before it sends the reply. */

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/signalfd.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "util.h"
@@ -84,8 +85,14 @@ static void answer(struct server *s, size_t bytes)
 {
 	json_auto_t *request = json_loadb(s->request, bytes, 0, NULL);
 	enum view_qmp_action action;
-	json_t *reply = view_qmp_reply(&s->qmp, request, &action);
+	struct view_proc_stat qemu;
+	json_t *reply;
 
+	if (view_proc_stat(s->guest->qemu, 0, &qemu) == 0) {
+		s->qmp.resident_bytes = qemu.resident_bytes;
+		s->qmp.measured = time(NULL);
+	}
+	reply = view_qmp_reply(&s->qmp, request, &action);
 	if (action == VIEW_QMP_START)
 		start(s);
 	else if (action == VIEW_QMP_DISPLAY)

@@ -44,7 +44,8 @@ static void devices(FILE *f, const struct view_guest *g)
 {
 	/* libvirtd's AppArmor profile lets it execute what is in /usr/sbin, but not in /usr/lib. */
 	fputs("<devices>\n<emulator>" REMUS_SBINDIR "/remus-libvirt</emulator>\n"
-	      "<controller type='usb' model='none'/>\n<memballoon model='none'/>\n",
+	      "<controller type='usb' model='none'/>\n"
+	      "<memballoon model='virtio'><address type='pci' slot='3'/></memballoon>\n",
 	      f);
 	if (g->console[0] != '\0')
 		fputs("<serial type='pty'/>\n", f);

@@ -132,6 +132,9 @@ static void the_monitor_changes_nothing(void **state)
 		assert_true(reply_has(&q, refused[i], "\"error\"", VIEW_QMP_NOTHING));
 	assert_true(
 		reply_has(&q, "system_powerdown", "pcs resource disable shop", VIEW_QMP_NOTHING));
+	/* Without these, a restarted libvirtd 11.3 destroys the domain. */
+	assert_true(reply_has(&q, "query-target", "x86_64", VIEW_QMP_NOTHING));
+	assert_true(reply_has(&q, "query-machines", "[]", VIEW_QMP_NOTHING));
 	assert_true(reply_has(&q, "query-status", "\"running\":true", VIEW_QMP_NOTHING));
 }
 
