@@ -47,16 +47,18 @@ static int parse_estimate_option(struct ctl *ctl, int opt, const char *arg, char
 
 	if (opt == 'I') {
 		if (parse_ms(arg, VM_INTERVAL_MS_MIN, VM_INTERVAL_MS_MAX, &ctl->interval_ms) < 0)
-			return set_err(err, err_bytes, -EINVAL, "--interval is %d to %d ms, not '%s'",
+			return set_err(err, err_bytes, -EINVAL,
+				       "--interval must be %d to %d ms, not '%s'",
 				       VM_INTERVAL_MS_MIN, VM_INTERVAL_MS_MAX, arg);
 	} else if (opt == 'T') {
 		if (parse_timeout(arg, &ms) < 0)
 			return set_err(err, err_bytes, -EINVAL,
-				       "--duration is 1 to 3600 seconds, not '%s'", arg);
+				       "--duration must be 1 to 3600 seconds, not '%s'", arg);
 		ctl->duration_ms = (uint32_t)ms;
 	} else if (parse_uint(arg, 1, INT32_MAX, &v) < 0) {
 		return set_err(err, err_bytes, -EINVAL, "%s, not '%s'", opt == 'L' ?
-			       "--link is a number of Mbit/s, as 1000" : "--pid is a process id", arg);
+			       "--link must be a number of Mbit/s, as 1000" :
+			       "--pid must be a process id", arg);
 	} else {
 		*(opt == 'L' ? &ctl->link_mbit : &ctl->pid) = (uint32_t)v;
 	}
@@ -75,12 +77,12 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 't':
 		ctl->timeout_given = true;
 		if (parse_timeout(arg, &ctl->timeout_ms) < 0)
-			return set_err(err, err_bytes, -EINVAL, "--timeout is "
+			return set_err(err, err_bytes, -EINVAL, "--timeout must be "
 				       "1 to 3600 seconds, not '%s'", arg);
 		return 0;
 	case 'n':
 		if (parse_uint(arg, 1, 1000000000, &v) < 0)
-			return set_err(err, err_bytes, -EINVAL, "--count is a "
+			return set_err(err, err_bytes, -EINVAL, "--count must be a "
 				       "number from 1, not '%s'", arg);
 		ctl->count = (unsigned int)v;
 		return 0;
@@ -111,7 +113,7 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 'G':
 		if (parse_uint(arg, 0, INT64_MAX, &ctl->generation_above) < 0)
 			return set_err(err, err_bytes, -EINVAL,
-				       "--generation-above is a number, not "
+				       "--generation-above must be a number, not "
 				       "'%s'", arg);
 		return 0;
 	case 'O':
@@ -214,7 +216,8 @@ static int parse_name(struct ctl *ctl, const struct ctl_command *cmd, const char
 	ctl->vm = word;
 	if (cmd->run == ctl_check || cmd->run == ctl_estimate || vm_name_ok(word))
 		return 0;
-	return set_err(err, err_bytes, -EINVAL, "'%s' is not the name of a VM (remusctl list)", word);
+	return set_err(err, err_bytes, -EINVAL,
+		       "'%s' is not the name of a VM (remusctl list)", word);
 }
 
 /* Words: COMMAND [NAME] [key=value...] */
@@ -222,7 +225,7 @@ static int parse_words(struct ctl *ctl, const struct ctl_command **cmd, int n, c
 		       char *err, size_t err_bytes)
 {
 	if (ctl->cmd == NULL && n == 0)
-		return set_err(err, err_bytes, -EINVAL, "which command? (remusctl help)");
+		return set_err(err, err_bytes, -EINVAL, "a command is missing (remusctl help)");
 	if (ctl->cmd == NULL) {
 		ctl->cmd = *words++;
 		n--;
@@ -231,7 +234,8 @@ static int parse_words(struct ctl *ctl, const struct ctl_command **cmd, int n, c
 	if (*cmd == NULL)
 		return ctl_unknown_command(ctl->cmd, err, err_bytes);
 	if (((*cmd)->takes & TAKES_VM) != 0 && n == 0)
-		return set_err(err, err_bytes, -EINVAL, "%s which VM? (remusctl list)", ctl->cmd);
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s needs a VM name (remusctl list)", ctl->cmd);
 	if (((*cmd)->takes & (TAKES_VM | MAY_TAKE_VM)) != 0 && n > 0) {
 		if (parse_name(ctl, *cmd, *words++, err, err_bytes) < 0)
 			return -EINVAL;

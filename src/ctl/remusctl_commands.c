@@ -163,7 +163,8 @@ int ctl_unknown_command(const char *name, char *err, size_t err_bytes)
 {
 	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
 		if (near_name(name, commands[i].name))
-			return set_err(err, err_bytes, -EINVAL, "unknown command '%s': is it %s?",
+			return set_err(err, err_bytes, -EINVAL,
+				       "unknown command '%s': did you mean %s?",
 				       name, commands[i].name);
 	return set_err(err, err_bytes, -EINVAL, "unknown command '%s' (remusctl help)", name);
 }

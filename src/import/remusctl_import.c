@@ -65,7 +65,8 @@ static int parse_nodes(struct asked *a, const char *text, char *err, size_t err_
 			*address++ = '\0';
 		if (n == 2 || address == NULL || !vm_name_ok(one) ||
 		    parse_address(address, &node) < 0)
-			return set_err(err, err_bytes, -EINVAL, "--nodes is two nodes with numeric "
+			return set_err(err, err_bytes, -EINVAL,
+				       "--nodes must be two nodes with numeric "
 				       "addresses, as in alpha=192.0.2.1,beta=192.0.2.2, not '%s'",
 				       text);
 		a->port[n] = has_port(address);
@@ -74,7 +75,8 @@ static int parse_nodes(struct asked *a, const char *text, char *err, size_t err_
 	}
 	if (n != 2 || strcmp(a->node[0].name, a->node[1].name) == 0 ||
 	    strcmp(a->node[0].address, a->node[1].address) == 0)
-		return set_err(err, err_bytes, -EINVAL, "--nodes is two different nodes, as in "
+		return set_err(err, err_bytes, -EINVAL,
+			       "--nodes must be two different nodes, as in "
 			       "alpha=192.0.2.1,beta=192.0.2.2, not '%s'", text);
 	a->nodes = true;
 	return 0;
@@ -87,7 +89,8 @@ static int parse_option(struct asked *a, int opt, char *err, size_t err_bytes)
 		return parse_nodes(a, optarg, err, err_bytes);
 	case 'n':
 		if (!vm_name_ok(optarg))
-			return set_err(err, err_bytes, -EINVAL, "--name is 1 to %d ASCII letters, "
+			return set_err(err, err_bytes, -EINVAL,
+				       "--name must be 1 to %d ASCII letters, "
 				       "digits or any of '-_.', not '%s'", VM_NAME_MAX, optarg);
 		a->name = optarg;
 		return 0;
@@ -127,7 +130,8 @@ static int parse_words(const struct ctl *ctl, struct asked *a, char *err, size_t
 						 "--domain, not both");
 	}
 	if (n - optind != 1)
-		return set_err(err, err_bytes, -EINVAL, n == optind ? "import which file? - is "
+		return set_err(err, err_bytes, -EINVAL,
+			       n == optind ? "import needs a file, or - for "
 			       "standard input (remusctl import --help)" : "import takes one file "
 			       "(remusctl import --help)");
 	a->file = words[optind];

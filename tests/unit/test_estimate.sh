@@ -38,9 +38,9 @@ plain() { # KEY MB
 }
 
 echo "- wrong usage"
-refused 2 "--interval is 5 to" a db --interval auto
-refused 2 "--link is a number of Mbit/s" a db --link 10G
-refused 2 "--duration is 1 to" a db --duration 0
+refused 2 "--interval must be 5 to" a db --interval auto
+refused 2 "--link must be a number of Mbit/s" a db --link 10G
+refused 2 "--duration must be 1 to" a db --duration 0
 refused 1 "no QEMU runs a VM of this name" a "$name"
 refused 1 "is not a QEMU with this -name" a "$name" --pid $$
 

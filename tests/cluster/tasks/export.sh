@@ -8,9 +8,9 @@ guest_hardware() {
 	in_guest 'cd /sys && grep . bus/pci/devices/*/modalias class/net/*/address block/vd*/size \
 		devices/system/cpu/online'
 }
-has_same_hardware() {
+has_same_hardware() { # [DIFF-OPTION...]
 	wait_for 180 "the guest's shell" in_guest true
-	guest_hardware | diff "$LAB_DIR/web.hardware" - || die "the guest has other hardware"
+	guest_hardware | diff "$@" "$LAB_DIR/web.hardware" - || die "the guest has other hardware"
 }
 
 # libvirt would change the owner of the lab's own.

@@ -13,5 +13,5 @@ task_import() {
 	PATH=$LAB_DIR/fake:$PATH types_rest
 	WALK_OVER=
 	runs_on alpha
-	has_same_hardware
+	has_same_hardware -I '00:1f\.[4-7]/' # the import adds spare ports
 }
