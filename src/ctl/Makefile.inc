@@ -77,6 +77,7 @@ src_remusctl_SOURCES += \
 	src/ctl/node_link.h \
 	src/ctl/node_remove.c \
 	src/ctl/node_remove.h \
+	src/ctl/view_marker.h \
 	src/ctl/node_session.c \
 	src/ctl/node_session.h \
 	src/ctl/remusctl_apply.c \

@@ -21,9 +21,11 @@
 #include "remusctl.h"
 #include "ticket.h"
 #include "util.h"
+#include "view_marker.h"
 
 #define AGENT_DIR "/run/remus"
 #define STOP_MS 20000
+#define VIEW_MS 10000
 #define DEPTH_MAX 4
 
 struct removal {
@@ -426,6 +428,20 @@ static int remove_key(const struct removal *r, const char *path)
 	return rc < 0 ? rc : remove_path(r, path, DEPTH_MAX);
 }
 
+/* remus-libvirt undefines its domain when the configuration is gone; then the name is free. */
+static void await_view(const struct removal *r)
+{
+	static const struct timespec pause = { .tv_nsec = 50000000 };
+	uint64_t end = now_mono_ns() + VIEW_MS * NS_PER_MS;
+	char marker[PATH_MAX];
+
+	snprintf(marker, sizeof(marker), VIEW_MARKER, r->files->vm);
+	while (access(marker, F_OK) == 0 && now_mono_ns() < end)
+		nanosleep(&pause, NULL);
+	if (access(marker, F_OK) == 0)
+		leave(r, r->files->vm, "libvirt domain, until libvirt responds");
+}
+
 /* The key goes last: with it, a node that has lost its configuration still answers. */
 static int step_config(const struct removal *r)
 {
@@ -441,6 +457,8 @@ static int step_config(const struct removal *r)
 		rc = remove_path(r, r->files->conf, DEPTH_MAX);
 	for (size_t i = 0; rc == 0 && i < 2 && r->cfg[i] != NULL; i++)
 		rc = remove_key(r, r->cfg[i]->key_file);
+	if (rc == 0 && node_same_file(r->files->dir, REMUS_CONFDIR))
+		await_view(r);
 	return rc;
 }
 

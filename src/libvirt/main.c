@@ -2,7 +2,7 @@
 /*
  * remus-libvirt - shows the guests of this node as libvirt domains: remus-libvirt(7).
  *
- *   remus-libvirt           finds each remusd                 libvirtd
+ *   remus-libvirt           finds the VMs                     libvirtd
  *    `- follower, per VM    asks remusd; runs virsh --------->  |
  *        `- server          monitor, console, statistics <---- stand-in (this program too)
  *            `- relays      the display
@@ -11,7 +11,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <qb/qblog.h>
+#include <glob.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -26,13 +26,15 @@
 #include "view_proc.h"
 #include "view_socket.h"
 #include "view_standin.h"
+#include "view_virsh.h"
 
 #define PROGRAM "remus-libvirt"
 
 static const char usage[] =
-	"usage: " PROGRAM " [--no-statistics]\n"
+	"usage: " PROGRAM " [--no-statistics | --undefine]\n"
 	"Shows the VMs that remus-ha runs on this node as libvirt domains: remus-libvirt(7).\n"
-	"  --no-statistics  mount nothing; the domains then appear idle\n";
+	"  --no-statistics  mount nothing; the domains then appear idle\n"
+	"  --undefine       remove the shut-off domains that the service has left, and exit\n";
 
 /* `followers` maps the names of VMs to pids. */
 static void reap(json_t *followers)
@@ -48,8 +50,23 @@ static void reap(json_t *followers)
 	}
 }
 
-/* By the sockets of ipc_name.h: a VM's configuration and run_dir may be anywhere. */
-static int follow_new(json_t *followers, bool statistics)
+/* Any user can give a socket the name of a remusd's, and not every file is a VM's. */
+static int follow(json_t *followers, const char *name, bool statistics)
+{
+	struct view_guest g;
+	pid_t pid;
+
+	if (!vm_name_ok(name) || json_object_get(followers, name) != NULL ||
+	    (view_guest_remusd(name) < 0 && !view_guest_configured(&g, name)))
+		return 0;
+	pid = view_follow_start(name, statistics);
+	if (pid < 0)
+		return pid;
+	return json_object_set_new(followers, name, json_integer(pid)) < 0 ? -ENOMEM : 0;
+}
+
+/* By the sockets of ipc_name.h: a running VM's configuration and run_dir may be anywhere. */
+static int follow_running(json_t *followers, bool statistics)
 {
 	FILE *sockets = view_proc_open("net/unix");
 	char line[512], name[VM_NAME_MAX + 1];
@@ -57,19 +74,23 @@ static int follow_new(json_t *followers, bool statistics)
 
 	if (sockets == NULL)
 		return -errno;
-	while (rc == 0 && fgets(line, sizeof(line), sockets) != NULL) {
-		pid_t pid;
-
-		if (sscanf(line, "%*[^@]@remus-ha/%64s", name) != 1 || !vm_name_ok(name) ||
-		    json_object_get(followers, name) != NULL || view_guest_remusd(name) < 0)
-			continue;
-		pid = view_follow_start(name, statistics);
-		if (pid < 0)
-			rc = pid;
-		else if (json_object_set_new(followers, name, json_integer(pid)) < 0)
-			rc = -ENOMEM;
-	}
+	while (rc == 0 && fgets(line, sizeof(line), sockets) != NULL)
+		if (sscanf(line, "%*[^@]@remus-ha/%64s", name) == 1)
+			rc = follow(followers, name, statistics);
 	(void)fclose(sockets); /* only read */
+	return rc;
+}
+
+static int follow_configured(json_t *followers, bool statistics)
+{
+	glob_t files = { 0 };
+	int rc = glob(REMUS_CONFDIR "/*.conf", 0, NULL, &files) == GLOB_NOSPACE ? -ENOMEM : 0;
+
+	for (size_t i = 0; rc == 0 && i < files.gl_pathc; i++) {
+		*strrchr(files.gl_pathv[i], '.') = '\0';
+		rc = follow(followers, basename(files.gl_pathv[i]), statistics);
+	}
+	globfree(&files);
 	return rc;
 }
 
@@ -99,7 +120,8 @@ static int run_service(bool statistics, char *err, size_t err_bytes)
 		return rc;
 	signals_block_stray();
 	log_init(PROGRAM, true, 0);
-	while ((rc = follow_new(followers, statistics)) == 0) {
+	while ((rc = follow_running(followers, statistics)) == 0 &&
+	       (rc = follow_configured(followers, statistics)) == 0) {
 		sleep(1);
 		reap(followers);
 	}
@@ -119,6 +141,8 @@ int main(int argc, char **argv)
 		return printf(PROGRAM " (remus-ha) %s\n", remus_version) < 0;
 	if (argc == 1 || strcmp(option, "--no-statistics") == 0) {
 		rc = run_service(argc == 1, err, sizeof(err));
+	} else if (strcmp(option, "--undefine") == 0) {
+		rc = view_virsh_undefine_all(err, sizeof(err));
 	} else if (view_standin_is_wanted(argv)) {
 		rc = view_standin_run(argv, err, sizeof(err));
 	} else {

@@ -15,7 +15,7 @@
 #include "unix_connect.h"
 
 /* Without raw mode the guest's output would be echoed to it as input.  Output for the previous user
- * is dropped.  Once it has been opened and closed, the master reports POLLHUP while it is closed. */
+ * is dropped.  Once it has been opened and closed, the master has POLLHUP while it is closed. */
 static int reset_terminal(const struct view_console *c)
 {
 	int fd = open(c->pty, O_RDWR | O_NOCTTY | O_CLOEXEC), rc;

@@ -2,9 +2,11 @@
 #include "view_follow.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <qb/qblog.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -21,7 +23,9 @@
 struct follower {
 	const char *name;
 	bool statistics;
-	bool may_be_defined; /* libvirt may have a persistent copy of the domain */
+	bool may_be_defined;	   /* libvirt may have a persistent domain */
+	struct view_guest defined; /* as the shut-off domain has it; no vCPUs: none is known */
+	char marker[PATH_MAX];
 };
 
 /* As fork(), but returns -errno, and the child gets SIGTERM when its parent exits. */
@@ -75,32 +79,80 @@ static int show(const struct follower *f, const struct view_guest *g, int qemu_p
 	rc = view_virsh_create(g, err, err_bytes);
 	view_socket_remove(f->name);
 	if (rc == 0) {
-		qb_log(LOG_INFO, "%s: shown in libvirt", f->name);
+		qb_log(LOG_INFO, "%s: shown as running", f->name);
 		while (!has_exited(server) && (rc = view_guest_runs(f->name, err, err_bytes)) > 0)
 			sleep(POLL_S);
-		qb_log(LOG_INFO, "%s: no longer shown in libvirt", f->name);
+		qb_log(LOG_INFO, "%s: no longer shown as running", f->name);
 	}
 	kill(server, SIGTERM);
 	(void)waitpid(server, NULL, 0); /* it logs its own failures */
 	return rc < 0 && rc != -ENOENT ? rc : 0;
 }
 
-/* 0, or -errno with a line; -ENOENT: the VM has no remusd here. */
+static int undefine(struct follower *f, char *err, size_t err_bytes)
+{
+	int rc = view_virsh_undefine(f->name, err, err_bytes);
+
+	f->defined.cpus = 0;
+	f->may_be_defined = rc < 0 && rc != -EEXIST;
+	if (!f->may_be_defined)
+		(void)unlink(f->marker); /* there may be none */
+	return rc;
+}
+
+static int define(struct follower *f, char *err, size_t err_bytes)
+{
+	struct view_guest g;
+	int rc = undefine(f, err, err_bytes);
+
+	if (rc < 0)
+		return rc;
+	if (mknod(f->marker, S_IFREG | 0600, 0) < 0)
+		return set_err(err, err_bytes, -EIO, "cannot create %s: %s", f->marker,
+			       strerror(errno));
+	f->may_be_defined = true;
+	/* `remusctl remove` deletes the configuration, and then looks for the marker. */
+	if (!view_guest_configured(&g, f->name))
+		return 0;
+	rc = view_virsh_define(&g, err, err_bytes);
+	if (rc == 0)
+		f->defined = g;
+	else
+		(void)unlink(f->marker); /* at worst `remusctl remove` waits in vain */
+	return rc;
+}
+
+static int show_shut_off(struct follower *f, char *err, size_t err_bytes)
+{
+	const struct view_guest *old = &f->defined;
+	struct view_guest g;
+
+	if (!view_guest_configured(&g, f->name))
+		return f->may_be_defined ? undefine(f, err, err_bytes) : 0;
+	if (g.cpus == old->cpus && g.memory_bytes == old->memory_bytes && g.pc == old->pc)
+		return 0;
+	return define(f, err, err_bytes);
+}
+
+/* 0, or -errno with a line; -ENOENT: nothing of the VM is left here. */
 static int step(struct follower *f, char *err, size_t err_bytes)
 {
 	struct view_guest g;
-	int rc, pidfd;
+	int pidfd = view_guest_find(&g, f->name, err, err_bytes), rc = 0;
 
-	if (f->may_be_defined && (rc = view_virsh_undefine(f->name, err, err_bytes)) < 0)
-		return rc;
-	f->may_be_defined = false;
-	pidfd = view_guest_find(&g, f->name, err, err_bytes);
+	if (pidfd == -EAGAIN || pidfd == -ENOENT) {
+		rc = show_shut_off(f, err, err_bytes);
+		return rc == 0 && pidfd == -ENOENT && !f->may_be_defined ? -ENOENT : rc;
+	}
+	/* A guest that may be running is not shown as shut off. */
+	if (pidfd >= 0 || f->may_be_defined)
+		rc = undefine(f, err, err_bytes);
 	if (pidfd < 0)
-		return pidfd == -EAGAIN ? 0 : pidfd;
-	f->may_be_defined = true;
-	rc = view_virsh_undefine(f->name, err, err_bytes); /* the last look may be months old */
-	if (rc == 0)
+		return pidfd;
+	if (rc == 0) {
+		f->may_be_defined = true; /* by a client's edit */
 		rc = show(f, &g, pidfd, err, err_bytes);
+	}
 	close(pidfd);
 	return rc;
 }
@@ -127,6 +179,7 @@ pid_t view_follow_start(const char *name, bool statistics)
 
 	if (pid != 0)
 		return pid;
+	snprintf(f.marker, sizeof(f.marker), VIEW_MARKER, name);
 	follow(&f);
 	_exit(0);
 }

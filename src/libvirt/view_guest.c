@@ -78,6 +78,24 @@ int view_guest_parse(struct view_guest *g, const json_t *values)
 	return parse_display(g, value_of(values, "display"));
 }
 
+bool view_guest_configured(struct view_guest *g, const char *name)
+{
+	char path[sizeof(REMUS_CONFDIR) + VM_NAME_MAX + 8], err[256];
+	struct vm_config *c;
+	bool is_qemu;
+
+	snprintf(path, sizeof(path), REMUS_CONFDIR "/%s.conf", name);
+	if (vm_config_load_text(&c, path, err, sizeof(err)) < 0)
+		return false; /* it may be a witness's; `remusctl check` reports errors */
+	*g = (struct view_guest){ .memory_bytes = c->memory_bytes,
+				  .cpus = c->cpus,
+				  .pc = vm_config_pc(c) };
+	snprintf(g->name, sizeof(g->name), "%s", name);
+	is_qemu = strcmp(c->driver, "qemu") == 0;
+	vm_config_free(c);
+	return is_qemu;
+}
+
 /* ---- remusd ---- */
 
 pid_t view_guest_remusd(const char *name)

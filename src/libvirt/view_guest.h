@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* view_guest.h - a guest that runs on this node, as far as libvirt is to know it. */
+/* view_guest.h - a VM of this node, as far as libvirt is to know it. */
 #ifndef REMUS_VIEW_GUEST_H
 #define REMUS_VIEW_GUEST_H
 
@@ -23,7 +23,7 @@ struct view_guest {
 	char vnc_host[INET6_ADDRSTRLEN];
 	unsigned int vnc_port; /* 0: no display */
 
-	pid_t qemu;
+	pid_t qemu;		   /* 0: the guest does not run here */
 	pid_t vcpu[VIEW_CPUS_MAX]; /* threads; 0: the first vCPU's thread runs this one too */
 	bool kvm;
 };
@@ -39,7 +39,11 @@ int view_guest_runs(const char *name, char *err, size_t err_bytes);
  * above. */
 int view_guest_find(struct view_guest *g, const char *name, char *err, size_t err_bytes);
 
-/* Fills the members before `qemu` from the `values` of remusd's reply to "config".  0 or -EINVAL. */
+/* For a guest that does not run here: name, memory, vCPUs and machine from the configuration file.
+ * False if that is missing, invalid or not for QEMU. */
+bool view_guest_configured(struct view_guest *g, const char *name);
+
+/* Fills the members before `qemu` from `values` in remusd's reply to "config".  0 or -EINVAL. */
 int view_guest_parse(struct view_guest *g, const json_t *values);
 
 #endif

@@ -5,7 +5,7 @@
 
 #include <sys/types.h>
 
-#define VIEW_RUN_DIR "/run/remus-libvirt" /* only root may enter it */
+#include "view_marker.h"
 
 /* Each returns a descriptor that does not block, or -errno. */
 int view_socket_listen(const char *name);

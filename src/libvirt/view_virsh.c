@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <qb/qblog.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -36,7 +37,7 @@ static int virsh(const char *command, int in, char *err, size_t err_bytes)
 	return set_err(err, err_bytes, -EIO, "virsh: %s", status < 0 ? strerror(-status) : output);
 }
 
-static int create(const struct view_guest *g, char *err, size_t err_bytes)
+static int send_xml(const char *command, const struct view_guest *g, char *err, size_t err_bytes)
 {
 	int rc = virsh("capabilities", CHILD_NULL, err, err_bytes), fd;
 	FILE *xml;
@@ -50,7 +51,7 @@ static int create(const struct view_guest *g, char *err, size_t err_bytes)
 	if (xml == NULL || fflush(xml) != 0 || ferror(xml))
 		rc = set_err(err, err_bytes, -EIO, "cannot write its XML: %s", strerror(errno));
 	else
-		rc = virsh("create /dev/stdin", fd, err, err_bytes);
+		rc = virsh(command, fd, err, err_bytes);
 	if (xml != NULL)
 		(void)fclose(xml); /* flushed above */
 	else if (fd >= 0)
@@ -61,7 +62,7 @@ static int create(const struct view_guest *g, char *err, size_t err_bytes)
 int view_virsh_create(const struct view_guest *g, char *err, size_t err_bytes)
 {
 	struct view_guest headless = *g;
-	int rc = create(g, err, err_bytes);
+	int rc = send_xml("create /dev/stdin", g, err, err_bytes);
 
 	/* virPortAllocatorSetUsed(), before the stand-in is started */
 	if (rc == 0 || strstr(output, "Failed to reserve port") == NULL)
@@ -71,7 +72,12 @@ int view_virsh_create(const struct view_guest *g, char *err, size_t err_bytes)
 	       "'display' in the VM's configuration",
 	       g->name, g->vnc_port);
 	headless.vnc_port = 0;
-	return create(&headless, err, err_bytes);
+	return send_xml("create /dev/stdin", &headless, err, err_bytes);
+}
+
+int view_virsh_define(const struct view_guest *g, char *err, size_t err_bytes)
+{
+	return send_xml("define /dev/stdin", g, err, err_bytes);
 }
 
 int view_virsh_undefine(const char *name, char *err, size_t err_bytes)
@@ -91,4 +97,29 @@ int view_virsh_undefine(const char *name, char *err, size_t err_bytes)
 			       "another domain has the view's UUID %s: give it a new one", uuid);
 	snprintf(command, sizeof(command), "undefine --keep-nvram --snapshots-metadata %s", uuid);
 	return virsh(command, CHILD_NULL, err, err_bytes);
+}
+
+int view_virsh_undefine_all(char *err, size_t err_bytes)
+{
+	int rc = virsh("list --all --persistent --uuid --name", CHILD_NULL, err, err_bytes);
+	char *list, *rest, *line;
+
+	if (rc < 0)
+		return rc;
+	rest = list = strdup(output);
+	if (list == NULL)
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	while (rc == 0 && (line = strsep(&rest, "\n")) != NULL) {
+		char name[VM_NAME_MAX + 1], uuid[VIEW_UUID_BYTES];
+
+		if (sscanf(line, "%*s %64s", name) != 1)
+			continue;
+		view_xml_uuid(name, uuid);
+		if (strstr(line, uuid) != NULL)
+			rc = view_virsh_undefine(name, err, err_bytes);
+		if (rc == -EEXIST)
+			rc = 0;
+	}
+	free(list);
+	return rc;
 }

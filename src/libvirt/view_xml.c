@@ -3,7 +3,7 @@
  * view_xml.c - see view_xml.h.
  *
  * The domain names no disk, NIC, firmware or TPM, so libvirt and its clients have nothing of the
- * guest's to relabel, lock or delete.  view_guest_parse() admits no character that XML would escape.
+ * guest's to relabel, lock or delete.  view_guest_parse() admits nothing that XML would escape.
  */
 #include "view_xml.h"
 
@@ -31,7 +31,9 @@ static void identity(FILE *f, const struct view_guest *g)
 	fprintf(f, "<name>%s</name>\n<uuid>%s</uuid>\n", g->name, uuid);
 	fputs("<metadata><remus:view xmlns:remus='" VIEW_NAMESPACE "'/></metadata>\n", f);
 	fputs("<description>remus-ha runs this VM; see remus-libvirt(7).\n", f);
-	if (g->resource[0] != '\0')
+	if (g->qemu == 0)
+		fputs("It is stopped, or runs on another node.\n", f);
+	else if (g->resource[0] != '\0')
 		fprintf(f, "Start: pcs resource enable %s\nShut down: pcs resource disable %s\n",
 			g->resource, g->resource);
 	else

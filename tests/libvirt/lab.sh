@@ -5,6 +5,7 @@
 #
 #   view_install HOST       its unit, as the package has it
 #   view_shown HOST NAME    waits until the domain runs
+#   view_off HOST NAME      waits until it is shut off
 #   view_gone HOST          waits until libvirt has no domain at all
 
 view_install() {
@@ -14,6 +15,7 @@ view_install() {
 }
 
 view_shown() { wait_until 120 domain_is "$1" "$2" running || die "$1 does not show $2"; }
+view_off() { wait_until 120 domain_is "$1" "$2" "shut off" || die "$2 is not shut off on $1"; }
 
 view_none() {
 	local names

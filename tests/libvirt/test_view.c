@@ -71,6 +71,7 @@ static void the_domain_follows_the_configuration(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
 		assert_int_equal(parse(rows[i][0]), 0);
+		guest.qemu = 1;
 		if (!xml_has("", rows[i][1]))
 			fail_msg("no %s after '%s'", rows[i][1], rows[i][0]);
 	}

@@ -20,7 +20,9 @@ task_libvirt() {
 	has 'web *running' <<<"$TYPED"
 	types
 	has 'cpu.time=[0-9]\{10\}' <<<"$TYPED" # the boot took more than a second
-	view_none beta
+	view_off beta web
+	! said=$(virsh_on beta start web 2>&1) || die "virsh start was not refused"
+	has "'pcs resource enable web'" <<<"$said"
 	! said=$(virsh_on alpha shutdown web 2>&1) || die "virsh shutdown was not refused"
 	has "'pcs resource disable web'" <<<"$said"
 	virsh_on alpha destroy web
@@ -28,5 +30,5 @@ task_libvirt() {
 	on alpha pcs resource move web-clone beta --promoted
 	runs_on beta
 	view_shown beta web
-	view_gone alpha
+	view_off alpha web
 }
