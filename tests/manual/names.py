@@ -99,8 +99,8 @@ def keys_exist():
 def tables_exist():
     tables = re.findall(r"^== (\w+)", results, re.M)
     for where, text in manual.items():
-        for table in re.findall(r"\b[Tt]ables? [`'\"]+(\w+)", text):
-            if table not in tables:
+        for cited in re.findall(r"\b[Tt]ables? ((?:`\w+'(?:, | and )?)+)", text):
+            for table in set(re.findall(r"`(\w+)", cited)) - set(tables):
                 yield where, f"RESULTS has no table {table}"
         for table in re.findall(r"tests/bench/run ([a-z_]+)", text):
             if not (top / f"tests/bench/table_{table}.sh").exists():
