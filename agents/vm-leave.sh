@@ -87,9 +87,15 @@ node_names() { # PREDICATE of node_state
 }
 
 learn_quorum() { learn has_quorum; }
-learn_peer_replica() { learn says "$remus_peer" state "backup standby"; }
+learn_peer_replica() { learn peer_could_resume; }
 learn_peer_guest() { learn seems_primary "$remus_peer"; }
 learn_peer_gone() { learn is_peer_gone; }
+
+# Without a link even a backup that cannot start the guest says "standby".
+peer_could_resume() {
+	says "$remus_peer" state "backup standby" &&
+		{ [ "$remus_link_up" = true ] || ! says "$remus_peer" unfit "$remus_peer: "; }
+}
 
 is_peer_gone() {
 	is_fenced "$remus_peer" || { has_stopped "$remus_peer" && ! says "$remus_peer" state ""; }

@@ -128,6 +128,8 @@ await_fenced() {
 vm_resume() { # LOST-NODES
 	ask_status && look && [ "$seen" = "backup standby" ] && one_of "$remus_peer" "$1" ||
 		return 0
+	# Its takeover may wait for a repair, and the notification of all VMs with it.
+	case $remus_unfit in "$SELF: "*) return 0 ;; esac
 	# First, or a monitor could report a guest that Pacemaker does not expect.
 	echo "$(now_s) resumed" >"$KEPT" || return 0
 	announce_promotion

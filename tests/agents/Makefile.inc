@@ -13,7 +13,8 @@ AGENT_SH = \
 	tests/agents/test_vm_preserve.sh \
 	tests/agents/test_vm_protect_off.sh \
 	tests/agents/test_vm_shared.sh \
-	tests/agents/test_vm_takeover.sh
+	tests/agents/test_vm_takeover.sh \
+	tests/agents/test_vm_unfit.sh
 TESTS += $(AGENT_SH)
 EXTRA_DIST += $(AGENT_SH) tests/agents/cluster_stubs.sh tests/agents/stage.sh \
 	tests/agents/with_release tests/agents/with_systemd.sh

@@ -625,9 +625,11 @@ void standby_status(const struct standby *s, struct vm_status *out)
 	const char *unfit = activation_error(s);
 	struct conn_stats cs;
 
-	out->state = commit_restorable(&s->engine) && unfit[0] == '\0'
-			     ? STATE_STANDBY
-			     : STATE_SYNCING;
+	/* A connected primary must not leave for an unfit backup.  Without one the checkpoint may
+	 * be the last copy, and "syncing" would let the agent boot over it (S10). */
+	out->state = STATE_SYNCING;
+	if (commit_restorable(&s->engine) && (unfit[0] == '\0' || s->conn == NULL))
+		out->state = STATE_STANDBY;
 	out->reason = unfit[0] != '\0' ? unfit
 					: conn_listener_waits(s->listener);
 	fitness_view(s->env, ROLE_BACKUP, &s->fitness, out);
