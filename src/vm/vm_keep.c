@@ -118,6 +118,19 @@ static bool refuses_shared(struct vm *vm)
 	return true;
 }
 
+/* keep_epoch() would discard it, and no primary is known to have the guest. */
+static bool refuses_last_copy(struct vm *vm)
+{
+	char err[256];
+
+	if (!vm->env.cfg->shared || standby_may_activate(vm->standby, false, err, sizeof(err)) < 0)
+		return false;
+	vm_pending_error(vm,
+			 "a checkpoint with shared disks cannot be preserved, and this one may be "
+			 "the last copy of the guest: activate it first, or discard it with stop");
+	return true;
+}
+
 static void begin_keeping(struct vm *vm)
 {
 	if (vm->phase != VM_PRIMARY) {
@@ -139,7 +152,10 @@ void vm_keep(struct vm *vm)
 		if (!refuses_shared(vm))
 			vm_unmap_before_keep(vm, begin_keeping);
 		break;
-	case VM_BACKUP: keep_epoch(vm); break;
+	case VM_BACKUP:
+		if (!refuses_last_copy(vm))
+			keep_epoch(vm);
+		break;
 	case VM_PREPARING: keep_nothing(vm); break; /* what was kept still is */
 	case VM_FAILED: vm_stop(vm); break;
 	default: vm_pending_error(vm, "the role is changing: try again");
