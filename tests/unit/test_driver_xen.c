@@ -791,6 +791,7 @@ static void a_running_domain_is_attached_to(void **state)
 	make(&g);
 	boot_well(&g);
 	assert_int_equal(here->d[domid].count, 77);
+	assert_true(here->d[domid].marked);
 	unmake(&g);
 	assert_int_equal(domains(here), 0);
 }
@@ -805,6 +806,28 @@ static void without_a_gate_it_never_runs(void **state)
 	boot(&g);
 	assert_true(g.rc < 0);
 	assert_string_equal(g.why, "no gate");
+	assert_int_equal(domains(here), 0);
+	unmake(&g);
+}
+
+static void without_a_gate_a_running_domain_is_given_back(void **state)
+{
+	struct guest g;
+	uint32_t domid;
+	struct domain *d = new_domain(here, "vm1", &domid);
+
+	(void)state;
+	make(&g);
+	g.no_gate = true;
+	boot(&g);
+	assert_true(g.rc < 0);
+	assert_string_equal(g.why, "no gate");
+	ops->kill(g.d);
+	await(&g.gone);
+	assert_true(d->there && !d->paused && !d->marked);
+	d->marked = true; /* an earlier remusd's: its backup may have taken over */
+	boot(&g);
+	assert_true(g.rc < 0);
 	assert_int_equal(domains(here), 0);
 	unmake(&g);
 }
@@ -934,6 +957,7 @@ int main(void)
 		T(what_cannot_be_protected_is_left_alone),
 		T(a_running_domain_is_attached_to),
 		T(without_a_gate_it_never_runs),
+		T(without_a_gate_a_running_domain_is_given_back),
 		T(leftovers_are_ended_before_a_standby),
 		T(a_stream_that_fails_is_told_and_begun_anew),
 		T(memory_that_has_no_place_is_told),

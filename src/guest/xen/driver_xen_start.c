@@ -182,6 +182,17 @@ void xen_start_destroyer(struct driver *d)
 
 /* ---- the helper ---- */
 
+/* S10: the helper gives back a domain that it found running, which a killed one could not. */
+static void decline(struct driver *d, const char *why)
+{
+	if (d->state != XEN_BOOTING || xen_child_say(d->helper, XEN_LEAVE) < 0) {
+		xen_die(d, why);
+		return;
+	}
+	d->leaving = d->failed = true;
+	snprintf(d->why, sizeof(d->why), "%s", why);
+}
+
 /* The gate first: from its first instant on the guest's output is held. */
 static void built(struct driver *d, const struct xen_say *m,
 		  const char *config, size_t config_bytes)
@@ -191,11 +202,11 @@ static void built(struct driver *d, const struct xen_say *m,
 	free(d->config);
 	d->config = strndup(config, config_bytes);
 	if (d->config == NULL) {
-		xen_die(d, "out of memory");
+		decline(d, "out of memory");
 		return;
 	}
 	if (d->ev->interface(d->ctx, m->vif, err, sizeof(err)) < 0) {
-		xen_die(d, err);
+		decline(d, err);
 		return;
 	}
 	qb_log(LOG_INFO, "%s: domain %u, its interface %s", d->cfg->name,

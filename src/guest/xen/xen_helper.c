@@ -37,6 +37,7 @@ struct helper {
 	bool settled;
 	bool stopped;	/* suspended by us */
 	bool leave;	/* and is to stay so without us */
+	bool foreign;	/* it ran without any remusd, and is not marked yet */
 	bool went;	/* GO was said */
 	char why[240];
 };
@@ -224,7 +225,9 @@ static bool is_spared(const struct helper *h)
 
 static int fail_with(struct helper *h, int rc, const char *why)
 {
-	if (h->have && !is_spared(h))
+	if (h->foreign)
+		h->ops->unpause(h->xen, h->domid);
+	else if (h->have && !is_spared(h))
 		h->ops->destroy(h->xen, h->domid);
 	say(h, XEN_FAILED, rc, why);
 	return 1;
@@ -267,7 +270,7 @@ static int serve(struct helper *h)
 static int launch(struct helper *h, struct xen_domain *d, const char *old)
 {
 	struct xen_say m = { .word = XEN_BUILT, .domid = h->domid };
-	int rc = 0;
+	int rc = 0, word;
 
 	if (strlen(d->config) > XEN_SAY_MAX - sizeof(m))
 		rc = -E2BIG;
@@ -277,9 +280,15 @@ static int launch(struct helper *h, struct xen_domain *d, const char *old)
 	free(d->config);
 	if (rc < 0)
 		return fail(h, "the domain's configuration is too long");
-	if (h->ops->mark(h->xen, h->domid) < 0)
+	if (!h->foreign && h->ops->mark(h->xen, h->domid) < 0)
 		return fail(h, "the domain cannot be marked as remusd's");
-	h->went = wait_word(h, XEN_GO, XEN_GO) >= 0;
+	word = wait_word(h, XEN_GO, XEN_LEAVE);
+	if (word == XEN_LEAVE)
+		return fail(h, "remusd cannot protect the domain");
+	h->went = word == XEN_GO;
+	if (h->went && h->foreign && h->ops->mark(h->xen, h->domid) < 0)
+		return fail(h, "the domain cannot be marked as remusd's");
+	h->foreign = false;
 	if (!h->went)
 		return is_spared(h) ? 0 : serve(h); /* the end */
 	if (old != NULL)
@@ -307,6 +316,7 @@ static int attach(struct helper *h)
 		return fail(h, "the domain cannot be paused");
 	}
 	h->have = true;
+	h->foreign = !h->t->kept && h->ops->marked(h->xen, h->domid) != 1;
 	return launch(h, &d, NULL);
 }
 

@@ -7,6 +7,8 @@
  *     BOOT     find NAME or create it, pause it, mark it
  *     RESTORE  make NAME--standby of the stream
  *                                  <----- BUILT domid, vif; config
+ *   LEAVE                          -----> in the place of GO: FAILED.  A domain that no
+ *                                         remusd had runs on; only GO marks that one
  *   GO                             ----->
  *                                  <----- RUNNING
  *   SAVE                           -----> xc_domain_save() into the pipe
