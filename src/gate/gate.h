@@ -117,7 +117,7 @@ struct gate_ops {
 	 * epoch + 1.  Allowed in HOLDING, and in OPEN as the step to HOLDING:
 	 * what was taken in then still passes under the ticket.
 	 * 0 or -errno, also when it failed for one card alone; on failure the
-	 * caller must not resume into a new epoch. */
+	 * caller must never have this epoch acknowledged. */
 	int (*barrier)(struct gate *g, uint64_t epoch);
 
 	/* Of the frames held of epochs <= `epoch`, put into `out` (which is

@@ -606,6 +606,7 @@ UNIT_SH = \
 	tests/unit/test_disk_options.sh \
 	tests/unit/test_disk_source.sh \
 	tests/unit/test_disk_volumes.sh \
+	tests/unit/test_barrier_error.sh \
 	tests/unit/test_disk_unwatched.sh \
 	tests/unit/test_restore.sh \
 	tests/unit/test_guest_clock.sh \

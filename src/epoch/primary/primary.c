@@ -127,13 +127,26 @@ void primary_fail(struct primary *p, const char *why)
 	p->events->failed(p->ctx, why);
 }
 
+/* S10: the guest ends only if a backup can take over.  Otherwise the epoch is lost with the
+ * link, so no acknowledgement of it releases what the guest sends next. */
+static void barrier_failed(struct primary *p)
+{
+	static const char why[] = "the gate cannot close an epoch";
+
+	if (p->engine.ticket == EPOCH_TICKET_PROTECTED &&
+	    fitness_unfit(p->env, ROLE_PRIMARY, &p->fitness)[0] == '\0')
+		primary_fail(p, why);
+	else
+		primary_give_up_link(p, NULL, why);
+}
+
 static void act_capture(struct primary *p, uint64_t epoch)
 {
 	struct inflight_slot *s;
 	uint64_t pages;
 
 	if (gate_barrier(p->env, epoch) < 0) {
-		primary_fail(p, "the gate cannot close an epoch");
+		barrier_failed(p);
 		return;
 	}
 	s = primary_slot(p, epoch);
