@@ -45,14 +45,23 @@ static int make_file(struct image *i, char *err, size_t err_bytes)
 					strerror(errno));
 }
 
+/* NFS rejects every flag of renameat2() with EINVAL.  link() does not replace a file either. */
+static int rename_new(const char *from, const char *to)
+{
+	if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0)
+		return 0;
+	if (errno != EINVAL && errno != ENOSYS && errno != EOPNOTSUPP)
+		return -1;
+	return link(from, to) < 0 ? -1 : unlink(from);
+}
+
 static int name_file(struct image *i, char *err, size_t err_bytes)
 {
 	char at[40];
 	int rc;
 
 	snprintf(at, sizeof(at), "/proc/self/fd/%d", i->fd);
-	rc = i->part[0] != '\0' ? renameat2(AT_FDCWD, i->part, AT_FDCWD, i->path,
-					    RENAME_NOREPLACE)
+	rc = i->part[0] != '\0' ? rename_new(i->part, i->path)
 				: linkat(AT_FDCWD, at, AT_FDCWD, i->path,
 					 AT_SYMLINK_FOLLOW);
 	if (rc < 0)

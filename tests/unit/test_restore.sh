@@ -16,6 +16,31 @@ out=$(ctl b --config-dir "$dir/b" snapshot vm1 "$dir/night.img" 2>&1)
 [ "$(stat -c %Y "$dir/night.img")" -ge "$before" ]
 cmp "$dir/night.img" "$dir/b/disk"
 
+begin "a snapshot gets its name on a file system like NFS"
+"${CC:-gcc}" -shared -fPIC -o "$dir/nfs.so" -x c - <<END || fail "cannot compile"
+#include <errno.h>
+#include <linux/fcntl.h>
+#include <sys/syscall.h>
+long syscall(long, ...);
+int open(const char *path, int flags, int mode)
+{
+	if ((flags & O_TMPFILE) != O_TMPFILE)
+		return syscall(SYS_openat, AT_FDCWD, path, flags, mode);
+	errno = EOPNOTSUPP;
+	return -1;
+}
+int open64(const char *, int, int) __attribute__((alias("open")));
+int renameat2(int a, const char *from, int b, const char *to, unsigned int flags)
+{
+	errno = EINVAL;
+	return -1;
+}
+END
+ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$dir/nfs.so \
+	run b snapshot "$dir/nfs.img"
+cmp "$dir/nfs.img" "$dir/b/disk"
+[ ! -e "$dir/nfs.img.part" ]
+
 begin "a backup that was left behind gives one only when asked for it"
 down b
 goes_alone a
