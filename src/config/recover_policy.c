@@ -23,6 +23,14 @@ static bool is_forbidden(const char *name)
 	return false;
 }
 
+/* Other names of sshd and the bus, cut as the kernel does.  A configuration of version 0.1.0 may
+ * have them, and must still load. */
+static bool is_ignored(const char *name)
+{
+	return strcmp(name, "sshd-session") == 0 || strcmp(name, "sshd-auth") == 0 ||
+	       strcmp(name, "dbus-broker") == 0 || strcmp(name, "dbus-broker-lau") == 0;
+}
+
 static int option(struct recover_policy *p, const char *word, char *err, size_t err_bytes)
 {
 	unsigned long n;
@@ -66,6 +74,7 @@ int recover_policy_read(struct recover_policy *out, const char *word, char *err,
 	if (is_forbidden(out->program))
 		return set_err(err, err_bytes, -EINVAL, "%s cannot be recovered: its own signals "
 			       "or the guest's safety depend on its crashes", out->program);
+	out->ignored = is_ignored(out->program);
 	for (at = text[n] == ':' ? text + n + 1 : NULL; at != NULL && rc == 0; at = next) {
 		next = strchr(at, ':');
 		if (next != NULL)

@@ -14,6 +14,7 @@
 struct recover_policy {
 	char program[RECOVER_NAME_BYTES];
 	unsigned int per_minute; /* faults; more are a crash */
+	bool ignored;	/* never recovered, but released versions accept the name */
 	bool aborts;	/* stack smashing and a broken heap are passed: they are defences, too */
 	bool asserts;	/* the program's own abort() is left with -1 */
 	bool handlers;	/* a handler of the program's own is passed over */

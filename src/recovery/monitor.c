@@ -240,7 +240,7 @@ static void disarm(struct monitor *m)
 static int policy_of(const struct monitor *m, const char *name)
 {
 	for (unsigned int i = 0; i < m->c->programs; i++)
-		if (strcmp(m->c->program[i].program, name) == 0)
+		if (!m->c->program[i].ignored && strcmp(m->c->program[i].program, name) == 0)
 			return (int)i;
 	return -1;
 }

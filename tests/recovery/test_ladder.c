@@ -104,7 +104,13 @@ static void words_are_read(void **state)
 	assert_int_equal(recover_policy_read(&p, "redis-server", err, sizeof(err)), 0);
 	assert_string_equal(p.program, "redis-server");
 	assert_int_equal(p.per_minute, RECOVER_PER_MINUTE);
-	assert_false(p.aborts || p.asserts || p.handlers);
+	assert_false(p.aborts || p.asserts || p.handlers || p.ignored);
+	assert_int_equal(recover_policy_read(&p, "sshd-session:aborts", err, sizeof(err)), 0);
+	assert_true(p.ignored);
+	assert_int_equal(recover_policy_read(&p, "dbus-broker", err, sizeof(err)), 0);
+	assert_true(p.ignored);
+	assert_int_equal(recover_policy_read(&p, "dbus-broker-launch", err, sizeof(err)), 0);
+	assert_true(p.ignored);
 	assert_int_equal(recover_policy_read(&p, "a-name-that-is-too-long:handlers:faults=7:aborts",
 					     err, sizeof(err)), 0);
 	assert_string_equal(p.program, "a-name-that-is-");

@@ -18,6 +18,7 @@
 
 #include "child.h"
 #include "oom.h"
+#include "recover_policy.h"
 #include "resting_timer.h"
 #include "turn.h"
 #include "unix_connect.h"
@@ -225,8 +226,15 @@ static int start_child(struct qemu_recover *r, int out, const char *stub, char *
 	snprintf(turn, sizeof(turn), "/proc/self/fd/%d", FD_TURN);
 	snprintf(told, sizeof(told), "/proc/self/fd/%d", FD_OUT);
 	snprintf(log, sizeof(log), "%s/%s.recovery.log", cfg->run_dir, cfg->name);
-	for (size_t i = 0; i < WORDS_MAX && cfg->recover[i] != NULL; i++)
+	for (size_t i = 0; i < WORDS_MAX && cfg->recover[i] != NULL; i++) {
+		struct recover_policy p;
+
 		argv[7 + i] = cfg->recover[i];
+		if (recover_policy_read(&p, cfg->recover[i], err, err_bytes) == 0 && p.ignored)
+			qb_log(LOG_WARNING,
+			       "%s: %s is not recovered, because the guest's security depends on "
+			       "it: remove it from recover", cfg->name, p.program);
+	}
 	return child_start(&r->child, &c, err, err_bytes);
 }
 
