@@ -72,8 +72,8 @@ static void row_disks(FILE *f, const json_t *s)
 			"completes\n", "disks", peer);
 	else if (strcmp(disks, "failing") == 0)
 		fprintf(f,
-			"  %-10s the disk store cannot write, or is not running: see the "
-			"log\n", "disks");
+			"  %-10s a disk was changed or replaced, or the disk store has failed: "
+			"see the log\n", "disks");
 }
 
 static void rows_audit(FILE *f, const json_t *s)

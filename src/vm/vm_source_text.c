@@ -194,12 +194,13 @@ static bool explain_no_copy(const struct vm *vm, const struct boot_facts *f, cha
 {
 	bool here = vm_source_runs(vm);
 	const char *self = env_self(&vm->env)->name, *peer = env_peer(&vm->env)->name;
+	const struct disk_summary *source = here ? &f->here : &f->there;
 	char both[2 * DESCRIPTION_BYTES + 2];
 
-	if (f->peer != PEER_DISKS_HEARD ||
+	/* Under a running guest, a summary that says "new" predates the boot. */
+	if (f->peer != PEER_DISKS_HEARD || source->condition == DISKS_NEW ||
 	    memcmp(&f->here.lineage, &vm->source.peer.ours, sizeof(f->here.lineage)) != 0 ||
-	    disks_may_overwrite(here ? &f->here : &f->there, here ? &f->there : &f->here) !=
-		    OVERWRITE_NO)
+	    disks_may_overwrite(source, here ? &f->there : &f->here) != OVERWRITE_NO)
 		return false;
 	snprintf(
 		why, bytes,

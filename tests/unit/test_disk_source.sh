@@ -11,6 +11,9 @@ idle a b
 says a disks_boot only-here
 refuses "blank" b start
 run a start --unattended
+for node in a b; do
+	[[ $(value $node reason) != *"not overwritten"* ]] || fail "$(value $node reason)"
+done
 protects a
 same
 
