@@ -8,6 +8,7 @@ guest_hardware() {
 	in_guest 'cd /sys && grep . bus/pci/devices/*/modalias class/net/*/address block/vd*/size \
 		devices/system/cpu/online'
 }
+# shellcheck disable=SC2120 # import.sh has options
 has_same_hardware() { # [DIFF-OPTION...]
 	wait_for 180 "the guest's shell" in_guest true
 	guest_hardware | diff "$@" "$LAB_DIR/web.hardware" - || die "the guest has other hardware"
@@ -26,9 +27,12 @@ copy_kernel() {
 }
 
 task_export() {
-	local said
-	libvirt_start alpha
-	libvirt_start beta
+	local node said
+	for node in alpha beta; do
+		libvirt_start $node
+		# Its mount namespace predates the lab's /var/lib/libvirt.
+		quiet $node systemctl restart remus-node
+	done
 	guest_hardware >"$LAB_DIR/web.hardware"
 	! said=$(quiet alpha remusctl export web 2>&1) && [[ $said == *'pcs resource disable web'* ]] ||
 		die "export has not refused a running guest: $said"
