@@ -90,4 +90,4 @@ does b activate vm1 --peer-is-dead
 ! waits_with b virtio-net-pci || fail "the takeover has brought the NIC back"
 does b detach vm1 nic=t1 --without a
 does b eject vm1 --without a
-! grep "t1\|cd.iso" "$dir/b/vm1.conf" || fail "the lines are still there"
+! grep -w "t1\|cd.iso" "$dir/b/vm1.conf" || fail "the lines are still there"

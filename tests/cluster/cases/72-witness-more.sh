@@ -113,6 +113,9 @@ case_w_freeze_liked() {
 	# Only with all that it had at the other one.
 	wait_for 120 "vm1 back on $P" serves_now "$P"
 	QUERY=
+	# A monitor that fell due in the freeze rightly finds the node no longer promoted.
+	wait_for 60 "vm1 protected" vm_protected vm1
+	on "$P" crm_resource --cleanup -r vm1 -N "$P" --operation monitor --interval 10s
 	settled
 	watch_goes_on
 	watch_end vm1 "$P $B $P"
