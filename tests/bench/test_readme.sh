@@ -63,9 +63,9 @@ diff -u "$TMP/expected" "$TMP/RESULTS" || die "see above"
 # What is there keeps its form: every table can be taken again.
 cp "$here/RESULTS" "$TMP/RESULTS"
 name=$(sed -n 's/^== //p' "$here/RESULTS" | tail -n 1)
-[ "$name" = scenarios_takeover ] || die "the last part of RESULTS is '$name'"
+[ "$name" = switchover ] || die "the last part of RESULTS is '$name'"
 rm "$TMP"/out/*
-made monitors 5 false
+made audit 5 false
 "$here/readme" "$TMP/out" "$TMP/RESULTS" >/dev/null
 [ "$(grep '^== ' "$here/RESULTS")" = "$(grep '^== ' "$TMP/RESULTS")" ] ||
 	die "parts of RESULTS were lost or moved"
