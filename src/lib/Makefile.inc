@@ -16,6 +16,8 @@ src_libremus_a_SOURCES += \
 	src/lib/compression.h \
 	src/lib/curl_loop.c \
 	src/lib/curl_loop.h \
+	src/lib/discard.c \
+	src/lib/discard.h \
 	src/lib/durable_file.c \
 	src/lib/durable_file.h \
 	src/lib/host_net.c \

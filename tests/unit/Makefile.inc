@@ -27,6 +27,7 @@ UNIT_TESTS = \
 	tests/unit/test_conn_rest \
 	tests/unit/test_tls_lanes \
 	tests/unit/test_digest \
+	tests/unit/test_discard \
 	tests/unit/test_disk_image \
 	tests/unit/test_disk_wait \
 	tests/unit/test_tpm_image \
@@ -163,6 +164,7 @@ tests_unit_test_capture_SOURCES = tests/unit/test_capture.c
 tests_unit_test_capture_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_child_run_LDADD = $(UNIT_LIBS)
+tests_unit_test_discard_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_codec_xrle_SOURCES = tests/unit/test_codec_xrle.c tests/unit/golden_vector.h \
 	tests/unit/avx512_in_c.h tests/unit/emulated_avx512.c
