@@ -53,6 +53,9 @@ struct page_sums {
 
 struct page_sums_key {
 	uint64_t words[PAGE_GROUP_BYTES / 8];
+	struct {
+		uint64_t a[PAGE_GROUP_BYTES / 4], b;
+	} halves[2]; /* of page_sums_portable() */
 } __attribute__((aligned(64)));
 
 /* The sums of page[4096] into *out; returns the groups of it whose sums are not
@@ -66,14 +69,14 @@ typedef unsigned int page_sums_fn(struct page_sums *out,
  * time than reading the old page. */
 page_sums_fn *page_sums_fast(void);
 
-/* Other sums, for processors without that: XXH3-64 of each group, with the key as its
- * secret.  No bound is proven of these; the epoch's digest stands behind them too. */
+/* Other sums with the same bound, by integer products, for processors without that.
+ * page_sums.c has their definition and the proof. */
 page_sums_fn page_sums_portable;
 
 /* All that this CPU can run; the first one runs anywhere, in microseconds a page:
  * the definition above, for tests. */
 struct page_sums_impl {
-	const char *name; /* "plain", "avx2", "avx512" */
+	const char *name; /* "plain", "pclmul", "avx2", "avx512" */
 	page_sums_fn *sums;
 };
 const struct page_sums_impl *const *page_sums_impls(size_t *count);

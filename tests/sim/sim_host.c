@@ -151,7 +151,8 @@ page_sums_fn *__real_page_sums_fast(void);
 static bool cpu_at(size_t i, const char **name, const struct xrle_impl **its_codec,
 		   page_sums_fn **its_sums)
 {
-	static const char *const with_sums[] = { "sums-plain", "sums-avx2", "sums-avx512" };
+	static const char *const with_sums[] = { "sums-plain", "sums-pclmul", "sums-avx2",
+						 "sums-avx512" };
 	size_t codecs, summers;
 	const struct xrle_impl *const *c = xrle_impls(&codecs);
 	const struct page_sums_impl *const *s = page_sums_impls(&summers);

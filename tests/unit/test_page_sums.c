@@ -69,6 +69,79 @@ static void golden_values(void **state)
 	}
 }
 
+/* The same for the definition in page_sums.c; the values are by Python's integers. */
+static void golden_portable_values(void **state)
+{
+	static const struct page_sums want = { {
+		0x23032236c38f4d36u, 0xc1bf2af7a8f0e777u, 0x71e0724ee49f4836u, 0x61a4a1b7fb94b9a7u,
+		0xe0492e4754250ae6u, 0x22df675a91af4980u, 0x30f7288e7fd190efu, 0x2381ff7d1644db2cu,
+		0x415d7250929bd8cau, 0x01d96f488d33481eu, 0x62b04b946e4e8f6eu, 0xb294ac344548d3ecu,
+		0x693ecbf525c283f1u, 0x268a3ee641c6b028u, 0x9a7eccd806677080u, 0x9e7ce39427e468f3u,
+	} };
+	struct page_sums_key key;
+	struct page_sums got;
+	uint8_t page[PAGE];
+
+	(void)state;
+	rnd_state = 88172645463325252u;
+	for (size_t h = 0; h < 2; h++) {
+		for (size_t i = 0; i < PAGE_GROUP_BYTES / 4; i++)
+			key.halves[h].a[i] = rnd();
+		key.halves[h].b = rnd();
+	}
+	fill(page, PAGE / 8);
+	assert_int_equal(page_sums_portable(&got, &key, page, &want), 0);
+	assert_memory_equal(&got, &want, sizeof(want));
+}
+
+#define KEYS 256
+
+/* One word goes up and another down, which cancels in sums that add the words themselves. */
+static void count_changed_bits(page_sums_fn *sums, const struct page_sums_key *key,
+			       unsigned int ones[PAGE_GROUPS][64])
+{
+	uint64_t page[PAGE / 8] = { 0 };
+	struct page_sums before, after;
+
+	for (size_t g = 0; g < PAGE_GROUPS; g++)
+		page[g * PAGE_GROUP_BYTES / 8 + g + 1] = (uint64_t)1 << (4 * g + 3);
+	sums(&before, key, (const uint8_t *)page, &none);
+	for (size_t g = 0; g < PAGE_GROUPS; g++) {
+		page[g * PAGE_GROUP_BYTES / 8 + g + 1] = 0;
+		page[g * PAGE_GROUP_BYTES / 8] = (uint64_t)1 << (4 * g + 3);
+	}
+	assert_int_equal(sums(&after, key, (const uint8_t *)page, &before), PAGE_GROUPS_ALL);
+	for (size_t g = 0; g < PAGE_GROUPS; g++) {
+		uint64_t change = before.of[g] ^ after.of[g];
+
+		assert_true((uint32_t)change != change >> 32); /* the halves are independent */
+		for (unsigned int bit = 0; bit < 64; bit++)
+			ones[g][bit] += change >> bit & 1;
+	}
+}
+
+/* What the proofs conclude: over the keys, the difference of two sums is uniform. */
+static void each_bit_changes_with_half_of_the_keys(void **state)
+{
+	size_t n;
+	const struct page_sums_impl *const *all = page_sums_impls(&n);
+	struct page_sums_key key;
+
+	(void)state;
+	for (size_t i = 0; i <= n; i++) {
+		unsigned int ones[PAGE_GROUPS][64] = { { 0 } };
+
+		rnd_state = 0x9e3779b97f4a7c15u;
+		for (unsigned int k = 0; k < KEYS; k++) {
+			fill(&key, sizeof(key) / 8);
+			count_changed_bits(i < n ? all[i]->sums : page_sums_portable, &key, ones);
+		}
+		for (size_t g = 0; g < PAGE_GROUPS; g++)
+			for (unsigned int bit = 0; bit < 64; bit++)
+				assert_in_range(ones[g][bit], KEYS / 4, 3 * KEYS / 4);
+	}
+}
+
 /* A group that equals the key sums up to 0; what is added to a pair of its words
  * is multiplied. */
 static void products_are_reduced(void **state)
@@ -154,9 +227,9 @@ static void every_change_is_seen(void **state)
 	assert_int_equal(page_sums_new_key(&key), 0);
 	fill(page, PAGE / 8);
 	memcpy(was, page, PAGE);
-	/* the definition takes microseconds, the others less: not each for all */
-	for (int portable = 0; portable <= 1; portable++) {
-		page_sums_fn *sums = portable ? page_sums_portable : all[n - 1]->sums;
+	/* Not the definition, which is too slow for this, and which the others equal. */
+	for (size_t i = 0; i < n; i++) {
+		page_sums_fn *sums = i == 0 ? page_sums_portable : all[i]->sums;
 
 		sums(&kept, &key, bytes, &none);
 		for (size_t w = 0; w < PAGE / 8; w++) {
@@ -192,13 +265,18 @@ static void every_change_is_seen(void **state)
 
 static void no_two_keys_are_equal(void **state)
 {
-	struct page_sums_key a, b;
+	static struct page_sums_key a, b;
 
 	(void)state;
 	assert_int_equal(page_sums_new_key(&a), 0);
 	assert_int_equal(page_sums_new_key(&b), 0);
 	for (size_t i = 0; i < PAGE_GROUP_BYTES / 8; i++)
 		assert_true(a.words[i] != b.words[i]);
+	for (size_t h = 0; h < 2; h++) {
+		for (size_t i = 0; i < PAGE_GROUP_BYTES / 4; i++)
+			assert_true(a.halves[h].a[i] != b.halves[h].a[i]);
+		assert_true(a.halves[h].b != b.halves[h].b);
+	}
 }
 
 static void the_fastest_is_the_last(void **state)
@@ -215,6 +293,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(golden_values),
+		cmocka_unit_test(golden_portable_values),
+		cmocka_unit_test(each_bit_changes_with_half_of_the_keys),
 		cmocka_unit_test(products_are_reduced),
 		cmocka_unit_test(all_make_the_same),
 		cmocka_unit_test(every_change_is_seen),
