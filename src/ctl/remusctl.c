@@ -92,6 +92,9 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 'E':
 		ctl->end = true;
 		return 0;
+	case 'F':
+		ctl->force = true;
+		return 0;
 	case 'S':
 		ctl->shell = true;
 		return 0;

@@ -26,6 +26,7 @@ struct ctl {
 	bool shell;		/* status: as lines for a shell */
 	bool peer_is_dead;
 	bool end;		/* demote: end the guest, no handover */
+	bool force;		/* keep: also with shared disks, and if run_dir is full */
 	bool wait;		/* protect, move: until it is protected */
 	bool off, on;		/* protect: switch protection off, or on again */
 	bool cluster;		/* list: of all nodes */

@@ -113,6 +113,7 @@ static const struct ctl_option options[] = {
 	  "confirm that the other node will not run the VM" },
 	{ "cluster", 'A', "", "list", true, "the VMs of all nodes, as Pacemaker knows them" },
 	{ "end", 'E', "", "demote", true, "stop the guest, without a takeover" },
+	{ "force", 'F', "", "keep", true, "also with shared disks, or a full run_dir" },
 	{ "wait", 'W', "", "protect move", true, "wait until the VM is protected" },
 	{ "off", '0', "", "protect", true, "stop replicating, until --on" },
 	{ "on", '1', "", "protect", true, "replicate again after --off" },

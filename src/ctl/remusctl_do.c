@@ -216,6 +216,8 @@ enum ctl_exit ctl_action(const struct ctl *ctl, char *err, size_t err_bytes)
 		json_object_set_new(request, "unattended", json_true());
 	if (request != NULL && ctl->on)
 		json_object_set_new(request, "on", json_true());
+	if (request != NULL && ctl->force)
+		json_object_set_new(request, "force", json_true());
 	if (request != NULL && ctl->end)
 		json_object_set_new(request, "end", json_true());
 	if (request != NULL && ctl->generation_above > 0)

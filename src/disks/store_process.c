@@ -165,6 +165,8 @@ static int make_argv(const struct store_process_start *s, char **argv)
 		rc |= add(argv, &n, "durable=memory");
 	if (s->epoch != 0)
 		rc |= add(argv, &n, "epoch=%" PRIu64, s->epoch);
+	if (s->retained != NULL)
+		rc |= add(argv, &n, "retained=%s", s->retained);
 	if (s->stale)
 		rc |= add(argv, &n, "stale=yes");
 	return rc == 0 ? 0 : -ENOMEM;

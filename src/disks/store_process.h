@@ -40,6 +40,7 @@ struct store_process_start {
 	/* The guest's memory of this epoch waits here, and the disks become the same; 0: no
 	 * epoch does.  `epoch` in remus-store(8) */
 	uint64_t epoch;
+	const char *retained; /* `retained` in remus-store(8); NULL: none */
 	bool stale; /* the guest went on elsewhere: see `stale` in remus-store(8) */
 	/* Once: all three sockets accept.  What the journal held is on the disks by then,
 	 * which may have taken long. */

@@ -89,6 +89,8 @@ STORE_SOURCES = \
 	src/store/store_priv.h \
 	src/store/store_resize.c \
 	src/store/store_resize.h \
+	src/store/store_retain.c \
+	src/store/store_retain.h \
 	src/store/store_send.h \
 	src/store/store_shared.c \
 	src/store/store_shared.h \

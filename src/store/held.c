@@ -481,6 +481,17 @@ int held_walk_many(const struct held *h, uint64_t after, uint64_t until, bool da
 	return -ENOENT;
 }
 
+int held_walk_all(const struct held *h, run_fn *fn, void *ctx)
+{
+	const struct layer *l;
+	int rc = 0;
+
+	for (l = TAILQ_FIRST(&h->layers); rc == 0 && l != NULL; l = TAILQ_NEXT(l, entry))
+		if (l->first == l)
+			rc = held_walk_kept(h, l, fn, ctx);
+	return rc;
+}
+
 const struct layer *held_keep(struct held *h, uint64_t after, struct held_epoch *out)
 {
 	struct layer *l;

@@ -93,6 +93,9 @@ int held_walk(const struct held *h, uint64_t epoch, run_fn *fn, void *ctx);
 int held_walk_many(const struct held *h, uint64_t after, uint64_t until, bool data,
 		   run_fn *fn, void *ctx);
 
+/* The same for all that is held, the open epoch too.  Nothing may write meanwhile. */
+int held_walk_all(const struct held *h, run_fn *fn, void *ctx);
+
 /* The oldest epoch above `after`, or NULL.  It stays as it is until it is given back,
  * also when it was dropped or discarded; held_walk_kept() may go on beside anything. */
 struct layer;

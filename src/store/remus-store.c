@@ -127,6 +127,8 @@ static int on_config(const char *key, const char *value)
 		return (control = nbdkit_absolute_path(value)) == NULL ? -1 : 0;
 	if (strcmp(key, "link") == 0)
 		return (link_path = nbdkit_absolute_path(value)) == NULL ? -1 : 0;
+	if (strcmp(key, "retained") == 0)
+		return (config.retained = nbdkit_absolute_path(value)) == NULL ? -1 : 0;
 	if (strcmp(key, "epoch") == 0)
 		return nbdkit_parse_uint64_t(key, value, &config.epoch);
 	if (strcmp(key, "memory") == 0)
@@ -396,6 +398,7 @@ static struct nbdkit_plugin plugin = {
 		       "verify=SECONDS    between two verifications (default: 0, none)\n"
 		       "verify_rate=SIZE  bytes verified per second (default: 0, no limit)\n"
 		       "epoch=N           the memory here is at epoch N: write no later epoch\n"
+		       "retained=FILE     hold these writes to shared disks again\n"
 		       "stale=yes         the VM has continued on the other node: write no epoch",
 	.get_ready = on_get_ready,
 	.after_fork = on_after_fork,

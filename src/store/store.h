@@ -47,6 +47,7 @@ struct store_config {
 	 * wrote is on them when the backup has acknowledged it; until then the backup holds it
 	 * as well, in memory, for a takeover. */
 	bool shared;
+	const char *retained; /* a file that store_retain() has written; NULL: none */
 	bool create; /* a disk's file that is missing is created, blank */
 	/* How long the nodes may wait before they tell each other what is on their disks,
 	 * so that the maps shrink.  0: it is told with each epoch. */

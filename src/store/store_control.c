@@ -15,6 +15,7 @@
 #include "store_members.h"
 #include "store_new.h"
 #include "store_resize.h"
+#include "store_retain.h"
 #include "store_shared.h"
 #include "util.h"
 #include "verify.h"
@@ -392,10 +393,23 @@ static void offer(struct store *s, char *words, struct requests *r, char *answer
 		snprintf(answer, STORE_ANSWER_MAX, "ok");
 }
 
+static void retain(struct store *s, uint64_t epoch, const struct requests *r, char *answer)
+{
+	int rc = r->fds == 1 ? store_retain(s, epoch, r->fd[0]) : -EINVAL;
+
+	if (rc >= 0)
+		snprintf(answer, STORE_ANSWER_MAX, "ok retained=%s", rc > 0 ? "yes" : "no");
+	else
+		error(answer, rc,
+		      rc == -EINVAL ? "retain takes shared disks, a file, and a backup's epoch or 0" :
+				      NULL);
+}
+
 void store_control_run(struct store *s, int fd)
 {
 	struct requests r = { .from = fd };
 	char answer[STORE_ANSWER_MAX + 1], *end;
+	uint64_t n;
 
 	while ((end = next_line(&r)) != NULL) {
 		if (strncmp(r.line, "snapshot ", 9) == 0)
@@ -404,6 +418,8 @@ void store_control_run(struct store *s, int fd)
 			snapshot(s, r.line + 16, &r, true, answer);
 		else if (strncmp(r.line, "offer ", 6) == 0)
 			offer(s, r.line + 6, &r, answer);
+		else if (number_after(r.line, "retain", &n))
+			retain(s, n, &r, answer);
 		else
 			store_control_answer(s, r.line, answer);
 		strcat(answer, "\n");

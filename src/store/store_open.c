@@ -14,6 +14,7 @@
 #include "pairing.h"
 #include "store_peer.h"
 #include "store_priv.h"
+#include "store_retain.h"
 #include "util.h"
 #include "verify.h"
 
@@ -327,6 +328,12 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	s->exact = s->exact && !s->foreign;
 	/* An emulator that waits here has no business to write, and the guest may run there. */
 	s->mode = s->whole && !s->config.shared && !s->foreign ? STORE_THROUGH : STORE_BACKUP;
+	rc = c->retained == NULL ? 0 : store_retained_load(s);
+	if (rc != 0) {
+		store_close(s);
+		return set_err(err, err_bytes, rc, "%s: cannot load the preserved writes: %s",
+			       c->retained, strerror(-rc));
+	}
 	*out = s;
 	return 0;
 }
