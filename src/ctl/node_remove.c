@@ -333,7 +333,7 @@ static int sweep(const struct removal *r, const char *path, const char *prefix,
 /* Only run_dir is all ours, unless it serves as another directory too. */
 static int remove_state(const struct removal *r, const struct vm_config *c)
 {
-	static const char *const state[] = { "ticket", "disks", "history", NULL };
+	static const char *const state[] = { "ticket", "disks", "history", "older", NULL };
 	static const char *const ram[] = { "kept", "ram", NULL };
 	static const char *const run[] = { "lock", "store", "link",    "nbd",	  "qemu",
 					   "copy", "again", "console", "resumed", NULL };

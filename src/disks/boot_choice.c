@@ -48,7 +48,7 @@ static enum boot_choice without_peer(const struct boot_facts *f)
 	if (wins(f->here, false, f->attended, &blank) != OVERWRITE_YES)
 		return BOOT_CONFLICT;
 	if (f->here.condition != DISKS_NEW)
-		return BOOT_YES;
+		return f->older ? BOOT_THERE : BOOT_YES;
 	if (f->source == SOURCE_PEER || f->source == SOURCE_ELSEWHERE)
 		return BOOT_THERE;
 	return f->attended || f->peer == PEER_DISKS_UNCHECKED ? BOOT_YES : BOOT_IF_ALONE;
@@ -67,7 +67,7 @@ enum boot_choice boot_choose(const struct boot_facts *f)
 		return BOOT_THERE;
 	ours = wins(f->here, boot_claims(f), f->attended, &f->there);
 	theirs = wins(f->there, f->source == SOURCE_PEER, false, &f->here);
-	if (ours == OVERWRITE_YES)
+	if (ours == OVERWRITE_YES && !(f->older && theirs == OVERWRITE_YES))
 		return theirs == OVERWRITE_NO ? BOOT_ONLY_HERE : BOOT_YES;
 	if (theirs == OVERWRITE_YES)
 		return BOOT_THERE;

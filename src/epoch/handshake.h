@@ -24,6 +24,8 @@
 #define HANDSHAKE_CAP_DISK_CHECKS 0x800u
 /* The store resizes, adds and drops disks while the guest runs. */
 #define HANDSHAKE_CAP_DISK_CHANGES 0x40000u
+/* A guest's last writes are sent when it ends (primary_last.h). */
+#define HANDSHAKE_CAP_LAST 0x80000u
 /* Either side sends WIRE_FITNESS (fitness.h). */
 #define HANDSHAKE_CAP_FITNESS 0x2000u
 /* Either side sends WIRE_BUILD (peer_version.h). */

@@ -54,6 +54,8 @@ static const struct {
 	[WIRE_BUILD] = { "BUILD", 2, 1 + WIRE_NAME_MAX },
 	[WIRE_MODELS] = { "MODELS", 1, WIRE_MODELS_MAX },
 	[WIRE_CONFIG] = { "CONFIG", 1, WIRE_CONFIG_MAX },
+	[WIRE_LAST] = { "LAST", 16, 16 },
+	[WIRE_LAST_ACK] = { "LAST_ACK", 16, 16 },
 };
 
 static bool type_is_known(unsigned int type)
@@ -110,6 +112,11 @@ static bool begin_is_valid(const struct wire_begin *m)
 static bool end_is_valid(const struct wire_end *m)
 {
 	return m->epoch >= 1 && m->device_bytes <= WIRE_DEVICE_STATE_MAX;
+}
+
+static bool last_is_valid(const struct wire_last *m)
+{
+	return m->epoch >= 1 && (m->id & 1) != 0;
 }
 
 static bool heartbeat_is_valid(const struct wire_heartbeat *m)
@@ -312,6 +319,17 @@ size_t wire_put_handover(uint8_t *buf, unsigned int type,
 	assert(m->epoch >= 1);
 	p = put_u64(p, m->generation);
 	p = put_u64(p, m->epoch);
+	return finish(buf, type, p);
+}
+
+size_t wire_put_last(uint8_t *buf, unsigned int type, const struct wire_last *m)
+{
+	uint8_t *p = buf + WIRE_HEADER_BYTES;
+
+	assert(type == WIRE_LAST || type == WIRE_LAST_ACK);
+	assert(last_is_valid(m));
+	p = put_u64(p, m->epoch);
+	p = put_u64(p, m->id);
 	return finish(buf, type, p);
 }
 
@@ -591,6 +609,15 @@ int wire_get_handover(const uint8_t *buf, size_t len, struct wire_handover *out)
 	out->generation = get_u64(&c);
 	out->epoch = get_u64(&c);
 	return done(&c, out->epoch >= 1);
+}
+
+int wire_get_last(const uint8_t *buf, size_t len, struct wire_last *out)
+{
+	struct cursor c = { buf, len, false };
+
+	out->epoch = get_u64(&c);
+	out->id = get_u64(&c);
+	return done(&c, last_is_valid(out));
 }
 
 int wire_get_heartbeat(const uint8_t *buf, size_t len,

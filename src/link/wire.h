@@ -59,6 +59,9 @@ enum wire_type {
 	WIRE_BUILD = 27,      /* both: the version of the sender (peer_version.h) */
 	WIRE_MODELS = 28,     /* both: the CPU models that the sender can run (vm_models.h) */
 	WIRE_CONFIG = 29,     /* both: the values of the sender's file (peer_config.h) */
+	/* in use when both HELLOs have HANDSHAKE_CAP_LAST */
+	WIRE_LAST = 30,	      /* primary: the guest has ended; its last writes follow */
+	WIRE_LAST_ACK = 31,   /* backup: it has them, and no checkpoint any more */
 };
 #define WIRE_MODELS_MAX 8192
 #define WIRE_CONFIG_MAX 32768
@@ -159,6 +162,11 @@ struct wire_ticket {
 	uint8_t state; /* enum wire_ticket_state */
 };
 
+struct wire_last {
+	uint64_t epoch;
+	uint64_t id; /* of disks that have this epoch (lineage.h); odd */
+};
+
 struct wire_handover {
 	uint64_t generation;
 	uint64_t epoch;
@@ -243,6 +251,7 @@ size_t wire_put_ticket(uint8_t *buf, unsigned int type,
 		       const struct wire_ticket *m); /* TICKET, TICKET_ACK */
 size_t wire_put_handover(uint8_t *buf, unsigned int type,
 			 const struct wire_handover *m); /* both HANDOVERs */
+size_t wire_put_last(uint8_t *buf, unsigned int type, const struct wire_last *m); /* and its ACK */
 size_t wire_put_heartbeat(uint8_t *buf, const struct wire_heartbeat *m);
 size_t wire_put_progress(uint8_t *buf, const struct wire_progress *m);
 size_t wire_put_fitness(uint8_t *buf, const struct wire_fitness *m);
@@ -267,6 +276,7 @@ int wire_get_end(const uint8_t *buf, size_t len, struct wire_end *out);
 int wire_get_ack(const uint8_t *buf, size_t len, struct wire_ack *out);
 int wire_get_ticket(const uint8_t *buf, size_t len, struct wire_ticket *out);
 int wire_get_handover(const uint8_t *buf, size_t len, struct wire_handover *out);
+int wire_get_last(const uint8_t *buf, size_t len, struct wire_last *out);
 int wire_get_heartbeat(const uint8_t *buf, size_t len,
 		       struct wire_heartbeat *out);
 int wire_get_progress(const uint8_t *buf, size_t len,

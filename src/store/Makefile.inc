@@ -75,6 +75,8 @@ STORE_SOURCES = \
 	src/store/store_frames.h \
 	src/store/store_guard.c \
 	src/store/store_guard.h \
+	src/store/store_last.c \
+	src/store/store_last.h \
 	src/store/store_link.c \
 	src/store/store_link.h \
 	src/store/store_link_send.c \

@@ -127,6 +127,8 @@ int guard_digest(struct guard *g, uint64_t budget);
 
 /* The guest is about to write without a backup.  New disks begin a family. */
 int guard_advance(struct guard *g);
+/* The disks get an id that the other node gives to its own too, if it can (store_last.h). */
+int guard_advance_to(struct guard *g, uint64_t id);
 /* A backup is about to adopt the lineage.  `checks`: it knows lineages at all. */
 int guard_share(struct guard *g, bool checks);
 /* It has. */

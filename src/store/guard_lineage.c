@@ -100,6 +100,24 @@ int guard_advance(struct guard *g)
 	return rc;
 }
 
+int guard_advance_to(struct guard *g, uint64_t id)
+{
+	struct lineage l;
+	int rc;
+
+	pthread_mutex_lock(&g->lock);
+	l = g->record.lineage;
+	if (l.id[0] != (id | 1)) {
+		l.flags &= ~(uint64_t)LINEAGE_UNSHARED;
+		lineage_advance(&l, id);
+	}
+	l.flags &= ~(uint64_t)LINEAGE_UNSHARED;
+	g->record.changed_ms = max_u64(g->record.changed_ms, guard_now_ms(g));
+	rc = set_lineage(g, &l);
+	pthread_mutex_unlock(&g->lock);
+	return rc;
+}
+
 int guard_share(struct guard *g, bool checks)
 {
 	struct lineage l;

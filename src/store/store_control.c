@@ -12,6 +12,7 @@
 
 #include "disk_wait.h"
 #include "store_faults.h"
+#include "store_last.h"
 #include "store_members.h"
 #include "store_new.h"
 #include "store_resize.h"
@@ -33,10 +34,10 @@ static void error(char *answer, int rc, const char *why)
 		 why != NULL ? why : strerror(-rc));
 }
 
-static void seal(struct store *s, uint64_t n, char *answer)
+static void seal(struct store *s, uint64_t n, bool last, char *answer)
 {
 	struct held_epoch e;
-	int rc = store_seal(s, n, &e);
+	int rc = last ? store_seal_last(s, n, &e) : store_seal(s, n, &e);
 
 	if (rc == 0)
 		snprintf(answer, STORE_ANSWER_MAX,
@@ -220,7 +221,11 @@ void store_control_answer(struct store *s, const char *line,
 
 	snprintf(answer, STORE_ANSWER_MAX, "ok");
 	if (number_after(line, "seal", &n))
-		seal(s, n, answer);
+		seal(s, n, false, answer);
+	else if (number_after(line, "seal-last", &n))
+		seal(s, n, true, answer);
+	else if (number_after(line, "mark-last", &n))
+		used(store_mark_last(s, n), answer);
 	else if (number_after(line, "commit", &n))
 		commit(s, n, answer);
 	else if (number_after(line, "await", &n))
@@ -256,7 +261,8 @@ void store_control_answer(struct store *s, const char *line,
 		store_valve(s, false);
 	else if (!change(s, line, answer))
 		error(answer, 0,
-		      "write seal N, commit N, await N, takeover N, discard, hold, "
+		      "write seal N, seal-last N, mark-last N, "
+		      "commit N, await N, takeover N, discard, hold, "
 		      "through, finish, rest, check, accept, claim, source N, valve open|close, "
 		      "resize DISK N, copy, cancel, withdraw, join N, drop N, verify, status or waits");
 	if (rc != 0)

@@ -154,6 +154,12 @@ static int do_it(struct store *s, struct question *q)
 {
 	if (strcmp(q->line, "seal") == 0)
 		return store_seal(s, q->n);
+	if (strcmp(q->line, "seal-last") == 0) {
+		s->open.flushed = true;
+		return store_seal(s, q->n);
+	}
+	if (strcmp(q->line, "mark-last") == 0)
+		return 0; /* the model has no lineage */
 	if (strcmp(q->line, "commit") == 0)
 		return store_commit(s, q->n);
 	if (strcmp(q->line, "await") == 0)

@@ -100,6 +100,12 @@ static const struct golden goldens[] = {
 	{ .type = WIRE_HEARTBEAT,
 	  BYTES(16, 0, 0, 0, 12, 0, 0, 0, LE64(0), LE64(123456789)),
 	  .m.heartbeat = { .echo_ns = 123456789 } },
+	{ .type = WIRE_LAST,
+	  BYTES(16, 0, 0, 0, 30, 0, 0, 0, LE64(77), LE64(0x1235)),
+	  .m.last = { .epoch = 77, .id = 0x1235 } },
+	{ .type = WIRE_LAST_ACK,
+	  BYTES(16, 0, 0, 0, 31, 0, 0, 0, LE64(77), LE64(0x1235)),
+	  .m.last = { .epoch = 77, .id = 0x1235 } },
 	{ .type = WIRE_PROGRESS,
 	  BYTES(8, 0, 0, 0, 13, 0, 0, 0, LE64(0x0102030405060708)),
 	  .m.progress = { .page_records = 0x0102030405060708 } },
@@ -306,6 +312,7 @@ static void header_bounds_the_length_by_type(void **state)
 		{ WIRE_AUDIT, 20, 1040 },	{ WIRE_AUDIT_ACK, 48, 48 },
 		{ WIRE_RESYNC, 24, 24 },	{ WIRE_RESYNC_ACK, 48, 4144 },
 		{ WIRE_MODELS, 1, 8192 },	{ WIRE_CONFIG, 1, 32768 },
+		{ WIRE_LAST, 16, 16 },		{ WIRE_LAST_ACK, 16, 16 },
 	};
 
 	(void)state;

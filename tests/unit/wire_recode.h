@@ -21,6 +21,7 @@ union wire_any {
 	struct wire_ack ack;
 	struct wire_ticket ticket;
 	struct wire_handover handover;
+	struct wire_last last;
 	struct wire_heartbeat heartbeat;
 	struct wire_progress progress;
 	struct wire_fitness fitness;
@@ -45,6 +46,8 @@ static inline int wire_get_any(unsigned int type, const uint8_t *p, size_t len,
 	case WIRE_TICKET_ACK: return wire_get_ticket(p, len, &m->ticket);
 	case WIRE_HANDOVER:
 	case WIRE_HANDOVER_ACK: return wire_get_handover(p, len, &m->handover);
+	case WIRE_LAST:
+	case WIRE_LAST_ACK: return wire_get_last(p, len, &m->last);
 	case WIRE_HEARTBEAT: return wire_get_heartbeat(p, len, &m->heartbeat);
 	case WIRE_PROGRESS: return wire_get_progress(p, len, &m->progress);
 	case WIRE_FITNESS: return wire_get_fitness(p, len, &m->fitness);
@@ -72,6 +75,8 @@ static inline size_t wire_put_any(unsigned int type, uint8_t *buf,
 	case WIRE_HANDOVER:
 	case WIRE_HANDOVER_ACK:
 		return wire_put_handover(buf, type, &m->handover);
+	case WIRE_LAST:
+	case WIRE_LAST_ACK: return wire_put_last(buf, type, &m->last);
 	case WIRE_HEARTBEAT: return wire_put_heartbeat(buf, &m->heartbeat);
 	case WIRE_PROGRESS: return wire_put_progress(buf, &m->progress);
 	case WIRE_FITNESS: return wire_put_fitness(buf, &m->fitness);
