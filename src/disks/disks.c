@@ -13,21 +13,10 @@
 #include "resting_timer.h"
 #include "util.h"
 
-/* Who waits for an answer. */
-struct wait {
-	struct wait *next, **here;
-	disks_done done; /* NULL: nobody any more */
-	void *ctx;
-	uint64_t epoch;
-	uint64_t *since; /* when it was asked; 0 from the answer on */
-};
-
 /* ---- the process ---- */
 
 static void hang_up(struct disks *d)
 {
-	struct wait *w;
-
 	if (d->look_armed)
 		resting_timer_del(d->loop, d->look);
 	d->look_armed = d->ready = d->asked = d->stuck = false;
@@ -38,19 +27,17 @@ static void hang_up(struct disks *d)
 	path_watch_free(d->paths);
 	d->paths = NULL;
 	d->paths_error = 0;
-	d->sealing_ns = 0;
+	d->sealing_ns = d->disk_ms = 0;
+	d->lost = NULL;
 	store_ask_close(d->ask);
 	store_ask_close(d->later);
 	store_ask_close(d->pulse);
 	store_ask_close(d->changes);
 	d->ask = d->later = d->pulse = d->changes = NULL;
-	while ((w = d->waits) != NULL) {
-		d->waits = w->next;
-		free(w);
-	}
+	memset(d->waits, 0, sizeof(d->waits));
 }
 
-void disks_gone(struct disks *d, const char *why)
+bool disks_end(struct disks *d, const struct discard_permit *permit, const char *why)
 {
 	bool was_ready = d->ready;
 	bool lost = d->writes == WRITES_HELD || d->writes == WRITES_THROUGH_SOON;
@@ -58,6 +45,8 @@ void disks_gone(struct disks *d, const char *why)
 	void *looked_ctx = d->looked_ctx;
 	char text[512];
 
+	if (!discard_allowed(permit, COPY_GUEST) && !discard_allowed(permit, COPY_CHECKPOINT))
+		return false;
 	snprintf(text, sizeof(text), "%s", why); /* the process may own it */
 	hang_up(d);
 	store_process_free(d->process);
@@ -68,16 +57,25 @@ void disks_gone(struct disks *d, const char *why)
 		d->events->ready(d->ctx, -EIO, text);
 	if (looked != NULL)
 		looked(looked_ctx);
+	return true;
 }
 
+/* Mostly the store is exiting, and on_ended() follows. */
 static void on_lost(void *ctx, const char *why)
 {
-	disks_gone(ctx, why);
+	struct disks *d = ctx;
+	struct discard_permit permit = d->events->permit(d->ctx);
+
+	if (!disks_end(d, &permit, why))
+		d->lost = why;
 }
 
 static void on_ended(void *ctx, const char *why)
 {
-	disks_gone(ctx, why);
+	struct discard_permit permit =
+		discard_decide(COPY_CHECKPOINT, &(struct copy_facts){ .ended = true });
+
+	disks_end(ctx, &permit, why);
 }
 
 /* The store's socket `what`: "store" or "link" (store_process.h). */
@@ -107,7 +105,11 @@ static void on_ready(void *ctx)
 	else
 		rc = disk_devices_attach(d->cfg, err, sizeof(err));
 	if (rc < 0) {
-		disks_gone(d, err);
+		/* It has been given nothing yet. */
+		struct discard_permit permit =
+			discard_decide(COPY_CHECKPOINT, &(struct copy_facts){ .empty = !d->ready });
+
+		disks_end(d, &permit, err);
 		return;
 	}
 	d->writes = d->cfg->shared ? WRITES_TAKEN : WRITES_THROUGH;
@@ -144,8 +146,10 @@ void disks_free(struct disks *d)
 	free(d);
 }
 
-void disks_stop(struct disks *d)
+void disks_stop(struct disks *d, const struct discard_permit *permit)
 {
+	if (!discard_allowed(permit, COPY_CHECKPOINT))
+		return;
 	hang_up(d);
 	store_process_free(d->process);
 	d->process = NULL;
@@ -191,10 +195,7 @@ static void on_answer(void *ctx, int rc, const char *text)
 {
 	struct wait *w = ctx, copy = *w;
 
-	if (w->next != NULL)
-		w->next->here = w->here;
-	*w->here = w->next;
-	free(w);
+	w->used = false;
 	if (copy.since != NULL)
 		*copy.since = 0;
 	if (copy.done != NULL)
@@ -205,20 +206,13 @@ static void on_answer(void *ctx, int rc, const char *text)
 static struct wait *ask(struct disks *d, struct store_ask *whom, const char *line,
 			uint64_t epoch, disks_done done, void *ctx)
 {
-	struct wait *w;
+	struct wait *w = d->waits;
 
 	if (whom == NULL)
 		return NULL;
-	w = calloc(1, sizeof(*w));
-	if (w == NULL) {
-		qb_log(LOG_CRIT, "%s: cannot wait for the disk store: out of memory", d->cfg->name);
-		return NULL;
-	}
-	*w = (struct wait){ .next = d->waits, .here = &d->waits, .done = done,
-			    .ctx = ctx, .epoch = epoch };
-	if (w->next != NULL)
-		w->next->here = &w->next;
-	d->waits = w;
+	while (w->used && w < d->waits + WAITS_MAX - 1) /* the last: a connection is lost anyway */
+		w++;
+	*w = (struct wait){ .used = true, .done = done, .ctx = ctx, .epoch = epoch };
 	if (epoch != 0)
 		store_ask_number(whom, line, epoch, on_answer, w);
 	else
@@ -418,7 +412,7 @@ void disks_forget(struct disks *d, const void *ctx)
 {
 	if (d == NULL)
 		return;
-	for (struct wait *w = d->waits; w != NULL; w = w->next)
+	for (struct wait *w = d->waits; w < d->waits + WAITS_MAX; w++)
 		if (w->ctx == ctx)
 			w->done = NULL;
 	if (d->through_ctx == ctx)

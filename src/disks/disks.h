@@ -16,6 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "discard.h"
 #include "disk_link.h"
 #include "lineage.h"
 #include "verify_status.h"
@@ -30,9 +31,9 @@ struct disks_events {
 	 * last is lost with it, and it must not go on; else the guest, or the epoch that
 	 * waits here, has all it needs once the store was started again. */
 	void (*gone)(void *ctx, bool lost, const char *why);
-	/* May the store be started anew at no cost?  Then one that hangs is given up: gone()
-	 * comes with `lost` as ever. */
-	bool (*spare)(void *ctx);
+	/* The store hangs, or cannot be asked any more.  It is killed only with a permit: one for
+	 * COPY_GUEST if a guest runs here, else for COPY_CHECKPOINT.  Then gone() comes as ever. */
+	struct discard_permit (*permit)(void *ctx);
 	/* The store has answered its status: after ready(), and about each second. */
 	void (*looked)(void *ctx);
 };
@@ -48,7 +49,8 @@ static inline bool disks_needed(const struct vm_config *cfg)
 /* 0 with *out, or NULL there: none are needed; -errno. */
 int disks_new(struct disks **out, const struct vm_config *cfg, qb_loop_t *loop,
 	      const struct disks_events *events, void *ctx);
-void disks_free(struct disks *d); /* ends the store; NULL is allowed */
+/* Ends the store, which no guest or checkpoint uses any more; NULL is allowed. */
+void disks_free(struct disks *d);
 void disks_tell(struct disks *d, const struct disks_events *events); /* these from now on */
 /* A guest at rest stays here, and with it the devices that it has: what is asked of them
  * waits for the next store.  NULL is allowed. */
@@ -60,8 +62,11 @@ bool disks_ready(const struct disks *d);
  * line. */
 int disks_start(struct disks *d, uint64_t epoch, char *err, size_t err_bytes);
 
-/* Ends the store, which no guest uses, without gone(). */
-void disks_stop(struct disks *d);
+/* Ends the store without gone(), if the permit is for COPY_CHECKPOINT. */
+void disks_stop(struct disks *d, const struct discard_permit *permit);
+/* What has not answered for a second or more, to follow "waits for"; "": nothing.  NULL is
+ * allowed. */
+const char *disks_waits_for(const struct disks *d);
 
 /* ---- what follows is for a store that is ready; on another one nothing happens, and
  * gone() has come or will; d may be NULL: there are no disks, and nothing to wait for ---- */

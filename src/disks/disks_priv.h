@@ -29,6 +29,16 @@ struct disks_follow {
 	char error[512];
 };
 
+/* Who waits for an answer.  They take no allocation, as a request must not get lost. */
+struct wait {
+	bool used;
+	disks_done done; /* NULL: nobody any more */
+	void *ctx;
+	uint64_t epoch;
+	uint64_t *since; /* when it was asked; 0 from the answer on */
+};
+#define WAITS_MAX (3 * STORE_ASK_QUESTIONS_MAX + 1)
+
 struct disks {
 	const struct vm_config *cfg;
 	qb_loop_t *loop;
@@ -42,7 +52,8 @@ struct disks {
 	struct store_ask *pulse;   /* answered while everything else hangs */
 	struct store_ask *changes; /* disks_change() */
 	struct disks_follow follow;
-	struct wait *waits;
+	struct wait waits[WAITS_MAX];
+	const char *lost; /* why a control connection is closed, while the store lives */
 	enum writes writes;
 	bool asked;	/* to write through */
 	bool overtaken; /* and to hold writes after that: the reply is out of date */
@@ -61,6 +72,7 @@ struct disks {
 	int watched[VM_DISKS_MAX]; /* their numbers */
 	int paths_error;	   /* why there is none, as -errno; 0 */
 	char why[240];
+	uint64_t disk_ms;   /* since a disk was asked, if it has not answered */
 	bool disk_hangs;    /* then `status` may have no answer */
 	unsigned int looks; /* status was asked for so often, without an answer, */
 	unsigned int fresh; /* and this one, counted from the next answer, is for: */
@@ -68,7 +80,8 @@ struct disks {
 	void *looked_ctx;
 };
 
-void disks_gone(struct disks *d, const char *why); /* ends the store, and tells the owner */
+/* Ends the store, and tells the owner.  False, and nothing happens, without a permit. */
+bool disks_end(struct disks *d, const struct discard_permit *permit, const char *why);
 void disks_ask_through(struct disks *d);
 void disks_watch(void *data); /* now, and each second from then on */
 

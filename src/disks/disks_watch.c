@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* disks_watch.c - asks the store for its status each second, and gives up one that hangs. */
+/* disks_watch.c - asks the store for its status each second, and notices one that hangs. */
 #include <errno.h>
 #include <qb/qblog.h>
 #include <stdio.h>
@@ -12,8 +12,8 @@
 #include "verify_log.h"
 
 #define LOOK_NS UINT64_C(1000000000)
-/* A store that does not answer for so long what takes no disk is given up: the guest
- * stands still while it is sealed, or its output waits for this backup. */
+/* A store that does not answer for so long what takes no disk is given up, if there is a permit:
+ * the guest stands still while it is sealed, or its output waits for this backup. */
 #define HANGS_NS UINT64_C(10000000000)
 /* So is a backup's whose disk has not answered for so long.  Linux gives a disk the same
  * time for a command (SD_TIMEOUT in drivers/scsi/sd.h). */
@@ -121,16 +121,34 @@ static void on_pulse(void *ctx, int rc, const char *text)
 {
 	struct disks *d = ctx;
 
-	d->disk_hangs = rc == 0 && strtoull(word(text, "disk_ms"), NULL, 10) > DISK_HANGS_MS;
-	if (d->disk_hangs && d->events->spare(d->ctx))
-		disks_gone(d, "a disk does not respond");
+	d->disk_ms = rc == 0 ? strtoull(word(text, "disk_ms"), NULL, 10) : 0;
+	d->disk_hangs = d->disk_ms > DISK_HANGS_MS;
 }
 
-static bool hangs(const struct disks *d)
+const char *disks_waits_for(const struct disks *d)
 {
-	if (d->sealing_ns != 0)
-		return now_mono_ns() - d->sealing_ns > HANGS_NS;
-	return store_ask_waits_ns(d->pulse) > HANGS_NS && d->events->spare(d->ctx);
+	if (d == NULL || d->pulse == NULL)
+		return "";
+	if (d->lost != NULL)
+		return "the disk store, which can no longer be controlled";
+	if (store_ask_waits_ns(d->pulse) > LOOK_NS)
+		return "the disk store, which does not respond";
+	return d->disk_ms > LOOK_NS / NS_PER_MS ? "a disk, which does not respond" : "";
+}
+
+/* A guest that runs is not given up for a slow store, unless it is paused for it. */
+static bool gives_up(struct disks *d)
+{
+	bool pauses = d->lost != NULL ||
+		      (d->sealing_ns != 0 && now_mono_ns() - d->sealing_ns > HANGS_NS);
+	bool silent = pauses || store_ask_waits_ns(d->pulse) > HANGS_NS;
+	struct discard_permit permit;
+
+	if (!silent && !d->disk_hangs)
+		return false;
+	permit = d->events->permit(d->ctx);
+	return (pauses || discard_allowed(&permit, COPY_CHECKPOINT)) &&
+	       disks_end(d, &permit, silent ? "it does not respond" : "a disk does not respond");
 }
 
 void disks_watch(void *data)
@@ -138,10 +156,8 @@ void disks_watch(void *data)
 	struct disks *d = data;
 
 	d->look_armed = false;
-	if (hangs(d)) {
-		disks_gone(d, "it does not respond");
+	if (gives_up(d))
 		return;
-	}
 	if (store_ask_waits_ns(d->pulse) == 0)
 		store_ask(d->pulse, "waits", on_pulse, d);
 	/* One that is busy is asked when it has answered. */

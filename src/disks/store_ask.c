@@ -12,10 +12,12 @@
 #include <unistd.h>
 
 #include "loop.h"
+#include "resting_timer.h"
 #include "unix_connect.h"
 #include "util.h"
 
-#define QUESTIONS_MAX 64u /* under way */
+#define QUESTIONS_MAX STORE_ASK_QUESTIONS_MAX
+#define RETRY_NS (10 * NS_PER_MS)
 #define LINE_BYTES 64
 #define ANSWER_BYTES 4096
 
@@ -23,6 +25,7 @@ struct question {
 	store_answer answer;
 	void *ctx;
 	uint64_t asked_ns;
+	bool unsent; /* and it never will be: we answer it */
 };
 
 struct store_ask {
@@ -36,6 +39,9 @@ struct store_ask {
 	unsigned int first, count;
 	char in[ANSWER_BYTES];
 	size_t in_bytes;
+	char out[QUESTIONS_MAX * LINE_BYTES]; /* what the socket has not taken */
+	size_t out_bytes;
+	qb_loop_timer_handle retry; /* 0: not set */
 	bool answering, closed; /* by that answer */
 };
 
@@ -82,6 +88,17 @@ static bool take_line(struct store_ask *a, char *line)
 	return a->why == NULL;
 }
 
+/* False: closed, or lost. */
+static bool answer_unsent(struct store_ask *a)
+{
+	char line[] = "error cannot pass the files to the disk store: try again";
+
+	while (a->count > 0 && a->queue[a->first].unsent)
+		if (!take_line(a, line))
+			return false;
+	return true;
+}
+
 static int32_t on_fd(int32_t fd, int32_t revents, void *data)
 {
 	struct store_ask *a = data;
@@ -90,7 +107,7 @@ static int32_t on_fd(int32_t fd, int32_t revents, void *data)
 	char *end;
 
 	(void)revents;
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+	if (n < 0 && !socket_is_closed(errno))
 		return 0;
 	if (n <= 0) {
 		is_lost(a, "the store has closed its control socket");
@@ -105,7 +122,7 @@ static int32_t on_fd(int32_t fd, int32_t revents, void *data)
 		line[bytes - 1] = '\0';
 		a->in_bytes -= bytes;
 		memmove(a->in, end + 1, a->in_bytes);
-		if (!take_line(a, line))
+		if (!answer_unsent(a) || !take_line(a, line))
 			return 0;
 	}
 	if (a->in_bytes == sizeof(a->in))
@@ -143,6 +160,8 @@ void store_ask_close(struct store_ask *a)
 	if (a == NULL)
 		return;
 	loop_soon_cancel(&a->soon);
+	if (a->retry != 0)
+		resting_timer_del(a->loop, a->retry);
 	if (a->why == NULL)
 		qb_loop_poll_del(a->loop, a->fd);
 	close(a->fd);
@@ -151,7 +170,8 @@ void store_ask_close(struct store_ask *a)
 		free(a);
 }
 
-static bool send_line(const struct store_ask *a, const char *line, const int *fd, size_t fds)
+/* The bytes that were sent, of the line and its newline. */
+static size_t send_line(const struct store_ask *a, const char *line, const int *fd, size_t fds)
 {
 	struct iovec iov[] = { { (void *)(uintptr_t)line, strlen(line) },
 			       { (void *)(uintptr_t)"\n", 1 } };
@@ -160,6 +180,7 @@ static bool send_line(const struct store_ask *a, const char *line, const int *fd
 		char room[CMSG_SPACE(STORE_ASK_FILES_MAX * sizeof(int))];
 	} with;
 	struct msghdr m = { .msg_iov = iov, .msg_iovlen = ARRAY_LEN(iov) };
+	ssize_t n;
 
 	if (fds > 0) {
 		memset(&with, 0, sizeof(with));
@@ -170,7 +191,37 @@ static bool send_line(const struct store_ask *a, const char *line, const int *fd
 		m.msg_control = &with;
 		m.msg_controllen = CMSG_SPACE(fds * sizeof(int));
 	}
-	return sendmsg(a->fd, &m, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)iov[0].iov_len + 1;
+	n = sendmsg(a->fd, &m, MSG_DONTWAIT | MSG_NOSIGNAL);
+	return n < 0 ? 0 : (size_t)n; /* reading tells if the store has closed it */
+}
+
+static void on_retry(void *data);
+
+static void retry_later(struct store_ask *a)
+{
+	if (a->retry == 0 &&
+	    resting_timer_add(a->loop, QB_LOOP_HIGH, RETRY_NS, a, on_retry, &a->retry) < 0)
+		a->retry = 0;
+}
+
+static void on_retry(void *data)
+{
+	struct store_ask *a = data;
+	bool owed = false;
+	ssize_t n;
+
+	a->retry = 0;
+	if (a->why != NULL || !answer_unsent(a))
+		return;
+	n = send(a->fd, a->out, a->out_bytes, MSG_DONTWAIT | MSG_NOSIGNAL);
+	if (n > 0) {
+		a->out_bytes -= (size_t)n;
+		memmove(a->out, a->out + n, a->out_bytes);
+	}
+	for (unsigned int i = 0; i < a->count; i++)
+		owed |= a->queue[(a->first + i) % QUESTIONS_MAX].unsent;
+	if (a->out_bytes > 0 || owed)
+		retry_later(a);
 }
 
 void store_ask(struct store_ask *a, const char *line, store_answer answer, void *ctx)
@@ -181,15 +232,28 @@ void store_ask(struct store_ask *a, const char *line, store_answer answer, void 
 void store_ask_files(struct store_ask *a, const char *line, const int *fd, size_t fds,
 		     store_answer answer, void *ctx)
 {
+	size_t bytes = strlen(line), sent = 0;
+	bool unsent;
+
 	if (a->why != NULL)
 		return;
 	/* A store that has read nothing of so many lines reads no more. */
-	if (a->count == QUESTIONS_MAX || !send_line(a, line, fd, fds)) {
+	if (a->count == QUESTIONS_MAX || a->out_bytes + bytes >= sizeof(a->out)) {
 		is_lost(a, "the store does not read its control socket");
 		return;
 	}
+	if (a->out_bytes == 0)
+		sent = send_line(a, line, fd, fds);
+	unsent = sent == 0 && fds > 0;
+	if (sent <= bytes && !unsent) {
+		memcpy(a->out + a->out_bytes, line + sent, bytes - sent);
+		a->out_bytes += bytes - sent;
+		a->out[a->out_bytes++] = '\n';
+	}
+	if (sent <= bytes)
+		retry_later(a);
 	a->queue[(a->first + a->count++) % QUESTIONS_MAX] =
-		(struct question){ answer, ctx, now_mono_ns() };
+		(struct question){ answer, ctx, now_mono_ns(), unsent };
 }
 
 void store_ask_number(struct store_ask *a, const char *line, uint64_t n,

@@ -12,6 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define STORE_ASK_QUESTIONS_MAX 256u /* under way */
+
 struct store_ask;
 
 /* rc 0, and what stood behind "ok"; or -EIO, and what stood behind "error". */
@@ -24,9 +26,10 @@ int store_ask_open(struct store_ask **out, qb_loop_t *loop, const char *path,
 /* No answer comes any more, lost() neither; NULL is allowed. */
 void store_ask_close(struct store_ask *a);
 
-/* `answer` may be NULL.  What cannot be asked ends in lost(). */
+/* `answer` may be NULL.  A line that cannot be sent now is sent later; one question too many
+ * ends in lost(). */
 void store_ask(struct store_ask *a, const char *line, store_answer answer, void *ctx);
-/* With descriptors, which stay the caller's. */
+/* With descriptors, which stay the caller's.  If it cannot be sent now, the answer is an error. */
 #define STORE_ASK_FILES_MAX 8u
 void store_ask_files(struct store_ask *a, const char *line, const int *fd, size_t fds,
 		     store_answer answer, void *ctx);

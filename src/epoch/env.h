@@ -39,6 +39,7 @@ struct env {
 	const struct driver_ops *dops;
 	struct driver *driver;
 	enum env_guest guest;
+	bool lives; /* from running() to gone() */
 	const struct gate_ops *gops;
 	struct gate *gate;
 	struct fitness fitness;
@@ -59,6 +60,12 @@ static inline const struct vm_node *env_self(const struct env *env)
 static inline const struct vm_node *env_peer(const struct env *env)
 {
 	return &env->cfg->node[!env->self];
+}
+
+/* What the driver holds, if it holds anything. */
+static inline enum copy_kind env_copy(const struct env *env)
+{
+	return env->lives ? COPY_GUEST : COPY_CHECKPOINT;
 }
 
 /* The members of a HELLO that both roles fill in alike. */

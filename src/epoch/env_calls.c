@@ -46,6 +46,7 @@ static void guest_has_to_be(const struct env *env, unsigned int states,
 void driver_is(struct env *env, enum env_guest now)
 {
 	env->guest = now;
+	env->lives = now >= ENV_RUNNING;
 }
 
 /* What ends in an event: until then nothing else may be asked that does. */
@@ -217,9 +218,23 @@ void driver_recover(struct env *env)
 	env->dops->recover(env->driver);
 }
 
-void driver_kill(struct env *env)
+bool driver_kill(struct env *env, const struct discard_permit *permit)
 {
-	env->dops->kill(env->driver);
+	if (!discard_allowed(permit, env_copy(env))) {
+		broken(env, "kill", "without a permit");
+		return false;
+	}
+	env->dops->kill(env->driver, permit);
+	return true;
+}
+
+bool driver_cancel_activate(struct env *env)
+{
+	guest_has_to_be(env, BIT(ENV_CHANGING), "cancel_activate");
+	if (!env->dops->cancel_activate(env->driver))
+		return false;
+	env->guest = ENV_STANDBY;
+	return true;
 }
 
 uint8_t *driver_ram(const struct env *env)

@@ -47,7 +47,9 @@ int driver_slow(struct env *env, uint32_t run_ppm); /* -EOPNOTSUPP: it cannot */
 bool driver_idle(const struct env *env);
 int driver_reset(struct env *env);
 void driver_recover(struct env *env); /* where the driver has recovery */
-void driver_kill(struct env *env);
+/* False, and nothing happens, without a permit for env_copy(). */
+bool driver_kill(struct env *env, const struct discard_permit *permit);
+bool driver_cancel_activate(struct env *env);
 uint8_t *driver_ram(const struct env *env);
 uint64_t driver_npages(const struct env *env);
 uint64_t driver_machine(const struct env *env);

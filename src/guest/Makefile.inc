@@ -38,6 +38,7 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/driver_qemu_slow.c \
 	src/guest/qemu/driver_qemu_standby.c \
 	src/guest/qemu/driver_qemu_start.c \
+	src/guest/qemu/driver_qemu_trouble.c \
 	src/guest/qemu/driver_qemu_unmap.c \
 	src/guest/qemu/qemu_blocks.c \
 	src/guest/qemu/qemu_blocks.h \

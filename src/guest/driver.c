@@ -55,3 +55,15 @@ const char *driver_always_fit(struct driver *d)
 	(void)d;
 	return "";
 }
+
+const char *driver_never_waits(struct driver *d)
+{
+	(void)d;
+	return "";
+}
+
+bool driver_never_cancels(struct driver *d)
+{
+	(void)d;
+	return false;
+}

@@ -17,6 +17,9 @@
  * is, it is that call's own event with rc < 0, without a gone(): the process
  * has been reaped and the driver is EMPTY.  rc in an event is 0 or -errno; `why` is one line for people,
  * "" when rc is 0.
+ *
+ * A driver never ends a guest, or frees a committed epoch, for a timeout or an error (discard.h).
+ * It waits or tries again, and waits_for() says so.
  */
 #ifndef REMUS_DRIVER_H
 #define REMUS_DRIVER_H
@@ -26,6 +29,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "discard.h"
 #include "page.h"
 
 /* Of slow(). */
@@ -49,7 +53,7 @@ struct driver_events {
 	 * the call. */
 	void (*device_state)(void *ctx, int rc, const void *data, size_t bytes,
 			     const char *why);
-	/* resume() is done. */
+	/* resume() is done; rc is 0, for the driver tries until the guest runs or is gone. */
 	void (*resumed)(void *ctx, int rc, const char *why);
 	/* unmap_ahead() is done, or was given up. */
 	void (*unmapped)(void *ctx);
@@ -184,9 +188,12 @@ struct driver_ops {
 			  const void *device_state, size_t bytes);
 
 	/* STANDBY: run the guest from ram() and this device state (copied).
-	 * -> running(). */
+	 * -> running().  After -errno the driver is STANDBY as before. */
 	int (*activate)(struct driver *d, const void *device_state,
 			size_t bytes, char *err, size_t err_bytes);
+	/* activate() is outstanding.  True: the guest has not run, the driver is STANDBY again, and
+	 * no running() comes.  False: it is too late. */
+	bool (*cancel_activate)(struct driver *d);
 
 	/* SUSPENDED (after device_state()) or STANDBY: give the memory a name,
 	 * in `path` of PATH_MAX bytes, under which it outlives this driver and
@@ -235,8 +242,12 @@ struct driver_ops {
 			   void *ctx);
 
 	/* End the guest for good, in bounded time. -> gone(expected 1).
-	 * EMPTY: gone() comes all the same. */
-	void (*kill)(struct driver *d);
+	 * EMPTY: gone() comes all the same.  The permit is for COPY_GUEST after running(), and for
+	 * COPY_CHECKPOINT before; driver_kill() has checked it. */
+	void (*kill)(struct driver *d, const struct discard_permit *permit);
+	/* Any state: what the guest, or a call that ends in an event, has been waiting for since a
+	 * second or more, to follow "waits for"; valid until the next call.  "": nothing. */
+	const char *(*waits_for)(struct driver *d);
 
 	/* 16 bytes that are equal on two nodes when a guest of one can go on at
 	 * the other: emulator version, machine and devices.  Two nodes that
@@ -258,7 +269,7 @@ struct driver_ops {
 	/* driver_hotplug.h.  NULL: the guest's devices change only at a boot. */
 	const struct driver_hotplug *hotplug;
 
-	/* Ends the guest's process at once if there is one; no event. */
+	/* remusd calls it only when the driver is EMPTY.  Else it ends the guest at once; no event. */
 	void (*destroy)(struct driver *d);
 };
 
@@ -275,9 +286,11 @@ int driver_mapped_settled(struct driver *d, char *err, size_t err_bytes);
 void driver_mapped_committed(struct driver *d, struct page_bitmap *changed,
 			     const void *device_state, size_t bytes);
 
-/* machine(), idle() and unfit() of drivers that know of nothing. */
+/* machine(), idle(), unfit(), waits_for() and cancel_activate() of drivers that know of nothing. */
 uint64_t driver_no_machine(struct driver *d);
 bool driver_never_idle(struct driver *d);
 const char *driver_always_fit(struct driver *d);
+const char *driver_never_waits(struct driver *d);
+bool driver_never_cancels(struct driver *d);
 
 #endif

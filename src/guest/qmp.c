@@ -21,6 +21,7 @@
 #define QMP_OUT_MAX ((size_t)1 << 16)
 /* Whose timer is so late was stopped itself, and QEMU with it, perhaps. */
 #define OVERSLEPT_NS 1000000000u
+#define RETRY_NS (10 * NS_PER_MS)
 
 struct pending {
 	uint64_t id;
@@ -45,6 +46,7 @@ struct qmp {
 
 	char *in;
 	size_t in_bytes, in_cap;
+	bool unread; /* `in` has a complete line */
 	char *out;
 	size_t out_bytes;
 	bool want_write;
@@ -52,6 +54,7 @@ struct qmp {
 	qb_loop_timer_handle timer;
 	bool timer_set;
 	uint64_t timer_at_ns;
+	qb_loop_timer_handle retry; /* after an error on this side; 0: not set */
 
 	bool dead;	   /* closed() was given, or destroy() called */
 	bool in_dispatch;  /* free only after the dispatcher is out */
@@ -70,6 +73,24 @@ static void disconnect(struct qmp *q)
 	if (q->timer_set)
 		resting_timer_del(q->loop, q->timer);
 	q->timer_set = false;
+	if (q->retry != 0)
+		resting_timer_del(q->loop, q->retry);
+	q->retry = 0;
+}
+
+static void on_retry(void *data)
+{
+	struct qmp *q = data;
+
+	q->retry = 0;
+	on_fd(q->fd, POLLIN | POLLOUT, q);
+}
+
+static void retry_later(struct qmp *q)
+{
+	if (q->retry == 0 &&
+	    resting_timer_add(q->loop, QB_LOOP_MED, RETRY_NS, q, on_retry, &q->retry) < 0)
+		q->retry = 0;
 }
 
 static void fail(struct qmp *q, int rc, const char *why)
@@ -108,9 +129,11 @@ static void arm_timer(struct qmp *q)
 
 /* A host that was frozen says nothing of QEMU: its answer may lie there, or may
  * have had no time to be made. */
-static void forgive_oversleeping(struct qmp *q, uint64_t now)
+static void forgive(struct qmp *q, uint64_t now)
 {
-	if (now < q->timer_at_ns + OVERSLEPT_NS)
+	if (now < q->timer_at_ns + OVERSLEPT_NS &&
+	    (q->npending == 0 || q->pending[0].deadline_ns > now || q->ops->patient == NULL ||
+	     !q->ops->patient(q->ctx)))
 		return;
 	for (size_t i = 0; i < q->npending; i++)
 		q->pending[i].deadline_ns = now + q->pending[i].timeout_ns;
@@ -125,7 +148,7 @@ static void on_timer(void *data)
 	char why[160];
 
 	q->timer_set = false;
-	forgive_oversleeping(q, now);
+	forgive(q, now);
 	if (q->npending > 0 && q->pending[0].deadline_ns <= now) {
 		set_err(why, sizeof(why), 0,
 			"QEMU did not answer '%s' in time",
@@ -183,16 +206,24 @@ uint64_t qmp_event_us(const struct qmp *q)
 	return q->event_us;
 }
 
-static void one_line(struct qmp *q, const char *line, size_t bytes)
+/* False: it has to be read again.  jansson does not report every allocation that fails. */
+static bool one_line(struct qmp *q, const char *line, size_t bytes)
 {
 	json_error_t je;
-	json_t *msg = json_loadb(line, bytes, 0, &je);
 	const char *event;
+	json_t *msg;
 
+	errno = 0;
+	msg = json_loadb(line, bytes, 0, &je);
+	if (errno == ENOMEM) {
+		json_decref(msg);
+		retry_later(q);
+		return false;
+	}
 	if (!json_is_object(msg)) {
 		json_decref(msg);
 		fail(q, -EPROTO, "QEMU sent a line that is not a JSON object");
-		return;
+		return true;
 	}
 	event = json_string_value(json_object_get(msg, "event"));
 	q->event_us = timestamp_us(json_object_get(msg, "timestamp"));
@@ -204,6 +235,7 @@ static void one_line(struct qmp *q, const char *line, size_t bytes)
 	else if (json_object_get(msg, "QMP") == NULL) /* the greeting */
 		fail(q, -EPROTO, "QEMU sent a message of unknown type");
 	json_decref(msg);
+	return true;
 }
 
 static bool is_blank(const char *line, size_t bytes)
@@ -211,9 +243,11 @@ static bool is_blank(const char *line, size_t bytes)
 	return bytes == 0 || (bytes == 1 && line[0] == '\r');
 }
 
-static void take_lines(struct qmp *q)
+/* False: a complete line is left for later. */
+static bool take_lines(struct qmp *q)
 {
 	size_t at = 0;
+	bool taken = true;
 
 	while (!q->dead && at < q->in_bytes) {
 		char *line = q->in + at;
@@ -221,12 +255,17 @@ static void take_lines(struct qmp *q)
 
 		if (nl == NULL)
 			break;
-		at += (size_t)(nl - line) + 1;
-		if (!is_blank(line, (size_t)(nl - line)))
+		taken = is_blank(line, (size_t)(nl - line)) ||
 			one_line(q, line, (size_t)(nl - line));
+		if (!taken)
+			break;
+		at += (size_t)(nl - line) + 1;
 	}
-	memmove(q->in, q->in + at, q->in_bytes - at);
+	if (at > 0)
+		memmove(q->in, q->in + at, q->in_bytes - at);
 	q->in_bytes -= at;
+	q->unread = !taken;
+	return taken;
 }
 
 static bool make_room(struct qmp *q)
@@ -241,10 +280,8 @@ static bool make_room(struct qmp *q)
 		return false;
 	}
 	p = realloc(q->in, cap);
-	if (p == NULL) {
-		fail(q, -ENOMEM, "out of memory");
-		return false;
-	}
+	if (p == NULL)
+		return false; /* the socket stays readable */
 	q->in = p;
 	q->in_cap = cap;
 	return true;
@@ -252,7 +289,7 @@ static bool make_room(struct qmp *q)
 
 static void receive(struct qmp *q)
 {
-	bool more = true;
+	bool more = !q->unread || take_lines(q);
 	ssize_t n;
 
 	/* A short read was all there is: the loop's poll tells of the rest. */
@@ -261,7 +298,7 @@ static void receive(struct qmp *q)
 			 MSG_DONTWAIT);
 		if (n < 0 && errno == EINTR)
 			continue;
-		if (n < 0 && errno == EAGAIN)
+		if (n < 0 && !socket_is_closed(errno))
 			return;
 		if (n <= 0) {
 			fail(q, n < 0 ? -errno : -ENOTCONN,
@@ -270,7 +307,7 @@ static void receive(struct qmp *q)
 		}
 		q->in_bytes += (size_t)n;
 		more = q->in_bytes == q->in_cap;
-		take_lines(q);
+		more &= take_lines(q);
 	}
 }
 
@@ -287,7 +324,7 @@ static void flush_out(struct qmp *q)
 			 MSG_DONTWAIT | MSG_NOSIGNAL);
 		if (n < 0 && errno == EINTR)
 			continue;
-		if (n < 0 && errno == EAGAIN)
+		if (n < 0 && !socket_is_closed(errno))
 			break;
 		if (n < 0) /* reading will say so, from the loop */
 			at = q->out_bytes;
@@ -297,10 +334,13 @@ static void flush_out(struct qmp *q)
 	memmove(q->out, q->out + at, q->out_bytes - at);
 	q->out_bytes -= at;
 	more = q->out_bytes > 0;
-	if (more != q->want_write)
-		qb_loop_poll_mod(q->loop, QB_LOOP_HIGH, q->fd,
-				 POLLIN | (more ? POLLOUT : 0), q, on_fd);
-	q->want_write = more;
+	if (more == q->want_write)
+		return;
+	if (qb_loop_poll_mod(q->loop, QB_LOOP_HIGH, q->fd, POLLIN | (more ? POLLOUT : 0), q,
+			     on_fd) == 0)
+		q->want_write = more;
+	else
+		retry_later(q);
 }
 
 static int on_fd(__attribute__((unused)) int32_t fd, int32_t revents,
@@ -338,11 +378,9 @@ static bool put_command(struct qmp *q, const struct qmp_command *c,
 	json_t *msg = json_pack("{s:s}", "execute", c->name);
 	size_t n = 0, room = QMP_OUT_MAX - q->out_bytes;
 
-	if (msg != NULL && id != 0)
-		json_object_set_new(msg, "id", json_integer((json_int_t)id));
-	if (msg != NULL && c->args != NULL)
-		json_object_set(msg, "arguments", c->args);
-	if (msg != NULL)
+	if (msg != NULL &&
+	    (id == 0 || json_object_set_new(msg, "id", json_integer((json_int_t)id)) == 0) &&
+	    (c->args == NULL || json_object_set(msg, "arguments", c->args) == 0))
 		n = json_dumpb(msg, q->out + q->out_bytes, room, JSON_COMPACT);
 	json_decref(msg);
 	if (n == 0 || n + 1 > room)

@@ -10,12 +10,15 @@
  * object, an answer that nobody asked for, or one that is later than its
  * command's time ends the connection: closed() comes once, and nothing after
  * it.  Commands without an answer then get none; closed() stands for them.
+ *
+ * An error on this side, such as a lack of memory, only delays: nothing is lost or reordered.
  */
 #ifndef REMUS_QMP_H
 #define REMUS_QMP_H
 
 #include <jansson.h>
 #include <qb/qbloop.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -29,6 +32,8 @@ struct qmp_ops {
 	void (*event)(void *ctx, const char *name, const json_t *data);
 	/* rc < 0 and one line for people.  Call qmp_destroy() some time. */
 	void (*closed)(void *ctx, int rc, const char *why);
+	/* An answer is late.  True: it gets its time once more.  NULL: never. */
+	bool (*patient)(void *ctx);
 };
 
 /* rc 0 with the answer's "return", or -EREMOTEIO with QEMU's error text. */

@@ -59,7 +59,7 @@ static void receive(struct rpc *c)
 	struct rpc_packet p;
 	ssize_t n = recv(c->fd, &p, sizeof(p), MSG_DONTWAIT | MSG_TRUNC);
 
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+	if (n < 0 && !socket_is_closed(errno))
 		return;
 	if (n != sizeof(p) || p.call >= RPC_CALLS || c->slot[p.call].state != SLOT_POSTED ||
 	    p.rc > 0 || p.rc < -ERRNO_MAX) {

@@ -3,6 +3,7 @@
 #ifndef REMUS_UTIL_H
 #define REMUS_UTIL_H
 
+#include <errno.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -30,6 +31,12 @@ static inline uint64_t now_boot_ms(void)
 
 /* All of it, however many writes that takes.  0 or -errno. */
 int write_fully(int fd, const void *data, size_t bytes);
+
+/* Of send() or recv() on a Unix socket.  Any other error says nothing of the other end. */
+static inline bool socket_is_closed(int error)
+{
+	return error == EPIPE || error == ECONNRESET || error == ENOTCONN || error == EBADF;
+}
 
 /* At least one byte. */
 static inline bool is_all_zero(const uint8_t *p, size_t bytes)

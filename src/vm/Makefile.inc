@@ -34,6 +34,7 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_devices.c \
 	src/vm/vm_devices.h \
 	src/vm/vm_devices_plug.c \
+	src/vm/vm_discard.c \
 	src/vm/vm_disks.c \
 	src/vm/vm_drift.c \
 	src/vm/vm_drift.h \

@@ -21,9 +21,12 @@
 
 /* agents/vm-shutdown.sh looks for "by force". */
 #define FORCED "the guest did not power down in time, and was powered off by force"
-/* A standby that dies is made ready again after this, doubling each time. */
+/* A standby that dies is made ready again after this, doubling each time.  After so many retries
+ * the status is "failed" between them. */
 #define PREPARE_RETRY_MS 500
 #define PREPARE_RETRIES_MAX 6
+#define PREPARE_DOUBLINGS_MAX 3
+#define PRIMARY_RETRY_MS 100
 
 static const char *name_of(const struct vm *vm)
 {
@@ -50,6 +53,7 @@ void vm_set_phase(struct vm *vm, enum vm_phase phase)
 	qb_log(LOG_INFO, "%s: %s -> %s", name_of(vm),
 	       vm_phase_to_str(vm->phase), vm_phase_to_str(phase));
 	vm->phase = phase;
+	vm->waits_for[0] = '\0';
 	if (phase != VM_BACKUP)
 		vm_takeover_forget(vm);
 	vm_guest_agent_phase(vm);
@@ -93,17 +97,6 @@ static bool was_meant(const struct vm *vm, int expected)
 	}
 }
 
-static void kill_guest(struct vm *vm)
-{
-	gate_shut(&vm->env); /* first of all (S7) */
-	/* Before the backup misses anything: the end of a guest takes a while. */
-	if (vm->primary != NULL && was_meant(vm, 1))
-		primary_farewell(vm->primary);
-	if (vm->env.guest == ENV_STANDBY)
-		standby_disconnect(vm->standby);
-	driver_kill(&vm->env);
-}
-
 static void disarm_end(struct vm *vm)
 {
 	if (vm->end_armed)
@@ -111,29 +104,89 @@ static void disarm_end(struct vm *vm)
 	vm->end_armed = false;
 }
 
-void vm_fail(struct vm *vm, const char *why)
-{
-	if (vm->phase == VM_STOPPING)
-		return;
-	qb_log(LOG_CRIT, "%s: failed: %s", name_of(vm), why);
-	snprintf(vm->reason, sizeof(vm->reason), "%s", why);
-	vm_set_phase(vm, VM_FAILED);
-	disarm_end(vm);
-	vm->end_wanted = false;
-	kill_guest(vm);
-	vm_pending_error(vm, vm->reason);
-}
-
-/* ---- being a backup ---- */
-
-static void prepare(struct vm *vm);
-
 static void disarm_retry(struct vm *vm)
 {
 	if (vm->retry_armed)
 		resting_timer_del(vm->env.loop, vm->retry);
 	vm->retry_armed = false;
 }
+
+static void retry_in(struct vm *vm, uint64_t ms, void (*fn)(void *data))
+{
+	disarm_retry(vm);
+	vm->retry_armed = resting_timer_add(vm->env.loop, QB_LOOP_MED, ms * NS_PER_MS, vm, fn,
+					    &vm->retry) == 0;
+}
+
+/* Logged once. */
+static void wait_for(struct vm *vm, const char *what)
+{
+	if (strncmp(vm->waits_for, what, sizeof(vm->waits_for) - 1) != 0)
+		qb_log(LOG_ERR, "%s: the %s waits for %s", name_of(vm),
+		       vm->took_over ? "takeover" : "guest", what);
+	snprintf(vm->waits_for, sizeof(vm->waits_for), "%s", what);
+	snprintf(vm->reason, sizeof(vm->reason), "waits for %s", vm->waits_for);
+}
+
+static bool may_end(const struct vm *vm, struct copy_facts known, struct discard_permit *permit)
+{
+	*permit = vm_permit(vm, env_copy(&vm->env), known);
+	return discard_allowed(permit, env_copy(&vm->env));
+}
+
+/* -> on_gone() */
+static void kill_guest(struct vm *vm, enum vm_phase next, const struct discard_permit *permit)
+{
+	qb_log(LOG_INFO, "%s: permit to discard: %s", name_of(vm), discard_reason(permit));
+	disarm_retry(vm);
+	vm_set_phase(vm, next);
+	gate_shut(&vm->env); /* first of all (S7) */
+	/* Before the backup misses anything: the end of a guest takes a while. */
+	if (vm->primary != NULL && was_meant(vm, 1))
+		primary_farewell(vm->primary);
+	if (next == VM_STOPPING && vm->env.guest == ENV_STANDBY)
+		standby_disconnect(vm->standby); /* the disks are to become its epoch */
+	else if (next != VM_STOPPING)
+		standby_close(vm->standby, permit);
+	driver_kill(&vm->env, permit);
+}
+
+/* Of a checkpoint that is gone, is preserved, or has become the guest. */
+static void close_standby(struct vm *vm)
+{
+	struct discard_permit permit = vm_permit(vm, COPY_CHECKPOINT, NOTHING_KNOWN);
+
+	standby_close(vm->standby, &permit);
+}
+
+bool vm_give_up(struct vm *vm, const char *why, struct copy_facts known)
+{
+	struct discard_permit permit;
+
+	if (vm->phase == VM_STOPPING || !may_end(vm, known, &permit))
+		return false;
+	qb_log(LOG_CRIT, "%s: failed: %s", name_of(vm), why);
+	snprintf(vm->reason, sizeof(vm->reason), "%s", why);
+	disarm_end(vm);
+	vm->end_wanted = false;
+	kill_guest(vm, VM_FAILED, &permit);
+	vm_pending_error(vm, vm->reason);
+	return true;
+}
+
+void vm_fail(struct vm *vm, const char *why)
+{
+	if (vm_give_up(vm, why, NOTHING_KNOWN) || vm->phase == VM_STOPPING)
+		return;
+	qb_log(LOG_CRIT, "%s: %s; this node may have the last copy, and keeps it", name_of(vm),
+	       why);
+	snprintf(vm->reason, sizeof(vm->reason), "%s", why);
+	vm_pending_error(vm, vm->reason);
+}
+
+/* ---- being a backup ---- */
+
+static void prepare(struct vm *vm);
 
 static void on_retry(void *data)
 {
@@ -145,20 +198,16 @@ static void on_retry(void *data)
 
 static void prepare_again(struct vm *vm, const char *why)
 {
-	uint64_t delay = (uint64_t)PREPARE_RETRY_MS << vm->retries;
+	uint64_t ms = (uint64_t)PREPARE_RETRY_MS << min_u64(vm->retries, PREPARE_DOUBLINGS_MAX);
 
-	standby_close(vm->standby); /* its memory is gone */
+	close_standby(vm); /* its memory is gone */
 	qb_log(LOG_ERR, "%s: standby: %s", name_of(vm), why);
 	snprintf(vm->reason, sizeof(vm->reason), "standby: %s", why);
-	if (vm->retries++ >= PREPARE_RETRIES_MAX) {
+	if (vm->retries++ >= PREPARE_RETRIES_MAX && vm->kept == NULL)
 		vm_fail(vm, why);
-		return;
-	}
-	vm_set_phase(vm, VM_PREPARING);
-	disarm_retry(vm);
-	if (resting_timer_add(vm->env.loop, QB_LOOP_MED, delay * 1000000u, vm,
-			      on_retry, &vm->retry) == 0)
-		vm->retry_armed = true;
+	else
+		vm_set_phase(vm, VM_PREPARING);
+	retry_in(vm, vm->phase == VM_FAILED ? 2 * ms : ms, on_retry);
 }
 
 int vm_net_fds(struct vm *vm, int fd[VM_NICS_MAX], const int **out, char *err, size_t err_bytes)
@@ -199,13 +248,18 @@ static int start_guest(struct vm *vm, char *err, size_t err_bytes)
 
 static void prepare(struct vm *vm)
 {
+	struct discard_permit permit;
 	char err[512];
 
 	disarm_retry(vm); /* the disks may have come meanwhile */
+	if (vm->env.guest != ENV_EMPTY && may_end(vm, NOTHING_KNOWN, &permit)) {
+		kill_guest(vm, VM_ENDING, &permit); /* of an attempt that failed; -> prepare() */
+		return;
+	}
 	vm_set_phase(vm, VM_PREPARING);
 	gate_shut(&vm->env);
 	/* What a failed activation left is of a guest that is no more. */
-	standby_close(vm->standby);
+	close_standby(vm);
 	vm_source_prepare(vm);
 	if (vm_disks_there(vm) && start_standby(vm, err, sizeof(err)) < 0)
 		prepare_again(vm, err);
@@ -294,9 +348,9 @@ void vm_disks_come(struct vm *vm, int rc, const char *why)
 		prepare(vm);
 	else if (vm->phase == VM_PREPARING)
 		prepare_again(vm, why);
-	else if (vm->phase == VM_BOOTING && rc == 0)
+	else if (vm->phase == VM_BOOTING && !vm->env.lives && rc == 0)
 		boot(vm);
-	else if (vm->phase == VM_BOOTING)
+	else if (vm->phase == VM_BOOTING && !vm->env.lives)
 		vm_fail(vm, why);
 	else if (rc == 0 && vm->phase == VM_ACTIVATING)
 		standby_disks_back(vm->standby);
@@ -306,15 +360,15 @@ void vm_disks_come(struct vm *vm, int rc, const char *why)
 
 void vm_begin_boot(struct vm *vm, const struct permit *permit)
 {
-	disarm_retry(vm);
+	/* The new generation has ended that of any checkpoint here. */
+	struct discard_permit old = vm_permit(vm, env_copy(&vm->env), SUPERSEDED);
+
 	vm->permit = *permit;
 	vm->took_over = false;
 	vm->source.accepted = false;
 	vm->reason[0] = '\0';
 	vm_kept_forget(vm);
-	standby_close(vm->standby);
-	vm_set_phase(vm, VM_CLEARING);
-	driver_kill(&vm->env); /* -> on_gone() -> boot() */
+	kill_guest(vm, VM_CLEARING, &old); /* -> boot() */
 }
 
 void vm_begin_activate(struct vm *vm, const struct permit *permit)
@@ -334,12 +388,12 @@ static void on_loading(void *ctx, int rc, const char *why)
 {
 	struct vm *vm = ctx;
 
-	if (rc == 0)
+	if (rc == 0) {
+		vm->waits_for[0] = vm->reason[0] = '\0';
 		return;
+	}
 	if (rc == -EAGAIN) {
-		qb_log(LOG_ERR, "%s: the takeover waits for the disks: %s", name_of(vm),
-		       why);
-		snprintf(vm->reason, sizeof(vm->reason), "waits for the disks: %s", why);
+		wait_for(vm, why);
 		return;
 	}
 	vm_kept_started(vm, false);
@@ -348,32 +402,25 @@ static void on_loading(void *ctx, int rc, const char *why)
 
 static const struct primary_events primary_events;
 
-static void on_running(void *ctx, int rc, const char *why)
+/* The guest runs, with its output held.  What fails from here on does not cost it. */
+static void become_primary(void *data)
 {
-	struct vm *vm = ctx;
+	struct vm *vm = data;
 	uint64_t first = vm->phase == VM_ACTIVATING
 				 ? standby_epoch(vm->standby) + 1
 				 : 1;
 	bool was_kept = vm->kept != NULL, protect;
-	char err[512];
+	char err[256], what[300];
 
-	driver_is(&vm->env, rc == 0 ? ENV_RUNNING : ENV_EMPTY);
-	if (vm->phase != VM_BOOTING && vm->phase != VM_ACTIVATING)
-		return;
-	/* One that failed may have run for an instant, as QEMU cannot tell: then
-	 * what was kept stays marked, and nobody starts from it again. */
-	protect = rc == 0 && vm_kept_started(vm, true);
-	if (vm->phase == VM_ACTIVATING)
-		standby_loaded(vm->standby, rc == 0);
-	if (rc == 0) {
-		rc = primary_new(&vm->primary, &vm->env, first, &vm->permit,
-				 &primary_events, vm, err, sizeof(err));
-		why = err;
-	}
-	if (rc < 0) {
-		vm_fail(vm, why);
+	vm->retry_armed = false;
+	if (primary_new(&vm->primary, &vm->env, first, &vm->permit, &primary_events, vm, err,
+			sizeof(err)) < 0) {
+		snprintf(what, sizeof(what), "resources, with its output held: %s", err);
+		wait_for(vm, what);
+		retry_in(vm, PRIMARY_RETRY_MS, become_primary);
 		return;
 	}
+	protect = vm_kept_started(vm, true);
 	vm_check_hardware(vm);
 	memset(&vm->permit, 0, sizeof(vm->permit));
 	vm->reason[0] = '\0';
@@ -381,7 +428,7 @@ static void on_running(void *ctx, int rc, const char *why)
 		driver_announce(&vm->env);
 	if (vm->took_over)
 		vm_watch_resumed(vm, standby_handed_over(vm->standby));
-	standby_close(vm->standby);
+	close_standby(vm);
 	vm_set_phase(vm, VM_PRIMARY);
 	qb_log(LOG_NOTICE, "%s: %s here", name_of(vm),
 	       vm->took_over ? "took over" :
@@ -398,28 +445,52 @@ static void on_running(void *ctx, int rc, const char *why)
 						 1000)));
 }
 
+static void on_running(void *ctx, int rc, const char *why)
+{
+	struct vm *vm = ctx;
+
+	driver_is(&vm->env, rc == 0 ? ENV_RUNNING : ENV_EMPTY);
+	if (vm->phase != VM_BOOTING && vm->phase != VM_ACTIVATING)
+		return;
+	if (vm->phase == VM_ACTIVATING)
+		standby_loaded(vm->standby, rc == 0);
+	/* One that failed may have run for an instant: then what was kept stays
+	 * marked, and nobody starts from it again. */
+	if (rc < 0)
+		vm_fail(vm, why);
+	else
+		become_primary(vm);
+}
+
 /* ---- ceasing to be primary ---- */
 
-void vm_step_down(struct vm *vm, const char *why)
+bool vm_step_down(struct vm *vm, const char *why, struct copy_facts known)
 {
+	struct discard_permit permit;
+
+	if (!may_end(vm, known, &permit))
+		return false;
 	qb_log(LOG_WARNING, "%s: steps down: %s", name_of(vm), why);
 	snprintf(vm->reason, sizeof(vm->reason), "%s", why);
 	/* Most of it will still be right when this node is the backup. */
 	if (vm->phase == VM_PRIMARY && !vm->end_wanted)
 		vm->memory_left = driver_leave_memory(&vm->env);
-	vm_set_phase(vm, VM_ENDING);
-	kill_guest(vm);
+	kill_guest(vm, VM_ENDING, &permit);
+	return true;
 }
 
-void vm_prepare_anew(struct vm *vm, const char *why)
+bool vm_prepare_anew(struct vm *vm, const char *why, struct copy_facts known)
 {
+	struct discard_permit permit;
+
+	if (!may_end(vm, known, &permit))
+		return false;
 	qb_log(LOG_WARNING, "%s: restarts as a backup: %s", name_of(vm), why);
 	snprintf(vm->reason, sizeof(vm->reason), "%s", why);
-	disarm_retry(vm);
-	vm_kept_forget(vm);
-	standby_close(vm->standby);
-	vm_set_phase(vm, VM_ENDING);
-	kill_guest(vm); /* -> on_gone() -> prepare() */
+	if (known.ordered != 0)
+		vm_kept_forget(vm);
+	kill_guest(vm, VM_ENDING, &permit); /* -> prepare() */
+	return true;
 }
 
 static void on_end_late(void *data)
@@ -428,7 +499,7 @@ static void on_end_late(void *data)
 
 	vm->end_armed = false;
 	vm->end_forced = true;
-	vm_step_down(vm, "the guest did not power itself down in time");
+	vm_step_down(vm, "the guest did not power itself down in time", ORDERED_END);
 }
 
 void vm_end_guest(struct vm *vm)
@@ -442,7 +513,7 @@ void vm_end_guest(struct vm *vm)
 			      &vm->end_timer) == 0)
 		vm->end_armed = true;
 	else
-		vm_step_down(vm, "stopped on request");
+		vm_step_down(vm, "stopped on request", ORDERED_END);
 }
 
 static void on_end_noted(void *ctx, int rc, const struct permit *permit,
@@ -472,7 +543,9 @@ static void ended(struct vm *vm)
 
 static void on_handed_over(void *ctx)
 {
-	vm_step_down(ctx, "handed over");
+	/* The backup has acknowledged the last epoch, and that it is to run it. */
+	vm_step_down(ctx, "handed over",
+		     (struct copy_facts){ .other_as_new = true, .other_may_run = true });
 }
 
 static void on_handover_failed(void *ctx, const char *why)
@@ -490,16 +563,7 @@ static void on_superseded(void *ctx, uint64_t generation, const char *why)
 
 	(void)generation;
 	if (vm->phase == VM_PRIMARY)
-		vm_step_down(vm, why);
-}
-
-/* A guest that is being ended need not be resumed when its backup hangs up. */
-static void on_failed(void *ctx, const char *why)
-{
-	struct vm *vm = ctx;
-
-	if (vm->phase != VM_ENDING)
-		vm_fail(vm, why);
+		vm_step_down(vm, why, SUPERSEDED);
 }
 
 static void on_unprotected(void *ctx)
@@ -513,7 +577,6 @@ static const struct primary_events primary_events = {
 	.handed_over = on_handed_over,
 	.handover_failed = on_handover_failed,
 	.superseded = on_superseded,
-	.failed = on_failed,
 };
 
 /* ---- the driver ---- */
@@ -826,15 +889,24 @@ int vm_new(struct vm **out, struct vm_config *cfg, int self, qb_loop_t *loop,
 	return 0;
 }
 
-void vm_stop(struct vm *vm)
+bool vm_exit(struct vm *vm, struct copy_facts known)
 {
+	struct discard_permit permit;
+
+	if (!may_end(vm, known, &permit))
+		return false;
+	vm->ordered = known.ordered != 0;
 	if (vm->phase == VM_PRIMARY)
 		vm_watch_shut_down(vm);
-	vm_set_phase(vm, VM_STOPPING);
-	disarm_retry(vm);
 	disarm_end(vm);
 	vm_disks_no_more(vm);
-	kill_guest(vm); /* -> on_gone() -> stop_loop() */
+	kill_guest(vm, VM_STOPPING, &permit); /* -> stop_loop() */
+	return true;
+}
+
+void vm_stop(struct vm *vm)
+{
+	vm_exit(vm, ORDERED_END);
 }
 
 void vm_free(struct vm *vm)

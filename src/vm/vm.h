@@ -10,7 +10,8 @@
  *                    |                                |
  *                    '-- demote, superseded -- PRIMARY <'
  *
- * FAILED is left by stop, or by start and demote when nothing runs.
+ * FAILED holds no copy.  It is left by stop, start and demote; and by itself, if
+ * only the standby could not be prepared.
  */
 #ifndef REMUS_VM_H
 #define REMUS_VM_H
@@ -27,7 +28,7 @@ struct vm;
 int vm_new(struct vm **out, struct vm_config *cfg, int self, qb_loop_t *loop,
 	   char *err, size_t err_bytes);
 
-/* Ends the guest if there is one, and stops the loop when it is gone. */
+/* An administrator's order: ends the guest or the checkpoint, and then stops the loop. */
 void vm_stop(struct vm *vm);
 /* After the loop has ended: remusd is to execute itself again. */
 bool vm_restarts(const struct vm *vm);

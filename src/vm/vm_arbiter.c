@@ -43,7 +43,7 @@ static void lose(struct vm *vm, const struct ticket *now)
 	snprintf(why, sizeof(why), "the ticket is %s of generation %llu",
 		 ticket_to_str(now, ticket, sizeof(ticket)),
 		 (unsigned long long)now->generation);
-	vm_step_down(vm, why);
+	vm_step_down(vm, why, SUPERSEDED);
 }
 
 static void on_granted(void *ctx, int rc, const struct permit *permit,

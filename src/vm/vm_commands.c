@@ -339,7 +339,7 @@ static void cmd_demote(struct vm *vm, struct ipc_request *req,
 	}
 	if (vm->phase == VM_FAILED) { /* nothing runs: be a backup again */
 		if (take_pending(vm, req, WAIT_DEMOTE))
-			vm_step_down(vm, "demoted");
+			vm_step_down(vm, "demoted", ORDERED_END);
 		return;
 	}
 	if (!wants_phase(vm, req, VM_PRIMARY, "demote") ||

@@ -82,6 +82,9 @@ static void on_settled(void *ctx)
 static void on_gone(void *ctx, bool lost, const char *why)
 {
 	struct vm *vm = ctx;
+	struct env *env = &vm->env;
+	struct copy_facts known = { .torn = lost };
+	struct discard_permit permit;
 
 	qb_log(LOG_ERR, "%s: the disk store is gone: %s", vm->env.cfg->name,
 	       why);
@@ -90,32 +93,26 @@ static void on_gone(void *ctx, bool lost, const char *why)
 		on_settled(vm);
 		return;
 	}
-	if (vm->phase != VM_STOPPING &&
-	    (vm->env.guest == ENV_STANDBY || (vm->phase == VM_PRIMARY && !lost))) {
+	if (vm->phase == VM_ACTIVATING && env->guest == ENV_CHANGING)
+		driver_cancel_activate(env); /* a guest that has not run has written nothing */
+	permit = vm_permit(vm, env_copy(env), known);
+	if (vm->phase != VM_STOPPING && (env->guest == ENV_STANDBY || (env->lives && !lost) ||
+					 !discard_allowed(&permit, env_copy(env)))) {
 		standby_disks_gone(vm->standby); /* it is started for that epoch */
 		vm_disks_there(vm);
 		return;
 	}
 	snprintf(vm->killed_for, sizeof(vm->killed_for), "the disk store: %s",
 		 why);
-	gate_shut(&vm->env);
-	driver_kill(&vm->env);
-}
-
-/* What a backup has is in the journal, or comes again.  And a stop must not hang. */
-static bool is_spare(void *ctx)
-{
-	const struct vm *vm = ctx;
-
-	/* Shared disks: what hangs may still be written when the other node begins. */
-	return vm->env.guest == ENV_STANDBY ||
-	       (vm->settled != NULL && !vm->env.cfg->shared);
+	gate_shut(env);
+	if (vm->phase != VM_STOPPING) /* else it is killed already */
+		driver_kill(env, &permit);
 }
 
 const struct disks_events vm_disks_events = {
 	.ready = on_ready,
 	.gone = on_gone,
-	.spare = is_spare,
+	.permit = vm_store_permit,
 	.looked = vm_source_looked,
 };
 

@@ -32,6 +32,7 @@ void vm_check_hardware(struct vm *vm)
 
 void vm_check_fitness(struct vm *vm)
 {
+	vm_check_hang(vm);
 	vm_check_hardware(vm);
 	check_network(vm);
 	vm_check_verify(vm);

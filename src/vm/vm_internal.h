@@ -67,6 +67,9 @@ struct vm {
 	struct arbiter_request start_request; /* then the arbiter */
 	arbiter_done start_done;
 	char reason[512];
+	char waits_for[400];	 /* in this phase, to follow "waits for"; "" */
+	unsigned int hung_looks; /* so often in a row the driver has waited */
+	bool ordered;		 /* STOPPING: by an administrator */
 	uint64_t began_ns;	 /* of the pending command */
 	qb_loop_timer_handle retry;
 	bool retry_armed;
@@ -114,16 +117,22 @@ struct vm {
 /* ---- vm.c: changes of role ---- */
 
 void vm_set_phase(struct vm *vm, enum vm_phase phase);
-/* Nothing may be seen of this guest any more; it is ended if it still runs. */
+/* Nothing may be seen of this guest any more; it is ended if it still runs.  Without a permit the
+ * phase stays, and the status has the reason. */
 void vm_fail(struct vm *vm, const char *why);
 /* The arbiter granted a cold boot. */
 void vm_begin_boot(struct vm *vm, const struct permit *permit);
 /* The arbiter granted activation. */
 void vm_begin_activate(struct vm *vm, const struct permit *permit);
+/* These take what the caller knows, as vm_permit() does.  False, and nothing happens: no permit. */
 /* Shut the gate, end the guest, and be a backup again. */
-void vm_step_down(struct vm *vm, const char *why);
+bool vm_step_down(struct vm *vm, const char *why, struct copy_facts known);
 /* No guest runs here: discard the standby and its epoch, and prepare another. */
-void vm_prepare_anew(struct vm *vm, const char *why);
+bool vm_prepare_anew(struct vm *vm, const char *why, struct copy_facts known);
+/* End what is here, and then stop the loop. */
+bool vm_exit(struct vm *vm, struct copy_facts known);
+/* End the guest, so that the backup takes over: FAILED. */
+bool vm_give_up(struct vm *vm, const char *why, struct copy_facts known);
 /* End the guest in its own way, or by force when that takes too long; nobody is
  * to take over.  Be a backup again. */
 void vm_end_guest(struct vm *vm);
@@ -132,6 +141,24 @@ int vm_net_fds(struct vm *vm, int fd[VM_NICS_MAX], const int **out, char *err, s
 /* Answer who waits, if somebody does. */
 void vm_pending_ok(struct vm *vm, json_t *more);
 void vm_pending_error(struct vm *vm, const char *why);
+
+/* ---- vm_discard.c: the permits of S10 ---- */
+
+/* The caller has no proof of its own. */
+#define NOTHING_KNOWN ((struct copy_facts){ .ordered = 0 })
+#define ORDERED_END ((struct copy_facts){ .ordered = COPY_GUEST | COPY_CHECKPOINT })
+#define SUPERSEDED ((struct copy_facts){ .superseded = true })
+/* `remusctl keep` has stored it for the next remusd. */
+#define PRESERVED ((struct copy_facts){ .other_as_new = true, .other_may_run = true })
+
+/* For this node's guest or checkpoint: what the caller knows, and what this node's state proves. */
+struct discard_permit vm_permit(const struct vm *vm, enum copy_kind kind, struct copy_facts known);
+/* Of disks_events. */
+struct discard_permit vm_store_permit(void *ctx);
+/* To follow "waits for"; "": nothing. */
+const char *vm_waits_for(const struct vm *vm);
+/* Once a second: a guest that hangs is given up if its backup will take over. */
+void vm_check_hang(struct vm *vm);
 
 /* ---- vm_disks.c ---- */
 

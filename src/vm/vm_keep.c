@@ -68,10 +68,20 @@ static void proceed(struct vm *vm)
 		give_up(vm, "the guest cannot be suspended");
 }
 
+static void leave(struct vm *vm, struct copy_facts known)
+{
+	if (vm_exit(vm, known))
+		return;
+	vm->restarts = false;
+	kept_nothing(vm->env.cfg->run_dir, name_of(vm), false);
+	vm_pending_error(vm, "this node may have the last copy of the guest: activate it first, "
+			     "or discard it with stop");
+}
+
 static void keep_nothing(struct vm *vm)
 {
 	kept_nothing(vm->env.cfg->run_dir, name_of(vm), true);
-	vm_stop(vm);
+	leave(vm, NOTHING_KNOWN);
 }
 
 void vm_restart(struct vm *vm, struct ipc_request *req)
@@ -104,7 +114,7 @@ static void keep_epoch(struct vm *vm)
 	else if (rc < 0)
 		vm_pending_error(vm, err);
 	else
-		vm_stop(vm);
+		leave(vm, PRESERVED);
 }
 
 /* What it wrote last has to wait for the backup, and would be lost with the store. */
@@ -157,7 +167,7 @@ void vm_keep(struct vm *vm)
 			keep_epoch(vm);
 		break;
 	case VM_PREPARING: keep_nothing(vm); break; /* what was kept still is */
-	case VM_FAILED: vm_stop(vm); break;
+	case VM_FAILED: leave(vm, NOTHING_KNOWN); break;
 	default: vm_pending_error(vm, "the role is changing: try again");
 	}
 }
@@ -207,11 +217,11 @@ void vm_keep_device_state(struct vm *vm, int rc, const void *data, size_t bytes,
 		qb_log(LOG_NOTICE, "%s: the guest is preserved for the next remusd",
 		       name_of(vm));
 		disks_stay(vm->env.disks);
-		vm_stop(vm);
+		leave(vm, PRESERVED);
 	} else {
 		vm->keep_step = KEEP_RESUMES;
-		if (driver_resume(&vm->env) < 0)
-			vm_fail(vm, "the guest cannot be resumed");
+		if (driver_resume(&vm->env) < 0) /* gone() follows */
+			vm_pending_error(vm, vm->reason);
 	}
 }
 
@@ -220,8 +230,6 @@ void vm_keep_resumed(struct vm *vm, int rc, const char *why)
 	if (vm->keep_step == KEEP_WAITS) {
 		primary_resumed(vm->primary, rc, why);
 		proceed(vm);
-	} else if (rc < 0) {
-		vm_fail(vm, why);
 	} else {
 		give_up(vm, vm->reason);
 	}

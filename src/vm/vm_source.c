@@ -40,10 +40,12 @@ static bool has_epoch(const struct vm *vm)
 
 /* ---- another store ---- */
 
-void vm_source_renew(struct vm *vm, const char *why)
+bool vm_source_renew(struct vm *vm, const char *why, struct copy_facts known)
 {
+	if (!vm_prepare_anew(vm, why, known))
+		return false;
 	vm->source.renew = vm->source.patient = true;
-	vm_prepare_anew(vm, why);
+	return true;
 }
 
 bool vm_source_restoring(const struct vm *vm)
@@ -63,10 +65,11 @@ bool vm_source_restoring(const struct vm *vm)
 void vm_source_prepare(struct vm *vm)
 {
 	struct vm_source *s = &vm->source;
+	struct discard_permit permit = vm_permit(vm, COPY_CHECKPOINT, NOTHING_KNOWN);
 	const struct disk_summary *ours;
 
 	if (s->renew)
-		disks_stop(vm->env.disks);
+		disks_stop(vm->env.disks, &permit);
 	s->renew = false;
 	if (s->releasing != NULL)
 		ipc_reply_ok(s->releasing, NULL);
@@ -96,20 +99,14 @@ static bool react(struct vm *vm, const struct disk_summary *ours, const char *tr
 		if (has_epoch(vm) || vm->source.standby_bytes == 0 ||
 		    vm->source.standby_bytes == ours->bytes)
 			return false;
-		vm_source_renew(vm, "a disk's size has changed");
-		return true;
+		return vm_source_renew(vm, "a disk's size has changed", NOTHING_KNOWN);
 	}
 	if (has_epoch(vm) && !has_link(vm))
 		return false;
 	if (trouble[0] == '\0')
 		trouble = "another program has had the disks open for writing";
-	if (must_fail(vm)) {
-		standby_close(vm->standby);
-		vm_fail(vm, trouble);
-	} else {
-		vm_source_renew(vm, trouble);
-	}
-	return true;
+	return must_fail(vm) ? vm_give_up(vm, trouble, NOTHING_KNOWN) :
+			       vm_source_renew(vm, trouble, NOTHING_KNOWN);
 }
 
 /* ---- before a command ---- */
@@ -141,7 +138,7 @@ static void on_looked(void *ctx)
 	} else if (disks_outdated(d) || disks_moved(d, true) >= 0 ||
 		   (ours->condition >= DISKS_LOST && has_epoch(vm))) {
 		vm->source.waits_for_store = true;
-		vm_source_renew(vm, "another program has changed or replaced the disks");
+		vm_source_renew(vm, "another program has changed or replaced the disks", ORDERED_END);
 	} else {
 		vm->source.waits_for_peer = true;
 		vm_source_ask(vm);
@@ -409,7 +406,7 @@ void vm_source_release(struct vm *vm, struct ipc_request *req, const json_t *arg
 				env_peer(&vm->env)->name);
 	} else {
 		vm->source.releasing = req;
-		vm_source_renew(vm, "its disks are being restored");
+		vm_source_renew(vm, "its disks are being restored", ORDERED_END);
 	}
 }
 

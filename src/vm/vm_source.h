@@ -83,7 +83,7 @@ void vm_source_peer_came(struct vm *vm); /* an exchange that we began has ended 
 void vm_source_name(struct vm *vm, struct ipc_request *req, const json_t *args);
 void vm_source_release(struct vm *vm, struct ipc_request *req, const json_t *args);
 /* No guest runs here: its epoch is discarded, and another store is started. */
-void vm_source_renew(struct vm *vm, const char *why);
+bool vm_source_renew(struct vm *vm, const char *why, struct copy_facts known);
 void vm_source_free(struct vm *vm);
 
 /* ---- vm_source_peer.c ---- */

@@ -145,12 +145,18 @@ void vm_status_glance(struct vm *vm, struct vm_status *st)
 
 void vm_status_reply(struct vm *vm, struct ipc_request *req)
 {
-	char ticket[TICKET_STR_MAX];
+	const char *waits_for = vm_waits_for(vm);
+	char ticket[TICKET_STR_MAX], reason[512];
 	struct vm_status st;
 	json_t *status;
 
 	vm_status_now(vm, &st, ticket);
+	snprintf(reason, sizeof(reason), "waits for %s", waits_for);
+	replace_unprintable(reason, strlen(reason));
+	if (waits_for[0] != '\0' && (st.reason == NULL || st.reason[0] == '\0'))
+		st.reason = reason;
 	status = status_to_json(&st);
+	json_object_set_new(status, "waits_for", json_string(reason + strlen("waits for ")));
 	vm_source_add_status(vm, &st, status);
 	vm_drift_add_status(vm, status);
 	vm_guest_agent_add_status(vm, status);

@@ -48,10 +48,13 @@ static void on_coming_gone(void *ctx, bool lost, const char *why)
 	not_come(ctx, why);
 }
 
-static bool is_spare(void *ctx)
+/* It has no disk yet. */
+static struct discard_permit coming_permit(void *ctx)
 {
-	(void)ctx;
-	return true;
+	const struct vm *vm = ctx;
+
+	return discard_decide(COPY_CHECKPOINT,
+			      &(struct copy_facts){ .empty = vm->stored.coming != NULL });
 }
 
 static void on_coming_looked(void *ctx)
@@ -73,7 +76,7 @@ static bool set_store(struct vm *vm, struct disks *d)
 
 static int start_store(struct vm *vm, char *err, size_t err_bytes)
 {
-	static const struct disks_events events = { on_coming_ready, on_coming_gone, is_spare,
+	static const struct disks_events events = { on_coming_ready, on_coming_gone, coming_permit,
 						    on_coming_looked };
 	struct vm_stored *s = &vm->stored;
 	int rc = 0;
@@ -122,7 +125,8 @@ static int follow(struct vm *vm, char *err, size_t err_bytes)
 	rc = disks_follow(d, err, err_bytes);
 	if (rc != -EIO || !disks_differ(d) || holds_guest(vm) || vm->phase == VM_FAILED)
 		return rc;
-	vm_source_renew(vm, "its set of disks has changed"); /* and the next resync copies them */
+	/* The next resync copies them. */
+	vm_source_renew(vm, "its set of disks has changed", NOTHING_KNOWN);
 	return -EAGAIN;
 }
 

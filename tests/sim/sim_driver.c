@@ -85,10 +85,8 @@ static void answer_save(struct driver *d)
 
 static void answer_resume(struct driver *d)
 {
-	if (fails() && one_in(10)) {
-		d->phase = G_SUSPENDED;
-		d->runs = false;
-		d->ev->resumed(d->ctx, -EIO, "the model did not resume");
+	if (fails() && one_in(10)) { /* it is tried again */
+		answer_later(d);
 		return;
 	}
 	d->phase = G_RUNNING;
@@ -345,8 +343,9 @@ static bool lost_at_takeover(const struct vm *vm)
 	       strcmp(vm->reason, "the committed epoch is gone") != 0;
 }
 
-static void sim_kill(struct driver *d)
+static void sim_kill(struct driver *d, const struct discard_permit *permit)
 {
+	(void)permit;
 	if (!effect(d->n) || d->dying)
 		return;
 	if (d->phase >= G_RUNNING && d->n->vm->phase == VM_ENDING &&
@@ -399,6 +398,8 @@ const struct driver_ops sim_driver_ops = {
 	.slow = sim_slow,
 	.reset = sim_reset,
 	.kill = sim_kill,
+	.waits_for = driver_never_waits,
+	.cancel_activate = driver_never_cancels,
 	.fingerprint = sim_fingerprint,
 	.machine = driver_no_machine,
 	.unfit = driver_always_fit,

@@ -27,6 +27,15 @@ struct guest {
 	struct page_bitmap dirty; /* collected, and not yet copied */
 };
 
+/* As remusd does for `remusctl stop`. */
+static inline void order_end(const struct driver_ops *driver, struct driver *d)
+{
+	struct discard_permit permit =
+		discard_decide(COPY_GUEST, &(struct copy_facts){ .ordered = COPY_GUEST });
+
+	driver->kill(d, &permit);
+}
+
 static void note(struct guest *g, int *counter, int rc, const char *why)
 {
 	++*counter;

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A gate that cannot close an epoch ends the guest only if a backup can take over (S10).
+# A gate that cannot close an epoch costs the connection, not the guest (S10).
 # shellcheck source=tests/unit/two_disks.sh
 . "$(dirname "$0")/two_disks.sh"
 
@@ -38,7 +38,13 @@ rm "$dir/broken"
 says a state '^protected$'
 same
 
-begin "a protected guest fails over"
+begin "so does a protected guest"
+failures() { grep -c "the gate cannot close an epoch" "$dir/a.log"; }
+has_failed_again() { [ "$(failures)" -gt "$before" ]; }
+before=$(failures)
 touch "$dir/broken"
-says a state '^failed$'
-run b activate --peer-is-dead
+eventually "the barrier fails" has_failed_again
+rm "$dir/broken"
+writes a 2
+says a state '^protected$'
+same

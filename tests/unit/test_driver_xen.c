@@ -224,12 +224,12 @@ static void a_guest_boots_behind_its_gate_and_ends(void **state)
 	make(&g);
 	boot_well(&g);
 	assert_int_equal(domains(here), 1);
-	ops->kill(g.d);
+	order_end(ops, g.d);
 	await(&g.gone);
 	assert_int_equal(g.expected, 1);
 	assert_int_equal(domains(here), 0);
 	assert_null(ops->ram(g.d));
-	ops->kill(g.d); /* there is none */
+	order_end(ops, g.d); /* there is none */
 	await(&g.gone);
 	unmake(&g);
 }
@@ -435,7 +435,7 @@ static void change_drivers(struct guest *g, struct guest *next, char path[PATH_M
 	char err[256] = "";
 
 	assert_int_equal(ops->keep(g->d, path, err, sizeof(err)), 0);
-	ops->kill(g->d);
+	order_end(ops, g->d);
 	await(&g->gone);
 	assert_int_equal(g->expected, 1);
 	make(next);
@@ -521,7 +521,7 @@ static void a_kept_guest_that_nobody_wants_is_ended(void **state)
 	(void)state;
 	keep_guest(&a, &b, path);
 	ops->use(b.d, NULL);
-	ops->kill(b.d);
+	order_end(ops, b.d);
 	await(&b.gone);
 	assert_int_equal(domains(here), 0);
 	unmake(&a);
@@ -559,7 +559,7 @@ static void a_discarded_standby_leaves_nothing(void **state)
 	one_epoch(&p);
 	until(&here->checkpoints, 1);
 	assert_int_equal(domains(here), 1);
-	ops->kill(p.b.d);
+	order_end(ops, p.b.d);
 	await(&p.b.gone);
 	assert_int_equal(p.b.expected, 1);
 	assert_int_equal(domains(here), 0);
@@ -674,7 +674,7 @@ static void a_kill_ends_it_in_every_state(void **state)
 			await(&g.saved);
 		if (when >= 5)
 			assert_int_equal(ops->resume(g.d), 0);
-		ops->kill(g.d);
+		order_end(ops, g.d);
 		await(&g.gone);
 		assert_int_equal(g.expected, 1);
 		assert_int_equal(domains(here), 0);
@@ -822,7 +822,7 @@ static void without_a_gate_a_running_domain_is_given_back(void **state)
 	boot(&g);
 	assert_true(g.rc < 0);
 	assert_string_equal(g.why, "no gate");
-	ops->kill(g.d);
+	order_end(ops, g.d);
 	await(&g.gone);
 	assert_true(d->there && !d->paused && !d->marked);
 	d->marked = true; /* an earlier remusd's: its backup may have taken over */
@@ -847,7 +847,7 @@ static void leftovers_are_ended_before_a_standby(void **state)
 	await(&g.standby);
 	assert_int_equal(domains(here), 1);
 	assert_non_null(named(here, "vm2"));
-	ops->kill(g.d);
+	order_end(ops, g.d);
 	await(&g.gone);
 	/* One that somebody else began is not a leftover. */
 	new_domain(here, "vm1", &domid);

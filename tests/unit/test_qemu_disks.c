@@ -440,7 +440,7 @@ static void taken_over(const struct vm_disk d[2])
 	wait_settled(&a, EPOCHS);
 	copy_disk(&a, &b);
 	try_out(&a, &b);
-	ops->kill(a.g.d);
+	order_end(ops, a.g.d);
 	wait_for(&a.g.gone, 1);
 	store_process_free(b.store); /* the standby gets another one */
 	start_store(&b);

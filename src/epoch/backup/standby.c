@@ -133,18 +133,6 @@ static void send_handover_ack(struct standby *s, uint64_t epoch)
 		   wire_put_handover(frame, WIRE_HANDOVER_ACK, &h));
 }
 
-void standby_start_guest(struct standby *s)
-{
-	size_t bytes;
-	const void *state = receiver_device_state(s->receiver, &bytes);
-	char err[512] = "";
-	int rc = driver_activate(s->env, state, bytes, err, sizeof(err));
-
-	if (rc < 0)
-		standby_feed(s, CEV_LOADED, false);
-	s->events->loading(s->ctx, rc, err);
-}
-
 static void refuse(struct standby *s, unsigned int code, const char *text)
 {
 	if (s->conn != NULL)
@@ -461,11 +449,14 @@ int standby_new(struct standby **out, struct env *env,
 	return 0;
 }
 
+static void forget_all(struct standby *s);
+
+/* After the driver's end. */
 void standby_free(struct standby *s)
 {
 	if (s == NULL)
 		return;
-	standby_close(s);
+	forget_all(s);
 	disks_forget(s->env->disks, s);
 	conn_listener_close(s->listener);
 	free(s);
@@ -494,7 +485,7 @@ void standby_disconnect(struct standby *s)
 		standby_feed(s, CEV_LINK_DOWN, true);
 }
 
-void standby_close(struct standby *s)
+static void forget_all(struct standby *s)
 {
 	standby_close_conn(s);
 	standby_disks_load_no_more(s);
@@ -506,6 +497,28 @@ void standby_close(struct standby *s)
 	s->has_memory = false;
 	s->ends = false;
 	commit_init(&s->engine);
+}
+
+/* A connected primary has the guest, unless it has said that it ends it. */
+void standby_facts(const struct standby *s, struct copy_facts *facts)
+{
+	const struct ticket *t = arbiter_ticket(s->env);
+
+	if (s->engine.committed == 0 || s->engine.state == COMMIT_ACTIVE ||
+	    s->env->guest == ENV_EMPTY)
+		facts->empty = true;
+	if (s->conn != NULL && !s->left && !s->engine.handed_over)
+		facts->other_as_new = facts->other_may_run = true;
+	if (t->state == TICKET_ALONE && strcmp(t->holder, env_self(s->env)->name) != 0)
+		facts->superseded = true;
+}
+
+bool standby_close(struct standby *s, const struct discard_permit *permit)
+{
+	if (!discard_allowed(permit, COPY_CHECKPOINT))
+		return false;
+	forget_all(s);
+	return true;
 }
 
 static void keep_segment(void *ctx, const void *frame, size_t len)

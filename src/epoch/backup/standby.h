@@ -30,8 +30,8 @@ struct standby_events {
 	enum vm_role (*role)(void *ctx, const char **not_ready);
 	/* An incoming primary has a newer ticket than our guest. */
 	void (*superseded)(void *ctx, uint64_t generation, const char *why);
-	/* standby_load(): the driver was told to start; or it cannot be (then
-	 * nothing is started).  -EAGAIN: not yet, and why; the epoch is still here, and
+	/* standby_load(): the driver was told to start; or -ENODATA: there is no
+	 * epoch.  -EAGAIN: not yet, and what it waits for; the epoch is still here, and
 	 * this event comes again. */
 	void (*loading)(void *ctx, int rc, const char *why);
 	/* The primary is not connected any more. */
@@ -59,8 +59,11 @@ void standby_has_memory(struct standby *s);
 /* The driver is about to be killed, and its RAM image to go: no more comes from the primary.
  * standby_epoch() stays. */
 void standby_disconnect(struct standby *s);
-/* The driver is about to be something else: drop connection and state. */
-void standby_close(struct standby *s);
+/* Adds what this side knows of its checkpoint to `facts`. */
+void standby_facts(const struct standby *s, struct copy_facts *facts);
+/* The driver is about to be something else: drop connection and state.  False, and nothing
+ * happens, without a permit for COPY_CHECKPOINT. */
+bool standby_close(struct standby *s, const struct discard_permit *permit);
 
 /* What a process that ends now would lose, but for the memory, into `k`, which
  * is empty.  Nothing is committed or acknowledged any more: standby_close() is

@@ -156,10 +156,34 @@ static void load_again(void *data)
 	struct standby *s = data;
 
 	s->load_armed = false;
-	standby_disks_load(s);
+	if (s->env->guest == ENV_STANDBY) /* else the memory is gone */
+		standby_disks_load(s);
 }
 
-/* S10: a disk that is full, or away for a moment, does not cost the epoch. */
+/* S10: a disk that is full, or any other error, does not cost the epoch. */
+static void load_later(struct standby *s, const char *what, const char *why)
+{
+	char text[512];
+
+	snprintf(text, sizeof(text), "%s: %s", what, why);
+	standby_disks_load_no_more(s);
+	s->load_armed = resting_timer_add(s->env->loop, QB_LOOP_HIGH, LOAD_AGAIN_NS, s,
+					  load_again, &s->load) == 0;
+	s->events->loading(s->ctx, -EAGAIN, text);
+}
+
+static void start_guest(struct standby *s)
+{
+	size_t bytes;
+	const void *state = receiver_device_state(s->receiver, &bytes);
+	char err[400] = "";
+
+	if (driver_activate(s->env, state, bytes, err, sizeof(err)) < 0)
+		load_later(s, "the hypervisor", err);
+	else
+		s->events->loading(s->ctx, 0, "");
+}
+
 static void on_taken_over(void *ctx, int rc, uint64_t epoch, const char *why)
 {
 	struct standby *s = ctx;
@@ -167,19 +191,16 @@ static void on_taken_over(void *ctx, int rc, uint64_t epoch, const char *why)
 	if (s->engine.state != COMMIT_LOADING || s->engine.committed != epoch ||
 	    s->env->guest != ENV_STANDBY)
 		return; /* closed meanwhile, or the memory is gone */
-	if (rc == 0) {
-		standby_start_guest(s);
-		return;
-	}
-	s->load_armed = resting_timer_add(s->env->loop, QB_LOOP_HIGH, LOAD_AGAIN_NS, s,
-					  load_again, &s->load) == 0;
-	s->events->loading(s->ctx, -EAGAIN, why);
+	if (rc == 0)
+		start_guest(s);
+	else
+		load_later(s, "the disks", why);
 }
 
 void standby_disks_load(struct standby *s)
 {
 	if (s->env->disks == NULL)
-		standby_start_guest(s);
+		start_guest(s);
 	else if (disks_ready(s->env->disks)) /* else standby_disks_back() comes */
 		disks_takeover(s->env->disks, s->engine.committed, on_taken_over, s);
 }

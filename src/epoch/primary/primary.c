@@ -121,32 +121,15 @@ void primary_suspended(struct primary *p, int rc, const char *why)
 	primary_feed_event(p, &ev);
 }
 
-void primary_fail(struct primary *p, const char *why)
-{
-	gate_shut(p->env);
-	p->events->failed(p->ctx, why);
-}
-
-/* S10: the guest ends only if a backup can take over.  Otherwise the epoch is lost with the
- * link, so no acknowledgement of it releases what the guest sends next. */
-static void barrier_failed(struct primary *p)
-{
-	static const char why[] = "the gate cannot close an epoch";
-
-	if (p->engine.ticket == EPOCH_TICKET_PROTECTED &&
-	    fitness_unfit(p->env, ROLE_PRIMARY, &p->fitness)[0] == '\0')
-		primary_fail(p, why);
-	else
-		primary_give_up_link(p, NULL, why);
-}
-
 static void act_capture(struct primary *p, uint64_t epoch)
 {
 	struct inflight_slot *s;
 	uint64_t pages;
 
+	/* The epoch is lost with the link, so no acknowledgement of it releases what the guest
+	 * sends next. */
 	if (gate_barrier(p->env, epoch) < 0) {
-		barrier_failed(p);
+		primary_give_up_link(p, NULL, "the gate cannot close an epoch");
 		return;
 	}
 	s = primary_slot(p, epoch);
@@ -189,18 +172,16 @@ void primary_device_state(struct primary *p, int rc, const void *data,
 
 static void act_resume(struct primary *p)
 {
-	if (driver_resume(p->env) < 0)
-		primary_fail(p, "the guest cannot be resumed");
+	if (driver_resume(p->env) < 0) /* gone() follows */
+		qb_log(LOG_INFO, "%s: the guest is ending, and is not resumed", primary_vm_name(p));
 }
 
 void primary_resumed(struct primary *p, int rc, const char *why)
 {
 	uint64_t pause_us;
 
-	if (rc < 0) {
-		primary_fail(p, why);
-		return;
-	}
+	if (rc < 0)
+		qb_log(LOG_ERR, "%s: %s", primary_vm_name(p), why);
 	primary_disks_resumed(p);
 	primary_pause_ended(p);
 	pause_us = min_u64(when_stopped_ns(&p->when) / 1000, driver_stood_us(p->env));

@@ -30,8 +30,6 @@ struct primary_events {
 	 * that ticket, call primary_alone() then, else primary_off_continue().  It comes again
 	 * until then. */
 	void (*backup_empty)(void *ctx, bool knows);
-	/* Output could not be kept apart any more: the gate is shut. */
-	void (*failed)(void *ctx, const char *why);
 };
 
 /* The driver is RUNNING, the gate HOLDING `first_epoch`; `permit` comes from the

@@ -168,8 +168,6 @@ void primary_feed(struct primary *p, enum epoch_event_type type);
 void primary_collect_into(struct primary *p, struct page_bitmap *dirty);
 /* All that is dirty is in `todo`.  Not while the sender works on that. */
 void primary_collect(struct primary *p);
-/* Output cannot be kept apart any more. */
-void primary_fail(struct primary *p, const char *why);
 /* Who waits for a checkpoint hears how it ended. */
 void primary_checkpoint_ended(struct primary *p, int rc);
 
@@ -205,7 +203,7 @@ struct throttle_status primary_precopy_status(const struct primary *p);
 
 extern const struct sender_events primary_sender_events;
 void primary_begin_epoch(struct primary *p, uint64_t epoch, bool direct);
-/* Opened if need be.  NULL: primary_fail() was called. */
+/* Opened if need be.  NULL: the link was given up. */
 struct inflight_slot *primary_slot(struct primary *p, uint64_t epoch);
 /* The same; BEGIN is queued if it was not. */
 struct inflight_slot *primary_open_epoch(struct primary *p, uint64_t epoch);

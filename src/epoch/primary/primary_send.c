@@ -20,7 +20,7 @@ struct inflight_slot *primary_slot(struct primary *p, uint64_t epoch)
 	if (s == NULL)
 		s = inflight_open(&p->inflight, epoch);
 	if (s == NULL)
-		primary_fail(p, "too many epochs in flight");
+		primary_give_up_link(p, NULL, "too many epochs in flight");
 	return s;
 }
 

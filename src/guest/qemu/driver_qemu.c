@@ -2,9 +2,7 @@
 /*
  * driver_qemu.c - a guest in a stock QEMU, which is our child.
  *
- * Every path ends: each command has a deadline, and whatever goes wrong with
- * QEMU (an answer too late, a closed control connection, a guest that powers
- * off or is stopped by an emulator error) ends in SIGKILL; the event is given
+ * A QEMU that has to go gets SIGKILL (driver_qemu_trouble.c); the event is given
  * when the process has been reaped, so that "gone" means gone.
  */
 #include <errno.h>
@@ -58,6 +56,7 @@ void qemu_drop_emulator(struct driver *d)
 	rpc_close(d->rpc);
 	d->rpc = NULL;
 	d->direct = (struct qemu_direct){ 0 };
+	d->trouble = (struct qemu_trouble){ 0 };
 	d->slow = (struct qemu_slow){ 0 };
 	d->resize = (struct qemu_resize){ 0 };
 }
@@ -89,8 +88,8 @@ void qemu_on_ended(void *ctx, const char *how)
 	enum qemu_state was;
 	bool by_kill, off;
 
-	/* Its last words may not have been read yet. */
-	if (d->qmp != NULL && d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING)
+	/* Its last words may not have been read yet, nor the end of the connection after them. */
+	for (int i = 0; i < 2 && d->qmp != NULL && qemu_has_guest(d); i++)
 		qmp_wait(d->qmp, 0);
 	was = d->state;
 	by_kill = d->by_kill;
@@ -116,36 +115,6 @@ void qemu_on_ended(void *ctx, const char *how)
 		d->ev->gone(d->ctx, off ? 0 : -1, why);
 }
 
-/* Something is wrong beyond repair, or the guest has ended.  An empty `why`
- * leaves it to how the process ends and to its log. */
-void qemu_die(struct driver *d, const char *why)
-{
-	if (d->dying)
-		return;
-	d->dying = true;
-	snprintf(d->why, sizeof(d->why), "%s", why);
-	qemu_clear_timer(d);
-	qmp_destroy(d->qmp);
-	d->qmp = NULL;
-	qemu_pause_close(d);
-	qemu_process_kill(d->process);
-}
-
-/* A closed connection mostly means that QEMU has just exited, and then its
- * exit tells more than the connection did. */
-void qemu_on_closed(void *ctx, int rc, const char *why)
-{
-	qemu_die(ctx, rc == -ENOTCONN || rc == -ECONNRESET ? "" : why);
-}
-
-/* Each answer that a transition hangs on: an error ends the guest. */
-bool qemu_failed(struct driver *d, int rc, const char *why)
-{
-	if (rc < 0)
-		qemu_die(d, why);
-	return rc < 0;
-}
-
 /* ---- commands ---- */
 
 int qemu_command(struct driver *d, const char *name, json_t *args,
@@ -164,14 +133,6 @@ int qemu_command(struct driver *d, const char *name, json_t *args,
 	return -ENOTCONN;
 }
 
-/* For the middle of a transition, where the caller's call is long over. */
-void qemu_must_command(struct driver *d, const char *name, json_t *args,
-			 qmp_answer_fn fn)
-{
-	if (qemu_command(d, name, args, fn, COMMAND_MS) < 0)
-		qemu_die(d, "cannot send QEMU a command");
-}
-
 /* ---- guest events ---- */
 
 static void on_shutdown(struct driver *d, const json_t *data)
@@ -186,7 +147,7 @@ static void on_shutdown(struct driver *d, const json_t *data)
 	else
 		snprintf(why, sizeof(why), "the guest was shut down: %.80s",
 			 reason != NULL ? reason : "no reason given");
-	qemu_die(d, why);
+	qemu_give_up(d, why);
 }
 
 void qemu_on_last_event(void *ctx, const char *name, const json_t *data)
@@ -197,7 +158,7 @@ void qemu_on_last_event(void *ctx, const char *name, const json_t *data)
 		on_shutdown(d, data);
 	} else if (strcmp(name, "GUEST_PANICKED") == 0) {
 		d->off = true; /* the backup's would as well */
-		qemu_die(d, "the guest panicked");
+		qemu_give_up(d, "the guest panicked");
 	}
 }
 
@@ -221,9 +182,21 @@ static void on_event(void *ctx, const char *name, const json_t *data)
 	}
 }
 
+/* QEMU sends RESUME before it starts any device or vCPU (vm_prepare_start() in its cpus.c).  One
+ * that has exited without that event has left the checkpoint as it was. */
+static void on_closed(void *ctx, int rc, const char *why)
+{
+	struct driver *d = ctx;
+
+	if (d->state == QEMU_ACTIVATING && (rc == -ENOTCONN || rc == -ECONNRESET))
+		d->let_go = false;
+	qemu_on_closed(d, rc, why);
+}
+
 const struct qmp_ops qemu_qmp_ops = {
 	.event = on_event,
-	.closed = qemu_on_closed,
+	.closed = on_closed,
+	.patient = qemu_is_patient,
 };
 
 /* ---- trackers ---- */
@@ -464,7 +437,7 @@ static bool qemu_idle(struct driver *d)
 	       qemu_processors_sleep(&d->processors, qemu_process_pid(d->process));
 }
 
-static void qemu_kill(struct driver *d)
+static void qemu_kill(struct driver *d, const struct discard_permit *permit)
 {
 	if (d->state == QEMU_BARE)
 		qemu_teardown(d);
@@ -472,8 +445,7 @@ static void qemu_kill(struct driver *d)
 		loop_soon(&d->soon);
 		return;
 	}
-	d->by_kill = true;
-	qemu_die(d, "");
+	d->by_kill = qemu_end(d, permit, "");
 	/* A kept guest stands until both processes have ended.  The kernel takes their page
 	 * tables apart page by page: ours now, while it does QEMU's. */
 	if (d->files.stays)
@@ -544,12 +516,14 @@ const struct driver_ops driver_qemu_ops = {
 	.recover = qemu_recover_changed,
 	.committed = qemu_committed,
 	.activate = qemu_activate,
+	.cancel_activate = qemu_cancel_activate,
 	.announce = qemu_announce,
 	.powerdown = qemu_powerdown,
 	.idle = qemu_idle,
 	.reset = qemu_reset,
 	.resize_disk = qemu_resize_disk,
 	.kill = qemu_kill,
+	.waits_for = qemu_waits_for,
 	.fingerprint = qemu_get_fingerprint,
 	.keep = qemu_keep,
 	.use = qemu_use,

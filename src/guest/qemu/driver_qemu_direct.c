@@ -17,13 +17,11 @@
 #include <unistd.h>
 
 #include "driver_qemu_priv.h"
-#include "resting_timer.h"
 #include "util.h"
 
 #define PROOF_US 200000
 /* KVM's timers and interrupt controllers run on in a pause, so two saves may differ a little. */
 #define PROOF_UNEQUAL_MAX 256
-#define TICK_MS 1000
 
 static void give_up(struct driver *d, const char *what, int rc)
 {
@@ -104,49 +102,15 @@ void qemu_direct_prove(struct driver *d, size_t bytes)
 		give_up(d, "cannot save the devices", rc);
 }
 
-/* ---- the deadline ---- */
-
-static void on_tick(void *data);
-
-static void tick_later(struct driver *d)
-{
-	if (!d->timer_set)
-		d->timer_set = resting_timer_add(d->loop, QB_LOOP_MED, TICK_MS * NS_PER_MS, d,
-						 on_tick, &d->timer) == 0;
-}
-
-/* Ticks are counted, not time: a host that was frozen says nothing of QEMU. */
-static void on_tick(void *data)
-{
-	struct driver *d = data;
-	const char *command = rpc_outstanding(d->rpc, RPC_STOP) ? "stop" :
-			      rpc_outstanding(d->rpc, RPC_SAVE) ? "xen-save-devices-state" :
-			      rpc_outstanding(d->rpc, RPC_CONT) ? "cont" :
-								  NULL;
-	char why[80];
-
-	d->timer_set = false;
-	if (command == NULL)
-		return;
-	if (++d->direct.ticks <= COMMAND_MS / TICK_MS) {
-		tick_later(d);
-		return;
-	}
-	snprintf(why, sizeof(why), "QEMU did not answer '%s' in time", command);
-	qemu_die(d, why);
-}
+/* ---- the pause ---- */
 
 static int post(struct driver *d, enum rpc_call call, uint64_t value, rpc_reply_fn fn)
 {
 	int rc = rpc_post(d->rpc, call, value);
 
 	rpc_listen(d->rpc, call, fn, d);
-	d->direct.ticks = 0;
-	tick_later(d);
 	return rc;
 }
-
-/* ---- the pause ---- */
 
 static void on_stopped(void *ctx, int rc, uint64_t ran)
 {
@@ -176,10 +140,10 @@ static void on_saved(void *ctx, int rc, __attribute__((unused)) uint64_t value)
 }
 
 /* The monitors of the pause have half a command each, so this takes the one for everything. */
-static void cont_by_qmp(struct driver *d, int rc)
+static int cont_by_qmp(struct driver *d, int rc)
 {
 	give_up(d, "cannot resume the guest", rc);
-	qemu_must_command(d, "cont", NULL, qemu_pause_resumed);
+	return qemu_command(d, "cont", NULL, qemu_pause_resumed, COMMAND_MS);
 }
 
 static void on_resumed(void *ctx, int rc, __attribute__((unused)) uint64_t value)
@@ -190,10 +154,10 @@ static void on_resumed(void *ctx, int rc, __attribute__((unused)) uint64_t value
 		qmp_wait(d->pause[QEMU_SAVE], 0);
 	if (d->dying)
 		return;
-	if (rc < 0)
-		cont_by_qmp(d, rc);
-	else
+	if (rc == 0)
 		qemu_pause_resumed(d, 0, NULL, "");
+	else if (cont_by_qmp(d, rc) < 0)
+		qemu_pause_resumed(d, rc, NULL, "cannot send 'cont'");
 }
 
 bool qemu_direct_begin(struct driver *d)
@@ -219,8 +183,5 @@ int qemu_direct_cont(struct driver *d)
 {
 	int rc = post(d, RPC_CONT, 0, on_resumed);
 
-	if (rc == 0 || d->state == QEMU_SAVING)
-		return rc;
-	cont_by_qmp(d, rc);
-	return 0;
+	return rc == 0 || d->state == QEMU_SAVING ? rc : cont_by_qmp(d, rc);
 }

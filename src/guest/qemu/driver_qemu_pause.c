@@ -36,7 +36,7 @@
 
 /* ---- the monitors ---- */
 
-static bool ask_to_save(struct driver *d);
+static void ask_to_save(struct driver *d);
 
 /* QEMU carries out one command at a time, of all monitors (monitor_qmp_dispatcher_co() in
  * monitor/qmp.c): once `stop` has made its event, the save cannot overtake it, and need not
@@ -53,8 +53,7 @@ static void on_stop_event(void *ctx, const char *name, const json_t *data)
 	else if (strcmp(name, "STOP") == 0 && d->recover != NULL)
 		qemu_recover_stopped(d, true);
 	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_RUNNING)
-		/* nobody asked: an internal error of KVM or of a device */
-		qemu_die(d, "QEMU stopped the guest after an emulation error");
+		qemu_halted(d);
 	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_STOPPING)
 		ask_to_save(d);
 }
@@ -78,8 +77,8 @@ uint64_t qemu_stood_us(struct driver *d)
 }
 
 static const struct qmp_ops ops[QEMU_PAUSE_MONITORS] = {
-	[QEMU_STOP] = { .event = on_stop_event, .closed = qemu_on_closed },
-	[QEMU_SAVE] = { .event = on_save_event, .closed = qemu_on_closed },
+	[QEMU_STOP] = { on_stop_event, qemu_on_closed, qemu_is_patient },
+	[QEMU_SAVE] = { on_save_event, qemu_on_closed, qemu_is_patient },
 };
 
 static void on_greeted(void *ctx, int rc, __attribute__((unused)) const json_t *value,
@@ -178,16 +177,17 @@ static int fire(struct driver *d, enum step s)
 
 /* ---- the pause ---- */
 
-static bool ask_to_save(struct driver *d)
+static void ask_to_save(struct driver *d)
 {
 	if (d->save != SAVE_DUE)
-		return true;
+		return;
+	if (fire(d, SAVE) < 0) {
+		qemu_retry(d, ask_to_save, "cannot send 'xen-save-devices-state'");
+		return;
+	}
+	qemu_clear_timer(d);
 	d->save = SAVE_ASKED;
-	if (fire(d, SAVE) < 0)
-		qemu_die(d, "cannot send QEMU a command");
-	else
-		arm(d, CONT);
-	return !d->dying;
+	arm(d, CONT);
 }
 
 static int ask_to_go_on(struct driver *d)
@@ -198,6 +198,13 @@ static int ask_to_go_on(struct driver *d)
 		rc = d->direct.now ? qemu_direct_cont(d) : fire(d, CONT);
 	d->cont_asked = rc == 0;
 	return rc;
+}
+
+/* NOT_SAVED or RESUMING. */
+static void go_on(struct driver *d)
+{
+	if (ask_to_go_on(d) < 0)
+		qemu_retry(d, go_on, "cannot send 'cont'");
 }
 
 static void saved(struct driver *d)
@@ -213,8 +220,7 @@ static void saved(struct driver *d)
 			snprintf(d->why, sizeof(d->why),
 				 "cannot read the device state that QEMU saved");
 		d->state = QEMU_NOT_SAVED;
-		if (ask_to_go_on(d) < 0)
-			qemu_die(d, "cannot send QEMU a command");
+		go_on(d);
 		return;
 	}
 	n = (size_t)bytes;
@@ -238,11 +244,13 @@ void qemu_pause_stopped(void *ctx, int rc, __attribute__((unused))
 {
 	struct driver *d = ctx;
 
-	if (qemu_failed(d, rc, why))
+	if (rc < 0) {
+		qemu_retry(d, qemu_pause_again, why);
 		return;
+	}
 	d->state = QEMU_SAVING;
-	if (ask_to_save(d))
-		d->ev->suspended(d->ctx, 0, "");
+	ask_to_save(d);
+	d->ev->suspended(d->ctx, 0, "");
 	if (d->save == SAVE_ANSWERED && !d->dying)
 		saved(d);
 }
@@ -295,8 +303,8 @@ static int begin_pause(struct driver *d)
 
 void qemu_pause_again(struct driver *d)
 {
-	if (begin_pause(d) < 0)
-		qemu_die(d, "");
+	if (d->recover != NULL ? loop_soon(&d->turn) < 0 : begin_pause(d) < 0)
+		qemu_retry(d, qemu_pause_again, "cannot send 'stop'");
 }
 
 /* A fault of the guest's is being dealt with: that takes some tenths of a millisecond. */
@@ -312,7 +320,7 @@ void qemu_take_turn(void *data)
 		usleep(TURN_US);
 		loop_soon(&d->turn);
 	} else if (begin_pause(d) < 0) {
-		qemu_die(d, "cannot send QEMU a command");
+		qemu_retry(d, qemu_pause_again, "cannot send 'stop'");
 	}
 }
 
@@ -320,14 +328,14 @@ int qemu_suspend(struct driver *d)
 {
 	if (d->state != QEMU_RUNNING || d->dying)
 		return -EINVAL;
-	if (d->resetting || !qemu_hotplug_allows_pause(d))
+	if (d->resetting || d->trouble.halted || d->trouble.lost[0] != '\0' ||
+	    !qemu_hotplug_allows_pause(d))
 		return -EBUSY;
-	if (qemu_resize_defers_pause(d))
-		return 0;
-	if (d->recover == NULL)
-		return begin_pause(d);
+	d->trouble.asked_ns = now_mono_ns();
 	d->state = QEMU_STOPPING;
-	return loop_soon(&d->turn);
+	if (!qemu_resize_defers_pause(d))
+		qemu_pause_again(d);
+	return 0;
 }
 
 void qemu_pause_resumed(void *ctx, int rc, __attribute__((unused))
@@ -336,9 +344,13 @@ void qemu_pause_resumed(void *ctx, int rc, __attribute__((unused))
 	struct driver *d = ctx;
 	bool in_vain = d->state == QEMU_NOT_SAVED;
 
-	if (qemu_failed(d, rc, why))
+	if (rc < 0) {
+		d->cont_asked = false;
+		qemu_retry(d, go_on, why);
 		return;
+	}
 	d->state = QEMU_RUNNING;
+	d->trouble.error[0] = '\0';
 	qemu_recover_resumed(d->recover);
 	qemu_unmap_resumed(d);
 	if (!d->direct.now) /* else they still are */
@@ -354,20 +366,19 @@ void qemu_pause_resumed(void *ctx, int rc, __attribute__((unused))
 
 void qemu_resume_ahead(struct driver *d)
 {
-	if (d->state == QEMU_SAVING && !d->dying && !qemu_direct_needs_proof(d))
+	if (d->state == QEMU_SAVING && !d->dying && d->save != SAVE_DUE &&
+	    !qemu_direct_needs_proof(d))
 		ask_to_go_on(d); /* else resume() tries again */
 }
 
 int qemu_resume(struct driver *d)
 {
-	int rc;
-
 	if (d->state != QEMU_SUSPENDED || d->dying)
 		return -EINVAL;
-	rc = ask_to_go_on(d);
-	if (rc == 0)
-		d->state = QEMU_RESUMING;
-	return rc;
+	d->state = QEMU_RESUMING;
+	d->trouble.asked_ns = now_mono_ns();
+	go_on(d);
+	return 0;
 }
 
 /* ---- the reset button ---- */

@@ -4,6 +4,7 @@
  * includes it.
  *
  *   driver_qemu.c          the end, events, what the ops are
+ *   driver_qemu_trouble.c  errors and timeouts: who is killed, and who is waited for
  *   driver_qemu_pause.c    checkpoints
  *   driver_qemu_direct.c   the same without QMP
  *   driver_qemu_slow.c     slowing the vCPUs
@@ -82,6 +83,15 @@ struct driver {
 	bool reset_wanted; /* when it runs again */
 	bool resetting;	/* it is on its way: no pause before it is done */
 	char why[512];	/* of dying, or of QEMU_NOT_SAVED; "" */
+	struct qemu_trouble {
+		void (*again)(struct driver *d); /* the step that `timer` repeats */
+		uint64_t asked_ns; /* when the last `stop` or `cont` was first asked for */
+		bool halted;	   /* QEMU has stopped the guest by itself */
+		bool broken;	   /* and can never resume it */
+		char error[200];   /* of the step that is repeated; "" */
+		char lost[200];	   /* why a monitor is closed for good; "" */
+		char text[320];	   /* of waits_for() */
+	} trouble;
 
 	struct qemu_process *process;
 	struct qemu_processors processors;
@@ -124,7 +134,6 @@ struct driver {
 		bool proven;
 		bool now;		  /* the last pause, or this one, is the library's */
 		unsigned int stop_events; /* that its calls make, and that are not read yet */
-		unsigned int ticks;	  /* since the last call */
 		char why_not[128];	  /* it has failed in this emulator; "" */
 	} direct;
 	struct qemu_slow {
@@ -190,7 +199,7 @@ struct driver {
 	struct tracker_observer observer;
 	bool tracking;
 
-	qb_loop_timer_handle timer; /* of QEMU_ACTIVATING, QEMU_BARE, or a direct pause */
+	qb_loop_timer_handle timer; /* of QEMU_ACTIVATING, QEMU_BARE, or qemu_retry() */
 	bool timer_set;
 	qb_loop_timer_handle screen_timer; /* until the screen can listen */
 	bool screen_set, screen_told;
@@ -213,29 +222,43 @@ extern const struct qmp_ops qemu_qmp_ops;
  * in any order: one that did not listen would take what follows, a STOP or QEMU's exit, for
  * a crash. */
 void qemu_on_last_event(void *ctx, const char *name, const json_t *data);
-void qemu_on_closed(void *ctx, int rc, const char *why);
 void qemu_teardown(struct driver *d);
 void qemu_clear_timer(struct driver *d);
 /* The emulator, but not the memory. */
 void qemu_drop_emulator(struct driver *d);
 /* The process has been reaped. */
 void qemu_on_ended(void *ctx, const char *how);
-/* SIGKILL; the rest follows when the process has ended. */
-void qemu_die(struct driver *d, const char *why);
-/* True, and the guest dies, when rc < 0. */
-bool qemu_failed(struct driver *d, int rc, const char *why);
 /* Takes over `args`. */
 int qemu_command(struct driver *d, const char *name, json_t *args,
 		 qmp_answer_fn fn, uint32_t timeout_ms);
-/* For the middle of a transition, where the caller's call is long over. */
-void qemu_must_command(struct driver *d, const char *name, json_t *args,
-		       qmp_answer_fn fn);
 /* The guest runs: this goes behind each of its states.  Before
  * qemu_standby_free(). */
 void qemu_make_tail(struct driver *d);
 /* The emulator's memory, as trackers want it described. */
 void qemu_target(const struct driver *d, struct tracker_target *out);
 int qemu_attach_tracker(struct driver *d, char *err, size_t err_bytes);
+
+/* ---- driver_qemu_trouble.c: driver_ops.waits_for ---- */
+
+/* From `cont` on, the memory is no longer a checkpoint.  A guest that boots has done nothing yet. */
+bool qemu_has_guest(const struct driver *d);
+/* SIGKILL, if the permit allows it; the rest follows when the process has ended.  An empty `why`
+ * leaves the reason to how the process ends and to its log. */
+bool qemu_end(struct driver *d, const struct discard_permit *permit, const char *why);
+/* This emulator is of no use.  It is killed only if no guest lives in it: then true. */
+bool qemu_give_up(struct driver *d, const char *why);
+/* Before the guest runs.  True, and qemu_give_up(), when rc < 0. */
+bool qemu_failed(struct driver *d, int rc, const char *why);
+/* The same if the command cannot be sent. */
+void qemu_must_command(struct driver *d, const char *name, json_t *args, qmp_answer_fn fn);
+/* A step has failed while there is a guest: `again` is called after a moment. */
+void qemu_retry(struct driver *d, void (*again)(struct driver *d), const char *why);
+/* RUNNING: QEMU has stopped the guest although nobody asked it to. */
+void qemu_halted(struct driver *d);
+const char *qemu_waits_for(struct driver *d);
+/* For the qmp_ops of every monitor. */
+void qemu_on_closed(void *ctx, int rc, const char *why);
+bool qemu_is_patient(void *ctx);
 
 /* ---- driver_qemu_pause.c: driver_ops.suspend, .resume and .reset ---- */
 
@@ -254,7 +277,7 @@ void qemu_hurry(void *data);
 void qemu_pause_stopped(void *ctx, int rc, const json_t *value, const char *why);
 void qemu_pause_saved(void *ctx, int rc, const json_t *value, const char *why);
 void qemu_pause_resumed(void *ctx, int rc, const json_t *value, const char *why);
-/* STOPPING: the library has failed, and QMP is to begin this pause again. */
+/* STOPPING: begins the pause, after a failure or a delay. */
 void qemu_pause_again(struct driver *d);
 
 /* ---- driver_qemu_direct.c: driver_ops.pause_by ---- */
@@ -363,6 +386,7 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 		    const void *device_state, size_t bytes);
 int qemu_activate(struct driver *d, const void *device_state, size_t bytes,
 		  char *err, size_t err_bytes);
+bool qemu_cancel_activate(struct driver *d);
 const char *qemu_unfit(struct driver *d);
 /* RESTARTING: it is ready. */
 void qemu_restarted(struct driver *d);

@@ -92,7 +92,7 @@ static void on_status(void *ctx, int rc, const json_t *value, const char *why)
 	if (rc < 0 || status == NULL || !has_stood(d) || d->state != QEMU_RUNNING)
 		return;
 	if (strcmp(status, "internal-error") == 0 || strcmp(status, "io-error") == 0)
-		qemu_die(d, "QEMU stopped the guest after an emulation error");
+		qemu_halted(d);
 	else if (strcmp(status, "running") != 0 && d->recover != NULL)
 		qemu_recover_unfreeze(d->recover);
 }

@@ -180,7 +180,7 @@ static void restart(struct driver *d)
 	end_trial(d);
 	if (d->state == QEMU_STANDBY) {
 		d->state = QEMU_REPLACING;
-		qemu_die(d, "");
+		qemu_give_up(d, "");
 	} else {
 		start_again(d);
 	}
@@ -330,7 +330,7 @@ static void on_late(void *data)
 	struct driver *d = data;
 
 	d->timer_set = false;
-	qemu_die(d, "QEMU did not load the device state in time");
+	qemu_give_up(d, "QEMU did not load the device state in time");
 }
 
 static void on_loading(void *ctx, int rc, __attribute__((unused))
@@ -400,7 +400,7 @@ static void go_on(struct driver *d)
 	d->let_go = false;
 	advance_clock(d, t.stamp);
 	if (load(d) < 0)
-		qemu_die(d, "the device state cannot be handed to QEMU");
+		qemu_give_up(d, "the device state cannot be handed to QEMU");
 }
 
 void qemu_restarted(struct driver *d)
@@ -435,15 +435,45 @@ int qemu_activate(struct driver *d, const void *device_state, size_t bytes,
 	return 0;
 }
 
+/* A QEMU that refuses `cont` has not started the vCPUs (qmp_cont() in monitor/qmp-cmds.c). */
+static void on_let_go(void *ctx, int rc, __attribute__((unused)) const json_t *value,
+		      const char *why)
+{
+	struct driver *d = ctx;
+
+	if (rc < 0 && d->state == QEMU_ACTIVATING) {
+		d->let_go = false;
+		qemu_give_up(d, why);
+	}
+}
+
 void qemu_on_migration(struct driver *d, const json_t *data)
 {
 	const char *status = json_string_value(json_object_get(data, "status"));
 
 	if (d->let_go || status == NULL || strcmp(status, "completed") != 0)
 		return;
-	d->let_go = true;
 	qemu_recover_runs(d->recover);
-	qemu_must_command(d, "cont", NULL, on_loading);
+	d->trouble.asked_ns = now_mono_ns();
+	d->let_go = qemu_command(d, "cont", NULL, on_let_go, COMMAND_MS) == 0;
+	if (d->let_go)
+		qemu_clear_timer(d);
+	else
+		qemu_give_up(d, "cannot send QEMU a command");
+}
+
+bool qemu_cancel_activate(struct driver *d)
+{
+	if (d->wanted == NULL || (d->state == QEMU_ACTIVATING && d->let_go))
+		return false;
+	free(d->wanted);
+	d->wanted = NULL;
+	d->wanted_bytes = 0;
+	if (d->state == QEMU_ACTIVATING) { /* it cannot load a second state */
+		d->state = QEMU_REPLACING;
+		qemu_give_up(d, "");
+	}
+	return true;
 }
 
 void qemu_activated(struct driver *d)

@@ -46,7 +46,7 @@ static void emulator_ready(struct driver *d)
 
 	qemu_target(d, &t);
 	if (qemu_blocks_check(&d->blocks, &t, err, sizeof(err)) < 0) {
-		qemu_die(d, err);
+		qemu_give_up(d, err);
 		return;
 	}
 
@@ -54,7 +54,7 @@ static void emulator_ready(struct driver *d)
 	 * can do its work without. */
 	if (qemu_attach_tracker(d, err, sizeof(err)) < 0) {
 		if (boot) {
-			qemu_die(d, err);
+			qemu_give_up(d, err);
 			return;
 		}
 		qb_log(LOG_WARNING, "%s: %s", d->cfg->name, err);
@@ -118,7 +118,7 @@ static void on_nodes(void *ctx, int rc, const json_t *value, const char *why)
 	if (qemu_failed(d, rc, why))
 		return;
 	if (qemu_images_verify(qemu_view(d), &d->images, value, err, sizeof(err)) < 0)
-		qemu_die(d, err);
+		qemu_give_up(d, err);
 	else
 		qemu_ask_hardware(d);
 }

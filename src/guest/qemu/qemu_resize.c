@@ -87,11 +87,8 @@ static void finish(struct driver *d, int rc, uint64_t bytes, const char *why)
 	const struct qemu_resize r = d->resize;
 
 	d->resize = (struct qemu_resize){ 0 };
-	if (r.pause_waits && !d->dying) {
-		d->state = QEMU_RUNNING;
-		if (qemu_suspend(d) < 0)
-			qemu_die(d, "cannot send QEMU a command");
-	}
+	if (r.pause_waits && !d->dying)
+		qemu_pause_again(d);
 	r.done(r.ctx, rc, bytes, why);
 }
 
@@ -158,6 +155,5 @@ bool qemu_resize_defers_pause(struct driver *d)
 	if (d->resize.done == NULL)
 		return false;
 	d->resize.pause_waits = true;
-	d->state = QEMU_STOPPING;
 	return true;
 }

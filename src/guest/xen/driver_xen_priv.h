@@ -113,7 +113,7 @@ void xen_saved(struct driver *d, int rc, const char *why);
 
 int xen_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes);
 int xen_standby(struct driver *d, const int *net_fd, char *err, size_t err_bytes);
-void xen_kill(struct driver *d);
+void xen_kill(struct driver *d, const struct discard_permit *permit);
 void xen_destroy(struct driver *d);
 /* Something is wrong beyond repair: the domain ends. */
 void xen_die(struct driver *d, const char *why);

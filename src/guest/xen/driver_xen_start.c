@@ -372,7 +372,7 @@ void xen_die(struct driver *d, const char *why)
 	xen_child_kill(d->helper);
 }
 
-void xen_kill(struct driver *d)
+void xen_kill(struct driver *d, __attribute__((unused)) const struct discard_permit *permit)
 {
 	d->destroy_all |= d->domain_doomed;
 	if ((d->state == XEN_EMPTY && !d->domain_doomed) ||
