@@ -21,15 +21,32 @@ RELEASE=6ef3218
 # shellcheck disable=SC2034 # for those who source this
 FIRST_RELEASE=5c62cdf
 
-# Nothing that a build leaves in a checkout; git need not be there.
-BUILD_EXCLUDE=(--exclude=./.git --exclude='./build*' --exclude=./config.status
-	--exclude=./config.h --exclude=./Makefile --exclude=./autom4te.cache
-	--exclude='*.o' --exclude='*.a' --exclude='.deps' --exclude='.dirstamp'
-	--exclude='*.log' --exclude='*.trs' --exclude='./remus-ha-*'
-	--exclude=./config.cache)
+# What autogen.sh and configure leave in a checkout, and the by-products of make.  Git need not
+# be there.
+BUILD_EXCLUDE=(--exclude=./.git --exclude='./build*' --exclude='./config.*'
+	--exclude=./configure --exclude='./configure~' --exclude=./aclocal.m4
+	--exclude=./autom4te.cache --exclude=./Makefile --exclude=./Makefile.in
+	--exclude=./stamp-h1 --exclude='*.o' --exclude='*.a' --exclude='.deps'
+	--exclude='.dirstamp' --exclude='*.log' --exclude='*.trs' --exclude=__pycache__
+	--exclude='./remus-ha-*' --exclude=./deb --exclude=./html)
+
+# The programs and generated files of a build in the checkout itself, as its Makefile names
+# them.  In a copy, make would find them through VPATH, take them for up to date, and not
+# build its own.  With -o, make changes nothing in the checkout.
+build_outputs() {
+	[ -e "$TOP_DIR/Makefile" ] || return 0
+	# shellcheck disable=SC2016 # make's variables
+	MAKEFLAGS='' make -s --no-print-directory -C "$TOP_DIR" -o Makefile -f Makefile -f - outputs \
+		<<<'outputs: ; @printf "./%s\n" $(PROGRAMS) $(check_PROGRAMS) $(EXTRA_PROGRAMS) \
+			$(CLEANFILES)'
+}
 
 build_tar() {
-	tar -C "$TOP_DIR" "${BUILD_EXCLUDE[@]}" "$@" --sort=name -cf - .
+	local outputs
+	outputs=$(build_outputs) ||
+		die "cannot read $TOP_DIR/Makefile: run ./configure there again, or use a clean checkout"
+	tar -C "$TOP_DIR" "${BUILD_EXCLUDE[@]}" --exclude-from=<(echo "$outputs") "$@" \
+		--sort=name -cf - .
 }
 
 build_copy() {

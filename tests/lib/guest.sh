@@ -67,51 +67,72 @@ guest_kernel() {
 		! guest_kernel_fetch "$package" "$dir"; }; then
 		dir=$(find "$cache" -maxdepth 1 -name 'kernel-*' |
 			sort -V | tail -n 1)
-		[ -n "$dir" ] || die "no kernel: cannot download" \
-			"${package:-linux-image-amd64}"
-		warn "no download; going on with ${dir##*/}"
+		[ -n "$dir" ] || die "cannot download ${package:-linux-image-amd64}, the guest's" \
+			"kernel: check that apt-get reaches a Debian archive for amd64"
+		warn "cannot download ${package:-linux-image-amd64}; using ${dir##*/}"
 	fi
 	echo "$dir"
 }
 
-# The kernel proper inside a bzImage (its boot protocol tells where).  QEMU
-# enters it directly; unpacking itself would take it seconds in emulation.
+# guest_decompress FILE [OFFSET BYTES]: to standard output.  Debian 12 compresses its kernel
+# with xz, Debian 13 with zstd.
+guest_decompress() (
+	set -o pipefail
+	magic=$(od -An -tx1 -j "${2:-0}" -N 4 "$1" | tr -d ' ') || exit
+	case $magic in
+	fd377a58) program=xz ;;
+	28b52ffd) program=zstd ;;
+	*) die "${1##*/} is compressed with neither xz nor zstd: its data begin with $magic" ;;
+	esac
+	dd if="$1" bs=1M iflag=skip_bytes,count_bytes skip="${2:-0}" ${3:+count="$3"} status=none |
+		"$program" -qdc
+)
+
+# The ELF kernel inside a bzImage, which QEMU enters directly; unpacking itself would take it
+# seconds in emulation.  The header says where the payload is (Linux, x86/boot.rst).  Its last
+# four bytes are the unpacked size.
 guest_unpack_kernel() {
 	local sectors offset bytes
-	sectors=$(od -An -tu1 -j $((0x1f1)) -N 1 "$1")
-	offset=$(od -An -tu4 -j $((0x248)) -N 4 "$1")
-	bytes=$(od -An -tu4 -j $((0x24c)) -N 4 "$1")
-	offset=$(((sectors + 1) * 512 + offset))
-	tail -c "+$((offset + 1))" "$1" | head -c "$bytes" |
-		xz -dc --single-stream
+	sectors=$(od -An -tu1 -j $((0x1f1)) -N 1 "$1") &&
+		offset=$(od -An -tu4 -j $((0x248)) -N 4 "$1") &&
+		bytes=$(od -An -tu4 -j $((0x24c)) -N 4 "$1") &&
+		guest_decompress "$1" $(((sectors + 1) * 512 + offset)) $((bytes - 4))
 }
 
+# guest_unpack_package DEB DIR: vmlinuz, vmlinux and the modules.  A module that the package
+# lacks is built into its kernel.
+guest_unpack_package() {
+	local x=$2/x m file
+	dpkg -x "$1" "$x" && cp "$x"/boot/vmlinuz-* "$2/vmlinuz" &&
+		guest_unpack_kernel "$2/vmlinuz" >"$2/vmlinux" || return 1
+	[ "$(head -c 4 "$2/vmlinux")" = $'\x7fELF' ] ||
+		{ warn "${1##*/} holds no ELF kernel"; return 1; }
+	for m in $GUEST_MODULES $GUEST_DISK_MODULES $GUEST_EFI_MODULES $GUEST_BUTTON_MODULES; do
+		file=$(find "$x" -name "$m.ko*" -print -quit)
+		case $file in
+		'') ;;
+		*.ko) cp "$file" "$2/" || return 1 ;;
+		*) guest_decompress "$file" >"$2/$m.ko" || return 1 ;;
+		esac
+	done
+	rm -rf "$x"
+}
+
+# guest_kernel_fetch PACKAGE DIR: returns 1 if the download fails; dies of any other error.
 guest_kernel_fetch() {
-	local package=$1 dir=$2 tmp m
-	tmp=$(mktemp -d "${dir%/*}/tmp.XXXXXX")
+	local package=$1 dir=$2 tmp
+	tmp=$(mktemp -d "${dir%/*}/tmp.XXXXXX") || die "cannot write to the cache ${dir%/*}"
 	if ! (cd "$tmp" && { packages_apt download "$package" ||
 		{ packages_apt update &&
 			packages_apt download "$package"; }; }); then
 		rm -rf "$tmp"
 		return 1
 	fi
-	dpkg -x "$tmp"/*.deb "$tmp/x"
-	cp "$tmp"/x/boot/vmlinuz-* "$tmp/vmlinuz"
-	guest_unpack_kernel "$tmp/vmlinuz" >"$tmp/vmlinux" || :
-	if [ "$(head -c 4 "$tmp/vmlinux")" != $'\x7fELF' ]; then
-		warn "no ELF kernel inside the bzImage of $package"
+	if ! { guest_unpack_package "$tmp"/*.deb "$tmp" && rm "$tmp"/*.deb &&
+		chmod 755 "$tmp" && rm -rf "$dir" && mv -T "$tmp" "$dir"; }; then
 		rm -rf "$tmp"
-		return 1
+		die "cannot unpack $package into ${dir%/*}: the cause is above"
 	fi
-	for m in $GUEST_MODULES $GUEST_DISK_MODULES $GUEST_EFI_MODULES $GUEST_BUTTON_MODULES; do
-		find "$tmp/x/lib/modules" -name "$m.ko*" -exec \
-			cp {} "$tmp/" \;
-	done
-	unxz -f "$tmp"/*.ko.xz 2>/dev/null || :
-	rm -rf "$tmp/x" "$tmp"/*.deb
-	chmod 755 "$tmp"
-	mv -T "$tmp" "$dir" 2>/dev/null || rm -rf "$tmp"
-	[ -e "$dir/vmlinux" ]
 }
 
 # A program and every library that it loads, at their own paths.
@@ -161,7 +182,7 @@ guest_image() {
 	exec {lock}>"$cache/guest.lock"
 	flock "$lock"
 	rm -rf "$cache"/tmp.* # of one that was interrupted
-	kernel=$(guest_kernel "$cache")
+	kernel=$(guest_kernel "$cache") || exit 1
 	digest=$(cat "$GUEST_DIR/guest-init.sh" "$GUEST_DIR/memload.c" \
 		"$GUEST_DIR/guest.sh" /bin/busybox "$kernel"/*.ko \
 		/usr/bin/redis-check-rdb | sha256sum | cut -c 1-16)

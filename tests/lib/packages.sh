@@ -14,7 +14,7 @@ PACKAGES_BUILD="autoconf automake libtool make gcc libc6-dev pkg-config
 	libmicrohttpd-dev libvotequorum-dev libcmap-dev libxxhash-dev libzstd-dev libnl-3-dev libnl-route-3-dev libcmocka-dev xz-utils libxml2-dev
 	libxen-dev nbdkit-plugin-dev libbpf-dev libzydis-dev"
 PACKAGES_LAB="iproute2 util-linux procps kmod cpio busybox-static redis-tools iputils-ping
-	qemu-system-x86 qemu-utils jq python3 nbdkit e2fsprogs ovmf swtpm"
+	qemu-system-x86 qemu-utils jq python3 nbdkit e2fsprogs ovmf swtpm zstd"
 PACKAGES_CLUSTER="corosync pacemaker pacemaker-cli-utils pcs crmsh
 	resource-agents tcpdump"
 PACKAGES_SYSTEMD="systemd"
@@ -28,9 +28,17 @@ PACKAGES_SVM="dpkg-dev meson ninja-build libglib2.0-dev libpixman-1-dev libattr1
 	libcap-ng-dev libfdt-dev zlib1g-dev"
 PACKAGES_DEBIAN="mmdebstrap openssh-client qemu-utils fdisk"
 PACKAGES_DEB="build-essential debhelper lintian mmdebstrap"
-PACKAGES_CHECK="ccache clang llvm libclang-rt-14-dev valgrind shellcheck mandoc
+PACKAGES_CHECK="ccache clang llvm libclang-rt-dev valgrind shellcheck mandoc git
 	tcpdump nftables resource-agents libxml2-utils openssl python3
-	nbdkit qemu-utils openvswitch-switch prometheus flake8 clang-format-14 clang-tidy-14 strace"
+	nbdkit qemu-utils openvswitch-switch prometheus flake8 strace"
+# shellcheck disable=SC2034 # for the part sanitize
+if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
+	PACKAGES_CHECK+=" clang-format-14 clang-tidy-14" # the versions of lint_c.sh
+	PACKAGE_FENCE_SCHEMA=fence-agents
+else # Debian 13 has split prometheus and fence-agents
+	PACKAGES_CHECK+=" promtool"
+	PACKAGE_FENCE_SCHEMA=fence-agents-common
+fi
 
 packages_missing() {
 	local p have
