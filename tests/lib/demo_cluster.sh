@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# demo_cluster.sh - the story as an administrator lives it: corosync, pacemaker
+# demo_cluster.sh - the demo with a cluster: corosync, pacemaker
 # and pcs on alpha and beta, a fence device that kills, and crm_mon.  See
-# tests/demo for what it shares with the other one.
+# tests/demo for what it shares with the other modes.
 # shellcheck disable=SC2034,SC2154 # set for tests/demo, and by it
 
 # shellcheck source=tests/cluster/lib.sh
@@ -12,30 +12,39 @@
 . "$TESTS_DIR/cluster/watch.sh"
 # shellcheck source=tests/cluster/split.sh
 . "$TESTS_DIR/cluster/split.sh"
-tell # those files have manners of their own
+tell # those files define say and note too
+
+# Those files report each wait for a test's log.  The demo reports only a timeout.
+wait_for() { # SECONDS WHAT CMD...
+	wait_until "$1" "${@:3}" || { say "Timeout after $1 s, waiting for: $2"; return 1; }
+}
+
+await_protection() {
+	wait_until 120 vm_protected "$VM" || give_up "the VM is not protected after 120 s"
+	wait_until 60 idle || give_up "Pacemaker is still busy after 60 s"
+}
 
 demo_packages="build lab cluster"
 LOG_LINES=20
 demo_logs() { cluster_logs; }
 
 demo_start() {
-	step "Two nodes, alpha and beta, with corosync, pacemaker and pcs"
+	step "Starting a cluster of two nodes, alpha and beta, with Corosync and Pacemaker"
 	cluster_lab
 	cluster_start alpha beta
 
-	step "A virtual machine: one file, and one pcs command"
+	step "Creating a VM with one configuration file and one pcs command"
 	vm_files "$VM"
 	show_definition
 	as_root alpha pcs resource create "$VM" ocf:remus:vm \
 		"config=/etc/remus/$VM.conf" promotable notify=true interleave=true
-	wait_for 120 "the guest promoted, with a backup that has all of it" \
-		vm_protected "$VM" || give_up "the VM is not protected"
-	wait_for 60 "an answer of redis in the guest, at $VM_IP" vm_answers ||
-		give_up "no answer from the guest"
-	wait_for 60 "rest in the cluster" idle || give_up "the cluster does not settle"
+	await_protection
+	say "The VM runs, and the other node has a complete replica."
+	wait_until 60 vm_answers || give_up "redis in the guest does not answer"
+	say "redis in the guest answers at $VM_IP."
 	as_root alpha crm_mon -1A
 	look
-	[ "$P" = alpha ] || say "(the VM runs on $P, so $P will be the one to fail)"
+	say "$P is the primary, and $B is the backup."
 }
 
 demo_fail() {
@@ -60,14 +69,14 @@ demo_fail() {
 		;;
 	esac
 	wait_until 60 split_noticed "$B" "$kill" ||
-		give_up "$B does not notice"
+		give_up "$B has not detected the failure after 60 s"
 	if [ "$kill" = link ]; then
 		as_root "$B" crm_mon -1A
 	else
 		as_root "$B" crm_mon -1
 	fi
 	wait_until 120 split_answered "$answers" ||
-		give_up "the guest does not answer any more"
+		give_up "the client has had no reply for 120 s"
 	say "The client gets replies again."
 }
 
@@ -75,11 +84,11 @@ demo_after() {
 	[ "$kill" != link ] || say "The guest keeps running on $P, unprotected: Pacemaker" \
 		"has stopped the backup on $B."
 	[ "$kill" != host ] ||
-		note "the fence device: $(power_log | grep " off " | tail -n 1)"
+		note "the fence device's log: $(power_log | grep " off " | tail -n 1)"
 	as_root "$B" crm_mon -1A
 	case $kill in
 	host)
-		step "$P's power is back; its cluster software starts"
+		step "$P is powered on again and rejoins the cluster"
 		node_boot "$P"
 		node_join "$P"
 		;;
@@ -89,9 +98,8 @@ demo_after() {
 		link_heal "$P" repl
 		;;
 	esac
-	wait_for 120 "a backup that has all of it, without a hand" \
-		vm_protected "$VM" || give_up "the VM is not protected again"
-	wait_for 60 "rest in the cluster" idle || give_up "the cluster does not settle"
+	await_protection
+	say "The backup has resynchronised automatically.  The VM is protected again."
 	as_root "$B" crm_mon -1A
 }
 
@@ -99,7 +107,7 @@ demo_where() { where_promoted "$VM-clone"; }
 
 demo_end_guest() {
 	as_root "$1" pcs resource disable "$VM-clone"
-	wait_for 120 "its end" stopped "$VM-clone" || give_up "the VM does not stop"
+	wait_until 120 stopped "$VM-clone" || give_up "the VM has not stopped after 120 s"
 }
 
 demo_boot_guest() { as_root "$1" pcs resource enable "$VM-clone"; }
@@ -109,7 +117,7 @@ demo_split() {
 	local where=$B
 	[ "$kill" != link ] || where=$P
 	split_ear_end
-	split_take "$where" "$kill" "$answers" || give_up "not measured"
+	split_take "$where" "$kill" "$answers" || give_up "cannot measure the failover"
 	note "$DETECTION_MS ms to detect the failure, $DECISION_MS ms until" \
 		"Pacemaker had decided, $HEARD_MS ms until the guest was" \
 		"on the network again, and $((ACTIVATION_MS - HEARD_MS)) ms more until" \

@@ -1,15 +1,15 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# demo_plain.sh - the story without a cluster: two hosts, and an operator who
-# types remusctl.  See tests/demo for what it shares with the other one.
+# demo_plain.sh - the demo without a cluster: two hosts, and an operator who
+# types remusctl.  See tests/demo for what it shares with the other modes.
 # shellcheck disable=SC2034,SC2154 # set for tests/demo, and by it
 
 demo_packages="build lab"
 demo_logs() { vm_logs; }
 
 demo_start() {
-	step "Two hosts and a client, each with a network of its own"
+	step "Starting two hosts, alpha and beta, and a client, in network namespaces"
 	vm_lab
 	show_definition
 	guest_on_alpha
@@ -42,7 +42,7 @@ demo_fail() {
 		;;
 	esac
 	[ "$kill" = host ] || wait_until 10 vm_link_is_down beta ||
-		give_up "beta did not notice"
+		give_up "beta has not detected the failure after 10 s"
 	frames_before
 	as_root beta remusctl activate "$VM" "${dead[@]}"
 }
@@ -63,8 +63,8 @@ frames_after() {
 	now=$(vm_get alpha .gate.released)
 	[[ -n $released && $now = "$released" ]] ||
 		give_up "alpha's gate released frames: $released, then $now"
-	note "alpha's guest still runs, holding $(vm_get alpha .gate.held)" \
-		"frames; its gate released none, and its link carried none"
+	note "No split brain: the guest on alpha still runs, but its output is held" \
+		"($(vm_get alpha .gate.held) packets), and none has reached the network"
 }
 
 demo_after() {

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# demo_recovery.sh - a server in the guest has sixteen memory errors, and its users do not notice:
+# demo_recovery.sh - a server in the guest has sixteen crashes, and its users do not notice:
 # remus-recovery(7).  See tests/demo for what it shares with the others.
 # shellcheck disable=SC2034,SC2154 # set for tests/demo, and by it
 
@@ -14,7 +14,7 @@ armed() { [[ $(vm_get alpha .recovery) == armed* ]]; }
 
 demo_start() {
 	local more=$tmp/more
-	step "A server with planted bugs goes into the guest, beside redis"
+	step "Starting a guest with a server that has deliberate bugs"
 	mkdir -p "$more/serve"
 	"${CC:-gcc}" -O1 -g -w -fstack-protector-strong -pthread -o "$more/serve/server" \
 		"$lib/../recovery/server_threads.c"
@@ -33,9 +33,9 @@ demo_start() {
 
 demo_recovery() {
 	local rc=0 told=$tmp/users
-	step "Twenty users keep counters in it, while another one triggers each of its bugs"
+	step "Twenty clients use the server, while another client triggers each bug"
 	host_exec client python3 "$lib/../recovery/users.py" "$VM_IP" 7000 | tee "$told" || rc=$?
-	step "The developer's record of the last crash"
+	step "remusd has recorded the last crash, for the server's developer"
 	say "alpha# remusctl recoveries $VM | tail -n 5"
 	note "$(host_exec alpha remusctl recoveries "$VM" | tail -n 5)"
 	[ -z "$keep" ] || stay
