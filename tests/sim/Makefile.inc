@@ -68,9 +68,10 @@ SIM_HOST_WRAP = \
 tests_sim_failover_sim_LDFLAGS = $(AM_LDFLAGS) $(SIM_WRAP) $(SIM_HOST_WRAP)
 tests_sim_failover_sim_LDADD = $(REMUS_LIBS)
 
-# The ticket alone, by many more schedules.
+# The ticket alone, by many more schedules. libwitness.a is not built without libmicrohttpd.
 check_PROGRAMS += tests/sim/ticket_sim
 tests_sim_ticket_sim_SOURCES = \
+	fence/witness/witness_evidence.c \
 	tests/sim/schedules.c \
 	tests/sim/schedules.h \
 	tests/sim/ticket_asker.c \
@@ -87,7 +88,7 @@ tests_sim_ticket_sim_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=ticket_lease_end_ms \
 	-Wl,--wrap=ticket_lease_over_ms \
 	-Wl,--wrap=ticket_majority
-tests_sim_ticket_sim_LDADD = fence/libwitness.a $(REMUS_LIBS)
+tests_sim_ticket_sim_LDADD = $(REMUS_LIBS)
 
 # The disks of a guest: src/store through losses of power.
 check_PROGRAMS += tests/sim/store_sim
