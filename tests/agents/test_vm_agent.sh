@@ -12,6 +12,8 @@ cp "$LAB_DIR/said" "$LAB_DIR/meta.xml"
 if command -v xmllint >/dev/null; then
 	(cd /usr/share/resource-agents && xmllint --noout --valid - \
 		<"$LAB_DIR/meta.xml") || wrong "meta-data is not valid"
+else
+	echo "skipped the DTD: no xmllint"
 fi
 for action in start stop monitor promote demote notify reload-agent \
 	validate-all meta-data; do

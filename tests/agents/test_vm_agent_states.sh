@@ -375,6 +375,6 @@ if command -v ocf-tester >/dev/null; then
 	grep -q "passed all tests" "$LAB_DIR/said" ||
 		wrong "$(cat "$LAB_DIR/said")"
 else
-	warn "no ocf-tester: not run"
+	echo "skipped ocf-tester: it is not installed"
 fi
 log "ok"

@@ -126,12 +126,14 @@ touched() { has '/v1/ticket' <"$DIR/$1.log"; }
 "$AGENT" -o metadata >"$DIR/metadata.xml"
 if command -v xmllint >/dev/null; then
 	xmllint --noout "$DIR/metadata.xml"
-	schema=/usr/share/cluster/relaxng/metadata.rng
+	schema=${REMUS_FENCE_SCHEMA:-/usr/share/cluster/relaxng/metadata.rng}
 	if [ -r "$schema" ]; then
 		xmllint --noout --relaxng "$schema" "$DIR/metadata.xml"
 	else
-		log "no schema of fence-agents here: not validated by it"
+		log "skipped the schema: no $schema (package fence-agents)"
 	fi
+else
+	log "skipped the schema: no xmllint"
 fi
 for action in off reboot status monitor list list-status metadata validate-all; do
 	has "<action name=\"$action\"" <"$DIR/metadata.xml" ||
@@ -274,7 +276,7 @@ is 1 "status: nobody knows it"
 
 if [ ! -x "$build/fence/remus-witness" ] || [ ! -x "$build/tests/witness/ask" ]
 then
-	log "no remus-witness: not tried against real ones"
+	log "skipped real witnesses: remus-witness is not built"
 	log "$CASES cases"
 	exit 0
 fi

@@ -15,6 +15,8 @@
 #                              VAR is a directory of the cache, which `MAKE TMP
 #                              ARG...` filled as TMP/out, now or some time before;
 #                              the newest other one where that fails
+#   archive_unpacked PACKAGE   prints a directory with the files of PACKAGE, which is not
+#                              installed
 #
 # Needs packages and common.
 
@@ -85,6 +87,16 @@ archive_cached() {
 	rm -rf --one-file-system "$tmp"
 	warn "$prefix made: $((SECONDS - begin)) s"
 }
+
+archive_unpack() { (cd "$1" && packages_apt download "$2" && dpkg -x ./*.deb out); }
+
+archive_unpacked() (
+	exec {lock}>"$(cache_dir)/$1.lock"
+	flock "$lock"
+	dir=
+	archive_cached dir "$1" unpacked archive_unpack "$1"
+	echo "$dir"
+)
 
 archive_older() {
 	local entry

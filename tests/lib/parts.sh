@@ -24,20 +24,35 @@
 #                       "skipped CASE: why" for each of its cases
 #   t_make_check DIR TARGET [ARG...]  `make TARGET`; every test in it counts
 #
+# A section that a test skips is counted too: see skips.sh.
+#
 # A part that ends with an error without having counted one, counts as failed.
 # The first comment line after the licence is its title; a line `# when: all`
 # leaves it to --all, `# when: asked` to --only.  `# runs: beside` and
 # `# runs: idle` are explained in schedule.sh.
+
+. "${BASH_SOURCE[0]%/*}/skips.sh"
 
 t_log_seq=0
 T_JOBS=() # of t_beside: "PID LOG NAME", the oldest first
 # Of t_make_check: those that take long wait most of the time.
 T_TESTS_AT_ONCE=$((2 * $(nproc)))
 
-t_count() { # pass|fail|skip NAME MILLISECONDS [WHY]
-	printf '%s\t%s\t%s\t%s\n' "$1" "$PART: $2" "${4:-}" "$3" >>"$RESULTS"
+# T_TEST is the name that a test has in every part, if it can run in several.
+t_count() { # pass|fail|skip NAME MILLISECONDS [WHY [SECTION]]
+	local name=$2${5:+: $5} why=${4:-}
+	printf '%s\t%s\t%s\t%s\t%s\t%s\n' "$1" "$PART: $name" "${why//$'\t'/ }" "$3" \
+		"${T_TEST:-$PART: $2}" "${5:-}" >>"$RESULTS"
 	printf '    %-5s %3d.%d s  %s%s\n' "$1" $(($3 / 1000)) \
-		$(($3 % 1000 / 100)) "$2" "${4:+: $4}"
+		$(($3 % 1000 / 100)) "$name" "${why:+: $why}"
+}
+
+t_passed() { # NAME MILLISECONDS LOG
+	local section why
+	t_count pass "$1" "$2"
+	while IFS=$'\t' read -r section why; do
+		t_count skip "$1" 0 "$why" "$section"
+	done < <(skips_in "$3")
 }
 
 # The seconds of a processor that all took which the part has run and waited for, by
@@ -68,7 +83,7 @@ t_show() { # NAME LOG
 
 t_verdict() { # NAME EXIT MILLISECONDS LOG
 	case $2 in
-	0) t_count pass "$1" "$3" ;;
+	0) t_passed "$1" "$3" "$4" ;;
 	77) t_count skip "$1" "$3" "$(tail -n 1 "$4")" ;;
 	*)
 		t_count fail "$1" "$3" "exit $2"
@@ -174,7 +189,7 @@ t_clang_build() {
 # A runner that ends without having told of a case, or after a death of its
 # own, has failed too.
 t_cases() {
-	local log rc=0 line before now took verdict rest why counted="" failed=""
+	local log rc=0 line before now took verdict rest why counted="" failed="" T_TEST
 	t_log_seq=$((t_log_seq + 1))
 	log=$PART_DIR/log.$t_log_seq
 	before=$(now_ms)
@@ -195,6 +210,8 @@ t_cases() {
 		before=$now
 		counted=1
 		read -r verdict rest <<<"$line"
+		T_TEST=${rest#ok }
+		T_TEST="${1#"$SRC"/} ${T_TEST%%[ :]*}"
 		case $verdict in
 		ok)
 			why=${rest#* }
@@ -210,6 +227,7 @@ t_cases() {
 		esac
 	done < <("$@" </dev/null 2>"$log.err")
 	wait $! || rc=$?
+	T_TEST=
 	if [ -z "$counted" ] || { [ "$rc" -ne 0 ] && [ -z "$failed" ]; }; then
 		t_count fail "${1##*/}" 0 "exit $rc"
 	fi
@@ -231,7 +249,7 @@ t_why() { # LOG
 
 # The lines PASS:, FAIL:, SKIP:, ERROR:, XPASS: that automake prints.
 t_make_check() {
-	local dir=$1 log kept rc=0 kind test counted=0 why took begin
+	local dir=$1 log kept rc=0 kind test counted=0 why took begin T_TEST
 	shift
 	t_log_seq=$((t_log_seq + 1))
 	log=$PART_DIR/log.$t_log_seq
@@ -241,10 +259,11 @@ t_make_check() {
 		rc=$?
 	while read -r kind test _; do
 		counted=1
+		T_TEST=$test
 		kept=$log.kept/$test
 		took=$(cat "$kept.ms" 2>/dev/null) || took=0
 		case $kind in
-		PASS: | XFAIL:) t_count pass "$test" "$took" ;;
+		PASS: | XFAIL:) t_passed "$test" "$took" "$kept.log" ;;
 		SKIP:)
 			why=$(tail -n 2 "$kept.log" 2>/dev/null | head -n 1)
 			t_count skip "$test" "$took" "${why:-no reason given}"
@@ -255,6 +274,7 @@ t_make_check() {
 			;;
 		esac
 	done < <(grep -E '^(PASS|FAIL|SKIP|ERROR|XPASS|XFAIL): ' "$log")
+	T_TEST=
 	[ "$rc" -ne 0 ] || [ "$counted" -ne 0 ] || t_skip "make $1" "no tests"
 	# A broken build that comes after some passes must not pass.
 	[ "$rc" -eq 0 ] || grep -q "^fail"$'\t'"$PART: " "$RESULTS" || {

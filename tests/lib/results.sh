@@ -3,12 +3,17 @@
 #
 # results.sh - what tests/check says at its end.
 #
-#   results_show       reads $RESULTS, a line for each case,
+#   results_show [EXCUSES]
+#                      reads $RESULTS, a line for each case,
 #                          pass|fail|skip <tab> PART: CASE <tab> WHY <tab> MS
+#                              <tab> TEST <tab> SECTION   (both for skips.sh)
 #                      and $CHECK_DIR/seconds, a line for each part,
 #                          SECONDS <tab> PART
 #                      and $CHECK_DIR/PART.failures, what failures said
-#                      fails when a case has failed, or none has passed
+#                      fails when a case has failed, or none has passed; with EXCUSES
+#                      also when a test ran in no build (skips.sh)
+
+. "${BASH_SOURCE[0]%/*}/skips.sh"
 
 results_count() { grep -c "^$1"$'\t' "$RESULTS" || :; }
 
@@ -41,13 +46,14 @@ results_failures() {
 
 results_show() {
 	local passed failed skipped
-	passed=$(results_count pass)
-	failed=$(results_count fail)
-	skipped=$(results_count skip)
 	results_failures
 	results_seconds
 	results_list skip skipped
+	[ -z "${1:-}" ] || skips_judge "$1"
 	results_list fail failed
+	passed=$(results_count pass)
+	failed=$(results_count fail)
+	skipped=$(results_count skip)
 	[ ! -d "${REMUS_LOGS:-}" ] || echo "the logs of what failed are in $REMUS_LOGS"
 	printf 'in %d s\n' "$SECONDS"
 	printf '%d passed, %d failed' "$passed" "$failed"

@@ -125,7 +125,7 @@ end_server
 name=redis
 redis=$(readlink -f "$(type -P redis-check-rdb || :)")
 if [ -z "$redis" ]; then
-	log "ackclient: no redis-tools here, fake servers only"
+	log "skipped the real redis: no redis-tools"
 	exit 0
 fi
 ln -s "$redis" "$tmp/redis-server"

@@ -36,7 +36,7 @@ run_it() {
 	cleanups_begin
 	SECONDS=0
 	schedule "$parts"/*.sh
-	results_show
+	results_show "${EXCUSES:-}"
 }
 run_all() { (run_it) >"$CHECK_DIR/shown" 2>&1; } # as tests/check does
 
@@ -126,6 +126,40 @@ result pass "cases: quick"
 [ "$(tail -n 1 "$CHECK_DIR/shown")" = "6 passed, 6 failed" ] ||
 	complain "wrong last line"
 pid_ended "$(cat "$MARKS/left")" || complain "what a part left behind lives on"
+
+# ---- skips are counted and named; a test that ran in no build fails, unless it is excused ----
+begin
+# Has automake's lines, and the logs that kept.sh leaves.  Each test skips in the named parts.
+cat >"$MARKS/Makefile" <<'END'
+kept = $(lastword $(TESTS_ENVIRONMENT))
+check:
+	@mkdir $(kept); for t in once never sections cmocka; do \
+		sh $$t >$(kept)/$$t.log && echo "PASS: $$t" || \
+			{ echo "SKIP $$t" >>$(kept)/$$t.log; echo "SKIP: $$t"; }; done
+END
+echo '[ "$PART" = b ] || { echo "not in a"; exit 77; }' >"$MARKS/once"
+echo 'echo "no tool in $PART"; exit 77' >"$MARKS/never"
+echo '[ "$PART" = b ] || echo "skipped the bound: not in a"; echo "skipped TLS: no tool"' \
+	>"$MARKS/sections"
+cat >"$MARKS/cmocka" <<'END'
+printf '%s\n' '[ RUN      ] good' '[       OK ] good' '[ RUN      ] ring (KVM)' 'SKIP: no KVM' \
+	'[  SKIPPED ] ring (KVM)' '[  SKIPPED ] 1 test(s), listed below:' '[  SKIPPED ] ring (KVM)'
+END
+part 1-a <<<'t_make_check "$MARKS" check; lab() { echo "skipped disk: no loop"; }; t_cases lab'
+part 2-b <<<'t_make_check "$MARKS" check; other() { echo "ok disk"; }; t_cases other'
+run_all || complain "skips fail the everyday run"
+result skip "a: sections: the bound"$'\t'"not in a"
+result skip "b: cmocka: ring (KVM)"$'\t'"no KVM"
+[ "$(tail -n 1 "$CHECK_DIR/shown")" = "6 passed, 0 failed, 9 skipped" ] ||
+	complain "wrong last line"
+never_ran() { sed -n 's/^fail\tran in no build: \([^\t]*\).*/\1/p' "$RESULTS" | paste -sd ,; }
+printf '%s\n' "an old kernel" $'\tcmocka: * | no KVM' $'\tnever | another reason' >"$MARKS/excuses"
+! EXCUSES=$MARKS/excuses run_all || complain "a test that never ran fails nothing"
+[ "$(never_ran)" = "lab disk,never,sections: TLS" ] || complain "never ran: $(never_ran)"
+grep -qx "  cmocka: ring (KVM): an old kernel" "$CHECK_DIR/shown" || complain "no excuse is shown"
+: >"$RESULTS"
+printf '\t%s\n' 'never | no tool in b' 'lab disk | no loop' '*: TLS | *' >>"$MARKS/excuses"
+EXCUSES=$MARKS/excuses run_all || complain "excused skips fail"
 
 # ---- an interruption ends all of them, after their cleanups ----
 begin

@@ -92,7 +92,7 @@ for i in $(seq 200); do
 	sleep 0.05
 done
 if grep -q 'this build has no HTTP' "$dir/http.log"; then
-	echo "no libmicrohttpd: the endpoint is not tested"
+	echo "skipped the endpoint: built without libmicrohttpd"
 	wait "${pid[http]}" || :
 	unset "pid[http]"
 else

@@ -28,6 +28,8 @@ if command -v jq >/dev/null; then
 		done <"$dir/exprs"
 	} >"$dir/panels.yml"
 	promtool check rules "$dir/panels.yml" >"$dir/said" 2>&1 || fail "$(cat "$dir/said")"
+else
+	echo "skipped the dashboard: no jq"
 fi
 
 up a

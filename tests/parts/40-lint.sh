@@ -9,6 +9,23 @@ tidy() (
 		make -s tidy
 )
 
+# Debian 13 lacks version 14 of clang's tools.
+with() { # PROGRAM CMD...
+	command -v "$1" >/dev/null ||
+		{ echo "needs $1, as in Debian 12: other versions judge differently"; return 77; }
+	"${@:2}"
+}
+
+# A test that neither a Makefile.inc nor a part names would not even be skipped.
+all_listed() {
+	local f rc=0
+	for f in tests/*/test_*.{c,sh}; do
+		grep -qwF "${f%.c}" tests/*/Makefile.inc tests/parts/*.sh ||
+			{ echo "nothing runs $f: add it to TESTS in a Makefile.inc"; rc=1; }
+	done
+	return "$rc"
+}
+
 cd "$SRC" || exit
 while IFS= read -r f; do
 	t_beside "$f" shellcheck -x -P SCRIPTDIR:tests/lib -S warning "$f"
@@ -24,6 +41,7 @@ done
 # Older than this check:
 OLDER="tests/fence/fake_witness.py,tests/unit/xrle_reference.py"
 t_beside flake8 flake8 --max-line-length 100 --extend-exclude "$OLDER" tests src agents fence
-t_beside clang-format tests/lib/lint_c.sh check-format
-t_beside clang-tidy tidy
+t_beside clang-format with "${CLANG_FORMAT:-clang-format-14}" tests/lib/lint_c.sh check-format
+t_beside clang-tidy with "${CLANG_TIDY:-clang-tidy-14}" tidy
+t_beside "every test is listed" all_listed
 t_join

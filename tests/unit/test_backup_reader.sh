@@ -51,7 +51,9 @@ first=$(reader)
 threads=$(find "/proc/$first/task" -mindepth 1 -maxdepth 1 | wc -l)
 [ "$threads" = "$THREADS" ] || fail "remusd-pages has $threads threads"
 # AddressSanitizer's own memory faults as well, and further threads write through the mapping.
-if [ "$THREADS" = 1 ] && ! grep -q asan "/proc/$first/maps"; then
+if [ "$THREADS" = 1 ] && grep -q asan "/proc/$first/maps"; then
+	echo "skipped page faults: a sanitizer has faults of its own"
+elif [ "$THREADS" = 1 ]; then
 	faults=$(cut -d' ' -f10 "/proc/$first/stat")
 	[ "$faults" -lt $((MB * 256 / 2)) ] || fail "$faults page faults for $((MB * 256)) pages"
 fi

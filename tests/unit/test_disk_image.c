@@ -27,8 +27,10 @@ static void make(const char *options)
 
 	snprintf(command, sizeof(command), "qemu-img create -q -f qcow2 %s %s 1G",
 		 options, path);
-	if (system(command) != 0)
+	if (system(command) != 0) {
+		print_message("no qemu-img that makes this image\n");
 		skip();
+	}
 }
 
 /* Written full, an image is no larger than was reckoned, and not much smaller. */
@@ -126,8 +128,10 @@ static void room_is_enough(const char *made, const char *written, uint64_t more_
 {
 	struct disk_image before, after;
 
-	if (system("qemu-io --version >/dev/null") != 0)
+	if (system("qemu-io --version >/dev/null") != 0) {
+		print_message("no qemu-io\n");
 		skip();
+	}
 	run(made);
 	assert_int_equal(disk_image_look(path, &before), 0);
 	run(written);

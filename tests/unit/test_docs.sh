@@ -24,7 +24,7 @@ if command -v mandoc >/dev/null; then
 		mandoc -T lint -W warning "$page" || complain "$page: see above"
 	done
 else
-	echo "test_docs: no mandoc: the pages' form is not looked at"
+	echo "skipped the pages' form: no mandoc"
 fi
 
 keys=$(sed -n '/^static const struct key keys/,/^};/s/^\t{ "\([a-z_]*\)".*/\1/p' \

@@ -100,7 +100,7 @@ if "${as[@]}" test -x "$build/src/remusctl" -a -x "$dir/bin"; then
 		"ok bridge " "(ok|warn) peer b listens" "ok link " "ok ram_dir "
 	! grep '^ok vm' <<<"$out" || fail "a VM is called fit without its key"
 else
-	echo "not tested: user 65534 cannot reach the build"
+	echo "skipped an ordinary user: user 65534 cannot reach the build"
 fi
 as=()
 
@@ -136,6 +136,8 @@ if command -v cibadmin >/dev/null; then
 	crm_attribute --type crm_config --name stonith-enabled --update false
 	doctor
 	says 1 "fail fencing fencing is off"
+else
+	echo "skipped fencing: no cibadmin"
 fi
 program crm_attribute 'exit 102'
 

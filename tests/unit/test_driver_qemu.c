@@ -768,6 +768,7 @@ static void test_a_direct_pause_needs_no_command(__attribute__((unused)) void **
 	rpc = their_fd(QEMU_FD_RPC);
 	if (fd < 0) {
 		destroy(&g);
+		print_message("pidfd_getfd() is not allowed\n");
 		skip();
 	}
 	kill(qemu_pid(), SIGSTOP);
@@ -802,6 +803,7 @@ static void test_guest_outlives_its_channel(__attribute__((unused)) void **state
 		fd = their_fd(QEMU_FD_RPC);
 		if (fd < 0) {
 			destroy(&g);
+			print_message("pidfd_getfd() is not allowed\n");
 			skip();
 		}
 		if (when == 0)

@@ -1019,7 +1019,7 @@ static void running_kernel_holds_or_refuses(void **state)
 	out = frame_socket("o1");
 	rc = ops->create(&g, &c, NULL, err, sizeof(err));
 	if (rc < 0) {
-		print_message("%s\n", err);
+		print_message("skipped sch_plug: %s\n", err);
 		assert_int_equal(rc, -EOPNOTSUPP);
 		assert_non_null(strstr(err, "'v0'"));
 		assert_non_null(strstr(err, "gate=relay"));

@@ -34,7 +34,7 @@ if runs host,hv-time 2>/dev/null; then
 	cpu=host,hv-time clocks=khp
 elif runs host; then
 	cpu=host clocks=kp
-	echo "this KVM has no Hyper-V clock"
+	echo "skipped Hyper-V clock: this KVM has none"
 else
 	skip "QEMU cannot run a guest under KVM here"
 fi

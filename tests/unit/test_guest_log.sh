@@ -106,7 +106,7 @@ for accel in tcg kvm; do
 	best=log
 	if [ $accel = kvm ]; then
 		best=ring
-		has_kvm || { echo "not tested: QEMU cannot use KVM here"; break; }
+		has_kvm || { echo "skipped KVM: QEMU cannot use KVM here"; break; }
 	fi
 	echo "- $accel: the default is $best"
 	boot "accel = $accel"

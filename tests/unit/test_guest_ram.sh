@@ -64,7 +64,10 @@ sed -i '2i unset REMUS_RPC' "$dir"/?/qemu # no log, which is tested inside QEMU
 forbidden=process_vm_writev
 pair
 wait_for a state protected
-has a tracker compare && exit 0 # this kernel has no other, and it needs no test
+if has a tracker compare; then # it needs no test writes
+	echo "skipped forbidden test writes: the only tracker here is compare"
+	exit 0
+fi
 has a tracker_reason "*got no test writes: process_vm_writev*" ||
 	fail "a says: $(value a tracker_reason)"
 finish

@@ -52,7 +52,7 @@ if tc qdisc add dev va root tbf rate 2mbit burst 16kb latency 50ms; then
 	limited_by link
 	tc qdisc del dev va root
 else
-	echo "  not tested: this kernel cannot throttle a link"
+	echo "skipped slow link: this kernel has no tbf"
 fi
 finish
 

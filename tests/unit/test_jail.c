@@ -122,8 +122,10 @@ static void a_refused_call_is_traced_once(void **state)
 	if (pid == 0)
 		_exit(try_traced());
 	assert_int_equal(waitpid(pid, &status, 0), pid);
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 77)
+	if (WIFEXITED(status) && WEXITSTATUS(status) == 77) {
+		print_message("no mount namespace\n");
 		skip();
+	}
 	assert_int_equal(status, 0);
 }
 

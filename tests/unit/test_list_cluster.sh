@@ -21,6 +21,7 @@ crm_mon() {
 expect no "(crm_mon: No such file or directory)"
 crm_mon 'echo "Not connected" >&2; echo more; exit 102'
 expect no "does pacemaker run on this node? (crm_mon: Not connected)"
-grep -q '^#define HAVE_LIBXML2' "$build/config.h" || exit 0
+grep -q '^#define HAVE_LIBXML2' "$build/config.h" ||
+	{ echo "skipped crm_mon's XML: built without libxml2"; exit 0; }
 crm_mon 'printf "<pacemaker-result>%300000s<nodes/></pacemaker-result>" ""'
 expect yes "[]"

@@ -331,6 +331,7 @@ static void xl_cfg_names_the_bridge(void **state)
 {
 	(void)state;
 #ifndef HAVE_XENLIGHT
+	print_message("built without Xen\n");
 	skip();
 #endif
 	expect_vif("vif = [ \"mac=00:16:3e:00:00:01, bridge=br0.5,type=vif\" ]", "", "br0.5", 0);

@@ -321,6 +321,7 @@ static void rewritten_pages_are_not_looked_at(void **state)
 	(void)state;
 	if (!keep_sums(c)) {
 		page_cache_destroy(c);
+		print_message("this CPU has no fast page sums\n");
 		skip();
 	}
 	for (gfn_t g = 0; g < N; g++)

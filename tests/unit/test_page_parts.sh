@@ -38,8 +38,11 @@ protected_with 192
 is_equal 192 || fail "protected, and memory differs"
 kb=$(awk '$1 == "RssAnon:" { print $2 }' "/proc/${pid[a]}/status")
 echo "the primary has $kb kB"
-# The compare tracker keeps a copy of the guest, and a sanitizer has memory of its own.
-if ! has a tracker compare && ! grep -qa __asan_init "$build/src/remusd"; then
+if grep -qa '__[at]san_init' "$build/src/remusd"; then
+	echo "skipped the bound on memory: a sanitizer has memory of its own"
+elif has a tracker compare; then
+	echo "skipped the bound on memory: the compare tracker keeps a copy of the guest"
+else
 	# 5 % and 200 MB, less the capture's 64 MiB
 	((kb * 1024 <= 192 * MB / 20 + 200000000 - 64 * MB)) || fail "that is too much"
 fi

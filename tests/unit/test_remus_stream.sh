@@ -52,6 +52,7 @@ done
 # ---- a second opinion: xen's own verifier, where xen-utils is installed ----
 
 # It reads no stream of Remus, and REMUS_XEN_LIB names its folder elsewhere.
+verified=
 for lib in "${REMUS_XEN_LIB:-}" /usr/lib/xen-*; do
 	verifier=$lib/bin/verify-stream-v2
 	[ -e "$verifier" ] || continue
@@ -66,8 +67,10 @@ for lib in "${REMUS_XEN_LIB:-}" /usr/lib/xen-*; do
 		PYTHONPATH=$lib/lib/python rc_is 0 python3 "$verifier" \
 			--format "$format" --in "$dir/unpacked"
 	done
+	verified=1
 	break
 done
+[ -n "$verified" ] || echo "skipped Xen's verifier: no xen-utils"
 
 # ---- cut off: kept, and told ----
 
@@ -133,7 +136,9 @@ j = json.load(open(sys.argv[1]))
 assert eval(sys.argv[2]), sys.argv[2]' "$dir/out" "$1" ||
 		complain "JSON: not $1"
 }
-if command -v python3 >/dev/null; then
+if ! command -v python3 >/dev/null; then
+	echo "skipped JSON: no python3"
+else
 	rc_is 0 "$tool" --json inspect "$dir/in"
 	json 'len(j["epochs"]) == 4 and j["libxc_version"] == 3'
 	json 'sum(e["bytes"] for e in j["epochs"]) == j["bytes"]'

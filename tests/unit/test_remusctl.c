@@ -322,8 +322,10 @@ static void a_copy_is_followed_on_a_terminal(void **state)
 	assert_non_null(f);
 	n = fread(out, 1, sizeof(out) - 1, f);
 	out[n] = '\0';
-	if (WEXITSTATUS(pclose(f)) == 127)
-		skip(); /* no python3 */
+	if (WEXITSTATUS(pclose(f)) == 127) {
+		print_message("no python3\n");
+		skip();
+	}
 	has("\r\033[K");
 	has(": protect: done: protected by beta\r\n");
 }

@@ -108,8 +108,10 @@ static void assert_all_left_from(gfn_t first)
 static void what_cannot_be_read_equals_nothing(void **state)
 {
 	(void)state;
-	if (backup.view.fd < 0)
+	if (backup.view.fd < 0) {
+		print_message("the memory's descriptor was not found\n");
 		skip();
+	}
 	assert_int_equal(ftruncate(backup.memory.fd, 128 * REMUS_PAGE_SIZE), 0);
 	assert_true(compare(SEED) < 0);
 	assert_all_left_from(128);

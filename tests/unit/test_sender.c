@@ -96,8 +96,10 @@ static uint64_t seeds(void)
 static void the_image_is_the_memory_at_each_end(void **state)
 {
 	(void)state;
-	if (getenv("REMUS_VALGRIND") != NULL)
+	if (getenv("REMUS_VALGRIND") != NULL) {
+		print_message("too slow under valgrind\n");
 		skip();
+	}
 	for (size_t k = 0; k < ARRAY_LEN(kinds_of_world); k++)
 		for (uint64_t seed = 1; seed <= seeds(); seed++)
 			run_history(k, seed * 1000 + k, 0);

@@ -98,7 +98,7 @@ if tc qdisc add dev va root tbf rate 20mbit burst 64kb latency 100ms; then
 	within 30 "its turn is extended" is_extended
 	tc qdisc del dev va root
 else
-	echo "  not tested: this kernel cannot throttle a link"
+	echo "skipped slow link: this kernel has no tbf"
 	kill -CONT "${pid[b.stuck]}"
 fi
 is_protected stuck

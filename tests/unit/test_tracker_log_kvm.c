@@ -270,8 +270,10 @@ static void a_real_ring_runs_full(__attribute__((unused)) void **state)
 	struct kvm_sregs s = { 0 };
 
 	if (vm < 0 || close(vm) < 0 ||
-	    ioctl(system_fd, KVM_CHECK_EXTENSION, KVM_CAP_DIRTY_LOG_RING) <= 0)
+	    ioctl(system_fd, KVM_CHECK_EXTENSION, KVM_CAP_DIRTY_LOG_RING) <= 0) {
+		print_message("no KVM with a dirty ring\n");
 		skip();
+	}
 	fake.real = true;
 	build(system_fd);
 	assert_null(log_kvm_prove(k));

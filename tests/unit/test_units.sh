@@ -38,7 +38,7 @@ if command -v systemd-analyze >/dev/null; then
 		complain "systemd-analyze verify fails"
 	! grep -E 'remus|corosync' "$dir/said" || complain "see above"
 else
-	echo "test_units: no systemd-analyze: the units' form is not looked at"
+	echo "skipped the units' form: no systemd-analyze"
 fi
 
 # ---- the guest in remusd@.service ----
@@ -52,6 +52,8 @@ if systemd-analyze security --help 2>/dev/null | grep -q -- --offline; then
 	systemd-analyze security --offline=yes --threshold=80 --no-pager "$guest" \
 		>"$dir/said" 2>&1 ||
 		complain "remusd@.service: $(tail -n 1 "$dir/said")"
+else
+	echo "skipped the unit's exposure: no systemd-analyze with --offline"
 fi
 
 # What remusctl is asked, in this order, when systemd's job is $1, remusd's process

@@ -99,6 +99,6 @@ grep -q "role changed\|signal 9" "$dir/keep.log" || fail "keep was not answered"
 finish
 
 echo "a tracker of page tables keeps its entries"
-start_with pagemap || { echo "not on this kernel"; exit 0; }
+start_with pagemap || { echo "skipped pagemap: this kernel lacks that tracker"; exit 0; }
 keep_in_vain
 maps_much "$(qemu_pid a)" || fail "pagemap has lost its entries"

@@ -102,7 +102,7 @@ commit 2027-01-02T05:00:00
 	[[ $(built) == *"invalid version suffix"* ]] || fail "a damaged .commit is compiled"
 )
 
-command -v dpkg >/dev/null || exit 0
+command -v dpkg >/dev/null || { echo "skipped the order of versions: no dpkg"; exit 0; }
 previous=0.1.0
 follows() {
 	dpkg --validate-version "$1"

@@ -275,8 +275,10 @@ static void a_node_that_floods_is_alone_in_it(void **state)
 	struct witness_auth a = sign("alpha", "/v1/evidence", "{}");
 
 	(void)state;
-	if (getenv("REMUS_VALGRIND") != NULL)
+	if (getenv("REMUS_VALGRIND") != NULL) {
+		print_message("too slow under valgrind\n");
 		skip(); /* 65,000 signatures, on the paths of the other cases */
+	}
 	for (int i = 0; i < NONCES_MAX; i++) {
 		snprintf(a.nonce, sizeof(a.nonce), "%04x%028x", i & 0xffff, 0);
 		witness_auth_sign(&a, &c.key, "POST", "/v1/alive", "[", 1);

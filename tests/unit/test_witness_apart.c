@@ -329,6 +329,7 @@ int main(void)
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 #else
+	puts("built without libcurl");
 	return 77;
 #endif
 }

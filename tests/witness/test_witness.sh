@@ -214,6 +214,8 @@ if command -v openssl >/dev/null; then
 		openssl dgst -sha256 -mac HMAC \
 			-macopt "hexkey:$(od -An -v -tx1 "$work/key" | tr -d ' \n')")
 	[ "${want##* }" = "$mac" ] || complain 'the signature is not as described'
+else
+	echo "skipped the signature's format: no openssl"
 fi
 
 # ---- TLS ----
@@ -233,6 +235,8 @@ if command -v openssl >/dev/null; then
 		"$(ask alpha /v1/evidence '{}')"
 	stop
 	url=http://127.0.0.1:$port
+else
+	echo "skipped TLS: no openssl"
 fi
 
 # ---- a node whose wall clock was set to something else ----
@@ -279,6 +283,8 @@ if [ "$(id -u)" -eq 0 ] && unshare -m true 2>/dev/null; then
 			complain "a full disk has no room for promise $n"
 	done
 	stop
+else
+	echo "skipped a full disk: needs root and a mount namespace"
 fi
 
 [ "$failed" -eq 0 ] || cat "$work/log"
