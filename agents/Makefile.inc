@@ -12,6 +12,7 @@ AGENT_PARTS = \
 	agents/vm-cluster.sh \
 	agents/vm-decide.sh \
 	agents/vm-demote.sh \
+	agents/vm-discard.sh \
 	agents/vm-disks.sh \
 	agents/vm-hold-leave.sh \
 	agents/vm-hold.sh \

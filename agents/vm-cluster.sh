@@ -113,12 +113,13 @@ remember_ticket() {
 }
 
 # Pacemaker 3.0.2 calls it fencing-enabled, and reads stonith-enabled where that is
-# not set; older ones know the latter alone (lib/common/options.c).
+# not set; older ones know the latter alone (lib/common/options.c).  2: unknown.
 can_fence() {
 	value=$(crm_attribute -q --type crm_config --name stonith-enabled \
-		--query --default true 2>/dev/null) || return 1
+		--query --default true 2>/dev/null) || return 2
 	value=$(crm_attribute -q --type crm_config --name fencing-enabled \
-		--query --default "$value" 2>/dev/null) && ocf_is_true "$value"
+		--query --default "$value" 2>/dev/null) || return 2
+	ocf_is_true "$value"
 }
 
 is_member() {
@@ -196,7 +197,9 @@ forget_notes() { rm -f "$NOTES" "$UNFIT"; }
 rate() {
 	notes_read
 	callers_why=$why
-	if [ "$seen" = "backup empty" ]; then
+	if [ "$seen" = "backup standby" ] && awaits_fencing; then
+		remus_answer=score remus_answer_value=$SCORE_NEVER
+	elif [ "$seen" = "backup empty" ]; then
 		is_of_many
 		decide_here score others="$other_nodes" states="$(states)"
 	else

@@ -13,14 +13,18 @@ vm_demote() {
 			refusal
 			return
 		}
-		unblock
-		# Of what hangs nothing can be handed over, and its end is all
-		# that a stop, which comes next, could do for it.
+		# Nothing can be handed over from a hung remusd.  The stop that comes next could
+		# only kill it too.
 		nothing_here || {
 			end_watcher
-			kill_all
-			until_nothing 5
+			if discard kill; then
+				until_nothing 5
+			elif hold; then
+				refusal
+				return
+			fi
 		}
+		unblock
 		no_answer "demote"
 		return
 	fi
@@ -87,7 +91,7 @@ let_guest_go() {
 		failure=$out
 		rm -f "$MOVING"
 		remus_answer=end
-		! ask_status || decide_leave true
+		! ask_status || decide_leave "$outcome"
 	fi
 	case $remus_answer in
 	end) out=$failure remus_answer=failed ;; # the stop that follows ends it
@@ -169,7 +173,7 @@ hand_over_kept() {
 			! says "$remus_peer" state "backup standby"; then
 			publish
 		else
-			kill_guest
+			kill_guest || publish
 		fi
 	fi
 }
@@ -177,11 +181,13 @@ hand_over_kept() {
 is_kept() { ! ocf_is_probe && noted_within "$KEPT_S" "$KEPT"; }
 
 # Only a protected guest can be handed over: give a sync that is under way the
-# time that there is.
+# time that there is.  1: $outcome is "unfit" if the peer could not run the guest, else "failed".
 hand_over() {
 	end=$(($(now_s) + $(timeout_s) / 2))
+	outcome=failed
 	until ctl demote --timeout $(($(timeout_s) / 2)); do
-		[ "$code" -eq 1 ] || return 1
+		case $out in *"could not run the guest"*) outcome=unfit ;; esac
+		[ "$code,$outcome" = 1,failed ] || return 1
 		[ "$remus_link_up" = true ] || return 1
 		[ "$(now_s)" -lt "$end" ] || return 1
 		sleep 0.2

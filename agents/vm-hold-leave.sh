@@ -17,14 +17,14 @@ is_unmanaged() {
 # leaves first.  0: it has.
 leave_node() { # LEAVING-NODES
 	OCF_RESKEY_CRM_meta_timeout=$(stop_timeout_ms)
+	imagine_plan "$1"
 	case $seen in
 	primary*)
-		imagine_plan "$1"
 		decide_leave
 		case $remus_answer in
 		hand-over) hand_over || return 1 ;;
 		shut-down) shut_down_for_good ;;
-		end) kill_guest ;;
+		end) kill_guest || return 1 ;;
 		*) return 1 ;;
 		esac
 		;;

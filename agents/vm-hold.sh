@@ -39,7 +39,7 @@ hold() {
 	now_s >"$LINKED"
 	rm -f "$MOVING"
 	watch_remusd
-	! ask_status || publish
+	if ask_status "$HANGS_S"; then publish; else seen=silent; fi
 	tell_wait
 	bar_spare_nodes
 	prefer_previous_replica
@@ -55,8 +55,12 @@ bar_spare_nodes() { score_spare_nodes "--update=$SCORE_NEVER"; }
 renew_hook() { grep -qs 'agent held' "$HOOK" || make_hook; }
 
 refusal() {
-	fail "$OCF_ERR_GENERIC" "the guest keeps running on $SELF until another node can take it" \
-		"(see remusctl list --cluster)"
+	case $seen in
+	primary*) stays="the guest keeps running on $SELF until another node can take it" ;;
+	silent) stays="remusd does not respond on $SELF, and is not killed: it may have the last copy" ;;
+	*) stays="the replica stays on $SELF: it may be the last copy" ;;
+	esac
+	fail "$OCF_ERR_GENERIC" "$stays (see remusctl list --cluster)"
 }
 
 # For each action that shows the instance to be managed again.
@@ -70,6 +74,14 @@ end_hold() {
 
 tell_wait() {
 	case $seen in
+	silent)
+		tell waits "remusd on $SELF may have the last copy, and the cluster waits for it to respond: repair what stalls it, or discard that copy with pcs resource disable $RESOURCE"
+		return
+		;;
+	backup*)
+		tell waits "the replica on $SELF may be the last copy, and waits for its promotion or its primary: see remusctl status $NAME there"
+		return
+		;;
 	"primary protected")
 		wait="for Pacemaker to promote $remus_peer: see pcs constraint"
 		;;
@@ -84,6 +96,8 @@ tell_wait() {
 		[ "${remus_disks:-none}" = none ] ||
 			wait="$wait, $((${remus_disks_differ_bytes:-0} >> 20)) MB of disks left"
 		wait="$wait${remus_reason:+ ($remus_reason)}"
+		! peer_is_unfit ||
+			wait="for a backup that can run it: ${remus_demote_obstacle:-$remus_unfit}"
 		;;
 	*)
 		wait="for a backup: allow the VM on another node, or shut it down with pcs resource disable $RESOURCE"
@@ -100,7 +114,7 @@ circumstances() {
 	printf '%s\n' "$cib" "=$1" | sed -E -e 's/ crm-debug-origin="[^"]*"//' \
 		-e '/ name="(remus-|master-|fail-count-|last-failure-|last-lrm-refresh)/d' \
 		-e '/-remus-previous"/d' \
-		-e '/^=|<(rsc_|resource_ref|rule|expression|nvpair|node_state|clone|primitive)/!d' |
+		-e '/^=|<(rsc_|fencing-level|resource_ref|rule|expression|nvpair|node_state|clone|primitive)/!d' |
 		cksum
 }
 
@@ -157,6 +171,7 @@ attend_held() {
 		! replace_peer || ask_status
 		attend_primary
 	fi
+	attend_fencing
 	publish
 	[ "$remus_link_up" != true ] || now_s >"$LINKED"
 	noted_within "$PROGRESS_EVERY_S" "$TOLD" || {
@@ -180,6 +195,11 @@ await_peer_stop() {
 is_worth_a_retry() {
 	case $seen in
 	"primary protected") copy=$remus_peer ;;
+	"primary syncing")
+		# Only a check of this node's own withholds "protected".
+		copy=
+		[ -z "$remus_unfit" ] || peer_is_unfit || ! peer_could_resume || copy=$remus_peer
+		;;
 	primary*) copy= ;;
 	*) copy="($seen)" ;;
 	esac

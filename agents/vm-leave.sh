@@ -8,31 +8,54 @@
 SYNC_GRACE_S=3
 
 # After ask_status.  The answer is in $remus_answer; without one, the copy must stay.
-decide_leave() { # [TRIED]
+decide_leave() { # [failed|unfit], for a handover that was tried
+	facts_by_status
+	if [ "$guest,$replica" = false,false ]; then
+		remus_answer=end
+		return 0
+	fi
+	[ "$1" != unfit ] || unfit=true
+	[ "$protected" = true ] || ! judged || witnesses=true
+	ask_about_copy leave "tried=${1:+true}" || remus_answer=refuse
+}
+
+no_facts() {
+	guest=false replica=false protected=false alone=false unfit=false unscored=false
+	witnesses=false
+}
+
+facts_by_status() {
+	no_facts
 	look
-	guest=false replica=false protected=false alone=false unfit=false witnesses=false stop=false
 	case $seen in
 	primary*) guest=true ;;
 	"backup standby") replica=true ;;
-	*)
-		remus_answer=end
-		return 0
-		;;
 	esac
 	[ "$seen" != "primary protected" ] || protected=true
 	[ "$remus_ticket" != "alone($SELF)" ] || alone=true
-	[ -z "$remus_unfit" ] || unfit=true
-	[ "$protected" = true ] || ! judged || witnesses=true
+	[ -z "$remus_unfit" ] || unscored=true
+	! peer_is_unfit || unfit=true
+}
+
+# After ask_status on the primary.  A remusd without the member demote_obstacle shows the peer's
+# failed check only if it has none of its own.
+peer_is_unfit() {
+	case $remus_unfit in "$remus_peer: "*) return 0 ;; esac
+	[ -n "$remus_demote_obstacle" ]
+}
+
+ask_about_copy() { # QUESTION [KEY=VALUE...]
+	stop=false
 	[ "$__OCF_ACTION" != stop ] || stop=true
-	decide leave "self=$SELF" "peer=$remus_peer" "stop=$stop" "guest=$guest" \
+	decide "$@" "self=$SELF" "peer=$remus_peer" "stop=$stop" "guest=$guest" \
 		"replica=$replica" "protected=$protected" "alone=$alone" "unfit=$unfit" \
-		"link_up=$remus_link_up" "witnesses=$witnesses" "tried=$1" \
+		"unscored=$unscored" "link_up=$remus_link_up" "witnesses=$witnesses" \
 		"active=$OCF_RESKEY_CRM_meta_notify_active_uname" \
 		"promoted=${OCF_RESKEY_CRM_meta_notify_promoted_uname:-$OCF_RESKEY_CRM_meta_notify_master_uname}" \
 		"starts=$OCF_RESKEY_CRM_meta_notify_start_uname" \
 		"stops=$OCF_RESKEY_CRM_meta_notify_stop_uname" \
 		"promotes=$OCF_RESKEY_CRM_meta_notify_promote_uname" \
-		"demotes=$OCF_RESKEY_CRM_meta_notify_demote_uname" || remus_answer=refuse
+		"demotes=$OCF_RESKEY_CRM_meta_notify_demote_uname"
 }
 
 await_sync() {
@@ -93,8 +116,7 @@ learn_peer_gone() { learn is_peer_gone; }
 
 # Without a link even a backup that cannot start the guest says "standby".
 peer_could_resume() {
-	says "$remus_peer" state "backup standby" &&
-		{ [ "$remus_link_up" = true ] || ! says "$remus_peer" unfit "$remus_peer: "; }
+	says "$remus_peer" state "backup standby" && ! says "$remus_peer" unfit "$remus_peer: "
 }
 
 is_peer_gone() {

@@ -297,15 +297,18 @@ is_remusd() { # PID
 		[ "$(tr '\0' '\n' <"/proc/$1/cmdline" | tail -n 1)" = "$NAME" ]
 } 2>/dev/null
 
+# 0: a remusd holds $lock, or that cannot be told.  Shared, as the watcher's: only remusd's is in
+# the way.
+is_locked() {
+	lock=$(lock_file)
+	[ -e "$lock" ] && ! flock -sn "$lock" true 2>/dev/null
+}
+
 # 0: it is proven that nothing of this machine is here.  1: $found.
 nothing_here() {
-	lock=$(lock_file)
-	if [ -e "$lock" ]; then
-		# shared, as the watcher's: only remusd's is in the way
-		flock -sn "$lock" true 2>/dev/null || {
-			found="$lock is locked by process $(cat "$lock")"
-			return 1
-		}
+	if is_locked; then
+		found="$lock is locked by process $(cat "$lock")"
+		return 1
 	fi
 	found=$(processes | tr '\n' ' ')
 	[ -n "$found" ] || return 0

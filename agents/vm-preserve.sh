@@ -30,15 +30,12 @@ tell_preserved() {
 	run_hook held
 }
 
-is_superseded() {
-	is_ordered_to_stop || { cluster_ticket && read_ticket && is_left_behind; }
-}
+is_superseded() { is_ordered_to_stop || is_behind_cluster; }
 
 # 0: it is still there.
 attend_preserved() {
 	is_left_here && nothing_here || return 1
-	has_quorum && is_superseded || return 0
-	discard_preserved
+	has_quorum && is_superseded && discard_preserved || return 0
 	promotion_score -D >/dev/null 2>&1
 	untell state
 	offer
@@ -46,12 +43,15 @@ attend_preserved() {
 }
 
 discard_preserved() {
+	discard preserved || {
+		ocf_log warn "$NAME: the state preserved on $SELF stays: $out"
+		return 1
+	}
 	ocf_log warn "$NAME: discarding the state preserved on $SELF: the VM has been stopped," \
 		"or has run elsewhere"
 	! grep -q '^primary' "$PRESERVED" || ! is_ordered_to_stop ||
 		advise forced-off "$(date -u +%FT%RZ) the guest was ended by force: it was suspended when the VM was stopped"
-	dir=$(conf_get ram_dir)
-	rm -f "$(run_dir)/$NAME.kept" "${dir:-/dev/shm}/remus-$NAME.kept."* "$KEPT"
+	rm -f "$KEPT"
 	forget_preserved
 }
 

@@ -5,16 +5,22 @@
 # shellcheck disable=SC2034,SC2154 # $why is for who sources this; $entry, $effective from there
 
 # Of those that the guest writes to.
-has_shared_disks() {
-	definition | {
-		while next_entry disk; do
-			case "$entry " in
-			*[[:blank:]]readonly[[:blank:]]*) ;;
-			*[[:blank:]]shared[[:blank:]]*) exit 0 ;;
-			esac
-		done
-		exit 1
-	}
+has_shared_disks() { definition | names_shared_disks; }
+
+# The same of remusd's definition, $effective, without a process.
+runs_with_shared_disks() {
+	effective=$STATE_DIR/$NAME.conf
+	[ -r "$effective" ] && names_shared_disks <"$effective"
+}
+
+names_shared_disks() {
+	while next_entry disk; do
+		case "$entry " in
+		*[[:blank:]]readonly[[:blank:]]*) ;;
+		*[[:blank:]]shared[[:blank:]]*) return 0 ;;
+		esac
+	done
+	return 1
 }
 
 # ---- the cluster's configuration ----
@@ -106,10 +112,14 @@ find_levels() { # NODE
 
 # 0: each of the VM's nodes can be fenced, and then writes to no disk.  1: $why that may be otherwise.
 fencing_cuts_off() {
-	why="fencing is off: set stonith-enabled"
-	can_fence || return 1
 	unreadable="the cluster's fencing cannot be read: see whether cibadmin --query works"
 	why=$unreadable
+	can_fence
+	case $? in
+	0) ;;
+	1) why="fencing is off: set stonith-enabled" && return 1 ;;
+	*) return 1 ;;
+	esac
 	all_devices=$(cib_find "//primitive[@class='stonith']") &&
 		all_levels=$(cib_find //fencing-level) && [ -r "$effective" ] || return 1
 	while next_entry node; do
@@ -153,4 +163,42 @@ weigh_level() { # ID,ID
 			return
 		fi
 	done
+}
+
+# ---- while the VM runs ----
+
+# It has the reason why fencing does not suffice.  remusd reads it, and withholds "protected"
+# (src/vm/vm_fitness.c).
+unfenced_file() { echo "$(run_dir)/$NAME.unfenced"; }
+
+# After ask_status.  A cluster that cannot be queried changes nothing.  A repair does not cut off a
+# peer that was lost before it, so the file stays until that peer is back or the guest runs here.
+attend_fencing() {
+	runs_with_shared_disks || return 0
+	if fencing_cuts_off; then
+		[ ! -e "$(unfenced_file)" ] || { [ "$remus_role" != primary ] && is_peer_unfenced; } ||
+			rm -f "$(unfenced_file)"
+	elif [ "$why" != "$unreadable" ] && [ "$why" != "$(cat "$(unfenced_file)" 2>/dev/null)" ]; then
+		ocf_log warn "$NAME: its disks are shared, and $why"
+		echo "$why" >"$(unfenced_file).new" && mv -f "$(unfenced_file).new" "$(unfenced_file)" ||
+			ocf_log warn "$NAME: cannot write $(unfenced_file)"
+	fi
+}
+
+# Only fencing says that the peer has stopped writing.  On a member, this agent has proven it.
+is_peer_unfenced() { [ "$remus_handed_over" != true ] && ! is_member "$remus_peer"; }
+
+# For the score: Pacemaker is not to try a promotion that would be refused.
+awaits_fencing() { runs_with_shared_disks && [ -e "$(unfenced_file)" ] && is_peer_unfenced; }
+
+# Before a takeover or boot.  0: $why the peer may still write to the disks.
+may_be_unfenced() {
+	runs_with_shared_disks && is_peer_unfenced || return 1
+	if fencing_cuts_off || [ "$why" = "$unreadable" ]; then
+		[ -e "$(unfenced_file)" ] || return 1
+		why=$(cat "$(unfenced_file)")
+	else
+		attend_fencing
+	fi
+	why="$remus_peer may still write to the shared disks, because its fencing did not suffice ($why): see SHARED DISKS in ocf_remus_vm(7)"
 }

@@ -43,7 +43,7 @@ is_off() { ask_status && { [ "$remus_role" != primary ] || [ "$remus_state" = fa
 
 # For a demotion without a stop, and for a remusd that refuses the command shutdown.
 press_and_end() { # UNTIL
-	ctl demote --end --timeout $(($1 - $(now_s) + 1)) || return
+	discard end --timeout $(($1 - $(now_s) + 1)) || return
 	case $out in
 	*"by force"*) report_forced_off "raise shutdown_timeout" ;;
 	*) untell forced-off ;;

@@ -29,7 +29,7 @@ stop_as_decided() {
 	elif is_unaskable; then
 		remus_answer=refuse
 	else
-		remus_answer=end guest=false
+		remus_answer=end guest=false # if discard() agrees
 	fi
 	case $remus_answer in
 	end) [ "$guest" != true ] || kill_guest ;;
@@ -37,35 +37,50 @@ stop_as_decided() {
 	await-peer) await_peer ;;
 	*)
 		save_last_copy
-		case $? in
-		0) left=yes && return 0 ;;
-		1)
-			refusal
-			return
-			;;
-		esac
-		ocf_log err "$NAME: cannot refuse the stop or preserve the last copy: $out"
-		[ "$guest" != true ] || kill_guest
+		return
 		;;
 	esac
-	end_machine || {
+	end_machine
+	case $? in
+	0) ;;
+	"$NO_PERMIT")
+		remus_answer=refuse
+		save_last_copy
+		;;
+	*)
 		unblock
 		return "$OCF_ERR_GENERIC"
-	}
+		;;
+	esac
 }
 
-# 0: it is preserved; 1: the stop is to be refused; 2: neither is possible.
+# 0: it is preserved.  Otherwise the stop fails.  Without on-fail=block Pacemaker then fences this
+# node, so the agent tries for that as long as it has time.
 save_last_copy() {
+	cause=${why:-it is the last copy}
 	case $remus_answer in
 	take-over)
 		promoting=1
-		! activate || ! hold || return 1
+		activate && hold
 		;;
-	refuse) ! hold || return 1 ;;
-	esac
-	! preserve "${why:-it is the last copy}" || return 0
-	[ "$remus_role" = primary ] && hold || return 2
-	return 1
+	refuse) hold ;;
+	*) false ;;
+	esac || {
+		! preserve "$cause" || { left=yes && return 0; }
+		hold_until "$(stop_deadline)" || {
+			fail "$OCF_ERR_GENERIC" "cannot preserve the last copy of $NAME, or set" \
+				"on-fail=block for it: $out"
+			return
+		}
+	}
+	refusal
+}
+
+hold_until() { # UNTIL
+	until hold; do
+		[ "$(now_s)" -lt "$1" ] || return 1
+		sleep 1
+	done
 }
 
 # remusd runs with what may be the last copy, and this node lacks what asking takes.
@@ -78,8 +93,9 @@ is_unaskable() {
 
 shut_down_for_good() {
 	shut_down "$(stop_deadline)" || {
+		discard stop --timeout "$HANGS_S"
+		[ $? -ne "$NO_PERMIT" ] || return 0 # the order was withdrawn meanwhile
 		report_forced_off
-		ctl stop --timeout "$HANGS_S"
 		until_nothing "$HANGS_S"
 	}
 	# What ended here for good, nobody else had later.
@@ -87,12 +103,12 @@ shut_down_for_good() {
 }
 
 # As if the host had died: an orderly end would tell the backup that there is nothing to resume.
-kill_guest() { nothing_here || kill_all; }
+kill_guest() { nothing_here || discard kill; }
 
 forget_instance() {
 	rm -f "$PEER_GONE" "$MOVING" "$CUT" "$HOOK" "$TO_RELOAD" "$FORMER" \
 		"$LEAVING" "$REPLACED" "$STATE_DIR/$NAME.start-log" "$DEAF"
-	rm -f "$(run_dir)/$NAME.again"
+	rm -f "$(run_dir)/$NAME.again" "$(unfenced_file)"
 	close_unit
 	[ -n "$left" ] || [ -e "$PRESERVED" ] || rm -f "$KEPT" "$IN_FORCE"
 	forget_notes
@@ -113,32 +129,33 @@ leave_here() {
 	[ "$was" != primary ] || now_s >"$KEPT"
 }
 
+# 0: nothing is left.  $NO_PERMIT: the copy must stay, for $why.  Time decides only how a copy ends.
 end_machine() {
 	: "${heard:=$(now_s)}"
 	# Half of the time that a shutdown leaves is for an orderly end.
-	end=$((($(stop_deadline) + STARTED_S + $(timeout_s)) / 2))
+	orderly_until=$((($(stop_deadline) + STARTED_S + $(timeout_s)) / 2))
 	told=no
 	until nothing_here; do
-		if answers; then
+		code=0
+		if [ "$(now_s)" -ge "$orderly_until" ]; then
+			told=killed
+		elif answers; then
 			heard=$(now_s)
-			[ "$told" = yes ] || ! ctl stop --timeout "$HANGS_S" ||
-				told=yes
+			[ "$told" = yes ] || ! discard stop --timeout "$HANGS_S" || told=yes
 		elif cannot_ask; then
 			heard=$(now_s)
-			[ "$told" = yes ] || ! kill -s TERM "$pid" || told=yes
+			[ "$told" = yes ] || ! discard term || told=yes
 		elif [ $(($(now_s) - heard)) -ge "$HANGS_S" ]; then
-			kill_all
-			break
+			told=killed
 		fi
-		if [ "$(now_s)" -ge "$end" ]; then
-			kill_all
-			break
-		fi
+		[ "$told" != killed ] || discard kill
+		[ "$code" -ne "$NO_PERMIT" ] || return "$NO_PERMIT"
+		[ "$told" != killed ] || break
 		sleep 0.2
 	done
 	until_nothing $((STARTED_S + $(timeout_s) * 19 / 20 - $(now_s))) || {
-		fail "$OCF_ERR_GENERIC" "cannot stop $NAME: ${found% }; kill it" \
-			"by hand, then pcs resource cleanup $RESOURCE"
+		fail "$OCF_ERR_GENERIC" "cannot stop $NAME: ${found% }; end it" \
+			"manually, then pcs resource cleanup $RESOURCE"
 		return
 	}
 }
@@ -152,24 +169,3 @@ until_nothing() { # SECONDS
 }
 
 answers() { ask_status "$HANGS_S"; }
-
-# The last resort.  remusd first: its guest ends with it, and without it no
-# frame passes.
-kill_all() {
-	ocf_log warn "$NAME: killing the remaining processes: ${found% }"
-	lock=$(lock_file)
-	pid=$(cat "$lock" 2>/dev/null)
-	case $pid in
-	'' | *[!0-9]*) ;;
-	*)
-		if [ "$(cat "/proc/$pid/comm" 2>/dev/null)" = remusd ] &&
-			! flock -sn "$lock" true 2>/dev/null; then
-			kill -s KILL "$pid" 2>/dev/null
-			sleep 0.2
-		fi
-		;;
-	esac
-	for pid in $(processes); do
-		kill -s KILL "$pid" 2>/dev/null
-	done
-}

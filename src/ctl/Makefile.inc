@@ -102,6 +102,8 @@ src_ctl_libdecide_a_SOURCES = \
 	src/ctl/decide.h \
 	src/ctl/decide_boot.c \
 	src/ctl/decide_boot.h \
+	src/ctl/decide_discard.c \
+	src/ctl/decide_discard.h \
 	src/ctl/decide_leave.c \
 	src/ctl/decide_leave.h \
 	src/ctl/decide_protect.c \

@@ -19,8 +19,7 @@ static bool is_ordered(const struct leave_facts *f, const char *order)
 	return strcmp(f->order, order) == 0;
 }
 
-/* The node keeps its instance throughout the transition. */
-static bool remains(const struct leave_facts *f, const char *node)
+bool leave_remains(const struct leave_facts *f, const char *node)
 {
 	return (decide_one_of(node, f->active) || decide_one_of(node, f->promotes)) &&
 	       !decide_one_of(node, f->stops) && !decide_one_of(node, f->starts);
@@ -28,11 +27,10 @@ static bool remains(const struct leave_facts *f, const char *node)
 
 static bool leaves_no_instance(const struct leave_facts *f)
 {
-	return !remains(f, f->peer) && f->starts[strspn(f->starts, " ")] == '\0';
+	return !leave_remains(f, f->peer) && f->starts[strspn(f->starts, " ")] == '\0';
 }
 
-/* This node shuts down, and no other one is to have an instance: that stops the VM. */
-static bool is_last_to_leave(const struct leave_facts *f)
+bool leave_is_last(const struct leave_facts *f)
 {
 	return decide_one_of(f->self, f->leaving) && leaves_no_instance(f);
 }
@@ -49,13 +47,13 @@ static bool suspend(const struct leave_facts *f, struct answer *a, const char *w
 }
 
 /* The peer is to have the guest, if it can.  Without a promotion nobody would run it, except
- * that an unfit replica gets its score once the guest has left. */
+ * that a replica without a score gets one once the guest has left. */
 static bool try_peer(const struct leave_facts *f, struct answer *a)
 {
-	if (!remains(f, f->peer) || f->alone)
+	if (!leave_remains(f, f->peer) || f->alone || f->unfit)
 		return true;
 	if (!decide_one_of(f->peer, f->promotes) && !is_ordered(f, "stop") &&
-	    !is_ordered(f, "pause") && !f->unfit && !decide_one_of(f->self, f->leaving))
+	    !is_ordered(f, "pause") && !f->unscored && !decide_one_of(f->self, f->leaving))
 		return true;
 	if (!f->protected && f->peer_replica == MAYBE_UNKNOWN)
 		return answer_need(a, "peer_replica");
@@ -74,7 +72,7 @@ static bool try_shut_down(const struct leave_facts *f, struct answer *a)
 		return answer(a, "shut-down");
 	if (f->quorum == MAYBE_UNKNOWN)
 		return answer_need(a, "quorum");
-	if (!is_last_to_leave(f))
+	if (!leave_is_last(f))
 		return true;
 	/* The peer is drained but stays on.  It refuses its own stop once it has the guest. */
 	if (f->protected && !f->stop && !f->tried && f->quorum == MAYBE_YES &&
@@ -90,7 +88,7 @@ static bool guest_leaves(const struct leave_facts *f, struct answer *a)
 	     stops = decide_one_of(f->self, f->stops);
 
 	/* A planned switchover costs no query. */
-	if (!f->stop && !f->tried && f->protected && to_peer && remains(f, f->peer))
+	if (!f->stop && !f->tried && f->protected && to_peer && leave_remains(f, f->peer))
 		return answer(a, "hand-over");
 	if (f->order == NULL)
 		return answer_need(a, "order");
@@ -132,7 +130,7 @@ static bool replica_leaves(const struct leave_facts *f, struct answer *a)
 {
 	bool peer_stops = decide_one_of(f->peer, f->stops);
 
-	if (f->link_up && remains(f, f->peer))
+	if (f->link_up && leave_remains(f, f->peer))
 		return answer(a, "end");
 	if (f->order == NULL)
 		return answer_need(a, "order");
@@ -140,14 +138,14 @@ static bool replica_leaves(const struct leave_facts *f, struct answer *a)
 		return answer_need(a, "leaving");
 	if (f->quorum == MAYBE_UNKNOWN)
 		return answer_need(a, "quorum");
-	if (is_ordered(f, "stop") || (f->quorum == MAYBE_YES && is_last_to_leave(f)))
+	if (is_ordered(f, "stop") || (f->quorum == MAYBE_YES && leave_is_last(f)))
 		return answer(a, f->link_up && peer_stops ? "await-peer" : "end");
 	if (f->quorum == MAYBE_NO)
 		return suspend(f, a, NO_QUORUM);
 	if (makes_way(f))
 		return suspend(f, a, DEPENDENCY);
 	/* This stop is the proof by which a guest runs without a backup that it cannot reach. */
-	if (remains(f, f->peer) && decide_one_of(f->peer, f->promoted) &&
+	if (leave_remains(f, f->peer) && decide_one_of(f->peer, f->promoted) &&
 	    !decide_one_of(f->peer, f->demotes))
 		return answer(a, "end");
 	return try_take_over(f, a) && suspend(f, a, "it may be the last copy");
@@ -168,7 +166,7 @@ static void leave(const void *facts, struct answer *a)
 	decide_leave(facts, a);
 }
 
-static const struct fact leave_table[] = {
+const struct fact leave_table[] = {
 	FACT(leave_facts, self, FACT_WORD),	      FACT(leave_facts, peer, FACT_WORD),
 	FACT(leave_facts, stop, FACT_BOOL),	      FACT(leave_facts, guest, FACT_BOOL),
 	FACT(leave_facts, replica, FACT_BOOL),	      FACT(leave_facts, protected, FACT_BOOL),
@@ -180,7 +178,9 @@ static const struct fact leave_table[] = {
 	FACT(leave_facts, demotes, FACT_TEXT),	      FACT(leave_facts, order, FACT_COSTLY_TEXT),
 	FACT(leave_facts, leaving, FACT_COSTLY_TEXT), FACT(leave_facts, quorum, FACT_COSTLY),
 	FACT(leave_facts, peer_replica, FACT_COSTLY), FACT(leave_facts, peer_guest, FACT_COSTLY),
-	FACT(leave_facts, peer_gone, FACT_COSTLY),    { 0 },
+	FACT(leave_facts, peer_gone, FACT_COSTLY),    FACT(leave_facts, unscored, FACT_BOOL),
+	FACT(leave_facts, silent, FACT_BOOL),	      FACT(leave_facts, preserved, FACT_BOOL),
+	FACT(leave_facts, behind, FACT_COSTLY),	      { 0 },
 };
 
 const struct question question_leave = { "leave", leave_table, sizeof(struct leave_facts), leave };

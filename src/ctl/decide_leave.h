@@ -25,7 +25,8 @@ struct leave_facts {
 	bool replica;	/* a complete and current replica is here */
 	bool protected; /* the guest's state */
 	bool alone;	/* the ticket: no other node can resume the guest */
-	bool unfit;	/* a check of the peer has failed */
+	bool unfit;	/* the peer could not run the guest */
+	bool unscored;	/* a failed check withholds the peer's score while the guest runs here */
 	bool link_up;	/* to the peer */
 	bool witnesses; /* they decide which copy may be seen */
 	bool tried;	/* a handover has failed in this action */
@@ -40,7 +41,19 @@ struct leave_facts {
 	enum maybe peer_replica; /* the peer reports a complete replica */
 	enum maybe peer_guest;	 /* the peer reports a running guest */
 	enum maybe peer_gone;	 /* it was fenced, or stopped with nothing preserved */
+
+	/* Only for decide_discard.h.  With these two, the facts above come from the ticket. */
+	bool silent;	   /* remusd does not respond */
+	bool preserved;	   /* the question is about what `remusctl keep` has left */
+	enum maybe behind; /* the cluster knows a ticket that supersedes this node's */
 };
+
+extern const struct fact leave_table[];
+
+/* The node keeps its instance throughout the transition. */
+bool leave_remains(const struct leave_facts *f, const char *node);
+/* This node shuts down, and no other one is to have an instance: that stops the VM. */
+bool leave_is_last(const struct leave_facts *f);
 
 void decide_leave(const struct leave_facts *f, struct answer *a);
 

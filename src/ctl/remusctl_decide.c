@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "decide.h"
+#include "decide_discard.h"
 #include "decide_leave.h"
 #include "decide_protect.h"
 #include "decide_score.h"
@@ -13,7 +14,7 @@
 #include "util.h"
 
 static const struct question *const questions[] = {
-	&question_activate, &question_behind,  &question_boot,	&question_leave,
+	&question_activate, &question_behind,  &question_boot,	&question_discard, &question_leave,
 	&question_offer,    &question_protect, &question_score, &question_ticket,
 };
 

@@ -638,6 +638,7 @@ UNIT_SH = \
 	tests/unit/test_hotplug.sh \
 	tests/unit/test_images.sh \
 	tests/unit/test_no_nic.sh \
+	tests/unit/test_one_door_agent.sh \
 	tests/unit/test_unfit.sh \
 	tests/unit/test_remus_stream.sh \
 	tests/unit/test_start.sh \

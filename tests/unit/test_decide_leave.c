@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "decide_leave.h"
+#include "decide_discard.h"
 #include "util.h"
 
 #define PROTECTED "guest=true,protected=true,link_up=true,active=a b,promoted=a,demotes=a,"
@@ -21,9 +21,11 @@
 #define DISABLED "order=stop,leaving=,quorum=true,"
 #define NO_QUORUM "order=,leaving=,quorum=false,"
 
-static const struct {
+struct row {
 	const char *title, *facts, *answer;
-} rows[] = {
+};
+
+static const struct row leaves[] = {
 	{ "a move", PROTECTED "promotes=b", "hand-over" },
 	{ "a drain", PROTECTED "stops=a,starts=c,promotes=b", "hand-over" },
 	{ "both instances move", PROTECTED "stops=a b,starts=c d", "need order" },
@@ -33,7 +35,12 @@ static const struct {
 	{ "target-role=Unpromoted", PROTECTED "order=pause,leaving=", "hand-over" },
 	{ "a drain in a sync", SYNCING USUAL "stops=a", "refuse" },
 	{ "a drain to an unfit replica",
-	  CUT_OFF USUAL "link_up=true,unfit=true,stops=a,peer_replica=true", "hand-over" },
+	  CUT_OFF USUAL "link_up=true,unfit=true,unscored=true,stops=a,peer_replica=true",
+	  "refuse" },
+	{ "a shutdown beside an unfit replica",
+	  CUT_OFF "order=,leaving=a,quorum=true,link_up=true,unfit=true,stops=a", "refuse" },
+	{ "a drain with a failed check of this node's own",
+	  CUT_OFF USUAL "link_up=true,unscored=true,stops=a,peer_replica=true", "hand-over" },
 	{ "a move over a cut link", CUT_OFF USUAL "promotes=b,peer_replica=true", "end" },
 	{ "a move to a restarted peer", CUT_OFF USUAL "promotes=b,peer_replica=false", "refuse" },
 	{ "the peer dies in the handover", CUT_OFF USUAL "promotes=b,peer_replica=true,tried=true",
@@ -73,10 +80,35 @@ static const struct {
 	  REPLICA USUAL "stops=a b,demotes=b,peer_gone=false,peer_guest=true", "preserve" },
 };
 
-static void situations_have_their_answers(void **state)
+#define HUNG "silent=true,active=a b,stops=a,order=,leaving=,"
+#define KEPT "preserved=true,guest=true,active=b,order=,"
+
+static const struct row discards[] = {
+	{ "an empty backup", "", "yes void" },
+	{ "a protected guest", PROTECTED "stops=a", "yes elsewhere" },
+	{ "its backup stops too", PROTECTED USUAL "stops=a b", "no" },
+	{ "its backup is unfit", CUT_OFF USUAL "unfit=true,peer_replica=true", "no" },
+	{ "disable", SYNCING DISABLED "stops=a b", "yes ordered" },
+	{ "cluster stop --all", SYNCING "order=,leaving=a b,quorum=true,stops=a b", "yes ordered" },
+	{ "a shutdown without quorum", PROTECTED "order=,leaving=a,quorum=false,stops=a b", "no" },
+	{ "a hung only guest", HUNG "guest=true,alone=true,behind=false", "no" },
+	{ "a hung guest with a replica", HUNG "guest=true,peer_replica=true", "yes elsewhere" },
+	{ "a hung guest whose backup has restarted",
+	  HUNG "guest=true,peer_replica=false,behind=false,peer_guest=false", "no" },
+	{ "a hung guest after a takeover",
+	  HUNG "guest=true,peer_replica=false,behind=false,peer_guest=true", "yes void" },
+	{ "a hung guest with an old ticket", HUNG "guest=true,alone=true,behind=true", "yes void" },
+	{ "a hung backup", HUNG "replica=true,promoted=b", "yes elsewhere" },
+	{ "a hung backup of a demoted guest", HUNG "replica=true,promoted=b,demotes=b,behind=false",
+	  "no" },
+	{ "a hung backup without a primary", HUNG "replica=true,behind=false", "no" },
+	{ "a preserved guest", KEPT "peer_replica=true,behind=false,peer_guest=false", "no" },
+	{ "its backup is promoted", KEPT "peer_replica=true,promotes=b", "yes elsewhere" },
+};
+
+static void check_rows(const struct question *q, const struct row *rows, size_t n_rows)
 {
-	(void)state;
-	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+	for (size_t i = 0; i < n_rows; i++) {
 		char text[512], *words[32], *rest, err[200] = "", got[512];
 		struct leave_facts f;
 		struct answer a = { 0 };
@@ -86,13 +118,20 @@ static void situations_have_their_answers(void **state)
 		for (char *w = strtok_r(text, ",", &rest); w != NULL;
 		     w = strtok_r(NULL, ",", &rest))
 			words[n++] = w;
-		if (decide_read_facts(&question_leave, words, n, &f, err, sizeof(err)) < 0)
+		if (decide_read_facts(q, words, n, &f, err, sizeof(err)) < 0)
 			fail_msg("%s: %s", rows[i].title, err);
-		decide_leave(&f, &a);
+		q->decide(&f, &a);
 		snprintf(got, sizeof(got), "%s%s%s", a.code, *a.value != '\0' ? " " : "", a.value);
 		if (strcmp(got, rows[i].answer) != 0)
 			fail_msg("%s: %s, not %s", rows[i].title, got, rows[i].answer);
 	}
+}
+
+static void situations_have_their_answers(void **state)
+{
+	(void)state;
+	check_rows(&question_leave, leaves, ARRAY_LEN(leaves));
+	check_rows(&question_discard, discards, ARRAY_LEN(discards));
 }
 
 static unsigned int draw(uint64_t *seed, unsigned int n)
@@ -106,8 +145,8 @@ static struct leave_facts any_facts(uint64_t *s)
 	static const char *const nodes[] = { " ", "a", "b", "a b", "c", "b c", "a c" };
 	static const char *const orders[] = { "", "dependency", "stop", "pause" };
 	struct leave_facts f = { .self = "a", .peer = "b", .order = orders[draw(s, 4)] };
-	bool *flags[] = { &f.stop,  &f.guest,	&f.protected, &f.alone,
-			  &f.unfit, &f.link_up, &f.witnesses, &f.tried };
+	bool *flags[] = { &f.stop,    &f.guest,	    &f.protected, &f.alone,   &f.unfit,
+			  &f.link_up, &f.witnesses, &f.tried,	  &f.unscored };
 	const char **lists[] = { &f.active,   &f.promoted, &f.starts, &f.stops,
 				 &f.promotes, &f.demotes,  &f.leaving };
 	enum maybe *costly[] = { &f.quorum, &f.peer_replica, &f.peer_guest, &f.peer_gone };
@@ -147,11 +186,32 @@ static void no_plan_ends_the_last_copy(void **state)
 	}
 }
 
+/* Or the agent would refuse a stop that it has just chosen. */
+static void each_chosen_end_has_a_permit(void **state)
+{
+	uint64_t seed = 2;
+
+	(void)state;
+	for (int i = 0; i < 100000; i++) {
+		struct leave_facts f = any_facts(&seed);
+		struct answer plan = { 0 }, permit = { 0 };
+
+		f.stop |= f.replica; /* a demotion leaves a replica alone */
+		decide_leave(&f, &plan);
+		decide_discard(&f, &permit);
+		if (decide_one_of(plan.code, "end shut-down await-peer"))
+			assert_string_equal(permit.code, "yes");
+		if (f.guest && (f.alone || f.unfit))
+			assert_string_not_equal(permit.value, "elsewhere");
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(situations_have_their_answers),
 		cmocka_unit_test(no_plan_ends_the_last_copy),
+		cmocka_unit_test(each_chosen_end_has_a_permit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
