@@ -293,7 +293,7 @@ static void test_boot_suspend_resume(__attribute__((unused)) void **state)
 	assert_int_equal(at(&g, COUNT), count);
 	resume(&g);
 	wait_count(&g, count);
-	ops->kill(g.d);
+	order_end(ops, g.d);
 	assert_int_equal(g.gone, 0);
 	wait_for(&g.gone, 1);
 	assert_int_equal(g.expected, 1);
@@ -361,7 +361,7 @@ static void failover_with(const char *tracker)
 	assert_true(count > 0);
 	resume(&a);
 	wait_count(&a, count + 5); /* the old one goes on, and is lost */
-	ops->kill(a.d);
+	order_end(ops, a.d);
 	wait_for(&a.gone, 1);
 	assert_int_equal(at(&b, COUNT), count);
 	if (ops->activate(b.d, a.state, a.state_bytes, err, sizeof(err)) < 0)
@@ -417,7 +417,7 @@ static void take_over(struct guest *a, struct guest *b)
 	page_bitmap_set_all(&a->dirty);
 	copy_dirty(b, a);
 	ops->committed(b->d, &a->dirty, a->state, a->state_bytes);
-	ops->kill(a->d);
+	order_end(ops, a->d);
 	wait_for(&a->gone, 1);
 	if (ops->activate(b->d, a->state, a->state_bytes, err, sizeof(err)) < 0)
 		fail_msg("%s", err);
@@ -528,7 +528,7 @@ static void test_kept_memory_keeps_its_machine(__attribute__((unused))
 	suspend(&a);
 	if (ops->keep(a.d, path, err, sizeof(err)) < 0)
 		fail_msg("%s", err);
-	ops->kill(a.d);
+	order_end(ops, a.d);
 	wait_for(&a.gone, 1);
 	assert_int_equal(ops->use(b.d, path), 0);
 	make_standby(&b, NULL);
@@ -566,7 +566,7 @@ static void test_rotten_device_state(__attribute__((unused)) void **state)
 	print_message("why: %s\n", ops->unfit(g.d));
 	assert_int_equal(g.running + g.gone, 0);
 	assert_non_null(ops->ram(g.d));
-	ops->kill(g.d);
+	order_end(ops, g.d);
 	wait_for(&g.gone, 1);
 	assert_int_equal(g.expected, 1);
 	assert_null(ops->ram(g.d));
@@ -657,7 +657,7 @@ static void test_takeover_is_tried_out(__attribute__((unused)) void **state)
 	assert_true(would_work);
 	assert_string_equal(ops->unfit(b.d), "");
 	qb_log_custom_close(heard);
-	ops->kill(b.d);
+	order_end(ops, b.d);
 	wait_for(&b.gone, 1);
 	b.standby = 0;
 	make_standby(&b, NULL);
@@ -785,10 +785,15 @@ static void test_a_direct_pause_needs_no_command(__attribute__((unused)) void **
 	wait_for(&g.saved, g.resumed + 1);
 	resume(&g);
 	assert_true(ops->stood_us(g.d) < UINT64_MAX);
-	kill(qemu_pid(), SIGSTOP); /* it has a deadline all the same */
+	kill(qemu_pid(), SIGSTOP);
 	assert_int_equal(ops->suspend(g.d), 0);
-	wait_for(&g.gone, 1);
-	assert_string_equal(g.why, "QEMU did not answer 'stop' in time");
+	while (ops->waits_for(g.d)[0] == '\0')
+		turn(10);
+	assert_string_equal(ops->waits_for(g.d), "QEMU to pause the guest");
+	kill(qemu_pid(), SIGCONT);
+	wait_for(&g.saved, g.resumed + 1);
+	resume(&g);
+	assert_string_equal(ops->waits_for(g.d), "");
 	destroy(&g);
 }
 
@@ -907,19 +912,19 @@ static void test_kill_at_any_time(__attribute__((unused)) void **state)
 	char err[512] = "";
 
 	create(&g, "vm");
-	ops->kill(g.d); /* EMPTY */
+	order_end(ops, g.d); /* EMPTY */
 	assert_int_equal(g.gone, 0);
 	wait_for(&g.gone, 1);
 	assert_int_equal(g.expected, 1);
 	assert_int_equal(ops->boot(g.d, NULL, err, sizeof(err)), 0);
 	assert_true(ops->boot(g.d, NULL, err, sizeof(err)) < 0);
-	ops->kill(g.d); /* while booting */
+	order_end(ops, g.d); /* while booting */
 	wait_for(&g.gone, 2);
 	assert_int_equal(g.running, 0);
 	boot(&g, NULL);
 	assert_int_equal(ops->suspend(g.d), 0);
-	ops->kill(g.d); /* while suspending */
-	ops->kill(g.d);
+	order_end(ops, g.d); /* while suspending */
+	order_end(ops, g.d);
 	wait_for(&g.gone, 3);
 	turn(50);
 	assert_int_equal(g.suspended + g.saved, 0);
