@@ -128,6 +128,8 @@ if systemd-analyze security --help 2>/dev/null | grep -q -- --offline; then
 	! grep remus-metrics "$dir/said" || fail "see above"
 	systemd-analyze security --offline=yes --threshold=25 --no-pager \
 		"$dir/remus-metrics.service" >"$dir/said" 2>&1 || fail "$(tail -n 1 "$dir/said")"
+else
+	echo "skipped the unit: no systemd-analyze with --offline"
 fi
 
 # ---- what is typed wrongly ----

@@ -16,12 +16,15 @@ with() { # PROGRAM CMD...
 	"${@:2}"
 }
 
-# A test that neither a Makefile.inc nor a part names would not even be skipped.
+# A test that neither a Makefile.inc nor a part names would not even be skipped.  Nor would
+# test_x.sh beside test_x.c: automake has one rule for test_x.log, which runs the program.
 all_listed() {
 	local f rc=0
 	for f in tests/*/test_*.{c,sh}; do
 		grep -qwF "${f%.c}" tests/*/Makefile.inc tests/parts/*.sh ||
 			{ echo "nothing runs $f: add it to TESTS in a Makefile.inc"; rc=1; }
+		[[ $f != *.sh || ! -e ${f%.sh}.c ]] ||
+			{ echo "${f%.sh}.c keeps $f from running: rename one"; rc=1; }
 	done
 	return "$rc"
 }

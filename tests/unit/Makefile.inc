@@ -626,7 +626,7 @@ UNIT_SH = \
 	tests/unit/test_memory_audit.sh \
 	tests/unit/test_page_parts.sh \
 	tests/unit/test_link_threads.sh \
-	tests/unit/test_resync.sh \
+	tests/unit/test_resync_traffic.sh \
 	tests/unit/test_guest_size.sh \
 	tests/unit/test_harmless.sh \
 	tests/unit/test_precopy_status.sh \

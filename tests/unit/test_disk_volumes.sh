@@ -4,6 +4,7 @@
 # shellcheck source=tests/unit/two_disks.sh
 . "$(dirname "$0")/two_disks.sh"
 losetup -f >/dev/null 2>&1 || { echo "no loop device"; exit 77; }
+command -v mkfs.ext4 >/dev/null || { echo "needs the package e2fsprogs"; exit 77; }
 
 begin "the backup's drive is replaced by an empty one"
 pair_of_volumes

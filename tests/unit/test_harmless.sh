@@ -5,7 +5,11 @@
 set -eu
 src=${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
 
-python3 -B "$src/tests/e2e/harmless.py" --classes "${top_builddir:-.}/src/remusctl"
+if command -v python3 >/dev/null; then
+	python3 -B "$src/tests/e2e/harmless.py" --classes "${top_builddir:-.}/src/remusctl"
+else
+	echo "skipped the commands' classes: no python3"
+fi
 
 cd "$src"
 if grep -rnE --include='*.c' '(=|return|if \(|switch \() *(v?fork|daemon|popen|system)\(' \

@@ -14,9 +14,12 @@ set -eu
 build=$(cd "${top_builddir:-.}" && pwd)
 if [ -z "${TEST_TWO_NODES:-}" ]; then
 	unshare -nm true 2>/dev/null || {
-		echo "no namespaces of our own"
+		echo "no namespaces of our own: run it as root"
 		exit 77
 	}
+	for tool in ip:iproute2 pgrep:procps python3:python3; do
+		command -v "${tool%:*}" >/dev/null || { echo "needs the package ${tool#*:}"; exit 77; }
+	done
 	export TEST_TWO_NODES=1
 	exec unshare -nm "$BASH" "$0"
 fi
