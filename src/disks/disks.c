@@ -29,6 +29,7 @@ static void hang_up(struct disks *d)
 	d->paths_error = 0;
 	d->sealing_ns = d->disk_ms = 0;
 	d->lost = NULL;
+	d->valve = (struct disks_valve){ 0 };
 	store_ask_close(d->ask);
 	store_ask_close(d->later);
 	store_ask_close(d->pulse);
@@ -220,10 +221,29 @@ static struct wait *ask(struct disks *d, struct store_ask *whom, const char *lin
 	return w;
 }
 
+static void on_valve(void *ctx, int rc, const char *text)
+{
+	struct disks *d = ctx;
+
+	if (rc < 0)
+		qb_log(LOG_ERR, "%s: the disk store cannot set its valve: %s", d->cfg->name, text);
+	d->valve.asked = false;
+	if (d->valve.wanted != d->valve.sent)
+		disks_valve(d, d->valve.wanted);
+}
+
+/* One request at a time: pauses that make no epoch do not wait for the store, and would fill its
+ * queue. */
 void disks_valve(struct disks *d, bool open)
 {
-	if (d != NULL && d->ready)
-		store_ask(d->ask, open ? "valve open" : "valve close", NULL, NULL);
+	if (d == NULL || !d->ready)
+		return;
+	d->valve.wanted = open;
+	if (d->valve.asked)
+		return;
+	d->valve.asked = true;
+	d->valve.sent = open;
+	store_ask(d->ask, open ? "valve open" : "valve close", on_valve, d);
 }
 
 void disks_hold_writes(struct disks *d)

@@ -58,6 +58,10 @@ struct disks {
 	bool asked;	/* to write through */
 	bool overtaken; /* and to hold writes after that: the reply is out of date */
 	bool stuck;	/* committed epochs cannot be written; the store tries again by itself */
+	struct disks_valve {
+		bool wanted, sent; /* open */
+		bool asked;
+	} valve;
 	uint64_t sealing_ns; /* since then; 0: no */
 	disks_done through;  /* who waits for that */
 	void *through_ctx;
