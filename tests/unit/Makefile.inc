@@ -609,6 +609,8 @@ UNIT_SH = \
 	tests/unit/test_disk_source.sh \
 	tests/unit/test_disk_volumes.sh \
 	tests/unit/test_barrier_error.sh \
+	tests/unit/test_hung_qemu.sh \
+	tests/unit/test_hung_store.sh \
 	tests/unit/test_disk_unwatched.sh \
 	tests/unit/test_restore.sh \
 	tests/unit/test_guest_clock.sh \
