@@ -3,6 +3,7 @@
 
 #include <qb/qbdefs.h>
 #include <qb/qblog.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,14 +11,13 @@
 #include <syslog.h>
 #include <unistd.h>
 
-/* Our source files, as __FILE__ has them: all are compiled from the top of the build, as
- * src/FOLDER/..., fence/..., or with the path to the sources before it; libqb's come without
- * a folder.  libqb takes basic regular expressions. */
-#define OUR_FILES "\\(^\\|/\\)\\(src\\|fence\\)/"
+#define SITES_MAX 4096 /* more than there are messages */
 
 static char ident_copy[128];
 static char last_failure[512];
 static bool started;
+static uint32_t chosen_targets;
+static uint8_t least_priority;
 
 /* Our own messages are ours to show; libqb's chatter about its sockets is
  * wanted only by who looks for a fault in it. */
@@ -27,10 +27,53 @@ static void choose(int target, int verbosity)
 			  QB_LOG_FILTER_FILE, "*", LOG_TRACE);
 	qb_log_filter_ctl(target, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, "*",
 			  verbosity > 1 ? LOG_TRACE : LOG_WARNING);
-	qb_log_filter_ctl(target, QB_LOG_FILTER_ADD,
-			  QB_LOG_FILTER_FILE_REGEX, OUR_FILES,
-			  verbosity > 0 ? LOG_DEBUG : LOG_INFO);
 	qb_log_ctl(target, QB_LOG_CONF_ENABLED, QB_TRUE);
+	chosen_targets = UINT32_C(1) << target;
+	least_priority = verbosity > 1 ? LOG_TRACE : verbosity > 0 ? LOG_DEBUG : LOG_INFO;
+}
+
+/* ---- call sites ---- */
+
+static struct site {
+	_Atomic(const char *) format; /* set last */
+	struct qb_log_callsite cs;
+} sites[SITES_MAX];
+static atomic_uint sites_used;
+
+static struct qb_log_callsite *find_site(const char *format, uint8_t priority)
+{
+	unsigned int used = sites_used, i;
+
+	for (i = 0; i < used && i < SITES_MAX; i++)
+		if (sites[i].format == format && sites[i].cs.priority == priority)
+			return &sites[i].cs;
+	if (used >= SITES_MAX || (i = sites_used++) >= SITES_MAX)
+		return NULL;
+	sites[i].cs = (struct qb_log_callsite){
+		.function = "", .filename = "", .format = format, .priority = priority
+	};
+	sites[i].format = format;
+	return &sites[i].cs;
+}
+
+/*
+ * qb_log() calls this instead of libqb's function, which allocates at a message's first use and
+ * crashes if that fails (lib/log_dcs.c): just when there is a lack of memory to report.  Formats
+ * are literals.  The symbol is hidden, so libqb's own messages still go through its filters.
+ */
+__attribute__((visibility("hidden"))) struct qb_log_callsite *
+qb_log_callsite_get2(const char *message_id, const char *function, const char *filename,
+		     const char *format, uint8_t priority, uint32_t lineno, uint32_t tags)
+{
+	struct qb_log_callsite *cs = started ? find_site(format, priority) : NULL;
+	uint32_t targets = priority <= least_priority ? chosen_targets : 0;
+
+	(void)message_id;
+	if (cs == NULL)
+		return qb_log_callsite_get(function, filename, format, priority, lineno, tags);
+	if (cs->targets != targets)
+		cs->targets = targets;
+	return cs;
 }
 
 /* ---- the journal ---- */

@@ -1,7 +1,59 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "loop.h"
 
+#include <errno.h>
 #include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "resting_timer.h"
+
+#define DESCRIPTORS_RESERVED 64
+
+static int32_t never(int32_t fd, int32_t events, void *data)
+{
+	(void)fd;
+	(void)events;
+	(void)data;
+	return 0;
+}
+
+/* libqb aborts if it cannot enlarge its table of descriptors (_poll_add_() in lib/loop_poll.c).
+ * The table never shrinks, and an entry that was deleted is free from the loop's next turn on. */
+static int reserve_descriptors(qb_loop_t *loop)
+{
+	int fd = eventfd(0, EFD_CLOEXEC), rc = fd < 0 ? -errno : 0;
+
+	for (int i = 0; rc == 0 && i < DESCRIPTORS_RESERVED; i++) {
+		rc = qb_loop_poll_add(loop, QB_LOOP_LOW, fd, 0, NULL, never);
+		if (rc == 0)
+			qb_loop_poll_del(loop, fd);
+	}
+	if (fd >= 0)
+		close(fd);
+	return rc;
+}
+
+int loop_new(qb_loop_t **out)
+{
+	int rc;
+
+	*out = qb_loop_create();
+	if (*out == NULL)
+		return -ENOMEM;
+	rc = reserve_descriptors(*out);
+	if (rc == 0)
+		rc = resting_timers_begin(*out);
+	if (rc < 0)
+		qb_loop_destroy(*out);
+	return rc;
+}
+
+void loop_free(qb_loop_t *loop)
+{
+	resting_timers_end();
+	qb_loop_destroy(loop);
+}
 
 void loop_soon_init(struct loop_soon *s, qb_loop_t *loop,
 		    void (*fn)(void *data), void *data)
@@ -26,8 +78,7 @@ int loop_soon(struct loop_soon *s)
 
 	if (s->armed)
 		return 0;
-	rc = qb_loop_timer_add(s->loop, QB_LOOP_HIGH, 0, s, on_timer,
-			       &s->timer);
+	rc = resting_timer_add(s->loop, QB_LOOP_HIGH, 0, s, on_timer, &s->timer);
 	s->armed = rc == 0;
 	return rc;
 }
@@ -35,6 +86,6 @@ int loop_soon(struct loop_soon *s)
 void loop_soon_cancel(struct loop_soon *s)
 {
 	if (s->armed)
-		qb_loop_timer_del(s->loop, s->timer);
+		resting_timer_del(s->loop, s->timer);
 	s->armed = false;
 }

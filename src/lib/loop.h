@@ -12,6 +12,11 @@
 #include <qb/qbloop.h>
 #include <stdbool.h>
 
+/* The one loop of a process that has to survive a lack of memory: it has resting_timer.h, and room
+ * for its descriptors.  0 or -errno. */
+int loop_new(qb_loop_t **out);
+void loop_free(qb_loop_t *loop);
+
 struct loop_soon {
 	qb_loop_t *loop;
 	void (*fn)(void *data);

@@ -14,8 +14,11 @@
 
 #include <qb/qbloop.h>
 
-/* If it cannot, it says so in the log, and timers work as libqb's. */
-void resting_timers_begin(qb_loop_t *loop);
+/* So many can be set at once without an allocation, and so cannot fail.  Others are libqb's. */
+#define RESTING_TIMERS_MAX 256
+
+/* 0, or -errno: timers then work as libqb's. */
+int resting_timers_begin(qb_loop_t *loop);
 /* Before the loop is destroyed.  What is not over yet never comes. */
 void resting_timers_end(void);
 

@@ -8,6 +8,7 @@
 
 #include <sys/epoll.h>
 
+#include "loop.h"
 #include "resting_timer.h"
 #include "util.h"
 
@@ -59,15 +60,12 @@ static void await(unsigned int alarms)
 
 static int begin(UNUSED void **state)
 {
-	loop = qb_loop_create();
-	resting_timers_begin(loop);
-	return 0;
+	return loop_new(&loop);
 }
 
 static int end(UNUSED void **state)
 {
-	resting_timers_end();
-	qb_loop_destroy(loop);
+	loop_free(loop);
 	return 0;
 }
 
@@ -126,6 +124,17 @@ static void an_old_handle_deletes_nothing(UNUSED void **state)
 	assert_int_equal(next.came, 1);
 }
 
+static void more_than_the_pool_holds(UNUSED void **state)
+{
+	static struct alarm a[RESTING_TIMERS_MAX + 20];
+
+	for (size_t i = 0; i < ARRAY_LEN(a); i++)
+		set(&a[i], i % 2 * 20000);
+	await(ARRAY_LEN(a));
+	for (size_t i = 0; i < ARRAY_LEN(a); i++)
+		assert_int_equal(a[i].came, 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -133,6 +142,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(each_comes_once_unless_deleted, begin, end),
 		cmocka_unit_test_setup_teardown(one_that_is_due_can_be_deleted, begin, end),
 		cmocka_unit_test_setup_teardown(an_old_handle_deletes_nothing, begin, end),
+		cmocka_unit_test_setup_teardown(more_than_the_pool_holds, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
