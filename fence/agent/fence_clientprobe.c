@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #include "fence_run.h"
+#include "sandbox.h"
 #include "version.h"
 
 #define EXIT_OFF 2
@@ -114,6 +115,9 @@ static int act(const struct fence_options *o)
 	/* validate-all too: the key is read, nobody is asked. */
 	if (fence_run_new(&r, o, err, sizeof(err)) < 0)
 		return complain(err);
+	if (sandbox_gaps()[0] != '\0')
+		fprintf(stderr, "fence_clientprobe: a sandbox is not in force: %s; see "
+			"remus-security(7)\n", sandbox_gaps());
 	switch (o->action) {
 	case ACTION_OFF:
 	case ACTION_REBOOT: code = off(r); break;

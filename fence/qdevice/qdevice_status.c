@@ -189,6 +189,9 @@ int qdevice_status_print(const json_t *s, FILE *to)
 		(long long)json_integer_value(json_object_get(s, "nodeid")),
 		text_of(s, "cluster"));
 	print_ring(s, to);
+	if (strcmp(text_of(s, "sandbox"), "incomplete") == 0)
+		fprintf(to, "sandbox: not in force: %s; see remus-security(7)\n",
+			text_of(s, "sandbox_reason"));
 	fprintf(to,
 		"vote: %s; majority: %lld of %zu witnesses, lease left: %s\n\n"
 		"  %-10s %-13s %9s %9s  %s\n",

@@ -22,6 +22,7 @@
 #include "log.h"
 #include "qdevice_daemon.h"
 #include "qdevice_status.h"
+#include "sandbox.h"
 #include "signals.h"
 #include "version.h"
 
@@ -213,12 +214,15 @@ static void on_request(void *ctx, struct ipc_request *req, const char *cmd,
 		       const json_t *args __attribute__((unused)))
 {
 	struct daemon *d = ctx;
+	json_t *status;
 
-	if (strcmp(cmd, "status") != 0)
+	if (strcmp(cmd, "status") != 0) {
 		ipc_reply_error(req, "there is no command '%.64s'", cmd);
-	else
-		ipc_reply_ok(req, qdevice_status_json(&d->core, &d->cfg,
-						      now_boot_ms()));
+		return;
+	}
+	status = qdevice_status_json(&d->core, &d->cfg, now_boot_ms());
+	sandbox_add_status(status);
+	ipc_reply_ok(req, status);
 }
 
 /* ---- beginning and end ---- */

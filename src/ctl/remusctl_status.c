@@ -279,6 +279,9 @@ void show_status(FILE *f, const json_t *s)
 	rows_traffic(f, s);
 	if (*recovery != '\0' && strcmp(recovery, "off") != 0)
 		fprintf(f, "  %-10s %s\n", "recovery", recovery);
+	if (*show_str(s, "sandbox_reason") != '\0')
+		fprintf(f, "  %-10s not in force: %s; see remus-security(7)\n", "sandbox",
+			show_str(s, "sandbox_reason"));
 	rows_absent(f, s);
 	show_config_rows(f, s);
 	row_version(f, s);

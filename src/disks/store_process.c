@@ -17,6 +17,7 @@
 #include "config_value.h"
 #include "disk_image.h"
 #include "resting_timer.h"
+#include "sandbox.h"
 #include "unix_connect.h"
 #include "util.h"
 
@@ -299,5 +300,6 @@ void store_process_free(struct store_process *p)
 		return;
 	clear_timer(p);
 	child_leave(p->child);
+	sandbox_forget(SANDBOX_STORE);
 	free(p);
 }

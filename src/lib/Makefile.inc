@@ -26,6 +26,8 @@ src_libremus_a_SOURCES += \
 	src/lib/jail.h \
 	src/lib/jail_trace.c \
 	src/lib/jail_trace.h \
+	src/lib/jailed.c \
+	src/lib/jailed.h \
 	src/lib/json_file.c \
 	src/lib/json_file.h \
 	src/lib/log.c \
@@ -36,10 +38,14 @@ src_libremus_a_SOURCES += \
 	src/lib/near_name.h \
 	src/lib/oom.c \
 	src/lib/oom.h \
+	src/lib/process_state.c \
+	src/lib/process_state.h \
 	src/lib/resting_timer.c \
 	src/lib/resting_timer.h \
 	src/lib/ring.c \
 	src/lib/ring.h \
+	src/lib/sandbox.c \
+	src/lib/sandbox.h \
 	src/lib/signals.c \
 	src/lib/signals.h \
 	src/lib/thread.c \

@@ -23,15 +23,20 @@
 #define EXIT_CHILD 127
 
 struct child {
+	struct child *next_left;
 	qb_loop_t *loop;
 	const char *what;
 	pid_t pid;
 	int pidfd; /* -1: reaped */
 	int log;
+	char *log_path;
 	bool (*idle_words)(const char *line, bool said);
 	void (*ended)(void *ctx, const char *why); /* NULL: child_leave() */
 	void *ctx;
 };
+
+/* Killed, and not yet reaped: child_leave(). */
+static struct child *left;
 
 /* ---- in the child, until exec ---- */
 
@@ -219,14 +224,31 @@ static int fork_child(struct child *c, const struct child_start *s)
 	return c->pid < 0 ? -errno : 0;
 }
 
+static const struct child *predecessor(const struct child_start *s)
+{
+	const struct child *c = left;
+
+	while (c != NULL && strcmp(c->log_path, s->log) != 0)
+		c = c->next_left;
+	return c;
+}
+
 int child_start(struct child **out, const struct child_start *s, char *err,
 		size_t err_bytes)
 {
-	struct child *c = calloc(1, sizeof(*c));
+	const struct child *old = predecessor(s);
+	struct child *c;
 	int rc;
 
-	if (c == NULL)
+	if (old != NULL)
+		return set_err(err, err_bytes, -EBUSY,
+			       "cannot start %s yet: its killed predecessor (pid %d) hangs in the "
+			       "kernel; check the storage", s->what, (int)old->pid);
+	c = calloc(1, sizeof(*c));
+	if (c == NULL || (c->log_path = strdup(s->log)) == NULL) {
+		free(c);
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	}
 	c->loop = s->loop;
 	c->what = s->what;
 	c->idle_words = s->idle_words;
@@ -236,6 +258,7 @@ int child_start(struct child **out, const struct child_start *s, char *err,
 	c->log = open_log(s->log, err, err_bytes);
 	if (c->log < 0) {
 		rc = c->log;
+		free(c->log_path);
 		free(c);
 		return rc;
 	}
@@ -262,16 +285,32 @@ void child_signal(struct child *c, int sig)
 		pidfd_send_signal(c->pidfd, sig, NULL, 0);
 }
 
+/* waitid() leaves the report in place, and has none once the child runs again. */
+bool child_is_stopped(const struct child *c)
+{
+	siginfo_t info = { .si_signo = 0 };
+
+	return c->pidfd >= 0 &&
+	       waitid(P_PID, (id_t)c->pid, &info, WSTOPPED | WNOHANG | WNOWAIT) == 0 &&
+	       info.si_signo == SIGCHLD;
+}
+
 void child_free(struct child *c)
 {
 	if (c == NULL)
 		return;
 	if (c->pidfd >= 0) {
 		child_signal(c, SIGKILL);
-		waitpid(c->pid, NULL, 0);
+		(void)TEMP_FAILURE_RETRY(waitpid(c->pid, NULL, 0));
 		forget_pidfd(c);
 	}
+	for (struct child **at = &left; *at != NULL; at = &(*at)->next_left)
+		if (*at == c) {
+			*at = c->next_left;
+			break;
+		}
 	close(c->log);
+	free(c->log_path);
 	free(c);
 }
 
@@ -284,8 +323,10 @@ void child_leave(struct child *c)
 	if (c->pidfd >= 0) {
 		child_signal(c, SIGKILL);
 		end.fd = c->pidfd;
-		if (poll(&end, 1, CHILD_LEAVE_MS) == 0) {
+		if (TEMP_FAILURE_RETRY(poll(&end, 1, CHILD_LEAVE_MS)) != 1) {
 			c->ended = NULL;
+			c->next_left = left;
+			left = c;
 			return;
 		}
 	}

@@ -44,7 +44,8 @@ struct child_start {
 };
 
 /* 0, or -errno with a line in `err`.  What fails after the fork, an unknown program for
- * example, comes as ended(). */
+ * example, comes as ended().  -EBUSY: a child with the same log was left (child_leave()) and is
+ * not yet reaped; try again later. */
 int child_start(struct child **out, const struct child_start *s, char *err,
 		size_t err_bytes);
 /* Ends the child from within prepare(). */
@@ -52,10 +53,13 @@ void child_fail(void) __attribute__((noreturn));
 pid_t child_pid(const struct child *c);
 /* ended() comes from the loop. */
 void child_signal(struct child *c, int sig);
+/* By SIGSTOP or the like. */
+bool child_is_stopped(const struct child *c);
 /* Kills it and waits for its end, if it still runs.  No ended() comes.  NULL is allowed. */
 void child_free(struct child *c);
 /* The same for a child that may hang in the kernel, on a dead disk for example: after
- * CHILD_LEAVE_MS it is left to the loop, which reaps it when it ends. */
+ * CHILD_LEAVE_MS it is left to the loop, which reaps it when it ends.  Until then no
+ * successor starts. */
 void child_leave(struct child *c);
 
 #endif

@@ -2,21 +2,17 @@
 /*
  * jail.h - take from this process every right that parsing does not need.
  *
- * For a child with one thread that its parent forked for this.  There is no way
+ * For a child with one thread that its parent started for this.  There is no way
  * back, and all that the child starts is confined with it.
  */
 #ifndef REMUS_JAIL_H
 #define REMUS_JAIL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 
-#define JAIL_FD 3
-
-/* After signals_fork(), in a child that is to be confined: it is called `name` and has
- * no terminal; its descriptors are JAIL_FD, which
- * is `fd`, and /dev/null as the three before.  0 or -errno. */
-int jail_begin(const char *name, int fd);
+#define JAIL_FD 3 /* a confined process's socket to its owner: jailed.h */
 
 /* User and group nobody, no capability, nor a way to get one (no_new_privs), and
  * nobody may look into it (not dumpable).  0, or -errno with a line; where this
@@ -34,5 +30,9 @@ int jail_close(char *err, size_t err_bytes);
 
 /* Both, in this order; with jail_trace.h. */
 int jail_confine(char *err, size_t err_bytes);
+
+/* Does this error of the functions above mean that the host cannot do it?  Any other may pass, and
+ * is no reason to go on unconfined. */
+bool jail_is_impossible(int rc);
 
 #endif

@@ -1,24 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "channel.h"
 
-#include <errno.h>
-#include <qb/qblog.h>
-
 int channel_open(struct channel *c, struct apart *apart, unsigned int threads, enum tls_side side,
 		 int fd, const char *identity, const uint8_t *psk, size_t psk_bytes, char *err,
 		 size_t err_bytes)
 {
-	int rc = apart == NULL ? -ESHUTDOWN :
-				 tls_apart_create(&c->apart, apart, threads, side, fd, identity,
-						  psk, psk_bytes, err, err_bytes);
-
-	c->here = NULL;
-	if (rc == 0)
-		return 0;
-	c->apart = NULL;
-	if (rc != -ESHUTDOWN)
-		qb_log(LOG_ERR, "%s: %s; remusd handles TLS itself, with full privileges",
-		       identity, err);
+	*c = (struct channel){ NULL, NULL };
+	if (apart != NULL)
+		return tls_apart_create(&c->apart, apart, threads, side, fd, identity, psk,
+					psk_bytes, err, err_bytes);
 	return tls_create(&c->here, side, fd, identity, psk, psk_bytes, err, err_bytes);
 }
 

@@ -14,8 +14,7 @@ struct channel { /* one of them, or none */
 	struct tls_apart *apart;
 };
 
-/* `apart` NULL: there is no such process.  One that has been lost is told in the log, and
- * done without. */
+/* `apart` NULL: this host has no sandbox.  Otherwise TLS is done there or not at all. */
 int channel_open(struct channel *c, struct apart *apart, unsigned int threads, enum tls_side side,
 		 int fd, const char *identity, const uint8_t *psk, size_t psk_bytes, char *err,
 		 size_t err_bytes);

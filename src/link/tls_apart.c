@@ -13,6 +13,7 @@
 #include "util.h"
 
 struct tls_apart {
+	struct apart_worker *worker;
 	int plain, words;
 	bool began, up, over;
 	struct tls_said said; /* what it said last; when `over`, why */
@@ -49,7 +50,7 @@ static int begin(struct tls_apart *t, struct apart *a, unsigned int threads, enu
 	ends[TLS_RELAY_WORDS] = words[1];
 	memcpy(task.words, identity, task.identity_bytes);
 	memcpy(task.words + task.identity_bytes, psk, psk_bytes);
-	rc = apart_begin(a, tls_relay, &task, sizeof(task), ends, TLS_RELAY_FDS);
+	rc = apart_begin(&t->worker, a, tls_relay, &task, sizeof(task), ends, TLS_RELAY_FDS);
 	explicit_bzero(&task, sizeof(task));
 	close(plain[1]);
 	close(words[1]);
@@ -177,5 +178,6 @@ void tls_apart_destroy(struct tls_apart *t)
 		close(t->plain);
 	if (t->words >= 0)
 		close(t->words);
+	apart_release(t->worker); /* it sends what it still has */
 	free(t);
 }

@@ -26,12 +26,12 @@ struct mapped {
 };
 
 /* proc_pid_maps(5): what is mapped there, and shared? */
-static bool find_mapping(uintptr_t at, struct mapped *out)
+static bool find_mapping(uintptr_t at, struct mapped *out, int *error)
 {
 	FILE *f = fopen("/proc/self/maps", "re");
 	char *line = NULL;
 	size_t cap = 0;
-	bool found = false;
+	bool found = false, seen = false;
 
 	while (f != NULL && !found && getline(&line, &cap, f) > 0) {
 		uint64_t start, end, offset, ino;
@@ -43,12 +43,15 @@ static bool find_mapping(uintptr_t at, struct mapped *out)
 			   &offset, &major, &minor, &ino) != 7 ||
 		    at < start || at >= end)
 			continue;
+		seen = true;
 		found = perms[3] == 's' && ino != 0;
 		out->dev = makedev(major, minor);
 		out->ino = (ino_t)ino;
 		out->offset = offset + (at - start);
 		break;
 	}
+	if (!seen) /* the address is mapped, so the list could not be read */
+		*error = f == NULL ? -errno : -EIO;
 	if (f != NULL)
 		fclose(f);
 	free(line);
@@ -57,22 +60,25 @@ static bool find_mapping(uintptr_t at, struct mapped *out)
 
 /* A descriptor of our own for that file; -1: we have none to copy.  (On btrfs maps
  * shows another device than fstat(): then there is none, either.) */
-static int find_fd(const struct mapped *m)
+static int find_fd(const struct mapped *m, int *error)
 {
 	DIR *d = opendir("/proc/self/fd");
 	const struct dirent *e;
 	int fd = -1;
 
-	while (d != NULL && fd < 0 && (e = readdir(d)) != NULL) {
+	/* At the list's end errno is unchanged: readdir(3). */
+	while (d != NULL && fd < 0 && (errno = 0, e = readdir(d)) != NULL) {
 		int have = atoi(e->d_name);
 		struct stat st;
 
-		if (e->d_name[0] == '.' || fstat(have, &st) < 0 ||
-		    !S_ISREG(st.st_mode) || st.st_dev != m->dev ||
-		    st.st_ino != m->ino)
-			continue;
-		fd = fcntl(have, F_DUPFD_CLOEXEC, 3);
+		if (e->d_name[0] != '.' && fstat(have, &st) == 0 && S_ISREG(st.st_mode) &&
+		    st.st_dev == m->dev && st.st_ino == m->ino)
+			fd = fcntl(have, F_DUPFD_CLOEXEC, 3);
+		if (errno != 0 && errno != EBADF) /* another thread may have closed it */
+			*error = -errno;
 	}
+	if (fd < 0 && *error == 0)
+		*error = -errno;
 	if (d != NULL)
 		closedir(d);
 	return fd;
@@ -85,9 +91,10 @@ void page_view_open(struct page_view *v, const uint8_t *ram)
 	v->ram = ram;
 	v->fd = -1;
 	v->buf = malloc(PAGE_VIEW_CHUNK * REMUS_PAGE_SIZE);
-	if (v->buf == NULL || !find_mapping((uintptr_t)ram, &m))
+	v->error = v->buf == NULL ? -ENOMEM : 0;
+	if (v->buf == NULL || !find_mapping((uintptr_t)ram, &m, &v->error))
 		return;
-	v->fd = find_fd(&m);
+	v->fd = find_fd(&m, &v->error);
 	v->offset = m.offset;
 }
 

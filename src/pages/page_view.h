@@ -24,6 +24,7 @@ struct page_view {
 	int fd;		/* ours; -1: the mapping is read */
 	uint64_t offset; /* of ram in the file */
 	uint8_t *buf;
+	int error;	/* -errno: why there is no fd this time; 0: there can be none */
 };
 
 /* Never fails: without memory or descriptor nothing is known to be empty, or the

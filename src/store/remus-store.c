@@ -188,28 +188,30 @@ static int on_get_ready(void)
 
 /* All files are open, and no thread has begun.  The other node's bytes are read here, and
  * the guest's, who need no right of root's. */
-static void give_up_rights(void)
+static int give_up_rights(void)
 {
 	pid_t parent = getppid();
-	int end_with_it = 0;
+	int end_with_it = 0, rc;
 	char err[200];
 
 	prctl(PR_GET_PDEATHSIG, &end_with_it);
-	if (jail_confine(err, sizeof(err)) < 0)
+	rc = jail_confine(err, sizeof(err));
+	if (rc < 0)
 		nbdkit_error("cannot drop privileges: %s", err);
 	/* Another user's process is not asked to end with its parent any more: prctl(2). */
 	prctl(PR_SET_PDEATHSIG, end_with_it);
 	if (end_with_it != 0 && getppid() != parent)
 		_exit(1);
+	return jail_is_impossible(rc) ? 0 : rc;
 }
 
 static int on_after_fork(void)
 {
 	int rc;
 
-	give_up_rights();
+	if (give_up_rights() < 0)
+		return -1;
 	rc = store_start(store);
-
 	if (rc == 0)
 		rc = store_serve(store, control_fd, store_control_run);
 	if (rc == 0 && link_fd >= 0)

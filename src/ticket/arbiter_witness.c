@@ -349,9 +349,6 @@ static int new_client(struct arbiter *a, char *err, size_t err_bytes)
 		.key_file = a->cfg->witness_key,
 		.ca_file = a->cfg->witness_ca,
 		.timeout_ms = a->cfg->witness_timeout_ms,
-		.apart = true,
-		.secret = a->cfg->key,
-		.secret_bytes = sizeof(a->cfg->key),
 	};
 
 	memcpy(c.witness, a->cfg->witness, sizeof(c.witness));

@@ -8,54 +8,43 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
-#include <signal.h>
+#include <qb/qblog.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "jail.h"
-#include "signals.h"
+#include "jailed.h"
+#include "process_state.h"
+#include "sandbox.h"
 #include "util.h"
 
-#define START_MS 10000
+#define NAME "remusd-http"
 #define SOCKET_BYTES (2 * (int)sizeof(struct transfer_answer))
+
+/* The first message; a descriptor with it is a copy of ca_file. */
+struct settings {
+	uint32_t timeout_ms;
+	char ca_file[PATH_MAX]; /* "": the system's */
+};
 
 struct witness_apart {
 	qb_loop_t *loop;
-	int fd;
-	pid_t pid;
-	bool polled;
+	struct jailed process;
+	bool polled; /* it takes requests */
+	bool failure_logged; /* since a process last answered */
+	struct settings settings;
 	const struct witness_apart_events *events;
 	void *ctx;
 	struct transfer_answer answer; /* the last one */
 };
 
 /* ---- the process ---- */
-
-/* A file that only root may read, as a path that everybody may: `path`, or NULL when
- * there is none. */
-static const char *copy_file(const char *from, char path[32])
-{
-	int in = open(from, O_RDONLY | O_CLOEXEC);
-	int out = memfd_create("remus-ca", 0);
-	char buf[4096];
-	ssize_t n = -1;
-
-	while (in >= 0 && out >= 0 && (n = read(in, buf, sizeof(buf))) > 0)
-		if (write_fully(out, buf, (size_t)n) < 0)
-			break;
-	if (in >= 0)
-		close(in);
-	if (n != 0)
-		return NULL;
-	snprintf(path, 32, "/proc/self/fd/%d", out);
-	return path;
-}
 
 static int begin_transfer(CURLM *multi, const struct transfer_request *q,
 			  const char *ca_file, uint32_t timeout_ms)
@@ -110,37 +99,28 @@ static void give_answers(CURLM *multi)
 	}
 }
 
-static void run_process(int fd, const struct witness_apart_config *c)
-	__attribute__((noreturn));
-
-static void run_process(int fd, const struct witness_apart_config *c)
+static void run_process(void)
 {
-	const char *ca_file = c->ca_file;
 	struct curl_waitfd way = { .fd = JAIL_FD, .events = CURL_WAIT_POLLIN };
-	static struct transfer_answer a;
-	char copy[32];
+	static struct settings s;
+	int fd[JAILED_FDS_MAX], fds = jailed_receive(&s, sizeof(s), fd), running;
 	CURLM *multi;
-	int running;
 
-	if (c->secret != NULL)
-		explicit_bzero((void *)(uintptr_t)c->secret, c->secret_bytes);
-	if (jail_begin("remusd-http", fd) < 0 ||
-	    curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
-		_exit(1);
-	multi = curl_multi_init();
-	if (ca_file != NULL && copy_file(ca_file, copy) != NULL)
-		ca_file = copy;
-	a.rc = multi == NULL ? -ENOMEM : jail_confine(a.why, sizeof(a.why));
-	send_answer(&a);
-	if (a.rc < 0)
-		_exit(1);
+	if (fds < 0 || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK ||
+	    (multi = curl_multi_init()) == NULL)
+		return;
+	if (fds > 0)
+		snprintf(s.ca_file, sizeof(s.ca_file), "/proc/self/fd/%d", fd[0]);
+	/* The longest answer is one message. */
+	setsockopt(JAIL_FD, SOL_SOCKET, SO_SNDBUF, &(int){ SOCKET_BYTES }, sizeof(int));
 	for (;;) {
 		curl_multi_perform(multi, &running);
 		give_answers(multi);
 		way.revents = 0;
 		curl_multi_poll(multi, &way, 1, 60000, NULL);
 		if (way.revents != 0)
-			take_request(multi, ca_file, c->timeout_ms);
+			take_request(multi, s.ca_file[0] != '\0' ? s.ca_file : NULL,
+				     s.timeout_ms);
 	}
 }
 
@@ -150,7 +130,7 @@ static void run_process(int fd, const struct witness_apart_config *c)
 static int read_answer(struct witness_apart *a)
 {
 	struct transfer_answer *w = &a->answer;
-	ssize_t n = recv(a->fd, w, sizeof(*w), MSG_DONTWAIT);
+	ssize_t n = recv(a->process.fd, w, sizeof(*w), MSG_DONTWAIT);
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return -EAGAIN;
@@ -166,73 +146,141 @@ static int read_answer(struct witness_apart *a)
 	return 1;
 }
 
+static void stop(struct witness_apart *a, int wait_ms)
+{
+	if (a->polled)
+		qb_loop_poll_del(a->loop, a->process.fd);
+	a->polled = false;
+	(void)jailed_kill(&a->process, wait_ms); /* if not, jailed_start() refuses */
+}
+
+static void complain(struct witness_apart *a, const char *why)
+{
+	if (!a->failure_logged)
+		qb_log(LOG_ERR, NAME ", which queries the witnesses: %s; starting another", why);
+	a->failure_logged = true;
+}
+
+static void lose(struct witness_apart *a, const char *why)
+{
+	complain(a, why);
+	stop(a, JAILED_DEATH_MS);
+	a->events->gone(a->ctx);
+}
+
+static void hear_report(struct witness_apart *a)
+{
+	char why[JAILED_WHY_MAX];
+	int rc = jailed_hear_report(&a->process, why);
+
+	if (rc == 0)
+		sandbox_inspect(SANDBOX_HTTP, a->process.pid);
+	else if (rc != -EAGAIN)
+		lose(a, why);
+}
+
+static void hear_answer(struct witness_apart *a)
+{
+	int got = read_answer(a);
+
+	if (got == 1) {
+		a->failure_logged = false;
+		a->events->answered(a->ctx, &a->answer);
+	} else if (got == 0) {
+		lose(a, "it has exited");
+	}
+}
+
 static int32_t on_fd(int32_t fd, int32_t revents, void *data)
 {
 	struct witness_apart *a = data;
-	int got = read_answer(a);
 
 	(void)fd;
 	(void)revents;
-	if (got == 1) {
-		a->events->answered(a->ctx, &a->answer);
-	} else if (got == 0) {
-		void (*gone)(void *ctx) = a->events->gone;
-		void *ctx = a->ctx;
-
-		witness_apart_free(a);
-		gone(ctx);
-	}
+	if (a->process.confined)
+		hear_answer(a);
+	else
+		hear_report(a);
 	return 0;
+}
+
+/* Of a file that only root may read, one that everybody may; or -errno. */
+static int copy_file(const char *from)
+{
+	int in = open(from, O_RDONLY | O_CLOEXEC), out, rc;
+	char buf[4096];
+	ssize_t n;
+
+	if (in < 0)
+		return -errno;
+	out = memfd_create("remus-ca", MFD_CLOEXEC);
+	rc = out < 0 ? -errno : 0;
+	while (rc == 0 && (n = read(in, buf, sizeof(buf))) != 0)
+		rc = n < 0 ? -errno : write_fully(out, buf, (size_t)n);
+	close(in);
+	if (rc < 0 && out >= 0)
+		close(out);
+	return rc < 0 ? rc : out;
+}
+
+/* If the file itself is at fault, libcurl says so for each witness that needs it. */
+static int send_settings(struct witness_apart *a)
+{
+	const struct settings *s = &a->settings;
+	int ca = s->ca_file[0] != '\0' ? copy_file(s->ca_file) : -ENOENT, rc;
+
+	if (ca < 0 && ca != -ENOENT && ca != -EACCES && ca != -EISDIR && ca != -ENOTDIR)
+		return ca;
+	rc = jailed_send(a->process.fd, s, sizeof(*s), &ca, ca >= 0);
+	if (ca >= 0)
+		close(ca);
+	return rc;
+}
+
+/* The process has just been started. */
+static int connect_to(struct witness_apart *a)
+{
+	int rc = send_settings(a);
+
+	if (rc == 0)
+		rc = qb_loop_poll_add(a->loop, QB_LOOP_MED, a->process.fd, POLLIN, a, on_fd);
+	a->polled = rc == 0;
+	if (rc < 0)
+		stop(a, JAILED_DEATH_MS);
+	return rc;
+}
+
+static int start_again(struct witness_apart *a)
+{
+	int rc;
+
+	stop(a, 0);
+	rc = jailed_start(&a->process, NAME, run_process);
+	if (rc == 0)
+		rc = connect_to(a);
+	if (rc < 0)
+		complain(a, strerror(-rc));
+	return rc;
 }
 
 int witness_apart_post(struct witness_apart *a,
 		       const struct transfer_request *q)
 {
-	return send(a->fd, q, TRANSFER_BYTES(q), MSG_NOSIGNAL | MSG_DONTWAIT) <
-			       0
-		       ? -EAGAIN /* if it has ended, gone() comes */
-		       : 0;
+	if (!a->polled && start_again(a) < 0)
+		return -EAGAIN;
+	/* If it has ended, gone() comes. */
+	return jailed_send(a->process.fd, q, TRANSFER_BYTES(q), NULL, 0) < 0 ? -EAGAIN : 0;
+}
+
+bool witness_apart_is_stopped(const struct witness_apart *a)
+{
+	return a->polled && process_state(a->process.pid) == PROCESS_STOPPED;
 }
 
 void witness_apart_kill(struct witness_apart *a)
 {
-	kill(a->pid, SIGKILL);
-}
-
-static int wait_for_start(struct witness_apart *a, char *err, size_t err_bytes)
-{
-	struct pollfd p = { .fd = a->fd, .events = POLLIN };
-	int n;
-
-	do {
-		n = poll(&p, 1, START_MS);
-	} while (n < 0 && errno == EINTR);
-	if (n != 1 || read_answer(a) != 1)
-		return set_err(err, err_bytes, -EIO, "the sandbox process does not start");
-	return a->answer.rc == 0 ? 0 : set_err(err, err_bytes, a->answer.rc,
-					       "%s", a->answer.why);
-}
-
-static int start(struct witness_apart *a, const struct witness_apart_config *c,
-		 char *err, size_t err_bytes)
-{
-	int ends[2], bytes = SOCKET_BYTES, rc;
-
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
-		return set_err(err, err_bytes, -errno, "%s", strerror(errno));
-	/* The longest answer is one message. */
-	setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
-	a->fd = ends[0];
-	a->pid = signals_fork();
-	if (a->pid == 0)
-		run_process(ends[1], c);
-	rc = a->pid < 0 ? set_err(err, err_bytes, -errno, "cannot fork: %s",
-				  strerror(errno))
-			: 0;
-	close(ends[1]);
-	if (rc == 0)
-		rc = wait_for_start(a, err, err_bytes);
-	return rc;
+	if (a->polled)
+		lose(a, "it does not respond");
 }
 
 int witness_apart_new(struct witness_apart **out,
@@ -240,42 +288,34 @@ int witness_apart_new(struct witness_apart **out,
 		      char *err, size_t err_bytes)
 {
 	struct witness_apart *a = calloc(1, sizeof(*a));
+	char why[JAILED_WHY_MAX];
 	int rc;
 
 	*out = NULL;
 	if (a == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	a->loop = loop;
-	a->fd = -1;
 	a->events = c->events;
 	a->ctx = c->ctx;
-	rc = start(a, c, err, err_bytes);
-	if (rc == 0) {
-		rc = qb_loop_poll_add(loop, QB_LOOP_MED, a->fd, POLLIN, a,
-				      on_fd);
-		a->polled = rc == 0;
-		if (rc < 0)
-			set_err(err, err_bytes, rc, "%s", strerror(-rc));
+	a->settings.timeout_ms = c->timeout_ms;
+	snprintf(a->settings.ca_file, sizeof(a->settings.ca_file), "%s",
+		 c->ca_file != NULL ? c->ca_file : "");
+	rc = jailed_start_first(&a->process, NAME, run_process, why);
+	if (rc == -ENOSYS) {
+		free(a);
+		return set_err(err, err_bytes, rc, "%s", why);
 	}
-	if (rc < 0)
-		witness_apart_free(a);
-	else
-		*out = a;
-	return rc;
+	if (rc == 0 && connect_to(a) == 0 && a->process.confined) /* else the first post does it */
+		sandbox_inspect(SANDBOX_HTTP, a->process.pid);
+	*out = a;
+	return 0;
 }
 
 void witness_apart_free(struct witness_apart *a)
 {
 	if (a == NULL)
 		return;
-	if (a->polled)
-		qb_loop_poll_del(a->loop, a->fd);
-	if (a->fd >= 0)
-		close(a->fd);
-	if (a->pid > 0) {
-		kill(a->pid, SIGKILL);
-		waitpid(a->pid, NULL, 0);
-	}
+	stop(a, JAILED_DEATH_MS);
 	free(a);
 }
 

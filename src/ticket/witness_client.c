@@ -19,12 +19,16 @@
 #include "curl_loop.h"
 #include "key_file.h"
 #include "loop.h"
+#include "resting_timer.h"
+#include "sandbox.h"
 #include "witness_apart.h"
 #include "witness_message.h"
 
 #define WAITING_MAX 16 /* requests to one witness */
 #define MS_PER_DATE 2000 /* clocks that agree differ by less */
 #define LATE_MS 2000 /* an answer from the process apart, behind its time-out */
+#define WATCH_MS 250
+#define STOPPED_WATCHES 2 /* a whole host may be continued, one process after the other */
 
 struct post {
 	struct post *next;
@@ -32,13 +36,15 @@ struct post {
 	uint32_t number;	   /* apart */
 	struct transfer *transfer; /* here; NULL: apart */
 	uint64_t began_ns;
+	bool lost; /* with the process that had it */
 	struct witness_auth auth;
 	witness_done done;
 	void *ctx;
 };
 
 struct witness_client {
-	struct curl_loop *curl;
+	qb_loop_t *loop;
+	struct curl_loop *curl; /* NULL: transfers happen apart */
 	struct witness_apart *apart; /* NULL: transfers happen here */
 	uint32_t number;	     /* of the last post */
 	char self[VM_NAME_MAX + 1];
@@ -50,6 +56,9 @@ struct witness_client {
 	struct witness_key key;
 	struct post *posts;
 	struct loop_soon lost; /* to end what was posted apart */
+	qb_loop_timer_handle watch; /* of the process apart, while there are posts */
+	bool watching;
+	unsigned int stopped_watches;
 };
 
 /* ---- one request ---- */
@@ -103,24 +112,50 @@ static int write_request(struct witness_client *c, struct post *p,
 	return sign(c, p, path, q);
 }
 
-/* It answers each post in time, as the witness does or not. */
-static void check_apart(struct witness_client *c)
+/* The process apart answers each post in time, as the witness does or not. */
+static bool is_late(const struct witness_client *c)
 {
 	uint64_t late = (c->timeout_ms + (uint64_t)LATE_MS) * NS_PER_MS;
 
 	for (struct post *p = c->posts; p != NULL; p = p->next)
-		if (p->transfer == NULL && now_mono_ns() - p->began_ns > late) {
-			witness_apart_kill(c->apart);
-			return;
-		}
+		if (!p->lost && now_mono_ns() - p->began_ns > late)
+			return true;
+	return false;
+}
+
+static int watch(struct witness_client *c);
+
+static void on_watch(void *data)
+{
+	struct witness_client *c = data;
+
+	c->watching = false;
+	if (c->posts != NULL && witness_apart_is_stopped(c->apart))
+		c->stopped_watches++;
+	else
+		c->stopped_watches = 0;
+	/* Without a timer nothing would end the posts. */
+	if (c->posts != NULL &&
+	    (c->stopped_watches >= STOPPED_WATCHES || is_late(c) || watch(c) < 0))
+		witness_apart_kill(c->apart);
+}
+
+static int watch(struct witness_client *c)
+{
+	int rc = c->watching ? 0 : resting_timer_add(c->loop, QB_LOOP_LOW, WATCH_MS * NS_PER_MS,
+						     c, on_watch, &c->watch);
+
+	c->watching = rc == 0;
+	return rc;
 }
 
 static int send_request(struct witness_client *c, struct post *p,
 			const struct transfer_request *q)
 {
 	if (c->apart != NULL) {
-		check_apart(c);
-		return witness_apart_post(c->apart, q);
+		int rc = watch(c);
+
+		return rc < 0 ? rc : witness_apart_post(c->apart, q);
 	}
 	p->transfer = transfer_new(q, c->ca_file, c->timeout_ms);
 	if (p->transfer == NULL)
@@ -269,17 +304,17 @@ static void on_answered(void *ctx, const struct transfer_answer *a)
 	struct witness_client *c = ctx;
 	struct post *p = c->posts;
 
-	while (p != NULL && (p->transfer != NULL || p->number != a->number))
+	while (p != NULL && (p->lost || p->number != a->number))
 		p = p->next;
 	if (p != NULL)
 		finish(c, p, a);
 }
 
-static struct post *first_apart(const struct witness_client *c)
+static struct post *first_lost(const struct witness_client *c)
 {
 	struct post *p = c->posts;
 
-	while (p != NULL && p->transfer != NULL)
+	while (p != NULL && !p->lost)
 		p = p->next;
 	return p;
 }
@@ -288,10 +323,10 @@ static void on_lost(void *data)
 {
 	static const struct transfer_answer lost = {
 		.rc = -EIO,
-		.why = "the process that queries the witnesses has exited",
+		.why = "the process that queries the witnesses has exited or hangs",
 	};
 	struct witness_client *c = data;
-	struct post *p = first_apart(c);
+	struct post *p = first_lost(c);
 
 	if (p == NULL)
 		return;
@@ -299,15 +334,13 @@ static void on_lost(void *data)
 	finish(c, p, &lost);
 }
 
-/* What is posted from now on is transferred here. */
 static void on_gone(void *ctx)
 {
 	struct witness_client *c = ctx;
 
-	qb_log(LOG_ERR,
-	       "the process that queries the witnesses has exited: querying them with full "
-	       "privileges until the next restart");
-	c->apart = NULL;
+	for (struct post *p = c->posts; p != NULL; p = p->next)
+		p->lost = true;
+	c->stopped_watches = 0;
 	loop_soon(&c->lost);
 }
 
@@ -328,21 +361,22 @@ static int set_up(struct witness_client *c,
 			     err_bytes);
 }
 
-static void start_apart(struct witness_client *c,
-			const struct witness_client_config *cfg, qb_loop_t *loop)
+static int start_transfers(struct witness_client *c, char *err, size_t err_bytes)
 {
 	struct witness_apart_config a = {
-		.ca_file = cfg->ca_file,
-		.timeout_ms = cfg->timeout_ms,
-		.secret = cfg->secret,
-		.secret_bytes = cfg->secret_bytes,
+		.ca_file = c->ca_file,
+		.timeout_ms = c->timeout_ms,
 		.events = &apart_events,
 		.ctx = c,
 	};
 	char why[256];
+	int rc = witness_apart_new(&c->apart, &a, c->loop, why, sizeof(why));
 
-	if (witness_apart_new(&c->apart, &a, loop, why, sizeof(why)) < 0)
-		qb_log(LOG_WARNING, "querying the witnesses with full privileges: %s", why);
+	if (rc != -ENOSYS)
+		return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s", why);
+	sandbox_missing(SANDBOX_HTTP, why);
+	c->curl = curl_loop_new(c->loop, on_curl_done, c);
+	return c->curl != NULL ? 0 : set_err(err, err_bytes, -ENOMEM, "out of memory");
 }
 
 static int check_url(const char *url, char *err, size_t err_bytes)
@@ -363,10 +397,9 @@ int witness_client_new(struct witness_client **out,
 	int rc = 0;
 
 	*out = NULL;
-	if (c == NULL || (c->curl = curl_loop_new(loop, on_curl_done, c)) == NULL) {
-		free(c);
+	if (c == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	}
+	c->loop = loop;
 	loop_soon_init(&c->lost, loop, on_lost, c);
 	c->timeout_ms = cfg->timeout_ms;
 	c->witnesses = cfg->witnesses;
@@ -375,11 +408,10 @@ int witness_client_new(struct witness_client **out,
 		c->witness[i] = cfg->witness[i];
 		rc = check_url(cfg->witness[i].url, err, err_bytes);
 	}
-	/* Before the key is read, which that process is not to have either. */
-	if (rc == 0 && cfg->apart)
-		start_apart(c, cfg, loop);
 	if (rc == 0)
 		rc = set_up(c, cfg, err, err_bytes);
+	if (rc == 0)
+		rc = start_transfers(c, err, err_bytes);
 	if (rc < 0)
 		witness_client_free(c);
 	else
@@ -392,6 +424,8 @@ void witness_client_free(struct witness_client *c)
 	if (c == NULL)
 		return;
 	loop_soon_cancel(&c->lost);
+	if (c->watching)
+		resting_timer_del(c->loop, c->watch);
 	while (c->posts != NULL)
 		post_free(c, c->posts);
 	witness_apart_free(c->apart);

@@ -7,6 +7,9 @@
  * Requests, answers and their signature are specified in
  * remus-witness-protocol(7).
  * An answer whose signature, nonce or JSON is wrong is no answer (-EBADMSG).
+ *
+ * HTTP is parsed in a process without rights (witness_apart.h).  Only on a host that
+ * cannot have one is it parsed here, and then sandbox.h says so.
  */
 #ifndef REMUS_WITNESS_CLIENT_H
 #define REMUS_WITNESS_CLIENT_H
@@ -28,10 +31,6 @@ struct witness_client_config {
 	const char *key_file; /* one shared secret, as remus.conf(5) says */
 	const char *ca_file;  /* https; NULL: system's */
 	uint32_t timeout_ms;  /* of one request, all in all */
-	bool apart;	      /* in a process without rights (witness_apart.h), if
-				 there can be one */
-	const void *secret;   /* that this process is not to know; NULL: none */
-	size_t secret_bytes;
 };
 
 /* 0; -errno with a line naming file or URL. */

@@ -20,6 +20,6 @@ tests_fence_test_fence_options_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)
 tests_fence_test_fence_sight_SOURCES = tests/fence/test_fence_sight.c tests/fence/sights.h
 tests_fence_test_fence_sight_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)
 
-FENCE_SH = tests/fence/test_fence_clientprobe.sh
+FENCE_SH = tests/fence/test_fence_clientprobe.sh tests/fence/test_fence_sandbox.sh
 TESTS += $(FENCE_SH)
 EXTRA_DIST += $(FENCE_SH) tests/fence/fake_witness.py

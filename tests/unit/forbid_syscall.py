@@ -8,7 +8,7 @@ import struct
 import sys
 
 PR_SET_SECCOMP, SECCOMP_MODE_FILTER = 22, 2
-NUMBERS = {'inotify_init1': 294, 'process_vm_writev': 311}  # x86-64
+NUMBERS = {'inotify_init1': 294, 'process_vm_writev': 311, 'seccomp': 317}  # x86-64
 FILTER = [
     (0x20, 0, 0, 0),  # load the call's number
     (0x15, 0, 1, NUMBERS[sys.argv[1]]),  # if it is this one,

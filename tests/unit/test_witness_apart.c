@@ -6,6 +6,8 @@
 #include <config.h>
 
 #include <errno.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <qb/qbdefs.h>
@@ -18,14 +20,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #include "confined.h"
 #include "key_file.h"
+#include "sandbox.h"
 #include "witness_client.h"
 #include "witness_auth.h"
 
@@ -135,7 +140,6 @@ static int set_up(void **state)
 {
 	struct witness_client_config c = {
 		.self = "alpha", .witnesses = 1, .timeout_ms = 60000,
-		.apart = *state != NULL,
 	};
 	struct sockaddr_in a = { .sin_family = AF_INET };
 	socklen_t bytes = sizeof(a);
@@ -165,7 +169,8 @@ static int set_up(void **state)
 	c.key_file = w.key_path;
 	assert_int_equal(witness_client_new(&w.client, &c, w.loop, err,
 					    sizeof(err)), 0);
-	assert_int_equal(child_of(getpid(), NAME) != 0, c.apart);
+	assert_int_equal(child_of(getpid(), NAME) != 0, *state != NULL);
+	assert_int_equal(sandbox_gaps()[0] == '\0', *state != NULL);
 	return 0;
 }
 
@@ -286,25 +291,54 @@ static void the_client_may_end_in_its_answer(void **state)
 	assert_int_equal(w.done, 1);
 }
 
-static void who_reads_them_has_no_rights(void **state)
+/* Two requests are under way: both end, and the next one goes to a confined successor. */
+static void loses_its_process(int sig)
 {
 	pid_t pid = child_of(getpid(), NAME);
 
-	(void)state;
 	ask(0, "");
 	has_no_rights(pid);
-	/* It dies with two requests under way: both end, the next one goes. */
 	w.body = NULL;
+	assert_int_equal(kill(pid, SIGSTOP), 0);
 	post();
 	post();
-	assert_int_equal(kill(pid, SIGKILL), 0);
+	assert_int_equal(kill(pid, sig), 0);
 	w.done = 0;
 	while (w.done < 2)
 		qb_loop_run(w.loop);
 	assert_int_equal(w.rc, -EIO);
 	w.body = "{}";
 	ask(0, "");
-	assert_int_equal(child_of(getpid(), NAME), 0);
+	assert_int_equal(kill(pid, 0), -1);
+	has_no_rights(child_of(getpid(), NAME));
+}
+
+static void a_killed_process_is_replaced(void **state)
+{
+	(void)state;
+	loses_its_process(SIGKILL);
+}
+
+static void a_stopped_process_is_replaced(void **state)
+{
+	(void)state;
+	loses_its_process(SIGSTOP);
+}
+
+/* From here on this host has no seccomp(2). */
+static int take_seccomp_away(void **state)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_seccomp, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+	};
+	struct sock_fprog program = { ARRAY_LEN(code), code };
+
+	(void)state;
+	return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ||
+	       prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) < 0;
 }
 
 static int apart = 1;
@@ -315,19 +349,25 @@ static int apart = 1;
 int main(void)
 {
 #ifdef HAVE_LIBCURL
-	const struct CMUnitTest tests[] = {
+	const struct CMUnitTest here[] = {
 		HERE(answers_are_told),
 		HERE(what_is_not_signed_is_no_answer),
 		HERE(nobody_there_is_told_as_such),
 		HERE(the_client_may_end_in_its_answer),
+	};
+	const struct CMUnitTest confined[] = {
 		APART(answers_are_told),
 		APART(what_is_not_signed_is_no_answer),
 		APART(nobody_there_is_told_as_such),
 		APART(the_client_may_end_in_its_answer),
-		APART(who_reads_them_has_no_rights),
+		APART(a_killed_process_is_replaced),
+		APART(a_stopped_process_is_replaced),
 	};
+	int failed;
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	alarm(300);
+	failed = cmocka_run_group_tests(confined, NULL, NULL);
+	return failed + cmocka_run_group_tests(here, take_seccomp_away, NULL);
 #else
 	puts("built without libcurl");
 	return 77;

@@ -7,8 +7,7 @@
  *		which are sent at once, or one after another if it is less
  *		than 0; REMUS_CA: file, for https; REMUS_AHEAD: seconds that
  *		the wall clock is wrong by; REMUS_PAUSE: milliseconds between
- *		one and another; REMUS_APART: by way of a process without
- *		rights, as remusd does
+ *		one and another
  *	ask --head NAME KEYFILE NODE PATH BODY [SECONDS]
  *		prints the value of Remus-Auth for such a request, signed
  *		SECONDS from now
@@ -66,7 +65,6 @@ static int ask(char **arg, int times)
 	struct witness_client_config c = {
 		.self = arg[3], .witnesses = 1, .key_file = arg[2],
 		.timeout_ms = 5000, .ca_file = getenv("REMUS_CA"),
-		.apart = getenv("REMUS_APART") != NULL,
 	};
 	json_t *body = json_loads(arg[5], 0, NULL);
 	char err[256];

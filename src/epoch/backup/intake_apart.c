@@ -249,6 +249,7 @@ static void intake_process(const void *data, const int *fd)
 /* ---- who asks ---- */
 
 struct intake_apart {
+	struct apart_worker *worker; /* NULL: it is lost */
 	int fd;
 	struct share share;
 	struct stage *stage;
@@ -261,13 +262,20 @@ struct intake_apart {
 	size_t filled;
 	unsigned int threads;
 	int error, threads_error;
-	bool lost;
+	bool direct; /* the open epoch */
 };
+
+/* The only way to give the process up: it is never left to wake and write to the image. */
+void intake_apart_kill(struct intake_apart *in)
+{
+	apart_kill(in->worker);
+	in->worker = NULL;
+}
 
 static int begin(struct intake_apart *in, struct apart *a, uint8_t *image, int image_fd,
 		 uint64_t image_offset, uint64_t npages, int share_fd)
 {
-	const struct timeval late = { .tv_sec = ANSWER_S };
+	const struct timeval late = { .tv_usec = APART_LOOK_MS * 1000L };
 	const struct task t = { npages, image_offset, in->threads };
 	int ends[2], fd[FDS], rc = share_map(&in->share, share_fd, npages);
 
@@ -279,12 +287,14 @@ static int begin(struct intake_apart *in, struct apart *a, uint8_t *image, int i
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
 		return -errno;
 	in->fd = ends[0];
-	setsockopt(in->fd, SOL_SOCKET, SO_RCVTIMEO, &late, sizeof(late));
-	setsockopt(in->fd, SOL_SOCKET, SO_SNDTIMEO, &late, sizeof(late));
 	fd[FD_ASK] = ends[1];
 	fd[FD_IMAGE] = image_fd;
 	fd[FD_SHARE] = share_fd;
-	rc = apart_begin(a, intake_process, &t, sizeof(t), fd, FDS);
+	if (setsockopt(in->fd, SOL_SOCKET, SO_RCVTIMEO, &late, sizeof(late)) < 0 ||
+	    setsockopt(in->fd, SOL_SOCKET, SO_SNDTIMEO, &late, sizeof(late)) < 0)
+		rc = -errno;
+	else
+		rc = apart_begin(&in->worker, a, intake_process, &t, sizeof(t), fd, FDS);
 	close(ends[1]);
 	return rc;
 }
@@ -300,7 +310,7 @@ int intake_apart_new(struct intake_apart **out, struct apart *a, uint8_t *image,
 	if (in == NULL || fd < 0)
 		rc = -ENOMEM;
 	else if (view.fd < 0)
-		rc = -EOPNOTSUPP;
+		rc = view.error < 0 ? view.error : -EOPNOTSUPP;
 	else if (ftruncate(fd, (off_t)(share_bytes(npages) + stage_file_bytes(npages))) < 0)
 		rc = -errno;
 	if (in != NULL)
@@ -321,9 +331,9 @@ void intake_apart_free(struct intake_apart *in)
 {
 	if (in == NULL)
 		return;
-	intake_apart_wait(in); /* as in intake_apart_drop() */
+	intake_apart_kill(in);
 	if (in->fd >= 0)
-		close(in->fd); /* that ends the process */
+		close(in->fd);
 	stage_free(in->stage);
 	if (in->share.payload != NULL)
 		munmap(in->share.payload, in->share.bytes);
@@ -332,7 +342,7 @@ void intake_apart_free(struct intake_apart *in)
 
 bool intake_apart_lost(const struct intake_apart *in)
 {
-	return in->lost;
+	return in->worker == NULL;
 }
 
 int intake_apart_threads_error(const struct intake_apart *in)
@@ -352,35 +362,45 @@ int intake_apart_fd(const struct intake_apart *in)
 
 int intake_apart_error(const struct intake_apart *in)
 {
-	return in->lost ? -EIO : in->error;
+	return in->worker == NULL ? -EIO : in->error;
+}
+
+/* After a call that may block has failed. */
+static bool try_again(struct intake_apart *in, struct apart_wait *wait)
+{
+	return errno == EINTR || (errno == EAGAIN && apart_may_answer(in->worker, wait));
 }
 
 /* The socket has room for all that can be unread, unless the process stands still. */
 static void tell(struct intake_apart *in, struct question *q)
 {
+	struct apart_wait wait = { 0 };
+
 	q->number = ++in->asked;
-	if (!in->lost && send(in->fd, q, sizeof(*q), MSG_NOSIGNAL) != sizeof(*q))
-		in->lost = true;
+	while (in->worker != NULL && send(in->fd, q, sizeof(*q), MSG_NOSIGNAL) < 0)
+		if (!try_again(in, &wait))
+			intake_apart_kill(in);
 }
 
 /* One answer; false: none.  What it says is not believed where it could do harm. */
 static bool hear(struct intake_apart *in, struct answer *a, int flags)
 {
+	struct apart_wait wait = { 0 };
 	ssize_t n;
 
-	if (in->lost)
+	if (in->worker == NULL)
 		return false;
 	do {
 		n = recv(in->fd, a, sizeof(*a), flags);
-	} while (n < 0 && errno == EINTR);
-	if (n < 0 && errno == EAGAIN && flags == MSG_DONTWAIT)
+		if (n < 0 && errno == EAGAIN && flags == MSG_DONTWAIT)
+			return false;
+	} while (n < 0 && try_again(in, &wait));
+	if (n != sizeof(*a) || a->rc > 1 || a->rc < -4095 || a->threads_rc > 0 ||
+	    a->threads_rc < -4095 || a->device_bytes > WIRE_DEVICE_STATE_MAX ||
+	    a->number <= in->answered || a->number > in->asked) {
+		intake_apart_kill(in);
 		return false;
-	in->lost = n != sizeof(*a) || a->rc > 1 || a->rc < -4095 ||
-		   a->threads_rc > 0 || a->threads_rc < -4095 ||
-		   a->device_bytes > WIRE_DEVICE_STATE_MAX || a->number <= in->answered ||
-		   a->number > in->asked;
-	if (in->lost)
-		return false;
+	}
 	a->why[sizeof(a->why) - 1] = '\0';
 	in->answered = a->number;
 	in->threads_error = a->threads_rc;
@@ -423,6 +443,7 @@ void intake_apart_begin(struct intake_apart *in, const struct wire_begin *b)
 {
 	tell(in, &(struct question){ .what = TAKE_BEGIN, .begin = *b });
 	in->begun = in->asked;
+	in->direct = (b->flags & WIRE_BEGIN_DIRECT) != 0;
 	in->records = 0;
 	in->error = 0;
 }
@@ -475,7 +496,7 @@ bool intake_apart_matches(struct intake_apart *in, const struct wire_end *end, c
 
 	if (rc < 0)
 		set_err(why, why_bytes, rc, "%s",
-			in->lost ? "the decoding process has exited" : "a payload is invalid");
+			in->worker == NULL ? "the decoding process is lost" : "a payload is invalid");
 	else if (rc == 0)
 		set_err(why, why_bytes, 0, "%s", a.why);
 	if (rc != 1)
@@ -508,7 +529,8 @@ void intake_apart_committed(struct intake_apart *in)
 
 void intake_apart_drop(struct intake_apart *in)
 {
-	intake_apart_wait(in); /* a direct epoch must write nothing after this */
+	if (in->direct) /* it must write nothing after this */
+		intake_apart_wait(in);
 	stage_follow(in->stage, 0);
 	tell(in, &(struct question){ .what = TAKE_DROP });
 }

@@ -9,6 +9,9 @@
  * call.  A call waits for the process only when it says so, or when two megabytes or some
  * dozen payloads are unread.  When the process is lost, what was open is lost with it, and
  * nothing else: the image is written to by this process, but for a direct epoch.
+ *
+ * A lost process has been killed, and is dead before its successor starts (apart.h).  Only a
+ * successor can complete an epoch, so nothing uses an image that the old one could still change.
  */
 #ifndef REMUS_INTAKE_APART_H
 #define REMUS_INTAKE_APART_H
@@ -23,6 +26,8 @@ struct intake_apart;
 int intake_apart_new(struct intake_apart **out, struct apart *a, uint8_t *image,
 		     uint64_t npages, unsigned int threads);
 void intake_apart_free(struct intake_apart *in); /* NULL is allowed */
+/* The process is lost from now on.  An epoch that has matched can still be committed. */
+void intake_apart_kill(struct intake_apart *in);
 /* It has ended, or did not answer in time: no call succeeds any more. */
 bool intake_apart_lost(const struct intake_apart *in);
 /* Behind intake_apart_restore(): 0, or -errno: it could not start threads, and reads with one. */
@@ -40,8 +45,8 @@ int intake_apart_error(const struct intake_apart *in);
 /* The same, after it has read them all. */
 int intake_apart_wait(struct intake_apart *in);
 
-/* intake.h.  _pages() and _device() return intake_apart_error().  _matches(), _drop() and
- * _restore() wait. */
+/* intake.h.  _pages() and _device() return intake_apart_error().  _matches(), _restore() and
+ * the _drop() of a direct epoch wait, for as long as apart_may_answer() allows. */
 void intake_apart_begin(struct intake_apart *in, const struct wire_begin *b);
 int intake_apart_pages(struct intake_apart *in, const uint8_t *payload, size_t len);
 int intake_apart_device(struct intake_apart *in, const uint8_t *payload, size_t len);

@@ -9,6 +9,7 @@
 
 #include "intake_apart.h"
 #include "page_view.h"
+#include "sandbox.h"
 #include "thread_pool.h"
 #include "util.h"
 
@@ -33,6 +34,7 @@ struct receiver {
 	void *news_ctx;
 	bool polls; /* for answers of `there` */
 	bool direct;
+	int error; /* this process's own, of the open epoch */
 };
 
 /* ---- who reads ---- */
@@ -72,7 +74,7 @@ static int start_polling(struct receiver *r)
 static void close_intake(struct receiver *r)
 {
 	stop_polling(r);
-	if (r->here != NULL)
+	if (r->there == NULL)
 		stage_free(r->stage);
 	intake_apart_free(r->there);
 	intake_free(r->here);
@@ -113,55 +115,65 @@ static int open_here(struct receiver *r)
 	return rc;
 }
 
-/* A guest's protection is worth more than who reads its pages. */
+static int open_there(struct receiver *r)
+{
+	int rc = intake_apart_new(&r->there, r->apart, r->image, r->npages, r->threads);
+
+	if (rc == 0)
+		rc = intake_apart_restore(r->there, r->device, r->device_bytes);
+	if (rc == 0)
+		rc = start_polling(r);
+	if (rc < 0)
+		return rc;
+	if (intake_apart_threads_error(r->there) < 0)
+		no_threads("read", intake_apart_threads_error(r->there));
+	r->stage = intake_apart_stage(r->there);
+	sandbox_forget(SANDBOX_PAGES);
+	return 0;
+}
+
+/* Pages are read here only if they never can be read there. */
 static int open_one(struct receiver *r)
 {
-	int rc = 0;
+	int rc = r->apart != NULL ? open_there(r) : -EOPNOTSUPP;
 
-	if (r->apart != NULL) {
-		rc = intake_apart_new(&r->there, r->apart, r->image, r->npages, r->threads);
-		if (rc == 0)
-			rc = intake_apart_restore(r->there, r->device, r->device_bytes);
-		if (rc == 0)
-			rc = start_polling(r);
-		if (rc == 0) {
-			if (intake_apart_threads_error(r->there) < 0)
-				no_threads("read", intake_apart_threads_error(r->there));
-			r->stage = intake_apart_stage(r->there);
-			return 0;
-		}
-		/* A driver's memory that is not to be shared; what was told already. */
-		qb_log(rc == -EOPNOTSUPP || rc == -ESHUTDOWN ? LOG_INFO : LOG_ERR,
-		       "cannot start the sandbox for pages: %s; remusd decodes them itself, with "
-		       "full privileges",
-		       strerror(-rc));
-		close_intake(r);
-	}
+	if (rc != -EOPNOTSUPP || r->there != NULL)
+		return rc;
+	if (r->apart != NULL)
+		sandbox_missing(SANDBOX_PAGES, "the guest's memory cannot be shared: put ram_dir on "
+					       "a tmpfs");
 	return open_here(r);
 }
 
-static int open_intake(struct receiver *r)
+/* S10: a failure costs the epochs that come until a later call succeeds, and nothing else. */
+static void open_intake(struct receiver *r)
 {
-	int rc = open_one(r);
+	int rc;
 
+	close_intake(r);
+	rc = open_one(r);
 	if (rc == 0 && r->pool != NULL)
 		rc = stage_use_threads(r->stage, r->pool);
-	if (rc == 0)
+	if (rc == 0) {
 		stage_tell(r->stage, r->changes, r->ctx);
-	return rc;
+		return;
+	}
+	qb_log(LOG_ERR, "cannot start decoding the peer's pages: %s; the next epoch tries again",
+	       strerror(-rc));
+	close_intake(r);
 }
 
 /* A lost one is replaced when the next epoch begins. */
 static void renew(struct receiver *r)
 {
-	if (r->there == NULL || !intake_apart_lost(r->there))
+	if (r->here != NULL || (r->there != NULL && !intake_apart_lost(r->there)))
 		return;
-	qb_log(LOG_ERR, "the process that decodes the peer's pages has exited; starting another");
-	close_intake(r);
-	if (open_intake(r) < 0) { /* one that lacks the device state must not be used */
-		qb_log(LOG_ERR, "cannot read the peer's pages: out of memory: restart remusd");
-		close_intake(r);
-	}
+	if (r->there != NULL)
+		qb_log(LOG_ERR, "the process that decodes the peer's pages has exited or does not "
+		       "respond; starting another");
+	if (r->direct) /* which pages it has written is lost with it */
+		page_bitmap_set_all(&r->changed);
+	open_intake(r);
 }
 
 /* ---- the epoch ---- */
@@ -180,10 +192,11 @@ int receiver_new(struct receiver **out, uint8_t *image, uint64_t npages,
 	r->output = segments_new();
 	r->committed_output = segments_new();
 	if (r->output == NULL || r->committed_output == NULL ||
-	    page_bitmap_init(&r->changed, npages) < 0 || open_intake(r) < 0) {
+	    page_bitmap_init(&r->changed, npages) < 0) {
 		receiver_free(r);
 		return -ENOMEM;
 	}
+	open_intake(r);
 	*out = r;
 	return 0;
 }
@@ -206,7 +219,8 @@ void receiver_tell(struct receiver *r, stage_changes_fn *fn, void *ctx)
 {
 	r->changes = fn;
 	r->ctx = ctx;
-	stage_tell(r->stage, fn, ctx);
+	if (r->stage != NULL)
+		stage_tell(r->stage, fn, ctx);
 }
 
 int receiver_watch(struct receiver *r, qb_loop_t *loop, void (*news)(void *ctx), void *ctx)
@@ -220,6 +234,7 @@ int receiver_watch(struct receiver *r, qb_loop_t *loop, void (*news)(void *ctx),
 void receiver_begin(struct receiver *r, const struct wire_begin *b)
 {
 	renew(r);
+	r->error = r->stage == NULL ? -EIO : 0;
 	segments_clear(r->output);
 	r->direct = (b->flags & WIRE_BEGIN_DIRECT) != 0;
 	if (r->direct && r->changes != NULL)
@@ -234,24 +249,24 @@ int receiver_pages(struct receiver *r, const uint8_t *payload, size_t len)
 {
 	if (r->there != NULL)
 		return intake_apart_pages(r->there, payload, len);
-	return r->here != NULL ? intake_pages(r->here, payload, len) : -ENOMEM;
+	return r->here != NULL ? intake_pages(r->here, payload, len) : -EIO;
 }
 
 int receiver_device(struct receiver *r, const uint8_t *payload, size_t len)
 {
 	if (r->there != NULL)
 		return intake_apart_device(r->there, payload, len);
-	return r->here != NULL ? intake_device(r->here, payload, len) : -ENOMEM;
+	return r->here != NULL ? intake_device(r->here, payload, len) : -EIO;
 }
 
 int receiver_error(const struct receiver *r)
 {
-	return r->there != NULL ? intake_apart_error(r->there) : 0;
+	return r->error == 0 && r->there != NULL ? intake_apart_error(r->there) : r->error;
 }
 
 int receiver_wait(struct receiver *r)
 {
-	return r->there != NULL ? intake_apart_wait(r->there) : 0;
+	return r->there != NULL ? intake_apart_wait(r->there) : r->error;
 }
 
 int receiver_output(struct receiver *r, const uint8_t *payload, size_t len)
@@ -299,7 +314,8 @@ bool receiver_matches(struct receiver *r, const struct wire_end *end, char *why,
 			       : intake_matches(r->here, end, why, why_bytes)))
 		return false;
 	open_device_state(r, &bytes);
-	if (make_room(r, bytes) == 0)
+	r->error = make_room(r, bytes);
+	if (r->error == 0)
 		return true;
 	set_err(why, why_bytes, 0, "cannot allocate the device state");
 	return false;
@@ -343,10 +359,16 @@ int receiver_restore(struct receiver *r, const void *device, size_t bytes)
 		memcpy(r->device, device, bytes);
 	r->device_bytes = bytes;
 	page_bitmap_set_all(&r->changed);
-	if (r->there != NULL && intake_apart_restore(r->there, device, bytes) == 0)
-		return 0;
-	close_intake(r);
-	return open_intake(r);
+	if (r->there == NULL || intake_apart_restore(r->there, device, bytes) < 0)
+		open_intake(r);
+	return 0;
+}
+
+void receiver_seal(struct receiver *r)
+{
+	stop_polling(r);
+	if (r->there != NULL)
+		intake_apart_kill(r->there);
 }
 
 void receiver_put_output(struct receiver *r, const void *frame, size_t len)

@@ -25,7 +25,8 @@ struct receiver;
 
 /* `image`: npages writable pages that outlive the receiver.  What comes is read in a
  * process of `apart`'s, or, where that is NULL or cannot share the image, here.  Up to
- * `threads` threads, as for thread_pool_size(), read many pages and commit them.  0 or -ENOMEM. */
+ * `threads` threads, as for thread_pool_size(), read many pages and commit them.  0 or -ENOMEM.
+ * While that process cannot be started, each epoch fails with -EIO. */
 int receiver_new(struct receiver **out, uint8_t *image, uint64_t npages,
 		 struct apart *apart, unsigned int threads);
 void receiver_free(struct receiver *r);
@@ -70,6 +71,8 @@ void receiver_commit(struct receiver *r);
 /* No epoch is open: the image is of a committed epoch with this device state.
  * All pages count as changed.  0 or -ENOMEM. */
 int receiver_restore(struct receiver *r, const void *device, size_t bytes);
+/* The image is about to run: no other process can write to it from now on.  Does not wait. */
+void receiver_seal(struct receiver *r);
 /* One more frame of the committed epoch's output. */
 void receiver_put_output(struct receiver *r, const void *frame, size_t len);
 /* What was received of the open epoch is forgotten. */

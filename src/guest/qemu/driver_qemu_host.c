@@ -16,6 +16,7 @@
 #include "machine_id.h"
 #include "qemu_args.h"
 #include "qemu_firmware.h"
+#include "util.h"
 
 #ifndef REMUS_PKGLIBDIR
 #define REMUS_PKGLIBDIR "/usr/lib/remus-ha"
@@ -54,9 +55,12 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 		return rc;
 	d->preload = preload(cfg);
 	if (d->preload != NULL)
-		d->leave = qemu_can_leave(binary, d->preload,
-					  user_from_name(cfg->name),
-					  cfg->stored > 0 ? cfg->run_dir : NULL);
+		rc = qemu_can_leave(binary, d->preload, user_from_name(cfg->name),
+				    cfg->stored > 0 ? cfg->run_dir : NULL, &d->leave);
+	if (rc < 0)
+		return set_err(err, err_bytes, rc,
+			       "cannot find out whether %s can drop root: %s; start remusd again",
+			       binary, strerror(-rc));
 	if (d->preload != NULL && d->leave == QEMU_STAYS_ROOT)
 		qb_log(LOG_WARNING,
 		       "%s: QEMU runs as root: it cannot switch to an unprivileged user here, or "

@@ -17,6 +17,7 @@
 #include "qemu_uefi.h"
 #include "tpm_image.h"
 #include "tracker_log.h"
+#include "sandbox.h"
 #include "util.h"
 
 #define START_MS 30000 /* and per GiB, for which pages must be zeroed: */
@@ -44,6 +45,9 @@ static void emulator_ready(struct driver *d)
 	bool boot = d->state == QEMU_BOOTING;
 	struct tracker_target t;
 
+	/* QEMU drops root before its main loop runs a command: os_setup_post(). */
+	sandbox_inspect(SANDBOX_QEMU, qemu_process_pid(d->process));
+	qemu_tpm_inspect(d->tpm);
 	qemu_target(d, &t);
 	if (qemu_blocks_check(&d->blocks, &t, err, sizeof(err)) < 0) {
 		qemu_give_up(d, err);

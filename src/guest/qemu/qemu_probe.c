@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "child_run.h"
+#include "jail.h"
 #include "leave_preload.h"
 #include "log_wire.h"
 #include "qemu_process.h"
@@ -45,6 +46,13 @@ static int die_with_parent(void *ctx)
 	return 0;
 }
 
+/* A probe that somebody has killed has given no answer. */
+static bool was_killed(int status)
+{
+	return WIFSIGNALED(status) && (WTERMSIG(status) == SIGKILL ||
+				       WTERMSIG(status) == SIGTERM || WTERMSIG(status) == SIGINT);
+}
+
 /* 0 or -errno; *status is that of waitpid().  `env`: NULL, ours; with another one a refusal is an
  * answer, and not shown. */
 static int ask_with(char **env, char **argv, char *out, size_t out_bytes, int *status)
@@ -59,7 +67,7 @@ static int ask_with(char **env, char **argv, char *out, size_t out_bytes, int *s
 	if (rc < 0)
 		return rc;
 	*status = rc;
-	return 0;
+	return was_killed(rc) ? -EINTR : 0;
 }
 
 int qemu_run(const char *const *argv, int in, unsigned int timeout_ms, char *text,
@@ -100,44 +108,60 @@ struct identity {
 	const char *dir;
 };
 
+enum { BECAME = 0, CANNOT_BECOME, TRY_AGAIN };
+
 static int become(void *ctx)
 {
 	const struct identity *id = ctx;
 
-	return setgroups(0, NULL) < 0 || setresgid(id->user, id->user, id->user) < 0 ||
-	       setresuid(id->user, id->user, id->user) < 0 ||
-	       (id->dir != NULL && access(id->dir, X_OK) < 0);
+	if (setgroups(0, NULL) == 0 && setresgid(id->user, id->user, id->user) == 0 &&
+	    setresuid(id->user, id->user, id->user) == 0 &&
+	    (id->dir == NULL || access(id->dir, X_OK) == 0))
+		return BECAME;
+	return jail_is_impossible(-errno) || errno == ENOENT ? CANNOT_BECOME : TRY_AGAIN;
 }
 
-/* A container may not have that user. */
-static bool may_become(uid_t user, const char *dir)
+/* 1; 0: a container may not have that user; -errno. */
+static int may_become(uid_t user, const char *dir)
 {
 	struct identity id = { user, dir };
+	int status = child_run(&(struct child_run){ .prepare = become, .ctx = &id });
 
-	return child_run(&(struct child_run){ .prepare = become, .ctx = &id }) == 0;
+	if (status < 0)
+		return status;
+	if (!WIFEXITED(status) || WEXITSTATUS(status) == TRY_AGAIN)
+		return -EAGAIN;
+	return WEXITSTATUS(status) == BECAME;
 }
 
-enum qemu_leave qemu_can_leave(const char *binary, const char *preload, uid_t user,
-			       const char *dir)
+int qemu_can_leave(const char *binary, const char *preload, uid_t user, const char *dir,
+		   enum qemu_leave *out)
 {
 	static char hello[] = "REMUS_TRACK_HELLO=1", run_with[] = "-run-with",
 		    runas[] = "-runas", machine[] = "-machine", help[] = "help";
-	char lib[PATH_MAX + 16], to[64], out[64];
+	char lib[PATH_MAX + 16], to[64], said[64];
 	char *env[] = { lib, hello, NULL };
 	char *argv[] = { (char *)binary, run_with, to, machine, help, NULL };
-	int status = 0;
+	int status = 0, rc = may_become(user, dir);
 
+	*out = QEMU_STAYS_ROOT;
+	if (rc <= 0)
+		return rc;
 	snprintf(lib, sizeof(lib), "LD_PRELOAD=%s", preload);
 	snprintf(to, sizeof(to), "user=%u:%u", user, user);
-	if (!may_become(user, dir) || ask_with(env, argv, out, sizeof(out), &status) < 0 ||
-	    strncmp(out, TRACK_HELLO, strlen(TRACK_HELLO)) != 0)
-		return QEMU_STAYS_ROOT;
-	if (status == 0)
-		return QEMU_RUN_WITH;
+	rc = ask_with(env, argv, said, sizeof(said), &status);
+	if (rc < 0 || strncmp(said, TRACK_HELLO, strlen(TRACK_HELLO)) != 0)
+		return rc;
+	if (status == 0) {
+		*out = QEMU_RUN_WITH;
+		return 0;
+	}
 	argv[1] = runas;
 	argv[2] = strchr(to, '=') + 1;
-	return ask_with(env, argv, out, sizeof(out), &status) == 0 && status == 0 ?
-	       QEMU_RUNAS : QEMU_STAYS_ROOT;
+	rc = ask_with(env, argv, said, sizeof(said), &status);
+	if (rc == 0 && status == 0)
+		*out = QEMU_RUNAS;
+	return rc;
 }
 
 bool qemu_exports_log(const char *binary, const char *preload)

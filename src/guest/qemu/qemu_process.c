@@ -175,3 +175,11 @@ void qemu_process_free(struct qemu_process *p)
 	child_free(p->child);
 	free(p);
 }
+
+void qemu_process_leave(struct qemu_process *p)
+{
+	if (p == NULL)
+		return;
+	child_leave(p->child);
+	free(p);
+}

@@ -46,6 +46,8 @@ pid_t qemu_process_pid(const struct qemu_process *p);
 void qemu_process_kill(struct qemu_process *p);
 /* Kills it and waits for its end, if it still runs.  No ended() comes. */
 void qemu_process_free(struct qemu_process *p);
+/* The same as child_leave() does it, for a QEMU that runs no guest. */
+void qemu_process_leave(struct qemu_process *p);
 
 /* Runs one of QEMU's programs, which ends with us, and captures both of its outputs in `text`.
  * The other parameters and the result are those of child_run.h. */
@@ -60,9 +62,9 @@ int qemu_version(const char *binary, char *out, size_t out_bytes, bool *sandbox,
 /* How it gives up root for `user`, so that it goes on to end with remusd, which takes
  * `preload` (leave_preload.c).  QEMU_STAYS_ROOT: it cannot, or there is no such user in
  * this container, or that one could not reach what is in `dir` (NULL: nothing).  At most 30 s
- * for each way. */
-enum qemu_leave qemu_can_leave(const char *binary, const char *preload, uid_t user,
-			       const char *dir);
+ * for each way.  0, or -errno: a probe was too slow or was killed, which proves nothing. */
+int qemu_can_leave(const char *binary, const char *preload, uid_t user, const char *dir,
+		   enum qemu_leave *out);
 
 /* Does it export what the library `preload` needs to read its log of dirty pages?  At most 30 s. */
 bool qemu_exports_log(const char *binary, const char *preload);

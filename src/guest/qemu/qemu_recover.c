@@ -20,6 +20,7 @@
 #include "oom.h"
 #include "recover_policy.h"
 #include "resting_timer.h"
+#include "sandbox.h"
 #include "turn.h"
 #include "unix_connect.h"
 #include "util.h"
@@ -53,6 +54,7 @@ struct qemu_recover {
 	uint64_t beat, beat_ns; /* the last that was seen */
 	uint64_t began_ns;
 	bool ends;		/* asked to */
+	bool inspected;
 
 	int stub; /* RELEASING; -1 */
 	unsigned int acks;
@@ -135,8 +137,12 @@ static int on_out(int32_t fd, int32_t revents, void *data)
 
 	(void)fd;
 	(void)revents;
-	if (!read_out(r))
+	if (!read_out(r)) {
 		close_out(r);
+	} else if (!r->inspected && r->child != NULL) { /* it says nothing before it is confined */
+		r->inspected = true;
+		sandbox_inspect(SANDBOX_RECOVERY, child_pid(r->child));
+	}
 	return 0;
 }
 
@@ -253,11 +259,12 @@ static int start(struct qemu_recover *r, char *err, size_t err_bytes)
 		rc = qb_loop_poll_add(r->s.loop, QB_LOOP_LOW, p[0], POLLIN, r, on_out);
 	if (rc < 0) {
 		close(p[0]);
-		child_free(r->child);
+		child_leave(r->child);
 		r->child = NULL;
 		return rc;
 	}
 	r->out = p[0];
+	r->inspected = false;
 	r->state = RECOVER_RUNS;
 	r->beat_ns = r->began_ns = now_mono_ns();
 	return 0;
@@ -450,7 +457,8 @@ void qemu_recover_free(struct qemu_recover *r)
 		return;
 	if (r->timer_set)
 		resting_timer_del(r->s.loop, r->timer);
-	child_free(r->child);
+	child_leave(r->child);
+	sandbox_forget(SANDBOX_RECOVERY);
 	close_out(r);
 	drop_stub(r);
 	munmap(r->turn, sizeof(*r->turn));

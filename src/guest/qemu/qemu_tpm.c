@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <qb/qblog.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -11,14 +12,20 @@
 #include "child.h"
 #include "config_value.h"
 #include "machine_id.h"
+#include "resting_timer.h"
+#include "sandbox.h"
 #include "tpm_wire.h"
 #include "util.h"
 
 #define REPORTS_AT_ONCE 64
+#define WATCH_MS 500
 
 struct qemu_tpm {
 	char name[VM_NAME_MAX + 1];
+	qb_loop_t *loop;
 	struct child *child;
+	qb_loop_timer_handle watch; /* 0: none */
+	bool was_stopped;
 	int problem_fd;
 	bool lost;
 	char log[PATH_MAX];
@@ -98,6 +105,40 @@ bool qemu_tpm_lost(const struct qemu_tpm *t)
 	return t != NULL && t->lost;
 }
 
+void qemu_tpm_inspect(const struct qemu_tpm *t)
+{
+	if (t == NULL)
+		sandbox_forget(SANDBOX_TPM);
+	else if (!t->lost)
+		sandbox_inspect(SANDBOX_TPM, child_pid(t->child));
+}
+
+static void watch(struct qemu_tpm *t);
+
+/* QEMU waits for remus-tpm in each checkpoint and in a takeover.  The process has the only copy of
+ * the TPM's state, so it is continued rather than replaced. */
+static void on_watch(void *data)
+{
+	struct qemu_tpm *t = data;
+	bool stopped = child_is_stopped(t->child);
+
+	if (stopped && t->was_stopped) {
+		qb_log(LOG_WARNING, "%s: remus-tpm was stopped: continuing it", t->name);
+		child_signal(t->child, SIGCONT);
+	}
+	t->was_stopped = stopped && !t->was_stopped;
+	watch(t);
+}
+
+static void watch(struct qemu_tpm *t)
+{
+	if (resting_timer_add(t->loop, QB_LOOP_LOW, WATCH_MS * NS_PER_MS, t, on_watch,
+			      &t->watch) == 0)
+		return;
+	t->watch = 0;
+	qb_log(LOG_ERR, "%s: cannot set a timer: a stopped remus-tpm needs kill -CONT", t->name);
+}
+
 /* It runs as the same user as QEMU, to whom the store's socket belongs. */
 static int spawn(struct qemu_tpm *t, qb_loop_t *loop, const struct qemu_start *s, const int *fd,
 		 char *err, size_t err_bytes)
@@ -161,6 +202,8 @@ int qemu_tpm_start(struct qemu_tpm **out, qb_loop_t *loop, const struct qemu_sta
 		qemu_tpm_free(t);
 		return rc;
 	}
+	t->loop = loop;
+	watch(t);
 	*qemu_fd = qemu[0];
 	*out = t;
 	return 0;
@@ -170,7 +213,9 @@ void qemu_tpm_free(struct qemu_tpm *t)
 {
 	if (t == NULL)
 		return;
-	child_free(t->child);
+	if (t->watch != 0)
+		resting_timer_del(t->loop, t->watch);
+	child_leave(t->child);
 	if (t->problem_fd >= 0)
 		close(t->problem_fd);
 	free(t);

@@ -23,10 +23,12 @@ void qemu_tpm_words(struct qemu_words *w, const struct qemu_start *s);
  * *out is NULL and *qemu_fd is -1.  0, or -errno with a line. */
 int qemu_tpm_start(struct qemu_tpm **out, qb_loop_t *loop, const struct qemu_start *s, int *qemu_fd,
 		   char *err, size_t err_bytes);
-/* The next three allow NULL.  Why the TPM does not work; "": it does.  Logs each change. */
+/* The next four allow NULL.  Why the TPM does not work; "": it does.  Logs each change. */
 const char *qemu_tpm_problem(struct qemu_tpm *t);
 /* remus-tpm has exited, and this QEMU will never have a TPM again. */
 bool qemu_tpm_lost(const struct qemu_tpm *t);
+/* For sandbox.h, once the guest's QEMU has started. */
+void qemu_tpm_inspect(const struct qemu_tpm *t);
 void qemu_tpm_free(struct qemu_tpm *t);
 
 #endif

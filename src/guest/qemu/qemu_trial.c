@@ -13,6 +13,7 @@
 #include "qemu_process.h"
 #include "qemu_tpm.h"
 #include "qmp.h"
+#include "resting_timer.h"
 #include "util.h"
 
 #define TRIAL_MS 60000
@@ -26,6 +27,7 @@ struct qemu_trial {
 	struct qemu_tpm *tpm;
 	struct qmp *qmp;
 	struct qemu_load load;
+	qb_loop_timer_handle deadline; /* LOADING; 0: none */
 };
 
 /* While the state is loaded, later epochs go into the memory: a queue of the
@@ -211,6 +213,15 @@ bool qemu_trial_ready(const struct qemu_trial *t)
 	return t->state == READY;
 }
 
+/* No command is under way while QEMU loads, so QMP's time-outs would not notice a hang. */
+static void on_late(void *data)
+{
+	struct qemu_trial *t = data;
+
+	t->deadline = 0;
+	qemu_process_kill(t->process);
+}
+
 void qemu_trial_load(struct qemu_trial *t, uint8_t *data, size_t bytes)
 {
 	char uri[32];
@@ -219,7 +230,9 @@ void qemu_trial_load(struct qemu_trial *t, uint8_t *data, size_t bytes)
 	snprintf(uri, sizeof(uri), "fd:%d", QEMU_FD_LOAD);
 	if (qemu_load_write(&t->load, data, bytes) < 0 || t->qmp == NULL ||
 	    send_one(t, "migrate-incoming", json_pack("{s:s}", "uri", uri),
-		     on_loading) < 0)
+		     on_loading) < 0 ||
+	    resting_timer_add(t->s.loop, QB_LOOP_LOW, TRIAL_MS * NS_PER_MS, t, on_late,
+			      &t->deadline) < 0)
 		qemu_process_kill(t->process);
 }
 
@@ -227,8 +240,10 @@ void qemu_trial_free(struct qemu_trial *t)
 {
 	if (t == NULL)
 		return;
+	if (t->deadline != 0)
+		resting_timer_del(t->s.loop, t->deadline);
 	qmp_destroy(t->qmp);
-	qemu_process_free(t->process);
+	qemu_process_leave(t->process);
 	qemu_tpm_free(t->tpm);
 	qemu_load_close(&t->load);
 	free(t);
