@@ -83,8 +83,8 @@ demo_fail() {
 demo_after() {
 	[ "$kill" != link ] || say "The guest keeps running on $P, unprotected: Pacemaker" \
 		"has stopped the backup on $B."
-	[ "$kill" != host ] ||
-		note "the fence device's log: $(power_log | grep " off " | tail -n 1)"
+	[ "$kill" != host ] || ! power_log | has " off $P: off" ||
+		say "Pacemaker has fenced $P: the fence device confirms that its power is off."
 	as_root "$B" crm_mon -1A
 	case $kill in
 	host)
