@@ -211,6 +211,23 @@ static void a_ticket_is_acknowledged_when_it_is_stored(void **state)
 	assert_int_equal(out.n, 0);
 }
 
+static void data_that_does_not_decode_is_refused(void **state)
+{
+	(void)state;
+	begin_second();
+	FEED(.type = CEV_DATA, .good = false);
+	assert_true(has(CACT_UNSTAGE) && has(CACT_REFUSE_PROTOCOL));
+}
+
+static void a_handover_inside_an_epoch_is_refused(void **state)
+{
+	(void)state;
+	begin_second();
+	FEED(.type = CEV_HANDOVER, .epoch = 1);
+	assert_true(has(CACT_REFUSE_PROTOCOL));
+	assert_false(c.handed_over);
+}
+
 /* ---- every event in every reachable state ---- */
 
 #define STATES_MAX 20000
@@ -356,6 +373,8 @@ int main(void)
 		T(a_guest_that_did_not_start_leaves_nothing),
 		T(a_handover_is_over_when_epochs_go_on),
 		T(a_ticket_is_acknowledged_when_it_is_stored),
+		T(data_that_does_not_decode_is_refused),
+		T(a_handover_inside_an_epoch_is_refused),
 		T(every_event_in_every_state_keeps_the_guarantees),
 	};
 

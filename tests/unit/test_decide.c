@@ -146,6 +146,7 @@ static void score_of_an_empty_node(void **state)
 		{ "peer=a;tickets=;" IDLE PAIRED THREE, "score 905", NULL },
 		{ "peer=a;tickets=;" IDLE "ticket=4 protected(b,a);cluster=0 none", "score 10",
 		  NULL },
+		{ "peer=a;tickets=;" IDLE "ticket=4 alone(b);cluster=0 none", "score 10", NULL },
 		{ "peer=a;tickets=a 4 alone(a);" IDLE PAIRED, "score -INFINITY", NULL },
 		{ "peer=a;tickets=;disks_boot=wait;" IDLE PAIRED, "score -INFINITY", NULL },
 	};
@@ -276,6 +277,32 @@ static void protection_that_is_switched_off(void **state)
 	check(&question_protect, "self=b;", rows, ARRAY_LEN(rows));
 }
 
+static void malformed_tickets_are_not_read(void **state)
+{
+	static const char *const texts[] = {
+		"4",
+		"4 protected(a,b)x",
+		"4 protected(a,",
+		"000000000000000000000004 none", /* one digit too many */
+	};
+	struct ticket t;
+
+	(void)state;
+	assert_true(decide_read_ticket(texts[3] + 1, &t));
+	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+		assert_false(decide_read_ticket(texts[i], &t));
+}
+
+static void a_backup_with_this_nodes_ticket_has_no_newer_one(void **state)
+{
+	const struct ticket own = { 5, TICKET_ALONE, "b", "" }, cluster = { 4, TICKET_NONE, "", "" };
+	struct newest_ticket newest;
+
+	(void)state;
+	decide_newest_ticket("b", &own, &cluster, "a 5 alone(b)", &newest);
+	assert_string_equal(newest.node, "b");
+}
+
 static void bad_facts_are_named(void **state)
 {
 	static const char *const rows[][2] = {
@@ -318,6 +345,8 @@ int main(void)
 		cmocka_unit_test(activation),
 		cmocka_unit_test(offer_without_an_instance),
 		cmocka_unit_test(protection_that_is_switched_off),
+		cmocka_unit_test(malformed_tickets_are_not_read),
+		cmocka_unit_test(a_backup_with_this_nodes_ticket_has_no_newer_one),
 		cmocka_unit_test(bad_facts_are_named),
 	};
 

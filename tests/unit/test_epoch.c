@@ -423,6 +423,143 @@ static void alone_granted_on_a_link_that_came_up_drops_it(void **state)
 	assert_non_null(find(ACT_OPEN));
 }
 
+static void ignored(struct epoch_event ev)
+{
+	struct epoch was = e;
+
+	feed(ev);
+	assert_int_equal(out.n, 0);
+	assert_true(e.guest == was.guest && e.link == was.link && e.ticket == was.ticket &&
+		    e.handover == was.handover && e.sent == was.sent && e.acked == was.acked);
+}
+#define IGNORED(...) ignored((struct epoch_event){ __VA_ARGS__ })
+
+static void a_failed_pause_drops_the_link_only_after_a_capture(void **state)
+{
+	(void)state;
+	protect();
+	for (int i = 0; i < 2; i++) {
+		FEED(.type = EV_TICK);
+		FEED(.type = EV_SUSPEND_FAILED);
+		assert_null(find(ACT_DROP_LINK));
+	}
+	FEED(.type = EV_TICK);
+	FEED(.type = EV_SUSPENDED);
+	FEED(.type = EV_SUSPEND_FAILED);
+	assert_non_null(find(ACT_DROP_LINK));
+}
+
+static void answers_that_come_late_are_ignored(void **state)
+{
+	struct permit permit = permit_from_ticket(PERMIT_FOREVER);
+
+	(void)state;
+	start_alone();
+	IGNORED(.type = EV_COPIED);
+	IGNORED(.type = EV_TICKET_MOVED);
+	protect();
+	IGNORED(.type = EV_TICKET_REFUSED, .permit = permit);
+	IGNORED(.type = EV_TICKET_RENEWED, .permit = permit);
+	assert_int_equal(permit_kind(&e.permit), PERMIT_NONE);
+	captured_and_sent(2);
+	FEED(.type = EV_LINK_DOWN);
+	IGNORED(.type = EV_LINK_DOWN);
+	IGNORED(.type = EV_SENT, .epoch = 2);
+	IGNORED(.type = EV_ACK, .epoch = 2);
+}
+
+static void alone_opens_nothing_once_an_epoch_is_under_way(void **state)
+{
+	struct permit permit = permit_from_ticket(PERMIT_FOREVER);
+
+	(void)state;
+	send_first();
+	IGNORED(.type = EV_TICKET_ALONE, .permit = permit);
+	FEED(.type = EV_ACK, .epoch = 1);
+	IGNORED(.type = EV_TICKET_ALONE, .permit = permit);
+}
+
+static void a_renewal_without_a_permit_keeps_the_old_one(void **state)
+{
+	(void)state;
+	start_alone();
+	IGNORED(.type = EV_TICKET_RENEWED);
+	assert_int_equal(permit_kind(&e.permit), PERMIT_TICKET);
+}
+
+static void a_backup_that_is_up_to_date_keeps_its_checkpoint(void **state)
+{
+	(void)state;
+	protect();
+	for (int direct = 0; direct <= 1; direct++) { /* unless its disks are copied */
+		FEED(.type = EV_LINK_DOWN);
+		FEED(.type = EV_LINK_READY, .epoch = 1, .direct = direct);
+		assert_int_equal(find(ACT_BEGIN)->direct, direct);
+	}
+}
+
+static void a_lost_ack_is_learnt_from_hello(void **state)
+{
+	(void)state;
+	protect();
+	captured_and_sent(2);
+	FEED(.type = EV_LINK_DOWN);
+	FEED(.type = EV_LINK_READY, .epoch = 2, .until_boot_ns = 77);
+	assert_int_equal(e.acked, 2);
+	assert_int_equal(e.heard_until, 77);
+	FEED(.type = EV_TICKET_TOLD, .until_boot_ns = 88);
+	assert_int_equal(permit_epoch(&find(ACT_RELEASE)->permit), 2);
+	assert_int_equal(e.heard_until, 88);
+}
+
+static void an_ack_that_is_repeated_or_of_a_lost_link_drops_the_link(void **state)
+{
+	(void)state;
+	protect();
+	FEED(.type = EV_ACK, .epoch = 1);
+	assert_non_null(find(ACT_DROP_LINK));
+	captured_and_sent(2);
+	FEED(.type = EV_LINK_DOWN);
+	FEED(.type = EV_LINK_READY, .epoch = 1);
+	FEED(.type = EV_ACK, .epoch = 2);
+	assert_non_null(find(ACT_DROP_LINK));
+}
+
+static void live_passes_end_with_few_pages_or_at_their_limit(void **state)
+{
+	(void)state;
+	start_alone();
+	FEED(.type = EV_LINK_READY);
+	FEED(.type = EV_LIVE_DONE, .pages = 11);
+	assert_non_null(find(ACT_LIVE_PASS));
+	FEED(.type = EV_LIVE_DONE, .pages = 11);
+	assert_non_null(find(ACT_SUSPEND));
+	setup(state);
+	start_alone();
+	FEED(.type = EV_LINK_READY);
+	FEED(.type = EV_LIVE_DONE, .pages = 10);
+	assert_non_null(find(ACT_SUSPEND));
+}
+
+static void a_handover_needs_protection_and_begins_once(void **state)
+{
+	(void)state;
+	send_first();
+	IGNORED(.type = EV_HANDOVER);
+	setup(state);
+	protect();
+	FEED(.type = EV_LINK_DOWN);
+	FEED(.type = EV_TICKET_TOLD);
+	IGNORED(.type = EV_HANDOVER);
+	setup(state);
+	protect();
+	FEED(.type = EV_HANDOVER);
+	FEED(.type = EV_SUSPENDED);
+	FEED(.type = EV_CAPTURED);
+	assert_int_equal(e.handover, HANDOVER_FINAL);
+	IGNORED(.type = EV_HANDOVER);
+}
+
 /* ---- every event in every reachable state ---- */
 
 #define EPOCHS_WALKED 4
@@ -686,6 +823,15 @@ int main(void)
 		T(a_renewal_opens_only_what_is_alone),
 		T(a_link_lost_while_moving_opens_nothing),
 		T(alone_granted_on_a_link_that_came_up_drops_it),
+		T(a_failed_pause_drops_the_link_only_after_a_capture),
+		T(answers_that_come_late_are_ignored),
+		T(alone_opens_nothing_once_an_epoch_is_under_way),
+		T(a_renewal_without_a_permit_keeps_the_old_one),
+		T(a_backup_that_is_up_to_date_keeps_its_checkpoint),
+		T(a_lost_ack_is_learnt_from_hello),
+		T(an_ack_that_is_repeated_or_of_a_lost_link_drops_the_link),
+		T(live_passes_end_with_few_pages_or_at_their_limit),
+		T(a_handover_needs_protection_and_begins_once),
 		T(every_event_in_every_state_keeps_the_guarantees),
 	};
 

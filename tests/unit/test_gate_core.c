@@ -4,6 +4,7 @@
  * that sent it, in that card's order, and none before its epoch is acknowledged, whichever
  * card the others were sent by.
  */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -232,12 +233,110 @@ static void tells_once_an_epoch_that_output_waits(void **state)
 	gate_core_fini(&w.core);
 }
 
+static uint64_t held(const struct world *w)
+{
+	struct gate_stats n;
+
+	gate_core_stats(&w->core, &n);
+	return n.held;
+}
+
+static void the_shortest_and_the_longest_frame_are_taken(void **state)
+{
+	static uint8_t frame[FRAME_BYTES_MAX + 1];
+	struct world w;
+
+	(void)state;
+	begin(&w);
+	gate_core_take_copy(&w.core, 0, frame, FRAME_BYTES_MIN - 1);
+	gate_core_take_copy(&w.core, 0, frame, FRAME_BYTES_MAX + 1);
+	gate_core_put(&w.core, frame, FRAME_BYTES_MIN); /* from no card's address */
+	assert_int_equal(held(&w), 0);
+	gate_core_take_copy(&w.core, 0, frame, FRAME_BYTES_MIN);
+	gate_core_take_copy(&w.core, 0, frame, FRAME_BYTES_MAX);
+	assert_int_equal(held(&w), 2);
+	gate_core_fini(&w.core);
+}
+
+static void a_frame_that_was_received_in_place_is_checked_too(void **state)
+{
+	struct iovec iov[FRAME_BATCH];
+	struct world w;
+
+	(void)state;
+	begin(&w);
+	assert_true(frame_queue_reserve(w.core.queue, iov, FRAME_BATCH) >= 2);
+	gate_core_take(&w.core, 0, 0, FRAME_BYTES_MIN - 1);
+	gate_core_take(&w.core, 0, 1, FRAME_BYTES_MIN);
+	assert_int_equal(held(&w), 1);
+	gate_core_fini(&w.core);
+}
+
+static void a_single_card_sends_from_any_address(void **state)
+{
+	struct gate_config one = { .vm = "v", .nic = nics, .nics = 1,
+				   .queue_bytes = FRAME_SLOT_BYTES };
+	struct world w = { 0 };
+	struct sent s = { 0 };
+	char err[200];
+
+	(void)state;
+	assert_int_equal(gate_core_init(&w.core, &one, &core_ops, &w, err, sizeof(err)), 0);
+	gate_core_hold(&w.core, 1);
+	gate_core_put(&w.core, &s, sizeof(s));
+	assert_int_equal(held(&w), 1);
+	gate_core_fini(&w.core);
+}
+
+static void holding_a_later_epoch_opens_that_one(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w);
+	gate_core_hold(&w.core, w.epoch = 5);
+	send_by(&w, 0);
+	assert_int_equal(gate_core_barrier(&w.core, 5), 0);
+	acknowledge(&w, 4);
+	assert_int_equal(held(&w), 1);
+	gate_core_fini(&w.core);
+}
+
+static void an_expired_ticket_lapses_without_traffic(void **state)
+{
+	struct world w;
+
+	(void)state;
+	begin(&w);
+	open_gate(&w);
+	w.now = w.expires + 1;
+	gate_core_pass(&w.core);
+	assert_int_equal(w.core.state, GATE_HOLDING);
+	gate_core_fini(&w.core);
+}
+
+static void a_queue_that_cannot_be_allocated_is_an_error(void **state)
+{
+	struct gate_config huge = { .vm = "v", .queue_bytes = SIZE_MAX };
+	struct gate_core core;
+	char err[200];
+
+	(void)state;
+	assert_int_equal(gate_core_init(&core, &huge, &core_ops, NULL, err, sizeof(err)), -ENOMEM);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(no_card_is_ahead_of_another),
 		cmocka_unit_test(what_is_put_leaves_by_the_card_of_its_address),
 		cmocka_unit_test(tells_once_an_epoch_that_output_waits),
+		cmocka_unit_test(the_shortest_and_the_longest_frame_are_taken),
+		cmocka_unit_test(a_frame_that_was_received_in_place_is_checked_too),
+		cmocka_unit_test(a_single_card_sends_from_any_address),
+		cmocka_unit_test(holding_a_later_epoch_opens_that_one),
+		cmocka_unit_test(an_expired_ticket_lapses_without_traffic),
+		cmocka_unit_test(a_queue_that_cannot_be_allocated_is_an_error),
 		cmocka_unit_test(random_cards_keep_output_commit),
 	};
 

@@ -369,6 +369,45 @@ static void names_of_full_length_make_no_torn_text(void **state)
 	assert_non_null(strstr(r.text, b.node));
 }
 
+static void a_stopped_backup_accepts_its_own_generation(void **state)
+{
+	struct wire_hello a = hello("a", P, 3, ALONE), b = hello("b", B, 3, NONE);
+	struct wire_refuse r;
+
+	(void)state;
+	assert_int_equal(judge(&b, &a, &r), HANDSHAKE_OK);
+}
+
+static void an_unknown_machine_is_not_told(void **state)
+{
+	struct wire_hello a = hello("a", P, 3, ALONE);
+
+	(void)state;
+	handshake_tell_machine(&a, 0);
+	assert_int_equal(a.capabilities, 0);
+}
+
+static void an_old_primary_steps_down_whatever_its_machine(void **state)
+{
+	struct wire_hello a = hello("a", P, 3, ALONE), b = hello("b", P, 4, ALONE);
+	struct wire_refuse r;
+
+	(void)state;
+	handshake_tell_machine(&a, UINT64_MAX);
+	handshake_tell_machine(&b, 1);
+	assert_int_equal(judge(&a, &b, &r), HANDSHAKE_STEP_DOWN);
+}
+
+static void a_node_that_reaches_itself_says_so(void **state)
+{
+	struct wire_hello a = hello("a", P, 3, ALONE);
+	struct wire_refuse r;
+
+	(void)state;
+	assert_int_equal(judge(&a, &a, &r), HANDSHAKE_REFUSE);
+	assert_non_null(strstr(r.text, "connected to itself"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -384,6 +423,10 @@ int main(void)
 		cmocka_unit_test(
 			only_superseded_and_stale_are_final_and_not_by_the_old),
 		cmocka_unit_test(names_of_full_length_make_no_torn_text),
+		cmocka_unit_test(a_stopped_backup_accepts_its_own_generation),
+		cmocka_unit_test(an_unknown_machine_is_not_told),
+		cmocka_unit_test(an_old_primary_steps_down_whatever_its_machine),
+		cmocka_unit_test(a_node_that_reaches_itself_says_so),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

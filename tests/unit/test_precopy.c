@@ -91,7 +91,8 @@ static void plan(void)
 	struct precopy_backlog b = backlog();
 
 	m.plan = precopy_plan(&m.c, &b, m.due, m.now);
-	if (m.passing || m.capture_left > 0 || (m.now >= m.due && !m.plan.behind))
+	if (m.plan.pass == PRECOPY_NONE || m.passing || m.capture_left > 0 ||
+	    (m.now >= m.due && !m.plan.behind))
 		return;
 	EACH(g, &m.dirty)
 	if (m.plan.pass == PRECOPY_ALL || !page_bitmap_test(&m.sent, g)) {
@@ -343,11 +344,177 @@ static void the_status_tells_the_recent_share_and_its_limit(void **state)
 	assert_int_equal(slowdown_status(&s).total_us, 750000);
 }
 
+/* ---- single decisions, at their limits ---- */
+
+#define US (MS / 1000)
+#define NOW (100 * MS)
+#define NO_LOOK UINT64_MAX
+/* The largest backlog with which a pause begins. */
+#define BEGINS_PAGES (PRECOPY_TAKES_PAGES - PRECOPY_TAKES_PAGES / 3)
+
+/* Its link carries a page in a microsecond. */
+static struct precopy connected(void)
+{
+	struct precopy c;
+
+	precopy_init(&c, 16384, NOW);
+	throttle_carried(&c.throttle, 1000, MS);
+	return c;
+}
+
+static void the_plan_follows_the_backlog_and_the_time_left(void **state)
+{
+	static const struct {
+		uint64_t fresh, again, due_in, gap;
+		enum precopy_pass pass;
+		bool behind, urgent;
+		uint64_t look_in;
+	} rows[] = {
+		{ 0, 0, 10 * MS, 0, PRECOPY_NONE, false, false, NO_LOOK },
+		{ 1, 0, 10 * MS, 0, PRECOPY_FRESH, false, false, NO_LOOK },
+		{ 0, BEGINS_PAGES, 0, 0, PRECOPY_NONE, false, false, NO_LOOK },
+		{ 0, BEGINS_PAGES + 1, 0, 0, PRECOPY_ALL, true, true, MS },
+		{ 0, BEGINS_PAGES + 1, 10 * MS, 0, PRECOPY_NONE, true, false, 10 * MS },
+		{ 0, BEGINS_PAGES + 1, 10 * MS, 20 * MS, PRECOPY_NONE, true, false, 10 * MS },
+		{ 0, BEGINS_PAGES + 1, 10 * MS, 5 * MS, PRECOPY_NONE, true, false, 5 * MS },
+		{ PRECOPY_AIM_PAGES, 0, 0, 0, PRECOPY_FRESH, false, false, NO_LOOK },
+		{ PRECOPY_AIM_PAGES + 1, 0, 0, 0, PRECOPY_FRESH, true, true, MS },
+		{ PRECOPY_AIM_PAGES + 100, 0, 100 * US, 0, PRECOPY_FRESH, true, false, 100 * US },
+		{ PRECOPY_AIM_PAGES + 101, 0, 100 * US, 0, PRECOPY_FRESH, true, true, 100 * US },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		struct precopy_backlog b = { .fresh = rows[i].fresh, .again = rows[i].again };
+		struct precopy c = connected();
+		struct precopy_plan p;
+
+		c.gap_ns = rows[i].gap;
+		p = precopy_plan(&c, &b, NOW + rows[i].due_in, NOW);
+		if (p.pass != rows[i].pass || p.behind != rows[i].behind ||
+		    c.was_behind != rows[i].urgent ||
+		    (p.look_ns == 0 ? NO_LOOK : p.look_ns - NOW) != rows[i].look_in)
+			fail_msg("row %zu", i);
+	}
+}
+
+static void a_slowed_guest_is_looked_at_often(void **state)
+{
+	struct precopy_backlog none = { 0 };
+	struct precopy c = connected();
+
+	(void)state;
+	throttle_grown(&c.throttle, 100000, MS);
+	c.throttle.stopped_ppm = THROTTLE_FULL_PPM / 2;
+	assert_int_equal(precopy_plan(&c, &none, NOW + 10 * MS, NOW).look_ns, NOW + MS);
+}
+
+static void rewritten_pages_are_growth_only_beyond_a_pause(void **state)
+{
+	(void)state;
+	for (uint64_t over = 0; over <= 1; over++) {
+		struct precopy_look l = { 500, BEGINS_PAGES + over, BEGINS_PAGES + over + 7, NOW, NOW };
+		struct precopy c = connected();
+
+		precopy_looked(&c, &l);
+		assert_int_equal(c.throttle.grown, over != 0 ? 500 : 7);
+	}
+}
+
+/* A pass leaves 8000 pages when the checkpoint is due, and later ones these. */
+static bool gives_up(uint64_t after_ns, const uint64_t *left)
+{
+	struct precopy c = connected();
+
+	precopy_passed(&c, &(struct precopy_backlog){ .again = 8000 }, NOW, NOW);
+	for (; *left != 0; left++)
+		precopy_passed(&c, &(struct precopy_backlog){ .again = *left }, NOW, NOW + after_ns);
+	return c.given_up;
+}
+#define GIVES_UP(after_ns, ...) gives_up(after_ns, (const uint64_t[]){ __VA_ARGS__, 0 })
+
+static void passes_are_given_up_when_long_and_often_in_vain(void **state)
+{
+	(void)state;
+	assert_true(GIVES_UP(PRECOPY_VAIN_NS, 8000, 8000, 8000, 8000));
+	assert_false(GIVES_UP(PRECOPY_VAIN_NS, 8000, 8000, 8000));
+	assert_false(GIVES_UP(PRECOPY_VAIN_NS - 1, 8000, 8000, 8000, 8000, 8000));
+	assert_true(GIVES_UP(PRECOPY_VAIN_NS, 7001, 7001, 7001, 7001));
+	assert_false(GIVES_UP(PRECOPY_VAIN_NS, 7000, 7000, 7000, 7000));
+	assert_false(GIVES_UP(PRECOPY_VAIN_NS, 99000, 80000, 60000, 40000, 20000, 10000));
+}
+
+static void a_pause_takes_its_limit_and_no_more(void **state)
+{
+	struct precopy c = connected();
+
+	(void)state;
+	assert_true(precopy_takes(&c, PRECOPY_TAKES_PAGES, 0, NOW));
+	assert_false(c.was_behind);
+	assert_false(precopy_takes(&c, PRECOPY_TAKES_PAGES + 1, 0, NOW));
+	assert_true(c.was_behind);
+}
+
+static void tolerance_falls_fast_only_after_a_small_pause(void **state)
+{
+	struct precopy small = connected(), large = connected();
+
+	(void)state;
+	small.tolerated = large.tolerated = 8192;
+	precopy_captured(&small, 1023, 1023, NOW);
+	precopy_captured(&large, 1024, 1024, NOW);
+	assert_int_equal(small.tolerated, 8192 - 8192 / 8);
+	assert_int_equal(large.tolerated, 8192 - 8192 / 256);
+}
+
+/* Does the next epoch have looks? */
+static bool looks_after(struct precopy *c, uint64_t copied, uint64_t epoch_pages)
+{
+	precopy_captured(c, copied, epoch_pages, c->began_ns + INTERVAL_NS);
+	return c->gap_ns != 0;
+}
+
+static void looks_rest_while_they_spare_the_pause_little(void **state)
+{
+	struct precopy c = connected();
+
+	(void)state;
+	assert_false(looks_after(&c, PRECOPY_AIM_PAGES, PRECOPY_AIM_PAGES));
+	assert_true(looks_after(&c, 3000, 3000));
+	assert_true(looks_after(&c, 2000, 3000));
+	for (int epoch = 0; epoch < 8; epoch++)
+		assert_false(looks_after(&c, 2001, 3000));
+	assert_true(looks_after(&c, 3000, 3000));
+	assert_false(looks_after(&c, 3000, 3000));
+	c.was_behind = true;
+	assert_true(looks_after(&c, 3000, 3000));
+}
+
+static void a_guest_is_hot_if_it_rewrites_over_a_fifth(void **state)
+{
+	(void)state;
+	for (uint64_t again = 600; again <= 601; again++) {
+		struct precopy c = connected();
+
+		precopy_plan(&c, &(struct precopy_backlog){ .again = again }, NOW + MS, NOW);
+		precopy_captured(&c, 1000, 3000, NOW + MS);
+		assert_int_equal(c.hot, again == 601);
+	}
+}
+
 #define MODEL(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_plan_follows_the_backlog_and_the_time_left),
+		cmocka_unit_test(a_slowed_guest_is_looked_at_often),
+		cmocka_unit_test(rewritten_pages_are_growth_only_beyond_a_pause),
+		cmocka_unit_test(passes_are_given_up_when_long_and_often_in_vain),
+		cmocka_unit_test(a_pause_takes_its_limit_and_no_more),
+		cmocka_unit_test(tolerance_falls_fast_only_after_a_small_pause),
+		cmocka_unit_test(looks_rest_while_they_spare_the_pause_little),
+		cmocka_unit_test(a_guest_is_hot_if_it_rewrites_over_a_fifth),
 		MODEL(a_quiet_guest_is_left_alone),
 		MODEL(scattered_pages_go_before_the_pause),
 		MODEL(pages_that_are_always_written_are_seldom_sent_twice),

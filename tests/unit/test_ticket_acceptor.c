@@ -337,6 +337,41 @@ static void nonsense_is_refused(void **state)
 #undef BAD
 }
 
+static void a_restart_after_a_mere_promise_waits_too(void **state)
+{
+	(void)state;
+	prepare("a", 1, TICKET_FOR_BOOT);
+	ticket_acceptor_restart(&acceptor, now, LEASE_MAX);
+	assert_int_equal(acceptor.leased_until_ms, now + LEASE_MAX_OVER);
+}
+
+static void the_limits_themselves_are_valid(void **state)
+{
+	struct ticket_message m = message(TICKET_ACCEPT, "a", TICKET_BALLOT_MAX, TICKET_FOR_ALONE);
+
+	(void)state;
+	m.value = alone_a;
+	m.lease_ms = TICKET_LEASE_MS_MIN;
+	assert_int_equal(ask(&m), TICKET_ACCEPTED);
+	m.lease_ms = TICKET_LEASE_MS_MAX;
+	ticket_acceptor_on(&acceptor, &m, NULL, now, TICKET_LEASE_MS_MAX, &answer, &stored);
+	assert_int_equal(answer.reply, TICKET_ACCEPTED);
+}
+
+static void a_sender_needs_a_name(void **state)
+{
+	(void)state;
+	assert_int_equal(prepare("", 1, TICKET_FOR_READ), TICKET_REFUSED_BAD);
+	assert_int_equal(prepare("*", 1, TICKET_FOR_READ), TICKET_REFUSED_BAD);
+}
+
+static void a_value_without_a_ballot_is_not_renewed(void **state)
+{
+	(void)state;
+	acceptor.stored.value = alone_a;
+	assert_int_equal(renew("a", &alone_a), TICKET_REFUSED_VALUE);
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup(f, setup)
@@ -357,6 +392,10 @@ int main(void)
 		T(a_restart_counts_for_everybody_where_nothing_tells),
 		T(who_never_promised_waits_for_nobody),
 		T(nonsense_is_refused),
+		T(a_restart_after_a_mere_promise_waits_too),
+		T(the_limits_themselves_are_valid),
+		T(a_sender_needs_a_name),
+		T(a_value_without_a_ballot_is_not_renewed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -240,6 +240,16 @@ static void every_move_has_a_name(void **state)
 	}
 }
 
+static void the_last_generation_can_end(void **state)
+{
+	struct ticket now = ticket(ALONE_A, TICKET_GENERATION_MAX), next;
+	struct arbiter_request r = { .move = ARBITER_ENDED };
+	char err[256];
+
+	(void)state;
+	assert_int_equal(ticket_move(&now, &r, "a", "b", &next, err, sizeof(err)), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -252,6 +262,7 @@ int main(void)
 		cmocka_unit_test(the_last_generation_has_no_next_one),
 		cmocka_unit_test(names_of_full_length_are_kept_whole),
 		cmocka_unit_test(every_move_has_a_name),
+		cmocka_unit_test(the_last_generation_can_end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

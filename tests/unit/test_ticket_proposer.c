@@ -507,6 +507,292 @@ static void what_was_not_asked_is_passed_over(void **state)
 	assert_int_equal(ticket_proposer_wake_ms(p), now + ANSWER);
 }
 
+/* ---- one message at a time ---- */
+
+static struct ticket_send sent_to[W];
+
+/* Keeps the last message to each witness; returns how many asked this. */
+static unsigned int take_sends(enum ticket_question question)
+{
+	struct ticket_send s;
+	unsigned int n = 0;
+
+	while (ticket_proposer_next_send(p, &s)) {
+		sent_to[s.to] = s;
+		n += s.message.question == question;
+	}
+	return n;
+}
+
+static void begin(enum ticket_purpose purpose)
+{
+	struct ticket_request r = { .purpose = purpose, .give_up_ms = 60000 };
+
+	assert_int_equal(ticket_proposer_start(p, &r, now), 0);
+	assert_int_equal(take_sends(TICKET_PREPARE), W);
+}
+
+static unsigned int sends_after(uint64_t ms, enum ticket_question question)
+{
+	now += ms;
+	ticket_proposer_tick(p, now);
+	return take_sends(question);
+}
+
+#define REPLY(w, ...) \
+	ticket_proposer_answer(p, w, sent_to[w].id, &(struct ticket_answer){ __VA_ARGS__ }, now)
+
+static uint64_t wakes_in(void)
+{
+	return ticket_proposer_wake_ms(p) - now;
+}
+
+static int given_up(void)
+{
+	ticket_proposer_give_up(p);
+	assert_true(ticket_proposer_outcome(p, &outcome));
+	return outcome.rc;
+}
+
+static void busy_needs_a_majority_that_answers_and_a_copy(void **state)
+{
+	(void)state;
+	begin(TICKET_FOR_BOOT);
+	assert_int_equal(given_up(), -ETIMEDOUT);
+
+	begin(TICKET_FOR_BOOT);
+	REPLY(0, .reply = TICKET_REFUSED_SEEN);
+	sends_after(ANSWER, TICKET_PREPARE);
+	assert_int_equal(given_up(), -ETIMEDOUT);
+
+	begin(TICKET_FOR_BOOT);
+	REPLY(0, .reply = TICKET_REFUSED_BAD);
+	REPLY(1, .reply = TICKET_REFUSED_BAD);
+	assert_int_equal(given_up(), -ETIMEDOUT);
+
+	begin(TICKET_FOR_BOOT);
+	REPLY(0, .reply = TICKET_REFUSED_SEEN, .why = "b serves");
+	REPLY(1, .reply = TICKET_PROMISE);
+	assert_int_equal(given_up(), -EBUSY);
+	assert_non_null(strstr(outcome.why, "b serves"));
+}
+
+static void an_attempt_without_answers_keeps_the_last_verdict(void **state)
+{
+	(void)state;
+	begin(TICKET_FOR_BOOT);
+	REPLY(0, .reply = TICKET_REFUSED_SEEN);
+	REPLY(1, .reply = TICKET_REFUSED_SEEN);
+	assert_int_equal(sends_after(wakes_in(), TICKET_PREPARE), W);
+	assert_int_equal(given_up(), -EBUSY);
+}
+
+static void pauses_between_attempts_begin_short_and_are_bounded(void **state)
+{
+	(void)state;
+	for (int round = 0; round < 20; round++) {
+		begin(TICKET_FOR_BOOT);
+		for (int attempt = 0; attempt < 8; attempt++) {
+			REPLY(0, .reply = TICKET_REFUSED_BAD);
+			REPLY(1, .reply = TICKET_REFUSED_BAD);
+			assert_true(wakes_in() < (attempt == 0 ? 40 : 640));
+			assert_int_equal(sends_after(wakes_in(), TICKET_PREPARE), W);
+		}
+		given_up();
+	}
+}
+
+static void a_pause_lasts_until_the_shortest_lease_is_over(void **state)
+{
+	static const uint32_t left[][2] = { { 150, 220 }, { 220, 150 }, { 150, 0 } };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(left) / sizeof(left[0]); i++) {
+		begin(TICKET_FOR_BOOT);
+		REPLY(0, .reply = TICKET_REFUSED_LEASE, .lease_left_ms = left[i][0]);
+		REPLY(1, .reply = TICKET_REFUSED_LEASE, .lease_left_ms = left[i][1]);
+		assert_in_range(wakes_in(), 150, 150 + 31);
+		given_up();
+	}
+}
+
+static void only_a_short_sighting_is_waited_for_within_an_attempt(void **state)
+{
+	(void)state;
+	for (uint32_t lasts = 300; lasts <= 301; lasts++) {
+		begin(TICKET_FOR_BOOT);
+		REPLY(0, .reply = TICKET_REFUSED_SEEN, .lease_left_ms = lasts);
+		REPLY(1, .reply = TICKET_REFUSED_SEEN, .lease_left_ms = lasts);
+		assert_int_equal(wakes_in() == ANSWER, lasts == 300);
+		given_up();
+	}
+}
+
+static void a_timeout_reports_the_last_known_ticket(void **state)
+{
+	(void)state;
+	ask_for(TICKET_FOR_BOOT);
+	begin(TICKET_FOR_READ);
+	assert_int_equal(given_up(), -ETIMEDOUT);
+	assert_true(ticket_equal(&outcome.value, &alone_a));
+}
+
+static void a_round_for_the_lease_has_no_outcome(void **state)
+{
+	(void)state;
+	ask_for(TICKET_FOR_BOOT);
+	ticket_proposer_give_up(p);
+	put(0, 8, &none_1);
+	dead[1] = dead[2] = true;
+	assert_false(run_for(5 * LEASE));
+}
+
+static void of_many_nodes_only_the_last_pair_boots(void **state)
+{
+	struct ticket_request r = { .purpose = TICKET_FOR_BOOT, .of_many = true };
+
+	(void)state;
+	put_all(3, &none_1);
+	assert_int_equal(ask(r), -EPERM);
+	assert_true(ticket_equal(&acceptors[0].stored.value, &none_1));
+	r.known = none_1;
+	assert_int_equal(ask(r), 0);
+}
+
+static void a_read_keeps_the_lease_only_of_the_same_ticket(void **state)
+{
+	(void)state;
+	dead[2] = true;
+	ask_for(TICKET_FOR_BOOT);
+	ask_for(TICKET_FOR_READ);
+	assert_int_equal(ticket_proposer_lease_ms(p), now + LEASE_SURE);
+	dead[2] = false;
+	assert_false(run_for(600));
+	assert_int_equal(acceptors[2].stored.accepted.n, acceptors[0].stored.accepted.n);
+	put_all(8, &none_1);
+	ask_for(TICKET_FOR_READ);
+	assert_int_equal(ticket_proposer_lease_ms(p), 0);
+}
+
+static void a_promise_of_an_invalid_ticket_does_not_count(void **state)
+{
+	(void)state;
+	put_all(3, &(struct ticket){ 1, TICKET_NONE, "nobody", "" });
+	assert_int_equal(ask_for(TICKET_FOR_BOOT), -ETIMEDOUT);
+}
+
+static void a_boot_or_takeover_gives_the_lease_up_at_once(void **state)
+{
+	(void)state;
+	for (int takeover = 0; takeover <= 1; takeover++) {
+		assert_int_equal(ask_for(TICKET_FOR_BOOT), 0);
+		begin(takeover ? TICKET_FOR_TAKEOVER : TICKET_FOR_BOOT);
+		assert_int_equal(ticket_proposer_lease_ms(p), 0);
+		given_up();
+	}
+}
+
+static void stray_answers_start_nothing_and_end_no_lease(void **state)
+{
+	struct ticket_answer moved = { .reply = TICKET_REFUSED_VALUE, .ballot = { 9, 9 } };
+
+	(void)state;
+	ticket_proposer_answer(p, 0, 0, &moved, now);
+	ticket_proposer_answer(p, UINT32_MAX, 1, &moved, now);
+	assert_int_equal(ticket_proposer_wake_ms(p), UINT64_MAX);
+	ask_for(TICKET_FOR_BOOT);
+	for (unsigned int w = 0; w < W; w++)
+		ticket_proposer_answer(p, w, 999, &moved, now);
+	assert_int_equal(ticket_proposer_lease_ms(p), now + LEASE_SURE);
+}
+
+static void after_a_clock_stop_only_new_answers_count(void **state)
+{
+	(void)state;
+	begin(TICKET_FOR_BOOT);
+	REPLY(0, .reply = TICKET_PROMISE);
+	REPLY(1, .reply = TICKET_PROMISE);
+	assert_int_equal(take_sends(TICKET_ACCEPT), W);
+	ticket_proposer_doubt(p, now);
+	REPLY(0, .reply = TICKET_ACCEPTED);
+	REPLY(1, .reply = TICKET_ACCEPTED);
+	assert_int_equal(ticket_proposer_lease_ms(p), 0);
+	assert_true(run_for(LEASE));
+	ticket_proposer_doubt(p, now);
+	assert_int_equal(ticket_proposer_lease_ms(p), 0);
+	flow();
+	assert_int_equal(ticket_proposer_lease_ms(p), now + LEASE_SURE);
+}
+
+static void boot_until_the_first_renewal(void)
+{
+	ask_for(TICKET_FOR_BOOT);
+	assert_int_equal(wakes_in(), LEASE / 4);
+	assert_int_equal(sends_after(LEASE / 4 - 1, TICKET_RENEW), 0);
+	assert_int_equal(sends_after(1, TICKET_RENEW), W);
+}
+
+static void a_renewal_is_waited_for(void **state)
+{
+	(void)state;
+	boot_until_the_first_renewal();
+	assert_int_equal(sends_after(ANSWER - 1, TICKET_RENEW), 0);
+	REPLY(0, .reply = TICKET_RENEWED);
+	REPLY(1, .reply = TICKET_RENEWED);
+	assert_int_equal(ticket_proposer_lease_ms(p), now - (ANSWER - 1) + LEASE_SURE);
+}
+
+static void an_accept_that_is_under_way_is_waited_for(void **state)
+{
+	(void)state;
+	begin(TICKET_FOR_BOOT);
+	REPLY(0, .reply = TICKET_PROMISE);
+	REPLY(1, .reply = TICKET_PROMISE);
+	take_sends(TICKET_ACCEPT);
+	REPLY(0, .reply = TICKET_ACCEPTED);
+	REPLY(1, .reply = TICKET_ACCEPTED);
+	assert_int_equal(take_sends(TICKET_RENEW), 0);
+	assert_int_equal(wakes_in(), ANSWER);
+}
+
+static void a_majority_that_has_moved_on_ends_the_lease_at_once(void **state)
+{
+	struct ticket known;
+
+	(void)state;
+	for (uint64_t second = 20; second >= 19; second--) {
+		boot_until_the_first_renewal();
+		REPLY(0, .reply = TICKET_REFUSED_VALUE, .ballot = { 19, 9 }, .value = none_1);
+		assert_true(ticket_proposer_lease_ms(p) > now);
+		REPLY(1, .reply = TICKET_REFUSED_VALUE, .ballot = { second, 9 }, .value = none_1);
+		assert_int_equal(ticket_proposer_lease_ms(p), 0);
+		assert_true(ticket_proposer_known(p, &known));
+		/* Only one ballot of a majority is a decision. */
+		assert_int_equal(ticket_equal(&known, &none_1), second == 19);
+		teardown(state);
+		setup(state);
+	}
+}
+
+static void a_blocked_witness_is_won_back_at_half_the_lease(void **state)
+{
+	(void)state;
+	boot_until_the_first_renewal();
+	REPLY(0, .reply = TICKET_REFUSED_BALLOT, .ballot = { 9, 9 });
+	assert_int_equal(sends_after(LEASE_SURE - LEASE / 2 - LEASE / 4, TICKET_PREPARE), 0);
+	assert_int_equal(sends_after(1, TICKET_PREPARE), W);
+	assert_int_equal(sends_after(10, TICKET_RENEW), W);
+}
+
+static void one_witness_that_has_moved_on_costs_a_round_only_without_a_lease(void **state)
+{
+	(void)state;
+	boot_until_the_first_renewal();
+	REPLY(0, .reply = TICKET_REFUSED_VALUE, .ballot = { 9, 9 }, .value = none_1);
+	assert_int_equal(sends_after(LEASE_SURE - LEASE / 4 - 1, TICKET_PREPARE), 0);
+	assert_int_equal(sends_after(1, TICKET_PREPARE), W);
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -532,6 +818,24 @@ int main(void)
 		T(a_lease_of_another_is_waited_for),
 		T(unreached_witnesses_do_not_spin),
 		T(what_was_not_asked_is_passed_over),
+		T(busy_needs_a_majority_that_answers_and_a_copy),
+		T(an_attempt_without_answers_keeps_the_last_verdict),
+		T(pauses_between_attempts_begin_short_and_are_bounded),
+		T(a_pause_lasts_until_the_shortest_lease_is_over),
+		T(only_a_short_sighting_is_waited_for_within_an_attempt),
+		T(a_timeout_reports_the_last_known_ticket),
+		T(a_round_for_the_lease_has_no_outcome),
+		T(of_many_nodes_only_the_last_pair_boots),
+		T(a_read_keeps_the_lease_only_of_the_same_ticket),
+		T(a_promise_of_an_invalid_ticket_does_not_count),
+		T(a_boot_or_takeover_gives_the_lease_up_at_once),
+		T(stray_answers_start_nothing_and_end_no_lease),
+		T(after_a_clock_stop_only_new_answers_count),
+		T(a_renewal_is_waited_for),
+		T(an_accept_that_is_under_way_is_waited_for),
+		T(a_majority_that_has_moved_on_ends_the_lease_at_once),
+		T(a_blocked_witness_is_won_back_at_half_the_lease),
+		T(one_witness_that_has_moved_on_costs_a_round_only_without_a_lease),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
