@@ -1,0 +1,35 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# heavy_nodes.sh - two_nodes.sh with the guest of heavy_guest.c.
+#
+#   heavy_up NODE [LINE...]   starts it with these lines in its configuration
+#   within WHAT CMD...        waits until CMD succeeds
+#   is NODE KEY VALUE
+#   helpers NODE NAME         the PIDs of its sandboxed processes of that name
+# shellcheck source=tests/unit/two_nodes.sh
+. "$(dirname "$0")/../unit/two_nodes.sh"
+remusd=$build/tests/threads/remusd-heavy
+
+within() {
+	local end=$((SECONDS + 120))
+	until "${@:2}"; do
+		((SECONDS < end)) || fail "timed out: $1"
+		sleep 0.05
+	done
+}
+is() { [ "$(value "$1" "$2")" = "$3" ]; }
+heavy_up() {
+	local line
+	for line in "interval = 60ms" "link_timeout = 60s" "${@:2}"; do
+		sed -i "/^${line%% *} /d" "$dir/$1/vm1.conf"
+		echo "$line" >>"$dir/$1/vm1.conf"
+	done
+	up "$1"
+	within "$1 starts" is "$1" state syncing
+}
+helpers() {
+	local peer
+	for peer in $(pgrep -P "${pid[$1]}" -x remusd-peer); do
+		pgrep -P "$peer" -x "$2" || :
+	done
+}
