@@ -12,7 +12,7 @@
 #include "store_process.h"
 #include "util.h"
 
-#define QUESTIONS_MAX 64u /* as store_ask.c has it */
+#define QUESTIONS_MAX STORE_ASK_QUESTIONS_MAX
 
 struct store_process {
 	struct store_process *next;

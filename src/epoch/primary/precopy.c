@@ -78,7 +78,7 @@ static bool is_gain(uint64_t pages, uint64_t before)
 /* A backlog may grow until the throttle has found its share: then shrinking counts from there. */
 static void note_backlog(struct precopy *c, uint64_t pages, uint64_t now_ns)
 {
-	if (c->low == 0 || is_gain(pages, c->low)) {
+	if (c->low == 0 || is_gain(pages, c->low - 1)) {
 		c->low = pages + 1;
 		c->low_ns = now_ns;
 		c->vain = 0;
