@@ -33,6 +33,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/handshake.h \
 	src/epoch/kept.c \
 	src/epoch/kept.h \
+	src/epoch/kept_files.c \
 	src/epoch/peer_config.c \
 	src/epoch/peer_config.h \
 	src/epoch/peer_version.c \

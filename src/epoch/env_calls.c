@@ -157,14 +157,25 @@ int driver_settled(struct env *env, char *err, size_t err_bytes)
 int driver_keep(struct env *env, char *path, char *err, size_t err_bytes)
 {
 	guest_has_to_be(env, BIT(ENV_SUSPENDED) | BIT(ENV_STANDBY), "keep");
-	return env->dops->keep(env->driver, path, err, err_bytes);
+	return path == NULL ? -EINVAL : env->dops->keep(env->driver, path, err, err_bytes);
 }
 
 int driver_use(struct env *env, const char *path)
 {
-	if (path != NULL)
-		guest_has_to_be(env, BIT(ENV_EMPTY), "use");
-	return env->dops->use(env->driver, path);
+	guest_has_to_be(env, BIT(ENV_EMPTY), "use");
+	return path == NULL ? -EINVAL : env->dops->use(env->driver, path);
+}
+
+void driver_unkeep(struct env *env, const struct discard_permit *permit)
+{
+	if (discard_allowed(permit, COPY_PRESERVED))
+		env->dops->keep(env->driver, NULL, NULL, 0);
+}
+
+void driver_disuse(struct env *env, const struct discard_permit *permit)
+{
+	if (discard_allowed(permit, COPY_PRESERVED))
+		env->dops->use(env->driver, NULL);
 }
 
 bool driver_leave_memory(struct env *env)

@@ -38,6 +38,10 @@ int driver_next_tracker(struct env *env, char *err, size_t err_bytes);
 int driver_settled(struct env *env, char *err, size_t err_bytes);
 int driver_keep(struct env *env, char *path, char *err, size_t err_bytes);
 int driver_use(struct env *env, const char *path);
+/* keep(NULL) and use(NULL): the memory's file goes with the memory.  Nothing happens without a
+ * permit for COPY_PRESERVED. */
+void driver_unkeep(struct env *env, const struct discard_permit *permit);
+void driver_disuse(struct env *env, const struct discard_permit *permit);
 bool driver_leave_memory(struct env *env); /* false: the driver cannot */
 bool driver_unmap_ahead(struct env *env, bool ours); /* false: no event comes */
 void driver_announce(struct env *env);

@@ -4,9 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <jansson.h>
-#include <qb/qblog.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,8 +14,12 @@
 #include "util.h"
 
 #define FORMAT 1
+#define FORMAT_RETAINED 2
 #define HEAD_MAX 8192
 #define OUTPUT_MAX ((size_t)SEGMENTS_MAX * (SEGMENT_BYTES_MAX + 2))
+
+/* What reading has proven.  No errno can be mistaken for one of these. */
+enum finding { DAMAGED = 1, LACKS_PART, UNKNOWN_FORMAT };
 
 int kept_init(struct kept *k)
 {
@@ -49,14 +51,6 @@ int kept_set_state(struct kept *k, const void *state, size_t bytes)
 	return 0;
 }
 
-static int path_of(char path[PATH_MAX], const char *run_dir, const char *name,
-		   const char *ending)
-{
-	int n = snprintf(path, PATH_MAX, "%s/%s%s", run_dir, name, ending);
-
-	return n < 0 || n >= PATH_MAX ? -ENAMETOOLONG : 0;
-}
-
 /* ---- to the file ---- */
 
 struct text {
@@ -81,7 +75,8 @@ static void add_frame(void *ctx, const void *frame, size_t len)
 static char *head_of(const struct kept *k, const char *name)
 {
 	json_t *o = json_pack("{s:i, s:s, s:b, s:b, s:I, s:I, s:I, s:s, s:I, "
-			      "s:I, s:I, s:I}", "format", FORMAT, "vm", name, "ran",
+			      "s:I, s:I, s:I}", "format",
+			      k->retained ? FORMAT_RETAINED : FORMAT, "vm", name, "ran",
 			      k->ran, "protect", k->protect, "stream",
 			      (json_int_t)k->stream, "epoch",
 			      (json_int_t)k->epoch, "chain",
@@ -96,50 +91,27 @@ static char *head_of(const struct kept *k, const char *name)
 	return text;
 }
 
-/* Whole under its name, or not there; it need not outlive this boot. */
-static int write_whole(const char *path, const struct text *t)
-{
-	char tmp[PATH_MAX + 8];
-	int fd, rc;
-
-	snprintf(tmp, sizeof(tmp), "%s.part", path);
-	fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW,
-		  0600);
-	if (fd < 0)
-		return -errno;
-	rc = write_fully(fd, t->data, t->bytes);
-	if (close(fd) < 0 && rc == 0)
-		rc = -errno;
-	if (rc == 0 && rename(tmp, path) < 0)
-		rc = -errno;
-	if (rc < 0)
-		unlink(tmp);
-	return rc;
-}
-
-int kept_store(struct kept *k, const char *run_dir, const char *name, char *err,
+int kept_stage(struct kept *k, const struct vm_config *c, bool anywhere, char *err,
 	       size_t err_bytes)
 {
-	char path[PATH_MAX], *head = head_of(k, name);
+	char *head = head_of(k, c->name);
 	struct text t = { 0 };
-	int rc = path_of(path, run_dir, name, ".kept");
+	int rc = -ENOMEM;
 
 	if (head != NULL)
 		t.data = malloc(strlen(head) + 1 + k->state_bytes + OUTPUT_MAX);
-	if (rc == 0 && t.data == NULL)
-		rc = -ENOMEM;
-	if (rc == 0) {
+	if (t.data != NULL) {
 		add(&t, head, strlen(head));
 		add(&t, "\n", 1);
 		add(&t, k->state, k->state_bytes);
 		segments_drain(k->output, 0, add_frame, &t);
-		rc = write_whole(path, &t);
+		rc = kept_put(c, KEPT_STAGED, t.data, t.bytes, anywhere);
 	}
 	free(head);
 	free(t.data);
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "%s/%s.kept: cannot store: "
-			       "%s", run_dir, name, strerror(-rc));
+		return set_err(err, err_bytes, rc, "%s/%s.kept: cannot store: %s", c->run_dir,
+			       c->name, strerror(-rc));
 	return 0;
 }
 
@@ -147,14 +119,14 @@ int kept_store(struct kept *k, const char *run_dir, const char *name, char *err,
 
 static int read_all(const char *path, struct text *t)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW), rc = 0;
+	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = 0;
 	struct stat st;
 
 	if (fd < 0)
 		return -errno;
 	if (fstat(fd, &st) < 0)
 		rc = -errno;
-	else if (st.st_uid != geteuid() || (st.st_mode & 077) != 0)
+	else if ((st.st_mode & 077) != 0)
 		rc = -EPERM;
 	else if ((uint64_t)st.st_size > HEAD_MAX + KEPT_STATE_MAX + OUTPUT_MAX)
 		rc = -EFBIG;
@@ -165,7 +137,7 @@ static int read_all(const char *path, struct text *t)
 				 (size_t)st.st_size - t->bytes);
 
 		if (n <= 0)
-			rc = n < 0 ? -errno : -EBADMSG;
+			rc = n < 0 ? -errno : -EIO;
 		else
 			t->bytes += (size_t)n;
 	}
@@ -173,37 +145,61 @@ static int read_all(const char *path, struct text *t)
 	return rc;
 }
 
-static int parse_head(struct kept *k, const char *text, size_t bytes,
-		      const char *name)
+/* Out of memory, jansson's parser may report a syntax error or drop a character (lex_save() in
+ * its load.c).  So a line counts only if it is written again as it was read.  NULL: it is not. */
+static json_t *read_line(const char *text, size_t bytes)
 {
 	json_t *o = json_loadb(text, bytes, 0, NULL);
-	json_int_t stream, epoch, chain, ram_bytes, state_bytes, machine = 0;
-	json_int_t committed_ns = 0;
-	const char *vm, *ram;
-	int format, ran, protect, rc = -EBADMSG;
+	char *again = o == NULL ? NULL : json_dumps(o, JSON_COMPACT);
+	bool same = again != NULL && strlen(again) == bytes && memcmp(again, text, bytes) == 0;
 
-	if (o != NULL &&
-	    json_unpack(o, "{s:i, s:s, s:b, s:b, s:I, s:I, s:I, s:s, s:I, s:I, "
-			"s?I, s?I}", "format", &format, "vm", &vm, "ran", &ran, "protect",
-			&protect, "stream", &stream, "epoch", &epoch, "chain",
-			&chain, "ram", &ram, "ram_bytes", &ram_bytes,
-			"state_bytes", &state_bytes, "machine", &machine,
-			"committed_ns", &committed_ns) == 0 &&
-	    format == FORMAT && strcmp(vm, name) == 0 &&
-	    strlen(ram) < sizeof(k->ram) && epoch > 0 && state_bytes > 0 &&
-	    (uint64_t)state_bytes <= KEPT_STATE_MAX) {
-		k->ran = ran != 0;
-		k->protect = protect != 0;
-		k->stream = (uint64_t)stream;
-		k->epoch = (uint64_t)epoch;
-		k->chain = (uint64_t)chain;
-		k->ram_bytes = (uint64_t)ram_bytes;
-		k->state_bytes = (size_t)state_bytes;
-		k->machine = (uint64_t)machine;
-		k->committed_ns = (uint64_t)committed_ns;
-		strcpy(k->ram, ram);
-		rc = 0;
-	}
+	free(again);
+	if (same)
+		return o;
+	json_decref(o);
+	return NULL;
+}
+
+/* 0 for a member that an earlier version did not write. */
+static uint64_t number(const json_t *o, const char *key)
+{
+	return (uint64_t)json_integer_value(json_object_get(o, key));
+}
+
+static int take_head(struct kept *k, const json_t *o, const char *name)
+{
+	const char *vm = json_string_value(json_object_get(o, "vm"));
+	const char *ram = json_string_value(json_object_get(o, "ram"));
+
+	if (number(o, "format") > FORMAT_RETAINED)
+		return UNKNOWN_FORMAT;
+	k->retained = number(o, "format") == FORMAT_RETAINED;
+	k->ran = json_is_true(json_object_get(o, "ran"));
+	k->protect = json_is_true(json_object_get(o, "protect"));
+	k->stream = number(o, "stream");
+	k->epoch = number(o, "epoch");
+	k->chain = number(o, "chain");
+	k->ram_bytes = number(o, "ram_bytes");
+	k->state_bytes = (size_t)number(o, "state_bytes");
+	k->machine = number(o, "machine");
+	k->committed_ns = number(o, "committed_ns");
+	if (vm == NULL || strcmp(vm, name) != 0 || ram == NULL || strlen(ram) >= sizeof(k->ram) ||
+	    k->epoch == 0 || k->ram_bytes == 0 || k->state_bytes == 0 ||
+	    k->state_bytes > KEPT_STATE_MAX)
+		return DAMAGED;
+	strcpy(k->ram, ram);
+	return 0;
+}
+
+static int parse_head(struct kept *k, const char *text, size_t bytes, const char *name)
+{
+	json_t *o;
+	int rc;
+
+	if (bytes < 2 || text[0] != '{' || text[bytes - 1] != '}')
+		return DAMAGED;
+	o = read_line(text, bytes);
+	rc = o == NULL ? -EBADMSG : take_head(k, o, name);
 	json_decref(o);
 	return rc;
 }
@@ -214,10 +210,10 @@ static int parse_output(struct kept *k, const uint8_t *p, size_t bytes)
 		size_t len;
 
 		if (bytes < 2)
-			return -EBADMSG;
+			return DAMAGED;
 		len = (size_t)p[0] << 8 | p[1];
 		if (len > bytes - 2)
-			return -EBADMSG;
+			return DAMAGED;
 		segments_put(k->output, p + 2, len, 0);
 		p += 2 + len;
 		bytes -= 2 + len;
@@ -233,132 +229,77 @@ static int parse(struct kept *k, const struct text *t, const char *name)
 	int rc;
 
 	if (end == NULL)
-		return -EBADMSG;
+		return DAMAGED;
 	at = (size_t)(end - t->data);
 	rc = parse_head(k, (const char *)t->data, at, name);
-	if (rc < 0)
+	if (rc != 0)
 		return rc;
 	at++;
 	bytes = k->state_bytes;
 	k->state_bytes = 0;
 	if (bytes > t->bytes - at)
-		return -EBADMSG;
+		return DAMAGED;
 	rc = kept_set_state(k, t->data + at, bytes);
 	return rc < 0 ? rc : parse_output(k, t->data + at + bytes,
 					  t->bytes - at - bytes);
 }
 
-static int load(struct kept *k, const char *path, const char *name)
+/* One of the files that belong to it; `bytes` 0: of any size.  0, LACKS_PART or -errno. */
+static int find_part(const char *path, int (*look)(const char *path, struct stat *st),
+		     uint64_t bytes)
 {
-	struct text t = { 0 };
 	struct stat st;
-	int rc = read_all(path, &t);
+
+	if (look(path, &st) < 0)
+		return errno == ENOENT ? LACKS_PART : -errno;
+	if (!S_ISREG(st.st_mode) || st.st_uid != geteuid())
+		return LACKS_PART;
+	return bytes == 0 || (uint64_t)st.st_size == bytes ? 0 : LACKS_PART;
+}
+
+static int load(struct kept *k, const char *path, const struct vm_config *c)
+{
+	char retained[PATH_MAX];
+	struct text t = { 0 };
+	int rc = find_part(path, stat, 0);
 
 	if (rc == 0)
-		rc = parse(k, &t, name);
-	if (rc == 0 && (lstat(k->ram, &st) < 0 || !S_ISREG(st.st_mode) ||
-			st.st_uid != geteuid() ||
-			(uint64_t)st.st_size != k->ram_bytes))
-		rc = -ESTALE;
+		rc = read_all(path, &t);
+	if (rc == 0)
+		rc = parse(k, &t, c->name);
 	free(t.data);
+	if (rc == 0)
+		rc = find_part(k->ram, lstat, k->ram_bytes);
+	if (rc == 0 && k->retained)
+		rc = find_part(kept_path(retained, c, KEPT_RETAINED), stat, 0);
 	return rc;
 }
 
-int kept_load(struct kept *k, const char *run_dir, const char *name, char *err,
+int kept_load(struct kept *k, const struct vm_config *c, struct copy_facts *facts, char *err,
 	      size_t err_bytes)
 {
 	char path[PATH_MAX];
-	int rc = path_of(path, run_dir, name, ".kept");
+	int rc;
 
-	if (rc == 0)
-		rc = load(k, path, name);
-	if (rc == -ENOENT) {
-		rc = path_of(path, run_dir, name, ".resumed");
-		if (rc == 0)
-			rc = load(k, path, name);
-		if (rc == -ENOENT)
-			return 0;
-		if (rc == 0)
-			return set_err(err, err_bytes, -ESTALE,
-				       "%s: remusd exited while it was resuming the preserved "
-				       "guest: its memory may have changed",
-				       path);
-	}
+	*facts = kept_facts(c);
+	if (facts->empty)
+		return 0;
+	if (facts->torn)
+		return set_err(err, err_bytes, -ESTALE,
+			       "%s: remusd exited while it was resuming the preserved guest: its "
+			       "memory may have changed", kept_path(path, c, KEPT_TAKEN));
+	rc = load(k, kept_path(path, c, KEPT_WHOLE), c);
+	facts->torn = rc == LACKS_PART || rc == DAMAGED;
+	if (facts->torn)
+		return set_err(err, err_bytes, -ESTALE, "%s: cannot resume from it: %s", path,
+			       rc == DAMAGED ? "it is damaged" :
+					       "the memory that belongs to it is gone");
+	if (rc == UNKNOWN_FORMAT)
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s: cannot resume from it: another version of remusd wrote it: "
+			       "install that again, or remove the file to discard the guest", path);
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "%s: cannot resume from it: %s",
-			       path, rc == -ESTALE ? "the memory that "
-			       "belongs to it is gone" : rc == -EBADMSG ?
-			       "it is damaged, or of another version" :
-			       strerror(-rc));
+		return set_err(err, err_bytes, rc, "%s: cannot resume from it: %s; removing the "
+			       "file discards the guest", path, strerror(-rc));
 	return 1;
-}
-
-/* ---- its life ---- */
-
-static int rename_kept(const char *run_dir, const char *name, const char *from,
-		       const char *to)
-{
-	char a[PATH_MAX], b[PATH_MAX];
-
-	if (path_of(a, run_dir, name, from) < 0 ||
-	    path_of(b, run_dir, name, to) < 0)
-		return -ENAMETOOLONG;
-	return rename(a, b) < 0 ? -errno : 0;
-}
-
-int kept_take(const char *run_dir, const char *name)
-{
-	return rename_kept(run_dir, name, ".kept", ".resumed");
-}
-
-void kept_put_back(const char *run_dir, const char *name)
-{
-	int rc = rename_kept(run_dir, name, ".resumed", ".kept");
-
-	if (rc < 0 && rc != -ENOENT)
-		qb_log(LOG_ERR, "%s: cannot rename %s/%s.resumed to %s.kept: %s: the next remusd "
-		       "does not resume the guest without that", name, run_dir, name, name,
-		       strerror(-rc));
-}
-
-void kept_clean(const char *ram_dir, const char *name, const char *used)
-{
-	char pattern[PATH_MAX];
-	glob_t found;
-
-	if (snprintf(pattern, sizeof(pattern), "%s/remus-%s.kept.*", ram_dir,
-		     name) >= (int)sizeof(pattern) ||
-	    glob(pattern, 0, NULL, &found) != 0)
-		return;
-	for (size_t i = 0; i < found.gl_pathc; i++) {
-		struct stat st;
-
-		if (strcmp(found.gl_pathv[i], used) != 0 &&
-		    lstat(found.gl_pathv[i], &st) == 0 &&
-		    S_ISREG(st.st_mode) && st.st_uid == geteuid())
-			unlink(found.gl_pathv[i]);
-	}
-	globfree(&found);
-}
-
-void kept_nothing(const char *run_dir, const char *name, bool ended)
-{
-	char path[PATH_MAX];
-
-	if (path_of(path, run_dir, name, ".again") < 0)
-		return;
-	if (ended)
-		mknod(path, S_IFREG | 0600, 0);
-	else
-		unlink(path);
-}
-
-void kept_forget(const char *run_dir, const char *name)
-{
-	char path[PATH_MAX];
-
-	if (path_of(path, run_dir, name, ".kept") == 0)
-		unlink(path);
-	if (path_of(path, run_dir, name, ".resumed") == 0)
-		unlink(path);
 }

@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "background.h"
+#include "kept.h"
 #include "log.h"
 #include "reexec.h"
 #include "resting_timer.h"
@@ -35,6 +36,8 @@
 #include "vm_key.h"
 #include "vm_notify.h"
 #include "vm_watch.h"
+
+#define RETRY_S 1 /* of a start that has failed while a guest is preserved */
 
 struct options {
 	bool foreground, check;
@@ -167,7 +170,10 @@ static int lock(const struct vm_config *cfg, char *err, size_t err_bytes)
 	}
 	fd = reexec_lock(fd);
 	if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
+		rc = -errno;
 		close(fd);
+		if (rc != -EWOULDBLOCK)
+			return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
 		return set_err(err, err_bytes, -EADDRINUSE,
 			       "%s: a remusd for %s is already running here", path,
 			       cfg->name);
@@ -260,12 +266,74 @@ static int failed(int code)
 	return code;
 }
 
+/* ---- a failed start strands no preserved guest (S10) ---- */
+
+/* Whoever waits for a start in the background gets its failure.  So does Pacemaker's agent, which
+ * repeats the start itself, and may have another configuration to try. */
+static bool is_unattended(const struct options *o)
+{
+	const char *agent = getenv("REMUSD_AGENT");
+
+	return o->foreground && !o->check && (agent == NULL || strcmp(agent, "started") != 0);
+}
+
+static void await_retry(const char *name, const char *err)
+{
+	char line[1200];
+
+	snprintf(line, sizeof(line), "cannot start yet; the preserved state waits: %s", err);
+	qb_log(LOG_ERR, "%s: %s", name, line);
+	notify_status(line);
+	sleep(RETRY_S);
+}
+
+/* Without the configuration, only the default run_dir is known. */
+static int load_patiently(const struct options *o, struct vm_config **cfg, int *self, char *err,
+			  size_t err_bytes)
+{
+	char run_dir[] = "/run/remus";
+	struct vm_config usual = { .run_dir = run_dir };
+	int rc;
+
+	snprintf(usual.name, sizeof(usual.name), "%s", o->name);
+	while ((rc = load_config(o, cfg, self, err, err_bytes)) < 0 && rc != -EINVAL &&
+	       rc != -ENOENT && is_unattended(o) && kept_waits(&usual)) {
+		vm_config_free(*cfg);
+		*cfg = NULL;
+		await_retry(o->name, err);
+	}
+	return rc;
+}
+
+static int lock_patiently(const struct vm_config *cfg, bool patient, char *err, size_t err_bytes)
+{
+	int fd;
+
+	while ((fd = lock(cfg, err, err_bytes)) < 0 && fd != -EADDRINUSE && patient)
+		await_retry(cfg->name, err);
+	return fd;
+}
+
+/* Returns only after a failure, and never while `patient`. */
+static int restart(const char *name, int lock_fd, bool patient, char *err, size_t err_bytes)
+{
+	for (;;) {
+		int rc = reexec(lock_fd);
+
+		set_err(err, err_bytes, rc, "cannot restart: %s", strerror(-rc));
+		if (!patient)
+			return rc;
+		await_retry(name, err);
+	}
+}
+
 int main(int argc, char **argv)
 {
 	struct options o = { 0 };
 	struct vm_config *cfg = NULL;
 	char err[1024] = "";
 	int rc, self = 0, fd;
+	bool patient;
 
 	o.restarted = reexec_init(argv);
 	rc = parse(argc, argv, &o);
@@ -274,7 +342,7 @@ int main(int argc, char **argv)
 	signals_block_stray();
 	log_init("remusd", o.foreground || !o.restarted, o.verbosity);
 	notify_init();
-	rc = load_config(&o, &cfg, &self, err, sizeof(err));
+	rc = load_patiently(&o, &cfg, &self, err, sizeof(err));
 	if (rc < 0) {
 		log_failure("remusd", err);
 		vm_config_free(cfg);
@@ -282,7 +350,8 @@ int main(int argc, char **argv)
 	}
 	if (o.check)
 		return check(cfg);
-	fd = lock(cfg, err, sizeof(err));
+	patient = is_unattended(&o) && kept_waits(cfg);
+	fd = lock_patiently(cfg, patient, err, sizeof(err));
 	if (fd < 0) {
 		vm_config_free(cfg);
 		rc = fd;
@@ -292,10 +361,13 @@ int main(int argc, char **argv)
 	} else {
 		rc = run(&o, cfg, self, fd, err, sizeof(err));
 	}
-	if (rc > 0) {
-		rc = reexec(fd);
-		set_err(err, sizeof(err), rc, "cannot restart: %s", strerror(-rc));
+	/* -EINVAL: the configuration does not fit, which only an administrator can change. */
+	if (rc < 0 && rc != -EINVAL && fd >= 0 && patient) {
+		await_retry(o.name, err);
+		rc = 1;
 	}
+	if (rc > 0)
+		rc = restart(o.name, fd, patient, err, sizeof(err));
 	if (rc < 0) {
 		log_failure("remusd", err);
 		return failed(1);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "start_check.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <qb/qblog.h>
 #include <stdio.h>
@@ -23,14 +22,6 @@ struct check {
 	enum host_fit_kind print; /* the other problems of this kind */
 	enum start_verdict verdict;
 };
-
-static bool is_preserved(const struct vm_config *c)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/%s.kept", c->run_dir, c->name);
-	return access(path, F_OK) == 0 || errno != ENOENT;
-}
 
 static void on_finding(void *ctx, enum host_fit_kind kind, const char *line)
 {
@@ -74,7 +65,7 @@ enum start_verdict start_check(const struct vm_config *c, const char *dir)
 {
 	struct check k = { .c = c };
 
-	return is_preserved(c) ? START_FIT : judge(&k, dir, 0);
+	return kept_waits(c) ? START_FIT : judge(&k, dir, 0);
 }
 
 static void on_warning(void *ctx, enum host_fit_kind kind, const char *line)
@@ -87,13 +78,15 @@ static void on_warning(void *ctx, enum host_fit_kind kind, const char *line)
 
 enum start_verdict start_check_locked(const struct vm_config *c, const char *dir)
 {
+	const struct copy_facts facts = kept_facts(c);
+	const struct discard_permit leftovers = discard_decide(COPY_PRESERVED, &facts);
 	struct check k = { .c = c, .may_be_backup = true };
 
 	/* The guest is paused meanwhile, and holds its memory: only the disks are looked at. */
-	if (is_preserved(c)) {
+	if (!discard_allowed(&leftovers, COPY_PRESERVED)) {
 		disk_fit(c, c->self, true, on_warning, &k);
 		return START_FIT;
 	}
-	kept_clean(c->ram_dir, c->name, ""); /* memory that no guest can resume from */
+	kept_clean(c, &leftovers); /* memory that no guest can resume from */
 	return judge(&k, dir, PATIENCE_NS);
 }

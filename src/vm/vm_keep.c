@@ -52,9 +52,15 @@ static int store(struct vm *vm, struct kept *k, char *err, size_t err_bytes)
 		return rc;
 	k->ram_bytes = driver_npages(env) * REMUS_PAGE_SIZE;
 	k->machine = driver_machine(env);
-	rc = kept_store(k, env->cfg->run_dir, name_of(vm), err, err_bytes);
-	if (rc < 0)
-		driver_keep(env, NULL, NULL, 0);
+	rc = kept_stage(k, env->cfg, false, err, err_bytes);
+	if (rc == 0 && (rc = kept_publish(env->cfg)) < 0)
+		set_err(err, err_bytes, rc, "%s/%s.kept: cannot store: %s", env->cfg->run_dir,
+			name_of(vm), strerror(-rc));
+	if (rc < 0) {
+		const struct discard_permit permit = discard_decide(COPY_PRESERVED, &PRESERVED);
+
+		driver_unkeep(env, &permit);
+	}
 	return rc;
 }
 
@@ -73,14 +79,14 @@ static void leave(struct vm *vm, struct copy_facts known)
 	if (vm_exit(vm, known))
 		return;
 	vm->restarts = false;
-	kept_nothing(vm->env.cfg->run_dir, name_of(vm), false);
+	kept_nothing(vm->env.cfg, false);
 	vm_pending_error(vm, "this node may have the last copy of the guest: activate it first, "
 			     "or discard it with stop");
 }
 
 static void keep_nothing(struct vm *vm)
 {
-	kept_nothing(vm->env.cfg->run_dir, name_of(vm), true);
+	kept_nothing(vm->env.cfg, true);
 	leave(vm, NOTHING_KNOWN);
 }
 
@@ -235,24 +241,6 @@ void vm_keep_resumed(struct vm *vm, int rc, const char *why)
 	}
 }
 
-/* ---- the beginning of the next ---- */
-
-static void forget(struct vm *vm)
-{
-	if (vm->kept == NULL)
-		return;
-	driver_use(&vm->env, NULL);
-	kept_forget(vm->env.cfg->run_dir, name_of(vm));
-	kept_free(vm->kept);
-	free(vm->kept);
-	vm->kept = NULL;
-}
-
-void vm_kept_forget(struct vm *vm)
-{
-	forget(vm);
-}
-
 void vm_kept_free(struct vm *vm)
 {
 	if (vm->kept != NULL)
@@ -261,88 +249,146 @@ void vm_kept_free(struct vm *vm)
 	vm->kept = NULL;
 }
 
+/* ---- the end of the preserved state ---- */
+
 static bool is_holder(const struct vm *vm)
 {
 	const struct ticket *t = arbiter_ticket(&vm->env);
 
-	return t->state != TICKET_NONE &&
-	       strcmp(t->holder, env_self(&vm->env)->name) == 0;
+	return t->state != TICKET_NONE && strcmp(t->holder, env_self(&vm->env)->name) == 0;
 }
 
-/* No emulator of another machine could load its devices. */
+/* A ticket that is missing, as in a state_dir that is not mounted, supersedes nothing. */
+static bool is_superseded(const struct vm *vm)
+{
+	return vm->kept->ran && !is_holder(vm) && arbiter_ticket(&vm->env)->generation != 0;
+}
+
+/* The guest runs here again, or the standby has the checkpoint. */
+static struct discard_permit permit_if_resumed(const struct vm *vm)
+{
+	const bool resumed =
+		vm->kept->ran ? vm->env.lives : standby_epoch(vm->standby) == vm->kept->epoch;
+	const struct copy_facts facts = { .other_as_new = resumed, .other_may_run = resumed };
+
+	return discard_decide(COPY_PRESERVED, &facts);
+}
+
+static int remove_files(const struct vm *vm, const struct discard_permit *permit)
+{
+	int rc = kept_forget(vm->env.cfg, permit);
+
+	if (rc < 0)
+		qb_log(LOG_ERR, "%s: cannot remove the preserved state in %s: %s", name_of(vm),
+		       vm->env.cfg->run_dir, strerror(-rc));
+	return rc;
+}
+
+/* Files that stay mislead no later remusd: they are marked, or their memory is gone. */
+static void forget(struct vm *vm, const struct discard_permit *permit)
+{
+	if (!discard_allowed(permit, COPY_PRESERVED))
+		return;
+	remove_files(vm, permit);
+	driver_disuse(&vm->env, permit);
+	vm_kept_free(vm);
+}
+
+void vm_kept_forget(struct vm *vm)
+{
+	const struct copy_facts known = { .ordered = COPY_PRESERVED };
+	const struct discard_permit permit = discard_decide(COPY_PRESERVED, &known);
+
+	if (vm->kept != NULL)
+		forget(vm, &permit);
+}
+
+/* ---- is it for this remusd? ---- */
+
+static int judge_ticket(const struct vm *vm, char *err, size_t err_bytes)
+{
+	const struct vm_config *c = vm->env.cfg;
+	const struct ticket *t = arbiter_ticket(&vm->env);
+	const char *peer = env_peer(&vm->env)->name;
+
+	if (!is_holder(vm))
+		return set_err(err, err_bytes, -ENOENT,
+			       "%s/%s.ticket is missing, and the preserved guest needs it: restore "
+			       "state_dir, or remove %s/%s.kept to discard the guest",
+			       c->state_dir, c->name, c->run_dir, c->name);
+	if (t->state == TICKET_PROTECTED && strcmp(t->backup, peer) != 0)
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s: %s replaces %s, which may still take over: configure %s again, "
+			       "and run 'remusctl alone %s --peer-is-dead' before you change the peer",
+			       c->path, peer, t->backup, t->backup, c->name);
+	return 0;
+}
+
+/* No reason to lose it: the configuration can be put right. */
 static int judge_machine(const struct vm *vm, char *err, size_t err_bytes)
 {
+	const struct vm_config *c = vm->env.cfg;
+	uint64_t ram_bytes = driver_npages(&vm->env) * REMUS_PAGE_SIZE;
 	uint64_t here = driver_machine(&vm->env);
 	char why[256];
 
+	if (vm->kept->ram_bytes != ram_bytes)
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s: memory is %lluM here, but %s was preserved with %lluM: restore "
+			       "that value, or remove %s/%s.kept to discard the guest",
+			       c->path, (unsigned long long)(ram_bytes >> 20), c->name,
+			       (unsigned long long)(vm->kept->ram_bytes >> 20), c->run_dir, c->name);
 	if (here == 0 || vm->kept->machine == 0 ||
-	    machine_id_judge(vm->kept->machine, "the preserved guest", here,
-			     "this configuration", why, sizeof(why)) == 0)
-		return 1;
+	    machine_id_judge(vm->kept->machine, "the preserved guest", here, "this configuration",
+			     why, sizeof(why)) == 0)
+		return 0;
 	return set_err(err, err_bytes, -EINVAL,
-		       "%s: %s: restore the previous configuration, or remove %s/%s.kept to "
-		       "discard the guest",
-		       vm->env.cfg->path, why, vm->env.cfg->run_dir,
-		       name_of(vm));
+		       "%s: %s: restore the previous configuration, or remove %s/%s.kept to discard "
+		       "the guest", c->path, why, c->run_dir, c->name);
+}
+
+static int use(struct vm *vm, char *err, size_t err_bytes)
+{
+	int rc = vm->kept->ran ? judge_ticket(vm, err, err_bytes) : 0;
+
+	if (rc == 0)
+		rc = judge_machine(vm, err, err_bytes);
+	if (rc < 0)
+		return rc;
+	rc = driver_use(&vm->env, vm->kept->ram);
+	if (rc < 0)
+		return set_err(err, err_bytes, rc, "cannot use %s: %s", vm->kept->ram, strerror(-rc));
+	return 0;
 }
 
 int vm_kept_find(struct vm *vm, char *err, size_t err_bytes)
 {
-	const struct ticket *t = arbiter_ticket(&vm->env);
-	const char *peer = env_peer(&vm->env)->name;
-	uint64_t ram_bytes = driver_npages(&vm->env) *
-			     REMUS_PAGE_SIZE;
+	struct discard_permit permit;
+	struct copy_facts facts;
 	int rc;
 
-	kept_nothing(vm->env.cfg->run_dir, name_of(vm), false);
+	kept_nothing(vm->env.cfg, false);
 	vm->kept = calloc(1, sizeof(*vm->kept));
-	if (vm->kept == NULL || kept_init(vm->kept) < 0) {
-		vm_kept_free(vm);
+	if (vm->kept == NULL || kept_init(vm->kept) < 0)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	}
-	rc = kept_load(vm->kept, vm->env.cfg->run_dir, name_of(vm), err,
-		       err_bytes);
-	if (rc == 0 || rc == 1)
-		kept_clean(vm->env.cfg->ram_dir, name_of(vm), vm->kept->ram);
-	if (rc == 0)
-		vm_kept_free(vm);
-	if (rc == 1 && vm->kept->ran && !is_holder(vm)) {
-		/* Somebody decided so; nobody may ever see this guest again. */
-		rc = set_err(err, err_bytes, -ESTALE, "this node no longer holds the ticket");
-	}
-	if (rc == 1 && vm->kept->ran && t->state == TICKET_PROTECTED &&
-	    strcmp(t->backup, peer) != 0)
-		return set_err(err, err_bytes, -EINVAL,
-			       "%s: %s replaces %s, which may still take over: configure %s "
-			       "again, and run 'remusctl alone %s --peer-is-dead' before you "
-			       "change the peer", vm->env.cfg->path,
-			       peer, t->backup, t->backup, name_of(vm));
-	if (rc == 1 && vm->kept->ram_bytes != ram_bytes)
-		/* No reason to lose it: the definition can be put right. */
-		return set_err(err, err_bytes, -EINVAL,
-			       "%s: memory is %lluM here, but %s was preserved with %lluM: "
-			       "restore that value, or remove %s/%s.kept to discard the guest",
-			       vm->env.cfg->path,
-			       (unsigned long long)(ram_bytes >> 20),
-			       name_of(vm),
-			       (unsigned long long)(vm->kept->ram_bytes >> 20),
-			       vm->env.cfg->run_dir, name_of(vm));
-	if (rc == 1)
-		rc = judge_machine(vm, err, err_bytes);
-	if (rc == 1)
-		rc = driver_use(&vm->env, vm->kept->ram);
-	if (rc != -ESTALE && rc != -EBADMSG)
-		return rc < 0 ? rc : 0;
-	/* It can never be gone on from, and is as large as the guest. */
-	qb_log(LOG_CRIT, "%s: discarding the preserved state: %s", name_of(vm), err);
-	kept_clean(vm->env.cfg->ram_dir, name_of(vm), "");
-	forget(vm);
+	rc = kept_load(vm->kept, vm->env.cfg, &facts, err, err_bytes);
+	facts.superseded = rc == 1 && is_superseded(vm);
+	permit = discard_decide(COPY_PRESERVED, &facts);
+	if (!discard_allowed(&permit, COPY_PRESERVED))
+		return rc < 0 ? rc : use(vm, err, err_bytes);
+	if (!facts.empty)
+		qb_log(LOG_CRIT, "%s: discarding the preserved state: %s", name_of(vm),
+		       facts.superseded ? "this node no longer holds the ticket" : err);
+	kept_clean(vm->env.cfg, &permit);
+	forget(vm, &permit);
 	return 0;
 }
 
+/* ---- resuming ---- */
+
 static void go_on(struct vm *vm, const struct permit *permit)
 {
-	int rc = kept_take(vm->env.cfg->run_dir, name_of(vm));
+	int rc = kept_take(vm->env.cfg);
 
 	if (rc < 0) {
 		vm_fail(vm, "cannot mark the preserved guest as started");
@@ -367,33 +413,47 @@ static void on_still_alone(void *ctx, int rc, const struct permit *permit,
 
 int vm_kept_ready(struct vm *vm)
 {
-	struct arbiter_request r = { .move = ARBITER_ALONE };
-	const struct ticket *t = arbiter_ticket(&vm->env);
-	struct permit none = { 0 };
+	struct discard_permit permit;
 	int rc = standby_restore(vm->standby, vm->kept);
 
 	if (rc < 0)
 		return rc;
-	if (!vm->kept->ran) {
-		qb_log(LOG_NOTICE, "%s: restored the preserved epoch %llu",
-		       name_of(vm), (unsigned long long)vm->kept->epoch);
-		forget(vm);
-		return 0;
+	if (vm->kept->ran) {
+		struct arbiter_request r = { .move = ARBITER_ALONE };
+
+		if (arbiter_ticket(&vm->env)->state != TICKET_ALONE)
+			go_on(vm, &(struct permit){ 0 });
+		else if (arbiter_ask(&vm->env, &r, on_still_alone, vm) < 0)
+			return -EBUSY; /* tried again, as a standby that failed */
+		return 1;
 	}
-	if (t->state != TICKET_ALONE)
-		go_on(vm, &none);
-	else if (arbiter_ask(&vm->env, &r, on_still_alone, vm) < 0)
-		return -EBUSY; /* tried again, as a standby that failed */
-	return 1;
+	/* NAME.kept has to be gone before a new epoch changes the memory. */
+	permit = permit_if_resumed(vm);
+	rc = remove_files(vm, &permit);
+	if (rc < 0)
+		return rc;
+	qb_log(LOG_NOTICE, "%s: restored the preserved epoch %llu", name_of(vm),
+	       (unsigned long long)vm->kept->epoch);
+	forget(vm, &permit);
+	return 0;
 }
 
 bool vm_kept_started(struct vm *vm, bool runs)
 {
-	bool protect = vm->kept != NULL && vm->kept->protect;
+	struct discard_permit permit;
+	bool protect;
 
-	if (vm->kept != NULL && !runs)
-		kept_put_back(vm->env.cfg->run_dir, name_of(vm));
-	else
-		forget(vm); /* the memory is not of that instant any more */
-	return runs && protect;
+	if (vm->kept == NULL)
+		return false;
+	if (!runs) {
+		if (kept_put_back(vm->env.cfg) < 0)
+			qb_log(LOG_ERR, "%s: the next remusd resumes the guest only if you rename "
+			       "%s/%s.resumed to %s.kept", name_of(vm), vm->env.cfg->run_dir,
+			       name_of(vm), name_of(vm));
+		return false;
+	}
+	protect = vm->kept->protect;
+	permit = permit_if_resumed(vm); /* the memory is not of that instant any more */
+	forget(vm, &permit);
+	return protect;
 }

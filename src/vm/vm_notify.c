@@ -20,7 +20,7 @@ static struct sockaddr_un to;
 static socklen_t to_bytes; /* 0: nowhere */
 static char told[LINE_MAX_BYTES];
 
-/* systemd takes the word of the main process only (NotifyAccess=main), and complains about
+/* systemd takes the word of the main process only (NotifyAccess=exec), and complains about
  * others'.  From version 248 on it says which process that is (systemd.exec(5)). */
 static bool is_main_process(void)
 {

@@ -95,6 +95,21 @@ for verb in restart stop; do
 done
 logged "pcs resource disable $VM stops it" -t remusd
 
+begin "a restart waits beyond TimeoutStopSec"
+systemd_unit alpha remusd@.service.d/short.conf <<<$'[Service]\nTimeoutStopSec=5s'
+sc daemon-reload
+pid=$(pid_of alpha)
+host_spawn alpha action flock --no-fork /run/remus/$VM.queue sleep infinity
+wait_until 20 host_exec alpha sh -c "! flock -n /run/remus/$VM.queue true"
+sc --no-block restart $UNIT
+sleep 6
+host_signal alpha action TERM
+wait_until 60 has_other_remusd alpha "$pid" || wrong "no remusd follows"
+host_exec alpha rm /etc/systemd/system/remusd@.service.d/short.conf
+sc daemon-reload
+in_unit
+unharmed
+
 begin "the next remusd does not wait for a Pacemaker that is stopping"
 host_spawn alpha slow flock --no-fork /run/lab/slow-stop sleep infinity
 wait_until 20 host_exec alpha sh -c '! flock -n /run/lab/slow-stop true'

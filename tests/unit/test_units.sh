@@ -67,11 +67,12 @@ stopping() {
 	#!/bin/sh
 	shift 2 # -t SECONDS
 	echo "\$*" >>"$dir/asked"
-	case " $3 " in *" \$1 "*) exit 1 ;; esac
+	case " $3 " in *" \$1 "*) echo "too old" >&2; exit 1 ;; esac
+	[ "\$1" != status ] || printf '%s\n' "remus_role='backup'" "remus_state='syncing'"
 	END
 	printf '#!/bin/sh\necho "7 remusd@x.service %s running"\n' "$1" >"$dir/bin/systemctl"
 	chmod +x "$dir/bin/remusctl" "$dir/bin/systemctl"
-	PATH="$dir/bin:$PATH" MAINPID=$2 bash -c "$command" || :
+	PATH="$dir/bin:$PATH" MAINPID=$2 bash -c "$command" >/dev/null 2>&1 || :
 	[ ! -e "$dir/asked" ] || tr '\n' ';' <"$dir/asked"
 }
 expect_stop() { # what is meant, what is asked, the three of stopping()
@@ -81,8 +82,8 @@ expect_stop() { # what is meant, what is asked, the three of stopping()
 	[ "$asked" = "$2" ] ||
 		complain "remusd@.service, $1: asks '$asked', not '$2'"
 }
-expect_stop "a restart" "keep x;" restart 7 ""
-expect_stop "a restart of an old remusd" "keep x;demote x;" restart 7 "keep"
+expect_stop "a restart" "keep --force x;" restart 7 ""
+expect_stop "a restart of an old, empty backup" "keep --force x;status --shell x;" restart 7 "keep"
 expect_stop "a stop" "demote x;" stop 7 ""
 expect_stop "a stop without a backup" "demote x;demote --end x;" stop 7 "demote"
 expect_stop "it ended by itself" "" stop "" ""
