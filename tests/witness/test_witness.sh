@@ -59,7 +59,6 @@ stop() {
 }
 on_exit stop
 
-export REMUS_APART=1
 ask() { # NODE PATH JSON [TIMES]
 	"$ask_bin" w1 "$url" "$work/key" "$@"
 }
