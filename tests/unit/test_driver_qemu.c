@@ -597,11 +597,19 @@ static void test_epoch_outlives_its_emulator(__attribute__((unused))
 	ops->committed(b.d, &a.dirty, a.state, a.state_bytes);
 	kill(pid, SIGKILL);
 	wait_unfit(&b);
+	while (ops->unfit(b.d)[0] != '\0')
+		turn(2);
+	/* Nor does it cost the epoch if QEMU has begun to load it. */
+	assert_int_equal(ops->activate(b.d, a.state, a.state_bytes, err, sizeof(err)), 0);
+	assert_true(ops->cancel_activate(b.d));
+	turn(200);
+	assert_int_equal(b.running, 0);
 	assert_int_equal(ops->activate(b.d, a.state, a.state_bytes, err,
 				       sizeof(err)), 0);
 	wait_for(&b.running, 1);
 	assert_int_equal(b.rc, 0);
 	assert_int_equal(b.gone, 0);
+	assert_false(ops->cancel_activate(b.d));
 	track(&b);
 	wait_count(&b, count);
 	destroy(&a);

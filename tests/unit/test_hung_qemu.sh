@@ -12,17 +12,36 @@ qemu_at() {
 }
 logs() { within "$1 logs '$2'" grep -q "$2" "$dir/$1.log"; }
 
-echo "the only copy survives every timeout of its first pause"
+# As after an I/O error with werror=stop.
+halt_guest() {
+	python3 - "$dir/a/qmp" <<-'END'
+	import socket, sys
+	s = socket.socket(socket.AF_UNIX)
+	s.connect(sys.argv[1])
+	s.sendall(b'{"execute":"qmp_capabilities"}{"execute":"stop"}')
+	sys.exit(not any('"STOP"' in line for line in s.makefile()))
+	END
+}
+
+command -v python3 >/dev/null || { echo "no python3"; exit 77; }
 # As the resource agent does it: Pacemaker would promote the backup.
 : >"$dir/vm1.hook"
 define tcg "on_change = /bin/sh $dir/vm1.hook changed vm1"
+qemu_of a -qmp "unix:$dir/a/qmp,server=on,wait=off"
 both_up
 ctl a start vm1 >/dev/null || fail "the guest does not start"
 guest=$(qemu_at a)
+
+echo "a guest that QEMU stops by itself is resumed"
+halt_guest || fail "cannot stop the guest"
+counts a
+[ "$(qemu_at a)" = "$guest" ] || fail "the only copy was killed"
+
+echo "the only copy survives every timeout of its first pause"
 kill -STOP "$guest"
 ctl a protect vm1 >/dev/null || fail "replication does not start"
-wait_for a waits_for "QEMU to pause the guest"
-ctl a status vm1 | grep -q "waits for QEMU to pause" || fail "status does not say so"
+wait_for a waits_for "QEMU to * the guest*"
+ctl a status vm1 | grep -q "waits for QEMU to" || fail "status does not say so"
 logs a "it keeps waiting"
 kill -CONT "$guest" || fail "the only copy was killed"
 wait_for a state protected
