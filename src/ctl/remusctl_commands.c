@@ -112,7 +112,7 @@ static const struct ctl_option options[] = {
 	{ "peer-is-dead", 'D', "", "start activate alone", true,
 	  "confirm that the other node will not run the VM" },
 	{ "cluster", 'A', "", "list", true, "the VMs of all nodes, as Pacemaker knows them" },
-	{ "end", 'E', "", "demote", true, "stop the guest, without a takeover" },
+	{ "end", 'E', "", "demote stop", true, "stop the guest, without a takeover" },
 	{ "force", 'F', "", "keep", true, "also with shared disks, or a full run_dir" },
 	{ "wait", 'W', "", "protect move", true, "wait until the VM is protected" },
 	{ "off", '0', "", "protect", true, "stop replicating, until --on" },

@@ -141,6 +141,8 @@ void disks_status(const struct disks *d, struct disks_status *out);
 void disks_look(struct disks *d, void (*done)(void *ctx), void *ctx);
 /* Of the same moment.  NULL: there are no disks, they are shared, or the store is not ready. */
 const struct disk_summary *disks_summary(const struct disks *d);
+/* `done`: disks_summary() shows all that was asked before.  Any number may wait for this. */
+void disks_refresh(struct disks *d, disks_done done, void *ctx);
 bool disks_outdated(const struct disks *d); /* guard_outdated() */
 int disks_moved(const struct disks *d, bool now); /* path_watch_moved(), as a disk's number */
 /* -errno: the paths are not watched, which is tried again each second; else 0. */

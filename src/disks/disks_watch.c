@@ -117,6 +117,15 @@ void disks_look(struct disks *d, void (*done)(void *ctx), void *ctx)
 	d->looked_ctx = ctx;
 }
 
+/* The store answers in order, and `waits` costs nothing. */
+void disks_refresh(struct disks *d, disks_done done, void *ctx)
+{
+	if (!d->ready)
+		return;
+	ask_status(d);
+	disks_request(d, "waits", 0, done, ctx);
+}
+
 static void on_pulse(void *ctx, int rc, const char *text)
 {
 	struct disks *d = ctx;

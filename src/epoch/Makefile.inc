@@ -20,6 +20,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/backup/standby.h \
 	src/epoch/backup/standby_audit.c \
 	src/epoch/backup/standby_disks.c \
+	src/epoch/backup/standby_last.c \
 	src/epoch/backup/standby_link.c \
 	src/epoch/backup/standby_priv.h \
 	src/epoch/backup/standby_resync.c \
@@ -59,6 +60,8 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/primary_audit.c \
 	src/epoch/primary/primary_disks.c \
 	src/epoch/primary/primary_handover.c \
+	src/epoch/primary/primary_last.c \
+	src/epoch/primary/primary_last.h \
 	src/epoch/primary/primary_link.c \
 	src/epoch/primary/primary_off.c \
 	src/epoch/primary/primary_precopy.c \

@@ -47,7 +47,7 @@ void env_hello(const struct env *env, enum wire_role role,
 	out->capabilities |= HANDSHAKE_CAP_FITNESS | HANDSHAKE_CAP_BUILD | HANDSHAKE_CAP_CONFIG;
 	if (env->disks != NULL)
 		out->capabilities |= HANDSHAKE_CAP_DISKS | HANDSHAKE_CAP_DISK_CHECKS |
-				     HANDSHAKE_CAP_DISK_CHANGES;
+				     HANDSHAKE_CAP_DISK_CHANGES | HANDSHAKE_CAP_LAST;
 	out->role = (uint8_t)role;
 	out->ticket_state = (uint8_t)t->state;
 	out->generation = t->generation;

@@ -36,6 +36,9 @@
 #define DRIVER_FULL_SPEED 1000000u
 #define DRIVER_SLOW_LAPSE_NS UINT64_C(1000000000)
 
+/* `why` of gone() for a guest that has turned itself off, and so is not to be resumed anywhere. */
+#define DRIVER_POWERED_OFF "the guest powered off"
+
 struct vm_config;
 
 struct driver_events {

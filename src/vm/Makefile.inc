@@ -13,6 +13,8 @@ src_libremus_a_SOURCES += \
 	src/vm/host_fit.h \
 	src/vm/image_digest.c \
 	src/vm/image_digest.h \
+	src/vm/last_step.c \
+	src/vm/last_step.h \
 	src/vm/on_change.c \
 	src/vm/on_change.h \
 	src/vm/peer_ask.c \
@@ -49,12 +51,16 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_keep.c \
 	src/vm/vm_key.c \
 	src/vm/vm_key.h \
+	src/vm/vm_last.c \
+	src/vm/vm_last.h \
 	src/vm/vm_models.c \
 	src/vm/vm_models.h \
 	src/vm/vm_move.c \
 	src/vm/vm_move.h \
 	src/vm/vm_notify.c \
 	src/vm/vm_notify.h \
+	src/vm/vm_older.c \
+	src/vm/vm_older.h \
 	src/vm/vm_origin.c \
 	src/vm/vm_protect.c \
 	src/vm/vm_protect.h \

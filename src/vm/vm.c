@@ -265,6 +265,16 @@ static void prepare(struct vm *vm)
 		prepare_again(vm, err);
 }
 
+static void answer_demote(struct vm *vm)
+{
+	char last[400], message[512];
+
+	vm_last_message(vm, last, sizeof(last));
+	snprintf(message, sizeof(message), "%s%s%s", vm->end_forced ? FORCED : "",
+		 vm->end_forced && last[0] != '\0' ? "; " : "", last);
+	vm_pending_ok(vm, json_pack("{s:s*}", "message", message[0] != '\0' ? message : NULL));
+}
+
 static void on_standby(void *ctx, int rc, const char *why)
 {
 	struct vm *vm = ctx;
@@ -294,7 +304,7 @@ static void on_standby(void *ctx, int rc, const char *why)
 	vm_set_phase(vm, VM_BACKUP);
 	/* Another command may wait for the arbiter meanwhile. */
 	if (vm->waits == WAIT_DEMOTE)
-		vm_pending_ok(vm, json_pack("{s:s*}", "message", vm->end_forced ? FORCED : NULL));
+		answer_demote(vm);
 	vm->end_forced = false;
 	vm_epoch_is_here(vm);
 }
@@ -498,7 +508,7 @@ static void on_end_late(void *data)
 	struct vm *vm = data;
 
 	vm->end_armed = false;
-	vm->end_forced = true;
+	vm->end_forced = vm->last.ordered = true;
 	vm_step_down(vm, "the guest did not power itself down in time", ORDERED_END);
 }
 
@@ -510,10 +520,12 @@ void vm_end_guest(struct vm *vm)
 	/* Epochs go on meanwhile: what it says last is seen, too. */
 	if (ns != 0 && vm_guest_agent_powerdown(vm) == 0 &&
 	    resting_timer_add(vm->env.loop, QB_LOOP_MED, ns, vm, on_end_late,
-			      &vm->end_timer) == 0)
+			      &vm->end_timer) == 0) {
 		vm->end_armed = true;
-	else
-		vm_step_down(vm, "stopped on request", ORDERED_END);
+		return;
+	}
+	vm->last.ordered = true;
+	vm_step_down(vm, "stopped on request", ORDERED_END);
 }
 
 static void on_end_noted(void *ctx, int rc, const struct permit *permit,
@@ -562,7 +574,9 @@ static void on_superseded(void *ctx, uint64_t generation, const char *why)
 	struct vm *vm = ctx;
 
 	(void)generation;
-	if (vm->phase == VM_PRIMARY)
+	if (vm_last_busy(vm))
+		vm_last_superseded(vm);
+	else if (vm->phase == VM_PRIMARY)
 		vm_step_down(vm, why, SUPERSEDED);
 }
 
@@ -593,15 +607,17 @@ static void is_gone(struct vm *vm)
 {
 	int expected = vm->gone_expected;
 	const char *why = vm->gone_why;
+	bool unasked = vm->last.unasked && vm->phase == VM_ENDING && !vm->end_wanted;
 	bool ran_here;
 
+	vm->last.unasked = false;
 	if (vm->phase == VM_KEEPING)
 		vm_set_phase(vm, VM_PRIMARY); /* it ended by itself */
 	if (vm->phase == VM_PRIMARY && vm->end_wanted) {
 		gate_shut(&vm->env);
 		vm_set_phase(vm, VM_ENDING);
 	}
-	if (vm->phase == VM_PRIMARY) {
+	if (vm->phase == VM_PRIMARY || unasked) {
 		/* By itself: powered off, or crashed.  What was acknowledged
 		 * is at the backup; nothing here is worth more. */
 		primary_guest_gone(vm->primary);
@@ -638,6 +654,17 @@ static void is_gone(struct vm *vm)
 	}
 }
 
+static void leave_disks(struct vm *vm)
+{
+	if (!vm_disks_leave(vm, is_gone)) {
+		is_gone(vm);
+		return;
+	}
+	gate_shut(&vm->env);
+	if (vm->primary != NULL)
+		primary_guest_gone(vm->primary);
+}
+
 static void on_gone(void *ctx, int expected, const char *why)
 {
 	struct vm *vm = ctx;
@@ -652,13 +679,10 @@ static void on_gone(void *ctx, int expected, const char *why)
 	snprintf(vm->gone_why, sizeof(vm->gone_why), "%s",
 		 vm->killed_for[0] != '\0' ? vm->killed_for : why);
 	vm->killed_for[0] = '\0';
-	if (!vm_disks_leave(vm, is_gone)) {
-		is_gone(vm);
-		return;
-	}
-	gate_shut(&vm->env);
-	if (vm->primary != NULL)
-		primary_guest_gone(vm->primary);
+	if (vm_last_begin(vm, strcmp(vm->gone_why, DRIVER_POWERED_OFF) == 0, leave_disks))
+		disarm_end(vm);
+	else
+		leave_disks(vm);
 }
 
 static void on_suspended(void *ctx, int rc, const char *why)
@@ -762,6 +786,7 @@ static const struct standby_events standby_events = {
 	.role = on_role,
 	.superseded = on_superseded,
 	.loading = on_loading,
+	.last_writes = vm_older_note,
 	.parted = vm_parted,
 	.aside = on_aside,
 };
@@ -893,7 +918,7 @@ bool vm_exit(struct vm *vm, struct copy_facts known)
 {
 	struct discard_permit permit;
 
-	if (!may_end(vm, known, &permit))
+	if (!may_end(vm, known, &permit) || (vm_last_holds(vm) && known.ordered == 0))
 		return false;
 	vm->ordered = known.ordered != 0;
 	if (vm->phase == VM_PRIMARY)
@@ -927,6 +952,7 @@ void vm_free(struct vm *vm)
 	vm_move_free(vm);
 	vm_models_free(vm);
 	vm_source_free(vm);
+	vm_last_free(vm);
 	primary_free(vm->primary);
 	vm_resize_free(vm);
 	vm_stored_free(vm);

@@ -295,7 +295,7 @@ static void on_alone_granted(void *ctx, int rc, const struct permit *permit,
 		return;
 	if (rc < 0)
 		refused(vm, rc, why, ARBITER_ALONE);
-	else if (vm->phase != VM_PRIMARY)
+	else if (vm->phase != VM_PRIMARY && !vm_last_busy(vm))
 		vm_pending_error(vm, ROLE_CHANGED);
 	else
 		vm_pending_ok(vm, NULL);
@@ -308,7 +308,7 @@ static void cmd_alone(struct vm *vm, struct ipc_request *req,
 				     .peer_is_dead = flag(args,
 							  "peer_is_dead") };
 
-	if (!wants_phase(vm, req, VM_PRIMARY, "alone"))
+	if (!vm_last_holds(vm) && !wants_phase(vm, req, VM_PRIMARY, "alone"))
 		return;
 	if (primary_link_up(vm->primary)) {
 		ipc_reply_error(req,
@@ -330,6 +330,16 @@ static void hand_over(struct vm *vm)
 				 "first, or stop it with --end");
 }
 
+/* The guest has just powered off: the command waits for its last writes. */
+static bool joins_end(struct vm *vm, struct ipc_request *req)
+{
+	if (!vm_last_busy(vm) || vm->phase != VM_ENDING || vm->last.writes == LAST_WRITES_HELD)
+		return false;
+	if (take_pending(vm, req, WAIT_DEMOTE))
+		vm->end_wanted = true;
+	return true;
+}
+
 static void cmd_demote(struct vm *vm, struct ipc_request *req,
 		       const json_t *args)
 {
@@ -342,7 +352,7 @@ static void cmd_demote(struct vm *vm, struct ipc_request *req,
 			vm_step_down(vm, "demoted", ORDERED_END);
 		return;
 	}
-	if (!wants_phase(vm, req, VM_PRIMARY, "demote") ||
+	if (joins_end(vm, req) || !wants_phase(vm, req, VM_PRIMARY, "demote") ||
 	    !take_pending(vm, req, WAIT_DEMOTE))
 		return;
 	if (flag(args, "end"))
@@ -365,9 +375,16 @@ static void cmd_stop(struct vm *vm, struct ipc_request *req,
 {
 	struct arbiter_request r = { .move = ARBITER_ENDED };
 
-	(void)args;
+	if (vm_last_holds(vm) && !flag(args, "end")) {
+		ipc_reply_error(req,
+				"that would discard the guest's last writes: see 'remusctl status "
+				"%s'; 'remusctl stop %s --end' discards them",
+				vm->env.cfg->name, vm->env.cfg->name);
+		return;
+	}
 	if (!take_pending(vm, req, WAIT_STOP))
 		return;
+	vm->last.ordered = vm->phase == VM_PRIMARY && flag(args, "end");
 	if (vm->phase != VM_PRIMARY || vm->env.disks != NULL || /* see ended() */
 	    arbiter_ask(&vm->env, &r, on_ended, vm) < 0)
 		vm_stop(vm);
@@ -384,7 +401,8 @@ static void cmd_keep(struct vm *vm, struct ipc_request *req,
 static void cmd_shutdown(struct vm *vm, struct ipc_request *req, const json_t *args)
 {
 	(void)args;
-	if (wants_phase(vm, req, VM_PRIMARY, "shutdown") && take_pending(vm, req, WAIT_DEMOTE))
+	if (!joins_end(vm, req) && wants_phase(vm, req, VM_PRIMARY, "shutdown") &&
+	    take_pending(vm, req, WAIT_DEMOTE))
 		vm_shut_down(vm);
 }
 

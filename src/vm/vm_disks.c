@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <qb/qblog.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "env_calls.h"
 #include "resting_timer.h"
@@ -152,7 +153,8 @@ void vm_disks_tell(const struct vm *vm, struct vm_status *st)
 
 bool vm_disks_leave(struct vm *vm, void (*done)(struct vm *vm))
 {
-	bool alone = arbiter_ticket(&vm->env)->state == TICKET_ALONE;
+	const struct ticket *t = arbiter_ticket(&vm->env);
+	bool alone = t->state == TICKET_ALONE && strcmp(t->holder, env_self(&vm->env)->name) == 0;
 
 	vm->settled = done;
 	if (disks_leave(vm->env.disks, alone, on_settled, vm))

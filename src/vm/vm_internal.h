@@ -17,6 +17,7 @@
 #include "vm_drift.h"
 #include "vm_guest_agent.h"
 #include "vm_images.h"
+#include "vm_last.h"
 #include "vm_models.h"
 #include "vm_recoveries.h"
 #include "vm_reload.h"
@@ -102,6 +103,7 @@ struct vm {
 	bool may_yield;			/* WAIT_DEMOTE is of the command shutdown */
 	struct recoveries recoveries;
 	struct vm_source source;
+	struct vm_last last;
 	struct vm_stored stored;
 	struct vm_models models;
 	struct vm_drift drift;

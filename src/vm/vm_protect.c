@@ -118,6 +118,8 @@ void vm_protect_backup_empty(void *ctx, bool knows)
 	struct arbiter_request r = { .move = ARBITER_ALONE, .peer_is_dead = true };
 	struct vm *vm = ctx;
 
+	if (vm_last_busy(vm))
+		vm_last_backup_empty(vm);
 	/* If the arbiter is busy, the next connection asks again. */
 	if (vm->phase == VM_PRIMARY &&
 	    arbiter_ask(&vm->env, &r, knows ? on_permitted : on_stored, vm) == 0)

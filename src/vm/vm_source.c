@@ -253,6 +253,8 @@ void vm_source_looked(void *ctx)
 	if (ours == NULL)
 		return;
 	set_fitness(vm, vm_source_trouble(vm, trouble, sizeof(trouble)));
+	if (vm_older_looked(vm))
+		return;
 	if (vm->source.refreshed == NULL && react(vm, ours, trouble))
 		return;
 	if (wants_exchange(vm, ours))

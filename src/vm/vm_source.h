@@ -18,6 +18,7 @@
 #include "boot_choice.h"
 #include "disks.h"
 #include "vm_config.h"
+#include "vm_older.h"
 
 struct conn;
 struct ipc_request;
@@ -44,6 +45,7 @@ typedef void vm_source_done(struct vm *vm, const char *error);
 
 struct vm_source {
 	struct peer_report peer;
+	struct vm_older older;
 	struct conn *asking, *asker; /* our connection to the peer, and the peer's to us */
 	bool asked;		     /* an exchange has ended since this store started */
 	uint64_t asked_ms;

@@ -74,6 +74,7 @@ static void take_summary(struct vm *vm, const uint8_t *payload, size_t len)
 	if (ours != NULL)
 		vm->source.peer.ours = ours->lineage;
 	note(vm, PEER_DISKS_HEARD);
+	vm_older_compare(vm);
 }
 
 static void send_hello(const struct vm *vm, struct conn *c, bool asks)

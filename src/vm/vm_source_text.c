@@ -26,7 +26,8 @@ bool vm_source_facts(const struct vm *vm, bool attended, struct boot_facts *out)
 	*out = (struct boot_facts){ .here = *ours,
 				    .there = vm->source.peer.summary,
 				    .peer = vm_source_peer(vm),
-				    .attended = attended };
+				    .attended = attended,
+				    .older = vm_older_is(vm) };
 	out->source = source == NULL				    ? SOURCE_UNNAMED :
 		      strcmp(source, env_self(&vm->env)->name) == 0 ? SOURCE_HERE :
 		      strcmp(source, env_peer(&vm->env)->name) == 0 ? SOURCE_PEER :
@@ -128,6 +129,11 @@ static void explain(const struct vm *vm, const struct boot_facts *f, enum boot_c
 			 peer, both);
 	else if (choice == BOOT_THERE && f->here.content == 0)
 		snprintf(why, bytes, "the disks here are blank (%s): start it on %s", both, source);
+	else if (choice == BOOT_THERE && f->older)
+		snprintf(why, bytes,
+			 "the disks here are older, and lack the guest's last writes (%s): start it "
+			 "on %s; 'remusctl source %s' here would discard those writes",
+			 both, peer, name);
 	else if (choice == BOOT_THERE)
 		snprintf(why, bytes,
 			 "the disks here are %s (%s): start it on %s; 'remusctl source %s' "
@@ -238,6 +244,9 @@ void vm_source_tell(struct vm *vm, struct vm_status *st)
 		return;
 	if (*conflict(vm, st) != '\0' ||
 	    *vm_source_trouble(vm, vm->source.why, sizeof(vm->source.why)) != '\0')
+		st->reason = vm->source.why;
+	else if (vm_older_is(vm) && !st->link_up && !vm_source_runs(vm) &&
+		 vm_source_choose(vm, false, vm->source.why, sizeof(vm->source.why)) == BOOT_THERE)
 		st->reason = vm->source.why;
 	if (ours->condition >= DISKS_CHANGED || disks_moved(vm->env.disks, false) >= 0)
 		st->disks = "failing";

@@ -158,6 +158,7 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req)
 	status = status_to_json(&st);
 	json_object_set_new(status, "waits_for", json_string(reason + strlen("waits for ")));
 	vm_source_add_status(vm, &st, status);
+	vm_last_add_status(vm, status);
 	vm_drift_add_status(vm, status);
 	vm_guest_agent_add_status(vm, status);
 	vm_devices_add_status(vm, status);

@@ -513,6 +513,15 @@ void standby_facts(const struct standby *s, struct copy_facts *facts)
 		facts->superseded = true;
 }
 
+void standby_discard_checkpoint(struct standby *s, const struct discard_permit *permit)
+{
+	if (!discard_allowed(permit, COPY_CHECKPOINT))
+		return;
+	end_now(s);
+	commit_init(&s->engine);
+	standby_feed(s, CEV_LINK_UP, true);
+}
+
 bool standby_close(struct standby *s, const struct discard_permit *permit)
 {
 	if (!discard_allowed(permit, COPY_CHECKPOINT))

@@ -34,6 +34,8 @@ struct standby_events {
 	 * epoch.  -EAGAIN: not yet, and what it waits for; the epoch is still here, and
 	 * this event comes again. */
 	void (*loading)(void *ctx, int rc, const char *why);
+	/* The guest has ended for good, and its last writes are about to come. */
+	void (*last_writes)(void *ctx);
 	/* The primary is not connected any more. */
 	void (*parted)(void *ctx, enum standby_parting how);
 	/* A connection that is not the primary's brings a frame; type 0: it is gone.
@@ -102,6 +104,9 @@ bool standby_handed_over(const struct standby *s);
  * primary's knowledge of this node (fitness.h). */
 void standby_check_fitness(struct standby *s);
 void standby_status(const struct standby *s, struct vm_status *out);
+
+/* After STANDBY_LEFT: that primary's version keeps a guest's last writes to itself. */
+bool standby_misses_last_writes(const struct standby *s);
 
 /* The primary has a store, or may come back with one. */
 bool standby_needs_store(const struct standby *s);

@@ -17,7 +17,7 @@
 
 #define LOAD_AGAIN_NS UINT64_C(500000000)
 
-static void fail_link(struct standby *s, const char *why)
+void standby_disks_fail(struct standby *s, const char *why)
 {
 	char text[WIRE_TEXT_MAX + 1];
 
@@ -59,17 +59,20 @@ static void on_said(void *ctx, unsigned int type, uint64_t number, const char *t
 
 	switch (type) {
 	case STORE_FRAME_TAKEN:
+		if (s->disks_taken == 0) /* a sync has changed their lineage, which LAST may need */
+			disks_refresh(s->env->disks, NULL, NULL);
 		s->disks_taken = number;
 		on_room(s);
+		standby_last_taken(s);
 		break;
-	case STORE_FRAME_FAILED: fail_link(s, text); break;
-	default: fail_link(s, "the disk store sent an unexpected message");
+	case STORE_FRAME_FAILED: standby_disks_fail(s, text); break;
+	default: standby_disks_fail(s, "the disk store sent an unexpected message");
 	}
 }
 
 static void on_down(void *ctx)
 {
-	fail_link(ctx, "the store has closed the link");
+	standby_disks_fail(ctx, "the store has closed the link");
 }
 
 static const struct disk_link_events link_events = {
@@ -87,7 +90,7 @@ static void connect_store(struct standby *s)
 			handshake_store_peer(s->capabilities),
 			s->engine.committed, &link_events, s);
 	if (rc < 0)
-		fail_link(s, strerror(-rc));
+		standby_disks_fail(s, strerror(-rc));
 }
 
 static void on_discarded(void *ctx, int rc, uint64_t epoch, const char *why)
@@ -98,7 +101,7 @@ static void on_discarded(void *ctx, int rc, uint64_t epoch, const char *why)
 	if (s->conn == NULL || s->disks != NULL)
 		return;
 	if (rc < 0)
-		fail_link(s, why);
+		standby_disks_fail(s, why);
 	else
 		connect_store(s);
 }
@@ -214,7 +217,7 @@ void standby_disks_load_no_more(struct standby *s)
 
 void standby_disks_gone(struct standby *s)
 {
-	fail_link(s, "the store is gone");
+	standby_disks_fail(s, "the store is gone");
 }
 
 void standby_disks_back(struct standby *s)

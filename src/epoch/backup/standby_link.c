@@ -45,6 +45,7 @@ void standby_refuse_told(struct standby *s, struct conn *c, int rc,
 void standby_part(struct standby *s)
 {
 	s->conn = NULL;
+	standby_last_forget(s);
 	s->parted_ms = now_boot_ms();
 	page_view_close(&s->resync_view);
 	fitness_link_reset(&s->fitness, 0);
@@ -219,7 +220,8 @@ static void on_frame(void *ctx, struct conn *c, unsigned int type,
 	struct standby *s = ctx;
 
 	if (c == s->conn) {
-		standby_got_frame(s, type, payload, len);
+		if (!standby_last_frame(s, type, payload, len))
+			standby_got_frame(s, type, payload, len);
 	} else if (c != s->noting && s->events->aside(s->ctx, c, type, payload, len)) {
 		return;
 	} else if (c != s->noting && type == WIRE_HELLO) {

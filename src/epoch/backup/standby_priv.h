@@ -5,6 +5,7 @@
  *   standby.c       the engine is fed, and does what it says
  *   standby_audit.c the memory audit
  *   standby_disks.c the guest's disks
+ *   standby_last.c  the writes of a guest that has ended
  *   standby_link.c  who connects, and the handshake
  *   standby_resync.c what is here already
  */
@@ -24,6 +25,11 @@
 #define STANDBY_APPLY_PAGES 1024u
 /* So many of them before the ACK: fewer are not worth another turn. */
 #define STANDBY_APPLY_AT_ONCE 64u
+
+struct standby_last {
+	struct standby *standby; /* NULL: no LAST has come on this connection */
+	struct wire_last message;
+};
 
 struct standby {
 	struct env *env;
@@ -51,6 +57,7 @@ struct standby {
 	bool resync_unreadable;	   /* and that is logged */
 	struct disk_link *disks; /* as long as conn; NULL: there are none */
 	uint64_t disks_taken;	 /* the newest epoch of which the store has all */
+	struct standby_last last;
 	qb_loop_timer_handle load; /* LOADING: the disks are asked again */
 	bool load_armed;
 	struct wire_ticket told;
@@ -70,6 +77,8 @@ static inline const char *standby_vm_name(const struct standby *s)
 void standby_feed(struct standby *s, enum commit_event_type type, bool good);
 /* To the primary, if there is one.  Without room for the frame the connection ends. */
 void standby_send_frame(struct standby *s, const uint8_t *frame, size_t bytes);
+/* No epoch is open.  The connection stays. */
+void standby_discard_checkpoint(struct standby *s, const struct discard_permit *permit);
 /* A frame of the connection whose HELLO was agreed to. */
 void standby_got_frame(struct standby *s, unsigned int type,
 		       const uint8_t *payload, size_t len);
@@ -92,6 +101,8 @@ void standby_got_resync(struct standby *s, const uint8_t *payload, size_t len);
 /* The connection s->conn is agreed on. */
 void standby_disks_connect(struct standby *s);
 void standby_disks_disconnect(struct standby *s);
+/* Refuses the primary, for a fault of the disks. */
+void standby_disks_fail(struct standby *s, const char *why);
 /* s->conn has room again. */
 void standby_disks_room(struct standby *s);
 /* A DISK_... frame; it may come again.  False: there are no disks. */
@@ -102,6 +113,15 @@ bool standby_disks_wait(struct standby *s, uint64_t epoch);
 /* -> standby_start_guest() */
 void standby_disks_load(struct standby *s);
 void standby_disks_load_no_more(struct standby *s);
+
+/* ---- standby_last.c ---- */
+
+/* True: the frame is LAST, or one that follows it and has been dealt with. */
+bool standby_last_frame(struct standby *s, unsigned int type, const uint8_t *payload, size_t len);
+/* s->disks_taken has grown. */
+void standby_last_taken(struct standby *s);
+/* s->conn is no more. */
+void standby_last_forget(struct standby *s);
 
 /* ---- standby_link.c ---- */
 

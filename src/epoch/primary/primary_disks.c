@@ -57,7 +57,9 @@ static void on_frames(void *ctx)
 {
 	struct primary *p = ctx;
 
-	if (p->disks.planned)
+	if (primary_last_active(p))
+		primary_last_send(p);
+	else if (p->disks.planned)
 		sender_disks_frames(p->sender);
 	else
 		pass_questions(p);

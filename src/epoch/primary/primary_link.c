@@ -58,6 +58,7 @@ void primary_link_down(struct primary *p)
 	fitness_link_reset(&p->fitness, 0);
 	peer_config_reset(&p->env->config, 0);
 	primary_disks_disconnect(p);
+	primary_last_link_down(p);
 	primary_feed(p, EV_LINK_DOWN);
 }
 
@@ -188,6 +189,8 @@ static void on_room(void *ctx)
 {
 	struct primary *p = ctx;
 
+	if (primary_last_active(p))
+		primary_last_send(p);
 	sender_room(p->sender);
 	primary_resync_ask(p);
 }
@@ -212,6 +215,10 @@ static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,
 	struct primary *p = ctx;
 	struct wire_progress pr;
 
+	if (p->last.delivery != LAST_UNSENT) {
+		primary_last_got(p, type, payload, len);
+		return;
+	}
 	switch (type) {
 	case WIRE_ACK: primary_got_ack(p, payload, len); break;
 	case WIRE_AUDIT_ACK: primary_got_audit_ack(p, payload, len); break;

@@ -13,6 +13,7 @@
  *   primary_queue.c     when an initial sync has its turn
  *   primary_ticket.c    the ticket
  *   primary_handover.c  the guest is handed over
+ *   primary_last.c      the guest has ended, and its last writes are sent
  *   primary_status.c    what is told of it
  */
 #ifndef REMUS_PRIMARY_PRIV_H
@@ -28,6 +29,7 @@
 #include "peer_version.h"
 #include "precopy.h"
 #include "primary.h"
+#include "primary_last.h"
 #include "sender.h"
 #include "slowdown.h"
 #include "uplink.h"
@@ -50,6 +52,15 @@ struct primary_disks {
 	uint64_t ack;		/* the newest acknowledged on this connection */
 	uint64_t told;		/* the newest that was both */
 	char why[STORE_FRAME_TEXT_MAX + 16]; /* it ended the last connection */
+};
+
+struct primary_last {
+	enum last_delivery delivery;
+	struct wire_last message;
+	bool announced; /* that is queued */
+	uint64_t bytes;
+	void (*ended)(void *ctx);
+	void *ctx;
 };
 
 struct primary_audit {
@@ -139,6 +150,7 @@ struct primary {
 	struct hist pause_us, dirty_pages, track_us, ack_us;
 	uint64_t epochs, held_pauses, put_off_pauses, resyncs, resyncs_full;
 	struct primary_disks disks;
+	struct primary_last last;
 	struct primary_audit audit;
 	struct primary_resync resync;
 	struct primary_turn turn;
@@ -245,6 +257,15 @@ void primary_disks_sent(struct primary *p, uint64_t epoch);
 void primary_acked(struct primary *p, uint64_t epoch);
 /* Again, for the guest is being handed over: it may be its disks that were waited for. */
 void primary_count_acks(struct primary *p);
+
+/* ---- primary_last.c ---- */
+
+bool primary_last_active(const struct primary *p);
+/* The store has frames, or the connection has room. */
+void primary_last_send(struct primary *p);
+/* Any frame of the backup's, from primary_last_begin() on. */
+void primary_last_got(struct primary *p, unsigned int type, const uint8_t *payload, size_t len);
+void primary_last_link_down(struct primary *p);
 
 /* ---- primary_off.c ---- */
 

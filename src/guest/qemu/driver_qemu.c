@@ -77,7 +77,7 @@ void qemu_teardown(struct driver *d)
 	if (!d->leaves_memory)
 		qemu_files_free(&d->files);
 	d->state = QEMU_EMPTY;
-	d->dying = d->by_kill = d->reset_wanted = d->resetting = d->off = false;
+	d->dying = d->by_kill = d->reset_wanted = d->resetting = d->off = d->exits = false;
 }
 
 /* The process has been reaped, whoever ended it. */
@@ -142,8 +142,9 @@ static void on_shutdown(struct driver *d, const json_t *data)
 	char why[160];
 
 	d->off = true;
-	if (reason != NULL && strcmp(reason, "guest-shutdown") == 0)
-		snprintf(why, sizeof(why), "the guest powered off");
+	d->exits = reason != NULL && strcmp(reason, "guest-shutdown") == 0;
+	if (d->exits)
+		snprintf(why, sizeof(why), DRIVER_POWERED_OFF);
 	else
 		snprintf(why, sizeof(why), "the guest was shut down: %.80s",
 			 reason != NULL ? reason : "no reason given");

@@ -79,6 +79,7 @@ struct driver {
 	enum qemu_state state;
 	bool dying;	/* SIGKILL is sent; state is where it happened */
 	bool off;	/* the guest was shut down before, or panicked */
+	bool exits;	/* it has powered off, and QEMU is exiting by itself */
 	bool by_kill;	/* kill() was called */
 	bool reset_wanted; /* when it runs again */
 	bool resetting;	/* it is on its way: no pause before it is done */

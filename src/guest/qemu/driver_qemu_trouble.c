@@ -18,6 +18,7 @@
 #include "util.h"
 
 #define RETRY_NS (200 * NS_PER_MS)
+#define EXIT_NS (10000 * NS_PER_MS)
 #define WAITS_NS (1000 * NS_PER_MS)
 
 bool qemu_has_guest(const struct driver *d)
@@ -37,6 +38,16 @@ static struct discard_permit own_permit(const struct driver *d)
 	return discard_decide(COPY_GUEST, &facts);
 }
 
+static void on_exit_late(void *data)
+{
+	struct driver *d = data;
+
+	d->timer_set = false;
+	qb_log(LOG_ERR, "%s: QEMU has not exited after the guest's poweroff, and is killed",
+	       d->cfg->name);
+	qemu_process_kill(d->process);
+}
+
 bool qemu_end(struct driver *d, const struct discard_permit *permit, const char *why)
 {
 	if (!discard_allowed(permit, COPY_GUEST) && !discard_allowed(permit, COPY_CHECKPOINT))
@@ -49,7 +60,13 @@ bool qemu_end(struct driver *d, const struct discard_permit *permit, const char 
 	qmp_destroy(d->qmp);
 	d->qmp = NULL;
 	qemu_pause_close(d);
-	qemu_process_kill(d->process);
+	/* It flushes its block devices as it exits (qemu_cleanup() in its runstate.c).  Until then a
+	 * qcow2 image lacks the metadata of writes that the guest did not flush, as firmware does not. */
+	if (d->exits)
+		d->timer_set = resting_timer_add(d->loop, QB_LOOP_MED, EXIT_NS, d, on_exit_late,
+						 &d->timer) == 0;
+	if (!d->timer_set)
+		qemu_process_kill(d->process);
 	return true;
 }
 

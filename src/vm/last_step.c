@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "last_step.h"
+
+static enum last_step after_delivery(const struct last_facts *f)
+{
+	if ((f->delivering || f->journalling) && !f->late)
+		return LAST_DELIVER;
+	return f->shared && !f->acked && !f->alone ? LAST_EXCLUDE : LAST_WRITE;
+}
+
+/* The store goes on writing its own disks without this wait.  The other node may use shared disks
+ * as soon as it learns of the end. */
+static enum last_step after_writing(const struct last_facts *f)
+{
+	if (!f->written)
+		return f->late && (!f->shared || f->exiting) ? LAST_DONE : LAST_WRITE;
+	return f->shared || f->acked || f->alone || !f->reachable ? LAST_DONE : LAST_EXCLUDE;
+}
+
+static enum last_step after_exclusion(const struct last_facts *f)
+{
+	if (!f->shared)
+		return f->told || f->late ? LAST_DONE : LAST_EXCLUDE;
+	if (f->alone)
+		return LAST_WRITE;
+	return f->late && f->exiting ? LAST_DONE : LAST_EXCLUDE;
+}
+
+enum last_step last_step_next(enum last_step now, const struct last_facts *f)
+{
+	if (f->superseded || f->store_gone)
+		return LAST_DONE;
+	switch (now) {
+	case LAST_DELIVER:
+		return after_delivery(f);
+	case LAST_WRITE:
+		return after_writing(f);
+	case LAST_EXCLUDE:
+		return after_exclusion(f);
+	case LAST_DONE:
+		break;
+	}
+	return LAST_DONE;
+}

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "vm_older.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <qb/qblog.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "durable_file.h"
+#include "env_calls.h"
+#include "vm_internal.h"
+
+#define TEXT_BYTES 64
+
+static const char *path_of(const struct vm *vm, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s/%s.older", vm->env.cfg->state_dir, vm->env.cfg->name);
+	return path;
+}
+
+/* The file's content.  Naming the source need not change the id. */
+static const char *text_of(const struct lineage *l, char text[TEXT_BYTES])
+{
+	snprintf(text, TEXT_BYTES, "%016" PRIx64 " %" PRIu64 "\n", l->id[0], l->named_ms);
+	return text;
+}
+
+static bool is_same(const struct lineage *a, const struct lineage *b)
+{
+	return a->id[0] == b->id[0] && a->named_ms == b->named_ms;
+}
+
+/* A file that cannot be read may name these disks, so they count as older until it can. */
+static void load(struct vm *vm, const struct lineage *ours)
+{
+	struct vm_older *o = &vm->source.older;
+	char path[PATH_MAX], found[TEXT_BYTES] = "", expected[TEXT_BYTES];
+	int fd = open(path_of(vm, path), O_RDONLY | O_CLOEXEC);
+	int rc = fd < 0 || read(fd, found, sizeof(found) - 1) < 0 ? -errno : 0;
+
+	if (fd >= 0)
+		close(fd);
+	o->loaded = rc == 0 || rc == -ENOENT;
+	if (!o->loaded && !o->failing)
+		qb_log(LOG_ERR, "%s: cannot read %s: %s; the disks here count as older meanwhile",
+		       vm->env.cfg->name, path, strerror(-rc));
+	o->failing = !o->loaded;
+	o->noted = !o->loaded || strcmp(found, text_of(ours, expected)) == 0;
+	o->stored = o->noted || rc == -ENOENT;
+	o->lineage = *ours;
+}
+
+static void store(struct vm *vm)
+{
+	struct vm_older *o = &vm->source.older;
+	char path[PATH_MAX], text[TEXT_BYTES];
+	int rc;
+
+	if (o->stored)
+		return;
+	path_of(vm, path);
+	text_of(&o->lineage, text);
+	if (o->noted)
+		rc = durable_file_write(path, text, strlen(text));
+	else
+		rc = unlink(path) == 0 || errno == ENOENT ? durable_file_sync_dir(path) : -errno;
+	if (rc < 0 && !o->failing)
+		qb_log(LOG_ERR, "%s: cannot update %s: %s; retrying each second", vm->env.cfg->name,
+		       path, strerror(-rc));
+	o->failing = rc < 0;
+	o->stored = rc == 0;
+}
+
+bool vm_older_is(const struct vm *vm)
+{
+	const struct disk_summary *ours = disks_summary(vm->env.disks);
+	const struct vm_older *o = &vm->source.older;
+
+	return ours != NULL && o->noted && is_same(&o->lineage, &ours->lineage);
+}
+
+void vm_older_note(void *ctx)
+{
+	struct vm *vm = ctx;
+	const struct disk_summary *ours = disks_summary(vm->env.disks);
+	struct vm_older *o = &vm->source.older;
+
+	if (ours == NULL)
+		return;
+	o->epoch = standby_epoch(vm->standby);
+	if (vm_older_is(vm) && o->loaded)
+		return;
+	o->lineage = ours->lineage;
+	o->loaded = o->noted = true;
+	o->stored = false;
+	store(vm);
+}
+
+static bool has_link(const struct vm *vm)
+{
+	struct vm_status st = { 0 };
+
+	standby_status(vm->standby, &st);
+	return st.link_up;
+}
+
+/* The ticket says that this node protects the peer's guest.  But that guest has ended, and has left
+ * writes there that are not here. */
+static bool is_left_behind(const struct vm *vm)
+{
+	const struct ticket *t = arbiter_ticket(&vm->env);
+	struct boot_facts f;
+
+	if (t->state != TICKET_PROTECTED || strcmp(t->backup, env_self(&vm->env)->name) != 0 ||
+	    vm->primary != NULL || !vm_source_facts(vm, false, &f) || f.peer != PEER_DISKS_HEARD ||
+	    vm->source.peer.runs || has_link(vm))
+		return false;
+	return is_same(&f.here.lineage, &vm->source.peer.ours) &&
+	       f.there.condition == DISKS_KNOWN && !f.there.torn &&
+	       lineage_includes(&f.there.lineage, &f.here.lineage) &&
+	       !lineage_includes(&f.here.lineage, &f.there.lineage);
+}
+
+void vm_older_compare(struct vm *vm)
+{
+	if (is_left_behind(vm))
+		vm_older_note(vm);
+}
+
+/* A primary of an older version that was only restarted has sent another checkpoint. */
+static bool has_caught_up(const struct vm *vm)
+{
+	uint64_t epoch = standby_epoch(vm->standby);
+
+	return epoch != 0 && epoch != vm->source.older.epoch && has_link(vm);
+}
+
+bool vm_older_looked(struct vm *vm)
+{
+	struct vm_older *o = &vm->source.older;
+
+	if (!o->loaded)
+		load(vm, &disks_summary(vm->env.disks)->lineage);
+	if (o->loaded && o->noted && (!vm_older_is(vm) || vm_source_runs(vm) || has_caught_up(vm)))
+		o->noted = o->stored = false;
+	store(vm);
+	if (vm->phase != VM_BACKUP || vm->waits != WAIT_NONE || standby_epoch(vm->standby) == 0 ||
+	    !is_left_behind(vm))
+		return false;
+	return vm_prepare_anew(vm, "the guest has ended on the other node, whose disks are newer",
+			       (struct copy_facts){ .other_as_new = true, .other_may_run = true });
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vm_older.h - a backup remembers that its disks lack writes of the guest's.
+ *
+ * While the peer answers, the nodes compare their disks (vm_source.h).  The file NAME.older carries
+ * the result over the time when the peer is down.  It names the lineage that is older, so it lapses
+ * when the disks get another: by the last epoch, a sync, a takeover or `remusctl source`.
+ */
+#ifndef REMUS_VM_OLDER_H
+#define REMUS_VM_OLDER_H
+
+#include "lineage.h"
+
+struct vm;
+
+struct vm_older {
+	bool loaded;  /* the file has been read */
+	bool noted;   /* `lineage` is older */
+	bool stored;  /* the file says what `noted` says */
+	bool failing; /* it cannot be changed, and that is logged */
+	struct lineage lineage;
+	uint64_t epoch; /* committed at that time */
+};
+
+/* The primary has writes that may not reach this node. */
+void vm_older_note(void *vm);
+/* The peer's summary has come. */
+void vm_older_compare(struct vm *vm);
+/* The store has reported its status.  True: the checkpoint here was outdated, and the standby is
+ * being prepared again. */
+bool vm_older_looked(struct vm *vm);
+bool vm_older_is(const struct vm *vm);
+
+#endif
