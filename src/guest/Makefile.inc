@@ -116,8 +116,10 @@ src_libremus_a_SOURCES += \
 	src/guest/turn.h \
 	src/guest/xen/driver_xen.c \
 	src/guest/xen/driver_xen.h \
+	src/guest/xen/driver_xen_end.c \
 	src/guest/xen/driver_xen_feed.c \
 	src/guest/xen/driver_xen_keep.c \
+	src/guest/xen/driver_xen_next.c \
 	src/guest/xen/driver_xen_priv.h \
 	src/guest/xen/driver_xen_start.c \
 	src/guest/xen/xen_child.c \

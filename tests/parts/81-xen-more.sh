@@ -5,4 +5,4 @@
 
 t_cases "$SRC/tests/xen/run" stream_idle stream_redis stream_save stream_memory failover \
 	switchover restart disk_boots discard remusd_killed standby_destroyed pvh hvm equality_off \
-	hvm_disk equality_tight cluster soak
+	reboot last_copy hvm_disk equality_tight cluster soak

@@ -10,6 +10,7 @@
 #define REMUS_TEST_FAKE_XEN_H
 
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -17,6 +18,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/pidfd.h>
 #include <unistd.h>
 
 #include "stream_parse.h"
@@ -24,22 +26,34 @@
 #include "xen_ops.h"
 
 #define PAGES 64
-#define DOMAINS 4
+#define DOMAINS 8
 #define CONFIG "{\"c_info\": {\"type\": \"pvh\"}}"
 
 struct domain {
 	bool there, paused, stopped, marked;
+	enum xen_life end;
 	char name[64];
 	uint64_t count;
 	uint8_t memory[PAGES][4096];
 };
 
+enum step { NOWHERE, IN_MARK, IN_PAUSE, IN_UNPAUSE, IN_RENAME, IN_SUSPEND, IN_RESUME };
+
 struct host {
 	struct domain d[DOMAINS];
 	pid_t helper;	/* who opened it last */
 	unsigned int saves, unpaused_early, checkpoints, whole;
+	unsigned int opened, made, resumes;
+	pid_t grandchild;      /* with `forks` */
+	unsigned int overlaps; /* it was alive when a later helper began */
+	bool forks, no_reboot;
 	/* what is to go wrong */
-	bool unfit, no_save, no_suspend, too_big, powered_off;
+	enum step dies_in; /* the helper, once, when Xen has done that */
+	bool no_create, no_resume;
+	bool no_answer;	    /* neither Xen nor xenstore says what there is */
+	bool lost_unrun;    /* a domain is destroyed just before it is unpaused, once */
+	bool stops_reading; /* a restore cannot read its next checkpoint, once */
+	bool unfit, no_save, no_suspend, too_big;
 	unsigned int no_restore; /* times; for want of memory, or: */
 	bool no_config;
 	unsigned int no_destroy; /* times */
@@ -47,6 +61,25 @@ struct host {
 
 static struct host *hosts; /* two, shared */
 static struct host *here;  /* of the process */
+
+static int done(struct host *h, enum step step)
+{
+	if (h->dies_in == step) {
+		h->dies_in = NOWHERE;
+		raise(SIGKILL);
+	}
+	return 0;
+}
+
+static bool lives(pid_t pid)
+{
+	struct pollfd p = { .fd = pidfd_open(pid, 0), .events = POLLIN };
+	bool is = p.fd >= 0 && poll(&p, 1, 0) == 0;
+
+	if (p.fd >= 0)
+		close(p.fd);
+	return is;
+}
 
 static int fx_version(char *out, size_t bytes, char *err, size_t err_bytes)
 {
@@ -61,8 +94,29 @@ static int fx_open(void **xen, char *err, size_t err_bytes)
 	(void)err;
 	(void)err_bytes;
 	*xen = here;
+	here->overlaps += here->grandchild != 0 && lives(here->grandchild);
+	if (here->forks) {
+		pid_t pid = fork();
+
+		if (pid == 0)
+			_exit((int)sleep(600));
+		here->grandchild = pid;
+	}
 	here->helper = getpid();
+	here->opened++;
 	return 0;
+}
+
+static int fx_open_first(void **xen, char *err, size_t err_bytes)
+{
+	here = &hosts[0];
+	return fx_open(xen, err, err_bytes);
+}
+
+static int fx_open_second(void **xen, char *err, size_t err_bytes)
+{
+	here = &hosts[1];
+	return fx_open(xen, err, err_bytes);
 }
 
 static void fx_close(void *xen)
@@ -74,6 +128,8 @@ static int fx_find(void *xen, const char *name, uint32_t *domid)
 {
 	struct host *h = xen;
 
+	if (h->no_answer)
+		return -EIO;
 	for (uint32_t i = 0; i < DOMAINS; i++)
 		if (h->d[i].there && strcmp(h->d[i].name, name) == 0) {
 			*domid = i;
@@ -85,7 +141,8 @@ static int fx_find(void *xen, const char *name, uint32_t *domid)
 static struct domain *new_domain(struct host *h, const char *name,
 				 uint32_t *domid)
 {
-	for (uint32_t i = 0; i < DOMAINS; i++) {
+	for (uint32_t n = 0; n < DOMAINS; n++) {
+		uint32_t i = (h->made + n) % DOMAINS; /* as Xen, not the last id again */
 		struct domain *d = &h->d[i];
 
 		if (d->there)
@@ -94,6 +151,7 @@ static struct domain *new_domain(struct host *h, const char *name,
 		d->there = true;
 		snprintf(d->name, sizeof(d->name), "%s", name);
 		*domid = i;
+		h->made++;
 		return d;
 	}
 	abort();
@@ -110,6 +168,23 @@ static int fx_create(void *xen, const char *cfg, const char *name,
 	return 0;
 }
 
+/* libxl ignores members that it does not know. */
+static bool is_config(const char *config)
+{
+	return config[0] == '{' && strstr(config, &CONFIG[1]) != NULL;
+}
+
+static int fx_create_again(void *xen, const char *config, const char *name,
+			   const struct xen_disks *disks, uint32_t *domid, char *err,
+			   size_t err_bytes)
+{
+	(void)disks;
+	if (((struct host *)xen)->no_create || !is_config(config))
+		return set_err(err, err_bytes, -EIO, "no memory for it");
+	new_domain(xen, name, domid)->paused = true;
+	return 0;
+}
+
 static int fx_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
 		       const struct xen_disks *disks, struct xen_domain *out,
 		       char *err, size_t err_bytes)
@@ -121,6 +196,7 @@ static int fx_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
 	if (h->unfit)
 		return set_err(err, err_bytes, -EOPNOTSUPP, "it is unfit");
 	snprintf(out->vif, sizeof(out->vif), "vif%u.0", domid);
+	out->no_reboot = h->no_reboot;
 	out->config = strdup(CONFIG);
 	return 0;
 }
@@ -130,7 +206,7 @@ static int fx_mark(void *xen, uint32_t domid)
 	struct host *h = xen;
 
 	h->d[domid].marked = true;
-	return 0;
+	return done(h, IN_MARK);
 }
 
 static int fx_marked(void *xen, uint32_t domid)
@@ -145,7 +221,7 @@ static int fx_pause(void *xen, uint32_t domid)
 	struct host *h = xen;
 
 	h->d[domid].paused = true;
-	return 0;
+	return done(h, IN_PAUSE);
 }
 
 static int fx_unpause(void *xen, uint32_t domid)
@@ -154,8 +230,12 @@ static int fx_unpause(void *xen, uint32_t domid)
 
 	if (strcmp(h->d[domid].name, "vm1") != 0)
 		h->unpaused_early++;
+	if (h->lost_unrun)
+		h->lost_unrun = h->d[domid].there = false;
+	if (!h->d[domid].there)
+		return -EIO;
 	h->d[domid].paused = false;
-	return 0;
+	return done(h, IN_UNPAUSE);
 }
 
 static int fx_rename(void *xen, uint32_t domid, const char *old,
@@ -166,13 +246,12 @@ static int fx_rename(void *xen, uint32_t domid, const char *old,
 	if (strcmp(d->name, old) != 0)
 		return -EIO;
 	snprintf(d->name, sizeof(d->name), "%s", name);
-	return 0;
+	return done(xen, IN_RENAME);
 }
 
 static int fx_powerdown(void *xen, uint32_t domid)
 {
-	(void)domid;
-	((struct host *)xen)->powered_off = true;
+	((struct host *)xen)->d[domid].end = XEN_LIFE_POWERED_OFF;
 	return 0;
 }
 
@@ -188,12 +267,18 @@ static int fx_destroy(void *xen, uint32_t domid)
 	return 0;
 }
 
-static int fx_alive(void *xen, uint32_t domid, char *why, size_t why_bytes)
+static enum xen_life fx_life(void *xen, uint32_t domid)
 {
-	struct host *h = xen;
+	const struct host *h = xen;
+	const struct domain *d = &h->d[domid];
 
-	snprintf(why, why_bytes, "the guest powered off");
-	return h->d[domid].there && !h->powered_off;
+	if (h->no_answer)
+		return XEN_LIFE_UNKNOWN;
+	if (!d->there)
+		return XEN_LIFE_DESTROYED;
+	if (xen_life_is_over(d->end))
+		return d->end;
+	return d->stopped ? XEN_LIFE_SUSPENDED : XEN_LIFE_THERE;
 }
 
 /* The guest's time goes by while it is waited for. */
@@ -208,11 +293,6 @@ static void live(struct domain *d)
 	}
 }
 
-static int fx_stopped(void *xen, uint32_t domid)
-{
-	return ((struct host *)xen)->d[domid].stopped;
-}
-
 static int fx_suspend(void *xen, uint32_t domid)
 {
 	struct host *h = xen;
@@ -221,15 +301,18 @@ static int fx_suspend(void *xen, uint32_t domid)
 		return -EIO;
 	live(&h->d[domid]);
 	h->d[domid].stopped = true;
-	return 0;
+	return done(h, IN_SUSPEND);
 }
 
 static int fx_resume(void *xen, uint32_t domid)
 {
 	struct host *h = xen;
 
+	if (h->no_resume || !h->d[domid].stopped)
+		return -EIO;
 	h->d[domid].stopped = false;
-	return 0;
+	h->resumes++;
+	return done(h, IN_RESUME);
 }
 
 /* ---- streams ---- */
@@ -398,12 +481,17 @@ static int fx_restore(void *xen, const char *config, const char *name, int fd,
 			       "Failed to populate it: Cannot allocate memory");
 	}
 	d->paused = true;
-	while (rc == 0 && (n = read(fd, buf, sizeof(buf))) > 0)
+	while (rc == 0 && (n = read(fd, buf, sizeof(buf))) > 0) {
+		if (h->stops_reading) { /* libxc then succeeds with the last checkpoint */
+			h->stops_reading = false;
+			break;
+		}
 		rc = stream_parser_feed(p, buf, (size_t)n);
+	}
 	if (rc == 0)
 		rc = stream_parser_finish(p);
 	if (rc != 0 || stream_parser_info(p)->ended == checkpoints || r.torn ||
-	    !r.counted || strcmp(config, CONFIG) != 0) {
+	    !r.counted || !is_config(config)) {
 		d->there = false;
 		rc = set_err(err, err_bytes, -EIO, "not restored");
 	}
@@ -416,9 +504,20 @@ static const struct xen_ops fake_xen = {
 	.find = fx_find, .create = fx_create, .describe = fx_describe,
 	.mark = fx_mark, .marked = fx_marked, .pause = fx_pause,
 	.unpause = fx_unpause, .rename = fx_rename,
-	.powerdown = fx_powerdown, .destroy = fx_destroy, .alive = fx_alive,
-	.stopped = fx_stopped, .suspend = fx_suspend, .resume = fx_resume, .save = fx_save,
+	.powerdown = fx_powerdown, .destroy = fx_destroy, .life = fx_life,
+	.create_again = fx_create_again, .suspend = fx_suspend, .resume = fx_resume, .save = fx_save,
 	.restore = fx_restore,
 };
+
+/* A driver starts helpers at any time, also while the test looks at the other host. */
+static const struct xen_ops *fake_xen_here(void)
+{
+	static struct xen_ops of_host[2];
+	struct xen_ops *xen = &of_host[here - hosts];
+
+	*xen = fake_xen;
+	xen->open = here == hosts ? fx_open_first : fx_open_second;
+	return xen;
+}
 
 #endif

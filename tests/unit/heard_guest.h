@@ -20,6 +20,7 @@ struct guest {
 	struct vm_config cfg;
 	int running, standby, suspended, saved, resumed, gone, vifs;
 	int rc, expected;
+	bool runs; /* for tests that keep track of it */
 	bool no_gate, ran_before_the_gate; /* of those with interface() */
 	char why[512];
 	uint8_t *state;

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -33,6 +34,7 @@
 #define ops (&driver_xen_ops)
 
 static char dir[] = "/tmp/remus-test-XXXXXX";
+static char run_dir[2][64]; /* of each host */
 static qb_loop_t *loop;
 
 static int on_interface(void *ctx, const char *name, char *err,
@@ -48,10 +50,22 @@ static int on_interface(void *ctx, const char *name, char *err,
 	return g->no_gate ? set_err(err, err_bytes, -ENODEV, "no gate") : 0;
 }
 
+static void on_runs(void *ctx, int rc, const char *why)
+{
+	((struct guest *)ctx)->runs = rc == 0;
+	on_running(ctx, rc, why);
+}
+
+static void on_ended(void *ctx, int expected, const char *why)
+{
+	((struct guest *)ctx)->runs = false;
+	on_gone(ctx, expected, why);
+}
+
 static const struct driver_events events = {
-	.running = on_running, .standby = on_standby,
+	.running = on_runs, .standby = on_standby,
 	.suspended = on_suspended, .device_state = on_device_state,
-	.resumed = on_resumed, .interface = on_interface, .gone = on_gone,
+	.resumed = on_resumed, .interface = on_interface, .gone = on_ended,
 };
 
 static void on_late(void *data)
@@ -111,9 +125,10 @@ static void make(struct guest *g)
 	memset(g, 0, sizeof(*g));
 	strcpy(g->cfg.name, "vm1");
 	g->cfg.memory_bytes = (uint64_t)2 << 20;
-	g->cfg.run_dir = g->cfg.ram_dir = dir;
+	g->cfg.run_dir = run_dir[here - hosts];
+	g->cfg.ram_dir = dir;
 	g->cfg.xl = (char *)"/etc/xen/vm1.cfg";
-	assert_int_equal(driver_xen_create_on(&g->d, &fake_xen, &g->cfg, loop,
+	assert_int_equal(driver_xen_create_on(&g->d, fake_xen_here(), &g->cfg, loop,
 					      &events, g, err, sizeof(err)),
 			 0);
 	assert_int_equal(page_bitmap_init(&g->dirty, ops->npages(g->d)), 0);
@@ -124,6 +139,27 @@ static void unmake(struct guest *g)
 	ops->destroy(g->d);
 	free(g->state);
 	page_bitmap_free(&g->dirty);
+}
+
+static struct discard_permit order(enum copy_kind kind)
+{
+	return discard_decide(kind, &(struct copy_facts){ .ordered = kind });
+}
+
+static void kill_guest(struct guest *g)
+{
+	struct discard_permit permit = order(g->runs ? COPY_GUEST : COPY_CHECKPOINT);
+
+	ops->kill(g->d, &permit);
+}
+
+static void until_it_waits_for(struct guest *g, const char *text)
+{
+	uint64_t end = now_mono_ns() + (uint64_t)WAIT_MS * 1000000;
+
+	while (strstr(ops->waits_for(g->d), text) == NULL && now_mono_ns() < end)
+		pass(5);
+	assert_non_null(strstr(ops->waits_for(g->d), text));
 }
 
 static unsigned int domains(const struct host *h)
@@ -224,12 +260,12 @@ static void a_guest_boots_behind_its_gate_and_ends(void **state)
 	make(&g);
 	boot_well(&g);
 	assert_int_equal(domains(here), 1);
-	order_end(ops, g.d);
+	kill_guest(&g);
 	await(&g.gone);
 	assert_int_equal(g.expected, 1);
 	assert_int_equal(domains(here), 0);
 	assert_null(ops->ram(g.d));
-	order_end(ops, g.d); /* there is none */
+	kill_guest(&g); /* there is none */
 	await(&g.gone);
 	unmake(&g);
 }
@@ -435,7 +471,7 @@ static void change_drivers(struct guest *g, struct guest *next, char path[PATH_M
 	char err[256] = "";
 
 	assert_int_equal(ops->keep(g->d, path, err, sizeof(err)), 0);
-	order_end(ops, g->d);
+	kill_guest(g);
 	await(&g->gone);
 	assert_int_equal(g->expected, 1);
 	make(next);
@@ -521,7 +557,7 @@ static void a_kept_guest_that_nobody_wants_is_ended(void **state)
 	(void)state;
 	keep_guest(&a, &b, path);
 	ops->use(b.d, NULL);
-	order_end(ops, b.d);
+	kill_guest(&b);
 	await(&b.gone);
 	assert_int_equal(domains(here), 0);
 	unmake(&a);
@@ -559,7 +595,7 @@ static void a_discarded_standby_leaves_nothing(void **state)
 	one_epoch(&p);
 	until(&here->checkpoints, 1);
 	assert_int_equal(domains(here), 1);
-	order_end(ops, p.b.d);
+	kill_guest(&p.b);
 	await(&p.b.gone);
 	assert_int_equal(p.b.expected, 1);
 	assert_int_equal(domains(here), 0);
@@ -639,11 +675,10 @@ static void torn_state_is_not_activated(void **state)
 	/* The image is another epoch's: Xen would not take it. */
 	assert_int_equal(ops->activate(b.d, a.state, a.state_bytes, err,
 				       sizeof(err)), 0);
-	await(&b.running);
-	assert_true(b.rc < 0);
-	assert_string_equal(b.why, "not restored");
-	assert_int_equal(domains(here), 0);
+	until_it_waits_for(&b, "not restored");
+	assert_int_equal(b.running + b.vifs, 0);
 	unmake(&b);
+	assert_int_equal(domains(here), 0);
 	here = &hosts[0];
 	unmake(&a);
 }
@@ -674,7 +709,7 @@ static void a_kill_ends_it_in_every_state(void **state)
 			await(&g.saved);
 		if (when >= 5)
 			assert_int_equal(ops->resume(g.d), 0);
-		order_end(ops, g.d);
+		kill_guest(&g);
 		await(&g.gone);
 		assert_int_equal(g.expected, 1);
 		assert_int_equal(domains(here), 0);
@@ -716,17 +751,16 @@ static void a_guest_that_powers_off_between_checkpoints_is_gone(void **state)
 	unmake(&g);
 }
 
-static void the_end_of_the_helper_is_the_end_of_its_domain(void **state)
+static void a_domain_is_destroyed_however_many_tries_it_takes(void **state)
 {
 	struct guest g;
 
 	(void)state;
 	make(&g);
 	boot_well(&g);
-	here->no_destroy = 2; /* and that takes some tries */
-	kill(here->helper, SIGKILL);
+	here->no_destroy = 2;
+	kill_guest(&g);
 	await(&g.gone);
-	assert_int_equal(g.expected, 0);
 	assert_int_equal(here->no_destroy, 0);
 	assert_int_equal(domains(here), 0);
 	unmake(&g);
@@ -822,7 +856,7 @@ static void without_a_gate_a_running_domain_is_given_back(void **state)
 	boot(&g);
 	assert_true(g.rc < 0);
 	assert_string_equal(g.why, "no gate");
-	order_end(ops, g.d);
+	kill_guest(&g);
 	await(&g.gone);
 	assert_true(d->there && !d->paused && !d->marked);
 	d->marked = true; /* an earlier remusd's: its backup may have taken over */
@@ -847,7 +881,7 @@ static void leftovers_are_ended_before_a_standby(void **state)
 	await(&g.standby);
 	assert_int_equal(domains(here), 1);
 	assert_non_null(named(here, "vm2"));
-	order_end(ops, g.d);
+	kill_guest(&g);
 	await(&g.gone);
 	/* One that somebody else began is not a leftover. */
 	new_domain(here, "vm1", &domid);
@@ -932,6 +966,360 @@ static void a_stream_left_alone_is_begun_anew(void **state)
 	unmake(&g);
 }
 
+/* ---- S10: nothing but a permit ends a guest or a checkpoint ---- */
+
+/* The guest's next checkpoint, whenever the driver can take one. */
+static void epoch_again(struct guest *g)
+{
+	settle(g);
+	begin_epoch(g);
+	end_epoch(g);
+	assert_int_equal(g->gone, 0);
+	assert_string_equal(ops->waits_for(g->d), "");
+}
+
+static void kill_helper(void)
+{
+	unsigned int opened = here->opened;
+
+	assert_int_equal(kill(here->helper, SIGKILL), 0);
+	until(&here->opened, opened + 1);
+}
+
+static void nothing_ends_without_its_permit(void **state)
+{
+	struct discard_permit wrong[] = { order(COPY_DISK), { .kind_ = COPY_GUEST } };
+	struct discard_permit guest = order(COPY_GUEST), checkpoint = order(COPY_CHECKPOINT);
+	struct pair p;
+
+	(void)state;
+	make_pair(&p);
+	one_epoch(&p);
+	for (size_t i = 0; i < ARRAY_LEN(wrong); i++) {
+		ops->kill(p.a.d, &wrong[i]);
+		ops->kill(p.b.d, &wrong[i]);
+	}
+	ops->kill(p.a.d, &checkpoint);
+	ops->kill(p.b.d, &guest);
+	one_epoch(&p);
+	take_over(&p);
+	assert_int_equal(p.a.gone + p.b.gone, 0);
+	unmake_pair(&p);
+}
+
+static void a_guest_outlives_its_helper_in_every_state(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	kill_helper(); /* without a stream */
+	track(&g);
+	kill_helper(); /* in the live copy */
+	epoch_again(&g);
+	kill_helper(); /* between checkpoints */
+	epoch_again(&g);
+
+	here->dies_in = IN_SUSPEND; /* the guest suspends, and nobody hears of it */
+	assert_int_equal(ops->suspend(g.d), 0);
+	await(&g.suspended);
+	assert_true(g.rc < 0);
+	epoch_again(&g);
+
+	begin_epoch(&g);
+	kill_helper();
+	pass(300); /* longer than a helper takes to look at its domain */
+	assert_true(named(here, "vm1")->stopped);
+	here->dies_in = IN_RESUME;
+	end_epoch(&g);
+	assert_false(named(here, "vm1")->stopped);
+	epoch_again(&g);
+	assert_int_equal(here->made, 1);
+	unmake(&g);
+}
+
+static void a_helper_that_hangs_is_waited_for(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	track(&g);
+	kill(here->helper, SIGSTOP);
+	assert_int_equal(ops->suspend(g.d), 0);
+	until_it_waits_for(&g, "the guest to suspend");
+	kill(here->helper, SIGCONT);
+	await(&g.suspended);
+	await(&g.saved);
+	end_epoch(&g);
+	unmake(&g);
+}
+
+static void a_resume_that_fails_is_tried_again(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	track(&g);
+	begin_epoch(&g);
+	here->no_resume = here->no_answer = true;
+	assert_int_equal(ops->resume(g.d), 0);
+	until_it_waits_for(&g, "Xen to resume the domain");
+	assert_int_equal(g.resumed, 0);
+	here->no_resume = here->no_answer = false;
+	await(&g.resumed);
+	assert_int_equal(g.rc, 0);
+	epoch_again(&g);
+	unmake(&g);
+}
+
+static void a_guest_that_suspends_too_late_is_resumed(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	named(here, "vm1")->stopped = true;
+	until(&here->resumes, 1);
+	track(&g);
+	epoch_again(&g);
+	unmake(&g);
+}
+
+static void a_running_domain_outlives_the_helper_that_adopts_it(void **state)
+{
+	struct guest g;
+	uint32_t domid;
+	struct domain *d = new_domain(here, "vm1", &domid);
+
+	(void)state;
+	make(&g);
+	here->dies_in = IN_PAUSE;
+	boot(&g);
+	assert_true(g.rc < 0);
+	assert_true(d->there && !d->paused && !d->marked);
+	here->dies_in = IN_MARK;
+	boot_well(&g);
+	assert_int_equal(here->made, 1);
+	unmake(&g);
+}
+
+static void a_kept_guest_outlives_errors_of_xenstore(void **state)
+{
+	char path[PATH_MAX], err[256] = "";
+	struct guest a, b;
+
+	(void)state;
+	keep_guest(&a, &b, path);
+	here->no_answer = true;
+	assert_int_equal(ops->activate(b.d, a.state, a.state_bytes, err, sizeof(err)), 0);
+	until_it_waits_for(&b, "xenstore");
+	here->no_answer = false;
+	await(&b.running);
+	assert_int_equal(access(path, F_OK), 0);
+	assert_int_equal(ops->standby(b.d, NULL, err, sizeof(err)), 0);
+	await(&b.standby);
+	here->dies_in = IN_UNPAUSE;
+	assert_int_equal(ops->activate(b.d, a.state, a.state_bytes, err, sizeof(err)), 0);
+	await(&b.running);
+	assert_int_equal(b.rc, 0);
+	assert_int_equal(here->made, 1);
+	ops->use(b.d, NULL);
+	unmake(&a);
+	unmake(&b);
+}
+
+static void a_restore_is_tried_until_the_guest_runs(void **state)
+{
+	static const enum step steps[] = { IN_MARK, IN_RENAME, IN_UNPAUSE, NOWHERE };
+	struct pair p;
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+		set_up(NULL);
+		make_pair(&p);
+		one_epoch(&p);
+		until(&here->checkpoints, 1);
+		here->dies_in = steps[i];
+		here->lost_unrun = steps[i] == NOWHERE;
+		here->no_restore = 2;
+		take_over(&p);
+		assert_int_equal(here->dies_in, NOWHERE);
+		assert_false(here->lost_unrun);
+		/* A guest that may have run is never restored again. */
+		assert_int_equal(here->whole, steps[i] != IN_UNPAUSE);
+		unmake_pair(&p);
+	}
+}
+
+static void a_takeover_that_waits_can_be_cancelled(void **state)
+{
+	char err[256] = "";
+	struct pair p;
+
+	(void)state;
+	make_pair(&p);
+	one_epoch(&p);
+	p.b.no_gate = true;
+	assert_int_equal(ops->activate(p.b.d, p.a.state, p.a.state_bytes, err, sizeof(err)), 0);
+	until_it_waits_for(&p.b, "no gate");
+	assert_true(ops->cancel_activate(p.b.d));
+	p.b.no_gate = false;
+	one_epoch(&p);
+	take_over(&p);
+	assert_false(ops->cancel_activate(p.b.d));
+	unmake_pair(&p);
+}
+
+static void an_older_checkpoint_is_never_resumed(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	make_pair(&p);
+	one_epoch(&p);
+	until(&here->checkpoints, 1);
+	here->stops_reading = true;
+	one_epoch(&p);
+	take_over(&p);
+	assert_int_equal(here->whole, 1);
+	unmake_pair(&p);
+}
+
+/* ---- a replaced helper is dead ---- */
+
+static void what_a_helper_started_is_dead_before_its_successor(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	here->forks = true;
+	make(&g);
+	boot_well(&g);
+	assert_true(lives(here->grandchild));
+	here->forks = false;
+	kill_helper();
+	assert_int_equal(here->overlaps, 0);
+	unmake(&g);
+}
+
+static void the_helper_of_a_former_remusd_is_waited_for(void **state)
+{
+	char err[256] = "";
+	struct guest g;
+	pid_t pid, helper;
+
+	(void)state;
+	pid = fork();
+	if (pid == 0) {
+		loop = qb_loop_create();
+		make(&g);
+		boot_well(&g);
+		_exit(kill(here->helper, SIGSTOP));
+	}
+	assert_int_equal(waitpid(pid, NULL, 0), pid);
+	helper = here->helper;
+	make(&g);
+	assert_int_equal(ops->standby(g.d, NULL, err, sizeof(err)), 0);
+	until_it_waits_for(&g, "Xen's helper");
+	assert_int_equal(here->helper, helper);
+	kill(helper, SIGCONT);
+	await(&g.standby);
+	assert_int_equal(domains(here), 0);
+	unmake(&g);
+}
+
+/* ---- a reboot inside the guest ---- */
+
+static void reboot_inside(void)
+{
+	named(here, "vm1")->end = XEN_LIFE_REBOOTED;
+}
+
+static void until_it_has_booted_again(struct guest *g, int vifs)
+{
+	until((const unsigned int *)&g->vifs, (unsigned int)vifs);
+	settle(g);
+	assert_int_equal(g->gone + g->running, 0);
+	assert_false(g->ran_before_the_gate);
+	assert_int_equal(domains(here), 1);
+	assert_true(named(here, "vm1")->marked);
+}
+
+static void a_guest_that_reboots_is_taken_over_in_its_new_boot(void **state)
+{
+	const uint8_t *ram;
+	struct pair p;
+	pid_t fed_by;
+
+	(void)state;
+	make_pair(&p);
+	for (int e = 0; e < EPOCHS; e++)
+		one_epoch(&p);
+	until(&here->checkpoints, 1);
+	fed_by = here->helper;
+	here = &hosts[0];
+	ram = ops->ram(p.a.d);
+	p.a.cfg.xl = NULL; /* xl.cfg is for cold boots */
+	reboot_inside();
+	until_it_has_booted_again(&p.a, 2);
+	assert_ptr_equal(ops->ram(p.a.d), ram);
+	one_epoch(&p);
+	take_over(&p);
+	assert_true(here->helper != fed_by);
+	assert_memory_equal(named(here, "vm1")->memory, ops->ram(p.a.d), 32 * 4096);
+	unmake_pair(&p);
+}
+
+static void a_reboot_outlives_a_checkpoint_and_errors(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	track(&g);
+	reboot_inside();
+	here->no_create = true;
+	assert_int_equal(ops->suspend(g.d), 0);
+	await(&g.suspended);
+	assert_true(g.rc < 0);
+	until_it_waits_for(&g, "no memory for it");
+	assert_int_equal(ops->suspend(g.d), -EAGAIN);
+	here->no_create = false;
+	until_it_has_booted_again(&g, 2);
+	epoch_again(&g);
+	here->dies_in = IN_MARK;
+	reboot_inside();
+	until_it_has_booted_again(&g, 3);
+	epoch_again(&g);
+	unmake(&g);
+	assert_int_equal(domains(here), 0);
+}
+
+static void other_ends_are_no_reboot(void **state)
+{
+	static const enum xen_life ends[] = { XEN_LIFE_REBOOTED, XEN_LIFE_CRASHED };
+	struct guest g;
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(ends); i++) {
+		here->no_reboot = ends[i] == XEN_LIFE_REBOOTED;
+		make(&g);
+		boot_well(&g);
+		named(here, "vm1")->end = ends[i];
+		await(&g.gone);
+		assert_int_equal(g.expected, here->no_reboot ? 0 : -1);
+		assert_int_equal(domains(here), 0);
+		unmake(&g);
+	}
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup(f, set_up)
@@ -952,7 +1340,7 @@ int main(void)
 		T(a_kill_ends_it_in_every_state),
 		T(a_guest_that_powers_off_is_gone),
 		T(a_guest_that_powers_off_between_checkpoints_is_gone),
-		T(the_end_of_the_helper_is_the_end_of_its_domain),
+		T(a_domain_is_destroyed_however_many_tries_it_takes),
 		T(the_end_of_remusd_is_the_end_of_its_domain),
 		T(what_cannot_be_protected_is_left_alone),
 		T(a_running_domain_is_attached_to),
@@ -962,8 +1350,23 @@ int main(void)
 		T(a_stream_that_fails_is_told_and_begun_anew),
 		T(memory_that_has_no_place_is_told),
 		T(a_stream_left_alone_is_begun_anew),
+		T(nothing_ends_without_its_permit),
+		T(a_guest_outlives_its_helper_in_every_state),
+		T(a_helper_that_hangs_is_waited_for),
+		T(a_resume_that_fails_is_tried_again),
+		T(a_guest_that_suspends_too_late_is_resumed),
+		T(a_running_domain_outlives_the_helper_that_adopts_it),
+		T(a_kept_guest_outlives_errors_of_xenstore),
+		T(a_restore_is_tried_until_the_guest_runs),
+		T(a_takeover_that_waits_can_be_cancelled),
+		T(an_older_checkpoint_is_never_resumed),
+		T(what_a_helper_started_is_dead_before_its_successor),
+		T(the_helper_of_a_former_remusd_is_waited_for),
+		T(a_guest_that_reboots_is_taken_over_in_its_new_boot),
+		T(a_reboot_outlives_a_checkpoint_and_errors),
+		T(other_ends_are_no_reboot),
 	};
-	char log[64];
+	char log[160];
 	int failed;
 
 	if (mkdtemp(dir) == NULL)
@@ -973,9 +1376,17 @@ int main(void)
 	loop = qb_loop_create();
 	if (hosts == MAP_FAILED || loop == NULL)
 		return 1;
+	for (int i = 0; i < 2; i++) {
+		snprintf(run_dir[i], sizeof(run_dir[i]), "%s/%d", dir, i);
+		if (mkdir(run_dir[i], 0700) < 0)
+			return 1;
+	}
 	failed = cmocka_run_group_tests(tests, NULL, NULL);
-	snprintf(log, sizeof(log), "%s/vm1.xen.log", dir);
-	unlink(log);
+	for (int i = 0; i < 2; i++) {
+		snprintf(log, sizeof(log), "%s/vm1.xen.log", run_dir[i]);
+		unlink(log);
+		rmdir(run_dir[i]);
+	}
 	rmdir(dir);
 	return failed;
 }

@@ -381,7 +381,7 @@ xen_config() {
 	type = "$type"
 	kernel = "/lab/guest/$kernel"
 	ramdisk = "/lab/guest/$initrd"
-	extra = "console=hvc0 quiet panic=-1 cryptomgr.notests rdinit=/init-xen remus.ip=$XEN_VM_IP/24 remus.gw=$XEN_CLIENT_IP${XEN_LOAD:+ remus.load=$XEN_LOAD}${XEN_GUEST_DISK:+ remus.disk=1}"
+	extra = "console=hvc0 quiet panic=-1 cryptomgr.notests rdinit=/init-xen remus.door=1 remus.ip=$XEN_VM_IP/24 remus.gw=$XEN_CLIENT_IP${XEN_LOAD:+ remus.load=$XEN_LOAD}${XEN_GUEST_DISK:+ remus.disk=1}"
 	memory = ${XEN_MEMORY:-128}
 	vcpus = 1
 	vif = [ "mac=00:16:3e:77:02:10,bridge=br0$vif" ]

@@ -6,6 +6,7 @@
 #include "driver_xen.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <qb/qblog.h>
 #include <stdio.h>
@@ -43,9 +44,8 @@ static void break_stream(struct driver *d)
 	d->broken = true;
 	d->stream = XEN_STREAM_ENDING;
 	d->settled = false;
-	if (xen_child_say(d->helper, XEN_FINISH) < 0 ||
-	    xen_child_say(d->helper, XEN_RESUME) < 0)
-		xen_die(d, d->why);
+	xen_tell(d, XEN_FINISH);
+	xen_tell(d, XEN_RESUME);
 }
 
 /* All of the epoch is here, and the guest stands still. */
@@ -72,13 +72,13 @@ static void got_checkpoint(struct driver *d)
 	/* resumed() is not for them: the guest runs again by device_state() */
 	snprintf(d->why, sizeof(d->why), "%s", strerror(-rc));
 	d->state = XEN_GUEST_RUNS;
-	xen_child_say(d->helper, XEN_RESUME);
+	xen_tell(d, XEN_RESUME);
 	d->ev->device_state(d->ctx, rc, NULL, 0, d->why);
 }
 
 static void take(struct driver *d, size_t bytes)
 {
-	if (d->broken || d->parser == NULL || d->leaving)
+	if (d->broken || d->parser == NULL || !d->ready || d->leaving)
 		return;
 	if (stream_parser_feed(d->parser, d->buffer, bytes) < 0)
 		break_stream(d);
@@ -117,7 +117,8 @@ int xen_read_pipe(struct driver *d, int fd)
 	int rc;
 
 	d->pipe = fd;
-	rc = qb_loop_poll_add(d->loop, QB_LOOP_HIGH, fd, POLLIN, d, on_pipe);
+	rc = fcntl(fd, F_SETFL, O_NONBLOCK) < 0 ? -errno :
+	     qb_loop_poll_add(d->loop, QB_LOOP_HIGH, fd, POLLIN, d, on_pipe);
 	if (rc < 0) {
 		close(fd);
 		d->pipe = -1;
@@ -142,8 +143,7 @@ static int begin_stream(struct driver *d)
 		return -ENOMEM;
 	xen_image_restart(d->image);
 	d->broken = d->checkpoint = d->settled = d->again = false;
-	if (xen_child_say(d->helper, XEN_SAVE) < 0)
-		return -ENOTCONN;
+	xen_tell(d, XEN_SAVE);
 	d->stream = XEN_STREAM_LIVE;
 	d->why[0] = '\0';
 	return 0;
@@ -169,7 +169,7 @@ void xen_saved(struct driver *d, int rc, const char *why)
 	bool again = d->again, asked = d->state == XEN_SUSPENDING;
 
 	drain(d);
-	if (d->leaving)
+	if (d->leaving || !d->ready)
 		return;
 	d->stream = XEN_STREAM_NONE;
 	d->settled = false;
@@ -177,35 +177,61 @@ void xen_saved(struct driver *d, int rc, const char *why)
 		rc = begin_stream(d);
 		why = "cannot start a new stream";
 		if (rc == 0 && asked)
-			rc = xen_child_say(d->helper, XEN_SUSPEND);
+			xen_tell(d, XEN_SUSPEND);
 		if (rc == 0)
 			return;
 	}
 	if (!d->broken)
 		snprintf(d->why, sizeof(d->why), "%s", why);
 	qb_log(LOG_ERR, "%s: %s", d->cfg->name, d->why);
+	d->again = false;
 	if (asked) {
 		d->state = XEN_GUEST_RUNS;
 		d->ev->suspended(d->ctx, -EIO, d->why);
 	}
 }
 
+/* The next helper's stream brings all pages again, and the image tells which have changed. */
+void xen_stream_lost(struct driver *d)
+{
+	d->stream = XEN_STREAM_NONE;
+	d->settled = false;
+	d->again = true;
+	if (d->state == XEN_RESUMING_GUEST && d->rebooting) {
+		xen_resumed(d);
+	} else if (d->state == XEN_SUSPENDING) {
+		d->state = XEN_GUEST_RUNS;
+		d->ev->suspended(d->ctx, -EAGAIN, d->rebooting ? "the guest reboots" : d->error);
+	}
+}
+
 /* ---- dirty pages ---- */
+
+static bool has_guest(const struct driver *d)
+{
+	return d->state >= XEN_GUEST_RUNS && !d->leaving;
+}
+
+/* A stream that is wanted begins as soon as a helper is ready for it. */
+static int begin_if_due(struct driver *d, char *err, size_t err_bytes)
+{
+	int rc = 0;
+
+	if (d->stream == XEN_STREAM_NONE && d->again && d->ready && d->state == XEN_GUEST_RUNS)
+		rc = begin_stream(d);
+	return rc < 0 ? set_err(err, err_bytes, rc, "cannot start a stream: %s", strerror(-rc)) : 0;
+}
 
 static int track_start(struct driver *d, char *err, size_t err_bytes)
 {
 	int rc;
 
-	if (d->helper == NULL || d->leaving || d->image == NULL)
+	if (!has_guest(d))
 		return set_err(err, err_bytes, -ENOTCONN, "no guest runs");
-	if (d->stream == XEN_STREAM_NONE) {
-		rc = begin_stream(d);
-		if (rc < 0)
-			return set_err(err, err_bytes, rc, "cannot start a stream: %s",
-				       strerror(-rc));
-	}
-	d->tracking = true;
-	return 0;
+	d->again |= d->stream == XEN_STREAM_NONE;
+	rc = begin_if_due(d, err, err_bytes);
+	d->tracking |= rc == 0;
+	return rc;
 }
 
 static int collect(struct driver *d, struct page_bitmap *dirty)
@@ -224,15 +250,17 @@ static const char *tracker_name(struct driver *d)
 
 static int settled(struct driver *d, char *err, size_t err_bytes)
 {
-	if (d->helper == NULL || d->leaving)
+	if (!has_guest(d))
 		return set_err(err, err_bytes, -ENOTCONN, "no guest runs");
+	if (!d->ready || (d->stream == XEN_STREAM_NONE && d->again))
+		return begin_if_due(d, err, err_bytes);
 	if (d->stream == XEN_STREAM_NONE)
 		return set_err(err, err_bytes, -EIO, "%s", d->why);
 	if (d->stream == XEN_STREAM_STEADY && d->state == XEN_GUEST_RUNS &&
 	    now_mono_ns() - d->checkpoint_ns > STALE_NS) {
 		d->again = true;
 		d->stream = XEN_STREAM_ENDING;
-		xen_child_say(d->helper, XEN_FINISH); /* else it has ended */
+		xen_tell(d, XEN_FINISH);
 	}
 	return d->stream == XEN_STREAM_STEADY || d->settled;
 }
@@ -241,41 +269,43 @@ static int settled(struct driver *d, char *err, size_t err_bytes)
 
 static int suspend(struct driver *d)
 {
-	int rc = 0;
+	int rc;
 
 	if (d->state != XEN_GUEST_RUNS || d->leaving)
 		return -EINVAL;
-	if (d->stream == XEN_STREAM_NONE)
-		rc = begin_stream(d);
-	/* Else it is said when the new stream begins. */
-	if (rc == 0 && d->stream != XEN_STREAM_ENDING)
-		rc = xen_child_say(d->helper, XEN_SUSPEND);
+	if (!d->ready)
+		return -EAGAIN;
+	rc = d->stream == XEN_STREAM_NONE ? begin_stream(d) : 0;
 	if (rc < 0)
 		return rc;
 	if (d->stream == XEN_STREAM_ENDING)
-		d->again = true;
+		d->again = true; /* it is said when the new stream begins */
+	else
+		xen_tell(d, XEN_SUSPEND);
 	d->state = XEN_SUSPENDING;
+	d->since_ns = now_mono_ns();
 	return 0;
 }
 
+/* Without a helper its successor is told.  A domain that is being ended answers with gone(). */
 static int resume(struct driver *d)
 {
-	int rc;
-
-	if (d->state != XEN_SUSPENDED || d->leaving)
+	if (d->state != XEN_SUSPENDED)
 		return -EINVAL;
-	rc = xen_child_say(d->helper, XEN_RESUME);
-	if (rc == 0)
-		d->state = XEN_RESUMING_GUEST;
-	return rc;
+	if (d->leaving)
+		return 0;
+	if (d->ready)
+		xen_tell(d, XEN_RESUME);
+	d->state = XEN_RESUMING_GUEST;
+	d->since_ns = now_mono_ns();
+	return 0;
 }
 
 /* ---- the rest ---- */
 
 static uint8_t *ram(struct driver *d)
 {
-	if (d->image == NULL || d->state == XEN_PREPARING ||
-	    d->state == XEN_BOOTING)
+	if (d->image == NULL || d->state < XEN_STANDBY || d->state == XEN_BOOTING)
 		return NULL;
 	return d->image->pages;
 }
@@ -300,9 +330,12 @@ static int no_reset(struct driver *d)
 
 static int powerdown(struct driver *d)
 {
-	if (d->helper == NULL || d->leaving || d->state < XEN_GUEST_RUNS)
+	if (!has_guest(d))
 		return -EINVAL;
-	return xen_child_say(d->helper, XEN_POWERDOWN);
+	d->powerdown_due = true; /* also for the guest's next domain, or the helper's successor */
+	if (d->ready)
+		xen_tell(d, XEN_POWERDOWN);
+	return 0;
 }
 
 static void get_fingerprint(struct driver *d, uint8_t out[16])
@@ -333,13 +366,6 @@ static int make_fingerprint(struct driver *d, char *err, size_t err_bytes)
 	return 0;
 }
 
-static void say_gone(void *data)
-{
-	struct driver *d = data;
-
-	d->ev->gone(d->ctx, 1, "no guest was running");
-}
-
 int driver_xen_create_on(struct driver **out, const struct xen_ops *xen,
 			 const struct vm_config *cfg, qb_loop_t *loop,
 			 const struct driver_events *ev, void *ctx, char *err,
@@ -355,16 +381,17 @@ int driver_xen_create_on(struct driver **out, const struct xen_ops *xen,
 	d->loop = loop;
 	d->ev = ev;
 	d->ctx = ctx;
-	d->pipe = d->feed = -1;
+	d->pipe = d->feed = d->clock = -1;
 	d->npages = xen_image_npages(cfg->memory_bytes);
 	snprintf(d->log, sizeof(d->log), "%s/%s.xen.log", cfg->run_dir,
 		 cfg->name);
-	loop_soon_init(&d->soon, loop, say_gone, d);
 	d->buffer = malloc(READ_BYTES);
 	rc = d->buffer == NULL || page_bitmap_init(&d->unfed, d->npages) < 0
 		     ? set_err(err, err_bytes, -ENOMEM,
 			       "out of memory")
 		     : make_fingerprint(d, err, err_bytes);
+	if (rc == 0 && (rc = xen_clock_open(d)) < 0)
+		set_err(err, err_bytes, rc, "cannot create a timer: %s", strerror(-rc));
 	if (rc < 0) {
 		xen_destroy(d);
 		return rc;
@@ -398,13 +425,13 @@ const struct driver_ops driver_xen_ops = {
 	.changes = xen_changes,
 	.committed = xen_committed,
 	.activate = xen_activate,
+	.cancel_activate = xen_cancel_activate,
 	.announce = announce,
 	.powerdown = powerdown,
 	.idle = driver_never_idle,
 	.reset = no_reset,
 	.kill = xen_kill,
-	.waits_for = driver_never_waits,
-	.cancel_activate = driver_never_cancels,
+	.waits_for = xen_waits_for,
 	.fingerprint = get_fingerprint,
 	.keep = xen_keep,
 	.use = xen_use,

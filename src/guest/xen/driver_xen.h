@@ -49,14 +49,20 @@
  * then the domain gets its name, and then it runs.  Until then it has no devices,
  * and cannot run: nobody unpauses it.  A standby domain that fails, or cannot be
  * made (memory), is no loss but of time: activate() then makes it of the image
- * as a whole.  What is discarded is destroyed.
+ * as a whole.  A restore that fails is tried again, without end.
  *
- * Who lives, and who dies with whom (S7): a helper that sees the end of its
- * connection to remusd destroys its domain.  When the helper is gone, another
- * one is started that does.  Only then gone() is said; it is tried again until
- * it worked (S6).  A domain is ours when it has our mark in xenstore: one that
- * was left behind by both, killed at once, is destroyed by the next standby().
- * Its frames have been held by the kernel's plug all the time.
+ * A reboot.  Xen ends the domain, and the helper makes the next one from the same
+ * configuration, behind the same gate and on the same store.  For the engine it is
+ * the same guest, whose next checkpoint changes much of the image.  S1 and S9 hold
+ * as ever: nothing of the new boot is visible before a checkpoint of it is committed.
+ *
+ * Who lives, and who dies with whom (S7, S10): a helper that dies, or cannot be
+ * reached, is replaced, and its domain goes on.  Only xen_discard() ends a guest's
+ * domain or the image, for a permit (driver_xen_end.c).  gone() is said when the
+ * domain is destroyed; that is tried again until it worked (S6).  A helper whose
+ * remusd is gone destroys its domain.  A domain is ours when it has our mark in
+ * xenstore: one that was left behind by both, killed at once, is destroyed by the
+ * next standby().  Its frames have been held by the kernel's plug all the time.
  *
  * Refused, each with its reason: PV under a hypervisor without shadow paging;
  * HVM with an emulated network card, whose output goes past the gate, with its

@@ -7,9 +7,9 @@
  *                                   as a checkpoint of one long stream
  *   activate()                      the same with the epoch to run from; then
  *                                   the stream is closed, and restore() returns
- *   the helper fails                it is tried again after RETRY_NS; and when
- *                                   that is in activate(), with a plain stream
- *                                   of all pages
+ *   the helper fails                it is tried again after RETRY_NS; in activate()
+ *                                   at once and without end, with a plain
+ *                                   stream of all pages
  *
  * What is committed is in the image first of all: the domain may be some epochs
  * behind, or not be there, and nothing depends on it.  The writer has the image
@@ -121,10 +121,9 @@ static void on_writer_ended(void *ctx, int code)
 	d->writer = NULL;
 	xen_old_end(d->old);
 	/* What was begun cannot be gone on with. */
-	if (code != 0 && d->helper != NULL)
-		xen_child_kill(d->helper);
-	else
-		xen_feed_next(d);
+	if (code != 0)
+		xen_drop_helper(d);
+	xen_next(d);
 }
 
 static const struct xen_child_events writer_events = {
@@ -164,39 +163,32 @@ void xen_changes(struct driver *d, gfn_t page)
 	if (page < d->npages)
 		xen_old_keep(d->old, page);
 	else
-		xen_child_kill(d->writer); /* and the domain that it fed */
+		xen_drop_helper(d); /* and with it the domain that the writer fed */
 }
 
 /* ---- the helper ---- */
 
-static void hang_up(struct driver *d)
+void xen_feed_hang_up(struct driver *d)
 {
 	if (d->feed >= 0)
 		close(d->feed);
 	d->feed = -1;
 }
 
-static int start_restore(struct driver *d, const struct xen_state *s,
-			 char *err, size_t err_bytes)
+static int start_restore(struct driver *d, const struct xen_state *s)
 {
 	char *config = strndup(s->config, s->config_bytes);
-	struct xen_task t = {
-		.xen = d->xen,
-		.job = XEN_RESTORE,
-		.name = d->cfg->name,
-		.config = config,
-		.checkpoints = !d->whole,
-		.memory_bytes = d->cfg->memory_bytes,
-	};
+	struct xen_task t = xen_task_for(d, XEN_RESTORE);
 	int ends[2], rc;
 
-	xen_disks_of(&t.disks, d->cfg);
+	t.config = config;
+	t.checkpoints = !d->whole;
 	if (config == NULL || pipe2(ends, O_CLOEXEC) < 0) {
 		free(config);
-		return set_err(err, err_bytes, -ENOMEM, "cannot create a pipe");
+		return set_err(d->error, sizeof(d->error), -ENOMEM, "cannot create a pipe");
 	}
 	fcntl(ends[0], F_SETPIPE_SZ, PIPE_BYTES);
-	rc = xen_start_helper(d, &t, ends[0], err, err_bytes);
+	rc = xen_start_helper(d, &t, ends[0]);
 	close(ends[0]);
 	free(config);
 	if (rc < 0)
@@ -206,27 +198,29 @@ static int start_restore(struct driver *d, const struct xen_state *s,
 	return rc;
 }
 
-/* One checkpoint, or the plain stream.  No writer, no destroyer is at work. */
-static int give(struct driver *d, const void *state, size_t bytes, char *err,
-		size_t err_bytes)
+/* One checkpoint, or the plain stream.  No writer, no destroyer is at work.  False: d->error says
+ * why not, and the helper, if there is one, is dropped. */
+static bool give(struct driver *d, const void *state, size_t bytes)
 {
 	struct writing w = { .d = d, .begins = d->feed < 0 };
-	int rc = xen_state_parse(&w.state, state, bytes, d->npages, err,
-				 err_bytes);
+	int rc = xen_state_parse(&w.state, state, bytes, d->npages, d->error, sizeof(d->error));
 
+	if (w.begins)
+		d->whole = d->state == XEN_ACTIVATING;
 	if (rc == 0 && w.begins)
-		rc = start_restore(d, &w.state, err, err_bytes);
+		rc = start_restore(d, &w.state);
 	if (rc == 0)
-		rc = start_writer(d, &w, err, err_bytes);
-	if (rc < 0)
-		return rc;
-	page_bitmap_clear_all(&d->unfed);
+		rc = start_writer(d, &w, d->error, sizeof(d->error));
 	d->fed.bytes = 0;
+	if (rc == 0 && xen_bytes_add(&d->fed, state, bytes) < 0)
+		rc = set_err(d->error, sizeof(d->error), -ENOMEM, "out of memory");
+	if (rc < 0) {
+		xen_drop_helper(d);
+		return false;
+	}
+	page_bitmap_clear_all(&d->unfed);
 	d->feed_ns = now_mono_ns() + FEED_NS;
-	rc = xen_bytes_add(&d->fed, state, bytes);
-	if (rc < 0) /* the next one could not be told from this */
-		xen_child_kill(d->helper);
-	return rc;
+	return true;
 }
 
 static bool goes_on(const struct driver *d, const void *state, size_t bytes)
@@ -254,36 +248,26 @@ static void note_what_was_taken(struct driver *d)
 void xen_committed(struct driver *d, struct page_bitmap *changed,
 		   const void *state, size_t bytes)
 {
-	char err[300];
-
-	if (d->state != XEN_STANDBY || d->domain_kept)
+	if (d->state != XEN_STANDBY || d->domain_kept || d->leaving)
 		return;
 	page_bitmap_or(&d->unfed, changed);
 	page_bitmap_clear_all(changed);
-	if (d->writer != NULL || d->destroyer != NULL || d->timer_set ||
+	if (d->writer != NULL || d->destroyer != NULL || d->unswept || d->dropped ||
 	    now_mono_ns() < d->feed_ns)
 		return;
 	note_what_was_taken(d);
 	if (d->feed >= 0 && !goes_on(d, state, bytes)) {
-		xen_child_kill(d->helper); /* a new one is begun after it */
+		xen_drop_helper(d); /* a new one is begun after it */
 		return;
 	}
-	if (give(d, state, bytes, err, sizeof(err)) < 0) {
+	if (!give(d, state, bytes) && d->helper == NULL) {
 		qb_log(LOG_ERR, "%s: cannot create the standby domain: %s", d->cfg->name,
-		       err);
+		       d->error);
 		d->feed_ns = now_mono_ns() + RETRY_NS;
-		if (d->helper != NULL)
-			xen_child_kill(d->helper);
 	}
 }
 
 /* ---- what can go wrong with it ---- */
-
-bool xen_feed_may_be_lost(const struct driver *d)
-{
-	return d->state == XEN_STANDBY ||
-	       (d->state == XEN_ACTIVATING && !d->whole && !d->domain_kept);
-}
 
 /* That is no more than a slower takeover: the memory is there once the other
  * domains have given it back.  libxc says what strerror() has for ENOMEM, or that
@@ -298,11 +282,11 @@ static bool for_want_of_memory(const char *why)
 /* What Xen refuses twice it would refuse at a takeover. */
 static void note_refusal(struct driver *d)
 {
-	if (d->why[0] == '\0' || for_want_of_memory(d->why))
+	if (d->error[0] == '\0' || for_want_of_memory(d->error))
 		return;
 	if (++d->refused >= REFUSED_MAX)
 		snprintf(d->unfit, sizeof(d->unfit), "a takeover would fail: "
-			 "%.400s", d->why);
+			 "%.400s", d->error);
 }
 
 void xen_forgive(struct driver *d)
@@ -316,51 +300,39 @@ const char *xen_unfit(struct driver *d)
 	return d->unfit;
 }
 
-bool xen_feed_lost(struct driver *d)
+void xen_feed_lost(struct driver *d)
 {
-	bool by_us = d->why[0] == '\0';
+	bool by_us = d->error[0] == '\0';
 
-	if (!xen_feed_may_be_lost(d))
-		return false;
-	hang_up(d);
+	d->closed = false;
+	if (d->state == XEN_ACTIVATING) {
+		xen_try_again(d, "the takeover has failed, and the checkpoint is intact");
+		return;
+	}
 	qb_log(by_us ? LOG_INFO : LOG_ERR, "%s: the standby domain is gone%s%s",
-	       d->cfg->name, by_us ? "" : ": ", d->why);
+	       d->cfg->name, by_us ? "" : ": ", d->error);
 	note_refusal(d);
 	d->feed_ns = now_mono_ns() +
 		     (by_us || d->refused == 1 ? FEED_NS : RETRY_NS);
-	d->why[0] = '\0';
-	d->failed = d->closed = false;
-	d->whole = d->state == XEN_ACTIVATING;
-	d->destroy_all = false;
-	xen_start_destroyer(d);
-	return true;
+	xen_next_soon(d);
 }
 
 /* ---- taking over ---- */
 
 void xen_feed_next(struct driver *d)
 {
-	char err[300];
-
-	if (d->state != XEN_ACTIVATING || d->leaving || d->closed ||
-	    d->writer != NULL || d->destroyer != NULL || d->timer_set)
+	if (d->state != XEN_ACTIVATING || d->takes_up)
 		return;
-	if (d->feed >= 0 &&
-	    !goes_on(d, d->wanted.data, d->wanted.bytes)) {
-		xen_child_kill(d->helper);
-		return; /* and from there back here */
+	if (d->closed) {
+		xen_run_built(d);
+	} else if (d->feed >= 0 && !goes_on(d, d->wanted.data, d->wanted.bytes)) {
+		xen_drop_helper(d); /* and from there back here */
+	} else if (give(d, d->wanted.data, d->wanted.bytes)) {
+		d->closed = true;
+		xen_feed_hang_up(d); /* the stream ends where the writer does */
+	} else if (d->helper == NULL) {
+		xen_feed_lost(d);
 	}
-	if (give(d, d->wanted.data, d->wanted.bytes, err, sizeof(err)) < 0) {
-		snprintf(d->why, sizeof(d->why), "%s", err);
-		d->leaving = true;
-		if (d->helper != NULL)
-			xen_child_kill(d->helper);
-		else
-			xen_start_destroyer(d);
-		return;
-	}
-	d->closed = true;
-	hang_up(d); /* the stream ends where the writer does */
 }
 
 int xen_activate(struct driver *d, const void *state, size_t bytes, char *err,
@@ -369,30 +341,37 @@ int xen_activate(struct driver *d, const void *state, size_t bytes, char *err,
 	struct xen_state s;
 	int rc;
 
-	if (d->state != XEN_STANDBY)
+	if (d->state != XEN_STANDBY || d->leaving)
 		return set_err(err, err_bytes, -EINVAL, "no standby is ready");
-	if (d->domain_kept)
-		return xen_take_up(d, err, err_bytes);
-	rc = xen_state_parse(&s, state, bytes, d->npages, err, err_bytes);
+	d->since_ns = now_mono_ns();
+	rc = d->domain_kept ? 0 : xen_state_parse(&s, state, bytes, d->npages, err, err_bytes);
 	if (rc < 0)
 		return rc;
 	d->wanted.bytes = 0;
 	if (xen_bytes_add(&d->wanted, state, bytes) < 0)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	/* Where no domain was made in advance, a plain stream does it. */
-	d->whole = d->feed < 0;
-	d->closed = false;
+	d->takes_up = d->domain_kept;
 	d->state = XEN_ACTIVATING;
-	xen_feed_next(d);
+	xen_next(d);
 	return 0;
+}
+
+bool xen_cancel_activate(struct driver *d)
+{
+	if (d->state != XEN_ACTIVATING || d->claim == XEN_CLAIM_GUEST || d->leaving)
+		return false;
+	d->state = XEN_STANDBY;
+	d->takes_up = false;
+	xen_succeeded(d);
+	xen_drop_helper(d);
+	xen_next_soon(d);
+	return true;
 }
 
 void xen_feed_forget(struct driver *d)
 {
-	xen_child_free(d->writer);
-	d->writer = NULL;
-	hang_up(d);
-	d->whole = d->closed = false;
+	xen_feed_hang_up(d);
+	d->whole = d->closed = d->takes_up = false;
 	xen_forgive(d);
 	d->feed_ns = 0;
 	if (d->unfed.words != NULL)

@@ -93,21 +93,34 @@ int xen_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 	return 0;
 }
 
+void xen_forget_kept(struct driver *d)
+{
+	if (d->kept != NULL)
+		unlink(d->kept);
+	free(d->kept);
+	d->kept = NULL;
+	d->domain_kept = false;
+}
+
+/* A kept domain that is not known as one would count as a leftover, so an error changes nothing. */
 int xen_use(struct driver *d, const char *path)
 {
-	char *copy = path == NULL ? NULL : strdup(path);
 	struct stat st;
+	char *copy;
 
-	if (path != NULL && copy == NULL)
+	if (path == NULL) {
+		d->domain_doomed |= d->domain_kept && d->state < XEN_ACTIVATING;
+		xen_forget_kept(d);
+		return 0;
+	}
+	if (stat(path, &st) < 0)
+		return -errno;
+	copy = strdup(path);
+	if (copy == NULL)
 		return -ENOMEM;
-	if (path == NULL && d->kept != NULL)
-		unlink(d->kept);
-	if (path == NULL && d->domain_kept && d->state < XEN_ACTIVATING)
-		d->domain_doomed = true;
 	free(d->kept);
 	d->kept = copy;
-	/* No epoch's memory is empty. */
-	d->domain_kept = path != NULL && stat(path, &st) == 0 && st.st_blocks == 0;
+	d->domain_kept = st.st_blocks == 0; /* no epoch's memory is empty */
 	return 0;
 }
 
@@ -122,23 +135,5 @@ int xen_take_kept(struct driver *d)
 		return -errno;
 	rc = read_image(d->image, fd);
 	close(fd);
-	return rc;
-}
-
-int xen_take_up(struct driver *d, char *err, size_t err_bytes)
-{
-	struct xen_task t = {
-		.xen = d->xen,
-		.job = XEN_BOOT,
-		.name = d->cfg->name,
-		.memory_bytes = d->cfg->memory_bytes,
-		.kept = true,
-	};
-	int rc;
-
-	xen_disks_of(&t.disks, d->cfg);
-	rc = xen_start_helper(d, &t, -1, err, err_bytes);
-	if (rc == 0)
-		d->state = XEN_ACTIVATING;
 	return rc;
 }

@@ -4,7 +4,9 @@
  * it.
  *
  *   driver_xen.c        the stream, checkpoints, the ops
- *   driver_xen_start.c  boot, standby; and the end
+ *   driver_xen_start.c  boot, standby, reboot; the helper
+ *   driver_xen_next.c   which child comes next, and when
+ *   driver_xen_end.c    whatever destroys a domain or the image
  *   driver_xen_feed.c   the standby domain, and activate
  *   driver_xen_keep.c   what outlives remusd
  */
@@ -12,7 +14,6 @@
 #define REMUS_DRIVER_XEN_PRIV_H
 
 #include "driver_xen.h"
-#include "loop.h"
 #include "stream_parse.h"
 #include "vm_config.h"
 #include "xen_child.h"
@@ -51,11 +52,13 @@ struct driver {
 	char log[512];
 
 	enum xen_state_of_driver state;
-	bool by_kill;	 /* kill() was called */
-	bool leaving;	 /* the helper is being ended, or its domain is */
-	bool failed;	 /* the helper said so */
-	bool ended;	 /* the helper said so: and destroyed it */
-	bool destroy_all; /* also a domain that has not our mark */
+	uint64_t since_ns; /* when the present wait began */
+	enum xen_claim claim;
+	uint32_t domid;	   /* with the claims FOREIGN and GUEST */
+	enum xen_life end; /* of the guest's domain, once it is over */
+	bool no_reboot;	   /* on_reboot = "destroy" */
+	bool rebooting;	   /* from the guest's reboot until its next domain runs */
+	bool powerdown_due; /* powerdown() was called: each new helper is told */
 	bool again;	 /* a new stream is to begin when this one has ended */
 	bool settled;
 	bool tracking;
@@ -64,12 +67,31 @@ struct driver {
 	char why[512];
 
 	struct xen_child *helper, *writer, *destroyer;
+	bool ready;	      /* the helper has said RUNNING */
+	bool dropped;	      /* it is killed, and not reaped yet */
+	struct xen_say built; /* its BUILT, until the writer has ended */
+	char error[400];      /* why the last child failed */
+	char refuses[240];    /* its WAITS */
+
+	/* driver_xen_next.c */
+	int clock;
+	bool resting; /* xen_next() comes by the clock */
+	unsigned int tries;
+	char trouble[480]; /* why the last try failed */
+	char waits[560];
+
+	/* driver_xen_end.c */
+	bool unswept; /* a destroyer has to run before anything else */
+	bool leaving; /* xen_discard() has accepted `permit` */
+	struct discard_permit permit;
+	bool by_kill;
+	bool powered_off; /* the guest wanted its end */
 
 	/* driver_xen_keep.c */
 	char *kept; /* the file that keep() made, or use() was told of */
 	bool stays; /* keep(): and with it the domain, when there is one */
 	bool domain_kept; /* use(): there is one */
-	bool domain_gone; /* but the helper did not find it */
+	bool takes_up; /* ACTIVATING: that one, not the image */
 	bool domain_doomed; /* nobody wants it any more: kill() ends it */
 
 	/* the standby domain (driver_xen_feed.c) */
@@ -93,10 +115,6 @@ struct driver {
 	struct xen_old *old; /* of the writer's; NULL: none was needed yet */
 	char *config;		/* of the domain, JSON */
 	struct xen_bytes packed;
-
-	qb_loop_timer_handle timer; /* the destroyer is tried again */
-	bool timer_set;
-	struct loop_soon soon; /* gone() of a kill() when there is nothing */
 };
 
 /* ---- driver_xen.c ---- */
@@ -108,27 +126,65 @@ void xen_close_pipe(struct driver *d);
 void xen_settled(struct driver *d);
 void xen_resumed(struct driver *d);
 void xen_saved(struct driver *d, int rc, const char *why);
+/* The helper has ended, and the guest has not: answer the call that is outstanding. */
+void xen_stream_lost(struct driver *d);
 
 /* ---- driver_xen_start.c ---- */
 
 int xen_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes);
 int xen_standby(struct driver *d, const int *net_fd, char *err, size_t err_bytes);
+/* XEN_PREPARING: nothing of an earlier remusd is left. */
+void xen_prepared(struct driver *d);
+/* 0, or -errno with a line in d->error. */
+int xen_start_helper(struct driver *d, const struct xen_task *task, int from);
+/* For the guest's domain, a kept one, or the next one after a reboot. */
+void xen_replace_helper(struct driver *d);
+/* Kills it and its writer, and leaves the domain as it is. */
+void xen_drop_helper(struct driver *d);
+/* A helper that cannot be told is dropped. */
+void xen_tell(struct driver *d, enum xen_word word);
+/* If the helper has said BUILT and the writer has ended: the gate, and GO. */
+void xen_run_built(struct driver *d);
+
+/* ---- driver_xen_next.c ---- */
+
+struct xen_task xen_task_for(const struct driver *d, enum xen_job job);
+/* 0, or -errno with a line in d->error. */
+int xen_fork(struct driver *d, struct xen_child **out, const struct xen_task *task, int to,
+	     int from, const struct xen_child_events *events);
+/* Takes the step that is due, if any.  May end in an event: not from inside an op. */
+void xen_next(struct driver *d);
+/* The same from the loop. */
+void xen_next_soon(struct driver *d);
+/* The same after a pause that grows until xen_succeeded(); logs `what` and d->error. */
+void xen_try_again(struct driver *d, const char *what);
+void xen_succeeded(struct driver *d);
+int xen_clock_open(struct driver *d); /* 0 or -errno */
+void xen_clock_close(struct driver *d);
+const char *xen_waits_for(struct driver *d);
+
+/* ---- driver_xen_end.c ---- */
+
+/* The only way to the end of a guest's domain or of the image.  The permit is for COPY_GUEST once
+ * a guest runs, and for COPY_CHECKPOINT before.  False: it is not, and nothing happens. */
+bool xen_discard(struct driver *d, const struct discard_permit *permit);
+/* The same for what the driver itself knows to be no copy. */
+void xen_discard_void(struct driver *d, const struct copy_facts *facts, const char *why);
+/* Starts a destroyer; no other child is there. */
+void xen_sweep(struct driver *d);
+/* What was discarded is gone: become EMPTY, and say so. */
+void xen_over(struct driver *d);
 void xen_kill(struct driver *d, const struct discard_permit *permit);
 void xen_destroy(struct driver *d);
-/* Something is wrong beyond repair: the domain ends. */
-void xen_die(struct driver *d, const char *why);
-int xen_start_helper(struct driver *d, const struct xen_task *task, int from,
-		     char *err, size_t err_bytes);
-void xen_start_destroyer(struct driver *d);
 
 /* ---- driver_xen_keep.c ---- */
 
 int xen_keep(struct driver *d, char *path, char *err, size_t err_bytes);
 int xen_use(struct driver *d, const char *path);
+/* What was kept is no more, or is the driver's own now. */
+void xen_forget_kept(struct driver *d);
 /* The image is blank, and becomes what was kept, if anything was.  0 or -errno. */
 int xen_take_kept(struct driver *d);
-/* XEN_STANDBY: the domain that was kept is taken up. */
-int xen_take_up(struct driver *d, char *err, size_t err_bytes);
 
 /* ---- driver_xen_feed.c ---- */
 
@@ -137,13 +193,14 @@ void xen_committed(struct driver *d, struct page_bitmap *changed,
 		   const void *state, size_t bytes);
 int xen_activate(struct driver *d, const void *state, size_t bytes, char *err,
 		 size_t err_bytes);
+bool xen_cancel_activate(struct driver *d);
 const char *xen_unfit(struct driver *d);
 void xen_forgive(struct driver *d); /* what was refused: it has worked since */
-/* The helper has ended: was it only the feed?  Then that is all, and the domain
- * is made anew; with a standby of no domain when it has to be. */
-bool xen_feed_may_be_lost(const struct driver *d);
-bool xen_feed_lost(struct driver *d);
-/* A writer or a destroyer has ended. */
+/* A restore's helper has ended before its domain ran: the image stays, and the domain is made
+ * anew. */
+void xen_feed_lost(struct driver *d);
+void xen_feed_hang_up(struct driver *d);
+/* Of xen_next(): no writer and no destroyer is at work. */
 void xen_feed_next(struct driver *d);
 void xen_feed_forget(struct driver *d);
 

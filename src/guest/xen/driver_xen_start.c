@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * driver_xen_start.c - the helper is started, and followed until the domain
- * runs; and the end: who killed what, and when "gone" may be said.
+ * driver_xen_start.c - the helper is started and followed, and what its end means.
  *
- *   boot(), activate()   helper: BUILT -> the gate is put on the vif -> GO ->
- *                        RUNNING
- *   its end              GONE: the domain is destroyed.  Else a destroyer is
- *                        started, again and again, until it could do its work.
+ *   boot(), activate(), a reboot   helper: BUILT -> the gate is put on the vif -> GO -> RUNNING
  *
- * The end of a standby's helper before that is driver_xen_feed.c's business.
+ *   the helper ends
+ *     and the guest has rebooted   its domain is removed, and a new one is made
+ *     and the guest has ended      xen_discard()
+ *     after GO                     a successor tends the same domain
+ *     before GO                    what it made is removed; a restore or a reboot is tried again
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -19,209 +19,119 @@
 #include <unistd.h>
 
 #include "driver_xen_priv.h"
-#include "resting_timer.h"
 #include "util.h"
 
 #define PIPE_BYTES (1 << 20)
-#define DESTROY_AGAIN_NS ((uint64_t)1000000000)
 
-/* ---- the children ---- */
+/* ---- words to the helper ---- */
 
-static int run_helper(const void *arg, int words, int out, int in)
+void xen_drop_helper(struct driver *d)
 {
-	struct xen_task t = *(const struct xen_task *)arg;
-
-	t.words = words;
-	t.out = out;
-	t.in = in;
-	return xen_helper_run(&t);
+	xen_child_kill(d->helper);
+	xen_child_kill(d->writer);
+	xen_feed_hang_up(d);
+	d->dropped = d->helper != NULL;
+	d->ready = false;
 }
 
-static void reset(struct driver *d)
+void xen_tell(struct driver *d, enum xen_word word)
 {
-	xen_close_pipe(d);
-	xen_feed_forget(d);
-	stream_parser_free(d->parser);
-	d->parser = NULL;
-	xen_old_free(d->old);
-	xen_image_free(d->image);
-	d->old = NULL;
-	d->image = NULL;
-	free(d->config);
-	d->config = NULL;
-	d->stream = XEN_STREAM_NONE;
-	d->by_kill = d->leaving = d->failed = d->ended = false;
-	d->domain_gone = d->domain_doomed = false;
-	d->again = d->settled = d->tracking = d->broken = false;
-	d->why[0] = '\0';
-	d->state = XEN_EMPTY;
+	if (xen_child_say(d->helper, word) < 0)
+		xen_drop_helper(d);
 }
 
-/* Nothing of ours runs any more: say so. */
-static void over(struct driver *d)
-{
-	enum xen_state_of_driver was = d->state;
-	bool by_kill = d->by_kill;
-	char why[sizeof(d->why)];
+/* ---- its words ---- */
 
-	snprintf(why, sizeof(why), "%s",
-		 by_kill ? "stopped on request" : d->why);
-	reset(d);
-	qb_log(by_kill ? LOG_INFO : LOG_ERR, "%s: %s", d->cfg->name, why);
-	if (by_kill)
-		d->ev->gone(d->ctx, 1, why);
-	else if (was == XEN_BOOTING || was == XEN_ACTIVATING)
-		d->ev->running(d->ctx, -EIO, why);
-	else
-		d->ev->gone(d->ctx, 0, why);
-}
-
-/* ---- the destroyer ---- */
-
-static void on_destroy_again(void *data)
-{
-	struct driver *d = data;
-
-	d->timer_set = false;
-	xen_start_destroyer(d);
-}
-
-static void destroy_again(struct driver *d)
-{
-	qb_log(LOG_ERR, "%s: cannot destroy its domain: %s; retrying", d->cfg->name, d->why);
-	if (resting_timer_add(d->loop, QB_LOOP_MED, DESTROY_AGAIN_NS, d,
-			      on_destroy_again, &d->timer) == 0)
-		d->timer_set = true;
-}
-
-static void is_prepared(struct driver *d)
-{
-	int rc = xen_image_new(&d->image, d->npages);
-
-	if (rc == 0)
-		rc = xen_take_kept(d);
-	d->state = rc == 0 ? XEN_STANDBY : XEN_EMPTY;
-	d->ev->standby(d->ctx, rc, rc == 0 ? "" : strerror(-rc));
-}
-
-static void on_destroyer_ended(void *ctx, int code)
-{
-	struct driver *d = ctx;
-
-	xen_child_free(d->destroyer);
-	d->destroyer = NULL;
-	if (d->state == XEN_PREPARING && !d->by_kill && code != 0) {
-		d->state = XEN_EMPTY;
-		d->ev->standby(d->ctx, -EIO, d->why);
-	} else if (code != 0) {
-		destroy_again(d);
-	} else if (d->state == XEN_PREPARING && !d->by_kill) {
-		is_prepared(d);
-	} else if (!d->by_kill && !d->leaving) {
-		xen_feed_next(d); /* only the feed was lost */
-	} else {
-		over(d);
-	}
-}
-
-static void on_destroyer_said(void *ctx, const struct xen_say *m,
-			      const char *config, size_t config_bytes)
-{
-	struct driver *d = ctx;
-
-	(void)config;
-	(void)config_bytes;
-	if (m->word == XEN_FAILED)
-		snprintf(d->why, sizeof(d->why), "%s", m->why);
-}
-
-static const struct xen_child_events destroyer_events = {
-	.said = on_destroyer_said,
-	.ended = on_destroyer_ended,
-};
-
-static int fork_helper(struct driver *d, struct xen_child **out,
-		       const struct xen_task *task, int to, int from,
-		       const struct xen_child_events *events, char *err,
-		       size_t err_bytes)
-{
-	struct xen_child_params p = {
-		.loop = d->loop,
-		.log = d->log,
-		.out = to,
-		.in = from,
-		.run = run_helper,
-		.arg = task,
-		.events = events,
-		.ctx = d,
-	};
-
-	return xen_child_start(out, &p, err, err_bytes);
-}
-
-static int fork_destroyer(struct driver *d, bool all, char *err,
-			  size_t err_bytes)
-{
-	struct xen_task t = {
-		.xen = d->xen,
-		.job = XEN_DESTROY,
-		.name = d->cfg->name,
-		.all = all,
-		.kept = d->domain_kept,
-	};
-
-	return fork_helper(d, &d->destroyer, &t, -1, -1, &destroyer_events,
-			   err, err_bytes);
-}
-
-void xen_start_destroyer(struct driver *d)
-{
-	if (fork_destroyer(d, d->destroy_all, d->why, sizeof(d->why)) < 0)
-		destroy_again(d);
-}
-
-/* ---- the helper ---- */
-
-/* S10: the helper gives back a domain that it found running, which a killed one could not. */
 static void decline(struct driver *d, const char *why)
 {
-	if (d->state != XEN_BOOTING || xen_child_say(d->helper, XEN_LEAVE) < 0) {
-		xen_die(d, why);
-		return;
-	}
-	d->leaving = d->failed = true;
-	snprintf(d->why, sizeof(d->why), "%s", why);
+	snprintf(d->error, sizeof(d->error), "%s", why);
+	xen_drop_helper(d);
+}
+
+/* A standby domain that was fed with one boot must not be fed with the next: libxc would retain
+ * the records of vCPUs that the next has not started yet.  Every version makes a new one when the
+ * configuration differs, and libxl ignores a member that it does not know. */
+static int note_config(struct driver *d, uint32_t domid, const char *config, size_t bytes)
+{
+	char *named;
+
+	if (bytes == 0 || config[0] != '{')
+		return -EBADMSG;
+	if (asprintf(&named, "{\"remus_domid\": %u, %.*s", domid, (int)bytes - 1, config + 1) < 0)
+		return -ENOMEM;
+	free(d->config);
+	d->config = named;
+	return 0;
 }
 
 /* The gate first: from its first instant on the guest's output is held. */
-static void built(struct driver *d, const struct xen_say *m,
-		  const char *config, size_t config_bytes)
+static void run_domain(struct driver *d, const struct xen_say *m)
 {
 	char err[300];
 
-	free(d->config);
-	d->config = strndup(config, config_bytes);
-	if (d->config == NULL) {
-		decline(d, "out of memory");
-		return;
-	}
 	if (d->ev->interface(d->ctx, m->vif, err, sizeof(err)) < 0) {
 		decline(d, err);
 		return;
 	}
-	qb_log(LOG_INFO, "%s: domain %u, its interface %s", d->cfg->name,
-	       m->domid, m->vif);
-	if (xen_child_say(d->helper, XEN_GO) < 0)
-		xen_die(d, "cannot send the helper a message");
+	qb_log(LOG_INFO, "%s: domain %u, its interface %s", d->cfg->name, m->domid, m->vif);
+	d->claim = XEN_CLAIM_GUEST;
+	d->domid = m->domid;
+	d->no_reboot = m->no_reboot;
+	xen_tell(d, XEN_GO);
+}
+
+void xen_run_built(struct driver *d)
+{
+	struct xen_say m = d->built;
+
+	if (m.word != XEN_BUILT || d->writer != NULL)
+		return;
+	d->built.word = 0;
+	run_domain(d, &m);
+}
+
+/* A stream whose writer has died ends too, behind an older checkpoint: the domain waits until the
+ * writer is known to have written all. */
+static void built(struct driver *d, const struct xen_say *m, const char *config,
+		  size_t config_bytes)
+{
+	int rc = note_config(d, m->domid, config, config_bytes);
+
+	if (rc < 0) {
+		decline(d, strerror(-rc));
+	} else if (d->state == XEN_STANDBY) {
+		decline(d, "Xen has ended its restore early");
+	} else {
+		d->built = *m;
+		xen_run_built(d);
+	}
 }
 
 static void runs(struct driver *d)
 {
+	if (d->rebooting)
+		qb_log(LOG_NOTICE, "%s: the guest boots again", d->cfg->name);
+	d->ready = true;
+	d->rebooting = false;
+	xen_succeeded(d);
+	if (d->state == XEN_RESUMING_GUEST)
+		xen_tell(d, XEN_RESUME);
+	if (d->powerdown_due)
+		xen_tell(d, XEN_POWERDOWN);
 	if (d->state != XEN_BOOTING && d->state != XEN_ACTIVATING)
 		return;
 	d->state = XEN_GUEST_RUNS;
 	xen_forgive(d);
 	d->ev->running(d->ctx, 0, "");
+}
+
+static void domain_ended(struct driver *d, const struct xen_say *m)
+{
+	snprintf(d->error, sizeof(d->error), "the domain has ended before it ran");
+	if (m->never_ran && d->claim == XEN_CLAIM_GUEST)
+		d->claim = XEN_CLAIM_MARKED;
+	if (d->claim == XEN_CLAIM_GUEST)
+		d->end = m->life;
 }
 
 static void on_said(void *ctx, const struct xen_say *m, const char *config,
@@ -231,7 +141,13 @@ static void on_said(void *ctx, const struct xen_say *m, const char *config,
 
 	qb_log(LOG_TRACE, "%s: helper: %s %s", d->cfg->name,
 	       xen_word_to_str(m->word), m->why);
-	if (d->leaving)
+	if (m->word == XEN_CLAIMS) { /* the destroyer needs it, also after a kill */
+		d->claim = m->claim;
+		d->domid = m->domid;
+	}
+	if (m->word == XEN_FAILED) /* its writer may have failed first, for that reason */
+		snprintf(d->error, sizeof(d->error), "%s", m->why);
+	if (d->leaving || d->dropped)
 		return;
 	switch (m->word) {
 	case XEN_BUILT: built(d, m, config, config_bytes); break;
@@ -239,194 +155,168 @@ static void on_said(void *ctx, const struct xen_say *m, const char *config,
 	case XEN_SETTLED: xen_settled(d); break;
 	case XEN_RESUMED: xen_resumed(d); break;
 	case XEN_SAVED: xen_saved(d, m->rc, m->why); break;
-	case XEN_LEFT: d->leaving = true; break;
-	case XEN_GONE:
-		d->ended = d->leaving = true;
-		snprintf(d->why, sizeof(d->why), "%s", m->why);
-		break;
+	case XEN_WAITS: snprintf(d->refuses, sizeof(d->refuses), "%s", m->why); break;
+	case XEN_GONE: domain_ended(d, m); break;
 	case XEN_FAILED:
-		d->failed = true;
-		d->domain_gone = m->rc == -ENOENT;
-		d->leaving = !xen_feed_may_be_lost(d);
-		snprintf(d->why, sizeof(d->why), "%s", m->why);
+		if (m->rc == -ENOENT && d->domain_kept)
+			xen_forget_kept(d);
 		break;
 	default: break;
 	}
 }
 
-/* S10: the domain is kept for the next remusd, or was, and could not be taken up. */
-static bool is_left(const struct driver *d)
+/* ---- its end ---- */
+
+static const char *how_it_ended(enum xen_life life)
 {
-	return (d->stays && d->state == XEN_SUSPENDED) ||
-	       ((d->domain_kept || d->domain_gone) && d->state == XEN_ACTIVATING);
+	switch (life) {
+	case XEN_LIFE_POWERED_OFF: return "the guest powered off";
+	case XEN_LIFE_REBOOTED: return "the guest rebooted, and its on_reboot is \"destroy\"";
+	case XEN_LIFE_CRASHED: return "the guest crashed";
+	default: return "the domain was destroyed";
+	}
+}
+
+static void guest_ended(struct driver *d)
+{
+	if (d->end != XEN_LIFE_REBOOTED || d->no_reboot) {
+		d->powered_off = d->end == XEN_LIFE_POWERED_OFF || d->end == XEN_LIFE_REBOOTED;
+		xen_discard_void(d, &(struct copy_facts){ .ended = true }, how_it_ended(d->end));
+		return;
+	}
+	qb_log(LOG_NOTICE, "%s: the guest reboots", d->cfg->name);
+	d->rebooting = d->unswept = true;
+	xen_image_forget_domain(d->image);
+	xen_next_soon(d);
+}
+
+/* No guest has run in what it made. */
+static void start_failed(struct driver *d)
+{
+	d->unswept = true;
+	if (d->rebooting)
+		xen_try_again(d, "the guest cannot boot again");
+	else if (d->state == XEN_BOOTING || d->takes_up) /* the image is blank */
+		xen_discard_void(d, &(struct copy_facts){ .empty = true }, d->error);
+	else
+		xen_feed_lost(d);
 }
 
 static void on_helper_ended(void *ctx, int code)
 {
 	struct driver *d = ctx;
 
+	if (d->error[0] == '\0' && (!d->dropped || d->state != XEN_STANDBY))
+		snprintf(d->error, sizeof(d->error), "the helper %s; see %.300s",
+			 code < 0 ? "was killed" : "has exited", d->log);
 	xen_child_free(d->helper);
 	d->helper = NULL;
+	if (d->state == XEN_GUEST_RUNS && !d->rebooting && !d->leaving)
+		d->since_ns = now_mono_ns();
+	xen_drop_helper(d);
 	xen_close_pipe(d);
-	if (!d->leaving && xen_feed_lost(d))
+	d->refuses[0] = '\0';
+	d->built.word = 0;
+	if (d->leaving) {
+		d->unswept |= d->state == XEN_STANDBY;
+		xen_next(d);
 		return;
-	if (!d->leaving)
-		snprintf(d->why, sizeof(d->why), "the helper exited with status %d; see %.300s",
-			 code, d->log);
-	d->leaving = true;
-	/* One that xl made may not be marked yet; of what failed before it
-	 * ran, only what is marked as ours. */
-	d->destroy_all = d->state >= XEN_GUEST_RUNS ||
-			 (d->state == XEN_BOOTING && !d->failed);
-	if (d->domain_gone)
-		xen_use(d, NULL); /* else a kept one is tried again */
-	if (is_left(d) || (d->ended && code == 0))
-		over(d);
+	}
+	if (xen_life_is_over(d->end))
+		guest_ended(d);
+	else if (d->claim == XEN_CLAIM_GUEST)
+		xen_try_again(d, "the domain needs a new helper");
 	else
-		xen_start_destroyer(d);
+		start_failed(d);
+	if (!d->leaving)
+		xen_stream_lost(d);
 }
 
-static const struct xen_child_events helper_events = {
-	.said = on_said,
-	.ended = on_helper_ended,
-};
+/* ---- its start ---- */
 
-int xen_start_helper(struct driver *d, const struct xen_task *task, int from,
-		     char *err, size_t err_bytes)
+int xen_start_helper(struct driver *d, const struct xen_task *task, int from)
 {
+	static const struct xen_child_events events = {
+		.said = on_said,
+		.ended = on_helper_ended,
+	};
 	int ends[2], rc;
 
 	if (pipe2(ends, O_CLOEXEC) < 0)
-		return set_err(err, err_bytes, -errno, "cannot create a pipe: %s",
+		return set_err(d->error, sizeof(d->error), -errno, "cannot create a pipe: %s",
 			       strerror(errno));
 	/* The guest stands still while its pages go through here. */
 	fcntl(ends[0], F_SETPIPE_SZ, PIPE_BYTES);
-	fcntl(ends[0], F_SETFL, O_NONBLOCK);
-	rc = fork_helper(d, &d->helper, task, ends[1], from, &helper_events,
-			 err, err_bytes);
-	close(ends[1]);
-	if (rc < 0) {
-		close(ends[0]);
-		return rc;
-	}
 	rc = xen_read_pipe(d, ends[0]);
-	if (rc < 0) {
-		xen_child_free(d->helper);
-		d->helper = NULL;
-		return set_err(err, err_bytes, rc, "the helper's pipe: %s",
-			       strerror(-rc));
-	}
-	return 0;
+	if (rc < 0)
+		set_err(d->error, sizeof(d->error), rc, "the helper's pipe: %s", strerror(-rc));
+	else
+		rc = xen_fork(d, &d->helper, task, ends[1], from, &events);
+	close(ends[1]);
+	if (rc < 0)
+		xen_close_pipe(d);
+	return rc;
+}
+
+void xen_replace_helper(struct driver *d)
+{
+	struct xen_task t = xen_task_for(d, d->claim == XEN_CLAIM_GUEST ? XEN_TEND : XEN_BOOT);
+
+	t.config = d->rebooting ? d->config : NULL;
+	t.unpause = d->rebooting || d->state < XEN_GUEST_RUNS;
+	t.held = d->state == XEN_SUSPENDED || d->state == XEN_RESUMING_GUEST;
+	if (xen_start_helper(d, &t, -1) < 0)
+		xen_try_again(d, "the domain needs a new helper");
 }
 
 /* ---- ops ---- */
 
+static void begin(struct driver *d, enum xen_state_of_driver state)
+{
+	d->state = state;
+	d->since_ns = now_mono_ns();
+}
+
 int xen_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 {
-	struct xen_task t = {
-		.xen = d->xen,
-		.job = XEN_BOOT,
-		.name = d->cfg->name,
-		.cfg = d->cfg->xl,
-		.memory_bytes = d->cfg->memory_bytes,
-	};
+	struct xen_task t = xen_task_for(d, XEN_BOOT);
 	int rc;
 
 	(void)net_fd;
-	xen_disks_of(&t.disks, d->cfg);
-	if (d->state != XEN_EMPTY)
+	t.cfg = d->cfg->xl;
+	if (d->state != XEN_EMPTY || d->leaving)
 		return set_err(err, err_bytes, -EBUSY, "a guest already exists here");
-	if (xen_image_new(&d->image, d->npages) < 0)
+	/* That of a failed call is still blank. */
+	if (d->image == NULL && xen_image_new(&d->image, d->npages) < 0)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	rc = xen_start_helper(d, &t, -1, err, err_bytes);
+	rc = xen_start_helper(d, &t, -1);
 	if (rc < 0)
-		reset(d);
-	else
-		d->state = XEN_BOOTING;
-	return rc;
+		return set_err(err, err_bytes, rc, "%s", d->error);
+	begin(d, XEN_BOOTING);
+	return 0;
 }
 
 int xen_standby(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 {
-	int rc;
-
 	(void)net_fd;
-	if (d->state != XEN_EMPTY)
+	if (d->state != XEN_EMPTY || d->leaving)
 		return set_err(err, err_bytes, -EBUSY, "a guest already exists here");
-	d->destroy_all = false;
-	rc = fork_destroyer(d, false, err, err_bytes);
+	begin(d, XEN_PREPARING);
+	xen_sweep(d);
+	return 0;
+}
+
+void xen_prepared(struct driver *d)
+{
+	int rc = d->image != NULL ? 0 : xen_image_new(&d->image, d->npages);
+
 	if (rc == 0)
-		d->state = XEN_PREPARING;
-	return rc;
-}
-
-/* ---- the end ---- */
-
-void xen_die(struct driver *d, const char *why)
-{
-	if (d->leaving)
-		return;
-	d->leaving = true;
-	if (why != d->why)
-		snprintf(d->why, sizeof(d->why), "%s", why);
-	xen_child_kill(d->helper);
-}
-
-void xen_kill(struct driver *d, __attribute__((unused)) const struct discard_permit *permit)
-{
-	d->destroy_all |= d->domain_doomed;
-	if ((d->state == XEN_EMPTY && !d->domain_doomed) ||
-	    (d->state == XEN_STANDBY && !d->domain_doomed && d->helper == NULL &&
-	     d->destroyer == NULL && !d->timer_set)) {
-		reset(d);
-		loop_soon(&d->soon);
+		rc = xen_take_kept(d);
+	if (rc < 0) { /* what was kept is still in its file */
+		xen_discard_void(d, &(struct copy_facts){ .empty = true }, strerror(-rc));
 		return;
 	}
-	d->by_kill = true;
-	if (d->stays && d->state == XEN_SUSPENDED && !d->leaving &&
-	    xen_child_say(d->helper, XEN_LEAVE) == 0)
-		return;
-	if (d->helper != NULL)
-		xen_die(d, "");
-	else if (d->destroyer == NULL && !d->timer_set)
-		xen_start_destroyer(d); /* else one is at work, or will be */
-}
-
-/* Ends in bounded time, since the helper's own tries are. */
-static void destroy_now(struct driver *d)
-{
-	bool all = d->state == XEN_BOOTING || d->state >= XEN_GUEST_RUNS;
-	char err[300];
-
-	if (fork_destroyer(d, all, err, sizeof(err)) < 0 ||
-	    xen_child_wait(d->destroyer) != 0)
-		qb_log(LOG_CRIT, "%s: cannot destroy its domain; its output stays held",
-		       d->cfg->name);
-	xen_child_free(d->destroyer);
-	d->destroyer = NULL;
-}
-
-void xen_destroy(struct driver *d)
-{
-	bool ours;
-
-	if (d == NULL)
-		return;
-	ours = ((d->state >= XEN_BOOTING && !d->ended) || d->helper != NULL) &&
-	       !(d->stays && d->state == XEN_SUSPENDED);
-	loop_soon_cancel(&d->soon);
-	if (d->timer_set)
-		resting_timer_del(d->loop, d->timer);
-	xen_child_free(d->destroyer);
-	d->destroyer = NULL;
-	xen_child_free(d->helper);
-	d->helper = NULL;
-	if (ours)
-		destroy_now(d);
-	reset(d);
-	page_bitmap_free(&d->unfed);
-	free(d->packed.data);
-	free(d->buffer);
-	free(d->kept);
-	free(d);
+	xen_succeeded(d);
+	d->state = XEN_STANDBY;
+	d->ev->standby(d->ctx, 0, "");
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "xen_child.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -25,7 +26,9 @@ enum { FD_WORDS = 3, FD_OUT, FD_IN, FD_END };
 struct xen_child {
 	qb_loop_t *loop;
 	pid_t pid;
-	int pidfd; /* -1: reaped */
+	int pidfd; /* its own; once reaped, that of a member of its group; -1: all are dead */
+	bool reaped;
+	int status;
 	int words;
 	bool listening; /* words are polled */
 	const struct xen_child_events *events;
@@ -130,19 +133,82 @@ static int exit_code(int status)
 	return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
+/* A zombie does nothing any more, and is init's to reap. */
+static bool lives_in(pid_t group, const char *pid)
+{
+	char path[300], line[512], state = 'Z';
+	const char *name_end;
+	ssize_t n;
+	int fd, pgrp = 0;
+
+	snprintf(path, sizeof(path), "/proc/%s/stat", pid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	n = read(fd, line, sizeof(line) - 1);
+	close(fd);
+	line[n > 0 ? n : 0] = '\0';
+	name_end = strrchr(line, ')');
+	return name_end != NULL && sscanf(name_end, ") %c %*d %d", &state, &pgrp) == 2 &&
+	       pgrp == group && state != 'Z';
+}
+
+/* A pidfd of a process of the group that is not dead yet; -ESRCH: there is none; or -errno. */
+static int open_survivor(pid_t group)
+{
+	const struct dirent *e;
+	int fd = -ESRCH;
+	DIR *proc;
+
+	if (kill(-group, 0) < 0 && errno == ESRCH)
+		return -ESRCH;
+	proc = opendir("/proc");
+	if (proc == NULL)
+		return -errno;
+	while (fd == -ESRCH && (e = readdir(proc)) != NULL) {
+		if (e->d_name[0] < '1' || e->d_name[0] > '9' || !lives_in(group, e->d_name))
+			continue;
+		fd = pidfd_open((pid_t)strtol(e->d_name, NULL, 10), 0);
+		fd = fd < 0 ? -errno : fd;
+	}
+	closedir(proc);
+	return fd;
+}
+
+/* What it started (xl, libxl-save-helper, hotplug scripts) would go on working on a domain.  The
+ * group is killed before the leader is reaped, while its id cannot be another's. */
+static void reap(struct xen_child *c)
+{
+	if (c->reaped)
+		return;
+	kill(-c->pid, SIGKILL);
+	while (waitpid(c->pid, &c->status, 0) < 0 && errno == EINTR)
+		;
+	c->reaped = true;
+}
+
 static int on_pidfd(int32_t fd, int32_t revents, void *data)
 {
 	struct xen_child *c = data;
-	int status = -1;
+	int survivor;
 
 	(void)fd;
 	(void)revents;
-	if (waitpid(c->pid, &status, WNOHANG) == 0)
-		return 0;
+	reap(c);
+	survivor = open_survivor(c->pid);
+	if (survivor >= 0 &&
+	    qb_loop_poll_add(c->loop, QB_LOOP_HIGH, survivor, POLLIN, c, on_pidfd) == 0) {
+		forget(c);
+		c->pidfd = survivor;
+	} else if (survivor >= 0) {
+		close(survivor);
+	}
+	if (survivor != -ESRCH)
+		return 0; /* after an error the old pidfd brings us back */
 	forget(c);
 	hear(c);
 	hang_up(c);
-	c->events->ended(c->ctx, exit_code(status));
+	c->events->ended(c->ctx, exit_code(c->status));
 	return 0;
 }
 
@@ -198,7 +264,7 @@ int xen_child_start(struct xen_child **out, const struct xen_child_params *p,
 	c->loop = p->loop;
 	c->events = p->events;
 	c->ctx = p->ctx;
-	c->pidfd = c->words = -1;
+	c->pidfd = c->words = c->status = -1;
 	rc = start(c, p);
 	if (rc < 0) {
 		if (c->pid > 0 && c->pidfd < 0) {
@@ -218,7 +284,7 @@ int xen_child_say(struct xen_child *c, enum xen_word word)
 {
 	struct xen_say m = { .word = word };
 
-	if (c->words < 0 ||
+	if (c == NULL || c->words < 0 ||
 	    send(c->words, &m, sizeof(m), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
 		return -ENOTCONN;
 	return 0;
@@ -227,7 +293,7 @@ int xen_child_say(struct xen_child *c, enum xen_word word)
 /* Its process group is its own once it has run; before that it is alone. */
 void xen_child_kill(struct xen_child *c)
 {
-	if (c->pidfd < 0)
+	if (c == NULL || c->pidfd < 0 || c->reaped)
 		return;
 	kill(-c->pid, SIGKILL);
 	pidfd_send_signal(c->pidfd, SIGKILL, NULL, 0);
@@ -235,14 +301,19 @@ void xen_child_kill(struct xen_child *c)
 
 int xen_child_wait(struct xen_child *c)
 {
-	int status = -1;
+	struct pollfd p = { .fd = c->pidfd, .events = POLLIN };
 
 	if (c->pidfd < 0)
 		return -1;
-	while (waitpid(c->pid, &status, 0) < 0 && errno == EINTR)
+	while (poll(&p, 1, -1) < 0 && errno == EINTR)
 		;
+	reap(c);
+	while ((p.fd = open_survivor(c->pid)) >= 0) {
+		poll(&p, 1, -1);
+		close(p.fd);
+	}
 	forget(c);
-	return exit_code(status);
+	return exit_code(c->status);
 }
 
 void xen_child_free(struct xen_child *c)

@@ -13,7 +13,8 @@ struct xen_child_events {
 	/* `config` has config_bytes, without a 0 byte behind them. */
 	void (*said)(void *ctx, const struct xen_say *m, const char *config,
 		     size_t config_bytes);
-	/* It has been reaped; code -1: by a signal.  All words came before. */
+	/* It has been reaped, and the rest of its process group is dead; code -1: by a signal.
+	 * All words came before. */
 	void (*ended)(void *ctx, int code);
 };
 
@@ -34,9 +35,9 @@ int xen_child_start(struct xen_child **out, const struct xen_child_params *p,
 		    char *err, size_t err_bytes);
 /* 0 or -errno */
 int xen_child_say(struct xen_child *c, enum xen_word word);
-/* SIGKILL, for it and what it started.  -> ended() */
+/* SIGKILL, for it and what it started; NULL is allowed.  -> ended() */
 void xen_child_kill(struct xen_child *c);
-/* Waits for its end, without an event.  The exit code, or -1. */
+/* Waits for its end and its group's, without an event.  The exit code, or -1. */
 int xen_child_wait(struct xen_child *c);
 /* Kills and waits, if it is there; NULL is allowed.  Not from said(). */
 void xen_child_free(struct xen_child *c);

@@ -24,36 +24,50 @@
 #define LOOK_MS 200
 /* The live copy does not go round faster than this. */
 #define ROUND_MS 100
+#define STANDBY_NAME_MAX 160
 
 struct helper {
 	const struct xen_task *t;
 	const struct xen_ops *ops;
 	void *xen;
 	uint32_t domid;
-	bool have;	/* a domain is ours to destroy */
-	bool gone;	/* it has ended; `why` */
-	bool orphan;	/* remusd has */
+	enum xen_claim claim;
+	enum xen_life end; /* once xen_life_is_over() */
+	bool never_ran;
+	bool orphan;	/* remusd has ended */
+	bool deaf;	/* words fail for another reason: a successor takes over */
 	bool finish;	/* the stream is to end */
 	bool settled;
-	bool stopped;	/* suspended by us */
+	bool held;	/* suspended until RESUME */
 	bool leave;	/* and is to stay so without us */
-	bool foreign;	/* it ran without any remusd, and is not marked yet */
-	bool went;	/* GO was said */
-	char why[240];
 };
 
 const char *xen_word_to_str(unsigned int w)
 {
 	static const char *const names[] = {
 		"?", "GO", "SAVE", "SUSPEND", "RESUME", "LEAVE", "FINISH",
-		"POWERDOWN", "BUILT", "RUNNING", "SETTLED", "RESUMED", "LEFT",
-		"SAVED", "GONE", "FAILED",
+		"POWERDOWN", "CLAIMS", "BUILT", "RUNNING", "SETTLED", "RESUMED", "LEFT",
+		"SAVED", "WAITS", "GONE", "FAILED",
 	};
 
 	return names[w < ARRAY_LEN(names) ? w : 0];
 }
 
+static bool is_done(const struct helper *h)
+{
+	return xen_life_is_over(h->end) || h->orphan || h->deaf || h->leave;
+}
+
 /* ---- words ---- */
+
+/* No other errno proves that remusd is gone. */
+static void words_failed(struct helper *h, int error)
+{
+	if (error == EPIPE || error == ECONNRESET)
+		h->orphan = true;
+	else
+		h->deaf = true;
+}
 
 static void say_more(struct helper *h, const struct xen_say *m,
 		     const char *config)
@@ -66,12 +80,13 @@ static void say_more(struct helper *h, const struct xen_say *m,
 	struct msghdr msg = { .msg_iov = iov, .msg_iovlen = 2 };
 
 	if (sendmsg(h->t->words, &msg, MSG_NOSIGNAL) < 0)
-		h->orphan = true;
+		words_failed(h, errno);
 }
 
 static void say(struct helper *h, enum xen_word word, int rc, const char *why)
 {
-	struct xen_say m = { .word = word, .rc = rc, .domid = h->domid };
+	struct xen_say m = { .word = word, .rc = rc, .domid = h->domid, .claim = h->claim,
+			     .life = h->end, .never_ran = h->never_ran };
 
 	snprintf(m.why, sizeof(m.why), "%s", why);
 	say_more(h, &m, NULL);
@@ -85,14 +100,14 @@ static int next_word(struct helper *h, int ms)
 	struct xen_say m;
 	ssize_t n;
 
-	if (h->gone || h->orphan)
+	if (is_done(h))
 		return -1;
 	if (poll(&p, 1, ms) <= 0)
 		return 0;
 	n = recv(h->t->words, &m, sizeof(m), 0);
 	if (n != sizeof(m)) {
-		h->orphan = n == 0 || errno != EINTR;
-		return h->orphan ? -1 : 0;
+		words_failed(h, n == 0 ? EPIPE : n < 0 ? errno : EPROTO);
+		return -1;
 	}
 	if (m.word == XEN_FINISH)
 		h->finish = true;
@@ -102,11 +117,56 @@ static int next_word(struct helper *h, int ms)
 	return 0;
 }
 
-static void look_for_the_end(struct helper *h)
+/* ---- keeping the guest running ---- */
+
+static enum xen_life look(struct helper *h)
 {
-	if (h->have && !h->gone && !h->stopped &&
-	    h->ops->alive(h->xen, h->domid, h->why, sizeof(h->why)) == 0)
-		h->gone = true;
+	enum xen_life life = h->ops->life(h->xen, h->domid);
+
+	if (xen_life_is_over(life))
+		h->end = life;
+	return life;
+}
+
+/* Repeats a step until it works.  False: the guest or remusd has ended first.  Words stay
+ * unread meanwhile; poll() reports a hangup unasked. */
+static bool insist(struct helper *h, bool (*step)(struct helper *h), const char *what)
+{
+	struct pollfd p = { .fd = h->t->words };
+	bool told = false;
+
+	while (!step(h)) {
+		look(h);
+		if (!told && !is_done(h))
+			say(h, XEN_WAITS, 0, what);
+		told = true;
+		if (!is_done(h) && poll(&p, 1, LOOK_MS) > 0 && (p.revents & POLLHUP) != 0)
+			h->orphan = true;
+		if (is_done(h))
+			return false;
+	}
+	if (told)
+		say(h, XEN_WAITS, 0, "");
+	return true;
+}
+
+/* libxl also fails when the domain runs, and only xenstore was not told (domain_resume_done()). */
+static bool try_resume(struct helper *h)
+{
+	return h->ops->resume(h->xen, h->domid) == 0 || look(h) == XEN_LIFE_THERE;
+}
+
+static bool go_on(struct helper *h)
+{
+	h->held = false;
+	return insist(h, try_resume, "Xen to resume the domain");
+}
+
+/* A guest may answer a suspend after it was given up, or after the helper that asked has died. */
+static void tend(struct helper *h)
+{
+	if (!is_done(h) && look(h) == XEN_LIFE_SUSPENDED && !h->held)
+		go_on(h);
 }
 
 /* Until one of these words comes; -1 as above, or the stream is to end. */
@@ -118,7 +178,7 @@ static int wait_word(struct helper *h, enum xen_word a, enum xen_word b)
 		if (w < 0 || w == (int)a || w == (int)b)
 			return w;
 		if (w == 0)
-			look_for_the_end(h);
+			tend(h);
 	}
 }
 
@@ -136,8 +196,8 @@ static int on_live(void *ctx, unsigned int rounds)
 		say(h, XEN_SETTLED, 0, "");
 	}
 	w = next_word(h, ROUND_MS);
-	look_for_the_end(h);
-	if (w < 0 || h->gone || h->finish)
+	tend(h);
+	if (is_done(h) || h->finish)
 		return -1;
 	return w == XEN_SUSPEND ? 0 : 1;
 }
@@ -146,20 +206,9 @@ static int on_suspend(void *ctx)
 {
 	struct helper *h = ctx;
 
-	if (h->ops->suspend(h->xen, h->domid) < 0) {
-		look_for_the_end(h);
-		return 0;
-	}
-	h->stopped = true;
-	return 1;
-}
-
-static int go_on(struct helper *h)
-{
-	int rc = h->ops->resume(h->xen, h->domid);
-
-	h->stopped = false;
-	return rc;
+	tend(h);
+	h->held = !is_done(h) && h->ops->suspend(h->xen, h->domid) == 0;
+	return h->held;
 }
 
 static int on_postcopy(void *ctx)
@@ -168,13 +217,8 @@ static int on_postcopy(void *ctx)
 	int w = wait_word(h, XEN_RESUME, XEN_LEAVE);
 
 	h->leave = w == XEN_LEAVE;
-	if (w != XEN_RESUME)
+	if (w != XEN_RESUME || !go_on(h))
 		return 0;
-	if (go_on(h) < 0) {
-		snprintf(h->why, sizeof(h->why), "the domain cannot be resumed");
-		h->gone = true;
-		return 0;
-	}
 	say(h, XEN_RESUMED, 0, "");
 	return 1;
 }
@@ -204,31 +248,76 @@ static void save(struct helper *h)
 	h->finish = h->settled = false;
 	rc = h->ops->save(h->xen, h->domid, h->t->out, &calls, h, err,
 			  sizeof(err));
-	if (h->leave)
+	if (is_done(h))
 		return;
-	if (h->stopped && !h->gone && !h->orphan && go_on(h) < 0) {
-		snprintf(h->why, sizeof(h->why), "the domain cannot be resumed");
-		h->gone = true;
-	}
-	if (!h->gone && !h->orphan)
+	h->held = false;
+	tend(h);
+	if (!is_done(h))
 		say(h, XEN_SAVED, h->finish ? 0 : rc < 0 ? rc : -EIO,
 		    h->finish ? "" : err);
 }
 
-/* ---- jobs ---- */
+/* ---- the end of a domain ---- */
 
-/* One that was kept is whole until it runs. */
-static bool is_spared(const struct helper *h)
+/* S10: the only call of Xen's destroy(). */
+static int destroy(struct helper *h, uint32_t domid, const struct discard_permit *permit)
 {
-	return h->t->kept && !h->went;
+	if (!discard_allowed(permit, COPY_GUEST) && !discard_allowed(permit, COPY_CHECKPOINT))
+		return -EPERM;
+	for (int tries = 0; tries < 50; tries++) {
+		h->ops->destroy(h->xen, domid);
+		if (h->ops->life(h->xen, domid) == XEN_LIFE_DESTROYED)
+			return 0;
+		usleep(100000);
+	}
+	return -EBUSY;
 }
+
+static int destroy_named(struct helper *h, const char *name, bool if_marked,
+			 const struct discard_permit *permit)
+{
+	uint32_t domid;
+	int rc = h->ops->find(h->xen, name, &domid);
+
+	if (rc < 0)
+		return rc == -ENOENT ? 0 : rc;
+	rc = if_marked ? h->ops->marked(h->xen, domid) : 1;
+	return rc == 1 ? destroy(h, domid, permit) : rc;
+}
+
+static int give_back(struct helper *h)
+{
+	return h->ops->unpause(h->xen, h->domid) == 0 || xen_life_is_over(look(h)) ? 0 : -EIO;
+}
+
+static void standby_name(const struct helper *h, char out[STANDBY_NAME_MAX])
+{
+	snprintf(out, STANDBY_NAME_MAX, "%s%s", h->t->name, XEN_STANDBY_SUFFIX);
+}
+
+/* The standby domain never runs under that name, and is made of the image: it is no copy. */
+static int clear(struct helper *h, const struct discard_permit *permit)
+{
+	struct discard_permit derived =
+		discard_decide(COPY_GUEST, &(struct copy_facts){ .empty = true });
+	char standby[STANDBY_NAME_MAX];
+	int rc = 0;
+
+	switch (h->claim) {
+	case XEN_CLAIM_MARKED: rc = destroy_named(h, h->t->name, true, permit); break;
+	case XEN_CLAIM_MADE: rc = destroy_named(h, h->t->name, false, permit); break;
+	case XEN_CLAIM_FOREIGN: return give_back(h);
+	case XEN_CLAIM_KEPT: break;
+	case XEN_CLAIM_GUEST: return destroy(h, h->domid, permit);
+	}
+	standby_name(h, standby);
+	return rc < 0 ? rc : destroy_named(h, standby, false, &derived);
+}
+
+/* ---- jobs ---- */
 
 static int fail_with(struct helper *h, int rc, const char *why)
 {
-	if (h->foreign)
-		h->ops->unpause(h->xen, h->domid);
-	else if (h->have && !is_spared(h))
-		h->ops->destroy(h->xen, h->domid);
 	say(h, XEN_FAILED, rc, why);
 	return 1;
 }
@@ -238,99 +327,108 @@ static int fail(struct helper *h, const char *why)
 	return fail_with(h, -EIO, why);
 }
 
-static int destroy(struct helper *h)
+static int last_word(struct helper *h)
 {
-	for (int tries = 0; tries < 50; tries++) {
-		char why[240];
-
-		h->ops->destroy(h->xen, h->domid);
-		if (h->ops->alive(h->xen, h->domid, why, sizeof(why)) == 0)
-			return 0;
-		usleep(100000);
-	}
-	return -EBUSY;
-}
-
-static int serve(struct helper *h)
-{
-	while (!h->leave && wait_word(h, XEN_SAVE, XEN_SAVE) >= 0)
-		save(h);
-	if (h->leave) {
+	if (h->leave)
 		say(h, XEN_LEFT, 0, "");
-		return 0;
-	}
-	if (destroy(h) < 0)
-		return fail(h, "the domain cannot be destroyed");
-	if (h->gone)
-		say(h, XEN_GONE, 0, h->why);
-	return 0;
+	else if (xen_life_is_over(h->end))
+		say(h, XEN_GONE, 0, "");
+	return h->deaf;
 }
 
-/* There it is, and stands still.  Once remusd says so it runs. */
-static int launch(struct helper *h, struct xen_domain *d, const char *old)
+static bool try_mark(struct helper *h)
 {
-	struct xen_say m = { .word = XEN_BUILT, .domid = h->domid };
-	int rc = 0, word;
+	return h->ops->mark(h->xen, h->domid) == 0;
+}
 
-	if (strlen(d->config) > XEN_SAY_MAX - sizeof(m))
-		rc = -E2BIG;
+static bool try_unpause(struct helper *h)
+{
+	return h->ops->unpause(h->xen, h->domid) == 0;
+}
+
+/* The domain's vif is gated. */
+static int serve(struct helper *h, bool unpause)
+{
+	if (unpause && (!insist(h, try_mark, "xenstore to take the domain's mark") ||
+			!insist(h, try_unpause, "Xen to unpause the domain")))
+		return last_word(h);
+	h->never_ran = false;
+	tend(h);
+	if (!is_done(h))
+		say(h, XEN_RUNNING, 0, "");
+	if (h->held && wait_word(h, XEN_RESUME, XEN_LEAVE) == XEN_LEAVE)
+		h->leave = true;
+	else if (h->held && !is_done(h) && go_on(h))
+		say(h, XEN_RESUMED, 0, "");
+	while (wait_word(h, XEN_SAVE, XEN_SAVE) >= 0)
+		save(h);
+	return last_word(h);
+}
+
+/* There it is, and is paused.  Once remusd says so it runs. */
+static int launch(struct helper *h, struct xen_domain *d)
+{
+	struct xen_say m = { .word = XEN_BUILT, .domid = h->domid, .no_reboot = d->no_reboot };
+	bool fits = strlen(d->config) <= XEN_SAY_MAX - sizeof(m);
+
 	memcpy(m.vif, d->vif, sizeof(m.vif));
-	if (rc == 0)
+	if (fits)
 		say_more(h, &m, d->config);
 	free(d->config);
-	if (rc < 0)
+	if (!fits)
 		return fail(h, "the domain's configuration is too long");
-	if (!h->foreign && h->ops->mark(h->xen, h->domid) < 0)
-		return fail(h, "the domain cannot be marked as remusd's");
-	word = wait_word(h, XEN_GO, XEN_LEAVE);
-	if (word == XEN_LEAVE)
-		return fail(h, "remusd cannot protect the domain");
-	h->went = word == XEN_GO;
-	if (h->went && h->foreign && h->ops->mark(h->xen, h->domid) < 0)
-		return fail(h, "the domain cannot be marked as remusd's");
-	h->foreign = false;
-	if (!h->went)
-		return is_spared(h) ? 0 : serve(h); /* the end */
-	if (old != NULL)
-		rc = h->ops->rename(h->xen, h->domid, old, h->t->name);
-	if (rc < 0)
-		return fail(h, "the domain cannot be renamed");
-	if (h->ops->unpause(h->xen, h->domid) < 0)
-		return fail(h, "the domain cannot be unpaused");
-	say(h, XEN_RUNNING, 0, "");
-	return serve(h);
+	if (wait_word(h, XEN_GO, XEN_GO) < 0)
+		return last_word(h);
+	h->claim = XEN_CLAIM_GUEST;
+	return serve(h, true);
+}
+
+/* remusd has to know before the domain is touched, as the helper may die at any time. */
+static bool claims(struct helper *h, enum xen_claim claim)
+{
+	h->claim = claim;
+	say(h, XEN_CLAIMS, 0, "");
+	return !is_done(h);
+}
+
+static int describe(struct helper *h, struct xen_domain *d)
+{
+	char err[240] = "";
+
+	if (h->ops->describe(h->xen, h->domid, h->t->memory_bytes, &h->t->disks, d, err,
+			     sizeof(err)) < 0)
+		return fail(h, err);
+	return 0;
 }
 
 /* A domain that somebody else made, and that we cannot protect, goes on. */
 static int attach(struct helper *h)
 {
 	struct xen_domain d = { .config = NULL };
-	char err[240] = "";
 
-	if (h->ops->describe(h->xen, h->domid, h->t->memory_bytes, &h->t->disks, &d,
-			     err, sizeof(err)) < 0)
-		return fail(h, err);
-	if (h->ops->pause(h->xen, h->domid) < 0 ||
-	    (h->ops->stopped(h->xen, h->domid) == 1 && go_on(h) < 0)) {
+	if (describe(h, &d) != 0)
+		return 1;
+	if ((h->claim != XEN_CLAIM_KEPT && h->ops->marked(h->xen, h->domid) != 1 &&
+	     !claims(h, XEN_CLAIM_FOREIGN)) ||
+	    h->ops->pause(h->xen, h->domid) < 0) {
 		free(d.config);
 		return fail(h, "the domain cannot be paused");
 	}
-	h->have = true;
-	h->foreign = !h->t->kept && h->ops->marked(h->xen, h->domid) != 1;
-	return launch(h, &d, NULL);
+	tend(h);
+	return launch(h, &d);
 }
 
-/* A domain that we made: the end of us is its end. */
+/* A domain that we made; `old` is its name if that is not NAME. */
 static int launch_new(struct helper *h, const char *old)
 {
 	struct xen_domain d = { .config = NULL };
-	char err[240] = "";
 
-	h->have = true;
-	if (h->ops->describe(h->xen, h->domid, h->t->memory_bytes, &h->t->disks, &d,
-			     err, sizeof(err)) < 0)
-		return fail(h, err);
-	return launch(h, &d, old);
+	h->never_ran = true;
+	if (!try_mark(h))
+		return fail(h, "the domain cannot be marked as remusd's");
+	if (old != NULL && h->ops->rename(h->xen, h->domid, old, h->t->name) < 0)
+		return fail(h, "the domain cannot be renamed: does another one have the name?");
+	return describe(h, &d) != 0 ? 1 : launch(h, &d);
 }
 
 static int boot(struct helper *h)
@@ -342,66 +440,75 @@ static int boot(struct helper *h)
 	if (rc == 0)
 		return attach(h);
 	if (rc != -ENOENT)
-		return fail(h, "cannot list the domains");
-	if (t->cfg == NULL) {
+		return fail(h, "cannot list the domains: does xenstored run?");
+	if (t->cfg == NULL && t->config == NULL) {
 		snprintf(err, sizeof(err),
 			 "no domain %s runs here, and the configuration has no xl to boot it from",
 			 t->name);
 		return fail_with(h, -ENOENT, err);
 	}
-	if (h->ops->create(h->xen, t->cfg, t->name, &t->disks, &h->domid, err,
-			   sizeof(err)) < 0)
-		return fail(h, err);
-	return launch_new(h, NULL);
+	if (!claims(h, XEN_CLAIM_MADE))
+		return 1;
+	if (t->config != NULL)
+		rc = h->ops->create_again(h->xen, t->config, t->name, &t->disks, &h->domid, err,
+					  sizeof(err));
+	else
+		rc = h->ops->create(h->xen, t->cfg, t->name, &t->disks, &h->domid, err,
+				    sizeof(err));
+	return rc < 0 ? fail(h, err) : launch_new(h, NULL);
+}
+
+/* libxc takes any record that it cannot read for the primary's end, and succeeds with the
+ * checkpoint before (remus_failover in restore() of xg_sr_restore.c). */
+static bool was_read_to_its_end(int fd)
+{
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+
+	return poll(&p, 1, 0) == 1 && p.revents == POLLHUP;
 }
 
 static int restore(struct helper *h)
 {
-	char standby[160], err[240] = "";
-	int rc;
+	char standby[STANDBY_NAME_MAX], err[240] = "";
 
-	snprintf(standby, sizeof(standby), "%s%s", h->t->name,
-		 XEN_STANDBY_SUFFIX);
-	rc = h->ops->restore(h->xen, h->t->config, standby, h->t->in,
-			     h->t->checkpoints,
-			     &h->domid, err, sizeof(err));
-	return rc < 0 ? fail(h, err) : launch_new(h, standby);
+	standby_name(h, standby);
+	if (h->ops->restore(h->xen, h->t->config, standby, h->t->in, h->t->checkpoints,
+			    &h->domid, err, sizeof(err)) < 0)
+		return fail(h, err);
+	if (h->t->checkpoints && !was_read_to_its_end(h->t->in))
+		return fail(h, "Xen has not read the last checkpoint");
+	return launch_new(h, standby);
 }
 
-static int destroy_one(struct helper *h, const char *name, bool ours)
+static int run_job(struct helper *h)
 {
-	if (h->ops->find(h->xen, name, &h->domid) < 0)
-		return 0;
-	if (!ours && h->ops->marked(h->xen, h->domid) != 1)
-		return 0;
-	return destroy(h);
-}
-
-static int destroy_all(struct helper *h)
-{
-	char standby[160];
-	int rc;
-
-	snprintf(standby, sizeof(standby), "%s%s", h->t->name,
-		 XEN_STANDBY_SUFFIX);
-	rc = destroy_one(h, standby, true);
-	if (rc == 0 && !h->t->kept)
-		rc = destroy_one(h, h->t->name, h->t->all);
-	return rc < 0 ? fail(h, "the domain cannot be destroyed") : 0;
+	switch (h->t->job) {
+	case XEN_BOOT: return boot(h);
+	case XEN_RESTORE: return restore(h);
+	case XEN_TEND: return serve(h, h->t->unpause);
+	case XEN_DESTROY: break;
+	}
+	if (clear(h, &h->t->permit) < 0)
+		return fail(h, "Xen or xenstore refuses; see the output of xl list");
+	return 0;
 }
 
 int xen_helper_run(const struct xen_task *t)
 {
-	struct helper h = { .t = t, .ops = t->xen };
+	struct helper h = { .t = t, .ops = t->xen, .claim = t->claim, .domid = t->domid,
+			    .held = t->held };
 	char err[240] = "";
 	int code;
 
 	if (h.ops->open(&h.xen, err, sizeof(err)) < 0)
 		return fail(&h, err);
-	switch (t->job) {
-	case XEN_BOOT: code = boot(&h); break;
-	case XEN_RESTORE: code = restore(&h); break;
-	default: code = destroy_all(&h); break;
+	code = run_job(&h);
+	if (h.orphan && !h.leave && t->job != XEN_DESTROY) {
+		/* The guest's epochs, its gate's state and its disks have gone with remusd. */
+		struct discard_permit permit =
+			discard_decide(COPY_GUEST, &(struct copy_facts){ .torn = true });
+
+		code = clear(&h, &permit) < 0;
 	}
 	h.ops->close(h.xen);
 	return code;

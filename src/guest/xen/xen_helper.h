@@ -4,12 +4,12 @@
  *
  *   remusd                                helper
  *   xen_helper_run(job)
- *     BOOT     find NAME or create it, pause it, mark it
- *     RESTORE  make NAME--standby of the stream
+ *     BOOT     find NAME and pause it, or create it
+ *                                  <----- CLAIMS: what NAME is to us, before it is touched
+ *     RESTORE  make NAME--standby of the stream, and rename it
  *                                  <----- BUILT domid, vif; config
- *   LEAVE                          -----> in the place of GO: FAILED.  A domain that no
- *                                         remusd had runs on; only GO marks that one
- *   GO                             ----->
+ *   GO                             -----> only now is a foreign domain marked
+ *     TEND     go on where a helper died that had been told GO
  *                                  <----- RUNNING
  *   SAVE                           -----> xc_domain_save() into the pipe
  *                                  <----- SETTLED: all was copied once
@@ -23,13 +23,13 @@
  *   FINISH                         -----> end this stream
  *                                  <----- SAVED rc, why: the stream has ended
  *   POWERDOWN                      ----->
- *                                  <----- GONE why: it has ended, and has been
- *                                         destroyed.  The helper exits.
- *     DESTROY  destroy what is ours (all: NAME too, marked or not), exit
+ *                                  <----- WAITS why: Xen refuses a step, which is tried again
+ *                                  <----- GONE life: the guest has ended.  The helper exits.
+ *     DESTROY  remove NAME--standby, and NAME as far as claim and permit allow; exit
  *                                  <----- FAILED why, from any job; exit
  *
- * Each is one datagram of a SOCK_SEQPACKET pair.  When its remusd is gone, the
- * helper destroys the domain that it has.
+ * Each is one datagram of a SOCK_SEQPACKET pair.  A helper that fails leaves its domain as it is,
+ * and remusd decides.  Only when remusd is gone does the helper do the work of DESTROY by itself.
  */
 #ifndef REMUS_XEN_HELPER_H
 #define REMUS_XEN_HELPER_H
@@ -38,9 +38,19 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "discard.h"
 #include "xen_ops.h"
 
-enum xen_job { XEN_BOOT = 1, XEN_RESTORE, XEN_DESTROY };
+enum xen_job { XEN_BOOT = 1, XEN_RESTORE, XEN_TEND, XEN_DESTROY };
+
+/* What the domain NAME is to remusd. */
+enum xen_claim {
+	XEN_CLAIM_MARKED = 0, /* ours only if it has the mark: a leftover, or restored and never run */
+	XEN_CLAIM_MADE,	      /* we are creating it; it has never run */
+	XEN_CLAIM_FOREIGN,    /* it ran without any remusd, and is given back if we fail */
+	XEN_CLAIM_KEPT,	      /* `remusctl keep` has left it */
+	XEN_CLAIM_GUEST,      /* its vif is gated, and it may have run */
+};
 
 enum xen_word {
 	/* to the helper */
@@ -52,12 +62,14 @@ enum xen_word {
 	XEN_FINISH,
 	XEN_POWERDOWN,
 	/* from it */
+	XEN_CLAIMS,
 	XEN_BUILT,
 	XEN_RUNNING,
 	XEN_SETTLED,
 	XEN_RESUMED,
 	XEN_LEFT,
 	XEN_SAVED,
+	XEN_WAITS,
 	XEN_GONE,
 	XEN_FAILED,
 };
@@ -67,6 +79,10 @@ struct xen_say {
 	uint32_t word; /* enum xen_word */
 	int32_t rc;
 	uint32_t domid;
+	enum xen_claim claim; /* CLAIMS */
+	enum xen_life life;   /* GONE */
+	bool never_ran;	      /* GONE: we made the domain, and never unpaused it */
+	bool no_reboot;	      /* BUILT */
 	char vif[XEN_VIF_MAX];
 	char why[240];
 	/* BUILT: the configuration follows */
@@ -79,12 +95,14 @@ struct xen_task {
 	const char *name;
 	const char *cfg; /* BOOT: xl.cfg; NULL: only if it runs already */
 	struct xen_disks disks; /* that are in the store */
-	const char *config;	/* RESTORE: the domain's configuration */
+	const char *config;	/* RESTORE: the domain's configuration; BOOT: in the place of cfg */
 	bool checkpoints;	/* RESTORE: the stream has those, and no END */
 	uint64_t memory_bytes;
-	bool all;  /* DESTROY */
-	bool kept; /* a NAME that is there is to go on: DESTROY spares it, and BOOT
-		      ends it only when it has run */
+	enum xen_claim claim;
+	uint32_t domid;		      /* with the claims FOREIGN and GUEST */
+	bool unpause;		      /* TEND: the predecessor may not have got that far */
+	bool held;		      /* TEND: it is suspended, and stays so until RESUME */
+	struct discard_permit permit; /* DESTROY: for NAME */
 	int words;	/* our end of the pair */
 	int out;	/* where SAVE writes its stream */
 	int in;		/* RESTORE: the stream */

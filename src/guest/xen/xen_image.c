@@ -91,6 +91,12 @@ void xen_image_restart(struct xen_image *i)
 	i->npfns = i->at = 0;
 }
 
+void xen_image_forget_domain(struct xen_image *i)
+{
+	i->nruns = i->last = 0;
+	memset(i->types, XEN_TYPE_UNSEEN, i->npages);
+}
+
 /* ---- places ---- */
 
 /* Where in `sorted` a run that begins at `first` is, or would be. */

@@ -73,6 +73,10 @@ void xen_image_free(struct xen_image *i); /* NULL is allowed */
  * not change are not dirty. */
 void xen_image_restart(struct xen_image *i);
 
+/* The next stream is of another domain, whose pfns get their places anew.  `pages` stays where it
+ * is, and a page is dirty when its content changes. */
+void xen_image_forget_domain(struct xen_image *i);
+
 /* stream_event_fn; ctx is the image.  0; -ENOMEM, -EFBIG: more runs than the
  * image has; -E2BIG: more records; -EPROTO: a record that no checkpoint of Remus
  * has; with a line in i->err. */

@@ -114,11 +114,37 @@ static int xen_version(char *out, size_t bytes, char *err, size_t err_bytes)
 
 /* ---- domains ---- */
 
+/* 1, 0 or -errno.  libxl_name_to_domid() would take an error of xenstore for "no". */
+static int is_called(struct xen *x, uint32_t domid, const char *name)
+{
+	char path[64], *value;
+	unsigned int n;
+	int is;
+
+	snprintf(path, sizeof(path), "/local/domain/%u/name", domid);
+	value = xs_read(x->xs, XBT_NULL, path, &n);
+	if (value == NULL)
+		return errno == ENOENT ? 0 : -EIO;
+	is = strcmp(value, name) == 0;
+	free(value);
+	return is;
+}
+
 static int xen_find(void *xen, const char *name, uint32_t *domid)
 {
 	struct xen *x = xen;
+	int n = 0, rc = 0;
+	libxl_dominfo *all = libxl_list_domain(x->ctx, &n);
 
-	return libxl_name_to_domid(x->ctx, name, domid) == 0 ? 0 : -ENOENT;
+	if (all == NULL)
+		return -EIO;
+	for (int i = 0; i < n && rc == 0; i++) {
+		rc = is_called(x, all[i].domid, name);
+		if (rc == 1)
+			*domid = all[i].domid;
+	}
+	libxl_dominfo_list_free(all, n);
+	return rc == 1 ? 0 : rc == 0 ? -ENOENT : rc;
 }
 
 /* A line of xl.cfg that comes after it and has all of its disks, those of the store by
@@ -363,6 +389,7 @@ static int xen_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
 		xen_bad(x, err, err_bytes, "its vif cannot be found");
 		goto out;
 	}
+	out->no_reboot = c.on_reboot == LIBXL_ACTION_ON_SHUTDOWN_DESTROY;
 	out->config = libxl_domain_config_to_json(x->ctx, &c);
 	if (out->config == NULL)
 		rc = xen_bad(x, err, err_bytes, "its configuration cannot be "
@@ -394,21 +421,41 @@ static int xen_marked(void *xen, uint32_t domid)
 
 	mark_path(path, domid);
 	value = xs_read(x->xs, XBT_NULL, path, &n);
+	if (value == NULL)
+		return errno == ENOENT ? 0 : -EIO;
 	free(value);
-	return value != NULL;
+	return 1;
+}
+
+/* 1, 0 or -errno.  Xen counts pauses, and refuses to unpause a domain that has none. */
+static int is_paused(struct xen *x, uint32_t domid)
+{
+	libxl_dominfo info;
+	int rc;
+
+	libxl_dominfo_init(&info);
+	rc = libxl_domain_info(x->ctx, &info, domid) == 0 ? info.paused : -EIO;
+	libxl_dominfo_dispose(&info);
+	return rc;
 }
 
 static int xen_pause(void *xen, uint32_t domid)
 {
 	struct xen *x = xen;
+	int paused = is_paused(x, domid);
 
+	if (paused != 0)
+		return paused < 0 ? paused : 0;
 	return libxl_domain_pause(x->ctx, domid, NULL) == 0 ? 0 : -EIO;
 }
 
 static int xen_unpause(void *xen, uint32_t domid)
 {
 	struct xen *x = xen;
+	int paused = is_paused(x, domid);
 
+	if (paused != 1)
+		return paused;
 	return libxl_domain_unpause(x->ctx, domid, NULL) == 0 ? 0 : -EIO;
 }
 
@@ -434,41 +481,35 @@ static int xen_destroy(void *xen, uint32_t domid)
 	return libxl_domain_destroy(x->ctx, domid, NULL) == 0 ? 0 : -EIO;
 }
 
-static const char *how_it_ended(libxl_shutdown_reason r)
+/* ---- a domain from a stored configuration ---- */
+
+static int read_config(struct xen *x, libxl_domain_config *c, const char *config,
+		       const char *name, char *err, size_t err_bytes)
 {
-	switch (r) {
-	case LIBXL_SHUTDOWN_REASON_POWEROFF: return "the guest powered off";
-	case LIBXL_SHUTDOWN_REASON_REBOOT: return "the guest rebooted";
-	case LIBXL_SHUTDOWN_REASON_CRASH: return "the guest crashed";
-	case LIBXL_SHUTDOWN_REASON_WATCHDOG:
-		return "the guest's watchdog stopped it";
-	default: return "the guest was shut down";
-	}
+	x->log.last[0] = '\0';
+	if (libxl_domain_config_from_json(x->ctx, c, config) != 0)
+		return xen_bad(x, err, err_bytes, "the domain's configuration cannot be read");
+	free(c->c_info.name);
+	c->c_info.name = strdup(name);
+	return c->c_info.name == NULL ? set_err(err, err_bytes, -ENOMEM, "out of memory") : 0;
 }
 
-/* When nobody can say, it is there (S6). */
-static int xen_alive(void *xen, uint32_t domid, char *why, size_t why_bytes)
+static int xen_create_again(void *xen, const char *config, const char *name,
+			    const struct xen_disks *disks, uint32_t *domid, char *err,
+			    size_t err_bytes)
 {
 	struct xen *x = xen;
-	libxl_dominfo info;
-	int r, alive = 1;
+	libxl_domain_config c;
+	int rc;
 
-	libxl_dominfo_init(&info);
-	r = libxl_domain_info(x->ctx, &info, domid);
-	if (r == ERROR_DOMAIN_NOTFOUND || (r == 0 && info.dying)) {
-		snprintf(why, why_bytes, "the domain was destroyed");
-		alive = 0;
-	} else if (r == 0 && info.shutdown &&
-		   info.shutdown_reason != LIBXL_SHUTDOWN_REASON_SUSPEND) {
-		snprintf(why, why_bytes, "%s",
-			 how_it_ended(info.shutdown_reason));
-		alive = 0;
-	}
-	libxl_dominfo_dispose(&info);
-	return alive;
+	forget_content(disks);
+	libxl_domain_config_init(&c);
+	rc = read_config(x, &c, config, name, err, err_bytes);
+	if (rc == 0 && libxl_domain_create_new(x->ctx, &c, domid, NULL, NULL) != 0)
+		rc = xen_bad(x, err, err_bytes, "the domain cannot be created");
+	libxl_domain_config_dispose(&c);
+	return rc;
 }
-
-/* ---- the backup ---- */
 
 static int xen_restore(void *xen, const char *config, const char *name, int fd,
 		       bool checkpoints, uint32_t *domid, char *err,
@@ -477,7 +518,7 @@ static int xen_restore(void *xen, const char *config, const char *name, int fd,
 	struct xen *x = xen;
 	libxl_domain_restore_params params;
 	libxl_domain_config c;
-	int rc = 0;
+	int rc;
 
 	libxl_domain_restore_params_init(&params);
 	params.checkpointed_stream = checkpoints
@@ -485,20 +526,10 @@ static int xen_restore(void *xen, const char *config, const char *name, int fd,
 					     : LIBXL_CHECKPOINTED_STREAM_NONE;
 	params.stream_version = 2;
 	libxl_domain_config_init(&c);
-	x->log.last[0] = '\0';
-	if (libxl_domain_config_from_json(x->ctx, &c, config) != 0) {
-		rc = xen_bad(x, err, err_bytes, "the domain's configuration "
-			     "cannot be read");
-	} else {
-		free(c.c_info.name);
-		c.c_info.name = strdup(name);
-		if (c.c_info.name == NULL)
-			rc = set_err(err, err_bytes, -ENOMEM, "out of memory");
-		else if (libxl_domain_create_restore(x->ctx, &c, domid, fd, -1,
-						     &params, NULL, NULL) != 0)
-			rc = xen_bad(x, err, err_bytes, "the domain cannot be "
-				     "restored");
-	}
+	rc = read_config(x, &c, config, name, err, err_bytes);
+	if (rc == 0 &&
+	    libxl_domain_create_restore(x->ctx, &c, domid, fd, -1, &params, NULL, NULL) != 0)
+		rc = xen_bad(x, err, err_bytes, "the domain cannot be restored");
 	libxl_domain_config_dispose(&c);
 	libxl_domain_restore_params_dispose(&params);
 	return rc;
@@ -510,6 +541,7 @@ static const struct xen_ops libxl_ops = {
 	.close = xen_close,
 	.find = xen_find,
 	.create = xen_create,
+	.create_again = xen_create_again,
 	.describe = xen_describe,
 	.mark = xen_mark,
 	.marked = xen_marked,
@@ -518,8 +550,7 @@ static const struct xen_ops libxl_ops = {
 	.rename = xen_rename,
 	.powerdown = xen_powerdown,
 	.destroy = xen_destroy,
-	.alive = xen_alive,
-	.stopped = xen_libxl_stopped,
+	.life = xen_libxl_life,
 	.suspend = xen_libxl_suspend,
 	.resume = xen_libxl_resume,
 	.save = xen_libxl_save,

@@ -32,7 +32,7 @@ struct xen {
 /* `what`, and the last error that the libraries told; -EIO. */
 int xen_bad(struct xen *x, char *err, size_t err_bytes, const char *what);
 
-int xen_libxl_stopped(void *xen, uint32_t domid);
+enum xen_life xen_libxl_life(void *xen, uint32_t domid);
 int xen_libxl_suspend(void *xen, uint32_t domid);
 int xen_libxl_resume(void *xen, uint32_t domid);
 int xen_libxl_save(void *xen, uint32_t domid, int fd,

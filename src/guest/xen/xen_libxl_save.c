@@ -13,9 +13,11 @@
 
 #include <endian.h>
 #include <errno.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/time.h>
 
 #include "util.h"
 #include "xen_emulator.h"
@@ -26,30 +28,84 @@
 #define DOMAIN_TYPE "/libxl/%u/type"
 #define PHYSMAP "/local/domain/0/device-model/%u/physmap"
 
-int xen_libxl_stopped(void *xen, uint32_t domid)
-{
-	const struct xen *x = xen;
-	libxl_dominfo info;
-	int is;
+/* How often a suspend looks whether its guest has ended. */
+#define LOOK_MS 200
+/* libxl polls its wake-up pipe, xenstore, an event channel and a QMP socket. */
+#define POLLED_MAX 16
 
-	libxl_dominfo_init(&info);
-	is = libxl_domain_info(x->ctx, &info, domid) == 0 && info.shutdown &&
-	     info.shutdown_reason == LIBXL_SHUTDOWN_REASON_SUSPEND;
-	libxl_dominfo_dispose(&info);
-	return is;
+static enum xen_life life_after(libxl_shutdown_reason reason)
+{
+	switch (reason) {
+	case LIBXL_SHUTDOWN_REASON_SUSPEND: return XEN_LIFE_SUSPENDED;
+	case LIBXL_SHUTDOWN_REASON_POWEROFF: return XEN_LIFE_POWERED_OFF;
+	case LIBXL_SHUTDOWN_REASON_REBOOT:
+	case LIBXL_SHUTDOWN_REASON_SOFT_RESET: return XEN_LIFE_REBOOTED;
+	case LIBXL_SHUTDOWN_REASON_CRASH:
+	case LIBXL_SHUTDOWN_REASON_WATCHDOG: return XEN_LIFE_CRASHED;
+	default: return XEN_LIFE_UNKNOWN;
+	}
 }
 
+enum xen_life xen_libxl_life(void *xen, uint32_t domid)
+{
+	const struct xen *x = xen;
+	enum xen_life life = XEN_LIFE_UNKNOWN;
+	libxl_dominfo info;
+	int r;
+
+	libxl_dominfo_init(&info);
+	r = libxl_domain_info(x->ctx, &info, domid);
+	if (r == ERROR_DOMAIN_NOTFOUND || (r == 0 && info.dying))
+		life = XEN_LIFE_DESTROYED;
+	else if (r == 0)
+		life = info.shutdown ? life_after(info.shutdown_reason) : XEN_LIFE_THERE;
+	libxl_dominfo_dispose(&info);
+	return life;
+}
+
+struct outcome {
+	bool done;
+	int r;
+};
+
+static void on_done(libxl_ctx *ctx, int r, void *data)
+{
+	(void)ctx;
+	*(struct outcome *)data = (struct outcome){ .done = true, .r = r };
+}
+
+/* One turn of libxl's events (libxl_event.h).  False: nothing has happened. */
+static bool turn(struct xen *x)
+{
+	struct pollfd fds[POLLED_MAX];
+	int n = POLLED_MAX, ms = LOOK_MS, ready;
+	struct timeval now;
+
+	gettimeofday(&now, NULL);
+	if (libxl_osevent_beforepoll(x->ctx, &n, fds, &ms, now) != 0)
+		n = 0;
+	ready = poll(fds, (nfds_t)n, ms);
+	gettimeofday(&now, NULL);
+	if (ready >= 0)
+		libxl_osevent_afterpoll(x->ctx, n, fds, now);
+	return ready > 0;
+}
+
+/* libxl waits 60 s for the guest to acknowledge the request, even if the guest has shut down
+ * meanwhile (domain_suspend_callback_common() in libxl_dom_suspend.c). */
 int xen_libxl_suspend(void *xen, uint32_t domid)
 {
 	struct xen *x = xen;
+	struct outcome outcome = { .done = false };
+	libxl_asyncop_how how = { .callback = on_done, .u.for_callback = &outcome };
+	bool aborted = false;
 
-	if (libxl_domain_suspend_only(x->ctx, domid, NULL) == 0)
-		return 0;
-	/* An HVM guest may have suspended, and its device model not: it is not
-	 * to stand still for that. */
-	if (xen_libxl_stopped(xen, domid))
-		xen_libxl_resume(xen, domid);
-	return -EIO;
+	if (libxl_domain_suspend_only(x->ctx, domid, &how) != 0)
+		return -EIO;
+	while (!outcome.done)
+		if (!turn(x) && !aborted && xen_life_is_over(xen_libxl_life(x, domid)))
+			aborted = libxl_ao_abort(x->ctx, &how) == 0;
+	return outcome.r == 0 ? 0 : -EIO;
 }
 
 int xen_libxl_resume(void *xen, uint32_t domid)

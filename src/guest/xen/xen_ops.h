@@ -20,7 +20,24 @@
 struct xen_domain {
 	char vif[XEN_VIF_MAX];
 	char *config; /* JSON of libxl; who called frees it */
+	bool no_reboot; /* on_reboot = "destroy" */
 };
+
+enum xen_life {
+	XEN_LIFE_UNKNOWN = 0, /* Xen does not say: the domain counts as there (S6) */
+	XEN_LIFE_THERE,	      /* running or paused */
+	XEN_LIFE_SUSPENDED,
+	/* The guest will never run again in this domain. */
+	XEN_LIFE_POWERED_OFF,
+	XEN_LIFE_REBOOTED,
+	XEN_LIFE_CRASHED,
+	XEN_LIFE_DESTROYED,
+};
+
+static inline bool xen_life_is_over(enum xen_life life)
+{
+	return life >= XEN_LIFE_POWERED_OFF;
+}
 
 /* Called from save(), in the helper.  See xc_domain_save(). */
 struct xen_save_calls {
@@ -40,31 +57,34 @@ struct xen_ops {
 	int (*open)(void **xen, char *err, size_t err_bytes);
 	void (*close)(void *xen);
 
-	/* The domain of that name, or -ENOENT. */
+	/* The domain of that name, or -ENOENT: there is certainly none. */
 	int (*find)(void *xen, const char *name, uint32_t *domid);
 	/* From an xl.cfg, which must have these disks; paused. */
 	int (*create)(void *xen, const char *cfg, const char *name,
 		      const struct xen_disks *disks, uint32_t *domid, char *err,
 		      size_t err_bytes);
+	/* The same from the configuration that describe() gave, as xl does at a reboot. */
+	int (*create_again)(void *xen, const char *config, const char *name,
+			    const struct xen_disks *disks, uint32_t *domid, char *err,
+			    size_t err_bytes);
 	/* What it is; -EOPNOTSUPP when it is none that we can protect. */
 	int (*describe)(void *xen, uint32_t domid, uint64_t memory_bytes,
 			const struct xen_disks *disks, struct xen_domain *out,
 			char *err, size_t err_bytes);
 	/* Our mark. */
 	int (*mark)(void *xen, uint32_t domid);
-	int (*marked)(void *xen, uint32_t domid); /* 1, or not */
+	int (*marked)(void *xen, uint32_t domid); /* 1, 0 or -errno */
 
+	/* Both succeed if the domain is in that state already. */
 	int (*pause)(void *xen, uint32_t domid);
 	int (*unpause)(void *xen, uint32_t domid);
 	int (*rename)(void *xen, uint32_t domid, const char *old,
 		      const char *name);
 	int (*powerdown)(void *xen, uint32_t domid);
 	int (*destroy)(void *xen, uint32_t domid);
-	/* 1: it is there; 0: it has ended, and `why` says how. */
-	int (*alive)(void *xen, uint32_t domid, char *why, size_t why_bytes);
+	enum xen_life (*life)(void *xen, uint32_t domid);
 
-	/* 1: suspended, by whomever */
-	int (*stopped)(void *xen, uint32_t domid);
+	/* Gives up when the guest ends.  After a failure the guest may still suspend, at any time. */
 	int (*suspend)(void *xen, uint32_t domid);
 	int (*resume)(void *xen, uint32_t domid);
 	/* A stream of libxl with checkpoints goes to fd: an epoch is whole in

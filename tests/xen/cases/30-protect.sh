@@ -91,7 +91,7 @@ case_restart() {
 	client_end
 }
 
-disk_outlives_its_host() { # COUNT
+disk_outlives_its_host() { # COUNT [WHAT HAPPENS THEN...]
 	local found
 	# shellcheck source=tests/e2e/disk.sh
 	. "$TESTS_DIR/e2e/disk.sh"
@@ -103,6 +103,7 @@ disk_outlives_its_host() { # COUNT
 	must beta activate "$VM" --peer-is-dead
 	client_goes_on 60
 	client_end
+	"${@:2}"
 	all_there e2e
 	must beta stop "$VM"
 	wait_until 20 remusd_ended beta || die "beta: remusd does not end"
@@ -110,10 +111,10 @@ disk_outlives_its_host() { # COUNT
 	found=$(guest_disk_check "$LAB_DIR/found") || die "the disk is damaged: $found"
 }
 
-# A guest with a disk outlives its host, and its disk is in order
+# A guest with a disk outlives its host and a reboot, and its disk is in order
 case_disk() {
 	local XEN_GUEST_DISK=/var/lib/remus/$VM.img
-	disk_outlives_its_host 25
+	disk_outlives_its_host 25 guest_reboots beta
 }
 
 # ... and all that it acknowledged is there after a boot from it
