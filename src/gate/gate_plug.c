@@ -48,6 +48,7 @@ struct gate {
 	char *vm;
 	struct plug_port port[VM_NICS_MAX];
 	unsigned int ports; /* 0: attach() will come */
+	bool had_port;	    /* and then may be for a guest that reboots */
 	struct net_watch *watch;
 	enum gate_state state;
 	uint64_t open_epoch;
@@ -186,6 +187,7 @@ static int plug_attach(struct gate *g, const char *name, char *err,
 {
 	int rc;
 
+	g->had_port |= g->ports > 0;
 	close_ports(g);
 	rc = open_port(g, name, err, err_bytes);
 	if (rc == 0 && g->state != GATE_CLOSED)
@@ -340,7 +342,7 @@ static int plug_open(struct gate *g, const struct permit *p)
 {
 	if (!permit_live(p, now_boot_ns()))
 		return -EPERM;
-	if (g->state == GATE_CLOSED || g->ports == 0)
+	if (g->state == GATE_CLOSED || (g->ports == 0 && !g->had_port))
 		return -EINVAL;
 	g->ticket = *p;
 	g->state = GATE_OPEN;

@@ -529,6 +529,12 @@ static void each_failing_attach_is_undone(void **state)
 	assert_int_equal(ops->attach(w->g, card.tap, err, sizeof(err)),
 			 -ENODEV);
 	assert_false(w->m.ifb || w->m.redirect);
+
+	/* A ticket that comes while a rebooting guest has no interface is not lost. */
+	assert_int_equal(open_for_ms(w, 600000), 0);
+	w->m.no_vif = false;
+	assert_int_equal(ops->attach(w->g, card.tap, err, sizeof(err)), 0);
+	assert_int_equal(ops->state(w->g), GATE_OPEN);
 }
 
 static void epoch_leaves_on_its_ack_only(void **state)
