@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <limits.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -1193,6 +1194,45 @@ static void an_older_checkpoint_is_never_resumed(void **state)
 
 /* ---- a replaced helper is dead ---- */
 
+static bool next_child_fails;
+
+/* A dying process closes its descriptors before its parent hears of its end. */
+static void fail_slowly(void)
+{
+	if (!next_child_fails)
+		return;
+	close_range(3, ~0u, 0);
+	usleep(500000);
+	_exit(1);
+}
+
+static void on_forked(void)
+{
+	next_child_fails = false;
+}
+
+static void no_domain_runs_before_its_writer_has_ended(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	assert_int_equal(pthread_atfork(NULL, on_forked, fail_slowly), 0);
+	make_pair(&p);
+	one_epoch(&p);
+	until(&here->checkpoints, 1);
+	here = &hosts[0];
+	begin_epoch(&p.a); /* and the driver does not hear of it, so it starts no writer */
+	end_epoch(&p.a);
+	here = &hosts[1];
+	for (gfn_t g = 0; g < ops->npages(p.b.d); g++)
+		ops->changes(p.b.d, g);
+	memcpy(ops->ram(p.b.d), ops->ram(p.a.d), ops->npages(p.a.d) * 4096);
+	next_child_fails = true;
+	take_over(&p);
+	assert_int_equal(here->whole, 1);
+	unmake_pair(&p);
+}
+
 static void what_a_helper_started_is_dead_before_its_successor(void **state)
 {
 	struct guest g;
@@ -1360,6 +1400,7 @@ int main(void)
 		T(a_restore_is_tried_until_the_guest_runs),
 		T(a_takeover_that_waits_can_be_cancelled),
 		T(an_older_checkpoint_is_never_resumed),
+		T(no_domain_runs_before_its_writer_has_ended),
 		T(what_a_helper_started_is_dead_before_its_successor),
 		T(the_helper_of_a_former_remusd_is_waited_for),
 		T(a_guest_that_reboots_is_taken_over_in_its_new_boot),
