@@ -170,8 +170,8 @@ static void on_said(void *ctx, const struct xen_say *m, const char *config,
 static const char *how_it_ended(enum xen_life life)
 {
 	switch (life) {
-	case XEN_LIFE_POWERED_OFF: return "the guest powered off";
-	case XEN_LIFE_REBOOTED: return "the guest rebooted, and its on_reboot is \"destroy\"";
+	case XEN_LIFE_POWERED_OFF:
+	case XEN_LIFE_REBOOTED: return DRIVER_POWERED_OFF; /* by on_reboot = "destroy" */
 	case XEN_LIFE_CRASHED: return "the guest crashed";
 	default: return "the domain was destroyed";
 	}

@@ -36,6 +36,7 @@ has_console_lines() { # HOST TEXT COUNT
 
 # A guest that reboots stays protected, and a takeover resumes its new boot
 case_reboot() {
+	# shellcheck disable=SC2034 # for pair.sh
 	local XEN_GUEST_DISK=/var/lib/remus/$VM.img boot id boots
 	# shellcheck source=tests/e2e/disk.sh
 	. "$TESTS_DIR/e2e/disk.sh"
