@@ -486,7 +486,7 @@ static enum ctl_exit begin(struct node_group *g, enum node_group_mode mode,
 	enum ctl_exit x = CTL_DONE;
 	char why[256] = "";
 
-	if (apart_new(&g->apart, "remus-node-tls", NULL, 0, why, sizeof(why)) < 0) {
+	if (apart_new(&g->apart, "remus-node-tls", why, sizeof(why)) < 0) {
 		set_err(err, err_bytes, -EIO, "cannot start the sandbox for TLS: %s", why);
 		return CTL_CANNOT_ASK;
 	}

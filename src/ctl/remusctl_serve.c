@@ -123,7 +123,7 @@ static void serve_connection(const struct ctl *ctl, int fd, const char *host)
 	int rc = node_link_greeting(fd, &g, HANDSHAKE_MS, err, sizeof(err));
 
 	if (rc == 0)
-		rc = apart_new(&apart, "remus-node-tls", NULL, 0, err, sizeof(err));
+		rc = apart_new(&apart, "remus-node-tls", err, sizeof(err));
 	if (rc == 0) {
 		node_files_init(&s.files, ctl->config_dir, g.vm);
 		rc = authenticate(&link, &s, apart, fd, g.second_key, err, sizeof(err));

@@ -8,6 +8,7 @@
 
 #include "disks_priv.h"
 #include "resting_timer.h"
+#include "sandbox.h"
 #include "util.h"
 #include "verify_log.h"
 
@@ -76,6 +77,8 @@ static void on_status(void *ctx, int rc, const char *text)
 		qb_log(LOG_ERR, "%s: cannot get the disk store's status: %s", d->cfg->name, text);
 		return;
 	}
+	if (first) /* it answers only after it has dropped its privileges */
+		sandbox_inspect(SANDBOX_STORE, store_process_pid(d->process));
 	d->status = (struct disks_status){
 		.whole = strncmp(word(text, "whole"), "no", 2) != 0,
 		.shared_proven = strncmp(word(text, "shared"), "proven", 6) == 0,

@@ -295,8 +295,7 @@ void apart_watch(struct apart *a, qb_loop_t *loop)
 
 /* ---- the owner ---- */
 
-int apart_new(struct apart **out, const char *name, const void *secret __attribute__((unused)),
-	      size_t secret_bytes __attribute__((unused)), char *err, size_t err_bytes)
+int apart_new(struct apart **out, const char *name, char *err, size_t err_bytes)
 {
 	struct apart *a = calloc(1, sizeof(*a));
 	char why[JAILED_WHY_MAX];

@@ -31,8 +31,7 @@ typedef void apart_work(const void *task, const int *fd);
 
 /* `name` is the nursery's, and outlives it.  0; with a line, -ENOMEM or -ENOSYS: this host cannot
  * confine a process. */
-int apart_new(struct apart **out, const char *name, const void *secret __attribute__((unused)),
-	      size_t secret_bytes __attribute__((unused)), char *err, size_t err_bytes);
+int apart_new(struct apart **out, const char *name, char *err, size_t err_bytes);
 /* For a daemon: from now on this loop replaces a lost nursery, kills workers that are stopped or
  * overdue, and has sandbox.h inspect the nursery. */
 void apart_watch(struct apart *a, qb_loop_t *loop);

@@ -11,6 +11,7 @@
 #include "apart.h"
 #include "env_calls.h"
 #include "resting_timer.h"
+#include "sandbox.h"
 #include "util.h"
 #include "vm_internal.h"
 #include "vm_resize.h"
@@ -793,17 +794,15 @@ static const struct standby_events standby_events = {
 
 /* ---- life ---- */
 
-/* Before there is much in memory, and another secret than the key, which it is told with
- * each connection. */
-static void begin_apart(struct env *env)
+static int begin_apart(struct env *env, char *err, size_t err_bytes)
 {
-	char err[300];
+	int rc = apart_new(&env->apart, "remusd-peer", err, err_bytes);
 
-	if (apart_new(&env->apart, "remusd-peer", env->cfg->key, sizeof(env->cfg->key),
-		      err, sizeof(err)) < 0)
-		qb_log(LOG_WARNING,
-		       "%s: cannot start the sandbox: %s; parsing the peer's data with full "
-		       "privileges", env->cfg->name, err);
+	if (env->apart != NULL)
+		apart_watch(env->apart, env->loop);
+	if (rc == -ENOSYS)
+		sandbox_missing(SANDBOX_PEER, err);
+	return rc == -ENOSYS ? 0 : rc;
 }
 
 /* Of a guest without cards the kernel has nothing to hold, and no interface for that. */
@@ -851,9 +850,10 @@ static int create_parts(struct vm *vm, char *err, size_t err_bytes)
 			       cfg->arbiter);
 	if (cfg->xl != NULL)
 		xen_vif_bridge(cfg->xl, XEN_XL_CONF, &gc.vif);
-	begin_apart(env);
-	rc = env->aops->create(&env->arbiter, cfg, env->self, env->loop, err,
-			       err_bytes);
+	rc = begin_apart(env, err, err_bytes);
+	if (rc == 0)
+		rc = env->aops->create(&env->arbiter, cfg, env->self, env->loop, err,
+				       err_bytes);
 	if (rc == 0)
 		rc = ipc_server_start(&vm->ipc, env->loop, cfg->name,
 				      cfg->group, vm_command, vm, err,

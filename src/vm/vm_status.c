@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "env_calls.h"
+#include "sandbox.h"
 #include "thread_pool.h"
 #include "util.h"
 #include "vm_devices.h"
@@ -162,6 +163,7 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req)
 	vm_drift_add_status(vm, status);
 	vm_guest_agent_add_status(vm, status);
 	vm_devices_add_status(vm, status);
+	sandbox_add_status(status);
 	ipc_reply_ok(req, status);
 	if (vm->on_change != NULL)
 		on_change_asked(vm->on_change);

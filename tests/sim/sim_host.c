@@ -55,8 +55,7 @@ WRAP(time_t, time, time_t *out)
 
 /* The sandbox is a real process, which only some hosts allow.  Without one remusd reads the pages
  * itself, as it does with any guest memory that is no file. */
-WRAP(int, apart_new, struct apart **out, const char *name,
-     const void *secret __attribute__((unused)), size_t bytes __attribute__((unused)), char *err, size_t err_bytes)
+WRAP(int, apart_new, struct apart **out, const char *name, char *err, size_t err_bytes)
 {
 	(void)name;
 	(void)err;

@@ -595,6 +595,8 @@ tests_unit_make_stream_SOURCES = tests/unit/make_stream.c tests/unit/stream_make
 UNIT_SH = \
 	tests/unit/test_backup_reader.sh \
 	tests/unit/test_backup_reader_threads.sh \
+	tests/unit/test_sandboxes.sh \
+	tests/unit/test_sandbox_status.sh \
 	tests/unit/test_check_nics.sh \
 	tests/unit/test_check_trial.sh \
 	tests/unit/test_ctl_pair.sh \

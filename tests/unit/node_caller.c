@@ -36,7 +36,7 @@ int main(int argc, char **argv)
 	if (argc != 4 || parse_address(argv[1], &node) < 0)
 		return 2;
 	snprintf(g.vm, sizeof(g.vm), "%s", argv[2]);
-	rc = apart_new(&apart, "tls", NULL, 0, err, sizeof(err));
+	rc = apart_new(&apart, "tls", err, sizeof(err));
 	if (rc == 0)
 		rc = key_file_read(argv[3], key.data, &key.bytes, err, sizeof(err));
 	if (rc == 0)

@@ -240,7 +240,7 @@ static int begin(void **state)
 
 	(void)state;
 	memcpy(secret, "secret!", sizeof(secret));
-	if (apart_new(&apart, "test-apart", NULL, 0, err, sizeof(err)) == 0)
+	if (apart_new(&apart, "test-apart", err, sizeof(err)) == 0)
 		return 0;
 	fprintf(stderr, "%s\n", err);
 	return -1;

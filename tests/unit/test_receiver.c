@@ -924,7 +924,7 @@ static int begin_apart(void **state)
 	char err[256] = "";
 
 	(void)state;
-	if (apart_new(&apart, "test-apart", NULL, 0, err, sizeof(err)) < 0)
+	if (apart_new(&apart, "test-apart", err, sizeof(err)) < 0)
 		fprintf(stderr, "no process without rights: %s\n", err);
 	return apart == NULL;
 }

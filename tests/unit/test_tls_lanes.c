@@ -446,7 +446,7 @@ static int handshake_after(const char *bytes, size_t n)
 	struct tls *client;
 	int fd[2], rc;
 
-	assert_int_equal(apart_new(&apart, "test-apart", NULL, 0, ERR), 0);
+	assert_int_equal(apart_new(&apart, "test-apart", ERR), 0);
 	pair(fd);
 	assert_int_equal(tls_apart_create(&server, apart, THREADS, TLS_SERVER, fd[1], "db", key,
 					  sizeof(key), ERR),

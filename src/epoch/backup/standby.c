@@ -133,6 +133,11 @@ static void send_handover_ack(struct standby *s, uint64_t epoch)
 		   wire_put_handover(frame, WIRE_HANDOVER_ACK, &h));
 }
 
+static bool decoder_failed(const struct standby *s)
+{
+	return s->receiver != NULL && receiver_error(s->receiver) == -EIO;
+}
+
 static void refuse(struct standby *s, unsigned int code, const char *text)
 {
 	if (s->conn != NULL)
@@ -174,7 +179,8 @@ static void do_actions(struct standby *s, const struct commit_actions *out)
 			break;
 		case CACT_REFUSE_PROTOCOL:
 			refuse(s, WIRE_REFUSE_PROTOCOL,
-			       "a message is malformed or out of order");
+			       decoder_failed(s) ? "its page decoder has failed, and is restarted"
+						 : "a message is malformed or out of order");
 			break;
 		case CACT_REFUSE_DIGEST:
 			refuse(s, WIRE_REFUSE_DIGEST,
@@ -189,7 +195,10 @@ static void do_actions(struct standby *s, const struct commit_actions *out)
 			s->events->parted(s->ctx, s->left ? STANDBY_LEFT
 							  : STANDBY_CLOSED);
 			break;
-		case CACT_LOAD: standby_disks_load(s); break;
+		case CACT_LOAD:
+			receiver_seal(s->receiver);
+			standby_disks_load(s);
+			break;
 		case CACT_REFUSE_ACTIVATE:
 			/* It was there when the arbiter was asked. */
 			s->events->loading(s->ctx, -ENODATA,
