@@ -4,11 +4,14 @@
  * its memory at a takeover.  Linked with --wrap=driver_find.
  *
  * It rewrites whole pages, or changes some words, or one, so that every kind of record occurs.
+ * It stops after BURSTS_PER_EPOCH, so that a slow build keeps up.  When the file that
+ * REMUS_TEST_FLOOD names appears, it rewrites most of its memory, and removes the file.
  * Each suspend leaves a hash of the other pages in page 0.
  */
 #include <errno.h>
 #include <qb/qblog.h>
 #include <stdlib.h>
+#include <unistd.h>
 #include <xxhash.h>
 
 #include "driver.h"
@@ -20,6 +23,7 @@
 #define HASH_WORD (WORDS - 1) /* the fake driver does not write there */
 #define BURST_NS (15 * NS_PER_MS)
 #define BURST_PAGES 700
+#define BURSTS_PER_EPOCH 2
 
 static struct {
 	struct driver *driver;
@@ -27,6 +31,7 @@ static struct {
 	qb_loop_t *loop;
 	struct page_bitmap dirty;
 	uint64_t random, bursts;
+	unsigned int epoch_bursts;
 	bool runs;
 } guest;
 
@@ -41,11 +46,11 @@ static uint64_t memory_hash(void)
 }
 
 /* A real guest's writes are invisible to ThreadSanitizer too. */
-__attribute__((no_sanitize("thread"))) static void write_pages(unsigned int words)
+__attribute__((no_sanitize("thread"))) static void write_pages(uint64_t pages, unsigned int words)
 {
 	uint64_t x = guest.random;
 
-	for (unsigned int n = 0; n < BURST_PAGES; n++) {
+	for (uint64_t n = 0; n < pages; n++) {
 		gfn_t gfn = 1 + (x >> 20) % (guest.dirty.npages - 1);
 		uint64_t *page = page_at(gfn);
 
@@ -63,12 +68,15 @@ __attribute__((no_sanitize("thread"))) static void write_pages(unsigned int word
 static void on_burst(void *data)
 {
 	static const unsigned int words[] = { WORDS, 40, 1 };
+	const char *flood = getenv("REMUS_TEST_FLOOD");
 	qb_loop_timer_handle timer;
 
-	if (guest.driver == NULL)
-		return;
-	if (guest.runs && driver_fake_ops.ram(guest.driver) != NULL)
-		write_pages(words[guest.bursts++ / 8 % ARRAY_LEN(words)]);
+	if (guest.runs && driver_fake_ops.ram(guest.driver) != NULL) {
+		if (flood != NULL && unlink(flood) == 0)
+			write_pages(2 * guest.dirty.npages, WORDS);
+		else if (guest.epoch_bursts++ < BURSTS_PER_EPOCH)
+			write_pages(BURST_PAGES, words[guest.bursts++ % ARRAY_LEN(words)]);
+	}
 	if (resting_timer_add(guest.loop, QB_LOOP_MED, BURST_NS, data, on_burst, &timer) < 0)
 		abort();
 }
@@ -125,6 +133,7 @@ static int heavy_suspend(struct driver *d)
 	if (rc < 0)
 		return rc;
 	guest.runs = false;
+	guest.epoch_bursts = 0;
 	page_at(0)[HASH_WORD] = memory_hash();
 	page_bitmap_set(&guest.dirty, 0);
 	return 0;

@@ -14,7 +14,7 @@ within() {
 	local end=$((SECONDS + 120))
 	until "${@:2}"; do
 		((SECONDS < end)) || fail "timed out: $1"
-		sleep 0.05
+		sleep 0.1
 	done
 }
 is() { [ "$(value "$1" "$2")" = "$3" ]; }

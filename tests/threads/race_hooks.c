@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * race_hooks.c - for races.sh, through --wrap: the sandboxed processes keep their stderr, for
- * ThreadSanitizer's reports, and REMUS_TEST_RACE=1 takes the lock out of stage_write_many().
+ * race_hooks.c - for races.sh, through --wrap: the sandboxed processes keep their stderr and
+ * environment, for ThreadSanitizer, and REMUS_TEST_RACE=1 takes the lock out of stage_write_many().
  */
 #include <pthread.h>
+#include <spawn.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "jail.h"
 #include "stage.h"
 
 #define WRAP(type, name, ...)            \
@@ -15,32 +15,26 @@
 	type __wrap_##name(__VA_ARGS__); \
 	type __wrap_##name(__VA_ARGS__)
 
-static bool race, entering_jail;
 static _Thread_local bool unlocked;
 
-__attribute__((constructor)) static void read_environment(void)
+WRAP(int, posix_spawn_file_actions_addopen, posix_spawn_file_actions_t *files, int fd,
+     const char *path, int flags, mode_t mode)
 {
-	race = getenv("REMUS_TEST_RACE") != NULL;
+	if (fd == STDERR_FILENO)
+		return 0;
+	return __real_posix_spawn_file_actions_addopen(files, fd, path, flags, mode);
 }
 
-WRAP(int, jail_begin, const char *name, int fd)
+WRAP(int, posix_spawn, pid_t *pid, const char *path, const posix_spawn_file_actions_t *files,
+     const posix_spawnattr_t *attr, char *const argv[], char *const envp[])
 {
-	int rc;
-
-	entering_jail = true;
-	rc = __real_jail_begin(name, fd);
-	entering_jail = false;
-	return rc;
-}
-
-WRAP(int, dup2, int from, int to)
-{
-	return entering_jail && to == STDERR_FILENO ? to : __real_dup2(from, to);
+	(void)envp;
+	return __real_posix_spawn(pid, path, files, attr, argv, environ);
 }
 
 WRAP(void, stage_write_many, struct stage *s, const struct stage_page *pages, unsigned int n)
 {
-	unlocked = race;
+	unlocked = getenv("REMUS_TEST_RACE") != NULL;
 	__real_stage_write_many(s, pages, n);
 	unlocked = false;
 }

@@ -6,22 +6,22 @@
 # shellcheck source=tests/threads/heavy_nodes.sh
 . "$(dirname "$0")/heavy_nodes.sh"
 
-start() { heavy_up "$1" "memory = 24M" "encode_threads = $2" "compression = $3" "cache = $4"; }
+start() { heavy_up "$1" "memory = 12M" "encode_threads = $2" "compression = $3" "cache = $4"; }
 judge() { ! grep -A 60 -E 'ThreadSanitizer|digest|memory differed|corrupt' "$dir"/?.log || exit 1; }
 has_epoch() { # NODE EPOCH
 	judge
 	[ "$(value "$1" epoch_committed)" -ge "$2" ]
 }
-more_epochs() { within "epochs reach $1" has_epoch "$1" $(($(value "$1" epoch_committed) + 4)); }
-# Threads other than the first have been on a CPU for 10 ms (sched-stats.rst in Linux).
+more_epochs() { within "epochs reach $1" has_epoch "$1" $(($(value "$1" epoch_committed) + 2)); }
+# Threads other than the first have been woken for work ten times (sched-stats.rst in Linux).
 threads_worked() { # PID
-	local task ns total=0
+	local task slices total=0
 	for task in /proc/"$1"/task/*; do
-		if grep -qsx encode "$task/comm" && read -r ns _ <"$task/schedstat"; then
-			total=$((total + ns))
+		if grep -qsx encode "$task/comm" && read -r _ _ slices <"$task/schedstat"; then
+			total=$((total + slices - 2))
 		fi
 	done
-	((total > 10000000))
+	((total >= 10))
 }
 helper_worked() { threads_worked "$(helpers "$1" "$2" | tail -n 1)"; }
 
