@@ -168,6 +168,12 @@ void disks_stay(struct disks *d)
 		d->stay = true;
 }
 
+void disks_retained(struct disks *d, const char *path)
+{
+	if (d != NULL)
+		snprintf(d->retained, sizeof(d->retained), "%s", path);
+}
+
 bool disks_ready(const struct disks *d)
 {
 	return d->ready;
@@ -179,6 +185,7 @@ int disks_start(struct disks *d, uint64_t epoch, char *err, size_t err_bytes)
 		.loop = d->loop,
 		.cfg = d->cfg,
 		.epoch = epoch,
+		.retained = d->retained[0] != '\0' ? d->retained : NULL,
 		.ready = on_ready,
 		.ended = on_ended,
 		.ctx = d,
@@ -203,17 +210,25 @@ static void on_answer(void *ctx, int rc, const char *text)
 		copy.done(copy.ctx, rc, copy.epoch, text);
 }
 
+static struct wait *new_wait(struct disks *d, uint64_t epoch, disks_done done, void *ctx)
+{
+	struct wait *w = d->waits;
+
+	while (w->used && w < d->waits + WAITS_MAX - 1) /* the last: a connection is lost anyway */
+		w++;
+	*w = (struct wait){ .used = true, .done = done, .ctx = ctx, .epoch = epoch };
+	return w;
+}
+
 /* `epoch` 0: the line has no number.  Who waits; NULL: it was not asked. */
 static struct wait *ask(struct disks *d, struct store_ask *whom, const char *line,
 			uint64_t epoch, disks_done done, void *ctx)
 {
-	struct wait *w = d->waits;
+	struct wait *w;
 
 	if (whom == NULL)
 		return NULL;
-	while (w->used && w < d->waits + WAITS_MAX - 1) /* the last: a connection is lost anyway */
-		w++;
-	*w = (struct wait){ .used = true, .done = done, .ctx = ctx, .epoch = epoch };
+	w = new_wait(d, epoch, done, ctx);
 	if (epoch != 0)
 		store_ask_number(whom, line, epoch, on_answer, w);
 	else
@@ -389,7 +404,8 @@ bool disks_leave(struct disks *d, bool alone, void (*done)(void *ctx), void *ctx
 	d->through = NULL;
 	d->settled = done;
 	d->settled_ctx = ctx;
-	return ask(d, d->ask, alone ? "through" : "discard", 0, on_left, d) != NULL;
+	/* A preserved guest has its writes with it, and the next store would write them again. */
+	return ask(d, d->ask, alone && !d->stay ? "through" : "discard", 0, on_left, d) != NULL;
 }
 
 static void on_settled(void *ctx, int rc, uint64_t epoch, const char *why)
@@ -421,6 +437,12 @@ void disks_settle(struct disks *d, uint64_t epoch, void (*done)(void *ctx), void
 void disks_request(struct disks *d, const char *line, uint64_t number, disks_done done, void *ctx)
 {
 	ask(d, d->ask, line, number, done, ctx);
+}
+
+void disks_request_file(struct disks *d, const char *line, int fd, disks_done done, void *ctx)
+{
+	if (d->ask != NULL)
+		store_ask_files(d->ask, line, &fd, 1, on_answer, new_wait(d, 0, done, ctx));
 }
 
 void disks_change(struct disks *d, const char *line, uint64_t number, disks_done done, void *ctx)

@@ -55,6 +55,8 @@ void disks_tell(struct disks *d, const struct disks_events *events); /* these fr
 /* A guest at rest stays here, and with it the devices that it has: what is asked of them
  * waits for the next store.  NULL is allowed. */
 void disks_stay(struct disks *d);
+/* Each store that starts from now on loads this file (store_retain.h); "": none.  `d` may be NULL. */
+void disks_retained(struct disks *d, const char *path);
 
 bool disks_ready(const struct disks *d);
 /* -> ready().  `epoch`: a guest's memory of this one waits here, and the disks are to be
@@ -106,6 +108,8 @@ bool disks_go_through(const struct disks *d);
 void disks_settle(struct disks *d, uint64_t epoch, void (*done)(void *ctx), void *ctx);
 /* Any other request of remus-store(8); `number` 0: it has none. */
 void disks_request(struct disks *d, const char *line, uint64_t number, disks_done done, void *ctx);
+/* The same with a descriptor, which stays the caller's. */
+void disks_request_file(struct disks *d, const char *line, int fd, disks_done done, void *ctx);
 /* The same for one that changes the disks: it may take hours, and nothing else waits behind it. */
 void disks_change(struct disks *d, const char *line, uint64_t number, disks_done done, void *ctx);
 /* Whoever waits with this ctx hears no `done` any more. */

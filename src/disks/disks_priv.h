@@ -47,6 +47,7 @@ struct disks {
 	struct store_process *process; /* NULL: stopped */
 	bool ready;
 	bool stay; /* disks_stay() */
+	char retained[PATH_MAX]; /* disks_retained(); "": none */
 	/* `later`: answers may take long, and nothing else waits behind them */
 	struct store_ask *ask, *later;
 	struct store_ask *pulse;   /* answered while everything else hangs */

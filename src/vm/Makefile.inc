@@ -49,6 +49,7 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_images.h \
 	src/vm/vm_internal.h \
 	src/vm/vm_keep.c \
+	src/vm/vm_kept.c \
 	src/vm/vm_key.c \
 	src/vm/vm_key.h \
 	src/vm/vm_last.c \

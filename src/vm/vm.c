@@ -60,6 +60,7 @@ void vm_set_phase(struct vm *vm, enum vm_phase phase)
 	vm_guest_agent_phase(vm);
 	vm_move_phase(vm);
 	vm_unmap_ends(vm);
+	vm_keep_interrupted(vm);
 }
 
 void vm_pending_ok(struct vm *vm, json_t *more)
@@ -112,15 +113,14 @@ static void disarm_retry(struct vm *vm)
 	vm->retry_armed = false;
 }
 
-static void retry_in(struct vm *vm, uint64_t ms, void (*fn)(void *data))
+void vm_retry_in(struct vm *vm, uint64_t ms, void (*fn)(void *data))
 {
 	disarm_retry(vm);
 	vm->retry_armed = resting_timer_add(vm->env.loop, QB_LOOP_MED, ms * NS_PER_MS, vm, fn,
 					    &vm->retry) == 0;
 }
 
-/* Logged once. */
-static void wait_for(struct vm *vm, const char *what)
+void vm_wait_for(struct vm *vm, const char *what)
 {
 	if (strncmp(vm->waits_for, what, sizeof(vm->waits_for) - 1) != 0)
 		qb_log(LOG_ERR, "%s: the %s waits for %s", name_of(vm),
@@ -208,7 +208,7 @@ static void prepare_again(struct vm *vm, const char *why)
 		vm_fail(vm, why);
 	else
 		vm_set_phase(vm, VM_PREPARING);
-	retry_in(vm, vm->phase == VM_FAILED ? 2 * ms : ms, on_retry);
+	vm_retry_in(vm, vm->phase == VM_FAILED ? 2 * ms : ms, on_retry);
 }
 
 int vm_net_fds(struct vm *vm, int fd[VM_NICS_MAX], const int **out, char *err, size_t err_bytes)
@@ -378,7 +378,7 @@ void vm_begin_boot(struct vm *vm, const struct permit *permit)
 	vm->took_over = false;
 	vm->source.accepted = false;
 	vm->reason[0] = '\0';
-	vm_kept_forget(vm);
+	vm_kept_forget(vm, SUPERSEDED);
 	kill_guest(vm, VM_CLEARING, &old); /* -> boot() */
 }
 
@@ -404,7 +404,7 @@ static void on_loading(void *ctx, int rc, const char *why)
 		return;
 	}
 	if (rc == -EAGAIN) {
-		wait_for(vm, why);
+		vm_wait_for(vm, why);
 		return;
 	}
 	vm_kept_started(vm, false);
@@ -427,8 +427,8 @@ static void become_primary(void *data)
 	if (primary_new(&vm->primary, &vm->env, first, &vm->permit, &primary_events, vm, err,
 			sizeof(err)) < 0) {
 		snprintf(what, sizeof(what), "resources, with its output held: %s", err);
-		wait_for(vm, what);
-		retry_in(vm, PRIMARY_RETRY_MS, become_primary);
+		vm_wait_for(vm, what);
+		vm_retry_in(vm, PRIMARY_RETRY_MS, become_primary);
 		return;
 	}
 	protect = vm_kept_started(vm, true);
@@ -498,8 +498,7 @@ bool vm_prepare_anew(struct vm *vm, const char *why, struct copy_facts known)
 		return false;
 	qb_log(LOG_WARNING, "%s: restarts as a backup: %s", name_of(vm), why);
 	snprintf(vm->reason, sizeof(vm->reason), "%s", why);
-	if (known.ordered != 0)
-		vm_kept_forget(vm);
+	vm_kept_forget(vm, known);
 	kill_guest(vm, VM_ENDING, &permit); /* -> prepare() */
 	return true;
 }
@@ -764,6 +763,8 @@ static enum vm_role on_role(void *ctx, const char **not_ready)
 			*not_ready = "the disks there do not respond";
 		if (vm->takeover == TAKEOVER_ASKS)
 			*not_ready = "it is asking the witnesses whether to take over";
+		if (vm->keeping != NULL)
+			*not_ready = "its remusd is restarting";
 		return ROLE_BACKUP;
 	case VM_PRIMARY:
 	case VM_KEEPING:

@@ -98,6 +98,8 @@ struct vm {
 	struct kept *kept;	 /* from the last remusd, until it is in use */
 	bool keep_protects;	 /* KEEPING: it had, or looked for, a backup */
 	enum vm_keep_step keep_step;
+	bool keep_forced;	 /* keep --force */
+	struct keeping *keeping; /* vm_keep.c; NULL: nothing is being stored */
 	uint64_t network_recoveries; /* gate.h; the guest was announced after these */
 	struct vm_watch *watch;	 /* vm_watch.h; NULL: nobody looks */
 	bool may_yield;			/* WAIT_DEMOTE is of the command shutdown */
@@ -140,6 +142,10 @@ bool vm_give_up(struct vm *vm, const char *why, struct copy_facts known);
 void vm_end_guest(struct vm *vm);
 /* A new socket for each card; *out is NULL when the gate needs none.  0, or -errno with a line. */
 int vm_net_fds(struct vm *vm, int fd[VM_NICS_MAX], const int **out, char *err, size_t err_bytes);
+/* One timer for whatever the phase waits for; fn() gets the vm, and clears retry_armed. */
+void vm_retry_in(struct vm *vm, uint64_t ms, void (*fn)(void *data));
+/* For the status, until the phase changes; logged once. */
+void vm_wait_for(struct vm *vm, const char *what);
 /* Answer who waits, if somebody does. */
 void vm_pending_ok(struct vm *vm, json_t *more);
 void vm_pending_error(struct vm *vm, const char *why);
@@ -148,7 +154,8 @@ void vm_pending_error(struct vm *vm, const char *why);
 
 /* The caller has no proof of its own. */
 #define NOTHING_KNOWN ((struct copy_facts){ .ordered = 0 })
-#define ORDERED_END ((struct copy_facts){ .ordered = COPY_GUEST | COPY_CHECKPOINT })
+#define ORDERED_END \
+	((struct copy_facts){ .ordered = COPY_GUEST | COPY_CHECKPOINT | COPY_PRESERVED })
 #define SUPERSEDED ((struct copy_facts){ .superseded = true })
 /* `remusctl keep` has stored it for the next remusd. */
 #define PRESERVED ((struct copy_facts){ .other_as_new = true, .other_may_run = true })
@@ -215,6 +222,8 @@ void vm_takeover_forget(struct vm *vm);
 
 /* A command waits for it: end this remusd, so that the next goes on. */
 void vm_keep(struct vm *vm);
+/* The phase has changed, or the store is gone. */
+void vm_keep_interrupted(struct vm *vm);
 /* No guest is here: end this remusd, answer `req`, and execute the next one. */
 void vm_restart(struct vm *vm, struct ipc_request *req);
 /* The driver's answers in KEEPING. */
@@ -222,6 +231,9 @@ void vm_keep_suspended(struct vm *vm, int rc, const char *why);
 void vm_keep_device_state(struct vm *vm, int rc, const void *data, size_t bytes,
 			  const char *why);
 void vm_keep_resumed(struct vm *vm, int rc, const char *why);
+
+/* ---- vm_kept.c ---- */
+
 /* Before the first standby: look for what the last remusd kept.  0, or -errno
  * with a line: it is there, but cannot be read now. */
 int vm_kept_find(struct vm *vm, char *err, size_t err_bytes);
@@ -231,8 +243,10 @@ int vm_kept_ready(struct vm *vm);
 /* The driver has started that guest, or did not.  True: it is to have a backup
  * again. */
 bool vm_kept_started(struct vm *vm, bool runs);
-/* Nobody is to go on from it any more. */
-void vm_kept_forget(struct vm *vm);
+/* True: the guest was waiting to be resumed, and is now preserved again. */
+bool vm_kept_put_back(struct vm *vm);
+/* Discards it, if `known` permits that. */
+void vm_kept_forget(struct vm *vm, struct copy_facts known);
 void vm_kept_free(struct vm *vm);
 
 /* ---- vm_unmap.c ---- */
