@@ -38,6 +38,17 @@ refuses() { # PATTERN NODE COMMAND [ARG...]
 
 helper() { pgrep -o -P "${pid[$1]}" -f 'remus-tpm [0-9]+ .*nbd'; }
 engine() { local p; p=$(helper "$1") && pgrep -P "$p" -x swtpm; }
+# Kills remus-tpm if it is in that state now.  The first word of its memory file tells (tpm_wire.h).
+kill_helper() { # NODE rests|works
+	local p state=works
+	p=$(helper "$1")
+	kill -STOP "$p"
+	within "remus-tpm stops" grep -q '^State:.T' "/proc/$p/status"
+	[ "$(od -An -tu4 -N 4 "/proc/$p/fd/5")" -eq 0 ] || state=rests
+	[ $state = "$2" ] || { kill -CONT "$p"; return 1; }
+	kill -KILL "$p"
+	within "remus-tpm is reaped" test ! -e "/proc/$p"
+}
 has_ended() { ! grep -qs '^State:.[^Z]' "/proc/$1/status"; }
 
 # The guest goes on without an error, and its PCR has been extended once in each round.
@@ -150,10 +161,24 @@ within "it is logged" grep -q "the TPM works again" "$dir/a.log"
 
 echo "- the backup replaces a remus-tpm that was killed"
 old=$(helper b)
-kill -KILL "$old"
+within "it is killed" kill_helper b rests
 replaced() { [ "$(helper b)" != "$old" ] && engine b >/dev/null; }
 within "b has a new one" replaced
 wait_for a state protected
+
+echo "- a stopped remus-tpm is continued"
+kill -STOP "$(helper a)"
+within "it is logged" grep -q "remus-tpm was stopped" "$dir/a.log"
+intact a
+wait_for a state protected
+
+echo "- the primary replaces a remus-tpm that was killed between two requests"
+for _ in 1 2; do
+	within "it is killed" kill_helper a rests
+	intact a
+done
+must a checkpoint
+[ "$(value a sandbox)" = on ] || fail "$(value a sandbox_reason)"
 
 echo "- keep"
 must a keep
@@ -239,11 +264,11 @@ if [ -n "${TPM_SLOW:-}" ]; then
 	kill -CONT "$store"
 	intact b
 
-	echo "- the guest outlives remus-tpm"
+	echo "- the guest outlives a remus-tpm that is killed within a request"
 	swtpm_is a "$WORKING"
 	starts a
 	protects b a
-	kill -KILL "$(helper b)"
+	within "it is killed" kill_helper b works
 	within "it is logged" grep -q "remus-tpm was killed by signal 9" "$dir/b.log"
 	failed() { [ "$(peek b $ERROR)" -ne 0 ]; }
 	within "the guest gets an error" failed

@@ -6,6 +6,7 @@
 #include <qb/qblog.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -23,10 +24,12 @@
 struct qemu_tpm {
 	char name[VM_NAME_MAX + 1];
 	qb_loop_t *loop;
-	struct child *child;
+	struct child *child; /* NULL: a successor could not be started yet */
 	qb_loop_timer_handle watch; /* 0: none */
 	bool was_stopped;
 	int problem_fd;
+	int fd[TPM_FD_END]; /* what each remus-tpm gets; -1: none, or it is lost */
+	char user[16], socket[PATH_MAX], export[16]; /* its arguments; a trial has no socket */
 	bool lost;
 	char log[PATH_MAX];
 	char problem[TPM_PROBLEM_BYTES + 32];
@@ -86,11 +89,41 @@ const char *qemu_tpm_problem(struct qemu_tpm *t)
 	return t->problem;
 }
 
+static int spawn(struct qemu_tpm *t, char *err, size_t err_bytes);
+
+/* QEMU sees the end of its channels. */
+static void close_fds(struct qemu_tpm *t)
+{
+	for (int i = TPM_FD_QEMU; i < TPM_FD_END; i++) {
+		if (t->fd[i] >= 0)
+			close(t->fd[i]);
+		t->fd[i] = -1;
+	}
+}
+
+static bool replace(struct qemu_tpm *t, const char *why)
+{
+	uint32_t rests = 0;
+	char err[256];
+
+	if (strstr(why, "killed by signal") == NULL ||
+	    pread(t->fd[TPM_FD_MEMORY], &rests, sizeof(rests), 0) != sizeof(rests) || rests == 0)
+		return false;
+	qb_log(LOG_WARNING, "%s: %s; starting another", t->name, why);
+	child_free(t->child);
+	t->child = NULL;
+	if (spawn(t, err, sizeof(err)) < 0)
+		qb_log(LOG_ERR, "%s: %s; trying again", t->name, err);
+	return true;
+}
+
 static void on_ended(void *ctx, const char *why)
 {
 	struct qemu_tpm *t = ctx;
 	char text[TPM_PROBLEM_BYTES];
 
+	if (replace(t, why))
+		return;
 	/* With status 0 it has followed QEMU, whose end is reported. */
 	if (qemu_tpm_problem(t)[0] == '\0' && strstr(why, "exited with status 0") == NULL) {
 		snprintf(text, sizeof(text),
@@ -98,6 +131,7 @@ static void on_ended(void *ctx, const char *why)
 		set_problem(t, text);
 	}
 	t->lost = true;
+	close_fds(t);
 }
 
 bool qemu_tpm_lost(const struct qemu_tpm *t)
@@ -109,19 +143,22 @@ void qemu_tpm_inspect(const struct qemu_tpm *t)
 {
 	if (t == NULL)
 		sandbox_forget(SANDBOX_TPM);
-	else if (!t->lost)
+	else if (!t->lost && t->child != NULL)
 		sandbox_inspect(SANDBOX_TPM, child_pid(t->child));
 }
 
 static void watch(struct qemu_tpm *t);
 
-/* QEMU waits for remus-tpm in each checkpoint and in a takeover.  The process has the only copy of
- * the TPM's state, so it is continued rather than replaced. */
+/* QEMU waits for remus-tpm in each checkpoint and in a takeover.  It cannot be replaced in the
+ * middle of a request, so it is continued. */
 static void on_watch(void *data)
 {
 	struct qemu_tpm *t = data;
-	bool stopped = child_is_stopped(t->child);
+	bool stopped = t->child != NULL && child_is_stopped(t->child);
+	char err[256];
 
+	if (t->child == NULL)
+		(void)spawn(t, err, sizeof(err)); /* replace() has logged its failure */
 	if (stopped && t->was_stopped) {
 		qb_log(LOG_WARNING, "%s: remus-tpm was stopped: continuing it", t->name);
 		child_signal(t->child, SIGCONT);
@@ -139,40 +176,68 @@ static void watch(struct qemu_tpm *t)
 	qb_log(LOG_ERR, "%s: cannot set a timer: a stopped remus-tpm needs kill -CONT", t->name);
 }
 
-/* It runs as the same user as QEMU, to whom the store's socket belongs. */
-static int spawn(struct qemu_tpm *t, qb_loop_t *loop, const struct qemu_start *s, const int *fd,
-		 char *err, size_t err_bytes)
+static int spawn(struct qemu_tpm *t, char *err, size_t err_bytes)
 {
-	const struct vm_config *c = s->cfg;
 	const char *program = getenv("REMUS_TPM_PROGRAM");
-	char user[16], socket[PATH_MAX], export[16];
-	const char *argv[] = { program != NULL ? program : REMUS_PKGLIBDIR "/remus-tpm", user,
-			       s->trial ? NULL : socket, export, NULL };
+	const char *argv[] = { program != NULL ? program : REMUS_PKGLIBDIR "/remus-tpm", t->user,
+			       t->socket[0] == '\0' ? NULL : t->socket, t->export, NULL };
 	const struct child_start start = {
-		.loop = loop,
+		.loop = t->loop,
 		.what = "remus-tpm",
 		.argv = (char *const *)argv,
-		.fd = fd,
+		.fd = t->fd,
 		.fds = TPM_FD_END,
 		.log = t->log,
 		.ended = on_ended,
 		.ctx = t,
 	};
 
-	snprintf(user, sizeof(user), "%u",
+	return child_start(&t->child, &start, err, err_bytes);
+}
+
+/* It runs as the same user as QEMU, to whom the store's socket belongs. */
+static void set_arguments(struct qemu_tpm *t, const struct qemu_start *s)
+{
+	const struct vm_config *c = s->cfg;
+
+	snprintf(t->name, sizeof(t->name), "%s", c->name);
+	snprintf(t->user, sizeof(t->user), "%u",
 		 s->leave == QEMU_STAYS_ROOT ? 0 : user_from_name(c->name));
-	snprintf(socket, sizeof(socket), "%s/%s.nbd", c->run_dir, c->name);
-	snprintf(export, sizeof(export), "disk%d", vm_config_tpm(c)->number);
+	if (!s->trial)
+		snprintf(t->socket, sizeof(t->socket), "%s/%s.nbd", c->run_dir, c->name);
+	snprintf(t->export, sizeof(t->export), "disk%d", vm_config_tpm(c)->number);
 	snprintf(t->log, sizeof(t->log), "%s/%s.%s.log", c->run_dir, c->name,
 		 s->trial ? "trial-tpm" : "tpm");
-	return child_start(&t->child, &start, err, err_bytes);
+}
+
+static bool make_pair(int type, int *one, int *other)
+{
+	int ends[2];
+
+	if (socketpair(AF_UNIX, type | SOCK_CLOEXEC, 0, ends) < 0)
+		return false;
+	*one = ends[0];
+	*other = ends[1];
+	return true;
+}
+
+static int open_fds(struct qemu_tpm *t, int *qemu_fd, char *err, size_t err_bytes)
+{
+	memset(t->fd, -1, sizeof(t->fd));
+	t->problem_fd = -1;
+	t->fd[TPM_FD_MEMORY] = memfd_create("remus-tpm", MFD_CLOEXEC);
+	if (t->fd[TPM_FD_MEMORY] >= 0 && make_pair(SOCK_STREAM, qemu_fd, &t->fd[TPM_FD_QEMU]) &&
+	    make_pair(SOCK_SEQPACKET, &t->problem_fd, &t->fd[TPM_FD_PROBLEM]) &&
+	    make_pair(SOCK_SEQPACKET, &t->fd[TPM_FD_LOCKER_IN], &t->fd[TPM_FD_LOCKER_OUT]))
+		return 0;
+	return set_err(err, err_bytes, -errno, "cannot connect the TPM: %s", strerror(errno));
 }
 
 int qemu_tpm_start(struct qemu_tpm **out, qb_loop_t *loop, const struct qemu_start *s, int *qemu_fd,
 		   char *err, size_t err_bytes)
 {
-	int qemu[2] = { -1, -1 }, problem[2] = { -1, -1 }, rc;
 	struct qemu_tpm *t;
+	int fd = -1, rc;
 
 	*out = NULL;
 	*qemu_fd = -1;
@@ -181,30 +246,19 @@ int qemu_tpm_start(struct qemu_tpm **out, qb_loop_t *loop, const struct qemu_sta
 	t = calloc(1, sizeof(*t));
 	if (t == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	snprintf(t->name, sizeof(t->name), "%s", s->cfg->name);
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, qemu) < 0 ||
-	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, problem) < 0) {
-		rc = set_err(err, err_bytes, -errno, "cannot connect the TPM: %s", strerror(errno));
-	} else {
-		const int fd[TPM_FD_END] = {
-			[TPM_FD_QEMU] = qemu[1], [TPM_FD_PROBLEM] = problem[1]
-		};
-
-		rc = spawn(t, loop, s, fd, err, err_bytes);
-		close(problem[1]);
-	}
-	t->problem_fd = problem[0];
-	if (qemu[1] >= 0)
-		close(qemu[1]);
+	t->loop = loop;
+	set_arguments(t, s);
+	rc = open_fds(t, &fd, err, err_bytes);
+	if (rc == 0)
+		rc = spawn(t, err, err_bytes);
 	if (rc < 0) {
-		if (qemu[0] >= 0)
-			close(qemu[0]);
+		if (fd >= 0)
+			close(fd);
 		qemu_tpm_free(t);
 		return rc;
 	}
-	t->loop = loop;
 	watch(t);
-	*qemu_fd = qemu[0];
+	*qemu_fd = fd;
 	*out = t;
 	return 0;
 }
@@ -216,6 +270,7 @@ void qemu_tpm_free(struct qemu_tpm *t)
 	if (t->watch != 0)
 		resting_timer_del(t->loop, t->watch);
 	child_leave(t->child);
+	close_fds(t);
 	if (t->problem_fd >= 0)
 		close(t->problem_fd);
 	free(t);

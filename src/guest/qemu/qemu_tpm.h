@@ -25,7 +25,7 @@ int qemu_tpm_start(struct qemu_tpm **out, qb_loop_t *loop, const struct qemu_sta
 		   char *err, size_t err_bytes);
 /* The next four allow NULL.  Why the TPM does not work; "": it does.  Logs each change. */
 const char *qemu_tpm_problem(struct qemu_tpm *t);
-/* remus-tpm has exited, and this QEMU will never have a TPM again. */
+/* remus-tpm has exited without a successor, and this QEMU will never have a TPM again. */
 bool qemu_tpm_lost(const struct qemu_tpm *t);
 /* For sandbox.h, once the guest's QEMU has started. */
 void qemu_tpm_inspect(const struct qemu_tpm *t);

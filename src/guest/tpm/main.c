@@ -19,6 +19,7 @@
 
 #include "config_value.h"
 #include "jail.h"
+#include "jailed.h"
 #include "tpm_chip.h"
 #include "util.h"
 
@@ -31,6 +32,7 @@
 struct server {
 	struct tpm_chip chip;
 	int data_fd;		 /* -1: QEMU has not sent it yet */
+	bool replaceable;	 /* TPM_FD_MEMORY and the locker are there */
 	struct time_budget qemu; /* remusd ends a QEMU that hangs */
 };
 
@@ -119,29 +121,41 @@ static int answer(struct server *s, uint32_t command, const uint32_t *args)
 	}
 }
 
-/* QEMU writes a request in one piece. */
-static int read_command(struct server *s, uint32_t *command)
+/* As recv(); *fd is a descriptor that came with the bytes, or -1. */
+static ssize_t receive_with_fd(int socket, void *data, size_t bytes, int flags, int *fd)
 {
 	union {
 		struct cmsghdr header;
 		char room[CMSG_SPACE(sizeof(int))];
 	} control = { 0 };
-	struct iovec iov = { command, sizeof(*command) };
+	struct iovec iov = { data, bytes };
 	struct msghdr m = { .msg_iov = &iov,
 			    .msg_iovlen = 1,
 			    .msg_control = &control,
 			    .msg_controllen = CMSG_LEN(sizeof(int)) };
-	ssize_t n = recvmsg(TPM_FD_QEMU, &m, MSG_CMSG_CLOEXEC);
+	ssize_t n = recvmsg(socket, &m, flags | MSG_CMSG_CLOEXEC);
+
+	*fd = -1;
+	if (n > 0 && CMSG_FIRSTHDR(&m) != NULL && control.header.cmsg_type == SCM_RIGHTS)
+		memcpy(fd, CMSG_DATA(&control.header), sizeof(*fd));
+	return n;
+}
+
+/* QEMU writes a request in one piece. */
+static int read_command(struct server *s, uint32_t *command)
+{
+	int fd;
+	ssize_t n = receive_with_fd(TPM_FD_QEMU, command, sizeof(*command), 0, &fd);
 
 	if (n != (ssize_t)sizeof(*command))
 		return n > 0 ? -EPROTO : -EPIPE;
 	*command = be32toh(*command);
-	if (CMSG_FIRSTHDR(&m) == NULL || control.header.cmsg_type != SCM_RIGHTS)
+	if (fd < 0)
 		return 0;
 	if (s->data_fd >= 0)
 		return -EPROTO;
-	memcpy(&s->data_fd, CMSG_DATA(&control.header), sizeof(s->data_fd));
-	return 0;
+	s->data_fd = fd;
+	return s->replaceable ? jailed_send(TPM_FD_LOCKER_IN, "", 1, &fd, 1) : 0;
 }
 
 static int on_request(struct server *s)
@@ -176,8 +190,10 @@ static int serve(struct server *s)
 	while (rc == 0) {
 		struct pollfd p[] = { { TPM_FD_QEMU, POLLIN, 0 }, { s->data_fd, POLLIN, 0 } };
 
+		tpm_chip_rest(&s->chip);
 		if (poll(p, ARRAY_LEN(p), CHECK_EVERY_MS) < 0 && errno != EINTR)
 			return -errno;
+		tpm_chip_wake(&s->chip);
 		s->qemu.ms = INT_MAX;
 		if (p[0].revents != 0) {
 			rc = on_request(s);
@@ -210,6 +226,19 @@ static int confine(uid_t user, char *err, size_t err_bytes)
 	return getppid() == parent ? 0 : set_err(err, err_bytes, -ESRCH, "remusd has exited");
 }
 
+/* MSG_PEEK copies the descriptor, and leaves it for the next successor: unix_peek_fds() in Linux. */
+static int open_chip(struct server *s, const char *socket, const char *export)
+{
+	char byte;
+
+	s->replaceable = fcntl(TPM_FD_LOCKER_OUT, F_GETFD) >= 0;
+	if (s->replaceable &&
+	    receive_with_fd(TPM_FD_LOCKER_OUT, &byte, 1, MSG_PEEK | MSG_DONTWAIT, &s->data_fd) < 0 &&
+	    errno != EAGAIN)
+		return -errno;
+	return tpm_chip_open(&s->chip, s->replaceable ? TPM_FD_MEMORY : -1, socket, export);
+}
+
 int main(int argc, char **argv)
 {
 	struct server s = { .data_fd = -1 };
@@ -225,8 +254,9 @@ int main(int argc, char **argv)
 		fprintf(stderr, "%s\n", err);
 		return 1;
 	}
-	tpm_chip_open(&s.chip, argv[2], argc == 4 ? argv[3] : NULL);
-	rc = serve(&s);
+	rc = open_chip(&s, argv[2], argc == 4 ? argv[3] : NULL);
+	if (rc == 0)
+		rc = serve(&s);
 	swtpm_stop(&s.chip.swtpm);
 	if (rc == -EPIPE) /* QEMU has exited */
 		return 0;

@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tpm_chip.h"
 
+#include <errno.h>
+#include <stdatomic.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "util.h"
 
@@ -16,6 +21,17 @@
 #define RC_INITIALIZE 0x100
 #define RC_COMMAND_SIZE 0x142
 #define RC_RETRY 0x922
+
+/* An upgrade may bring a successor of another build: a new layout needs a new number. */
+#define MEMORY_RESTS 1u
+
+struct tpm_memory {
+	_Atomic uint32_t rests;
+	bool second, on, disk_is_current;
+	uint8_t locality;
+	char problem[TPM_PROBLEM_BYTES];
+	struct tpm_state states[2];
+};
 
 static void report(struct tpm_chip *t, const char *problem)
 {
@@ -88,13 +104,61 @@ static int revive_twice(struct tpm_chip *t, struct time_budget *b)
 	return rc < 0 && b->ms > 0 ? revive(t, b) : rc;
 }
 
-void tpm_chip_open(struct tpm_chip *t, const char *socket, const char *export)
+void tpm_chip_rest(struct tpm_chip *t)
 {
-	static struct tpm_state states[2];
+	struct tpm_memory *m = t->memory;
 
-	*t = (struct tpm_chip){ .state = &states[0], .next = &states[1] };
+	if (t->disk.reply_due) /* that write could land after a successor's */
+		return;
+	m->second = t->state == &m->states[1];
+	m->on = t->on;
+	m->disk_is_current = t->disk_is_current;
+	m->locality = t->locality;
+	memcpy(m->problem, t->problem, sizeof(m->problem));
+	atomic_store(&m->rests, MEMORY_RESTS);
+}
+
+void tpm_chip_wake(struct tpm_chip *t)
+{
+	atomic_store(&t->memory->rests, 0);
+}
+
+/* 1: it is a predecessor's; 0: it is new, and zero; -errno. */
+static int map_memory(struct tpm_memory **out, int fd)
+{
+	struct stat st = { .st_size = 0 };
+
+	if (fd >= 0 && (fstat(fd, &st) < 0 || (st.st_size == 0 && ftruncate(fd, sizeof(**out)) < 0)))
+		return -errno;
+	if (st.st_size != 0 && st.st_size != sizeof(**out))
+		return -ENOTRECOVERABLE;
+	*out = mmap(NULL, sizeof(**out), PROT_READ | PROT_WRITE,
+		    fd >= 0 ? MAP_SHARED : MAP_PRIVATE | MAP_ANONYMOUS, fd, 0);
+	if (*out == MAP_FAILED)
+		return -errno;
+	if (st.st_size == 0)
+		return 0;
+	return atomic_load(&(*out)->rests) == MEMORY_RESTS ? 1 : -ENOTRECOVERABLE;
+}
+
+int tpm_chip_open(struct tpm_chip *t, int memory, const char *socket, const char *export)
+{
+	struct tpm_memory *m = NULL;
+	int rc = map_memory(&m, memory);
+
+	if (rc < 0)
+		return rc;
+	*t = (struct tpm_chip){ .memory = m,
+				.state = &m->states[m->second],
+				.next = &m->states[!m->second],
+				.on = m->on,
+				.disk_is_current = m->disk_is_current,
+				.locality = m->locality };
+	memcpy(t->problem, m->problem, sizeof(t->problem));
 	t->disk = (struct tpm_disk){ .socket = socket, .export = export, .fd = -1 };
-	(void)revive(t, &(struct time_budget){ START_MS });
+	if (rc == 0) /* a successor must not keep QEMU waiting: its next command or check does it */
+		(void)revive(t, &(struct time_budget){ START_MS });
+	return 0;
 }
 
 static bool boot(struct tpm_chip *t)
