@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * race_hooks.c - for races.sh, through --wrap: the sandboxed processes keep their stderr and
- * environment, for ThreadSanitizer, and REMUS_TEST_RACE=1 takes the lock out of stage_write_many().
+ * race_hooks.c - for races.sh, through --wrap: the sandboxed processes keep their stderr, for
+ * ThreadSanitizer's reports, and REMUS_TEST_RACE=1 takes the lock out of stage_write_many().
  */
 #include <pthread.h>
 #include <spawn.h>
@@ -23,13 +23,6 @@ WRAP(int, posix_spawn_file_actions_addopen, posix_spawn_file_actions_t *files, i
 	if (fd == STDERR_FILENO)
 		return 0;
 	return __real_posix_spawn_file_actions_addopen(files, fd, path, flags, mode);
-}
-
-WRAP(int, posix_spawn, pid_t *pid, const char *path, const posix_spawn_file_actions_t *files,
-     const posix_spawnattr_t *attr, char *const argv[], char *const envp[])
-{
-	(void)envp;
-	return __real_posix_spawn(pid, path, files, attr, argv, environ);
 }
 
 WRAP(void, stage_write_many, struct stage *s, const struct stage_page *pages, unsigned int n)

@@ -439,9 +439,22 @@ static void passes_are_given_up_when_long_and_often_in_vain(void **state)
 	assert_true(GIVES_UP(PRECOPY_VAIN_NS, 8000, 8000, 8000, 8000));
 	assert_false(GIVES_UP(PRECOPY_VAIN_NS, 8000, 8000, 8000));
 	assert_false(GIVES_UP(PRECOPY_VAIN_NS - 1, 8000, 8000, 8000, 8000, 8000));
-	assert_true(GIVES_UP(PRECOPY_VAIN_NS, 7001, 7001, 7001, 7001));
-	assert_false(GIVES_UP(PRECOPY_VAIN_NS, 7000, 7000, 7000, 7000));
+	assert_true(GIVES_UP(PRECOPY_VAIN_NS, 7000, 7000, 7000, 7000));
+	assert_false(GIVES_UP(PRECOPY_VAIN_NS, 6999, 6999, 6999, 6999));
 	assert_false(GIVES_UP(PRECOPY_VAIN_NS, 99000, 80000, 60000, 40000, 20000, 10000));
+}
+
+static void empty_passes_between_overfull_pauses_are_given_up(void **state)
+{
+	struct precopy c = connected();
+	uint64_t now = NOW;
+
+	(void)state;
+	while (!precopy_takes(&c, 8000, 8000, now)) {
+		precopy_passed(&c, &(struct precopy_backlog){ 0 }, NOW, now);
+		now += 10 * MS;
+		assert_true(now < NOW + 2 * PRECOPY_VAIN_NS);
+	}
 }
 
 static void a_pause_takes_its_limit_and_no_more(void **state)
@@ -511,6 +524,7 @@ int main(void)
 		cmocka_unit_test(a_slowed_guest_is_looked_at_often),
 		cmocka_unit_test(rewritten_pages_are_growth_only_beyond_a_pause),
 		cmocka_unit_test(passes_are_given_up_when_long_and_often_in_vain),
+		cmocka_unit_test(empty_passes_between_overfull_pauses_are_given_up),
 		cmocka_unit_test(a_pause_takes_its_limit_and_no_more),
 		cmocka_unit_test(tolerance_falls_fast_only_after_a_small_pause),
 		cmocka_unit_test(looks_rest_while_they_spare_the_pause_little),
