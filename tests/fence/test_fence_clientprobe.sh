@@ -12,6 +12,7 @@ build=${top_builddir:-$top}
 AGENT=$build/fence/fence_clientprobe
 [ -x "$AGENT" ] || skip "fence_clientprobe is not built"
 command -v python3 >/dev/null || skip "needs python3"
+grep -q '^#define HAVE_LIBCURL' "$build/config.h" || skip "built without libcurl"
 make_tmp DIR
 head -c 48 /dev/urandom >"$DIR/key"
 chmod 600 "$DIR/key"

@@ -10,6 +10,7 @@ top=${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
 
 AGENT=${top_builddir:-$top}/fence/fence_clientprobe
 command -v python3 >/dev/null || skip "needs python3"
+command -v pgrep >/dev/null || skip "needs the package procps"
 [ "$(id -u)" -eq 0 ] || skip "needs root"
 make_tmp DIR
 (umask 077; head -c 48 /dev/urandom >"$DIR/key")
