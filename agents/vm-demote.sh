@@ -30,7 +30,11 @@ vm_demote() {
 	fi
 	await_restored
 	case $remus_role,$remus_state in
-	primary,failed | *,failed) ctl demote ;;
+	primary,failed)
+		record_last_writes
+		ctl demote
+		;;
+	*,failed) ctl demote ;;
 	primary,*)
 		if is_misled; then
 			keep "$why"

@@ -20,7 +20,9 @@ shut_down() { # UNTIL
 		began=$(now_s)
 		[ "$began" -lt "$1" ] || return 1
 		! ctl shutdown --timeout $(($1 - began)) || break
-		case $code,$limit in
+		pressed=$code
+		! write_held || break
+		case $pressed,$limit in
 		1,?*)
 			command : >"$DEAF"
 			return 1
@@ -35,6 +37,7 @@ shut_down() { # UNTIL
 		esac
 	done
 	is_off || return 1
+	record_last_writes
 	[ "$remus_state" != failed ] || ctl demote # it went off between two presses
 	untell forced-off
 }
@@ -43,11 +46,42 @@ is_off() { ask_status && { [ "$remus_role" != primary ] || [ "$remus_state" = fa
 
 # For a demotion without a stop, and for a remusd that refuses the command shutdown.
 press_and_end() { # UNTIL
-	discard end --timeout $(($1 - $(now_s) + 1)) || return
-	case $out in
+	discard end --timeout $(($1 - $(now_s) + 1)) || {
+		failure=$out
+		write_held && return 0
+		out=$failure
+		return 1
+	}
+	said=$out
+	! ask_status || record_last_writes
+	case $said in
 	*"by force"*) report_forced_off "raise shutdown_timeout" ;;
 	*) untell forced-off ;;
 	esac
+}
+
+# Only while the cluster still treats this node as promoted.  Witnesses move the ticket themselves.
+exclude_peer() {
+	! judged || [ "$remus_ticket" = "alone($SELF)" ] || return 1
+	remember_ticket "$remus_generation" "alone($SELF)"
+}
+
+# After ask_status.  The peer may never have learnt that it lacks the guest's last writes.
+record_last_writes() {
+	[ "$remus_last_writes" != here ] || exclude_peer || :
+}
+
+# Shared disks get the last writes once the peer cannot resume the guest.  A peer that reads the
+# cluster's ticket refuses to.  0: they were held, and are written now.
+write_held() {
+	ask_status && [ "$remus_last_writes" = held ] || return 1
+	{ is_member "$remus_peer" || is_gone_for_sure "$remus_peer"; } && exclude_peer &&
+		ctl alone --peer-is-dead || return 1
+	end=$(($(now_s) + HANGS_S))
+	until is_off; do
+		[ "$(now_s)" -lt "$end" ] || return 1
+		sleep 0.2
+	done
 }
 
 # When a stop must begin to end what is left.
