@@ -8,12 +8,11 @@ static enum last_step after_delivery(const struct last_facts *f)
 	return f->shared && !f->acked && !f->alone ? LAST_EXCLUDE : LAST_WRITE;
 }
 
-/* The store goes on writing its own disks without this wait.  The other node may use shared disks
- * as soon as it learns of the end. */
+/* Stalled disks are waited for, unless the backup's own disks have the writes (S10). */
 static enum last_step after_writing(const struct last_facts *f)
 {
 	if (!f->written)
-		return f->late && (!f->shared || f->exiting) ? LAST_DONE : LAST_WRITE;
+		return f->late && (f->exiting || (f->acked && !f->shared)) ? LAST_DONE : LAST_WRITE;
 	return f->shared || f->acked || f->alone || !f->reachable ? LAST_DONE : LAST_EXCLUDE;
 }
 

@@ -27,7 +27,10 @@ bool vm_last_busy(const struct vm *vm)
 
 bool vm_last_holds(const struct vm *vm)
 {
-	return vm_last_busy(vm) && vm->env.cfg->shared && vm->last.step == LAST_EXCLUDE;
+	const struct vm_last *l = &vm->last;
+
+	return vm_last_busy(vm) && !l->marked && !l->facts.written &&
+	       (l->step == LAST_EXCLUDE || l->writes == LAST_WRITES_HELD);
 }
 
 /* The tick makes up for a failure. */

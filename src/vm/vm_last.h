@@ -53,7 +53,7 @@ struct vm_last {
  * has not ended for good, or no write is held. */
 bool vm_last_begin(struct vm *vm, bool powered_off, void (*done)(struct vm *vm));
 bool vm_last_busy(const struct vm *vm);
-/* Shared disks lack the writes, and only this remusd has them. */
+/* The writes cannot reach the disks for now, and only this node's store has them. */
 bool vm_last_holds(const struct vm *vm);
 void vm_last_free(struct vm *vm);
 

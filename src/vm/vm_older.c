@@ -125,9 +125,11 @@ static bool is_left_behind(const struct vm *vm)
 	       !lineage_includes(&f.here.lineage, &f.there.lineage);
 }
 
+/* Under `protected` only a guest's end makes disks newer.  For a guest that has run alone, the
+ * ticket tells so, and `start --peer-is-dead` overrules that. */
 void vm_older_compare(struct vm *vm)
 {
-	if (is_left_behind(vm))
+	if (vm->source.peer.is_protected && is_left_behind(vm))
 		vm_older_note(vm);
 }
 
@@ -149,7 +151,7 @@ bool vm_older_looked(struct vm *vm)
 		o->noted = o->stored = false;
 	store(vm);
 	if (vm->phase != VM_BACKUP || vm->waits != WAIT_NONE || standby_epoch(vm->standby) == 0 ||
-	    !is_left_behind(vm))
+	    !vm_older_is(vm) || !is_left_behind(vm))
 		return false;
 	return vm_prepare_anew(vm, "the guest has ended on the other node, whose disks are newer",
 			       (struct copy_facts){ .other_as_new = true, .other_may_run = true });

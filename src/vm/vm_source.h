@@ -35,6 +35,7 @@ struct peer_report {
 	struct disk_summary summary;
 	struct lineage ours; /* at that time: a copy that has begun since outdates the summary */
 	bool runs;	     /* the guest */
+	bool is_protected;   /* its ticket, when we last asked */
 	uint64_t generation;
 	char node[VM_NAME_MAX + 1];
 	uint64_t heard_ms, starting_ms; /* now_boot_ms(): when, and since when it is STARTING */

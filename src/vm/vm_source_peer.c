@@ -74,7 +74,6 @@ static void take_summary(struct vm *vm, const uint8_t *payload, size_t len)
 	if (ours != NULL)
 		vm->source.peer.ours = ours->lineage;
 	note(vm, PEER_DISKS_HEARD);
-	vm_older_compare(vm);
 }
 
 static void send_hello(const struct vm *vm, struct conn *c, bool asks)
@@ -116,11 +115,13 @@ static void on_frame(void *ctx, struct conn *c, unsigned int type, const uint8_t
 
 	if (is_hello(vm, type, payload, len, &h)) {
 		vm->source.peer.runs = h.role == WIRE_ROLE_PRIMARY;
+		vm->source.peer.is_protected = h.ticket_state == WIRE_TICKET_PROTECTED;
 		vm->source.peer.generation = h.generation;
 		return;
 	}
 	if (type == WIRE_DISK_STATE) {
 		take_summary(vm, payload, len);
+		vm_older_compare(vm);
 		send_summary(vm, c);
 	} else {
 		note(vm, PEER_DISKS_UNCHECKED);

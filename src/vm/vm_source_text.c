@@ -132,8 +132,8 @@ static void explain(const struct vm *vm, const struct boot_facts *f, enum boot_c
 	else if (choice == BOOT_THERE && f->older)
 		snprintf(why, bytes,
 			 "the disks here are older, and lack the guest's last writes (%s): start it "
-			 "on %s; 'remusctl source %s' here would discard those writes",
-			 both, peer, name);
+			 "on %s; 'remusctl source %s' here would discard %s's newer data",
+			 both, peer, name, peer);
 	else if (choice == BOOT_THERE)
 		snprintf(why, bytes,
 			 "the disks here are %s (%s): start it on %s; 'remusctl source %s' "
@@ -264,7 +264,7 @@ static bool is_current(const struct vm *vm, const struct vm_status *st, const st
 		return true;
 	if (st->link_up || choice > BOOT_IF_ALONE)
 		return false;
-	if (f->peer == PEER_DISKS_HEARD)
+	if (f->peer == PEER_DISKS_HEARD && vm->source.peer.heard_ms > standby_parted_ms(vm->standby))
 		return !vm->source.peer.runs;
 	return t->generation == 0 ||
 	       (t->state == TICKET_ALONE && strcmp(t->holder, env_self(&vm->env)->name) == 0);
