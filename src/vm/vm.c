@@ -27,7 +27,7 @@
 #define PREPARE_RETRY_MS 500
 #define PREPARE_RETRIES_MAX 6
 #define PREPARE_DOUBLINGS_MAX 3
-#define PRIMARY_RETRY_MS 100
+#define RETRY_MS 100 /* of other steps */
 
 static const char *name_of(const struct vm *vm)
 {
@@ -428,7 +428,7 @@ static void become_primary(void *data)
 			sizeof(err)) < 0) {
 		snprintf(what, sizeof(what), "resources, with its output held: %s", err);
 		vm_wait_for(vm, what);
-		vm_retry_in(vm, PRIMARY_RETRY_MS, become_primary);
+		vm_retry_in(vm, RETRY_MS, become_primary);
 		return;
 	}
 	protect = vm_kept_started(vm, true);
@@ -512,20 +512,38 @@ static void on_end_late(void *data)
 	vm_step_down(vm, "the guest did not power itself down in time", ORDERED_END);
 }
 
+static void end_at_once(struct vm *vm)
+{
+	disarm_end(vm);
+	vm->last.ordered = true;
+	vm_step_down(vm, "stopped on request", ORDERED_END);
+}
+
+/* A passing error does not turn a shutdown into a power cut. */
+static void press_button(void *data)
+{
+	struct vm *vm = data;
+	int rc = vm->phase == VM_PRIMARY && vm->end_armed ? vm_guest_agent_powerdown(vm) : 0;
+
+	vm->retry_armed = false;
+	if (rc == -ENOMEM || rc == -EBUSY || rc == -EAGAIN)
+		vm_retry_in(vm, RETRY_MS, press_button);
+	else if (rc < 0)
+		end_at_once(vm);
+}
+
 void vm_end_guest(struct vm *vm)
 {
 	uint64_t ns = (uint64_t)vm->env.cfg->shutdown_timeout_ms * 1000000u;
 
 	vm->end_wanted = true;
 	/* Epochs go on meanwhile: what it says last is seen, too. */
-	if (ns != 0 && vm_guest_agent_powerdown(vm) == 0 &&
-	    resting_timer_add(vm->env.loop, QB_LOOP_MED, ns, vm, on_end_late,
-			      &vm->end_timer) == 0) {
-		vm->end_armed = true;
-		return;
-	}
-	vm->last.ordered = true;
-	vm_step_down(vm, "stopped on request", ORDERED_END);
+	vm->end_armed = ns != 0 && resting_timer_add(vm->env.loop, QB_LOOP_MED, ns, vm,
+						     on_end_late, &vm->end_timer) == 0;
+	if (vm->end_armed)
+		press_button(vm);
+	else
+		end_at_once(vm);
 }
 
 static void on_end_noted(void *ctx, int rc, const struct permit *permit,
@@ -595,8 +613,13 @@ static const struct primary_events primary_events = {
 
 /* ---- the driver ---- */
 
+/* The exit would take a guest or a checkpoint with it. */
 static void stop_loop(struct vm *vm)
 {
+	struct discard_permit permit = vm_permit(vm, env_copy(&vm->env), NOTHING_KNOWN);
+
+	if (!discard_allowed(&permit, env_copy(&vm->env)))
+		return;
 	vm_pending_ok(vm, NULL);
 	/* The reply is on its way before the loop ends. */
 	qb_loop_stop(vm->env.loop);

@@ -68,7 +68,7 @@ static void forget_firmware(struct driver *d)
 	d->guest_firmware_bytes = 0;
 }
 
-void qemu_teardown(struct driver *d)
+static void free_all(struct driver *d)
 {
 	qemu_drop_emulator(d);
 	qemu_standby_free(d);
@@ -78,6 +78,16 @@ void qemu_teardown(struct driver *d)
 		qemu_files_free(&d->files);
 	d->state = QEMU_EMPTY;
 	d->dying = d->by_kill = d->reset_wanted = d->resetting = d->off = d->exits = false;
+}
+
+void qemu_teardown(struct driver *d)
+{
+	const struct copy_facts facts = { .ordered = d->by_kill ? COPY_CHECKPOINT : 0,
+					  .empty = !qemu_holds_epoch(d) };
+	struct discard_permit permit = discard_decide(COPY_CHECKPOINT, &facts);
+
+	if (discard_allowed(&permit, COPY_CHECKPOINT))
+		free_all(d);
 }
 
 /* The process has been reaped, whoever ended it. */
@@ -440,8 +450,11 @@ static bool qemu_idle(struct driver *d)
 
 static void qemu_kill(struct driver *d, const struct discard_permit *permit)
 {
-	if (d->state == QEMU_BARE)
+	if (d->state == QEMU_BARE) {
+		d->by_kill = discard_allowed(permit, COPY_CHECKPOINT) ||
+			     discard_allowed(permit, COPY_GUEST);
 		qemu_teardown(d);
+	}
 	if (d->state == QEMU_EMPTY) {
 		loop_soon(&d->soon);
 		return;
@@ -459,7 +472,7 @@ static void qemu_destroy(struct driver *d)
 		return;
 	loop_soon_cancel(&d->soon);
 	d->leaves_memory = false;
-	qemu_teardown(d);
+	free_all(d);
 	free(d->kept);
 	free(d->firmware_path);
 	free(d);

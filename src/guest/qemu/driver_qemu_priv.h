@@ -223,6 +223,7 @@ extern const struct qmp_ops qemu_qmp_ops;
  * in any order: one that did not listen would take what follows, a STOP or QEMU's exit, for
  * a crash. */
 void qemu_on_last_event(void *ctx, const char *name, const json_t *data);
+/* No QEMU runs.  Frees the memory, unless it is a checkpoint and kill() was not called. */
 void qemu_teardown(struct driver *d);
 void qemu_clear_timer(struct driver *d);
 /* The emulator, but not the memory. */
@@ -389,6 +390,7 @@ int qemu_activate(struct driver *d, const void *device_state, size_t bytes,
 		  char *err, size_t err_bytes);
 bool qemu_cancel_activate(struct driver *d);
 const char *qemu_unfit(struct driver *d);
+bool qemu_holds_epoch(const struct driver *d);
 /* RESTARTING: it is ready. */
 void qemu_restarted(struct driver *d);
 /* The process has ended.  True: dealt with, the driver keeps the memory. */

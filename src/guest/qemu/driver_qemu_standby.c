@@ -139,16 +139,16 @@ static void on_again(void *data)
 	start_again(d);
 }
 
-static bool holds_epoch(const struct driver *d)
+bool qemu_holds_epoch(const struct driver *d)
 {
 	return d->state == QEMU_RESTARTING || d->state == QEMU_REPLACING ||
-	       (d->state == QEMU_STANDBY && d->committed) ||
+	       d->state == QEMU_BARE || (d->state == QEMU_STANDBY && d->committed) ||
 	       (d->state == QEMU_ACTIVATING && !d->let_go);
 }
 
 bool qemu_standby_ended(struct driver *d, const char *why)
 {
-	if (!holds_epoch(d))
+	if (!qemu_holds_epoch(d))
 		return false;
 	end_trial(d);
 	qemu_cpu_emulator_ended(d, why);
