@@ -52,8 +52,8 @@ static bool is_superseded(const struct vm *vm)
 /* The guest runs here again, or the standby has the checkpoint. */
 static struct discard_permit permit_if_resumed(const struct vm *vm)
 {
-	const bool resumed =
-		vm->kept->ran ? vm->env.lives : standby_epoch(vm->standby) == vm->kept->epoch;
+	const bool resumed = vm->kept->ran ? vm->env.lives :
+					     standby_epoch(vm->standby) == vm->kept->epoch;
 	const struct copy_facts facts = { .other_as_new = resumed, .other_may_run = resumed };
 
 	return discard_decide(COPY_PRESERVED, &facts);
@@ -74,7 +74,7 @@ static void forget(struct vm *vm, const struct discard_permit *permit)
 {
 	if (!discard_allowed(permit, COPY_PRESERVED))
 		return;
-	remove_files(vm, permit);
+	(void)remove_files(vm, permit);
 	driver_disuse(&vm->env, permit);
 	disks_retained(vm->env.disks, "");
 	vm_kept_free(vm);
@@ -102,10 +102,11 @@ static int judge_ticket(const struct vm *vm, char *err, size_t err_bytes)
 			       "state_dir, or remove %s/%s.kept to discard the guest",
 			       c->state_dir, c->name, c->run_dir, c->name);
 	if (t->state == TICKET_PROTECTED && strcmp(t->backup, peer) != 0)
-		return set_err(err, err_bytes, -EINVAL,
-			       "%s: %s replaces %s, which may still take over: configure %s again, "
-			       "and run 'remusctl alone %s --peer-is-dead' before you change the peer",
-			       c->path, peer, t->backup, t->backup, c->name);
+		return set_err(
+			err, err_bytes, -EINVAL,
+			"%s: %s replaces %s, which may still take over: configure %s again, "
+			"and run 'remusctl alone %s --peer-is-dead' before you change the peer",
+			c->path, peer, t->backup, t->backup, c->name);
 	return 0;
 }
 
@@ -122,14 +123,17 @@ static int judge_machine(const struct vm *vm, char *err, size_t err_bytes)
 			       "%s: memory is %lluM here, but %s was preserved with %lluM: restore "
 			       "that value, or remove %s/%s.kept to discard the guest",
 			       c->path, (unsigned long long)(ram_bytes >> 20), c->name,
-			       (unsigned long long)(vm->kept->ram_bytes >> 20), c->run_dir, c->name);
+			       (unsigned long long)(vm->kept->ram_bytes >> 20), c->run_dir,
+			       c->name);
 	if (here == 0 || vm->kept->machine == 0 ||
 	    machine_id_judge(vm->kept->machine, "the preserved guest", here, "this configuration",
 			     why, sizeof(why)) == 0)
 		return 0;
-	return set_err(err, err_bytes, -EINVAL,
-		       "%s: %s: restore the previous configuration, or remove %s/%s.kept to discard "
-		       "the guest", c->path, why, c->run_dir, c->name);
+	return set_err(
+		err, err_bytes, -EINVAL,
+		"%s: %s: restore the previous configuration, or remove %s/%s.kept to discard "
+		"the guest",
+		c->path, why, c->run_dir, c->name);
 }
 
 static int use(struct vm *vm, char *err, size_t err_bytes)
@@ -143,7 +147,8 @@ static int use(struct vm *vm, char *err, size_t err_bytes)
 		return rc;
 	rc = driver_use(&vm->env, vm->kept->ram);
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "cannot use %s: %s", vm->kept->ram, strerror(-rc));
+		return set_err(err, err_bytes, rc, "cannot use %s: %s", vm->kept->ram,
+			       strerror(-rc));
 	if (vm->kept->retained)
 		disks_retained(vm->env.disks, kept_path(path, vm->env.cfg, KEPT_RETAINED));
 	return 0;
@@ -262,9 +267,10 @@ bool vm_kept_started(struct vm *vm, bool runs)
 		return false;
 	if (!runs) {
 		if (kept_put_back(vm->env.cfg) < 0)
-			qb_log(LOG_ERR, "%s: the next remusd resumes the guest only if you rename "
-			       "%s/%s.resumed to %s.kept", name_of(vm), vm->env.cfg->run_dir,
-			       name_of(vm), name_of(vm));
+			qb_log(LOG_ERR,
+			       "%s: the next remusd resumes the guest only if you rename "
+			       "%s/%s.resumed to %s.kept",
+			       name_of(vm), vm->env.cfg->run_dir, name_of(vm), name_of(vm));
 		return false;
 	}
 	protect = vm->kept->protect;
@@ -279,8 +285,8 @@ bool vm_kept_put_back(struct vm *vm)
 
 	if (vm->phase != VM_ACTIVATING || vm->kept == NULL || vm_waits_for(vm)[0] == '\0')
 		return false;
-	if (env->guest != ENV_STANDBY && (env->guest != ENV_CHANGING || env->lives ||
-					  !driver_cancel_activate(env)))
+	if (env->guest != ENV_STANDBY &&
+	    (env->guest != ENV_CHANGING || env->lives || !driver_cancel_activate(env)))
 		return false;
 	if (kept_put_back(env->cfg) == 0)
 		return true;
