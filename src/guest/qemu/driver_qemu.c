@@ -450,16 +450,16 @@ static bool qemu_idle(struct driver *d)
 
 static void qemu_kill(struct driver *d, const struct discard_permit *permit)
 {
-	if (d->state == QEMU_BARE) {
-		d->by_kill = discard_allowed(permit, COPY_CHECKPOINT) ||
-			     discard_allowed(permit, COPY_GUEST);
+	if (!discard_allowed(permit, COPY_GUEST) && !discard_allowed(permit, COPY_CHECKPOINT))
+		return;
+	d->by_kill = d->state != QEMU_EMPTY;
+	if (d->state == QEMU_BARE)
 		qemu_teardown(d);
-	}
 	if (d->state == QEMU_EMPTY) {
 		loop_soon(&d->soon);
 		return;
 	}
-	d->by_kill = qemu_end(d, permit, "");
+	qemu_end(d, permit, "");
 	/* A kept guest stands until both processes have ended.  The kernel takes their page
 	 * tables apart page by page: ours now, while it does QEMU's. */
 	if (d->files.stays)

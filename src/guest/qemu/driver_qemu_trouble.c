@@ -18,7 +18,6 @@
 #include "util.h"
 
 #define RETRY_NS (200 * NS_PER_MS)
-#define EXIT_NS (10000 * NS_PER_MS)
 #define WAITS_NS (1000 * NS_PER_MS)
 
 bool qemu_has_guest(const struct driver *d)
@@ -38,35 +37,23 @@ static struct discard_permit own_permit(const struct driver *d)
 	return discard_decide(COPY_GUEST, &facts);
 }
 
-static void on_exit_late(void *data)
-{
-	struct driver *d = data;
-
-	d->timer_set = false;
-	qb_log(LOG_ERR, "%s: QEMU has not exited after the guest's poweroff, and is killed",
-	       d->cfg->name);
-	qemu_process_kill(d->process);
-}
-
 bool qemu_end(struct driver *d, const struct discard_permit *permit, const char *why)
 {
 	if (!discard_allowed(permit, COPY_GUEST) && !discard_allowed(permit, COPY_CHECKPOINT))
 		return false;
+	/* It flushes its block devices as it exits (qemu_cleanup() in its runstate.c).  Until then a
+	 * qcow2 image lacks the metadata of writes that the guest did not flush, as firmware does not. */
+	if (!d->exits || d->by_kill)
+		qemu_process_kill(d->process);
 	if (d->dying)
 		return true;
 	d->dying = true;
+	d->trouble.asked_ns = now_mono_ns();
 	snprintf(d->why, sizeof(d->why), "%s", why);
 	qemu_clear_timer(d);
 	qmp_destroy(d->qmp);
 	d->qmp = NULL;
 	qemu_pause_close(d);
-	/* It flushes its block devices as it exits (qemu_cleanup() in its runstate.c).  Until then a
-	 * qcow2 image lacks the metadata of writes that the guest did not flush, as firmware does not. */
-	if (d->exits)
-		d->timer_set = resting_timer_add(d->loop, QB_LOOP_MED, EXIT_NS, d, on_exit_late,
-						 &d->timer) == 0;
-	if (!d->timer_set)
-		qemu_process_kill(d->process);
 	return true;
 }
 
@@ -179,6 +166,8 @@ void qemu_halted(struct driver *d)
 
 static const char *step(const struct driver *d)
 {
+	if (d->dying)
+		return d->exits && !d->by_kill ? "flush its disks after the poweroff" : NULL;
 	switch (d->state) {
 	case QEMU_STOPPING: return d->resize.pause_waits ? "resize a disk" : "pause the guest";
 	case QEMU_SAVING: return "save the guest's devices";
@@ -194,9 +183,9 @@ const char *qemu_waits_for(struct driver *d)
 	struct qemu_trouble *t = &d->trouble;
 
 	t->text[0] = '\0';
-	if (d->dying)
+	if (d->dying && step(d) == NULL)
 		return t->text;
-	if (t->lost[0] != '\0')
+	if (t->lost[0] != '\0' && !d->dying)
 		snprintf(t->text, sizeof(t->text), "QEMU, which can no longer be controlled: %s",
 			 t->lost);
 	else if (d->wanted != NULL && !d->let_go && d->unfit[0] != '\0')

@@ -156,6 +156,9 @@ void xen_over(struct driver *d)
 	int expected = d->powered_off ? 0 : -1;
 	char why[sizeof(d->why)];
 
+	if (!discard_allowed(&d->permit, COPY_GUEST) &&
+	    !discard_allowed(&d->permit, COPY_CHECKPOINT))
+		return;
 	snprintf(why, sizeof(why), "%s", by_kill ? "stopped on request" : d->why);
 	reset(d);
 	if (was >= XEN_BOOTING)
