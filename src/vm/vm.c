@@ -266,7 +266,7 @@ static void prepare(struct vm *vm)
 		prepare_again(vm, err);
 }
 
-static void answer_demote(struct vm *vm)
+static void answer_end(struct vm *vm)
 {
 	char last[400], message[512];
 
@@ -305,7 +305,7 @@ static void on_standby(void *ctx, int rc, const char *why)
 	vm_set_phase(vm, VM_BACKUP);
 	/* Another command may wait for the arbiter meanwhile. */
 	if (vm->waits == WAIT_DEMOTE)
-		answer_demote(vm);
+		answer_end(vm);
 	vm->end_forced = false;
 	vm_epoch_is_here(vm);
 }
@@ -620,7 +620,7 @@ static void stop_loop(struct vm *vm)
 
 	if (!discard_allowed(&permit, env_copy(&vm->env)))
 		return;
-	vm_pending_ok(vm, NULL);
+	answer_end(vm);
 	/* The reply is on its way before the loop ends. */
 	qb_loop_stop(vm->env.loop);
 }

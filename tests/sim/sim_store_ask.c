@@ -93,6 +93,12 @@ int store_process_start(struct store_process **out,
 	return 0;
 }
 
+pid_t store_process_pid(const struct store_process *p)
+{
+	(void)p;
+	return 0;
+}
+
 void store_process_free(struct store_process *p)
 {
 	if (p == NULL)

@@ -164,6 +164,18 @@ static void a_boot_waits_for_the_digests_of_new_disks(void **state)
 	assert_int_equal(boot_choose(&f), BOOT_CONFLICT);
 }
 
+static void disks_that_lack_the_last_writes_boot_only_if_the_others_cannot(void **state)
+{
+	struct boot_facts f = { known(3, 0), known(3, 0), .attended = true, .older = true };
+
+	(void)state;
+	assert_int_equal(boot_choose(&f), BOOT_THERE);
+	f.peer = PEER_DISKS_HEARD;
+	assert_int_equal(boot_choose(&f), BOOT_THERE);
+	f.there = (struct disk_summary){ .condition = DISKS_NEW };
+	assert_int_equal(boot_choose(&f), BOOT_ONLY_HERE);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -173,6 +185,7 @@ int main(void)
 		cmocka_unit_test(an_old_ancestor_is_included_unless_it_went_its_own_way),
 		cmocka_unit_test(across_an_upgrade_the_ticket_decides),
 		cmocka_unit_test(a_boot_waits_for_the_digests_of_new_disks),
+		cmocka_unit_test(disks_that_lack_the_last_writes_boot_only_if_the_others_cannot),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
