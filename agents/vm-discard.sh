@@ -21,6 +21,7 @@ discard() { # STEP [OPTION...]
 	shift
 	case $step in
 	stop) ctl stop "$@" ;;
+	off) ctl stop --end "$@" ;; # with a last epoch
 	end) ctl demote --end "$@" ;;
 	boot) ctl start --peer-is-dead --unattended "$@" ;;
 	term) kill -s TERM "$(cat "$(lock_file)")" ;;

@@ -9,7 +9,7 @@ PRESERVED=$STATE_DIR/$NAME.preserved # ROLE WHY
 preserve() { # WHY
 	leave_here || return 1
 	is_left_here || {
-		ocf_log warn "$NAME: the replica on $SELF is discarded: with shared disks it cannot be preserved"
+		ocf_log warn "$NAME: the replica on $SELF is discarded: this version of remusd cannot preserve it with shared disks"
 		return 0
 	}
 	ocf_log warn "$NAME: preserved in the memory of $SELF: $1"

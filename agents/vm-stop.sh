@@ -93,7 +93,7 @@ is_unaskable() {
 
 shut_down_for_good() {
 	shut_down "$(stop_deadline)" || {
-		discard stop --timeout "$HANGS_S"
+		discard off --timeout "$HANGS_S"
 		[ $? -ne "$NO_PERMIT" ] || return 0 # the order was withdrawn meanwhile
 		report_forced_off
 		until_nothing "$HANGS_S"
@@ -124,7 +124,7 @@ forget_instance() {
 leave_here() {
 	answers || return
 	was=$remus_role
-	ctl keep && until_nothing 5 || return
+	ctl keep --force && until_nothing 5 || return
 	rm -f "$KEPT"
 	[ "$was" != primary ] || now_s >"$KEPT"
 }

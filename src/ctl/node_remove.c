@@ -12,10 +12,12 @@
 #include <unistd.h>
 
 #include "child_run.h"
+#include "discard.h"
 #include "disk_file.h"
 #include "disk_image.h"
 #include "ipc.h"
 #include "journal.h"
+#include "kept.h"
 #include "key_file.h"
 #include "lineage.h"
 #include "remusctl.h"
@@ -49,22 +51,44 @@ bool node_has_remusd(const char *vm)
 
 bool node_has_preserved(const struct vm_config *c)
 {
-	char path[PATH_MAX];
+	return c != NULL && kept_waits(c);
+}
 
-	if (c == NULL)
-		return false;
-	snprintf(path, sizeof(path), "%s/%s.kept", c->run_dir, c->name);
-	return access(path, F_OK) == 0;
+/* Neither remove nor export is an order to end a copy, so only a void one may go. */
+static struct discard_permit decide_removal(enum copy_kind kind, const json_t *status,
+					    bool preserved)
+{
+	struct copy_facts facts = { 0 };
+
+	if (kind == COPY_GUEST) {
+		facts.empty = strcmp(show_str(status, "role"), "primary") != 0;
+		facts.ended = strcmp(show_str(status, "state"), "failed") == 0;
+	} else if (kind == COPY_CHECKPOINT) {
+		facts.empty = strcmp(show_str(status, "state"), "standby") != 0;
+	} else {
+		facts.empty = !preserved;
+	}
+	return discard_decide(kind, &facts);
 }
 
 const char *node_remove_obstacle(const json_t *status, bool preserved)
 {
-	if (strcmp(show_str(status, "role"), "primary") == 0 &&
-	    strcmp(show_str(status, "state"), "failed") != 0)
-		return "the guest runs";
-	if (strcmp(show_str(status, "state"), "standby") == 0)
-		return "a replica of the guest could take over";
-	return preserved ? "a preserved guest waits for its remusd" : NULL;
+	static const struct {
+		enum copy_kind kind;
+		const char *obstacle;
+	} copies[] = {
+		{ COPY_GUEST, "the guest runs" },
+		{ COPY_CHECKPOINT, "a replica of the guest could take over" },
+		{ COPY_PRESERVED, "a preserved guest waits for its remusd" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(copies); i++) {
+		struct discard_permit permit = decide_removal(copies[i].kind, status, preserved);
+
+		if (!discard_allowed(&permit, copies[i].kind))
+			return copies[i].obstacle;
+	}
+	return NULL;
 }
 
 /* ---- stop ---- */
@@ -109,8 +133,8 @@ static int stop_remusd(const struct removal *r)
 				r->err_bytes);
 	obstacle = node_remove_obstacle(status, node_has_preserved(r->cfg[0]));
 	if (x == CTL_DONE && obstacle == NULL && status != NULL)
-		x = ctl_request(&ctl, json_pack("{s:s}", "cmd", "stop"), &reply, r->err,
-				r->err_bytes);
+		x = ctl_request(&ctl, json_pack("{s:s, s:b}", "cmd", "stop", "if_empty", true),
+				&reply, r->err, r->err_bytes);
 	json_decref(status);
 	json_decref(reply);
 	if (obstacle != NULL)
@@ -331,7 +355,8 @@ static int sweep(const struct removal *r, const char *path, const char *prefix,
 }
 
 /* Only run_dir is all ours, unless it serves as another directory too. */
-static int remove_state(const struct removal *r, const struct vm_config *c)
+static int remove_state(const struct removal *r, const struct vm_config *c,
+			const struct discard_permit *permit)
 {
 	static const char *const state[] = { "ticket", "disks", "history", "older", NULL };
 	static const char *const ram[] = { "kept", "ram", NULL };
@@ -339,8 +364,12 @@ static int remove_state(const struct removal *r, const struct vm_config *c)
 					   "copy", "again", "console", "resumed", NULL };
 	bool mixed = node_same_file(c->run_dir, c->state_dir) ||
 		     node_same_file(c->run_dir, r->files->dir);
-	int rc = sweep(r, c->state_dir, "", state);
+	int rc;
 
+	if (!discard_allowed(permit, COPY_PRESERVED))
+		return set_err(r->err, r->err_bytes, -EBUSY, "%s",
+			       node_remove_obstacle(NULL, true));
+	rc = sweep(r, c->state_dir, "", state);
 	if (rc == 0)
 		rc = sweep(r, c->ram_dir, "remus-", ram);
 	if (rc == 0)
@@ -397,13 +426,14 @@ static int step_state(const struct removal *r)
 	/* The unit and the agent do not belong to a VM of another directory. */
 	bool installed = node_same_file(r->files->dir, REMUS_CONFDIR);
 	int fd = lock_out_remusd(r, 0), rc = fd < 0 ? fd : 0;
+	struct discard_permit permit =
+		decide_removal(COPY_PRESERVED, NULL,
+			       node_has_preserved(r->cfg[0]) || node_has_preserved(r->cfg[1]));
 
-	if (rc == 0 && node_has_preserved(r->cfg[0]))
-		rc = set_err(r->err, r->err_bytes, -EBUSY, "%s", node_remove_obstacle(NULL, true));
-	if (rc == 0 && installed)
+	if (rc == 0 && installed && discard_allowed(&permit, COPY_PRESERVED))
 		rc = disable_unit(r);
 	for (size_t i = 0; rc == 0 && i < 2 && r->cfg[i] != NULL; i++) {
-		rc = remove_state(r, r->cfg[i]);
+		rc = remove_state(r, r->cfg[i], &permit);
 		list_images(r, r->cfg[i]);
 	}
 	if (rc == 0 && installed)

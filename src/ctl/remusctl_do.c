@@ -250,8 +250,12 @@ static void print_how_to_boot(const struct ctl *ctl)
 
 	if (ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err, sizeof(err)) == CTL_DONE &&
 	    strncmp(show_str(s, "ticket"), "protected(", 10) == 0)
-		printf("%s: %s still holds its last checkpoint; to boot it again: remusctl start "
-		       "%s --peer-is-dead\n", ctl->vm, show_str(s, "peer"), ctl->vm);
+		printf("%s: %s%s to boot it again: remusctl start %s --peer-is-dead\n", ctl->vm,
+		       show_str(s, "peer"),
+		       *show_str(s, "last_writes") == '\0' ?
+			       " still holds its last checkpoint; only if it has not resumed that," :
+			       " may start it too; only if it does not run the guest,",
+		       ctl->vm);
 	json_decref(s);
 }
 

@@ -42,10 +42,17 @@ int ctl_check_stopped(struct node_group *g, const json_t *traces, char *err, siz
 				err, err_bytes, -EBUSY,
 				"%s on %s: shut it down with 'pcs resource disable %s --wait'",
 				obstacle, m->node.name, resource);
-		return set_err(err, err_bytes, -EBUSY, "%s on %s: %s 'remusctl %s %s' there",
-			       obstacle, m->node.name,
-			       m->status == NULL ? "start remusd, and run" : "run",
-			       m == primary ? "shutdown" : "stop", vm);
+		if (m->status == NULL || m == primary)
+			return set_err(err, err_bytes, -EBUSY,
+				       "%s on %s: %s 'remusctl shutdown %s' there", obstacle,
+				       m->node.name, m == primary ? "run" : "start remusd, and run",
+				       vm);
+		return set_err(
+			err, err_bytes, -EBUSY,
+			"%s on %s: if the guest was shut down, run 'remusctl stop %s' there; "
+			"otherwise that discards what may be its last copy, so resume it and "
+			"shut it down first",
+			obstacle, m->node.name, vm);
 	}
 	if (*resource != '\0' && busy)
 		return set_err(err, err_bytes, -EBUSY,

@@ -15,8 +15,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "discard.h"
 #include "disk_file.h"
 #include "disk_image.h"
+#include "node_remove.h"
 #include "remusctl.h"
 #include "remusctl_images.h"
 #include "store.h"
@@ -24,6 +26,7 @@
 #include "util.h"
 
 #define PIECE_BYTES ((size_t)64 << 10)
+#define PRESERVED_HERE "a preserved guest waits here for the next remusd: start remusd first"
 
 /* ---- the store, in this process ---- */
 
@@ -134,10 +137,8 @@ static enum ctl_exit load(const struct ctl *ctl, const char *node, struct vm_con
 			"VM on both nodes, and write to that");
 		return CTL_REFUSED;
 	}
-	snprintf(path, sizeof(path), "%s/%s.kept", (*cfg)->run_dir, (*cfg)->name);
-	if (node == NULL && access(path, F_OK) == 0) {
-		set_err(err, err_bytes, -EBUSY,
-			"a preserved guest waits here for the next remusd: start remusd first");
+	if (node == NULL && node_has_preserved(*cfg)) {
+		set_err(err, err_bytes, -EBUSY, PRESERVED_HERE);
 		return CTL_REFUSED;
 	}
 	return CTL_DONE;
@@ -325,12 +326,24 @@ static int write_image(const struct vm_config *cfg, const struct image *i, char 
 				 i->path, path, strerror(-rc));
 }
 
-static int restore(const struct vm_config *cfg, const struct images *v, char *err, size_t err_bytes)
+/* The command is the order to overwrite the disks, but not to end a guest that needs them.  The
+ * caller holds the disks' lock, and a remusd has released them. */
+static struct discard_permit decide_restore(const struct vm_config *cfg)
+{
+	struct copy_facts facts = { .ordered = node_has_preserved(cfg) ? 0 : COPY_DISK };
+
+	return discard_decide(COPY_DISK, &facts);
+}
+
+static int restore(const struct vm_config *cfg, const struct images *v,
+		   const struct discard_permit *permit, char *err, size_t err_bytes)
 {
 	struct own_store o;
 	uint32_t disks = 0;
 	int rc = 0;
 
+	if (!discard_allowed(permit, COPY_DISK))
+		return set_err(err, err_bytes, -EBUSY, PRESERVED_HERE);
 	for (unsigned int i = 0; rc == 0 && i < v->n; i++) {
 		disks |= UINT32_C(1) << v->of[i].disk->number;
 		rc = create_missing(v->of[i].disk->path[cfg->self], err, err_bytes);
@@ -351,6 +364,7 @@ static enum ctl_exit take_and_restore(const struct ctl *ctl, const struct vm_con
 				      size_t err_bytes)
 {
 	enum ctl_exit x = images_choose(ctl, cfg, v, err, err_bytes);
+	struct discard_permit permit;
 	json_t *reply = NULL;
 	int lock;
 
@@ -368,7 +382,8 @@ static enum ctl_exit take_and_restore(const struct ctl *ctl, const struct vm_con
 					  v->n < cfg->stored),
 				&reply, err, err_bytes);
 	json_decref(reply);
-	if (x == CTL_DONE && restore(cfg, v, err, err_bytes) < 0)
+	permit = decide_restore(cfg);
+	if (x == CTL_DONE && restore(cfg, v, &permit, err, err_bytes) < 0)
 		x = CTL_REFUSED;
 	close(lock);
 	return x;

@@ -97,13 +97,36 @@ void show_summary(const json_t *s, char *buf, size_t bytes)
 		snprintf(buf + n, bytes - (size_t)n, " (%s)", reason);
 }
 
+/* Without witnesses, no status of a backup proves that the primary has stopped. */
+static void advise_standby(const json_t *s, char *buf, size_t bytes)
+{
+	const char *vm = show_str(s, "vm"), *peer = show_str(s, "peer");
+
+	if (strncmp(show_str(s, "ticket"), "alone(", strlen("alone(")) == 0)
+		snprintf(buf, bytes, "this checkpoint is outdated: see remusctl status %s on %s", vm,
+			 peer);
+	else if (is(s, "witnesses", "reached") || is(s, "witnesses", "lost"))
+		snprintf(buf, bytes, "to run it here, if the witnesses agree: remusctl activate %s",
+			 vm);
+	else if (*show_str(s, "away") != '\0')
+		snprintf(buf, bytes,
+			 "%s may have run the guest alone while this node was away (%s): see "
+			 "remusctl status %s there",
+			 peer, show_str(s, "away"), vm);
+	else
+		snprintf(buf, bytes,
+			 "only if %s is certainly off or has handed over, and has not run the guest "
+			 "alone: remusctl activate %s --peer-is-dead",
+			 peer, vm);
+}
+
 const char *show_advice(const json_t *s, char *buf, size_t bytes)
 {
 	const char *vm = show_str(s, "vm"), *peer = show_str(s, "peer");
 	bool up = json_is_true(json_object_get(s, "link_up"));
 
 	buf[0] = '\0';
-	if (show_output_waits(s) && is(s, "witnesses", "none"))
+	if ((show_output_waits(s) && is(s, "witnesses", "none")) || is(s, "last_writes", "held"))
 		snprintf(buf, bytes,
 			 "if %s is certainly off: remusctl alone %s "
 			 "--peer-is-dead", peer, vm);
@@ -117,9 +140,7 @@ const char *show_advice(const json_t *s, char *buf, size_t bytes)
 	else if (show_is_off(s) && !is(s, "state", "failed"))
 		snprintf(buf, bytes, "to replicate it to %s again: remusctl protect %s --on", peer, vm);
 	else if (is(s, "state", "standby") && !up)
-		snprintf(buf, bytes,
-			 "to run it here: remusctl activate %s; add --peer-is-dead if %s is "
-			 "off", vm, peer);
+		advise_standby(s, buf, bytes);
 	else if (is(s, "role", "primary") && !up && *show_str(s, "reason") ==
 							    '\0' &&
 		 (is(s, "state", "alone") || is(s, "state", "active")))

@@ -19,6 +19,8 @@ src_libremus_a_SOURCES += \
 	src/epoch/backup/standby.c \
 	src/epoch/backup/standby.h \
 	src/epoch/backup/standby_audit.c \
+	src/epoch/backup/standby_away.c \
+	src/epoch/backup/standby_away.h \
 	src/epoch/backup/standby_disks.c \
 	src/epoch/backup/standby_last.c \
 	src/epoch/backup/standby_link.c \

@@ -90,6 +90,18 @@ const char *fitness_unfit(const struct env *env, enum vm_role role, const struct
 	return own[0] != '\0' ? own : l->received;
 }
 
+const char *fitness_obstacle(const struct env *env, const struct fitness_link *l)
+{
+	static const enum fitness_check spoil_the_replica[] = {
+		FITNESS_HARDWARE, FITNESS_TRACKER, FITNESS_MEMORY, FITNESS_VERIFY, FITNESS_IMAGES,
+	};
+
+	for (size_t i = 0; l->received[0] == '\0' && i < ARRAY_LEN(spoil_the_replica); i++)
+		if (env->fitness.line[spoil_the_replica[i]][0] != '\0')
+			return env->fitness.line[spoil_the_replica[i]];
+	return l->received;
+}
+
 void fitness_view(const struct env *env, enum vm_role role, const struct fitness_link *l,
 		  struct vm_status *st)
 {

@@ -33,6 +33,7 @@ enum fitness_check {
 	FITNESS_VERIFY,
 	FITNESS_IMAGES,	 /* CDs and read-only disks; the primary compares them */
 	FITNESS_NETWORK, /* a primary's is reported, but is no obstacle to a takeover */
+	FITNESS_FENCING, /* of shared disks, by the resource agent; primary only */
 	FITNESS_CHECKS
 };
 
@@ -46,7 +47,8 @@ struct fitness {
 
 /* Of one connection.  All zero: there is none. */
 struct fitness_link {
-	bool agreed; /* both HELLOs have HANDSHAKE_CAP_FITNESS */
+	bool agreed;	 /* both HELLOs have HANDSHAKE_CAP_FITNESS */
+	bool overridden; /* the switchover under way is forced */
 	char sent[WIRE_TEXT_MAX + 1];
 	char received[FITNESS_LINE_BYTES];
 };
@@ -69,6 +71,9 @@ int fitness_receive(const struct env *env, struct fitness_link *l, const uint8_t
 		    size_t len);
 /* The line that withholds "protected", this node's or the peer's; "": there is none. */
 const char *fitness_unfit(const struct env *env, enum vm_role role, const struct fitness_link *l);
+/* On the primary: the line that speaks against a switchover; "": there is none.  A guest may leave
+ * this node's bad disks or network, and a switchover needs no fencing. */
+const char *fitness_obstacle(const struct env *env, const struct fitness_link *l);
 /* Completes a status whose state and reason are filled in.  This is the only place that
  * withholds "protected". */
 void fitness_view(const struct env *env, enum vm_role role, const struct fitness_link *l,

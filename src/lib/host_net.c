@@ -46,15 +46,26 @@ bool host_has_bridge(const char *name)
 	return yes;
 }
 
-bool host_has_address(const struct sockaddr_storage *addr)
+static int find_address(const struct sockaddr_storage *addr, unsigned int flags)
 {
 	struct ifaddrs *all, *i;
 	bool found = false;
 
 	if (getifaddrs(&all) < 0)
-		return false;
+		return -errno;
 	for (i = all; i != NULL && !found; i = i->ifa_next)
-		found = same_host(i->ifa_addr, addr);
+		found = same_host(i->ifa_addr, addr) && (i->ifa_flags & flags) == flags;
 	freeifaddrs(all);
 	return found;
+}
+
+bool host_has_address(const struct sockaddr_storage *addr)
+{
+	return find_address(addr, 0) > 0;
+}
+
+/* IFF_RUNNING is the operational state (the kernel's Documentation/networking/operstates.rst). */
+int host_has_carrier(const struct sockaddr_storage *addr)
+{
+	return find_address(addr, IFF_UP | IFF_RUNNING);
 }

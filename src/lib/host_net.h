@@ -10,6 +10,9 @@
  * False as well when the kernel does not say. */
 bool host_has_address(const struct sockaddr_storage *addr);
 
+/* 1: an interface that is up and has a carrier has this address; 0: none; or -errno. */
+int host_has_carrier(const struct sockaddr_storage *addr);
+
 /* Is the interface `name` a bridge of the kernel?  True as well when the kernel
  * does not say. */
 bool host_has_bridge(const char *name);

@@ -130,6 +130,7 @@ if HAVE_NBDKIT
 storelibdir = $(pkglibdir)
 storelib_PROGRAMS = src/remus-store.so
 src_remus_store_so_SOURCES = \
+	src/lib/discard.c \
 	src/lib/jail.c \
 	src/lib/jail_trace.c \
 	src/lib/thread.c \

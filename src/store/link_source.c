@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "discard.h"
 #include "pairing.h"
 #include "store_priv.h"
 
@@ -74,17 +75,28 @@ static const char *objection(const struct disk_summary *source, const struct dis
 	}
 }
 
-static int judge(struct link *l, const struct disk_summary *source,
-		 const struct disk_summary *target)
+/* Blank disks are void.  Otherwise the source includes their writes, or was named by an
+ * administrator; disks_may_overwrite() tells either. */
+static struct discard_permit decide_overwrite(const struct disk_summary *target, bool proven)
 {
-	switch (disks_may_overwrite(source, target)) {
-	case OVERWRITE_YES:
+	struct copy_facts facts = { .empty = proven && target->content == 0,
+				    .other_as_new = proven,
+				    .other_may_run = proven };
+
+	return discard_decide(COPY_DISK, &facts);
+}
+
+/* 0, and a permit for the target's disks; or the link has failed. */
+static int judge(struct link *l, const struct disk_summary *source,
+		 const struct disk_summary *target, struct discard_permit *permit)
+{
+	enum overwrite verdict = disks_may_overwrite(source, target);
+
+	*permit = decide_overwrite(target, verdict == OVERWRITE_YES);
+	if (discard_allowed(permit, COPY_DISK))
 		return 0;
-	case OVERWRITE_UNDECIDED:
+	if (verdict == OVERWRITE_UNDECIDED)
 		return link_fail(l, 0, "the backup is still reading its disks, to compare them");
-	case OVERWRITE_NO:
-		break;
-	}
 	return link_fail(l, 0, "%s, so nothing is copied: " NAME_IT, objection(source, target));
 }
 
@@ -131,6 +143,7 @@ static int judge_unchecked(struct link *l, const struct disk_summary *ours, cons
 int source_judge(struct link *l, const struct link_source *x, const struct word *have)
 {
 	struct store *s = l->store;
+	struct discard_permit unused; /* the backup makes its own */
 	struct disk_summary ours;
 	int rc = 0;
 
@@ -147,7 +160,7 @@ int source_judge(struct link *l, const struct link_source *x, const struct word 
 	if (rc != 0)
 		return link_fail(l, rc, "%s/guard: %s", s->config.state, strerror(-rc));
 	store_summary(s, &ours);
-	return l->checks ? judge(l, &ours, &x->theirs) : judge_unchecked(l, &ours, have);
+	return l->checks ? judge(l, &ours, &x->theirs, &unused) : judge_unchecked(l, &ours, have);
 }
 
 /* The target may be overwritten.  A store that cannot resize disks enlarges a file with content
@@ -257,7 +270,8 @@ int source_tell(struct link *l, uint8_t *frame)
 
 /* The summary that is offered says what the lineage will be.  Its bearer may have lost the
  * flag UNORDERED by the offer, and with it the right to a backup of another family. */
-static int judge_offer(struct link *l, const struct link_source *x, struct disk_summary *ours)
+static int judge_offer(struct link *l, const struct link_source *x, struct disk_summary *ours,
+		       struct discard_permit *permit)
 {
 	struct disk_summary source = x->theirs;
 	int rc = guard_check(l->store->guard);
@@ -270,9 +284,11 @@ static int judge_offer(struct link *l, const struct link_source *x, struct disk_
 	if (l->checks) {
 		if ((source.lineage.flags & LINEAGE_UPGRADED) != 0)
 			source.lineage.flags |= LINEAGE_UNORDERED;
-		return judge(l, &source, ours);
+		return judge(l, &source, ours, permit);
 	}
-	if (ours->content == 0 || ours->condition < DISKS_CHANGED)
+	/* A primary of version 0.1.0 has only its ticket to show. */
+	*permit = decide_overwrite(ours, ours->content == 0 || ours->condition < DISKS_CHANGED);
+	if (discard_allowed(permit, COPY_DISK))
 		return 0;
 	source.condition = DISKS_KNOWN;
 	return link_fail(l, 0,
@@ -285,8 +301,9 @@ static int take_sizes(struct link *l, const struct link_source *x, const struct 
 {
 	struct store *s = l->store;
 	struct disk_summary ours = { 0 };
+	struct discard_permit permit;
 	bool grown = false;
-	int rc = w->nrows == s->config.disks ? judge_offer(l, x, &ours) : -EBADMSG;
+	int rc = w->nrows == s->config.disks ? judge_offer(l, x, &ours, &permit) : -EBADMSG;
 
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++) {
 		if (row(w, i) <= s->disk[i].bytes)
@@ -316,19 +333,20 @@ int source_offered(struct link *l, struct link_source *x, const struct word *w)
 }
 
 /* Torn first: whoever dies in between leaves disks that nothing boots from. */
-int source_adopt(struct link *l, const struct link_source *x, uint64_t id)
+static int adopt(struct link *l, const struct link_source *x, uint64_t id,
+		 const struct disk_summary *ours, const struct discard_permit *permit)
 {
 	struct store *s = l->store;
-	struct disk_summary ours = { 0 };
-	int rc = judge_offer(l, x, &ours);
+	int rc;
 
-	if (rc != 0)
-		return rc;
+	if (!discard_allowed(permit, COPY_DISK))
+		return link_fail(l, 0,
+				 "the backup's disks may be the newest, so nothing is copied");
 	/* The primary may have planned by maps that are wrong. */
 	if (guard_outdated(s->guard))
 		return link_fail(l, 0, "another program is using the backup's disks");
 	rc = pair_note(&s->pair, s->pair.id, s->pair.offered, false);
-	if (rc == 0 && ours.condition >= DISKS_LOST)
+	if (rc == 0 && ours->condition >= DISKS_LOST)
 		rc = store_forget_pairs(s);
 	if (rc == 0 && s->foreign)
 		rc = backing_abandon(s->backing);
@@ -339,4 +357,13 @@ int source_adopt(struct link *l, const struct link_source *x, uint64_t id)
 		rc = pairing_adopt(s->backing, &s->pair, id);
 	}
 	return rc == 0 ? 0 : link_fail(l, rc, "%s: %s", s->config.state, strerror(-rc));
+}
+
+int source_adopt(struct link *l, const struct link_source *x, uint64_t id)
+{
+	struct discard_permit permit = { 0 };
+	struct disk_summary ours = { 0 };
+	int rc = judge_offer(l, x, &ours, &permit);
+
+	return rc != 0 ? rc : adopt(l, x, id, &ours, &permit);
 }

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "standby_away.h"
 #include "util.h"
 #include "env_calls.h"
 #include "vm_config_diff.h"
@@ -78,7 +79,8 @@ static void phase_advice(const struct vm *vm, char *buf, size_t bytes)
 			 "status %s' on %s)", name,
 			 env_peer(&vm->env)->name);
 	else if (vm->phase == VM_FAILED)
-		snprintf(buf, bytes, "'remusctl start %s' boots it again", name);
+		snprintf(buf, bytes, "if %s cannot take over, 'remusctl start %s' boots it again",
+			 env_peer(&vm->env)->name, name);
 	else
 		snprintf(buf, bytes, "try again in a moment");
 }
@@ -183,16 +185,17 @@ static void cmd_start(struct vm *vm, struct ipc_request *req,
 	if (!r.peer_is_dead && vm->kept != NULL) {
 		ipc_reply_error(req,
 				"this node holds a guest that the previous remusd preserved: "
-				"restart remusd to resume it, or add --peer-is-dead to discard "
-				"it and boot again");
+				"restart remusd to resume it; only if the guest runs nowhere else, "
+				"--peer-is-dead discards it and boots again");
 		return;
 	}
 	/* A committed epoch is worth more than a fresh boot. */
 	if (!r.peer_is_dead && vm->phase == VM_BACKUP &&
 	    standby_may_activate(vm->standby, true, err, sizeof(err)) == 0) {
 		ipc_reply_error(req,
-				"this node holds epoch %llu of the running guest: activate it, "
-				"or add --peer-is-dead to discard it and boot again",
+				"this node holds epoch %llu of the running guest, which may be its last "
+				"copy: see 'remusctl status' on both nodes; only if the guest runs "
+				"nowhere, activate it, or add --peer-is-dead to discard it and boot again",
 				(unsigned long long)standby_epoch(
 					vm->standby));
 		return;
@@ -229,16 +232,30 @@ void vm_activate_decided(struct vm *vm, int rc, const struct permit *permit,
 		ask(vm, &vm->start_request, on_activate_granted);
 }
 
+/* Where the arbiter judges, nobody has to vouch for the peer's end. */
+static int may_activate(struct vm *vm, bool peer_is_dead, char *err, size_t err_bytes)
+{
+	const char *away = standby_away(vm->standby), *peer = env_peer(&vm->env)->name;
+	bool vouched = peer_is_dead || vm->env.aops->judges;
+	int rc = standby_may_activate(vm->standby, vouched, err, err_bytes);
+
+	if (rc < 0 || vouched || away[0] == '\0')
+		return rc;
+	return set_err(err, err_bytes, -EPERM,
+		       "this node has been away (%s), and %s may have run the guest alone meanwhile: "
+		       "add --peer-is-dead only if it has not, and is certainly off or has handed over",
+		       away, peer);
+}
+
 void vm_epoch_is_here(struct vm *vm)
 {
-	bool dead = vm->start_request.peer_is_dead || vm->env.aops->judges;
 	char err[512];
 	int rc;
 
 	if (vm->waits != WAIT_EPOCH)
 		return;
 	vm->waits = WAIT_ACTIVATE;
-	rc = standby_may_activate(vm->standby, dead, err, sizeof(err));
+	rc = may_activate(vm, vm->start_request.peer_is_dead, err, sizeof(err));
 	if (rc < 0)
 		vm_pending_error(vm, err);
 	else
@@ -268,13 +285,10 @@ static void cmd_activate(struct vm *vm, struct ipc_request *req,
 	if (vm->phase != VM_PREPARING &&
 	    !wants_phase(vm, req, VM_BACKUP, "activate"))
 		return;
-	/* Where the arbiter judges, nobody has to vouch for the peer's end. */
-	rc = standby_may_activate(vm->standby,
-				  r.peer_is_dead || vm->env.aops->judges, err,
-				  sizeof(err));
+	rc = may_activate(vm, r.peer_is_dead, err, sizeof(err));
 	if (rc < 0) {
 		ipc_reply_error(req, "%s%s", err, rc == -ENODATA ?
-				": 'remusctl start' boots it again" : "");
+				": if no other node has the guest, 'remusctl start' boots it again" : "");
 		return;
 	}
 	if (!take_pending(vm, req, WAIT_ACTIVATE))
@@ -322,12 +336,22 @@ static void cmd_alone(struct vm *vm, struct ipc_request *req,
 }
 
 /* In another phase the guest is ending anyway, and its end answers the command. */
-static void hand_over(struct vm *vm)
+static void hand_over(struct vm *vm, bool force)
 {
-	if (vm->phase == VM_PRIMARY && primary_handover(vm->primary) < 0)
-		vm_pending_error(vm,
-				 "not protected: a switchover would lose the guest: protect it "
-				 "first, or stop it with --end");
+	char err[1024];
+
+	if (vm->phase == VM_PRIMARY && primary_handover(vm->primary, force, err, sizeof(err)) < 0)
+		vm_pending_error(vm, err);
+}
+
+static void hand_over_if_fit(struct vm *vm)
+{
+	hand_over(vm, false);
+}
+
+static void hand_over_anyway(struct vm *vm)
+{
+	hand_over(vm, true);
 }
 
 /* The guest has just powered off: the command waits for its last writes. */
@@ -358,7 +382,8 @@ static void cmd_demote(struct vm *vm, struct ipc_request *req,
 	if (flag(args, "end"))
 		vm_end_guest(vm);
 	else
-		vm_unmap_before_handover(vm, hand_over);
+		vm_unmap_before_handover(vm, flag(args, "force") ? hand_over_anyway :
+								   hand_over_if_fit);
 }
 
 static void on_ended(void *ctx, int rc, const struct permit *permit,
@@ -370,11 +395,27 @@ static void on_ended(void *ctx, int rc, const struct permit *permit,
 	vm_stop(ctx);
 }
 
+/* For remove and export, whose stop is no order to end a copy.  They have seen the status, but the
+ * role may have changed since. */
+static bool is_empty(const struct vm *vm)
+{
+	struct discard_permit permit = vm_permit(vm, COPY_CHECKPOINT, NOTHING_KNOWN);
+
+	if (vm->phase != VM_BACKUP && vm->phase != VM_PREPARING && vm->phase != VM_FAILED)
+		return false;
+	return discard_allowed(&permit, COPY_CHECKPOINT);
+}
+
 static void cmd_stop(struct vm *vm, struct ipc_request *req,
 		     const json_t *args)
 {
 	struct arbiter_request r = { .move = ARBITER_ENDED };
 
+	if (flag(args, "if_empty") && !is_empty(vm)) {
+		ipc_reply_error(req, "this node has the guest or a checkpoint of it: see 'remusctl "
+				"status %s'", vm->env.cfg->name);
+		return;
+	}
 	if (vm_last_holds(vm) && !flag(args, "end")) {
 		ipc_reply_error(req,
 				"that would discard the guest's last writes: see 'remusctl status "
@@ -393,9 +434,10 @@ static void cmd_stop(struct vm *vm, struct ipc_request *req,
 static void cmd_keep(struct vm *vm, struct ipc_request *req,
 		     const json_t *args)
 {
-	(void)args;
-	if (take_pending(vm, req, WAIT_STOP))
-		vm_keep(vm);
+	if (!take_pending(vm, req, WAIT_STOP))
+		return;
+	vm->keep_forced = flag(args, "force");
+	vm_keep(vm);
 }
 
 static void cmd_shutdown(struct vm *vm, struct ipc_request *req, const json_t *args)
@@ -453,8 +495,8 @@ static bool may_move(const struct vm *vm, struct ipc_request *req)
 				"%s' there", peer, name);
 	else if (!st.link_up)
 		ipc_reply_error(req,
-				"%s is not connected: to run the guest here, use 'remusctl "
-				"activate %s'; add --peer-is-dead if %s is off", peer, name, peer);
+				"%s is not connected, and may still run the guest: see 'remusctl "
+				"status %s' on both nodes", peer, name);
 	else if (vm->phase == VM_BACKUP && st.state != STATE_STANDBY)
 		ipc_reply_error(req,
 				"%s has no complete replica of the guest yet%s%s: see 'remusctl "

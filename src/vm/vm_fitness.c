@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm_fitness.c - the periodic part of fitness.h. */
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
 #include "env_calls.h"
 #include "vm_internal.h"
 
@@ -21,6 +26,34 @@ static void check_network(struct vm *vm)
 	vm->network_recoveries = net.recoveries;
 }
 
+/* The resource agent's monitor writes the reason (agents/vm-shared.sh).  A backup's agent refuses
+ * the takeover itself.  A file that cannot be read leaves the verdict as it is. */
+static void check_fencing(struct vm *vm)
+{
+	const struct vm_config *cfg = vm->env.cfg;
+	char path[PATH_MAX], resource[128], why[WIRE_TEXT_MAX + 1] = "fencing: ";
+	size_t at = strlen(why);
+	FILE *f;
+
+	if (vm->primary == NULL || !cfg->shared ||
+	    *vm_cluster_resource(vm, resource, sizeof(resource)) == '\0') {
+		fitness_set(&vm->env, FITNESS_FENCING, "");
+		return;
+	}
+	snprintf(path, sizeof(path), "%s/%s.unfenced", cfg->run_dir, cfg->name);
+	f = fopen(path, "re");
+	if (f == NULL) {
+		if (errno == ENOENT)
+			fitness_set(&vm->env, FITNESS_FENCING, "");
+		return;
+	}
+	if (fgets(why + at, (int)(sizeof(why) - at), f) != NULL) {
+		why[strcspn(why, "\n")] = '\0';
+		fitness_set(&vm->env, FITNESS_FENCING, why);
+	}
+	fclose(f);
+}
+
 void vm_check_hardware(struct vm *vm)
 {
 	struct env *env = &vm->env;
@@ -35,6 +68,7 @@ void vm_check_fitness(struct vm *vm)
 	vm_check_hang(vm);
 	vm_check_hardware(vm);
 	check_network(vm);
+	check_fencing(vm);
 	vm_check_verify(vm);
 	if (vm->primary != NULL) {
 		fitness_set(&vm->env, FITNESS_ACTIVATION, "");

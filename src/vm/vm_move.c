@@ -98,14 +98,13 @@ static void tell(const struct move *m, unsigned int type)
 static void hand_over(struct vm *vm)
 {
 	struct move *m = vm->move;
+	char err[1024];
 
 	m->step = MOVE_LEAVES;
 	if (vm->phase != VM_PRIMARY)
 		fail(m, "%s does not run on %s any more", name_of(vm), env_self(&vm->env)->name);
-	else if (primary_handover(vm->primary) < 0)
-		fail(m,
-		     "not protected, and a switchover would lose the guest: run 'remusctl "
-		     "protect %s --wait' on %s first", name_of(vm), env_self(&vm->env)->name);
+	else if (primary_handover(vm->primary, false, err, sizeof(err)) < 0)
+		fail(m, "%s", err);
 }
 
 static void leave(struct move *m)
@@ -292,11 +291,11 @@ static void lost(struct move *m, const char *why)
 		fail(m,
 		     "the guest has stopped here, and %s was asked to resume it, but is "
 		     "unreachable (%s): see 'remusctl status %s' there; if it does not run, use "
-		     "'remusctl activate %s'", peer, why, name, name);
+		     "'remusctl activate %s' there", peer, why, name, name);
 	else if (m->step == MOVE_LEAVES && !m->from)
 		fail(m,
-		     "%s is unreachable (%s): see 'remusctl status %s' there; if the guest does "
-		     "not run, use 'remusctl activate %s' here", peer, why, name, name);
+		     "%s is unreachable (%s): see 'remusctl status %s' there; only if the guest has "
+		     "stopped there, use 'remusctl activate %s' here", peer, why, name, name);
 	/* else: it still stays or ends here, and ended() tells; or it starts here */
 }
 

@@ -20,6 +20,10 @@
 /* How long a command waits for the peer's store, or for a digest. */
 #define COMPARE_MS 25000u
 
+#define LAST_COPY                                                                                   \
+	"the checkpoint here may be the last copy of the guest, and would be discarded: resume it " \
+	"and shut it down first (see 'remusctl status'), or discard it with 'remusctl stop'"
+
 static bool is_idle(const struct vm *vm)
 {
 	return vm->phase == VM_PREPARING || vm->phase == VM_BACKUP || vm->phase == VM_FAILED;
@@ -123,7 +127,7 @@ static void refreshed(struct vm *vm, const char *error)
 
 static void look(struct vm *vm);
 
-/* The command is an administrator's word that the epoch here is not wanted with other disks. */
+/* Only `start --peer-is-dead` is an order to discard the epoch here. */
 static void on_looked(void *ctx)
 {
 	struct vm *vm = ctx;
@@ -137,8 +141,12 @@ static void on_looked(void *ctx)
 		refreshed(vm, NULL);
 	} else if (disks_outdated(d) || disks_moved(d, true) >= 0 ||
 		   (ours->condition >= DISKS_LOST && has_epoch(vm))) {
+		bool ordered = vm->waits == WAIT_START && vm->start_request.peer_is_dead;
+
 		vm->source.waits_for_store = true;
-		vm_source_renew(vm, "another program has changed or replaced the disks", ORDERED_END);
+		if (!vm_source_renew(vm, "another program has changed or replaced the disks",
+				     ordered ? ORDERED_END : NOTHING_KNOWN))
+			refreshed(vm, LAST_COPY);
 	} else {
 		vm->source.waits_for_peer = true;
 		vm_source_ask(vm);
@@ -406,9 +414,14 @@ void vm_source_release(struct vm *vm, struct ipc_request *req, const json_t *arg
 				"the other disks here may be older than %s's, and would replace "
 				"them: restore it there, or restore all disks",
 				env_peer(&vm->env)->name);
+	} else if (vm->kept != NULL) {
+		ipc_reply_error(req, LAST_COPY);
 	} else {
 		vm->source.releasing = req;
-		vm_source_renew(vm, "its disks are being restored", ORDERED_END);
+		if (vm_source_renew(vm, "its disks are being restored", NOTHING_KNOWN))
+			return;
+		vm->source.releasing = NULL;
+		ipc_reply_error(req, LAST_COPY);
 	}
 }
 

@@ -6,6 +6,7 @@
 
 #include "env_calls.h"
 #include "sandbox.h"
+#include "standby_away.h"
 #include "thread_pool.h"
 #include "util.h"
 #include "vm_devices.h"
@@ -144,6 +145,18 @@ void vm_status_glance(struct vm *vm, struct vm_status *st)
 	fill_role(vm, st, primary_view);
 }
 
+/* What activate and demote would say.  Without memory the members are missing. */
+static void add_role_changes(struct vm *vm, json_t *status)
+{
+	bool backup = vm->phase == VM_BACKUP;
+	const char *obstacle = vm->primary != NULL ? primary_handover_obstacle(vm->primary) : "";
+
+	json_object_set_new(status, "away", json_string(backup ? standby_away(vm->standby) : ""));
+	json_object_set_new(status, "handed_over",
+			    json_boolean(backup && standby_handed_over(vm->standby)));
+	json_object_set_new(status, "demote_obstacle", json_string(obstacle));
+}
+
 void vm_status_reply(struct vm *vm, struct ipc_request *req)
 {
 	const char *waits_for = vm_waits_for(vm);
@@ -160,6 +173,7 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req)
 	json_object_set_new(status, "waits_for", json_string(reason + strlen("waits for ")));
 	vm_source_add_status(vm, &st, status);
 	vm_last_add_status(vm, status);
+	add_role_changes(vm, status);
 	vm_drift_add_status(vm, status);
 	vm_guest_agent_add_status(vm, status);
 	vm_devices_add_status(vm, status);

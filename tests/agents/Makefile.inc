@@ -15,6 +15,7 @@ AGENT_SH = \
 	tests/agents/test_vm_protect_off.sh \
 	tests/agents/test_vm_shared.sh \
 	tests/agents/test_vm_takeover.sh \
+	tests/agents/test_vm_unfenced.sh \
 	tests/agents/test_vm_unfit.sh
 TESTS += $(AGENT_SH)
 EXTRA_DIST += $(AGENT_SH) tests/agents/cluster_stubs.sh tests/agents/stage.sh \

@@ -636,6 +636,7 @@ UNIT_SH = \
 	tests/unit/test_precopy_status.sh \
 	tests/unit/test_unmap_ahead.sh \
 	tests/unit/test_set_peer.sh \
+	tests/unit/test_advice.sh \
 	tests/unit/test_apply.sh \
 	tests/unit/test_apply_faults.sh \
 	tests/unit/test_remove_disks.sh \

@@ -325,6 +325,22 @@ static void a_handover_ends_the_guest_after_its_last_ack(void **state)
 	assert_non_null(find(ACT_KILL_GUEST));
 }
 
+static void a_cancelled_handover_resumes_the_guest(void **state)
+{
+	(void)state;
+	protect();
+	FEED(.type = EV_HANDOVER);
+	FEED(.type = EV_SUSPENDED);
+	FEED(.type = EV_CAPTURED);
+	FEED(.type = EV_SENT, .epoch = 2);
+	FEED(.type = EV_ACK, .epoch = 2);
+	FEED(.type = EV_HANDOVER_CANCEL);
+	assert_non_null(find(ACT_RESUME));
+	assert_null(find(ACT_DROP_LINK));
+	FEED(.type = EV_HANDOVER_DONE);
+	assert_null(find(ACT_KILL_GUEST));
+}
+
 static void a_suspend_that_fails_at_once_waits_an_interval(void **state)
 {
 	(void)state;
@@ -754,7 +770,7 @@ static void try_event(const struct epoch *was, struct epoch_event ev)
 
 static void try_all(const struct epoch *was)
 {
-	for (int t = EV_STARTED; t <= EV_HANDOVER_DONE; t++) {
+	for (int t = EV_STARTED; t <= EV_HANDOVER_CANCEL; t++) {
 		struct epoch_event ev = { .type = (enum epoch_event_type)t };
 
 		for (uint64_t n = 0; n <= was->open + 1; n++) {
@@ -816,6 +832,7 @@ int main(void)
 		T(a_handover_asked_for_in_a_held_pause_lets_it_end),
 		T(a_guest_that_resumes_ahead_is_handed_over_by_its_next_epoch),
 		T(a_handover_ends_the_guest_after_its_last_ack),
+		T(a_cancelled_handover_resumes_the_guest),
 		T(a_suspend_that_fails_at_once_waits_an_interval),
 		T(a_refused_move_leaves_it_alone),
 		T(a_move_that_is_not_known_opens_nothing),

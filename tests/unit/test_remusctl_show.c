@@ -44,8 +44,10 @@ static const struct {
 	{ { B, .state = STATE_STANDBY, .link_up = true }, "backup, standby",
 	  "" },
 	{ { B, .state = STATE_STANDBY }, "backup, standby",
-	  "to run it here: remusctl activate web; add --peer-is-dead if "
-	  "beta is off" },
+	  "only if beta is certainly off or has handed over, and has not run the guest alone: "
+	  "remusctl activate web --peer-is-dead" },
+	{ { B, .state = STATE_STANDBY, .witnesses = "reached" }, "backup, standby",
+	  "to run it here, if the witnesses agree: remusctl activate web" },
 	{ { B, .state = STATE_SYNCING }, "backup, syncing", "" },
 	{ { P, .state = STATE_FAILED, .reason = "QEMU ended" },
 	  "primary, failed (QEMU ended)",

@@ -83,6 +83,7 @@ static void on_noted(void *ctx, int rc, const struct permit *permit,
 	s->note_under_way = false;
 	if (rc < 0 && s->conn != NULL) {
 		standby_refuse_told(s, s->conn, rc, why);
+		standby_away_note(s, AWAY_HUNG_UP);
 		standby_disks_disconnect(s);
 		standby_part(s);
 		standby_feed(s, CEV_LINK_DOWN, true);
@@ -129,6 +130,7 @@ static void send_handover_ack(struct standby *s, uint64_t epoch)
 				   .epoch = epoch };
 	uint8_t frame[WIRE_SMALL_MAX];
 
+	standby_check_fitness(s); /* the primary ends its guest on this frame */
 	standby_send_frame(s, frame,
 		   wire_put_handover(frame, WIRE_HANDOVER_ACK, &h));
 }
@@ -597,8 +599,8 @@ int standby_may_activate(const struct standby *s, bool peer_is_dead, char *err,
 			       "this node has no committed epoch to start from");
 	if (s->conn != NULL && !peer_is_dead && !s->engine.handed_over)
 		return set_err(err, err_bytes, -EBUSY,
-			       "the primary %s is connected: use demote there, or add "
-			       "--peer-is-dead",
+			       "the primary %s is connected, and runs the guest: use move, "
+			       "or demote there",
 			       env_peer(s->env)->name);
 	return 0;
 }
@@ -646,6 +648,7 @@ static const char *activation_error(const struct standby *s)
 
 void standby_check_fitness(struct standby *s)
 {
+	standby_away_check(s);
 	fitness_set(s->env, FITNESS_ACTIVATION, activation_error(s));
 	fitness_send(s->env, ROLE_BACKUP, &s->fitness, s->conn);
 	peer_config_send(&s->env->config, s->conn);

@@ -57,6 +57,8 @@ void standby_close_conn(struct standby *s)
 	standby_disks_disconnect(s);
 	if (s->conn == NULL)
 		return;
+	standby_away_check(s);
+	standby_away_note(s, AWAY_HUNG_UP);
 	conn_close(s->conn);
 	standby_part(s);
 }
@@ -109,6 +111,7 @@ static void adopt(struct standby *s, struct conn *c)
 	}
 	s->conn = c;
 	s->left = false;
+	standby_away_reset(s);
 	fitness_link_reset(&s->fitness, s->capabilities);
 	peer_config_reset(&s->env->config, s->capabilities);
 	our_hello(s, ROLE_BACKUP, &hello);
@@ -178,6 +181,9 @@ static void got_hello(struct standby *s, struct conn *c,
 
 	our_hello(s, role, &local);
 	parsed = wire_get_hello(payload, len, &peer) == 0;
+	/* Unless it is accepted below.  A node that only asks has no generation. */
+	if (parsed && peer.role == WIRE_ROLE_PRIMARY && peer.generation >= local.generation)
+		standby_away_note(s, AWAY_HUNG_UP);
 	if (parsed)
 		match_disks(s, peer.capabilities, &local);
 	if (parsed)
@@ -256,6 +262,7 @@ static void on_down(void *ctx, struct conn *c, int rc, const char *why)
 		return;
 	qb_log(LOG_WARNING, "%s: connection from the primary lost: %s",
 	       standby_vm_name(s), why);
+	standby_away_check(s);
 	standby_disks_disconnect(s);
 	standby_part(s);
 	standby_feed(s, CEV_LINK_DOWN, true);

@@ -4,6 +4,7 @@
  *
  *   standby.c       the engine is fed, and does what it says
  *   standby_audit.c the memory audit
+ *   standby_away.c  whether the primary may have continued alone
  *   standby_disks.c the guest's disks
  *   standby_last.c  the writes of a guest that has ended
  *   standby_link.c  who connects, and the handshake
@@ -18,6 +19,7 @@
 #include "peer_version.h"
 #include "receiver.h"
 #include "standby.h"
+#include "standby_away.h"
 
 /* Page records between two turns of the loop, but for those of a single frame; and
  * pages that END brings into the image. */
@@ -38,6 +40,7 @@ struct standby {
 	struct conn_listener *listener;
 	struct conn *conn; /* the primary's, HELLO agreed; else NULL */
 	uint64_t parted_ms;
+	struct standby_away away;
 	bool tells_end; /* that primary would (HANDSHAKE_CAP_FAREWELL) */
 	bool left;	/* and has */
 	uint32_t capabilities; /* of the newest HELLO that was acceptable */

@@ -324,6 +324,15 @@ static void on_handover_done(struct epoch *e, struct epoch_actions *out)
 	act(out, ACT_KILL_GUEST);
 }
 
+/* The next epoch takes back what the backup was told. */
+static void on_handover_cancel(struct epoch *e, struct epoch_actions *out)
+{
+	if (e->handover != HANDOVER_TOLD)
+		return;
+	e->handover = HANDOVER_NO;
+	resume(e, out);
+}
+
 /* ---- the ticket ---- */
 
 static void on_ticket_alone(struct epoch *e, const struct epoch_event *ev,
@@ -435,6 +444,7 @@ void epoch_step(struct epoch *e, const struct epoch_event *ev,
 	case EV_ACK: on_ack(e, ev, out); break;
 	case EV_HANDOVER: on_handover(e, out); break;
 	case EV_HANDOVER_DONE: on_handover_done(e, out); break;
+	case EV_HANDOVER_CANCEL: on_handover_cancel(e, out); break;
 	}
 	advance(e, out);
 }

@@ -127,6 +127,7 @@ enum epoch_event_type {
 	EV_ACK,		   /* `epoch`, its chain found right */
 	EV_HANDOVER,	   /* begin a planned handover */
 	EV_HANDOVER_DONE,  /* the backup has taken it */
+	EV_HANDOVER_CANCEL,/* instead: it could not run the guest */
 };
 
 struct epoch_event {

@@ -63,8 +63,11 @@ bool primary_is_free(const struct primary *p);
 void primary_peer_changed(struct primary *p);
 /* Output leaves, by acknowledgement or by permit. */
 bool primary_serves(const struct primary *p);
-/* Begin a planned handover.  0; -EAGAIN: not protected. */
-int primary_handover(struct primary *p);
+/* Begin a planned handover.  0, or -errno with a line: -EAGAIN: not protected; -EPERM: there is an
+ * obstacle.  One that appears later cancels the handover.  `force` ignores obstacles. */
+int primary_handover(struct primary *p, bool force, char *err, size_t err_bytes);
+/* The failed check by which the backup could not run the guest; "": there is none. */
+const char *primary_handover_obstacle(const struct primary *p);
 bool primary_handing_over(const struct primary *p);
 
 /* The guest is ended on purpose: the backup is told that there is nothing to take
