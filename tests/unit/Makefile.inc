@@ -622,6 +622,7 @@ UNIT_SH = \
 	tests/unit/test_sync_turns.sh \
 	tests/unit/test_ioeventfd.sh \
 	tests/unit/test_keep.sh \
+	tests/unit/test_restart_unit.sh \
 	tests/unit/test_reload.sh \
 	tests/unit/test_next_boot.sh \
 	tests/unit/test_protect_off.sh \
