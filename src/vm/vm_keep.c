@@ -286,7 +286,8 @@ void vm_restart(struct vm *vm, struct ipc_request *req)
 	vm->pending = req;
 	vm->waits = WAIT_STOP;
 	vm->restarts = true;
-	keep_nothing(vm, NOTHING_KNOWN);
+	/* With a checkpoint here, only `start --peer-is-dead` asks for this (config_next.c). */
+	keep_nothing(vm, (struct copy_facts){ .ordered = COPY_CHECKPOINT });
 }
 
 bool vm_restarts(const struct vm *vm)

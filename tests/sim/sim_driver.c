@@ -318,6 +318,13 @@ static void power_off(void *data, uint64_t life)
 		guest_crash(n);
 }
 
+/* No schedule preserves a guest. */
+static int sim_use(struct driver *d, const char *path)
+{
+	(void)d;
+	return path == NULL ? 0 : -EOPNOTSUPP;
+}
+
 /* It may not listen. */
 static int sim_powerdown(struct driver *d)
 {
@@ -394,6 +401,7 @@ const struct driver_ops sim_driver_ops = {
 	.activate = sim_activate,
 	.announce = sim_announce,
 	.powerdown = sim_powerdown,
+	.use = sim_use,
 	.idle = sim_idle,
 	.slow = sim_slow,
 	.reset = sim_reset,
