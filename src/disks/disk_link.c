@@ -15,9 +15,8 @@
 #define FROM_STORE 200u /* frame types from here on are no other node's business */
 
 struct disk_link {
-	qb_loop_t *loop;
 	int fd;
-	int polled;	  /* what the loop polls for; 0: nothing */
+	struct loop_watch watch;
 	bool listens;	  /* for what comes next */
 	bool wants_room;
 	bool over;	  /* down() has been told, or is about to be */
@@ -27,23 +26,11 @@ struct disk_link {
 	bool telling, closed; /* by that event */
 };
 
-static int32_t on_fd(int32_t fd, int32_t revents, void *data);
-
 static void poll_again(struct disk_link *l)
 {
 	int events = (l->listens ? POLLIN : 0) | (l->wants_room ? POLLOUT : 0);
 
-	if (l->over)
-		events = 0;
-	if (events == l->polled)
-		return;
-	if (events == 0)
-		qb_loop_poll_del(l->loop, l->fd);
-	else if (l->polled == 0)
-		qb_loop_poll_add(l->loop, QB_LOOP_HIGH, l->fd, events, l, on_fd);
-	else
-		qb_loop_poll_mod(l->loop, QB_LOOP_HIGH, l->fd, events, l, on_fd);
-	l->polled = events;
+	loop_watch(&l->watch, l->fd, l->over ? 0 : events);
 }
 
 static void tell_down(void *data)
@@ -173,7 +160,7 @@ int disk_link_open(struct disk_link **out, qb_loop_t *loop, const char *path,
 
 	if (l == NULL)
 		return -ENOMEM;
-	l->loop = loop;
+	loop_watch_init(&l->watch, loop, QB_LOOP_HIGH, on_fd, l);
 	l->events = events;
 	l->ctx = ctx;
 	loop_soon_init(&l->soon, loop, tell_down, l);

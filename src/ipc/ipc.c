@@ -235,6 +235,11 @@ int ipc_server_start(struct ipc_server **out, qb_loop_t *loop, const char *vm,
 			       strerror(-rc));
 	}
 	rc = ipc_socket_open(&s->socket, s, loop, vm);
+	if (rc < 0 && rc != -EADDRINUSE) { /* any user can take the name, and must not stop us */
+		ipc_server_stop(s);
+		return set_err(err, err_bytes, rc, "ipc: cannot create the control socket: %s",
+			       strerror(-rc));
+	}
 	if (rc < 0)
 		qb_log(LOG_WARNING,
 		       "%s: ipc: cannot create the control socket: %s; remusctl cannot connect "

@@ -9,6 +9,7 @@
 #include "resting_timer.h"
 
 #define DESCRIPTORS_RESERVED 64
+#define WATCH_AGAIN_NS UINT64_C(200000000)
 
 static int32_t never(int32_t fd, int32_t events, void *data)
 {
@@ -88,4 +89,45 @@ void loop_soon_cancel(struct loop_soon *s)
 	if (s->armed)
 		resting_timer_del(s->loop, s->timer);
 	s->armed = false;
+}
+
+void loop_watch_init(struct loop_watch *w, qb_loop_t *loop, enum qb_loop_priority priority,
+		     qb_loop_poll_dispatch_fn fn, void *data)
+{
+	*w = (struct loop_watch){
+		.loop = loop, .priority = priority, .fn = fn, .data = data, .fd = -1
+	};
+}
+
+static void begin_polling(void *data)
+{
+	struct loop_watch *w = data;
+
+	w->retry = 0;
+	w->polled = qb_loop_poll_add(w->loop, w->priority, w->fd, w->events, w->data, w->fn) == 0;
+	if (!w->polled)
+		resting_timer_add(w->loop, w->priority, WATCH_AGAIN_NS, w, begin_polling,
+				  &w->retry);
+}
+
+static void end_polling(struct loop_watch *w)
+{
+	if (w->polled)
+		qb_loop_poll_del(w->loop, w->fd);
+	if (w->retry != 0)
+		resting_timer_del(w->loop, w->retry);
+	w->polled = false;
+	w->retry = 0;
+}
+
+void loop_watch(struct loop_watch *w, int fd, int events)
+{
+	if (fd != w->fd || events == 0)
+		end_polling(w);
+	else if (w->polled && events != w->events)
+		qb_loop_poll_mod(w->loop, w->priority, fd, events, w->data, w->fn);
+	w->fd = fd;
+	w->events = events;
+	if (events != 0 && !w->polled && w->retry == 0)
+		begin_polling(w);
 }

@@ -33,4 +33,21 @@ int loop_soon(struct loop_soon *s);
 /* Not any more.  Harmless when nothing is due. */
 void loop_soon_cancel(struct loop_soon *s);
 
+/* A descriptor that is polled now and then.  To begin polling needs the kernel's memory
+ * (epoll_ctl(2)); without that it is tried again, so that no caller has an error to handle. */
+struct loop_watch {
+	qb_loop_t *loop;
+	enum qb_loop_priority priority;
+	qb_loop_poll_dispatch_fn fn;
+	void *data;
+	int fd, events;
+	bool polled;
+	qb_loop_timer_handle retry; /* 0: none */
+};
+
+void loop_watch_init(struct loop_watch *w, qb_loop_t *loop, enum qb_loop_priority priority,
+		     qb_loop_poll_dispatch_fn fn, void *data);
+/* Replaces what was polled before.  `events` 0: nothing; do that before closing `fd`. */
+void loop_watch(struct loop_watch *w, int fd, int events);
+
 #endif

@@ -89,8 +89,7 @@ void conn_tear_down(struct conn *c)
 	if (c->drain != 0)
 		resting_timer_del(c->loop, c->drain);
 	c->timer = c->kick = c->drain = 0;
-	if (c->events != 0)
-		qb_loop_poll_del(c->loop, c->polled_fd);
+	loop_watch(&c->watch, -1, 0);
 	channel_close(&c->channel);
 	if (c->fd >= 0)
 		close(c->fd);
@@ -154,14 +153,7 @@ void conn_poll(struct conn *c)
 		events = (events & ~POLLIN) | POLLHUP;
 	if (c->state != CONNECTING)
 		fd = channel_fd(&c->channel, fd);
-	if (fd != c->polled_fd) {
-		qb_loop_poll_del(c->loop, c->polled_fd);
-		qb_loop_poll_add(c->loop, PRIORITY, fd, events, c, on_fd);
-		c->polled_fd = fd;
-	} else if (events != c->events) {
-		qb_loop_poll_mod(c->loop, PRIORITY, fd, events, c, on_fd);
-	}
-	c->events = events;
+	loop_watch(&c->watch, fd, events);
 }
 
 /* ---- coming up ---- */
@@ -343,11 +335,8 @@ static int open_channel(struct conn *c, const struct conn_params *p, enum tls_si
 			  p->psk_bytes, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	c->polled_fd = c->fd;
-	rc = qb_loop_poll_add(c->loop, PRIORITY, c->fd, events, c, on_fd);
-	if (rc < 0)
-		return set_err(err, err_bytes, rc, "%s: cannot poll: %s", c->peer, strerror(-rc));
-	c->events = events;
+	loop_watch_init(&c->watch, c->loop, PRIORITY, on_fd, c);
+	loop_watch(&c->watch, c->fd, events);
 	return 0;
 }
 
@@ -375,7 +364,6 @@ static int redial(struct conn *c, char *err, size_t err_bytes)
 	if (fd < 0)
 		return fd;
 	conn_tear_down(c);
-	c->events = 0;
 	c->fd = fd;
 	rc = open_channel(c, &c->redial->params, TLS_CLIENT, err, err_bytes);
 	forget_redial(c);

@@ -6,6 +6,7 @@
 #include "backlog.h"
 #include "conn.h"
 #include "channel.h"
+#include "loop.h"
 #include "ring.h"
 
 #define CONN_WHY_MAX 384
@@ -19,8 +20,7 @@ struct conn {
 	unsigned int holds;
 	qb_loop_t *loop;
 	int fd;
-	int events;    /* what the loop polls for */
-	int polled_fd; /* and of which descriptor; events 0: of none */
+	struct loop_watch watch;
 	struct channel channel;
 	struct redial *redial; /* for other_psk; NULL: there is none, or it has been tried */
 	const struct conn_ops *ops;

@@ -25,8 +25,8 @@
 #include "background.h"
 #include "kept.h"
 #include "log.h"
+#include "loop.h"
 #include "reexec.h"
-#include "resting_timer.h"
 #include "signals.h"
 #include "start_check.h"
 #include "util.h"
@@ -199,23 +199,40 @@ static void store_pid(int fd)
 static int32_t on_signal(int32_t sig, void *data)
 {
 	qb_log(LOG_NOTICE, "signal %d: stopping the guest and exiting", sig);
-	vm_stop(data);
+	vm_stop(*(struct vm **)data);
 	return 0;
 }
 
+/* The signals come first, because nothing may fail once a preserved guest is on its way. */
+static int begin(struct vm **vm, struct vm_config *cfg, int self, qb_loop_t *loop, char *err,
+		 size_t err_bytes)
+{
+	static const int signals[] = { SIGTERM, SIGINT };
+	qb_loop_signal_handle handle[ARRAY_LEN(signals)];
+	size_t n = 0;
+	int rc;
+
+	while (n < ARRAY_LEN(signals) &&
+	       qb_loop_signal_add(loop, QB_LOOP_HIGH, signals[n], vm, on_signal, &handle[n]) == 0)
+		n++;
+	if (n == ARRAY_LEN(signals)) {
+		rc = vm_new(vm, cfg, self, loop, err, err_bytes);
+	} else {
+		vm_config_free(cfg);
+		rc = set_err(err, err_bytes, -ENOMEM, "out of memory");
+	}
+	while (rc < 0 && n > 0)
+		qb_loop_signal_del(loop, handle[--n]);
+	return rc;
+}
+
 /* 1: the next remusd is to follow. */
-static int run(const struct options *o, struct vm_config *cfg, int self,
+static int run(const struct options *o, struct vm_config *cfg, int self, qb_loop_t *loop,
 	       int lock_fd, char *err, size_t err_bytes)
 {
-	qb_loop_t *loop = qb_loop_create();
-	qb_loop_signal_handle term, intr;
-	struct vm *vm;
+	struct vm *vm = NULL;
 	int report = -1, rc;
 
-	if (loop == NULL) {
-		vm_config_free(cfg);
-		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	}
 	if (!o->foreground && !o->restarted) {
 		report = background();
 		if (report < 0) {
@@ -224,12 +241,9 @@ static int run(const struct options *o, struct vm_config *cfg, int self,
 		}
 	}
 	store_pid(lock_fd);
-	resting_timers_begin(loop);
-	rc = vm_new(&vm, cfg, self, loop, err, err_bytes);
+	rc = begin(&vm, cfg, self, loop, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGTERM, vm, on_signal, &term);
-	qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGINT, vm, on_signal, &intr);
 	if (report >= 0) {
 		log_init("remusd", false, o->verbosity);
 		background_report(report, 0);
@@ -244,8 +258,7 @@ static int run(const struct options *o, struct vm_config *cfg, int self,
 	vm_watch_end(vm);
 	rc = vm_restarts(vm);
 	vm_free(vm);
-	resting_timers_end();
-	qb_loop_destroy(loop);
+	loop_free(loop);
 	return rc;
 }
 
@@ -333,6 +346,7 @@ int main(int argc, char **argv)
 	struct vm_config *cfg = NULL;
 	char err[1024] = "";
 	int rc, self = 0, fd;
+	qb_loop_t *loop;
 	bool patient;
 
 	o.restarted = reexec_init(argv);
@@ -342,6 +356,12 @@ int main(int argc, char **argv)
 	signals_block_stray();
 	log_init("remusd", o.foreground || !o.restarted, o.verbosity);
 	notify_init();
+	rc = loop_new(&loop); /* early: libqb would not survive a lack of memory here */
+	if (rc < 0) {
+		set_err(err, sizeof(err), rc, "cannot create the event loop: %s", strerror(-rc));
+		log_failure("remusd", err);
+		return failed(1);
+	}
 	rc = load_patiently(&o, &cfg, &self, err, sizeof(err));
 	if (rc < 0) {
 		log_failure("remusd", err);
@@ -359,7 +379,7 @@ int main(int argc, char **argv)
 		vm_config_free(cfg);
 		return failed(1);
 	} else {
-		rc = run(&o, cfg, self, fd, err, sizeof(err));
+		rc = run(&o, cfg, self, loop, fd, err, sizeof(err));
 	}
 	/* -EINVAL: the configuration does not fit, which only an administrator can change. */
 	if (rc < 0 && rc != -EINVAL && fd >= 0 && patient) {
