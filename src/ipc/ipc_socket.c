@@ -64,11 +64,14 @@ static void socket_send(void *conn, const struct iovec iov[2])
 	struct client *c = conn;
 	struct msghdr m = { .msg_iov = (struct iovec *)(uintptr_t)iov,
 			    .msg_iovlen = 2 };
+	int error = sendmsg(c->fd, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? errno : 0;
 
-	/* Who does not read its replies misses them. */
-	if (sendmsg(c->fd, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
-		qb_log(LOG_WARNING, "ipc: cannot send a reply: %s",
-		       strerror(errno));
+	if (error == 0)
+		return;
+	qb_log(LOG_WARNING, "ipc: cannot send a reply: %s", strerror(error));
+	/* A client that does not read misses its replies.  Any other would wait in vain. */
+	if (error != EAGAIN)
+		shutdown(c->fd, SHUT_RDWR);
 }
 
 static void socket_release(void *conn)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "log.h"
 
+#include <dlfcn.h>
 #include <qb/qbdefs.h>
 #include <qb/qblog.h>
 #include <stdatomic.h>
@@ -17,7 +18,7 @@ static char ident_copy[128];
 static char last_failure[512];
 static bool started;
 static uint32_t chosen_targets;
-static uint8_t least_priority;
+static uint8_t least_of_ours, least_of_libqb; /* the priorities that are logged */
 
 /* Our own messages are ours to show; libqb's chatter about its sockets is
  * wanted only by who looks for a fault in it. */
@@ -25,11 +26,11 @@ static void choose(int target, int verbosity)
 {
 	qb_log_filter_ctl(target, QB_LOG_FILTER_CLEAR_ALL,
 			  QB_LOG_FILTER_FILE, "*", LOG_TRACE);
-	qb_log_filter_ctl(target, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, "*",
-			  verbosity > 1 ? LOG_TRACE : LOG_WARNING);
+	least_of_libqb = verbosity > 1 ? LOG_TRACE : LOG_WARNING;
+	qb_log_filter_ctl(target, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, "*", least_of_libqb);
 	qb_log_ctl(target, QB_LOG_CONF_ENABLED, QB_TRUE);
 	chosen_targets = UINT32_C(1) << target;
-	least_priority = verbosity > 1 ? LOG_TRACE : verbosity > 0 ? LOG_DEBUG : LOG_INFO;
+	least_of_ours = verbosity > 1 ? LOG_TRACE : verbosity > 0 ? LOG_DEBUG : LOG_INFO;
 }
 
 /* ---- call sites ---- */
@@ -59,18 +60,21 @@ static struct qb_log_callsite *find_site(const char *format, uint8_t priority)
 /*
  * qb_log() calls this instead of libqb's function, which allocates at a message's first use and
  * crashes if that fails (lib/log_dcs.c): just when there is a lack of memory to report.  Formats
- * are literals.  The symbol is hidden, so libqb's own messages still go through its filters.
+ * are literals.  libqb's own messages come here too; their file names have no folder.
  */
-__attribute__((visibility("hidden"))) struct qb_log_callsite *
+__attribute__((visibility("default"))) struct qb_log_callsite *
 qb_log_callsite_get2(const char *message_id, const char *function, const char *filename,
 		     const char *format, uint8_t priority, uint32_t lineno, uint32_t tags)
 {
 	struct qb_log_callsite *cs = started ? find_site(format, priority) : NULL;
-	uint32_t targets = priority <= least_priority ? chosen_targets : 0;
+	uint8_t least = strchr(filename, '/') != NULL ? least_of_ours : least_of_libqb;
+	uint32_t targets = priority <= least ? chosen_targets : 0;
 
-	(void)message_id;
-	if (cs == NULL)
-		return qb_log_callsite_get(function, filename, format, priority, lineno, tags);
+	if (cs == NULL) {
+		__typeof__(qb_log_callsite_get2) *libqbs = dlsym(RTLD_NEXT, __func__);
+
+		return libqbs(message_id, function, filename, format, priority, lineno, tags);
+	}
 	if (cs->targets != targets)
 		cs->targets = targets;
 	return cs;

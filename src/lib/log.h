@@ -16,6 +16,7 @@
  * When stderr is systemd's journal, a line has neither time nor ident, which the
  * journal adds, but its priority as sd-daemon(3) has it: "<4>text". */
 void log_init(const char *ident, bool foreground, int verbosity);
+/* Optional.  libqb allocates here, and crashes if that fails (qb_log_dcs_fini()). */
 void log_fini(void);
 
 /* Why the program ends, for who started it: "ident: text" on stderr, whatever is logged where. */

@@ -267,7 +267,6 @@ static int check(struct vm_config *cfg)
 	enum start_verdict v = start_check(cfg, REMUS_CONFDIR);
 
 	vm_config_free(cfg);
-	log_fini();
 	return v == START_FIT ? 0 : v == START_NOT_YET ? 3 : 1;
 }
 
@@ -275,7 +274,6 @@ static int check(struct vm_config *cfg)
 static int failed(int code)
 {
 	notify_status(log_last_failure());
-	log_fini();
 	return code;
 }
 
@@ -392,6 +390,5 @@ int main(int argc, char **argv)
 		log_failure("remusd", err);
 		return failed(1);
 	}
-	log_fini();
 	return 0;
 }
