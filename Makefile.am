@@ -104,6 +104,7 @@ include tests/fence/Makefile.inc
 include tests/qdevice/Makefile.inc
 include tests/witness/Makefile.inc
 include tests/sim/Makefile.inc
+include tests/sweep/Makefile.inc
 include tests/threads/Makefile.inc
 include tests/fuzz/Makefile.inc
 include tests/bench/Makefile.inc

@@ -21,6 +21,8 @@ src_libremus_a_SOURCES += \
 	src/guest/driver.h \
 	src/guest/driver_fake.c \
 	src/guest/driver_hotplug.h \
+	src/guest/fake_work.c \
+	src/guest/fake_work.h \
 	src/guest/guest_time.c \
 	src/guest/guest_time.h \
 	src/guest/log_wire.h \

@@ -1,0 +1,12 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# a fixed sample of the sweep: remusd's calls fail, and its helpers are stopped or killed
+# when: all
+
+packages_need lab
+t_gcc_build || exit 1
+t_run "the judge" python3 -B "$SRC/tests/sweep/test_judge.py" "$GCC_BUILD" || :
+t_run "fake guest" "$SRC/tests/sweep/run" --build "$GCC_BUILD" --sample 200 replicated shared || :
+t_last_line
+t_run QEMU "$SRC/tests/sweep/run" --build "$GCC_BUILD" --sample 20 qemu/move || :
+t_last_line

@@ -1,0 +1,9 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# every point of the sweep
+# when: asked
+
+packages_need lab
+t_gcc_build || exit 1
+t_run "all points" "$SRC/tests/sweep/run" --build "$GCC_BUILD" --all || :
+t_last_line

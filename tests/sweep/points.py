@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""From the sites that a run without faults has recorded to the points of the sweep."""
+import collections
+import subprocess
+
+Point = collections.namedtuple("Point", "name setup operation role site kind")
+# remusd turns to another process, or changes a file: each such site is a step.
+STEPS = {"send", "sendmsg", "fork", "posix_spawnp", "rename", "renameat", "linkat"}
+# The first two are the guest.  The others set libqb up, which does not check its own calls then;
+# remusd has not touched any copy by that time.
+SPARED = {"driver_fake.c", "fake_work.c", "log.c", "loop_new", "reserve_descriptors"}
+USUAL = ("status", "checkpoint")
+BROAD, AGAIN = ("replicated", "shared"), ("checkpoint", "move", "takeover", "shutdown")
+# The other setups are there for these.
+OWN_HELPERS = {"witness": {"http"}, "qemu": {"qemu", "store"}, "tpm": {"tpm", "swtpm"}}
+
+
+def functions(program, addresses):
+    """Each return address's function and file."""
+    addresses = sorted(addresses)
+    text = "".join(f"{a - 1:x}\n" for a in addresses)
+    lines = subprocess.run(["addr2line", "-fse", program], input=text, text=True, check=True,
+                           capture_output=True).stdout.splitlines()
+    return {a: (lines[2 * i].split(".")[0], lines[2 * i + 1].split(":")[0])
+            for i, a in enumerate(addresses)}
+
+
+def site_names(program, sites):
+    """CALL@FUNCTION,CALLER,CALLER.  A function's calls of one kind share a name."""
+    known = functions(program, {a for site in sites for a in site[1:] if a})
+    return {site: site[0] + "@" + ",".join(known[a][0] for a in site[1:] if a) for site in sites
+            if not any(SPARED.intersection(known[a]) for a in site[1:] if a)}
+
+
+def own_sites(recordings, setup, operation, role):
+    """Status requests and checkpoints go on during every operation."""
+    sites = set(recordings[setup, operation, role][0])
+    for usual in USUAL:
+        if usual == operation:
+            break
+        for either in ("primary", "backup"):
+            sites -= recordings[setup, usual, either][0]
+    return sites
+
+
+def points(program, recordings):
+    """`recordings` maps (setup, operation, role) to its sites and helpers, in the sweep's order.
+
+    A site counts in the first operation that has it.  Where the guest changes its place or ends,
+    system calls count again.  A step counts once for each helper, role and kind of disk.
+    """
+    names = site_names(program, set().union(*(sites for sites, _ in recordings.values())))
+    tried = set()
+
+    def new(key):
+        return key not in tried and not tried.add(key)
+
+    for (setup, operation, role), (_, helpers) in recordings.items():
+        again = setup in BROAD and operation in AGAIN and (setup, operation, role)
+        for site in sorted(own_sites(recordings, setup, operation, role) & names.keys()):
+            kinds = []
+            if new(site) | (site[0] != "malloc" and again and new((site, again))):
+                kinds += ["once", "while"]
+            if site[0] in STEPS and operation != "status":
+                kinds += [f"{helper}-{kind}"
+                          for helper in sorted(OWN_HELPERS.get(setup, helpers) & helpers)
+                          if new((site[:3], helper, role, setup, again))
+                          for kind in ("kill", "pause", "hang")]
+            for kind in kinds:
+                yield Point(f"{setup}/{operation}/{role}/{names[site]}/{kind}", setup, operation,
+                            role, site, kind)

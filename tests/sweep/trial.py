@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What one pair does: record an operation, or try a point."""
+import faults
+from operations import OPERATIONS
+from pair import GuestKilled
+
+
+def roles(pair):
+    return {"primary": pair.primary, "backup": pair.backup}
+
+
+def record(pair, operation):
+    """Each role's sites and helpers.  A site that only one of two runs has depends on timing."""
+    runs = []
+    for _ in range(2):
+        steps = OPERATIONS[operation].steps(pair)
+        next(steps)
+        nodes, helpers = roles(pair), {}
+        for role, node in nodes.items():
+            helpers[role] = {helper for _, helper in node.helpers()}
+            node.control.arm(faults.RECORD)
+        if next(steps, "end") == "end":
+            pair.wait("protected again", pair.is_protected)
+        runs.append({role: (node.control.recorded(),
+                            (helpers[role] | {helper for _, helper in node.helpers()}) - {None})
+                     for role, node in nodes.items()})
+        for node in pair.nodes:
+            node.control.arm(faults.OFF)
+        next(steps, None)
+        pair.settle()
+    return {role: (sites & runs[1][role][0], helpers) for role, (sites, helpers) in runs[0].items()}
+
+
+def attempt(pair, point):
+    """Whether the fault has struck.  Raises Violation."""
+    operation = OPERATIONS[point.operation]
+    steps = operation.steps(pair)
+    next(steps)
+    resyncs, backup = pair.status(pair.primary).get("resyncs"), pair.backup
+    fault = pair.fault = faults.Fault(pair, roles(pair)[point.role], point.site, point.kind)
+    try:
+        if next(steps, "end") == "end":
+            pair.wait("protected again", pair.is_protected)
+        pair.outlast()
+        fault.end()
+        next(steps, None)
+        pair.settle()
+    except GuestKilled:
+        fault.end()
+        pair.recover(point.role in operation.sole)
+        pair.settle()
+    pair.fault = None
+    # Only a guest that runs from the backup's copy can tell whether that is right.
+    if fault.struck and (fault.helper or pair.backup is not backup or
+                         pair.status(pair.primary).get("resyncs") != resyncs):
+        pair.command(pair.primary, "move")
+        pair.runs_on(pair.backup)
+        pair.settle()
+    return fault.struck
