@@ -31,8 +31,8 @@
 #include "util.h"
 
 #define WATCH_MS 500
-#define STOPPED_WATCHES 2 /* a whole host may be continued, one process after the other */
-#define IDLE_LOOKS 10
+#define STOPPED_WATCHES 3 /* a whole host may be continued, one process after the other */
+#define IDLE_LOOKS 20
 
 _Static_assert(APART_FDS_MAX < JAILED_FDS_MAX, "no room for the life line");
 
@@ -47,6 +47,7 @@ struct apart_worker {
 	pid_t pid; /* 0: unborn */
 	int pidfd; /* -1: none yet */
 	bool killed;
+	uint64_t mark; /* process_state() */
 	unsigned int stopped_watches, watches; /* the latter while it is unborn or released */
 };
 
@@ -155,8 +156,8 @@ static enum process_state state_of(struct apart_worker *w)
 
 	identify(w);
 	if (w->pid != 0)
-		return process_state(w->pid);
-	return nursery->pid != 0 && process_state(nursery->pid) == PROCESS_STOPPED ?
+		return process_state(w->pid, &w->mark);
+	return nursery->pid != 0 && process_state(nursery->pid, NULL) == PROCESS_STOPPED ?
 		       PROCESS_STOPPED :
 		       PROCESS_BUSY;
 }
@@ -386,6 +387,7 @@ void apart_release(struct apart_worker *w)
 {
 	if (w == NULL)
 		return;
+	w->mark = 0;
 	if (!is_dead(w, 0) && state_of(w) == PROCESS_STOPPED)
 		kill_worker(w);
 	w->state = WORKER_RELEASED;

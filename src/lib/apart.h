@@ -53,7 +53,7 @@ void apart_release(struct apart_worker *w);
 
 /* For an owner that blocks on a worker: it calls this each time that it has waited for
  * APART_LOOK_MS in vain, with a struct that was zero at first.  False: give the worker up.  One
- * that does not run gets a second, and a busy one APART_BUSY_MS. */
+ * that does not run gets two seconds, and a busy one APART_BUSY_MS. */
 #define APART_LOOK_MS 100
 #define APART_BUSY_MS 30000
 struct apart_wait {

@@ -97,7 +97,7 @@ static void serve(const char *name, const struct order *o)
 {
 	struct report r = { .rc = 0 };
 
-	prctl(PR_SET_NAME, name);
+	(void)prctl(PR_SET_NAME, name); /* only people read it */
 	signals_block_stray();
 	r.rc = jail_confine(r.why, sizeof(r.why));
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != o->parent)

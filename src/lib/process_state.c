@@ -3,33 +3,36 @@
 #include "process_state.h"
 
 #include <dirent.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-/* proc_pid_stat(5): the letter follows the name, which has at most 15 bytes of any kind. */
-static enum process_state thread_state(int tasks, const char *tid)
+/* proc_pid_status(5).  Adds the thread's context switches to *switches. */
+static enum process_state thread_state(pid_t pid, const char *tid, uint64_t *switches)
 {
-	char path[NAME_MAX + 8], text[64] = "";
-	const char *name_end;
-	ssize_t n;
-	int fd;
+	static const char counter[] = "voluntary_ctxt_switches:"; /* and "nonvoluntary_..." */
+	char line[NAME_MAX + 40], letter = 'R';
+	const char *at;
+	FILE *f;
 
-	snprintf(path, sizeof(path), "%s/stat", tid);
-	fd = openat(tasks, path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
+	snprintf(line, sizeof(line), "/proc/%d/task/%s/status", (int)pid, tid);
+	f = fopen(line, "re");
+	if (f == NULL)
 		return PROCESS_BUSY;
-	n = read(fd, text, sizeof(text) - 3);
-	close(fd);
-	name_end = n > 0 ? strrchr(text, ')') : NULL;
-	if (name_end == NULL || name_end[2] == 'R' || name_end[2] == 'D')
+	while (fgets(line, sizeof(line), f) != NULL) {
+		if (strncmp(line, "State:\t", 7) == 0)
+			letter = line[7];
+		else if ((at = strstr(line, counter)) != NULL)
+			*switches += strtoull(at + strlen(counter), NULL, 10);
+	}
+	(void)fclose(f);
+	if (letter == 'R' || letter == 'D')
 		return PROCESS_BUSY;
-	return name_end[2] == 'T' ? PROCESS_STOPPED : PROCESS_IDLE;
+	return letter == 'T' ? PROCESS_STOPPED : PROCESS_IDLE;
 }
 
-enum process_state process_state(pid_t pid)
+static enum process_state state_now(pid_t pid, uint64_t *switches)
 {
 	enum process_state state = PROCESS_BUSY;
 	const struct dirent *e;
@@ -43,10 +46,20 @@ enum process_state process_state(pid_t pid)
 	while ((e = readdir(tasks)) != NULL) {
 		if (e->d_name[0] == '.')
 			continue;
-		state = thread_state(dirfd(tasks), e->d_name);
+		state = thread_state(pid, e->d_name, switches);
 		if (state != PROCESS_IDLE)
 			break;
 	}
 	closedir(tasks);
 	return state;
+}
+
+enum process_state process_state(pid_t pid, uint64_t *mark)
+{
+	uint64_t switches = 0, before = mark != NULL ? *mark : 0;
+	enum process_state state = state_now(pid, &switches);
+
+	if (mark != NULL)
+		*mark = switches;
+	return before != 0 && before != switches ? PROCESS_BUSY : state;
 }

@@ -3,6 +3,7 @@
 #ifndef REMUS_PROCESS_STATE_H
 #define REMUS_PROCESS_STATE_H
 
+#include <stdint.h>
 #include <sys/types.h>
 
 enum process_state {
@@ -11,6 +12,8 @@ enum process_state {
 	PROCESS_STOPPED,  /* by a signal */
 };
 
-enum process_state process_state(pid_t pid);
+/* `mark` is 0 at first, and kept between calls: a process that has run since the last one is busy,
+ * whatever it does now.  NULL: only this moment counts. */
+enum process_state process_state(pid_t pid, uint64_t *mark);
 
 #endif

@@ -106,7 +106,7 @@ void sandbox_inspect(enum sandbox_part part, pid_t pid)
 
 	if (rc == 0)
 		rc = read_rights(getpid(), &ours);
-	if (rc < 0) {
+	if (rc != 0) {
 		parts[part].unread = rc == -ENOENT ? 0 : pid;
 		return;
 	}

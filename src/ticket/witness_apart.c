@@ -38,6 +38,7 @@ struct witness_apart {
 	struct jailed process;
 	bool polled; /* it takes requests */
 	bool failure_logged; /* since a process last answered */
+	uint64_t mark; /* process_state() */
 	struct settings settings;
 	const struct witness_apart_events *events;
 	void *ctx;
@@ -272,9 +273,9 @@ int witness_apart_post(struct witness_apart *a,
 	return jailed_send(a->process.fd, q, TRANSFER_BYTES(q), NULL, 0) < 0 ? -EAGAIN : 0;
 }
 
-bool witness_apart_is_stopped(const struct witness_apart *a)
+bool witness_apart_is_stopped(struct witness_apart *a)
 {
-	return a->polled && process_state(a->process.pid) == PROCESS_STOPPED;
+	return a->polled && process_state(a->process.pid, &a->mark) == PROCESS_STOPPED;
 }
 
 void witness_apart_kill(struct witness_apart *a)

@@ -40,8 +40,8 @@ int witness_apart_new(struct witness_apart **out,
 /* 0; -EAGAIN: too many wait already, or no process can be started now. */
 int witness_apart_post(struct witness_apart *a,
 		       const struct transfer_request *q);
-/* By SIGSTOP or the like. */
-bool witness_apart_is_stopped(const struct witness_apart *a);
+/* By SIGSTOP or the like, and it has not run since the last call. */
+bool witness_apart_is_stopped(struct witness_apart *a);
 /* It does not answer: end it.  gone() comes before this returns. */
 void witness_apart_kill(struct witness_apart *a);
 /* NULL is allowed. */

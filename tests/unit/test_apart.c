@@ -143,7 +143,7 @@ static void kill_spinner(const struct spinner *s)
 static void freeze(pid_t pid)
 {
 	assert_int_equal(kill(pid, SIGSTOP), 0);
-	while (process_state(pid) != PROCESS_STOPPED)
+	while (process_state(pid, NULL) != PROCESS_STOPPED)
 		usleep(1000);
 }
 
@@ -191,7 +191,21 @@ static void a_busy_worker_is_waited_for_and_a_stopped_one_is_not(void **state)
 	(void)state;
 	assert_int_equal(patience(s.worker), APART_BUSY_MS);
 	freeze(s.pid);
-	assert_int_equal(patience(s.worker), 1000);
+	assert_in_range(patience(s.worker), 2000, 3000);
+	kill_spinner(&s);
+}
+
+static void a_worker_that_runs_between_its_stops_is_only_slow(void **state)
+{
+	struct spinner s = start_spinner();
+	struct apart_wait wait = { 0 };
+
+	(void)state;
+	for (int i = 0; i < 40; i++) {
+		freeze(s.pid);
+		assert_true(apart_may_answer(s.worker, &wait));
+		assert_int_equal(kill(s.pid, SIGCONT), 0);
+	}
 	kill_spinner(&s);
 }
 
@@ -227,7 +241,7 @@ static void a_stopped_nursery_is_replaced(void **state)
 	(void)state;
 	freeze(nursery);
 	s = order_spinner();
-	assert_int_equal(patience(s.worker), 1000);
+	assert_int_equal(patience(s.worker), 2000);
 	apart_kill(s.worker);
 	assert_int_equal(read(s.socket, &s.pid, sizeof(s.pid)), 0);
 	close(s.socket);
@@ -261,6 +275,7 @@ int main(void)
 		cmocka_unit_test(a_killed_worker_is_dead_before_its_successor),
 		cmocka_unit_test(a_stopped_worker_is_not_left_to_finish),
 		cmocka_unit_test(a_busy_worker_is_waited_for_and_a_stopped_one_is_not),
+		cmocka_unit_test(a_worker_that_runs_between_its_stops_is_only_slow),
 		cmocka_unit_test(workers_die_with_a_nursery_that_is_then_replaced),
 		cmocka_unit_test(a_stopped_nursery_is_replaced),
 	};

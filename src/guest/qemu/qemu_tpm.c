@@ -24,7 +24,7 @@
 struct qemu_tpm {
 	char name[VM_NAME_MAX + 1];
 	qb_loop_t *loop;
-	struct child *child; /* NULL: a successor could not be started yet */
+	struct child *child;	    /* NULL: a successor could not be started yet */
 	qb_loop_timer_handle watch; /* 0: none */
 	bool was_stopped;
 	int problem_fd;
@@ -169,8 +169,8 @@ static void on_watch(void *data)
 
 static void watch(struct qemu_tpm *t)
 {
-	if (resting_timer_add(t->loop, QB_LOOP_LOW, WATCH_MS * NS_PER_MS, t, on_watch,
-			      &t->watch) == 0)
+	if (resting_timer_add(t->loop, QB_LOOP_LOW, WATCH_MS * NS_PER_MS, t, on_watch, &t->watch) ==
+	    0)
 		return;
 	t->watch = 0;
 	qb_log(LOG_ERR, "%s: cannot set a timer: a stopped remus-tpm needs kill -CONT", t->name);

@@ -233,7 +233,8 @@ static int open_chip(struct server *s, const char *socket, const char *export)
 
 	s->replaceable = fcntl(TPM_FD_LOCKER_OUT, F_GETFD) >= 0;
 	if (s->replaceable &&
-	    receive_with_fd(TPM_FD_LOCKER_OUT, &byte, 1, MSG_PEEK | MSG_DONTWAIT, &s->data_fd) < 0 &&
+	    receive_with_fd(TPM_FD_LOCKER_OUT, &byte, 1, MSG_PEEK | MSG_DONTWAIT, &s->data_fd) <
+		    0 &&
 	    errno != EAGAIN)
 		return -errno;
 	return tpm_chip_open(&s->chip, s->replaceable ? TPM_FD_MEMORY : -1, socket, export);

@@ -128,7 +128,8 @@ static int map_memory(struct tpm_memory **out, int fd)
 {
 	struct stat st = { .st_size = 0 };
 
-	if (fd >= 0 && (fstat(fd, &st) < 0 || (st.st_size == 0 && ftruncate(fd, sizeof(**out)) < 0)))
+	if (fd >= 0 &&
+	    (fstat(fd, &st) < 0 || (st.st_size == 0 && ftruncate(fd, sizeof(**out)) < 0)))
 		return -errno;
 	if (st.st_size != 0 && st.st_size != sizeof(**out))
 		return -ENOTRECOVERABLE;
@@ -143,7 +144,7 @@ static int map_memory(struct tpm_memory **out, int fd)
 
 int tpm_chip_open(struct tpm_chip *t, int memory, const char *socket, const char *export)
 {
-	struct tpm_memory *m = NULL;
+	struct tpm_memory *m = MAP_FAILED;
 	int rc = map_memory(&m, memory);
 
 	if (rc < 0)

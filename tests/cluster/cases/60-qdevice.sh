@@ -4,6 +4,9 @@
 # The quorum device clientprobe: corosync alone, without Pacemaker, which would
 # fence whom the heartbeat has lost.
 
+# shellcheck source=tests/lib/confined.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../../lib/confined.sh"
+
 # As an administrator adds it; on each node's own file, because there is no pcsd
 # here to carry it to the others.
 qdevice_add() {
@@ -104,9 +107,16 @@ stays() {
 	done
 }
 
+# Prints the pid of remus-qdevice's HTTP process, if that is confined and is not OLD.
+confined_http() { # NODE [OLD]
+	local http
+	http=$(quiet "$1" pgrep -x remusd-http) && [ "$http" != "${2:-}" ] &&
+		quiet "$1" bash -c "$(declare -f is_confined); is_confined $http" && echo "$http"
+}
+
 # quorum device clientprobe: added by pcs, shown by corosync-quorumtool (fresh)
 case_qdevice_add() {
-	local out
+	local out http
 	qdevice_cluster
 	! quiet alpha remus-qdevice -f 2>"$LAB_DIR/qd.err" || return 1
 	note "$(cat "$LAB_DIR/qd.err")"
@@ -133,6 +143,13 @@ case_qdevice_add() {
 	on alpha remus-qdevice-tool
 	tool alpha '.vote == "yes" and .members == [1,2] and .majority == 2 and
 		([.witnesses[] | select(.verdict == "granted")] | length >= 2)'
+	# HTTP is parsed in a confined process, and a stopped one is replaced.
+	tool alpha '.sandbox == "on"'
+	http=$(confined_http alpha)
+	not quiet alpha sh -c 'ss -Htnp | grep -q remus-qdevice'
+	on alpha kill -STOP "$http"
+	wait_for 20 "another remusd-http" confined_http alpha "$http"
+	wait_for 20 "the vote again" votes alpha
 	# A second one of the same would speak against the first.
 	! quiet alpha remus-qdevice -f 2>"$LAB_DIR/qd.err" || return 1
 	has 'is already running' <"$LAB_DIR/qd.err"
