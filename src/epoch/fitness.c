@@ -41,10 +41,22 @@ void fitness_set(struct env *env, enum fitness_check check, const char *why)
 	update(env, env->fitness.line[check], env_self(env)->name, why);
 }
 
-static const char *own_line(const struct env *env, enum vm_role role)
+/* The primary's disks were changed under it, which explains a failed verification on both nodes. */
+static bool primary_is_at_fault(const struct env *env, enum vm_role role,
+				const struct fitness_link *l)
+{
+	const char *line = role == ROLE_PRIMARY ? env->fitness.line[FITNESS_DISKS] : l->received;
+	const char *why = strchr(line, ' ');
+
+	return why != NULL && strncmp(why, " disks: ", strlen(" disks: ")) == 0;
+}
+
+static const char *own_line(const struct env *env, enum vm_role role, const struct fitness_link *l)
 {
 	for (int i = 0; i < FITNESS_CHECKS; i++) {
 		if (role == ROLE_PRIMARY && (i == FITNESS_ACTIVATION || i == FITNESS_NETWORK))
+			continue;
+		if (i == FITNESS_VERIFY && primary_is_at_fault(env, role, l))
 			continue;
 		if (env->fitness.line[i][0] != '\0')
 			return env->fitness.line[i];
@@ -59,7 +71,7 @@ void fitness_link_reset(struct fitness_link *l, uint32_t capabilities)
 
 void fitness_send(const struct env *env, enum vm_role role, struct fitness_link *l, struct conn *c)
 {
-	const char *why = own_line(env, role);
+	const char *why = own_line(env, role, l);
 	uint8_t frame[WIRE_SMALL_MAX];
 	struct wire_fitness m;
 
@@ -85,7 +97,7 @@ int fitness_receive(const struct env *env, struct fitness_link *l, const uint8_t
 
 const char *fitness_unfit(const struct env *env, enum vm_role role, const struct fitness_link *l)
 {
-	const char *own = own_line(env, role);
+	const char *own = own_line(env, role, l);
 
 	return own[0] != '\0' ? own : l->received;
 }
@@ -96,9 +108,14 @@ const char *fitness_obstacle(const struct env *env, const struct fitness_link *l
 		FITNESS_HARDWARE, FITNESS_TRACKER, FITNESS_MEMORY, FITNESS_VERIFY, FITNESS_IMAGES,
 	};
 
-	for (size_t i = 0; l->received[0] == '\0' && i < ARRAY_LEN(spoil_the_replica); i++)
-		if (env->fitness.line[spoil_the_replica[i]][0] != '\0')
-			return env->fitness.line[spoil_the_replica[i]];
+	for (size_t i = 0; l->received[0] == '\0' && i < ARRAY_LEN(spoil_the_replica); i++) {
+		enum fitness_check check = spoil_the_replica[i];
+
+		if (check == FITNESS_VERIFY && primary_is_at_fault(env, ROLE_PRIMARY, l))
+			continue;
+		if (env->fitness.line[check][0] != '\0')
+			return env->fitness.line[check];
+	}
 	return l->received;
 }
 

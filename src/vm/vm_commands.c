@@ -495,8 +495,9 @@ static bool may_move(const struct vm *vm, struct ipc_request *req)
 				"%s' there", peer, name);
 	else if (!st.link_up)
 		ipc_reply_error(req,
-				"%s is not connected, and may still run the guest: see 'remusctl "
-				"status %s' on both nodes", peer, name);
+				"%s is not connected: it may still run the guest; only if it does "
+				"not, and has not run it alone, use 'remusctl activate %s'; add "
+				"--peer-is-dead if %s is off", peer, name, peer);
 	else if (vm->phase == VM_BACKUP && st.state != STATE_STANDBY)
 		ipc_reply_error(req,
 				"%s has no complete replica of the guest yet%s%s: see 'remusctl "
