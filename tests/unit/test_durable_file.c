@@ -254,8 +254,7 @@ static void a_file_system_that_cannot_exchange_renames(void **state)
  * where that is not allowed. */
 static void mount_small(void)
 {
-	if ((unshare(CLONE_NEWNS) < 0 &&
-	     unshare(CLONE_NEWUSER | CLONE_NEWNS) < 0) ||
+	if (unshare(CLONE_NEWNS) < 0 ||
 	    mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) < 0 ||
 	    mount("tmpfs", dir, "tmpfs", 0, "size=64k") < 0) {
 		print_message("no mount namespace: skipped\n");

@@ -144,6 +144,7 @@ static void a_key_is_what_people_saved(void **state)
 	};
 
 	(void)state;
+	assert_int_equal(chmod(path, 0600), 0); /* only root could write it as it is */
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
 		uint8_t key[VM_KEY_BYTES_MAX];
 		char err[256], text[200] = "";

@@ -535,5 +535,9 @@ int main(void)
 
 	if (!store_is_here())
 		return 77;
+	if (system("{ qemu-system-x86_64 --version && qemu-img --version; } >/dev/null 2>&1") != 0) {
+		puts("needs the packages qemu-system-x86 and qemu-utils");
+		return 77;
+	}
 	return cmocka_run_group_tests(tests, make_all, drop_all);
 }
