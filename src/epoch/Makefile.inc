@@ -14,6 +14,8 @@ src_libremus_a_SOURCES += \
 	src/epoch/backup/page_run.h \
 	src/epoch/backup/receiver.c \
 	src/epoch/backup/receiver.h \
+	src/epoch/backup/spill_file.c \
+	src/epoch/backup/spill_file.h \
 	src/epoch/backup/stage.c \
 	src/epoch/backup/stage.h \
 	src/epoch/backup/standby.c \

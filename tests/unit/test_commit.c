@@ -228,6 +228,35 @@ static void a_handover_inside_an_epoch_is_refused(void **state)
 	assert_false(c.handed_over);
 }
 
+static void begin_second_with_a_permit(void)
+{
+	FEED(.type = CEV_BEGIN, .stream = 7, .epoch = 2, .chain = 11,
+	     .permit = discard_decide(COPY_CHECKPOINT, &(struct copy_facts){ .superseded = true }));
+}
+
+static void a_void_checkpoint_is_overwritten_only_by_a_new_link(void **state)
+{
+	(void)state;
+	commit_first();
+	begin_second_with_a_permit();
+	assert_true(only(CACT_STAGE));
+	FEED(.type = CEV_LINK_UP);
+	FEED(.type = CEV_BEGIN, .stream = 7, .epoch = 2, .chain = 11);
+	assert_true(only(CACT_STAGE));
+	FEED(.type = CEV_LINK_UP);
+	FEED(.type = CEV_TICKET);
+	begin_second_with_a_permit();
+	assert_true(only(CACT_STAGE));
+	FEED(.type = CEV_LINK_UP);
+	begin_second_with_a_permit();
+	assert_true(only(CACT_OVERWRITE));
+	assert_false(commit_restorable(&c));
+	FEED(.type = CEV_TICKET);
+	assert_int_equal(out.n, 0);
+	FEED(.type = CEV_END, .epoch = 2, .chain = 12, .good = true);
+	assert_true(commit_restorable(&c) && c.stream == 7);
+}
+
 /* ---- every event in every reachable state ---- */
 
 #define STATES_MAX 20000
@@ -375,6 +404,7 @@ int main(void)
 		T(a_ticket_is_acknowledged_when_it_is_stored),
 		T(data_that_does_not_decode_is_refused),
 		T(a_handover_inside_an_epoch_is_refused),
+		T(a_void_checkpoint_is_overwritten_only_by_a_new_link),
 		T(every_event_in_every_state_keeps_the_guarantees),
 	};
 

@@ -307,6 +307,46 @@ static void too_many_pages_is_enomem(void **state)
 	assert_int_equal(stage_new(&s, image, (uint64_t)1 << 40), -ENOMEM);
 }
 
+/* The file holds a part of each epoch; memory has what comes before and after. */
+static void an_epoch_spills_into_a_file_until_that_is_full(void **state)
+{
+	const size_t bytes = 8 * REMUS_PAGE_SIZE;
+	uint8_t page[REMUS_PAGE_SIZE], first;
+	int fd = memfd_create("spill", MFD_CLOEXEC);
+
+	(void)state;
+	assert_int_equal(ftruncate(fd, (off_t)bytes), 0);
+	for (unsigned int epoch = 1; epoch <= 40; epoch++) {
+		for (unsigned int i = 0; i < 2 * NPAGES; i++) {
+			gfn_t gfn = rnd(NPAGES);
+			uint8_t *wanted = want + gfn * REMUS_PAGE_SIZE;
+
+			if (i == epoch % 4) {
+				assert_int_equal(stage_spill(stage, fd, bytes), 0);
+				memset(stage_blank(stage, NPAGES - epoch), (int)epoch, REMUS_PAGE_SIZE);
+				memset(want + (NPAGES - epoch) * REMUS_PAGE_SIZE, (int)epoch,
+				       REMUS_PAGE_SIZE);
+				assert_int_equal(pread(fd, &first, 1, 0), 1);
+				assert_true(i > 0 || first == epoch);
+			}
+			stage_read(stage, gfn, page);
+			assert_memory_equal(page, wanted, REMUS_PAGE_SIZE);
+			memset(wanted, (int)rnd(256), 1 + rnd(REMUS_PAGE_SIZE >> rnd(6)));
+			stage_write(stage, gfn, wanted);
+		}
+		assert_true(untouched());
+		if (epoch % 3 == 0) {
+			stage_drop(stage);
+			memcpy(want, before, BYTES);
+		}
+		while (stage_commit_some(stage, NULL, 7))
+			;
+		assert_memory_equal(image, want, BYTES);
+		memcpy(before, image, BYTES);
+	}
+	close(fd);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -318,6 +358,7 @@ int main(void)
 		TEST(forged_entries_stay_inside),
 		TEST(what_is_written_whole_is_staged_like_any_other),
 		TEST(random_epochs_commit_or_leave_no_trace),
+		TEST(an_epoch_spills_into_a_file_until_that_is_full),
 		TEST(an_epoch_commits_by_and_by),
 		TEST(who_reads_the_image_is_told_before),
 		cmocka_unit_test(memory_beyond_what_is_kept_is_given_back),

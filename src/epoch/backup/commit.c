@@ -67,20 +67,30 @@ static void refuse(struct commit *c, enum commit_action_type how,
 	act(out, CACT_CLOSE_LINK, 0, 0);
 }
 
+/* S2: first there is no state, then it is overwritten. */
+static void go_direct(struct commit *c, enum commit_action_type how, struct commit_actions *out)
+{
+	c->state = COMMIT_DIRECT;
+	c->committed = c->chain = c->stream = 0;
+	act(out, how, 0, 0);
+}
+
 static void on_begin(struct commit *c, const struct commit_event *ev,
 		     struct commit_actions *out)
 {
 	if (ev->direct && ev->epoch > 0 && ev->stream != 0 &&
 	    (c->state == COMMIT_EMPTY || c->state == COMMIT_READY)) {
-		/* S2: first there is no state, then it is overwritten. */
-		c->state = COMMIT_DIRECT;
-		c->committed = c->chain = c->stream = 0;
-		act(out, CACT_VOID, 0, 0);
+		go_direct(c, CACT_VOID, out);
 	} else if (!ev->direct && c->state == COMMIT_READY &&
 		   ev->stream == c->stream && ev->epoch > c->committed &&
 		   ev->chain == c->chain) {
-		c->state = COMMIT_STAGING;
-		act(out, CACT_STAGE, ev->epoch, 0);
+		/* Not a later one: the primary may be about to rely on what was acknowledged. */
+		if (c->catches_up && discard_allowed(&ev->permit, COPY_CHECKPOINT)) {
+			go_direct(c, CACT_OVERWRITE, out);
+		} else {
+			c->state = COMMIT_STAGING;
+			act(out, CACT_STAGE, ev->epoch, 0);
+		}
 	} else {
 		refuse(c, CACT_REFUSE_PROTOCOL, out);
 		return;
@@ -111,11 +121,22 @@ static void on_end(struct commit *c, const struct commit_event *ev,
 		return;
 	}
 	c->state = COMMIT_READY;
+	c->catches_up = false;
 	c->stream = c->open_stream;
 	c->committed = ev->epoch;
 	c->chain = ev->chain;
 	act(out, CACT_COMMIT, ev->epoch, ev->chain);
 	act(out, CACT_SEND_ACK, ev->epoch, ev->chain);
+}
+
+/* `protected` promises a checkpoint.  Without one the ticket is ignored, and the primary sends it
+ * again after the next ACK. */
+static void on_ticket(struct commit *c, struct commit_actions *out)
+{
+	if (!commit_restorable(c))
+		return;
+	c->catches_up = false;
+	act(out, CACT_STORE_TICKET, 0, 0);
 }
 
 static void on_handover(struct commit *c, const struct commit_event *ev,
@@ -177,14 +198,14 @@ void commit_step(struct commit *c, const struct commit_event *ev,
 
 	switch (ev->type) {
 	case CEV_LINK_UP:
-		c->link_up = true;
+		c->link_up = c->catches_up = true;
 		drop_open(c, out);
 		break;
 	case CEV_LINK_DOWN: on_link_down(c, out); break;
 	case CEV_BEGIN: on_begin(c, ev, out); break;
 	case CEV_DATA: on_data(c, ev, out); break;
 	case CEV_END: on_end(c, ev, out); break;
-	case CEV_TICKET: act(out, CACT_STORE_TICKET, 0, 0); break;
+	case CEV_TICKET: on_ticket(c, out); break;
 	case CEV_TICKET_STORED:
 		if (c->link_up && ev->good)
 			act(out, CACT_SEND_TICKET_ACK, 0, 0);
@@ -199,6 +220,7 @@ const char *commit_action_to_str(enum commit_action_type t)
 {
 	static const char *const names[] = {
 		[CACT_VOID] = "void",
+		[CACT_OVERWRITE] = "overwrite",
 		[CACT_STAGE] = "stage",
 		[CACT_UNSTAGE] = "unstage",
 		[CACT_COMMIT] = "commit",

@@ -14,6 +14,9 @@
  *        |                                      v
  *        '------------ not loaded ---------- LOADING ---> ACTIVE
  *
+ * The first epoch of a connection can be as large as the guest.  If the checkpoint that it builds
+ * on may be discarded, it also leads from READY to DIRECT, and so needs no stage.
+ *
  * What it guarantees, whatever events come in whatever order:
  *   - the restorable state is one committed epoch, or there is none; COMMIT
  *     comes only for a whole epoch whose digest and chain were found right, and
@@ -28,6 +31,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "discard.h"
+
 enum commit_state {
 	COMMIT_EMPTY = 0,
 	COMMIT_DIRECT,
@@ -40,6 +45,7 @@ enum commit_state {
 struct commit {
 	enum commit_state state;
 	bool link_up;
+	bool catches_up;    /* this link has brought no epoch and no ticket yet */
 	uint64_t stream;    /* of the committed or the open epoch */
 	uint64_t committed; /* epoch; 0: none */
 	uint64_t chain;
@@ -51,7 +57,7 @@ struct commit {
 enum commit_event_type {
 	CEV_LINK_UP,	 /* handshake done */
 	CEV_LINK_DOWN,
-	CEV_BEGIN,	 /* stream, epoch, direct, chain (= base_chain) */
+	CEV_BEGIN,	 /* stream, epoch, direct, chain (= base_chain), permit */
 	CEV_DATA,	 /* PAGES or DEVICE; `good`: decoded without error */
 	CEV_END,	 /* epoch, chain; `good`: records, lengths, digest and
 			    chain are as announced */
@@ -67,10 +73,12 @@ struct commit_event {
 	uint64_t stream, epoch, chain;
 	bool direct;
 	bool good;
+	struct discard_permit permit; /* for the committed epoch; may be zeroed */
 };
 
 enum commit_action_type {
 	CACT_VOID,	  /* forget the committed state; pages go direct now */
+	CACT_OVERWRITE,	  /* the same, but they are changes to that state */
 	CACT_STAGE,	  /* start an empty staging area */
 	CACT_UNSTAGE,	  /* drop it */
 	CACT_COMMIT,	  /* staged pages and device state become the state */

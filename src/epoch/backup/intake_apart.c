@@ -15,7 +15,9 @@
 #include <unistd.h>
 
 #include "handshake.h"
+#include "jailed.h"
 #include "page_view.h"
+#include "spill_file.h"
 #include "thread_pool.h"
 #include "util.h"
 
@@ -31,6 +33,7 @@ enum what {
 	TAKE_RESTORE,
 	TAKE_MARK, /* a buffer is full */
 	TAKE_WAIT,
+	TAKE_SPILL, /* the next message has the file, and its size */
 };
 
 struct question {
@@ -134,8 +137,20 @@ static int read_end(struct reader *r, const struct question *q, struct answer *a
 	return 1;
 }
 
+static int take_spill_file(struct reader *r, int socket)
+{
+	size_t bytes;
+	int fd = spill_file_receive(socket, &bytes), rc;
+
+	if (fd < 0)
+		return fd;
+	rc = stage_spill(r->stage, fd, bytes);
+	close(fd);
+	return rc;
+}
+
 /* True: `a` is to be sent. */
-static bool answer(struct reader *r, const struct question *q, struct answer *a)
+static bool answer(struct reader *r, int fd, const struct question *q, struct answer *a)
 {
 	switch (q->what) {
 	case TAKE_BEGIN:
@@ -152,6 +167,7 @@ static bool answer(struct reader *r, const struct question *q, struct answer *a)
 		a->rc = r->error;
 		break;
 	case TAKE_RESTORE: a->rc = intake_restore(r->in, r->share->device, q->bytes); break;
+	case TAKE_SPILL: a->rc = take_spill_file(r, fd); break;
 	case TAKE_END: a->rc = read_end(r, q, a); break;
 	default: a->rc = r->error;
 	}
@@ -173,7 +189,7 @@ static bool serve_one(struct reader *r, int fd, const struct question *q)
 	bool answers;
 
 	set_deadline(r, ANSWER_S); /* its end, when it never comes to one */
-	answers = answer(r, q, &a);
+	answers = answer(r, fd, q, &a);
 	set_deadline(r, 0);
 	return !answers || send(fd, &a, sizeof(a), MSG_NOSIGNAL) == sizeof(a);
 }
@@ -439,6 +455,18 @@ int intake_apart_wait(struct intake_apart *in)
 	return intake_apart_error(in);
 }
 
+int intake_apart_spill(struct intake_apart *in, int fd, size_t bytes)
+{
+	int rc = intake_apart_wait(in); /* then the socket has room */
+
+	if (rc < 0)
+		return rc;
+	tell(in, &(struct question){ .what = TAKE_SPILL });
+	if (jailed_send(in->fd, &bytes, sizeof(bytes), &fd, 1) < 0)
+		intake_apart_kill(in);
+	return intake_apart_error(in);
+}
+
 void intake_apart_begin(struct intake_apart *in, const struct wire_begin *b)
 {
 	tell(in, &(struct question){ .what = TAKE_BEGIN, .begin = *b });
@@ -532,6 +560,7 @@ void intake_apart_drop(struct intake_apart *in)
 	if (in->direct) /* it must write nothing after this */
 		intake_apart_wait(in);
 	stage_follow(in->stage, 0);
+	stage_drop(in->stage);
 	tell(in, &(struct question){ .what = TAKE_DROP });
 }
 

@@ -45,6 +45,9 @@ int intake_apart_error(const struct intake_apart *in);
 /* The same, after it has read them all. */
 int intake_apart_wait(struct intake_apart *in);
 
+/* stage_spill() in the process.  Returns intake_apart_error(), where its failure shows later. */
+int intake_apart_spill(struct intake_apart *in, int fd, size_t bytes);
+
 /* intake.h.  _pages() and _device() return intake_apart_error().  _matches(), _restore() and
  * the _drop() of a direct epoch wait, for as long as apart_may_answer() allows. */
 void intake_apart_begin(struct intake_apart *in, const struct wire_begin *b);

@@ -9,6 +9,7 @@
 
 #include "intake_apart.h"
 #include "page_view.h"
+#include "spill_file.h"
 #include "sandbox.h"
 #include "thread_pool.h"
 #include "util.h"
@@ -35,7 +36,50 @@ struct receiver {
 	bool polls; /* for answers of `there` */
 	bool direct;
 	int error; /* this process's own, of the open epoch */
+	const char *spill_dir; /* NULL: the open epoch gets no file, or has had its chance */
+	int spill_fd;	       /* or -1 */
+	bool spill_failed;     /* the next attempt at this epoch uses memory */
 };
+
+/* ---- an epoch that is too large for memory ---- */
+
+static void begin_spill(struct receiver *r)
+{
+	size_t bytes = stage_file_bytes(r->npages);
+	int fd = spill_file_open(r->spill_dir, &bytes);
+	int rc = fd < 0 ? fd : stage_spill(r->stage, fd, bytes);
+
+	r->spill_fd = fd < 0 ? -1 : fd;
+	if (rc < 0)
+		qb_log(LOG_WARNING,
+		       "cannot stage a large checkpoint in %s: %s; it takes up to the guest's size "
+		       "in memory instead: see remus-sizing(7)", r->spill_dir,
+		       rc == -EMEDIUMTYPE ? "it is not on a disk" : strerror(-rc));
+	else
+		qb_log(LOG_INFO, "staging the rest of a large checkpoint in %s, up to %zu MiB",
+		       r->spill_dir, bytes >> 20);
+	if (rc == 0 && r->there != NULL)
+		r->error = intake_apart_spill(r->there, fd, bytes);
+	r->spill_dir = NULL;
+}
+
+static int check_spill(struct receiver *r)
+{
+	int rc = r->spill_fd < 0 ? 0 : spill_file_error(r->spill_fd);
+
+	if (rc < 0)
+		qb_log(LOG_ERR, "cannot write a staged checkpoint: %s: check the disk of state_dir",
+		       strerror(-rc));
+	return rc;
+}
+
+static void end_spill(struct receiver *r, bool idle)
+{
+	if (r->spill_fd >= 0)
+		spill_file_close(r->spill_fd, idle);
+	r->spill_fd = -1;
+	r->spill_dir = NULL;
+}
 
 /* ---- who reads ---- */
 
@@ -188,6 +232,7 @@ int receiver_new(struct receiver **out, uint8_t *image, uint64_t npages,
 	r->image = image;
 	r->npages = npages;
 	r->apart = apart;
+	r->spill_fd = -1;
 	start_threads(r, threads);
 	r->output = segments_new();
 	r->committed_output = segments_new();
@@ -206,6 +251,7 @@ void receiver_free(struct receiver *r)
 	if (r == NULL)
 		return;
 	close_intake(r);
+	end_spill(r, false);
 	thread_pool_free(r->pool);
 	segments_free(r->output);
 	segments_free(r->committed_output);
@@ -245,8 +291,15 @@ void receiver_begin(struct receiver *r, const struct wire_begin *b)
 		intake_begin(r->here, b);
 }
 
+void receiver_may_spill(struct receiver *r, const char *dir)
+{
+	r->spill_dir = r->direct || r->spill_failed ? NULL : dir;
+}
+
 int receiver_pages(struct receiver *r, const uint8_t *payload, size_t len)
 {
+	if (r->spill_dir != NULL && receiver_records(r) >= spill_after_records(r->npages))
+		begin_spill(r);
 	if (r->there != NULL)
 		return intake_apart_pages(r->there, payload, len);
 	return r->here != NULL ? intake_pages(r->here, payload, len) : -EIO;
@@ -316,9 +369,10 @@ bool receiver_matches(struct receiver *r, const struct wire_end *end, char *why,
 	open_device_state(r, &bytes);
 	r->error = make_room(r, bytes);
 	if (r->error == 0)
-		return true;
-	set_err(why, why_bytes, 0, "cannot allocate the device state");
-	return false;
+		r->error = check_spill(r);
+	if (r->error < 0)
+		set_err(why, why_bytes, 0, "cannot store it: %s", strerror(-r->error));
+	return r->error == 0;
 }
 
 bool receiver_apply(struct receiver *r, uint64_t pages)
@@ -331,10 +385,11 @@ unsigned int receiver_threads(const struct receiver *r)
 	return r->threads;
 }
 
-void receiver_commit(struct receiver *r)
+int receiver_commit(struct receiver *r)
 {
 	struct segments *output = r->committed_output;
 	const void *state = open_device_state(r, &r->device_bytes);
+	int rc;
 
 	if (!r->direct)
 		stage_commit(r->stage, &r->changed);
@@ -349,6 +404,10 @@ void receiver_commit(struct receiver *r)
 	r->committed_output = r->output;
 	r->output = output;
 	segments_clear(output);
+	rc = check_spill(r);
+	r->spill_failed = false;
+	end_spill(r, true);
+	return rc;
 }
 
 int receiver_restore(struct receiver *r, const void *device, size_t bytes)
@@ -378,10 +437,12 @@ void receiver_put_output(struct receiver *r, const void *frame, size_t len)
 
 void receiver_drop(struct receiver *r)
 {
+	r->spill_failed |= r->spill_fd >= 0 && receiver_error(r) < 0;
 	if (r->there != NULL)
 		intake_apart_drop(r->there);
 	else if (r->here != NULL)
 		intake_drop(r->here);
+	end_spill(r, false);
 	segments_clear(r->output);
 }
 

@@ -42,6 +42,10 @@ int receiver_watch(struct receiver *r, qb_loop_t *loop, void (*news)(void *ctx),
 /* An epoch begins: staged beside the image, or direct into it. */
 void receiver_begin(struct receiver *r, const struct wire_begin *b);
 
+/* After that: if the epoch is staged and gets large, its rest goes into a file in `dir`
+ * (spill_file.h), which outlives the epoch.  Memory is used if that fails. */
+void receiver_may_spill(struct receiver *r, const char *dir);
+
 /* Payload of a PAGES or DEVICE frame.  0, -EBADMSG (PAGES behind DEVICE among
  * it), -ENOMEM or -EIO: of this payload or an earlier one of the epoch. */
 int receiver_pages(struct receiver *r, const uint8_t *payload, size_t len);
@@ -66,8 +70,9 @@ bool receiver_matches(struct receiver *r, const struct wire_end *end,
 bool receiver_apply(struct receiver *r, uint64_t pages);
 /* The threads that share a large receiver_apply(). */
 unsigned int receiver_threads(const struct receiver *r);
-/* Staged pages, device state and output become those of the committed epoch. */
-void receiver_commit(struct receiver *r);
+/* Staged pages, device state and output become those of the committed epoch.  0, or -errno: the
+ * disk has lost a part of the spill file since receiver_matches(), and the image may be torn. */
+int receiver_commit(struct receiver *r);
 /* No epoch is open: the image is of a committed epoch with this device state.
  * All pages count as changed.  0 or -ENOMEM. */
 int receiver_restore(struct receiver *r, const void *device, size_t bytes);

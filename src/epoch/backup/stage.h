@@ -41,6 +41,10 @@ int stage_new_shared(struct stage **out, uint8_t *image, uint64_t npages, int fd
 		     uint64_t offset);
 size_t stage_file_bytes(uint64_t npages);
 void stage_follow(struct stage *s, uint64_t count);
+/* Further pages of the open epoch go into the first `bytes` of this file (spill_file.h) until it is
+ * full.  At most once in an epoch, and in both processes; a commit or drop ends it.  The caller
+ * keeps the descriptor.  0 or -errno. */
+int stage_spill(struct stage *s, int fd, size_t bytes);
 void stage_free(struct stage *s);
 
 /* Page gfn (< npages) of the open epoch.

@@ -20,6 +20,22 @@
 
 static void do_actions(struct standby *s, const struct commit_actions *out);
 
+/* The primary then sends all that differs. */
+static void discard_torn(struct standby *s)
+{
+	struct discard_permit permit =
+		discard_decide(COPY_CHECKPOINT, &(struct copy_facts){ .torn = true });
+	bool connected = s->conn != NULL;
+
+	qb_log(LOG_CRIT, "%s: epoch %llu discarded: the disk has lost a part of it",
+	       standby_vm_name(s), (unsigned long long)s->engine.committed);
+	standby_discard_checkpoint(s, &permit);
+	standby_close_conn(s);
+	standby_feed(s, CEV_LINK_DOWN, true);
+	if (connected)
+		s->events->parted(s->ctx, STANDBY_CLOSED);
+}
+
 /* S2: some of the committed epoch may not be in the image yet, so the rest comes first. */
 static void end_now(struct standby *s)
 {
@@ -29,7 +45,10 @@ static void end_now(struct standby *s)
 	if (!s->ends)
 		return;
 	s->ends = false;
-	receiver_commit(s->receiver);
+	if (receiver_commit(s->receiver) < 0) {
+		discard_torn(s);
+		return;
+	}
 	state = receiver_device_state(s->receiver, &bytes);
 	driver_committed(s->env, receiver_changed(s->receiver), state, bytes);
 }
@@ -170,7 +189,8 @@ static void do_actions(struct standby *s, const struct commit_actions *out)
 		case CACT_VOID:
 			s->resyncs++;
 			break;
-		case CACT_STAGE: break; /* receiver_begin() has done it */
+		case CACT_OVERWRITE:
+		case CACT_STAGE: break; /* receiver_begin() does it */
 		case CACT_UNSTAGE: receiver_drop(s->receiver); break;
 		case CACT_COMMIT: commit(s); break;
 		case CACT_SEND_ACK: send_ack(s, epoch, chain); break;
@@ -218,6 +238,17 @@ static bool epoch_is_open(const struct standby *s)
 	       s->engine.state == COMMIT_STAGING;
 }
 
+/* Only a void checkpoint is overwritten.  One that may take over stays, although the primary has a
+ * newer copy now: it could fail before the epoch is complete. */
+static struct discard_permit permit_to_overwrite(const struct standby *s)
+{
+	struct copy_facts known = { 0 };
+
+	standby_facts(s, &known);
+	return discard_decide(COPY_CHECKPOINT, &(struct copy_facts){
+		.superseded = known.superseded && !s->note_under_way });
+}
+
 static void got_begin(struct standby *s, const uint8_t *payload, size_t len)
 {
 	struct commit_event ev = { .type = CEV_BEGIN };
@@ -232,11 +263,16 @@ static void got_begin(struct standby *s, const uint8_t *payload, size_t len)
 	ev.epoch = b.epoch;
 	ev.chain = b.base_chain;
 	ev.direct = (b.flags & WIRE_BEGIN_DIRECT) != 0;
+	ev.permit = permit_to_overwrite(s);
 	feed_event(s, &ev);
 	/* Refused, or open as the engine says: only then is it begun. */
 	if (epoch_is_open(s)) {
 		assert(!s->ends); /* S2: the stage is in the image */
+		if (s->engine.state == COMMIT_DIRECT)
+			b.flags |= WIRE_BEGIN_DIRECT;
 		receiver_begin(s->receiver, &b);
+		if (s->engine.catches_up)
+			receiver_may_spill(s->receiver, s->env->cfg->state_dir);
 		s->told_progress = 0;
 	}
 }
