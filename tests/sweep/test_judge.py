@@ -71,9 +71,9 @@ def wrong_data(p):
     p.wait("the guest notices", lambda: overwrite(p.disks()[0], 8, b"wrong"))
 
 
-@case("a disk has changed where the guest has not written")
+@case("a disk has changed where the guest has not written", "shared")
 def stray_write(p):
-    overwrite(p.disks()[1], 200000, b"wrong")
+    overwrite(p.disks()[0], 200000, b"wrong")
 
 
 @case("the guest's memory is wrong")
