@@ -18,7 +18,7 @@ enum last_step { LAST_DELIVER, LAST_WRITE, LAST_EXCLUDE, LAST_DONE };
 
 struct last_facts {
 	bool shared;
-	bool delivering; /* the backup may still acknowledge */
+	bool delivering;  /* the backup may still acknowledge */
 	bool journalling; /* own disks: the writes are not durable here yet */
 	bool acked;
 	bool written;	 /* they are on the disks */

@@ -70,11 +70,12 @@ static const char *describe(const struct vm *vm, char *buf, size_t bytes)
 			 "start the guest there",
 			 peer);
 	else if (l->writes == LAST_WRITES_HELD && l->step == LAST_EXCLUDE)
-		snprintf(buf, bytes,
-			 "the guest is off, but its last writes cannot go to the shared disks while "
-			 "%s may resume it (%s): restore the link, or run 'remusctl alone %s "
-			 "--peer-is-dead' if %s is certainly off",
-			 peer, l->obstacle, name, peer);
+		snprintf(
+			buf, bytes,
+			"the guest is off, but its last writes cannot go to the shared disks while "
+			"%s may resume it (%s): restore the link, or run 'remusctl alone %s "
+			"--peer-is-dead' if %s is certainly off",
+			peer, l->obstacle, name, peer);
 	else if (l->writes == LAST_WRITES_HELD)
 		snprintf(buf, bytes,
 			 "the guest is off, but its last writes are not on the disks yet: see "
@@ -321,7 +322,7 @@ static enum last_writes outcome(const struct vm_last *l)
 
 static void finish(struct vm *vm)
 {
-	void (*done)(struct vm *vm) = vm->last.done;
+	void (*done)(struct vm * vm) = vm->last.done;
 
 	vm->last.generation = arbiter_ticket(&vm->env)->generation;
 	report(vm, outcome(&vm->last));
@@ -396,7 +397,8 @@ static void arm(struct vm *vm)
 	vm->last.armed = resting_timer_add(vm->env.loop, QB_LOOP_MED, TICK_MS * NS_PER_MS, vm,
 					   on_tick, &vm->last.timer) == 0;
 	if (!vm->last.armed)
-		qb_log(LOG_ERR, "%s: cannot create a timer: the guest's last writes have no timeout",
+		qb_log(LOG_ERR,
+		       "%s: cannot create a timer: the guest's last writes have no timeout",
 		       vm->env.cfg->name);
 }
 

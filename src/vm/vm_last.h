@@ -32,8 +32,8 @@ enum last_writes {
 };
 
 struct vm_last {
-	bool ordered; /* the guest is being killed in place of a shutdown */
-	bool unasked; /* it has powered off without a command */
+	bool ordered;		     /* the guest is being killed in place of a shutdown */
+	bool unasked;		     /* it has powered off without a command */
 	void (*done)(struct vm *vm); /* NULL: nothing is under way */
 	enum last_step step;
 	struct last_facts facts;

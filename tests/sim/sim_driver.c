@@ -117,7 +117,7 @@ static void answer(void *data, uint64_t call)
 }
 
 /* Dies by itself: the answer that is outstanding says so, or gone() does. */
-void guest_crash(struct node *n)
+static void guest_ends(struct node *n, const char *why)
 {
 	struct driver *d = n->driver;
 	enum guest_phase was = d->phase;
@@ -131,7 +131,12 @@ void guest_crash(struct node *n)
 	else if (was == G_BOOTING || was == G_LOADING)
 		d->ev->running(d->ctx, -EIO, "died");
 	else
-		d->ev->gone(d->ctx, 0, "died");
+		d->ev->gone(d->ctx, 0, why);
+}
+
+void guest_crash(struct node *n)
+{
+	guest_ends(n, "died");
 }
 
 /* ---- driver_ops ---- */
@@ -315,7 +320,7 @@ static void power_off(void *data, uint64_t life)
 	struct node *n = data;
 
 	if (n->life == life)
-		guest_crash(n);
+		guest_ends(n, DRIVER_POWERED_OFF);
 }
 
 /* No schedule preserves a guest. */

@@ -107,6 +107,7 @@ UNIT_TESTS = \
 	tests/unit/test_store_verify \
 	tests/unit/test_verify_parts \
 	tests/unit/test_stream \
+	tests/unit/test_last_step \
 	tests/unit/test_takeover \
 	tests/unit/test_thread_pool \
 	tests/unit/test_ticket \
@@ -509,6 +510,8 @@ tests_unit_test_util_LDADD = $(UNIT_LIBS)
 tests_unit_test_vm_config_SOURCES = tests/unit/test_vm_config.c
 tests_unit_test_vm_config_LDADD = $(UNIT_LIBS)
 
+tests_unit_test_last_step_SOURCES = tests/unit/test_last_step.c
+tests_unit_test_last_step_LDADD = $(UNIT_LIBS)
 tests_unit_test_takeover_SOURCES = tests/unit/test_takeover.c
 tests_unit_test_takeover_LDADD = $(UNIT_LIBS)
 
@@ -614,6 +617,7 @@ UNIT_SH = \
 	tests/unit/test_hung_qemu.sh \
 	tests/unit/test_hung_store.sh \
 	tests/unit/test_disk_unwatched.sh \
+	tests/unit/test_last_epoch.sh \
 	tests/unit/test_restore.sh \
 	tests/unit/test_guest_clock.sh \
 	tests/unit/test_guest_clock_tcg.sh \
@@ -699,3 +703,5 @@ VALGRIND_SKIP += tests/unit/test_store_link
 
 EXTRA_DIST += tests/unit/xrle_reference.py tests/unit/golden
 EXTRA_DIST += tests/unit/changes_with_release.sh tests/unit/media_lab.sh
+EXTRA_DIST += tests/unit/guest_poweroff.sh tests/unit/last_epoch_lab.sh \
+	tests/unit/last_epoch_with_release.sh

@@ -367,7 +367,7 @@ static void status_is_for_a_shell(void **state)
 		assert_int_equal(strncmp(line, "remus_", 6), 0);
 	assert_int_equal(ctl("status VM --shell --json"), 2);
 	assert_int_equal(ctl("stop VM --shell"), 2);
-	assert_int_equal(ctl("stop VM --end"), 2);
+	assert_int_equal(ctl("keep VM --end"), 2);
 	assert_int_equal(ctl("stop VM --generation-above 3"), 2);
 	assert_int_equal(ctl("start VM --generation-above x"), 2);
 }

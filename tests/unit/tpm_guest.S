@@ -6,6 +6,9 @@
  * increments the counter, extends PCR 16, and reads both.  The counter is permanent state, and the
  * PCR is not.  So `count` - `rounds` is constant within a boot, unless a command is lost or
  * duplicated, and `pcr` follows from `rounds`.  It halts at the first error.
+ *
+ * When a test sets the byte `order`, it writes that to its UEFI variables and to an IDE disk, and
+ * powers off without a flush.
  */
 	.set ROM, 0xf0000
 	.set STACK, 0x8000
@@ -23,6 +26,10 @@
 	.set retries, 0x1010
 	.set pcr, 0x1014		/* its first word */
 	.set response, 0x2000
+	.set order, 0x3000
+	.set VARIABLES, 0xfffe0000	/* a flash of 64 KiB below this one */
+	.set IDE, 0x1f0
+	.set PM_BASE, 0x600
 
 	.text
 	.code16
@@ -69,12 +76,52 @@ round:	mov $increment, %ebx
 	mov $1, %eax
 	jne fail
 	incl rounds
+	cmpb $0, order
+	jne power_off
 	movl $20000000, APIC + 0x380	/* the timer's count, in nanoseconds */
 	sti
 	hlt
 tick:	mov $STACK, %esp		/* it never returns */
 	movl $0, APIC + 0xb0		/* end of interrupt */
 	jmp round
+
+	.macro put port, value, register=%al
+	mov $\port, %dx
+	mov $\value, \register
+	out \register, %dx
+	.endm
+	.macro pm_config offset, value	/* the function 00:01.3 of the machine type pc */
+	put 0xcf8, (0x80000b00 + \offset), %eax
+	put 0xcfc, \value, %eax
+	.endm
+	.macro await_ide status		/* of BSY and DRQ */
+	mov $IDE + 7, %dx
+1:	in %dx, %al
+	and $0x88, %al
+	cmp $\status, %al
+	jne 1b
+	.endm
+power_off:
+	mov order, %bl
+	movb $0x10, VARIABLES		/* CFI: program a byte, */
+	mov %bl, VARIABLES
+	movb $0xff, VARIABLES		/* and read the array again */
+	put (IDE + 6), 0xe0		/* WRITE SECTORS: one, at LBA 1 */
+	put (IDE + 2), 1
+	put (IDE + 3), 1
+	put (IDE + 4), 0
+	put (IDE + 5), 0
+	put (IDE + 7), 0x30
+	await_ide 8
+	mov $order, %esi
+	mov $256, %ecx
+	mov $IDE, %dx
+	rep outsw
+	await_ide 0
+	pm_config 0x40, (PM_BASE + 1)
+	pm_config 0x80, 1
+	put (PM_BASE + 4), 0x2000, %ax	/* SLP_EN, with the type of S5 */
+	hlt
 
 	/* Sends the command at %ebx, and reads the response. */
 ask:	movb $0x40, STATUS		/* commandReady */

@@ -109,9 +109,8 @@ bool standby_last_frame(struct standby *s, unsigned int type, const uint8_t *pay
 	if (s->last.standby == NULL || type == WIRE_REFUSE || type == WIRE_FITNESS ||
 	    type == WIRE_CONFIG)
 		return false;
-	if (type != WIRE_DISK_STATE && type != WIRE_DISK_DATA && type != WIRE_DISK_END)
-		standby_feed(s, CEV_DATA, false);
-	else if (!standby_disks_got(s, type, payload, len))
+	if ((type != WIRE_DISK_STATE && type != WIRE_DISK_DATA && type != WIRE_DISK_END) ||
+	    !standby_disks_got(s, type, payload, len))
 		standby_feed(s, CEV_DATA, false);
 	return true;
 }
