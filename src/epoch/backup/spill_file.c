@@ -41,10 +41,12 @@ int spill_file_open(const char *dir, size_t *bytes)
 }
 
 /* sync_file_range(2): with this flag alone it starts no write, but waits for those under way and
- * returns their errors. */
+ * returns their errors.  Any other error is the call's own, and says nothing of the data. */
 int spill_file_error(int fd)
 {
-	return sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) < 0 ? -errno : 0;
+	if (sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) == 0)
+		return 0;
+	return errno == EIO || errno == ENOSPC || errno == EDQUOT ? -errno : 0;
 }
 
 int spill_file_receive(int socket, size_t *bytes)

@@ -21,14 +21,14 @@
 static void do_actions(struct standby *s, const struct commit_actions *out);
 
 /* The primary then sends all that differs. */
-static void discard_torn(struct standby *s)
+static void discard_torn(struct standby *s, const char *why)
 {
 	struct discard_permit permit =
 		discard_decide(COPY_CHECKPOINT, &(struct copy_facts){ .torn = true });
 	bool connected = s->conn != NULL;
 
-	qb_log(LOG_CRIT, "%s: epoch %llu discarded: the disk has lost a part of it",
-	       standby_vm_name(s), (unsigned long long)s->engine.committed);
+	qb_log(LOG_CRIT, "%s: epoch %llu discarded: %s", standby_vm_name(s),
+	       (unsigned long long)s->engine.committed, why);
 	standby_discard_checkpoint(s, &permit);
 	standby_close_conn(s);
 	standby_feed(s, CEV_LINK_DOWN, true);
@@ -46,7 +46,7 @@ static void end_now(struct standby *s)
 		return;
 	s->ends = false;
 	if (receiver_commit(s->receiver) < 0) {
-		discard_torn(s);
+		discard_torn(s, "the disk has lost a part of it");
 		return;
 	}
 	state = receiver_device_state(s->receiver, &bytes);
@@ -413,11 +413,8 @@ static void got_refuse(struct standby *s, const uint8_t *payload, size_t len)
 	qb_log(LOG_ERR, "%s: the primary refused this node", standby_vm_name(s));
 	standby_close_conn(s);
 	standby_feed(s, CEV_LINK_DOWN, true);
-	if (known && r.code == WIRE_REFUSE_DIGEST) { /* S2: the guest never had this memory */
-		qb_log(LOG_CRIT, "%s: epoch %llu discarded: %s", standby_vm_name(s),
-		       (unsigned long long)s->engine.committed, r.text);
-		commit_init(&s->engine);
-	}
+	if (known && r.code == WIRE_REFUSE_DIGEST) /* S2: the guest never had this memory */
+		discard_torn(s, r.text);
 	s->events->parted(s->ctx, STANDBY_LOST);
 }
 
