@@ -10,6 +10,7 @@
 
 #include "apart.h"
 #include "env_calls.h"
+#include "kept.h"
 #include "resting_timer.h"
 #include "sandbox.h"
 #include "util.h"
@@ -268,9 +269,9 @@ static void prepare(struct vm *vm)
 
 static void answer_end(struct vm *vm)
 {
-	char last[400], message[512];
+	char buf[400], message[512];
+	const char *last = vm_last_message(vm, buf, sizeof(buf));
 
-	vm_last_message(vm, last, sizeof(last));
 	snprintf(message, sizeof(message), "%s%s%s", vm->end_forced ? FORCED : "",
 		 vm->end_forced && last[0] != '\0' ? "; " : "", last);
 	vm_pending_ok(vm, json_pack("{s:s*}", "message", message[0] != '\0' ? message : NULL));
@@ -983,6 +984,8 @@ void vm_free(struct vm *vm)
 	standby_free(vm->standby);
 	if (env->driver != NULL)
 		env->dops->destroy(env->driver);
+	if (vm->phase == VM_PREPARING && kept_waits(env->cfg)) /* a start that has failed */
+		disks_stay(env->disks);
 	disks_free(env->disks); /* behind the emulator that reads from them */
 	if (env->gate != NULL)
 		env->gops->destroy(env->gate);
