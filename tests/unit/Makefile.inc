@@ -667,10 +667,12 @@ SOURCE_SH = \
 	tests/unit/test_docs.sh \
 	tests/unit/test_hacking.sh \
 	tests/unit/test_layers.sh \
+	tests/unit/test_one_door.sh \
 	tests/unit/test_troubleshooting.sh \
 	tests/unit/test_version_build.sh
 TESTS += $(UNIT_SH) $(SOURCE_SH)
 EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_disks.sh
+EXTRA_DIST += tests/unit/one_door.py tests/unit/one_door.list
 EXTRA_DIST += tests/unit/apply_lab.sh
 EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py
 EXTRA_DIST += tests/unit/tiny_qemu.sh tests/unit/virtio_guest.S
