@@ -14,7 +14,7 @@ FORCE_S=20
 # 0: the guest is off.
 shut_down() { # UNTIL
 	limit=$(definition | value_of shutdown_timeout)
-	[ ! -e "$DEAF" ] || is_off || return 1
+	[ ! -e "$DEAF" ] || is_off || write_held || return 1
 	# Each call presses again, which a guest that was still booting needs.
 	while ask_status && [ "$remus_role" = primary ] && [ "$remus_state" != failed ]; do
 		began=$(now_s)
@@ -75,7 +75,7 @@ record_last_writes() {
 # cluster's ticket refuses to.  0: they were held, and are written now.
 write_held() {
 	ask_status && [ "$remus_last_writes" = held ] || return 1
-	{ is_member "$remus_peer" || is_gone_for_sure "$remus_peer"; } && exclude_peer &&
+	{ is_member "$remus_peer" || is_fenced "$remus_peer"; } && exclude_peer &&
 		ctl alone --peer-is-dead || return 1
 	end=$(($(now_s) + HANGS_S))
 	until is_off; do

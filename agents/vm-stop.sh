@@ -95,6 +95,7 @@ shut_down_for_good() {
 	shut_down "$(stop_deadline)" || {
 		discard off --timeout "$HANGS_S"
 		[ $? -ne "$NO_PERMIT" ] || return 0 # the order was withdrawn meanwhile
+		case $out in *"count as older"*) exclude_peer ;; esac
 		report_forced_off
 		until_nothing "$HANGS_S"
 	}

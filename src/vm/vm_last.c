@@ -59,6 +59,7 @@ static const char *describe(const struct vm *vm, char *buf, size_t bytes)
 	const struct vm_last *l = &vm->last;
 
 	buf[0] = '\0';
+	/* agents/vm-stop.sh looks for "count as older". */
 	if (l->writes == LAST_WRITES_HERE && !l->facts.shared)
 		snprintf(buf, bytes,
 			 "%s has not confirmed the guest's last writes (%s), so its disks count as "

@@ -9,6 +9,7 @@ AGENT_SH = \
 	tests/agents/test_vm_forced_off.sh \
 	tests/agents/test_vm_full.sh \
 	tests/agents/test_vm_last_copy.sh \
+	tests/agents/test_vm_last_writes.sh \
 	tests/agents/test_vm_on_fail.sh \
 	tests/agents/test_vm_pair.sh \
 	tests/agents/test_vm_preserve.sh \

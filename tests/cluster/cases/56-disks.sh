@@ -55,6 +55,7 @@ case_disks() {
 	wait_for 60 "a current backup" vm_state_is "$B" standby
 
 	disabled
+	cmp "$(vm_image alpha)" "$(vm_image beta)"
 	on "$P" remusctl restore vm1 /var/lib/remus/night.img
 	enabled
 	guest_has day monday
