@@ -3,6 +3,7 @@
 
 UNIT_TESTS = \
 	tests/unit/test_apart \
+	tests/unit/test_child \
 	tests/unit/test_arbiter_operator \
 	tests/unit/test_arbiter_witness \
 	tests/unit/test_backing \
@@ -270,6 +271,9 @@ tests_unit_test_signals_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_apart_SOURCES = tests/unit/test_apart.c tests/unit/children.h
 tests_unit_test_apart_LDADD = $(UNIT_LIBS)
+
+tests_unit_test_child_SOURCES = tests/unit/test_child.c
+tests_unit_test_child_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_jail_SOURCES = tests/unit/test_jail.c
 tests_unit_test_jail_LDADD = $(UNIT_LIBS)
@@ -684,6 +688,7 @@ EXTRA_DIST += tests/unit/forbid_syscall.py tests/unit/refusing_qemu.py
 # nothing for valgrind.
 VALGRIND_SKIP += \
 	tests/unit/test_apart \
+	tests/unit/test_child \
 	tests/unit/test_child_run \
 	tests/unit/test_driver_qemu \
 	tests/unit/test_driver_slow \
