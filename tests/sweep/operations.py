@@ -10,8 +10,6 @@ import itertools
 import os
 import signal
 
-from node import is_busy
-
 Operation = collections.namedtuple("Operation", "name steps sole setups")
 OPERATIONS = {}
 FAKE, QEMU = ("replicated", "shared", "witness"), ("qemu", "tpm")
@@ -239,8 +237,9 @@ def hotplug(p, device, *options):
 
     def detaches():
         process = p.primary.remusctl("-t", "600", "detach", "vm1", device)
+        looks = itertools.count(1)
         p.wait("detach ends", lambda: process.ended() or
-               not (p.faulty() or is_busy() or p.ask(p.primary, "reset")))
+               not (p.faulty() or next(looks) % 8 or p.ask(p.primary, "reset")))
         return process.code == 0
     p.repeat("detach succeeds", detaches, lambda: not is_configured(p, device.split("=")[1]))
 

@@ -5,6 +5,7 @@ import contextlib
 import multiprocessing.connection
 import os
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -89,7 +90,8 @@ def side_by_side(build, options, scratch, function, batches):
             os.chmod(top, 0o755)
             ours, theirs = multiprocessing.Pipe(False)
             process = multiprocessing.get_context("fork").Process(
-                target=in_namespaces, args=(build, options, top, setup, function, items, theirs))
+                target=in_namespaces, args=(build, options, top, setup, function, items, theirs),
+                daemon=True)
             process.start()
             theirs.close()
             running[ours] = (process, top, setup, items, [])
@@ -128,6 +130,7 @@ def lab(options):
     """Yields the Build and a scratch directory."""
     if os.geteuid() != 0 or subprocess.run(["unshare", "-nmpf", "true"]).returncode != 0:
         skip("no namespaces of our own")
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     with tempfile.TemporaryDirectory(prefix="sweep.") as scratch:
         os.chmod(scratch, 0o755)
         yield Build(os.path.abspath(options.build), options.remusd, scratch), scratch
