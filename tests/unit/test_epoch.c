@@ -495,6 +495,16 @@ static void alone_opens_nothing_once_an_epoch_is_under_way(void **state)
 	IGNORED(.type = EV_TICKET_ALONE, .permit = permit);
 }
 
+static void alone_after_a_lost_link_opens(void **state)
+{
+	(void)state;
+	protect();
+	captured_and_sent(2);
+	FEED(.type = EV_LINK_DOWN);
+	FEED(.type = EV_TICKET_ALONE, .permit = permit_from_ticket(PERMIT_FOREVER));
+	assert_non_null(find(ACT_OPEN));
+}
+
 static void a_renewal_without_a_permit_keeps_the_old_one(void **state)
 {
 	(void)state;
@@ -843,6 +853,7 @@ int main(void)
 		T(a_failed_pause_drops_the_link_only_after_a_capture),
 		T(answers_that_come_late_are_ignored),
 		T(alone_opens_nothing_once_an_epoch_is_under_way),
+		T(alone_after_a_lost_link_opens),
 		T(a_renewal_without_a_permit_keeps_the_old_one),
 		T(a_backup_that_is_up_to_date_keeps_its_checkpoint),
 		T(a_lost_ack_is_learnt_from_hello),

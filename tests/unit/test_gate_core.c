@@ -267,6 +267,7 @@ static void a_frame_that_was_received_in_place_is_checked_too(void **state)
 	begin(&w);
 	assert_true(frame_queue_reserve(w.core.queue, iov, FRAME_BATCH) >= 2);
 	gate_core_take(&w.core, 0, 0, FRAME_BYTES_MIN - 1);
+	assert_int_equal(held(&w), 0);
 	gate_core_take(&w.core, 0, 1, FRAME_BYTES_MIN);
 	assert_int_equal(held(&w), 1);
 	gate_core_fini(&w.core);

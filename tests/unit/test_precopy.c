@@ -441,6 +441,7 @@ static void passes_are_given_up_when_long_and_often_in_vain(void **state)
 	assert_false(GIVES_UP(PRECOPY_VAIN_NS - 1, 8000, 8000, 8000, 8000, 8000));
 	assert_true(GIVES_UP(PRECOPY_VAIN_NS, 7000, 7000, 7000, 7000));
 	assert_false(GIVES_UP(PRECOPY_VAIN_NS, 6999, 6999, 6999, 6999));
+	assert_false(GIVES_UP(PRECOPY_VAIN_NS, 7500, 7500, 7500, 6000, 6000));
 	assert_false(GIVES_UP(PRECOPY_VAIN_NS, 99000, 80000, 60000, 40000, 20000, 10000));
 }
 

@@ -372,6 +372,16 @@ static void a_value_without_a_ballot_is_not_renewed(void **state)
 	assert_int_equal(renew("a", &alone_a), TICKET_REFUSED_VALUE);
 }
 
+static void another_node_learns_whose_lease_runs_and_how_long(void **state)
+{
+	(void)state;
+	a_is_alone(1);
+	assert_int_equal(say_accept("b", 2, TICKET_FOR_READ, &alone_a, 0), TICKET_ACCEPTED);
+	assert_int_equal(answer.lease_left_ms, LEASE_OVER);
+	assert_int_equal(say_accept("b", 3, TICKET_FOR_BOOT, &alone_b, LEASE), TICKET_REFUSED_LEASE);
+	assert_non_null(strstr(answer.why, "a lease of a runs"));
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup(f, setup)
@@ -396,6 +406,7 @@ int main(void)
 		T(the_limits_themselves_are_valid),
 		T(a_sender_needs_a_name),
 		T(a_value_without_a_ballot_is_not_renewed),
+		T(another_node_learns_whose_lease_runs_and_how_long),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -574,7 +574,8 @@ static void busy_needs_a_majority_that_answers_and_a_copy(void **state)
 	REPLY(0, .reply = TICKET_REFUSED_SEEN, .why = "b serves");
 	REPLY(1, .reply = TICKET_PROMISE);
 	assert_int_equal(given_up(), -EBUSY);
-	assert_non_null(strstr(outcome.why, "b serves"));
+	assert_non_null(strstr(outcome.why, "b serves; witness 2"));
+	assert_int_equal(outcome.why[0], 'w');
 }
 
 static void an_attempt_without_answers_keeps_the_last_verdict(void **state)
