@@ -5,7 +5,8 @@ check_PROGRAMS += tests/threads/remusd-heavy
 tests_threads_remusd_heavy_SOURCES = $(src_remusd_SOURCES) tests/threads/heavy_guest.c \
 	tests/threads/race_hooks.c
 tests_threads_remusd_heavy_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=driver_find,--wrap=posix_spawn_file_actions_addopen \
+	-Wl,--wrap=driver_find,--wrap=spill_file_error \
+	-Wl,--wrap=posix_spawn_file_actions_addopen \
 	-Wl,--wrap=stage_write_many,--wrap=pthread_mutex_lock,--wrap=pthread_mutex_unlock
 tests_threads_remusd_heavy_LDADD = $(src_remusd_LDADD)
 

@@ -2,7 +2,9 @@
 /*
  * race_hooks.c - for races.sh, through --wrap: the sandboxed processes keep their stderr, for
  * ThreadSanitizer's reports, and REMUS_TEST_RACE=1 takes the lock out of stage_write_many().
+ * For test_catch_up.sh, REMUS_TEST_SPILL_ERRORS is a bit mask of the checks that find a write error.
  */
+#include <errno.h>
 #include <pthread.h>
 #include <spawn.h>
 #include <stdlib.h>
@@ -30,6 +32,16 @@ WRAP(void, stage_write_many, struct stage *s, const struct stage_page *pages, un
 	unlocked = getenv("REMUS_TEST_RACE") != NULL;
 	__real_stage_write_many(s, pages, n);
 	unlocked = false;
+}
+
+WRAP(int, spill_file_error, int fd)
+{
+	static unsigned int calls;
+	const char *mask = getenv("REMUS_TEST_SPILL_ERRORS");
+
+	if (mask != NULL && (strtoul(mask, NULL, 0) >> calls++ & 1) != 0)
+		return -EIO;
+	return __real_spill_file_error(fd);
 }
 
 WRAP(int, pthread_mutex_lock, pthread_mutex_t *lock)

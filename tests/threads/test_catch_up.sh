@@ -75,4 +75,19 @@ within "the backup uses its file" spills b
 kill -STOP "${pid[a]}"
 is b epoch_committed "$epoch" || echo "too late: the epoch is complete"
 takes_over a b
+
+echo "the disk loses a write before the ACK, and then one after it"
+tc qdisc del dev va root
+REMUS_TEST_SPILL_ERRORS=5 protect b a
+cut
+ip link set va up
+within "the first error" grep -q "cannot write a staged" "$dir/a.log"
+within "protection" protected b a
+is a resyncs_full 1 || fail "the old checkpoint was discarded"
+cut
+ip link set va up
+within "a full resync" is a resyncs_full 2
+within "protection" protected b a
+grep -q "discarded: the disk has lost" "$dir/a.log" || fail "the cause is not logged"
+takes_over b a
 ! grep -E 'corrupt|digest|memory differed' "$dir"/?.log || fail "wrong memory"
