@@ -134,6 +134,18 @@ up a
 resumes a
 reads a 1 1M || fail "the guest has lost a write"
 
+step "a guest that waits to be resumed is preserved again"
+stop_begins a restart
+stop_ends a
+mv "$dir/small/a.img" "$dir/small/right.img"
+truncate -s 4M "$dir/small/a.img"
+up a
+eventually test -e "$dir/a/run/vm1.resumed" || fail "it does not try to resume"
+until_says a "*disks*"
+stop_begins a restart
+stop_ends a
+[ -e "$dir/a/run/vm1.kept" ] || fail "the guest is gone"
+
 afresh
 truncate -s 4M "$dir/shared.img"
 dd if="$dir/shared.img" of=/dev/null count=8 iflag=direct 2>/dev/null || {
