@@ -40,6 +40,7 @@ hold() {
 	rm -f "$MOVING"
 	watch_remusd
 	if ask_status "$HANGS_S"; then publish; else seen=silent; fi
+	[ "$seen" != silent ] || passes "$SELF" monitor 0 # the probe after a retry fails too
 	tell_wait
 	bar_spare_nodes
 	prefer_previous_replica

@@ -51,7 +51,7 @@ static void check_fencing(struct vm *vm)
 		why[strcspn(why, "\n")] = '\0';
 		fitness_set(&vm->env, FITNESS_FENCING, why);
 	}
-	fclose(f);
+	(void)fclose(f); /* it was only read */
 }
 
 void vm_check_hardware(struct vm *vm)

@@ -5,6 +5,7 @@
 # runs: beside
 
 long=(--except any_node_drained --except lost_ticket --except all_drained --except last_replica
+	--except last_copy_hangs
 	--except shutdown_time --except previous_replica)
 [ -z "${CHECK_LONG:-}" ] || long=(--all)
 t_cases "$SRC/tests/cluster/run" "${long[@]}" \

@@ -81,6 +81,10 @@ has b 1
 
 begin "restored without a remusd, on the node with the older disk, from a larger image"
 run a demote
+says b link_up false
+before=$(sum b)
+refuses "may be the last copy" b restore "$dir/night.img"
+[ "$(sum b)" = "$before" ] || fail "a refused restore has written"
 run b activate
 down a
 goes_alone b

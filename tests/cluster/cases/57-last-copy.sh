@@ -112,6 +112,23 @@ case_last_replica() {
 	node_rejoin "$first"
 }
 
+# The only remusd hangs for longer than every timeout: it is waited for, and not fenced (four)
+case_last_copy_hangs() {
+	local first=$P pid
+	on "$first" remusctl protect vm1 --off
+	pid=$(quiet "$first" cat /run/remus/vm1.lock)
+	quiet "$first" kill -s STOP "$pid"
+	wait_for 180 "word of the hung remusd" \
+		eval 'quiet "$first" crm_mon -1A | has "remus-vm1-waits.*for it to respond"'
+	wait_for 180 "a refused stop" \
+		eval 'quiet "$first" cibadmin --query | has "operation=.stop.*rc-code=.1"'
+	quiet "$first" kill -s CONT "$pid"
+	watch_goes_on
+	on "$first" remusctl protect vm1 --on
+	at_rest
+	watch_end vm1 "$(uniq <<<"$first"$'\n'"$P" | paste -sd ' ')"
+}
+
 has_forced_off() { quiet "$(asked)" crm_mon -1A | has "remus-vm1-forced-off.*ended by force"; }
 
 disabled_and_enabled() {
