@@ -59,6 +59,11 @@ make_tmp() {
 	[ -n "${REMUS_KEEP:-}" ] || on_exit rm -rf "${!1}"
 }
 
+# Builds and guests' disks belong on a disk, and Debian 13 keeps /tmp in memory.
+tmp_on_disk() {
+	[ -n "${TMPDIR:-}" ] || [ "$(stat -fc %T /tmp)" != tmpfs ] || export TMPDIR=/var/tmp
+}
+
 # ---- waiting ----
 
 now_ms() {

@@ -47,8 +47,10 @@ static void a_successor_waits_until_the_left_child_is_reaped(void **state)
 	old = child_pid(c);
 	assert_int_equal(ptrace(PTRACE_SEIZE, old, 0L, (long)PTRACE_O_TRACEEXIT), 0);
 	child_leave(c);
-	if (kill(old, 0) < 0) /* this kernel has not held it */
+	if (kill(old, 0) < 0) {
+		print_message("this kernel does not hold a killed process for its tracer\n");
 		skip();
+	}
 	assert_int_equal(child_start(&c, &s, err, sizeof(err)), -EBUSY);
 
 	assert_int_equal(waitid(P_PID, (id_t)old, &info, WSTOPPED), 0);
