@@ -125,8 +125,8 @@ static void leave(struct vm *vm, struct copy_facts known)
 		return;
 	vm->restarts = false;
 	kept_nothing(vm->env.cfg, false);
-	vm_pending_error(vm, "this node may have the last copy of the guest: activate it first, "
-			     "or discard it with stop");
+	vm_pending_error(vm, "this node may have the last copy of the guest: activate it first if "
+			     "the other node does not run it, or discard it with stop");
 }
 
 /* ---- the files ---- */
@@ -319,8 +319,8 @@ static bool refuses_last_copy(struct vm *vm)
 	    standby_may_activate(vm->standby, false, err, sizeof(err)) < 0)
 		return false;
 	vm_pending_error(vm, "this checkpoint may be the last copy of the guest, and with shared "
-			     "disks an earlier version of remusd would discard it: activate it "
-			     "first, or add --force to preserve it");
+			     "disks an earlier version of remusd would discard it: add --force to "
+			     "preserve it");
 	return true;
 }
 
