@@ -20,6 +20,9 @@ RELEASE=6ef3218
 # The one before it, whose guests had no disks.
 # shellcheck disable=SC2034 # for those who source this
 FIRST_RELEASE=5c62cdf
+# The one after it, 0.2.0.
+# shellcheck disable=SC2034
+LAST_RELEASE=3fa9750c
 
 # What autogen.sh and configure leave in a checkout, and the by-products of make.  Git need not
 # be there.

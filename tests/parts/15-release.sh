@@ -7,3 +7,4 @@
 build_release() (release_build "$1")
 t_run "release builds" build_release "$RELEASE"
 t_run "first release builds" build_release "$FIRST_RELEASE"
+t_run "last release builds" build_release "$LAST_RELEASE"

@@ -5,6 +5,7 @@
 # runs: beside
 
 t_run "both ways, with a disk" "$SRC/tests/upgrade"
+t_run "both ways, with the last release" "$SRC/tests/upgrade" --release "$LAST_RELEASE"
 t_run "both ways, with the first release" "$SRC/tests/upgrade" --release "$FIRST_RELEASE"
 t_run "this agent with the released remusd" "$SRC/tests/agents/with_release"
 t_run "live changes with the released remusd" "$SRC/tests/unit/changes_with_release.sh"

@@ -9,7 +9,7 @@ if [ -z "${TEST_TWO_NODES:-}" ]; then
 		. "$(dirname "$0")/../lib/$lib.sh"
 	done
 	packages_need build lab
-	release_build ${RELEASE_COMMIT:+"$RELEASE_COMMIT"}
+	release_build "${RELEASE_COMMIT:-$LAST_RELEASE}"
 	product_build
 	top_builddir=$(mktemp -d)
 	trap 'rm -rf "$top_builddir"' EXIT
