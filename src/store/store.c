@@ -236,13 +236,14 @@ static int confirm(struct store *s, uint64_t heard)
 /* What was committed and is in the journal, to the disks. */
 static int settle(struct store *s)
 {
-	uint64_t until, first, heard;
+	uint64_t until, settled, first, heard;
 	enum store_mode mode;
 	int rc = 0;
 
 	pthread_rwlock_rdlock(&s->lock);
 	until = s->at.committed < s->at.journalled ? s->at.committed :
 						     s->at.journalled;
+	settled = s->at.settled; /* with `until`: store_seal() may renumber both without `disks` */
 	first = s->first;
 	heard = s->heard;
 	mode = s->mode;
@@ -261,7 +262,7 @@ static int settle(struct store *s)
 		rc = pair_up(s, first);
 	if (rc == 0)
 		rc = confirm(s, heard);
-	if (rc != 0 || until <= s->at.settled)
+	if (rc != 0 || until <= settled)
 		return rc;
 	rc = write_epochs(s, until, true);
 	if (rc != 0)
@@ -274,6 +275,16 @@ static int settle(struct store *s)
 	return 0;
 }
 
+static uint64_t settled_epoch(struct store *s)
+{
+	uint64_t epoch;
+
+	pthread_rwlock_rdlock(&s->lock);
+	epoch = s->at.settled;
+	pthread_rwlock_unlock(&s->lock);
+	return epoch;
+}
+
 static int work(struct store *s)
 {
 	int rc;
@@ -282,10 +293,10 @@ static int work(struct store *s)
 	rc = journal_sealed(s);
 	/* A full journal is what settling is for; the next commit goes on. */
 	if (rc == 0 || rc == -ENOSPC) {
-		uint64_t before = s->at.settled;
+		uint64_t before = settled_epoch(s);
 		int settled = settle(s);
 
-		if (rc == -ENOSPC && s->at.settled != before)
+		if (rc == -ENOSPC && settled_epoch(s) != before)
 			store_wake(s);
 		if (settled != 0 || rc == 0)
 			rc = settled;

@@ -120,6 +120,13 @@ static const struct row discards[] = {
 	  "no" },
 	{ "a hung backup without a primary", HUNG "replica=true,behind=false", "no" },
 	{ "a preserved guest", KEPT "peer_replica=true,behind=false,peer_guest=false", "no" },
+	{ "a costly fact", CUT_OFF, "need peer_replica" },
+	{ "a costly fact", SYNCING, "need order" },
+	{ "a costly fact", SYNCING "order=", "need leaving" },
+	{ "a costly fact", SYNCING "order=,leaving=a,stops=a b", "need quorum" },
+	{ "a costly fact", HUNG "guest=true,alone=true", "need behind" },
+	{ "a costly fact", KEPT "behind=false", "need peer_guest" },
+	{ "a preserved guest with an old ticket", KEPT "behind=true", "yes void" },
 	{ "its backup is promoted", KEPT "peer_replica=true,promotes=b", "yes elsewhere" },
 };
 
