@@ -170,7 +170,7 @@ static int32_t on_guest(int32_t fd, int32_t revents, void *data)
 		return -1;
 	for (i = 0; i < BATCHES_PER_CALL && got > 0; i++)
 		got = take_batch(p);
-	if (got < 0) {
+	if (got < 0 && got != -ENOMEM) { /* the frames are still there, and the poll tells again */
 		qb_log(LOG_ERR, "%s: gate: cannot read the guest's socket for '%s': %s",
 		       p->gate->core.vm, p->tap.name, strerror(-got));
 		qb_loop_poll_del(p->gate->loop, fd); /* as in on_tap() */

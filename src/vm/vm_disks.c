@@ -15,8 +15,8 @@
 /* Whose memory is here; the guest's that runs has all that its disks have. */
 static uint64_t epoch_here(const struct vm *vm)
 {
-	if (vm->kept != NULL && !vm->kept->ran)
-		return vm->kept->epoch;
+	if (vm->kept != NULL)
+		return vm->kept->ran ? 0 : vm->kept->epoch;
 	return vm->env.guest == ENV_STANDBY ? standby_epoch(vm->standby) : 0;
 }
 
