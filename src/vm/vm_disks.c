@@ -63,9 +63,15 @@ void vm_disks_no_more(struct vm *vm)
 
 static void on_ready(void *ctx, int rc, const char *why)
 {
+	struct vm *vm = ctx;
+
 	if (rc == 0)
-		vm_stored_follow(ctx);
-	vm_disks_come(ctx, rc, why);
+		vm_stored_follow(vm);
+	/* A guest survives its store only if that wrote through.  With shared disks a new store
+	 * begins as a backup's, and would leave the guest's writes waiting. */
+	if (rc == 0 && vm->env.lives && vm->env.cfg->shared)
+		disks_through(vm->env.disks, NULL, NULL);
+	vm_disks_come(vm, rc, why);
 }
 
 static void on_settled(void *ctx)
