@@ -153,7 +153,7 @@ class Pair:
             self.tick()
             if result := condition():
                 return result
-            took, looked = time.monotonic() - looked, time.monotonic()
+            took, looked = min(time.monotonic() - looked, 0.5), time.monotonic()
             if self.faulty():
                 waited, pause = 0, 0.008
             elif pause < 0.05 or is_busy():

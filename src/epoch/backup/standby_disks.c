@@ -163,15 +163,28 @@ static void load_again(void *data)
 		standby_disks_load(s);
 }
 
+static void start_guest(struct standby *s);
+
+/* The store takes over only once.  If it has died meanwhile, standby_disks_back() comes. */
+static void start_guest_again(void *data)
+{
+	struct standby *s = data;
+
+	s->load_armed = false;
+	if (s->env->guest == ENV_STANDBY && (s->env->disks == NULL || disks_ready(s->env->disks)))
+		start_guest(s);
+}
+
 /* S10: a disk that is full, or any other error, does not cost the epoch. */
-static void load_later(struct standby *s, const char *what, const char *why)
+static void load_later(struct standby *s, void (*again)(void *data), const char *what,
+		       const char *why)
 {
 	char text[512];
 
 	snprintf(text, sizeof(text), "%s: %s", what, why);
 	standby_disks_load_no_more(s);
 	s->load_armed = resting_timer_add(s->env->loop, QB_LOOP_HIGH, LOAD_AGAIN_NS, s,
-					  load_again, &s->load) == 0;
+					  again, &s->load) == 0;
 	s->events->loading(s->ctx, -EAGAIN, text);
 }
 
@@ -182,7 +195,7 @@ static void start_guest(struct standby *s)
 	char err[400] = "";
 
 	if (driver_activate(s->env, state, bytes, err, sizeof(err)) < 0)
-		load_later(s, "the hypervisor", err);
+		load_later(s, start_guest_again, "the hypervisor", err);
 	else
 		s->events->loading(s->ctx, 0, "");
 }
@@ -197,7 +210,7 @@ static void on_taken_over(void *ctx, int rc, uint64_t epoch, const char *why)
 	if (rc == 0)
 		start_guest(s);
 	else
-		load_later(s, "the disks", why);
+		load_later(s, load_again, "the disks", why);
 }
 
 void standby_disks_load(struct standby *s)

@@ -22,17 +22,23 @@
 #define REMUS_PKGLIBDIR "/usr/lib/remus-ha"
 #endif
 
-static const char *preload(const struct vm_config *cfg)
+/* An error that may pass is no reason to do without the library. */
+static int find_preload(struct driver *d, char *err, size_t err_bytes)
 {
 	const char *lib = getenv("REMUS_TRACK_LIB");
+	int error;
 
 	if (lib == NULL)
 		lib = REMUS_PKGLIBDIR "/libremus-track.so";
-	if (access(lib, R_OK) == 0)
-		return lib;
-	qb_log(LOG_WARNING, "%s: %s: %s; only the tracker compare works, and QEMU runs as root",
-	       cfg->name, lib, strerror(errno));
-	return NULL;
+	error = access(lib, R_OK) == 0 ? 0 : errno;
+	if (error == EIO || error == ENOMEM)
+		return set_err(err, err_bytes, -error, "%s: %s", lib, strerror(error));
+	if (error != 0)
+		qb_log(LOG_WARNING,
+		       "%s: %s: %s; only the tracker compare works, and QEMU runs as root",
+		       d->cfg->name, lib, strerror(error));
+	d->preload = error == 0 ? lib : NULL;
+	return 0;
 }
 
 int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
@@ -51,9 +57,10 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 		return rc;
 	rc = qemu_version(binary, version, sizeof(version), &d->sandbox, err,
 			  err_bytes);
+	if (rc == 0)
+		rc = find_preload(d, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	d->preload = preload(cfg);
 	if (d->preload != NULL)
 		rc = qemu_can_leave(binary, d->preload, user_from_name(cfg->name),
 				    cfg->stored > 0 ? cfg->run_dir : NULL, &d->leave);
