@@ -34,6 +34,7 @@ src_libremus_a_SOURCES += \
 	src/lib/log.h \
 	src/lib/loop.c \
 	src/lib/loop.h \
+	src/lib/loop_soon.c \
 	src/lib/near_name.c \
 	src/lib/near_name.h \
 	src/lib/oom.c \
