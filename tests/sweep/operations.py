@@ -42,17 +42,8 @@ def checkpoint(p):
 
 @operation(sole=["backup"])
 def move(p):
-    old, new = p.primary, p.backup
-
-    def has_left():
-        return p.has(old, role="backup")
     yield
-    if not p.ask(old, "move")["ok"]:
-        p.repeat("move succeeds", lambda: not has_left() and p.ask(old, "move")["ok"], has_left)
-        # remusctl(8): after a failure the guest runs on one node, or waits for activate.
-        p.activate(new)
-        p.protect()
-    p.runs_on(new)
+    p.move()
 
 
 @operation(sole=["backup"])

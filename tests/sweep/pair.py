@@ -258,6 +258,19 @@ class Pair:
         self.command(node, "activate", peer_is_dead=True)
         self.runs_on(node)
 
+    def move(self):
+        """remusctl(8): after a failure the guest runs on one node, or waits for activate."""
+        old, new = self.primary, self.backup
+
+        def has_left():
+            return self.has(old, role="backup")
+        if not self.ask(old, "move")["ok"]:
+            self.repeat("move succeeds", lambda: not has_left() and self.ask(old, "move")["ok"],
+                        has_left)
+            self.activate(new)
+            self.protect()
+        self.runs_on(new)
+
     def protect(self):
         self.command(self.primary, "protect", on=True)
 

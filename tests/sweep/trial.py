@@ -53,7 +53,6 @@ def attempt(pair, point):
     # Only a guest that runs from the backup's copy can tell whether that is right.
     if fault.struck and (fault.helper or pair.backup is not backup or
                          pair.status(pair.primary).get("resyncs") != resyncs):
-        pair.command(pair.primary, "move")
-        pair.runs_on(pair.backup)
+        pair.move()
         pair.settle()
     return fault.struck

@@ -89,10 +89,10 @@ static void on_cpus(void *ctx, int r, const json_t *value, const char *why)
 	if (path == NULL)
 		on_features(ctx, r, NULL, why);
 	else
-		qemu_must_command(ctx, "qom-get",
-				  json_pack("{s:s, s:s}", "path", path, "property",
-					    "feature-words"),
-				  on_features);
+		qemu_must_call(ctx, "qom-get",
+			       json_pack("{s:s, s:s}", "path", path, "property",
+				         "feature-words"),
+			       on_features);
 }
 
 /* ---- the memory (qemu_ram_list.h) ---- */
@@ -129,8 +129,8 @@ static void on_ram_list(void *ctx, int r, const json_t *value, const char *why)
 
 void qemu_ask_hardware(struct driver *d)
 {
-	qemu_must_command(d, "human-monitor-command",
-			  json_pack("{s:s}", "command-line", QEMU_RAM_LIST_COMMAND), on_ram_list);
+	qemu_must_call(d, "human-monitor-command",
+		       json_pack("{s:s}", "command-line", QEMU_RAM_LIST_COMMAND), on_ram_list);
 }
 
 const char *qemu_unreplicated(struct driver *d)

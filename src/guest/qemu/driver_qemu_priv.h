@@ -253,6 +253,8 @@ bool qemu_give_up(struct driver *d, const char *why);
 bool qemu_failed(struct driver *d, int rc, const char *why);
 /* The same if the command cannot be sent. */
 void qemu_must_command(struct driver *d, const char *name, json_t *args, qmp_answer_fn fn);
+/* The same for a command with arguments: NULL means that there was no memory for them. */
+void qemu_must_call(struct driver *d, const char *name, json_t *args, qmp_answer_fn fn);
 /* A step has failed while there is a guest: `again` is called after a moment. */
 void qemu_retry(struct driver *d, void (*again)(struct driver *d), const char *why);
 /* RUNNING: QEMU has stopped the guest although nobody asked it to. */

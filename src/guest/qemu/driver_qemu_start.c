@@ -100,17 +100,17 @@ static void on_type(void *ctx, int rc, const json_t *value, const char *why)
 	if (d->state == QEMU_BOOTING)
 		emulator_ready(d);
 	else /* it is to say when a state is loaded */
-		qemu_must_command(d, "migrate-set-capabilities",
-				  json_pack("{s:[{s:s, s:b}]}", "capabilities",
-					    "capability", "events", "state", 1),
-				  on_events);
+		qemu_must_call(d, "migrate-set-capabilities",
+			       json_pack("{s:[{s:s, s:b}]}", "capabilities",
+				         "capability", "events", "state", 1),
+			       on_events);
 }
 
 void qemu_ask_type(struct driver *d)
 {
-	qemu_must_command(d, "qom-get",
-			  json_pack("{s:s, s:s}", "path", "/machine", "property", "type"),
-			  on_type);
+	qemu_must_call(d, "qom-get",
+		       json_pack("{s:s, s:s}", "path", "/machine", "property", "type"),
+		       on_type);
 }
 
 /* A header may have changed between our look and QEMU's. */
@@ -136,8 +136,8 @@ static void on_ready(void *ctx, int rc, __attribute__((unused))
 	if (qemu_failed(d, rc, why))
 		return;
 	if (qemu_images_qcow2(d->cfg))
-		qemu_must_command(d, "query-named-block-nodes", json_pack("{s:b}", "flat", 1),
-				  on_nodes);
+		qemu_must_call(d, "query-named-block-nodes", json_pack("{s:b}", "flat", 1),
+			       on_nodes);
 	else
 		qemu_ask_hardware(d);
 }

@@ -76,6 +76,14 @@ void qemu_must_command(struct driver *d, const char *name, json_t *args, qmp_ans
 	qemu_failed(d, qemu_command(d, name, args, fn, COMMAND_MS), "cannot send QEMU a command");
 }
 
+void qemu_must_call(struct driver *d, const char *name, json_t *args, qmp_answer_fn fn)
+{
+	if (args == NULL)
+		qemu_failed(d, -ENOMEM, "cannot send QEMU a command");
+	else
+		qemu_must_command(d, name, args, fn);
+}
+
 /* A closed connection mostly means that QEMU is exiting, and its exit tells more. */
 void qemu_on_closed(void *ctx, int rc, const char *why)
 {
