@@ -10,3 +10,8 @@ t_run "fake guest" "$SRC/tests/sweep/run" --build "$GCC_BUILD" --sample 200 repl
 t_last_line
 t_run QEMU "$SRC/tests/sweep/run" --build "$GCC_BUILD" --sample 20 qemu/move || :
 t_last_line
+t_run "points that have found faults" "$SRC/tests/sweep/run" --build "$GCC_BUILD" \
+	'shared/move/backup/*/store-kill' 'shared/keep-alone/primary/*/store-kill' \
+	'shared/move/*/epoll_ctl@*/once' 'shared/status/*/sendmsg@*' \
+	'qemu/move/*/malloc@*qemu_activate*/once' 'qemu/move/*/malloc@on_cpus*/once' || :
+t_last_line
