@@ -57,12 +57,12 @@ static uintptr_t image_begin, image_end;
 static uint64_t timer_due_ns[TIMERS]; /* by descriptor, on the advanced clock; 0: none */
 static __thread bool busy __attribute__((tls_model("initial-exec")));
 
-#define NEXT(name)                                               \
-	({                                                       \
-		static void *next;                               \
-		if (next == NULL)                                \
-			next = dlsym(RTLD_NEXT, #name);          \
-		(long (*)(long, long, long, long, long, long))next; \
+#define NEXT(name)                                                   \
+	({                                                           \
+		static void *next;                                   \
+		if (next == NULL)                                    \
+			next = dlsym(RTLD_NEXT, #name);              \
+		(long (*)(long, long, long, long, long, long)) next; \
 	})
 
 /* ---- sites ---- */
@@ -127,14 +127,14 @@ static bool fails(const char *call)
 
 /* ---- calls ---- */
 
-#define WRAP_IF(name, call, condition, error, result)                            \
+#define WRAP_IF(name, call, condition, error, result)                                    \
 	long wrap_##name(long a, long b, long c, long d, long e, long f) __asm__(#name); \
-	long wrap_##name(long a, long b, long c, long d, long e, long f)         \
-	{                                                                        \
-		if (!(condition) || !fails(call))                                \
-			return NEXT(name)(a, b, c, d, e, f);                     \
-		errno = error;                                                   \
-		return result;                                                   \
+	long wrap_##name(long a, long b, long c, long d, long e, long f)                 \
+	{                                                                                \
+		if (!(condition) || !fails(call))                                        \
+			return NEXT(name)(a, b, c, d, e, f);                             \
+		errno = error;                                                           \
+		return result;                                                           \
 	}
 #define MINUS_ONE(name, error) WRAP_IF(name, #name, true, error, -1)
 #define POINTER(name, error) WRAP_IF(name, #name, true, error, 0)
@@ -181,11 +181,11 @@ MINUS_ONE(inotify_init1, EMFILE) MINUS_ONE(inotify_add_watch, ENOSPC)
 
 MINUS_ONE(fork, EAGAIN) MINUS_ONE(execv, ENOMEM) MINUS_ONE(pidfd_open, EMFILE)
 NUMBER(posix_spawn, EAGAIN) NUMBER(posix_spawnp, EAGAIN) NUMBER(pthread_create, EAGAIN)
-/* clang-format on */
+	/* clang-format on */
 
-/* ---- the clock ---- */
+	/* ---- the clock ---- */
 
-static uint64_t to_ns(const struct timespec *t)
+	static uint64_t to_ns(const struct timespec *t)
 {
 	return (uint64_t)t->tv_sec * NS_PER_S + (uint64_t)t->tv_nsec;
 }
@@ -241,9 +241,10 @@ int epoll_wait(int fd, struct epoll_event *events, int most, int timeout_ms)
 
 		for (int t = 0; ahead != control->seen_ns && t < TIMERS; t++)
 			if (timer_due_ns[t] != 0)
-				timerfd_settime(
+				(void)timerfd_settime(
 					t, TFD_TIMER_ABSTIME,
-					&(struct itimerspec){ .it_value = from_ns(timer_due_ns[t]) },
+					&(struct itimerspec){ .it_value =
+								      from_ns(timer_due_ns[t]) },
 					NULL);
 		control->seen_ns = ahead;
 		if (timeout_ms < 0 || timeout_ms > longest_ms)
@@ -271,7 +272,7 @@ static void on_crash(int number)
 {
 	if (in_remusd)
 		control->crash = site_here("");
-	raise(number);
+	(void)raise(number);
 }
 
 static void in_child(void)
@@ -295,8 +296,8 @@ __attribute__((constructor)) static void begin(void)
 	close(fd);
 	control = map;
 	dl_iterate_phdr(find_image, NULL);
-	sigaction(SIGSEGV, &crash, NULL);
-	sigaction(SIGABRT, &crash, NULL);
+	(void)sigaction(SIGSEGV, &crash, NULL);
+	(void)sigaction(SIGABRT, &crash, NULL);
 	pthread_atfork(NULL, NULL, in_child);
 	in_remusd = true;
 }
