@@ -107,8 +107,14 @@ const char *fitness_obstacle(const struct env *env, const struct fitness_link *l
 	static const enum fitness_check spoil_the_replica[] = {
 		FITNESS_HARDWARE, FITNESS_TRACKER, FITNESS_MEMORY, FITNESS_VERIFY, FITNESS_IMAGES,
 	};
+	const char *theirs = l->received;
 
-	for (size_t i = 0; l->received[0] == '\0' && i < ARRAY_LEN(spoil_the_replica); i++) {
+	/* The backup may not know of that yet, or be of 0.2.0.  The texts are vm_verify.c's. */
+	if (primary_is_at_fault(env, ROLE_PRIMARY, l) &&
+	    (strstr(theirs, ": the disks differ") != NULL ||
+	     strstr(theirs, ": verification found") != NULL))
+		theirs = "";
+	for (size_t i = 0; theirs[0] == '\0' && i < ARRAY_LEN(spoil_the_replica); i++) {
 		enum fitness_check check = spoil_the_replica[i];
 
 		if (check == FITNESS_VERIFY && primary_is_at_fault(env, ROLE_PRIMARY, l))
@@ -116,7 +122,7 @@ const char *fitness_obstacle(const struct env *env, const struct fitness_link *l
 		if (env->fitness.line[check][0] != '\0')
 			return env->fitness.line[check];
 	}
-	return l->received;
+	return theirs;
 }
 
 void fitness_view(const struct env *env, enum vm_role role, const struct fitness_link *l,
