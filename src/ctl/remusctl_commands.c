@@ -114,7 +114,7 @@ static const struct ctl_option options[] = {
 	{ "cluster", 'A', "", "list", true, "the VMs of all nodes, as Pacemaker knows them" },
 	{ "end", 'E', "", "demote stop", true, "stop the guest, without a takeover" },
 	{ "force", 'F', "", "keep demote", true,
-	  "keep: in spite of shared disks; demote: of an unfit backup" },
+	  "despite shared disks (keep) or an unfit backup" },
 	{ "wait", 'W', "", "protect move", true, "wait until the VM is protected" },
 	{ "off", '0', "", "protect", true, "stop replicating, until --on" },
 	{ "on", '1', "", "protect", true, "replicate again after --off" },
