@@ -294,6 +294,9 @@ struct requests {
 	size_t bytes;
 	int fd[HELD_DISKS_MAX];
 	unsigned int fds;
+	/* They belong to the line with this byte.  A read may bring earlier lines along, but ends with
+	 * the message that has the files (unix_stream_read_generic() in Linux 5.14 to 6.12). */
+	size_t files_at;
 };
 
 static void close_files(struct requests *r)
@@ -340,8 +343,10 @@ static char *next_line(struct requests *r)
 			continue;
 		if (n <= 0)
 			return NULL;
-		keep_files(r, &m);
 		r->bytes += (size_t)n;
+		if (m.msg_controllen > 0)
+			r->files_at = r->bytes - 1;
+		keep_files(r, &m);
 	}
 	*end = '\0';
 	return end;
@@ -418,6 +423,8 @@ void store_control_run(struct store *s, int fd)
 	uint64_t n;
 
 	while ((end = next_line(&r)) != NULL) {
+		const size_t taken = (size_t)(end + 1 - r.line);
+
 		if (strncmp(r.line, "snapshot ", 9) == 0)
 			snapshot(s, r.line + 9, &r, false, answer);
 		else if (strncmp(r.line, "snapshot-notify ", 16) == 0)
@@ -429,10 +436,13 @@ void store_control_run(struct store *s, int fd)
 		else
 			store_control_answer(s, r.line, answer);
 		strcat(answer, "\n");
-		close_files(&r);
+		if (r.files_at < taken)
+			close_files(&r);
+		else
+			r.files_at -= taken;
 		if (write_fully(fd, answer, strlen(answer)) != 0)
 			break;
-		r.bytes -= (size_t)(end + 1 - r.line);
+		r.bytes -= taken;
 		memmove(r.line, end + 1, r.bytes);
 	}
 	close_files(&r);

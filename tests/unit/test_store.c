@@ -388,6 +388,38 @@ static void images_of_all_disks_are_of_one_moment(void **state)
 	store_close(counter.store);
 }
 
+/* One read brings both lines, and the file. */
+static void a_file_stays_for_its_line(void **state)
+{
+	char lines[] = "snapshot vda\n", answers[512] = "";
+	struct iovec iov = { lines, strlen(lines) };
+	union {
+		struct cmsghdr head;
+		char room[CMSG_SPACE(sizeof(int))];
+	} with = { .head = { .cmsg_len = CMSG_LEN(sizeof(int)),
+			     .cmsg_level = SOL_SOCKET,
+			     .cmsg_type = SCM_RIGHTS } };
+	struct msghdr m = { .msg_iov = &iov,
+			    .msg_iovlen = 1,
+			    .msg_control = &with,
+			    .msg_controllen = sizeof(with) };
+	struct store *s = start();
+	int pair[2], image = open(dir, O_TMPFILE | O_RDWR, 0600);
+
+	(void)state;
+	memcpy(with.room + CMSG_LEN(0), &image, sizeof(image));
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
+	assert_int_equal(write(pair[0], "valve close\n", 12), 12);
+	assert_int_equal(sendmsg(pair[0], &m, 0), iov.iov_len);
+	assert_int_equal(shutdown(pair[0], SHUT_WR), 0);
+	store_control_run(s, pair[1]);
+	assert_true(read(pair[0], answers, sizeof(answers) - 1) > 0);
+	assert_string_equal(answers, "ok\nok\n");
+	close(pair[0]);
+	close(image);
+	store_close(s);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -395,6 +427,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(requests_beside_epochs_and_changes_of_mode),
 		TEST(every_request_has_an_answer),
+		TEST(a_file_stays_for_its_line),
 		TEST(a_guest_that_ran_alone_goes_on),
 		TEST(another_disk_file_is_not_written_to),
 		TEST(images_of_all_disks_are_of_one_moment),
