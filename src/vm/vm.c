@@ -970,6 +970,7 @@ void vm_free(struct vm *vm)
 	on_change_free(vm->on_change);
 	vm_arbiter_forget(vm);
 	vm_takeover_forget(vm);
+	vm_ask_no_more(vm);
 	peer_ask_cancel(vm->peer_ask);
 	vm_guest_agent_free(vm);
 	vm_images_free(vm);

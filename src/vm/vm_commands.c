@@ -61,6 +61,7 @@ static bool take_pending(struct vm *vm, struct ipc_request *req,
 		ipc_reply_error(req, VM_BUSY);
 		return false;
 	}
+	vm_ask_no_more(vm);
 	vm->may_yield = false;
 	vm->pending = req;
 	vm->waits = what;
@@ -133,15 +134,6 @@ static void refused(struct vm *vm, int rc, const char *why,
 }
 
 #define ROLE_CHANGED "the role changed meanwhile: see 'remusctl status'"
-
-static void ask(struct vm *vm, const struct arbiter_request *r,
-		arbiter_done done)
-{
-	int rc = arbiter_ask(&vm->env, r, done, vm);
-
-	if (rc < 0)
-		vm_pending_error(vm, "the arbiter is busy: try again");
-}
 
 /* In these, WAIT_...: the command may have been answered before the arbiter
  * did, with the reason why it came to nothing; then it does come to nothing. */
@@ -229,7 +221,7 @@ void vm_activate_decided(struct vm *vm, int rc, const struct permit *permit,
 	if (rc == 0 || rc == -EPERM || vm->phase != VM_BACKUP)
 		on_activate_granted(vm, rc, permit, why);
 	else
-		ask(vm, &vm->start_request, on_activate_granted);
+		vm_ask(vm, on_activate_granted);
 }
 
 /* Where the arbiter judges, nobody has to vouch for the peer's end. */
@@ -259,7 +251,7 @@ void vm_epoch_is_here(struct vm *vm)
 	if (rc < 0)
 		vm_pending_error(vm, err);
 	else
-		ask(vm, &vm->start_request, on_activate_granted);
+		vm_ask(vm, on_activate_granted);
 }
 
 static void cmd_activate(struct vm *vm, struct ipc_request *req,
@@ -295,7 +287,7 @@ static void cmd_activate(struct vm *vm, struct ipc_request *req,
 		return;
 	vm->start_request = r;
 	if (vm->takeover != TAKEOVER_ASKS) /* else vm_activate_decided() comes */
-		ask(vm, &r, on_activate_granted);
+		vm_ask(vm, on_activate_granted);
 }
 
 static void on_alone_granted(void *ctx, int rc, const struct permit *permit,
@@ -331,8 +323,10 @@ static void cmd_alone(struct vm *vm, struct ipc_request *req,
 				env_peer(&vm->env)->name, vm->env.cfg->name);
 		return;
 	}
-	if (take_pending(vm, req, WAIT_ALONE))
-		ask(vm, &r, on_alone_granted);
+	if (!take_pending(vm, req, WAIT_ALONE))
+		return;
+	vm->start_request = r;
+	vm_ask(vm, on_alone_granted);
 }
 
 /* In another phase the guest is ending anyway, and its end answers the command. */

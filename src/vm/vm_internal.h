@@ -67,6 +67,7 @@ struct vm {
 	struct peer_ask *peer_ask;   /* START: the peer is being asked */
 	struct arbiter_request start_request; /* then the arbiter */
 	arbiter_done start_done;
+	qb_loop_timer_handle busy_timer; /* the arbiter was busy; 0: not set */
 	char reason[512];
 	char waits_for[400];	 /* in this phase, to follow "waits for"; "" */
 	unsigned int hung_looks; /* so often in a row the driver has waited */
@@ -201,6 +202,9 @@ void vm_disks_come(struct vm *vm, int rc, const char *why);
  * else ask the arbiter for `r`, whose answer goes to `done` with vm as context. */
 void vm_start(struct vm *vm, const struct arbiter_request *r,
 	      arbiter_done done);
+/* For the command that waits: asks the arbiter for `start_request`, as soon as that is free. */
+void vm_ask(struct vm *vm, arbiter_done done);
+void vm_ask_no_more(struct vm *vm);
 
 /* ---- vm_arbiter.c ---- */
 

@@ -6,17 +6,45 @@
  * Two nodes that are told to start one machine at the same time each find the
  * other at it, and neither does.
  */
+#include <errno.h>
 #include <qb/qblog.h>
 #include <stdio.h>
 
 #include "disk_image.h"
+#include "resting_timer.h"
+#include "util.h"
 #include "vm_internal.h"
 #include "env_calls.h"
 
-static void ask_arbiter(struct vm *vm)
+#define BUSY_NS (10 * NS_PER_MS)
+
+static void ask_again(void *data)
 {
-	if (arbiter_ask(&vm->env, &vm->start_request, vm->start_done, vm) < 0)
-		vm_pending_error(vm, "the arbiter is busy: try again");
+	struct vm *vm = data;
+
+	vm->busy_timer = 0;
+	if (vm->waits == WAIT_START || vm->waits == WAIT_ACTIVATE || vm->waits == WAIT_ALONE)
+		vm_ask(vm, vm->start_done);
+}
+
+void vm_ask(struct vm *vm, arbiter_done done)
+{
+	int rc = arbiter_ask(&vm->env, &vm->start_request, done, vm);
+
+	vm_ask_no_more(vm);
+	vm->start_done = done;
+	if (rc == -EBUSY)
+		rc = resting_timer_add(vm->env.loop, QB_LOOP_MED, BUSY_NS, vm, ask_again,
+				       &vm->busy_timer);
+	if (rc < 0)
+		vm_pending_error(vm, "the arbiter cannot be asked: try again");
+}
+
+void vm_ask_no_more(struct vm *vm)
+{
+	if (vm->busy_timer != 0)
+		resting_timer_del(vm->env.loop, vm->busy_timer);
+	vm->busy_timer = 0;
 }
 
 static void on_peer(void *ctx, enum peer_says says)
@@ -42,7 +70,7 @@ static void on_peer(void *ctx, enum peer_says says)
 		break;
 	case PEER_HAS_NONE:
 	case PEER_SILENT:
-		ask_arbiter(vm);
+		vm_ask(vm, vm->start_done);
 		break;
 	}
 }
@@ -55,7 +83,7 @@ static void ask_peer(struct vm *vm)
 		vm_pending_error(vm, err);
 	else if (vm->start_request.peer_is_dead ||
 		 peer_ask(&vm->peer_ask, &vm->env, on_peer, vm) < 0)
-		ask_arbiter(vm);
+		vm_ask(vm, vm->start_done);
 }
 
 /* Where the data is counts, not who had the ticket last: a peer with a newer one would end the
