@@ -72,11 +72,12 @@ attend_options() {
 	}
 }
 
-# Before Pacemaker starts one on each node.  (With an action it tells what counts; each
-# question costs time for which a promotion elsewhere waits.)
+# Before Pacemaker starts one on each node: of surplus instances it stops any, also the one that has
+# the disks.  So the probe does it, which a start waits for.  (With an action Pacemaker tells what
+# counts; each question costs time for which a promotion elsewhere waits.)
 limit_instances() {
 	[ "$OCF_RESKEY_CRM_meta_clone_max" != 2 ] &&
-		is_of_many || return 0
+		definition | names_many || return 0
 	! ask_clone || set_clone_max
 }
 

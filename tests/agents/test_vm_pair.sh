@@ -30,6 +30,13 @@ lost() { # HOST
 	echo "<node name=\"$1\" id=\"1\" online=\"false\" unclean=\"false\"/>" >"$STUBS/mon"
 }
 
+begin "the probe limits the instances, before any is started"
+echo '<nvpair id="x" name="promotable" value="true"/>' >"$STUBS/clone"
+probe $NOT_RUNNING gamma
+called "gamma crm_resource --resource $VM-clone --force --meta --set-parameter clone-max --parameter-value 2" ||
+	wrong "no clone-max: $(cat "$STUBS/calls")"
+rm "$STUBS/clone"
+
 begin "all three are started, and the two that stay find each other"
 # Pacemaker gives each monitor what it knew when it scheduled that.
 then=OCF_RESKEY_CRM_meta_notify_start_uname="$HOSTS"
