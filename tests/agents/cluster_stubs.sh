@@ -122,7 +122,10 @@ stubs_make() {
 	[ -z "$score" ] || file=$stubs/attr/score@$here
 	[ "$type" != crm_config ] || file=$stubs/config/$name
 	case $do in
-	update) echo "$value" >"$file" ;;
+	update) # at once, as remusd's hook and the test run side by side
+		new=$(mktemp "$stubs/new.XXXXXX") && echo "$value" >"$new" && chmod 644 "$new" &&
+			mv "$new" "$file"
+		;;
 	delete)
 		rm -f "$file"
 		# The real one goes on to list it, without a value.
