@@ -25,7 +25,7 @@ struct boot_facts {
 	enum peer_disks peer;
 	enum boot_source source;
 	bool attended; /* an administrator asks for it on this node, not the cluster */
-	bool older; /* these disks are known to lack writes that the peer had (vm_older.h) */
+	bool older;    /* these disks are known to lack writes that the peer had (vm_older.h) */
 };
 
 enum boot_choice {

@@ -46,7 +46,7 @@ struct disks {
 	void *ctx;
 	struct store_process *process; /* NULL: stopped */
 	bool ready;
-	bool stay; /* disks_stay() */
+	bool stay;		 /* disks_stay() */
 	char retained[PATH_MAX]; /* disks_retained(); "": none */
 	/* `later`: answers may take long, and nothing else waits behind them */
 	struct store_ask *ask, *later;

@@ -51,9 +51,13 @@ bool discard_allowed(const struct discard_permit *permit, enum copy_kind kind)
 const char *discard_reason(const struct discard_permit *permit)
 {
 	switch (is_sealed(permit) ? permit->reason_ : REASON_NONE) {
-	case REASON_ORDERED: return "ordered";
-	case REASON_ELSEWHERE: return "elsewhere";
-	case REASON_VOID: return "void";
-	default: return "none";
+	case REASON_ORDERED:
+		return "ordered";
+	case REASON_ELSEWHERE:
+		return "elsewhere";
+	case REASON_VOID:
+		return "void";
+	default:
+		return "none";
 	}
 }

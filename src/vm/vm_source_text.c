@@ -130,10 +130,11 @@ static void explain(const struct vm *vm, const struct boot_facts *f, enum boot_c
 	else if (choice == BOOT_THERE && f->here.content == 0)
 		snprintf(why, bytes, "the disks here are blank (%s): start it on %s", both, source);
 	else if (choice == BOOT_THERE && f->older)
-		snprintf(why, bytes,
-			 "the disks here are older, and lack the guest's last writes (%s): start it "
-			 "on %s; 'remusctl source %s' here would discard %s's newer data",
-			 both, peer, name, peer);
+		snprintf(
+			why, bytes,
+			"the disks here are older, and lack the guest's last writes (%s): start it "
+			"on %s; 'remusctl source %s' here would discard %s's newer data",
+			both, peer, name, peer);
 	else if (choice == BOOT_THERE)
 		snprintf(why, bytes,
 			 "the disks here are %s (%s): start it on %s; 'remusctl source %s' "
@@ -243,10 +244,9 @@ void vm_source_tell(struct vm *vm, struct vm_status *st)
 	if (ours == NULL || st->state == STATE_FAILED)
 		return;
 	if (*conflict(vm, st) != '\0' ||
-	    *vm_source_trouble(vm, vm->source.why, sizeof(vm->source.why)) != '\0')
-		st->reason = vm->source.why;
-	else if (vm_older_is(vm) && !st->link_up && !vm_source_runs(vm) &&
-		 vm_source_choose(vm, false, vm->source.why, sizeof(vm->source.why)) == BOOT_THERE)
+	    *vm_source_trouble(vm, vm->source.why, sizeof(vm->source.why)) != '\0' ||
+	    (vm_older_is(vm) && !st->link_up && !vm_source_runs(vm) &&
+	     vm_source_choose(vm, false, vm->source.why, sizeof(vm->source.why)) == BOOT_THERE))
 		st->reason = vm->source.why;
 	if (ours->condition >= DISKS_CHANGED || disks_moved(vm->env.disks, false) >= 0)
 		st->disks = "failing";
@@ -264,7 +264,8 @@ static bool is_current(const struct vm *vm, const struct vm_status *st, const st
 		return true;
 	if (st->link_up || choice > BOOT_IF_ALONE)
 		return false;
-	if (f->peer == PEER_DISKS_HEARD && vm->source.peer.heard_ms > standby_parted_ms(vm->standby))
+	if (f->peer == PEER_DISKS_HEARD &&
+	    vm->source.peer.heard_ms > standby_parted_ms(vm->standby))
 		return !vm->source.peer.runs;
 	return t->generation == 0 ||
 	       (t->state == TICKET_ALONE && strcmp(t->holder, env_self(&vm->env)->name) == 0);

@@ -280,9 +280,7 @@ static void protection_that_is_switched_off(void **state)
 static void malformed_tickets_are_not_read(void **state)
 {
 	static const char *const texts[] = {
-		"4",
-		"4 protected(a,b)x",
-		"4 protected(a,",
+		"4", "4 protected(a,b)x", "4 protected(a,",
 		"000000000000000000000004 none", /* one digit too many */
 	};
 	struct ticket t;
@@ -295,7 +293,8 @@ static void malformed_tickets_are_not_read(void **state)
 
 static void a_backup_with_this_nodes_ticket_has_no_newer_one(void **state)
 {
-	const struct ticket own = { 5, TICKET_ALONE, "b", "" }, cluster = { 4, TICKET_NONE, "", "" };
+	const struct ticket own = { 5, TICKET_ALONE, "b", "" },
+			    cluster = { 4, TICKET_NONE, "", "" };
 	struct newest_ticket newest;
 
 	(void)state;

@@ -413,7 +413,8 @@ static void rewritten_pages_are_growth_only_beyond_a_pause(void **state)
 {
 	(void)state;
 	for (uint64_t over = 0; over <= 1; over++) {
-		struct precopy_look l = { 500, BEGINS_PAGES + over, BEGINS_PAGES + over + 7, NOW, NOW };
+		struct precopy_look l = { 500, BEGINS_PAGES + over, BEGINS_PAGES + over + 7, NOW,
+					  NOW };
 		struct precopy c = connected();
 
 		precopy_looked(&c, &l);
@@ -428,7 +429,8 @@ static bool gives_up(uint64_t after_ns, const uint64_t *left)
 
 	precopy_passed(&c, &(struct precopy_backlog){ .again = 8000 }, NOW, NOW);
 	for (; *left != 0; left++)
-		precopy_passed(&c, &(struct precopy_backlog){ .again = *left }, NOW, NOW + after_ns);
+		precopy_passed(&c, &(struct precopy_backlog){ .again = *left }, NOW,
+			       NOW + after_ns);
 	return c.given_up;
 }
 #define GIVES_UP(after_ns, ...) gives_up(after_ns, (const uint64_t[]){ __VA_ARGS__, 0 })

@@ -173,7 +173,7 @@ static void is_committed(void)
 	if ((w.begin.flags & WIRE_BEGIN_DIRECT) == 0)
 		image_is(w.committed);
 	receiver_apply(w.r, 1200);
-	receiver_commit(w.r);
+	assert_int_equal(receiver_commit(w.r), 0);
 	image_is(w.next);
 	for (size_t at = 0; at < BYTES; at += REMUS_PAGE_SIZE)
 		assert_true(page_bitmap_test(changed, at / REMUS_PAGE_SIZE) ||

@@ -90,8 +90,7 @@ static void on_cpus(void *ctx, int r, const json_t *value, const char *why)
 		on_features(ctx, r, NULL, why);
 	else
 		qemu_must_call(ctx, "qom-get",
-			       json_pack("{s:s, s:s}", "path", path, "property",
-				         "feature-words"),
+			       json_pack("{s:s, s:s}", "path", path, "property", "feature-words"),
 			       on_features);
 }
 

@@ -119,8 +119,8 @@ void qemu_retry(struct driver *d, void (*again)(struct driver *d), const char *w
 	snprintf(t->error, sizeof(t->error), "%s", why);
 	t->again = again;
 	qemu_clear_timer(d);
-	d->timer_set =
-		resting_timer_add(d->loop, QB_LOOP_MED, RETRY_NS, d, on_retry, &d->timer) == 0;
+	d->timer_set = resting_timer_add(d->loop, QB_LOOP_MED, RETRY_NS, d, on_retry, &d->timer) ==
+		       0;
 }
 
 /* ---- a guest that QEMU has stopped ----
@@ -177,12 +177,17 @@ static const char *step(const struct driver *d)
 	if (d->dying)
 		return d->exits && !d->by_kill ? "flush its disks after the poweroff" : NULL;
 	switch (d->state) {
-	case QEMU_STOPPING: return d->resize.pause_waits ? "resize a disk" : "pause the guest";
-	case QEMU_SAVING: return "save the guest's devices";
+	case QEMU_STOPPING:
+		return d->resize.pause_waits ? "resize a disk" : "pause the guest";
+	case QEMU_SAVING:
+		return "save the guest's devices";
 	case QEMU_NOT_SAVED:
-	case QEMU_RESUMING: return "resume the guest";
-	case QEMU_ACTIVATING: return d->let_go ? "resume the guest" : NULL;
-	default: return d->trouble.halted ? "resume the guest" : NULL;
+	case QEMU_RESUMING:
+		return "resume the guest";
+	case QEMU_ACTIVATING:
+		return d->let_go ? "resume the guest" : NULL;
+	default:
+		return d->trouble.halted ? "resume the guest" : NULL;
 	}
 }
 
