@@ -8,11 +8,24 @@
 #include "driver_qemu_priv.h"
 #include "qemu_disks.h"
 
-#define SPARE_NODE "resizing"
 /* These commands wait for the guest's writes, and a reply that is late ends the guest. */
 #define PATIENT_MS 3600000u
 
-enum step { ADD_SPARE, USE_SPARE, DELETE_OWN, ADD_OWN, USE_OWN, DELETE_SPARE, RESIZE, MEASURE };
+enum step {
+	LOOK,
+	ADD_SPARE,
+	USE_SPARE,
+	DELETE_OWN,
+	ADD_OWN,
+	USE_OWN,
+	DELETE_SPARE,
+	RESIZE,
+	MEASURE
+};
+
+/* One for each disk: an attempt that failed may have left it, even in use. */
+#define SPARE_NODE "resizing%u"
+#define DEVICE "/machine/peripheral/disk%u"
 
 static json_t *node_name(const struct qemu_resize *r, bool top)
 {
@@ -34,9 +47,14 @@ static const char *command(const struct driver *d, json_t **args)
 {
 	const struct qemu_resize *r = &d->resize;
 	bool spare = r->step == ADD_SPARE || r->step == USE_SPARE || r->step == DELETE_SPARE;
-	json_t *node = spare ? json_string(SPARE_NODE) : node_name(r, r->step == RESIZE);
+	json_t *node = spare ? json_sprintf(SPARE_NODE, r->id) : node_name(r, r->step == RESIZE);
 
 	switch ((enum step)r->step) {
+	case LOOK:
+		json_decref(node);
+		*args = json_pack("{s:o, s:s}", "path", json_sprintf(DEVICE, r->id), "property",
+				  "drive");
+		return "qom-get";
 	case ADD_SPARE:
 	case ADD_OWN:
 		*args = qemu_disk_export(d->cfg, r->number, node);
@@ -44,8 +62,7 @@ static const char *command(const struct driver *d, json_t **args)
 	case USE_SPARE:
 	case USE_OWN:
 		*args = r->qcow2 ? reopen(d, node) :
-				   json_pack("{s:o, s:s, s:o}", "path",
-					     json_sprintf("/machine/peripheral/disk%u", r->id),
+				   json_pack("{s:o, s:s, s:o}", "path", json_sprintf(DEVICE, r->id),
 					     "property", "drive", "value", node);
 		return r->qcow2 ? "blockdev-reopen" : "qom-set";
 	case DELETE_OWN:
@@ -72,7 +89,7 @@ static uint64_t measured(const struct qemu_resize *r, const json_t *blocks)
 	json_t *block;
 	size_t i;
 
-	snprintf(virtio, sizeof(virtio), "/machine/peripheral/disk%u/virtio-backend", r->id);
+	snprintf(virtio, sizeof(virtio), DEVICE "/virtio-backend", r->id);
 	snprintf(other, sizeof(other), "disk%u", r->id);
 	json_array_foreach(blocks, i, block)
 		if (json_unpack(block, "{s:s, s:{s:{s:I}}}", "qdev", &qdev, "inserted", "image",
@@ -102,6 +119,16 @@ static int take_step(struct driver *d)
 	return qemu_command(d, name, args, on_answer, PATIENT_MS);
 }
 
+/* QEMU aborts if a device is given the node that it has (bdrv_replace_child_noperm() in block.c
+ * of 7.2).  blockdev-reopen, for qcow2, takes that as no change. */
+static bool is_spare(const struct qemu_resize *r, const json_t *node)
+{
+	char name[32];
+
+	snprintf(name, sizeof(name), SPARE_NODE, r->id);
+	return json_is_string(node) && strcmp(json_string_value(node), name) == 0;
+}
+
 /* An attempt that failed may have left the spare node, or deleted the disk's own.  Where such an
  * error has another cause, the next step fails too. */
 static void on_answer(void *ctx, int rc, const json_t *value, const char *why)
@@ -117,7 +144,7 @@ static void on_answer(void *ctx, int rc, const json_t *value, const char *why)
 		finish(d, bytes == 0 ? -ENOENT : 0, bytes,
 		       bytes == 0 ? "the guest does not have this disk" : "");
 	} else {
-		r->step++;
+		r->step = r->step == LOOK && is_spare(r, value) ? DELETE_OWN : r->step + 1;
 		rc = take_step(d);
 		if (rc < 0)
 			finish(d, rc, 0, "cannot send QEMU a command");
@@ -141,7 +168,7 @@ int qemu_resize_disk(struct driver *d, unsigned int disk, uint64_t bytes, driver
 					  .number = of->number,
 					  .qcow2 = of->format == VM_DISK_QCOW2,
 					  .bytes = bytes,
-					  .step = bytes == 0 ? MEASURE : ADD_SPARE };
+					  .step = bytes == 0 ? MEASURE : LOOK };
 	rc = take_step(d);
 	if (rc < 0)
 		d->resize.done = NULL;
