@@ -2,6 +2,7 @@
 #include "loop.h"
 
 #include <errno.h>
+#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -34,13 +35,28 @@ static int reserve_descriptors(qb_loop_t *loop)
 	return rc;
 }
 
+/* qb_loop_create() hides a failure to poll its signal pipe, and the loop crashes at its first use
+ * or its destruction (qb_loop_signals_create() in lib/loop_poll.c of 2.0). */
+static int can_poll(void)
+{
+	struct epoll_event event = { .events = EPOLLIN };
+	int epoll = epoll_create1(EPOLL_CLOEXEC), fd = epoll < 0 ? -1 : eventfd(0, EFD_CLOEXEC);
+	int rc = fd < 0 || epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &event) < 0 ? -errno : 0;
+
+	if (fd >= 0)
+		close(fd);
+	if (epoll >= 0)
+		close(epoll);
+	return rc;
+}
+
 int loop_new(qb_loop_t **out)
 {
-	int rc;
+	int rc = can_poll();
 
-	*out = qb_loop_create();
+	*out = rc < 0 ? NULL : qb_loop_create();
 	if (*out == NULL)
-		return -ENOMEM;
+		return rc < 0 ? rc : -ENOMEM;
 	rc = reserve_descriptors(*out);
 	if (rc == 0)
 		rc = resting_timers_begin(*out);

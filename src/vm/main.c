@@ -354,11 +354,14 @@ int main(int argc, char **argv)
 	signals_block_stray();
 	log_init("remusd", o.foreground || !o.restarted, o.verbosity);
 	notify_init();
-	rc = loop_new(&loop); /* early: libqb would not survive a lack of memory here */
-	if (rc < 0) {
+	/* Early: libqb would not survive a lack of memory here. */
+	while ((rc = loop_new(&loop)) < 0) {
 		set_err(err, sizeof(err), rc, "cannot create the event loop: %s", strerror(-rc));
-		log_failure("remusd", err);
-		return failed(1);
+		if (!o.restarted) {
+			log_failure("remusd", err);
+			return failed(1);
+		}
+		await_retry(o.name, err);
 	}
 	rc = load_patiently(&o, &cfg, &self, err, sizeof(err));
 	if (rc < 0) {
