@@ -90,6 +90,7 @@ static enum ctl_exit follow(const struct job *j, bool create)
 static enum ctl_exit await_protection(const struct job *j, const char *primary)
 {
 	uint64_t end_ns = deadline(j);
+	bool runs;
 
 	do {
 		json_t *status = NULL;
@@ -98,10 +99,12 @@ static enum ctl_exit await_protection(const struct job *j, const char *primary)
 						    j->err, j->err_bytes);
 		bool protected = strcmp(show_str(status, "state"), "protected") == 0;
 
+		runs = strcmp(show_str(status, "role"), "primary") == 0 &&
+		       strcmp(show_str(status, "state"), "failed") != 0;
 		json_decref(status);
 		if (x != CTL_DONE || protected)
 			return x;
-	} while (may_ask_again(end_ns));
+	} while (runs && may_ask_again(end_ns));
 	set_err(j->err, j->err_bytes, -ENOTCONN,
 		"a disk is attached only while the VM is protected: see 'remusctl status %s'",
 		j->ctl->vm);

@@ -59,12 +59,10 @@ bool new_disk_is_equal(const struct vm_config *c)
 
 	snprintf(path, sizeof(path), "%s/%s.disks/" NEW_NOTE, c->state_dir, c->name);
 	note = open(path, O_RDONLY | O_CLOEXEC);
-	if (f.fd >= 0 && disk_file_measure(&f) == 0) {
-		disk_identity_of(&f, &identity);
+	if (f.fd >= 0 && disk_file_measure(&f) == 0 && disk_identity_of(&f, &identity) == 0)
 		equal = new_note_read(note,
 				      &(struct new_subject){ f.fd, (unsigned int)c->new_disk.number,
 							     identity.id }) == NEW_EQUAL;
-	}
 	if (note >= 0)
 		close(note);
 	disk_file_close(&f);
@@ -131,7 +129,9 @@ int new_disk_open(const struct vm_config *c, struct new_disk *out, char *err, si
 		return rc;
 	out->fd[NEW_FD_DISK] = f.fd;
 	out->stable_discard = f.stable_discard;
-	disk_identity_of(&f, &out->identity);
+	rc = out->directory == 0 ? -EIO : disk_identity_of(&f, &out->identity);
+	if (rc != 0)
+		return set_err(err, err_bytes, rc, "cannot identify %s: %s", path, strerror(-rc));
 	rc = open_state(c, out, err, err_bytes);
 	return rc != 0 || c->shared ? rc : open_watchers(out, err, err_bytes);
 }

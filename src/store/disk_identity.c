@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "disk_identity.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -116,20 +117,23 @@ static bool loop_device(int fd, dev_t number, struct disk_identity *out)
 	return true;
 }
 
-void disk_identity_of(const struct disk_file *f, struct disk_identity *out)
+int disk_identity_of(const struct disk_file *f, struct disk_identity *out)
 {
 	char dir[64];
 	struct stat st;
 
 	*out = (struct disk_identity){ .text = "unknown" };
 	if (fstat(f->fd, &st) != 0)
-		return;
+		return -errno;
 	if (!f->device) {
 		out->id = disk_file_identity(f);
+		if (out->id == 0)
+			return -EIO;
 		snprintf(out->text, sizeof(out->text), "inode %ju", (uintmax_t)st.st_ino);
 	} else if (!loop_device(f->fd, st.st_rdev, out)) {
 		snprintf(dir, sizeof(dir), "/sys/dev/block/%u:%u", major(st.st_rdev),
 			 minor(st.st_rdev));
 		disk_identity_from_sysfs(dir, out);
 	}
+	return 0;
 }

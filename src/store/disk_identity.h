@@ -22,8 +22,8 @@ struct disk_identity {
 	char text[DISK_IDENTITY_TEXT_BYTES]; /* printable: "WWID naa.6001..." */
 };
 
-/* Reads sysfs: call it before the process is confined. */
-void disk_identity_of(const struct disk_file *f, struct disk_identity *out);
+/* Reads sysfs: call it before the process is confined.  0 or -errno. */
+int disk_identity_of(const struct disk_file *f, struct disk_identity *out);
 /* The same of a block device's directory in sysfs. */
 void disk_identity_from_sysfs(const char *dir, struct disk_identity *out);
 

@@ -52,7 +52,10 @@ static int open_disks(struct store *s, char *err, size_t err_bytes)
 			rc = disk_fs_open(&s->disk[i], path, s->config.shared, err, err_bytes);
 		if (rc != 0)
 			return rc;
-		disk_identity_of(&s->disk[i], &s->identity[i]);
+		rc = disk_identity_of(&s->disk[i], &s->identity[i]);
+		if (rc != 0)
+			return set_err(err, err_bytes, rc, "cannot identify %s: %s", path,
+				       strerror(-rc));
 	}
 	return 0;
 }

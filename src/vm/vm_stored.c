@@ -295,6 +295,8 @@ static int step_follow(struct vm *vm, const json_t *args, char *err, size_t err_
 	}
 	if (s->error[0] != '\0')
 		return set_err(err, err_bytes, -EIO, "%s", s->error);
+	if (s->follows && vm->phase == VM_FAILED && vm->env.disks != NULL && !is_at_work(vm))
+		return set_err(err, err_bytes, -EIO, "the guest has failed here: %s", vm->reason);
 	return s->follows ? -EAGAIN : 0;
 }
 
