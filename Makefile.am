@@ -14,6 +14,14 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/gate \
 	-I$(top_srcdir)/src/ticket \
 	-I$(top_srcdir)/src/store \
+	-I$(top_srcdir)/src/store/file \
+	-I$(top_srcdir)/src/store/epochs \
+	-I$(top_srcdir)/src/store/guard \
+	-I$(top_srcdir)/src/store/wire \
+	-I$(top_srcdir)/src/store/link \
+	-I$(top_srcdir)/src/store/verify \
+	-I$(top_srcdir)/src/store/change \
+	-I$(top_srcdir)/src/store/plugin \
 	-I$(top_srcdir)/src/disks \
 	-I$(top_srcdir)/src/guest \
 	-I$(top_srcdir)/src/guest/preload \
@@ -126,7 +134,7 @@ check-valgrind: $(check_PROGRAMS) $(bin_PROGRAMS) $(sbin_PROGRAMS)
 			--errors-for-leak-kinds=definite --child-silent-after-fork=yes'
 .PHONY: check-valgrind
 
-# The lint of the C files, or of some: make tidy FILES=src/store/guard.c
+# The lint of the C files, or of some: make tidy FILES=src/store/guard/guard.c
 # Without _FORTIFY_SOURCE, whose macros hide the calls of the C library from the checks.
 LINT_C = $(BASH_PATH) $(top_srcdir)/tests/lib/lint_c.sh
 tidy: config.h

@@ -2,127 +2,127 @@
 # src/store/Makefile.inc - the nbdkit plugin that serves the guest's disks.
 
 STORE_SOURCES = \
-	src/store/backing.c \
-	src/store/backing.h \
-	src/store/changes.c \
-	src/store/changes.h \
-	src/store/chunks.c \
-	src/store/chunks.h \
-	src/store/disk_direct.c \
-	src/store/disk_direct.h \
-	src/store/disk_file.c \
-	src/store/disk_file.h \
-	src/store/disk_fs.c \
-	src/store/disk_fs.h \
-	src/store/disk_identity.c \
-	src/store/disk_identity.h \
-	src/store/disk_probe.c \
-	src/store/disk_probe.h \
-	src/store/disk_samples.c \
-	src/store/disk_samples.h \
-	src/store/disk_wait.c \
-	src/store/disk_wait.h \
-	src/store/disk_zero.c \
-	src/store/disk_zero.h \
-	src/store/extents.c \
-	src/store/extents.h \
-	src/store/formers.c \
-	src/store/formers.h \
-	src/store/guard.c \
-	src/store/guard.h \
-	src/store/guard_lineage.c \
-	src/store/guard_open.c \
-	src/store/guard_priv.h \
-	src/store/guard_record.c \
-	src/store/guard_record.h \
-	src/store/guard_resize.c \
-	src/store/held.c \
-	src/store/held.h \
-	src/store/iov_source.h \
-	src/store/journal.c \
-	src/store/journal.h \
-	src/store/lineage.c \
-	src/store/lineage.h \
-	src/store/link_source.c \
-	src/store/link_source.h \
-	src/store/new_note.c \
-	src/store/new_note.h \
-	src/store/pair.c \
-	src/store/pair.h \
-	src/store/pairing.c \
-	src/store/pairing.h \
-	src/store/peer_msg.c \
-	src/store/peer_msg.h \
-	src/store/records.c \
-	src/store/records.h \
-	src/store/runs.c \
-	src/store/runs.h \
 	src/store/snapshot.c \
 	src/store/snapshot.h \
 	src/store/store.c \
 	src/store/store.h \
-	src/store/store_control.c \
-	src/store/store_control.h \
-	src/store/store_copy.c \
 	src/store/store_epochs.c \
 	src/store/store_faults.c \
 	src/store/store_faults.h \
-	src/store/store_file.c \
-	src/store/store_file.h \
 	src/store/store_formers.c \
 	src/store/store_formers.h \
-	src/store/store_frames.c \
-	src/store/store_frames.h \
 	src/store/store_guard.c \
 	src/store/store_guard.h \
 	src/store/store_last.c \
 	src/store/store_last.h \
-	src/store/store_link.c \
-	src/store/store_link.h \
-	src/store/store_link_send.c \
-	src/store/store_link_take.c \
-	src/store/store_members.c \
-	src/store/store_members.h \
-	src/store/store_new.c \
-	src/store/store_new.h \
 	src/store/store_open.c \
-	src/store/store_peer.c \
-	src/store/store_peer.h \
 	src/store/store_priv.h \
-	src/store/store_resize.c \
-	src/store/store_resize.h \
 	src/store/store_retain.c \
 	src/store/store_retain.h \
-	src/store/store_send.h \
-	src/store/store_shared.c \
-	src/store/store_shared.h \
 	src/store/store_snapshot.c \
-	src/store/store_socket.c \
-	src/store/store_socket.h \
 	src/store/store_source.c \
-	src/store/store_still.c \
-	src/store/store_still.h \
-	src/store/store_words.c \
-	src/store/store_words.h \
-	src/store/todo.c \
-	src/store/todo.h \
-	src/store/verify.c \
-	src/store/verify.h \
-	src/store/verify_batch.c \
-	src/store/verify_batch.h \
-	src/store/verify_link.c \
-	src/store/verify_msg.c \
-	src/store/verify_msg.h \
-	src/store/verify_priv.h \
-	src/store/verify_read.c \
-	src/store/verify_read.h \
-	src/store/verify_state.c \
-	src/store/verify_state.h \
-	src/store/verify_status.c \
-	src/store/verify_status.h \
-	src/store/verify_worker.c \
-	src/store/writeback.c \
-	src/store/writeback.h
+	src/store/change/new_note.c \
+	src/store/change/new_note.h \
+	src/store/change/store_members.c \
+	src/store/change/store_members.h \
+	src/store/change/store_new.c \
+	src/store/change/store_new.h \
+	src/store/change/store_resize.c \
+	src/store/change/store_resize.h \
+	src/store/change/store_still.c \
+	src/store/change/store_still.h \
+	src/store/epochs/backing.c \
+	src/store/epochs/backing.h \
+	src/store/epochs/changes.c \
+	src/store/epochs/changes.h \
+	src/store/epochs/chunks.c \
+	src/store/epochs/chunks.h \
+	src/store/epochs/extents.c \
+	src/store/epochs/extents.h \
+	src/store/epochs/formers.c \
+	src/store/epochs/formers.h \
+	src/store/epochs/held.c \
+	src/store/epochs/held.h \
+	src/store/epochs/journal.c \
+	src/store/epochs/journal.h \
+	src/store/epochs/pair.c \
+	src/store/epochs/pair.h \
+	src/store/epochs/pairing.c \
+	src/store/epochs/pairing.h \
+	src/store/epochs/runs.c \
+	src/store/epochs/runs.h \
+	src/store/file/disk_direct.c \
+	src/store/file/disk_direct.h \
+	src/store/file/disk_file.c \
+	src/store/file/disk_file.h \
+	src/store/file/disk_fs.c \
+	src/store/file/disk_fs.h \
+	src/store/file/disk_identity.c \
+	src/store/file/disk_identity.h \
+	src/store/file/disk_probe.c \
+	src/store/file/disk_probe.h \
+	src/store/file/disk_samples.c \
+	src/store/file/disk_samples.h \
+	src/store/file/disk_wait.c \
+	src/store/file/disk_wait.h \
+	src/store/file/disk_zero.c \
+	src/store/file/disk_zero.h \
+	src/store/file/iov_source.h \
+	src/store/file/store_file.c \
+	src/store/file/store_file.h \
+	src/store/file/writeback.c \
+	src/store/file/writeback.h \
+	src/store/guard/guard.c \
+	src/store/guard/guard.h \
+	src/store/guard/guard_lineage.c \
+	src/store/guard/guard_open.c \
+	src/store/guard/guard_priv.h \
+	src/store/guard/guard_record.c \
+	src/store/guard/guard_record.h \
+	src/store/guard/guard_resize.c \
+	src/store/guard/lineage.c \
+	src/store/guard/lineage.h \
+	src/store/link/link_source.c \
+	src/store/link/link_source.h \
+	src/store/link/store_copy.c \
+	src/store/link/store_link.c \
+	src/store/link/store_link.h \
+	src/store/link/store_link_send.c \
+	src/store/link/store_link_take.c \
+	src/store/link/store_peer.c \
+	src/store/link/store_peer.h \
+	src/store/link/store_send.h \
+	src/store/link/store_shared.c \
+	src/store/link/store_shared.h \
+	src/store/link/todo.c \
+	src/store/link/todo.h \
+	src/store/plugin/store_control.c \
+	src/store/plugin/store_control.h \
+	src/store/plugin/store_socket.c \
+	src/store/plugin/store_socket.h \
+	src/store/verify/verify.c \
+	src/store/verify/verify.h \
+	src/store/verify/verify_batch.c \
+	src/store/verify/verify_batch.h \
+	src/store/verify/verify_link.c \
+	src/store/verify/verify_msg.c \
+	src/store/verify/verify_msg.h \
+	src/store/verify/verify_priv.h \
+	src/store/verify/verify_read.c \
+	src/store/verify/verify_read.h \
+	src/store/verify/verify_state.c \
+	src/store/verify/verify_state.h \
+	src/store/verify/verify_status.c \
+	src/store/verify/verify_status.h \
+	src/store/verify/verify_worker.c \
+	src/store/wire/peer_msg.c \
+	src/store/wire/peer_msg.h \
+	src/store/wire/records.c \
+	src/store/wire/records.h \
+	src/store/wire/store_frames.c \
+	src/store/wire/store_frames.h \
+	src/store/wire/store_words.c \
+	src/store/wire/store_words.h
 src_libremus_a_SOURCES += $(STORE_SOURCES)
 
 # Loaded by nbdkit.  Its threads run until the process ends: never unloaded.
@@ -136,7 +136,7 @@ src_remus_store_so_SOURCES = \
 	src/lib/thread.c \
 	src/lib/unix_connect.c \
 	src/lib/util.c \
-	src/store/remus-store.c \
+	src/store/plugin/remus-store.c \
 	$(STORE_SOURCES)
 nodist_src_remus_store_so_SOURCES = src/lib/version.c
 src_remus_store_so_CFLAGS = $(REMUS_CFLAGS) $(NBDKIT_CFLAGS) -fPIC \

@@ -4,7 +4,8 @@
 # that may make a permit can (remus-safety(7), S1).
 set -eu
 cd "${top_srcdir:-$(dirname "$0")/../..}"
-# Folders that are joined by a comma do not use each other.
+# Folders that are joined by a comma do not use each other.  A subfolder that is not named here
+# belongs to the folder above it.
 layers=(src/lib src/config src/ipc src/link src/pages src/stream src/gate src/ticket
 	src/store src/disks
 	src/guest "src/guest/preload,src/guest/dirty,src/guest/tpm" "src/guest/qemu,src/guest/xen"
@@ -18,7 +19,7 @@ complain() {
 	failed=1
 }
 
-declare -A layer_of folder_of
+declare -A layer_of folder_of home_of
 for i in "${!layers[@]}"; do
 	for folder in ${layers[i]//,/ }; do
 		layer_of[$folder]=$i
@@ -27,18 +28,22 @@ done
 mapfile -t files < <(find src fence -name '*.[ch]' | LC_ALL=C sort)
 [ ${#files[@]} -gt 100 ] || complain "only ${#files[@]} files found below $PWD"
 for file in "${files[@]}"; do
-	[ -n "${layer_of[${file%/*}]:-}" ] ||
+	folder=${file%/*}
+	[ -n "${layer_of[$folder]:-}" ] || folder=${folder%/*}
+	[ -n "${layer_of[$folder]:-}" ] ||
 		complain "$file is in no layer: give its folder a place in the list here"
+	home_of[$file]=$folder
 	[[ $file == *.h ]] || continue
 	[ -z "${folder_of[${file##*/}]:-}" ] ||
 		complain "$file: ${folder_of[${file##*/}]} has a header of that name too"
-	folder_of[${file##*/}]=${file%/*}
+	folder_of[${file##*/}]=$folder
 done
 [ "$failed" -eq 0 ] || exit 1
 
 while IFS=: read -r file header; do
-	used=${folder_of[${header##*/}]:-${file%/*}} # else one that the build makes
-	[ "$used" = "${file%/*}" ] || [ "${layer_of[$used]}" -lt "${layer_of[${file%/*}]}" ] ||
+	home=${home_of[$file]}
+	used=${folder_of[${header##*/}]:-$home} # else one that the build makes
+	[ "$used" = "$home" ] || [ "${layer_of[$used]}" -lt "${layer_of[$home]}" ] ||
 		complain "$file includes $header of $used"
 done < <(grep -o '^# *include "[^"]*' "${files[@]}" | sed 's/:.*"/:/')
 
