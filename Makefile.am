@@ -33,6 +33,11 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/epoch/backup \
 	-I$(top_srcdir)/src/recovery \
 	-I$(top_srcdir)/src/vm \
+	-I$(top_srcdir)/src/host \
+	-I$(top_srcdir)/src/history \
+	-I$(top_srcdir)/src/vm/disks \
+	-I$(top_srcdir)/src/vm/change \
+	-I$(top_srcdir)/src/vm/report \
 	-I$(top_srcdir)/src/import \
 	-I$(top_srcdir)/src/metrics \
 	-I$(top_srcdir)/src/libvirt \
@@ -92,6 +97,8 @@ include src/disks/Makefile.inc
 include src/guest/Makefile.inc
 include src/epoch/Makefile.inc
 include src/recovery/Makefile.inc
+include src/host/Makefile.inc
+include src/history/Makefile.inc
 include src/vm/Makefile.inc
 include src/ctl/Makefile.inc
 include src/import/Makefile.inc

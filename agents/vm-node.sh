@@ -71,7 +71,7 @@ value_of() { ! next_entry "$1" || printf '%s\n' "$entry"; } # KEY
 
 # The lines that the parameters put in the place of the definition's own.
 override_lines() {
-	# The first line: remusd finds the others by it, and the file (src/vm/vm_origin.c).
+	# The first line: remusd finds the others by it, and the file (src/vm/change/vm_origin.c).
 	echo "on_change = /bin/sh $HOOK changed $RESOURCE $OCF_RESKEY_config"
 	[ -z "$OCF_RESKEY_interval" ] || echo "interval = $OCF_RESKEY_interval"
 	[ -z "$OCF_RESKEY_compression" ] ||

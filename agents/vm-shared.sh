@@ -168,7 +168,7 @@ weigh_level() { # ID,ID
 # ---- while the VM runs ----
 
 # It has the reason why fencing does not suffice.  remusd reads it, and withholds "protected"
-# (src/vm/vm_fitness.c).
+# (src/vm/report/vm_fitness.c).
 unfenced_file() { echo "$(run_dir)/$NAME.unfenced"; }
 
 # After ask_status.  A cluster that cannot be queried changes nothing.  A repair does not cut off a
