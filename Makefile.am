@@ -42,6 +42,12 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/metrics \
 	-I$(top_srcdir)/src/libvirt \
 	-I$(top_srcdir)/src/ctl \
+	-I$(top_srcdir)/src/cluster \
+	-I$(top_srcdir)/src/ctl/show \
+	-I$(top_srcdir)/src/ctl/node \
+	-I$(top_srcdir)/src/ctl/change \
+	-I$(top_srcdir)/src/ctl/disks \
+	-I$(top_srcdir)/src/ctl/doctor \
 	-I$(top_srcdir)/fence/witness \
 	-I$(top_srcdir)/fence/qdevice \
 	-I$(top_srcdir)/fence/agent \
@@ -100,6 +106,7 @@ include src/recovery/Makefile.inc
 include src/host/Makefile.inc
 include src/history/Makefile.inc
 include src/vm/Makefile.inc
+include src/cluster/Makefile.inc
 include src/ctl/Makefile.inc
 include src/import/Makefile.inc
 include src/metrics/Makefile.inc

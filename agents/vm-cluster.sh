@@ -4,7 +4,7 @@
 # the newest ticket, promotion scores and attributes.
 # shellcheck disable=SC2034,SC2154 # set by who sources this, or by eval
 
-SCORE_NEVER=-INFINITY # the others are in src/ctl/decide_score.c
+SCORE_NEVER=-INFINITY # the others are in src/cluster/decide_score.c
 
 # In the notes: longer ago than any of the times below.
 NEVER=-999999

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # SPDX-License-Identifier: GPL-2.0-or-later
-# vm-decide.sh - the agent gathers facts, and `remusctl decide` decides (src/ctl/decide.h).
+# vm-decide.sh - the agent gathers facts, and `remusctl decide` decides (src/cluster/decide.h).
 # shellcheck disable=SC2034,SC2154 # set by eval, or for who sources this
 
 # 0: the answer's code is in $remus_answer, its value in $remus_answer_value, its text in $why.

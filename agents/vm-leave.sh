@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # SPDX-License-Identifier: GPL-2.0-or-later
 # vm-leave.sh - the facts by which `remusctl decide leave` tells whether the guest, or its
-# replica, may end on this node.  src/ctl/decide_leave.h has the answers.
+# replica, may end on this node.  src/cluster/decide_leave.h has the answers.
 # shellcheck disable=SC2034,SC2154 # set by eval, by the cluster, or for who sources this
 
 # How long a demotion waits for a sync to complete.  No other transition begins meanwhile.

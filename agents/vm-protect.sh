@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # SPDX-License-Identifier: GPL-2.0-or-later
 # vm-protect.sh - a guest without a connected backup gets one, unless `remusctl protect --off` has
-# switched that off.  src/ctl/decide_protect.h has the answers.
+# switched that off.  src/cluster/decide_protect.h has the answers.
 # shellcheck disable=SC2034,SC2154 # set by eval, or for who sources this
 
 # After ask_status.  0: the guest is to stay without a backup.  Without an answer the

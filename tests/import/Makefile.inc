@@ -13,14 +13,14 @@ TESTS += $(IMPORT_SH)
 EXTRA_DIST += $(IMPORT_SH) tests/import/data tests/import/run_directory \
 	tests/import/round_trip.py tests/import/with_libvirt
 
-tests_import_test_export_SOURCES = tests/import/test_export.c src/ctl/remusctl_text.c
+tests_import_test_export_SOURCES = tests/import/test_export.c src/ctl/show/remusctl_text.c
 tests_import_test_export_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
-tests_import_test_import_SOURCES = tests/import/test_import.c src/ctl/remusctl_text.c
+tests_import_test_import_SOURCES = tests/import/test_import.c src/ctl/show/remusctl_text.c
 tests_import_test_import_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
 tests_import_test_import_meaning_SOURCES = tests/import/test_import_meaning.c \
-	tests/import/imported.h src/ctl/remusctl_text.c
+	tests/import/imported.h src/ctl/show/remusctl_text.c
 tests_import_test_import_meaning_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
 tests_import_test_import_nothing_lost_SOURCES = tests/import/test_import_nothing_lost.c \
-	tests/import/imported.h src/ctl/remusctl_text.c
+	tests/import/imported.h src/ctl/show/remusctl_text.c
 tests_import_test_import_nothing_lost_CPPFLAGS = $(AM_CPPFLAGS) $(LIBXML2_CFLAGS)
 tests_import_test_import_nothing_lost_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)

@@ -377,18 +377,18 @@ tests_unit_test_remusctl_check_SOURCES = tests/unit/test_remusctl_check.c \
 tests_unit_test_remusctl_check_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_doctor_judge_SOURCES = tests/unit/test_doctor_judge.c \
-	src/ctl/doctor_judge.c
+	src/ctl/doctor/doctor_judge.c
 tests_unit_test_doctor_judge_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_decide_SOURCES = tests/unit/test_decide.c
 tests_unit_test_decide_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_test_estimate_model_SOURCES = tests/unit/test_estimate_model.c \
-	src/ctl/estimate_model.c
+	src/ctl/doctor/estimate_model.c
 tests_unit_test_estimate_model_LDADD = $(UNIT_LIBS)
 
 tests_unit_test_remusctl_show_SOURCES = tests/unit/test_remusctl_show.c \
-	src/ctl/remusctl_show.c
+	src/ctl/show/remusctl_show.c
 tests_unit_test_remusctl_show_LDADD = $(UNIT_LIBS)
 
 sender_world = tests/unit/sender_world.h tests/unit/sender_guest.h \
@@ -584,7 +584,7 @@ tests_unit_remusd_outrun_LDADD = $(src_remusd_LDADD)
 
 # It sends test_apply.sh's requests to remus-node.
 check_PROGRAMS += tests/unit/node_caller
-tests_unit_node_caller_SOURCES = tests/unit/node_caller.c src/ctl/node_link.c
+tests_unit_node_caller_SOURCES = tests/unit/node_caller.c src/ctl/node/node_link.c
 tests_unit_node_caller_LDADD = $(REMUS_LIBS)
 
 check_PROGRAMS += tests/unit/remusctl-lines
@@ -592,7 +592,7 @@ tests_unit_remusctl_lines_SOURCES = $(src_remusctl_SOURCES) tests/unit/change_li
 tests_unit_remusctl_lines_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ctl_edit
 tests_unit_remusctl_lines_LDADD = $(src_remusctl_LDADD)
 
-tests_unit_test_config_doc_SOURCES = tests/unit/test_config_doc.c src/ctl/config_doc.c
+tests_unit_test_config_doc_SOURCES = tests/unit/test_config_doc.c src/ctl/node/config_doc.c
 tests_unit_test_config_doc_LDADD = $(UNIT_LIBS)
 
 # The shell test makes its streams with it.
