@@ -27,6 +27,9 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/guest/preload \
 	-I$(top_srcdir)/src/guest/dirty \
 	-I$(top_srcdir)/src/guest/qemu \
+	-I$(top_srcdir)/src/guest/qemu/args \
+	-I$(top_srcdir)/src/guest/qemu/state \
+	-I$(top_srcdir)/src/guest/qemu/process \
 	-I$(top_srcdir)/src/guest/xen \
 	-I$(top_srcdir)/src/epoch \
 	-I$(top_srcdir)/src/epoch/primary \

@@ -2,6 +2,30 @@
 # src/guest/Makefile.inc - the drivers of the hypervisors.
 
 src_libremus_a_SOURCES += \
+	src/guest/driver.c \
+	src/guest/driver.h \
+	src/guest/driver_fake.c \
+	src/guest/driver_hotplug.h \
+	src/guest/fake_work.c \
+	src/guest/fake_work.h \
+	src/guest/guest_time.c \
+	src/guest/guest_time.h \
+	src/guest/log_wire.h \
+	src/guest/machine_id.c \
+	src/guest/machine_id.h \
+	src/guest/qga.c \
+	src/guest/qga.h \
+	src/guest/qga_wire.c \
+	src/guest/qga_wire.h \
+	src/guest/qmp.c \
+	src/guest/qmp.h \
+	src/guest/ram_file.c \
+	src/guest/ram_file.h \
+	src/guest/rpc.c \
+	src/guest/rpc.h \
+	src/guest/rpc_wire.h \
+	src/guest/tpm_wire.h \
+	src/guest/turn.h \
 	src/guest/dirty/tracker.c \
 	src/guest/dirty/tracker.h \
 	src/guest/dirty/tracker_compare.c \
@@ -17,17 +41,6 @@ src_libremus_a_SOURCES += \
 	src/guest/dirty/tracker_proof.c \
 	src/guest/dirty/tracker_proof.h \
 	src/guest/dirty/tracker_softdirty.c \
-	src/guest/driver.c \
-	src/guest/driver.h \
-	src/guest/driver_fake.c \
-	src/guest/driver_hotplug.h \
-	src/guest/fake_work.c \
-	src/guest/fake_work.h \
-	src/guest/guest_time.c \
-	src/guest/guest_time.h \
-	src/guest/log_wire.h \
-	src/guest/machine_id.c \
-	src/guest/machine_id.h \
 	src/guest/qemu/driver_qemu.c \
 	src/guest/qemu/driver_qemu_direct.c \
 	src/guest/qemu/driver_qemu_hardware.c \
@@ -42,80 +55,67 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/driver_qemu_start.c \
 	src/guest/qemu/driver_qemu_trouble.c \
 	src/guest/qemu/driver_qemu_unmap.c \
-	src/guest/qemu/qemu_blocks.c \
-	src/guest/qemu/qemu_blocks.h \
-	src/guest/qemu/qemu_clock.c \
-	src/guest/qemu/qemu_clock.h \
-	src/guest/qemu/qemu_cmdline.c \
-	src/guest/qemu/qemu_cmdline.h \
-	src/guest/qemu/qemu_cpu.c \
-	src/guest/qemu/qemu_cpu.h \
-	src/guest/qemu/qemu_devices.c \
-	src/guest/qemu/qemu_devices.h \
-	src/guest/qemu/qemu_disks.c \
-	src/guest/qemu/qemu_disks.h \
-	src/guest/qemu/qemu_dry_run.c \
-	src/guest/qemu/qemu_dry_run.h \
-	src/guest/qemu/qemu_files.c \
-	src/guest/qemu/qemu_files.h \
-	src/guest/qemu/qemu_firmware.c \
-	src/guest/qemu/qemu_firmware.h \
-	src/guest/qemu/qemu_flash.c \
-	src/guest/qemu/qemu_flash.h \
 	src/guest/qemu/qemu_guest_agent.c \
 	src/guest/qemu/qemu_guest_agent.h \
 	src/guest/qemu/qemu_idle.c \
 	src/guest/qemu/qemu_idle.h \
-	src/guest/qemu/qemu_images.c \
-	src/guest/qemu/qemu_images.h \
-	src/guest/qemu/qemu_load.c \
-	src/guest/qemu/qemu_load.h \
-	src/guest/qemu/qemu_models.c \
-	src/guest/qemu/qemu_models.h \
-	src/guest/qemu/qemu_nics.c \
-	src/guest/qemu/qemu_nics.h \
-	src/guest/qemu/qemu_places.c \
-	src/guest/qemu/qemu_places.h \
 	src/guest/qemu/qemu_plug.c \
 	src/guest/qemu/qemu_plug.h \
-	src/guest/qemu/qemu_probe.c \
-	src/guest/qemu/qemu_process.c \
-	src/guest/qemu/qemu_process.h \
-	src/guest/qemu/qemu_ram_list.c \
-	src/guest/qemu/qemu_ram_list.h \
-	src/guest/qemu/qemu_recover.c \
-	src/guest/qemu/qemu_recover.h \
 	src/guest/qemu/qemu_resize.c \
 	src/guest/qemu/qemu_resize.h \
-	src/guest/qemu/qemu_revert.c \
-	src/guest/qemu/qemu_revert.h \
 	src/guest/qemu/qemu_screen.c \
 	src/guest/qemu/qemu_screen.h \
-	src/guest/qemu/qemu_stream.c \
-	src/guest/qemu/qemu_stream.h \
-	src/guest/qemu/qemu_tpm.c \
-	src/guest/qemu/qemu_tpm.h \
-	src/guest/qemu/qemu_trial.c \
-	src/guest/qemu/qemu_trial.h \
-	src/guest/qemu/qemu_uefi.c \
-	src/guest/qemu/qemu_uefi.h \
-	src/guest/qemu/qemu_virtio.c \
-	src/guest/qemu/qemu_virtio.h \
-	src/guest/qemu/qemu_words.c \
-	src/guest/qemu/qemu_words.h \
-	src/guest/qga.c \
-	src/guest/qga.h \
-	src/guest/qga_wire.c \
-	src/guest/qga_wire.h \
-	src/guest/qmp.c \
-	src/guest/qmp.h \
-	src/guest/ram_file.c \
-	src/guest/ram_file.h \
-	src/guest/rpc.c \
-	src/guest/rpc.h \
-	src/guest/rpc_wire.h \
-	src/guest/tpm_wire.h \
-	src/guest/turn.h \
+	src/guest/qemu/args/qemu_cmdline.c \
+	src/guest/qemu/args/qemu_cmdline.h \
+	src/guest/qemu/args/qemu_cpu.c \
+	src/guest/qemu/args/qemu_cpu.h \
+	src/guest/qemu/args/qemu_devices.c \
+	src/guest/qemu/args/qemu_devices.h \
+	src/guest/qemu/args/qemu_disks.c \
+	src/guest/qemu/args/qemu_disks.h \
+	src/guest/qemu/args/qemu_files.c \
+	src/guest/qemu/args/qemu_files.h \
+	src/guest/qemu/args/qemu_firmware.c \
+	src/guest/qemu/args/qemu_firmware.h \
+	src/guest/qemu/args/qemu_images.c \
+	src/guest/qemu/args/qemu_images.h \
+	src/guest/qemu/args/qemu_nics.c \
+	src/guest/qemu/args/qemu_nics.h \
+	src/guest/qemu/args/qemu_places.c \
+	src/guest/qemu/args/qemu_places.h \
+	src/guest/qemu/args/qemu_uefi.c \
+	src/guest/qemu/args/qemu_uefi.h \
+	src/guest/qemu/args/qemu_virtio.c \
+	src/guest/qemu/args/qemu_virtio.h \
+	src/guest/qemu/args/qemu_words.c \
+	src/guest/qemu/args/qemu_words.h \
+	src/guest/qemu/process/qemu_dry_run.c \
+	src/guest/qemu/process/qemu_dry_run.h \
+	src/guest/qemu/process/qemu_load.c \
+	src/guest/qemu/process/qemu_load.h \
+	src/guest/qemu/process/qemu_models.c \
+	src/guest/qemu/process/qemu_models.h \
+	src/guest/qemu/process/qemu_probe.c \
+	src/guest/qemu/process/qemu_process.c \
+	src/guest/qemu/process/qemu_process.h \
+	src/guest/qemu/process/qemu_recover.c \
+	src/guest/qemu/process/qemu_recover.h \
+	src/guest/qemu/process/qemu_tpm.c \
+	src/guest/qemu/process/qemu_tpm.h \
+	src/guest/qemu/process/qemu_trial.c \
+	src/guest/qemu/process/qemu_trial.h \
+	src/guest/qemu/state/qemu_blocks.c \
+	src/guest/qemu/state/qemu_blocks.h \
+	src/guest/qemu/state/qemu_clock.c \
+	src/guest/qemu/state/qemu_clock.h \
+	src/guest/qemu/state/qemu_flash.c \
+	src/guest/qemu/state/qemu_flash.h \
+	src/guest/qemu/state/qemu_ram_list.c \
+	src/guest/qemu/state/qemu_ram_list.h \
+	src/guest/qemu/state/qemu_revert.c \
+	src/guest/qemu/state/qemu_revert.h \
+	src/guest/qemu/state/qemu_stream.c \
+	src/guest/qemu/state/qemu_stream.h \
 	src/guest/xen/driver_xen.c \
 	src/guest/xen/driver_xen.h \
 	src/guest/xen/driver_xen_end.c \
@@ -165,6 +165,7 @@ src_remus_tpm_LDADD = $(REMUS_LIBS)
 tracklibdir = $(pkglibdir)
 tracklib_PROGRAMS = src/libremus-track.so
 src_libremus_track_so_SOURCES = \
+	src/guest/unmap_slice.h \
 	src/guest/preload/block_preload.c \
 	src/guest/preload/block_preload.h \
 	src/guest/preload/catch_up.h \
@@ -186,13 +187,12 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/slices.h \
 	src/guest/preload/slow_preload.c \
 	src/guest/preload/slow_preload.h \
-	src/guest/preload/unmap_preload.c \
-	src/guest/preload/unmap_preload.h \
-	src/guest/unmap_slice.h \
 	src/guest/preload/socket_preload.c \
 	src/guest/preload/ticks_preload.c \
 	src/guest/preload/ticks_preload.h \
-	src/guest/preload/track_preload.c
+	src/guest/preload/track_preload.c \
+	src/guest/preload/unmap_preload.c \
+	src/guest/preload/unmap_preload.h
 src_libremus_track_so_CFLAGS = $(REMUS_CFLAGS) -fPIC
 src_libremus_track_so_LDFLAGS = $(HARDEN_LDFLAGS) -shared -Wl,-soname,libremus-track.so
 src_libremus_track_so_LDADD = -ldl -lpthread
