@@ -42,6 +42,10 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/vm/change \
 	-I$(top_srcdir)/src/vm/report \
 	-I$(top_srcdir)/src/import \
+	-I$(top_srcdir)/src/import/model \
+	-I$(top_srcdir)/src/import/libvirt \
+	-I$(top_srcdir)/src/import/proxmox \
+	-I$(top_srcdir)/src/import/export \
 	-I$(top_srcdir)/src/metrics \
 	-I$(top_srcdir)/src/libvirt \
 	-I$(top_srcdir)/src/ctl \

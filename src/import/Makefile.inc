@@ -4,57 +4,57 @@
 noinst_LIBRARIES += src/import/libimport.a
 src_import_libimport_a_CFLAGS = $(AM_CFLAGS) $(LIBXML2_CFLAGS)
 src_import_libimport_a_SOURCES = \
-	src/import/export.c \
-	src/import/export.h \
-	src/import/export_args.c \
-	src/import/export_choice.c \
-	src/import/export_choice.h \
-	src/import/export_cpu.c \
-	src/import/export_devices.c \
-	src/import/export_options.c \
-	src/import/export_priv.h \
-	src/import/export_xml.c \
 	src/import/free_port.c \
 	src/import/free_port.h \
 	src/import/import_domain.c \
 	src/import/import_domain.h \
 	src/import/import_tpm.c \
 	src/import/import_tpm.h \
-	src/import/machine.c \
-	src/import/machine.h \
-	src/import/machine_cpu.c \
-	src/import/machine_disks.c \
-	src/import/machine_finish.c \
-	src/import/machine_fit.c \
-	src/import/machine_rules.c \
-	src/import/machine_write.c \
 	src/import/private_file.c \
 	src/import/private_file.h \
-	src/import/proxmox.c \
-	src/import/proxmox.h \
-	src/import/proxmox_devices.c \
-	src/import/proxmox_disks.c \
-	src/import/proxmox_lines.c \
-	src/import/proxmox_options.c \
-	src/import/proxmox_priv.h \
 	src/import/shell_word.c \
 	src/import/shell_word.h \
 	src/import/source.c \
 	src/import/source.h \
 	src/import/tpm_copy.c \
-	src/import/tpm_copy.h
+	src/import/tpm_copy.h \
+	src/import/export/export.c \
+	src/import/export/export.h \
+	src/import/export/export_args.c \
+	src/import/export/export_choice.c \
+	src/import/export/export_choice.h \
+	src/import/export/export_cpu.c \
+	src/import/export/export_devices.c \
+	src/import/export/export_options.c \
+	src/import/export/export_priv.h \
+	src/import/export/export_xml.c \
+	src/import/model/machine.c \
+	src/import/model/machine.h \
+	src/import/model/machine_cpu.c \
+	src/import/model/machine_disks.c \
+	src/import/model/machine_finish.c \
+	src/import/model/machine_fit.c \
+	src/import/model/machine_rules.c \
+	src/import/model/machine_write.c \
+	src/import/proxmox/proxmox.c \
+	src/import/proxmox/proxmox.h \
+	src/import/proxmox/proxmox_devices.c \
+	src/import/proxmox/proxmox_disks.c \
+	src/import/proxmox/proxmox_lines.c \
+	src/import/proxmox/proxmox_options.c \
+	src/import/proxmox/proxmox_priv.h
 libvirt_sources = \
-	src/import/libvirt.c \
-	src/import/libvirt.h \
-	src/import/libvirt_cpu.c \
-	src/import/libvirt_devices.c \
-	src/import/libvirt_disks.c \
-	src/import/libvirt_firmware.c \
-	src/import/libvirt_nics.c \
-	src/import/libvirt_pci.c \
-	src/import/libvirt_priv.h \
-	src/import/libvirt_tpm.c \
-	src/import/libvirt_unread.c
+	src/import/libvirt/libvirt.c \
+	src/import/libvirt/libvirt.h \
+	src/import/libvirt/libvirt_cpu.c \
+	src/import/libvirt/libvirt_devices.c \
+	src/import/libvirt/libvirt_disks.c \
+	src/import/libvirt/libvirt_firmware.c \
+	src/import/libvirt/libvirt_nics.c \
+	src/import/libvirt/libvirt_pci.c \
+	src/import/libvirt/libvirt_priv.h \
+	src/import/libvirt/libvirt_tpm.c \
+	src/import/libvirt/libvirt_unread.c
 if HAVE_LIBXML2
 src_import_libimport_a_SOURCES += $(libvirt_sources)
 endif
