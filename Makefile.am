@@ -6,6 +6,8 @@ AM_CPPFLAGS = \
 	-D_GNU_SOURCE \
 	-include $(top_builddir)/config.h \
 	-I$(top_srcdir)/src/lib \
+	-I$(top_srcdir)/src/lib/process \
+	-I$(top_srcdir)/src/lib/loop \
 	-I$(top_srcdir)/src/config \
 	-I$(top_srcdir)/src/ipc \
 	-I$(top_srcdir)/src/link \

@@ -131,11 +131,11 @@ storelibdir = $(pkglibdir)
 storelib_PROGRAMS = src/remus-store.so
 src_remus_store_so_SOURCES = \
 	src/lib/discard.c \
-	src/lib/jail.c \
-	src/lib/jail_trace.c \
-	src/lib/thread.c \
 	src/lib/unix_connect.c \
 	src/lib/util.c \
+	src/lib/loop/thread.c \
+	src/lib/process/jail.c \
+	src/lib/process/jail_trace.c \
 	src/store/plugin/remus-store.c \
 	$(STORE_SOURCES)
 nodist_src_remus_store_so_SOURCES = src/lib/version.c

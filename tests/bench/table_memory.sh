@@ -17,7 +17,7 @@
 #           128 KiB                the tracker pagemap (compare: 4096 P)
 #           T (1 + 0.625 + 1) MiB + 3 MiB   frames that wait,
 #                                  columns, zstd                src/epoch/primary/record_frame.c
-#           (T - 1) 64 KiB         stacks, as far as used        src/lib/thread_pool.c
+#           (T - 1) 64 KiB         stacks, as far as used        src/lib/loop/thread_pool.c
 #  backup   4096 E + 28 P          E pages of the largest epoch  src/epoch/backup/stage.h
 #                                  (after an epoch at most 16 MiB, or 64 P, stay)
 #           1 MiB + 256 KiB        what is unpacked, zstd        src/pages/page_pack.c

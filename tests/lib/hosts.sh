@@ -40,7 +40,7 @@
 #   lab_keep_case CASE OUTPUT      keeps the logs as they are now, where cases share a lab
 #
 # A lab fails at its end if a confined program of any host was refused a system call
-# (src/lib/jail_trace.h).  A script that fails keeps its lab's logs (logs.sh) and says where.
+# (src/lib/process/jail_trace.h).  A script that fails keeps its lab's logs (logs.sh) and says where.
 # With LAB_LOGS=DIR they go there whatever the end, and nothing is said.
 
 LAB_ID="rl$$"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Nothing escapes tests/e2e/case_harmless.sh: each command of remusctl is classed as harmless or
-# not, and each fork is that of src/lib/signals.h.
+# not, and each fork is that of src/lib/process/signals.h.
 set -eu
 src=${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
 
@@ -13,7 +13,7 @@ fi
 
 cd "$src"
 if grep -rnE --include='*.c' '(=|return|if \(|switch \() *(v?fork|daemon|popen|system)\(' \
-	src fence | grep -v '^src/lib/signals\.c:'; then
+	src fence | grep -v '^src/lib/process/signals\.c:'; then
 	echo "test_harmless: a signal may run the parent's handler in these children: use signals_fork()"
 	exit 1
 fi
