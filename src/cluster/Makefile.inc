@@ -24,9 +24,10 @@ DECIDE_LIBS = src/cluster/libdecide.a $(REMUS_LIBS)
 noinst_LIBRARIES += src/cluster/libcluster.a
 src_cluster_libcluster_a_CFLAGS = $(AM_CFLAGS) $(LIBXML2_CFLAGS)
 src_cluster_libcluster_a_SOURCES = \
+	src/cluster/cluster_remove.c \
+	src/cluster/cluster_remove.h \
 	src/cluster/cluster_view.c \
 	src/cluster/cluster_view.h \
-	src/ctl/change/cluster_remove.c \
-	src/ctl/change/cluster_remove.h
+	src/cluster/view_marker.h
 
 CLUSTER_LIBS = src/cluster/libcluster.a $(REMUS_LIBS) $(LIBXML2_LIBS)

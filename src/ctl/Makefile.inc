@@ -57,7 +57,6 @@ src_remusctl_LDADD = $(DECIDE_LIBS)
 
 # One configuration on all nodes.
 src_remusctl_SOURCES += \
-	src/cluster/view_marker.h \
 	src/ctl/change/remusctl_apply.c \
 	src/ctl/change/remusctl_remove.c \
 	src/ctl/change/remusctl_remove.h \
