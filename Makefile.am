@@ -124,6 +124,10 @@ include fence/Makefile.inc
 include agents/Makefile.inc
 include man/Makefile.inc
 include tests/unit/Makefile.inc
+include tests/store/Makefile.inc
+include tests/qemu/Makefile.inc
+include tests/pair/Makefile.inc
+include tests/source/Makefile.inc
 include tests/recovery/Makefile.inc
 include tests/import/Makefile.inc
 include tests/metrics/Makefile.inc

@@ -3,7 +3,7 @@
 # vm-discard.sh - the agent's only way to destroy a guest, a replica or preserved state (S10).
 #
 # discard() looks at the node again, and asks `remusctl decide discard` (src/cluster/decide_discard.h).
-# A timeout is not among the facts.  tests/unit/test_one_door_agent.sh checks that no other
+# A timeout is not among the facts.  tests/source/test_one_door_agent.sh checks that no other
 # function has such a step.
 # shellcheck disable=SC2034,SC2154 # set by eval, or for who sources this
 

@@ -4,7 +4,7 @@
  *
  * A permit says up to where, or until when, the gate may let frames out.
  * There are exactly two kinds, and only two modules may make one (they, and
- * nobody else, include permit_make.h; tests/unit/test_layers.sh holds the tree
+ * nobody else, include permit_make.h; tests/source/test_layers.sh holds the tree
  * to that):
  *
  *   PERMIT_ACK     epoch.c, when the backup has acknowledged epoch n and the

@@ -2,14 +2,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # ioeventfd - what virtio devices without ioeventfds save in the pause under KVM, and what they
-# cost in requests.  The guest is tests/unit/virtio_guest.S.
+# cost in requests.  The guest is tests/qemu/virtio_guest.S.
 
 # ioeventfd_up on|off CPUS DEPTH: the guest runs on alpha, alone.
 ioeventfd_up() {
 	local h etc words=()
 	step "ioeventfd=$1, $2 vCPUs, depth $3"
 	gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -DDEPTH="$3" \
-		-o "$LAB_DIR/firmware" "$TESTS_DIR/unit/virtio_guest.S"
+		-o "$LAB_DIR/firmware" "$TESTS_DIR/qemu/virtio_guest.S"
 	[ "$1" = off ] || words=(-global\ virtio-{net,blk}-pci.ioeventfd=on)
 	VM_MEMORY=16M vm_define "cpus = $2" "interval = 25" "shutdown_timeout = 0" \
 		"disk = /var/lib/remus/$VM.img" "qemu_arg = -bios $LAB_DIR/firmware ${words[*]}"

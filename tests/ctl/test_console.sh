@@ -3,8 +3,8 @@
 # remusctl console on a real terminal, and in a pipe: the guest's serial port is played, the
 # two remusd are real.
 command -v python3 >/dev/null || { echo "no python3"; exit 77; }
-# shellcheck source=tests/unit/two_nodes.sh
-. "${top_srcdir:-.}/tests/unit/two_nodes.sh"
+# shellcheck source=tests/pair/two_nodes.sh
+. "${top_srcdir:-.}/tests/pair/two_nodes.sh"
 here=$(cd "${top_srcdir:-.}/tests/ctl" && pwd)
 
 # says NODE EXIT REGEX WORD...: remusctl's exit code, and all that it prints.

@@ -5,8 +5,8 @@
 for tool in nbdkit python3; do
 	command -v "$tool" >/dev/null || { echo "no $tool"; exit 77; }
 done
-# shellcheck source=tests/unit/two_nodes.sh
-. "$(dirname "$0")/../unit/two_nodes.sh"
+# shellcheck source=tests/pair/two_nodes.sh
+. "$(dirname "$0")/../pair/two_nodes.sh"
 export REMUS_STORE_PLUGIN=$build/src/remus-store.so
 [ -e "$REMUS_STORE_PLUGIN" ] || { echo "built without remus-store"; exit 77; }
 

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # remusctl move between two real remusd with pretended guests: from either node, and when
 # something is lost at each step.
-# shellcheck source=tests/unit/two_nodes.sh
-. "${top_srcdir:-.}/tests/unit/two_nodes.sh"
+# shellcheck source=tests/pair/two_nodes.sh
+. "${top_srcdir:-.}/tests/pair/two_nodes.sh"
 
 # says NODE EXIT REGEX WORD...: remusctl's exit code, and all that it prints.
 says() {

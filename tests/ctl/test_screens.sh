@@ -3,8 +3,8 @@
 # What remusctl shows on terminals of several widths, with and without colours, and in
 # pipes; help; and what bash completes.
 command -v python3 >/dev/null || { echo "no python3"; exit 77; }
-# shellcheck source=tests/unit/two_nodes.sh
-. "${top_srcdir:-.}/tests/unit/two_nodes.sh"
+# shellcheck source=tests/pair/two_nodes.sh
+. "${top_srcdir:-.}/tests/pair/two_nodes.sh"
 src=$(cd "${top_srcdir:-.}" && pwd)
 export TERM=xterm LC_ALL=C
 unset NO_COLOR

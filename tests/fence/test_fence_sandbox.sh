@@ -49,6 +49,6 @@ SECONDS=0
 kill -CONT "$witness"
 
 [ "$(uname -m)" = x86_64 ] || exit 0
-python3 "$top/tests/unit/forbid_syscall.py" seccomp "$AGENT" <"$DIR/options" >"$DIR/out" 2>&1 ||
+python3 "$top/tests/pair/forbid_syscall.py" seccomp "$AGENT" <"$DIR/options" >"$DIR/out" 2>&1 ||
 	die "monitor fails without seccomp: $(cat "$DIR/out")"
 has "a sandbox is not in force" <"$DIR/out" || die "it does not say that the sandbox is missing"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What import makes of Secure Boot and a TPM.  tests/unit/guest_tpm.sh types the command of its note.
+# What import makes of Secure Boot and a TPM.  tests/qemu/guest_tpm.sh types the command of its note.
 set -eu
 ctl=${top_builddir:-.}/src/remusctl
 failed=0

@@ -10,7 +10,7 @@
 #                           host would have it in /usr, from the cache when the
 #                           sources have not changed; REMUS_PRODUCT in the
 #                           environment names one that is there already
-#   product_audited FILE    a remusd with tests/unit/pause_audit.c
+#   product_audited FILE    a remusd with tests/qemu/pause_audit.c
 #   release_build [COMMIT]  sets RELEASE_ROOT, the same of a version in git's
 #                           history, $RELEASE; skips where that is not at hand.
 #                           REMUS_CHECKOUT: the checkout, for a copy of it
@@ -129,7 +129,7 @@ product_audited() (
 	build_cached "$tmp"
 	{ build_copy "$tmp/src" && mkdir "$tmp/build" && cd "$tmp/build" &&
 		../src/configure "${PRODUCT_CONFIGURE[@]}" &&
-		make -j"$(nproc)" tests/unit/remusd-audited && cp tests/unit/remusd-audited "$1"; } \
+		make -j"$(nproc)" tests/qemu/remusd-audited && cp tests/qemu/remusd-audited "$1"; } \
 		</dev/null >"$tmp/log" 2>&1 || die "remusd-audited does not build: $(tail "$tmp/log")"
 )
 

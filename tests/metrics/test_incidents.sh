@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The report of two real remusd after a crash, a failover, a switchover and a shutdown.
-# shellcheck source=tests/unit/two_nodes.sh
-. "$(dirname "$0")/../unit/two_nodes.sh"
+# shellcheck source=tests/pair/two_nodes.sh
+. "$(dirname "$0")/../pair/two_nodes.sh"
 
 shows() { # NODE TEXT
 	local end=$((SECONDS + 30))

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What remusd logs in the foreground: all that it says of its machine, and nothing of
 # libqb's; to systemd's journal without time and name, which the journal adds.
-# shellcheck source=tests/unit/two_nodes.sh
-. "${top_srcdir:-$(dirname "$0")/../..}/tests/unit/two_nodes.sh"
+# shellcheck source=tests/pair/two_nodes.sh
+. "${top_srcdir:-$(dirname "$0")/../..}/tests/pair/two_nodes.sh"
 
 says() { # PATTERN, in a.log
 	grep -q -- "$1" "$dir/a.log" || fail "no line like '$1'"

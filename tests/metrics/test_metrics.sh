@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `remusctl metrics` and `remusctl report` with real machines: one that hangs does not hide
 # the others, a slow client does not keep others out, and a page has what happened.
-# shellcheck source=tests/unit/two_nodes.sh
-. "${top_srcdir:-$(dirname "$0")/../..}/tests/unit/two_nodes.sh"
+# shellcheck source=tests/pair/two_nodes.sh
+. "${top_srcdir:-$(dirname "$0")/../..}/tests/pair/two_nodes.sh"
 ip link set lo up
 etc=$dir/a
 src=$(cd "${top_srcdir:-$(dirname "$0")/../..}" && pwd)

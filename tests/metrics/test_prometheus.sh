@@ -5,8 +5,8 @@ if ! command -v promtool || ! command -v prometheus; then
 	echo "no prometheus (package prometheus)"
 	exit 77
 fi
-# shellcheck source=tests/unit/two_nodes.sh
-. "${top_srcdir:-$(dirname "$0")/../..}/tests/unit/two_nodes.sh"
+# shellcheck source=tests/pair/two_nodes.sh
+. "${top_srcdir:-$(dirname "$0")/../..}/tests/pair/two_nodes.sh"
 ip link set lo up
 src=$(cd "${top_srcdir:-$(dirname "$0")/../..}" && pwd)
 etc=$dir/a

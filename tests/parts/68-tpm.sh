@@ -6,5 +6,5 @@
 
 packages_need lab
 t_gcc_build || exit 1
-t_run TPM env "top_builddir=$GCC_BUILD" bash "$SRC/tests/unit/guest_tpm.sh"
-t_run poweroff env "top_builddir=$GCC_BUILD" bash "$SRC/tests/unit/guest_poweroff.sh"
+t_run TPM env "top_builddir=$GCC_BUILD" bash "$SRC/tests/qemu/guest_tpm.sh"
+t_run poweroff env "top_builddir=$GCC_BUILD" bash "$SRC/tests/qemu/guest_poweroff.sh"

@@ -6,8 +6,8 @@
 #   within WHAT CMD...        waits until CMD succeeds
 #   is NODE KEY VALUE
 #   helpers NODE NAME         the PIDs of its sandboxed processes of that name
-# shellcheck source=tests/unit/two_nodes.sh
-. "$(dirname "$0")/../unit/two_nodes.sh"
+# shellcheck source=tests/pair/two_nodes.sh
+. "$(dirname "$0")/../pair/two_nodes.sh"
 remusd=$build/tests/threads/remusd-heavy
 
 within() {

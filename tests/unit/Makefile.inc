@@ -575,115 +575,6 @@ tests_unit_test_witness_evidence_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_witness_store_SOURCES = tests/unit/test_witness_store.c
 tests_unit_test_witness_store_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
 
-# For test_precopy_status.sh.
-check_PROGRAMS += tests/unit/remusd-outrun
-tests_unit_remusd_outrun_SOURCES = $(src_remusd_SOURCES) tests/unit/outrun.c
-tests_unit_remusd_outrun_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=precopy_plan,--wrap=precopy_takes,--wrap=driver_slow
-tests_unit_remusd_outrun_LDADD = $(src_remusd_LDADD)
-
-# It sends test_apply.sh's requests to remus-node.
-check_PROGRAMS += tests/unit/node_caller
-tests_unit_node_caller_SOURCES = tests/unit/node_caller.c src/ctl/node/node_link.c
-tests_unit_node_caller_LDADD = $(REMUS_LIBS)
-
-check_PROGRAMS += tests/unit/remusctl-lines
-tests_unit_remusctl_lines_SOURCES = $(src_remusctl_SOURCES) tests/unit/change_lines.c
-tests_unit_remusctl_lines_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ctl_edit
-tests_unit_remusctl_lines_LDADD = $(src_remusctl_LDADD)
-
-tests_unit_test_config_doc_SOURCES = tests/unit/test_config_doc.c src/ctl/node/config_doc.c
-tests_unit_test_config_doc_LDADD = $(UNIT_LIBS)
-
-# The shell test makes its streams with it.
-check_PROGRAMS += tests/unit/make_stream
-tests_unit_make_stream_SOURCES = tests/unit/make_stream.c tests/unit/stream_make.h
-
-UNIT_SH = \
-	tests/unit/test_backup_reader.sh \
-	tests/unit/test_backup_reader_threads.sh \
-	tests/unit/test_sandboxes.sh \
-	tests/unit/test_sandbox_status.sh \
-	tests/unit/test_check_nics.sh \
-	tests/unit/test_check_trial.sh \
-	tests/unit/test_ctl_pair.sh \
-	tests/unit/test_doctor.sh \
-	tests/unit/test_estimate.sh \
-	tests/unit/test_full_disks.sh \
-	tests/unit/test_guest_cpu.sh \
-	tests/unit/test_guest_cpu_kvm.sh \
-	tests/unit/test_guest_ram.sh \
-	tests/unit/test_disk_changed.sh \
-	tests/unit/test_disk_options.sh \
-	tests/unit/test_disk_source.sh \
-	tests/unit/test_disk_volumes.sh \
-	tests/unit/test_barrier_error.sh \
-	tests/unit/test_hung_qemu.sh \
-	tests/unit/test_hung_store.sh \
-	tests/unit/test_disk_unwatched.sh \
-	tests/unit/test_last_epoch.sh \
-	tests/unit/test_restore.sh \
-	tests/unit/test_guest_clock.sh \
-	tests/unit/test_guest_clock_tcg.sh \
-	tests/unit/test_guest_log.sh \
-	tests/unit/test_interval.sh \
-	tests/unit/test_sync_turns.sh \
-	tests/unit/test_ioeventfd.sh \
-	tests/unit/test_keep.sh \
-	tests/unit/test_restart_unit.sh \
-	tests/unit/test_reload.sh \
-	tests/unit/test_next_boot.sh \
-	tests/unit/test_protect_off.sh \
-	tests/unit/test_rekey.sh \
-	tests/unit/test_list_cluster.sh \
-	tests/unit/test_memory_audit.sh \
-	tests/unit/test_page_parts.sh \
-	tests/unit/test_link_threads.sh \
-	tests/unit/test_resync_traffic.sh \
-	tests/unit/test_guest_size.sh \
-	tests/unit/test_harmless.sh \
-	tests/unit/test_precopy_status.sh \
-	tests/unit/test_unmap_ahead.sh \
-	tests/unit/test_set_peer.sh \
-	tests/unit/test_advice.sh \
-	tests/unit/test_apply.sh \
-	tests/unit/test_apply_faults.sh \
-	tests/unit/test_remove_disks.sh \
-	tests/unit/test_hotplug.sh \
-	tests/unit/test_images.sh \
-	tests/unit/test_no_nic.sh \
-	tests/unit/test_one_door_agent.sh \
-	tests/unit/test_unfit.sh \
-	tests/unit/test_remus_stream.sh \
-	tests/unit/test_start.sh \
-	tests/unit/test_start_check.sh \
-	tests/unit/test_takeover_clients.sh \
-	tests/unit/test_store_errors.sh \
-	tests/unit/test_store_plugin.sh \
-	tests/unit/test_store_shared.sh \
-	tests/unit/test_store_thin.sh \
-	tests/unit/test_units.sh \
-	tests/unit/test_verify.sh \
-	tests/unit/test_version.sh \
-	tests/unit/test_xen_verifier.sh
-# They read sources and manuals, and run nothing that was compiled.
-SOURCE_SH = \
-	tests/unit/test_docs.sh \
-	tests/unit/test_hacking.sh \
-	tests/unit/test_layers.sh \
-	tests/unit/test_one_door.sh \
-	tests/unit/test_troubleshooting.sh \
-	tests/unit/test_version_build.sh
-TESTS += $(UNIT_SH) $(SOURCE_SH)
-EXTRA_DIST += $(UNIT_SH) $(SOURCE_SH) tests/unit/two_nodes.sh tests/unit/two_disks.sh
-EXTRA_DIST += tests/unit/one_door.py tests/unit/one_door.list
-EXTRA_DIST += tests/unit/apply_lab.sh
-EXTRA_DIST += tests/unit/store_nbdkit.sh tests/unit/nbd_guest.py
-EXTRA_DIST += tests/unit/tiny_qemu.sh tests/unit/virtio_guest.S
-EXTRA_DIST += tests/unit/clock_guest.S tests/unit/clock_ask.py tests/unit/guest_clock.sh
-EXTRA_DIST += tests/unit/log_guest.S tests/unit/tpm_guest.S tests/unit/guest_tpm.sh
-EXTRA_DIST += tests/unit/forbid_syscall.py tests/unit/refusing_qemu.py
-
 # They start network namespaces, an emulator, or helpers that they kill or confine:
 # nothing for valgrind.
 VALGRIND_SKIP += \
@@ -709,6 +600,6 @@ VALGRIND_SKIP += \
 VALGRIND_SKIP += tests/unit/test_store_link
 
 EXTRA_DIST += tests/unit/xrle_reference.py tests/unit/golden
-EXTRA_DIST += tests/unit/changes_with_release.sh tests/unit/media_lab.sh
-EXTRA_DIST += tests/unit/guest_poweroff.sh tests/unit/last_epoch_lab.sh \
-	tests/unit/last_epoch_with_release.sh
+
+# For cases that are kept outside the project.
+EXTRA_DIST += tests/unit/two_nodes.sh tests/unit/two_disks.sh tests/unit/tiny_qemu.sh

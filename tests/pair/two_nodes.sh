@@ -1,0 +1,114 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# two_nodes.sh - for tests that source it: two real remusd with pretended guests, a
+# and b, in network and mount namespaces of the test's own.  The test runs again from
+# its first line inside of them.
+#
+#   up NODE; ctl NODE CMD...; value NODE KEY; until_is NODE KEY VALUE; crash NODE
+#   serve NODE        starts remus-node(8) there; crash NODE-service ends it
+#   admin NODE CMD... as ctl, with the node's configuration directory
+#   forbidden=CALL    a system call that fails in each remusd that starts from now on
+#   remusd=PATH       another build of remusd
+#   wrapper=(CMD...)  a command that executes each of them
+set -eu
+build=$(cd "${top_builddir:-.}" && pwd)
+if [ -z "${TEST_TWO_NODES:-}" ]; then
+	unshare -nm true 2>/dev/null || {
+		echo "no namespaces of our own: run it as root"
+		exit 77
+	}
+	for tool in ip:iproute2 pgrep:procps python3:python3; do
+		command -v "${tool%:*}" >/dev/null || { echo "needs the package ${tool#*:}"; exit 77; }
+	done
+	export TEST_TWO_NODES=1
+	exec unshare -nm "$BASH" "$0"
+fi
+mount --make-rprivate /
+dir=$(mktemp -d)
+other=remus-b-$$
+declare -A pid=()
+wrapper=()
+end() {
+	local n
+	for n in "${!pid[@]}"; do
+		kill -KILL "${pid[$n]}" 2>/dev/null || :
+	done
+	{ wait || :; } 2>/dev/null
+	ip netns del "$other" 2>/dev/null || :
+	umount "$dir"/?/state "$dir"/?/run 2>/dev/null || :
+	rm -rf "$dir"
+}
+trap end EXIT
+
+fail() {
+	echo "${0##*/}: $*"
+	tail -n 20 "$dir"/*.log
+	exit 1
+}
+
+ip netns add "$other" 2>/dev/null || { echo "no ip netns"; exit 77; }
+ip link add va type veth peer name vb netns "$other"
+ip addr add 192.0.2.1/24 dev va
+ip link set va up
+ip -n "$other" addr add 192.0.2.2/24 dev vb
+ip -n "$other" link set vb up
+
+(umask 077; head -c 32 /dev/urandom >"$dir/key")
+for n in a b; do
+	mkdir "$dir/$n" "$dir/$n/run" "$dir/$n/state" "$dir/$n/ram"
+	cat >"$dir/$n/vm1.conf" <<-END
+	name = vm1
+	memory = 2M
+	driver = fake
+	node = a 192.0.2.1:7070
+	node = b 192.0.2.2:7070
+	key_file = $dir/key
+	run_dir = $dir/$n/run
+	state_dir = $dir/$n/state
+	ram_dir = $dir/$n/ram
+	interval = 10ms
+	END
+done
+
+ctl() { # NODE CMD...
+	local host=()
+	[ "$1" = a ] || host=(ip netns exec "$other")
+	shift
+	"${host[@]}" "$build/src/remusctl" "$@"
+}
+value() { ctl "$1" status vm1 --shell 2>/dev/null | sed -n "s/^remus_$2='\(.*\)'$/\1/p"; }
+until_is() { # NODE KEY VALUE
+	local i
+	for i in $(seq 200); do
+		[ "$(value "$1" "$2")" != "$3" ] || return 0
+		sleep 0.05
+	done
+	fail "$1: $2 is '$(value "$1" "$2")', not '$3' ($i tries)"
+}
+up() {
+	local host=()
+	[ "$1" = a ] || host=(ip netns exec "$other")
+	[ -z "${forbidden:-}" ] || host+=(python3 "$(dirname "$0")/../pair/forbid_syscall.py" "$forbidden")
+	"${host[@]}" "${wrapper[@]}" "${remusd:-$build/src/remusd}" -f -v --node "$1" -c "$dir/$1/vm1.conf" vm1 \
+		2>>"$dir/$1.log" &
+	pid[$1]=$!
+}
+crash() {
+	kill -KILL "${pid[$1]}"
+	{ wait "${pid[$1]}" || :; } 2>/dev/null
+	unset "pid[$1]"
+}
+admin() { ctl "$1" --config-dir "$dir/$1" "${@:2}"; }
+serve() {
+	local host=() i
+	[ "$1" = a ] || host=(ip netns exec "$other")
+	: >"$dir/$1-service.log"
+	"${host[@]}" "${wrapper[@]}" "$build/src/remusctl" --config-dir "${config_dir:-$dir/$1}" serve \
+		2>>"$dir/$1-service.log" &
+	pid[$1-service]=$!
+	for i in $(seq 600); do
+		! grep -q listening "$dir/$1-service.log" || return 0
+		sleep 0.05
+	done
+	fail "$1: remus-node does not start"
+}

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# tests/qemu/Makefile.inc - scripts with a real QEMU and a guest of a few instructions.
+
+QEMU_SH = \
+	tests/qemu/test_sandbox_status.sh \
+	tests/qemu/test_check_trial.sh \
+	tests/qemu/test_guest_cpu.sh \
+	tests/qemu/test_guest_cpu_kvm.sh \
+	tests/qemu/test_guest_ram.sh \
+	tests/qemu/test_disk_options.sh \
+	tests/qemu/test_hung_qemu.sh \
+	tests/qemu/test_guest_clock.sh \
+	tests/qemu/test_guest_clock_tcg.sh \
+	tests/qemu/test_guest_log.sh \
+	tests/qemu/test_interval.sh \
+	tests/qemu/test_ioeventfd.sh \
+	tests/qemu/test_page_parts.sh \
+	tests/qemu/test_link_threads.sh \
+	tests/qemu/test_resync_traffic.sh \
+	tests/qemu/test_unmap_ahead.sh
+TESTS += $(QEMU_SH)
+
+EXTRA_DIST += $(QEMU_SH) \
+	tests/qemu/clock_ask.py \
+	tests/qemu/clock_guest.S \
+	tests/qemu/guest_clock.sh \
+	tests/qemu/guest_poweroff.sh \
+	tests/qemu/guest_tpm.sh \
+	tests/qemu/log_guest.S \
+	tests/qemu/refusing_qemu.py \
+	tests/qemu/tiny_qemu.sh \
+	tests/qemu/tpm_guest.S \
+	tests/qemu/virtio_guest.S

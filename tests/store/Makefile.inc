@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# tests/store/Makefile.inc - scripts with remusd and its disk store.
+
+# For test_precopy_status.sh.
+check_PROGRAMS += tests/store/remusd-outrun
+tests_store_remusd_outrun_SOURCES = $(src_remusd_SOURCES) tests/store/outrun.c
+tests_store_remusd_outrun_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=precopy_plan,--wrap=precopy_takes,--wrap=driver_slow
+tests_store_remusd_outrun_LDADD = $(src_remusd_LDADD)
+
+STORE_SH = \
+	tests/store/test_disk_changed.sh \
+	tests/store/test_disk_source.sh \
+	tests/store/test_disk_volumes.sh \
+	tests/store/test_barrier_error.sh \
+	tests/store/test_hung_store.sh \
+	tests/store/test_disk_unwatched.sh \
+	tests/store/test_last_epoch.sh \
+	tests/store/test_restore.sh \
+	tests/store/test_restart_unit.sh \
+	tests/store/test_protect_off.sh \
+	tests/store/test_precopy_status.sh \
+	tests/store/test_remove_disks.sh \
+	tests/store/test_store_errors.sh \
+	tests/store/test_store_plugin.sh \
+	tests/store/test_store_shared.sh \
+	tests/store/test_store_thin.sh \
+	tests/store/test_verify.sh
+TESTS += $(STORE_SH)
+
+EXTRA_DIST += $(STORE_SH) \
+	tests/store/last_epoch_lab.sh \
+	tests/store/last_epoch_with_release.sh \
+	tests/store/nbd_guest.py \
+	tests/store/store_nbdkit.sh \
+	tests/store/two_disks.sh

@@ -1,0 +1,72 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# A shutdown while b runs a release that knows no last epoch, as the backup and as the primary.  The
+# release comes from git's history; RELEASE_COMMIT names another than the latest.
+set -eu
+if [ -z "${TEST_TWO_NODES:-}" ]; then
+	for lib in packages common build; do
+		# shellcheck source=/dev/null
+		. "$(dirname "$0")/../lib/$lib.sh"
+	done
+	packages_need build lab
+	release_build "${RELEASE_COMMIT:-$LAST_RELEASE}"
+	product_build
+	top_builddir=$(mktemp -d)
+	trap 'rm -rf "$top_builddir"' EXIT
+	mkdir "$top_builddir/src"
+	find "$PRODUCT_ROOT/usr" \( -path '*/sbin/*' -o -name '*.so' \) \
+		-exec ln -s -t "$top_builddir/src" {} +
+	chmod 755 "$top_builddir"
+	top_builddir=$top_builddir TEST_TWO_NODES=1 unshare -nm "$BASH" "$0"
+	exit
+fi
+# shellcheck source=tests/store/last_epoch_lab.sh
+. "$(dirname "$0")/last_epoch_lab.sh"
+
+release_up() {
+	REMUS_STORE_PLUGIN=$(find "$RELEASE_ROOT" -name remus-store.so) \
+		remusd=$RELEASE_ROOT/usr/sbin/remusd up b
+}
+
+begin "the release is the backup: its ticket says that it is behind"
+configure
+release_up
+runs_on a
+writes a 1
+ends a shutdown
+[[ $out == *"its version cannot receive them"* ]] || fail "$step: it says: $out"
+has_now a 1
+says b ticket '^alone\(a\)$'
+refuses "no committed epoch" b activate --peer-is-dead
+refuses "older|alone" b start
+runs_on a
+equal_now
+
+begin "a switchover leaves nobody older"
+run a move --wait
+says b state protected
+run b move --wait
+[ ! -e "$dir/a/state/vm1.older" ] || fail "$step: a counts as older"
+run a move --wait
+
+begin "the release is the primary"
+writes b 2
+ends b shutdown
+says a disks_boot no
+refuses "lack the guest's last writes" a start --peer-is-dead
+down b
+has_now b 2
+knows_it_is_older a
+release_up
+runs_on b
+equal_now
+
+begin "shared disks"
+configure shared
+release_up
+runs_on a
+writes a 1
+ctl a shutdown vm1 >/dev/null 2>&1 || : # it fails if b takes too long
+says a role backup
+has_now a 1
+refuses "no committed epoch" b activate --peer-is-dead
