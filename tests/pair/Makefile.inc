@@ -11,8 +11,8 @@ tests_pair_remusctl_lines_SOURCES = $(src_remusctl_SOURCES) tests/pair/change_li
 tests_pair_remusctl_lines_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ctl_edit
 tests_pair_remusctl_lines_LDADD = $(src_remusctl_LDADD)
 
-tests_unit_test_config_doc_SOURCES = tests/unit/test_config_doc.c src/ctl/node/config_doc.c
-tests_unit_test_config_doc_LDADD = $(UNIT_LIBS)
+tests_unit_ctl_test_config_doc_SOURCES = tests/unit/ctl/test_config_doc.c src/ctl/node/config_doc.c
+tests_unit_ctl_test_config_doc_LDADD = $(UNIT_LIBS)
 
 # The shell test makes its streams with it.
 check_PROGRAMS += tests/pair/make_stream

@@ -11,13 +11,13 @@ for lib in "${REMUS_XEN_LIB:-}" /usr/lib/xen-*; do
 		python=$lib/lib/python
 done
 if [ -z "$python" ] || [ ! -x "$src/tests/xen/verify-stream" ] ||
-	[ ! -x "$build/tests/unit/test_xen_state" ]; then
+	[ ! -x "$build/tests/unit/guest/test_xen_state" ]; then
 	echo "test_xen_verifier: no verifier of xen here"
 	exit 77
 fi
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-REMUS_XEN_STATE_OUT=$dir "$build/tests/unit/test_xen_state" >/dev/null 2>&1
+REMUS_XEN_STATE_OUT=$dir "$build/tests/unit/guest/test_xen_state" >/dev/null 2>&1
 count=0
 for f in "$dir"/*; do
 	said=$(PYTHONPATH=$python "$src/tests/xen/verify-stream" "$f")

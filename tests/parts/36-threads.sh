@@ -4,18 +4,19 @@
 # when: all
 # runs: beside
 
-units=(thread_pool tls_lanes store)
-[ -z "${CHECK_LONG:-}" ] || units+=(stage sender_threads receiver_threads store_verify)
+units=(lib/test_thread_pool link/test_tls_lanes store/test_store)
+[ -z "${CHECK_LONG:-}" ] ||
+	units+=(epoch/test_{stage,sender_threads,receiver_threads} store/test_store_verify)
 export top_builddir=$PART_DIR/build top_srcdir=$SRC TSAN_OPTIONS=halt_on_error=1
 
 t_gcc_build
 t_run "builds with -fsanitize=thread" "$SRC/tests/threads/build" "$GCC_BUILD" "$top_builddir" \
-	"${units[@]/#/tests/unit/test_}"
+	"${units[@]/#/tests/unit/}"
 
 # ThreadSanitizer of gcc 12 needs fixed address ranges, which mmap()'s randomisation can occupy.
 t_beside "two nodes" setarch -R "$SRC/tests/threads/races.sh"
 t_beside "a missing lock is found" env REMUS_TEST_RACE=1 setarch -R "$SRC/tests/threads/races.sh"
 for unit in "${units[@]}"; do
-	t_beside "test_$unit" setarch -R "$top_builddir/tests/unit/test_$unit"
+	t_beside "${unit#*/}" setarch -R "$top_builddir/tests/unit/$unit"
 done
 t_join

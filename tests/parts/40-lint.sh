@@ -20,7 +20,7 @@ with() { # PROGRAM CMD...
 # test_x.sh beside test_x.c: automake has one rule for test_x.log, which runs the program.
 all_listed() {
 	local f rc=0
-	for f in tests/*/test_*.{c,sh}; do
+	for f in tests/*/test_*.{c,sh} tests/unit/*/test_*.c; do
 		grep -qwF "${f%.c}" tests/*/Makefile.inc tests/parts/*.sh ||
 			{ echo "nothing runs $f: add it to TESTS in a Makefile.inc"; rc=1; }
 		[[ $f != *.sh || ! -e ${f%.sh}.c ]] ||

@@ -11,7 +11,7 @@ export TRIXIE_SHARE=$CHECK_DIR
 t_gcc_build || exit 1
 between_qemus() { # a tiny guest changes hosts, and resets there
 	local t
-	for t in tests/unit/test_driver_{qemu,slow}; do
+	for t in tests/unit/guest/test_driver_{qemu,slow}; do
 		make -s -C "$GCC_BUILD" "$t" &&
 			REMUS_TRACK_LIB=$GCC_BUILD/src/libremus-track.so \
 			REMUS_OTHER_QEMU=$TRIXIE_QEMU "$GCC_BUILD/$t" || return

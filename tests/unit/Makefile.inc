@@ -1,139 +1,139 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# tests/unit/Makefile.inc - one cmocka program per module.
+# tests/unit/Makefile.inc - one cmocka program per module, in folders that mirror src.
 
 UNIT_TESTS = \
-	tests/unit/test_apart \
-	tests/unit/test_child \
-	tests/unit/test_arbiter_operator \
-	tests/unit/test_arbiter_witness \
-	tests/unit/test_backing \
-	tests/unit/test_audit \
-	tests/unit/test_resync \
-	tests/unit/test_capture \
-	tests/unit/test_child_run \
-	tests/unit/test_codec_xrle \
-	tests/unit/test_commit \
-	tests/unit/test_compression \
-	tests/unit/test_config_devices \
-	tests/unit/test_cluster_view \
-	tests/unit/test_config_doc \
-	tests/unit/test_config_disks \
-	tests/unit/test_decide_leave \
-	tests/unit/test_config_forms \
-	tests/unit/test_config_hotplug \
-	tests/unit/test_config_diff \
-	tests/unit/test_backlog \
-	tests/unit/test_conn \
-	tests/unit/test_conn_listen \
-	tests/unit/test_conn_rest \
-	tests/unit/test_tls_lanes \
-	tests/unit/test_digest \
-	tests/unit/test_discard \
-	tests/unit/test_disk_image \
-	tests/unit/test_disk_wait \
-	tests/unit/test_tpm_image \
-	tests/unit/test_driver_qemu \
-	tests/unit/test_driver_slow \
-	tests/unit/test_driver_xen \
-	tests/unit/test_clock_jump \
-	tests/unit/test_durable_file \
-	tests/unit/test_epoch \
-	tests/unit/test_frame_queue \
-	tests/unit/test_gate_cards \
-	tests/unit/test_gate_core \
-	tests/unit/test_gate_fake \
-	tests/unit/test_gate_plug \
-	tests/unit/test_gate_relay \
-	tests/unit/test_net_check \
-	tests/unit/test_handshake \
-	tests/unit/test_inflight \
-	tests/unit/test_ipc \
-	tests/unit/test_jail \
-	tests/unit/test_key_file \
-	tests/unit/test_on_change \
-	tests/unit/test_pace \
-	tests/unit/test_page \
-	tests/unit/test_page_cache \
-	tests/unit/test_page_history \
-	tests/unit/test_page_pack \
-	tests/unit/test_page_range \
-	tests/unit/test_page_record \
-	tests/unit/test_page_sums \
-	tests/unit/test_peer_ask \
-	tests/unit/test_resting_timer \
-	tests/unit/test_permit \
-	tests/unit/test_qemu_cmdline \
-	tests/unit/test_qemu_cpu \
-	tests/unit/test_qemu_devices \
-	tests/unit/test_qemu_disks \
-	tests/unit/test_qemu_hotplug \
-	tests/unit/test_qemu_idle \
-	tests/unit/test_qemu_images \
-	tests/unit/test_qemu_ram_list \
-	tests/unit/test_qemu_stream \
-	tests/unit/test_guest_time \
-	tests/unit/test_qga_wire \
-	tests/unit/test_qmp \
-	tests/unit/test_receiver \
-	tests/unit/test_receiver_threads \
-	tests/unit/test_rpc \
-	tests/unit/test_decide \
-	tests/unit/test_doctor_judge \
-	tests/unit/test_estimate_model \
-	tests/unit/test_remusctl \
-	tests/unit/test_remusctl_check \
-	tests/unit/test_remusctl_show \
-	tests/unit/test_segments \
-	tests/unit/test_signals \
-	tests/unit/test_sender \
-	tests/unit/test_sender_threads \
-	tests/unit/test_stage \
-	tests/unit/test_status \
-	tests/unit/test_snapshot \
-	tests/unit/test_report_board \
-	tests/unit/test_peer_msg \
-	tests/unit/test_store \
-	tests/unit/test_store_ask \
-	tests/unit/test_store_extents \
-	tests/unit/test_store_held \
-	tests/unit/test_store_journal \
-	tests/unit/test_lineage \
-	tests/unit/test_guard \
-	tests/unit/test_disk_identity \
-	tests/unit/test_disk_direct \
-	tests/unit/test_store_link \
-	tests/unit/test_store_pair \
-	tests/unit/test_store_process \
-	tests/unit/test_store_trim \
-	tests/unit/test_store_verify \
-	tests/unit/test_verify_parts \
-	tests/unit/test_stream \
-	tests/unit/test_last_step \
-	tests/unit/test_takeover \
-	tests/unit/test_thread_pool \
-	tests/unit/test_ticket \
-	tests/unit/test_ticket_acceptor \
-	tests/unit/test_ticket_move \
-	tests/unit/test_ticket_proposer \
-	tests/unit/test_ticket_register \
-	tests/unit/test_tracker \
-	tests/unit/test_tracker_kvm \
-	tests/unit/test_tracker_log \
-	tests/unit/test_tracker_log_kvm \
-	tests/unit/test_util \
-	tests/unit/test_vm_config \
-	tests/unit/test_when \
-	tests/unit/test_cadence \
-	tests/unit/test_copy_queue \
-	tests/unit/test_precopy \
-	tests/unit/test_wire \
-	tests/unit/test_witness_apart \
-	tests/unit/test_witness_auth \
-	tests/unit/test_witness_message \
-	tests/unit/test_xen_disks \
-	tests/unit/test_xen_emulator \
-	tests/unit/test_xen_old \
-	tests/unit/test_xen_state
+	tests/unit/lib/test_apart \
+	tests/unit/lib/test_child \
+	tests/unit/ticket/test_arbiter_operator \
+	tests/unit/ticket/test_arbiter_witness \
+	tests/unit/store/test_backing \
+	tests/unit/epoch/test_audit \
+	tests/unit/epoch/test_resync \
+	tests/unit/epoch/test_capture \
+	tests/unit/lib/test_child_run \
+	tests/unit/pages/test_codec_xrle \
+	tests/unit/epoch/test_commit \
+	tests/unit/lib/test_compression \
+	tests/unit/config/test_config_devices \
+	tests/unit/cluster/test_cluster_view \
+	tests/unit/ctl/test_config_doc \
+	tests/unit/config/test_config_disks \
+	tests/unit/cluster/test_decide_leave \
+	tests/unit/config/test_config_forms \
+	tests/unit/config/test_config_hotplug \
+	tests/unit/config/test_config_diff \
+	tests/unit/link/test_backlog \
+	tests/unit/link/test_conn \
+	tests/unit/link/test_conn_listen \
+	tests/unit/link/test_conn_rest \
+	tests/unit/link/test_tls_lanes \
+	tests/unit/pages/test_digest \
+	tests/unit/lib/test_discard \
+	tests/unit/disks/test_disk_image \
+	tests/unit/store/test_disk_wait \
+	tests/unit/disks/test_tpm_image \
+	tests/unit/guest/test_driver_qemu \
+	tests/unit/guest/test_driver_slow \
+	tests/unit/guest/test_driver_xen \
+	tests/unit/lib/test_clock_jump \
+	tests/unit/lib/test_durable_file \
+	tests/unit/epoch/test_epoch \
+	tests/unit/gate/test_frame_queue \
+	tests/unit/gate/test_gate_cards \
+	tests/unit/gate/test_gate_core \
+	tests/unit/gate/test_gate_fake \
+	tests/unit/gate/test_gate_plug \
+	tests/unit/gate/test_gate_relay \
+	tests/unit/gate/test_net_check \
+	tests/unit/epoch/test_handshake \
+	tests/unit/epoch/test_inflight \
+	tests/unit/ipc/test_ipc \
+	tests/unit/lib/test_jail \
+	tests/unit/config/test_key_file \
+	tests/unit/vm/test_on_change \
+	tests/unit/epoch/test_pace \
+	tests/unit/pages/test_page \
+	tests/unit/pages/test_page_cache \
+	tests/unit/pages/test_page_history \
+	tests/unit/pages/test_page_pack \
+	tests/unit/pages/test_page_range \
+	tests/unit/pages/test_page_record \
+	tests/unit/pages/test_page_sums \
+	tests/unit/vm/test_peer_ask \
+	tests/unit/lib/test_resting_timer \
+	tests/unit/gate/test_permit \
+	tests/unit/guest/test_qemu_cmdline \
+	tests/unit/guest/test_qemu_cpu \
+	tests/unit/guest/test_qemu_devices \
+	tests/unit/guest/test_qemu_disks \
+	tests/unit/guest/test_qemu_hotplug \
+	tests/unit/guest/test_qemu_idle \
+	tests/unit/guest/test_qemu_images \
+	tests/unit/guest/test_qemu_ram_list \
+	tests/unit/guest/test_qemu_stream \
+	tests/unit/guest/test_guest_time \
+	tests/unit/guest/test_qga_wire \
+	tests/unit/guest/test_qmp \
+	tests/unit/epoch/test_receiver \
+	tests/unit/epoch/test_receiver_threads \
+	tests/unit/guest/test_rpc \
+	tests/unit/cluster/test_decide \
+	tests/unit/ctl/test_doctor_judge \
+	tests/unit/ctl/test_estimate_model \
+	tests/unit/ctl/test_remusctl \
+	tests/unit/ctl/test_remusctl_check \
+	tests/unit/ctl/test_remusctl_show \
+	tests/unit/gate/test_segments \
+	tests/unit/lib/test_signals \
+	tests/unit/epoch/test_sender \
+	tests/unit/epoch/test_sender_threads \
+	tests/unit/epoch/test_stage \
+	tests/unit/epoch/test_status \
+	tests/unit/store/test_snapshot \
+	tests/unit/ticket/test_report_board \
+	tests/unit/store/test_peer_msg \
+	tests/unit/store/test_store \
+	tests/unit/disks/test_store_ask \
+	tests/unit/store/test_store_extents \
+	tests/unit/store/test_store_held \
+	tests/unit/store/test_store_journal \
+	tests/unit/store/test_lineage \
+	tests/unit/store/test_guard \
+	tests/unit/store/test_disk_identity \
+	tests/unit/store/test_disk_direct \
+	tests/unit/store/test_store_link \
+	tests/unit/store/test_store_pair \
+	tests/unit/disks/test_store_process \
+	tests/unit/store/test_store_trim \
+	tests/unit/store/test_store_verify \
+	tests/unit/store/test_verify_parts \
+	tests/unit/stream/test_stream \
+	tests/unit/vm/test_last_step \
+	tests/unit/vm/test_takeover \
+	tests/unit/lib/test_thread_pool \
+	tests/unit/ticket/test_ticket \
+	tests/unit/ticket/test_ticket_acceptor \
+	tests/unit/ticket/test_ticket_move \
+	tests/unit/ticket/test_ticket_proposer \
+	tests/unit/ticket/test_ticket_register \
+	tests/unit/guest/test_tracker \
+	tests/unit/guest/test_tracker_kvm \
+	tests/unit/guest/test_tracker_log \
+	tests/unit/guest/test_tracker_log_kvm \
+	tests/unit/lib/test_util \
+	tests/unit/config/test_vm_config \
+	tests/unit/epoch/test_when \
+	tests/unit/epoch/test_cadence \
+	tests/unit/epoch/test_copy_queue \
+	tests/unit/epoch/test_precopy \
+	tests/unit/link/test_wire \
+	tests/unit/ticket/test_witness_apart \
+	tests/unit/ticket/test_witness_auth \
+	tests/unit/ticket/test_witness_message \
+	tests/unit/guest/test_xen_disks \
+	tests/unit/guest/test_xen_emulator \
+	tests/unit/guest/test_xen_old \
+	tests/unit/guest/test_xen_state
 UNIT_LIBS = $(REMUS_LIBS) $(CMOCKA_LIBS)
 
 if HAVE_CMOCKA
@@ -141,418 +141,418 @@ check_PROGRAMS += $(UNIT_TESTS)
 TESTS += $(UNIT_TESTS)
 endif
 
-tests_unit_test_arbiter_operator_SOURCES = tests/unit/test_arbiter_operator.c
-tests_unit_test_arbiter_operator_LDADD = $(UNIT_LIBS)
-tests_unit_test_driver_xen_SOURCES = tests/unit/test_driver_xen.c tests/unit/heard_guest.h \
-	tests/unit/fake_xen.h
-tests_unit_test_driver_xen_LDADD = $(UNIT_LIBS)
+tests_unit_ticket_test_arbiter_operator_SOURCES = tests/unit/ticket/test_arbiter_operator.c
+tests_unit_ticket_test_arbiter_operator_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_driver_xen_SOURCES = tests/unit/guest/test_driver_xen.c tests/unit/guest/heard_guest.h \
+	tests/unit/guest/fake_xen.h
+tests_unit_guest_test_driver_xen_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_xen_disks_SOURCES = tests/unit/test_xen_disks.c
-tests_unit_test_xen_disks_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_xen_disks_SOURCES = tests/unit/guest/test_xen_disks.c
+tests_unit_guest_test_xen_disks_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_xen_emulator_SOURCES = tests/unit/test_xen_emulator.c
-tests_unit_test_xen_emulator_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_xen_emulator_SOURCES = tests/unit/guest/test_xen_emulator.c
+tests_unit_guest_test_xen_emulator_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_xen_old_SOURCES = tests/unit/test_xen_old.c
-tests_unit_test_xen_old_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_xen_old_SOURCES = tests/unit/guest/test_xen_old.c
+tests_unit_guest_test_xen_old_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_xen_state_SOURCES = tests/unit/test_xen_state.c \
+tests_unit_guest_test_xen_state_SOURCES = tests/unit/guest/test_xen_state.c \
 	tests/unit/stream_make.h
-tests_unit_test_xen_state_LDADD = $(UNIT_LIBS)
-tests_unit_test_arbiter_witness_SOURCES = tests/unit/test_arbiter_witness.c
-tests_unit_test_arbiter_witness_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_xen_state_LDADD = $(UNIT_LIBS)
+tests_unit_ticket_test_arbiter_witness_SOURCES = tests/unit/ticket/test_arbiter_witness.c
+tests_unit_ticket_test_arbiter_witness_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_capture_SOURCES = tests/unit/test_capture.c
-tests_unit_test_capture_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_capture_SOURCES = tests/unit/epoch/test_capture.c
+tests_unit_epoch_test_capture_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_child_run_LDADD = $(UNIT_LIBS)
-tests_unit_test_discard_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_child_run_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_discard_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_codec_xrle_SOURCES = tests/unit/test_codec_xrle.c tests/unit/golden_vector.h \
+tests_unit_pages_test_codec_xrle_SOURCES = tests/unit/pages/test_codec_xrle.c tests/unit/pages/golden_vector.h \
 	tests/unit/avx512_in_c.h tests/unit/emulated_avx512.c
-tests_unit_test_codec_xrle_LDADD = $(UNIT_LIBS)
+tests_unit_pages_test_codec_xrle_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_commit_SOURCES = tests/unit/test_commit.c
-tests_unit_test_commit_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_commit_SOURCES = tests/unit/epoch/test_commit.c
+tests_unit_epoch_test_commit_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_compression_SOURCES = tests/unit/test_compression.c
-tests_unit_test_compression_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_compression_SOURCES = tests/unit/lib/test_compression.c
+tests_unit_lib_test_compression_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_config_devices_SOURCES = tests/unit/test_config_devices.c \
+tests_unit_config_test_config_devices_SOURCES = tests/unit/config/test_config_devices.c \
 	tests/unit/config_lines.h
-tests_unit_test_config_devices_LDADD = $(UNIT_LIBS)
+tests_unit_config_test_config_devices_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_cluster_view_SOURCES = tests/unit/test_cluster_view.c
-tests_unit_test_cluster_view_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
+tests_unit_cluster_test_cluster_view_SOURCES = tests/unit/cluster/test_cluster_view.c
+tests_unit_cluster_test_cluster_view_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_decide_leave_SOURCES = tests/unit/test_decide_leave.c
-tests_unit_test_decide_leave_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
+tests_unit_cluster_test_decide_leave_SOURCES = tests/unit/cluster/test_decide_leave.c
+tests_unit_cluster_test_decide_leave_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_config_disks_SOURCES = tests/unit/test_config_disks.c tests/unit/config_lines.h
-tests_unit_test_config_disks_LDADD = $(UNIT_LIBS)
+tests_unit_config_test_config_disks_SOURCES = tests/unit/config/test_config_disks.c tests/unit/config_lines.h
+tests_unit_config_test_config_disks_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_config_forms_SOURCES = tests/unit/test_config_forms.c
-tests_unit_test_config_forms_LDADD = $(UNIT_LIBS)
+tests_unit_config_test_config_forms_SOURCES = tests/unit/config/test_config_forms.c
+tests_unit_config_test_config_forms_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_backlog_SOURCES = tests/unit/test_backlog.c
-tests_unit_test_backlog_LDADD = $(UNIT_LIBS)
+tests_unit_link_test_backlog_SOURCES = tests/unit/link/test_backlog.c
+tests_unit_link_test_backlog_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_conn_SOURCES = tests/unit/test_conn.c tests/unit/conn_world.h
-tests_unit_test_conn_LDADD = $(UNIT_LIBS)
+tests_unit_link_test_conn_SOURCES = tests/unit/link/test_conn.c tests/unit/link/conn_world.h
+tests_unit_link_test_conn_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_conn_rest_SOURCES = tests/unit/test_conn_rest.c \
-	tests/unit/conn_world.h
-tests_unit_test_conn_rest_LDADD = $(UNIT_LIBS)
+tests_unit_link_test_conn_rest_SOURCES = tests/unit/link/test_conn_rest.c \
+	tests/unit/link/conn_world.h
+tests_unit_link_test_conn_rest_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_conn_listen_SOURCES = tests/unit/test_conn_listen.c \
-	tests/unit/conn_world.h tests/unit/netns.h
-tests_unit_test_conn_listen_LDADD = $(UNIT_LIBS)
+tests_unit_link_test_conn_listen_SOURCES = tests/unit/link/test_conn_listen.c \
+	tests/unit/link/conn_world.h tests/unit/netns.h
+tests_unit_link_test_conn_listen_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_tls_lanes_SOURCES = tests/unit/test_tls_lanes.c
-tests_unit_test_tls_lanes_LDADD = $(UNIT_LIBS)
+tests_unit_link_test_tls_lanes_SOURCES = tests/unit/link/test_tls_lanes.c
+tests_unit_link_test_tls_lanes_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_digest_SOURCES = tests/unit/test_digest.c
-tests_unit_test_digest_LDADD = $(UNIT_LIBS)
+tests_unit_pages_test_digest_SOURCES = tests/unit/pages/test_digest.c
+tests_unit_pages_test_digest_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_disk_image_SOURCES = tests/unit/test_disk_image.c
-tests_unit_test_disk_image_LDADD = $(UNIT_LIBS)
-tests_unit_test_tpm_image_LDADD = $(UNIT_LIBS)
-tests_unit_test_qemu_images_LDADD = $(UNIT_LIBS)
-tests_unit_test_disk_wait_SOURCES = tests/unit/test_disk_wait.c
-tests_unit_test_disk_wait_LDADD = $(UNIT_LIBS)
+tests_unit_disks_test_disk_image_SOURCES = tests/unit/disks/test_disk_image.c
+tests_unit_disks_test_disk_image_LDADD = $(UNIT_LIBS)
+tests_unit_disks_test_tpm_image_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qemu_images_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_disk_wait_SOURCES = tests/unit/store/test_disk_wait.c
+tests_unit_store_test_disk_wait_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_driver_qemu_SOURCES = tests/unit/test_driver_qemu.c tests/unit/heard_guest.h
-tests_unit_test_driver_qemu_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_driver_qemu_SOURCES = tests/unit/guest/test_driver_qemu.c tests/unit/guest/heard_guest.h
+tests_unit_guest_test_driver_qemu_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_driver_slow_SOURCES = tests/unit/test_driver_slow.c tests/unit/heard_guest.h
-tests_unit_test_driver_slow_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_driver_slow_SOURCES = tests/unit/guest/test_driver_slow.c tests/unit/guest/heard_guest.h
+tests_unit_guest_test_driver_slow_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_clock_jump_SOURCES = tests/unit/test_clock_jump.c
-tests_unit_test_clock_jump_LDADD = $(UNIT_LIBS)
-tests_unit_test_durable_file_SOURCES = tests/unit/test_durable_file.c
-tests_unit_test_durable_file_LDADD = $(UNIT_LIBS)
-tests_unit_test_epoch_SOURCES = tests/unit/test_epoch.c
-tests_unit_test_epoch_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_clock_jump_SOURCES = tests/unit/lib/test_clock_jump.c
+tests_unit_lib_test_clock_jump_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_durable_file_SOURCES = tests/unit/lib/test_durable_file.c
+tests_unit_lib_test_durable_file_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_epoch_SOURCES = tests/unit/epoch/test_epoch.c
+tests_unit_epoch_test_epoch_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_frame_queue_SOURCES = tests/unit/test_frame_queue.c
-tests_unit_test_frame_queue_LDADD = $(UNIT_LIBS)
+tests_unit_gate_test_frame_queue_SOURCES = tests/unit/gate/test_frame_queue.c
+tests_unit_gate_test_frame_queue_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_gate_cards_SOURCES = tests/unit/test_gate_cards.c tests/unit/netns.h
-tests_unit_test_gate_cards_LDADD = $(UNIT_LIBS)
+tests_unit_gate_test_gate_cards_SOURCES = tests/unit/gate/test_gate_cards.c tests/unit/netns.h
+tests_unit_gate_test_gate_cards_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_net_check_SOURCES = tests/unit/test_net_check.c tests/unit/netns.h
-tests_unit_test_net_check_LDADD = $(UNIT_LIBS)
+tests_unit_gate_test_net_check_SOURCES = tests/unit/gate/test_net_check.c tests/unit/netns.h
+tests_unit_gate_test_net_check_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_gate_core_SOURCES = tests/unit/test_gate_core.c
-tests_unit_test_gate_core_LDADD = $(UNIT_LIBS)
+tests_unit_gate_test_gate_core_SOURCES = tests/unit/gate/test_gate_core.c
+tests_unit_gate_test_gate_core_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_gate_fake_SOURCES = tests/unit/test_gate_fake.c
-tests_unit_test_gate_fake_LDADD = $(UNIT_LIBS)
+tests_unit_gate_test_gate_fake_SOURCES = tests/unit/gate/test_gate_fake.c
+tests_unit_gate_test_gate_fake_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_gate_plug_SOURCES = tests/unit/test_gate_plug.c tests/unit/netns.h
-tests_unit_test_gate_plug_LDADD = $(UNIT_LIBS)
+tests_unit_gate_test_gate_plug_SOURCES = tests/unit/gate/test_gate_plug.c tests/unit/netns.h
+tests_unit_gate_test_gate_plug_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_gate_relay_SOURCES = tests/unit/test_gate_relay.c tests/unit/netns.h
-tests_unit_test_gate_relay_LDADD = $(UNIT_LIBS)
+tests_unit_gate_test_gate_relay_SOURCES = tests/unit/gate/test_gate_relay.c tests/unit/netns.h
+tests_unit_gate_test_gate_relay_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_handshake_SOURCES = tests/unit/test_handshake.c
-tests_unit_test_handshake_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_handshake_SOURCES = tests/unit/epoch/test_handshake.c
+tests_unit_epoch_test_handshake_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_inflight_SOURCES = tests/unit/test_inflight.c
-tests_unit_test_inflight_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_inflight_SOURCES = tests/unit/epoch/test_inflight.c
+tests_unit_epoch_test_inflight_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_ipc_SOURCES = tests/unit/test_ipc.c tests/unit/qb_leftovers.h
-tests_unit_test_ipc_LDADD = $(UNIT_LIBS)
+tests_unit_ipc_test_ipc_SOURCES = tests/unit/ipc/test_ipc.c tests/unit/qb_leftovers.h
+tests_unit_ipc_test_ipc_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_segments_SOURCES = tests/unit/test_segments.c tests/unit/segment_frames.h
-tests_unit_test_segments_LDADD = $(UNIT_LIBS)
+tests_unit_gate_test_segments_SOURCES = tests/unit/gate/test_segments.c tests/unit/segment_frames.h
+tests_unit_gate_test_segments_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_signals_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_signals_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_apart_SOURCES = tests/unit/test_apart.c tests/unit/children.h
-tests_unit_test_apart_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_apart_SOURCES = tests/unit/lib/test_apart.c tests/unit/children.h
+tests_unit_lib_test_apart_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_child_SOURCES = tests/unit/test_child.c
-tests_unit_test_child_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_child_SOURCES = tests/unit/lib/test_child.c
+tests_unit_lib_test_child_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_jail_SOURCES = tests/unit/test_jail.c
-tests_unit_test_jail_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_jail_SOURCES = tests/unit/lib/test_jail.c
+tests_unit_lib_test_jail_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_key_file_SOURCES = tests/unit/test_key_file.c
-tests_unit_test_key_file_LDADD = $(UNIT_LIBS)
+tests_unit_config_test_key_file_SOURCES = tests/unit/config/test_key_file.c
+tests_unit_config_test_key_file_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_on_change_SOURCES = tests/unit/test_on_change.c
-tests_unit_test_on_change_LDADD = $(UNIT_LIBS)
+tests_unit_vm_test_on_change_SOURCES = tests/unit/vm/test_on_change.c
+tests_unit_vm_test_on_change_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_resting_timer_SOURCES = tests/unit/test_resting_timer.c
-tests_unit_test_resting_timer_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_resting_timer_SOURCES = tests/unit/lib/test_resting_timer.c
+tests_unit_lib_test_resting_timer_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_audit_SOURCES = tests/unit/test_audit.c
-tests_unit_test_audit_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_audit_SOURCES = tests/unit/epoch/test_audit.c
+tests_unit_epoch_test_audit_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_resync_SOURCES = tests/unit/test_resync.c
-tests_unit_test_resync_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_resync_SOURCES = tests/unit/epoch/test_resync.c
+tests_unit_epoch_test_resync_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_pace_SOURCES = tests/unit/test_pace.c tests/unit/fake_conn.h
-tests_unit_test_pace_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_pace_SOURCES = tests/unit/epoch/test_pace.c tests/unit/epoch/fake_conn.h
+tests_unit_epoch_test_pace_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_page_SOURCES = tests/unit/test_page.c
-tests_unit_test_page_LDADD = $(UNIT_LIBS)
+tests_unit_pages_test_page_SOURCES = tests/unit/pages/test_page.c
+tests_unit_pages_test_page_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_page_cache_SOURCES = tests/unit/test_page_cache.c
-tests_unit_test_page_cache_LDADD = $(UNIT_LIBS)
+tests_unit_pages_test_page_cache_SOURCES = tests/unit/pages/test_page_cache.c
+tests_unit_pages_test_page_cache_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_page_history_SOURCES = tests/unit/test_page_history.c
-tests_unit_test_page_history_LDADD = $(UNIT_LIBS)
+tests_unit_pages_test_page_history_SOURCES = tests/unit/pages/test_page_history.c
+tests_unit_pages_test_page_history_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_page_pack_SOURCES = tests/unit/test_page_pack.c tests/unit/golden_vector.h \
+tests_unit_pages_test_page_pack_SOURCES = tests/unit/pages/test_page_pack.c tests/unit/pages/golden_vector.h \
 	tests/unit/pack_version2.h
-tests_unit_test_page_pack_LDADD = $(UNIT_LIBS)
+tests_unit_pages_test_page_pack_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_page_range_SOURCES = tests/unit/test_page_range.c
-tests_unit_test_page_range_LDADD = $(UNIT_LIBS)
+tests_unit_pages_test_page_range_SOURCES = tests/unit/pages/test_page_range.c
+tests_unit_pages_test_page_range_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_page_record_SOURCES = tests/unit/test_page_record.c tests/unit/golden_vector.h
-tests_unit_test_page_record_LDADD = $(UNIT_LIBS)
+tests_unit_pages_test_page_record_SOURCES = tests/unit/pages/test_page_record.c tests/unit/pages/golden_vector.h
+tests_unit_pages_test_page_record_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_page_sums_SOURCES = tests/unit/test_page_sums.c
-tests_unit_test_page_sums_LDADD = $(UNIT_LIBS)
+tests_unit_pages_test_page_sums_SOURCES = tests/unit/pages/test_page_sums.c
+tests_unit_pages_test_page_sums_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_peer_ask_SOURCES = tests/unit/test_peer_ask.c
-tests_unit_test_peer_ask_LDADD = $(UNIT_LIBS)
-tests_unit_test_permit_SOURCES = tests/unit/test_permit.c
-tests_unit_test_permit_LDADD = $(UNIT_LIBS)
+tests_unit_vm_test_peer_ask_SOURCES = tests/unit/vm/test_peer_ask.c
+tests_unit_vm_test_peer_ask_LDADD = $(UNIT_LIBS)
+tests_unit_gate_test_permit_SOURCES = tests/unit/gate/test_permit.c
+tests_unit_gate_test_permit_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_qemu_cmdline_SOURCES = tests/unit/test_qemu_cmdline.c
-tests_unit_test_qemu_cmdline_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qemu_cmdline_SOURCES = tests/unit/guest/test_qemu_cmdline.c
+tests_unit_guest_test_qemu_cmdline_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_config_hotplug_LDADD = $(UNIT_LIBS)
-tests_unit_test_qemu_hotplug_LDADD = $(UNIT_LIBS)
+tests_unit_config_test_config_hotplug_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qemu_hotplug_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_config_diff_SOURCES = tests/unit/test_config_diff.c tests/unit/config_lines.h
-tests_unit_test_config_diff_LDADD = $(UNIT_LIBS)
+tests_unit_config_test_config_diff_SOURCES = tests/unit/config/test_config_diff.c tests/unit/config_lines.h
+tests_unit_config_test_config_diff_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_qemu_devices_SOURCES = tests/unit/test_qemu_devices.c \
+tests_unit_guest_test_qemu_devices_SOURCES = tests/unit/guest/test_qemu_devices.c \
 	tests/unit/config_lines.h
-tests_unit_test_qemu_devices_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qemu_devices_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_qemu_disks_SOURCES = tests/unit/test_qemu_disks.c \
-	tests/unit/heard_guest.h tests/unit/with_store.h
-tests_unit_test_qemu_disks_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qemu_disks_SOURCES = tests/unit/guest/test_qemu_disks.c \
+	tests/unit/guest/heard_guest.h tests/unit/with_store.h
+tests_unit_guest_test_qemu_disks_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_qemu_cpu_SOURCES = tests/unit/test_qemu_cpu.c
-tests_unit_test_qemu_cpu_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qemu_cpu_SOURCES = tests/unit/guest/test_qemu_cpu.c
+tests_unit_guest_test_qemu_cpu_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_qemu_ram_list_SOURCES = tests/unit/test_qemu_ram_list.c
-tests_unit_test_qemu_ram_list_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qemu_ram_list_SOURCES = tests/unit/guest/test_qemu_ram_list.c
+tests_unit_guest_test_qemu_ram_list_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_qemu_stream_SOURCES = tests/unit/test_qemu_stream.c
-tests_unit_test_qemu_stream_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qemu_stream_SOURCES = tests/unit/guest/test_qemu_stream.c
+tests_unit_guest_test_qemu_stream_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_guest_time_SOURCES = tests/unit/test_guest_time.c
-tests_unit_test_guest_time_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_guest_time_SOURCES = tests/unit/guest/test_guest_time.c
+tests_unit_guest_test_guest_time_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_qga_wire_SOURCES = tests/unit/test_qga_wire.c
-tests_unit_test_qga_wire_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qga_wire_SOURCES = tests/unit/guest/test_qga_wire.c
+tests_unit_guest_test_qga_wire_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_qmp_SOURCES = tests/unit/test_qmp.c
-tests_unit_test_qmp_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qmp_SOURCES = tests/unit/guest/test_qmp.c
+tests_unit_guest_test_qmp_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_rpc_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_rpc_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_receiver_SOURCES = tests/unit/test_receiver.c tests/unit/children.h \
+tests_unit_epoch_test_receiver_SOURCES = tests/unit/epoch/test_receiver.c tests/unit/children.h \
 	tests/unit/pack_version2.h
-tests_unit_test_receiver_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_receiver_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_receiver_threads_SOURCES = tests/unit/test_receiver_threads.c \
+tests_unit_epoch_test_receiver_threads_SOURCES = tests/unit/epoch/test_receiver_threads.c \
 	tests/unit/children.h
-tests_unit_test_receiver_threads_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_receiver_threads_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_remusctl_SOURCES = tests/unit/test_remusctl.c tests/unit/qb_leftovers.h \
-	tests/unit/run_remusctl.h
-tests_unit_test_remusctl_LDADD = $(UNIT_LIBS)
+tests_unit_ctl_test_remusctl_SOURCES = tests/unit/ctl/test_remusctl.c tests/unit/qb_leftovers.h \
+	tests/unit/ctl/run_remusctl.h
+tests_unit_ctl_test_remusctl_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_remusctl_check_SOURCES = tests/unit/test_remusctl_check.c \
-	tests/unit/run_remusctl.h
-tests_unit_test_remusctl_check_LDADD = $(UNIT_LIBS)
+tests_unit_ctl_test_remusctl_check_SOURCES = tests/unit/ctl/test_remusctl_check.c \
+	tests/unit/ctl/run_remusctl.h
+tests_unit_ctl_test_remusctl_check_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_doctor_judge_SOURCES = tests/unit/test_doctor_judge.c \
+tests_unit_ctl_test_doctor_judge_SOURCES = tests/unit/ctl/test_doctor_judge.c \
 	src/ctl/doctor/doctor_judge.c
-tests_unit_test_doctor_judge_LDADD = $(UNIT_LIBS)
+tests_unit_ctl_test_doctor_judge_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_decide_SOURCES = tests/unit/test_decide.c
-tests_unit_test_decide_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
+tests_unit_cluster_test_decide_SOURCES = tests/unit/cluster/test_decide.c
+tests_unit_cluster_test_decide_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_estimate_model_SOURCES = tests/unit/test_estimate_model.c \
+tests_unit_ctl_test_estimate_model_SOURCES = tests/unit/ctl/test_estimate_model.c \
 	src/ctl/doctor/estimate_model.c
-tests_unit_test_estimate_model_LDADD = $(UNIT_LIBS)
+tests_unit_ctl_test_estimate_model_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_remusctl_show_SOURCES = tests/unit/test_remusctl_show.c \
+tests_unit_ctl_test_remusctl_show_SOURCES = tests/unit/ctl/test_remusctl_show.c \
 	src/ctl/show/remusctl_show.c
-tests_unit_test_remusctl_show_LDADD = $(UNIT_LIBS)
+tests_unit_ctl_test_remusctl_show_LDADD = $(UNIT_LIBS)
 
-sender_world = tests/unit/sender_world.h tests/unit/sender_guest.h \
-	tests/unit/fake_conn.h tests/unit/no_threads.h
+sender_world = tests/unit/epoch/sender_world.h tests/unit/epoch/sender_guest.h \
+	tests/unit/epoch/fake_conn.h tests/unit/no_threads.h
 sender_wraps = $(AM_LDFLAGS) -Wl,--wrap=page_history_write \
 	-Wl,--wrap=pthread_create -Wl,--wrap=now_mono_ns
 
-tests_unit_test_sender_SOURCES = tests/unit/test_sender.c $(sender_world)
-tests_unit_test_sender_LDADD = $(UNIT_LIBS)
-tests_unit_test_sender_LDFLAGS = $(sender_wraps)
+tests_unit_epoch_test_sender_SOURCES = tests/unit/epoch/test_sender.c $(sender_world)
+tests_unit_epoch_test_sender_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_sender_LDFLAGS = $(sender_wraps)
 
-tests_unit_test_sender_threads_SOURCES = tests/unit/test_sender_threads.c \
+tests_unit_epoch_test_sender_threads_SOURCES = tests/unit/epoch/test_sender_threads.c \
 	$(sender_world)
-tests_unit_test_sender_threads_LDADD = $(UNIT_LIBS)
-tests_unit_test_sender_threads_LDFLAGS = $(sender_wraps)
+tests_unit_epoch_test_sender_threads_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_sender_threads_LDFLAGS = $(sender_wraps)
 
-tests_unit_test_thread_pool_SOURCES = tests/unit/test_thread_pool.c tests/unit/no_threads.h
-tests_unit_test_thread_pool_LDADD = $(UNIT_LIBS)
-tests_unit_test_thread_pool_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pthread_create
+tests_unit_lib_test_thread_pool_SOURCES = tests/unit/lib/test_thread_pool.c tests/unit/no_threads.h
+tests_unit_lib_test_thread_pool_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_thread_pool_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pthread_create
 
-tests_unit_test_stage_SOURCES = tests/unit/test_stage.c
-tests_unit_test_stage_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_stage_SOURCES = tests/unit/epoch/test_stage.c
+tests_unit_epoch_test_stage_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_status_SOURCES = tests/unit/test_status.c
-tests_unit_test_status_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_status_SOURCES = tests/unit/epoch/test_status.c
+tests_unit_epoch_test_status_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_backing_SOURCES = tests/unit/test_backing.c tests/unit/store_ram.h
-tests_unit_test_backing_LDADD = $(UNIT_LIBS)
-tests_unit_test_snapshot_SOURCES = tests/unit/test_snapshot.c tests/unit/store_ram.h
-tests_unit_test_snapshot_LDADD = $(UNIT_LIBS)
-tests_unit_test_peer_msg_SOURCES = tests/unit/test_peer_msg.c
-tests_unit_test_peer_msg_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_backing_SOURCES = tests/unit/store/test_backing.c tests/unit/store/store_ram.h
+tests_unit_store_test_backing_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_snapshot_SOURCES = tests/unit/store/test_snapshot.c tests/unit/store/store_ram.h
+tests_unit_store_test_snapshot_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_peer_msg_SOURCES = tests/unit/store/test_peer_msg.c
+tests_unit_store_test_peer_msg_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_store_SOURCES = tests/unit/test_store.c
-tests_unit_test_store_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_store_SOURCES = tests/unit/store/test_store.c
+tests_unit_store_test_store_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_report_board_SOURCES = tests/unit/test_report_board.c
-tests_unit_test_report_board_LDADD = $(UNIT_LIBS)
+tests_unit_ticket_test_report_board_SOURCES = tests/unit/ticket/test_report_board.c
+tests_unit_ticket_test_report_board_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_store_ask_SOURCES = tests/unit/test_store_ask.c
-tests_unit_test_store_ask_LDADD = $(UNIT_LIBS)
+tests_unit_disks_test_store_ask_SOURCES = tests/unit/disks/test_store_ask.c
+tests_unit_disks_test_store_ask_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_store_extents_SOURCES = tests/unit/test_store_extents.c
-tests_unit_test_store_extents_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=tsearch
-tests_unit_test_store_extents_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_store_extents_SOURCES = tests/unit/store/test_store_extents.c
+tests_unit_store_test_store_extents_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=tsearch
+tests_unit_store_test_store_extents_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_store_held_SOURCES = tests/unit/test_store_held.c \
-	tests/unit/store_ram.h
-tests_unit_test_store_held_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_store_held_SOURCES = tests/unit/store/test_store_held.c \
+	tests/unit/store/store_ram.h
+tests_unit_store_test_store_held_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_store_journal_SOURCES = tests/unit/test_store_journal.c \
-	tests/unit/store_ram.h
-tests_unit_test_store_journal_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_store_journal_SOURCES = tests/unit/store/test_store_journal.c \
+	tests/unit/store/store_ram.h
+tests_unit_store_test_store_journal_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_lineage_SOURCES = tests/unit/test_lineage.c
-tests_unit_test_lineage_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_lineage_SOURCES = tests/unit/store/test_lineage.c
+tests_unit_store_test_lineage_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_guard_SOURCES = tests/unit/test_guard.c
-tests_unit_test_guard_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_guard_SOURCES = tests/unit/store/test_guard.c
+tests_unit_store_test_guard_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_disk_identity_SOURCES = tests/unit/test_disk_identity.c
-tests_unit_test_disk_identity_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_disk_identity_SOURCES = tests/unit/store/test_disk_identity.c
+tests_unit_store_test_disk_identity_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_disk_direct_SOURCES = tests/unit/test_disk_direct.c
-tests_unit_test_disk_direct_LDADD = $(UNIT_LIBS)
-tests_unit_test_store_trim_SOURCES = tests/unit/test_store_trim.c
-tests_unit_test_store_trim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fallocate,--wrap=fallocate64 \
+tests_unit_store_test_disk_direct_SOURCES = tests/unit/store/test_disk_direct.c
+tests_unit_store_test_disk_direct_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_store_trim_SOURCES = tests/unit/store/test_store_trim.c
+tests_unit_store_test_store_trim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fallocate,--wrap=fallocate64 \
 	-Wl,--wrap=fdatasync
-tests_unit_test_store_trim_LDADD = $(UNIT_LIBS)
-tests_unit_test_store_link_SOURCES = tests/unit/test_store_link.c
-tests_unit_test_store_link_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_store_trim_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_store_link_SOURCES = tests/unit/store/test_store_link.c
+tests_unit_store_test_store_link_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_store_pair_SOURCES = tests/unit/test_store_pair.c \
-	tests/unit/store_ram.h
-tests_unit_test_store_pair_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_store_pair_SOURCES = tests/unit/store/test_store_pair.c \
+	tests/unit/store/store_ram.h
+tests_unit_store_test_store_pair_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_store_process_SOURCES = tests/unit/test_store_process.c \
+tests_unit_disks_test_store_process_SOURCES = tests/unit/disks/test_store_process.c \
 	tests/unit/with_store.h
-tests_unit_test_store_process_LDADD = $(UNIT_LIBS)
+tests_unit_disks_test_store_process_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_store_verify_SOURCES = tests/unit/test_store_verify.c
-tests_unit_test_store_verify_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread -Wl,--wrap=pread64
-tests_unit_test_store_verify_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_store_verify_SOURCES = tests/unit/store/test_store_verify.c
+tests_unit_store_test_store_verify_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread -Wl,--wrap=pread64
+tests_unit_store_test_store_verify_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_verify_parts_SOURCES = tests/unit/test_verify_parts.c tests/unit/store_ram.h
-tests_unit_test_verify_parts_LDADD = $(UNIT_LIBS)
+tests_unit_store_test_verify_parts_SOURCES = tests/unit/store/test_verify_parts.c tests/unit/store/store_ram.h
+tests_unit_store_test_verify_parts_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_stream_SOURCES = tests/unit/test_stream.c tests/unit/stream_make.h \
+tests_unit_stream_test_stream_SOURCES = tests/unit/stream/test_stream.c tests/unit/stream_make.h \
 	tests/unit/pack_version2.h
-tests_unit_test_stream_LDADD = $(UNIT_LIBS)
+tests_unit_stream_test_stream_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_ticket_SOURCES = tests/unit/test_ticket.c
-tests_unit_test_ticket_LDADD = $(UNIT_LIBS)
+tests_unit_ticket_test_ticket_SOURCES = tests/unit/ticket/test_ticket.c
+tests_unit_ticket_test_ticket_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_ticket_move_SOURCES = tests/unit/test_ticket_move.c
-tests_unit_test_ticket_move_LDADD = $(UNIT_LIBS)
+tests_unit_ticket_test_ticket_move_SOURCES = tests/unit/ticket/test_ticket_move.c
+tests_unit_ticket_test_ticket_move_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_ticket_acceptor_SOURCES = tests/unit/test_ticket_acceptor.c
-tests_unit_test_ticket_acceptor_LDADD = $(UNIT_LIBS)
+tests_unit_ticket_test_ticket_acceptor_SOURCES = tests/unit/ticket/test_ticket_acceptor.c
+tests_unit_ticket_test_ticket_acceptor_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_ticket_proposer_SOURCES = tests/unit/test_ticket_proposer.c
-tests_unit_test_ticket_proposer_LDADD = $(UNIT_LIBS)
+tests_unit_ticket_test_ticket_proposer_SOURCES = tests/unit/ticket/test_ticket_proposer.c
+tests_unit_ticket_test_ticket_proposer_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_ticket_register_SOURCES = tests/unit/test_ticket_register.c
-tests_unit_test_ticket_register_LDADD = $(UNIT_LIBS)
+tests_unit_ticket_test_ticket_register_SOURCES = tests/unit/ticket/test_ticket_register.c
+tests_unit_ticket_test_ticket_register_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_tracker_SOURCES = tests/unit/test_tracker.c
-tests_unit_test_tracker_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_tracker_SOURCES = tests/unit/guest/test_tracker.c
+tests_unit_guest_test_tracker_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_tracker_kvm_SOURCES = tests/unit/test_tracker_kvm.c
-tests_unit_test_tracker_kvm_LDADD = $(UNIT_LIBS) -ldl
+tests_unit_guest_test_tracker_kvm_SOURCES = tests/unit/guest/test_tracker_kvm.c
+tests_unit_guest_test_tracker_kvm_LDADD = $(UNIT_LIBS) -ldl
 
-tests_unit_test_tracker_log_SOURCES = tests/unit/test_tracker_log.c
-tests_unit_test_tracker_log_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_tracker_log_SOURCES = tests/unit/guest/test_tracker_log.c
+tests_unit_guest_test_tracker_log_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_tracker_log_kvm_SOURCES = tests/unit/test_tracker_log_kvm.c \
+tests_unit_guest_test_tracker_log_kvm_SOURCES = tests/unit/guest/test_tracker_log_kvm.c \
 	src/guest/preload/log_kvm.c src/guest/preload/log_kvm_proof.c
-tests_unit_test_tracker_log_kvm_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_tracker_log_kvm_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_util_SOURCES = tests/unit/test_util.c
-tests_unit_test_util_LDADD = $(UNIT_LIBS)
+tests_unit_lib_test_util_SOURCES = tests/unit/lib/test_util.c
+tests_unit_lib_test_util_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_vm_config_SOURCES = tests/unit/test_vm_config.c
-tests_unit_test_vm_config_LDADD = $(UNIT_LIBS)
+tests_unit_config_test_vm_config_SOURCES = tests/unit/config/test_vm_config.c
+tests_unit_config_test_vm_config_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_last_step_SOURCES = tests/unit/test_last_step.c
-tests_unit_test_last_step_LDADD = $(UNIT_LIBS)
-tests_unit_test_takeover_SOURCES = tests/unit/test_takeover.c
-tests_unit_test_takeover_LDADD = $(UNIT_LIBS)
+tests_unit_vm_test_last_step_SOURCES = tests/unit/vm/test_last_step.c
+tests_unit_vm_test_last_step_LDADD = $(UNIT_LIBS)
+tests_unit_vm_test_takeover_SOURCES = tests/unit/vm/test_takeover.c
+tests_unit_vm_test_takeover_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_qemu_idle_SOURCES = tests/unit/test_qemu_idle.c
-tests_unit_test_qemu_idle_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qemu_idle_SOURCES = tests/unit/guest/test_qemu_idle.c
+tests_unit_guest_test_qemu_idle_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_cadence_SOURCES = tests/unit/test_cadence.c
-tests_unit_test_cadence_LDADD = $(UNIT_LIBS)
-tests_unit_test_copy_queue_SOURCES = tests/unit/test_copy_queue.c
-tests_unit_test_copy_queue_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_cadence_SOURCES = tests/unit/epoch/test_cadence.c
+tests_unit_epoch_test_cadence_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_copy_queue_SOURCES = tests/unit/epoch/test_copy_queue.c
+tests_unit_epoch_test_copy_queue_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_precopy_SOURCES = tests/unit/test_precopy.c
-tests_unit_test_precopy_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_precopy_SOURCES = tests/unit/epoch/test_precopy.c
+tests_unit_epoch_test_precopy_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_when_SOURCES = tests/unit/test_when.c
-tests_unit_test_when_LDADD = $(UNIT_LIBS)
+tests_unit_epoch_test_when_SOURCES = tests/unit/epoch/test_when.c
+tests_unit_epoch_test_when_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_wire_SOURCES = tests/unit/test_wire.c tests/unit/wire_recode.h
-tests_unit_test_wire_LDADD = $(UNIT_LIBS)
+tests_unit_link_test_wire_SOURCES = tests/unit/link/test_wire.c tests/unit/wire_recode.h
+tests_unit_link_test_wire_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_witness_apart_SOURCES = tests/unit/test_witness_apart.c \
-	tests/unit/confined.h
-tests_unit_test_witness_apart_LDADD = $(UNIT_LIBS)
+tests_unit_ticket_test_witness_apart_SOURCES = tests/unit/ticket/test_witness_apart.c \
+	tests/unit/ticket/confined.h
+tests_unit_ticket_test_witness_apart_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_witness_auth_SOURCES = tests/unit/test_witness_auth.c
-tests_unit_test_witness_auth_LDADD = $(UNIT_LIBS)
+tests_unit_ticket_test_witness_auth_SOURCES = tests/unit/ticket/test_witness_auth.c
+tests_unit_ticket_test_witness_auth_LDADD = $(UNIT_LIBS)
 
-tests_unit_test_witness_message_SOURCES = tests/unit/test_witness_message.c
-tests_unit_test_witness_message_LDADD = $(UNIT_LIBS)
+tests_unit_ticket_test_witness_message_SOURCES = tests/unit/ticket/test_witness_message.c
+tests_unit_ticket_test_witness_message_LDADD = $(UNIT_LIBS)
 
 # What remus-witness is made of.
 WITNESS_TESTS = \
-	tests/unit/test_vote_lease \
-	tests/unit/test_witness \
-	tests/unit/test_witness_config \
-	tests/unit/test_witness_evidence \
-	tests/unit/test_witness_store
+	tests/unit/witness/test_vote_lease \
+	tests/unit/witness/test_witness \
+	tests/unit/witness/test_witness_config \
+	tests/unit/witness/test_witness_evidence \
+	tests/unit/witness/test_witness_store
 if HAVE_CMOCKA
 if HAVE_LIBMICROHTTPD
 check_PROGRAMS += $(WITNESS_TESTS)
@@ -560,44 +560,44 @@ TESTS += $(WITNESS_TESTS)
 endif
 endif
 
-tests_unit_test_vote_lease_SOURCES = tests/unit/test_vote_lease.c
-tests_unit_test_vote_lease_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
+tests_unit_witness_test_vote_lease_SOURCES = tests/unit/witness/test_vote_lease.c
+tests_unit_witness_test_vote_lease_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_witness_SOURCES = tests/unit/test_witness.c
-tests_unit_test_witness_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
+tests_unit_witness_test_witness_SOURCES = tests/unit/witness/test_witness.c
+tests_unit_witness_test_witness_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_witness_config_SOURCES = tests/unit/test_witness_config.c
-tests_unit_test_witness_config_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
+tests_unit_witness_test_witness_config_SOURCES = tests/unit/witness/test_witness_config.c
+tests_unit_witness_test_witness_config_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_witness_evidence_SOURCES = tests/unit/test_witness_evidence.c
-tests_unit_test_witness_evidence_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
+tests_unit_witness_test_witness_evidence_SOURCES = tests/unit/witness/test_witness_evidence.c
+tests_unit_witness_test_witness_evidence_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_test_witness_store_SOURCES = tests/unit/test_witness_store.c
-tests_unit_test_witness_store_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
+tests_unit_witness_test_witness_store_SOURCES = tests/unit/witness/test_witness_store.c
+tests_unit_witness_test_witness_store_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
 
 # They start network namespaces, an emulator, or helpers that they kill or confine:
 # nothing for valgrind.
 VALGRIND_SKIP += \
-	tests/unit/test_apart \
-	tests/unit/test_child \
-	tests/unit/test_child_run \
-	tests/unit/test_driver_qemu \
-	tests/unit/test_driver_slow \
-	tests/unit/test_driver_xen \
-	tests/unit/test_gate_cards \
-	tests/unit/test_gate_plug \
-	tests/unit/test_gate_relay \
-	tests/unit/test_net_check \
-	tests/unit/test_jail \
-	tests/unit/test_qemu_disks \
-	tests/unit/test_store_process \
-	tests/unit/test_tls_lanes \
-	tests/unit/test_tracker \
-	tests/unit/test_tracker_kvm \
-	tests/unit/test_witness_apart
+	tests/unit/lib/test_apart \
+	tests/unit/lib/test_child \
+	tests/unit/lib/test_child_run \
+	tests/unit/guest/test_driver_qemu \
+	tests/unit/guest/test_driver_slow \
+	tests/unit/guest/test_driver_xen \
+	tests/unit/gate/test_gate_cards \
+	tests/unit/gate/test_gate_plug \
+	tests/unit/gate/test_gate_relay \
+	tests/unit/gate/test_net_check \
+	tests/unit/lib/test_jail \
+	tests/unit/guest/test_qemu_disks \
+	tests/unit/disks/test_store_process \
+	tests/unit/link/test_tls_lanes \
+	tests/unit/guest/test_tracker \
+	tests/unit/guest/test_tracker_kvm \
+	tests/unit/ticket/test_witness_apart
 
 # Thousands of links.
-VALGRIND_SKIP += tests/unit/test_store_link
+VALGRIND_SKIP += tests/unit/store/test_store_link
 
 EXTRA_DIST += tests/unit/xrle_reference.py tests/unit/golden
 
