@@ -143,7 +143,8 @@ endif
 
 tests_unit_ticket_test_arbiter_operator_SOURCES = tests/unit/ticket/test_arbiter_operator.c
 tests_unit_ticket_test_arbiter_operator_LDADD = $(UNIT_LIBS)
-tests_unit_guest_test_driver_xen_SOURCES = tests/unit/guest/test_driver_xen.c tests/unit/guest/heard_guest.h \
+tests_unit_guest_test_driver_xen_SOURCES = tests/unit/guest/test_driver_xen.c \
+	tests/unit/guest/heard_guest.h \
 	tests/unit/guest/fake_xen.h
 tests_unit_guest_test_driver_xen_LDADD = $(UNIT_LIBS)
 
@@ -168,7 +169,8 @@ tests_unit_epoch_test_capture_LDADD = $(UNIT_LIBS)
 tests_unit_lib_test_child_run_LDADD = $(UNIT_LIBS)
 tests_unit_lib_test_discard_LDADD = $(UNIT_LIBS)
 
-tests_unit_pages_test_codec_xrle_SOURCES = tests/unit/pages/test_codec_xrle.c tests/unit/pages/golden_vector.h \
+tests_unit_pages_test_codec_xrle_SOURCES = tests/unit/pages/test_codec_xrle.c \
+	tests/unit/pages/golden_vector.h \
 	tests/unit/avx512_in_c.h tests/unit/emulated_avx512.c
 tests_unit_pages_test_codec_xrle_LDADD = $(UNIT_LIBS)
 
@@ -188,7 +190,8 @@ tests_unit_cluster_test_cluster_view_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 tests_unit_cluster_test_decide_leave_SOURCES = tests/unit/cluster/test_decide_leave.c
 tests_unit_cluster_test_decide_leave_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_config_test_config_disks_SOURCES = tests/unit/config/test_config_disks.c tests/unit/config_lines.h
+tests_unit_config_test_config_disks_SOURCES = tests/unit/config/test_config_disks.c \
+	tests/unit/config_lines.h
 tests_unit_config_test_config_disks_LDADD = $(UNIT_LIBS)
 
 tests_unit_config_test_config_forms_SOURCES = tests/unit/config/test_config_forms.c
@@ -221,10 +224,12 @@ tests_unit_guest_test_qemu_images_LDADD = $(UNIT_LIBS)
 tests_unit_store_test_disk_wait_SOURCES = tests/unit/store/test_disk_wait.c
 tests_unit_store_test_disk_wait_LDADD = $(UNIT_LIBS)
 
-tests_unit_guest_test_driver_qemu_SOURCES = tests/unit/guest/test_driver_qemu.c tests/unit/guest/heard_guest.h
+tests_unit_guest_test_driver_qemu_SOURCES = tests/unit/guest/test_driver_qemu.c \
+	tests/unit/guest/heard_guest.h
 tests_unit_guest_test_driver_qemu_LDADD = $(UNIT_LIBS)
 
-tests_unit_guest_test_driver_slow_SOURCES = tests/unit/guest/test_driver_slow.c tests/unit/guest/heard_guest.h
+tests_unit_guest_test_driver_slow_SOURCES = tests/unit/guest/test_driver_slow.c \
+	tests/unit/guest/heard_guest.h
 tests_unit_guest_test_driver_slow_LDADD = $(UNIT_LIBS)
 
 tests_unit_lib_test_clock_jump_SOURCES = tests/unit/lib/test_clock_jump.c
@@ -305,14 +310,16 @@ tests_unit_pages_test_page_cache_LDADD = $(UNIT_LIBS)
 tests_unit_pages_test_page_history_SOURCES = tests/unit/pages/test_page_history.c
 tests_unit_pages_test_page_history_LDADD = $(UNIT_LIBS)
 
-tests_unit_pages_test_page_pack_SOURCES = tests/unit/pages/test_page_pack.c tests/unit/pages/golden_vector.h \
+tests_unit_pages_test_page_pack_SOURCES = tests/unit/pages/test_page_pack.c \
+	tests/unit/pages/golden_vector.h \
 	tests/unit/pack_version2.h
 tests_unit_pages_test_page_pack_LDADD = $(UNIT_LIBS)
 
 tests_unit_pages_test_page_range_SOURCES = tests/unit/pages/test_page_range.c
 tests_unit_pages_test_page_range_LDADD = $(UNIT_LIBS)
 
-tests_unit_pages_test_page_record_SOURCES = tests/unit/pages/test_page_record.c tests/unit/pages/golden_vector.h
+tests_unit_pages_test_page_record_SOURCES = tests/unit/pages/test_page_record.c \
+	tests/unit/pages/golden_vector.h
 tests_unit_pages_test_page_record_LDADD = $(UNIT_LIBS)
 
 tests_unit_pages_test_page_sums_SOURCES = tests/unit/pages/test_page_sums.c
@@ -329,7 +336,8 @@ tests_unit_guest_test_qemu_cmdline_LDADD = $(UNIT_LIBS)
 tests_unit_config_test_config_hotplug_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_qemu_hotplug_LDADD = $(UNIT_LIBS)
 
-tests_unit_config_test_config_diff_SOURCES = tests/unit/config/test_config_diff.c tests/unit/config_lines.h
+tests_unit_config_test_config_diff_SOURCES = tests/unit/config/test_config_diff.c \
+	tests/unit/config_lines.h
 tests_unit_config_test_config_diff_LDADD = $(UNIT_LIBS)
 
 tests_unit_guest_test_qemu_devices_SOURCES = tests/unit/guest/test_qemu_devices.c \
@@ -417,7 +425,8 @@ tests_unit_epoch_test_status_LDADD = $(UNIT_LIBS)
 
 tests_unit_store_test_backing_SOURCES = tests/unit/store/test_backing.c tests/unit/store/store_ram.h
 tests_unit_store_test_backing_LDADD = $(UNIT_LIBS)
-tests_unit_store_test_snapshot_SOURCES = tests/unit/store/test_snapshot.c tests/unit/store/store_ram.h
+tests_unit_store_test_snapshot_SOURCES = tests/unit/store/test_snapshot.c \
+	tests/unit/store/store_ram.h
 tests_unit_store_test_snapshot_LDADD = $(UNIT_LIBS)
 tests_unit_store_test_peer_msg_SOURCES = tests/unit/store/test_peer_msg.c
 tests_unit_store_test_peer_msg_LDADD = $(UNIT_LIBS)
@@ -473,7 +482,8 @@ tests_unit_store_test_store_verify_SOURCES = tests/unit/store/test_store_verify.
 tests_unit_store_test_store_verify_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pread -Wl,--wrap=pread64
 tests_unit_store_test_store_verify_LDADD = $(UNIT_LIBS)
 
-tests_unit_store_test_verify_parts_SOURCES = tests/unit/store/test_verify_parts.c tests/unit/store/store_ram.h
+tests_unit_store_test_verify_parts_SOURCES = tests/unit/store/test_verify_parts.c \
+	tests/unit/store/store_ram.h
 tests_unit_store_test_verify_parts_LDADD = $(UNIT_LIBS)
 
 tests_unit_stream_test_stream_SOURCES = tests/unit/stream/test_stream.c tests/unit/stream_make.h \
