@@ -26,6 +26,10 @@
  *  - corosync holds a new ring back until the device has spoken, and at most
  *    for sync_timeout.  Nothing is said while a majority may still come, lest
  *    quorum be lost for a moment and everything be stopped; then a vote of 0.
+ *  - A node without the vote, whose ring only gains members, has no quorum to
+ *    lose, and does not sit out a refusal.  A Pacemaker that starts meanwhile
+ *    would exit for good: its attrd waits in cpg_join() for the ring, and its
+ *    controller takes the refused connection as fatal (2.1.5, controld_attrd.c).
  *  - Two partitions that hold a part of the witnesses each would block each
  *    other for ever.  So what is asked for first is a short lease (a bid), and
  *    who was refused for another's lease lets its bids run out and waits, by
@@ -86,6 +90,7 @@ struct qdevice_core {
 	uint64_t ring_at_ms, give_up_ms; /* the ring's beginning; vote 0 then */
 	bool answered;			 /* the ring has had a poll */
 	bool cast;			 /* what it said */
+	bool nothing_to_lose;		 /* no vote before, and no member has left */
 	uint64_t poll_at_ms;
 	bool poll_failed;		 /* corosync did not take the last */
 	uint64_t pause_until_ms; /* no bids before */

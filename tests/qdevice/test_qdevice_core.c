@@ -254,6 +254,28 @@ static void refused_for_a_moment_is_silence_until_ring_wait(void **state)
 	assert_false(did.cast);
 }
 
+static unsigned int polls_when_refused(uint64_t seq, unsigned int members)
+{
+	ring(seq, members);
+	refuse(0, timing.ring_wait_ms / 2);
+	refuse(1, timing.ring_wait_ms / 2);
+	return did.polls;
+}
+
+static void a_ring_that_grows_without_a_vote_is_not_held_back(void **state)
+{
+	(void)state;
+	begin(3);
+	ring(40, 1);
+	no_answer(0);
+	no_answer(1);
+	assert_int_equal(polls_when_refused(41, 3), 1);
+	assert_false(did.cast);
+	/* The lost member's vote may have made the quorum. */
+	assert_int_equal(polls_when_refused(42, 1), 0);
+	assert_int_equal(polls_when_refused(43, 2), 0);
+}
+
 static void two_dead_of_three_is_no_vote_at_once(void **state)
 {
 	(void)state;
@@ -488,6 +510,7 @@ int main(void)
 		cmocka_unit_test(
 			refused_for_a_moment_is_silence_until_ring_wait),
 		cmocka_unit_test(two_dead_of_three_is_no_vote_at_once),
+		cmocka_unit_test(a_ring_that_grows_without_a_vote_is_not_held_back),
 		cmocka_unit_test(silence_of_all_ends_with_ring_wait),
 		cmocka_unit_test(
 			a_vote_ends_before_its_lease_by_what_corosync_counts),
