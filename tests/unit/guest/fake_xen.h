@@ -481,11 +481,15 @@ static int fx_restore(void *xen, const char *config, const char *name, int fd,
 			       "Failed to populate it: Cannot allocate memory");
 	}
 	d->paused = true;
-	while (rc == 0 && (n = read(fd, buf, sizeof(buf))) > 0) {
+	while (rc == 0 && poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, -1) > 0) {
+		/* Before the read, which could take a whole checkpoint: libxc reads one record. */
 		if (h->stops_reading) { /* libxc then succeeds with the last checkpoint */
 			h->stops_reading = false;
 			break;
 		}
+		n = read(fd, buf, sizeof(buf));
+		if (n <= 0)
+			break;
 		rc = stream_parser_feed(p, buf, (size_t)n);
 	}
 	if (rc == 0)
