@@ -574,8 +574,7 @@ static void test_rotten_device_state(__attribute__((unused)) void **state)
 }
 
 /* However its emulators end, a standby keeps its epoch, and goes on from it. */
-static void test_epoch_outlives_its_emulator(__attribute__((unused))
-					     void **state)
+static void test_epoch_outlives_its_emulator(void **signal_number)
 {
 	struct guest a, b;
 	char err[512] = "";
@@ -595,7 +594,7 @@ static void test_epoch_outlives_its_emulator(__attribute__((unused))
 	copy_dirty(&b, &a);
 	count = at(&b, COUNT);
 	ops->committed(b.d, &a.dirty, a.state, a.state_bytes);
-	kill(pid, SIGKILL);
+	kill(pid, *(int *)*signal_number);
 	wait_unfit(&b);
 	while (ops->unfit(b.d)[0] != '\0')
 		turn(2);
@@ -613,6 +612,10 @@ static void test_epoch_outlives_its_emulator(__attribute__((unused))
 	track(&b);
 	wait_count(&b, count);
 	destroy(&a);
+	/* That the first QEMU was shut down says nothing about the guest in this one. */
+	kill(qemu_pid(), SIGKILL);
+	wait_for(&b.gone, 1);
+	assert_int_equal(b.expected, -1);
 	destroy(&b);
 }
 
@@ -1282,7 +1285,8 @@ int main(void)
 		cmocka_unit_test(test_takeover_by_a_real_other_version),
 		cmocka_unit_test(test_kept_memory_keeps_its_machine),
 		cmocka_unit_test(test_rotten_device_state),
-		cmocka_unit_test(test_epoch_outlives_its_emulator),
+		cmocka_unit_test_prestate(test_epoch_outlives_its_emulator, &(int){ SIGKILL }),
+		cmocka_unit_test_prestate(test_epoch_outlives_its_emulator, &(int){ SIGTERM }),
 		cmocka_unit_test(test_takeover_is_tried_out),
 		cmocka_unit_test(test_guest_powers_off),
 		cmocka_unit_test(test_guest_powers_off_at_a_pause),
