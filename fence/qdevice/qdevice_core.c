@@ -98,23 +98,13 @@ static bool same_ring(const struct qdevice_ring *a,
 		      a->members.count * sizeof(a->members.id[0])) == 0;
 }
 
-/* Both sets are in rising order. */
-static bool loses_nobody(const struct vote_set *was, const struct vote_set *is)
-{
-	unsigned int found = 0;
-
-	for (unsigned int i = 0; i < is->count && found < was->count; i++)
-		found += is->id[i] == was->id[found];
-	return found == was->count;
-}
-
 void qdevice_core_ring(struct qdevice_core *c, const struct qdevice_ring *ring,
 		       uint64_t now_ms)
 {
 	if (c->have_ring && same_ring(&c->ring, ring))
 		return;
 	c->nothing_to_lose = c->have_ring && !c->cast && (c->answered || c->nothing_to_lose) &&
-			     loses_nobody(&c->ring.members, &ring->members);
+			     vote_set_within(&c->ring.members, &ring->members);
 	c->ring = *ring;
 	c->have_ring = true;
 	c->answered = false;

@@ -26,10 +26,10 @@
  *  - corosync holds a new ring back until the device has spoken, and at most
  *    for sync_timeout.  Nothing is said while a majority may still come, lest
  *    quorum be lost for a moment and everything be stopped; then a vote of 0.
- *  - A node without the vote, whose ring only gains members, has no quorum to
- *    lose, and does not sit out a refusal.  A Pacemaker that starts meanwhile
- *    would exit for good: its attrd waits in cpg_join() for the ring, and its
- *    controller takes the refused connection as fatal (2.1.5, controld_attrd.c).
+ *  - A node without the vote, whose ring only gains members, loses nothing by
+ *    a vote of 0, and does not sit out a refusal.  A starting Pacemaker
+ *    would exit for good: its attrd waits for the ring, and its
+ *    controller takes the refused connection as fatal (seen with 2.1.5).
  *  - Two partitions that hold a part of the witnesses each would block each
  *    other for ever.  So what is asked for first is a short lease (a bid), and
  *    who was refused for another's lease lets its bids run out and waits, by

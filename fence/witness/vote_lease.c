@@ -39,8 +39,7 @@ static bool has(const struct vote_set *s, uint32_t id)
 	return false;
 }
 
-/* All of `part` is in `whole`. */
-static bool within(const struct vote_set *part, const struct vote_set *whole)
+bool vote_set_within(const struct vote_set *part, const struct vote_set *whole)
 {
 	for (unsigned int i = 0; i < part->count; i++) {
 		if (!has(whole, part->id[i]))
@@ -51,7 +50,7 @@ static bool within(const struct vote_set *part, const struct vote_set *whole)
 
 static bool same(const struct vote_set *a, const struct vote_set *b)
 {
-	return a->count == b->count && within(a, b);
+	return a->count == b->count && vote_set_within(a, b);
 }
 
 bool vote_request_ok(const struct vote_request *r)
@@ -107,8 +106,8 @@ static const struct vote_grant *in_the_way(const struct vote_lease *v,
 
 		if (!other_cluster &&
 		    (g->nodeid == r->nodeid ||
-		     within(&g->members, &r->members) ||
-		     within(&r->members, &g->members)))
+		     vote_set_within(&g->members, &r->members) ||
+		     vote_set_within(&r->members, &g->members)))
 			continue;
 		if (found == NULL || g->until_ms > found->until_ms)
 			found = g;

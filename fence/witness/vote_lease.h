@@ -82,5 +82,7 @@ bool vote_request_ok(const struct vote_request *r);
 
 /* "1,2" */
 const char *vote_set_to_str(const struct vote_set *s, char *buf, size_t bytes);
+/* All of `part` is in `whole`. */
+bool vote_set_within(const struct vote_set *part, const struct vote_set *whole);
 
 #endif
