@@ -55,6 +55,7 @@ void qemu_drop_emulator(struct driver *d)
 	qemu_clock_close(&d->clock);
 	rpc_close(d->rpc);
 	d->rpc = NULL;
+	d->dying = d->off = d->exits = false;
 	d->direct = (struct qemu_direct){ 0 };
 	d->trouble = (struct qemu_trouble){ 0 };
 	d->slow = (struct qemu_slow){ 0 };
@@ -77,7 +78,7 @@ static void free_all(struct driver *d)
 	if (!d->leaves_memory)
 		qemu_files_free(&d->files);
 	d->state = QEMU_EMPTY;
-	d->dying = d->by_kill = d->reset_wanted = d->resetting = d->off = d->exits = false;
+	d->by_kill = d->reset_wanted = d->resetting = false;
 }
 
 void qemu_teardown(struct driver *d)

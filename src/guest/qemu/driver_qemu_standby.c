@@ -107,7 +107,6 @@ static void be_bare(struct driver *d, const char *why)
 	strcpy(d->unfit, said);
 	qemu_recover_restarts(d->recover);
 	qemu_drop_emulator(d);
-	d->dying = d->off = d->exits = false;
 	d->state = QEMU_BARE;
 	d->delay_ms = d->delay_ms == 0 ? DELAY_MS_MIN : d->delay_ms * 2;
 	if (d->delay_ms > DELAY_MS_MAX)
@@ -123,7 +122,7 @@ static void start_again(struct driver *d)
 
 	qemu_recover_restarts(d->recover);
 	qemu_drop_emulator(d);
-	d->dying = d->off = d->exits = d->tried = false;
+	d->tried = false;
 	d->state = QEMU_RESTARTING;
 	d->flash.overwritten = true;
 	d->began_ns = now_mono_ns();
