@@ -9,6 +9,7 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/lib/process \
 	-I$(top_srcdir)/src/lib/loop \
 	-I$(top_srcdir)/src/config \
+	-I$(top_srcdir)/src/config/syntax \
 	-I$(top_srcdir)/src/ipc \
 	-I$(top_srcdir)/src/link \
 	-I$(top_srcdir)/src/pages \

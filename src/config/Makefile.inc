@@ -2,17 +2,17 @@
 # src/config/Makefile.inc - the reader of remus.conf(5).
 
 src_libremus_a_SOURCES += \
-	src/config/config_amount.c \
-	src/config/config_file.c \
-	src/config/config_file.h \
-	src/config/config_lines.c \
-	src/config/config_lines.h \
-	src/config/config_quote.c \
-	src/config/config_quote.h \
-	src/config/config_text.c \
-	src/config/config_text.h \
-	src/config/config_value.c \
-	src/config/config_value.h \
+	src/config/syntax/config_amount.c \
+	src/config/syntax/config_file.c \
+	src/config/syntax/config_file.h \
+	src/config/syntax/config_lines.c \
+	src/config/syntax/config_lines.h \
+	src/config/syntax/config_quote.c \
+	src/config/syntax/config_quote.h \
+	src/config/syntax/config_text.c \
+	src/config/syntax/config_text.h \
+	src/config/syntax/config_value.c \
+	src/config/syntax/config_value.h \
 	src/config/key_file.c \
 	src/config/key_file.h \
 	src/config/qemu_args.c \
