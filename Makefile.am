@@ -36,6 +36,8 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/guest/xen \
 	-I$(top_srcdir)/src/epoch \
 	-I$(top_srcdir)/src/epoch/primary \
+	-I$(top_srcdir)/src/epoch/primary/sender \
+	-I$(top_srcdir)/src/epoch/primary/timing \
 	-I$(top_srcdir)/src/epoch/backup \
 	-I$(top_srcdir)/src/recovery \
 	-I$(top_srcdir)/src/vm \

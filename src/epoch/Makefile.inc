@@ -45,20 +45,20 @@ src_libremus_a_SOURCES += \
 	src/epoch/peer_version.h \
 	src/epoch/primary/audit.c \
 	src/epoch/primary/audit.h \
-	src/epoch/primary/cadence.c \
-	src/epoch/primary/cadence.h \
-	src/epoch/primary/capture.c \
-	src/epoch/primary/capture.h \
+	src/epoch/primary/timing/cadence.c \
+	src/epoch/primary/timing/cadence.h \
+	src/epoch/primary/sender/capture.c \
+	src/epoch/primary/sender/capture.h \
 	src/epoch/primary/copy_queue.c \
 	src/epoch/primary/copy_queue.h \
 	src/epoch/primary/epoch.c \
 	src/epoch/primary/epoch.h \
-	src/epoch/primary/inflight.c \
-	src/epoch/primary/inflight.h \
-	src/epoch/primary/pace.c \
-	src/epoch/primary/pace.h \
-	src/epoch/primary/precopy.c \
-	src/epoch/primary/precopy.h \
+	src/epoch/primary/sender/inflight.c \
+	src/epoch/primary/sender/inflight.h \
+	src/epoch/primary/sender/pace.c \
+	src/epoch/primary/sender/pace.h \
+	src/epoch/primary/timing/precopy.c \
+	src/epoch/primary/timing/precopy.h \
 	src/epoch/primary/primary.c \
 	src/epoch/primary/primary.h \
 	src/epoch/primary/primary_audit.c \
@@ -76,25 +76,25 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/primary_status.c \
 	src/epoch/primary/primary_tick.c \
 	src/epoch/primary/primary_ticket.c \
-	src/epoch/primary/record_frame.c \
-	src/epoch/primary/record_frame.h \
-	src/epoch/primary/sender.c \
-	src/epoch/primary/sender.h \
-	src/epoch/primary/sender_batch.c \
-	src/epoch/primary/sender_batch.h \
-	src/epoch/primary/sender_disks.c \
-	src/epoch/primary/sender_empty.c \
-	src/epoch/primary/sender_end.c \
-	src/epoch/primary/sender_pages.c \
-	src/epoch/primary/sender_priv.h \
-	src/epoch/primary/slowdown.c \
-	src/epoch/primary/slowdown.h \
-	src/epoch/primary/throttle.c \
-	src/epoch/primary/throttle.h \
+	src/epoch/primary/sender/record_frame.c \
+	src/epoch/primary/sender/record_frame.h \
+	src/epoch/primary/sender/sender.c \
+	src/epoch/primary/sender/sender.h \
+	src/epoch/primary/sender/sender_batch.c \
+	src/epoch/primary/sender/sender_batch.h \
+	src/epoch/primary/sender/sender_disks.c \
+	src/epoch/primary/sender/sender_empty.c \
+	src/epoch/primary/sender/sender_end.c \
+	src/epoch/primary/sender/sender_pages.c \
+	src/epoch/primary/sender/sender_priv.h \
+	src/epoch/primary/timing/slowdown.c \
+	src/epoch/primary/timing/slowdown.h \
+	src/epoch/primary/timing/throttle.c \
+	src/epoch/primary/timing/throttle.h \
 	src/epoch/primary/uplink.c \
 	src/epoch/primary/uplink.h \
-	src/epoch/primary/when.c \
-	src/epoch/primary/when.h \
+	src/epoch/primary/timing/when.c \
+	src/epoch/primary/timing/when.h \
 	src/epoch/resync.c \
 	src/epoch/resync.h \
 	src/epoch/status.c \

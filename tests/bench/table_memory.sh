@@ -9,14 +9,14 @@
 #  both     BASE        program, libraries' data, TLS, loop      src/vm/main.c
 #           1 MiB       a frame being received                   src/link/conn.c
 #           G + 298320  frames that are held                     src/gate/frame_queue.h
-#           6 D         device state, in every form              src/epoch/primary/sender.c,
+#           6 D         device state, in every form              src/epoch/primary/sender/sender.c,
 #                                                 receiver.c, qemu_files.c
-#  primary  min(C, 4096 P) + 4 P   the copy and its list         src/epoch/primary/capture.h
+#  primary  min(C, 4096 P) + 4 P   the copy and its list         src/epoch/primary/sender/capture.h
 #           min(K, 4096 P) (1 + 1 / 512) + 132 P   cache and sums src/pages/page_history.h
-#           (F + 3) P / 8          bitmaps                       src/epoch/primary/inflight.h
+#           (F + 3) P / 8          bitmaps                       src/epoch/primary/sender/inflight.h
 #           128 KiB                the tracker pagemap (compare: 4096 P)
 #           T (1 + 0.625 + 1) MiB + 3 MiB   frames that wait,
-#                                  columns, zstd                src/epoch/primary/record_frame.c
+#                                  columns, zstd                src/epoch/primary/sender/record_frame.c
 #           (T - 1) 64 KiB         stacks, as far as used        src/lib/loop/thread_pool.c
 #  backup   4096 E + 28 P          E pages of the largest epoch  src/epoch/backup/stage.h
 #                                  (after an epoch at most 16 MiB, or 64 P, stay)
