@@ -15,6 +15,7 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/pages \
 	-I$(top_srcdir)/src/stream \
 	-I$(top_srcdir)/src/gate \
+	-I$(top_srcdir)/src/gate/net \
 	-I$(top_srcdir)/src/ticket \
 	-I$(top_srcdir)/src/store \
 	-I$(top_srcdir)/src/store/file \

@@ -2,8 +2,8 @@
 # src/gate/Makefile.inc - the guest's network output, held until it is committed.
 
 src_libremus_a_SOURCES += \
-	src/gate/bridge_vlan.c \
-	src/gate/bridge_vlan.h \
+	src/gate/net/bridge_vlan.c \
+	src/gate/net/bridge_vlan.h \
 	src/gate/frame_queue.c \
 	src/gate/frame_queue.h \
 	src/gate/gate.c \
@@ -14,18 +14,18 @@ src_libremus_a_SOURCES += \
 	src/gate/gate_fake.h \
 	src/gate/gate_plug.c \
 	src/gate/gate_relay.c \
-	src/gate/links.c \
-	src/gate/links.h \
-	src/gate/net_check.c \
-	src/gate/net_check.h \
-	src/gate/net_judge.c \
-	src/gate/net_judge.h \
-	src/gate/net_watch.c \
-	src/gate/net_watch.h \
-	src/gate/ovs.c \
-	src/gate/ovs.h \
-	src/gate/ovs_links.c \
-	src/gate/ovs_links.h \
+	src/gate/net/links.c \
+	src/gate/net/links.h \
+	src/gate/net/net_check.c \
+	src/gate/net/net_check.h \
+	src/gate/net/net_judge.c \
+	src/gate/net/net_judge.h \
+	src/gate/net/net_watch.c \
+	src/gate/net/net_watch.h \
+	src/gate/net/ovs.c \
+	src/gate/net/ovs.h \
+	src/gate/net/ovs_links.c \
+	src/gate/net/ovs_links.h \
 	src/gate/permit.c \
 	src/gate/permit.h \
 	src/gate/permit_make.h \
@@ -35,7 +35,7 @@ src_libremus_a_SOURCES += \
 	src/gate/plug_port.h \
 	src/gate/segments.c \
 	src/gate/segments.h \
-	src/gate/tap.c \
-	src/gate/tap.h \
-	src/gate/tap_worker.c \
-	src/gate/tap_worker.h
+	src/gate/net/tap.c \
+	src/gate/net/tap.h \
+	src/gate/net/tap_worker.c \
+	src/gate/net/tap_worker.h
