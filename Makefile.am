@@ -41,6 +41,7 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/epoch/primary/timing \
 	-I$(top_srcdir)/src/epoch/backup \
 	-I$(top_srcdir)/src/recovery \
+	-I$(top_srcdir)/src/recovery/inspect \
 	-I$(top_srcdir)/src/vm \
 	-I$(top_srcdir)/src/host \
 	-I$(top_srcdir)/src/history \

@@ -4,8 +4,8 @@
 if HAVE_RECOVERY
 noinst_LIBRARIES += src/librecovery.a
 src_librecovery_a_SOURCES = \
-	src/recovery/connections.c \
-	src/recovery/connections.h \
+	src/recovery/inspect/connections.c \
+	src/recovery/inspect/connections.h \
 	src/recovery/cure.c \
 	src/recovery/cure.h \
 	src/recovery/cure_heap.c \
@@ -14,18 +14,18 @@ src_librecovery_a_SOURCES = \
 	src/recovery/doze.h \
 	src/recovery/fault.c \
 	src/recovery/fault.h \
-	src/recovery/frames.c \
-	src/recovery/frames.h \
-	src/recovery/gdb.c \
-	src/recovery/gdb.h \
-	src/recovery/guest_memory.c \
-	src/recovery/guest_memory.h \
+	src/recovery/inspect/frames.c \
+	src/recovery/inspect/frames.h \
+	src/recovery/inspect/gdb.c \
+	src/recovery/inspect/gdb.h \
+	src/recovery/inspect/guest_memory.c \
+	src/recovery/inspect/guest_memory.h \
 	src/recovery/history.c \
 	src/recovery/history.h \
-	src/recovery/insn.c \
-	src/recovery/insn.h \
-	src/recovery/kernel.c \
-	src/recovery/kernel.h \
+	src/recovery/inspect/insn.c \
+	src/recovery/inspect/insn.h \
+	src/recovery/inspect/kernel.c \
+	src/recovery/inspect/kernel.h \
 	src/recovery/ladder.c \
 	src/recovery/ladder.h \
 	src/recovery/monitor.c \
@@ -33,11 +33,11 @@ src_librecovery_a_SOURCES = \
 	src/recovery/past.c \
 	src/recovery/past.h \
 	src/recovery/probe.h \
-	src/recovery/program.c \
-	src/recovery/program.h \
+	src/recovery/inspect/program.c \
+	src/recovery/inspect/program.h \
 	src/recovery/record.c \
 	src/recovery/record.h \
-	src/recovery/regs.h \
+	src/recovery/inspect/regs.h \
 	src/recovery/surgery.c \
 	src/recovery/surgery.h
 src_librecovery_a_CFLAGS = $(AM_CFLAGS) $(RECOVERY_CFLAGS)
