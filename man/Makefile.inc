@@ -20,6 +20,7 @@ dist_man_MANS = \
 	man/remus-safety.7 \
 	man/remus-security.7 \
 	man/remus-sizing.7 \
+	man/remus-status.7 \
 	man/remus-store.8 \
 	man/remus-stream.1 \
 	man/remus-stream.5 \

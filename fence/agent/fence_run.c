@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "resting_timer.h"
 #include "ticket_courier.h"
 #include "util.h"
 
@@ -28,8 +29,7 @@ struct fence_run {
 	const struct fence_options *o;
 	qb_loop_t *loop;
 	struct witness_client *client;
-	qb_loop_timer_handle timer;
-	bool timer_armed;
+	struct loop_timer timer;
 	uint64_t look; /* counts them: an answer must be to the last */
 	/* off */
 	struct fence_core *core;
@@ -214,7 +214,6 @@ static void on_timer(void *data)
 {
 	struct fence_run *r = data;
 
-	r->timer_armed = false;
 	for (unsigned int i = 0; i < SIGHT_VMS_MAX; i++) {
 		if (r->round[i].under_way)
 			ticket_proposer_tick(r->round[i].proposer, now_boot_ms());
@@ -236,13 +235,9 @@ static void arm(struct fence_run *r)
 		if (wake < at)
 			at = wake;
 	}
-	if (r->timer_armed)
-		qb_loop_timer_del(r->loop, r->timer);
-	r->timer_armed = qb_loop_timer_add(r->loop, QB_LOOP_HIGH,
-					   at <= now ? 0
-						     : (at - now) * NS_PER_MS,
-					   r, on_timer, &r->timer) == 0;
-	if (!r->timer_armed)
+	loop_timer_set(&r->timer, r->loop, QB_LOOP_HIGH, at <= now ? 0 : (at - now) * NS_PER_MS, r,
+		       on_timer);
+	if (!loop_timer_armed(&r->timer))
 		qb_loop_stop(r->loop); /* the core runs: a failure */
 }
 
@@ -354,8 +349,7 @@ void fence_run_free(struct fence_run *r)
 {
 	if (r == NULL)
 		return;
-	if (r->timer_armed)
-		qb_loop_timer_del(r->loop, r->timer);
+	loop_timer_cancel(&r->timer);
 	witness_client_free(r->client);
 	while (r->sent != NULL)
 		sent_free(r->sent);

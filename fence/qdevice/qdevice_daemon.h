@@ -26,8 +26,7 @@ struct daemon {
 	struct ipc_server *ipc;
 	struct asked *asked;
 	struct loop_soon reload;
-	qb_loop_timer_handle timer;
-	bool timer_armed;
+	struct loop_timer timer;
 	bool said, said_cast; /* what the log knows of the vote */
 	int exit_code;
 };

@@ -59,7 +59,6 @@ static void on_timer(void *data)
 {
 	struct daemon *d = data;
 
-	d->timer_armed = false;
 	qdevice_pump(d);
 }
 
@@ -67,16 +66,11 @@ static void wake_me(struct daemon *d, uint64_t at_ms, uint64_t now)
 {
 	uint64_t ms = at_ms > now ? at_ms - now : 0;
 
-	if (d->timer_armed)
-		qb_loop_timer_del(d->loop, d->timer);
-	d->timer_armed = false;
+	loop_timer_cancel(&d->timer);
 	if (at_ms == UINT64_MAX)
 		return;
-	if (qb_loop_timer_add(d->loop, QB_LOOP_HIGH, ms * NS_PER_MS, d,
-			      on_timer, &d->timer) == 0) {
-		d->timer_armed = true;
+	if (loop_timer_set(&d->timer, d->loop, QB_LOOP_HIGH, ms * NS_PER_MS, d, on_timer) == 0)
 		return;
-	}
 	/* Without it the vote would not be taken back: better none at all. */
 	qb_log(LOG_CRIT, "cannot create a timer: exiting");
 	d->exit_code = 1;
@@ -317,8 +311,7 @@ static void stop(struct daemon *d)
 	ipc_server_stop(d->ipc);
 	witness_client_free(d->client);
 	qdevice_ask_forget(d);
-	if (d->timer_armed)
-		qb_loop_timer_del(d->loop, d->timer);
+	loop_timer_cancel(&d->timer);
 }
 
 static int run(struct daemon *d, const struct options *o, int report_fd)

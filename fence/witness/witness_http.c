@@ -26,6 +26,8 @@
 #include <unistd.h>
 
 #include "config_value.h"
+#include "read_file.h"
+#include "resting_timer.h"
 #include "util.h"
 
 #define HEAD_BYTES_MAX 8192
@@ -35,8 +37,7 @@ struct listener {
 	struct http *http;
 	struct MHD_Daemon *mhd;
 	int epoll_fd;
-	qb_loop_timer_handle timer;
-	bool timer_armed;
+	struct loop_timer timer;
 };
 
 struct client {
@@ -253,21 +254,16 @@ static void run(struct listener *l)
 	MHD_UNSIGNED_LONG_LONG ms;
 
 	MHD_run(l->mhd);
-	if (l->timer_armed)
-		qb_loop_timer_del(l->http->loop, l->timer);
-	l->timer_armed = false;
+	loop_timer_cancel(&l->timer);
 	if (MHD_get_timeout(l->mhd, &ms) == MHD_YES)
-		l->timer_armed = qb_loop_timer_add(
-					 l->http->loop, QB_LOOP_MED,
-					 ms * QB_TIME_NS_IN_MSEC, l, on_timer,
-					 &l->timer) == 0;
+		loop_timer_set(&l->timer, l->http->loop, QB_LOOP_MED, ms * QB_TIME_NS_IN_MSEC, l,
+			       on_timer);
 }
 
 static void on_timer(void *data)
 {
 	struct listener *l = data;
 
-	l->timer_armed = false;
 	run(l);
 }
 
@@ -360,15 +356,8 @@ static int add_listener(struct http *h, const struct vm_node *n, char *err,
 
 static int read_text(char **out, const char *path, char *err, size_t err_bytes)
 {
-	FILE *f = fopen(path, "re");
-	size_t n = 0;
-
-	*out = f == NULL ? NULL : calloc(1, TLS_FILE_MAX + 1);
-	if (*out != NULL)
-		n = fread(*out, 1, TLS_FILE_MAX, f);
-	if (f != NULL)
-		fclose(f);
-	if (n == 0)
+	*out = malloc(TLS_FILE_MAX + 1);
+	if (*out == NULL || read_file_start(*out, TLS_FILE_MAX + 1, "%s", path) <= 0)
 		return set_err(err, err_bytes, -EINVAL, "%s: the file is unreadable or empty",
 			       path);
 	return 0;
@@ -408,8 +397,7 @@ void http_free(struct http *h)
 		struct listener *l = &h->listener[i];
 
 		qb_loop_poll_del(h->loop, l->epoll_fd);
-		if (l->timer_armed)
-			qb_loop_timer_del(h->loop, l->timer);
+		loop_timer_cancel(&l->timer);
 		MHD_stop_daemon(l->mhd); /* tells on_connection() of each */
 	}
 	if (h->tls_key != NULL)

@@ -21,6 +21,7 @@
 
 #include "background.h"
 #include "log.h"
+#include "resting_timer.h"
 #include "signals.h"
 #include "util.h"
 #include "version.h"
@@ -49,7 +50,7 @@ struct daemon {
 	struct prober *prober;
 	struct http *http;
 	qb_loop_t *loop;
-	qb_loop_timer_handle timer;
+	struct loop_timer timer;
 };
 
 static void usage(FILE *to)
@@ -143,8 +144,8 @@ static void on_tick(void *data)
 	witness_tick(d->w, boot_ms);
 	http_tick(d->http, boot_ms);
 	/* A witness without ticks is no use: exit, to be restarted. */
-	d->timer_rc = qb_loop_timer_add(d->loop, QB_LOOP_HIGH, TICK_MS * QB_TIME_NS_IN_MSEC, d,
-					on_tick, &d->timer);
+	d->timer_rc = loop_timer_set(&d->timer, d->loop, QB_LOOP_HIGH, TICK_MS * QB_TIME_NS_IN_MSEC,
+				     d, on_tick);
 	if (d->timer_rc < 0)
 		qb_loop_stop(d->loop);
 }

@@ -16,11 +16,7 @@ static void begin(void *data);
 
 static void set_timer(struct probe *p, uint64_t ms, void (*fn)(void *data))
 {
-	if (p->timer_armed)
-		qb_loop_timer_del(p->prober->loop, p->timer);
-	p->timer_armed = qb_loop_timer_add(p->prober->loop, QB_LOOP_MED,
-					   ms * QB_TIME_NS_IN_MSEC, p, fn,
-					   &p->timer) == 0;
+	loop_timer_set(&p->timer, p->prober->loop, QB_LOOP_MED, ms * QB_TIME_NS_IN_MSEC, p, fn);
 }
 
 void probe_finish(struct probe *p, bool up, const char *why)
@@ -40,7 +36,6 @@ static void on_timeout(void *data)
 {
 	struct probe *p = data;
 
-	p->timer_armed = false;
 	probe_finish(p, false, "no answer in time");
 }
 
@@ -49,7 +44,6 @@ static void begin(void *data)
 	struct probe *p = data;
 	int rc;
 
-	p->timer_armed = false;
 	p->busy = true;
 	p->asked_ms = now_boot_ms();
 	rc = probe_ops[p->c->kind].begin(p);
@@ -118,8 +112,7 @@ void prober_free(struct prober *pr)
 			qb_loop_poll_del(pr->loop, p->fd);
 			close(p->fd);
 		}
-		if (p->timer_armed)
-			qb_loop_timer_del(pr->loop, p->timer);
+		loop_timer_cancel(&p->timer);
 	}
 #ifdef HAVE_LIBCURL
 	curl_loop_free(pr->curl);

@@ -11,7 +11,6 @@
 #include <netinet/ip_icmp.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -19,6 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "child_run.h"
 #include "util.h"
 #include "witness_probe_priv.h"
 
@@ -236,30 +236,16 @@ static int spawn(struct probe *p)
 			"/usr/bin:/sbin:/bin",
 		(char *)"LC_ALL=C", NULL
 	};
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attr;
-	sigset_t none, all;
-	int r;
+	pid_t pid = child_spawn(&(struct child_run){ .argv = (const char *const *)p->c->argv,
+						     .program = p->c->argv[0],
+						     .env = environment,
+						     .in = CHILD_NULL,
+						     .out = CHILD_NULL,
+						     .err = CHILD_NULL,
+						     .own_session = true });
 
-	sigemptyset(&none);
-	sigfillset(&all);
-	posix_spawn_file_actions_init(&files);
-	posix_spawnattr_init(&attr);
-	for (int fd = 0; fd <= 2; fd++)
-		posix_spawn_file_actions_addopen(&files, fd, "/dev/null",
-						 O_RDWR, 0);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP |
-						POSIX_SPAWN_SETSIGMASK |
-						POSIX_SPAWN_SETSIGDEF);
-	posix_spawnattr_setsigmask(&attr, &none);
-	posix_spawnattr_setsigdefault(&attr, &all);
-	r = posix_spawn(&p->pid, p->c->argv[0], &files, &attr, p->c->argv,
-			environment);
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attr);
-	if (r != 0)
-		p->pid = 0;
-	return -r;
+	p->pid = pid < 0 ? 0 : pid;
+	return pid < 0 ? pid : 0;
 }
 
 static int command_begin(struct probe *p)

@@ -12,6 +12,7 @@
 #ifdef HAVE_LIBCURL
 #include "curl_loop.h"
 #endif
+#include "resting_timer.h"
 #include "witness_probe.h"
 
 struct probe {
@@ -21,8 +22,7 @@ struct probe {
 	unsigned int index; /* in it */
 	bool busy;
 	uint64_t asked_ms;
-	qb_loop_timer_handle timer; /* busy: the timeout; else the next one */
-	bool timer_armed;
+	struct loop_timer timer; /* busy: the timeout; else the next one */
 	int fd; /* socket, or pidfd; -1 */
 	pid_t pid;
 	bool killed;		/* the command: not reaped yet */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "child_run.h"
+#include "read_file.h"
 #include "util.h"
 
 #ifdef HAVE_LIBXML2
@@ -160,13 +161,10 @@ static int read_cib(json_t *traces, const char *xml, const char *vm)
 /* The copy of a cluster that is stopped here. */
 static bool saved_cib_mentions(const char *vm, char *buf)
 {
-	FILE *f = fopen(CIB_FILE, "re");
 	char file[128], attribute[128];
 
-	if (f == NULL)
+	if (read_file_start(buf, XML_MAX, "%s", CIB_FILE) < 0)
 		return false;
-	buf[fread(buf, 1, XML_MAX - 1, f)] = '\0';
-	(void)fclose(f);
 	snprintf(file, sizeof(file), "/%s.conf\"", vm);
 	snprintf(attribute, sizeof(attribute), "\"remus-%s-ticket\"", vm);
 	return strstr(buf, file) != NULL || strstr(buf, attribute) != NULL;

@@ -3,11 +3,11 @@
  * decide.h - the resource agent's decisions, as pure functions: facts in, one answer out.
  *
  * A question has a file of its own, with a structure of facts, a table that names them, and the
- * function.  `remusctl decide` fills the structure from KEY=VALUE words; tests and simulators
+ * function.  `remusctl decide` fills the structure from KEY=VALUE words; the agent and the tests
  * fill it themselves.  The table in remusctl_decide.c lists the questions.
  *
  * Some facts cost the agent a query of the cluster.  The agent leaves them out at first, and a
- * question that depends on one answers "need" with its name (agents/vm-decide.sh).
+ * question that depends on one answers "need" with its name (facts/questions.c).
  */
 #ifndef REMUS_DECIDE_H
 #define REMUS_DECIDE_H

@@ -19,6 +19,7 @@ const struct fact node_facts_table[] = {
 	FACT(node_facts, expected, FACT_TEXT),
 	FACT(node_facts, seen, FACT_TEXT),
 	FACT(node_facts, told_score, FACT_TEXT),
+	FACT(node_facts, peer_probe, FACT_WORD),
 	FACT(node_facts, ticket, FACT_TICKET),
 	FACT(node_facts, peer, FACT_WORD),
 	FACT(node_facts, witnesses, FACT_WORD),
@@ -199,6 +200,20 @@ static bool silent_nodes_have_none(const struct node_facts *f, struct answer *a)
 	return true;
 }
 
+/* After a cleanup Pacemaker may promote this node before it has probed the guest's. */
+static bool peer_has_let_go(const struct node_facts *f, struct answer *a)
+{
+	if (f->peer_probe[0] == '\0')
+		return true;
+	if (strcmp(f->peer_probe, "unknown") == 0)
+		return answer_because(a, "wait", "the CIB cannot be read: see cibadmin --query");
+	if (f->states == NULL)
+		return answer_need(a, "states");
+	return !decide_says(f->states, f->peer, "primary") ||
+	       answer_because(a, "refuse", "%s still runs %s; pcs resource cleanup %s", f->peer,
+			      f->vm, f->resource);
+}
+
 /* ---- the questions ---- */
 
 static bool could_boot(const struct node_facts *f, struct newest_ticket *newest, struct answer *a)
@@ -236,6 +251,8 @@ bool decide_activate(const struct node_facts *f, struct answer *a)
 	struct newest_ticket cluster = { 0 };
 	char text[sizeof(a->why)];
 
+	if (!peer_has_let_go(f, a))
+		return false;
 	if (f->cluster == NULL)
 		return answer_need(a, "cluster");
 	/* A silent cluster is no reason to discard an epoch that this node's ticket allows. */

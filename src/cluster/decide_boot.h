@@ -20,6 +20,8 @@ struct node_facts {
 	const char *expected;  /* nodes that have an instance or get one, by this action */
 	const char *seen;      /* this node's state, as the cluster is told it */
 	const char *told_score;
+	/* "open": Pacemaker may yet find the peer promoted; "unknown": the CIB cannot be read. */
+	const char *peer_probe;
 
 	/* From remusd's status. */
 	struct ticket ticket;

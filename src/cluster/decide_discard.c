@@ -28,11 +28,14 @@ static bool prove_empty(const struct leave_facts *f, struct copy_facts *c, struc
 /* A peer that this transition stops may be deciding the same at this moment. */
 static bool prove_primary(const struct leave_facts *f, struct copy_facts *c, struct answer *a)
 {
-	(void)a;
+	enum maybe keeps;
+
 	if (f->guest || f->preserved)
 		return true;
-	c->other_as_new = f->link_up || (decide_one_of(f->peer, f->promoted) &&
-					 !decide_one_of(f->peer, f->demotes));
+	keeps = f->link_up ? MAYBE_YES : leave_peer_keeps_guest(f, a);
+	if (keeps == MAYBE_UNKNOWN)
+		return false;
+	c->other_as_new = keeps == MAYBE_YES;
 	c->other_may_run = leave_remains(f, f->peer);
 	return true;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * decide_discard.h - may the agent destroy what is on this node?  (agents/vm-discard.sh)
+ * decide_discard.h - may the agent destroy what is on this node?  (actions/discard_step.c)
  *
  * decide_leave.h chooses what to do.  This question is asked again just before each destructive
  * step, with the same facts, and discard_decide() answers it:

@@ -30,6 +30,21 @@ static bool leaves_no_instance(const struct leave_facts *f)
 	return !leave_remains(f, f->peer) && f->starts[strspn(f->starts, " ")] == '\0';
 }
 
+enum maybe leave_peer_keeps_guest(const struct leave_facts *f, struct answer *a)
+{
+	if (!decide_one_of(f->peer, f->promoted) || decide_one_of(f->peer, f->demotes))
+		return MAYBE_NO;
+	if (f->leaving == NULL) {
+		answer_need(a, "leaving");
+		return MAYBE_UNKNOWN;
+	}
+	if (decide_one_of(f->peer, f->leaving))
+		return MAYBE_NO;
+	if (f->peer_guest == MAYBE_UNKNOWN)
+		answer_need(a, "peer_guest");
+	return f->peer_guest;
+}
+
 bool leave_is_last(const struct leave_facts *f)
 {
 	return decide_one_of(f->self, f->leaving) && leaves_no_instance(f);
@@ -129,6 +144,7 @@ static bool try_take_over(const struct leave_facts *f, struct answer *a)
 static bool replica_leaves(const struct leave_facts *f, struct answer *a)
 {
 	bool peer_stops = decide_one_of(f->peer, f->stops);
+	enum maybe keeps;
 
 	if (f->link_up && leave_remains(f, f->peer))
 		return answer(a, "end");
@@ -145,9 +161,9 @@ static bool replica_leaves(const struct leave_facts *f, struct answer *a)
 	if (makes_way(f))
 		return suspend(f, a, DEPENDENCY);
 	/* This stop is the proof by which a guest runs without a backup that it cannot reach. */
-	if (leave_remains(f, f->peer) && decide_one_of(f->peer, f->promoted) &&
-	    !decide_one_of(f->peer, f->demotes))
-		return answer(a, "end");
+	keeps = leave_remains(f, f->peer) ? leave_peer_keeps_guest(f, a) : MAYBE_NO;
+	if (keeps != MAYBE_NO)
+		return keeps == MAYBE_YES && answer(a, "end");
 	return try_take_over(f, a) && suspend(f, a, "it may be the last copy");
 }
 

@@ -11,7 +11,7 @@
  *	stay		report the demotion as done; a stop or a promotion follows here
  *	preserve	report the stop as done, and leave the copy in memory for the next start
  *	take-over	the replica is the last copy: resume the guest from it, then refuse
- *	refuse		fail with on-fail=block; the guest keeps running (agents/vm-hold.sh)
+ *	refuse		fail with on-fail=block; the guest keeps running (actions/hold.c)
  */
 #ifndef REMUS_DECIDE_LEAVE_H
 #define REMUS_DECIDE_LEAVE_H
@@ -52,6 +52,9 @@ extern const struct fact leave_table[];
 
 /* The node keeps its instance throughout the transition. */
 bool leave_remains(const struct leave_facts *f, const char *node);
+/* The transition leaves it promoted, and it says so too: a transition may be old, and on a node that
+ * shuts down a blocked guest ends by itself (held.c).  MAYBE_UNKNOWN: `a` asks for a costly fact. */
+enum maybe leave_peer_keeps_guest(const struct leave_facts *f, struct answer *a);
 /* This node shuts down, and no other one is to have an instance: that stops the VM. */
 bool leave_is_last(const struct leave_facts *f);
 

@@ -14,7 +14,7 @@
 struct protect_facts {
 	const char *self;
 	bool off;	      /* by `remusctl protect --off` */
-	bool held;	      /* the agent has refused to let the guest go (agents/vm-hold.sh) */
+	bool held;	      /* the agent has refused to let the guest go (actions/hold.c) */
 	const char *leaving;  /* the nodes whose Pacemaker is shutting down */
 	enum maybe unmanaged; /* maintenance: that shutdown leaves the guest running */
 };

@@ -2,17 +2,6 @@
 # src/config/Makefile.inc - the reader of remus.conf(5).
 
 src_libremus_a_SOURCES += \
-	src/config/syntax/config_amount.c \
-	src/config/syntax/config_file.c \
-	src/config/syntax/config_file.h \
-	src/config/syntax/config_lines.c \
-	src/config/syntax/config_lines.h \
-	src/config/syntax/config_quote.c \
-	src/config/syntax/config_quote.h \
-	src/config/syntax/config_text.c \
-	src/config/syntax/config_text.h \
-	src/config/syntax/config_value.c \
-	src/config/syntax/config_value.h \
 	src/config/key_file.c \
 	src/config/key_file.h \
 	src/config/qemu_args.c \
@@ -36,4 +25,15 @@ src_libremus_a_SOURCES += \
 	src/config/vm_config_nodes.c \
 	src/config/vm_config_onboard.c \
 	src/config/vm_config_parse.h \
-	src/config/vm_config_verify.c
+	src/config/vm_config_verify.c \
+	src/config/syntax/config_amount.c \
+	src/config/syntax/config_file.c \
+	src/config/syntax/config_file.h \
+	src/config/syntax/config_lines.c \
+	src/config/syntax/config_lines.h \
+	src/config/syntax/config_quote.c \
+	src/config/syntax/config_quote.h \
+	src/config/syntax/config_text.c \
+	src/config/syntax/config_text.h \
+	src/config/syntax/config_value.c \
+	src/config/syntax/config_value.h

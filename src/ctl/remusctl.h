@@ -9,6 +9,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "status_view.h"
+
 /* remusctl's exit codes are an interface: agents decide by them. */
 enum ctl_exit {
 	CTL_DONE = 0,
@@ -196,10 +198,6 @@ void show_status(FILE *f, const json_t *status);
 
 /* The state, in few words: "primary, syncing 40 %". */
 void show_summary(const json_t *status, char *buf, size_t bytes);
-/* Who runs the guest here has lost the backup, by whose word its output leaves. */
-bool show_output_waits(const json_t *status);
-/* `remusctl protect --off` is in force. */
-bool show_is_off(const json_t *status);
 /* How much of a copy to the backup is done: 0 to 100; -1: none is under way. */
 int show_percent(const json_t *status);
 /* What to do in this state, when there is something: "if beta is dead: ..."; "". */

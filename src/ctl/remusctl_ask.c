@@ -16,21 +16,10 @@
 
 static enum ctl_exit exit_of_connect(int rc)
 {
-	switch (rc) {
-	case -ENOENT:
-	case -ETIMEDOUT: /* connected to nothing yet, so nothing was asked */
-		return CTL_NO_ANSWER;
-	case -EACCES:
+	if (rc == -EACCES)
 		return CTL_REFUSED;
-	case -ENOSPC:
-	case -ENOMEM:
-	case -ENOBUFS:
-	case -EMFILE:
-	case -ENFILE:
-	case -EROFS:
-		return CTL_CANNOT_ASK;
-	}
-	return CTL_NO_ANSWER;
+	/* Also after a timeout: connected to nothing yet, so nothing was asked. */
+	return ipc_is_shortage(rc) ? CTL_CANNOT_ASK : CTL_NO_ANSWER;
 }
 
 static enum ctl_exit exit_of_call(int rc)

@@ -25,6 +25,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "read_file.h"
 #include "remusctl.h"
 #include "unix_connect.h"
 #include "util.h"
@@ -196,19 +197,17 @@ static int take_lock(const char *path, int *fd, char *err, size_t err_bytes)
  * that is being made, under the path it goes to (net/unix/af_unix.c, unix_seq_show()). */
 static bool waits_in_line(const char *path)
 {
-	FILE *f = fopen("/proc/net/unix", "re");
-	char line[512], *at;
+	struct file_lines f = file_lines_open("/proc/net/unix");
 	bool waits = false;
 	unsigned int state;
 
-	while (f != NULL && !waits && fgets(line, sizeof(line), f) != NULL) {
-		line[strcspn(line, "\n")] = '\0';
-		at = strchr(line, '/');
+	while (!waits && file_lines_next(&f)) {
+		const char *at = strchr(f.line, '/');
+
 		waits = at != NULL && strcmp(at, path) == 0 &&
-			sscanf(line, "%*s %*s %*s %*s %*s %x", &state) == 1 && state == CONNECTING;
+			sscanf(f.line, "%*s %*s %*s %*s %*s %x", &state) == 1 && state == CONNECTING;
 	}
-	if (f != NULL)
-		fclose(f);
+	file_lines_close(&f);
 	return waits;
 }
 
@@ -284,11 +283,10 @@ static enum ctl_exit find_again(const struct ctl *ctl, struct console *c, int *l
 		if (x == CTL_DONE || x == CTL_NO_ANSWER)
 			return x;
 		known = ask(ctl, "status", &s, err, err_bytes) == CTL_DONE &&
-			((strcmp(show_str(s, "role"), "backup") == 0 &&
-			  json_is_true(json_object_get(s, "link_up"))) ||
-			 strcmp(show_str(s, "state"), "failed") == 0);
+			((status_view(s).role == SEEN_BACKUP && status_view(s).link_up) ||
+			 status_view(s).state == SEEN_FAILED);
 	} while (!known && caught == 0 && now_mono_ns() < end);
-	if (known && strcmp(show_str(s, "state"), "failed") == 0)
+	if (known && status_view(s).state == SEEN_FAILED)
 		set_err(err, err_bytes, -EIO, "the guest has stopped: %s", show_str(s, "reason"));
 	else if (known)
 		set_err(err, err_bytes, -EIO,

@@ -118,7 +118,7 @@ static bool moved(struct seen *last, const json_t *status)
 		.pages = show_num(status, "sync_done_pages"),
 		.epochs = show_num(status, "epochs"),
 		.sent = show_num(status, "sync_bytes_sent"),
-		.link_up = json_is_true(json_object_get(status, "link_up")),
+		.link_up = status_view(status).link_up,
 	};
 	bool same = now.pages == last->pages && now.epochs == last->epochs &&
 		    now.sent == last->sent && now.link_up == last->link_up;
@@ -132,9 +132,7 @@ static int not_yet(const json_t *status, uint64_t deadline, char *err,
 {
 	char summary[256];
 
-	if (strcmp(show_str(status, "role"), "primary") == 0 &&
-	    strcmp(show_str(status, "state"), "failed") != 0 &&
-	    now_mono_ns() < deadline)
+	if (status_view(status).runs_guest && now_mono_ns() < deadline)
 		return 0;
 	show_summary(status, summary, sizeof(summary));
 	return set_err(err, err_bytes, -ETIMEDOUT, "not protected: %s: see "
@@ -157,12 +155,11 @@ enum ctl_exit ctl_wait_protected(const struct ctl *ctl, char *err, size_t err_by
 		json_decref(s);
 		x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s,
 				err, err_bytes);
-		if (x != CTL_DONE ||
-		    strcmp(show_str(s, "state"), "protected") == 0)
+		if (x != CTL_DONE || status_view(s).state == SEEN_PROTECTED)
 			break;
 		progress_show(&line, s);
 		/* Checkpoints go on with an unfit backup, and bring no protection. */
-		if (moved(&last, s) && *show_str(s, "unfit") == '\0')
+		if (moved(&last, s) && !status_view(s).unfit)
 			deadline = now_mono_ns() + wait_ns;
 		if (not_yet(s, deadline, err, err_bytes) < 0) {
 			x = CTL_REFUSED;
@@ -198,8 +195,7 @@ static void print_where_to_activate(const struct ctl *ctl)
 	char err[256];
 
 	if (ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err,
-			sizeof(err)) == CTL_DONE &&
-	    !json_is_true(json_object_get(s, "link_up")))
+			sizeof(err)) == CTL_DONE && !status_view(s).link_up)
 		printf("%s: runs nowhere until 'remusctl activate %s' on %s\n",
 		       ctl->vm, ctl->vm, show_str(s, "peer"));
 	json_decref(s);
@@ -249,7 +245,7 @@ static void print_how_to_boot(const struct ctl *ctl)
 	char err[256];
 
 	if (ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err, sizeof(err)) == CTL_DONE &&
-	    strncmp(show_str(s, "ticket"), "protected(", 10) == 0)
+	    status_view(s).ticket == SEEN_TICKET_PROTECTED)
 		printf("%s: %s%s to boot it again: remusctl start %s --peer-is-dead\n", ctl->vm,
 		       show_str(s, "peer"),
 		       *show_str(s, "last_writes") == '\0' ?

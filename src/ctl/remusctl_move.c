@@ -27,10 +27,9 @@ static enum ctl_exit wait_standby(const struct ctl *ctl, char *err, size_t err_b
 	do {
 		json_decref(s);
 		x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err, err_bytes);
-		done = json_is_true(json_object_get(s, "link_up")) &&
-		       strcmp(show_str(s, "state"), "standby") == 0;
+		done = status_view(s).link_up && status_view(s).state == SEEN_STANDBY;
 		/* An unfit backup gets epochs too, and they bring it no nearer. */
-		if (show_num(s, "epoch_committed") != epoch && show_str(s, "unfit")[0] == '\0')
+		if (show_num(s, "epoch_committed") != epoch && !status_view(s).unfit)
 			end = now_mono_ns() + wait_ns;
 		epoch = show_num(s, "epoch_committed");
 	} while (x == CTL_DONE && !done && now_mono_ns() < end && nanosleep(&pause, NULL) == 0);

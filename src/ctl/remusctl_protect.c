@@ -10,15 +10,15 @@
 /* 0: done; -EAGAIN: not yet, with a line; else it has failed. */
 static int judge_off(const json_t *status, char *err, size_t err_bytes)
 {
-	const char *vm = show_str(status, "vm"), *state = show_str(status, "state");
+	const char *vm = show_str(status, "vm");
 	char summary[256];
 
 	show_summary(status, summary, sizeof(summary));
-	if (!show_is_off(status))
+	if (!status_view(status).protection_off)
 		return set_err(err, err_bytes, -ECANCELED,
 			       "protection is not switched off: %s: see the log of remusd",
 			       summary);
-	if (strcmp(state, "alone") == 0 || strcmp(state, "active") == 0)
+	if (status_view(status).runs_alone)
 		return 0;
 	return set_err(err, err_bytes, -EAGAIN,
 		       "protection is not yet switched off, and remusd keeps trying: %s: see "

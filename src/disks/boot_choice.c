@@ -67,7 +67,11 @@ enum boot_choice boot_choose(const struct boot_facts *f)
 		return BOOT_THERE;
 	ours = wins(f->here, boot_claims(f), f->attended, &f->there);
 	theirs = wins(f->there, f->source == SOURCE_PEER, false, &f->here);
-	if (ours == OVERWRITE_YES && !(f->older && theirs == OVERWRITE_YES))
+	/* A peer of version 0.2.0 reports its disks as they were up to a second ago. */
+	if (f->older && ours == OVERWRITE_YES &&
+	    (theirs == OVERWRITE_YES || f->there.condition == DISKS_KNOWN))
+		return BOOT_THERE;
+	if (ours == OVERWRITE_YES)
 		return theirs == OVERWRITE_NO ? BOOT_ONLY_HERE : BOOT_YES;
 	if (theirs == OVERWRITE_YES)
 		return BOOT_THERE;

@@ -17,9 +17,8 @@
 
 static void hang_up(struct disks *d)
 {
-	if (d->look_armed)
-		resting_timer_del(d->loop, d->look);
-	d->look_armed = d->ready = d->asked = d->stuck = false;
+	loop_timer_cancel(&d->look);
+	d->ready = d->asked = d->stuck = false;
 	d->through = NULL;
 	d->looks = d->fresh = 0;
 	d->disk_hangs = false;

@@ -68,8 +68,7 @@ struct disks {
 	void *through_ctx;
 	void (*settled)(void *ctx);
 	void *settled_ctx;
-	qb_loop_timer_handle look;
-	bool look_armed;
+	struct loop_timer look;
 	struct disks_status status;
 	bool has_summary, outdated;
 	struct disk_summary summary;

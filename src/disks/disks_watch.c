@@ -20,12 +20,6 @@
  * time for a command (SD_TIMEOUT in drivers/scsi/sd.h). */
 #define DISK_HANGS_MS UINT64_C(30000)
 
-static void look_again(struct disks *d)
-{
-	d->look_armed =
-		resting_timer_add(d->loop, QB_LOOP_LOW, LOOK_NS, d, disks_watch, &d->look) == 0;
-}
-
 /* "KEY=VALUE" among the words of a line; "" when there is none. */
 static const char *word(const char *line, const char *key)
 {
@@ -167,7 +161,6 @@ void disks_watch(void *data)
 {
 	struct disks *d = data;
 
-	d->look_armed = false;
 	if (gives_up(d))
 		return;
 	if (store_ask_waits_ns(d->pulse) == 0)
@@ -177,7 +170,8 @@ void disks_watch(void *data)
 		ask_status(d);
 	if (d->writes == WRITES_THROUGH_SOON)
 		disks_ask_through(d);
-	look_again(d);
+	(void)loop_timer_set(&d->look, d->loop, QB_LOOP_LOW, LOOK_NS, d,
+			     disks_watch); /* it logs a failure */
 }
 
 void disks_status(const struct disks *d, struct disks_status *out)

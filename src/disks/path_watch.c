@@ -2,7 +2,6 @@
 #include "path_watch.h"
 
 #include <errno.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,10 +17,7 @@ struct path_watch {
 	char *path[PATH_WATCH_MAX + 1];
 	uint32_t key[PATH_WATCH_MAX];
 	_Atomic int moved;
-	pthread_mutex_t lock;
-	pthread_cond_t wake;
-	bool stop, looking; /* the thread frees all of this if it is stopped while it looks */
-	pthread_t thread;
+	struct worker worker;
 };
 
 /* Other errors prove nothing: the store meets them too. */
@@ -39,40 +35,27 @@ static int first_moved(const struct path_watch *w, bool *missing)
 	return -1;
 }
 
-static void destroy(struct path_watch *w)
+static void destroy(void *ctx)
 {
+	struct path_watch *w = ctx;
+
 	for (unsigned int i = 0; w->path[i] != NULL; i++)
 		free(w->path[i]);
-	pthread_cond_destroy(&w->wake);
-	pthread_mutex_destroy(&w->lock);
 	free(w);
 }
 
-static void *watch(void *ctx)
+static void watch(void *ctx)
 {
 	struct path_watch *w = ctx;
 	unsigned int missed = 0;
-	bool missing = false, orphan = false;
+	bool missing = false;
 
-	pthread_mutex_lock(&w->lock);
-	while (!w->stop) {
-		int moved;
+	for (unsigned int ms = 0; worker_rest(&w->worker, ms); ms = LOOK_MS) {
+		int moved = first_moved(w, &missing);
 
-		w->looking = true;
-		pthread_mutex_unlock(&w->lock);
-		moved = first_moved(w, &missing);
 		missed = moved >= 0 && missing ? missed + 1 : 0;
 		w->moved = missed > 0 && missed < MISSING_LOOKS ? -1 : moved;
-		pthread_mutex_lock(&w->lock);
-		w->looking = false;
-		orphan = w->stop;
-		if (!w->stop)
-			thread_wait_until(&w->wake, &w->lock, now_mono_ns() + LOOK_MS * NS_PER_MS);
 	}
-	pthread_mutex_unlock(&w->lock);
-	if (orphan)
-		destroy(w);
-	return NULL;
 }
 
 int path_watch_new(struct path_watch **out, const char *const *paths, const uint32_t *keys,
@@ -83,8 +66,6 @@ int path_watch_new(struct path_watch **out, const char *const *paths, const uint
 
 	if (w == NULL)
 		return -ENOMEM;
-	pthread_mutex_init(&w->lock, NULL);
-	pthread_cond_init(&w->wake, NULL);
 	w->moved = -1;
 	for (unsigned int i = 0; rc == 0 && i < n; i++) {
 		w->key[i] = keys[i];
@@ -92,7 +73,7 @@ int path_watch_new(struct path_watch **out, const char *const *paths, const uint
 		rc = w->path[i] == NULL ? -ENOMEM : 0;
 	}
 	if (rc == 0)
-		rc = thread_start(&w->thread, watch, w);
+		rc = worker_start(&w->worker, watch, w);
 	if (rc != 0)
 		destroy(w);
 	else
@@ -102,23 +83,8 @@ int path_watch_new(struct path_watch **out, const char *const *paths, const uint
 
 void path_watch_free(struct path_watch *w)
 {
-	pthread_t thread;
-	bool looking;
-
-	if (w == NULL)
-		return;
-	thread = w->thread;
-	pthread_mutex_lock(&w->lock);
-	w->stop = true;
-	looking = w->looking;
-	pthread_cond_signal(&w->wake);
-	pthread_mutex_unlock(&w->lock);
-	if (looking) {
-		pthread_detach(thread);
-		return;
-	}
-	pthread_join(thread, NULL);
-	destroy(w);
+	if (w != NULL)
+		worker_leave(&w->worker, destroy);
 }
 
 int path_watch_moved(struct path_watch *w, bool now)

@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "line_buffer.h"
 #include "loop.h"
 #include "resting_timer.h"
 #include "unix_connect.h"
@@ -37,11 +38,11 @@ struct store_ask {
 	const char *why;
 	struct question queue[QUESTIONS_MAX]; /* a ring */
 	unsigned int first, count;
-	char in[ANSWER_BYTES];
-	size_t in_bytes;
+	char in_room[ANSWER_BYTES];
+	struct line_buffer in;
 	char out[QUESTIONS_MAX * LINE_BYTES]; /* what the socket has not taken */
 	size_t out_bytes;
-	qb_loop_timer_handle retry; /* 0: not set */
+	struct loop_timer retry;
 	bool answering, closed; /* by that answer */
 };
 
@@ -102,30 +103,20 @@ static bool answer_unsent(struct store_ask *a)
 static int32_t on_fd(int32_t fd, int32_t revents, void *data)
 {
 	struct store_ask *a = data;
-	ssize_t n = recv(fd, a->in + a->in_bytes, sizeof(a->in) - a->in_bytes,
-			 MSG_DONTWAIT);
-	char *end;
+	ssize_t n = line_buffer_read(&a->in, fd);
+	char *line;
 
 	(void)revents;
-	if (n < 0 && !socket_is_closed(errno))
+	if (n < 0 && !socket_is_closed((int)-n))
 		return 0;
 	if (n <= 0) {
 		is_lost(a, "the store has closed its control socket");
 		return 0;
 	}
-	a->in_bytes += (size_t)n;
-	while ((end = memchr(a->in, '\n', a->in_bytes)) != NULL) {
-		char line[ANSWER_BYTES];
-		size_t bytes = (size_t)(end - a->in) + 1;
-
-		memcpy(line, a->in, bytes);
-		line[bytes - 1] = '\0';
-		a->in_bytes -= bytes;
-		memmove(a->in, end + 1, a->in_bytes);
+	while ((line = line_buffer_next(&a->in)) != NULL)
 		if (!answer_unsent(a) || !take_line(a, line))
 			return 0;
-	}
-	if (a->in_bytes == sizeof(a->in))
+	if (a->in.bytes == a->in.room)
 		is_lost(a, "the store's reply is too long");
 	return 0;
 }
@@ -139,6 +130,7 @@ int store_ask_open(struct store_ask **out, qb_loop_t *loop, const char *path,
 	if (a == NULL)
 		return -ENOMEM;
 	a->loop = loop;
+	a->in = LINE_BUFFER_OF(a->in_room);
 	a->lost = lost;
 	a->ctx = ctx;
 	loop_soon_init(&a->soon, loop, tell_lost, a);
@@ -160,8 +152,7 @@ void store_ask_close(struct store_ask *a)
 	if (a == NULL)
 		return;
 	loop_soon_cancel(&a->soon);
-	if (a->retry != 0)
-		resting_timer_del(a->loop, a->retry);
+	loop_timer_cancel(&a->retry);
 	if (a->why == NULL)
 		qb_loop_poll_del(a->loop, a->fd);
 	close(a->fd);
@@ -170,54 +161,34 @@ void store_ask_close(struct store_ask *a)
 		free(a);
 }
 
-/* The bytes that were sent, of the line and its newline. */
-static size_t send_line(const struct store_ask *a, const char *line, const int *fd, size_t fds)
+/* False: the socket has taken nothing.  Reading tells if the store has closed it. */
+static bool send_out(struct store_ask *a, const int *fd, size_t fds)
 {
-	struct iovec iov[] = { { (void *)(uintptr_t)line, strlen(line) },
-			       { (void *)(uintptr_t)"\n", 1 } };
-	union {
-		struct cmsghdr head;
-		char room[CMSG_SPACE(STORE_ASK_FILES_MAX * sizeof(int))];
-	} with;
-	struct msghdr m = { .msg_iov = iov, .msg_iovlen = ARRAY_LEN(iov) };
-	ssize_t n;
+	ssize_t n = unix_send(a->fd, a->out, a->out_bytes, MSG_DONTWAIT, fd, fds);
 
-	if (fds > 0) {
-		memset(&with, 0, sizeof(with));
-		with.head = (struct cmsghdr){ .cmsg_len = CMSG_LEN(fds * sizeof(int)),
-					      .cmsg_level = SOL_SOCKET,
-					      .cmsg_type = SCM_RIGHTS };
-		memcpy(with.room + CMSG_LEN(0), fd, fds * sizeof(int));
-		m.msg_control = &with;
-		m.msg_controllen = CMSG_SPACE(fds * sizeof(int));
-	}
-	n = sendmsg(a->fd, &m, MSG_DONTWAIT | MSG_NOSIGNAL);
-	return n < 0 ? 0 : (size_t)n; /* reading tells if the store has closed it */
+	if (n <= 0)
+		return false;
+	a->out_bytes -= (size_t)n;
+	memmove(a->out, a->out + n, a->out_bytes);
+	return true;
 }
 
 static void on_retry(void *data);
 
 static void retry_later(struct store_ask *a)
 {
-	if (a->retry == 0 &&
-	    resting_timer_add(a->loop, QB_LOOP_HIGH, RETRY_NS, a, on_retry, &a->retry) < 0)
-		a->retry = 0;
+	if (!loop_timer_armed(&a->retry))
+		loop_timer_set(&a->retry, a->loop, QB_LOOP_HIGH, RETRY_NS, a, on_retry);
 }
 
 static void on_retry(void *data)
 {
 	struct store_ask *a = data;
 	bool owed = false;
-	ssize_t n;
 
-	a->retry = 0;
 	if (a->why != NULL || !answer_unsent(a))
 		return;
-	n = send(a->fd, a->out, a->out_bytes, MSG_DONTWAIT | MSG_NOSIGNAL);
-	if (n > 0) {
-		a->out_bytes -= (size_t)n;
-		memmove(a->out, a->out + n, a->out_bytes);
-	}
+	send_out(a, NULL, 0);
 	for (unsigned int i = 0; i < a->count; i++)
 		owed |= a->queue[(a->first + i) % QUESTIONS_MAX].unsent;
 	if (a->out_bytes > 0 || owed)
@@ -232,8 +203,8 @@ void store_ask(struct store_ask *a, const char *line, store_answer answer, void 
 void store_ask_files(struct store_ask *a, const char *line, const int *fd, size_t fds,
 		     store_answer answer, void *ctx)
 {
-	size_t bytes = strlen(line), sent = 0;
-	bool unsent;
+	size_t bytes = strlen(line), before = a->out_bytes;
+	bool sent, unsent;
 
 	if (a->why != NULL)
 		return;
@@ -242,15 +213,14 @@ void store_ask_files(struct store_ask *a, const char *line, const int *fd, size_
 		is_lost(a, "the store does not read its control socket");
 		return;
 	}
-	if (a->out_bytes == 0)
-		sent = send_line(a, line, fd, fds);
-	unsent = sent == 0 && fds > 0;
-	if (sent <= bytes && !unsent) {
-		memcpy(a->out + a->out_bytes, line + sent, bytes - sent);
-		a->out_bytes += bytes - sent;
-		a->out[a->out_bytes++] = '\n';
-	}
-	if (sent <= bytes)
+	memcpy(a->out + before, line, bytes);
+	a->out_bytes += bytes;
+	a->out[a->out_bytes++] = '\n';
+	sent = before == 0 && send_out(a, fd, fds);
+	unsent = !sent && fds > 0;
+	if (unsent)
+		a->out_bytes = before;
+	if (unsent || a->out_bytes > 0)
 		retry_later(a);
 	a->queue[(a->first + a->count++) % QUESTIONS_MAX] =
 		(struct question){ answer, ctx, now_mono_ns(), unsent };

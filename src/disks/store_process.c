@@ -33,8 +33,7 @@ static const char *const sockets[] = { "nbd", "store", "link" };
 struct store_process {
 	struct store_process_start s;
 	struct child *child;
-	qb_loop_timer_handle timer; /* the next look */
-	bool timer_set;
+	struct loop_timer timer; /* the next look */
 };
 
 /* ---- what must be there ---- */
@@ -175,20 +174,6 @@ static int make_argv(const struct store_process_start *s, char **argv)
 
 /* ---- its life ---- */
 
-static void clear_timer(struct store_process *p)
-{
-	if (p->timer_set)
-		resting_timer_del(p->s.loop, p->timer);
-	p->timer_set = false;
-}
-
-static void set_timer(struct store_process *p, uint64_t ms, void (*fn)(void *))
-{
-	clear_timer(p);
-	p->timer_set = resting_timer_add(p->s.loop, QB_LOOP_MED, ms * NS_PER_MS,
-					 p, fn, &p->timer) == 0;
-}
-
 /* nbdkit's, of accepts(), and behind the reason why it did not start. */
 static bool idle_words(const char *line, bool said)
 {
@@ -200,7 +185,7 @@ static void on_ended(void *ctx, const char *why)
 {
 	struct store_process *p = ctx;
 
-	clear_timer(p);
+	loop_timer_cancel(&p->timer);
 	p->s.ended(p->s.ctx, why);
 }
 
@@ -231,8 +216,8 @@ static void look(void *data);
 
 static void look_again(struct store_process *p)
 {
-	set_timer(p, LOOK_MS, look);
-	if (!p->timer_set) /* out of memory: nobody could tell that it is ready */
+	/* Out of memory: nobody could tell that it is ready. */
+	if (loop_timer_set(&p->timer, p->s.loop, QB_LOOP_MED, LOOK_MS * NS_PER_MS, p, look) < 0)
 		child_signal(p->child, SIGKILL);
 }
 
@@ -241,7 +226,6 @@ static void look(void *data)
 {
 	struct store_process *p = data;
 
-	p->timer_set = false;
 	if (!accepts(p->s.cfg, "nbd") || !hand_over(p->s.cfg)) {
 		look_again(p);
 		return;
@@ -298,7 +282,7 @@ void store_process_free(struct store_process *p)
 {
 	if (p == NULL)
 		return;
-	clear_timer(p);
+	loop_timer_cancel(&p->timer);
 	child_leave(p->child);
 	sandbox_forget(SANDBOX_STORE);
 	free(p);

@@ -2,6 +2,29 @@
 # src/epoch/Makefile.inc - checkpoints, on the primary and on the backup.
 
 src_libremus_a_SOURCES += \
+	src/epoch/env.c \
+	src/epoch/env.h \
+	src/epoch/env_calls.c \
+	src/epoch/env_calls.h \
+	src/epoch/fitness.c \
+	src/epoch/fitness.h \
+	src/epoch/handshake.c \
+	src/epoch/handshake.h \
+	src/epoch/kept.c \
+	src/epoch/kept.h \
+	src/epoch/kept_files.c \
+	src/epoch/peer_config.c \
+	src/epoch/peer_config.h \
+	src/epoch/peer_version.c \
+	src/epoch/peer_version.h \
+	src/epoch/resync.c \
+	src/epoch/resync.h \
+	src/epoch/status.c \
+	src/epoch/status.h \
+	src/epoch/status_view.c \
+	src/epoch/status_view.h \
+	src/epoch/verify_json.c \
+	src/epoch/verify_json.h \
 	src/epoch/backup/commit.c \
 	src/epoch/backup/commit.h \
 	src/epoch/backup/intake.c \
@@ -28,37 +51,12 @@ src_libremus_a_SOURCES += \
 	src/epoch/backup/standby_link.c \
 	src/epoch/backup/standby_priv.h \
 	src/epoch/backup/standby_resync.c \
-	src/epoch/env.c \
-	src/epoch/env.h \
-	src/epoch/env_calls.c \
-	src/epoch/env_calls.h \
-	src/epoch/fitness.c \
-	src/epoch/fitness.h \
-	src/epoch/handshake.c \
-	src/epoch/handshake.h \
-	src/epoch/kept.c \
-	src/epoch/kept.h \
-	src/epoch/kept_files.c \
-	src/epoch/peer_config.c \
-	src/epoch/peer_config.h \
-	src/epoch/peer_version.c \
-	src/epoch/peer_version.h \
 	src/epoch/primary/audit.c \
 	src/epoch/primary/audit.h \
-	src/epoch/primary/timing/cadence.c \
-	src/epoch/primary/timing/cadence.h \
-	src/epoch/primary/sender/capture.c \
-	src/epoch/primary/sender/capture.h \
 	src/epoch/primary/copy_queue.c \
 	src/epoch/primary/copy_queue.h \
 	src/epoch/primary/epoch.c \
 	src/epoch/primary/epoch.h \
-	src/epoch/primary/sender/inflight.c \
-	src/epoch/primary/sender/inflight.h \
-	src/epoch/primary/sender/pace.c \
-	src/epoch/primary/sender/pace.h \
-	src/epoch/primary/timing/precopy.c \
-	src/epoch/primary/timing/precopy.h \
 	src/epoch/primary/primary.c \
 	src/epoch/primary/primary.h \
 	src/epoch/primary/primary_audit.c \
@@ -76,6 +74,14 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/primary_status.c \
 	src/epoch/primary/primary_tick.c \
 	src/epoch/primary/primary_ticket.c \
+	src/epoch/primary/uplink.c \
+	src/epoch/primary/uplink.h \
+	src/epoch/primary/sender/capture.c \
+	src/epoch/primary/sender/capture.h \
+	src/epoch/primary/sender/inflight.c \
+	src/epoch/primary/sender/inflight.h \
+	src/epoch/primary/sender/pace.c \
+	src/epoch/primary/sender/pace.h \
 	src/epoch/primary/sender/record_frame.c \
 	src/epoch/primary/sender/record_frame.h \
 	src/epoch/primary/sender/sender.c \
@@ -87,17 +93,13 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/sender/sender_end.c \
 	src/epoch/primary/sender/sender_pages.c \
 	src/epoch/primary/sender/sender_priv.h \
+	src/epoch/primary/timing/cadence.c \
+	src/epoch/primary/timing/cadence.h \
+	src/epoch/primary/timing/precopy.c \
+	src/epoch/primary/timing/precopy.h \
 	src/epoch/primary/timing/slowdown.c \
 	src/epoch/primary/timing/slowdown.h \
 	src/epoch/primary/timing/throttle.c \
 	src/epoch/primary/timing/throttle.h \
-	src/epoch/primary/uplink.c \
-	src/epoch/primary/uplink.h \
 	src/epoch/primary/timing/when.c \
-	src/epoch/primary/timing/when.h \
-	src/epoch/resync.c \
-	src/epoch/resync.h \
-	src/epoch/status.c \
-	src/epoch/status.h \
-	src/epoch/verify_json.c \
-	src/epoch/verify_json.h
+	src/epoch/primary/timing/when.h

@@ -7,8 +7,6 @@
 #include <stdbool.h>
 #include <stdlib.h>
 
-#include "util.h"
-
 #define BIT(state) (1u << (state))
 /* The guest's memory is there, and may be looked at. */
 #define LIVES (BIT(ENV_RUNNING) | BIT(ENV_STOPPED) | BIT(ENV_SUSPENDED) | \
@@ -84,7 +82,7 @@ int driver_activate(struct env *env, const void *state, size_t bytes, char *err,
 
 bool driver_hears_of_changes(const struct env *env)
 {
-	return env->dops->changes != NULL;
+	return env->dops->hears_changes;
 }
 
 void driver_changes(void *ctx, gfn_t page)
@@ -105,8 +103,7 @@ void driver_committed(struct env *env, struct page_bitmap *changed,
 void driver_committed_ago(struct env *env, uint64_t ns)
 {
 	guest_has_to_be(env, BIT(ENV_STANDBY), "committed_ago");
-	if (env->dops->committed_ago != NULL)
-		env->dops->committed_ago(env->driver, ns);
+	env->dops->committed_ago(env->driver, ns);
 }
 
 int driver_suspend(struct env *env)
@@ -117,8 +114,7 @@ int driver_suspend(struct env *env)
 
 void driver_resume_ahead(struct env *env)
 {
-	if (env->dops->resume_ahead != NULL)
-		env->dops->resume_ahead(env->driver);
+	env->dops->resume_ahead(env->driver);
 }
 
 int driver_resume(struct env *env)
@@ -142,9 +138,6 @@ int driver_collect(struct env *env, struct page_bitmap *dirty)
 int driver_next_tracker(struct env *env, char *err, size_t err_bytes)
 {
 	guest_has_to_be(env, LIVES, "next_tracker");
-	if (env->dops->next_tracker == NULL)
-		return set_err(err, err_bytes, -ENOENT, "driver %s has no other tracker",
-			       env->dops->name);
 	return env->dops->next_tracker(env->driver, err, err_bytes);
 }
 
@@ -180,15 +173,12 @@ void driver_disuse(struct env *env, const struct discard_permit *permit)
 
 bool driver_leave_memory(struct env *env)
 {
-	if (env->dops->leave_memory == NULL)
-		return false;
-	env->dops->leave_memory(env->driver);
-	return true;
+	return env->dops->leave_memory(env->driver);
 }
 
 bool driver_unmap_ahead(struct env *env, bool ours)
 {
-	return env->dops->unmap_ahead != NULL && env->dops->unmap_ahead(env->driver, ours);
+	return env->dops->unmap_ahead(env->driver, ours);
 }
 
 void driver_announce(struct env *env)
@@ -199,12 +189,12 @@ void driver_announce(struct env *env)
 
 uint64_t driver_stood_us(const struct env *env)
 {
-	return env->dops->stood_us == NULL ? UINT64_MAX : env->dops->stood_us(env->driver);
+	return env->dops->stood_us(env->driver);
 }
 
 int driver_slow(struct env *env, uint32_t run_ppm)
 {
-	return env->dops->slow == NULL ? -EOPNOTSUPP : env->dops->slow(env->driver, run_ppm);
+	return env->dops->slow(env->driver, run_ppm);
 }
 
 bool driver_idle(const struct env *env)

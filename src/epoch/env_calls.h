@@ -50,7 +50,7 @@ uint64_t driver_stood_us(const struct env *env); /* UINT64_MAX: not known */
 int driver_slow(struct env *env, uint32_t run_ppm); /* -EOPNOTSUPP: it cannot */
 bool driver_idle(const struct env *env);
 int driver_reset(struct env *env);
-void driver_recover(struct env *env); /* where the driver has recovery */
+void driver_recover(struct env *env);
 /* False, and nothing happens, without a permit for env_copy(). */
 bool driver_kill(struct env *env, const struct discard_permit *permit);
 bool driver_cancel_activate(struct env *env);

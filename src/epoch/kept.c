@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "read_file.h"
 #include "util.h"
 
 #define FORMAT 1
@@ -121,6 +122,7 @@ static int read_all(const char *path, struct text *t)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = 0;
 	struct stat st;
+	ssize_t n;
 
 	if (fd < 0)
 		return -errno;
@@ -132,15 +134,10 @@ static int read_all(const char *path, struct text *t)
 		rc = -EFBIG;
 	else if ((t->data = malloc((size_t)st.st_size + 1)) == NULL)
 		rc = -ENOMEM;
-	while (rc == 0 && t->bytes < (size_t)st.st_size) {
-		ssize_t n = read(fd, t->data + t->bytes,
-				 (size_t)st.st_size - t->bytes);
-
-		if (n <= 0)
-			rc = n < 0 ? -errno : -EIO;
-		else
-			t->bytes += (size_t)n;
-	}
+	else if ((n = read_fully(fd, t->data, (size_t)st.st_size)) != st.st_size)
+		rc = n < 0 ? (int)n : -EIO;
+	else
+		t->bytes = (size_t)n;
 	close(fd);
 	return rc;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * status.h - what `remusctl status` and `top` show, as one struct, and its
- * JSON (remusctl(8) lists the members).
+ * JSON (remus-status(7) lists the members).
  */
 #ifndef REMUS_STATUS_H
 #define REMUS_STATUS_H

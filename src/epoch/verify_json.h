@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* verify_json.h - the member "verify" of a status; remusctl(8) explains it. */
+/* verify_json.h - the member "verify" of a status; remus-status(7) explains it. */
 #ifndef REMUS_VERIFY_JSON_H
 #define REMUS_VERIFY_JSON_H
 

@@ -2,8 +2,6 @@
 # src/gate/Makefile.inc - the guest's network output, held until it is committed.
 
 src_libremus_a_SOURCES += \
-	src/gate/net/bridge_vlan.c \
-	src/gate/net/bridge_vlan.h \
 	src/gate/frame_queue.c \
 	src/gate/frame_queue.h \
 	src/gate/gate.c \
@@ -14,6 +12,17 @@ src_libremus_a_SOURCES += \
 	src/gate/gate_fake.h \
 	src/gate/gate_plug.c \
 	src/gate/gate_relay.c \
+	src/gate/permit.c \
+	src/gate/permit.h \
+	src/gate/permit_make.h \
+	src/gate/plug_netlink.c \
+	src/gate/plug_netlink.h \
+	src/gate/plug_port.c \
+	src/gate/plug_port.h \
+	src/gate/segments.c \
+	src/gate/segments.h \
+	src/gate/net/bridge_vlan.c \
+	src/gate/net/bridge_vlan.h \
 	src/gate/net/links.c \
 	src/gate/net/links.h \
 	src/gate/net/net_check.c \
@@ -26,15 +35,6 @@ src_libremus_a_SOURCES += \
 	src/gate/net/ovs.h \
 	src/gate/net/ovs_links.c \
 	src/gate/net/ovs_links.h \
-	src/gate/permit.c \
-	src/gate/permit.h \
-	src/gate/permit_make.h \
-	src/gate/plug_netlink.c \
-	src/gate/plug_netlink.h \
-	src/gate/plug_port.c \
-	src/gate/plug_port.h \
-	src/gate/segments.c \
-	src/gate/segments.h \
 	src/gate/net/tap.c \
 	src/gate/net/tap.h \
 	src/gate/net/tap_worker.c \

@@ -53,8 +53,7 @@ struct gate {
 	enum gate_state state;
 	uint64_t open_epoch;
 	struct permit ticket;
-	qb_loop_timer_handle timer;
-	bool timer_armed;
+	struct loop_timer timer;
 	size_t limit;
 };
 
@@ -91,8 +90,7 @@ static void plug_destroy(struct gate *g)
 {
 	if (g == NULL)
 		return;
-	if (g->timer_armed)
-		resting_timer_del(g->loop, g->timer);
+	loop_timer_cancel(&g->timer);
 	net_watch_free(g->watch);
 	close_ports(g);
 	g->io->close(g->io_ctx);
@@ -322,17 +320,14 @@ static void on_timer(void *data);
 
 static void arm_timer(struct gate *g)
 {
-	if (!g->timer_armed && g->loop != NULL)
-		g->timer_armed = resting_timer_add(g->loop, QB_LOOP_HIGH,
-						   BURST_NS, g, on_timer,
-						   &g->timer) == 0;
+	if (!loop_timer_armed(&g->timer) && g->loop != NULL)
+		loop_timer_set(&g->timer, g->loop, QB_LOOP_HIGH, BURST_NS, g, on_timer);
 }
 
 static void on_timer(void *data)
 {
 	struct gate *g = data;
 
-	g->timer_armed = false;
 	burst(g);
 	if (g->state == GATE_OPEN)
 		arm_timer(g);

@@ -71,8 +71,7 @@ struct gate {
 	struct net_watch *watch;
 	struct tap_worker worker;
 	uint64_t recoveries; /* of the last report */
-	qb_loop_timer_handle timer;
-	bool timer_armed;
+	struct loop_timer timer;
 	struct mmsghdr msgs[FRAME_BATCH];
 	struct iovec iovs[FRAME_BATCH];
 	uint8_t inbound[FRAME_BYTES_MAX + 1];
@@ -237,22 +236,29 @@ static int32_t on_tap(int32_t fd, int32_t revents, void *data)
 
 static int watch_tap(struct port *p)
 {
-	int rc = qb_loop_poll_add(p->gate->loop, QB_LOOP_MED, p->tap.fd, POLLIN, p, on_tap);
+	int rc;
 
+	if (p->tap_watched)
+		qb_loop_poll_del(p->gate->loop, p->tap.fd);
+	rc = qb_loop_poll_add(p->gate->loop, QB_LOOP_MED, p->tap.fd, POLLIN, p, on_tap);
 	p->tap_watched = rc == 0;
 	return rc;
 }
 
+/* A descriptor that epoll got while its TAP was deleted never wakes the loop, even once the TAP is
+ * back: tun_chr_poll() in drivers/net/tun.c returns before poll_wait().  So each repair is followed
+ * by a new registration. */
 static void relay_network(struct gate *g, struct gate_network *out)
 {
-	bool repaired;
+	bool repaired, usable;
 
 	net_watch_report(g->watch, out);
-	repaired = out->recoveries != g->recoveries || out->why[0] == '\0';
+	repaired = out->recoveries != g->recoveries;
+	usable = repaired || out->why[0] == '\0';
 	g->recoveries = out->recoveries;
-	for (unsigned int i = 0; repaired && i < g->ports; i++) {
+	for (unsigned int i = 0; usable && i < g->ports; i++) {
 		struct port *p = g->port[i];
-		int rc = p->tap_watched ? 0 : watch_tap(p);
+		int rc = p->tap_watched && !repaired ? 0 : watch_tap(p);
 
 		if (rc < 0)
 			set_err(out->why, sizeof(out->why), rc, "tap '%s': cannot poll it: %s",
@@ -286,8 +292,7 @@ static void relay_destroy(struct gate *g)
 {
 	if (g == NULL)
 		return;
-	if (g->timer_armed)
-		resting_timer_del(g->loop, g->timer);
+	loop_timer_cancel(&g->timer);
 	net_watch_free(g->watch);
 	for (unsigned int i = 0; i < g->ports; i++) {
 		struct tap tap = g->port[i]->tap;
@@ -511,10 +516,8 @@ static void on_timer(void *data);
 
 static void arm_timer(struct gate *g)
 {
-	if (!g->timer_armed)
-		g->timer_armed = resting_timer_add(g->loop, QB_LOOP_MED,
-						   CHECK_NS, g, on_timer,
-						   &g->timer) == 0;
+	if (!loop_timer_armed(&g->timer))
+		loop_timer_set(&g->timer, g->loop, QB_LOOP_MED, CHECK_NS, g, on_timer);
 }
 
 /* An idle gate must not go on calling itself open; passing nothing is how it
@@ -523,7 +526,6 @@ static void on_timer(void *data)
 {
 	struct gate *g = data;
 
-	g->timer_armed = false;
 	gate_core_pass(&g->core);
 	if (g->core.state == GATE_OPEN)
 		arm_timer(g);

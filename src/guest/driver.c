@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "driver.h"
 
+#include <errno.h>
 #include <string.h>
 
+#include "driver_hotplug.h"
 #include "util.h"
 
 static const struct driver_ops *const drivers[] = {
@@ -21,49 +23,93 @@ const struct driver_ops *driver_find(const char *name)
 	return NULL;
 }
 
+/* ---- members that are the same for several drivers ---- */
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
 int driver_mapped_settled(struct driver *d, char *err, size_t err_bytes)
 {
-	(void)d;
-	(void)err;
-	(void)err_bytes;
 	return 1;
 }
 
 void driver_mapped_committed(struct driver *d, struct page_bitmap *changed,
 			     const void *device_state, size_t bytes)
 {
-	(void)d;
-	(void)changed;
-	(void)device_state;
-	(void)bytes;
 }
 
-bool driver_never_idle(struct driver *d)
+void driver_no_action(struct driver *d)
 {
-	(void)d;
+}
+
+bool driver_never(struct driver *d)
+{
 	return false;
+}
+
+const char *driver_no_reason(struct driver *d)
+{
+	return "";
 }
 
 uint64_t driver_no_machine(struct driver *d)
 {
-	(void)d;
 	return 0;
 }
 
-const char *driver_always_fit(struct driver *d)
+uint64_t driver_no_stood_us(struct driver *d)
 {
-	(void)d;
-	return "";
+	return UINT64_MAX;
 }
 
-const char *driver_never_waits(struct driver *d)
+const char *driver_no_pause_by(struct driver *d, const char **reason)
 {
-	(void)d;
-	return "";
+	return NULL;
 }
 
-bool driver_never_cancels(struct driver *d)
+void driver_no_clock(struct driver *d, struct driver_clock *out)
 {
-	(void)d;
+}
+
+void driver_ignores(struct driver *d, uint64_t value)
+{
+}
+
+int driver_no_slow(struct driver *d, uint32_t run_ppm)
+{
+	return -EOPNOTSUPP;
+}
+
+bool driver_no_unmap(struct driver *d, bool ours)
+{
 	return false;
 }
+
+int driver_no_resize(struct driver *d, unsigned int disk, uint64_t bytes, driver_resized done,
+		     void *ctx)
+{
+	return -EOPNOTSUPP;
+}
+
+static enum driver_presence has_all(struct driver *d, struct driver_device dev)
+{
+	return DRIVER_PRESENT;
+}
+
+static void no_change(struct driver *d, const int *net_fd)
+{
+}
+
+static int no_unplug(struct driver *d, struct driver_device dev, driver_plugged_fn *done, void *ctx,
+		     char *err, size_t err_bytes)
+{
+	return set_err(err, err_bytes, -EOPNOTSUPP, "devices change only at a boot");
+}
+
+static int no_plug(struct driver *d, struct driver_device dev, int net_fd, driver_plugged_fn *done,
+		   void *ctx, char *err, size_t err_bytes)
+{
+	return no_unplug(d, dev, done, ctx, err, err_bytes);
+}
+
+const struct driver_hotplug driver_no_hotplug = { has_all, driver_never, no_change, no_plug,
+						  no_unplug };

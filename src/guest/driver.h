@@ -90,7 +90,14 @@ struct driver_hotplug;
 /* rc 0 with the size that the guest sees, or -errno with a line. */
 typedef void (*driver_resized)(void *ctx, int rc, uint64_t bytes, const char *why);
 
+/* No pointer in it is NULL.  A driver that lacks something names one of the functions at the end of
+ * this file. */
 struct driver_ops {
+	/* ram() is a copy made of what the tracker reports: it cannot show what that misses. */
+	bool copies_ram;
+	/* These do something: changes(), recover(), resize_disk(), `hotplug`. */
+	bool hears_changes, recovers, resizes, plugs;
+
 	const char *name; /* "qemu", "xen", "fake" */
 
 	/* 0, or -errno with a line in `err`.  `cfg` must outlive the driver.
@@ -137,14 +144,12 @@ struct driver_ops {
 	/* Name of the tracker in use; "none" before track_start(). */
 	const char *(*tracker_name)(struct driver *d);
 	/* Why no better one was chosen for the guest or the standby, or why it got no test writes;
-	 * "": neither is so.  NULL: there is only one. */
+	 * "": neither is so. */
 	const char *(*tracker_reason)(struct driver *d);
 	/* After track_start(): the tracker has missed a write; go on with another one, which is
 	 * started.  ram() may be another one then.  It may take as long as copying the memory
-	 * does.  0, or -errno with a line: nothing has changed.  NULL: there is only one. */
+	 * does.  0, or -errno with a line: nothing has changed. */
 	int (*next_tracker)(struct driver *d, char *err, size_t err_bytes);
-	/* ram() is a copy made of what the tracker reports: it cannot show what that misses. */
-	bool copies_ram;
 
 	/* RUNNING: stop the guest and save its device state.
 	 * -> suspended(), then, if its rc was 0, -> device_state().  When
@@ -153,13 +158,13 @@ struct driver_ops {
 	/* SUSPENDED, after device_state(): -> resumed(). */
 	int (*resume)(struct driver *d);
 	/* After suspended(): the guest may run as soon as its devices are saved.  The caller
-	 * promises resume(), or kill(), inside device_state(rc 0).  No event.  May be NULL. */
+	 * promises resume(), or kill(), inside device_state(rc 0).  No event. */
 	void (*resume_ahead)(struct driver *d);
 	/* Inside resumed(): the guest stood still for at most so long, by the hypervisor's own
-	 * word, without the time that commands and answers took.  NULL: it does not say. */
+	 * word, without the time that commands and answers took.  UINT64_MAX: not known. */
 	uint64_t (*stood_us)(struct driver *d);
 	/* Any state: how the guest is paused, "library" or "qmp", and in `*reason` why it is the
-	 * slower way, valid until the next call.  NULL, also as a member: that is not known. */
+	 * slower way, valid until the next call.  NULL: that is not known. */
 	const char *(*pause_by)(struct driver *d, const char **reason);
 
 	/* While there is a guest, also in a pause: each vCPU is to run for `run_ppm` millionths of
@@ -167,20 +172,19 @@ struct driver_ops {
 	 * slice is shorter than the host can time, so a small share is exceeded.  Clocks and devices
 	 * run on.  It takes effect within a millisecond, and lapses after
 	 * DRIVER_SLOW_LAPSE_NS; a renewal costs no system call.  No event.  0, or -EOPNOTSUPP: this
-	 * guest cannot be slowed.  NULL: none can. */
+	 * guest cannot be slowed. */
 	int (*slow)(struct driver *d, uint32_t run_ppm);
 
-	/* Any state; leaves `out` as it is without a guest.  NULL: the driver does not know. */
+	/* Any state; leaves `out` as it is without a guest, or if the driver does not know. */
 	void (*clock)(struct driver *d, struct driver_clock *out);
-	/* STANDBY, after committed(): an earlier remusd committed that epoch, `ns` ago.  NULL: the
-	 * driver has no use for that. */
+	/* STANDBY, after committed(): an earlier remusd committed that epoch, `ns` ago. */
 	void (*committed_ago)(struct driver *d, uint64_t ns);
 
-	/* The definition names other programs to recover.  NULL: the driver has no recovery. */
+	/* The definition names other programs to recover. */
 	void (*recover)(struct driver *d);
 
 	/* STANDBY: this page of ram() is about to change; npages(): any may, at any time
-	 * until committed().  NULL: the driver does not read ram() by then. */
+	 * until committed(). */
 	void (*changes)(struct driver *d, gfn_t page);
 	/* STANDBY: this epoch is what activate() would be asked for now: its
 	 * device state (valid during the call), and the pages of ram() that may
@@ -211,13 +215,13 @@ struct driver_ops {
 	int (*use)(struct driver *d, const char *path);
 
 	/* Before kill() of a guest that goes on at the other node: if standby() is the next to
-	 * need memory, it gets this, as it is.  NULL: it always gets blank memory. */
-	void (*leave_memory)(struct driver *d);
+	 * need memory, it gets this, as it is.  False: it always gets blank memory. */
+	bool (*leave_memory)(struct driver *d);
 
 	/* A guest is here, and is soon to be suspended for good and killed: do now, while it runs,
 	 * what would make kill() slow.  `ours`: this process will exit too.  Checkpoints go on, and
 	 * the guest may as well stay.  True: unmapped() comes within seconds, unless gone() does.
-	 * False, or NULL: there is nothing to wait for. */
+	 * False: there is nothing to wait for. */
 	bool (*unmap_ahead)(struct driver *d, bool ours);
 
 	/* RUNNING: make the network learn the guest's new place; best effort,
@@ -240,7 +244,7 @@ struct driver_ops {
 
 	/* While there is a guest: it is to see cfg->disk[disk] with this size, for which the store has
 	 * room; 0: it is only measured.  0, then `done`, unless the guest ends first.  -EAGAIN: not
-	 * now; -EMEDIUMTYPE: not this image.  NULL: sizes change only at a boot. */
+	 * now; -EMEDIUMTYPE: not this image. */
 	int (*resize_disk)(struct driver *d, unsigned int disk, uint64_t bytes, driver_resized done,
 			   void *ctx);
 
@@ -265,12 +269,10 @@ struct driver_ops {
 	 * all the same. */
 	const char *(*unfit)(struct driver *d);
 	/* In any state: a part of the guest that no checkpoint carries, or for which that is not
-	 * checked, as a line that is valid until the next call.  "": there is none.  NULL: the
-	 * driver's guests never have one. */
+	 * checked, as a line that is valid until the next call.  "": there is none. */
 	const char *(*unreplicated)(struct driver *d);
 
-	/* driver_hotplug.h.  NULL: the guest's devices change only at a boot. */
-	const struct driver_hotplug *hotplug;
+	const struct driver_hotplug *hotplug; /* driver_hotplug.h */
 
 	/* remusd calls it only when the driver is EMPTY.  Else it ends the guest at once; no event. */
 	void (*destroy)(struct driver *d);
@@ -289,11 +291,19 @@ int driver_mapped_settled(struct driver *d, char *err, size_t err_bytes);
 void driver_mapped_committed(struct driver *d, struct page_bitmap *changed,
 			     const void *device_state, size_t bytes);
 
-/* machine(), idle(), unfit(), waits_for() and cancel_activate() of drivers that know of nothing. */
+/* The members of a driver that cannot, or does not know. */
+void driver_no_action(struct driver *d);
+bool driver_never(struct driver *d);
+const char *driver_no_reason(struct driver *d); /* "" */
 uint64_t driver_no_machine(struct driver *d);
-bool driver_never_idle(struct driver *d);
-const char *driver_always_fit(struct driver *d);
-const char *driver_never_waits(struct driver *d);
-bool driver_never_cancels(struct driver *d);
+uint64_t driver_no_stood_us(struct driver *d);
+const char *driver_no_pause_by(struct driver *d, const char **reason);
+void driver_no_clock(struct driver *d, struct driver_clock *out);
+void driver_ignores(struct driver *d, uint64_t value); /* committed_ago(), changes() */
+int driver_no_slow(struct driver *d, uint32_t run_ppm);
+bool driver_no_unmap(struct driver *d, bool ours);
+int driver_no_resize(struct driver *d, unsigned int disk, uint64_t bytes, driver_resized done,
+		     void *ctx);
+extern const struct driver_hotplug driver_no_hotplug;
 
 #endif

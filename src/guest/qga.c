@@ -32,7 +32,7 @@ struct qga {
 	uint32_t id;
 	struct qga_request request;
 	bool polls, sent;
-	qb_loop_timer_handle timer; /* 0: none */
+	struct loop_timer timer;
 	struct qga_wire wire;
 };
 
@@ -55,16 +55,9 @@ struct qga *qga_new(qb_loop_t *loop, const char *path, qga_done_fn *done, void *
 	return NULL;
 }
 
-static void disarm(struct qga *q)
-{
-	if (q->timer != 0)
-		resting_timer_del(q->loop, q->timer);
-	q->timer = 0;
-}
-
 void qga_cancel(struct qga *q)
 {
-	disarm(q);
+	loop_timer_cancel(&q->timer);
 	if (q->polls)
 		qb_loop_poll_del(q->loop, q->fd);
 	q->polls = false;
@@ -97,7 +90,6 @@ static void on_timeout(void *data)
 {
 	struct qga *q = data;
 
-	q->timer = 0;
 	if (!q->sent)
 		disconnect(q);
 	fail(q, -ETIMEDOUT, "the guest agent does not respond");
@@ -105,8 +97,7 @@ static void on_timeout(void *data)
 
 static int arm(struct qga *q, uint32_t ms)
 {
-	disarm(q);
-	return resting_timer_add(q->loop, QB_LOOP_LOW, ms * NS_PER_MS, q, on_timeout, &q->timer);
+	return loop_timer_set(&q->timer, q->loop, QB_LOOP_LOW, ms * NS_PER_MS, q, on_timeout);
 }
 
 static void send_command(struct qga *q)

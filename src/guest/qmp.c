@@ -14,7 +14,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "line_buffer.h"
 #include "resting_timer.h"
+#include "unix_connect.h"
 #include "util.h"
 
 #define QMP_BUFFER_START 4096
@@ -44,17 +46,15 @@ struct qmp {
 
 	uint64_t event_us;
 
-	char *in;
-	size_t in_bytes, in_cap;
+	struct line_buffer in;
 	bool unread; /* `in` has a complete line */
 	char *out;
 	size_t out_bytes;
 	bool want_write;
 
-	qb_loop_timer_handle timer;
-	bool timer_set;
+	struct loop_timer timer;
 	uint64_t timer_at_ns;
-	qb_loop_timer_handle retry; /* after an error on this side; 0: not set */
+	struct loop_timer retry; /* after an error on this side */
 
 	bool dead;	   /* closed() was given, or destroy() called */
 	bool in_dispatch;  /* free only after the dispatcher is out */
@@ -70,27 +70,21 @@ static void disconnect(struct qmp *q)
 		close(q->fd);
 		q->fd = -1;
 	}
-	if (q->timer_set)
-		resting_timer_del(q->loop, q->timer);
-	q->timer_set = false;
-	if (q->retry != 0)
-		resting_timer_del(q->loop, q->retry);
-	q->retry = 0;
+	loop_timer_cancel(&q->timer);
+	loop_timer_cancel(&q->retry);
 }
 
 static void on_retry(void *data)
 {
 	struct qmp *q = data;
 
-	q->retry = 0;
 	on_fd(q->fd, POLLIN | POLLOUT, q);
 }
 
 static void retry_later(struct qmp *q)
 {
-	if (q->retry == 0 &&
-	    resting_timer_add(q->loop, QB_LOOP_MED, RETRY_NS, q, on_retry, &q->retry) < 0)
-		q->retry = 0;
+	if (!loop_timer_armed(&q->retry))
+		loop_timer_set(&q->retry, q->loop, QB_LOOP_MED, RETRY_NS, q, on_retry);
 }
 
 static void fail(struct qmp *q, int rc, const char *why)
@@ -104,7 +98,7 @@ static void fail(struct qmp *q, int rc, const char *why)
 
 static void free_qmp(struct qmp *q)
 {
-	free(q->in);
+	free(q->in.data);
 	free(q->out);
 	free(q);
 }
@@ -118,13 +112,11 @@ static void arm_timer(struct qmp *q)
 	uint64_t now = now_mono_ns();
 	uint64_t at;
 
-	if (q->timer_set || q->npending == 0 || q->dead)
+	if (loop_timer_armed(&q->timer) || q->npending == 0 || q->dead)
 		return;
 	at = q->pending[0].deadline_ns;
 	q->timer_at_ns = at > now ? at : now;
-	q->timer_set = resting_timer_add(q->loop, QB_LOOP_MED,
-					 at > now ? at - now : 1, q, on_timer,
-					 &q->timer) == 0;
+	loop_timer_set(&q->timer, q->loop, QB_LOOP_MED, at > now ? at - now : 1, q, on_timer);
 }
 
 /* A host that was frozen says nothing of QEMU: its answer may lie there, or may
@@ -147,7 +139,6 @@ static void on_timer(void *data)
 	struct qmp *q = data;
 	char why[160];
 
-	q->timer_set = false;
 	forgive(q, now);
 	if (q->npending > 0 && q->pending[0].deadline_ns <= now) {
 		set_err(why, sizeof(why), 0,
@@ -246,44 +237,32 @@ static bool is_blank(const char *line, size_t bytes)
 /* False: a complete line is left for later. */
 static bool take_lines(struct qmp *q)
 {
-	size_t at = 0;
-	bool taken = true;
+	const char *line;
 
-	while (!q->dead && at < q->in_bytes) {
-		char *line = q->in + at;
-		char *nl = memchr(line, '\n', q->in_bytes - at);
-
-		if (nl == NULL)
-			break;
-		taken = is_blank(line, (size_t)(nl - line)) ||
-			one_line(q, line, (size_t)(nl - line));
-		if (!taken)
-			break;
-		at += (size_t)(nl - line) + 1;
-	}
-	if (at > 0)
-		memmove(q->in, q->in + at, q->in_bytes - at);
-	q->in_bytes -= at;
-	q->unread = !taken;
-	return taken;
+	q->unread = false;
+	while (!q->dead && !q->unread && (line = line_buffer_next(&q->in)) != NULL)
+		q->unread = !is_blank(line, q->in.length) && !one_line(q, line, q->in.length);
+	if (q->unread)
+		line_buffer_put_back(&q->in);
+	return !q->unread;
 }
 
 static bool make_room(struct qmp *q)
 {
-	size_t cap = q->in_cap == 0 ? QMP_BUFFER_START : q->in_cap * 2;
+	size_t cap = q->in.room == 0 ? QMP_BUFFER_START : q->in.room * 2;
 	char *p;
 
-	if (q->in_bytes < q->in_cap)
+	if (q->in.bytes < q->in.room)
 		return true;
-	if (q->in_cap >= QMP_LINE_MAX) {
+	if (q->in.room >= QMP_LINE_MAX) {
 		fail(q, -EMSGSIZE, "QEMU sent a line that is too long");
 		return false;
 	}
-	p = realloc(q->in, cap);
+	p = realloc(q->in.data, cap);
 	if (p == NULL)
 		return false; /* the socket stays readable */
-	q->in = p;
-	q->in_cap = cap;
+	q->in.data = p;
+	q->in.room = cap;
 	return true;
 }
 
@@ -294,8 +273,7 @@ static void receive(struct qmp *q)
 
 	/* A short read was all there is: the loop's poll tells of the rest. */
 	while (more && !q->dead && make_room(q)) {
-		n = recv(q->fd, q->in + q->in_bytes, q->in_cap - q->in_bytes,
-			 MSG_DONTWAIT);
+		n = recv(q->fd, q->in.data + q->in.bytes, q->in.room - q->in.bytes, MSG_DONTWAIT);
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0 && !socket_is_closed(errno))
@@ -305,8 +283,8 @@ static void receive(struct qmp *q)
 			     "QEMU closed its control connection");
 			return;
 		}
-		q->in_bytes += (size_t)n;
-		more = q->in_bytes == q->in_cap;
+		q->in.bytes += (size_t)n;
+		more = q->in.bytes == q->in.room;
 		more &= take_lines(q);
 	}
 }
@@ -444,27 +422,14 @@ int qmp_send(struct qmp *q, const struct qmp_command *cmd, size_t n)
  * chardev/char-socket.c). */
 int qmp_pass_fd(struct qmp *q, int fd)
 {
-	union {
-		struct cmsghdr head;
-		char bytes[CMSG_SPACE(sizeof(fd))];
-	} control;
-	char space = ' ';
-	struct iovec iov = { &space, 1 };
-	struct msghdr m = { .msg_iov = &iov,
-			    .msg_iovlen = 1,
-			    .msg_control = &control,
-			    .msg_controllen = sizeof(control) };
+	ssize_t n;
 
 	if (q->dead)
 		return -ENOTCONN;
 	if (q->out_bytes > 0 || q->armed.id != 0)
 		return -EBUSY;
-	memset(&control, 0, sizeof(control));
-	control.head.cmsg_level = SOL_SOCKET;
-	control.head.cmsg_type = SCM_RIGHTS;
-	control.head.cmsg_len = CMSG_LEN(sizeof(fd));
-	memcpy(CMSG_DATA(&control.head), &fd, sizeof(fd));
-	return sendmsg(q->fd, &m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+	n = unix_send(q->fd, " ", 1, MSG_DONTWAIT, &fd, 1);
+	return n < 0 ? (int)n : 0;
 }
 
 int qmp_arm(struct qmp *q, const struct qmp_command *cmd)

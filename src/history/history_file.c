@@ -42,11 +42,9 @@ static const struct ring rings[] = {
 
 struct history_file {
 	char path[PATH_MAX];
-	pthread_t thread;
-	pthread_mutex_t lock;
-	pthread_cond_t wake;
-	struct days next; /* from here to `rc`: under `lock` */
-	bool due, sync, ends;
+	struct worker writer;
+	struct days next; /* from here to `rc`: under the writer's lock */
+	bool due, sync;
 	int rc;
 	struct days writing; /* the thread's own */
 	uint8_t on_disk[FILE_BYTES];
@@ -242,29 +240,26 @@ static int write_file(struct history_file *f, bool sync)
 	return rc;
 }
 
-static void *writer(void *ctx)
+static void write_when_due(void *ctx)
 {
 	struct history_file *f = ctx;
-	bool sync;
-	int rc;
 
-	pthread_mutex_lock(&f->lock);
-	while (f->due || !f->ends) {
-		if (!f->due) {
-			pthread_cond_wait(&f->wake, &f->lock);
-			continue;
-		}
+	while (worker_rest(&f->writer, WORKER_FOREVER)) {
+		bool due, sync;
+		int rc;
+
+		pthread_mutex_lock(&f->writer.lock);
 		f->writing = f->next;
-		sync = f->sync &&
-		       !f->ends; /* a preserved guest is paused until remusd has exited */
+		due = f->due;
+		/* A preserved guest is paused until remusd has exited. */
+		sync = f->sync && !f->writer.stop;
 		f->due = f->sync = false;
-		pthread_mutex_unlock(&f->lock);
-		rc = write_file(f, sync);
-		pthread_mutex_lock(&f->lock);
+		pthread_mutex_unlock(&f->writer.lock);
+		rc = due ? write_file(f, sync) : f->rc;
+		pthread_mutex_lock(&f->writer.lock);
 		f->rc = rc;
+		pthread_mutex_unlock(&f->writer.lock);
 	}
-	pthread_mutex_unlock(&f->lock);
-	return NULL;
 }
 
 int history_file_new(struct history_file **out, const char *state_dir, const char *vm)
@@ -272,11 +267,8 @@ int history_file_new(struct history_file **out, const char *state_dir, const cha
 	struct history_file *f = calloc(1, sizeof(*f));
 	int rc = f == NULL ? -ENOMEM : path_of(f->path, state_dir, vm);
 
-	if (rc == 0) {
-		pthread_mutex_init(&f->lock, NULL);
-		pthread_cond_init(&f->wake, NULL);
-		rc = thread_start(&f->thread, writer, f);
-	}
+	if (rc == 0)
+		rc = worker_start(&f->writer, write_when_due, f);
 	if (rc != 0)
 		free(f);
 	*out = rc == 0 ? f : NULL;
@@ -287,13 +279,13 @@ int history_file_save(struct history_file *f, const struct days *d, bool sync)
 {
 	int rc;
 
-	pthread_mutex_lock(&f->lock);
+	pthread_mutex_lock(&f->writer.lock);
 	f->next = *d;
 	f->due = true;
 	f->sync = f->sync || sync;
 	rc = f->rc;
-	pthread_cond_signal(&f->wake);
-	pthread_mutex_unlock(&f->lock);
+	pthread_mutex_unlock(&f->writer.lock);
+	worker_wake(&f->writer);
 	return rc;
 }
 
@@ -303,14 +295,8 @@ int history_file_free(struct history_file *f, unsigned int wait_ms)
 
 	if (f == NULL)
 		return 0;
-	pthread_mutex_lock(&f->lock);
-	f->ends = true;
-	pthread_cond_signal(&f->wake);
-	pthread_mutex_unlock(&f->lock);
-	if (!thread_join_within(f->thread, wait_ms)) {
-		pthread_detach(f->thread);
+	if (!worker_stop(&f->writer, wait_ms))
 		return -ETIMEDOUT;
-	}
 	rc = f->rc;
 	free(f);
 	return rc;

@@ -15,7 +15,7 @@ struct history_file;
 
 /* Fills `d`.  The number of damaged rows, or -errno: then `d` is empty. */
 int history_file_read(struct days *d, const char *state_dir, const char *vm);
-/* Reads RUN_DIR/NAME.history, which the remusd of 6ef3218 writes when it exits, at `*exited`.
+/* Reads RUN_DIR/NAME.history, which remusd 0.1.0 writes when it exits, at `*exited`.
  * 0 or -errno; -EBADMSG: it is damaged. */
 int history_file_read_run_dir(struct days *d, int64_t *exited, const char *run_dir, const char *vm);
 

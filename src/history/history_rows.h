@@ -3,7 +3,7 @@
  * history_rows.h - the rows of a history, shared by vm_history.c and history_file.c.
  *
  * They are stored as they are, so their layout is a file format.  `kind` and `what` lie where the
- * rows of commit 6ef3218 have padding of zeroes.
+ * rows of version 0.1.0 have padding of zeroes.
  */
 #ifndef REMUS_HISTORY_ROWS_H
 #define REMUS_HISTORY_ROWS_H

@@ -23,6 +23,7 @@
 #include "qemu_cpu.h"
 #include "qemu_dry_run.h"
 #include "qemu_process.h"
+#include "read_file.h"
 
 struct fit {
 	const struct vm_config *c;
@@ -50,22 +51,12 @@ static void tell(const struct fit *f, enum host_fit_kind kind, const char *fmt, 
 /* As remusd wrote it into its lock, if that process is one still. */
 static pid_t own_remusd(const struct vm_config *c)
 {
-	char path[PATH_MAX], name[32] = "";
-	long pid = 0;
-	FILE *f;
+	char text[32], name[32];
+	long pid;
 
-	snprintf(path, sizeof(path), "%s/%s.lock", c->run_dir, c->name);
-	f = fopen(path, "re");
-	if (f != NULL && fscanf(f, "%ld", &pid) != 1)
-		pid = 0;
-	if (f != NULL)
-		fclose(f);
-	snprintf(path, sizeof(path), "/proc/%ld/comm", pid);
-	f = pid > 0 ? fopen(path, "re") : NULL;
-	if (f != NULL && fgets(name, sizeof(name), f) == NULL)
-		name[0] = '\0';
-	if (f != NULL)
-		fclose(f);
+	read_file_start(text, sizeof(text), "%s/%s.lock", c->run_dir, c->name);
+	pid = strtol(text, NULL, 10);
+	read_file_start(name, sizeof(name), "/proc/%ld/comm", pid);
 	return strncmp(name, "remusd", 6) == 0 ? (pid_t)pid : 0;
 }
 

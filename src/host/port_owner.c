@@ -18,6 +18,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "process_state.h"
+#include "read_file.h"
+
 #define LISTEN 0x0a
 
 struct listener {
@@ -71,27 +74,25 @@ static bool takes(const struct listener *l, const struct sockaddr_storage *addr)
 static unsigned long find_listener(const char *path, unsigned int nwords,
 				   const struct sockaddr_storage *addr)
 {
-	FILE *f = fopen(path, "re");
+	struct file_lines f = file_lines_open("%s", path);
 	unsigned long inode = 0;
 	struct listener l;
-	char line[512];
 
-	while (f != NULL && inode == 0 && fgets(line, sizeof(line), f) != NULL)
-		if (parse_line(line, nwords, &l) && takes(&l, addr))
+	while (inode == 0 && file_lines_next(&f))
+		if (parse_line(f.line, nwords, &l) && takes(&l, addr))
 			inode = l.inode;
-	if (f != NULL)
-		fclose(f);
+	file_lines_close(&f);
 	return inode;
 }
 
-static bool has_socket(const char *pid, const char *want)
+static bool has_socket(pid_t pid, const char *want)
 {
-	char path[300], link[64];
+	char path[32], link[64];
 	struct dirent *e;
 	bool found = false;
 	DIR *d;
 
-	snprintf(path, sizeof(path), "/proc/%s/fd", pid);
+	snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
 	d = opendir(path);
 	while (d != NULL && !found && (e = readdir(d)) != NULL) {
 		ssize_t n = readlinkat(dirfd(d), e->d_name, link,
@@ -108,26 +109,18 @@ static bool has_socket(const char *pid, const char *want)
 static void find_process(unsigned long inode, pid_t *pid, char *name,
 			 size_t name_bytes)
 {
-	char want[64], path[300];
-	struct dirent *e;
 	DIR *d = opendir("/proc");
-	FILE *f;
+	char want[64];
 
-	snprintf(want, sizeof(want), "socket:[%lu]", inode);
-	while (d != NULL && *pid == 0 && (e = readdir(d)) != NULL)
-		if (strspn(e->d_name, "0123456789") == strlen(e->d_name) &&
-		    has_socket(e->d_name, want))
-			*pid = (pid_t)strtol(e->d_name, NULL, 10);
-	if (d != NULL)
-		closedir(d);
-	if (*pid == 0)
+	if (d == NULL)
 		return;
-	snprintf(path, sizeof(path), "/proc/%ld/comm", (long)*pid);
-	f = fopen(path, "re");
-	if (f != NULL && fgets(name, (int)name_bytes, f) != NULL)
+	snprintf(want, sizeof(want), "socket:[%lu]", inode);
+	do
+		*pid = process_next(d);
+	while (*pid != 0 && !has_socket(*pid, want));
+	closedir(d);
+	if (*pid != 0 && read_file_start(name, name_bytes, "/proc/%d/comm", (int)*pid) > 0)
 		name[strcspn(name, "\n")] = '\0';
-	if (f != NULL)
-		fclose(f);
 }
 
 int port_owner(const struct sockaddr_storage *addr, pid_t *pid, char *name,

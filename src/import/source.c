@@ -3,49 +3,40 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "config_text.h"
 #include "libvirt.h"
 #include "proxmox.h"
+#include "read_file.h"
 #include "util.h"
 
 /* ---- reading ---- */
 
 int import_read(const char *path, char **text, size_t *bytes, char *err, size_t err_bytes)
 {
-	FILE *f = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-	size_t room = 0;
-	int rc = 0;
+	bool is_stdin = strcmp(path, "-") == 0;
+	int fd = is_stdin ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC), rc;
 
 	*text = NULL;
 	*bytes = 0;
-	if (f == NULL)
+	if (fd < 0)
 		return set_err(err, err_bytes, -errno, "%s: %s", path, strerror(errno));
-	while (rc == 0 && !feof(f) && *bytes <= IMPORT_BYTES_MAX) {
-		char *more = *bytes < room ? *text : realloc(*text, 2 * room + 65536 + 1);
-
-		if (more == NULL) {
-			rc = set_err(err, err_bytes, -ENOMEM, "%s: out of memory", path);
-			break;
-		}
-		room = *bytes < room ? room : 2 * room + 65536;
-		*text = more;
-		*bytes += fread(*text + *bytes, 1, room - *bytes, f);
-		if (ferror(f))
-			rc = set_err(err, err_bytes, -EIO, "%s: cannot read: %s", path,
-				     strerror(errno));
-	}
-	if (rc == 0 && *bytes > IMPORT_BYTES_MAX)
+	rc = read_to_end(fd, IMPORT_BYTES_MAX, text, bytes);
+	if (rc == -EFBIG)
 		rc = set_err(err, err_bytes, -EFBIG, "%s is larger than 10 MB, too large for a "
 			     "VM's configuration: name the file that 'virsh dumpxml' or 'qm "
 			     "config' prints", path);
-	if (f != stdin)
-		fclose(f);
-	if (rc == 0)
-		(*text)[*bytes] = '\0';
+	else if (rc == -ENOMEM)
+		set_err(err, err_bytes, rc, "%s: out of memory", path);
+	else if (rc < 0)
+		rc = set_err(err, err_bytes, -EIO, "%s: cannot read: %s", path, strerror(-rc));
+	if (!is_stdin)
+		close(fd);
 	return rc;
 }
 

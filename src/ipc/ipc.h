@@ -12,8 +12,10 @@
 #ifndef REMUS_IPC_H
 #define REMUS_IPC_H
 
+#include <errno.h>
 #include <jansson.h>
 #include <qb/qbloop.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 
@@ -53,6 +55,12 @@ struct ipc_client;
  * other -errno. */
 int ipc_connect(struct ipc_client **out, const char *vm, int timeout_ms,
 		char *err, size_t err_bytes);
+/* Of ipc_connect(): this node lacks what asking takes, which says nothing of remusd. */
+static inline bool ipc_is_shortage(int rc)
+{
+	return rc == -ENOSPC || rc == -ENOMEM || rc == -ENOBUFS || rc == -EMFILE || rc == -ENFILE ||
+	       rc == -EROFS;
+}
 /* Sends and waits.  0 with the reply (a new reference) in *reply, whether ok or
  * not; -ETIMEDOUT or -ECONNRESET (remusd ended meanwhile): the request may have
  * been carried out or not; other -errno. */

@@ -12,10 +12,14 @@ src_libremus_a_SOURCES += \
 	src/lib/host_net.h \
 	src/lib/json_file.c \
 	src/lib/json_file.h \
+	src/lib/line_buffer.c \
+	src/lib/line_buffer.h \
 	src/lib/log.c \
 	src/lib/log.h \
 	src/lib/near_name.c \
 	src/lib/near_name.h \
+	src/lib/read_file.c \
+	src/lib/read_file.h \
 	src/lib/ring.c \
 	src/lib/ring.h \
 	src/lib/unix_connect.c \

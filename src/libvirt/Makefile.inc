@@ -11,8 +11,6 @@ src_libvirt_libview_a_SOURCES = \
 	src/libvirt/view_follow.h \
 	src/libvirt/view_guest.c \
 	src/libvirt/view_guest.h \
-	src/libvirt/view_proc.c \
-	src/libvirt/view_proc.h \
 	src/libvirt/view_qmp.c \
 	src/libvirt/view_qmp.h \
 	src/libvirt/view_server.c \

@@ -18,12 +18,12 @@
 
 #include "config_value.h"
 #include "log.h"
+#include "read_file.h"
 #include "signals.h"
 #include "util.h"
 #include "version.h"
 #include "view_follow.h"
 #include "view_guest.h"
-#include "view_proc.h"
 #include "view_socket.h"
 #include "view_standin.h"
 #include "view_virsh.h"
@@ -68,17 +68,15 @@ static int follow(json_t *followers, const char *name, bool statistics)
 /* By the sockets of ipc_name.h: a running VM's configuration and run_dir may be anywhere. */
 static int follow_running(json_t *followers, bool statistics)
 {
-	FILE *sockets = view_proc_open("net/unix");
-	char line[512], name[VM_NAME_MAX + 1];
-	int rc = 0;
+	struct file_lines sockets = file_lines_open("/proc/net/unix");
+	char name[VM_NAME_MAX + 1];
+	int rc = 0, read_rc;
 
-	if (sockets == NULL)
-		return -errno;
-	while (rc == 0 && fgets(line, sizeof(line), sockets) != NULL)
-		if (sscanf(line, "%*[^@]@remus-ha/%64s", name) == 1)
+	while (rc == 0 && file_lines_next(&sockets))
+		if (sscanf(sockets.line, "%*[^@]@remus-ha/%64s", name) == 1)
 			rc = follow(followers, name, statistics);
-	(void)fclose(sockets); /* only read */
-	return rc;
+	read_rc = file_lines_close(&sockets);
+	return rc != 0 ? rc : read_rc;
 }
 
 static int follow_configured(json_t *followers, bool statistics)

@@ -11,8 +11,10 @@
 
 #include "config_value.h"
 #include "ipc_name.h"
+#include "process_state.h"
+#include "read_file.h"
+#include "status_view.h"
 #include "util.h"
-#include "view_proc.h"
 
 #define VNC_PORT 5900
 /* New attempts would fill the queue of a stalled remusd, and the agent would be turned away. */
@@ -143,7 +145,7 @@ int view_guest_runs(const char *name, char *err, size_t err_bytes)
 
 	if (rc < 0)
 		return rc;
-	if (!member_is(status, "role", "primary") || member_is(status, "state", "failed"))
+	if (!status_view(status).runs_guest)
 		return 0;
 	if (!member_is(status, "driver", "qemu"))
 		return set_err(err, err_bytes, -ENOTSUP, "only VMs with driver = qemu are shown");
@@ -155,31 +157,27 @@ int view_guest_runs(const char *name, char *err, size_t err_bytes)
 /* A QEMU that remusd starts on trial does not share the guest's memory (qemu_cmdline.c). */
 static bool has_guest_memory(pid_t pid)
 {
-	FILE *f = view_proc_open("%d/cmdline", (int)pid);
+	struct file_lines arg = file_lines_open("/proc/%d/cmdline", (int)pid);
 	bool found = false;
-	char *arg = NULL;
-	size_t room = 0;
 
-	if (f == NULL)
-		return false;
-	while (!found && getdelim(&arg, &room, '\0', f) > 0)
-		found = strstr(arg, ",id=ram0,") != NULL && strstr(arg, ",share=on") != NULL;
-	free(arg);
-	(void)fclose(f); /* only read */
+	arg.end = '\0';
+	while (!found && file_lines_next(&arg))
+		found = strstr(arg.line, ",id=ram0,") != NULL &&
+			strstr(arg.line, ",share=on") != NULL;
+	(void)file_lines_close(&arg); /* the process may be gone */
 	return found;
 }
 
 static pid_t find_qemu(pid_t remusd)
 {
 	DIR *all = opendir("/proc");
-	struct view_proc_stat st;
+	struct process_stat st;
 	pid_t pid;
 
 	if (all == NULL)
 		return 0;
-	while ((pid = view_proc_next(all)) != 0)
-		if (view_proc_stat(pid, 0, &st) == 0 && st.parent == remusd &&
-		    has_guest_memory(pid))
+	while ((pid = process_next(all)) != 0)
+		if (process_stat(pid, 0, &st) == 0 && st.parent == remusd && has_guest_memory(pid))
 			break;
 	closedir(all);
 	return pid;
@@ -189,17 +187,17 @@ static pid_t find_qemu(pid_t remusd)
  * after it.  False until QEMU has started them all. */
 static bool find_vcpus(struct view_guest *g)
 {
-	DIR *threads = view_proc_threads(g->qemu);
+	DIR *threads = process_threads(g->qemu);
 	unsigned int missing = g->cpus;
-	struct view_proc_stat st;
+	struct process_stat st;
 	pid_t tid;
 
 	if (threads == NULL)
 		return false;
-	while (missing > 0 && (tid = view_proc_next(threads)) != 0) {
+	while (missing > 0 && (tid = process_next(threads)) != 0) {
 		unsigned long i;
 
-		if (view_proc_stat(g->qemu, tid, &st) < 0)
+		if (process_stat(g->qemu, tid, &st) < 0)
 			continue;
 		i = strncmp(st.name, "CPU ", 4) == 0 ? strtoul(st.name + 4, NULL, 10) : g->cpus;
 		if (i < g->cpus && g->vcpu[i] == 0) {

@@ -9,10 +9,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "line_buffer.h"
+#include "process_state.h"
+#include "unix_connect.h"
 #include "util.h"
 #include "view_console.h"
 #include "view_display.h"
-#include "view_proc.h"
 #include "view_qmp.h"
 #include "view_socket.h"
 #include "view_stats.h"
@@ -31,8 +33,8 @@ struct server {
 	int monitor; /* listens; a restarted libvirtd connects again */
 	int libvirt; /* -1: not connected */
 	int passed;  /* the last descriptor that libvirt has sent; -1: none */
-	char request[REQUEST_MAX];
-	size_t request_bytes;
+	char room[REQUEST_MAX];
+	struct line_buffer requests;
 
 	struct view_qmp qmp;
 	struct view_console console;
@@ -81,14 +83,14 @@ static void connect_display(struct server *s)
 		       strerror(-rc));
 }
 
-static void answer(struct server *s, size_t bytes)
+static void answer(struct server *s, const char *line)
 {
-	json_auto_t *request = json_loadb(s->request, bytes, 0, NULL);
+	json_auto_t *request = json_loadb(line, s->requests.length, 0, NULL);
 	enum view_qmp_action action;
-	struct view_proc_stat qemu;
+	struct process_stat qemu;
 	json_t *reply;
 
-	if (view_proc_stat(s->guest->qemu, 0, &qemu) == 0) {
+	if (process_stat(s->guest->qemu, 0, &qemu) == 0) {
 		s->qmp.resident_bytes = qemu.resident_bytes;
 		s->qmp.measured = time(NULL);
 	}
@@ -105,24 +107,25 @@ static void answer(struct server *s, size_t bytes)
 /* A request is a line.  Of one that is too long only the end is kept, and refused as invalid. */
 static void read_requests(struct server *s)
 {
-	ssize_t n = view_socket_receive(s->libvirt, s->request + s->request_bytes,
-					REQUEST_MAX - s->request_bytes, &s->passed);
-	const char *end;
+	struct line_buffer *b = &s->requests;
+	const char *line;
+	int fd;
+	ssize_t n =
+		unix_receive(s->libvirt, b->data + b->bytes, b->room - b->bytes, 0, &fd, 1, NULL);
 
+	if (fd >= 0) {
+		close_fd(&s->passed);
+		s->passed = fd;
+	}
 	if (n <= 0) {
 		if (n != -EAGAIN)
 			close_fd(&s->libvirt);
 		return;
 	}
-	s->request_bytes += (size_t)n;
-	while ((end = memchr(s->request, '\n', s->request_bytes)) != NULL) {
-		size_t bytes = (size_t)(end + 1 - s->request);
-
-		answer(s, bytes);
-		s->request_bytes -= bytes;
-		memmove(s->request, end + 1, s->request_bytes);
-	}
-	s->request_bytes %= REQUEST_MAX;
+	b->bytes += (size_t)n;
+	while ((line = line_buffer_next(b)) != NULL)
+		answer(s, line);
+	b->bytes %= b->room;
 }
 
 static int serve_monitor(struct server *s)
@@ -134,7 +137,7 @@ static int serve_monitor(struct server *s)
 	s->libvirt = accept4(s->monitor, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 	if (s->libvirt < 0)
 		return -errno;
-	s->request_bytes = 0;
+	s->requests = LINE_BUFFER_OF(s->room);
 	send_message(s, view_qmp_greeting());
 	return 0;
 }
@@ -183,13 +186,13 @@ static int wait_readable(struct server *s, int fd)
 
 static int list_threads(struct server *s)
 {
-	DIR *threads = view_proc_threads(s->standin_pid);
+	DIR *threads = process_threads(s->standin_pid);
 	unsigned int n = 0;
 	pid_t tid;
 
 	if (threads == NULL)
 		return -errno;
-	while (n < s->guest->cpus && (tid = view_proc_next(threads)) != 0)
+	while (n < s->guest->cpus && (tid = process_next(threads)) != 0)
 		if (tid != s->standin_pid)
 			s->thread[n++] = tid;
 	closedir(threads);
@@ -212,7 +215,7 @@ static int accept_standin(struct server *s, int listener)
 	rc = wait_readable(s, s->standin);
 	if (rc < 0)
 		return rc;
-	if (view_socket_receive(s->standin, &byte, 1, &s->monitor) != 1 || s->monitor < 0)
+	if (unix_receive(s->standin, &byte, 1, 0, &s->monitor, 1, NULL) != 1 || s->monitor < 0)
 		return -EPROTO;
 	return list_threads(s);
 }

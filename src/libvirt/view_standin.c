@@ -10,6 +10,7 @@
 #include "jail.h"
 #include "qemu_cmdline.h"
 #include "thread.h"
+#include "unix_connect.h"
 #include "util.h"
 #include "view_guest.h"
 #include "view_socket.h"
@@ -62,9 +63,9 @@ static int stand_in(int server, int monitor, unsigned int cpus, char *err, size_
 	for (unsigned int i = 0; i < cpus && rc == 0; i++)
 		rc = thread_start(&thread, sleep_forever, NULL);
 	if (rc == 0)
-		rc = view_socket_pass(server, monitor);
+		rc = (int)unix_send(server, "", 1, 0, &monitor, 1);
 	close(monitor);
-	if (rc == 0 && TEMP_FAILURE_RETRY(poll(&end, 1, -1)) < 0)
+	if (rc >= 0 && TEMP_FAILURE_RETRY(poll(&end, 1, -1)) < 0)
 		rc = -errno;
 	return rc < 0 ? set_err(err, err_bytes, rc, "cannot stand in for QEMU: %s", strerror(-rc)) :
 			0;

@@ -10,8 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "process_state.h"
+#include "read_file.h"
 #include "util.h"
-#include "view_proc.h"
 #include "view_socket.h"
 
 static int cover(const char *target, const char *source, char *err, size_t err_bytes)
@@ -37,20 +38,18 @@ static bool cut_suffix(char *text, const char *suffix)
  * group of version 2. */
 static bool find_cpu_stat(pid_t standin, char path[PATH_MAX])
 {
-	FILE *f = view_proc_open("%d/cgroup", (int)standin);
-	char line[PATH_MAX / 2];
+	struct file_lines l = file_lines_open("/proc/%d/cgroup", (int)standin);
 	bool found = false;
 
-	if (f == NULL)
-		return false;
-	while (!found && fgets(line, sizeof(line), f) != NULL) {
-		if (strncmp(line, "0::/", 4) != 0 || !cut_suffix(line, "\n") ||
-		    (!cut_suffix(line, "/emulator") && strcmp(strrchr(line, '/'), "/libvirt") != 0))
+	while (!found && file_lines_next(&l)) {
+		if (strncmp(l.line, "0::/", 4) != 0 ||
+		    (!cut_suffix(l.line, "/emulator") &&
+		     strcmp(strrchr(l.line, '/'), "/libvirt") != 0))
 			continue;
-		snprintf(path, PATH_MAX, "/sys/fs/cgroup%s/cpu.stat", line + 3);
+		snprintf(path, PATH_MAX, "/sys/fs/cgroup%s/cpu.stat", l.line + 3);
 		found = access(path, F_OK) == 0;
 	}
-	(void)fclose(f); /* only read */
+	(void)file_lines_close(&l); /* an error is like no group */
 	return found;
 }
 
@@ -105,15 +104,14 @@ int view_stats_begin(struct view_stats *s, const struct view_guest *g, pid_t sta
 /* The times only grow, so the text never gets shorter. */
 int view_stats_update(const struct view_stats *s)
 {
-	struct view_proc_stat st;
+	struct process_stat st;
 	char text[128];
-	int rc, n;
+	int n;
 
 	if (s->cpu_stat < 0)
 		return 0;
-	rc = view_proc_stat(s->qemu, 0, &st);
-	if (rc < 0)
-		return rc;
+	if (process_stat(s->qemu, 0, &st) < 0)
+		return -ESRCH;
 	n = snprintf(text, sizeof(text),
 		     "usage_usec %" PRIu64 "\nuser_usec %" PRIu64 "\nsystem_usec %" PRIu64 "\n",
 		     st.user_us + st.system_us, st.user_us, st.system_us);

@@ -82,13 +82,9 @@ static void let_go(struct conn *c)
 void conn_tear_down(struct conn *c)
 {
 	c->state = DEAD;
-	if (c->timer != 0)
-		resting_timer_del(c->loop, c->timer);
-	if (c->kick != 0)
-		resting_timer_del(c->loop, c->kick);
-	if (c->drain != 0)
-		resting_timer_del(c->loop, c->drain);
-	c->timer = c->kick = c->drain = 0;
+	loop_timer_cancel(&c->timer);
+	loop_timer_cancel(&c->kick);
+	loop_timer_cancel(&c->drain);
 	loop_watch(&c->watch, -1, 0);
 	channel_close(&c->channel);
 	if (c->fd >= 0)
@@ -114,8 +110,8 @@ void conn_end(struct conn *c, int rc, const char *what)
 
 void conn_kick(struct conn *c)
 {
-	if (c->kick == 0 && c->state != DEAD)
-		resting_timer_add(c->loop, PRIORITY, 0, c, on_kick, &c->kick);
+	if (!loop_timer_armed(&c->kick) && c->state != DEAD)
+		loop_timer_set(&c->kick, c->loop, PRIORITY, 0, c, on_kick);
 }
 
 static uint64_t sooner(uint64_t a, uint64_t b)
@@ -132,8 +128,7 @@ static void arm_timer(struct conn *c)
 	if (c->state == UP)
 		due = sooner(c->received_ns + timeout,
 			     c->probed_ns + c->heartbeat_ms * NS_PER_MS);
-	resting_timer_add(c->loop, PRIORITY, due > now ? due - now : 0, c,
-			  on_timer, &c->timer);
+	loop_timer_set(&c->timer, c->loop, PRIORITY, due > now ? due - now : 0, c, on_timer);
 }
 
 /* What the state wants to hear from the poll. */
@@ -177,8 +172,6 @@ static void come_up(struct conn *c)
 	backlog_init(&c->backlog);
 	c->received_ns = now_mono_ns();
 	conn_send_probe(c);
-	if (c->timer != 0)
-		resting_timer_del(c->loop, c->timer);
 	arm_timer(c);
 	if (channel_pending(&c->channel))
 		conn_kick(c);
@@ -250,7 +243,6 @@ static void on_kick(void *data)
 {
 	struct conn *c = data;
 
-	c->kick = 0;
 	hold(c);
 	if (c->state == UP)
 		conn_receive_some(c);
@@ -277,7 +269,6 @@ static void on_timer(void *data)
 	struct conn *c = data;
 	uint64_t age = now_mono_ns() - c->began_ns;
 
-	c->timer = 0;
 	hold(c);
 	if (c->state == UP)
 		check_silence(c);
@@ -544,7 +535,6 @@ static void on_drain(void *data)
 {
 	struct conn *c = data;
 
-	c->drain = 0;
 	hold(c);
 	conn_offer_room(c);
 	let_go(c);
@@ -565,8 +555,9 @@ size_t conn_allowance(struct conn *c)
 	bytes = backlog_measure(&c->backlog, &s);
 	if (bytes > 0)
 		return bytes;
-	if (c->drain == 0 && resting_timer_add(c->loop, PRIORITY, backlog_wait_ns(&c->backlog), c,
-					       on_drain, &c->drain) < 0)
+	if (!loop_timer_armed(&c->drain) &&
+	    loop_timer_set(&c->drain, c->loop, PRIORITY, backlog_wait_ns(&c->backlog), c,
+			   on_drain) < 0)
 		return BACKLOG_MIN_BYTES; /* nothing would wake the writer */
 	c->room_wanted = true;
 	return 0;

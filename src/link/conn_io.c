@@ -213,7 +213,7 @@ void conn_receive_some(struct conn *c)
 		not_silent(c);
 		return;
 	}
-	if (c->rests && c->kick != 0)
+	if (c->rests && loop_timer_armed(&c->kick))
 		return; /* once in a turn, however many events there are */
 	if (c->rests)
 		deliver(c);

@@ -37,8 +37,8 @@ struct conn_listener {
 	socklen_t addr_bytes;
 	int fd; /* -1: not yet */
 	bool polled;
-	qb_loop_timer_handle retry; /* 0: not armed */
-	char waits[CONN_WHY_MAX];   /* what for; "": it listens */
+	struct loop_timer retry;
+	char waits[CONN_WHY_MAX]; /* what for; "": it listens */
 	int spare_fd; /* given up to accept, and close, when there are no more */
 	struct conn *pending[CONN_PENDING_MAX];
 	uint64_t logged_ns;
@@ -200,17 +200,14 @@ static int wait_for_address(struct conn_listener *l, int why)
 	if (strcmp(line, l->waits) != 0)
 		qb_log(LOG_WARNING, "%s: %s", l->identity, line);
 	memcpy(l->waits, line, sizeof(line));
-	return resting_timer_add(l->params.loop, QB_LOOP_MED, RETRY_NS, l,
-				 on_retry, &l->retry);
+	return loop_timer_set(&l->retry, l->params.loop, QB_LOOP_MED, RETRY_NS, l, on_retry);
 }
 
 static void on_retry(void *data)
 {
 	struct conn_listener *l = data;
-	int rc;
+	int rc = begin(l);
 
-	l->retry = 0;
-	rc = begin(l);
 	if (rc < 0)
 		wait_for_address(l, rc);
 	else
@@ -260,8 +257,7 @@ void conn_listener_close(struct conn_listener *l)
 		return;
 	for (size_t i = 0; i < CONN_PENDING_MAX; i++)
 		conn_close(l->pending[i]);
-	if (l->retry != 0)
-		resting_timer_del(l->params.loop, l->retry);
+	loop_timer_cancel(&l->retry);
 	if (l->polled)
 		qb_loop_poll_del(l->params.loop, l->fd);
 	if (l->fd >= 0)

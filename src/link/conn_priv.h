@@ -27,7 +27,7 @@ struct conn {
 	void *ctx;
 	struct conn_listener *listener; /* accepted, and not UP yet */
 	uint32_t heartbeat_ms, timeout_ms;
-	qb_loop_timer_handle timer, kick, drain; /* 0: not armed */
+	struct loop_timer timer, kick, drain;
 	uint64_t began_ns;    /* of connect and handshake */
 	uint64_t received_ns; /* when anything came last */
 	uint64_t probed_ns;   /* when the last heartbeat was sent */

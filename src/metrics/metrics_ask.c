@@ -27,7 +27,7 @@ struct asking {
 	atomic_int unknown;
 };
 
-/* The agent has this file from an instance's start to its stop: HOOK in agents/vm-alarm.sh. */
+/* The agent has this file from an instance's start to its stop: src/cluster/agent/hook.c. */
 static bool may_have_instance(const char *vm)
 {
 	char path[PATH_MAX];

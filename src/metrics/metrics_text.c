@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "status_view.h"
 #include "util.h"
 #include "version.h"
 
@@ -60,7 +61,7 @@ static const struct family families[] = {
 	  "Role of this node for the VM.",
 	  .key = "role", .states = "primary backup" },
 	{ "remus_state", STATES, "",
-	  "State of the VM on this node, as in remusctl(8).",
+	  "State of the VM on this node, as in remus-status(7).",
 	  .key = "state", .states = "syncing protected alone standby active failed" },
 	{ "remus_link_up", GAUGE, "",
 	  "Whether the other node is connected.",
@@ -132,7 +133,7 @@ static const struct family families[] = {
 	  "Resyncs that had to compare or send all memory.",
 	  .key = "resyncs_full", .only = PRIMARY },
 	{ "remus_memory_audit", STATES, "",
-	  "Whether the guest's memory is being compared with the backup's, as in remusctl(8).",
+	  "Whether the guest's memory is being compared with the backup's, as in remus-status(7).",
 	  .key = "memory_audit", .only = PRIMARY, .states = "off on partial unsupported failing" },
 	{ "remus_memory_audit_age_seconds", GAUGE, "seconds",
 	  "Time since the audit last completed a pass over all memory; 0 while it is off.",
@@ -141,13 +142,13 @@ static const struct family families[] = {
 	  "How often the audit found that the backup's memory differed.",
 	  .key = "memory_mismatches", .only = PRIMARY },
 	{ "remus_disks", STATES, "",
-	  "State of the disks on this node, as in remusctl(8).",
+	  "State of the disks on this node, as in remus-status(7).",
 	  .key = "disks", .states = "none good failing torn" },
 	{ "remus_disks_differ_bytes", GAUGE, "bytes",
 	  "Disk data that the peer may lack.",
 	  .key = "disks_differ_bytes" },
 	{ "remus_verify", STATES, "",
-	  "Verification of the disks against the other node's, as in remusctl(8).",
+	  "Verification of the disks against the other node's, as in remus-status(7).",
 	  .key = "verify.state", .only = VERIFIABLE, .states = "idle waiting running" },
 	{ "remus_verify_completed_timestamp_seconds", GAUGE, "seconds",
 	  "When verification of the disks last completed; 0: never.",
@@ -225,7 +226,7 @@ static bool has_meaning(const struct family *m, const struct metrics_vm *vm)
 		       (strcmp(m->name, "remus_up") == 0 && !vm->spare);
 	switch (m->only) {
 	case ALWAYS: return true;
-	case PRIMARY: return is(status, "role", "primary");
+	case PRIMARY: return status_view(status).role == SEEN_PRIMARY;
 	case VERIFIABLE:
 		return member(status, "verify") != NULL &&
 		       !is(member(status, "verify"), "state", "none");
@@ -286,8 +287,9 @@ static void put_value(FILE *f, const struct family *m, const struct metrics_vm *
 	else if (strcmp(m->name, "remus_spare") == 0)
 		put_sample(f, m->name, "", vm, "", "", vm->spare);
 	else if (strcmp(m->name, "remus_protected") == 0)
-		put_sample(f, m->name, "", vm, "", "", is(vm->status, "role", "primary") &&
-			   is(vm->status, "state", "protected"));
+		put_sample(f, m->name, "", vm, "", "",
+			   status_view(vm->status).role == SEEN_PRIMARY &&
+			   status_view(vm->status).state == SEEN_PROTECTED);
 	else if (m->only == COPYING)
 		put_sample(f, m->name, "", vm, "", "", num(vm->status, "sync_done_pages") /
 			   num(vm->status, "sync_total_pages"));

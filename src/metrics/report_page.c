@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "report.h"
+#include "status_view.h"
 
 /* Text and lines keep a contrast of 4.5 to 1 in both schemes.  Lines also differ by their
  * dashes, and states by their height, for who sees no colours. */
@@ -107,10 +108,10 @@ static const char *kind_now(const struct report *r)
 {
 	const struct report_event *last = r->events > 0 ? &r->event[r->events - 1] : NULL;
 
-	if (json_is_true(json_object_get(r->status, "protection_off")))
+	if (status_view(r->status).protection_off)
 		return "protection-off";
-	if (last == NULL || json_is_true(json_object_get(r->status, "link_up")) ||
-	    strcmp(text_of(r->status, "role"), "backup") != 0 ||
+	if (last == NULL || status_view(r->status).link_up ||
+	    status_view(r->status).role != SEEN_BACKUP ||
 	    strcmp(last->kind, "protection-off") == 0)
 		return "";
 	return last->kind;

@@ -13,6 +13,7 @@
 
 #include "codec_xrle.h"
 #include "digest.h"
+#include "read_file.h"
 
 /* Enough to see that a page in use is among them. */
 #define FEW 4u
@@ -28,17 +29,16 @@ struct mapped {
 /* proc_pid_maps(5): what is mapped there, and shared? */
 static bool find_mapping(uintptr_t at, struct mapped *out, int *error)
 {
-	FILE *f = fopen("/proc/self/maps", "re");
-	char *line = NULL;
-	size_t cap = 0;
+	struct file_lines l = file_lines_open("/proc/self/maps");
 	bool found = false, seen = false;
+	int rc;
 
-	while (f != NULL && !found && getline(&line, &cap, f) > 0) {
+	while (file_lines_next(&l)) {
 		uint64_t start, end, offset, ino;
 		unsigned int major, minor;
 		char perms[5];
 
-		if (sscanf(line, "%" SCNx64 "-%" SCNx64 " %4s %" SCNx64
+		if (sscanf(l.line, "%" SCNx64 "-%" SCNx64 " %4s %" SCNx64
 				 " %x:%x %" SCNu64, &start, &end, perms,
 			   &offset, &major, &minor, &ino) != 7 ||
 		    at < start || at >= end)
@@ -50,11 +50,9 @@ static bool find_mapping(uintptr_t at, struct mapped *out, int *error)
 		out->offset = offset + (at - start);
 		break;
 	}
+	rc = file_lines_close(&l);
 	if (!seen) /* the address is mapped, so the list could not be read */
-		*error = f == NULL ? -errno : -EIO;
-	if (f != NULL)
-		fclose(f);
-	free(line);
+		*error = rc < 0 ? rc : -EIO;
 	return found;
 }
 

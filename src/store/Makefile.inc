@@ -131,6 +131,8 @@ storelibdir = $(pkglibdir)
 storelib_PROGRAMS = src/remus-store.so
 src_remus_store_so_SOURCES = \
 	src/lib/discard.c \
+	src/lib/line_buffer.c \
+	src/lib/read_file.c \
 	src/lib/unix_connect.c \
 	src/lib/util.c \
 	src/lib/loop/thread.c \

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "disk_zero.h"
@@ -20,6 +19,7 @@
 /* As many times `tell_ms`: a region that leaves a map's file is marked there again before
  * its next write. */
 #define TIDY_TIMES 15u
+#define RETRY_MS 1000
 
 /* ---- the thread that writes ---- */
 void store_wake(struct store *s)
@@ -27,10 +27,7 @@ void store_wake(struct store *s)
 	const uint64_t one = 1;
 	ssize_t n;
 
-	pthread_mutex_lock(&s->wake);
-	s->more = true;
-	pthread_cond_signal(&s->work);
-	pthread_mutex_unlock(&s->wake);
+	worker_wake(&s->writer);
 	n = write(s->news, &one, sizeof(one));
 	(void)n; /* it is full only of news */
 }
@@ -42,20 +39,20 @@ static void tell_news(struct store *s)
 	ssize_t n = write(s->news, &one, sizeof(one));
 
 	(void)n;
-	pthread_mutex_lock(&s->wake);
-	s->events++;
-	pthread_cond_broadcast(&s->done);
-	pthread_mutex_unlock(&s->wake);
+	pthread_mutex_lock(&s->wake.lock);
+	s->wake.events++;
+	pthread_cond_broadcast(&s->wake.done);
+	pthread_mutex_unlock(&s->wake.lock);
 }
 
 void store_room_again(struct store *s)
 {
-	pthread_mutex_lock(&s->wake);
-	s->rooms++;
-	pthread_cond_broadcast(&s->room);
-	s->events++;
-	pthread_cond_broadcast(&s->done);
-	pthread_mutex_unlock(&s->wake);
+	pthread_mutex_lock(&s->wake.lock);
+	s->wake.rooms++;
+	pthread_cond_broadcast(&s->wake.room);
+	s->wake.events++;
+	pthread_cond_broadcast(&s->wake.done);
+	pthread_mutex_unlock(&s->wake.lock);
 }
 
 static int add(void *ctx, const struct run *r)
@@ -67,28 +64,28 @@ int store_journal(struct store *s, const struct held_epoch *e)
 {
 	int rc = 0;
 
-	if (e->epoch == s->restart) {
+	if (e->epoch == s->epochs.restart) {
 		/* What went through is part of it. */
-		rc = backing_restart(s->backing, e->epoch - 1);
+		rc = backing_restart(s->disks.backing, e->epoch - 1);
 		if (rc != 0)
 			return rc;
-		s->restart = 0;
+		s->epochs.restart = 0;
 	}
 	if (s->config.shared)
 		return 0; /* held alone: see store_settle() */
-	rc = backing_begin(s->backing, e->epoch, e->flushed);
+	rc = backing_begin(s->disks.backing, e->epoch, e->flushed);
 	/* Without a lock: a sealed epoch changes no more, and only we drop it. */
 	if (rc == 0)
-		rc = held_walk(s->held, e->epoch, add, s->backing);
-	return rc == 0 ? backing_end(s->backing) : rc;
+		rc = held_walk(s->epochs.held, e->epoch, add, s->disks.backing);
+	return rc == 0 ? backing_end(s->disks.backing) : rc;
 }
 
 void store_drop_settled(struct store *s)
 {
 	struct held_epoch e;
 
-	while (held_next(s->held, 0, &e) && e.epoch <= s->at.settled)
-		held_drop(s->held, e.epoch);
+	while (held_next(s->epochs.held, 0, &e) && e.epoch <= s->epochs.at.settled)
+		held_drop(s->epochs.held, e.epoch);
 }
 
 /* All sealed epochs, to the journal.  `disks` is held. */
@@ -99,17 +96,17 @@ static int journal_sealed(struct store *s)
 		bool more;
 		int rc;
 
-		pthread_rwlock_rdlock(&s->lock);
-		more = held_next(s->held, s->at.journalled, &e);
-		pthread_rwlock_unlock(&s->lock);
+		pthread_rwlock_rdlock(&s->epochs.lock);
+		more = held_next(s->epochs.held, s->epochs.at.journalled, &e);
+		pthread_rwlock_unlock(&s->epochs.lock);
 		if (!more)
 			return 0;
 		rc = store_journal(s, &e);
 		if (rc != 0)
 			return rc;
-		pthread_rwlock_wrlock(&s->lock);
-		s->at.journalled = e.epoch;
-		pthread_rwlock_unlock(&s->lock);
+		pthread_rwlock_wrlock(&s->epochs.lock);
+		s->epochs.at.journalled = e.epoch;
+		pthread_rwlock_unlock(&s->epochs.lock);
 		tell_news(s);
 	}
 }
@@ -117,7 +114,7 @@ static int journal_sealed(struct store *s)
 struct settling {
 	struct store *store;
 	uint64_t sync_failures; /* before the first write */
-	bool journals;		/* newer epochs meanwhile; `lock` is not held */
+	bool journals;		/* newer epochs meanwhile; `epochs` is not held */
 	run_fn *write;
 	void *ctx;
 };
@@ -148,10 +145,11 @@ static int walk_held(void *from, uint64_t until, bool data, run_fn *fn, void *ct
 	const struct store *s = x->store;
 
 	if (!data || !x->journals)
-		return held_walk_many(s->held, s->at.settled, until, data, fn, ctx);
+		return held_walk_many(s->epochs.held, s->epochs.at.settled, until, data, fn, ctx);
 	x->write = fn;
 	x->ctx = ctx;
-	return held_walk_many(s->held, s->at.settled, until, true, write_or_journal, x);
+	return held_walk_many(s->epochs.held, s->epochs.at.settled, until, true, write_or_journal,
+			      x);
 }
 
 static int check_synced(void *from)
@@ -167,17 +165,17 @@ static int write_epochs(struct store *s, uint64_t until, bool journals)
 			      .journals = journals };
 	int rc;
 
-	if (s->foreign)
+	if (s->accepting.foreign)
 		return -ESTALE;
 	if (s->config.shared) {
-		if (until > s->at.journalled)
-			until = s->at.journalled;
-		if (until <= s->at.settled)
+		if (until > s->epochs.at.journalled)
+			until = s->epochs.at.journalled;
+		if (until <= s->epochs.at.settled)
 			return 0;
 	}
-	s->half = true;
-	rc = backing_settle_checked(s->backing, until, walk_held, check_synced, &x);
-	s->half = rc != 0;
+	s->disks.half = true;
+	rc = backing_settle_checked(s->disks.backing, until, walk_held, check_synced, &x);
+	s->disks.half = rc != 0;
 	return rc;
 }
 
@@ -188,19 +186,19 @@ int store_settle(struct store *s, uint64_t until)
 
 void store_follow(struct store *s, uint64_t until)
 {
-	uint64_t to = s->heard < until ? s->heard : until;
+	uint64_t to = s->epochs.heard < until ? s->epochs.heard : until;
 
-	if (to <= s->at.settled)
+	if (to <= s->epochs.at.settled)
 		return;
-	s->at.settled = to;
+	s->epochs.at.settled = to;
 	store_drop_settled(s);
 }
 
 static int tidy(struct store *s)
 {
-	int rc = backing_tidy(s->backing);
+	int rc = backing_tidy(s->disks.backing);
 
-	s->tidied_ms = now_boot_ms();
+	s->disks.tidied_ms = now_boot_ms();
 	return rc;
 }
 
@@ -208,12 +206,12 @@ static int tidy(struct store *s)
  * is held. */
 static int pair_up(struct store *s, uint64_t first)
 {
-	int rc = pairing_acknowledged(s->backing, &s->pair);
+	int rc = pairing_acknowledged(s->disks.backing, &s->disks.pair);
 
 	if (rc == 0)
 		rc = tidy(s);
 	if (rc == 0)
-		s->paired = first;
+		s->disks.paired = first;
 	return rc;
 }
 
@@ -221,16 +219,16 @@ static int confirm(struct store *s, uint64_t heard)
 {
 	uint64_t now = now_boot_ms();
 
-	if (heard == s->confirmed || now - s->confirmed_ms < s->config.tell_ms)
+	if (heard == s->disks.confirmed || now - s->disks.confirmed_ms < s->config.tell_ms)
 		return 0;
-	s->confirmed = heard;
-	s->confirmed_ms = now;
-	backing_confirmed(s->backing, heard);
-	if (s->copied != 0 && heard >= s->copied) { /* or a failure costs that copy again */
-		s->copied = 0;
+	s->disks.confirmed = heard;
+	s->disks.confirmed_ms = now;
+	backing_confirmed(s->disks.backing, heard);
+	if (s->disks.copied != 0 && heard >= s->disks.copied) { /* or a failure costs the copy */
+		s->disks.copied = 0;
 		return tidy(s);
 	}
-	return now - s->tidied_ms < TIDY_TIMES * s->config.tell_ms ? 0 : tidy(s);
+	return now - s->disks.tidied_ms < TIDY_TIMES * s->config.tell_ms ? 0 : tidy(s);
 }
 
 /* What was committed and is in the journal, to the disks. */
@@ -240,25 +238,26 @@ static int settle(struct store *s)
 	enum store_mode mode;
 	int rc = 0;
 
-	pthread_rwlock_rdlock(&s->lock);
-	until = s->at.committed < s->at.journalled ? s->at.committed :
-						     s->at.journalled;
-	settled = s->at.settled; /* with `until`: store_seal() may renumber both without `disks` */
-	first = s->first;
-	heard = s->heard;
-	mode = s->mode;
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	until = s->epochs.at.committed < s->epochs.at.journalled ? s->epochs.at.committed :
+								   s->epochs.at.journalled;
+	/* with `until`: store_seal() may renumber both without `disks` */
+	settled = s->epochs.at.settled;
+	first = s->epochs.first;
+	heard = s->epochs.heard;
+	mode = s->epochs.mode;
+	pthread_rwlock_unlock(&s->epochs.lock);
 	if (mode == STORE_THROUGH)
 		return 0;
 	if (mode == STORE_BACKUP && s->config.shared) {
-		pthread_rwlock_wrlock(&s->lock);
-		if (s->mode == STORE_BACKUP)
+		pthread_rwlock_wrlock(&s->epochs.lock);
+		if (s->epochs.mode == STORE_BACKUP)
 			store_follow(s, until);
-		pthread_rwlock_unlock(&s->lock);
+		pthread_rwlock_unlock(&s->epochs.lock);
 		store_room_again(s);
 		return 0;
 	}
-	if (first != 0 && s->paired != first && until >= first)
+	if (first != 0 && s->disks.paired != first && until >= first)
 		rc = pair_up(s, first);
 	if (rc == 0)
 		rc = confirm(s, heard);
@@ -267,10 +266,10 @@ static int settle(struct store *s)
 	rc = write_epochs(s, until, true);
 	if (rc != 0)
 		return rc;
-	pthread_rwlock_wrlock(&s->lock);
-	s->at.settled = until;
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	s->epochs.at.settled = until;
 	store_drop_settled(s);
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	store_room_again(s);
 	return 0;
 }
@@ -279,9 +278,9 @@ static uint64_t settled_epoch(struct store *s)
 {
 	uint64_t epoch;
 
-	pthread_rwlock_rdlock(&s->lock);
-	epoch = s->at.settled;
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	epoch = s->epochs.at.settled;
+	pthread_rwlock_unlock(&s->epochs.lock);
 	return epoch;
 }
 
@@ -289,7 +288,7 @@ static int work(struct store *s)
 {
 	int rc;
 
-	pthread_mutex_lock(&s->disks);
+	pthread_mutex_lock(&s->disks.lock);
 	rc = journal_sealed(s);
 	/* A full journal is what settling is for; the next commit goes on. */
 	if (rc == 0 || rc == -ENOSPC) {
@@ -303,7 +302,7 @@ static int work(struct store *s)
 		else
 			rc = STORE_JOURNAL_FULL;
 	}
-	pthread_mutex_unlock(&s->disks);
+	pthread_mutex_unlock(&s->disks.lock);
 	tell_news(s);
 	return rc;
 }
@@ -312,7 +311,7 @@ static void report(struct store *s, int rc)
 {
 	char text[STORE_FAULT_TEXT_BYTES + 120], why[STORE_FAULT_TEXT_BYTES];
 
-	if (rc == s->failed)
+	if (rc == s->wake.failed)
 		return;
 	if (rc != 0)
 		snprintf(text, sizeof(text),
@@ -322,59 +321,30 @@ static void report(struct store *s, int rc)
 	else
 		snprintf(text, sizeof(text), "epochs are written again");
 	s->config.say(text);
-	pthread_mutex_lock(&s->wake);
-	s->failed = rc;
-	s->events++;
-	pthread_cond_broadcast(&s->done);
-	pthread_mutex_unlock(&s->wake);
+	pthread_mutex_lock(&s->wake.lock);
+	s->wake.failed = rc;
+	s->wake.events++;
+	pthread_cond_broadcast(&s->wake.done);
+	pthread_mutex_unlock(&s->wake.lock);
 }
 
-static void *worker(void *ctx)
+static void run_writer(void *ctx)
 {
 	struct store *s = ctx;
-	struct timespec at;
-	bool stop;
 
-	do {
-		pthread_mutex_lock(&s->wake);
-		clock_gettime(CLOCK_REALTIME, &at);
-		at.tv_sec++;
-		while (!s->more && !s->stop) {
-			if (s->failed == 0)
-				pthread_cond_wait(&s->work, &s->wake);
-			else if (pthread_cond_timedwait(&s->work, &s->wake, &at) != 0)
-				break;
-		}
-		s->more = false;
-		stop = s->stop;
-		pthread_mutex_unlock(&s->wake);
-		if (!stop)
-			report(s, work(s));
-	} while (!stop);
-	return NULL;
+	while (worker_rest(&s->writer, s->wake.failed == 0 ? WORKER_FOREVER : RETRY_MS))
+		report(s, work(s));
 }
 
 int store_start(struct store *s)
 {
-	int rc = -pthread_create(&s->thread, NULL, worker, s);
+	int rc = worker_start(&s->writer, run_writer, s);
 
-	s->started = rc == 0;
 	if (rc == 0)
 		rc = store_guard_start(s);
 	if (rc == 0)
 		rc = store_peer_start(s);
 	return rc == 0 ? verify_start(s) : rc;
-}
-
-void store_stop(struct store *s)
-{
-	if (!s->started)
-		return;
-	pthread_mutex_lock(&s->wake);
-	s->stop = true;
-	pthread_cond_signal(&s->work);
-	pthread_mutex_unlock(&s->wake);
-	pthread_join(s->thread, NULL);
 }
 
 /* ---- the guest's requests ---- */
@@ -389,12 +359,11 @@ int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t o
 		int64_t n;
 		int rc = 0;
 
-		pthread_rwlock_rdlock(&s->lock);
+		pthread_rwlock_rdlock(&s->epochs.lock);
 		n = epoch == STORE_NEWEST ?
-			    held_read(s->held, disk, offset, to, bytes, &here) :
-			    held_read_at(s->held, epoch, disk, offset, to, bytes,
-					 &here);
-		pthread_rwlock_unlock(&s->lock);
+			    held_read(s->epochs.held, disk, offset, to, bytes, &here) :
+			    held_read_at(s->epochs.held, epoch, disk, offset, to, bytes, &here);
+		pthread_rwlock_unlock(&s->epochs.lock);
 		/* What is not held is on the disk, and stays as new there: an epoch is
 		 * dropped after it was written. */
 		if (n > 0 && !here)
@@ -418,18 +387,18 @@ int store_read(struct store *s, unsigned int disk, uint64_t offset, void *buf,
 	return store_read_at(s, STORE_NEWEST, disk, offset, buf, bytes);
 }
 
-/* Past the journal; the lock is held for reading.  Of zeroes only a slice is written, so that
+/* Past the journal; `epochs` is held for reading.  Of zeroes only a slice is written, so that
  * a pause need not wait for the rest; *r becomes that rest. */
 static int put_through(struct store *s, struct run *r)
 {
 	struct run part = *r;
 	int rc;
 
-	pthread_mutex_lock(&s->marks);
+	pthread_mutex_lock(&s->marks.lock);
 	rc = store_depart(s);
 	if (rc == 0)
-		rc = backing_through_mark(s->backing, r);
-	pthread_mutex_unlock(&s->marks);
+		rc = backing_through_mark(s->disks.backing, r);
+	pthread_mutex_unlock(&s->marks.lock);
 	if (rc == -ERANGE)
 		return rc;
 	if (r->kind != EXTENT_DATA)
@@ -437,15 +406,15 @@ static int put_through(struct store *s, struct run *r)
 	if (rc == 0) {
 		struct writeback *w = &s->disk[r->disk].writeback;
 
-		s->exact = false;
+		s->epochs.exact = false;
 		writeback_expose_begin(w);
-		rc = backing_through_write(s->backing, &part);
+		rc = backing_through_write(s->disks.backing, &part);
 		writeback_expose_end(w);
 	}
 	s->refused[r->disk] = rc;
 	/* After it, and whatever became of it: todo.h. */
-	if (s->copying)
-		todo_mark(s->todo[r->disk], part.offset, part.bytes);
+	if (s->epochs.copying)
+		todo_mark(s->epochs.todo[r->disk], part.offset, part.bytes);
 	r->offset += part.bytes;
 	r->bytes -= part.bytes;
 	return rc;
@@ -455,23 +424,21 @@ static int put_held(struct store *s, const struct run *r)
 {
 	if (r->offset + r->bytes > s->disk[r->disk].bytes) /* it has been dropped */
 		return -ERANGE;
-	if (s->copying)
-		todo_mark(s->todo[r->disk], r->offset, r->bytes);
+	if (s->epochs.copying)
+		todo_mark(s->epochs.todo[r->disk], r->offset, r->bytes);
 	if (r->kind == EXTENT_DATA)
-		return held_write(s->held, r->disk, r->offset, r->iov->iov_base,
-				  r->bytes);
-	return held_zero(s->held, r->disk, r->offset, r->bytes,
-			 r->kind == EXTENT_TRIM);
+		return held_write(s->epochs.held, r->disk, r->offset, r->iov->iov_base, r->bytes);
+	return held_zero(s->epochs.held, r->disk, r->offset, r->bytes, r->kind == EXTENT_TRIM);
 }
 
 static void wait_for_room(struct store *s, uint64_t rooms)
 {
-	pthread_mutex_lock(&s->wake);
-	s->waiting++;
-	while (s->rooms == rooms)
-		pthread_cond_wait(&s->room, &s->wake);
-	s->waiting--;
-	pthread_mutex_unlock(&s->wake);
+	pthread_mutex_lock(&s->wake.lock);
+	s->wake.waiting++;
+	while (s->wake.rooms == rooms)
+		pthread_cond_wait(&s->wake.room, &s->wake.lock);
+	s->wake.waiting--;
+	pthread_mutex_unlock(&s->wake.lock);
 }
 
 static int put(struct store *s, const struct run *whole)
@@ -483,23 +450,23 @@ static int put(struct store *s, const struct run *whole)
 		uint64_t rooms;
 		int rc = 0;
 
-		pthread_rwlock_rdlock(&s->lock);
-		mode = s->mode;
+		pthread_rwlock_rdlock(&s->epochs.lock);
+		mode = s->epochs.mode;
 		if (mode == STORE_THROUGH)
 			rc = put_through(s, r);
-		pthread_rwlock_unlock(&s->lock);
+		pthread_rwlock_unlock(&s->epochs.lock);
 		if (mode == STORE_THROUGH && (rc != 0 || r->bytes == 0))
 			return rc;
 		if (mode == STORE_THROUGH)
 			continue;
-		pthread_mutex_lock(&s->wake);
-		rooms = s->rooms;
-		pthread_mutex_unlock(&s->wake);
-		pthread_rwlock_wrlock(&s->lock);
-		mode = s->mode; /* since then? */
+		pthread_mutex_lock(&s->wake.lock);
+		rooms = s->wake.rooms;
+		pthread_mutex_unlock(&s->wake.lock);
+		pthread_rwlock_wrlock(&s->epochs.lock);
+		mode = s->epochs.mode; /* since then? */
 		if (mode == STORE_HELD)
 			rc = put_held(s, r);
-		pthread_rwlock_unlock(&s->lock);
+		pthread_rwlock_unlock(&s->epochs.lock);
 		if (mode == STORE_BACKUP)
 			return -EROFS; /* its guest runs elsewhere */
 		if (mode == STORE_THROUGH)
@@ -545,23 +512,23 @@ int store_flush_disk(struct store *s, unsigned int disk)
 	enum store_mode mode;
 	int rc = 0, lost;
 
-	pthread_rwlock_rdlock(&s->lock);
-	mode = s->mode;
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	mode = s->epochs.mode;
+	pthread_rwlock_unlock(&s->epochs.lock);
 	if (mode == STORE_BACKUP)
 		return 0;
 	if (mode == STORE_HELD) {
-		pthread_rwlock_wrlock(&s->lock);
-		if (s->mode == STORE_HELD) /* else all that was held is durable by now */
-			rc = held_flush(s->held);
-		pthread_rwlock_unlock(&s->lock);
+		pthread_rwlock_wrlock(&s->epochs.lock);
+		if (s->epochs.mode == STORE_HELD) /* else all that was held is durable by now */
+			rc = held_flush(s->epochs.held);
+		pthread_rwlock_unlock(&s->epochs.lock);
 	}
 	/* Also while writes are held: no epoch has what went through before. */
 	if (rc == 0 && writeback_exposed(&s->disk[disk].writeback))
 		rc = store_file_sync(&f);
-	pthread_rwlock_rdlock(&s->lock);
-	held_use(s->held, &use);
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	held_use(s->epochs.held, &use);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	/* QEMU flushes every disk when it pauses the guest, and `stop` ignores the result
 	 * (do_vm_stop() and qmp_stop()). */
 	lost = store_fault_for_flush(s, disk, mode, use.valve);

@@ -11,24 +11,24 @@
 
 void store_end_link(struct store *s)
 {
-	if (s->link != NULL)
-		link_shut(s->link);
-	s->link = NULL;
-	s->link_state = STORE_LINK_NONE;
-	s->copying = false;
-	s->first = 0;
+	if (s->epochs.link != NULL)
+		link_shut(s->epochs.link);
+	s->epochs.link = NULL;
+	s->epochs.link_state = STORE_LINK_NONE;
+	s->epochs.copying = false;
+	s->epochs.first = 0;
 }
 
 int store_hold(struct store *s)
 {
 	int rc = 0;
 
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->mode == STORE_BACKUP)
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.mode == STORE_BACKUP)
 		rc = -EBUSY;
 	else
-		s->mode = STORE_HELD;
-	pthread_rwlock_unlock(&s->lock);
+		s->epochs.mode = STORE_HELD;
+	pthread_rwlock_unlock(&s->epochs.lock);
 	return rc;
 }
 
@@ -38,35 +38,37 @@ static int write_until(struct store *s, uint64_t epoch)
 	struct held_epoch e;
 	int rc = 0;
 
-	while (rc == 0 && held_next(s->held, s->at.journalled, &e) && e.epoch <= epoch) {
+	while (rc == 0 && held_next(s->epochs.held, s->epochs.at.journalled, &e) &&
+	       e.epoch <= epoch) {
 		rc = store_journal(s, &e);
 		if (rc == 0)
-			s->at.journalled = e.epoch;
-		if (rc == -ENOSPC && s->at.settled < s->at.journalled) {
+			s->epochs.at.journalled = e.epoch;
+		if (rc == -ENOSPC && s->epochs.at.settled < s->epochs.at.journalled) {
 			rc = store_settle(s, epoch);
 			if (rc == 0)
-				s->at.settled = s->at.journalled;
+				s->epochs.at.settled = s->epochs.at.journalled;
 		}
 	}
 	if (rc == 0)
 		rc = store_settle(s, epoch);
-	if (rc == 0 && s->at.settled < epoch)
-		s->at.settled = epoch < s->at.journalled ? epoch : s->at.journalled;
+	if (rc == 0 && s->epochs.at.settled < epoch)
+		s->epochs.at.settled = epoch < s->epochs.at.journalled ? epoch :
+									 s->epochs.at.journalled;
 	store_drop_settled(s);
 	return rc;
 }
 
 /* What the other node's guest wrote, or one that may have gone on there.  Nothing of it is
- * ours to write.  `lock` for writing. */
+ * ours to write.  `epochs` for writing. */
 static int forget_all(struct store *s)
 {
-	int gone = held_discard(s->held);
+	int gone = held_discard(s->epochs.held);
 
 	if (gone < 0)
 		return gone;
-	held_forget(s->held);
-	store_is_at(s, s->at.epoch);
-	s->exact = false;
+	held_forget(s->epochs.held);
+	store_is_at(s, s->epochs.at.epoch);
+	s->epochs.exact = false;
 	return gone;
 }
 
@@ -76,26 +78,26 @@ static int drain(struct store *s)
 	struct held_epoch e;
 	int rc;
 
-	if (s->mode == STORE_BACKUP && s->config.shared) {
+	if (s->epochs.mode == STORE_BACKUP && s->config.shared) {
 		rc = forget_all(s);
 		return rc < 0 ? rc : 0;
 	}
 	/* Of an epoch that was still on its way here nothing is whole. */
-	if (s->mode == STORE_BACKUP && s->at.epoch > s->at.committed)
-		rc = held_commit(s->held, s->at.epoch);
+	if (s->epochs.mode == STORE_BACKUP && s->epochs.at.epoch > s->epochs.at.committed)
+		rc = held_commit(s->epochs.held, s->epochs.at.epoch);
 	else
 		rc = 0;
-	if (rc == 0 && s->mode == STORE_BACKUP)
-		rc = held_discard(s->held);
+	if (rc == 0 && s->epochs.mode == STORE_BACKUP)
+		rc = held_discard(s->epochs.held);
 	if (rc >= 0)
-		rc = held_seal(s->held, s->at.epoch + 1, &e);
+		rc = held_seal(s->epochs.held, s->epochs.at.epoch + 1, &e);
 	if (rc != 0)
 		return rc;
-	if (s->anew)
-		s->restart = e.epoch;
-	s->anew = false;
-	s->at.committed = ++s->at.epoch;
-	held_commit(s->held, s->at.epoch);
+	if (s->epochs.anew)
+		s->epochs.restart = e.epoch;
+	s->epochs.anew = false;
+	s->epochs.at.committed = ++s->epochs.at.epoch;
+	held_commit(s->epochs.held, s->epochs.at.epoch);
 	return write_until(s, BACKING_ALL);
 }
 
@@ -104,29 +106,30 @@ static int go_through(struct store *s, bool seen)
 {
 	int rc = 0;
 
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->mode != STORE_THROUGH) {
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.mode != STORE_THROUGH) {
 		/* Before a disk changes that a copy may be reading. */
 		store_end_link(s);
-		s->departed = false;
-		rc = !s->pair.whole ? -EUCLEAN : s->foreign ? -ESTALE : 0;
-		if (rc == 0 && seen && s->mode == STORE_HELD && held_uncommitted(s->held))
+		s->marks.departed = false;
+		rc = !s->disks.pair.whole ? -EUCLEAN : s->accepting.foreign ? -ESTALE : 0;
+		if (rc == 0 && seen && s->epochs.mode == STORE_HELD &&
+		    held_uncommitted(s->epochs.held))
 			rc = store_depart(s);
 		if (rc == 0)
 			rc = drain(s);
 	}
-	if (rc == 0 && s->mode != STORE_THROUGH) {
-		if (s->mode == STORE_BACKUP)
-			held_valve(s->held, false);
-		s->mode = STORE_THROUGH;
+	if (rc == 0 && s->epochs.mode != STORE_THROUGH) {
+		if (s->epochs.mode == STORE_BACKUP)
+			held_valve(s->epochs.held, false);
+		s->epochs.mode = STORE_THROUGH;
 		store_faults_through(s);
 		store_shared_tidy(s);
-		s->anew = true;
-		s->paired = 0;
+		s->epochs.anew = true;
+		s->disks.paired = 0;
 	}
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_unlock(&s->disks);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
 	store_room_again(s);
 	if (rc != 0)
 		store_wake(s); /* the thread tries again */
@@ -144,23 +147,23 @@ int store_finish(struct store *s)
 }
 
 /* After `through` there is nothing in the journal, and nothing held but in the open
- * epoch.  `lock` is held for writing. */
+ * epoch.  `epochs` is held for writing. */
 static int seal_anew(struct store *s, uint64_t epoch, struct held_epoch *out)
 {
-	uint64_t was = s->at.epoch;
-	int rc = epoch == 0 ? -EINVAL : held_restart(s->held, epoch - 1);
+	uint64_t was = s->epochs.at.epoch;
+	int rc = epoch == 0 ? -EINVAL : held_restart(s->epochs.held, epoch - 1);
 
 	if (rc == 0)
-		rc = held_seal(s->held, epoch, out);
+		rc = held_seal(s->epochs.held, epoch, out);
 	if (rc != 0) {
-		held_restart(s->held, was);
+		held_restart(s->epochs.held, was);
 		return rc;
 	}
 	store_is_at(s, epoch - 1);
-	s->restart = epoch;
-	s->anew = false;
-	s->exact = true;
-	s->heard = 0;
+	s->epochs.restart = epoch;
+	s->epochs.anew = false;
+	s->epochs.exact = true;
+	s->epochs.heard = 0;
 	return 0;
 }
 
@@ -168,21 +171,22 @@ int store_seal(struct store *s, uint64_t epoch, struct held_epoch *out)
 {
 	int rc = -EINVAL;
 
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->mode == STORE_BACKUP || (s->mode == STORE_THROUGH && !s->copying))
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.mode == STORE_BACKUP ||
+	    (s->epochs.mode == STORE_THROUGH && !s->epochs.copying))
 		rc = -EBUSY;
-	else if (s->anew)
+	else if (s->epochs.anew)
 		rc = seal_anew(s, epoch, out);
-	else if (epoch > s->at.epoch)
-		rc = held_seal(s->held, epoch, out);
+	else if (epoch > s->epochs.at.epoch)
+		rc = held_seal(s->epochs.held, epoch, out);
 	if (rc == 0) {
-		s->mode = STORE_HELD;
-		s->at.epoch = epoch;
-		if (s->copying)
-			s->first = epoch;
-		s->copying = false;
+		s->epochs.mode = STORE_HELD;
+		s->epochs.at.epoch = epoch;
+		if (s->epochs.copying)
+			s->epochs.first = epoch;
+		s->epochs.copying = false;
 	}
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	if (rc == 0)
 		store_wake(s);
 	return rc;
@@ -192,12 +196,12 @@ int store_commit(struct store *s, uint64_t epoch)
 {
 	int rc = 0;
 
-	pthread_rwlock_wrlock(&s->lock);
-	if (epoch > s->at.committed) /* else it was, and may be dropped already */
-		rc = held_commit(s->held, epoch);
-	if (rc == 0 && epoch > s->at.committed)
-		s->at.committed = epoch;
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (epoch > s->epochs.at.committed) /* else it was, and may be dropped already */
+		rc = held_commit(s->epochs.held, epoch);
+	if (rc == 0 && epoch > s->epochs.at.committed)
+		s->epochs.at.committed = epoch;
+	pthread_rwlock_unlock(&s->epochs.lock);
 	if (rc == 0)
 		store_wake(s);
 	return rc;
@@ -207,26 +211,26 @@ int store_go_back(struct store *s, uint64_t epoch)
 {
 	int rc = 0;
 
-	if (epoch < s->at.committed || epoch > s->at.epoch)
+	if (epoch < s->epochs.at.committed || epoch > s->epochs.at.epoch)
 		return -ENOENT;
-	if (epoch > s->at.committed)
-		rc = held_commit(s->held, epoch);
+	if (epoch > s->epochs.at.committed)
+		rc = held_commit(s->epochs.held, epoch);
 	if (rc == 0) {
-		s->at.committed = epoch;
+		s->epochs.at.committed = epoch;
 		if (s->config.shared)
 			store_follow(s, epoch);
 		rc = write_until(s, epoch);
 	}
 	if (rc == 0)
-		rc = backing_forget(s->backing, epoch);
+		rc = backing_forget(s->disks.backing, epoch);
 	if (rc == 0)
-		rc = held_discard(s->held);
+		rc = held_discard(s->epochs.held);
 	if (rc < 0)
 		return rc;
-	held_restart(s->held, epoch);
+	held_restart(s->epochs.held, epoch);
 	store_is_at(s, epoch);
-	s->restart = 0;
-	s->anew = false;
+	s->epochs.restart = 0;
+	s->epochs.anew = false;
 	return 0;
 }
 
@@ -234,21 +238,21 @@ int store_go_back(struct store *s, uint64_t epoch)
  * wrote, whatever it counted meanwhile. */
 static bool are_its_own(const struct store *s)
 {
-	return s->config.epoch == 0 && (s->mode == STORE_THROUGH ||
-					(s->config.shared && s->newest_link == 0));
+	return s->config.epoch == 0 && (s->epochs.mode == STORE_THROUGH ||
+					(s->config.shared && s->epochs.newest_link == 0));
 }
 
 static int go_on(struct store *s, uint64_t epoch)
 {
-	int rc = backing_restart(s->backing, epoch);
+	int rc = backing_restart(s->disks.backing, epoch);
 
 	if (rc == 0)
-		rc = held_restart(s->held, epoch);
+		rc = held_restart(s->epochs.held, epoch);
 	if (rc != 0)
 		return rc;
 	store_is_at(s, epoch);
-	s->restart = 0;
-	s->anew = false;
+	s->epochs.restart = 0;
+	s->epochs.anew = false;
 	return 0;
 }
 
@@ -260,13 +264,13 @@ static int go_on_empty(struct store *s, uint64_t epoch)
 	store_end_link(s);
 	rc = forget_all(s);
 	if (rc >= 0)
-		rc = backing_abandon(s->backing);
+		rc = backing_abandon(s->disks.backing);
 	if (rc == 0)
-		rc = pair_note(&s->pair, 0, 0, true);
+		rc = pair_note(&s->disks.pair, 0, 0, true);
 	if (rc == 0)
 		rc = go_on(s, epoch);
-	s->whole = s->pair.whole;
-	s->exact = rc == 0;
+	s->epochs.whole = s->disks.pair.whole;
+	s->epochs.exact = rc == 0;
 	return rc;
 }
 
@@ -274,30 +278,30 @@ int store_takeover(struct store *s, uint64_t epoch)
 {
 	int rc;
 
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->mode == STORE_HELD) {
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.mode == STORE_HELD) {
 		rc = -EBUSY;
 	} else if (store_is_empty(s)) {
 		rc = go_on_empty(s, epoch);
 	} else if (store_is_tainted(s)) {
 		rc = -ESTALE;
-	} else if (!s->exact) {
+	} else if (!s->epochs.exact) {
 		rc = -ENOENT;
-	} else if (!s->pair.whole) {
+	} else if (!s->disks.pair.whole) {
 		rc = -EUCLEAN;
-	} else if (are_its_own(s) && epoch != s->at.epoch) {
+	} else if (are_its_own(s) && epoch != s->epochs.at.epoch) {
 		rc = go_on(s, epoch);
 	} else {
 		store_end_link(s);
 		rc = store_go_back(s, epoch);
 	}
 	if (rc == 0) {
-		held_valve(s->held, false);
-		s->mode = STORE_HELD;
+		held_valve(s->epochs.held, false);
+		s->epochs.mode = STORE_HELD;
 	}
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_unlock(&s->disks);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
 	store_room_again(s);
 	return rc;
 }
@@ -306,32 +310,32 @@ int store_discard(struct store *s)
 {
 	int gone = 0, rc = 0;
 
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->mode != STORE_THROUGH && s->config.shared) {
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.mode != STORE_THROUGH && s->config.shared) {
 		store_end_link(s);
 		gone = forget_all(s);
-	} else if (s->mode != STORE_THROUGH) {
+	} else if (s->epochs.mode != STORE_THROUGH) {
 		store_end_link(s);
-		rc = write_until(s, s->at.committed);
-		if (rc == 0 && s->at.journalled > s->at.committed)
-			rc = backing_abandon(s->backing);
-		gone = rc == 0 ? held_discard(s->held) : rc;
+		rc = write_until(s, s->epochs.at.committed);
+		if (rc == 0 && s->epochs.at.journalled > s->epochs.at.committed)
+			rc = backing_abandon(s->disks.backing);
+		gone = rc == 0 ? held_discard(s->epochs.held) : rc;
 	}
 	if (gone >= 0 && rc == 0)
-		s->at.journalled = s->at.settled;
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_unlock(&s->disks);
+		s->epochs.at.journalled = s->epochs.at.settled;
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
 	store_room_again(s);
 	return gone;
 }
 
 void store_valve(struct store *s, bool open)
 {
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->mode != STORE_BACKUP)
-		held_valve(s->held, open);
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.mode != STORE_BACKUP)
+		held_valve(s->epochs.held, open);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	store_room_again(s);
 }
 
@@ -342,19 +346,19 @@ static int is_journalled(struct store *s, uint64_t epoch)
 {
 	struct held_epoch e;
 
-	if (s->mode == STORE_THROUGH)
+	if (s->epochs.mode == STORE_THROUGH)
 		return -ENOENT;
-	if (epoch <= (s->config.shared && s->mode == STORE_HELD ? s->at.settled :
-								  s->at.journalled))
+	if (epoch <= (s->config.shared && s->epochs.mode == STORE_HELD ? s->epochs.at.settled :
+									 s->epochs.at.journalled))
 		return 0;
-	return held_next(s->held, epoch - 1, &e) && e.epoch == epoch ? -EAGAIN : -ENOENT;
+	return held_next(s->epochs.held, epoch - 1, &e) && e.epoch == epoch ? -EAGAIN : -ENOENT;
 }
 
 static int is_settled_after(struct store *s, uint64_t epoch)
 {
-	if (s->at.settled > epoch)
+	if (s->epochs.at.settled > epoch)
 		return 0;
-	return s->at.committed > epoch ? -EAGAIN : -ENOENT;
+	return s->epochs.at.committed > epoch ? -EAGAIN : -ENOENT;
 }
 
 /* `patient`: a disk that fails may work again. */
@@ -364,21 +368,21 @@ static int await(struct store *s, uint64_t epoch, look_fn *look, bool patient)
 		uint64_t seen;
 		int failed, rc;
 
-		pthread_mutex_lock(&s->wake);
-		seen = s->events;
-		failed = s->failed;
-		pthread_mutex_unlock(&s->wake);
-		pthread_rwlock_rdlock(&s->lock);
+		pthread_mutex_lock(&s->wake.lock);
+		seen = s->wake.events;
+		failed = s->wake.failed;
+		pthread_mutex_unlock(&s->wake.lock);
+		pthread_rwlock_rdlock(&s->epochs.lock);
 		rc = look(s, epoch);
-		pthread_rwlock_unlock(&s->lock);
+		pthread_rwlock_unlock(&s->epochs.lock);
 		if (rc != -EAGAIN)
 			return rc;
 		if (failed != 0 && failed != STORE_JOURNAL_FULL && !patient)
 			return failed;
-		pthread_mutex_lock(&s->wake);
-		while (s->events == seen)
-			pthread_cond_wait(&s->done, &s->wake);
-		pthread_mutex_unlock(&s->wake);
+		pthread_mutex_lock(&s->wake.lock);
+		while (s->wake.events == seen)
+			pthread_cond_wait(&s->wake.done, &s->wake.lock);
+		pthread_mutex_unlock(&s->wake.lock);
 	}
 }
 
@@ -402,10 +406,10 @@ static uint64_t sum_maps(struct store *s)
 {
 	uint64_t regions = 0;
 
-	pthread_mutex_lock(&s->marks);
+	pthread_mutex_lock(&s->marks.lock);
 	for (unsigned int i = 0; i < s->config.disks; i++)
-		regions += changes_regions(backing_changes(s->backing, i));
-	pthread_mutex_unlock(&s->marks);
+		regions += changes_regions(backing_changes(s->disks.backing, i));
+	pthread_mutex_unlock(&s->marks.lock);
 	return regions * s->region_bytes;
 }
 
@@ -416,16 +420,16 @@ static uint64_t differs(struct store *s)
 	uint64_t sum = 0;
 	bool copy;
 
-	pthread_rwlock_rdlock(&s->lock);
-	copy = s->todo[0] != NULL;
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	copy = s->epochs.todo[0] != NULL;
 	for (unsigned int i = 0; copy && i < s->config.disks; i++)
-		sum += todo_bytes(s->todo[i]);
-	pthread_rwlock_unlock(&s->lock);
+		sum += todo_bytes(s->epochs.todo[i]);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	if (!copy) {
-		if (pthread_mutex_trylock(&s->disks) != 0)
+		if (pthread_mutex_trylock(&s->disks.lock) != 0)
 			return s->differs;
 		sum = sum_maps(s);
-		pthread_mutex_unlock(&s->disks);
+		pthread_mutex_unlock(&s->disks.lock);
 	}
 	s->differs = sum;
 	return sum;
@@ -435,19 +439,19 @@ void store_status(struct store *s, struct store_status *out)
 {
 	uint64_t bytes = differs(s);
 
-	pthread_rwlock_rdlock(&s->lock);
-	*out = s->at;
-	out->mode = s->mode;
-	out->room = held_state(s->held);
-	held_use(s->held, &out->use);
-	out->whole = s->whole || store_is_empty(s);
-	out->link = s->link_state;
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	*out = s->epochs.at;
+	out->mode = s->epochs.mode;
+	out->room = held_state(s->epochs.held);
+	held_use(s->epochs.held, &out->use);
+	out->whole = s->epochs.whole || store_is_empty(s);
+	out->link = s->epochs.link_state;
+	pthread_rwlock_unlock(&s->epochs.lock);
 	out->differs = bytes;
-	pthread_mutex_lock(&s->wake);
-	out->waiting = s->waiting;
-	out->failed = s->failed == STORE_JOURNAL_FULL ? 0 : s->failed;
-	pthread_mutex_unlock(&s->wake);
+	pthread_mutex_lock(&s->wake.lock);
+	out->waiting = s->wake.waiting;
+	out->failed = s->wake.failed == STORE_JOURNAL_FULL ? 0 : s->wake.failed;
+	pthread_mutex_unlock(&s->wake.lock);
 	if (out->failed == 0)
 		out->failed = store_fault(s, out->mode);
 }

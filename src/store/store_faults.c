@@ -109,7 +109,7 @@ int link_flush(struct link *l)
 {
 	const struct store *s = l->store;
 	char text[STORE_FAULT_TEXT_BYTES];
-	int rc = backing_flush(s->backing);
+	int rc = backing_flush(s->disks.backing);
 
 	if (rc == 0)
 		rc = store_sync_error(s, l->sync_failures);

@@ -10,17 +10,17 @@ static bool collect(struct sending *x, unsigned int place, struct word *w, struc
 	struct store *s = x->store;
 	const struct pair *ids = NULL;
 
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_rdlock(&s->lock);
-	if (s->link == x->link)
-		ids = pairing_former(s->backing, place, marks);
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	if (s->epochs.link == x->link)
+		ids = pairing_former(s->disks.backing, place, marks);
 	if (ids != NULL) {
 		w->id = ids->id;
 		w->offered = ids->offered;
 		copy_mark_held(s, marks);
 	}
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_unlock(&s->disks);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
 	return ids != NULL;
 }
 
@@ -67,7 +67,7 @@ int store_formers_send(struct sending *x)
 
 int store_formers_take(struct store *s, struct former_coming *c, const struct word *w)
 {
-	struct formers *f = backing_formers(s->backing);
+	struct formers *f = backing_formers(s->disks.backing);
 	int rc;
 
 	if (formers_keep(f) == 0 || w->disk >= s->config.disks)

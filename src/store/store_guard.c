@@ -18,6 +18,7 @@
 
 #include "disk_fs.h"
 #include "guard_record.h"
+#include "read_file.h"
 #include "store_priv.h"
 #include "util.h"
 #include "verify.h"
@@ -178,11 +179,8 @@ void store_guard_init(struct store_watch *w)
 static uint64_t boot_id(void)
 {
 	char id[64];
-	int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd < 0 ? -1 : read(fd, id, sizeof(id));
+	ssize_t n = read_file_start(id, sizeof(id), "/proc/sys/kernel/random/boot_id");
 
-	if (fd >= 0)
-		close(fd);
 	return n > 0 ? XXH3_64bits(id, (size_t)n) | 1 : 0;
 }
 
@@ -297,7 +295,7 @@ int store_guard_open(struct store *s, int dir, uint64_t files)
 		.stamps = { &disk_file_ops, &w->stamps },
 		.boot_id = boot_id(),
 		.boot_ns = now_ns(NULL) - now_boot_ns(),
-		.legacy = legacy_of(&s->pair, dir, files),
+		.legacy = legacy_of(&s->disks.pair, dir, files),
 	};
 	int rc;
 
@@ -395,13 +393,13 @@ static int watch_once(struct store *s, struct watching *w, bool closed)
 		rc = guard_digest(s->guard, DIGEST_STEP_BYTES);
 	w->digesting = rc == 1;
 
-	pthread_mutex_lock(&s->accepting);
+	pthread_mutex_lock(&s->accepting.lock);
 	guard_summary(s->guard, &now);
-	if (rc >= 0 && s->suspect && now.condition == DISKS_KNOWN)
+	if (rc >= 0 && s->accepting.suspect && now.condition == DISKS_KNOWN)
 		rc = guard_distrust(s->guard);
 	if (now.condition >= DISKS_CHANGED)
-		s->suspect = true;
-	pthread_mutex_unlock(&s->accepting);
+		s->accepting.suspect = true;
+	pthread_mutex_unlock(&s->accepting.lock);
 
 	if (guard_unguarded(s->guard) != w->unguarded) {
 		w->unguarded = guard_unguarded(s->guard);
@@ -415,7 +413,7 @@ static int watch_once(struct store *s, struct watching *w, bool closed)
 	return rc < 0 ? rc : 0;
 }
 
-static void *watcher(void *ctx)
+static void watcher(void *ctx)
 {
 	struct store *s = ctx;
 	struct watching w = { .refreshed_ms = now_boot_ms(),
@@ -432,7 +430,7 @@ static void *watcher(void *ctx)
 			p[2 + i] = (struct pollfd){ .fd = s->watch.joined[i], .events = POLLIN };
 		ready = poll(p, ARRAY_LEN(p), w.digesting ? 0 : CHECK_MS);
 		if (ready > 0 && p[0].revents != 0)
-			return NULL;
+			return;
 		rc = watch_once(s, &w, ready > 0);
 		if (rc != 0 && rc != w.failed)
 			say_error(s, "cannot check the disks for changes by other programs", rc);
@@ -443,22 +441,19 @@ static void *watcher(void *ctx)
 int store_guard_start(struct store *s)
 {
 	struct store_watch *w = &s->watch;
-	int rc;
 
 	if (s->guard == NULL)
 		return 0;
 	w->stop = eventfd(0, EFD_CLOEXEC);
-	rc = w->stop < 0 ? -errno : -pthread_create(&w->thread, NULL, watcher, s);
-	w->started = rc == 0;
-	return rc;
+	return w->stop < 0 ? -errno : worker_start(&w->worker, watcher, s);
 }
 
 void store_guard_close(struct store *s)
 {
 	struct store_watch *w = &s->watch;
 
-	if (w->started && eventfd_write(w->stop, 1) == 0)
-		pthread_join(w->thread, NULL);
+	if (w->stop >= 0 && eventfd_write(w->stop, 1) == 0)
+		worker_stop(&w->worker, WORKER_FOREVER);
 	guard_close(s->guard);
 	disk_file_close(&w->record);
 	disk_file_close(&w->stamps);

@@ -6,10 +6,9 @@
 #ifndef REMUS_STORE_GUARD_H
 #define REMUS_STORE_GUARD_H
 
-#include <pthread.h>
-
 #include "disk_file.h"
 #include "guard.h"
+#include "thread.h"
 
 struct new_disk;
 struct store;
@@ -21,8 +20,7 @@ struct store_watch {
 	int inotify, stop;		/* -1: none */
 	int watch[HELD_DISKS_MAX];
 	int joined[HELD_DISKS_MAX]; /* NEW_FD_INOTIFY of a disk that has joined; -1: none */
-	pthread_t thread;
-	bool started;
+	struct worker worker;
 	bool unwatched; /* inotify has failed for a disk */
 };
 

@@ -83,7 +83,7 @@ int store_formers_reset(struct store *s, const struct formers_config *c)
 {
 	int rc = c->keep > 0 ? disk_file_grow(&s->formers_file, formers_file_bytes(c)) : 0;
 
-	return rc == 0 ? formers_reset(backing_formers(s->backing), c) : rc;
+	return rc == 0 ? formers_reset(backing_formers(s->disks.backing), c) : rc;
 }
 
 /* Of maps: a disk may have grown. */
@@ -158,14 +158,15 @@ int store_recover(struct store *s)
 
 	if (s->guard != NULL)
 		guard_replaying(s->guard, true);
-	rc = s->config.stale ? backing_abandon(s->backing) : backing_settle(s->backing, epoch);
+	rc = s->config.stale ? backing_abandon(s->disks.backing) :
+			       backing_settle(s->disks.backing, epoch);
 	if (s->guard != NULL)
 		guard_replaying(s->guard, false);
-	if (backing_skipped(s->backing))
+	if (backing_skipped(s->disks.backing))
 		s->config.say("the journal had writes for a disk that is no longer configured: "
 			      "that disk lacks them");
-	return rc == 0 && backing_epoch(s->backing) > epoch ?
-		       backing_forget(s->backing, epoch) :
+	return rc == 0 && backing_epoch(s->disks.backing) > epoch ?
+		       backing_forget(s->disks.backing, epoch) :
 		       rc;
 }
 
@@ -176,22 +177,23 @@ static int check_disks(struct store *s)
 	int rc;
 
 	store_summary(s, &found);
-	s->journal_waits = !backing_settled(s->backing);
-	s->foreign = found.condition >= DISKS_LOST;
-	if (s->foreign) {
+	s->accepting.journal_waits = !backing_settled(s->disks.backing);
+	s->accepting.foreign = found.condition >= DISKS_LOST;
+	if (s->accepting.foreign) {
 		s->config.say(found.condition == DISKS_CHANGED ?
 			      "another program has written to the disks" :
 			      "a disk was replaced");
-		return pairing_open(s->backing, &s->pair);
+		return pairing_open(s->disks.backing, &s->disks.pair);
 	}
-	rc = (guard_regrouped(s->guard) ? pair_keep_ids : pair_note_disks)(&s->pair,
+	rc = (guard_regrouped(s->guard) ? pair_keep_ids : pair_note_disks)(&s->disks.pair,
 									   store_files_key(s));
 	if (rc == 0 && store_is_empty(s)) /* nothing can be torn */
-		rc = pair_note(&s->pair, 0, 0, true);
-	if (rc == 0 && guard_maps_void(s->guard) && (s->pair.id != 0 || s->pair.offered != 0))
-		rc = pair_forget(&s->pair, s->pair.disks);
+		rc = pair_note(&s->disks.pair, 0, 0, true);
+	if (rc == 0 && guard_maps_void(s->guard) &&
+	    (s->disks.pair.id != 0 || s->disks.pair.offered != 0))
+		rc = pair_forget(&s->disks.pair, s->disks.pair.disks);
 	if (rc == 0)
-		rc = pairing_open(s->backing, &s->pair);
+		rc = pairing_open(s->disks.backing, &s->disks.pair);
 	return rc == 0 ? store_recover(s) : rc;
 }
 
@@ -227,7 +229,7 @@ static int open_backing(struct store *s, int dir)
 		return rc;
 	for (unsigned int i = 0; i < c.disks; i++)
 		c.disk[i] = store_backing_disk(s, i, s->disk[i].bytes);
-	rc = backing_open(&s->backing, &c);
+	rc = backing_open(&s->disks.backing, &c);
 	return rc != 0 || s->config.shared ? rc : check_disks(s);
 }
 
@@ -257,7 +259,7 @@ static int open_all(struct store *s, char *err, size_t err_bytes)
 			       strerror(-rc));
 	}
 	pair = own(s, &s->pair_file);
-	rc = pair_open(&s->pair, &pair);
+	rc = pair_open(&s->disks.pair, &pair);
 	if (rc == 0)
 		rc = open_backing(s, dir);
 	close(dir);
@@ -272,11 +274,11 @@ static int open_all(struct store *s, char *err, size_t err_bytes)
 	if (rc != 0)
 		return set_err(err, err_bytes, rc, "%s: cannot recover the disks: %s",
 			       state, strerror(-rc));
-	s->held = held_new(HELD_DISKS_MAX, &room);
-	if (s->held == NULL)
+	s->epochs.held = held_new(HELD_DISKS_MAX, &room);
+	if (s->epochs.held == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	if (s->config.shared)
-		held_in_order(s->held);
+		held_in_order(s->epochs.held);
 	return 0;
 }
 
@@ -296,25 +298,24 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	s->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		s->disk[i].fd = s->map[i].fd = -1;
-	pthread_mutex_init(&s->disks, NULL);
-	pthread_mutex_init(&s->marks, NULL);
-	pthread_mutex_init(&s->wake, NULL);
-	pthread_mutex_init(&s->links, NULL);
-	pthread_mutex_init(&s->changing, NULL);
-	pthread_mutex_init(&s->accepting, NULL);
+	pthread_mutex_init(&s->disks.lock, NULL);
+	pthread_mutex_init(&s->marks.lock, NULL);
+	pthread_mutex_init(&s->wake.lock, NULL);
+	pthread_mutex_init(&s->links.lock, NULL);
+	pthread_mutex_init(&s->changing.lock, NULL);
+	pthread_mutex_init(&s->accepting.lock, NULL);
 	store_guard_init(&s->watch);
 	/* Readers one after another must not keep `seal` waiting. */
 	pthread_rwlockattr_init(&writers);
 	pthread_rwlockattr_setkind_np(&writers,
 				      PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
-	pthread_rwlock_init(&s->lock, &writers);
+	pthread_rwlock_init(&s->epochs.lock, &writers);
 	pthread_rwlockattr_destroy(&writers);
-	pthread_cond_init(&s->done, NULL);
-	pthread_cond_init(&s->work, NULL);
-	pthread_cond_init(&s->room, NULL);
-	s->anew = true;
+	pthread_cond_init(&s->wake.done, NULL);
+	pthread_cond_init(&s->wake.room, NULL);
+	s->epochs.anew = true;
 	/* Of shared disks a backup has the newest epochs in memory only. */
-	s->exact = !c->shared || c->epoch == 0;
+	s->epochs.exact = !c->shared || c->epoch == 0;
 	rc = s->news < 0 ? set_err(err, err_bytes, -errno, "eventfd: %s",
 				   strerror(errno)) :
 			   open_all(s, err, err_bytes);
@@ -326,11 +327,13 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 		store_close(s);
 		return rc;
 	}
-	store_is_at(s, backing_epoch(s->backing));
-	s->whole = s->pair.whole;
-	s->exact = s->exact && !s->foreign;
+	store_is_at(s, backing_epoch(s->disks.backing));
+	s->epochs.whole = s->disks.pair.whole;
+	s->epochs.exact = s->epochs.exact && !s->accepting.foreign;
 	/* An emulator that waits here has no business to write, and the guest may run there. */
-	s->mode = s->whole && !s->config.shared && !s->foreign ? STORE_THROUGH : STORE_BACKUP;
+	s->epochs.mode = s->epochs.whole && !s->config.shared && !s->accepting.foreign ?
+				 STORE_THROUGH :
+				 STORE_BACKUP;
 	rc = c->retained == NULL ? 0 : store_retained_load(s);
 	if (rc != 0) {
 		store_close(s);
@@ -346,10 +349,10 @@ void store_close(struct store *s)
 	store_peer_close(s);
 	(void)store_new_close(s, false);
 	verify_close(s);
-	store_stop(s);
+	worker_stop(&s->writer, WORKER_FOREVER);
 	store_guard_close(s);
-	held_free(s->held);
-	backing_close(s->backing);
+	held_free(s->epochs.held);
+	backing_close(s->disks.backing);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++) {
 		disk_file_close(&s->disk[i]);
 		disk_file_close(&s->map[i]);
@@ -360,16 +363,15 @@ void store_close(struct store *s)
 	disk_file_close(&s->formers_file);
 	if (s->news >= 0)
 		close(s->news);
-	pthread_cond_destroy(&s->done);
-	pthread_cond_destroy(&s->room);
-	pthread_cond_destroy(&s->work);
-	pthread_rwlock_destroy(&s->lock);
-	pthread_mutex_destroy(&s->wake);
-	pthread_mutex_destroy(&s->marks);
-	pthread_mutex_destroy(&s->disks);
-	pthread_mutex_destroy(&s->links);
-	pthread_mutex_destroy(&s->changing);
-	pthread_mutex_destroy(&s->accepting);
+	pthread_cond_destroy(&s->wake.done);
+	pthread_cond_destroy(&s->wake.room);
+	pthread_rwlock_destroy(&s->epochs.lock);
+	pthread_mutex_destroy(&s->wake.lock);
+	pthread_mutex_destroy(&s->marks.lock);
+	pthread_mutex_destroy(&s->disks.lock);
+	pthread_mutex_destroy(&s->links.lock);
+	pthread_mutex_destroy(&s->changing.lock);
+	pthread_mutex_destroy(&s->accepting.lock);
 	free(s);
 }
 

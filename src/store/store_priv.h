@@ -12,17 +12,9 @@
  *	store_resize.c	a disk grows; store_peer.c has the backup take part
  *	store_new.c	a disk that is to be attached; store_members.c: it joins, or one leaves
  *
- * Locks, in this order:
- *
- *	changing  one change of the disks or their sizes at a time
- *	links	one link at a time
- *	accepting  a change of the disks' condition, with `suspect`
- *	disks	the journal and what is written from it, the pair's note: the thread that
- *		writes, links, and changes of mode
- *	lock	held writes, epochs and the mode: for reading by all requests that change
- *		none of them
- *	marks	the maps, while writes go through; else `disks` has them
- *	wake	only the conditions' own
+ * Each lock is in a struct with what it guards, and is called by that struct's name.  They are
+ * taken in the order of those structs: changing, links, accepting, disks, epochs, marks, wake.
+ * An _Atomic member is also used without its lock.
  */
 #ifndef REMUS_STORE_PRIV_H
 #define REMUS_STORE_PRIV_H
@@ -39,6 +31,7 @@
 #include "store.h"
 #include "store_guard.h"
 #include "store_new.h"
+#include "thread.h"
 #include "todo.h"
 
 /* As `failed`: only until the next commit, unlike a disk that is. */
@@ -61,84 +54,105 @@ struct store {
 	struct disk_identity identity[HELD_DISKS_MAX];
 	struct guard *guard; /* in front of the snapshots; NULL: the disks are shared */
 	struct store_watch watch;
-	pthread_mutex_t accepting;
-	/* They were not found as the last store left them: neither the journal nor anything else is
-	 * written to them until they are accepted, or a copy is allowed to overwrite them. */
-	_Atomic bool foreign;
-	bool journal_waits; /* then: it is not empty */
-	_Atomic bool departed; /* the lineage has advanced for the writes that go through */
-	_Atomic uint64_t peer_changed_ms; /* of the last summary that a link brought */
+	struct verifier *verifier; /* NULL: the disks are shared */
+	struct store_peer *peer;
+	struct worker writer; /* the thread that writes epochs */
+	int news;	      /* an eventfd for the link */
 
+	/* Under no lock: */
+	_Atomic uint64_t peer_changed_ms; /* of the last summary that a link brought */
 	/* Counts the times that a disk may have been changed unseen: verification is due. */
 	_Atomic uint64_t unguarded;
 	_Atomic bool touched; /* another program had a disk open for writing, while in use */
-	_Atomic bool suspect; /* another program has written: nothing is repaired from here */
-	struct verifier *verifier; /* NULL: the disks are shared */
-
-	pthread_mutex_t changing;
-	struct store_peer *peer;
-	struct store_new *new; /* NULL: none */
 	_Atomic bool new_cancelled;
-	char joined_path[HELD_DISKS_MAX][NEW_PATH_BYTES];
-
-	pthread_mutex_t links;
-	_Atomic bool shared_proven; /* by the newest link: store_shared.h */
-
-	pthread_mutex_t disks;
-	struct backing *backing;
-	bool half; /* an epoch was written to the disks in part */
-	struct pair pair;
-	uint64_t paired; /* `first`, once the maps were cleared for it */
-	uint64_t copied; /* a backup's first epoch, while its maps have the copy's marks */
-	uint64_t confirmed, confirmed_ms, tidied_ms;
-
-	pthread_rwlock_t lock;
-	struct held *held;
-	enum store_mode mode;
-	struct store_status at; /* its epochs */
-	/* The first epoch since which all writes are held for the same backup; 0: none. */
-	uint64_t first;
-	/* The next epoch's number may be any, and once it is sealed: which one it was,
-	 * until the journal has it. */
-	bool anew;
-	_Atomic bool whole; /* pair.whole */
-	_Atomic bool exact; /* the disks are at.settled, and nothing went through since */
-	uint64_t restart;
-	uint64_t heard; /* what the other node has durably on its disks */
-	struct link *link; /* NULL: what a former one does is void */
-	enum store_link_state link_state;
-	uint64_t newest_link; /* counted */
-	/* A copy's, while writes still belong to it: until its first epoch is sealed. */
-	struct todo *todo[HELD_DISKS_MAX];
-	bool copying;
-
-	pthread_mutex_t marks;
-
-	pthread_mutex_t wake;
-	pthread_cond_t work, room, done;
-	bool more, stop;
-	uint64_t rooms; /* how often there was room again */
-	uint64_t events; /* how often store_await() had to look again */
-	unsigned int waiting;
-	int failed;
-	/* The same of what goes through: the newest write's error; 0: it had none. */
+	/* As wake.failed, of what goes through: the newest write's error; 0: it had none. */
 	_Atomic int refused[HELD_DISKS_MAX];
 	_Atomic int unread; /* the newest read's that failed, at this time */
 	_Atomic uint64_t unread_ms;
 	_Atomic uint64_t differs; /* as store_status() found it last */
-	int news; /* an eventfd for the link */
 
-	pthread_t thread;
-	bool started;
+	/* One change of the disks or their sizes at a time. */
+	struct {
+		pthread_mutex_t lock;
+		struct store_new *new; /* NULL: none */
+		char joined_path[HELD_DISKS_MAX][NEW_PATH_BYTES];
+	} changing;
+
+	/* One link at a time. */
+	struct {
+		pthread_mutex_t lock;
+		_Atomic bool shared_proven; /* by the newest link: store_shared.h */
+	} links;
+
+	/* A change of the disks' condition. */
+	struct {
+		pthread_mutex_t lock;
+		/* They were not found as the last store left them: neither the journal nor
+		 * anything else is written to them until they are accepted, or a copy is allowed
+		 * to overwrite them. */
+		_Atomic bool foreign;
+		bool journal_waits;   /* then: it is not empty */
+		_Atomic bool suspect; /* another program wrote: nothing is repaired from here */
+	} accepting;
+
+	/* The journal and what is written from it, and the pair's note: for the thread that writes,
+	 * links, and changes of mode. */
+	struct {
+		pthread_mutex_t lock;
+		struct backing *backing;
+		bool half; /* an epoch was written to the disks in part */
+		struct pair pair;
+		uint64_t paired; /* `first`, once the maps were cleared for it */
+		uint64_t copied; /* a backup's first epoch, while its maps have the copy's marks */
+		uint64_t confirmed, confirmed_ms, tidied_ms;
+	} disks;
+
+	/* Held writes, epochs and the mode: for reading by all requests that change none. */
+	struct {
+		pthread_rwlock_t lock;
+		struct held *held;
+		enum store_mode mode;
+		struct store_status at; /* its epochs */
+		/* The first epoch since which all writes are held for the same backup; 0: none. */
+		uint64_t first;
+		/* The next epoch's number may be any, and once it is sealed: which one it was,
+		 * until the journal has it. */
+		bool anew;
+		uint64_t restart;
+		_Atomic bool whole; /* pair.whole */
+		_Atomic bool exact; /* the disks are at.settled, and nothing went through since */
+		uint64_t heard;	    /* what the other node has durably on its disks */
+		struct link *link;  /* NULL: what a former one does is void */
+		enum store_link_state link_state;
+		uint64_t newest_link; /* counted */
+		/* A copy's, while writes still belong to it: until its first epoch is sealed. */
+		struct todo *todo[HELD_DISKS_MAX];
+		bool copying;
+	} epochs;
+
+	/* Also the maps in `backing`, while writes go through; else `disks` has them. */
+	struct {
+		pthread_mutex_t lock;
+		_Atomic bool departed; /* the lineage has advanced for the writes that go through */
+	} marks;
+
+	/* What requests wait for. */
+	struct {
+		pthread_mutex_t lock;
+		pthread_cond_t room, done;
+		uint64_t rooms;	 /* how often there was room again */
+		uint64_t events; /* how often store_await() had to look again */
+		unsigned int waiting;
+		int failed; /* the error of the thread that writes */
+	} wake;
 };
 
 /* ---- store.c ---- */
-void store_stop(struct store *s); /* the thread */
 void store_wake(struct store *s);
 void store_room_again(struct store *s);
 /* `disks` is held; the epoch is sealed, and the next one for the journal. */
 int store_journal(struct store *s, const struct held_epoch *e);
-void store_drop_settled(struct store *s); /* `lock` for writing */
+void store_drop_settled(struct store *s); /* `epochs` for writing */
 int store_settle(struct store *s, uint64_t until); /* backing_settle(); `disks` */
 /* Until more than this epoch is on the disks; as store_await(). */
 int store_await_settled(struct store *s, uint64_t epoch);
@@ -152,16 +166,16 @@ int store_gap(struct store *s, unsigned int disk); /* gives a number without a d
 /* ---- store_open.c ---- */
 struct backing_disk store_backing_disk(struct store *s, unsigned int disk, uint64_t bytes);
 struct formers_config store_formers_config(struct store *s);
-/* formers_reset(), with room in the file.  `disks` is held, and `lock` for writing. */
+/* formers_reset(), with room in the file.  `disks` is held, and `epochs` for writing. */
 int store_formers_reset(struct store *s, const struct formers_config *c);
 uint64_t store_files_key(const struct store *s); /* pair.disks */
 int store_recover(struct store *s); /* what the journal has: to the disks, or marked */
 
 /* ---- store_source.c ---- */
-/* `accepting`, `disks`, and `lock` for writing. */
+/* `accepting`, `disks`, and `epochs` for writing. */
 void store_lock_all(struct store *s);
 void store_unlock_all(struct store *s);
-/* Before the guest writes without a backup.  `marks` is held, or `lock` for writing. */
+/* Before the guest writes without a backup.  `marks` is held, or `epochs` for writing. */
 int store_depart(struct store *s);
 /* The disks are not what the guest, its epochs and the maps assume. */
 bool store_is_tainted(struct store *s);
@@ -169,13 +183,13 @@ bool store_is_tainted(struct store *s);
 int store_forget_pairs(struct store *s);
 
 /* ---- store_epochs.c ---- */
-/* What the link does from here on is void, and it ends soon.  `lock` for writing. */
+/* What the link does from here on is void, and it ends soon.  `epochs` for writing. */
 void store_end_link(struct store *s);
 /* Shared disks, a backup: what the primary has on them is not needed for a takeover at
- * `until`.  `lock` for writing. */
+ * `until`.  `epochs` for writing. */
 void store_follow(struct store *s, uint64_t until);
 /* A node without a guest: the disks become this epoch, newer ones are forgotten, and the
- * journal is empty.  `disks`, and `lock` for writing.  -ENOENT: they cannot. */
+ * journal is empty.  `disks`, and `epochs` for writing.  -ENOENT: they cannot. */
 int store_go_back(struct store *s, uint64_t epoch);
 
 static inline struct store_file store_disk(struct store *s, unsigned int disk)
@@ -190,10 +204,12 @@ static inline bool store_is_empty(const struct store *s)
 	return s->config.disks == 1 && s->disk[0].bytes == 0;
 }
 
-/* The disks are this epoch, and nothing is held.  `lock` is held for writing. */
+/* The disks are this epoch, and nothing is held.  `epochs` is held for writing. */
 static inline void store_is_at(struct store *s, uint64_t epoch)
 {
-	s->at.epoch = s->at.committed = s->at.journalled = s->at.settled = epoch;
+	struct store_status *at = &s->epochs.at;
+
+	at->epoch = at->committed = at->journalled = at->settled = epoch;
 }
 
 #endif

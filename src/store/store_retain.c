@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "read_file.h"
 #include "records.h"
 #include "store_priv.h"
 #include "util.h"
@@ -49,19 +50,20 @@ static int put_end(int fd, struct records_out *out)
 	return rc == 0 ? write_fully(fd, &digest, sizeof(digest)) : rc;
 }
 
-/* `lock` is held. */
+/* `epochs` is held. */
 static int put_all(struct store *s, uint64_t epoch, int fd)
 {
-	const struct head head = { htole64(MAGIC), htole64(epoch), htole64(s->at.settled) };
+	const struct head head = { htole64(MAGIC), htole64(epoch), htole64(s->epochs.at.settled) };
 	struct records_out out;
 	int rc = records_out_init(&out, put_frame, &fd);
 
 	if (rc == 0)
 		rc = write_fully(fd, &head, sizeof(head));
 	if (rc == 0 && epoch == 0)
-		rc = held_walk_all(s->held, put_run, &out);
-	else if (rc == 0 && epoch > s->at.settled)
-		rc = held_walk_many(s->held, s->at.settled, epoch, true, put_run, &out);
+		rc = held_walk_all(s->epochs.held, put_run, &out);
+	else if (rc == 0 && epoch > s->epochs.at.settled)
+		rc = held_walk_many(s->epochs.held, s->epochs.at.settled, epoch, true, put_run,
+				    &out);
 	if (rc == 0)
 		rc = put_end(fd, &out);
 	records_out_fini(&out);
@@ -72,12 +74,13 @@ int store_retain(struct store *s, uint64_t epoch, int fd)
 {
 	int rc = 0;
 
-	pthread_rwlock_rdlock(&s->lock);
-	if (!s->config.shared || (s->mode == STORE_BACKUP) != (epoch != 0))
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	if (!s->config.shared || (s->epochs.mode == STORE_BACKUP) != (epoch != 0))
 		rc = -EINVAL;
-	else if (epoch == 0 || (s->exact && epoch >= s->at.committed && epoch <= s->at.epoch))
+	else if (epoch == 0 || (s->epochs.exact && epoch >= s->epochs.at.committed &&
+				epoch <= s->epochs.at.epoch))
 		rc = put_all(s, epoch, fd);
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	return rc;
 }
 
@@ -85,14 +88,9 @@ int store_retain(struct store *s, uint64_t epoch, int fd)
 
 static int get(int fd, void *to, size_t bytes)
 {
-	for (size_t have = 0; have < bytes;) {
-		ssize_t n = read(fd, (char *)to + have, bytes - have);
+	ssize_t n = read_fully(fd, to, bytes);
 
-		if (n <= 0)
-			return n < 0 ? -errno : -EBADMSG;
-		have += (size_t)n;
-	}
-	return 0;
+	return n < 0 ? (int)n : (size_t)n < bytes ? -EBADMSG : 0;
 }
 
 static int hold_run(void *ctx, const struct run *r)
@@ -100,14 +98,14 @@ static int hold_run(void *ctx, const struct run *r)
 	struct store *s = ctx;
 
 	if ((unsigned int)r->kind == RUN_BARRIER)
-		return held_flush(s->held);
+		return held_flush(s->epochs.held);
 	if ((unsigned int)r->kind == RECORD_DONE)
 		return -EBADMSG;
 	if (r->disk >= s->config.disks || r->offset + r->bytes > s->disk[r->disk].bytes)
 		return -ERANGE;
 	if (r->kind == EXTENT_DATA)
-		return held_write(s->held, r->disk, r->offset, r->iov->iov_base, r->bytes);
-	return held_zero(s->held, r->disk, r->offset, r->bytes, r->kind == EXTENT_TRIM);
+		return held_write(s->epochs.held, r->disk, r->offset, r->iov->iov_base, r->bytes);
+	return held_zero(s->epochs.held, r->disk, r->offset, r->bytes, r->kind == EXTENT_TRIM);
 }
 
 /* 1: a payload is held; 0: that was the end. */
@@ -134,10 +132,10 @@ static int get_writes(struct store *s, int fd)
 
 	if (rc == 0)
 		rc = buf == NULL ? -ENOMEM : 1;
-	held_valve(s->held, true); /* the last store had room for them */
+	held_valve(s->epochs.held, true); /* the last store had room for them */
 	while (rc == 1)
 		rc = get_payload(s, fd, &in, buf);
-	held_valve(s->held, false);
+	held_valve(s->epochs.held, false);
 	if (rc == 0)
 		rc = get(fd, &digest, sizeof(digest));
 	if (rc == 0 && le64toh(digest) != records_end(&in.sum).digest)
@@ -151,15 +149,15 @@ static int get_writes(struct store *s, int fd)
 static int become_epoch(struct store *s, uint64_t epoch, uint64_t settled)
 {
 	struct held_epoch sealed;
-	int rc = held_restart(s->held, settled);
+	int rc = held_restart(s->epochs.held, settled);
 
 	if (rc == 0 && epoch > settled)
-		rc = held_seal(s->held, epoch, &sealed);
+		rc = held_seal(s->epochs.held, epoch, &sealed);
 	if (rc == 0 && epoch > settled)
-		rc = held_commit(s->held, epoch);
+		rc = held_commit(s->epochs.held, epoch);
 	store_is_at(s, epoch);
-	s->at.settled = settled;
-	s->exact = true;
+	s->epochs.at.settled = settled;
+	s->epochs.exact = true;
 	return rc;
 }
 

@@ -62,20 +62,20 @@ static int begin(struct store *s, struct images *v, char *err, size_t err_bytes)
 {
 	int rc = 0;
 
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_wrlock(&s->lock);
-	if (!s->pair.whole)
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (!s->disks.pair.whole)
 		rc = set_err(err, err_bytes, -EUCLEAN,
 			     "the disks here are in the middle of a resync: take the snapshot on "
 			     "the other node, or let the resync finish");
-	else if (s->half)
+	else if (s->disks.half)
 		rc = set_err(err, err_bytes, -EIO,
 			     "the disks cannot be written, and hold only part of an epoch: see "
 			     "the log");
 	else
 		rc = begin_all(s, v);
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_unlock(&s->disks);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
 	if (rc == -EBUSY)
 		set_err(err, err_bytes, rc, "another snapshot of this disk is under way");
 	else if (rc == -ENOMEM)

@@ -12,8 +12,8 @@ bool store_summary(struct store *s, struct disk_summary *out)
 	if (s->guard == NULL)
 		return false;
 	guard_summary(s->guard, out);
-	out->torn = !s->whole;
-	out->unrecovered = s->foreign && s->journal_waits;
+	out->torn = !s->epochs.whole;
+	out->unrecovered = s->accepting.foreign && s->accepting.journal_waits;
 	return true;
 }
 
@@ -49,9 +49,9 @@ int store_rest(const struct store *s)
 
 int store_depart(struct store *s)
 {
-	int rc = s->guard == NULL || s->departed ? 0 : guard_advance(s->guard);
+	int rc = s->guard == NULL || s->marks.departed ? 0 : guard_advance(s->guard);
 
-	s->departed = rc == 0;
+	s->marks.departed = rc == 0;
 	return rc;
 }
 
@@ -64,9 +64,9 @@ bool store_is_tainted(struct store *s)
 
 int store_forget_pairs(struct store *s)
 {
-	int rc = pair_forget(&s->pair, store_files_key(s));
+	int rc = pair_forget(&s->disks.pair, store_files_key(s));
 
-	return rc == 0 ? pairing_open(s->backing, &s->pair) : rc;
+	return rc == 0 ? pairing_open(s->disks.backing, &s->disks.pair) : rc;
 }
 
 /* The journal goes to the disks that are as the store left them; the guard drops the rest.  A
@@ -78,16 +78,16 @@ static int recover_known(struct store *s, bool claim, uint64_t named_ms)
 	if (rc == 0)
 		rc = store_recover(s);
 	if (rc == -ERANGE) /* a smaller disk */
-		rc = backing_abandon(s->backing);
+		rc = backing_abandon(s->disks.backing);
 	if (rc == 0 && s->config.epoch == 0)
 		rc = guard_accept(s->guard, claim, named_ms);
 	if (rc != 0)
 		return rc;
-	store_is_at(s, backing_epoch(s->backing));
-	held_valve(s->held, false);
-	s->foreign = false;
-	s->exact = true;
-	s->mode = s->whole ? STORE_THROUGH : STORE_BACKUP;
+	store_is_at(s, backing_epoch(s->disks.backing));
+	held_valve(s->epochs.held, false);
+	s->accepting.foreign = false;
+	s->epochs.exact = true;
+	s->epochs.mode = s->epochs.whole ? STORE_THROUGH : STORE_BACKUP;
 	return 0;
 }
 
@@ -100,25 +100,25 @@ static int accept_disks(struct store *s, bool claim, uint64_t named_ms)
 	if (store_is_tainted(s))
 		rc = store_forget_pairs(s);
 	if (rc == 0)
-		rc = s->foreign ? recover_known(s, claim, named_ms) :
-				  guard_accept(s->guard, claim, named_ms);
+		rc = s->accepting.foreign ? recover_known(s, claim, named_ms) :
+					    guard_accept(s->guard, claim, named_ms);
 	if (rc == 0)
-		s->suspect = s->touched = false;
+		s->accepting.suspect = s->touched = false;
 	return rc;
 }
 
 void store_lock_all(struct store *s)
 {
-	pthread_mutex_lock(&s->accepting);
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_wrlock(&s->lock);
+	pthread_mutex_lock(&s->accepting.lock);
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
 }
 
 void store_unlock_all(struct store *s)
 {
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_unlock(&s->disks);
-	pthread_mutex_unlock(&s->accepting);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
+	pthread_mutex_unlock(&s->accepting.lock);
 }
 
 int store_accept(struct store *s, bool claim)
@@ -131,7 +131,8 @@ int store_accept(struct store *s, bool claim)
 		rc = 0;
 	else if (now.torn)
 		rc = -EUCLEAN;
-	else if (now.condition == DISKS_NEW || (now.condition == DISKS_CHANGED && s->foreign))
+	else if (now.condition == DISKS_NEW ||
+		 (now.condition == DISKS_CHANGED && s->accepting.foreign))
 		rc = accept_disks(s, claim, 0);
 	else
 		rc = -ESTALE;
@@ -156,7 +157,8 @@ int store_name_source(struct store *s, uint64_t peer_changed_ms)
 
 	store_lock_all(s);
 	if (rc == 0)
-		rc = s->whole ? accept_disks(s, true, naming_time(s, peer_changed_ms)) : -EUCLEAN;
+		rc = s->epochs.whole ? accept_disks(s, true, naming_time(s, peer_changed_ms)) :
+				       -EUCLEAN;
 	store_unlock_all(s);
 	return rc;
 }
@@ -164,10 +166,10 @@ int store_name_source(struct store *s, uint64_t peer_changed_ms)
 /* A copy tears all disks, a restore those that it has noted. */
 static uint32_t torn_disks(const struct store *s)
 {
-	if (s->whole)
+	if (s->epochs.whole)
 		return 0;
-	return s->pair.id == 0 && s->pair.offered >> 32 == PAIR_RESTORING >> 32 ?
-		       (uint32_t)s->pair.offered :
+	return s->disks.pair.id == 0 && s->disks.pair.offered >> 32 == PAIR_RESTORING >> 32 ?
+		       (uint32_t)s->disks.pair.offered :
 		       UINT32_MAX;
 }
 
@@ -185,13 +187,13 @@ int store_restore_begin(struct store *s, uint32_t disks)
 	else if (((disks_unknown(&now) | torn_disks(s)) & others) != 0)
 		rc = -ESTALE;
 	else
-		rc = pair_note(&s->pair, 0, PAIR_RESTORING | disks, false);
-	s->whole = s->pair.whole;
+		rc = pair_note(&s->disks.pair, 0, PAIR_RESTORING | disks, false);
+	s->epochs.whole = s->disks.pair.whole;
 	/* The next store may take a restored device for the old one, and apply the journal. */
-	if (rc == 0 && s->foreign)
+	if (rc == 0 && s->accepting.foreign)
 		rc = store_recover(s);
 	if (rc == -ERANGE)
-		rc = backing_abandon(s->backing);
+		rc = backing_abandon(s->disks.backing);
 	store_unlock_all(s);
 	return rc;
 }
@@ -205,8 +207,8 @@ int store_restore_end(struct store *s)
 	if (rc == 0)
 		rc = accept_disks(s, true, naming_time(s, 0));
 	if (rc == 0)
-		rc = pair_note(&s->pair, 0, 0, true);
-	s->whole = s->pair.whole;
+		rc = pair_note(&s->disks.pair, 0, 0, true);
+	s->epochs.whole = s->disks.pair.whole;
 	store_unlock_all(s);
 	return rc == 0 ? store_rest(s) : rc;
 }

@@ -259,7 +259,6 @@ static void on_timer(void *data)
 {
 	struct arbiter *a = data;
 
-	a->timer_armed = false;
 	ticket_proposer_tick(a->proposer, now_boot_ms());
 	pump(a);
 }
@@ -270,13 +269,10 @@ static void arm(struct arbiter *a)
 
 	if (a->waits_quiet && a->quiet_at_ms < at)
 		at = a->quiet_at_ms;
-	if (a->timer_armed)
-		resting_timer_del(a->loop, a->timer);
-	a->timer_armed = at != UINT64_MAX &&
-			 resting_timer_add(a->loop, QB_LOOP_HIGH,
-					   at <= now ? 0
-						     : (at - now) * NS_PER_MS,
-					   a, on_timer, &a->timer) == 0;
+	loop_timer_cancel(&a->timer);
+	if (at != UINT64_MAX)
+		loop_timer_set(&a->timer, a->loop, QB_LOOP_HIGH,
+			       at <= now ? 0 : (at - now) * NS_PER_MS, a, on_timer);
 }
 
 /* True when a round was begun. */
@@ -398,8 +394,7 @@ static void witness_destroy(struct arbiter *a)
 {
 	if (a == NULL)
 		return;
-	if (a->timer_armed)
-		resting_timer_del(a->loop, a->timer);
+	loop_timer_cancel(&a->timer);
 	arbiter_report_end(a);
 	clock_jump_free(a->clock);
 	loop_soon_cancel(&a->soon);

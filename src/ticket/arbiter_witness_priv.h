@@ -22,8 +22,7 @@ struct arbiter {
 	struct witness_client *client;
 	struct ticket_courier *courier;
 	struct ticket_proposer *proposer; /* the courier's */
-	qb_loop_timer_handle timer, report_timer;
-	bool timer_armed, report_armed;
+	struct loop_timer timer, report_timer;
 	struct loop_soon soon; /* ARBITER_NOTE; a round that cannot begin */
 	struct arbiter_request request;
 	enum ticket_purpose asked;

@@ -182,15 +182,7 @@ static void on_report_time(void *data)
 	struct arbiter *a = data;
 	uint64_t ns = report(a) * NS_PER_MS;
 
-	a->report_armed = resting_timer_add(a->loop, QB_LOOP_LOW, ns, a, on_report_time,
-					    &a->report_timer) == 0;
-}
-
-static void disarm(struct arbiter *a)
-{
-	if (a->report_armed)
-		resting_timer_del(a->loop, a->report_timer);
-	a->report_armed = false;
+	loop_timer_set(&a->report_timer, a->loop, QB_LOOP_LOW, ns, a, on_report_time);
 }
 
 void arbiter_report_begin(struct arbiter *a)
@@ -206,7 +198,7 @@ void arbiter_report_begin(struct arbiter *a)
 
 void arbiter_report_end(struct arbiter *a)
 {
-	disarm(a);
+	loop_timer_cancel(&a->report_timer);
 	report_board_close(a->board);
 	json_decref(a->said);
 }
@@ -215,7 +207,7 @@ void arbiter_report_hurry(struct arbiter *a)
 {
 	if (a->report_ms != FED_REPORT_MS)
 		return;
-	disarm(a);
+	loop_timer_cancel(&a->report_timer);
 	on_report_time(a);
 }
 

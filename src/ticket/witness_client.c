@@ -56,8 +56,7 @@ struct witness_client {
 	struct witness_key key;
 	struct post *posts;
 	struct loop_soon lost; /* to end what was posted apart */
-	qb_loop_timer_handle watch; /* of the process apart, while there are posts */
-	bool watching;
+	struct loop_timer watch; /* of the process apart, while there are posts */
 	unsigned int stopped_watches;
 };
 
@@ -129,7 +128,6 @@ static void on_watch(void *data)
 {
 	struct witness_client *c = data;
 
-	c->watching = false;
 	if (c->posts != NULL && witness_apart_is_stopped(c->apart))
 		c->stopped_watches++;
 	else
@@ -142,11 +140,9 @@ static void on_watch(void *data)
 
 static int watch(struct witness_client *c)
 {
-	int rc = c->watching ? 0 : resting_timer_add(c->loop, QB_LOOP_LOW, WATCH_MS * NS_PER_MS,
-						     c, on_watch, &c->watch);
-
-	c->watching = rc == 0;
-	return rc;
+	if (loop_timer_armed(&c->watch))
+		return 0;
+	return loop_timer_set(&c->watch, c->loop, QB_LOOP_LOW, WATCH_MS * NS_PER_MS, c, on_watch);
 }
 
 static int send_request(struct witness_client *c, struct post *p,
@@ -424,8 +420,7 @@ void witness_client_free(struct witness_client *c)
 	if (c == NULL)
 		return;
 	loop_soon_cancel(&c->lost);
-	if (c->watching)
-		resting_timer_del(c->loop, c->watch);
+	loop_timer_cancel(&c->watch);
 	while (c->posts != NULL)
 		post_free(c, c->posts);
 	witness_apart_free(c->apart);

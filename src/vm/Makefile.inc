@@ -70,7 +70,12 @@ src_libremus_a_SOURCES += \
 	src/vm/report/vm_recoveries.h \
 	src/vm/report/vm_status.c \
 	src/vm/report/vm_watch.c \
-	src/vm/report/vm_watch.h
+	src/vm/report/vm_watch.h \
+	src/vm/role/vm_backup.c \
+	src/vm/role/vm_end.c \
+	src/vm/role/vm_operation.c \
+	src/vm/role/vm_phase.c \
+	src/vm/role/vm_primary.c
 
 sbin_PROGRAMS += src/remusd
 src_remusd_SOURCES = src/vm/main.c

@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "resting_timer.h"
 #include "util.h"
 #include "env_calls.h"
 #include "vm_internal.h"
@@ -21,8 +20,7 @@ static void ask_again(struct vm *vm);
 
 static bool wants(const struct vm *vm)
 {
-	if (!vm->env.aops->judges || vm->phase != VM_PRIMARY ||
-	    vm->primary == NULL || vm->end_wanted)
+	if (!vm->env.aops->judges || !vm_is_primary(vm) || vm->primary == NULL || vm->end_wanted)
 		return false;
 	return vm->ticket_moved ||
 	       (vm->env.cfg->alone_run && primary_wants_alone(vm->primary));
@@ -38,7 +36,7 @@ static void lose(struct vm *vm, const struct ticket *now)
 {
 	char ticket[TICKET_STR_MAX], why[TICKET_STR_MAX + 64];
 
-	if (vm->phase != VM_PRIMARY)
+	if (!vm_is_primary(vm))
 		return;
 	snprintf(why, sizeof(why), "the ticket is %s of generation %llu",
 		 ticket_to_str(now, ticket, sizeof(ticket)),
@@ -51,7 +49,7 @@ static void on_granted(void *ctx, int rc, const struct permit *permit,
 {
 	struct vm *vm = ctx;
 
-	if (vm->phase != VM_PRIMARY || vm->primary == NULL)
+	if (!vm_is_primary(vm) || vm->primary == NULL)
 		return;
 	if (rc == 0 && permit != NULL) {
 		vm->ticket_moved = false;
@@ -77,7 +75,6 @@ static void ask(void *data)
 	struct arbiter_request r = { .move = ARBITER_ALONE };
 	struct vm *vm = data;
 
-	vm->ask_armed = false;
 	if (!wants(vm))
 		return;
 	/* Busy: something else is being asked. */
@@ -87,23 +84,15 @@ static void ask(void *data)
 
 static void ask_again(struct vm *vm)
 {
-	if (!vm->ask_armed)
-		vm->ask_armed = resting_timer_add(vm->env.loop, QB_LOOP_MED,
-						  ASK_AGAIN_MS * NS_PER_MS, vm,
-						  ask, &vm->ask_timer) == 0;
+	if (!loop_timer_armed(&vm->ask_timer))
+		loop_timer_set(&vm->ask_timer, vm->env.loop, QB_LOOP_MED, ASK_AGAIN_MS * NS_PER_MS,
+			       vm, ask);
 }
 
 void vm_unprotected(struct vm *vm)
 {
-	if (!vm->ask_armed && wants(vm))
+	if (!loop_timer_armed(&vm->ask_timer) && wants(vm))
 		ask(vm);
-}
-
-void vm_arbiter_forget(struct vm *vm)
-{
-	if (vm->ask_armed)
-		resting_timer_del(vm->env.loop, vm->ask_timer);
-	vm->ask_armed = false;
 }
 
 /* ---- events ---- */
@@ -112,13 +101,10 @@ static void on_renewed(void *ctx, const struct permit *permit)
 {
 	struct vm *vm = ctx;
 
-	switch (vm->phase) {
-	case VM_CLEARING:
-	case VM_BOOTING:
-	case VM_ACTIVATING: vm->permit = *permit; break;
-	case VM_PRIMARY: primary_renewed(vm->primary, permit); break;
-	default: break;
-	}
+	if (vm_is_starting(vm))
+		vm->permit = *permit;
+	else if (vm_is_primary(vm))
+		primary_renewed(vm->primary, permit);
 }
 
 static void on_moved(void *ctx, const struct ticket *now)
@@ -127,7 +113,7 @@ static void on_moved(void *ctx, const struct ticket *now)
 
 	if (now->state == TICKET_ALONE)
 		vm_takeover_moved(vm, is_ours(vm, now));
-	if (vm->phase != VM_PRIMARY || vm->ticket_moved)
+	if (!vm_is_primary(vm) || vm->ticket_moved)
 		return;
 	qb_log(LOG_WARNING, "%s: the witnesses have a different ticket",
 	       vm->env.cfg->name);
@@ -148,12 +134,12 @@ static void on_report(void *ctx, struct arbiter_report *out)
 
 	/* Whether it holds a state tells who fences the primary if there is
 	 * anybody to go on from it. */
-	if (vm->phase == VM_BACKUP && vm->standby != NULL) {
+	if (vm_is_backup(vm) && vm->standby != NULL) {
 		standby_status(vm->standby, &st);
 		out->state = vm_state_to_str(st.state);
 		out->parted_at_ms = standby_parted_ms(vm->standby);
 	}
-	if (vm->phase != VM_PRIMARY || vm->primary == NULL)
+	if (!vm_is_primary(vm) || vm->primary == NULL)
 		return;
 	st.state = vm->took_over ? STATE_ACTIVE : STATE_ALONE;
 	primary_view(vm->primary, &st);

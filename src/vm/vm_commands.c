@@ -53,52 +53,41 @@ static void cmd_config(struct vm *vm, struct ipc_request *req, const json_t *arg
 
 /* ---- changes of role ---- */
 
-static bool take_pending(struct vm *vm, struct ipc_request *req,
-			 enum vm_wait what)
-{
-	vm_shutdown_yield(vm);
-	if (vm->pending != NULL || vm->waits != WAIT_NONE) {
-		ipc_reply_error(req, VM_BUSY);
-		return false;
-	}
-	vm_ask_no_more(vm);
-	vm->may_yield = false;
-	vm->pending = req;
-	vm->waits = what;
-	vm->began_ns = now_mono_ns();
-	return true;
-}
-
 /* What to do when a command is not for the phase in which we are. */
 static void phase_advice(const struct vm *vm, char *buf, size_t bytes)
 {
 	const char *name = vm->env.cfg->name;
 
-	if (vm->phase == VM_BACKUP)
+	if (vm_is_backup(vm))
 		snprintf(buf, bytes,
 			 "run the command where the guest runs, or start it first (see 'remusctl "
 			 "status %s' on %s)", name,
 			 env_peer(&vm->env)->name);
-	else if (vm->phase == VM_FAILED)
+	else if (vm_has_failed(vm))
 		snprintf(buf, bytes, "if %s cannot take over, 'remusctl start %s' boots it again",
 			 env_peer(&vm->env)->name, name);
 	else
 		snprintf(buf, bytes, "try again in a moment");
 }
 
-static bool wants_phase(struct vm *vm, struct ipc_request *req,
-			enum vm_phase phase, const char *what)
+/* `what` is possible only in that role.  Returns `has_role`. */
+static bool wants_role(struct vm *vm, struct ipc_request *req, bool has_role, const char *role,
+		       const char *what)
 {
 	char advice[256];
 
-	if (vm->phase == phase)
+	if (has_role)
 		return true;
 	phase_advice(vm, advice, sizeof(advice));
 	ipc_reply_error(req, "%s is possible only as %s: %s is %s here%s%s: %s",
-			what, vm_phase_to_str(phase), vm->env.cfg->name,
-			vm_phase_to_str(vm->phase),
+			what, role, vm->env.cfg->name, vm_phase_name(vm),
 			vm->reason[0] == '\0' ? "" : ": ", vm->reason, advice);
 	return false;
+}
+
+static bool wants_primary(struct vm *vm, struct ipc_request *req, const char *what)
+{
+	return wants_role(vm, req, vm_is_primary(vm), "primary", what);
 }
 
 /* The arbiter said no, with `why`; a refusal by the ticket has a way out, which
@@ -130,25 +119,24 @@ static void refused(struct vm *vm, int rc, const char *why,
 			 "%s: the guest kept running without this node, whose checkpoint is "
 			 "outdated: start it on %s", why,
 			 peer);
-	vm_pending_error(vm, line);
+	vm_op_error(vm, line);
 }
 
 #define ROLE_CHANGED "the role changed meanwhile: see 'remusctl status'"
 
-/* In these, WAIT_...: the command may have been answered before the arbiter
+/* In these, OP_...: the command may have been answered before the arbiter
  * did, with the reason why it came to nothing; then it does come to nothing. */
 static void on_boot_granted(void *ctx, int rc, const struct permit *permit,
 			    const char *why)
 {
 	struct vm *vm = ctx;
 
-	if (vm->waits != WAIT_START)
+	if (!vm_op_is(vm, OP_START))
 		return;
 	if (rc < 0)
 		refused(vm, rc, why, ARBITER_COLD_BOOT);
-	else if (vm->phase != VM_BACKUP && vm->phase != VM_PREPARING &&
-		 vm->phase != VM_FAILED)
-		vm_pending_error(vm, ROLE_CHANGED);
+	else if (!vm_is_idle(vm))
+		vm_op_error(vm, ROLE_CHANGED);
 	else
 		vm_begin_boot(vm, permit);
 }
@@ -165,14 +153,13 @@ static void cmd_start(struct vm *vm, struct ipc_request *req,
 
 	if (above > 0)
 		r.told.generation = (uint64_t)above;
-	if (vm->phase == VM_PRIMARY) {
+	if (vm_is_primary(vm)) {
 		ipc_reply_ok(req, NULL); /* it runs: nothing to do */
 		return;
 	}
 	/* PREPARING: a backup that cannot hold an epoch yet, as it is for a
 	 * moment after remusd was started. */
-	if (vm->phase != VM_FAILED && vm->phase != VM_PREPARING &&
-	    !wants_phase(vm, req, VM_BACKUP, "start"))
+	if (!wants_role(vm, req, vm_is_idle(vm), "backup", "start"))
 		return;
 	if (!r.peer_is_dead && vm->kept != NULL) {
 		ipc_reply_error(req,
@@ -182,7 +169,7 @@ static void cmd_start(struct vm *vm, struct ipc_request *req,
 		return;
 	}
 	/* A committed epoch is worth more than a fresh boot. */
-	if (!r.peer_is_dead && vm->phase == VM_BACKUP &&
+	if (!r.peer_is_dead && vm_is_backup(vm) &&
 	    standby_may_activate(vm->standby, true, err, sizeof(err)) == 0) {
 		ipc_reply_error(req,
 				"this node holds epoch %llu of the running guest, which may be its last "
@@ -192,7 +179,7 @@ static void cmd_start(struct vm *vm, struct ipc_request *req,
 					vm->standby));
 		return;
 	}
-	if (!take_pending(vm, req, WAIT_START))
+	if (!vm_op_begin(vm, req, OP_START))
 		return;
 	vm->source.attended = !flag(args, "unattended");
 	vm_start(vm, &r, on_boot_granted);
@@ -203,12 +190,12 @@ static void on_activate_granted(void *ctx, int rc,
 {
 	struct vm *vm = ctx;
 
-	if (vm->waits != WAIT_ACTIVATE)
+	if (!vm_op_is(vm, OP_ACTIVATE))
 		return;
 	if (rc < 0)
 		refused(vm, rc, why, ARBITER_ACTIVATE);
-	else if (vm->phase != VM_BACKUP)
-		vm_pending_error(vm, ROLE_CHANGED);
+	else if (!vm_is_backup(vm))
+		vm_op_error(vm, ROLE_CHANGED);
 	else
 		vm_begin_activate(vm, permit);
 }
@@ -216,12 +203,12 @@ static void on_activate_granted(void *ctx, int rc,
 void vm_activate_decided(struct vm *vm, int rc, const struct permit *permit,
 			 const char *why)
 {
-	if (vm->waits != WAIT_ACTIVATE)
+	if (!vm_op_is(vm, OP_ACTIVATE))
 		return;
-	if (rc == 0 || rc == -EPERM || vm->phase != VM_BACKUP)
+	if (rc == 0 || rc == -EPERM || !vm_is_backup(vm))
 		on_activate_granted(vm, rc, permit, why);
 	else
-		vm_ask(vm, on_activate_granted);
+		vm_op_ask(vm, on_activate_granted);
 }
 
 /* Where the arbiter judges, nobody has to vouch for the peer's end. */
@@ -244,14 +231,14 @@ void vm_epoch_is_here(struct vm *vm)
 	char err[512];
 	int rc;
 
-	if (vm->waits != WAIT_EPOCH)
+	if (!vm_op_is(vm, OP_EPOCH))
 		return;
-	vm->waits = WAIT_ACTIVATE;
-	rc = may_activate(vm, vm->start_request.peer_is_dead, err, sizeof(err));
+	vm->op.kind = OP_ACTIVATE;
+	rc = may_activate(vm, vm->op.asks.peer_is_dead, err, sizeof(err));
 	if (rc < 0)
-		vm_pending_error(vm, err);
+		vm_op_error(vm, err);
 	else
-		vm_ask(vm, on_activate_granted);
+		vm_op_ask(vm, on_activate_granted);
 }
 
 static void cmd_activate(struct vm *vm, struct ipc_request *req,
@@ -263,19 +250,18 @@ static void cmd_activate(struct vm *vm, struct ipc_request *req,
 	char err[512];
 	int rc;
 
-	if (vm->phase == VM_PRIMARY) {
+	if (vm_is_primary(vm)) {
 		ipc_reply_ok(req, NULL);
 		return;
 	}
 	/* One that was kept is on its way, and may be the last copy. */
-	if (vm->phase == VM_PREPARING && vm->kept != NULL && !vm->kept->ran) {
-		vm->start_request = r;
-		take_pending(vm, req, WAIT_EPOCH);
+	if (vm_is_preparing(vm) && vm->kept != NULL && !vm->kept->ran) {
+		if (vm_op_begin(vm, req, OP_EPOCH))
+			vm->op.asks = r;
 		return;
 	}
 	/* Else PREPARING holds no epoch: it gets the answer that says so. */
-	if (vm->phase != VM_PREPARING &&
-	    !wants_phase(vm, req, VM_BACKUP, "activate"))
+	if (!wants_role(vm, req, vm_is_preparing(vm) || vm_is_backup(vm), "backup", "activate"))
 		return;
 	rc = may_activate(vm, r.peer_is_dead, err, sizeof(err));
 	if (rc < 0) {
@@ -283,11 +269,11 @@ static void cmd_activate(struct vm *vm, struct ipc_request *req,
 				": if no other node has the guest, 'remusctl start' boots it again" : "");
 		return;
 	}
-	if (!take_pending(vm, req, WAIT_ACTIVATE))
+	if (!vm_op_begin(vm, req, OP_ACTIVATE))
 		return;
-	vm->start_request = r;
+	vm->op.asks = r;
 	if (vm->takeover != TAKEOVER_ASKS) /* else vm_activate_decided() comes */
-		vm_ask(vm, on_activate_granted);
+		vm_op_ask(vm, on_activate_granted);
 }
 
 static void on_alone_granted(void *ctx, int rc, const struct permit *permit,
@@ -295,16 +281,16 @@ static void on_alone_granted(void *ctx, int rc, const struct permit *permit,
 {
 	struct vm *vm = ctx;
 
-	if (rc == 0 && vm->phase == VM_PRIMARY)
+	if (rc == 0 && vm_is_primary(vm))
 		primary_alone(vm->primary, permit);
-	if (vm->waits != WAIT_ALONE)
+	if (!vm_op_is(vm, OP_ALONE))
 		return;
 	if (rc < 0)
 		refused(vm, rc, why, ARBITER_ALONE);
-	else if (vm->phase != VM_PRIMARY && !vm_last_busy(vm))
-		vm_pending_error(vm, ROLE_CHANGED);
+	else if (!vm_is_primary(vm) && !vm_last_busy(vm))
+		vm_op_error(vm, ROLE_CHANGED);
 	else
-		vm_pending_ok(vm, NULL);
+		vm_op_ok(vm, NULL);
 }
 
 static void cmd_alone(struct vm *vm, struct ipc_request *req,
@@ -314,7 +300,7 @@ static void cmd_alone(struct vm *vm, struct ipc_request *req,
 				     .peer_is_dead = flag(args,
 							  "peer_is_dead") };
 
-	if (!vm_last_holds(vm) && !wants_phase(vm, req, VM_PRIMARY, "alone"))
+	if (!vm_last_holds(vm) && !wants_primary(vm, req, "alone"))
 		return;
 	if (primary_link_up(vm->primary)) {
 		ipc_reply_error(req,
@@ -323,10 +309,10 @@ static void cmd_alone(struct vm *vm, struct ipc_request *req,
 				env_peer(&vm->env)->name, vm->env.cfg->name);
 		return;
 	}
-	if (!take_pending(vm, req, WAIT_ALONE))
+	if (!vm_op_begin(vm, req, OP_ALONE))
 		return;
-	vm->start_request = r;
-	vm_ask(vm, on_alone_granted);
+	vm->op.asks = r;
+	vm_op_ask(vm, on_alone_granted);
 }
 
 /* In another phase the guest is ending anyway, and its end answers the command. */
@@ -334,8 +320,8 @@ static void hand_over(struct vm *vm, bool force)
 {
 	char err[1024];
 
-	if (vm->phase == VM_PRIMARY && primary_handover(vm->primary, force, err, sizeof(err)) < 0)
-		vm_pending_error(vm, err);
+	if (vm_is_primary(vm) && primary_handover(vm->primary, force, err, sizeof(err)) < 0)
+		vm_op_error(vm, err);
 }
 
 static void hand_over_if_fit(struct vm *vm)
@@ -351,9 +337,9 @@ static void hand_over_anyway(struct vm *vm)
 /* The guest has just powered off: the command waits for its last writes. */
 static bool joins_end(struct vm *vm, struct ipc_request *req)
 {
-	if (!vm_last_busy(vm) || vm->phase != VM_ENDING || vm->last.writes == LAST_WRITES_HELD)
+	if (!vm_last_busy(vm) || !vm_is_ending(vm) || vm->last.writes == LAST_WRITES_HELD)
 		return false;
-	if (take_pending(vm, req, WAIT_DEMOTE))
+	if (vm_op_begin(vm, req, OP_DEMOTE))
 		vm->end_wanted = true;
 	return true;
 }
@@ -361,17 +347,17 @@ static bool joins_end(struct vm *vm, struct ipc_request *req)
 static void cmd_demote(struct vm *vm, struct ipc_request *req,
 		       const json_t *args)
 {
-	if (vm->phase == VM_BACKUP) {
+	if (vm_is_backup(vm)) {
 		ipc_reply_ok(req, NULL);
 		return;
 	}
-	if (vm->phase == VM_FAILED) { /* nothing runs: be a backup again */
-		if (take_pending(vm, req, WAIT_DEMOTE))
+	if (vm_has_failed(vm)) { /* nothing runs: be a backup again */
+		if (vm_op_begin(vm, req, OP_DEMOTE))
 			vm_step_down(vm, "demoted", ORDERED_END);
 		return;
 	}
-	if (joins_end(vm, req) || !wants_phase(vm, req, VM_PRIMARY, "demote") ||
-	    !take_pending(vm, req, WAIT_DEMOTE))
+	if (joins_end(vm, req) || !wants_primary(vm, req, "demote") ||
+	    !vm_op_begin(vm, req, OP_DEMOTE))
 		return;
 	if (flag(args, "end"))
 		vm_end_guest(vm);
@@ -395,9 +381,7 @@ static bool is_empty(const struct vm *vm)
 {
 	struct discard_permit permit = vm_permit(vm, COPY_CHECKPOINT, NOTHING_KNOWN);
 
-	if (vm->phase != VM_BACKUP && vm->phase != VM_PREPARING && vm->phase != VM_FAILED)
-		return false;
-	return discard_allowed(&permit, COPY_CHECKPOINT);
+	return vm_is_idle(vm) && discard_allowed(&permit, COPY_CHECKPOINT);
 }
 
 static void cmd_stop(struct vm *vm, struct ipc_request *req,
@@ -417,10 +401,10 @@ static void cmd_stop(struct vm *vm, struct ipc_request *req,
 				vm->env.cfg->name, vm->env.cfg->name);
 		return;
 	}
-	if (!take_pending(vm, req, WAIT_STOP))
+	if (!vm_op_begin(vm, req, OP_STOP))
 		return;
-	vm->last.ordered = vm->phase == VM_PRIMARY && flag(args, "end");
-	if (vm->phase != VM_PRIMARY || vm->env.disks != NULL || /* see ended() */
+	vm->last.ordered = vm_is_primary(vm) && flag(args, "end");
+	if (!vm_is_primary(vm) || vm->env.disks != NULL || /* see ended() */
 	    arbiter_ask(&vm->env, &r, on_ended, vm) < 0)
 		vm_stop(vm);
 }
@@ -428,17 +412,17 @@ static void cmd_stop(struct vm *vm, struct ipc_request *req,
 static void cmd_keep(struct vm *vm, struct ipc_request *req,
 		     const json_t *args)
 {
-	if (!take_pending(vm, req, WAIT_STOP))
+	if (!vm_op_begin(vm, req, OP_STOP))
 		return;
-	vm->keep_forced = flag(args, "force");
+	vm->op.forced = flag(args, "force");
 	vm_keep(vm);
 }
 
 static void cmd_shutdown(struct vm *vm, struct ipc_request *req, const json_t *args)
 {
 	(void)args;
-	if (!joins_end(vm, req) && wants_phase(vm, req, VM_PRIMARY, "shutdown") &&
-	    take_pending(vm, req, WAIT_DEMOTE))
+	if (!joins_end(vm, req) && wants_primary(vm, req, "shutdown") &&
+	    vm_op_begin(vm, req, OP_DEMOTE))
 		vm_shut_down(vm);
 }
 
@@ -447,7 +431,7 @@ static void cmd_reset(struct vm *vm, struct ipc_request *req, const json_t *args
 	int rc;
 
 	(void)args;
-	if (!wants_phase(vm, req, VM_PRIMARY, "reset"))
+	if (!wants_primary(vm, req, "reset"))
 		return;
 	rc = driver_reset(&vm->env);
 	if (rc == 0)
@@ -464,7 +448,7 @@ static void cmd_reset(struct vm *vm, struct ipc_request *req, const json_t *args
 static bool may_move(const struct vm *vm, struct ipc_request *req)
 {
 	const char *name = vm->env.cfg->name, *peer = env_peer(&vm->env)->name;
-	const char *to = vm->phase == VM_PRIMARY ? peer : env_self(&vm->env)->name;
+	const char *to = vm_is_primary(vm) ? peer : env_self(&vm->env)->name;
 	struct vm_status st = { 0 };
 	char resource[128];
 
@@ -474,13 +458,13 @@ static bool may_move(const struct vm *vm, struct ipc_request *req)
 				"%s-clone %s --promoted'", resource, to);
 		return false;
 	}
-	if (vm->phase == VM_PRIMARY)
+	if (vm_is_primary(vm))
 		primary_view(vm->primary, &st);
 	else
 		standby_status(vm->standby, &st);
 	if (st.link_up && st.unfit[0] != '\0')
 		ipc_reply_error(req, "not protected, so not moved: %s", st.unfit);
-	else if (vm->phase == VM_PRIMARY && st.state != STATE_PROTECTED)
+	else if (vm_is_primary(vm) && st.state != STATE_PROTECTED)
 		ipc_reply_error(req,
 				"not protected, and a switchover would lose the guest: run "
 				"'remusctl protect %s --wait' first", name);
@@ -492,7 +476,7 @@ static bool may_move(const struct vm *vm, struct ipc_request *req)
 				"%s is not connected: it may still run the guest; only if it does "
 				"not, and has not run it alone, use 'remusctl activate %s'; add "
 				"--peer-is-dead if %s is off", peer, name, peer);
-	else if (vm->phase == VM_BACKUP && st.state != STATE_STANDBY)
+	else if (vm_is_backup(vm) && st.state != STATE_STANDBY)
 		ipc_reply_error(req,
 				"%s has no complete replica of the guest yet%s%s: see 'remusctl "
 				"status %s'",
@@ -506,9 +490,9 @@ static bool may_move(const struct vm *vm, struct ipc_request *req)
 static void cmd_move(struct vm *vm, struct ipc_request *req, const json_t *args)
 {
 	(void)args;
-	if (vm->phase != VM_BACKUP && !wants_phase(vm, req, VM_PRIMARY, "move"))
+	if (!vm_is_backup(vm) && !wants_primary(vm, req, "move"))
 		return;
-	if (vm->pending != NULL || vm->waits != WAIT_NONE)
+	if (vm_is_busy(vm))
 		ipc_reply_error(req, VM_BUSY);
 	else if (may_move(vm, req))
 		vm_move(vm, req);
@@ -523,14 +507,14 @@ static void cmd_console(struct vm *vm, struct ipc_request *req, const json_t *ar
 static void cmd_protect(struct vm *vm, struct ipc_request *req,
 			const json_t *args)
 {
-	if (wants_phase(vm, req, VM_PRIMARY, "protect"))
+	if (wants_primary(vm, req, "protect"))
 		vm_protect(vm, req, flag(args, "on"));
 }
 
 static void cmd_protect_off(struct vm *vm, struct ipc_request *req, const json_t *args)
 {
 	(void)args;
-	if (wants_phase(vm, req, VM_PRIMARY, "protect"))
+	if (wants_primary(vm, req, "protect"))
 		vm_protect_off(vm, req);
 }
 
@@ -554,7 +538,7 @@ static void cmd_checkpoint(struct vm *vm, struct ipc_request *req,
 	int rc;
 
 	(void)args;
-	if (!wants_phase(vm, req, VM_PRIMARY, "checkpoint"))
+	if (!wants_primary(vm, req, "checkpoint"))
 		return;
 	rc = primary_checkpoint(vm->primary, on_checkpoint, req);
 	if (rc == -EBUSY)

@@ -26,7 +26,7 @@ static void guest_facts(const struct vm *vm, struct copy_facts *facts)
 {
 	struct vm_status st = { 0 };
 
-	if (vm->phase != VM_PRIMARY)
+	if (!vm_is_primary(vm))
 		return;
 	primary_view(vm->primary, &st);
 	if (st.state != STATE_PROTECTED || !st.link_up)
@@ -42,14 +42,13 @@ static void checkpoint_facts(const struct vm *vm, struct copy_facts *facts)
 {
 	standby_facts(vm->standby, facts);
 	/* Until it is activated, what was preserved stays in its files. */
-	if (vm->kept != NULL && vm->phase != VM_ACTIVATING)
+	if (vm->kept != NULL && !vm_is_activating(vm))
 		facts->other_as_new = facts->other_may_run = true;
 }
 
 struct discard_permit vm_permit(const struct vm *vm, enum copy_kind kind, struct copy_facts known)
 {
-	/* Only a permit leads to these. */
-	if (vm->phase == VM_FAILED || vm->phase == VM_ENDING || vm->phase == VM_STOPPING)
+	if (vm_is_discarded(vm))
 		known.ended = true;
 	if (kind == COPY_GUEST)
 		guest_facts(vm, &known);
@@ -94,7 +93,7 @@ const char *vm_waits_for(const struct vm *vm)
 
 void vm_check_hang(struct vm *vm)
 {
-	bool waits = vm->phase == VM_PRIMARY && vm->resize == NULL &&
+	bool waits = vm_is_primary(vm) && vm->resize == NULL &&
 		     vm->env.dops->waits_for(vm->env.driver)[0] != '\0';
 	char why[512];
 

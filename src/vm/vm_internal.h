@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* vm_internal.h - shared by vm.c (roles) and vm_commands.c (remusctl). */
+/* vm_internal.h - struct vm, and what its parts call of each other. */
 #ifndef REMUS_VM_INTERNAL_H
 #define REMUS_VM_INTERNAL_H
 
@@ -10,6 +10,7 @@
 #include "on_change.h"
 #include "peer_ask.h"
 #include "primary.h"
+#include "resting_timer.h"
 #include "standby.h"
 #include "status.h"
 #include "takeover.h"
@@ -39,10 +40,25 @@ enum vm_phase {
 const char *vm_phase_to_str(enum vm_phase p);
 
 #define VM_BUSY "another command is under way: try again when it is done"
+#define VM_RETRY_MS 100 /* of a step that has failed for lack of resources */
 
-/* Commands that are answered later. */
-enum vm_wait { WAIT_NONE = 0, WAIT_START, WAIT_EPOCH, WAIT_ACTIVATE, WAIT_ALONE,
-	       WAIT_DEMOTE, WAIT_STOP, WAIT_MOVE };
+enum vm_op_kind { OP_NONE = 0, OP_START, OP_EPOCH, OP_ACTIVATE, OP_ALONE, OP_DEMOTE, OP_STOP,
+		  OP_MOVE };
+
+/* The one command that is answered later.  It may be answered early, with an error; the steps that
+ * it has begun then still end, and check `kind`. */
+struct vm_operation {
+	enum vm_op_kind kind;
+	struct ipc_request *req; /* NULL: nobody waits */
+	uint64_t began_ns;
+	bool may_yield;		   /* OP_DEMOTE is of the command shutdown */
+	bool forced;		   /* keep --force */
+	struct peer_ask *peer_ask; /* OP_START: the peer is being asked */
+	struct arbiter_request asks; /* then the arbiter */
+	arbiter_done granted;
+	struct loop_timer busy_timer; /* the arbiter was busy */
+	void (*unmapped)(struct vm *vm); /* vm_unmap.c; NULL: nobody waits */
+};
 
 /* Of KEEPING: whose are the driver's answers? */
 enum vm_keep_step {
@@ -53,7 +69,8 @@ enum vm_keep_step {
 
 struct vm {
 	struct env env;
-	enum vm_phase phase;
+	enum vm_phase phase; /* read by role/, and elsewhere through the predicates below */
+	struct vm_operation op;
 	struct ipc_server *ipc;
 	struct on_change *on_change; /* NULL: nobody wants to know */
 	struct standby *standby;
@@ -62,48 +79,33 @@ struct vm {
 	bool took_over;		 /* PRIMARY by activation: state `active` */
 	bool memory_left;	 /* by the last guest, for the next standby */
 	uint64_t unprotected_ns; /* PRIMARY: since when without a backup; 0: it has one */
-	struct ipc_request *pending; /* who waits for the phase to change */
-	enum vm_wait waits;	     /* and with which command */
-	struct peer_ask *peer_ask;   /* START: the peer is being asked */
-	struct arbiter_request start_request; /* then the arbiter */
-	arbiter_done start_done;
-	qb_loop_timer_handle busy_timer; /* the arbiter was busy; 0: not set */
 	char reason[512];
 	char waits_for[400];	 /* in this phase, to follow "waits for"; "" */
 	unsigned int hung_looks; /* so often in a row the driver has waited */
 	bool ordered;		 /* STOPPING: by an administrator */
-	uint64_t began_ns;	 /* of the pending command */
-	qb_loop_timer_handle retry;
-	bool retry_armed;
+	struct loop_timer retry;
 	unsigned int retries;
 	bool restarts;		 /* STOPPING: the next remusd follows */
 	bool end_wanted;	 /* PRIMARY, ENDING: the guest is to end here */
-	qb_loop_timer_handle end_timer; /* it was asked, and has so long */
-	bool end_armed;
+	struct loop_timer end_timer; /* it was asked, and has so long */
 	bool end_forced; /* that time has run out */
-	qb_loop_timer_handle ask_timer; /* to ask the arbiter again */
-	bool ask_armed;
+	struct loop_timer ask_timer; /* to ask the arbiter again */
 	bool ticket_moved;	 /* not by us: to be asked about */
 	bool leaves_backup;	 /* vm_protect.c waits for the arbiter */
 	enum takeover takeover;	 /* BACKUP */
-	qb_loop_timer_handle takeover_timer;
-	bool takeover_armed;
+	struct loop_timer takeover_timer;
 	char killed_for[256];	 /* why we end the driver; "": no reason of ours */
 	char refusal[256];	 /* the last of them, as it was logged */
 	void (*settled)(struct vm *vm); /* vm_disks_settle(), vm_disks_leave() */
-	void (*unmapped)(struct vm *vm); /* vm_unmap.c; NULL: nobody waits */
 	int gone_expected;		/* of the guest that is gone; see is_gone() */
 	char gone_why[512];
-	qb_loop_timer_handle disks_timer; /* to start the store again */
-	bool disks_armed;
+	struct loop_timer disks_timer; /* to start the store again */
 	struct kept *kept;	 /* from the last remusd, until it is in use */
 	bool keep_protects;	 /* KEEPING: it had, or looked for, a backup */
 	enum vm_keep_step keep_step;
-	bool keep_forced;	 /* keep --force */
 	struct keeping *keeping; /* vm_keep.c; NULL: nothing is being stored */
 	uint64_t network_recoveries; /* gate.h; the guest was announced after these */
 	struct vm_watch *watch;	 /* vm_watch.h; NULL: nobody looks */
-	bool may_yield;			/* WAIT_DEMOTE is of the command shutdown */
 	struct recoveries recoveries;
 	struct vm_source source;
 	struct vm_last last;
@@ -113,22 +115,101 @@ struct vm {
 	struct vm_images *images;	/* NULL: there has been none */
 	bool devices_changed;		/* of the guest that runs here, by this remusd */
 	struct ipc_request *reloading;	/* waits for the gate, with reload_timer */
-	qb_loop_timer_handle reload_timer;
+	struct loop_timer reload_timer;
 	struct resize *resize;		/* vm_resize.c; NULL: none is under way */
 	struct guest_agent *guest_agent; /* NULL: none, or no guest runs here */
 	struct move *move;		/* vm_move.c; NULL: none is under way */
 };
 
-/* ---- vm.c: changes of role ---- */
+/* ---- predicates ---- */
 
+static inline bool vm_is_primary(const struct vm *vm) { return vm->phase == VM_PRIMARY; }
+static inline bool vm_is_backup(const struct vm *vm) { return vm->phase == VM_BACKUP; }
+static inline bool vm_is_preparing(const struct vm *vm) { return vm->phase == VM_PREPARING; }
+static inline bool vm_is_activating(const struct vm *vm) { return vm->phase == VM_ACTIVATING; }
+static inline bool vm_is_keeping(const struct vm *vm) { return vm->phase == VM_KEEPING; }
+static inline bool vm_is_ending(const struct vm *vm) { return vm->phase == VM_ENDING; }
+static inline bool vm_is_stopping(const struct vm *vm) { return vm->phase == VM_STOPPING; }
+static inline bool vm_has_failed(const struct vm *vm) { return vm->phase == VM_FAILED; }
+
+/* No guest runs here, or is being started or ended. */
+static inline bool vm_is_idle(const struct vm *vm)
+{
+	return vm_is_preparing(vm) || vm_is_backup(vm) || vm_has_failed(vm);
+}
+
+/* It has the permit to run the guest, and is not yet primary. */
+static inline bool vm_is_starting(const struct vm *vm)
+{
+	return vm->phase == VM_CLEARING || vm->phase == VM_BOOTING || vm_is_activating(vm);
+}
+
+static inline bool vm_has_guest(const struct vm *vm)
+{
+	return vm_is_primary(vm) || vm_is_keeping(vm);
+}
+
+/* Only a permit to discard leads to these phases. */
+static inline bool vm_is_discarded(const struct vm *vm)
+{
+	return vm_has_failed(vm) || vm_is_ending(vm) || vm_is_stopping(vm);
+}
+
+static inline bool vm_is_busy(const struct vm *vm) { return vm->op.kind != OP_NONE; }
+static inline bool vm_op_is(const struct vm *vm, enum vm_op_kind k) { return vm->op.kind == k; }
+
+/* ---- role/vm_operation.c ---- */
+
+/* False: another one is under way, and `req` has been refused. */
+bool vm_op_begin(struct vm *vm, struct ipc_request *req, enum vm_op_kind kind);
+/* These end it, and answer who waits, if somebody does. */
+void vm_op_ok(struct vm *vm, json_t *more);
+void vm_op_error(struct vm *vm, const char *why);
+/* Asks the arbiter for op.asks, as soon as that is free. */
+void vm_op_ask(struct vm *vm, arbiter_done done);
+void vm_op_free(struct vm *vm);
+
+/* ---- role/vm_phase.c ---- */
+
+const char *vm_phase_name(const struct vm *vm);
 void vm_set_phase(struct vm *vm, enum vm_phase phase);
-/* Nothing may be seen of this guest any more; it is ended if it still runs.  Without a permit the
- * phase stays, and the status has the reason. */
-void vm_fail(struct vm *vm, const char *why);
+/* One timer for whatever the phase waits for; fn() gets the vm. */
+void vm_retry_in(struct vm *vm, uint64_t ms, void (*fn)(void *data));
+/* For the status, until the phase changes; logged once. */
+void vm_wait_for(struct vm *vm, const char *what);
+
+/* ---- role/vm_backup.c; vm_on_...() are members of the parts' events ---- */
+
+extern const struct standby_events vm_standby_events;
+void vm_prepare(struct vm *vm);
+void vm_prepare_again(struct vm *vm, const char *why);
+void vm_on_standby(void *ctx, int rc, const char *why);
+/* A new socket for each card; *out is NULL when the gate needs none.  0, or -errno with a line. */
+int vm_net_fds(struct vm *vm, int fd[VM_NICS_MAX], const int **out, char *err, size_t err_bytes);
+
+/* ---- role/vm_primary.c ---- */
+
 /* The arbiter granted a cold boot. */
 void vm_begin_boot(struct vm *vm, const struct permit *permit);
 /* The arbiter granted activation. */
 void vm_begin_activate(struct vm *vm, const struct permit *permit);
+void vm_boot(struct vm *vm);
+/* The disks are there (rc 0), or cannot be. */
+void vm_disks_come(struct vm *vm, int rc, const char *why);
+void vm_on_loading(void *ctx, int rc, const char *why);
+void vm_on_running(void *ctx, int rc, const char *why);
+void vm_on_superseded(void *ctx, uint64_t generation, const char *why);
+
+/* ---- role/vm_end.c ---- */
+
+bool vm_may_end(const struct vm *vm, struct copy_facts known, struct discard_permit *permit);
+void vm_kill_guest(struct vm *vm, enum vm_phase next, const struct discard_permit *permit);
+void vm_close_standby(struct vm *vm);
+void vm_answer_end(struct vm *vm);
+void vm_on_gone(void *ctx, int expected, const char *why);
+/* Nothing may be seen of this guest any more; it is ended if it still runs.  Without a permit the
+ * phase stays, and the status has the reason. */
+void vm_fail(struct vm *vm, const char *why);
 /* These take what the caller knows, as vm_permit() does.  False, and nothing happens: no permit. */
 /* Shut the gate, end the guest, and be a backup again. */
 bool vm_step_down(struct vm *vm, const char *why, struct copy_facts known);
@@ -141,15 +222,6 @@ bool vm_give_up(struct vm *vm, const char *why, struct copy_facts known);
 /* End the guest in its own way, or by force when that takes too long; nobody is
  * to take over.  Be a backup again. */
 void vm_end_guest(struct vm *vm);
-/* A new socket for each card; *out is NULL when the gate needs none.  0, or -errno with a line. */
-int vm_net_fds(struct vm *vm, int fd[VM_NICS_MAX], const int **out, char *err, size_t err_bytes);
-/* One timer for whatever the phase waits for; fn() gets the vm, and clears retry_armed. */
-void vm_retry_in(struct vm *vm, uint64_t ms, void (*fn)(void *data));
-/* For the status, until the phase changes; logged once. */
-void vm_wait_for(struct vm *vm, const char *what);
-/* Answer who waits, if somebody does. */
-void vm_pending_ok(struct vm *vm, json_t *more);
-void vm_pending_error(struct vm *vm, const char *why);
 
 /* ---- vm_discard.c: the permits of S10 ---- */
 
@@ -178,7 +250,6 @@ extern const struct disks_events vm_disks_events;
 bool vm_disks_there(struct vm *vm);
 /* The store could not be started, for a guest or an epoch that is here: try again. */
 void vm_disks_later(struct vm *vm);
-void vm_disks_no_more(struct vm *vm);
 /* May a guest boot from the disks here?  0, or -errno with a line. */
 int vm_disks_bootable(const struct vm *vm, char *err, size_t err_bytes);
 void vm_disks_tell(const struct vm *vm, struct vm_status *st);
@@ -191,25 +262,17 @@ bool vm_disks_leave(struct vm *vm, void (*done)(struct vm *vm));
  * epoch that is here.  True: then `done`; false: nothing is to be waited for. */
 bool vm_disks_settle(struct vm *vm, bool ran_here, void (*done)(struct vm *vm));
 
-/* ---- vm.c: the disks are there (rc 0), or cannot be ---- */
-
-void vm_disks_come(struct vm *vm, int rc, const char *why);
-
 /* ---- vm_start.c ---- */
 
-/* A cold boot is asked for, and somebody waits for it (WAIT_START): ask the peer,
+/* A cold boot is asked for, and somebody waits for it (OP_START): ask the peer,
  * unless it is dead, whether the guest runs there, which ends it with an error;
  * else ask the arbiter for `r`, whose answer goes to `done` with vm as context. */
 void vm_start(struct vm *vm, const struct arbiter_request *r,
 	      arbiter_done done);
-/* For the command that waits: asks the arbiter for `start_request`, as soon as that is free. */
-void vm_ask(struct vm *vm, arbiter_done done);
-void vm_ask_no_more(struct vm *vm);
 
 /* ---- vm_arbiter.c ---- */
 
 void vm_arbiter_watch(struct vm *vm);
-void vm_arbiter_forget(struct vm *vm);
 /* The backup is lost: ask whether to go on without it. */
 void vm_unprotected(struct vm *vm);
 
@@ -290,7 +353,7 @@ void vm_console(struct vm *vm, struct ipc_request *req);
 
 /* ---- vm_shutdown.c ---- */
 
-/* PRIMARY, and a command waits for it (WAIT_DEMOTE): ask the guest to power itself down.
+/* PRIMARY, and a command waits for it (OP_DEMOTE): ask the guest to power itself down.
  * It is never ended by force. */
 void vm_shut_down(struct vm *vm);
 /* Another command comes, which may be a cluster's stop: it need not wait for the guest. */
@@ -303,7 +366,7 @@ const char *vm_cluster_resource(const struct vm *vm, char *buf, size_t bytes);
 
 /* ---- vm_commands.c ---- */
 
-/* BACKUP: WAIT_EPOCH goes on. */
+/* BACKUP: OP_EPOCH goes on. */
 void vm_epoch_is_here(struct vm *vm);
 /* What vm_takeover.c asked is decided, as by an arbiter's `done`: a command that has
  * waited for it goes on. */

@@ -91,7 +91,7 @@ void vm_keep_interrupted(struct vm *vm)
 	if (vm->keeping == NULL)
 		return;
 	undo(vm->keeping);
-	vm_pending_error(vm, "the role or the disk store changed meanwhile: see 'remusctl status'");
+	vm_op_error(vm, "the role or the disk store changed meanwhile: see 'remusctl status'");
 }
 
 /* The guest runs. */
@@ -102,21 +102,21 @@ static void give_up(struct vm *vm, const char *why)
 	vm_set_phase(vm, VM_PRIMARY);
 	if (vm->keep_protects)
 		primary_protect(vm->primary);
-	vm_pending_error(vm, why);
+	vm_op_error(vm, why);
 }
 
 static void fail(struct vm *vm, const char *why)
 {
 	char *reason = vm->reason, text[sizeof(vm->reason)];
 
-	if (vm->phase != VM_KEEPING)
+	if (!vm_is_keeping(vm))
 		reason = text;
 	snprintf(reason, sizeof(text), "%s", why);
 	if (vm->keeping != NULL)
 		undo(vm->keeping);
 	vm->keep_step = KEEP_RESUMES;
-	if (vm->phase != VM_KEEPING || driver_resume(&vm->env) < 0) /* then gone() follows */
-		vm_pending_error(vm, reason);
+	if (!vm_is_keeping(vm) || driver_resume(&vm->env) < 0) /* then gone() follows */
+		vm_op_error(vm, reason);
 }
 
 static void leave(struct vm *vm, struct copy_facts known)
@@ -125,8 +125,8 @@ static void leave(struct vm *vm, struct copy_facts known)
 		return;
 	vm->restarts = false;
 	kept_nothing(vm->env.cfg, false);
-	vm_pending_error(vm, "this node may have the last copy of the guest: activate it first if "
-			     "the other node does not run it, or discard it with stop");
+	vm_op_error(vm, "this node may have the last copy of the guest: activate it first if "
+			"the other node does not run it, or discard it with stop");
 }
 
 /* ---- the files ---- */
@@ -149,7 +149,7 @@ static int stage(struct keeping *k)
 	k->named = true;
 	k->kept.ram_bytes = driver_npages(env) * REMUS_PAGE_SIZE;
 	k->kept.machine = driver_machine(env);
-	return kept_stage(&k->kept, env->cfg, k->vm->keep_forced, k->err, sizeof(k->err));
+	return kept_stage(&k->kept, env->cfg, k->vm->op.forced, k->err, sizeof(k->err));
 }
 
 /* 0: remusd is on its way out, and `k` is gone. */
@@ -199,7 +199,6 @@ static void finish(void *data)
 {
 	struct vm *vm = data;
 
-	vm->retry_armed = false;
 	if (vm->keeping != NULL)
 		disks_request(vm->env.disks, "finish", 0, on_finished, vm->keeping);
 }
@@ -219,7 +218,7 @@ static int put_retained(struct keeping *k)
 	data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, k->retained, 0);
 	if (data == MAP_FAILED)
 		return -errno;
-	rc = kept_put(k->vm->env.cfg, KEPT_RETAINED, data, (size_t)st.st_size, k->vm->keep_forced);
+	rc = kept_put(k->vm->env.cfg, KEPT_RETAINED, data, (size_t)st.st_size, k->vm->op.forced);
 	munmap(data, (size_t)st.st_size);
 	k->kept.retained = true;
 	return rc;
@@ -283,8 +282,8 @@ static void keep_nothing(struct vm *vm, struct copy_facts known)
 void vm_restart(struct vm *vm, struct ipc_request *req)
 {
 	qb_log(LOG_NOTICE, "%s: restarting with the new configuration", name_of(vm));
-	vm->pending = req;
-	vm->waits = WAIT_STOP;
+	if (!vm_op_begin(vm, req, OP_STOP))
+		return;
 	vm->restarts = true;
 	/* With a checkpoint here, only `start --peer-is-dead` asks for this (config_next.c). */
 	keep_nothing(vm, (struct copy_facts){ .ordered = COPY_CHECKPOINT });
@@ -315,12 +314,12 @@ static bool refuses_last_copy(struct vm *vm)
 {
 	char err[256];
 
-	if (!vm->env.cfg->shared || vm->keep_forced ||
+	if (!vm->env.cfg->shared || vm->op.forced ||
 	    standby_may_activate(vm->standby, false, err, sizeof(err)) < 0)
 		return false;
-	vm_pending_error(vm, "this checkpoint may be the last copy of the guest, and with shared "
-			     "disks an earlier version of remusd would discard it: add --force to "
-			     "preserve it");
+	vm_op_error(vm, "this checkpoint may be the last copy of the guest, and with shared "
+			"disks an earlier version of remusd would discard it: add --force to "
+			"preserve it");
 	return true;
 }
 
@@ -340,17 +339,17 @@ static void proceed(struct vm *vm)
 
 static bool refuses_shared(struct vm *vm)
 {
-	if (!vm->env.cfg->shared || vm->keep_forced || !disks_hold(vm->env.disks))
+	if (!vm->env.cfg->shared || vm->op.forced || !disks_hold(vm->env.disks))
 		return false;
-	vm_pending_error(vm, "its disks are shared, and an earlier version of remusd would discard "
-			     "the preserved guest: switch over with demote, or add --force");
+	vm_op_error(vm, "its disks are shared, and an earlier version of remusd would discard "
+			"the preserved guest: switch over with demote, or add --force");
 	return true;
 }
 
 static void begin_keeping(struct vm *vm)
 {
-	if (vm->phase != VM_PRIMARY) {
-		vm_pending_error(vm, "the role changed meanwhile: see 'remusctl status'");
+	if (!vm_is_primary(vm)) {
+		vm_op_error(vm, "the role changed meanwhile: see 'remusctl status'");
 		return;
 	}
 	if (refuses_shared(vm))
@@ -363,22 +362,20 @@ static void begin_keeping(struct vm *vm)
 
 void vm_keep(struct vm *vm)
 {
-	switch (vm->phase) {
-	case VM_PRIMARY:
+	if (vm_is_primary(vm)) {
 		if (!refuses_shared(vm))
 			vm_unmap_before_keep(vm, begin_keeping);
-		break;
-	case VM_BACKUP:
+	} else if (vm_is_backup(vm)) {
 		if (!refuses_last_copy(vm))
 			keep_epoch(vm);
-		break;
-	case VM_PREPARING: keep_nothing(vm, NOTHING_KNOWN); break; /* what was kept still is */
-	case VM_FAILED: leave(vm, NOTHING_KNOWN); break;
-	default:
-		if (vm_kept_put_back(vm))
-			keep_nothing(vm, PRESERVED);
-		else
-			vm_pending_error(vm, "the role is changing: try again");
+	} else if (vm_is_preparing(vm)) {
+		keep_nothing(vm, NOTHING_KNOWN); /* what was kept still is */
+	} else if (vm_has_failed(vm)) {
+		leave(vm, NOTHING_KNOWN);
+	} else if (vm_kept_put_back(vm)) {
+		keep_nothing(vm, PRESERVED);
+	} else {
+		vm_op_error(vm, "the role is changing: try again");
 	}
 }
 

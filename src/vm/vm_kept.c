@@ -205,7 +205,7 @@ static void go_on(struct vm *vm, const struct permit *permit)
 /* False once its standby has died: the next one comes to vm_kept_ready() again. */
 static bool is_restored(const struct vm *vm)
 {
-	return vm->phase == VM_PREPARING && vm->kept != NULL && vm->env.guest == ENV_STANDBY &&
+	return vm_is_preparing(vm) && vm->kept != NULL && vm->env.guest == ENV_STANDBY &&
 	       standby_epoch(vm->standby) == vm->kept->epoch;
 }
 
@@ -227,7 +227,6 @@ static void resume(void *data)
 	struct permit none = { 0 };
 	struct vm *vm = data;
 
-	vm->retry_armed = false;
 	if (!is_restored(vm))
 		return;
 	if (arbiter_ticket(&vm->env)->state != TICKET_ALONE)
@@ -283,7 +282,7 @@ bool vm_kept_put_back(struct vm *vm)
 {
 	struct env *env = &vm->env;
 
-	if (vm->phase != VM_ACTIVATING || vm->kept == NULL || vm_waits_for(vm)[0] == '\0')
+	if (!vm_is_activating(vm) || vm->kept == NULL || vm_waits_for(vm)[0] == '\0')
 		return false;
 	if (env->guest != ENV_STANDBY &&
 	    (env->guest != ENV_CHANGING || env->lives || !driver_cancel_activate(env)))

@@ -9,7 +9,6 @@
 
 #include "env_calls.h"
 #include "primary_last.h"
-#include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -59,7 +58,6 @@ static const char *describe(const struct vm *vm, char *buf, size_t bytes)
 	const struct vm_last *l = &vm->last;
 
 	buf[0] = '\0';
-	/* agents/vm-stop.sh looks for "count as older". */
 	if (l->writes == LAST_WRITES_HERE && !l->facts.shared)
 		snprintf(buf, bytes,
 			 "%s has not confirmed the guest's last writes (%s), so its disks count as "
@@ -99,6 +97,11 @@ static enum last_writes writes_now(const struct vm *vm)
 	return vm_last_busy(vm) || same_run ? l->writes : LAST_WRITES_NONE;
 }
 
+bool vm_last_peer_is_older(const struct vm *vm)
+{
+	return writes_now(vm) == LAST_WRITES_HERE && !vm->last.facts.shared;
+}
+
 const char *vm_last_message(const struct vm *vm, char *buf, size_t bytes)
 {
 	return writes_now(vm) == LAST_WRITES_NONE ? "" : describe(vm, buf, bytes);
@@ -132,8 +135,8 @@ static void report(struct vm *vm, enum last_writes writes)
 	if (writes != LAST_WRITES_HELD && writes != LAST_WRITES_LOST)
 		return;
 	snprintf(vm->reason, sizeof(vm->reason), "%s", text);
-	if (vm->waits == WAIT_DEMOTE)
-		vm_pending_error(vm, text);
+	if (vm_op_is(vm, OP_DEMOTE))
+		vm_op_error(vm, text);
 }
 
 /* ---- LAST_DELIVER; the store's answers come with &vm->last ---- */
@@ -298,9 +301,7 @@ void vm_last_free(struct vm *vm)
 {
 	if (!vm_last_busy(vm))
 		return;
-	if (vm->last.armed)
-		resting_timer_del(vm->env.loop, vm->last.timer);
-	vm->last.armed = false;
+	loop_timer_cancel(&vm->last.timer);
 	loop_soon_cancel(&vm->last.soon);
 	disks_forget(vm->env.disks, &vm->last);
 	vm->last.done = NULL;
@@ -333,7 +334,7 @@ static void finish(struct vm *vm)
 	vm->settled = NULL;
 	done(vm);
 	/* The peer learns at once that no guest runs, and how the disks compare. */
-	if (vm->phase != VM_STOPPING && disks_summary(vm->env.disks) != NULL)
+	if (!vm_is_stopping(vm) && disks_summary(vm->env.disks) != NULL)
 		vm_source_ask(vm);
 }
 
@@ -353,7 +354,7 @@ static void gather(struct vm *vm)
 	f->alone = is_alone(vm);
 	f->told = f->alone && !primary_wants_backup(vm->primary);
 	f->superseded |= !holds_ticket(vm);
-	f->exiting = vm->phase == VM_STOPPING;
+	f->exiting = vm_is_stopping(vm);
 }
 
 static void enter(struct vm *vm, enum last_step step)
@@ -395,9 +396,8 @@ static void on_tick(void *data);
 
 static void arm(struct vm *vm)
 {
-	vm->last.armed = resting_timer_add(vm->env.loop, QB_LOOP_MED, TICK_MS * NS_PER_MS, vm,
-					   on_tick, &vm->last.timer) == 0;
-	if (!vm->last.armed)
+	if (loop_timer_set(&vm->last.timer, vm->env.loop, QB_LOOP_MED, TICK_MS * NS_PER_MS, vm,
+			   on_tick) < 0)
 		qb_log(LOG_ERR,
 		       "%s: cannot create a timer: the guest's last writes have no timeout",
 		       vm->env.cfg->name);
@@ -423,7 +423,7 @@ static void on_store_gone(struct vm *vm)
 bool vm_last_begin(struct vm *vm, bool powered_off, void (*done)(struct vm *vm))
 {
 	struct vm_last *l = &vm->last;
-	bool runs = vm->phase == VM_PRIMARY || vm->phase == VM_KEEPING;
+	bool runs = vm_has_guest(vm);
 	bool for_good = l->ordered || (powered_off && runs);
 
 	l->ordered = false;

@@ -45,8 +45,7 @@ struct vm_last {
 	uint64_t bytes, progress_ms;
 	const char *obstacle; /* why the backup lacks the writes */
 	struct loop_soon soon;
-	qb_loop_timer_handle timer;
-	bool armed;
+	struct loop_timer timer;
 };
 
 /* The guest is gone.  True: `done` comes later, with the primary's connection closed.  False: it
@@ -63,6 +62,8 @@ void vm_last_backup_empty(struct vm *vm);
 
 /* For the answer to the command that has ended the guest; "": all went well. */
 const char *vm_last_message(const struct vm *vm, char *buf, size_t bytes);
+/* That message says that the peer's disks count as older. */
+bool vm_last_peer_is_older(const struct vm *vm);
 void vm_last_add_status(const struct vm *vm, json_t *status);
 
 #endif

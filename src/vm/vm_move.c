@@ -43,9 +43,9 @@ static void forget(struct move *m)
 {
 	struct vm *vm = m->vm;
 
-	if (vm->waits == WAIT_MOVE)
-		vm->waits = WAIT_NONE;
-	vm->unmapped = NULL;
+	if (vm_op_is(vm, OP_MOVE))
+		vm_op_ok(vm, NULL);
+	vm->op.unmapped = NULL;
 	vm->move = NULL;
 	free(m);
 }
@@ -101,7 +101,7 @@ static void hand_over(struct vm *vm)
 	char err[1024];
 
 	m->step = MOVE_LEAVES;
-	if (vm->phase != VM_PRIMARY)
+	if (!vm_is_primary(vm))
 		fail(m, "%s does not run on %s any more", name_of(vm), env_self(&vm->env)->name);
 	else if (primary_handover(vm->primary, false, err, sizeof(err)) < 0)
 		fail(m, "%s", err);
@@ -161,7 +161,7 @@ static void on_granted(void *ctx, int rc, const struct permit *permit, const cha
 		return;
 	if (rc < 0)
 		fail(m, "%s", why);
-	else if (vm->phase != VM_BACKUP)
+	else if (!vm_is_backup(vm))
 		fail(m, "the role of %s changed meanwhile", env_self(&vm->env)->name);
 	else
 		vm_begin_activate(vm, permit);
@@ -176,7 +176,7 @@ static void start(struct move *m, const struct wire_handover *h)
 	m->generation = h->generation;
 	m->epoch = h->epoch;
 	m->step = MOVE_STARTS;
-	if (vm->phase != VM_BACKUP || standby_epoch(vm->standby) != h->epoch ||
+	if (!vm_is_backup(vm) || standby_epoch(vm->standby) != h->epoch ||
 	    arbiter_ticket(&vm->env)->generation != h->generation)
 		fail(m, "%s does not have epoch %llu, at which the guest stopped",
 		     env_self(&vm->env)->name, (unsigned long long)h->epoch);
@@ -351,10 +351,10 @@ static struct move *begin(struct vm *vm)
 	if (m == NULL)
 		return NULL;
 	m->vm = vm;
-	m->from = vm->phase == VM_PRIMARY;
+	m->from = vm_is_primary(vm);
 	m->began_ns = now_mono_ns();
 	vm->move = m;
-	vm->waits = WAIT_MOVE; /* no other command meanwhile */
+	vm->op.kind = OP_MOVE; /* no other command meanwhile; `m` has the request */
 	return m;
 }
 
@@ -380,7 +380,7 @@ static void refuse_busy(const struct vm *vm, struct conn *c)
 	uint8_t frame[WIRE_SMALL_MAX];
 
 	snprintf(r.text, sizeof(r.text), "%s there, or another command is under way: try again",
-		 vm_phase_to_str(vm->phase));
+		 vm_phase_name(vm));
 	conn_send(c, frame, wire_put_refuse(frame, &r));
 	conn_close(c);
 }
@@ -400,8 +400,7 @@ bool vm_move_heard(void *ctx, struct conn *c, unsigned int type, const uint8_t *
 	}
 	if (!is_hello(vm, type, payload, len, &h))
 		return false;
-	if (vm->waits != WAIT_NONE || (vm->phase != VM_PRIMARY && vm->phase != VM_BACKUP) ||
-	    begin(vm) == NULL) {
+	if (vm_is_busy(vm) || (!vm_is_primary(vm) && !vm_is_backup(vm)) || begin(vm) == NULL) {
 		refuse_busy(vm, c);
 		return true;
 	}
@@ -418,15 +417,15 @@ void vm_move_phase(struct vm *vm)
 
 	if (m == NULL)
 		return;
-	if (m->from && m->step == MOVE_LEAVES && vm->phase == VM_ENDING)
+	if (m->from && m->step == MOVE_LEAVES && vm_is_ending(vm))
 		left(m);
-	else if (m->from && m->step == MOVE_ENDS && vm->phase == VM_PREPARING)
+	else if (m->from && m->step == MOVE_ENDS && vm_is_preparing(vm))
 		ended(m);
-	else if (!m->from && m->step == MOVE_STARTS && vm->phase == VM_PRIMARY)
+	else if (!m->from && m->step == MOVE_STARTS && vm_is_primary(vm))
 		runs(m);
-	else if (vm->phase == VM_STOPPING)
+	else if (vm_is_stopping(vm))
 		fail(m, "the remusd on %s was asked to exit", env_self(&vm->env)->name);
-	else if (vm->phase == VM_FAILED && m->step != MOVE_ENDED &&
+	else if (vm_has_failed(vm) && m->step != MOVE_ENDED &&
 		 !(m->from && m->step == MOVE_STARTS))
 		fail(m, "failed on %s: %s", env_self(&vm->env)->name, vm->reason);
 }

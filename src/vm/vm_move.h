@@ -33,13 +33,13 @@ struct vm;
 /* The command; answered when the guest runs at the other node, or does not. */
 void vm_move(struct vm *vm, struct ipc_request *req);
 
-/* ---- told by vm.c ---- */
+/* ---- told by role/ ---- */
 
 /* A connection that the peer has made, and that is not the primary's, has brought this
  * frame; type 0: it is gone.  False: it is no business of ours.  A standby_events.aside. */
 bool vm_move_heard(void *vm, struct conn *c, unsigned int type, const uint8_t *payload,
 		   size_t len);
-/* vm->phase has changed. */
+/* The phase has changed. */
 void vm_move_phase(struct vm *vm);
 /* The backup was lost before it had everything: the guest goes on here. */
 void vm_move_failed(struct vm *vm, const char *why);

@@ -2,7 +2,6 @@
 #include "vm_older.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <qb/qblog.h>
@@ -12,6 +11,7 @@
 
 #include "durable_file.h"
 #include "env_calls.h"
+#include "read_file.h"
 #include "vm_internal.h"
 
 #define TEXT_BYTES 64
@@ -38,12 +38,10 @@ static bool is_same(const struct lineage *a, const struct lineage *b)
 static void load(struct vm *vm, const struct lineage *ours)
 {
 	struct vm_older *o = &vm->source.older;
-	char path[PATH_MAX], found[TEXT_BYTES] = "", expected[TEXT_BYTES];
-	int fd = open(path_of(vm, path), O_RDONLY | O_CLOEXEC);
-	int rc = fd < 0 || read(fd, found, sizeof(found) - 1) < 0 ? -errno : 0;
+	char path[PATH_MAX], found[TEXT_BYTES], expected[TEXT_BYTES];
+	ssize_t n = read_file_start(found, sizeof(found), "%s", path_of(vm, path));
+	int rc = n < 0 ? (int)n : 0;
 
-	if (fd >= 0)
-		close(fd);
 	o->loaded = rc == 0 || rc == -ENOENT;
 	if (!o->loaded && !o->failing)
 		qb_log(LOG_ERR, "%s: cannot read %s: %s; the disks here count as older meanwhile",
@@ -150,7 +148,7 @@ bool vm_older_looked(struct vm *vm)
 	if (o->loaded && o->noted && (!vm_older_is(vm) || vm_source_runs(vm) || has_caught_up(vm)))
 		o->noted = o->stored = false;
 	store(vm);
-	if (vm->phase != VM_BACKUP || vm->waits != WAIT_NONE || standby_epoch(vm->standby) == 0 ||
+	if (!vm_is_backup(vm) || vm_is_busy(vm) || standby_epoch(vm->standby) == 0 ||
 	    !vm_older_is(vm) || !is_left_behind(vm))
 		return false;
 	return vm_prepare_anew(vm, "the guest has ended on the other node, whose disks are newer",

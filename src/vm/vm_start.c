@@ -11,41 +11,9 @@
 #include <stdio.h>
 
 #include "disk_image.h"
-#include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
 #include "env_calls.h"
-
-#define BUSY_NS (10 * NS_PER_MS)
-
-static void ask_again(void *data)
-{
-	struct vm *vm = data;
-
-	vm->busy_timer = 0;
-	if (vm->waits == WAIT_START || vm->waits == WAIT_ACTIVATE || vm->waits == WAIT_ALONE)
-		vm_ask(vm, vm->start_done);
-}
-
-void vm_ask(struct vm *vm, arbiter_done done)
-{
-	int rc = arbiter_ask(&vm->env, &vm->start_request, done, vm);
-
-	vm_ask_no_more(vm);
-	vm->start_done = done;
-	if (rc == -EBUSY)
-		rc = resting_timer_add(vm->env.loop, QB_LOOP_MED, BUSY_NS, vm, ask_again,
-				       &vm->busy_timer);
-	if (rc < 0)
-		vm_pending_error(vm, "the arbiter cannot be asked: try again");
-}
-
-void vm_ask_no_more(struct vm *vm)
-{
-	if (vm->busy_timer != 0)
-		resting_timer_del(vm->env.loop, vm->busy_timer);
-	vm->busy_timer = 0;
-}
 
 static void on_peer(void *ctx, enum peer_says says)
 {
@@ -53,24 +21,24 @@ static void on_peer(void *ctx, enum peer_says says)
 	const char *name = vm->env.cfg->name, *peer = env_peer(&vm->env)->name;
 	char why[512];
 
-	vm->peer_ask = NULL;
-	if (vm->waits != WAIT_START)
+	vm->op.peer_ask = NULL;
+	if (!vm_op_is(vm, OP_START))
 		return;
 	switch (says) {
 	case PEER_RUNS_IT:
 		snprintf(why, sizeof(why), "%s runs on %s already: to move it "
 			 "here, 'remusctl demote %s' there, then 'remusctl "
 			 "activate %s' here", name, peer, name, name);
-		vm_pending_error(vm, why);
+		vm_op_error(vm, why);
 		break;
 	case PEER_STARTS_IT:
 		snprintf(why, sizeof(why), "%s is being started on %s at this "
 			 "moment: start it on one node", name, peer);
-		vm_pending_error(vm, why);
+		vm_op_error(vm, why);
 		break;
 	case PEER_HAS_NONE:
 	case PEER_SILENT:
-		vm_ask(vm, vm->start_done);
+		vm_op_ask(vm, vm->op.granted);
 		break;
 	}
 }
@@ -80,10 +48,9 @@ static void ask_peer(struct vm *vm)
 	char err[512];
 
 	if (disk_images_bootable(vm->env.cfg, err, sizeof(err)) < 0) /* before the ticket moves */
-		vm_pending_error(vm, err);
-	else if (vm->start_request.peer_is_dead ||
-		 peer_ask(&vm->peer_ask, &vm->env, on_peer, vm) < 0)
-		vm_ask(vm, vm->start_done);
+		vm_op_error(vm, err);
+	else if (vm->op.asks.peer_is_dead || peer_ask(&vm->op.peer_ask, &vm->env, on_peer, vm) < 0)
+		vm_op_ask(vm, vm->op.granted);
 }
 
 /* Where the data is counts, not who had the ticket last: a peer with a newer one would end the
@@ -91,18 +58,18 @@ static void ask_peer(struct vm *vm)
 static bool disks_allow(struct vm *vm, char *why, size_t why_bytes)
 {
 	const struct peer_report *peer = &vm->source.peer;
-	uint64_t *above = &vm->start_request.told.generation;
+	uint64_t *above = &vm->op.asks.told.generation;
 	enum boot_choice choice;
 
 	if (vm_disks_bootable(vm, why, why_bytes) < 0)
 		return false;
 	if (disks_summary(vm->env.disks) == NULL)
 		return true;
-	if (vm_source_peer(vm) == PEER_DISKS_HEARD && peer->runs && !vm->start_request.peer_is_dead)
+	if (vm_source_peer(vm) == PEER_DISKS_HEARD && peer->runs && !vm->op.asks.peer_is_dead)
 		return true; /* ask_peer() says so */
 	choice = vm_source_choose(vm, vm->source.attended, why, why_bytes);
 	if (vm_source_peer(vm) == PEER_DISKS_HEARD && !peer->runs && *above < peer->generation &&
-	    vm->start_request.peer_is_dead)
+	    vm->op.asks.peer_is_dead)
 		*above = peer->generation;
 	return choice <= BOOT_IF_ALONE;
 }
@@ -112,12 +79,12 @@ static void on_refreshed(struct vm *vm, const char *error)
 {
 	char why[VM_SOURCE_TEXT_BYTES];
 
-	if (vm->waits != WAIT_START || vm->peer_ask != NULL)
+	if (!vm_op_is(vm, OP_START) || vm->op.peer_ask != NULL)
 		return;
 	if (error != NULL)
-		vm_pending_error(vm, error);
+		vm_op_error(vm, error);
 	else if (!disks_allow(vm, why, sizeof(why)))
-		vm_pending_error(vm, why);
+		vm_op_error(vm, why);
 	else
 		ask_peer(vm);
 }
@@ -125,8 +92,8 @@ static void on_refreshed(struct vm *vm, const char *error)
 void vm_start(struct vm *vm, const struct arbiter_request *r,
 	      arbiter_done done)
 {
-	vm->start_request = *r;
-	vm->start_done = done;
+	vm->op.asks = *r;
+	vm->op.granted = done;
 	if (vm->env.disks != NULL)
 		vm_source_refresh(vm, on_refreshed);
 	else

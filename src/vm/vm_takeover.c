@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "env_calls.h"
-#include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
 #include "vm_watch.h"
@@ -23,8 +22,7 @@ static void happens(struct vm *vm, enum takeover_event e);
 
 static bool is_wanted(const struct vm *vm)
 {
-	return vm->phase == VM_BACKUP && vm->env.aops->judges &&
-	       vm->env.cfg->takeover_clients;
+	return vm_is_backup(vm) && vm->env.aops->judges && vm->env.cfg->takeover_clients;
 }
 
 /* Once, and not at every attempt. */
@@ -39,7 +37,7 @@ static void on_decided(void *ctx, int rc, const struct permit *permit, const cha
 {
 	struct vm *vm = ctx;
 
-	if (rc == 0 && vm->phase == VM_BACKUP && vm->waits != WAIT_ACTIVATE) {
+	if (rc == 0 && vm_is_backup(vm) && !vm_op_is(vm, OP_ACTIVATE)) {
 		qb_log(LOG_WARNING, "%s: takes over: the witnesses agree", vm->env.cfg->name);
 		vm->refusal[0] = '\0';
 		vm_begin_activate(vm, permit);
@@ -66,15 +64,7 @@ static void on_time(void *data)
 {
 	struct vm *vm = data;
 
-	vm->takeover_armed = false;
 	happens(vm, standby_parted_ms(vm->standby) == 0 ? TAKEOVER_LINKED : TAKEOVER_TIME);
-}
-
-static void disarm(struct vm *vm)
-{
-	if (vm->takeover_armed)
-		resting_timer_del(vm->env.loop, vm->takeover_timer);
-	vm->takeover_armed = false;
 }
 
 static void happens(struct vm *vm, enum takeover_event e)
@@ -84,13 +74,12 @@ static void happens(struct vm *vm, enum takeover_event e)
 	vm->takeover = takeover_next(before, e);
 	if (vm->takeover == before)
 		return;
-	disarm(vm);
+	loop_timer_cancel(&vm->takeover_timer);
 	if (vm->takeover == TAKEOVER_ASKS)
 		ask(vm);
 	else if (vm->takeover == TAKEOVER_PAUSES)
-		vm->takeover_armed = resting_timer_add(vm->env.loop, QB_LOOP_MED,
-						       PAUSE_MS * NS_PER_MS, vm, on_time,
-						       &vm->takeover_timer) == 0;
+		loop_timer_set(&vm->takeover_timer, vm->env.loop, QB_LOOP_MED, PAUSE_MS * NS_PER_MS,
+			       vm, on_time);
 }
 
 void vm_parted(void *ctx, enum standby_parting how)
@@ -102,8 +91,10 @@ void vm_parted(void *ctx, enum standby_parting how)
 	};
 	struct vm *vm = ctx;
 
-	if (how == STANDBY_LEFT)
+	if (how == STANDBY_LEFT) {
 		vm_watch_peer_left(vm);
+		vm_source_peer_left(vm);
+	}
 	if (how == STANDBY_LEFT && standby_misses_last_writes(vm->standby))
 		vm_older_note(vm);
 	if (is_wanted(vm))
@@ -118,6 +109,6 @@ void vm_takeover_moved(struct vm *vm, bool ours)
 
 void vm_takeover_forget(struct vm *vm)
 {
-	disarm(vm);
+	loop_timer_cancel(&vm->takeover_timer);
 	vm->takeover = TAKEOVER_RESTS;
 }

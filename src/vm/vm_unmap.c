@@ -9,7 +9,7 @@
 void vm_unmap_before_keep(struct vm *vm, void (*then)(struct vm *vm))
 {
 	if (driver_unmap_ahead(&vm->env, true))
-		vm->unmapped = then;
+		vm->op.unmapped = then;
 	else
 		then(vm);
 }
@@ -17,9 +17,9 @@ void vm_unmap_before_keep(struct vm *vm, void (*then)(struct vm *vm))
 /* Without a backup the handover is refused, and at once. */
 void vm_unmap_before_handover(struct vm *vm, void (*then)(struct vm *vm))
 {
-	if (vm->phase == VM_PRIMARY && primary_link_up(vm->primary) &&
+	if (vm_is_primary(vm) && primary_link_up(vm->primary) &&
 	    driver_unmap_ahead(&vm->env, false))
-		vm->unmapped = then;
+		vm->op.unmapped = then;
 	else
 		then(vm);
 }
@@ -27,9 +27,9 @@ void vm_unmap_before_handover(struct vm *vm, void (*then)(struct vm *vm))
 void vm_unmap_ends(void *ctx)
 {
 	struct vm *vm = ctx;
-	void (*then)(struct vm * vm) = vm->unmapped;
+	void (*then)(struct vm * vm) = vm->op.unmapped;
 
-	vm->unmapped = NULL;
+	vm->op.unmapped = NULL;
 	if (then != NULL)
 		then(vm);
 }

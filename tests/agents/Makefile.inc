@@ -10,14 +10,12 @@ AGENT_SH = \
 	tests/agents/test_vm_full.sh \
 	tests/agents/test_vm_last_copy.sh \
 	tests/agents/test_vm_last_writes.sh \
-	tests/agents/test_vm_on_fail.sh \
 	tests/agents/test_vm_pair.sh \
 	tests/agents/test_vm_preserve.sh \
 	tests/agents/test_vm_protect_off.sh \
-	tests/agents/test_vm_shared.sh \
 	tests/agents/test_vm_takeover.sh \
 	tests/agents/test_vm_unfenced.sh \
 	tests/agents/test_vm_unfit.sh
 TESTS += $(AGENT_SH)
 EXTRA_DIST += $(AGENT_SH) tests/agents/cluster_stubs.sh tests/agents/stage.sh \
-	tests/agents/with_release tests/agents/with_systemd.sh
+	tests/agents/stand_in.py tests/agents/with_release tests/agents/with_systemd.sh

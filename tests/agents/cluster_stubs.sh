@@ -5,15 +5,18 @@
 # scripts that keep what they are told in files, shared by all hosts of a lab,
 # and write every call down.
 #
-#   stubs_make DIR     DIR/bin has the tools, DIR/calls the calls; DIR/members
-#                      has the nodes in sight; DIR/refuse, if it is there, makes
-#                      every tool fail as without a cluster; DIR/located is
-#                      what crm_resource prints, DIR/mon what crm_mon prints,
-#                      with a line of DIR/failures for each that is listed;
-#                      DIR/clone, DIR/primitive and DIR/rsc_defaults have the
-#                      options (nvpair) that the configuration has there;
-#                      DIR/lost, and the status knows no score until all that
-#                      was told is written anew
+#   stubs_make DIR     DIR/bin has the tools, and DIR/calls the calls.  They read:
+#       members        the nodes in sight
+#       refuse         if it is there, every tool fails as without a cluster
+#       located        what crm_resource prints
+#       mon, failures  the elements that crm_mon prints
+#       primitive      if it is there, the resource exists; it has its options (nvpair)
+#       clone          the same of its clone
+#       uncloned       if it is there, the resource is in no clone
+#       rsc_defaults   more options
+#       resources      other resources
+#       history        the resource's lrm_rsc_op, on every node
+#       lost           the status knows no score until all that was told is written anew
 #   stub_attr HOST NAME, stub_config NAME, stub_score HOST
 
 stubs_make() {
@@ -31,8 +34,34 @@ stubs_make() {
 		echo "$me: Could not connect: Transport endpoint is not connected" >&2
 		exit 102
 	fi
-	name='' value='' do='' type='' node='' default='' score='' quorum=''
-	xpath='' all='' fail=''
+	part() { [ ! -e "$stubs/$1" ] || cat "$stubs/$1"; }
+	pair() { read -r v <"$2" && echo "<nvpair name='$1' value='$v'/>"; }
+	cib() {
+		r=${OCF_RESOURCE_INSTANCE%%:*}
+		echo "<cib><configuration><crm_config><cluster_property_set id='remus'>"
+		for f in "$stubs"/config/*; do [ ! -e "$f" ] || pair "${f##*/}" "$f"; done
+		echo "</cluster_property_set></crm_config><resources>"
+		part resources
+		p="<primitive id='$r'><meta_attributes>$(part primitive)</meta_attributes></primitive>"
+		if [ -e "$stubs/uncloned" ]; then
+			echo "$p"
+		elif [ -e "$stubs/clone" ] || [ -e "$stubs/primitive" ]; then
+			echo "<clone id='$r-clone'><meta_attributes>$(part clone)</meta_attributes>$p</clone>"
+		fi
+		echo "</resources><rsc_defaults><meta_attributes>"
+		part rsc_defaults
+		echo "</meta_attributes></rsc_defaults></configuration><status>"
+		for f in "$stubs"/attr/score@*; do
+			echo "<node_state uname='${f##*@}'><transient_attributes>"
+			[ -e "$stubs/lost" ] || [ ! -e "$f" ] || pair "master-$r" "$f"
+			echo "</transient_attributes><lrm><lrm_resources><lrm_resource id='$r'>"
+			part history
+			echo "</lrm_resource></lrm_resources></lrm></node_state>"
+		done
+		echo "</status></cib>"
+	}
+	name='' value='' do='' type='' node='' score='' quorum=''
+	all='' fail=''
 	while [ $# -gt 0 ]; do
 		case $1 in
 		--update=*) do=update value=${1#*=} ;;
@@ -46,12 +75,10 @@ stubs_make() {
 		--update) do=update value=$2; shift ;;
 		-N | --node) node=$2; shift ;;
 		-t | --type) type=$2; shift ;;
-		-d | --scope) shift ;;
-		--xpath) xpath=$2; shift ;;
+		-d | --scope | --xpath) shift ;;
 		-R) all=y ;;
 		--fail) fail=y ;;
 		--modify) exit 0 ;;
-		--default) default=$2; shift ;;
 		--set-name | -l) shift ;;
 		-D | --delete) do=delete ;;
 		-Q | --query) do=query ;;
@@ -76,35 +103,13 @@ stubs_make() {
 		exit 0
 		;;
 	crm_mon)
-		cat "$stubs/mon" "$stubs/failures" 2>/dev/null
+		echo "<result>$(cat "$stubs/mon" "$stubs/failures" 2>/dev/null)</result>"
 		exit 0
 		;;
 	cibadmin)
-		case $xpath in
-		"//*[self::clone"*"]/meta_attributes/nvpair") file=clone ;;
-		"//*[self::clone"*)
-			echo "/cib/configuration/resources/clone[@id='vm1-clone']"
-			exit 0
-			;;
-		*lrm_rsc_op* | */operations* | //rsc_location* | //rsc_order*) exit 105 ;;
-		//primitive*) file=primitive ;;
-		//rsc_defaults*) file=rsc_defaults ;;
-		*) file= ;;
-		esac
-		[ -z "$file" ] || {
-			cat "$stubs/$file" 2>/dev/null || exit 105
-			exit 0
-		}
-		# of "//node_state[@uname='HOST']//nvpair[...]"
-		node=${xpath#*@uname=\'} node=${node%%\'*}
-		[ ! -e "$stubs/lost" ] && [ -e "$stubs/attr/score@$node" ] || {
-			echo "$me: No such device or address" >&2
-			exit 105
-		}
-		echo "<nvpair id=\"x\" name=\"y\" value=\"$(cat "$stubs/attr/score@$node")\"/>"
+		[ "$do" != query ] || cib
 		exit 0
 		;;
-	crm_master) score=y ;;
 	esac
 	[ "$me" != attrd_updater ] || [ -z "$all" ] || {
 		rm -f "$stubs/lost"
@@ -131,21 +136,12 @@ stubs_make() {
 		# The real one goes on to list it, without a value.
 		[ "$me" != attrd_updater ] || : >"$file"
 		;;
-	*)
-		if [ -e "$file" ]; then
-			cat "$file"
-		elif [ -n "$default" ]; then
-			echo "$default"
-		else
-			exit 105
-		fi
-		;;
+	query) cat "$file" 2>/dev/null || exit 105 ;;
 	esac
 	END
 	chmod 755 "$STUBS/bin/stub"
 	local tool
-	for tool in attrd_updater crm_attribute crm_master crm_node crm_resource crm_mon \
-		cibadmin; do
+	for tool in attrd_updater crm_attribute crm_node crm_resource crm_mon cibadmin; do
 		ln -sf stub "$STUBS/bin/$tool"
 	done
 }

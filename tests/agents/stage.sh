@@ -15,9 +15,8 @@ top=${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
 . "$top/tests/agents/cluster_stubs.sh"
 
 [ "$(id -u)" -eq 0 ] || skip "needs root, for namespaces"
-[ -r /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs ] ||
-	skip "needs ocf-shellfuncs (package resource-agents)"
 : "${programs:=${top_builddir:-$top}/src}"
+: "${agent:=$programs/remus-agent}"
 [ -x "$programs/remusd" ] || skip "remusd is not built"
 
 OK=0 ERROR=1 INSTALLED=5 CONFIGURED=6 NOT_RUNNING=7 PROMOTED=8 FAILED=9
@@ -53,8 +52,7 @@ ra() {
 	shift 2
 	[ -n "${IN_FORCE:-}" ] || host_exec "$host" rm -f /run/remus/$VM.parameters
 	host_exec "$host" env -i PATH="$STUBS/bin:$programs:$PATH" \
-		HA_SBIN_DIR="$STUBS/bin" OCF_ROOT=/usr/lib/ocf \
-		REMUS_OCF_LIB="$top/agents" OCF_RA_VERSION_MAJOR=1 \
+		OCF_ROOT=/usr/lib/ocf REMUS_AGENT="$agent" OCF_RA_VERSION_MAJOR=1 \
 		OCF_RA_VERSION_MINOR=1 OCF_RESOURCE_INSTANCE=$VM \
 		OCF_RESOURCE_TYPE=vm OCF_RESOURCE_PROVIDER=remus \
 		OCF_RESKEY_crm_feature_set=3.16.1 \
@@ -63,6 +61,20 @@ ra() {
 		OCF_RESKEY_CRM_meta_interval=10000 \
 		HA_LOGFACILITY=none HA_LOGFILE="$LAB_DIR/ha-log" \
 		"$@" "$top/agents/vm" "$action" </dev/null >"$LAB_DIR/said" 2>&1
+}
+
+# An agent that gets $stand_in asks stand_in.py, with $LAB_DIR/canned, in place of remusd.
+stand_in_start() { # HOST
+	command -v python3 >/dev/null || skip "needs python3"
+	mkdir "$LAB_DIR/canned"
+	host_spawn "$1" stand-in unshare --net python3 -B "$top/tests/agents/stand_in.py" $VM \
+		"$LAB_DIR/canned"
+	wait_until 60 test -s "$LAB_DIR/canned/late" || die "the stand-in does not start"
+	install /dev/stdin "$LAB_DIR/canned/agent" <<-END
+	#!/bin/sh
+	exec nsenter --net=/proc/\$(cat /run/lab/stand-in.pid)/ns/net "$agent" "\$@"
+	END
+	stand_in=REMUS_AGENT=$LAB_DIR/canned/agent
 }
 
 # Let the time pass in which a machine without protection is no failure yet.

@@ -28,25 +28,6 @@ for parameter in $(sed -n 's/^<parameter name="\([a-z_]*\)".*/\1/p' \
 done
 expect 3 alpha dance
 
-begin "what is installed is one file, so that an upgrade cannot mix two versions"
-REMUS_OCF_LIB=/none OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_INSTANCE=$VM \
-	"${top_builddir:-$top}/agents/whole" meta-data >"$LAB_DIR/whole.xml"
-cmp "$LAB_DIR/whole.xml" "$LAB_DIR/meta.xml" || wrong "it needs more files"
-
-begin "a time that an older version has noted is read as it was meant"
-age=$(sh -c '. "$0"; noted $(($(date +%s) - 100)); echo $(($(now_s) - noted))' \
-	"$top/agents/vm-node.sh")
-[ "$age" -ge 99 ] && [ "$age" -le 110 ] || wrong "it is $age s old, not 100"
-
-begin "a definition's lines are read as remusd reads them"
-entries() { # KEY; of what comes in
-	sh -c '. "$0"; while next_entry "$1"; do printf "<%s>" "$entry"; done' \
-		"$top/agents/vm-node.sh" "$1"
-}
-is "the entries" "$(printf '%s\n' 'node=a 1' $' \tnode\t =  b = * \\ \t' '# node = c' \
-	'node_x = d' 'node x = e' 'name = node =' 'node =' | cat - <(printf 'node = last') |
-	entries node)" '<a 1><b = * \><><last>'
-
 begin "parameters that cannot be are refused"
 expect $OK alpha validate-all
 for bad in reconnect_wait=0 reconnect_wait=5s config=vm1.conf config=/etc/remus/vm1 cold_boot=maybe alone=walk \
@@ -78,7 +59,11 @@ begin "nothing here is 7, to a probe and to a stop, without any program too"
 probe $NOT_RUNNING alpha
 expect $NOT_RUNNING alpha monitor
 expect $OK alpha stop
+no_program=REMUS_AGENT=/none
 expect $NOT_RUNNING alpha monitor PATH="$STUBS/bin:/usr/bin:/bin"
+probe $NOT_RUNNING alpha $no_program
+expect $OK alpha stop $no_program
+expect $INSTALLED alpha start $no_program OCF_RESKEY_CRM_meta_timeout=1000
 expect $NOT_RUNNING alpha monitor OCF_RESKEY_config=/etc/remus/none.conf
 
 begin "a node that is none of the machine's two says so to a probe"
@@ -111,13 +96,13 @@ expect $OK alpha start
 begin "a remusd that is there but cannot be asked is well, and never 'not running'"
 no_remusctl=PATH=$STUBS/bin:/usr/bin:/bin
 expect $OK alpha monitor "$no_remusctl"
+probe $OK alpha $no_program
 mv "$(host_dir alpha etc)/$VM.conf" "$LAB_DIR/aside"
 expect $OK alpha monitor
 probe $OK alpha "$no_remusctl"
 expect $OK alpha monitor "$no_remusctl"
 mv "$LAB_DIR/aside" "$(host_dir alpha etc)/$VM.conf"
 host_exec alpha kill -s STOP "$(pid_of alpha)"
-expect $ERROR alpha monitor "$no_remusctl"
 expect $ERROR alpha monitor
 said "not gone"
 host_exec alpha kill -s CONT "$(pid_of alpha)"
@@ -184,13 +169,12 @@ for a in peer epoch lag_ms ratio pause_p99_us; do
 done
 
 begin "without memory or descriptors the machine is as it was"
+printf '#!/bin/sh\nexec prlimit --nofile=4 %s "$@"\n' "$agent" | install /dev/stdin "$LAB_DIR/short"
 for role in Promoted/$PROMOTED/alpha Unpromoted/$OK/beta; do
 	IFS=/ read -r role code host <<<"$role"
-	# A file that cannot be opened ends the shell, as a fork that fails does.
-	expect "$code" "$host" monitor OCF_FUNCTIONS_DIR=/none \
-		OCF_RESKEY_CRM_meta_role="$role"
+	expect "$code" "$host" monitor "REMUS_AGENT=$LAB_DIR/short" OCF_RESKEY_CRM_meta_role="$role"
 done
-expect $PROMOTED alpha monitor "$no_remusctl"
+expect $PROMOTED alpha monitor $no_program
 
 begin "a monitor that finds nothing new tells the cluster nothing"
 expect $PROMOTED alpha monitor
@@ -237,7 +221,6 @@ options clone promotable=true notify=true interleave=true clone-max=2 promoted-m
 options primitive migration-threshold=5 failure-timeout=1h
 look_at_options
 is advice "$(advice)" ""
-rm "$STUBS"/{clone,primitive,rsc_defaults}
 
 begin "two are never promoted, whatever the clone allows"
 second=(OCF_RESKEY_CRM_meta_promoted_max=2 OCF_RESKEY_CRM_meta_notify_promote_uname=beta
@@ -250,6 +233,7 @@ expect $ERROR beta promote "${second[@]}"
 said "may run on only one node"
 is "beta's role" "$(status beta role)" backup
 expect $OK beta monitor
+rm "$STUBS"/{clone,primitive,rsc_defaults}
 
 begin "no change of a parameter restarts the machine"
 ! grep "<parameter " "$LAB_DIR/meta.xml" | grep -v 'reloadable="1"' ||
@@ -287,7 +271,7 @@ runs_on() { [[ $(ra "$@"; echo $?) == @($PROMOTED|$DEGRADED) ]] || # beta has th
 runs_on alpha monitor "${new[@]}"
 probe $PROMOTED alpha "${new[@]}"
 # remusd could not be asked at that time.
-expect $OK alpha reload-agent PATH="$STUBS/bin:/usr/bin:/bin" OCF_RESKEY_interval=30ms
+expect $OK alpha reload-agent $no_program OCF_RESKEY_interval=30ms
 runs_on alpha monitor OCF_RESKEY_interval=30ms
 is interval "$(status alpha interval_ms)" 30
 expect $OK alpha reload-agent

@@ -7,17 +7,6 @@ set -eu
 # shellcheck source=tests/agents/stage.sh
 . "${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}/tests/agents/stage.sh"
 
-# All the while the clock is being set: each look at it is an hour later.
-echo 0 >"$LAB_DIR/hours"
-cat >"$STUBS/bin/date" <<END
-#!/bin/sh
-[ "\$1" = +%s ] || exec /usr/bin/date "\$@"
-hours=\$((\$(cat "$LAB_DIR/hours") + 1))
-echo "\$hours" >"$LAB_DIR/hours"
-echo \$((\$(/usr/bin/date +%s) + hours * 3600))
-END
-chmod 755 "$STUBS/bin/date"
-
 expect $OK alpha start
 expect $OK beta start
 expect $OK beta promote
@@ -27,44 +16,28 @@ wait_told beta "primary protected"
 wait_told alpha "backup standby"
 
 begin "every state has its exit code and its score"
-mkdir "$LAB_DIR/canned"
-echo 0 >"$LAB_DIR/canned/late" # so many calls are not answered in time
-cat >"$LAB_DIR/canned/remusctl" <<END
-#!/bin/sh
-[ "\$1" != decide ] || exec "$programs/remusctl" "\$@"
-echo "\$@" >>"$LAB_DIR/canned/calls"
-n=\$(cat "$LAB_DIR/canned/late")
-[ "\$n" -eq 0 ] || { echo \$((n - 1)) >"$LAB_DIR/canned/late"; exit 4; }
-case \$1 in
-activate) sed -i "s/^remus_role=.*/remus_role='primary'/" "$LAB_DIR/canned/status"; exit 4 ;;
-demote) [ ! -e "$LAB_DIR/canned/refuse" ] || { echo not protected >&2; exit 1; } ;;
-esac
-cat "$LAB_DIR/canned/status"
-END
-chmod 755 "$LAB_DIR/canned/remusctl"
+stand_in_start alpha
 # canned ROLE STATE LINK TICKET CODE SCORE SEEN
 canned() {
 	cat >"$LAB_DIR/canned/status" <<-END
-	remus_role='$1'
-	remus_state='$2'
-	remus_link_up='$3'
-	remus_ticket='$4'
-	remus_generation='99'
-	remus_peer='beta'
-	remus_reason='because'
-	remus_witnesses='${WITNESSES:-none}'
-	remus_disks='${DISKS:-none}'
-	remus_unfit='${UNFIT:-}'
-	remus_verify_state='${VERIFY_STATE:-none}'
-	remus_verify_completed_at='${VERIFY_AT:-0}'
-	remus_verify_result='repaired'
+	role=$1
+	state=$2
+	link_up=$3
+	ticket=$4
+	generation=99
+	peer=beta
+	reason=because
+	witnesses=${WITNESSES:-none}
+	disks=${DISKS:-none}
+	unfit=${UNFIT:-}
+	verify_state=${VERIFY_STATE:-none}
+	verify_completed_at=${VERIFY_AT:-0}
+	verify_result=repaired
 	END
 	rm -f "$STUBS/config/remus-$VM-ticket"
-	[ "$5" -ne $DEGRADED ] || ra alpha monitor \
-		PATH="$LAB_DIR/canned:$STUBS/bin:$PATH" || :
+	[ "$5" -ne $DEGRADED ] || ra alpha monitor "$stand_in" || :
 	grace_is_over alpha
-	expect "$5" alpha monitor PATH="$LAB_DIR/canned:$STUBS/bin:$PATH" \
-		OCF_RESKEY_alone=freeze
+	expect "$5" alpha monitor "$stand_in" OCF_RESKEY_alone=freeze
 	is "score of $*" "$(stub_score alpha)" "$6"
 	is "state of $*" "$(stub_attr alpha remus-$VM-state)" "$7"
 }
@@ -99,7 +72,7 @@ mv "$LAB_DIR/aside" "$STUBS/attr/remus-$VM-state@beta"
 canned backup syncing false 'alone(alpha)' $OK $never "backup empty"
 
 begin "on a busy node an answer is late, which is no failure of the only copy"
-busy() { echo 2 >"$LAB_DIR/canned/late"; expect "$@" "PATH=$LAB_DIR/canned:$STUBS/bin:$PATH"; }
+busy() { echo 2 >"$LAB_DIR/canned/late"; expect "$@" "$stand_in"; }
 pid=$(pid_of alpha)
 canned primary alone false 'alone(alpha)' $DEGRADED 3000 "primary alone"
 busy $DEGRADED alpha monitor
@@ -115,7 +88,7 @@ mv "$STUBS/attr/remus-$VM-state@beta" "$LAB_DIR/aside"
 canned primary protected true 'protected(alpha,beta)' $PROMOTED 2000 \
 	"primary protected"
 : >"$STUBS/calls"
-echo "resource $VM is running on: alpha Promoted" >"$STUBS/located"
+echo '<nodes><node state="promoted">alpha</node></nodes>' >"$STUBS/located"
 canned backup syncing true 'alone(beta)' $OK $never "backup syncing"
 wait_call "alpha crm_resource --refresh --node alpha --resource $VM"
 rm "$STUBS/located"
@@ -124,8 +97,6 @@ wait_call "alpha crm_resource --cleanup --resource $VM --node alpha --operation 
 ! called "alpha crm_resource --refresh --node alpha --resource $VM" ||
 	wrong "it refreshes what is known"
 # Promoted again at once: the failure of a monitor that was faster is over, too.
-host_exec alpha sed -i "s|^export PATH='|&$LAB_DIR/canned:|" \
-	"/run/remus/$VM.hook"
 : >"$STUBS/calls"
 canned primary protected true 'protected(alpha,beta)' $PROMOTED 2000 \
 	"primary protected"
@@ -195,7 +166,6 @@ both=(OCF_RESKEY_witnesses=w1=http://192.0.2.1:7071
 	"OCF_RESKEY_CRM_meta_notify_promoted_uname=alpha beta"
 	"OCF_RESKEY_CRM_meta_notify_active_uname=alpha beta"
 	OCF_RESKEY_CRM_meta_notify_demote_uname=alpha)
-stand_in=PATH=$LAB_DIR/canned:$STUBS/bin:$PATH
 : >"$LAB_DIR/canned/calls"
 asked() { grep -q "^demote" "$LAB_DIR/canned/calls"; }
 expect $OK alpha demote "$stand_in" "${both[@]}"
@@ -239,7 +209,7 @@ asked || wrong "it keeps a guest that waits"
 begin "demoted for a node that has no whole copy"
 canned primary alone false 'alone(alpha)' $DEGRADED 3000 "primary alone"
 : >"$LAB_DIR/canned/refuse"
-echo "/cib/configuration/resources/clone/primitive[@id='$VM']" >"$STUBS/primitive"
+: >"$STUBS/primitive"
 for_beta=(OCF_RESKEY_witnesses=w1=http://192.0.2.1:7071
 	OCF_RESKEY_CRM_meta_on_node=alpha OCF_RESKEY_CRM_meta_promoted_max=1
 	OCF_RESKEY_CRM_meta_notify_promoted_uname=alpha
@@ -364,10 +334,10 @@ if command -v ocf-tester >/dev/null; then
 	rm -f "$STUBS"/config/* "$STUBS"/attr/*-own-ticket@* "$(host_dir alpha lib)/$VM.ticket"
 	# Where nobody, as whom it asks for the metadata, can read it too.
 	host_exec alpha mkdir -p /run/agents
-	host_exec alpha cp -rp "$top/agents/." /run/agents
+	host_exec alpha cp -p "$top/agents/vm" /run/agents
 	host_exec alpha chmod -R a+rX /run/agents
 	host_exec alpha env PATH="$STUBS/bin:$programs:$PATH" \
-		HA_SBIN_DIR="$STUBS/bin" REMUS_OCF_LIB=/run/agents \
+		REMUS_AGENT="$agent" \
 		OCF_RESKEY_crm_feature_set=3.16.1 \
 		ocf-tester -n $VM -o config=/etc/remus/$VM.conf \
 		/run/agents/vm >"$LAB_DIR/said" 2>&1 ||

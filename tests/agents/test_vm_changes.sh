@@ -72,8 +72,7 @@ of_clone() { # NAME=VALUE...: what cibadmin tells
 	for o in "$@"; do
 		echo "<nvpair id=\"x\" name=\"${o%%=*}\" value=\"${o#*=}\"/>"
 	done >"$STUBS/clone"
-	echo "/cib/configuration/resources/clone[@id='$VM-clone']/primitive[@id='$VM']" \
-		>"$STUBS/primitive"
+	rm -f "$STUBS/uncloned"
 }
 set_back() { # NAME VALUE
 	called "alpha crm_resource --resource $VM-clone --force --meta --set-parameter $1 --parameter-value $2" ||
@@ -105,7 +104,7 @@ expect $OK alpha promote "${connection[@]}"
 is "alpha's remusd" "$(pid_of alpha)" "$pid"
 
 begin "what was stopped for want of a clone is kept for the next start"
-echo "/cib/configuration/resources/primitive[@id='$VM']" >"$STUBS/primitive"
+: >"$STUBS/uncloned"
 rm "$STUBS/clone"
 expect $OK alpha demote $graph "${connection[@]}"
 for host in alpha beta; do
@@ -120,7 +119,7 @@ expect $OK alpha monitor "${connection[@]}"
 expect $OK alpha promote "${connection[@]}"
 protected
 same_guest
-rm "$STUBS/clone" "$STUBS/primitive"
+rm "$STUBS/clone"
 
 begin "what waits for a stop holds for an instance that is started meanwhile"
 waiting=(OCF_RESKEY_port=7171 OCF_RESKEY_cold_boot=maybe

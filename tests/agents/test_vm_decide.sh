@@ -1,51 +1,56 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# ocf:remus:vm and `remusctl decide`: when that gives no answer, and when the cluster has lost its
-# latest ticket.
+# ocf:remus:vm while its program is being replaced, and when the cluster has lost its latest ticket.
 set -eu
 HOSTS="alpha beta gamma"
 # shellcheck source=tests/agents/stage.sh
 . "${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}/tests/agents/stage.sh"
 
-# A remusctl that refuses the next so many questions, as that of 0.1.0 refuses all.
-mkdir "$LAB_DIR/older"
-install /dev/stdin "$LAB_DIR/older/remusctl" <<END
+# A program that is missing for so many calls.
+install /dev/stdin "$LAB_DIR/late" <<END
 #!/bin/sh
-read -r n <"$LAB_DIR/refusals"
-[ "\$1" = decide ] && [ "\$n" -gt 0 ] || exec "$programs/remusctl" "\$@"
-echo \$((n - 1)) >"$LAB_DIR/refusals"
-exit 2
+read -r n <"$LAB_DIR/misses"
+[ "\$n" -gt 0 ] || exec "$agent" "\$@"
+echo \$((n - 1)) >"$LAB_DIR/misses"
+exit 127
 END
-refusing() { # COUNT CODE HOST ACTION [NAME=VALUE...]
-	echo "$1" >"$LAB_DIR/refusals"
-	expect "${@:2}" "PATH=$LAB_DIR/older:$STUBS/bin:$programs:$PATH"
+missing() { # COUNT CODE HOST ACTION [NAME=VALUE...]
+	echo "$1" >"$LAB_DIR/misses"
+	expect "${@:2}" "REMUS_AGENT=$LAB_DIR/late"
 }
 
-begin "without an answer nothing is booted, and no score changes"
+begin "without it nothing is booted, and no score changes"
 expect $OK alpha start
 expect $OK beta start OCF_RESKEY_CRM_meta_notify_active_uname=alpha
 score=$(stub_score alpha)
-refusing 99 $ERROR alpha promote OCF_RESKEY_CRM_meta_timeout=1000
-said "remusctl decide failed"
+missing 99 $ERROR alpha promote OCF_RESKEY_CRM_meta_timeout=1000
+said "cannot run"
 is "alpha's score" "$(stub_score alpha)" "$score"
 
-begin "a promotion waits for the answer"
-refusing 2 $OK alpha promote
+begin "a promotion waits for it"
+missing 2 $OK alpha promote
 wait_told alpha "primary protected"
 wait_told beta "backup standby"
-refusing 99 $PROMOTED alpha monitor OCF_RESKEY_CRM_meta_interval=0
-refusing 99 $OK beta monitor
+missing 99 $PROMOTED alpha monitor OCF_RESKEY_CRM_meta_interval=0
+missing 99 $OK beta monitor
 is "the scores" "$(stub_score alpha) $(stub_score beta)" "2000 1000"
 
-begin "an epoch is not discarded for want of an answer"
+begin "a stop without it is refused so that the node is not fenced"
+missing 99 $ERROR beta stop OCF_RESKEY_CRM_meta_timeout=1000
+grep -q "name='stop' interval='0s' on-fail='block'" "$STUBS/calls" || wrong "it does not block"
+state_is beta standby || wrong "beta has lost its replica"
+echo "<lrm_rsc_op operation='stop' rc-code='1'/>" >"$STUBS/history"
+wait_call "beta crm_resource --cleanup --resource $VM --node beta --operation stop"
+rm "$STUBS/history"
+expect $OK beta monitor
+
 expect $PROMOTED alpha monitor
 on_disk=$(stub_config remus-$VM-ticket)
 generation=$(status beta generation)
 host_kill alpha
 forget_node alpha
-refusing 99 $OK beta promote OCF_RESKEY_CRM_meta_timeout=1000
-is "beta's ticket" "$(status beta ticket)" "alone(beta)"
+expect $OK beta promote
 
 begin "all lose power before Pacemaker has written that takeover to disk"
 host_kill beta

@@ -18,7 +18,7 @@ hang() {
 blocks() { grep -q "name='$1' interval='0s' on-fail='block'" "$STUBS/calls" || wrong "$1 is not blocked"; }
 survives() { host_exec "$1" kill -s CONT "$hung" && state_is "$1" "$2" || wrong "$1 has lost its copy"; }
 
-echo "/cib/configuration/resources/clone/primitive[@id='$VM']" >"$STUBS/primitive"
+: >"$STUBS/primitive"
 expect $OK alpha start
 expect $OK beta start
 expect $OK alpha promote

@@ -67,7 +67,7 @@ said "another node had $VM last"
 expect $OK beta stop
 
 begin "the same with shared disks"
-echo '<primitive id="f" class="stonith" type="fence_ipmilan"/>' >"$STUBS/primitive"
+echo '<primitive id="f" class="stonith" type="fence_ipmilan"/>' >"$STUBS/resources"
 protected_with "$LAB_DIR/shared.img shared"
 loses_beta
 writes 3

@@ -22,7 +22,7 @@ stopped_without_quorum() { # HOST
 has_kept() { host_exec "$1" test -e "/run/remus/$VM.kept"; }
 not() { ! "$@"; }
 
-echo "/cib/configuration/resources/clone/primitive[@id='$VM']" >"$STUBS/primitive"
+: >"$STUBS/primitive"
 expect $OK alpha start "${NOTIFY}_start_uname=alpha beta"
 expect $OK beta start "${NOTIFY}_start_uname=alpha beta"
 expect $OK alpha promote

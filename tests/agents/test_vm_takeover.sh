@@ -9,21 +9,37 @@ set -eu
 printf '#!/bin/sh\necho crm_simulate >>%s\nexec cat %s\n' "$STUBS/calls" "$STUBS/plan" |
 	install /dev/stdin "$STUBS/bin/crm_simulate"
 
-# What crm_simulate prints when alpha is fenced, as far as it is read.
-plan() { # [LINE...]
-	local vm
+action() { # KEY [NODE]
+	local task=${1%_*} element=pseudo_event
+	[ -z "${2:-}" ] || element=rsc_op
+	echo "<$element operation='${task##*_}' operation_key='$1'${2:+ on_node=\"$2\"}/>"
+}
+synapse() { # ACTION INPUT...
+	echo "<synapse><action_set>$1</action_set><inputs>$(printf '<trigger>%s</trigger>' "${@:2}")" \
+		"</inputs></synapse>"
+}
+
+# What crm_simulate prints when alpha is fenced, as far as it is read.  The VMs of $hindered have one
+# more input of the clone's promotion or of the instance's, or a stop.
+plan() { # [clone|instance|stop|implied]
+	local vm more
+	echo "<transition_graph>"
 	for vm in vm1 vm2; do
-		cat <<-END
-		"${vm}_promote_0 beta" [ style=bold color="green" fontcolor="black"]
-		"$vm:1_start_0 gamma" [ style=bold color="green" fontcolor="black"]
-		"other_running_0" -> "$vm-clone_start_0" [ style = bold]
-		"$vm-clone_running_0" -> "$vm-clone_promote_0" [ style = bold]
-		"$vm-clone_confirmed-pre_notify_promote_0" -> "$vm-clone_promote_0" [ style = bold]
-		"Cancel ${vm}_monitor_11000 beta" -> "${vm}_promote_0 beta" [ style = bold]
-		"$vm-clone_promote_0" -> "${vm}_promote_0 beta" [ style = bold]
-		END
+		more=
+		[[ ${hindered:-vm1 vm2} != *$vm* ]] || more=${1:-}
+		synapse "$(action ${vm}_promote_0 beta)" "$(action $vm-clone_promote_0)" \
+			"$(action ${vm}_monitor_11000 beta)" \
+			"$([ "$more" != instance ] || echo '<crm_event operation_key="stonith-gamma-off"/>')"
+		synapse "$(action $vm:1_start_0 gamma)"
+		synapse "$(action $vm-clone_start_0)" "$(action other_running_0)"
+		synapse "$(action $vm-clone_promote_0)" "$(action $vm-clone_running_0)" \
+			"$(action $vm-clone_confirmed-pre_notify_promote_0)" \
+			"$([ "$more" != clone ] || action fs_start_0 beta)"
+		[ "$more" != stop ] || synapse "$(action ${vm}_stop_0 beta)"
+		[ "$more" != implied ] || synapse "$(action $vm:1_stop_0)"
 	done
-	printf '%s\n' "$@" '<node name="alpha" id="1" online="false" unclean="false" type="member"/>'
+	echo '</transition_graph><pacemaker-result><nodes>'
+	echo '<node name="alpha" id="1" online="false" unclean="false"/></nodes></pacemaker-result>'
 }
 
 hears_of_fencing() {
@@ -36,7 +52,7 @@ stays() { # WHY
 	[ "$(status beta role)" = backup ] || wrong "the guest resumed although $1"
 }
 
-stays_with() { # WHY SED-SCRIPT [LINE...]
+stays_with() { # WHY SED-SCRIPT [HINDRANCE]
 	plan "${@:3}" | sed "$2" >"$STUBS/plan"
 	stays "$1"
 }
@@ -67,16 +83,12 @@ rm "$STUBS/config/stonith-enabled"
 stays_with "the peer is unclean" 's/unclean="false"/unclean="true"/'
 stays_with "another node is lost" 's/name="alpha"/name="gamma"/'
 stays_with "the scheduler says nothing" d
-stays_with "another node is promoted" 's/_promote_0 beta/_promote_0 gamma/'
-stays_with "the promotion is blocked" 's/style=bold/style=dashed/'
-for vm in vm1 vm2; do
-	ordered+=("\"fs_start_0 beta\" -> \"$vm-clone_promote_0\" [ style = bold]")
-	unfenced+=("\"stonith 'off' gamma\" -> \"${vm}_promote_0 beta\" [ style = bold]")
-	stopped+=("\"${vm}_stop_0 beta\" [ style=bold color=\"green\" fontcolor=\"black\"]")
-done
-stays_with "another resource comes first" '' "${ordered[@]}"
-stays_with "another node is still to be fenced" '' "${unfenced[@]}"
-stays_with "the instance is to be restarted" '' "${stopped[@]}"
+stays_with "another node is promoted" 's/on_node="beta"/on_node="gamma"/'
+stays_with "the promotion is blocked" '/<action_set><rsc_op operation=.promote/d'
+stays_with "another resource comes first" '' clone
+stays_with "another node is still to be fenced" '' instance
+stays_with "the instance is to be restarted" '' stop
+stays_with "fencing is still to stop another instance" '' implied
 
 begin "one plan serves the notifications that follow"
 : >"$STUBS/calls"
@@ -84,7 +96,7 @@ notify beta pre start gamma
 ! called crm_simulate || wrong "the scheduler ran again"
 
 begin "nor does it resume if the cluster knows a newer ticket"
-plan "${ordered[1]}" >"$STUBS/plan"
+hindered=vm2 plan clone >"$STUBS/plan"
 ticket=$(stub_config remus-vm1-ticket)
 echo "$(status beta generation) alone(alpha)" >"$STUBS/config/remus-vm1-ticket"
 stays "its epoch is stale"

@@ -8,7 +8,7 @@ set -eu
 . "${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}/tests/agents/stage.sh"
 
 command -v nbdkit >/dev/null && [ -e "$programs/remus-store.so" ] || skip "needs nbdkit and its plugin"
-fences_by() { echo "<primitive id=\"f\" class=\"stonith\" type=\"$1\"/>" >"$STUBS/primitive"; }
+fences_by() { echo "<primitive id=\"f\" class=\"stonith\" type=\"$1\"/>" >"$STUBS/resources"; }
 monitors() {
 	expect $PROMOTED alpha monitor
 	expect $OK beta monitor

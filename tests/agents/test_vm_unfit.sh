@@ -28,7 +28,7 @@ drain_is_refused() {
 }
 takes_over() { [ "$(status beta role)" = primary ]; }
 
-echo "/cib/configuration/resources/clone/primitive[@id='$VM']" >"$STUBS/primitive"
+: >"$STUBS/primitive"
 expect $OK alpha promote
 wait_told alpha "primary protected"
 

@@ -141,16 +141,13 @@ wait_state alpha protected
 
 begin "a remusd that calls itself a backup while its guest is preserved is not believed"
 expect $PROMOTED alpha monitor
-# Such an answer lasts only milliseconds, so a wrapper gives it.
-mkdir "$LAB_DIR/between"
-printf '#!/bin/sh\n%q "$@" | sed %q\n' "$programs/remusctl" \
-	"s/^remus_role=.*/remus_role=backup/; s/^remus_link_up=.*/remus_link_up=false/" \
-	>"$LAB_DIR/between/remusctl"
-chmod +x "$LAB_DIR/between/remusctl"
+# Such an answer lasts only milliseconds, so a stand-in gives it.
+stand_in_start alpha
+printf '%s\n' role=backup state=syncing link_up=false peer=beta >"$LAB_DIR/canned/status"
 host_exec alpha touch /run/remus/$VM.resumed
-expect $PROMOTED alpha monitor "PATH=$LAB_DIR/between:$STUBS/bin:$PATH"
+expect $PROMOTED alpha monitor "$stand_in"
 host_exec alpha touch -d '-2 minutes' /run/remus/$VM.resumed
-expect $OK alpha monitor "PATH=$LAB_DIR/between:$STUBS/bin:$PATH"
+expect $OK alpha monitor "$stand_in"
 host_exec alpha rm /run/remus/$VM.resumed
 
 begin "a shutdown hands over a guest that Pacemaker has left running"

@@ -45,7 +45,6 @@ tests_bench_bench_tracker_SOURCES = tests/bench/bench_tracker.c
 tests_bench_bench_tracker_LDADD = $(REMUS_LIBS)
 
 BENCH_SH = \
-	tests/bench/test_plans.sh \
 	tests/bench/test_plot.sh \
 	tests/bench/test_readme.sh \
 	tests/bench/test_scenarios.sh
@@ -61,8 +60,6 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/lib.sh \
 	tests/bench/narrow.svg \
 	tests/bench/placement.py \
-	tests/bench/played_cluster.py \
-	tests/bench/random_plans.py \
 	tests/bench/plot \
 	tests/bench/qemu_events.py \
 	tests/bench/qemu_migrate.py \
@@ -77,6 +74,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/scenarios \
 	tests/bench/show \
 	tests/bench/table_agent.sh \
+	tests/bench/table_agent_release.sh \
 	tests/bench/table_audit.sh \
 	tests/bench/table_cache.sh \
 	tests/bench/table_capture.sh \

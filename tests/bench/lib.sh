@@ -82,7 +82,7 @@ table_end() {
 }
 
 machine_json() {
-	jq -n --arg date "$(date -u +%F)" --arg kernel "$(uname -r)" \
+	jq -n --arg date "$(date -u +%F)" --arg kernel "$(uname -r | sed 's/[^0-9.].*//')" \
 		--arg cpu "$(sed -n 's/^model name.*: //p' /proc/cpuinfo |
 			head -n 1)" --arg cpus "$(nproc)" \
 		--arg load "${BENCH_LOAD:-$(cut -d ' ' -f 1 /proc/loadavg)}" \
@@ -154,6 +154,7 @@ bench_make() (
 		{ ! grep -q failover_sim ../src/tests/sim/Makefile.inc ||
 			{ make tests/sim/failover_sim &&
 				cp tests/sim/failover_sim "$1/bin/"; }; } &&
+		make -j"$(nproc)" tests/sim/agent_sim && cp tests/sim/agent_sim "$1/bin/" &&
 		cd / && rm -rf "$1/src" "$1/build"
 )
 

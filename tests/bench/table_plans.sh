@@ -6,34 +6,32 @@
 # shellcheck source=tests/lib/trixie.sh
 . "$TESTS_DIR/lib/trixie.sh"
 
-plans_row() { # SCHEDULER AGENT CLUSTERS [OPTION]
+plans_row() { # WRAPPER SCHEDULES
 	local words
-	step "$("$1" --version | sed -n 1p), $2"
-	words=$(python3 -B "$BENCH_DIR/random_plans.py" --scheduler "$1" --clusters "$3" "${@:4}" \
-		--remusctl "$PRODUCT_ROOT/usr/sbin/remusctl") || [ -n "${4:-}" ] ||
-		die "random_plans.py $*: $words"
+	step "$("$1" crm_simulate --version | sed -n 1p)"
+	words=$(REMUS_SIM_PLANS=$(cache_dir)/agent-plans "$1" \
+		"$BENCH_BIN/agent_sim" --schedules "$2" --jobs "$(nproc)") ||
+		die "agent_sim with $1: $words"
 	# shellcheck disable=SC2086 # KEY=VALUE each
-	row version="$("$1" --version | sed -n '1s/.* //p')" agent="$2" $words
+	row version="$("$1" crm_simulate --version | sed -n '1s/.* //p')" $words
 }
 
 table_plans() {
-	local clusters=100
-	[ "$QUICK" = false ] || clusters=2
+	local schedules=2000
+	[ "$QUICK" = false ] || schedules=10
 	packages_need cluster
-	table plans "Pacemaker's scheduler: random configurations and events" \
-		"version|Pacemaker|-" "agent|agent|-" "configurations|configurations|0" \
-		"events|events|0" "plans|plans|0" "hand_over|moved|0" "refuse|refused|0" \
-		"ended|ended|0" "twice|twice|0" "disobeyed|disobeyed|0"
-	plans_row crm_simulate remus "$clusters"
+	table plans "The agent under Pacemaker's scheduler: random changes and faults" \
+		"version|Pacemaker|-" "schedules|schedules|0" "events|changes|0" "faults|faults|0" \
+		"transitions|transitions|0" "handovers|moved|0" "takeovers|taken over|0" \
+		"refusals|refused|0" "unlucky|unlucky|0" "violations|violations|0"
+	plans_row env "$schedules"
 	if [ "$QUICK" = false ]; then
 		trixie_scheduler
-		plans_row "$TRIXIE_SCHEDULER" remus "$clusters"
-		plans_row crm_simulate obedient 10 --obedient
+		plans_row "$TRIXIE_SCHEDULER" "$schedules"
 	fi
-	note "2 to 6 nodes and 1 to 5 VMs; constraints, scores, capacities and options change, and" \
-		"nodes are drained and lost, often before a sync is complete. The agent's answers are" \
-		"those of remusctl decide; obedient is an agent that never refuses. twice: a" \
-		"promotion while the guest ran elsewhere. disobeyed: clusters that were not protected" \
-		"again once all was undone, or then ignored a move, standby, ban or disable."
+	note "2 to 4 nodes and 1 or 2 VMs. The agent and the scheduler are real; Pacemaker's other" \
+		"parts and remusd are models. unlucky: a fault took one copy while Pacemaker was" \
+		"removing the other. violations: a guest was ended or ran twice, an order was not" \
+		"obeyed, or a stop waited for nothing."
 	table_end
 }

@@ -289,9 +289,24 @@ cluster_start() {
 		node_join "$n"
 	done
 	for n in "${NODES[@]}"; do
-		wait_for 60 "$n online" online "$n"
+		wait_for 60 "$n online" online_at_first "$n"
 	done
 	cluster_fencing
+}
+
+# On a busy machine the short dc-deadtime can pass before pacemaker-attrd accepts connections.  The
+# controller then exits fatally, and pacemakerd stops corosync too.  Such a node is started again.
+online_at_first() {
+	local n log
+	for n in "${NODES[@]}"; do
+		log=$(host_dir "$n" disk)/var/log/syslog
+		grep -qs 'crit: Could not update attribute #feature-set.*Connection refused' "$log" &&
+			[ ! -e "$log.first" ] && ! host_alive "$n" corosync && ! host_alive "$n" pacemakerd ||
+			continue
+		cp "$log" "$log.first"
+		node_join "$n"
+	done
+	online "$1"
 }
 
 cluster_stop() {

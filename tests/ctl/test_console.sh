@@ -7,14 +7,6 @@ command -v python3 >/dev/null || { echo "no python3"; exit 77; }
 . "${top_srcdir:-.}/tests/pair/two_nodes.sh"
 here=$(cd "${top_srcdir:-.}/tests/ctl" && pwd)
 
-# says NODE EXIT REGEX WORD...: remusctl's exit code, and all that it prints.
-says() {
-	local n=$1 want=$2 regex=$3 out rc=0
-	shift 3
-	out=$(ctl "$n" --config-dir "$dir/$n" "$@" 2>&1) || rc=$?
-	[ "$rc" = "$want" ] || fail "$n: $*: exit $rc, not $want: $out"
-	[[ $out =~ $regex ]] || fail "$n: $*: '$out', not '$regex'"
-}
 # typed EXIT REGEX STEP...: remusctl console of node a's guest, on a terminal.
 typed() {
 	local want=$1 regex=$2 out rc=0
@@ -34,11 +26,11 @@ up a
 up b
 until_is a state syncing
 until_is b state syncing
-says a 1 'does not run here .*status vm1' console vm1
+admin_gives a 1 'does not run here .*status vm1' console vm1
 until ctl a start vm1 >/dev/null 2>&1; do sleep 0.05; done
-says a 1 'started without .*older remusd' console vm1
+admin_gives a 1 'started without .*older remusd' console vm1
 ctl a protect vm1 --wait
-says b 1 "runs on a: run 'remusctl console vm1' there" console vm1
+admin_gives b 1 "runs on a: run 'remusctl console vm1' there" console vm1
 
 plug_in
 until [ -S "$dir/a/run/vm1.console" ]; do sleep 0.05; done
@@ -81,7 +73,7 @@ print('there', flush=True)
 signal.pause()" >"$dir/there" &
 pid[squatter]=$!
 until [ -s "$dir/there" ]; do sleep 0.05; done
-says a 1 'another program has the console' console vm1
+admin_gives a 1 'another program has the console' console vm1
 crash squatter
 
 # ---- the guest moves while somebody looks ----

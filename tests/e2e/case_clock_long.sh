@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # when: asked
+# seconds: 2400
 #
 # The guest's wall clock, read by a client: it is within 50 ms after CLOCK_SECONDS (600) of
 # protection at 25 ms and as long again with auto, and within 250 ms one second after a takeover.

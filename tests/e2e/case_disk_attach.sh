@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # when: asked
+# seconds: 900
 #
 # A protected guest gets four writable disks, and loses one in the middle.  The others keep
 # their data through failovers, a restart of remusd and a boot, and no resync copies them again.

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # when: asked
+# seconds: 1800
 #
 # A host crashes at each step of attaching and detaching a writable disk.  The guest survives, the
 # source stays as it was, and the same command completes the change.

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # when: asked
+# seconds: 3000
 #
 # Debian with two databases, PostgreSQL on xfs and SQLite on ext4, each on a disk of its own,
 # and one failure after another, as in disk_random: no row is missing that was committed, and

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # when: asked
+# seconds: 1800
 #
 # A host crashes after each step of a resize; a disk grows without a backup; the guest boots with
 # one disk grown and the other not.  VM_DISK_SHARED=yes in the environment shares the disk.

@@ -7,7 +7,6 @@
 . "$TESTS_DIR/e2e/disk.sh"
 
 sized() { host_exec "$1" truncate -s "$2" "/var/lib/remus/$VM.img"; }
-says() { [[ $(vm_get "$1" .reason) == *"$2"* ]]; }
 
 pair_up
 client_begin --answers "$(answers_of e2e)"
@@ -26,8 +25,8 @@ client_goes_on
 
 sized alpha 80M
 store_dies alpha
-wait_until 20 says beta "alpha: 80 MiB" || die "beta: $(get beta .reason)"
-says beta "changed by another program" || die "beta: $(get beta .reason)"
+wait_until 20 reason_matches beta "alpha: 80 MiB" || die "beta: $(get beta .reason)"
+reason_matches beta "changed by another program" || die "beta: $(get beta .reason)"
 fact "beta: $(get beta .reason)"
 must beta source "$VM"
 protected_soon beta

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # when: asked
+# seconds: 3600
 #
 # case_harmless.sh with 10,000 shots, while other programs want every CPU.  On a slow machine raise
 # CASE_SECONDS.

@@ -4,7 +4,7 @@
 # A protected guest gets a CD, a NIC and a disk, and has them after a failover.  It loses them
 # again, and a second failover does not bring them back.  A reboot moves no device.
 # HOTPLUG_LINES has more lines for the configuration, such as "machine = pc".
-# when: asked
+# seconds: 600
 # shellcheck source=tests/e2e/hotplug.sh
 . "$TESTS_DIR/e2e/hotplug.sh"
 

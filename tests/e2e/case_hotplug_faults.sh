@@ -4,6 +4,7 @@
 # A host dies at each step of attach and detach, the nodes' configurations are a step apart, and
 # the guest has its own mind.  The guest survives, and the same command completes the change.
 # when: asked
+# seconds: 1800
 # shellcheck source=tests/e2e/hotplug.sh
 . "$TESTS_DIR/e2e/hotplug.sh"
 

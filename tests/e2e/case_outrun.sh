@@ -32,7 +32,7 @@ outruns() { # HOST
 	get_is "$1" .memory_mismatches 0 || die "the audit has found pages that differ"
 }
 
-says() { host_exec alpha remusctl "${@:2}" | grep "$1"; }
+prints() { host_exec alpha remusctl "${@:2}" | grep "$1"; }
 
 dir=
 make_tmp dir
@@ -44,10 +44,10 @@ PAIR_PREPARE=outrun_define pair_begin
 vm_start alpha || die "the guest does not start"
 sum=$(writer "$(ram_on alpha)" sum $MB)
 outruns alpha
-wait_until 30 says 'throttled  *the vCPUs are stopped .* (limit: link)' status "$VM" ||
+wait_until 30 prints 'throttled  *the vCPUs are stopped .* (limit: link)' status "$VM" ||
 	die "status does not tell of it: $(ctl alpha status "$VM")"
-wait_until 30 says '^remus_throttle_limit{.*"link"} 1$' metrics || die "no limit in the metrics"
-says '^remus_throttled_seconds_total{.*} [0.]*[1-9]' metrics || die "no time in the metrics"
+wait_until 30 prints '^remus_throttle_limit{.*"link"} 1$' metrics || die "no limit in the metrics"
+prints '^remus_throttled_seconds_total{.*} [0.]*[1-9]' metrics || die "no time in the metrics"
 [[ $(host_exec alpha remusctl top "$VM" | head -n 1) == *"; throttled "* ]] || die "top is silent"
 
 exec {from}<"$(ram_on alpha)" {to}<"$(ram_on beta)"

@@ -9,7 +9,7 @@
 
 faults=${FAULTS:-30}
 redis() { host_exec client timeout 20 redis-cli -h "$VM_IP" -p 7000 "$@"; }
-says() { [ "$(redis "${@:2}")" = "$1" ]; } # WHAT COMMAND...
+replies() { [ "$(redis "${@:2}")" = "$1" ]; } # WHAT COMMAND...
 recoverer_gone() { ! recoverer alpha; }
 kilobytes() { host_exec alpha awk '/^RssAnon/ { print $2 }' "/proc/$(recoverer alpha)/status"; }
 
@@ -22,7 +22,7 @@ END
 serve_in_guest
 VM_DISK=64M recovering_pair "redis-server:handlers:faults=1000000"
 armed_soon alpha
-wait_until 20 says OK set kept 4711 || die "the second redis does not answer"
+wait_until 20 replies OK set kept 4711 || die "the second redis does not answer"
 client_begin
 
 epochs=$(get alpha .epochs) began=$(now_ms) before=$(kilobytes)
@@ -41,15 +41,15 @@ fact "$faults faults in $(($(now_ms) - began)) ms, beside $(($(get alpha .epochs
 	"checkpoints; remus-recovery had $before kB, then $(kilobytes) kB"
 get_is alpha '[.generation, .resyncs] | tostring' "$bond" || die "protection was interrupted"
 soon alpha .recoveries "$faults"
-says 4711 get kept || die "redis has lost its data"
+replies 4711 get kept || die "redis has lost its data"
 ctl alpha recoveries "$VM" | has debugCommand || die "the record does not name the function"
 
 # A mistake of its own, mended in 2025 (redis, pull request 14163): a script that fails without a
 # message has it measure a string that is not there.
 told=$(redis eval 'error({})' 0 2>&1) || :
 [[ $told == *user_script* ]] || die "the script that failed was answered with '$told'"
-says 4711 get kept || die "redis has not outlived a script that failed"
-says 2 eval 'return 1 + 1' 0 || die "scripts do not work any more"
+replies 4711 get kept || die "redis has not outlived a script that failed"
+replies 2 eval 'return 1 + 1' 0 || die "scripts do not work any more"
 if [[ $told == *"unknown error"* ]]; then
 	fact "this redis is mended: a script without a message is no fault"
 else
@@ -63,5 +63,5 @@ must alpha set "$VM" recover=none
 soon alpha .recovery off
 wait_until 20 recoverer_gone || die "remus-recovery keeps running"
 redis debug segfault || :
-wait_until 30 says 0 exists kept || die "without recovery redis lives on, too"
+wait_until 30 replies 0 exists kept || die "without recovery redis lives on, too"
 client_end

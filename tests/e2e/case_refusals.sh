@@ -58,8 +58,7 @@ cp -p "$beta_etc/$VM.key" "$LAB_DIR/good.key"
 (umask 077; head -c 32 /dev/urandom >"$beta_etc/$VM.key")
 restart_beta
 must alpha protect "$VM"
-says() { [[ $(vm_get "$1" .reason) =~ $2 ]]; }
-wait_until 10 says alpha 'key|PSK|decrypt|handshake' ||
+wait_until 10 reason_matches alpha 'key|PSK|decrypt|handshake' ||
 	die "alpha does not say that the key is wrong: $(vm_get alpha .reason)"
 fact "wrong key: $(get alpha .reason)"
 grep -Eiq 'key|TLS' "$LAB_DIR/beta-remusd.log" || die "beta does not log it"
@@ -69,7 +68,7 @@ vm_answers || die "the guest suffers from a backup with a wrong key"
 cp -p "$LAB_DIR/good.key" "$beta_etc/$VM.key"
 sed -i 's/^memory .*/memory = 130M/' "$beta_etc/$VM.conf"
 restart_beta
-wait_until 10 says alpha 'pages' || die "alpha: $(vm_get alpha .reason)"
+wait_until 10 reason_matches alpha 'pages' || die "alpha: $(vm_get alpha .reason)"
 fact "other memory: $(get alpha .reason)"
 get_is alpha .state alone || die "alpha is $(get alpha .state)"
 vm_answers || die "the guest suffers from a backup of another size"

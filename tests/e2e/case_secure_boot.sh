@@ -1,11 +1,10 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# when: asked
+# seconds: 900
 #
 # Secure Boot and a TPM, with Debian's signed shim, GRUB and kernel.  The guest's LUKS key is sealed
 # to PCRs 0 and 7.  It unlocks the volume after a takeover, after a reboot there, and after a cold
 # boot on the other node.  Each boot first tries an unsigned loader, which the firmware must refuse.
-# CASE_SECONDS has to allow for three boots through the firmware.
 # shellcheck source=tests/e2e/drivers.sh
 . "$TESTS_DIR/e2e/drivers.sh"
 

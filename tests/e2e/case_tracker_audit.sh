@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # when: asked
+# seconds: 1800
 #
 # All memory is compared in each of PAUSES pauses (1000), while the guest writes to its memory, its
 # disk and a client: TRACKER (auto) has reported every page that changed.

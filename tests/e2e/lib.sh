@@ -24,6 +24,7 @@ get() {
 }
 
 get_is() { [ "$(vm_get "$1" "$2")" = "$3" ]; }
+reason_matches() { [[ $(vm_get "$1" .reason) =~ $2 ]]; }
 get_above() { [ "$(vm_get "$1" "$2")" -gt "$3" ]; }
 
 # soon HOST PATH VALUE [SECONDS]

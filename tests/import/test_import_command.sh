@@ -2,17 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # remusctl import as it is typed: its words, exit codes and outputs, and files as people save them.
 set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 src=${top_srcdir:-$(dirname "$0")/../..}
 ctl=${top_builddir:-.}/src/remusctl
 data=$src/tests/import/data
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-failed=0
-
-complain() {
-	echo "test_import_command: $*"
-	failed=1
-}
 
 # import_says CODE WORDS...: its outputs are in $dir/out and $dir/err
 import_says() {

@@ -15,12 +15,12 @@
 #                           history, $RELEASE; skips where that is not at hand.
 #                           REMUS_CHECKOUT: the checkout, for a copy of it
 
-# What is in use, and has to get on with this version.
+# The releases that this version must work with.  Version 0.1.0:
 RELEASE=6ef3218
-# The one before it, whose guests had no disks.
+# Early 0.1.0, whose guests had no disks:
 # shellcheck disable=SC2034 # for those who source this
 FIRST_RELEASE=5c62cdf
-# The one after it, 0.2.0.
+# Version 0.2.0:
 # shellcheck disable=SC2034
 LAST_RELEASE=3fa9750c
 
@@ -52,10 +52,21 @@ build_tar() {
 		--sort=name -cf - .
 }
 
-build_copy() {
+build_sources() {
 	mkdir -p "$1" && build_tar | tar -C "$1" -xf - &&
-		"$TOP_DIR/src/version-suffix" "$TOP_DIR" >"$1/.commit" &&
-		(cd "$1" && ./autogen.sh)
+		"$TOP_DIR/src/version-suffix" "$TOP_DIR" >"$1/.commit"
+}
+
+build_copy() { build_sources "$1" && (cd "$1" && ./autogen.sh); }
+
+# What a build or a linter depends on outside the sources.
+tools_digest() {
+	{
+		dpkg-query -W
+		find /usr/local/include -type f -printf '%p %s %T@\n' | LC_ALL=C sort
+		env | grep -E '^(CC|CPP|(C|CPP|LD)FLAGS|LIBS|CPATH|C_INCLUDE_PATH|PKG_CONFIG[A-Z_]*)=' | sort
+		gcc --version
+	} 2>&1 | sha256sum || :
 }
 
 build_cached() {
@@ -63,6 +74,8 @@ build_cached() {
 	# The same sources are elsewhere each time (ccache(1), "Compiling in different
 	# directories").
 	export CCACHE_BASEDIR=$1 CCACHE_NOHASHDIR=1 CCACHE_MAXSIZE=2G
+	# Without "The depend mode" a miss runs the preprocessor twice.
+	export CCACHE_DEPEND=1
 	CCACHE_DIR=$(cache_dir)/ccache
 	export CCACHE_DIR
 	[[ :$PATH: == *:/usr/lib/ccache:* ]] || PATH=/usr/lib/ccache:$PATH
@@ -138,7 +151,8 @@ release_git() {
 	git -c safe.directory='*' -C "${REMUS_CHECKOUT:-$TOP_DIR}" "$@"
 }
 
-# Without what no pair of remusd needs: it is to be quick.
+# Without what no pair of remusd needs, and without debugging information: it is to be quick.
+# It is built once, so ccache would only add its own time.
 release_build() {
 	local cache tmp lock commit
 	commit=${1:-$RELEASE}
@@ -154,9 +168,9 @@ release_build() {
 		mkdir "$tmp/src"
 		if ! { release_git archive "$commit" | tar -C "$tmp/src" -xf - &&
 			(cd "$tmp/src" && ./autogen.sh) &&
-			product_make "$RELEASE_ROOT" "$tmp" --without-xen \
+			CCACHE_DISABLE=1 product_make "$RELEASE_ROOT" "$tmp" CFLAGS=-O2 --without-xen \
 				--without-witness --without-corosync \
-				--without-cmocka; } \
+				--without-cmocka --disable-dependency-tracking; } \
 			</dev/null >"$cache/release.log" 2>&1; then
 			tail -n 40 "$cache/release.log" >&2
 			rm -rf "$tmp"

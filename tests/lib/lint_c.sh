@@ -10,7 +10,8 @@
 # A FILE is named from the top of the sources; without one, all are checked.  The flags are
 # valid in the current directory.  A header is checked as a file of its own, so it has to
 # include what it uses.  CLANG_FORMAT and CLANG_TIDY name the programs: both are version 14 by
-# default, because other versions format differently and have other checks.
+# default, because other versions format differently and have other checks.  LINT_CACHE
+# names a directory in which tidy notes what has passed, to skip it until an input changes.
 set -euo pipefail
 export LC_ALL=C
 
@@ -84,7 +85,7 @@ without_older() {
 	done
 }
 
-tidy_one() { # FLAG... FILE
+tidy_file() { # FLAG... FILE
 	local file=$top/${*: -1} names said rc=0
 	names=$({ echo "$CHECKED"; functions_in "$file"; } | paste -sd ';')
 	said=$("$CLANG_TIDY" --quiet --config="{InheritParentConfig: true, CheckOptions: [
@@ -99,6 +100,36 @@ tidy_one() { # FLAG... FILE
 	# In one piece, as several files are checked in parallel.
 	printf '%s\n' "${said:-$file: $CLANG_TIDY failed with status $rc}"
 	return 1
+}
+
+tidy_one() { # FLAG... "KEY FILE"
+	local job=${*: -1}
+	tidy_file "${@:1:$#-1}" "${job#* }" || return
+	[ -z "${LINT_CACHE:-}" ] || : >"$LINT_CACHE/${job%% *}"
+}
+
+# All that a verdict depends on, but for the file and the project's headers.
+tidy_inputs() { # FLAG...
+	local flags=${*//"$top"/TOP}
+	echo "${flags//"$PWD"/BUILD} $TIDY_NODES ${LINT_TOOLS:?is the digest of the tools}"
+	"$CLANG_TIDY" --version
+	find . -name '*.h' -print0 | sort -z | xargs -0r sha256sum # config.h
+	cd "$top"
+	find . -path './build*' -prune -o -name .clang-tidy -print0 | sort -z | xargs -0r sha256sum
+	cat tests/lib/{lint_c.sh,lint_keys.py,older_files}
+}
+
+# KEY FILE for each file that has to be checked.
+tidy_jobs() { # FLAG...
+	local key file
+	if [ -z "${LINT_CACHE:-}" ]; then
+		printf -- '- %s\n' "${files[@]}"
+		return
+	fi
+	tidy_inputs "$@" | LINT_NAMES=$CHECKED python3 "$top/tests/lib/lint_keys.py" c "$top" "${files[@]}" |
+		while read -r key file; do
+			[ -e "$LINT_CACHE/$key" ] || echo "$key $file"
+		done
 }
 
 action=${1:-}
@@ -125,9 +156,8 @@ tidy)
 	command -v "$CLANG_TIDY" >/dev/null || die "cannot find $CLANG_TIDY: install clang-tidy-14"
 	CHECKED=$(checked_functions)
 	export top CLANG_TIDY TIDY_NODES CHECKED
-	export -f tidy_one functions_in without_older
-	printf '%s\n' "${files[@]}" |
-		xargs -d '\n' -n 1 -P "$(nproc)" bash -c 'tidy_one "$@"' tidy_one "$@"
+	export -f tidy_one tidy_file functions_in without_older
+	tidy_jobs "$@" | xargs -r -d '\n' -n 1 -P "$(nproc)" bash -c 'tidy_one "$@"' tidy_one "$@"
 	;;
 *) die "usage: lint_c.sh format|check-format|tidy [FILE...] [-- FLAG...]" ;;
 esac

@@ -17,21 +17,30 @@
 #   t_last_line         show the last line of what t_run ran last
 #   t_build DIR [CONFIGURE-ARG...]    configure and make in DIR, as one count
 #   t_gcc_build         see to it that $GCC_BUILD is there
+#   t_gcc_tests         the same, with the tests' programs
 #   t_sanitized_build   the same of $SANITIZED_BUILD, with the tests' programs
-#   t_sanitized_product the labs of this part get that build
+#   t_product           the labs of this part get that build with --all, or else $GCC_BUILD
 #   t_clang_build       the same of $CLANG_BUILD, with the fuzz targets
 #   t_cases CMD...      run CMD, which prints "ok CASE ...", "not ok CASE: why" or
 #                       "skipped CASE: why" for each of its cases
 #   t_make_check DIR TARGET [ARG...]  `make TARGET`; every test in it counts
+#   t_make_words DIR VARIABLE         the words of a variable of the Makefile, a line each
+#   t_helpers DIR       the programs of `make check` that are no tests themselves
+#   t_longest_first     sorts the tests that it reads by their times in the last run
 #
 # A section that a test skips is counted too: see skips.sh.
 #
 # A part that ends with an error without having counted one, counts as failed.
-# The first comment line after the licence is its title; a line `# when: all`
-# leaves it to --all, `# when: asked` to --only.  `# runs: beside` and
-# `# runs: idle` are explained in schedule.sh.
+# The first comment line after the licence is its title.  A line `# when: all` leaves it to --all,
+# `# when: long` to --long; `# when: everyday` keeps it out of both.  $CHECK_ALL and $CHECK_LONG
+# tell of those options.  `# runs: beside` and `# runs: idle` are explained in schedule.sh.
 
 . "${BASH_SOURCE[0]%/*}/skips.sh"
+
+# Of tests/cluster: the part last-copy runs these, and the part cluster does not.
+# shellcheck disable=SC2034
+LAST_COPY_CASES=(both_banned all_drained shutdown_in_sync last_replica last_copy_hangs cluster_stop
+	no_quorum previous_replica)
 
 t_log_seq=0
 T_JOBS=() # of t_beside: "PID LOG NAME", the oldest first
@@ -144,7 +153,7 @@ t_last_line() {
 t_build_run() (
 	dir=$1
 	shift
-	mkdir -p "$dir" && cd "$dir" && "$SRC/configure" --quiet "$@" &&
+	mkdir -p "$dir" && cd "$dir" && { [ -e Makefile ] || "$SRC/configure" --quiet "$@"; } &&
 		make -s -j"$(nproc)" &&
 		{ [ -z "${T_BUILD_TESTS:-}" ] || make -s -j"$(nproc)" check TESTS=; }
 )
@@ -155,35 +164,51 @@ t_build() {
 	t_run "builds${*:+ with $*}" t_build_run "$dir" "$@"
 }
 
+# Once in a run: the directory may be an earlier run's (build_tree.sh).
 t_build_once() { # DIR [CONFIGURE-ARG...]
-	local dir=$1 lock rc=0
+	local dir=$1 built=$CHECK_DIR/${1##*/}.built lock rc=0
 	shift
 	mkdir -p "${dir%/*}"
 	exec {lock}>"$dir.lock"
 	flock "$lock"
-	[ -e "$dir/src/remusd" ] || t_build "$dir" "$@" || rc=$?
+	[ -e "$built" ] || { t_build "$dir" "$@" && : >"$built"; } || rc=$?
 	exec {lock}>&-
 	return "$rc"
 }
-t_gcc_build() { t_build_once "$GCC_BUILD" CC=gcc --enable-werror "${PRODUCT_CONFIGURE[@]}"; }
-# At -O1 it is built in two thirds of the time; -g1 is enough for a report's file and line.
-# No other build has these objects, so ccache need not run the preprocessor to look for them
-# (ccache(1), "The depend mode").  The same holds for clang's.
+# -g1 is enough for a report's function, file and line, and saves a quarter of the time.
+t_gcc_build() {
+	t_build_once "$GCC_BUILD" CC=gcc CFLAGS="-O2 -g1" --enable-werror "${PRODUCT_CONFIGURE[@]}"
+}
+t_gcc_tests() {
+	t_gcc_build &&
+		t_run "the tests build" flock "$GCC_BUILD.tests.lock" \
+			make -s -C "$GCC_BUILD" -j"$(nproc)" check TESTS=
+}
+# gold links in less than half the time.  $GCC_BUILD has the linker that users have.
+t_quick_linker() { ! command -v ld.gold >/dev/null || echo -fuse-ld=gold; }
 t_sanitized_build() {
 	local T_BUILD_TESTS=1
-	local -x CCACHE_DEPEND=1
-	t_build_once "$SANITIZED_BUILD" CC=gcc CFLAGS="-O1 -g1" --enable-werror \
-		--enable-sanitizers "${PRODUCT_CONFIGURE[@]}"
+	t_build_once "$SANITIZED_BUILD" CC=gcc CFLAGS="-O1 -g1" LDFLAGS="$(t_quick_linker)" \
+		--enable-werror --enable-sanitizers "${PRODUCT_CONFIGURE[@]}"
 }
-t_sanitized_product() {
-	t_sanitized_build
+t_product() {
+	local dir=$GCC_BUILD
+	if [ -n "${CHECK_ALL:-}" ]; then
+		dir=$SANITIZED_BUILD
+		t_sanitized_build
+	elif [ -e "$CHECK_DIR/product.ok" ]; then
+		return 0
+	else
+		t_gcc_build
+	fi
 	export REMUS_PRODUCT=$PART_DIR/product
-	t_run "make install" flock "$SANITIZED_BUILD.lock" \
-		make -s -C "$SANITIZED_BUILD" install DESTDIR="$REMUS_PRODUCT"
+	t_run "make install" flock "$dir.lock" make -s -C "$dir" install DESTDIR="$REMUS_PRODUCT"
 }
+# -O1 more than doubles the build's time, which only longer fuzzing repays.
 t_clang_build() {
-	local -x CCACHE_DEPEND=1
-	t_build_once "$CLANG_BUILD" CC=clang CFLAGS="-O1 -g1" --enable-werror --enable-fuzzers
+	local level=1
+	[[ -n ${CHECK_LONG:-} || $FUZZ_SECONDS -gt 10 ]] || level=0
+	t_build_once "$CLANG_BUILD" CC=clang CFLAGS="-O$level -g1" --enable-werror --enable-fuzzers
 }
 
 # A runner that ends without having told of a case, or after a death of its
@@ -233,6 +258,33 @@ t_cases() {
 	fi
 	[ "$rc" -eq 0 ] || t_show "${1##*/}" "$log.err"
 	return "$rc"
+}
+
+t_make_words() {
+	# shellcheck disable=SC2016 # make's variable
+	make -s --no-print-directory -C "$1" -o Makefile -f Makefile -f - words \
+		<<<'words: ; @printf "%s\n" $('"$2"')'
+}
+
+t_helpers() { t_make_words "$1" check_PROGRAMS | grep -vxFf <(t_make_words "$1" TESTS); }
+
+# A test without a time is a new one, and comes first.
+t_longest_first() {
+	awk -F '\t' -v last="$BUILD_TREE/last-results" '
+		BEGIN { while ((getline <last) > 0) if ($6 == "") ms[$5] = $4 }
+		{ print ($0 in ms ? ms[$0] : 999999) "\t" $0 }' | sort -s -k 1,1rn | cut -f 2
+}
+
+# Other projects' checkers of our formats.  Installed, xen-utils would start daemons.  Without a
+# download the tests that need these are skipped.
+t_foreign_checkers() {
+	local xen dir
+	# shellcheck source=/dev/null
+	. "$SRC/tests/lib/archive.sh"
+	xen=$(pkg-config --modversion xenlight | cut -d . -f 1,2)
+	! dir=$(archive_unpacked "xen-utils-$xen") || export REMUS_XEN_LIB=$dir/usr/lib/xen-$xen
+	! dir=$(archive_unpacked "$PACKAGE_FENCE_SCHEMA") ||
+		export REMUS_FENCE_SCHEMA=$dir/usr/share/cluster/relaxng/metadata.rng
 }
 
 # Where cmocka saw the first failure, or else the last line.

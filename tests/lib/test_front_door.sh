@@ -20,7 +20,7 @@ clean=$(build_tar | tar -t)
 (
 	cd "$TOP_DIR"
 	./autogen.sh && ./configure -q CFLAGS=-O0 &&
-		make -s agents/whole src/lib/version.c src/remusd@.service src/libremus-track.so
+		make -s src/lib/version.c src/remusd@.service src/libremus-track.so
 ) >"$tmp/log" 2>&1 || die "cannot build: $(cat "$tmp/log")"
 touch "$TOP_DIR"/{src/remusd,tests/sim/ticket_sim} "$TOP_DIR/configure.ac" "$tmp/now"
 diff <(echo "$clean") <(build_tar | tar -t) || die "the copy differs from a clean checkout's"

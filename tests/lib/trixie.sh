@@ -10,7 +10,8 @@
 #                         the same path
 #   trixie_qemu SUITE     sets TRIXIE_QEMU, a program that runs the QEMU of SUITE
 #                         (trixie, trixie-backports) as this machine's own
-#   trixie_scheduler      sets TRIXIE_SCHEDULER, the same for Pacemaker's crm_simulate
+#   trixie_scheduler      sets TRIXIE_SCHEDULER, a program that runs its arguments with
+#                         Debian 13's crm_simulate and Pacemaker libraries
 #
 # Each is made once, in the cache.  Needs packages and common.
 
@@ -130,13 +131,15 @@ trixie_qemu() {
 
 trixie_scheduler() {
 	local root
+	packages_need xen # has mmdebstrap
 	trixie_cached root scheduler-trixie extract trixie pacemaker-cli-utils
-	TRIXIE_SCHEDULER=$root/crm_simulate
+	TRIXIE_SCHEDULER=$root/with
 	cat >"$TRIXIE_SCHEDULER.new" <<-END
 	#!/bin/sh
+	program=\$(PATH=$root/usr/sbin command -v "\$1") && shift || exit
 	PCMK_schema_directory=$root/usr/share/pacemaker \\
 		exec $root/usr/lib64/ld-linux-x86-64.so.2 \\
-		--library-path $root/usr/lib/x86_64-linux-gnu $root/usr/sbin/crm_simulate "\$@"
+		--library-path $root/usr/lib/x86_64-linux-gnu "\$program" "\$@"
 	END
 	chmod 755 "$TRIXIE_SCHEDULER.new"
 	mv "$TRIXIE_SCHEDULER.new" "$TRIXIE_SCHEDULER"

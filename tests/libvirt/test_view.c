@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
+#include "process_state.h"
 #include "util.h"
-#include "view_proc.h"
 #include "view_qmp.h"
 #include "view_xml.h"
 
@@ -141,11 +141,11 @@ static void the_monitor_changes_nothing(void **state)
 
 static void a_process_cannot_choose_its_parent_by_its_name(void **state)
 {
-	struct view_proc_stat st;
+	struct process_stat st;
 
 	(void)state;
 	assert_int_equal(prctl(PR_SET_NAME, "a) S 7\n("), 0);
-	assert_int_equal(view_proc_stat(getpid(), 0, &st), 0);
+	assert_int_equal(process_stat(getpid(), 0, &st), 0);
 	assert_string_equal(st.name, "a) S 7\n(");
 	assert_int_equal(st.parent, getppid());
 }

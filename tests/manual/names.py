@@ -14,7 +14,8 @@ pages = {path.name: path.read_text() for path in top.glob("man/*.[1-8]")}
 results = (top / "tests/bench/RESULTS").read_text()
 HEADING = r"(?:\b([A-Z][A-Z0-9' _-]{3,})\W?\s+in\s+)?"
 PAGE = r"\b((?:remus|ocf_remus|fence_clientprobe)[\w.-]*)\(([1-8])\)"
-FOREIGN = {"two_node", "wait_for_all", "pcmk_off_timeout", "expected_up"}  # corosync, Pacemaker
+# Of corosync and Pacemaker.
+FOREIGN = {"two_node", "wait_for_all", "pcmk_off_timeout", "expected_up", "trace_ra"}
 
 
 def output(*command):

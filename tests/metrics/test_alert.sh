@@ -3,6 +3,8 @@
 # The alert agent, called with Pacemaker's variables (lib/common/alerts.c, lib/lrmd/
 # lrmd_alerts.c of 2.1.5 and 3.0), with stubs for its tools and for sendmail.
 set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 src=$(cd "${top_srcdir:-$(dirname "$0")/../..}" && pwd)
 # shellcheck source=tests/agents/cluster_stubs.sh
 . "$src/tests/agents/cluster_stubs.sh"
@@ -16,12 +18,8 @@ printf '#!/bin/sh\necho >>"%s"\n' "$dir/slept" >"$dir/bin/sleep"
 printf '#!/bin/sh\nprintf "%%s|" "$@" >>"%s"\n' "$dir/hooked" >"$dir/hook"
 chmod 755 "$dir/bin/"* "$dir/hook"
 
-fail() {
-	echo "test_alert: $*"
-	cat "$dir/mails" "$dir/log" 2>/dev/null || :
-	exit 1
-}
-says() { # NODE VALUE, of the machine web
+on_failure() { cat "$dir/mails" "$dir/log" 2>/dev/null; }
+set_state() { # NODE VALUE, of the machine web
 	printf '%s\n' "$2" >"$dir/attr/remus-web-state@$1"
 }
 # event RECIPIENT NAME=VALUE...: as Pacemaker calls it.
@@ -53,16 +51,16 @@ me=admin@example.com
 
 # ---- one mail for each loss, and one for each return ----
 
-says alpha "primary syncing"
-says beta "backup syncing"
+set_state alpha "primary syncing"
+set_state beta "backup syncing"
 attribute $me "primary syncing"
 mails 0 "a first copy is no loss"
-says alpha "primary protected"
-says beta "backup standby"
+set_state alpha "primary protected"
+set_state beta "backup standby"
 monitor $me 8
 mails 0 "and its end no return"
 
-says alpha "primary waiting"
+set_state alpha "primary waiting"
 rm -f "$dir/slept"
 monitor $me 191
 mails 1 "a loss"
@@ -75,7 +73,7 @@ attribute $me "primary waiting"
 mails 1 "the same loss"
 monitor other@example.com 191
 mails 2 "another recipient"
-says alpha "primary protected"
+set_state alpha "primary protected"
 monitor $me 8
 attribute $me "primary protected"
 mails 3 "a return"
@@ -85,28 +83,28 @@ has "Subject: web runs on alpha and is protected again"
 
 printf '#!/bin/sh\necho "primary protected" >"%s"\n' "$dir/attr/remus-web-state@alpha" \
 	>"$dir/bin/sleep"
-says alpha "primary waiting"
+set_state alpha "primary waiting"
 attribute $me "primary waiting"
 mails 3 "a short loss"
 
-says alpha "primary protection-off"
-says beta failed
+set_state alpha "primary protection-off"
+set_state beta failed
 attribute $me "primary protection-off"
 mails 3 "a choice"
-says beta "backup standby"
+set_state beta "backup standby"
 
 # ---- a takeover, and a machine that is gone ----
 
 printf '#!/bin/sh\n' >"$dir/bin/sleep"
 rm "$dir/attr/remus-web-state@alpha"
-says beta "primary active"
+set_state beta "primary active"
 attribute $me "primary active"
 mails 4 "a takeover"
 has "Subject: web runs on beta without protection"
-says beta "primary protected"
+set_state beta "primary protected"
 monitor $me 8
 mails 5 "a new backup"
-says beta failed
+set_state beta failed
 monitor $me 9
 has "Subject: web has failed on beta, and runs nowhere"
 mails 6 "a failure"
@@ -127,7 +125,7 @@ event "" CRM_alert_kind=attribute CRM_alert_attribute_name=remus-web-state
 
 # ---- text stays text; a program; what cannot be told ----
 
-says beta "primary alone"
+set_state beta "primary alone"
 monitor "$me
 Bcc: all@example.com" 191
 mails 7 "an odd recipient"
@@ -150,7 +148,7 @@ monitor "$dir/missing" 191
 [ -s "$dir/hooked" ] || fail "what could not be notified is not told later"
 touch "$dir/refuse"
 : >"$dir/hooked"
-says alpha "primary protected"
+set_state alpha "primary protected"
 monitor "$dir/hook" 8
 [ ! -s "$dir/hooked" ] || fail "without a cluster nothing is known"
 exit 0

@@ -5,13 +5,11 @@
 # shellcheck source=tests/pair/two_nodes.sh
 . "${top_srcdir:-$(dirname "$0")/../..}/tests/pair/two_nodes.sh"
 
-says() { # PATTERN, in a.log
-	grep -q -- "$1" "$dir/a.log" || fail "no line like '$1'"
-}
+logged() { out=$(<"$dir/a.log"); says "$1"; }
 
 up a
 until_is a role backup
-says '^[A-Z][a-z][a-z] [ 0-9][0-9] [0-9:.]* remusd: info: vm1: preparing -> backup$'
+logged '^[A-Z][a-z][a-z] [ 0-9][0-9] [0-9:.]* remusd: info: vm1: preparing -> backup$'
 ctl a stop vm1 >/dev/null
 wait "${pid[a]}" || fail "remusd failed"
 
@@ -20,9 +18,9 @@ JOURNAL_STREAM=$(stat -c %d:%i "$dir/a.log")
 export JOURNAL_STREAM
 up a
 until_is a role backup
-says '^<6>vm1: preparing -> backup$'
-says '^<5>vm1: remusd .* on a$'
+logged '^<6>vm1: preparing -> backup$'
+logged '^<5>vm1: remusd .* on a$'
 "$build/src/remusd" -f --node c -c "$dir/a/vm1.conf" vm1 2>>"$dir/a.log" && fail "node c runs it"
-says "^<3>.*this node is called 'c'"
+logged "^<3>.*this node is called 'c'"
 ! grep -v '^<[0-7]>' "$dir/a.log" || fail "see above: lines without a priority"
 exit 0

@@ -333,7 +333,7 @@ static void damage_costs_only_the_damaged_rows(void **state)
 }
 
 /* Byte by byte: a header, two counts, 1440 rows of 104 bytes and 256 of 184. */
-static void the_file_of_6ef3218_is_read(void **state)
+static void the_file_of_version_0_1_0_is_read(void **state)
 {
 	static const uint32_t head[] = { 104, 184, 1, 0, 1, 0, T0 }, seconds[] = { 60, 59 };
 	const struct timespec times[2] = { { T0 + 5, 0 }, { T0 + 5, 0 } };
@@ -425,7 +425,7 @@ int main(void)
 		cmocka_unit_test(time_without_remusd_is_unprotected),
 		cmocka_unit_test(a_stopped_vm_and_a_replaced_node_are_not),
 		cmocka_unit_test(damage_costs_only_the_damaged_rows),
-		cmocka_unit_test(the_file_of_6ef3218_is_read),
+		cmocka_unit_test(the_file_of_version_0_1_0_is_read),
 		cmocka_unit_test(a_failed_write_is_reported),
 		cmocka_unit_test(a_hanging_write_is_given_up),
 	};

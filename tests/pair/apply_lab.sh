@@ -47,7 +47,6 @@ on() {
 		--config-dir "$top" "${@:2}"
 }
 does() { out=$(on "$@" 2>&1) || fail "remusctl ${*:2} on $1: $out"; }
-says() { grep -qE -- "$1" <<<"$out" || fail "expected '$1' in: $out"; }
 files() { (cd "$dir" && find a b -maxdepth 1 -type f ! -name '*.changing' -exec cksum {} + | sort); }
 refuses() {
 	local before
@@ -59,14 +58,6 @@ refuses() {
 wanted() { sed -e "$1" "$dir/first" >"$dir/wanted"; }
 both_have() { # FILE CONTENT-FILE
 	cmp "$dir/a/$1" "$2" && cmp "$dir/b/$1" "$2" || fail "$1 is not $2: $(cat "$dir"/[ab]/"$1")"
-}
-eventually() { # WHAT COMMAND...
-	local i
-	for i in $(seq 1200); do
-		! "${@:2}" || return 0
-		sleep 0.05
-	done
-	fail "timeout: $1"
 }
 services() {
 	for n in a b; do

@@ -3,6 +3,8 @@
 # What remusctl says while a machine is moved and loses its backup: two real remusd
 # with pretended guests, in network namespaces of this test's own.
 set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 build=$(cd "${top_builddir:-.}" && pwd)
 if [ -z "${TEST_CTL_PAIR_INSIDE:-}" ]; then
 	unshare -n true 2>/dev/null || {
@@ -26,11 +28,7 @@ end() {
 }
 trap end EXIT
 
-fail() {
-	echo "test_ctl_pair: $*"
-	tail -n 20 "$dir"/*.log
-	exit 1
-}
+on_failure() { tail -n 20 "$dir"/*.log; }
 
 ip netns add "$other" 2>/dev/null || { echo "no ip netns"; exit 77; }
 ip link set lo up
@@ -69,55 +67,48 @@ up() {
 		2>>"$dir/$1.log" &
 	pid[$1]=$!
 }
-# says NODE EXIT REGEX WORD...: remusctl's exit code, and all that it prints.
-says() {
-	local n=$1 want=$2 regex=$3 out rc=0
-	shift 3
-	out=$(on "$n" "$build/src/remusctl" --config-dir "$dir/$n" "$@" 2>&1) ||
-		rc=$?
-	[ "$rc" = "$want" ] || fail "$n: $*: exit $rc, not $want: $out"
-	[[ $out =~ $regex ]] || fail "$n: $*: '$out', not '$regex'"
-}
+# admin_gives NODE EXIT REGEX WORD...: remusctl's exit code, and all that it prints.
+admin_gives() { gives "$2" "$3" on "$1" "$build/src/remusctl" --config-dir "$dir/$1" "${@:4}"; }
 until_says() {
 	local i
 	for i in $(seq 200); do
-		! (says "$@") >/dev/null 2>&1 || return 0
+		! (admin_gives "$@") >/dev/null 2>&1 || return 0
 		sleep 0.05
 	done
-	says "$@"
+	admin_gives "$@"
 	fail "$* ($i tries)"
 }
 
-says a 3 "start it with 'systemctl start remusd@vm1'" status vm1
+admin_gives a 3 "start it with 'systemctl start remusd@vm1'" status vm1
 up a
 up b
 until_says a 0 'backup, syncing' status vm1
 until_says b 0 'backup, syncing' status vm1
-says a 1 'no committed epoch .*remusctl start' activate vm1
-says a 1 'run the command where the guest runs' protect vm1
+admin_gives a 1 'no committed epoch .*remusctl start' activate vm1
+admin_gives a 1 'run the command where the guest runs' protect vm1
 until_says a 0 ': done' start vm1
-says a 0 'next +to replicate it to b: remusctl protect vm1' status vm1
-says b 1 "runs on a already: to move it here, 'remusctl demote vm1' there" \
+admin_gives a 0 'next +to replicate it to b: remusctl protect vm1' status vm1
+admin_gives b 1 "runs on a already: to move it here, 'remusctl demote vm1' there" \
 	start vm1
-says a 1 'protect it first' demote vm1
-says a 0 'protected by b' protect vm1 --wait
-says a 1 "first run 'remusctl stop vm1' there" alone vm1
+admin_gives a 1 'protect it first' demote vm1
+admin_gives a 0 'protected by b' protect vm1 --wait
+admin_gives a 1 "first run 'remusctl stop vm1' there" alone vm1
 
 # ---- the backup dies: nobody sees the guest, and everybody is told ----
 kill -KILL "${pid[b]}"
 wait "${pid[b]}" 2>/dev/null || :
 until_says a 0 'output waits for b, which is not connected' list
-says a 0 'remusctl alone vm1 --peer-is-dead' list
-says a 0 'output waits for b' top vm1 --count 1
-says a 1 "certain that it will not .*'remusctl alone vm1 --peer-is-dead'" \
+admin_gives a 0 'remusctl alone vm1 --peer-is-dead' list
+admin_gives a 0 'output waits for b' top vm1 --count 1
+admin_gives a 1 "certain that it will not .*'remusctl alone vm1 --peer-is-dead'" \
 	alone vm1
-says a 0 ': done' alone vm1 --peer-is-dead
-says a 0 'primary, alone' status vm1
+admin_gives a 0 ': done' alone vm1 --peer-is-dead
+admin_gives a 0 'primary, alone' status vm1
 
 # ---- it comes back, and the guest moves ----
 up b
 until_says b 0 'backup' status vm1
-says a 0 'protected by b' protect vm1 --wait
-says a 0 "runs nowhere until 'remusctl activate vm1' on b" demote vm1
-says b 0 ': done' activate vm1
-says b 0 'protected by a' protect vm1 --wait
+admin_gives a 0 'protected by b' protect vm1 --wait
+admin_gives a 0 "runs nowhere until 'remusctl activate vm1' on b" demote vm1
+admin_gives b 0 ': done' activate vm1
+admin_gives b 0 'protected by a' protect vm1 --wait

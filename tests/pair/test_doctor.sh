@@ -21,13 +21,10 @@ doctor() { # OPTION...: sets $status, and $out to a line for each finding
 		all(.findings[]; (.level == "ok") == (.advice == ""))' "$dir/doctor.log" >/dev/null ||
 		fail "exit status $status, or the advice, does not match: $out"
 }
-says() { # STATUS PATTERN...
-	local pattern
+reports() { # STATUS PATTERN...: each begins a finding
 	[ "$status" -eq "$1" ] || fail "exit status $status, not $1: $out"
 	shift
-	for pattern in "$@"; do
-		grep -qE -- "^$pattern" <<<"$out" || fail "'$pattern' is not in: $out"
-	done
+	says "${@/#/^}"
 }
 program() { # NAME LINE...
 	printf '%s\n' '#!/bin/sh' "${@:2}" >"$dir/bin/$1"
@@ -43,13 +40,6 @@ token() {
 	program corosync-cmapctl "echo 'runtime.config.totem.token (u32) = $1'" \
 		"echo 'runtime.config.totem.consensus (u32) = $(($1 * 6 / 5))'"
 }
-eventually() { # COMMAND...
-	local end=$((SECONDS + 60))
-	until "$@"; do
-		[ "$SECONDS" -lt "$end" ] || fail "never: $*"
-		sleep 0.05
-	done
-}
 forwards() { bridge link show dev "$1" | grep -q 'state forwarding'; }
 is_gone() { ! grep -qs '^State:.[^Z]' "/proc/$1/status"; }
 snapshot() { find "$dir/a" -printf '%p %s %T@\n' && ip -o link | cut -d: -f2; }
@@ -60,7 +50,7 @@ ip link add br0 type bridge
 ip link add up0 type veth peer name switch0
 ip link set up0 master br0
 for link in lo br0 up0 switch0; do ip link set "$link" up; done
-eventually forwards up0
+await forwards up0
 program qemu-system-x86_64 'echo "QEMU emulator version 10.0.2"'
 program crm_attribute 'exit 127'
 token 3000
@@ -68,17 +58,17 @@ token 3000
 echo "== no definition"
 rm "$dir/a/vm1.conf"
 doctor
-says 0 "note vm $dir/a has no VM configuration" "[a-z]+ kvm " "ok qemu .* 10.0" "[a-z]+ ram_dir /dev/shm"
+reports 0 "note vm $dir/a has no VM configuration" "[a-z]+ kvm " "ok qemu .* 10.0" "[a-z]+ ram_dir /dev/shm"
 
 echo "== a fit host, which is left as it was"
 define vm1 7070 "nic = t0 bridge=br0"
 doctor
-says 0 "warn peer b refuses connections at 192.0.2.2:7070; round trip [0-9]"
+reports 0 "warn peer b refuses connections at 192.0.2.2:7070; round trip [0-9]"
 up b
 until_is b role backup
 before=$(snapshot)
 doctor
-says 0 "ok vm vm1: " "ok bridge vm1: bridge br0 has the uplink up0" "[a-z]+ tracker " \
+reports 0 "ok vm vm1: " "ok bridge vm1: bridge br0 has the uplink up0" "[a-z]+ tracker " \
 	"ok ram_dir $dir/a/ram has 10 MiB; its VMs need 6 MiB" "(ok|note) huge_pages " \
 	"(ok|warn) swap " "(ok|warn) locking " "ok memory " \
 	"(ok|warn) peer b listens at 192.0.2.2:7070" "ok link va to b has 10000 Mbit/s" \
@@ -89,14 +79,14 @@ ctl b status vm1 >/dev/null || fail "the peer's remusd is gone"
 echo "== without the right to lock memory"
 as=(prlimit --memlock=65536 setpriv --bounding-set "-ipc_lock,-sys_resource")
 doctor
-says 0 "warn locking cannot lock"
+reports 0 "warn locking cannot lock"
 
 echo "== without root"
 chmod 755 "$dir" "$dir/a"
 as=(setpriv --reuid 65534 --regid 65534 --clear-groups)
 if "${as[@]}" test -x "$build/src/remusctl" -a -x "$dir/bin"; then
 	doctor
-	says 0 "unknown vm .*key_file.*Permission denied -> .* as root" "unknown locking " \
+	reports 0 "unknown vm .*key_file.*Permission denied -> .* as root" "unknown locking " \
 		"ok bridge " "(ok|warn) peer b listens" "ok link " "ok ram_dir "
 	! grep '^ok vm' <<<"$out" || fail "a VM is called fit without its key"
 else
@@ -110,7 +100,7 @@ printf 'colour\033 = red\n' >"$dir/a/bad.conf"
 ip link set up0 down
 token 300
 REMUS_TRACK_LIB=$dir/none doctor
-says 1 "fail vm $dir/a/bad.conf:1: " "fail vm vm2: there is no bridge br9" \
+reports 1 "fail vm $dir/a/bad.conf:1: " "fail vm vm2: there is no bridge br9" \
 	"fail bridge vm1: uplink up0 of bridge br0 is down" "fail qemu $dir/bin/none not found" \
 	"warn ram_dir .* together need 12 MiB" "warn token .* 300 ms" \
 	"fail tracker vm2: this host lacks the tracker pagemap"
@@ -128,14 +118,14 @@ if command -v cibadmin >/dev/null; then
 	export CIB_file=$dir/cib.xml
 	cibadmin --empty >"$CIB_file"
 	doctor
-	says 1 "fail fencing .* no fence device"
+	reports 1 "fail fencing .* no fence device"
 	cibadmin --create --scope resources \
 		--xml-text '<primitive id="power" class="stonith" type="fence_ipmilan"/>'
 	doctor
-	says 0 "ok fencing .* 1 device;"
+	reports 0 "ok fencing .* 1 device;"
 	crm_attribute --type crm_config --name stonith-enabled --update false
 	doctor
-	says 1 "fail fencing fencing is off"
+	reports 1 "fail fencing fencing is off"
 else
 	echo "skipped fencing: no cibadmin"
 fi
@@ -145,21 +135,21 @@ echo "== the definitions of other nodes make no traffic"
 sed -i 's/^node = a /node = c /' "$dir/a/vm1.conf"
 opened=$(awk '/^Tcp: [0-9]/ { print $6 }' /proc/net/snmp)
 doctor
-says 0 "warn vm .*this node is called 'a'" "unknown fencing Pacemaker does not answer"
+reports 0 "warn vm .*this node is called 'a'" "unknown fencing Pacemaker does not answer"
 [ "$(awk '/^Tcp: [0-9]/ { print $6 }' /proc/net/snmp)" = "$opened" ] || fail "it has connected"
 define vm1 7070 "nic = none"
 
 echo "== a silent peer"
 ip -n "$other" addr flush dev vb
 doctor
-says 1 "fail peer cannot reach b at 192.0.2.2:7070"
+reports 1 "fail peer cannot reach b at 192.0.2.2:7070"
 
 echo "== a program that hangs is named and killed"
 rm "$dir/a/vm1.conf"
 program qemu-system-x86_64 "sleep 600 & echo \$! >$dir/hung; wait"
 doctor --timeout 5
-says 4 "unknown host timed out at qemu-system-x86_64" "[a-z]+ swap " "warn token "
-eventually is_gone "$(cat "$dir/hung")"
+reports 4 "unknown host timed out at qemu-system-x86_64" "[a-z]+ swap " "warn token "
+await is_gone "$(cat "$dir/hung")"
 
 "$build/src/remusctl" doctor vm1 2>/dev/null && status=0 || status=$?
-says 2
+reports 2

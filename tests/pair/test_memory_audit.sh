@@ -9,13 +9,6 @@ memory() { find "/proc/${pid[$1]}/fd" -lname '*remus-guest*' | head -n 1; }
 used_kb() { du -Lk "$(memory "$1")" | cut -f 1; }
 last=$((32 * 1024 * 1024 - 1))
 last_byte() { dd if="$(memory "$1")" bs=1 skip="$last" status=none; }
-eventually() {
-	for _ in $(seq 1200); do
-		! "$@" || return 0
-		sleep 0.05
-	done
-	fail "never: $*"
-}
 at_least() { [ "$(value "$1" "$2")" -ge "$3" ]; }
 has() { [[ $("${@:2}") == *"$1"* ]]; }
 
@@ -28,7 +21,7 @@ until_is b state syncing
 ctl a start vm1
 ctl a protect vm1 --wait
 until_is a memory_audit on
-eventually at_least a memory_audit_passes 1
+await at_least a memory_audit_passes 1
 [ "$(value a memory_mismatches)" = 0 ] || fail "a false alarm: $(value a memory_alarm)"
 has " completed " ctl a status vm1 || fail "$(ctl a status vm1)"
 for n in a b; do
@@ -36,8 +29,8 @@ for n in a b; do
 done
 
 printf x | dd of="$(memory a)" bs=1 seek="$last" conv=notrunc status=none
-eventually has "waiting for a complete audit" value a reason
-eventually has protected value a state
+await has "waiting for a complete audit" value a reason
+await has protected value a state
 [ "$(last_byte b)" = x ] || fail "protected, and b still lacks the write"
 [ "$(value a memory_mismatches) $(value a resyncs_full)" = "1 1" ] || fail "$(ctl a status vm1)"
 

@@ -2,17 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # remus-stream(1) through files and pipes: bytes, exit codes, JSON, signals.
 set -euo pipefail
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 build=${top_builddir:-.}
 tool=$build/src/remus-stream
 make_stream=$build/tests/pair/make_stream
 dir=$(mktemp -d "${TMPDIR:-/tmp}/remus-stream.XXXXXX")
 trap 'rm -rf "$dir"' EXIT
-failed=0
-
-complain() {
-	echo "test_remus_stream: $*"
-	failed=1
-}
 
 # rc_is WANTED COMMAND...: standard output to $dir/out, error to $dir/err
 rc_is() {
@@ -23,7 +19,7 @@ rc_is() {
 		complain "exit $rc instead of $want: $* ($(cat "$dir/err"))"
 }
 
-says() { # says out|err WORDS
+wrote() { # out|err WORDS
 	grep -qF -- "$2" "$dir/$1" ||
 		complain "no '$2' in: $(cat "$dir/$1")"
 }
@@ -42,7 +38,7 @@ for kind in xl,libxl,v3,end libxl,v2,hvm libxl,v3,strange v2,hvm,end; do
 			dd bs=40093 status=none | "$tool" unpack - |
 			cmp - "$dir/in" || complain "$kind, $mode: pipes"
 		rc_is 0 "$tool" verify "$dir/packed"
-		says out ' good: '
+		wrote out ' good: '
 	done
 	rc_is 0 "$tool" verify "$dir/in"
 	[ "$(wc -c <"$dir/packed")" -lt "$(wc -c <"$dir/in")" ] ||
@@ -77,18 +73,18 @@ done
 "$make_stream" libxl,v3 4 1 >"$dir/in"
 head -c 400001 "$dir/in" >"$dir/cut"
 rc_is 3 "$tool" pack "$dir/cut"
-says err 'cut off at offset 400001'
+wrote err 'cut off at offset 400001'
 mv "$dir/out" "$dir/packed"
 rc_is 3 "$tool" unpack "$dir/packed"
 cmp "$dir/out" "$dir/cut" || complain "the tail is not kept"
 rc_is 3 "$tool" verify "$dir/cut"
 rc_is 3 "$tool" verify "$dir/packed"
 rc_is 3 "$tool" inspect "$dir/cut"
-says out 'partial'
+wrote out 'partial'
 "$tool" pack "$dir/in" >"$dir/whole"
 head -c 100000 "$dir/whole" >"$dir/packed"
 rc_is 3 "$tool" unpack "$dir/packed"
-says err 'the packed stream is cut off at offset'
+wrote err 'the packed stream is cut off at offset'
 cmp -n "$(wc -c <"$dir/out")" "$dir/out" "$dir/in" ||
 	complain "of a cut packed stream other bytes"
 
@@ -97,15 +93,15 @@ cmp -n "$(wc -c <"$dir/out")" "$dir/out" "$dir/in" ||
 printf 'no stream at all' >"$dir/junk"
 for command in inspect pack verify; do
 	rc_is 1 "$tool" "$command" "$dir/junk"
-	says err 'offset 0'
+	wrote err 'offset 0'
 done
 rc_is 1 "$tool" unpack "$dir/in"
-says err 'not a packed stream'
+wrote err 'not a packed stream'
 rc_is 1 "$tool" pack "$dir/missing"
-says err 'No such file'
+wrote err 'No such file'
 "$tool" pack "$dir/in" >"$dir/packed"
 rc_is 1 "$tool" --memory 64K unpack "$dir/packed"
-says err '--memory'
+wrote err '--memory'
 rc_is 2 "$tool"
 rc_is 2 "$tool" frobnicate
 rc_is 2 "$tool" pack "$dir/in" "$dir/in"
@@ -119,12 +115,12 @@ rc_is 0 "$tool" help
 rc=0
 { "$tool" pack "$dir/in" 2>"$dir/err" || echo $? >"$dir/rc"; } | :
 [ "$(cat "$dir/rc")" -eq 1 ] || complain "a closed pipe: exit $(cat "$dir/rc")"
-says err 'cannot write'
+wrote err 'cannot write'
 if [ -e /dev/full ]; then
 	rc=0
 	"$tool" pack "$dir/in" >/dev/full 2>"$dir/err" || rc=$?
 	[ "$rc" -eq 1 ] || complain "a full disk: exit $rc"
-	says err 'cannot write'
+	wrote err 'cannot write'
 fi
 
 # ---- JSON ----
@@ -196,7 +192,7 @@ rc=0
 wait "$pid" || rc=$?
 exec 3>&-
 [ "$rc" -eq 130 ] || complain "SIGINT: exit $rc"
-says err 'interrupted'
+wrote err 'interrupted'
 rc_is 3 "$tool" unpack "$dir/packed"
 cmp "$dir/out" "$dir/in" || complain "after SIGINT: other bytes"
 

@@ -7,13 +7,8 @@
 # shellcheck source=tests/lib/confined.sh
 . "$(dirname "$0")/../lib/confined.sh"
 
-await() { # WHAT CMD...
-	local end=$((SECONDS + 25)) # less than a busy helper gets
-	until "${@:2}"; do
-		((SECONDS < end)) || fail "not in time: $1"
-		sleep 0.05
-	done
-}
+# shellcheck disable=SC2034 # for assert.sh
+PATIENCE_S=25 # less than a busy helper gets
 
 helper() { # NODE NAME
 	local parent=${pid[$1]}
@@ -25,13 +20,13 @@ has_successor() { # NODE NAME OLD
 	next=$(helper "$1" "$2") && [ "$next" != "$3" ] && is_confined "$next"
 }
 commits_after() { [ "$(value b epoch_committed)" -gt "$1" ] && [ "$(value a state)" = protected ]; }
-works() { await "epochs are committed" commits_after "$(value b epoch_committed)"; }
+works() { eventually "epochs are committed" commits_after "$(value b epoch_committed)"; }
 
 is_replaced() { # NODE NAME OLD
-	await "$1 has another $2" has_successor "$@"
+	eventually "$1 has another $2" has_successor "$@"
 	[ "$2" = remusd-tls ] || is_dead "$3" || fail "$1: the old $2 lives beside its successor"
 	works
-	await "$1: the old $2 is reaped" test ! -e "/proc/$3"
+	eventually "$1: the old $2 is reaped" test ! -e "/proc/$3"
 }
 protects() {
 	up a
@@ -73,9 +68,9 @@ crash a
 timeout 25 ip netns exec "$other" "$build/src/remusctl" activate vm1 --peer-is-dead >/dev/null ||
 	fail "no takeover"
 kill -CONT "$pages" 2>/dev/null || :
-await "remusd-pages is dead" is_dead "$pages"
-await "a's remusd-peer has died with its remusd" is_dead "$old"
-await "and so has its remusd-tls" is_dead "$tls"
+eventually "remusd-pages is dead" is_dead "$pages"
+eventually "a's remusd-peer has died with its remusd" is_dead "$old"
+eventually "and so has its remusd-tls" is_dead "$tls"
 crash b
 
 [ "$(uname -m)" = x86_64 ] || exit 0

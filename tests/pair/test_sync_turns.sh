@@ -7,23 +7,17 @@
 
 command -v python3 >/dev/null || { echo "no python3"; exit 77; }
 
-within() { # SECONDS WHAT CMD...
-	local end=$((SECONDS + $1))
-	until "${@:3}"; do
-		[ "$SECONDS" -lt "$end" ] || fail "not in $1 s: $2"
-		sleep 0.05
-	done
-}
-says() { ctl "$1" status "$2" --shell 2>/dev/null | grep -q "^remus_$3"; } # NODE VM PATTERN
-waits_after() { within 30 "$1 waits after $2" says a "$1" "reason=.*for a turn, after $2:"; }
-is_protected() { within "${2:-30}" "$1 is protected" says a "$1" "state='protected'"; }
+within() { PATIENCE_S=$1 eventually "${@:2}"; } # SECONDS WHAT CMD...
+has_field() { ctl "$1" status "$2" --shell 2>/dev/null | grep -q "^remus_$3"; } # NODE VM PATTERN
+waits_after() { within 30 "$1 waits after $2" has_field a "$1" "reason=.*for a turn, after $2:"; }
+is_protected() { within "${2:-30}" "$1 is protected" has_field a "$1" "state='protected'"; }
 
 start() { # NODE VM
 	local host=() remusd=$build/src/remusd
 	[ "$1" = a ] || host=(ip netns exec "$other") remusd=${BACKUP_REMUSD:-$remusd}
 	"${host[@]}" "$remusd" -f --node "$1" -c "$dir/$1/$2.conf" "$2" 2>>"$dir/$1.log" &
 	pid[$1.$2]=$!
-	within 30 "remusd of $2 on $1" says "$1" "$2" "role='backup'"
+	within 30 "remusd of $2 on $1" has_field "$1" "$2" "role='backup'"
 }
 
 port=7070
@@ -71,7 +65,7 @@ order=$(sed -n 's/.* \([a-z]*\): its sync begins/\1/p' "$dir/a.log" | paste -sd 
 echo "- held output waits for no turn"
 take_the_turn second
 crash b.large
-within 30 "the output is held" says a large "output_held='the backup"
+within 30 "the output is held" has_field a large "output_held='the backup"
 start b large
 is_protected large
 
@@ -87,7 +81,7 @@ kill -STOP "${pid[b.stuck]}"
 crash second
 waits_after next stuck
 is_protected next 40
-says a stuck "link_up='true'" || fail "the turn was freed only by the end of the connection"
+has_field a stuck "link_up='true'" || fail "the turn was freed only by the end of the connection"
 
 echo "- progress extends a turn"
 counts_until() { od -An -tu8 -j16 "$dir/a/run/stuck.copy" 2>/dev/null; }

@@ -3,15 +3,11 @@
 # The systemd units: systemd reads them without a complaint, and the quorum
 # device's fits those of corosync and corosync-qdevice, which pcs manages.
 set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 src=${top_srcdir:-$(dirname "$0")/../..}
 dir=$(mktemp -d)
 trap 'chmod -R u+w "$dir"; rm -rf "$dir"' EXIT # distcheck's source is read-only
-failed=0
-
-complain() {
-	echo "test_units: $*"
-	failed=1
-}
 
 # ---- as systemd sees them ----
 

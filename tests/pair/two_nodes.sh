@@ -10,7 +10,12 @@
 #   forbidden=CALL    a system call that fails in each remusd that starts from now on
 #   remusd=PATH       another build of remusd
 #   wrapper=(CMD...)  a command that executes each of them
+#   admin_gives NODE STATUS REGEX CMD...   admin ends so, and prints that
+#
+# It brings the assertions of tests/lib/assert.sh along.
 set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 build=$(cd "${top_builddir:-.}" && pwd)
 if [ -z "${TEST_TWO_NODES:-}" ]; then
 	unshare -nm true 2>/dev/null || {
@@ -40,11 +45,7 @@ end() {
 }
 trap end EXIT
 
-fail() {
-	echo "${0##*/}: $*"
-	tail -n 20 "$dir"/*.log
-	exit 1
-}
+on_failure() { tail -n 20 "$dir"/*.log; }
 
 ip netns add "$other" 2>/dev/null || { echo "no ip netns"; exit 77; }
 ip link add va type veth peer name vb netns "$other"
@@ -99,6 +100,7 @@ crash() {
 	unset "pid[$1]"
 }
 admin() { ctl "$1" --config-dir "$dir/$1" "${@:2}"; }
+admin_gives() { gives "$2" "$3" admin "$1" "${@:4}"; }
 serve() {
 	local host=() i
 	[ "$1" = a ] || host=(ip netns exec "$other")

@@ -3,11 +3,22 @@
 # every shell file by shellcheck, every manual page by mandoc, Python by flake8, C by clang-tidy
 # runs: idle
 
+# What has passed is not checked again until one of its inputs changes: tests/lib/lint_keys.py.
+LINT_CACHE=$(cache_dir)/lint
+LINT_TOOLS=$(tools_digest)
+export LINT_CACHE LINT_TOOLS
+mkdir -p "$LINT_CACHE"
+find "$LINT_CACHE" -type f -mtime +30 -delete
+
 # For config.h and the compiler's flags.
 tidy() (
-	cd "$PART_DIR" && "$SRC/configure" --quiet --disable-dependency-tracking CFLAGS=-O0 &&
+	mkdir -p "$BUILD_TREE/lint-build" && cd "$BUILD_TREE/lint-build" &&
+		{ [ -e Makefile ] || "$SRC/configure" --quiet --disable-dependency-tracking CFLAGS=-O0; } &&
 		make -s tidy
 )
+
+SHELLCHECK=(shellcheck --norc -x -P SCRIPTDIR:tests/lib -S warning)
+shell_file() { "${SHELLCHECK[@]}" "$2" && : >"$LINT_CACHE/$1"; } # KEY FILE
 
 # Debian 13 lacks version 14 of clang's tools.
 with() { # PROGRAM CMD...
@@ -30,14 +41,24 @@ all_listed() {
 }
 
 cd "$SRC" || exit
-while IFS= read -r f; do
-	t_beside "$f" shellcheck -x -P SCRIPTDIR:tests/lib -S warning "$f"
-done < <({
+mapfile -t scripts < <({
 	find . -path './build*' -prune -o -name '*.sh' -print
 	grep -rlIE '^#!/bin/(ba|da)?sh|^#!.*busybox sh' --exclude-dir='build*' \
 		--exclude-dir=autom4te.cache --exclude=configure \
 		--exclude='*.sh' --exclude='config*' .
 } | sed 's|^\./||' | sort -u)
+keys=$({
+	echo "${SHELLCHECK[*]} ${SHELLCHECK_OPTS:-} $LINT_TOOLS"
+	shellcheck --version
+	cat tests/lib/lint_keys.py
+} | python3 tests/lib/lint_keys.py sh "$SRC" "${scripts[@]}")
+while read -r key f; do
+	if [ -e "$LINT_CACHE/$key" ]; then
+		t_count pass "$f" 0 unchanged
+	else
+		t_beside "$f" shell_file "$key" "$f"
+	fi
+done <<<"$keys"
 for f in man/*.[1-8]; do
 	[ ! -e "$f" ] || t_beside "$f" mandoc -T lint -W warning "$f"
 done

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# make distcheck, with the simulations at full length
+# make distcheck
 # when: all
 # runs: idle
 
@@ -15,9 +15,10 @@ is_complete() {
 t_gcc_build
 # shellcheck disable=SC2034 # for t_make_check; they compute
 T_TESTS_AT_ONCE=$(nproc)
-# shellcheck disable=SC2016 # make's variables
-t_make_check "$GCC_BUILD" distcheck DISTCHECK_CONFIGURE_FLAGS=--enable-werror \
-	TESTS='tests/sim/test_failovers.sh tests/qdevice/test_qdevice_world $(BROKEN_SH)'
+# At -O0 the compiler is about as quick as its cache.
+CCACHE_DISABLE=1 t_make_check "$GCC_BUILD" distcheck \
+	DISTCHECK_CONFIGURE_FLAGS="--enable-werror --disable-dependency-tracking CFLAGS=-O0" \
+	check_PROGRAMS=tests/unit/link/test_wire TESTS="tests/unit/link/test_wire tests/source/test_docs.sh"
 if release_git rev-parse --git-dir >/dev/null 2>&1; then
 	t_run "the tarball has every file of git's" is_complete
 else

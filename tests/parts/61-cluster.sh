@@ -4,10 +4,13 @@
 # when: all
 # runs: beside
 
-long=(--except any_node_drained --except lost_ticket --except all_drained --except last_replica
-	--except last_copy_hangs
-	--except shutdown_time --except previous_replica)
+# Other parts have these.
+others=(--except 'w_*' --except 't_*' --except 'qdevice_*' --except 'fence_*' --except host_crash
+	--except 'systemd*' --except debian --except five_nodes --except many_guests)
+for name in "${LAST_COPY_CASES[@]}"; do
+	others+=(--except "$name")
+done
+long=(--except any_node_drained --except lost_ticket --except shutdown_time
+	--except upgrade_and_back)
 [ -z "${CHECK_LONG:-}" ] || long=(--all)
-t_cases "$SRC/tests/cluster/run" "${long[@]}" \
-	--except 'w_*' --except 't_*' --except 'qdevice_*' --except 'fence_*' \
-	--except 'systemd*' --except debian --except five_nodes --except many_guests
+t_cases "$SRC/tests/cluster/run" "${long[@]}" "${others[@]}"

@@ -4,7 +4,6 @@
 # when: all
 # runs: beside
 
-# These hosts are the dearest lab.  Without --long, a case of both kernels runs on one.
-long=(--except '@(takeover_6.12|hugetlbfs_6.12|swap_6.12|unlocked_6.1)')
-[ -z "${CHECK_LONG:-}" ] || long=()
-t_cases "$SRC/tests/kvm/run" "${long[@]}"
+# These hosts are the dearest lab.  Without --long each tracker runs once; the part kvm-more has
+# the other kernel, huge pages, and hosts that lack memory or cannot lock it.
+t_cases "$SRC/tests/kvm/run" takeover_6.1 swap_6.1 readspagemap_6.12 linux_6.12

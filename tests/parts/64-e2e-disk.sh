@@ -4,4 +4,7 @@
 # when: all
 # runs: beside
 
-t_cases "$SRC/tests/e2e/run" 'disk*'
+# The part takeover has the case disk.  disk_random mixes failures that have cases of their own.
+long=(--except disk_random)
+[ -z "${CHECK_LONG:-}" ] || long=(--asked)
+t_cases "$SRC/tests/e2e/run" 'disk?*' "${long[@]}"

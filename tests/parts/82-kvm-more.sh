@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # every case under KVM: moves, reboots, UEFI, two vCPUs, Pacemaker, audits, the clock; hours
-# when: asked
+# when: long
 
 t_cases "$SRC/tests/kvm/run" --all --except 'clock_*'
 KVM_SHIFT=3 t_cases "$SRC/tests/kvm/run" clock_6.1

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Debian 13: its gcc without a warning, make check, and its QEMUs beside ours
-# when: asked
+# when: long
 
 # shellcheck source=/dev/null
 . "$SRC/tests/lib/trixie.sh"

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # libvirt's view beside other domains, killed, and after a failover
-# when: asked
+# when: long
 
 t_run "remus-libvirt" "$SRC/tests/libvirt/run" --long

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # every point of the sweep
-# when: asked
+# when: long
 
 packages_need lab
 t_gcc_build || exit 1

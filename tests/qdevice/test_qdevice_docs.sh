@@ -3,15 +3,11 @@
 # remus-qdevice(8) and the programs name the same keys and members; the tool
 # fails in one line where no daemon runs.
 set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 src=${top_srcdir:-$(dirname "$0")/../..}
 build=${top_builddir:-.}
 page=$src/man/remus-qdevice.8
-failed=0
-
-complain() {
-	echo "test_qdevice_docs: $*"
-	failed=1
-}
 
 keys=$(sed -n 's/.*strcmp(key, "\([a-z_]*\)") == 0.*/\1/p' \
 	"$src/fence/qdevice/qdevice_config.c")

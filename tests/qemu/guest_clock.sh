@@ -9,23 +9,15 @@
 . "$(dirname "$0")/../pair/two_nodes.sh"
 
 here=$(dirname "$0")
-skip() { echo "$*"; exit 77; }
 step() { echo "- $*"; }
 ask() { python3 "$here/clock_ask.py" "$dir/$1/run/vm1.console" "$dir/clocks" "${@:2}"; }
 right() { ask "$1" right 50 || fail "$1: the guest's time is wrong"; }
 resumed() { ask "$1" resumed 250 || fail "$1: the guest's time is wrong"; }
 keep() { ctl "$1" keep vm1 || fail "$1: not kept"; wait "${pid[$1]}"; unset "pid[$1]"; }
-eventually() {
-	local end=$((SECONDS + 60))
-	until "$@"; do
-		[ $SECONDS -lt $end ] || fail "not in time: $*"
-		sleep 0.05
-	done
-}
 is() { [ "$(value "$1" "$2")" = "$3" ]; }
 has_epochs() { [ "$(value "$1" epochs)" -ge "$2" ]; }
-more_epochs() { eventually has_epochs "$1" $(($(value "$1" epochs) + $2)); }
-protect() { ctl "$1" protect vm1; eventually is "$1" state protected; }
+more_epochs() { await has_epochs "$1" $(($(value "$1" epochs) + $2)); }
+protect() { ctl "$1" protect vm1; await is "$1" state protected; }
 # b's clocks are a day ahead of a's, as those of another host would be.
 up_b() {
 	nsenter --time="$ram/time" ip netns exec "$other" \
@@ -48,7 +40,7 @@ boot() { # INTERVAL [QEMU_ARG...]
 	done
 	up a
 	up_b
-	eventually is a state syncing
+	await is a state syncing
 	ctl a start vm1
 }
 begin() { ask "$1" begin "$clocks" || fail "$1: no clocks"; }
@@ -71,19 +63,19 @@ slow_takeover() { # SECONDS
 	ask b slowly "$from" "$to" || fail "the watchdog is not spared"
 }
 
-command -v python3 >/dev/null || skip "no python3"
-command -v qemu-system-x86_64 >/dev/null || skip "no QEMU"
-[ "$(uname -m)" = x86_64 ] || skip "the guest's clock is kept on x86-64 only"
-unshare -T true 2>/dev/null || skip "no time namespaces"
+command -v python3 >/dev/null || cannot_run "no python3"
+command -v qemu-system-x86_64 >/dev/null || cannot_run "no QEMU"
+[ "$(uname -m)" = x86_64 ] || cannot_run "the guest's clock is kept on x86-64 only"
+unshare -T true 2>/dev/null || cannot_run "no time namespaces"
 gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none \
-	-o "$dir/guest" "$here/clock_guest.S" 2>"$dir/gcc.log" || skip "gcc cannot make a guest for x86"
+	-o "$dir/guest" "$here/clock_guest.S" 2>"$dir/gcc.log" || cannot_run "gcc cannot make a guest for x86"
 export REMUS_TRACK_LIB=$build/src/libremus-track.so
 ram=$(mktemp -d /dev/shm/remus-clock.XXXXXX)
 trap 'end; umount -l "$ram/time" || :; rm -rf "$ram"' EXIT
 # Entered with nsenter: before Linux 6.2, unshare would move only remusd's children into it.
 : >"$ram/time"
 unshare --time="$ram/time" --monotonic 86400 --boottime 86400 --fork true ||
-	skip "cannot keep a time namespace"
+	cannot_run "cannot keep a time namespace"
 for n in a b; do
 	mkdir "$ram/$n"
 	sed -i '/^driver/d; s/^memory.*/memory = 16M/; /^ram_dir/d' "$dir/$n/vm1.conf"
@@ -136,7 +128,7 @@ clocks_keep_time() {
 	keep a
 	sleep 1
 	up a
-	eventually is a clock kept
+	await is a clock kept
 	resumed a
 
 	step "after a takeover by a backup that was kept"
@@ -146,7 +138,7 @@ clocks_keep_time() {
 	crash a
 	sleep 1
 	up_b
-	eventually is b state standby
+	await is b state standby
 	ctl b activate vm1 --peer-is-dead
 	resumed b
 }
@@ -164,7 +156,7 @@ watchdog_works() {
 	slow_takeover 4
 	REMUS_TRACK_LIB=$dir/none up a
 	protect b
-	eventually caught_up b
+	await caught_up b
 
 	step "a watchdog that is not fed fires in a protected guest"
 	ask b watchdog || fail "no reset"

@@ -5,13 +5,12 @@
 # shellcheck source=tests/qemu/tiny_qemu.sh
 . "$(dirname "$0")/tiny_qemu.sh"
 
-skip() { echo "$*"; exit 77; }
 export REMUS_STORE_PLUGIN=${REMUS_STORE_PLUGIN:-$build/src/remus-store.so}
 export REMUS_TPM_PROGRAM=${REMUS_TPM_PROGRAM:-$build/src/remus-tpm}
-swtpm=$(command -v swtpm) || skip "no swtpm"
-command -v nbdkit >/dev/null && [ -e "$REMUS_STORE_PLUGIN" ] || skip "no store"
+swtpm=$(command -v swtpm) || cannot_run "no swtpm"
+command -v nbdkit >/dev/null && [ -e "$REMUS_STORE_PLUGIN" ] || cannot_run "no store"
 gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none \
-	-o "$dir/firmware" "$(dirname "$0")/tpm_guest.S" || skip "gcc cannot make a guest for x86"
+	-o "$dir/firmware" "$(dirname "$0")/tpm_guest.S" || cannot_run "gcc cannot make a guest for x86"
 
 ROUNDS=0x1000 COUNT=0x1004 FIRST=0x1008 ERROR=0x100c RETRIES=0x1010
 
@@ -43,11 +42,11 @@ kill_helper() { # NODE rests|works
 	local p state=works
 	p=$(helper "$1")
 	kill -STOP "$p"
-	within "remus-tpm stops" grep -q '^State:.T' "/proc/$p/status"
+	eventually "remus-tpm stops" grep -q '^State:.T' "/proc/$p/status"
 	[ "$(od -An -tu4 -N 4 "/proc/$p/fd/5")" -eq 0 ] || state=rests
 	[ $state = "$2" ] || { kill -CONT "$p"; return 1; }
 	kill -KILL "$p"
-	within "remus-tpm is reaped" test ! -e "/proc/$p"
+	eventually "remus-tpm is reaped" test ! -e "/proc/$p"
 }
 has_ended() { ! grep -qs '^State:.[^Z]' "/proc/$1/status"; }
 
@@ -55,7 +54,7 @@ has_ended() { ! grep -qs '^State:.[^Z]' "/proc/$1/status"; }
 intact() { # NODE
 	local from
 	from=$(peek "$1" $ROUNDS)
-	within "the guest counts at $1" advanced "$1" "$from"
+	eventually "the guest counts at $1" advanced "$1" "$from"
 	[ "$(peek "$1" $ERROR)" -eq 0 ] || fail "$1: the guest has error $(peek "$1" $ERROR)"
 	python3 - "$(memory "$1")" <<-'END' || fail "$1: PCR 16 is wrong"
 	import hashlib, os, struct, sys
@@ -70,7 +69,7 @@ intact() { # NODE
 advanced() { (($(peek "$1" $ERROR) != 0 || $(peek "$1" $ROUNDS) > $2 + 2)); }
 
 protects() { # PRIMARY BACKUP
-	within "$2 is ready" is_ready "$2"
+	eventually "$2 is ready" is_ready "$2"
 	must "$1" protect
 	wait_for "$1" state protected
 }
@@ -81,7 +80,7 @@ output_leaves() { # NODE
 }
 boots_after_seen() { # NODE
 	starts "$1"
-	within "$1 is ready" is_ready "$1"
+	eventually "$1 is ready" is_ready "$1"
 	must "$1" start --peer-is-dead
 	intact "$1"
 	[ "$(peek "$1" $FIRST)" -gt "$seen" ] ||
@@ -93,13 +92,13 @@ counts_without_remusd() { # TPMSTATE
 	rm -f "$dir/plain."*
 	"$swtpm" socket --tpm2 --tpmstate "$1" --ctrl "type=unixio,path=$dir/plain.sock" 2>/dev/null &
 	pid[swtpm]=$!
-	within "swtpm listens" test -S "$dir/plain.sock"
+	eventually "swtpm listens" test -S "$dir/plain.sock"
 	"$qemu" -nodefaults -display none -bios "$dir/firmware" -m 16M -machine q35,memory-backend=m \
 		-object "memory-backend-file,id=m,size=16M,share=on,mem-path=$dir/plain.ram" \
 		-chardev "socket,id=c,path=$dir/plain.sock" -tpmdev emulator,id=t,chardev=c \
 		-device tpm-tis,tpmdev=t &
 	pid[qemu]=$!
-	within "the guest counts without remusd" has_counted
+	eventually "the guest counts without remusd" has_counted
 	count=$(plain_word $FIRST)
 	crash swtpm
 	crash qemu
@@ -125,7 +124,7 @@ chmod 600 "$dir/a/tpm"
 
 echo "- a guest does not boot without its TPM"
 starts a
-within "a is ready" is_ready a
+eventually "a is ready" is_ready a
 refuses "*the TPM does not work: cannot run swtpm*" a start --peer-is-dead
 crash a
 
@@ -135,7 +134,7 @@ swtpm_is b "$MISSING"
 (umask 077; truncate -s 1M "$dir/b/tpm")
 starts a
 starts b
-within "a is ready" is_ready a
+eventually "a is ready" is_ready a
 must a start --peer-is-dead
 intact a
 [ "$(peek a $FIRST)" -eq 1 ] || fail "a new TPM counts from $(peek a $FIRST)"
@@ -157,24 +156,24 @@ for _ in 1 2 3; do
 	kill -KILL "$(engine a)"
 	intact a
 done
-within "it is logged" grep -q "the TPM works again" "$dir/a.log"
+eventually "it is logged" grep -q "the TPM works again" "$dir/a.log"
 
 echo "- the backup replaces a remus-tpm that was killed"
 old=$(helper b)
-within "it is killed" kill_helper b rests
+eventually "it is killed" kill_helper b rests
 replaced() { [ "$(helper b)" != "$old" ] && engine b >/dev/null; }
-within "b has a new one" replaced
+eventually "b has a new one" replaced
 wait_for a state protected
 
 echo "- a stopped remus-tpm is continued"
 kill -STOP "$(helper a)"
-within "it is logged" grep -q "remus-tpm was stopped" "$dir/a.log"
+eventually "it is logged" grep -q "remus-tpm was stopped" "$dir/a.log"
 intact a
 wait_for a state protected
 
 echo "- the primary replaces a remus-tpm that was killed between two requests"
 for _ in 1 2; do
-	within "it is killed" kill_helper a rests
+	eventually "it is killed" kill_helper a rests
 	intact a
 done
 must a checkpoint
@@ -191,7 +190,7 @@ echo "- a takeover; both processes end with remusd"
 ended=("$(helper a)" "$(engine a)")
 crash a
 for p in "${ended[@]}"; do
-	within "process $p ends" has_ended "$p"
+	eventually "process $p ends" has_ended "$p"
 done
 must b activate --peer-is-dead
 intact b
@@ -200,7 +199,7 @@ intact b
 echo "- a reset clears the PCRs, and keeps the counter"
 must b reset
 was_reset() { [ "$(peek b $FIRST)" -gt 1 ]; }
-within "the guest boots" was_reset
+eventually "the guest boots" was_reset
 intact b
 
 echo "- both nodes lose power, and the backup boots"
@@ -251,16 +250,16 @@ if [ -n "${TPM_SLOW:-}" ]; then
 	echo "- a backup whose swtpm cannot load the state is not fit"
 	swtpm_is a "[ \$2 != --tpm2 ] || { shift 2; set -- socket \"\$@\"; }; $WORKING" # a TPM 1.2
 	starts a
-	within "a is ready" is_ready a
+	eventually "a is ready" is_ready a
 	must b protect
 	wait_for b unfit "a: a takeover would fail: *swtpm refuses the TPM*"
 	crash a
-	within "b runs alone" run b alone --peer-is-dead
+	eventually "b runs alone" run b alone --peer-is-dead
 
 	echo "- the store hangs"
 	store=$(pgrep -P "${pid[b]}" -x nbdkit)
 	kill -STOP "$store"
-	within "it is logged" grep -q "cannot write its disk" "$dir/b.log"
+	eventually "it is logged" grep -q "cannot write its disk" "$dir/b.log"
 	kill -CONT "$store"
 	intact b
 
@@ -268,12 +267,12 @@ if [ -n "${TPM_SLOW:-}" ]; then
 	swtpm_is a "$WORKING"
 	starts a
 	protects b a
-	within "it is killed" kill_helper b works
-	within "it is logged" grep -q "remus-tpm was killed by signal 9" "$dir/b.log"
+	eventually "it is killed" kill_helper b works
+	eventually "it is logged" grep -q "remus-tpm was killed by signal 9" "$dir/b.log"
 	failed() { [ "$(peek b $ERROR)" -ne 0 ]; }
-	within "the guest gets an error" failed
+	eventually "the guest gets an error" failed
 	wait_for b unfit "b: the TPM does not work: remus-tpm was killed*"
-	within "b runs alone" run b alone --peer-is-dead
+	eventually "b runs alone" run b alone --peer-is-dead
 fi
 finish
 

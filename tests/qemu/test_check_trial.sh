@@ -11,12 +11,11 @@ check() {
 		--config-dir "$dir/a" "$dir/a/vm1.conf" 2>&1) || code=$?
 	[ "$code" = "$1" ] || fail "check ends with $code, not $1: $out"
 }
-says() { [[ $out == *"$1"* ]] || fail "check does not say '$1': $out"; }
 
 echo "- QEMU's refusal is reported, behind its warnings"
 define tcg "cpu = Skylake-Server" "qemu_arg = -device pvpanic-pci,bus=pci.7"
 check 1
-says "QEMU does not start with this configuration: -device pvpanic-pci,bus=pci.7: "
+says_text "QEMU does not start with this configuration: -device pvpanic-pci,bus=pci.7: "
 [[ $out != *good* ]] || fail "it is called good: $out"
 check 0 --print
 
@@ -29,7 +28,7 @@ printf '%s\n' '#!/usr/bin/env python3' 'import resource, subprocess, sys' \
 	"print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss, file=open('$dir/kib', 'w'))" \
 	'sys.exit(code)' >"$dir/a/qemu"
 check 0
-says ": good"
+says_text ": good"
 (($(<"$dir/kib") < 512 * 1024)) || fail "QEMU took $(<"$dir/kib") KiB"
 
 echo "- Hyper-V's features start without KVM, and the running guest keeps what is its own"
@@ -37,13 +36,13 @@ define tcg "cpu = qemu64,hv-vpindex=on,hv-time=on" "console = $dir/console" "gue
 	"display = vnc:127.0.0.1:1" "disk = $dir/firmware readonly"
 ip link set lo up
 up a
-within "a is ready" is_ready a
+eventually "a is ready" is_ready a
 ctl a start vm1 --peer-is-dead >/dev/null || fail "the guest does not start"
 counts a
 files() { stat -c '%n %i %s' "$dir/console" "$dir"/a/run/vm1.{console,qga,qemu.log}; }
 before=$(files)
 check 0
-says ": good"
+says_text ": good"
 [ "$(files)" = "$before" ] || fail "the trial has replaced a file of the guest"
 counts a
 finish
@@ -55,5 +54,5 @@ define tcg "qemu_arg = -smbios “$text”" "source = a" "disk = “$dir/a\" b' 
 check 0 --print
 grep -v '^remusctl: ' <<<"$out" >"$dir/a/vm1.conf"
 check 0 --print
-says "$text"
-says "$dir/a\" b' #c"
+says_text "$text"
+says_text "$dir/a\" b' #c"

@@ -54,7 +54,7 @@ shut_down() {
 echo "- a switchover keeps what was written"
 configure clean
 pair
-within "the first boot" boots a 41
+eventually "the first boot" boots a 41
 wait_for a state protected
 ctl a move vm1 --wait --timeout 60 >/dev/null || fail "the guest does not move"
 has_device b 'scsi-hd,.*,logical_block_size=4096,physical_block_size=4096'
@@ -66,7 +66,7 @@ echo "- a cold boot discards it, and the backup follows"
 both_up
 ctl b start vm1 --peer-is-dead >/dev/null || fail "the guest does not start again"
 ctl b protect vm1 >/dev/null || fail "replication does not start"
-within "the second boot finds the snapshot's 40" boots b 41
+eventually "the second boot finds the snapshot's 40" boots b 41
 wait_for b state protected
 shut_down b a
 qemu-img compare -q "$dir"/{a,b}/disk.qcow2 || fail "the nodes' disks differ"

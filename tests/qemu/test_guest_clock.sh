@@ -26,7 +26,7 @@ runs() {
 	return $rc
 }
 
-[ -w /dev/kvm ] || skip "no /dev/kvm"
+[ -w /dev/kvm ] || cannot_run "no /dev/kvm"
 accel=kvm
 trap '' PIPE
 ulimit -c 0 # QEMU aborts if KVM lacks Hyper-V
@@ -36,13 +36,13 @@ elif runs host; then
 	cpu=host clocks=kp
 	echo "skipped Hyper-V clock: this KVM has none"
 else
-	skip "QEMU cannot run a guest under KVM here"
+	cannot_run "QEMU cannot run a guest under KVM here"
 fi
 trap - PIPE
 
 clocks_keep_time
 watchdog_works
-eventually is b pause_by library
+await is b pause_by library
 
 step "status says when the library is not in force"
 is a clock unknown || fail "a backup has no guest"

@@ -58,7 +58,7 @@ older a
 # shellcheck disable=SC2016 # for the wrapper
 sed -i '$s|"$@"|"${@/cpu.aes/cpu.unknown}"|' "$dir/b/qemu"
 pair
-within "b gives up hiding" grep -q "cannot hide CPU features" "$dir/b.log"
+eventually "b gives up hiding" grep -q "cannot hide CPU features" "$dir/b.log"
 wait_for a state protected
 crash a
 ctl b activate vm1 --peer-is-dead >/dev/null || fail "b does not take over"

@@ -5,15 +5,6 @@
 # shellcheck source=tests/pair/two_nodes.sh
 . "$(dirname "$0")/../pair/two_nodes.sh"
 
-skip() { echo "$*"; exit 77; }
-eventually() {
-	local end=$((SECONDS + 60))
-	until "$@"; do
-		[ $SECONDS -lt $end ] || fail "not in time: $*"
-		kill -0 "${pid[@]}" || fail "no remusd runs"
-		sleep 0.1
-	done
-}
 # shellcheck disable=SC2053 # a pattern
 has() { [[ $(value "$1" "$2") == $3 ]]; }
 up_audited() {
@@ -35,9 +26,9 @@ define() { # LINE...
 		printf '%s\n' "$@" >>"$dir/$n/vm1.conf"
 		up_audited $n
 	done
-	eventually has a state syncing
+	await has a state syncing
 }
-protect() { ctl "$1" protect vm1; eventually has "$1" state protected; }
+protect() { ctl "$1" protect vm1; await has "$1" state protected; }
 boot() { define "$@"; ctl a start vm1; protect a; }
 
 FIRST=0x23f000 SECOND=0xfff000 # the last page in which each vCPU counts
@@ -54,7 +45,7 @@ step() { # NODE
 	before=$(count "$1" $FIRST)
 	python3 -Sc 'import socket, sys
 s = socket.socket(socket.AF_UNIX); s.connect(sys.argv[1]); s.send(b"x"); sys.stdin.read()' \
-		"$dir/$1/run/vm1.console" < <(eventually counts_above "$1" $FIRST "$before" >&2)
+		"$dir/$1/run/vm1.console" < <(await counts_above "$1" $FIRST "$before" >&2)
 	counts_above "$1" $FIRST "$before" || fail "the guest takes no step"
 }
 has_kvm() {
@@ -65,20 +56,20 @@ pauses() { grep -c '^audit: pauses' "$dir/$1.log" || :; }
 pauses_reach() { [ "$(pauses "$1")" -ge "$2" ]; }
 misses_nothing() { # NODE TRACKER
 	has "$1" tracker "$2" || fail "tracker $(value "$1" tracker): $(value "$1" tracker_reason)"
-	eventually counts_above "$1" $SECOND "$(count "$1" $SECOND)"
+	await counts_above "$1" $SECOND "$(count "$1" $SECOND)"
 	for _ in 1 2 3 4; do
 		step "$1"
-		eventually pauses_reach "$1" $(($(pauses "$1") + 2))
+		await pauses_reach "$1" $(($(pauses "$1") + 2))
 	done
 	! grep -m 3 'is missed' "$dir/$1.log" || fail "$2 has missed pages"
 	grep '^audit: pauses' "$dir/$1.log" | tail -n 1
 }
 
-command -v python3 >/dev/null || skip "no python3"
-command -v qemu-system-x86_64 >/dev/null || skip "no QEMU"
-[ "$(uname -m)" = x86_64 ] || skip "the log is read on x86-64 only"
+command -v python3 >/dev/null || cannot_run "no python3"
+command -v qemu-system-x86_64 >/dev/null || cannot_run "no QEMU"
+[ "$(uname -m)" = x86_64 ] || cannot_run "the log is read on x86-64 only"
 gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -o "$dir/guest" \
-	"$(dirname "$0")/log_guest.S" 2>"$dir/gcc.log" || skip "gcc cannot make a guest for x86"
+	"$(dirname "$0")/log_guest.S" 2>"$dir/gcc.log" || cannot_run "gcc cannot make a guest for x86"
 export REMUS_TRACK_LIB=$build/src/libremus-track.so
 ram=$(mktemp -d /dev/shm/remus-log.XXXXXX)
 trap 'end; rm -rf "$ram"' EXIT

@@ -10,7 +10,7 @@ qemu_at() {
 		! grep -qs 'share=on' "/proc/$p/cmdline" || echo "$p"
 	done
 }
-logs() { within "$1 logs '$2'" grep -q "$2" "$dir/$1.log"; }
+logs() { eventually "$1 logs '$2'" grep -q "$2" "$dir/$1.log"; }
 
 # As after an I/O error with werror=stop.
 halt_guest() {
@@ -55,7 +55,7 @@ kill -STOP "$guest"
 wait_for a state failed
 has a reason "the guest has waited 10 s for QEMU*" || fail "a: $(value a reason)"
 is_reaped() { [ ! -e "/proc/$guest" ]; }
-within "QEMU is reaped" is_reaped
+eventually "QEMU is reaped" is_reaped
 ctl b activate vm1 --peer-is-dead >/dev/null || fail "no takeover"
 counted_past b $((count - 1)) || fail "the guest has booted again"
 counts b

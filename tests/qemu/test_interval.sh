@@ -7,7 +7,7 @@
 
 command -v python3 >/dev/null || { echo "no python3"; exit 77; }
 page_says() { ctl a status vm1 | grep "$1"; }
-limited_by() { within "the limit is $1" page_says "interval  *not kept: .* (limit: $1)"; }
+limited_by() { eventually "the limit is $1" page_says "interval  *not kept: .* (limit: $1)"; }
 is_kept() { # MS
 	local remus_interval_actual_us=0 remus_interval_limit=
 	eval "$(ctl a status vm1 --shell | grep '^remus_interval_\(actual_us\|limit\)=')"
@@ -25,10 +25,10 @@ starve() {
 echo "- an interval that is kept"
 sed -i 's/^interval.*/interval = 200ms\nlink_timeout = 60s/' "$dir"/?/vm1.conf
 pair
-within "200 ms are kept" is_kept 200
+eventually "200 ms are kept" is_kept 200
 
 echo "- remusd does not get to run"
-within "the limit is host" starve
+eventually "the limit is host" starve
 
 echo "- the backup does not acknowledge"
 kill -STOP "${pid[b]}"

@@ -4,20 +4,19 @@
 # shellcheck source=tests/qemu/tiny_qemu.sh
 . "$(dirname "$0")/tiny_qemu.sh"
 
-skip() { echo "$*"; exit 77; }
 export REMUS_STORE_PLUGIN=${REMUS_STORE_PLUGIN:-$build/src/remus-store.so}
-[ -e "$REMUS_STORE_PLUGIN" ] || skip "built without the store"
-command -v nbdkit >/dev/null || skip "no nbdkit"
-strace -o /dev/null true 2>/dev/null || skip "strace is missing or cannot trace"
+[ -e "$REMUS_STORE_PLUGIN" ] || cannot_run "built without the store"
+command -v nbdkit >/dev/null || cannot_run "no nbdkit"
+strace -o /dev/null true 2>/dev/null || cannot_run "strace is missing or cannot trace"
 printf '{"execute": "%s"}' qmp_capabilities quit |
 	timeout 60 "$qemu" -accel kvm -cpu host -nodefaults -display none -S \
 		-qmp stdio &>/dev/null ||
-	skip "/dev/kvm is missing or unusable"
+	cannot_run "/dev/kvm is missing or unusable"
 gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -DDEPTH=1 \
-	-o "$dir/firmware" "$(dirname "$0")/virtio_guest.S" || skip "gcc cannot make a guest for x86"
+	-o "$dir/firmware" "$(dirname "$0")/virtio_guest.S" || cannot_run "gcc cannot make a guest for x86"
 
-ip link add br0 up type bridge && ip -n "$other" link add br0 up type bridge || skip "no bridges"
-[ -w /dev/net/tun ] || skip "no /dev/net/tun"
+ip link add br0 up type bridge && ip -n "$other" link add br0 up type bridge || cannot_run "no bridges"
+[ -w /dev/net/tun ] || cannot_run "no /dev/net/tun"
 
 # A guest with one virtio device of each kind.
 define_virtio() { # [LINE...]
@@ -52,7 +51,7 @@ count_calls() { # NODE
 	: >"$dir/trace"
 	strace -q -e trace=ioctl -o "$dir/trace" -p "$p" &
 	pid[strace]=$!
-	within "pauses at $1" saw_pauses
+	eventually "pauses at $1" saw_pauses
 	kill "${pid[strace]}"
 	wait "${pid[strace]}" || :
 	unset "pid[strace]"
@@ -74,7 +73,7 @@ move a
 ctl b protect vm1 >/dev/null || fail "b does not replicate"
 has_some b
 crash b
-within "a takes over" ctl a activate vm1 --peer-is-dead >/dev/null
+eventually "a takes over" ctl a activate vm1 --peer-is-dead >/dev/null
 counts a
 finish
 

@@ -36,11 +36,11 @@ protected_with() { # THREADS-OF-A THREADS-OF-B
 echo "four threads and two"
 protected_with 4 2
 for node in a:4 b:2; do
-	within "threads: $node" has_threads "${node%:*}" "${node#*:}"
+	eventually "threads: $node" has_threads "${node%:*}" "${node#*:}"
 	fill
 	kill -KILL "$victim" || fail "the process for TLS has exited too soon"
 	fill
-	within "the backup has the new memory" is_equal
+	eventually "the backup has the new memory" is_equal
 	wait_for a state protected
 done
 counts a
@@ -48,4 +48,4 @@ finish
 
 echo "one node has one thread"
 protected_with 4 1
-within "a has one thread" has_threads a 1
+eventually "a has one thread" has_threads a 1

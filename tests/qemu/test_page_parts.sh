@@ -27,7 +27,7 @@ import os, sys
 fd = os.open(sys.argv[1], os.O_WRONLY)
 for page in range(256, 8192):
     os.pwrite(fd, b"changed!", page * 4096 + page * 8 % 4096)' "$(memory a)"
-within "the backup has the words" is_equal 32
+eventually "the backup has the words" is_equal 32
 echo "$(($(on_link) - before)) bytes on the link"
 ! has_carried 4 || fail "more than an eighth of each page was sent"
 has a resyncs 0 || fail "the backup has refused an epoch"

@@ -46,7 +46,7 @@ echo "a first copy that is cut off"
 tc qdisc add dev va root tbf rate 40mbit burst 64k latency 50ms || { echo "no tc tbf"; exit 77; }
 mark
 ctl a protect vm1 >/dev/null
-within "half of the first copy" has_carried 12
+eventually "half of the first copy" has_carried 12
 tc qdisc replace dev va root tbf rate 8kbit burst 2k latency 50ms
 ! grep "memory compared" "$dir/a.log" || fail "blank memory was compared"
 keep a

@@ -16,7 +16,7 @@ for probe in -sandbox -run-with; do
 	echo "- the probe for $probe is killed"
 	sed -i "1a [[ \$1 != $probe ]] || kill -KILL \$\$" "$dir/a/qemu"
 	up a
-	within "remusd gives up" grep -q "Interrupted system call" "$dir/a.log"
+	eventually "remusd gives up" grep -q "Interrupted system call" "$dir/a.log"
 	! wait "${pid[a]}" || fail "remusd reports success"
 	unset "pid[a]"
 	: >"$dir/a.log"
@@ -26,7 +26,7 @@ done
 echo "- a has all its sandboxes, and b has no seccomp"
 up a
 forbidden=seccomp up b
-within "a is ready" is_ready a
+eventually "a is ready" is_ready a
 [ "$(value a sandbox)" = on ] || fail "a: $(value a sandbox_reason)"
 wait_for b sandbox_reason "*the disk store has no system call filter*QEMU has no system call filter"
 crash b

@@ -37,7 +37,7 @@ start_with() { # TRACKER
 	done
 	both_up
 	ctl a start vm1 >/dev/null || return 1
-	within "the guest runs" runs a
+	eventually "the guest runs" runs a
 	writer a fill 0 1 >/dev/null || fail "the guest does not write"
 }
 # It fails after the guest was suspended, and leaves both processes to be looked at.
@@ -45,7 +45,7 @@ keep_in_vain() {
 	mkdir "$dir/a/run/vm1.kept"
 	! ctl a keep vm1 2>/dev/null || fail "the guest was kept"
 	rmdir "$dir/a/run/vm1.kept"
-	within "the guest runs again" runs a
+	eventually "the guest runs again" runs a
 }
 
 accel=$(lab writer_accel)
@@ -61,7 +61,7 @@ maps_much "$process" || fail "QEMU maps only $(mapped_mb "$process") MB"
 kill -STOP "${pid[b]}" # the handover waits, and QEMU stays
 ctl a demote vm1 >/dev/null &
 demote=$!
-within "QEMU maps little" maps_little "$process"
+eventually "QEMU maps little" maps_little "$process"
 kill -CONT "${pid[b]}"
 wait "$demote" || fail "no demotion"
 ctl b activate vm1 >/dev/null || fail "no activation"
@@ -92,7 +92,7 @@ kill -STOP "$process"
 ctl a keep vm1 2>"$dir/keep.log" &
 keep=$!
 is_busy() { ctl a move vm1 2>&1 | grep -q "another command"; }
-within "keep is under way" is_busy
+eventually "keep is under way" is_busy
 kill -KILL "$process"
 ! wait "$keep" || fail "a dead guest was kept"
 grep -q "role changed\|signal 9" "$dir/keep.log" || fail "keep was not answered"

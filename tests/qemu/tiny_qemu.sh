@@ -34,16 +34,9 @@ write_firmware() {
 }
 write_firmware >"$dir/firmware"
 
-within() { # WHAT CMD...
-	local end=$((SECONDS + ${WAIT_S:-60}))
-	until "${@:2}"; do
-		[ $SECONDS -lt $end ] || fail "timeout: $1"
-		sleep 0.05
-	done
-}
 # shellcheck disable=SC2053 # a pattern
 has() { [[ $(value "$1" "$2") == $3 ]]; }
-wait_for() { within "$1: $2 is $3" has "$@"; } # NODE KEY PATTERN
+wait_for() { eventually "$1: $2 is $3" has "$@"; } # NODE KEY PATTERN
 
 # The node's QEMU gets these arguments after remusd's, as if its host were another one.
 qemu_of() { # NODE [ARG...]
@@ -67,8 +60,8 @@ define() { # ACCEL [LINE...]
 both_up() {
 	up a
 	up b
-	within "a is ready" is_ready a
-	within "b is ready" is_ready b
+	eventually "a is ready" is_ready a
+	eventually "b is ready" is_ready b
 }
 is_ready() { grep -q -- '-> backup' "$dir/$1.log" 2>/dev/null; }
 
@@ -88,7 +81,7 @@ peek() { # NODE ADDRESS
 	done | tr -d ' '
 }
 counted_past() { [ "$(peek "$1" 0x1000)" -gt "$2" ]; }
-counts() { within "the guest counts at $1" counted_past "$1" $(($(peek "$1" 0x1000) + 1)); }
+counts() { eventually "the guest counts at $1" counted_past "$1" $(($(peek "$1" 0x1000) + 1)); }
 sees() { counts "$1" && (($(peek "$1" 0x1004) >> $2 & 1)); } # NODE BIT
 
 # The node's memory, from outside; and the bytes that the link has carried since `mark`.

@@ -134,6 +134,28 @@ tests_sim_nodes_sim_SOURCES = \
 	tests/sim/schedules.h
 tests_sim_nodes_sim_LDADD = $(DECIDE_LIBS)
 
+# The resource agent under Pacemaker's scheduler.
+check_PROGRAMS += tests/sim/agent_sim
+tests_sim_agent_sim_SOURCES = \
+	tests/sim/agent/admin.c \
+	tests/sim/agent/agent_sim.c \
+	tests/sim/agent/cib.c \
+	tests/sim/agent/cluster_world.h \
+	tests/sim/agent/controller.c \
+	tests/sim/agent/executor.c \
+	tests/sim/agent/hook.c \
+	tests/sim/agent/host.c \
+	tests/sim/agent/oracle.c \
+	tests/sim/agent/plans.c \
+	tests/sim/agent/remusd.c \
+	tests/sim/agent/scheduler.c \
+	tests/sim/agent/tasks.c \
+	tests/sim/agent/tools.c \
+	tests/sim/schedules.c \
+	tests/sim/schedules.h
+tests_sim_agent_sim_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
+tests_sim_agent_sim_LDADD = $(AGENT_LIBS)
+
 SIM_SH = \
 	tests/sim/test_admin.sh \
 	tests/sim/test_failovers.sh \
@@ -141,12 +163,14 @@ SIM_SH = \
 	tests/sim/test_same_schedule.sh \
 	tests/sim/test_store.sh \
 	tests/sim/test_ticket.sh
-# What they look for ends a schedule early: sanitizers see more of the others.
+# What they look for ends a schedule early: sanitizers see more of the others.  They do not
+# follow the coroutines of agent_sim.
 BROKEN_SH = \
 	tests/sim/test_admin_broken_rules.sh \
+	tests/sim/test_agent.sh \
 	tests/sim/test_broken_rules.sh \
 	tests/sim/test_nodes_broken_rules.sh \
 	tests/sim/test_store_broken_rules.sh \
 	tests/sim/test_ticket_broken_rules.sh
 TESTS += $(SIM_SH) $(BROKEN_SH)
-EXTRA_DIST += $(SIM_SH) $(BROKEN_SH) tests/sim/lib.sh tests/sim/run
+EXTRA_DIST += $(SIM_SH) $(BROKEN_SH) tests/sim/lib.sh tests/sim/run tests/sim/agent/.clang-format

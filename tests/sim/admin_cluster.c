@@ -41,8 +41,8 @@ static void host_boots(struct node *n)
 static void run_guest(struct node *n)
 {
 	world.primary = n;
-	n->s.departed = false;
-	n->s.mode = STORE_THROUGH;
+	n->s.marks.departed = false;
+	n->s.epochs.mode = STORE_THROUGH;
 	oracle_guest_starts(n);
 }
 
@@ -469,7 +469,7 @@ void cluster_reset(void)
 
 static bool may_be_named(struct node *n)
 {
-	return n->s.whole && node_summary(n).content != 0;
+	return n->s.epochs.whole && node_summary(n).content != 0;
 }
 
 static struct node *choose_source(void)

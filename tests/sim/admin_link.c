@@ -60,8 +60,8 @@ void link_end(void)
 	if (world.link == STEADY && p != NULL && !p->dead) {
 		tell("%c goes on alone", name(p));
 		world.holders = 1u << (p - world.node);
-		p->s.departed = false;
-		p->s.mode = STORE_THROUGH;
+		p->s.marks.departed = false;
+		p->s.epochs.mode = STORE_THROUGH;
 		if (!uncommitted || worked(p, store_depart(&p->s), "through"))
 			node_settle(p);
 	}
@@ -97,7 +97,7 @@ static bool goes_on(int rc)
 
 static void plan(struct store *p, struct store *b, const struct word *have)
 {
-	bool same = pair_matches(&p->pair, have->id, have->offered);
+	bool same = pair_matches(&p->disks.pair, have->id, have->offered);
 	uint64_t offset, bytes;
 
 	FOR_DISKS(d) {
@@ -105,11 +105,11 @@ static void plan(struct store *p, struct store *b, const struct word *have)
 		if (todo[d] == NULL)
 			abort();
 		for (uint64_t at = 0;
-		     changes_next(backing_changes(b->backing, d), at, &offset, &bytes);
+		     changes_next(backing_changes(b->disks.backing, d), at, &offset, &bytes);
 		     at = offset + bytes)
 			todo_mark(todo[d], offset, bytes);
 	}
-	pairing_begin(p->backing, !same, todo);
+	pairing_begin(p->disks.backing, !same, todo);
 	if (same)
 		source_compare(p, &at_primary, todo);
 	tell("%c offers %c %s", name(world.primary), name(world.backup), same ? "marks" : "all");
@@ -126,21 +126,21 @@ void link_begin(struct node *backup)
 	world.link = OFFERED;
 	if (!node_settle(backup))
 		return;
-	b->mode = STORE_BACKUP;
+	b->epochs.mode = STORE_BACKUP;
 	if (!store_is_tainted(b)) {
-		have.id = b->pair.id;
-		have.offered = b->pair.offered;
+		have.id = b->disks.pair.id;
+		have.offered = b->disks.pair.offered;
 	}
 	if (!goes_on(source_tell(&taking, frame)) ||
 	    !goes_on(source_judge(&sending, &at_primary, &have)))
 		return;
-	if (!pair_matches(&p->pair, have.id, have.offered) &&
-	    !goes_on(pairing_meet(p->backing, &p->pair, have.id, have.offered)))
+	if (!pair_matches(&p->disks.pair, have.id, have.offered) &&
+	    !goes_on(pairing_meet(p->disks.backing, &p->disks.pair, have.id, have.offered)))
 		return;
 	plan(p, b, &have);
 	pair_id = draw(UINT64_MAX) | 1;
 	if (goes_on(source_offer(&sending, frame)))
-		goes_on(pairing_offer(&p->pair, have.id, pair_id));
+		goes_on(pairing_offer(&p->disks.pair, have.id, pair_id));
 }
 
 static void adopt(struct store *p, struct store *b)
@@ -151,11 +151,11 @@ static void adopt(struct store *p, struct store *b)
 
 	FOR_DISKS(d)
 		for (uint64_t at = 0; todo_next(todo[d], at, &offset, &bytes); at = offset + bytes)
-			changes_mark(backing_changes(b->backing, d), offset, bytes);
+			changes_mark(backing_changes(b->disks.backing, d), offset, bytes);
 	rc = source_adopt(&taking, &at_backup, pair_id);
-	if (rc == 0 || b->whole != b->pair.whole)
+	if (rc == 0 || b->epochs.whole != b->disks.pair.whole)
 		oracle_overwrites(world.primary, backup);
-	b->whole = b->pair.whole;
+	b->epochs.whole = b->disks.pair.whole;
 	if (rc == 0 || backup->dead)
 		oracle_taken(backup, !backup->dead);
 	if (!goes_on(rc))
@@ -167,9 +167,9 @@ static void adopt(struct store *p, struct store *b)
 	if (!goes_on(guard_shared(p->guard)))
 		return;
 	world.primary->claimed = false;
-	rc = pairing_handed(p->backing, &p->pair, pair_id);
+	rc = pairing_handed(p->disks.backing, &p->disks.pair, pair_id);
 	if (goes_on(rc) && rc == 1)
-		pairing_clear(p->backing);
+		pairing_clear(p->disks.backing);
 }
 
 struct piece {
@@ -209,7 +209,7 @@ static bool copy_region(void)
 		todo_take(todo[d], offset, REGION);
 		for (unsigned int i = (unsigned int)(offset / SECTOR);
 		     i < (offset + REGION) / SECTOR; i++)
-			if (!goes_on(backing_through(world.backup->s.backing,
+			if (!goes_on(backing_through(world.backup->s.disks.backing,
 						     sector_run(&piece, d, i, from->at[i]))))
 				return false;
 		return true;
@@ -219,13 +219,13 @@ static bool copy_region(void)
 
 static void first_epoch(struct store *p, struct store *b)
 {
-	p->mode = STORE_HELD;
+	p->epochs.mode = STORE_HELD;
 	epoch = 1 + draw(1000);
-	if (!goes_on(backing_restart(p->backing, epoch)) ||
-	    !goes_on(pairing_taken(b->backing, &b->pair, epoch)))
+	if (!goes_on(backing_restart(p->disks.backing, epoch)) ||
+	    !goes_on(pairing_taken(b->disks.backing, &b->disks.pair, epoch)))
 		return;
-	b->whole = b->pair.whole;
-	if (!goes_on(pairing_acknowledged(p->backing, &p->pair)))
+	b->epochs.whole = b->disks.pair.whole;
+	if (!goes_on(pairing_acknowledged(p->disks.backing, &p->disks.pair)))
 		return;
 	oracle_acknowledged();
 	world.link = STEADY;
@@ -250,10 +250,10 @@ void link_step(void)
 				return;
 			}
 	} else if (node_settle(world.primary) && node_settle(world.backup)) {
-		backing_confirmed(p->backing, backing_durable(b->backing));
-		backing_confirmed(b->backing, backing_durable(p->backing));
-		if (goes_on(backing_tidy(p->backing)))
-			goes_on(backing_tidy(b->backing));
+		backing_confirmed(p->disks.backing, backing_durable(b->disks.backing));
+		backing_confirmed(b->disks.backing, backing_durable(p->disks.backing));
+		if (goes_on(backing_tidy(p->disks.backing)))
+			goes_on(backing_tidy(b->disks.backing));
 	}
 }
 
@@ -261,7 +261,7 @@ void link_step(void)
 
 static bool journal(struct node *n, const struct run *r)
 {
-	struct backing *b = n->s.backing;
+	struct backing *b = n->s.disks.backing;
 	int rc;
 
 	if (n->unsettled >= UNSETTLED_MAX && !node_settle(n))
@@ -291,7 +291,7 @@ static void write_run(const struct run *r)
 		return;
 	}
 	rc = store_depart(&p->s);
-	if (worked(p, rc == 0 ? backing_through(p->s.backing, r) : rc, "write") &&
+	if (worked(p, rc == 0 ? backing_through(p->s.disks.backing, r) : rc, "write") &&
 	    world.link != APART)
 		todo_mark(todo[r->disk], r->offset, r->bytes);
 }
@@ -319,7 +319,7 @@ void guest_writes(void)
 
 void guest_flushes(void)
 {
-	if (worked(world.primary, backing_flush(world.primary->s.backing), "flush"))
+	if (worked(world.primary, backing_flush(world.primary->s.disks.backing), "flush"))
 		oracle_acknowledged();
 }
 

@@ -250,7 +250,8 @@ void oracle_store_writes(struct slot *s, uint64_t at, uint64_t bytes, bool data)
 
 void oracle_store_synced(struct slot *s)
 {
-	if (s->medium == s->node->open[s->disk] && !differs(s, s->medium) && !s->node->s.foreign)
+	if (s->medium == s->node->open[s->disk] && !differs(s, s->medium) &&
+	    !s->node->s.accepting.foreign)
 		FOR_SECTORS(i)
 			s->solid[i] |= s->filled[i] && s->left.at[i] != 0;
 }
@@ -345,7 +346,7 @@ void oracle_checked(struct node *n)
 	FOR_DISKS(d) {
 		struct slot *s = &n->slot[d];
 
-		s->burst &= n->s.foreign;
+		s->burst &= n->s.accepting.foreign;
 		if (s->medium == NULL || !judge(s, &seen) || !differs(s, n->open[d]))
 			continue;
 		/* The record may have the change, or not. */

@@ -114,7 +114,7 @@ int store_recover(struct store *s)
 	int rc;
 
 	guard_replaying(s->guard, true);
-	rc = backing_settle(s->backing, BACKING_ALL);
+	rc = backing_settle(s->disks.backing, BACKING_ALL);
 	guard_replaying(s->guard, false);
 	return rc;
 }
@@ -169,22 +169,23 @@ static int open_backing(struct node *n)
 		c.disk[d] = (struct backing_disk){ { &seen, &n->slot[d] },
 						   state(n, MAP + d),
 						   DISK_BYTES };
-	return backing_open(&n->s.backing, &c);
+	return backing_open(&n->s.disks.backing, &c);
 }
 
 static int check_disks(struct store *s)
 {
 	int rc;
 
-	s->journal_waits = !backing_settled(s->backing);
-	s->foreign = store_is_tainted(s);
-	if (s->foreign)
-		return pairing_open(s->backing, &s->pair);
-	rc = pair_note_disks(&s->pair, store_files_key(s));
-	if (rc == 0 && guard_maps_void(s->guard) && (s->pair.id != 0 || s->pair.offered != 0))
-		rc = pair_forget(&s->pair, s->pair.disks);
+	s->accepting.journal_waits = !backing_settled(s->disks.backing);
+	s->accepting.foreign = store_is_tainted(s);
+	if (s->accepting.foreign)
+		return pairing_open(s->disks.backing, &s->disks.pair);
+	rc = pair_note_disks(&s->disks.pair, store_files_key(s));
+	if (rc == 0 && guard_maps_void(s->guard) &&
+	    (s->disks.pair.id != 0 || s->disks.pair.offered != 0))
+		rc = pair_forget(&s->disks.pair, s->disks.pair.disks);
 	if (rc == 0)
-		rc = pairing_open(s->backing, &s->pair);
+		rc = pairing_open(s->disks.backing, &s->disks.pair);
 	return rc == 0 ? store_recover(s) : rc;
 }
 
@@ -234,7 +235,7 @@ bool node_start(struct node *n)
 	n->up = true;
 	n->unguarded = n->unsettled = 0;
 	n->refreshed_ns = world.now_ns;
-	rc = pair_open(&s->pair, &note);
+	rc = pair_open(&s->disks.pair, &note);
 	if (rc == 0)
 		rc = open_guard(n);
 	if (rc == 0)
@@ -245,10 +246,10 @@ bool node_start(struct node *n)
 		note_unguarded(n);
 	if (!worked(n, rc, "start"))
 		return false;
-	s->whole = s->pair.whole;
-	s->mode = s->whole && !s->foreign ? STORE_THROUGH : STORE_BACKUP;
+	s->epochs.whole = s->disks.pair.whole;
+	s->epochs.mode = s->epochs.whole && !s->accepting.foreign ? STORE_THROUGH : STORE_BACKUP;
 	tell("%c starts: %s%s, content %x", name(n),
-	     disks_condition_to_str(node_summary(n).condition), s->whole ? "" : ", torn",
+	     disks_condition_to_str(node_summary(n).condition), s->epochs.whole ? "" : ", torn",
 	     node_summary(n).content);
 	check_trusted(n);
 	return true;
@@ -257,9 +258,9 @@ bool node_start(struct node *n)
 void node_close(struct node *n)
 {
 	guard_close(n->s.guard);
-	backing_close(n->s.backing);
+	backing_close(n->s.disks.backing);
 	n->s.guard = NULL;
-	n->s.backing = NULL;
+	n->s.disks.backing = NULL;
 	/* The event is lost, and the change may have been recorded as the store's own. */
 	world.latent |= n->poked;
 	if (n->up)
@@ -306,7 +307,9 @@ void node_watch(struct node *n)
 bool node_settle(struct node *n)
 {
 	n->unsettled = 0;
-	return worked(n, n->s.foreign ? 0 : backing_settle(n->s.backing, BACKING_ALL), "settle");
+	return worked(n,
+		      n->s.accepting.foreign ? 0 : backing_settle(n->s.disks.backing, BACKING_ALL),
+		      "settle");
 }
 
 void node_rest(struct node *n)

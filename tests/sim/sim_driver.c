@@ -388,6 +388,19 @@ static void sim_destroy(struct driver *d)
 	free(d);
 }
 
+static int sim_next_tracker(struct driver *d, char *err, size_t err_bytes)
+{
+	(void)d;
+	return set_err(err, err_bytes, -ENOENT, "driver fake has no other tracker");
+}
+
+static int sim_keep(struct driver *d, char *path, char *err, size_t err_bytes)
+{
+	(void)d;
+	(void)path;
+	return set_err(err, err_bytes, -EOPNOTSUPP, "simulated memory is not preserved");
+}
+
 const struct driver_ops sim_driver_ops = {
 	.name = "fake",
 	.create = sim_create,
@@ -411,10 +424,24 @@ const struct driver_ops sim_driver_ops = {
 	.slow = sim_slow,
 	.reset = sim_reset,
 	.kill = sim_kill,
-	.waits_for = driver_never_waits,
-	.cancel_activate = driver_never_cancels,
+	.waits_for = driver_no_reason,
+	.cancel_activate = driver_never,
 	.fingerprint = sim_fingerprint,
 	.machine = driver_no_machine,
-	.unfit = driver_always_fit,
+	.unfit = driver_no_reason,
+	.tracker_reason = driver_no_reason,
+	.next_tracker = sim_next_tracker,
+	.stood_us = driver_no_stood_us,
+	.pause_by = driver_no_pause_by,
+	.clock = driver_no_clock,
+	.committed_ago = driver_ignores,
+	.recover = driver_no_action,
+	.changes = driver_ignores,
+	.keep = sim_keep,
+	.leave_memory = driver_never,
+	.unmap_ahead = driver_no_unmap,
+	.resize_disk = driver_no_resize,
+	.unreplicated = driver_no_reason,
+	.hotplug = &driver_no_hotplug,
 	.destroy = sim_destroy,
 };

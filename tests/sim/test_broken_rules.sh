@@ -3,6 +3,8 @@
 # The simulation finds each safety rule that is broken on purpose, within a
 # bounded number of schedules, and says which seed shows it.
 set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 unset REMUS_STRICT # mistakes are made on purpose
 sim=${top_builddir:-.}/tests/sim/failover_sim
 first=${REMUS_SIM_SEED:-1}
@@ -10,12 +12,6 @@ SCHEDULES=5000 # the rarest rule shows in about one of 40
 # A broken rule has many consequences, and any change of the daemon changes which one a seed
 # shows first.  The search passes over so many seeds that show another one.
 OTHERS_MAX=40
-failed=0
-
-fail() {
-	echo "test_broken_rules: $*"
-	failed=1
-}
 
 finds() { # RULE PROPERTY...: the violation begins with one of them
 	local rule=$1 seed=$first others rc text property
@@ -25,14 +21,14 @@ finds() { # RULE PROPERTY...: the violation begins with one of them
 		text=$("$sim" --schedules $((first + SCHEDULES - seed)) --seed "$seed" \
 			--break "$rule" 2>&1) || rc=$?
 		if [[ $rc != 1 || $text != *"failover_sim: seed "*"--break $rule"* ]]; then
-			fail "$rule: exit $rc, not found: $text"
+			complain "$rule: exit $rc, not found: $text"
 			return
 		fi
 		text=${text#*failover_sim: seed }
 		text=${text%%$'\n'*}
 		seed=${text%%:*}
 		if ! "$sim" --schedules 1 --seed "$seed" >/dev/null; then
-			fail "seed $seed fails with all rules kept: fix that first"
+			complain "seed $seed fails with all rules kept: fix that first"
 			exit 1
 		fi
 		for property; do
@@ -43,7 +39,7 @@ finds() { # RULE PROPERTY...: the violation begins with one of them
 		echo "$rule: passed over: seed $text"
 		seed=$((seed + 1))
 	done
-	fail "$rule: found only as something else than $*"
+	complain "$rule: found only as something else than $*"
 }
 
 finds release-unacked S1

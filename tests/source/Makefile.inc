@@ -7,6 +7,7 @@ SOURCE_SH = \
 	tests/source/test_hacking.sh \
 	tests/source/test_layers.sh \
 	tests/source/test_one_door.sh \
+	tests/source/test_one_of_each.sh \
 	tests/source/test_troubleshooting.sh \
 	tests/source/test_version_build.sh
 TESTS += $(SOURCE_SH)

@@ -6,12 +6,8 @@ set -eu
 src=${top_srcdir:-$(dirname "$0")/../..}
 build=${top_builddir:-.}
 man=$src/man
-failed=0
-
-complain() {
-	echo "test_docs: $*"
-	failed=1
-}
+# shellcheck source=tests/lib/assert.sh
+. "$src/tests/lib/assert.sh"
 
 # Words after `.It Ic` in a page, one a line.
 documented() {
@@ -52,8 +48,8 @@ prefix=$(sed -n 's/^prefix = //p' "$build/Makefile")
 
 for member in $(grep -o '"[a-z0-9_]*", *$\|"[a-z0-9_]*", \(number\|text\|json\|quantiles\)' \
 	"$src/src/epoch/status.c" | grep -o '"[a-z0-9_]*"' | tr -d '"' | sort -u); do
-	grep -qw -- "$member" "$man/remusctl.8" ||
-		complain "remusctl(8) does not explain '$member'"
+	grep -qw -- "$member" "$man/remus-status.7" ||
+		complain "remus-status(7) does not explain '$member'"
 done
 
 commands=$("$build/src/remusctl" help | sed -n 's/^  \([a-z]\{2,\}\) .*/\1/p')

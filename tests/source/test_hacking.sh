@@ -3,14 +3,11 @@
 # Every path, C name, process and phase that remus-hacking(7) mentions exists, and a function
 # is defined in the file under which the page lists it.
 set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 cd "${top_srcdir:-$(dirname "$0")/../..}"
 page=man/remus-hacking.7
-failed=0
 
-complain() {
-	echo "test_hacking: $*"
-	failed=1
-}
 defines() { grep -rqE --include='*.[ch]' "$1" "${2:-src}"; } # PATTERN [PATH]
 # The literal block of a section.
 picture() { sed -n "/^\.Sh $1/,/^\.Ed/p" "$page" | sed '1,/^\.Bd/d;$d'; }

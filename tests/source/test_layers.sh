@@ -3,6 +3,8 @@
 # Each folder below src and fence uses only those before it, and only the files
 # that may make a permit can (remus-safety(7), S1).
 set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 cd "${top_srcdir:-$(dirname "$0")/../..}"
 # Folders that are joined by a comma do not use each other.  A subfolder that is not named here
 # belongs to the folder above it.
@@ -13,12 +15,6 @@ layers=(src/lib src/config src/ipc src/link src/pages src/stream src/gate src/ti
 	src/recovery "src/host,src/history" src/vm
 	src/cluster src/ctl src/import src/metrics src/libvirt
 	fence/witness "fence/qdevice,fence/agent")
-failed=0
-
-complain() {
-	echo "test_layers: $*"
-	failed=1
-}
 
 declare -A layer_of folder_of home_of
 for i in "${!layers[@]}"; do
@@ -56,4 +52,7 @@ found=$(grep -l '#include ["<]\(.*/\)\?permit_make\.h[">]' "${files[@]}")
 [ "$found" = "$makers" ] ||
 	complain "permit_make.h is for the epoch engine and the arbiters; it is included by:
 $found"
+
+found=$(grep -rlE --include='*.c' --exclude-dir=role 'vm->phase\b' src || :)
+[ -z "$found" ] || complain "outside src/vm/role, use the predicates of vm_internal.h: $found"
 exit "$failed"

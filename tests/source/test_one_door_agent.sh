@@ -1,106 +1,46 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# S10: the agent destroys a copy only in discard(), and only after `remusctl decide discard` has
-# said yes.  Everywhere else, each command that could do so must be on a list of harmless uses.
-# shellcheck disable=SC2016,SC2034,SC2317 # patterns for, and stand-ins of, the agent's code
+# S10: the agent destroys a copy only in discard_step.c; test_agent_steps.c shows that this needs a
+# permit.  The agent reaches the node through its ops alone, so the dangerous ones are searched for.
 set -eu
-src=${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
-fail() {
-	echo "${0##*/}: $*"
-	exit 1
+cd "${top_srcdir:-$(dirname "$0")/../..}"
+# shellcheck source=tests/lib/assert.sh
+. tests/lib/assert.sh
+mapfile -t files < <(find src/cluster/{agent,facts,actions} -name '*.c' ! -name 'agent_host*' | sort)
+
+only_in() { # REGEX FILE...
+	local found
+	found=$(grep -lE -- "$1" "${files[@]}" | sed 's|.*/||' | paste -sd ' ')
+	[ "$found" = "${*:2}" ] || complain "'$1' is in: $found"
 }
 
-# The agent as "FILE: LINE", without comments, continuations and discard() itself.
-outside() {
-	awk '
-		/^discard\(\) \{/ && FILENAME ~ /vm-discard.sh$/ { inside = 1 }
-		inside { inside = $0 != "}"; next }
-		/^[ \t]*#/ || FILENAME ~ /vm-metadata.sh$/ { next }
-		{ sub(/[ \t]#[ \t].*/, ""); line = line $0 }
-		sub(/\\$/, "", line) { next }
-		{ name = FILENAME; sub(/.*\//, "", name); print name ": " line; line = "" }
-	' "$@"
-}
+only_in 'ops->kill' discard_step.c
+only_in 'ops->remove' discard_step.c state_files.c # which takes only an enum agent_file
+only_in 'ops->rename' state_files.c
+only_in 'ops->end_hook' hook.c
+only_in 'ops->ask' remusd_facts.c
+only_in '\bra_send\(' discard_step.c remusd_facts.c
+only_in '"end"[,)] (end|1|true)|\{ "(stop|start)", [N"]|"(cmd|remusctl)", "(stop|start)"' discard_step.c
+only_in '\{ "[a-z]*", "end" \}|\{ "demote", "force" \}|ra_write_path\(.*"(kept|retained)"'
 
-# The agent's own notes.  None of them holds any of the guest.
-MARKERS='CUT|DEAF|FORMER|HELD|HOOK|IN_FORCE|KEPT|LEAVING|LINKED|MOVING|NOTES|PASSING|PEER_GONE'
-MARKERS+='|PREFERRED|PRESERVED|REPLACED|RESTARTING|TOLD|TO_RELOAD|TRIED|UNFIT|UNIT_FILE|WATCHER'
-MARKER="\"\\\$($MARKERS)(\\.\\\$\\\$)?\"|\"\\\$\\(unfenced_file\\)\""
-MARKER+='|"\$STATE_DIR/\$NAME\.start-log"|"\$\(run_dir\)/\$NAME\.again"'
-AT='(^[^ ]*: |[;&|({!`)]|\b(if|elif|then|else|do|while|until|exec|command|xargs|env|setsid)\b|timeout [^ ]+)[[:blank:]]*'
-DANGEROUS='([^ "]*/)?(kill|pkill|killall|rm|unlink|shred|truncate|dd|systemctl|xl|virsh|ctl|remusctl)([[:blank:]]|$)'
+programs=$(grep -ohE 'WORDS\("(remusctl|systemctl)", "[a-z]*"|WORDS\("[^"]*"' "${files[@]}" |
+	tr -d '",' | cut -d '(' -f 2 | LC_ALL=C sort -u | paste -sd ,)
+# The lower-case words that are no programs are actions of the hook.
+[ "$programs" = "/bin/sh,attrd_updater,cibadmin,crm_attribute,crm_mon,crm_node,crm_resource,\
+crm_simulate,cut,forgive,held,remusctl check,remusctl start,remusd,systemctl show,systemctl start,\
+taken,watch" ] || complain "the agent runs: $programs"
 
-# Prints the lines that have a dangerous command left when the harmless uses are taken out.
-violations() {
-	outside "$@" | sed -E \
-		-e "s#\\brm -f([[:blank:]]+($MARKER))+[[:blank:]]*(\$|[;&|}])#\\5#g" \
-		-e 's#^(vm: )[[:blank:]]*rm -rf "\$dir"$#\1#' \
-		-e 's#^(vm-alarm.sh: )[[:blank:]]*kill -s TERM -- "-\$watcher" 2>/dev/null$#\1#' \
-		-e 's#\bsystemctl (show|start) ##g' \
-		-e 's#\bctl (activate|alone|keep|protect|reload|set|shutdown)\b##g' \
-		-e 's#\bctl demote( --timeout \$\(\(.*\)\))?[[:blank:]]*($|;)##g' \
-		-e 's#\bremusctl (--timeout [^ ]+ )?(--shell )?(check|decide|status|list|keep|protect|set|reload)\b##g' \
-		-e 's#^(vm-node.sh: ).*out=\$\(remusctl "\$command" "\$NAME" "\$@" 2>&1\)$#\1#' |
-		grep -E -e "$AT$DANGEROUS" -e '\bctl[[:blank:]]' -e '--end\b' -e '[[:blank:]]-delete\b' \
-			-e '\bmv .*\.(kept|retained)' -e '>[^ ]*\.(kept|retained)' || :
-}
+! sed '/^meta_data()/,/^}/d; /^[[:blank:]]*#/d' agents/vm |
+	grep -wE 'kill|pkill|killall|rm|unlink|truncate|systemctl|remusctl' ||
+	complain "agents/vm destroys something"
 
-found=$(violations "$src/agents/vm" "$src"/agents/vm-*.sh)
-[ -z "$found" ] || fail "outside discard():"$'\n'"$found"
-[ "$(cat "$src/agents/vm" "$src"/agents/vm-*.sh | grep -cE '^(may_)?discard\(\)')" = 2 ] ||
-	fail "discard() or may_discard() is not defined exactly once"
-
-# The search itself finds what it should.
-tmp=$(mktemp -d)
-trap 'rm -rf "$tmp"' EXIT
-while read -r line; do
-	printf '\t%s\n' "$line" >"$tmp/vm-new.sh"
-	[ -n "$(violations "$tmp/vm-new.sh")" ] || fail "the search misses: $line"
-done <<'END'
-answers || kill -s KILL "$pid"
-/bin/kill "$pid"
-processes | xargs kill
-ctl stop
-ctl "$command"
-ctl demote --force
-become_primary ctl start --peer-is-dead
-out=$(remusctl --timeout 3 stop "$NAME")
-timeout 5 systemctl stop "$UNIT"
-rm -f "$KEPT" "$(run_dir)/$NAME.kept"
-find "$dir" -delete
-END
-
-# discard() does nothing unless the answer is yes.
-# shellcheck source=agents/vm-decide.sh
-. "$src/agents/vm-decide.sh"
-# shellcheck source=agents/vm-leave.sh
-. "$src/agents/vm-leave.sh"
-# shellcheck source=agents/vm-discard.sh
-. "$src/agents/vm-discard.sh"
-set +eu
-for tool in kill rm ctl; do eval "$tool() { echo $tool >>'$tmp/done'; }"; done
-for tool in ocf_log conf_get run_dir look read_ticket sleep; do eval "$tool() { :; }"; done
-for tool in is_left_here peer_by_ticket; do eval "$tool() { false; }"; done
-is_locked() { lock=/dev/null; }
-is_remusd() { :; }
-lock_file() { echo /dev/null; }
-processes() { echo 0; }
-ask_status() { $responds; }
-remusctl() { [ "$1 $2" = "decide discard" ] && [ -n "$says" ] && echo "remus_answer=$says"; }
-trap 'command rm -rf "$tmp"' EXIT
-
-steps=$(sed -n '/^discard() {/,/^}/s/^\t\([a-z]*\)).*/\1/p' "$src/agents/vm-discard.sh")
-[ -n "$steps" ] || fail "discard() has no steps"
-for one in $steps; do
-	for responds in true false; do
-		for says in no "" yes; do
-			: >"$tmp/done"
-			discard "$one"
-			result=$?,$(head -c 1 "$tmp/done")
-			case $says,$result in
-			yes,0,? | no,"$NO_PERMIT", | ,"$NO_PERMIT",) ;;
-			*) fail "step $one after the answer '$says': $result" ;;
-			esac
-		done
-	done
-done
+# Of the C library it calls only what computes.
+library=${top_builddir:-.}/src/cluster/libagent.a
+[ -e "$library" ] || fail "no $library"
+calls=$(nm -u "$library" | awk '$1 == "U" { print $2 }' | sort -u | sed -E 's/^__(isoc[0-9]*_)?|_chk$//g' |
+	grep -vE '^(ra_|pool_|text_|xml|json_|definition_|decide_|question_|plan_read|fencing_objection)' |
+	grep -vE '^(ticket_to_str|parse_uint|parse_bytes|_GLOBAL_OFFSET_TABLE_|stack_chk_fail|assert_fail)$' |
+	grep -vE '^((a|ub|t|sanitizer_)?san|sanitizer|gcov|llvm|(start|stop)_)' |
+	grep -vxE 'str[a-z]*|mem[a-z]*|bcmp|malloc|realloc|free|abort|(vas|sn)printf|reg(comp|exec|free)|gmtime_r' || :)
+[ -z "$calls" ] || complain "the agent calls, past its ops: $calls"
+exit "$failed"

@@ -3,6 +3,8 @@
 # A build carries the commit of its own sources, and the versions sort as the history does.
 # The rules of src/version.mk run here in a project of one program.
 set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 src=$(cd "${top_srcdir:-$(dirname "$0")/../..}" && pwd)
 for tool in git autoreconf; do
 	command -v "$tool" >/dev/null || { echo "no $tool"; exit 77; }
@@ -13,10 +15,6 @@ unset MAKEFLAGS MAKELEVEL "${!GIT_@}"
 export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1 TZ=Asia/Tokyo
 export GIT_{AUTHOR,COMMITTER}_NAME=test GIT_{AUTHOR,COMMITTER}_EMAIL=test@example.org
 
-fail() {
-	echo "${0##*/}: $*"
-	exit 1
-}
 is() { [ "$2" = "$3" ] || fail "$1: '$2', not '$3'"; }
 suffix() { "$src/src/version-suffix" "$1"; }
 name() { git rev-parse HEAD | cut -c 1-7; }

@@ -50,6 +50,6 @@ knows_it_is_older() {
 	done
 	idle "$1"
 	is "$1" disks_current false
-	says "$1" reason "older, and lack the guests last writes"
+	until_matches "$1" reason "older, and lack the guests last writes"
 	refuses "lack the guest's last writes" "$1" start --peer-is-dead
 }

@@ -36,7 +36,7 @@ writes a 1
 ends a shutdown
 [[ $out == *"its version cannot receive them"* ]] || fail "$step: it says: $out"
 has_now a 1
-says b ticket '^alone\(a\)$'
+until_matches b ticket '^alone\(a\)$'
 refuses "no committed epoch" b activate --peer-is-dead
 refuses "older|alone" b start
 runs_on a
@@ -44,7 +44,7 @@ equal_now
 
 begin "a switchover leaves nobody older"
 run a move --wait
-says b state protected
+until_matches b state protected
 run b move --wait
 [ ! -e "$dir/a/state/vm1.older" ] || fail "$step: a counts as older"
 run a move --wait
@@ -52,7 +52,7 @@ run a move --wait
 begin "the release is the primary"
 writes b 2
 ends b shutdown
-says a disks_boot no
+until_matches a disks_boot no
 refuses "lack the guest's last writes" a start --peer-is-dead
 down b
 has_now b 2
@@ -67,6 +67,6 @@ release_up
 runs_on a
 writes a 1
 ctl a shutdown vm1 >/dev/null 2>&1 || : # it fails if b takes too long
-says a role backup
+until_matches a role backup
 has_now a 1
 refuses "no committed epoch" b activate --peer-is-dead

@@ -44,18 +44,11 @@ io() {
 	python3 -S "$(dirname "$0")/nbd_guest.py" "$dir/$1/run/vm1.nbd" "${@:2}"
 }
 
-eventually() { # COMMAND...
-	local end=$((SECONDS + 60))
-	until "$@"; do
-		[ "$SECONDS" -lt "$end" ] || return 1
-		sleep 0.05
-	done
-}
 is() { [ "$(value "$1" "$2")" = "$3" ]; }
-becomes() { eventually is "$@" || fail "$1: $2 is '$(value "$1" "$2")': $(value "$1" reason)"; }
+becomes() { comes_true is "$@" || fail "$1: $2 is '$(value "$1" "$2")': $(value "$1" reason)"; }
 # shellcheck disable=SC2053 # a pattern
-says() { [[ $(value "$1" reason) == $2 ]]; }
-until_says() { eventually says "$@" || fail "$1 says '$(value "$1" reason)', not '$2'"; }
+reason_is() { [[ $(value "$1" reason) == $2 ]]; }
+until_says() { comes_true reason_is "$@" || fail "$1 says '$(value "$1" reason)', not '$2'"; }
 
 runs_alone() {
 	up a

@@ -35,7 +35,7 @@ eventually "the barrier fails" grep -q "the gate cannot close an epoch" "$dir/a.
 writes a 1
 eventually "the write reaches the disk" has a 1
 rm "$dir/broken"
-says a state '^protected$'
+until_matches a state '^protected$'
 same
 
 begin "so does a protected guest"
@@ -46,5 +46,5 @@ touch "$dir/broken"
 eventually "the barrier fails" has_failed_again
 rm "$dir/broken"
 writes a 2
-says a state '^protected$'
+until_matches a state '^protected$'
 same

@@ -16,21 +16,21 @@ down b a
 cp -a "$dir/b/disk" "$dir/b/moved"
 mv "$dir/b/moved" "$dir/b/disk"
 idle a b
-says b disks_condition known
+until_matches b disks_condition known
 boots a
 protects a
 writes a 2
 crash a
 crash b
 idle a b
-says a disks_boot '^yes$'
-says b disks_boot '^yes$'
+until_matches a disks_boot '^yes$'
+until_matches b disks_boot '^yes$'
 
 begin "stopped, and repaired in place: no cluster boots it, an administrator does"
 down a b
 scribble a
 idle a b
-says b reason "a: .*disk was changed by another program.*remusctl source vm1"
+until_matches b reason "a: .*disk was changed by another program.*remusctl source vm1"
 refuses "remusctl source vm1" a start --peer-is-dead --unattended
 boots a
 protects a
@@ -49,32 +49,32 @@ same
 begin "the backup is changed while it protects the guest"
 : >"$dir/a.log"
 scribble b
-says b disks_condition changed
+until_matches b disks_condition changed
 goes_alone a
 spares a b "disk was changed by another program"
 
 begin "it is made blank instead, and gets a copy by itself"
 truncate -s 0 "$dir/b/disk"
 truncate -s 32M "$dir/b/disk"
-says a state '^protected$'
+until_matches a state '^protected$'
 same
 
 begin "the backup is renamed over while it protects the guest; then the right file comes back"
 : >"$dir/a.log"
 ln "$dir/b/disk" "$dir/b/right"
 renamed_over b
-says b disks_condition replaced
+until_matches b disks_condition replaced
 goes_alone a
 spares a b "disk was replaced"
 mv "$dir/b/right" "$dir/b/disk"
-says a state '^protected$'
+until_matches a state '^protected$'
 same
 
 begin "the primary is changed under its guest: the backup's disk stays right, and takes over"
 scribble a
-says a unfit "a: disks: another program has written to $dir/a/disk"
+until_matches a unfit "a: disks: another program has written to $dir/a/disk"
 [ "$(value a state)" != protected ] || fail "it is called protected"
-says a disks failing
+until_matches a disks failing
 writes a 4
 run a demote
 run b activate
@@ -111,7 +111,7 @@ until [ "$(stat -c %b "$dir/b/disk")" -gt 0 ]; do
 done
 kill -STOP "$store"
 scribble a
-says a disks_condition changed
+until_matches a disks_condition changed
 kill -CONT "$store"
 eventually "a ends the copy" \
 	grep -q "changed the primary's disks, so the resync is aborted" "$dir/a.log"

@@ -8,7 +8,7 @@ begin "the source is written down, and the backup's file is missing"
 fresh "source = a"
 image "$dir/a/disk" 7
 idle a b
-says a disks_boot only-here
+until_matches a disks_boot only-here
 refuses "blank" b start
 run a start --unattended
 for node in a b; do
@@ -23,7 +23,7 @@ truncate -s 32M "$dir/a/disk"
 image "$dir/b/disk" 7
 idle a b
 refuses "blank.*start it on b" a start --peer-is-dead
-says b disks_boot only-here
+until_matches b disks_boot only-here
 
 begin "a blank disk that has booted while the other node was off does not win either"
 down b
@@ -40,12 +40,12 @@ image "$dir/a/disk" 7
 cp "$dir/a/disk" "$dir/b/disk"
 printf x | dd of="$dir/b/disk" bs=1 seek=$((20040 << 10)) conv=notrunc status=none
 idle a b
-says a reason "a: 32 MiB, last change 2.*; b: 32 MiB, last change 2.*remusctl source vm1"
+until_matches a reason "a: 32 MiB, last change 2.*; b: 32 MiB, last change 2.*remusctl source vm1"
 grep -q "next .*a: 32 MiB, .*; b: 32 MiB, .*discards the other node's data$" < <(ctl a status vm1) ||
 	fail "$(ctl b status vm1)"
 refuses "remusctl source vm1" b start --unattended
 cp "$dir/a/disk" "$dir/b/disk"
-says b disks_boot '^yes$'
+until_matches b disks_boot '^yes$'
 run b start --unattended
 protects b
 
@@ -61,14 +61,14 @@ refuses "older" b start --peer-is-dead
 
 begin "booted while the newer one was off, it does not overwrite that"
 down a
-says b disks_boot '^yes$'
+until_matches b disks_boot '^yes$'
 refuses "without any newer data" b start
 boots b
 writes b 3
 idle a
 run b protect
 eventually "a stays" has a 2
-says a disks_conflict "not overwritten"
+until_matches a disks_conflict "not overwritten"
 
 begin "until it is named as the source"
 refuses "runs on the other node" a source
@@ -86,7 +86,7 @@ truncate -s 32M "$dir/b/disk"
 idle a b
 refuses "blank" b start --peer-is-dead
 refuses "blank" b source
-says a disks_boot only-here
+until_matches a disks_boot only-here
 boots a
 protects a
 same
@@ -104,7 +104,7 @@ begin "a smaller file with other content grows and gets the copy, once the sourc
 down a
 image "$dir/a/disk" 8 16M
 idle a
-says b reason "a: 16 MiB"
+until_matches b reason "a: 16 MiB"
 run b source
-says b state '^protected$'
+until_matches b state '^protected$'
 same

@@ -9,7 +9,7 @@ begin "without inotify, the samples find a write to a volume"
 forbidden=inotify_init1
 pair_of_volumes
 printf other | dd of="$dir/b/disk" bs=1 seek=$((3 << 20)) conv=notrunc,fsync status=none
-says b disks_condition changed
+until_matches b disks_condition changed
 forbidden=
 
 begin "without a thread for the paths the guest is not protected, until there is one"
@@ -33,7 +33,7 @@ ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$dir/no_threa
 idle a b
 boots a
 run a protect
-says a unfit "^b: disks: cannot watch their paths"
+until_matches a unfit "^b: disks: cannot watch their paths"
 [ "$(value a state)" != protected ] || fail "it is called protected"
 rm "$dir/no_threads"
-says a state '^protected$'
+until_matches a state '^protected$'

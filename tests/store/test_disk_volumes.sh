@@ -31,7 +31,7 @@ losetup -d "$right"
 unset 'loops[-2]'
 loops=("${loops[@]}")
 volume b "$dir/new.drive"
-says a state '^protected$'
+until_matches a state '^protected$'
 same
 
 begin "the primary's name means another drive: it is neither booted nor written to"
@@ -49,7 +49,7 @@ ln -sfn "$right" "$dir/a/disk"
 begin "a volume is overwritten in place while remusd is stopped"
 qemu-io -f raw -c "write -q -P 6 1M 4k" "$right"
 idle a
-says a disks_condition changed
+until_matches a disks_condition changed
 boots a
 protects a
 same
@@ -57,7 +57,7 @@ same
 begin "and while it is the backup"
 : >"$dir/a.log"
 printf other | dd of="$dir/b/disk" bs=1 seek=$((3 << 20)) conv=notrunc,fsync status=none
-says b disks_condition changed
+until_matches b disks_condition changed
 goes_alone a
 spares a b "was changed by another program"
 

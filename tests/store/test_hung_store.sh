@@ -8,7 +8,7 @@ store_at() { pgrep -P "${pid[$1]}" -x nbdkit; }
 # The store is given up after 10 s where that is permitted; no event marks that it is not.
 outlasts_timeout() { # NODE
 	local end=$((SECONDS + 13))
-	says "$1" waits_for "the disk store, which does not respond"
+	until_matches "$1" waits_for "the disk store, which does not respond"
 	while ((SECONDS < end)); do
 		[ "$(store_at "$1")" = "$store" ] || fail "$step: the store was killed"
 		sleep 0.5
@@ -21,14 +21,14 @@ sed -i "s|^disk = .*|disk = $dir/shared shared|" "$dir"/?/vm1.conf
 image "$dir/shared" 7
 up a
 up b
-says a disks '^good$'
-says b disks '^good$'
+until_matches a disks '^good$'
+until_matches b disks '^good$'
 boots a
 protects a
 writes a 1
 run a checkpoint
 crash a
-says b link_up '^(0|false|no)$'
+until_matches b link_up '^(0|false|no)$'
 store=$(store_at b)
 kill -STOP "$store"
 ctl b -t 120 activate vm1 --peer-is-dead >"$dir/activate.log" 2>&1 &
@@ -37,4 +37,4 @@ outlasts_timeout b
 kill -CONT "$store"
 wait $activate || fail "$step: no takeover"
 qemu-io -r -U -f raw -c "read -q -P 1 20040k 4k" "$dir/shared" || fail "$step: a write is lost"
-says b waits_for '^$'
+until_matches b waits_for '^$'

@@ -13,11 +13,12 @@ configure
 echo "shutdown_timeout = 0" >>"$dir/b/vm1.conf"
 runs_on a
 writes a 1
-ends a shutdown
+ends a shutdown --json
+says '"forced": ?false' '"older": ?false'
 has_now b 1
 equal_now
 is a last_writes both
-says b disks_current true
+until_matches b disks_current true
 refuses "no committed epoch" b activate --peer-is-dead
 crash a
 crash b
@@ -45,7 +46,7 @@ begin "a plain stop leaves the checkpoint, and its takeover overwrites the old p
 runs_on b
 writes b 4
 down b
-says a link_up false
+until_matches a link_up false
 run a activate --peer-is-dead
 writes a 5
 ready b
@@ -66,7 +67,7 @@ wait $! || :
 knows_it_is_older b
 idle a
 has_now a 6
-says a disks_boot only-here
+until_matches a disks_boot only-here
 refuses older b start --peer-is-dead
 
 begin "the next sync ends that"
@@ -79,15 +80,16 @@ configure "link_timeout = 1s"
 runs_on a
 ip link set va down
 writes a 1
-says a link_up false
-ends a shutdown
+until_matches a link_up false
+ends a shutdown --json
+says '"older": ?true'
 [[ $out == *"b has not confirmed"*"start the guest on a"* ]] || fail "$step: it says: $out"
 is a last_writes here
 has_now a 1
 is b disks_current false
 refuses "holds epoch" b start
 ip link set va up
-says b state syncing
+until_matches b state syncing
 knows_it_is_older b
 
 begin "an administrator can name the older disks"
@@ -108,11 +110,11 @@ crash b
 writes a 2
 ctl a shutdown vm1 >/dev/null 2>&1 &
 shutdown=$!
-says a last_writes 'sending|held'
+until_matches a last_writes 'sending|held'
 ! has a 2 || fail "$step: the disk was written"
 ready b
 wait "$shutdown" || : # it fails if b has taken too long
-says a role backup
+until_matches a role backup
 has_now a 2
 
 [ -n "${LAST_SLOW:-}" ] || exit 0
@@ -126,7 +128,7 @@ is a last_writes held
 refuses "last writes" a stop
 ! has a 3 || fail "$step: the disk was written"
 run a alone --peer-is-dead
-says a role backup
+until_matches a role backup
 has_now a 3
 
 begin "the backup is frozen"
@@ -137,7 +139,7 @@ writes a 1
 ends a shutdown
 has_now a 1
 kill -CONT "${pid[b]}"
-says b state syncing
+until_matches b state syncing
 eventually "b has the write, or is older" eval 'has b 1 || matches b disks_boot no'
 runs_on a
 equal_now
@@ -151,7 +153,7 @@ ends a shutdown
 has_now a 1
 is a last_writes here
 kill -CONT "$(store_of b)"
-says b disks_boot no
+until_matches b disks_boot no
 knows_it_is_older b
 
 begin "the backup is dead"
@@ -160,7 +162,7 @@ crash b
 writes a 2
 ends a shutdown
 idle b
-says b disks_boot no
+until_matches b disks_boot no
 knows_it_is_older b
 
 begin "the primary's store dies with the writes"
@@ -172,6 +174,6 @@ eventually "b learns of the end" is_recorded b
 kill -KILL "$(store_of a)"
 ! wait $! || fail "$step: the shutdown succeeds"
 grep -q "last writes may be lost" "$dir/said" || fail "$step: it says: $(<"$dir/said")"
-says b link_up false
+until_matches b link_up false
 run b activate --peer-is-dead
 protects b

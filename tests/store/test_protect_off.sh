@@ -12,8 +12,8 @@ restart() {
 	up "$1"
 }
 is_off() {
-	says a state '^alone$'
-	says a gate_state '^open$'
+	until_matches a state '^alone$'
+	until_matches a gate_state '^open$'
 	is a protection_off true
 	is b ticket "alone(a)"
 	refuses "no committed epoch" b activate --peer-is-dead
@@ -40,8 +40,8 @@ image "$dir/a/disk" 7
 truncate -s 32M "$dir/b/disk"
 remusd=${BACKUP_REMUSD:-} up b
 up a
-says a disks_boot .
-says b state syncing
+until_matches a disks_boot .
+until_matches b state syncing
 eventually "a boots" ctl a start vm1 --peer-is-dead >/dev/null 2>&1
 protects a
 refuses "where the guest runs" b protect
@@ -62,7 +62,7 @@ is a epochs "$epochs"
 
 begin "it stays off over a restart of remusd"
 restart a
-says a role primary
+until_matches a role primary
 is_off
 
 begin "on: only the written region is copied"
@@ -72,12 +72,12 @@ switched_on
 same
 run a protect --on
 restart a
-says a state '^protected$'
+until_matches a state '^protected$'
 
 begin "a backup that is late: output waits for it, also over a restart"
 half_off
 restart a
-says a role primary
+until_matches a role primary
 is a gate_state holding
 kill -CONT "${pid[b]}"
 is_off
@@ -87,7 +87,7 @@ begin "--on takes a half-done --off back"
 half_off
 run a protect --on
 kill -CONT "${pid[b]}"
-says a state '^protected$'
+until_matches a state '^protected$'
 
 begin "the backup dies meanwhile: the operator's confirmation completes it"
 half_off
@@ -95,15 +95,15 @@ crash b
 goes_alone a
 is a protection_off true
 remusd=${BACKUP_REMUSD:-} up b
-says b ticket 'alone\(a\)'
+until_matches b ticket 'alone\(a\)'
 switched_on
 
 begin "a lost backup may take over: refused"
 crash b
-says a link_up false
+until_matches a link_up false
 refuses "may take over" a protect --off
 remusd=${BACKUP_REMUSD:-} up b
-says a state '^protected$'
+until_matches a state '^protected$'
 
 begin "the primary dies before the backup has heard of it: the backup takes over"
 half_off
@@ -117,4 +117,4 @@ up a
 protects b
 run b move
 restart a
-says a state '^protected$'
+until_matches a state '^protected$'

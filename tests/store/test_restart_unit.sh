@@ -31,17 +31,17 @@ stop_begins() { # NODE JOB
 }
 has_exited() { ! kill -0 "${pid[$1]}" 2>/dev/null; }
 stop_ends() { # NODE
-	eventually has_exited unit || fail "the unit's stop does not end"
+	comes_true has_exited unit || fail "the unit's stop does not end"
 	kill -TERM "${pid[$1]}" 2>/dev/null || :
 	wait "${pid[$1]}" || :
 	unset "pid[$1]" "pid[unit]"
 }
-stop_waits() { eventually grep -q "waits, and is tried again.*$1" "$dir/unit.log" || fail "no wait"; }
+stop_waits() { comes_true grep -q "waits, and is tried again.*$1" "$dir/unit.log" || fail "no wait"; }
 restart() { stop_begins "$1" restart; stop_ends "$1"; up "$1"; }
 fill() { cat /dev/zero >"$1/filler" 2>/dev/null || :; }
-logged() { eventually grep -q "$2" "$dir/$1.log" || fail "$1 does not log: $2"; }
+logged() { comes_true grep -q "$2" "$dir/$1.log" || fail "$1 does not log: $2"; }
 # Nothing boots a guest here, so one that runs is the one that was preserved.
-resumes() { becomes "$1" role primary; eventually nothing_stays "$1" || fail "$1: files are left"; }
+resumes() { becomes "$1" role primary; comes_true nothing_stays "$1" || fail "$1: files are left"; }
 nothing_stays() { [ -z "$(find "$dir/$1" -name '*.kept*' -o -name '*.re[st][ua]*')" ]; }
 afresh() {
 	local n
@@ -126,7 +126,10 @@ becomes a link_up false
 writes a 1 1M
 fill "$dir/small"
 stop_begins a restart
-until_says a "waits for the disks*"
+# The reason says so only until the store's next status has the disks' own error.
+becomes a disks failing
+waits_for_disks() { [[ $(value a waits_for) == "the disks, to be preserved"* ]]; }
+await waits_for_disks
 [ ! -e "$dir/a/run/vm1.kept" ] || fail "the guest is preserved without its writes"
 rm "$dir/small/filler"
 stop_ends a
@@ -140,7 +143,7 @@ stop_ends a
 mv "$dir/small/a.img" "$dir/small/right.img"
 truncate -s 4M "$dir/small/a.img"
 up a
-eventually test -e "$dir/a/run/vm1.resumed" || fail "it does not try to resume"
+comes_true test -e "$dir/a/run/vm1.resumed" || fail "it does not try to resume"
 until_says a "*disks*"
 stop_begins a restart
 stop_ends a
@@ -165,7 +168,7 @@ reads a 2 1M || fail "the guest has lost a write"
 ! on_disk shared.img 2 1M || fail "an unacknowledged write is on the shared disk"
 up b
 becomes a state protected
-eventually on_disk shared.img 2 1M || fail "the write does not reach the disk"
+comes_true on_disk shared.img 2 1M || fail "the write does not reach the disk"
 
 step "shared disks: the last checkpoint, whose writes the disk lacks"
 restart a

@@ -73,7 +73,7 @@ begin "restored while remusd runs"
 run a restore "$dir/night.img"
 cmp "$dir/night.img" "$dir/a/disk"
 [ "$(du -k "$dir/a/disk" | cut -f 1)" -lt 4096 ] || fail "the disk is not sparse any more"
-says a disks_boot only-here
+until_matches a disks_boot only-here
 run a start --peer-is-dead --unattended
 protects a
 same
@@ -81,7 +81,7 @@ has b 1
 
 begin "restored without a remusd, on the node with the older disk, from a larger image"
 run a demote
-says b link_up false
+until_matches b link_up false
 before=$(sum b)
 refuses "may be the last copy" b restore "$dir/night.img"
 [ "$(sum b)" = "$before" ] || fail "a refused restore has written"

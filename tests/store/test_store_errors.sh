@@ -57,5 +57,5 @@ empty files
 equal() {
 	cmp -s "$dir/files/a.img" "$dir/b.img" && cmp -s "$dir"/{a,b}_pool/thin
 }
-eventually equal || fail "the disks differ"
+comes_true equal || fail "the disks differ"
 io a disk0 'read 5 8M 1M' || fail "the write that waited is missing"

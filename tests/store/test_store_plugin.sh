@@ -3,6 +3,8 @@
 # remus-store as a guest and remusd use it: nbdkit in front, QEMU's own tools as the
 # guest, and two disks on files of this test.
 set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 build=${top_builddir:-.}
 plugin=$build/src/remus-store.so
 for tool in nbdkit qemu-io qemu-img python3; do
@@ -17,12 +19,6 @@ fi
 dir=$(mktemp -d "${TMPDIR:-/tmp}/test_store_plugin.XXXXXX")
 nbdkit=
 trap 'stop; kill "$CLIENT_PID"; umount "$dir/small" 2>/dev/null; rm -rf "$dir"' EXIT
-failed=0
-
-complain() {
-	echo "test_store_plugin: $*"
-	failed=1
-}
 
 start() { # PARAMETER...
 	nbdkit -f -U "$dir/nbd" "$plugin" disk=vda:"$dir/a.img" disk=vdb:"$dir/b.img" \

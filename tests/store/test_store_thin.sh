@@ -44,7 +44,7 @@ is_thin() { # KIB: allocated on disk0 and disk1; KIB: written to disk2 so far
 	done
 }
 thin_after() { # WHAT KIB KIB
-	eventually is_thin "$2" "$3" || fail "after $1 the disks differ, or take too much:" \
+	comes_true is_thin "$2" "$3" || fail "after $1 the disks differ, or take too much:" \
 		"$(du -k "$dir"/unmaps/*), written: $(written_kb a2) $(written_kb b2)"
 }
 on_each() { for d in 0 1 2; do io a "disk$d" "$@" || fail "disk$d: $*"; done; }
@@ -62,7 +62,7 @@ thin_after "a trim" 8 2200
 
 crash b
 becomes a link_up false
-eventually ctl a alone vm1 --peer-is-dead >/dev/null 2>&1 || fail "a does not go on alone"
+comes_true ctl a alone vm1 --peer-is-dead >/dev/null 2>&1 || fail "a does not go on alone"
 on_each 'trim 0 48M' 'write 4 10M 4k' flush
 up b
 ctl a protect vm1 >/dev/null

@@ -39,13 +39,6 @@ verifies() { # NODE EXIT TEXT [OPTION...]
 		fail "$1: verify: exit $code, not $2 with '$3': $(cat "$dir/out")"
 	fi
 }
-eventually() {
-	local end=$((SECONDS + 90))
-	until "$@"; do
-		[ "$SECONDS" -lt "$end" ] || fail "never: $*"
-		sleep 0.05
-	done
-}
 is() { [ "$(value "$1" "$2")" = "$3" ]; }
 above() { [ "$(value "$1" "$2")" -gt "$3" ] 2>/dev/null; }
 same() { cmp "$dir/a/disk" "$dir/b/disk" || fail "the disks differ"; }
@@ -57,18 +50,18 @@ restart() { # NODE
 
 verifies a 3 "no disk store answers"
 up a
-eventually is a disks good
+await is a disks good
 ctl a start vm1 --peer-is-dead >/dev/null
 verifies a 1 "not connected"
 up b
 ctl a protect vm1 >/dev/null
-eventually is a state protected
+await is a state protected
 ctl a status vm1 | grep -q '^  verified  ' || fail "status does not show verification"
 
 echo "equal disks"
 verifies a 0 "verify: equal"
-eventually above a verify_completed_at 0
-eventually is b verify_completed_at "$(value a verify_completed_at)"
+await above a verify_completed_at 0
+await is b verify_completed_at "$(value a verify_completed_at)"
 
 echo "damage in data, in zeroes and at the end; asked on the backup"
 damage b 5000
@@ -77,46 +70,46 @@ damage b $((32 * 1024))
 verifies b 6 "verify: repaired: 132.6 kB"
 same
 for n in a b; do
-	eventually is "$n" verify_repaired_bytes 132608
-	eventually grep -q "132608 bytes of the disks differed" "$dir/$n.log"
+	await is "$n" verify_repaired_bytes 132608
+	await grep -q "132608 bytes of the disks differed" "$dir/$n.log"
 	ctl "$n" status vm1 | grep -q '^  verified .*132.6 kB differed, repaired; next' ||
 		fail "$n: $(ctl "$n" status vm1)"
 	ctl "$n" report vm1 | grep -q 'last verified.*differed' || fail "$n: the report"
 	ctl "$n" metrics --config-dir "$dir/$n" |
 		grep -q '^remus_verify_repaired_bytes_total.* 132608$' || fail "$n: the metrics"
 done
-eventually is a state protected
+await is a state protected
 
 echo "a known difference takes the protection away, also over a crash of the backup"
 ctl a set vm1 interval=10s >/dev/null # repairs travel with epochs
 damage b 1000 20000
 verifies a 4 "continues automatically" --timeout 100ms
-eventually above a verify_unrepaired_bytes 0
+await above a verify_unrepaired_bytes 0
 is a state syncing || fail "a says $(value a state) of disks that differ"
 ! ctl a move vm1 2>"$dir/out" || fail "the guest was moved to damaged disks"
 grep -q "disks to differ" "$dir/out" || fail "move: $(cat "$dir/out")"
 crash b
-eventually is a verify_state waiting
+await is a verify_state waiting
 above a verify_unrepaired_bytes 0 || fail "the difference is forgotten"
 ctl a set vm1 interval=10ms >/dev/null
 up b
-eventually is a verify_state idle
-eventually is a state protected
+await is a verify_state idle
+await is a state protected
 same
 
 echo "block devices are verified after a restart; the pass resumes after a change of roles"
 set_key verify_rate 1M
 restart b
 restart a
-eventually is a state protected
-eventually is b verify_state running
-eventually above b verify_done_bytes $((2 << 20))
+await is a state protected
+await is b verify_state running
+await above b verify_done_bytes $((2 << 20))
 ctl a move vm1 >/dev/null
-eventually is b state protected
+await is b state protected
 done_bytes=$(value b verify_done_bytes)
 [ "$done_bytes" -gt $((2 << 20)) ] || fail "the pass began again"
 has_moved() { ! is b verify_done_bytes "$done_bytes" || is b verify_state idle; }
-eventually has_moved
+await has_moved
 above b verify_done_bytes $((done_bytes - 1)) || fail "the pass began again"
 
 echo "the schedule"
@@ -124,8 +117,8 @@ set_key verify_rate unlimited
 set_key verify 1s
 restart a
 restart b
-eventually is b verify_state idle
-eventually above b verify_completed_at $((EPOCHSECONDS + 1))
+await is b verify_state idle
+await above b verify_completed_at $((EPOCHSECONDS + 1))
 
 echo "shared disks"
 for n in a b; do
@@ -135,6 +128,6 @@ done
 truncate -s 4M "$dir/shared"
 set_key disk "$dir/shared shared"
 up a
-eventually is a disks good
+await is a disks good
 is a verify_state none || fail "a: $(ctl a status vm1)"
 verifies a 1 "the disks are shared"

@@ -8,7 +8,7 @@
 #   image FILE BYTE [SIZE]   a disk's content
 #   volume NODE FILE      that node's disk is a loop device on this file
 #   idle NODE...; boots NODE; writes NODE BYTE [OFFSET]; protects NODE; down NODE...
-#   refuses PATTERN NODE CMD...;  says NODE KEY PATTERN;  same
+#   refuses PATTERN NODE CMD...;  until_matches NODE KEY PATTERN;  same
 # shellcheck source=tests/pair/two_nodes.sh
 . "$(dirname "$0")/../pair/two_nodes.sh"
 
@@ -28,19 +28,14 @@ for n in a b; do
 	cp "$dir/$n/vm1.conf" "$dir/$n/base"
 done
 
-# Longer than two_nodes.sh waits: a store starts, and a primary rests between its attempts.
-eventually() { # WHAT CMD...
-	local what=$1 end=$((SECONDS + ${PATIENCE_S:-60}))
-	shift
-	until "$@"; do
-		[ "$SECONDS" -lt "$end" ] ||
-			fail "$step: never: $what; a: $(value a state) $(value a reason);" \
-				"b: $(value b state) $(value b reason)"
-		sleep 0.1
-	done
+# shellcheck disable=SC2034 # for assert.sh
+POLL_S=0.1
+on_failure() {
+	echo "in: ${step:-}; a: $(value a state) $(value a reason); b: $(value b state) $(value b reason)"
+	tail -n 20 "$dir"/*.log
 }
 matches() { [[ $(value "$1" "$2" | tr -d "'\\\\") =~ $3 ]]; }
-says() { eventually "$1: $2 matches '$3'" matches "$@"; }
+until_matches() { eventually "$1: $2 matches '$3'" matches "$@"; }
 
 step=
 begin() {
@@ -80,7 +75,7 @@ idle() {
 		[ -n "${pid[$n]:-}" ] || up "$n"
 	done
 	for n in "$@"; do
-		says "$n" disks_boot '^(yes|only-here|if-alone|no)$'
+		until_matches "$n" disks_boot '^(yes|only-here|if-alone|no)$'
 	done
 }
 
@@ -106,7 +101,7 @@ has() { qemu-io -r -U -f raw -c "read -q -P $2 ${3:-20040k} 4k" "$dir/$1/disk" >
 
 protects() {
 	run "$1" protect
-	says "$1" state '^protected$'
+	until_matches "$1" state '^protected$'
 }
 
 goes_alone() {
@@ -157,8 +152,8 @@ spares() { # NODE OTHER PATTERN
 	before=$(sum "$2")
 	run "$1" protect
 	eventually "$1 refuses the copy" grep -q "so nothing is copied" "$dir/$1.log"
-	says "$1" reason "$3.*remusctl source vm1 on $1 discards"
-	says "$2" disks_conflict "$3"
+	until_matches "$1" reason "$3.*remusctl source vm1 on $1 discards"
+	until_matches "$2" disks_conflict "$3"
 	[ "$(value "$1" state)" != protected ] || fail "$step: it is called protected"
 	[ "$(sum "$2")" = "$before" ] || fail "$step: $2's disk was written to"
 }

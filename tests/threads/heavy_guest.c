@@ -29,6 +29,7 @@ static struct {
 	struct driver *driver;
 	struct driver_events events; /* remusd's */
 	qb_loop_t *loop;
+	struct loop_timer timer;
 	struct page_bitmap dirty;
 	uint64_t random, bursts;
 	unsigned int epoch_bursts;
@@ -69,7 +70,6 @@ static void on_burst(void *data)
 {
 	static const unsigned int words[] = { WORDS, 40, 1 };
 	const char *flood = getenv("REMUS_TEST_FLOOD");
-	qb_loop_timer_handle timer;
 
 	if (guest.runs && driver_fake_ops.ram(guest.driver) != NULL) {
 		if (flood != NULL && unlink(flood) == 0)
@@ -77,7 +77,7 @@ static void on_burst(void *data)
 		else if (guest.epoch_bursts++ < BURSTS_PER_EPOCH)
 			write_pages(BURST_PAGES, words[guest.bursts++ % ARRAY_LEN(words)]);
 	}
-	if (resting_timer_add(guest.loop, QB_LOOP_MED, BURST_NS, data, on_burst, &timer) < 0)
+	if (loop_timer_set(&guest.timer, guest.loop, QB_LOOP_MED, BURST_NS, data, on_burst) < 0)
 		abort();
 }
 

@@ -10,13 +10,8 @@
 . "$(dirname "$0")/../pair/two_nodes.sh"
 remusd=$build/tests/threads/remusd-heavy
 
-within() {
-	local end=$((SECONDS + 120))
-	until "${@:2}"; do
-		((SECONDS < end)) || fail "timed out: $1"
-		sleep 0.1
-	done
-}
+# shellcheck disable=SC2034 # for assert.sh
+POLL_S=0.1
 is() { [ "$(value "$1" "$2")" = "$3" ]; }
 heavy_up() {
 	local line
@@ -25,7 +20,7 @@ heavy_up() {
 		echo "$line" >>"$dir/$1/vm1.conf"
 	done
 	up "$1"
-	within "$1 starts" is "$1" state syncing
+	eventually "$1 starts" is "$1" state syncing
 }
 helpers() {
 	local peer

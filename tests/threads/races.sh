@@ -12,7 +12,7 @@ has_epoch() { # NODE EPOCH
 	judge
 	[ "$(value "$1" epoch_committed)" -ge "$2" ]
 }
-more_epochs() { within "epochs reach $1" has_epoch "$1" $(($(value "$1" epoch_committed) + 2)); }
+more_epochs() { eventually "epochs reach $1" has_epoch "$1" $(($(value "$1" epoch_committed) + 2)); }
 # Threads other than the first have been woken for work ten times (sched-stats.rst in Linux).
 threads_worked() { # PID
 	local task slices total=0
@@ -27,11 +27,11 @@ helper_worked() { threads_worked "$(helpers "$1" "$2" | tail -n 1)"; }
 
 round() { # PRIMARY BACKUP NODE HELPER-TO-KILL
 	ctl "$1" -t 120 protect vm1 >/dev/null || fail "replication does not start"
-	within "$1 is protected" is "$1" state protected
-	within "threads encode" threads_worked "${pid[$1]}"
-	within "threads encrypt" helper_worked "$1" remusd-tls
-	within "threads decode" helper_worked "$2" remusd-pages
-	within "threads apply" threads_worked "${pid[$2]}"
+	eventually "$1 is protected" is "$1" state protected
+	eventually "threads encode" threads_worked "${pid[$1]}"
+	eventually "threads encrypt" helper_worked "$1" remusd-tls
+	eventually "threads decode" helper_worked "$2" remusd-pages
+	eventually "threads apply" threads_worked "${pid[$2]}"
 	# shellcheck disable=SC2046 # PIDs
 	kill -KILL $(helpers "$3" "$4")
 	more_epochs "$2"
@@ -45,7 +45,7 @@ start b 3 tight auto
 ctl a start vm1 >/dev/null
 if [ -n "${REMUS_TEST_RACE:-}" ]; then
 	ctl a -t 120 protect vm1 >/dev/null
-	within "a report of the race" grep -q 'SUMMARY: ThreadSanitizer: data race.*stage\.c' "$dir/b.log"
+	eventually "a report of the race" grep -q 'SUMMARY: ThreadSanitizer: data race.*stage\.c' "$dir/b.log"
 	exit 0
 fi
 round a b b remusd-pages

@@ -18,10 +18,10 @@ cut() {
 	ip link set va down
 	# shellcheck disable=SC2046 # PIDs
 	kill -KILL $(helpers a remusd-tls) $(helpers b remusd-tls)
-	within "the link is down" is a link_up false
-	within "the link is down" is b link_up false
+	eventually "the link is down" is a link_up false
+	eventually "the link is down" is b link_up false
 	touch "$dir/flood"
-	within "the guest rewrites its memory" test ! -e "$dir/flood"
+	eventually "the guest rewrites its memory" test ! -e "$dir/flood"
 }
 catches_up() { # PRIMARY BACKUP; sets `peak`
 	local now epoch
@@ -33,10 +33,10 @@ catches_up() { # PRIMARY BACKUP; sets `peak`
 		((now <= peak)) || peak=$now
 		(($(value "$2" epoch_committed) > epoch)) && protected "$1" "$2"
 	}
-	within "$2 catches up" caught_up "$@"
+	eventually "$2 catches up" caught_up "$@"
 	echo "staged in memory: $peak MiB"
 	((peak <= 48)) || fail "the backup has staged $peak MiB in memory"
-	within "the file is gone" no_spill "$2"
+	eventually "the file is gone" no_spill "$2"
 	is "$2" resyncs_full 1 || fail "a full resync"
 }
 takes_over() { # PRIMARY BACKUP; the guest checks all its memory
@@ -46,7 +46,7 @@ takes_over() { # PRIMARY BACKUP; the guest checks all its memory
 protect() { # PRIMARY BACKUP
 	start "$2"
 	ctl "$1" -t 120 protect vm1 >/dev/null || fail "replication does not start"
-	within "protection" protected "$1" "$2"
+	eventually "protection" protected "$1" "$2"
 }
 
 # Slow enough to watch the stage grow, and to strike in mid-epoch.
@@ -71,7 +71,7 @@ cut
 epoch=$(value b epoch_committed)
 tc qdisc change dev va root tbf rate 150mbit burst 1mb latency 200ms
 ip link set va up
-within "the backup uses its file" spills b
+eventually "the backup uses its file" spills b
 kill -STOP "${pid[a]}"
 is b epoch_committed "$epoch" || echo "too late: the epoch is complete"
 takes_over a b
@@ -81,13 +81,13 @@ tc qdisc del dev va root
 REMUS_TEST_SPILL_ERRORS=5 protect b a
 cut
 ip link set va up
-within "the first error" grep -q "cannot write a staged" "$dir/a.log"
-within "protection" protected b a
+eventually "the first error" grep -q "cannot write a staged" "$dir/a.log"
+eventually "protection" protected b a
 is a resyncs_full 1 || fail "the old checkpoint was discarded"
 cut
 ip link set va up
-within "a full resync" is a resyncs_full 2
-within "protection" protected b a
+eventually "a full resync" is a resyncs_full 2
+eventually "protection" protected b a
 grep -q "discarded: the disk has lost" "$dir/a.log" || fail "the cause is not logged"
 takes_over b a
 ! grep -E 'corrupt|digest|memory differed' "$dir"/?.log || fail "wrong memory"

@@ -15,9 +15,12 @@ UNIT_TESTS = \
 	tests/unit/epoch/test_commit \
 	tests/unit/lib/test_compression \
 	tests/unit/config/test_config_devices \
+	tests/unit/cluster/test_agent_facts \
+	tests/unit/cluster/test_agent_steps \
 	tests/unit/cluster/test_cluster_view \
 	tests/unit/ctl/test_config_doc \
 	tests/unit/config/test_config_disks \
+	tests/unit/cluster/test_decide_action \
 	tests/unit/cluster/test_decide_leave \
 	tests/unit/config/test_config_forms \
 	tests/unit/config/test_config_hotplug \
@@ -32,6 +35,7 @@ UNIT_TESTS = \
 	tests/unit/disks/test_disk_image \
 	tests/unit/store/test_disk_wait \
 	tests/unit/disks/test_tpm_image \
+	tests/unit/guest/test_driver_ops \
 	tests/unit/guest/test_driver_qemu \
 	tests/unit/guest/test_driver_slow \
 	tests/unit/guest/test_driver_xen \
@@ -60,7 +64,9 @@ UNIT_TESTS = \
 	tests/unit/pages/test_page_record \
 	tests/unit/pages/test_page_sums \
 	tests/unit/vm/test_peer_ask \
+	tests/unit/lib/test_reading \
 	tests/unit/lib/test_resting_timer \
+	tests/unit/lib/test_worker \
 	tests/unit/gate/test_permit \
 	tests/unit/guest/test_qemu_cmdline \
 	tests/unit/guest/test_qemu_cpu \
@@ -184,8 +190,19 @@ tests_unit_config_test_config_devices_SOURCES = tests/unit/config/test_config_de
 	tests/unit/config_lines.h
 tests_unit_config_test_config_devices_LDADD = $(UNIT_LIBS)
 
+tests_unit_cluster_test_agent_facts_SOURCES = tests/unit/cluster/test_agent_facts.c
+tests_unit_cluster_test_agent_facts_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
+tests_unit_cluster_test_agent_facts_LDADD = $(AGENT_LIBS) $(CMOCKA_LIBS)
+
+tests_unit_cluster_test_agent_steps_SOURCES = tests/unit/cluster/test_agent_steps.c \
+	src/cluster/agent/agent_host.c src/cluster/agent/agent_host_process.c
+tests_unit_cluster_test_agent_steps_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
+tests_unit_cluster_test_agent_steps_LDADD = $(AGENT_LIBS) $(CMOCKA_LIBS)
+
 tests_unit_cluster_test_cluster_view_SOURCES = tests/unit/cluster/test_cluster_view.c
 tests_unit_cluster_test_cluster_view_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
+
+tests_unit_cluster_test_decide_action_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_cluster_test_decide_leave_SOURCES = tests/unit/cluster/test_decide_leave.c
 tests_unit_cluster_test_decide_leave_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
@@ -223,6 +240,9 @@ tests_unit_disks_test_tpm_image_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_qemu_images_LDADD = $(UNIT_LIBS)
 tests_unit_store_test_disk_wait_SOURCES = tests/unit/store/test_disk_wait.c
 tests_unit_store_test_disk_wait_LDADD = $(UNIT_LIBS)
+
+tests_unit_guest_test_driver_ops_SOURCES = tests/unit/guest/test_driver_ops.c
+tests_unit_guest_test_driver_ops_LDADD = $(UNIT_LIBS)
 
 tests_unit_guest_test_driver_qemu_SOURCES = tests/unit/guest/test_driver_qemu.c \
 	tests/unit/guest/heard_guest.h
@@ -517,6 +537,12 @@ tests_unit_guest_test_tracker_log_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_tracker_log_kvm_SOURCES = tests/unit/guest/test_tracker_log_kvm.c \
 	src/guest/preload/log_kvm.c src/guest/preload/log_kvm_proof.c
 tests_unit_guest_test_tracker_log_kvm_LDADD = $(UNIT_LIBS)
+
+tests_unit_lib_test_reading_SOURCES = tests/unit/lib/test_reading.c
+tests_unit_lib_test_reading_LDADD = $(UNIT_LIBS)
+
+tests_unit_lib_test_worker_SOURCES = tests/unit/lib/test_worker.c
+tests_unit_lib_test_worker_LDADD = $(UNIT_LIBS)
 
 tests_unit_lib_test_util_SOURCES = tests/unit/lib/test_util.c
 tests_unit_lib_test_util_LDADD = $(UNIT_LIBS)

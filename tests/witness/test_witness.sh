@@ -3,6 +3,8 @@
 # A real remus-witness on the loopback: state, signatures, hostile clients, a
 # restart, a full disk, TLS.
 set -euo pipefail
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
 src=${top_srcdir:-$(cd "$(dirname "$0")/../.." && pwd)}
 build=${top_builddir:-.}
 # shellcheck source=tests/lib/common.sh
@@ -14,12 +16,6 @@ work=
 make_tmp work
 port=$((20000 + $$ % 10000))
 url=http://127.0.0.1:$port
-failed=0
-
-complain() {
-	echo "test_witness: $*"
-	failed=1
-}
 
 # expect WHAT PATTERN TEXT
 expect() {

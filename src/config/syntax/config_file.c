@@ -3,6 +3,7 @@
 #include "config_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,11 +12,12 @@
 
 #include "config_text.h"
 #include "config_value.h"
+#include "read_file.h"
 #include "util.h"
 
 struct reading {
 	const char *path;
-	FILE *file;
+	int fd;
 	unsigned int *line;
 	config_file_fn *give;
 	void *ctx;
@@ -34,7 +36,7 @@ static int check_owner(const struct reading *r)
 	char why[128];
 	struct stat st;
 
-	if (fstat(fileno(r->file), &st) < 0 || !S_ISREG(st.st_mode))
+	if (fstat(r->fd, &st) < 0 || !S_ISREG(st.st_mode))
 		return bad(r, -EINVAL, "not a regular file");
 	if (st.st_uid != 0 && st.st_uid != geteuid()) {
 		snprintf(why, sizeof(why), "the file belongs to user %u; it "
@@ -61,19 +63,15 @@ static int take_line(const struct reading *r, char *text, size_t len)
 static int take_text(const struct reading *r, char **text, size_t *bytes)
 {
 	char why[128];
-	int rc;
+	int rc = read_to_end(r->fd, CONFIG_FILE_BYTES_MAX, text, bytes);
 
-	*text = malloc(CONFIG_FILE_BYTES_MAX + 1);
-	if (*text == NULL)
-		return bad(r, -ENOMEM, "out of memory");
-	*bytes = fread(*text, 1, CONFIG_FILE_BYTES_MAX + 1, r->file);
-	if (ferror(r->file))
-		return bad(r, -EIO, "cannot read");
-	if (*bytes > CONFIG_FILE_BYTES_MAX) {
+	if (rc == -EFBIG) {
 		snprintf(why, sizeof(why), "file is longer than %d bytes",
 			 CONFIG_FILE_BYTES_MAX);
 		return bad(r, -EINVAL, why);
 	}
+	if (rc < 0)
+		return rc == -ENOMEM ? bad(r, rc, "out of memory") : bad(r, -EIO, "cannot read");
 	rc = config_text_decode(text, bytes, why, sizeof(why));
 	return rc < 0 ? bad(r, rc, why) : 0;
 }
@@ -100,13 +98,13 @@ int config_file_read(const char *path, unsigned int *line, config_file_fn *give,
 		     void *ctx, char *err, size_t err_bytes)
 {
 	struct reading r = {
-		.path = path, .file = fopen(path, "re"), .line = line,
+		.path = path, .fd = open(path, O_RDONLY | O_CLOEXEC), .line = line,
 		.give = give, .ctx = ctx, .err = err, .err_bytes = err_bytes,
 	};
 	int rc;
 
 	*line = 1;
-	if (r.file == NULL) {
+	if (r.fd < 0) {
 		rc = -errno;
 		return set_err(err, err_bytes, rc, "%s: %s", path,
 			       strerror(-rc));
@@ -114,6 +112,6 @@ int config_file_read(const char *path, unsigned int *line, config_file_fn *give,
 	rc = check_owner(&r);
 	if (rc == 0)
 		rc = take_lines(&r);
-	fclose(r.file);
+	close(r.fd);
 	return rc;
 }

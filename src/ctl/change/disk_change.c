@@ -97,10 +97,9 @@ static enum ctl_exit await_protection(const struct job *j, const char *primary)
 		enum ctl_exit x = config_change_ask(j->change, primary,
 						    json_pack("{s:s}", "cmd", "status"), &status,
 						    j->err, j->err_bytes);
-		bool protected = strcmp(show_str(status, "state"), "protected") == 0;
+		bool protected = status_view(status).state == SEEN_PROTECTED;
 
-		runs = strcmp(show_str(status, "role"), "primary") == 0 &&
-		       strcmp(show_str(status, "state"), "failed") != 0;
+		runs = status_view(status).runs_guest;
 		json_decref(status);
 		if (x != CTL_DONE || protected)
 			return x;

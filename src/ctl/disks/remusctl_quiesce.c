@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 
+#include "line_buffer.h"
 #include "util.h"
 
 #define HOLD_MS 10000	/* unless --timeout is given */
@@ -55,19 +56,16 @@ static bool number_of(const char *line, const char *key, unsigned long long *out
 static bool look(int store, uint64_t deadline_ms, struct store_view *v)
 {
 	static const char request[] = "status\n";
-	struct pollfd p = { .fd = store, .events = POLLIN };
-	ssize_t got = send(store, request, strlen(request), MSG_NOSIGNAL);
-	char line[STATUS_BYTES] = "";
-	size_t n = 0;
+	uint64_t deadline_ns = now_mono_ns() + (uint64_t)left_ms(deadline_ms) * NS_PER_MS;
+	char text[STATUS_BYTES], *line;
 
-	while (got > 0 && strchr(line, '\n') == NULL && poll(&p, 1, left_ms(deadline_ms)) > 0) {
-		got = recv(store, line + n, sizeof(line) - 1 - n, 0);
-		n += got > 0 ? (size_t)got : 0;
-	}
+	if (send(store, request, strlen(request), MSG_NOSIGNAL) <= 0 ||
+	    line_buffer_await(&LINE_BUFFER_OF(text), store, deadline_ns, &line) < 0)
+		return false;
 	v->held = strstr(line, "ok mode=held ") == line;
 	v->through = strstr(line, "ok mode=through ") == line;
-	return strchr(line, '\n') != NULL && (v->held || v->through) &&
-	       number_of(line, " epoch=", &v->sealed) && number_of(line, " settled=", &v->settled);
+	return (v->held || v->through) && number_of(line, " epoch=", &v->sealed) &&
+	       number_of(line, " settled=", &v->settled);
 }
 
 /* The store holds a protected guest's writes until the backup has acknowledged their checkpoint,

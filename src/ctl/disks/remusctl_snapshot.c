@@ -9,7 +9,6 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
-#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -17,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "line_buffer.h"
 #include "remusctl_images.h"
 #include "remusctl_quiesce.h"
 #include "unix_connect.h"
@@ -87,45 +87,26 @@ static void close_files(struct images *v)
 static enum ctl_exit ask_store(const struct ctl *ctl, struct quiesce *q, int fd,
 			       const struct images *v, char *err, size_t err_bytes)
 {
-	static const char begun[] = "begun\n";
-	struct pollfd p = { .fd = fd, .events = POLLIN };
-	char answer[1024], line[VM_DISKS_MAX * 16 + 16];
-	struct iovec iov = { .iov_base = line };
-	union {
-		struct cmsghdr align;
-		char room[CMSG_SPACE(VM_DISKS_MAX * sizeof(int))];
-	} with = { .align = { .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS } };
-	struct msghdr m = { .msg_iov = &iov, .msg_iovlen = 1, .msg_control = &with,
-			    .msg_controllen = CMSG_SPACE(v->n * sizeof(int)) };
-	size_t n = 0;
-	ssize_t got;
+	char text[1024], line[VM_DISKS_MAX * 16 + 16], *answer = NULL;
+	struct line_buffer b = { .data = text, .room = sizeof(text) - 1 };
+	size_t n = (size_t)snprintf(line, sizeof(line),
+				    ctl->quiesce ? "snapshot-notify" : "snapshot");
+	int files[VM_DISKS_MAX];
 
-	iov.iov_len = (size_t)snprintf(line, sizeof(line),
-				       ctl->quiesce ? "snapshot-notify" : "snapshot");
-	with.align.cmsg_len = CMSG_LEN(v->n * sizeof(int));
 	for (unsigned int i = 0; i < v->n; i++) {
-		iov.iov_len += (size_t)snprintf(line + iov.iov_len,
-						sizeof(line) - iov.iov_len, " disk%d",
-						v->of[i].disk->number);
-		memcpy(CMSG_DATA(&with.align) + i * sizeof(int), &v->of[i].fd,
-		       sizeof(int));
+		n += (size_t)snprintf(line + n, sizeof(line) - n, " disk%d", v->of[i].disk->number);
+		files[i] = v->of[i].fd;
 	}
-	line[iov.iov_len++] = '\n';
-	got = sendmsg(fd, &m, MSG_NOSIGNAL);
-	while (got > 0 && n < sizeof(answer) - 1 && memchr(answer, '\n', n) == NULL) {
-		if (poll(&p, 1, -1) <= 0)
-			continue;
-		got = recv(fd, answer + n, sizeof(answer) - 1 - n, 0);
-		n += got > 0 ? (size_t)got : 0;
-		if (n < strlen(begun) || memcmp(answer, begun, strlen(begun)) != 0)
-			continue;
-		if (quiesce_end(ctl, q, CTL_DONE, err, err_bytes) != CTL_DONE)
-			return CTL_REFUSED;
-		n -= strlen(begun);
-		memmove(answer, answer + strlen(begun), n);
+	line[n++] = '\n';
+	if (unix_send(fd, line, n, 0, files, v->n) > 0)
+		while (line_buffer_await(&b, fd, UINT64_MAX, &answer) == 0 &&
+		       strcmp(answer, "begun") == 0)
+			if (quiesce_end(ctl, q, CTL_DONE, err, err_bytes) != CTL_DONE)
+				return CTL_REFUSED;
+	if (answer == NULL) { /* an incomplete line */
+		text[b.bytes] = '\0';
+		answer = text;
 	}
-	answer[n] = '\0';
-	answer[strcspn(answer, "\n")] = '\0';
 	if (strcmp(answer, "ok") == 0)
 		return CTL_DONE;
 	set_err(err, err_bytes, -EIO, "%s", strncmp(answer, "error ", 6) == 0 ?
@@ -158,9 +139,8 @@ static bool is_current(const json_t *status)
 
 	if (current != NULL)
 		return json_is_true(current);
-	return strcmp(show_str(status, "role"), "primary") == 0 ||
-	       (strcmp(show_str(status, "state"), "standby") == 0 &&
-		json_is_true(json_object_get(status, "link_up")));
+	return status_view(status).role == SEEN_PRIMARY ||
+	       (status_view(status).state == SEEN_STANDBY && status_view(status).link_up);
 }
 
 static enum ctl_exit find_moment(const struct ctl *ctl, struct moment *m, char *err,
@@ -173,7 +153,7 @@ static enum ctl_exit find_moment(const struct ctl *ctl, struct moment *m, char *
 	bool current = is_current(status);
 
 	set_moment(m, current ? now : (time_t)show_num(status, "disks_written"), current);
-	if (x == CTL_DONE && !current && !ctl->stale && strcmp(show_str(status, "disks"), "torn") != 0) {
+	if (x == CTL_DONE && !current && !ctl->stale && status_view(status).disks != SEEN_TORN) {
 		set_err(err, err_bytes, -ESTALE,
 			"the disks here may be stale: they were last written at %s, and this node "
 			"is not a connected backup of the guest: take the snapshot on %s, or add "

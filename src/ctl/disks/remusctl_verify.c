@@ -7,12 +7,12 @@
  */
 #include <errno.h>
 #include <limits.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "line_buffer.h"
 #include "remusctl.h"
 #include "store_control.h"
 #include "unix_connect.h"
@@ -97,21 +97,10 @@ struct asking {
 
 static int read_answer(struct asking *a)
 {
-	struct pollfd p = { .fd = a->fd, .events = POLLIN };
-	size_t n = 0;
+	uint64_t deadline_ns = now_mono_ns() + (uint64_t)a->ctl->timeout_ms * NS_PER_MS;
+	char *line; /* it begins at a->answer */
 
-	while (n == 0 || a->answer[n - 1] != '\n') {
-		ssize_t got;
-
-		if (poll(&p, 1, a->ctl->timeout_ms) <= 0)
-			return -ETIMEDOUT;
-		got = recv(a->fd, a->answer + n, sizeof(a->answer) - n, 0);
-		if (got <= 0)
-			return -ECONNRESET;
-		n += (size_t)got;
-	}
-	a->answer[n - 1] = '\0';
-	return 0;
+	return line_buffer_await(&LINE_BUFFER_OF(a->answer), a->fd, deadline_ns, &line);
 }
 
 /* Connects again after an error: remusd restarts a store that has ended. */

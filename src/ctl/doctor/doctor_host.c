@@ -17,6 +17,7 @@
 
 #include "doctor_gather.h"
 #include "qemu_process.h"
+#include "read_file.h"
 #include "tracker_maps.h"
 #include "util.h"
 
@@ -144,16 +145,14 @@ static bool is_on(const char *path, dev_t dev)
  * when it is `never`: admin-guide/mm/transhuge.rst, shmem_show_options(). */
 static bool gives_huge_pages(dev_t dev)
 {
-	FILE *f = fopen("/sys/kernel/mm/transparent_hugepage/shmem_enabled", "re");
 	const struct mntent *m;
-	char all[128] = "";
+	char all[128];
 	bool huge = false;
+	FILE *f;
 
-	if (f != NULL && fgets(all, sizeof(all), f) == NULL)
-		all[0] = '\0';
-	if (f != NULL)
-		(void)fclose(f); /* only read */
-	if (strstr(all, "[force]") != NULL || strstr(all, "[deny]") != NULL)
+	if (read_file_start(all, sizeof(all), "/sys/kernel/mm/transparent_hugepage/shmem_enabled") >
+		    0 &&
+	    (strstr(all, "[force]") != NULL || strstr(all, "[deny]") != NULL))
 		return strstr(all, "[force]") != NULL;
 	f = setmntent("/proc/self/mounts", "re");
 	while (f != NULL && (m = getmntent(f)) != NULL)

@@ -11,11 +11,14 @@
 #include <unistd.h>
 
 #include "page.h"
+#include "process_state.h"
+#include "read_file.h"
 #include "util.h"
 
 /* Documentation/admin-guide/mm/pagemap.rst */
 #define PAGEMAP_PRESENT (UINT64_C(1) << 63)
 #define PAGEMAP_SWAPPED (UINT64_C(1) << 62)
+#define CMDLINE_MAX (6U << 20) /* execve(2) */
 
 /* -errno if there is none. */
 static int open_of(pid_t pid, const char *file)
@@ -26,14 +29,6 @@ static int open_of(pid_t pid, const char *file)
 	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, file);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	return fd < 0 ? -errno : fd;
-}
-
-static FILE *fopen_of(pid_t pid, const char *file)
-{
-	char path[64];
-
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, file);
-	return fopen(path, "re");
 }
 
 /* ---- which process ---- */
@@ -63,28 +58,27 @@ static bool is_qemu(const char *program)
 
 static bool runs_guest(pid_t pid, const char *name)
 {
-	FILE *f = fopen_of(pid, "cmdline");
 	bool found = false, is_name = false;
-	char *arg = NULL;
-	size_t room = 0;
+	int fd = open_of(pid, "cmdline");
+	size_t bytes;
+	char *args;
 
-	if (f == NULL)
+	if (fd < 0)
 		return false;
-	if (getdelim(&arg, &room, '\0', f) > 0 && is_qemu(arg)) {
-		while (!found && getdelim(&arg, &room, '\0', f) > 0) {
+	if (read_to_end(fd, CMDLINE_MAX, &args, &bytes) == 0 && is_qemu(args)) {
+		for (const char *arg = args; !found && arg < args + bytes; arg += strlen(arg) + 1) {
 			found = is_name && names_guest(arg, name);
 			is_name = strcmp(arg, "-name") == 0 || strcmp(arg, "--name") == 0;
 		}
 	}
-	free(arg);
-	(void)fclose(f);
+	free(args);
+	close(fd);
 	return found;
 }
 
 int estimate_qemu_find(const char *name, pid_t *pid, char *err, size_t err_bytes)
 {
-	pid_t found[2] = { 0 };
-	struct dirent *e;
+	pid_t found[2] = { 0 }, p;
 	size_t n = 0;
 	DIR *d;
 
@@ -96,12 +90,9 @@ int estimate_qemu_find(const char *name, pid_t *pid, char *err, size_t err_bytes
 	d = opendir("/proc");
 	if (d == NULL)
 		return set_err(err, err_bytes, -errno, "cannot read /proc: %s", strerror(errno));
-	while (n < ARRAY_LEN(found) && (e = readdir(d)) != NULL) {
-		pid_t p = (pid_t)strtol(e->d_name, NULL, 10);
-
-		if (p > 0 && runs_guest(p, name))
+	while (n < ARRAY_LEN(found) && (p = process_next(d)) != 0)
+		if (runs_guest(p, name))
 			found[n++] = p;
-	}
 	closedir(d);
 	if (n == 0)
 		return set_err(err, err_bytes, -ESRCH,
@@ -127,21 +118,18 @@ static bool is_guest_memory(const char *flags)
 
 static int find_blocks(struct estimate_qemu *q, pid_t pid)
 {
-	FILE *f = fopen_of(pid, "smaps");
+	struct file_lines f = file_lines_open("/proc/%d/smaps", (int)pid);
 	uint64_t from = 0, to = 0;
-	char *line = NULL, *end;
-	size_t room = 0;
-	int rc = 0;
+	int rc = 0, read_rc;
+	char *end;
 
-	if (f == NULL)
-		return -errno;
-	while (rc == 0 && getline(&line, &room, f) > 0) {
-		uint64_t address = strtoull(line, &end, 16);
+	while (rc == 0 && file_lines_next(&f)) {
+		uint64_t address = strtoull(f.line, &end, 16);
 
 		if (*end == '-') {
 			from = address;
 			to = strtoull(end + 1, NULL, 16);
-		} else if (strncmp(line, "VmFlags:", 8) != 0 || !is_guest_memory(line)) {
+		} else if (strncmp(f.line, "VmFlags:", 8) != 0 || !is_guest_memory(f.line)) {
 			continue;
 		} else if (q->blocks == ESTIMATE_BLOCKS_MAX) {
 			rc = -E2BIG;
@@ -151,11 +139,8 @@ static int find_blocks(struct estimate_qemu *q, pid_t pid)
 			q->pages += q->block[q->blocks++].pages;
 		}
 	}
-	if (rc == 0 && ferror(f))
-		rc = -EIO;
-	free(line);
-	(void)fclose(f);
-	return rc;
+	read_rc = file_lines_close(&f);
+	return rc < 0 ? rc : read_rc;
 }
 
 int estimate_qemu_open(struct estimate_qemu *q, pid_t pid, char *err, size_t err_bytes)

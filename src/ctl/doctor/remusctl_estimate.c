@@ -27,9 +27,9 @@ static enum ctl_exit ask_remusd(const struct ctl *ctl, uint32_t *interval_ms, ch
 		return x == CTL_NO_ANSWER ? CTL_DONE : x;
 	if (strcmp(show_str(status, "driver"), "qemu") != 0)
 		why = "only QEMU guests can be measured";
-	else if (strcmp(show_str(status, "role"), "primary") != 0)
+	else if (status_view(status).role != SEEN_PRIMARY)
 		why = "the guest does not run on this node: run estimate where it does";
-	else if (strcmp(show_str(status, "state"), "protected") == 0)
+	else if (status_view(status).state == SEEN_PROTECTED)
 		why = "it is protected already: 'remusctl status' shows the actual cost";
 	else if (!json_is_true(json_object_get(status, "interval_auto")) &&
 		 ms >= VM_INTERVAL_MS_MIN)

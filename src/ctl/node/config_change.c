@@ -65,8 +65,7 @@ static bool takes_part(const struct node_group *g, const char *node)
 static enum ctl_exit refuse_absent_peer(const struct node_group *g, char *err, size_t err_bytes)
 {
 	for (const struct node_member *m = g->member; m < g->member + g->members; m++)
-		if (json_is_true(json_object_get(m->status, "link_up")) &&
-		    !takes_part(g, show_str(m->status, "peer")))
+		if (status_view(m->status).link_up && !takes_part(g, show_str(m->status, "peer")))
 			return set_err(
 				err, err_bytes, CTL_REFUSED,
 				"nothing was changed: %s is connected to %s, so it needs the "

@@ -11,12 +11,6 @@
 
 #define POLL_NS 50000000
 
-static bool runs_guest(const json_t *status)
-{
-	return strcmp(show_str(status, "role"), "primary") == 0 &&
-	       strcmp(show_str(status, "state"), "failed") != 0;
-}
-
 /* NAME.conf itself is ahead of remusd after an edit by hand, or after an interrupted switch. */
 static bool change_waits(const struct ctl *ctl)
 {
@@ -30,7 +24,7 @@ static bool change_waits(const struct ctl *ctl)
 	waits = access(files.next, F_OK) == 0;
 	if (ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &status, ignored,
 			sizeof(ignored)) != CTL_DONE ||
-	    runs_guest(status)) {
+	    status_view(status).runs_guest) {
 		json_decref(status);
 		return false;
 	}
@@ -44,11 +38,10 @@ static bool change_waits(const struct ctl *ctl)
 static int check_stopped(const struct node_group *g, const struct node_member *m, char *err,
 			 size_t err_bytes)
 {
-	if (m->preserved || runs_guest(m->status) ||
-	    json_is_true(json_object_get(m->status, "link_up")))
+	if (m->preserved || status_view(m->status).runs_guest || status_view(m->status).link_up)
 		return set_err(err, err_bytes, -EBUSY, "%s runs the guest, or has preserved it",
 			       m->node.name);
-	if (!g->ctl->peer_is_dead && strcmp(show_str(m->status, "state"), "standby") == 0)
+	if (!g->ctl->peer_is_dead && status_view(m->status).state == SEEN_STANDBY)
 		return set_err(err, err_bytes, -EBUSY, "%s has a checkpoint of the guest",
 			       m->node.name);
 	return 0;

@@ -134,7 +134,7 @@ enum ctl_exit node_group_refresh(struct node_group *g, char *err, size_t err_byt
 
 static bool is_primary(const struct node_member *m)
 {
-	return strcmp(show_str(m->status, "role"), "primary") == 0;
+	return status_view(m->status).role == SEEN_PRIMARY;
 }
 
 struct node_member *node_group_primary(struct node_group *g)

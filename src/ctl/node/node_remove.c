@@ -61,10 +61,10 @@ static struct discard_permit decide_removal(enum copy_kind kind, const json_t *s
 	struct copy_facts facts = { 0 };
 
 	if (kind == COPY_GUEST) {
-		facts.empty = strcmp(show_str(status, "role"), "primary") != 0;
-		facts.ended = strcmp(show_str(status, "state"), "failed") == 0;
+		facts.empty = status_view(status).role != SEEN_PRIMARY;
+		facts.ended = status_view(status).state == SEEN_FAILED;
 	} else if (kind == COPY_CHECKPOINT) {
-		facts.empty = strcmp(show_str(status, "state"), "standby") != 0;
+		facts.empty = status_view(status).state != SEEN_STANDBY;
 	} else {
 		facts.empty = !preserved;
 	}

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* remusctl_show.c - a status, as its JSON came from remusd, for people. */
-#include <stdbool.h>
-#include <string.h>
-
 #include "remusctl.h"
 
 long long show_num(const json_t *j, const char *key)
@@ -44,28 +41,12 @@ const char *show_bytes(double n, char *buf, size_t bytes)
 	return buf;
 }
 
-static bool is(const json_t *s, const char *key, const char *value)
-{
-	return strcmp(show_str(s, key), value) == 0;
-}
-
-bool show_output_waits(const json_t *s)
-{
-	return is(s, "role", "primary") && is(s, "state", "syncing") &&
-	       !json_is_true(json_object_get(s, "link_up")) &&
-	       is(json_object_get(s, "gate"), "state", "holding");
-}
-
-bool show_is_off(const json_t *s)
-{
-	return json_is_true(json_object_get(s, "protection_off"));
-}
-
 int show_percent(const json_t *s)
 {
+	const struct status_view v = status_view(s);
 	long long total = show_num(s, "sync_total_pages"), done = show_num(s, "sync_done_pages");
 
-	if (!is(s, "state", "syncing") || total <= 0 || show_output_waits(s))
+	if (v.state != SEEN_SYNCING || total <= 0 || v.output_waits)
 		return -1;
 	return (int)((done < 0 ? 0 : done > total ? total : done) * 100 / total);
 }
@@ -77,7 +58,7 @@ void show_summary(const json_t *s, char *buf, size_t bytes)
 
 	if (*show_str(s, "disks_conflict") != '\0') /* which is too long for a line */
 		reason = "the nodes' disks differ, and the source has to be named";
-	if (show_output_waits(s)) {
+	if (status_view(s).output_waits) {
 		n = snprintf(buf, bytes, "primary, its output waits for %s, "
 			     "which is not connected; %lld frames held",
 			     show_str(s, "peer"), show_num2(s, "gate", "held"));
@@ -100,12 +81,13 @@ void show_summary(const json_t *s, char *buf, size_t bytes)
 /* Without witnesses, no status of a backup proves that the primary has stopped. */
 static void advise_standby(const json_t *s, char *buf, size_t bytes)
 {
+	const struct status_view v = status_view(s);
 	const char *vm = show_str(s, "vm"), *peer = show_str(s, "peer");
 
-	if (strncmp(show_str(s, "ticket"), "alone(", strlen("alone(")) == 0)
+	if (v.ticket == SEEN_TICKET_ALONE)
 		snprintf(buf, bytes, "this checkpoint is outdated: see remusctl status %s on %s", vm,
 			 peer);
-	else if (is(s, "witnesses", "reached") || is(s, "witnesses", "lost"))
+	else if (v.witnesses == SEEN_REACHED || v.witnesses == SEEN_LOST)
 		snprintf(buf, bytes, "to run it here, if the witnesses agree: remusctl activate %s",
 			 vm);
 	else if (*show_str(s, "away") != '\0')
@@ -122,31 +104,30 @@ static void advise_standby(const json_t *s, char *buf, size_t bytes)
 
 const char *show_advice(const json_t *s, char *buf, size_t bytes)
 {
+	const struct status_view v = status_view(s);
 	const char *vm = show_str(s, "vm"), *peer = show_str(s, "peer");
-	bool up = json_is_true(json_object_get(s, "link_up"));
 
 	buf[0] = '\0';
-	if ((show_output_waits(s) && is(s, "witnesses", "none")) || is(s, "last_writes", "held"))
+	if ((v.output_waits && v.witnesses == SEEN_NO_WITNESSES) || v.last_writes_held)
 		snprintf(buf, bytes,
 			 "if %s is certainly off: remusctl alone %s "
 			 "--peer-is-dead", peer, vm);
-	else if (show_output_waits(s))
+	else if (v.output_waits)
 		snprintf(buf, bytes,
 			 "output resumes when %s is back, or a majority of the witnesses "
 			 "agrees", peer);
 	else if (*show_str(s, "disks_conflict") != '\0')
 		snprintf(buf, bytes, "compare both in remusctl status %s; remusctl source %s on one "
 			 "node discards the other's data", vm, vm);
-	else if (show_is_off(s) && !is(s, "state", "failed"))
+	else if (v.protection_off && v.state != SEEN_FAILED)
 		snprintf(buf, bytes, "to replicate it to %s again: remusctl protect %s --on", peer, vm);
-	else if (is(s, "state", "standby") && !up)
+	else if (v.state == SEEN_STANDBY && !v.link_up)
 		advise_standby(s, buf, bytes);
-	else if (is(s, "role", "primary") && !up && *show_str(s, "reason") ==
-							    '\0' &&
-		 (is(s, "state", "alone") || is(s, "state", "active")))
+	else if (v.role == SEEN_PRIMARY && !v.link_up && *show_str(s, "reason") == '\0' &&
+		 v.runs_alone)
 		snprintf(buf, bytes, "to replicate it to %s: remusctl protect "
 			 "%s", peer, vm);
-	else if (is(s, "state", "failed"))
+	else if (v.state == SEEN_FAILED)
 		snprintf(buf, bytes,
 			 "check whether %s can take over: remusctl status %s there; to boot it "
 			 "again: remusctl start %s",

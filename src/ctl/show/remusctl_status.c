@@ -17,20 +17,18 @@ static void row_us(FILE *f, const json_t *s, const char *title,
 
 static void rows_peer(FILE *f, const json_t *s)
 {
-	bool up = json_is_true(json_object_get(s, "link_up"));
+	const struct status_view v = status_view(s);
 	char rtt[32];
 
 	fprintf(f, "  %-10s %s %s, %s", "peer", show_str(s, "peer"),
 		show_str(s, "peer_address"),
-		up ? "connected" : "not connected");
-	if (up && show_num(s, "rtt_us") > 0)
+		v.link_up ? "connected" : "not connected");
+	if (v.link_up && show_num(s, "rtt_us") > 0)
 		fprintf(f, ", round trip %s",
 			show_us(show_num(s, "rtt_us"), rtt, sizeof(rtt)));
 	fprintf(f, "\n  %-10s %s, generation %lld%s\n", "ticket",
 		show_str(s, "ticket"), show_num(s, "generation"),
-		strcmp(show_str(s, "witnesses"), "lost") == 0
-			? "; no majority of the witnesses answers"
-			: "");
+		v.witnesses == SEEN_LOST ? "; no majority of the witnesses answers" : "");
 }
 
 /* A remusd of version 0.1.0 reports neither version. */
@@ -51,26 +49,27 @@ static void row_version(FILE *f, const json_t *s)
 /* Where there are any: what a copy still has to bring over, and what is wrong. */
 static void row_disks(FILE *f, const json_t *s)
 {
-	const char *peer = show_str(s, "peer"), *disks = show_str(s, "disks");
+	const struct status_view v = status_view(s);
+	const char *peer = show_str(s, "peer");
 	const char *condition = show_str(s, "disks_condition");
 	char differ[32];
 
 	if (strcmp(condition, "changed") == 0 || strcmp(condition, "replaced") == 0)
 		fprintf(f, "  %-10s %s by another program: see remus-disks(7)\n", "disks", condition);
-	else if (strcmp(disks, "good") == 0 && strcmp(show_str(s, "disks_shared"), "proven") == 0)
+	else if (v.disks == SEEN_GOOD && v.shared == SEEN_PROVEN)
 		fprintf(f, "  %-10s shared with %s: proven\n", "disks", peer);
-	else if (strcmp(disks, "good") == 0 && strcmp(show_str(s, "disks_shared"), "unproven") == 0)
+	else if (v.disks == SEEN_GOOD && v.shared == SEEN_UNPROVEN)
 		fprintf(f, "  %-10s shared with %s: not proven; that needs a connection, and "
 			"this version on both nodes\n", "disks", peer);
-	else if (strcmp(disks, "good") == 0)
+	else if (v.disks == SEEN_GOOD)
 		fprintf(f, "  %-10s %s may differ from %s's\n", "disks",
 			show_bytes((double)show_num(s, "disks_differ_bytes"),
 				   differ, sizeof(differ)), peer);
-	else if (strcmp(disks, "torn") == 0)
+	else if (v.disks == SEEN_TORN)
 		fprintf(f,
 			"  %-10s inconsistent: the VM cannot boot from them until the sync from %s "
 			"completes\n", "disks", peer);
-	else if (strcmp(disks, "failing") == 0)
+	else if (v.disks == SEEN_FAILING)
 		fprintf(f,
 			"  %-10s a disk was changed or replaced, or the disk store has failed: "
 			"see the log\n", "disks");
@@ -171,7 +170,7 @@ static void rows_epochs(FILE *f, const json_t *s)
 		show_num(s, "interval_ms"), show_num(s, "lag_ms"));
 	rows_interval(f, s);
 	rows_throttle(f, s);
-	if (strcmp(show_str(s, "state"), "syncing") == 0)
+	if (status_view(s).state == SEEN_SYNCING)
 		fprintf(f, "  %-10s %lld of %lld pages\n", "sync",
 			show_num(s, "sync_done_pages"), total);
 	row_us(f, s, "pause", "pause_us");
@@ -266,11 +265,11 @@ void show_status(FILE *f, const json_t *s)
 	fprintf(f, "%s on %s: %s\n", show_str(s, "vm"), show_str(s, "node"),
 		summary);
 	if (*show_advice(s, advice, sizeof(advice)) != '\0' &&
-	    (*conflict == '\0' || show_output_waits(s)))
+	    (*conflict == '\0' || status_view(s).output_waits))
 		fprintf(f, "  %-10s %s\n", "next", advice);
 	if (*conflict != '\0')
 		fprintf(f, "  %-10s %s\n", "next", conflict);
-	if (*show_str(s, "output_held") != '\0' && !show_output_waits(s))
+	if (*show_str(s, "output_held") != '\0' && !status_view(s).output_waits)
 		fprintf(f, "  %-10s held for %lld ms: %s\n", "output",
 			show_num(s, "output_held_ms"), show_str(s, "output_held"));
 	rows_peer(f, s);

@@ -23,11 +23,6 @@ struct row {
 	enum paint paint[COLUMNS];
 };
 
-static bool is(const json_t *s, const char *key, const char *value)
-{
-	return strcmp(show_str(s, key), value) == 0;
-}
-
 static void put(struct row *r, enum column c, enum paint paint, const char *text)
 {
 	snprintf(r->cell[c], sizeof(r->cell[c]), "%s", text);
@@ -45,34 +40,34 @@ static void tell_copy(struct row *r, int percent)
 
 static void tell_primary(struct row *r, const json_t *s)
 {
+	const struct status_view v = status_view(s);
+
 	put(r, HERE, PAINT_GOOD, "running");
-	if (is(s, "state", "protected"))
+	if (v.state == SEEN_PROTECTED)
 		put(r, PROTECTION, PAINT_GOOD, "protected");
-	else if (show_output_waits(s))
+	else if (v.output_waits)
 		put(r, PROTECTION, PAINT_BAD, "lost, output waits");
-	else if (show_is_off(s))
+	else if (v.protection_off)
 		put(r, PROTECTION, PAINT_BUSY, "switched off");
-	else if (!is(s, "unfit", ""))
+	else if (v.unfit)
 		put(r, PROTECTION, PAINT_BAD, "unfit, see status");
 	else if (show_percent(s) >= 0)
 		tell_copy(r, show_percent(s));
-	else if (is(s, "state", "syncing"))
+	else if (v.state == SEEN_SYNCING)
 		put(r, PROTECTION, PAINT_BUSY, "begins");
 	else
 		put(r, PROTECTION, PAINT_BAD, "none");
 }
 
-static void tell_backup(struct row *r, const json_t *s)
+static void tell_backup(struct row *r, struct status_view v)
 {
-	bool up = json_is_true(json_object_get(s, "link_up"));
-
-	if (up && !is(s, "unfit", "")) {
+	if (v.link_up && v.unfit) {
 		put(r, HERE, PAINT_NONE, "standby");
 		put(r, PROTECTION, PAINT_BAD, "unfit, see status");
-	} else if (is(s, "state", "standby")) {
+	} else if (v.state == SEEN_STANDBY) {
 		put(r, HERE, PAINT_NONE, "standby");
 		put(r, PROTECTION, PAINT_GOOD, "can take over");
-	} else if (up) {
+	} else if (v.link_up) {
 		put(r, HERE, PAINT_NONE, "standby");
 		put(r, PROTECTION, PAINT_BUSY, "syncing");
 	} else {
@@ -84,7 +79,7 @@ static void tell_backup(struct row *r, const json_t *s)
 static void tell_other(struct row *r, const json_t *s)
 {
 	snprintf(r->cell[OTHER], sizeof(r->cell[OTHER]), "%s%s", show_str(s, "peer"),
-		 json_is_true(json_object_get(s, "link_up")) ? "" : " (no link)");
+		 status_view(s).link_up ? "" : " (no link)");
 }
 
 static void tell_figures(struct row *r, const json_t *s, const json_t *before, double seconds)
@@ -93,12 +88,12 @@ static void tell_figures(struct row *r, const json_t *s, const json_t *before, d
 			 show_num(before, "bytes_sent") - show_num(before, "sync_bytes_sent");
 	char text[32], rate[40];
 
-	if (!is(s, "role", "primary"))
+	if (status_view(s).role != SEEN_PRIMARY)
 		return;
 	if (show_num2(s, "pause_us", "p99") > 0)
 		put(r, PAUSE, PAINT_NONE, show_us(show_num2(s, "pause_us", "p99"), text,
 						  sizeof(text)));
-	if (json_is_true(json_object_get(s, "link_up")))
+	if (status_view(s).link_up)
 		snprintf(r->cell[LAG], sizeof(r->cell[LAG]), "%lld ms", show_num(s, "lag_ms"));
 	if (before == NULL || seconds <= 0 || sent < 0)
 		return; /* the first look, or a remusd that was started anew */
@@ -110,6 +105,7 @@ static void tell_figures(struct row *r, const json_t *s, const json_t *before, d
 static void tell(struct row *r, const json_t *vm)
 {
 	const json_t *s = json_object_get(vm, "status");
+	const struct status_view v = status_view(s);
 
 	memset(r, 0, sizeof(*r));
 	put(r, NAME, PAINT_NONE, show_str(vm, "vm"));
@@ -118,13 +114,13 @@ static void tell(struct row *r, const json_t *vm)
 		return;
 	}
 	tell_other(r, s);
-	if (is(s, "state", "failed")) {
+	if (v.state == SEEN_FAILED) {
 		put(r, HERE, PAINT_BAD, "failed");
 		put(r, PROTECTION, PAINT_BAD, "none");
-	} else if (is(s, "role", "primary")) {
+	} else if (v.role == SEEN_PRIMARY) {
 		tell_primary(r, s);
 	} else {
-		tell_backup(r, s);
+		tell_backup(r, v);
 	}
 }
 
@@ -139,7 +135,8 @@ static void print_details(FILE *f, const json_t *vm)
 		screen_put_long(f, show_str(vm, "error"), DETAIL_INDENT);
 	} else if (s != NULL) {
 		show_summary(s, text, sizeof(text));
-		if (show_output_waits(s) || (*show_str(s, "reason") != '\0' && show_percent(s) < 0))
+		if (status_view(s).output_waits ||
+		    (*show_str(s, "reason") != '\0' && show_percent(s) < 0))
 			screen_put_long(f, text, DETAIL_INDENT);
 		if (*show_advice(s, text, sizeof(text)) != '\0')
 			screen_put_long(f, text, DETAIL_INDENT);

@@ -132,7 +132,7 @@ static void draw_screen(struct top *t, const json_t *s)
 	printf("  %-10s %.1f epochs/s, %s/s sent, %lld bytes held\n\n", "now",
 	       r.epochs, show_bytes(r.sent, sent, sizeof(sent)),
 	       show_num2(s, "gate", "held_bytes"));
-	if (strcmp(show_str(s, "state"), "syncing") == 0)
+	if (status_view(s).state == SEEN_SYNCING)
 		draw_bar(s);
 	fputs("Press q to quit; the VM keeps running\n", stdout);
 }

@@ -7,11 +7,11 @@
 #include <linux/magic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
 #include "thread.h"
+#include "unix_connect.h"
 #include "util.h"
 
 /* A write to a mapped hole would get SIGBUS on a full disk (mmap(2)). */
@@ -51,18 +51,11 @@ int spill_file_error(int fd)
 
 int spill_file_receive(int socket, size_t *bytes)
 {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
 	size_t size;
-	struct iovec iov = { &size, sizeof(size) };
-	struct msghdr m = { .msg_iov = &iov,
-			    .msg_iovlen = 1,
-			    .msg_control = control,
-			    .msg_controllen = sizeof(control) };
 	int fd;
 
-	if (TEMP_FAILURE_RETRY(recvmsg(socket, &m, 0)) != sizeof(size) || CMSG_FIRSTHDR(&m) == NULL)
+	if (unix_receive(socket, &size, sizeof(size), 0, &fd, 1, NULL) != sizeof(size) || fd < 0)
 		return -EIO;
-	memcpy(&fd, CMSG_DATA(CMSG_FIRSTHDR(&m)), sizeof(fd));
 	*bytes = size;
 	return fd;
 }

@@ -532,7 +532,7 @@ void standby_disconnect(struct standby *s)
 static void forget_all(struct standby *s)
 {
 	standby_close_conn(s);
-	standby_disks_load_no_more(s);
+	loop_timer_cancel(&s->load);
 	if (s->noting != NULL)
 		conn_close(s->noting);
 	s->noting = NULL;

@@ -158,7 +158,6 @@ static void load_again(void *data)
 {
 	struct standby *s = data;
 
-	s->load_armed = false;
 	if (s->env->guest == ENV_STANDBY) /* else the memory is gone */
 		standby_disks_load(s);
 }
@@ -170,7 +169,6 @@ static void start_guest_again(void *data)
 {
 	struct standby *s = data;
 
-	s->load_armed = false;
 	if (s->env->guest == ENV_STANDBY && (s->env->disks == NULL || disks_ready(s->env->disks)))
 		start_guest(s);
 }
@@ -182,9 +180,7 @@ static void load_later(struct standby *s, void (*again)(void *data), const char 
 	char text[512];
 
 	snprintf(text, sizeof(text), "%s: %s", what, why);
-	standby_disks_load_no_more(s);
-	s->load_armed = resting_timer_add(s->env->loop, QB_LOOP_HIGH, LOAD_AGAIN_NS, s,
-					  again, &s->load) == 0;
+	loop_timer_set(&s->load, s->env->loop, QB_LOOP_HIGH, LOAD_AGAIN_NS, s, again);
 	s->events->loading(s->ctx, -EAGAIN, text);
 }
 
@@ -221,13 +217,6 @@ void standby_disks_load(struct standby *s)
 		disks_takeover(s->env->disks, s->engine.committed, on_taken_over, s);
 }
 
-void standby_disks_load_no_more(struct standby *s)
-{
-	if (s->load_armed)
-		resting_timer_del(s->env->loop, s->load);
-	s->load_armed = false;
-}
-
 void standby_disks_gone(struct standby *s)
 {
 	standby_disks_fail(s, "the store is gone");
@@ -237,6 +226,6 @@ void standby_disks_back(struct standby *s)
 {
 	if (s->engine.state != COMMIT_LOADING)
 		return;
-	standby_disks_load_no_more(s);
+	loop_timer_cancel(&s->load);
 	standby_disks_load(s);
 }

@@ -18,6 +18,7 @@
 #include "page_view.h"
 #include "peer_version.h"
 #include "receiver.h"
+#include "resting_timer.h"
 #include "standby.h"
 #include "standby_away.h"
 
@@ -61,8 +62,7 @@ struct standby {
 	struct disk_link *disks; /* as long as conn; NULL: there are none */
 	uint64_t disks_taken;	 /* the newest epoch of which the store has all */
 	struct standby_last last;
-	qb_loop_timer_handle load; /* LOADING: the disks are asked again */
-	bool load_armed;
+	struct loop_timer load; /* LOADING: the disks are asked again */
 	struct wire_ticket told;
 	uint64_t told_progress;
 	uint64_t work; /* page records since the loop was let turn */
@@ -115,7 +115,6 @@ bool standby_disks_got(struct standby *s, unsigned int type, const uint8_t *payl
 bool standby_disks_wait(struct standby *s, uint64_t epoch);
 /* -> standby_start_guest() */
 void standby_disks_load(struct standby *s);
-void standby_disks_load_no_more(struct standby *s);
 
 /* ---- standby_last.c ---- */
 

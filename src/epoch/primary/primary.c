@@ -337,7 +337,7 @@ void primary_free(struct primary *p)
 	if (p->env->asker == p)
 		p->env->asker = NULL;
 	primary_disarm_tick(p);
-	primary_look_no_more(p);
+	loop_timer_cancel(&p->look);
 	primary_precopy_forget(p);
 	primary_audit_free(p);
 	primary_resync_stop(p);
@@ -385,7 +385,7 @@ void primary_reconfigured(struct primary *p)
 {
 	sender_set_compression(p->sender, p->env->cfg->compression);
 	cadence_restart(&p->cadence, now_mono_ns());
-	if (p->tick_armed)
+	if (loop_timer_armed(&p->tick))
 		primary_arm_tick(p);
 }
 

@@ -37,9 +37,9 @@ static void arm(struct primary *p)
 
 	if (a->due_ns + BACKLOG_NS < now)
 		a->due_ns = now - BACKLOG_NS;
-	a->armed = resting_timer_add(p->env->loop, QB_LOOP_MED,
-				     max_u64(a->due_ns, now + GAP_NS) - now, p, on_due,
-				     &a->timer) == 0;
+	(void)loop_timer_set(&a->timer, p->env->loop, QB_LOOP_MED,
+			     max_u64(a->due_ns, now + GAP_NS) - now, p,
+			     on_due); /* it logs a failure */
 }
 
 static void note_read(struct primary *p, int rc, gfn_t first)
@@ -80,7 +80,6 @@ static void on_due(void *data)
 	struct primary *p = data;
 	struct wire_audit_slice next;
 
-	p->audit.armed = false;
 	if (!audit_next(&p->audit.state, &next))
 		return; /* until the backup answers */
 	if (send_slice(p))
@@ -110,7 +109,7 @@ static void go_on(struct primary *p)
 {
 	struct primary_audit *a = &p->audit;
 
-	if (a->armed || !backup_audits(p))
+	if (loop_timer_armed(&a->timer) || !backup_audits(p))
 		return;
 	if (a->view.ram == NULL)
 		begin(p);
@@ -121,9 +120,7 @@ void primary_audit_stop(struct primary *p)
 {
 	struct primary_audit *a = &p->audit;
 
-	if (a->armed)
-		resting_timer_del(p->env->loop, a->timer);
-	a->armed = false;
+	loop_timer_cancel(&a->timer);
 	page_view_close(&a->view);
 	audit_rewind(&a->state);
 }

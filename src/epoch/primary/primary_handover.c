@@ -14,7 +14,6 @@ const char *primary_handover_obstacle(const struct primary *p)
 	return fitness_obstacle(p->env, &p->fitness);
 }
 
-/* agents/vm-demote.sh looks for "could not run the guest". */
 static int check_backup(const struct primary *p, char *err, size_t err_bytes)
 {
 	const char *obstacle = primary_handover_obstacle(p);

@@ -18,7 +18,7 @@ void primary_link_forget(struct primary *p)
 
 	p->lost_ns = now_mono_ns();
 	p->cadence = (struct cadence){ 0 };
-	primary_look_no_more(p);
+	loop_timer_cancel(&p->look);
 	primary_precopy_forget(p);
 	primary_audit_stop(p);
 	primary_resync_stop(p);

@@ -133,13 +133,6 @@ static void slow(struct primary *p, uint32_t stopped_ppm)
 	c->stopped_ppm = c->state.throttle.stopped_ppm = stopped_ppm;
 }
 
-static void disarm(struct primary *p)
-{
-	if (p->precopy.armed)
-		resting_timer_del(p->env->loop, p->precopy.timer);
-	p->precopy.armed = false;
-}
-
 static void look(struct primary *p)
 {
 	struct primary_precopy *c = &p->precopy;
@@ -159,7 +152,6 @@ static void on_look(void *data)
 {
 	struct primary *p = data;
 
-	p->precopy.armed = false;
 	if (is_active(p))
 		look(p);
 	primary_precopy_plan(p);
@@ -173,7 +165,7 @@ void primary_precopy_plan(struct primary *p)
 	struct precopy_plan plan;
 	uint64_t now = now_mono_ns();
 
-	disarm(p);
+	loop_timer_cancel(&p->precopy.timer);
 	if (!is_active(p)) {
 		if (p->engine.guest == GUEST_RUNNING)
 			slow(p, 0);
@@ -184,13 +176,13 @@ void primary_precopy_plan(struct primary *p)
 	plan = precopy_plan(&c->state, &b, due_ns(p), now);
 	slow(p, c->state.throttle.stopped_ppm);
 	if (plan.look_ns != 0)
-		c->armed = resting_timer_add(p->env->loop, QB_LOOP_HIGH,
-					     max_u64(plan.look_ns, now + 1) - now, p, on_look,
-					     &c->timer) == 0;
+		(void)loop_timer_set(&c->timer, p->env->loop, QB_LOOP_HIGH,
+				     max_u64(plan.look_ns, now + 1) - now, p,
+				     on_look); /* it logs a failure */
 	c->next_pass = plan.pass;
 	ev.pass = !c->passing && (plan.pass != PRECOPY_NONE || page_bitmap_count(&p->todo) > 0);
 	/* Without a timer only the end of a pass would let the pause come. */
-	ev.behind = plan.behind && (c->armed || c->passing || ev.pass);
+	ev.behind = plan.behind && (loop_timer_armed(&c->timer) || c->passing || ev.pass);
 	if (p->engine.behind && p->engine.link == EPOCH_LINK_STEADY)
 		cadence_sent(&p->cadence, now); /* the checkpoint has waited for the link so far */
 	primary_feed_event(p, &ev);
@@ -236,7 +228,7 @@ void primary_precopy_sync(struct primary *p, bool passing)
 
 void primary_precopy_halt(struct primary *p)
 {
-	disarm(p);
+	loop_timer_cancel(&p->precopy.timer);
 	if (p->precopy.passing)
 		sender_live_stop(p->sender);
 	measure(p, false);
@@ -272,7 +264,7 @@ void primary_precopy_resumed(struct primary *p, uint64_t pause_ns)
 
 void primary_precopy_forget(struct primary *p)
 {
-	disarm(p);
+	loop_timer_cancel(&p->precopy.timer);
 	slow(p, 0);
 	p->precopy.passing = p->when.put_off = false;
 	precopy_init(&p->precopy.state, p->capture.copies_max, now_mono_ns());

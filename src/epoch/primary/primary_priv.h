@@ -30,6 +30,7 @@
 #include "precopy.h"
 #include "primary.h"
 #include "primary_last.h"
+#include "resting_timer.h"
 #include "sender.h"
 #include "slowdown.h"
 #include "uplink.h"
@@ -66,8 +67,7 @@ struct primary_last {
 struct primary_audit {
 	struct audit state;
 	struct page_view view; /* open while the audit runs */
-	qb_loop_timer_handle timer;
-	bool armed;
+	struct loop_timer timer;
 	bool unreadable;      /* the last slice was */
 	uint64_t due_ns;      /* of the next slice */
 	uint64_t passed_ns;   /* when the last pass ended, or the first one began */
@@ -88,8 +88,7 @@ struct primary_resync {
 
 struct primary_turn {
 	struct copy_queue queue;
-	qb_loop_timer_handle timer;
-	bool armed;
+	struct loop_timer timer;
 	bool is_broken;	   /* the queue has failed */
 	uint64_t progress; /* at the last poll */
 	char why[256];	   /* it waits; "": it does not */
@@ -99,8 +98,7 @@ struct primary_precopy {
 	struct precopy state;
 	struct page_bitmap dirty;    /* collected, and not in `todo` yet */
 	struct page_bitmap reported; /* within a look */
-	qb_loop_timer_handle timer;
-	bool armed;
+	struct loop_timer timer;
 	enum precopy_pass next_pass;
 	bool passing;		     /* the sender works on `todo` */
 	uint64_t taken, measured_ns; /* by the sender, when that was last measured */
@@ -130,16 +128,13 @@ struct primary {
 	uint64_t sent_chain; /* of the newest END on this link */
 	bool tracking;
 
-	qb_loop_timer_handle tick;
-	bool tick_armed;
-	qb_loop_timer_handle look; /* at a driver that is behind */
-	bool look_armed;
+	struct loop_timer tick;
+	struct loop_timer look; /* at a driver that is behind */
 	struct when when;	 /* the next pause */
 	struct cadence cadence;
 	struct cadence_plan paused_plan; /* as it was when the last pause began */
 	struct primary_precopy precopy;
-	qb_loop_timer_handle idle_look; /* at a guest whose output waits */
-	bool idle_armed;
+	struct loop_timer idle_look; /* at a guest whose output waits */
 	uint64_t look_ns; /* until the next one */
 	uint64_t acked_capture_ns;
 
@@ -227,7 +222,6 @@ void primary_got_ack(struct primary *p, const uint8_t *payload, size_t len);
 /* Output of epochs up to this one may leave. */
 void primary_ack_counts(struct primary *p, uint64_t epoch);
 /* The link is gone: the live pass does not go on. */
-void primary_look_no_more(struct primary *p);
 
 /* ---- primary_disks.c; most of it does nothing where there are no disks ---- */
 

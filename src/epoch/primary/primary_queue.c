@@ -92,10 +92,7 @@ static void on_poll(void *data);
 
 static void poll_later(struct primary *p)
 {
-	int rc = resting_timer_add(p->env->loop, QB_LOOP_LOW, POLL_NS, p, on_poll, &p->turn.timer);
-
-	p->turn.armed = rc == 0;
-	check(p, rc);
+	check(p, loop_timer_set(&p->turn.timer, p->env->loop, QB_LOOP_LOW, POLL_NS, p, on_poll));
 }
 
 bool primary_queue_admits(struct primary *p)
@@ -124,7 +121,6 @@ static void on_poll(void *data)
 	struct primary *p = data;
 	uint64_t now = progress(p);
 
-	p->turn.armed = false;
 	if (p->engine.link != EPOCH_LINK_LIVE) {
 		primary_queue_leave(p);
 	} else if (p->turn.queue.own.state == COPY_WAITING) {
@@ -145,9 +141,8 @@ void primary_queue_expect(struct primary *p)
 
 void primary_queue_leave(struct primary *p)
 {
-	if (p->turn.armed)
-		resting_timer_del(p->env->loop, p->turn.timer);
-	p->turn.armed = p->turn.is_broken = false;
+	loop_timer_cancel(&p->turn.timer);
+	p->turn.is_broken = false;
 	p->turn.why[0] = '\0';
 	copy_queue_leave(&p->turn.queue);
 }

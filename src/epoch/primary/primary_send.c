@@ -67,21 +67,6 @@ void primary_pages_pass(struct primary *p)
 	primary_precopy_sync(p, true);
 }
 
-void primary_look_no_more(struct primary *p)
-{
-	if (p->look_armed)
-		resting_timer_del(p->env->loop, p->look);
-	p->look_armed = false;
-}
-
-static void on_look_again(void *data)
-{
-	struct primary *p = data;
-
-	p->look_armed = false;
-	on_live_done(p);
-}
-
 /* A driver that has to copy the memory is behind at first.  This pass goes on,
  * with what it has by now, until it says that it is not any more: for the
  * engine it is one pass. */
@@ -101,10 +86,8 @@ static bool pass_goes_on(struct primary *p)
 		sender_live(p->sender, &p->todo);
 		return true;
 	}
-	p->look_armed = resting_timer_add(p->env->loop, QB_LOOP_MED,
-					  LOOK_AGAIN_NS, p, on_look_again,
-					  &p->look) == 0;
-	return p->look_armed;
+	loop_timer_set(&p->look, p->env->loop, QB_LOOP_MED, LOOK_AGAIN_NS, p, on_live_done);
+	return loop_timer_armed(&p->look);
 }
 
 static void on_live_done(void *ctx)

@@ -21,24 +21,14 @@ static void on_tick(void *data)
 {
 	struct primary *p = data;
 
-	p->tick_armed = false;
 	cadence_timer_fired(&p->cadence, now_mono_ns());
 	primary_feed(p, EV_TICK);
 }
 
-static void disarm_look(struct primary *p)
-{
-	if (p->idle_armed)
-		resting_timer_del(p->env->loop, p->idle_look);
-	p->idle_armed = false;
-}
-
 void primary_disarm_tick(struct primary *p)
 {
-	if (p->tick_armed)
-		resting_timer_del(p->env->loop, p->tick);
-	p->tick_armed = false;
-	disarm_look(p);
+	loop_timer_cancel(&p->tick);
+	loop_timer_cancel(&p->idle_look);
 }
 
 /* Not before `soonest`: a suspend that fails is tried again, but not at once. */
@@ -52,11 +42,8 @@ static void arm(struct primary *p, uint64_t soonest)
 	due = when_next(&p->when);
 	if (due < soonest)
 		due = soonest;
-	if (p->tick_armed)
-		resting_timer_del(p->env->loop, p->tick);
-	p->tick_armed = resting_timer_add(p->env->loop, QB_LOOP_HIGH, due > now ? due - now : 1,
-					  p, on_tick, &p->tick) == 0;
-	if (!p->tick_armed)
+	loop_timer_set(&p->tick, p->env->loop, QB_LOOP_HIGH, due > now ? due - now : 1, p, on_tick);
+	if (!loop_timer_armed(&p->tick))
 		primary_feed(p, EV_TICK);
 }
 
@@ -64,18 +51,15 @@ static void on_look(void *data);
 
 static void look_in(struct primary *p, uint64_t ns)
 {
-	disarm_look(p);
 	p->look_ns = ns;
-	p->idle_armed = resting_timer_add(p->env->loop, QB_LOOP_HIGH, ns, p, on_look,
-					  &p->idle_look) == 0;
+	loop_timer_set(&p->idle_look, p->env->loop, QB_LOOP_HIGH, ns, p, on_look);
 }
 
 static void on_look(void *data)
 {
 	struct primary *p = data;
 
-	p->idle_armed = false;
-	if (!p->tick_armed)
+	if (!loop_timer_armed(&p->tick))
 		return;
 	p->when.idle = driver_idle(p->env);
 	if (p->when.idle)
@@ -139,6 +123,6 @@ void primary_pause_ended(struct primary *p)
 void primary_output_waits(struct primary *p)
 {
 	p->when.waits = true;
-	if (p->env->cfg->interval_auto && p->tick_armed)
+	if (p->env->cfg->interval_auto && loop_timer_armed(&p->tick))
 		arm_and_look(p, 0);
 }

@@ -20,8 +20,7 @@ struct uplink {
 	bool leaves; /* the peer was told: no more connections */
 	struct wire_hello hello; /* ours, of this attempt */
 	uint32_t retry_ms;
-	qb_loop_timer_handle timer;
-	bool timer_armed;
+	struct loop_timer timer;
 	char why[512];
 };
 
@@ -41,18 +40,11 @@ int uplink_new(struct uplink **out, struct env *env,
 	return 0;
 }
 
-static void disarm(struct uplink *u)
-{
-	if (u->timer_armed)
-		resting_timer_del(u->env->loop, u->timer);
-	u->timer_armed = false;
-}
-
 void uplink_free(struct uplink *u)
 {
 	if (u == NULL)
 		return;
-	disarm(u);
+	loop_timer_cancel(&u->timer);
 	if (u->conn != NULL)
 		conn_close(u->conn);
 	free(u);
@@ -60,13 +52,11 @@ void uplink_free(struct uplink *u)
 
 static void arm(struct uplink *u)
 {
-	disarm(u);
+	loop_timer_cancel(&u->timer);
 	if (u->leaves)
 		return;
-	if (resting_timer_add(u->env->loop, QB_LOOP_MED,
-			      (uint64_t)u->retry_ms * 1000000u, u, attempt,
-			      &u->timer) == 0)
-		u->timer_armed = true;
+	loop_timer_set(&u->timer, u->env->loop, QB_LOOP_MED, (uint64_t)u->retry_ms * 1000000u, u,
+		       attempt);
 	u->retry_ms += u->retry_ms / 4;
 	if (u->retry_ms > UPLINK_RETRY_MAX_MS)
 		u->retry_ms = UPLINK_RETRY_MAX_MS;
@@ -225,7 +215,6 @@ static void attempt(void *data)
 	char err[256];
 	int rc;
 
-	u->timer_armed = false;
 	rc = conn_connect(&u->conn, &p, (const struct sockaddr *)&peer->addr,
 			  peer->addr_bytes, err, sizeof(err));
 	if (rc < 0) {
@@ -283,7 +272,7 @@ void uplink_rest(struct uplink *u)
 void uplink_stop(struct uplink *u)
 {
 	uplink_drop(u, NULL);
-	disarm(u);
+	loop_timer_cancel(&u->timer);
 	u->started = false;
 }
 

@@ -20,8 +20,6 @@
 
 struct net_watch {
 	const char *vm;
-	pthread_t thread;
-	bool started;
 	bool cleared; /* a guest may be running: the loop does no check */
 
 	/* The checking thread's. */
@@ -29,9 +27,7 @@ struct net_watch {
 	unsigned int good; /* checks in a row */
 	bool was_good;
 
-	pthread_mutex_t lock; /* for the rest */
-	pthread_cond_t wake;
-	bool stop, checking;
+	struct worker worker; /* its lock is for the rest */
 	char new_vif[IFNAMSIZ];
 	char repaired[NET_LINE_BYTES]; /* to be logged */
 	uint64_t checked_ns;
@@ -44,16 +40,16 @@ static void check(struct net_watch *w)
 {
 	const char *why;
 
-	pthread_mutex_lock(&w->lock);
+	pthread_mutex_lock(&w->worker.lock);
 	if (w->new_vif[0] != '\0')
 		net_check_vif(&w->check, w->new_vif);
 	w->new_vif[0] = '\0';
-	pthread_mutex_unlock(&w->lock);
+	pthread_mutex_unlock(&w->worker.lock);
 
 	why = net_check_run(&w->check);
 	w->good = why[0] == '\0' ? w->good + 1 : 0;
 
-	pthread_mutex_lock(&w->lock);
+	pthread_mutex_lock(&w->worker.lock);
 	if (w->check.repaired[0] != '\0') {
 		snprintf(w->repaired, sizeof(w->repaired), "%s", w->check.repaired);
 		w->now.recoveries++;
@@ -63,30 +59,16 @@ static void check(struct net_watch *w)
 		snprintf(w->now.why, sizeof(w->now.why), "%s", why);
 	}
 	w->checked_ns = now_mono_ns();
-	pthread_mutex_unlock(&w->lock);
+	pthread_mutex_unlock(&w->worker.lock);
 	w->was_good |= w->good > 0;
 }
 
-/* False: it is to stop. */
-static bool rest(struct net_watch *w)
+static void run(void *ctx)
 {
-	uint64_t until_ns = now_mono_ns() + CHECK_MS * NS_PER_MS;
-	bool go_on;
+	struct net_watch *w = ctx;
 
-	pthread_mutex_lock(&w->lock);
-	w->checking = false;
-	while (!w->stop && thread_wait_until(&w->wake, &w->lock, until_ns))
-		;
-	go_on = w->checking = !w->stop;
-	pthread_mutex_unlock(&w->lock);
-	return go_on;
-}
-
-static void *run(void *arg)
-{
-	while (rest(arg))
-		check(arg);
-	return NULL;
+	while (worker_rest(&w->worker, CHECK_MS))
+		check(w);
 }
 
 /* ---- the loop's thread ---- */
@@ -98,8 +80,6 @@ struct net_watch *net_watch_new(const char *vm)
 	if (w == NULL)
 		return NULL;
 	w->vm = vm;
-	pthread_mutex_init(&w->lock, NULL);
-	pthread_cond_init(&w->wake, NULL);
 	return w;
 }
 
@@ -110,15 +90,9 @@ void net_watch_add(struct net_watch *w, const struct vm_nic *nic, struct tap *ta
 
 bool net_watch_clear(struct net_watch *w)
 {
-	pthread_mutex_lock(&w->lock);
-	w->stop = !w->checking;
-	pthread_cond_signal(&w->wake);
-	pthread_mutex_unlock(&w->lock);
-	if (!w->stop)
+	if (!worker_stop_if_resting(&w->worker))
 		return false;
-	if (w->started)
-		pthread_join(w->thread, NULL);
-	w->started = w->stop = w->was_good = false;
+	w->was_good = false;
 	w->cleared = true;
 	w->checked_ns = now_mono_ns();
 	net_check_fini(&w->check);
@@ -128,9 +102,9 @@ bool net_watch_clear(struct net_watch *w)
 
 void net_watch_vif(struct net_watch *w, const char *name)
 {
-	pthread_mutex_lock(&w->lock);
+	pthread_mutex_lock(&w->worker.lock);
 	snprintf(w->new_vif, sizeof(w->new_vif), "%s", name);
-	pthread_mutex_unlock(&w->lock);
+	pthread_mutex_unlock(&w->worker.lock);
 }
 
 /* Without a thread, the next report checks and tries again. */
@@ -139,9 +113,8 @@ static void start(struct net_watch *w)
 	if (!w->cleared)
 		check(w);
 	w->cleared = false;
-	w->started = thread_start(&w->thread, run, w) == 0;
-	if (w->started)
-		pthread_setname_np(w->thread, "network");
+	if (worker_start(&w->worker, run, w) == 0)
+		pthread_setname_np(w->worker.thread, "network");
 }
 
 void net_watch_report(struct net_watch *w, struct gate_network *out)
@@ -149,14 +122,14 @@ void net_watch_report(struct net_watch *w, struct gate_network *out)
 	char repaired[NET_LINE_BYTES];
 	bool stuck;
 
-	if (!w->started && (w->check.cards > 0 || w->cleared))
+	if (!w->worker.started && (w->check.cards > 0 || w->cleared))
 		start(w);
-	pthread_mutex_lock(&w->lock);
+	pthread_mutex_lock(&w->worker.lock);
 	*out = w->now;
-	stuck = w->started && now_mono_ns() - w->checked_ns > STUCK_MS * NS_PER_MS;
+	stuck = w->worker.started && now_mono_ns() - w->checked_ns > STUCK_MS * NS_PER_MS;
 	snprintf(repaired, sizeof(repaired), "%s", w->repaired);
 	w->repaired[0] = '\0';
-	pthread_mutex_unlock(&w->lock);
+	pthread_mutex_unlock(&w->worker.lock);
 	if (stuck)
 		strcpy(out->why, "the network check hangs: see whether 'ip link' hangs too");
 	if (repaired[0] != '\0')
@@ -167,14 +140,7 @@ void net_watch_free(struct net_watch *w)
 {
 	if (w == NULL)
 		return;
-	pthread_mutex_lock(&w->lock);
-	w->stop = true;
-	pthread_cond_signal(&w->wake);
-	pthread_mutex_unlock(&w->lock);
-	if (w->started)
-		pthread_join(w->thread, NULL);
-	pthread_cond_destroy(&w->wake);
-	pthread_mutex_destroy(&w->lock);
+	worker_stop(&w->worker, WORKER_FOREVER);
 	net_check_fini(&w->check);
 	free(w);
 }

@@ -5,7 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "thread.h"
 #include "util.h"
 
 static void close_all(struct tap_worker *w)
@@ -14,7 +13,7 @@ static void close_all(struct tap_worker *w)
 		tap_close(&w->tap[--w->taps]);
 }
 
-static void *work(void *ctx)
+static void work(void *ctx)
 {
 	struct tap_worker *w = ctx;
 
@@ -23,13 +22,11 @@ static void *work(void *ctx)
 		w->rc = tap_open(&w->tap[w->taps], &w->nic[w->taps], w->err, sizeof(w->err));
 	if (w->rc < 0)
 		close_all(w);
-	return NULL;
 }
 
 static void start(struct tap_worker *w, bool blocks)
 {
-	w->runs = !blocks && thread_start(&w->thread, work, w) == 0;
-	if (!w->runs)
+	if (blocks || worker_start(&w->job, work, w) < 0)
 		work(w);
 }
 
@@ -45,13 +42,12 @@ static bool is_last_job(const struct tap_worker *w, const struct vm_nic *nic, un
 int tap_worker_open(struct tap_worker *w, const struct vm_nic *nic, unsigned int nics, bool blocks,
 		    char *err, size_t err_bytes)
 {
-	w->runs = w->runs && !thread_join_within(w->thread, 0);
-	if (!w->runs && !is_last_job(w, nic, nics)) {
+	if (!worker_runs(&w->job) && !is_last_job(w, nic, nics)) {
 		memcpy(w->nic, nic, nics * sizeof(*nic));
 		w->nics = nics;
 		start(w, blocks);
 	}
-	if (w->runs)
+	if (w->job.started)
 		return -EINPROGRESS;
 	if (w->rc == 0 || nics == 0)
 		return 0;
@@ -72,8 +68,6 @@ void tap_worker_exchange(struct tap_worker *w, const struct tap *gone, unsigned 
 
 void tap_worker_fini(struct tap_worker *w)
 {
-	if (w->runs)
-		pthread_join(w->thread, NULL);
-	w->runs = false;
+	worker_stop(&w->job, WORKER_FOREVER);
 	close_all(w);
 }

@@ -8,15 +8,14 @@
 #ifndef REMUS_TAP_WORKER_H
 #define REMUS_TAP_WORKER_H
 
-#include <pthread.h>
 #include <stdbool.h>
 
 #include "tap.h"
+#include "thread.h"
 
 /* All zero at first. */
 struct tap_worker {
-	pthread_t thread;
-	bool runs; /* the rest is the thread's meanwhile */
+	struct worker job; /* while it runs, the rest is its own */
 	struct vm_nic nic[VM_NICS_MAX];
 	struct tap tap[VM_NICS_MAX];
 	unsigned int nics, taps;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "read_file.h"
 #include "tracker_log.h"
 #include "tracker_maps.h"
 #include "tracker_proof.h"
@@ -98,17 +99,12 @@ const struct tracker_ops *tracker_attach(struct tracker **out, const char *want,
 static uint64_t available_bytes(void)
 {
 	static const char key[] = "MemAvailable:";
-	FILE *f = fopen("/proc/meminfo", "re");
-	uint64_t kb = 0;
-	char line[128];
+	char text[1024]; /* it is the third line */
+	const char *at;
 
-	if (f == NULL)
-		return 0;
-	while (kb == 0 && fgets(line, sizeof(line), f) != NULL)
-		if (strncmp(line, key, strlen(key)) == 0)
-			kb = strtoull(line + strlen(key), NULL, 10);
-	(void)fclose(f); /* only read */
-	return kb << 10;
+	(void)read_file_start(text, sizeof(text), "/proc/meminfo"); /* empty after an error */
+	at = strstr(text, key);
+	return at == NULL ? 0 : strtoull(at + strlen(key), NULL, 10) << 10;
 }
 
 static int may_compare(uint64_t bytes, uint32_t stall_ms, char *err, size_t err_bytes)

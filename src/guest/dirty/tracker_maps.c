@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "read_file.h"
 #include "util.h"
 
 struct maps_line {
@@ -17,33 +18,15 @@ struct maps_line {
 	char perms[8];
 };
 
-static FILE *open_proc(pid_t pid, const char *name)
+/* False at the end of the file. */
+static bool next_line(struct file_lines *f, struct maps_line *l)
 {
-	char path[64];
-
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
-	return fopen(path, "re");
-}
-
-/* One line, however long its path is.  False at the end of the file. */
-static bool next_line(FILE *f, struct maps_line *l)
-{
-	char buf[256];
-	int c;
-
-	for (;;) {
-		if (fgets(buf, sizeof(buf), f) == NULL)
-			return false;
-		if (strchr(buf, '\n') == NULL) {
-			do
-				c = fgetc(f);
-			while (c != '\n' && c != EOF);
-		}
-		if (sscanf(buf, "%" SCNx64 "-%" SCNx64 " %7s %" SCNx64
+	while (file_lines_next(f))
+		if (sscanf(f->line, "%" SCNx64 "-%" SCNx64 " %7s %" SCNx64
 			   " %x:%x %" SCNu64, &l->start, &l->end, l->perms,
 			   &l->offset, &l->major, &l->minor, &l->inode) == 7)
 			return true;
-	}
+	return false;
 }
 
 /* Device and inode as the kernel prints them, which on some file systems are
@@ -51,16 +34,14 @@ static bool next_line(FILE *f, struct maps_line *l)
 static int own_mapping(const uint8_t *ram, struct maps_line *out)
 {
 	uint64_t addr = (uint64_t)(uintptr_t)ram;
-	FILE *f = open_proc(getpid(), "maps");
-	int rc = -ENOENT;
+	struct file_lines f = file_lines_open("/proc/%d/maps", (int)getpid());
+	int error, rc = -ENOENT;
 
-	if (f == NULL)
-		return -errno;
-	while (rc == -ENOENT && next_line(f, out))
+	while (rc == -ENOENT && next_line(&f, out))
 		if (out->start <= addr && addr < out->end && out->inode != 0)
 			rc = 0;
-	fclose(f);
-	return rc;
+	error = file_lines_close(&f);
+	return error < 0 ? error : rc;
 }
 
 static bool is_ram(const struct maps_line *l, const struct maps_line *own)
@@ -113,12 +94,10 @@ static int read_maps(struct ram_maps *out, const struct tracker_target *t,
 	uint64_t base = own->offset +
 		((uint64_t)(uintptr_t)t->ram - own->start);
 	struct maps_line l;
-	FILE *f = open_proc(t->pid, "maps");
-	int rc = 0;
+	struct file_lines f = file_lines_open("/proc/%d/maps", (int)t->pid);
+	int error, rc = 0;
 
-	if (f == NULL)
-		return -errno;
-	while (rc == 0 && next_line(f, &l)) {
+	while (rc == 0 && next_line(&f, &l)) {
 		if (!is_ram(&l, own))
 			continue;
 		if (out->n == RAM_MAPS_MAX)
@@ -126,8 +105,8 @@ static int read_maps(struct ram_maps *out, const struct tracker_target *t,
 		else
 			add_map(out, &l, base, t->npages);
 	}
-	fclose(f);
-	return rc;
+	error = file_lines_close(&f);
+	return error < 0 ? error : rc;
 }
 
 int ram_maps_read(struct ram_maps *out, const struct tracker_target *t,
@@ -162,22 +141,19 @@ static bool starts_map(const struct ram_maps *m, uint64_t start)
 /* How many of them have this word among their VmFlags: proc_pid_smaps(5). */
 static size_t count_flag(const struct ram_maps *m, pid_t pid, const char *flag)
 {
-	FILE *f = open_proc(pid, "smaps");
+	struct file_lines f = file_lines_open("/proc/%d/smaps", (int)pid);
 	uint64_t start, end;
-	char *line = NULL;
-	size_t cap = 0, found = 0;
+	size_t found = 0;
 	bool ours = false;
 
-	while (f != NULL && getline(&line, &cap, f) > 0) {
-		if (sscanf(line, "%" SCNx64 "-%" SCNx64 " ", &start, &end) == 2)
+	while (file_lines_next(&f)) {
+		if (sscanf(f.line, "%" SCNx64 "-%" SCNx64 " ", &start, &end) == 2)
 			ours = starts_map(m, start);
-		else if (ours && strncmp(line, "VmFlags:", 8) == 0 &&
-			 strstr(line, flag) != NULL)
+		else if (ours && strncmp(f.line, "VmFlags:", 8) == 0 &&
+			 strstr(f.line, flag) != NULL)
 			found++;
 	}
-	free(line);
-	if (f != NULL)
-		fclose(f);
+	(void)file_lines_close(&f);
 	return found;
 }
 

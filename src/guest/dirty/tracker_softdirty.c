@@ -11,7 +11,6 @@
  * On kernels without soft-dirty, bit 55 reads as 0 for ever, which would look
  * like a guest that never writes: attach() tries it on this process first.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -22,6 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "process_state.h"
 #include "tracker.h"
 #include "tracker_maps.h"
 #include "util.h"
@@ -89,41 +89,17 @@ static bool kernel_can(void)
 	return ok;
 }
 
-/* State letter of one thread; 'X' when it has ended meanwhile. */
-static char thread_state(pid_t pid, const char *tid)
-{
-	char path[300], buf[512];
-	const char *paren;
-	ssize_t n;
-	int fd;
-
-	snprintf(path, sizeof(path), "/proc/%d/task/%s/stat", (int)pid, tid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return 'X';
-	n = read(fd, buf, sizeof(buf) - 1);
-	close(fd);
-	if (n <= 0)
-		return 'X';
-	buf[n] = '\0';
-	paren = strrchr(buf, ')'); /* the name before it may hold anything */
-	return paren != NULL && paren[1] == ' ' ? paren[2] : '?';
-}
-
 static bool all_stopped(pid_t pid)
 {
-	char path[64];
-	struct dirent *e;
+	DIR *dir = process_threads(pid);
+	struct process_stat st;
 	bool all = true;
-	DIR *dir;
+	pid_t tid;
 
-	snprintf(path, sizeof(path), "/proc/%d/task", (int)pid);
-	dir = opendir(path);
 	if (dir == NULL)
 		return false;
-	while (all && (e = readdir(dir)) != NULL)
-		all = e->d_name[0] == '.' ||
-		      strchr("TtXZ", thread_state(pid, e->d_name)) != NULL;
+	while (all && (tid = process_next(dir)) != 0) /* it may have ended meanwhile */
+		all = process_stat(pid, tid, &st) < 0 || strchr("TtXZ", st.state) != NULL;
 	closedir(dir);
 	return all;
 }

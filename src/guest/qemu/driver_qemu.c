@@ -16,74 +16,57 @@
 
 #include "driver_qemu_priv.h"
 #include "qemu_firmware.h"
-#include "resting_timer.h"
 #include "util.h"
 
 /* ---- the end ---- */
 
-void qemu_clear_timer(struct driver *d)
+static void no_emulator(struct driver *d)
 {
-	if (d->timer_set)
-		resting_timer_del(d->loop, d->timer);
-	d->timer_set = false;
+	memset(&d->qemu, 0, sizeof(d->qemu));
+	loop_soon_init(&d->qemu.hurry, d->loop, qemu_hurry, d);
+	loop_soon_init(&d->qemu.turn, d->loop, qemu_take_turn, d);
+	loop_soon_init(&d->qemu.hotplug.soon, d->loop, qemu_hotplug_go_on, d);
+	qemu_load_init(&d->qemu.load, d->loop);
 }
 
 void qemu_drop_emulator(struct driver *d)
 {
-	qemu_clear_timer(d);
-	qemu_hide_screen(d);
-	qemu_unmap_cancel(d);
-	qemu_hotplug_cancel(d);
-	qemu_recover_end(d);
-	loop_soon_cancel(&d->hurry);
-	if (d->tracker != NULL)
-		d->tracker_ops->detach(d->tracker);
-	d->tracker = NULL;
-	d->tracker_ops = NULL;
-	d->tracker_reason[0] = '\0';
-	tracker_observer_end(&d->observer);
-	d->tracking = false;
-	qmp_destroy(d->qmp);
-	d->qmp = NULL;
+	qemu_hotplug_cancel(d); /* first: it calls the owner back */
+	loop_timer_cancel(&d->qemu.timer);
+	loop_timer_cancel(&d->qemu.screen_timer);
+	loop_timer_cancel(&d->qemu.unmap.limit);
+	loop_timer_cancel(&d->qemu.stopped_timer);
+	loop_soon_cancel(&d->qemu.turn);
+	qemu_recover_free(d->qemu.recover);
+	loop_soon_cancel(&d->qemu.hurry);
+	if (d->qemu.tracker != NULL)
+		d->qemu.tracker_ops->detach(d->qemu.tracker);
+	tracker_observer_end(&d->qemu.observer);
+	qmp_destroy(d->qemu.qmp);
 	qemu_pause_close(d);
-	qemu_processors_forget(&d->processors);
-	qemu_process_free(d->process);
-	d->process = NULL;
-	qemu_tpm_free(d->tpm);
-	d->tpm = NULL;
-	qemu_load_close(&d->load);
-	qemu_clock_close(&d->clock);
-	rpc_close(d->rpc);
-	d->rpc = NULL;
-	d->dying = d->off = d->exits = false;
-	d->direct = (struct qemu_direct){ 0 };
-	d->trouble = (struct qemu_trouble){ 0 };
-	d->slow = (struct qemu_slow){ 0 };
-	d->resize = (struct qemu_resize){ 0 };
-}
-
-static void forget_firmware(struct driver *d)
-{
-	free(d->guest_firmware);
-	d->guest_firmware = NULL;
-	d->guest_firmware_bytes = 0;
+	qemu_processors_forget(&d->qemu.processors);
+	qemu_process_free(d->qemu.process);
+	qemu_tpm_free(d->qemu.tpm);
+	qemu_load_close(&d->qemu.load);
+	qemu_clock_close(&d->guest.clock);
+	rpc_close(d->qemu.rpc);
+	no_emulator(d);
 }
 
 static void free_all(struct driver *d)
 {
 	qemu_drop_emulator(d);
 	qemu_standby_free(d);
-	forget_firmware(d);
-	d->tail.resizes = 0;
+	free(d->guest.firmware);
+	memset(&d->guest, 0, sizeof(d->guest));
 	if (!d->leaves_memory)
 		qemu_files_free(&d->files);
 	d->state = QEMU_EMPTY;
-	d->by_kill = d->reset_wanted = d->resetting = false;
 }
 
 void qemu_teardown(struct driver *d)
 {
-	const struct copy_facts facts = { .ordered = d->by_kill ? COPY_CHECKPOINT : 0,
+	const struct copy_facts facts = { .ordered = d->guest.by_kill ? COPY_CHECKPOINT : 0,
 					  .empty = !qemu_holds_epoch(d) };
 	struct discard_permit permit = discard_decide(COPY_CHECKPOINT, &facts);
 
@@ -95,23 +78,23 @@ void qemu_teardown(struct driver *d)
 void qemu_on_ended(void *ctx, const char *how)
 {
 	struct driver *d = ctx;
-	char why[sizeof(d->why)];
+	char why[sizeof(d->qemu.why)];
 	enum qemu_state was;
 	bool by_kill, off;
 
 	/* Its last words may not have been read yet, nor the end of the connection after them. */
-	for (int i = 0; i < 2 && d->qmp != NULL && qemu_has_guest(d); i++)
-		qmp_wait(d->qmp, 0);
+	for (int i = 0; i < 2 && d->qemu.qmp != NULL && qemu_has_guest(d); i++)
+		qmp_wait(d->qemu.qmp, 0);
 	was = d->state;
-	by_kill = d->by_kill;
-	off = d->off;
+	by_kill = d->guest.by_kill;
+	off = d->qemu.off;
 	snprintf(why, sizeof(why), "%s", by_kill ? "stopped on request" :
-		 d->dying && d->why[0] != '\0' ? d->why : how);
+		 d->qemu.dying && d->qemu.why[0] != '\0' ? d->qemu.why : how);
 	if (was == QEMU_BOOTING && strstr(why, "only-migratable") != NULL)
 		snprintf(why + strlen(why), sizeof(why) - strlen(why), "; it cannot be "
 			 "replicated: remove it from cpu or qemu_arg");
-	if (was == QEMU_BOOTING && !by_kill && qemu_tpm_problem(d->tpm)[0] != '\0')
-		snprintf(why, sizeof(why), "%s", qemu_tpm_problem(d->tpm));
+	if (was == QEMU_BOOTING && !by_kill && qemu_tpm_problem(d->qemu.tpm)[0] != '\0')
+		snprintf(why, sizeof(why), "%s", qemu_tpm_problem(d->qemu.tpm));
 	if (!by_kill && qemu_standby_ended(d, why))
 		return;
 	qemu_teardown(d);
@@ -138,8 +121,8 @@ int qemu_command(struct driver *d, const char *name, json_t *args,
 		.timeout_ms = timeout_ms,
 	};
 
-	if (d->qmp != NULL)
-		return qmp_send(d->qmp, &c, 1);
+	if (d->qemu.qmp != NULL)
+		return qmp_send(d->qemu.qmp, &c, 1);
 	json_decref(args);
 	return -ENOTCONN;
 }
@@ -152,9 +135,9 @@ static void on_shutdown(struct driver *d, const json_t *data)
 							       "reason"));
 	char why[160];
 
-	d->off = true;
-	d->exits = reason != NULL && strcmp(reason, "guest-shutdown") == 0;
-	if (d->exits)
+	d->qemu.off = true;
+	d->qemu.exits = reason != NULL && strcmp(reason, "guest-shutdown") == 0;
+	if (d->qemu.exits)
 		snprintf(why, sizeof(why), DRIVER_POWERED_OFF);
 	else
 		snprintf(why, sizeof(why), "the guest was shut down: %.80s",
@@ -169,7 +152,7 @@ void qemu_on_last_event(void *ctx, const char *name, const json_t *data)
 	if (strcmp(name, "SHUTDOWN") == 0) {
 		on_shutdown(d, data);
 	} else if (strcmp(name, "GUEST_PANICKED") == 0) {
-		d->off = true; /* the backup's would as well */
+		d->qemu.off = true; /* the backup's would as well */
 		qemu_give_up(d, "the guest panicked");
 	}
 }
@@ -180,9 +163,9 @@ static void on_event(void *ctx, const char *name, const json_t *data)
 
 	qemu_on_last_event(d, name, data);
 	if (strcmp(name, "RESET") == 0) {
-		d->resetting = false;
-		if (d->recover != NULL) /* another kernel comes */
-			qemu_recover_again(d->recover);
+		d->qemu.resetting = false;
+		if (d->qemu.recover != NULL) /* another kernel comes */
+			qemu_recover_again(d->qemu.recover);
 	} else if (strcmp(name, "DEVICE_DELETED") == 0) {
 		qemu_on_device_deleted(d, data);
 	} else if (strcmp(name, "MIGRATION") == 0 &&
@@ -201,7 +184,7 @@ static void on_closed(void *ctx, int rc, const char *why)
 	struct driver *d = ctx;
 
 	if (d->state == QEMU_ACTIVATING && (rc == -ENOTCONN || rc == -ECONNRESET))
-		d->let_go = false;
+		d->standby.let_go = false;
 	qemu_on_closed(d, rc, why);
 }
 
@@ -216,14 +199,14 @@ const struct qmp_ops qemu_qmp_ops = {
 void qemu_target(const struct driver *d, struct tracker_target *out)
 {
 	*out = (struct tracker_target){
-		.pid = qemu_process_pid(d->process),
+		.pid = qemu_process_pid(d->qemu.process),
 		.ram_path = "",
 		.ram = d->files.ram,
 		.npages = d->files.ram_bytes >> REMUS_PAGE_SHIFT,
 		.main_pages = d->cfg->memory_bytes >> REMUS_PAGE_SHIFT,
-		.kvm = d->kvm,
+		.kvm = d->host.kvm,
 		.qemu = true,
-		.rpc = d->rpc,
+		.rpc = d->qemu.rpc,
 	};
 }
 
@@ -234,14 +217,15 @@ int qemu_attach_tracker(struct driver *d, char *err, size_t err_bytes)
 
 	qemu_target(d, &t);
 
-	d->tracker_ops = tracker_attach(&d->tracker, d->cfg->tracker, &t, &untested,
-					d->tracker_reason, sizeof(d->tracker_reason));
-	if (d->tracker_ops == NULL)
-		return set_err(err, err_bytes, -EOPNOTSUPP, "%s", d->tracker_reason);
+	d->qemu.tracker_ops = tracker_attach(&d->qemu.tracker, d->cfg->tracker, &t, &untested,
+					     d->qemu.tracker_reason,
+					     sizeof(d->qemu.tracker_reason));
+	if (d->qemu.tracker_ops == NULL)
+		return set_err(err, err_bytes, -EOPNOTSUPP, "%s", d->qemu.tracker_reason);
 	if (untested)
-		tracker_observer_begin(&d->observer, &t);
-	if (d->tracker_reason[0] != '\0')
-		qb_log(LOG_INFO, "%s: %s", d->cfg->name, d->tracker_reason);
+		tracker_observer_begin(&d->qemu.observer, &t);
+	if (d->qemu.tracker_reason[0] != '\0')
+		qb_log(LOG_INFO, "%s: %s", d->cfg->name, d->qemu.tracker_reason);
 	return 0;
 }
 
@@ -249,33 +233,34 @@ static int qemu_track_start(struct driver *d, char *err, size_t err_bytes)
 {
 	int rc;
 
-	if (d->process == NULL || d->dying)
+	if (d->qemu.process == NULL || d->qemu.dying)
 		return set_err(err, err_bytes, -ENOTCONN, "no guest runs");
-	if (d->tracker_ops == NULL) {
+	if (d->qemu.tracker_ops == NULL) {
 		rc = qemu_attach_tracker(d, err, err_bytes);
 		if (rc < 0)
 			return rc;
 	}
-	rc = d->tracking ? 0 : tracker_has_room(d->tracker_ops, d->files.ram_bytes >>
+	rc = d->qemu.tracking ? 0 : tracker_has_room(d->qemu.tracker_ops, d->files.ram_bytes >>
 						REMUS_PAGE_SHIFT, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	rc = tracker_observer_start(&d->observer, d->tracker_ops, d->tracker);
+	rc = tracker_observer_start(&d->qemu.observer, d->qemu.tracker_ops, d->qemu.tracker);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "tracker %s: %s",
-			       d->tracker_ops->name, strerror(-rc));
-	d->tracking = true;
+			       d->qemu.tracker_ops->name, strerror(-rc));
+	d->qemu.tracking = true;
 	return 0;
 }
 
 static int qemu_collect(struct driver *d, struct page_bitmap *dirty)
 {
-	if (!d->tracking)
+	if (!d->qemu.tracking)
 		return -EINVAL;
-	if (d->tracker_ops->collect_live != NULL && d->state != QEMU_SAVING &&
+	if (d->qemu.tracker_ops->collect_live != NULL && d->state != QEMU_SAVING &&
 	    d->state != QEMU_SUSPENDED)
-		return d->tracker_ops->collect_live(d->tracker, dirty);
-	return tracker_observer_collect(&d->observer, d->tracker_ops, d->tracker, dirty);
+		return d->qemu.tracker_ops->collect_live(d->qemu.tracker, dirty);
+	return tracker_observer_collect(&d->qemu.observer, d->qemu.tracker_ops, d->qemu.tracker,
+					dirty);
 }
 
 static int qemu_next_tracker(struct driver *d, char *err, size_t err_bytes)
@@ -283,27 +268,27 @@ static int qemu_next_tracker(struct driver *d, char *err, size_t err_bytes)
 	struct tracker_target t;
 	int rc;
 
-	if (!d->tracking || d->dying)
+	if (!d->qemu.tracking || d->qemu.dying)
 		return set_err(err, err_bytes, -ENOTCONN, "no guest runs");
 	if (qemu_unmap_under_way(d))
 		return set_err(err, err_bytes, -EBUSY,
 			       "the guest is about to be moved or preserved");
 	qemu_target(d, &t);
-	rc = tracker_replace(&d->tracker, &d->tracker_ops, d->cfg->tracker, &t,
+	rc = tracker_replace(&d->qemu.tracker, &d->qemu.tracker_ops, d->cfg->tracker, &t,
 			     d->cfg->link_timeout_ms, err, err_bytes);
 	if (rc == 0)
-		tracker_observer_end(&d->observer); /* the next one is proven */
+		tracker_observer_end(&d->qemu.observer); /* the next one is proven */
 	return rc;
 }
 
 static const char *qemu_tracker_name(struct driver *d)
 {
-	return d->tracking ? d->tracker_ops->name : "none";
+	return d->qemu.tracking ? d->qemu.tracker_ops->name : "none";
 }
 
 static const char *qemu_tracker_reason(struct driver *d)
 {
-	return d->tracker_reason;
+	return d->qemu.tracker_reason;
 }
 
 /* ---- what goes with each state ---- */
@@ -314,41 +299,39 @@ static void keep_firmware(struct driver *d)
 	const uint8_t *packed;
 	size_t n;
 
-	forget_firmware(d);
-	if (d->wanted == NULL ||
-	    !qemu_firmware_get(d->wanted, d->wanted_bytes, &packed, &n)) {
-		if (d->firmware != NULL)
-			qemu_firmware_pack(d->firmware, d->firmware_bytes,
-					   &d->guest_firmware,
-					   &d->guest_firmware_bytes);
+	if (d->standby.wanted == NULL ||
+	    !qemu_firmware_get(d->standby.wanted, d->standby.wanted_bytes, &packed, &n)) {
+		if (d->standby.firmware != NULL)
+			qemu_firmware_pack(d->standby.firmware, d->standby.firmware_bytes,
+					   &d->guest.firmware, &d->guest.firmware_bytes);
 		return;
 	}
-	d->guest_firmware = malloc(n);
-	if (d->guest_firmware == NULL)
+	d->guest.firmware = malloc(n);
+	if (d->guest.firmware == NULL)
 		return;
-	memcpy(d->guest_firmware, packed, n);
-	d->guest_firmware_bytes = n;
+	memcpy(d->guest.firmware, packed, n);
+	d->guest.firmware_bytes = n;
 }
 
 void qemu_make_tail(struct driver *d)
 {
 	keep_firmware(d);
-	strcpy(d->tail.machine, d->machine);
-	strcpy(d->tail.emulator, d->emulator);
-	d->tail.self_contained = d->self_contained && qemu_images_qcow2(d->cfg);
+	strcpy(d->guest.tail.machine, d->guest.machine);
+	strcpy(d->guest.tail.emulator, d->host.emulator);
+	d->guest.tail.self_contained = d->guest.self_contained && qemu_images_qcow2(d->cfg);
 }
 
 /* ---- the guest's clock ---- */
 
 static void qemu_clock(struct driver *d, struct driver_clock *out)
 {
-	if (d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING)
-		qemu_clock_tell(&d->clock, out);
+	if (qemu_runs(d))
+		qemu_clock_tell(&d->guest.clock, out);
 }
 
 static void qemu_committed_ago(struct driver *d, uint64_t ns)
 {
-	state_age_at_least(&d->clock.age, ns);
+	state_age_at_least(&d->guest.clock.age, ns);
 }
 
 /* ---- memory that outlives us ---- */
@@ -361,11 +344,11 @@ static int qemu_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 		d->files.stays = false;
 		return 0;
 	}
-	if ((d->state != QEMU_SUSPENDED || d->dying) &&
+	if ((d->state != QEMU_SUSPENDED || d->qemu.dying) &&
 	    (d->state < QEMU_STANDBY || d->state > QEMU_BARE))
 		return set_err(err, err_bytes, -EINVAL,
 			       "there is no paused guest or replica to preserve");
-	qemu_images_plan(qemu_view(d), QEMU_IMAGES_RUN, d->self_contained, &next);
+	qemu_images_plan(qemu_view(d), QEMU_IMAGES_RUN, d->guest.self_contained, &next);
 	if (d->state == QEMU_SUSPENDED && next.refusal[0] != '\0') /* it could not resume */
 		return set_err(err, err_bytes, -EMEDIUMTYPE, "%s", next.refusal);
 	return qemu_files_keep(&d->files, d->cfg->ram_dir, d->cfg->name, path,
@@ -387,16 +370,17 @@ static int qemu_use(struct driver *d, const char *path)
 	return 0;
 }
 
-static void qemu_leave_memory(struct driver *d)
+static bool qemu_leave_memory(struct driver *d)
 {
 	d->leaves_memory = d->files.ram != NULL && !d->files.stays;
+	return true;
 }
 
 /* ---- the rest ---- */
 
 static void qemu_announce(struct driver *d)
 {
-	if (d->process == NULL || d->dying)
+	if (d->qemu.process == NULL || d->qemu.dying)
 		return;
 	qemu_command(d, "announce-self",
 		json_pack("{s:i, s:i, s:i, s:i}", "initial", 50, "max", 550,
@@ -417,9 +401,9 @@ static uint8_t *qemu_ram(struct driver *d)
 	case QEMU_ACTIVATING:
 		return d->files.ram;
 	default:
-		if (d->tracker_ops == NULL)
+		if (d->qemu.tracker_ops == NULL)
 			return d->files.ram;
-		return (uint8_t *)d->tracker_ops->view(d->tracker);
+		return (uint8_t *)d->qemu.tracker_ops->view(d->qemu.tracker);
 	}
 }
 
@@ -430,7 +414,7 @@ static uint64_t qemu_npages(struct driver *d)
 
 static int qemu_powerdown(struct driver *d)
 {
-	if (d->qmp == NULL || d->dying)
+	if (d->qemu.qmp == NULL || d->qemu.dying)
 		return -EINVAL;
 	return qemu_command(d, "system_powerdown", NULL, NULL, COMMAND_MS);
 }
@@ -445,15 +429,15 @@ static void say_gone(void *data)
 /* A slowed vCPU sleeps although it has work. */
 static bool qemu_idle(struct driver *d)
 {
-	return d->process != NULL && now_mono_ns() >= d->slow.until_ns &&
-	       qemu_processors_sleep(&d->processors, qemu_process_pid(d->process));
+	return d->qemu.process != NULL && now_mono_ns() >= d->qemu.slow.until_ns &&
+	       qemu_processors_sleep(&d->qemu.processors, qemu_process_pid(d->qemu.process));
 }
 
 static void qemu_kill(struct driver *d, const struct discard_permit *permit)
 {
 	if (!discard_allowed(permit, COPY_GUEST) && !discard_allowed(permit, COPY_CHECKPOINT))
 		return;
-	d->by_kill = d->state != QEMU_EMPTY;
+	d->guest.by_kill = d->state != QEMU_EMPTY;
 	if (d->state == QEMU_BARE)
 		qemu_teardown(d);
 	if (d->state == QEMU_EMPTY) {
@@ -475,7 +459,7 @@ static void qemu_destroy(struct driver *d)
 	d->leaves_memory = false;
 	free_all(d);
 	free(d->kept);
-	free(d->firmware_path);
+	free(d->host.firmware_path);
 	free(d);
 }
 
@@ -491,10 +475,7 @@ static int qemu_create(struct driver **out, const struct vm_config *cfg,
 	d->cfg = cfg;
 	d->loop = loop;
 	loop_soon_init(&d->soon, loop, say_gone, d);
-	loop_soon_init(&d->hurry, loop, qemu_hurry, d);
-	loop_soon_init(&d->turn, loop, qemu_take_turn, d);
-	loop_soon_init(&d->hotplug.soon, loop, qemu_hotplug_go_on, d);
-	qemu_load_init(&d->load, loop);
+	no_emulator(d);
 	d->ev = ev;
 	d->ctx = ctx;
 	d->files.ram_fd = d->files.state_fd = -1;
@@ -508,6 +489,9 @@ static int qemu_create(struct driver **out, const struct vm_config *cfg,
 }
 
 const struct driver_ops driver_qemu_ops = {
+	.recovers = true,
+	.resizes = true,
+	.plugs = true,
 	.name = "qemu",
 	.create = qemu_create,
 	.boot = qemu_boot,
@@ -529,6 +513,7 @@ const struct driver_ops driver_qemu_ops = {
 	.clock = qemu_clock,
 	.committed_ago = qemu_committed_ago,
 	.recover = qemu_recover_changed,
+	.changes = driver_ignores,
 	.committed = qemu_committed,
 	.activate = qemu_activate,
 	.cancel_activate = qemu_cancel_activate,

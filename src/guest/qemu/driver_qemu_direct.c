@@ -25,40 +25,40 @@
 
 static void give_up(struct driver *d, const char *what, int rc)
 {
-	if (d->direct.why_not[0] != '\0')
+	if (d->qemu.direct.why_not[0] != '\0')
 		return;
-	snprintf(d->direct.why_not, sizeof(d->direct.why_not), "libremus-track.so %s%s%s", what,
-		 rc < 0 ? ": " : "", rc < 0 ? strerror(-rc) : "");
+	snprintf(d->qemu.direct.why_not, sizeof(d->qemu.direct.why_not), "libremus-track.so %s%s%s",
+		 what, rc < 0 ? ": " : "", rc < 0 ? strerror(-rc) : "");
 	if (rc != -EPIPE) /* QEMU has exited, which is reported */
 		qb_log(LOG_WARNING, "%s: pauses use QMP from now on: %s; see %s/%s.qemu.log",
-		       d->cfg->name, d->direct.why_not, d->cfg->run_dir, d->cfg->name);
+		       d->cfg->name, d->qemu.direct.why_not, d->cfg->run_dir, d->cfg->name);
 }
 
 /* "": nothing.  Recovery tells its own stops from ours by the order of QMP's events and replies. */
 static const char *obstacle(const struct driver *d)
 {
-	if (d->direct.why_not[0] != '\0')
-		return d->direct.why_not;
-	if (!rpc_serves(d->rpc, RPC_STOP))
+	if (d->qemu.direct.why_not[0] != '\0')
+		return d->qemu.direct.why_not;
+	if (!rpc_serves(d->qemu.rpc, RPC_STOP))
 		return "libremus-track.so is not in QEMU, or QEMU does not export its commands";
-	return d->stub ? "crash recovery is on" : "";
+	return d->qemu.stub ? "crash recovery is on" : "";
 }
 
 const char *qemu_pause_by(struct driver *d, const char **reason)
 {
-	if (d->state < QEMU_RUNNING || d->state > QEMU_RESUMING)
+	if (!qemu_runs(d))
 		return NULL;
 	*reason = obstacle(d);
 	if (**reason != '\0')
 		return "qmp";
-	return d->direct.proven ? "library" : NULL;
+	return d->qemu.direct.proven ? "library" : NULL;
 }
 
 /* ---- the proof ---- */
 
 bool qemu_direct_needs_proof(const struct driver *d)
 {
-	return !d->direct.proven && obstacle(d)[0] == '\0';
+	return !d->qemu.direct.proven && obstacle(d)[0] == '\0';
 }
 
 static bool file_has(int fd, const uint8_t *state, size_t bytes)
@@ -87,15 +87,15 @@ void qemu_direct_prove(struct driver *d, size_t bytes)
 {
 	int rc;
 
-	if (!qemu_direct_needs_proof(d) || rpc_outstanding(d->rpc, RPC_SAVE))
+	if (!qemu_direct_needs_proof(d) || rpc_outstanding(d->qemu.rpc, RPC_SAVE))
 		return;
-	rpc_listen(d->rpc, RPC_SAVE, on_saved, d);
+	rpc_listen(d->qemu.rpc, RPC_SAVE, on_saved, d);
 	rc = ftruncate(d->files.state_fd, 0) < 0 ? -errno :
-						   rpc_post(d->rpc, RPC_SAVE, QEMU_FD_STATE);
+						   rpc_post(d->qemu.rpc, RPC_SAVE, QEMU_FD_STATE);
 	if (rc == 0)
-		rc = rpc_await(d->rpc, RPC_SAVE, PROOF_US, NULL);
+		rc = rpc_await(d->qemu.rpc, RPC_SAVE, PROOF_US, NULL);
 	if (rc == 0 && file_has(d->files.state_fd, d->files.state, bytes))
-		d->direct.proven = true;
+		d->qemu.direct.proven = true;
 	else if (rc == 0)
 		give_up(d, "saves a device state that differs from QMP's", 0);
 	else if (rc != -ETIMEDOUT)
@@ -106,9 +106,9 @@ void qemu_direct_prove(struct driver *d, size_t bytes)
 
 static int post(struct driver *d, enum rpc_call call, uint64_t value, rpc_reply_fn fn)
 {
-	int rc = rpc_post(d->rpc, call, value);
+	int rc = rpc_post(d->qemu.rpc, call, value);
 
-	rpc_listen(d->rpc, call, fn, d);
+	rpc_listen(d->qemu.rpc, call, fn, d);
 	return rc;
 }
 
@@ -116,15 +116,15 @@ static void on_stopped(void *ctx, int rc, uint64_t ran)
 {
 	struct driver *d = ctx;
 
-	if (d->dying || !d->direct.now)
+	if (d->qemu.dying || !d->qemu.direct.now)
 		return;
 	if (rc < 0) {
 		give_up(d, "cannot stop the guest", rc);
 		qemu_pause_again(d);
 		return;
 	}
-	if (ran == 0 && d->direct.stop_events > 0)
-		d->direct.stop_events--;
+	if (ran == 0 && d->qemu.direct.stop_events > 0)
+		d->qemu.direct.stop_events--;
 	qemu_pause_stopped(d, 0, NULL, "");
 }
 
@@ -132,7 +132,7 @@ static void on_saved(void *ctx, int rc, __attribute__((unused)) uint64_t value)
 {
 	struct driver *d = ctx;
 
-	if (d->dying || !d->direct.now)
+	if (d->qemu.dying || !d->qemu.direct.now)
 		return;
 	if (rc < 0)
 		give_up(d, "cannot save the devices", rc);
@@ -150,9 +150,9 @@ static void on_resumed(void *ctx, int rc, __attribute__((unused)) uint64_t value
 {
 	struct driver *d = ctx;
 
-	if (!d->dying) /* the times of STOP and RESUME, for qemu_stood_us() */
-		qmp_wait(d->pause[QEMU_SAVE], 0);
-	if (d->dying)
+	if (!d->qemu.dying) /* the times of STOP and RESUME, for qemu_stood_us() */
+		qmp_wait(d->qemu.pause[QEMU_SAVE], 0);
+	if (d->qemu.dying)
 		return;
 	if (rc == 0)
 		qemu_pause_resumed(d, 0, NULL, "");
@@ -164,18 +164,18 @@ bool qemu_direct_begin(struct driver *d)
 {
 	int rc;
 
-	d->direct.now = d->direct.proven && obstacle(d)[0] == '\0';
-	if (!d->direct.now)
+	d->qemu.direct.now = d->qemu.direct.proven && obstacle(d)[0] == '\0';
+	if (!d->qemu.direct.now)
 		return false;
 	rc = post(d, RPC_STOP, 0, on_stopped);
 	if (rc == 0) {
-		d->direct.stop_events++;
+		d->qemu.direct.stop_events++;
 		rc = post(d, RPC_SAVE, QEMU_FD_STATE, on_saved);
 	}
 	if (rc < 0)
 		give_up(d, "cannot be called", rc);
-	d->direct.now = rc == 0;
-	return d->direct.now;
+	d->qemu.direct.now = rc == 0;
+	return d->qemu.direct.now;
 }
 
 /* QMP's `cont` must not overtake the save. */

@@ -14,7 +14,7 @@
 
 static void note_unchecked(struct driver *d, const char *what, int r, const char *why)
 {
-	snprintf(d->unreplicated, sizeof(d->unreplicated),
+	snprintf(d->guest.unreplicated, sizeof(d->guest.unreplicated),
 		 "cannot check the guest's %s (%.120s): use a QEMU that lists them", what,
 		 r < 0 ? why : "the reply has an unknown form");
 }
@@ -27,18 +27,17 @@ static void note_unchecked(struct driver *d, const char *what, int r, const char
  * in this way; the first device state tells. */
 void qemu_reset_cpu(struct driver *d)
 {
-	memset(&d->cpu, 0, sizeof(d->cpu));
-	if (d->kvm)
-		qemu_cpu_nesting(&d->cpu.hidden);
+	if (d->host.kvm)
+		qemu_cpu_nesting(&d->guest.cpu.hidden);
 }
 
 static void compare_cpu(struct driver *d)
 {
 	char names[120];
 
-	d->cpu.lacks[0] = '\0';
-	if (qemu_cpu_lacks(&d->cpu.guest, &d->cpu.here, names, sizeof(names)))
-		snprintf(d->cpu.lacks, sizeof(d->cpu.lacks),
+	d->standby.cpu_lacks[0] = '\0';
+	if (qemu_cpu_lacks(&d->guest.cpu.guest, &d->guest.cpu.here, names, sizeof(names)))
+		snprintf(d->standby.cpu_lacks, sizeof(d->standby.cpu_lacks),
 			 "this node lacks CPU features of the guest (%s): boot the guest with a "
 			 "common model, see cpu in remus.conf(5)",
 			 names);
@@ -46,13 +45,14 @@ static void compare_cpu(struct driver *d)
 
 void qemu_learn_cpu(struct driver *d, const void *device_state, size_t bytes)
 {
-	qemu_cpu_get(device_state, bytes, &d->cpu.guest);
+	qemu_cpu_get(device_state, bytes, &d->guest.cpu.guest);
 	compare_cpu(d);
 }
 
 bool qemu_needs_other_cpu(struct driver *d)
 {
-	if (d->cpu.cannot_hide || !qemu_cpu_hide(&d->cpu.hidden, &d->cpu.guest, &d->cpu.here))
+	if (d->guest.cpu.cannot_hide ||
+	    !qemu_cpu_hide(&d->guest.cpu.hidden, &d->guest.cpu.guest, &d->guest.cpu.here))
 		return false;
 	qb_log(LOG_INFO, "%s: restarting the waiting QEMU with the guest's CPU features",
 	       d->cfg->name);
@@ -62,19 +62,19 @@ bool qemu_needs_other_cpu(struct driver *d)
 /* A guest with more features is better than an epoch that no emulator can run (S10). */
 void qemu_cpu_emulator_ended(struct driver *d, const char *why)
 {
-	if (d->cpu.hidden.n == 0 || !qemu_cpu_hide_refused(why))
+	if (d->guest.cpu.hidden.n == 0 || !qemu_cpu_hide_refused(why))
 		return;
 	qb_log(LOG_WARNING, "%s: cannot hide CPU features; the guest will see more here: %s",
 	       d->cfg->name, why);
-	d->cpu.hidden.n = 0;
-	d->cpu.cannot_hide = true;
+	d->guest.cpu.hidden.n = 0;
+	d->guest.cpu.cannot_hide = true;
 }
 
 static void on_features(void *ctx, int r, const json_t *value, const char *why)
 {
 	struct driver *d = ctx;
 
-	if (qemu_cpu_parse(r < 0 ? NULL : value, &d->cpu.here) < 0)
+	if (qemu_cpu_parse(r < 0 ? NULL : value, &d->guest.cpu.here) < 0)
 		note_unchecked(d, "CPU features", r, why);
 	compare_cpu(d);
 	qemu_ask_type(d);
@@ -99,11 +99,11 @@ static void on_cpus(void *ctx, int r, const json_t *value, const char *why)
 /* False: `text` is no such list. */
 static bool take_ram_list(struct driver *d, const json_t *text)
 {
-	d->unreplicated[0] = '\0';
+	d->guest.unreplicated[0] = '\0';
 	return json_is_string(text) &&
 	       qemu_ram_list_check(json_string_value(text), d->cfg->display != NULL,
-				   qemu_blocks_flash(&d->blocks) != 0, d->unreplicated,
-				   sizeof(d->unreplicated)) != -EBADMSG;
+				   qemu_blocks_flash(&d->guest.blocks) != 0, d->guest.unreplicated,
+				   sizeof(d->guest.unreplicated)) != -EBADMSG;
 }
 
 static void on_ram_query(void *ctx, int r, const json_t *value, const char *why)
@@ -134,13 +134,11 @@ void qemu_ask_hardware(struct driver *d)
 
 const char *qemu_unreplicated(struct driver *d)
 {
-	bool runs = d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING;
-
 	if (d->state == QEMU_EMPTY)
 		return "";
-	if (qemu_tpm_problem(d->tpm)[0] != '\0')
-		return qemu_tpm_problem(d->tpm);
-	if (d->unreplicated[0] != '\0' || !runs) /* a standby tracks nothing */
-		return d->unreplicated;
-	return tracker_observer_doubt(&d->observer);
+	if (qemu_tpm_problem(d->qemu.tpm)[0] != '\0')
+		return qemu_tpm_problem(d->qemu.tpm);
+	if (d->guest.unreplicated[0] != '\0' || !qemu_runs(d)) /* a standby tracks nothing */
+		return d->guest.unreplicated;
+	return tracker_observer_doubt(&d->qemu.observer);
 }

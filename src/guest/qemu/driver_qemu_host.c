@@ -37,7 +37,7 @@ static int find_preload(struct driver *d, char *err, size_t err_bytes)
 		qb_log(LOG_WARNING,
 		       "%s: %s: %s; only the tracker compare works, and QEMU runs as root",
 		       d->cfg->name, lib, strerror(error));
-	d->preload = error == 0 ? lib : NULL;
+	d->host.preload = error == 0 ? lib : NULL;
 	return 0;
 }
 
@@ -55,59 +55,52 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 	rc = qemu_args_check(cfg->qemu_args, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	rc = qemu_version(binary, version, sizeof(version), &d->sandbox, err,
-			  err_bytes);
+	rc = qemu_version(binary, version, sizeof(version), &d->host.sandbox, err, err_bytes);
 	if (rc == 0)
 		rc = find_preload(d, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	if (d->preload != NULL)
-		rc = qemu_can_leave(binary, d->preload, user_from_name(cfg->name),
-				    cfg->stored > 0 ? cfg->run_dir : NULL, &d->leave);
+	if (d->host.preload != NULL)
+		rc = qemu_can_leave(binary, d->host.preload, user_from_name(cfg->name),
+				    cfg->stored > 0 ? cfg->run_dir : NULL, &d->host.leave);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc,
 			       "cannot find out whether %s can drop root: %s; start remusd again",
 			       binary, strerror(-rc));
-	if (d->preload != NULL && d->leave == QEMU_STAYS_ROOT)
+	if (d->host.preload != NULL && d->host.leave == QEMU_STAYS_ROOT)
 		qb_log(LOG_WARNING,
 		       "%s: QEMU runs as root: it cannot switch to an unprivileged user here, or "
 		       "that user could not reach the disks through %s", cfg->name,
 		       cfg->run_dir);
-	d->kvm = cfg->accel == VM_ACCEL_KVM ||
-		 (cfg->accel == VM_ACCEL_AUTO && qemu_kvm_usable());
-	s.kvm = d->kvm;
+	d->host.kvm = cfg->accel == VM_ACCEL_KVM ||
+		      (cfg->accel == VM_ACCEL_AUTO && qemu_kvm_usable());
+	s.kvm = d->host.kvm;
 	qemu_host_cpu(cpu, sizeof(cpu));
-	qemu_fingerprint(&s, version, cpu, d->fingerprint);
+	qemu_fingerprint(&s, version, cpu, d->host.fingerprint);
 	if (!vm_config_uefi(cfg)) /* which is in flashes of its own: qemu_uefi.h */
-		d->firmware_path = qemu_firmware_find(binary, cfg->qemu_args, err, err_bytes);
-	if (d->firmware_path == NULL && !vm_config_uefi(cfg))
+		d->host.firmware_path = qemu_firmware_find(binary, cfg->qemu_args, err, err_bytes);
+	if (d->host.firmware_path == NULL && !vm_config_uefi(cfg))
 		qb_log(LOG_WARNING,
 		       "%s: a guest that is taken over here will not survive a reboot: %s",
 		       cfg->name, err);
 	qemu_host_features(features, sizeof(features));
-	d->digest = qemu_digest(&s, features);
+	d->host.digest = qemu_digest(&s, features);
 	/* "QEMU emulator version 7.2.22 (Debian ...)" */
 	if (sscanf(version, "QEMU emulator version %u.%u.%u", &v[0], &v[1],
 		   &v[2]) < 2)
 		qb_log(LOG_WARNING, "%s: cannot find QEMU's version in '%s'", cfg->name,
 		       version);
-	d->version = MACHINE_VERSION(v[0], v[1], v[2]);
-	snprintf(d->emulator, sizeof(d->emulator), "%u.%u.%u", v[0], v[1],
-		 v[2]);
+	d->host.version = MACHINE_VERSION(v[0], v[1], v[2]);
+	snprintf(d->host.emulator, sizeof(d->host.emulator), "%u.%u.%u", v[0], v[1], v[2]);
 	return 0;
-}
-
-static bool has_guest(const struct driver *d)
-{
-	return d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING;
 }
 
 /* Neighbours that compare this start a standby of their own "q35": a guest of
  * another type is nothing for them. */
 void qemu_get_fingerprint(struct driver *d, uint8_t out[16])
 {
-	memcpy(out, d->fingerprint, sizeof(d->fingerprint));
-	if (has_guest(d) && strcmp(d->machine, d->own_machine) != 0)
+	memcpy(out, d->host.fingerprint, sizeof(d->host.fingerprint));
+	if (qemu_runs(d) && strcmp(d->guest.machine, d->host.own_machine) != 0)
 		out[0] ^= 0xff;
 }
 
@@ -123,15 +116,15 @@ static uint32_t version_of(const char *machine)
 
 uint64_t qemu_machine(struct driver *d)
 {
-	uint32_t type = has_guest(d) ? version_of(d->machine) : 0;
+	uint32_t type = qemu_runs(d) ? version_of(d->guest.machine) : 0;
 
-	if (type != 0 && strncmp(d->machine, "pc-i440fx", 9) == 0)
+	if (type != 0 && strncmp(d->guest.machine, "pc-i440fx", 9) == 0)
 		type |= MACHINE_I440FX;
-	return machine_id_make(d->version, type, d->digest);
+	return machine_id_make(d->host.version, type, d->host.digest);
 }
 
 /* QEMU's releases have a type of their own for each minor version. */
 bool qemu_has_machine(const struct driver *d, const char *type)
 {
-	return d->version == 0 || version_of(type) <= d->version;
+	return d->host.version == 0 || version_of(type) <= d->host.version;
 }

@@ -36,17 +36,12 @@
 /* After those of QEMU's command line. */
 #define BOOTINDEX_FIRST (VM_DISKS_MAX + 1)
 
-static bool has_guest(const struct driver *d)
-{
-	return d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING;
-}
-
 /* ---- the waiting QEMU ---- */
 
 const struct vm_config *qemu_view(struct driver *d)
 {
-	qemu_devices_view(&d->hotplug.has, d->cfg, &d->hotplug.view);
-	return &d->hotplug.view;
+	qemu_devices_view(&d->qemu.hotplug.has, d->cfg, &d->view);
+	return &d->view;
 }
 
 /* The checkpoint's devices, as far as the configuration has them. */
@@ -54,23 +49,21 @@ static void wanted_devices(const struct driver *d, struct qemu_devices *out)
 {
 	struct vm_config view;
 
-	if (d->hotplug.told)
-		qemu_devices_view(&d->hotplug.checkpoint, d->cfg, &view);
-	qemu_devices_of(d->hotplug.told ? &view : d->cfg, out);
+	if (d->standby.devices_told)
+		qemu_devices_view(&d->standby.devices, d->cfg, &view);
+	qemu_devices_of(d->standby.devices_told ? &view : d->cfg, out);
 }
 
 void qemu_choose_devices(struct driver *d)
 {
-	wanted_devices(d, &d->hotplug.has);
-	d->hotplug.stale = false;
-	d->hotplug.plugs = 0;
-	d->hotplug.open = d->hotplug.has;
+	wanted_devices(d, &d->qemu.hotplug.has);
+	d->qemu.hotplug.open = d->qemu.hotplug.has;
 }
 
 void qemu_learn_devices(struct driver *d, const void *device_state, size_t bytes)
 {
-	qemu_devices_get(device_state, bytes, &d->hotplug.checkpoint);
-	d->hotplug.told = true;
+	qemu_devices_get(device_state, bytes, &d->standby.devices);
+	d->standby.devices_told = true;
 }
 
 bool qemu_needs_other_devices(struct driver *d)
@@ -78,7 +71,7 @@ bool qemu_needs_other_devices(struct driver *d)
 	struct qemu_devices wanted;
 
 	wanted_devices(d, &wanted);
-	if (!d->hotplug.stale && qemu_devices_equal(&wanted, &d->hotplug.has))
+	if (!d->qemu.hotplug.stale && qemu_devices_equal(&wanted, &d->qemu.hotplug.has))
 		return false;
 	qb_log(LOG_INFO, "%s: restarting the waiting QEMU with the guest's devices", d->cfg->name);
 	return true;
@@ -86,22 +79,24 @@ bool qemu_needs_other_devices(struct driver *d)
 
 const char *qemu_unknown_device(struct driver *d)
 {
-	struct qemu_hotplug *h = &d->hotplug;
-
-	if (h->told && qemu_devices_unknown(&h->checkpoint, d->cfg, h->unknown, sizeof(h->unknown)))
-		return h->unknown;
+	if (d->standby.devices_told &&
+	    qemu_devices_unknown(&d->standby.devices, d->cfg, d->unknown_device,
+				 sizeof(d->unknown_device)))
+		return d->unknown_device;
 	return "";
 }
 
 static enum driver_presence has(struct driver *d, struct driver_device dev)
 {
-	const struct qemu_hotplug *h = &d->hotplug;
+	const struct qemu_hotplug *h = &d->qemu.hotplug;
 
 	if (!dev.nic && vm_disk_empty(&d->cfg->disk[dev.index]))
 		return DRIVER_ABSENT;
-	if (!has_guest(d))
-		return h->told && qemu_devices_has(&h->checkpoint, d->cfg, dev) ? DRIVER_PRESENT :
-										  DRIVER_ABSENT;
+	if (!qemu_runs(d) && !d->standby.devices_told)
+		return DRIVER_ABSENT;
+	if (!qemu_runs(d))
+		return qemu_devices_has(&d->standby.devices, d->cfg, dev) ? DRIVER_PRESENT :
+									    DRIVER_ABSENT;
 	if (qemu_devices_has(&h->has, d->cfg, dev))
 		return DRIVER_PRESENT;
 	return !qemu_device_is_cd(d->cfg, dev) && qemu_devices_has(&h->open, d->cfg, dev) ?
@@ -111,25 +106,25 @@ static enum driver_presence has(struct driver *d, struct driver_device dev)
 
 static bool busy(struct driver *d)
 {
-	return d->hotplug.done != NULL || d->resize.done != NULL || d->state == QEMU_BOOTING ||
-	       d->state == QEMU_ACTIVATING;
+	return d->qemu.hotplug.done != NULL || d->qemu.resize.done != NULL ||
+	       d->state == QEMU_BOOTING || d->state == QEMU_ACTIVATING;
 }
 
 static void changed(struct driver *d, const int *net_fd)
 {
 	qemu_view(d); /* a trial points to it */
-	if (has_guest(d))
+	if (qemu_runs(d))
 		return;
-	d->hotplug.stale = true;
+	d->qemu.hotplug.stale = true;
 	if (net_fd != NULL)
-		memcpy(d->net_fd, net_fd, d->cfg->nics * sizeof(*net_fd));
+		memcpy(d->guest.net_fd, net_fd, d->cfg->nics * sizeof(*net_fd));
 }
 
 /* ---- the steps ---- */
 
 static void finish(struct driver *d)
 {
-	struct qemu_hotplug *h = &d->hotplug;
+	struct qemu_hotplug *h = &d->qemu.hotplug;
 	driver_plugged_fn *done = h->done;
 
 	loop_soon_cancel(&h->soon);
@@ -144,15 +139,15 @@ static void finish(struct driver *d)
 
 static void note_failure(struct driver *d, const char *why)
 {
-	if (d->hotplug.why[0] == '\0')
-		snprintf(d->hotplug.why, sizeof(d->hotplug.why), "%s", why);
+	if (d->qemu.hotplug.why[0] == '\0')
+		snprintf(d->qemu.hotplug.why, sizeof(d->qemu.hotplug.why), "%s", why);
 }
 
 static void on_reply(void *ctx, int rc, __attribute__((unused)) const json_t *value,
 		     const char *why)
 {
 	struct driver *d = ctx;
-	struct qemu_hotplug *h = &d->hotplug;
+	struct qemu_hotplug *h = &d->qemu.hotplug;
 	enum qemu_plug_kind kind = h->steps.step[h->next++].kind;
 
 	h->sent = false;
@@ -168,8 +163,8 @@ static void on_reply(void *ctx, int rc, __attribute__((unused)) const json_t *va
 
 static int send_step(struct driver *d, const struct qemu_plug_step *s)
 {
-	struct qemu_hotplug *h = &d->hotplug;
-	int rc = s->kind == QEMU_PLUG_PASSES_FD ? qmp_pass_fd(d->qmp, h->fd) : 0;
+	struct qemu_hotplug *h = &d->qemu.hotplug;
+	int rc = s->kind == QEMU_PLUG_PASSES_FD ? qmp_pass_fd(d->qemu.qmp, h->fd) : 0;
 
 	if (rc == 0)
 		rc = qemu_command(d, s->name, json_incref(s->args), on_reply, STEP_MS);
@@ -183,9 +178,9 @@ static int send_step(struct driver *d, const struct qemu_plug_step *s)
 void qemu_hotplug_go_on(void *data)
 {
 	struct driver *d = data;
-	struct qemu_hotplug *h = &d->hotplug;
+	struct qemu_hotplug *h = &d->qemu.hotplug;
 
-	if (h->done == NULL || h->sent || d->dying || d->state != QEMU_RUNNING)
+	if (h->done == NULL || h->sent || d->qemu.dying || d->state != QEMU_RUNNING)
 		return;
 	for (; h->next < h->steps.n; h->next++) {
 		const struct qemu_plug_step *s = &h->steps.step[h->next];
@@ -201,15 +196,15 @@ void qemu_hotplug_go_on(void *data)
 
 bool qemu_hotplug_allows_pause(struct driver *d)
 {
-	if (d->hotplug.hold_until_ns != 0 && now_mono_ns() < d->hotplug.hold_until_ns)
+	if (d->qemu.hotplug.hold_until_ns != 0 && now_mono_ns() < d->qemu.hotplug.hold_until_ns)
 		return false;
-	d->hotplug.paused = d->hotplug.has;
+	d->qemu.hotplug.paused = d->qemu.hotplug.has;
 	return true;
 }
 
 void qemu_hotplug_cancel(struct driver *d)
 {
-	if (d->hotplug.done == NULL)
+	if (d->qemu.hotplug.done == NULL)
 		return;
 	note_failure(d, "the guest no longer runs here");
 	finish(d);
@@ -230,7 +225,7 @@ void qemu_on_device_deleted(struct driver *d, const json_t *data)
 			continue;
 		qb_log(LOG_NOTICE, "%s: the guest has released %s %s", c->name,
 		       dev.nic ? "NIC" : "disk", driver_device_name(c, dev));
-		qemu_devices_set(&d->hotplug.has, c, dev, false);
+		qemu_devices_set(&d->qemu.hotplug.has, c, dev, false);
 	}
 }
 
@@ -238,11 +233,11 @@ void qemu_on_device_deleted(struct driver *d, const json_t *data)
 
 static int may_begin(struct driver *d, struct driver_device dev, char *err, size_t err_bytes)
 {
-	if (!has_guest(d) || d->dying)
+	if (!qemu_runs(d) || d->qemu.dying)
 		return set_err(err, err_bytes, -ENOTCONN, "no guest runs here");
 	if (busy(d))
 		return set_err(err, err_bytes, -EBUSY, "another device is changing: try again");
-	if (!qemu_device_optional(d->cfg, dev) || (dev.nic && !d->have_net))
+	if (!qemu_device_optional(d->cfg, dev) || (dev.nic && !d->guest.have_net))
 		return set_err(err, err_bytes, -EOPNOTSUPP,
 			       "%s changes only at a boot: see attach in remusctl(8)",
 			       driver_device_name(d->cfg, dev));
@@ -253,7 +248,7 @@ static int may_begin(struct driver *d, struct driver_device dev, char *err, size
 static int begin(struct driver *d, struct driver_device dev, int fd, driver_plugged_fn *done,
 		 void *ctx, char *err, size_t err_bytes)
 {
-	struct qemu_hotplug *h = &d->hotplug;
+	struct qemu_hotplug *h = &d->qemu.hotplug;
 
 	if (h->steps.incomplete || loop_soon(&h->soon) < 0) {
 		qemu_plug_free(&h->steps);
@@ -312,7 +307,7 @@ static int open_image(const struct driver *d, struct driver_device dev, struct q
 static int plug(struct driver *d, struct driver_device dev, int net_fd, driver_plugged_fn *done,
 		void *ctx, char *err, size_t err_bytes)
 {
-	struct qemu_hotplug *h = &d->hotplug;
+	struct qemu_hotplug *h = &d->qemu.hotplug;
 	struct qemu_images images = { 0 };
 	struct qemu_start s = { .cfg = d->cfg, .have_net = true, .images = &images };
 	int fd = -1, rc = may_begin(d, dev, err, err_bytes);
@@ -329,7 +324,7 @@ static int plug(struct driver *d, struct driver_device dev, int net_fd, driver_p
 		qemu_plug_release(&h->steps, d->cfg, dev);
 	qemu_plug_add(&h->steps, &s, dev, BOOTINDEX_FIRST + h->plugs++);
 	qemu_devices_set(&h->open, d->cfg, dev, true);
-	d->tail.self_contained = d->self_contained && qemu_images_qcow2(d->cfg);
+	d->guest.tail.self_contained = d->guest.self_contained && qemu_images_qcow2(d->cfg);
 	return begin(d, dev, fd, done, ctx, err, err_bytes);
 }
 
@@ -341,9 +336,9 @@ static int unplug(struct driver *d, struct driver_device dev, driver_plugged_fn 
 	if (rc < 0)
 		return rc;
 	if (has(d, dev) == DRIVER_PRESENT)
-		qemu_plug_remove(&d->hotplug.steps, d->cfg, dev);
+		qemu_plug_remove(&d->qemu.hotplug.steps, d->cfg, dev);
 	else if (has(d, dev) == DRIVER_LEFT)
-		qemu_plug_release(&d->hotplug.steps, d->cfg, dev);
+		qemu_plug_release(&d->qemu.hotplug.steps, d->cfg, dev);
 	return begin(d, dev, -1, done, ctx, err, err_bytes);
 }
 

@@ -46,11 +46,11 @@ static void on_stop_event(void *ctx, const char *name, const json_t *data)
 	struct driver *d = ctx;
 
 	qemu_on_last_event(d, name, data);
-	if (strcmp(name, "STOP") == 0 && d->direct.stop_events > 0)
-		d->direct.stop_events--; /* it may be read after the end of its pause */
+	if (strcmp(name, "STOP") == 0 && d->qemu.direct.stop_events > 0)
+		d->qemu.direct.stop_events--; /* it may be read after the end of its pause */
 	else if (strcmp(name, "RESUME") == 0)
 		qemu_recover_stopped(d, false);
-	else if (strcmp(name, "STOP") == 0 && d->recover != NULL)
+	else if (strcmp(name, "STOP") == 0 && d->qemu.recover != NULL)
 		qemu_recover_stopped(d, true);
 	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_RUNNING)
 		qemu_halted(d);
@@ -64,16 +64,17 @@ static void on_save_event(void *ctx, const char *name, const json_t *data)
 	struct driver *d = ctx;
 
 	if (strcmp(name, "STOP") == 0)
-		d->stop_us = qmp_event_us(d->pause[QEMU_SAVE]);
+		d->qemu.stop_us = qmp_event_us(d->qemu.pause[QEMU_SAVE]);
 	else if (strcmp(name, "RESUME") == 0)
-		d->resume_us = qmp_event_us(d->pause[QEMU_SAVE]);
+		d->qemu.resume_us = qmp_event_us(d->qemu.pause[QEMU_SAVE]);
 	else
 		qemu_on_last_event(d, name, data);
 }
 
 uint64_t qemu_stood_us(struct driver *d)
 {
-	return d->resume_us > d->stop_us ? d->resume_us - d->stop_us : UINT64_MAX;
+	return d->qemu.resume_us > d->qemu.stop_us ? d->qemu.resume_us - d->qemu.stop_us :
+						     UINT64_MAX;
 }
 
 static const struct qmp_ops ops[QEMU_PAUSE_MONITORS] = {
@@ -98,13 +99,13 @@ int qemu_pause_open(struct driver *d, int fd[QEMU_PAUSE_MONITORS], uint32_t ms)
 
 		fd[i] = -1; /* qmp_create() takes it over */
 		if (rc == 0)
-			rc = qmp_create(&d->pause[i], d->loop, ours, &ops[i], d);
+			rc = qmp_create(&d->qemu.pause[i], d->loop, ours, &ops[i], d);
 		else
 			close(ours);
 		if (rc < 0)
 			continue;
 		hello.args = json_pack("{s:[s]}", "enable", "oob");
-		rc = qmp_send(d->pause[i], &hello, 1);
+		rc = qmp_send(d->qemu.pause[i], &hello, 1);
 	}
 	return rc;
 }
@@ -112,8 +113,8 @@ int qemu_pause_open(struct driver *d, int fd[QEMU_PAUSE_MONITORS], uint32_t ms)
 void qemu_pause_close(struct driver *d)
 {
 	for (int i = 0; i < QEMU_PAUSE_MONITORS; i++) {
-		qmp_destroy(d->pause[i]);
-		d->pause[i] = NULL;
+		qmp_destroy(d->qemu.pause[i]);
+		d->qemu.pause[i] = NULL;
 	}
 }
 
@@ -121,7 +122,7 @@ enum step { STOP, SAVE, CONT };
 
 static struct qmp *monitor(const struct driver *d, enum step s)
 {
-	return d->pause[s == STOP ? QEMU_STOP : QEMU_SAVE];
+	return d->qemu.pause[s == STOP ? QEMU_STOP : QEMU_SAVE];
 }
 
 static struct qmp_command command(enum step s)
@@ -179,14 +180,14 @@ static int fire(struct driver *d, enum step s)
 
 static void ask_to_save(struct driver *d)
 {
-	if (d->save != SAVE_DUE)
+	if (d->qemu.save != SAVE_DUE)
 		return;
 	if (fire(d, SAVE) < 0) {
 		qemu_retry(d, ask_to_save, "cannot send 'xen-save-devices-state'");
 		return;
 	}
-	qemu_clear_timer(d);
-	d->save = SAVE_ASKED;
+	loop_timer_cancel(&d->qemu.timer);
+	d->qemu.save = SAVE_ASKED;
 	arm(d, CONT);
 }
 
@@ -194,9 +195,9 @@ static int ask_to_go_on(struct driver *d)
 {
 	int rc = 0;
 
-	if (!d->cont_asked)
-		rc = d->direct.now ? qemu_direct_cont(d) : fire(d, CONT);
-	d->cont_asked = rc == 0;
+	if (!d->qemu.cont_asked)
+		rc = d->qemu.direct.now ? qemu_direct_cont(d) : fire(d, CONT);
+	d->qemu.cont_asked = rc == 0;
 	return rc;
 }
 
@@ -209,31 +210,33 @@ static void go_on(struct driver *d)
 
 static void saved(struct driver *d)
 {
-	int64_t bytes = d->save_rc < 0 ? d->save_rc :
+	int64_t bytes =
+		d->qemu.save_rc < 0 ?
+			d->qemu.save_rc :
 			qemu_state_read(&d->files, QEMU_TAIL_MAX + QEMU_DEVICES_ROOM +
-					QEMU_CPU_ROOM + QEMU_FIRMWARE_ROOM +
-					d->guest_firmware_bytes);
+							   QEMU_CPU_ROOM + QEMU_FIRMWARE_ROOM +
+							   d->guest.firmware_bytes);
 	size_t n;
 
 	if (bytes < 0) {
-		if (d->save_rc == 0)
-			snprintf(d->why, sizeof(d->why),
+		if (d->qemu.save_rc == 0)
+			snprintf(d->qemu.why, sizeof(d->qemu.why),
 				 "cannot read the device state that QEMU saved");
 		d->state = QEMU_NOT_SAVED;
 		go_on(d);
 		return;
 	}
 	n = (size_t)bytes;
-	if (!d->cont_asked)
+	if (!d->qemu.cont_asked)
 		qemu_direct_prove(d, n);
-	d->tail.stamp = qemu_clock_saved(&d->clock, d->files.state, n);
-	n = qemu_devices_put(d->files.state, n, &d->hotplug.paused);
-	n = qemu_cpu_put(d->files.state, n, &d->cpu.here);
-	if (d->guest_firmware != NULL)
-		n = qemu_firmware_put(d->files.state, n, d->guest_firmware,
-				      d->guest_firmware_bytes);
-	if (d->tail.machine[0] != '\0')
-		n += qemu_tail_put((uint8_t *)d->files.state + n, &d->tail);
+	d->guest.tail.stamp = qemu_clock_saved(&d->guest.clock, d->files.state, n);
+	n = qemu_devices_put(d->files.state, n, &d->qemu.hotplug.paused);
+	n = qemu_cpu_put(d->files.state, n, &d->guest.cpu.here);
+	if (d->guest.firmware != NULL)
+		n = qemu_firmware_put(d->files.state, n, d->guest.firmware,
+				      d->guest.firmware_bytes);
+	if (d->guest.tail.machine[0] != '\0')
+		n += qemu_tail_put((uint8_t *)d->files.state + n, &d->guest.tail);
 	d->state = QEMU_SUSPENDED;
 	d->ev->device_state(d->ctx, 0, d->files.state, n, "");
 }
@@ -251,7 +254,7 @@ void qemu_pause_stopped(void *ctx, int rc, __attribute__((unused))
 	d->state = QEMU_SAVING;
 	ask_to_save(d);
 	d->ev->suspended(d->ctx, 0, "");
-	if (d->save == SAVE_ANSWERED && !d->dying)
+	if (d->qemu.save == SAVE_ANSWERED && !d->qemu.dying)
 		saved(d);
 }
 
@@ -260,9 +263,9 @@ void qemu_pause_saved(void *ctx, int rc, __attribute__((unused))
 {
 	struct driver *d = ctx;
 
-	d->save = SAVE_ANSWERED;
-	d->save_rc = rc;
-	snprintf(d->why, sizeof(d->why), "%s", why);
+	d->qemu.save = SAVE_ANSWERED;
+	d->qemu.save_rc = rc;
+	snprintf(d->qemu.why, sizeof(d->qemu.why), "%s", why);
 	if (d->state == QEMU_SAVING)
 		saved(d);
 }
@@ -275,11 +278,11 @@ void qemu_hurry(void *data)
 	struct driver *d = data;
 	uint64_t now = now_mono_ns(), end = now + HURRY_NS;
 
-	for (; d->state == QEMU_STOPPING && !d->dying && now < end; now = now_mono_ns()) {
-		if (d->direct.now)
-			rpc_wait(d->rpc, (end - now) / 1000 + 1);
+	for (; d->state == QEMU_STOPPING && !d->qemu.dying && now < end; now = now_mono_ns()) {
+		if (d->qemu.direct.now)
+			rpc_wait(d->qemu.rpc, (end - now) / 1000 + 1);
 		else
-			qmp_wait(d->pause[QEMU_STOP], (end - now) / 1000 + 1);
+			qmp_wait(d->qemu.pause[QEMU_STOP], (end - now) / 1000 + 1);
 	}
 }
 
@@ -288,22 +291,22 @@ static int begin_pause(struct driver *d)
 	int rc = qemu_direct_begin(d) ? 0 : fire(d, STOP);
 
 	if (rc < 0) {
-		qemu_recover_resumed(d->recover);
+		qemu_recover_resumed(d->qemu.recover);
 		return rc;
 	}
 	d->state = QEMU_STOPPING;
-	d->stop_asked = true;
-	d->save = d->direct.now ? SAVE_ASKED : SAVE_DUE;
-	d->stop_us = UINT64_MAX;
-	d->resume_us = 0;
-	d->cont_asked = false;
-	loop_soon(&d->hurry); /* without it, it only takes longer */
+	d->qemu.stop_asked = true;
+	d->qemu.save = d->qemu.direct.now ? SAVE_ASKED : SAVE_DUE;
+	d->qemu.stop_us = UINT64_MAX;
+	d->qemu.resume_us = 0;
+	d->qemu.cont_asked = false;
+	loop_soon(&d->qemu.hurry); /* without it, it only takes longer */
 	return 0;
 }
 
 void qemu_pause_again(struct driver *d)
 {
-	if (d->recover != NULL ? loop_soon(&d->turn) < 0 : begin_pause(d) < 0)
+	if (d->qemu.recover != NULL ? loop_soon(&d->qemu.turn) < 0 : begin_pause(d) < 0)
 		qemu_retry(d, qemu_pause_again, "cannot send 'stop'");
 }
 
@@ -312,13 +315,13 @@ void qemu_take_turn(void *data)
 {
 	struct driver *d = data;
 
-	if (d->state == QEMU_STOPPING && !d->dying)
-		qmp_wait(d->pause[QEMU_STOP], 0); /* does the guest stand? */
-	if (d->state != QEMU_STOPPING || d->dying)
+	if (d->state == QEMU_STOPPING && !d->qemu.dying)
+		qmp_wait(d->qemu.pause[QEMU_STOP], 0); /* does the guest stand? */
+	if (d->state != QEMU_STOPPING || d->qemu.dying)
 		return;
-	if (!qemu_recover_pause(d->recover, qemu_recover_stands(d))) {
+	if (!qemu_recover_pause(d->qemu.recover, qemu_recover_stands(d))) {
 		usleep(TURN_US);
-		loop_soon(&d->turn);
+		loop_soon(&d->qemu.turn);
 	} else if (begin_pause(d) < 0) {
 		qemu_retry(d, qemu_pause_again, "cannot send 'stop'");
 	}
@@ -326,12 +329,12 @@ void qemu_take_turn(void *data)
 
 int qemu_suspend(struct driver *d)
 {
-	if (d->state != QEMU_RUNNING || d->dying)
+	if (d->state != QEMU_RUNNING || d->qemu.dying)
 		return -EINVAL;
-	if (d->resetting || d->trouble.halted || d->trouble.lost[0] != '\0' ||
+	if (d->qemu.resetting || d->qemu.trouble.halted || d->qemu.trouble.lost[0] != '\0' ||
 	    !qemu_hotplug_allows_pause(d))
 		return -EBUSY;
-	d->trouble.asked_ns = now_mono_ns();
+	d->qemu.trouble.asked_ns = now_mono_ns();
 	d->state = QEMU_STOPPING;
 	if (!qemu_resize_defers_pause(d))
 		qemu_pause_again(d);
@@ -345,38 +348,38 @@ void qemu_pause_resumed(void *ctx, int rc, __attribute__((unused))
 	bool in_vain = d->state == QEMU_NOT_SAVED;
 
 	if (rc < 0) {
-		d->cont_asked = false;
+		d->qemu.cont_asked = false;
 		qemu_retry(d, go_on, why);
 		return;
 	}
 	d->state = QEMU_RUNNING;
-	d->trouble.error[0] = '\0';
-	qemu_recover_resumed(d->recover);
+	d->qemu.trouble.error[0] = '\0';
+	qemu_recover_resumed(d->qemu.recover);
 	qemu_unmap_resumed(d);
-	if (!d->direct.now) /* else they still are */
+	if (!d->qemu.direct.now) /* else they still are */
 		qemu_pause_arm(d);
-	if (d->reset_wanted)
+	if (d->qemu.reset_wanted)
 		qemu_reset(d);
 	qemu_hotplug_go_on(d);
 	if (in_vain)
-		d->ev->device_state(d->ctx, -EIO, NULL, 0, d->why);
+		d->ev->device_state(d->ctx, -EIO, NULL, 0, d->qemu.why);
 	else
 		d->ev->resumed(d->ctx, 0, "");
 }
 
 void qemu_resume_ahead(struct driver *d)
 {
-	if (d->state == QEMU_SAVING && !d->dying && d->save != SAVE_DUE &&
+	if (d->state == QEMU_SAVING && !d->qemu.dying && d->qemu.save != SAVE_DUE &&
 	    !qemu_direct_needs_proof(d))
 		ask_to_go_on(d); /* else resume() tries again */
 }
 
 int qemu_resume(struct driver *d)
 {
-	if (d->state != QEMU_SUSPENDED || d->dying)
+	if (d->state != QEMU_SUSPENDED || d->qemu.dying)
 		return -EINVAL;
 	d->state = QEMU_RESUMING;
-	d->trouble.asked_ns = now_mono_ns();
+	d->qemu.trouble.asked_ns = now_mono_ns();
 	go_on(d);
 	return 0;
 }
@@ -391,7 +394,7 @@ static void on_reset(void *ctx, int rc, __attribute__((unused)) const json_t *va
 	if (rc == 0)
 		return; /* the event RESET tells when it is done */
 	qb_log(LOG_WARNING, "%s: %s", d->cfg->name, why);
-	d->resetting = false;
+	d->qemu.resetting = false;
 }
 
 /* Not in a pause, in which the memory is being copied, and QEMU would write to it; and no
@@ -400,12 +403,12 @@ int qemu_reset(struct driver *d)
 {
 	int rc;
 
-	if (d->qmp == NULL || d->dying || d->state < QEMU_RUNNING || d->state > QEMU_RESUMING)
+	if (d->qemu.qmp == NULL || d->qemu.dying || !qemu_runs(d))
 		return -EINVAL;
-	d->reset_wanted = d->state != QEMU_RUNNING;
-	if (d->reset_wanted)
+	d->qemu.reset_wanted = d->state != QEMU_RUNNING;
+	if (d->qemu.reset_wanted)
 		return 0;
 	rc = qemu_command(d, "system_reset", NULL, on_reset, COMMAND_MS);
-	d->resetting = rc == 0;
+	d->qemu.resetting = rc == 0;
 	return rc;
 }

@@ -57,30 +57,84 @@ enum qemu_state {
 	QEMU_STANDBY,
 	QEMU_REPLACING,	 /* as STANDBY, but the emulator is being ended, */
 	QEMU_RESTARTING, /* or another one started over the same memory, */
-	QEMU_BARE,	 /* or none could be: again after d->delay_ms */
+	QEMU_BARE,	 /* or none could be: again after d->standby.delay_ms */
 	QEMU_ACTIVATING,
 };
 
-struct driver {
-	const struct vm_config *cfg;
-	qb_loop_t *loop;
-	const struct driver_events *ev;
-	void *ctx;
+/* What QEMU is on this host: from create() to destroy(). */
+struct qemu_host {
 	bool kvm, sandbox;
 	const char *preload; /* libremus-track.so; NULL: it is not there */
 	enum qemu_leave leave;
 	uint8_t fingerprint[16];
 	uint64_t digest;
-	uint32_t version;	/* MACHINE_VERSION() of the emulator here */
-	char emulator[48];	/* the same as text */
-	char own_machine[VM_MACHINE_BYTES]; /* what "q35" or "pc" means to it;
-					       "": not known yet */
+	uint32_t version;    /* MACHINE_VERSION() of the emulator here */
+	char emulator[48];   /* the same as text */
+	char *firmware_path; /* NULL: not found */
+	char own_machine[VM_MACHINE_BYTES]; /* what "q35" or "pc" means to it; "": not known yet */
+};
 
-	enum qemu_state state;
+/* One guest, running or waited for: from boot() or standby() until free_all() zeroes it. */
+struct qemu_guest {
+	bool by_kill;		   /* kill() was called */
+	struct qemu_blocks blocks; /* in the RAM file, behind the main memory */
+	char unreplicated[256];	   /* why they are not all; "" */
+	bool self_contained;	   /* it uses no file beside its images */
+	bool have_net;		   /* the gate gave these, one for each card */
+	int net_fd[VM_NICS_MAX];
+	/* Type of the machine that is here, or is to be.  It belongs to the
+	 * guest from its boot on, and goes with it from host to host. */
+	char machine[VM_MACHINE_BYTES];
+	struct qemu_tail tail; /* without a machine: none is sent */
+	struct qemu_clock clock;
+	/* What it was booted with, packed: goes with it, too.  NULL: unknown. */
+	uint8_t *firmware;
+	size_t firmware_bytes;
+	struct {
+		struct qemu_cpu here;	/* as the last emulator has it */
+		struct qemu_cpu hidden; /* by its command line */
+		struct qemu_cpu guest;	/* of a standby: as the last device state has it */
+		bool cannot_hide;	/* QEMU has refused that */
+	} cpu;
+};
+
+/* The same guest until it runs, when qemu_standby_free() zeroes this. */
+struct qemu_standby {
+	uint8_t *firmware; /* this host's, for a guest whose state brings none;
+			      NULL: that will not outlive a reset */
+	size_t firmware_bytes;
+	uint8_t *wanted;   /* activate(): what to load */
+	size_t wanted_bytes;
+	bool let_go;	   /* `cont` is sent: the memory is an epoch's no more */
+	bool committed;	   /* until then it is */
+	uint32_t delay_ms; /* before the next emulator, while they fail */
+	struct qemu_trial *trial; /* of the committed state; NULL: none */
+	unsigned int trials;	  /* so many were in vain, one after the other */
+	bool tried;		  /* and it worked, or it cannot be told */
+	uint64_t trial_ns;	  /* none before */
+	struct qemu_flash flash;
+	struct qemu_devices devices; /* of the checkpoint, if `devices_told` */
+	bool devices_told;
+	char unfit[512];
+	char cpu_lacks[256]; /* another reason to be unfit; "" */
+};
+
+/* One QEMU process, until qemu_drop_emulator() zeroes it.  A standby may have many in turn. */
+struct qemu_emulator {
+	struct qemu_process *process;
+	struct qemu_processors processors;
+	struct qemu_tpm *tpm; /* NULL: none */
+	struct qmp *qmp;
+	struct rpc *rpc; /* to libremus-track.so; NULL: none */
+	struct qemu_load load;
+	uint64_t began_ns;	   /* of a standby's second one, or a later one */
+	struct qemu_images images; /* as it was started; by qemu_view() */
+	uint64_t images_ns;	   /* no look at them before */
+	struct qemu_resize resize;
+
 	bool dying;	/* SIGKILL is sent; state is where it happened */
 	bool off;	/* the guest was shut down before, or panicked */
 	bool exits;	/* it has powered off, and QEMU is exiting by itself */
-	bool by_kill;	/* kill() was called */
 	bool reset_wanted; /* when it runs again */
 	bool resetting;	/* it is on its way: no pause before it is done */
 	char why[512];	/* of dying, or of QEMU_NOT_SAVED; "" */
@@ -93,73 +147,37 @@ struct driver {
 		char lost[200];	   /* why a monitor is closed for good; "" */
 		char text[320];	   /* of waits_for() */
 	} trouble;
+	struct loop_timer timer; /* of QEMU_ACTIVATING, QEMU_BARE, or qemu_retry() */
 
-	struct qemu_process *process;
-	struct qemu_processors processors;
-	struct qemu_tpm *tpm; /* of this emulator; NULL: none */
-	struct qmp *qmp;
-	struct rpc *rpc; /* to libremus-track.so; NULL: none */
 	struct qmp *pause[QEMU_PAUSE_MONITORS];
 	enum { SAVE_DUE, SAVE_ASKED, SAVE_ANSWERED } save; /* of this pause */
 	int save_rc;
 	bool cont_asked;
 	uint64_t stop_us, resume_us; /* qmp_event_us() of the last STOP and RESUME */
-	struct qemu_files files;
-	struct qemu_blocks blocks; /* in the RAM file, behind the main memory */
-	char unreplicated[256];	   /* why they are not all; "" */
-	struct qemu_images images; /* as this emulator was started; by qemu_view() */
-	struct qemu_resize resize;
-	bool self_contained;	   /* the guest uses no file beside them */
-	char *kept; /* RAM file for the next standby; NULL: a blank one */
-	bool leaves_memory; /* `files` outlive this guest, for the next standby */
-	bool have_net; /* the gate gave these, one for each card */
-	int net_fd[VM_NICS_MAX];
-	/* Type of the machine that is here, or is to be.  It belongs to the
-	 * guest from its boot on, and goes with it from host to host. */
-	char machine[VM_MACHINE_BYTES];
-	struct qemu_tail tail; /* without a machine: none is sent */
-	struct qemu_clock clock;
-	/* What it was booted with, packed: goes with it, too.  NULL: unknown. */
-	uint8_t *guest_firmware;
-	size_t guest_firmware_bytes;
-
+	struct loop_soon hurry;
 	struct {
-		struct qemu_cpu here;	/* as this emulator has it */
-		struct qemu_cpu hidden; /* by its command line */
-		struct qemu_cpu guest;	/* of a standby: as the last device state has it */
-		bool cannot_hide;	/* QEMU has refused that */
-		char lacks[256];	/* of a standby: why it is unfit; "" */
-	} cpu;
-
-	struct qemu_direct {
 		bool proven;
 		bool now;		  /* the last pause, or this one, is the library's */
 		unsigned int stop_events; /* that its calls make, and that are not read yet */
-		char why_not[128];	  /* it has failed in this emulator; "" */
+		char why_not[128];	  /* it has failed; "" */
 	} direct;
-	struct qemu_slow {
+	struct {
 		uint64_t until_ns; /* 0: not slowed */
 		bool call_due;
-		int rc; /* < 0: this emulator cannot */
+		int rc; /* < 0: it cannot */
 	} slow;
 	struct qemu_unmap {
-		bool active; /* and `timer` is set */
-		bool ours;   /* remusd's mapping too */
+		struct loop_timer limit;  /* armed while it is under way */
+		bool ours;		  /* remusd's mapping too */
 		uint64_t qemu_at, our_at; /* offsets of this pass */
 		uint64_t pass_bytes;	  /* mapped when it began */
-		qb_loop_timer_handle timer;
 	} unmap;
 
 	struct qemu_hotplug {
-		struct qemu_devices has;    /* this emulator */
+		struct qemu_devices has;
 		struct qemu_devices open;   /* those whose disk or socket it may have open */
 		struct qemu_devices paused; /* `has` when the last pause began */
-		struct vm_config view;
-		/* of a standby */
-		struct qemu_devices checkpoint; /* if `told` */
-		bool told;
-		bool stale; /* the configuration has changed since this emulator started */
-		char unknown[256];
+		bool stale; /* of a standby: the configuration has changed since it started */
 		/* of a plug or unplug */
 		driver_plugged_fn *done; /* NULL: none is under way */
 		void *ctx;
@@ -173,48 +191,47 @@ struct driver {
 		struct loop_soon soon;
 	} hotplug;
 
-	char *firmware_path; /* of this host; NULL: not found */
-
-	/* of a standby */
-	struct qemu_load load;
-	uint8_t *firmware; /* this host's, for a guest whose state brings none;
-			      NULL: that will not outlive a reset */
-	size_t firmware_bytes;
-	uint8_t *wanted;   /* activate(): what to load, until the guest runs */
-	size_t wanted_bytes;
-	bool let_go;	   /* `cont` is sent: the memory is an epoch's no more */
-	bool committed;	   /* until then it is */
-	uint64_t began_ns; /* of the emulator */
-	uint32_t delay_ms; /* before the next one, while they fail */
-	struct qemu_trial *trial; /* of the committed state; NULL: none */
-	unsigned int trials;	  /* so many were in vain, one after the other */
-	bool tried;		  /* and it worked, or it cannot be told */
-	uint64_t trial_ns;	  /* none before */
-	uint64_t images_ns;	  /* no look at them before */
-	struct qemu_flash flash;
-	char unfit[512];
-
 	const struct tracker_ops *tracker_ops; /* NULL: not attached */
 	struct tracker *tracker;
 	char tracker_reason[512]; /* what tracker_attach() said */
 	struct tracker_observer observer;
 	bool tracking;
 
-	qb_loop_timer_handle timer; /* of QEMU_ACTIVATING, QEMU_BARE, or qemu_retry() */
-	bool timer_set;
-	qb_loop_timer_handle screen_timer; /* until the screen can listen */
-	bool screen_set, screen_told;
-	struct qemu_recover *recover; /* NULL: it was never wanted of this emulator */
+	struct loop_timer screen_timer; /* until the screen can listen */
+	bool screen_told;
+	struct qemu_recover *recover; /* NULL: it was never wanted */
 	bool stub;		      /* QEMU's debugging stub is on, or will be */
 	struct loop_soon turn;	      /* STOPPING: `stop` is to be sent in our turn */
 	bool stop_asked;	      /* since the last RESUME */
 	uint64_t stands_ns;	      /* since when, for whatever reason; 0: it runs */
 	uint64_t stopped_ns;	      /* when, by a fault or an error; 0: it runs */
-	qb_loop_timer_handle stopped_timer; /* to look which it was */
-	bool stopped_set;
-	struct loop_soon soon; /* gone() of a kill() when EMPTY */
-	struct loop_soon hurry;
+	struct loop_timer stopped_timer; /* to look which it was */
 };
+
+struct driver {
+	const struct vm_config *cfg;
+	qb_loop_t *loop;
+	const struct driver_events *ev;
+	void *ctx;
+	enum qemu_state state;
+	struct qemu_host host;
+	struct qemu_guest guest;
+	struct qemu_standby standby;
+	struct qemu_emulator qemu;
+
+	struct qemu_files files;
+	bool leaves_memory;	  /* `files` outlive this guest, for the next standby */
+	char *kept;		  /* RAM file for the next standby; NULL: a blank one */
+	struct vm_config view;	  /* of qemu_view() */
+	char unknown_device[256]; /* of qemu_unknown_device() */
+	struct loop_soon soon;	  /* gone() of a kill() when EMPTY */
+};
+
+/* The guest runs here, or is in a pause. */
+static inline bool qemu_runs(const struct driver *d)
+{
+	return d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING;
+}
 
 /* ---- driver_qemu.c ---- */
 
@@ -225,7 +242,6 @@ extern const struct qmp_ops qemu_qmp_ops;
 void qemu_on_last_event(void *ctx, const char *name, const json_t *data);
 /* No QEMU runs.  Frees the memory, unless it is a checkpoint and kill() was not called. */
 void qemu_teardown(struct driver *d);
-void qemu_clear_timer(struct driver *d);
 /* The emulator, but not the memory. */
 void qemu_drop_emulator(struct driver *d);
 /* The process has been reaped. */
@@ -275,7 +291,7 @@ int qemu_reset(struct driver *d);
 int qemu_pause_open(struct driver *d, int fd[QEMU_PAUSE_MONITORS], uint32_t ms);
 void qemu_pause_close(struct driver *d);
 void qemu_pause_arm(struct driver *d);
-/* loop_soon() of d->hurry */
+/* loop_soon() of d->qemu.hurry */
 void qemu_hurry(void *data);
 /* The answers to the three steps; each is a qmp_answer_fn. */
 void qemu_pause_stopped(void *ctx, int rc, const json_t *value, const char *why);
@@ -299,13 +315,12 @@ void qemu_direct_prove(struct driver *d, size_t bytes);
 
 /* The guest runs: its programs are to be recovered, if any are named. */
 void qemu_recover_begin(struct driver *d);
-void qemu_recover_end(struct driver *d);
 void qemu_recover_changed(struct driver *d);
 /* The guest has stopped, or it runs again. */
 void qemu_recover_stopped(struct driver *d, bool stopped);
 /* Perhaps at a fault.  Not for ever: nothing is to keep checkpoints away for good. */
 bool qemu_recover_stands(const struct driver *d);
-/* loop_soon() of d->turn */
+/* loop_soon() of d->qemu.turn */
 void qemu_take_turn(void *data);
 
 /* ---- driver_qemu_slow.c ---- */
@@ -319,18 +334,15 @@ bool qemu_unmap_ahead(struct driver *d, bool ours);
 void qemu_unmap_resumed(struct driver *d);
 /* QEMU may still drop page table entries. */
 bool qemu_unmap_under_way(const struct driver *d);
-/* No event comes. */
-void qemu_unmap_cancel(struct driver *d);
 
 /* ---- driver_qemu_screen.c ---- */
 
 /* The guest runs: its screen is to listen.  Until the emulator is dropped. */
 void qemu_show_screen(struct driver *d);
-void qemu_hide_screen(struct driver *d);
 
 /* ---- driver_qemu_host.c ---- */
 
-/* Once, from create(): fills in the members up to own_machine. */
+/* Once, from create(): fills in d->host. */
 int qemu_look_around(struct driver *d, char *err, size_t err_bytes);
 void qemu_get_fingerprint(struct driver *d, uint8_t out[16]);
 uint64_t qemu_machine(struct driver *d);
@@ -368,7 +380,7 @@ bool qemu_needs_other_devices(struct driver *d);
 const char *qemu_unknown_device(struct driver *d);
 /* RUNNING.  True: a pause is to begin now, and gets the present devices. */
 bool qemu_hotplug_allows_pause(struct driver *d);
-/* After each pause, and loop_soon() of d->hotplug.soon. */
+/* After each pause, and loop_soon() of d->qemu.hotplug.soon. */
 void qemu_hotplug_go_on(void *data);
 void qemu_hotplug_cancel(struct driver *d);
 void qemu_on_device_deleted(struct driver *d, const json_t *data);
@@ -379,7 +391,7 @@ void qemu_ask_type(struct driver *d);
 int qemu_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes);
 int qemu_standby(struct driver *d, const int *net_fd, char *err,
 		 size_t err_bytes);
-/* An emulator of machine type d->machine over the memory that is there. */
+/* An emulator of machine type d->guest.machine over the memory that is there. */
 void qemu_start_words(struct driver *d, struct qemu_start *out);
 int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 			size_t err_bytes);

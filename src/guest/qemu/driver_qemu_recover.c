@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "driver_qemu_priv.h"
-#include "resting_timer.h"
 #include "util.h"
 
 #define STOPPED_NS ((uint64_t)1000000000)
@@ -26,7 +25,7 @@ static void on_stub(void *ctx, int rc, const json_t *value, const char *why)
 	struct driver *d = ctx;
 	struct qemu_recover_start s = {
 		.loop = d->loop, .cfg = d->cfg, .ram_fd = d->files.ram_fd, .told = on_told,
-		.runs = d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING, .ctx = d,
+		.runs = qemu_runs(d), .ctx = d,
 	};
 	const char *said = json_string_value(value);
 
@@ -34,8 +33,8 @@ static void on_stub(void *ctx, int rc, const json_t *value, const char *why)
 		rc = -1;
 		why = said == NULL ? "no reason given" : said;
 	}
-	if (rc == 0 && d->recover == NULL) {
-		rc = qemu_recover_new(&d->recover, &s);
+	if (rc == 0 && d->qemu.recover == NULL) {
+		rc = qemu_recover_new(&d->qemu.recover, &s);
 		why = strerror(-rc);
 	}
 	if (rc < 0)
@@ -45,29 +44,19 @@ static void on_stub(void *ctx, int rc, const json_t *value, const char *why)
 
 void qemu_recover_begin(struct driver *d)
 {
-	if (d->cfg->recover == NULL || d->cfg->recover[0] == NULL || d->stub || d->qmp == NULL)
+	if (d->cfg->recover == NULL || d->cfg->recover[0] == NULL || d->qemu.stub ||
+	    d->qemu.qmp == NULL)
 		return;
-	d->stub = qemu_command(d, "human-monitor-command",
-			       json_pack("{s:s}", "command-line", "gdbserver chardev:stub"),
-			       on_stub, COMMAND_MS) == 0;
-}
-
-void qemu_recover_end(struct driver *d)
-{
-	if (d->stopped_set)
-		resting_timer_del(d->loop, d->stopped_timer);
-	loop_soon_cancel(&d->turn);
-	qemu_recover_free(d->recover);
-	d->recover = NULL;
-	d->stub = d->stopped_set = false;
-	d->stopped_ns = d->stands_ns = 0;
+	d->qemu.stub = qemu_command(d, "human-monitor-command",
+				    json_pack("{s:s}", "command-line", "gdbserver chardev:stub"),
+				    on_stub, COMMAND_MS) == 0;
 }
 
 void qemu_recover_changed(struct driver *d)
 {
-	if (d->recover != NULL)
-		qemu_recover_again(d->recover);
-	else if (d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING)
+	if (d->qemu.recover != NULL)
+		qemu_recover_again(d->qemu.recover);
+	else if (qemu_runs(d))
 		qemu_recover_begin(d);
 }
 
@@ -78,7 +67,7 @@ void qemu_recover_changed(struct driver *d)
 
 static bool has_stood(const struct driver *d)
 {
-	return d->stopped_ns != 0 && now_mono_ns() - d->stopped_ns > STOPPED_NS * 9 / 10;
+	return d->qemu.stopped_ns != 0 && now_mono_ns() - d->qemu.stopped_ns > STOPPED_NS * 9 / 10;
 }
 
 static void look_later(struct driver *d);
@@ -93,43 +82,42 @@ static void on_status(void *ctx, int rc, const json_t *value, const char *why)
 		return;
 	if (strcmp(status, "internal-error") == 0 || strcmp(status, "io-error") == 0)
 		qemu_halted(d);
-	else if (strcmp(status, "running") != 0 && d->recover != NULL)
-		qemu_recover_unfreeze(d->recover);
+	else if (strcmp(status, "running") != 0 && d->qemu.recover != NULL)
+		qemu_recover_unfreeze(d->qemu.recover);
 }
 
 static void on_stopped_long(void *data)
 {
 	struct driver *d = data;
 
-	d->stopped_set = false;
 	if (has_stood(d))
 		qemu_command(d, "query-status", NULL, on_status, COMMAND_MS);
-	else if (d->stopped_ns != 0) /* for another fault */
+	else if (d->qemu.stopped_ns != 0) /* for another fault */
 		look_later(d);
 }
 
 static void look_later(struct driver *d)
 {
-	if (!d->stopped_set)
-		d->stopped_set = resting_timer_add(d->loop, QB_LOOP_LOW, STOPPED_NS, d,
-						   on_stopped_long, &d->stopped_timer) == 0;
+	if (!loop_timer_armed(&d->qemu.stopped_timer))
+		loop_timer_set(&d->qemu.stopped_timer, d->loop, QB_LOOP_LOW, STOPPED_NS, d,
+			       on_stopped_long);
 }
 
 void qemu_recover_stopped(struct driver *d, bool stopped)
 {
-	d->stands_ns = stopped ? now_mono_ns() : 0;
+	d->qemu.stands_ns = stopped ? now_mono_ns() : 0;
 	if (!stopped)
-		d->stop_asked = false;
-	else if (!d->stop_asked)
-		qemu_recover_look(d->recover, qmp_event_us(d->pause[QEMU_STOP]));
+		d->qemu.stop_asked = false;
+	else if (!d->qemu.stop_asked)
+		qemu_recover_look(d->qemu.recover, qmp_event_us(d->qemu.pause[QEMU_STOP]));
 	if (stopped && d->state != QEMU_RUNNING)
 		return;
-	d->stopped_ns = d->stands_ns;
+	d->qemu.stopped_ns = d->qemu.stands_ns;
 	if (stopped)
 		look_later(d);
 }
 
 bool qemu_recover_stands(const struct driver *d)
 {
-	return d->stands_ns != 0 && now_mono_ns() - d->stands_ns < STOPPED_NS;
+	return d->qemu.stands_ns != 0 && now_mono_ns() - d->qemu.stands_ns < STOPPED_NS;
 }

@@ -12,17 +12,13 @@
 #include <string.h>
 
 #include "driver_qemu_priv.h"
-#include "resting_timer.h"
 
 #define VNC_PORT 5900
 #define AGAIN_NS ((uint64_t)10 * 1000000000)
 
 static void on_again(void *data)
 {
-	struct driver *d = data;
-
-	d->screen_set = false;
-	qemu_show_screen(d);
+	qemu_show_screen(data);
 }
 
 static void on_listening(void *ctx, int rc, const json_t *value, const char *why)
@@ -35,12 +31,11 @@ static void on_listening(void *ctx, int rc, const json_t *value, const char *why
 		qb_log(LOG_INFO, "%s: the display is at vnc:%s", d->cfg->name, at);
 		return;
 	}
-	if (!d->screen_told)
+	if (!d->qemu.screen_told)
 		qb_log(LOG_WARNING, "%s: cannot open the display at vnc:%s: %s; retrying",
 		       d->cfg->name, at, why);
-	d->screen_told = true;
-	d->screen_set = resting_timer_add(d->loop, QB_LOOP_LOW, AGAIN_NS, d, on_again,
-					  &d->screen_timer) == 0;
+	d->qemu.screen_told = true;
+	loop_timer_set(&d->qemu.screen_timer, d->loop, QB_LOOP_LOW, AGAIN_NS, d, on_again);
 }
 
 /* display-update, since QEMU 7.1. */
@@ -60,11 +55,4 @@ void qemu_show_screen(struct driver *d)
 		     json_pack("{s:s, s:[{s:s, s:s, s:s}]}", "type", "vnc", "addresses", "type",
 			       "inet", "host", host, "port", port),
 		     on_listening, COMMAND_MS);
-}
-
-void qemu_hide_screen(struct driver *d)
-{
-	if (d->screen_set)
-		resting_timer_del(d->loop, d->screen_timer);
-	d->screen_set = d->screen_told = false;
 }

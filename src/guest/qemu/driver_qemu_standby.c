@@ -28,7 +28,6 @@
 
 #include "driver_qemu_priv.h"
 #include "qemu_firmware.h"
-#include "resting_timer.h"
 #include "util.h"
 
 #define DELAY_MS_MIN 250
@@ -44,38 +43,33 @@
 
 void qemu_read_firmware(struct driver *d)
 {
-	int rc = d->firmware_path == NULL ? 0 :
-		 qemu_firmware_read(d->firmware_path, &d->firmware,
-				    &d->firmware_bytes);
+	int rc = d->host.firmware_path == NULL ?
+			 0 :
+			 qemu_firmware_read(d->host.firmware_path, &d->standby.firmware,
+					    &d->standby.firmware_bytes);
 
 	if (rc < 0)
 		qb_log(LOG_WARNING,
 		       "%s: a guest that is taken over here will not survive a reboot: %s: %s",
 		       d->cfg->name,
-		       d->firmware_path, strerror(-rc));
+		       d->host.firmware_path, strerror(-rc));
 }
 
 static void end_trial(struct driver *d)
 {
-	qemu_trial_free(d->trial);
-	d->trial = NULL;
+	qemu_trial_free(d->standby.trial);
+	d->standby.trial = NULL;
 }
 
 void qemu_standby_free(struct driver *d)
 {
-	free(d->firmware);
-	free(d->wanted);
-	d->firmware = d->wanted = NULL;
-	d->firmware_bytes = d->wanted_bytes = 0;
+	free(d->standby.firmware);
+	free(d->standby.wanted);
 	end_trial(d);
-	d->committed = d->tried = d->hotplug.told = false;
-	d->let_go = false;
-	d->clock.age = (struct state_age){ 0 };
-	d->trials = 0;
-	d->trial_ns = 0;
-	d->delay_ms = 0;
-	d->unfit[0] = d->images.refusal[0] = d->cpu.lacks[0] = '\0';
-	qemu_flash_free(&d->flash);
+	qemu_flash_free(&d->standby.flash);
+	memset(&d->standby, 0, sizeof(d->standby));
+	d->guest.clock.age = (struct state_age){ 0 };
+	d->qemu.images.refusal[0] = '\0';
 }
 
 const char *qemu_unfit(struct driver *d)
@@ -84,11 +78,11 @@ const char *qemu_unfit(struct driver *d)
 
 	if (unknown[0] != '\0')
 		return unknown;
-	if (d->cpu.lacks[0] != '\0')
-		return d->cpu.lacks;
-	if (qemu_tpm_problem(d->tpm)[0] != '\0')
-		return qemu_tpm_problem(d->tpm);
-	return d->unfit[0] != '\0' ? d->unfit : d->images.refusal;
+	if (d->standby.cpu_lacks[0] != '\0')
+		return d->standby.cpu_lacks;
+	if (qemu_tpm_problem(d->qemu.tpm)[0] != '\0')
+		return qemu_tpm_problem(d->qemu.tpm);
+	return d->standby.unfit[0] != '\0' ? d->standby.unfit : d->qemu.images.refusal;
 }
 
 /* ---- another emulator over the same memory ---- */
@@ -98,51 +92,47 @@ static void on_again(void *data);
 /* None is there: another one after a while. */
 static void be_bare(struct driver *d, const char *why)
 {
-	char said[sizeof(d->unfit)];
+	char said[sizeof(d->standby.unfit)];
 
 	snprintf(said, sizeof(said), "there is no waiting QEMU here (QEMU %s, %s): %.350s",
-		 d->emulator, d->machine, why);
-	if (strcmp(said, d->unfit) != 0)
+		 d->host.emulator, d->guest.machine, why);
+	if (strcmp(said, d->standby.unfit) != 0)
 		qb_log(LOG_ERR, "%s: %s", d->cfg->name, said);
-	strcpy(d->unfit, said);
-	qemu_recover_restarts(d->recover);
+	strcpy(d->standby.unfit, said);
+	qemu_recover_restarts(d->qemu.recover);
 	qemu_drop_emulator(d);
 	d->state = QEMU_BARE;
-	d->delay_ms = d->delay_ms == 0 ? DELAY_MS_MIN : d->delay_ms * 2;
-	if (d->delay_ms > DELAY_MS_MAX)
-		d->delay_ms = DELAY_MS_MAX;
-	d->timer_set = resting_timer_add(d->loop, QB_LOOP_MED,
-					 d->delay_ms * NS_PER_MS, d, on_again,
-					 &d->timer) == 0;
+	d->standby.delay_ms = d->standby.delay_ms == 0 ? DELAY_MS_MIN : d->standby.delay_ms * 2;
+	if (d->standby.delay_ms > DELAY_MS_MAX)
+		d->standby.delay_ms = DELAY_MS_MAX;
+	loop_timer_set(&d->qemu.timer, d->loop, QB_LOOP_MED, d->standby.delay_ms * NS_PER_MS, d,
+		       on_again);
 }
 
 static void start_again(struct driver *d)
 {
 	char err[512];
 
-	qemu_recover_restarts(d->recover);
+	qemu_recover_restarts(d->qemu.recover);
 	qemu_drop_emulator(d);
-	d->tried = false;
+	d->standby.tried = false;
 	d->state = QEMU_RESTARTING;
-	d->flash.overwritten = true;
-	d->began_ns = now_mono_ns();
+	d->standby.flash.overwritten = true;
+	d->qemu.began_ns = now_mono_ns();
 	if (qemu_start_emulator(d, true, err, sizeof(err)) < 0)
 		be_bare(d, err);
 }
 
 static void on_again(void *data)
 {
-	struct driver *d = data;
-
-	d->timer_set = false;
-	start_again(d);
+	start_again(data);
 }
 
 bool qemu_holds_epoch(const struct driver *d)
 {
-	return d->state == QEMU_RESTARTING || d->state == QEMU_REPLACING ||
-	       d->state == QEMU_BARE || (d->state == QEMU_STANDBY && d->committed) ||
-	       (d->state == QEMU_ACTIVATING && !d->let_go);
+	return d->state == QEMU_RESTARTING || d->state == QEMU_REPLACING || d->state == QEMU_BARE ||
+	       (d->state == QEMU_STANDBY && d->standby.committed) ||
+	       (d->state == QEMU_ACTIVATING && !d->standby.let_go);
 }
 
 bool qemu_standby_ended(struct driver *d, const char *why)
@@ -151,8 +141,8 @@ bool qemu_standby_ended(struct driver *d, const char *why)
 		return false;
 	end_trial(d);
 	qemu_cpu_emulator_ended(d, why);
-	if (now_mono_ns() - d->began_ns > LIVED_NS)
-		d->delay_ms = 0;
+	if (now_mono_ns() - d->qemu.began_ns > LIVED_NS)
+		d->standby.delay_ms = 0;
 	if (d->state == QEMU_REPLACING)
 		start_again(d);
 	else
@@ -167,8 +157,8 @@ static void told(const struct driver *d, const void *device_state, size_t bytes,
 {
 	if (qemu_tail_get(device_state, bytes, out))
 		return;
-	strcpy(out->machine, d->own_machine);
-	strcpy(out->emulator, d->emulator);
+	strcpy(out->machine, d->host.own_machine);
+	strcpy(out->emulator, d->host.emulator);
 	out->self_contained = false;
 	out->stamp = (struct time_stamp){ 0 };
 	out->resizes = 0;
@@ -191,8 +181,8 @@ static void replace(struct driver *d, const struct qemu_tail *t)
 	       "%s: the VM has machine type %s, under QEMU %s; preparing QEMU %s here for it",
 	       d->cfg->name,
 	       t->machine[0] != '\0' ? t->machine : "q35", t->emulator,
-	       d->emulator);
-	strcpy(d->machine, t->machine);
+	       d->host.emulator);
+	strcpy(d->guest.machine, t->machine);
 	restart(d);
 }
 
@@ -202,19 +192,19 @@ static bool needs_other_images(struct driver *d)
 {
 	struct qemu_images plan;
 
-	if (now_mono_ns() < d->images_ns && d->images.resizes == d->tail.resizes)
+	if (now_mono_ns() < d->qemu.images_ns && d->qemu.images.resizes == d->guest.tail.resizes)
 		return false;
-	qemu_images_plan(qemu_view(d), QEMU_IMAGES_EPOCH, d->self_contained, &plan);
-	plan.resizes = d->tail.resizes;
-	d->images_ns = UINT64_MAX;
-	if (plan.refusal[0] != '\0' && qemu_images_any(&d->images, QEMU_IMAGE_STAND_IN)) {
-		if (strcmp(plan.refusal, d->images.refusal) != 0)
+	qemu_images_plan(qemu_view(d), QEMU_IMAGES_EPOCH, d->guest.self_contained, &plan);
+	plan.resizes = d->guest.tail.resizes;
+	d->qemu.images_ns = UINT64_MAX;
+	if (plan.refusal[0] != '\0' && qemu_images_any(&d->qemu.images, QEMU_IMAGE_STAND_IN)) {
+		if (strcmp(plan.refusal, d->qemu.images.refusal) != 0)
 			qb_log(LOG_ERR, "%s: a takeover would fail: %s", d->cfg->name,
 			       plan.refusal);
-		strcpy(d->images.refusal, plan.refusal);
-		d->images_ns = now_mono_ns() + IMAGES_AGAIN_NS;
+		strcpy(d->qemu.images.refusal, plan.refusal);
+		d->qemu.images_ns = now_mono_ns() + IMAGES_AGAIN_NS;
 	}
-	return qemu_images_outdated(&d->images, &plan);
+	return qemu_images_outdated(&d->qemu.images, &plan);
 }
 
 /* STANDBY: the guest may run on the disks as this emulator has them. */
@@ -222,11 +212,11 @@ static bool has_images(struct driver *d)
 {
 	struct qemu_images plan;
 
-	if (qemu_images_any(&d->images, QEMU_IMAGE_STAND_IN))
+	if (qemu_images_any(&d->qemu.images, QEMU_IMAGE_STAND_IN))
 		return false;
-	qemu_images_plan(qemu_view(d), QEMU_IMAGES_RUN, d->self_contained, &plan);
-	plan.resizes = d->tail.resizes;
-	return !qemu_images_outdated(&d->images, &plan);
+	qemu_images_plan(qemu_view(d), QEMU_IMAGES_RUN, d->guest.self_contained, &plan);
+	plan.resizes = d->guest.tail.resizes;
+	return !qemu_images_outdated(&d->qemu.images, &plan);
 }
 
 /* ---- would it work? ---- */
@@ -234,29 +224,29 @@ static bool has_images(struct driver *d)
 static void on_tried(void *ctx, enum trial_verdict v, const char *why)
 {
 	struct driver *d = ctx;
-	char said[sizeof(d->unfit)];
+	char said[sizeof(d->standby.unfit)];
 
 	/* `why` is the trial's */
 	snprintf(said, sizeof(said), "a takeover would fail: %.400s", why);
 	end_trial(d);
-	d->trials = v == TRIAL_GOOD ? 0 : d->trials + 1;
-	d->tried = v == TRIAL_GOOD ||
-		   (v == TRIAL_UNKNOWN && d->trials >= TRIALS_MAX);
-	d->trial_ns = now_mono_ns() +
-		      (d->trials < TRIALS_BAD ? TRIAL_SOON_NS : TRIAL_LATER_NS);
+	d->standby.trials = v == TRIAL_GOOD ? 0 : d->standby.trials + 1;
+	d->standby.tried = v == TRIAL_GOOD ||
+			   (v == TRIAL_UNKNOWN && d->standby.trials >= TRIALS_MAX);
+	d->standby.trial_ns =
+		now_mono_ns() + (d->standby.trials < TRIALS_BAD ? TRIAL_SOON_NS : TRIAL_LATER_NS);
 	if (v == TRIAL_GOOD) {
 		qb_log(LOG_INFO, "%s: the takeover trial succeeded",
 		       d->cfg->name);
-		d->unfit[0] = '\0';
+		d->standby.unfit[0] = '\0';
 	}
 	if (v == TRIAL_UNKNOWN)
 		qb_log(LOG_INFO, "%s: the takeover trial gave no result: %s", d->cfg->name,
 		       why);
-	if (v != TRIAL_BAD || d->trials < TRIALS_BAD)
+	if (v != TRIAL_BAD || d->standby.trials < TRIALS_BAD)
 		return;
-	if (strcmp(d->unfit, said) != 0)
+	if (strcmp(d->standby.unfit, said) != 0)
 		qb_log(LOG_ERR, "%s: %s", d->cfg->name, said);
-	strcpy(d->unfit, said);
+	strcpy(d->standby.unfit, said);
 }
 
 static void begin_trial(struct driver *d)
@@ -264,15 +254,15 @@ static void begin_trial(struct driver *d)
 	struct qemu_trial_start s = {
 		.loop = d->loop,
 		.files = &d->files,
-		.preload = d->preload,
-		.blocks = &d->blocks,
+		.preload = d->host.preload,
+		.blocks = &d->guest.blocks,
 		.done = on_tried,
 		.ctx = d,
 	};
 	char err[512];
 
 	qemu_start_words(d, &s.start);
-	if (qemu_trial_start(&d->trial, &s, err, sizeof(err)) < 0)
+	if (qemu_trial_start(&d->standby.trial, &s, err, sizeof(err)) < 0)
 		on_tried(d, TRIAL_UNKNOWN, err);
 }
 
@@ -282,16 +272,16 @@ static void rehearse(struct driver *d, const void *device_state, size_t bytes)
 	uint8_t *data;
 	size_t n;
 
-	if (d->trial == NULL && qemu_tpm_problem(d->tpm)[0] != '\0')
+	if (d->standby.trial == NULL && qemu_tpm_problem(d->qemu.tpm)[0] != '\0')
 		return; /* it would fail, and be repeated late */
-	if (d->tried || (d->trial == NULL && now_mono_ns() < d->trial_ns))
+	if (d->standby.tried || (d->standby.trial == NULL && now_mono_ns() < d->standby.trial_ns))
 		return;
-	if (d->trial == NULL)
+	if (d->standby.trial == NULL)
 		begin_trial(d);
-	else if (qemu_trial_ready(d->trial) &&
-		 qemu_stream_make(&data, &n, device_state, bytes, d->firmware,
-				  d->firmware_bytes) == 0)
-		qemu_trial_load(d->trial, data, n);
+	else if (qemu_trial_ready(d->standby.trial) &&
+		 qemu_stream_make(&data, &n, device_state, bytes, d->standby.firmware,
+				  d->standby.firmware_bytes) == 0)
+		qemu_trial_load(d->standby.trial, data, n);
 }
 
 void qemu_committed(struct driver *d, struct page_bitmap *changed,
@@ -299,25 +289,25 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 {
 	struct qemu_tail t;
 
-	d->committed = true;
+	d->standby.committed = true;
 	told(d, device_state, bytes, &t);
-	qemu_clock_committed(&d->clock, t.stamp);
-	d->self_contained = t.self_contained;
-	d->tail.resizes = t.resizes;
+	qemu_clock_committed(&d->guest.clock, t.stamp);
+	d->guest.self_contained = t.self_contained;
+	d->guest.tail.resizes = t.resizes;
 	qemu_learn_cpu(d, device_state, bytes);
 	qemu_learn_devices(d, device_state, bytes);
-	qemu_flash_committed(&d->flash, &d->blocks, d->files.ram, changed);
-	if (d->dying || (d->state != QEMU_STANDBY && d->state != QEMU_BARE))
+	qemu_flash_committed(&d->standby.flash, &d->guest.blocks, d->files.ram, changed);
+	if (d->qemu.dying || (d->state != QEMU_STANDBY && d->state != QEMU_BARE))
 		return;
-	if (strcmp(t.machine, d->machine) != 0)
+	if (strcmp(t.machine, d->guest.machine) != 0)
 		replace(d, &t);
 	else if (d->state == QEMU_STANDBY &&
 		 (qemu_needs_other_cpu(d) || qemu_needs_other_devices(d) ||
-		  needs_other_images(d) || qemu_tpm_lost(d->tpm)))
+		  needs_other_images(d) || qemu_tpm_lost(d->qemu.tpm)))
 		restart(d);
 	if (d->state != QEMU_STANDBY)
 		return;
-	qemu_flash_restore(&d->flash, &d->blocks, d->files.ram);
+	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
 	rehearse(d, device_state, bytes);
 	qemu_recover_begin(d); /* once for each emulator */
 }
@@ -326,10 +316,7 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 
 static void on_late(void *data)
 {
-	struct driver *d = data;
-
-	d->timer_set = false;
-	qemu_give_up(d, "QEMU did not load the device state in time");
+	qemu_give_up(data, "QEMU did not load the device state in time");
 }
 
 static void on_loading(void *ctx, int rc, __attribute__((unused))
@@ -338,22 +325,20 @@ static void on_loading(void *ctx, int rc, __attribute__((unused))
 	qemu_failed(ctx, rc, why);
 }
 
-/* STANDBY: a copy of d->wanted goes to the emulator. */
+/* STANDBY: a copy of d->standby.wanted goes to the emulator. */
 static int load(struct driver *d)
 {
-	uint8_t *data = malloc(d->wanted_bytes);
+	uint8_t *data = malloc(d->standby.wanted_bytes);
 	char uri[32];
 	int rc;
 
 	if (data == NULL)
 		return -ENOMEM;
-	memcpy(data, d->wanted, d->wanted_bytes);
-	rc = qemu_load_write(&d->load, data, d->wanted_bytes);
+	memcpy(data, d->standby.wanted, d->standby.wanted_bytes);
+	rc = qemu_load_write(&d->qemu.load, data, d->standby.wanted_bytes);
 	if (rc == 0)
-		rc = resting_timer_add(d->loop, QB_LOOP_MED,
-				       COMMAND_MS * NS_PER_MS, d, on_late,
-				       &d->timer);
-	d->timer_set = rc == 0;
+		rc = loop_timer_set(&d->qemu.timer, d->loop, QB_LOOP_MED, COMMAND_MS * NS_PER_MS, d,
+				    on_late);
 	snprintf(uri, sizeof(uri), "fd:%d", QEMU_FD_LOAD);
 	if (rc == 0)
 		rc = qemu_command(d, "migrate-incoming",
@@ -366,11 +351,12 @@ static void advance_clock(struct driver *d, struct time_stamp stamp)
 {
 	unsigned long long ms;
 
-	if (!d->clock.age.known)
-		qemu_clock_committed(&d->clock, stamp);
-	ms = qemu_clock_load(&d->clock, d->wanted, d->wanted_bytes) / NS_PER_MS;
+	if (!d->guest.clock.age.known)
+		qemu_clock_committed(&d->guest.clock, stamp);
+	ms = qemu_clock_load(&d->guest.clock, d->standby.wanted, d->standby.wanted_bytes) /
+	     NS_PER_MS;
 	qb_log(LOG_INFO, "%s: the guest was stopped %llu ms ago; its clock %s", d->cfg->name, ms,
-	       qemu_clock_kept(&d->clock) ? "is advanced" : "loses that time");
+	       qemu_clock_kept(&d->guest.clock) ? "is advanced" : "loses that time");
 }
 
 /* STANDBY.  What fails from here on costs an emulator, not the epoch. */
@@ -378,25 +364,26 @@ static void go_on(struct driver *d)
 {
 	struct qemu_tail t;
 
-	told(d, d->wanted, d->wanted_bytes, &t);
-	d->self_contained = t.self_contained;
-	d->tail.resizes = t.resizes;
-	qemu_learn_cpu(d, d->wanted, d->wanted_bytes);
-	qemu_learn_devices(d, d->wanted, d->wanted_bytes);
-	if (strcmp(t.machine, d->machine) != 0) {
+	told(d, d->standby.wanted, d->standby.wanted_bytes, &t);
+	d->guest.self_contained = t.self_contained;
+	d->guest.tail.resizes = t.resizes;
+	qemu_learn_cpu(d, d->standby.wanted, d->standby.wanted_bytes);
+	qemu_learn_devices(d, d->standby.wanted, d->standby.wanted_bytes);
+	if (strcmp(t.machine, d->guest.machine) != 0) {
 		replace(d, &t); /* and from there back here */
 		return;
 	}
 	if (qemu_needs_other_cpu(d) || qemu_needs_other_devices(d) ||
-	    !has_images(d) || qemu_tpm_lost(d->tpm)) {
+	    !has_images(d) || qemu_tpm_lost(d->qemu.tpm)) {
 		restart(d);
 		return;
 	}
-	if (d->cpu.lacks[0] != '\0') /* it may never use them, and has no better place (S10) */
-		qb_log(LOG_ERR, "%s: the guest may crash: %s", d->cfg->name, d->cpu.lacks);
-	qemu_flash_restore(&d->flash, &d->blocks, d->files.ram);
+	/* it may never use them, and has no better place (S10) */
+	if (d->standby.cpu_lacks[0] != '\0')
+		qb_log(LOG_ERR, "%s: the guest may crash: %s", d->cfg->name, d->standby.cpu_lacks);
+	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
 	d->state = QEMU_ACTIVATING;
-	d->let_go = false;
+	d->standby.let_go = false;
 	advance_clock(d, t.stamp);
 	if (load(d) < 0)
 		qemu_give_up(d, "the device state cannot be handed to QEMU");
@@ -405,11 +392,11 @@ static void go_on(struct driver *d)
 void qemu_restarted(struct driver *d)
 {
 	d->state = QEMU_STANDBY;
-	if (d->wanted != NULL) {
+	if (d->standby.wanted != NULL) {
 		go_on(d);
 		return;
 	}
-	d->unfit[0] = '\0';
+	d->standby.unfit[0] = '\0';
 }
 
 int qemu_activate(struct driver *d, const void *device_state, size_t bytes,
@@ -418,11 +405,11 @@ int qemu_activate(struct driver *d, const void *device_state, size_t bytes,
 	int rc;
 
 	if (d->state < QEMU_STANDBY || d->state > QEMU_BARE ||
-	    d->wanted != NULL || (d->dying && d->state != QEMU_REPLACING))
+	    d->standby.wanted != NULL || (d->qemu.dying && d->state != QEMU_REPLACING))
 		return set_err(err, err_bytes, -EINVAL, "no standby is ready");
 	end_trial(d);
-	rc = qemu_stream_make(&d->wanted, &d->wanted_bytes, device_state,
-			      bytes, d->firmware, d->firmware_bytes);
+	rc = qemu_stream_make(&d->standby.wanted, &d->standby.wanted_bytes, device_state, bytes,
+			      d->standby.firmware, d->standby.firmware_bytes);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "cannot hand the device "
 			       "state to QEMU: %s", strerror(-rc));
@@ -430,7 +417,7 @@ int qemu_activate(struct driver *d, const void *device_state, size_t bytes,
 	if (d->state == QEMU_STANDBY)
 		go_on(d);
 	else if (d->state == QEMU_BARE)
-		d->delay_ms = 0;
+		d->standby.delay_ms = 0;
 	return 0;
 }
 
@@ -441,7 +428,7 @@ static void on_let_go(void *ctx, int rc, __attribute__((unused)) const json_t *v
 	struct driver *d = ctx;
 
 	if (rc < 0 && d->state == QEMU_ACTIVATING) {
-		d->let_go = false;
+		d->standby.let_go = false;
 		qemu_give_up(d, why);
 	}
 }
@@ -450,24 +437,24 @@ void qemu_on_migration(struct driver *d, const json_t *data)
 {
 	const char *status = json_string_value(json_object_get(data, "status"));
 
-	if (d->let_go || status == NULL || strcmp(status, "completed") != 0)
+	if (d->standby.let_go || status == NULL || strcmp(status, "completed") != 0)
 		return;
-	qemu_recover_runs(d->recover);
-	d->trouble.asked_ns = now_mono_ns();
-	d->let_go = qemu_command(d, "cont", NULL, on_let_go, COMMAND_MS) == 0;
-	if (d->let_go)
-		qemu_clear_timer(d);
+	qemu_recover_runs(d->qemu.recover);
+	d->qemu.trouble.asked_ns = now_mono_ns();
+	d->standby.let_go = qemu_command(d, "cont", NULL, on_let_go, COMMAND_MS) == 0;
+	if (d->standby.let_go)
+		loop_timer_cancel(&d->qemu.timer);
 	else
 		qemu_give_up(d, "cannot send QEMU a command");
 }
 
 bool qemu_cancel_activate(struct driver *d)
 {
-	if (d->wanted == NULL || (d->state == QEMU_ACTIVATING && d->let_go))
+	if (d->standby.wanted == NULL || (d->state == QEMU_ACTIVATING && d->standby.let_go))
 		return false;
-	free(d->wanted);
-	d->wanted = NULL;
-	d->wanted_bytes = 0;
+	free(d->standby.wanted);
+	d->standby.wanted = NULL;
+	d->standby.wanted_bytes = 0;
 	if (d->state == QEMU_ACTIVATING) { /* it cannot load a second state */
 		d->state = QEMU_REPLACING;
 		qemu_give_up(d, "");
@@ -477,11 +464,11 @@ bool qemu_cancel_activate(struct driver *d)
 
 void qemu_activated(struct driver *d)
 {
-	qemu_clear_timer(d);
-	qemu_load_close(&d->load);
+	loop_timer_cancel(&d->qemu.timer);
+	qemu_load_close(&d->qemu.load);
 	d->state = QEMU_RUNNING;
-	qemu_recover_resumed(d->recover);
-	d->self_contained = !qemu_images_any(&d->images, QEMU_IMAGE_LINKED);
+	qemu_recover_resumed(d->qemu.recover);
+	d->guest.self_contained = !qemu_images_any(&d->qemu.images, QEMU_IMAGE_LINKED);
 	qemu_make_tail(d);
 	qemu_standby_free(d);
 	qemu_show_screen(d);

@@ -46,10 +46,10 @@ static void emulator_ready(struct driver *d)
 	struct tracker_target t;
 
 	/* QEMU drops root before its main loop runs a command: os_setup_post(). */
-	sandbox_inspect(SANDBOX_QEMU, qemu_process_pid(d->process));
-	qemu_tpm_inspect(d->tpm);
+	sandbox_inspect(SANDBOX_QEMU, qemu_process_pid(d->qemu.process));
+	qemu_tpm_inspect(d->qemu.tpm);
 	qemu_target(d, &t);
-	if (qemu_blocks_check(&d->blocks, &t, err, sizeof(err)) < 0) {
+	if (qemu_blocks_check(&d->guest.blocks, &t, err, sizeof(err)) < 0) {
 		qemu_give_up(d, err);
 		return;
 	}
@@ -87,15 +87,15 @@ static void on_type(void *ctx, int rc, const json_t *value, const char *why)
 	const char *type = rc < 0 ? NULL : json_string_value(value);
 	size_t n = type == NULL ? 0 : strlen(type);
 
-	if (d->machine[0] == '\0') {
-		if (n > 8 && n - 8 < sizeof(d->machine) &&
+	if (d->guest.machine[0] == '\0') {
+		if (n > 8 && n - 8 < sizeof(d->guest.machine) &&
 		    strcmp(type + n - 8, "-machine") == 0)
-			snprintf(d->machine, sizeof(d->machine), "%.*s",
-				 (int)n - 8, type);
+			snprintf(d->guest.machine, sizeof(d->guest.machine), "%.*s", (int)n - 8,
+				 type);
 		else
 			qb_log(LOG_WARNING, "%s: QEMU does not report its machine type: %s",
 			       d->cfg->name, why);
-		strcpy(d->own_machine, d->machine);
+		strcpy(d->host.own_machine, d->guest.machine);
 	}
 	if (d->state == QEMU_BOOTING)
 		emulator_ready(d);
@@ -121,7 +121,7 @@ static void on_nodes(void *ctx, int rc, const json_t *value, const char *why)
 
 	if (qemu_failed(d, rc, why))
 		return;
-	if (qemu_images_verify(qemu_view(d), &d->images, value, err, sizeof(err)) < 0)
+	if (qemu_images_verify(qemu_view(d), &d->qemu.images, value, err, sizeof(err)) < 0)
 		qemu_give_up(d, err);
 	else
 		qemu_ask_hardware(d);
@@ -152,10 +152,10 @@ static void ask_for_log(const struct driver *d)
 	const uint64_t pages[LOG_PARTS] = {
 		[LOG_MAIN] = d->cfg->memory_bytes >> REMUS_PAGE_SHIFT,
 		[LOG_SCREEN] = d->cfg->display != NULL ? VM_VRAM_BYTES >> REMUS_PAGE_SHIFT : 0,
-		[LOG_FLASH] = qemu_blocks_flash(&d->blocks) >> REMUS_PAGE_SHIFT,
+		[LOG_FLASH] = qemu_blocks_flash(&d->guest.blocks) >> REMUS_PAGE_SHIFT,
 	};
 
-	tracker_log_ask(d->rpc, d->cfg->tracker, pages);
+	tracker_log_ask(d->qemu.rpc, d->cfg->tracker, pages);
 }
 
 static int start_tpm(struct driver *d, int *qemu_fd, char *err, size_t err_bytes)
@@ -163,7 +163,7 @@ static int start_tpm(struct driver *d, int *qemu_fd, char *err, size_t err_bytes
 	struct qemu_start s;
 
 	qemu_start_words(d, &s);
-	return qemu_tpm_start(&d->tpm, d->loop, &s, qemu_fd, err, err_bytes);
+	return qemu_tpm_start(&d->qemu.tpm, d->loop, &s, qemu_fd, err, err_bytes);
 }
 
 static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
@@ -176,7 +176,7 @@ static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
 		.argv = argv,
 		.ram_bytes = d->files.ram_bytes,
 		.ram_dir = cfg->ram_dir,
-		.preload = d->preload,
+		.preload = d->host.preload,
 		.blocks = blocks,
 		.track = may_use_page_tables(cfg),
 		.revert = boot ? cfg : NULL,
@@ -186,24 +186,24 @@ static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
 	};
 	int rc;
 
-	qemu_blocks_env(&d->blocks, QEMU_FD_RAM, false, blocks, sizeof(blocks));
+	qemu_blocks_env(&d->guest.blocks, QEMU_FD_RAM, false, blocks, sizeof(blocks));
 	memset(s.fd, -1, sizeof(s.fd));
 	s.fd[QEMU_FD_QMP] = qmp_fd;
 	s.fd[QEMU_FD_RAM] = d->files.ram_fd;
 	s.fd[QEMU_FD_STATE] = d->files.state_fd;
-	s.fd[QEMU_FD_LOAD] = d->load.qemu_end;
+	s.fd[QEMU_FD_LOAD] = d->qemu.load.qemu_end;
 	for (int i = 0; i < QEMU_PAUSE_MONITORS; i++)
 		s.fd[QEMU_FD_PAUSE + i] = pause_fd[i];
-	for (unsigned int i = 0, card = 0; d->have_net && i < cfg->nics; i++)
-		if (qemu_devices_has(&d->hotplug.has, cfg, driver_device_nth(cfg, i)))
-			s.fd[qemu_nic_fd(card++)] = d->net_fd[i];
+	for (unsigned int i = 0, card = 0; d->guest.have_net && i < cfg->nics; i++)
+		if (qemu_devices_has(&d->qemu.hotplug.has, cfg, driver_device_nth(cfg, i)))
+			s.fd[qemu_nic_fd(card++)] = d->guest.net_fd[i];
 	snprintf(log, sizeof(log), "%s/%s.qemu.log", cfg->run_dir, cfg->name);
-	rc = qemu_clock_open(&d->clock, d->kvm, &s.fd[QEMU_FD_CLOCK]);
+	rc = qemu_clock_open(&d->guest.clock, d->host.kvm, &s.fd[QEMU_FD_CLOCK]);
 	if (rc < 0)
 		qb_log(LOG_WARNING, "%s: the guest's clock will lose time: cannot share a page with "
 		       "QEMU: %s", cfg->name, strerror(-rc));
-	rpc_close(d->rpc); /* of an emulator that could not be started */
-	rc = rpc_open(&d->rpc, d->loop,
+	rpc_close(d->qemu.rpc); /* of an emulator that could not be started */
+	rc = rpc_open(&d->qemu.rpc, d->loop,
 		      tracker_log_bulk_bytes(d->files.ram_bytes >> REMUS_PAGE_SHIFT),
 		      &s.fd[QEMU_FD_RPC]);
 	if (rc < 0)
@@ -212,7 +212,7 @@ static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
 	ask_for_log(d);
 	rc = start_tpm(d, &s.fd[QEMU_FD_TPM], err, err_bytes);
 	if (rc == 0)
-		rc = qemu_process_start(&d->process, &s, err, err_bytes);
+		rc = qemu_process_start(&d->qemu.process, &s, err, err_bytes);
 	for (int i = QEMU_FD_CLOCK; i <= QEMU_FD_TPM; i++)
 		if (s.fd[i] >= 0)
 			close(s.fd[i]);
@@ -251,7 +251,7 @@ static int connect_monitors(struct driver *d, int ours[SOCKETS])
 	int fd = ours[0], rc;
 
 	ours[0] = -1; /* qmp_create() takes it over */
-	rc = qmp_create(&d->qmp, d->loop, fd, &qemu_qmp_ops, d);
+	rc = qmp_create(&d->qemu.qmp, d->loop, fd, &qemu_qmp_ops, d);
 	if (rc == 0)
 		rc = qemu_command(d, "qmp_capabilities", NULL, on_ready, ms);
 	return rc < 0 ? rc : qemu_pause_open(d, ours + 1, ms);
@@ -271,7 +271,7 @@ static int spawn_and_connect(struct driver *d, char **argv, bool boot, char *err
 	else
 		rc = spawn(d, argv, boot, theirs[0], theirs + 1, err, err_bytes);
 	close_all(theirs);
-	qemu_load_given(&d->load);
+	qemu_load_given(&d->qemu.load);
 	if (rc == 0) {
 		rc = connect_monitors(d, ours);
 		if (rc < 0)
@@ -285,15 +285,15 @@ void qemu_start_words(struct driver *d, struct qemu_start *out)
 {
 	*out = (struct qemu_start){
 		.cfg = qemu_view(d),
-		.machine = d->machine[0] != '\0' ? d->machine : NULL,
-		.kvm = d->kvm,
-		.sandbox = d->sandbox,
-		.leave = d->leave,
-		.tpm = qemu_tpm_device(d->cfg, d->version),
-		.have_net = d->have_net,
-		.images = &d->images,
-		.hidden = &d->cpu.hidden,
-		.flash_bytes = qemu_blocks_flash(&d->blocks),
+		.machine = d->guest.machine[0] != '\0' ? d->guest.machine : NULL,
+		.kvm = d->host.kvm,
+		.sandbox = d->host.sandbox,
+		.leave = d->host.leave,
+		.tpm = qemu_tpm_device(d->cfg, d->host.version),
+		.have_net = d->guest.have_net,
+		.images = &d->qemu.images,
+		.hidden = &d->guest.cpu.hidden,
+		.flash_bytes = qemu_blocks_flash(&d->guest.blocks),
 		.populate = tracker_wants_populated(d->cfg->tracker),
 	};
 }
@@ -302,16 +302,16 @@ static int plan_images(struct driver *d, bool incoming, char *err, size_t err_by
 {
 	enum qemu_images_stage stage = QEMU_IMAGES_NO_EPOCH;
 
-	if (!incoming || d->wanted != NULL)
+	if (!incoming || d->standby.wanted != NULL)
 		stage = QEMU_IMAGES_RUN;
-	else if (d->committed || d->kept != NULL)
+	else if (d->standby.committed || d->kept != NULL)
 		stage = QEMU_IMAGES_EPOCH;
-	qemu_images_plan(qemu_view(d), stage, d->self_contained, &d->images);
-	d->images.resizes = d->tail.resizes;
-	d->images_ns = 0;
-	if (stage == QEMU_IMAGES_RUN && d->images.refusal[0] != '\0')
-		return set_err(err, err_bytes, -EMEDIUMTYPE, "%s", d->images.refusal);
-	if (qemu_images_any(&d->images, QEMU_IMAGE_LINKED))
+	qemu_images_plan(qemu_view(d), stage, d->guest.self_contained, &d->qemu.images);
+	d->qemu.images.resizes = d->guest.tail.resizes;
+	d->qemu.images_ns = 0;
+	if (stage == QEMU_IMAGES_RUN && d->qemu.images.refusal[0] != '\0')
+		return set_err(err, err_bytes, -EMEDIUMTYPE, "%s", d->qemu.images.refusal);
+	if (qemu_images_any(&d->qemu.images, QEMU_IMAGE_LINKED))
 		qb_log(LOG_WARNING, "%s: the guest keeps its backing or data files, which are not "
 		       "replicated; it will not boot with them again: see 'remusctl check %s'",
 		       d->cfg->name, d->cfg->name);
@@ -333,7 +333,7 @@ int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 	s.incoming = incoming;
 	s.only_migratable = !incoming;
 	if (incoming)
-		rc = qemu_load_open(&d->load);
+		rc = qemu_load_open(&d->qemu.load);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "cannot create a pipe: %s",
 			       strerror(-rc));
@@ -377,7 +377,7 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 		return set_err(err, err_bytes, -EBUSY, "a guest already exists here");
 	if (vm_config_uefi(cfg) && qemu_uefi_path(cfg, err, err_bytes) == NULL)
 		return -ENOENT;
-	rc = qemu_blocks_of(cfg, &d->blocks, err, err_bytes);
+	rc = qemu_blocks_of(cfg, &d->guest.blocks, err, err_bytes);
 	if (rc < 0)
 		return rc;
 	rc = get_files(d, state == QEMU_PREPARING, err, err_bytes);
@@ -386,15 +386,12 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 	/* A standby begins with it too, for its guest is most likely of that
 	 * type; the first state tells. */
 	if (qemu_has_machine(d, wanted_machine(d)))
-		strcpy(d->machine, wanted_machine(d));
-	else
-		d->machine[0] = '\0';
-	d->unfit[0] = '\0';
+		strcpy(d->guest.machine, wanted_machine(d));
 	qemu_reset_cpu(d);
-	d->self_contained = true; /* until a device state says otherwise */
-	d->have_net = net_fd != NULL;
-	if (d->have_net)
-		memcpy(d->net_fd, net_fd, cfg->nics * sizeof(*net_fd));
+	d->guest.self_contained = true; /* until a device state says otherwise */
+	d->guest.have_net = net_fd != NULL;
+	if (d->guest.have_net)
+		memcpy(d->guest.net_fd, net_fd, cfg->nics * sizeof(*net_fd));
 	rc = qemu_start_emulator(d, state == QEMU_PREPARING, err, err_bytes);
 	if (rc < 0) {
 		qemu_teardown(d);
@@ -412,7 +409,7 @@ int qemu_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 		return set_err(err, err_bytes, -EINVAL, "%s: machine = %s is "
 			       "newer than QEMU %s here: choose one that both "
 			       "nodes have", d->cfg->path, d->cfg->machine,
-			       d->emulator);
+			       d->host.emulator);
 	rc = disk_images_bootable(d->cfg, err, err_bytes);
 	if (rc == 0 && vm_config_tpm(d->cfg) != NULL)
 		rc = tpm_image_check(vm_config_tpm(d->cfg)->path[d->cfg->self], err, err_bytes);
@@ -429,7 +426,7 @@ int qemu_standby(struct driver *d, const int *net_fd, char *err, size_t err_byte
 
 	if (rc == 0) {
 		qemu_read_firmware(d);
-		d->committed = d->kept != NULL;
+		d->standby.committed = d->kept != NULL;
 	}
 	return rc;
 }

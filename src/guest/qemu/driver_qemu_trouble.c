@@ -14,7 +14,6 @@
 #include <string.h>
 
 #include "driver_qemu_priv.h"
-#include "resting_timer.h"
 #include "util.h"
 
 #define RETRY_NS (200 * NS_PER_MS)
@@ -22,16 +21,15 @@
 
 bool qemu_has_guest(const struct driver *d)
 {
-	return (d->state >= QEMU_RUNNING && d->state <= QEMU_RESUMING) ||
-	       (d->state == QEMU_ACTIVATING && d->let_go);
+	return qemu_runs(d) || (d->state == QEMU_ACTIVATING && d->standby.let_go);
 }
 
 static struct discard_permit own_permit(const struct driver *d)
 {
 	const struct copy_facts facts = {
 		.empty = !qemu_has_guest(d),
-		.ended = d->off,
-		.torn = d->trouble.broken,
+		.ended = d->qemu.off,
+		.torn = d->qemu.trouble.broken,
 	};
 
 	return discard_decide(COPY_GUEST, &facts);
@@ -43,16 +41,16 @@ bool qemu_end(struct driver *d, const struct discard_permit *permit, const char 
 		return false;
 	/* It flushes its block devices as it exits (qemu_cleanup() in its runstate.c).  Until then a
 	 * qcow2 image lacks the metadata of writes that the guest did not flush, as firmware does not. */
-	if (!d->exits || d->by_kill)
-		qemu_process_kill(d->process);
-	if (d->dying)
+	if (!d->qemu.exits || d->guest.by_kill)
+		qemu_process_kill(d->qemu.process);
+	if (d->qemu.dying)
 		return true;
-	d->dying = true;
-	d->trouble.asked_ns = now_mono_ns();
-	snprintf(d->why, sizeof(d->why), "%s", why);
-	qemu_clear_timer(d);
-	qmp_destroy(d->qmp);
-	d->qmp = NULL;
+	d->qemu.dying = true;
+	d->qemu.trouble.asked_ns = now_mono_ns();
+	snprintf(d->qemu.why, sizeof(d->qemu.why), "%s", why);
+	loop_timer_cancel(&d->qemu.timer);
+	qmp_destroy(d->qemu.qmp);
+	d->qemu.qmp = NULL;
 	qemu_pause_close(d);
 	return true;
 }
@@ -90,7 +88,7 @@ void qemu_on_closed(void *ctx, int rc, const char *why)
 	struct driver *d = ctx;
 
 	if (!qemu_give_up(d, rc == -ENOTCONN || rc == -ECONNRESET ? "" : why))
-		snprintf(d->trouble.lost, sizeof(d->trouble.lost), "%s", why);
+		snprintf(d->qemu.trouble.lost, sizeof(d->qemu.trouble.lost), "%s", why);
 }
 
 bool qemu_is_patient(void *ctx)
@@ -104,23 +102,21 @@ static void on_retry(void *data)
 {
 	struct driver *d = data;
 
-	d->timer_set = false;
-	d->trouble.again(d);
+	d->qemu.trouble.again(d);
 }
 
 void qemu_retry(struct driver *d, void (*again)(struct driver *d), const char *why)
 {
-	struct qemu_trouble *t = &d->trouble;
+	struct qemu_trouble *t = &d->qemu.trouble;
 
-	if (d->dying)
+	if (d->qemu.dying)
 		return;
 	if (t->lost[0] == '\0' && strncmp(t->error, why, sizeof(t->error) - 1) != 0)
 		qb_log(LOG_ERR, "%s: %s; trying again", d->cfg->name, why);
 	snprintf(t->error, sizeof(t->error), "%s", why);
 	t->again = again;
-	qemu_clear_timer(d);
-	d->timer_set = resting_timer_add(d->loop, QB_LOOP_MED, RETRY_NS, d, on_retry, &d->timer) ==
-		       0;
+	/* A failure is logged, and the guest stays as it is. */
+	(void)loop_timer_set(&d->qemu.timer, d->loop, QB_LOOP_MED, RETRY_NS, d, on_retry);
 }
 
 /* ---- a guest that QEMU has stopped ----
@@ -145,10 +141,10 @@ static void on_why(void *ctx, int rc, const json_t *value, const char *why)
 	if (rc < 0 || status == NULL) {
 		qemu_retry(d, ask_why, rc < 0 ? why : "QEMU does not report its status");
 	} else if (strcmp(status, "running") == 0) {
-		d->trouble.halted = false;
-		d->trouble.error[0] = '\0';
+		d->qemu.trouble.halted = false;
+		d->qemu.trouble.error[0] = '\0';
 	} else if (strcmp(status, "internal-error") == 0) {
-		d->trouble.broken = true;
+		d->qemu.trouble.broken = true;
 		qemu_give_up(d, "QEMU stopped the guest after an emulation error");
 	} else if (qemu_command(d, "cont", NULL, on_continued, COMMAND_MS) < 0) {
 		qemu_retry(d, ask_why, "cannot send 'cont'");
@@ -163,10 +159,10 @@ static void ask_why(struct driver *d)
 
 void qemu_halted(struct driver *d)
 {
-	if (d->trouble.halted)
+	if (d->qemu.trouble.halted)
 		return;
-	d->trouble.halted = true;
-	d->trouble.asked_ns = now_mono_ns();
+	d->qemu.trouble.halted = true;
+	d->qemu.trouble.asked_ns = now_mono_ns();
 	ask_why(d);
 }
 
@@ -174,36 +170,37 @@ void qemu_halted(struct driver *d)
 
 static const char *step(const struct driver *d)
 {
-	if (d->dying)
-		return d->exits && !d->by_kill ? "flush its disks after the poweroff" : NULL;
+	if (d->qemu.dying)
+		return d->qemu.exits && !d->guest.by_kill ? "flush its disks after the poweroff" :
+							    NULL;
 	switch (d->state) {
 	case QEMU_STOPPING:
-		return d->resize.pause_waits ? "resize a disk" : "pause the guest";
+		return d->qemu.resize.pause_waits ? "resize a disk" : "pause the guest";
 	case QEMU_SAVING:
 		return "save the guest's devices";
 	case QEMU_NOT_SAVED:
 	case QEMU_RESUMING:
 		return "resume the guest";
 	case QEMU_ACTIVATING:
-		return d->let_go ? "resume the guest" : NULL;
+		return d->standby.let_go ? "resume the guest" : NULL;
 	default:
-		return d->trouble.halted ? "resume the guest" : NULL;
+		return d->qemu.trouble.halted ? "resume the guest" : NULL;
 	}
 }
 
 const char *qemu_waits_for(struct driver *d)
 {
-	struct qemu_trouble *t = &d->trouble;
+	struct qemu_trouble *t = &d->qemu.trouble;
 
 	t->text[0] = '\0';
-	if (d->dying && step(d) == NULL)
+	if (d->qemu.dying && step(d) == NULL)
 		return t->text;
-	if (t->lost[0] != '\0' && !d->dying)
+	if (t->lost[0] != '\0' && !d->qemu.dying)
 		snprintf(t->text, sizeof(t->text), "QEMU, which can no longer be controlled: %s",
 			 t->lost);
-	else if (d->wanted != NULL && !d->let_go && d->unfit[0] != '\0')
+	else if (d->standby.wanted != NULL && !d->standby.let_go && d->standby.unfit[0] != '\0')
 		snprintf(t->text, sizeof(t->text), "a QEMU that loads the checkpoint: %.270s",
-			 d->unfit);
+			 d->standby.unfit);
 	else if (step(d) != NULL && now_mono_ns() - t->asked_ns >= WAITS_NS)
 		snprintf(t->text, sizeof(t->text), "QEMU to %s%s%s", step(d),
 			 t->error[0] != '\0' ? ": " : "", t->error);

@@ -12,13 +12,12 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <qb/qblog.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "driver_qemu_priv.h"
-#include "resting_timer.h"
+#include "read_file.h"
 #include "unmap_slice.h"
 #include "util.h"
 
@@ -31,17 +30,11 @@
  * hugetlbfs, which are few (proc(5)).  Adds them to *bytes; 0 or -errno. */
 static int add_mapped(pid_t pid, uint64_t *bytes)
 {
-	char path[32], line[160] = "", *at = line, *end;
+	char line[160], *at = line, *end;
+	ssize_t n = read_file_start(line, sizeof(line), "/proc/%ld/statm", (long)pid);
 	uint64_t pages = 0;
-	FILE *f;
-	int rc;
+	int rc = n < 0 ? (int)n : 0;
 
-	snprintf(path, sizeof(path), "/proc/%ld/statm", (long)pid);
-	f = fopen(path, "re");
-	if (f == NULL)
-		return -errno;
-	rc = fgets(line, sizeof(line), f) == NULL && ferror(f) ? -errno : 0;
-	(void)fclose(f);
 	for (int i = 0; i < 3 && rc == 0; i++, at = end) {
 		pages = strtoull(at, &end, 10);
 		rc = end == at ? -ENODATA : 0;
@@ -55,21 +48,14 @@ static int mapped_bytes(const struct driver *d, uint64_t *bytes)
 	int rc;
 
 	*bytes = 0;
-	rc = add_mapped(qemu_process_pid(d->process), bytes);
-	return rc == 0 && d->unmap.ours ? add_mapped(getpid(), bytes) : rc;
+	rc = add_mapped(qemu_process_pid(d->qemu.process), bytes);
+	return rc == 0 && d->qemu.unmap.ours ? add_mapped(getpid(), bytes) : rc;
 }
 
 /* With this rule all passes together take at most twice as long as the first. */
 static bool pass_pays(uint64_t bytes, uint64_t bytes_before_last)
 {
 	return bytes > WORTH_BYTES && bytes <= bytes_before_last / 2;
-}
-
-void qemu_unmap_cancel(struct driver *d)
-{
-	if (d->unmap.active)
-		resting_timer_del(d->loop, d->unmap.timer);
-	d->unmap.active = false;
 }
 
 static void warn(const struct driver *d, const char *what, int rc)
@@ -82,7 +68,7 @@ static void finish(struct driver *d, int rc)
 {
 	uint64_t bytes;
 
-	qemu_unmap_cancel(d);
+	loop_timer_cancel(&d->qemu.unmap.limit);
 	if (rc < 0)
 		warn(d, "unmap its memory in advance", rc);
 	else if (mapped_bytes(d, &bytes) == 0) /* begin_pass() has logged a failure */
@@ -93,15 +79,12 @@ static void finish(struct driver *d, int rc)
 
 static void on_late(void *data)
 {
-	struct driver *d = data;
-
-	d->unmap.active = false;
-	finish(d, -ETIMEDOUT);
+	finish(data, -ETIMEDOUT);
 }
 
 static bool begin_pass(struct driver *d)
 {
-	struct qemu_unmap *u = &d->unmap;
+	struct qemu_unmap *u = &d->qemu.unmap;
 	uint64_t bytes;
 	int rc = mapped_bytes(d, &bytes);
 
@@ -119,10 +102,10 @@ static bool begin_pass(struct driver *d)
 static void on_reply(void *ctx, int rc, uint64_t value)
 {
 	struct driver *d = ctx;
-	struct qemu_unmap *u = &d->unmap;
+	struct qemu_unmap *u = &d->qemu.unmap;
 	uint64_t bytes = d->cfg->memory_bytes;
 
-	if (!u->active || d->dying)
+	if (!loop_timer_armed(&u->limit) || d->qemu.dying)
 		return;
 	u->qemu_at = value;
 	if (rc == 0 && d->state != QEMU_RUNNING)
@@ -131,7 +114,7 @@ static void on_reply(void *ctx, int rc, uint64_t value)
 		finish(d, rc);
 		return;
 	}
-	rc = rpc_post(d->rpc, RPC_UNMAP, u->qemu_at);
+	rc = rpc_post(d->qemu.rpc, RPC_UNMAP, u->qemu_at);
 	if (rc == 0)
 		rc = unmap_slice(d->files.ram, bytes, &u->our_at);
 	if (rc < 0)
@@ -141,39 +124,38 @@ static void on_reply(void *ctx, int rc, uint64_t value)
 /* If the call cannot be posted, QEMU is gone, or else the timer ends the wait. */
 void qemu_unmap_resumed(struct driver *d)
 {
-	if (d->unmap.active && !rpc_outstanding(d->rpc, RPC_UNMAP))
-		(void)rpc_post(d->rpc, RPC_UNMAP, d->unmap.qemu_at);
+	if (loop_timer_armed(&d->qemu.unmap.limit) && !rpc_outstanding(d->qemu.rpc, RPC_UNMAP))
+		(void)rpc_post(d->qemu.rpc, RPC_UNMAP, d->qemu.unmap.qemu_at);
 }
 
 /* The trackers of page tables would lose the writes that the entries record. */
 static bool tracker_allows(const struct driver *d)
 {
-	return d->tracker_ops == &tracker_ring_ops || d->tracker_ops == &tracker_log_ops;
+	return d->qemu.tracker_ops == &tracker_ring_ops || d->qemu.tracker_ops == &tracker_log_ops;
 }
 
 bool qemu_unmap_under_way(const struct driver *d)
 {
-	return d->unmap.active || rpc_outstanding(d->rpc, RPC_UNMAP);
+	return loop_timer_armed(&d->qemu.unmap.limit) || rpc_outstanding(d->qemu.rpc, RPC_UNMAP);
 }
 
 bool qemu_unmap_ahead(struct driver *d, bool ours)
 {
-	struct qemu_unmap *u = &d->unmap;
+	struct qemu_unmap *u = &d->qemu.unmap;
 	int rc;
 
-	if (u->active)
+	if (loop_timer_armed(&u->limit))
 		return true;
-	if (d->process == NULL || d->dying || !tracker_allows(d))
+	if (d->qemu.process == NULL || d->qemu.dying || !tracker_allows(d))
 		return false;
 	*u = (struct qemu_unmap){ .ours = ours, .pass_bytes = UINT64_MAX };
-	rpc_listen(d->rpc, RPC_UNMAP, on_reply, d);
+	rpc_listen(d->qemu.rpc, RPC_UNMAP, on_reply, d);
 	if (!begin_pass(d))
 		return false;
-	rc = rpc_post(d->rpc, RPC_UNMAP, 0);
+	rc = rpc_post(d->qemu.rpc, RPC_UNMAP, 0);
 	if (rc == 0)
-		rc = resting_timer_add(d->loop, QB_LOOP_MED, LONGEST_NS, d, on_late, &u->timer);
+		rc = loop_timer_set(&u->limit, d->loop, QB_LOOP_MED, LONGEST_NS, d, on_late);
 	if (rc < 0)
 		warn(d, "unmap its memory in advance", rc);
-	u->active = rc == 0;
-	return u->active;
+	return rc == 0;
 }

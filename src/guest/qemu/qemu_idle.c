@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "qemu_idle.h"
 
-#include <dirent.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "process_state.h"
 
 /* Its state, as in proc_pid_stat(5); 0: no processor's.  With debug-threads=on they are called
  * "CPU 0/KVM", "CPU 0/TCG" or "ALL CPUs/TCG" (accel/, the files *-accel-ops*.c). */
@@ -21,19 +21,17 @@ static char processor_state(int stat)
 
 static void find(struct qemu_processors *p, pid_t qemu)
 {
-	char path[NAME_MAX + 8];
-	struct dirent *e;
-	DIR *tasks;
+	DIR *tasks = process_threads(qemu);
+	char path[32];
+	pid_t tid;
 
-	snprintf(path, sizeof(path), "/proc/%d/task", (int)qemu);
-	tasks = opendir(path);
 	if (tasks == NULL)
 		return;
-	while (p->n < QEMU_PROCESSORS_MAX && (e = readdir(tasks)) != NULL) {
+	while (p->n < QEMU_PROCESSORS_MAX && (tid = process_next(tasks)) != 0) {
 		int fd;
 
-		snprintf(path, sizeof(path), "%s/stat", e->d_name);
-		fd = path[0] == '.' ? -1 : openat(dirfd(tasks), path, O_RDONLY | O_CLOEXEC);
+		snprintf(path, sizeof(path), "%d/stat", (int)tid);
+		fd = openat(dirfd(tasks), path, O_RDONLY | O_CLOEXEC);
 		if (fd >= 0 && processor_state(fd) != 0)
 			p->stat[p->n++] = fd;
 		else if (fd >= 0)

@@ -36,7 +36,7 @@ static json_t *node_name(const struct qemu_resize *r, bool top)
 static json_t *reopen(const struct driver *d, json_t *file)
 {
 	json_t *o = json_pack("{s:s, s:o, s:o, s:s}", "driver", "qcow2", "node-name",
-			      node_name(&d->resize, true), "file", file, "discard", "unmap");
+			      node_name(&d->qemu.resize, true), "file", file, "discard", "unmap");
 
 	json_object_set_new(o, "backing", json_null());
 	return json_pack("{s:[o]}", "options", o);
@@ -45,7 +45,7 @@ static json_t *reopen(const struct driver *d, json_t *file)
 /* The command of this step, and its arguments. */
 static const char *command(const struct driver *d, json_t **args)
 {
-	const struct qemu_resize *r = &d->resize;
+	const struct qemu_resize *r = &d->qemu.resize;
 	bool spare = r->step == ADD_SPARE || r->step == USE_SPARE || r->step == DELETE_SPARE;
 	json_t *node = spare ? json_sprintf(SPARE_NODE, r->id) : node_name(r, r->step == RESIZE);
 
@@ -101,10 +101,10 @@ static uint64_t measured(const struct qemu_resize *r, const json_t *blocks)
 
 static void finish(struct driver *d, int rc, uint64_t bytes, const char *why)
 {
-	const struct qemu_resize r = d->resize;
+	const struct qemu_resize r = d->qemu.resize;
 
-	d->resize = (struct qemu_resize){ 0 };
-	if (r.pause_waits && !d->dying)
+	d->qemu.resize = (struct qemu_resize){ 0 };
+	if (r.pause_waits && !d->qemu.dying)
 		qemu_pause_again(d);
 	r.done(r.ctx, rc, bytes, why);
 }
@@ -134,7 +134,7 @@ static bool is_spare(const struct qemu_resize *r, const json_t *node)
 static void on_answer(void *ctx, int rc, const json_t *value, const char *why)
 {
 	struct driver *d = ctx;
-	struct qemu_resize *r = &d->resize;
+	struct qemu_resize *r = &d->qemu.resize;
 	uint64_t bytes;
 
 	if (rc < 0 && r->step != ADD_SPARE && r->step != DELETE_OWN) {
@@ -157,30 +157,30 @@ int qemu_resize_disk(struct driver *d, unsigned int disk, uint64_t bytes, driver
 	const struct vm_disk *of = &d->cfg->disk[disk];
 	int rc;
 
-	if (d->state != QEMU_RUNNING || d->dying || d->resize.done != NULL ||
-	    d->hotplug.done != NULL)
+	if (d->state != QEMU_RUNNING || d->qemu.dying || d->qemu.resize.done != NULL ||
+	    d->qemu.hotplug.done != NULL)
 		return -EAGAIN;
-	if (of->format == VM_DISK_QCOW2 && !d->self_contained)
+	if (of->format == VM_DISK_QCOW2 && !d->guest.self_contained)
 		return -EMEDIUMTYPE;
-	d->resize = (struct qemu_resize){ .done = done,
-					  .ctx = ctx,
-					  .id = qemu_disk_id(d->cfg, disk),
-					  .number = of->number,
-					  .qcow2 = of->format == VM_DISK_QCOW2,
-					  .bytes = bytes,
-					  .step = bytes == 0 ? MEASURE : LOOK };
+	d->qemu.resize = (struct qemu_resize){ .done = done,
+					       .ctx = ctx,
+					       .id = qemu_disk_id(d->cfg, disk),
+					       .number = of->number,
+					       .qcow2 = of->format == VM_DISK_QCOW2,
+					       .bytes = bytes,
+					       .step = bytes == 0 ? MEASURE : LOOK };
 	rc = take_step(d);
 	if (rc < 0)
-		d->resize.done = NULL;
+		d->qemu.resize.done = NULL;
 	else if (bytes != 0)
-		d->tail.resizes++;
+		d->guest.tail.resizes++;
 	return rc;
 }
 
 bool qemu_resize_defers_pause(struct driver *d)
 {
-	if (d->resize.done == NULL)
+	if (d->qemu.resize.done == NULL)
 		return false;
-	d->resize.pause_waits = true;
+	d->qemu.resize.pause_waits = true;
 	return true;
 }

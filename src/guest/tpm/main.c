@@ -21,6 +21,7 @@
 #include "jail.h"
 #include "jailed.h"
 #include "tpm_chip.h"
+#include "unix_connect.h"
 #include "util.h"
 
 #define CHECK_EVERY_MS 1000
@@ -121,31 +122,11 @@ static int answer(struct server *s, uint32_t command, const uint32_t *args)
 	}
 }
 
-/* As recv(); *fd is a descriptor that came with the bytes, or -1. */
-static ssize_t receive_with_fd(int socket, void *data, size_t bytes, int flags, int *fd)
-{
-	union {
-		struct cmsghdr header;
-		char room[CMSG_SPACE(sizeof(int))];
-	} control = { 0 };
-	struct iovec iov = { data, bytes };
-	struct msghdr m = { .msg_iov = &iov,
-			    .msg_iovlen = 1,
-			    .msg_control = &control,
-			    .msg_controllen = CMSG_LEN(sizeof(int)) };
-	ssize_t n = recvmsg(socket, &m, flags | MSG_CMSG_CLOEXEC);
-
-	*fd = -1;
-	if (n > 0 && CMSG_FIRSTHDR(&m) != NULL && control.header.cmsg_type == SCM_RIGHTS)
-		memcpy(fd, CMSG_DATA(&control.header), sizeof(*fd));
-	return n;
-}
-
 /* QEMU writes a request in one piece. */
 static int read_command(struct server *s, uint32_t *command)
 {
 	int fd;
-	ssize_t n = receive_with_fd(TPM_FD_QEMU, command, sizeof(*command), 0, &fd);
+	ssize_t n = unix_receive(TPM_FD_QEMU, command, sizeof(*command), 0, &fd, 1, NULL);
 
 	if (n != (ssize_t)sizeof(*command))
 		return n > 0 ? -EPROTO : -EPIPE;
@@ -229,14 +210,15 @@ static int confine(uid_t user, char *err, size_t err_bytes)
 /* MSG_PEEK copies the descriptor, and leaves it for the next successor: unix_peek_fds() in Linux. */
 static int open_chip(struct server *s, const char *socket, const char *export)
 {
+	ssize_t n = 0;
 	char byte;
 
 	s->replaceable = fcntl(TPM_FD_LOCKER_OUT, F_GETFD) >= 0;
-	if (s->replaceable &&
-	    receive_with_fd(TPM_FD_LOCKER_OUT, &byte, 1, MSG_PEEK | MSG_DONTWAIT, &s->data_fd) <
-		    0 &&
-	    errno != EAGAIN)
-		return -errno;
+	if (s->replaceable)
+		n = unix_receive(TPM_FD_LOCKER_OUT, &byte, 1, MSG_PEEK | MSG_DONTWAIT, &s->data_fd,
+				 1, NULL);
+	if (n < 0 && n != -EAGAIN)
+		return (int)n;
 	return tpm_chip_open(&s->chip, s->replaceable ? TPM_FD_MEMORY : -1, socket, export);
 }
 

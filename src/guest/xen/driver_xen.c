@@ -408,6 +408,12 @@ static int create(struct driver **out, const struct vm_config *cfg,
 				    err_bytes);
 }
 
+static int next_tracker(struct driver *d, char *err, size_t err_bytes)
+{
+	(void)d;
+	return set_err(err, err_bytes, -ENOENT, "driver xen has no other tracker");
+}
+
 const struct driver_ops driver_xen_ops = {
 	.name = "xen",
 	.create = create,
@@ -422,13 +428,14 @@ const struct driver_ops driver_xen_ops = {
 	.copies_ram = true,
 	.suspend = suspend,
 	.resume = resume,
+	.hears_changes = true,
 	.changes = xen_changes,
 	.committed = xen_committed,
 	.activate = xen_activate,
 	.cancel_activate = xen_cancel_activate,
 	.announce = announce,
 	.powerdown = powerdown,
-	.idle = driver_never_idle,
+	.idle = driver_never,
 	.reset = no_reset,
 	.kill = xen_kill,
 	.waits_for = xen_waits_for,
@@ -437,5 +444,19 @@ const struct driver_ops driver_xen_ops = {
 	.use = xen_use,
 	.machine = driver_no_machine,
 	.unfit = xen_unfit,
+	.tracker_reason = driver_no_reason,
+	.next_tracker = next_tracker,
+	.resume_ahead = driver_no_action,
+	.stood_us = driver_no_stood_us,
+	.pause_by = driver_no_pause_by,
+	.slow = driver_no_slow,
+	.clock = driver_no_clock,
+	.committed_ago = driver_ignores,
+	.recover = driver_no_action,
+	.leave_memory = driver_never,
+	.unmap_ahead = driver_no_unmap,
+	.resize_disk = driver_no_resize,
+	.unreplicated = driver_no_reason,
+	.hotplug = &driver_no_hotplug,
 	.destroy = xen_destroy,
 };

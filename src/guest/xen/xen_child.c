@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "xen_child.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -16,6 +15,7 @@
 
 #include <sys/pidfd.h>
 
+#include "process_state.h"
 #include "signals.h"
 #include "util.h"
 
@@ -134,30 +134,18 @@ static int exit_code(int status)
 }
 
 /* A zombie does nothing any more, and is init's to reap. */
-static bool lives_in(pid_t group, const char *pid)
+static bool lives_in(pid_t group, pid_t pid)
 {
-	char path[300], line[512], state = 'Z';
-	const char *name_end;
-	ssize_t n;
-	int fd, pgrp = 0;
+	struct process_stat st;
 
-	snprintf(path, sizeof(path), "/proc/%s/stat", pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	n = read(fd, line, sizeof(line) - 1);
-	close(fd);
-	line[n > 0 ? n : 0] = '\0';
-	name_end = strrchr(line, ')');
-	return name_end != NULL && sscanf(name_end, ") %c %*d %d", &state, &pgrp) == 2 &&
-	       pgrp == group && state != 'Z';
+	return process_stat(pid, 0, &st) == 0 && st.group == group && st.state != 'Z';
 }
 
 /* A pidfd of a process of the group that is not dead yet; -ESRCH: there is none; or -errno. */
 static int open_survivor(pid_t group)
 {
-	const struct dirent *e;
 	int fd = -ESRCH;
+	pid_t pid;
 	DIR *proc;
 
 	if (kill(-group, 0) < 0 && errno == ESRCH)
@@ -165,10 +153,10 @@ static int open_survivor(pid_t group)
 	proc = opendir("/proc");
 	if (proc == NULL)
 		return -errno;
-	while (fd == -ESRCH && (e = readdir(proc)) != NULL) {
-		if (e->d_name[0] < '1' || e->d_name[0] > '9' || !lives_in(group, e->d_name))
+	while (fd == -ESRCH && (pid = process_next(proc)) != 0) {
+		if (!lives_in(group, pid))
 			continue;
-		fd = pidfd_open((pid_t)strtol(e->d_name, NULL, 10), 0);
+		fd = pidfd_open(pid, 0);
 		fd = fd < 0 ? -errno : fd;
 	}
 	closedir(proc);

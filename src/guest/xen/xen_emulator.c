@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "qmp.h"
+#include "read_file.h"
 #include "unix_connect.h"
 #include "util.h"
 
@@ -136,14 +137,11 @@ static int add_file(struct xen_bytes *out, int fd, size_t bytes)
 	size_t left = bytes;
 
 	while (left > 0) {
-		ssize_t n = read(fd, part,
-				 left < sizeof(part) ? left : sizeof(part));
+		ssize_t n = read_fully(fd, part, min_u64(left, sizeof(part)));
 		int rc;
 
-		if (n < 0 && errno == EINTR)
-			continue;
 		if (n <= 0)
-			return n < 0 ? -errno : -EBADMSG;
+			return n < 0 ? (int)n : -EBADMSG;
 		rc = xen_bytes_add(out, part, (size_t)n);
 		if (rc < 0)
 			return rc;

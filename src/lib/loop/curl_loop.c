@@ -18,8 +18,7 @@ struct curl_loop {
 	CURLM *multi;
 	curl_loop_done done;
 	void *ctx;
-	qb_loop_timer_handle timer;
-	bool timer_armed;
+	struct loop_timer timer;
 	bool *freed; /* set when `done` frees us */
 };
 
@@ -65,7 +64,6 @@ static void on_timer(void *data)
 	struct curl_loop *c = data;
 	int running;
 
-	c->timer_armed = false;
 	curl_multi_socket_action(c->multi, CURL_SOCKET_TIMEOUT, 0, &running);
 	take_finished(c);
 }
@@ -74,16 +72,12 @@ static int set_timer(CURLM *multi __attribute__((unused)), long ms, void *data)
 {
 	struct curl_loop *c = data;
 
-	if (c->timer_armed)
-		resting_timer_del(c->loop, c->timer);
-	c->timer_armed = false;
+	loop_timer_cancel(&c->timer);
 	if (ms < 0)
 		return 0;
-	if (resting_timer_add(c->loop, QB_LOOP_MED,
-			      (uint64_t)ms * QB_TIME_NS_IN_MSEC, c, on_timer,
-			      &c->timer) != 0)
+	if (loop_timer_set(&c->timer, c->loop, QB_LOOP_MED, (uint64_t)ms * QB_TIME_NS_IN_MSEC, c,
+			   on_timer) != 0)
 		return -1;
-	c->timer_armed = true;
 	return 0;
 }
 
@@ -149,8 +143,7 @@ void curl_loop_free(struct curl_loop *c)
 		*c->freed = true;
 	if (c->multi != NULL)
 		curl_multi_cleanup(c->multi); /* takes its descriptors out */
-	if (c->timer_armed)
-		resting_timer_del(c->loop, c->timer);
+	loop_timer_cancel(&c->timer);
 	free(c);
 	curl_global_cleanup();
 }

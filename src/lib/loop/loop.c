@@ -6,8 +6,6 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "resting_timer.h"
-
 #define DESCRIPTORS_RESERVED 64
 #define WATCH_AGAIN_NS UINT64_C(200000000)
 
@@ -83,21 +81,17 @@ static void begin_polling(void *data)
 {
 	struct loop_watch *w = data;
 
-	w->retry = 0;
 	w->polled = qb_loop_poll_add(w->loop, w->priority, w->fd, w->events, w->data, w->fn) == 0;
 	if (!w->polled)
-		resting_timer_add(w->loop, w->priority, WATCH_AGAIN_NS, w, begin_polling,
-				  &w->retry);
+		loop_timer_set(&w->retry, w->loop, w->priority, WATCH_AGAIN_NS, w, begin_polling);
 }
 
 static void end_polling(struct loop_watch *w)
 {
 	if (w->polled)
 		qb_loop_poll_del(w->loop, w->fd);
-	if (w->retry != 0)
-		resting_timer_del(w->loop, w->retry);
+	loop_timer_cancel(&w->retry);
 	w->polled = false;
-	w->retry = 0;
 }
 
 void loop_watch(struct loop_watch *w, int fd, int events)
@@ -108,6 +102,6 @@ void loop_watch(struct loop_watch *w, int fd, int events)
 		qb_loop_poll_mod(w->loop, w->priority, fd, events, w->data, w->fn);
 	w->fd = fd;
 	w->events = events;
-	if (events != 0 && !w->polled && w->retry == 0)
+	if (events != 0 && !w->polled && !loop_timer_armed(&w->retry))
 		begin_polling(w);
 }

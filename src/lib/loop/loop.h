@@ -12,6 +12,8 @@
 #include <qb/qbloop.h>
 #include <stdbool.h>
 
+#include "resting_timer.h"
+
 /* The one loop of a process that has to survive a lack of memory: it has resting_timer.h, and room
  * for its descriptors.  0 or -errno. */
 int loop_new(qb_loop_t **out);
@@ -21,8 +23,7 @@ struct loop_soon {
 	qb_loop_t *loop;
 	void (*fn)(void *data);
 	void *data;
-	qb_loop_timer_handle timer;
-	bool armed;
+	struct loop_timer timer;
 };
 
 void loop_soon_init(struct loop_soon *s, qb_loop_t *loop,
@@ -42,7 +43,7 @@ struct loop_watch {
 	void *data;
 	int fd, events;
 	bool polled;
-	qb_loop_timer_handle retry; /* 0: none */
+	struct loop_timer retry;
 };
 
 void loop_watch_init(struct loop_watch *w, qb_loop_t *loop, enum qb_loop_priority priority,

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "loop.h"
-#include "resting_timer.h"
 
 void loop_soon_init(struct loop_soon *s, qb_loop_t *loop, void (*fn)(void *data), void *data)
 {
@@ -13,28 +12,14 @@ void loop_soon_init(struct loop_soon *s, qb_loop_t *loop, void (*fn)(void *data)
 	s->data = data;
 }
 
-static void on_timer(void *data)
-{
-	struct loop_soon *s = data;
-
-	s->armed = false;
-	s->fn(s->data); /* may free s */
-}
-
 int loop_soon(struct loop_soon *s)
 {
-	int rc;
-
-	if (s->armed)
+	if (loop_timer_armed(&s->timer))
 		return 0;
-	rc = resting_timer_add(s->loop, QB_LOOP_HIGH, 0, s, on_timer, &s->timer);
-	s->armed = rc == 0;
-	return rc;
+	return loop_timer_set(&s->timer, s->loop, QB_LOOP_HIGH, 0, s->data, s->fn);
 }
 
 void loop_soon_cancel(struct loop_soon *s)
 {
-	if (s->armed)
-		resting_timer_del(s->loop, s->timer);
-	s->armed = false;
+	loop_timer_cancel(&s->timer);
 }

@@ -195,8 +195,9 @@ static void wait_for(struct timer *t, uint64_t ns)
 		ring_at(t->due_ns);
 }
 
-int32_t resting_timer_add(qb_loop_t *loop, enum qb_loop_priority priority, uint64_t ns, void *data,
-			  qb_loop_timer_dispatch_fn fn, qb_loop_timer_handle *out)
+static int32_t resting_timer_add(qb_loop_t *loop, enum qb_loop_priority priority, uint64_t ns,
+				 void *data, qb_loop_timer_dispatch_fn fn,
+				 qb_loop_timer_handle *out)
 {
 	struct timer *t;
 
@@ -215,8 +216,7 @@ int32_t resting_timer_add(qb_loop_t *loop, enum qb_loop_priority priority, uint6
 		make_due(t);
 	else
 		wait_for(t, ns);
-	if (out != NULL)
-		*out = t->handle;
+	*out = t->handle;
 	return 0;
 }
 
@@ -235,11 +235,40 @@ static bool drop_from(struct qb_list_head *list, qb_loop_timer_handle handle)
 	return false;
 }
 
-void resting_timer_del(qb_loop_t *loop, qb_loop_timer_handle handle)
+static void resting_timer_del(qb_loop_t *loop, qb_loop_timer_handle handle)
 {
 	if ((handle & OURS) == 0)
 		qb_loop_timer_del(loop, handle);
 	else if (all.loop != NULL && !drop_from(&all.timers, handle))
 		for (int p = 0; p < PRIORITIES; p++)
 			drop_from(&all.due[p].timers, handle);
+}
+
+static void on_due(void *data)
+{
+	struct loop_timer *t = data;
+	qb_loop_timer_dispatch_fn fn = t->fn;
+
+	t->fn = NULL;
+	fn(t->data);
+}
+
+int loop_timer_set(struct loop_timer *t, qb_loop_t *loop, enum qb_loop_priority priority,
+		   uint64_t ns, void *data, qb_loop_timer_dispatch_fn fn)
+{
+	int rc;
+
+	loop_timer_cancel(t);
+	rc = resting_timer_add(loop, priority, ns, t, on_due, &t->handle);
+	t->loop = loop;
+	t->fn = rc == 0 ? fn : NULL;
+	t->data = data;
+	return rc;
+}
+
+void loop_timer_cancel(struct loop_timer *t)
+{
+	if (loop_timer_armed(t))
+		resting_timer_del(t->loop, t->handle);
+	t->fn = NULL;
 }

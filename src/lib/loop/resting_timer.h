@@ -13,6 +13,7 @@
 #define REMUS_RESTING_TIMER_H
 
 #include <qb/qbloop.h>
+#include <stdbool.h>
 
 /* So many can be set at once without an allocation, and so cannot fail.  Others are libqb's. */
 #define RESTING_TIMERS_MAX 256
@@ -22,10 +23,24 @@ int resting_timers_begin(qb_loop_t *loop);
 /* Before the loop is destroyed.  What is not over yet never comes. */
 void resting_timers_end(void);
 
-/* fn comes once, from the loop, never early.  0 or -errno; *out is not 0, and out may be NULL. */
-int32_t resting_timer_add(qb_loop_t *loop, enum qb_loop_priority priority, uint64_t ns, void *data,
-			  qb_loop_timer_dispatch_fn fn, qb_loop_timer_handle *out);
-/* It does not come, even if it is due already. */
-void resting_timer_del(qb_loop_t *loop, qb_loop_timer_handle handle);
+/* All zero, it is not armed.  An armed one must not be moved, overwritten or freed. */
+struct loop_timer {
+	qb_loop_t *loop;
+	qb_loop_timer_handle handle;
+	qb_loop_timer_dispatch_fn fn; /* NULL: not armed */
+	void *data;
+};
+
+/* Replaces what was set before.  fn comes once, from the loop, never early; the timer is no longer
+ * armed then, and fn may set or free it.  0; or -errno, which is logged, and it is not armed. */
+int loop_timer_set(struct loop_timer *t, qb_loop_t *loop, enum qb_loop_priority priority,
+		   uint64_t ns, void *data, qb_loop_timer_dispatch_fn fn);
+/* fn does not come, even if it is due already.  Harmless if it is not armed. */
+void loop_timer_cancel(struct loop_timer *t);
+
+static inline bool loop_timer_armed(const struct loop_timer *t)
+{
+	return t->fn != NULL;
+}
 
 #endif

@@ -57,8 +57,7 @@ struct apart {
 	struct apart_worker *workers;
 	bool failure_logged; /* since a nursery last worked */
 	qb_loop_t *loop;     /* NULL: nobody watches */
-	qb_loop_timer_handle timer;
-	bool armed;
+	struct loop_timer timer;
 };
 
 struct task {
@@ -270,7 +269,6 @@ static void on_watch(void *data)
 {
 	struct apart *a = data;
 
-	a->armed = false;
 	for (struct apart_worker *w = a->workers; w != NULL; w = w->next)
 		watch_worker(w);
 	forget_dead(a);
@@ -281,9 +279,8 @@ static void on_watch(void *data)
 /* If this fails, apart_begin() tries again. */
 static void arm(struct apart *a)
 {
-	if (a->loop != NULL && !a->armed)
-		a->armed = resting_timer_add(a->loop, QB_LOOP_LOW, WATCH_MS * NS_PER_MS, a,
-					     on_watch, &a->timer) == 0;
+	if (a->loop != NULL && !loop_timer_armed(&a->timer))
+		loop_timer_set(&a->timer, a->loop, QB_LOOP_LOW, WATCH_MS * NS_PER_MS, a, on_watch);
 }
 
 void apart_watch(struct apart *a, qb_loop_t *loop)
@@ -414,8 +411,7 @@ void apart_free(struct apart *a)
 
 	if (a == NULL)
 		return;
-	if (a->armed)
-		resting_timer_del(a->loop, a->timer);
+	loop_timer_cancel(&a->timer);
 	while ((w = a->workers) != NULL) {
 		a->workers = w->next;
 		identify(w);

@@ -25,17 +25,25 @@ static char *const *environment(const struct child_run *run)
 
 static pid_t start_by_spawn(const struct child_run *run, const int stream[STREAMS])
 {
+	char *const *argv = (char *const *)run->argv;
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attr;
-	sigset_t none;
+	short flags = POSIX_SPAWN_SETSIGMASK;
+	sigset_t none, all;
 	pid_t pid = 0;
 	int r = 0;
 
 	sigemptyset(&none);
+	sigfillset(&all);
+	if (run->own_session)
+		flags |= POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGDEF;
 	posix_spawnattr_init(&attr);
-	posix_spawnattr_setsigmask(&attr, &none);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
+	posix_spawnattr_setsigmask(&attr, run->signals_blocked ? &all : &none);
+	posix_spawnattr_setsigdefault(&attr, &all);
+	posix_spawnattr_setflags(&attr, flags);
 	posix_spawn_file_actions_init(&files);
+	if (run->fd3 != 0)
+		r = posix_spawn_file_actions_adddup2(&files, run->fd3, STREAMS);
 	for (int i = 0; i < STREAMS && r == 0; i++) {
 		if (stream[i] == CHILD_NULL)
 			r = posix_spawn_file_actions_addopen(&files, i, "/dev/null", O_RDWR, 0);
@@ -43,10 +51,11 @@ static pid_t start_by_spawn(const struct child_run *run, const int stream[STREAM
 			r = posix_spawn_file_actions_adddup2(&files, stream[i], i);
 	}
 	if (r == 0)
-		r = posix_spawn_file_actions_addclosefrom_np(&files, STREAMS);
-	if (r == 0)
-		r = posix_spawnp(&pid, run->argv[0], &files, &attr, (char *const *)run->argv,
-				 environment(run));
+		r = posix_spawn_file_actions_addclosefrom_np(&files, STREAMS + (run->fd3 != 0));
+	if (r == 0 && run->program != NULL)
+		r = posix_spawn(&pid, run->program, &files, &attr, argv, environment(run));
+	else if (r == 0)
+		r = posix_spawnp(&pid, argv[0], &files, &attr, argv, environment(run));
 	posix_spawn_file_actions_destroy(&files);
 	posix_spawnattr_destroy(&attr);
 	return r == 0 ? pid : -r;
@@ -90,6 +99,11 @@ static pid_t start(const struct child_run *run, int capture)
 	};
 
 	return run->prepare != NULL ? start_by_fork(run, stream) : start_by_spawn(run, stream);
+}
+
+pid_t child_spawn(const struct child_run *run)
+{
+	return start(run, CHILD_NULL);
 }
 
 /* ---- waiting ---- */

@@ -8,7 +8,9 @@
 #ifndef REMUS_CHILD_RUN_H
 #define REMUS_CHILD_RUN_H
 
+#include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 /* A standard stream is one of these, or a descriptor above 2, which stays the caller's. */
 #define CHILD_INHERIT 0
@@ -33,11 +35,19 @@ struct child_run {
 	 * costs a fork(), which copies the page tables of a large remusd.  NULL: nothing. */
 	int (*prepare)(void *ctx);
 	void *ctx;
+	/* The rest is ignored with prepare(). */
+	const char *program;  /* a path that is executed in the place of argv[0]; or NULL */
+	int fd3;	      /* the child gets it as descriptor 3; 0: none */
+	bool own_session;     /* and with the default action for each signal */
+	bool signals_blocked; /* all of them */
 };
 
 /* The status of waitpid(), so 0 for success; or -errno, and -ETIMEDOUT.  No child remains.
  * A program that cannot be executed is -errno, or exits with one of the two statuses above;
  * with prepare() it is always the latter. */
 int child_run(const struct child_run *run);
+
+/* Only starts it, and captures nothing.  The pid, which the caller reaps; or -errno. */
+pid_t child_spawn(const struct child_run *run);
 
 #endif

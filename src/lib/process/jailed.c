@@ -3,10 +3,8 @@
 #include "jailed.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/pidfd.h>
@@ -15,8 +13,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "child_run.h"
 #include "jail.h"
 #include "signals.h"
+#include "unix_connect.h"
 #include "util.h"
 
 #define MARK "--sandbox"
@@ -34,11 +34,6 @@ struct report {
 	char why[JAILED_WHY_MAX];
 };
 
-union fds {
-	struct cmsghdr align;
-	char room[CMSG_SPACE(JAILED_FDS_MAX * sizeof(int))];
-};
-
 /* ---- messages ---- */
 
 ptrdiff_t jailed_place_of(void (*function)(void))
@@ -53,41 +48,22 @@ void (*jailed_function_at(ptrdiff_t place))(void)
 
 int jailed_send(int socket, const void *data, size_t bytes, const int *fd, unsigned int fds)
 {
-	struct iovec iov = { .iov_base = (void *)(uintptr_t)data, .iov_len = bytes };
-	struct msghdr m = { .msg_iov = &iov, .msg_iovlen = 1 };
-	union fds with;
+	ssize_t n = fds > JAILED_FDS_MAX ? -EMSGSIZE :
+					   unix_send(socket, data, bytes, MSG_DONTWAIT, fd, fds);
 
-	if (fds > JAILED_FDS_MAX)
-		return -EMSGSIZE;
-	if (fds > 0) {
-		memset(&with, 0, sizeof(with));
-		m.msg_control = &with;
-		m.msg_controllen = CMSG_SPACE(fds * sizeof(int));
-		with.align.cmsg_level = SOL_SOCKET;
-		with.align.cmsg_type = SCM_RIGHTS;
-		with.align.cmsg_len = CMSG_LEN(fds * sizeof(int));
-		memcpy(CMSG_DATA(&with.align), fd, fds * sizeof(int));
-	}
-	return sendmsg(socket, &m, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0;
+	return n < 0 ? (int)n : 0;
 }
 
 int jailed_receive(void *data, size_t bytes, int fd[JAILED_FDS_MAX])
 {
-	struct iovec iov = { .iov_base = data, .iov_len = bytes };
-	union fds with;
-	struct msghdr m = { .msg_iov = &iov,
-			    .msg_iovlen = 1,
-			    .msg_control = &with,
-			    .msg_controllen = sizeof(with) };
-	const struct cmsghdr *c;
+	unsigned int fds = 0;
+	bool lost;
 
-	if (TEMP_FAILURE_RETRY(recvmsg(JAIL_FD, &m, 0)) <= 0 || (m.msg_flags & MSG_CTRUNC) != 0)
+	if (unix_receive(JAIL_FD, data, bytes, 0, fd, JAILED_FDS_MAX, &lost) <= 0 || lost)
 		return -1;
-	c = CMSG_FIRSTHDR(&m);
-	if (c == NULL || c->cmsg_type != SCM_RIGHTS)
-		return 0;
-	memcpy(fd, CMSG_DATA(c), c->cmsg_len - CMSG_LEN(0));
-	return (int)((c->cmsg_len - CMSG_LEN(0)) / sizeof(int));
+	while (fds < JAILED_FDS_MAX && fd[fds] >= 0)
+		fds++;
+	return (int)fds;
 }
 
 /* ---- the child ---- */
@@ -124,44 +100,26 @@ __attribute__((constructor)) static void take_over(int argc, char **argv)
 
 /* ---- the parent ---- */
 
-static int add_fds(posix_spawn_file_actions_t *files, int fd)
-{
-	int r = posix_spawn_file_actions_adddup2(files, fd, JAIL_FD);
-
-	for (int i = 0; i < JAIL_FD && r == 0; i++)
-		r = posix_spawn_file_actions_addopen(files, i, "/dev/null", O_RDWR, 0);
-	return r != 0 ? r : posix_spawn_file_actions_addclosefrom_np(files, JAIL_FD + 1);
-}
-
 /* Not fork(), which would copy the page tables of a large remusd. */
-static int spawn(pid_t *pid, const char *name, int fd)
+static pid_t spawn(const char *name, int fd)
 {
 	const char *const argv[] = { name, MARK, NULL };
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attr;
-	sigset_t all;
-	int r;
 
-	sigfillset(&all);
-	posix_spawnattr_init(&attr);
-	posix_spawnattr_setsigmask(&attr, &all);
-	posix_spawnattr_setsigdefault(&attr, &all);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK |
-						POSIX_SPAWN_SETSIGDEF);
-	posix_spawn_file_actions_init(&files);
-	r = add_fds(&files, fd);
-	if (r == 0)
-		r = posix_spawn(pid, "/proc/self/exe", &files, &attr, (char *const *)argv, environ);
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attr);
-	return -r;
+	return child_spawn(&(struct child_run){ .argv = argv,
+						.program = "/proc/self/exe",
+						.in = CHILD_NULL,
+						.out = CHILD_NULL,
+						.err = CHILD_NULL,
+						.fd3 = fd,
+						.own_session = true,
+						.signals_blocked = true });
 }
 
 int jailed_start(struct jailed *j, const char *name, jailed_main *run)
 {
 	struct order o;
 	int ends[2], rc;
-	pid_t pid = 0;
+	pid_t pid;
 
 	if (j->pid != 0)
 		return -EBUSY;
@@ -171,12 +129,11 @@ int jailed_start(struct jailed *j, const char *name, jailed_main *run)
 	o.run = jailed_place_of(run);
 	o.parent = getpid();
 	rc = jailed_send(ends[0], &o, sizeof(o), NULL, 0);
-	if (rc == 0)
-		rc = spawn(&pid, name, ends[1]);
+	pid = rc < 0 ? rc : spawn(name, ends[1]);
 	close(ends[1]);
-	if (rc < 0) {
+	if (pid < 0) {
 		close(ends[0]);
-		return rc;
+		return pid;
 	}
 	*j = (struct jailed){ .pid = pid, .pidfd = pidfd_open(pid, 0), .fd = ends[0] };
 	return 0;

@@ -9,19 +9,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "read_file.h"
+
 #define ADJUSTMENT "/proc/self/oom_score_adj"
 
 static bool is_protected(void)
 {
-	int fd = open(ADJUSTMENT, O_RDONLY | O_CLOEXEC);
-	char first = '0';
-	bool negative;
+	char first[2];
 
-	if (fd < 0)
-		return false;
-	negative = read(fd, &first, 1) == 1 && first == '-';
-	close(fd);
-	return negative;
+	return read_file_start(first, sizeof(first), ADJUSTMENT) == 1 && first[0] == '-';
 }
 
 /* posix_spawn() has no attribute for this, and a write by the parent could come too late. */

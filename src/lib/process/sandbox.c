@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "read_file.h"
 #include "util.h"
 
 #define GAP_BYTES 256
@@ -45,23 +46,15 @@ static void read_field(const char *line, const char *name, int base, unsigned lo
 /* proc_pid_status(5).  A kernel without seccomp has no line for it. */
 static int read_rights(pid_t pid, struct rights *r)
 {
-	char line[256];
-	FILE *f;
-	int rc;
+	struct file_lines l = file_lines_open("/proc/%d/status", (int)pid);
 
 	*r = (struct rights){ 0 };
-	snprintf(line, sizeof(line), "/proc/%d/status", (int)pid);
-	f = fopen(line, "re");
-	if (f == NULL)
-		return -errno;
-	while (fgets(line, sizeof(line), f) != NULL) {
-		read_field(line, "Uid:", 10, &r->uid);
-		read_field(line, "CapPrm:", 16, &r->capabilities);
-		read_field(line, "Seccomp_filters:", 10, &r->filters);
+	while (file_lines_next(&l)) {
+		read_field(l.line, "Uid:", 10, &r->uid);
+		read_field(l.line, "CapPrm:", 16, &r->capabilities);
+		read_field(l.line, "Seccomp_filters:", 10, &r->filters);
 	}
-	rc = ferror(f) ? -EIO : 0;
-	(void)fclose(f);
-	return rc;
+	return file_lines_close(&l);
 }
 
 /* The filters of a unit or a container are inherited, and do not count. */

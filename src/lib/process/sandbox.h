@@ -31,7 +31,7 @@ void sandbox_forget(enum sandbox_part part);
 
 /* One line that names each gap; "": there is none.  Valid until the next call. */
 const char *sandbox_gaps(void);
-/* Adds the members "sandbox" and "sandbox_reason": remusctl(8).  NULL is allowed. */
+/* Adds the members "sandbox" and "sandbox_reason": remus-status(7).  NULL is allowed. */
 void sandbox_add_status(json_t *status);
 
 #endif

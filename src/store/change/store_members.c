@@ -38,7 +38,7 @@ static int prepare(struct store *s, unsigned int disk, uint64_t bytes)
 	const struct formers_config before = store_formers_config(s);
 	struct formers_config after = before;
 	struct backing_disk d;
-	int rc = pair_keep_ids(&s->pair, 0);
+	int rc = pair_keep_ids(&s->disks.pair, 0);
 
 	after.disks = count_with(s, disk, bytes);
 	after.disk_bytes[disk] = bytes;
@@ -46,14 +46,14 @@ static int prepare(struct store *s, unsigned int disk, uint64_t bytes)
 		d = store_backing_disk(s, i, 0);
 		rc = store_gap(s, i);
 		if (rc == 0)
-			rc = backing_set_disk(s->backing, i, &d);
+			rc = backing_set_disk(s->disks.backing, i, &d);
 	}
 	if (rc == 0)
 		rc = store_formers_reset(s, &after);
 	if (rc != 0)
 		return rc;
 	d = store_backing_disk(s, disk, bytes);
-	rc = backing_set_disk(s->backing, disk, &d);
+	rc = backing_set_disk(s->disks.backing, disk, &d);
 	if (rc != 0) /* there are none to forget, and the file has the room */
 		(void)store_formers_reset(s, &before);
 	return rc;
@@ -88,7 +88,7 @@ static void take_disk(struct store *s, const struct new_disk *d, const struct di
 {
 	unsigned int i = d->number;
 	struct store_disk *named = &s->config.disk[i];
-	struct changes *map = backing_changes(s->backing, i);
+	struct changes *map = backing_changes(s->disks.backing, i);
 
 	disk_file_replace(&s->disk[i].fd, found->fd);
 	s->disk[i].device = found->device;
@@ -96,14 +96,14 @@ static void take_disk(struct store *s, const struct new_disk *d, const struct di
 	s->identity[i] = d->identity;
 	s->snapshot[i].bytes = found->bytes;
 	snprintf(named->name, sizeof(named->name), "disk%u", i);
-	named->path = memcpy(s->joined_path[i], d->path, sizeof(d->path));
+	named->path = memcpy(s->changing.joined_path[i], d->path, sizeof(d->path));
 	changes_clear(map);
 	report(s, changes_tidy(map), "write the new disk's dirty bitmap");
 	report(s, store_guard_join(s, d, count_with(s, i, found->bytes)), "record the new disk");
 	verify_reopen(s, i, d->fd[NEW_FD_DIRECT]);
 	verify_resize(s, i, found->bytes);
 	s->config.disks = count_with(s, i, found->bytes);
-	report(s, pair_keep_ids(&s->pair, store_files_key(s)), "record the new disk");
+	report(s, pair_keep_ids(&s->disks.pair, store_files_key(s)), "record the new disk");
 }
 
 static int join(struct store *s, const struct new_disk *d, char *err, size_t err_bytes)
@@ -132,7 +132,7 @@ int store_join(struct store *s, unsigned int disk, char *err, size_t err_bytes)
 	const struct new_disk *d;
 	int rc;
 
-	pthread_mutex_lock(&s->changing);
+	pthread_mutex_lock(&s->changing.lock);
 	d = store_new_equal(s, disk);
 	rc = d != NULL ? join(s, d, err, err_bytes) :
 			 set_err(err, err_bytes, -ESTALE,
@@ -140,7 +140,7 @@ int store_join(struct store *s, unsigned int disk, char *err, size_t err_bytes)
 				 "and attach it again");
 	if (rc == 0)
 		report(s, store_new_close(s, true), "remove the new disk's state file");
-	pthread_mutex_unlock(&s->changing);
+	pthread_mutex_unlock(&s->changing.lock);
 	return rc;
 }
 
@@ -156,15 +156,15 @@ static int begin_when_written(struct store *s, unsigned int disk, char *err, siz
 		bool held;
 		int rc;
 
-		pthread_rwlock_rdlock(&s->lock);
-		held = held_any(s->held, disk);
-		pthread_rwlock_unlock(&s->lock);
+		pthread_rwlock_rdlock(&s->epochs.lock);
+		held = held_any(s->epochs.held, disk);
+		pthread_rwlock_unlock(&s->epochs.lock);
 		if (held)
 			continue;
 		/* A disk that fails can be dropped all the same. */
 		report(s, store_file_sync(&f), "sync the disk that is dropped");
 		rc = store_still_begin(s, err, err_bytes);
-		if (rc != 0 || !held_any(s->held, disk))
+		if (rc != 0 || !held_any(s->epochs.held, disk))
 			return rc;
 		store_still_end(s);
 	}
@@ -187,7 +187,8 @@ static void release_disk(struct store *s, unsigned int i, int nothing)
 	s->refused[i] = 0;
 	s->snapshot[i].bytes = 0;
 	s->config.disks = count;
-	report(s, pair_keep_ids(&s->pair, store_files_key(s)), "record that a disk was dropped");
+	report(s, pair_keep_ids(&s->disks.pair, store_files_key(s)),
+	       "record that a disk was dropped");
 }
 
 static int drop(struct store *s, unsigned int disk, char *err, size_t err_bytes)
@@ -212,8 +213,8 @@ int store_drop(struct store *s, unsigned int disk, char *err, size_t err_bytes)
 {
 	int rc;
 
-	pthread_mutex_lock(&s->changing);
+	pthread_mutex_lock(&s->changing.lock);
 	rc = store_has_disk(s, disk) ? drop(s, disk, err, err_bytes) : 0;
-	pthread_mutex_unlock(&s->changing);
+	pthread_mutex_unlock(&s->changing.lock);
 	return rc;
 }

@@ -71,12 +71,12 @@ static void close_all(const struct new_disk *d)
 
 int store_new_close(struct store *s, bool forget)
 {
-	int rc = s->new != NULL &&forget ? note(s->new, NEW_UNKNOWN) : 0;
+	int rc = s->changing.new != NULL &&forget ? note(s->changing.new, NEW_UNKNOWN) : 0;
 
-	if (s->new != NULL)
-		close_all(&s->new->disk);
-	free(s->new);
-	s->new = NULL;
+	if (s->changing.new != NULL)
+		close_all(&s->changing.new->disk);
+	free(s->changing.new);
+	s->changing.new = NULL;
 	return rc;
 }
 
@@ -86,12 +86,12 @@ static int take(struct store *s, const struct new_disk *d)
 
 	if (d->number >= HELD_DISKS_MAX || store_has_disk(s, d->number) || d->fd[last] < 0)
 		return -EINVAL;
-	s->new = calloc(1, sizeof(*s->new));
-	if (s->new == NULL)
+	s->changing.new = calloc(1, sizeof(*s->changing.new));
+	if (s->changing.new == NULL)
 		return -ENOMEM;
-	s->new->disk = *d;
-	s->new->file.fd = d->fd[NEW_FD_DISK];
-	s->new->file.stable_discard = d->stable_discard;
+	s->changing.new->disk = *d;
+	s->changing.new->file.fd = d->fd[NEW_FD_DISK];
+	s->changing.new->file.stable_discard = d->stable_discard;
 	return 0;
 }
 
@@ -99,14 +99,14 @@ int store_new_offer(struct store *s, const struct new_disk *d, char *err, size_t
 {
 	int rc;
 
-	pthread_mutex_lock(&s->changing);
+	pthread_mutex_lock(&s->changing.lock);
 	s->new_cancelled = false;
 	rc = store_new_close(s, true);
 	if (rc == 0 && d != NULL)
 		rc = take(s, d);
 	if (rc != 0 && d != NULL)
 		close_all(d);
-	pthread_mutex_unlock(&s->changing);
+	pthread_mutex_unlock(&s->changing.lock);
 	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "the new disk: %s", strerror(-rc));
 }
 
@@ -117,9 +117,9 @@ void store_new_cancel(struct store *s)
 
 const struct new_disk *store_new_equal(const struct store *s, unsigned int number)
 {
-	return s->new != NULL && s->new->disk.number == number &&
-			       (s->config.shared || noted(s->new) == NEW_EQUAL) ?
-		       &s->new->disk :
+	return s->changing.new != NULL && s->changing.new->disk.number == number &&
+			       (s->config.shared || noted(s->changing.new) == NEW_EQUAL) ?
+		       &s->changing.new->disk :
 		       NULL;
 }
 
@@ -279,13 +279,13 @@ static int serve_probe(const struct job *j, uint64_t at, uint64_t written)
 int store_new_serve(struct store *s, uint64_t link, const struct peer_msg *m, char *err,
 		    size_t err_bytes)
 {
-	const struct job j = { s, s->new, link, err, err_bytes };
+	const struct job j = { s, s->changing.new, link, err, err_bytes };
 	int rc;
 
-	if (s->new == NULL || s->new->disk.number != m->disk ||
+	if (s->changing.new == NULL || s->changing.new->disk.number != m->disk ||
 	    s->config.shared != (m->op == PEER_NEW_PROBE))
 		return set_err(err, err_bytes, -ENOENT, "it has no such new disk: try again");
-	rc = did(&j, disk_file_measure(&s->new->file), "measure");
+	rc = did(&j, disk_file_measure(&s->changing.new->file), "measure");
 	if (rc != 0)
 		return rc;
 	if (m->op == PEER_NEW_BEGIN || m->op == PEER_NEW_END)
@@ -417,10 +417,10 @@ int store_new_copy(struct store *s, bool named, char *err, size_t err_bytes)
 	struct job j = { .store = s, .err = err, .err_bytes = err_bytes };
 	int rc;
 
-	pthread_mutex_lock(&s->changing);
-	j.new = s->new;
+	pthread_mutex_lock(&s->changing.lock);
+	j.new = s->changing.new;
 	if (j.new == NULL) {
-		pthread_mutex_unlock(&s->changing);
+		pthread_mutex_unlock(&s->changing.lock);
 		return set_err(err, err_bytes, -ENOENT, "there is no new disk");
 	}
 	rc = store_peer_link(s, &j.link, err, err_bytes);
@@ -430,6 +430,6 @@ int store_new_copy(struct store *s, bool named, char *err, size_t err_bytes)
 		rc = did(&j, disk_file_measure(&j.new->file), "measure");
 	if (rc == 0)
 		rc = s->config.shared ? prove_shared(&j) : copy(&j, named);
-	pthread_mutex_unlock(&s->changing);
+	pthread_mutex_unlock(&s->changing.lock);
 	return rc;
 }

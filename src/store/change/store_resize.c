@@ -100,10 +100,10 @@ static int zero_slice(const struct growth *g, uint64_t at, uint64_t bytes)
 	const struct store_file f = guard_file(s->guard, g->disk);
 	int rc = -ECONNRESET;
 
-	pthread_rwlock_rdlock(&s->lock);
-	if (g->link == 0 || (s->link != NULL && s->link->number == g->link))
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	if (g->link == 0 || (s->epochs.link != NULL && s->epochs.link->number == g->link))
 		rc = store_file_zero(&f, at, bytes, false);
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	return rc;
 }
 
@@ -139,7 +139,7 @@ static int take_size(struct store *s, unsigned int disk, uint64_t bytes)
 	if (rc == 0)
 		rc = store_formers_reset(s, &formers);
 	if (rc == 0)
-		rc = backing_grow(s->backing, disk, bytes);
+		rc = backing_grow(s->disks.backing, disk, bytes);
 	if (rc == 0 && s->guard != NULL)
 		rc = guard_resize(s->guard, disk, bytes);
 	if (rc != 0)
@@ -157,8 +157,8 @@ static int serve_size(const struct growth *g, uint64_t bytes)
 
 	if (rc != 0)
 		return rc;
-	if (g->link != 0 ? s->link == NULL || s->link->number != g->link :
-			   s->link != NULL || s->mode != STORE_THROUGH)
+	if (g->link != 0 ? s->epochs.link == NULL || s->epochs.link->number != g->link :
+			   s->epochs.link != NULL || s->epochs.mode != STORE_THROUGH)
 		rc = set_err(g->err, g->err_bytes, -EAGAIN,
 			     "a backup connected or disconnected meanwhile: try again");
 	else if ((rc = take_size(s, g->disk, bytes)) != 0)
@@ -218,7 +218,7 @@ int store_resize(struct store *s, unsigned int disk, uint64_t bytes, char *err, 
 	uint64_t found = 0;
 	int rc;
 
-	pthread_mutex_lock(&s->changing);
+	pthread_mutex_lock(&s->changing.lock);
 	rc = check(&g, &found);
 	if (rc == 0 && found > bytes)
 		rc = set_err(err, err_bytes, -EINVAL,
@@ -231,6 +231,6 @@ int store_resize(struct store *s, unsigned int disk, uint64_t bytes, char *err, 
 		rc = ask_backup(&g);
 	if (rc == 0 && g.from < g.to)
 		rc = grow(&g, found);
-	pthread_mutex_unlock(&s->changing);
+	pthread_mutex_unlock(&s->changing.lock);
 	return rc;
 }

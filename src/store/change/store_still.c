@@ -12,22 +12,22 @@
 /* Without a link `links` is held, which keeps the next one waiting. */
 void store_still_end(struct store *s)
 {
-	bool holds_links = s->link == NULL;
+	bool holds_links = s->epochs.link == NULL;
 
 	store_unlock_all(s);
 	if (holds_links)
-		pthread_mutex_unlock(&s->links);
+		pthread_mutex_unlock(&s->links.lock);
 }
 
 static bool try_begin(struct store *s)
 {
-	bool no_link = pthread_mutex_trylock(&s->links) == 0;
+	bool no_link = pthread_mutex_trylock(&s->links.lock) == 0;
 
 	store_lock_all(s);
-	if (no_link || (s->link != NULL && s->link_state == STORE_LINK_STEADY))
+	if (no_link || (s->epochs.link != NULL && s->epochs.link_state == STORE_LINK_STEADY))
 		return true;
-	if (s->link != NULL)
-		link_shut(s->link);
+	if (s->epochs.link != NULL)
+		link_shut(s->epochs.link);
 	store_unlock_all(s);
 	return false;
 }

@@ -8,7 +8,7 @@
 
 #include "store_priv.h"
 
-/* `changing` is held; takes `accepting`, `disks`, and `lock` for writing.  A link that is not
+/* `changing` is held; takes `accepting`, `disks`, and `epochs` for writing.  A link that is not
  * steady is ended, and the next one resumes its copy.  0, or -errno with a line and no lock. */
 int store_still_begin(struct store *s, char *err, size_t err_bytes);
 void store_still_end(struct store *s);

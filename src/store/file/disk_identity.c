@@ -15,6 +15,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "read_file.h"
 #include "util.h"
 
 #define VALUE_BYTES 256
@@ -37,17 +38,8 @@ static const char *const global_prefixes[] = { "naa.", "eui.", "mpath-2", "mpath
 
 static bool read_attribute(const char *dir, const char *name, char value[VALUE_BYTES])
 {
-	char path[PATH_MAX];
-	ssize_t n;
-	int fd;
+	ssize_t n = read_file_start(value, VALUE_BYTES, "%s/%s", dir, name);
 
-	if (snprintf(path, sizeof(path), "%s/%s", dir, name) >= (int)sizeof(path))
-		return false;
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	n = read(fd, value, VALUE_BYTES - 1);
-	close(fd);
 	while (n > 0 && (unsigned char)value[n - 1] <= ' ')
 		n--;
 	if (n <= 0)

@@ -13,19 +13,17 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "read_file.h"
+
 #define PIECE_BYTES ((size_t)1 << 20)
 
 /* ---- which devices ---- */
 /* LVM ends the UUID of a thin pool with its layer's name. */
 static bool is_thin_pool(const char *uuid_file)
 {
-	char uuid[160] = "";
-	FILE *f = fopen(uuid_file, "re");
-	bool read = f != NULL && fgets(uuid, sizeof(uuid), f) != NULL;
+	char uuid[160];
 
-	if (f != NULL)
-		(void)fclose(f); /* only read */
-	return read &&
+	return read_file_start(uuid, sizeof(uuid), "%s", uuid_file) > 0 &&
 	       (fnmatch("LVM-*-tpool\n", uuid, 0) == 0 || fnmatch("LVM-*-pool\n", uuid, 0) == 0);
 }
 

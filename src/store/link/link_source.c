@@ -151,12 +151,12 @@ int source_judge(struct link *l, const struct link_source *x, const struct word 
 		return 0;
 	if (l->checks && !x->heard)
 		return -EBADMSG;
-	pthread_rwlock_rdlock(&s->lock);
-	pthread_mutex_lock(&s->marks);
-	if (s->mode == STORE_THROUGH)
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	pthread_mutex_lock(&s->marks.lock);
+	if (s->epochs.mode == STORE_THROUGH)
 		rc = store_depart(s);
-	pthread_mutex_unlock(&s->marks);
-	pthread_rwlock_unlock(&s->lock);
+	pthread_mutex_unlock(&s->marks.lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	if (rc != 0)
 		return link_fail(l, rc, "%s/guard: %s", s->config.state, strerror(-rc));
 	store_summary(s, &ours);
@@ -345,16 +345,16 @@ static int adopt(struct link *l, const struct link_source *x, uint64_t id,
 	/* The primary may have planned by maps that are wrong. */
 	if (guard_outdated(s->guard))
 		return link_fail(l, 0, "another program is using the backup's disks");
-	rc = pair_note(&s->pair, s->pair.id, s->pair.offered, false);
+	rc = pair_note(&s->disks.pair, s->disks.pair.id, s->disks.pair.offered, false);
 	if (rc == 0 && ours->condition >= DISKS_LOST)
 		rc = store_forget_pairs(s);
-	if (rc == 0 && s->foreign)
-		rc = backing_abandon(s->backing);
+	if (rc == 0 && s->accepting.foreign)
+		rc = backing_abandon(s->disks.backing);
 	if (rc == 0)
 		rc = guard_adopt(s->guard, l->checks ? &x->theirs.lineage : NULL);
 	if (rc == 0) {
-		s->foreign = s->suspect = s->touched = false;
-		rc = pairing_adopt(s->backing, &s->pair, id);
+		s->accepting.foreign = s->accepting.suspect = s->touched = false;
+		rc = pairing_adopt(s->disks.backing, &s->disks.pair, id);
 	}
 	return rc == 0 ? 0 : link_fail(l, rc, "%s: %s", s->config.state, strerror(-rc));
 }

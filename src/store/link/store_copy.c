@@ -43,7 +43,7 @@ static int mark_held(void *ctx, unsigned int disk, const struct extent *e)
 
 void copy_mark_held(struct store *s, struct todo **todo)
 {
-	held_each(s->held, mark_held, todo);
+	held_each(s->epochs.held, mark_held, todo);
 }
 
 /* No write is under way. */
@@ -51,13 +51,13 @@ void copy_begin(struct sending *x)
 {
 	struct store *s = x->store;
 
-	pairing_begin(s->backing, x->plan.all, s->todo);
-	copy_mark_held(s, s->todo);
+	pairing_begin(s->disks.backing, x->plan.all, s->epochs.todo);
+	copy_mark_held(s, s->epochs.todo);
 	for (unsigned int i = 0; i <= s->config.formers; i++)
-		x->has_formers |= formers_ids(backing_formers(s->backing), i) != NULL;
-	s->first = s->heard = 0;
-	s->copying = true;
-	s->link_state = STORE_LINK_COPYING;
+		x->has_formers |= formers_ids(backing_formers(s->disks.backing), i) != NULL;
+	s->epochs.first = s->epochs.heard = 0;
+	s->epochs.copying = true;
+	s->epochs.link_state = STORE_LINK_COPYING;
 }
 
 /* ---- the new pair id ---- */
@@ -100,11 +100,11 @@ static int tell_base(struct sending *x)
 	rc = source_offer(x->link, x->frame);
 	if (rc != 0)
 		return rc;
-	pthread_mutex_lock(&s->disks);
-	rc = pairing_offer(&s->pair, x->have.id, w.number);
-	pthread_mutex_unlock(&s->disks);
+	pthread_mutex_lock(&s->disks.lock);
+	rc = pairing_offer(&s->disks.pair, x->have.id, w.number);
+	pthread_mutex_unlock(&s->disks.lock);
 	for (unsigned int d = 0; rc == 0 && d < s->config.disks; d++)
-		rc = copy_send_marks(x, WORD_MARKS, d, s->todo[d], NULL);
+		rc = copy_send_marks(x, WORD_MARKS, d, s->epochs.todo[d], NULL);
 	if (rc == 0)
 		rc = link_put(x->link, x->frame,
 			      word_put(x->frame, STORE_FRAME_DATA, &w));
@@ -119,15 +119,15 @@ int copy_based(struct sending *x)
 	/* Most of it before anybody has to wait. */
 	int rc = link_flush(x->link);
 
-	pthread_mutex_lock(&s->disks);
+	pthread_mutex_lock(&s->disks.lock);
 	if (rc == 0)
-		rc = pairing_handed(s->backing, &s->pair, x->id);
+		rc = pairing_handed(s->disks.backing, &s->disks.pair, x->id);
 	if (rc == 1) {
-		pthread_mutex_lock(&s->marks);
-		pairing_clear(s->backing);
-		pthread_mutex_unlock(&s->marks);
+		pthread_mutex_lock(&s->marks.lock);
+		pairing_clear(s->disks.backing);
+		pthread_mutex_unlock(&s->marks.lock);
 	}
-	pthread_mutex_unlock(&s->disks);
+	pthread_mutex_unlock(&s->disks.lock);
 	x->based = true;
 	return rc < 0 ? rc : 0;
 }
@@ -185,10 +185,10 @@ static uint64_t hole(struct store *s, const struct piece *p)
 	uint64_t bytes;
 	bool held;
 
-	pthread_rwlock_rdlock(&s->lock);
-	held = p->epoch == STORE_NEWEST ? held_any(s->held, p->disk) :
-					  held_any_at(s->held, p->epoch, p->disk);
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	held = p->epoch == STORE_NEWEST ? held_any(s->epochs.held, p->disk) :
+					  held_any_at(s->epochs.held, p->epoch, p->disk);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	if (held)
 		return 0;
 	bytes = disk_file_hole(&s->disk[p->disk], p->at, p->bytes);
@@ -204,7 +204,7 @@ size_t copy_piece_bytes(const struct store *s)
 static int copy_piece(struct sending *x, struct piece *p)
 {
 	struct store *s = x->store;
-	struct todo *todo = s->todo[p->disk];
+	struct todo *todo = s->epochs.todo[p->disk];
 	uint64_t row = p->bytes;
 	const struct run none = { .disk = p->disk, .kind = EXTENT_TRIM,
 				  .offset = p->at, .bytes = p->bytes = hole(s, p) };
@@ -230,9 +230,9 @@ static int say_done(struct sending *x, const struct piece *p)
 	struct store *s = x->store;
 	bool through;
 
-	pthread_rwlock_rdlock(&s->lock);
-	through = s->mode == STORE_THROUGH;
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	through = s->epochs.mode == STORE_THROUGH;
+	pthread_rwlock_unlock(&s->epochs.lock);
 	return through ? records_put_done(&x->out, p->disk, p->at, p->bytes) : 0;
 }
 
@@ -245,7 +245,7 @@ static int copy_pass(struct sending *x, uint64_t epoch)
 		struct piece p = { .disk = d, .epoch = epoch };
 		uint64_t at = 0;
 
-		while (rc == 0 && todo_next(s->todo[d], at, &p.at, &p.bytes)) {
+		while (rc == 0 && todo_next(s->epochs.todo[d], at, &p.at, &p.bytes)) {
 			rc = source_unchanged(x->link);
 			if (rc == 0)
 				rc = copy_piece(x, &p);
@@ -264,7 +264,7 @@ static uint64_t sum(const struct store *s)
 	uint64_t bytes = 0;
 
 	for (unsigned int d = 0; d < s->config.disks; d++)
-		bytes += todo_bytes(s->todo[d]);
+		bytes += todo_bytes(s->epochs.todo[d]);
 	return bytes;
 }
 

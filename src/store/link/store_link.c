@@ -116,13 +116,13 @@ static int run(struct link *l)
 	if (rc != 1)
 		return rc;
 	l->sync_failures = store_sync_failures(l->store);
-	l->store->shared_proven = false;
-	pthread_rwlock_wrlock(&l->store->lock);
+	l->store->links.shared_proven = false;
+	pthread_rwlock_wrlock(&l->store->epochs.lock);
 	l->checks = (f.number & STORE_PEER_CHECKS) != 0;
 	l->changes = (f.number & STORE_PEER_CHANGES) != 0;
 	l->takes = f.type == STORE_FRAME_TAKE;
 	l->number = ++links;
-	pthread_rwlock_unlock(&l->store->lock);
+	pthread_rwlock_unlock(&l->store->epochs.lock);
 	f.number &= ~(STORE_PEER_CHECKS | STORE_PEER_CHANGES);
 	if (f.type == STORE_FRAME_SEND)
 		return link_send(l, f.number);
@@ -170,21 +170,21 @@ static bool begin(struct link *l)
 	uint64_t number = 0;
 	bool newest;
 
-	pthread_rwlock_wrlock(&s->lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
 	if (!is_over(l)) {
-		number = ++s->newest_link;
-		if (s->link != NULL)
-			link_shut(s->link);
+		number = ++s->epochs.newest_link;
+		if (s->epochs.link != NULL)
+			link_shut(s->epochs.link);
 	}
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_lock(&s->links);
-	pthread_rwlock_wrlock(&s->lock);
-	newest = number == s->newest_link && !is_over(l);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_lock(&s->links.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	newest = number == s->epochs.newest_link && !is_over(l);
 	if (newest) {
-		s->link = l;
-		s->link_state = STORE_LINK_STATE;
+		s->epochs.link = l;
+		s->epochs.link_state = STORE_LINK_STATE;
 	}
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	return newest;
 }
 
@@ -192,14 +192,14 @@ static void end(struct link *l)
 {
 	struct store *s = l->store;
 
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->link == l) {
-		s->link = NULL;
-		s->link_state = STORE_LINK_NONE;
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.link == l) {
+		s->epochs.link = NULL;
+		s->epochs.link_state = STORE_LINK_NONE;
 	}
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	close(l->fd);
-	pthread_mutex_unlock(&s->links);
+	pthread_mutex_unlock(&s->links.lock);
 }
 
 void store_link_run(struct store *s, int fd)

@@ -33,11 +33,11 @@ static int hear_word(struct sending *x, const struct store_frame *f)
 	}
 	if (w.what != WORD_SETTLED)
 		return -EBADMSG;
-	pthread_rwlock_wrlock(&s->lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
 	/* Only of epochs that were sent: of anything else it knows nothing. */
-	if (s->link == x->link && w.number <= x->sent)
-		s->heard = w.number;
-	pthread_rwlock_unlock(&s->lock);
+	if (s->epochs.link == x->link && w.number <= x->sent)
+		s->epochs.heard = w.number;
+	pthread_rwlock_unlock(&s->epochs.lock);
 	return 0;
 }
 
@@ -147,15 +147,15 @@ static int meet(struct sending *x)
 	struct store *s = x->store;
 	int rc = 0;
 
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->link == x->link && s->mode != STORE_BACKUP && !s->config.shared &&
-	    !pair_matches(&s->pair, x->have.id, x->have.offered)) {
-		s->first = s->heard = 0;
-		rc = pairing_meet(s->backing, &s->pair, x->have.id, x->have.offered);
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.link == x->link && s->epochs.mode != STORE_BACKUP && !s->config.shared &&
+	    !pair_matches(&s->disks.pair, x->have.id, x->have.offered)) {
+		s->epochs.first = s->epochs.heard = 0;
+		rc = pairing_meet(s->disks.backing, &s->disks.pair, x->have.id, x->have.offered);
 	}
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_unlock(&s->disks);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
 	return rc == 0 ? 0 : link_fail(x->link, rc, "%s: %s", s->config.state, strerror(-rc));
 }
 
@@ -168,40 +168,40 @@ static int decide(struct sending *x, struct todo **todo)
 				.its_offered = x->have.offered };
 	int rc = 0;
 
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_wrlock(&s->lock);
-	f.through = s->mode == STORE_THROUGH;
-	f.first = s->first;
-	f.committed = s->at.committed;
-	f.newest = s->at.epoch;
-	f.id = s->pair.id;
-	f.offered = s->pair.offered;
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	f.through = s->epochs.mode == STORE_THROUGH;
+	f.first = s->epochs.first;
+	f.committed = s->epochs.at.committed;
+	f.newest = s->epochs.at.epoch;
+	f.id = s->disks.pair.id;
+	f.offered = s->disks.pair.offered;
 	x->plan = plan_link(&f);
 	if (s->config.shared) /* what went through is there, what is held comes first */
 		x->plan.direct = f.through;
 	x->begins = s->config.shared || x->plan.direct;
-	if (s->link != x->link) {
+	if (s->epochs.link != x->link) {
 		rc = -ECONNRESET;
-	} else if (s->mode == STORE_BACKUP) {
+	} else if (s->epochs.mode == STORE_BACKUP) {
 		rc = -EROFS;
 	} else if (s->config.shared) {
 		for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
-			s->todo[i] = todo[i];
-		s->first = s->heard = 0;
-		s->copying = true;
+			s->epochs.todo[i] = todo[i];
+		s->epochs.first = s->epochs.heard = 0;
+		s->epochs.copying = true;
 	} else if (x->plan.direct) {
 		for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
-			s->todo[i] = todo[i];
+			s->epochs.todo[i] = todo[i];
 		copy_begin(x);
 		if (!x->plan.all)
 			source_compare(s, &x->source, todo);
 	} else {
 		x->sent = x->memory;
-		x->merge = s->at.epoch;
-		s->link_state = STORE_LINK_STEADY;
+		x->merge = s->epochs.at.epoch;
+		s->epochs.link_state = STORE_LINK_STEADY;
 	}
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_unlock(&s->disks);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
 	if (rc == -EROFS)
 		return link_fail(x->link, 0, "cannot send the disks: no guest runs here");
 	return rc == 0 ? link_put_number(x->link, STORE_FRAME_PLAN, x->plan.direct) :
@@ -215,14 +215,14 @@ static uint64_t next_epoch(struct sending *x)
 	struct store *s = x->store;
 	struct held_epoch e = { 0 };
 
-	pthread_rwlock_rdlock(&s->lock);
-	if (s->link != x->link || s->copying)
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	if (s->epochs.link != x->link || s->epochs.copying)
 		e.epoch = 0;
 	else if (x->begins && !x->first_sent)
-		e.epoch = s->first;
-	else if (!held_next(s->held, x->sent > x->merge ? x->sent : x->merge, &e))
+		e.epoch = s->epochs.first;
+	else if (!held_next(s->epochs.held, x->sent > x->merge ? x->sent : x->merge, &e))
 		e.epoch = 0;
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	return e.epoch;
 }
 
@@ -245,10 +245,10 @@ static const struct layer *keep(struct sending *x, struct held_epoch *e)
 	struct store *s = x->store;
 	const struct layer *l = NULL;
 
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->link == x->link && s->at.settled <= x->sent)
-		l = held_keep(s->held, x->sent, e);
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.link == x->link && s->epochs.at.settled <= x->sent)
+		l = held_keep(s->epochs.held, x->sent, e);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	return l;
 }
 
@@ -261,10 +261,10 @@ static int send_layer(struct sending *x, struct end_word *end)
 
 	if (l == NULL) /* it was committed, though nobody can have it */
 		return -ECONNRESET;
-	rc = held_walk_kept(s->held, l, add_written, x);
-	pthread_rwlock_wrlock(&s->lock);
-	held_give_back(s->held, l);
-	pthread_rwlock_unlock(&s->lock);
+	rc = held_walk_kept(s->epochs.held, l, add_written, x);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	held_give_back(s->epochs.held, l);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	x->sent = e.epoch;
 	if (e.flushed)
 		end->flags |= END_FLUSHED;
@@ -285,10 +285,10 @@ static int put_end(struct sending *x, struct end_word *end)
 	sum = records_end(&x->out.sum);
 	end->records = sum.records;
 	end->digest = sum.digest;
-	pthread_rwlock_rdlock(&s->lock);
-	valid = s->link == x->link;
-	end->settled = s->at.settled;
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	valid = s->epochs.link == x->link;
+	end->settled = s->epochs.at.settled;
+	pthread_rwlock_unlock(&s->epochs.lock);
 	end_put(frame, end);
 	return valid ? link_put(x->link, frame, sizeof(frame)) : -ECONNRESET;
 }
@@ -302,9 +302,9 @@ static int begin_from_disks(struct sending *x)
 	uint64_t committed;
 	int rc = link_flush(x->link);
 
-	pthread_rwlock_rdlock(&s->lock);
-	committed = s->at.committed;
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	committed = s->epochs.at.committed;
+	pthread_rwlock_unlock(&s->epochs.lock);
 	if (rc == 0)
 		rc = store_await(s, committed);
 	x->sent = committed;
@@ -333,10 +333,10 @@ static int send_epoch(struct sending *x, uint64_t epoch)
 	if (rc == 0)
 		rc = put_end(x, &end);
 	if (rc == 0 && (end.flags & END_FIRST) != 0) {
-		pthread_rwlock_wrlock(&x->store->lock);
-		if (x->store->link == x->link)
-			x->store->link_state = STORE_LINK_STEADY;
-		pthread_rwlock_unlock(&x->store->lock);
+		pthread_rwlock_wrlock(&x->store->epochs.lock);
+		if (x->store->epochs.link == x->link)
+			x->store->epochs.link_state = STORE_LINK_STEADY;
+		pthread_rwlock_unlock(&x->store->epochs.lock);
 		rc = store_formers_send(x);
 	}
 	return rc;
@@ -403,11 +403,11 @@ int link_send(struct link *l, uint64_t memory)
 	if (rc == 0)
 		rc = go_on(&x);
 	l->hear = NULL;
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->link == l)
-		s->copying = false;
-	memset(s->todo, 0, sizeof(s->todo));
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.link == l)
+		s->epochs.copying = false;
+	memset(s->epochs.todo, 0, sizeof(s->epochs.todo));
+	pthread_rwlock_unlock(&s->epochs.lock);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		todo_free(todo[i]);
 	records_out_fini(&x.out);

@@ -61,18 +61,18 @@ static int keep_what_is_held(struct store *s, uint64_t memory)
 {
 	int rc;
 
-	s->exact = s->exact && s->mode == STORE_BACKUP && memory != 0 &&
-		   memory >= s->at.committed && memory <= s->at.epoch;
-	if (s->exact && memory > s->at.settled)
-		held_commit(s->held, memory);
-	rc = held_discard(s->held);
+	s->epochs.exact = s->epochs.exact && s->epochs.mode == STORE_BACKUP && memory != 0 &&
+			  memory >= s->epochs.at.committed && memory <= s->epochs.at.epoch;
+	if (s->epochs.exact && memory > s->epochs.at.settled)
+		held_commit(s->epochs.held, memory);
+	rc = held_discard(s->epochs.held);
 	if (rc < 0)
 		return rc;
-	if (!s->exact)
-		held_forget(s->held);
+	if (!s->epochs.exact)
+		held_forget(s->epochs.held);
 	else
-		s->at.epoch = s->at.committed = s->at.journalled = memory;
-	held_restart(s->held, s->at.epoch);
+		s->epochs.at.epoch = s->epochs.at.committed = s->epochs.at.journalled = memory;
+	held_restart(s->epochs.held, s->epochs.at.epoch);
 	return 0;
 }
 
@@ -81,32 +81,32 @@ static int become_backup(struct taking *t, uint64_t memory)
 {
 	struct store *s = t->store;
 	char why[STORE_FAULT_TEXT_BYTES];
-	uint64_t epoch = s->at.committed;
+	uint64_t epoch = s->epochs.at.committed;
 	int rc = 0;
 
-	if (s->mode == STORE_HELD && held_uncommitted(s->held))
+	if (s->epochs.mode == STORE_HELD && held_uncommitted(s->epochs.held))
 		return link_fail(t->link, 0,
 				 "the guest's writes are held here, and were not acknowledged: "
 				 "request discard or through first");
 	if (s->config.shared) {
 		rc = keep_what_is_held(s, memory);
 		if (rc == 0)
-			s->mode = STORE_BACKUP;
-		s->first = s->heard = 0;
-		held_valve(s->held, true);
+			s->epochs.mode = STORE_BACKUP;
+		s->epochs.first = s->epochs.heard = 0;
+		held_valve(s->epochs.held, true);
 		return rc;
 	}
-	if (memory > epoch && memory <= s->at.epoch)
+	if (memory > epoch && memory <= s->epochs.at.epoch)
 		epoch = memory;
-	rc = s->foreign ? 0 : store_go_back(s, epoch);
+	rc = s->accepting.foreign ? 0 : store_go_back(s, epoch);
 	if (rc != 0)
 		return link_fail(t->link, rc,
 				 "the disks cannot be brought to epoch %" PRIu64 ": %s",
 				 epoch, store_fault_text(s, rc, why));
-	s->mode = STORE_BACKUP;
-	s->first = s->heard = 0;
-	held_valve(s->held, true); /* its bounds are kept by make_room() */
-	t->told = s->at.settled;
+	s->epochs.mode = STORE_BACKUP;
+	s->epochs.first = s->epochs.heard = 0;
+	held_valve(s->epochs.held, true); /* its bounds are kept by make_room() */
+	t->told = s->epochs.at.settled;
 	return 0;
 }
 
@@ -117,9 +117,11 @@ static void tell_what_we_have(const struct store *s, bool tainted, struct word *
 		.what = WORD_HAVE,
 		.disk = s->config.disks,
 		.detail = s->config.shared,
-		.number = s->pair.whole && s->exact && !tainted ? s->at.settled : 0,
-		.id = tainted ? 0 : s->pair.id,
-		.offered = tainted ? 0 : s->pair.offered,
+		.number = s->disks.pair.whole && s->epochs.exact && !tainted ?
+				  s->epochs.at.settled :
+				  0,
+		.id = tainted ? 0 : s->disks.pair.id,
+		.offered = tainted ? 0 : s->disks.pair.offered,
 	};
 	for (unsigned int i = 0; i < s->config.disks; i++)
 		w->disk_bytes[i] = s->disk[i].bytes;
@@ -136,14 +138,13 @@ static int tell_marks(struct taking *t, unsigned int disk, uint8_t *frame)
 
 	do {
 		w.nrows = 0;
-		pthread_mutex_lock(&s->disks);
+		pthread_mutex_lock(&s->disks.lock);
 		while (w.nrows < WORD_ROWS_MAX &&
-		       changes_next(backing_changes(s->backing, disk), at, &offset,
-				    &bytes)) {
+		       changes_next(backing_changes(s->disks.backing, disk), at, &offset, &bytes)) {
 			word_put_row(frame, w.nrows++, offset, bytes, w.detail);
 			at = offset + bytes;
 		}
-		pthread_mutex_unlock(&s->disks);
+		pthread_mutex_unlock(&s->disks.lock);
 		if (w.nrows > 0)
 			rc = link_put(t->link, frame,
 				      word_put(frame, STORE_FRAME_STATE, &w));
@@ -172,17 +173,17 @@ static int begin(struct taking *t, uint64_t memory)
 	struct word w;
 	int rc = frame == NULL ? -ENOMEM : 0;
 
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_wrlock(&s->lock);
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
 	if (rc == 0)
-		rc = s->link == t->link ? become_backup(t, memory) : -ECONNRESET;
+		rc = s->epochs.link == t->link ? become_backup(t, memory) : -ECONNRESET;
 	if (rc == 0)
 		store_faults_backup(s);
 	tell_what_we_have(s, store_is_tainted(s), &w);
 	t->first = s->config.shared;
 	t->whole = s->config.shared || w.number != 0;
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_unlock(&s->disks);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
 	if (rc == 0)
 		rc = source_tell(t->link, frame);
 	if (rc == 0)
@@ -205,24 +206,24 @@ static int put_word(struct taking *t, enum word_what what, uint64_t number)
 	return link_put(t->link, frame, word_put(frame, STORE_FRAME_STATE, &w));
 }
 
-/* `disks` and `lock` are held for what is done to the disks, unless the link is over. */
+/* `disks` and `epochs` are held for what is done to the disks, unless the link is over. */
 static bool enter(struct taking *t)
 {
 	struct store *s = t->store;
 
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_rdlock(&s->lock);
-	if (s->link == t->link)
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	if (s->epochs.link == t->link)
 		return true;
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_unlock(&s->disks);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
 	return false;
 }
 
 static void leave(struct taking *t)
 {
-	pthread_rwlock_unlock(&t->store->lock);
-	pthread_mutex_unlock(&t->store->disks);
+	pthread_rwlock_unlock(&t->store->epochs.lock);
+	pthread_mutex_unlock(&t->store->disks.lock);
 }
 
 static int take_marks(struct taking *t, const struct word *w)
@@ -234,7 +235,7 @@ static int take_marks(struct taking *t, const struct word *w)
 		return -EBADMSG;
 	if (!enter(t))
 		return -ECONNRESET;
-	rc = word_mark(w, s->disk[w->disk].bytes, backing_changes(s->backing, w->disk));
+	rc = word_mark(w, s->disk[w->disk].bytes, backing_changes(s->disks.backing, w->disk));
 	leave(t);
 	return rc;
 }
@@ -262,13 +263,13 @@ static int take_base(struct taking *t, uint64_t id)
 	if (t->copy && id == t->base) /* repeated: all before it is written */
 		return put_word(t, WORD_BASED, id);
 	t->base = id;
-	pthread_mutex_lock(&s->accepting);
+	pthread_mutex_lock(&s->accepting.lock);
 	if (enter(t)) {
 		rc = source_adopt(t->link, &t->source, id);
-		s->whole = s->pair.whole;
+		s->epochs.whole = s->disks.pair.whole;
 		leave(t);
 	}
-	pthread_mutex_unlock(&s->accepting);
+	pthread_mutex_unlock(&s->accepting.lock);
 	if (rc != 0)
 		return rc;
 	t->copy = true;
@@ -302,9 +303,9 @@ static int forget_done(struct taking *t)
 	if (!enter(t))
 		return -ECONNRESET;
 	for (size_t i = 0; i < t->ndone; i++)
-		pairing_copied(s->backing, t->done[i].disk, t->done[i].offset,
+		pairing_copied(s->disks.backing, t->done[i].disk, t->done[i].offset,
 			       t->done[i].bytes);
-	rc = backing_tidy(s->backing);
+	rc = backing_tidy(s->disks.backing);
 	leave(t);
 	t->ndone = 0;
 	t->done_bytes = 0;
@@ -333,7 +334,7 @@ static int copy_write(struct taking *t, const struct run *r)
 
 	if (!enter(t))
 		return -ECONNRESET;
-	rc = backing_through(t->store->backing, r);
+	rc = backing_through(t->store->disks.backing, r);
 	leave(t);
 	if (rc != 0)
 		return link_fail(t->link, rc, "disk %s cannot be written: %s",
@@ -367,16 +368,15 @@ static int hold_run(struct taking *t, const struct run *r)
 
 	if ((unsigned int)r->kind == RECORD_DONE)
 		return -EBADMSG;
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->link == t->link && (unsigned int)r->kind == RUN_BARRIER)
-		rc = held_flush(s->held);
-	else if (s->link == t->link && r->kind == EXTENT_DATA)
-		rc = held_write(s->held, r->disk, r->offset, r->iov->iov_base,
-				r->bytes);
-	else if (s->link == t->link)
-		rc = held_zero(s->held, r->disk, r->offset, r->bytes,
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.link == t->link && (unsigned int)r->kind == RUN_BARRIER)
+		rc = held_flush(s->epochs.held);
+	else if (s->epochs.link == t->link && r->kind == EXTENT_DATA)
+		rc = held_write(s->epochs.held, r->disk, r->offset, r->iov->iov_base, r->bytes);
+	else if (s->epochs.link == t->link)
+		rc = held_zero(s->epochs.held, r->disk, r->offset, r->bytes,
 			       r->kind == EXTENT_TRIM);
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	return rc;
 }
 
@@ -401,11 +401,11 @@ static int make_room(struct taking *t)
 		struct chunks_use use;
 		uint64_t committed, settled;
 
-		pthread_rwlock_rdlock(&s->lock);
-		held_use(s->held, &use);
-		committed = s->at.committed;
-		settled = s->at.settled;
-		pthread_rwlock_unlock(&s->lock);
+		pthread_rwlock_rdlock(&s->epochs.lock);
+		held_use(s->epochs.held, &use);
+		committed = s->epochs.at.committed;
+		settled = s->epochs.at.settled;
+		pthread_rwlock_unlock(&s->epochs.lock);
 		if (use.memory_bytes + use.spill_bytes <= bound)
 			return 0;
 		if (committed <= settled || s->config.shared)
@@ -436,12 +436,12 @@ static int take_data(struct taking *t, const struct store_frame *f)
  * numbers have begun anew. */
 static void begin_count(struct store *s, uint64_t epoch)
 {
-	if (epoch <= s->at.epoch || !s->exact) {
-		held_forget(s->held);
-		held_restart(s->held, epoch - 1);
+	if (epoch <= s->epochs.at.epoch || !s->epochs.exact) {
+		held_forget(s->epochs.held);
+		held_restart(s->epochs.held, epoch - 1);
 		store_is_at(s, epoch - 1);
 	}
-	s->exact = true;
+	s->epochs.exact = true;
 }
 
 /* All was copied: the disks are this epoch. */
@@ -450,22 +450,22 @@ static int end_copy(struct taking *t, const struct end_word *e)
 	struct store *s = t->store;
 	int rc = link_flush(t->link);
 
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->link != t->link)
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.link != t->link)
 		rc = -ECONNRESET;
 	if (rc == 0)
-		rc = pairing_taken(s->backing, &s->pair, e->epoch);
+		rc = pairing_taken(s->disks.backing, &s->disks.pair, e->epoch);
 	if (rc == 0) {
-		held_restart(s->held, e->epoch);
+		held_restart(s->epochs.held, e->epoch);
 		store_is_at(s, e->epoch);
-		s->copied = e->epoch;
-		s->anew = false;
-		s->whole = s->exact = true;
-		s->link_state = STORE_LINK_STEADY;
+		s->disks.copied = e->epoch;
+		s->epochs.anew = false;
+		s->epochs.whole = s->epochs.exact = true;
+		s->epochs.link_state = STORE_LINK_STEADY;
 	}
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_unlock(&s->disks);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
 	t->whole = true;
 	t->copy = false;
 	t->ndone = 0;
@@ -480,22 +480,22 @@ static int seal(struct taking *t, const struct end_word *e)
 
 	if (t->nends == ENDS_MAX && (rc = store_await(s, t->ends[0])) != 0)
 		return rc;
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->link == t->link) {
-		rc = (e->flags & END_FLUSHED) != 0 ? held_flush(s->held) : 0;
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.link == t->link) {
+		rc = (e->flags & END_FLUSHED) != 0 ? held_flush(s->epochs.held) : 0;
 		if (rc == 0 && t->first)
 			begin_count(s, e->epoch);
 		if (rc == 0)
-			rc = held_seal(s->held, e->epoch, &sealed);
+			rc = held_seal(s->epochs.held, e->epoch, &sealed);
 	}
 	if (rc == 0) {
 		t->first = false;
-		s->at.epoch = e->epoch;
-		s->link_state = STORE_LINK_STEADY;
+		s->epochs.at.epoch = e->epoch;
+		s->epochs.link_state = STORE_LINK_STEADY;
 		if (e->settled <= e->epoch)
-			s->heard = e->settled;
+			s->epochs.heard = e->settled;
 	}
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
 	if (rc != 0)
 		return rc == -EINVAL ? -EBADMSG : rc;
 	t->ends[t->nends++] = e->epoch;
@@ -527,13 +527,13 @@ static int tell_news(struct taking *t)
 	size_t n = 0;
 	int rc = 0, failed;
 
-	pthread_rwlock_rdlock(&s->lock);
-	journalled = s->at.journalled;
-	settled = s->at.settled;
-	pthread_rwlock_unlock(&s->lock);
-	pthread_mutex_lock(&s->wake);
-	failed = s->failed;
-	pthread_mutex_unlock(&s->wake);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	journalled = s->epochs.at.journalled;
+	settled = s->epochs.at.settled;
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_lock(&s->wake.lock);
+	failed = s->wake.failed;
+	pthread_mutex_unlock(&s->wake.lock);
 	while (rc == 0 && n < t->nends && t->ends[n] <= journalled)
 		rc = link_put_number(t->link, STORE_FRAME_TAKEN, t->ends[n++]);
 	t->nends -= n;
@@ -562,10 +562,10 @@ static void drop_rest(struct taking *t)
 {
 	struct store *s = t->store;
 
-	pthread_rwlock_wrlock(&s->lock);
-	if (s->link == t->link && s->mode == STORE_BACKUP)
-		held_discard_open(s->held);
-	pthread_rwlock_unlock(&s->lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (s->epochs.link == t->link && s->epochs.mode == STORE_BACKUP)
+		held_discard_open(s->epochs.held);
+	pthread_rwlock_unlock(&s->epochs.lock);
 }
 
 int link_take(struct link *l, uint64_t memory)

@@ -19,11 +19,9 @@ struct letter {
 };
 
 struct store_peer {
-	pthread_t thread;
-	pthread_mutex_t mutex;
-	pthread_cond_t changed;
-	bool stop;
-	struct letter request, reply; /* the newest that came; under `mutex` */
+	struct worker worker;
+	pthread_cond_t replied;
+	struct letter request, reply; /* the newest that came; under worker.lock */
 	struct letter serving;	      /* the thread's */
 	uint64_t asked;		      /* under `changing`, as is `frame` */
 	uint8_t frame[STORE_FRAME_MAX];
@@ -48,10 +46,12 @@ int store_peer_hear(struct link *l, const struct store_frame *f)
 
 	if (p == NULL || !l->changes || peer_msg_get(f, &m) != 0 || m.reply == l->takes)
 		return -EBADMSG;
-	pthread_mutex_lock(&p->mutex);
+	pthread_mutex_lock(&p->worker.lock);
 	keep(m.reply ? &p->reply : &p->request, l->number, &m);
-	pthread_cond_broadcast(&p->changed);
-	pthread_mutex_unlock(&p->mutex);
+	pthread_cond_broadcast(&p->replied);
+	pthread_mutex_unlock(&p->worker.lock);
+	if (!m.reply)
+		worker_wake(&p->worker);
 	return 0;
 }
 
@@ -61,13 +61,14 @@ int store_peer_link(struct store *s, uint64_t *link, char *err, size_t err_bytes
 {
 	bool steady, changes;
 
-	pthread_rwlock_rdlock(&s->lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
 	/* The backup has acknowledged the first epoch, so its link is steady too. */
-	steady = s->link != NULL && !s->link->takes && s->link_state == STORE_LINK_STEADY &&
-		 s->first != 0 && s->at.committed >= s->first;
-	changes = steady && s->link->changes;
-	*link = steady ? s->link->number : 0;
-	pthread_rwlock_unlock(&s->lock);
+	steady = s->epochs.link != NULL && !s->epochs.link->takes &&
+		 s->epochs.link_state == STORE_LINK_STEADY && s->epochs.first != 0 &&
+		 s->epochs.at.committed >= s->epochs.first;
+	changes = steady && s->epochs.link->changes;
+	*link = steady ? s->epochs.link->number : 0;
+	pthread_rwlock_unlock(&s->epochs.lock);
 	if (!steady)
 		return set_err(err, err_bytes, -ENOTCONN,
 			       "the VM is not protected: try again when it is");
@@ -83,16 +84,16 @@ static int await_reply(struct store_peer *p, uint64_t link, char *err, size_t er
 	struct letter *r = &p->reply;
 	int rc = -EAGAIN;
 
-	pthread_mutex_lock(&p->mutex);
+	pthread_mutex_lock(&p->worker.lock);
 	if (r->link != link || r->msg.id != p->asked)
-		thread_wait_until(&p->changed, &p->mutex, now_mono_ns() + POLL_NS);
+		thread_wait_until(&p->replied, &p->worker.lock, now_mono_ns() + POLL_NS);
 	if (r->link == link && r->msg.id == p->asked) {
 		replace_unprintable((char *)r->data, r->msg.data_bytes);
 		rc = !r->msg.failed ? 0 :
 				      set_err(err, err_bytes, -EREMOTEIO, "on the backup: %.*s",
 					      (int)r->msg.data_bytes, (const char *)r->data);
 	}
-	pthread_mutex_unlock(&p->mutex);
+	pthread_mutex_unlock(&p->worker.lock);
 	return rc;
 }
 
@@ -119,45 +120,33 @@ static void serve(struct store *s, const struct letter *l)
 	struct peer_msg reply = { .reply = true, .id = l->msg.id };
 	char why[400] = "";
 
-	pthread_mutex_lock(&s->changing);
+	pthread_mutex_lock(&s->changing.lock);
 	reply.failed = (l->msg.op == PEER_GROW ? store_resize_serve : store_new_serve)(
 			       s, l->link, &l->msg, why, sizeof(why)) != 0;
 	reply.data = (const uint8_t *)why;
 	reply.data_bytes = strlen(why);
 	verify_send(s, l->link, p->frame, peer_msg_put(p->frame, &reply));
-	pthread_mutex_unlock(&s->changing);
+	pthread_mutex_unlock(&s->changing.lock);
 }
 
-static void *run(void *ctx)
+static void run(void *ctx)
 {
 	struct store *s = ctx;
 	struct store_peer *p = s->peer;
 
-	pthread_mutex_lock(&p->mutex);
-	while (!p->stop) {
-		if (p->request.link == 0) {
-			pthread_cond_wait(&p->changed, &p->mutex);
-			continue;
-		}
-		keep(&p->serving, p->request.link, &p->request.msg);
+	while (worker_rest(&p->worker, WORKER_FOREVER)) {
+		pthread_mutex_lock(&p->worker.lock);
+		p->serving.link = 0; /* the last round may have served it already */
+		if (p->request.link != 0)
+			keep(&p->serving, p->request.link, &p->request.msg);
 		p->request.link = 0;
-		pthread_mutex_unlock(&p->mutex);
-		serve(s, &p->serving);
-		pthread_mutex_lock(&p->mutex);
+		pthread_mutex_unlock(&p->worker.lock);
+		if (p->serving.link != 0)
+			serve(s, &p->serving);
 	}
-	pthread_mutex_unlock(&p->mutex);
-	return NULL;
 }
 
 /* ---- life ---- */
-
-static void peer_free(struct store *s)
-{
-	pthread_cond_destroy(&s->peer->changed);
-	pthread_mutex_destroy(&s->peer->mutex);
-	free(s->peer);
-	s->peer = NULL;
-}
 
 int store_peer_start(struct store *s)
 {
@@ -166,24 +155,19 @@ int store_peer_start(struct store *s)
 
 	if (p == NULL)
 		return -ENOMEM;
-	pthread_mutex_init(&p->mutex, NULL);
-	pthread_cond_init(&p->changed, NULL);
-	rc = -pthread_create(&p->thread, NULL, run, s);
+	pthread_cond_init(&p->replied, NULL);
+	rc = worker_start(&p->worker, run, s);
 	if (rc != 0)
-		peer_free(s);
+		store_peer_close(s);
 	return rc;
 }
 
 void store_peer_close(struct store *s)
 {
-	struct store_peer *p = s->peer;
-
-	if (p == NULL)
+	if (s->peer == NULL)
 		return;
-	pthread_mutex_lock(&p->mutex);
-	p->stop = true;
-	pthread_cond_broadcast(&p->changed);
-	pthread_mutex_unlock(&p->mutex);
-	pthread_join(p->thread, NULL);
-	peer_free(s);
+	worker_stop(&s->peer->worker, WORKER_FOREVER);
+	pthread_cond_destroy(&s->peer->replied);
+	free(s->peer);
+	s->peer = NULL;
 }

@@ -37,12 +37,12 @@ struct sending {
 size_t copy_piece_bytes(const struct store *s);
 /* An empty one for each disk; the caller frees them, after -ENOMEM too. */
 int copy_make_todo(const struct store *s, struct todo **todo);
-void copy_mark_held(struct store *s, struct todo **todo); /* `lock` is held */
+void copy_mark_held(struct store *s, struct todo **todo); /* `epochs` is held */
 /* As words of this kind, which go into the digest unless that is NULL. */
 int copy_send_marks(struct sending *x, enum word_what what, unsigned int disk,
 		    const struct todo *marks, uint64_t *digest);
 /* Takes part in the guest's writes from here on, with what the maps say. */
-void copy_begin(struct sending *x); /* `disks` is held, and `lock` for writing */
+void copy_begin(struct sending *x); /* `disks` is held, and `epochs` for writing */
 /* COPY: until little is left, or it does not get less. */
 int copy_while_running(struct sending *x, uint64_t *left);
 /* The rest, as of the end of this epoch, which was just sealed. */

@@ -67,7 +67,7 @@ int store_shared_answer(struct link *l, const struct store_frame *f)
 	if (!s->config.shared || word_get(f->payload, f->payload_bytes, &w) != 0)
 		return -EBADMSG;
 	if (w.what == WORD_SHARED_PROVEN) {
-		s->shared_proven = true;
+		s->links.shared_proven = true;
 		return 0;
 	}
 	if (w.what != WORD_SHARED_ASK || w.disk >= s->config.disks)
@@ -108,15 +108,15 @@ static bool enter(struct link *l)
 {
 	struct store *s = l->store;
 
-	pthread_mutex_lock(&s->disks);
-	pthread_rwlock_wrlock(&s->lock);
-	return s->link == l && s->mode != STORE_BACKUP;
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	return s->epochs.link == l && s->epochs.mode != STORE_BACKUP;
 }
 
 static void leave(struct link *l)
 {
-	pthread_rwlock_unlock(&l->store->lock);
-	pthread_mutex_unlock(&l->store->disks);
+	pthread_rwlock_unlock(&l->store->epochs.lock);
+	pthread_mutex_unlock(&l->store->disks.lock);
 }
 
 static int alone_with(struct link *l, unsigned int disk, int (*fn)(struct disk_file *f))
@@ -233,7 +233,7 @@ int store_shared_prove(struct link *l)
 		return 0;
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++)
 		rc = store_has_disk(s, i) ? prove_disk(l, i) : 0;
-	s->shared_proven = rc == 0;
+	s->links.shared_proven = rc == 0;
 	return rc == 0 ? put(l, &(struct word){ .what = WORD_SHARED_PROVEN }) : rc;
 }
 
@@ -256,5 +256,5 @@ const char *store_shared_to_str(const struct store *s)
 {
 	if (!s->config.shared)
 		return "no";
-	return s->shared_proven ? "proven" : "unproven";
+	return s->links.shared_proven ? "proven" : "unproven";
 }

@@ -24,7 +24,7 @@ int store_shared_prove(struct link *l);
 int store_shared_answer(struct link *l, const struct store_frame *f);
 
 /* Removes probes that a failed node has left; logs an error.  This node runs the guest, and
- * holds `disks`, and `lock` for writing. */
+ * holds `disks`, and `epochs` for writing. */
 void store_shared_tidy(struct store *s);
 
 /* For the status: "no", "proven" by the newest link, or "unproven". */

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "disk_wait.h"
+#include "line_buffer.h"
 #include "store_faults.h"
 #include "store_last.h"
 #include "store_members.h"
@@ -18,6 +19,7 @@
 #include "store_resize.h"
 #include "store_retain.h"
 #include "store_shared.h"
+#include "unix_connect.h"
 #include "util.h"
 #include "verify.h"
 
@@ -290,8 +292,7 @@ static bool is_heard(void *ctx)
 
 struct requests {
 	int from;
-	char line[LINE_BYTES];
-	size_t bytes;
+	struct line_buffer in;
 	int fd[HELD_DISKS_MAX];
 	unsigned int fds;
 	/* They belong to the line with this byte.  A read may bring earlier lines along, but ends with
@@ -305,51 +306,34 @@ static void close_files(struct requests *r)
 		close(r->fd[--r->fds]);
 }
 
-static void keep_files(struct requests *r, struct msghdr *m)
+static void keep_files(struct requests *r, const int fd[HELD_DISKS_MAX])
 {
-	for (struct cmsghdr *c = CMSG_FIRSTHDR(m); c != NULL; c = CMSG_NXTHDR(m, c))
-		for (size_t at = CMSG_LEN(0); c->cmsg_type == SCM_RIGHTS &&
-					      at + sizeof(int) <= c->cmsg_len;
-		     at += sizeof(int)) {
-			int fd;
-
-			memcpy(&fd, (char *)c + at, sizeof(fd));
-			if (r->fds < HELD_DISKS_MAX)
-				r->fd[r->fds++] = fd;
-			else
-				close(fd);
-		}
+	for (unsigned int i = 0; i < HELD_DISKS_MAX && fd[i] >= 0; i++) {
+		r->files_at = r->in.bytes - 1;
+		if (r->fds < HELD_DISKS_MAX)
+			r->fd[r->fds++] = fd[i];
+		else
+			close(fd[i]);
+	}
 }
 
-/* The end of a line in r->line; NULL: there is none any more, or it is too long for any
- * request. */
+/* NULL: there is none any more, or it is too long for any request. */
 static char *next_line(struct requests *r)
 {
-	char *end;
+	struct line_buffer *in = &r->in;
+	char *line;
 
-	while ((end = memchr(r->line, '\n', r->bytes)) == NULL) {
-		struct iovec iov = { r->line + r->bytes, sizeof(r->line) - r->bytes };
-		union {
-			struct cmsghdr align;
-			char room[CMSG_SPACE(HELD_DISKS_MAX * sizeof(int))];
-		} with;
-		struct msghdr m = { .msg_iov = &iov, .msg_iovlen = 1,
-				    .msg_control = &with,
-				    .msg_controllen = sizeof(with) };
-		ssize_t n = iov.iov_len == 0 ? 0 :
-					       recvmsg(r->from, &m, MSG_CMSG_CLOEXEC);
+	while ((line = line_buffer_next(in)) == NULL && in->bytes < in->room) {
+		int fd[HELD_DISKS_MAX];
+		ssize_t n = unix_receive(r->from, in->data + in->bytes, in->room - in->bytes, 0, fd,
+					 HELD_DISKS_MAX, NULL);
 
-		if (n < 0 && errno == EINTR)
-			continue;
 		if (n <= 0)
 			return NULL;
-		r->bytes += (size_t)n;
-		if (m.msg_controllen > 0)
-			r->files_at = r->bytes - 1;
-		keep_files(r, &m);
+		in->bytes += (size_t)n;
+		keep_files(r, fd);
 	}
-	*end = '\0';
-	return end;
+	return line;
 }
 
 /* "DISK...", with a file for each. */
@@ -418,23 +402,23 @@ static void retain(struct store *s, uint64_t epoch, const struct requests *r, ch
 
 void store_control_run(struct store *s, int fd)
 {
-	struct requests r = { .from = fd };
-	char answer[STORE_ANSWER_MAX + 1], *end;
+	char text[LINE_BYTES], answer[STORE_ANSWER_MAX + 1], *line;
+	struct requests r = { .from = fd, .in = LINE_BUFFER_OF(text) };
 	uint64_t n;
 
-	while ((end = next_line(&r)) != NULL) {
-		const size_t taken = (size_t)(end + 1 - r.line);
+	while ((line = next_line(&r)) != NULL) {
+		const size_t taken = r.in.length + 1;
 
-		if (strncmp(r.line, "snapshot ", 9) == 0)
-			snapshot(s, r.line + 9, &r, false, answer);
-		else if (strncmp(r.line, "snapshot-notify ", 16) == 0)
-			snapshot(s, r.line + 16, &r, true, answer);
-		else if (strncmp(r.line, "offer ", 6) == 0)
-			offer(s, r.line + 6, &r, answer);
-		else if (number_after(r.line, "retain", &n))
+		if (strncmp(line, "snapshot ", 9) == 0)
+			snapshot(s, line + 9, &r, false, answer);
+		else if (strncmp(line, "snapshot-notify ", 16) == 0)
+			snapshot(s, line + 16, &r, true, answer);
+		else if (strncmp(line, "offer ", 6) == 0)
+			offer(s, line + 6, &r, answer);
+		else if (number_after(line, "retain", &n))
 			retain(s, n, &r, answer);
 		else
-			store_control_answer(s, r.line, answer);
+			store_control_answer(s, line, answer);
 		strcat(answer, "\n");
 		if (r.files_at < taken)
 			close_files(&r);
@@ -442,8 +426,6 @@ void store_control_run(struct store *s, int fd)
 			r.files_at -= taken;
 		if (write_fully(fd, answer, strlen(answer)) != 0)
 			break;
-		r.bytes -= taken;
-		memmove(r.line, end + 1, r.bytes);
 	}
 	close_files(&r);
 	close(fd);

@@ -2,7 +2,6 @@
 #include "store_socket.h"
 
 #include <errno.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -10,6 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "thread.h"
 #include "unix_connect.h"
 
 /* Connecting to a file is refused just like connecting to a socket that nobody has: what
@@ -67,7 +67,7 @@ static int run(void *thread(void *), const struct serving *v)
 	if (own == NULL)
 		return -ENOMEM;
 	*own = *v;
-	rc = -pthread_create(&t, NULL, thread, own);
+	rc = thread_start(&t, thread, own);
 	if (rc == 0)
 		pthread_detach(t);
 	else

@@ -82,7 +82,7 @@ static void notice_unguarded(struct store *s)
 void verify_notice_suspect(struct store *s)
 {
 	struct verifier *v = s->verifier;
-	bool suspect = s->suspect;
+	bool suspect = s->accepting.suspect;
 
 	if (v->was_suspect && !suspect)
 		v->state.flags &= ~(uint64_t)VERIFY_SELF_DAMAGED;
@@ -146,7 +146,7 @@ static void decide(struct store *s, const struct verify_peer *peer)
 	if (v->link == 0 || v->total == 0 ||
 	    (!v->resized &&
 	     !verify_must_begin(&v->state, v->total, s->config.verify_every_s, (uint64_t)time(NULL),
-				!s->suspect && now_boot_ms() >= v->retry_ms)))
+				!s->accepting.suspect && now_boot_ms() >= v->retry_ms)))
 		return;
 	v->resized = false;
 	verify_begin(&v->state, new_pass(v), v->total);
@@ -292,8 +292,9 @@ void verify_status(struct store *s, struct verify_status *out)
 		.phase = (st.flags & (VERIFY_RUNNING | VERIFY_WANTS)) == 0 ? VERIFY_PHASE_IDLE :
 			 peer.link == 0					   ? VERIFY_PHASE_WAITING :
 									     VERIFY_PHASE_RUNNING,
-		.obstacle = peer.link != 0 && !peer.backup && s->suspect ? VERIFY_SUSPECT :
-									   peer.obstacle,
+		.obstacle = peer.link != 0 && !peer.backup && s->accepting.suspect ?
+				    VERIFY_SUSPECT :
+				    peer.obstacle,
 		.done_bytes = (st.flags & VERIFY_WANTS) != 0 ? 0 : st.cursor,
 		.total_bytes = st.total != 0 ? st.total : v->total,
 		.differed_bytes = st.differed,
@@ -366,10 +367,10 @@ int verify_start(struct store *s)
 
 	if (v == NULL)
 		return 0;
-	rc = -pthread_create(&v->thread, NULL, run, s);
+	rc = thread_start(&v->thread, run, s);
 	v->started = rc == 0;
 	for (struct verify_worker *w = v->worker; rc == 0 && w < v->worker + VERIFY_WORKERS; w++) {
-		rc = -pthread_create(&w->thread, NULL, verify_worker_run, w);
+		rc = thread_start(&w->thread, verify_worker_run, w);
 		w->started = rc == 0;
 	}
 	return rc;

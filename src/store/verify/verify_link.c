@@ -10,26 +10,27 @@
 #define SEND_AGAIN_NS 2000000
 #define POLL_MS 1000 /* a link's end wakes nobody */
 
-/* `lock` is held. */
+/* `epochs` is held. */
 static bool is_link(const struct store *s, uint64_t number)
 {
-	return s->link != NULL && s->link->number == number;
+	return s->epochs.link != NULL && s->epochs.link->number == number;
 }
 
 struct verify_peer verify_peer(struct store *s)
 {
 	struct verify_peer p = { 0 };
 
-	pthread_rwlock_rdlock(&s->lock);
-	if (s->link == NULL || s->link->number == 0)
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	if (s->epochs.link == NULL || s->epochs.link->number == 0)
 		p.obstacle = VERIFY_NO_PEER;
-	else if (!s->link->checks)
+	else if (!s->epochs.link->checks)
 		p.obstacle = VERIFY_OLD_PEER;
-	else if (s->link_state != STORE_LINK_STEADY)
+	else if (s->epochs.link_state != STORE_LINK_STEADY)
 		p.obstacle = VERIFY_RESYNC;
 	else
-		p = (struct verify_peer){ .link = s->link->number, .backup = s->link->takes };
-	pthread_rwlock_unlock(&s->lock);
+		p = (struct verify_peer){ .link = s->epochs.link->number,
+					  .backup = s->epochs.link->takes };
+	pthread_rwlock_unlock(&s->epochs.lock);
 	return p;
 }
 
@@ -43,15 +44,16 @@ bool verify_send(struct store *s, uint64_t link, const uint8_t *frame, size_t by
 		int rc = -ECONNRESET;
 		bool full;
 
-		pthread_rwlock_rdlock(&s->lock);
+		pthread_rwlock_rdlock(&s->epochs.lock);
 		if (is_link(s, link))
-			rc = send(s->link->fd, frame, bytes, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ?
+			rc = send(s->epochs.link->fd, frame, bytes, MSG_DONTWAIT | MSG_NOSIGNAL) <
+					     0 ?
 				     -errno :
 				     0;
 		full = rc == -EAGAIN || rc == -EINTR || rc == -ENOBUFS || rc == -ENOMEM;
 		if (rc != 0 && !full && is_link(s, link))
-			link_shut(s->link); /* or the peer would wait for ever */
-		pthread_rwlock_unlock(&s->lock);
+			link_shut(s->epochs.link); /* or the peer would wait for ever */
+		pthread_rwlock_unlock(&s->epochs.lock);
 		if (!full)
 			return rc == 0;
 		nanosleep(&pause, NULL);
@@ -64,19 +66,20 @@ bool verify_await_settled(struct store *s, uint64_t link, uint64_t epoch)
 		bool alive, settled;
 		uint64_t seen;
 
-		pthread_mutex_lock(&s->wake);
-		seen = s->events;
-		pthread_mutex_unlock(&s->wake);
-		pthread_rwlock_rdlock(&s->lock);
+		pthread_mutex_lock(&s->wake.lock);
+		seen = s->wake.events;
+		pthread_mutex_unlock(&s->wake.lock);
+		pthread_rwlock_rdlock(&s->epochs.lock);
 		alive = is_link(s, link);
-		settled = s->at.settled >= epoch;
-		pthread_rwlock_unlock(&s->lock);
+		settled = s->epochs.at.settled >= epoch;
+		pthread_rwlock_unlock(&s->epochs.lock);
 		if (!alive || settled)
 			return alive;
-		pthread_mutex_lock(&s->wake);
-		if (s->events == seen)
-			thread_wait_until(&s->done, &s->wake, now_mono_ns() + POLL_MS * NS_PER_MS);
-		pthread_mutex_unlock(&s->wake);
+		pthread_mutex_lock(&s->wake.lock);
+		if (s->wake.events == seen)
+			thread_wait_until(&s->wake.done, &s->wake.lock,
+					  now_mono_ns() + POLL_MS * NS_PER_MS);
+		pthread_mutex_unlock(&s->wake.lock);
 	}
 }
 
@@ -133,7 +136,7 @@ static int send_repair(const struct verify_worker *w, run_fn *fn, void *ctx)
 	int rc = 0;
 
 	/* It may have become known since the units were read. */
-	if (w->store->suspect || w->store->touched)
+	if (w->store->accepting.suspect || w->store->touched)
 		return 0;
 	for (size_t i = 0; rc == 0 && i < w->repair_units; i++)
 		rc = batch_repair(&w->batch, w->repair_unit[i].at, w->repair_unit[i].data,

@@ -108,7 +108,7 @@ void verify_notice_suspect(struct store *s);
 void verify_wait_until(struct verifier *v, uint64_t mono_ns); /* for `changed` */
 void verify_say(const struct store *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* ---- verify_link.c: these take the store's `lock` ---- */
+/* ---- verify_link.c: these take the store's `epochs` ---- */
 struct verify_peer verify_peer(struct store *s);
 /* Both wait, and return false if that link has ended. */
 bool verify_send(struct store *s, uint64_t link, const uint8_t *frame, size_t bytes);

@@ -165,13 +165,13 @@ static bool repair(struct verify_worker *w)
 /* There is a difference.  S10: a disk that may be the wrong one is the source of nothing. */
 static bool may_repair(struct store *s, bool self_damaged)
 {
-	if (!s->suspect && (s->touched || self_damaged)) {
-		s->suspect = true;
+	if (!s->accepting.suspect && (s->touched || self_damaged)) {
+		s->accepting.suspect = true;
 		verify_say(s, "verification repairs nothing from this node: %s",
 			   self_damaged ? "its disks were known to be damaged when it took over" :
 					  "another program had a disk open for writing");
 	}
-	return !s->suspect;
+	return !s->accepting.suspect;
 }
 
 /* Durably, before anything is done about it. */
@@ -218,7 +218,7 @@ static void retire(struct verify_worker *w, uint64_t end, const struct verify_re
 		v->open -= r->found;
 		verify_retire(&v->state, end, r, (uint64_t)time(NULL));
 		if (r->left > 0)
-			v->retry_ms = w->store->suspect ? 0 : now_boot_ms() + RETRY_MS;
+			v->retry_ms = w->store->accepting.suspect ? 0 : now_boot_ms() + RETRY_MS;
 		if (r->found > 0 || end == v->total)
 			verify_wake(v);
 		pthread_cond_broadcast(&v->changed);
@@ -243,7 +243,7 @@ static void run_batch(struct verify_worker *w, uint64_t end)
 			return;
 		r.left = min_u64(r.found, batch_bad_bytes(&w->batch));
 	}
-	if (r.left > 0 && !s->suspect)
+	if (r.left > 0 && !s->accepting.suspect)
 		verify_say(s,
 			   "verification: %" PRIu64 " bytes of disk %s still differ after their "
 			   "repair: check the backup's drive",

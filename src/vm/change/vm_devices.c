@@ -27,7 +27,7 @@ static bool holds_guest(const struct vm *vm)
 {
 	char why[8];
 
-	return vm->primary != NULL || vm->phase == VM_ACTIVATING ||
+	return vm->primary != NULL || vm_is_activating(vm) ||
 	       standby_may_activate(vm->standby, true, why, sizeof(why)) != -ENODATA;
 }
 
@@ -38,15 +38,15 @@ static enum driver_presence presence(const struct vm *vm, struct driver_device d
 
 bool vm_devices_has(const struct vm *vm, struct driver_device dev)
 {
-	return vm->env.dops->hotplug == NULL || presence(vm, dev) == DRIVER_PRESENT;
+	return !vm->env.dops->plugs || presence(vm, dev) == DRIVER_PRESENT;
 }
 
 void vm_devices_add_status(struct vm *vm, json_t *status)
 {
 	const struct vm_config *c = vm->env.cfg;
 	json_t *absent = json_array();
-	bool known = vm->env.dops->hotplug != NULL &&
-		     (vm->phase == VM_PRIMARY || (vm->phase == VM_BACKUP && holds_guest(vm)));
+	bool known = vm->env.dops->plugs &&
+		     (vm_is_primary(vm) || (vm_is_backup(vm) && holds_guest(vm)));
 
 	for (unsigned int i = 0; known && i < c->nics + c->disks; i++) {
 		struct driver_device dev = driver_device_nth(c, i);
@@ -83,7 +83,7 @@ static bool is_swapped(const struct vm *vm, const struct vm_config *next, struct
 {
 	const struct vm_config *c = vm->env.cfg;
 
-	if (vm->phase != VM_BACKUP || dev.nic || !c->disk[dev.index].readonly)
+	if (!vm_is_backup(vm) || dev.nic || !c->disk[dev.index].readonly)
 		return false;
 	for (unsigned int i = 0; i < next->disks; i++)
 		if (qemu_disk_id(next, i) == qemu_disk_id(c, dev.index))
@@ -108,7 +108,7 @@ static int check_possible(const struct vm *vm, const struct vm_config *next, cha
 {
 	const struct env *env = &vm->env;
 
-	if (env->dops->hotplug == NULL)
+	if (!env->dops->plugs)
 		return set_err(err, err_bytes, -EOPNOTSUPP,
 			       "with driver %s, NICs and disks change only at a boot",
 			       env->dops->name);
@@ -121,8 +121,7 @@ static int check_possible(const struct vm *vm, const struct vm_config *next, cha
 			"this change of a NIC or disk needs a boot: restore its line, and use "
 			"'remusctl edit %s'",
 			next->name);
-	if (env->dops->hotplug->busy(env->driver) ||
-	    (vm->kept != NULL && vm->phase != VM_ACTIVATING))
+	if (env->dops->hotplug->busy(env->driver) || (vm->kept != NULL && !vm_is_activating(vm)))
 		return set_err(err, err_bytes, -EBUSY,
 			       "the guest or its devices are changing: try again");
 	return 0;

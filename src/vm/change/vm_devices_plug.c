@@ -42,7 +42,7 @@ static void answer(const struct plugging *p)
 {
 	int rc = -EBUSY;
 
-	if (p->vm->phase == VM_PRIMARY && presence(p) == p->wanted)
+	if (vm_is_primary(p->vm) && presence(p) == p->wanted)
 		rc = primary_checkpoint(p->vm->primary, on_checkpoint, p->req);
 	if (rc < 0)
 		reply(p->req, rc == -EAGAIN && primary_is_free(p->vm->primary));
@@ -58,7 +58,7 @@ static void on_done(void *ctx, int rc, const char *why)
 		ipc_reply_error(p->req, "%s", why);
 	} else {
 		p->vm->devices_changed = true;
-		if (p->vm->phase == VM_PRIMARY)
+		if (vm_is_primary(p->vm))
 			vm_images_check(p->vm);
 		answer(p);
 	}
@@ -73,12 +73,12 @@ static int find(struct plugging *p, const json_t *args, char *err, size_t err_by
 	const char *name = json_string_value(json_object_get(args, "name"));
 	json_int_t i = json_is_integer(index) ? json_integer_value(index) : -1;
 
-	if (env->dops->hotplug == NULL)
+	if (!env->dops->plugs)
 		return set_err(err, err_bytes, -EOPNOTSUPP,
 			       "with driver %s, devices change only at a boot", env->dops->name);
-	if (p->vm->phase != VM_PRIMARY)
+	if (!vm_is_primary(p->vm))
 		return set_err(err, err_bytes, -EPERM, "%s is %s here: try again", env->cfg->name,
-			       vm_phase_to_str(p->vm->phase));
+			       vm_phase_name(p->vm));
 	p->device = (struct driver_device){ nic != NULL, (unsigned int)i };
 	if (i < 0 || i >= (nic != NULL ? env->cfg->nics : env->cfg->disks) || name == NULL ||
 	    strcmp(name, driver_device_name(env->cfg, p->device)) != 0)

@@ -83,7 +83,7 @@ void vm_protect(struct vm *vm, struct ipc_request *req, bool on)
 static bool is_granted(struct vm *vm, int rc, const char *why)
 {
 	vm->leaves_backup = false;
-	if (vm->phase != VM_PRIMARY || !primary_is_off(vm->primary))
+	if (!vm_is_primary(vm) || !primary_is_off(vm->primary))
 		return false;
 	if (rc == 0)
 		return true;
@@ -121,7 +121,7 @@ void vm_protect_backup_empty(void *ctx, bool knows)
 	if (vm_last_busy(vm))
 		vm_last_backup_empty(vm);
 	/* If the arbiter is busy, the next connection asks again. */
-	if (vm->phase == VM_PRIMARY &&
+	if (vm_is_primary(vm) &&
 	    arbiter_ask(&vm->env, &r, knows ? on_permitted : on_stored, vm) == 0)
 		vm->leaves_backup = true;
 }
@@ -130,7 +130,7 @@ static bool may_switch_off(struct vm *vm, struct ipc_request *req)
 {
 	const struct env *env = &vm->env;
 
-	if (vm->waits != WAIT_NONE || primary_handing_over(vm->primary))
+	if (vm_is_busy(vm) || primary_handing_over(vm->primary))
 		ipc_reply_error(req, VM_BUSY);
 	else if (env->aops->silent_ms(env->arbiter) >= WITNESSES_SILENT_MS)
 		ipc_reply_error(req,

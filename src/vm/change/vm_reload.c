@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "env_calls.h"
-#include "resting_timer.h"
 #include "util.h"
 #include "vm_config_diff.h"
 #include "vm_devices.h"
@@ -174,8 +173,7 @@ static int prepare_restart(struct reload *r)
 	int rc;
 
 	standby_status(vm->standby, &st);
-	if ((vm->phase != VM_BACKUP && vm->phase != VM_PREPARING && vm->phase != VM_FAILED) ||
-	    vm->kept != NULL || vm->waits != WAIT_NONE || st.link_up)
+	if (!vm_is_idle(vm) || vm->kept != NULL || vm_is_busy(vm) || st.link_up)
 		return set_err(
 			r->err, sizeof(r->err), -EBUSY,
 			"cannot restart remusd: the guest has not stopped: shut it down first");
@@ -199,18 +197,11 @@ static void repeat_soon(struct vm *vm, struct ipc_request *req)
 {
 	if (vm->reloading != NULL)
 		ipc_reply_error(req, VM_BUSY);
-	else if (resting_timer_add(vm->env.loop, QB_LOOP_LOW, REPEAT_NS, vm, on_repeat,
-				   &vm->reload_timer) < 0)
+	else if (loop_timer_set(&vm->reload_timer, vm->env.loop, QB_LOOP_LOW, REPEAT_NS, vm,
+				on_repeat) < 0)
 		ipc_reply_error(req, "out of memory");
 	else
 		vm->reloading = req;
-}
-
-void vm_reload_free(struct vm *vm)
-{
-	if (vm->reloading != NULL)
-		resting_timer_del(vm->env.loop, vm->reload_timer);
-	vm->reloading = NULL;
 }
 
 void vm_reload(struct vm *vm, struct ipc_request *req, const json_t *args)

@@ -18,7 +18,6 @@ struct vm;
 
 /* The reply has "changes": [{key, before, after, effect}]. */
 void vm_reload(struct vm *vm, struct ipc_request *req, const json_t *args);
-void vm_reload_free(struct vm *vm);
 
 /* ---- vm_origin.c ---- */
 

@@ -17,10 +17,10 @@ static int set_peer(struct vm *vm, const char *node, char *err, size_t err_bytes
 
 	if (strcmp(node, peer) == 0)
 		return 0;
-	if (vm->phase != VM_PRIMARY)
+	if (!vm_is_primary(vm))
 		return set_err(err, err_bytes, -EPERM,
 			       "run the command where the guest runs: %s is %s here",
-			       name, vm_phase_to_str(vm->phase));
+			       name, vm_phase_name(vm));
 	if (primary_link_up(vm->primary))
 		return set_err(err, err_bytes, -EPERM,
 			       "the backup %s is connected: first run 'remusctl stop %s' there",
@@ -41,15 +41,14 @@ void vm_set_recover(struct vm *vm, char **words)
 	free_words(vm->env.cfg->recover);
 	vm->env.cfg->recover = words;
 	vm->recoveries.state[0] = '\0';
-	if (vm->env.dops->recover != NULL)
-		driver_recover(&vm->env);
+	driver_recover(&vm->env);
 }
 
 /* 0, or the answer has been given. */
 static int set_recover(struct vm *vm, struct ipc_request *req, const char *text)
 {
 	char **words = NULL, err[256] = "out of memory";
-	int rc = vm->env.dops->recover == NULL ? -EOPNOTSUPP :
+	int rc = !vm->env.dops->recovers ? -EOPNOTSUPP :
 		 recover_words_read(&words, text, err, sizeof(err));
 
 	if (rc == -EOPNOTSUPP)

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "env_calls.h"
-#include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -40,25 +39,14 @@ bool vm_disks_there(struct vm *vm)
 
 static void start_again(void *data)
 {
-	struct vm *vm = data;
-
-	vm->disks_armed = false;
-	vm_disks_there(vm);
+	vm_disks_there(data);
 }
 
 void vm_disks_later(struct vm *vm)
 {
-	if (!vm->disks_armed)
-		vm->disks_armed = resting_timer_add(vm->env.loop, QB_LOOP_MED, AGAIN_NS,
-						    vm, start_again,
-						    &vm->disks_timer) == 0;
-}
-
-void vm_disks_no_more(struct vm *vm)
-{
-	if (vm->disks_armed)
-		resting_timer_del(vm->env.loop, vm->disks_timer);
-	vm->disks_armed = false;
+	if (!loop_timer_armed(&vm->disks_timer))
+		loop_timer_set(&vm->disks_timer, vm->env.loop, QB_LOOP_MED, AGAIN_NS, vm,
+			       start_again);
 }
 
 static void on_ready(void *ctx, int rc, const char *why)
@@ -101,11 +89,11 @@ static void on_gone(void *ctx, bool lost, const char *why)
 		on_settled(vm);
 		return;
 	}
-	if (vm->phase == VM_ACTIVATING && env->guest == ENV_CHANGING)
+	if (vm_is_activating(vm) && env->guest == ENV_CHANGING)
 		driver_cancel_activate(env); /* a guest that has not run has written nothing */
 	permit = vm_permit(vm, env_copy(env), known);
-	if (vm->phase != VM_STOPPING && (env->guest == ENV_STANDBY || (env->lives && !lost) ||
-					 !discard_allowed(&permit, env_copy(env)))) {
+	if (!vm_is_stopping(vm) && (env->guest == ENV_STANDBY || (env->lives && !lost) ||
+				    !discard_allowed(&permit, env_copy(env)))) {
 		standby_disks_gone(vm->standby); /* it is started for that epoch */
 		vm_disks_there(vm);
 		return;
@@ -113,7 +101,7 @@ static void on_gone(void *ctx, bool lost, const char *why)
 	snprintf(vm->killed_for, sizeof(vm->killed_for), "the disk store: %s",
 		 why);
 	gate_shut(env);
-	if (vm->phase != VM_STOPPING) /* else it is killed already */
+	if (!vm_is_stopping(vm)) /* else it is killed already */
 		driver_kill(env, &permit);
 }
 

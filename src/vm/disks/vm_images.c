@@ -11,7 +11,6 @@
 
 #include "image_digest.h"
 #include "qemu_disks.h"
-#include "resting_timer.h"
 #include "thread.h"
 #include "util.h"
 #include "vm_devices.h"
@@ -39,10 +38,10 @@ struct image_list {
 struct vm_images {
 	struct image_list now;
 	struct image_list reading; /* the thread's copy */
-	pthread_t thread;
+	struct worker reader;
 	uint64_t began_ns; /* 0: there is no thread */
 	bool outdated;	   /* it began before a reload */
-	qb_loop_timer_handle timer;
+	struct loop_timer timer;
 };
 
 static bool is_image(const struct vm_disk *d)
@@ -130,7 +129,7 @@ static void judge(void *ctx)
 	struct env *env = &vm->env;
 	char why[WIRE_TEXT_MAX + 1] = "";
 
-	if (vm->phase != VM_PRIMARY || (env->config.peer == NULL && !env->config.unsupported))
+	if (!vm_is_primary(vm) || (env->config.peer == NULL && !env->config.unsupported))
 		return;
 	if (env->config.unsupported && vm->devices_changed)
 		snprintf(why, sizeof(why),
@@ -167,19 +166,18 @@ static void publish(struct vm *vm)
 		else
 			at += snprintf(at, LINE_BYTES, "image %u %016" PRIx64 "\n", m->id,
 				       m->digest.value);
-	if (peer_config_set_images(&vm->env.config, text) && vm->phase == VM_BACKUP)
+	if (peer_config_set_images(&vm->env.config, text) && vm_is_backup(vm))
 		standby_check_fitness(vm->standby);
 }
 
 /* ---- reading ---- */
 
-static void *read_all(void *ctx)
+static void read_all(void *ctx)
 {
 	struct image_list *l = ctx;
 
 	for (struct image *m = l->of; m < l->of + l->n; m++)
 		image_digest_update(&m->digest, m->path, m->pinned);
-	return NULL;
 }
 
 static void take_results(struct vm *vm)
@@ -199,7 +197,7 @@ static void take_results(struct vm *vm)
 		m->pinned = m->in_use && r->in_use;
 	}
 	/* The waiting QEMU has the previous file open, or knows its previous size. */
-	if (changed && hotplug != NULL && !hotplug->busy(vm->env.driver))
+	if (changed && !hotplug->busy(vm->env.driver))
 		hotplug->changed(vm->env.driver, NULL);
 }
 
@@ -210,9 +208,8 @@ static void poll_soon(struct vm *vm)
 {
 	struct vm_images *s = vm->images;
 
-	if (s->began_ns != 0 && s->timer == 0 &&
-	    resting_timer_add(vm->env.loop, QB_LOOP_LOW, POLL_NS, vm, on_timer, &s->timer) < 0)
-		s->timer = 0;
+	if (s->began_ns != 0 && !loop_timer_armed(&s->timer))
+		(void)loop_timer_set(&s->timer, vm->env.loop, QB_LOOP_LOW, POLL_NS, vm, on_timer);
 }
 
 static void on_timer(void *ctx)
@@ -220,8 +217,7 @@ static void on_timer(void *ctx)
 	struct vm *vm = ctx;
 	struct vm_images *s = vm->images;
 
-	s->timer = 0;
-	if (!thread_join_within(s->thread, 0)) {
+	if (worker_runs(&s->reader)) {
 		poll_soon(vm);
 		return;
 	}
@@ -239,7 +235,7 @@ static void begin_reading(struct vm_images *s)
 		return;
 	s->reading = s->now;
 	s->outdated = false;
-	rc = thread_start(&s->thread, read_all, &s->reading);
+	rc = worker_start(&s->reader, read_all, &s->reading);
 	if (rc == 0)
 		s->began_ns = now_mono_ns();
 	for (unsigned int i = 0; rc < 0 && i < s->now.n; i++)
@@ -321,10 +317,7 @@ void vm_images_free(struct vm *vm)
 	vm->images = NULL;
 	if (s == NULL)
 		return;
-	if (s->timer != 0)
-		resting_timer_del(vm->env.loop, s->timer);
-	if (s->began_ns == 0 || thread_join_within(s->thread, EXIT_MS))
+	loop_timer_cancel(&s->timer);
+	if (worker_stop(&s->reader, EXIT_MS)) /* else it keeps `s` until remusd has exited */
 		free(s);
-	else
-		pthread_detach(s->thread); /* it keeps `s` until remusd has exited */
 }

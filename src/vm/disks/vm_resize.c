@@ -11,7 +11,6 @@
 #include "disk_file.h"
 #include "disk_image.h"
 #include "env_calls.h"
-#include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -26,8 +25,7 @@ struct resize {
 	bool more;
 	enum step step;
 	bool asked; /* its answer is awaited */
-	qb_loop_timer_handle timer;
-	bool armed;
+	struct loop_timer timer;
 };
 
 void vm_resize_free(struct vm *vm)
@@ -36,8 +34,7 @@ void vm_resize_free(struct vm *vm)
 
 	if (r == NULL)
 		return;
-	if (r->armed)
-		resting_timer_del(vm->env.loop, r->timer);
+	loop_timer_cancel(&r->timer);
 	disks_forget(vm->env.disks, &vm->resize);
 	free(r);
 	vm->resize = NULL;
@@ -185,10 +182,7 @@ static int checkpoint(struct vm *vm)
 
 static void on_tick(void *ctx)
 {
-	struct vm *vm = ctx;
-
-	vm->resize->armed = false;
-	advance(vm);
+	advance(ctx);
 }
 
 static void advance(struct vm *vm)
@@ -198,7 +192,7 @@ static void advance(struct vm *vm)
 	char err[PATH_MAX + 100];
 	int rc = 0;
 
-	if (vm->phase != VM_PRIMARY || disk == NULL || !disks_ready(vm->env.disks)) {
+	if (!vm_is_primary(vm) || disk == NULL || !disks_ready(vm->env.disks)) {
 		fail(vm, "the guest, or its disk, has left this node");
 		return;
 	}
@@ -212,11 +206,9 @@ static void advance(struct vm *vm)
 					     ask_driver(vm, disk, err, sizeof(err));
 		r->asked = rc == 0;
 	}
-	r->armed = resting_timer_add(vm->env.loop, QB_LOOP_MED, TICK_NS, vm, on_tick, &r->timer) ==
-		   0;
 	if (rc < 0 && rc != -EAGAIN)
 		fail(vm, err);
-	else if (!r->armed)
+	else if (loop_timer_set(&r->timer, vm->env.loop, QB_LOOP_MED, TICK_NS, vm, on_tick) < 0)
 		fail(vm, "out of memory");
 }
 
@@ -265,15 +257,15 @@ void vm_resize(struct vm *vm, struct ipc_request *req, const json_t *args)
 	if (bytes <= 0 || bytes > INT64_MAX / 2 || bytes % DISK_SECTOR != 0)
 		ipc_reply_error(req, "a disk's size must be a multiple of %u bytes, such as 20G",
 				DISK_SECTOR);
-	else if (vm->env.dops->resize_disk == NULL)
+	else if (!vm->env.dops->resizes)
 		ipc_reply_error(req, "driver %s cannot resize a disk: see remus-disks(7)",
 				c->driver);
-	else if (vm->phase != VM_PRIMARY)
+	else if (!vm_is_primary(vm))
 		ipc_reply_error(req,
 				"the guest does not run on this node: if it runs on %s, resize "
 				"it there",
 				env_peer(&vm->env)->name);
-	else if (vm->resize != NULL || vm->waits != WAIT_NONE)
+	else if (vm->resize != NULL || vm_is_busy(vm))
 		ipc_reply_error(req, VM_BUSY);
 	else if ((vm->resize = calloc(1, sizeof(*vm->resize))) == NULL)
 		ipc_reply_error(req, "out of memory");

@@ -24,11 +24,6 @@
 	"the checkpoint here may be the last copy of the guest, and would be discarded: resume it " \
 	"and shut it down first (see 'remusctl status'), or discard it with 'remusctl stop'"
 
-static bool is_idle(const struct vm *vm)
-{
-	return vm->phase == VM_PREPARING || vm->phase == VM_BACKUP || vm->phase == VM_FAILED;
-}
-
 static bool has_link(const struct vm *vm)
 {
 	struct vm_status st = { 0 };
@@ -39,7 +34,7 @@ static bool has_link(const struct vm *vm)
 
 static bool has_epoch(const struct vm *vm)
 {
-	return vm->kept != NULL || (vm->phase == VM_BACKUP && standby_epoch(vm->standby) != 0);
+	return vm->kept != NULL || (vm_is_backup(vm) && standby_epoch(vm->standby) != 0);
 }
 
 /* ---- another store ---- */
@@ -96,7 +91,7 @@ static bool must_fail(const struct vm *vm)
  * copy, and stays with the disks that it has (S10). */
 static bool react(struct vm *vm, const struct disk_summary *ours, const char *trouble)
 {
-	if (vm->phase != VM_BACKUP && vm->phase != VM_PREPARING)
+	if (!vm_is_backup(vm) && !vm_is_preparing(vm))
 		return false;
 	if (trouble[0] == '\0' && !disks_outdated(vm->env.disks)) {
 		/* The waiting QEMU has the disks' size on its command line. */
@@ -137,11 +132,11 @@ static void on_looked(void *ctx)
 	if (vm->source.refreshed == NULL)
 		return;
 	/* No summary: the disks are shared, or the store is gone, which its users will notice. */
-	if (ours == NULL || !is_idle(vm)) {
+	if (ours == NULL || !vm_is_idle(vm)) {
 		refreshed(vm, NULL);
 	} else if (disks_outdated(d) || disks_moved(d, true) >= 0 ||
 		   (ours->condition >= DISKS_LOST && has_epoch(vm))) {
-		bool ordered = vm->waits == WAIT_START && vm->start_request.peer_is_dead;
+		bool ordered = vm_op_is(vm, OP_START) && vm->op.asks.peer_is_dead;
 
 		vm->source.waits_for_store = true;
 		if (!vm_source_renew(vm, "another program has changed or replaced the disks",
@@ -186,7 +181,7 @@ bool vm_source_store_came(struct vm *vm, int rc, const char *why)
 		refreshed(vm, why);
 	else if (s->waits_for_store)
 		look(vm);
-	if (!s->patient || vm->phase != VM_PREPARING)
+	if (!s->patient || !vm_is_preparing(vm))
 		return false;
 	if (strcmp(vm->reason, why) != 0)
 		qb_log(LOG_WARNING, "%s: waits for its disks: %s", vm->env.cfg->name, why);
@@ -241,7 +236,7 @@ static bool wants_exchange(const struct vm *vm, const struct disk_summary *ours)
 	uint64_t every_ms = vm_source_peer(vm) == PEER_DISKS_UNCHECKED ? ASK_UNCHECKED_EVERY_MS :
 									 ASK_EVERY_MS;
 
-	if (!is_idle(vm) || s->asking != NULL)
+	if (!vm_is_idle(vm) || s->asking != NULL)
 		return false;
 	if (s->waits_for_peer || !s->asked || strcmp(s->peer.node, env_peer(&vm->env)->name) != 0)
 		return true;
@@ -332,9 +327,9 @@ static const char *objection(const struct vm *vm, const struct boot_facts *f)
 {
 	bool heard = f->peer == PEER_DISKS_HEARD;
 
-	if (is_idle(vm) && (heard ? vm->source.peer.runs : has_link(vm)))
+	if (vm_is_idle(vm) && (heard ? vm->source.peer.runs : has_link(vm)))
 		return "the guest runs on the other node: shut it down first, or name that node";
-	if (!is_idle(vm) && disks_moved(vm->env.disks, true) >= 0)
+	if (!vm_is_idle(vm) && disks_moved(vm->env.disks, true) >= 0)
 		return "the guest uses a disk that its path no longer leads to: put that back, or "
 		       "move the guest to the other node, or shut it down";
 	if (!vm_source_runs(vm) && blank_would_win(f))
@@ -366,7 +361,7 @@ static bool has_own_disks(const struct vm *vm, struct ipc_request *req)
 	else if (vm->env.cfg->shared)
 		ipc_reply_error(req, "its disks are shared: both nodes have the same ones");
 	else if (vm->source.naming != NULL || vm->source.releasing != NULL ||
-		 (vm->waits != WAIT_NONE && vm->phase != VM_ACTIVATING))
+		 (vm_is_busy(vm) && !vm_is_activating(vm)))
 		ipc_reply_error(req, VM_BUSY);
 	else
 		return true;
@@ -403,7 +398,7 @@ void vm_source_release(struct vm *vm, struct ipc_request *req, const json_t *arg
 {
 	if (!has_own_disks(vm, req))
 		return;
-	if (!is_idle(vm) || (vm->kept != NULL && vm->kept->ran)) {
+	if (!vm_is_idle(vm) || (vm->kept != NULL && vm->kept->ran)) {
 		ipc_reply_error(req, "the guest runs here: shut it down first");
 	} else if (has_link(vm) ||
 		   (vm_source_peer(vm) == PEER_DISKS_HEARD && vm->source.peer.runs)) {

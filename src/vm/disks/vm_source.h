@@ -98,6 +98,8 @@ bool vm_source_heard(struct vm *vm, struct conn *c, unsigned int type, const uin
 		     size_t len);
 /* What is still believed of the peer. */
 enum peer_disks vm_source_peer(const struct vm *vm);
+/* The peer has ended its guest: what it reported while that ran is outdated. */
+void vm_source_peer_left(struct vm *vm);
 
 /* ---- vm_source_text.c ---- */
 

@@ -35,6 +35,12 @@ enum peer_disks vm_source_peer(const struct vm *vm)
 	return r->state;
 }
 
+void vm_source_peer_left(struct vm *vm)
+{
+	if (vm->source.peer.runs && vm_source_peer(vm) == PEER_DISKS_HEARD)
+		vm->source.peer.state = PEER_DISKS_SILENT;
+}
+
 static void note(struct vm *vm, enum peer_disks state)
 {
 	struct peer_report *r = &vm->source.peer;
@@ -78,8 +84,7 @@ static void take_summary(struct vm *vm, const uint8_t *payload, size_t len)
 
 static void send_hello(const struct vm *vm, struct conn *c, bool asks)
 {
-	bool runs = vm_source_runs(vm) || vm->phase == VM_CLEARING || vm->phase == VM_BOOTING ||
-		    vm->phase == VM_ACTIVATING;
+	bool runs = vm_source_runs(vm) || vm_is_starting(vm);
 
 	peer_send_hello(&vm->env, c, asks || runs ? WIRE_ROLE_PRIMARY : WIRE_ROLE_BACKUP,
 			VM_SOURCE_CAPABILITY, asks);

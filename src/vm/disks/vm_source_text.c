@@ -13,7 +13,7 @@
 /* A guest that has failed, or powered itself off, leaves its primary behind. */
 bool vm_source_runs(const struct vm *vm)
 {
-	return vm->primary != NULL && vm->phase != VM_FAILED;
+	return vm->primary != NULL && !vm_has_failed(vm);
 }
 
 bool vm_source_facts(const struct vm *vm, bool attended, struct boot_facts *out)

@@ -8,7 +8,6 @@
 
 #include "env_calls.h"
 #include "new_disk.h"
-#include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -17,15 +16,10 @@
 
 static void arm(struct vm *vm, uint64_t ms);
 
-static bool is_idle(const struct vm *vm)
-{
-	return vm->phase == VM_PREPARING || vm->phase == VM_BACKUP || vm->phase == VM_FAILED;
-}
-
 /* A guest, or an epoch of it, depends on the store. */
 static bool holds_guest(const struct vm *vm)
 {
-	return !is_idle(vm) || vm->kept != NULL || standby_epoch(vm->standby) != 0;
+	return !vm_is_idle(vm) || vm->kept != NULL || standby_epoch(vm->standby) != 0;
 }
 
 /* ---- the first store, and the last ---- */
@@ -64,11 +58,11 @@ static void on_coming_looked(void *ctx)
 
 static bool set_store(struct vm *vm, struct disks *d)
 {
-	if (vm->waits != WAIT_NONE || vm->source.refreshed != NULL || vm->resize != NULL)
+	if (vm_is_busy(vm) || vm->source.refreshed != NULL || vm->resize != NULL)
 		return false;
-	if (vm->phase == VM_PRIMARY)
+	if (vm_is_primary(vm))
 		return primary_set_disks(vm->primary, d);
-	if (!is_idle(vm) || (d == NULL && standby_needs_store(vm->standby)))
+	if (!vm_is_idle(vm) || (d == NULL && standby_needs_store(vm->standby)))
 		return false;
 	vm->env.disks = d;
 	return true;
@@ -81,7 +75,7 @@ static int start_store(struct vm *vm, char *err, size_t err_bytes)
 	struct vm_stored *s = &vm->stored;
 	int rc = 0;
 
-	if (!is_idle(vm) && !s->may_start)
+	if (!vm_is_idle(vm) && !s->may_start)
 		return -EAGAIN;
 	if (s->coming == NULL && disks_new(&s->coming, vm->env.cfg, vm->env.loop, &events, vm) < 0)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
@@ -102,7 +96,7 @@ static bool end_store(struct vm *vm)
 
 	if (!set_store(vm, NULL))
 		return false;
-	vm_disks_no_more(vm);
+	loop_timer_cancel(&vm->disks_timer);
 	disks_free(d);
 	vm->env.cfg->shared = false;
 	fitness_set(&vm->env, FITNESS_DISKS, "");
@@ -123,7 +117,7 @@ static int follow(struct vm *vm, char *err, size_t err_bytes)
 	if (d == NULL)
 		return 0;
 	rc = disks_follow(d, err, err_bytes);
-	if (rc != -EIO || !disks_differ(d) || holds_guest(vm) || vm->phase == VM_FAILED)
+	if (rc != -EIO || !disks_differ(d) || holds_guest(vm) || vm_has_failed(vm))
 		return rc;
 	/* The next resync copies them. */
 	vm_source_renew(vm, "its set of disks has changed", NOTHING_KNOWN);
@@ -142,9 +136,8 @@ static void on_timer(void *ctx)
 	struct vm *vm = ctx;
 	struct vm_stored *s = &vm->stored;
 	char err[sizeof(s->error)] = "";
-	int rc = vm->phase == VM_STOPPING ? -EAGAIN : follow(vm, err, sizeof(err));
+	int rc = vm_is_stopping(vm) ? -EAGAIN : follow(vm, err, sizeof(err));
 
-	s->armed = false;
 	s->follows = rc != 0;
 	if (rc != -EAGAIN && rc != 0 && strcmp(err, s->error) != 0)
 		qb_log(vm->env.disks != NULL && disks_differ(vm->env.disks) ? LOG_ERR : LOG_INFO,
@@ -155,24 +148,14 @@ static void on_timer(void *ctx)
 	if (rc != 0)
 		arm(vm, rc == -EAGAIN && is_at_work(vm) ? SOON_MS : LATER_MS);
 	else if (vm->env.disks != NULL && !disks_needed(vm->env.cfg) && !end_store(vm))
-		arm(vm, vm->phase == VM_PRIMARY ? SOON_MS : LATER_MS);
-}
-
-static void disarm(struct vm *vm)
-{
-	if (vm->stored.armed)
-		resting_timer_del(vm->env.loop, vm->stored.timer);
-	vm->stored.armed = false;
+		arm(vm, vm_is_primary(vm) ? SOON_MS : LATER_MS);
 }
 
 static void arm(struct vm *vm, uint64_t ms)
 {
 	struct vm_stored *s = &vm->stored;
 
-	disarm(vm);
-	s->armed = resting_timer_add(vm->env.loop, QB_LOOP_MED, ms * NS_PER_MS, vm, on_timer,
-				     &s->timer) == 0;
-	if (!s->armed)
+	if (loop_timer_set(&s->timer, vm->env.loop, QB_LOOP_MED, ms * NS_PER_MS, vm, on_timer) < 0)
 		snprintf(s->error, sizeof(s->error), "out of memory");
 }
 
@@ -195,7 +178,7 @@ void vm_stored_follow(struct vm *vm)
 
 void vm_stored_free(struct vm *vm)
 {
-	disarm(vm);
+	loop_timer_cancel(&vm->stored.timer);
 	disks_free(vm->stored.coming);
 }
 
@@ -265,7 +248,7 @@ static int step_copy(struct vm *vm, const json_t *args, char *err, size_t err_by
 	struct vm_stored *s = &vm->stored;
 	struct disks *d = vm->env.disks;
 
-	if (vm->phase != VM_PRIMARY || d == NULL || !disks_ready(d) || !disks_offered(d))
+	if (!vm_is_primary(vm) || d == NULL || !disks_ready(d) || !disks_offered(d))
 		return set_err(err, err_bytes, -ENOENT, "the guest or the new disk is not here");
 	if (json_is_true(json_object_get(args, "begin")) && s->copy != STORED_COPY_RUNS) {
 		s->copy = STORED_COPY_RUNS;
@@ -295,7 +278,7 @@ static int step_follow(struct vm *vm, const json_t *args, char *err, size_t err_
 	}
 	if (s->error[0] != '\0')
 		return set_err(err, err_bytes, -EIO, "%s", s->error);
-	if (s->follows && vm->phase == VM_FAILED && vm->env.disks != NULL && !is_at_work(vm))
+	if (s->follows && vm_has_failed(vm) && vm->env.disks != NULL && !is_at_work(vm))
 		return set_err(err, err_bytes, -EIO, "the guest has failed here: %s", vm->reason);
 	return s->follows ? -EAGAIN : 0;
 }

@@ -11,10 +11,10 @@
 #ifndef REMUS_VM_STORED_H
 #define REMUS_VM_STORED_H
 
-#include <qb/qbloop.h>
 #include <stdbool.h>
 
 #include "ipc.h"
+#include "resting_timer.h"
 
 struct vm;
 struct vm_config;
@@ -26,8 +26,7 @@ struct vm_stored {
 	char error[512];      /* of the last step; "": none */
 	enum { STORED_COPY_NONE, STORED_COPY_RUNS, STORED_COPY_DONE, STORED_COPY_FAILED } copy;
 	char copy_error[512];
-	qb_loop_timer_handle timer;
-	bool armed;
+	struct loop_timer timer;
 };
 
 /* Before a reload: could the store follow `next`?  0, or -errno with a line. */

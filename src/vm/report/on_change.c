@@ -3,20 +3,17 @@
 #include "on_change.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <qb/qblog.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 
+#include "child_run.h"
 #include "oom.h"
 #include "resting_timer.h"
 #include "util.h"
-
-extern char **environ;
 
 struct on_change {
 	qb_loop_t *loop;
@@ -27,51 +24,20 @@ struct on_change {
 	bool news; /* since the command was last started */
 	pid_t pid; /* 0: it does not run */
 	uint64_t began_ns;
-	qb_loop_timer_handle timer;
-	bool armed;
+	struct loop_timer timer;
 };
 
 /* posix_spawn(), not fork(): the guest's memory is mapped here, and a copy of
  * the page tables would be paid for by a pause. */
-static int spawn(struct on_change *o, char *const *argv)
-{
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attr;
-	sigset_t none, all;
-	int rc;
-
-	sigemptyset(&none);
-	sigfillset(&all);
-	rc = posix_spawn_file_actions_init(&files);
-	if (rc != 0)
-		return -rc;
-	rc = posix_spawnattr_init(&attr);
-	if (rc != 0) {
-		posix_spawn_file_actions_destroy(&files);
-		return -rc;
-	}
-	for (int fd = 0; fd <= 2 && rc == 0; fd++)
-		rc = posix_spawn_file_actions_addopen(&files, fd, "/dev/null",
-						      O_RDWR, 0);
-	if (rc == 0)
-		rc = posix_spawn_file_actions_addclosefrom_np(&files, 3);
-	posix_spawnattr_setsigmask(&attr, &none);
-	posix_spawnattr_setsigdefault(&attr, &all);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSID |
-						POSIX_SPAWN_SETSIGMASK |
-						POSIX_SPAWN_SETSIGDEF);
-	if (rc == 0)
-		rc = posix_spawn(&o->pid, argv[0], &files, &attr, argv, environ);
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attr);
-	return -rc;
-}
-
 static void start(struct on_change *o)
 {
 	char **argv = oom_ordinary_argv(o->argv);
-	int rc = argv == NULL ? -ENOMEM : spawn(o, argv);
+	int rc = -ENOMEM;
 
+	if (argv != NULL)
+		rc = o->pid = child_spawn(&(struct child_run){
+			.argv = (const char *const *)argv, .program = argv[0], .own_session = true,
+			.in = CHILD_NULL, .out = CHILD_NULL, .err = CHILD_NULL });
 	free(argv);
 	if (rc < 0) {
 		o->pid = 0;
@@ -113,7 +79,6 @@ static void on_timer(void *data)
 	struct on_change *o = data;
 	char line[ON_CHANGE_LINE_MAX];
 
-	o->armed = false;
 	o->look(o->ctx, line, sizeof(line));
 	if (strcmp(line, o->seen) != 0) {
 		memcpy(o->seen, line, sizeof(line));
@@ -131,12 +96,8 @@ static void on_timer(void *data)
 
 static int arm(struct on_change *o)
 {
-	int rc = resting_timer_add(o->loop, QB_LOOP_LOW,
-				   (uint64_t)ON_CHANGE_MS * 1000000u, o,
-				   on_timer, &o->timer);
-
-	o->armed = rc == 0;
-	return rc;
+	return loop_timer_set(&o->timer, o->loop, QB_LOOP_LOW, (uint64_t)ON_CHANGE_MS * 1000000u, o,
+			      on_timer);
 }
 
 int on_change_new(struct on_change **out, qb_loop_t *loop, char *const *argv,
@@ -174,7 +135,6 @@ void on_change_free(struct on_change *o)
 {
 	if (o == NULL)
 		return;
-	if (o->armed)
-		resting_timer_del(o->loop, o->timer);
+	loop_timer_cancel(&o->timer);
 	free(o);
 }

@@ -23,7 +23,7 @@ static void not_here(struct vm *vm, struct ipc_request *req)
 	const char *name = vm->env.cfg->name, *peer = env_peer(&vm->env)->name;
 	struct vm_status st = { 0 };
 
-	if (vm->phase == VM_BACKUP)
+	if (vm_is_backup(vm))
 		standby_status(vm->standby, &st);
 	if (st.link_up)
 		ipc_reply_error(req, "the guest runs on %s: run 'remusctl console %s' there", peer,
@@ -31,7 +31,7 @@ static void not_here(struct vm *vm, struct ipc_request *req)
 	else
 		ipc_reply_error(req, "the guest does not run here (%s), and %s is not connected: "
 				"see 'remusctl status %s' on both nodes",
-				vm_phase_to_str(vm->phase), peer, name);
+				vm_phase_name(vm), peer, name);
 }
 
 /* The emulator has opened what it needs, and is in a directory of root's: nobody else
@@ -60,7 +60,7 @@ void vm_console(struct vm *vm, struct ipc_request *req)
 	struct stat st;
 	int rc;
 
-	if (vm->phase != VM_PRIMARY && vm->phase != VM_KEEPING) {
+	if (!vm_has_guest(vm)) {
 		not_here(vm, req);
 		return;
 	}

@@ -10,7 +10,6 @@
 #include "env_calls.h"
 #include "qga.h"
 #include "qga_wire.h"
-#include "resting_timer.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -26,8 +25,8 @@ enum job { JOB_NONE = 0, JOB_THAW, JOB_CHECK, JOB_SHUTDOWN, JOB_FREEZE, JOB_ADDR
 struct guest_agent {
 	struct vm *vm;
 	struct qga *qga;
-	enum job job;		    /* under way */
-	qb_loop_timer_handle timer; /* without a job: the end of a hold or a rest; 0: none */
+	enum job job;		 /* under way */
+	struct loop_timer timer; /* without a job: the end of a hold or a rest */
 	enum { AGENT_UNKNOWN = 0, AGENT_RESPONDS, AGENT_SILENT } state;
 
 	bool checked; /* the agent was asked whether the guest is frozen */
@@ -90,15 +89,13 @@ static void interrupt(struct guest_agent *a)
 {
 	qga_cancel(a->qga);
 	a->job = JOB_NONE;
-	if (a->timer != 0)
-		resting_timer_del(a->vm->env.loop, a->timer);
-	a->timer = 0;
+	loop_timer_cancel(&a->timer);
 }
 
 static void rest(struct guest_agent *a, uint32_t ms)
 {
-	if (resting_timer_add(a->vm->env.loop, QB_LOOP_MED, ms * NS_PER_MS, a, on_timer,
-			      &a->timer) < 0)
+	if (loop_timer_set(&a->timer, a->vm->env.loop, QB_LOOP_MED, ms * NS_PER_MS, a, on_timer) <
+	    0)
 		qb_log(LOG_ERR, "%s: cannot create a timer: the guest agent is no longer polled%s",
 		       name_of(a), a->may_be_frozen ? ", and the guest may stay frozen" : "");
 }
@@ -129,7 +126,6 @@ static void on_timer(void *data)
 {
 	struct guest_agent *a = data;
 
-	a->timer = 0;
 	if (a->hold != 0)
 		qb_log(LOG_WARNING,
 		       "%s: the snapshot did not begin within %u ms: thawing the guest", name_of(a),
@@ -298,7 +294,7 @@ void vm_guest_agent_free(struct vm *vm)
 
 void vm_guest_agent_phase(struct vm *vm)
 {
-	if (vm->phase != VM_PRIMARY && vm->phase != VM_KEEPING)
+	if (!vm_has_guest(vm))
 		vm_guest_agent_free(vm);
 	else if (vm->guest_agent == NULL && vm->env.cfg->guest_agent)
 		attach(vm);

@@ -2,9 +2,7 @@
 #include "vm_models.h"
 
 #include <limits.h>
-#include <pthread.h>
 #include <qb/qblog.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -23,9 +21,9 @@ enum models_reply { MODELS_LIST = 0, MODELS_NOT_YET, MODELS_FAILED };
 /* ---- this node's list ---- */
 
 /* A thread runs a QEMU of its own, so that neither the loop nor the guest waits.  This is static
- * because remusd does not wait for that thread when it exits.  It is the thread's while `busy`. */
+ * because remusd does not wait for that thread when it exits.  It is the thread's while that runs. */
 static struct {
-	atomic_bool busy;
+	struct worker maker;
 	char binary[PATH_MAX];
 	enum vm_accel accel;
 	uint64_t made_ms; /* 0: never */
@@ -33,7 +31,7 @@ static struct {
 	char names[WIRE_MODELS_MAX]; /* or why there are none */
 } own;
 
-static void *make_list(void *ctx)
+static void make_list(void *ctx)
 {
 	json_t *models = qemu_models(own.binary, own.accel, own.names, sizeof(own.names));
 	size_t at = 0;
@@ -50,16 +48,13 @@ static void *make_list(void *ctx)
 		own.names[at] = '\0';
 	json_decref(models);
 	own.made_ms = now_boot_ms();
-	own.busy = false;
-	return NULL;
 }
 
 static enum models_reply own_list(const struct vm_config *cfg)
 {
-	pthread_t thread;
 	int rc;
 
-	if (own.busy)
+	if (worker_runs(&own.maker))
 		return MODELS_NOT_YET;
 	if (own.made_ms != 0 && now_boot_ms() - own.made_ms < FRESH_MS) {
 		if (own.reply == MODELS_FAILED)
@@ -68,14 +63,11 @@ static enum models_reply own_list(const struct vm_config *cfg)
 	}
 	snprintf(own.binary, sizeof(own.binary), "%s", cfg->qemu_binary);
 	own.accel = cfg->accel;
-	own.busy = true;
-	rc = thread_start(&thread, make_list, NULL);
+	rc = worker_start(&own.maker, make_list, NULL);
 	if (rc != 0) {
-		own.busy = false;
 		qb_log(LOG_ERR, "%s: cannot list the CPU models: %s", cfg->name, strerror(-rc));
 		return MODELS_FAILED;
 	}
-	pthread_detach(thread);
 	return MODELS_NOT_YET;
 }
 
@@ -192,4 +184,5 @@ void vm_models_ask(struct vm *vm, struct ipc_request *req, const json_t *args)
 void vm_models_free(struct vm *vm)
 {
 	conn_close(vm->models.conn);
+	worker_stop(&own.maker, 0);
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "env_calls.h"
+#include "read_file.h"
 #include "sandbox.h"
 #include "standby_away.h"
 #include "thread_pool.h"
@@ -16,12 +17,11 @@
 static uint64_t rss_bytes(void)
 {
 	unsigned long long total, resident = 0;
-	FILE *f = fopen("/proc/self/statm", "re");
+	char text[128];
 
-	if (f != NULL && fscanf(f, "%llu %llu", &total, &resident) != 2)
-		resident = 0;
-	if (f != NULL)
-		fclose(f);
+	read_file_start(text, sizeof(text), "/proc/self/statm");
+	if (sscanf(text, "%llu %llu", &total, &resident) != 2)
+		return 0;
 	return resident * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
@@ -33,11 +33,7 @@ static uint64_t rss_bytes(void)
 
 static enum vm_role role_of(const struct vm *vm)
 {
-	return vm->primary != NULL || vm->phase == VM_BOOTING ||
-			       vm->phase == VM_ACTIVATING ||
-			       vm->phase == VM_CLEARING
-		       ? ROLE_PRIMARY
-		       : ROLE_BACKUP;
+	return vm->primary != NULL || vm_is_starting(vm) ? ROLE_PRIMARY : ROLE_BACKUP;
 }
 
 static const char *witnesses_of(const struct vm *vm)
@@ -79,12 +75,9 @@ static void fill_common(struct vm *vm, struct vm_status *st, char *ticket,
 	st->recoveries = vm->recoveries.count;
 	st->driver = env->dops->name;
 	st->tracker = env->dops->tracker_name(env->driver);
-	if (env->dops->tracker_reason != NULL)
-		st->tracker_reason = env->dops->tracker_reason(env->driver);
-	if (env->dops->pause_by != NULL)
-		st->pause_by = env->dops->pause_by(env->driver, &st->pause_by_reason);
-	if (env->dops->clock != NULL)
-		env->dops->clock(env->driver, &st->clock);
+	st->tracker_reason = env->dops->tracker_reason(env->driver);
+	st->pause_by = env->dops->pause_by(env->driver, &st->pause_by_reason);
+	env->dops->clock(env->driver, &st->clock);
 	st->compression = env->cfg->compression;
 	st->codec = st->compression;
 	st->encode_threads = thread_pool_size(env->cfg->encode_threads);
@@ -102,7 +95,7 @@ static void fill_role(struct vm *vm, struct vm_status *st,
 	} else if (vm->standby != NULL) {
 		standby_status(vm->standby, st);
 	}
-	if (vm->phase == VM_FAILED)
+	if (vm_has_failed(vm))
 		st->state = STATE_FAILED;
 	if (vm->reason[0] != '\0')
 		st->reason = vm->reason;
@@ -148,7 +141,7 @@ void vm_status_glance(struct vm *vm, struct vm_status *st)
 /* What activate and demote would say.  Without memory the members are missing. */
 static void add_role_changes(struct vm *vm, json_t *status)
 {
-	bool backup = vm->phase == VM_BACKUP;
+	bool backup = vm_is_backup(vm);
 	const char *obstacle = vm->primary != NULL ? primary_handover_obstacle(vm->primary) : "";
 
 	json_object_set_new(status, "away", json_string(backup ? standby_away(vm->standby) : ""));

@@ -18,7 +18,6 @@
 #include <time.h>
 
 #include "history_file.h"
-#include "resting_timer.h"
 #include "util.h"
 #include "vm_history.h"
 #include "vm_internal.h"
@@ -38,8 +37,7 @@ struct vm_watch {
 	struct history_file *file; /* NULL: the history is not stored */
 	int file_rc;		   /* as last logged */
 	uint64_t looked_ms;
-	qb_loop_timer_handle timer;
-	bool armed;
+	struct loop_timer timer;
 	unsigned int looks;
 };
 
@@ -97,7 +95,7 @@ static void look(struct vm *vm, struct vm_watch *w)
 	else if (vm->unprotected_ns == 0)
 		vm->unprotected_ns = now_mono_ns();
 	note_stall(w);
-	if (vm->phase == VM_PRIMARY || (st.role == ROLE_BACKUP && st.link_up))
+	if (vm_is_primary(vm) || (st.role == ROLE_BACKUP && st.link_up))
 		history_set_kind(w->history, HISTORY_WATCHED);
 	history_glance(w->history, now_s(), &st);
 	tell_systemd(vm, &st);
@@ -120,18 +118,14 @@ static void on_timer(void *data)
 {
 	struct vm *vm = data;
 
-	vm->watch->armed = false;
 	look(vm, vm->watch);
 	arm(vm);
 }
 
 static void arm(struct vm *vm)
 {
-	struct vm_watch *w = vm->watch;
-
-	w->armed = resting_timer_add(vm->env.loop, QB_LOOP_LOW, (uint64_t)LOOK_MS * 1000000u, vm,
-				     on_timer, &w->timer) == 0;
-	if (!w->armed)
+	if (loop_timer_set(&vm->watch->timer, vm->env.loop, QB_LOOP_LOW,
+			   (uint64_t)LOOK_MS * 1000000u, vm, on_timer) < 0)
 		qb_log(LOG_WARNING, "%s: cannot create a timer: the 24-hour history and the "
 		       "periodic checks are disabled",
 		       vm->env.cfg->name);
@@ -171,8 +165,7 @@ void vm_watch_end(struct vm *vm)
 	if (w == NULL)
 		return;
 	vm->watch = NULL;
-	if (w->armed)
-		resting_timer_del(vm->env.loop, w->timer);
+	loop_timer_cancel(&w->timer);
 	note_stall(w);
 	history_exit(w->history, now_s(), vm->env.cfg->nodes > 2);
 	save(vm, w, false);

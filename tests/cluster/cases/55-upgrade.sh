@@ -5,9 +5,9 @@
 # The released version is replaced by this one, on nodes that protect a machine.
 
 # Nodes with the release, on which vm1 is protected; skips where it is not at hand.
-released() {
-	local root=$LAB_DIR/release VM_DISK=64M
-	release_build
+released() { # [COMMIT]
+	local root=$LAB_DIR/release${1:-} VM_DISK=64M
+	release_build "$@"
 	VMS=(vm1)
 	if [ ! -d "$root" ]; then
 		cp -a "$RELEASE_ROOT" "$root"
@@ -15,7 +15,8 @@ released() {
 	fi
 	HOST_ROOT=$root cluster_start alpha beta
 	vm_files vm1 "interval = 100ms"
-	sed -i '/^source/d' "$(host_dir alpha etc)/vm1.conf" "$(host_dir beta etc)/vm1.conf"
+	# Version 0.1.0 lacks this key.
+	[ $# -gt 0 ] || sed -i '/^source/d' {"$(host_dir alpha etc)","$(host_dir beta etc)"}/vm1.conf
 	create_vm1
 	settled
 	look
@@ -23,8 +24,7 @@ released() {
 
 # As a package manager does: each file takes the place of the former one at once,
 # and what this version does not have goes at the end.
-replace() { # NODE [DIRECTORY]
-	say "$1: this version takes the place of the released one${2:+ in $2}"
+install_over() { # NODE NEW-ROOT OLD-ROOT [DIRECTORY]
 	# shellcheck disable=SC2016 # expands in the node
 	quiet "$1" sh -ec '
 		cd "$0"
@@ -36,8 +36,29 @@ replace() { # NODE [DIRECTORY]
 		cd "$1"
 		find ".$2" -type f | while read -r file; do
 			[ -e "$0/$file" ] || rm -f "/$file"
-		done' "$PRODUCT_ROOT" "$RELEASE_ROOT" "${2:-}"
+		done' "$2" "$3" "${4:-}"
 }
+
+replace() { # NODE [DIRECTORY]
+	say "$1: this version takes the place of the released one${2:+ in $2}"
+	install_over "$1" "$PRODUCT_ROOT" "$RELEASE_ROOT" "${2:-}"
+}
+
+go_back() { # NODE
+	say "$1: the released version comes back"
+	install_over "$1" "$RELEASE_ROOT" "$PRODUCT_ROOT"
+}
+
+# Each agent goes on from the other's files: it monitors, probes, and applies a parameter.
+takes_over_the_files() { # INTERVAL-MS
+	on "$P" pcs resource update vm1 "interval=$1ms"
+	wait_for 60 "the interval $1 ms" has_interval "$1"
+	on "$P" pcs resource refresh vm1-clone
+	wait_for 60 rest idle
+	settled_at "$P"
+}
+
+has_interval() { quiet "$P" remusctl --shell status vm1 | has "^remus_interval_ms='$1'"; }
 
 runs_this_version() { # NODE
 	quiet "$1" cmp "/proc/$(quiet "$1" pgrep -x remusd)/exe" \
@@ -68,4 +89,29 @@ case_upgrade() {
 	runs_this_version alpha
 	runs_this_version beta
 	watch_end vm1 "$P $B"
+}
+
+# The agent of the last release is replaced under a running guest, and comes back (fresh)
+case_upgrade_and_back() {
+	released "$LAST_RELEASE"
+	watch_start
+	replace "$P"
+	replace "$B"
+	takes_over_the_files 90
+	on "$P" pcs node standby "$P"
+	wait_for 60 "vm1 promoted on $B" promoted vm1-clone "$B"
+	on "$P" pcs node unstandby "$P"
+	settled_at "$B"
+	watch_goes_on
+	# Both have files of the new agent now, and one of them a new remusd.
+	local first=$P second=$B
+	look
+	go_back "$P"
+	go_back "$B"
+	takes_over_the_files 80
+	on "$P" pcs node standby "$P"
+	wait_for 60 "vm1 promoted on $B" promoted vm1-clone "$B"
+	on "$P" pcs node unstandby "$P"
+	settled_at "$B"
+	watch_end vm1 "$first $second $first"
 }

@@ -175,6 +175,7 @@ case_cluster_stop() {
 }
 
 is_suspended() { quiet "$P" remusctl list --cluster | has "suspended in the memory of $P"; }
+fencing_has_failed() { crm_xml | has "<fence_event .*target=\"$1\".*status=\"failed\""; }
 
 # The guest's node of three loses quorum: for a while with all others, then alone (fresh)
 case_no_quorum() {
@@ -182,15 +183,25 @@ case_no_quorum() {
 	any_node_begin cluster_start
 	first=$P second=$B
 
+	# knet's links return one by one.  The first two nodes that meet have quorum, and would fence
+	# the third.
+	on "$first" pcs stonith disable power
+	wait_for 60 "rest in the cluster" idle
 	QUERY=$first
 	for n in "${NODES[@]}"; do
 		unplug "$n" ring
 	done
 	wait_for 90 "vm1 suspended" is_suspended
-	# Nobody is fenced when the partitions merge before anybody has had quorum.
 	for n in "${NODES[@]}"; do
-		plug "$n" ring
+		[ "$n" = "$first" ] || plug "$n" ring
 	done
+	QUERY=$second
+	wait_for 60 "quorum without $first" quorate
+	wait_for 60 "a failed fencing of $first" fencing_has_failed "$first"
+	plug "$first" ring
+	wait_for 60 "$first online" online "$first"
+	at_rest
+	on "$first" pcs stonith enable power
 	at_rest
 	watch_goes_on
 	watch_end vm1 "$(uniq <<<"$first"$'\n'"$P" | paste -sd ' ')"

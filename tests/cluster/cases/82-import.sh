@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2034,SC2153 # set here for those who source it
 #
-# README, "PROTECT A MACHINE": its commands as they stand there, but for the addresses.
+# IMPORT FROM LIBVIRT in remus-import(7): its commands as they stand there, but for the addresses.
 # libvirt is real; scp to beta is fake.
 
 # shellcheck source=tests/lib/libvirt.sh
@@ -75,9 +75,22 @@ import_fake_scp() { # DIRECTORY
 	chmod 755 "$bin"/*
 }
 
-# A machine of libvirt's is protected by README's four commands, and outlives its host (fresh)
+# For the domain web, which is shut off on alpha.
+import_types() {
+	local TO_TYPE TYPED
+	mapfile -t TO_TYPE < <(page_commands import "$TESTS_DIR/../man/remus-import.7" |
+		sed 's/192\.0\.2\./10.77.1./g')
+	[ ${#TO_TYPE[@]} -eq 4 ] || die "README promises four commands in remus-import(7)"
+	import_fake_scp "$LAB_DIR/fake"
+	on alpha bash -ec "$(tutorial_key_command /etc/remus/key)"
+	types
+	not virsh_on alpha start web
+	PATH=$LAB_DIR/fake:$PATH types_rest
+}
+
+# A libvirt domain is protected by the commands of remus-import(7), and survives its host (fresh)
 case_import() {
-	local bin=$LAB_DIR/pretended n
+	local n
 	local NODE_DIRS="$NODE_DIRS /var/lib/libvirt"
 	VMS=(web)
 	VM_ADDR[web]=${VM_ADDR[vm1]}
@@ -86,22 +99,12 @@ case_import() {
 	done
 	guest_disk "$LAB_DIR/web.img"
 	qemu-img convert -O qcow2 "$LAB_DIR/web.img" "$(host_dir alpha "disk$LIBVIRT_IMAGES")/web.qcow2"
-	import_fake_scp "$bin"
-	awk '/^[A-Z ]+$/ { on = /^PROTECT A / }
-		on && /^    / { print substr($0, 5) }' "$TESTS_DIR/../README" >"$bin/commands"
-	[ "$(grep -vc '^  ' "$bin/commands")" = 4 ] || die "not four commands in README"
-	while IFS= read -r n; do # the same words in both
-		has -F -- "$n" <"$TESTS_DIR/../man/remus-import.7" ||
-			die "remus-import(7) does not say: $n"
-	done < <(sed 's/ *\\$//; s/^ *//' "$bin/commands")
-	sed -i 's/192\.0\.2\./10.77.1./g' "$bin/commands"
 
 	packages_need libvirt
 	cluster_start alpha beta
 	libvirt_start alpha
 	import_xml | virsh_on alpha define /dev/stdin
-	on alpha env "PATH=$bin:$PATH" bash -e "$bin/commands"
-	not virsh_on alpha start web
+	import_types
 	settled
 	P=$(where_promoted web-clone)
 	watch_start web

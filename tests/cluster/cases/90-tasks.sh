@@ -23,6 +23,7 @@
 # An optional before_NAME() runs before the VM is created.  It may add lines to the array
 # WEB_LINES (the configuration) and files to the directory $WEB_FILES (the guest's root).
 # After each task the VM must be protected, the cluster without a failure, and the client served.
+# The task `import` continues in remus-import(7).
 
 TASKS_PAGE=$TESTS_DIR/../man/remus-tasks.7
 for file in "$CLUSTER_DIR"/tasks/*.sh; do
@@ -32,12 +33,12 @@ done
 
 page_tasks() { sed -n 's/^\.\\" task: //p' "$TASKS_PAGE"; }
 
-page_commands() { # TASK
+page_commands() { # TASK PAGE
 	awk -v task="$1" '
 		/^\.\\" task: / { on = $3 == task }
 		/^\.Sh / { on = 0 }
 		!on || !(more || /^(alpha|beta|guest)# /) { next }
-		{ more = sub(/\\e$/, ""); printf "%s%s", $0, more ? "" : "\n" }' "$TASKS_PAGE" |
+		{ more = sub(/\\e$/, ""); printf "%s%s", $0, more ? "" : "\n" }' "$2" |
 		sed 's/\\&//g; s/\\-/-/g; s/\\(aq/'\''/g; s/\\e/\\/g'
 }
 
@@ -111,7 +112,7 @@ walk_task() { # TASK
 		WALK_HOSTS=alpha
 	fi
 	say "---- task $1"
-	mapfile -t TO_TYPE < <(page_commands "$1")
+	mapfile -t TO_TYPE < <(page_commands "$1" "$TASKS_PAGE")
 	[ ${#TO_TYPE[@]} -gt 0 ] || die "remus-tasks(7) has no commands for the task $1"
 	"task_$1"
 	[ ${#TO_TYPE[@]} -eq 0 ] || die "task_$1 has not typed: ${TO_TYPE[0]}"

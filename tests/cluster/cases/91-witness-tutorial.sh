@@ -101,6 +101,7 @@ wt_shows() { # COUNT PATTERN
 
 wt_setup() {
 	local n
+	on alpha bash -ec "$(tutorial_key_command /etc/remus/witness.key)"
 	wt_step 1
 	types_rest
 	wt_step 2

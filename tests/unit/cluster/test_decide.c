@@ -236,6 +236,11 @@ static void activation(void **state)
 		{ "cluster=", "yes", NULL },
 		{ "cluster=4 alone(a)", "refuse", "stale" },
 		{ "cluster=5 protected(a,c)", "refuse", "stale" },
+		{ "cluster=;peer_probe=unknown", "wait", "CIB" },
+		{ "cluster=;peer_probe=open", "need states", NULL },
+		{ "cluster=;peer_probe=open;states=a primary protected", "refuse", "a still runs" },
+		{ "cluster=;peer_probe=open;states=a backup empty", "yes", NULL },
+		{ "cluster=;states=a primary protected", "yes", NULL },
 	};
 
 	(void)state;

@@ -78,10 +78,60 @@ static void each_state_has_its_words(void **state)
 	}
 }
 
+static void view_reads_what_remusd_writes(void **state)
+{
+	static const unsigned int seen[] = {
+		[STATE_SYNCING] = SEEN_SYNCING, [STATE_PROTECTED] = SEEN_PROTECTED,
+		[STATE_ALONE] = SEEN_ALONE,	[STATE_STANDBY] = SEEN_STANDBY,
+		[STATE_ACTIVE] = SEEN_ACTIVE,	[STATE_FAILED] = SEEN_FAILED,
+	};
+
+	(void)state;
+	for (unsigned int i = 0; i < ARRAY_LEN(seen); i++) {
+		json_t *j = status_to_json(&(struct vm_status){
+			P, .state = (enum vm_state)i, .ticket = "alone(a)", .witnesses = "lost",
+			.disks = "torn", .disks_shared = "unproven", .unfit = "cpu" });
+		const struct status_view v = status_view(j);
+
+		assert_int_equal(v.role, SEEN_PRIMARY);
+		assert_int_equal(v.state, seen[i]);
+		assert_int_equal(v.ticket, SEEN_TICKET_ALONE);
+		assert_int_equal(v.witnesses, SEEN_LOST);
+		assert_int_equal(v.disks, SEEN_TORN);
+		assert_int_equal(v.shared, SEEN_UNPROVEN);
+		assert_int_equal(v.runs_guest, i != STATE_FAILED);
+		assert_true(v.unfit);
+		json_decref(j);
+	}
+}
+
+static void other_versions_words_are_unknown_but_shown(void **state)
+{
+	json_t *j = json_pack("{s:s, s:s, s:s, s:i, s:s}", "role", "primary", "state",
+			      "protected-twice", "ticket", "alone", "witnesses", 3, "link_up", "yes");
+	const struct status_view v = status_view(j);
+	char text[64];
+
+	(void)state;
+	assert_true(v.runs_guest);
+	assert_int_equal(v.state, SEEN_STATE_UNKNOWN);
+	assert_int_equal(v.ticket, SEEN_TICKET_UNKNOWN);
+	assert_int_equal(v.witnesses, SEEN_WITNESSES_UNKNOWN);
+	assert_int_equal(v.disks, SEEN_DISKS_UNKNOWN);
+	assert_false(v.link_up || v.unfit || v.protection_off);
+	assert_int_equal(status_view(NULL).role, SEEN_ROLE_UNKNOWN);
+	show_summary(j, text, sizeof(text));
+	assert_string_equal(text, "primary, protected-twice");
+	assert_string_equal(show_advice(j, text, sizeof(text)), "");
+	json_decref(j);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_state_has_its_words),
+		cmocka_unit_test(view_reads_what_remusd_writes),
+		cmocka_unit_test(other_versions_words_are_unknown_but_shown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

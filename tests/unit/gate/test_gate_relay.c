@@ -576,6 +576,35 @@ static void inbound_passes_while_output_is_held(void **state)
 	assert_true(stats(w).inbound >= 1);
 }
 
+/* A new port of a bridge forwards only once the kernel has noticed its carrier. */
+static bool repeated_frame_arrives(struct world *w, uint64_t nr)
+{
+	outside_send(w, (uint32_t)nr);
+	return guest_sees(w, nr);
+}
+
+/* remusd asks for the network's state while the TAP is gone, and its loop turns only once the TAP is
+ * back. */
+static void inbound_passes_a_recreated_interface(void **state)
+{
+	uint64_t deadline = test_ms() + DEADLINE_MS;
+	struct world *w = *state;
+	struct gate_network net;
+
+	ops->hold(w->g, 1);
+	ops->network(w->g, &net);
+	assert_int_equal(system("ip link del tap0"), 0);
+	guest_send(w, 1);
+	run_until(w, held_is, 1);
+	for (uint64_t before = net.recoveries; net.recoveries == before; usleep(10000)) {
+		assert_true(test_ms() < deadline);
+		ops->network(w->g, &net);
+	}
+	guest_send(w, 2);
+	run_until(w, held_is, 2);
+	run_until(w, repeated_frame_arrives, 7);
+}
+
 static void inbound_is_dropped_while_closed(void **state)
 {
 	struct world *w = *state;
@@ -890,6 +919,7 @@ int main(void)
 		GATE(new_guest_fd_forgets_the_old_socket),
 		GATE(shut_drops_what_the_socket_holds),
 		GATE(inbound_passes_while_output_is_held),
+		GATE(inbound_passes_a_recreated_interface),
 		GATE(inbound_is_dropped_while_closed),
 		GATE(tcp_that_came_while_closed_comes_late),
 		GATE(a_new_guest_gets_nothing_late),

@@ -20,6 +20,7 @@
 
 #include <cmocka.h>
 
+#include "read_file.h"
 #include "tracker.h"
 #include "util.h"
 
@@ -189,17 +190,35 @@ static bool run_guest(uint64_t first, uint64_t count, uint64_t stride)
 	return r == 0 && vm.run->exit_reason == KVM_EXIT_MMIO;
 }
 
-/* Exactly the written pages are reported.  Returns KVM's faults. */
+/* It grows before and after the kernel moves pages, as it does to compact memory. */
+static uint64_t migrations(void)
+{
+	static const char *const names[] = { "\ncompact_isolated ", "\npgmigrate_success ",
+					     "\npgmigrate_fail " };
+	char text[16384];
+	uint64_t sum = 0;
+
+	assert_true(read_file_start(text, sizeof(text), "/proc/vmstat") > 0);
+	for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+		const char *line = strstr(text, names[i]);
+
+		sum += line == NULL ? 0 : strtoull(line + strlen(names[i]), NULL, 10);
+	}
+	return sum;
+}
+
+/* Exactly the written pages are reported, except that one which the kernel moves under the guest
+ * may count as written.  Returns KVM's faults. */
 static uint64_t epoch(uint64_t first, uint64_t count, uint64_t stride)
 {
-	uint64_t before = faults();
+	uint64_t before = faults(), moved = migrations();
 
 	assert_true(run_guest(first, count, stride));
 	page_bitmap_clear_all(&vm.dirty);
 	assert_int_equal(tracker_pagemap_ops.collect(vm.tracker, &vm.dirty), 0);
 	for (uint64_t i = 0; i < count; i++)
 		assert_true(page_bitmap_test(&vm.dirty, first + i * stride));
-	assert_int_equal(page_bitmap_count(&vm.dirty), count);
+	assert_in_range(page_bitmap_count(&vm.dirty), count, count + migrations() - moved);
 	return faults() - before;
 }
 

@@ -16,7 +16,7 @@
 #define UNUSED __attribute__((unused))
 
 struct alarm {
-	qb_loop_timer_handle handle;
+	struct loop_timer timer;
 	uint64_t not_before_ns;
 	unsigned int came;
 	struct alarm *deletes;
@@ -38,9 +38,10 @@ static void on_alarm(void *data)
 	struct alarm *a = data;
 
 	assert_true(now_mono_ns() >= a->not_before_ns);
+	assert_false(loop_timer_armed(&a->timer));
 	a->came++;
 	if (a->deletes != NULL)
-		resting_timer_del(loop, a->deletes->handle);
+		loop_timer_cancel(&a->deletes->timer);
 	if (--awaited == 0)
 		qb_loop_stop(loop);
 }
@@ -48,8 +49,8 @@ static void on_alarm(void *data)
 static void set(struct alarm *a, uint64_t ns)
 {
 	*a = (struct alarm){ .not_before_ns = now_mono_ns() + ns };
-	assert_int_equal(resting_timer_add(loop, QB_LOOP_MED, ns, a, on_alarm, &a->handle), 0);
-	assert_true(a->handle != 0);
+	assert_int_equal(loop_timer_set(&a->timer, loop, QB_LOOP_MED, ns, a, on_alarm), 0);
+	assert_true(loop_timer_armed(&a->timer));
 }
 
 static void await(unsigned int alarms)
@@ -90,7 +91,7 @@ static void each_comes_once_unless_deleted(UNUSED void **state)
 	for (uint64_t i = 0; i < 60; i++)
 		set(&a[i], i * 37 % 20 * 200000);
 	for (int i = 0; i < 60; i += 3)
-		resting_timer_del(loop, a[i].handle);
+		loop_timer_cancel(&a[i].timer);
 	await(40);
 	for (int i = 0; i < 60; i++)
 		assert_int_equal(a[i].came, i % 3 != 0);
@@ -119,7 +120,7 @@ static void an_old_handle_deletes_nothing(UNUSED void **state)
 	set(&old, 20000);
 	await(1);
 	set(&next, 20000);
-	resting_timer_del(loop, old.handle);
+	loop_timer_cancel(&old.timer);
 	await(1);
 	assert_int_equal(next.came, 1);
 }

@@ -472,7 +472,7 @@ static inline int end_apart(void **state)
 	return 0;
 }
 
-/* A raw peer offers no lanes (tls_lanes.h), like release 6ef3218. */
+/* A raw peer offers no lanes (tls_lanes.h), like version 0.1.0. */
 static inline int begin_lanes(void **state)
 {
 	threads = 3;

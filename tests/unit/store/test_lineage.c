@@ -172,6 +172,11 @@ static void disks_that_lack_the_last_writes_boot_only_if_the_others_cannot(void 
 	assert_int_equal(boot_choose(&f), BOOT_THERE);
 	f.peer = PEER_DISKS_HEARD;
 	assert_int_equal(boot_choose(&f), BOOT_THERE);
+	f.there.torn = true; /* the peer's summary is from its last sync */
+	assert_int_equal(boot_choose(&f), BOOT_THERE);
+	f.there.torn = false; /* or from before its takeover */
+	lineage_advance(&f.here.lineage, 9);
+	assert_int_equal(boot_choose(&f), BOOT_THERE);
 	f.there = (struct disk_summary){ .condition = DISKS_NEW };
 	assert_int_equal(boot_choose(&f), BOOT_ONLY_HERE);
 }

@@ -193,6 +193,8 @@ static void expect_disks(const struct node *n, const uint8_t *want, const char *
 		uint8_t *p = got + start_of(d);
 
 		assert_int_equal(store_read(n->store, d, 0, p, disk_bytes[d]), 0);
+		if (memcmp(p, want + start_of(d), disk_bytes[d]) == 0)
+			continue;
 		for (uint64_t i = 0; i < disk_bytes[d]; i++)
 			if (p[i] != want[start_of(d) + i])
 				fail_msg("%s: %c disk%u differs at %" PRIu64
@@ -622,12 +624,12 @@ static void a_copy_ends_when_the_backup_has_written_it(void **state)
 	link_up(other, STORE_FRAME_TAKE, 0);
 	link_up(owner, STORE_FRAME_SEND, 0);
 	assert_true(pump(PLANNED, 0, &fuse, false));
-	pthread_mutex_lock(&other->store->disks); /* it writes nothing */
+	pthread_mutex_lock(&other->store->disks.lock); /* it writes nothing */
 	put_number(owner, STORE_FRAME_COPY, 0);
 	p.fd = owner->fd;
 	while (poll(&p, 1, 200) > 0)
 		forward(owner, other);
-	pthread_mutex_unlock(&other->store->disks);
+	pthread_mutex_unlock(&other->store->disks.lock);
 	assert_false(owner->copied);
 	assert_true(pump(COPIED, 0, &fuse, false));
 }
@@ -668,9 +670,9 @@ static void a_probe_is_hidden_and_removed_whoever_fails(void **state)
 	assert_false(has_probe());
 
 	begin_proof();
-	pthread_rwlock_wrlock(&owner->store->lock); /* the primary writes no more */
+	pthread_rwlock_wrlock(&owner->store->epochs.lock); /* the primary writes no more */
 	store_end_link(owner->store);
-	pthread_rwlock_unlock(&owner->store->lock);
+	pthread_rwlock_unlock(&owner->store->epochs.lock);
 	stop(owner);
 	start(owner, 0);
 	link_down(other);
@@ -923,10 +925,10 @@ static bool has_marks(const struct node *n)
 {
 	uint64_t regions = 0;
 
-	pthread_mutex_lock(&n->store->disks);
+	pthread_mutex_lock(&n->store->disks.lock);
 	for (unsigned int d = 0; d < DISKS; d++)
-		regions += changes_regions(backing_changes(n->store->backing, d));
-	pthread_mutex_unlock(&n->store->disks);
+		regions += changes_regions(backing_changes(n->store->disks.backing, d));
+	pthread_mutex_unlock(&n->store->disks.lock);
 	return regions > 0;
 }
 

@@ -78,10 +78,10 @@ static void damage(const struct node *n, unsigned int disk, uint64_t at, const c
 			       .iov = &iov,
 			       .iovs = 1 };
 
-	pthread_mutex_lock(&n->store->disks);
-	assert_int_equal(backing_through_write(n->store->backing, &r), 0);
-	assert_int_equal(backing_flush(n->store->backing), 0);
-	pthread_mutex_unlock(&n->store->disks);
+	pthread_mutex_lock(&n->store->disks.lock);
+	assert_int_equal(backing_through_write(n->store->disks.backing, &r), 0);
+	assert_int_equal(backing_flush(n->store->disks.backing), 0);
+	pthread_mutex_unlock(&n->store->disks.lock);
 }
 
 /* ---- stores and their link ---- */
@@ -280,10 +280,10 @@ static uint64_t may_differ(const struct node *n)
 {
 	uint64_t regions = 0;
 
-	pthread_mutex_lock(&n->store->disks);
+	pthread_mutex_lock(&n->store->disks.lock);
 	for (unsigned int d = 0; d < DISKS; d++)
-		regions += changes_regions(backing_changes(n->store->backing, d));
-	pthread_mutex_unlock(&n->store->disks);
+		regions += changes_regions(backing_changes(n->store->disks.backing, d));
+	pthread_mutex_unlock(&n->store->disks.lock);
 	return regions;
 }
 
@@ -420,11 +420,11 @@ static void nothing_is_repaired_from_a_touched_primary(void **state)
 	touch(primary);
 	finish();
 	UNTIL(!primary->store->touched, checkpoint());
-	assert_false(primary->store->suspect);
+	assert_false(primary->store->accepting.suspect);
 	damage(primary, 0, 5000, "another program's");
 	touch(primary);
 	assert_int_equal(finish().unrepaired_bytes, UNIT);
-	assert_true(primary->store->suspect);
+	assert_true(primary->store->accepting.suspect);
 	assert_false(disks_are_equal());
 	assert_int_equal(status(backup).unrepaired_bytes, UNIT);
 	assert_false(verify_is_current(backup->store));
@@ -485,7 +485,7 @@ static void known_damage_is_not_copied_after_a_takeover(void **state)
 	backup = &nodes[0];
 	connect_with(STORE_PEER_CHECKS);
 	assert_int_equal(finish().unrepaired_bytes, UNIT);
-	assert_true(primary->store->suspect);
+	assert_true(primary->store->accepting.suspect);
 	assert_false(disks_are_equal());
 }
 

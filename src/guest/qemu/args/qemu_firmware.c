@@ -13,6 +13,7 @@
 
 #include "page.h"
 #include "qemu_process.h"
+#include "read_file.h"
 #include "util.h"
 
 #define DEFAULT_NAME "bios-256k.bin" /* of machine type q35 */
@@ -59,14 +60,9 @@ char *qemu_firmware_find(const char *binary, char *const *qemu_args, char *err,
 
 static int read_all(int fd, uint8_t *data, size_t bytes)
 {
-	for (size_t at = 0; at < bytes;) {
-		ssize_t n = read(fd, data + at, bytes - at);
+	ssize_t n = read_fully(fd, data, bytes);
 
-		if (n <= 0)
-			return n < 0 ? -errno : -EIO;
-		at += (size_t)n;
-	}
-	return 0;
+	return n < 0 ? (int)n : (size_t)n < bytes ? -EIO : 0;
 }
 
 int qemu_firmware_read(const char *path, uint8_t **out, size_t *bytes)

@@ -20,6 +20,7 @@
 #include "leave_preload.h"
 #include "log_wire.h"
 #include "qemu_process.h"
+#include "read_file.h"
 #include "util.h"
 
 #define VERSION_WAIT_MS 30000 /* a host may be very busy */
@@ -227,17 +228,13 @@ bool qemu_lists_cpu(const char *binary, const char *cpu)
 /* First line of /proc/cpuinfo that begins with `key`. */
 static void cpuinfo(const char *key, char *out, size_t out_bytes)
 {
-	FILE *f = fopen("/proc/cpuinfo", "re");
-	char *line = NULL;
-	size_t cap = 0;
+	struct file_lines l = file_lines_open("/proc/cpuinfo");
 
 	out[0] = '\0';
-	while (f != NULL && out[0] == '\0' && getline(&line, &cap, f) > 0)
-		if (strncmp(line, key, strlen(key)) == 0)
-			snprintf(out, out_bytes, "%s", line);
-	free(line);
-	if (f != NULL)
-		fclose(f);
+	while (out[0] == '\0' && file_lines_next(&l))
+		if (strncmp(l.line, key, strlen(key)) == 0)
+			snprintf(out, out_bytes, "%s\n", l.line); /* as the fingerprint has it */
+	(void)file_lines_close(&l);
 }
 
 bool qemu_kvm_usable(void)

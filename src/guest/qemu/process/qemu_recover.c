@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "child.h"
+#include "line_buffer.h"
 #include "oom.h"
 #include "recover_policy.h"
 #include "resting_timer.h"
@@ -50,7 +51,7 @@ struct qemu_recover {
 	struct child *child;
 	int out; /* what it tells; -1 */
 	char line[LINE_MAX_BYTES];
-	size_t line_bytes;
+	struct line_buffer lines;
 	uint64_t beat, beat_ns; /* the last that was seen */
 	uint64_t began_ns;
 	bool ends;		/* asked to */
@@ -64,8 +65,7 @@ struct qemu_recover {
 
 	uint64_t again_ns;
 	uint32_t delay_ms;
-	qb_loop_timer_handle timer;
-	bool timer_set;
+	struct loop_timer timer;
 };
 
 static const char *name_of(const struct qemu_recover *r)
@@ -94,21 +94,6 @@ static void take_line(struct qemu_recover *r, const char *line)
 	json_decref(o);
 }
 
-static void take_lines(struct qemu_recover *r)
-{
-	char *start = r->line, *end;
-
-	while ((end = memchr(start, '\n', r->line_bytes - (size_t)(start - r->line))) != NULL) {
-		*end = '\0';
-		take_line(r, start);
-		start = end + 1;
-	}
-	r->line_bytes -= (size_t)(start - r->line);
-	memmove(r->line, start, r->line_bytes);
-	if (r->line_bytes == sizeof(r->line)) /* it is not to be trusted */
-		r->line_bytes = 0;
-}
-
 static void close_out(struct qemu_recover *r)
 {
 	if (r->out < 0)
@@ -116,19 +101,22 @@ static void close_out(struct qemu_recover *r)
 	qb_loop_poll_del(r->s.loop, r->out);
 	close(r->out);
 	r->out = -1;
-	r->line_bytes = 0;
+	r->lines = LINE_BUFFER_OF(r->line);
 }
 
 /* All that there is.  False: there will be no more. */
 static bool read_out(struct qemu_recover *r)
 {
+	const char *line;
 	ssize_t n;
 
-	while ((n = read(r->out, r->line + r->line_bytes, sizeof(r->line) - r->line_bytes)) > 0) {
-		r->line_bytes += (size_t)n;
-		take_lines(r);
+	while ((n = line_buffer_read(&r->lines, r->out)) > 0) {
+		while ((line = line_buffer_next(&r->lines)) != NULL)
+			take_line(r, line);
+		if (r->lines.bytes == r->lines.room) /* it is not to be trusted */
+			r->lines.bytes = 0;
 	}
-	return n < 0 && (errno == EAGAIN || errno == EINTR);
+	return n == -EAGAIN || n == -EINTR;
 }
 
 static int on_out(int32_t fd, int32_t revents, void *data)
@@ -400,7 +388,6 @@ static void on_tick(void *data)
 {
 	struct qemu_recover *r = data;
 
-	r->timer_set = false;
 	if (r->state == RECOVER_RUNS)
 		look_at_beat(r);
 	else if (r->state == RECOVER_RELEASING)
@@ -414,9 +401,7 @@ static void tick_later(struct qemu_recover *r)
 {
 	uint64_t ns = r->state == RECOVER_RELEASING ? NS_PER_MS : TICK_MS * NS_PER_MS;
 
-	if (r->timer_set)
-		resting_timer_del(r->s.loop, r->timer);
-	r->timer_set = resting_timer_add(r->s.loop, QB_LOOP_MED, ns, r, on_tick, &r->timer) == 0;
+	loop_timer_set(&r->timer, r->s.loop, QB_LOOP_MED, ns, r, on_tick);
 }
 
 /* ---- life ---- */
@@ -429,6 +414,7 @@ int qemu_recover_new(struct qemu_recover **out, const struct qemu_recover_start 
 		return -ENOMEM;
 	r->s = *s;
 	r->out = r->stub = -1;
+	r->lines = LINE_BUFFER_OF(r->line);
 	r->delay_ms = RECOVER_AGAIN_MS;
 	r->turn = MAP_FAILED;
 	r->turn_fd = memfd_create("remus-turn", MFD_CLOEXEC);
@@ -455,8 +441,7 @@ void qemu_recover_free(struct qemu_recover *r)
 {
 	if (r == NULL)
 		return;
-	if (r->timer_set)
-		resting_timer_del(r->s.loop, r->timer);
+	loop_timer_cancel(&r->timer);
 	child_leave(r->child);
 	sandbox_forget(SANDBOX_RECOVERY);
 	close_out(r);

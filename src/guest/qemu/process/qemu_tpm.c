@@ -24,8 +24,8 @@
 struct qemu_tpm {
 	char name[VM_NAME_MAX + 1];
 	qb_loop_t *loop;
-	struct child *child;	    /* NULL: a successor could not be started yet */
-	qb_loop_timer_handle watch; /* 0: none */
+	struct child *child; /* NULL: a successor could not be started yet */
+	struct loop_timer watch;
 	bool was_stopped;
 	int problem_fd;
 	int fd[TPM_FD_END]; /* what each remus-tpm gets; -1: none, or it is lost */
@@ -169,11 +169,9 @@ static void on_watch(void *data)
 
 static void watch(struct qemu_tpm *t)
 {
-	if (resting_timer_add(t->loop, QB_LOOP_LOW, WATCH_MS * NS_PER_MS, t, on_watch, &t->watch) ==
-	    0)
-		return;
-	t->watch = 0;
-	qb_log(LOG_ERR, "%s: cannot set a timer: a stopped remus-tpm needs kill -CONT", t->name);
+	if (loop_timer_set(&t->watch, t->loop, QB_LOOP_LOW, WATCH_MS * NS_PER_MS, t, on_watch) < 0)
+		qb_log(LOG_ERR, "%s: cannot set a timer: a stopped remus-tpm needs kill -CONT",
+		       t->name);
 }
 
 static int spawn(struct qemu_tpm *t, char *err, size_t err_bytes)
@@ -267,8 +265,7 @@ void qemu_tpm_free(struct qemu_tpm *t)
 {
 	if (t == NULL)
 		return;
-	if (t->watch != 0)
-		resting_timer_del(t->loop, t->watch);
+	loop_timer_cancel(&t->watch);
 	child_leave(t->child);
 	close_fds(t);
 	if (t->problem_fd >= 0)

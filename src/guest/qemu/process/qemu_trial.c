@@ -27,7 +27,7 @@ struct qemu_trial {
 	struct qemu_tpm *tpm;
 	struct qmp *qmp;
 	struct qemu_load load;
-	qb_loop_timer_handle deadline; /* LOADING; 0: none */
+	struct loop_timer deadline; /* LOADING */
 };
 
 /* While the state is loaded, later epochs go into the memory: a queue of the
@@ -218,7 +218,6 @@ static void on_late(void *data)
 {
 	struct qemu_trial *t = data;
 
-	t->deadline = 0;
 	qemu_process_kill(t->process);
 }
 
@@ -229,10 +228,9 @@ void qemu_trial_load(struct qemu_trial *t, uint8_t *data, size_t bytes)
 	t->state = LOADING;
 	snprintf(uri, sizeof(uri), "fd:%d", QEMU_FD_LOAD);
 	if (qemu_load_write(&t->load, data, bytes) < 0 || t->qmp == NULL ||
-	    send_one(t, "migrate-incoming", json_pack("{s:s}", "uri", uri),
-		     on_loading) < 0 ||
-	    resting_timer_add(t->s.loop, QB_LOOP_LOW, TRIAL_MS * NS_PER_MS, t, on_late,
-			      &t->deadline) < 0)
+	    send_one(t, "migrate-incoming", json_pack("{s:s}", "uri", uri), on_loading) < 0 ||
+	    loop_timer_set(&t->deadline, t->s.loop, QB_LOOP_LOW, TRIAL_MS * NS_PER_MS, t, on_late) <
+		    0)
 		qemu_process_kill(t->process);
 }
 
@@ -240,8 +238,7 @@ void qemu_trial_free(struct qemu_trial *t)
 {
 	if (t == NULL)
 		return;
-	if (t->deadline != 0)
-		resting_timer_del(t->s.loop, t->deadline);
+	loop_timer_cancel(&t->deadline);
 	qmp_destroy(t->qmp);
 	qemu_process_leave(t->process);
 	qemu_tpm_free(t->tpm);

@@ -7,31 +7,23 @@
 #include <unistd.h>
 
 #include "qemu_stream.h"
+#include "read_file.h"
 #include "util.h"
 
 #define FAR_BEHIND_NS UINT64_C(1000000000)
-
-static size_t read_text(const char *path, char *out, size_t room)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t n = fd < 0 ? 0 : read(fd, out, room);
-
-	if (fd >= 0)
-		close(fd);
-	return n < 0 ? 0 : (size_t)n;
-}
 
 /* The clock is that of one boot, shifted by a time namespace if there is one.  0: unknown. */
 static uint64_t name_own_clock(void)
 {
 	char text[256];
-	size_t n = read_text("/proc/sys/kernel/random/boot_id", text, 64);
+	ssize_t more, n = read_file_start(text, 64, "/proc/sys/kernel/random/boot_id");
 	uint64_t h = UINT64_C(0xcbf29ce484222325); /* FNV-1a */
 
-	if (n == 0)
+	if (n <= 0)
 		return 0;
-	n += read_text("/proc/self/timens_offsets", text + n, sizeof(text) - n);
-	for (size_t i = 0; i < n; i++)
+	more = read_file_start(text + n, sizeof(text) - (size_t)n, "/proc/self/timens_offsets");
+	n += more > 0 ? more : 0;
+	for (ssize_t i = 0; i < n; i++)
 		h = (h ^ (uint8_t)text[i]) * UINT64_C(0x100000001b3);
 	return h | 1;
 }

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "status_view.h"
+
+#include <string.h>
+
+/* The place of the member's value among the words, from 1; 0: none of them.  A word that ends in
+ * a parenthesis is only the beginning of a value. */
+static unsigned int place(const json_t *object, const char *key, const char *const *words)
+{
+	const char *value = json_string_value(json_object_get(object, key));
+
+	for (unsigned int i = 0; value != NULL && words[i] != NULL; i++) {
+		size_t n = strlen(words[i]);
+
+		if (strncmp(value, words[i], n) == 0 && (value[n] == '\0' || value[n - 1] == '('))
+			return i + 1;
+	}
+	return 0;
+}
+
+#define PLACE(object, key, ...) place(object, key, (const char *const[]){ __VA_ARGS__, NULL })
+
+struct status_view status_view(const json_t *s)
+{
+	struct status_view v = {
+		.role = PLACE(s, "role", "backup", "primary"),
+		.state = PLACE(s, "state", "syncing", "protected", "alone", "standby", "active",
+			       "failed"),
+		.ticket = PLACE(s, "ticket", "none", "protected(", "alone("),
+		.witnesses = PLACE(s, "witnesses", "none", "reached", "lost"),
+		.disks = PLACE(s, "disks", "none", "good", "failing", "torn"),
+		.shared = PLACE(s, "disks_shared", "no", "proven", "unproven"),
+		.link_up = json_is_true(json_object_get(s, "link_up")),
+		.unfit = json_string_length(json_object_get(s, "unfit")) > 0,
+		.protection_off = json_is_true(json_object_get(s, "protection_off")),
+		.last_writes_held = PLACE(s, "last_writes", "held") != 0,
+	};
+
+	v.runs_guest = v.role == SEEN_PRIMARY && v.state != SEEN_FAILED;
+	v.runs_alone = v.state == SEEN_ALONE || v.state == SEEN_ACTIVE;
+	v.output_waits = v.role == SEEN_PRIMARY && v.state == SEEN_SYNCING && !v.link_up &&
+			 PLACE(json_object_get(s, "gate"), "state", "holding") != 0;
+	return v;
+}

@@ -1,0 +1,44 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# test_cases.sh - cases.sh runs what was chosen, and no failure or misspelt name goes unnoticed.
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/common.sh"
+. "$here/assert.sh"
+tmp=
+make_tmp tmp
+
+cat >"$tmp/run" <<END
+set -euo pipefail
+. "$here/common.sh"
+. "$here/cases.sh"
+runner_cases() { printf '%s\t%s\t%s\n' good always "All is well" bad always "" \
+	lacking always "" slow asked ""; }
+runner_case() (
+	set -e
+	echo "chatter"
+	case \$1 in
+	good) echo "# a fact" ;;
+	bad) echo "the cause"; false; echo "beyond the failure" ;;
+	lacking) skip "no tool" ;;
+	esac
+)
+runner_failed() { echo "logs of \$1"; }
+cases_choose "\$@"
+cases_run "$tmp"
+END
+run() { bash "$tmp/run" "$@"; }
+
+exits 1 run
+says '^# a fact$' '^ok good \(.* s\): All is well$' '^not ok bad: the cause \(' '^logs of bad$' \
+	'^skipped lacking: no tool$' '^1 passed, 1 failed, 1 skipped$'
+[[ $out != *chatter* && $out != *slow* ]] || fail "too much: $out"
+gives 1 'chatter.*not ok bad: the cause' run -v bad
+gives 0 'ok slow.*1 passed, 0 failed$' run slow
+gives 0 'ok good.*ok slow.*2 passed' run --asked --except bad --except 'l*'
+gives 0 '^good +All is well.bad.lacking.slow$' run --list
+gives 2 "no case is left" run 's*'
+gives 2 "no case 'god'" run good god
+gives 2 "no case 'god'" run --except god
+gives 2 "no option --fast" run --fast

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* agent_sim.c - one schedule after another, by schedules.h; see cluster_world.h. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../schedules.h"
+#include "cluster_world.h"
+
+struct world world;
+struct counts *counts;
+enum rule broken;
+
+static bool verbose;
+static uint64_t current_seed;
+
+static const char *const rules[RULES] = {
+	[NO_BLOCK] = "no-block",	     /* the scheduler does not see on-fail=block */
+	[NO_REFUSAL] = "no-refusal",	     /* a refused demotion ends the guest */
+	[NO_PROOF] = "no-proof",	     /* a primary goes on alone when its link is lost */
+	[NO_HANDOVER] = "no-handover",	     /* no refusal is ever cleaned up */
+	[ALWAYS_PENDING] = "always-pending", /* a stop that has not begun shows as pending */
+};
+
+uint64_t draw(uint64_t low, uint64_t high)
+{
+	return low + splitmix64(&world.random) % (high - low + 1);
+}
+
+void tell(const char *fmt, ...)
+{
+	va_list ap;
+
+	if (!verbose || world.over)
+		return;
+	printf("%4" PRIu64 ".%03" PRIu64 " ", world.now_ms / SECOND, world.now_ms % SECOND);
+	va_start(ap, fmt);
+	vprintf(fmt, ap);
+	va_end(ap);
+	putchar('\n');
+}
+
+void violate(const char *fmt, ...)
+{
+	va_list ap;
+
+	if (world.over)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(world.violation, sizeof(world.violation), fmt, ap);
+	va_end(ap);
+	tell("%s", world.violation);
+	world.over = true;
+}
+
+void die(const char *fmt, ...)
+{
+	va_list ap;
+
+	fprintf(stderr, "agent_sim: seed %" PRIu64 ": ", current_seed);
+	va_start(ap, fmt);
+	vfprintf(stderr, fmt, ap);
+	va_end(ap);
+	fputc('\n', stderr);
+	exit(2);
+}
+
+void *must(void *p)
+{
+	if (p == NULL)
+		die("out of memory");
+	return p;
+}
+
+/* ---- words ---- */
+
+bool is(const char *a, const char *b)
+{
+	return a != NULL && strcmp(a, b) == 0;
+}
+
+bool begins(const char *s, const char *prefix)
+{
+	return strncmp(s, prefix, strlen(prefix)) == 0;
+}
+
+void add(struct text *t, const char *fmt, ...)
+{
+	for (;;) {
+		va_list ap;
+		size_t n;
+
+		va_start(ap, fmt);
+		n = (size_t)vsnprintf(t->s == NULL ? NULL : t->s + t->length, t->room - t->length,
+				      fmt, ap);
+		va_end(ap);
+		if (t->length + n < t->room) {
+			t->length += n;
+			return;
+		}
+		t->room = 2 * (t->length + n) + 256;
+		t->s = must(realloc(t->s, t->room));
+	}
+}
+
+void clear(struct text *t)
+{
+	t->length = 0;
+	add(t, "%s", "");
+}
+
+void words_add(struct words *w, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	if (w->count == WORDS_MAX || vasprintf(&w->word[w->count], fmt, ap) < 0)
+		die("too many words");
+	va_end(ap);
+	w->word[++w->count] = NULL;
+}
+
+void words_copy(struct words *to, const struct words *from)
+{
+	for (to->count = 0; to->count < from->count; to->count++)
+		to->word[to->count] = must(strdup(from->word[to->count]));
+	to->word[to->count] = NULL;
+}
+
+void words_free(struct words *w)
+{
+	while (w->count > 0)
+		free(w->word[--w->count]);
+	w->word[0] = NULL;
+}
+
+const char *words_value(const struct words *w, const char *name)
+{
+	size_t length = strlen(name);
+
+	for (size_t k = 0; k < w->count; k++)
+		if (strncmp(w->word[k], name, length) == 0 && w->word[k][length] == '=')
+			return w->word[k] + length + 1;
+	return NULL;
+}
+
+struct node *node_named(const char *name)
+{
+	EACH_NODE(n)
+		if (is(name, n->name))
+			return n;
+	die("there is no node %s", name == NULL ? "at all" : name);
+}
+
+struct instance *instance_of(const char *name, const struct node *n)
+{
+	EACH_VM(v)
+		if (name != NULL && begins(name, v->name))
+			return &v->on[n - world.node];
+	die("there is no VM %s", name == NULL ? "at all" : name);
+}
+
+/* ---- schedules ---- */
+
+static const char *run_schedule(uint64_t seed, void *sums)
+{
+	memset(&world, 0, sizeof(world));
+	world.random = current_seed = seed;
+	counts = sums;
+	counts->schedules++;
+	admin_begin(seed);
+	tasks_run();
+	EACH_NODE(n)
+		while (n->files > 0)
+			file_remove(n, n->file[0].path);
+	cib_end();
+	return world.violation;
+}
+
+static void print_counts(const void *sums)
+{
+	const struct counts *n = sums;
+
+	printf("schedules=%" PRIu64, n->schedules);
+#define SHOW(count) printf(" " #count "=%" PRIu64, n->count)
+	SHOW(events);
+	SHOW(faults);
+	SHOW(transitions);
+	SHOW(plans);
+	SHOW(calls);
+	SHOW(boots);
+	SHOW(handovers);
+	SHOW(takeovers);
+	SHOW(refusals);
+	SHOW(preserved);
+	SHOW(shutdowns);
+	SHOW(fenced);
+	SHOW(timeouts);
+	SHOW(unlucky);
+}
+
+static void break_it(unsigned int rule)
+{
+	broken = (enum rule)rule;
+}
+
+static void be_verbose(void)
+{
+	verbose = true;
+}
+
+int main(int argc, char **argv)
+{
+	const struct schedules s = {
+		.name = "agent_sim",
+		.about =
+			"The resource agent under Pacemaker's scheduler, with an administrator and "
+			"faults.\n"
+			"REMUS_SIM_PLANS names a file that keeps the scheduler's plans.",
+		.rules = rules,
+		.nrules = RULES,
+		.counts_bytes = sizeof(struct counts),
+		.break_rule = break_it,
+		.tell = be_verbose,
+		.run = run_schedule,
+		.print = print_counts,
+	};
+
+	return schedules_main(&s, argc, argv);
+}
