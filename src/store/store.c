@@ -218,13 +218,16 @@ static int pair_up(struct store *s, uint64_t first)
 static int confirm(struct store *s, uint64_t heard)
 {
 	uint64_t now = now_boot_ms();
+	/* That does not wait: until then a failure costs the whole copy. */
+	bool ends_copy = s->disks.copied != 0 && heard >= s->disks.copied;
 
-	if (heard == s->disks.confirmed || now - s->disks.confirmed_ms < s->config.tell_ms)
+	if (heard == s->disks.confirmed ||
+	    (!ends_copy && now - s->disks.confirmed_ms < s->config.tell_ms))
 		return 0;
 	s->disks.confirmed = heard;
 	s->disks.confirmed_ms = now;
 	backing_confirmed(s->disks.backing, heard);
-	if (s->disks.copied != 0 && heard >= s->disks.copied) { /* or a failure costs the copy */
+	if (ends_copy) {
 		s->disks.copied = 0;
 		return tidy(s);
 	}

@@ -29,6 +29,7 @@
 #include "store_link.h"
 #include "store_priv.h"
 #include "store_shared.h"
+#include "util.h"
 
 #define DISKS 2u
 #define NODES 5u
@@ -954,6 +955,27 @@ static uint64_t protect_by(char name)
 	return regions;
 }
 
+/* Else a failover in the next tell_ms would have the whole copy made again. */
+static void the_marks_of_a_copy_do_not_wait_for_tell_ms(void **state)
+{
+	uint64_t end = now_boot_ms() + 60000;
+	unsigned int fuse = 0;
+
+	(void)state;
+	pthread_mutex_lock(&other->store->disks.lock);
+	other->store->config.tell_ms = 3600000;
+	other->store->disks.confirmed_ms = now_boot_ms();
+	pthread_mutex_unlock(&other->store->disks.lock);
+	link_up(other, STORE_FRAME_TAKE, 0);
+	link_up(owner, STORE_FRAME_SEND, 0);
+	assert_true(pump(PLANNED, 0, &fuse, false));
+	one_epoch();
+	assert_true(has_marks(other));
+	while (has_marks(other) && now_boot_ms() < end)
+		one_epoch();
+	assert_false(has_marks(other));
+}
+
 static void owner_is_lost(void)
 {
 	stop(owner);
@@ -1051,6 +1073,7 @@ int main(int argc, char **argv)
 		TEST(wrong_frames_end_a_link_and_nothing_else),
 		TEST(disks_are_equal_whatever_fails),
 		MANY(a_node_that_comes_back_is_sent_what_changed),
+		MANY(the_marks_of_a_copy_do_not_wait_for_tell_ms),
 		MANY(the_copy_that_changed_most_is_forgotten),
 		MANY(copies_that_were_not_kept_for_a_while_are_forgotten),
 		MANY(a_backup_that_keeps_no_copies_is_told_of_none),
