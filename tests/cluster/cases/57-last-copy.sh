@@ -218,6 +218,36 @@ case_no_quorum() {
 	plug "$first" ring
 }
 
+# All nodes lose quorum.  It returns without LOST, which the others fence with what it has in memory.
+quorum_returns_without() { # LOST SURVIVOR
+	local n
+	QUERY=$P
+	for n in "${NODES[@]}"; do
+		unplug "$n" ring
+	done
+	wait_for 90 "vm1 suspended" is_suspended
+	for n in "${NODES[@]}"; do
+		[ "$n" = "$1" ] || plug "$n" ring
+	done
+	QUERY=$2
+	wait_for 90 "the fencing of $1" not host_running "$1"
+	wait_for 120 "vm1 protected without $1" protected_without "$1"
+	watch_goes_on
+	node_rejoin "$1"
+	wait_for 60 "rest in the cluster" idle
+	wait_for 60 "vm1 protected" protected_without none
+}
+
+# Quorum returns without the suspended guest's node, and then without its backup's (fresh)
+case_quorum_fences() {
+	local VM_DISK=64M first second
+	any_node_begin cluster_start
+	first=$P second=$B
+	quorum_returns_without "$first" "$second"
+	quorum_returns_without "$B" "$P"
+	watch_end vm1 "$first $second"
+}
+
 is_torn() { [ "$(vm_value vm1 "$1" .disks)" = torn ]; }
 
 # A drain in the sync of a blank node: the guest goes to the node with a previous replica (fresh)
