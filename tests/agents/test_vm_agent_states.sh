@@ -88,12 +88,15 @@ mv "$STUBS/attr/remus-$VM-state@beta" "$LAB_DIR/aside"
 canned primary protected true 'protected(alpha,beta)' $PROMOTED 2000 \
 	"primary protected"
 : >"$STUBS/calls"
+printf '<failure op_key="%s" node="%s"/>\n' "${VM}_monitor_9000" beta "${VM}_monitor_x_start_0" alpha \
+	"${VM}_start_0" alpha "${VM}_monitor_7000" alpha >"$STUBS/failures"
+cleanup="alpha crm_resource --cleanup --resource $VM --node alpha"
 echo '<nodes><node state="promoted">alpha</node></nodes>' >"$STUBS/located"
 canned backup syncing true 'alone(beta)' $OK $never "backup syncing"
 wait_call "alpha crm_resource --refresh --node alpha --resource $VM"
 rm "$STUBS/located"
 : >"$STUBS/calls"
-wait_call "alpha crm_resource --cleanup --resource $VM --node alpha --operation monitor"
+wait_call "$cleanup --operation monitor --interval 7000ms"
 ! called "alpha crm_resource --refresh --node alpha --resource $VM" ||
 	wrong "it refreshes what is known"
 # Promoted again at once: the failure of a monitor that was faster is over, too.
@@ -103,7 +106,9 @@ canned primary protected true 'protected(alpha,beta)' $PROMOTED 2000 \
 canned backup syncing true 'alone(beta)' $OK $never "backup syncing"
 canned primary protected true 'protected(alpha,beta)' $PROMOTED 2000 \
 	"primary protected"
-wait_call "alpha crm_resource --cleanup --resource $VM --node alpha --operation monitor"
+wait_call "$cleanup --operation monitor --interval 7000ms"
+! grep -- --cleanup "$STUBS/calls" | grep -v 7000ms || wrong "it clears the failures of others"
+rm "$STUBS/failures"
 
 begin "clients that reach the other node alone"
 tell_beta() { echo "$2" >"$STUBS/attr/remus-$VM-$1@beta"; }

@@ -41,7 +41,7 @@ missing 99 $ERROR beta stop OCF_RESKEY_CRM_meta_timeout=1000
 grep -q "name='stop' interval='0s' on-fail='block'" "$STUBS/calls" || wrong "it does not block"
 state_is beta standby || wrong "beta has lost its replica"
 echo "<lrm_rsc_op operation='stop' rc-code='1'/>" >"$STUBS/history"
-wait_call "beta crm_resource --cleanup --resource $VM --node beta --operation stop"
+wait_call "beta crm_resource --cleanup --resource $VM --node beta --operation stop --interval 0ms"
 rm "$STUBS/history"
 expect $OK beta monitor
 

@@ -4,4 +4,6 @@
 # when: all
 # runs: beside
 
-t_cases "$SRC/tests/cluster/run" ${CHECK_LONG:+--long} 'w_*' 't_*'
+long=(--except t_monitor_first)
+[ -z "${CHECK_LONG:-}" ] || long=(--long)
+t_cases "$SRC/tests/cluster/run" "${long[@]}" 'w_*' 't_*'

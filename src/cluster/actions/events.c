@@ -23,11 +23,12 @@ void ra_tell_failure(struct agent *a, const char *node)
 		ra_log(a, LOG_WARNING, "cannot report the failure on %s: %s", node, a->why);
 }
 
-bool ra_cleanup(struct agent *a, const char *node, const char *operation, const char *interval)
+/* Without --interval, a recurring operation's failure would stay, and crm_resource succeed
+ * (clear_rsc_failures() in tools/crm_resource_runtime.c, 2.1.5 to 3.0). */
+bool ra_cleanup(struct agent *a, const char *node, const char *operation, const char *ms)
 {
 	if (ra_do(a, WORDS("crm_resource", "--cleanup", "--resource", a->resource, "--node", node,
-			   "--operation", operation, interval != NULL ? "--interval" : NULL,
-			   interval)))
+			   "--operation", operation, "--interval", ra_text(a, "%sms", ms))))
 		return true;
 	ra_log(a, LOG_WARNING, "cannot clean up %s on %s: %s", operation, node, a->why);
 	return false;
@@ -70,7 +71,7 @@ static bool forgive(struct agent *a, const char *node, const char *operation, co
 	       MAYBE_NO)
 		if (!ra_wait(a, end, 1000))
 			return true; /* somebody else has removed it */
-	return listed == MAYBE_YES && ra_cleanup(a, node, operation, ra_text(a, "%sms", ms));
+	return listed == MAYBE_YES && ra_cleanup(a, node, operation, ms);
 }
 
 /* Of the noted operations alone: a failure of another kind stays until somebody has seen it. */
@@ -171,6 +172,30 @@ static void request_probe(struct agent *a)
 		ra_log(a, LOG_WARNING, "cannot refresh the resource on %s: %s", a->self, output);
 }
 
+/* Only the list knows which of the monitors has failed. */
+static bool forgive_monitors(struct agent *a)
+{
+	const char *begin = ra_text(a, "%s_monitor_", a->resource);
+	const char *keys = ra_shown_texts(
+		a, "//failure[@node=$node]/@op_key[starts-with(., $word)]", a->self, begin);
+	bool done = true;
+
+	if (keys == NULL) {
+		ra_log(a, LOG_WARNING,
+		       "cannot read the failures: if crm_mon lists a monitor on %s, "
+		       "run pcs resource cleanup %s",
+		       a->self, a->resource);
+		return false;
+	}
+	EACH_ITEM(key, a->pool, keys, " ") {
+		const char *ms = key + strlen(begin);
+
+		if (ms[strspn(ms, DIGITS)] == '\0') /* else it is another resource's */
+			done &= ra_cleanup(a, a->self, "monitor", ms);
+	}
+	return done;
+}
+
 /* By a new probe Pacemaker learns the truth; a monitor that was faster has a failure in the list, which
  * is over.  Not in the queue: the cluster may be long in coming together. */
 int ra_on_taken(struct agent *a)
@@ -185,7 +210,7 @@ int ra_on_taken(struct agent *a)
 		if (known == 0)
 			request_probe(a);
 	}
-	return ra_cleanup(a, a->self, "monitor", NULL) ? OCF_SUCCESS : OCF_ERR_GENERIC;
+	return forgive_monitors(a) ? OCF_SUCCESS : OCF_ERR_GENERIC;
 }
 
 /* ---- a backup out of reach, whose node is alive ---- */

@@ -153,7 +153,7 @@ static void retry(struct agent *a, const char *action, int64_t since)
 {
 	ra_log(a, LOG_INFO, "%s on %s: Pacemaker decides again", a->seen, a->self);
 	a->ops->unlock(a->ctx, LOCK_QUEUE);
-	ra_cleanup(a, a->self, action, NULL);
+	ra_cleanup(a, a->self, action, "0");
 	/* The next round finds the failure gone, or there again. */
 	if (ra_lock(a, LOCK_QUEUE, 30) &&
 	    same(ra_read(a, F_HELD), ra_text(a, "%" PRId64 " %s", since, action)))

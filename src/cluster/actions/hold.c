@@ -193,7 +193,7 @@ int ra_refusal(struct agent *a)
 static void forget_refused_stop(struct agent *a)
 {
 	if (ra_is_counted_unlisted(a, "stop"))
-		(void)ra_cleanup(a, a->self, "stop", NULL); /* it logs a failure */
+		(void)ra_cleanup(a, a->self, "stop", "0"); /* it logs a failure */
 }
 
 void ra_lift_hold(struct agent *a)

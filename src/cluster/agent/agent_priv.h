@@ -357,6 +357,8 @@ enum maybe ra_cib_has(struct agent *a, const char *path, const char *node, const
 const char *ra_cib_texts(struct agent *a, const char *path, const char *node, const char *word);
 /* The same of `crm_mon`. */
 enum maybe ra_is_shown(struct agent *a, const char *path, const char *node, const char *word);
+/* NULL: crm_mon has failed. */
+const char *ra_shown_texts(struct agent *a, const char *path, const char *node, const char *word);
 
 const char *ra_attribute_name(struct agent *a, const char *topic); /* remus-NAME-TOPIC */
 /* Lines "NODE VALUE" of all nodes that have the attribute. */
@@ -557,8 +559,8 @@ void ra_tell_failure(struct agent *a, const char *node);
 /* Notes a failure that ends when the VM is protected. */
 void ra_passes(struct agent *a, const char *node, const char *operation, const char *ms);
 void ra_forgive_later(struct agent *a);
-/* `interval` may be NULL. */
-bool ra_cleanup(struct agent *a, const char *node, const char *operation, const char *interval);
+/* `ms` is the operation's interval, "0" if it does not recur. */
+bool ra_cleanup(struct agent *a, const char *node, const char *operation, const char *ms);
 
 /* ---- parts of actions that others use ---- */
 

@@ -13,6 +13,7 @@
 
 #define NODE_STATE "/cib/status/node_state"
 #define LATEST HISTORY "[@id=concat($resource, '_last_0')]"
+#define CRM_MON WORDS("crm_mon", "--one-shot", "--output-as=xml")
 
 /* ---- XML ---- */
 
@@ -80,7 +81,17 @@ static enum maybe prints(struct agent *a, const char *const *argv, const char *p
 
 enum maybe ra_is_shown(struct agent *a, const char *path, const char *node, const char *word)
 {
-	return prints(a, WORDS("crm_mon", "--one-shot", "--output-as=xml"), path, node, word);
+	return prints(a, CRM_MON, path, node, word);
+}
+
+const char *ra_shown_texts(struct agent *a, const char *path, const char *node, const char *word)
+{
+	const struct xml_query q = { path, a->resource, node, word };
+	xmlDoc *doc = ask_xml(a, CRM_MON);
+	const char *texts = doc != NULL ? xml_texts(a->pool, doc, q) : NULL;
+
+	xmlFreeDoc(doc);
+	return texts;
 }
 
 /* ---- node attributes ---- */

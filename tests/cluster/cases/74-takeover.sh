@@ -3,7 +3,7 @@
 # shellcheck disable=SC2034,SC2153 # set here for those who source it
 #
 # takeover = clients under Pacemaker: the guest has gone on before the cluster has
-# decided anything, and the cluster comes to agree: no failure is listed, and the guest
+# decided anything, and the cluster comes to agree: no failure stays listed, and the guest
 # does not move again.  See 70-witness.sh.
 
 stage_takeover() {
@@ -25,7 +25,15 @@ agrees() { # HOST
 	done
 	say "the cluster agrees"
 	keeps "$1" 10
-	no_failures || { say "a failure is listed"; return 1; }
+}
+
+# A failure that matches the pattern may be listed, and no other.
+no_failure_but() {
+	local xml others
+	xml=$(crm_xml) || return
+	others=$(grep '<failure ' <<<"$xml" | grep -v -- "$1") || return 0
+	say "a failure is listed: $others"
+	return 1
 }
 
 # witnesses: the backup takes over from a dead host by itself, and the cluster agrees (takeover)
@@ -33,6 +41,7 @@ case_t_host_crash() {
 	node_crash "$P"
 	QUERY=$B
 	agrees "$B"
+	no_failures || { say "a failure is listed"; return 1; }
 	watch_goes_on
 	QUERY=
 	node_rejoin "$P"
@@ -46,6 +55,34 @@ case_t_short_freeze() {
 	wait_for 5 "the guest at $B" serves_now "$B"
 	node_thaw "$P"
 	agrees "$B"
+	# The thawed node's monitor may find a backup where Pacemaker expects the guest.  The agent
+	# clears that after KNOWN_S queries, however long they take; `settled` waits for it.
+	no_failure_but "op_key=\"vm1_monitor_[0-9]*\" node=\"$P\""
+	settled
+	promoted vm1-clone "$B"
+	watch_goes_on
+	watch_end vm1 "$P $B"
+}
+
+has_failed_monitor() { crm_xml | has "<failure op_key=\"vm1_monitor_10000\" node=\"$1\""; }
+
+# witnesses: the thawed node's monitor comes before the agent's probe, and is cleared (takeover)
+case_t_monitor_first() {
+	local state=/run/remus/vm1
+	# Neither a demotion nor the hook, which waits for this lock, may come before the monitor.
+	host_spawn "$P" lock flock --no-fork "$state.taken" sleep infinity
+	wait_for 10 "the hook's lock" not quiet "$P" flock -n "$state.taken" true
+	on "$P" pcs resource unmanage vm1-clone
+	wait_for 60 "rest in the cluster" idle
+	node_freeze "$P"
+	wait_for 5 "the guest at $B" serves_now "$B"
+	node_thaw "$P"
+	wait_for 30 "a failed monitor on $P" has_failed_monitor "$P"
+	on "$B" pcs resource manage vm1-clone
+	agrees "$B"
+	has_failed_monitor "$P"
+	host_signal "$P" lock TERM
+	on "$P" sh "$state.hook" taken
 	settled
 	watch_goes_on
 	watch_end vm1 "$P $B"
