@@ -9,9 +9,16 @@
 # So many MiB on the disk that cannot be packed: copied once, never again.
 export VM_DISK_FILL=40
 
+# The bytes on the wire would include the memory, which costs twice as much on a busy host.
+written_mib() { # HOST: by its store, so far
+	local bytes
+	bytes=$(host_exec "$1" sh -c 'sed -n "s/^wchar: //p" "/proc/$(pgrep -x nbdkit)/io"')
+	echo $((${bytes:?no store on $1} >> 20))
+}
+
 pair_up
-first=$(($(wire_bytes) >> 20))
-[ "$first" -gt "$VM_DISK_FILL" ] || die "protected after a copy of $first MiB"
+first=$(written_mib beta)
+[ "$first" -ge "$VM_DISK_FILL" ] || die "protected after a copy of $first MiB"
 writer_begin first
 # The backup keeps the first copy in its dirty bitmap until the primary's disk has an epoch.
 little_differs() { [ "$(vm_get beta .disks_differ_bytes)" -lt $((VM_DISK_FILL / 8 << 20)) ]; }
@@ -21,12 +28,10 @@ must beta activate "$VM" --peer-is-dead
 writer_goes_on first
 
 host_back alpha
-before=$(wire_bytes)
 protect_from beta
-again=$((($(wire_bytes) - before) >> 20))
-fact "MiB on the wire: $first for the first copy, $again for the second"
-[ "$again" -lt $((first - VM_DISK_FILL * 3 / 4)) ] ||
-	die "$again MiB were copied again, of $first"
+again=$(written_mib alpha)
+fact "MiB that the backup wrote: $first for the first copy, $again for the second"
+[ "$again" -lt $((VM_DISK_FILL / 2)) ] || die "$again MiB were copied again, of $first"
 writer_goes_on first
 
 must beta demote "$VM"
