@@ -227,7 +227,8 @@ soak_leave() {
 		return
 	fi
 	soak_undo 'maintenance:*'
-	soak_undo 'cut:repl:*'
+	# The node would wait with its guest: for a backup, or for the backup's client network.
+	soak_undo 'cut:*'
 	soak_find_copies
 	for v in "${VMS[@]}"; do
 		! soak_holds "$v" "$node" '.*' || soak_has_other_node "$v" "$node" || last+=("$v")
