@@ -164,11 +164,15 @@ static void big_streams_cross_in_order(void **state)
 	stop_both();
 }
 
+/* conn_unsent_bytes() cannot see what the process for TLS has read and not yet sent. */
 static bool raw_has_all(void *arg)
 {
+	struct conn_stats s;
+
+	conn_stats(client.c, &s);
 	return client.sent == client.to_send &&
 	       conn_unsent_bytes(client.c) == 0 &&
-	       ((struct raw *)arg)->bytes > 0;
+	       ((struct raw *)arg)->bytes >= s.sent_bytes;
 }
 
 /* A raw TLS server whose receive buffer is small. */
