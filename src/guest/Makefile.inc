@@ -182,6 +182,8 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/log_qemu.c \
 	src/guest/preload/log_qemu.h \
 	src/guest/preload/pause_preload.c \
+	src/guest/preload/pit_preload.c \
+	src/guest/preload/pit_preload.h \
 	src/guest/preload/rpc_preload.c \
 	src/guest/preload/rpc_preload.h \
 	src/guest/preload/slices.h \

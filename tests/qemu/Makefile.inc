@@ -13,6 +13,7 @@ QEMU_SH = \
 	tests/qemu/test_guest_clock.sh \
 	tests/qemu/test_guest_clock_tcg.sh \
 	tests/qemu/test_guest_log.sh \
+	tests/qemu/test_guest_pit.sh \
 	tests/qemu/test_interval.sh \
 	tests/qemu/test_ioeventfd.sh \
 	tests/qemu/test_page_parts.sh \

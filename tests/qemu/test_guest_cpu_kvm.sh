@@ -4,10 +4,7 @@
 # shellcheck source=tests/qemu/tiny_qemu.sh
 . "$(dirname "$0")/tiny_qemu.sh"
 
-printf '{"execute": "%s"}' qmp_capabilities quit |
-	timeout 60 qemu-system-x86_64 -accel kvm -cpu host -nodefaults -display none -S \
-		-qmp stdio &>/dev/null ||
-	{ echo "/dev/kvm is missing or unusable"; exit 77; }
+needs_kvm
 hides_nesting() { # NODE
 	local p
 	for p in $(cat /proc/"${pid[$1]}"/task/*/children); do

@@ -8,10 +8,7 @@ export REMUS_STORE_PLUGIN=${REMUS_STORE_PLUGIN:-$build/src/remus-store.so}
 [ -e "$REMUS_STORE_PLUGIN" ] || cannot_run "built without the store"
 command -v nbdkit >/dev/null || cannot_run "no nbdkit"
 strace -o /dev/null true 2>/dev/null || cannot_run "strace is missing or cannot trace"
-printf '{"execute": "%s"}' qmp_capabilities quit |
-	timeout 60 "$qemu" -accel kvm -cpu host -nodefaults -display none -S \
-		-qmp stdio &>/dev/null ||
-	cannot_run "/dev/kvm is missing or unusable"
+needs_kvm
 gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -DDEPTH=1 \
 	-o "$dir/firmware" "$(dirname "$0")/virtio_guest.S" || cannot_run "gcc cannot make a guest for x86"
 

@@ -3,13 +3,20 @@
 # tiny_qemu.sh - two_nodes.sh with the real QEMU.  The guest is a firmware of a few instructions
 # that counts in memory, and writes beside the count what CPUID leaf 1 says in ECX.
 #
-#   define ACCEL [LINE...]; qemu_of NODE [ARG...]; pair; counts NODE; sees NODE BIT; finish
+#   needs_kvm; define ACCEL [LINE...]; qemu_of NODE [ARG...]; pair; counts NODE; sees NODE BIT; finish
 # shellcheck source=tests/pair/two_nodes.sh
 . "$(dirname "$0")/../pair/two_nodes.sh"
 
 qemu=$(command -v qemu-system-x86_64) || { echo "no qemu-system-x86_64"; exit 77; }
 export REMUS_TRACK_LIB=$build/src/libremus-track.so
 chmod 755 "$dir"
+
+needs_kvm() {
+	printf '{"execute": "%s"}' qmp_capabilities quit |
+		timeout 60 "$qemu" -accel kvm -cpu host -nodefaults -display none -S \
+			-qmp stdio &>/dev/null ||
+		cannot_run "/dev/kvm is missing or unusable"
+}
 
 # 64 KiB of real-mode code.  A timer wakes it 18 times a second.
 write_firmware() {

@@ -14,6 +14,7 @@
  *                      each vCPU, and leaves it running in pauses (kvm_put_msrs() in
  *                      target/i386/kvm/kvm.c).
  *   KVM_KVMCLOCK_CTRL  The guest is told of the first start and of long pauses only.
+ *   KVM_SET_PIT2       See pit_preload.c.
  *
  * KVM derives Hyper-V's reference time from kvmclock and the TSC (get_time_ref_counter() in
  * arch/x86/kvm/hyperv.c).  QEMU holds its big lock for all of these calls, except for those
@@ -34,6 +35,7 @@
 #include <unistd.h>
 
 #include "log_preload.h"
+#include "pit_preload.h"
 #include "ticks_preload.h"
 
 #define PUBLIC __attribute__((visibility("default")))
@@ -167,6 +169,8 @@ int ioctl(int fd, unsigned long request, ...)
 		return !started && page->loads != 0 ? load_msrs(fd, arg) : kernel(fd, request, arg);
 	case KVM_KVMCLOCK_CTRL:
 		return tell ? kernel(fd, request, arg) : 0;
+	case KVM_SET_PIT2:
+		return pit_set(fd, arg);
 	default:
 		return log_ioctl(fd, request, arg);
 	}
