@@ -39,7 +39,7 @@ REMUS_NEEDS_PKG([ZSTD], [libzstd >= 1.4], [libzstd-dev], [libzstd-devel])
 REMUS_NEEDS_PKG([XML], [libxml-2.0 >= 2.9.10], [libxml2-dev], [libxml2-devel])
 
 dnl ---- parts that can be left out ----
-REMUS_OPTION_PKG([curl], [LIBCURL], [libcurl >= 7.85],
+REMUS_OPTION_PKG([curl], [LIBCURL], [libcurl >= 7.76],
 	[HTTP to the witnesses, by libcurl],
 	[libcurl4-gnutls-dev], [libcurl-devel])
 REMUS_OPTION_PKG([witness], [LIBMICROHTTPD], [libmicrohttpd >= 0.9.71],

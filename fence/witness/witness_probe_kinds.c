@@ -306,7 +306,7 @@ static int http_begin(struct probe *p)
 		return -ENOMEM;
 	p->easy = e;
 	r |= curl_easy_setopt(e, CURLOPT_URL, p->c->text);
-	r |= curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http,https");
+	r |= curl_only_http(e);
 	r |= curl_easy_setopt(e, CURLOPT_PROXY, "");
 	r |= curl_easy_setopt(e, CURLOPT_NOSIGNAL, 1L);
 	r |= curl_easy_setopt(e, CURLOPT_FRESH_CONNECT, 1L);

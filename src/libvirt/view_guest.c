@@ -6,11 +6,11 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/pidfd.h>
 #include <unistd.h>
 
 #include "config_value.h"
 #include "ipc_name.h"
+#include "process_fd.h"
 #include "process_state.h"
 #include "read_file.h"
 #include "status_view.h"

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "curl_loop.h"
 #include "witness_message.h"
 
 struct transfer {
@@ -102,7 +103,7 @@ static int set_options(struct transfer *t, const struct transfer_request *q,
 	CURL *e = t->easy;
 
 	r |= curl_easy_setopt(e, CURLOPT_URL, q->url);
-	r |= curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http,https");
+	r |= curl_only_http(e);
 	r |= curl_easy_setopt(e, CURLOPT_PROXY, "");
 	r |= curl_easy_setopt(e, CURLOPT_HTTP_VERSION,
 			      (long)CURL_HTTP_VERSION_1_1);

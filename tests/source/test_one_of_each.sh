@@ -23,4 +23,8 @@ only 'pthread_create\(' thread.h src/guest/preload/slow_preload.c src/lib/loop/t
 # Two read their standard input.
 only '(fgets|getline|getdelim)\(' read_file.h fence/agent/fence_options.c \
 	src/ctl/doctor/remusctl_models.c src/lib/read_file.c
+# RHEL 9 has neither.
+only 'CURLOPT_PROTOCOLS_STR' curl_loop.h src/lib/loop/curl_loop.c
+found=$(grep -rlF --include='*.[ch]' 'include <sys/pidfd.h>' src fence tests | xargs)
+[ "$found" = src/lib/process/process_fd.h ] || complain "use process_fd.h: <sys/pidfd.h> is in $found"
 exit "$failed"

@@ -13,8 +13,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <sys/pidfd.h>
 
+#include "process_fd.h"
 #include "process_state.h"
 #include "signals.h"
 #include "util.h"

@@ -158,6 +158,16 @@ void curl_loop_remove(struct curl_loop *c, CURL *easy)
 	curl_multi_remove_handle(c->multi, easy);
 }
 
+/* libcurl 7.85 has added the one option, and deprecated the other (CURLOPT_PROTOCOLS(3)). */
+CURLcode curl_only_http(CURL *easy)
+{
+#if LIBCURL_VERSION_NUM >= 0x075500
+	return curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+#else
+	return curl_easy_setopt(easy, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+#endif
+}
+
 #else
 typedef int curl_loop_is_empty; /* ISO C wants something in a file */
 #endif

@@ -26,4 +26,7 @@ int curl_loop_add(struct curl_loop *c, CURL *easy);
 /* Give it up; harmless when it has ended. */
 void curl_loop_remove(struct curl_loop *c, CURL *easy);
 
+/* The transfer refuses every protocol but HTTP and HTTPS. */
+CURLcode curl_only_http(CURL *easy);
+
 #endif

@@ -17,13 +17,13 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "jail.h"
 #include "jailed.h"
+#include "process_fd.h"
 #include "process_state.h"
 #include "resting_timer.h"
 #include "sandbox.h"

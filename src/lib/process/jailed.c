@@ -7,7 +7,6 @@
 #include <signal.h>
 #include <stdint.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -15,6 +14,7 @@
 
 #include "child_run.h"
 #include "jail.h"
+#include "process_fd.h"
 #include "signals.h"
 #include "unix_connect.h"
 #include "util.h"

@@ -18,9 +18,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <unistd.h>
 
+#include "process_fd.h"
 #include "stream_parse.h"
 #include "util.h"
 #include "xen_ops.h"
