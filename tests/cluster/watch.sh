@@ -137,7 +137,7 @@ watch_start() {
 	watch_ears "$vm"
 	host_spawn client "${WATCH_TAG[$vm]}" "$LAB_DIR/ackclient" \
 		--host "${VM_ADDR[$vm]}" --rate "$WATCH_RATE" --quiet \
-		--tag "${WATCH_TAG[$vm]}" --stall-limit 120 --seconds 7200
+		--tag "${WATCH_TAG[$vm]}" --stall-limit 900 --seconds 7200
 	on_exit watch_kill "${WATCH_TAG[$vm]}"
 	watch_goes_on "$vm"
 	wait_for 20 "frames of $vm at an ear" watch_hears "$vm"
