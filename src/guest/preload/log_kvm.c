@@ -106,22 +106,25 @@ static void take_bitmap(struct log_kvm *k, const struct kvm_userspace_memory_reg
 
 /* ---- rings ---- */
 
-/* Linux 6.17 ends the call early when a signal is pending (kvm_dirty_ring_reset()). */
-static void flush_batch(struct log_kvm *k)
+/* Returns how many entries KVM has not reset.  Linux 6.17 ends the call early when a signal is
+ * pending (kvm_dirty_ring_reset()). */
+static uint32_t flush_batch(struct log_kvm *k)
 {
-	uint32_t reset = 0;
+	uint32_t reset = 0, left;
 
 	for (int i = 0; i < RESET_TRIES && reset < k->batched; i++) {
 		int r = k->kernel(k->vm_fd, KVM_RESET_DIRTY_RINGS, NULL);
 
 		reset += r > 0 ? (uint32_t)r : 0;
 	}
-	if (reset < k->batched)
+	left = reset < k->batched ? k->batched - reset : 0;
+	if (left > 0)
 		set_logging(k, false);
 	for (uint32_t i = 0; i < k->batched; i++)
 		if (k->batch[i] != NULL)
 			k->written(k->batch[i]);
 	k->batched = 0;
+	return left;
 }
 
 static struct kvm_dirty_gfn *entry_at(const struct log_kvm *k, const struct log_kvm_ring *r,
@@ -141,8 +144,6 @@ static void take_entry(struct log_kvm *k, struct log_kvm_ring *r)
 	const struct kvm_userspace_memory_region *s = slot_of(k, e->slot);
 	bool known = s != NULL && e->offset < s->memory_size / LOG_PAGE_BYTES;
 
-	if (k->batched == LOG_KVM_RING_MAX)
-		flush_batch(k);
 	k->batch[k->batched++] = known ? page_of(s, e->offset) : NULL;
 	__atomic_store_n(&e->flags, KVM_DIRTY_GFN_F_RESET, __ATOMIC_RELEASE);
 	r->next++;
@@ -168,6 +169,20 @@ static uint32_t extent(const struct log_kvm *k, const struct log_kvm_ring *r)
 	return n;
 }
 
+/* The batch has this ring's entries alone.  A vCPU that runs may have overrun them since they were
+ * taken.  KVM's reset then stops at the first of those, and the whole ring from there on is due. */
+static void reset_ring(struct log_kvm *k, struct log_kvm_ring *r)
+{
+	uint32_t left;
+
+	while ((left = flush_batch(k)) > 0 && is_dirty(entry_at(k, r, -left))) {
+		r->next -= left;
+		for (uint32_t n = 0; n < k->ring_entries; n++)
+			take_entry(k, r);
+		note_overrun(k, r);
+	}
+}
+
 static void take_ring(struct log_kvm *k, struct log_kvm_ring *r)
 {
 	uint32_t least = r->overrun ? extent(k, r) : 0, n = 0;
@@ -178,6 +193,7 @@ static void take_ring(struct log_kvm *k, struct log_kvm_ring *r)
 		note_overrun(k, r);
 	else if (n > 0)
 		r->overrun = false;
+	reset_ring(k, r);
 }
 
 /* A running vCPU might overrun entries that are taken and not yet reset.  It will soon stop. */
@@ -191,7 +207,6 @@ static void take_rings(struct log_kvm *k, bool all)
 	for (unsigned int i = 0; i < k->rings; i++)
 		if (all || !is_about_to_fill(k, &k->ring[i]))
 			take_ring(k, &k->ring[i]);
-	flush_batch(k);
 }
 
 static void take_slot(struct log_kvm *k, const struct kvm_userspace_memory_region *s)
@@ -271,14 +286,17 @@ static int set_slot(struct log_kvm *k, unsigned long request, struct kvm_userspa
 	return r;
 }
 
-/* A ring that is still full although nothing is in it was overrun: it is let go entry by entry. */
+/* A ring that is still full although nothing is in it was overrun by a lap or more.  KVM calls no
+ * ring full that has less than half of its entries in use, so that many can be let go. */
 static void empty_full_ring(struct log_kvm *k, struct log_kvm_ring *r)
 {
 	pthread_mutex_lock(&k->lock);
 	if (r->next == r->emptied_at &&
 	    (r->overrun ? extent(k, r) == 0 : !is_dirty(entry_at(k, r, 0)))) {
 		note_overrun(k, r);
-		take_entry(k, r);
+		for (uint32_t n = 0; n < k->ring_entries / 2; n++)
+			take_entry(k, r);
+		reset_ring(k, r);
 	}
 	take_rings(k, false);
 	r->emptied_at = r->next;

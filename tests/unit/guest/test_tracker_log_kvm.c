@@ -38,6 +38,7 @@ static struct {
 	uint8_t *file; /* the vCPU's */
 	struct kvm_dirty_gfn *ring;
 	uint32_t pushed, reset, interruptions;
+	uint32_t meanwhile; /* pages that the vCPU writes before the next reset */
 	bool logging, writable[PAGES], real;
 } fake;
 
@@ -49,10 +50,14 @@ static void on_written(uint8_t *page)
 	reported[n] = true;
 }
 
+static void write_pages(unsigned int first, unsigned int n);
+
 static int reset_ring(void)
 {
 	int n = 0;
 
+	write_pages(PAGES / 2, fake.meanwhile);
+	fake.meanwhile = 0;
 	if (fake.interruptions > 0) {
 		fake.interruptions--;
 		return 0;
@@ -200,7 +205,7 @@ static void an_overrun_is_told_and_the_ring_recovers(__attribute__((unused)) voi
 	build(-1);
 	for (size_t i = 0; i < sizeof(excess) / sizeof(*excess); i++) {
 		write_pages(0, ENTRIES + excess[i]);
-		(void)enter_guest();
+		assert_in_range(enter_guest(), 1, 5); /* not once for each entry */
 		assert_int_equal(log_kvm_collect(k), 1);
 		if (i % 2 == 1) { /* again, before the ring has recovered */
 			write_pages(0, ENTRIES - 1);
@@ -214,6 +219,23 @@ static void an_overrun_is_told_and_the_ring_recovers(__attribute__((unused)) voi
 			}
 			expect_pages(0, PAGES);
 		}
+		assert_int_equal(fake.reset, fake.pushed);
+	}
+}
+
+/* remusd's call is preempted between taking the entries and their reset. */
+static void an_overrun_of_taken_entries_stops_no_vcpu(__attribute__((unused)) void **state)
+{
+	static const unsigned int excess[] = { 1, 50, 100, 300 };
+
+	build(-1);
+	for (size_t i = 0; i < sizeof(excess) / sizeof(*excess); i++) {
+		write_pages(0, 100);
+		fake.meanwhile = ENTRIES - 100 + excess[i];
+		assert_int_equal(log_kvm_collect(k), 1);
+		assert_int_equal(enter_guest(), 0);
+		write_pages(7, 3);
+		expect_pages(7, 3);
 		assert_int_equal(fake.reset, fake.pushed);
 	}
 }
@@ -314,6 +336,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_full_ring_loses_nothing),
 		TEST(an_overrun_is_told_and_the_ring_recovers),
+		TEST(an_overrun_of_taken_entries_stops_no_vcpu),
 		TEST(an_interrupted_reset_is_repeated),
 		TEST(a_slot_that_moves_keeps_its_pages),
 		TEST(a_log_that_nobody_reads_rests),
