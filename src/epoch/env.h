@@ -12,6 +12,7 @@
 #include "fitness.h"
 #include "gate.h"
 #include "peer_config.h"
+#include "reserve.h"
 #include "vm_config.h"
 #include "wire.h"
 
@@ -43,6 +44,7 @@ struct env {
 	const struct gate_ops *gops;
 	struct gate *gate;
 	struct fitness fitness;
+	struct reserve reserve; /* of a backup, for its takeover */
 	struct peer_config config;
 	struct disks *disks; /* NULL: the guest writes to none */
 	const struct arbiter_ops *aops;

@@ -320,6 +320,8 @@ int arbiter_ask(struct env *env, const struct arbiter_request *r,
 {
 	if (r->move == ARBITER_NOTE && r->told.holder[0] == '\0')
 		broken(env, "request", "a ticket without a holder");
+	if (r->move == ARBITER_ACTIVATE) /* every takeover begins here */
+		reserve_release(&env->reserve);
 	return env->aops->request(env->arbiter, r, done, ctx);
 }
 

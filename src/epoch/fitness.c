@@ -11,6 +11,36 @@
 #include "handshake.h"
 #include "util.h"
 
+#define PRIMARY (1u << ROLE_PRIMARY)
+#define BACKUP (1u << ROLE_BACKUP)
+
+/* The loop itself makes the checks of a second, and a remusd whose loop stands still loses its link.
+ * An age of 0 is for a verdict that comes with each checkpoint. */
+static const struct row {
+	const char *name;
+	unsigned int roles;
+	uint32_t max_age_s;
+	const char *if_overdue;
+	bool spoils_replica; /* on the primary it speaks against a switchover */
+} rows[FITNESS_CHECKS] = {
+	[FITNESS_ACTIVATION] = { "standby", BACKUP, 1 },
+	[FITNESS_HARDWARE] = { "hardware", PRIMARY | BACKUP, 1, NULL, true },
+	[FITNESS_TRACKER] = { "tracker", PRIMARY, 0, NULL, true },
+	[FITNESS_MEMORY] = { "memory", PRIMARY, 0, NULL, true },
+	[FITNESS_DISKS] = { "disks", PRIMARY | BACKUP, 120, "the disk store does not respond" },
+	[FITNESS_VERIFY] = { "verify", PRIMARY | BACKUP, 1, NULL, true },
+	[FITNESS_IMAGES] = { "images", PRIMARY, 60, NULL, true },
+	[FITNESS_NETWORK] = { "network", BACKUP, 1 },
+	[FITNESS_FENCING] = { "fencing", PRIMARY, 1 },
+	[FITNESS_RESERVE] = { "reserve", BACKUP, 1 },
+	[FITNESS_QEMU] = { "qemu", BACKUP, 40 },
+	[FITNESS_TRIAL] = { "trial", BACKUP, 180, "no trial ends in time: see the log of remusd" },
+	[FITNESS_SHARED] = { "shared", BACKUP, 30, "a shared disk does not respond on this node" },
+	[FITNESS_WITNESSES] = { "witnesses", BACKUP, 5 },
+	[FITNESS_KEY] = { "key", PRIMARY | BACKUP, 5 },
+	[FITNESS_AUDIT] = { "audit", PRIMARY, 1800, "see MEMORY AUDIT in remusctl(8)" },
+};
+
 /* Only bytes that the wire takes, so that both nodes show the same text. */
 static void make_line(char line[FITNESS_LINE_BYTES], const char *node, const char *why)
 {
@@ -38,7 +68,49 @@ static void update(const struct env *env, char line[FITNESS_LINE_BYTES], const c
 
 void fitness_set(struct env *env, enum fitness_check check, const char *why)
 {
+	fitness_set_aged(env, check, why, 0);
+}
+
+void fitness_set_aged(struct env *env, enum fitness_check check, const char *why, uint64_t age_ms)
+{
+	const struct row *row = &rows[check];
+	uint64_t now = now_boot_ms();
+	char overdue[WIRE_TEXT_MAX];
+
+	if (why[0] == '\0' && row->if_overdue != NULL && age_ms > row->max_age_s * UINT64_C(1000)) {
+		snprintf(overdue, sizeof(overdue), "the check '%s' is more than %u s old: %s",
+			 row->name, row->max_age_s, row->if_overdue);
+		why = overdue;
+	}
+	env->fitness.checked_ms[check] = now - min_u64(age_ms, now);
 	update(env, env->fitness.line[check], env_self(env)->name, why);
+}
+
+static uint64_t age_of(const struct env *env, enum fitness_check check)
+{
+	uint64_t checked_ms = env->fitness.checked_ms[check];
+
+	return checked_ms == 0 || rows[check].max_age_s == 0 ? 0 : now_boot_ms() - checked_ms;
+}
+
+void fitness_expire(struct env *env, enum fitness_check check)
+{
+	if (env->fitness.line[check][0] == '\0')
+		fitness_set_aged(env, check, "", age_of(env, check));
+}
+
+json_t *fitness_to_json(const struct env *env, enum vm_role role)
+{
+	json_t *all = json_object();
+
+	for (enum fitness_check i = 0; i < FITNESS_CHECKS; i++)
+		if ((rows[i].roles & 1u << role) != 0)
+			json_object_set_new(all, rows[i].name,
+					    json_pack("{s:b, s:I, s:i}", "passes",
+						      env->fitness.line[i][0] == '\0', "age_s",
+						      (json_int_t)(age_of(env, i) / 1000),
+						      "max_age_s", (int)rows[i].max_age_s));
+	return all;
 }
 
 /* The primary's disks were changed under it, which explains a failed verification on both nodes. */
@@ -54,7 +126,7 @@ static bool primary_is_at_fault(const struct env *env, enum vm_role role,
 static const char *own_line(const struct env *env, enum vm_role role, const struct fitness_link *l)
 {
 	for (int i = 0; i < FITNESS_CHECKS; i++) {
-		if (role == ROLE_PRIMARY && (i == FITNESS_ACTIVATION || i == FITNESS_NETWORK))
+		if ((rows[i].roles & 1u << role) == 0)
 			continue;
 		if (i == FITNESS_VERIFY && primary_is_at_fault(env, role, l))
 			continue;
@@ -104,9 +176,6 @@ const char *fitness_unfit(const struct env *env, enum vm_role role, const struct
 
 const char *fitness_obstacle(const struct env *env, const struct fitness_link *l)
 {
-	static const enum fitness_check spoil_the_replica[] = {
-		FITNESS_HARDWARE, FITNESS_TRACKER, FITNESS_MEMORY, FITNESS_VERIFY, FITNESS_IMAGES,
-	};
 	const char *theirs = l->received;
 
 	/* The backup may not know of that yet, or be of 0.2.0.  The texts are vm_verify.c's. */
@@ -114,9 +183,9 @@ const char *fitness_obstacle(const struct env *env, const struct fitness_link *l
 	    (strstr(theirs, ": the disks differ") != NULL ||
 	     strstr(theirs, ": verification found") != NULL))
 		theirs = "";
-	for (size_t i = 0; theirs[0] == '\0' && i < ARRAY_LEN(spoil_the_replica); i++) {
-		enum fitness_check check = spoil_the_replica[i];
-
+	for (enum fitness_check check = 0; theirs[0] == '\0' && check < FITNESS_CHECKS; check++) {
+		if (!rows[check].spoils_replica)
+			continue;
 		if (check == FITNESS_VERIFY && primary_is_at_fault(env, ROLE_PRIMARY, l))
 			continue;
 		if (env->fitness.line[check][0] != '\0')

@@ -23,9 +23,10 @@
 struct conn;
 struct env;
 
-/* One for each check.  Of several reasons the first in this order is reported. */
+/* The rows of the table in remus-safety(7).  Of several reasons the first in this order is
+ * reported. */
 enum fitness_check {
-	FITNESS_ACTIVATION = 0, /* driver_ops.unfit, arbiter_ops.unfit; backup only */
+	FITNESS_ACTIVATION = 0, /* driver_ops.unfit, arbiter_ops.unfit */
 	FITNESS_HARDWARE,	/* driver_ops.unreplicated */
 	FITNESS_TRACKER,	/* it cannot start */
 	FITNESS_MEMORY,
@@ -33,7 +34,14 @@ enum fitness_check {
 	FITNESS_VERIFY,
 	FITNESS_IMAGES,	 /* CDs and read-only disks; the primary compares them */
 	FITNESS_NETWORK, /* a primary's is reported, but is no obstacle to a takeover */
-	FITNESS_FENCING, /* of shared disks, by the resource agent; primary only */
+	FITNESS_FENCING, /* of shared disks, by the resource agent */
+	FITNESS_RESERVE,
+	FITNESS_QEMU, /* driver_ops.rehearse, as is the next */
+	FITNESS_TRIAL,
+	FITNESS_SHARED,
+	FITNESS_WITNESSES,
+	FITNESS_KEY,
+	FITNESS_AUDIT,
 	FITNESS_CHECKS
 };
 
@@ -43,6 +51,7 @@ enum fitness_check {
 /* Of this node; in struct env.  All zero: fit. */
 struct fitness {
 	char line[FITNESS_CHECKS][FITNESS_LINE_BYTES];
+	uint64_t checked_ms[FITNESS_CHECKS]; /* by now_boot_ms(); 0: never */
 };
 
 /* Of one connection.  All zero: there is none. */
@@ -58,6 +67,13 @@ struct fitness_link {
  * check sets another.  Changes are logged.  The other node learns of it with the next
  * acknowledgement, or within a second. */
 void fitness_set(struct env *env, enum fitness_check check, const char *why);
+/* The same once a second, for a check that runs beside the loop: its last verdict is `age_ms` old.
+ * Past the row's greatest age it is overdue, and fails. */
+void fitness_set_aged(struct env *env, enum fitness_check check, const char *why, uint64_t age_ms);
+/* Once a second, for a check that calls fitness_set() when it gets an answer. */
+void fitness_expire(struct env *env, enum fitness_check check);
+/* The rows of this role, by name, for the status.  A new reference, or NULL. */
+json_t *fitness_to_json(const struct env *env, enum vm_role role);
 
 /* ---- for the two roles ---- */
 

@@ -34,9 +34,8 @@ int peer_config_set(struct peer_config *p, const char *values)
 		return -ENOMEM;
 	for (const uint8_t *c = (const uint8_t *)values; *c != '\0'; c++)
 		at += (size_t)sprintf(text + at, is_allowed(*c) ? "%c" : "\\x%02x", *c);
-	if (at == 0 ||
-	    at > WIRE_CONFIG_MAX - sizeof(p->images)) /* no key, so nothing is compared */
-		memcpy(text, "\n", 2);
+	if (at == 0 || at > WIRE_CONFIG_MAX - sizeof(p->images) - sizeof(p->keys))
+		memcpy(text, "\n", 2); /* no key, so nothing is compared */
 	free(p->own);
 	p->own = text;
 	p->sent = false;
@@ -52,6 +51,12 @@ bool peer_config_set_images(struct peer_config *p, const char *lines)
 	return true;
 }
 
+void peer_config_set_keys(struct peer_config *p, const char *line)
+{
+	p->sent = p->sent && strcmp(p->keys, line) == 0;
+	snprintf(p->keys, sizeof(p->keys), "%s", line);
+}
+
 void peer_config_send(struct peer_config *p, struct conn *c)
 {
 	uint8_t *frame;
@@ -59,12 +64,12 @@ void peer_config_send(struct peer_config *p, struct conn *c)
 
 	if (c == NULL || !p->agreed || p->sent || p->own == NULL)
 		return;
-	len = strlen(p->own) + strlen(p->images);
+	len = strlen(p->own) + strlen(p->images) + strlen(p->keys);
 	frame = malloc(WIRE_HEADER_BYTES + len + 1);
 	if (frame == NULL)
 		return;
-	snprintf((char *)frame + wire_put_header(frame, WIRE_CONFIG, len), len + 1, "%s%s", p->own,
-		 p->images);
+	snprintf((char *)frame + wire_put_header(frame, WIRE_CONFIG, len), len + 1, "%s%s%s",
+		 p->own, p->images, p->keys);
 	p->sent = conn_send(c, frame, WIRE_HEADER_BYTES + len) == 0;
 	free(frame);
 }

@@ -3,7 +3,8 @@
  * peer_config.h - each node sends the other the values of its configuration file, for the status.
  *
  * Nothing is decided by them: the handshake compares what the running guest depends on.  The
- * digests of the read-only images follow them in the same frame (vm_images.h).
+ * digests of the read-only images (vm_images.h) and of the keys (vm_key.h) follow them in the same
+ * frame.
  */
 #ifndef REMUS_PEER_CONFIG_H
 #define REMUS_PEER_CONFIG_H
@@ -14,13 +15,15 @@
 
 struct conn;
 
-#define PEER_CONFIG_IMAGES_BYTES 640
+#define PEER_CONFIG_IMAGES_BYTES 1024
+#define PEER_CONFIG_KEYS_BYTES 48
 
 /* In struct env.  The texts are those of vm_config_values(), in printable ASCII. */
 struct peer_config {
 	char *own;  /* NULL: not read yet */
 	char *peer; /* NULL: none has come on this connection */
 	char images[PEER_CONFIG_IMAGES_BYTES];
+	char keys[PEER_CONFIG_KEYS_BYTES];
 	bool agreed, sent;
 	bool unsupported; /* the connected peer is version 0.1.0 */
 	/* A frame has come, or such a peer has connected.  May be NULL. */
@@ -35,6 +38,7 @@ void peer_config_reset(struct peer_config *p, uint32_t capabilities);
 int peer_config_set(struct peer_config *p, const char *values);
 /* True: these lines are new. */
 bool peer_config_set_images(struct peer_config *p, const char *lines);
+void peer_config_set_keys(struct peer_config *p, const char *line);
 /* Sends CONFIG if the peer's knowledge is out of date.  `c` may be NULL.  With a full send queue
  * the next call tries again. */
 void peer_config_send(struct peer_config *p, struct conn *c);

@@ -49,6 +49,7 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/driver_qemu_pause.c \
 	src/guest/qemu/driver_qemu_priv.h \
 	src/guest/qemu/driver_qemu_recover.c \
+	src/guest/qemu/driver_qemu_rehearsal.c \
 	src/guest/qemu/driver_qemu_screen.c \
 	src/guest/qemu/driver_qemu_slow.c \
 	src/guest/qemu/driver_qemu_standby.c \

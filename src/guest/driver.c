@@ -70,6 +70,12 @@ void driver_no_clock(struct driver *d, struct driver_clock *out)
 {
 }
 
+void driver_no_rehearsal(struct driver *d, struct driver_rehearsal *out)
+{
+	(void)d;
+	(void)out;
+}
+
 void driver_ignores(struct driver *d, uint64_t value)
 {
 }

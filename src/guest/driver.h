@@ -84,6 +84,12 @@ struct driver_clock {
 	uint32_t loss_ppm;  /* of the recent time */
 };
 
+/* What a backup's trials have found. */
+struct driver_rehearsal {
+	const char *no_start; /* why no new emulator can be started; valid until the next call */
+	uint64_t untried_ms;  /* so long epochs have come since a trial last loaded one */
+};
+
 struct driver;
 struct driver_hotplug;
 
@@ -268,6 +274,8 @@ struct driver_ops {
 	 * kind.  "": nothing is known against it.  The epoch is worth keeping
 	 * all the same. */
 	const char *(*unfit)(struct driver *d);
+	/* STANDBY, once a second.  Leaves `out` as it is if the driver makes no trials. */
+	void (*rehearse)(struct driver *d, struct driver_rehearsal *out);
 	/* In any state: a part of the guest that no checkpoint carries, or for which that is not
 	 * checked, as a line that is valid until the next call.  "": there is none. */
 	const char *(*unreplicated)(struct driver *d);
@@ -299,6 +307,7 @@ uint64_t driver_no_machine(struct driver *d);
 uint64_t driver_no_stood_us(struct driver *d);
 const char *driver_no_pause_by(struct driver *d, const char **reason);
 void driver_no_clock(struct driver *d, struct driver_clock *out);
+void driver_no_rehearsal(struct driver *d, struct driver_rehearsal *out);
 void driver_ignores(struct driver *d, uint64_t value); /* committed_ago(), changes() */
 int driver_no_slow(struct driver *d, uint32_t run_ppm);
 bool driver_no_unmap(struct driver *d, bool ours);

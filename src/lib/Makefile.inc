@@ -20,6 +20,8 @@ src_libremus_a_SOURCES += \
 	src/lib/near_name.h \
 	src/lib/read_file.c \
 	src/lib/read_file.h \
+	src/lib/reserve.c \
+	src/lib/reserve.h \
 	src/lib/ring.c \
 	src/lib/ring.h \
 	src/lib/unix_connect.c \

@@ -104,6 +104,9 @@ struct arbiter_ops {
 	/* "", or one line, valid until the next call: this node's own copy of the
 	 * ticket could not be stored now, so that it could not take over. */
 	const char *(*unfit)(struct arbiter *a);
+	/* So many of the arbiters that are elsewhere answer with an older ticket, or with none, that
+	 * no majority can have ours.  Just after a change, their answers may be outdated. */
+	bool (*forgotten)(const struct arbiter *a);
 	/* Once, right after create(): whom to tell.  An arbiter whose permits do
 	 * not run out has nothing to tell. */
 	void (*watch)(struct arbiter *a, const struct arbiter_events *events,

@@ -125,6 +125,12 @@ static uint64_t operator_silent_ms(const struct arbiter *a)
 	return 0;
 }
 
+static bool operator_forgotten(const struct arbiter *a)
+{
+	(void)a;
+	return false;
+}
+
 /* Nobody judges by what this node does. */
 static void operator_ceased(struct arbiter *a)
 {
@@ -145,6 +151,7 @@ const struct arbiter_ops arbiter_operator_ops = {
 	.request = operator_request,
 	.ticket = operator_ticket,
 	.unfit = operator_unfit,
+	.forgotten = operator_forgotten,
 	.watch = operator_watch,
 	.silent_ms = operator_silent_ms,
 	.ceased = operator_ceased,

@@ -490,6 +490,7 @@ const struct arbiter_ops arbiter_witness_ops = {
 	.request = witness_request,
 	.ticket = witness_ticket,
 	.unfit = witness_unfit,
+	.forgotten = arbiter_report_forgotten,
 	.watch = witness_watch,
 	.silent_ms = arbiter_report_silent_ms,
 	.ceased = arbiter_report_ceased,

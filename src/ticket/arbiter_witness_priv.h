@@ -43,6 +43,7 @@ struct arbiter {
 		unsigned int under_way;
 		bool sole;    /* the next answer is to the last report */
 		bool welcome; /* its last answer had a receipt */
+		bool answered; /* its last answer came, and is in `seen` */
 	} reports[WITNESSES_MAX];
 	struct clock_jump *clock; /* NULL: nobody tells */
 };
@@ -63,6 +64,7 @@ void arbiter_report_end(struct arbiter *a);
 void arbiter_report_hurry(struct arbiter *a);
 /* The same of struct arbiter_ops. */
 uint64_t arbiter_report_silent_ms(const struct arbiter *a);
+bool arbiter_report_forgotten(const struct arbiter *a);
 void arbiter_report_ceased(struct arbiter *a);
 
 #endif

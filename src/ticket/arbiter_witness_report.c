@@ -81,6 +81,7 @@ static void on_reported(void *ctx, unsigned int witness, int rc,
 	(void)why; /* who does not hear of us does not know: as it should */
 	a->reports[witness].under_way--;
 	a->reports[witness].welcome = false;
+	a->reports[witness].answered = false;
 	if (rc == 0)
 		a->unanswered[witness] = 0;
 	if (rc < 0 || member_ticket(body, "ticket", &a->seen[witness], err,
@@ -88,6 +89,7 @@ static void on_reported(void *ctx, unsigned int witness, int rc,
 		memset(&a->seen[witness], 0, sizeof(a->seen[witness]));
 		return;
 	}
+	a->reports[witness].answered = true;
 	take_receipts(a, witness, body);
 	now = has_moved(a);
 	if (now != NULL && a->done != NULL) /* it may be of our own making */
@@ -152,6 +154,16 @@ uint64_t arbiter_report_silent_ms(const struct arbiter *a)
 			fewest = a->unanswered[i];
 	}
 	return fewest;
+}
+
+/* A majority has accepted our ticket, so only a loss of state leaves more behind. */
+bool arbiter_report_forgotten(const struct arbiter *a)
+{
+	unsigned int may_have = 0;
+
+	for (unsigned int i = 0; i < a->cfg->witnesses; i++)
+		may_have += !a->reports[i].answered || !arbiter_is_later(&a->ticket, &a->seen[i]);
+	return may_have <= a->cfg->witnesses / 2;
 }
 
 /* Returns the time until the next look.  A ticket that has moved is told of with each

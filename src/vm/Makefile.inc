@@ -48,6 +48,7 @@ src_libremus_a_SOURCES += \
 	src/vm/disks/vm_images.h \
 	src/vm/disks/vm_resize.c \
 	src/vm/disks/vm_resize.h \
+	src/vm/disks/vm_shared.c \
 	src/vm/disks/vm_source.c \
 	src/vm/disks/vm_source.h \
 	src/vm/disks/vm_source_peer.c \

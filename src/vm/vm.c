@@ -220,6 +220,8 @@ void vm_free(struct vm *vm)
 	vm_op_free(vm);
 	vm_guest_agent_free(vm);
 	vm_images_free(vm);
+	vm_shared_free(vm);
+	reserve_free(&env->reserve);
 	loop_timer_cancel(&vm->reload_timer);
 	vm_move_free(vm);
 	vm_models_free(vm);

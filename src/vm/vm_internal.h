@@ -113,6 +113,8 @@ struct vm {
 	struct vm_models models;
 	struct vm_drift drift;
 	struct vm_images *images;	/* NULL: there has been none */
+	struct vm_shared *shared;	/* vm_shared.c; NULL: never needed */
+	unsigned int doubts[FITNESS_CHECKS]; /* vm_fitness.c */
 	bool devices_changed;		/* of the guest that runs here, by this remusd */
 	struct ipc_request *reloading;	/* waits for the gate, with reload_timer */
 	struct loop_timer reload_timer;
@@ -261,6 +263,12 @@ bool vm_disks_leave(struct vm *vm, void (*done)(struct vm *vm));
 /* remusd is to end: the disks get what the guest that ran here wrote, or are the
  * epoch that is here.  True: then `done`; false: nothing is to be waited for. */
 bool vm_disks_settle(struct vm *vm, bool ran_here, void (*done)(struct vm *vm));
+
+/* ---- vm_shared.c ---- */
+
+/* Once a second: sets FITNESS_SHARED. */
+void vm_shared_check(struct vm *vm);
+void vm_shared_free(struct vm *vm);
 
 /* ---- vm_start.c ---- */
 

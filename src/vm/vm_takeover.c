@@ -91,6 +91,7 @@ void vm_parted(void *ctx, enum standby_parting how)
 	};
 	struct vm *vm = ctx;
 
+	reserve_release_fds(&vm->env.reserve); /* `activate` needs one to come in */
 	if (how == STANDBY_LEFT) {
 		vm_watch_peer_left(vm);
 		vm_source_peer_left(vm);

@@ -79,7 +79,7 @@ remusd_begin() {
 }
 
 # The guest of a host, by its pid in there.
-qemu_pid() { host_exec "$1" pgrep -x qemu-system-x86; }
+qemu_pid() { host_exec "$1" pgrep -f '^[^ ]*qemu-system-x86.*share=on'; } # not a trial's
 qemu_gone() { ! qemu_pid "$1" >/dev/null; }
 
 # ---- the pair ----

@@ -23,6 +23,7 @@ PAIR_SH = \
 	tests/pair/test_backup_reader_threads.sh \
 	tests/pair/test_sandboxes.sh \
 	tests/pair/test_check_nics.sh \
+	tests/pair/test_checks.sh \
 	tests/pair/test_ctl_pair.sh \
 	tests/pair/test_doctor.sh \
 	tests/pair/test_estimate.sh \

@@ -34,6 +34,18 @@ replaces b one.iso a/images/one.iso
 does a protect vm1 --wait
 eventually "the waiting QEMU has the new file" waits_with_new_file
 
+echo "- a difference between the samples, in the second step of the pass over all content"
+for n in a b; do
+	yes | head -c 160M >"$dir/$n/images/large.iso"
+done
+does a insert vm1 "$images/large.iso"
+echo other | dd of="$dir/b/images/large.iso" bs=64k seek=2205 conv=notrunc status=none
+unfit_for a "b has a different image for $images/large.iso"
+replaces b large.iso a/images/large.iso
+eventually "protection" has_value a state '^protected$'
+does a insert vm1 "$images/one.iso"
+rm "$dir"/?/images/large.iso
+
 echo "- the guest keeps a file that is replaced on both nodes"
 replaces a one.iso a/images/two.iso
 replaces b one.iso a/images/two.iso

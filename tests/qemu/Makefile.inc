@@ -3,6 +3,7 @@
 
 QEMU_SH = \
 	tests/qemu/test_sandbox_status.sh \
+	tests/qemu/test_trial.sh \
 	tests/qemu/test_activate_waits.sh \
 	tests/qemu/test_check_trial.sh \
 	tests/qemu/test_guest_cpu.sh \

@@ -429,6 +429,7 @@ const struct driver_ops sim_driver_ops = {
 	.fingerprint = sim_fingerprint,
 	.machine = driver_no_machine,
 	.unfit = driver_no_reason,
+	.rehearse = driver_no_rehearsal,
 	.tracker_reason = driver_no_reason,
 	.next_tracker = sim_next_tracker,
 	.stood_us = driver_no_stood_us,

@@ -52,6 +52,11 @@ for member in $(grep -o '"[a-z0-9_]*", *$\|"[a-z0-9_]*", \(number\|text\|json\|q
 		complain "remus-status(7) does not explain '$member'"
 done
 
+rows=$(sed -n 's/^\t\[FITNESS_[A-Z]*\] = { "\([a-z]*\)", [A-Z| ]*, \([0-9]*\).*/\1 \2/p' "$src/src/epoch/fitness.c")
+[ -n "$rows" ] || complain "no rows found in fitness.c"
+[ "$rows" = "$(sed -n 's/^\.It Cm \([a-z]*\) Ta [a-z]* Ta \([0-9]*\) Ta.*/\1 \2/p' "$man/remus-safety.7")" ] ||
+	complain "remus-safety(7) and fitness.c have other checks, or other ages"
+
 commands=$("$build/src/remusctl" help | sed -n 's/^  \([a-z]\{2,\}\) .*/\1/p')
 [ -n "$commands" ] || complain "remusctl help names no commands"
 for command in $commands; do

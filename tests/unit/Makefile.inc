@@ -49,6 +49,7 @@ UNIT_TESTS = \
 	tests/unit/gate/test_gate_plug \
 	tests/unit/gate/test_gate_relay \
 	tests/unit/gate/test_net_check \
+	tests/unit/epoch/test_fitness \
 	tests/unit/epoch/test_handshake \
 	tests/unit/epoch/test_inflight \
 	tests/unit/ipc/test_ipc \
@@ -279,6 +280,9 @@ tests_unit_gate_test_gate_plug_LDADD = $(UNIT_LIBS)
 
 tests_unit_gate_test_gate_relay_SOURCES = tests/unit/gate/test_gate_relay.c tests/unit/netns.h
 tests_unit_gate_test_gate_relay_LDADD = $(UNIT_LIBS)
+
+tests_unit_epoch_test_fitness_SOURCES = tests/unit/epoch/test_fitness.c
+tests_unit_epoch_test_fitness_LDADD = $(UNIT_LIBS)
 
 tests_unit_epoch_test_handshake_SOURCES = tests/unit/epoch/test_handshake.c
 tests_unit_epoch_test_handshake_LDADD = $(UNIT_LIBS)

@@ -666,6 +666,11 @@ bool standby_handed_over(const struct standby *s)
 	return s->engine.handed_over;
 }
 
+bool standby_is_fed(const struct standby *s)
+{
+	return s->conn != NULL && commit_restorable(&s->engine) && !s->engine.handed_over;
+}
+
 uint64_t standby_epoch(const struct standby *s)
 {
 	return s->engine.committed;

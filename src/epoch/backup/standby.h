@@ -100,6 +100,9 @@ uint64_t standby_epoch(const struct standby *s);
 /* Is that epoch the last one of a planned switchover? */
 bool standby_handed_over(const struct standby *s);
 
+/* It has a checkpoint, and a primary that is to send more. */
+bool standby_is_fed(const struct standby *s);
+
 /* Once a second: asks driver and arbiter whether activation would work, and updates the
  * primary's knowledge of this node (fitness.h). */
 void standby_check_fitness(struct standby *s);

@@ -96,6 +96,8 @@ void primary_reconfigured(struct primary *p);
 bool primary_set_disks(struct primary *p, struct disks *d);
 
 bool primary_link_up(const struct primary *p);
+/* Since the audit's last pass on this connection, for each 64 GiB of memory.  0: none runs. */
+uint64_t primary_audit_age_ms(const struct primary *p);
 /* Once a second: updates the backup's knowledge of this node (fitness.h). */
 void primary_send_fitness(struct primary *p);
 

@@ -98,7 +98,7 @@ static void begin(struct primary *p)
 	uint64_t now = now_mono_ns();
 
 	page_view_open(&a->view, driver_ram(p->env));
-	a->due_ns = now;
+	a->due_ns = a->began_ns = now;
 	if (a->resending && a->repeats)
 		a->due_ns += min_u64(REST_SHARE * (now - a->alarm_ns), REST_MAX_NS);
 	if (a->passed_ns == 0)
@@ -220,6 +220,16 @@ bool primary_audit_acked(struct primary *p, const struct inflight_slot *s)
 }
 
 /* ---- status ---- */
+
+uint64_t primary_audit_age_ms(const struct primary *p)
+{
+	const struct primary_audit *a = &p->audit;
+	uint64_t parts = (p->env->cfg->memory_bytes + AUDIT_PACED_BYTES - 1) / AUDIT_PACED_BYTES;
+
+	if (a->view.ram == NULL)
+		return 0;
+	return (now_mono_ns() - max_u64(a->passed_ns, a->began_ns)) / NS_PER_MS / parts;
+}
 
 void primary_audit_view(const struct primary *p, struct vm_status *out)
 {

@@ -70,6 +70,7 @@ struct primary_audit {
 	struct loop_timer timer;
 	bool unreadable;      /* the last slice was */
 	uint64_t due_ns;      /* of the next slice */
+	uint64_t began_ns;    /* on this connection */
 	uint64_t passed_ns;   /* when the last pass ended, or the first one began */
 	uint64_t mismatches;
 	uint64_t alarm_ns;    /* of the last one, */

@@ -531,6 +531,7 @@ const struct driver_ops driver_qemu_ops = {
 	.unmap_ahead = qemu_unmap_ahead,
 	.machine = qemu_machine,
 	.unfit = qemu_unfit,
+	.rehearse = qemu_rehearse,
 	.unreplicated = qemu_unreplicated,
 	.hotplug = &qemu_hotplug_ops,
 	.destroy = qemu_destroy,

@@ -16,6 +16,7 @@
  *   driver_qemu_recover.c  remus-recovery beside the guest
  *   driver_qemu_screen.c   the guest's screen
  *   driver_qemu_standby.c  the emulator that waits is the guest's; taking over
+ *   driver_qemu_rehearsal.c  trials of that
  */
 #ifndef REMUS_DRIVER_QEMU_PRIV_H
 #define REMUS_DRIVER_QEMU_PRIV_H
@@ -108,10 +109,15 @@ struct qemu_standby {
 	bool let_go;	   /* `cont` is sent: the memory is an epoch's no more */
 	bool committed;	   /* until then it is */
 	uint32_t delay_ms; /* before the next emulator, while they fail */
-	struct qemu_trial *trial; /* of the committed state; NULL: none */
-	unsigned int trials;	  /* so many were in vain, one after the other */
-	bool tried;		  /* and it worked, or it cannot be told */
-	uint64_t trial_ns;	  /* none before */
+	struct qemu_rehearsal {
+		struct qemu_trial *trial; /* NULL: none is under way */
+		uint64_t due_ns;
+		unsigned int failures; /* in a row */
+		bool passed;	       /* the last one */
+		bool without_virtio;   /* this one, or the next */
+		uint64_t committed_ns, untried_ns;
+		char no_start[256];
+	} rehearsal;
 	struct qemu_flash flash;
 	struct qemu_devices devices; /* of the checkpoint, if `devices_told` */
 	bool devices_told;
@@ -395,6 +401,15 @@ int qemu_standby(struct driver *d, const int *net_fd, char *err,
 void qemu_start_words(struct driver *d, struct qemu_start *out);
 int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 			size_t err_bytes);
+
+/* ---- driver_qemu_rehearsal.c ---- */
+
+void qemu_rehearse(struct driver *d, struct driver_rehearsal *out);
+/* STANDBY, with an emulator of the right type. */
+void qemu_rehearsal_committed(struct driver *d, const void *device_state, size_t bytes);
+/* Something has changed: the next trial is not to wait for its turn. */
+void qemu_rehearsal_hurry(struct driver *d);
+void qemu_rehearsal_cancel(struct driver *d);
 
 /* ---- driver_qemu_standby.c: driver_ops.committed, .activate, .unfit ---- */
 

@@ -34,11 +34,6 @@
 #define DELAY_MS_MAX 10000
 /* An emulator that lived so long did not fail at once. */
 #define LIVED_NS ((uint64_t)30000000000)
-/* One refusal may be bad luck. */
-#define TRIALS_BAD 2
-#define TRIALS_MAX 5
-#define TRIAL_SOON_NS ((uint64_t)2000000000)
-#define TRIAL_LATER_NS ((uint64_t)60000000000)
 #define IMAGES_AGAIN_NS ((uint64_t)1000000000)
 
 void qemu_read_firmware(struct driver *d)
@@ -55,17 +50,11 @@ void qemu_read_firmware(struct driver *d)
 		       d->host.firmware_path, strerror(-rc));
 }
 
-static void end_trial(struct driver *d)
-{
-	qemu_trial_free(d->standby.trial);
-	d->standby.trial = NULL;
-}
-
 void qemu_standby_free(struct driver *d)
 {
 	free(d->standby.firmware);
 	free(d->standby.wanted);
-	end_trial(d);
+	qemu_rehearsal_cancel(d);
 	qemu_flash_free(&d->standby.flash);
 	memset(&d->standby, 0, sizeof(d->standby));
 	d->guest.clock.age = (struct state_age){ 0 };
@@ -115,7 +104,7 @@ static void start_again(struct driver *d)
 
 	qemu_recover_restarts(d->qemu.recover);
 	qemu_drop_emulator(d);
-	d->standby.tried = false;
+	qemu_rehearsal_hurry(d);
 	d->state = QEMU_RESTARTING;
 	d->standby.flash.overwritten = true;
 	d->qemu.began_ns = now_mono_ns();
@@ -139,7 +128,7 @@ bool qemu_standby_ended(struct driver *d, const char *why)
 {
 	if (!qemu_holds_epoch(d))
 		return false;
-	end_trial(d);
+	qemu_rehearsal_cancel(d);
 	qemu_cpu_emulator_ended(d, why);
 	if (now_mono_ns() - d->qemu.began_ns > LIVED_NS)
 		d->standby.delay_ms = 0;
@@ -166,7 +155,7 @@ static void told(const struct driver *d, const void *device_state, size_t bytes,
 
 static void restart(struct driver *d)
 {
-	end_trial(d);
+	qemu_rehearsal_cancel(d);
 	if (d->state == QEMU_STANDBY) {
 		d->state = QEMU_REPLACING;
 		qemu_give_up(d, "");
@@ -219,71 +208,6 @@ static bool has_images(struct driver *d)
 	return !qemu_images_outdated(&d->qemu.images, &plan);
 }
 
-/* ---- would it work? ---- */
-
-static void on_tried(void *ctx, enum trial_verdict v, const char *why)
-{
-	struct driver *d = ctx;
-	char said[sizeof(d->standby.unfit)];
-
-	/* `why` is the trial's */
-	snprintf(said, sizeof(said), "a takeover would fail: %.400s", why);
-	end_trial(d);
-	d->standby.trials = v == TRIAL_GOOD ? 0 : d->standby.trials + 1;
-	d->standby.tried = v == TRIAL_GOOD ||
-			   (v == TRIAL_UNKNOWN && d->standby.trials >= TRIALS_MAX);
-	d->standby.trial_ns =
-		now_mono_ns() + (d->standby.trials < TRIALS_BAD ? TRIAL_SOON_NS : TRIAL_LATER_NS);
-	if (v == TRIAL_GOOD) {
-		qb_log(LOG_INFO, "%s: the takeover trial succeeded",
-		       d->cfg->name);
-		d->standby.unfit[0] = '\0';
-	}
-	if (v == TRIAL_UNKNOWN)
-		qb_log(LOG_INFO, "%s: the takeover trial gave no result: %s", d->cfg->name,
-		       why);
-	if (v != TRIAL_BAD || d->standby.trials < TRIALS_BAD)
-		return;
-	if (strcmp(d->standby.unfit, said) != 0)
-		qb_log(LOG_ERR, "%s: %s", d->cfg->name, said);
-	strcpy(d->standby.unfit, said);
-}
-
-static void begin_trial(struct driver *d)
-{
-	struct qemu_trial_start s = {
-		.loop = d->loop,
-		.files = &d->files,
-		.preload = d->host.preload,
-		.blocks = &d->guest.blocks,
-		.done = on_tried,
-		.ctx = d,
-	};
-	char err[512];
-
-	qemu_start_words(d, &s.start);
-	if (qemu_trial_start(&d->standby.trial, &s, err, sizeof(err)) < 0)
-		on_tried(d, TRIAL_UNKNOWN, err);
-}
-
-/* STANDBY, with an emulator of the right type. */
-static void rehearse(struct driver *d, const void *device_state, size_t bytes)
-{
-	uint8_t *data;
-	size_t n;
-
-	if (d->standby.trial == NULL && qemu_tpm_problem(d->qemu.tpm)[0] != '\0')
-		return; /* it would fail, and be repeated late */
-	if (d->standby.tried || (d->standby.trial == NULL && now_mono_ns() < d->standby.trial_ns))
-		return;
-	if (d->standby.trial == NULL)
-		begin_trial(d);
-	else if (qemu_trial_ready(d->standby.trial) &&
-		 qemu_stream_make(&data, &n, device_state, bytes, d->standby.firmware,
-				  d->standby.firmware_bytes) == 0)
-		qemu_trial_load(d->standby.trial, data, n);
-}
-
 void qemu_committed(struct driver *d, struct page_bitmap *changed,
 		    const void *device_state, size_t bytes)
 {
@@ -308,7 +232,7 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 	if (d->state != QEMU_STANDBY)
 		return;
 	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
-	rehearse(d, device_state, bytes);
+	qemu_rehearsal_committed(d, device_state, bytes);
 	qemu_recover_begin(d); /* once for each emulator */
 }
 
@@ -407,7 +331,7 @@ int qemu_activate(struct driver *d, const void *device_state, size_t bytes,
 	if (d->state < QEMU_STANDBY || d->state > QEMU_BARE ||
 	    d->standby.wanted != NULL || (d->qemu.dying && d->state != QEMU_REPLACING))
 		return set_err(err, err_bytes, -EINVAL, "no standby is ready");
-	end_trial(d);
+	qemu_rehearsal_cancel(d);
 	rc = qemu_stream_make(&d->standby.wanted, &d->standby.wanted_bytes, device_state, bytes,
 			      d->standby.firmware, d->standby.firmware_bytes);
 	if (rc < 0)

@@ -444,6 +444,7 @@ const struct driver_ops driver_xen_ops = {
 	.use = xen_use,
 	.machine = driver_no_machine,
 	.unfit = xen_unfit,
+	.rehearse = driver_no_rehearsal,
 	.tracker_reason = driver_no_reason,
 	.next_tracker = next_tracker,
 	.resume_ahead = driver_no_action,

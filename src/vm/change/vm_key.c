@@ -3,13 +3,100 @@
 #include "vm_key.h"
 
 #include <errno.h>
+#include <gnutls/crypto.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <qb/qblog.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "key_file.h"
+#include "util.h"
 #include "vm_internal.h"
+
+/* Of a key and of the other one.  0: there is none. */
+struct digests {
+	uint64_t key, other;
+};
+
+static uint64_t digest_of(const uint8_t *key, size_t bytes)
+{
+	static const char label[] = "remus-ha: which key is in force";
+	uint8_t mac[32];
+	uint64_t digest = 0;
+
+	if (bytes == 0 ||
+	    gnutls_hmac_fast(GNUTLS_MAC_SHA256, key, bytes, label, strlen(label), mac) < 0)
+		return 0;
+	for (size_t i = 0; i < sizeof(digest); i++)
+		digest = digest << 8 | mac[i];
+	return digest | 1;
+}
+
+static struct digests in_force(const struct env *env)
+{
+	return (struct digests){ digest_of(env->cfg->key, env->cfg->key_bytes),
+				 digest_of(env->other_key, env->other_key_bytes) };
+}
+
+static bool has(struct digests d, uint64_t key)
+{
+	return key != 0 && (d.key == key || d.other == key);
+}
+
+/* Between two steps of `remusctl rekey` the files have one key in common with those in force. */
+static int check_file(const struct env *env, struct digests ours, char *err, size_t err_bytes)
+{
+	const struct vm_config *c = env->cfg;
+	struct digests stored;
+	struct key_pair keys;
+	char why[PATH_MAX];
+	int rc = key_file_read_pair(c->key_file, &keys, why, sizeof(why));
+
+	if (rc < 0)
+		return set_err(err, err_bytes, rc, "key: %s", why);
+	stored = (struct digests){ digest_of(keys.key, keys.key_bytes),
+				   digest_of(keys.other, keys.other_bytes) };
+	explicit_bzero(&keys, sizeof(keys));
+	if (has(stored, ours.key) || has(stored, ours.other))
+		return 0;
+	return set_err(err, err_bytes, -ESTALE,
+		       "key: %s has changed: restore it, or copy it to all nodes and run 'remusctl "
+		       "reload %s' on each",
+		       c->key_file, c->name);
+}
+
+/* A primary tries both of its keys, and a backup takes its first.  The roles may change. */
+static int check_peer(const struct env *env, struct digests ours, char *err, size_t err_bytes)
+{
+	const char *line = env->config.peer == NULL ? NULL : strstr(env->config.peer, "\nkeys ");
+	struct digests theirs;
+	char *rest;
+
+	if (line == NULL) /* there is no peer, or it is older than 0.3.0 */
+		return 0;
+	theirs.key = strtoull(line + strlen("\nkeys "), &rest, 16);
+	theirs.other = strtoull(rest, NULL, 16);
+	if (has(ours, theirs.key) && has(theirs, ours.key))
+		return 0;
+	return set_err(err, err_bytes, -EXDEV,
+		       "key: %s uses another key, so no new connection would work: copy %s to all "
+		       "nodes, and run 'remusctl reload %s' on each",
+		       env_peer(env)->name, env->cfg->key_file, env->cfg->name);
+}
+
+int vm_key_check(struct vm *vm, char *err, size_t err_bytes)
+{
+	struct env *env = &vm->env;
+	struct digests ours = in_force(env);
+	char line[PEER_CONFIG_KEYS_BYTES];
+	int rc = check_file(env, ours, err, err_bytes);
+
+	snprintf(line, sizeof(line), "keys %016" PRIx64 " %016" PRIx64 "\n", ours.key, ours.other);
+	peer_config_set_keys(&env->config, line);
+	return rc < 0 || vm->primary == NULL ? rc : check_peer(env, ours, err, err_bytes);
+}
 
 int vm_key_read(struct vm *vm, const char *key_file, char *err, size_t err_bytes)
 {

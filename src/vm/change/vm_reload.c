@@ -64,16 +64,19 @@ static int reload_key(struct reload *r)
 {
 	struct vm_config *cfg = r->vm->env.cfg;
 	char *path = r->next->key_file;
-	int rc;
+	bool has_new_content = strcmp(path, cfg->key_file) == 0 &&
+			       (r->next->key_bytes != cfg->key_bytes ||
+				memcmp(r->next->key, cfg->key, cfg->key_bytes) != 0);
+	int rc = vm_key_read(r->vm, path, r->err, sizeof(r->err));
 
-	if (strcmp(path, cfg->key_file) == 0)
-		return 0;
-	rc = vm_key_read(r->vm, path, r->err, sizeof(r->err));
-	if (rc == 0) {
-		r->next->key_file = cfg->key_file;
-		cfg->key_file = path;
-	}
-	return rc;
+	if (rc < 0)
+		return rc;
+	if (has_new_content) /* without memory it is only not listed */
+		json_array_append_new(r->changes,
+				      vm_change_json("key_file", "its previous key", path, true));
+	r->next->key_file = cfg->key_file;
+	cfg->key_file = path;
+	return 0;
 }
 
 static int check_devices(struct reload *r)

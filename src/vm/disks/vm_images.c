@@ -19,7 +19,7 @@
 #define POLL_NS (10 * NS_PER_MS)
 #define STUCK_NS (60000 * NS_PER_MS)
 #define EXIT_MS 100
-#define LINE_BYTES 40
+#define LINE_BYTES 56
 
 struct image {
 	unsigned int id;
@@ -83,6 +83,16 @@ static const char *peers_digest(const char *text, unsigned int id)
 	return text == NULL ? NULL : text + n;
 }
 
+/* The digest of all content is missing until a pass is complete, and before 0.3.0. */
+static bool is_equal(const char *theirs, const struct image_digest *ours)
+{
+	char *rest;
+	uint64_t value = strtoull(theirs, &rest, 16);
+	uint64_t whole = *rest == ' ' ? strtoull(rest, NULL, 16) : 0;
+
+	return value == ours->value && (whole == 0 || ours->whole == 0 || whole == ours->whole);
+}
+
 static int compare(const struct env *env, const struct image *m, char *err, size_t err_bytes)
 {
 	const char *theirs = peers_digest(env->config.peer, m->id), *peer = env_peer(env)->name;
@@ -101,7 +111,7 @@ static int compare(const struct env *env, const struct image *m, char *err, size
 		return set_err(err, err_bytes, -EXDEV,
 			       "%s cannot read its image for %s: copy the file there", peer,
 			       m->path);
-	if (strtoull(theirs, NULL, 16) == m->digest.value)
+	if (is_equal(theirs, &m->digest))
 		return 0;
 	return set_err(err, err_bytes, -EXDEV,
 		       "%s has a different image for %s: copy the file there, or run 'remusctl "
@@ -164,8 +174,8 @@ static void publish(struct vm *vm)
 			at += snprintf(at, LINE_BYTES, "image %u %s\n", m->id,
 				       m->pending && !stuck ? "pending" : "unreadable");
 		else
-			at += snprintf(at, LINE_BYTES, "image %u %016" PRIx64 "\n", m->id,
-				       m->digest.value);
+			at += snprintf(at, LINE_BYTES, "image %u %016" PRIx64 " %016" PRIx64 "\n",
+				       m->id, m->digest.value, m->digest.whole);
 	if (peer_config_set_images(&vm->env.config, text) && vm_is_backup(vm))
 		standby_check_fitness(vm->standby);
 }
@@ -192,6 +202,7 @@ static void take_results(struct vm *vm)
 		if (m == NULL)
 			continue;
 		changed |= m->digest.value != 0 && m->digest.value != r->digest.value;
+		changed |= m->digest.whole != 0 && m->digest.whole != r->digest.whole;
 		m->digest = r->digest;
 		m->pending = m->pending && s->outdated;
 		m->pinned = m->in_use && r->in_use;

@@ -1,11 +1,84 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm_fitness.c - the periodic part of fitness.h. */
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "env_calls.h"
 #include "read_file.h"
 #include "vm_internal.h"
+#include "vm_key.h"
+
+/* For a verdict that rests on the word of another host, which lags behind a change. */
+#define DOUBTS_MAX 3
+/* remusd's own part of a takeover, and 16 bytes of page tables for each page that the guest touches:
+ * QEMU's and KVM's. */
+#define RESERVE_BYTES(guest_bytes) ((UINT64_C(2) << 20) + (guest_bytes) / 256)
+
+static void set_if_lasting(struct vm *vm, enum fitness_check check, const char *why)
+{
+	vm->doubts[check] = why[0] == '\0' ? 0 : vm->doubts[check] + 1;
+	fitness_set(&vm->env, check, vm->doubts[check] >= DOUBTS_MAX ? why : "");
+}
+
+static bool is_fed(const struct vm *vm)
+{
+	return vm_is_backup(vm) && standby_is_fed(vm->standby);
+}
+
+/* A backup that has lost its primary keeps the memory, for the takeover may be yet to come. */
+static void check_reserve(struct vm *vm)
+{
+	struct env *env = &vm->env;
+	char why[WIRE_TEXT_MAX] = "", err[128];
+
+	if (!vm_is_backup(vm) || standby_epoch(vm->standby) == 0)
+		reserve_release(&env->reserve);
+	else if (is_fed(vm) && !vm_is_busy(vm) && vm->move == NULL &&
+		 reserve_fill(&env->reserve, RESERVE_BYTES(env->cfg->memory_bytes), err,
+			      sizeof(err)) < 0)
+		snprintf(why, sizeof(why), "reserve: %s: raise the limits of remusd", err);
+	fitness_set(env, FITNESS_RESERVE, why);
+}
+
+static void check_rehearsal(struct vm *vm)
+{
+	struct driver_rehearsal r = { .no_start = "" };
+	struct env *env = &vm->env;
+
+	if (vm_is_backup(vm))
+		env->dops->rehearse(env->driver, &r);
+	fitness_set(env, FITNESS_QEMU, r.no_start);
+	fitness_set_aged(env, FITNESS_TRIAL, "", r.untried_ms);
+}
+
+static void check_witnesses(struct vm *vm)
+{
+	const struct env *env = &vm->env;
+	bool forgotten = is_fed(vm) && arbiter_ticket(env)->state == TICKET_PROTECTED &&
+			 env->aops->forgotten(env->arbiter);
+
+	set_if_lasting(vm, FITNESS_WITNESSES,
+		       forgotten ? "witnesses: no majority of them has the ticket: see "
+				   "remus-troubleshooting(7)" :
+				   "");
+}
+
+static void check_key(struct vm *vm)
+{
+	char why[WIRE_TEXT_MAX + 1];
+
+	set_if_lasting(vm, FITNESS_KEY, vm_key_check(vm, why, sizeof(why)) < 0 ? why : "");
+}
+
+/* The store's status sets it (vm_source.c).  Shared disks have no such check. */
+static void check_disks(struct vm *vm)
+{
+	if (disks_summary(vm->env.disks) != NULL)
+		fitness_expire(&vm->env, FITNESS_DISKS);
+	else if (vm->env.fitness.line[FITNESS_DISKS][0] == '\0')
+		fitness_set(&vm->env, FITNESS_DISKS, "");
+}
 
 /* A guest that could not be reached is announced again: switches may have its address on another
  * port, or on none. */
@@ -59,7 +132,15 @@ void vm_check_fitness(struct vm *vm)
 	vm_check_hardware(vm);
 	check_network(vm);
 	check_fencing(vm);
+	check_disks(vm);
 	vm_check_verify(vm);
+	vm_shared_check(vm);
+	check_reserve(vm);
+	check_rehearsal(vm);
+	check_witnesses(vm);
+	check_key(vm);
+	fitness_set_aged(&vm->env, FITNESS_AUDIT, "",
+			 vm->primary != NULL ? primary_audit_age_ms(vm->primary) : 0);
 	if (vm->primary != NULL) {
 		fitness_set(&vm->env, FITNESS_ACTIVATION, "");
 		primary_send_fitness(vm->primary);

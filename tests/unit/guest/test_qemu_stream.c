@@ -253,6 +253,31 @@ static void a_refusal_names_both_versions(void **state)
 	assert_int_not_equal(machine_id_make(0, 0, 0), 0);
 }
 
+#define SECTION(id, name, data) "\4\0\0\0" id name data "\x7e\0\0\0" id
+#define NET SECTION("\2", "\x0f" "02.0/virtio-net", "\x7e\0\0\0\2 is no footer")
+#define RTC SECTION("\3", "\3rtc", "/virtio-")
+#define BLK SECTION("\4", "\x0f" "03.0/virtio-blk", "")
+
+static void a_trial_can_do_without_virtio(void **state)
+{
+	static const char whole[] = HEADER NET RTC BLK BLK RTC "\0end", rest[] = HEADER RTC RTC "\0end";
+
+	(void)state;
+	for (size_t cut = 0; cut <= BYTES(whole); cut++) {
+		uint8_t *copy = malloc(cut + 1);
+		size_t n;
+
+		memcpy(copy, whole, cut);
+		n = qemu_stream_drop_virtio(copy, cut);
+		assert_true(n <= cut);
+		if (cut == BYTES(whole)) {
+			assert_int_equal(n, BYTES(rest));
+			assert_memory_equal(copy, rest, n);
+		}
+		free(copy);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -261,6 +286,7 @@ int main(void)
 		cmocka_unit_test(the_firmware_comes_first_without_empty_pages),
 		cmocka_unit_test(the_tail_tells_the_machine),
 		cmocka_unit_test(a_machine_is_a_name),
+		cmocka_unit_test(a_trial_can_do_without_virtio),
 		cmocka_unit_test(a_guest_keeps_its_firmware),
 		cmocka_unit_test(what_is_no_firmware_is_refused),
 		cmocka_unit_test(a_refusal_names_both_versions),

@@ -40,33 +40,38 @@ static bool tells_nothing(const char *why)
 	       strstr(why, "/virtio-") != NULL;
 }
 
-/* QEMU asserts that KVM takes the guest's MSRs (kvm_buf_set_msrs() in target/i386/kvm/kvm.c).
- * Other signals come from outside, or from memory that has changed meanwhile. */
-static bool aborted(const char *why)
+static bool killed_by(const char *why, int signal)
 {
 	char text[32];
 
-	snprintf(text, sizeof(text), "by signal %d ", SIGABRT);
+	snprintf(text, sizeof(text), "by signal %d ", signal);
 	return strstr(why, text) != NULL;
 }
 
 static void on_ended(void *ctx, const char *why)
 {
 	struct qemu_trial *t = ctx;
-	bool refused = t->state == LOADING && strstr(why, "signal") == NULL &&
-		       !tells_nothing(why);
+	bool exited = strstr(why, "signal") == NULL;
+	bool refused = t->state == LOADING && exited && !tells_nothing(why);
 	const struct vm_config *cfg = t->s.start.cfg;
 	char line[400];
 
 	if (refused && qemu_tpm_problem(t->tpm)[0] != '\0')
 		why = qemu_tpm_problem(t->tpm);
-	if (t->state == LOADING && aborted(why)) {
+	/* QEMU asserts that KVM takes the guest's MSRs (kvm_buf_set_msrs() in target/i386/kvm/kvm.c).
+	 * Other signals come from outside, or from memory that has changed meanwhile. */
+	if (t->state == LOADING && killed_by(why, SIGABRT)) {
 		snprintf(line, sizeof(line), "QEMU aborted while loading the device state: see "
 			 "%.200s/%s.trial.log", cfg->run_dir, cfg->name);
 		t->s.done(t->s.ctx, TRIAL_BAD, line);
 		return;
 	}
-	t->s.done(t->s.ctx, refused ? TRIAL_BAD : TRIAL_UNKNOWN, why);
+	if (t->state == STARTING && !killed_by(why, SIGKILL))
+		t->s.done(t->s.ctx, TRIAL_NO_START, why);
+	else if (t->state == LOADING && exited)
+		t->s.done(t->s.ctx, refused ? TRIAL_BAD : TRIAL_QUEUE_MOVED, why);
+	else
+		t->s.done(t->s.ctx, TRIAL_UNKNOWN, why);
 }
 
 /* QEMU has mostly just exited, and then on_ended() knows more. */
@@ -99,10 +104,10 @@ static void on_ready(void *ctx, int rc, const json_t *value, const char *why)
 	struct qemu_trial *t = ctx;
 
 	(void)value;
-	if (rc < 0)
-		t->s.done(t->s.ctx, TRIAL_UNKNOWN, why);
-	else
+	if (rc == 0)
 		t->state = READY;
+	else if (rc != -ENOTCONN && rc != -ECONNRESET) /* else its exit tells more */
+		t->s.done(t->s.ctx, TRIAL_UNKNOWN, why);
 }
 
 static void on_loading(void *ctx, int rc, const json_t *value, const char *why)

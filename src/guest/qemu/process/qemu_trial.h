@@ -7,7 +7,7 @@
  * through a private mapping, so that nothing it does is seen by anybody; its
  * network leads nowhere.
  *
- *   start --> ready: hand it a state --> GOOD, BAD or UNKNOWN
+ *   start --> ready: hand it a state --> a verdict
  */
 #ifndef REMUS_QEMU_TRIAL_H
 #define REMUS_QEMU_TRIAL_H
@@ -24,8 +24,9 @@
 enum trial_verdict {
 	TRIAL_GOOD,
 	TRIAL_BAD,     /* QEMU refused the state, or aborted on it: `why` is its reason */
-	TRIAL_UNKNOWN, /* it tells nothing of a takeover: no memory, too slow,
-			  or a queue of the guest's moved on meanwhile */
+	TRIAL_NO_START, /* QEMU has exited by itself before it was ready */
+	TRIAL_QUEUE_MOVED, /* a virtio device refused its state, which the memory is ahead of */
+	TRIAL_UNKNOWN, /* it tells nothing of a takeover: it was killed, or too slow */
 };
 
 struct qemu_trial;

@@ -159,6 +159,52 @@ int qemu_stream_make(uint8_t **out, size_t *out_bytes, const void *state,
 	return rc;
 }
 
+/* ---- sections ---- */
+
+/* Its kind, its number, and the length of its name. */
+#define SECTION_HEAD_BYTES 6
+
+static bool begins_section(const uint8_t *p, const uint8_t *end)
+{
+	if (end - p < SECTION_HEAD_BYTES || p[0] != SECTION_FULL || p[5] == 0 ||
+	    end - p < SECTION_HEAD_BYTES + p[5])
+		return false;
+	for (unsigned int i = 0; i < p[5]; i++)
+		if (p[SECTION_HEAD_BYTES + i] < ' ' || p[SECTION_HEAD_BYTES + i] > '~')
+			return false;
+	return true;
+}
+
+/* A section has no length, but a footer with its number.  NULL: no other follows. */
+static uint8_t *next_section(uint8_t *p, const uint8_t *end)
+{
+	const uint8_t footer[] = { SECTION_FOOTER, p[1], p[2], p[3], p[4] };
+
+	while ((p = memmem(p, (size_t)(end - p), footer, sizeof(footer))) != NULL) {
+		p += sizeof(footer);
+		if (begins_section(p, end))
+			return p;
+	}
+	return NULL;
+}
+
+size_t qemu_stream_drop_virtio(uint8_t *stream, size_t bytes)
+{
+	uint8_t *p = stream + HEADER_BYTES, *to = p, *next;
+	const uint8_t *end = stream + bytes;
+
+	if (bytes < HEADER_BYTES)
+		return bytes;
+	for (; begins_section(p, end) && (next = next_section(p, end)) != NULL; p = next) {
+		if (memmem(p + SECTION_HEAD_BYTES, p[5], "/virtio-", 8) != NULL)
+			continue;
+		memmove(to, p, (size_t)(next - p));
+		to += next - p;
+	}
+	memmove(to, p, (size_t)(end - p));
+	return bytes - (size_t)(p - to);
+}
+
 /* ---- the clock ---- */
 
 /* Section "timer", version 2, has the TSC of TCG, 8 unused bytes and the clock (vmstate_timers in

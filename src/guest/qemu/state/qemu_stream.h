@@ -96,4 +96,8 @@ int qemu_stream_make(uint8_t **out, size_t *out_bytes, const void *state,
 		     size_t bytes, const uint8_t *firmware,
 		     size_t firmware_bytes);
 
+/* Removes the sections of the virtio devices from such a stream, and returns its new length.
+ * Machine types before 2.4 do not mark where a section ends: their streams stay as they are. */
+size_t qemu_stream_drop_virtio(uint8_t *stream, size_t bytes);
+
 #endif
