@@ -125,6 +125,7 @@ enum vm_accel { VM_ACCEL_AUTO = 0, VM_ACCEL_KVM, VM_ACCEL_TCG };
 struct vm_config {
 	char *path;  /* where it was read from */
 	int self;    /* this node's index in node[], after vm_config_self() */
+	uint64_t restored; /* set for a boot: when the disks' source was last named; 0: never */
 	char name[VM_NAME_MAX + 1]; /* key `name`; must equal the file's */
 	char *driver;	      /* "qemu" (default), "fake" (tests), "xen" */
 

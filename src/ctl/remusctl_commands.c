@@ -30,6 +30,8 @@ static const struct ctl_command commands[] = {
 	  "remusctl shutdown web" },
 	{ "reset", ctl_action, TAKES_VM, "NAME", "press the guest's reset button",
 	  "remusctl reset web" },
+	{ "wake", ctl_action, TAKES_VM, "NAME", "wake a guest that is suspended to RAM",
+	  "remusctl wake web" },
 	{ "stop", ctl_action, TAKES_VM, "NAME",
 	  "kill the guest or discard the replica, and exit remusd",
 	  "remusctl stop web" },

@@ -33,6 +33,7 @@ struct status_view status_view(const json_t *s)
 		.link_up = json_is_true(json_object_get(s, "link_up")),
 		.unfit = json_string_length(json_object_get(s, "unfit")) > 0,
 		.protection_off = json_is_true(json_object_get(s, "protection_off")),
+		.guest_sleeps = json_is_true(json_object_get(s, "guest_sleeps")),
 		.last_writes_held = PLACE(s, "last_writes", "held") != 0,
 	};
 

@@ -43,6 +43,7 @@ src_libremus_a_SOURCES += \
 	src/guest/dirty/tracker_softdirty.c \
 	src/guest/qemu/driver_qemu.c \
 	src/guest/qemu/driver_qemu_direct.c \
+	src/guest/qemu/driver_qemu_extras.c \
 	src/guest/qemu/driver_qemu_hardware.c \
 	src/guest/qemu/driver_qemu_host.c \
 	src/guest/qemu/driver_qemu_hotplug.c \
@@ -51,6 +52,7 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/driver_qemu_recover.c \
 	src/guest/qemu/driver_qemu_rehearsal.c \
 	src/guest/qemu/driver_qemu_screen.c \
+	src/guest/qemu/driver_qemu_sleep.c \
 	src/guest/qemu/driver_qemu_slow.c \
 	src/guest/qemu/driver_qemu_standby.c \
 	src/guest/qemu/driver_qemu_start.c \
@@ -78,6 +80,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/args/qemu_files.h \
 	src/guest/qemu/args/qemu_firmware.c \
 	src/guest/qemu/args/qemu_firmware.h \
+	src/guest/qemu/args/qemu_genid.c \
+	src/guest/qemu/args/qemu_genid.h \
 	src/guest/qemu/args/qemu_images.c \
 	src/guest/qemu/args/qemu_images.h \
 	src/guest/qemu/args/qemu_nics.c \
@@ -99,6 +103,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/process/qemu_probe.c \
 	src/guest/qemu/process/qemu_process.c \
 	src/guest/qemu/process/qemu_process.h \
+	src/guest/qemu/process/qemu_program.c \
+	src/guest/qemu/process/qemu_program.h \
 	src/guest/qemu/process/qemu_recover.c \
 	src/guest/qemu/process/qemu_recover.h \
 	src/guest/qemu/process/qemu_tpm.c \
@@ -109,6 +115,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/state/qemu_blocks.h \
 	src/guest/qemu/state/qemu_clock.c \
 	src/guest/qemu/state/qemu_clock.h \
+	src/guest/qemu/state/qemu_extras.c \
+	src/guest/qemu/state/qemu_extras.h \
 	src/guest/qemu/state/qemu_flash.c \
 	src/guest/qemu/state/qemu_flash.h \
 	src/guest/qemu/state/qemu_ram_list.c \
@@ -117,6 +125,10 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/state/qemu_revert.h \
 	src/guest/qemu/state/qemu_stream.c \
 	src/guest/qemu/state/qemu_stream.h \
+	src/guest/qemu/state/qemu_synic.c \
+	src/guest/qemu/state/qemu_synic.h \
+	src/guest/qemu/state/qemu_uefi_copy.c \
+	src/guest/qemu/state/qemu_uefi_copy.h \
 	src/guest/xen/driver_xen.c \
 	src/guest/xen/driver_xen.h \
 	src/guest/xen/driver_xen_end.c \
@@ -187,6 +199,8 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/pit_preload.h \
 	src/guest/preload/rpc_preload.c \
 	src/guest/preload/rpc_preload.h \
+	src/guest/preload/sleep_preload.c \
+	src/guest/preload/sleep_preload.h \
 	src/guest/preload/slices.h \
 	src/guest/preload/slow_preload.c \
 	src/guest/preload/slow_preload.h \

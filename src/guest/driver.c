@@ -76,6 +76,18 @@ void driver_no_rehearsal(struct driver *d, struct driver_rehearsal *out)
 	(void)out;
 }
 
+int driver_no_wake(struct driver *d)
+{
+	(void)d;
+	return -EOPNOTSUPP;
+}
+
+void driver_no_peer(struct driver *d, bool has)
+{
+	(void)d;
+	(void)has;
+}
+
 void driver_ignores(struct driver *d, uint64_t value)
 {
 }

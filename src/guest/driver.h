@@ -248,6 +248,15 @@ struct driver_ops {
 	 * -errno; -EOPNOTSUPP: it has none. */
 	int (*reset)(struct driver *d);
 
+	/* Any state: the guest is suspended to RAM. */
+	bool (*sleeps)(struct driver *d);
+	/* RUNNING or SUSPENDED: wake it, when it runs; no event.  0 or -errno. */
+	int (*wake)(struct driver *d);
+
+	/* Any state: the backup has committed an epoch on the present connection; false also if there
+	 * is none.  What a backup needs only once can be left out of the device states meanwhile. */
+	void (*peer_has_epoch)(struct driver *d, bool has);
+
 	/* While there is a guest: it is to see cfg->disk[disk] with this size, for which the store has
 	 * room; 0: it is only measured.  0, then `done`, unless the guest ends first.  -EAGAIN: not
 	 * now; -EMEDIUMTYPE: not this image. */
@@ -308,6 +317,8 @@ uint64_t driver_no_stood_us(struct driver *d);
 const char *driver_no_pause_by(struct driver *d, const char **reason);
 void driver_no_clock(struct driver *d, struct driver_clock *out);
 void driver_no_rehearsal(struct driver *d, struct driver_rehearsal *out);
+int driver_no_wake(struct driver *d);
+void driver_no_peer(struct driver *d, bool has);
 void driver_ignores(struct driver *d, uint64_t value); /* committed_ago(), changes() */
 int driver_no_slow(struct driver *d, uint32_t run_ppm);
 bool driver_no_unmap(struct driver *d, bool ours);

@@ -15,6 +15,7 @@
 
 #include <stdatomic.h>
 #include <stdint.h>
+#include <stdio.h>
 
 /* In QEMU's environment: the descriptors, as "SOCKET,FILE" in decimal. */
 #define RPC_ENV "REMUS_RPC"
@@ -26,14 +27,22 @@ enum rpc_call {
 	RPC_ECHO = 0, /* replies with its value */
 	RPC_SLOW,     /* the vCPUs are to obey run_ppm, until it is whole or has lapsed */
 	RPC_STOP,     /* replies 1 if it has made the event STOP */
-	RPC_SAVE,     /* of a stopped guest; the value is the descriptor of the file */
+	RPC_SAVE,     /* of a stopped guest; the value is the descriptor of the file; replies 1 if
+			 the guest sleeps */
 	RPC_CONT,
 	RPC_LOG_SOME, /* log_wire.h */
 	RPC_LOG_ALL,
 	RPC_LOG_END,
 	RPC_UNMAP, /* unmap_slice() of the main memory; the value is the offset, before and after */
+	RPC_SLEEP, /* the guest that is about to be loaded sleeps */
+	RPC_SYNIC_PAGE, /* the value is a number of rpc_synic_name(); replies that block's address */
 	RPC_CALLS,
 };
+
+static inline void rpc_synic_name(char *name, size_t bytes, unsigned int number)
+{
+	snprintf(name, bytes, "synic-%u-%s-page", number / 2, number % 2 == 0 ? "msg" : "event");
+}
 
 struct rpc_packet {
 	uint32_t call;

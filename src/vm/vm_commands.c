@@ -444,6 +444,19 @@ static void cmd_reset(struct vm *vm, struct ipc_request *req, const json_t *args
 		ipc_reply_error(req, "the guest cannot be reached just now: try again");
 }
 
+static void cmd_wake(struct vm *vm, struct ipc_request *req, const json_t *args)
+{
+	const struct env *env = &vm->env;
+
+	(void)args;
+	if (!wants_primary(vm, req, "wake"))
+		return;
+	if (!env->dops->sleeps(env->driver) || env->dops->wake(env->driver) == 0)
+		ipc_reply_ok(req, NULL);
+	else
+		ipc_reply_error(req, "the guest cannot be reached just now: try again");
+}
+
 /* Both nodes have to be well: a move is a wish, not a rescue. */
 static bool may_move(const struct vm *vm, struct ipc_request *req)
 {
@@ -571,7 +584,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "plug", vm_plug },	      { "unplug", vm_unplug },
 		{ "reset", cmd_reset },	      { "reload", vm_reload },
 		{ "protect-off", cmd_protect_off },
-		{ "rekey", vm_rekey },
+		{ "rekey", vm_rekey },	      { "wake", cmd_wake },
 		{ "freeze", vm_guest_agent_freeze }, { "thaw", vm_guest_agent_thaw },
 		{ "activate", cmd_activate }, { "demote", cmd_demote },
 		{ "alone", cmd_alone },	      { "checkpoint", cmd_checkpoint },

@@ -9,6 +9,7 @@
 
 #include "fuzz_input.h"
 #include "page.h"
+#include "qemu_extras.h"
 #include "qemu_firmware.h"
 #include "qemu_stream.h"
 
@@ -21,7 +22,10 @@ static bool check_tail(const uint8_t *state, size_t bytes)
 {
 	uint8_t again[QEMU_TAIL_MAX];
 	struct qemu_tail t, back;
+	struct qemu_extras x;
 
+	qemu_extras_get(state, bytes, &x);
+	CHECK(x.uefi_bytes == 0 || (x.uefi >= state && x.uefi + x.uefi_bytes <= state + bytes));
 	if (!qemu_tail_get(state, bytes, &t))
 		return false;
 	CHECK(t.machine[0] != '\0' && is_printable(t.machine) && is_printable(t.emulator));

@@ -4,12 +4,16 @@
 QEMU_SH = \
 	tests/qemu/test_sandbox_status.sh \
 	tests/qemu/test_trial.sh \
+	tests/qemu/test_upgraded.sh \
 	tests/qemu/test_activate_waits.sh \
 	tests/qemu/test_check_trial.sh \
+	tests/qemu/test_console_blocked.sh \
 	tests/qemu/test_guest_cpu.sh \
 	tests/qemu/test_guest_cpu_kvm.sh \
 	tests/qemu/test_guest_ram.sh \
+	tests/qemu/test_guest_sleep.sh \
 	tests/qemu/test_disk_options.sh \
+	tests/qemu/test_genid.sh \
 	tests/qemu/test_hung_qemu.sh \
 	tests/qemu/test_guest_clock.sh \
 	tests/qemu/test_guest_clock_tcg.sh \
@@ -29,7 +33,9 @@ EXTRA_DIST += $(QEMU_SH) \
 	tests/qemu/guest_clock.sh \
 	tests/qemu/guest_poweroff.sh \
 	tests/qemu/guest_tpm.sh \
+	tests/qemu/orders.sh \
 	tests/qemu/log_guest.S \
+	tests/qemu/order_guest.S \
 	tests/qemu/refusing_qemu.py \
 	tests/qemu/tiny_qemu.sh \
 	tests/qemu/tpm_guest.S \

@@ -93,7 +93,7 @@ sees() { counts "$1" && (($(peek "$1" 0x1004) >> $2 & 1)); } # NODE BIT
 
 # The node's memory, from outside; and the bytes that the link has carried since `mark`.
 MB=$((1024 * 1024))
-memory() { find "/proc/${pid[$1]}/fd" -lname "$dir/$1/ram/*" | head -n 1; }
+memory() { find "/proc/${pid[$1]}/fd" -lname "$dir/$1/ram/*" 2>/dev/null | head -n 1; }
 put() { dd of="$(memory "$1")" bs=4096 seek="$2" conv=notrunc status=none; } # NODE PAGE <DATA
 on_link() { awk '$1 == "va:" { print $2 + $10 }' /proc/net/dev; }
 mark() { before=$(on_link); }

@@ -132,5 +132,7 @@ const char *show_advice(const json_t *s, char *buf, size_t bytes)
 			 "check whether %s can take over: remusctl status %s there; to boot it "
 			 "again: remusctl start %s",
 			 peer, vm, vm);
+	else if (v.guest_sleeps)
+		snprintf(buf, bytes, "the guest sleeps (suspend to RAM): remusctl wake %s", vm);
 	return buf;
 }

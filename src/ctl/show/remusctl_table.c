@@ -42,7 +42,7 @@ static void tell_primary(struct row *r, const json_t *s)
 {
 	const struct status_view v = status_view(s);
 
-	put(r, HERE, PAINT_GOOD, "running");
+	put(r, HERE, v.guest_sleeps ? PAINT_BUSY : PAINT_GOOD, v.guest_sleeps ? "asleep" : "running");
 	if (v.state == SEEN_PROTECTED)
 		put(r, PROTECTION, PAINT_GOOD, "protected");
 	else if (v.output_waits)

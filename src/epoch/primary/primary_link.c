@@ -18,6 +18,7 @@ void primary_link_forget(struct primary *p)
 
 	p->lost_ns = now_mono_ns();
 	p->cadence = (struct cadence){ 0 };
+	p->env->dops->peer_has_epoch(p->env->driver, false);
 	loop_timer_cancel(&p->look);
 	primary_precopy_forget(p);
 	primary_audit_stop(p);

@@ -163,6 +163,7 @@ void primary_got_ack(struct primary *p, const uint8_t *payload, size_t len)
 	}
 	sender_acked(p->sender, ack.epoch);
 	inflight_acked(&p->inflight, s);
+	p->env->dops->peer_has_epoch(p->env->driver, true);
 	p->synced_before = true;
 	p->sync_total = 0;
 	primary_acked(p, ack.epoch);

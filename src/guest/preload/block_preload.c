@@ -10,10 +10,13 @@
  */
 #include "block_preload.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+
+#include "rpc_preload.h"
 
 #define BLOCKS_MAX 4
 
@@ -52,4 +55,28 @@ void block_place(size_t len, int prot, int *flags, int *fd, off64_t *offset)
 		blocks[i].bytes = 0; /* a second one is another block */
 		return;
 	}
+}
+
+/* ---- SynIC's pages are too many for that, and of a common size: remusd reads them ---- */
+
+IMPORTED void *qemu_ram_block_by_name(const char *name);
+IMPORTED void *qemu_ram_get_host_addr(void *block);
+
+static int serve_synic_page(uint64_t *value)
+{
+	char name[32];
+	void *block;
+
+	rpc_synic_name(name, sizeof(name), (unsigned int)*value);
+	block = qemu_ram_block_by_name(name);
+	if (block == NULL)
+		return -ENXIO;
+	*value = (uintptr_t)qemu_ram_get_host_addr(block);
+	return 0;
+}
+
+__attribute__((constructor)) static void serve(void)
+{
+	if (qemu_ram_block_by_name && qemu_ram_get_host_addr)
+		rpc_serve(RPC_SYNIC_PAGE, serve_synic_page);
 }

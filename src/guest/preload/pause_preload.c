@@ -12,6 +12,7 @@
 
 #include "log_preload.h"
 #include "rpc_preload.h"
+#include "sleep_preload.h"
 #include "slow_preload.h"
 
 IMPORTED void qmp_stop(void **error);
@@ -33,7 +34,7 @@ static int outcome(const char *command, void *error)
 static int serve_stop(uint64_t *value)
 {
 	void *error = NULL;
-	bool ran = runstate_is_running();
+	bool ran = sleep_before_stop() || runstate_is_running();
 
 	slow_rouse();
 	qmp_stop(&error);
@@ -53,6 +54,7 @@ static int serve_save(uint64_t *value)
 		return -EBUSY;
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", (int)*value);
 	qmp_xen_save_devices_state(path, true, false, &error);
+	*value = sleep_is_paused_asleep();
 	return outcome("xen-save-devices-state", error);
 }
 

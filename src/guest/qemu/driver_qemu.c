@@ -36,6 +36,7 @@ void qemu_drop_emulator(struct driver *d)
 	loop_timer_cancel(&d->qemu.screen_timer);
 	loop_timer_cancel(&d->qemu.unmap.limit);
 	loop_timer_cancel(&d->qemu.stopped_timer);
+	loop_timer_cancel(&d->qemu.sleep.button);
 	loop_soon_cancel(&d->qemu.turn);
 	qemu_recover_free(d->qemu.recover);
 	loop_soon_cancel(&d->qemu.hurry);
@@ -50,6 +51,8 @@ void qemu_drop_emulator(struct driver *d)
 	qemu_load_close(&d->qemu.load);
 	qemu_clock_close(&d->guest.clock);
 	rpc_close(d->qemu.rpc);
+	qemu_synic_free(d->qemu.synic);
+	qemu_leave_console(d);
 	no_emulator(d);
 }
 
@@ -58,6 +61,8 @@ static void free_all(struct driver *d)
 	qemu_drop_emulator(d);
 	qemu_standby_free(d);
 	free(d->guest.firmware);
+	if (!d->files.stays)
+		uefi_copy_remove(&d->guest.uefi);
 	memset(&d->guest, 0, sizeof(d->guest));
 	if (!d->leaves_memory)
 		qemu_files_free(&d->files);
@@ -95,6 +100,8 @@ void qemu_on_ended(void *ctx, const char *how)
 			 "replicated: remove it from cpu or qemu_arg");
 	if (was == QEMU_BOOTING && !by_kill && qemu_tpm_problem(d->qemu.tpm)[0] != '\0')
 		snprintf(why, sizeof(why), "%s", qemu_tpm_problem(d->qemu.tpm));
+	d->host.doubted |= !by_kill && (was == QEMU_BOOTING || was == QEMU_PREPARING ||
+					was == QEMU_RESTARTING);
 	if (!by_kill && qemu_standby_ended(d, why))
 		return;
 	qemu_teardown(d);
@@ -317,7 +324,7 @@ void qemu_make_tail(struct driver *d)
 {
 	keep_firmware(d);
 	strcpy(d->guest.tail.machine, d->guest.machine);
-	strcpy(d->guest.tail.emulator, d->host.emulator);
+	strcpy(d->guest.tail.emulator, d->host.program.emulator);
 	d->guest.tail.self_contained = d->guest.self_contained && qemu_images_qcow2(d->cfg);
 }
 
@@ -412,13 +419,6 @@ static uint64_t qemu_npages(struct driver *d)
 	return vm_config_image_bytes(d->cfg) >> REMUS_PAGE_SHIFT;
 }
 
-static int qemu_powerdown(struct driver *d)
-{
-	if (d->qemu.qmp == NULL || d->qemu.dying)
-		return -EINVAL;
-	return qemu_command(d, "system_powerdown", NULL, NULL, COMMAND_MS);
-}
-
 static void say_gone(void *data)
 {
 	struct driver *d = data;
@@ -459,7 +459,7 @@ static void qemu_destroy(struct driver *d)
 	d->leaves_memory = false;
 	free_all(d);
 	free(d->kept);
-	free(d->host.firmware_path);
+	qemu_host_free(d);
 	free(d);
 }
 
@@ -521,6 +521,9 @@ const struct driver_ops driver_qemu_ops = {
 	.powerdown = qemu_powerdown,
 	.idle = qemu_idle,
 	.reset = qemu_reset,
+	.sleeps = qemu_sleeps,
+	.wake = qemu_wake,
+	.peer_has_epoch = qemu_peer_has_epoch,
 	.resize_disk = qemu_resize_disk,
 	.kill = qemu_kill,
 	.waits_for = qemu_waits_for,

@@ -80,7 +80,7 @@ static bool file_has(int fd, const uint8_t *state, size_t bytes)
 	return unequal <= PROOF_UNEQUAL_MAX;
 }
 
-static void on_saved(void *ctx, int rc, uint64_t value);
+static void on_saved(void *ctx, int rc, uint64_t asleep);
 
 /* If the host is too busy, the next pause tries again. */
 void qemu_direct_prove(struct driver *d, size_t bytes)
@@ -128,7 +128,7 @@ static void on_stopped(void *ctx, int rc, uint64_t ran)
 	qemu_pause_stopped(d, 0, NULL, "");
 }
 
-static void on_saved(void *ctx, int rc, __attribute__((unused)) uint64_t value)
+static void on_saved(void *ctx, int rc, uint64_t asleep)
 {
 	struct driver *d = ctx;
 
@@ -136,6 +136,8 @@ static void on_saved(void *ctx, int rc, __attribute__((unused)) uint64_t value)
 		return;
 	if (rc < 0)
 		give_up(d, "cannot save the devices", rc);
+	else
+		d->qemu.sleep.saved = asleep == 1;
 	qemu_pause_saved(d, rc, NULL, rc < 0 ? "xen-save-devices-state failed" : "");
 }
 
@@ -164,7 +166,8 @@ bool qemu_direct_begin(struct driver *d)
 {
 	int rc;
 
-	d->qemu.direct.now = d->qemu.direct.proven && obstacle(d)[0] == '\0';
+	d->qemu.direct.now = (d->qemu.direct.proven && obstacle(d)[0] == '\0') ||
+			     qemu_sleep_needs_library(d);
 	if (!d->qemu.direct.now)
 		return false;
 	rc = post(d, RPC_STOP, 0, on_stopped);

@@ -96,13 +96,23 @@ static void on_cpus(void *ctx, int r, const json_t *value, const char *why)
 
 /* ---- the memory (qemu_ram_list.h) ---- */
 
+/* Returns how many of its pages are carried.  Without the library none is, which the list shows. */
+static unsigned int find_synic(struct driver *d, const char *list)
+{
+	if (d->qemu.synic == NULL && strstr(list, "synic-0-msg-page") != NULL)
+		(void)qemu_synic_find(&d->qemu.synic, d->qemu.rpc,
+				      qemu_process_pid(d->qemu.process), d->cfg->cpus);
+	return d->qemu.synic != NULL ? 2 * d->cfg->cpus : 0;
+}
+
 /* False: `text` is no such list. */
 static bool take_ram_list(struct driver *d, const json_t *text)
 {
 	d->guest.unreplicated[0] = '\0';
 	return json_is_string(text) &&
 	       qemu_ram_list_check(json_string_value(text), d->cfg->display != NULL,
-				   qemu_blocks_flash(&d->guest.blocks) != 0, d->guest.unreplicated,
+				   qemu_blocks_flash(&d->guest.blocks) != 0,
+				   find_synic(d, json_string_value(text)), d->guest.unreplicated,
 				   sizeof(d->guest.unreplicated)) != -EBADMSG;
 }
 
@@ -134,8 +144,15 @@ void qemu_ask_hardware(struct driver *d)
 
 const char *qemu_unreplicated(struct driver *d)
 {
+	int synic = qemu_synic_status(d->qemu.synic);
+
 	if (d->state == QEMU_EMPTY)
 		return "";
+	if (synic < 0 && synic != -EINPROGRESS)
+		snprintf(d->guest.unreplicated, sizeof(d->guest.unreplicated),
+			 "cannot read SynIC's pages in QEMU (%s): allow remusd ptrace, or boot the "
+			 "guest without hv-synic and hv-stimer",
+			 strerror(-synic));
 	if (qemu_tpm_problem(d->qemu.tpm)[0] != '\0')
 		return qemu_tpm_problem(d->qemu.tpm);
 	if (d->guest.unreplicated[0] != '\0' || !qemu_runs(d)) /* a standby tracks nothing */

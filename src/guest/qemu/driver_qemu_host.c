@@ -11,7 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "config_value.h"
 #include "driver_qemu_priv.h"
 #include "machine_id.h"
 #include "qemu_args.h"
@@ -21,6 +20,8 @@
 #ifndef REMUS_PKGLIBDIR
 #define REMUS_PKGLIBDIR "/usr/lib/remus-ha"
 #endif
+
+#define PROBE_AGAIN_NS (2000 * NS_PER_MS)
 
 /* An error that may pass is no reason to do without the library. */
 static int find_preload(struct driver *d, char *err, size_t err_bytes)
@@ -41,59 +42,128 @@ static int find_preload(struct driver *d, char *err, size_t err_bytes)
 	return 0;
 }
 
+static void find_firmware(struct driver *d)
+{
+	const struct vm_config *cfg = d->cfg;
+	char err[512], *path;
+
+	if (vm_config_uefi(cfg)) /* which is in flashes of its own: qemu_uefi.h */
+		return;
+	path = qemu_firmware_find(qemu_binary_of(cfg), cfg->qemu_args, err, sizeof(err));
+	if (path == NULL) {
+		qb_log(LOG_WARNING,
+		       "%s: a guest that is taken over here will not survive a reboot: %s",
+		       cfg->name, err);
+		return;
+	}
+	free(d->host.firmware_path);
+	d->host.firmware_path = path;
+}
+
+static void warn_of_program(const struct driver *d)
+{
+	const struct vm_config *cfg = d->cfg;
+
+	if (d->host.preload != NULL && d->host.program.leave == QEMU_STAYS_ROOT)
+		qb_log(LOG_WARNING,
+		       "%s: QEMU runs as root: it cannot switch to an unprivileged user here, or "
+		       "that user could not reach the disks through %s", cfg->name,
+		       cfg->run_dir);
+	if (d->host.program.version == 0)
+		qb_log(LOG_WARNING, "%s: cannot find QEMU's version in '%s'", cfg->name,
+		       d->host.program.banner);
+}
+
 int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 {
 	const struct vm_config *cfg = d->cfg;
 	/* No removable device yet: those are compared with each checkpoint's instead. */
 	struct qemu_start s = { .cfg = qemu_view(d), .have_net = true };
-	char version[256], cpu[8192] = "", features[256] = "";
-	const char *binary = cfg->qemu_binary != NULL ? cfg->qemu_binary :
-							QEMU_BINARY;
-	unsigned int v[3] = { 0 };
+	char cpu[8192] = "", features[256] = "";
 	int rc;
 
 	rc = qemu_args_check(cfg->qemu_args, err, err_bytes);
-	if (rc < 0)
-		return rc;
-	rc = qemu_version(binary, version, sizeof(version), &d->host.sandbox, err, err_bytes);
 	if (rc == 0)
 		rc = find_preload(d, err, err_bytes);
+	if (rc == 0)
+		rc = qemu_program_probe(&d->host.program, cfg, d->host.preload, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	if (d->host.preload != NULL)
-		rc = qemu_can_leave(binary, d->host.preload, user_from_name(cfg->name),
-				    cfg->stored > 0 ? cfg->run_dir : NULL, &d->host.leave);
-	if (rc < 0)
-		return set_err(err, err_bytes, rc,
-			       "cannot find out whether %s can drop root: %s; start remusd again",
-			       binary, strerror(-rc));
-	if (d->host.preload != NULL && d->host.leave == QEMU_STAYS_ROOT)
-		qb_log(LOG_WARNING,
-		       "%s: QEMU runs as root: it cannot switch to an unprivileged user here, or "
-		       "that user could not reach the disks through %s", cfg->name,
-		       cfg->run_dir);
+	warn_of_program(d);
 	d->host.kvm = cfg->accel == VM_ACCEL_KVM ||
 		      (cfg->accel == VM_ACCEL_AUTO && qemu_kvm_usable());
 	s.kvm = d->host.kvm;
 	qemu_host_cpu(cpu, sizeof(cpu));
-	qemu_fingerprint(&s, version, cpu, d->host.fingerprint);
-	if (!vm_config_uefi(cfg)) /* which is in flashes of its own: qemu_uefi.h */
-		d->host.firmware_path = qemu_firmware_find(binary, cfg->qemu_args, err, err_bytes);
-	if (d->host.firmware_path == NULL && !vm_config_uefi(cfg))
-		qb_log(LOG_WARNING,
-		       "%s: a guest that is taken over here will not survive a reboot: %s",
-		       cfg->name, err);
+	qemu_fingerprint(&s, d->host.program.banner, cpu, d->host.fingerprint);
+	find_firmware(d);
 	qemu_host_features(features, sizeof(features));
 	d->host.digest = qemu_digest(&s, features);
-	/* "QEMU emulator version 7.2.22 (Debian ...)" */
-	if (sscanf(version, "QEMU emulator version %u.%u.%u", &v[0], &v[1],
-		   &v[2]) < 2)
-		qb_log(LOG_WARNING, "%s: cannot find QEMU's version in '%s'", cfg->name,
-		       version);
-	d->host.version = MACHINE_VERSION(v[0], v[1], v[2]);
-	snprintf(d->host.emulator, sizeof(d->host.emulator), "%u.%u.%u", v[0], v[1], v[2]);
 	return 0;
 }
+
+/* ---- upgrades ----
+ *
+ * A new version may refuse the old one's options: QEMU 10.0 has no -runas.  A failed start is
+ * a reason to probe too, since qemu_binary may be a script that stays the same. */
+
+static bool may_have_changed(const struct driver *d)
+{
+	return d->host.doubted ||
+	       qemu_program_stamp(qemu_binary_of(d->cfg)) != d->host.program.stamp;
+}
+
+/* True: it is another one. */
+static bool take_program(struct driver *d, const struct qemu_program *now)
+{
+	struct qemu_program *known = &d->host.program;
+
+	d->host.doubted = false;
+	if (now->stamp == known->stamp && strcmp(now->banner, known->banner) == 0)
+		return false;
+	qb_log(LOG_NOTICE, "%s: QEMU %s was replaced by %s; a guest gets that when it next boots or "
+	       "resumes here", d->cfg->name, known->emulator, now->emulator);
+	*known = *now;
+	d->host.upgrades++;
+	warn_of_program(d);
+	return true;
+}
+
+void qemu_look_again(struct driver *d)
+{
+	struct qemu_program now;
+	char err[256]; /* the start that follows fails too, and says why */
+
+	if (may_have_changed(d) &&
+	    qemu_program_probe(&now, d->cfg, d->host.preload, err, sizeof(err)) == 0 &&
+	    take_program(d, &now))
+		find_firmware(d);
+}
+
+void qemu_look_beside(struct driver *d)
+{
+	struct qemu_host *h = &d->host;
+	struct qemu_program now;
+	int rc;
+
+	if (h->prober == NULL && now_mono_ns() >= h->probe_ns && may_have_changed(d))
+		h->prober = qemu_prober_start(d->cfg, h->preload);
+	rc = h->prober == NULL ? -EINPROGRESS : qemu_prober_result(h->prober, &now);
+	if (rc == -EINPROGRESS)
+		return;
+	qemu_prober_free(h->prober);
+	h->prober = NULL;
+	h->probe_ns = now_mono_ns() + PROBE_AGAIN_NS;
+	if (rc < 0 ? d->standby.rehearsal.passed : take_program(d, &now))
+		qemu_rehearsal_hurry(d);
+}
+
+void qemu_host_free(struct driver *d)
+{
+	qemu_prober_free(d->host.prober);
+	free(d->host.firmware_path);
+}
+
+/* ---- for the peer ---- */
 
 /* Neighbours that compare this start a standby of their own "q35": a guest of
  * another type is nothing for them. */
@@ -120,11 +190,11 @@ uint64_t qemu_machine(struct driver *d)
 
 	if (type != 0 && strncmp(d->guest.machine, "pc-i440fx", 9) == 0)
 		type |= MACHINE_I440FX;
-	return machine_id_make(d->host.version, type, d->host.digest);
+	return machine_id_make(d->host.program.version, type, d->host.digest);
 }
 
 /* QEMU's releases have a type of their own for each minor version. */
 bool qemu_has_machine(const struct driver *d, const char *type)
 {
-	return d->host.version == 0 || version_of(type) <= d->host.version;
+	return d->host.program.version == 0 || version_of(type) <= d->host.program.version;
 }

@@ -46,6 +46,7 @@ static void on_stop_event(void *ctx, const char *name, const json_t *data)
 	struct driver *d = ctx;
 
 	qemu_on_last_event(d, name, data);
+	qemu_note_sleep(d, qemu_sleeps_after(name, d->qemu.sleep.asleep));
 	if (strcmp(name, "STOP") == 0 && d->qemu.direct.stop_events > 0)
 		d->qemu.direct.stop_events--; /* it may be read after the end of its pause */
 	else if (strcmp(name, "RESUME") == 0)
@@ -63,6 +64,8 @@ static void on_save_event(void *ctx, const char *name, const json_t *data)
 {
 	struct driver *d = ctx;
 
+	if (!d->qemu.direct.now || d->state != QEMU_SAVING) /* else the library tells */
+		d->qemu.sleep.saved = qemu_sleeps_after(name, d->qemu.sleep.saved);
 	if (strcmp(name, "STOP") == 0)
 		d->qemu.stop_us = qmp_event_us(d->qemu.pause[QEMU_SAVE]);
 	else if (strcmp(name, "RESUME") == 0)
@@ -215,8 +218,10 @@ static void saved(struct driver *d)
 			d->qemu.save_rc :
 			qemu_state_read(&d->files, QEMU_TAIL_MAX + QEMU_DEVICES_ROOM +
 							   QEMU_CPU_ROOM + QEMU_FIRMWARE_ROOM +
-							   d->guest.firmware_bytes);
-	size_t n;
+							   d->guest.firmware_bytes +
+							   qemu_synic_room(d->qemu.synic) +
+							   qemu_extras_room(d));
+	size_t n, extras_at;
 
 	if (bytes < 0) {
 		if (d->qemu.save_rc == 0)
@@ -230,11 +235,16 @@ static void saved(struct driver *d)
 	if (!d->qemu.cont_asked)
 		qemu_direct_prove(d, n);
 	d->guest.tail.stamp = qemu_clock_saved(&d->guest.clock, d->files.state, n);
+	extras_at = qemu_synic_put(d->qemu.synic, d->files.state, n);
+	n = qemu_put_extras(d, d->files.state, extras_at);
+	if (n == extras_at)
+		extras_at = 0;
 	n = qemu_devices_put(d->files.state, n, &d->qemu.hotplug.paused);
 	n = qemu_cpu_put(d->files.state, n, &d->guest.cpu.here);
 	if (d->guest.firmware != NULL)
 		n = qemu_firmware_put(d->files.state, n, d->guest.firmware,
 				      d->guest.firmware_bytes);
+	d->guest.tail.extras = extras_at == 0 ? 0 : (uint32_t)(n - extras_at);
 	if (d->guest.tail.machine[0] != '\0')
 		n += qemu_tail_put((uint8_t *)d->files.state + n, &d->guest.tail);
 	d->state = QEMU_SUSPENDED;
@@ -251,8 +261,13 @@ void qemu_pause_stopped(void *ctx, int rc, __attribute__((unused))
 		qemu_retry(d, qemu_pause_again, why);
 		return;
 	}
+	if (!d->qemu.direct.now && d->qemu.save == SAVE_DUE && qemu_sleep_needs_library(d)) {
+		qemu_pause_again(d); /* it fell asleep just before `stop` */
+		return;
+	}
 	d->state = QEMU_SAVING;
 	ask_to_save(d);
+	qemu_synic_read(d->qemu.synic);
 	d->ev->suspended(d->ctx, 0, "");
 	if (d->qemu.save == SAVE_ANSWERED && !d->qemu.dying)
 		saved(d);
@@ -332,6 +347,7 @@ int qemu_suspend(struct driver *d)
 	if (d->state != QEMU_RUNNING || d->qemu.dying)
 		return -EINVAL;
 	if (d->qemu.resetting || d->qemu.trouble.halted || d->qemu.trouble.lost[0] != '\0' ||
+	    d->qemu.sleep.waking || qemu_synic_status(d->qemu.synic) == -EINPROGRESS ||
 	    !qemu_hotplug_allows_pause(d))
 		return -EBUSY;
 	d->qemu.trouble.asked_ns = now_mono_ns();
@@ -358,6 +374,8 @@ void qemu_pause_resumed(void *ctx, int rc, __attribute__((unused))
 	qemu_unmap_resumed(d);
 	if (!d->qemu.direct.now) /* else they still are */
 		qemu_pause_arm(d);
+	if (d->qemu.sleep.wake_wanted)
+		qemu_wake(d);
 	if (d->qemu.reset_wanted)
 		qemu_reset(d);
 	qemu_hotplug_go_on(d);
@@ -408,6 +426,8 @@ int qemu_reset(struct driver *d)
 	d->qemu.reset_wanted = d->state != QEMU_RUNNING;
 	if (d->qemu.reset_wanted)
 		return 0;
+	if (d->qemu.sleep.asleep) /* else QEMU would leave it stopped */
+		qemu_wake(d);
 	rc = qemu_command(d, "system_reset", NULL, on_reset, COMMAND_MS);
 	d->qemu.resetting = rc == 0;
 	return rc;

@@ -14,6 +14,8 @@
  *   driver_qemu_hotplug.c  devices that come and go
  *   driver_qemu_start.c    boot and standby: QEMU started, and ready
  *   driver_qemu_recover.c  remus-recovery beside the guest
+ *   driver_qemu_extras.c   UEFI firmware and the generation ID go with the guest
+ *   driver_qemu_sleep.c    a guest that is suspended to RAM
  *   driver_qemu_screen.c   the guest's screen
  *   driver_qemu_standby.c  the emulator that waits is the guest's; taking over
  *   driver_qemu_rehearsal.c  trials of that
@@ -26,6 +28,7 @@
 #include "qemu_blocks.h"
 #include "qemu_clock.h"
 #include "qemu_devices.h"
+#include "qemu_extras.h"
 #include "qemu_files.h"
 #include "qemu_flash.h"
 #include "qemu_idle.h"
@@ -33,11 +36,14 @@
 #include "qemu_load.h"
 #include "qemu_plug.h"
 #include "qemu_process.h"
+#include "qemu_program.h"
 #include "qemu_recover.h"
 #include "qemu_resize.h"
 #include "qemu_stream.h"
+#include "qemu_synic.h"
 #include "qemu_tpm.h"
 #include "qemu_trial.h"
+#include "qemu_uefi_copy.h"
 #include "qmp.h"
 #include "rpc.h"
 #include "tracker_observer.h"
@@ -64,13 +70,15 @@ enum qemu_state {
 
 /* What QEMU is on this host: from create() to destroy(). */
 struct qemu_host {
-	bool kvm, sandbox;
+	bool kvm;
 	const char *preload; /* libremus-track.so; NULL: it is not there */
-	enum qemu_leave leave;
 	uint8_t fingerprint[16];
 	uint64_t digest;
-	uint32_t version;    /* MACHINE_VERSION() of the emulator here */
-	char emulator[48];   /* the same as text */
+	struct qemu_program program;
+	unsigned int upgrades;	     /* so often `program` has changed */
+	bool doubted;		     /* a start has failed since it was probed */
+	struct qemu_prober *prober;  /* NULL: it is not being probed */
+	uint64_t probe_ns;	     /* not before */
 	char *firmware_path; /* NULL: not found */
 	char own_machine[VM_MACHINE_BYTES]; /* what "q35" or "pc" means to it; "": not known yet */
 };
@@ -91,6 +99,10 @@ struct qemu_guest {
 	/* What it was booted with, packed: goes with it, too.  NULL: unknown. */
 	uint8_t *firmware;
 	size_t firmware_bytes;
+	struct uefi_copy uefi;
+	bool uefi_warned;
+	bool peer_has_epoch; /* driver_ops.peer_has_epoch */
+	struct qemu_genid genid;
 	struct {
 		struct qemu_cpu here;	/* as the last emulator has it */
 		struct qemu_cpu hidden; /* by its command line */
@@ -121,6 +133,7 @@ struct qemu_standby {
 	struct qemu_flash flash;
 	struct qemu_devices devices; /* of the checkpoint, if `devices_told` */
 	bool devices_told;
+	bool asleep; /* in the checkpoint */
 	char unfit[512];
 	char cpu_lacks[256]; /* another reason to be unfit; "" */
 };
@@ -128,6 +141,7 @@ struct qemu_standby {
 /* One QEMU process, until qemu_drop_emulator() zeroes it.  A standby may have many in turn. */
 struct qemu_emulator {
 	struct qemu_process *process;
+	unsigned int upgrades; /* qemu_host's at its start */
 	struct qemu_processors processors;
 	struct qemu_tpm *tpm; /* NULL: none */
 	struct qmp *qmp;
@@ -137,6 +151,17 @@ struct qemu_emulator {
 	struct qemu_images images; /* as it was started; by qemu_view() */
 	uint64_t images_ns;	   /* no look at them before */
 	struct qemu_resize resize;
+	struct qemu_genid genid; /* these two as it was started */
+	uint64_t uefi_digest;
+	struct qemu_synic *synic; /* NULL: the guest has none */
+	int console_fd1;	  /* a client of its console while it loads, plus 1; 0: none */
+	struct qemu_sleep {
+		bool asleep;	  /* by the last event */
+		bool saved;	  /* when the devices were last saved */
+		bool wake_wanted; /* when it runs again */
+		bool waking;	  /* no pause before that is answered */
+		struct loop_timer button; /* to press the power button once it is awake */
+	} sleep;
 
 	bool dying;	/* SIGKILL is sent; state is where it happened */
 	bool off;	/* the guest was shut down before, or panicked */
@@ -350,6 +375,11 @@ void qemu_show_screen(struct driver *d);
 
 /* Once, from create(): fills in d->host. */
 int qemu_look_around(struct driver *d, char *err, size_t err_bytes);
+/* EMPTY.  If the installed QEMU may be another one by now, it is probed again, which blocks. */
+void qemu_look_again(struct driver *d);
+/* The same for a standby, beside the loop: to be called again and again. */
+void qemu_look_beside(struct driver *d);
+void qemu_host_free(struct driver *d);
 void qemu_get_fingerprint(struct driver *d, uint8_t out[16]);
 uint64_t qemu_machine(struct driver *d);
 /* False: machine type `type` is newer than the emulator here.  One that is so old
@@ -402,6 +432,33 @@ void qemu_start_words(struct driver *d, struct qemu_start *out);
 int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 			size_t err_bytes);
 
+/* ---- driver_qemu_extras.c ---- */
+
+/* Before the first emulator of a guest or standby.  0, or -errno with a line. */
+int qemu_extras_begin(struct driver *d, bool boot, char *err, size_t err_bytes);
+/* Before each emulator. */
+void qemu_note_extras(struct driver *d);
+void qemu_peer_has_epoch(struct driver *d, bool has);
+/* Puts them after `bytes` of a device state that has the room, and returns the bytes of both. */
+size_t qemu_extras_room(const struct driver *d);
+size_t qemu_put_extras(struct driver *d, uint8_t *state, size_t bytes);
+void qemu_learn_extras(struct driver *d, const void *device_state, size_t bytes);
+/* STANDBY.  True: the emulator is to be restarted. */
+bool qemu_needs_other_extras(const struct driver *d);
+
+/* ---- driver_qemu_sleep.c: driver_ops.sleeps, .wake and .powerdown ---- */
+
+bool qemu_sleeps(struct driver *d);
+int qemu_wake(struct driver *d);
+int qemu_powerdown(struct driver *d);
+/* What an event says of sleep; `before` if nothing. */
+bool qemu_sleeps_after(const char *event, bool before);
+void qemu_note_sleep(struct driver *d, bool asleep);
+/* A standby is about to load its guest. */
+void qemu_load_sleep(struct driver *d);
+/* The guest sleeps, and only the library can pause it. */
+bool qemu_sleep_needs_library(const struct driver *d);
+
 /* ---- driver_qemu_rehearsal.c ---- */
 
 void qemu_rehearse(struct driver *d, struct driver_rehearsal *out);
@@ -430,6 +487,7 @@ void qemu_on_migration(struct driver *d, const json_t *data);
 void qemu_read_firmware(struct driver *d);
 /* ACTIVATING: the guest runs. */
 void qemu_activated(struct driver *d);
+void qemu_leave_console(struct driver *d);
 /* What a standby has beside the files. */
 void qemu_standby_free(struct driver *d);
 

@@ -32,9 +32,9 @@ void qemu_rehearsal_hurry(struct driver *d)
 {
 	struct qemu_rehearsal *r = &d->standby.rehearsal;
 
+	qemu_rehearsal_cancel(d); /* it would tell of the state before */
 	r->passed = false;
-	if (r->failures == 0)
-		r->due_ns = 0;
+	r->due_ns = min_u64(r->due_ns, r->failures == 0 ? 0 : now_mono_ns() + SOON_NS);
 }
 
 static void note_pass(struct driver *d)
@@ -64,6 +64,7 @@ static void note_failure(struct driver *d, enum trial_verdict v, const char *why
 	struct qemu_rehearsal *r = &d->standby.rehearsal;
 	bool bad = ++r->failures >= FAILURES_BAD;
 
+	d->host.doubted |= v == TRIAL_NO_START;
 	r->passed = r->without_virtio = false;
 	r->due_ns = now_mono_ns() + (bad ? LATER_NS : SOON_NS);
 	if (v == TRIAL_BAD)
@@ -140,6 +141,7 @@ void qemu_rehearsal_committed(struct driver *d, const void *device_state, size_t
 
 void qemu_rehearse(struct driver *d, struct driver_rehearsal *out)
 {
+	qemu_look_beside(d);
 	out->no_start = d->standby.rehearsal.no_start;
 	out->untried_ms = d->standby.rehearsal.untried_ns / NS_PER_MS;
 }

@@ -25,9 +25,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "driver_qemu_priv.h"
 #include "qemu_firmware.h"
+#include "unix_connect.h"
 #include "util.h"
 
 #define DELAY_MS_MIN 250
@@ -84,7 +87,7 @@ static void be_bare(struct driver *d, const char *why)
 	char said[sizeof(d->standby.unfit)];
 
 	snprintf(said, sizeof(said), "there is no waiting QEMU here (QEMU %s, %s): %.350s",
-		 d->host.emulator, d->guest.machine, why);
+		 d->host.program.emulator, d->guest.machine, why);
 	if (strcmp(said, d->standby.unfit) != 0)
 		qb_log(LOG_ERR, "%s: %s", d->cfg->name, said);
 	strcpy(d->standby.unfit, said);
@@ -114,6 +117,7 @@ static void start_again(struct driver *d)
 
 static void on_again(void *data)
 {
+	qemu_look_beside(data);
 	start_again(data);
 }
 
@@ -147,7 +151,7 @@ static void told(const struct driver *d, const void *device_state, size_t bytes,
 	if (qemu_tail_get(device_state, bytes, out))
 		return;
 	strcpy(out->machine, d->host.own_machine);
-	strcpy(out->emulator, d->host.emulator);
+	strcpy(out->emulator, d->host.program.emulator);
 	out->self_contained = false;
 	out->stamp = (struct time_stamp){ 0 };
 	out->resizes = 0;
@@ -170,7 +174,7 @@ static void replace(struct driver *d, const struct qemu_tail *t)
 	       "%s: the VM has machine type %s, under QEMU %s; preparing QEMU %s here for it",
 	       d->cfg->name,
 	       t->machine[0] != '\0' ? t->machine : "q35", t->emulator,
-	       d->host.emulator);
+	       d->host.program.emulator);
 	strcpy(d->guest.machine, t->machine);
 	restart(d);
 }
@@ -208,6 +212,12 @@ static bool has_images(struct driver *d)
 	return !qemu_images_outdated(&d->qemu.images, &plan);
 }
 
+/* The QEMU that waits stays until the upgraded one has loaded a checkpoint. */
+static bool has_proven_successor(const struct driver *d)
+{
+	return d->qemu.upgrades != d->host.upgrades && d->standby.rehearsal.passed;
+}
+
 void qemu_committed(struct driver *d, struct page_bitmap *changed,
 		    const void *device_state, size_t bytes)
 {
@@ -220,6 +230,7 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 	d->guest.tail.resizes = t.resizes;
 	qemu_learn_cpu(d, device_state, bytes);
 	qemu_learn_devices(d, device_state, bytes);
+	qemu_learn_extras(d, device_state, bytes);
 	qemu_flash_committed(&d->standby.flash, &d->guest.blocks, d->files.ram, changed);
 	if (d->qemu.dying || (d->state != QEMU_STANDBY && d->state != QEMU_BARE))
 		return;
@@ -227,7 +238,8 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 		replace(d, &t);
 	else if (d->state == QEMU_STANDBY &&
 		 (qemu_needs_other_cpu(d) || qemu_needs_other_devices(d) ||
-		  needs_other_images(d) || qemu_tpm_lost(d->qemu.tpm)))
+		  needs_other_images(d) || qemu_tpm_lost(d->qemu.tpm) || qemu_needs_other_extras(d) ||
+		  has_proven_successor(d)))
 		restart(d);
 	if (d->state != QEMU_STANDBY)
 		return;
@@ -283,6 +295,32 @@ static void advance_clock(struct driver *d, struct time_stamp stamp)
 	       qemu_clock_kept(&d->guest.clock) ? "is advanced" : "loses that time");
 }
 
+/* A UART that was waiting for a slow client of the console asks the new back end when it can go on.
+ * A socket without a client never tells it (serial_post_load() in hw/char/serial.c, 7.2 and 10.0). */
+static void attend_console(struct driver *d)
+{
+	static const char waits[] = "\x0a" "serial/tsr";
+	char path[PATH_MAX];
+	int fd;
+
+	if (memmem(d->standby.wanted, d->standby.wanted_bytes, waits, strlen(waits)) == NULL)
+		return;
+	snprintf(path, sizeof(path), "%s/%s.console", d->cfg->run_dir, d->cfg->name);
+	fd = unix_connect(path, SOCK_STREAM);
+	if (fd >= 0)
+		d->qemu.console_fd1 = fd + 1;
+	else
+		qb_log(LOG_WARNING, "%s: the guest's console may stay blocked: %s: %s", d->cfg->name,
+		       path, strerror(-fd));
+}
+
+void qemu_leave_console(struct driver *d)
+{
+	if (d->qemu.console_fd1 != 0)
+		close(d->qemu.console_fd1 - 1);
+	d->qemu.console_fd1 = 0;
+}
+
 /* STANDBY.  What fails from here on costs an emulator, not the epoch. */
 static void go_on(struct driver *d)
 {
@@ -293,12 +331,13 @@ static void go_on(struct driver *d)
 	d->guest.tail.resizes = t.resizes;
 	qemu_learn_cpu(d, d->standby.wanted, d->standby.wanted_bytes);
 	qemu_learn_devices(d, d->standby.wanted, d->standby.wanted_bytes);
+	qemu_learn_extras(d, d->standby.wanted, d->standby.wanted_bytes);
 	if (strcmp(t.machine, d->guest.machine) != 0) {
 		replace(d, &t); /* and from there back here */
 		return;
 	}
 	if (qemu_needs_other_cpu(d) || qemu_needs_other_devices(d) ||
-	    !has_images(d) || qemu_tpm_lost(d->qemu.tpm)) {
+	    qemu_needs_other_extras(d) || !has_images(d) || qemu_tpm_lost(d->qemu.tpm)) {
 		restart(d);
 		return;
 	}
@@ -309,6 +348,8 @@ static void go_on(struct driver *d)
 	d->state = QEMU_ACTIVATING;
 	d->standby.let_go = false;
 	advance_clock(d, t.stamp);
+	attend_console(d);
+	qemu_load_sleep(d);
 	if (load(d) < 0)
 		qemu_give_up(d, "the device state cannot be handed to QEMU");
 }
@@ -390,6 +431,7 @@ void qemu_activated(struct driver *d)
 {
 	loop_timer_cancel(&d->qemu.timer);
 	qemu_load_close(&d->qemu.load);
+	qemu_leave_console(d);
 	d->state = QEMU_RUNNING;
 	qemu_recover_resumed(d->qemu.recover);
 	d->guest.self_contained = !qemu_images_any(&d->qemu.images, QEMU_IMAGE_LINKED);

@@ -287,10 +287,12 @@ void qemu_start_words(struct driver *d, struct qemu_start *out)
 		.cfg = qemu_view(d),
 		.machine = d->guest.machine[0] != '\0' ? d->guest.machine : NULL,
 		.kvm = d->host.kvm,
-		.sandbox = d->host.sandbox,
-		.leave = d->host.leave,
-		.tpm = qemu_tpm_device(d->cfg, d->host.version),
+		.sandbox = d->host.program.sandbox,
+		.leave = d->host.program.leave,
+		.tpm = qemu_tpm_device(d->cfg, d->host.program.version),
 		.have_net = d->guest.have_net,
+		.uefi = d->guest.uefi.digest != 0 ? d->guest.uefi.path : NULL,
+		.genid = &d->guest.genid,
 		.images = &d->qemu.images,
 		.hidden = &d->guest.cpu.hidden,
 		.flash_bytes = qemu_blocks_flash(&d->guest.blocks),
@@ -325,6 +327,8 @@ int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 	char **argv;
 	int rc;
 
+	d->qemu.upgrades = d->host.upgrades;
+	qemu_note_extras(d);
 	qemu_choose_devices(d);
 	rc = plan_images(d, incoming, err, err_bytes);
 	if (rc < 0)
@@ -375,7 +379,7 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 
 	if (d->state != QEMU_EMPTY)
 		return set_err(err, err_bytes, -EBUSY, "a guest already exists here");
-	if (vm_config_uefi(cfg) && qemu_uefi_path(cfg, err, err_bytes) == NULL)
+	if (vm_config_uefi(cfg) && d->kept == NULL && qemu_uefi_path(cfg, err, err_bytes) == NULL)
 		return -ENOENT;
 	rc = qemu_blocks_of(cfg, &d->guest.blocks, err, err_bytes);
 	if (rc < 0)
@@ -392,7 +396,9 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 	d->guest.have_net = net_fd != NULL;
 	if (d->guest.have_net)
 		memcpy(d->guest.net_fd, net_fd, cfg->nics * sizeof(*net_fd));
-	rc = qemu_start_emulator(d, state == QEMU_PREPARING, err, err_bytes);
+	rc = qemu_extras_begin(d, state == QEMU_BOOTING, err, err_bytes);
+	if (rc == 0)
+		rc = qemu_start_emulator(d, state == QEMU_PREPARING, err, err_bytes);
 	if (rc < 0) {
 		qemu_teardown(d);
 		return rc;
@@ -405,11 +411,12 @@ int qemu_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 {
 	int rc;
 
+	qemu_look_again(d);
 	if (!qemu_has_machine(d, wanted_machine(d)))
 		return set_err(err, err_bytes, -EINVAL, "%s: machine = %s is "
 			       "newer than QEMU %s here: choose one that both "
 			       "nodes have", d->cfg->path, d->cfg->machine,
-			       d->host.emulator);
+			       d->host.program.emulator);
 	rc = disk_images_bootable(d->cfg, err, err_bytes);
 	if (rc == 0 && vm_config_tpm(d->cfg) != NULL)
 		rc = tpm_image_check(vm_config_tpm(d->cfg)->path[d->cfg->self], err, err_bytes);
@@ -422,8 +429,10 @@ int qemu_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 
 int qemu_standby(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 {
-	int rc = start(d, net_fd, QEMU_PREPARING, err, err_bytes);
+	int rc;
 
+	qemu_look_again(d);
+	rc = start(d, net_fd, QEMU_PREPARING, err, err_bytes);
 	if (rc == 0) {
 		qemu_read_firmware(d);
 		d->standby.committed = d->kept != NULL;

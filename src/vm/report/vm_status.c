@@ -167,6 +167,7 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req)
 	vm_source_add_status(vm, &st, status);
 	vm_last_add_status(vm, status);
 	add_role_changes(vm, status);
+	json_object_set_new(status, "guest_sleeps", json_boolean(vm->env.dops->sleeps(vm->env.driver)));
 	json_object_set_new(status, "checks", fitness_to_json(&vm->env, st.role));
 	vm_drift_add_status(vm, status);
 	vm_guest_agent_add_status(vm, status);

@@ -53,6 +53,8 @@ void vm_boot(struct vm *vm)
 	/* Also what the last guest left. */
 	if (!disks_through(vm->env.disks, on_through, vm))
 		return;
+	if (disks_summary(vm->env.disks) != NULL)
+		vm->env.cfg->restored = disks_summary(vm->env.disks)->lineage.named_ms;
 	gate_hold(&vm->env, 1);
 	if (start_guest(vm, err, sizeof(err)) < 0)
 		vm_fail(vm, err);

@@ -20,7 +20,7 @@ static char err[256];
 
 static int check(const char *list, bool screen, bool flash)
 {
-	return qemu_ram_list_check(list, screen, flash, err, sizeof(err));
+	return qemu_ram_list_check(list, screen, flash, 0, err, sizeof(err));
 }
 
 static void roms_need_no_replication(void **state)
@@ -47,6 +47,11 @@ static void screen_and_flash_only_if_replicated(void **state)
 static void synic_is_named_with_the_next_step(void **state)
 {
 	(void)state;
+	for (unsigned int carried = 1; carried <= 2; carried++)
+		assert_int_equal(qemu_ram_list_check(MAIN OLD("synic-0-msg-page")
+							     OLD("synic-0-event-page"),
+						     false, false, carried, err, sizeof(err)),
+				 carried == 2 ? 0 : -ENXIO);
 	assert_int_equal(check(MAIN OLD("synic-0-msg-page"), true, true), -ENXIO);
 	assert_non_null(strstr(err, "synic-0-msg-page: boot the guest without hv-synic"));
 	assert_int_equal(check(MAIN NEW("synic-0-event-page", "rw"), true, true), -ENXIO);

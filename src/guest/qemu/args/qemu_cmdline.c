@@ -181,15 +181,17 @@ static void console(struct qemu_words *w, const struct qemu_start *s)
 	qemu_option(w, "-serial", "chardev:console0");
 }
 
-static void payload(struct qemu_words *w, const struct vm_config *c)
+static void payload(struct qemu_words *w, const struct qemu_start *s)
 {
+	const struct vm_config *c = s->cfg;
+
 	if (c->kernel != NULL)
 		qemu_option(w, "-kernel", "%s", c->kernel);
 	if (c->initrd != NULL)
 		qemu_option(w, "-initrd", "%s", c->initrd);
 	if (c->append != NULL)
 		qemu_option(w, "-append", "%s", c->append);
-	qemu_args_others(w, c);
+	qemu_args_others(w, c, s->genid);
 }
 
 /* Of the last one, as QEMU takes it; NULL: it is not there. */
@@ -222,11 +224,16 @@ static void rights(struct qemu_words *w, const struct qemu_start *s)
 		qemu_option(w, "-runas", "%u:%u", user, user);
 }
 
+const char *qemu_binary_of(const struct vm_config *cfg)
+{
+	return cfg->qemu_binary != NULL ? cfg->qemu_binary : QEMU_BINARY;
+}
+
 static void all_words(struct qemu_words *w, const struct qemu_start *s)
 {
 	const struct vm_config *c = s->cfg;
 
-	qemu_word(w, c->qemu_binary != NULL ? c->qemu_binary : QEMU_BINARY);
+	qemu_word(w, qemu_binary_of(c));
 	qemu_word(w, "-name");
 	fputs("debug-threads=on,guest=", w->f);
 	qemu_word_value(w, c->name);
@@ -242,11 +249,11 @@ static void all_words(struct qemu_words *w, const struct qemu_start *s)
 	qemu_args_buses(w, c);
 	qemu_nics_words(w, s);
 	console(w, s);
-	qemu_uefi_words(w, c);
+	qemu_uefi_words(w, c, s->uefi);
 	qemu_tpm_words(w, s);
 	qemu_screen_words(w, c);
 	qemu_disks_words(w, s);
-	payload(w, c);
+	payload(w, s);
 	if (s->dry) /* the last one counts; qemu_arg may have locked all memory */
 		qemu_option(w, "-overcommit", "mem-lock=off");
 	qemu_guest_agent_words(w, s);

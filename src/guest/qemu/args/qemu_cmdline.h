@@ -48,6 +48,7 @@ enum qemu_fd {
 enum qemu_tpm_device { QEMU_TPM_NONE = 0, QEMU_TPM_PLAIN, QEMU_TPM_WITH_PPI }; /* qemu_tpm.h */
 
 struct qemu_cpu;
+struct qemu_genid;
 
 struct qemu_start {
 	const struct vm_config *cfg;
@@ -61,6 +62,8 @@ struct qemu_start {
 	bool populate; /* touch all of RAM first (tracker_wants_populated) */
 	bool incoming; /* standby: wait for a device state */
 	uint64_t flash_bytes; /* of UEFI's variables */
+	const char *uefi; /* the firmware's file; NULL: this host's */
+	const struct qemu_genid *genid; /* NULL, or not set: as qemu_arg has it */
 	const struct qemu_images *images; /* NULL: each image alone, in a file */
 	const char *passed_image; /* qemu_plug.h: the path of a read-only image; else NULL */
 	const struct qemu_cpu *hidden; /* features that the guest is not to see; NULL: none */
@@ -71,6 +74,8 @@ struct qemu_start {
 	bool dry;      /* with `trial`: it inherits nothing but its monitor, on standard input
 			  (qemu_dry_run.h) */
 };
+
+const char *qemu_binary_of(const struct vm_config *cfg);
 
 /* A NULL-terminated argv in one block, to be given to free().  NULL: out of
  * memory.  QEMU starts stopped (-S) and waits for `cont`, also behind a state that

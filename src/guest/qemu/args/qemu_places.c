@@ -74,7 +74,8 @@ static bool is_bus(const char *option, const char *value)
 		(n > 7 && strncmp(value + n - 7, "-bridge", 7) == 0));
 }
 
-static void args(struct qemu_words *w, const struct vm_config *c, bool buses)
+static void args(struct qemu_words *w, const struct vm_config *c, bool buses,
+		 const struct qemu_genid *genid)
 {
 	bool apart = has_places(c);
 
@@ -84,7 +85,7 @@ static void args(struct qemu_words *w, const struct vm_config *c, bool buses)
 		if ((apart && value != NULL && is_bus(*a, value)) == buses) {
 			qemu_word(w, *a);
 			if (value != NULL)
-				qemu_word(w, value);
+				qemu_genid_word(w, *a, value, genid);
 		}
 		a += value != NULL;
 	}
@@ -103,10 +104,11 @@ static void spare_ports(struct qemu_words *w, const struct vm_config *c)
 void qemu_args_buses(struct qemu_words *w, const struct vm_config *c)
 {
 	spare_ports(w, c);
-	args(w, c, true);
+	args(w, c, true, NULL);
 }
 
-void qemu_args_others(struct qemu_words *w, const struct vm_config *c)
+void qemu_args_others(struct qemu_words *w, const struct vm_config *c,
+		      const struct qemu_genid *genid)
 {
-	args(w, c, false);
+	args(w, c, false, genid);
 }

@@ -11,6 +11,7 @@
 #ifndef REMUS_QEMU_PLACES_H
 #define REMUS_QEMU_PLACES_H
 
+#include "qemu_genid.h"
 #include "qemu_words.h"
 #include "vm_config.h"
 
@@ -30,6 +31,7 @@ unsigned int qemu_place_id(const struct vm_place *at);
  * devices.  Elsewhere the first part is empty: devices without a place get one by their
  * order, and a guest would find them moved. */
 void qemu_args_buses(struct qemu_words *w, const struct vm_config *c);
-void qemu_args_others(struct qemu_words *w, const struct vm_config *c);
+void qemu_args_others(struct qemu_words *w, const struct vm_config *c,
+		      const struct qemu_genid *genid);
 
 #endif

@@ -56,13 +56,14 @@ void qemu_uefi_machine(struct qemu_words *w, const struct vm_config *cfg)
 			qemu_disk_id(cfg, (unsigned int)(flash - cfg->disk)));
 }
 
-void qemu_uefi_words(struct qemu_words *w, const struct vm_config *cfg)
+void qemu_uefi_words(struct qemu_words *w, const struct vm_config *cfg, const char *path)
 {
 	char err[256];
-	const char *path = vm_config_uefi(cfg) ? qemu_uefi_path(cfg, err, sizeof(err)) : NULL;
 
 	if (!vm_config_uefi(cfg))
 		return;
+	if (path == NULL)
+		path = qemu_uefi_path(cfg, err, sizeof(err));
 	qemu_word(w, "-blockdev");
 	fputs("driver=file,node-name=firmware0,read-only=on,filename=", w->f);
 	/* Without one, QEMU says what is wrong. */

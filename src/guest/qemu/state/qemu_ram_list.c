@@ -56,7 +56,8 @@ static bool block_name(const char *line, char name[LINE_BYTES])
 	return strstr(line, " 0x") != NULL && name[strspn(name, "0123456789")] != '\0';
 }
 
-int qemu_ram_list_check(const char *list, bool screen, bool flash, char *err, size_t err_bytes)
+int qemu_ram_list_check(const char *list, bool screen, bool flash, unsigned int synic_pages,
+			char *err, size_t err_bytes)
 {
 	char line[LINE_BYTES], name[LINE_BYTES];
 	bool have_main = false;
@@ -69,6 +70,10 @@ int qemu_ram_list_check(const char *list, bool screen, bool flash, char *err, si
 		if (!block_name(line, name) || is_rom(name, line) ||
 		    claim(&screen, "*vga.vram", name) || claim(&flash, "system.flash1", name))
 			continue;
+		if (synic_pages > 0 && matches("synic-*-page", name)) {
+			synic_pages--;
+			continue;
+		}
 		if (!is_main_memory(name))
 			return set_err(err, err_bytes, -ENXIO,
 				       "no checkpoint carries RAM block %.80s: boot the "

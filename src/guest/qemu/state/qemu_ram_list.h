@@ -18,8 +18,10 @@
 #define QEMU_RAM_LIST_QUERY "x-query-ramblock"
 
 /* `list`: the command's output.  `screen`, `flash`: qemu_blocks.h has that block.
+ * `synic_pages`: so many are carried by qemu_synic.h.
  * 0: all memory is replicated.  -ENXIO, with a line that names the first block that is not.
  * -EBADMSG, with a line: `list` does not name the main memory, so it is no such list. */
-int qemu_ram_list_check(const char *list, bool screen, bool flash, char *err, size_t err_bytes);
+int qemu_ram_list_check(const char *list, bool screen, bool flash, unsigned int synic_pages,
+			char *err, size_t err_bytes);
 
 #endif

@@ -16,6 +16,7 @@
 #include "qemu_firmware.h"
 
 #define HEADER_BYTES 8
+#define END_MARK 0
 #define SECTION_FULL 4
 #define SECTION_FOOTER 0x7e
 #define RAM_VERSION 4
@@ -66,14 +67,26 @@ static bool is_zero(const uint8_t *page)
 	return page[0] == 0 && memcmp(page, page + 1, REMUS_PAGE_SIZE - 1) == 0;
 }
 
-/* Pages of zeroes are left out: the block is empty. */
-static uint8_t *put_firmware(uint8_t *p, const uint8_t *data, size_t bytes)
+static uint8_t *begin_ram(uint8_t *p)
 {
 	p = put_be(p, SECTION_FULL, 1);
 	p = put_be(p, RAM_SECTION_ID, 4);
 	p = put_name(p, "ram");
 	p = put_be(p, 0, 4); /* instance */
-	p = put_be(p, RAM_VERSION, 4);
+	return put_be(p, RAM_VERSION, 4);
+}
+
+static uint8_t *end_ram(uint8_t *p)
+{
+	p = put_be(p, RAM_END, 8);
+	p = put_be(p, SECTION_FOOTER, 1);
+	return put_be(p, RAM_SECTION_ID, 4);
+}
+
+/* Pages of zeroes are left out: the block is empty. */
+static uint8_t *put_firmware(uint8_t *p, const uint8_t *data, size_t bytes)
+{
+	p = begin_ram(p);
 	for (size_t at = 0; at < bytes; at += REMUS_PAGE_SIZE) {
 		if (is_zero(data + at))
 			continue;
@@ -82,9 +95,19 @@ static uint8_t *put_firmware(uint8_t *p, const uint8_t *data, size_t bytes)
 		memcpy(p, data + at, REMUS_PAGE_SIZE);
 		p += REMUS_PAGE_SIZE;
 	}
-	p = put_be(p, RAM_END, 8);
-	p = put_be(p, SECTION_FOOTER, 1);
-	return put_be(p, RAM_SECTION_ID, 4);
+	return end_ram(p);
+}
+
+size_t qemu_stream_add_pages(uint8_t *state, size_t bytes, const char (*name)[QEMU_BLOCK_NAME_BYTES],
+			     unsigned int n, uint8_t **page)
+{
+	uint8_t *p = begin_ram(state + bytes - 1);
+
+	for (unsigned int i = 0; i < n; i++) {
+		page[i] = put_name(put_be(p, RAM_PAGE, 8), name[i]);
+		p = page[i] + REMUS_PAGE_SIZE;
+	}
+	return (size_t)(put_be(end_ram(p), END_MARK, 1) - state);
 }
 
 static size_t firmware_room(size_t bytes)
@@ -246,6 +269,7 @@ bool qemu_stream_watchdog(const void *state, size_t bytes)
 
 #define STAMP_BYTES (sizeof("stopped=.\n") + 32)
 #define RESIZES_BYTES sizeof("resizes=ffff\n")
+#define EXTRAS_BYTES sizeof("extras=ffffffff\n")
 
 size_t qemu_tail_put(uint8_t out[QEMU_TAIL_MAX], const struct qemu_tail *t)
 {
@@ -253,13 +277,15 @@ size_t qemu_tail_put(uint8_t out[QEMU_TAIL_MAX], const struct qemu_tail *t)
 			 t->machine, t->emulator, t->self_contained ? "links=no\n" : "");
 
 	_Static_assert(sizeof(t->machine) + sizeof(t->emulator) + 32 + STAMP_BYTES +
-				       RESIZES_BYTES + TAIL_END_BYTES <= QEMU_TAIL_MAX,
+				       RESIZES_BYTES + EXTRAS_BYTES + TAIL_END_BYTES <= QEMU_TAIL_MAX,
 		       "both fit");
 	if (t->stamp.clock != 0)
 		n += snprintf((char *)out + n, STAMP_BYTES, "stopped=%016" PRIx64 ".%016" PRIx64 "\n",
 			      t->stamp.clock, t->stamp.ns);
 	if (t->resizes != 0)
 		n += snprintf((char *)out + n, RESIZES_BYTES, "resizes=%x\n", t->resizes);
+	if (t->extras != 0)
+		n += snprintf((char *)out + n, EXTRAS_BYTES, "extras=%x\n", t->extras);
 	out[n] = (uint8_t)n;
 	memcpy(out + n + 1, TAIL_MARK, TAIL_END_BYTES - 1);
 	return (size_t)n + TAIL_END_BYTES;
@@ -310,7 +336,7 @@ static const uint8_t *find_tail(const void *state, size_t bytes, size_t *n)
 
 bool qemu_tail_get(const void *state, size_t bytes, struct qemu_tail *out)
 {
-	char text[256], count[5];
+	char text[256], count[5], distance[9];
 	size_t n;
 	const uint8_t *at = find_tail(state, bytes, &n);
 
@@ -321,10 +347,25 @@ bool qemu_tail_get(const void *state, size_t bytes, struct qemu_tail *out)
 	out->stamp = stamp_of(text);
 	out->resizes = value_of(text, "resizes=", count, sizeof(count)) ?
 			       (uint16_t)strtoul(count, NULL, 16) : 0;
+	out->extras = value_of(text, "extras=", distance, sizeof(distance)) ?
+			      (uint32_t)strtoul(distance, NULL, 16) : 0;
 	out->self_contained = strstr(text, "\nlinks=no\n") != NULL;
 	return value_of(text, "machine=", out->machine, sizeof(out->machine)) &&
 	       value_of(text, "emulator=", out->emulator,
 			sizeof(out->emulator));
+}
+
+const uint8_t *qemu_tail_extras(const void *state, size_t bytes, size_t *room)
+{
+	struct qemu_tail t;
+	const uint8_t *tail;
+	size_t n;
+
+	if (!qemu_tail_get(state, bytes, &t) || t.extras == 0)
+		return NULL;
+	tail = find_tail(state, bytes, &n);
+	*room = t.extras;
+	return t.extras <= (size_t)(tail - (const uint8_t *)state) ? tail - t.extras : NULL;
 }
 
 /* ---- the firmware that goes with the state ---- */

@@ -5,6 +5,7 @@
  *
  *   header        magic and version, 8 bytes
  *   sections      one a device, as QEMU saved them, and an end mark
+ *   the extras    qemu_extras.h; most guests have none
  *   the devices   the removable ones and the empty CD drives (qemu_devices.h), if
  *                 there are any
  *   the CPU       the guest's features (qemu_cpu.h); not every remusd sends them
@@ -12,7 +13,7 @@
  *                 remusd sends one
  *   the tail      what machine that is, and when it was stopped
  *
- * The last four are remusd's own: QEMU reads no further than the end mark, whatever
+ * The last five are remusd's own: QEMU reads no further than the end mark, whatever
  * its version.
  *
  * Beside the main memory, and those of qemu_blocks.h, a machine of ours has these blocks,
@@ -43,7 +44,7 @@
 #include "qemu_cpu.h"
 #include "qemu_devices.h"
 
-#define QEMU_TAIL_MAX 200
+#define QEMU_TAIL_MAX 220
 
 struct qemu_tail {
 	char machine[48];  /* "pc-q35-7.2" */
@@ -51,12 +52,24 @@ struct qemu_tail {
 	bool self_contained; /* qemu_images.h; false also: it does not say */
 	struct time_stamp stamp; /* qemu_clock.h */
 	uint16_t resizes; /* qemu_resize.h */
+	uint32_t extras; /* they begin so many bytes before the tail; 0: there are none */
 };
 
 /* Writes the tail and returns its bytes. */
 size_t qemu_tail_put(uint8_t out[QEMU_TAIL_MAX], const struct qemu_tail *t);
 /* False: there is none, not every remusd sends one. */
 bool qemu_tail_get(const void *state, size_t bytes, struct qemu_tail *out);
+
+/* Where the extras begin, with the bytes from there to the tail.  NULL: there are none. */
+const uint8_t *qemu_tail_extras(const void *state, size_t bytes, size_t *room);
+
+/* A section with whole RAM blocks of one page each, which QEMU loads by their names.  It takes the
+ * place of the end mark after `bytes` of a device state.  The caller fills page[i] with block
+ * name[i].  Returns the new length; `state` has room for QEMU_PAGES_ROOM(n) more. */
+#define QEMU_BLOCK_NAME_BYTES 32
+#define QEMU_PAGES_ROOM(n) (64 + (size_t)(n) * (4096 + 9 + QEMU_BLOCK_NAME_BYTES))
+size_t qemu_stream_add_pages(uint8_t *state, size_t bytes, const char (*name)[QEMU_BLOCK_NAME_BYTES],
+			     unsigned int n, uint8_t **page);
 
 /* QEMU's virtual clock in a state.  False: not found. */
 bool qemu_stream_clock(const void *state, size_t bytes, uint64_t *ns);

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* qemu_program.h - the installed QEMU, which an upgrade may replace at any time. */
+#ifndef REMUS_QEMU_PROGRAM_H
+#define REMUS_QEMU_PROGRAM_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "qemu_cmdline.h"
+
+struct qemu_program {
+	uint64_t stamp;	   /* qemu_program_stamp() before it was probed */
+	char banner[256];  /* the first line of --version */
+	char emulator[48]; /* "7.2.22" */
+	uint32_t version;  /* MACHINE_VERSION(); 0: the banner has none */
+	bool sandbox;
+	enum qemu_leave leave;
+};
+
+/* Changes when the file is replaced that `binary` leads to, by PATH if it has no slash. */
+uint64_t qemu_program_stamp(const char *binary);
+
+/* Runs it several times.  `preload` may be NULL.  0, or -errno with a line. */
+int qemu_program_probe(struct qemu_program *out, const struct vm_config *cfg, const char *preload,
+		       char *err, size_t err_bytes);
+
+/* The same in a thread. */
+struct qemu_prober;
+
+/* NULL: no memory, or no thread. */
+struct qemu_prober *qemu_prober_start(const struct vm_config *cfg, const char *preload);
+/* -EINPROGRESS, or as qemu_program_probe(). */
+int qemu_prober_result(struct qemu_prober *p, struct qemu_program *out);
+/* Does not wait for a QEMU that hangs.  NULL is allowed. */
+void qemu_prober_free(struct qemu_prober *p);
+
+#endif

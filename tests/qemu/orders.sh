@@ -1,0 +1,32 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# orders.sh - tiny_qemu.sh with order_guest.S as the guest, at the interval that users get.
+#
+#   protected_guest ACCEL [LINE...]; order NODE NUMBER [WHERE WHAT]; starts_of NODE
+# shellcheck source=tests/qemu/tiny_qemu.sh
+. "$(dirname "$0")/../qemu/tiny_qemu.sh"
+
+gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none \
+	-o "$dir/firmware" "$(dirname "$0")/../qemu/order_guest.S" 2>"$dir/gcc.log" ||
+	cannot_run "gcc cannot make a guest for x86"
+
+protected_guest() {
+	define "$@"
+	sed -i '/^interval/d' "$dir"/?/vm1.conf
+	pair
+	wait_for a state protected
+	counts a
+}
+
+poke() { # NODE ADDRESS WORD
+	printf '%08x' $(($3)) | sed -E 's/(..)(..)(..)(..)/\\x\4\\x\3\\x\2\\x\1/' | xargs -0 printf %b |
+		dd of="$(memory "$1")" bs=4 seek=$(($2 / 4)) conv=notrunc status=none
+}
+has_obeyed() { [ "$(peek "$1" 0x1020)" = 0 ]; }
+order() {
+	poke "$1" 0x1024 "${3:-0}"
+	poke "$1" 0x1028 "${4:-0}"
+	poke "$1" 0x1020 "$2"
+	eventually "the guest obeys" has_obeyed "$1"
+}
+starts_of() { peek "$1" 0x1008; }
