@@ -20,9 +20,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* With this in its environment, the library prints LOG_HELLO if the program exports QEMU's log. */
+/* With this in its environment, the library prints LOG_HELLO if the program exports QEMU's log.
+ * If its value is "kvm", LOG_KVM_FAILS and a reason follow when KVM's log fails the proof. */
 #define LOG_HELLO_ENV "REMUS_LOG_HELLO"
 #define LOG_HELLO "libremus-track: log\n"
+#define LOG_KVM_FAILS "libremus-track: kvm: "
 
 #define LOG_PAGE_BYTES 4096
 #define LOG_BITS_OFFSET 4096

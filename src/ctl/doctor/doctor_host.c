@@ -70,10 +70,12 @@ static bool has_soft_dirty(void)
 	return known && (entry & PAGEMAP_SOFT_DIRTY) != 0;
 }
 
-static bool has_log(const struct doctor *d, const char *binary, const char *library)
+static bool has_log(const struct doctor *d, const char *binary, const char *library,
+		    struct doctor_kernel *k)
 {
 	doctor_step(d, binary);
-	return qemu_exports_log(binary, library);
+	return qemu_exports_log(binary, library, qemu_kvm_usable(), k->kvm_failure,
+				sizeof(k->kvm_failure));
 }
 
 static void check_tracker(const struct doctor *d, const struct doctor_vms *v)
@@ -98,7 +100,7 @@ static void check_tracker(const struct doctor *d, const struct doctor_vms *v)
 		if (!has_driver(vm, "qemu"))
 			continue;
 		if (asked == NULL || strcmp(asked, vm->qemu_binary) != 0)
-			k.qemu_log = has_log(d, vm->qemu_binary, library);
+			k.qemu_log = has_log(d, vm->qemu_binary, library, &k);
 		asked = vm->qemu_binary;
 		all_log &= k.qemu_log;
 		if (doctor_lacks_tracker(&k, vm->tracker))
@@ -108,7 +110,7 @@ static void check_tracker(const struct doctor *d, const struct doctor_vms *v)
 						     "%s: this host lacks the tracker %s", vm->name,
 						     vm->tracker));
 	}
-	k.qemu_log = asked != NULL ? all_log : has_log(d, QEMU_BINARY, library);
+	k.qemu_log = asked != NULL ? all_log : has_log(d, QEMU_BINARY, library, &k);
 	doctor_report(d, doctor_judge_tracker(&k));
 }
 

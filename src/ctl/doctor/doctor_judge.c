@@ -75,6 +75,12 @@ struct doctor_finding doctor_judge_tracker(const struct doctor_kernel *k)
 			DOCTOR_WARN, "tracker", "reinstall remus-ha",
 			"%s is missing: there is no tracker ring, log or pagemap, and QEMU runs as root",
 			k->missing_library);
+	if (k->kvm_failure[0] != '\0')
+		return doctor_finding(
+			DOCTOR_WARN, "tracker", "install another kernel, then run remusctl qualify",
+			"the trackers ring and log fail their test on Linux %s, and a "
+			"slower one is used: %s",
+			k->release, k->kvm_failure);
 	if (k->qemu_log)
 		return doctor_finding(DOCTOR_OK, "tracker", "",
 				      "QEMU has the trackers ring and log");

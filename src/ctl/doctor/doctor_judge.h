@@ -45,7 +45,8 @@ struct doctor_finding doctor_judge_kvm(const struct doctor_kvm *k);
 
 struct doctor_kernel {
 	const char *release;
-	bool qemu_log; /* the QEMU in question exports its log */
+	bool qemu_log;	       /* the QEMU in question exports its log, and that works */
+	char kvm_failure[128]; /* why it does not under KVM; "" */
 	bool pagemap_scan, userfaultfd, soft_dirty;
 	const char *missing_library; /* path of libremus-track.so; NULL: it is there */
 };

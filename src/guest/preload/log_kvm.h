@@ -72,5 +72,7 @@ uint64_t log_kvm_covered(struct log_kvm *k);
 /* Lets a vCPU of another VM write to the first, middle and last page of the main memory, twice
  * and without changing a byte, and expects each write in that VM's log.  NULL, or why not. */
 const char *log_kvm_prove(const struct log_kvm *like);
+/* The same without a guest, with bitmaps and with rings. */
+const char *log_kvm_prove_host(void);
 
 #endif

@@ -4,10 +4,12 @@
  * remusd may write to it meanwhile: an atomic OR with 0 changes nothing.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "log_kvm.h"
@@ -20,12 +22,13 @@
 #define RESET_VECTOR 0xff0 /* in that page */
 #define TSS_ADDRESS 0xfffbd000u
 
+/* With hlt, Linux 6.12.95 on Intel returns before it has emptied the CPU's log of writes (PML). */
 static const uint8_t code[] = {
 	0x31, 0xdb,	     /* xor %bx, %bx */
 	0xf0, 0x80, 0x0f, 0, /* 1: lock orb $0, (%bx) */
 	0x80, 0xc7, 0x10,    /* add $0x10, %bh: the next page */
-	0xf4,		     /* hlt */
-	0xeb, 0xf6,	     /* jmp 1b */
+	0xe6, 0x80,	     /* out %al, $0x80 */
+	0xeb, 0xf5,	     /* jmp 1b */
 };
 
 static uint8_t *expected;
@@ -129,5 +132,31 @@ const char *log_kvm_prove(const struct log_kvm *like)
 	why = vcpu < 0 ? "KVM cannot create a test VM" : write_samples(k, vcpu);
 	dismantle(k, vcpu);
 	free(k);
+	return why;
+}
+
+static int real_ioctl(int fd, unsigned long request, void *arg)
+{
+	return (int)syscall(SYS_ioctl, fd, request, arg);
+}
+
+const char *log_kvm_prove_host(void)
+{
+	static _Alignas(LOG_PAGE_BYTES) uint8_t memory[SAMPLES * LOG_PAGE_BYTES];
+	static struct log_kvm like;
+	const char *why;
+
+	like.kernel = real_ioctl;
+	like.main = memory;
+	like.main_bytes = sizeof(memory);
+	like.system_fd = open("/dev/kvm", O_RDWR | O_CLOEXEC);
+	if (like.system_fd < 0)
+		return "/dev/kvm cannot be opened";
+	why = log_kvm_prove(&like);
+	like.ring_entries =
+		real_ioctl(like.system_fd, KVM_CHECK_EXTENSION, (void *)KVM_CAP_DIRTY_LOG_RING) > 0;
+	if (why == NULL && like.ring_entries != 0)
+		why = log_kvm_prove(&like);
+	close(like.system_fd);
 	return why;
 }

@@ -17,6 +17,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -247,10 +248,21 @@ static int on_main_loop(__attribute__((unused)) void *data)
 	return false;
 }
 
+static void say_hello(const char *asked)
+{
+	const char *why = strcmp(asked, "kvm") == 0 ? log_kvm_prove_host() : NULL;
+
+	dprintf(STDOUT_FILENO, LOG_HELLO);
+	if (why != NULL)
+		dprintf(STDOUT_FILENO, LOG_KVM_FAILS "%s\n", why);
+}
+
 __attribute__((constructor)) static void begin(void)
 {
-	if (getenv(LOG_HELLO_ENV) != NULL && log_qemu_exported())
-		(void)!write(STDOUT_FILENO, LOG_HELLO, sizeof(LOG_HELLO) - 1);
+	const char *asked = getenv(LOG_HELLO_ENV);
+
+	if (asked != NULL && log_qemu_exported())
+		say_hello(asked);
 	if (!g_timeout_add || getenv(RPC_ENV) == NULL)
 		return;
 	rpc_serve(RPC_LOG_SOME, collect_some);

@@ -52,6 +52,8 @@ static void the_remaining_tracker_is_named(void **state)
 	k.pagemap_scan = false;
 	is(doctor_judge_tracker(&k), DOCTOR_OK, "ring and log");
 	assert_false(doctor_lacks_tracker(&k, "ring"));
+	strcpy(k.kvm_failure, "KVM has missed a test write");
+	is(doctor_judge_tracker(&k), DOCTOR_WARN, "is used: KVM has missed a test write");
 	k.missing_library = "/lib/track.so";
 	is(doctor_judge_tracker(&k), DOCTOR_WARN, "/lib/track.so is missing");
 }

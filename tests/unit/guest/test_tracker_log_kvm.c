@@ -299,6 +299,7 @@ static void a_real_ring_runs_full(__attribute__((unused)) void **state)
 	fake.real = true;
 	build(system_fd);
 	assert_null(log_kvm_prove(k));
+	assert_null(log_kvm_prove_host());
 	memcpy(code, sweep, sizeof(sweep));
 	set_slot(1, BYTES, code, sizeof(code));
 	assert_int_equal(ioctl(vcpu, KVM_GET_SREGS, &s), 0);

@@ -165,15 +165,25 @@ int qemu_can_leave(const char *binary, const char *preload, uid_t user, const ch
 	return rc;
 }
 
-bool qemu_exports_log(const char *binary, const char *preload)
+bool qemu_exports_log(const char *binary, const char *preload, bool kvm, char *failure, size_t bytes)
 {
-	static char hello[] = LOG_HELLO_ENV "=1", version[] = "--version";
-	char lib[PATH_MAX + 16], out[256];
-	char *env[] = { lib, hello, NULL }, *argv[] = { (char *)binary, version, NULL };
+	static char plain[] = LOG_HELLO_ENV "=1", with_kvm[] = LOG_HELLO_ENV "=kvm",
+		    version[] = "--version";
+	char lib[PATH_MAX + 16], out[512];
+	char *env[] = { lib, kvm ? with_kvm : plain, NULL };
+	char *argv[] = { (char *)binary, version, NULL };
+	const char *why;
 	int status;
 
 	snprintf(lib, sizeof(lib), "LD_PRELOAD=%s", preload);
-	return ask_with(env, argv, out, sizeof(out), &status) == 0 && strstr(out, LOG_HELLO) != NULL;
+	if (ask_with(env, argv, out, sizeof(out), &status) < 0 || strstr(out, LOG_HELLO) == NULL)
+		return false;
+	why = strstr(out, LOG_KVM_FAILS);
+	if (why != NULL) {
+		why += strlen(LOG_KVM_FAILS);
+		snprintf(failure, bytes, "%.*s", (int)strcspn(why, "\n"), why);
+	}
+	return why == NULL;
 }
 
 int qemu_data_dirs(const char *binary, char *out, size_t out_bytes)

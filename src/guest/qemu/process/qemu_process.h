@@ -66,8 +66,10 @@ int qemu_version(const char *binary, char *out, size_t out_bytes, bool *sandbox,
 int qemu_can_leave(const char *binary, const char *preload, uid_t user, const char *dir,
 		   enum qemu_leave *out);
 
-/* Does it export what the library `preload` needs to read its log of dirty pages?  At most 30 s. */
-bool qemu_exports_log(const char *binary, const char *preload);
+/* Does it export what the library `preload` needs to read its log of dirty pages?  With `kvm`, that
+ * library also tests KVM's log as it does for each guest, and `failure` gets a line if that fails.
+ * At most 30 s. */
+bool qemu_exports_log(const char *binary, const char *preload, bool kvm, char *failure, size_t bytes);
 
 /* The directories where it looks for firmware, a line each, at most 30 s.  0 or
  * -errno. */
