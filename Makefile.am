@@ -100,7 +100,7 @@ AM_TESTS_ENVIRONMENT = \
 
 # Whole folders of scripts: a new part, case or lab file needs no line here.
 EXTRA_DIST += .ci tests/check tests/demo tests/cluster tests/e2e tests/lib \
-	tests/packages tests/parts tests/upgrade src/debian
+	tests/packages tests/parts tests/upgrade src/debian src/rpm
 
 include src/Makefile.inc
 include src/version.mk
@@ -181,7 +181,10 @@ format:
 # Packages for this machine's Debian, into deb/.
 deb: dist-gzip
 	'$(top_srcdir)/src/debian/build' '$(distdir).tar.gz' deb
-.PHONY: deb
+# Those for RHEL, into rpm/.
+rpm: dist-gzip
+	'$(top_srcdir)/src/rpm/build' '$(distdir).tar.gz' rpm
+.PHONY: deb rpm
 
 AM_DISTCHECK_CONFIGURE_FLAGS = \
 	--with-systemdsystemunitdir="$$dc_install_base/lib/systemd/system" \

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "config_quote.h"
+#include "distribution.h"
 #include "near_name.h"
 #include "util.h"
 #include "vm_config_parse.h"
@@ -206,7 +207,8 @@ int config_fallbacks(struct parse *p)
 					  k->name);
 		if (k->fallback == NULL)
 			continue;
-		snprintf(value, sizeof(value), "%s", k->fallback);
+		snprintf(value, sizeof(value), "%s",
+			 k->kind == &kind_program ? distribution_qemu() : k->fallback);
 		rc = k->kind->set(p, k, value);
 	}
 	return rc;

@@ -96,3 +96,15 @@ src/ctl/remus-node.service: $(top_srcdir)/src/ctl/remus-node.service.in Makefile
 
 src_remusctl_SOURCES += src/ctl/remusctl_cluster.c
 src_remusctl_LDADD += $(CLUSTER_LIBS)
+
+src_remusctl_SOURCES += \
+	src/ctl/qualify/qualify.h \
+	src/ctl/qualify/qualify_board.h \
+	src/ctl/qualify/qualify_guest.S \
+	src/ctl/qualify/qualify_judge.c \
+	src/ctl/qualify/qualify_judge.h \
+	src/ctl/qualify/qualify_pair.c \
+	src/ctl/qualify/qualify_points.c \
+	src/ctl/qualify/qualify_site.c \
+	src/ctl/qualify/qualify_site.h \
+	src/ctl/qualify/remusctl_qualify.c

@@ -272,6 +272,7 @@ enum ctl_exit ctl_export(const struct ctl *ctl, char *err, size_t err_bytes);
 
 /* With options of their own: all words behind the command are ctl->more. */
 enum ctl_exit ctl_import(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_qualify(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_metrics(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_report(const struct ctl *ctl, char *err, size_t err_bytes);
 

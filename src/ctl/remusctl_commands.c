@@ -87,6 +87,8 @@ static const struct ctl_command commands[] = {
 	  "remusctl serve" },
 	{ "doctor", ctl_doctor, 0, "", "check whether this host can run and protect VMs",
 	  "remusctl doctor" },
+	{ "qualify", ctl_qualify, TAKES_OPTIONS, "PEER",
+	  "prove with a test guest that two hosts can protect a VM", "remusctl qualify 10.0.0.2" },
 	{ "estimate", ctl_estimate, TAKES_VM, "NAME",
 	  "estimate the cost of protecting a running VM",
 	  "remusctl estimate web --link 1000" },

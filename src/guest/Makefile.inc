@@ -28,6 +28,8 @@ src_libremus_a_SOURCES += \
 	src/guest/turn.h \
 	src/guest/dirty/tracker.c \
 	src/guest/dirty/tracker.h \
+	src/guest/dirty/tracker_audit.c \
+	src/guest/dirty/tracker_audit.h \
 	src/guest/dirty/tracker_compare.c \
 	src/guest/dirty/tracker_gaps.c \
 	src/guest/dirty/tracker_gaps.h \
@@ -163,6 +165,8 @@ src_remus_tpm_SOURCES = \
 	src/guest/tpm/main.c \
 	src/guest/tpm/swtpm.c \
 	src/guest/tpm/swtpm.h \
+	src/guest/tpm/swtpm_storage.c \
+	src/guest/tpm/swtpm_storage.h \
 	src/guest/tpm/swtpm_wire.c \
 	src/guest/tpm/swtpm_wire.h \
 	src/guest/tpm/timed_io.c \

@@ -12,6 +12,7 @@
 #include "child_run.h"
 #include "qemu_blocks.h"
 #include "qemu_uefi.h"
+#include "read_file.h"
 #include "tpm_image.h"
 #include "tpm_wire.h"
 #include "util.h"
@@ -87,13 +88,31 @@ static void look_at_swtpm(host_fit_fn *tell, void *ctx)
 		     "update the package swtpm");
 }
 
+/* QEMU puts an initrd 160 KiB below the end of low memory (x86_load_linux(), 7.2 and 10.0), and
+ * SeaBIOS takes 196 with a TPM's log.  QEMU's loader of a bzImage moves the initrd down; that of an
+ * ELF kernel does not. */
+static void look_at_kernel(const struct vm_config *c, host_fit_fn *tell, void *ctx)
+{
+	char magic[5];
+
+	if (c->kernel == NULL || c->initrd == NULL || vm_config_uefi(c))
+		return;
+	read_file_start(magic, sizeof(magic), "%s", c->kernel);
+	if (strcmp(magic, "\177ELF") == 0)
+		tell(ctx, HOST_FIT_NOTE,
+		     "with a TPM and an ELF kernel, QEMU loads the initrd over the ACPI tables: "
+		     "set kernel to a bzImage (vmlinuz)");
+}
+
 bool firmware_fit(const struct vm_config *c, int self, host_fit_fn *tell, void *ctx)
 {
 	const struct vm_disk *tpm = vm_config_tpm(c);
 	char line[LINE_BYTES];
 
-	if (tpm != NULL)
+	if (tpm != NULL) {
 		look_at_swtpm(tell, ctx);
+		look_at_kernel(c, tell, ctx);
+	}
 	if (tpm != NULL && tpm_image_check(tpm->path[self], line, sizeof(line)) == -EMEDIUMTYPE)
 		tell(ctx, HOST_FIT_NO_BOOT, line);
 	return !vm_config_uefi(c) || look_at_uefi(c, self, tell, ctx);

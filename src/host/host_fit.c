@@ -16,6 +16,7 @@
 #include "bridge_vlan.h"
 #include "config_value.h"
 #include "disk_fit.h"
+#include "distribution.h"
 #include "firmware_fit.h"
 #include "host_net.h"
 #include "ovs.h"
@@ -62,44 +63,18 @@ static pid_t own_remusd(const struct vm_config *c)
 
 /* ---- the emulator and its memory ---- */
 
-static bool is_program(const char *path)
-{
-	struct stat st;
-
-	return stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
-	       access(path, X_OK) == 0;
-}
-
-static bool in_path(const char *name)
-{
-	const char *dirs = getenv("PATH");
-	char path[PATH_MAX];
-
-	if (strchr(name, '/') != NULL)
-		return is_program(name);
-	if (dirs == NULL)
-		dirs = "/usr/sbin:/usr/bin:/sbin:/bin";
-	for (size_t n; *dirs != '\0'; dirs += n + (dirs[n] == ':')) {
-		n = strcspn(dirs, ":");
-		snprintf(path, sizeof(path), "%.*s/%s", (int)n, dirs, name);
-		if (is_program(path))
-			return true;
-	}
-	return false;
-}
-
 /* False: something is missing without which QEMU cannot start. */
 static bool look_at_emulator(const struct fit *f)
 {
 	const struct vm_config *c = f->c;
 	bool there = false;
 	struct statvfs fs;
-	char want[24];
+	char want[24], path[PATH_MAX];
 
-	if (!in_path(c->qemu_binary))
+	if (!program_path(c->qemu_binary, path))
 		tell(f, HOST_FIT_PROBLEM,
-			"cannot find the QEMU binary %s: install qemu-system-x86 (Debian) or "
-			"qemu-system-x86-core (Fedora), or set qemu_binary", c->qemu_binary);
+			"cannot find the QEMU binary %s: install %s, or set qemu_binary",
+			c->qemu_binary, distribution_package(PACKAGE_QEMU));
 	/* Every one of them has the default. */
 	else if (strcmp(c->machine, "q35") != 0 &&
 		 !qemu_lists_machine(c->qemu_binary, c->machine))

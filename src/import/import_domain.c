@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "child_run.h"
+#include "distribution.h"
 #include "private_file.h"
 #include "shell_word.h"
 #include "source.h"
@@ -29,7 +30,8 @@ static int explain(const char *command, int status, int log, char *err, size_t e
 	if (status == -ENOENT ||
 	    (status > 0 && WIFEXITED(status) && WEXITSTATUS(status) == CHILD_NOT_FOUND))
 		return set_err(err, err_bytes, -ENOENT,
-			       "cannot run virsh: install libvirt-clients, or import a file");
+			       "cannot run virsh: install %s, or import a file",
+			       distribution_package(PACKAGE_VIRSH));
 	if (status < 0 || pread(log, why, sizeof(why) - 1, 0) <= 0)
 		snprintf(why, sizeof(why), "%s", status < 0 ? strerror(-status) : "no message");
 	for (char *c = why; (c = strchr(c, '\n')) != NULL;)

@@ -6,6 +6,8 @@ src_libremus_a_SOURCES += \
 	src/lib/compression.h \
 	src/lib/discard.c \
 	src/lib/discard.h \
+	src/lib/distribution.c \
+	src/lib/distribution.h \
 	src/lib/durable_file.c \
 	src/lib/durable_file.h \
 	src/lib/host_net.c \

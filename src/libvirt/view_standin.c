@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "config_value.h"
+#include "distribution.h"
 #include "jail.h"
 #include "qemu_cmdline.h"
 #include "thread.h"
@@ -73,7 +74,7 @@ static int stand_in(int server, int monitor, unsigned int cpus, char *err, size_
 
 int view_standin_run(char **argv, char *err, size_t err_bytes)
 {
-	static char qemu[] = QEMU_BINARY;
+	char *qemu = (char *)(uintptr_t)distribution_qemu();
 	struct domain_args a = { 0 };
 	uint64_t cpus, monitor;
 	int server, rc;

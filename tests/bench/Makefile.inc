@@ -63,6 +63,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/plot \
 	tests/bench/qemu_events.py \
 	tests/bench/qemu_migrate.py \
+	tests/bench/rehearsal.py \
 	tests/bench/readme \
 	tests/bench/run \
 	tests/bench/scenario_configs.sh \
@@ -98,6 +99,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_pause.sh \
 	tests/bench/table_placement.sh \
 	tests/bench/table_plans.sh \
+	tests/bench/table_rehearsal.sh \
 	tests/bench/table_release.sh \
 	tests/bench/table_scale.sh \
 	tests/bench/table_stream.sh \

@@ -8,10 +8,8 @@
 export VM_LOAD=500,8 VM_DISK=64M CLIENT_ASKS_S=20
 PAUSES=${PAUSES:-1000}
 
-audited_remusd() {
-	[ -e "$E2E_TMP/remusd-audited" ] || product_audited "$E2E_TMP/remusd-audited"
-	host_exec alpha install "$E2E_TMP/remusd-audited" /usr/sbin/remusd
-}
+# shellcheck disable=SC2034 # for remusd_begin
+REMUSD_ENV=(REMUS_AUDIT_PAUSES=1)
 
 sums() { grep '^audit: pauses' "$LAB_DIR/alpha-remusd.log" | tail -n 1; }
 pauses_above() {
@@ -20,7 +18,7 @@ pauses_above() {
 	[ "$pauses" -gt "$1" ]
 }
 
-PAIR_PREPARE=audited_remusd pair_up "tracker = ${TRACKER:-auto}" "link_timeout = 30s"
+pair_up "tracker = ${TRACKER:-auto}" "link_timeout = 30s"
 tracker=$(get alpha .tracker)
 client_begin
 client_goes_on

@@ -72,8 +72,9 @@ refused() {
 remusd_ended() { ! host_alive "$1" remusd; }
 answers() { ctl "$1" status "$VM" >/dev/null; }
 
+REMUSD_ENV=()
 remusd_begin() {
-	host_spawn "$1" remusd remusd -f "$VM"
+	host_spawn "$1" remusd env "${REMUSD_ENV[@]}" remusd -f "$VM"
 	wait_until 10 answers "$1" || die "remusd on $1 does not answer:" \
 		"$(tail -n 1 "$LAB_DIR/$1-remusd.log")"
 }

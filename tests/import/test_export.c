@@ -56,6 +56,8 @@ static void each_line_is_carried_over_or_noted(void **state)
 	gives("firmware", "/own.fd", "stateless='yes'>/own.fd<");
 	gives("cpus", "4", "sockets='1' cores='4' threads='1'");
 	gives("cpu", "host,hv_relaxed", "<relaxed state='on'/>");
+	gives("cpu", "host,hv-synic,hv-stimer", "<stimer state='on'/>");
+	gives("cpu", "host,tsc-frequency=5000000000", "name='tsc' frequency='5000000000'");
 	gives("cpu", "host,future=on", "<qemu:arg value='host,future=on'/>");
 	gives("qemu_arg", "-rtc base=localtime", "offset='localtime'");
 	gives("qemu_arg", "-rtc clock=vm", "<qemu:arg value='clock=vm'/>");

@@ -109,14 +109,14 @@ static void becomes_the_expected_definition(void **state)
 	}
 }
 
-static void synic_is_removed_in_any_spelling(void **state)
+static void the_debugger_is_removed_in_any_spelling(void **state)
 {
 	struct import_machine m = { 0 };
 
 	(void)state;
-	import_arg(&m, "-cpu", "host,hv_synic,hv-time,+hv-stimer,hv-stimer-direct=on,,hv-passthrough");
+	import_arg(&m, "-cpu", "host,hv_syndbg,hv-synic,+hv-syndbg,hv-syndbg=on,,hv-passthrough");
 	import_finish_cpu(&m);
-	assert_string_equal(m.arg[0].value, "host,hv-time,");
+	assert_string_equal(m.arg[0].value, "host,hv-synic,");
 	assert_int_equal(m.notes.n, 1);
 	import_free(&m);
 }
@@ -294,7 +294,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(becomes_the_expected_definition),
-		cmocka_unit_test(synic_is_removed_in_any_spelling),
+		cmocka_unit_test(the_debugger_is_removed_in_any_spelling),
 		cmocka_unit_test(refuses_by_name),
 		cmocka_unit_test(what_is_written_reads_the_same),
 		cmocka_unit_test(interfaces_are_no_other_machines),

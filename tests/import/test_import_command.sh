@@ -83,6 +83,29 @@ if grep -q 'define HAVE_LIBXML2' "${top_builddir:-.}/config.h"; then
 	{ echo "<domstatus state='running'>"; cat "$data/shop-q35.xml"; echo '</domstatus>'; } >"$dir/run"
 	import_says 0 "$dir/run"
 	has out 'name     = shop'
+
+	# <emulator> is run, and kept, only if it is a QEMU of root's.
+	with_emulator() {
+		echo "<domain type='kvm'><name>a</name><memory>65536</memory><os>
+			<type machine='pc-q35-noble'>hvm</type></os><devices>
+			<emulator>$1</emulator></devices></domain>" >"$dir/own.xml"
+		import_says 0 "$dir/own.xml"
+	}
+	printf '#!/bin/sh\ntouch %s/ran\nprintf "Types:\\npc-q35-noble Ubuntu\\n"\n' "$dir" >"$dir/reboot"
+	chmod 755 "$dir/reboot"
+	with_emulator "$dir/reboot"
+	has err "this host has no such QEMU"
+	[ ! -e "$dir/ran" ] || complain "the import has run a program that is no QEMU"
+	mv "$dir/reboot" "$dir/qemu-system-own"
+	with_emulator "$dir/qemu-system-own"
+	if [ "$(id -u)" = 0 ]; then
+		has out "qemu_binary = $dir/qemu-system-own"
+		has out "machine  = pc-q35-noble"
+	else
+		has err "this host has no such QEMU"
+	fi
+	with_emulator /usr/libexec/qemu-kvm
+	! grep qemu_binary "$dir/out" || complain "a distribution's QEMU is named"
 else
 	import_says 2 "$data/shop-q35.xml"
 	has err 'built without libxml2'

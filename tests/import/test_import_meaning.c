@@ -121,6 +121,10 @@ static void disks_keep_their_meaning(void **state)
 }
 
 #ifdef HAVE_LIBXML2
+#define ON_THE_TSC                                      \
+	"<cpu><feature name='invtsc'/></cpu><features>" \
+	"<hyperv><reenlightenment state='on'/></hyperv></features>"
+
 static void xml_is_read_as_libvirt_does(void **state)
 {
 	static const struct example all[] = {
@@ -140,6 +144,17 @@ static void xml_is_read_as_libvirt_does(void **state)
 		       "</disk><disk><source file='/b'/><target dev='vdb'/>"
 		       "<boot order='1'/></disk></devices>"),
 		  "/b format=raw bus=virtio\ndisk     = /a", NULL },
+		{ WITH("<features><hyperv><synic state='on'/><stimer state='on'><direct state='on'/>"
+		       "</stimer></hyperv></features>"),
+		  "hv-synic=on,hv-stimer=on,hv-stimer-direct=on,hv-time=on,hv-vpindex=on", NULL },
+		{ WITH("<clock><timer name='tsc' frequency='4300000000'/></clock>" ON_THE_TSC),
+		  "tsc-frequency=4300000000,invtsc=on,hv-reenlightenment=on", "another rate" },
+		{ WITH(ON_THE_TSC), "hv-reenlightenment: the TSC may have another rate", "=on" },
+		{ WITH("<clock><timer name='tsc' frequency='1,a=b'/></clock>"), "no number of Hz",
+		  "tsc-frequency" },
+		{ WITH(""), "disable_s3=1\nqemu_arg = -global PIIX4_PM.disable_s4=1", NULL },
+		{ WITH("<pm><suspend-to-mem enabled='yes'/><suspend-to-disk enabled='no'/></pm>"),
+		  "disable_s4=1", "disable_s3" },
 		{ WITH("<devices/><devices><disk><source file='/a'/></disk></devices>"), "= /a",
 		  NULL },
 		{ WITH("<sysinfo type='fwcfg'><entry name='opt/a,file=/b'>c,d</entry></sysinfo>"),
@@ -174,7 +189,8 @@ static void what_this_qemu_lacks_is_replaced(void **state)
 {
 	static const struct import_qemu qemu = {
 		.machines = "Supported machines are:\npc-i440fx-7.2 PC\npc-i440fx-6.0 PC\n"
-			    "q35 alias of pc-q35-7.2\npc-q35-7.2 Q35\npc-q35-2.12 Q35\n",
+			    "q35 alias of pc-q35-7.2\npc-q35-7.2 Q35\npc-q35-2.12 Q35\n"
+			    "pc-q35-rhel9.4.0 RHEL\n",
 		.cpus = "x86 Broadwell (alias)\n  Nehalem-v2\n",
 		.properties = "options:\n  aes=<bool>\n  md-clear=<bool>\n",
 	};
@@ -184,6 +200,8 @@ static void what_this_qemu_lacks_is_replaced(void **state)
 		{ VM "machine: pc-q35-7.1\n", "machine  = pc-q35-2.12", NULL },
 		{ VM "machine: pc-i440fx-5.1\n", "machine  = pc-i440fx-6.0", NULL },
 		{ VM "machine: pc-q35-7.2\n", "machine  = pc-q35-7.2", "nearest" },
+		{ VM "machine: pc-q35-rhel9.4.0\n", "machine  = pc-q35-rhel9.4.0", "q35 now" },
+		{ VM "machine: pc-q35-rhel9.4\n", "it is q35 now", NULL },
 		{ VM "cpu: Nehalem-v2,flags=+md_clear;+new\n", "= Nehalem-v2,md_clear=on\n", NULL },
 		{ VM "cpu: Broadwell,flags=+new\n", "does not know: new=on", NULL },
 		{ VM "cpu: Nehalem,flags=-aes\n", "cpu      = max,aes=off", NULL },

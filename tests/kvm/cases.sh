@@ -7,7 +7,7 @@
 
 by_kernel() { if [ "$SERIES" = 6.1 ]; then echo "$1"; else echo "$2"; fi; } # ON-6.1 ON-6.12
 
-# 6.1 6.12: the primary is killed, and the guest goes on from its last checkpoint
+# 6.1 6.12 intel: the primary is killed, and the guest goes on from its last checkpoint
 case_takeover() {
 	local step epoch
 	pair_up "interval = 200ms"
@@ -150,6 +150,87 @@ faults_only_for_writes() { # TRACKER
 	[ $((faults / epochs)) -le $((dirty * 3 / 2 + 50)) ] ||
 		die "$((faults / epochs)) faults of KVM an epoch, for $dirty dirty pages"
 	moves_whole_with "$1" ''
+}
+
+# ---- what a first real host meets ----
+
+# (6.12) intel: doctor's test of KVM's log passes, on Intel with PML
+case_doctor() {
+	local said
+	link_up
+	[ "$SERIES" != intel ] || [ "$(</sys/module/kvm_intel/parameters/pml)" = Y ] || die "PML is off"
+	said=$(remusctl --config-dir "$DIR" -t "$PATIENCE" doctor) || :
+	[[ $said == *"QEMU has the trackers ring and log"* ]] || die "doctor says: $said"
+}
+
+# (6.12) intel: remusctl qualify passes: timers, clocks, Hyper-V, and all memory with each tracker
+case_qualify() {
+	link_up
+	nsenter --net=/run/netns/alpha remusctl qualify 192.0.2.2 --pauses 100 -t "$PATIENCE" \
+		--rsh "nsenter --net=/run/netns/beta" | tee "$DIR/qualify.log" | sed 's/^/# /'
+	! grep ^skipped "$DIR/qualify.log" | grep -v "TSC deadline" || die "a point was skipped"
+}
+
+poke() { # NODE ADDRESS BYTES
+	printf %b "$3" | dd of="$(ram_of "$1")" bs=4 seek=$(($2 / 4)) conv=notrunc status=none
+}
+peek() { od -An -tu4 -j $(($2)) -N 4 "$(ram_of "$1")" | tr -d ' '; } # NODE ADDRESS
+counts_past() { [ "$(peek "$1" 0x1000)" -gt "$2" ]; }
+counts() { wait_until "$PATIENCE" counts_past "$1" $(($(peek "$1" 0x1000) + 5)) || die "$1 stands still"; }
+
+# As Windows does when its own hypervisor starts: after the backup's first trial.
+reenlightened() { # [CPU-OPTION]
+	NO_TINY=16M nodes_up "interval = 500ms" "qemu_arg = -bios $KVM_FILES/orders" \
+		"cpu = qemu64,hv-time=on,hv-vpindex=on,hv-frequencies=on,hv-reenlightenment=on${1:+,$1}"
+	ctl alpha start
+	ctl alpha protect --wait
+	wait_until "$PATIENCE" trial_is_old || die "the backup makes no trial"
+	poke alpha 0x1024 '\x06\x01\x00\x40'
+	poke alpha 0x1028 '\xf6\x00\x01\x00'
+	poke alpha 0x1020 '\x01\x00\x00\x00'
+	counts alpha
+}
+trial_is_old() { [ "$(get beta checks_trial_age_s)" -ge 5 ]; }
+
+# (6.12) (intel): a guest that turns on re-enlightenment, and could not be taken over, is not protected
+case_reenlighten() {
+	reenlightened
+	wait_until "$PATIENCE" status_has "a takeover would fail" || die "it is $(get alpha state)"
+	expect alpha state syncing
+}
+
+# (6.12) (intel): with a fixed rate of the TSC, it is taken over
+case_fixedtsc() {
+	reenlightened "tsc-frequency=$(sed -n 's/^cpu MHz.*: \([0-9]*\)\.\(...\)/\1\2000/p' /proc/cpuinfo)"
+	ctl alpha checkpoint
+	kill_pid "${REMUSD[alpha]}" KILL
+	ctl beta activate --peer-is-dead
+	counts beta
+}
+
+has_said() { [ "$(grep -ac "$1" "$DIR/alpha.console")" -ge "$2" ]; } # TEXT TIMES
+
+# The second boot is protected from its first instruction.
+boots_twice() { # TEXT
+	ctl alpha start
+	wait_until "$PATIENCE" has_said "$1" 1 || die "it does not boot"
+	ctl alpha protect --wait
+	ctl alpha reset
+	wait_until "$PATIENCE" has_said "$1" $(($(grep -ac "$1" "$DIR/alpha.console") + 1)) ||
+		die "it does not boot while it is protected"
+	expect alpha state protected
+}
+
+# (6.12): GRUB's menu times out while the VM is protected
+case_grub() {
+	NO_TINY=32M nodes_up "disk = $KVM_FILES/grub readonly bus=virtio"
+	boots_twice "the menu has timed out"
+}
+
+# (6.12): so does the countdown of OVMF's shell
+case_ovmf() {
+	NO_TINY=128M nodes_up "firmware = uefi"
+	boots_twice "Shell> "
 }
 
 # ---- Linux as the guest ----

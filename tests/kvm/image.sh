@@ -7,6 +7,8 @@
 #                            modules of Debian's newest kernel of that series (6.1, 6.12)
 #   kvm_initrd FILE          of those modules, busybox and host-init.sh
 #   kvm_tiny FILE            the guest, tiny.S
+#   kvm_firmware FILE SOURCE a guest that takes the place of the BIOS
+#   kvm_grub FILE            a disk with GRUB, whose menu waits for two seconds
 #
 # The host has no root disk: its root is this machine's, read-only by 9p, with an overlay.
 #
@@ -18,7 +20,7 @@
 # In the order of loading.  A kernel lacks some of them, or has them built in.
 KVM_MODULES="virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev virtio_pci
 	virtio_blk netfs fscache 9pnet 9pnet_virtio 9p overlay crc32c_generic crc16 mbcache jbd2 ext4
-	veth tun llc stp bridge irqbypass rng-core kvm ccp kvm-amd"
+	veth tun llc stp bridge irqbypass rng-core kvm ccp kvm-amd kvm-intel"
 
 kvm_kernel_package() {
 	apt-cache pkgnames "linux-image-$1." | grep -E '[0-9]-amd64$' | sort -V | tail -n 1
@@ -60,7 +62,7 @@ kvm_initrd() {
 	mkdir -p "$root/boot"
 	cp /bin/busybox "$root/boot/"
 	for m in $KVM_MODULES; do
-		[ -e "$KVM_KERNEL/modules/$m.ko" ] || continue
+		[ -e "$KVM_KERNEL/modules/$m.ko" ] && [ "$m" != kvm-intel ] || continue
 		cp "$KVM_KERNEL/modules/$m.ko" "$root/boot/"
 		echo "$m.ko" >>"$root/boot/modules"
 	done
@@ -72,4 +74,21 @@ kvm_initrd() {
 kvm_tiny() {
 	"${CC:-gcc}" -m32 -c -o "$1.o" "$TESTS_DIR/kvm/tiny.S"
 	ld -m elf_i386 -n -Ttext=0x100000 -o "$1" "$1.o"
+}
+
+kvm_firmware() {
+	"${CC:-gcc}" -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -o "$1" "$2"
+}
+
+kvm_grub() {
+	local modules
+	modules=$(archive_unpacked grub-pc-bin)/usr/lib/grub/i386-pc
+	mkdir -p "$1.d/boot/grub"
+	printf '%s\n' serial "terminal_output serial" "set timeout=2" \
+		"menuentry test { echo the menu has timed out; sleep 1; reboot; }" >"$1.d/boot/grub/grub.cfg"
+	tar -C "$1.d" -cf "$1.tar" boot
+	"$(archive_unpacked grub-common)/usr/bin/grub-mkimage" -O i386-pc -d "$modules" -m "$1.tar" \
+		-p '(memdisk)/boot/grub' -o "$1.core" memdisk tar normal serial echo sleep reboot
+	cat "$modules/boot.img" "$1.core" >"$1"
+	truncate -s 1M "$1"
 }

@@ -34,12 +34,14 @@ expect() { # NODE KEY PATTERN
 	[[ $value == $3 ]] || die "$1: $2 is '$value', not '$3'"
 }
 
+# NO_TINY=MEMORY: the lines give the guest.
 node_define() { # NODE LINE...
 	mkdir -p "$DIR/$1"/{run,state}
 	printf '%s\n' "name = vm1" "memory = 16M" "accel = kvm" "kernel = $KVM_FILES/tiny" \
 		"nic = none" "node = alpha 192.0.2.1:7070" "node = beta 192.0.2.2:7070" \
 		"key_file = $DIR/key" "link_timeout = 60s" "console = $DIR/$1.console" \
 		"run_dir = $DIR/$1/run" "state_dir = $DIR/$1/state" "${@:2}" >"$DIR/$1/vm1.conf"
+	[ -z "${NO_TINY:-}" ] || sed -i "/^kernel/d; s/^memory.*/memory = $NO_TINY/" "$DIR/$1/vm1.conf"
 }
 
 node_up() { # NODE WRAPPER...
@@ -50,7 +52,7 @@ node_up() { # NODE WRAPPER...
 	on_exit kill_pid "$!" KILL
 }
 
-nodes_up() { # LINE...
+link_up() {
 	PATH=$REMUS_PRODUCT/usr/sbin:$REMUS_PRODUCT/usr/bin:$PATH
 	REMUS_TRACK_LIB=$(find "$REMUS_PRODUCT" -name libremus-track.so)
 	export REMUS_TRACK_LIB
@@ -61,6 +63,10 @@ nodes_up() { # LINE...
 	END
 	ip -n alpha -b - <<<$'addr add 192.0.2.1/24 dev repl\nlink set repl up'
 	ip -n beta -b - <<<$'addr add 192.0.2.2/24 dev repl\nlink set repl up'
+}
+
+nodes_up() { # LINE...
+	link_up
 	(umask 077 && head -c 32 /dev/urandom >"$DIR/key")
 	node_define alpha "$@"
 	node_define beta "$@"

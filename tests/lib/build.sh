@@ -10,7 +10,6 @@
 #                           host would have it in /usr, from the cache when the
 #                           sources have not changed; REMUS_PRODUCT in the
 #                           environment names one that is there already
-#   product_audited FILE    a remusd with tests/qemu/pause_audit.c
 #   release_build [COMMIT]  sets RELEASE_ROOT, the same of a version in git's
 #                           history, $RELEASE; skips where that is not at hand.
 #                           REMUS_CHECKOUT: the checkout, for a copy of it
@@ -135,16 +134,6 @@ product_build() {
 	exec {lock}>&-
 	export PRODUCT_ROOT
 }
-
-product_audited() (
-	cleanups_begin
-	make_tmp tmp
-	build_cached "$tmp"
-	{ build_copy "$tmp/src" && mkdir "$tmp/build" && cd "$tmp/build" &&
-		../src/configure "${PRODUCT_CONFIGURE[@]}" &&
-		make -j"$(nproc)" tests/qemu/remusd-audited && cp tests/qemu/remusd-audited "$1"; } \
-		</dev/null >"$tmp/log" 2>&1 || die "remusd-audited does not build: $(tail "$tmp/log")"
-)
 
 # Root may look into a checkout of somebody else's.
 release_git() {

@@ -26,6 +26,7 @@ PACKAGES_BENCH="liblz4-dev pv"
 PACKAGES_XEN="mmdebstrap dpkg-dev flex bison openssh-client python3"
 PACKAGES_SVM="dpkg-dev meson ninja-build libglib2.0-dev libpixman-1-dev libattr1-dev
 	libcap-ng-dev libfdt-dev zlib1g-dev"
+PACKAGES_INTEL="dpkg-dev g++ genisoimage"
 PACKAGES_DEBIAN="mmdebstrap openssh-client qemu-utils fdisk"
 PACKAGES_DEB="build-essential debhelper lintian mmdebstrap"
 PACKAGES_CHECK="ccache clang llvm libclang-rt-dev valgrind shellcheck mandoc git
@@ -120,7 +121,9 @@ packages_need() {
 		debian) list+=" $PACKAGES_DEBIAN" ;;
 		xen) list+=" $PACKAGES_XEN" ;;
 		svm) list+=" $PACKAGES_SVM" ;;
+		intel) list+=" $PACKAGES_INTEL" ;;
 		deb) list+=" $PACKAGES_DEB" ;;
+		rpm) list+=" rpm rpmlint" ;;
 		check) list+=" $PACKAGES_CHECK" ;;
 		*) echo "packages_need: no group '$group'" >&2; return 1 ;;
 		esac

@@ -22,6 +22,22 @@ tutorial_fake() {
 	chmod 755 "$TUTORIAL/bin/$1"
 }
 
+# What modprobe -D prints.  Debian 13 has some built in, and the others compressed.
+tutorial_modules() {
+	local name file
+	for name in $GUEST_MODULES; do
+		file=${GUEST_KERNEL%/*}/$name.ko
+		if [ ! -e "$file" ]; then
+			echo "builtin $name"
+		elif grep -q ^12 /etc/debian_version; then
+			echo "insmod $file "
+		else
+			xz --check=crc32 <"$file" >"$TUTORIAL/$name.ko.xz"
+			echo "insmod $TUTORIAL/$name.ko.xz "
+		fi
+	done
+}
+
 tutorial_begin() {
 	local h
 	TUTORIAL=$LAB_DIR/tutorial
@@ -32,9 +48,10 @@ tutorial_begin() {
 		file != "" { gsub(/\\e/, "\\"); print >file }' "$TOP_DIR/man/remus-tutorial.7"
 	# shellcheck disable=SC2016 # expands in the fake
 	tutorial_fake apt-get <<<'[ "$1" = install ]'
+	tutorial_modules >"$TUTORIAL/modules"
 	tutorial_fake modprobe <<-END
 		[ "\$1" = -D ]
-		printf 'insmod ${GUEST_KERNEL%/*}/%s.ko \n' ${GUEST_MODULES//$'\n'/ }
+		cat $TUTORIAL/modules
 	END
 	tutorial_fake scp <<-END
 		[ "\$1" = -p ]
@@ -61,6 +78,7 @@ tutorial_type() {
 			setsid -w timeout 300 bash -ec "$commands" <<<"${TUTORIAL_INPUT:-}" 2>&1) ||
 			die "on $h, the block $1 failed: $TYPED"
 		echo "$TYPED"
+		[[ $TYPED != *Deprecation\ Warning* ]] || die "the block $1 uses what pcs has deprecated"
 	done
 }
 

@@ -6,3 +6,4 @@
 t_cases "$SRC/tests/kvm/run" --all --except 'clock_*'
 KVM_SHIFT=3 t_cases "$SRC/tests/kvm/run" clock_6.1
 KVM_SHIFT=2 t_cases "$SRC/tests/kvm/run" clock_6.12
+t_cases "$SRC/tests/kvm/run" --intel --all

@@ -34,3 +34,11 @@ build() {
 }
 trixie_root
 t_run "builds with its gcc" build && t_make_check "$PART_DIR/build" check || :
+
+# It installs a cluster, so in a root of its own, and a copy of the sources.
+tutorial() {
+	trixie_cached TRIXIE_ROOT debian-13-cluster apt trixie mount ca-certificates
+	git clone -q "$REMUS_CHECKOUT" "$PART_DIR/sources" &&
+		trixie_exec "$PART_DIR/sources" tests/cluster/run --asked tutorial
+}
+t_run "the tutorial, with its Pacemaker and pcs" tutorial || :

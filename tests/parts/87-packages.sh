@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Debian packages: built, looked at by lintian, and installed in a fresh Debian 12 and 13
+# packages: built, looked at by lintian and rpmlint, and installed in a fresh Debian 12 and 13
 # when: long
 
 # shellcheck source=/dev/null
 . "$SRC/tests/lib/trixie.sh"
-packages_need xen deb
+packages_need xen deb rpm
 export TRIXIE_SHARE=$CHECK_DIR DEBEMAIL=remus-ha@example.org
 
 deb() { # DIR: built there, into DIR/deb
@@ -27,6 +27,8 @@ here() { archive_sources deb; }
 t_gcc_build || exit 1
 t_run "make deb" deb "$GCC_BUILD" || exit 1
 t_run "lintian" lintian --allow-root --fail-on error "$GCC_BUILD"/deb/*.deb || :
+t_run "make rpm" env RPMBUILD_FLAGS=--nodeps make -s -C "$GCC_BUILD" rpm &&
+	t_run rpmlint rpmlint -r "$SRC/src/rpm/rpmlintrc" "$GCC_BUILD"/rpm/*.rpm || :
 t_run "a fresh Debian 12" walk bookworm here "$GCC_BUILD/deb" || :
 
 in_trixie() {

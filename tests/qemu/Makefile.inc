@@ -22,6 +22,8 @@ QEMU_SH = \
 	tests/qemu/test_interval.sh \
 	tests/qemu/test_ioeventfd.sh \
 	tests/qemu/test_page_parts.sh \
+	tests/qemu/test_qualify.sh \
+	tests/qemu/test_red_hat.sh \
 	tests/qemu/test_link_threads.sh \
 	tests/qemu/test_resync_traffic.sh \
 	tests/qemu/test_unmap_ahead.sh
@@ -36,6 +38,7 @@ EXTRA_DIST += $(QEMU_SH) \
 	tests/qemu/orders.sh \
 	tests/qemu/log_guest.S \
 	tests/qemu/order_guest.S \
+	tests/qemu/qualify_faults.c \
 	tests/qemu/refusing_qemu.py \
 	tests/qemu/tiny_qemu.sh \
 	tests/qemu/tpm_guest.S \

@@ -21,6 +21,9 @@ swtpm_is() { # NODE SHELL-COMMAND
 	mv "$dir/$1/bin/new" "$dir/$1/bin/swtpm"
 }
 WORKING="exec $swtpm \"\$@\"" MISSING="exit 127"
+# As one that opens its state with O_NOFOLLOW.
+# shellcheck disable=SC2016 # for that shell
+NO_LINKS='for a; do [ ! -L "${a#*file://}" ] || { echo "Could not open file" >&2; exit 1; }; done; '$WORKING
 starts() { # NODE
 	: >"$dir/$1.log"
 	PATH=$dir/$1/bin:$PATH up "$1"
@@ -121,6 +124,10 @@ out=$(PATH=$dir/a/bin:$PATH unshare -u sh -c 'hostname a; exec "$@"' sh \
 [[ $out == *"install the package swtpm"*"other users have access to it: chmod 600"* ]] ||
 	fail "check says: $out"
 chmod 600 "$dir/a/tpm"
+mkdir "$dir/elf"
+printf '%s\n' "$(<"$dir/a/vm1.conf")" "kernel = $qemu" "initrd = $qemu" >"$dir/elf/vm1.conf"
+out=$(unshare -u sh -c 'hostname a; exec "$@"' sh "$build/src/remusctl" --config-dir "$dir/elf" check vm1 2>&1) || :
+says "loads the initrd over the ACPI tables"
 
 echo "- a guest does not boot without its TPM"
 starts a
@@ -141,7 +148,7 @@ intact a
 must a protect
 wait_for a unfit "b: the TPM does not work: cannot run swtpm*"
 never_protected
-swtpm_is b "$WORKING"
+swtpm_is b "$NO_LINKS"
 wait_for a state protected
 
 echo "- both processes are confined"
@@ -151,8 +158,9 @@ for p in "$(helper a)" "$(engine a)"; do
 done
 grep -qP '^Seccomp:\t2' "/proc/$(engine a)/status" || fail "swtpm has no seccomp filter"
 
-echo "- swtpm is killed again and again"
-for _ in 1 2 3; do
+echo "- swtpm is killed again and again, and its package changes"
+for version in "$NO_LINKS" "$WORKING" "$NO_LINKS"; do
+	swtpm_is a "$version"
 	kill -KILL "$(engine a)"
 	intact a
 done

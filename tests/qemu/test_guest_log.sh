@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The trackers ring and log of remus.conf(5) report every page that log_guest.S changes: all its
-# memory is compared in each pause (pause_audit.c).  Under KVM too, where there is one.
+# memory is compared in each pause (tracker_audit.h).  Under KVM too, where there is one.
 # shellcheck source=tests/pair/two_nodes.sh
 . "$(dirname "$0")/../pair/two_nodes.sh"
 
@@ -11,7 +11,7 @@ up_audited() {
 	local host=()
 	[ "$1" = a ] || host=(ip netns exec "$other")
 	: >"$dir/$1.log"
-	"${host[@]}" "$build/tests/qemu/remusd-audited" -f --node "$1" -c "$dir/$1/vm1.conf" vm1 \
+	REMUS_AUDIT_PAUSES=1 "${host[@]}" "$build/src/remusd" -f --node "$1" -c "$dir/$1/vm1.conf" vm1 \
 		2>>"$dir/$1.log" &
 	pid[$1]=$!
 }

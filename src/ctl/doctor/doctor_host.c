@@ -15,6 +15,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "distribution.h"
 #include "doctor_gather.h"
 #include "qemu_process.h"
 #include "read_file.h"
@@ -110,7 +111,7 @@ static void check_tracker(const struct doctor *d, const struct doctor_vms *v)
 						     "%s: this host lacks the tracker %s", vm->name,
 						     vm->tracker));
 	}
-	k.qemu_log = asked != NULL ? all_log : has_log(d, QEMU_BINARY, library, &k);
+	k.qemu_log = asked != NULL ? all_log : has_log(d, distribution_qemu(), library, &k);
 	doctor_report(d, doctor_judge_tracker(&k));
 }
 
@@ -256,7 +257,7 @@ void doctor_check_host(const struct doctor *d)
 	check_memory(d, &v);
 	if (v.n == 0) {
 		check_ram_dir(d, DEFAULT_RAM_DIR, &v, 0);
-		check_qemu(d, QEMU_BINARY);
+		check_qemu(d, distribution_qemu());
 	}
 	for (size_t i = 0; i < v.n; i++)
 		if (uses_ram_dir(v.vm[i]))

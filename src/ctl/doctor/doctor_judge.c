@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* doctor_judge.c - see doctor_judge.h.  remusctl(8), DOCTOR, has the same limits. */
+#include "distribution.h"
 #include "doctor_judge.h"
 
 #include <errno.h>
@@ -68,7 +69,7 @@ struct doctor_finding doctor_judge_kvm(const struct doctor_kvm *k)
 struct doctor_finding doctor_judge_tracker(const struct doctor_kernel *k)
 {
 	const char *why = "lacks PAGEMAP_SCAN";
-	const char *advice = "install Linux 6.7 or later; Debian 12 has 6.12 too";
+	const char *advice = distribution_newer_kernel();
 
 	if (k->missing_library != NULL)
 		return doctor_finding(
@@ -129,11 +130,12 @@ static bool parse_version(const char *line, unsigned int *major, unsigned int *m
 struct doctor_finding doctor_judge_qemu(const struct doctor_qemu *q)
 {
 	unsigned int major, minor;
+	char advice[64];
 
+	snprintf(advice, sizeof(advice), "install %s, or set qemu_binary",
+		 distribution_package(PACKAGE_QEMU));
 	if (q->error != NULL)
-		return doctor_finding(DOCTOR_FAIL, "qemu",
-				      "install qemu-system-x86, or set qemu_binary", "%s",
-				      q->error);
+		return doctor_finding(DOCTOR_FAIL, "qemu", advice, "%s", q->error);
 	if (!parse_version(q->version, &major, &minor))
 		return doctor_finding(DOCTOR_UNKNOWN, "qemu", "check that qemu_binary is QEMU",
 				      "%s prints no version: %s", q->binary, q->version);

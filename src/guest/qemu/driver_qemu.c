@@ -43,6 +43,7 @@ void qemu_drop_emulator(struct driver *d)
 	if (d->qemu.tracker != NULL)
 		d->qemu.tracker_ops->detach(d->qemu.tracker);
 	tracker_observer_end(&d->qemu.observer);
+	tracker_audit_free(&d->qemu.audit);
 	qmp_destroy(d->qemu.qmp);
 	qemu_pause_close(d);
 	qemu_processors_forget(&d->qemu.processors);
@@ -261,13 +262,20 @@ static int qemu_track_start(struct driver *d, char *err, size_t err_bytes)
 
 static int qemu_collect(struct driver *d, struct page_bitmap *dirty)
 {
+	const struct tracker_ops *ops = d->qemu.tracker_ops;
+	bool paused = d->state == QEMU_SAVING || d->state == QEMU_SUSPENDED;
+	int rc;
+
 	if (!d->qemu.tracking)
 		return -EINVAL;
-	if (d->qemu.tracker_ops->collect_live != NULL && d->state != QEMU_SAVING &&
-	    d->state != QEMU_SUSPENDED)
-		return d->qemu.tracker_ops->collect_live(d->qemu.tracker, dirty);
-	return tracker_observer_collect(&d->qemu.observer, d->qemu.tracker_ops, d->qemu.tracker,
-					dirty);
+	if (ops->collect_live != NULL && !paused)
+		rc = ops->collect_live(d->qemu.tracker, dirty);
+	else
+		rc = tracker_observer_collect(&d->qemu.observer, ops, d->qemu.tracker, dirty);
+	if (rc < 0 || !d->host.audits)
+		return rc;
+	return tracker_audit_collected(&d->qemu.audit, dirty, paused, d->files.ram,
+				       ops->view(d->qemu.tracker)) < 0 ? -ENOMEM : rc;
 }
 
 static int qemu_next_tracker(struct driver *d, char *err, size_t err_bytes)

@@ -90,6 +90,7 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 	if (rc < 0)
 		return rc;
 	warn_of_program(d);
+	d->host.audits = getenv(TRACKER_AUDIT_ENV) != NULL;
 	d->host.kvm = cfg->accel == VM_ACCEL_KVM ||
 		      (cfg->accel == VM_ACCEL_AUTO && qemu_kvm_usable());
 	s.kvm = d->host.kvm;

@@ -46,6 +46,7 @@
 #include "qemu_uefi_copy.h"
 #include "qmp.h"
 #include "rpc.h"
+#include "tracker_audit.h"
 #include "tracker_observer.h"
 #include "vm_config.h"
 
@@ -71,6 +72,7 @@ enum qemu_state {
 /* What QEMU is on this host: from create() to destroy(). */
 struct qemu_host {
 	bool kvm;
+	bool audits; /* each pause */
 	const char *preload; /* libremus-track.so; NULL: it is not there */
 	uint8_t fingerprint[16];
 	uint64_t digest;
@@ -226,6 +228,7 @@ struct qemu_emulator {
 	struct tracker *tracker;
 	char tracker_reason[512]; /* what tracker_attach() said */
 	struct tracker_observer observer;
+	struct tracker_audit audit;
 	bool tracking;
 
 	struct loop_timer screen_timer; /* until the screen can listen */

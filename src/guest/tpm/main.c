@@ -195,8 +195,10 @@ static int confine(uid_t user, char *err, size_t err_bytes)
 {
 	const struct rlimit none = { 0, 0 }, file = { FILE_BYTES_MAX, FILE_BYTES_MAX };
 	pid_t parent = getppid();
-	int rc = user == 0 ? 0 : jail_drop_rights_to(user, err, err_bytes);
+	int rc;
 
+	swtpm_storage_prepare();
+	rc = user == 0 ? 0 : jail_drop_rights_to(user, err, err_bytes);
 	if (rc < 0)
 		return rc;
 	if (setrlimit(RLIMIT_CORE, &none) < 0 || setrlimit(RLIMIT_FSIZE, &file) < 0 ||

@@ -5,7 +5,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -19,17 +18,16 @@
 
 /* ---- the process ---- */
 
-/* swtpm installs its own seccomp filter (seccomp_profile.c), which forbids starting programs.
- * Its file back end, new in 0.7, opens the storage again by the path. */
-static void run_child(int control, int data, int storage, pid_t parent)
+/* swtpm installs its own seccomp filter (seccomp_profile.c), which forbids starting programs. */
+static void run_child(int control, int data, const struct swtpm_storage *storage, pid_t parent)
 {
-	char ctrl[48], server[48], state[64], err[128];
+	char ctrl[48], server[48], state[SWTPM_STORAGE_OPTION_BYTES], err[128];
 	const char *argv[] = { TPM_ENGINE, "socket", "--tpm2",	   "--ctrl", ctrl,
 			       "--server", server,   "--tpmstate", state,    NULL };
 
 	snprintf(ctrl, sizeof(ctrl), "type=unixio,clientfd=%d", dup(control));
 	snprintf(server, sizeof(server), "type=tcp,fd=%d", dup(data));
-	snprintf(state, sizeof(state), "backend-uri=file:///proc/self/fd/%d", dup(storage));
+	swtpm_storage_hand_on(storage, state);
 	if (geteuid() == 0 && jail_drop_rights(err, sizeof(err)) < 0) {
 		dprintf(STDERR_FILENO, "%s\n", err);
 		_exit(CHILD_CANNOT_RUN);
@@ -40,23 +38,21 @@ static void run_child(int control, int data, int storage, pid_t parent)
 	_exit(CHILD_NOT_FOUND);
 }
 
-static int make_storage(const struct tpm_blob *stored)
+static int make_storage(struct swtpm_storage *s, const struct tpm_blob *stored)
 {
 	struct tpm_extent at = { TPM_IMAGE_HEADER_BYTES, stored == NULL ? 0 : stored->bytes };
 	uint8_t header[TPM_IMAGE_HEADER_BYTES];
-	int fd = memfd_create("tpm", MFD_CLOEXEC), rc;
+	int rc = swtpm_storage_make(s);
 
-	if (fd < 0)
-		return -errno;
-	if (stored == NULL || at.bytes == 0)
-		return fd;
+	if (rc < 0 || stored == NULL || at.bytes == 0)
+		return rc;
 	tpm_image_make_header(header, at);
-	rc = write_fully(fd, header, sizeof(header));
+	rc = write_fully(s->file, header, sizeof(header));
 	if (rc == 0)
-		rc = write_fully(fd, stored->data, stored->bytes);
+		rc = write_fully(s->file, stored->data, stored->bytes);
 	if (rc < 0)
-		close(fd);
-	return rc < 0 ? rc : fd;
+		close(s->file);
+	return rc;
 }
 
 static void close_pair(int first, int second)
@@ -69,23 +65,24 @@ static void close_pair(int first, int second)
 
 int swtpm_start(struct swtpm *s, const struct tpm_blob *stored, struct time_budget *b)
 {
-	int control[2] = { -1, -1 }, data[2] = { -1, -1 }, storage, rc;
+	int control[2] = { -1, -1 }, data[2] = { -1, -1 }, rc;
+	struct swtpm_storage storage;
 	pid_t self = getpid(), pid = -1;
 
 	swtpm_stop(s);
-	storage = make_storage(stored);
-	if (storage < 0)
-		return storage;
+	rc = make_storage(&storage, stored);
+	if (rc < 0)
+		return rc;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, control) == 0 &&
 	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, data) == 0)
 		pid = signals_fork();
 	if (pid == 0)
-		run_child(control[1], data[1], storage, self);
+		run_child(control[1], data[1], &storage, self);
 	rc = -errno;
 	close_pair(control[1], data[1]);
 	if (pid < 0) {
 		close_pair(control[0], data[0]);
-		close(storage);
+		close(storage.file);
 		return rc;
 	}
 	*s = (struct swtpm){
@@ -104,7 +101,7 @@ static int reap(struct swtpm *s)
 	kill(s->pid, SIGKILL);
 	waitpid(s->pid, &status, 0);
 	close_pair(s->control, s->data);
-	close(s->storage);
+	close(s->storage.file);
 	*s = (struct swtpm){ 0 };
 	return status;
 }
@@ -209,9 +206,9 @@ static int read_storage(struct swtpm *s, struct tpm_blob *out)
 	uint8_t header[TPM_IMAGE_HEADER_BYTES];
 	struct tpm_extent at;
 
-	if (pread(s->storage, header, sizeof(header), 0) != (ssize_t)sizeof(header) ||
+	if (pread(s->storage.file, header, sizeof(header), 0) != (ssize_t)sizeof(header) ||
 	    tpm_image_locate(header, &at) != NULL || at.bytes == 0 ||
-	    pread(s->storage, out->data, at.bytes, at.offset) != (ssize_t)at.bytes)
+	    pread(s->storage.file, out->data, at.bytes, at.offset) != (ssize_t)at.bytes)
 		return -EPROTO;
 	out->bytes = at.bytes;
 	return 0;

@@ -10,11 +10,13 @@
 
 #include <sys/types.h>
 
+#include "swtpm_storage.h"
 #include "swtpm_wire.h"
 
 struct swtpm {
 	pid_t pid; /* 0: none runs, and the rest means nothing */
-	int control, data, storage;
+	int control, data;
+	struct swtpm_storage storage;
 	bool powered;
 };
 

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <xxhash.h>
 
+#include "distribution.h"
 #include "export_priv.h"
 #include "qemu_cmdline.h"
 #include "qemu_process.h"
@@ -111,7 +112,7 @@ static void os(struct exporter *x, const char *firmware)
 		export_put(x, X_OS, "<cmdline>%s</cmdline>\n", c->append);
 	if (c->qemu_binary[0] == '/')
 		export_put(x, X_DEVICES, "<emulator>%s</emulator>\n", c->qemu_binary);
-	else if (strcmp(c->qemu_binary, QEMU_BINARY) != 0)
+	else if (strcmp(c->qemu_binary, distribution_qemu()) != 0)
 		export_note(x, "not carried over: qemu_binary %s: add <emulator> with its path",
 			    c->qemu_binary);
 }

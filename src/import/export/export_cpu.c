@@ -36,7 +36,9 @@ static const struct paravirt {
 
 #define HYPERV                                                                                 \
 	"hv-@(@(relaxed|vapic|vpindex|runtime|reset|frequencies|reenlightenment|tlbflush|ipi|" \
-	"evmcs|avic)=on|spinlocks=*|vendor-id=*)"
+	"evmcs|avic|synic|stimer)=on|spinlocks=*|vendor-id=*)"
+
+#define TSC_RATE "tsc-frequency=+([0-9])"
 
 /* QEMU reads '_' in a name as '-'. */
 static const char *spell(const struct qemu_prop *o, char out[2 * NAME_BYTES])
@@ -77,7 +79,8 @@ static bool libvirt_knows(const struct exporter *x, const struct qemu_props *p, 
 	char path[PATH_MAX], option[2 * NAME_BYTES], name[NAME_BYTES];
 
 	for (const struct qemu_prop *o = p->of; o < p->of + p->count; o++) {
-		if (find_paravirt(spell(o, option)) != NULL || export_matches(HYPERV, option)) {
+		if (find_paravirt(spell(o, option)) != NULL || export_matches(HYPERV, option) ||
+		    export_matches(TSC_RATE, option)) {
 			if (!x->kvm)
 				return false;
 		} else if (!export_matches("@(on|off)", o->value) ||
@@ -96,6 +99,8 @@ static void feature(struct exporter *x, const struct qemu_prop *o, const char *m
 
 	if (v != NULL)
 		fprintf(x->part[v->part].f, "%s\n", v->xml);
+	else if (export_matches(TSC_RATE, option))
+		export_put(x, X_CLOCK, "<timer name='tsc' frequency='%s'/>\n", o->value);
 	else if (export_matches("hv-spinlocks=*", option))
 		export_put(x, X_HYPERV, "<spinlocks state='on' retries='%u'/>\n",
 			   (unsigned int)strtoul(o->value, NULL, 0));

@@ -7,6 +7,7 @@
 #include <fnmatch.h>
 #include <libxml/parser.h>
 #include <libxml/xmlerror.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -325,14 +326,27 @@ static void crash(struct libvirt *v, xmlNode *n)
 				"that panics", text);
 }
 
+/* Unless <pm> says otherwise, QEMU offers both. */
 static void power(struct libvirt *v, xmlNode *n)
 {
-	const char *chip = import_is_pc(v->m) ? "PIIX4_PM" : "ICH9-LPC";
+	static const char *const states[] = { "suspend-to-mem", "suspend-to-disk" };
 
-	if (libvirt_attr_is(libvirt_child(n, "suspend-to-mem"), "enabled", "no"))
-		import_arg(v->m, "-global", "%s.disable_s3=1", chip);
-	if (libvirt_attr_is(libvirt_child(n, "suspend-to-disk"), "enabled", "no"))
-		import_arg(v->m, "-global", "%s.disable_s4=1", chip);
+	for (size_t i = 0; i < ARRAY_LEN(states); i++) {
+		xmlNode *state = libvirt_child(n, states[i]);
+
+		if (!libvirt_attr_is(state, "enabled", "yes"))
+			import_no_sleep(v->m, 3 + (unsigned int)i,
+					!libvirt_attr_is(state, "enabled", "no"));
+	}
+}
+
+/* import_fit_here() decides. */
+static void emulator(struct libvirt *v)
+{
+	char path[PATH_MAX];
+
+	if (*libvirt_text(libvirt_child(v->devices, "emulator"), path, sizeof(path)) != '\0')
+		import_keep(v->m, &v->m->old_emulator, path);
 }
 
 static void env(struct libvirt *v, xmlNode *n)
@@ -356,7 +370,7 @@ static const struct rule of_domain[] = {
 	TAKEN("uuid", uuid), TAKEN("hwuuid", uuid), TAKEN("genid", genid), TAKEN("title", about),
 	TAKEN("description", about), TAKEN("clock", libvirt_clock),
 	TAKEN("on_poweroff", event), TAKEN("on_reboot", event), TAKEN("on_crash", crash),
-	TAKEN("pm", power), TAKEN("commandline", command_line),
+	TAKEN("commandline", command_line),
 	TUNING("cputune"), TUNING("numatune"), TUNING("blkiotune"), TUNING("memtune"),
 	TUNING("memoryBacking"), TUNING("iothreads"), TUNING("iothreadids"), TUNING("resource"),
 	TUNING("defaultiothread"), TUNING("throttlegroups"), TUNING("perf"),
@@ -429,6 +443,8 @@ static void read_domain(struct import_machine *m, xmlNode *domain)
 	libvirt_controllers(&v);
 	libvirt_processors(&v, domain);
 	libvirt_walk(&v, domain, of_domain, ARRAY_LEN(of_domain), true);
+	power(&v, libvirt_child(domain, "pm"));
+	emulator(&v);
 	libvirt_smbios(&v, domain);
 	libvirt_firmware(&v);
 	libvirt_disks(&v);

@@ -13,6 +13,7 @@ struct cpu {
 	size_t at;
 	bool plain; /* nothing but what remusd gives by itself */
 	unsigned int lost; /* features without room */
+	bool fixed_tsc;
 };
 
 static void add(struct cpu *c, const char *name, const char *value)
@@ -25,6 +26,18 @@ static void add(struct cpu *c, const char *name, const char *value)
 		c->lost++;
 	c->words[c->at] = '\0';
 	c->plain = false;
+}
+
+/* A guest that has `feature` relies on the rate of its TSC, and QEMU then refuses its state unless
+ * the rate is given: kvm_arch_init_vcpu(), and hyperv_reenlightenment_post_load() in machine.c. */
+static void add_with_fixed_tsc(struct libvirt *v, struct cpu *c, const char *feature)
+{
+	if (c->fixed_tsc)
+		add(c, feature, "on");
+	else
+		import_left_out(v->m, "CPU feature %s: the TSC may have another rate after a "
+				"failover; to keep it, give <timer name='tsc'> a frequency",
+				feature);
 }
 
 /* It goes into a list with commas. */
@@ -63,8 +76,7 @@ static void features(struct libvirt *v, xmlNode *cpu, struct cpu *c)
 		if (!is_word(said))
 			import_left_out(v->m, "CPU feature '%s': the name is invalid", name);
 		else if (strcmp(name, "invtsc") == 0 && !off)
-			import_left_out(v->m, "CPU feature invtsc: the TSC may have another rate "
-					      "after a failover");
+			add_with_fixed_tsc(v, c, name);
 		else
 			add(c, said, off ? "off" : "on");
 	}
@@ -111,7 +123,7 @@ static void hyperv(struct libvirt *v, xmlNode *n, struct cpu *c)
 					   "stimer", "frequencies", "tlbflush", "ipi" };
 	static const char *const known[] = {
 		"relaxed", "vapic", "vpindex", "runtime", "synic", "stimer", "reset", "frequencies",
-		"reenlightenment", "tlbflush", "ipi", "evmcs", "avic", "emsr_bitmap", "xmm_input",
+		"tlbflush", "ipi", "evmcs", "avic", "emsr_bitmap", "xmm_input",
 	};
 	char value[32];
 
@@ -139,6 +151,11 @@ static void hyperv(struct libvirt *v, xmlNode *n, struct cpu *c)
 			snprintf(value, sizeof(value), "hv-%s", name);
 			value[strcspn(value, "_")] = strchr(value, '_') == NULL ? '\0' : '-';
 			add(c, value, "on");
+			if (strcmp(name, "stimer") == 0 &&
+			    libvirt_attr_is(libvirt_child(n, "direct"), "state", "on"))
+				add(c, "hv-stimer-direct", "on");
+		} else if (strcmp(name, "reenlightenment") == 0) {
+			add_with_fixed_tsc(v, c, "hv-reenlightenment");
 		} else if (strcmp(name, "spinlocks") == 0) {
 			snprintf(value, sizeof(value), "0x%x",
 				 libvirt_number(n, "retries", 0x1fff));
@@ -250,6 +267,23 @@ static void how_many(struct libvirt *v, xmlNode *domain, xmlNode *cpu)
 		import_left_out(v->m, "<numa>: the guest has its memory and vCPUs in one cell");
 }
 
+/* libvirt gives it in Hz. */
+static void tsc_frequency(struct libvirt *v, xmlNode *domain, struct cpu *c)
+{
+	xmlNode *t = libvirt_child(libvirt_child(domain, "clock"), "timer");
+	char hz[24];
+
+	while (t != NULL && !libvirt_attr_is(t, "name", "tsc"))
+		t = libvirt_next(t, "timer");
+	if (*libvirt_attr(t, "frequency", hz, sizeof(hz)) == '\0')
+		return;
+	c->fixed_tsc = hz[strspn(hz, "0123456789")] == '\0' && strlen(hz) <= 12 && hz[0] != '0';
+	if (c->fixed_tsc)
+		add(c, "tsc-frequency", hz);
+	else
+		import_left_out(v->m, "the TSC's frequency '%s': it is no number of Hz", hz);
+}
+
 /* Those that are features of the CPU. */
 static void cpu_timers(xmlNode *domain, struct cpu *c)
 {
@@ -275,12 +309,17 @@ void libvirt_processors(struct libvirt *v, xmlNode *domain)
 	if (libvirt_reported(libvirt_child(cpu, "maxphysaddr")))
 		import_left_out(v->m, "<maxphysaddr>: the guest gets QEMU's default address width");
 	model(v, cpu, &c);
+	tsc_frequency(v, domain, &c);
 	features(v, cpu, &c);
 	cpu_timers(domain, &c);
 	hyperv(v, libvirt_child(all, "hyperv"), &c);
 	/* QEMU refuses the one without the other (kvm_hyperv_properties[] in its kvm.c). */
 	if (strstr(c.words, ",hv-stimer=on") != NULL && strstr(c.words, ",hv-time=on") == NULL)
 		add(&c, "hv-time", "on");
+	if (strstr(c.words, ",hv-stimer=on") != NULL && strstr(c.words, ",hv-synic=on") == NULL)
+		add(&c, "hv-synic", "on");
+	if (strstr(c.words, ",hv-synic=on") != NULL && strstr(c.words, ",hv-vpindex=on") == NULL)
+		add(&c, "hv-vpindex", "on");
 	kvm(v, libvirt_child(all, "kvm"), &c);
 	other_features(v, all, &c);
 	if (c.lost > 0)

@@ -43,7 +43,6 @@ static const char *const harmless[] = {
 	"clock/timer.@(rtc|pit)@tickpolicy=delay",
 	"clock/timer.@(rtc|pit|hpet|kvmclock|hypervclock)@present=yes",
 	"clock/timer.tsc@name=tsc",
-	"pm/suspend-to-@(mem|disk)@enabled=yes",
 	"os/@(bootmenu@enable|bios@useserial|loader@secure)=no",
 	"os/bios@rebootTimeout=-1",
 	"os/smbios@mode=emulate",

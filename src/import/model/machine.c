@@ -27,6 +27,8 @@ void import_free(struct import_machine *m)
 	}
 	free(m->arg);
 	free(m->tpm_state);
+	free(m->old_machine);
+	free(m->old_emulator);
 	free(m->firmware);
 	free(m->kernel);
 	free(m->initrd);
@@ -85,6 +87,21 @@ void import_left_out(struct import_machine *m, const char *fmt, ...)
 	va_start(ap, fmt);
 	add(m, &m->notes, format("not carried over: ", fmt, ap));
 	va_end(ap);
+}
+
+void import_unchanged(struct import_machine *m, const char *what, const char *value)
+{
+	struct import_lines *l = &m->notes;
+	char start[128];
+
+	snprintf(start, sizeof(start), "changed: %s %s:", what, value);
+	for (size_t i = 0; i < l->n; i++) {
+		if (strncmp(l->line[i], start, strlen(start)) != 0)
+			continue;
+		free(l->line[i]);
+		memmove(l->line + i, l->line + i + 1, (--l->n - i) * sizeof(*l->line));
+		return;
+	}
 }
 
 void import_changed(struct import_machine *m, const char *fmt, ...)

@@ -72,6 +72,9 @@ struct import_machine {
 	unsigned int cpus;
 	unsigned int sockets, cores, threads; /* 0: QEMU's choice */
 	char machine[VM_MACHINE_BYTES];	      /* "pc", "pc-q35-7.2" */
+	char *old_machine;		      /* a distribution's, that `machine` stands for */
+	char *old_emulator;		      /* <emulator>; NULL */
+	const char *emulator;		      /* the same if it is kept; NULL */
 	unsigned int onboard_off;	      /* enum vm_onboard: what the guest did not have */
 	char *firmware;			      /* NULL: bios */
 	bool secure_boot_keys;		      /* new variables begin with them */
@@ -108,6 +111,8 @@ void import_changed(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void import_refuse(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
+/* Withdraws the note that begins with "changed: WHAT VALUE:". */
+void import_unchanged(struct import_machine *m, const char *what, const char *value);
 /* Something by which the old host served the guest, and which the guest does not see. */
 void import_tuning(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
@@ -139,6 +144,8 @@ bool import_name(struct import_machine *m, const char *name);
 /* A type of machine as libvirt and Proxmox write it, with a note where it is another one. */
 void import_machine_type(struct import_machine *m, const char *type);
 bool import_is_pc(const struct import_machine *m);
+/* The guest is not offered ACPI's sleep `state`; with a note if it `had_it`. */
+void import_no_sleep(struct import_machine *m, unsigned int state, bool had_it);
 /* The memory, rounded up to what a definition may have; the processors, not more than that. */
 void import_memory(struct import_machine *m, uint64_t bytes);
 void import_cpus(struct import_machine *m, unsigned int cpus, unsigned int sockets,
@@ -182,7 +189,7 @@ struct import_qemu {
 /* After import_finish(): replaces the machine type and CPU model, and removes the CPU features,
  * that this QEMU lacks, each with a note. */
 void import_fit(struct import_machine *m, const struct import_qemu *q);
-/* The same for this host's QEMU, if it has one.  Not pure. */
+/* The same for the VM's own emulator if this host has it, else for its usual QEMU.  Not pure. */
 void import_fit_here(struct import_machine *m);
 
 /* ---- the whole ---- */

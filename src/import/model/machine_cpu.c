@@ -5,15 +5,12 @@
 #include "machine.h"
 #include "util.h"
 
-/* SynIC keeps two pages for each vCPU outside of the guest's memory (synic_realize() in QEMU's
- * hw/hyperv/hyperv.c).  The others need it (kvm_hyperv_properties[] in target/i386/kvm/kvm.c) or
- * turn it on. */
-static const char *const need_synic[] = {
-	"hv-synic", "hv-stimer", "hv-stimer-direct", "hv-syndbg", "hv-passthrough",
-};
+/* The debugger talks past the gate, and passthrough turns it on (kvm_hyperv_properties[] in QEMU's
+ * target/i386/kvm/kvm.c). */
+static const char *const unprotected[] = { "hv-syndbg", "hv-passthrough" };
 
 /* `option` has `bytes`: NAME, +NAME or NAME=VALUE.  QEMU reads '_' as '-'. */
-static bool needs_synic(const char *option, size_t bytes)
+static bool is_unprotected(const char *option, size_t bytes)
 {
 	char name[32];
 	size_t n = 0;
@@ -22,14 +19,14 @@ static bool needs_synic(const char *option, size_t bytes)
 	     i++)
 		name[n++] = (char)(option[i] == '_' ? '-' : option[i]);
 	name[n] = '\0';
-	for (size_t i = 0; i < ARRAY_LEN(need_synic); i++)
-		if (strcmp(need_synic[i], name) == 0)
+	for (size_t i = 0; i < ARRAY_LEN(unprotected); i++)
+		if (strcmp(unprotected[i], name) == 0)
 			return true;
 	return false;
 }
 
 /* `cpu` is "MODEL,OPTION,...".  True: an option was removed. */
-static bool remove_synic(char *cpu)
+static bool remove_unprotected(char *cpu)
 {
 	bool removed = false;
 
@@ -37,7 +34,7 @@ static bool remove_synic(char *cpu)
 		size_t n = strcspn(comma + 1, ",");
 		char *next = comma + 1 + n;
 
-		if (needs_synic(comma + 1, n)) {
+		if (is_unprotected(comma + 1, n)) {
 			memmove(comma, next, strlen(next) + 1);
 			removed = true;
 		} else {
@@ -61,9 +58,9 @@ void import_finish_cpu(struct import_machine *m)
 		const struct import_arg *a = &m->arg[i];
 
 		if (import_names_cpu(a))
-			removed = remove_synic(a->value) || removed;
+			removed = remove_unprotected(a->value) || removed;
 	}
 	if (removed)
-		import_left_out(m, "Hyper-V's SynIC and synthetic timers: no checkpoint carries "
-				   "their pages; Windows uses its other timers");
+		import_left_out(m, "hv-syndbg and hv-passthrough: Hyper-V's debugger would bypass "
+				   "the gate; name the other features one by one in cpu");
 }

@@ -5,11 +5,14 @@
  * The three lists have one entry a line in QEMU 7.2, 10.0 and 11.1.
  */
 #include <errno.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "child_run.h"
+#include "distribution.h"
 #include "machine.h"
 #include "qemu_process.h"
 #include "util.h"
@@ -61,6 +64,22 @@ static void fit_type(struct import_machine *m, const char *list)
 		       "Windows may find new hardware",
 		       m->machine, now);
 	memcpy(m->machine, now, sizeof(now));
+}
+
+/* Such as pc-q35-rhel9.4.0 or pc-q35-noble. */
+static void keep_old_type(struct import_machine *m, const char *list)
+{
+	const char *type = m->old_machine;
+	char line[VM_MACHINE_BYTES + 2];
+
+	if (type == NULL || strlen(type) >= sizeof(m->machine) ||
+	    fnmatch("pc-@(q35|i440fx)-+([a-z0-9.-])", type, FNM_EXTMATCH) != 0)
+		return;
+	snprintf(line, sizeof(line), "\n%s ", type);
+	if (strstr(list, line) == NULL)
+		return;
+	snprintf(m->machine, sizeof(m->machine), "%s", type);
+	import_unchanged(m, "machine", type);
 }
 
 /* ---- the CPU ---- */
@@ -125,6 +144,7 @@ static void fit_cpu(struct import_machine *m, char **cpu, const struct import_qe
 void import_fit(struct import_machine *m, const struct import_qemu *q)
 {
 	fit_type(m, q->machines);
+	keep_old_type(m, q->machines);
 	for (struct import_arg *a = m->arg; a < m->arg + m->args; a++)
 		if (import_names_cpu(a))
 			fit_cpu(m, &a->value, q);
@@ -133,9 +153,10 @@ void import_fit(struct import_machine *m, const struct import_qemu *q)
 /* ---- asking QEMU ---- */
 
 /* An incomplete list is worse than none. */
-static const char *ask(const char *option, const char *value, char out[LIST_BYTES])
+static const char *ask(const char *qemu, const char *option, const char *value,
+		       char out[LIST_BYTES])
 {
-	const char *const argv[] = { QEMU_BINARY, option, value, NULL };
+	const char *const argv[] = { qemu, option, value, NULL };
 
 	if (qemu_run(argv, CHILD_NULL, LIST_MS, out, LIST_BYTES) != 0 ||
 	    strlen(out) == LIST_BYTES - 1)
@@ -143,18 +164,53 @@ static const char *ask(const char *option, const char *value, char out[LIST_BYTE
 	return out;
 }
 
+static bool is_usual_qemu(const struct stat *st)
+{
+	char path[PATH_MAX];
+	struct stat usual;
+
+	return program_path(distribution_qemu(), path) && stat(path, &usual) == 0 &&
+	       usual.st_dev == st->st_dev && usual.st_ino == st->st_ino;
+}
+
+/* The file may be anybody's, and the import runs what it names: only a QEMU that root has put
+ * there.  The paths of distributions all stand for this host's usual one. */
+static const char *choose_emulator(struct import_machine *m)
+{
+	const char *old = m->old_emulator;
+	char path[PATH_MAX];
+	struct stat st;
+
+	if (old == NULL || fnmatch("/usr/@(bin|libexec)/@(qemu-system-@(x86_64|i386)|?(qemu-)kvm"
+				   "?(-spice))",
+				   old, FNM_EXTMATCH) == 0)
+		return distribution_qemu();
+	if (old[0] != '/' ||
+	    fnmatch("@(qemu-system|qemu-kvm|kvm)*", strrchr(old, '/') + 1, FNM_EXTMATCH) != 0 ||
+	    !program_path(old, path) || stat(path, &st) < 0 || st.st_uid != 0 ||
+	    (st.st_mode & S_IWOTH) != 0)
+		import_changed(m,
+			       "emulator %s: this host has no such QEMU that belongs to root, so "
+			       "it is %s now; qemu_binary gives another",
+			       old, distribution_qemu());
+	else if (!is_usual_qemu(&st))
+		m->emulator = old;
+	return m->emulator != NULL ? m->emulator : distribution_qemu();
+}
+
 void import_fit_here(struct import_machine *m)
 {
 	char(*text)[LIST_BYTES] = calloc(3, LIST_BYTES);
+	const char *qemu = choose_emulator(m);
 	struct import_qemu q;
 
 	if (text == NULL) {
 		m->failed = -ENOMEM;
 		return;
 	}
-	q.machines = ask("-machine", "help", text[0]);
-	q.cpus = ask("-cpu", "help", text[1]);
-	q.properties = ask("-device", "max-x86_64-cpu,help", text[2]);
+	q.machines = ask(qemu, "-machine", "help", text[0]);
+	q.cpus = ask(qemu, "-cpu", "help", text[1]);
+	q.properties = ask(qemu, "-device", "max-x86_64-cpu,help", text[2]);
 	import_fit(m, &q);
 	free(text);
 }

@@ -73,9 +73,20 @@ void import_machine_type(struct import_machine *m, const char *type)
 		return;
 	}
 	snprintf(m->machine, sizeof(m->machine), "%s", now);
-	if (strcmp(now, type) != 0)
-		import_changed(m, "machine %s: it is %s now, the newest of that kind, because "
-			       "only another QEMU knows this version", type, now);
+	if (strcmp(now, type) == 0)
+		return;
+	import_keep(m, &m->old_machine, type);
+	import_changed(m, "machine %s: it is %s now, the newest of that kind, because "
+		       "only another QEMU knows this version", type, now);
+}
+
+void import_no_sleep(struct import_machine *m, unsigned int state, bool had_it)
+{
+	import_arg(m, "-global", "%s.disable_s%u=1", import_is_pc(m) ? "PIIX4_PM" : "ICH9-LPC",
+		   state);
+	if (had_it)
+		import_left_out(m, "suspend and hibernation (ACPI S3 and S4): a sleeping guest "
+				"serves no clients; remove disable_s3 and disable_s4 to have them");
 }
 
 bool import_is_pc(const struct import_machine *m)

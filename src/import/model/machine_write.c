@@ -263,6 +263,7 @@ void import_write(const struct import_machine *m, const struct import_node *node
 	number(f, "sockets", m->sockets);
 	number(f, "cores", m->cores);
 	number(f, "threads", m->threads);
+	value(f, "qemu_binary", m->emulator);
 	value(f, "machine", m->machine);
 	if (m->onboard_off != 0)
 		value(f, "onboard", vm_onboard_to_str(m->onboard_off, text));

@@ -397,7 +397,9 @@ static void hotplug(struct pve *p)
 /* Timer.pm */
 static void clock_words(struct pve *p)
 {
-	const char *chip = p->q35 ? "ICH9-LPC" : "PIIX4_PM";
+	/* Older types have both by default: get_power_state_flags() in Machine.pm. */
+	bool had_sleep = pve_type_before(p, 9, 2, 1) &&
+			 strstr(pve_get(p, "machine", ""), "enable-s") == NULL;
 	bool windows = p->windows >= 5;
 	bool local = strcmp(pve_get(p, "localtime", windows ? "1" : "0"), "1") == 0;
 	bool slew = strcmp(pve_get(p, "tdf", windows ? "1" : "0"), "1") == 0;
@@ -413,13 +415,9 @@ static void clock_words(struct pve *p)
 	    !pve_type_before(p, 10, 1, 0))
 		p->m->onboard_off |= VM_ONBOARD_HPET;
 	if (!pve_option_on(p, "machine", "enable-s3", false))
-		import_arg(p->m, "-global", "%s.disable_s3=1", chip);
+		import_no_sleep(p->m, 3, had_sleep);
 	if (!pve_option_on(p, "machine", "enable-s4", false))
-		import_arg(p->m, "-global", "%s.disable_s4=1", chip);
-	/* Older types have both by default: get_power_state_flags() in Machine.pm. */
-	if (pve_type_before(p, 9, 2, 1) && strstr(pve_get(p, "machine", ""), "enable-s") == NULL)
-		import_left_out(p->m, "suspend and hibernation (ACPI S3 and S4): a sleeping guest "
-				"serves no clients; remove disable_s3 and disable_s4 to have them");
+		import_no_sleep(p->m, 4, had_sleep);
 	if (strcmp(pve_get(p, "startdate", "now"), "now") != 0)
 		import_changed(p->m, "startdate: the guest's clock begins with the host's time");
 }

@@ -10,6 +10,7 @@
 #include <sys/un.h>
 
 #include "config_value.h"
+#include "distribution.h"
 #include "qemu_cpu.h"
 #include "qemu_disks.h"
 #include "qemu_guest_agent.h"
@@ -226,7 +227,7 @@ static void rights(struct qemu_words *w, const struct qemu_start *s)
 
 const char *qemu_binary_of(const struct vm_config *cfg)
 {
-	return cfg->qemu_binary != NULL ? cfg->qemu_binary : QEMU_BINARY;
+	return cfg->qemu_binary != NULL ? cfg->qemu_binary : distribution_qemu();
 }
 
 static void all_words(struct qemu_words *w, const struct qemu_start *s)

@@ -12,7 +12,6 @@
 
 #include "vm_config.h"
 
-#define QEMU_BINARY "qemu-system-x86_64" /* unless the definition names one */
 
 /* What it has no use for: it reads what its guest, and for a standby the peer, made. */
 #define QEMU_SANDBOX "on,obsolete=deny,spawn=deny"

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "distribution.h"
 #include "qemu_disks.h"
 #include "util.h"
 
@@ -37,8 +38,9 @@ const char *qemu_uefi_path(const struct vm_config *cfg, char *err, size_t err_by
 	for (size_t i = 0; i < ARRAY_LEN(places); i++)
 		if (access(places[i][secure], R_OK) == 0)
 			return places[i][secure];
-	set_err(err, err_bytes, -ENOENT, "no UEFI firmware%s is installed here: apt install ovmf, "
-		"or write firmware = PATH", secure ? " with Secure Boot" : "");
+	set_err(err, err_bytes, -ENOENT, "no UEFI firmware%s is installed here: install %s, "
+		"or write firmware = PATH", secure ? " with Secure Boot" : "",
+		distribution_package(PACKAGE_UEFI));
 	return NULL;
 }
 

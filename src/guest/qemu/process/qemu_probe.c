@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "child_run.h"
+#include "distribution.h"
 #include "jail.h"
 #include "leave_preload.h"
 #include "log_wire.h"
@@ -32,8 +33,8 @@ static int version_result(const char *binary, int rc, int status,
 		return set_err(err, err_bytes, rc, "%s --version: %s", binary,
 			       strerror(-rc));
 	if (WIFEXITED(status) && WEXITSTATUS(status) == CHILD_NOT_FOUND)
-		return set_err(err, err_bytes, -ENOENT, "%s not found (is "
-			       "qemu-system-x86 installed?)", binary);
+		return set_err(err, err_bytes, -ENOENT, "%s not found (is %s installed?)",
+			       binary, distribution_package(PACKAGE_QEMU));
 	if (!WIFEXITED(status) || WEXITSTATUS(status) != 0 || line[0] == '\0')
 		return set_err(err, err_bytes, -EINVAL,
 			       "%s --version failed: is that QEMU?", binary);

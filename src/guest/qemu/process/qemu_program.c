@@ -9,6 +9,7 @@
 #include <xxhash.h>
 
 #include "config_value.h"
+#include "distribution.h"
 #include "machine_id.h"
 #include "qemu_process.h"
 #include "thread.h"
@@ -29,36 +30,19 @@ struct qemu_prober {
 	int rc;
 };
 
-static uint64_t stamp_of(const char *path)
+uint64_t qemu_program_stamp(const char *binary)
 {
+	char path[PATH_MAX];
 	struct stat st;
 	uint64_t facts[4];
 
-	if (stat(path, &st) < 0 || !S_ISREG(st.st_mode))
+	if (!program_path(binary, path) || stat(path, &st) < 0)
 		return 0;
 	facts[0] = st.st_ino;
 	facts[1] = (uint64_t)st.st_size;
 	facts[2] = (uint64_t)st.st_ctim.tv_sec;
 	facts[3] = (uint64_t)st.st_ctim.tv_nsec;
 	return XXH3_64bits(facts, sizeof(facts)) | 1;
-}
-
-uint64_t qemu_program_stamp(const char *binary)
-{
-	const char *dirs = getenv("PATH");
-	char path[PATH_MAX];
-	uint64_t stamp = 0;
-
-	if (strchr(binary, '/') != NULL)
-		return stamp_of(binary);
-	for (dirs = dirs != NULL ? dirs : "/usr/bin"; stamp == 0 && *dirs != '\0';) {
-		size_t n = strcspn(dirs, ":");
-
-		snprintf(path, sizeof(path), "%.*s/%s", (int)n, dirs, binary);
-		stamp = stamp_of(path);
-		dirs += n + (dirs[n] == ':');
-	}
-	return stamp;
 }
 
 static void make_question(struct question *q, const struct vm_config *cfg, const char *preload)

@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "qualify_site.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/utsname.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "child_run.h"
+#include "config_value.h"
+#include "distribution.h"
+#include "line_buffer.h"
+#include "qemu_process.h"
+#include "qualify_board.h"
+#include "read_file.h"
+#include "tracker_audit.h"
+#include "util.h"
+#include "version.h"
+
+/* Every host has this directory, and libqb wants it. */
+#define PLACE "/dev/shm"
+#define RAM_DIR PLACE "/ram"
+#define LOG PLACE "/log"
+#define LOG_TAIL_BYTES 4096
+
+extern const uint8_t qualify_guest[QUALIFY_GUEST_BYTES];
+
+struct site {
+	struct ctl ctl;
+	char name[VM_NAME_MAX + 1];
+	pid_t remusd; /* 0: none */
+	char err[1024];
+};
+
+static int fail(struct site *s, int rc, const char *what)
+{
+	return set_err(s->err, sizeof(s->err), rc, "%s: %s", what, strerror(-rc));
+}
+
+static void rest(void)
+{
+	nanosleep(&(struct timespec){ .tv_nsec = 2 * NS_PER_MS }, NULL);
+}
+
+static uint64_t deadline(const struct site *s)
+{
+	return now_mono_ns() + (uint64_t)s->ctl.timeout_ms * NS_PER_MS;
+}
+
+/* ---- the host ---- */
+
+/* What follows `key` in the first line of the file that begins so, without quotes. */
+static json_t *field(const char *path, const char *key)
+{
+	struct file_lines l = file_lines_open("%s", path);
+	char text[128] = "unknown";
+
+	while (file_lines_next(&l)) {
+		char *value = l.line + strlen(key);
+
+		if (strncmp(l.line, key, strlen(key)) != 0)
+			continue;
+		value += strspn(value, "\t :=\"");
+		value[strcspn(value, "\"")] = '\0';
+		text_clean(value, text, sizeof(text));
+		break;
+	}
+	(void)file_lines_close(&l); /* it stays unknown */
+	return json_string(text);
+}
+
+static int op_hello(struct site *s, const json_t *request, json_t *reply)
+{
+	char qemu[256];
+	struct utsname u = { 0 };
+	bool sandbox;
+	int rc = qemu_version(distribution_qemu(), qemu, sizeof(qemu), &sandbox, s->err,
+			      sizeof(s->err));
+
+	(void)request;
+	if (rc < 0)
+		return rc;
+	uname(&u);
+	return json_object_update_new(
+		reply,
+		json_pack("{s:i, s:b, s:s, s:s, s:o, s:s, s:o, s:s}", "protocol", QUALIFY_PROTOCOL,
+			  "kvm", qemu_kvm_usable(), "host", u.nodename, "remus-ha", remus_version,
+			  "system", field("/etc/os-release", "PRETTY_NAME"), "kernel", u.release,
+			  "CPU", field("/proc/cpuinfo", "model name"), "QEMU", qemu));
+}
+
+/* ---- remusd ---- */
+
+static int op_kill(struct site *s, const json_t *request, json_t *reply)
+{
+	(void)request;
+	(void)reply;
+	if (s->remusd != 0 && kill(s->remusd, SIGKILL) == 0)
+		waitpid(s->remusd, NULL, 0);
+	s->remusd = 0;
+	return 0;
+}
+
+static int put_file(struct site *s, const char *path, const void *data, size_t bytes)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+	int rc = fd < 0 ? -errno : write_fully(fd, data, bytes);
+
+	if (fd >= 0)
+		close(fd);
+	return rc < 0 ? fail(s, rc, path) : 0;
+}
+
+/* Each guest gets an empty file system.  The last one's is freed with its last process. */
+static int make_files(struct site *s, const json_t *request, const char *conf)
+{
+	static const char places[] = "key_file = " PLACE "/key\nrun_dir = " PLACE "/run\n"
+				     "state_dir = " PLACE "/state\nram_dir = " RAM_DIR "\n"
+				     "qemu_arg = -bios " PLACE "/guest\n";
+	const char *key = show_str(request, "key"), *config = show_str(request, "config");
+	int rc;
+
+	if (umount2(PLACE, MNT_DETACH) < 0 || mount("qualify", PLACE, "tmpfs", 0, NULL) < 0 ||
+	    mkdir(RAM_DIR, 0700) < 0)
+		return fail(s, -errno, "cannot mount a tmpfs of its own on " PLACE);
+	rc = put_file(s, PLACE "/guest", qualify_guest, sizeof(qualify_guest));
+	if (rc == 0)
+		rc = put_file(s, PLACE "/key", key, strlen(key));
+	if (rc == 0)
+		rc = put_file(s, conf, config, strlen(config));
+	return rc == 0 ? put_file(s, conf, places, strlen(places)) : rc;
+}
+
+static int before_remusd(void *audit)
+{
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	return audit != NULL && setenv(TRACKER_AUDIT_ENV, "1", 1) < 0 ? CHILD_CANNOT_RUN : 0;
+}
+
+/* It is installed beside remusctl. */
+static int start_remusd(struct site *s, const json_t *request, const char *conf)
+{
+	char program[PATH_MAX] = "";
+	const char *const argv[] = { program, "-f", "--node", show_str(request, "node"),
+				     "-c",    conf, s->name,  NULL };
+	struct child_run run = { .argv = argv, .in = CHILD_NULL, .prepare = before_remusd };
+	pid_t pid;
+
+	if (readlink("/proc/self/exe", program, sizeof(program) - sizeof("remusd")) < 0)
+		return fail(s, -errno, "/proc/self/exe");
+	memcpy(strrchr(program, '/') + 1, "remusd", sizeof("remusd"));
+	run.ctx = json_is_true(json_object_get(request, "audit")) ? s : NULL;
+	run.out = run.err = open(LOG, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+	if (run.out < 0)
+		return fail(s, -errno, LOG);
+	pid = child_spawn(&run);
+	close(run.out);
+	if (pid < 0)
+		return fail(s, pid, program);
+	s->remusd = pid;
+	return 0;
+}
+
+/* Its last complete line that begins so; "" if the log's tail has none. */
+static const char *last_line(const char *start, char tail[LOG_TAIL_BYTES])
+{
+	int fd = open(LOG, O_RDONLY | O_CLOEXEC);
+	const char *found = "";
+	ssize_t n;
+
+	if (fd < 0)
+		return found;
+	(void)lseek(fd, -LOG_TAIL_BYTES, SEEK_END); /* a shorter one is read from its start */
+	n = read_fully(fd, tail, LOG_TAIL_BYTES);
+	close(fd);
+	for (char *end, *at = tail;
+	     n > 0 && (end = memchr(at, '\n', (size_t)(tail + n - at))) != NULL; at = end + 1) {
+		*end = '\0';
+		if (strncmp(at, start, strlen(start)) == 0)
+			found = at;
+	}
+	return found;
+}
+
+static int ask(struct site *s, const json_t *request, json_t *reply)
+{
+	char tail[LOG_TAIL_BYTES];
+	json_t *answer = NULL;
+
+	if (ctl_ask(&s->ctl, s->name, request, s->ctl.timeout_ms, &answer, s->err,
+		    sizeof(s->err)) == CTL_DONE)
+		return json_object_update_new(reply, answer);
+	if (s->remusd != 0 && waitpid(s->remusd, NULL, WNOHANG) == 0)
+		return -EAGAIN;
+	s->remusd = 0;
+	return set_err(s->err, sizeof(s->err), -ESRCH, "remusd has exited: %s",
+		       last_line("", tail));
+}
+
+static int op_ask(struct site *s, const json_t *request, json_t *reply)
+{
+	return ask(s, json_object_get(request, "request"), reply);
+}
+
+static int op_up(struct site *s, const json_t *request, json_t *reply)
+{
+	json_t *status = json_pack("{s:s}", "cmd", "status");
+	uint64_t end = deadline(s);
+	char conf[PATH_MAX];
+	int rc = vm_name_ok(show_str(request, "name")) ? 0 : fail(s, -EINVAL, "the guest's name");
+
+	op_kill(s, request, reply);
+	snprintf(s->name, sizeof(s->name), "%s", show_str(request, "name"));
+	snprintf(conf, sizeof(conf), PLACE "/%s.conf", s->name);
+	if (rc == 0)
+		rc = make_files(s, request, conf);
+	if (rc == 0)
+		rc = start_remusd(s, request, conf);
+	if (rc == 0)
+		while ((rc = ask(s, status, reply)) == -EAGAIN && now_mono_ns() < end)
+			rest();
+	json_decref(status);
+	return rc;
+}
+
+static int op_audit(struct site *s, const json_t *request, json_t *reply)
+{
+	static const char *const keys[] = { "pauses", "changed", "missed" };
+	char tail[LOG_TAIL_BYTES], *end;
+	const char *at = last_line(TRACKER_AUDIT_LINE, tail);
+
+	(void)s;
+	(void)request;
+	for (size_t i = 0; i < ARRAY_LEN(keys); i++, at = end)
+		json_object_set_new(
+			reply, keys[i],
+			json_integer(strtoll(at + strcspn(at, "0123456789"), &end, 10)));
+	return 0;
+}
+
+/* ---- the guest ---- */
+
+/* The file has no name, but remusd has it open. */
+static int open_memory(const struct site *s)
+{
+	const struct dirent *e;
+	char path[64], target[sizeof(RAM_DIR)];
+	int fd = -ENOENT;
+	DIR *dir;
+
+	snprintf(path, sizeof(path), "/proc/%ld/fd", (long)s->remusd);
+	dir = opendir(path);
+	if (dir == NULL)
+		return -errno;
+	while (fd < 0 && (e = readdir(dir)) != NULL)
+		if (readlinkat(dirfd(dir), e->d_name, target, sizeof(target)) == sizeof(target) &&
+		    memcmp(target, RAM_DIR "/", sizeof(target)) == 0)
+			fd = openat(dirfd(dir), e->d_name, O_RDONLY | O_CLOEXEC);
+	closedir(dir);
+	return fd < 0 ? -ENOENT : fd;
+}
+
+/* False: the guest was writing. */
+static bool read_board(int fd, uint32_t word[BOARD_WORDS])
+{
+	uint32_t again[BOARD_WORDS];
+
+	return pread(fd, word, sizeof(again), BOARD_ADDRESS) == sizeof(again) &&
+	       pread(fd, again, sizeof(again), BOARD_ADDRESS) == sizeof(again) &&
+	       memcmp(word, again, sizeof(again)) == 0 && word[BOARD_PVCLOCK] % 2 == 0;
+}
+
+/* The next step may have read its clocks before the request, so it takes the one after that. */
+static int op_board(struct site *s, const json_t *request, json_t *reply)
+{
+	uint32_t word[BOARD_WORDS] = { 0 }, before;
+	uint64_t end = deadline(s);
+	int fd = open_memory(s);
+	json_t *words;
+	bool stepped;
+
+	(void)request;
+	if (fd < 0)
+		return fail(s, fd, "cannot find the guest's memory");
+	(void)read_board(fd, word); /* a single word is never torn */
+	before = word[BOARD_STEPS];
+	while (!(stepped = read_board(fd, word) && word[BOARD_STEPS] - before >= 2) &&
+	       now_mono_ns() < end)
+		rest();
+	close(fd);
+	if (!stepped)
+		return set_err(s->err, sizeof(s->err), -ETIMEDOUT, "the guest stands still");
+	words = json_array();
+	for (size_t i = 0; i < BOARD_WORDS; i++)
+		json_array_append_new(words, json_integer(word[i]));
+	return json_object_set_new(reply, "words", words);
+}
+
+/* ---- requests ---- */
+
+static int carry_out(struct site *s, const json_t *request, json_t *reply)
+{
+	static const struct {
+		const char *name;
+		int (*run)(struct site *s, const json_t *request, json_t *reply);
+	} ops[] = {
+		{ "hello", op_hello }, { "up", op_up },	      { "ask", op_ask },
+		{ "board", op_board }, { "audit", op_audit }, { "kill", op_kill },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(ops); i++)
+		if (strcmp(ops[i].name, show_str(request, "op")) == 0)
+			return ops[i].run(s, request, reply);
+	return set_err(s->err, sizeof(s->err), -EINVAL, "unknown request: upgrade remus-ha");
+}
+
+static void answer(struct site *s, const char *line)
+{
+	json_t *request = json_loads(line, 0, NULL), *reply = json_pack("{s:b}", "ok", 1);
+	char clean[sizeof(s->err)];
+
+	snprintf(s->err, sizeof(s->err), "out of memory");
+	if (carry_out(s, request, reply) < 0)
+		json_object_update_new(reply, json_pack("{s:b, s:s}", "ok", 0, "error",
+							text_clean(s->err, clean, sizeof(clean))));
+	json_dumpf(reply, stdout, JSON_COMPACT);
+	putchar('\n');
+	json_decref(request);
+	json_decref(reply);
+}
+
+enum ctl_exit qualify_serve(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	static char input[QUALIFY_LINE_BYTES];
+	struct line_buffer b = LINE_BUFFER_OF(input);
+	struct site s = { .ctl = *ctl };
+	char *line;
+
+	s.ctl.config_dir = PLACE;
+	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+	    mount("qualify", PLACE, "tmpfs", 0, NULL) < 0)
+		return set_err(err, err_bytes, CTL_REFUSED,
+			       "cannot get a mount namespace: %s; run qualify as root",
+			       strerror(errno));
+	while (fflush(stdout) == 0 && line_buffer_await(&b, STDIN_FILENO, UINT64_MAX, &line) == 0)
+		answer(&s, line);
+	op_kill(&s, NULL, NULL);
+	return CTL_DONE;
+}

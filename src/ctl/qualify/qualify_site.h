@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * qualify_site.h - one host's part of `remusctl qualify`: a process that runs a remusd for the test
+ * guest, on requests.  Requests and replies are lines of JSON on its standard input and output.
+ *
+ *   "op"     and                         the reply has, beside "ok" or "error"
+ *   hello                                "protocol", "kvm", and what is printed of the host
+ *   up       name, node, key, config,    nothing; the previous remusd is gone, and its files
+ *            audit
+ *   ask      request                     remusd's reply
+ *   board                                "words", of a step that the guest took after the request
+ *   audit                                "pauses", "changed", "missed"
+ *   kill                                 nothing
+ *
+ * Its files are on a tmpfs in a mount namespace of its own, and its processes die with it.  So nothing
+ * stays behind, however it ends.  It exits at the end of its input.
+ */
+#ifndef REMUS_QUALIFY_SITE_H
+#define REMUS_QUALIFY_SITE_H
+
+#include "remusctl.h"
+
+#define QUALIFY_PROTOCOL 1
+#define QUALIFY_LINE_BYTES 70000
+
+/* Of ctl it uses the timeout. */
+enum ctl_exit qualify_serve(const struct ctl *ctl, char *err, size_t err_bytes);
+
+#endif
