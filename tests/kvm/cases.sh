@@ -233,6 +233,25 @@ case_ovmf() {
 	boots_twice "Shell> "
 }
 
+# (intel): Linux, whose shell counts on the console by a timer, is taken over
+case_shell() {
+	local counting="i=0; while busybox sleep 0.1; do printf 'step %08x lost 00000000 ' \$((++i)); done"
+	local step
+	NO_TINY=128M nodes_up "initrd = $GUEST_INITRD" "append = console=ttyS0 quiet nokaslr \
+cryptomgr.notests mitigations=off rdinit=/bin/busybox -- sh -c \"$counting\"" "kernel = $GUEST_KERNEL"
+	ctl alpha start
+	guest_goes_on alpha
+	ctl alpha protect --wait
+	guest_goes_on alpha
+	step=$(step_of alpha last)
+	ctl alpha checkpoint
+	ctl alpha checkpoint
+	expect alpha memory_mismatches 0
+	kill_pid "${REMUSD[alpha]}" KILL
+	ctl beta activate --peer-is-dead
+	guest_resumed beta "$step"
+}
+
 # ---- Linux as the guest ----
 
 # (6.1) 6.12: Linux with a disk is taken over, and its client loses nothing

@@ -41,7 +41,7 @@ node_define() { # NODE LINE...
 		"nic = none" "node = alpha 192.0.2.1:7070" "node = beta 192.0.2.2:7070" \
 		"key_file = $DIR/key" "link_timeout = 60s" "console = $DIR/$1.console" \
 		"run_dir = $DIR/$1/run" "state_dir = $DIR/$1/state" "${@:2}" >"$DIR/$1/vm1.conf"
-	[ -z "${NO_TINY:-}" ] || sed -i "/^kernel/d; s/^memory.*/memory = $NO_TINY/" "$DIR/$1/vm1.conf"
+	[ -z "${NO_TINY:-}" ] || sed -i "/^kernel.*tiny$/d; s/^memory.*/memory = $NO_TINY/" "$DIR/$1/vm1.conf"
 }
 
 node_up() { # NODE WRAPPER...

@@ -68,6 +68,8 @@ intel_root() { # ROOT DIR
 	mapfile -t -O ${#files[@]} files < <(find "$PRODUCT_ROOT" -type f -perm -100)
 	intel_copy "$root" "${files[@]}" /bin/busybox /usr/share/seabios/bios-256k.bin \
 		/usr/share/qemu/{kvmvapic,multiboot_dma}.bin "$TESTS_DIR"/{lib,kvm}/*.sh "$WORK"/{tiny,orders}
+	! grep -q ^shell "$2/todo" ||
+		intel_copy "$root" "$GUEST_KERNEL" "$GUEST_INITRD" /usr/share/qemu/pvh.bin
 	for program in $(/bin/busybox --list); do
 		[ -e "$root/usr/bin/$program" ] || [ -e "$root/usr/sbin/$program" ] ||
 			ln -s busybox "$root/usr/bin/$program"

@@ -86,7 +86,7 @@ static void the_firmware_comes_first_without_empty_pages(void **state)
 
 static void the_tail_tells_the_machine(void **state)
 {
-	struct qemu_tail t = { "pc-q35-7.2", "7.2.22", true, { 0, 0 }, 0xffff }, got;
+	struct qemu_tail t = { "pc-q35-7.2", "7.2.22", true, { 0, 0 }, 0xffff, 0 }, got;
 	uint8_t buf[3 + QEMU_TAIL_MAX] = "abc";
 	size_t n = 3 + qemu_tail_put(buf + 3, &t);
 
@@ -131,7 +131,7 @@ static uint8_t *state_with(const uint8_t *packed, size_t packed_bytes,
 			   size_t *bytes)
 {
 	static const char in[] = STATE("\0");
-	struct qemu_tail t = { "pc-q35-7.2", "7.2.22", false, { 0, 0 }, 0 };
+	struct qemu_tail t = { "pc-q35-7.2", "7.2.22", false, { 0, 0 }, 0, 0 };
 	uint8_t *state = malloc(BYTES(in) + packed_bytes + QEMU_FIRMWARE_ROOM +
 				QEMU_TAIL_MAX);
 	size_t n;
