@@ -97,8 +97,8 @@ static void look_at_kernel(const struct vm_config *c, host_fit_fn *tell, void *c
 
 	if (c->kernel == NULL || c->initrd == NULL || vm_config_uefi(c))
 		return;
-	read_file_start(magic, sizeof(magic), "%s", c->kernel);
-	if (strcmp(magic, "\177ELF") == 0)
+	if (read_file_start(magic, sizeof(magic), "%s", c->kernel) > 0 &&
+	    strcmp(magic, "\177ELF") == 0)
 		tell(ctx, HOST_FIT_NOTE,
 		     "with a TPM and an ELF kernel, QEMU loads the initrd over the ACPI tables: "
 		     "set kernel to a bzImage (vmlinuz)");

@@ -31,7 +31,8 @@ def until(remusd, trial):
 
 
 def cost(remusd, qemu, trials):
-    vcpu = next(t for t in Path(f"/proc/{qemu}/task").iterdir() if "CPU" in (t / "comm").read_text())
+    threads = Path(f"/proc/{qemu}/task").iterdir()
+    vcpu = next(t for t in threads if "CPU" in (t / "comm").read_text())
 
     def phase(ends_with_trial):
         """Nanoseconds that have passed, and those of them in which the vCPU ran."""

@@ -18,13 +18,13 @@ INTEL_PROGRAMS="bash ip nsenter unshare mount umount env grep sed find cmp od he
 bochs_make() {
 	local apt=(-q -o "Dir::Etc::sourcelist=$1/sources.list" -o "Dir::Etc::sourceparts=$1/src"
 		-o "Dir::Cache=$1/cache" -o "Dir::State::lists=$1/lists" -o APT::Sandbox::User=root)
-	cd "$1"
+	cd "$1" || return
 	mkdir -p out src lists/partial cache/archives/partial
 	archive_sources deb-src | sed -nE 's/ [a-z]+ main$/ trixie main/p' >sources.list
 	apt-get "${apt[@]}" update
 	apt-get "${apt[@]}" source --download-only --tar-only bochs
 	tar -xf bochs_"$BOCHS_VERSION"*.tar.* -C src --strip-components=1
-	cd "$(dirname "$(find src -name configure.ac | head -n 1)")"
+	cd "$(dirname "$(find src -name configure.ac | head -n 1)")" || return
 	[ -x configure ] || autoconf
 	PATH=/usr/bin:/bin # no compiler cache
 	CXXFLAGS=-O2 ./configure --enable-x86-64 --enable-vmx=2 --enable-avx --enable-evex --enable-pci \

@@ -41,5 +41,6 @@ __attribute__((constructor)) static void begin(void)
 	pthread_t thread;
 
 	ram = dup(QEMU_FD_RAM);
-	pthread_create(&thread, NULL, scribble, &ram);
+	if (pthread_create(&thread, NULL, scribble, &ram) != 0)
+		_exit(1);
 }

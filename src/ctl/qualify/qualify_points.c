@@ -36,7 +36,7 @@ static void report(struct qualify *q, enum verdict v, const char *point, const c
 	vprintf(fmt, ap);
 	va_end(ap);
 	putchar('\n');
-	fflush(stdout);
+	(void)fflush(stdout); /* main() looks at the error */
 }
 
 /* True if `rc` is a success. */

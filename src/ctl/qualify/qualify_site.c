@@ -143,7 +143,8 @@ static int make_files(struct site *s, const json_t *request, const char *conf)
 
 static int before_remusd(void *audit)
 {
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0)
+		return CHILD_CANNOT_RUN;
 	return audit != NULL && setenv(TRACKER_AUDIT_ENV, "1", 1) < 0 ? CHILD_CANNOT_RUN : 0;
 }
 
@@ -219,7 +220,7 @@ static int op_up(struct site *s, const json_t *request, json_t *reply)
 	char conf[PATH_MAX];
 	int rc = vm_name_ok(show_str(request, "name")) ? 0 : fail(s, -EINVAL, "the guest's name");
 
-	op_kill(s, request, reply);
+	(void)op_kill(s, request, reply);
 	snprintf(s->name, sizeof(s->name), "%s", show_str(request, "name"));
 	snprintf(conf, sizeof(conf), PLACE "/%s.conf", s->name);
 	if (rc == 0)
@@ -347,13 +348,13 @@ enum ctl_exit qualify_serve(const struct ctl *ctl, char *err, size_t err_bytes)
 	char *line;
 
 	s.ctl.config_dir = PLACE;
-	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_SLAVE, NULL) < 0 ||
 	    mount("qualify", PLACE, "tmpfs", 0, NULL) < 0)
 		return set_err(err, err_bytes, CTL_REFUSED,
 			       "cannot get a mount namespace: %s; run qualify as root",
 			       strerror(errno));
 	while (fflush(stdout) == 0 && line_buffer_await(&b, STDIN_FILENO, UINT64_MAX, &line) == 0)
 		answer(&s, line);
-	op_kill(&s, NULL, NULL);
+	(void)op_kill(&s, NULL, NULL);
 	return CTL_DONE;
 }

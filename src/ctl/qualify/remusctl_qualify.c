@@ -194,7 +194,7 @@ static void print_hosts(const struct qualify *q)
 	struct tm tm;
 	char date[32];
 
-	strftime(date, sizeof(date), "%Y-%m-%d %H:%M UTC", gmtime_r(&now, &tm));
+	(void)strftime(date, sizeof(date), "%Y-%m-%d %H:%M UTC", gmtime_r(&now, &tm));
 	printf("remusctl qualify, %s, %s\n", date,
 	       strcmp(q->accel, "kvm") == 0 ? "under KVM" : "in emulation: KVM is NOT tested");
 	for (int i = 0; i < SITES; i++) {
@@ -203,14 +203,14 @@ static void print_hosts(const struct qualify *q)
 			printf("  %-9s %s\n", facts[k], show_str(q->site[i].hello, facts[k]));
 	}
 	putchar('\n');
-	fflush(stdout);
+	(void)fflush(stdout); /* main() looks at the error */
 }
 
 static enum ctl_exit run(struct qualify *q, const struct options *o)
 {
 	if (find_addresses(q, o) < 0)
 		return CTL_USAGE;
-	signal(SIGPIPE, SIG_IGN); /* a site that is gone is reported */
+	(void)signal(SIGPIPE, SIG_IGN); /* a site that is gone is reported */
 	if (open_sites(q, o) < 0)
 		return CTL_REFUSED;
 	if (q->accel == NULL)

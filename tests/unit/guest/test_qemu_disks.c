@@ -495,7 +495,8 @@ static void test_a_data_file_that_comes_late_is_found(void **state)
 	create(&a, "a", d);
 	snprintf(qemu, sizeof(qemu), "%s/qemu", a.path);
 	run("cd %s && qemu-img create -q -f qcow2 -o data_file=$PWD/data late 1M && "
-	    "printf '%%s\\n' '#!/bin/sh' \"dd if=$PWD/late of='%s' conv=notrunc\" "
+	    "printf '%%s\\n' '#!/bin/sh' "
+	    "\"[ \\$1 != -name ] || dd if=$PWD/late of='%s' conv=notrunc\" "
 	    "'exec qemu-system-x86_64 \"$@\"' >qemu && chmod +x qemu", a.path, a.disk);
 	a.g.cfg.qemu_binary = qemu;
 	if (ops->boot(a.g.d, NULL, err, sizeof(err)) < 0)
