@@ -23,22 +23,25 @@ static const struct row {
 	const char *if_overdue;
 	bool spoils_replica; /* on the primary it speaks against a switchover */
 } rows[FITNESS_CHECKS] = {
-	[FITNESS_ACTIVATION] = { "standby", BACKUP, 1 },
+	[FITNESS_ACTIVATION] = { "standby", BACKUP, 1, NULL, false },
 	[FITNESS_HARDWARE] = { "hardware", PRIMARY | BACKUP, 1, NULL, true },
 	[FITNESS_TRACKER] = { "tracker", PRIMARY, 0, NULL, true },
 	[FITNESS_MEMORY] = { "memory", PRIMARY, 0, NULL, true },
-	[FITNESS_DISKS] = { "disks", PRIMARY | BACKUP, 120, "the disk store does not respond" },
+	[FITNESS_DISKS] = { "disks", PRIMARY | BACKUP, 120, "the disk store does not respond",
+			    false },
 	[FITNESS_VERIFY] = { "verify", PRIMARY | BACKUP, 1, NULL, true },
 	[FITNESS_IMAGES] = { "images", PRIMARY, 60, NULL, true },
-	[FITNESS_NETWORK] = { "network", BACKUP, 1 },
-	[FITNESS_FENCING] = { "fencing", PRIMARY, 1 },
-	[FITNESS_RESERVE] = { "reserve", BACKUP, 1 },
-	[FITNESS_QEMU] = { "qemu", BACKUP, 40 },
-	[FITNESS_TRIAL] = { "trial", BACKUP, 180, "no trial ends in time: see the log of remusd" },
-	[FITNESS_SHARED] = { "shared", BACKUP, 30, "a shared disk does not respond on this node" },
-	[FITNESS_WITNESSES] = { "witnesses", BACKUP, 5 },
-	[FITNESS_KEY] = { "key", PRIMARY | BACKUP, 5 },
-	[FITNESS_AUDIT] = { "audit", PRIMARY, 1800, "see MEMORY AUDIT in remusctl(8)" },
+	[FITNESS_NETWORK] = { "network", BACKUP, 1, NULL, false },
+	[FITNESS_FENCING] = { "fencing", PRIMARY, 1, NULL, false },
+	[FITNESS_RESERVE] = { "reserve", BACKUP, 1, NULL, false },
+	[FITNESS_QEMU] = { "qemu", BACKUP, 40, NULL, false },
+	[FITNESS_TRIAL] = { "trial", BACKUP, 180, "no trial ends in time: see the log of remusd",
+			    false },
+	[FITNESS_SHARED] = { "shared", BACKUP, 30, "a shared disk does not respond on this node",
+			     false },
+	[FITNESS_WITNESSES] = { "witnesses", BACKUP, 5, NULL, false },
+	[FITNESS_KEY] = { "key", PRIMARY | BACKUP, 5, NULL, false },
+	[FITNESS_AUDIT] = { "audit", PRIMARY, 1800, "see MEMORY AUDIT in remusctl(8)", false },
 };
 
 /* Only bytes that the wire takes, so that both nodes show the same text. */

@@ -42,4 +42,5 @@ EXTRA_DIST += $(QEMU_SH) \
 	tests/qemu/refusing_qemu.py \
 	tests/qemu/tiny_qemu.sh \
 	tests/qemu/tpm_guest.S \
+	tests/qemu/trial_overdue.sh \
 	tests/qemu/virtio_guest.S
