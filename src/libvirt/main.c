@@ -149,5 +149,7 @@ int main(int argc, char **argv)
 	}
 	if (rc < 0)
 		log_failure(PROGRAM, err);
+	if (rc < 0 && view_standin_is_wanted(argv))
+		view_standin_await_libvirt(argv);
 	return rc < 0;
 }

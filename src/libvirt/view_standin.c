@@ -4,17 +4,20 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "config_value.h"
 #include "distribution.h"
 #include "jail.h"
-#include "qemu_cmdline.h"
 #include "thread.h"
 #include "unix_connect.h"
 #include "util.h"
 #include "view_guest.h"
 #include "view_socket.h"
+
+#define LIBVIRT_MS 5000
 
 struct domain_args {
 	char name[VM_NAME_MAX + 1], cpus[8], monitor_fd[12];
@@ -100,4 +103,24 @@ int view_standin_run(char **argv, char *err, size_t err_bytes)
 	rc = stand_in(server, (int)monitor, (unsigned int)cpus, err, err_bytes);
 	close(server);
 	return rc;
+}
+
+/* libvirt quotes its emulator's output only if it has connected to the monitor, and only what
+ * virtlogd has read by then (qemuMonitorIO() in qemu_monitor.c). */
+void view_standin_await_libvirt(char **argv)
+{
+	struct domain_args a = { 0 };
+	struct pollfd monitor = { .events = POLLIN };
+	uint64_t fd;
+	int unread;
+
+	if (!parse(&a, argv) || parse_uint(a.monitor_fd, 0, INT32_MAX, &fd) < 0)
+		return;
+	monitor.fd = (int)fd;
+	if (poll(&monitor, 1, LIBVIRT_MS) <= 0 || accept(monitor.fd, NULL, NULL) < 0)
+		return;
+	for (int ms = 0; ms < LIBVIRT_MS; ms++)
+		if (ioctl(STDERR_FILENO, FIONREAD, &unread) < 0 || unread == 0 ||
+		    poll(NULL, 0, 1) < 0)
+			return;
 }

@@ -17,5 +17,7 @@ bool view_standin_is_wanted(char **argv);
 /* `argv` is libvirt's command line for QEMU.  One without a domain is libvirt's probe of QEMU's
  * capabilities, for which the real QEMU is executed.  0, or -errno with a line. */
 int view_standin_run(char **argv, char *err, size_t err_bytes);
+/* After its failure has been printed: waits until libvirt is sure to pass that on. */
+void view_standin_await_libvirt(char **argv);
 
 #endif

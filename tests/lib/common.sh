@@ -10,6 +10,8 @@
 TESTS_DIR=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # shellcheck disable=SC2034 # for those who source this
 TOP_DIR=$(cd "$TESTS_DIR/.." && pwd)
+# Cases put their wrappers into /usr/local.
+[[ :$PATH: == *:/usr/local/bin:* ]] || PATH=/usr/local/sbin:/usr/local/bin:$PATH
 export PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 . "$TESTS_DIR/lib/logs.sh"
 
