@@ -11,7 +11,7 @@
 	.set starts, 0x1008	/* a wake-up is one too: the memory stays */
 	.set printed, 0x100c
 	.set printing, 0x1010
-	.set order, 0x1020	/* 1 wrmsr, 2 outl, 3 print for ever, 4 sleep (1: with an alarm) */
+	.set order, 0x1020	/* 1 wrmsr, 2 outl, 3 print for ever, 4 sleep (seconds to an alarm) */
 	.set where, order + 4
 	.set what, order + 8
 	.set idt, 0x2000
@@ -94,7 +94,7 @@ tick:	mov $stack, %esp
 	cmos 0xb, 6		/* binary */
 	put 0x70, 0
 	in $0x71, %al
-	add $2, %al
+	add %cl, %al
 	aam $60
 	mov %al, %bl
 	put 0x70, 1

@@ -5,7 +5,7 @@
 # shellcheck source=tests/qemu/orders.sh
 . "$(dirname "$0")/orders.sh"
 
-sleeps() { # NODE [WITH-ALARM]
+sleeps() { # NODE [SECONDS-TO-AN-ALARM]
 	starts=$(starts_of "$1")
 	order "$1" 2 0xcf8 0x8000f840 # ACPI's registers at 0x600
 	order "$1" 2 0xcfc 0x601
@@ -63,9 +63,14 @@ scenario() { # ACCEL
 	echo "- $1: the RTC's alarm wakes it, also if it comes in a pause"
 	exits 0 ctl a set vm1 interval=5ms
 	for _ in 1 2 3; do
-		sleeps a 1
+		sleeps a 2
 		awake a
 	done
+
+	echo "- $1: and if it comes on the other node"
+	sleeps a 3
+	exits 0 ctl a move vm1 --wait
+	awake b
 	finish
 }
 

@@ -8,6 +8,7 @@
  *   QEMU before 9.0 does not stop a guest that sleeps, and would save a wrong clock.
  *   It aborts if the guest's wish to sleep is carried out in a pause; later ones let it be woken there.
  *   Every QEMU drops an alarm of the RTC that comes in a pause.  So the RTC's timers wait.
+ *   None migrates what may wake the guest, and after a reset the RTC may not (acpi_pm1_evt_reset()).
  */
 #include "sleep_preload.h"
 
@@ -16,6 +17,7 @@
 #include "rpc_preload.h"
 
 #define CLOCK_OF_HOST 2	     /* QEMU_CLOCK_HOST */
+#define WAKEUP_BY_RTC 1	     /* QEMU_WAKEUP_REASON_RTC */
 #define HIGH_PRIORITY (-100) /* GLib's: before any command */
 
 struct notifier {
@@ -31,6 +33,7 @@ IMPORTED void runstate_set(int state);
 IMPORTED void vm_set_suspended(bool suspended); /* since 9.0 */
 IMPORTED void qemu_clock_enable(int clock, bool enabled);
 IMPORTED void qemu_system_suspend_request(void);
+IMPORTED void qemu_system_wakeup_enable(int reason, bool enabled);
 IMPORTED void qemu_register_suspend_notifier(struct notifier *notifier);
 IMPORTED void *qemu_add_vm_change_state_handler(void (*fn)(void *, bool, int), void *opaque);
 IMPORTED unsigned int g_timeout_add_full(int priority, unsigned int ms, int (*fn)(void *),
@@ -98,8 +101,10 @@ static void on_state(__attribute__((unused)) void *data, bool goes_on, int state
 		qemu_system_suspend_request();
 }
 
+/* The RTC asks only if the guest has enabled its alarm. */
 static int serve_sleep(__attribute__((unused)) uint64_t *value)
 {
+	qemu_system_wakeup_enable(WAKEUP_BY_RTC, true);
 	remember();
 	return 0;
 }
@@ -118,7 +123,7 @@ __attribute__((constructor)) static void begin(void)
 	if (!RunState_lookup || !&rtc_clock || !qapi_enum_parse || !runstate_check ||
 	    !runstate_set || !qemu_clock_enable || !qemu_system_suspend_request ||
 	    !qemu_register_suspend_notifier || !qemu_add_vm_change_state_handler ||
-	    !g_timeout_add_full)
+	    !qemu_system_wakeup_enable || !g_timeout_add_full)
 		return;
 	running = qapi_enum_parse(RunState_lookup, "running", -1, NULL);
 	paused = qapi_enum_parse(RunState_lookup, "paused", -1, NULL);
