@@ -236,8 +236,8 @@ case_ovmf() {
 # (intel): Linux, whose shell counts on the console by a timer, is taken over
 case_shell() {
 	local counting="i=0; while busybox sleep 0.1; do printf 'step %08x lost 00000000 ' \$((++i)); done"
-	local step
-	NO_TINY=128M nodes_up "initrd = $GUEST_INITRD" "append = console=ttyS0 quiet nokaslr \
+	local step PATIENCE=20
+	NO_TINY=128M nodes_up "cpu = qemu64" "initrd = $GUEST_INITRD" "append = console=ttyS0 earlyprintk=serial nokaslr \
 cryptomgr.notests mitigations=off rdinit=/bin/busybox -- sh -c \"$counting\"" "kernel = $GUEST_KERNEL"
 	ctl alpha start
 	guest_goes_on alpha

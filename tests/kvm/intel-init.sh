@@ -29,7 +29,7 @@ while read -r name; do
 	mkdir -p /lab/out
 	status=0
 	unshare -nm bash "$KVM_DIR/inside.sh" "$name" /lab/out </dev/null >/lab/case.log 2>&1 3>&- || status=$?
-	[ "$status" = 0 ] || find /lab/out -name '*.log' -exec tail -v -n 15 {} + >>/lab/case.log
+	[ "$status" = 0 ] || find /lab/out \( -name '*.log' -o -name '*.console' \) -exec tail -v -n 15 {} + >>/lab/case.log
 	awk -v name="$name" '{ print name, "log", $0 }' /lab/case.log >&3
 	echo "$name status $status" >&3
 	rm -rf /lab/out
