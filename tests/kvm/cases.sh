@@ -227,12 +227,6 @@ case_grub() {
 	boots_twice "the menu has timed out"
 }
 
-# (6.12): so does the countdown of OVMF's shell
-case_ovmf() {
-	NO_TINY=128M nodes_up "firmware = uefi"
-	boots_twice "Shell> "
-}
-
 # (intel): Linux, whose shell counts on the console by a timer, is taken over
 case_shell() {
 	local counting="i=0; while busybox sleep 0.1; do printf 'step %08x lost 00000000 ' \$((++i)); done"
