@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* doctor_judge.c - see doctor_judge.h.  remusctl(8), DOCTOR, has the same limits. */
-#include "distribution.h"
 #include "doctor_judge.h"
 
 #include <errno.h>
@@ -9,6 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "distribution.h"
 
 #define QEMU_MAJOR_MIN 7
 #define QEMU_MINOR_MIN 2
