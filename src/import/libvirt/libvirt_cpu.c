@@ -28,6 +28,14 @@ static void add(struct cpu *c, const char *name, const char *value)
 	c->plain = false;
 }
 
+static bool is_on(const struct cpu *c, const char *name)
+{
+	char word[32];
+
+	snprintf(word, sizeof(word), ",%s=on", name);
+	return strstr(c->words, word) != NULL;
+}
+
 /* A guest that has `feature` relies on the rate of its TSC, and QEMU then refuses its state unless
  * the rate is given: kvm_arch_init_vcpu(), and hyperv_reenlightenment_post_load() in machine.c. */
 static void add_with_fixed_tsc(struct libvirt *v, struct cpu *c, const char *feature)
@@ -175,6 +183,20 @@ static void hyperv(struct libvirt *v, xmlNode *n, struct cpu *c)
 	}
 }
 
+/* QEMU refuses the first without the second (kvm_hyperv_properties[] in its kvm.c). */
+static void hyperv_prerequisites(struct cpu *c)
+{
+	static const char *const needs[][2] = {
+		{ "hv-stimer", "hv-time" },
+		{ "hv-stimer", "hv-synic" },
+		{ "hv-synic", "hv-vpindex" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(needs); i++)
+		if (is_on(c, needs[i][0]) && !is_on(c, needs[i][1]))
+			add(c, needs[i][1], "on");
+}
+
 static void kvm(struct libvirt *v, xmlNode *n, struct cpu *c)
 {
 	for (n = n == NULL ? NULL : n->children; n != NULL; n = n->next) {
@@ -313,13 +335,7 @@ void libvirt_processors(struct libvirt *v, xmlNode *domain)
 	features(v, cpu, &c);
 	cpu_timers(domain, &c);
 	hyperv(v, libvirt_child(all, "hyperv"), &c);
-	/* QEMU refuses the one without the other (kvm_hyperv_properties[] in its kvm.c). */
-	if (strstr(c.words, ",hv-stimer=on") != NULL && strstr(c.words, ",hv-time=on") == NULL)
-		add(&c, "hv-time", "on");
-	if (strstr(c.words, ",hv-stimer=on") != NULL && strstr(c.words, ",hv-synic=on") == NULL)
-		add(&c, "hv-synic", "on");
-	if (strstr(c.words, ",hv-synic=on") != NULL && strstr(c.words, ",hv-vpindex=on") == NULL)
-		add(&c, "hv-vpindex", "on");
+	hyperv_prerequisites(&c);
 	kvm(v, libvirt_child(all, "kvm"), &c);
 	other_features(v, all, &c);
 	if (c.lost > 0)
