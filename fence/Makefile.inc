@@ -25,11 +25,14 @@ WITNESS_SOURCES = \
 	fence/witness/witness_probe.h \
 	fence/witness/witness_probe_kinds.c \
 	fence/witness/witness_probe_priv.h \
+	fence/witness/witness_setup.c \
+	fence/witness/witness_setup.h \
 	fence/witness/witness_store.c \
 	fence/witness/witness_store.h \
 	fence/witness/witness_view.c \
+	fence/witness/witness_vms.c \
 	fence/witness/witness_vote.c
-EXTRA_DIST += fence/witness/remus-witness.service.in
+EXTRA_DIST += fence/witness/remus-witness.service.in fence/witness/remus-node-witness.service.in
 
 WITNESS_LIBS = fence/libwitness.a $(REMUS_LIBS) $(LIBMICROHTTPD_LIBS)
 if HAVE_LIBMICROHTTPD
@@ -42,15 +45,17 @@ fence_remus_witness_SOURCES = fence/witness/witness_main.c
 fence_remus_witness_LDADD = $(WITNESS_LIBS)
 
 if HAVE_SYSTEMD
-nodist_systemdsystemunit_DATA += fence/remus-witness.service
+nodist_systemdsystemunit_DATA += fence/remus-witness.service fence/remus-node-witness.service
 endif
 endif
-CLEANFILES += fence/remus-witness.service
-fence/remus-witness.service: $(top_srcdir)/fence/witness/remus-witness.service.in Makefile
+CLEANFILES += fence/remus-witness.service fence/remus-node-witness.service
+fence/remus-witness.service fence/remus-node-witness.service: Makefile \
+		$(top_srcdir)/fence/witness/remus-witness.service.in \
+		$(top_srcdir)/fence/witness/remus-node-witness.service.in
 	@$(MKDIR_P) fence
 	$(AM_V_GEN)$(SED) -e 's|[@]sbindir@|$(sbindir)|g' \
 		-e 's|[@]confdir@|$(confdir)|g' \
-		'$(top_srcdir)/fence/witness/remus-witness.service.in' > $@.new && mv -f $@.new $@
+		'$(top_srcdir)/fence/witness/$(@F).in' > $@.new && mv -f $@.new $@
 # ---- end of remus-witness ----
 
 # ---- fence_clientprobe ----

@@ -37,22 +37,38 @@ json_t *witness_refuse(struct witness_call *call, unsigned int *status,
 	return NULL;
 }
 
-struct watched *witness_find_vm(struct witness *w, const char *name)
+const struct witness_node *witness_node(const struct witness *w, unsigned int i)
 {
-	for (unsigned int i = 0; i < w->c->vms; i++) {
-		if (strcmp(w->c->vm[i].name, name) == 0)
-			return &w->vm[i];
-	}
-	return NULL;
+	if (w->c->nodes > 0)
+		return i < w->c->nodes ? &w->c->node[i] : NULL;
+	return i < w->callers ? &w->caller[i].node : NULL;
 }
 
-static int find_node(const struct witness *w, const char *name)
+const struct witness_node *witness_find_node(const struct witness *w, const char *name)
 {
-	for (unsigned int i = 0; i < w->c->nodes; i++) {
-		if (strcmp(w->c->node[i].name, name) == 0)
+	const struct witness_node *n;
+
+	for (unsigned int i = 0; (n = witness_node(w, i)) != NULL; i++)
+		if (strcmp(n->name, name) == 0)
+			break;
+	return n;
+}
+
+static bool may_call(const struct witness *w, const char *name)
+{
+	return w->c->nodes == 0 || witness_find_node(w, name) != NULL;
+}
+
+/* -1: there are too many. */
+static int caller_index(struct witness *w, const char *name)
+{
+	for (unsigned int i = 0; i < w->callers; i++)
+		if (strcmp(w->caller[i].node.name, name) == 0)
 			return (int)i;
-	}
-	return -1;
+	if (w->callers == WITNESS_NODES_MAX)
+		return -1;
+	strcpy(w->caller[w->callers].node.name, name);
+	return (int)w->callers++;
 }
 
 /* ---- /v1/ticket ---- */
@@ -85,14 +101,14 @@ static const char *names_are_wrong(const struct watched *v,
 static int keep(struct witness_call *call, struct watched *v)
 {
 	struct witness *w = call->w;
-	int rc = w->disk.save(w->disk.ctx, v->config->name, &v->acceptor,
+	int rc = w->disk.save(w->disk.ctx, v->name, &v->acceptor,
 			      call->why, sizeof(call->why));
 
 	if (rc < 0 && !w->disk_failed)
 		qb_log(LOG_ERR, "%s; requests are refused until the state can be stored",
 		       call->why);
 	else if (rc == 0 && w->disk_failed)
-		qb_log(LOG_NOTICE, "%s: the state can be stored again", v->config->name);
+		qb_log(LOG_NOTICE, "%s: the state can be stored again", v->name);
 	w->disk_failed = rc < 0;
 	return rc;
 }
@@ -151,6 +167,9 @@ static json_t *on_ticket(struct witness_call *call, unsigned int *status)
 		v->acceptor = before;
 		return witness_refuse(call, status, 503, NULL);
 	}
+	if (v->acceptor.stored.id != before.stored.id)
+		qb_log(LOG_WARNING, "%s: the register is older than %s has seen it: no vote until the "
+		       "ticket is learnt again", m.vm, m.from);
 	if (store || a.reply == TICKET_REFUSED_SEEN)
 		log_ticket(call, v, &m, &a);
 	return ticket_answer_to_json(&a);
@@ -180,6 +199,7 @@ static const struct {
 	{ "/v1/alive", witness_on_alive },
 	{ "/v1/vote", witness_on_vote },
 	{ "/v1/evidence", on_evidence },
+	{ "/v1/forget", witness_on_forget },
 };
 
 static handler find_path(const char *path)
@@ -226,7 +246,7 @@ unsigned int witness_head(const struct witness *w, const char *method,
 		return deny(413, "body is too long", why);
 	if (header == NULL || witness_auth_from_header(a, header) < 0)
 		return deny(401, "no signature", why);
-	if (find_node(w, a->node) < 0)
+	if (!may_call(w, a->node))
 		return deny(401, "unknown node", why);
 	if (strcmp(a->witness, w->c->name) != 0)
 		return deny(403, "meant for another witness", why);
@@ -255,7 +275,7 @@ void witness_refusal(struct witness_reply *reply, unsigned int status,
 static unsigned int take_nonce(struct witness_call *call)
 {
 	struct witness *w = call->w;
-	struct nonces **n = &w->nonces[call->node];
+	struct nonces **n = &w->caller[call->node].nonces;
 	int rc;
 
 	if (*n == NULL)
@@ -298,16 +318,21 @@ void witness_request(struct witness *w, const char *path,
 {
 	struct witness_call call = { .w = w, .auth = a, .now_ms = now.boot_ms };
 	handler on = find_path(path);
-	int node = find_node(w, a->node);
 	unsigned int status;
 	json_t *o;
+	int node;
 
 	/* The first after a time in which we could not run may come before the
 	 * next tick. */
 	witness_tick(w, now.boot_ms);
-	if (on == NULL || node < 0 ||
+	if (on == NULL || !may_call(w, a->node) ||
 	    witness_auth_check(a, &w->c->key, "POST", path, body, bytes) < 0) {
 		witness_refusal(reply, 401, "wrong signature");
+		return;
+	}
+	node = caller_index(w, a->node);
+	if (node < 0) {
+		witness_refusal(reply, 503, "too many nodes have called: restart this witness");
 		return;
 	}
 	call.node = (unsigned int)node;
@@ -334,7 +359,7 @@ void witness_tick(struct witness *w, uint64_t boot_ms)
 	if (away_ms > BLINK_MS)
 		qb_log(LOG_NOTICE, "stalled for %llu ms, without observing the service",
 		       (unsigned long long)away_ms);
-	for (unsigned int i = 0; i < w->c->vms && away_ms > DOZE_MS; i++) {
+	for (unsigned int i = 0; i < WITNESS_VMS_MAX && away_ms > DOZE_MS; i++) {
 		evidence_dozed(&w->vm[i].evidence, boot_ms);
 		if (away_ms > BLINK_MS)
 			evidence_blinked(&w->vm[i].evidence, boot_ms);
@@ -342,50 +367,20 @@ void witness_tick(struct witness *w, uint64_t boot_ms)
 	w->ticked_ms = boot_ms;
 }
 
-struct evidence *witness_evidence(struct witness *w, unsigned int i)
-{
-	return &w->vm[i].evidence;
-}
-
-static int start_vm(struct witness *w, unsigned int i, uint64_t now_ms,
-		    char *err, size_t err_bytes)
-{
-	const struct witness_vm *c = &w->c->vm[i];
-	struct watched *v = &w->vm[i];
-	const char *node[VM_NODES_MAX];
-	int rc;
-
-	v->config = c;
-	for (unsigned int j = 0; j < c->nodes; j++)
-		node[j] = w->c->node[c->node[j]].name;
-	evidence_init(&v->evidence, node, c->nodes, w->c->probe_interval_ms,
-		      w->c->probe_timeout_ms, now_ms);
-	v->evidence.probes = c->probes;
-	for (unsigned int j = 0; j < c->probes; j++)
-		v->evidence.probe[j].text = c->probe[j].text;
-	rc = w->disk.load(w->disk.ctx, c->name, &v->acceptor, err, err_bytes);
-	if (rc == 0)
-		ticket_acceptor_restart(&v->acceptor, now_ms,
-					w->c->lease_max_ms);
-	return rc;
-}
-
 int witness_new(struct witness **out, const struct witness_config *c,
 		const struct witness_disk *disk, struct witness_now now,
 		char *err, size_t err_bytes)
 {
 	struct witness *w = calloc(1, sizeof(*w));
-	int rc = 0;
+	int rc;
 
 	*out = NULL;
 	if (w == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	w->c = c;
 	w->disk = *disk;
 	w->started_boot_ms = w->ticked_ms = now.boot_ms;
 	vote_lease_init(&w->vote, c->vote_lease_max_ms, now.boot_ms);
-	for (unsigned int i = 0; i < c->vms && rc == 0; i++)
-		rc = start_vm(w, i, now.boot_ms, err, err_bytes);
+	rc = witness_reconfigure(w, c, now.boot_ms, err, err_bytes);
 	if (rc < 0)
 		witness_free(w);
 	else
@@ -398,6 +393,6 @@ void witness_free(struct witness *w)
 	if (w == NULL)
 		return;
 	for (unsigned int i = 0; i < WITNESS_NODES_MAX; i++)
-		nonces_free(w->nonces[i]);
+		nonces_free(w->caller[i].nonces);
 	free(w);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * witness.h - what a witness answers: from a request's bytes to an answer's.
- * No socket, no file, no clock of its own; the disk is two functions, so that
+ * No socket, no file, no clock of its own; the disk is a table of functions, so that
  * tests and the fuzzer can be one.
  *
  * The order of checks is that of their cost: what the head of a request shows
@@ -20,12 +20,13 @@
 
 struct witness; /* opaque */
 
-/* As store_load() and store_save(); 0 or -errno with a line. */
+/* As store_load(), store_save() and store_note(); 0 or -errno with a line. */
 struct witness_disk {
 	int (*load)(void *ctx, const char *vm, struct ticket_acceptor *a,
 		    char *err, size_t err_bytes);
 	int (*save)(void *ctx, const char *vm, const struct ticket_acceptor *a,
 		    char *err, size_t err_bytes);
+	int (*note)(void *ctx, const char *vm, const json_t *nodes, char *err, size_t err_bytes);
 	void *ctx;
 };
 
@@ -39,6 +40,13 @@ int witness_new(struct witness **out, const struct witness_config *c,
 		const struct witness_disk *disk, struct witness_now now,
 		char *err, size_t err_bytes);
 void witness_free(struct witness *w);
+/* Another configuration, also kept by the caller.  Leases, votes and evidence stay.  It is in force
+ * even after an error, which names a VM that could not be added. */
+int witness_reconfigure(struct witness *w, const struct witness_config *c, uint64_t now_ms,
+			char *err, size_t err_bytes);
+/* A VM without a `vm` line, as note() has stored it.  0, or -errno with a line. */
+int witness_recall(struct witness *w, const char *vm, const json_t *nodes, uint64_t now_ms,
+		   char *err, size_t err_bytes);
 
 struct witness_reply {
 	unsigned int status;
@@ -66,7 +74,7 @@ void witness_refusal(struct witness_reply *reply, unsigned int status,
 /* Call every 100 ms: notices times in which this process could not run. */
 void witness_tick(struct witness *w, uint64_t boot_ms);
 
-/* Of the configuration's vm[i]: for the probes. */
+/* Of the configuration's vm[i]: for the probes.  NULL: it could not be added. */
 struct evidence *witness_evidence(struct witness *w, unsigned int i);
 
 #endif

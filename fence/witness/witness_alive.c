@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* witness_alive.c - /v1/alive: what a remusd does, and that its neighbours do as before. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -41,14 +42,14 @@ static uint64_t new_receipt(const struct witness_call *call)
 /* That report once more.  False: it is not known, or its answer would be another one now. */
 static bool repeat(struct witness_call *call, uint64_t receipt)
 {
-	for (struct watched *v = call->w->vm; v < call->w->vm + call->w->c->vms; v++) {
+	EACH_VM(v, call->w) {
 		struct evidence_report r;
 
 		if (v->receipt[call->node].number != receipt)
 			continue;
 		r = v->evidence.report[evidence_node(&v->evidence, call->auth->node)];
 		evidence_reported(&v->evidence, call->auth->node, &r, call->now_ms);
-		return ticket_equal(&v->receipt[call->node].told, &v->acceptor.stored.value);
+		return ballot_cmp(&v->receipt[call->node].told, &v->acceptor.stored.accepted) == 0;
 	}
 	return false;
 }
@@ -58,13 +59,15 @@ static json_t *with_receipts(struct witness_call *call, const struct watched *v,
 {
 	uint64_t good[WITNESS_RECEIPTS_MAX], bad[WITNESS_RECEIPTS_MAX];
 	unsigned int ngood = 0, nbad = 0;
+	struct ticket_stamp stamp = ticket_acceptor_stamp(&v->acceptor);
 
 	for (int i = 0; i < n; i++)
 		if (repeat(call, again[i]))
 			good[ngood++] = again[i];
 		else
 			bad[nbad++] = again[i];
-	return json_pack("{s:o, s:I, s:o, s:o}", "ticket",
+	return json_pack("{s:o, s:o, s:o, s:I, s:o, s:o}", "stamp", stamp_to_json(&stamp),
+			 "roster", roster_to_json(&v->acceptor.stored.roster), "ticket",
 			 ticket_to_json(&v->acceptor.stored.value), "receipt",
 			 (json_int_t)v->receipt[call->node].number, "good",
 			 receipts_to_json(good, ngood), "void", receipts_to_json(bad, nbad));
@@ -74,19 +77,23 @@ json_t *witness_on_alive(struct witness_call *call, unsigned int *status)
 {
 	uint64_t again[WITNESS_RECEIPTS_MAX];
 	struct evidence_report r = { 0 };
+	const json_t *nodes = json_object_get(call->body, "nodes");
 	char name[VM_NAME_MAX + 1];
 	struct watched *v;
-	int n = member_receipts(call->body, "again", again, call->why, sizeof(call->why));
+	int n = member_receipts(call->body, "again", again, call->why, sizeof(call->why)), rc;
 
 	if (n < 0 || !read_report(call, name, &r))
 		return witness_refuse(call, status, 400, NULL);
+	rc = nodes != NULL ? witness_learn(call, name, nodes) : 0;
+	if (rc < 0)
+		return witness_refuse(call, status, rc == -EBADMSG ? 400 : 503, NULL);
 	v = witness_find_vm(call->w, name);
 	if (v == NULL)
 		return witness_refuse(call, status, 400, "vm: not known here");
 	if (evidence_reported(&v->evidence, call->auth->node, &r, call->now_ms) < 0)
 		return witness_refuse(call, status, 400, "not a node of this vm");
 	v->receipt[call->node].number = new_receipt(call);
-	v->receipt[call->node].told = v->acceptor.stored.value;
+	v->receipt[call->node].told = v->acceptor.stored.accepted;
 	if (json_object_get(call->body, "again") != NULL)
 		return with_receipts(call, v, again, n);
 	return json_pack("{s:o}", "ticket", ticket_to_json(&v->acceptor.stored.value));

@@ -2,10 +2,12 @@
 #include "witness_config.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "config_file.h"
 #include "key_file.h"
@@ -34,8 +36,6 @@ static int check_together(struct witness_parse *p)
 {
 	const struct witness_config *c = p->c;
 
-	if (c->nodes == 0)
-		return witness_config_bad(p, p->line, "key 'node' is missing");
 	if ((c->tls_certificate == NULL) != (c->tls_key == NULL))
 		return witness_config_bad(p, p->line,
 					  "tls_certificate and tls_key must be "
@@ -92,6 +92,38 @@ int witness_config_load(struct witness_config **out, const char *path,
 	else
 		*out = p.c;
 	return rc;
+}
+
+static int give_line(struct witness_parse *p, const char *key, const char *value)
+{
+	char copy[PATH_MAX];
+
+	snprintf(copy, sizeof(copy), "%s", value);
+	return witness_config_give(p, key, copy);
+}
+
+int witness_config_of_node(struct witness_config **out, const char *name, const char *state_dir,
+			   char *err, size_t err_bytes)
+{
+	struct witness_parse p = { .path = "--node", .line = 1, .err = err, .err_bytes = err_bytes };
+	char v4[32], v6[32];
+	int rc;
+
+	snprintf(v4, sizeof(v4), "0.0.0.0:%d", NODE_WITNESS_PORT);
+	snprintf(v6, sizeof(v6), "[::]:%d", NODE_WITNESS_PORT);
+	*out = p.c = calloc(1, sizeof(*p.c));
+	rc = p.c == NULL ? -ENOMEM : give_line(&p, "name", name);
+	if (rc == 0)
+		rc = give_line(&p, "state_dir", state_dir);
+	if (rc == 0)
+		rc = give_line(&p, "listen", v4);
+	if (rc == 0 && access("/proc/net/if_inet6", F_OK) == 0)
+		rc = give_line(&p, "listen", v6);
+	if (rc == 0)
+		rc = witness_config_fallbacks(&p);
+	if (rc == 0)
+		p.c->lease_max_ms = NODE_WITNESS_LEASE_MAX_MS;
+	return rc == -ENOMEM ? set_err(err, err_bytes, rc, "out of memory") : rc;
 }
 
 static void probe_free(struct probe_config *p)

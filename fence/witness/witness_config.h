@@ -12,8 +12,8 @@
 #include "vote_lease.h"
 #include "witness_auth.h"
 #include "witness_evidence.h"
+#include "witness_list.h"
 
-#define WITNESS_PORT_DEFAULT 7071
 #define WITNESS_LISTEN_MAX 4
 #define WITNESS_NODES_MAX 32
 #define WITNESS_VMS_MAX 128
@@ -51,7 +51,7 @@ struct witness_config {
 	uint32_t probe_interval_ms, probe_timeout_ms;
 	char *tls_certificate, *tls_key; /* NULL: not given */
 	struct witness_node node[WITNESS_NODES_MAX];
-	unsigned int nodes;
+	unsigned int nodes; /* 0: any that has the key */
 	struct witness_vm vm[WITNESS_VMS_MAX];
 	unsigned int vms;
 	struct witness_key key;
@@ -61,5 +61,8 @@ struct witness_config {
 int witness_config_load(struct witness_config **out, const char *path,
 			const char *key_file, char *err, size_t err_bytes);
 void witness_config_free(struct witness_config *c);
+/* That of a node's own witness, which has no file.  Without its key. */
+int witness_config_of_node(struct witness_config **out, const char *name, const char *state_dir,
+			   char *err, size_t err_bytes);
 
 #endif

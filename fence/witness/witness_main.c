@@ -27,12 +27,13 @@
 #include "version.h"
 #include "witness_http.h"
 #include "witness_probe.h"
+#include "witness_setup.h"
 #include "witness_store.h"
 
 #define TICK_MS 100
 #define CONFIG_DEFAULT REMUS_CONFDIR "/witness.conf"
 
-enum task { RUN, CHECK_CONFIG, INIT, ADD_VM };
+enum task { RUN, CHECK_CONFIG, INIT, ADD_VM, NODE, JOIN, PRINT_KEY };
 
 struct options {
 	enum task task;
@@ -43,7 +44,9 @@ struct options {
 
 /* Everything that runs. */
 struct daemon {
+	const struct options *o;
 	const struct witness_config *c;
+	struct witness_config *reloaded; /* for the VMs, nodes and probes; NULL: c */
 	struct store store;
 	struct witness *w;
 	int timer_rc;
@@ -57,13 +60,17 @@ static void usage(FILE *to)
 {
 	fputs("usage: remus-witness [-f] [-v] [-c FILE] [-k KEYFILE]\n"
 	      "       remus-witness [-c FILE] --check-config | --init | --add-vm VM\n"
+	      "       remus-witness --join | --print-key | [-f] --node\n"
 	      "  -f, --foreground    stay in the foreground, log to stderr\n"
 	      "  -v, --verbose       log more; twice: everything\n"
 	      "  -c, --config FILE   default " CONFIG_DEFAULT "\n"
 	      "  -k, --key KEYFILE   instead of the configuration's key_file\n"
 	      "      --check-config  check the configuration and exit\n"
-	      "      --init          create the state of a new witness, once\n"
-	      "      --add-vm VM     create the empty register of a new VM\n"
+	      "      --join          set this machine up with the key on stdin, and start\n"
+	      "      --print-key     on a node: print that key\n"
+	      "      --node          start this node's own witness, unless it runs\n"
+	      "      --init          for nodes of version 0.3.0: create the state\n"
+	      "      --add-vm VM     likewise: create the register of a new VM\n"
 	      "  -V, --version\n"
 	      "See remus-witness(8).\n",
 	      to);
@@ -80,6 +87,9 @@ static int parse(int argc, char **argv, struct options *o)
 		{ "check-config", no_argument, NULL, 'C' },
 		{ "init", no_argument, NULL, 'I' },
 		{ "add-vm", required_argument, NULL, 'A' },
+		{ "node", no_argument, NULL, 'N' },
+		{ "join", no_argument, NULL, 'J' },
+		{ "print-key", no_argument, NULL, 'P' },
 		{ "version", no_argument, NULL, 'V' },
 		{ "help", no_argument, NULL, 'h' },
 		{ NULL, 0, NULL, 0 },
@@ -95,6 +105,9 @@ static int parse(int argc, char **argv, struct options *o)
 		case 'C': o->task = CHECK_CONFIG; break;
 		case 'I': o->task = INIT; break;
 		case 'A': o->task = ADD_VM; o->vm = optarg; break;
+		case 'N': o->task = NODE; break;
+		case 'J': o->task = JOIN; break;
+		case 'P': o->task = PRINT_KEY; break;
 		case 'V': printf("remus-witness %s\n", remus_version); return 1;
 		case 'h': usage(stdout); return 1;
 		default: usage(stderr); return 3;
@@ -136,6 +149,59 @@ static int save_register(void *ctx, const char *vm,
 	return store_save(ctx, vm, a, err, err_bytes);
 }
 
+static int note_nodes(void *ctx, const char *vm, const json_t *nodes, char *err, size_t err_bytes)
+{
+	return store_note(ctx, vm, nodes, err, err_bytes);
+}
+
+/* One damaged file must not cost the other VMs their witness. */
+static void recall(void *ctx, const char *vm, const json_t *nodes)
+{
+	struct daemon *d = ctx;
+	char err[1024];
+
+	if (witness_recall(d->w, vm, nodes, now_boot_ms(), err, sizeof(err)) < 0)
+		qb_log(LOG_ERR, "%s: %s: remove this VM's files from the state directory", vm, err);
+}
+
+static int32_t on_reload(int32_t sig, void *data)
+{
+	struct daemon *d = data;
+	struct witness_config *c;
+	char err[1024];
+
+	(void)sig;
+	if (witness_config_load(&c, d->c->path, d->o->key_file, err, sizeof(err)) < 0) {
+		qb_log(LOG_ERR, "%s; the previous configuration stays in force", err);
+		return 0;
+	}
+	memcpy(c->name, d->c->name, sizeof(c->name)); /* the state is of that name */
+	c->lease_max_ms = d->c->lease_max_ms;	      /* and leases and nonces were given */
+	c->time_window_ms = d->c->time_window_ms;
+	prober_free(d->prober);
+	if (witness_reconfigure(d->w, c, now_boot_ms(), err, sizeof(err)) < 0)
+		qb_log(LOG_ERR, "%s", err);
+	if (prober_new(&d->prober, c, d->w, d->loop, err, sizeof(err)) < 0)
+		qb_log(LOG_ERR, "no probe runs: %s: reload again", err);
+	witness_config_free(d->reloaded);
+	d->reloaded = c;
+	qb_log(LOG_NOTICE, "%s: reloaded", c->path);
+	return 0;
+}
+
+static void reload_on_sighup(struct daemon *d)
+{
+	qb_loop_signal_handle handle;
+	sigset_t hup;
+
+	sigemptyset(&hup);
+	sigaddset(&hup, SIGHUP);
+	if (qb_loop_signal_add(d->loop, QB_LOOP_MED, SIGHUP, d, on_reload, &handle) == 0)
+		pthread_sigmask(SIG_UNBLOCK, &hup, NULL);
+	else
+		qb_log(LOG_ERR, "cannot handle SIGHUP: a new configuration needs a restart");
+}
+
 static void on_tick(void *data)
 {
 	uint64_t boot_ms = now_boot_ms();
@@ -160,16 +226,19 @@ static int32_t on_signal(int32_t sig, void *data)
 /* No network before the state is there and understood. */
 static int start(struct daemon *d, char *err, size_t err_bytes)
 {
-	const struct witness_disk disk = { load_register, save_register,
-					   &d->store };
+	const struct witness_disk disk = { load_register, save_register, note_nodes, &d->store };
 	int rc;
 
 	d->loop = qb_loop_create();
 	if (d->loop == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	rc = store_open(&d->store, d->c, err, err_bytes);
+	if (rc == -EADDRINUSE && d->o->task != RUN && !d->o->foreground)
+		return -EALREADY;
 	if (rc == 0)
 		rc = witness_new(&d->w, d->c, &disk, now(), err, err_bytes);
+	if (rc == 0)
+		rc = store_each_noted(&d->store, recall, d, err, err_bytes);
 	if (rc == 0)
 		rc = prober_new(&d->prober, d->c, d->w, d->loop, err,
 				err_bytes);
@@ -183,15 +252,16 @@ static void stop(struct daemon *d)
 	http_free(d->http);
 	prober_free(d->prober);
 	witness_free(d->w);
+	witness_config_free(d->reloaded);
 	store_close(&d->store);
 	if (d->loop != NULL)
 		qb_loop_destroy(d->loop);
 }
 
-static int run(const struct options *o, const struct witness_config *c,
+static int run(const struct options *o, struct witness_config *c,
 	       char *err, size_t err_bytes)
 {
-	struct daemon d = { .c = c, .store = { .lock_fd = -1 } };
+	struct daemon d = { .o = o, .c = c, .store = { .lock_fd = -1 } };
 	qb_loop_signal_handle term, intr;
 	int report = -1, rc;
 
@@ -201,9 +271,11 @@ static int run(const struct options *o, const struct witness_config *c,
 			return set_err(err, err_bytes, report, "cannot fork");
 	}
 	signals_block_stray();
-	rc = start(&d, err, err_bytes);
+	rc = o->task == NODE ? setup_confine(c, err, err_bytes) : 0;
+	if (rc == 0)
+		rc = start(&d, err, err_bytes);
 	/* A start that fails is told by the exit code: see background.h. */
-	if (rc == 0 && !o->foreground) {
+	if ((rc == 0 || rc == -EALREADY) && !o->foreground) {
 		log_init("remus-witness", false, o->verbosity);
 		background_report(report, 0);
 	}
@@ -212,6 +284,8 @@ static int run(const struct options *o, const struct witness_config *c,
 				   on_signal, &term);
 		qb_loop_signal_add(d.loop, QB_LOOP_HIGH, SIGINT, d.loop,
 				   on_signal, &intr);
+		if (o->task != NODE)
+			reload_on_sighup(&d);
 		qb_log(LOG_NOTICE, "remus-witness %s: %s", remus_version,
 		       c->name);
 		on_tick(&d);
@@ -222,10 +296,43 @@ static int run(const struct options *o, const struct witness_config *c,
 				     strerror(-d.timer_rc));
 	}
 	stop(&d);
-	return rc;
+	return rc == -EALREADY ? 0 : rc;
 }
 
-static int perform(const struct options *o, const struct witness_config *c,
+static int run_as_service(const struct options *o, struct witness_config *c, char *err,
+			  size_t err_bytes)
+{
+	int rc = o->foreground ? -ENOSYS : setup_start_unit(o->task == NODE, err, err_bytes);
+
+	if (o->task == JOIN && (rc == 0 || rc == -ENOSYS)) {
+		printf("%sNext, on a node: remusctl witness VM add %s=ADDRESS\n",
+		       rc == 0 ? "" : "This host has no systemd: run remus-witness at each boot.\n",
+		       c->name);
+		fflush(stdout);
+	}
+	/* Without its unit a node's witness is less confined, but its VMs need it. */
+	if (o->task == NODE && rc == -EIO)
+		qb_log(LOG_WARNING, "%s; starting without the unit", err);
+	else if (rc != -ENOSYS)
+		return rc;
+	return run(o, c, err, err_bytes);
+}
+
+/* *c stays NULL if the task needs none. */
+static int configure(const struct options *o, struct witness_config **c, char *err,
+		     size_t err_bytes)
+{
+	int rc;
+
+	if (o->task == PRINT_KEY)
+		return 0;
+	if (o->task == NODE)
+		return setup_node(c, err, err_bytes);
+	rc = o->task == JOIN ? setup_join(o->config, o->key_file, err, err_bytes) : 0;
+	return rc < 0 ? rc : witness_config_load(c, o->config, o->key_file, err, err_bytes);
+}
+
+static int perform(const struct options *o, struct witness_config *c,
 		   char *err, size_t err_bytes)
 {
 	switch (o->task) {
@@ -236,6 +343,11 @@ static int perform(const struct options *o, const struct witness_config *c,
 		return store_init(c, err, err_bytes);
 	case ADD_VM:
 		return store_add(c, o->vm, err, err_bytes);
+	case PRINT_KEY:
+		return setup_print_key(o->key_file, err, err_bytes);
+	case NODE:
+	case JOIN:
+		return run_as_service(o, c, err, err_bytes);
 	case RUN:
 		break;
 	}
@@ -253,9 +365,10 @@ int main(int argc, char **argv)
 	if (rc != 0)
 		return rc - 1;
 	log_init("remus-witness", true, o.verbosity);
-	rc = witness_config_load(&c, o.config, o.key_file, err, sizeof(err));
+	rc = configure(&o, &c, err, sizeof(err));
 	if (rc < 0) {
 		fprintf(stderr, "remus-witness: %s\n", err);
+		witness_config_free(c);
 		log_fini();
 		return 2;
 	}

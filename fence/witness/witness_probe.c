@@ -58,7 +58,7 @@ static void add_probes(struct prober *pr, struct witness *w)
 	for (unsigned int i = 0; i < pr->c->vms; i++) {
 		const struct witness_vm *vm = &pr->c->vm[i];
 
-		for (unsigned int j = 0; j < vm->probes; j++) {
+		for (unsigned int j = 0; j < vm->probes && witness_evidence(w, i) != NULL; j++) {
 			struct probe *p = &pr->probe[pr->probes++];
 
 			p->prober = pr;

@@ -292,6 +292,7 @@ static void http_end(struct probe *p)
 		return;
 	curl_loop_remove(p->prober->curl, p->easy);
 	curl_easy_cleanup(p->easy);
+	curl_slist_free_all(p->addresses);
 	p->easy = NULL;
 }
 
@@ -301,10 +302,14 @@ static int http_begin(struct probe *p)
 {
 	CURLcode r = CURLE_OK;
 	CURL *e = curl_easy_init();
+	int rc;
 
 	if (e == NULL)
 		return -ENOMEM;
 	p->easy = e;
+	rc = curl_names_resolve(e, p->c->text, &p->addresses);
+	if (rc < 0)
+		return rc;
 	r |= curl_easy_setopt(e, CURLOPT_URL, p->c->text);
 	r |= curl_only_http(e);
 	r |= curl_easy_setopt(e, CURLOPT_PROXY, "");

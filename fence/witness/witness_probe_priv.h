@@ -11,6 +11,7 @@
 
 #ifdef HAVE_LIBCURL
 #include "curl_loop.h"
+#include "curl_names.h"
 #endif
 #include "resting_timer.h"
 #include "witness_probe.h"
@@ -29,6 +30,7 @@ struct probe {
 	bool raw;		/* icmp: by a raw socket */
 	uint16_t echo_id, echo_seq;
 	void *easy;		/* http */
+	struct curl_slist *addresses;
 };
 
 struct prober {

@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "witness_store.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <gnutls/crypto.h>
 #include <limits.h>
 #include <qb/qblog.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "config_value.h"
 #include "durable_file.h"
 #include "json_file.h"
 #include "util.h"
@@ -77,14 +80,60 @@ static void hand_over(const char *dir, const char *path)
 
 /* ---- registers ---- */
 
-static json_t *register_to_json(const char *id, const char *vm,
+static json_t *register_to_json(const struct store *s, const char *vm,
 				const struct ticket_acceptor *a)
 {
-	return json_pack("{s:i, s:s, s:s, s:o, s:o, s:o}", "format", FORMAT,
-			 "id", id, "vm", vm, "promised",
+	struct ticket_stamp stamp = ticket_acceptor_stamp(a);
+
+	return json_pack("{s:i, s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "format", FORMAT,
+			 "id", s->id, "vm", vm, "promised",
 			 ballot_to_json(&a->stored.promised), "accepted",
 			 ballot_to_json(&a->stored.accepted), "value",
-			 ticket_to_json(&a->stored.value));
+			 ticket_to_json(&a->stored.value), "stamp", stamp_to_json(&stamp),
+			 "roster", roster_to_json(&a->stored.roster), "born", s->born);
+}
+
+/* A register of version 0.3.0 has no stamp, and gets the same one at each start. */
+static int standing_from_json(const char *id, struct ticket_acceptor *a, const json_t *o,
+			      char *err, size_t err_bytes)
+{
+	struct ticket_stamp stamp;
+	int rc = member_stamp(o, "stamp", &stamp, err, err_bytes);
+
+	if (rc < 0)
+		return rc;
+	if (stamp.id == 0) {
+		stamp.id = seat_id_from(strtoull(id + strlen(id) / 2, NULL, 16));
+		stamp.standing = a->stored.accepted.n > 0 ? TICKET_VOTER : TICKET_FOUNDER;
+	}
+	a->stored.id = stamp.id;
+	a->stored.standing = stamp.standing;
+	return member_roster(o, "roster", &a->stored.roster, err, err_bytes);
+}
+
+static int draw(void *random, size_t bytes, char *err, size_t err_bytes)
+{
+	if (gnutls_rnd(GNUTLS_RND_RANDOM, random, bytes) < 0)
+		return set_err(err, err_bytes, -EIO, "cannot get random numbers");
+	return 0;
+}
+
+/* It is stored with the first promise. */
+static int new_id(struct ticket_acceptor *a, enum ticket_standing standing, char *err,
+		  size_t err_bytes)
+{
+	int rc = draw(&a->stored.id, sizeof(a->stored.id), err, err_bytes);
+
+	a->stored.id = seat_id_from(a->stored.id);
+	a->stored.standing = standing;
+	return rc;
+}
+
+static bool is_a_copy(const struct store *s, const json_t *o)
+{
+	const char *born = json_string_value(json_object_get(o, "born"));
+
+	return born != NULL && born[0] != '\0' && strcmp(born, s->born) != 0;
 }
 
 static int register_from_json(const char *id, const char *vm,
@@ -119,7 +168,7 @@ static int register_from_json(const char *id, const char *vm,
 	    ballot_cmp(&a->stored.accepted, &a->stored.promised) > 0)
 		return set_err(err, err_bytes, -EBADMSG,
 			       "accepted: greater than promised");
-	return rc;
+	return rc < 0 ? rc : standing_from_json(id, a, o, err, err_bytes);
 }
 
 int store_load(const struct store *s, const char *vm,
@@ -132,19 +181,20 @@ int store_load(const struct store *s, const char *vm,
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "%s: the path is too long",
 			       s->dir);
-	rc = read_json(path, &o, err, err_bytes);
-	if (rc == -ENOENT)
-		return set_err(err, err_bytes, rc,
-			       "%s: missing; remus-witness --add-vm %s creates it, but use that "
-			       "only for a VM that is new to this witness",
-			       path, vm);
-	if (rc < 0)
-		return rc;
-	rc = register_from_json(s->id, vm, a, o, why, sizeof(why));
+	memset(&a->stored, 0, sizeof(a->stored));
+	rc = draw(&a->entropy, sizeof(a->entropy), err, err_bytes);
+	if (rc == 0)
+		rc = read_json(path, &o, err, err_bytes);
+	if (rc == 0 && register_from_json(s->id, vm, a, o, why, sizeof(why)) < 0)
+		rc = set_err(err, err_bytes, -EBADMSG, "%s: damaged: %s", path, why);
+	if (rc == -ENOENT || (rc == 0 && is_a_copy(s, o))) {
+		qb_log(LOG_NOTICE, "%s: the register is %s: no vote until the ticket is learnt", vm,
+		       rc == 0 ? "a copy" : "new");
+		rc = new_id(a, TICKET_LEARNER, err, err_bytes);
+	}
 	json_decref(o);
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "%s: damaged: %s", path,
-			       why);
+		return rc;
 	rc = durable_file_keep_room(path);
 	if (rc < 0)
 		qb_log(LOG_ERR,
@@ -162,11 +212,80 @@ int store_save(const struct store *s, const char *vm,
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "%s: the path is too long",
 			       s->dir);
-	return json_file_store(path, register_to_json(s->id, vm, a), err,
+	return json_file_store(path, register_to_json(s, vm, a), err,
 			       err_bytes);
 }
 
+/* ---- VMs that were learnt ---- */
+
+#define NOTE ".nodes"
+
+static int remove_vm(const struct store *s, const char *vm, char *err, size_t err_bytes)
+{
+	static const char *const files[] = { ".register", ".register.new", NOTE, NOTE ".new" };
+	char path[PATH_MAX];
+	int rc = 0;
+
+	for (size_t i = 0; i < ARRAY_LEN(files) && rc == 0; i++) {
+		rc = path_of(path, s->dir, vm, files[i]);
+		if (rc == 0 && unlink(path) < 0 && errno != ENOENT)
+			rc = -errno;
+	}
+	if (rc == 0)
+		rc = durable_file_sync_dir(path);
+	return rc < 0 ? set_err(err, err_bytes, rc, "cannot remove %s: %s", path, strerror(-rc)) : 0;
+}
+
+int store_note(const struct store *s, const char *vm, const json_t *nodes, char *err,
+	       size_t err_bytes)
+{
+	char path[PATH_MAX];
+
+	if (nodes == NULL)
+		return remove_vm(s, vm, err, err_bytes);
+	if (path_of(path, s->dir, vm, NOTE) < 0)
+		return set_err(err, err_bytes, -ENAMETOOLONG, "%s: the path is too long", s->dir);
+	return json_file_store(path, json_pack("{s:O}", "nodes", nodes), err, err_bytes);
+}
+
+int store_each_noted(const struct store *s, store_noted_fn *fn, void *ctx, char *err,
+		     size_t err_bytes)
+{
+	struct dirent **entry;
+	int n = scandir(s->dir, &entry, NULL, alphasort);
+
+	if (n < 0)
+		return set_err(err, err_bytes, -errno, "%s: %s", s->dir, strerror(errno));
+	for (int i = 0; i < n; i++) {
+		char *vm = entry[i]->d_name, *suffix = strrchr(vm, '.'), path[PATH_MAX];
+		json_t *o = NULL;
+
+		if (suffix != NULL && strcmp(suffix, NOTE) == 0 && path_of(path, s->dir, vm, "") == 0) {
+			*suffix = '\0';
+			if (vm_name_ok(vm))
+				fn(ctx, vm, read_json(path, &o, NULL, 0) == 0 ?
+						    json_object_get(o, "nodes") : NULL);
+		}
+		json_decref(o);
+		free(entry[i]);
+	}
+	free(entry);
+	return 0;
+}
+
 /* ---- identity ---- */
+
+static int new_identity(struct store *s, const struct witness_config *c, unsigned int founded_vms,
+			char *err, size_t err_bytes);
+
+static void read_birth(struct store *s, const char *path)
+{
+	struct statx st;
+
+	if (statx(AT_FDCWD, path, 0, STATX_BTIME, &st) == 0 && (st.stx_mask & STATX_BTIME) != 0)
+		snprintf(s->born, sizeof(s->born), "%lld.%09u", (long long)st.stx_btime.tv_sec,
+			 st.stx_btime.tv_nsec);
+}
 
 static int read_identity(struct store *s, const struct witness_config *c,
 			 char *err, size_t err_bytes)
@@ -177,15 +296,13 @@ static int read_identity(struct store *s, const struct witness_config *c,
 	int rc;
 
 	rc = path_of(path, s->dir, "identity", "");
+	if (rc == 0 && access(path, F_OK) < 0 && errno == ENOENT)
+		rc = new_identity(s, c, 0, err, err_bytes);
 	if (rc == 0)
 		rc = read_json(path, &o, err, err_bytes);
-	if (rc == -ENOENT)
-		return set_err(err, err_bytes, rc,
-			       "%s: missing; for a new witness run remus-witness --init; if the "
-			       "state was lost, see remus-witness(8)",
-			       path);
 	if (rc < 0)
 		return rc;
+	read_birth(s, path);
 	rc = member_uint(o, "format", FORMAT, FORMAT, &format, why,
 			 sizeof(why));
 	if (rc == 0)
@@ -210,15 +327,12 @@ static int take_lock(struct store *s, char *err, size_t err_bytes)
 	int rc = path_of(path, s->dir, "lock", "");
 
 	s->lock_fd = -1;
+	if (mkdir(s->dir, 0700) < 0 && errno != EEXIST)
+		return set_err(err, err_bytes, -errno, "%s: %s", s->dir, strerror(errno));
 	if (rc == 0) {
 		s->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 		rc = s->lock_fd < 0 ? -errno : 0;
 	}
-	if (rc == -ENOENT)
-		return set_err(err, err_bytes, rc,
-			       "%s: missing; for a new witness run remus-witness --init; if the "
-			       "state was lost, see remus-witness(8)",
-			       s->dir);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "%s: %s", path,
 			       strerror(-rc));
@@ -290,6 +404,8 @@ static int make_register(struct store *s, const char *vm, char *err,
 			       s->dir);
 	rc = check_unused(path, err, err_bytes);
 	if (rc == 0)
+		rc = new_id(&a, TICKET_FOUNDER, err, err_bytes);
+	if (rc == 0)
 		rc = store_save(s, vm, &a, err, err_bytes);
 	if (rc == 0)
 		hand_over(s->dir, path);
@@ -313,8 +429,8 @@ static int write_identity(const struct store *s, const struct witness_config *c,
 	return rc;
 }
 
-static int init_locked(struct store *s, const struct witness_config *c,
-		       char *err, size_t err_bytes)
+static int new_identity(struct store *s, const struct witness_config *c, unsigned int founded_vms,
+			char *err, size_t err_bytes)
 {
 	char path[PATH_MAX];
 	uint8_t id[16];
@@ -323,11 +439,11 @@ static int init_locked(struct store *s, const struct witness_config *c,
 	if (rc == 0 && access(path, F_OK) == 0)
 		return set_err(err, err_bytes, -EEXIST,
 			       "%s: already exists; --init is only for a new witness", path);
-	if (gnutls_rnd(GNUTLS_RND_RANDOM, id, sizeof(id)) < 0)
-		return set_err(err, err_bytes, -EIO, "cannot get random numbers");
+	if (draw(id, sizeof(id), err, err_bytes) < 0)
+		return -EIO;
 	for (size_t i = 0; i < sizeof(id); i++)
 		snprintf(s->id + 2 * i, 3, "%02x", id[i]);
-	for (unsigned int i = 0; i < c->vms && rc == 0; i++)
+	for (unsigned int i = 0; i < founded_vms && rc == 0; i++)
 		rc = make_register(s, c->vm[i].name, err, err_bytes);
 	return rc < 0 ? rc : write_identity(s, c, err, err_bytes);
 }
@@ -337,14 +453,9 @@ int store_init(const struct witness_config *c, char *err, size_t err_bytes)
 	struct store s = { .dir = c->state_dir, .lock_fd = -1 };
 	int rc;
 
-	if (mkdir(c->state_dir, 0700) < 0 && errno != EEXIST) {
-		rc = -errno;
-		return set_err(err, err_bytes, rc, "%s: %s", c->state_dir,
-			       strerror(-rc));
-	}
 	rc = take_lock(&s, err, err_bytes);
 	if (rc == 0)
-		rc = init_locked(&s, c, err, err_bytes);
+		rc = new_identity(&s, c, c->vms, err, err_bytes);
 	store_close(&s);
 	return rc;
 }

@@ -51,7 +51,7 @@ static json_t *probes(const struct evidence *e, uint64_t now_ms)
 	return or_nothing(list, failed);
 }
 
-static json_t *nodes(const struct evidence *e)
+json_t *witness_view_nodes(const struct evidence *e)
 {
 	json_t *list = json_array();
 	int failed = 0;
@@ -97,7 +97,7 @@ static json_t *one_vm(const struct watched *v, uint64_t now_ms)
 	return json_pack(
 		"{s:s, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:I, s:b, s:s, "
 		"s:s, s:o, s:o}",
-		"vm", v->config->name, "nodes", nodes(&v->evidence),
+		"vm", v->name, "nodes", witness_view_nodes(&v->evidence),
 		"ticket", ticket_to_json(&a->stored.value),
 		"promised", ballot_to_json(&a->stored.promised), "accepted",
 		ballot_to_json(&a->stored.accepted), "leased_to",
@@ -111,11 +111,13 @@ static json_t *one_vm(const struct watched *v, uint64_t now_ms)
 		reports(&v->evidence, now_ms));
 }
 
-static const char *name_of(const struct witness_config *c, uint32_t id)
+static const char *name_of(const struct witness *w, uint32_t id)
 {
-	for (unsigned int i = 0; i < c->nodes; i++) {
-		if (c->node[i].id == id)
-			return c->node[i].name;
+	const struct witness_node *n;
+
+	for (unsigned int i = 0; (n = witness_node(w, i)) != NULL; i++) {
+		if (n->id == id)
+			return n->name;
 	}
 	return "";
 }
@@ -130,7 +132,7 @@ static json_t *one_grant(const struct witness *w, const struct vote_grant *g,
 		failed |= json_array_append_new(members,
 						json_integer(g->members.id[i]));
 	return json_pack("{s:s, s:o, s:I, s:o}", "node",
-			 name_of(w->c, g->nodeid), "members",
+			 name_of(w, g->nodeid), "members",
 			 or_nothing(members, failed), "ring_seq",
 			 (json_int_t)g->ring_seq, "left_ms",
 			 left(g->until_ms, now_ms));
@@ -152,15 +154,24 @@ static json_t *vote(const struct witness *w, uint64_t now_ms)
 			 or_nothing(grants, failed));
 }
 
+/* A VM that has never run has no register that could decide its fencing. */
+static bool is_listed(const struct watched *v, uint64_t now_ms)
+{
+	char why[EVIDENCE_WHY_MAX];
+	int where;
+
+	return v->acceptor.stored.standing != TICKET_LEARNER || watched_ticket(v) != NULL ||
+	       evidence_seen(&v->evidence, NULL, now_ms, &where, why);
+}
+
 json_t *witness_view(const struct witness *w, const char *only, uint64_t now_ms)
 {
 	json_t *vms = json_array();
 	int failed = 0;
 
-	for (unsigned int i = 0; i < w->c->vms; i++) {
-		if (only[0] == '\0' || strcmp(only, w->c->vm[i].name) == 0)
-			failed |= json_array_append_new(
-				vms, one_vm(&w->vm[i], now_ms));
+	EACH_VM(v, w) {
+		if (only[0] == '\0' ? is_listed(v, now_ms) : strcmp(only, v->name) == 0)
+			failed |= json_array_append_new(vms, one_vm(v, now_ms));
 	}
 	return json_pack("{s:s, s:I, s:o, s:o}", "witness", w->c->name, "up_ms",
 			 (json_int_t)(now_ms - w->started_boot_ms), "vms",

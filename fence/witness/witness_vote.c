@@ -62,8 +62,7 @@ static const char *seen_elsewhere(struct witness_call *call,
 	const struct witness *w = call->w;
 	char why[EVIDENCE_WHY_MAX];
 
-	for (unsigned int i = 0; i < w->c->vms; i++) {
-		const struct watched *v = &w->vm[i];
+	EACH_VM(v, w) {
 		const struct witness_node *n;
 		int where;
 
@@ -71,11 +70,11 @@ static const char *seen_elsewhere(struct witness_call *call,
 				   call->now_ms, &where, why) ||
 		    where < 0)
 			continue;
-		n = &w->c->node[v->config->node[where]];
-		if (n->id == 0 || is_member(&r->members, n->id))
+		n = witness_find_node(w, v->evidence.node[where]);
+		if (n == NULL || n->id == 0 || is_member(&r->members, n->id))
 			continue;
-		snprintf(line, line_bytes, "%s is seen on %s: %s",
-			 v->config->name, n->name, why);
+		snprintf(line, line_bytes, "%s is seen on %s: %.112s",
+			 v->name, n->name, why);
 		return line;
 	}
 	return NULL;
@@ -88,7 +87,9 @@ static const char *vote_is_wrong(const struct witness_call *call,
 
 	if (c->cluster[0] != '\0' && strcmp(c->cluster, r->cluster) != 0)
 		return "cluster: does not match this witness's configuration";
-	if (c->node[call->node].id != r->nodeid)
+	if (c->nodes == 0)
+		return NULL;
+	if (witness_find_node(call->w, call->auth->node)->id != r->nodeid)
 		return "nodeid: does not match this node's id in the witness's configuration";
 	for (unsigned int i = 0; i < r->members.count; i++) {
 		bool known = false;
@@ -114,6 +115,7 @@ json_t *witness_on_vote(struct witness_call *call, unsigned int *status)
 	wrong = vote_is_wrong(call, &r);
 	if (wrong != NULL)
 		return witness_refuse(call, status, 400, wrong);
+	call->w->caller[call->node].node.id = r.nodeid;
 	vote_lease_on(&call->w->vote, &r,
 		      seen_elsewhere(call, &r, line, sizeof(line)),
 		      call->now_ms, &a);

@@ -28,6 +28,7 @@ const struct fact node_facts_table[] = {
 	FACT(node_facts, disks_boot, FACT_WORD),
 	FACT(node_facts, disks_boot_why, FACT_TEXT),
 	FACT(node_facts, link_up, FACT_BOOL),
+	FACT(node_facts, wants_move, FACT_BOOL),
 	FACT(node_facts, cluster, FACT_COSTLY_TEXT),
 	FACT(node_facts, tickets, FACT_COSTLY_TEXT),
 	FACT(node_facts, states, FACT_COSTLY_TEXT),

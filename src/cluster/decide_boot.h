@@ -26,7 +26,7 @@ struct node_facts {
 	/* From remusd's status. */
 	struct ticket ticket;
 	const char *peer, *witnesses, *unfit, *disks, *disks_boot, *disks_boot_why;
-	bool link_up;
+	bool link_up, wants_move;
 
 	/* Costly: NULL until it is needed. */
 	const char *cluster;   /* the ticket in the configuration; "": it cannot be read */

@@ -3,6 +3,7 @@
 #include "decide_score.h"
 
 #include <stdio.h>
+#include "unfit_line.h"
 #include <string.h>
 
 /* Nodes of neighbouring versions compete with these numbers. */
@@ -73,7 +74,7 @@ static int of_primary(const struct node_facts *f, struct answer *a)
 	if (was_the_only_copy(f) && decide_says(f->states, f->peer, "primary"))
 		return SCORE_ONLY;
 	if (f->link_up && holds(f, TICKET_PROTECTED) && strcmp(f->ticket.backup, f->peer) == 0 &&
-	    has_changed_disks(f, f->self))
+	    (f->wants_move || has_changed_disks(f, f->self)))
 		return SCORE_BETTER_THERE;
 	return strcmp(f->seen, "primary protected") == 0 ? of_protected(f, a) : SCORE_PRIMARY;
 }
@@ -84,7 +85,7 @@ static int of_standby(const struct node_facts *f)
 		return SCORE_STANDBY;
 	/* A check has failed: no choice at all while the primary is there, whatever location
 	 * constraints prefer. */
-	if (f->unfit[0] != '\0')
+	if (unfit_for_switchover(f->unfit))
 		return f->link_up ? SCORE_NEVER : SCORE_LAST_RESORT;
 	/* Below a primary whose disks fail too, or the guest would move back and forth. */
 	return strcmp(f->disks, "failing") == 0 ? SCORE_LAST_RESORT : SCORE_STANDBY;

@@ -2,6 +2,10 @@
 # src/config/Makefile.inc - the reader of remus.conf(5).
 
 src_libremus_a_SOURCES += \
+	src/config/corosync_nodes.c \
+	src/config/corosync_nodes.h \
+	src/config/witness_list.c \
+	src/config/witness_list.h \
 	src/config/key_file.c \
 	src/config/key_file.h \
 	src/config/qemu_args.c \

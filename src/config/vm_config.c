@@ -65,6 +65,32 @@ static int give_lines(struct parse *p, const struct config_lines *lines)
 	return rc;
 }
 
+static int fill_for_witnesses(struct parse *p)
+{
+	struct vm_config *c = p->c;
+
+	if (c->node_witnesses && !config_given(p, "arbiter")) {
+		free(c->arbiter);
+		c->arbiter = strdup("witness");
+		if (c->arbiter == NULL)
+			return -ENOMEM;
+	}
+	if (strcmp(c->arbiter, "witness") != 0)
+		return 0;
+	if (c->node_witnesses && !config_given(p, "takeover"))
+		c->takeover_clients = c->alone_run;
+	/* Witnesses let the primary go on alone as soon as it knows that its
+	 * backup does not answer; it had better know soon. */
+	if (!config_given(p, "link_timeout") && !config_given(p, "heartbeat")) {
+		c->heartbeat_ms = c->node_witnesses ? 20 : 30;
+		c->link_timeout_ms = c->node_witnesses ? 100 : 150;
+		c->link_stall_ms = c->node_witnesses ? 1500 : 0;
+	}
+	if (!config_given(p, "output_timeout"))
+		c->output_timeout_ms = 2000;
+	return 0;
+}
+
 static int fill_computed(struct parse *p)
 {
 	struct vm_config *c = p->c;
@@ -75,14 +101,7 @@ static int fill_computed(struct parse *p)
 		c->gate = strdup(strcmp(c->driver, "fake") == 0	 ? "fake"
 				 : strcmp(c->driver, "xen") == 0 ? "plug"
 								 : "relay");
-	/* Witnesses let the primary go on alone as soon as it knows that its
-	 * backup does not answer; it had better know soon. */
-	if (strcmp(c->arbiter, "witness") == 0 &&
-	    !config_given(p, "link_timeout") && !config_given(p, "heartbeat")) {
-		c->heartbeat_ms = 30;
-		c->link_timeout_ms = 150;
-	}
-	return c->gate == NULL ? -ENOMEM : 0;
+	return c->gate == NULL ? -ENOMEM : fill_for_witnesses(p);
 }
 
 static int load(struct parse *p, const struct config_lines *lines)

@@ -41,6 +41,8 @@ struct vm_node {
 struct witness_address {
 	char name[VM_NAME_MAX + 1]; /* "w1" */
 	char url[256];		    /* "http://192.0.2.7:7071", or https: */
+	char spare_url[2][256];	    /* the same witness over other networks */
+	unsigned int spare_urls;
 };
 
 /* Where the guest sees a device, as lspci(8) shows it. */
@@ -62,6 +64,7 @@ struct vm_nic {
 	unsigned int vlan; /* of the bridge's, untagged for the guest; 0: none */
 	char mac[18];
 	enum vm_nic_model model;
+	uint8_t gateway[4]; /* an IPv4 address that must answer on its network; all zero: none */
 	struct vm_place at;
 	unsigned int line;
 };
@@ -190,16 +193,19 @@ struct vm_config {
 	enum compression compression;
 	uint32_t encode_threads; /* the loop's among them; 0: auto */
 	uint32_t heartbeat_ms, link_timeout_ms;
+	uint32_t link_stall_ms;	      /* conn.h; it has no key */
+	uint32_t output_timeout_ms;   /* for a backup that is slow; 0: none */
 	uint32_t shutdown_timeout_ms; /* 0: the guest is not asked */
 
 	/* who decides */
-	char *arbiter;	       /* operator (default) | witness */
+	char *arbiter;	       /* operator (default) | witness | both */
 	bool alone_run;	       /* ask a witness arbiter for `alone` when the
 				  backup is lost */
 	bool takeover_clients; /* a backup asks the witnesses by itself */
 	struct witness_address witness[WITNESSES_MAX];
 	unsigned int witnesses;
-	char *witness_key;     /* file; NULL only with arbiter operator */
+	bool node_witnesses;   /* `witness = nodes`, besides those: witness_list.h */
+	char *witness_key;     /* file; NULL: see witness_key_read() */
 	char *witness_ca;      /* NULL: the system's */
 	uint32_t lease_ms;     /* of alone(X) */
 	uint32_t witness_timeout_ms; /* of one request */

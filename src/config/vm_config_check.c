@@ -12,23 +12,25 @@
 
 #include "key_file.h"
 #include "util.h"
+#include "witness_list.h"
 
 #define MIB ((uint64_t)1 << 20)
 
 static int check_witnesses(struct parse *p)
 {
 	const struct vm_config *c = p->c;
-	bool wanted = strcmp(c->arbiter, "witness") == 0;
+	bool wanted = strcmp(c->arbiter, "operator") != 0;
 
-	if (!wanted && c->witnesses > 0)
-		return config_bad(p, p->witness_line[0],
+	if (!wanted && config_given(p, "witness"))
+		return config_bad(p, c->witnesses > 0 ? p->witness_line[0] : config_line_of(p, "witness"),
 				  "witness needs arbiter = witness");
-	if (wanted && c->witnesses == 0)
+	if (wanted && !config_given(p, "witness"))
 		return config_bad(p, config_line_of(p, "arbiter"),
-				  "arbiter = witness needs a 'witness'");
-	if (wanted && c->witness_key == NULL)
-		return config_bad(p, config_line_of(p, "arbiter"),
-				  "arbiter = witness needs 'witness_key'");
+				  "arbiter = %s needs a 'witness'", c->arbiter);
+	if (c->node_witnesses && c->lease_ms > NODE_WITNESS_LEASE_MAX_MS)
+		return config_bad(p, config_line_of(p, "lease"),
+				  "with witness = nodes, lease may be at most %ums",
+				  NODE_WITNESS_LEASE_MAX_MS);
 	if (c->takeover_clients && !wanted)
 		return config_bad(p, config_line_of(p, "takeover"),
 				  "takeover = clients needs arbiter = witness");
@@ -130,6 +132,10 @@ static int check_together(struct parse *p)
 			"link_timeout (%u ms) is less than twice heartbeat "
 			"(%u ms)",
 			c->link_timeout_ms, c->heartbeat_ms);
+	if (c->output_timeout_ms > 0 && c->output_timeout_ms < 200)
+		return config_bad(p, config_line_of(p, "output_timeout"),
+				  "output_timeout must be 0, or at least 200ms, not %ums",
+				  c->output_timeout_ms);
 	if (check_witnesses(p) < 0 || config_check_nodes(p) < 0)
 		return -EINVAL;
 	return config_check_disks(p);
@@ -185,6 +191,20 @@ static int read_key(struct parse *p)
 	return 0;
 }
 
+static int check_witness_key(struct parse *p)
+{
+	uint8_t key[VM_KEY_BYTES_MAX];
+	char why[512];
+	size_t bytes;
+	int rc;
+
+	if (p->c->witness_key != NULL || !config_given(p, "witness"))
+		return 0;
+	rc = witness_key_read(NULL, key, &bytes, why, sizeof(why));
+	explicit_bzero(key, sizeof(key));
+	return rc < 0 ? config_bad(p, config_line_of(p, "witness"), "%s", why) : 0;
+}
+
 int config_check(struct parse *p)
 {
 	int rc = check_together(p);
@@ -195,5 +215,7 @@ int config_check(struct parse *p)
 		rc = check_files(p);
 	if (rc == 0)
 		rc = read_key(p);
+	if (rc == 0)
+		rc = check_witness_key(p);
 	return rc;
 }

@@ -19,6 +19,7 @@ static const struct {
 	{ "recover", CONFIG_NOW },
 	{ "shutdown_timeout", CONFIG_NOW },
 	{ "parallel_syncs", CONFIG_NOW },
+	{ "output_timeout", CONFIG_NOW },
 	{ "key_file", CONFIG_NOW },
 	{ "disk", CONFIG_HOTPLUG },
 	{ "nic", CONFIG_HOTPLUG },

@@ -556,7 +556,7 @@ static int check_shared(struct parse *p)
 	c->shared = first != NULL && first->shared;
 	if (!c->shared)
 		return 0;
-	if (strcmp(c->arbiter, "witness") == 0)
+	if (strcmp(c->arbiter, "operator") != 0)
 		return config_bad(p, first->line,
 				  "disk: shared needs power fencing, which witnesses do not "
 				  "provide: use arbiter = operator, or give each node a disk of "

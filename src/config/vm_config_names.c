@@ -86,13 +86,17 @@ static int set_witness(struct parse *p, const struct key *k, char *value)
 	struct witness_address *w = &p->c->witness[p->c->witnesses];
 	char *name = config_word(&value), *url = config_word(&value);
 
+	if (url == NULL && strcasecmp(name, "nodes") == 0) {
+		p->c->node_witnesses = true;
+		return 0;
+	}
 	if (url == NULL)
 		url = "";
 	if (!vm_name_ok(name) || !url_ok(url) || config_word(&value) != NULL ||
 	    strlen(url) >= sizeof(w->url))
 		return config_bad(p, p->line,
-				  "%s must be NAME http://ADDRESS:PORT (or https:), not '%s "
-				  "%.64s'",
+				  "%s must be NAME http://ADDRESS:PORT (or https:) or 'nodes', not "
+				  "'%s %.64s'",
 				  k->name, name, url);
 	strcpy(w->name, name);
 	strcpy(w->url, url);
@@ -107,7 +111,9 @@ static bool show_witness(const struct vm_config *c, const struct key *k,
 	if (i < c->witnesses)
 		snprintf(buf, bytes, "%s %s", c->witness[i].name,
 			 c->witness[i].url);
-	return i < c->witnesses;
+	else
+		snprintf(buf, bytes, "nodes");
+	return i < c->witnesses + c->node_witnesses;
 }
 
 /* One more word at the end of a NULL-terminated list of `n`. */

@@ -4,8 +4,10 @@
  * the first card.
  *
  *	nic = TAP [bridge=BRIDGE] [vlan=N] [mac=ADDRESS] [model=MODEL] [at=BUS:SLOT.FN]
+ *	      [gateway=ADDRESS]
  *	nic = none
  */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,7 +19,9 @@
 #include "util.h"
 #include "vm_config_parse.h"
 
-#define WORDS "bridge=..., vlan=N, mac=..., model=virtio|e1000e|e1000|rtl8139, at=BUS:SLOT.FN"
+#define WORDS \
+	"bridge=..., vlan=N, mac=..., model=virtio|e1000e|e1000|rtl8139, at=BUS:SLOT.FN, " \
+	"gateway=ADDRESS"
 
 static const char *const models[] = { "virtio", "e1000e", "e1000", "rtl8139" };
 
@@ -28,6 +32,14 @@ static int read_bridge(struct parse *p, struct vm_nic *n, const char *value)
 				  "nic: bridge '%s' is not a valid network interface name (at "
 				  "most 15 bytes, no '/')", value);
 	strcpy(n->bridge, value);
+	return 0;
+}
+
+static int read_gateway(struct parse *p, struct vm_nic *n, const char *value)
+{
+	if (inet_pton(AF_INET, value, n->gateway) != 1 || n->gateway[0] == 0 || n->gateway[0] >= 224)
+		return config_bad(p, p->line, "nic: gateway must be a host's IPv4 address, not '%s'",
+				  value);
 	return 0;
 }
 
@@ -73,6 +85,7 @@ static const struct {
 	int (*read)(struct parse *p, struct vm_nic *n, const char *value);
 } words[] = {
 	{ "bridge=", read_bridge }, { "vlan=", read_vlan },   { "mac=", read_mac },
+	{ "gateway=", read_gateway },
 	{ "model=", read_model },   { "at=", read_at },
 };
 
@@ -150,6 +163,9 @@ static bool show_nic(const struct vm_config *c, const struct key *k, unsigned in
 	at = (size_t)snprintf(buf, bytes, "%s%s%s mac=%s model=%s", n->tap,
 			      n->bridge[0] != '\0' ? " bridge=" : "", n->bridge, n->mac,
 			      models[n->model]);
+	if (n->gateway[0] != 0 && at < bytes)
+		at += (size_t)snprintf(buf + at, bytes - at, " gateway=%u.%u.%u.%u", n->gateway[0],
+				       n->gateway[1], n->gateway[2], n->gateway[3]);
 	if (n->vlan != 0 && at < bytes)
 		at += (size_t)snprintf(buf + at, bytes - at, " vlan=%u", n->vlan);
 	if (n->at.given && at < bytes)
@@ -207,6 +223,8 @@ static int check_one(struct parse *p, unsigned int i)
 
 	if (strcmp(n->tap, n->bridge) == 0)
 		return config_bad(p, n->line, "nic: tap and bridge are both called '%s'", n->tap);
+	if (n->gateway[0] != 0 && strcmp(p->c->gate, "plug") == 0)
+		return config_bad(p, n->line, "nic: gateway needs gate relay");
 	if (n->vlan != 0 && n->bridge[0] == '\0')
 		return config_bad(p, n->line,
 				  "nic: vlan=%u applies to a bridge port: name the bridge too",

@@ -21,6 +21,11 @@ src_remusctl_SOURCES = \
 	src/ctl/change/remusctl_images.c \
 	src/ctl/change/remusctl_images.h \
 	src/ctl/change/remusctl_rekey.c \
+	src/ctl/change/remusctl_witness.c \
+	src/ctl/change/witness_calls.c \
+	src/ctl/change/witness_calls.h \
+	src/ctl/change/witness_wish.c \
+	src/ctl/change/witness_wish.h \
 	src/ctl/change/remusctl_reload.c \
 	src/ctl/disks/remusctl_quiesce.c \
 	src/ctl/disks/remusctl_quiesce.h \
@@ -80,6 +85,8 @@ src_remusctl_SOURCES += \
 	src/ctl/node/node_link.h \
 	src/ctl/node/node_remove.c \
 	src/ctl/node/node_remove.h \
+	src/ctl/node/node_witness.c \
+	src/ctl/node/node_witness.h \
 	src/ctl/node/node_session.c \
 	src/ctl/node/node_session.h \
 	src/ctl/node/remusctl_serve.c

@@ -132,10 +132,11 @@ enum ctl_exit ctl_shutdown(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_move(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes);
 
-/* ---- remusctl_protect.c, remusctl_rekey.c ---- */
+/* ---- remusctl_protect.c, remusctl_rekey.c, remusctl_witness.c ---- */
 
 enum ctl_exit ctl_protect(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_rekey(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_witness(const struct ctl *ctl, char *err, size_t err_bytes);
 
 /* ---- remusctl_apply.c, remusctl_remove.c, remusctl_serve.c ---- */
 

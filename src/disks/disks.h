@@ -147,6 +147,10 @@ void disks_look(struct disks *d, void (*done)(void *ctx), void *ctx);
 const struct disk_summary *disks_summary(const struct disks *d);
 /* `done`: disks_summary() shows all that was asked before.  Any number may wait for this. */
 void disks_refresh(struct disks *d, disks_done done, void *ctx);
+/* How long a disk keeps the store waiting, or has done so in its last sync; 0 without disks. */
+uint64_t disks_slow_ms(const struct disks *d);
+/* `done`: what was written so far is durable.  False, and it does not come: no store is ready. */
+bool disks_sync(struct disks *d, disks_done done, void *ctx);
 bool disks_outdated(const struct disks *d); /* guard_outdated() */
 int disks_moved(const struct disks *d, bool now); /* path_watch_moved(), as a disk's number */
 /* -errno: the paths are not watched, which is tried again each second; else 0. */

@@ -128,7 +128,23 @@ static void on_pulse(void *ctx, int rc, const char *text)
 	struct disks *d = ctx;
 
 	d->disk_ms = rc == 0 ? strtoull(word(text, "disk_ms"), NULL, 10) : 0;
+	d->sync_ms = rc == 0 ? strtoull(word(text, "sync_ms"), NULL, 10) : 0;
 	d->disk_hangs = d->disk_ms > DISK_HANGS_MS;
+}
+
+uint64_t disks_slow_ms(const struct disks *d)
+{
+	if (d == NULL || d->pulse == NULL)
+		return 0;
+	return max_u64(max_u64(d->disk_ms, d->sync_ms), store_ask_waits_ns(d->pulse) / NS_PER_MS);
+}
+
+bool disks_sync(struct disks *d, disks_done done, void *ctx)
+{
+	if (d == NULL || !d->ready)
+		return false;
+	disks_request(d, "sync", 0, done, ctx);
+	return true;
 }
 
 const char *disks_waits_for(const struct disks *d)

@@ -23,6 +23,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/status.h \
 	src/epoch/status_view.c \
 	src/epoch/status_view.h \
+	src/epoch/unfit_line.h \
 	src/epoch/verify_json.c \
 	src/epoch/verify_json.h \
 	src/epoch/backup/commit.c \
@@ -47,6 +48,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/backup/standby_away.c \
 	src/epoch/backup/standby_away.h \
 	src/epoch/backup/standby_disks.c \
+	src/epoch/backup/standby_health.c \
 	src/epoch/backup/standby_last.c \
 	src/epoch/backup/standby_link.c \
 	src/epoch/backup/standby_priv.h \
@@ -62,6 +64,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/primary_audit.c \
 	src/epoch/primary/primary_disks.c \
 	src/epoch/primary/primary_handover.c \
+	src/epoch/primary/primary_health.c \
 	src/epoch/primary/primary_last.c \
 	src/epoch/primary/primary_last.h \
 	src/epoch/primary/primary_link.c \
@@ -101,5 +104,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/timing/slowdown.h \
 	src/epoch/primary/timing/throttle.c \
 	src/epoch/primary/timing/throttle.h \
+	src/epoch/primary/timing/patience.c \
+	src/epoch/primary/timing/patience.h \
 	src/epoch/primary/timing/when.c \
 	src/epoch/primary/timing/when.h

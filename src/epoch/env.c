@@ -22,6 +22,7 @@ struct conn_params env_conn(const struct env *env, const struct conn_ops *ops, v
 		.threads = thread_pool_size(cfg->encode_threads),
 		.heartbeat_ms = cfg->heartbeat_ms,
 		.timeout_ms = cfg->link_timeout_ms,
+		.stall_ms = cfg->link_stall_ms,
 		.ops = ops,
 		.ctx = ctx,
 	};
@@ -29,10 +30,12 @@ struct conn_params env_conn(const struct env *env, const struct conn_ops *ops, v
 
 void env_conn_patient(const struct env *env, struct conn *c, bool patient)
 {
-	uint32_t ms = env->cfg->link_timeout_ms;
+	const struct vm_config *cfg = env->cfg;
+	uint32_t ms = cfg->link_timeout_ms;
 
 	if (c != NULL)
-		conn_set_timeout(c, patient && ms < ENV_PATIENT_MS ? ENV_PATIENT_MS : ms);
+		conn_set_times(c, cfg->heartbeat_ms, patient && ms < ENV_PATIENT_MS ? ENV_PATIENT_MS : ms,
+			       cfg->link_stall_ms);
 }
 
 void env_hello(const struct env *env, enum wire_role role,
@@ -45,9 +48,12 @@ void env_hello(const struct env *env, enum wire_role role,
 	out->version_max = WIRE_VERSION_MAX;
 	out->capabilities = HANDSHAKE_CAPABILITIES;
 	out->capabilities |= HANDSHAKE_CAP_FITNESS | HANDSHAKE_CAP_BUILD | HANDSHAKE_CAP_CONFIG;
+	out->capabilities |= HANDSHAKE_CAP_HEALTH | HANDSHAKE_CAP_NETWORK;
 	if (env->disks != NULL)
 		out->capabilities |= HANDSHAKE_CAP_DISKS | HANDSHAKE_CAP_DISK_CHECKS |
 				     HANDSHAKE_CAP_DISK_CHANGES | HANDSHAKE_CAP_LAST;
+	if (env->aops->judges || !env->aops->leases)
+		out->capabilities |= env->aops->judges ? HANDSHAKE_BY_WITNESSES : HANDSHAKE_BY_OPERATOR;
 	out->role = (uint8_t)role;
 	out->ticket_state = (uint8_t)t->state;
 	out->generation = t->generation;

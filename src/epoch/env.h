@@ -43,6 +43,7 @@ struct env {
 	bool lives; /* from running() to gone() */
 	const struct gate_ops *gops;
 	struct gate *gate;
+	struct addresses addresses; /* of the guest, wherever it runs */
 	struct fitness fitness;
 	struct reserve reserve; /* of a backup, for its takeover */
 	struct peer_config config;

@@ -9,6 +9,7 @@
 
 #include "env.h"
 #include "handshake.h"
+#include "unfit_line.h"
 #include "util.h"
 
 #define PRIMARY (1u << ROLE_PRIMARY)
@@ -39,9 +40,9 @@ static const struct row {
 			    false },
 	[FITNESS_SHARED] = { "shared", BACKUP, 30, "a shared disk does not respond on this node",
 			     false },
-	[FITNESS_WITNESSES] = { "witnesses", BACKUP, 5, NULL, false },
 	[FITNESS_KEY] = { "key", PRIMARY | BACKUP, 5, NULL, false },
 	[FITNESS_AUDIT] = { "audit", PRIMARY, 1800, "see MEMORY AUDIT in remusctl(8)", false },
+	[FITNESS_WITNESSES] = { "witnesses", BACKUP, 5, NULL, false },
 };
 
 /* Only bytes that the wire takes, so that both nodes show the same text. */
@@ -174,12 +175,12 @@ const char *fitness_unfit(const struct env *env, enum vm_role role, const struct
 {
 	const char *own = own_line(env, role, l);
 
-	return own[0] != '\0' ? own : l->received;
+	return unfit_for_switchover(own) || l->received[0] == '\0' ? own : l->received;
 }
 
 const char *fitness_obstacle(const struct env *env, const struct fitness_link *l)
 {
-	const char *theirs = l->received;
+	const char *theirs = unfit_for_switchover(l->received) ? l->received : "";
 
 	/* The backup may not know of that yet, or be of 0.2.0.  The texts are vm_verify.c's. */
 	if (primary_is_at_fault(env, ROLE_PRIMARY, l) &&

@@ -39,9 +39,9 @@ enum fitness_check {
 	FITNESS_QEMU, /* driver_ops.rehearse, as is the next */
 	FITNESS_TRIAL,
 	FITNESS_SHARED,
-	FITNESS_WITNESSES,
 	FITNESS_KEY,
 	FITNESS_AUDIT,
+	FITNESS_WITNESSES, /* last, for it may leave a switchover possible: unfit_line.h */
 	FITNESS_CHECKS
 };
 

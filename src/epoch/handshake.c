@@ -176,6 +176,8 @@ enum handshake_verdict handshake_judge(const struct wire_hello *local,
 				       const char *peer_node,
 				       struct wire_refuse *r)
 {
+	uint32_t either = local->capabilities | remote->capabilities;
+	enum handshake_verdict verdict;
 	char why[WIRE_TEXT_MAX + 1];
 
 	if (remote->version_min > local->version_max ||
@@ -213,7 +215,14 @@ enum handshake_verdict handshake_judge(const struct wire_hello *local,
 		return refuse_with(r, HANDSHAKE_REFUSE, local, WIRE_REFUSE_ROLE,
 				   "the peer of %s is %s, not %s", local->node,
 				   peer_node, remote->node);
-	return judge_roles(local, remote, r);
+	verdict = judge_roles(local, remote, r);
+	if (verdict == HANDSHAKE_OK && (either & HANDSHAKE_BY_OPERATOR) != 0 &&
+	    (either & HANDSHAKE_BY_WITNESSES) != 0)
+		return refuse_with(r, HANDSHAKE_REFUSE, local, WIRE_REFUSE_GEOMETRY,
+				   "only %s uses witnesses: give both nodes the same 'arbiter'",
+				   (local->capabilities & HANDSHAKE_BY_WITNESSES) != 0 ? local->node :
+											 remote->node);
+	return verdict;
 }
 
 int handshake_refusal_is_final(const struct wire_refuse *refuse,

@@ -42,6 +42,13 @@
 /* Memory is compared before all of it is sent (resync.h).  A backup with blank memory leaves
  * the bit out. */
 #define HANDSHAKE_CAP_RESYNC 0x20000u
+/* The backup answers WIRE_PROBE, and sends WIRE_HEALTH (patience.h). */
+#define HANDSHAKE_CAP_HEALTH 0x400000u
+/* It takes WIRE_ADDRESSES and WIRE_INPUT, and a move under Pacemaker. */
+#define HANDSHAKE_CAP_NETWORK 0x800000u
+/* The sender's arbiter is the operator, or the witnesses, and not both (arbiter.h). */
+#define HANDSHAKE_BY_OPERATOR 0x100000u
+#define HANDSHAKE_BY_WITNESSES 0x200000u
 #define HANDSHAKE_CAPABILITIES \
 	(HANDSHAKE_CAP_AUDIT | HANDSHAKE_CAP_HASHED | \
 	 WIRE_CAPABILITIES | HANDSHAKE_CAP_RANGES | HANDSHAKE_CAP_FAREWELL)

@@ -2,6 +2,8 @@
 # src/gate/Makefile.inc - the guest's network output, held until it is committed.
 
 src_libremus_a_SOURCES += \
+	src/gate/addresses.c \
+	src/gate/addresses.h \
 	src/gate/frame_queue.c \
 	src/gate/frame_queue.h \
 	src/gate/gate.c \
@@ -12,6 +14,10 @@ src_libremus_a_SOURCES += \
 	src/gate/gate_fake.h \
 	src/gate/gate_plug.c \
 	src/gate/gate_relay.c \
+	src/gate/gate_relay_priv.h \
+	src/gate/gate_relay_reach.c \
+	src/gate/own_frames.c \
+	src/gate/own_frames.h \
 	src/gate/permit.c \
 	src/gate/permit.h \
 	src/gate/permit_make.h \

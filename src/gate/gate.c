@@ -46,3 +46,17 @@ const char *gate_state_to_str(enum gate_state s)
 	}
 	return "?";
 }
+
+void gate_announce_nothing(struct gate *g, bool groups)
+{
+	(void)g;
+	(void)groups;
+}
+
+void gate_give_nothing(struct gate *g, const uint8_t *nic, const void *frame, size_t len)
+{
+	(void)g;
+	(void)nic;
+	(void)frame;
+	(void)len;
+}

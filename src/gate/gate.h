@@ -29,6 +29,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "addresses.h"
 #include "permit.h"
 #include "segments.h"
 #include "vm_config.h"
@@ -39,6 +40,14 @@ enum gate_state {
 	GATE_OPEN,	 /* guest frames pass while the ticket permit is live */
 };
 const char *gate_state_to_str(enum gate_state s);
+
+/* For a gate that sees the frames; `plug` does not.  Each may be NULL. */
+struct gate_watchers {
+	struct addresses *addresses; /* the gate keeps them current */
+	/* A unicast frame has come for the card with the address `nic`.  True: it is taken care of. */
+	bool (*diverts)(void *ctx, const uint8_t *nic, const void *frame, size_t len);
+	void *ctx;
+};
 
 struct gate_config {
 	const char *vm;	      /* VM name, for logs */
@@ -52,6 +61,7 @@ struct gate_config {
 	 * NULL: nobody wants to know.  `plug` cannot tell. */
 	void (*waits)(void *ctx);
 	void *waits_ctx;
+	struct gate_watchers watchers;
 };
 
 struct gate_stats {
@@ -68,6 +78,7 @@ struct gate_stats {
 
 struct gate_network {
 	char why[256];	     /* clients could not reach a guest here; "": no fault is known */
+	bool unsure;	     /* `why` says only that the check itself has failed */
 	uint64_t recoveries; /* grows when the path was repaired, or has come back */
 };
 
@@ -135,6 +146,12 @@ struct gate_ops {
 	 * leaves as every frame does.) */
 	void (*put)(struct gate *g, const void *frame, size_t len);
 
+	/* While the guest runs: a broadcast from each of its addresses leaves as its own frames do.
+	 * With `groups` it is also asked to report its multicast groups. */
+	void (*announce)(struct gate *g, bool groups);
+	/* Likewise: a frame that its previous host has diverted. */
+	void (*give)(struct gate *g, const uint8_t *nic, const void *frame, size_t len);
+
 	/* Let out, in order, all frames of epochs <= permit_epoch(p), each only
 	 * while permit_in_time(): what is too late waits for the next
 	 * acknowledgement.  A permit that is not PERMIT_ACK lets nothing out and
@@ -172,5 +189,9 @@ const struct gate_ops *gate_find(const char *name);
 /* set_nics() of a gate whose cards are fixed. */
 int gate_fixed_nics(struct gate *g, const struct vm_nic *nic, unsigned int nics, char *err,
 		    size_t err_bytes);
+
+/* announce() and give() of a gate that sees no frames. */
+void gate_announce_nothing(struct gate *g, bool groups);
+void gate_give_nothing(struct gate *g, const uint8_t *nic, const void *frame, size_t len);
 
 #endif

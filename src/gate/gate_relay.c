@@ -38,11 +38,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "gate_core.h"
-#include "net_watch.h"
-#include "resting_timer.h"
-#include "segments.h"
-#include "tap_worker.h"
+#include "gate_relay_priv.h"
 #include "util.h"
 
 #define SOCKET_BYTES (4 << 20)
@@ -52,30 +48,6 @@
 /* barrier(): more frames than any socket of SOCKET_BYTES can hold mean that
  * the guest still sends. */
 #define BARRIER_FRAMES_MAX (SOCKET_BYTES / 64)
-
-struct port {
-	struct gate *gate;
-	unsigned int card;
-	struct tap tap;
-	bool tap_watched;
-	bool tap_refuses; /* said so already */
-	int ours, guests; /* the socket pair; -1: none yet */
-	struct segments *late; /* came while CLOSED */
-};
-
-struct gate {
-	struct gate_core core;
-	qb_loop_t *loop;
-	struct port *port[VM_NICS_MAX];
-	unsigned int ports;
-	struct net_watch *watch;
-	struct tap_worker worker;
-	uint64_t recoveries; /* of the last report */
-	struct loop_timer timer;
-	struct mmsghdr msgs[FRAME_BATCH];
-	struct iovec iovs[FRAME_BATCH];
-	uint8_t inbound[FRAME_BYTES_MAX + 1];
-};
 
 /* ---- guest -> TAP ---- */
 
@@ -137,6 +109,9 @@ static int take_batch(struct port *p)
 
 		if (g->msgs[i].msg_hdr.msg_flags & MSG_TRUNC)
 			len = FRAME_BYTES_MAX + 1;
+		if (g->watchers.addresses != NULL)
+			addresses_sent(g->watchers.addresses, g->core.mac[p->card], g->iovs[i].iov_base,
+				       len);
 		gate_core_take(&g->core, p->card, i, len);
 	}
 	gate_core_pass(&g->core);
@@ -181,7 +156,7 @@ static int32_t on_guest(int32_t fd, int32_t revents, void *data)
 
 /* ---- TAP -> guest ---- */
 
-static void send_inbound(void *ctx, const void *frame, size_t len)
+void relay_send_inbound(void *ctx, const void *frame, size_t len)
 {
 	const struct port *p = ctx;
 	struct gate_stats *n = &p->gate->core.n;
@@ -197,8 +172,10 @@ static void pass_inbound(struct port *p, size_t len)
 {
 	struct gate *g = p->gate;
 
+	if (relay_intercepts(p, g->inbound, len))
+		return;
 	if (g->core.state != GATE_CLOSED) {
-		send_inbound(p, g->inbound, len);
+		relay_send_inbound(p, g->inbound, len);
 		return;
 	}
 	/* Nobody runs that could read, and frames that waited in the socket
@@ -264,6 +241,7 @@ static void relay_network(struct gate *g, struct gate_network *out)
 			set_err(out->why, sizeof(out->why), rc, "tap '%s': cannot poll it: %s",
 				p->tap.name, strerror(-rc));
 	}
+	relay_probe_gateways(g, out);
 }
 
 /* ---- life ---- */
@@ -384,6 +362,7 @@ static int set_ports(struct gate *g, const struct vm_nic *nic, unsigned int nics
 		if (port[i]->card != GATE_NO_CARD)
 			to[port[i]->card] = i;
 		port[i]->card = i;
+		memcpy(port[i]->gateway, nic[i].gateway, sizeof(nic[i].gateway));
 		net_watch_add(g->watch, &nic[i], &port[i]->tap);
 	}
 	for (unsigned int i = 0; i < g->ports; i++)
@@ -415,6 +394,7 @@ static int relay_create(struct gate **out, const struct gate_config *cfg,
 		return set_err(err, err_bytes, -ENOMEM, "gate of %s: out of memory",
 			       cfg->vm);
 	g->loop = loop;
+	g->watchers = cfg->watchers;
 	rc = gate_core_init(&g->core, cfg, &core_ops, g, err, err_bytes);
 	if (rc == 0 && (g->watch = net_watch_new(g->core.vm)) == NULL)
 		rc = set_err(err, err_bytes, -ENOMEM, "gate of %s: out of memory", cfg->vm);
@@ -540,7 +520,7 @@ static int relay_open(struct gate *g, const struct permit *p)
 	arm_timer(g);
 	/* It runs; before, its cards would not have taken them in. */
 	for (unsigned int i = 0; i < g->ports; i++)
-		segments_drain(g->port[i]->late, now_boot_ns(), send_inbound,
+		segments_drain(g->port[i]->late, now_boot_ns(), relay_send_inbound,
 			       g->port[i]);
 	return 0;
 }
@@ -572,6 +552,8 @@ const struct gate_ops gate_relay_ops = {
 	.barrier = relay_barrier,
 	.segments = relay_segments,
 	.put = relay_put,
+	.announce = relay_announce,
+	.give = relay_give,
 	.release = relay_release,
 	.open = relay_open,
 	.shut = relay_shut,

@@ -8,6 +8,7 @@ src_libremus_a_SOURCES += \
 	src/link/channel.h \
 	src/link/conn.c \
 	src/link/conn.h \
+	src/link/conn_flow.c \
 	src/link/conn_io.c \
 	src/link/conn_listen.c \
 	src/link/conn_priv.h \

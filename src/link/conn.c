@@ -119,14 +119,24 @@ static uint64_t sooner(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
+static uint64_t longest_ns(const struct conn *c)
+{
+	return max_u64(c->timeout_ms, c->stall_ms) * NS_PER_MS;
+}
+
+static uint64_t silent_at_ns(const struct conn *c)
+{
+	return sooner(max_u64(c->received_ns, c->host_alive_ns) + c->timeout_ms * NS_PER_MS,
+		      c->received_ns + longest_ns(c));
+}
+
 static void arm_timer(struct conn *c)
 {
 	uint64_t now = now_mono_ns();
-	uint64_t timeout = c->timeout_ms * NS_PER_MS;
-	uint64_t due = c->began_ns + timeout;
+	uint64_t due = c->began_ns + longest_ns(c);
 
 	if (c->state == UP)
-		due = sooner(c->received_ns + timeout,
+		due = sooner(silent_at_ns(c),
 			     c->probed_ns + c->heartbeat_ms * NS_PER_MS);
 	loop_timer_set(&c->timer, c->loop, PRIORITY, due > now ? due - now : 0, c, on_timer);
 }
@@ -250,17 +260,34 @@ static void on_kick(void *data)
 	let_go(c);
 }
 
+/* With nothing unacknowledged, this side has stalled and the host had nothing to answer. */
+static void look_at_host(struct conn *c)
+{
+	struct conn_flow f = conn_flow(c);
+	uint64_t now = now_mono_ns();
+
+	if (c->stall_ms > 0 && f.acked_bytes > 0)
+		c->host_alive_ns = now - (f.waiting_bytes == 0 ? 0 : min_u64(f.last_ack_ms * NS_PER_MS, now));
+}
+
 static void check_silence(struct conn *c)
 {
 	char why[64];
 
-	/* We may have been stopped ourselves; what came meanwhile counts. */
-	if (now_mono_ns() - c->received_ns >= c->timeout_ms * NS_PER_MS)
-		conn_receive_some(c);
-	if (c->state != UP ||
-	    now_mono_ns() - c->received_ns < c->timeout_ms * NS_PER_MS)
+	if (now_mono_ns() < silent_at_ns(c))
 		return;
-	snprintf(why, sizeof(why), "silent for %" PRIu32 " ms", c->timeout_ms);
+	/* We may have been stopped ourselves; what came meanwhile counts. */
+	conn_receive_some(c);
+	if (c->state != UP)
+		return;
+	look_at_host(c);
+	if (now_mono_ns() < silent_at_ns(c))
+		return;
+	if (c->host_alive_ns + c->timeout_ms * NS_PER_MS > now_mono_ns())
+		snprintf(why, sizeof(why), "silent for %" PRIu64 " ms, although its host responds",
+			 longest_ns(c) / NS_PER_MS);
+	else
+		snprintf(why, sizeof(why), "silent for %" PRIu32 " ms", c->timeout_ms);
 	conn_end(c, -ETIMEDOUT, why);
 }
 
@@ -272,7 +299,7 @@ static void on_timer(void *data)
 	hold(c);
 	if (c->state == UP)
 		check_silence(c);
-	else if (age >= c->timeout_ms * NS_PER_MS)
+	else if (age >= longest_ns(c))
 		conn_end(c, -ETIMEDOUT, c->state == CONNECTING ?
 					   "the connection attempt timed out" :
 					   "the TLS handshake timed out");
@@ -404,6 +431,7 @@ static int conn_new(struct conn **out, const struct conn_params *p, int fd,
 	c->ctx = p->ctx;
 	c->heartbeat_ms = p->heartbeat_ms;
 	c->timeout_ms = p->timeout_ms;
+	c->stall_ms = p->stall_ms;
 	snprintf(c->peer, sizeof(c->peer), "%s", peer);
 	rc = open_channel(c, p, side, err, err_bytes);
 	if (rc < 0) {
@@ -572,19 +600,30 @@ uint32_t conn_path_rtt_us(const struct conn *c)
 }
 
 /* The timer comes by for each heartbeat. */
-void conn_set_timeout(struct conn *c, uint32_t timeout_ms)
+void conn_set_times(struct conn *c, uint32_t heartbeat_ms, uint32_t timeout_ms, uint32_t stall_ms)
 {
+	bool faster = heartbeat_ms < c->heartbeat_ms && c->state == UP;
+
+	/* At the previous pace, the new timeout may be over already. */
+	if (faster) {
+		conn_send_probe(c);
+		c->received_ns = now_mono_ns();
+	}
+	c->heartbeat_ms = heartbeat_ms;
 	c->timeout_ms = timeout_ms;
+	c->stall_ms = stall_ms;
+	if (faster)
+		arm_timer(c);
 }
 
 bool conn_overslept(const struct conn *c)
 {
-	return now_boot_ns() >= conn_awake_until(c);
+	return c->slept || now_boot_ns() >= c->awake_boot_ns + longest_ns(c);
 }
 
 uint64_t conn_awake_until(const struct conn *c)
 {
-	return c->slept ? 0 : c->awake_boot_ns + c->timeout_ms * NS_PER_MS;
+	return c->slept || c->woke_ns != 0 ? 0 : c->awake_boot_ns + c->timeout_ms * NS_PER_MS;
 }
 
 void conn_stats(const struct conn *c, struct conn_stats *out)

@@ -60,6 +60,9 @@ struct conn_params {
 	unsigned int threads;	  /* the most that TLS uses in `apart`; 0 is 1 */
 	uint32_t heartbeat_ms;
 	uint32_t timeout_ms;	  /* also of connect and handshake */
+	/* A peer may be silent for so long while its kernel acknowledges what we send: its host is
+	 * alive then, and only busy.  0: no longer than timeout_ms. */
+	uint32_t stall_ms;
 	const struct conn_ops *ops;
 	void *ctx;
 };
@@ -125,20 +128,31 @@ void conn_rest(struct conn *c, bool again);
 void conn_wait(struct conn *c);
 void conn_go_on(struct conn *c);
 
-/* Another timeout_ms, which counts from what was heard last. */
-void conn_set_timeout(struct conn *c, uint32_t timeout_ms);
+/* Those of conn_params; they count from what was heard last. */
+void conn_set_times(struct conn *c, uint32_t heartbeat_ms, uint32_t timeout_ms, uint32_t stall_ms);
 
 /* Bytes not yet taken by the kernel: ours and the socket's send queue. */
 size_t conn_unsent_bytes(struct conn *c);
 
-/* Our loop has not come by for timeout_ms, as after SIGSTOP or a suspend of the
+/* Our loop has not come by for timeout_ms and stall_ms, as after SIGSTOP or a suspend of the
  * host: the peer may have given us up meanwhile, and what is read now may be
  * older than that.  To be asked in frame(). */
 bool conn_overslept(const struct conn *c);
 
 /* CLOCK_BOOTTIME, ns: from then on what was heard before counts for nothing, if
- * our loop does not come by again; 0 once it has overslept. */
+ * our loop does not come by again; 0 after a stall of timeout_ms, until the peer
+ * has answered a later heartbeat. */
 uint64_t conn_awake_until(const struct conn *c);
+
+/* TCP's view; all zero if the kernel does not tell. */
+struct conn_flow {
+	uint64_t acked_bytes, received_bytes;
+	uint64_t waiting_bytes; /* to be sent or acknowledged */
+	uint32_t last_ack_ms;	/* ago */
+	bool window_open;	/* the peer has room for a full segment */
+	uint32_t mtu;
+};
+struct conn_flow conn_flow(const struct conn *c);
 
 struct conn_stats {
 	uint64_t sent_bytes;	 /* wire bytes before TLS */

@@ -74,6 +74,8 @@ void conn_send_probe(struct conn *c)
 	/* What waits in the socket is not new for having been read later. */
 	if (c->awake_boot_ns != 0 && conn_overslept(c))
 		c->slept = true;
+	if (c->awake_boot_ns != 0 && now_boot_ns() >= c->awake_boot_ns + c->timeout_ms * NS_PER_MS)
+		c->woke_ns = hb.sent_ns;
 	c->awake_boot_ns = now_boot_ns();
 	queue_small(c, frame, wire_put_heartbeat(frame, &hb));
 }
@@ -131,6 +133,8 @@ static void take_heartbeat(struct conn *c, const uint8_t *payload, size_t len)
 		end_malformed(c, WIRE_HEARTBEAT);
 		return;
 	}
+	if (hb.sent_ns == 0 && hb.echo_ns >= c->woke_ns)
+		c->woke_ns = 0;
 	if (hb.sent_ns != 0) {
 		c->unanswered = hb.sent_ns;
 		answer_heartbeat(c);

@@ -33,6 +33,9 @@ struct conn {
 	uint64_t probed_ns;   /* when the last heartbeat was sent */
 	uint64_t awake_boot_ns; /* the same, on a clock that a suspended host
 				   does not stop */
+	uint32_t stall_ms;
+	uint64_t host_alive_ns; /* when the peer's kernel was last known to be */
+	uint64_t woke_ns;	/* from a stall; 0: the peer has answered since */
 	bool slept;	      /* longer than timeout_ms, once */
 	uint64_t unanswered;  /* sent_ns of a heartbeat; 0: none */
 	bool room_wanted;

@@ -56,6 +56,10 @@ static const struct {
 	[WIRE_CONFIG] = { "CONFIG", 1, WIRE_CONFIG_MAX },
 	[WIRE_LAST] = { "LAST", 16, 16 },
 	[WIRE_LAST_ACK] = { "LAST_ACK", 16, 16 },
+	[WIRE_PROBE] = { "PROBE", 0, WIRE_PROBE_BYTES },
+	[WIRE_HEALTH] = { "HEALTH", 16, 16 },
+	[WIRE_ADDRESSES] = { "ADDRESSES", 0, WIRE_ADDRESSES_MAX },
+	[WIRE_INPUT] = { "INPUT", 20, WIRE_INPUT_MAX },
 };
 
 static bool type_is_known(unsigned int type)
@@ -343,6 +347,15 @@ size_t wire_put_heartbeat(uint8_t *buf, const struct wire_heartbeat *m)
 	return finish(buf, WIRE_HEARTBEAT, p);
 }
 
+size_t wire_put_health(uint8_t *buf, const struct wire_health *m)
+{
+	uint8_t *p = put_u32(buf + WIRE_HEADER_BYTES, m->answers);
+
+	p = put_u32(p, m->disk_ms);
+	p = put_u32(p, m->cpu_percent);
+	return finish(buf, WIRE_HEALTH, put_u32(p, m->swapped_pages));
+}
+
 size_t wire_put_progress(uint8_t *buf, const struct wire_progress *m)
 {
 	uint8_t *p = put_u64(buf + WIRE_HEADER_BYTES, m->page_records);
@@ -628,6 +641,18 @@ int wire_get_heartbeat(const uint8_t *buf, size_t len,
 	out->sent_ns = get_u64(&c);
 	out->echo_ns = get_u64(&c);
 	return done(&c, heartbeat_is_valid(out));
+}
+
+int wire_get_health(const uint8_t *buf, size_t len, struct wire_health *out)
+{
+	struct cursor c = { buf, len, false };
+	uint32_t answers = get_u32(&c);
+
+	out->answers = answers != 0;
+	out->disk_ms = get_u32(&c);
+	out->cpu_percent = get_u32(&c);
+	out->swapped_pages = get_u32(&c);
+	return done(&c, answers <= 1);
 }
 
 int wire_get_progress(const uint8_t *buf, size_t len, struct wire_progress *out)

@@ -17,6 +17,7 @@
 #ifndef REMUS_WIRE_H
 #define REMUS_WIRE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -62,9 +63,18 @@ enum wire_type {
 	/* in use when both HELLOs have HANDSHAKE_CAP_LAST */
 	WIRE_LAST = 30,	      /* primary: the guest has ended; its last writes follow */
 	WIRE_LAST_ACK = 31,   /* backup: it has them, and no checkpoint any more */
+	/* in use when both HELLOs have HANDSHAKE_CAP_HEALTH */
+	WIRE_PROBE = 32,      /* primary: padding; the backup syncs its disks, and answers */
+	WIRE_HEALTH = 33,     /* backup: what slows it down */
+	/* in use when both HELLOs have HANDSHAKE_CAP_NETWORK */
+	WIRE_ADDRESSES = 34,  /* primary: those that the guest has sent from (addresses.h) */
+	WIRE_INPUT = 35,      /* in a move: a NIC's address, and a frame that came for it */
 };
 #define WIRE_MODELS_MAX 8192
 #define WIRE_CONFIG_MAX 32768
+#define WIRE_PROBE_BYTES 131072
+#define WIRE_ADDRESSES_MAX 20480
+#define WIRE_INPUT_MAX 65536
 /* "?" for an unknown type. */
 const char *wire_type_to_str(unsigned int type);
 
@@ -291,5 +301,15 @@ int wire_get_resync_ack(const uint8_t *buf, size_t len, struct wire_resync_ack *
  * and *frame_len, which point into buf; 0 behind the last; -EBADMSG. */
 int wire_get_output_frame(const uint8_t *buf, size_t len, size_t *at,
 			  const uint8_t **frame, size_t *frame_len);
+
+struct wire_health {
+	bool answers;		 /* the PROBE */
+	uint32_t disk_ms;	 /* of its last sync, or of the one that it waits for */
+	uint32_t cpu_percent;	 /* of the last second, remusd has waited for a CPU */
+	uint32_t swapped_pages; /* its host has read from swap in that time */
+};
+
+size_t wire_put_health(uint8_t *buf, const struct wire_health *m);
+int wire_get_health(const uint8_t *buf, size_t len, struct wire_health *out);
 
 #endif

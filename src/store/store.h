@@ -139,6 +139,8 @@ int store_check(struct store *s);
 int store_finish(struct store *s);
 /* Nothing is written any more until the next store_open(): records the disks as they are. */
 int store_rest(const struct store *s);
+/* Writes back what the disks have got so far.  Whoever needs a failure learns of it too. */
+int store_sync(struct store *s);
 /* The guest is about to boot from disks that are new, or that were found changed at the start.
  * `claim`: boot_claims().  -ESTALE: they are in another condition; -EUCLEAN: torn. */
 int store_accept(struct store *s, bool claim);

@@ -105,6 +105,16 @@ int store_sync_error(const struct store *s, uint64_t failures)
 	return rc;
 }
 
+int store_sync(struct store *s)
+{
+	int rc;
+
+	pthread_mutex_lock(&s->disks.lock);
+	rc = backing_flush(s->disks.backing);
+	pthread_mutex_unlock(&s->disks.lock);
+	return rc;
+}
+
 int link_flush(struct link *l)
 {
 	const struct store *s = l->store;

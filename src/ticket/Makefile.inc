@@ -6,6 +6,7 @@ src_libremus_a_SOURCES += \
 	src/ticket/arbiter.h \
 	src/ticket/arbiter_operator.c \
 	src/ticket/arbiter_witness.c \
+	src/ticket/arbiter_witness_census.c \
 	src/ticket/arbiter_witness_priv.h \
 	src/ticket/arbiter_witness_report.c \
 	src/ticket/report_board.c \
@@ -23,6 +24,9 @@ src_libremus_a_SOURCES += \
 	src/ticket/ticket_proposer_priv.h \
 	src/ticket/ticket_register.c \
 	src/ticket/ticket_register.h \
+	src/ticket/ticket_roster.c \
+	src/ticket/ticket_roster.h \
+	src/ticket/ticket_upkeep.c \
 	src/ticket/witness_apart.c \
 	src/ticket/witness_apart.h \
 	src/ticket/witness_auth.c \

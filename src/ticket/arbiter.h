@@ -5,7 +5,9 @@
  *   operator  whoever types remusctl decides, and is responsible: a person, or
  *             Pacemaker by its quorum and fencing, through the agent; the
  *             register is this node's own file (arbiter_operator.c)
- *   witness   the service's clients (remus-witness)
+ *   witness   a majority of remus-witness(8)
+ *   both      each of the two must agree.  A running VM passes through it from one to the
+ *             other: it is safe beside a node with either
  *
  * An arbiter is the only source of PERMIT_TICKET (permit.h).  Every request
  * ends in exactly one `done`, from the loop and never from inside the request;
@@ -14,6 +16,7 @@
 #ifndef REMUS_ARBITER_H
 #define REMUS_ARBITER_H
 
+#include <jansson.h>
 #include <limits.h>
 #include <qb/qbloop.h>
 #include <stdbool.h>
@@ -73,6 +76,8 @@ struct arbiter_report {
 	/* A backup: when its connection to the primary ended, by CLOCK_BOOTTIME; it
 	 * has acknowledged nothing since.  0: it may have. */
 	uint64_t parted_at_ms;
+	bool has_guest;
+	uint64_t confirmed_ms; /* as in struct ticket_upkeep */
 };
 
 /* From the loop. */
@@ -88,11 +93,20 @@ struct arbiter_events {
 	void (*report)(void *ctx, struct arbiter_report *out);
 };
 
+/* Could a backup get the ticket? */
+enum arbiter_reach {
+	REACH_ENOUGH = 0,
+	REACH_NEEDS_PEER, /* only with the witness on the primary's host */
+	REACH_SILENT,	  /* too few witnesses respond */
+	REACH_FORGOTTEN,  /* too few have a vote and the ticket; just after a change that may pass */
+};
+
 struct arbiter_ops {
 	const char *name;
 	/* It can tell by itself whether a primary that lost its backup may go
 	 * on: nobody has to vouch for that. */
 	bool judges;
+	bool leases; /* its permits run out */
 	/* `self` indexes cfg->node.  0, or -errno with a line. */
 	int (*create)(struct arbiter **out, const struct vm_config *cfg,
 		      int self, qb_loop_t *loop, char *err, size_t err_bytes);
@@ -104,9 +118,15 @@ struct arbiter_ops {
 	/* "", or one line, valid until the next call: this node's own copy of the
 	 * ticket could not be stored now, so that it could not take over. */
 	const char *(*unfit)(struct arbiter *a);
-	/* So many of the arbiters that are elsewhere answer with an older ticket, or with none, that
-	 * no majority can have ours.  Just after a change, their answers may be outdated. */
-	bool (*forgotten)(const struct arbiter *a);
+	/* `names` gets those of the witnesses that are lacking. */
+	enum arbiter_reach (*reach)(const struct arbiter *a, char *names, size_t bytes);
+	/* {settled, lost, witnesses: [{name, url, responds, seated, votes, why}]}; only the node with
+	 * the guest knows of votes.  NULL: out of memory. */
+	json_t *(*census)(const struct arbiter *a);
+	/* The witnesses of these names, and no others, are to have no vote. */
+	void (*retire)(struct arbiter *a, const json_t *names);
+	/* A request is under way. */
+	bool (*is_busy)(const struct arbiter *a);
 	/* Once, right after create(): whom to tell.  An arbiter whose permits do
 	 * not run out has nothing to tell. */
 	void (*watch)(struct arbiter *a, const struct arbiter_events *events,
@@ -123,6 +143,7 @@ struct arbiter_ops {
 
 extern const struct arbiter_ops arbiter_operator_ops;
 extern const struct arbiter_ops arbiter_witness_ops;
+extern const struct arbiter_ops arbiter_both_ops;
 /* NULL: no such arbiter in this build. */
 const struct arbiter_ops *arbiter_find(const char *name);
 

@@ -125,10 +125,29 @@ static uint64_t operator_silent_ms(const struct arbiter *a)
 	return 0;
 }
 
-static bool operator_forgotten(const struct arbiter *a)
+static enum arbiter_reach operator_reach(const struct arbiter *a, char *names, size_t bytes)
 {
 	(void)a;
-	return false;
+	(void)bytes;
+	names[0] = '\0';
+	return REACH_ENOUGH;
+}
+
+static json_t *operator_census(const struct arbiter *a)
+{
+	(void)a;
+	return json_pack("{s:b, s:b, s:[]}", "settled", true, "lost", false, "witnesses");
+}
+
+static void operator_retire(struct arbiter *a, const json_t *names)
+{
+	(void)a;
+	(void)names;
+}
+
+static bool operator_is_busy(const struct arbiter *a)
+{
+	return a->done != NULL;
 }
 
 /* Nobody judges by what this node does. */
@@ -151,7 +170,10 @@ const struct arbiter_ops arbiter_operator_ops = {
 	.request = operator_request,
 	.ticket = operator_ticket,
 	.unfit = operator_unfit,
-	.forgotten = operator_forgotten,
+	.reach = operator_reach,
+	.census = operator_census,
+	.retire = operator_retire,
+	.is_busy = operator_is_busy,
 	.watch = operator_watch,
 	.silent_ms = operator_silent_ms,
 	.ceased = operator_ceased,

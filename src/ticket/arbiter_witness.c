@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * arbiter_witness.c - the service's clients decide, by majority.
+ * arbiter_witness.c - witnesses decide, by majority.
  *
  * The register is theirs (ticket_register.h); ticket_proposer.c asks, and
  * renews the lease, by ticket_courier.c; here are its clock, and this node's own
@@ -86,7 +86,7 @@ static void note(void *data)
 	char why[512] = "";
 	int rc;
 
-	if (a->request.move != ARBITER_NOTE) {
+	if (!a->local) {
 		pump(a);
 		return;
 	}
@@ -126,6 +126,15 @@ static uint32_t give_up_ms(const struct arbiter *a, enum ticket_purpose purpose)
 	return a->request.briefly ? BRIEFLY_MS : GIVE_UP_MS;
 }
 
+/* Whoever vouches for the peer's end vouches for this node's ticket too, as it would without
+ * witnesses.  But a backup's ticket may be outdated without anybody's knowing. */
+static enum ticket_founding founding(const struct arbiter *a, enum ticket_purpose purpose)
+{
+	if (a->with_operator || (a->request.peer_is_dead && purpose != TICKET_FOR_TAKEOVER))
+		return FOUNDS_WITH_MAJORITY;
+	return purpose == TICKET_FOR_BOOT ? FOUNDS_WITH_ALL : FOUNDS_NEVER;
+}
+
 static int begin_round(struct arbiter *a, enum ticket_purpose purpose,
 		       const char *target)
 {
@@ -134,6 +143,8 @@ static int begin_round(struct arbiter *a, enum ticket_purpose purpose,
 		.above = a->request.told.generation,
 		.of_many = is_of_many(a),
 		.known = a->ticket,
+		.founds = founding(a, purpose),
+		.ahead = a->with_operator,
 		.give_up_ms = give_up_ms(a, purpose),
 	};
 
@@ -185,21 +196,12 @@ static void decided(struct arbiter *a, const struct ticket_outcome *o)
 	       why);
 }
 
-bool arbiter_is_later(const struct ticket *t, const struct ticket *than)
-{
-	if (t->generation != than->generation)
-		return t->generation > than->generation;
-	if (t->state == TICKET_NONE || than->state == TICKET_NONE)
-		return than->state != TICKET_NONE;
-	return t->state == TICKET_ALONE && !ticket_equal(t, than);
-}
-
 /* That we are the backup of a generation, only its primary can tell us, when
  * we hold its epoch: taking over one that we have nothing of would lose what
  * was seen. */
 static bool is_worth_knowing(const struct arbiter *a, const struct ticket *t)
 {
-	return arbiter_is_later(t, &a->ticket) &&
+	return ticket_is_later(t, &a->ticket) &&
 	       !(t->state == TICKET_PROTECTED &&
 		 strcmp(t->backup, a->self) == 0);
 }
@@ -248,7 +250,7 @@ static void pass_on(struct arbiter *a)
 	if (until == 0 && a->ticket.state == TICKET_ALONE &&
 	    strcmp(a->ticket.holder, a->self) == 0 &&
 	    ticket_proposer_known(a->proposer, &t) &&
-	    arbiter_is_later(&t, &a->ticket)) {
+	    ticket_is_later(&t, &a->ticket)) {
 		if (know(a, &t, why, sizeof(why)) < 0)
 			qb_log(LOG_ERR, "%s: %s", a->cfg->name, why);
 		a->events->lost(a->events_ctx, &t);
@@ -320,6 +322,22 @@ void arbiter_moved_meanwhile(struct arbiter *a, const struct ticket *now)
 	pump(a);
 }
 
+void arbiter_upkeep(struct arbiter *a)
+{
+	struct ticket_upkeep u = { .known = a->ticket, .ahead = a->with_operator,
+				   .retired = a->retired };
+	struct arbiter_report r = { 0 };
+
+	if (a->events == NULL || a->done != NULL || strcmp(a->ticket.holder, a->self) != 0)
+		return;
+	a->events->report(a->events_ctx, &r);
+	if (!r.has_guest)
+		return;
+	u.confirmed_ms = r.confirmed_ms;
+	ticket_proposer_upkeep(a->proposer, &u, now_boot_ms());
+	pump(a);
+}
+
 /* This host may have been paused by its hypervisor, and the clock that the lease
  * is counted by with it. */
 static void on_clock_jump(void *ctx)
@@ -341,13 +359,13 @@ static int new_client(struct arbiter *a, char *err, size_t err_bytes)
 {
 	struct witness_client_config c = {
 		.self = a->self,
-		.witnesses = a->cfg->witnesses,
+		.witnesses = a->list.n,
 		.key_file = a->cfg->witness_key,
 		.ca_file = a->cfg->witness_ca,
 		.timeout_ms = a->cfg->witness_timeout_ms,
 	};
 
-	memcpy(c.witness, a->cfg->witness, sizeof(c.witness));
+	memcpy(c.witness, a->list.witness, sizeof(c.witness));
 	return witness_client_new(&a->client, &c, a->loop, err, err_bytes);
 }
 
@@ -375,14 +393,14 @@ static int new_courier(struct arbiter *a, char *err, size_t err_bytes)
 	struct ticket_proposer_config c = {
 		.vm = a->cfg->name,
 		.self = a->self,
-		.witnesses = a->cfg->witnesses,
+		.witnesses = a->list.n,
 		.lease_ms = a->cfg->lease_ms,
 		.answer_ms = a->cfg->witness_timeout_ms,
 	};
 	int rc;
 
 	for (unsigned int i = 0; i < c.witnesses; i++)
-		c.name[i] = a->cfg->witness[i].name;
+		c.name[i] = a->list.witness[i].name;
 	rc = ticket_courier_new(&a->courier, &c, a->client, &events, a, err,
 				err_bytes);
 	if (rc == 0)
@@ -414,10 +432,13 @@ static int witness_create(struct arbiter **out, const struct vm_config *cfg,
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	a->loop = loop;
 	a->cfg = cfg;
+	a->with_operator = cfg->arbiter != NULL && strcmp(cfg->arbiter, "both") == 0;
 	loop_soon_init(&a->soon, loop, note, a);
 	a->self = cfg->node[self].name;
 	a->peer = cfg->node[!self].name;
 	rc = arbiter_load(&a->ticket, a->path, cfg, err, err_bytes);
+	if (rc == 0)
+		rc = witness_list_read(&a->list, cfg, a->self, err, err_bytes);
 	if (rc == 0)
 		rc = new_client(a, err, err_bytes);
 	if (rc == 0)
@@ -426,7 +447,7 @@ static int witness_create(struct arbiter **out, const struct vm_config *cfg,
 		witness_destroy(a);
 		return rc;
 	}
-	if (cfg->witnesses % 2 == 0)
+	if (!cfg->node_witnesses && cfg->witnesses % 2 == 0)
 		qb_log(LOG_WARNING,
 		       "%s: %u witnesses tolerate no more failures than %u: use an odd number",
 		       cfg->name, cfg->witnesses,
@@ -440,6 +461,14 @@ static int witness_create(struct arbiter **out, const struct vm_config *cfg,
 	return 0;
 }
 
+static bool operator_refuses(const struct arbiter *a)
+{
+	struct ticket next;
+
+	return a->with_operator &&
+	       ticket_move(&a->ticket, &a->request, a->self, a->peer, &next, NULL, 0) < 0;
+}
+
 static int witness_request(struct arbiter *a, const struct arbiter_request *r,
 			   arbiter_done done, void *ctx)
 {
@@ -449,9 +478,8 @@ static int witness_request(struct arbiter *a, const struct arbiter_request *r,
 		return -EBUSY;
 	a->request = *r;
 	a->fenced = a->waits_quiet = false;
-	rc = r->move == ARBITER_NOTE
-		     ? 0
-		     : begin_round(a, purpose_of(r->move), NULL);
+	a->local = r->move == ARBITER_NOTE || operator_refuses(a);
+	rc = a->local ? 0 : begin_round(a, purpose_of(r->move), NULL);
 	/* Nothing is sent from in here: `done` never comes from in here. */
 	if (rc == 0)
 		rc = loop_soon(&a->soon);
@@ -483,16 +511,17 @@ static void witness_watch(struct arbiter *a,
 	a->events_ctx = ctx;
 }
 
-const struct arbiter_ops arbiter_witness_ops = {
-	.name = "witness",
-	.judges = true,
-	.create = witness_create,
-	.request = witness_request,
-	.ticket = witness_ticket,
-	.unfit = witness_unfit,
-	.forgotten = arbiter_report_forgotten,
-	.watch = witness_watch,
-	.silent_ms = arbiter_report_silent_ms,
-	.ceased = arbiter_report_ceased,
-	.destroy = witness_destroy,
-};
+static bool witness_is_busy(const struct arbiter *a)
+{
+	return a->done != NULL;
+}
+
+#define WITNESS_OPS \
+	.leases = true, .create = witness_create, .request = witness_request, \
+	.ticket = witness_ticket, .unfit = witness_unfit, .reach = arbiter_census_reach, \
+	.census = arbiter_census, .retire = arbiter_census_retire, .is_busy = witness_is_busy, \
+	.watch = witness_watch, .silent_ms = arbiter_report_silent_ms, \
+	.ceased = arbiter_report_ceased, .destroy = witness_destroy
+
+const struct arbiter_ops arbiter_witness_ops = { .name = "witness", .judges = true, WITNESS_OPS };
+const struct arbiter_ops arbiter_both_ops = { .name = "both", WITNESS_OPS };

@@ -11,6 +11,7 @@
 #include "loop.h"
 #include "report_board.h"
 #include "ticket_courier.h"
+#include "witness_list.h"
 
 struct arbiter {
 	qb_loop_t *loop;
@@ -19,11 +20,15 @@ struct arbiter {
 	char path[PATH_MAX];
 	struct ticket ticket;
 	char unfit[PATH_MAX + 128];
+	bool with_operator; /* the arbiter `both` */
+	struct witness_list list;
+	unsigned int retired; /* a bit for each of these */
 	struct witness_client *client;
 	struct ticket_courier *courier;
 	struct ticket_proposer *proposer; /* the courier's */
 	struct loop_timer timer, report_timer;
-	struct loop_soon soon; /* ARBITER_NOTE; a round that cannot begin */
+	struct loop_soon soon; /* after a request */
+	bool local;	       /* that needs no round */
 	struct arbiter_request request;
 	enum ticket_purpose asked;
 	bool fenced;	       /* the cold boot has taken the ticket away */
@@ -44,16 +49,18 @@ struct arbiter {
 		bool sole;    /* the next answer is to the last report */
 		bool welcome; /* its last answer had a receipt */
 		bool answered; /* its last answer came, and is in `seen` */
+		struct ticket_stamp stamp;
+		struct roster roster;
+		bool ever;	/* an answer has come */
+		char why[TICKET_WHY_MAX]; /* the last one has not */
 	} reports[WITNESSES_MAX];
 	struct clock_jump *clock; /* NULL: nobody tells */
 };
 
-/* The order in which the register moves; ticket_cmp() is that of what nodes
- * tell each other, where `none` does not outdo a copy that runs. */
-bool arbiter_is_later(const struct ticket *t, const struct ticket *than);
-
 /* A request is under way, and the ticket seems to be `now`. */
 void arbiter_moved_meanwhile(struct arbiter *a, const struct ticket *now);
+/* From the loop, with each report. */
+void arbiter_upkeep(struct arbiter *a);
 
 /* ---- arbiter_witness_report.c ---- */
 
@@ -64,7 +71,12 @@ void arbiter_report_end(struct arbiter *a);
 void arbiter_report_hurry(struct arbiter *a);
 /* The same of struct arbiter_ops. */
 uint64_t arbiter_report_silent_ms(const struct arbiter *a);
-bool arbiter_report_forgotten(const struct arbiter *a);
 void arbiter_report_ceased(struct arbiter *a);
+
+/* ---- arbiter_witness_census.c: the same of struct arbiter_ops ---- */
+
+enum arbiter_reach arbiter_census_reach(const struct arbiter *a, char *names, size_t bytes);
+json_t *arbiter_census(const struct arbiter *a);
+void arbiter_census_retire(struct arbiter *a, const json_t *names);
 
 #endif

@@ -6,6 +6,7 @@
  */
 #include <limits.h>
 #include <qb/qblog.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "arbiter_witness_priv.h"
@@ -20,6 +21,7 @@
 #define FED_REPORT_MS 600
 #define REPORT_MS 200
 #define HASTY_REPORT_MS 150
+#define NODES_REPORT_MS 100 /* those witnesses all take receipts */
 
 static unsigned int interval_ms(const struct arbiter *a,
 				const struct arbiter_report *r)
@@ -27,6 +29,8 @@ static unsigned int interval_ms(const struct arbiter *a,
 	if (a->ticket.state == TICKET_PROTECTED && r->parted_at_ms == 0 &&
 	    strcmp(a->ticket.backup, a->self) == 0)
 		return FED_REPORT_MS;
+	if (a->cfg->takeover_clients && a->cfg->node_witnesses)
+		return NODES_REPORT_MS;
 	return a->cfg->takeover_clients ? HASTY_REPORT_MS : REPORT_MS;
 }
 
@@ -34,14 +38,14 @@ static unsigned int interval_ms(const struct arbiter *a,
  * is decided too, only a round can tell. */
 static const struct ticket *has_moved(const struct arbiter *a)
 {
-	for (unsigned int i = 0; i < a->cfg->witnesses; i++) {
+	for (unsigned int i = 0; i < a->list.n; i++) {
 		unsigned int same = 0;
 
-		if (!arbiter_is_later(&a->seen[i], &a->ticket))
+		if (!ticket_is_later(&a->seen[i], &a->ticket))
 			continue;
-		for (unsigned int j = 0; j < a->cfg->witnesses; j++)
+		for (unsigned int j = 0; j < a->list.n; j++)
 			same += ticket_equal(&a->seen[i], &a->seen[j]);
-		if (same > a->cfg->witnesses / 2)
+		if (same > a->list.n / 2)
 			return &a->seen[i];
 	}
 	return NULL;
@@ -76,26 +80,40 @@ static void on_reported(void *ctx, unsigned int witness, int rc,
 {
 	const struct ticket *now;
 	struct arbiter *a = ctx;
-	char err[128];
+	char *err = a->reports[witness].why;
 
-	(void)why; /* who does not hear of us does not know: as it should */
 	a->reports[witness].under_way--;
 	a->reports[witness].welcome = false;
-	a->reports[witness].answered = false;
-	if (rc == 0)
-		a->unanswered[witness] = 0;
-	if (rc < 0 || member_ticket(body, "ticket", &a->seen[witness], err,
-				    sizeof(err)) < 0) {
+	snprintf(err, TICKET_WHY_MAX, "%s", why);
+	a->reports[witness].answered =
+		rc == 0 && member_ticket(body, "ticket", &a->seen[witness], err, TICKET_WHY_MAX) == 0 &&
+		member_stamp(body, "stamp", &a->reports[witness].stamp, err, TICKET_WHY_MAX) == 0 &&
+		member_roster(body, "roster", &a->reports[witness].roster, err, TICKET_WHY_MAX) == 0;
+	if (!a->reports[witness].answered) {
+		replace_unprintable(err, strlen(err));
 		memset(&a->seen[witness], 0, sizeof(a->seen[witness]));
+		ticket_proposer_heard(a->proposer, witness, NULL, now_boot_ms());
 		return;
 	}
-	a->reports[witness].answered = true;
+	a->unanswered[witness] = 0;
+	a->reports[witness].ever = true;
+	ticket_proposer_heard(a->proposer, witness, &a->reports[witness].stamp, now_boot_ms());
 	take_receipts(a, witness, body);
 	now = has_moved(a);
 	if (now != NULL && a->done != NULL) /* it may be of our own making */
 		arbiter_moved_meanwhile(a, now);
 	else if (now != NULL && a->events != NULL)
 		a->events->moved(a->events_ctx, now);
+}
+
+/* From them a witness learns of a new VM. */
+static json_t *node_names(const struct vm_config *cfg)
+{
+	json_t *names = json_array();
+
+	for (unsigned int i = 0; i < cfg->nodes; i++)
+		json_array_append_new(names, json_string(cfg->listed[i].name)); /* or next time */
+	return names;
 }
 
 /* Into a->said.  True: it is not what was said last. */
@@ -107,12 +125,13 @@ static bool write_report(struct arbiter *a, bool ceased)
 
 	if (a->events != NULL)
 		a->events->report(a->events_ctx, &r);
-	body = json_pack("{s:s, s:s, s:s, s:s, s:I, s:b, s:b, s:b, s:i}", "vm",
+	body = json_pack("{s:s, s:s, s:s, s:s, s:I, s:b, s:b, s:b, s:i, s:o}", "vm",
 			 a->cfg->name, "node", a->self, "role", r.role,
 			 "state", r.state, "generation",
 			 (json_int_t)a->ticket.generation, "serving",
 			 r.serving && !ceased, "asking", r.asking && !ceased,
-			 "ceased", ceased, "next_ms", interval_ms(a, &r));
+			 "ceased", ceased, "next_ms", interval_ms(a, &r), "nodes",
+			 node_names(a->cfg));
 	a->report_ms = interval_ms(a, &r);
 	news = !json_equal(body, a->said);
 	json_decref(a->said);
@@ -145,25 +164,15 @@ uint64_t arbiter_report_silent_ms(const struct arbiter *a)
 {
 	unsigned int fewest = UINT_MAX;
 
-	for (unsigned int i = 0; i < a->cfg->witnesses; i++) {
+	for (unsigned int i = 0; i < a->list.n; i++) {
 		unsigned int heard = 0;
 
-		for (unsigned int j = 0; j < a->cfg->witnesses; j++)
+		for (unsigned int j = 0; j < a->list.n; j++)
 			heard += a->unanswered[j] <= a->unanswered[i];
-		if (heard > a->cfg->witnesses / 2 && a->unanswered[i] < fewest)
+		if (heard > a->list.n / 2 && a->unanswered[i] < fewest)
 			fewest = a->unanswered[i];
 	}
 	return fewest;
-}
-
-/* A majority has accepted our ticket, so only a loss of state leaves more behind. */
-bool arbiter_report_forgotten(const struct arbiter *a)
-{
-	unsigned int may_have = 0;
-
-	for (unsigned int i = 0; i < a->cfg->witnesses; i++)
-		may_have += !a->reports[i].answered || !arbiter_is_later(&a->ticket, &a->seen[i]);
-	return may_have <= a->cfg->witnesses / 2;
 }
 
 /* Returns the time until the next look.  A ticket that has moved is told of with each
@@ -174,7 +183,7 @@ static unsigned int report(struct arbiter *a)
 	uint64_t now = now_boot_ms(), next = now + a->report_ms + BOARD_SLACK_MS;
 	bool sent[WITNESSES_MAX];
 
-	for (unsigned int i = 0; i < a->cfg->witnesses; i++) {
+	for (unsigned int i = 0; i < a->list.n; i++) {
 		uint64_t until = report_board_covered_until(a->board, i, a->report_ms);
 
 		sent[i] = news || until <= now;
@@ -182,30 +191,39 @@ static unsigned int report(struct arbiter *a)
 			send_report(a, i);
 		next = min_u64(next, sent[i] ? now + a->report_ms : until);
 	}
-	for (unsigned int i = 0; i < a->cfg->witnesses; i++)
+	for (unsigned int i = 0; i < a->list.n; i++)
 		if (sent[i] && a->unanswered[i] < UINT_MAX / 2)
 			a->unanswered[i] += (unsigned int)(next - now);
 	report_board_vouch(a->board, next + BOARD_SLACK_MS);
 	return (unsigned int)(next - now);
 }
 
-static void on_report_time(void *data)
+static void on_report_time(void *data);
+
+static void report_now(struct arbiter *a)
 {
-	struct arbiter *a = data;
 	uint64_t ns = report(a) * NS_PER_MS;
 
-	loop_timer_set(&a->report_timer, a->loop, QB_LOOP_LOW, ns, a, on_report_time);
+	loop_timer_set(&a->report_timer, a->loop, QB_LOOP_HIGH, ns, a, on_report_time);
+}
+
+static void on_report_time(void *data)
+{
+	report_now(data);
+	arbiter_upkeep(data);
 }
 
 void arbiter_report_begin(struct arbiter *a)
 {
-	int rc = report_board_open(&a->board, a->cfg, a->self);
+	int rc = report_board_open(&a->board, a->cfg->run_dir, a->list.witness, a->self);
 
 	if (rc < 0)
 		qb_log(LOG_WARNING,
 		       "%s: reports to the witnesses are not shared with other VMs: %s: %s",
 		       a->cfg->name, a->cfg->run_dir, strerror(-rc));
-	on_report_time(a);
+	/* Not yet: without the events it would report a backup, also for a guest that serves. */
+	if (loop_timer_set(&a->report_timer, a->loop, QB_LOOP_HIGH, 0, a, on_report_time) < 0)
+		report_now(a);
 }
 
 void arbiter_report_end(struct arbiter *a)
@@ -217,15 +235,14 @@ void arbiter_report_end(struct arbiter *a)
 
 void arbiter_report_hurry(struct arbiter *a)
 {
-	if (a->report_ms != FED_REPORT_MS)
-		return;
-	loop_timer_cancel(&a->report_timer);
-	on_report_time(a);
+	/* A primary that has stalled is overdue, and its backup may be asking too. */
+	if (a->report_ms == FED_REPORT_MS || a->request.move == ARBITER_ALONE)
+		report_now(a);
 }
 
 void arbiter_report_ceased(struct arbiter *a)
 {
 	write_report(a, true);
-	for (unsigned int i = 0; i < a->cfg->witnesses; i++)
+	for (unsigned int i = 0; i < a->list.n; i++)
 		send_report(a, i);
 }

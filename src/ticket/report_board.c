@@ -70,10 +70,11 @@ static int take_place(struct report_board *b)
 	return -ENOSPC;
 }
 
-int report_board_open(struct report_board **out, const struct vm_config *cfg, const char *self)
+int report_board_open(struct report_board **out, const char *run_dir,
+		      const struct witness_address witness[WITNESSES_MAX], const char *self)
 {
 	struct report_board *b = calloc(1, sizeof(*b));
-	int rc = b == NULL ? -ENOMEM : map_file(b, cfg->run_dir);
+	int rc = b == NULL ? -ENOMEM : map_file(b, run_dir);
 
 	if (rc == 0)
 		rc = take_place(b);
@@ -82,7 +83,7 @@ int report_board_open(struct report_board **out, const struct vm_config *cfg, co
 		return rc;
 	}
 	for (unsigned int w = 0; w < WITNESSES_MAX; w++) {
-		const char *url = cfg->witness[w].url;
+		const char *url = witness[w].url;
 
 		report_board_pin(b, w, 0, 0);
 		b->own->pin[w].route =

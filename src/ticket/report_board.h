@@ -27,8 +27,9 @@
 
 struct report_board;
 
-/* In cfg->run_dir, for cfg's witnesses.  0, or -errno; -ENOSPC: all places are taken. */
-int report_board_open(struct report_board **out, const struct vm_config *cfg, const char *self);
+/* 0, or -errno; -ENOSPC: all places are taken. */
+int report_board_open(struct report_board **out, const char *run_dir,
+		      const struct witness_address witness[WITNESSES_MAX], const char *self);
 void report_board_close(struct report_board *b);
 
 /* 0 takes it off. */

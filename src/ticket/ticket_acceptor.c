@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "util.h"
 
@@ -32,7 +33,8 @@ void ticket_acceptor_restart(struct ticket_acceptor *a, uint64_t now_ms,
 
 	memset(a->leased_to, 0, sizeof(a->leased_to));
 	a->leased_until_ms = 0;
-	if (a->stored.promised.n == 0 && a->stored.accepted.n == 0)
+	if ((a->stored.promised.n == 0 && a->stored.accepted.n == 0) ||
+	    a->stored.value.state == TICKET_PROTECTED)
 		return;
 	/* alone(X) was accepted after all leases of others had run out. */
 	lease_to(a,
@@ -145,6 +147,7 @@ static bool on_prepare(struct ticket_acceptor *a,
 	answer->reply = TICKET_PROMISE;
 	answer->ballot = a->stored.accepted;
 	answer->value = a->stored.value;
+	answer->roster = a->stored.roster;
 	return cmp != 0;
 }
 
@@ -168,10 +171,21 @@ static uint32_t lease_left(const struct ticket_acceptor *a,
 static bool gives_back(const struct ticket_acceptor *a,
 		       const struct ticket_message *m)
 {
+	if (m->value.state == TICKET_PROTECTED)
+		return true;
 	return strcmp(a->leased_to, m->from) == 0 &&
 	       !alone_of(&m->value, m->from) &&
 	       (m->purpose == TICKET_FOR_PROTECTED ||
 		m->purpose == TICKET_FOR_END);
+}
+
+static void take_roster(struct ticket_acceptor *a, const struct roster *r)
+{
+	a->stored.roster = *r;
+	if (r->now.n == 0 || roster_has_id(r, a->stored.id))
+		a->stored.standing = TICKET_VOTER;
+	else if (a->stored.standing == TICKET_FOUNDER)
+		a->stored.standing = TICKET_LEARNER;
 }
 
 static bool on_accept(struct ticket_acceptor *a, const struct ticket_message *m,
@@ -197,6 +211,7 @@ static bool on_accept(struct ticket_acceptor *a, const struct ticket_message *m,
 	news = ballot_cmp(&m->ballot, &a->stored.accepted) != 0;
 	a->stored.promised = a->stored.accepted = m->ballot;
 	a->stored.value = m->value;
+	take_roster(a, &m->roster);
 	answer->reply = TICKET_ACCEPTED;
 	answer->lease_left_ms = lease_left(a, m, now_ms);
 	if (gives_back(a, m)) {
@@ -222,6 +237,22 @@ static void on_renew(struct ticket_acceptor *a, const struct ticket_message *m,
 	answer->reply = TICKET_RENEWED;
 }
 
+/* The proposer has seen this very register with a later value: it is an old copy. */
+static bool resigns(struct ticket_acceptor *a, const struct ticket_message *m)
+{
+	if (m->question == TICKET_RENEW || m->had.id != a->stored.id ||
+	    ballot_cmp(&m->had.accepted, &a->stored.accepted) <= 0)
+		return false;
+	a->stored.id = seat_id_from(XXH3_64bits_withSeed(&m->ballot, sizeof(m->ballot), a->entropy));
+	a->stored.standing = TICKET_LEARNER;
+	return true;
+}
+
+struct ticket_stamp ticket_acceptor_stamp(const struct ticket_acceptor *a)
+{
+	return (struct ticket_stamp){ a->stored.id, a->stored.standing, a->stored.accepted };
+}
+
 void ticket_acceptor_on(struct ticket_acceptor *a,
 			const struct ticket_message *m,
 			const struct ticket_evidence *seen, uint64_t now_ms,
@@ -231,13 +262,17 @@ void ticket_acceptor_on(struct ticket_acceptor *a,
 	const char *bad = bad_message(m, lease_max_ms);
 
 	memset(answer, 0, sizeof(*answer));
-	*store = false;
+	*store = bad == NULL && resigns(a, m);
+	if (bad == NULL && m->question != TICKET_RENEW && !m->knows_rosters &&
+	    a->stored.standing == TICKET_LEARNER)
+		bad = "this witness has not learnt the ticket yet";
 	if (bad != NULL)
 		refuse(answer, TICKET_REFUSED_BAD, bad);
 	else if (m->question == TICKET_PREPARE)
-		*store = on_prepare(a, m, seen, answer);
+		*store |= on_prepare(a, m, seen, answer);
 	else if (m->question == TICKET_ACCEPT)
-		*store = on_accept(a, m, now_ms, answer);
+		*store |= on_accept(a, m, now_ms, answer);
 	else
 		on_renew(a, m, now_ms, answer);
+	answer->stamp = ticket_acceptor_stamp(a);
 }

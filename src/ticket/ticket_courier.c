@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <time.h>
 
 #include "util.h"
 
@@ -110,6 +111,7 @@ struct ticket_proposer *ticket_courier_proposer(const struct ticket_courier *c)
 static int draw(struct ticket_proposer_config *c)
 {
 	uint64_t random[2] = { 0, 0 };
+	struct timespec wall;
 
 	while (random[0] == 0) {
 		if (getrandom(random, sizeof(random), 0) < 0 && errno != EINTR)
@@ -117,6 +119,9 @@ static int draw(struct ticket_proposer_config *c)
 	}
 	c->proposer = random[0];
 	c->seed = random[1];
+	if (clock_gettime(CLOCK_REALTIME, &wall) == 0 && wall.tv_sec > 0) /* it may wrap around */
+		c->wall_offset_ms = (uint64_t)wall.tv_sec * 1000 + (uint64_t)wall.tv_nsec / NS_PER_MS -
+				    now_boot_ms();
 	return 0;
 }
 

@@ -25,7 +25,7 @@ struct ticket_courier_events {
 	void (*answered)(void *ctx);
 };
 
-/* Makes the proposer of `c` too, whose `proposer` and `seed` are drawn here.
+/* Makes the proposer of `c` too, and sets its `proposer`, `seed` and wall clock.
  * `client` and `events` outlive the courier.  0, or -errno with a line. */
 int ticket_courier_new(struct ticket_courier **out,
 		       const struct ticket_proposer_config *c,

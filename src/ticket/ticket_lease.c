@@ -32,6 +32,11 @@ static void lease_count(struct ticket_proposer *p, struct round_witness *w,
 				  ticket_lease_end_ms(sent_ms, p->c.lease_ms));
 }
 
+static bool decides(const struct ticket_proposer *p, unsigned int set)
+{
+	return roster_quorum(&p->lease_roster, &p->voters, set, 0);
+}
+
 uint64_t ticket_proposer_lease_ms(const struct ticket_proposer *p)
 {
 	uint64_t best = 0;
@@ -41,12 +46,12 @@ uint64_t ticket_proposer_lease_ms(const struct ticket_proposer *p)
 	/* The greatest that a majority reaches. */
 	for (unsigned int i = 0; i < p->c.witnesses; i++) {
 		uint64_t end = p->w[i].lease_end_ms;
-		unsigned int n = 0;
+		unsigned int set = 0;
 
 		for (unsigned int j = 0; j < p->c.witnesses; j++)
-			n += p->w[j].lease_end_ms >= end;
-		if (n >= majority(p))
-			best = later(best, end);
+			set |= (unsigned int)(p->w[j].lease_end_ms >= end) << j;
+		if (end > best && decides(p, set))
+			best = end;
 	}
 	return best;
 }
@@ -82,12 +87,12 @@ static void lease_lost(struct ticket_proposer *p)
 {
 	for (unsigned int i = 0; i < p->c.witnesses; i++) {
 		const struct round_witness *w = &p->w[i];
-		unsigned int n = 0;
+		unsigned int set = 0;
 
 		for (unsigned int j = 0; j < p->c.witnesses; j++)
-			n += p->w[j].moved && ballot_cmp(&p->w[j].moved_to,
-							 &w->moved_to) == 0;
-		if (w->moved && n >= majority(p))
+			if (p->w[j].moved && ballot_cmp(&p->w[j].moved_to, &w->moved_to) == 0)
+				set |= 1u << j;
+		if (w->moved && decides(p, set))
 			p->ticket = w->moved_value;
 	}
 	lease_drop(p);
@@ -96,14 +101,14 @@ static void lease_lost(struct ticket_proposer *p)
 static void on_moved(struct ticket_proposer *p, struct round_witness *w,
 		     const struct ticket_answer *a)
 {
-	unsigned int n = 0;
+	unsigned int set = 0;
 
 	w->moved = true;
 	w->moved_to = a->ballot;
 	w->moved_value = a->value;
 	for (unsigned int i = 0; i < p->c.witnesses; i++)
-		n += p->w[i].moved;
-	if (n >= majority(p))
+		set |= (unsigned int)p->w[i].moved << i;
+	if (decides(p, set))
 		lease_lost(p);
 }
 
@@ -191,8 +196,10 @@ void lease_fill(struct ticket_proposer *p, struct round_witness *w,
 	w->hold_send = false;
 	m->purpose = TICKET_FOR_ALONE;
 	m->question = w->missed ? TICKET_ACCEPT : TICKET_RENEW;
-	if (w->missed)
+	if (w->missed) {
 		m->ballot = p->held_ballot;
+		m->roster = p->roster;
+	}
 	m->value = p->held;
 	m->lease_ms = p->c.lease_ms;
 }

@@ -7,7 +7,7 @@
  *	  cannot be had,  v  | delay over                | cannot be had
  *	  silence:       PAUSE <-------------------------+
  *
- * A round that the lease needs (ticket_lease.c) is `internal`: nobody hears of
+ * A round that the lease or the roster needs is `internal`: nobody hears of
  * its outcome, and one that is asked for takes its place.
  */
 #include <assert.h>
@@ -23,6 +23,8 @@
 #define PAUSE_MS_MAX 512
 /* A witness that sees a copy for so long is asked again in the same attempt. */
 #define AGAIN_MS_MAX 300
+/* After a refused ballot, a dead witness is waited for only so long. */
+#define OUTBID_MS 30
 
 /* splitmix64 (Steele, Lea, Flood, 2014) */
 static uint64_t random_below(struct ticket_proposer *p, uint64_t n)
@@ -44,7 +46,7 @@ static bool alone_self(const struct ticket_proposer *p, const struct ticket *t)
 static void round_end(struct ticket_proposer *p)
 {
 	p->phase = IDLE;
-	p->internal = false;
+	p->internal = p->upkeeps = false;
 	for (unsigned int i = 0; i < p->c.witnesses; i++) {
 		p->w[i].round_id = p->w[i].again_ms = 0;
 		p->w[i].round_send = false;
@@ -88,18 +90,48 @@ static void attempt(struct ticket_proposer *p)
 {
 	p->attempts++;
 	p->max_n++;
+	if (p->c.wall_offset_ms != 0)
+		p->max_n = later(p->max_n, p->c.wall_offset_ms + p->now_ms);
 	p->ballot.n = p->max_n;
 	p->ballot.proposer = p->c.proposer;
 	ask_all(p, PREPARE);
 }
 
-static unsigned int count_agreed(const struct ticket_proposer *p)
+static unsigned int agreeing(const struct ticket_proposer *p)
 {
-	unsigned int n = 0;
+	unsigned int set = 0;
 
 	for (unsigned int i = 0; i < p->c.witnesses; i++)
-		n += p->w[i].answered && p->w[i].agreed;
-	return n;
+		set |= (unsigned int)(p->w[i].answered && p->w[i].agreed) << i;
+	return set;
+}
+
+static unsigned int count_agreed(const struct ticket_proposer *p)
+{
+	return (unsigned int)__builtin_popcount(agreeing(p));
+}
+
+/* Of the promises the one of the greatest ballot counts: if a majority has
+ * accepted anything, it is that or was made from it.  A witness of version 0.3.0
+ * has the same without its roster. */
+static const struct round_witness *newest_promise(const struct ticket_proposer *p)
+{
+	static const struct round_witness none;
+	const struct round_witness *best = &none;
+
+	for (unsigned int i = 0; i < p->c.witnesses; i++) {
+		const struct round_witness *w = &p->w[i];
+		int cmp = ballot_cmp(&w->ballot, &best->ballot);
+
+		if (w->answered && w->agreed && (cmp > 0 || (cmp == 0 && w->roster.now.n > 0)))
+			best = w;
+	}
+	return best;
+}
+
+static const struct roster *attempt_roster(const struct ticket_proposer *p)
+{
+	return p->phase == PREPARE ? &newest_promise(p)->roster : &p->next_roster;
 }
 
 /* Those who may still agree: asked, or to be asked again. */
@@ -143,6 +175,7 @@ static bool is_busy(const struct ticket_proposer *p)
 /* "w1: alpha's remusd served 89 ms ago; w2: silent" */
 static void say_why(const struct ticket_proposer *p, char *buf, size_t bytes)
 {
+	unsigned int voteless = agreeing(p) & ~roster_seated(attempt_roster(p), &p->voters);
 	size_t at = 0;
 
 	buf[0] = '\0';
@@ -151,16 +184,15 @@ static void say_why(const struct ticket_proposer *p, char *buf, size_t bytes)
 		const char *what = !w->answered ? "silent" :
 				   w->failed    ? "not reached" :
 						  ticket_reply_to_str(w->reply);
-		char number[24];
 		int n;
 
-		snprintf(number, sizeof(number), "witness %u", i + 1);
+		if ((voteless >> i & 1) != 0)
+			what = "is new or has lost its state, and has no vote";
 		if (w->answered && w->why[0] != '\0')
 			what = w->why;
 		n = snprintf(buf + at, bytes - at, "%s%s: %s",
 			     i == 0 ? "" : "; ",
-			     p->c.name[i] != NULL ? p->c.name[i] : number,
-			     what);
+			     p->voters.voter[i].name, what);
 		at += n < 0 ? 0 : (size_t)n;
 	}
 }
@@ -210,30 +242,13 @@ static void give_up(struct ticket_proposer *p)
 		p->outcome.value = p->ticket;
 }
 
-/* Of the promises the one of the greatest ballot counts: if a majority has
- * accepted anything, it is that or was made from it. */
-static void newest_promise(const struct ticket_proposer *p, struct ticket *now)
-{
-	const struct round_witness *best = NULL;
-
-	memset(now, 0, sizeof(*now));
-	for (unsigned int i = 0; i < p->c.witnesses; i++) {
-		const struct round_witness *w = &p->w[i];
-
-		if (w->answered && w->agreed && w->ballot.n != 0 &&
-		    (best == NULL || ballot_cmp(&w->ballot, &best->ballot) > 0))
-			best = w;
-	}
-	if (best != NULL)
-		*now = best->value;
-}
-
 static void message_base(const struct ticket_proposer *p,
 			 struct ticket_message *m)
 {
 	memset(m, 0, sizeof(*m));
 	memcpy(m->vm, p->c.vm, strnlen(p->c.vm, VM_NAME_MAX));
 	memcpy(m->from, p->c.self, strnlen(p->c.self, VM_NAME_MAX));
+	m->knows_rosters = true;
 }
 
 static void message_round(const struct ticket_proposer *p,
@@ -255,12 +270,21 @@ static bool gives_lease(const struct ticket_proposer *p)
 		p->r.purpose == TICKET_FOR_TAKEOVER);
 }
 
-static void begin_accept(struct ticket_proposer *p)
+/* Only the holder changes the roster, and under alone() only together with its lease. */
+static bool keeps_roster(const struct ticket_proposer *p)
 {
-	struct ticket_message m;
-	struct ticket now;
+	return p->upkeeps && (gives_lease(p) || (p->next.state == TICKET_PROTECTED &&
+						 strcmp(p->next.holder, p->c.self) == 0));
+}
 
-	newest_promise(p, &now);
+static void begin_accept(struct ticket_proposer *p, bool founds)
+{
+	const struct round_witness *newest = newest_promise(p);
+	struct ticket now = newest->value;
+	struct ticket_message m;
+
+	if ((founds || p->r.ahead) && !ticket_is_later(&now, &p->r.known))
+		now = p->r.known;
 	message_round(p, &m);
 	p->rc = ticket_change(&now, &m, p->r.peer,
 			      p->r.purpose == TICKET_FOR_BOOT ? p->r.above :
@@ -276,7 +300,29 @@ static void begin_accept(struct ticket_proposer *p)
 		p->next = now;
 	if (p->holding && !ticket_equal(&p->held, &p->next))
 		lease_drop(p);
+	p->next_roster = newest->roster;
+	if (founds)
+		roster_found(&p->next_roster, &p->voters, agreeing(p));
+	else if (keeps_roster(p))
+		upkeep_change(p, &newest->ballot);
+	if (p->next_roster.next.n > 0)
+		p->lease_roster = p->next_roster;
 	ask_all(p, ACCEPT);
+}
+
+/* No more answers are to come, and those that came do not decide. */
+static void attempt_over(struct ticket_proposer *p)
+{
+	const struct roster *r = attempt_roster(p);
+	unsigned int promised = agreeing(p);
+	bool lost = p->phase == PREPARE &&
+		    !roster_quorum(r, &p->voters, promised, voters_all(&p->voters) & ~promised);
+
+	p->lost |= lost;
+	if (lost && upkeep_may_found(p, r, promised))
+		begin_accept(p, true);
+	else
+		attempt_failed(p);
 }
 
 static uint64_t quiet_at(const struct ticket_proposer *p)
@@ -297,6 +343,11 @@ static void decided(struct ticket_proposer *p)
 {
 	p->known = true;
 	p->ticket = p->next;
+	p->roster = p->lease_roster = p->next_roster;
+	p->decided_ballot = p->ballot;
+	p->lost = false;
+	if (keeps_roster(p))
+		upkeep_decided(p);
 	if (gives_lease(p))
 		lease_hold(p);
 	else if (p->holding)
@@ -327,9 +378,12 @@ static void read_answer(struct ticket_proposer *p, struct round_witness *w,
 	if (preparing) {
 		w->ballot = a->ballot;
 		w->value = a->value;
+		w->roster = a->roster;
 	}
 	if (a->reply == TICKET_REFUSED_BALLOT || w->agreed)
 		note_ballot(p, &a->ballot);
+	if (a->reply == TICKET_REFUSED_BALLOT)
+		p->until_ms = sooner(p->until_ms, p->now_ms + OUTBID_MS);
 	if (a->reply == TICKET_ACCEPTED || a->reply == TICKET_REFUSED_LEASE)
 		w->lease_left_ms = a->lease_left_ms;
 	if (a->reply == TICKET_REFUSED_SEEN && a->lease_left_ms > 0 &&
@@ -338,23 +392,31 @@ static void read_answer(struct ticket_proposer *p, struct round_witness *w,
 	snprintf(w->why, sizeof(w->why), "%.*s", TICKET_WHY_MAX - 1, a->why);
 }
 
+/* Until a promise tells, the roster may lack a witness that has just been configured. */
+static unsigned int fewest_needed(const struct ticket_proposer *p)
+{
+	unsigned int seats = attempt_roster(p)->now.n, half = (p->c.witnesses + 1) / 2;
+
+	return seats == 0 ? half : (unsigned int)sooner(half, ticket_majority(seats));
+}
+
 static void on_round_answer(struct ticket_proposer *p, struct round_witness *w,
 			    const struct ticket_answer *a)
 {
-	unsigned int agreed;
+	bool enough;
 
 	w->round_id = 0;
 	if (a == NULL)
 		w->answered = w->failed = true;
 	else
 		read_answer(p, w, a);
-	agreed = count_agreed(p);
-	if (agreed + count_open(p) < majority(p))
-		attempt_failed(p);
-	else if (agreed >= majority(p) && p->phase == PREPARE)
-		begin_accept(p);
-	else if (agreed >= majority(p))
+	enough = roster_quorum(attempt_roster(p), &p->voters, agreeing(p), 0);
+	if (enough && p->phase == PREPARE)
+		begin_accept(p, false);
+	else if (enough)
 		decided(p);
+	else if (count_open(p) == 0 || count_agreed(p) + count_open(p) < fewest_needed(p))
+		attempt_over(p);
 }
 
 /* ---- from outside ---- */
@@ -370,6 +432,15 @@ ticket_proposer_new(const struct ticket_proposer_config *c)
 		return NULL;
 	p->c = *c;
 	p->rng = c->seed;
+	for (; p->voters.n < c->witnesses; p->voters.n++) {
+		struct voter *v = &p->voters.voter[p->voters.n];
+
+		if (c->name[p->voters.n] != NULL)
+			snprintf(v->name, sizeof(v->name), "%s", c->name[p->voters.n]);
+		else
+			snprintf(v->name, sizeof(v->name), "witness %u", p->voters.n + 1);
+		v->established = true;
+	}
 	return p;
 }
 
@@ -403,17 +474,23 @@ int ticket_proposer_start(struct ticket_proposer *p,
 	return 0;
 }
 
+void round_begin_internal(struct ticket_proposer *p, const struct ticket_request *r)
+{
+	round_begin(p, r);
+	p->internal = true;
+	attempt(p);
+}
+
 static void refresh_if_needed(struct ticket_proposer *p)
 {
 	struct ticket_request r = { .purpose = TICKET_FOR_ALONE,
 				    .generation = p->held.generation,
+				    .known = p->held,
 				    .give_up_ms = p->c.lease_ms };
 
 	if (p->phase != IDLE || p->outcome_due || !lease_needs_round(p))
 		return;
-	round_begin(p, &r);
-	p->internal = true;
-	attempt(p);
+	round_begin_internal(p, &r);
 }
 
 void ticket_proposer_answer(struct ticket_proposer *p, unsigned int from,
@@ -426,6 +503,8 @@ void ticket_proposer_answer(struct ticket_proposer *p, unsigned int from,
 		return;
 	p->now_ms = now_ms;
 	w = &p->w[from];
+	if (answer != NULL)
+		upkeep_identify(p, from, &answer->stamp);
 	if (id == w->round_id && !w->round_send)
 		on_round_answer(p, w, answer);
 	else if (id == w->hold_id && !w->hold_send)
@@ -441,7 +520,7 @@ void ticket_proposer_tick(struct ticket_proposer *p, uint64_t now_ms)
 	else if (p->phase == PAUSE && now_ms >= p->until_ms)
 		attempt(p);
 	else if (p->phase != IDLE && now_ms >= p->until_ms)
-		attempt_failed(p);
+		attempt_over(p);
 	ask_again(p);
 	lease_tick(p);
 	refresh_if_needed(p);
@@ -479,6 +558,7 @@ static void fill_round(struct ticket_proposer *p, struct round_witness *w,
 	w->round_send = false;
 	out->id = w->round_id;
 	message_round(p, &out->message);
+	out->message.had = w->stamp;
 	out->message.question = TICKET_PREPARE;
 	if (p->phase == PREPARE) {
 		fill_parted(p, &out->message);
@@ -486,6 +566,7 @@ static void fill_round(struct ticket_proposer *p, struct round_witness *w,
 	}
 	out->message.question = TICKET_ACCEPT;
 	out->message.value = p->next;
+	out->message.roster = p->next_roster;
 	out->message.lease_ms = gives_lease(p) ? p->c.lease_ms : 0;
 }
 
@@ -504,6 +585,7 @@ bool ticket_proposer_next_send(struct ticket_proposer *p,
 		}
 		out->id = w->hold_id;
 		message_base(p, &out->message);
+		out->message.had = w->stamp;
 		lease_fill(p, w, &out->message);
 		return true;
 	}

@@ -37,12 +37,24 @@ struct ticket_send {
 struct ticket_proposer_config {
 	const char *vm, *self;	/* kept by the caller */
 	unsigned int witnesses; /* 1 .. WITNESSES_MAX */
-	/* For people, kept by the caller; NULL: "witness 1", ... */
+	/* As the roster has them; NULL: "witness 1", ... */
 	const char *name[WITNESSES_MAX];
 	uint64_t proposer;	/* of ballots; random, not 0 */
 	uint64_t seed;		/* of delays */
 	uint32_t lease_ms;
 	uint32_t answer_ms; /* a witness that is silent so long is passed over */
+	/* Added to now_ms, it gives the wall clock, and no ballot is below that; 0: unknown.  So a
+	 * first ballot is rarely refused.  Safety does not depend on it. */
+	uint64_t wall_offset_ms;
+};
+
+/* A register is lost if too few witnesses with a vote are left, or there never were any.  A round
+ * may found it again, on the later of `known` and what the witnesses still have.  The caller then
+ * vouches that no other node acts on a later ticket. */
+enum ticket_founding {
+	FOUNDS_NEVER = 0,
+	FOUNDS_WITH_ALL, /* of the configured witnesses */
+	FOUNDS_WITH_MAJORITY,
 };
 
 struct ticket_request {
@@ -50,8 +62,10 @@ struct ticket_request {
 	char peer[VM_NAME_MAX + 1];   /* ticket_change(): peer */
 	char target[VM_NAME_MAX + 1]; /* FENCE */
 	uint64_t above;		      /* BOOT */
-	bool of_many;		      /* BOOT: only by ticket_may_boot(), */
-	struct ticket known;	      /* with this */
+	bool of_many;		      /* BOOT: only by ticket_may_boot() */
+	struct ticket known;	      /* this node's own */
+	enum ticket_founding founds;
+	bool ahead;		      /* `known` may have been decided without the witnesses */
 	uint64_t generation;	      /* TAKEOVER; ALONE, 0: any */
 	uint64_t parted_at_ms;	      /* TAKEOVER: ticket_message.parted; 0: not */
 	uint32_t give_up_ms;	      /* from the start */
@@ -104,6 +118,36 @@ uint64_t ticket_proposer_wake_ms(const struct ticket_proposer *p);
 uint64_t ticket_proposer_lease_ms(const struct ticket_proposer *p);
 /* The decided ticket as last learned; false: nothing was learned yet. */
 bool ticket_proposer_known(const struct ticket_proposer *p, struct ticket *t);
+
+/* ---- the roster (ticket_upkeep.c) ---- */
+
+/* A witness has answered a report; NULL: it has not. */
+void ticket_proposer_heard(struct ticket_proposer *p, unsigned int from,
+			   const struct ticket_stamp *stamp, uint64_t now_ms);
+
+struct ticket_upkeep {
+	struct ticket known; /* it names this node as the holder */
+	bool ahead;	     /* as in a request */
+	/* protected(): the backup has acknowledged something that was sent after this time, so it
+	 * had not taken over by then.  0: never. */
+	uint64_t confirmed_ms;
+	unsigned int retired; /* a bit for each configured witness that is to have no vote */
+};
+
+/* For the node that runs the guest, several times a second.  It begins a round without an outcome
+ * if a witness lags behind, or the roster is not that of the configured witnesses. */
+void ticket_proposer_upkeep(struct ticket_proposer *p, const struct ticket_upkeep *u,
+			    uint64_t now_ms);
+
+/* Sets have a bit for each configured witness. */
+struct ticket_census {
+	unsigned int responding, seated;
+	unsigned int voting; /* both, with their ID and with what this proposer decided last */
+	bool settled;	     /* a roster is decided, and has only configured witnesses */
+	bool lost;
+};
+
+struct ticket_census ticket_proposer_census(const struct ticket_proposer *p);
 
 /* A remusd that starts anew with alone(self) on its disk has no lease: it
  * begins with FOR_ALONE, which decides alone(self) -> alone(self). */

@@ -12,6 +12,11 @@ enum round_phase { IDLE, PREPARE, ACCEPT, PAUSE };
 
 /* What is known of one witness. */
 struct round_witness {
+	struct ticket_stamp stamp; /* the newest under its present ID */
+	struct ballot has;	   /* accepted, by its last answer */
+	uint64_t id_since_ms;	   /* 0: it has never answered */
+	bool responds;		   /* to the last report */
+
 	/* the attempt */
 	uint64_t round_id; /* 0: none is awaited */
 	uint64_t round_sent_ms;
@@ -21,6 +26,7 @@ struct round_witness {
 	bool failed;		    /* not reached, or nonsense */
 	struct ballot ballot;	    /* PROMISE */
 	struct ticket value;	    /* PROMISE */
+	struct roster roster;	    /* PROMISE */
 	uint32_t lease_left_ms;	    /* as of answered_ms */
 	uint64_t again_ms;	    /* REFUSED_SEEN: to be asked again then; 0: not */
 	uint64_t answered_ms;
@@ -50,6 +56,7 @@ struct ticket_proposer {
 	bool busy;	     /* the last whole attempt: see -EBUSY */
 	struct ballot ballot;
 	struct ticket next;
+	struct roster next_roster;
 	int rc;		     /* of ticket_change() */
 	char err[TICKET_WHY_MAX];
 
@@ -58,11 +65,21 @@ struct ticket_proposer {
 
 	bool known;
 	struct ticket ticket;
+	struct roster roster;
+	struct ballot decided_ballot;
+	bool lost; /* the register, by the last attempt that could tell */
+
+	bool upkeeps; /* this round does, for: */
+	struct ticket_upkeep upkeep;
+	struct ballot upkept_ballot; /* the last that such a round has decided */
+	uint64_t upkeep_at_ms, upkeep_pause_ms;
 
 	bool holding;
 	struct ticket held;
 	struct ballot held_ballot;
+	struct roster lease_roster; /* who must count the lease */
 
+	struct voters voters;
 	struct round_witness w[WITNESSES_MAX];
 };
 
@@ -86,6 +103,22 @@ static inline void note_ballot(struct ticket_proposer *p, const struct ballot *b
 	if (b->n > p->max_n && b->n < TICKET_BALLOT_MAX)
 		p->max_n = b->n;
 }
+
+/* ---- ticket_proposer.c ---- */
+
+/* Only while IDLE.  Nobody hears of its outcome. */
+void round_begin_internal(struct ticket_proposer *p, const struct ticket_request *r);
+
+/* ---- ticket_upkeep.c ---- */
+
+/* Before anything else of an answer counts. */
+void upkeep_identify(struct ticket_proposer *p, unsigned int from, const struct ticket_stamp *stamp);
+/* May the round found the register, which was lost under this roster, with those that promised? */
+bool upkeep_may_found(const struct ticket_proposer *p, const struct roster *lost,
+		      unsigned int promised);
+/* Takes next_roster, which was accepted under `newest`, one step further. */
+void upkeep_change(struct ticket_proposer *p, const struct ballot *newest);
+void upkeep_decided(struct ticket_proposer *p);
 
 /* ---- ticket_lease.c ---- */
 

@@ -78,6 +78,15 @@ int ballot_cmp(const struct ballot *a, const struct ballot *b)
 	return 0;
 }
 
+bool ticket_is_later(const struct ticket *t, const struct ticket *than)
+{
+	if (t->generation != than->generation)
+		return t->generation > than->generation;
+	if (t->state == TICKET_NONE || than->state == TICKET_NONE)
+		return than->state != TICKET_NONE;
+	return t->state == TICKET_ALONE && !ticket_equal(t, than);
+}
+
 unsigned int ticket_majority(unsigned int witnesses)
 {
 	return witnesses / 2 + 1;

@@ -49,6 +49,7 @@
  *  6. protected(A,B) has no lease: it lasts while B acknowledges, whatever fences
  *     have made of the register.  So only A or B, who ends that by it, boots the
  *     next generation; see ticket_may_boot().
+ *  7. A majority is one of the roster that came with the newest value (ticket_roster.h).
  */
 #ifndef REMUS_TICKET_REGISTER_H
 #define REMUS_TICKET_REGISTER_H
@@ -57,6 +58,7 @@
 #include <stdint.h>
 
 #include "ticket.h"
+#include "ticket_roster.h"
 
 #define TICKET_DRIFT_PERMILLE 10
 #define TICKET_LEASE_MS_MIN 500
@@ -92,6 +94,20 @@ bool ticket_purpose_from_str(enum ticket_purpose *p, const char *s);
 
 enum ticket_question { TICKET_PREPARE, TICKET_ACCEPT, TICKET_RENEW };
 
+/* What a witness is to a register without a roster, and to a proposer of version 0.3.0. */
+enum ticket_standing {
+	TICKET_VOTER = 0,
+	TICKET_FOUNDER, /* empty, and an administrator has said that it is new */
+	TICKET_LEARNER, /* it may have forgotten something */
+};
+
+/* A witness's register, as each of its answers describes it.  All zero from version 0.3.0. */
+struct ticket_stamp {
+	uint64_t id;
+	enum ticket_standing standing;
+	struct ballot accepted;
+};
+
 struct ticket_message {
 	enum ticket_question question;
 	char vm[VM_NAME_MAX + 1];
@@ -105,6 +121,9 @@ struct ticket_message {
 	 * ago, and has acknowledged nothing since.  Not `parted`: it may have. */
 	bool parted;
 	uint32_t parted_ms;
+	bool knows_rosters;	 /* PREPARE, ACCEPT: the proposer is newer than version 0.3.0 */
+	struct ticket_stamp had; /* the newest that it has seen from this witness */
+	struct roster roster;	 /* ACCEPT */
 };
 
 enum ticket_reply {
@@ -134,9 +153,14 @@ struct ticket_answer {
 	 * known. */
 	uint32_t lease_left_ms;
 	char why[TICKET_WHY_MAX];
+	struct ticket_stamp stamp;
+	struct roster roster; /* PROMISE */
 };
 
 int ballot_cmp(const struct ballot *a, const struct ballot *b);
+/* The order in which the register moves; ticket_cmp() is that of what nodes
+ * tell each other, where `none` does not outdo a copy that runs. */
+bool ticket_is_later(const struct ticket *t, const struct ticket *than);
 
 /* The change of a round: what `purpose` makes of `now`, pure.  0 with *next
  * (equal to *now for FOR_READ, and where it has been done before: an ALONE of

@@ -50,10 +50,11 @@ struct witness_apart {
 static int begin_transfer(CURLM *multi, const struct transfer_request *q,
 			  const char *ca_file, uint32_t timeout_ms)
 {
-	struct transfer *t = transfer_new(q, ca_file, timeout_ms);
+	struct transfer *t;
+	int rc = transfer_new(&t, q, ca_file, timeout_ms);
 
-	if (t == NULL)
-		return -ENOMEM;
+	if (rc < 0)
+		return rc;
 	if (curl_multi_add_handle(multi, transfer_easy(t)) == CURLM_OK)
 		return 0;
 	transfer_free(t);

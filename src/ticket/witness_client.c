@@ -17,22 +17,24 @@
 #include <qb/qblog.h>
 
 #include "curl_loop.h"
-#include "key_file.h"
 #include "loop.h"
 #include "resting_timer.h"
 #include "sandbox.h"
 #include "witness_apart.h"
+#include "witness_list.h"
 #include "witness_message.h"
 
 #define WAITING_MAX 16 /* requests to one witness */
 #define MS_PER_DATE 2000 /* clocks that agree differ by less */
 #define LATE_MS 2000 /* an answer from the process apart, behind its time-out */
 #define WATCH_MS 250
+#define LOOKUP_MS 10 /* between tries while a name is first resolved */
 #define STOPPED_WATCHES 2 /* a whole host may be continued, one process after the other */
 
 struct post {
 	struct post *next;
-	unsigned int witness;
+	struct witness_client *client;
+	unsigned int witness, route;
 	uint32_t number;	   /* apart */
 	struct transfer *transfer; /* here; NULL: apart */
 	uint64_t began_ns;
@@ -40,6 +42,8 @@ struct post {
 	struct witness_auth auth;
 	witness_done done;
 	void *ctx;
+	struct loop_timer lookup;
+	struct transfer_request request;
 };
 
 struct witness_client {
@@ -50,6 +54,7 @@ struct witness_client {
 	char self[VM_NAME_MAX + 1];
 	struct witness_address witness[WITNESSES_MAX];
 	unsigned int witnesses, waiting[WITNESSES_MAX];
+	unsigned int route[WITNESSES_MAX]; /* 0: url; else a spare_url, from 1 */
 	char *ca_file;
 	uint32_t timeout_ms;
 	int64_t ahead_ms[WITNESSES_MAX]; /* of our clock: see learn_time() */
@@ -72,6 +77,7 @@ static void post_free(struct witness_client *c, struct post *p)
 		*at = p->next;
 		c->waiting[p->witness]--;
 	}
+	loop_timer_cancel(&p->lookup);
 	if (p->transfer != NULL) {
 		curl_loop_remove(c->curl, transfer_easy(p->transfer));
 		transfer_free(p->transfer);
@@ -98,6 +104,7 @@ static int write_request(struct witness_client *c, struct post *p,
 			 const char *path, const json_t *body,
 			 struct transfer_request *q)
 {
+	const struct witness_address *w = &c->witness[p->witness];
 	size_t bytes = json_dumpb(body, q->body, WITNESS_BODY_MAX,
 				  JSON_COMPACT);
 
@@ -106,7 +113,7 @@ static int write_request(struct witness_client *c, struct post *p,
 	q->body[bytes] = '\0';
 	q->body_bytes = (uint32_t)bytes;
 	q->number = p->number;
-	snprintf(q->url, sizeof(q->url), "%s%s", c->witness[p->witness].url,
+	snprintf(q->url, sizeof(q->url), "%s%s", p->route == 0 ? w->url : w->spare_url[p->route - 1],
 		 path);
 	return sign(c, p, path, q);
 }
@@ -145,25 +152,40 @@ static int watch(struct witness_client *c)
 	return loop_timer_set(&c->watch, c->loop, QB_LOOP_LOW, WATCH_MS * NS_PER_MS, c, on_watch);
 }
 
-static int send_request(struct witness_client *c, struct post *p,
-			const struct transfer_request *q)
-{
-	if (c->apart != NULL) {
-		int rc = watch(c);
+static void on_lookup(void *data);
 
-		return rc < 0 ? rc : witness_apart_post(c->apart, q);
+static bool awaits_lookup(struct witness_client *c, struct post *p, int rc)
+{
+	return rc == -EINPROGRESS && now_mono_ns() - p->began_ns < c->timeout_ms * NS_PER_MS &&
+	       loop_timer_set(&p->lookup, c->loop, QB_LOOP_MED, LOOKUP_MS * NS_PER_MS, p,
+			      on_lookup) == 0;
+}
+
+static int send_request(struct witness_client *c, struct post *p)
+{
+	int rc;
+
+	if (c->apart != NULL) {
+		rc = watch(c);
+		return rc < 0 ? rc : witness_apart_post(c->apart, &p->request);
 	}
-	p->transfer = transfer_new(q, c->ca_file, c->timeout_ms);
-	if (p->transfer == NULL)
-		return -ENOMEM;
+	rc = transfer_new(&p->transfer, &p->request, c->ca_file, c->timeout_ms);
+	if (rc < 0)
+		return awaits_lookup(c, p, rc) ? 0 : rc;
 	return curl_loop_add(c->curl, transfer_easy(p->transfer));
+}
+
+/* A witness that is not reached over one network is tried over its next one. */
+static void leave_route(struct witness_client *c, const struct post *p)
+{
+	if (p->route == c->route[p->witness])
+		c->route[p->witness] = (p->route + 1) % (c->witness[p->witness].spare_urls + 1);
 }
 
 int witness_client_post(struct witness_client *c, unsigned int witness,
 			const char *path, const json_t *body, witness_done done,
 			void *ctx)
 {
-	struct transfer_request *q;
 	struct post *p;
 	int rc;
 
@@ -172,12 +194,10 @@ int witness_client_post(struct witness_client *c, unsigned int witness,
 	if (c->waiting[witness] >= WAITING_MAX)
 		return -ENOBUFS;
 	p = calloc(1, sizeof(*p));
-	q = calloc(1, sizeof(*q));
-	if (p == NULL || q == NULL) {
-		free(p);
-		free(q);
+	if (p == NULL)
 		return -ENOMEM;
-	}
+	p->client = c;
+	p->route = c->route[witness];
 	p->witness = witness;
 	p->number = ++c->number;
 	p->began_ns = now_mono_ns();
@@ -186,12 +206,13 @@ int witness_client_post(struct witness_client *c, unsigned int witness,
 	p->next = c->posts;
 	c->posts = p;
 	c->waiting[witness]++;
-	rc = write_request(c, p, path, body, q);
+	rc = write_request(c, p, path, body, &p->request);
 	if (rc == 0)
-		rc = send_request(c, p, q);
-	free(q);
-	if (rc < 0)
+		rc = send_request(c, p);
+	if (rc < 0) {
+		leave_route(c, p);
 		post_free(c, p);
+	}
 	return rc;
 }
 
@@ -253,7 +274,12 @@ static int read_answer(struct witness_client *c, const struct post *p,
 
 	*body = NULL;
 	if (a->rc < 0)
-		return set_err(why, why_bytes, a->rc, "%s", a->why);
+		leave_route(c, p);
+	if (a->rc == -ENXIO || a->rc == -EINPROGRESS)
+		return set_err(why, why_bytes, -EIO, "its name does not resolve");
+	if (a->rc < 0)
+		return set_err(why, why_bytes, a->rc, "%s",
+			       a->why[0] != '\0' ? a->why : strerror(-a->rc));
 	learn_time(c, p, a);
 	if (a->status != 200)
 		return refused(a, why, why_bytes);
@@ -284,6 +310,16 @@ static void finish(struct witness_client *c, struct post *p,
 	json_decref(body);
 }
 
+static void on_lookup(void *data)
+{
+	static struct transfer_answer failed;
+	struct post *p = data;
+
+	failed.rc = send_request(p->client, p);
+	if (failed.rc < 0)
+		finish(p->client, p, &failed);
+}
+
 static void on_curl_done(void *ctx, CURL *easy, CURLcode r)
 {
 	struct witness_client *c = ctx;
@@ -302,7 +338,7 @@ static void on_answered(void *ctx, const struct transfer_answer *a)
 
 	while (p != NULL && (p->lost || p->number != a->number))
 		p = p->next;
-	if (p != NULL)
+	if (p != NULL && !awaits_lookup(c, p, a->rc))
 		finish(c, p, a);
 }
 
@@ -353,8 +389,7 @@ static int set_up(struct witness_client *c,
 {
 	if (cfg->ca_file != NULL && (c->ca_file = strdup(cfg->ca_file)) == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	return key_file_read(cfg->key_file, c->key.bytes, &c->key.count, err,
-			     err_bytes);
+	return witness_key_read(cfg->key_file, c->key.bytes, &c->key.count, err, err_bytes);
 }
 
 static int start_transfers(struct witness_client *c, char *err, size_t err_bytes)

@@ -13,6 +13,7 @@
 
 static const char *const question_names[] = { "prepare", "accept", "renew" };
 static const char *const state_names[] = { "none", "protected", "alone" };
+static const char *const standing_names[] = { "voter", "founder", "learner" };
 
 /* ---- text -> object ---- */
 
@@ -153,20 +154,33 @@ json_t *receipts_to_json(const uint64_t *receipts, unsigned int n)
 	return list;
 }
 
+static bool member_hex(const json_t *o, const char *key, uint64_t *out)
+{
+	char hex[17];
+
+	if (member_text(o, key, hex, sizeof(hex), NULL, 0) < 0 ||
+	    strspn(hex, "0123456789abcdef") != 16)
+		return false;
+	*out = strtoull(hex, NULL, 16);
+	return true;
+}
+
+static json_t *hex_to_json(uint64_t n)
+{
+	return json_sprintf("%016llx", (unsigned long long)n);
+}
+
 int member_ballot(const json_t *o, const char *key, struct ballot *out,
 		  char *err, size_t err_bytes)
 {
 	const json_t *b = json_object_get(o, key);
-	char hex[17];
 
 	memset(out, 0, sizeof(*out));
 	if (!json_is_object(b) ||
 	    member_uint(b, "n", 0, TICKET_BALLOT_MAX, &out->n, NULL, 0) < 0 ||
-	    member_text(b, "proposer", hex, sizeof(hex), NULL, 0) < 0 ||
-	    strspn(hex, "0123456789abcdef") != 16)
+	    !member_hex(b, "proposer", &out->proposer))
 		return bad(err, err_bytes, key,
 			   "a ballot: n and proposer (16 hexadecimal digits)");
-	out->proposer = strtoull(hex, NULL, 16);
 	if ((out->n == 0) != (out->proposer == 0))
 		return bad(err, err_bytes, key,
 			   "a ballot with n and proposer both 0, or neither");
@@ -209,12 +223,80 @@ int member_ticket(const json_t *o, const char *key, struct ticket *out,
 	return 0;
 }
 
+int member_stamp(const json_t *o, const char *key, struct ticket_stamp *out, char *err,
+		 size_t err_bytes)
+{
+	const json_t *s = json_object_get(o, key);
+	char standing[16];
+	int i = -1;
+
+	memset(out, 0, sizeof(*out));
+	if (s == NULL)
+		return 0;
+	if (member_text(s, "standing", standing, sizeof(standing), NULL, 0) == 0)
+		i = index_of(standing_names, ARRAY_LEN(standing_names), standing);
+	if (i < 0 || !member_hex(s, "id", &out->id) ||
+	    member_ballot(s, "accepted", &out->accepted, NULL, 0) < 0)
+		return bad(err, err_bytes, key, "id, standing and accepted");
+	out->standing = (enum ticket_standing)i;
+	return 0;
+}
+
+static bool seats_from_json(struct seats *s, json_t *o)
+{
+	const char *name;
+	json_t *id;
+
+	if (!json_is_object(o) || json_object_size(o) > WITNESSES_MAX)
+		return false;
+	json_object_foreach(o, name, id) {
+		if (!vm_name_ok(name) || !member_hex(o, name, &s->seat[s->n].id))
+			return false;
+		strcpy(s->seat[s->n++].name, name);
+	}
+	return true;
+}
+
+int member_roster(const json_t *o, const char *key, struct roster *out, char *err,
+		  size_t err_bytes)
+{
+	const json_t *r = json_object_get(o, key);
+
+	memset(out, 0, sizeof(*out));
+	if (r != NULL && (!seats_from_json(&out->now, json_object_get(r, "now")) ||
+			  !seats_from_json(&out->next, json_object_get(r, "next")) ||
+			  (out->now.n == 0 && out->next.n > 0)))
+		return bad(err, err_bytes, key, "now and next, with the IDs of witnesses by name");
+	return 0;
+}
+
+static json_t *seats_to_json(const struct seats *s)
+{
+	json_t *o = json_object();
+
+	for (unsigned int i = 0; i < s->n; i++)
+		if (json_object_set_new(o, s->seat[i].name, hex_to_json(s->seat[i].id)) != 0) {
+			json_decref(o);
+			return NULL;
+		}
+	return o;
+}
+
+json_t *roster_to_json(const struct roster *r)
+{
+	return json_pack("{s:o, s:o}", "now", seats_to_json(&r->now), "next",
+			 seats_to_json(&r->next));
+}
+
+json_t *stamp_to_json(const struct ticket_stamp *s)
+{
+	return json_pack("{s:o, s:s, s:o}", "id", hex_to_json(s->id), "standing",
+			 standing_names[s->standing], "accepted", ballot_to_json(&s->accepted));
+}
+
 json_t *ballot_to_json(const struct ballot *b)
 {
-	char hex[17];
-
-	snprintf(hex, sizeof(hex), "%016llx", (unsigned long long)b->proposer);
-	return json_pack("{s:I, s:s}", "n", (json_int_t)b->n, "proposer", hex);
+	return json_pack("{s:I, s:o}", "n", (json_int_t)b->n, "proposer", hex_to_json(b->proposer));
 }
 
 json_t *ticket_to_json(const struct ticket *t)
@@ -245,6 +327,10 @@ json_t *ticket_message_to_json(const struct ticket_message *m)
 		bad_sets |= json_object_set_new(o, "target",
 						json_string(m->target));
 	}
+	if (m->question != TICKET_RENEW && m->knows_rosters)
+		bad_sets |= json_object_set_new(o, "had", stamp_to_json(&m->had));
+	if (m->roster.now.n > 0)
+		bad_sets |= json_object_set_new(o, "roster", roster_to_json(&m->roster));
 	if (m->question == TICKET_PREPARE && m->parted)
 		bad_sets |= json_object_set_new(o, "parted_ms",
 						json_integer(m->parted_ms));
@@ -280,7 +366,10 @@ static int round_from_json(struct ticket_message *m, const json_t *j,
 	if ((m->purpose == TICKET_FOR_FENCE) != (m->target[0] != '\0'))
 		return bad(err, err_bytes, "target",
 			   "a name for fence, and only for that");
-	return 0;
+	m->knows_rosters = json_object_get(j, "had") != NULL;
+	if (member_stamp(j, "had", &m->had, err, err_bytes) < 0)
+		return -EBADMSG;
+	return member_roster(j, "roster", &m->roster, err, err_bytes);
 }
 
 static int parted_from_json(struct ticket_message *m, const json_t *j,
@@ -343,11 +432,12 @@ int ticket_message_from_json(struct ticket_message *m, const json_t *j,
 
 json_t *ticket_answer_to_json(const struct ticket_answer *a)
 {
-	return json_pack("{s:s, s:o, s:o, s:I, s:s}", "reply",
+	return json_pack("{s:s, s:o, s:o, s:I, s:s, s:o, s:o}", "reply",
 			 ticket_reply_to_str(a->reply), "ballot",
 			 ballot_to_json(&a->ballot), "value",
 			 ticket_to_json(&a->value), "lease_left_ms",
-			 (json_int_t)a->lease_left_ms, "why", a->why);
+			 (json_int_t)a->lease_left_ms, "why", a->why, "stamp",
+			 stamp_to_json(&a->stamp), "roster", roster_to_json(&a->roster));
 }
 
 int ticket_answer_from_json(struct ticket_answer *a, const json_t *j,
@@ -363,6 +453,8 @@ int ticket_answer_from_json(struct ticket_answer *a, const json_t *j,
 		return bad(err, err_bytes, "reply", "a known one");
 	if (member_ballot(j, "ballot", &a->ballot, err, err_bytes) < 0 ||
 	    member_ticket(j, "value", &a->value, err, err_bytes) < 0 ||
+	    member_stamp(j, "stamp", &a->stamp, err, err_bytes) < 0 ||
+	    member_roster(j, "roster", &a->roster, err, err_bytes) < 0 ||
 	    member_uint(j, "lease_left_ms", 0, UINT32_MAX, &v, err,
 			err_bytes) < 0 ||
 	    member_text(j, "why", a->why, sizeof(a->why), err, err_bytes) < 0)

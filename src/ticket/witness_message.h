@@ -39,6 +39,11 @@ int member_ballot(const json_t *o, const char *key, struct ballot *out,
 		  char *err, size_t err_bytes);
 int member_ticket(const json_t *o, const char *key, struct ticket *out,
 		  char *err, size_t err_bytes);
+/* These two may be missing, as from version 0.3.0: *out is all zero then. */
+int member_stamp(const json_t *o, const char *key, struct ticket_stamp *out, char *err,
+		 size_t err_bytes);
+int member_roster(const json_t *o, const char *key, struct roster *out, char *err,
+		  size_t err_bytes);
 /* Returns how many; the member may be missing. */
 int member_receipts(const json_t *o, const char *key, uint64_t out[WITNESS_RECEIPTS_MAX],
 		    char *err, size_t err_bytes);
@@ -47,5 +52,7 @@ int member_receipts(const json_t *o, const char *key, uint64_t out[WITNESS_RECEI
 json_t *receipts_to_json(const uint64_t *receipts, unsigned int n);
 json_t *ballot_to_json(const struct ballot *b);
 json_t *ticket_to_json(const struct ticket *t);
+json_t *stamp_to_json(const struct ticket_stamp *s);
+json_t *roster_to_json(const struct roster *r);
 
 #endif

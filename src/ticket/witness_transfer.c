@@ -11,11 +11,12 @@
 #include <string.h>
 
 #include "curl_loop.h"
+#include "curl_names.h"
 #include "witness_message.h"
 
 struct transfer {
 	CURL *easy;
-	struct curl_slist *headers;
+	struct curl_slist *headers, *addresses;
 	char error[CURL_ERROR_SIZE];
 	char *body; /* the request's */
 	struct transfer_answer answer;
@@ -66,6 +67,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *ctx)
 		return 0; /* curl: CURLE_WRITE_ERROR */
 	memcpy(a->body + a->body_bytes, data, len);
 	a->body_bytes += (uint32_t)len;
+	a->body[a->body_bytes] = '\0';
 	return len;
 }
 
@@ -124,22 +126,26 @@ static int set_options(struct transfer *t, const struct transfer_request *q,
 	return r == CURLE_OK ? 0 : -EIO;
 }
 
-struct transfer *transfer_new(const struct transfer_request *q,
-			      const char *ca_file, uint32_t timeout_ms)
+int transfer_new(struct transfer **out, const struct transfer_request *q, const char *ca_file,
+		 uint32_t timeout_ms)
 {
-	struct transfer *t = calloc(1, sizeof(*t));
+	struct transfer *t = malloc(sizeof(*t));
+	int rc = -ENOMEM;
 
 	if (t == NULL)
-		return NULL;
+		return rc;
+	memset(t, 0, offsetof(struct transfer, answer.body) + 1); /* not half a megabyte */
 	t->answer.number = q->number;
 	t->easy = curl_easy_init();
 	t->body = strdup(q->body);
-	if (t->easy == NULL || t->body == NULL || add_headers(t, q) < 0 ||
-	    set_options(t, q, ca_file, timeout_ms) < 0) {
+	if (t->easy != NULL && t->body != NULL && add_headers(t, q) == 0 &&
+	    set_options(t, q, ca_file, timeout_ms) == 0)
+		rc = curl_names_resolve(t->easy, q->url, &t->addresses);
+	if (rc < 0)
 		transfer_free(t);
-		return NULL;
-	}
-	return t;
+	else
+		*out = t;
+	return rc;
 }
 
 CURL *transfer_easy(struct transfer *t)
@@ -206,6 +212,7 @@ void transfer_free(struct transfer *t)
 	if (t->easy != NULL)
 		curl_easy_cleanup(t->easy);
 	curl_slist_free_all(t->headers);
+	curl_slist_free_all(t->addresses);
 	free(t->body);
 	free(t);
 }

@@ -45,9 +45,9 @@ struct transfer_answer {
 struct transfer;
 
 /* Ready for curl's multi interface; the request is copied.  `ca_file`: NULL for
- * the system's; timeout_ms: all in all.  NULL: out of memory. */
-struct transfer *transfer_new(const struct transfer_request *q,
-			      const char *ca_file, uint32_t timeout_ms);
+ * the system's; timeout_ms: all in all.  0, or as curl_names_resolve(). */
+int transfer_new(struct transfer **out, const struct transfer_request *q, const char *ca_file,
+		 uint32_t timeout_ms);
 CURL *transfer_easy(struct transfer *t);
 struct transfer *transfer_of(CURL *easy);
 /* curl is done with it.  Valid until transfer_free(). */

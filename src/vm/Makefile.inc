@@ -8,6 +8,7 @@ src_libremus_a_SOURCES += \
 	src/vm/peer_ask.h \
 	src/vm/reexec.c \
 	src/vm/reexec.h \
+	src/vm/stranded.h \
 	src/vm/takeover.c \
 	src/vm/takeover.h \
 	src/vm/vm.c \
@@ -22,6 +23,10 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_last.h \
 	src/vm/vm_move.c \
 	src/vm/vm_move.h \
+	src/vm/vm_input.c \
+	src/vm/vm_input.h \
+	src/vm/vm_network.c \
+	src/vm/vm_network.h \
 	src/vm/vm_older.c \
 	src/vm/vm_older.h \
 	src/vm/vm_shutdown.c \
@@ -40,6 +45,8 @@ src_libremus_a_SOURCES += \
 	src/vm/change/vm_protect.h \
 	src/vm/change/vm_reload.c \
 	src/vm/change/vm_reload.h \
+	src/vm/change/vm_witnesses.c \
+	src/vm/change/vm_witnesses.h \
 	src/vm/change/vm_set.c \
 	src/vm/disks/image_digest.c \
 	src/vm/disks/image_digest.h \

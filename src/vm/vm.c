@@ -120,6 +120,7 @@ static int create_parts(struct vm *vm, char *err, size_t err_bytes)
 		.queue_bytes = cfg->gate_queue_bytes,
 		.waits = on_output_waits,
 		.waits_ctx = vm,
+		.watchers = { &env->addresses, vm_move_diverts, vm },
 	};
 	int rc;
 
@@ -199,6 +200,7 @@ int vm_new(struct vm **out, struct vm_config *cfg, int self, qb_loop_t *loop,
 		vm_free(vm);
 		return rc;
 	}
+	vm_network_restore(vm);
 	vm_prepare(vm);
 	*out = vm;
 	return 0;
@@ -211,6 +213,7 @@ void vm_free(struct vm *vm)
 	if (vm == NULL)
 		return;
 	env = &vm->env;
+	vm_network_preserve(vm);
 	loop_timer_cancel(&vm->disks_timer);
 	on_change_free(vm->on_change);
 	loop_timer_cancel(&vm->retry);

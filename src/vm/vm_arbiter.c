@@ -15,15 +15,21 @@
 #include "vm_internal.h"
 
 #define ASK_AGAIN_MS 200
+#define SILENT_MS 2000 /* of witnesses that would not answer a request either */
 
 static void ask_again(struct vm *vm);
 
 static bool wants(const struct vm *vm)
 {
-	if (!vm->env.aops->judges || !vm_is_primary(vm) || vm->primary == NULL || vm->end_wanted)
+	const struct arbiter_ops *aops = vm->env.aops;
+
+	if (!vm_is_primary(vm) || vm->primary == NULL || vm->end_wanted)
+		return false;
+	/* Who is alone already needs nobody's word for a new permit. */
+	if (!aops->judges && !primary_is_alone(vm->primary))
 		return false;
 	return vm->ticket_moved ||
-	       (vm->env.cfg->alone_run && primary_wants_alone(vm->primary));
+	       (aops->leases && vm->env.cfg->alone_run && primary_wants_alone(vm->primary));
 }
 
 static bool is_ours(const struct vm *vm, const struct ticket *t)
@@ -49,12 +55,13 @@ static void on_granted(void *ctx, int rc, const struct permit *permit,
 {
 	struct vm *vm = ctx;
 
+	vm->asks_alone = false;
 	if (!vm_is_primary(vm) || vm->primary == NULL)
 		return;
 	if (rc == 0 && permit != NULL) {
 		vm->ticket_moved = false;
-		qb_log(LOG_WARNING, "%s: keeps running without a backup: the witnesses agree",
-		       vm->env.cfg->name);
+		qb_log(LOG_WARNING, "%s: keeps running without a backup%s", vm->env.cfg->name,
+		       vm->env.aops->leases ? ": the witnesses agree" : "");
 		vm->refusal[0] = '\0';
 		primary_alone(vm->primary, permit);
 		return;
@@ -80,6 +87,8 @@ static void ask(void *data)
 	/* Busy: something else is being asked. */
 	if (arbiter_ask(&vm->env, &r, on_granted, vm) < 0)
 		ask_again(vm);
+	else
+		vm->asks_alone = true;
 }
 
 static void ask_again(struct vm *vm)
@@ -93,6 +102,17 @@ void vm_unprotected(struct vm *vm)
 {
 	if (!loop_timer_armed(&vm->ask_timer) && wants(vm))
 		ask(vm);
+}
+
+void vm_watch_backup(struct vm *vm)
+{
+	const struct env *env = &vm->env;
+	char resource[128];
+	bool would_grant = env->aops->judges ?
+				   env->aops->silent_ms(env->arbiter) < SILENT_MS :
+				   *vm_cluster_resource(vm, resource, sizeof(resource)) != '\0';
+
+	primary_watch_backup(vm->primary, would_grant && env->cfg->alone_run && vm_is_primary(vm));
 }
 
 /* ---- events ---- */
@@ -147,6 +167,8 @@ static void on_report(void *ctx, struct arbiter_report *out)
 	out->state = vm_state_to_str(st.state);
 	out->serving = primary_serves(vm->primary);
 	out->asking = wants(vm);
+	out->has_guest = !primary_handing_over(vm->primary);
+	out->confirmed_ms = primary_confirmed_ms(vm->primary);
 }
 
 void vm_arbiter_watch(struct vm *vm)

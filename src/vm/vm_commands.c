@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "standby_away.h"
+#include "unfit_line.h"
 #include "util.h"
 #include "env_calls.h"
 #include "vm_config_diff.h"
@@ -24,6 +25,7 @@
 #include "vm_reload.h"
 #include "vm_key.h"
 #include "vm_protect.h"
+#include "vm_witnesses.h"
 
 static bool flag(const json_t *args, const char *key)
 {
@@ -197,7 +199,7 @@ static void on_activate_granted(void *ctx, int rc,
 	else if (!vm_is_backup(vm))
 		vm_op_error(vm, ROLE_CHANGED);
 	else
-		vm_begin_activate(vm, permit);
+		vm_begin_activate(vm, permit, NULL);
 }
 
 void vm_activate_decided(struct vm *vm, int rc, const struct permit *permit,
@@ -458,14 +460,14 @@ static void cmd_wake(struct vm *vm, struct ipc_request *req, const json_t *args)
 }
 
 /* Both nodes have to be well: a move is a wish, not a rescue. */
-static bool may_move(const struct vm *vm, struct ipc_request *req)
+static bool may_move(const struct vm *vm, struct ipc_request *req, bool by_agent)
 {
 	const char *name = vm->env.cfg->name, *peer = env_peer(&vm->env)->name;
 	const char *to = vm_is_primary(vm) ? peer : env_self(&vm->env)->name;
 	struct vm_status st = { 0 };
 	char resource[128];
 
-	if (*vm_cluster_resource(vm, resource, sizeof(resource)) != '\0') {
+	if (!by_agent && *vm_cluster_resource(vm, resource, sizeof(resource)) != '\0') {
 		ipc_reply_error(req,
 				"Pacemaker manages this VM: move it with 'pcs resource move "
 				"%s-clone %s --promoted'", resource, to);
@@ -475,9 +477,9 @@ static bool may_move(const struct vm *vm, struct ipc_request *req)
 		primary_view(vm->primary, &st);
 	else
 		standby_status(vm->standby, &st);
-	if (st.link_up && st.unfit[0] != '\0')
+	if (st.link_up && unfit_for_switchover(st.unfit))
 		ipc_reply_error(req, "not protected, so not moved: %s", st.unfit);
-	else if (vm_is_primary(vm) && st.state != STATE_PROTECTED)
+	else if (vm_is_primary(vm) && primary_confirmed_ms(vm->primary) == 0)
 		ipc_reply_error(req,
 				"not protected, and a switchover would lose the guest: run "
 				"'remusctl protect %s --wait' first", name);
@@ -502,12 +504,11 @@ static bool may_move(const struct vm *vm, struct ipc_request *req)
 
 static void cmd_move(struct vm *vm, struct ipc_request *req, const json_t *args)
 {
-	(void)args;
 	if (!vm_is_backup(vm) && !wants_primary(vm, req, "move"))
 		return;
 	if (vm_is_busy(vm))
 		ipc_reply_error(req, VM_BUSY);
-	else if (may_move(vm, req))
+	else if (may_move(vm, req, flag(args, "by_agent")))
 		vm_move(vm, req);
 }
 
@@ -590,7 +591,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "alone", cmd_alone },	      { "checkpoint", cmd_checkpoint },
 		{ "set", vm_set },	      { "history", vm_history_reply },
 		{ "recoveries", cmd_recoveries }, { "cpu-models", vm_models_ask },
-		{ "config", cmd_config },
+		{ "config", cmd_config },     { "witnesses", vm_witnesses },
 		{ "resize", vm_resize }, { "disks", vm_stored_command },
 		{ "source", vm_source_name }, { "release", vm_source_release },
 	};

@@ -20,6 +20,7 @@
 #include "vm_images.h"
 #include "vm_last.h"
 #include "vm_models.h"
+#include "vm_network.h"
 #include "vm_recoveries.h"
 #include "vm_reload.h"
 #include "vm_source.h"
@@ -77,6 +78,7 @@ struct vm {
 	struct primary *primary; /* only in VM_PRIMARY and while it ends */
 	struct permit permit;	 /* for BOOTING and ACTIVATING */
 	bool took_over;		 /* PRIMARY by activation: state `active` */
+	const char *resumed_by;	 /* then "move" or "witnesses"; NULL: by a command here */
 	bool memory_left;	 /* by the last guest, for the next standby */
 	uint64_t unprotected_ns; /* PRIMARY: since when without a backup; 0: it has one */
 	char reason[512];
@@ -90,6 +92,7 @@ struct vm {
 	struct loop_timer end_timer; /* it was asked, and has so long */
 	bool end_forced; /* that time has run out */
 	struct loop_timer ask_timer; /* to ask the arbiter again */
+	bool asks_alone; /* the arbiter has that request, which may be abandoned */
 	bool ticket_moved;	 /* not by us: to be asked about */
 	bool leaves_backup;	 /* vm_protect.c waits for the arbiter */
 	enum takeover takeover;	 /* BACKUP */
@@ -104,7 +107,7 @@ struct vm {
 	bool keep_protects;	 /* KEEPING: it had, or looked for, a backup */
 	enum vm_keep_step keep_step;
 	struct keeping *keeping; /* vm_keep.c; NULL: nothing is being stored */
-	uint64_t network_recoveries; /* gate.h; the guest was announced after these */
+	struct vm_network network;
 	struct vm_watch *watch;	 /* vm_watch.h; NULL: nobody looks */
 	struct recoveries recoveries;
 	struct vm_source source;
@@ -194,7 +197,7 @@ int vm_net_fds(struct vm *vm, int fd[VM_NICS_MAX], const int **out, char *err, s
 /* The arbiter granted a cold boot. */
 void vm_begin_boot(struct vm *vm, const struct permit *permit);
 /* The arbiter granted activation. */
-void vm_begin_activate(struct vm *vm, const struct permit *permit);
+void vm_begin_activate(struct vm *vm, const struct permit *permit, const char *resumed_by);
 void vm_boot(struct vm *vm);
 /* The disks are there (rc 0), or cannot be. */
 void vm_disks_come(struct vm *vm, int rc, const char *why);
@@ -283,6 +286,8 @@ void vm_start(struct vm *vm, const struct arbiter_request *r,
 void vm_arbiter_watch(struct vm *vm);
 /* The backup is lost: ask whether to go on without it. */
 void vm_unprotected(struct vm *vm);
+/* Once a second, while there is a primary: would anybody let it go on without a slow backup? */
+void vm_watch_backup(struct vm *vm);
 
 /* ---- vm_takeover.c ---- */
 

@@ -198,7 +198,7 @@ static void go_on(struct vm *vm, const struct permit *permit)
 		resume_later(vm, what);
 		return;
 	}
-	vm_begin_activate(vm, permit);
+	vm_begin_activate(vm, permit, NULL);
 	vm->took_over = false;
 }
 

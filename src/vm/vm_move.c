@@ -11,9 +11,14 @@
 
 #include "conn.h"
 #include "env_calls.h"
+#include "frame_queue.h"
+#include "handshake.h"
 #include "peer_ask.h"
 #include "util.h"
+#include "vm_input.h"
 #include "vm_internal.h"
+
+#define LINGER_MS 200 /* for frames that are on their way, and switches that learn slowly */
 
 enum move_step {
 	MOVE_BEGINS = 0,
@@ -21,6 +26,7 @@ enum move_step {
 	MOVE_ENDS,	 /* from: it ends here */
 	MOVE_ENDED,	 /* from: nobody has been told */
 	MOVE_STARTS,	 /* to: it is started here; from: we wait for that */
+	MOVE_LINGERS,	 /* it is done, but for WIRE_INPUT */
 };
 
 struct move {
@@ -32,6 +38,9 @@ struct move {
 	struct ipc_request *req; /* NULL: the other node was asked */
 	uint64_t generation, epoch; /* that it ended at */
 	uint64_t began_ns;
+	bool forwards;		   /* the peer knows WIRE_INPUT */
+	struct frame_queue *input; /* to */
+	struct loop_timer linger;
 };
 
 static const char *peer_of(const struct vm *vm) { return env_peer(&vm->env)->name; }
@@ -39,27 +48,31 @@ static const char *name_of(const struct vm *vm) { return vm->env.cfg->name; }
 
 /* ---- the end ---- */
 
-static void forget(struct move *m)
+static void end_command(struct move *m)
 {
-	struct vm *vm = m->vm;
+	if (vm_op_is(m->vm, OP_MOVE))
+		vm_op_ok(m->vm, NULL);
+	m->vm->op.unmapped = NULL;
+}
 
-	if (vm_op_is(vm, OP_MOVE))
-		vm_op_ok(vm, NULL);
-	vm->op.unmapped = NULL;
-	vm->move = NULL;
-	free(m);
+static void on_lingered(void *data)
+{
+	vm_move_free(data);
 }
 
 static void finish(struct move *m)
 {
-	const struct vm *vm = m->vm;
+	struct vm *vm = m->vm;
 
-	conn_close(m->conn);
 	if (m->req != NULL)
 		ipc_reply_ok(m->req, json_pack("{s:s, s:b, s:I}", "runs_on",
 			m->from ? peer_of(vm) : env_self(&vm->env)->name, "here", !m->from,
 			"took_us", (json_int_t)((now_mono_ns() - m->began_ns) / 1000)));
-	forget(m);
+	end_command(m);
+	m->step = MOVE_LINGERS;
+	if (!m->forwards || loop_timer_set(&m->linger, vm->env.loop, QB_LOOP_MED,
+					   LINGER_MS * NS_PER_MS, vm, on_lingered) < 0)
+		vm_move_free(vm);
 }
 
 static void fail(struct move *m, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
@@ -79,10 +92,10 @@ static void fail(struct move *m, const char *fmt, ...)
 	snprintf(r.text, sizeof(r.text), "%.*s", WIRE_TEXT_MAX, why);
 	if (m->conn != NULL)
 		conn_send(m->conn, frame, wire_put_refuse(frame, &r));
-	conn_close(m->conn);
 	if (m->req != NULL)
 		ipc_reply_error(m->req, "%s", why);
-	forget(m);
+	end_command(m);
+	vm_move_free(m->vm);
 }
 
 /* ---- from: the guest leaves this node ---- */
@@ -164,7 +177,19 @@ static void on_granted(void *ctx, int rc, const struct permit *permit, const cha
 	else if (!vm_is_backup(vm))
 		fail(m, "the role of %s changed meanwhile", env_self(&vm->env)->name);
 	else
-		vm_begin_activate(vm, permit);
+		vm_begin_activate(vm, permit, "move");
+}
+
+/* It had a backup, and is to have one again; under Pacemaker with its promotion. */
+static void runs(struct move *m)
+{
+	char resource[128];
+
+	if (*vm_cluster_resource(m->vm, resource, sizeof(resource)) == '\0')
+		primary_protect(m->vm->primary);
+	if (m->conn != NULL)
+		tell(m, WIRE_HANDOVER_ACK);
+	finish(m);
 }
 
 static void start(struct move *m, const struct wire_handover *h)
@@ -176,7 +201,12 @@ static void start(struct move *m, const struct wire_handover *h)
 	m->generation = h->generation;
 	m->epoch = h->epoch;
 	m->step = MOVE_STARTS;
-	if (!vm_is_backup(vm) || standby_epoch(vm->standby) != h->epoch ||
+	/* With takeover = clients, the end of the link may have begun it. */
+	if (vm_is_activating(vm) || vm->takeover == TAKEOVER_ASKS)
+		return;
+	if (vm_is_primary(vm))
+		runs(m);
+	else if (!vm_is_backup(vm) || standby_epoch(vm->standby) != h->epoch ||
 	    arbiter_ticket(&vm->env)->generation != h->generation)
 		fail(m, "%s does not have epoch %llu, at which the guest stopped",
 		     env_self(&vm->env)->name, (unsigned long long)h->epoch);
@@ -187,20 +217,11 @@ static void start(struct move *m, const struct wire_handover *h)
 		     env_self(&vm->env)->name);
 }
 
-/* It had a backup, and is to have one again. */
-static void runs(struct move *m)
-{
-	primary_protect(m->vm->primary);
-	if (m->conn != NULL)
-		tell(m, WIRE_HANDOVER_ACK);
-	finish(m);
-}
-
 /* ---- both: what comes over the connection ---- */
 
 static void say_hello(const struct vm *vm, struct conn *c, enum wire_role role, bool asks)
 {
-	peer_send_hello(&vm->env, c, role, VM_MOVE_CAPABILITY, asks);
+	peer_send_hello(&vm->env, c, role, VM_MOVE_CAPABILITY | HANDSHAKE_CAP_NETWORK, asks);
 }
 
 static bool is_hello(const struct vm *vm, unsigned int type, const uint8_t *payload, size_t len,
@@ -240,6 +261,8 @@ static void got_hello(struct move *m, unsigned int type, const uint8_t *payload,
 	struct wire_hello h;
 
 	m->greets = false;
+	m->forwards = is_hello(m->vm, type, payload, len, &h) &&
+		      (h.capabilities & HANDSHAKE_CAP_NETWORK) != 0;
 	if (type == WIRE_REFUSE && wire_get_refuse(payload, len, &r) == 0 &&
 	    r.code == WIRE_REFUSE_BUSY)
 		fail(m, "%s: %s", peer_of(m->vm), r.text);
@@ -263,6 +286,10 @@ static void got_frame(struct move *m, unsigned int type, const uint8_t *payload,
 
 	if (m->greets)
 		got_hello(m, type, payload, len);
+	else if (type == WIRE_INPUT && !m->from)
+		vm_input_take(m->vm, &m->input, payload, len);
+	else if (m->step == MOVE_LINGERS)
+		vm_move_free(m->vm);
 	else if (type == WIRE_REFUSE && wire_get_refuse(payload, len, &r) == 0)
 		fail(m, "%s: %s", peer_of(m->vm), r.text);
 	else if (type == WIRE_HANDOVER && !m->from && m->step <= MOVE_LEAVES &&
@@ -350,6 +377,7 @@ static struct move *begin(struct vm *vm)
 
 	if (m == NULL)
 		return NULL;
+	vm_move_free(vm); /* the previous one may linger */
 	m->vm = vm;
 	m->from = vm_is_primary(vm);
 	m->began_ns = now_mono_ns();
@@ -364,7 +392,8 @@ void vm_move(struct vm *vm, struct ipc_request *req)
 	char err[256];
 
 	if (m == NULL) {
-		ipc_reply_error(req, "out of memory");
+		if (req != NULL)
+			ipc_reply_error(req, "out of memory");
 		return;
 	}
 	m->req = req;
@@ -405,18 +434,33 @@ bool vm_move_heard(void *ctx, struct conn *c, unsigned int type, const uint8_t *
 		return true;
 	}
 	vm->move->conn = c;
+	vm->move->forwards = (h.capabilities & HANDSHAKE_CAP_NETWORK) != 0;
 	say_hello(vm, c, vm->move->from ? WIRE_ROLE_PRIMARY : WIRE_ROLE_BACKUP, false);
 	return true;
 }
 
 /* ---- what becomes of the guest here ---- */
 
+bool vm_move_diverts(void *ctx, const uint8_t *nic, const void *frame, size_t len)
+{
+	const struct vm *vm = ctx;
+	const struct move *m = vm->move;
+
+	if (m == NULL || !m->from || !m->forwards || m->conn == NULL || m->greets ||
+	    (vm_is_primary(vm) && !primary_guest_is_leaving(vm->primary)))
+		return false;
+	vm_input_send(m->conn, nic, frame, len);
+	return true;
+}
+
 void vm_move_phase(struct vm *vm)
 {
 	struct move *m = vm->move;
 
-	if (m == NULL)
+	if (m == NULL || m->step == MOVE_LINGERS)
 		return;
+	if (!m->from && vm_is_primary(vm))
+		vm_input_deliver(vm, m->input);
 	if (m->from && m->step == MOVE_LEAVES && vm_is_ending(vm))
 		left(m);
 	else if (m->from && m->step == MOVE_ENDS && vm_is_preparing(vm))
@@ -432,7 +476,7 @@ void vm_move_phase(struct vm *vm)
 
 void vm_move_failed(struct vm *vm, const char *why)
 {
-	if (vm->move != NULL && vm->move->from && vm->move->step == MOVE_LEAVES)
+	if (vm->move != NULL && vm->move->step == (vm->move->from ? MOVE_LEAVES : MOVE_STARTS))
 		fail(vm->move, "%s", why);
 }
 
@@ -441,6 +485,8 @@ void vm_move_free(struct vm *vm)
 	if (vm->move == NULL)
 		return;
 	conn_close(vm->move->conn);
+	loop_timer_cancel(&vm->move->linger);
+	frame_queue_free(vm->move->input);
 	free(vm->move);
 	vm->move = NULL;
 }

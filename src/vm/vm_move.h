@@ -8,6 +8,7 @@
  *   `remusctl move`  --HELLO-->  <--HELLO--
  *                    <---HANDOVER_ACK---              `remusctl move`: I am ready
  *   hands over, and ends the guest here
+ *                    ------INPUT------->              frames for it, until switches have followed
  *                    -----HANDOVER----->              starts it, protects it
  *                    <---HANDOVER_ACK---              it runs
  *
@@ -30,7 +31,7 @@ struct vm;
 /* In HELLO's capabilities, of these connections alone; an older peer refuses them. */
 #define VM_MOVE_CAPABILITY 0x400u
 
-/* The command; answered when the guest runs at the other node, or does not. */
+/* The command; answered when the guest runs at the other node, or does not.  `req` may be NULL. */
 void vm_move(struct vm *vm, struct ipc_request *req);
 
 /* ---- told by role/ ---- */
@@ -39,9 +40,11 @@ void vm_move(struct vm *vm, struct ipc_request *req);
  * frame; type 0: it is gone.  False: it is no business of ours.  A standby_events.aside. */
 bool vm_move_heard(void *vm, struct conn *c, unsigned int type, const uint8_t *payload,
 		   size_t len);
+/* Of struct gate_watchers. */
+bool vm_move_diverts(void *vm, const uint8_t *nic, const void *frame, size_t len);
 /* The phase has changed. */
 void vm_move_phase(struct vm *vm);
-/* The backup was lost before it had everything: the guest goes on here. */
+/* The backup was lost before it had everything, or does not get the ticket. */
 void vm_move_failed(struct vm *vm, const char *why);
 void vm_move_free(struct vm *vm);
 

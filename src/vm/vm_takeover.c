@@ -13,6 +13,7 @@
 #include "env_calls.h"
 #include "util.h"
 #include "vm_internal.h"
+#include "vm_move.h"
 #include "vm_watch.h"
 
 /* For a primary that is there again to connect. */
@@ -40,13 +41,15 @@ static void on_decided(void *ctx, int rc, const struct permit *permit, const cha
 	if (rc == 0 && vm_is_backup(vm) && !vm_op_is(vm, OP_ACTIVATE)) {
 		qb_log(LOG_WARNING, "%s: takes over: the witnesses agree", vm->env.cfg->name);
 		vm->refusal[0] = '\0';
-		vm_begin_activate(vm, permit);
+		vm_begin_activate(vm, permit, "witnesses");
 		return;
 	}
 	if (rc < 0)
 		log_refusal(vm, why);
 	happens(vm, rc == -EPERM || rc == 0 ? TAKEOVER_REFUSED : TAKEOVER_UNDECIDED);
 	vm_activate_decided(vm, rc, permit, why);
+	if (rc < 0)
+		vm_move_failed(vm, why);
 }
 
 static void ask(struct vm *vm)

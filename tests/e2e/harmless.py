@@ -37,6 +37,7 @@ HARMLESS = {
     "console": [Form(3, "{vm}", "has the console", NOT_PRIMARY)],
     "protect": [Form(20, "{vm}", None, NOT_PRIMARY)],
     "rekey": [Form(1, "{vm}", "cannot reach remus-node")],
+    "witness": [Form(3, "{vm}")],
     "checkpoint": [Form(30, "{vm}", "another checkpoint is under way", NOT_PRIMARY)],
     "set": [Form(10, "{vm} interval=" + value) for value in ("25ms", "100ms", "auto")]
     + [Form(5, "{vm} compression=" + value) for value in ("off", "fast", "tight", "auto")]

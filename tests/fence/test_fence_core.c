@@ -19,9 +19,9 @@
 
 #define N 3
 static const struct witness_address witness[WITNESSES_MAX] = {
-	{ "w1", "http://192.0.2.1:7071" }, { "w2", "http://192.0.2.2:7071" },
-	{ "w3", "http://192.0.2.3:7071" }, { "w4", "http://192.0.2.4:7071" },
-	{ "w5", "http://192.0.2.5:7071" },
+	{ .name = "w1", .url = "http://192.0.2.1:7071" }, { .name = "w2", .url = "http://192.0.2.2:7071" },
+	{ .name = "w3", .url = "http://192.0.2.3:7071" }, { .name = "w4", .url = "http://192.0.2.4:7071" },
+	{ .name = "w5", .url = "http://192.0.2.5:7071" },
 };
 
 /* What one witness answers to a look. */

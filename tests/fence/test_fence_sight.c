@@ -15,8 +15,8 @@
 #include "util.h"
 
 static const struct witness_address witness[WITNESSES_MAX] = {
-	{ "w1", "http://192.0.2.1:7071" }, { "w2", "http://192.0.2.2:7071" },
-	{ "w3", "http://192.0.2.3:7071" },
+	{ .name = "w1", .url = "http://192.0.2.1:7071" }, { .name = "w2", .url = "http://192.0.2.2:7071" },
+	{ .name = "w3", .url = "http://192.0.2.3:7071" },
 };
 
 static void reads_all(void **state)

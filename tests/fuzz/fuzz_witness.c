@@ -32,6 +32,16 @@ static int load(void *ctx, const char *vm, struct ticket_acceptor *a, char *err,
 	return 0;
 }
 
+static int note(void *ctx, const char *vm, const json_t *nodes, char *err, size_t err_bytes)
+{
+	(void)ctx;
+	(void)vm;
+	(void)nodes;
+	(void)err;
+	(void)err_bytes;
+	return 0;
+}
+
 static int save(void *ctx, const char *vm, const struct ticket_acceptor *a,
 		char *err, size_t err_bytes)
 {
@@ -45,7 +55,7 @@ static int save(void *ctx, const char *vm, const struct ticket_acceptor *a,
 
 static struct witness *make(const struct witness_config *c)
 {
-	static const struct witness_disk disk = { load, save, NULL };
+	static const struct witness_disk disk = { load, save, note, NULL };
 	struct witness *w;
 	char err[256];
 

@@ -51,6 +51,8 @@ PAIR_SH = \
 	tests/pair/test_takeover_clients.sh \
 	tests/pair/test_units.sh \
 	tests/pair/test_version.sh \
+	tests/pair/test_witness_change.sh \
+	tests/pair/test_witness_heals.sh \
 	tests/pair/test_xen_verifier.sh
 TESTS += $(PAIR_SH)
 
@@ -59,4 +61,5 @@ EXTRA_DIST += $(PAIR_SH) \
 	tests/pair/changes_with_release.sh \
 	tests/pair/forbid_syscall.py \
 	tests/pair/media_lab.sh \
-	tests/pair/two_nodes.sh
+	tests/pair/two_nodes.sh \
+	tests/pair/witnesses.sh

@@ -63,14 +63,18 @@ fails_by "b: reserve: cannot set aside 32 descriptors: *"
 prlimit --pid "${pid[b]}" --nofile="$((limit)):"
 protected
 
-echo "- witnesses: they have lost their state"
+echo "- witnesses: they are gone, and return without their state"
 for w in w1 w2 w3; do
 	crash $w
+done
+fails_by "b: witnesses: no majority of them responds*"
+for w in w1 w2 w3; do
 	rm -r "${dir:?}/$w"
 	"$witness" --init -c "$dir/$w.conf" >/dev/null
 	begin_witness $w
 done
-fails_by "b: witnesses: no majority of them has the ticket*"
+eventually "w1 has the ticket" grep -q '"protected"' "$dir/w1/vm1.register"
+protected
 generation=$(value a generation)
 exits 0 ctl a shutdown vm1
 eventually "a boot" ctl a start vm1 --peer-is-dead --generation-above "$generation" 2>/dev/null

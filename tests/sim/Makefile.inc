@@ -77,6 +77,7 @@ tests_sim_ticket_sim_SOURCES = \
 	tests/sim/ticket_asker.c \
 	tests/sim/ticket_break.c \
 	tests/sim/ticket_cluster.c \
+	tests/sim/ticket_members.c \
 	tests/sim/ticket_node.c \
 	tests/sim/ticket_outside.c \
 	tests/sim/ticket_sim.c \
@@ -84,6 +85,8 @@ tests_sim_ticket_sim_SOURCES = \
 	tests/sim/ticket_world.c \
 	tests/sim/ticket_world.h
 tests_sim_ticket_sim_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=roster_begin_change \
+	-Wl,--wrap=roster_found \
 	-Wl,--wrap=ticket_change \
 	-Wl,--wrap=ticket_lease_end_ms \
 	-Wl,--wrap=ticket_lease_over_ms \

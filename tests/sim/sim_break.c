@@ -119,7 +119,7 @@ static void activate_later(void *data, uint64_t arg)
 
 	(void)arg;
 	if (n->vm->phase == VM_BACKUP && standby_epoch(n->vm->standby) > 0)
-		vm_begin_activate(n->vm, &p);
+		vm_begin_activate(n->vm, &p, NULL);
 }
 
 static struct node *node_of_commit(const struct commit *c)

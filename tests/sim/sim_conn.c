@@ -161,10 +161,17 @@ size_t conn_unsent_bytes(struct conn *c)
 	return c->queued;
 }
 
-void conn_set_timeout(struct conn *c, uint32_t timeout_ms)
+void conn_set_times(struct conn *c, uint32_t heartbeat_ms, uint32_t timeout_ms, uint32_t stall_ms)
 {
-	if (usable(c, "conn_set_timeout"))
+	(void)heartbeat_ms;
+	(void)stall_ms;
+	if (usable(c, "conn_set_times"))
 		c->p.timeout_ms = timeout_ms;
+}
+
+struct conn_flow conn_flow(const struct conn *c)
+{
+	return (struct conn_flow){ .waiting_bytes = c->queued };
 }
 
 bool conn_overslept(const struct conn *c)

@@ -10,4 +10,5 @@ set -eu
 sim ticket_sim
 holds --schedules 8000 --seed "${REMUS_SIM_SEED:-1}"
 happened boots takeovers alone protected fences crashes freezes late_frames stays deaths
+happened wipes restores rosters refoundings
 replays_alike

@@ -6,5 +6,5 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 
 sim ticket_sim
-# The search ends at the first find; the rarest rule takes some 20,000 schedules.
+# The search ends at the first find; the rarest rule takes some 70,000 schedules.
 finds_broken_rules 500000

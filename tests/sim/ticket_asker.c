@@ -16,7 +16,6 @@ void asker_open(struct asker *a, unsigned int party, const char *name)
 	struct ticket_proposer_config c = {
 		.vm = "vm",
 		.self = a->name,
-		.witnesses = world.k.witnesses,
 		.proposer = proposer,
 		.seed = rnd_in(0, INT64_MAX),
 		.lease_ms = world.k.lease_ms,
@@ -27,6 +26,13 @@ void asker_open(struct asker *a, unsigned int party, const char *name)
 	a->party = party;
 	strcpy(a->name, name);
 	a->wake = NEVER;
+	a->configured = world.configured;
+	for (unsigned int i = 0; i < SIM_WITNESSES_MAX; i++)
+		if ((a->configured >> i & 1) != 0)
+			c.name[c.witnesses++] = party_name(WITNESS0 + i);
+	/* A wall clock that is wrong, or none. */
+	if (rnd(2) == 0)
+		c.wall_offset_ms = world.now / MS + rnd(2000) - asker_now(a);
 	a->proposer = ticket_proposer_new(&c);
 	if (a->proposer == NULL)
 		abort();
@@ -40,13 +46,27 @@ void asker_close(struct asker *a)
 	a->wake = NEVER;
 }
 
+static unsigned int index_of(const struct asker *a, unsigned int party)
+{
+	return (unsigned int)__builtin_popcount(a->configured & ((1u << (party - WITNESS0)) - 1));
+}
+
+static unsigned int party_of(const struct asker *a, unsigned int index)
+{
+	unsigned int set = a->configured;
+
+	while (index-- > 0)
+		set &= set - 1;
+	return WITNESS0 + (unsigned int)__builtin_ctz(set);
+}
+
 static void send_all(struct asker *a)
 {
 	struct ticket_send s;
 	struct message *m;
 
 	while (ticket_proposer_next_send(a->proposer, &s)) {
-		m = message_new(TO_WITNESS, a->party, WITNESS0 + s.to);
+		m = message_new(TO_WITNESS, a->party, party_of(a, s.to));
 		m->life = world.party[a->party].life;
 		m->id = s.id;
 		m->u.question = s.message;
@@ -104,7 +124,7 @@ bool asker_answer(struct asker *a, const struct message *m,
 		answer = &tampered;
 	}
 	world.running_ms = asker_now(a);
-	ticket_proposer_answer(a->proposer, m->from - WITNESS0, m->id, answer,
+	ticket_proposer_answer(a->proposer, index_of(a, m->from), m->id, answer,
 			       world.running_ms);
 	ended = after(a, o);
 	send_all(a);
@@ -128,6 +148,23 @@ void asker_doubt(struct asker *a)
 
 	world.running_ms = asker_now(a);
 	ticket_proposer_doubt(a->proposer, world.running_ms);
+	after(a, &o); /* ends no round */
+	send_all(a);
+}
+
+void asker_reported(struct asker *a, const struct message *m)
+{
+	ticket_proposer_heard(a->proposer, index_of(a, m->from),
+			      chaos() && permille(world.k.loss) ? NULL : &m->u.answer.stamp,
+			      asker_now(a));
+}
+
+void asker_upkeep(struct asker *a, const struct ticket_upkeep *u)
+{
+	struct ticket_outcome o;
+
+	world.running_ms = asker_now(a);
+	ticket_proposer_upkeep(a->proposer, u, world.running_ms);
 	after(a, &o); /* ends no round */
 	send_all(a);
 }

@@ -29,6 +29,10 @@ const char *const broken_names[RULES] = {
 	[REPORTS_NO_VETO] = "reports-no-veto",
 	[SIGHTINGS_AGE] = "sightings-age",
 	[ANY_NODE_BOOTS] = "any-node-boots",
+	[FORGETFUL_VOTES] = "forgetful-votes",
+	[RESTORE_UNNOTICED] = "restore-unnoticed",
+	[NO_JOINT_ROSTER] = "no-joint-roster",
+	[FOUND_UNCONFIRMED] = "found-unconfirmed",
 };
 
 unsigned int __real_ticket_majority(unsigned int witnesses);
@@ -78,4 +82,29 @@ int __wrap_ticket_change(const struct ticket *now,
 		generation = now->generation;
 	return __real_ticket_change(now, m, peer, generation, next, err,
 				    err_bytes);
+}
+
+bool __real_roster_begin_change(struct roster *r, const struct voters *v, unsigned int present,
+				unsigned int retired);
+bool __wrap_roster_begin_change(struct roster *r, const struct voters *v, unsigned int present,
+				unsigned int retired);
+
+bool __wrap_roster_begin_change(struct roster *r, const struct voters *v, unsigned int present,
+				unsigned int retired)
+{
+	bool begun = __real_roster_begin_change(r, v, present, retired);
+
+	if (begun && broken == NO_JOINT_ROSTER)
+		roster_end_change(r);
+	return begun;
+}
+
+void __real_roster_found(struct roster *r, const struct voters *v, unsigned int present);
+void __wrap_roster_found(struct roster *r, const struct voters *v, unsigned int present);
+
+void __wrap_roster_found(struct roster *r, const struct voters *v, unsigned int present)
+{
+	__real_roster_found(r, v, present);
+	if (world.disturbed)
+		outside_founded();
 }

@@ -62,6 +62,7 @@ static uint64_t fencer_now(void)
 static void fencer_outcome(const struct ticket_outcome *o)
 {
 	if (o->rc != 0) {
+		members_watch(&fencer.asker);
 		fencer_end();
 		return;
 	}
@@ -119,16 +120,21 @@ void fencer_on(const struct message *m)
 
 /* ---- faults ---- */
 
+static unsigned int witnesses_at_risk(void)
+{
+	return world.disturbed ? SIM_WITNESSES_MAX : world.k.witnesses;
+}
+
 static unsigned int any_party(void)
 {
-	unsigned int p = (unsigned int)rnd(world.k.nodes + 1 + world.k.witnesses);
+	unsigned int p = (unsigned int)rnd(world.k.nodes + 1 + witnesses_at_risk());
 
 	return p < world.k.nodes ? p : p - world.k.nodes + FENCER;
 }
 
 static unsigned int any_witness(void)
 {
-	return WITNESS0 + (unsigned int)rnd(world.k.witnesses);
+	return WITNESS0 + (unsigned int)rnd(witnesses_at_risk());
 }
 
 static void cut_one(void)
@@ -160,11 +166,39 @@ static uint64_t freeze_us(void)
 	return rnd_in(5, rnd(2) == 0 ? 200 : 1500) * MS;
 }
 
+/* A node and the witness on its host. */
+static void fault_of_host(unsigned int p)
+{
+	unsigned int w = WITNESS0 + p;
+	uint64_t us = freeze_us();
+
+	switch (rnd(3)) {
+	case 0:
+		cut_off(p);
+		cut_off(w);
+		world.cut[p][w] = world.cut[w][p] = false;
+		break;
+	case 1:
+		node_crash(&nodes[p], us);
+		witness_crash(w);
+		break;
+	default:
+		party_freeze(p, us);
+		party_freeze(w, us);
+	}
+}
+
 static void fault(void)
 {
 	unsigned int p;
 
-	switch (rnd(12)) {
+	switch (rnd(world.seed % 2 == 0 ? 14 : 20)) {
+	default: members_fault(); break;
+	case 12:
+	case 13:
+		if (world.k.on_nodes)
+			fault_of_host((unsigned int)rnd(world.k.nodes));
+		break;
 	case 0:
 	case 1: cut_one(); break;
 	case 2: cut_off((unsigned int)rnd(world.k.nodes)); break;
@@ -295,8 +329,10 @@ static void fault_of_death(void)
 		died_at = world.now;
 		world.n->deaths++;
 		node_crash(&nodes[0], 60000 * MS);
+		if (world.k.on_nodes)
+			cut_off(WITNESS0);
 		next_at = world.now + soon_us();
-	} else if (rnd(8) == 0) {
+	} else if (rnd(8) == 0 && !world.k.on_nodes) {
 		harm_a_witness();
 	}
 }
@@ -310,7 +346,8 @@ void cluster_run(void)
 {
 	if (!world.faults) {
 		next_at = world.now + STEP;
-		decide();
+		if (!members_rescue())
+			decide();
 		return;
 	}
 	next_at = world.now + rnd_in(1, 2 * world.k.chaos_us);
@@ -342,6 +379,7 @@ void cluster_reset(void)
 {
 	memset(&fencer, 0, sizeof(fencer));
 	next_at = world.now + rnd_in(0, 600) * MS;
+	members_reset();
 	died_at = 0;
 	/* Most schedules begin with a guest that runs. */
 	if (world.k.fate != CHAOS || rnd(8) != 0)

@@ -167,12 +167,12 @@ static void permit_update(struct node *n)
 
 static void ask(struct node *n, enum ticket_purpose purpose)
 {
-	struct ticket_request r = { .purpose = purpose };
+	struct ticket_request r = { .purpose = purpose, .known = n->disk };
 
 	r.give_up_ms = (uint32_t)rnd_in(300, 1500);
 	if (purpose == TICKET_FOR_BOOT) {
 		r.of_many = world.k.nodes > 2 && broken != ANY_NODE_BOOTS;
-		r.known = n->disk;
+		r.founds = !world.disturbed || world.rescued ? FOUNDS_WITH_ALL : FOUNDS_NEVER;
 		/* When all has healed it is booted only where no guest runs: that is vouched for. */
 		r.above = r.of_many && !world.faults ? n->last.generation + 1 : n->disk.generation;
 	}
@@ -316,6 +316,19 @@ void node_read(struct node *n)
 		ask(n, TICKET_FOR_READ);
 }
 
+/* With a new proposer, and new connections. */
+void node_reload(struct node *n)
+{
+	if (!party_runs(n->id) || party(n)->paused || n->bursting ||
+	    n->asker.configured == world.configured || (n->asker.busy && world.faults))
+		return;
+	asker_close(&n->asker);
+	party(n)->life++;
+	asker_open(&n->asker, n->id, party_name(n->id));
+	n->retry_at = world.now;
+	permit_update(n);
+}
+
 /* ---- the link ---- */
 
 static void send_epoch(struct node *n)
@@ -323,7 +336,7 @@ static void send_epoch(struct node *n)
 	struct message *m = message_new(EPOCH, n->id, n->peer);
 
 	m->u.epoch = (struct epoch_message){ n->session, n->branch, n->seq,
-					     n->disk, 0 };
+					     n->disk, 0, now_ms(n) };
 	message_send(m);
 }
 
@@ -335,6 +348,7 @@ static void send_ack(struct node *n, unsigned int to, const struct epoch_message
 	m->u.epoch = (struct epoch_message){ .session = e->session,
 					     .branch = branch,
 					     .seq = seq,
+					     .sent_ms = e->sent_ms,
 					     .generation = n->told_generation };
 	message_send(m);
 }
@@ -391,6 +405,7 @@ static void on_ack(struct node *n, const struct epoch_message *e)
 	} else if (n->gate == GATE_ACK && e->generation == n->generation &&
 		   e->seq > n->acked) {
 		n->acked = e->seq;
+		n->confirmed_ms = e->sent_ms;
 		release(n);
 	}
 }
@@ -460,9 +475,13 @@ static void report(struct node *n)
 	bool primary = n->role == PRIMARY;
 
 	n->report_at = world.now + REPORT_MS * MS;
-	for (unsigned int i = 0; i < world.k.witnesses; i++) {
-		struct message *m = message_new(REPORT, n->id, WITNESS0 + i);
+	for (unsigned int i = 0; i < SIM_WITNESSES_MAX; i++) {
+		struct message *m;
 
+		if ((n->asker.configured >> i & 1) == 0)
+			continue;
+		m = message_new(REPORT, n->id, WITNESS0 + i);
+		m->life = party(n)->life;
 		memset(&m->u.report, 0, sizeof(m->u.report));
 		m->u.report.generation = n->generation;
 		m->u.report.serving = primary && !has_no_output(n);
@@ -495,6 +514,16 @@ static void look_for_primary(struct node *n)
 	}
 }
 
+static void upkeep(struct node *n)
+{
+	const struct ticket_upkeep u = {
+		.known = n->disk,
+		.confirmed_ms = broken == FOUND_UNCONFIRMED ? now_ms(n) : n->confirmed_ms,
+	};
+
+	asker_upkeep(&n->asker, &u);
+}
+
 static void tick(struct node *n)
 {
 	n->tick_at = world.now + world.k.tick_us;
@@ -502,6 +531,7 @@ static void tick(struct node *n)
 	if (n->role != PRIMARY)
 		return;
 	n->seq++;
+	upkeep(n);
 	feed(n);
 	release(n);
 	if (n->session != 0 &&

@@ -26,7 +26,7 @@ static struct branch {
 static struct round {
 	struct ballot ballot;
 	struct ticket value;
-	unsigned int witnesses; /* a bit each */
+	unsigned int now, next; /* who has accepted it, of the two parts of its roster */
 	bool chosen;
 } rounds[BALLOTS];
 
@@ -37,6 +37,7 @@ static struct {
 	unsigned int rounds;
 	struct ballot chosen;
 	uint64_t chosen_generation;
+	bool refounded;
 	char chosen_holder[GENERATIONS]; /* 'a' to 'd', or 0 */
 	char node_holder[GENERATIONS];
 	struct { bool on; uint64_t generation; } fenced[NODES];
@@ -192,6 +193,8 @@ static void chosen(struct round *r)
 	char *holder;
 
 	r->chosen = true;
+	if (o.refounded) /* from then on only what nodes do is judged */
+		return;
 	if (ballot_cmp(&r->ballot, &o.chosen) > 0) {
 		if (r->value.generation < o.chosen_generation)
 			violate("holder: decided %s after generation %" PRIu64,
@@ -208,9 +211,35 @@ static void chosen(struct round *r)
 	*holder = r->value.holder[0];
 }
 
-void outside_accepted(unsigned int w, const struct ballot *b,
-		      const struct ticket *t)
+void outside_founded(void)
 {
+	say("the register is founded again");
+	world.n->refoundings += !world.rescued;
+	o.refounded = true;
+	memset(o.fenced, 0, sizeof(o.fenced));
+}
+
+/* Counts the vote.  True: these seats have a majority.  Without the product's arithmetic. */
+static bool vote(unsigned int *votes, const struct seats *s, unsigned int w,
+		 const struct ticket_acceptor *a)
+{
+	bool votes_anyway = a->stored.standing == TICKET_VOTER;
+
+	if (s->n == 0 && w < world.k.witnesses)
+		*votes |= 1u << w;
+	for (unsigned int i = 0; i < s->n; i++)
+		if (strcmp(s->seat[i].name, party_name(WITNESS0 + w)) == 0 &&
+		    (s->seat[i].id == a->stored.id || (s->seat[i].id == SEAT_ANY && votes_anyway)))
+			*votes |= 1u << w;
+	return (unsigned int)__builtin_popcount(*votes) > (s->n == 0 ? world.k.witnesses : s->n) / 2;
+}
+
+void outside_accepted(unsigned int w, const struct ticket_acceptor *a)
+{
+	const struct roster *roster = &a->stored.roster;
+	const struct ballot *b = &a->stored.accepted;
+	const struct ticket *t = &a->stored.value;
+	bool enough;
 	unsigned int i = o.rounds;
 	struct round *r;
 
@@ -229,17 +258,20 @@ void outside_accepted(unsigned int w, const struct ballot *b,
 	r = &rounds[i - 1];
 	if (!ticket_equal(&r->value, t))
 		violate("holder: a ballot with two values");
-	r->witnesses |= 1u << w;
-	if (!r->chosen && (unsigned int)__builtin_popcount(r->witnesses) >
-				  world.k.witnesses / 2)
-		chosen(r);
+	enough = vote(&r->now, &roster->now, w, a);
+	if (roster->next.n > 0)
+		enough &= vote(&r->next, &roster->next, w, a);
+	if (r->chosen || !enough)
+		return;
+	world.n->rosters += roster->next.n > 0 && world.disturbed;
+	chosen(r);
 }
 
 void outside_fenced(unsigned int node, uint64_t generation)
 {
 	say("%s is fenced, up to generation %" PRIu64, party_name(node),
 	    generation);
-	o.fenced[node].on = true;
+	o.fenced[node].on = !o.refounded;
 	if (generation > o.fenced[node].generation)
 		o.fenced[node].generation = generation;
 	world.n->fences++;

@@ -60,6 +60,8 @@ static void print_counts(const void *counts)
 	       n->takeovers, n->alone, n->protects, n->fences, n->crashes,
 	       n->freezes, n->stays, n->deaths,
 	       n->schedules == 0 ? 0 : n->healed_us / MS / n->schedules);
+	printf(" wipes=%" PRIu64 " restores=%" PRIu64 " rosters=%" PRIu64 " refoundings=%" PRIu64,
+	       n->wipes, n->restores, n->rosters, n->refoundings);
 }
 
 static void break_it(unsigned int rule)

@@ -10,6 +10,7 @@
 
 static struct witness {
 	struct ticket_acceptor acceptor, disk; /* disk: `stored` of it */
+	struct ticket_acceptor saved;	       /* an old copy of the disk */
 	struct evidence evidence;
 	uint64_t probed_at, thawed_at;
 } witnesses[SIM_WITNESSES_MAX];
@@ -32,11 +33,52 @@ static void look_from_now_on(unsigned int p)
 	w->probed_at = world.now;
 }
 
+static void draw_id(struct ticket_acceptor *a, enum ticket_standing standing)
+{
+	a->stored.id = seat_id_from(rnd(UINT64_MAX));
+	a->stored.standing = standing;
+}
+
 void witnesses_reset(void)
 {
 	memset(witnesses, 0, sizeof(witnesses));
-	for (unsigned int i = 0; i < SIM_WITNESSES_MAX; i++)
+	for (unsigned int i = 0; i < SIM_WITNESSES_MAX; i++) {
+		struct witness *w = &witnesses[i];
+
+		draw_id(&w->disk, world.k.blank || i >= world.k.witnesses ? TICKET_LEARNER :
+									    TICKET_FOUNDER);
+		w->acceptor = w->saved = w->disk;
 		look_from_now_on(WITNESS0 + i);
+	}
+}
+
+const struct ticket_acceptor *witness_disk(unsigned int p)
+{
+	return &witnesses[p - WITNESS0].disk;
+}
+
+void witness_wipe(unsigned int p)
+{
+	struct witness *w = &witnesses[p - WITNESS0];
+
+	say("%s loses its state", party_name(p));
+	world.n->wipes++;
+	witness_crash(p);
+	w->disk = (struct ticket_acceptor){ .stored.id = w->disk.stored.id };
+	if (broken != FORGETFUL_VOTES)
+		draw_id(&w->disk, TICKET_LEARNER);
+}
+
+void witness_restore(unsigned int p, bool noticed)
+{
+	struct witness *w = &witnesses[p - WITNESS0];
+
+	say("%s is restored from an old copy", party_name(p));
+	world.n->restores++;
+	witness_crash(p);
+	w->disk = w->saved;
+	if (noticed)
+		draw_id(&w->disk, TICKET_LEARNER);
 }
 
 /* It was frozen since it was last here. */
@@ -71,6 +113,7 @@ static void probe(unsigned int p)
 void witness_reported(const struct message *m)
 {
 	struct evidence_report r = m->u.report;
+	struct message *back = message_new(REPORTED, m->to, m->from);
 
 	wake(m->to);
 	probe(m->to);
@@ -82,6 +125,9 @@ void witness_reported(const struct message *m)
 		r.next_ms = 0;
 	evidence_reported(&witnesses[m->to - WITNESS0].evidence,
 			  party_name(m->from), &r, now_ms(m->to));
+	back->life = m->life;
+	back->u.answer.stamp = ticket_acceptor_stamp(&witnesses[m->to - WITNESS0].acceptor);
+	message_send(back);
 }
 
 void witness_start(unsigned int p)
@@ -96,6 +142,7 @@ void witness_start(unsigned int p)
 		clock_boot(&world.party[p].clock); /* its host, too */
 	memset(&w->acceptor, 0, sizeof(w->acceptor));
 	w->acceptor.stored = w->disk.stored;
+	w->acceptor.entropy = rnd(UINT64_MAX);
 	if (broken == FORGET_PROMISES)
 		memset(&w->acceptor.stored.promised, 0,
 		       sizeof(w->acceptor.stored.promised));
@@ -184,12 +231,12 @@ static bool store(struct witness *w, const struct message *m,
 		if (rnd(2) == 0)
 			w->disk.stored = w->acceptor.stored;
 		if (w->disk.stored.accepted.n != before->stored.accepted.n)
-			outside_accepted(m->to - WITNESS0,
-					 &w->disk.stored.accepted,
-					 &w->disk.stored.value);
+			outside_accepted(m->to - WITNESS0, &w->disk);
 		witness_crash(m->to);
 		return false;
 	}
+	if (rnd(4) == 0)
+		w->saved = w->disk;
 	w->disk.stored = w->acceptor.stored;
 	return true;
 }
@@ -223,10 +270,12 @@ void witness_on(const struct message *m)
 	    ticket_purpose_to_str(q->purpose), q->from,
 	    (unsigned int)q->ballot.n, ticket_str(&q->value),
 	    ticket_reply_to_str(answer.reply));
+	if (w->acceptor.stored.id != before.stored.id && broken == KEEP_ALL)
+		violate("roster: %s takes itself for an old copy", party_name(m->to));
 	if (must_store && !store(w, m, &before, &torn))
 		return;
 	if (must_store && !torn && answer.reply == TICKET_ACCEPTED)
-		outside_accepted(m->to - WITNESS0, &q->ballot, &q->value);
+		outside_accepted(m->to - WITNESS0, &w->disk);
 	reply(m, &answer);
 	if (torn)
 		witness_crash(m->to);

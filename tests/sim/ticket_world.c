@@ -299,6 +299,10 @@ static void deliver(const struct message *m)
 	case REPORT:
 		witness_reported(m);
 		break;
+	case REPORTED:
+		if (m->life == world.party[m->to].life)
+			asker_reported(&nodes[m->to].asker, m);
+		break;
 	case WITNESS_RESTART:
 		witness_start(m->to);
 		break;
@@ -382,6 +386,9 @@ static void draw_fate(struct knobs *k)
 	k->by_clients = rnd(2) == 0;
 	k->fate = fates[rnd(8)];
 	k->nodes = k->fate == CHAOS && rnd(2) == 0 ? (unsigned int)rnd_in(3, NODES) : 2;
+	k->on_nodes = rnd(2) == 0;
+	k->blank = k->fate == CHAOS && rnd(2) == 0;
+	k->changing = rnd(2) == 0;
 	if (k->fate == CHAOS)
 		return;
 	k->by_clients = true;
@@ -393,7 +400,7 @@ static void draw_fate(struct knobs *k)
 
 static void draw_knobs(struct knobs *k)
 {
-	static const unsigned int numbers[] = { 3, 3, 3, 3, 3, 3, 5, 5, 1 };
+	static const unsigned int numbers[] = { 3, 3, 3, 3, 3, 4, 5, 5, 1 };
 
 	k->witnesses = numbers[rnd(9)];
 	k->lease_ms = (uint32_t)rnd_in(500, 700);
@@ -423,6 +430,7 @@ void world_reset(uint64_t seed, struct counts *n)
 	world.faults = true;
 	draw_knobs(&world.k);
 	draw_fate(&world.k);
+	world.configured = (1u << world.k.witnesses) - 1;
 	heap_n = 0;
 	next_age = 0;
 	unused_n = 0;

@@ -6,6 +6,7 @@
  *   ticket_sim.c      one schedule
  *   ticket_world.c    random numbers, clocks, messages, the next event
  *   ticket_witness.c  a witness: its disk, its crashes, what it sees
+ *   ticket_members.c  witnesses that come, go, forget, and share a host with a node
  *   ticket_node.c     a model of remusd: guest, epochs, acknowledgements, gate
  *   ticket_asker.c    what nodes and fencers share: a proposer and its messages
  *   ticket_cluster.c  faults, commands, who fences; and how it all heals
@@ -63,6 +64,9 @@ enum fate { CHAOS, ALIVE, DEATH };
 struct knobs {
 	enum fate fate;
 	bool by_clients; /* takeover = clients */
+	bool on_nodes;	 /* witness i shares the host of node i */
+	bool blank;	 /* registers begin as learners, and may be lost at any time */
+	bool changing;	 /* the configured witnesses change */
 	unsigned int nodes, witnesses;
 	uint32_t lease_ms, lease_max_ms, answer_ms;
 	uint64_t tick_us, ack_timeout_us, delay_us, faults_us, chaos_us;
@@ -74,6 +78,7 @@ struct counts {
 	uint64_t schedules, events, frames, late_frames, boots, takeovers;
 	uint64_t alone, protects, fences, crashes, freezes, healed_us;
 	uint64_t stays, deaths; /* schedules of ALIVE and of DEATH that came to it */
+	uint64_t wipes, restores, rosters, refoundings;
 };
 
 struct world {
@@ -85,6 +90,9 @@ struct world {
 	struct party party[PARTIES];
 	bool cut[PARTIES][PARTIES];
 	uint32_t sessions;
+	unsigned int configured; /* a bit for each witness in the nodes' files */
+	bool disturbed;		 /* a register was lost, or that set has changed */
+	bool rescued;		 /* an administrator vouches for the next boot */
 	uint64_t running_ms; /* the clock of the proposer that runs */
 	struct counts *n;
 };
@@ -123,12 +131,13 @@ void party_thaw(unsigned int p); /* at once */
 
 /* ---- messages ---- */
 
-enum kind { TO_WITNESS, FROM_WITNESS, EPOCH, ACK, REPORT, WITNESS_RESTART };
+enum kind { TO_WITNESS, FROM_WITNESS, EPOCH, ACK, REPORT, REPORTED, WITNESS_RESTART };
 
 struct epoch_message {
 	uint32_t session, branch, seq;
 	struct ticket ticket; /* EPOCH: what the primary runs by */
 	uint64_t generation;  /* ACK: what the backup was told */
+	uint64_t sent_ms;     /* by the primary's clock */
 };
 
 struct message {
@@ -157,6 +166,7 @@ struct asker {
 	unsigned int party;
 	char name[VM_NAME_MAX + 1];
 	struct ticket_proposer *proposer;
+	unsigned int configured; /* as when it was opened */
 	bool busy;
 	enum ticket_purpose purpose;
 	uint64_t wake; /* NEVER, or when to tick */
@@ -170,6 +180,8 @@ bool asker_answer(struct asker *a, const struct message *m,
 		  struct ticket_outcome *o);
 bool asker_tick(struct asker *a, struct ticket_outcome *o);
 void asker_doubt(struct asker *a); /* the clock stood still */
+void asker_reported(struct asker *a, const struct message *m);
+void asker_upkeep(struct asker *a, const struct ticket_upkeep *u);
 
 /* ---- ticket_witness.c ---- */
 
@@ -178,6 +190,18 @@ void witness_on(const struct message *m);
 void witness_reported(const struct message *m);
 void witness_crash(unsigned int w);
 void witness_start(unsigned int w);
+/* Both crash it.  An old copy is noticed by its files, or else only by a proposer. */
+void witness_wipe(unsigned int w);
+void witness_restore(unsigned int w, bool noticed);
+const struct ticket_acceptor *witness_disk(unsigned int w);
+
+/* ---- ticket_members.c ---- */
+
+void members_fault(void);
+/* After all has healed.  True: the register is lost, and an administrator is at work. */
+bool members_rescue(void);
+void members_watch(const struct asker *a); /* who learns of it from this one */
+void members_reset(void);
 
 /* ---- ticket_node.c ---- */
 
@@ -203,6 +227,7 @@ struct node {
 	uint32_t burst_to;
 	uint32_t session; /* 0: no backup is fed */
 	uint64_t heard_at;
+	uint64_t confirmed_ms; /* struct ticket_upkeep */
 
 	/* the backup's copy here */
 	uint32_t from_session, have_branch, have_seq;
@@ -227,6 +252,7 @@ void node_boot(struct node *n);
 void node_takeover(struct node *n);
 void node_end(struct node *n);
 void node_read(struct node *n);
+void node_reload(struct node *n); /* it takes the configured witnesses */
 void node_drop(struct node *n); /* forget the guest, or the backup's copy */
 
 /* ---- ticket_cluster.c ---- */
@@ -253,8 +279,9 @@ void outside_frame(const struct node *n, uint32_t seq, bool lease);
 bool outside_saw_lately(unsigned int node);
 /* When a frame of any was last seen; 0: never. */
 uint64_t outside_seen_at(void);
-void outside_accepted(unsigned int w, const struct ballot *b,
-		      const struct ticket *t);
+void outside_accepted(unsigned int w, const struct ticket_acceptor *a);
+/* A register is founded again: what no node has acted on is forgotten. */
+void outside_founded(void);
 void outside_fenced(unsigned int node, uint64_t generation);
 void outside_check(void); /* after each event */
 /* Count from that time on; how many frames of the guest that counts were seen. */
@@ -284,6 +311,10 @@ enum rule {
 	REPORTS_NO_VETO,
 	SIGHTINGS_AGE,
 	ANY_NODE_BOOTS,
+	FORGETFUL_VOTES,
+	RESTORE_UNNOTICED,
+	NO_JOINT_ROSTER,
+	FOUND_UNCONFIRMED,
 	RULES,
 };
 extern enum rule broken;

@@ -18,6 +18,7 @@ STORE_SH = \
 	tests/store/test_last_epoch.sh \
 	tests/store/test_restore.sh \
 	tests/store/test_shared_path.sh \
+	tests/store/test_sick_backup.sh \
 	tests/store/test_restart_unit.sh \
 	tests/store/test_protect_off.sh \
 	tests/store/test_precopy_status.sh \

@@ -130,6 +130,10 @@ UNIT_TESTS = \
 	tests/unit/lib/test_util \
 	tests/unit/config/test_vm_config \
 	tests/unit/epoch/test_when \
+	tests/unit/config/test_witness_list \
+	tests/unit/gate/test_addresses \
+	tests/unit/vm/test_stranded \
+	tests/unit/epoch/test_patience \
 	tests/unit/epoch/test_cadence \
 	tests/unit/epoch/test_copy_queue \
 	tests/unit/epoch/test_precopy \
@@ -572,6 +576,18 @@ tests_unit_epoch_test_precopy_LDADD = $(UNIT_LIBS)
 
 tests_unit_epoch_test_when_SOURCES = tests/unit/epoch/test_when.c
 tests_unit_epoch_test_when_LDADD = $(UNIT_LIBS)
+
+tests_unit_config_test_witness_list_SOURCES = tests/unit/config/test_witness_list.c
+tests_unit_config_test_witness_list_LDADD = $(UNIT_LIBS)
+
+tests_unit_gate_test_addresses_SOURCES = tests/unit/gate/test_addresses.c
+tests_unit_gate_test_addresses_LDADD = $(UNIT_LIBS)
+
+tests_unit_vm_test_stranded_SOURCES = tests/unit/vm/test_stranded.c
+tests_unit_vm_test_stranded_LDADD = $(UNIT_LIBS)
+
+tests_unit_epoch_test_patience_SOURCES = tests/unit/epoch/test_patience.c
+tests_unit_epoch_test_patience_LDADD = $(UNIT_LIBS)
 
 tests_unit_link_test_wire_SOURCES = tests/unit/link/test_wire.c tests/unit/wire_recode.h
 tests_unit_link_test_wire_LDADD = $(UNIT_LIBS)

@@ -101,10 +101,6 @@ out=$("$witness" -c "$work/witness.conf" --check-config 2>&1) || rc=$?
 [ "$rc" -eq 2 ] || complain "--check-config of a wrong file: exit code $rc"
 expect 'a wrong file' 'witness.conf:13: unknown key' "$out"
 write_config
-rc=0
-out=$("$witness" -f -c "$work/witness.conf" 2>&1) || rc=$?
-[ "$rc" -eq 1 ] || complain "without a state: exit code $rc"
-expect 'without a state' '[-][-]init' "$out"
 "$witness" -c "$work/witness.conf" --init
 ! "$witness" -c "$work/witness.conf" --init 2>/dev/null ||
 	complain 'a second --init'

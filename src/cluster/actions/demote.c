@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* demote.c - the guest leaves this node, by a handover or for good; or it must not, although Pacemaker
  * demotes it.  decide_leave.h says which. */
+#include <inttypes.h>
+
 #include "agent/agent_priv.h"
 
 /* How long a demotion waits for a sync to complete.  No other transition begins meanwhile. */
 #define SYNC_GRACE_S 3
+/* A guest that has just resumed has cold caches and waiting clients.  For so long it does not share
+ * the processors with notifications, its promotion and a resync. */
+#define HEAD_START_MS 200
 
 /* All but the first and the last come with why. */
 enum leaving { GUEST_HAS_LEFT, GUEST_STAYS, LEAVING_FAILED, LEAVING_REFUSED };
@@ -49,6 +54,24 @@ static void begin_move(struct agent *a)
 {
 	ra_stamp(a, F_MOVING, "");
 	ra_set_score(a, SCORE_NEVER);
+}
+
+/* The peer resumes the guest at once.  The cluster knows its ticket before this demotion ends, so
+ * this node's disks do not boot if the peer fails.  Not earlier: the guest might stay, and count
+ * as superseded. */
+static bool move_ahead(struct agent *a)
+{
+	const char *theirs = ra_text(a, "%" PRIu64 " alone(%s)", a->s.ticket.generation, a->s.peer);
+
+	if (ra_request_within(a, DO_MOVE, a->timeout_s > 4 ? a->timeout_s / 4 : 1) != REPLY_DONE) {
+		ra_log(a, LOG_WARNING, "%s has not resumed the guest yet: %s", a->s.peer, a->why);
+		if (!ra_status(a) || a->s.role != ROLE_IS_BACKUP)
+			return false;
+	}
+	if (!ra_judged(a))
+		ra_remember_ticket(a, theirs);
+	ra_sleep(a, HEAD_START_MS);
+	return true;
 }
 
 /* The guest has stayed at its demotion.  Pacemaker now promotes the peer, which has a copy by now. */
@@ -105,11 +128,12 @@ static enum leaving let_guest_go(struct agent *a)
 	await_sync(a);
 	answer = ra_decide_leave(a, HANDOVER_NOT_TRIED);
 	if (same(answer.code, "hand-over")) {
+		bool ahead = peer_follows(a) && a->s.peer_resumes && ra_peer_is_due(a);
 		enum handover tried;
 
 		if (peer_follows(a))
 			begin_move(a);
-		tried = ra_hand_over(a);
+		tried = ahead && move_ahead(a) ? HANDOVER_DONE : ra_hand_over(a);
 		if (tried == HANDOVER_DONE)
 			return GUEST_HAS_LEFT;
 		failure = a->why;

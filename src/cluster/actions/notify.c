@@ -82,6 +82,9 @@ int ra_on_notify(struct agent *a)
 	if (decide_notify(&f) == NOTIFY_ASK_REMUSD) {
 		if (ra_awaits_promotion(a) || !ra_answers(a))
 			return OCF_SUCCESS;
+		ra_notice_resumed(a);
+		if (ra_awaits_promotion(a))
+			return OCF_SUCCESS;
 		f.peer = a->s.peer;
 		f.backup = a->s.role == ROLE_IS_BACKUP;
 		f.spare_nodes = ra_is_of_many(a);

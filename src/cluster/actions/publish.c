@@ -2,6 +2,7 @@
 /* publish.c - what the agent tells the cluster: attributes, and the newest ticket.  Only a change is
  * told, because each one makes Pacemaker drop its transition and think again. */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "agent/agent_priv.h"
 
@@ -182,16 +183,24 @@ static void follow_role(struct agent *a, const char *before)
 		ra_run_hook(a, WORDS("taken"));
 	/* The same from the other side.  By its score this node is to be promoted. */
 	if (is_backup(before) && is_primary(a->seen) && !a->promoting &&
-	    same(ra_conf(a, "takeover"), "clients")) {
+	    (same(a->s.resumed_by, "witnesses") || same(ra_conf(a, "takeover"), "clients"))) {
 		ra_log(a, LOG_WARNING,
 		       "%s took over with the witnesses' consent: waiting for its promotion",
 		       a->self);
-		ra_stamp(a, F_KEPT, "");
+		ra_stamp(a, F_KEPT, "took over");
 	}
 	/* Somebody runs it: where no instance is, none is asked for any more.  The probe after a
 	 * refusal leaves the scores of ra_hold(), or Pacemaker would make the refused plan again. */
 	if (!is_primary(before) && is_primary(a->seen) && !(a->probe && ra_was_held(a)))
 		ra_score_spare_nodes(a, "-D");
+}
+
+/* Output may have waited already, for a backup that was too slow. */
+static const char *reconnect_wait_left(struct agent *a)
+{
+	int64_t left = strtol(a->value[P_RECONNECT_WAIT], NULL, 10) - a->s.output_held_ms / 1000;
+
+	return ra_text(a, "%" PRId64, left > 1 ? left : 1);
 }
 
 static void tell_state(struct agent *a)
@@ -209,7 +218,7 @@ static void tell_state(struct agent *a)
 	if (same(a->seen, SEEN_SENDING) && ra_stamped_within(a, F_REPLACED, REPLACED_S) == NULL)
 		ra_remind(a);
 	if (same(a->seen, SEEN_WAITING) && same(a->value[P_ALONE], "run"))
-		ra_run_hook(a, WORDS("cut", a->value[P_RECONNECT_WAIT], CUT_AGAIN_S));
+		ra_run_hook(a, WORDS("cut", reconnect_wait_left(a), CUT_AGAIN_S));
 	/* Else nothing is left of a guest, and a takeover may wait for this. */
 	if (!is_primary(a->seen) && !is_backup(before) && !same(a->action, "start"))
 		ra_untell_guest(a);
@@ -262,9 +271,11 @@ void ra_publish(struct agent *a)
 	if (a->s.link_up)
 		ra_remove(a, F_PEER_GONE);
 	ra_notes_read(a);
+	ra_notice_resumed(a);
 	tell_witnesses(a);
 	ra_rate(a);
 	tell_advice(a, "unfit", a->s.unfit, &a->told.unfit);
+	tell_advice(a, "unreachable", a->s.unreachable, &a->told.unreachable);
 	tell_advice(a, "disks", a->s.disks_conflict, &a->told.disks);
 	tell_verified(a);
 	if (!same(a->seen, a->told.state))
@@ -291,6 +302,6 @@ void ra_publish_gone(struct agent *a, bool as_failure)
 	if (as_failure)
 		ra_tell_failure(a, a->self);
 	ra_tell(a, "state", SEEN_FAILED, 0);
-	ra_untell(a, "witnesses unfit disks verified");
+	ra_untell(a, "witnesses unfit unreachable disks verified");
 	ra_untell_guest(a);
 }

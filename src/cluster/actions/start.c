@@ -136,6 +136,7 @@ static int start_remusd(struct agent *a)
 		ra_remove(a, F_KEPT);
 	make_hook(a);
 	ra_limit_instances(a);
+	ra_start_witness(a);
 	if (!ra_start_remusd(a))
 		return OCF_ERR_GENERIC;
 	ra_keep_in_force(a);

@@ -148,7 +148,7 @@ void ra_forget_instance(struct agent *a, bool preserved)
 		ra_change_score(a, NULL);
 	ra_forget_new_names(a);
 	ra_tell_in_force(a, 0);
-	ra_untell(a, "state parameters options witnesses unfit disks verified");
+	ra_untell(a, "state parameters options witnesses unfit unreachable disks verified");
 	ra_untell_guest(a);
 }
 

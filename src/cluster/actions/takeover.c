@@ -22,7 +22,7 @@
 /* The DC records the fencing while it sends the notification: so often 0.1 s is waited for that. */
 #define FENCED_LOOKS 5
 
-static bool ask_plan(struct agent *a, struct plan *plan)
+static bool ask_plan_for(struct agent *a, const char *node, struct plan *plan)
 {
 	const struct agent_program scheduler = {
 		.argv = WORDS("crm_simulate", "--live-check", "--run", "--output-as=xml",
@@ -34,8 +34,21 @@ static bool ask_plan(struct agent *a, struct plan *plan)
 	ra_cib_outdated(a);
 	if (a->ops->run(a->ctx, &scheduler, &output) != 0)
 		return false;
-	*plan = plan_read(a->pool, output, a->self);
+	*plan = plan_read(a->pool, output, node);
 	return true;
+}
+
+static bool ask_plan(struct agent *a, struct plan *plan)
+{
+	return ask_plan_for(a, a->self, plan);
+}
+
+bool ra_peer_is_due(struct agent *a)
+{
+	struct plan plan;
+
+	return ra_has_quorum(a) && ask_plan_for(a, a->s.peer, &plan) &&
+	       decide_one_of(a->resource, plan.next);
 }
 
 /* ---- all VMs of this node ---- */
@@ -139,21 +152,33 @@ int ra_on_resume(struct agent *a)
 	return OCF_SUCCESS;
 }
 
-/* For monitor.  A promotion may wait longer for the start of the new instance than KEPT_S; and after a
- * probe, which reports the guest, there is none. */
+/* For monitor.  A promotion may wait longer than KEPT_S, for the start of the new instance or for
+ * fencing that fails; and after a probe, which reports the guest, there is none. */
 void ra_attend_resumed(struct agent *a)
 {
 	const char *rest;
 	struct plan plan;
 	int64_t since;
 
-	if (!ra_stamp_of(a, F_KEPT, &since, &rest) || !same(rest, "resumed"))
+	ra_notice_resumed(a);
+	if (!ra_stamp_of(a, F_KEPT, &since, &rest) || rest[0] == '\0')
 		return;
 	if (!a->probe && ra_now(a) - since >= KEPT_S / 2 &&
-	    (!ask_plan(a, &plan) || decide_one_of(a->resource, plan.promoted)))
-		ra_stamp(a, F_KEPT, "resumed");
+	    (!ask_plan(a, &plan) || decide_one_of(a->resource, plan.promoted) ||
+	     (same(rest, "took over") && !ra_is_member(a, a->s.peer) &&
+	      !ra_is_fenced(a, a->s.peer))))
+		ra_stamp(a, F_KEPT, rest);
 	if (!ra_is_kept(a))
 		ra_remove(a, F_KEPT);
+}
+
+void ra_notice_resumed(struct agent *a)
+{
+	if (!same(a->s.resumed_by, "move") || a->promoting || a->probe)
+		return;
+	ra_notes_read(a);
+	if (!is_primary(a->told.state) && a->told.state[0] != '\0')
+		ra_stamp(a, F_KEPT, "resumed");
 }
 
 /* What a guest that has resumed tells the cluster takes time from those that have not yet. */

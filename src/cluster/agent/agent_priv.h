@@ -19,6 +19,7 @@
 #include "decide_leave.h"
 #include "facts/definition_text.h"
 #include "facts/xml_query.h"
+#include "unfit_line.h"
 
 #define PRINTF(at) __attribute__((format(printf, at, (at) + 1)))
 #define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
@@ -95,7 +96,8 @@ enum remusd_role { ROLE_NOT_KNOWN = 0, ROLE_IS_BACKUP, ROLE_IS_PRIMARY };
 struct remusd_status {
 	enum remusd_role role;
 	bool failed, syncing, standby, runs_alone; /* by `state` */
-	bool link_up, protection_off, handed_over;
+	bool link_up, protection_off, handed_over, wants_move, peer_resumes;
+	const char *unreachable, *resumed_by;
 	struct ticket ticket;
 	const char *state, *peer, *reason, *witnesses, *unfit, *demote_obstacle, *last_writes;
 	const char *disks, *disks_boot, *disks_boot_why, *disks_conflict;
@@ -108,6 +110,7 @@ struct remusd_status {
 /* What the cluster was told, and when. */
 struct notes {
 	const char *state, *score, *ticket, *witnesses, *unfit, *disks, *verified, *options;
+	const char *unreachable;
 	int64_t numbers, assured, looked_at_options;
 	int64_t bare_since; /* without protection; 0: it has it */
 };
@@ -248,6 +251,8 @@ bool ra_make_effective(struct agent *a, const char *path);
 /* What remusctl reads in that file; NULL with why. */
 const char *ra_checked(struct agent *a, const char *path);
 bool ra_belongs_here(struct agent *a);
+/* Starts this node's own witness, if a VM may need it. */
+void ra_start_witness(struct agent *a);
 /* Witnesses decide which copy may be seen. */
 bool ra_judged(struct agent *a);
 /* remusd's definition has more than two nodes. */
@@ -306,6 +311,7 @@ enum request {
 	DO_ACTIVATE,
 	DO_ALONE,
 	DO_DEMOTE, /* a handover, or the end of a guest that has failed */
+	DO_MOVE,   /* a handover after which the peer resumes the guest */
 	DO_SHUTDOWN,
 	DO_KEEP,
 	DO_KEEP_BY_FORCE,
@@ -578,6 +584,10 @@ void ra_forget_instance(struct agent *a, bool preserved);
 const char *ra_notification(struct agent *a); /* such as "pre-start" */
 void ra_take_over_first(struct agent *a);
 void ra_attend_resumed(struct agent *a);
+/* After a status: a guest that has come here without an action now waits for its promotion. */
+void ra_notice_resumed(struct agent *a);
+/* Pacemaker plans to promote the peer, and no other resource comes first. */
+bool ra_peer_is_due(struct agent *a);
 void ra_await_other_takeovers(struct agent *a);
 
 /* ---- the actions ---- */

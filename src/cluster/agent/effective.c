@@ -115,7 +115,36 @@ bool ra_belongs_here(struct agent *a)
 
 bool ra_judged(struct agent *a)
 {
-	return a->value[P_WITNESSES][0] != '\0' || same(ra_conf(a, "arbiter"), "witness");
+	const char *arbiter;
+
+	if (a->value[P_WITNESSES][0] != '\0')
+		return true;
+	arbiter = ra_conf(a, "arbiter");
+	return arbiter[0] != '\0' ? same(arbiter, "witness") : ra_conf(a, "witness")[0] != '\0';
+}
+
+/* A node without the configuration cannot tell, and may be the third one of a VM's two. */
+static bool may_need_witness(struct agent *a)
+{
+	if (!ra_path_exists(a, a->value[P_CONFIG]))
+		return ra_path_exists(a, "/etc/corosync/authkey");
+	EACH_ENTRY(witness, a->pool, ra_definition(a), "witness")
+		if (same(witness, "nodes"))
+			return true;
+	return false;
+}
+
+/* The status of the VMs names a witness that does not respond. */
+void ra_start_witness(struct agent *a)
+{
+	const struct agent_program witness = { .argv = WORDS("remus-witness", "--node"),
+					       .errors = true,
+					       .daemon = true };
+	const char *output;
+
+	if (may_need_witness(a) && a->ops->is_installed(a->ctx, witness.argv[0]) &&
+	    ra_run(a, witness, &output) != 0)
+		ra_log(a, LOG_WARNING, "cannot start this node's witness: %s", output);
 }
 
 bool ra_is_of_many(struct agent *a)

@@ -204,6 +204,7 @@ void ra_notes_read(struct agent *a)
 		.ticket = definition_value(a->pool, notes, "ticket"),
 		.witnesses = definition_value(a->pool, notes, "witnesses"),
 		.unfit = definition_value(a->pool, notes, "unfit"),
+		.unreachable = definition_value(a->pool, notes, "unreachable"),
 		.disks = definition_value(a->pool, notes, "disks"),
 		.verified = definition_value(a->pool, notes, "verified"),
 		.options = options != NULL ? options : "?",
@@ -223,10 +224,10 @@ void ra_notes_write(struct agent *a)
 		   ra_text(a,
 			   "state=%s\nscore=%s\nticket=%s\nnumbers=%" PRId64 "\nbare_since=%" PRId64
 			   "\nwitnesses=%s\nassured=%" PRId64 "\nunfit=%s\ndisks=%s\nverified=%s\n"
-			   "looked_at_options=%" PRId64 "\noptions=%s",
+			   "unreachable=%s\nlooked_at_options=%" PRId64 "\noptions=%s",
 			   n->state, n->score, n->ticket, n->numbers, n->bare_since, n->witnesses,
-			   n->assured, n->unfit, n->disks, n->verified, n->looked_at_options,
-			   n->options),
+			   n->assured, n->unfit, n->disks, n->verified, n->unreachable,
+			   n->looked_at_options, n->options),
 		   WRITE_AT_ONCE);
 }
 

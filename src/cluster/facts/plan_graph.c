@@ -63,14 +63,25 @@ static const char *awaited_clone(struct text_pool *p, const xmlNode *promotion)
 	return clone;
 }
 
+/* `pairs` has lines "RESOURCE CLONE". */
+static const char *not_waiting(struct text_pool *p, const char *pairs, const char *waiting)
+{
+	struct text found = { .pool = p };
+	struct node_line of;
+
+	while (decide_next_line(&pairs, &of))
+		if (!decide_one_of(of.node, waiting) && !decide_one_of(of.value, waiting))
+			text_add(&found, " ", "%s", of.node);
+	return text_end(&found);
+}
+
 static void read_graph(struct text_pool *p, xmlDoc *graph, const char *node, struct plan *plan)
 {
 	xmlNodeSet *actions =
 		xml_find(p, graph, (struct xml_query){ .path = "/*/synapse/action_set/*" });
 	struct text hindered = { .pool = p }, promoted = { .pool = p }, clones = { .pool = p },
-		    unhindered = { .pool = p };
+		    leaving = { .pool = p };
 	const char *waiting, *pairs;
-	struct node_line of;
 
 	for (int i = 0; i < actions->nodeNr; i++) {
 		const xmlNode *action = actions->nodeTab[i];
@@ -78,7 +89,7 @@ static void read_graph(struct text_pool *p, xmlDoc *graph, const char *node, str
 
 		/* One that fencing implies is a pseudo event, without a node. */
 		if (is_task(p, action, "stop") || is_task(p, action, "demote"))
-			text_add(&hindered, " ", "%s", owner(p, action));
+			text_add(&leaving, " ", "%s", owner(p, action));
 		if (!is_task(p, action, "promote"))
 			continue;
 		clone = awaited_clone(p, action);
@@ -92,11 +103,11 @@ static void read_graph(struct text_pool *p, xmlDoc *graph, const char *node, str
 	}
 	xmlXPathFreeNodeSet(actions);
 	waiting = text_end(&hindered);
-	for (pairs = text_end(&clones); decide_next_line(&pairs, &of);)
-		if (!decide_one_of(of.node, waiting) && !decide_one_of(of.value, waiting))
-			text_add(&unhindered, " ", "%s", of.node);
+	pairs = text_end(&clones);
 	plan->promoted = text_end(&promoted);
-	plan->unhindered = text_end(&unhindered);
+	plan->next = not_waiting(p, pairs, waiting);
+	plan->unhindered =
+		not_waiting(p, pairs, pool_format(p, "%s %s", waiting, text_end(&leaving)));
 }
 
 /* NULL: there is none with content. */
@@ -116,7 +127,7 @@ struct plan plan_read(struct text_pool *p, const char *output, const char *node)
 	};
 	xmlDoc *graph = cut_out(p, output, "transition_graph");
 	xmlDoc *status = cut_out(p, output, "pacemaker-result");
-	struct plan plan = { "", "", "" };
+	struct plan plan = { "", "", "", "" };
 
 	if (graph != NULL)
 		read_graph(p, graph, node, &plan);

@@ -12,6 +12,7 @@ struct plan {
 	/* Those of them that are neither stopped nor demoted anywhere, and whose promotion is
 	 * ordered after no other resource. */
 	const char *unhindered;
+	const char *next; /* the same, and those that wait only for their own demotion or stop */
 };
 
 /* `output` is of `crm_simulate --output-as=xml --save-graph /dev/stdout`: the transition graph, and

@@ -88,6 +88,7 @@ struct node_facts ra_node_facts(struct agent *a)
 		.disks = a->s.disks,
 		.disks_boot = a->s.disks_boot,
 		.disks_boot_why = a->s.disks_boot_why,
+		.wants_move = a->s.wants_move,
 		.link_up = a->s.link_up,
 	};
 }
@@ -119,7 +120,8 @@ const char *ra_score_of(struct agent *a, const char *seen, struct ticket ticket)
  * its own. */
 bool ra_peer_is_unfit(struct agent *a)
 {
-	return decide_begins(a->s.unfit, ra_text(a, "%s: ", a->s.peer)) ||
+	return (unfit_for_switchover(a->s.unfit) &&
+		decide_begins(a->s.unfit, ra_text(a, "%s: ", a->s.peer))) ||
 	       a->s.demote_obstacle[0] != '\0';
 }
 
@@ -127,7 +129,8 @@ bool ra_peer_is_unfit(struct agent *a)
 bool ra_peer_could_resume(struct agent *a)
 {
 	return ra_says(a, a->s.peer, "state", SEEN_STANDBY) &&
-	       !ra_says(a, a->s.peer, "unfit", ra_text(a, "%s: ", a->s.peer));
+	       (!ra_says(a, a->s.peer, "unfit", ra_text(a, "%s: ", a->s.peer)) ||
+		ra_says(a, a->s.peer, "unfit", ra_text(a, "%s: " UNFIT_FOR_FAILOVER, a->s.peer)));
 }
 
 bool ra_is_behind_cluster(struct agent *a)
@@ -200,7 +203,7 @@ struct leave_facts ra_copy_by_status(struct agent *a)
 	f.replica = same(seen, SEEN_STANDBY);
 	f.protected = same(seen, SEEN_PROTECTED);
 	f.alone = ra_is_alone(a);
-	f.unscored = a->s.unfit[0] != '\0';
+	f.unscored = unfit_for_switchover(a->s.unfit);
 	f.unfit = ra_peer_is_unfit(a);
 	return f;
 }

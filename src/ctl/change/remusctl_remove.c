@@ -14,6 +14,7 @@
 #include "node_remove.h"
 #include "ticket.h"
 #include "util.h"
+#include "witness_calls.h"
 
 struct removal {
 	const struct ctl *ctl;
@@ -130,17 +131,28 @@ static enum ctl_exit step_all(struct removal *r, const char *name, char *err, si
 	return x == CTL_DONE ? step(r, g->self, name, NULL, err, err_bytes) : x;
 }
 
-/* Witnesses have no request that forgets a ticket: it would let a node undo their votes. */
-static void list_witnesses(struct removal *r)
+/* A register that stays is listed. */
+static void tell_witnesses(struct removal *r)
 {
 	const struct vm_config *c = r->group->self->conf.cfg;
-	char path[128];
+	struct witness_errors e;
+	struct witness_list all;
+	char path[128], err[256];
 
-	snprintf(path, sizeof(path), "/var/lib/remus-witness/%s.register", r->ctl->vm);
-	for (unsigned int i = 0; c != NULL && i < c->witnesses; i++)
-		json_array_append_new(r->left,
-				      json_pack("{s:s, s:s, s:s}", "node", c->witness[i].name,
-						"path", path, "what", "the witness's ticket"));
+	if (c == NULL)
+		return;
+	if (witness_list_read(&all, c, NULL, err, sizeof(err)) < 0)
+		fprintf(stderr, "remusctl: %s\n", err);
+	witnesses_forget(c, &all, &e);
+	for (unsigned int i = 0; i < all.n; i++) {
+		snprintf(path, sizeof(path), "%s/%s.register",
+			 i < c->witnesses ? "/var/lib/remus-witness" : NODE_WITNESS_DIR,
+			 r->ctl->vm);
+		if (e.why[i][0] != '\0')
+			json_array_append_new(r->left, json_pack("{s:s, s:s, s:s}", "node",
+								 all.witness[i].name, "path", path,
+								 "what", "the witness's ticket"));
+	}
 }
 
 static void print_result(const struct removal *r)
@@ -188,7 +200,7 @@ static enum ctl_exit remove_all(struct removal *r, char *err, size_t err_bytes)
 		x = step_all(r, "config", err, err_bytes);
 	if (x != CTL_DONE)
 		return x;
-	list_witnesses(r);
+	tell_witnesses(r);
 	print_result(r);
 	return CTL_DONE;
 }

@@ -360,9 +360,9 @@ static int remove_state(const struct removal *r, const struct vm_config *c,
 {
 	static const char *const state[] = { "ticket", "disks", "history", "older", NULL };
 	static const char *const ram[] = { "kept", "ram", NULL };
-	static const char *const run[] = { "lock",    "store",	  "link",  "nbd",
-					   "qemu",    "copy",	  "again", "console",
-					   "resumed", "firmware", NULL };
+	static const char *const run[] = { "lock",    "store",	  "link",      "nbd",
+					   "qemu",    "copy",	  "again",     "console",
+					   "resumed", "firmware", "addresses", NULL };
 	bool mixed = node_same_file(c->run_dir, c->state_dir) ||
 		     node_same_file(c->run_dir, r->files->dir);
 	int rc;

@@ -10,6 +10,7 @@
 #include "node_allow.h"
 #include "node_key.h"
 #include "node_remove.h"
+#include "node_witness.h"
 #include "remusctl.h"
 #include "util.h"
 
@@ -17,7 +18,7 @@
 
 /* The commands of remusd that another node may send. */
 static const char *const forwarded[] = {
-	"status", "config", "reload", "resize", "disks", "plug", "unplug", "rekey",
+	"status", "config", "reload", "resize", "disks", "plug", "unplug", "rekey", "witnesses",
 };
 
 struct call {
@@ -274,7 +275,11 @@ static int op_prepare(struct call *c)
 
 static int op_commit(struct call *c)
 {
-	return node_files_commit(c->files, show_str(c->request, "id"), c->err, sizeof(c->err));
+	int rc = node_files_commit(c->files, show_str(c->request, "id"), c->err, sizeof(c->err));
+
+	if (rc == 0)
+		node_witness_start_for(c->files->dir);
+	return rc;
 }
 
 static int op_forget(struct call *c)
@@ -326,6 +331,17 @@ static int op_key(struct call *c)
 	return node_key_step(c->files, c->conf.cfg, c->request, c->reply, c->err, sizeof(c->err));
 }
 
+/* That it is known tells the caller that this node can follow a change of the witnesses. */
+static int op_witness(struct call *c)
+{
+	if (node_has_preserved(c->conf.cfg))
+		return set_err(c->err, sizeof(c->err), -EBUSY,
+			       "a guest or replica is preserved here: start its remusd first");
+	if (!json_is_true(json_object_get(c->request, "start")))
+		return 0;
+	return node_witness_start(c->err, sizeof(c->err));
+}
+
 /* Each returns 0, or -errno with a line in c->err. */
 static const struct operation {
 	const char *name;
@@ -336,6 +352,7 @@ static const struct operation {
 	{ "prepare", op_prepare, true }, { "commit", op_commit, true },
 	{ "forget", op_forget, true },	 { "remusd", op_remusd, false },
 	{ "remove", op_remove, true },	 { "key", op_key, true },
+	{ "witness", op_witness, true },
 };
 
 static int dispatch(struct call *c)

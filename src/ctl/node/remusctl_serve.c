@@ -25,6 +25,7 @@
 #include "config_value.h"
 #include "log.h"
 #include "node_group.h"
+#include "node_witness.h"
 #include "signals.h"
 #include "util.h"
 
@@ -312,6 +313,7 @@ enum ctl_exit ctl_serve(const struct ctl *ctl, char *err, size_t err_bytes)
 	}
 	signals_block_stray();
 	log_init("remus-node", true, 0);
+	node_witness_start_for(ctl->config_dir);
 	qb_log(LOG_INFO, "listening on TCP port %d", NODE_PORT);
 	for (;;) {
 		struct pollfd p = { .fd = s.listener, .events = POLLIN };

@@ -410,12 +410,14 @@ static void got_refuse(struct standby *s, const uint8_t *payload, size_t len)
 		s->left = true;
 		return;
 	}
-	qb_log(LOG_ERR, "%s: the primary refused this node", standby_vm_name(s));
+	qb_log(LOG_ERR, "%s: the primary refused this node%s%s", standby_vm_name(s),
+	       known ? ": " : "", known ? r.text : "");
 	standby_close_conn(s);
 	standby_feed(s, CEV_LINK_DOWN, true);
 	if (known && r.code == WIRE_REFUSE_DIGEST) /* S2: the guest never had this memory */
 		discard_torn(s, r.text);
-	s->events->parted(s->ctx, STANDBY_LOST);
+	/* A primary that says BUSY is alive, and is to reach the witnesses first. */
+	s->events->parted(s->ctx, known && r.code == WIRE_REFUSE_BUSY ? STANDBY_CLOSED : STANDBY_LOST);
 }
 
 void standby_got_frame(struct standby *s, unsigned int type,
@@ -450,6 +452,11 @@ void standby_got_frame(struct standby *s, unsigned int type,
 	case WIRE_TICKET: got_ticket(s, payload, len); break;
 	case WIRE_HANDOVER: got_handover(s, payload, len); break;
 	case WIRE_REFUSE: got_refuse(s, payload, len); break;
+	case WIRE_PROBE: standby_got_probe(s); break;
+	case WIRE_ADDRESSES:
+		if (addresses_unpack(&s->env->addresses, payload, len) < 0)
+			standby_feed(s, CEV_DATA, false);
+		break;
 	case WIRE_FITNESS:
 		if (fitness_receive(s->env, &s->fitness, payload, len) < 0)
 			standby_feed(s, CEV_DATA, false);
@@ -687,6 +694,8 @@ static const char *activation_error(const struct standby *s)
 void standby_check_fitness(struct standby *s)
 {
 	standby_away_check(s);
+	if (arbiter_ticket(s->env)->state == TICKET_PROTECTED) /* the times change with the arbiter */
+		env_conn_patient(s->env, s->conn, false);
 	fitness_set(s->env, FITNESS_ACTIVATION, activation_error(s));
 	fitness_send(s->env, ROLE_BACKUP, &s->fitness, s->conn);
 	peer_config_send(&s->env->config, s->conn);

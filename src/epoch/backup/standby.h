@@ -106,6 +106,8 @@ bool standby_is_fed(const struct standby *s);
 /* Once a second: asks driver and arbiter whether activation would work, and updates the
  * primary's knowledge of this node (fitness.h). */
 void standby_check_fitness(struct standby *s);
+/* Once a second. */
+void standby_tell_health(struct standby *s);
 void standby_status(const struct standby *s, struct vm_status *out);
 
 /* After STANDBY_LEFT: that primary's version keeps a guest's last writes to itself. */

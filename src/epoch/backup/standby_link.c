@@ -111,6 +111,7 @@ static void adopt(struct standby *s, struct conn *c)
 	}
 	s->conn = c;
 	s->left = false;
+	s->health.message.answers = false;
 	standby_away_reset(s);
 	fitness_link_reset(&s->fitness, s->capabilities);
 	peer_config_reset(&s->env->config, s->capabilities);

@@ -34,6 +34,11 @@ struct standby_last {
 	struct wire_last message;
 };
 
+struct standby_health {
+	struct wire_health message;
+	uint64_t looked_ns, waited_ns, swapped; /* the counters, a second ago */
+};
+
 struct standby {
 	struct env *env;
 	const struct standby_events *events;
@@ -46,6 +51,7 @@ struct standby {
 	bool left;	/* and has */
 	uint32_t capabilities; /* of the newest HELLO that was acceptable */
 	struct fitness_link fitness;
+	struct standby_health health;
 	struct peer_version peer_version;
 	struct conn *noting; /* HELLO held back until the ticket is stored */
 	bool note_under_way;
@@ -137,5 +143,9 @@ void standby_refuse_conn(struct standby *s, struct conn *c, unsigned int code,
 /* The arbiter did not store what the primary of `c` told: refused, closed. */
 void standby_refuse_told(struct standby *s, struct conn *c, int rc,
 			 const char *why);
+
+/* ---- standby_health.c ---- */
+
+void standby_got_probe(struct standby *s);
 
 #endif

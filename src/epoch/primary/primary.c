@@ -338,6 +338,7 @@ void primary_free(struct primary *p)
 		p->env->asker = NULL;
 	primary_disarm_tick(p);
 	loop_timer_cancel(&p->look);
+	loop_timer_cancel(&p->health.timer);
 	primary_precopy_forget(p);
 	primary_audit_free(p);
 	primary_resync_stop(p);

@@ -63,6 +63,11 @@ bool primary_is_free(const struct primary *p);
 void primary_peer_changed(struct primary *p);
 /* Output leaves, by acknowledgement or by permit. */
 bool primary_serves(const struct primary *p);
+/* The gate opens by a ticket's permit. */
+bool primary_is_alone(const struct primary *p);
+/* When the newest epoch was captured that the backup has acknowledged under `protected`, in ms of
+ * CLOCK_BOOTTIME or earlier; 0: it has none. */
+uint64_t primary_confirmed_ms(const struct primary *p);
 /* Begin a planned handover.  0, or -errno with a line: -EAGAIN: not protected; -EPERM: there is an
  * obstacle.  One that appears later cancels the handover.  `force` ignores obstacles. */
 int primary_handover(struct primary *p, bool force, char *err, size_t err_bytes);
@@ -100,6 +105,13 @@ bool primary_link_up(const struct primary *p);
 uint64_t primary_audit_age_ms(const struct primary *p);
 /* Once a second: updates the backup's knowledge of this node (fitness.h). */
 void primary_send_fitness(struct primary *p);
+/* Likewise.  `may_leave`: somebody would let the VM run alone, so output_timeout applies. */
+void primary_watch_backup(struct primary *p, bool may_leave);
+/* The backup has a checkpoint and the ticket, and reports that all its checks for a switchover
+ * pass; and it has all these bits of handshake.h. */
+bool primary_may_hand_over(const struct primary *p, uint32_t capabilities);
+/* The guest has stopped for its last checkpoint here, unless that is cancelled. */
+bool primary_guest_is_leaving(const struct primary *p);
 
 /* Events of the driver, passed on. */
 void primary_suspended(struct primary *p, int rc, const char *why);

@@ -62,6 +62,18 @@ bool primary_handing_over(const struct primary *p)
 	return p->engine.handover != HANDOVER_NO;
 }
 
+bool primary_may_hand_over(const struct primary *p, uint32_t capabilities)
+{
+	return p->engine.ticket == EPOCH_TICKET_PROTECTED && p->fitness.agreed &&
+	       primary_handover_obstacle(p)[0] == '\0' &&
+	       (p->backup.capabilities & capabilities) == capabilities;
+}
+
+bool primary_guest_is_leaving(const struct primary *p)
+{
+	return primary_handing_over(p) && p->engine.guest != GUEST_RUNNING;
+}
+
 void primary_tell_handover(struct primary *p, uint64_t epoch)
 {
 	struct wire_handover h = { .generation = primary_generation(p),

@@ -56,6 +56,7 @@ void primary_give_up_link(struct primary *p, const struct wire_refuse *refuse,
 
 void primary_link_down(struct primary *p)
 {
+	primary_health_forget(p);
 	fitness_link_reset(&p->fitness, 0);
 	peer_config_reset(&p->env->config, 0);
 	primary_disks_disconnect(p);
@@ -74,6 +75,8 @@ void primary_drop_link(struct primary *p, const char *text)
 void primary_peer_changed(struct primary *p)
 {
 	p->link_full = true; /* whatever it says that it has */
+	p->health.patience = (struct patience){ 0 };
+	p->health.why[0] = '\0';
 	p->disks.why[0] = '\0';
 	uplink_anew(p->uplink);
 }
@@ -133,6 +136,7 @@ static void on_ready(void *ctx, struct conn *c, const struct wire_hello *peer)
 		return;
 	}
 	p->backup = *peer;
+	p->told_addresses = UINT64_MAX;
 	peer_version_begin(&p->peer_version, peer->capabilities, c);
 	fitness_link_reset(&p->fitness, peer->capabilities);
 	peer_config_reset(&p->env->config, peer->capabilities);
@@ -175,6 +179,7 @@ static void on_down(void *ctx, bool full, const char *why)
 
 	(void)why; /* uplink has logged it */
 	p->link_full |= full;
+	primary_health_lost(p);
 	primary_link_down(p);
 	p->events->unprotected(p->ctx);
 }
@@ -227,6 +232,7 @@ static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,
 	case WIRE_DISK_STATE: primary_disks_got(p, payload, len); break;
 	case WIRE_TICKET_ACK: primary_got_ticket_ack(p, payload, len); break;
 	case WIRE_HANDOVER_ACK: primary_got_handover_ack(p, payload, len); break;
+	case WIRE_HEALTH: primary_got_health(p, payload, len); break;
 	case WIRE_FITNESS:
 		if (fitness_receive(p->env, &p->fitness, payload, len) < 0)
 			primary_drop_link(p, "malformed FITNESS");

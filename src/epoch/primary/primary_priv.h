@@ -11,6 +11,7 @@
  *   primary_audit.c     the memory audit
  *   primary_resync.c    what a returning backup has already
  *   primary_queue.c     when an initial sync has its turn
+ *   primary_health.c    a backup that is too slow
  *   primary_ticket.c    the ticket
  *   primary_handover.c  the guest is handed over
  *   primary_last.c      the guest has ended, and its last writes are sent
@@ -26,6 +27,7 @@
 #include "epoch.h"
 #include "inflight.h"
 #include "page_view.h"
+#include "patience.h"
 #include "peer_version.h"
 #include "precopy.h"
 #include "primary.h"
@@ -95,6 +97,19 @@ struct primary_turn {
 	char why[256];	   /* it waits; "": it does not */
 };
 
+struct primary_health {
+	struct patience patience;
+	struct loop_timer timer;
+	bool may_leave;
+	uint64_t connected_ns; /* when it last was */
+	uint64_t free_ns; /* when output last waited for no backup; 0: nobody has looked */
+	char why[200];	  /* what ails the backup; "": nothing */
+	/* Of this connection: */
+	bool admitted;
+	void (*then)(struct primary *p); /* waits for a probe; NULL: nothing does */
+	uint64_t due_ns, probed_ns;	 /* the latter is 0 unless one is under way */
+};
+
 struct primary_precopy {
 	struct precopy state;
 	struct page_bitmap dirty;    /* collected, and not in `todo` yet */
@@ -150,6 +165,8 @@ struct primary {
 	struct primary_audit audit;
 	struct primary_resync resync;
 	struct primary_turn turn;
+	struct primary_health health;
+	uint64_t told_addresses; /* their `changes`, as the backup has them */
 	struct wire_hello backup; /* of the newest connection */
 	struct fitness_link fitness;
 	struct peer_version peer_version;
@@ -298,6 +315,20 @@ void primary_queue_expect(struct primary *p);
 /* Before a live pass.  False: it has to wait, and primary_live_pass() is called again. */
 bool primary_queue_admits(struct primary *p);
 void primary_queue_leave(struct primary *p);
+
+/* ---- primary_health.c ---- */
+
+/* Before a live pass.  False: it has to wait, and primary_live_pass() is called again. */
+bool primary_health_admits(struct primary *p);
+/* After one.  True: `then` is called when the backup has all of it durably, which the first
+ * checkpoint would otherwise hold output for. */
+bool primary_health_drains(struct primary *p, void (*then)(struct primary *p));
+void primary_got_health(struct primary *p, const uint8_t *payload, size_t len);
+/* The link has broken; and it is gone, however that came. */
+void primary_health_lost(struct primary *p);
+void primary_health_forget(struct primary *p);
+/* How long the oldest output has waited beyond its interval, over reconnections too. */
+uint64_t primary_health_waited_ms(const struct primary *p);
 
 /* ---- primary_link.c ---- */
 

@@ -5,6 +5,7 @@
  */
 #include <qb/qblog.h>
 
+#include "handshake.h"
 #include "primary_priv.h"
 #include "env_calls.h"
 #include "resting_timer.h"
@@ -53,7 +54,7 @@ static void on_live_done(void *ctx);
 
 void primary_live_pass(struct primary *p)
 {
-	if (primary_queue_admits(p) && !primary_disks_pass(p))
+	if (primary_health_admits(p) && primary_queue_admits(p) && !primary_disks_pass(p))
 		primary_pages_pass(p);
 }
 
@@ -90,10 +91,22 @@ static bool pass_goes_on(struct primary *p)
 	return loop_timer_armed(&p->look);
 }
 
+static void end_pass(struct primary *p)
+{
+	struct epoch_event ev = { .type = EV_LIVE_DONE, .pages = page_bitmap_count(&p->todo) };
+
+	primary_feed_event(p, &ev);
+}
+
+static void collect_and_end_pass(struct primary *p)
+{
+	primary_collect(p);
+	end_pass(p);
+}
+
 static void on_live_done(void *ctx)
 {
 	struct primary *p = ctx;
-	struct epoch_event ev = { .type = EV_LIVE_DONE };
 
 	if (p->engine.link != EPOCH_LINK_LIVE) {
 		primary_precopy_passed(p);
@@ -101,14 +114,30 @@ static void on_live_done(void *ctx)
 	}
 	primary_precopy_sync(p, false);
 	primary_collect(p);
-	if (pass_goes_on(p))
+	if (!pass_goes_on(p) && !primary_health_drains(p, collect_and_end_pass))
+		end_pass(p);
+}
+
+/* With a full queue they go with a later epoch. */
+static void tell_addresses(struct primary *p)
+{
+	const struct addresses *a = &p->env->addresses;
+	struct conn *c = uplink_conn(p->uplink);
+	uint8_t frame[WIRE_HEADER_BYTES + WIRE_ADDRESSES_MAX];
+	size_t len;
+
+	_Static_assert(ADDRESSES_BYTES_MAX == WIRE_ADDRESSES_MAX, "one frame has all addresses");
+	if (c == NULL || p->told_addresses == a->changes ||
+	    (p->backup.capabilities & HANDSHAKE_CAP_NETWORK) == 0)
 		return;
-	ev.pages = page_bitmap_count(&p->todo);
-	primary_feed_event(p, &ev);
+	len = addresses_pack(a, frame + WIRE_HEADER_BYTES);
+	if (conn_send(c, frame, wire_put_header(frame, WIRE_ADDRESSES, len) + len) == 0)
+		p->told_addresses = a->changes;
 }
 
 void primary_send_epoch(struct primary *p, uint64_t epoch)
 {
+	tell_addresses(p);
 	/* Else act_capture() has failed, and said so. */
 	if (inflight_find(&p->inflight, epoch) != NULL && primary_open_epoch(p, epoch) != NULL)
 		sender_capture(p->sender, &p->capture);

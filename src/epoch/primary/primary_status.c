@@ -48,7 +48,9 @@ static void tell_held(const struct primary *p, struct vm_status *out)
 		tell_put_off(p, out);
 		return;
 	}
-	out->output_held_ms = ms_since(p->lost_ns);
+	out->output_held_ms = max_u64(ms_since(p->lost_ns), primary_health_waited_ms(p));
+	if (p->health.why[0] != '\0')
+		why = p->health.why;
 	n = snprintf(out->output_held, sizeof(out->output_held),
 		     "the backup %s is lost%s%.200s; output is released when it is back, or ",
 		     peer, why[0] != '\0' ? ": " : "", why);
@@ -71,6 +73,8 @@ void primary_view(const struct primary *p, struct vm_status *out)
 		out->state = STATE_SYNCING;
 	if (c == NULL && uplink_started(p->uplink))
 		out->reason = uplink_why(p->uplink);
+	if (p->health.why[0] != '\0')
+		out->reason = p->health.why;
 	if (p->turn.why[0] != '\0')
 		out->reason = p->turn.why;
 	if (p->disks.why[0] != '\0')

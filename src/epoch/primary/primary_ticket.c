@@ -82,6 +82,8 @@ void primary_alone(struct primary *p, const struct permit *permit)
 
 	primary_feed_event(p, &ev);
 	primary_queue_expect(p);
+	if (p->health.patience.truce_ms > 0) /* it has stayed away for this */
+		uplink_retry_in(p->uplink, UPLINK_RETRY_MIN_MS);
 }
 
 void primary_renewed(struct primary *p, const struct permit *permit)
@@ -121,4 +123,15 @@ bool primary_serves(const struct primary *p)
 	return e->ticket == EPOCH_TICKET_ALONE
 		       ? permit_live(&e->permit, now_boot_ns())
 		       : e->link != EPOCH_LINK_DOWN;
+}
+
+bool primary_is_alone(const struct primary *p)
+{
+	return p->engine.ticket == EPOCH_TICKET_ALONE;
+}
+
+/* CLOCK_MONOTONIC is CLOCK_BOOTTIME without the host's sleep. */
+uint64_t primary_confirmed_ms(const struct primary *p)
+{
+	return p->engine.ticket == EPOCH_TICKET_PROTECTED ? p->acked_capture_ns / NS_PER_MS : 0;
 }

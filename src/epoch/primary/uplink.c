@@ -269,6 +269,12 @@ void uplink_rest(struct uplink *u)
 	uplink_drop(u, NULL);
 }
 
+void uplink_retry_in(struct uplink *u, uint32_t ms)
+{
+	if (loop_timer_armed(&u->timer))
+		loop_timer_set(&u->timer, u->env->loop, QB_LOOP_MED, ms * NS_PER_MS, u, attempt);
+}
+
 void uplink_stop(struct uplink *u)
 {
 	uplink_drop(u, NULL);

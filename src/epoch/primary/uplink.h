@@ -53,6 +53,8 @@ void uplink_drop(struct uplink *u, const struct wire_refuse *refuse);
 void uplink_leave(struct uplink *u, const struct wire_refuse *why);
 /* The same as uplink_drop(), but after UPLINK_RETRY_MAX_MS. */
 void uplink_rest(struct uplink *u);
+/* The next attempt, if one is waiting, comes after so long instead. */
+void uplink_retry_in(struct uplink *u, uint32_t ms);
 /* Drop the connection, if there is one, and make no new one.  No down(). */
 void uplink_stop(struct uplink *u);
 /* The peer is another one.  Not while ready. */

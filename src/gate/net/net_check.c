@@ -63,6 +63,7 @@ static int add_ovs(struct net_check *c, struct net_card *k)
 		return 0; /* not in use here: the bridge is missing */
 	if (rc == 0)
 		rc = ovs_db_links(c->ovs, k->path.bridge, &c->links);
+	c->unsure |= rc < 0 && rc != -ESRCH;
 	if (rc < 0)
 		return set_err(k->why, sizeof(k->why), rc, "bridge %s: %s: restart Open vSwitch",
 			       k->path.bridge,
@@ -77,6 +78,7 @@ static enum net_verdict judge(struct net_check *c, struct net_card *k)
 {
 	int rc = links_read(&c->links);
 
+	c->unsure |= rc < 0 && rc != -EAGAIN;
 	if (rc < 0 && rc != -EAGAIN)
 		set_err(k->why, sizeof(k->why), rc, "cannot list the network interfaces: %s",
 			strerror(-rc));
@@ -142,6 +144,7 @@ const char *net_check_run(struct net_check *c)
 	const char *first = "";
 
 	c->repaired[0] = '\0';
+	c->unsure = false;
 	if (c->runs++ % NET_OVS_CHECKS == 0)
 		forget_ovs(c);
 	for (struct net_card *k = c->card; k < c->card + c->cards; k++) {

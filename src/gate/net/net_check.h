@@ -26,6 +26,7 @@ struct net_card {
 struct net_check {
 	struct net_card card[VM_NICS_MAX];
 	unsigned int cards, runs;
+	bool unsure; /* this run could not see everything */
 	struct links links;
 	struct ovs_db *ovs;	       /* NULL: to be queried */
 	char repaired[NET_LINE_BYTES]; /* the last fault that this run has repaired; "": none */

@@ -57,6 +57,7 @@ static void check(struct net_watch *w)
 	if (w->good == 0 || w->good >= GOOD_CHECKS || !w->was_good) {
 		w->now.recoveries += w->good > 0 && w->now.why[0] != '\0';
 		snprintf(w->now.why, sizeof(w->now.why), "%s", why);
+		w->now.unsure = w->check.unsure;
 	}
 	w->checked_ns = now_mono_ns();
 	pthread_mutex_unlock(&w->worker.lock);
@@ -130,6 +131,7 @@ void net_watch_report(struct net_watch *w, struct gate_network *out)
 	snprintf(repaired, sizeof(repaired), "%s", w->repaired);
 	w->repaired[0] = '\0';
 	pthread_mutex_unlock(&w->worker.lock);
+	out->unsure |= stuck;
 	if (stuck)
 		strcpy(out->why, "the network check hangs: see whether 'ip link' hangs too");
 	if (repaired[0] != '\0')

@@ -22,19 +22,31 @@ static void record_failure(struct writeback *w, int fd, int rc)
 	w->failures++;
 }
 
+static struct {
+	_Atomic uint64_t took_ms, ended_ms;
+} last_sync;
+
+uint64_t writeback_last_sync_ms(void)
+{
+	return now_boot_ms() < last_sync.ended_ms + WRITEBACK_RECENT_MS ? last_sync.took_ms : 0;
+}
+
 static int sync_by(struct writeback *w, int fd, int (*call)(int fd))
 {
 	disk_wait *wait;
-	uint64_t ended;
+	uint64_t ended, began_ms;
 	bool written;
 	int rc;
 
 	pthread_mutex_lock(&w->lock);
 	ended = w->ended;
 	written = atomic_exchange(&w->written, false);
+	began_ms = now_boot_ms();
 	wait = disk_wait_begin();
 	rc = call(fd) == 0 ? 0 : -errno;
 	disk_wait_end(wait);
+	last_sync.ended_ms = now_boot_ms();
+	last_sync.took_ms = now_boot_ms() - began_ms;
 	if (rc != 0)
 		record_failure(w, fd, rc);
 	else if (written)

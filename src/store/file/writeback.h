@@ -38,6 +38,9 @@ struct writeback {
  * so that later reads return what the disk has. */
 int writeback_sync(struct writeback *w, int fd);
 int writeback_sync_times(struct writeback *w, int fd); /* the same by fsync(2) */
+/* How long the newest sync of any file has taken; 0 if that is not recent. */
+#define WRITEBACK_RECENT_MS 10000
+uint64_t writeback_last_sync_ms(void);
 
 /* Around a write that cannot be repeated, whether it succeeds or not. */
 void writeback_expose_begin(struct writeback *w);

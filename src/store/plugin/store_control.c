@@ -22,6 +22,7 @@
 #include "unix_connect.h"
 #include "util.h"
 #include "verify.h"
+#include "writeback.h"
 
 #define LINE_BYTES 2048 /* of requests */
 #define NOT_WHOLE \
@@ -241,8 +242,10 @@ void store_control_answer(struct store *s, const char *line,
 	else if (strcmp(line, "verify") == 0)
 		verify(s, answer);
 	else if (strcmp(line, "waits") == 0)
-		snprintf(answer, STORE_ANSWER_MAX, "ok disk_ms=%" PRIu64,
-			 disk_wait_ms());
+		snprintf(answer, STORE_ANSWER_MAX, "ok disk_ms=%" PRIu64 " sync_ms=%" PRIu64,
+			 disk_wait_ms(), writeback_last_sync_ms());
+	else if (strcmp(line, "sync") == 0)
+		rc = store_sync(s);
 	else if (strcmp(line, "rest") == 0)
 		rc = store_rest(s);
 	else if (strcmp(line, "hold") == 0)

@@ -46,7 +46,7 @@ static char *read_values(struct vm *vm, const char *path, const char *origin)
 	struct vm_config *cfg = NULL;
 	char *values = NULL, err[400] = "out of memory";
 
-	if (vm_origin_read(vm, path, &lines, NULL, err, sizeof(err)) == 0 &&
+	if (vm_origin_read(vm, path, &lines, NULL, NULL, err, sizeof(err)) == 0 &&
 	    vm_config_load_lines(&cfg, origin, &lines, true, err, sizeof(err)) == 0)
 		values = vm_config_values(cfg);
 	if (values == NULL && d->error[0] == '\0')

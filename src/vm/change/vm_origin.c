@@ -38,6 +38,17 @@ const char *vm_origin_path(const struct vm *vm, char *buf, size_t bytes)
 	return buf;
 }
 
+static bool is_any(const char *key)
+{
+	(void)key;
+	return true;
+}
+
+bool vm_origin_is_live(const char *key)
+{
+	return config_effect_of(key) != CONFIG_AT_BOOT;
+}
+
 static int add(struct config_lines *to, const struct config_entry *e)
 {
 	return config_lines_add(to, e->key, e->value, e->line);
@@ -45,18 +56,17 @@ static int add(struct config_lines *to, const struct config_entry *e)
 
 /* The lines of `running` from index `agents` on are the agent's, and stay last. */
 static int merge(struct config_lines *to, const struct config_lines *file,
-		 const struct config_lines *running, size_t agents, bool whole)
+		 const struct config_lines *running, size_t agents, bool (*takes)(const char *key))
 {
 	int rc = 0;
 
-	for (size_t i = 0; i < agents && !whole && rc == 0; i++)
-		if (config_effect_of(running->entry[i].key) == CONFIG_AT_BOOT)
+	for (size_t i = 0; i < agents && rc == 0; i++)
+		if (!takes(running->entry[i].key))
 			rc = add(to, &running->entry[i]);
 	for (size_t i = 0; i < file->count && rc == 0; i++) {
 		const char *key = file->entry[i].key;
 
-		if ((whole || config_effect_of(key) != CONFIG_AT_BOOT) &&
-		    config_lines_find(running, agents, key) == running->count)
+		if (takes(key) && config_lines_find(running, agents, key) == running->count)
 			rc = add(to, &file->entry[i]);
 	}
 	for (size_t i = agents; i < running->count && rc == 0; i++)
@@ -65,7 +75,8 @@ static int merge(struct config_lines *to, const struct config_lines *file,
 }
 
 int vm_origin_read(const struct vm *vm, const char *path, struct config_lines *wanted,
-		   struct config_lines *in_force, char *err, size_t err_bytes)
+		   bool (*takes)(const char *key), struct config_lines *in_force, char *err,
+		   size_t err_bytes)
 {
 	const struct config_lines *running = &vm->env.cfg->lines;
 	struct config_lines file = { 0 }, copy = { 0 };
@@ -77,8 +88,8 @@ int vm_origin_read(const struct vm *vm, const char *path, struct config_lines *w
 		running = &copy;
 		agents = config_lines_find(&copy, 0, "on_change");
 	}
-	if (rc == 0 && (merge(wanted, &file, running, agents, true) < 0 ||
-			(in_force != NULL && merge(in_force, &file, running, agents, false) < 0)))
+	if (rc == 0 && (merge(wanted, &file, running, agents, is_any) < 0 ||
+			(in_force != NULL && merge(in_force, &file, running, agents, takes) < 0)))
 		rc = set_err(err, err_bytes, -ENOMEM, "out of memory");
 	config_lines_free(&file);
 	config_lines_free(&copy);
@@ -92,4 +103,12 @@ int vm_origin_store(const struct vm *vm, const struct config_lines *lines, char 
 	int rc = is_agents(vm) ? config_lines_write(lines, path) : 0;
 
 	return rc < 0 ? set_err(err, err_bytes, rc, "cannot write %s: %s", path, strerror(-rc)) : 0;
+}
+
+bool vm_origin_overrides(const struct vm *vm, const char *key)
+{
+	const struct config_lines *lines = &vm->env.cfg->lines;
+
+	return is_agents(vm) && config_lines_find(lines, config_lines_find(lines, 0, "on_change"),
+						  key) < lines->count;
 }

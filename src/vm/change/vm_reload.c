@@ -51,6 +51,7 @@ static int reload_settings(struct reload *r)
 		cfg->compression = next->compression;
 	cfg->shutdown_timeout_ms = next->shutdown_timeout_ms;
 	cfg->parallel_syncs = next->parallel_syncs;
+	cfg->output_timeout_ms = next->output_timeout_ms;
 	if (r->vm->primary != NULL)
 		primary_reconfigured(r->vm->primary);
 	if (has_changed(r, "recover")) {
@@ -131,7 +132,8 @@ static int load(struct reload *r, struct vm_config **out, const struct config_li
 static int read_all(struct reload *r, bool whole)
 {
 	struct config_lines wanted = { 0 }, in_force = { 0 };
-	int rc = vm_origin_read(r->vm, r->path, &wanted, &in_force, r->err, sizeof(r->err));
+	int rc = vm_origin_read(r->vm, r->path, &wanted, vm_origin_is_live, &in_force, r->err,
+				sizeof(r->err));
 
 	if (rc == 0)
 		rc = load(r, &r->wanted, &wanted, !whole);

@@ -23,7 +23,7 @@ struct on_change {
 	char seen[ON_CHANGE_LINE_MAX];
 	bool news; /* since the command was last started */
 	pid_t pid; /* 0: it does not run */
-	uint64_t began_ns;
+	uint64_t began_ns, deferred_ns;
 	struct loop_timer timer;
 };
 
@@ -86,7 +86,7 @@ static void on_timer(void *data)
 	}
 	if (o->pid != 0)
 		reap(o);
-	if (o->pid == 0 && o->news) {
+	if (o->pid == 0 && o->news && now_mono_ns() >= o->deferred_ns) {
 		o->news = false;
 		start(o);
 	}
@@ -129,6 +129,12 @@ void on_change_asked(struct on_change *o)
 	o->look(o->ctx, line, sizeof(line));
 	if (strcmp(line, o->seen) != 0)
 		o->news = true;
+}
+
+void on_change_defer(struct on_change *o, uint32_t ms)
+{
+	if (o != NULL)
+		o->deferred_ns = now_mono_ns() + ms * NS_PER_MS;
 }
 
 void on_change_free(struct on_change *o)

@@ -32,6 +32,9 @@ int on_change_new(struct on_change **out, qb_loop_t *loop, char *const *argv,
 		  on_change_look look, void *ctx);
 /* Somebody is told of what is seen at this moment. */
 void on_change_asked(struct on_change *o);
+
+/* The command does not start for so long.  `o` may be NULL. */
+void on_change_defer(struct on_change *o, uint32_t ms);
 /* A command that runs is left to itself. */
 void on_change_free(struct on_change *o);
 

@@ -6,6 +6,7 @@
 
 #include "env_calls.h"
 #include "read_file.h"
+#include "unfit_line.h"
 #include "vm_internal.h"
 #include "vm_key.h"
 
@@ -52,16 +53,35 @@ static void check_rehearsal(struct vm *vm)
 	fitness_set_aged(env, FITNESS_TRIAL, "", r.untried_ms);
 }
 
+/* Not of a checkpoint whose primary is lost: nothing may keep the cluster from trying it. */
 static void check_witnesses(struct vm *vm)
 {
-	const struct env *env = &vm->env;
-	bool forgotten = is_fed(vm) && arbiter_ticket(env)->state == TICKET_PROTECTED &&
-			 env->aops->forgotten(env->arbiter);
+	struct env *env = &vm->env;
+	char why[WIRE_TEXT_MAX + 1] = "", names[64] = "";
+	enum arbiter_reach reach = REACH_ENOUGH;
 
-	set_if_lasting(vm, FITNESS_WITNESSES,
-		       forgotten ? "witnesses: no majority of them has the ticket: see "
-				   "remus-troubleshooting(7)" :
-				   "");
+	if (is_fed(vm) || (vm_is_backup(vm) && standby_epoch(vm->standby) == 0))
+		reach = env->aops->reach(env->arbiter, names, sizeof(names));
+	if (reach == REACH_FORGOTTEN && is_fed(vm) &&
+	    arbiter_ticket(env)->state == TICKET_PROTECTED) {
+		set_if_lasting(vm, FITNESS_WITNESSES,
+			       "witnesses: no majority of them has the ticket: see "
+			       "remus-troubleshooting(7)");
+		return;
+	}
+	if (reach == REACH_SILENT)
+		snprintf(
+			why, sizeof(why),
+			"witnesses: no majority of them responds (%s): see 'remusctl witness %.32s'",
+			names, env->cfg->name);
+	else if (reach == REACH_NEEDS_PEER)
+		snprintf(why, sizeof(why),
+			 UNFIT_FOR_FAILOVER "too few witnesses would be left without the primary's "
+					    "host: %s%s",
+			 names[0] != '\0' ? "no response from " : "add one on a third machine",
+			 names);
+	vm->doubts[FITNESS_WITNESSES] = 0;
+	fitness_set(env, FITNESS_WITNESSES, why);
 }
 
 static void check_key(struct vm *vm)
@@ -78,24 +98,6 @@ static void check_disks(struct vm *vm)
 		fitness_expire(&vm->env, FITNESS_DISKS);
 	else if (vm->env.fitness.line[FITNESS_DISKS][0] == '\0')
 		fitness_set(&vm->env, FITNESS_DISKS, "");
-}
-
-/* A guest that could not be reached is announced again: switches may have its address on another
- * port, or on none. */
-static void check_network(struct vm *vm)
-{
-	struct env *env = &vm->env;
-	struct gate_network net;
-
-	env->gops->network(env->gate, &net);
-	fitness_set(env, FITNESS_NETWORK, net.why);
-	if (net.why[0] != '\0' || net.recoveries == vm->network_recoveries)
-		return;
-	if (vm_is_primary(vm) && env->guest != ENV_RUNNING)
-		return; /* in a checkpoint: next time */
-	if (vm_is_primary(vm))
-		driver_announce(env);
-	vm->network_recoveries = net.recoveries;
 }
 
 /* The resource agent's monitor writes the reason (shared_disks.c).  A backup's agent refuses
@@ -130,7 +132,7 @@ void vm_check_fitness(struct vm *vm)
 {
 	vm_check_hang(vm);
 	vm_check_hardware(vm);
-	check_network(vm);
+	vm_network_check(vm);
 	check_fencing(vm);
 	check_disks(vm);
 	vm_check_verify(vm);
@@ -144,7 +146,9 @@ void vm_check_fitness(struct vm *vm)
 	if (vm->primary != NULL) {
 		fitness_set(&vm->env, FITNESS_ACTIVATION, "");
 		primary_send_fitness(vm->primary);
+		vm_watch_backup(vm);
 	} else if (vm_is_backup(vm)) {
 		standby_check_fitness(vm->standby);
+		standby_tell_health(vm->standby);
 	}
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "env_calls.h"
+#include "handshake.h"
 #include "read_file.h"
 #include "sandbox.h"
 #include "standby_away.h"
@@ -40,7 +41,7 @@ static const char *witnesses_of(const struct vm *vm)
 {
 	const struct env *env = &vm->env;
 
-	if (!env->aops->judges)
+	if (!env->aops->leases)
 		return "none";
 	return env->aops->silent_ms(env->arbiter) >=
 			       (role_of(vm) == ROLE_PRIMARY ? LOST_MS
@@ -101,6 +102,11 @@ static void fill_role(struct vm *vm, struct vm_status *st,
 		st->reason = vm->reason;
 }
 
+static const char *unreachable(const struct vm *vm)
+{
+	return vm_is_primary(vm) && vm->network.cut ? vm->env.fitness.line[FITNESS_NETWORK] : "";
+}
+
 void vm_look(void *ctx, char *line, size_t bytes)
 {
 	struct vm *vm = ctx;
@@ -110,11 +116,12 @@ void vm_look(void *ctx, char *line, size_t bytes)
 
 	fill_role(vm, &st, primary_view);
 	snprintf(line, bytes, "%s %s, link %s, generation %llu %s, "
-		 "witnesses %s%s%s, %s",
+		 "witnesses %s%s%s%s, %s",
 		 vm_role_to_str(st.role), vm_state_to_str(st.state),
 		 st.link_up ? "up" : "down", (unsigned long long)t->generation,
 		 ticket_to_str(t, ticket, sizeof(ticket)), witnesses_of(vm),
 		 status_is_unfit(&st) ? ", unfit" : "", st.protection_off ? ", protection off" : "",
+		 vm->network.wants_move ? ", wants a move" : *unreachable(vm) != '\0' ? ", cut off" : "",
 		 st.link_up || st.state == STATE_STANDBY ? "" : vm_source_boot(vm));
 }
 
@@ -148,6 +155,15 @@ static void add_role_changes(struct vm *vm, json_t *status)
 	json_object_set_new(status, "handed_over",
 			    json_boolean(backup && standby_handed_over(vm->standby)));
 	json_object_set_new(status, "demote_obstacle", json_string(obstacle));
+	json_object_set_new(status, "unreachable", json_string(unreachable(vm)));
+	json_object_set_new(status, "wants_move",
+			    json_boolean(vm_is_primary(vm) && vm->network.wants_move));
+	json_object_set_new(status, "peer_resumes",
+			    json_boolean(vm_is_primary(vm) &&
+					 primary_may_hand_over(vm->primary, HANDSHAKE_CAP_NETWORK)));
+	json_object_set_new(status, "resumed_by",
+			    json_string(role_of(vm) == ROLE_PRIMARY && vm->resumed_by != NULL ?
+						vm->resumed_by : ""));
 }
 
 void vm_status_reply(struct vm *vm, struct ipc_request *req)

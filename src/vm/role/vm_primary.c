@@ -12,6 +12,9 @@
 #include "vm_protect.h"
 #include "vm_watch.h"
 
+/* A guest that resumes serves its waiting clients before the cluster is told, and gets busy. */
+#define HEAD_START_MS 200
+
 static int start_guest(struct vm *vm, char *err, size_t err_bytes)
 {
 	int fd[VM_NICS_MAX], rc;
@@ -85,16 +88,21 @@ void vm_begin_boot(struct vm *vm, const struct permit *permit)
 
 	vm->permit = *permit;
 	vm->took_over = false;
+	vm->resumed_by = NULL;
+	memset(&vm->env.addresses, 0, sizeof(vm->env.addresses));
 	vm->source.accepted = false;
 	vm->reason[0] = '\0';
 	vm_kept_forget(vm, SUPERSEDED);
 	vm_kill_guest(vm, VM_CLEARING, &old); /* -> vm_boot() */
 }
 
-void vm_begin_activate(struct vm *vm, const struct permit *permit)
+void vm_begin_activate(struct vm *vm, const struct permit *permit, const char *resumed_by)
 {
 	vm->permit = *permit;
 	vm->took_over = true;
+	vm->resumed_by = resumed_by;
+	if (resumed_by != NULL)
+		on_change_defer(vm->on_change, HEAD_START_MS);
 	vm->reason[0] = '\0';
 	vm_set_phase(vm, VM_ACTIVATING);
 	/* What the guest sends from its first instant on waits for the ticket
@@ -180,7 +188,7 @@ static void become_primary(void *data)
 	memset(&vm->permit, 0, sizeof(vm->permit));
 	vm->reason[0] = '\0';
 	if (vm->phase == VM_ACTIVATING)
-		driver_announce(&vm->env);
+		vm_network_announce(vm);
 	if (vm->took_over)
 		vm_watch_resumed(vm, standby_handed_over(vm->standby));
 	vm_close_standby(vm);

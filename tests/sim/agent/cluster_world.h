@@ -96,7 +96,7 @@ struct daemon {
 	pid_t pid; /* 0: there is none */
 	struct instance *peer;
 	struct copy copy;
-	bool preparing, failed, took_over, handed_over, protects, synced, end_wanted;
+	bool preparing, failed, took_over, moved, handed_over, protects, synced, end_wanted;
 	uint64_t link; /* the connection's number; 0: down */
 	uint64_t due_ms, silent_ms, hung_until_ms, off_ms, released_ms;
 	uint64_t look; /* what on_change has last seen */

@@ -298,7 +298,7 @@ static void run_guest(struct instance *i, const char *how)
 {
 	hang_up(i);
 	i->d.copy.kind = GUEST;
-	i->d.preparing = i->d.failed = i->d.handed_over = false;
+	i->d.preparing = i->d.failed = i->d.handed_over = i->d.moved = false;
 	say(i, how);
 	oracle_sees(i);
 }
@@ -403,6 +403,17 @@ static const char *hand_over(struct request *r)
 	return NULL;
 }
 
+static const char *move(struct request *r)
+{
+	struct request there = { .i = r->i->d.peer };
+	const char *why = runs(r->i) ? hand_over(r) : "no guest is here";
+
+	if (why == NULL)
+		why = draw(0, 9) == 0 ? "the peer cannot be notified" : activate(&there);
+	there.i->d.moved |= why == NULL;
+	return why;
+}
+
 static const char *demote(struct request *r)
 {
 	if (r->i->d.failed)
@@ -447,12 +458,14 @@ static json_t *status_of(struct instance *i)
 	/* The one that has asked must learn of the next change, also of a change back. */
 	report_change(i);
 	return must(json_pack(
-		"{s:b, s:s, s:s, s:b, s:I, s:s, s:s, s:s, s:s, s:b, s:I}", "ok", 1, "role",
-		runs(i) || i->d.failed ? "primary" : "backup", "state", state_of(i), "link_up",
-		i->d.link != 0, "generation", (json_int_t)i->ticket.generation, "ticket",
+		"{s:b, s:s, s:s, s:b, s:I, s:s, s:s, s:s, s:s, s:b, s:I, s:b, s:s}", "ok", 1,
+		"role", runs(i) || i->d.failed ? "primary" : "backup", "state", state_of(i),
+		"link_up", i->d.link != 0, "generation", (json_int_t)i->ticket.generation, "ticket",
 		ticket_to_str(&i->ticket, ticket, sizeof(ticket)), "peer", i->d.peer->node->name,
 		"witnesses", "none", "disks", "none", "handed_over", i->d.handed_over,
-		"output_held_ms", (json_int_t)(runs(i) ? world.now_ms - i->d.released_ms : 0)));
+		"output_held_ms", (json_int_t)(runs(i) ? world.now_ms - i->d.released_ms : 0),
+		"peer_resumes", is_protected(i), "resumed_by",
+		runs(i) && i->d.moved ? "move" : ""));
 }
 
 static bool is_awake(const void *instance)
@@ -470,6 +483,7 @@ enum agent_reply remusd_ask(struct task *t, struct instance *i, const json_t *re
 		{ "start", start }, { "activate", activate },  { "alone", alone },
 		{ "set", set },	    { "protect", protect },    { "demote", demote },
 		{ "stop", stop },   { "shutdown", shut_down }, { "keep", keep },
+		{ "move", move },
 	};
 	const char *cmd = json_string_value(json_object_get(request, "cmd")), *why;
 	struct request r = { t, i, request, timeout_ms, false, false };

@@ -81,6 +81,7 @@ static void is_named(const char *damage, const char *fault, const char *remedy)
 {
 	sh(damage);
 	expect(fault);
+	assert_false(check.unsure);
 	sh(remedy);
 	expect("");
 	if (tap.fd >= 0)
@@ -266,6 +267,24 @@ static void uplinks_count_by_kind_and_vlan(void **state)
 	JUDGED(NET_BAD, "does not filter VLANs");
 }
 
+static void a_vlan_on_a_bond_fails_with_its_last_cable(void **state)
+{
+	(void)state;
+	if (system("ip link add bond0 up type bond mode active-backup miimon 100 2>/dev/null && "
+		   "ip link add vlan5 link bond0 up type vlan id 5 2>/dev/null") != 0) {
+		print_message("SKIP: no bonds or VLAN interfaces in this kernel\n");
+		skip();
+	}
+	sh("ip link add v1 type veth peer name o1 && ip link set o1 up && ip link set v0 down && "
+	   "ip link set v0 master bond0 && ip link set v1 master bond0 && "
+	   "ip link add br0 up type bridge && ip link set vlan5 master br0");
+	begin("br0", 0);
+	sh("ip link set o0 down && ip link set o1 down");
+	expect("uplink vlan5 of bridge br0 has no carrier");
+	sh("ip link set o1 up");
+	expect("");
+}
+
 /* ---- Open vSwitch, with its own datapath ---- */
 
 #define VSCTL "ovs-vsctl --timeout=30 "
@@ -303,6 +322,9 @@ static void open_vswitch(void **state)
 	is_named(VSCTL "set bridge ovs0 stp_enable=true", "does not forward",
 		 VSCTL "set bridge ovs0 stp_enable=false");
 	is_named(STOP("switch"), "ovs-vswitchd does not run", SWITCH);
+	sh("ip link add v1 up type veth peer name o1 && " VSCTL
+	   "del-port v0 -- add-bond ovs0 bond0 v0 v1 tag=20");
+	is_named("ip link set o0 down", "has no carrier", "ip link set o0 up");
 
 	assert_int_equal(teardown(state), 0);
 	check = (struct net_check){ .cards = 0 };
@@ -311,6 +333,7 @@ static void open_vswitch(void **state)
 	is_repaired(VSCTL "clear port tap0 tag", "lost its VLAN");
 	sh(STOP("db"));
 	expect("its database does not respond");
+	assert_true(check.unsure);
 }
 
 /* ---- the bridge of a Xen domain ---- */
@@ -354,6 +377,7 @@ int main(void)
 		CASE(a_vif_is_checked_before_it_exists),
 		CASE(somebody_elses_interface_is_followed),
 		CASE(vlans_of_the_kernel),
+		CASE(a_vlan_on_a_bond_fails_with_its_last_cable),
 		CASE(uplinks_count_by_kind_and_vlan),
 		cmocka_unit_test_setup_teardown(open_vswitch, setup, end_ovs),
 		cmocka_unit_test(xl_cfg_names_the_bridge),

@@ -313,6 +313,8 @@ static void header_bounds_the_length_by_type(void **state)
 		{ WIRE_RESYNC, 24, 24 },	{ WIRE_RESYNC_ACK, 48, 4144 },
 		{ WIRE_MODELS, 1, 8192 },	{ WIRE_CONFIG, 1, 32768 },
 		{ WIRE_LAST, 16, 16 },		{ WIRE_LAST_ACK, 16, 16 },
+		{ WIRE_PROBE, 0, 131072 },	{ WIRE_HEALTH, 16, 16 },
+		{ WIRE_ADDRESSES, 0, 20480 },	{ WIRE_INPUT, 20, 65536 },
 	};
 
 	(void)state;

@@ -26,7 +26,7 @@ static int open_as(struct report_board **b, const char *self, const char *w0, co
 
 	strcpy(c.witness[0].url, w0);
 	strcpy(c.witness[1].url, w1);
-	return report_board_open(b, &c, self);
+	return report_board_open(b, c.run_dir, c.witness, self);
 }
 
 /* The owner's first witness is the speaker's second. */

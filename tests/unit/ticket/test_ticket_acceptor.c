@@ -215,9 +215,10 @@ static void only_its_holder_gives_a_lease_back(void **state)
 	a_is_alone(1);
 	say_accept("a", 2, TICKET_FOR_READ, &none_1, 0);
 	say_accept("a", 3, TICKET_FOR_FENCE, &none_1, 0);
-	say_accept("b", 4, TICKET_FOR_PROTECTED, &prot_ab, 0);
+	say_accept("b", 4, TICKET_FOR_END, &none_1, 0);
 	assert_string_equal(acceptor.leased_to, "a");
-	say_accept("a", 5, TICKET_FOR_PROTECTED, &prot_ab, 0);
+	/* Only "a" makes this value, whoever brings it. */
+	say_accept("b", 5, TICKET_FOR_READ, &prot_ab, 0);
 	assert_string_equal(acceptor.leased_to, "");
 	a_is_alone(6);
 	say_accept("a", 7, TICKET_FOR_END, &none_1, 0);

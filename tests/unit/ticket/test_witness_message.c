@@ -164,7 +164,7 @@ static void wrong_members_are_refused(void **state)
 		struct ticket_answer a = answer((enum ticket_reply)r);
 		json_t *j = ticket_answer_to_json(&a);
 
-		spoil(j, j, "", answer_from);
+		spoil(j, j, "stamp roster", answer_from);
 		json_decref(j);
 	}
 }

@@ -36,6 +36,16 @@ static int load(void *ctx, const char *vm, struct ticket_acceptor *a,
 	return 0;
 }
 
+static int note(void *ctx, const char *vm, const json_t *nodes, char *err, size_t err_bytes)
+{
+	(void)ctx;
+	(void)vm;
+	(void)nodes;
+	(void)err;
+	(void)err_bytes;
+	return 0;
+}
+
 static int save(void *ctx, const char *vm, const struct ticket_acceptor *a,
 		char *err, size_t err_bytes)
 {
@@ -52,7 +62,7 @@ static int save(void *ctx, const char *vm, const struct ticket_acceptor *a,
 
 static void start(void)
 {
-	static const struct witness_disk disk = { load, save, NULL };
+	static const struct witness_disk disk = { load, save, note, NULL };
 	char err[256];
 
 	assert_int_equal(witness_new(&w, &c, &disk, now, err, sizeof(err)), 0);

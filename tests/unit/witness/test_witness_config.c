@@ -143,7 +143,6 @@ static void what_is_wrong_is_named_with_its_line(void **state)
 		{ NODES "time_window = soon\n", ":5: time_window must be a time" },
 		{ NODES "state_dir = state\n", ":5: state_dir must be an" },
 		{ NODES "tls_key = /key\n", ":5: tls_certificate and tls_key" },
-		{ "", ":2: key 'node' is missing" },
 		{ "cluster =\n", ":3: cluster has no value" },
 		{ "cluster = \x01\n", ":3: control character 0x01" },
 	};

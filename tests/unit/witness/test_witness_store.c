@@ -88,6 +88,8 @@ static struct ticket_acceptor some(void)
 	memset(&a, 0, sizeof(a));
 	a.stored.promised = (struct ballot){ 9, UINT64_MAX };
 	a.stored.accepted = (struct ballot){ 8, 1 };
+	a.stored.id = 7;
+	a.stored.roster.now = (struct seats){ 2, { { "w1", 7 }, { "w2", SEAT_VACANT } } };
 	a.stored.value = (struct ticket){ 3, TICKET_PROTECTED, "alpha",
 					  "beta" };
 	return a;
@@ -133,26 +135,22 @@ static void an_init_that_was_cut_short_is_done_again(void **state)
 	(void)state;
 	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
 	unlink(file("identity"));
-	assert_int_equal(store_open(&s, &c, err, sizeof(err)), -ENOENT);
 	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
 	assert_int_equal(store_open(&s, &c, err, sizeof(err)), 0);
 	assert_int_equal(store_load(&s, "web", &a, err, sizeof(err)), 0);
 	store_close(&s);
 }
 
-static void nothing_starts_from_nothing(void **state)
+static void a_start_from_nothing_has_no_vote(void **state)
 {
 	struct ticket_acceptor a;
 	struct store s;
 
 	(void)state;
-	assert_int_equal(store_open(&s, &c, err, sizeof(err)), -ENOENT);
-	assert_non_null(strstr(err, "--init"));
-	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
-	unlink(file("web.register"));
 	assert_int_equal(store_open(&s, &c, err, sizeof(err)), 0);
-	assert_int_equal(store_load(&s, "web", &a, err, sizeof(err)), -ENOENT);
-	assert_non_null(strstr(err, "--add-vm web"));
+	assert_int_equal(store_load(&s, "web", &a, err, sizeof(err)), 0);
+	assert_int_equal(a.stored.standing, TICKET_LEARNER);
+	assert_true(a.stored.id > SEAT_VACANT);
 	store_close(&s);
 }
 
@@ -259,7 +257,7 @@ int main(void)
 		T(what_is_saved_is_loaded),
 		T(it_is_made_once),
 		T(an_init_that_was_cut_short_is_done_again),
-		T(nothing_starts_from_nothing),
+		T(a_start_from_nothing_has_no_vote),
 		T(a_new_machine_is_added_by_name_only),
 		T(another_witnesses_state_is_refused),
 		T(every_damaged_file_is_refused),

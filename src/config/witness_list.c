@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* witness_list.c - see witness_list.h. */
+#include "witness_list.h"
+
+#include <errno.h>
+#include <gnutls/crypto.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "key_file.h"
+#include "read_file.h"
+#include "util.h"
+
+#define COROSYNC_KEY "/etc/corosync/authkey"
+#define SECRET_BYTES_MAX 4096 /* corosync-keygen(8) makes no more */
+#define KEY_LABEL "remus-ha witness key 1"
+
+int witness_list_find(const struct witness_list *l, const char *name)
+{
+	for (unsigned int i = 0; i < l->n; i++)
+		if (strcmp(l->witness[i].name, name) == 0)
+			return (int)i;
+	return -1;
+}
+
+static void add_route(struct witness_address *w, const char *host)
+{
+	bool v6 = strchr(host, ':') != NULL;
+
+	if (host[0] != '\0')
+		snprintf(w->url[0] == '\0' ? w->url : w->spare_url[w->spare_urls++], sizeof(w->url),
+			 "http://%s%.200s%s:%d", v6 ? "[" : "", host, v6 ? "]" : "",
+			 NODE_WITNESS_PORT);
+}
+
+/* The replication link comes last: witnesses are needed just when it has failed. */
+static void add_node(struct witness_list *l, const char *name, const struct corosync_node *member,
+		     const struct vm_node *node, const char *self)
+{
+	struct witness_address *w = &l->witness[l->n];
+	char link[NI_MAXHOST] = "";
+
+	if (l->n == WITNESSES_MAX || witness_list_find(l, name) >= 0)
+		return;
+	snprintf(w->name, sizeof(w->name), "%s", name);
+	if (self != NULL && strcmp(name, self) == 0) {
+		add_route(w, "127.0.0.1");
+	} else {
+		if (node != NULL &&
+		    getnameinfo((const struct sockaddr *)&node->addr, node->addr_bytes, link,
+				sizeof(link), NULL, 0, NI_NUMERICHOST) != 0)
+			link[0] = '\0';
+		for (unsigned int i = 0; member != NULL && i < COROSYNC_RINGS; i++)
+			if (strcmp(member->ring[i], link) != 0)
+				add_route(w, member->ring[i]);
+		add_route(w, link);
+	}
+	l->n += w->url[0] != '\0';
+}
+
+void witness_list_make(struct witness_list *out, const struct vm_config *cfg,
+		       const struct corosync_nodes *cluster, const char *self)
+{
+	bool is_ours = false;
+
+	memset(out, 0, sizeof(*out));
+	for (; out->n < cfg->witnesses; out->n++)
+		out->witness[out->n] = cfg->witness[out->n];
+	for (unsigned int i = 0; cfg->node_witnesses && i < cfg->nodes; i++) {
+		const struct vm_node *node = &cfg->listed[i];
+		const struct corosync_node *member = corosync_nodes_find(cluster, node->name);
+
+		is_ours |= member != NULL;
+		add_node(out, node->name, member, node, self);
+	}
+	for (unsigned int i = 0; is_ours && i < cluster->n; i++)
+		add_node(out, cluster->node[i].name, &cluster->node[i], NULL, self);
+}
+
+int witness_list_read(struct witness_list *out, const struct vm_config *cfg, const char *self,
+		      char *err, size_t err_bytes)
+{
+	struct corosync_nodes cluster = { 0 };
+	int rc = cfg->node_witnesses ?
+			 corosync_nodes_read(&cluster, COROSYNC_CONF, err, err_bytes) :
+			 0;
+
+	witness_list_make(out, cfg, &cluster, self);
+	return rc;
+}
+
+static int derive(const char *path, uint8_t *key, size_t *key_bytes, char *err, size_t err_bytes)
+{
+	char secret[SECRET_BYTES_MAX + 1];
+	ssize_t n = read_file_start(secret, sizeof(secret), "%s", path);
+	int rc = n < 0 ? (int)n : n < VM_KEY_BYTES_MIN ? -ENODATA : 0;
+
+	if (rc == 0 && gnutls_hmac_fast(GNUTLS_MAC_SHA256, secret, (size_t)n, KEY_LABEL,
+					strlen(KEY_LABEL), key) < 0)
+		rc = -EIO;
+	explicit_bzero(secret, sizeof(secret));
+	*key_bytes = gnutls_hmac_get_len(GNUTLS_MAC_SHA256);
+	return rc == 0 ? 0 :
+			 set_err(err, err_bytes, rc, "cannot derive the witness key from %s: %s",
+				 path, strerror(-rc));
+}
+
+int witness_key_read(const char *path, uint8_t key[VM_KEY_BYTES_MAX], size_t *key_bytes, char *err,
+		     size_t err_bytes)
+{
+	int rc = key_file_read(path != NULL ? path : WITNESS_KEY_FILE, key, key_bytes, err,
+			       err_bytes);
+
+	if (path != NULL)
+		return rc;
+	if (rc == -ENOENT)
+		rc = derive(COROSYNC_KEY, key, key_bytes, err, err_bytes);
+	if (rc == -ENOENT)
+		rc = derive(REMUS_CONFDIR "/key", key, key_bytes, err, err_bytes);
+	if (rc == -ENOENT)
+		set_err(err, err_bytes, rc,
+			"the witnesses have no key, and there is no " COROSYNC_KEY
+			": put the same 32 "
+			"random bytes into " WITNESS_KEY_FILE
+			" on all nodes, or set 'witness_key'");
+	return rc;
+}

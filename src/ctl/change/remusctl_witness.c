@@ -1,0 +1,426 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * remusctl_witness.c - `remusctl witness`.  Each step is in all files, and in force in each remusd,
+ * before the next one begins.  Nodes that are one step apart are safe beside each other.
+ *
+ *	on      arbiter = both, with the witnesses -> they vote -> arbiter = witness
+ *	change  the new witnesses too -> they vote -> the old ones lose their seats -> and lines
+ *	off     arbiter = both -> the nodes agree on the ticket -> no witnesses
+ *
+ * A run begins by putting the files in force, which completes the step of an interrupted one.
+ */
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "config_change.h"
+#include "remusctl.h"
+#include "util.h"
+#include "witness_calls.h"
+#include "witness_wish.h"
+
+#define POLL_MS 50
+#define STEP_MS 15000
+
+struct run {
+	const struct ctl *ctl;
+	struct config_change *change;
+	struct witness_wish wish;
+	struct witness_list coming, going; /* with the nodes spelt out */
+	bool changed;			   /* a file has */
+	char *err;
+	size_t err_bytes;
+};
+
+#define FAIL(r, exit, ...) ((enum ctl_exit)set_err((r)->err, (r)->err_bytes, exit, __VA_ARGS__))
+
+static bool flag(const json_t *j, const char *key)
+{
+	return json_is_true(json_object_get(j, key));
+}
+
+static const struct vm_config *config(const struct run *r)
+{
+	return config_change_config(r->change);
+}
+
+/* ---- remusd on all nodes ---- */
+
+/* False, with a line in r->err: not yet. */
+typedef bool condition(struct run *r, const char *node, const json_t *census);
+
+/* Takes `request`, and repeats it on each node until `holds`. */
+static enum ctl_exit await_all(struct run *r, json_t *request, condition *holds)
+{
+	uint64_t end = now_boot_ms() + STEP_MS;
+	enum ctl_exit x = CTL_DONE;
+
+	for (unsigned int i = 0; x == CTL_DONE && i < config_change_nodes(r->change);) {
+		const char *node = config_change_node(r->change, i);
+		json_t *census = NULL;
+
+		x = config_change_ask(r->change, node, json_incref(request), &census, r->err,
+				      r->err_bytes);
+		if (x == CTL_DONE ?
+			    holds(r, node, census) :
+			    x == CTL_NO_ANSWER && config_change_status(r->change, i) == NULL) {
+			x = CTL_DONE; /* one that starts later reads the file */
+			i++;
+		} else if (x == CTL_DONE && (flag(census, "overridden") || now_boot_ms() >= end)) {
+			x = CTL_REFUSED;
+		} else if (x == CTL_DONE) {
+			(void)poll(NULL, 0, POLL_MS);
+		}
+		json_decref(census);
+	}
+	json_decref(request);
+	return x;
+}
+
+static json_t *request(bool take)
+{
+	return json_pack("{s:s, s:b}", "cmd", "witnesses", "take", take);
+}
+
+static bool has_taken(struct run *r, const char *node, const json_t *census)
+{
+	FAIL(r, CTL_REFUSED, "%s: %s", node,
+	     flag(census, "overridden") ?
+		     "the resource's parameter 'witnesses' overrides the configuration: move it "
+		     "there while the VM is stopped" :
+		     "remusd stays busy with the ticket: see 'remusctl status' there");
+	return !flag(census, "overridden") && !flag(census, "busy");
+}
+
+static bool knows_ticket(struct run *r, const char *node, const json_t *census)
+{
+	FAIL(r, CTL_REFUSED,
+	     "%s has lost its peer, and its ticket may be outdated: see 'remusctl "
+	     "status %s' there",
+	     node, r->ctl->vm);
+	return !flag(census, "apart");
+}
+
+static bool is_left_out(const struct run *r, const char *name)
+{
+	const struct vm_config *cfg = config(r);
+	bool is_node = false;
+
+	for (unsigned int i = 0; i < cfg->nodes; i++)
+		is_node |= strcmp(cfg->listed[i].name, name) == 0;
+	for (unsigned int i = 0; i < config_change_nodes(r->change); i++)
+		is_node &= strcmp(config_change_node(r->change, i), name) != 0;
+	return is_node;
+}
+
+static bool is_settled(struct run *r, const char *node, const json_t *census)
+{
+	json_t *w;
+	size_t i;
+
+	json_array_foreach(json_object_get(census, "witnesses"), i, w) {
+		if (flag(w, "old_version")) {
+			FAIL(r, CTL_REFUSED, "witness %s cannot follow a change: upgrade it",
+			     show_str(w, "name"));
+			return false;
+		}
+	}
+	FAIL(r, CTL_REFUSED,
+	     "%s: no majority of the witnesses decides: see 'remusctl witness %s' there", node,
+	     r->ctl->vm);
+	return !flag(census, "primary") || flag(census, "settled");
+}
+
+static bool have_come(struct run *r, const char *node, const json_t *census)
+{
+	json_t *w;
+	size_t i;
+
+	json_array_foreach(json_object_get(census, "witnesses"), i, w) {
+		if (witness_list_find(&r->coming, show_str(w, "name")) < 0 ||
+		    flag(w, flag(census, "primary") ? "votes" : "responds"))
+			continue;
+		FAIL(r, CTL_REFUSED, "%s: witness %s %s%s", node, show_str(w, "name"),
+		     flag(w, "responds") ? "gets no vote" : "does not respond: ",
+		     show_str(w, "why"));
+		return false;
+	}
+	return knows_ticket(r, node, census) && is_settled(r, node, census);
+}
+
+static bool have_gone(struct run *r, const char *node, const json_t *census)
+{
+	bool gone = is_settled(r, node, census);
+	json_t *w;
+	size_t i;
+
+	json_array_foreach(json_object_get(census, "witnesses"), i, w)
+		gone &= !flag(census, "primary") || !flag(w, "seated") ||
+			witness_list_find(&r->going, show_str(w, "name")) < 0;
+	return gone;
+}
+
+/* ---- the files ---- */
+
+static unsigned int count_lines(const struct run *r, const char *key)
+{
+	unsigned int n = 0;
+
+	for (size_t i = 0; i < config(r)->lines.count; i++)
+		n += strcmp(config(r)->lines.entry[i].key, key) == 0;
+	return n;
+}
+
+/* Removes the first lines of `key`, until so many are left. */
+static enum ctl_exit leave_lines(struct run *r, const char *key, unsigned int left)
+{
+	enum ctl_exit x = CTL_DONE;
+
+	for (unsigned int n = count_lines(r, key); x == CTL_DONE && n > left; n--)
+		x = config_change_remove(r->change, key, 0, r->err, r->err_bytes);
+	return x;
+}
+
+/* The file must be valid after each edit; with `witness = nodes` it is so without an arbiter. */
+static enum ctl_exit edit(struct run *r, const struct witness_lines *l, const char *arbiter)
+{
+	bool clients = config(r)->takeover_clients || !witness_lines_any(&r->wish.before);
+	enum ctl_exit x = leave_lines(r, "witness", 1);
+	char value[512];
+
+	if (x == CTL_DONE && count_lines(r, "witness") == 0)
+		x = leave_lines(r, "arbiter", 0);
+	if (x == CTL_DONE)
+		x = config_change_replace(r->change, "witness", 0, "nodes", r->err, r->err_bytes);
+	if (x == CTL_DONE)
+		x = arbiter == NULL ? leave_lines(r, "arbiter", 0) :
+				      config_change_replace(r->change, "arbiter", 0, arbiter,
+							    r->err, r->err_bytes);
+	if (x == CTL_DONE && arbiter == NULL)
+		x = leave_lines(r, "takeover", 0);
+	else if (x == CTL_DONE && !l->nodes && clients && config(r)->alone_run &&
+		 count_lines(r, "takeover") == 0)
+		x = config_change_add(r->change, "takeover", "clients", r->err, r->err_bytes);
+	for (unsigned int i = 0; x == CTL_DONE && i < l->named.n; i++) {
+		snprintf(value, sizeof(value), "%s %s", l->named.witness[i].name,
+			 l->named.witness[i].url);
+		x = config_change_add(r->change, "witness", value, r->err, r->err_bytes);
+		if (x == CTL_DONE)
+			x = leave_lines(r, "witness", i + 1 + l->nodes);
+	}
+	return x == CTL_DONE ? leave_lines(r, "witness", l->named.n + l->nodes) : x;
+}
+
+static enum ctl_exit step(struct run *r, const struct witness_lines *l, const char *arbiter)
+{
+	enum ctl_exit x = edit(r, l, arbiter);
+
+	if (x != CTL_DONE)
+		return x;
+	x = config_change_commit(r->change, r->err, r->err_bytes);
+	r->changed |= x == CTL_DONE || x == CTL_OUTCOME_UNKNOWN;
+	return x == CTL_DONE ? await_all(r, request(true), has_taken) : x;
+}
+
+/* ---- the plan ---- */
+
+static int spell_out(struct run *r, const struct witness_lines *l, struct witness_list *out)
+{
+	struct vm_config cfg = *config(r);
+
+	cfg.node_witnesses = l->nodes;
+	cfg.witnesses = l->named.n;
+	memcpy(cfg.witness, l->named.witness, sizeof(cfg.witness));
+	return witness_list_read(out, &cfg, NULL, r->err, r->err_bytes);
+}
+
+static enum ctl_exit plan(struct run *r)
+{
+	bool in_force = strcmp(config(r)->arbiter, "witness") == 0;
+	struct witness_list before, after;
+
+	if (witness_wish_read(&r->wish, config(r), r->ctl->more, r->ctl->n_more, r->err,
+			      r->err_bytes) < 0 ||
+	    spell_out(r, &r->wish.before, &before) < 0 || spell_out(r, &r->wish.after, &after) < 0)
+		return CTL_USAGE;
+	if (r->wish.after.nodes && after.n < 3)
+		return FAIL(
+			r, CTL_REFUSED,
+			"two nodes need a witness on a third machine: run 'remus-witness --join' "
+			"there, and then 'remusctl witness %s add NAME=ADDRESS'",
+			r->ctl->vm);
+	for (const struct witness_address *w = after.witness; w < after.witness + after.n; w++) {
+		int was = witness_list_find(&before, w->name);
+
+		if ((!in_force || was < 0 || strcmp(before.witness[was].url, w->url) != 0) &&
+		    !is_left_out(r, w->name))
+			r->coming.witness[r->coming.n++] = *w;
+	}
+	for (unsigned int i = 0; i < before.n; i++)
+		if (witness_list_find(&after, before.witness[i].name) < 0)
+			r->going.witness[r->going.n++] = before.witness[i];
+	return CTL_DONE;
+}
+
+static enum ctl_exit prepare(struct run *r)
+{
+	enum ctl_exit x = CTL_DONE;
+	struct witness_errors e;
+
+	for (unsigned int i = 0; x == CTL_DONE && i < config_change_nodes(r->change); i++)
+		x = config_change_call(r->change, config_change_node(r->change, i),
+				       json_pack("{s:s, s:b}", "op", "witness", "start",
+						 r->wish.after.nodes),
+				       NULL, r->err, r->err_bytes);
+	if (x != CTL_DONE)
+		return x;
+	witnesses_greet(config(r), &r->coming, &e);
+	for (unsigned int i = 0; i < r->coming.n; i++)
+		if (e.why[i][0] != '\0')
+			return FAIL(
+				r, CTL_REFUSED,
+				"witness %s at %s does not respond: %s: check its name, its key, the "
+				"firewall, and that it runs (remus-witness(8))",
+				r->coming.witness[i].name, r->coming.witness[i].url, e.why[i]);
+	return await_all(r, request(true), has_taken);
+}
+
+static enum ctl_exit switch_off(struct run *r)
+{
+	static const struct witness_lines none;
+	enum ctl_exit x = await_all(r, request(false), knows_ticket);
+
+	if (x == CTL_DONE)
+		x = step(r, &r->wish.between, "both");
+	if (x == CTL_DONE)
+		x = await_all(r, request(false), knows_ticket);
+	return x == CTL_DONE ? step(r, &none, NULL) : x;
+}
+
+static enum ctl_exit retire(struct run *r)
+{
+	json_t *names = json_array();
+
+	for (unsigned int i = 0; i < r->going.n; i++)
+		json_array_append_new(names, json_string(r->going.witness[i].name));
+	return await_all(r, json_pack("{s:s, s:o}", "cmd", "witnesses", "retire", names),
+			 have_gone);
+}
+
+/* A VM that had no witnesses must not be left depending on ones that do not work. */
+static void take_back(struct run *r)
+{
+	char why[1024];
+
+	snprintf(why, sizeof(why), "%s", r->err);
+	r->changed = step(r, &r->wish.before, NULL) != CTL_DONE;
+	FAIL(r, CTL_REFUSED, "%s", why);
+}
+
+static enum ctl_exit switch_to_wish(struct run *r)
+{
+	bool in_force = strcmp(config(r)->arbiter, "witness") == 0;
+	/* Without a roster, another list in the file would be another majority at once. */
+	enum ctl_exit x = await_all(r, request(false), in_force ? is_settled : knows_ticket);
+
+	if (x == CTL_DONE)
+		x = step(r, &r->wish.between, in_force ? "witness" : "both");
+	if (x == CTL_DONE)
+		x = await_all(r, request(false), have_come);
+	if (x != CTL_DONE && r->changed && !witness_lines_any(&r->wish.before))
+		take_back(r);
+	if (x == CTL_DONE)
+		x = retire(r);
+	if (x == CTL_DONE)
+		x = step(r, &r->wish.after, "witness");
+	return x == CTL_DONE ? await_all(r, request(false), have_come) : x;
+}
+
+/* ---- output ---- */
+
+static void report(struct run *r)
+{
+	const char *vm = r->ctl->vm;
+	struct witness_errors e;
+	json_t *j;
+
+	witnesses_forget(config(r), &r->going, &e);
+	for (unsigned int i = 0; i < r->going.n; i++)
+		if (e.why[i][0] != '\0')
+			fprintf(stderr,
+				"%s: witness %s has no vote any more, but retains a register: %s\n",
+				vm, r->going.witness[i].name, e.why[i]);
+	j = json_pack("{s:b, s:s}", "ok", 1, "arbiter", config(r)->arbiter);
+	if (r->ctl->json)
+		ctl_print_json(j);
+	else
+		printf("%s: witness: done: %s\n", vm,
+		       witness_lines_any(&r->wish.after) ? "witnesses decide a failover" :
+							   "Pacemaker or you decide a failover");
+	json_decref(j);
+}
+
+static const char *standing(const json_t *census, const json_t *w)
+{
+	if (!flag(w, "responds"))
+		return "does not respond: ";
+	if (!flag(census, "primary"))
+		return "responds";
+	return flag(w, "votes") ? "votes" : "has no vote yet";
+}
+
+static void print_census(const char *vm, const json_t *census)
+{
+	const char *arbiter = show_str(census, "arbiter");
+	json_t *w;
+	size_t i;
+
+	json_array_foreach(json_object_get(census, "witnesses"), i, w)
+		printf("%-12s %-28s %s%s\n", show_str(w, "name"), show_str(w, "url"),
+		       standing(census, w), show_str(w, "why"));
+	if (strcmp(arbiter, "operator") == 0)
+		printf("%s has no witnesses: 'remusctl witness %s on' uses the nodes\n", vm, vm);
+	if (strcmp(arbiter, "both") == 0)
+		printf("a change is incomplete: run 'remusctl witness %s on' or 'off'\n", vm);
+	if (flag(census, "lost"))
+		puts("too few witnesses have retained the ticket: see remus-troubleshooting(7)");
+}
+
+static enum ctl_exit show(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	json_t *census = NULL;
+	enum ctl_exit x = ctl_request(ctl, request(false), &census, err, err_bytes);
+
+	if (x == CTL_DONE && ctl->json)
+		ctl_print_json(census);
+	else if (x == CTL_DONE)
+		print_census(ctl->vm, census);
+	json_decref(census);
+	return x;
+}
+
+enum ctl_exit ctl_witness(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	struct run r = { .ctl = ctl, .err = err, .err_bytes = err_bytes };
+	enum ctl_exit x;
+
+	if (ctl->n_more == 0)
+		return show(ctl, err, err_bytes);
+	x = config_change_open(&r.change, ctl, err, err_bytes);
+	if (x == CTL_DONE)
+		x = plan(&r);
+	if (x == CTL_DONE)
+		x = prepare(&r);
+	if (x == CTL_DONE && witness_lines_any(&r.wish.between))
+		x = witness_lines_any(&r.wish.after) ? switch_to_wish(&r) : switch_off(&r);
+	if (x == CTL_DONE) {
+		err[0] = '\0';
+		report(&r);
+	} else if (r.changed) {
+		snprintf(err + strlen(err), err_bytes - strlen(err),
+			 "; the change is incomplete, but safe: run the command again");
+		x = CTL_OUTCOME_UNKNOWN;
+	}
+	config_change_close(r.change);
+	return x;
+}

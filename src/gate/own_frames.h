@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* own_frames.h - the few Ethernet frames that remusd makes itself.  Pure. */
+#ifndef REMUS_OWN_FRAMES_H
+#define REMUS_OWN_FRAMES_H
+
+#include <stdbool.h>
+
+#include "addresses.h"
+
+struct own_frame {
+	size_t len;
+	uint8_t bytes[112];
+};
+
+/* A broadcast from that address, by which switches learn it: RARP (RFC 903), as QEMU uses. */
+struct own_frame own_frame_announcement(const struct address *from);
+
+/* General queries in that address's VLAN, for the guest (RFC 3376, RFC 3810).  It reports all its
+ * multicast groups within 0.1 s.  They are of the newest versions, so that it falls back to no
+ * older one, and from addresses that do not win the election of a querier. */
+struct own_frame own_frame_igmp_query(const struct address *in);
+struct own_frame own_frame_mld_query(const struct address *in);
+
+/* An ARP probe (RFC 5227), which needs no IP address and changes nobody's ARP cache. */
+struct own_frame own_frame_arp_probe(const uint8_t *from, const uint8_t ip[4]);
+bool own_frame_is_arp_reply(const uint8_t *frame, size_t len, const uint8_t *to,
+			    const uint8_t ip[4]);
+
+#endif

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* arbiter_witness_census.c - which witnesses respond and vote, by their answers to reports. */
+#include <stdio.h>
+#include <string.h>
+
+#include "arbiter_witness_priv.h"
+
+/* A witness may restart, or change its route, within this time. */
+#define SILENT_MS 2000
+
+static unsigned int responding(const struct arbiter *a)
+{
+	unsigned int set = 0;
+
+	for (unsigned int i = 0; i < a->list.n; i++)
+		if (a->reports[i].ever ? a->unanswered[i] < SILENT_MS :
+					 a->reports[i].why[0] == '\0')
+			set |= 1u << i;
+	return set;
+}
+
+static void name_others(const struct arbiter *a, unsigned int set, char *names, size_t bytes)
+{
+	size_t at = 0;
+
+	names[0] = '\0';
+	for (unsigned int i = 0; i < a->list.n && at < bytes; i++)
+		if ((set >> i & 1) == 0)
+			at += (size_t)snprintf(names + at, bytes - at, "%s%s", at > 0 ? ", " : "",
+					       a->list.witness[i].name);
+}
+
+/* It counts as the round of a takeover would. */
+enum arbiter_reach arbiter_census_reach(const struct arbiter *a, char *names, size_t bytes)
+{
+	int peer = witness_list_find(&a->list, a->peer);
+	unsigned int here = responding(a), survivors = peer < 0 ? ~0u : ~(1u << peer);
+	unsigned int newest = 0, current = 0;
+	struct voters v = { .n = a->list.n };
+	const struct roster *roster;
+
+	for (unsigned int i = 0; i < v.n; i++) {
+		const struct ticket_stamp *s = &a->reports[i].stamp;
+
+		memcpy(v.voter[i].name, a->list.witness[i].name, sizeof(v.voter[i].name));
+		v.voter[i].id = s->id;
+		v.voter[i].established = s->standing == TICKET_VOTER;
+		if (ballot_cmp(&s->accepted, &a->reports[newest].stamp.accepted) > 0)
+			newest = i;
+		if (!a->reports[i].answered || !ticket_is_later(&a->ticket, &a->seen[i]))
+			current |= 1u << i;
+	}
+	roster = &a->reports[newest].roster;
+	name_others(a, here, names, bytes);
+	if (!roster_quorum(roster, &v, 0, here))
+		return here == voters_all(&v) ? REACH_FORGOTTEN : REACH_SILENT;
+	if (!roster_quorum(roster, &v, 0, here & survivors))
+		return REACH_NEEDS_PEER;
+	name_others(a, here & current & roster_seated(roster, &v), names, bytes);
+	/* A voter that has only missed the last change still counts, if a majority may have it. */
+	return roster_quorum(roster, &v, here & survivors, 0) &&
+			       roster_quorum(roster, &v, current, 0) ?
+		       REACH_ENOUGH :
+		       REACH_FORGOTTEN;
+}
+
+json_t *arbiter_census(const struct arbiter *a)
+{
+	struct ticket_census c = ticket_proposer_census(a->proposer);
+	json_t *list = json_array();
+	struct ticket known;
+
+	for (unsigned int i = 0; i < a->list.n; i++) {
+		json_t *one = json_pack("{s:s, s:s, s:b, s:b, s:b, s:b, s:s}", "name",
+					a->list.witness[i].name, "url", a->list.witness[i].url,
+					"responds", c.responding >> i & 1, "seated",
+					c.seated >> i & 1, "votes", c.voting >> i & 1,
+					"old_version",
+					a->reports[i].ever && a->reports[i].stamp.id == 0, "why",
+					a->reports[i].why);
+
+		if (json_array_append_new(list, one) < 0) {
+			json_decref(list);
+			return NULL;
+		}
+	}
+	return json_pack("{s:b, s:b, s:o}", "settled",
+			 c.settled && ticket_proposer_known(a->proposer, &known) &&
+				 ticket_equal(&known, &a->ticket),
+			 "lost", c.lost, "witnesses", list);
+}
+
+void arbiter_census_retire(struct arbiter *a, const json_t *names)
+{
+	a->retired = 0;
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		int at = name == NULL ? -1 : witness_list_find(&a->list, name);
+
+		if (at >= 0)
+			a->retired |= 1u << at;
+	}
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm_network.h - the guest's place in its clients' network. */
+#ifndef REMUS_VM_NETWORK_H
+#define REMUS_VM_NETWORK_H
+
+#include <stdint.h>
+
+#include "stranded.h"
+
+struct vm;
+
+struct vm_network {
+	uint64_t recoveries;	    /* gate.h; the guest was announced after these */
+	unsigned int announcements; /* still to come, one a second */
+	struct stranded stranded;
+	bool cut, wants_move;
+};
+
+/* The guest has begun to run here, and has run elsewhere before. */
+void vm_network_announce(struct vm *vm);
+/* Once a second: sets FITNESS_NETWORK.  A stranded guest is moved, unless that is Pacemaker's job. */
+void vm_network_check(struct vm *vm);
+/* The guest's addresses outlast a restart of remusd that preserves it. */
+void vm_network_preserve(const struct vm *vm);
+void vm_network_restore(struct vm *vm);
+
+#endif
