@@ -263,18 +263,19 @@ cluster_lab() {
 		host_place "$n" - "$(witness_ip "$n")"
 	done
 	host_start client - "$CLIENT_IP"
-	cluster_hub
+	cluster_hub off
 }
 
 # The guests' network is a hub, not a switch: what the client sends reaches
 # every host.  A second copy that could be seen answers, and is heard, at once,
 # instead of waiting in silence because nothing is sent to it any more.
+# With the argument `on` it learns again, as a switch does.
 cluster_hub() {
-	local n
-	ip -n "$LAB_SWITCH" link set s-client type bridge_slave learning off
+	local n learning=${1:-off}
+	ip -n "$LAB_SWITCH" link set s-client type bridge_slave learning "$learning"
 	for n in "${!NODE_ID[@]}"; do
-		ip -n "$LAB_SWITCH" link set "s-$n" type bridge_slave learning off
-		ip -n "$(host_ns "$n")" link set svc0 type bridge_slave learning off
+		ip -n "$LAB_SWITCH" link set "s-$n" type bridge_slave learning "$learning"
+		ip -n "$(host_ns "$n")" link set svc0 type bridge_slave learning "$learning"
 	done
 }
 

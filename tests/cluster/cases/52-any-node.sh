@@ -2,27 +2,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2034,SC2153,SC2154 # set here for those who source it, and there
 
-# Protected on two nodes, none of which is NODE; into P and B.
-protected_without() { # NODE
-	P=$(where_promoted vm1-clone)
-	[[ $P =~ ^[a-z]+$ && $P != "$1" ]] && [ "$(vm_value vm1 "$P" .state)" = protected ] &&
-		B=$(vm_value vm1 "$P" .peer) && [ "$B" != "$1" ] && unpromoted vm1-clone "$B"
-}
-
-# It may run on all nodes: with a disk there, and the same definition.
-vm_on_all() { # VM
-	local h VM=$1
-	for h in "${NODES[@]:2}"; do
-		echo "node = $h 10.77.1.${NODE_ID[$h]}:${VM_PORT[$VM]}"
-		# Only the first backup's disk is overwritten whatever it holds.
-		cp "$(vm_image alpha)" "$(vm_image "$h")"
-		cp "$(vm_image alpha)" "$(vm_image beta)"
-	done >>"$(host_dir alpha etc)/$VM.conf"
-	for h in "${NODES[@]:1}"; do
-		cp -p "$(host_dir alpha etc)/$VM".* "$(host_dir "$h" etc)/"
-	done
-}
-
 create_vm1() { # [OPTION-OF-PCS...]
 	on alpha pcs "$@" resource create vm1 ocf:remus:vm config=/etc/remus/vm1.conf \
 		promotable notify=true

@@ -10,6 +10,9 @@ SOAK_ALL_KINDS=(location location location colocation colocation stickiness util
 	standby standby ban ban both both both move move clear refresh refresh cleanup maintenance
 	maintenance disable stop stop reboot reboot stop_all undo undo undo undo undo undo undo undo
 	crash crash crash cut_ring cut_ring kill kill kill kill cut cut cut slow slow)
+SOAK_WITNESS_KINDS=(standby ban move move clear refresh maintenance reboot undo undo undo undo
+	crash kill kill cut cut slow freeze freeze freeze partition partition partition partition cord
+	cord witness witness)
 SOAK_LINK_TIMEOUT_S=8
 SOAK_SLOWEST_BUTTON_S=6
 
@@ -17,10 +20,9 @@ soak_judge() { python3 "$CLUSTER_DIR/soak/judge.py" "$1" "$LAB_DIR"; }
 
 soak_begin() {
 	local all=(alpha beta gamma delta epsilon) i vm
-	cluster_start "${all[@]:0:SOAK_NODES}"
+	trio_cluster "${all[@]:0:SOAK_NODES}"
 	soak_find_members
-	# All nodes have this one host's load, for which Pacemaker would hold back.
-	on alpha pcs property set load-threshold=2000%
+	on alpha pcs property set stonith-max-attempts=1000
 	# Time for a node without quorum to act before it is fenced.
 	on alpha pcs stonith update power pcmk_delay_base=5s
 	on alpha pcs resource create helper ocf:pacemaker:Dummy op monitor interval=10min
@@ -30,7 +32,7 @@ soak_begin() {
 		VMS+=("$vm")
 		VM_ADDR[$vm]=10.77.2.$((10 + i)) VM_PORT[$vm]=$((7070 + i))
 		VM_BUTTON=$((i % 2 * SOAK_SLOWEST_BUTTON_S)) \
-			vm_files "$vm" "interval = 1s" "link_timeout = ${SOAK_LINK_TIMEOUT_S}s"
+			vm_files "$vm" "interval = 1s" "${SOAK_LINE:-link_timeout = ${SOAK_LINK_TIMEOUT_S}s}"
 		vm_on_all "$vm"
 		on alpha pcs resource create "$vm" ocf:remus:vm "config=/etc/remus/$vm.conf" \
 			promotable notify=true interleave=true
@@ -119,7 +121,7 @@ case_soak() {
 	: "${SOAK_SECONDS:=$((${LONG:-0} ? 3600 : 300))}"
 	[[ "$SOAK_SEED $SOAK_SECONDS $SOAK_NODES $SOAK_VMS" =~ ^(0|[1-9][0-9]{0,8})\ [1-9][0-9]*\ [3-5]\ [1-3]$ ]] ||
 		die "SOAK_SEED and SOAK_SECONDS must be numbers, SOAK_NODES 3 to 5, and SOAK_VMS 1 to 3"
-	for part in state admin faults; do
+	for part in state admin faults upheavals; do
 		# shellcheck source=/dev/null
 		. "$CLUSTER_DIR/soak/$part.sh"
 	done
@@ -141,4 +143,12 @@ case_soak() {
 		done
 		soak_recover
 	done
+}
+
+# The same on three nodes that are the witnesses, with freezes, partitions and failed fencing (fresh)
+case_soak_witnesses() {
+	local SOAK_LINE="witness = nodes"
+	: "${SOAK_NODES:=3}" "${SOAK_KINDS:=${SOAK_WITNESS_KINDS[*]}}"
+	packages_need check
+	case_soak
 }

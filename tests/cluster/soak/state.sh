@@ -127,14 +127,20 @@ soak_can_spare_node() {
 }
 
 # "VM NODE HOLDS PEER" of each remusd that replies, into $copies.  HOLDS is protected (the guest,
-# with a backup), guest (without one), replica (a current checkpoint) or nothing.
+# with a backup), guest (without one), replica (a current checkpoint) or nothing.  A backup that is cut
+# off may not know that most witnesses have let its primary run alone.
 soak_find_copies() {
 	local n
 	copies=$(for n in "${NODES[@]}"; do
 		! host_running "$n" || quiet "$n" timeout 30 remusctl list --json 2>/dev/null || :
-	done | jq -r '.vms[].status | select(.role) | "\(.vm) \(.node) \(
+	done | jq -r --slurpfile registers <(cat "$LAB_DIR"/*/lib/node-witness/*.register 2>/dev/null) '
+		def stale: . as $s | [$registers[] | select(.vm == $s.vm).value | .state == "alone" and
+			.holder == $s.peer and .generation >= $s.generation] |
+			2 * (map(select(.)) | length) > length;
+		.vms[].status | select(.role) | "\(.vm) \(.node) \(
 		if .state == "protected" and .link_up then "protected"
 		elif .role == "primary" and .state != "failed" then "guest"
+		elif stale then "nothing"
 		elif .state == "standby" and .ticket == "protected(\(.peer),\(.node))" then "replica"
 		else "nothing" end) \(.peer)"')
 }
