@@ -22,6 +22,8 @@ HOST_DIRS="" host_start client - 198.51.100.100
 
 tutorial_type host alpha beta
 tutorial_vm
+tutorial_type plain_copy alpha
+tutorial_type check alpha beta
 tutorial_type plain_enable alpha beta
 tutorial_type plain_start alpha
 soon alpha .state protected

@@ -55,13 +55,14 @@ tutorial_begin() {
 	END
 	tutorial_fake scp <<-END
 		[ "\$1" = -p ]
-		case \${!#} in
-		beta:/etc/remus/) to=$(host_dir beta etc) ;;
-		beta:/var/lib/remus/) to=$(host_dir beta lib) ;;
+		to=\${!#}
+		case \$to in
+		*:/etc/remus/) to=$LAB_DIR/\${to%:*}/etc ;;
+		*:/var/lib/remus/) to=$LAB_DIR/\${to%:*}/lib ;;
 		esac
 		cp "\${@:1:\$#-1}" "\$to/"
 	END
-	for h in alpha beta; do
+	for h in alpha beta gamma; do
 		install -D "$GUEST_KERNEL" "$(host_dir "$h" disk)/boot/vmlinuz-$(uname -r)"
 	done
 }
@@ -91,8 +92,6 @@ tutorial_vm() {
 	tutorial_type guest alpha
 	tutorial_block config >"$(host_dir alpha etc)/web.conf"
 	tutorial_type key alpha
-	tutorial_type copy alpha
-	tutorial_type check alpha beta
 }
 
 tutorial_guest_is_up() { [[ $(host_exec client timeout 2 busybox "$@") == *[0-9]:[0-9]* ]]; }

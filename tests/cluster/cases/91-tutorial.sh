@@ -23,57 +23,68 @@ tutorial_boot() { # NODE [UNIT...]
 	NODE_DIRS="$NODE_DIRS /boot" node_boot "$1"
 	quiet "$1" ip addr replace "192.0.2.${NODE_ID[$1]}/24" dev repl0
 	quiet "$1" ip addr replace "198.51.100.${NODE_ID[$1]}/24" dev br0
-	printf '%s\n' "127.0.0.1 localhost" "198.51.100.1 alpha" "198.51.100.2 beta" |
+	printf '%s\n' "127.0.0.1 localhost" 198.51.100.{"1 alpha","2 beta","3 gamma"} |
 		quiet "$1" sh -c 'cat >/etc/hosts'
 	tutorial_fence_agent | quiet "$1" install /dev/stdin /usr/sbin/fence_ipmilan
 	quiet "$1" mkdir -p /var/log/{pcsd,corosync}
 	for unit in pcsd.service pcsd-ruby.service; do
 		systemd_unit "$1" "$unit" <"/usr/lib/systemd/system/$unit"
 	done
+	wt_unit "$1" witness/remus-node-witness.service.in
+	# See wt_witness_host.  The fakes are in /tmp, so that cannot be covered here.
+	systemd_unit "$1" remus-node-witness.service.d/lab.conf <<<$'[Service]\nPrivateTmp=no'
+	quiet "$1" ln -s pts/ptmx /dev/ptmx
 	quiet "$1" systemctl daemon-reload
 	[ $# -gt 1 ] || return 0
 	quiet "$1" timeout 180 systemctl start "${@:2}"
 	wait_for 60 "$1 online" online "$1"
 }
 
-# remus-tutorial(7): from two bare hosts to a failover, under one connection (fresh)
+# remus-tutorial(7): from three bare hosts to a failover, under one connection (fresh)
 case_tutorial() {
 	local TUTORIAL_INPUT=$'tutorial\ntutorial' enabled n
-	NODES=(alpha beta) VMS=(web)
+	NODES=(alpha beta gamma) VMS=(web)
 	nodes_with_systemd
 	tutorial_begin
 	quiet client ip addr replace 198.51.100.100/24 dev svc0
-	for n in alpha beta; do
+	for n in alpha beta gamma; do
 		node_prepare "$n" # for `pcs cluster destroy` to delete
 		tutorial_boot "$n"
 	done
-	tutorial_type host alpha beta
-	tutorial_type cluster_software alpha beta
+	tutorial_type host alpha beta gamma
+	tutorial_type cluster_software alpha beta gamma
 	tutorial_type cluster_setup alpha
-	has "Online: alpha beta" <<<"$TYPED"
+	has "Online: alpha beta gamma" <<<"$TYPED"
 	mapfile -t enabled < <(quiet beta ls "$TUTORIAL_WANTS")
 	tutorial_type cluster_fencing alpha
 	not host_running beta
 	tutorial_boot beta "${enabled[@]}"
-	tutorial_type cluster_recipe alpha
-	[[ $(quiet beta corosync-cmapctl -g runtime.config.totem.token) == *"= 1000" ]]
 
 	tutorial_vm
+	tutorial_type cluster_copy alpha
+	tutorial_type check alpha beta gamma
 	tutorial_type cluster_create alpha
 	wait_for 120 "web protected" all_protected
 	promoted web-clone alpha
+	on gamma systemctl is-active remus-node-witness
 	tutorial_type doctor alpha beta
 	tutorial_connect
 
-	node_crash alpha
-	wait_for 120 "web promoted on beta" promoted web-clone beta
+	cord_pull alpha
 	tutorial_client_is_served
+	wait_for 60 "a failed fencing" eval "power_log | has 'off alpha: the switch is broken'"
+	tutorial_type cluster_confirm beta
+	wait_for 120 "web promoted on beta" promoted web-clone beta
+	wait_for 120 "a backup on gamma" unpromoted web-clone gamma
+	wait_for 120 "the end of all fencing" no_fencing_pending
 	tutorial_boot alpha "${enabled[@]}"
-	wait_for 120 "web protected" all_protected
+	on beta remusctl protect web --wait
 	tutorial_type cluster_watch beta
 	tutorial_type cluster_move beta
-	wait_for 60 "web promoted on alpha" promoted web-clone alpha
+	wait_for 60 "web promoted on gamma" promoted web-clone gamma
 	tutorial_client_is_served
+	tutorial_type cluster_recipe alpha
+	[[ $(quiet beta corosync-cmapctl -g runtime.config.totem.token) == *"= 1650" ]]
 
 	tutorial_type cluster_remove alpha
 	not quiet beta test -e /etc/remus/web.conf

@@ -109,14 +109,15 @@ wt_setup() {
 	for n in "${WITNESSES[@]}"; do
 		wait_for 30 "a reply from $n" witness_ready "$n"
 	done
-	wt_step 3
-	types 5
-	settled
-	types
-	wt_shows 2 'remus-web-witnesses.*: reached'
 	promoted web-clone alpha || on alpha pcs resource move web-clone alpha --promoted
 	settled
 	watch_start web
+	for n in "${NODES[@]}"; do
+		quiet "$n" systemctl start remus-node
+	done
+	wt_step 3
+	types 2
+	wt_shows 3 ' votes$'
 
 	wt_step 4
 	types
