@@ -103,6 +103,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_release.sh \
 	tests/bench/table_scale.sh \
 	tests/bench/table_stream.sh \
+	tests/bench/table_nodes.sh \
 	tests/bench/table_switchover.sh \
 	tests/bench/table_takeover.sh \
 	tests/bench/table_throttle.sh \

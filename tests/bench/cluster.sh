@@ -27,6 +27,7 @@ in_cluster() {
 		. "$TESTS_DIR/cluster/lib.sh"
 		. "$TESTS_DIR/cluster/watch.sh"
 		. "$TESTS_DIR/cluster/split.sh"
+		. "$TESTS_DIR/cluster/trio.sh"
 		cluster_lab
 		on_exit cluster_story
 		"$@"

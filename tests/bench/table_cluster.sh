@@ -24,7 +24,7 @@ cluster_round() {
 	wait_for 20 "all guests" all_fakes_heard
 	end_fakes_ear
 	client_end
-	split_take "$B" host "$ANSWERS"
+	split_take "$B" "$ANSWERS"
 	last=$({ fakes_heard; echo $((SPLIT_FROM + DETECTION_MS + DECISION_MS + HEARD_MS)); } |
 		sort -n | tail -n 1)
 	cell nodes=${#NODES[@]} guests=${#VMS[@]} dc=$dc detection="$DETECTION_MS" \

@@ -3,14 +3,6 @@
 #
 # switchover - crm_resource --move --promoted: the gap that the client sees.
 
-# longest_gap FILE FROM: of a list of clocks, the longest time between two, of
-# those after FROM.
-longest_gap() {
-	awk -v from="$2" '$1 > from && last && $1 - last > gap {
-			gap = $1 - last }
-		{ last = $1 } END { printf "%.0f\n", gap }' "$1"
-}
-
 # switchover_round N
 switchover_round() {
 	local began promoted quiet_gap

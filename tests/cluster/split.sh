@@ -6,12 +6,9 @@
 #
 #     fault --detection--> noticed --decision--> called --activation--> answer
 #
-#   noticed  a host: corosync on the survivor has a membership without it.
-#            A process: the cluster counts a failure of the resource.
-#            A cable: the cluster reads that the guest is not protected.
+#   noticed  corosync on the survivor has a membership without the host.
 #   called   Pacemaker's executor begins the promote action there, or, if that is
-#            earlier, the agent records the takeover's ticket.  A cable: the last
-#            action of the agent before the answer.
+#            earlier, the agent records the takeover's ticket.
 #   answer   the first that the client has after that (ackclient --answers).
 #            A TCP whose last segment got lost asks again only when its timer
 #            says so, which doubles each time: 0.2, 0.7, 1.6, 3.5, 7.3 s after
@@ -19,9 +16,8 @@
 #   heard    the first echo reply of the guest; one is asked for every 20 ms
 #
 #   split_mark               the fault is now; right before it
-#   split_noticed HOST KIND  has it been?  KIND: host, remusd, link
 #   split_answered FILE      has the client had an answer since?
-#   split_take HOST KIND FILE   sets DETECTION_MS, DECISION_MS, ACTIVATION_MS
+#   split_take HOST FILE     sets DETECTION_MS, DECISION_MS, ACTIVATION_MS
 #                            and FAILOVER_MS, their sum; and HEARD_MS, from the
 #                            call to the first echo.  1 and a word on stderr
 #                            when one of the events is not found
@@ -56,21 +52,9 @@ split_log() { # HOST KIND: file and pattern, a line each
 		echo "$logs/corosync.log"
 		echo '\[TOTEM \] A new membership .* Members left: '
 		;;
-	remusd)
-		echo "$logs/pacemaker/pacemaker.log"
-		echo "pacemaker-attrd.* Setting fail-count-$VM#"
-		;;
-	link)
-		echo "$logs/pacemaker/pacemaker.log"
-		echo "pacemaker-attrd.* Setting remus-$VM-state\[.*-> primary"
-		;;
 	called)
 		echo "$logs/pacemaker/pacemaker.log"
 		echo "pacemaker-execd.* executing - rsc:$VM action:promote|pacemaker-based.*remus-$VM-ticket.* alone\($1\)"
-		;;
-	any)
-		echo "$logs/pacemaker/pacemaker.log"
-		echo "pacemaker-execd.* executing - rsc:$VM action:"
 		;;
 	esac
 }
@@ -81,10 +65,16 @@ split_clock() { # HOST KIND
 	log_clock "${words[@]}"
 }
 
-split_noticed() { [ -n "$(split_clock "$1" "$2")" ]; }
-
 # The first answer after the milliseconds $2; nothing if there is none.
 split_answer() { awk -v t="$2" '$1 > t { printf "%d\n", $1; exit }' "$1"; }
+
+# longest_gap FILE FROM: of a list of clocks, the longest time between two, of
+# those after FROM.
+longest_gap() {
+	awk -v from="$2" '$1 > from && last && $1 - last > gap {
+			gap = $1 - last }
+		{ last = $1 } END { printf "%.0f\n", gap }' "$1"
+}
 
 split_answered() {
 	[ -n "$(split_answer "$1" $((SPLIT_FROM + SPLIT_STRAY_MS)))" ]
@@ -106,15 +96,9 @@ split_echoes() {
 
 split_take() {
 	local noticed called answer echo
-	noticed=$(split_clock "$1" "$2" | head -n 1)
-	if [ "$2" = link ]; then
-		answer=$(split_answer "$3" $((SPLIT_FROM + SPLIT_STRAY_MS)))
-		called=$(split_clock "$1" any |
-			awk -v t="${answer:-0}" '$1 <= t' | tail -n 1)
-	else
-		called=$(split_clock "$1" called | head -n 1)
-		answer=$(split_answer "$3" "${called:-0}")
-	fi
+	noticed=$(split_clock "$1" host | head -n 1)
+	called=$(split_clock "$1" called | head -n 1)
+	answer=$(split_answer "$2" "${called:-0}")
 	echo=$(split_echoes | awk -v t="${called:-0}" '$1 > t { print; exit }')
 	if [ -z "$noticed" ] || [ -z "$called" ] || [ -z "$answer" ] ||
 		[ -z "$echo" ]; then
@@ -127,5 +111,29 @@ split_take() {
 	DETECTION_MS=$((noticed - SPLIT_FROM))
 	DECISION_MS=$((called - noticed))
 	ACTIVATION_MS=$((answer - called))
+	FAILOVER_MS=$((answer - SPLIT_FROM))
+}
+
+# With witnesses, remusd's own log tells.  Its lines get their milliseconds as they are written.
+split_follow() { # HOST
+	# shellcheck disable=SC2016 # expands in the host
+	host_spawn "$1" follow bash -c 'tail -n 0 -f /var/log/syslog | while read -r line; do
+		echo "$((${EPOCHREALTIME/[.,]/} / 1000)) $line"; done'
+}
+
+split_followed() { # HOST PATTERN FROM
+	awk -v from="$3" -v pattern="$2" '$1 >= from && $0 ~ pattern { print $1; exit }' \
+		"$LAB_DIR/$1-follow.log" | grep .
+}
+
+# HOST FILE: as split_take, after split_follow, and without HEARD_MS.
+split_take_witnessed() {
+	local noticed decided answer
+	noticed=$(split_followed "$1" 'the primary lost|backup not connected' "$SPLIT_FROM") &&
+		decided=$(split_followed "$1" 'the witnesses agree' "$noticed") &&
+		answer=$(split_answer "$2" "$decided" | grep .) || return 1
+	DETECTION_MS=$((noticed - SPLIT_FROM))
+	DECISION_MS=$((decided - noticed))
+	ACTIVATION_MS=$((answer - decided))
 	FAILOVER_MS=$((answer - SPLIT_FROM))
 }

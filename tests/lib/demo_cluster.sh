@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # demo_cluster.sh - the demo with a cluster: corosync, pacemaker
-# and pcs on alpha and beta, a fence device that kills, and crm_mon.  See
+# and pcs on three nodes that are the witnesses, a fence device that kills, and crm_mon.  See
 # tests/demo for what it shares with the other modes.
 # shellcheck disable=SC2034,SC2154 # set for tests/demo, and by it
 
@@ -12,6 +12,8 @@
 . "$TESTS_DIR/cluster/watch.sh"
 # shellcheck source=tests/cluster/split.sh
 . "$TESTS_DIR/cluster/split.sh"
+# shellcheck source=tests/cluster/trio.sh
+. "$TESTS_DIR/cluster/trio.sh"
 tell # those files define say and note too
 
 # Those files report each wait for a test's log.  The demo reports only a timeout.
@@ -20,7 +22,8 @@ wait_for() { # SECONDS WHAT CMD...
 }
 
 await_protection() {
-	wait_until 120 vm_protected "$VM" || give_up "the VM is not protected after 120 s"
+	local P B
+	wait_until 120 protected_without none || give_up "the VM is not protected after 120 s"
 	wait_until 60 idle || give_up "Pacemaker is still busy after 60 s"
 }
 
@@ -29,31 +32,35 @@ LOG_LINES=20
 demo_logs() { cluster_logs; }
 
 demo_start() {
-	step "Starting a cluster of two nodes, alpha and beta, with Corosync and Pacemaker"
+	step "Starting a cluster of three nodes with Corosync and Pacemaker"
 	cluster_lab
-	cluster_start alpha beta
+	cluster_hub on
+	trio_cluster
 
 	step "Creating a VM with one configuration file and one pcs command"
-	vm_files "$VM"
+	vm_files "$VM" "witness = nodes"
+	vm_on_all "$VM"
 	show_definition
 	as_root alpha pcs resource create "$VM" ocf:remus:vm \
-		"config=/etc/remus/$VM.conf" promotable notify=true interleave=true
+		"config=/etc/remus/$VM.conf" promotable
 	await_protection
-	say "The VM runs, and the other node has a complete replica."
+	say "The VM runs, and another node has a complete replica."
 	wait_until 60 vm_answers || give_up "redis in the guest does not answer"
 	say "redis in the guest answers at $VM_IP."
 	as_root alpha crm_mon -1A
-	look
-	say "$P is the primary, and $B is the backup."
+	trio_settled
+	say "$P is the primary, $B is the backup, and $SPARE has the third vote."
+	split_follow "$P"
+	split_follow "$B"
 }
 
 demo_fail() {
 	local pid
 	case $kill in
 	host)
-		step "Power failure: every process of $P dies at once"
+		step "Power failure: $P dies at once, and its fence device with it"
 		split_mark
-		host_kill "$P"
+		cord_pull "$P"
 		;;
 	remusd)
 		step "$P's remusd is killed"
@@ -68,29 +75,24 @@ demo_fail() {
 		link_cut "$P" repl
 		;;
 	esac
-	wait_until 60 split_noticed "$B" "$kill" ||
-		give_up "$B has not detected the failure after 60 s"
-	if [ "$kill" = link ]; then
-		as_root "$B" crm_mon -1A
-	else
-		as_root "$B" crm_mon -1
-	fi
+	sleep 1 # polling would take a processor from the hosts
 	wait_until 120 split_answered "$answers" ||
 		give_up "the client has had no reply for 120 s"
 	say "The client gets replies again."
 }
 
 demo_after() {
-	[ "$kill" != link ] || say "The guest keeps running on $P, unprotected: Pacemaker" \
-		"has stopped the backup on $B."
-	[ "$kill" != host ] || ! power_log | has " off $P: off" ||
-		say "Pacemaker has fenced $P: the fence device confirms that its power is off."
+	case $kill in
+	link) say "The guest keeps running on $P, unprotected: the witnesses have agreed." ;;
+	*) say "The guest runs on $B: the witnesses have agreed, and it waits for no fencing." ;;
+	esac
+	[ "$kill" != host ] || wait_until 60 eval "power_log | has ' off $P: '" ||
+		give_up "Pacemaker has not tried to fence $P after 60 s"
 	as_root "$B" crm_mon -1A
 	case $kill in
 	host)
-		step "$P is powered on again and rejoins the cluster"
-		node_boot "$P"
-		node_join "$P"
+		step "The administrator confirms that $P is off, and powers it on again"
+		cord_plug "$P"
 		;;
 	remusd) step "Pacemaker restarts remusd" ;;
 	link)
@@ -116,12 +118,9 @@ demo_boot_guest() { as_root "$1" pcs resource enable "$VM-clone"; }
 demo_split() {
 	local where=$B
 	[ "$kill" != link ] || where=$P
-	split_ear_end
-	split_take "$where" "$kill" "$answers" || give_up "cannot measure the failover"
-	note "$DETECTION_MS ms to detect the failure, $DECISION_MS ms until" \
-		"Pacemaker had decided, $HEARD_MS ms until the guest was" \
-		"on the network again, and $((ACTIVATION_MS - HEARD_MS)) ms more until" \
-		"TCP had retransmitted the lost segments"
+	split_take_witnessed "$where" "$answers" || give_up "cannot measure the failover"
+	note "$DETECTION_MS ms to detect the failure, $DECISION_MS ms until the witnesses had" \
+		"decided, and $ACTIVATION_MS ms until the client had its next reply"
 	split=" failover_ms=$FAILOVER_MS detection_ms=$DETECTION_MS"
 	split+=" decision_ms=$DECISION_MS activation_ms=$ACTIVATION_MS"
 }

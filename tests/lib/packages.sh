@@ -15,6 +15,7 @@ PACKAGES_BUILD="autoconf automake libtool make gcc libc6-dev pkg-config
 	libxen-dev nbdkit-plugin-dev libbpf-dev libzydis-dev"
 PACKAGES_LAB="iproute2 util-linux procps kmod cpio busybox-static redis-tools iputils-ping
 	qemu-system-x86 qemu-utils jq python3 nbdkit e2fsprogs ovmf swtpm zstd"
+PACKAGES_BMC="openipmi ipmitool fence-agents"
 PACKAGES_CLUSTER="corosync pacemaker pacemaker-cli-utils pcs crmsh
 	resource-agents tcpdump"
 PACKAGES_SYSTEMD="systemd"
@@ -113,6 +114,7 @@ packages_need() {
 		build) list+=" $PACKAGES_BUILD" ;;
 		lab) list+=" $PACKAGES_LAB" ;;
 		cluster) list+=" $PACKAGES_CLUSTER" ;;
+		bmc) list+=" $PACKAGES_BMC" ;;
 		systemd) list+=" $PACKAGES_SYSTEMD" ;;
 		libvirt) list+=" $PACKAGES_LIBVIRT" ;;
 		secure_boot) list+=" $PACKAGES_SECURE_BOOT" ;;
