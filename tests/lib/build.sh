@@ -143,14 +143,15 @@ release_git() {
 # Without what no pair of remusd needs, and without debugging information: it is to be quick.
 # It is built once, so ccache would only add its own time.
 release_build() {
-	local cache tmp lock commit
+	local cache tmp lock commit witness=without
 	commit=${1:-$RELEASE}
+	[ "$commit" != "$LAST_RELEASE" ] || witness=with
 	commit=$(release_git rev-parse -q --verify "$commit^{commit}" 2>/dev/null) ||
 		skip "git's history here has no version ${1:-$RELEASE}"
 	cache=$(cache_dir)
 	exec {lock}>"$cache/release.lock"
 	flock "$lock"
-	RELEASE_ROOT=$cache/release-$commit
+	RELEASE_ROOT=$cache/release-$commit-$witness-witness
 	if [ ! -d "$RELEASE_ROOT" ]; then
 		rm -rf "$cache"/release-build.*
 		tmp=$(mktemp -d "$cache/release-build.XXXXXX")
@@ -158,7 +159,7 @@ release_build() {
 		if ! { release_git archive "$commit" | tar -C "$tmp/src" -xf - &&
 			(cd "$tmp/src" && ./autogen.sh) &&
 			CCACHE_DISABLE=1 product_make "$RELEASE_ROOT" "$tmp" CFLAGS=-O2 --without-xen \
-				--without-witness --without-corosync \
+				"--$witness-witness" --without-corosync \
 				--without-cmocka --disable-dependency-tracking; } \
 			</dev/null >"$cache/release.log" 2>&1; then
 			tail -n 40 "$cache/release.log" >&2

@@ -60,6 +60,8 @@ EXTRA_DIST += $(PAIR_SH) \
 	tests/pair/apply_lab.sh \
 	tests/pair/changes_with_release.sh \
 	tests/pair/forbid_syscall.py \
+	tests/pair/installed.sh \
 	tests/pair/media_lab.sh \
 	tests/pair/two_nodes.sh \
-	tests/pair/witnesses.sh
+	tests/pair/witnesses.sh \
+	tests/pair/witnesses_with_release.sh

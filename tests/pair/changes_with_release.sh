@@ -2,24 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Live changes while b runs the latest release's remusd, as the backup and as the primary.  Each
 # works or is refused by name, and the VM stays protected.  The release comes from git's history.
-set -eu
-if [ -z "${TEST_TWO_NODES:-}" ]; then
-	for lib in packages common build; do
-		# shellcheck source=/dev/null
-		. "$(dirname "$0")/../lib/$lib.sh"
-	done
-	packages_need build lab
-	release_build
-	product_build
-	top_builddir=$(mktemp -d)
-	trap 'rm -rf "$top_builddir"' EXIT
-	mkdir "$top_builddir/src"
-	find "$PRODUCT_ROOT/usr" \( -path '*/sbin/*' -o -name '*.so' \) \
-		-exec ln -s -t "$top_builddir/src" {} +
-	chmod 755 "$top_builddir"
-	top_builddir=$top_builddir TEST_TWO_NODES=1 unshare -nm "$BASH" "$0"
-	exit
-fi
+# shellcheck source=tests/pair/installed.sh
+. "$(dirname "$0")/installed.sh" RELEASE
 # shellcheck source=media_lab.sh
 . "$(dirname "$0")/media_lab.sh"
 

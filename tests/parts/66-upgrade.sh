@@ -10,3 +10,4 @@ t_run "both ways, with the first release" "$SRC/tests/upgrade" --release "$FIRST
 t_run "this agent with the released remusd" "$SRC/tests/agents/with_release"
 t_run "live changes with the released remusd" "$SRC/tests/pair/changes_with_release.sh"
 t_run "a shutdown with the released remusd" "$SRC/tests/store/last_epoch_with_release.sh"
+t_run "witnesses and nodes of the last release" "$SRC/tests/pair/witnesses_with_release.sh"
