@@ -179,10 +179,14 @@ static bool gives_back(const struct ticket_acceptor *a,
 		m->purpose == TICKET_FOR_END);
 }
 
-static void take_roster(struct ticket_acceptor *a, const struct roster *r)
+/* Without a roster, a late message that was meant for a learner's former self gives it no vote. */
+static void take_roster(struct ticket_acceptor *a, const struct ticket_message *m)
 {
+	const struct roster *r = &m->roster;
+	bool meant = a->stored.standing != TICKET_LEARNER || m->had.id == a->stored.id;
+
 	a->stored.roster = *r;
-	if (r->now.n == 0 || roster_has_id(r, a->stored.id))
+	if (r->now.n == 0 ? meant : roster_has_id(r, a->stored.id))
 		a->stored.standing = TICKET_VOTER;
 	else if (a->stored.standing == TICKET_FOUNDER)
 		a->stored.standing = TICKET_LEARNER;
@@ -211,7 +215,7 @@ static bool on_accept(struct ticket_acceptor *a, const struct ticket_message *m,
 	news = ballot_cmp(&m->ballot, &a->stored.accepted) != 0;
 	a->stored.promised = a->stored.accepted = m->ballot;
 	a->stored.value = m->value;
-	take_roster(a, &m->roster);
+	take_roster(a, m);
 	answer->reply = TICKET_ACCEPTED;
 	answer->lease_left_ms = lease_left(a, m, now_ms);
 	if (gives_back(a, m)) {

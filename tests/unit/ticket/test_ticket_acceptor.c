@@ -227,6 +227,25 @@ static void only_its_holder_gives_a_lease_back(void **state)
 			 TICKET_ACCEPTED);
 }
 
+static void a_late_accept_gives_a_learner_no_vote(void **state)
+{
+	struct ticket_message m = { .question = TICKET_ACCEPT, .vm = "vm", .from = "a",
+				    .purpose = TICKET_FOR_READ, .value = prot_ab,
+				    .knows_rosters = true };
+	bool stores;
+
+	(void)state;
+	acceptor.stored.id = 7;
+	acceptor.stored.standing = TICKET_LEARNER;
+	for (m.had.id = 6; m.had.id <= 7; m.had.id++) {
+		m.ballot = (struct ballot){ m.had.id, 1 };
+		ticket_acceptor_on(&acceptor, &m, &(struct ticket_evidence){ 0 }, now, LEASE, &answer,
+				   &stores);
+		assert_int_equal(answer.reply, TICKET_ACCEPTED);
+		assert_int_equal(answer.stamp.standing, m.had.id == 7 ? TICKET_VOTER : TICKET_LEARNER);
+	}
+}
+
 static void who_decides_for_another_gives_no_lease(void **state)
 {
 	(void)state;
@@ -396,6 +415,7 @@ int main(void)
 		T(a_lease_keeps_others_out_until_it_is_over),
 		T(who_fences_hears_what_is_left),
 		T(only_its_holder_gives_a_lease_back),
+		T(a_late_accept_gives_a_learner_no_vote),
 		T(who_decides_for_another_gives_no_lease),
 		T(a_renewal_counts_from_when_it_came),
 		T(nothing_but_what_was_accepted_is_renewed),
