@@ -42,7 +42,8 @@ measure() { # SIZE
 	until_is b state syncing
 	ctl a start vm1 >/dev/null
 	ctl a protect vm1 --wait >/dev/null || fail "not protected"
-	for _ in 1 2 3; do # the guest writes now and then
+	# The guest writes now and then, and the backup fills its reserve in five steps.
+	for _ in {1..8}; do
 		forget_touched a
 		forget_touched b
 		checkpoints
