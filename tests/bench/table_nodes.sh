@@ -5,21 +5,23 @@
 # nodes - three nodes and nothing else: the client's longest silence when the primary's host dies,
 # and in a move; with `witness = nodes`, and by Pacemaker with fence_ipmilan.
 
-# The others follow vm1.
+# EVENT: unless only vm1 moves, the others are on its host.
 nodes_all_ready() {
+	local n
 	protected_without none &&
-		[ "$(quiet "$P" remusctl list --json |
-			jq '[.vms[].status | select(.state == "protected")] | length')" = ${#VMS[@]} ] &&
+		[ "$(for n in "${NODES[@]}"; do
+			[[ $1 != move && $n != "$P" ]] || quiet "$n" remusctl list --json
+		done | jq -s '[.[].vms[].status | select(.state == "protected")] | length')" = ${#VMS[@]} ] &&
 		idle
 }
 
-nodes_round() { # WHO-DECIDES kill|move ROUND
-	wait_for 300 "all protected" nodes_all_ready
+nodes_round() { # WHO-DECIDES kill|move|move-all ROUND
+	wait_for 300 "all protected" nodes_all_ready "$2"
 	client_begin "$1.$2.${#VMS[@]}.$3"
 	split_ear_end
 	sleep "0.$((RANDOM % 900 + 100))"
 	split_mark
-	if [ "$2" = move ]; then
+	if [ "$2" != kill ]; then
 		on "$P" pcs resource move vm1-clone "$B" --promoted
 	else
 		cord_pull "$P"
@@ -55,6 +57,12 @@ nodes_rounds() { # WHO-DECIDES GUESTS KILLS MOVES
 	for ((n = 1; n <= $4; n++)); do
 		nodes_round "$1" move "$n"
 	done
+	for n in "${VMS[@]:1}"; do
+		on alpha pcs constraint colocation add Promoted "$n-clone" with Promoted vm1-clone 5000 --force
+	done
+	for ((n = 1; $2 > 1 && n <= $3; n++)); do
+		nodes_round "$1" move-all "$n"
+	done
 	for ((n = 1; n <= $3; n++)); do
 		nodes_round "$1" kill "$n"
 	done
@@ -72,7 +80,6 @@ nodes_add_fake() { # VM PORT [LINE...]
 	on alpha pcs resource create "$1" ocf:remus:vm "config=/etc/remus/$1.conf" promotable \
 		notify=true interleave=true clone-max=2 --disabled
 	on alpha pcs constraint colocation add "$1-clone" with vm1-clone
-	on alpha pcs constraint colocation add Promoted "$1-clone" with Promoted vm1-clone 5000 --force
 	on alpha pcs resource enable "$1-clone"
 }
 
@@ -85,7 +92,7 @@ nodes_summary() {
 }
 
 table_nodes() {
-	local run runs=("witnesses 1 20 10" "witnesses 10 5 5" "Pacemaker 1 5 5")
+	local run runs=("witnesses 1 20 10" "witnesses 10 5 5" "Pacemaker 1 3 5")
 	[ "$QUICK" = false ] || runs=("witnesses 1 2 2")
 	[ -z "${NODES_RUN:-}" ] || runs=("$NODES_RUN")
 	packages_need bmc
@@ -100,7 +107,8 @@ table_nodes() {
 	done
 	nodes_summary
 	note "All keys have their defaults. kill: the primary's host loses its cables and its power at" \
-		"a random time. move: pcs resource move. Pacemaker fences with fence_ipmilan, against" \
+		"a random time. move: pcs resource move. move-all: the other nine follow at once." \
+		"Pacemaker fences with fence_ipmilan, against" \
 		"ipmi_sim. Nine of the ten guests are simulated. wrong: lost or duplicated writes, and" \
 		"reconnects."
 	load_note
