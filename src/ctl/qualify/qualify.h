@@ -48,7 +48,8 @@ int qualify_call(struct qualify *q, int site, json_t *request, json_t **reply);
 int qualify_ask(struct qualify *q, int site, json_t *request, json_t **reply);
 int qualify_command(struct qualify *q, int site, const char *cmd, json_t **reply);
 
-/* A new guest, with these further lines, on q->primary.  -ENOTSUP: it does not boot. */
+/* A new guest, with these further lines, on q->primary.  It is protected, or with `audit` on its
+ * way there.  -ENOTSUP: it does not boot. */
 int qualify_boot(struct qualify *q, const char *lines, bool audit);
 /* Until the primary says "protected", or why it is not. */
 int qualify_await_protection(struct qualify *q);

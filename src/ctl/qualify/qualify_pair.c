@@ -162,7 +162,8 @@ int qualify_boot(struct qualify *q, const char *lines, bool audit)
 	if (qualify_command(q, q->primary, "start", NULL) < 0)
 		return q->lost ? -ENOTCONN : -ENOTSUP;
 	rc = qualify_command(q, q->primary, "protect", NULL);
-	return rc < 0 ? rc : qualify_await_protection(q);
+	/* A tracker that misses pages may never bring protection: its audit has the cause. */
+	return rc < 0 || audit ? rc : qualify_await_protection(q);
 }
 
 int qualify_await_protection(struct qualify *q)
