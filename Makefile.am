@@ -53,12 +53,14 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/src/import/libvirt \
 	-I$(top_srcdir)/src/import/proxmox \
 	-I$(top_srcdir)/src/import/export \
+	-I$(top_srcdir)/src/import/adopt \
 	-I$(top_srcdir)/src/metrics \
 	-I$(top_srcdir)/src/libvirt \
 	-I$(top_srcdir)/src/ctl \
 	-I$(top_srcdir)/src/cluster \
 	-I$(top_srcdir)/src/ctl/show \
 	-I$(top_srcdir)/src/ctl/node \
+	-I$(top_srcdir)/src/ctl/remote \
 	-I$(top_srcdir)/src/ctl/change \
 	-I$(top_srcdir)/src/ctl/disks \
 	-I$(top_srcdir)/src/ctl/doctor \
@@ -67,6 +69,7 @@ AM_CPPFLAGS = \
 	-I$(top_srcdir)/fence/agent \
 	-DREMUS_CONFDIR='"$(confdir)"' \
 	-DREMUS_SBINDIR='"$(sbindir)"' \
+	-DREMUS_OCFDIR='"$(ocfdir)"' \
 	-DREMUS_PKGLIBDIR='"$(pkglibdir)"'
 REMUS_CFLAGS = -std=c11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) \
 	$(LIBQB_CFLAGS) $(GNUTLS_CFLAGS) $(JANSSON_CFLAGS) $(XXHASH_CFLAGS) $(ZSTD_CFLAGS) \
@@ -99,7 +102,7 @@ AM_TESTS_ENVIRONMENT = \
 	REMUS_STRICT=1; export REMUS_STRICT;
 
 # Whole folders of scripts: a new part, case or lab file needs no line here.
-EXTRA_DIST += .ci tests/check tests/demo tests/cluster tests/e2e tests/lib \
+EXTRA_DIST += .ci tests/check tests/demo tests/cluster tests/e2e tests/lib tests/nodes \
 	tests/packages tests/parts tests/upgrade src/debian src/rpm
 
 include src/Makefile.inc

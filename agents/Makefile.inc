@@ -5,7 +5,7 @@ EXTRA_DIST += agents/vm
 agentdir = $(ocfdir)/resource.d/remus
 
 # Pacemaker's alerts name it by its path.
-dist_pkgdata_SCRIPTS = agents/remus-alert
+dist_pkgdata_SCRIPTS = agents/remus-alert src/test-guest
 
 # Pacemaker calls the agent while an upgrade is under way, so each file takes the place of the former
 # one at once, and the program comes first.

@@ -83,12 +83,14 @@ src_remus_agent_LDADD = $(AGENT_LIBS)
 
 # What Pacemaker knows of the machines.
 noinst_LIBRARIES += src/cluster/libcluster.a
-src_cluster_libcluster_a_CFLAGS = $(AM_CFLAGS) $(LIBXML2_CFLAGS)
+src_cluster_libcluster_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
 src_cluster_libcluster_a_SOURCES = \
 	src/cluster/cluster_remove.c \
 	src/cluster/cluster_remove.h \
+	src/cluster/cluster_tool.c \
+	src/cluster/cluster_tool.h \
 	src/cluster/cluster_view.c \
 	src/cluster/cluster_view.h \
 	src/cluster/view_marker.h
 
-CLUSTER_LIBS = src/cluster/libcluster.a $(REMUS_LIBS) $(LIBXML2_LIBS)
+CLUSTER_LIBS = src/cluster/libcluster.a $(REMUS_LIBS) $(XML_LIBS)

@@ -2,6 +2,7 @@
 #include "cluster_remove.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "child_run.h"
+#include "cluster_tool.h"
 #include "read_file.h"
 #include "util.h"
 
@@ -19,19 +20,6 @@
 #endif
 
 #define CIB_FILE "/var/lib/pacemaker/cib/cib.xml"
-#define XML_MAX ((size_t)64 << 20)
-#define TOOL_MS 120000
-
-static int run(const char *const *argv, char *text, size_t text_bytes)
-{
-	return child_run(&(struct child_run){ .argv = argv,
-					      .in = CHILD_NULL,
-					      .out = CHILD_CAPTURE,
-					      .err = CHILD_CAPTURE,
-					      .text = text,
-					      .text_bytes = text_bytes,
-					      .timeout_ms = TOOL_MS });
-}
 
 static bool is_missing(int status)
 {
@@ -89,16 +77,23 @@ static void note_resource(json_t *traces, xmlXPathContext *x, xmlNode *n, const 
 	json_t *config = text_at(x, n, "instance_attributes/nvpair[@name='config']/@value");
 	const char *file = config == NULL ? NULL : strrchr(json_string_value(config), '/');
 
-	if (file != NULL && strncmp(file + 1, vm, strlen(vm)) == 0 &&
-	    strcmp(file + 1 + strlen(vm), ".conf") == 0) {
+	if (file != NULL && fnmatch("/?*.conf", file, 0) == 0) {
 		bool stopped = text_is(
 			x, n,
 			"(ancestor-or-self::*/meta_attributes/nvpair"
 			"[@name='target-role'][translate(@value,'S','s')='stopped'])/@value",
 			"stopped");
+		json_t *found = json_pack("{s:o, s:o, s:b}", "resource", text_at(x, n, "@id"),
+					  "clone",
+					  text_at(x, n, "(ancestor::clone | ancestor::master)/@id"),
+					  "enabled", !stopped);
+		char name[256];
 
-		json_object_set_new(traces, "resource", text_at(x, n, "@id"));
-		json_object_set_new(traces, "enabled", json_boolean(!stopped));
+		snprintf(name, sizeof(name), "%.*s", (int)(strlen(file) - strlen("/.conf")),
+			 file + 1);
+		if (strcmp(name, vm) == 0)
+			json_object_update(traces, found);
+		json_object_set_new(json_object_get(traces, "all"), name, found);
 	}
 	json_decref(config);
 }
@@ -106,8 +101,12 @@ static void note_resource(json_t *traces, xmlXPathContext *x, xmlNode *n, const 
 static void note_attribute(json_t *traces, xmlXPathContext *x, xmlNode *n, const char *vm)
 {
 	json_t *name = text_at(x, n, "@name");
+	char score[256];
 
-	if (name == NULL || !is_attribute_of(json_string_value(name), vm))
+	snprintf(score, sizeof(score), "master-%s",
+		 json_string_value(json_object_get(traces, "resource")));
+	if (name == NULL || (!is_attribute_of(json_string_value(name), vm) &&
+			     strcmp(json_string_value(name), score) != 0))
 		json_decref(name);
 	else if (text_is(x, n, "count(ancestor::node_state)", "0"))
 		json_array_append_new(json_object_get(traces, "properties"), name);
@@ -115,6 +114,15 @@ static void note_attribute(json_t *traces, xmlXPathContext *x, xmlNode *n, const
 		json_array_append_new(
 			json_object_get(traces, "attributes"),
 			json_pack("[o, o]", text_at(x, n, "ancestor::node_state/@uname"), name));
+}
+
+/* It is private, so the CIB does not show it. */
+static void note_own_ticket(json_t *traces, xmlXPathContext *x, xmlNode *n, const char *vm)
+{
+	if (json_object_get(traces, "clone") != NULL)
+		json_array_append_new(json_object_get(traces, "attributes"),
+				      json_pack("[o, s++, s]", text_at(x, n, "@uname"), "remus-",
+						vm, "-own-ticket", "--private"));
 }
 
 static void note_all(json_t *traces, xmlXPathContext *x, const char *path, note_fn *note,
@@ -140,6 +148,7 @@ static int read_cib(json_t *traces, const char *xml, const char *vm)
 			 "/cib/configuration/crm_config//nvpair | "
 			 "/cib/status/node_state/transient_attributes//nvpair",
 			 note_attribute, vm);
+		note_all(traces, x, "/cib/status/node_state", note_own_ticket, vm);
 		xmlXPathFreeContext(x);
 	}
 	xmlFreeDoc(doc);
@@ -163,7 +172,7 @@ static bool saved_cib_mentions(const char *vm, char *buf)
 {
 	char file[128], attribute[128];
 
-	if (read_file_start(buf, XML_MAX, "%s", CIB_FILE) < 0)
+	if (read_file_start(buf, CLUSTER_XML_MAX, "%s", CIB_FILE) < 0)
 		return false;
 	snprintf(file, sizeof(file), "/%s.conf\"", vm);
 	snprintf(attribute, sizeof(attribute), "\"remus-%s-ticket\"", vm);
@@ -173,16 +182,16 @@ static bool saved_cib_mentions(const char *vm, char *buf)
 json_t *cluster_traces(const char *vm, char *err, size_t err_bytes)
 {
 	static const char *const argv[] = { "cibadmin", "--query", NULL };
-	json_t *traces = json_pack("{s:s, s:b, s:[], s:[]}", "resource", "", "enabled", 0,
-				   "properties", "attributes");
-	char *xml = malloc(XML_MAX);
+	json_t *traces = json_pack("{s:s, s:b, s:[], s:[], s:{}}", "resource", "", "enabled", 0,
+				   "properties", "attributes", "all");
+	char *xml = malloc(CLUSTER_XML_MAX);
 	int rc = 0;
 
 	if (traces == NULL || xml == NULL)
 		rc = set_err(err, err_bytes, -ENOMEM, "out of memory");
 	else if (access(CIB_FILE, F_OK) < 0 && errno == ENOENT)
 		rc = 0; /* Pacemaker has never run here */
-	else if (run(argv, xml, XML_MAX) != 0)
+	else if (cluster_run(argv, xml, CLUSTER_XML_MAX) != 0)
 		rc = !saved_cib_mentions(vm, xml) ?
 			     0 :
 			     set_err(err, err_bytes, -ENOTCONN,
@@ -200,15 +209,6 @@ json_t *cluster_traces(const char *vm, char *err, size_t err_bytes)
 
 /* ---- removing ---- */
 
-static int result_of(const char *const *argv, int status, char *text, char *err, size_t err_bytes)
-{
-	if (status == 0)
-		return 0;
-	text[strcspn(text, "\n")] = '\0';
-	return set_err(err, err_bytes, -EIO, "%s has failed (%s): correct that, and try again",
-		       argv[0], status < 0 ? strerror(-status) : text);
-}
-
 /* Both shells also delete the clone, and the references in constraints, sets and tags, without
  * which the CIB would not validate. */
 static int delete_resource(const char *id, char *err, size_t err_bytes)
@@ -216,23 +216,16 @@ static int delete_resource(const char *id, char *err, size_t err_bytes)
 	const char *const pcs[] = { "pcs", "resource", "delete", id, NULL };
 	const char *const crm[] = { "crm", "configure", "delete", id, NULL };
 	char text[512] = "";
-	int status = run(pcs, text, sizeof(text));
+	int status = cluster_run(pcs, text, sizeof(text));
 
 	if (!is_missing(status))
-		return result_of(pcs, status, text, err, err_bytes);
-	status = run(crm, text, sizeof(text));
+		return cluster_result(pcs, status, text, err, err_bytes);
+	status = cluster_run(crm, text, sizeof(text));
 	if (!is_missing(status))
-		return result_of(crm, status, text, err, err_bytes);
+		return cluster_result(crm, status, text, err, err_bytes);
 	return set_err(err, err_bytes, -ENOENT,
 		       "neither pcs nor crm is installed: delete the resource %s, and try again",
 		       id);
-}
-
-static int tool(const char *const *argv, char *err, size_t err_bytes)
-{
-	char text[512] = "";
-
-	return result_of(argv, run(argv, text, sizeof(text)), text, err, err_bytes);
 }
 
 int cluster_remove(const json_t *traces, char *err, size_t err_bytes)
@@ -244,16 +237,17 @@ int cluster_remove(const json_t *traces, char *err, size_t err_bytes)
 
 	json_array_foreach(json_object_get(traces, "attributes"), i, j)
 		if (rc == 0)
-			rc = tool((const char *[]){ "attrd_updater", "--delete", "--node",
-						    json_string_value(json_array_get(j, 0)),
-						    "--name",
-						    json_string_value(json_array_get(j, 1)), NULL },
-				  err, err_bytes);
+			rc = cluster_do(
+				(const char *[]){ "attrd_updater", "--delete", "--node",
+						  json_string_value(json_array_get(j, 0)), "--name",
+						  json_string_value(json_array_get(j, 1)),
+						  json_string_value(json_array_get(j, 2)), NULL },
+				err, err_bytes);
 	json_array_foreach(json_object_get(traces, "properties"), i, j)
 		if (rc == 0)
-			rc = tool((const char *[]){ "crm_attribute", "--type", "crm_config",
-						    "--set-name", "remus", "--delete", "--name",
-						    json_string_value(j), NULL },
-				  err, err_bytes);
+			rc = cluster_do((const char *[]){ "crm_attribute", "--type", "crm_config",
+							  "--set-name", "remus", "--delete",
+							  "--name", json_string_value(j), NULL },
+					err, err_bytes);
 	return rc;
 }

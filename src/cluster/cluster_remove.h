@@ -6,7 +6,8 @@
 #include <jansson.h>
 #include <stddef.h>
 
-/* {"resource": ID or "", "enabled": bool, "properties": [NAME], "attributes": [[NODE, NAME]]}.
+/* {"resource": ID or "", "clone": ID, "enabled": bool, "properties": [NAME],
+ * "attributes": [[NODE, NAME]], "all": the first three members for each VM, by its name}.
  * Without a cluster all are empty.  NULL with a line: the cluster may know the VM, and cannot be
  * asked. */
 json_t *cluster_traces(const char *vm, char *err, size_t err_bytes);

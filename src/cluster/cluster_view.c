@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "util.h"
 
@@ -44,13 +45,22 @@ static const struct {
 	const char *topic, *member;
 } texts[] = { { "-waits", "waits" }, { "-forced-off", "forced_off" } };
 
+/* A date; up to 0.3.0, seconds since 1970.  0: it is neither. */
+static long long time_of(const char *value)
+{
+	struct tm tm = { 0 };
+	char *end = strptime(value, "%Y-%m-%dT%H:%M:%SZ", &tm);
+	long long at = end != NULL ? timegm(&tm) : strtoll(value, &end, 10);
+
+	return *end == '\0' ? at : 0;
+}
+
 static void note(json_t *vms, const char *node, const char *attribute, const char *value,
 		 int64_t now)
 {
 	json_t *vm = machine_of(vms, attribute, "-state");
 	const char *word = strchr(value, ' ');
-	char *end;
-	long long since;
+	long long since = time_of(value);
 
 	if (vm != NULL && word != NULL) {
 		bool guest = strncmp(value, "primary ", 8) == 0;
@@ -65,10 +75,11 @@ static void note(json_t *vms, const char *node, const char *attribute, const cha
 		if (of != NULL)
 			json_object_set_new(of, texts[i].member, json_string(value));
 	}
-	vm = vm == NULL ? machine_of(vms, attribute, "-unprotected") : NULL;
-	since = strtoll(value, &end, 10);
+	vm = machine_of(vms, attribute, "-unprotected_since");
+	if (vm == NULL)
+		vm = machine_of(vms, attribute, "-unprotected");
 	/* Clocks differ, and may be set. */
-	if (vm != NULL && end != value && *end == '\0' && since > 0)
+	if (vm != NULL && since > 0)
 		json_object_set_new(vm, "unprotected_s",
 				    json_integer(now > since ? now - since : 0));
 }

@@ -4,6 +4,8 @@
 src_libremus_a_SOURCES += \
 	src/config/corosync_nodes.c \
 	src/config/corosync_nodes.h \
+	src/config/cluster_key.c \
+	src/config/cluster_key.h \
 	src/config/witness_list.c \
 	src/config/witness_list.h \
 	src/config/key_file.c \

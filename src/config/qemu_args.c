@@ -19,7 +19,7 @@ static const char *const devices[] = {
 	"virtio-rng*", "pvpanic*", "i6300esb", "ib700", "vmgenid",
 	"vmcoreinfo", "pcie-root-port", "pcie-pci-bridge", "pci-bridge", "i82801b11-bridge",
 	"virtio-keyboard*", "virtio-mouse*", "virtio-tablet*", "qemu-xhci",
-	"usb-kbd", "usb-mouse", "usb-tablet", "isa-debug-exit", NULL,
+	"usb-kbd", "usb-mouse", "usb-tablet", "isa-debug-exit", "virtio-balloon-pci", NULL,
 };
 
 static const char *const objects[] = {
@@ -119,6 +119,10 @@ static int check_value(enum value_kind kind, const char *name,
 		return set_err(err, err_bytes, -EINVAL,
 			       "'-device %s' is refused: not a device that is "
 			       "known to be safe under checkpoints", value);
+	if ((kind == DEVICE_VALUE || kind == GLOBAL_VALUE) && strstr(value, "free-page") != NULL)
+		return set_err(err, err_bytes, -EINVAL,
+			       "'%s %s' is refused: QEMU would discard pages that the backup "
+			       "still has", name, value);
 	if (kind == OBJECT_VALUE && !type_allowed(value, objects))
 		return set_err(err, err_bytes, -EINVAL,
 			       "'-object %s' is refused: only rng-random and "

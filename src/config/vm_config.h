@@ -54,6 +54,8 @@ struct vm_place {
 #define VM_SPARE_PORTS_MAX 4
 #define VM_NICS_MAX 8
 #define VM_VRAM_BYTES (16u << 20) /* of a screen: up to 2560 x 1600 */
+#define VM_VIRTIO_VRAM_BYTES (8u << 20) /* fixed in QEMU's hw/display/virtio-vga.c */
+#define VM_AGENT_PORTS_MAX 31
 #define VM_FLASH_MAX (2u << 20) /* bytes of UEFI's variables */
 
 enum vm_nic_model { VM_NIC_VIRTIO = 0, VM_NIC_E1000E, VM_NIC_E1000, VM_NIC_RTL8139 };
@@ -64,6 +66,8 @@ struct vm_nic {
 	unsigned int vlan; /* of the bridge's, untagged for the guest; 0: none */
 	char mac[18];
 	enum vm_nic_model model;
+	bool offload; /* the guest may leave checksums and segmentation to it */
+	bool rom;     /* it has QEMU's option ROM */
 	uint8_t gateway[4]; /* an IPv4 address that must answer on its network; all zero: none */
 	struct vm_place at;
 	unsigned int line;
@@ -129,6 +133,8 @@ struct vm_config {
 	char *path;  /* where it was read from */
 	int self;    /* this node's index in node[], after vm_config_self() */
 	uint64_t restored; /* set for a boot: when the disks' source was last named; 0: never */
+	bool libvirt_has_disks; /* set for a check: its domain still runs on them */
+	bool attaches_disk;	/* set for a check: a running remusd is to create the last disk */
 	char name[VM_NAME_MAX + 1]; /* key `name`; must equal the file's */
 	char *driver;	      /* "qemu" (default), "fake" (tests), "xen" */
 
@@ -150,8 +156,10 @@ struct vm_config {
 	char *console;	       /* file for its output; NULL: none */
 	char *display;	       /* "127.0.0.1:1", for VNC; NULL: no screen */
 	struct vm_place display_at;
+	bool display_virtio;   /* virtio-vga in the place of VGA */
 	bool guest_agent;      /* the guest has a channel for qemu-ga */
 	struct vm_place guest_agent_at;
+	unsigned int guest_agent_ports; /* of its controller; 0: as few as possible */
 	char *ram_dir;	       /* tmpfs for the RAM image; default /dev/shm */
 	char *xl;	       /* xl.cfg; NULL: attach only (driver xen) */
 	char *tracker;	       /* auto | ring | log | pagemap | soft-dirty | compare */
@@ -237,6 +245,7 @@ int vm_config_load_text(struct vm_config **out, const char *path, char *err, siz
 int vm_config_load_lines(struct vm_config **out, const char *path, const struct config_lines *lines,
 			 bool text_only, char *err, size_t err_bytes);
 void vm_config_free(struct vm_config *c);
+bool vm_config_is_key(const char *name);
 
 /* The definition as it was understood, as lines that read the same again; keys
  * that have their default stand behind a '#'. */
@@ -256,6 +265,9 @@ const char *vm_onboard_to_str(unsigned int off, char out[VM_ONBOARD_TEXT_BYTES])
 /* Where QEMU listens for the guest agent's channel.  False: the path is too long. */
 #define VM_SOCKET_PATH_BYTES 108 /* of sun_path */
 bool vm_config_guest_agent_socket(const struct vm_config *c, char path[VM_SOCKET_PATH_BYTES]);
+bool vm_config_has_tap(const struct vm_config *c, const char *tap);
+/* 0 without a display. */
+uint64_t vm_config_vram_bytes(const struct vm_config *c);
 
 /* Are files of this node's disks that are missing created?  After vm_config_self(). */
 bool vm_config_creates_disks(const struct vm_config *c);

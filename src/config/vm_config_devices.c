@@ -105,10 +105,14 @@ static int set_display(struct parse *p, const struct key *k, char *value)
 				  what == NULL ? "" : what);
 	p->c->display = strdup(what + 4);
 	while (rc == 0 && (word = config_word(&value)) != NULL) {
+		if (strcasecmp(word, "model=virtio") == 0 || strcasecmp(word, "model=vga") == 0) {
+			p->c->display_virtio = strcasecmp(word, "model=virtio") == 0;
+			continue;
+		}
 		if (strncasecmp(word, "at=", 3) != 0)
 			return config_bad(p, p->line,
-					  "%s: unknown option '%s': the only one is "
-					  "at=BUS:SLOT.FN", k->name, word);
+					  "%s: unknown option '%s': the options are "
+					  "at=BUS:SLOT.FN and model=vga|virtio", k->name, word);
 		rc = config_place(p, k->name, word + 3, &p->c->display_at);
 	}
 	return p->c->display == NULL ? -ENOMEM : rc;
@@ -123,8 +127,8 @@ static bool show_display(const struct vm_config *c, const struct key *k, unsigne
 	(void)k;
 	if (i > 0)
 		return false;
-	n = snprintf(buf, bytes, "%s%s", c->display == NULL ? "none" : "vnc:",
-		     c->display == NULL ? "" : c->display);
+	n = snprintf(buf, bytes, "%s%s%s", c->display == NULL ? "none" : "vnc:",
+		     c->display == NULL ? "" : c->display, c->display_virtio ? " model=virtio" : "");
 	if (at->given && n > 0 && (size_t)n < bytes)
 		snprintf(buf + n, bytes - (size_t)n, " at=%02x:%02x.%x", at->bus, at->slot,
 			 at->function);
@@ -204,9 +208,14 @@ const struct vm_disk *vm_config_tpm(const struct vm_config *c)
 	return disk_on(c, VM_DISK_TPM);
 }
 
+uint64_t vm_config_vram_bytes(const struct vm_config *c)
+{
+	return c->display == NULL ? 0 : c->display_virtio ? VM_VIRTIO_VRAM_BYTES : VM_VRAM_BYTES;
+}
+
 uint64_t vm_config_image_bytes(const struct vm_config *c)
 {
-	return c->memory_bytes + (c->display != NULL ? VM_VRAM_BYTES : 0) +
+	return c->memory_bytes + vm_config_vram_bytes(c) +
 	       (vm_config_flash(c) != NULL ? VM_FLASH_MAX : 0);
 }
 

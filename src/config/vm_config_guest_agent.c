@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm_config_guest_agent.c - the key `guest_agent` of remus.conf(5). */
 #include <stdio.h>
+#include <string.h>
 #include <strings.h>
 
 #include "config_quote.h"
@@ -17,6 +18,15 @@ static int set_guest_agent(struct parse *p, const struct key *k, char *value)
 		return config_bad(p, p->line, "%s must be on or off, not '%s'", k->name,
 				  what == NULL ? "" : what);
 	while (rc == 0 && (word = config_word(&value)) != NULL) {
+		uint64_t ports;
+
+		if (p->c->guest_agent && strncasecmp(word, "ports=", 6) == 0) {
+			if (parse_uint(word + 6, 2, VM_AGENT_PORTS_MAX, &ports) < 0)
+				return config_bad(p, p->line, "%s: ports must be 2 to %d, not '%s'",
+						  k->name, VM_AGENT_PORTS_MAX, word + 6);
+			p->c->guest_agent_ports = (unsigned int)ports;
+			continue;
+		}
 		if (!p->c->guest_agent || p->c->guest_agent_at.given ||
 		    strncasecmp(word, "at=", 3) != 0)
 			return config_bad(p, p->line,
@@ -40,6 +50,8 @@ static bool show_guest_agent(const struct vm_config *c, const struct key *k, uns
 		snprintf(buf, bytes, "on at=%02x:%02x.%x", at->bus, at->slot, at->function);
 	else
 		snprintf(buf, bytes, "%s", c->guest_agent ? "on" : "off");
+	if (c->guest_agent_ports != 0)
+		snprintf(buf + strlen(buf), bytes - strlen(buf), " ports=%u", c->guest_agent_ports);
 	return true;
 }
 

@@ -147,6 +147,11 @@ static int unknown(struct parse *p, const char *name)
 	return config_bad(p, p->line, "unknown key '%s'", name);
 }
 
+bool vm_config_is_key(const char *name)
+{
+	return find_key(name) != NULL;
+}
+
 int config_meant(struct parse *p, const struct key *k, char **value)
 {
 	int rc;

@@ -4,7 +4,7 @@
  * the first card.
  *
  *	nic = TAP [bridge=BRIDGE] [vlan=N] [mac=ADDRESS] [model=MODEL] [at=BUS:SLOT.FN]
- *	      [gateway=ADDRESS]
+ *	      [gateway=ADDRESS] [offload=on] [rom=on]
  *	nic = none
  */
 #include <arpa/inet.h>
@@ -21,7 +21,7 @@
 
 #define WORDS \
 	"bridge=..., vlan=N, mac=..., model=virtio|e1000e|e1000|rtl8139, at=BUS:SLOT.FN, " \
-	"gateway=ADDRESS"
+	"gateway=ADDRESS, offload=on, rom=on"
 
 static const char *const models[] = { "virtio", "e1000e", "e1000", "rtl8139" };
 
@@ -75,6 +75,24 @@ static int read_model(struct parse *p, struct vm_nic *n, const char *value)
 			  "nic: model must be one of virtio|e1000e|e1000|rtl8139, not '%s'", value);
 }
 
+static int read_switch(struct parse *p, const char *name, const char *value, bool *on)
+{
+	*on = strcasecmp(value, "on") == 0;
+	if (!*on && strcasecmp(value, "off") != 0)
+		return config_bad(p, p->line, "nic: %s must be on or off, not '%s'", name, value);
+	return 0;
+}
+
+static int read_offload(struct parse *p, struct vm_nic *n, const char *value)
+{
+	return read_switch(p, "offload", value, &n->offload);
+}
+
+static int read_rom(struct parse *p, struct vm_nic *n, const char *value)
+{
+	return read_switch(p, "rom", value, &n->rom);
+}
+
 static int read_at(struct parse *p, struct vm_nic *n, const char *value)
 {
 	return config_place(p, "nic", value, &n->at);
@@ -85,7 +103,7 @@ static const struct {
 	int (*read)(struct parse *p, struct vm_nic *n, const char *value);
 } words[] = {
 	{ "bridge=", read_bridge }, { "vlan=", read_vlan },   { "mac=", read_mac },
-	{ "gateway=", read_gateway },
+	{ "gateway=", read_gateway }, { "offload=", read_offload }, { "rom=", read_rom },
 	{ "model=", read_model },   { "at=", read_at },
 };
 
@@ -140,6 +158,8 @@ static int set_nic(struct parse *p, const struct key *k, char *value)
 	n->line = p->line;
 	while (rc == 0 && (word = config_word(&value)) != NULL)
 		rc = read_word(p, n, word, &seen);
+	if (rc == 0 && n->offload && n->model != VM_NIC_VIRTIO)
+		rc = config_bad(p, p->line, "nic: offload=on needs model=virtio: remove it");
 	p->c->nics++;
 	return rc;
 }
@@ -160,9 +180,10 @@ static bool show_nic(const struct vm_config *c, const struct key *k, unsigned in
 	if (i >= c->nics)
 		return false;
 	n = &c->nic[i];
-	at = (size_t)snprintf(buf, bytes, "%s%s%s mac=%s model=%s", n->tap,
+	at = (size_t)snprintf(buf, bytes, "%s%s%s mac=%s model=%s%s%s", n->tap,
 			      n->bridge[0] != '\0' ? " bridge=" : "", n->bridge, n->mac,
-			      models[n->model]);
+			      models[n->model], n->offload ? " offload=on" : "",
+			      n->rom ? " rom=on" : "");
 	if (n->gateway[0] != 0 && at < bytes)
 		at += (size_t)snprintf(buf + at, bytes - at, " gateway=%u.%u.%u.%u", n->gateway[0],
 				       n->gateway[1], n->gateway[2], n->gateway[3]);
@@ -175,6 +196,14 @@ static bool show_nic(const struct vm_config *c, const struct key *k, unsigned in
 }
 
 const struct kind kind_nic = { set_nic, show_nic, false };
+
+bool vm_config_has_tap(const struct vm_config *c, const char *tap)
+{
+	for (unsigned int i = 0; i < c->nics; i++)
+		if (strcmp(c->nic[i].tap, tap) == 0)
+			return true;
+	return false;
+}
 
 /* ---- what no single line can show ---- */
 

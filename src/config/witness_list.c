@@ -3,17 +3,14 @@
 #include "witness_list.h"
 
 #include <errno.h>
-#include <gnutls/crypto.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster_key.h"
 #include "key_file.h"
-#include "read_file.h"
 #include "util.h"
 
-#define COROSYNC_KEY "/etc/corosync/authkey"
-#define SECRET_BYTES_MAX 4096 /* corosync-keygen(8) makes no more */
 #define KEY_LABEL "remus-ha witness key 1"
 
 int witness_list_find(const struct witness_list *l, const char *name)
@@ -90,22 +87,6 @@ int witness_list_read(struct witness_list *out, const struct vm_config *cfg, con
 	return rc;
 }
 
-static int derive(const char *path, uint8_t *key, size_t *key_bytes, char *err, size_t err_bytes)
-{
-	char secret[SECRET_BYTES_MAX + 1];
-	ssize_t n = read_file_start(secret, sizeof(secret), "%s", path);
-	int rc = n < 0 ? (int)n : n < VM_KEY_BYTES_MIN ? -ENODATA : 0;
-
-	if (rc == 0 && gnutls_hmac_fast(GNUTLS_MAC_SHA256, secret, (size_t)n, KEY_LABEL,
-					strlen(KEY_LABEL), key) < 0)
-		rc = -EIO;
-	explicit_bzero(secret, sizeof(secret));
-	*key_bytes = gnutls_hmac_get_len(GNUTLS_MAC_SHA256);
-	return rc == 0 ? 0 :
-			 set_err(err, err_bytes, rc, "cannot derive the witness key from %s: %s",
-				 path, strerror(-rc));
-}
-
 int witness_key_read(const char *path, uint8_t key[VM_KEY_BYTES_MAX], size_t *key_bytes, char *err,
 		     size_t err_bytes)
 {
@@ -115,9 +96,9 @@ int witness_key_read(const char *path, uint8_t key[VM_KEY_BYTES_MAX], size_t *ke
 	if (path != NULL)
 		return rc;
 	if (rc == -ENOENT)
-		rc = derive(COROSYNC_KEY, key, key_bytes, err, err_bytes);
+		rc = key_derive(COROSYNC_KEY, KEY_LABEL, key, key_bytes, err, err_bytes);
 	if (rc == -ENOENT)
-		rc = derive(REMUS_CONFDIR "/key", key, key_bytes, err, err_bytes);
+		rc = key_derive(REMUS_CONFDIR "/key", KEY_LABEL, key, key_bytes, err, err_bytes);
 	if (rc == -ENOENT)
 		set_err(err, err_bytes, rc,
 			"the witnesses have no key, and there is no " COROSYNC_KEY

@@ -15,6 +15,17 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_protect.c \
 	src/ctl/remusctl_screen.c \
 	src/ctl/remusctl_shell.c \
+	src/ctl/guardian.c \
+	src/ctl/guardian.h \
+	src/ctl/remusctl_move_to.c \
+	src/ctl/remote/remote.c \
+	src/ctl/remote/remote.h \
+	src/ctl/remote/remote_console.c \
+	src/ctl/remote/remote_files.c \
+	src/ctl/remote/remote_history.c \
+	src/ctl/remote/remote_snapshot.c \
+	src/ctl/remote/standing.c \
+	src/ctl/remote/standing.h \
 	src/ctl/change/disk_change.c \
 	src/ctl/change/disk_change.h \
 	src/ctl/change/remusctl_devices.c \
@@ -83,8 +94,12 @@ src_remusctl_SOURCES += \
 	src/ctl/node/node_key.h \
 	src/ctl/node/node_link.c \
 	src/ctl/node/node_link.h \
+	src/ctl/node/node_prepare.c \
+	src/ctl/node/node_prepare.h \
 	src/ctl/node/node_remove.c \
 	src/ctl/node/node_remove.h \
+	src/ctl/node/node_roster.c \
+	src/ctl/node/node_roster.h \
 	src/ctl/node/node_witness.c \
 	src/ctl/node/node_witness.h \
 	src/ctl/node/node_session.c \

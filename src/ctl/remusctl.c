@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "config_value.h"
+#include "remote.h"
 #include "util.h"
 
 #define TIMEOUT_MS_DEFAULT 30000
@@ -62,6 +63,18 @@ static int parse_estimate_option(struct ctl *ctl, int opt, const char *arg, char
 	} else {
 		*(opt == 'L' ? &ctl->link_mbit : &ctl->pid) = (uint32_t)v;
 	}
+	return 0;
+}
+
+static int leave_out(struct ctl *ctl, const char *nodes, char *err, size_t err_bytes)
+{
+	static char all[4096];
+	size_t n = strlen(all);
+
+	ctl->without = all;
+	if ((size_t)snprintf(all + n, sizeof(all) - n, "%s%s", n > 0 ? "," : "", nodes) >=
+	    sizeof(all) - n)
+		return set_err(err, err_bytes, -EINVAL, "--without names too many nodes");
 	return 0;
 }
 
@@ -123,7 +136,15 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 		ctl->stale = true;
 		return 0;
 	case '8':
-		ctl->without = arg;
+		return leave_out(ctl, arg, err, err_bytes);
+	case '7':
+		ctl->to = arg;
+		return 0;
+	case 'R':
+		ctl->reboot = true;
+		return 0;
+	case 'B':
+		ctl->background = true;
 		return 0;
 	case '9':
 		ctl->dry_run = true;
@@ -165,16 +186,27 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 		       arg == NULL ? "?" : arg);
 }
 
-#define OPTIONS_MAX 32
+#define OPTIONS_MAX 256
+#define OPTION_BYTES 24
 
-/* What getopt_long(3) wants: of each option its name and its letter. */
+/* What getopt_long(3) wants.  It takes an exact name before an ambiguous one, so each abbreviation
+ * is listed. */
 static void fill_longs(struct option longs[OPTIONS_MAX], const struct ctl_option *o, size_t n)
 {
-	assert(n < OPTIONS_MAX);
+	static char names[OPTIONS_MAX][OPTION_BYTES];
+	size_t at = 0;
+
 	memset(longs, 0, OPTIONS_MAX * sizeof(*longs));
-	for (size_t i = 0; i < n; i++)
-		longs[i] = (struct option){ o[i].name, *o[i].value == '\0' ? no_argument :
-					    required_argument, NULL, o[i].letter };
+	for (; n > 0; o++, n--)
+		for (size_t bytes = 1; bytes <= strlen(o->name); bytes++) {
+			if (o->name[bytes] != '\0' && ctl_abbreviated(o->name, bytes) != o)
+				continue;
+			assert(at + 1 < OPTIONS_MAX && bytes < OPTION_BYTES);
+			memcpy(names[at], o->name, bytes);
+			longs[at] = (struct option){ names[at], *o->value == '\0' ? no_argument :
+						     required_argument, NULL, o->letter };
+			at++;
+		}
 }
 
 /* `given` gets a letter for each. */
@@ -299,7 +331,7 @@ static enum ctl_exit run(struct ctl *ctl, int argc, char **argv, char *err, size
 	    parse_words(ctl, &cmd, argc - optind, argv + optind, err, err_bytes) < 0 ||
 	    check_options(ctl, given, err, err_bytes) < 0)
 		return CTL_USAGE;
-	return cmd->run(ctl, err, err_bytes);
+	return remote_run(ctl, cmd, err, err_bytes);
 }
 
 int main(int argc, char **argv)

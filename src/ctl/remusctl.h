@@ -43,6 +43,11 @@ struct ctl {
 	uint32_t interval_ms, duration_ms, link_mbit, pid; /* estimate; 0: not given */
 	const char *without;	/* nodes that are down, separated by commas; NULL: none */
 	bool dry_run;		/* apply: only show and check */
+	bool reboot;		/* adopt, export: shut the guest down, and boot it */
+	bool background;	/* serve */
+	bool quiet;		/* remove, protect: as a step of another command */
+	const char *to;		/* move: a node; export: "libvirt"; NULL: not given */
+	struct remote *remote;	/* requests go to the node that runs the guest; NULL: to this one */
 	int timeout_ms;
 	bool timeout_given;
 	unsigned int count;	/* top: screens before it ends; 0: no end */
@@ -60,6 +65,9 @@ enum {
 	MAY_TAKE_VM = 2,
 	TAKES_MORE = 4,	   /* further words */
 	TAKES_OPTIONS = 8, /* of its own: ctl->more is all that stands behind it */
+	FROM_SPARE = 16,   /* on a spare node it is for the node that runs the guest */
+	FROM_BACKUP = 32,  /* so it is on the backup */
+	SHOWS_NODE = 64,   /* but its output for scripts is this node's, without --cluster */
 };
 
 struct ctl_command {
@@ -81,6 +89,10 @@ struct ctl_option {
 };
 
 const struct ctl_command *ctl_commands(size_t *n);
+/* The heading in the help before this command; NULL: none. */
+const char *ctl_heading(const struct ctl_command *c);
+/* What the first `bytes` of `text` meant when they were unambiguous; NULL: nothing. */
+const struct ctl_option *ctl_abbreviated(const char *text, size_t bytes);
 const struct ctl_option *ctl_options(size_t *n);
 /* NULL: there is none of this name. */
 const struct ctl_command *ctl_find_command(const char *name);
@@ -109,6 +121,9 @@ enum ctl_exit ctl_ask(const struct ctl *ctl, const char *vm,
 		      const json_t *request, int timeout_ms, json_t **reply,
 		      char *err, size_t err_bytes);
 
+/* Between two polls: sleeps, unless now_boot_ms() has reached `end_ms`; false then. */
+bool ctl_pause(uint64_t end_ms, unsigned int ms);
+
 /* ---- remusctl_do.c ---- */
 
 enum ctl_exit ctl_status(const struct ctl *ctl, char *err, size_t err_bytes);
@@ -130,7 +145,11 @@ enum ctl_exit ctl_shutdown(const struct ctl *ctl, char *err, size_t err_bytes);
 /* ---- remusctl_move.c, remusctl_console.c ---- */
 
 enum ctl_exit ctl_move(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_move_to(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes);
+/* That of a guest on this node, in *fd.  It takes the lock unless *lock is a descriptor. */
+enum ctl_exit ctl_console_open(const struct ctl *ctl, int *fd, int *lock, char *err,
+			       size_t err_bytes);
 
 /* ---- remusctl_protect.c, remusctl_rekey.c, remusctl_witness.c ---- */
 
@@ -157,6 +176,10 @@ enum ctl_exit ctl_eject(const struct ctl *ctl, char *err, size_t err_bytes);
 /* ---- remusctl_snapshot.c ---- */
 
 enum ctl_exit ctl_snapshot(const struct ctl *ctl, char *err, size_t err_bytes);
+/* Of this node's current disks, into files that are open. */
+struct images;
+enum ctl_exit ctl_snapshot_into(const struct ctl *ctl, const struct vm_config *cfg,
+				struct images *v, char *err, size_t err_bytes);
 
 /* ---- remusctl_resize.c ---- */
 
@@ -234,6 +257,8 @@ int screen_columns(FILE *f);
 void screen_put(FILE *f, const char *text, int columns, enum paint paint);
 /* A line behind `indent` blanks, broken between words where the screen ends. */
 void screen_put_long(FILE *f, const char *text, int indent);
+/* Lines of "  TITLE      TEXT", broken to fit the screen or 80 columns. */
+void screen_put_rows(FILE *f, char *rows);
 /* "[####......]", of so many cells. */
 char *screen_bar(char *buf, size_t bytes, int percent, int cells);
 
@@ -270,6 +295,7 @@ enum ctl_exit ctl_top(const struct ctl *ctl, char *err, size_t err_bytes);
 
 enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_export(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_adopt(const struct ctl *ctl, char *err, size_t err_bytes);
 
 /* With options of their own: all words behind the command are ctl->more. */
 enum ctl_exit ctl_import(const struct ctl *ctl, char *err, size_t err_bytes);

@@ -11,6 +11,7 @@
 
 #include "ipc.h"
 #include "near_name.h"
+#include "remote.h"
 #include "remusctl.h"
 #include "util.h"
 
@@ -95,6 +96,8 @@ enum ctl_exit ctl_ask(const struct ctl *ctl, const char *vm,
 	int rc;
 
 	*reply = NULL;
+	if (ctl->remote != NULL)
+		return remote_ask(ctl->remote, request, timeout_ms, reply, err, err_bytes);
 	rc = ipc_connect(&c, vm, timeout_ms, err, err_bytes);
 	if (rc < 0) {
 		next_step(ctl, vm, rc, err, err_bytes);
@@ -113,4 +116,12 @@ enum ctl_exit ctl_ask(const struct ctl *ctl, const char *vm,
 			 vm);
 	}
 	return exit_of_call(rc);
+}
+
+bool ctl_pause(uint64_t end_ms, unsigned int ms)
+{
+	if (now_boot_ms() >= end_ms)
+		return false;
+	usleep(ms * 1000);
+	return true;
 }

@@ -6,12 +6,10 @@
 #include <string.h>
 #include <time.h>
 
-#include "child_run.h"
+#include "cluster_tool.h"
 #include "cluster_view.h"
 #include "remusctl.h"
 #include "util.h"
-
-#define XML_MAX ((size_t)64 << 20)
 
 enum { NAME, GUEST, COPY, PROTECTION, COLUMNS };
 
@@ -19,32 +17,6 @@ struct line {
 	char cell[COLUMNS][80];
 	enum paint paint;
 };
-
-/* All that it prints; NULL with a line in `err`. */
-static char *ask_cluster(size_t *bytes, char *err, size_t err_bytes)
-{
-	static const char *const argv[] = { "crm_mon", "--one-shot", "--output-as=xml", NULL };
-	char *text = malloc(XML_MAX), clean[400];
-	int rc;
-
-	if (text == NULL) {
-		set_err(err, err_bytes, -ENOMEM, "out of memory");
-		return NULL;
-	}
-	rc = child_run(&(struct child_run){ .argv = argv, .out = CHILD_CAPTURE,
-					    .err = CHILD_CAPTURE, .text = text,
-					    .text_bytes = XML_MAX });
-	*bytes = strlen(text);
-	if (rc == 0)
-		return text;
-	if (rc < 0)
-		snprintf(text, XML_MAX, "%s", strerror(-rc));
-	text[strcspn(text, "\n")] = '\0';
-	set_err(err, err_bytes, -ENOTCONN, "the cluster does not answer: does pacemaker run on "
-		"this node? (crm_mon: %s)", text_clean(text, clean, sizeof(clean)));
-	free(text);
-	return NULL;
-}
 
 static const char *time_text(long long s, char *buf, size_t bytes)
 {
@@ -144,13 +116,12 @@ static void print_notes(const json_t *vms)
 
 enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_bytes)
 {
-	size_t bytes;
-	char *xml = ask_cluster(&bytes, err, err_bytes);
+	char *xml = cluster_status(err, err_bytes);
 	json_t *vms = NULL, *top;
 
 	if (xml == NULL)
 		return CTL_CANNOT_ASK;
-	vms = cluster_view(xml, bytes, (int64_t)time(NULL), err, err_bytes);
+	vms = cluster_view(xml, strlen(xml), (int64_t)time(NULL), err, err_bytes);
 	free(xml);
 	if (vms == NULL)
 		return CTL_REFUSED;

@@ -11,47 +11,30 @@
 #include "util.h"
 
 static const struct ctl_command commands[] = {
+	{ "adopt", ctl_adopt, TAKES_VM | TAKES_MORE, "NAME [FILE]",
+	  "protect a libvirt domain or a configuration in the cluster", "remusctl adopt web" },
 	{ "list", ctl_list, 0, "", "list the VMs that are configured on this node",
 	  "remusctl list --cluster" },
-	{ "status", ctl_status, TAKES_VM, "NAME", "show the VM's state on this node",
+	{ "status", ctl_status, TAKES_VM | FROM_SPARE | SHOWS_NODE,
+	  "NAME", "show the VM's state",
 	  "remusctl status web" },
-	{ "top", ctl_top, MAY_TAKE_VM, "[NAME]", "watch one VM or all; q quits",
+	{ "top", ctl_top, MAY_TAKE_VM | FROM_SPARE | SHOWS_NODE,
+	  "[NAME]", "watch one VM or all; q quits",
 	  "remusctl top" },
 	{ "console", ctl_console, TAKES_VM, "NAME",
 	  "connect to the serial console; Ctrl-] disconnects",
 	  "remusctl console web" },
-	{ "start", ctl_start, TAKES_VM, "NAME", "boot the guest on this node",
-	  "remusctl start web" },
-	{ "protect", ctl_protect, TAKES_VM, "NAME", "start replicating to the other node",
-	  "remusctl protect web --wait" },
-	{ "move", ctl_move, TAKES_VM, "NAME", "switch the guest over to the other node",
-	  "remusctl move web --wait" },
-	{ "shutdown", ctl_shutdown, TAKES_VM, "NAME", "press the guest's power button, and wait",
-	  "remusctl shutdown web" },
-	{ "reset", ctl_action, TAKES_VM, "NAME", "press the guest's reset button",
-	  "remusctl reset web" },
-	{ "wake", ctl_action, TAKES_VM, "NAME", "wake a guest that is suspended to RAM",
-	  "remusctl wake web" },
-	{ "stop", ctl_action, TAKES_VM, "NAME",
-	  "kill the guest or discard the replica, and exit remusd",
-	  "remusctl stop web" },
-	{ "keep", ctl_action, TAKES_VM, "NAME",
-	  "exit remusd and preserve the guest, for a restart or upgrade",
-	  "remusctl keep web" },
-	{ "activate", ctl_action, TAKES_VM, "NAME",
-	  "backup: take over from the last checkpoint", "remusctl activate web --peer-is-dead" },
-	{ "demote", ctl_action, TAKES_VM, "NAME",
-	  "primary: send a last checkpoint, and become the backup", "remusctl demote web" },
-	{ "checkpoint", ctl_action, TAKES_VM, "NAME",
-	  "take a checkpoint, and wait for its acknowledgement",
-	  "remusctl checkpoint web" },
-	{ "alone", ctl_action, TAKES_VM, "NAME",
-	  "primary: release output without a backup", "remusctl alone web --peer-is-dead" },
-	{ "set", ctl_set, TAKES_VM | TAKES_MORE, "NAME KEY=VALUE...",
-	  "change interval, compression, peer or recover", "remusctl set web interval=50ms compression=tight" },
-	{ "reload", ctl_reload, TAKES_VM, "NAME",
-	  "make this node's remusd reread the configuration",
-	  "remusctl reload web" },
+	{ "move", ctl_move, TAKES_VM, "NAME", "switch the guest over to another node",
+	  "remusctl move web --to gamma" },
+	{ "snapshot", ctl_snapshot, TAKES_VM | TAKES_MORE | FROM_SPARE,
+	  "NAME FILE",
+	  "save an image of the running guest's disk", "remusctl snapshot web /backup/web.img" },
+	{ "report", ctl_report, TAKES_OPTIONS, "NAME", "write a VM's last 24 hours as an HTML page",
+	  "remusctl report web > web.html" },
+	{ "edit", ctl_edit, TAKES_VM, "NAME", "edit the configuration, then apply it",
+	  "remusctl edit web" },
+	{ "apply", ctl_apply, TAKES_VM | TAKES_MORE, "NAME [FILE]",
+	  "install a configuration on all nodes, or on none", "remusctl apply web new.conf" },
 	{ "attach", ctl_attach, TAKES_VM | TAKES_MORE, "NAME disk=PATH|nic=TAP [OPTION...]",
 	  "add a disk or a NIC to the running guest", "remusctl attach web nic=web1 bridge=br1" },
 	{ "detach", ctl_detach, TAKES_VM | TAKES_MORE, "NAME disk=PATH|nic=MAC",
@@ -60,35 +43,40 @@ static const struct ctl_command commands[] = {
 	  "remusctl insert web /srv/debian.iso" },
 	{ "eject", ctl_eject, TAKES_VM | TAKES_MORE, "NAME [ISO]", "take the CD out",
 	  "remusctl eject web" },
-	{ "recoveries", ctl_recoveries, TAKES_VM, "NAME",
-	  "list the crashes that the guest's programs survived", "remusctl recoveries web" },
-	{ "snapshot", ctl_snapshot, TAKES_VM | TAKES_MORE, "NAME FILE",
-	  "save an image of the running guest's disk", "remusctl snapshot web /backup/web.img" },
-	{ "restore", ctl_restore, TAKES_VM | TAKES_MORE, "NAME FILE",
-	  "replace the guest's disk with an image", "remusctl restore web /backup/web.img" },
-	{ "resize", ctl_resize, TAKES_VM | TAKES_MORE, "NAME [+]SIZE",
+	{ "resize", ctl_resize, TAKES_VM | TAKES_MORE | FROM_SPARE | FROM_BACKUP,
+	  "NAME [+]SIZE",
 	  "enlarge a disk while the guest runs", "remusctl resize web +10G" },
-	{ "source", ctl_source, TAKES_VM, "NAME",
-	  "let this node's disks overwrite the others'", "remusctl source web" },
-	{ "verify", ctl_verify, TAKES_VM, "NAME", "compare the disks of both nodes, and repair",
-	  "remusctl verify web" },
-	{ "check", ctl_check, TAKES_VM, "NAME|FILE",
-	  "check a configuration, and whether this node can run it", "remusctl check web" },
-	{ "apply", ctl_apply, TAKES_VM | TAKES_MORE, "NAME [FILE]",
-	  "install a configuration on all nodes, or on none", "remusctl apply web new.conf" },
-	{ "edit", ctl_edit, TAKES_VM, "NAME", "edit the configuration, then apply it",
-	  "remusctl edit web" },
-	{ "rekey", ctl_rekey, TAKES_VM, "NAME", "change the replication key on all nodes",
-	  "remusctl rekey web" },
+	{ "protect", ctl_protect, TAKES_VM | FROM_SPARE | FROM_BACKUP,
+	  "NAME", "start replicating to the other node",
+	  "remusctl protect web --wait" },
 	{ "witness", ctl_witness, TAKES_VM | TAKES_MORE, "NAME [on|off|add|replace|remove ...]",
 	  "show or change the witnesses of a running VM", "remusctl witness web on" },
-	{ "remove", ctl_remove, TAKES_VM, "NAME", "remove a stopped VM everywhere, but not its disks",
-	  "remusctl remove web" },
-	{ "serve", ctl_serve, 0, "",
-	  "serve the other nodes' requests; remus-node.service runs this",
-	  "remusctl serve" },
+	{ "rekey", ctl_rekey, TAKES_VM, "NAME", "change the replication key on all nodes",
+	  "remusctl rekey web" },
+	{ "set", ctl_set, TAKES_VM | TAKES_MORE, "NAME KEY=VALUE...",
+	  "change interval, compression, peer or recover",
+	  "remusctl set web interval=50ms compression=tight" },
+	{ "reload", ctl_reload, TAKES_VM, "NAME",
+	  "make this node's remusd reread the configuration",
+	  "remusctl reload web" },
 	{ "doctor", ctl_doctor, 0, "", "check whether this host can run and protect VMs",
 	  "remusctl doctor" },
+	{ "check", ctl_check, TAKES_VM, "NAME|FILE",
+	  "check a configuration, and whether this node can run it", "remusctl check web" },
+	{ "verify", ctl_verify, TAKES_VM | FROM_SPARE,
+	  "NAME", "compare the disks of both nodes, and repair",
+	  "remusctl verify web" },
+	{ "recoveries", ctl_recoveries, TAKES_VM | FROM_SPARE,
+	  "NAME",
+	  "list the crashes that the guest's programs survived", "remusctl recoveries web" },
+	{ "restore", ctl_restore, TAKES_VM | TAKES_MORE, "NAME FILE",
+	  "replace the guest's disk with an image", "remusctl restore web /backup/web.img" },
+	{ "source", ctl_source, TAKES_VM, "NAME",
+	  "let this node's disks overwrite the others'", "remusctl source web" },
+	{ "reset", ctl_action, TAKES_VM, "NAME", "press the guest's reset button",
+	  "remusctl reset web" },
+	{ "wake", ctl_action, TAKES_VM, "NAME", "wake a guest that is suspended to RAM",
+	  "remusctl wake web" },
 	{ "qualify", ctl_qualify, TAKES_OPTIONS, "PEER",
 	  "prove with a test guest that two hosts can protect a VM", "remusctl qualify 10.0.0.2" },
 	{ "estimate", ctl_estimate, TAKES_VM, "NAME",
@@ -97,12 +85,35 @@ static const struct ctl_command commands[] = {
 	{ "import", ctl_import, TAKES_OPTIONS, "FILE|--domain DOMAIN",
 	  "make a configuration from a libvirt or Proxmox VM",
 	  "remusctl import --domain web > /etc/remus/web.conf" },
-	{ "export", ctl_export, TAKES_VM, "NAME", "print a stopped VM as libvirt XML",
-	  "remusctl export web > web.xml" },
+	{ "export", ctl_export, TAKES_VM, "NAME", "give a VM back to libvirt, or print it as XML",
+	  "remusctl export web --to libvirt" },
+	{ "remove", ctl_remove, TAKES_VM, "NAME", "remove a stopped VM everywhere, but not its disks",
+	  "remusctl remove web" },
+	{ "start", ctl_start, TAKES_VM, "NAME", "boot the guest on this node",
+	  "remusctl start web" },
+	{ "shutdown", ctl_shutdown, TAKES_VM, "NAME", "press the guest's power button, and wait",
+	  "remusctl shutdown web" },
+	{ "stop", ctl_action, TAKES_VM, "NAME",
+	  "kill the guest or discard the replica, and exit remusd",
+	  "remusctl stop web" },
+	{ "activate", ctl_action, TAKES_VM, "NAME",
+	  "backup: take over from the last checkpoint", "remusctl activate web --peer-is-dead" },
+	{ "alone", ctl_action, TAKES_VM, "NAME",
+	  "primary: release output without a backup", "remusctl alone web --peer-is-dead" },
+	{ "demote", ctl_action, TAKES_VM, "NAME",
+	  "primary: send a last checkpoint, and become the backup", "remusctl demote web" },
+	{ "keep", ctl_action, TAKES_VM, "NAME",
+	  "exit remusd and preserve the guest, for a restart or upgrade",
+	  "remusctl keep web" },
+	{ "checkpoint", ctl_action, TAKES_VM | FROM_SPARE,
+	  "NAME",
+	  "take a checkpoint, and wait for its acknowledgement",
+	  "remusctl checkpoint web" },
 	{ "metrics", ctl_metrics, TAKES_OPTIONS, "", "print this node's metrics for Prometheus",
 	  "remusctl metrics" },
-	{ "report", ctl_report, TAKES_OPTIONS, "NAME", "write a VM's last 24 hours as an HTML page",
-	  "remusctl report web > web.html" },
+	{ "serve", ctl_serve, 0, "",
+	  "serve the other nodes' requests; remus-node.service runs this",
+	  "remusctl serve" },
 	{ "decide", ctl_decide, TAKES_MORE, "QUESTION KEY=VALUE...",
 	  "compute a decision for the resource agent",
 	  "remusctl decide behind self=beta 'ticket=2 none' 'cluster=3 alone(alpha)'" },
@@ -117,7 +128,10 @@ static const struct ctl_option options[] = {
 	{ "timeout", 't', "S", NULL, false, "wait at most S seconds, or a time such as 500ms" },
 	{ "peer-is-dead", 'D', "", "start activate alone", true,
 	  "confirm that the other node will not run the VM" },
-	{ "cluster", 'A', "", "list", true, "the VMs of all nodes, as Pacemaker knows them" },
+	{ "cluster", 'A', "", "list status top", true, "of the whole cluster, not of this node" },
+	{ "to", '7', "WHERE", "move export", true, "a node (move), or libvirt (export)" },
+	{ "reboot", 'R', "", "adopt export", true, "shut a running guest down, and boot it again" },
+	{ "background", 'B', "", "serve", true, "start the service unless it runs, and return" },
 	{ "end", 'E', "", "demote stop", true, "stop the guest, without a takeover" },
 	{ "force", 'F', "", "keep demote", true,
 	  "despite shared disks (keep) or an unfit backup" },
@@ -138,14 +152,41 @@ static const struct ctl_option options[] = {
 	{ "duration", 'T', "S", "estimate", true, "measure for S seconds (10)" },
 	{ "pid", 'Q', "PID", "estimate", true, "which of several QEMUs with this name" },
 	{ "count", 'n', "N", "top", false, "exit after N updates" },
-	{ "without", '8', "NODES", "apply edit rekey witness remove export attach detach insert eject", true,
+	{ "without", '8', "NODES",
+	  "adopt apply edit rekey witness remove export attach detach insert eject", true,
 	  "leave out these nodes, which are down" },
-	{ "dry-run", '9', "", "apply export", true, "show the result, and change nothing" },
+	{ "dry-run", '9', "", "adopt apply export", true, "show the result, and change nothing" },
 	{ "config-dir", 'C', "DIR", NULL, false,
 	  "the configuration directory (" REMUS_CONFDIR ")" },
 	{ "help", 'h', "", NULL, false, "print a command's usage" },
 	{ "version", 'V', "", "", false, "print the version" },
 };
+
+/* Those that each release has added, the oldest first. */
+static const char *const released_options[] = {
+	"json timeout count peer-is-dead end generation-above shell config-dir help version",
+	"cluster wait print disk",
+	("off on cpu-models among stale quiesce unattended interval link duration pid without "
+	 "dry-run"),
+	NULL, /* all */
+};
+
+const char *ctl_heading(const struct ctl_command *c)
+{
+	static const char *const headings[][2] = {
+		{ "adopt", "Every day" },
+		{ "edit", "Change a VM" },
+		{ "doctor", "Check and repair" },
+		{ "import", "Convert and remove" },
+		{ "start", "Without Pacemaker" },
+		{ "keep", "For upgrades and other programs" },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(headings); i++)
+		if (strcmp(headings[i][0], c->name) == 0)
+			return headings[i][1];
+	return NULL;
+}
 
 const struct ctl_command *ctl_commands(size_t *n)
 {
@@ -177,14 +218,36 @@ int ctl_unknown_command(const char *name, char *err, size_t err_bytes)
 	return set_err(err, err_bytes, -EINVAL, "unknown command '%s' (remusctl help)", name);
 }
 
-bool ctl_option_is_for(const struct ctl_option *o, const char *command)
+/* NULL is a list of all words. */
+static bool is_listed(const char *list, const char *word)
 {
-	size_t len = strlen(command);
+	size_t len = strlen(word);
 
-	if (o->only == NULL || len == 0)
-		return o->only == NULL;
-	for (const char *at = o->only; (at = strstr(at, command)) != NULL; at += len)
-		if ((at == o->only || at[-1] == ' ') && (at[len] == ' ' || at[len] == '\0'))
+	if (list == NULL || len == 0)
+		return list == NULL;
+	for (const char *at = list; (at = strstr(at, word)) != NULL; at += len)
+		if ((at == list || at[-1] == ' ') && (at[len] == ' ' || at[len] == '\0'))
 			return true;
 	return false;
+}
+
+bool ctl_option_is_for(const struct ctl_option *o, const char *command)
+{
+	return is_listed(o->only, command);
+}
+
+const struct ctl_option *ctl_abbreviated(const char *text, size_t bytes)
+{
+	const struct ctl_option *found = NULL;
+
+	for (size_t i = 0; found == NULL && i < ARRAY_LEN(released_options); i++)
+		for (const struct ctl_option *o = options; o < options + ARRAY_LEN(options); o++) {
+			if (strncmp(o->name, text, bytes) != 0 ||
+			    !is_listed(released_options[i], o->name))
+				continue;
+			if (found != NULL)
+				return NULL;
+			found = o;
+		}
+	return found;
 }

@@ -6,7 +6,7 @@
  *   ask remusd where it is --> lock --> connect --> serve --Ctrl-]--> done
  *                                          ^          |
  *                                          |          the guest is gone: where is it?
- *                                          '--- here --'--- elsewhere --> done, and said
+ *                                          '-- found --'--- nowhere --> done, and said
  *
  * The emulator takes one client at a time and lets the next one wait without a word;
  * so whoever has the console holds a lock, in a file that says who that is.
@@ -26,7 +26,7 @@
 #include <unistd.h>
 
 #include "read_file.h"
-#include "remusctl.h"
+#include "remote.h"
 #include "unix_connect.h"
 #include "util.h"
 
@@ -40,6 +40,7 @@ enum ended { BY_USER, BY_GUEST, BY_SIGNAL, BY_OUTPUT };
 
 struct console {
 	int fd;
+	struct remote_console *remote; /* NULL: the guest runs here */
 	bool keys;	  /* stdin is a terminal, and raw */
 	bool input_over;  /* the pipe has ended */
 	struct termios saved;
@@ -109,7 +110,7 @@ static bool take_input(struct console *c)
 
 static int give_input(struct console *c)
 {
-	ssize_t r = write(c->fd, c->typed, c->n);
+	ssize_t r = send(c->fd, c->typed, c->n, MSG_DONTWAIT);
 
 	if (r < 0)
 		return errno == EAGAIN || errno == EINTR ? 0 : -errno;
@@ -240,8 +241,8 @@ static enum ctl_exit ask(const struct ctl *ctl, const char *cmd, json_t **reply,
 	return x;
 }
 
-/* Connected in *fd, and the lock in *lock. */
-static enum ctl_exit find(const struct ctl *ctl, int *fd, int *lock, char *err, size_t err_bytes)
+enum ctl_exit ctl_console_open(const struct ctl *ctl, int *fd, int *lock, char *err,
+			       size_t err_bytes)
 {
 	json_t *reply = NULL;
 	enum ctl_exit x = ask(ctl, "console", &reply, err, err_bytes);
@@ -264,8 +265,26 @@ static enum ctl_exit find(const struct ctl *ctl, int *fd, int *lock, char *err, 
 	return x;
 }
 
-/* The guest has left us, for the other node or for good.  CTL_DONE: it is here again, and
- * connected; else `err` has where it is. */
+/* Here, or through remus-node(8). */
+static enum ctl_exit find(const struct ctl *ctl, struct console *c, int *lock, char *err,
+			  size_t err_bytes)
+{
+	enum ctl_exit there, x = ctl_console_open(ctl, &c->fd, lock, err, err_bytes);
+	char why[512];
+
+	if (x == CTL_DONE || !ctl_is_served(ctl->config_dir))
+		return x;
+	if (*lock >= 0)
+		close(*lock);
+	*lock = -1;
+	there = remote_console_open(&c->remote, ctl, &c->fd, why, sizeof(why));
+	if (there != CTL_DONE && there != CTL_NO_ANSWER)
+		snprintf(err, err_bytes, "%s", why);
+	return there == CTL_NO_ANSWER ? x : there;
+}
+
+/* The guest has left us, for the other node or for good.  CTL_DONE: it is connected
+ * again; else `err` has where it is. */
 static enum ctl_exit find_again(const struct ctl *ctl, struct console *c, int *lock, char *err,
 				size_t err_bytes)
 {
@@ -273,17 +292,17 @@ static enum ctl_exit find_again(const struct ctl *ctl, struct console *c, int *l
 	uint64_t end = now_mono_ns() + (uint64_t)ctl->timeout_ms * 1000000u;
 	enum ctl_exit x;
 	json_t *s = NULL;
-	bool known;
+	bool known, follows = ctl_is_served(ctl->config_dir);
 
 	do {
 		nanosleep(&pause, NULL);
 		json_decref(s);
 		s = NULL;
-		x = find(ctl, &c->fd, lock, err, err_bytes);
-		if (x == CTL_DONE || x == CTL_NO_ANSWER)
+		x = find(ctl, c, lock, err, err_bytes);
+		if (x == CTL_DONE || (x == CTL_NO_ANSWER && !follows))
 			return x;
 		known = ask(ctl, "status", &s, err, err_bytes) == CTL_DONE &&
-			((status_view(s).role == SEEN_BACKUP && status_view(s).link_up) ||
+			((!follows && status_view(s).role == SEEN_BACKUP && status_view(s).link_up) ||
 			 status_view(s).state == SEEN_FAILED);
 	} while (!known && caught == 0 && now_mono_ns() < end);
 	if (known && status_view(s).state == SEEN_FAILED)
@@ -312,7 +331,7 @@ enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes)
 	struct console c = { .fd = -1 };
 	enum ended how = BY_GUEST;
 	int lock = -1;
-	enum ctl_exit x = find(ctl, &c.fd, &lock, err, err_bytes);
+	enum ctl_exit x = find(ctl, &c, &lock, err, err_bytes);
 
 	if (x == CTL_DONE)
 		catch_signals();
@@ -322,6 +341,8 @@ enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes)
 		how = serve(&c);
 		leave(&c);
 		close(c.fd);
+		remote_console_close(c.remote);
+		c.remote = NULL;
 		if (c.keys)
 			fputs("\n", stderr);
 		if (how == BY_GUEST)

@@ -11,6 +11,7 @@
 #include "config_next.h"
 #include "remusctl.h"
 #include "recover_policy.h"
+#include "standing.h"
 #include "util.h"
 #include "vm_config.h"
 
@@ -72,6 +73,9 @@ enum ctl_exit ctl_status(const struct ctl *ctl, char *err, size_t err_bytes)
 		show_shell(stdout, reply);
 	else if (x == CTL_DONE && !ctl->json)
 		show_status(stdout, reply);
+	if (x == CTL_DONE && !ctl->json && !ctl->shell && ctl->remote != NULL &&
+	    standing_is_spare(ctl->config_dir, ctl->vm))
+		printf("  %-10s a spare\n", "this node");
 	json_decref(reply);
 	return x;
 }

@@ -30,9 +30,12 @@ static void help_for_all(FILE *f)
 	size_t n;
 	const struct ctl_command *c = ctl_commands(&n);
 
-	fputs("usage: remusctl COMMAND [NAME] [options]\n\n", f);
-	for (size_t i = 0; i < n; i++)
+	fputs("usage: remusctl COMMAND [NAME] [options]\n", f);
+	for (size_t i = 0; i < n; i++) {
+		if (ctl_heading(&c[i]) != NULL)
+			fprintf(f, "\n%s:\n", ctl_heading(&c[i]));
 		fprintf(f, "  %-11s%s\n", c[i].name, c[i].help);
+	}
 	fputs("\nremusctl COMMAND --help shows its options and an example; most take\n\n", f);
 	print_options(f, "");
 	fputs("\nExit status: 0 done; 1 refused or failed; 2 wrong usage or configuration;\n"

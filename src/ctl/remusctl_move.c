@@ -46,7 +46,7 @@ static enum ctl_exit wait_standby(const struct ctl *ctl, char *err, size_t err_b
 	return x;
 }
 
-enum ctl_exit ctl_move(const struct ctl *ctl, char *err, size_t err_bytes)
+static enum ctl_exit switch_over(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	json_t *reply = NULL;
 	enum ctl_exit x = ctl_request(ctl, json_pack("{s:s}", "cmd", "move"), &reply, err,
@@ -68,5 +68,11 @@ enum ctl_exit ctl_move(const struct ctl *ctl, char *err, size_t err_bytes)
 	json_decref(reply);
 	if (x != CTL_DONE || !ctl->wait)
 		return x;
-	return here ? ctl_wait_protected(ctl, err, err_bytes) : wait_standby(ctl, err, err_bytes);
+	return here || ctl->remote != NULL ? ctl_wait_protected(ctl, err, err_bytes) :
+					     wait_standby(ctl, err, err_bytes);
+}
+
+enum ctl_exit ctl_move(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	return (ctl->to != NULL ? ctl_move_to : switch_over)(ctl, err, err_bytes);
 }

@@ -47,7 +47,7 @@ static enum ctl_exit switch_off(const struct ctl *ctl, char *err, size_t err_byt
 	}
 	if (x == CTL_DONE && ctl->json)
 		ctl_print_json(s);
-	else if (x == CTL_DONE)
+	else if (x == CTL_DONE && !ctl->quiet)
 		printf("%s: protect: done: off; %s cannot take over until 'remusctl protect %s --on'\n",
 		       ctl->vm, show_str(s, "peer"), ctl->vm);
 	json_decref(s);

@@ -50,22 +50,22 @@ void screen_put(FILE *f, const char *text, int columns, enum paint paint)
 		putc(' ', f);
 }
 
-void screen_put_long(FILE *f, const char *text, int indent)
+/* The cursor is in column `first`. */
+static void put_words(FILE *f, const char *text, int first, int indent, int columns)
 {
-	int columns = screen_columns(f), at = indent;
+	int at = first;
 	char word[1024];
 
-	fprintf(f, "%*s", indent, "");
 	while (*text != '\0') {
 		size_t len = strcspn(text, " ");
 		int width;
 
 		snprintf(word, sizeof(word), "%.*s", (int)len, text);
 		width = text_columns(word);
-		if (at > indent && columns > 0 && at + 1 + width > columns) {
+		if (at > first && columns > 0 && at + 1 + width > columns) {
 			fprintf(f, "\n%*s", indent, "");
 			at = indent;
-		} else if (at > indent) {
+		} else if (at > first) {
 			putc(' ', f);
 			at++;
 		}
@@ -75,6 +75,25 @@ void screen_put_long(FILE *f, const char *text, int indent)
 		text += strspn(text, " ");
 	}
 	putc('\n', f);
+}
+
+void screen_put_long(FILE *f, const char *text, int indent)
+{
+	fprintf(f, "%*s", indent, "");
+	put_words(f, text, indent, indent, screen_columns(f));
+}
+
+void screen_put_rows(FILE *f, char *rows)
+{
+	const int title = 13, columns = screen_columns(f) > 0 ? screen_columns(f) : 80;
+	char *save = NULL;
+
+	for (char *l = strtok_r(rows, "\n", &save); l != NULL; l = strtok_r(NULL, "\n", &save)) {
+		int first = l[0] == ' ' ? (int)strnlen(l, (size_t)title) : 0;
+
+		fprintf(f, "%.*s", first, l);
+		put_words(f, l + first, first, title, columns);
+	}
 }
 
 char *screen_bar(char *buf, size_t bytes, int percent, int cells)

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/fs.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -448,4 +449,22 @@ int disk_images_bootable(const struct vm_config *c, char *err, size_t err_bytes)
 				       path, c->name);
 	}
 	return 0;
+}
+
+bool disk_images_are_created(const struct vm_config *c)
+{
+	char state[PATH_MAX];
+	bool lacks = false;
+
+	if (c->source == NULL || c->shared || vm_config_creates_disks(c))
+		return vm_config_creates_disks(c);
+	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++) {
+		if (d->readonly || access(d->path[c->self], F_OK) == 0)
+			continue;
+		if (c->spare_ports == 0 || !d->at.given || d->number == 0)
+			return false;
+		lacks = true;
+	}
+	snprintf(state, sizeof(state), "%s/%s.ticket", c->state_dir, c->name);
+	return lacks && access(state, F_OK) == 0;
 }

@@ -52,6 +52,10 @@ bool disk_image_refused(const struct vm_disk *d, const struct disk_image *i, cha
 /* The same for backing and data files alone. */
 bool disk_image_linked(const struct disk_image *i, char *why, size_t why_bytes);
 
+/* As vm_config_creates_disks().  The source also creates disks that may have been attached while it
+ * was a spare, if it lacks no other. */
+bool disk_images_are_created(const struct vm_config *c);
+
 /* May the guest boot from this node's disks as they are now?  0, or -errno with a line. */
 int disk_images_bootable(const struct vm_config *c, char *err, size_t err_bytes);
 

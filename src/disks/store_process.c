@@ -155,7 +155,7 @@ static int make_argv(const struct store_process_start *s, char **argv)
 	rc |= add(argv, &n, "memory=%dM", STORE_MEMORY_MIB);
 	rc |= add(argv, &n, "spill=%dM", STORE_SPILL_MIB);
 	rc |= add(argv, &n, "formers=%u", c->former_copies);
-	if (vm_config_creates_disks(c))
+	if (disk_images_are_created(c))
 		rc |= add(argv, &n, "create=yes");
 	rc |= add(argv, &n, "verify=%u", c->verify_every_s);
 	rc |= add(argv, &n, "verify_rate=%" PRIu64, c->verify_rate);

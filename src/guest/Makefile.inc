@@ -113,6 +113,10 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/process/qemu_tpm.h \
 	src/guest/qemu/process/qemu_trial.c \
 	src/guest/qemu/process/qemu_trial.h \
+	src/guest/qemu/state/qemu_arrival.c \
+	src/guest/qemu/state/qemu_arrival.h \
+	src/guest/qemu/state/qemu_migration.c \
+	src/guest/qemu/state/qemu_migration.h \
 	src/guest/qemu/state/qemu_blocks.c \
 	src/guest/qemu/state/qemu_blocks.h \
 	src/guest/qemu/state/qemu_clock.c \
@@ -209,6 +213,10 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/slow_preload.c \
 	src/guest/preload/slow_preload.h \
 	src/guest/preload/socket_preload.c \
+	src/guest/preload/offload.c \
+	src/guest/preload/offload.h \
+	src/guest/preload/tap_preload.c \
+	src/guest/preload/tap_preload.h \
 	src/guest/preload/ticks_preload.c \
 	src/guest/preload/ticks_preload.h \
 	src/guest/preload/track_preload.c \

@@ -6,6 +6,8 @@ src_libremus_a_SOURCES += \
 	src/host/disk_fit.h \
 	src/host/firmware_fit.c \
 	src/host/firmware_fit.h \
+	src/host/free_port.c \
+	src/host/free_port.h \
 	src/host/host_fit.c \
 	src/host/host_fit.h \
 	src/host/port_owner.c \

@@ -117,8 +117,11 @@ static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 	struct disk_image i;
 	int rc = disk_image_look(path, &i);
 
-	if (rc == -ENOENT && !d->readonly && vm_config_creates_disks(f->c) &&
-	    strncmp(path, "/dev/", 5) != 0)
+	if (rc == -ENOENT && f->c->libvirt_has_disks && d->bus == VM_DISK_TPM)
+		return; /* it is copied when the domain has stopped */
+	if (rc == -ENOENT && !d->readonly && strncmp(path, "/dev/", 5) != 0 &&
+	    (disk_images_are_created(f->c) ||
+	     (f->c->attaches_disk && d == f->c->disk + f->c->disks - 1)))
 		say(f, HOST_FIT_NOTE, d,
 		    "does not exist: it will be created for the initial sync from %s",
 		    other_node(f));

@@ -19,12 +19,15 @@
 #include "distribution.h"
 #include "firmware_fit.h"
 #include "host_net.h"
+#include "kept.h"
 #include "ovs.h"
 #include "port_owner.h"
+#include "qemu_arrival.h"
 #include "qemu_cpu.h"
 #include "qemu_dry_run.h"
 #include "qemu_process.h"
 #include "read_file.h"
+#include "util.h"
 
 struct fit {
 	const struct vm_config *c;
@@ -97,7 +100,8 @@ static bool look_at_emulator(const struct fit *f)
 			"auto");
 	}
 	/* A hugetlbfs or tmpfs that has no limit reports no blocks at all. */
-	if (f->remusd == 0 && statvfs(c->ram_dir, &fs) == 0 && fs.f_blocks > 0 &&
+	if (f->remusd == 0 && !qemu_arrival_waits(c) &&
+	    statvfs(c->ram_dir, &fs) == 0 && fs.f_blocks > 0 &&
 	    (uint64_t)fs.f_bavail * fs.f_frsize < c->memory_bytes)
 		tell(f, HOST_FIT_TRANSIENT,
 			"%s has %llu MiB free, less than the guest's memory "
@@ -220,12 +224,14 @@ static bool has_disk(const struct vm_config *other, int node, const char *path,
 	return false;
 }
 
-static bool has_interface(const struct vm_config *other, const char *tap)
+static void compare_macs(const struct fit *f, const struct vm_config *other)
 {
-	for (unsigned int i = 0; i < other->nics; i++)
-		if (strcmp(other->nic[i].tap, tap) == 0)
-			return true;
-	return false;
+	for (const struct vm_nic *n = f->c->nic; n < f->c->nic + f->c->nics; n++)
+		for (const struct vm_nic *o = other->nic; o < other->nic + other->nics; o++)
+			if (strcasecmp(n->mac, o->mac) == 0)
+				tell(f, HOST_FIT_CLASH,
+				     "MAC address %s is used by %s too (%s): each NIC needs one of "
+				     "its own", n->mac, other->name, other->path);
 }
 
 static void compare(struct fit *f, struct vm_config *other)
@@ -234,25 +240,29 @@ static void compare(struct fit *f, struct vm_config *other)
 	const char *address = c->node[f->self].address;
 	char err[16]; /* it may be of other hosts */
 	int here = vm_config_self(other, c->node[f->self].name, err, sizeof(err));
+	enum host_fit_kind kind =
+		own_remusd(other) != 0 || (geteuid() == 0 && kept_waits(other)) ? HOST_FIT_PROBLEM :
+										  HOST_FIT_CLASH;
 
+	compare_macs(f, other);
 	for (int i = 0; i < 2; i++) {
 		if (strcmp(other->node[i].address, address) != 0)
 			continue;
-		tell(f, HOST_FIT_PROBLEM,
-			"%s is the address of %s too (%s): each VM needs a port of its own",
+		tell(f, kind,
+				"%s is the address of %s too (%s): each VM needs a port of its own",
 		     address, other->name, other->path);
-		f->address_told = true;
+		f->address_told |= kind == HOST_FIT_PROBLEM;
 	}
 	for (unsigned int i = 0; i < c->nics; i++)
-		if (has_interface(other, c->nic[i].tap))
-			tell(f, HOST_FIT_PROBLEM,
+		if (vm_config_has_tap(other, c->nic[i].tap))
+			tell(f, kind,
 				"tap %s is used by %s too (%s): each VM needs one of its own",
 			     c->nic[i].tap, other->name,
 			     other->path);
 	for (unsigned int i = 0; i < c->disks; i++)
 		if (has_disk(other, here, c->disk[i].path[f->self],
 			     c->disk[i].readonly))
-			tell(f, HOST_FIT_PROBLEM,
+			tell(f, kind,
 				"disk %s is used by %s too (%s): each VM needs one of its own",
 			     c->disk[i].path[f->self],
 			     other->name, other->path);
@@ -290,7 +300,7 @@ static int look(const struct vm_config *c, int self, const char *dir, host_fit_f
 	bool qemu = strcmp(c->driver, "qemu") == 0 && look_at_emulator(&f);
 	bool firmware = firmware_fit(c, self, fn, ctx);
 
-	disk_fit(c, self, f.remusd != 0, fn, ctx);
+	disk_fit(c, self, f.remusd != 0 || c->libvirt_has_disks, fn, ctx);
 	look_at_network(&f);
 	look_at_others(&f, dir);
 	look_at_port(&f);
@@ -315,4 +325,18 @@ bool host_fit_and_try(const struct vm_config *c, int self, const char *dir, host
 	if (rc < 0)
 		fn(ctx, rc == -EINVAL ? HOST_FIT_PROBLEM : HOST_FIT_NOTE, err);
 	return rc != -EINVAL;
+}
+
+int host_check_free_memory(uint64_t bytes, char *err, size_t err_bytes)
+{
+	unsigned long long needed_kib = (bytes + bytes / 8) >> 10;
+	char text[512];
+	const char *at;
+
+	read_file_start(text, sizeof(text), "/proc/meminfo");
+	at = strstr(text, "MemAvailable:");
+	if (at != NULL && strtoull(strchr(at, ':') + 1, NULL, 10) >= needed_kib)
+		return 0;
+	return set_err(err, err_bytes, -ENOMEM,
+		       "this host needs %llu MiB of free memory for the migration", needed_kib >> 10);
 }

@@ -13,6 +13,7 @@ enum host_fit_kind {
 	HOST_FIT_PROBLEM,   /* fatal until an administrator acts */
 	HOST_FIT_TRANSIENT, /* fatal now, but may pass: in use, or not up yet */
 	HOST_FIT_NO_BOOT,   /* fatal for a boot here: what is in a disk, which a sync replaces */
+	HOST_FIT_CLASH,	    /* an error, but no reason not to start: another VM's file has the same */
 	HOST_FIT_NOTE,	    /* good here, but worth a look */
 };
 
@@ -29,5 +30,9 @@ void host_fit(const struct vm_config *c, int self, const char *dir,
  * CPU model is missing.  Its refusal is a HOST_FIT_PROBLEM, and the result is false. */
 bool host_fit_and_try(const struct vm_config *c, int self, const char *dir, host_fit_fn *tell,
 		      void *ctx);
+
+/* Is there memory for a second copy of a guest, which the OOM killer would otherwise end?  0, or
+ * -ENOMEM with a line. */
+int host_check_free_memory(uint64_t bytes, char *err, size_t err_bytes);
 
 #endif

@@ -33,7 +33,9 @@ static void on_finding(void *ctx, enum host_fit_kind kind, const char *line)
 		kind = HOST_FIT_PROBLEM;
 	if (kind == HOST_FIT_NO_BOOT && !k->again)
 		qb_log(LOG_ERR, "%s: will not boot here: %s", k->c->name, line);
-	if (kind == HOST_FIT_NO_BOOT || kind == HOST_FIT_NOTE)
+	if (kind == HOST_FIT_CLASH && k->may_be_backup && !k->again)
+		qb_log(LOG_WARNING, "%s: %s", k->c->name, line);
+	if (kind == HOST_FIT_NO_BOOT || kind == HOST_FIT_NOTE || kind == HOST_FIT_CLASH)
 		return;
 	if (v > k->verdict)
 		k->verdict = v;

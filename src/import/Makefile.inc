@@ -4,8 +4,6 @@
 noinst_LIBRARIES += src/import/libimport.a
 src_import_libimport_a_CFLAGS = $(AM_CFLAGS) $(LIBXML2_CFLAGS)
 src_import_libimport_a_SOURCES = \
-	src/import/free_port.c \
-	src/import/free_port.h \
 	src/import/import_domain.c \
 	src/import/import_domain.h \
 	src/import/import_tpm.c \
@@ -18,6 +16,8 @@ src_import_libimport_a_SOURCES = \
 	src/import/source.h \
 	src/import/tpm_copy.c \
 	src/import/tpm_copy.h \
+	src/import/virsh.c \
+	src/import/virsh.h \
 	src/import/export/export.c \
 	src/import/export/export.h \
 	src/import/export/export_args.c \
@@ -50,6 +50,7 @@ libvirt_sources = \
 	src/import/libvirt/libvirt_devices.c \
 	src/import/libvirt/libvirt_disks.c \
 	src/import/libvirt/libvirt_firmware.c \
+	src/import/libvirt/libvirt_live.c \
 	src/import/libvirt/libvirt_nics.c \
 	src/import/libvirt/libvirt_pci.c \
 	src/import/libvirt/libvirt_priv.h \
@@ -62,5 +63,16 @@ EXTRA_DIST += $(libvirt_sources)
 
 # It uses the other library, which therefore stands behind it once more.
 IMPORT_LIBS = src/import/libimport.a $(REMUS_LIBS) $(LIBXML2_LIBS)
-src_remusctl_SOURCES += src/import/remusctl_export.c src/import/remusctl_import.c
+src_remusctl_SOURCES += \
+	src/import/adopt/adopt.h \
+	src/import/adopt/adopt_nodes.c \
+	src/import/adopt/adopt_plan.c \
+	src/import/adopt/adopt_switch.c \
+	src/import/adopt/hand_back.c \
+	src/import/adopt/hand_back.h \
+	src/import/adopt/save_image.c \
+	src/import/adopt/save_image.h \
+	src/import/adopt/remusctl_adopt.c \
+	src/import/remusctl_export.c \
+	src/import/remusctl_import.c
 src_remusctl_LDADD += $(IMPORT_LIBS)

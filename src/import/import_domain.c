@@ -3,80 +3,17 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "child_run.h"
-#include "distribution.h"
 #include "private_file.h"
 #include "shell_word.h"
 #include "source.h"
 #include "tpm_copy.h"
 #include "util.h"
+#include "virsh.h"
 
-#define VIRSH_MS 120000
 #define STATE_DIR "/var/lib/remus" /* an imported VM has the default */
-#define UUID_LEN 36
-#define ARGS(...) ((const char *const[]){ __VA_ARGS__, NULL })
-
-/* ---- virsh ---- */
-
-static int explain(const char *command, int status, int log, char *err, size_t err_bytes)
-{
-	char why[512] = "";
-
-	if (status == -ENOENT ||
-	    (status > 0 && WIFEXITED(status) && WEXITSTATUS(status) == CHILD_NOT_FOUND))
-		return set_err(err, err_bytes, -ENOENT,
-			       "cannot run virsh: install %s, or import a file",
-			       distribution_package(PACKAGE_VIRSH));
-	if (status < 0 || pread(log, why, sizeof(why) - 1, 0) <= 0)
-		snprintf(why, sizeof(why), "%s", status < 0 ? strerror(-status) : "no message");
-	for (char *c = why; (c = strchr(c, '\n')) != NULL;)
-		*c = c[1] == '\0' ? '\0' : ' ';
-	return set_err(err, err_bytes, -EIO, "'virsh %s' failed: %s", command, why);
-}
-
-/* Its standard output, from malloc(); NULL with a line. */
-static char *virsh(const char *const *args, char *err, size_t err_bytes)
-{
-	const char *argv[16] = { "env",	    "LC_ALL=C",	 "virsh",
-				 "--quiet", "--connect", "qemu:///system" };
-	struct child_run run = { .argv = argv,
-				 .in = CHILD_NULL,
-				 .out = CHILD_CAPTURE,
-				 .err = memfd_create("virsh", MFD_CLOEXEC),
-				 .text_bytes = (size_t)IMPORT_BYTES_MAX,
-				 .timeout_ms = VIRSH_MS };
-	int status;
-
-	for (size_t i = 0; args[i] != NULL; i++)
-		argv[6 + i] = args[i];
-	run.text = run.err < 0 ? NULL : malloc(run.text_bytes);
-	status = run.text == NULL ? -errno : child_run(&run);
-	if (status != 0) {
-		(void)explain(args[0], status, run.err, err, err_bytes);
-		free(run.text);
-		run.text = NULL;
-	}
-	if (run.err >= 0)
-		close(run.err);
-	return run.text;
-}
-
-/* Does its output have `text`, or for NULL anything?  1, 0, or -errno with a line. */
-static int virsh_prints(const char *const *args, const char *text, char *err, size_t err_bytes)
-{
-	char *out = virsh(args, err, err_bytes);
-	int rc = -EIO;
-
-	if (out != NULL)
-		rc = text == NULL ? out[strspn(out, " \n")] != '\0' : strstr(out, text) != NULL;
-	free(out);
-	return rc;
-}
 
 /* The rest of the line after `label`.  The reader reports what is not found. */
 static bool virsh_value(const char *const *args, const char *label, char *out, size_t bytes)
@@ -117,24 +54,10 @@ static const struct import_host this_host = { find_bridge, find_volume, find_nvr
 
 /* ---- the steps ---- */
 
-/* virsh would take a name like "105" for the id of another domain. */
-static int find_uuid(struct import_domain *d, char *err, size_t err_bytes)
-{
-	char *list = virsh(ARGS("list", "--all", "--uuid", "--name"), err, err_bytes), *save = NULL;
-
-	if (list == NULL)
-		return -EIO;
-	for (char *l = strtok_r(list, "\n", &save); l != NULL; l = strtok_r(NULL, "\n", &save))
-		if (strlen(l) > UUID_LEN && strcmp(l + UUID_LEN + 1, d->name) == 0)
-			snprintf(d->uuid, sizeof(d->uuid), "%.*s", UUID_LEN, l);
-	free(list);
-	return 0;
-}
-
 int import_domain_fetch(struct import_domain *d, const char *config_dir, struct import_machine *m,
 			char *err, size_t err_bytes)
 {
-	int rc = find_uuid(d, err, err_bytes);
+	int rc = virsh_find(d->name, d->uuid, err, err_bytes);
 	size_t bytes;
 
 	if (rc < 0)
@@ -155,7 +78,7 @@ int import_domain_fetch(struct import_domain *d, const char *config_dir, struct 
 	return rc;
 }
 
-static int check_idle(const struct import_domain *d, char *err, size_t err_bytes)
+static int check_idle(const struct import_domain *d, bool may_run, char *err, size_t err_bytes)
 {
 	const struct {
 		const char *const *args;
@@ -165,6 +88,8 @@ static int check_idle(const struct import_domain *d, char *err, size_t err_bytes
 		{ ARGS("list", "--all", "--with-managed-save", "--uuid"), d->uuid,
 		  "has saved memory, and would boot as after a power failure: resume it, and shut it down",
 		  "start" },
+		{ ARGS("list", "--transient", "--uuid"), d->uuid,
+		  "is transient: give its XML to virsh define", "dumpxml" },
 		{ ARGS("snapshot-list", "--name", d->uuid), NULL,
 		  "has snapshots, which libvirt would forget: delete them, or only their --metadata",
 		  "snapshot-list" },
@@ -174,7 +99,7 @@ static int check_idle(const struct import_domain *d, char *err, size_t err_bytes
 	char word[SHELL_WORD_BYTES];
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(checks); i++) {
+	for (size_t i = may_run; rc == 0 && i < ARRAY_LEN(checks); i++) {
 		rc = virsh_prints(checks[i].args, checks[i].text, err, err_bytes);
 		if (rc > 0)
 			rc = set_err(err, err_bytes, -EBUSY, "domain %s %s (virsh %s %s)", d->name,
@@ -220,6 +145,14 @@ static int copy_tpm(struct import_machine *m, char *err, size_t err_bytes)
 	return rc < 0 ? rc : 0;
 }
 
+int import_domain_check(const struct import_domain *d, const char *vm, bool may_run, char *err,
+			size_t err_bytes)
+{
+	int rc = check_idle(d, may_run, err, err_bytes);
+
+	return rc < 0 ? rc : check_name_is_free(d, vm, err, err_bytes);
+}
+
 int import_domain_save(const struct import_domain *d, struct import_machine *m, char *err,
 		       size_t err_bytes)
 {
@@ -227,9 +160,7 @@ int import_domain_save(const struct import_domain *d, struct import_machine *m, 
 
 	if (d->uuid[0] == '\0')
 		return 0;
-	rc = check_idle(d, err, err_bytes);
-	if (rc == 0)
-		rc = check_name_is_free(d, m->name, err, err_bytes);
+	rc = import_domain_check(d, m->name, false, err, err_bytes);
 	if (rc == 0)
 		rc = copy_tpm(m, err, err_bytes);
 	return rc < 0 ? rc : private_file_write(d->saved, d->xml, strlen(d->xml), err, err_bytes);

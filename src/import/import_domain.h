@@ -27,6 +27,9 @@ struct import_domain {
 int import_domain_fetch(struct import_domain *d, const char *config_dir, struct import_machine *m,
 			char *err, size_t err_bytes);
 /* Refuses a domain that is in use, or that would lose something by being undefined. */
+int import_domain_check(const struct import_domain *d, const char *vm, bool may_run, char *err,
+			size_t err_bytes);
+/* Checks that again. */
 int import_domain_save(const struct import_domain *d, struct import_machine *m, char *err,
 		       size_t err_bytes);
 int import_domain_undefine(const struct import_domain *d, char *err, size_t err_bytes);

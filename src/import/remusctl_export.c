@@ -14,6 +14,7 @@
 #include "disk_file.h"
 #include "export.h"
 #include "export_choice.h"
+#include "hand_back.h"
 #include "import_domain.h"
 #include "remusctl_remove.h"
 #include "tpm_copy.h"
@@ -81,7 +82,7 @@ static enum ctl_exit check_nodes(struct node_group *g, const struct vm_config *c
 	return x;
 }
 
-static void print_notes(const struct ctl *ctl, const struct vm_config *c, char *notes)
+void export_print_notes(const struct ctl *ctl, const struct vm_config *c, char *notes)
 {
 	char path[PATH_MAX], clean[2 * PATH_MAX], *save = NULL;
 
@@ -103,6 +104,8 @@ static void print_notes(const struct ctl *ctl, const struct vm_config *c, char *
 		fputs("remusctl: note: the TPM's PCRs may differ under libvirt: have the recovery "
 		      "key of BitLocker or LUKS ready\n",
 		      stderr);
+	if (ctl->to != NULL)
+		return;
 	if (ctl->dry_run)
 		fputs("remusctl: dry run: do not start this domain: the disks here may be stale or "
 		      "in use\n",
@@ -114,24 +117,45 @@ static void print_notes(const struct ctl *ctl, const struct vm_config *c, char *
 			c->name);
 }
 
+static enum ctl_exit prepare(struct node_group *g, const struct vm_config *c,
+			     const struct exported *e, char *err, size_t err_bytes)
+{
+	const struct vm_disk *tpm = vm_config_tpm(c);
+	unsigned int node = node_self(c) < 0 ? 0 : (unsigned int)node_self(c);
+	enum ctl_exit x = check_nodes(g, c, err, err_bytes);
+
+	if (x == CTL_DONE &&
+	    (check_unused(c, node, err, err_bytes) < 0 ||
+	     (tpm != NULL && tpm_copy_out(vm_disk_path(tpm, node), e->uuid, err, err_bytes) < 0)))
+		x = CTL_REFUSED;
+	return x;
+}
+
+enum ctl_exit export_prepare(const struct ctl *ctl, const struct vm_config *c,
+			     const struct exported *e, char *err, size_t err_bytes)
+{
+	struct node_group *g;
+	enum ctl_exit x = node_group_open(&g, ctl, GROUP_CHANGE, NULL, err, err_bytes);
+
+	if (x == CTL_DONE)
+		x = prepare(g, c, e, err, err_bytes);
+	node_group_close(g);
+	return x;
+}
+
 /* `g` is NULL in a dry run. */
 static enum ctl_exit export_vm(const struct ctl *ctl, struct node_group *g,
 			       const struct vm_config *c, char *err, size_t err_bytes)
 {
-	const struct vm_disk *tpm = vm_config_tpm(c);
 	int self = node_self(c);
 	unsigned int node = self < 0 ? 0 : (unsigned int)self; /* a dry run works on any host */
 	struct exported e;
 	enum ctl_exit x = export_domain(&e, c, node, err, err_bytes) < 0 ? CTL_USAGE : CTL_DONE;
 
 	if (x == CTL_DONE && g != NULL)
-		x = check_nodes(g, c, err, err_bytes);
-	if (x == CTL_DONE && g != NULL &&
-	    (check_unused(c, node, err, err_bytes) < 0 ||
-	     (tpm != NULL && tpm_copy_out(vm_disk_path(tpm, node), e.uuid, err, err_bytes) < 0)))
-		x = CTL_REFUSED;
+		x = prepare(g, c, &e, err, err_bytes);
 	if (x == CTL_DONE) {
-		print_notes(ctl, c, e.notes);
+		export_print_notes(ctl, c, e.notes);
 		if (g == NULL)
 			puts("<!-- A dry run. Do not start this domain: its disks were not checked. -->");
 		fputs(e.xml, stdout);
@@ -152,6 +176,11 @@ enum ctl_exit ctl_export(const struct ctl *ctl, char *err, size_t err_bytes)
 		set_err(err, err_bytes, -EINVAL, "export prints XML, and does not take --json");
 		return CTL_USAGE;
 	}
+	if (ctl->to != NULL ? strcmp(ctl->to, "libvirt") != 0 : ctl->reboot)
+		return set_err(err, err_bytes, CTL_USAGE,
+			       "write: remusctl export %s --to libvirt [--reboot]", ctl->vm);
+	if (ctl->to != NULL && !ctl->dry_run)
+		return ctl_hand_back(ctl, err, err_bytes);
 	if (!ctl->dry_run)
 		x = node_group_open(&g, ctl, GROUP_CHANGE, NULL, err, err_bytes);
 	snprintf(path, sizeof(path), "%s/%s.conf", ctl->config_dir, ctl->vm);

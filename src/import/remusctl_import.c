@@ -20,9 +20,10 @@
 struct asked {
 	const char *file, *name;
 	const char *from; /* the file, for people */
-	struct import_node node[2];
-	bool port[2]; /* the address has one */
-	bool nodes, help;
+	struct import_node node[VM_NODES_MAX + 1];
+	bool port[VM_NODES_MAX]; /* the address has one */
+	int nodes;
+	bool help;
 	struct import_domain domain; /* without a name: a file is imported */
 	char from_domain[300];
 };
@@ -33,7 +34,7 @@ static void usage(void)
 	     "Prints a configuration for a VM from libvirt (virsh dumpxml) or Proxmox\n"
 	     "(qm config).  FILE may be - for standard input.\n\n"
 	     "      --domain DOMAIN              take it from libvirt, and undefine it there\n"
-	     "      --nodes A=ADDRESS,B=ADDRESS  both nodes, as 'uname -n' calls them\n"
+	     "      --nodes A=ADDRESS,B=ADDRESS  2 to 16 nodes, as 'uname -n' calls them\n"
 	     "      --name NAME                  rename the VM\n\n"
 	     "Example:\n"
 	     "  remusctl import --domain web --nodes alpha=192.0.2.1,beta=192.0.2.2 \\\n"
@@ -49,36 +50,44 @@ static bool has_port(const char *address)
 	return colon != NULL && (strchr(address, ':') == colon || colon[-1] == ']');
 }
 
+static bool repeats_node(const struct asked *a, int n)
+{
+	for (int i = 0; i < n; i++)
+		if (strcmp(a->node[i].name, a->node[n].name) == 0 ||
+		    strcmp(a->node[i].address, a->node[n].address) == 0)
+			return true;
+	return false;
+}
+
 /* "alpha=192.0.2.1,beta=[2001:db8::2]:7070" */
 static int parse_nodes(struct asked *a, const char *text, char *err, size_t err_bytes)
 {
-	char copy[512], *save = NULL;
+	char copy[4096], *save = NULL;
+	bool good = snprintf(copy, sizeof(copy), "%s", text) < (int)sizeof(copy);
 	int n = 0;
 
-	snprintf(copy, sizeof(copy), "%s", text);
-	for (char *one = strtok_r(copy, ",", &save); one != NULL;
+	memset(a->node, 0, sizeof(a->node));
+	for (char *one = strtok_r(copy, ",", &save); good && one != NULL;
 	     one = strtok_r(NULL, ",", &save)) {
 		char *address = strchr(one, '=');
 		struct vm_node node;
 
 		if (address != NULL)
 			*address++ = '\0';
-		if (n == 2 || address == NULL || !vm_name_ok(one) ||
-		    parse_address(address, &node) < 0)
-			return set_err(err, err_bytes, -EINVAL,
-				       "--nodes must be two nodes with numeric "
-				       "addresses, as in alpha=192.0.2.1,beta=192.0.2.2, not '%s'",
-				       text);
+		good = n < VM_NODES_MAX && address != NULL && vm_name_ok(one) &&
+		       parse_address(address, &node) == 0;
+		if (!good)
+			break;
 		a->port[n] = has_port(address);
 		snprintf(a->node[n].name, sizeof(a->node[n].name), "%s", one);
-		snprintf(a->node[n++].address, sizeof(a->node[0].address), "%s", node.address);
+		snprintf(a->node[n].address, sizeof(a->node[0].address), "%s", node.address);
+		good = !repeats_node(a, n++);
 	}
-	if (n != 2 || strcmp(a->node[0].name, a->node[1].name) == 0 ||
-	    strcmp(a->node[0].address, a->node[1].address) == 0)
+	if (!good || n < 2)
 		return set_err(err, err_bytes, -EINVAL,
-			       "--nodes must be two different nodes, as in "
-			       "alpha=192.0.2.1,beta=192.0.2.2, not '%s'", text);
-	a->nodes = true;
+			       "--nodes must be 2 to %d different nodes with numeric addresses, as "
+			       "in alpha=192.0.2.1,beta=192.0.2.2, not '%s'", VM_NODES_MAX, text);
+	a->nodes = n;
 	return 0;
 }
 
@@ -139,55 +148,24 @@ static int parse_words(const struct ctl *ctl, struct asked *a, char *err, size_t
 	return 0;
 }
 
-/* `f` is standard error; what the file says stays text there. */
-static void tell(const struct import_lines *l, const char *what)
-{
-	char clean[4096];
-
-	for (size_t i = 0; i < l->n; i++)
-		fprintf(stderr, "remusctl: %s%s\n", what, text_clean(l->line[i], clean,
-								      sizeof(clean)));
-}
-
 static int import(const struct asked *a, struct import_machine *m, char *err, size_t err_bytes)
 {
-	char *text = NULL, why[768] = "";
-	size_t bytes;
-	int rc;
+	char *text = a->domain.xml != NULL ? strdup(a->domain.xml) : NULL;
+	size_t bytes = text != NULL ? strlen(text) : 0;
+	int rc = a->domain.xml != NULL ? 0 : import_read(a->file, &text, &bytes, err, err_bytes);
 
-	if (a->domain.xml != NULL) {
-		bytes = strlen(a->domain.xml);
-		text = strdup(a->domain.xml);
-		rc = text == NULL ? -ENOMEM : 0;
-	} else {
-		rc = import_read(a->file, &text, &bytes, err, err_bytes);
-	}
-	if (rc == 0) {
-		rc = import_text(m, &text, &bytes, why, sizeof(why));
-		if (rc < 0)
-			set_err(err, err_bytes, rc, "%s: %s", a->from, why);
-	}
-	free(text);
-	if (rc == 0)
-		rc = import_finish(m);
-	if (rc == 0) {
-		import_fit_here(m);
-		rc = m->failed;
-	}
-	if (rc == -ENOMEM)
-		set_err(err, err_bytes, rc, "%s: out of memory", a->from);
-	return rc;
+	return rc < 0 ? rc : import_here(m, a->from, text, bytes, err, err_bytes);
 }
 
 /* Machines of the same two nodes need ports of their own. */
 static void choose_port(const struct ctl *ctl, struct asked *a, const char *name)
 {
-	unsigned int port = free_port(ctl->config_dir, name);
+	unsigned int port = free_port(ctl->config_dir, name, VM_PORT_DEFAULT);
 
-	for (int i = 0; i < 2; i++) {
+	for (int i = 0; i < a->nodes; i++) {
 		char *colon = strrchr(a->node[i].address, ':');
 
-		if (a->nodes && !a->port[i] && colon != NULL)
+		if (!a->port[i] && colon != NULL)
 			snprintf(colon, 8, ":%u", port);
 	}
 }
@@ -196,7 +174,7 @@ static void find_this_node(struct asked *a)
 {
 	struct utsname u;
 
-	for (int i = 0; i < 2 && uname(&u) == 0; i++)
+	for (int i = 0; i < a->nodes && uname(&u) == 0; i++)
 		a->node[i].here = strcmp(a->node[i].name, u.nodename) == 0;
 }
 
@@ -224,20 +202,16 @@ static enum ctl_exit import_and_print(const struct ctl *ctl, struct asked *a,
 				      struct import_machine *m, char *err, size_t err_bytes)
 {
 	struct import_domain *d = a->domain.name != NULL ? &a->domain : NULL;
-	char from[320];
 
 	if (a->name != NULL)
 		import_name(m, a->name);
 	if (d != NULL && import_domain_fetch(d, ctl->config_dir, m, err, err_bytes) < 0)
 		return CTL_REFUSED;
-	if (import(a, m, err, err_bytes) < 0) {
-		snprintf(from, sizeof(from), "%s: ", a->from);
-		tell(&m->refused, from); /* all that has to be changed, at once */
+	if (import(a, m, err, err_bytes) < 0)
 		return CTL_USAGE;
-	}
 	if (d != NULL && import_domain_save(d, m, err, err_bytes) < 0)
 		return CTL_REFUSED;
-	tell(&m->notes, "note: ");
+	import_tell(&m->notes, "note");
 	choose_port(ctl, a, m->name);
 	find_this_node(a);
 	import_write(m, a->nodes ? a->node : NULL, a->from, stdout);

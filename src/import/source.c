@@ -13,6 +13,7 @@
 #include "libvirt.h"
 #include "proxmox.h"
 #include "read_file.h"
+#include "remusctl.h"
 #include "util.h"
 
 /* ---- reading ---- */
@@ -116,4 +117,35 @@ int import_text(struct import_machine *m, char **text, size_t *bytes, char *err,
 	if (proxmox_is(*text))
 		return import_proxmox(m, *text, err, err_bytes);
 	return unknown(*text, *bytes, err, err_bytes);
+}
+
+void import_tell(const struct import_lines *l, const char *what)
+{
+	char clean[4096];
+
+	for (size_t i = 0; i < l->n; i++)
+		fprintf(stderr, "remusctl: %s: %s\n", what, text_clean(l->line[i], clean,
+									sizeof(clean)));
+}
+
+int import_here(struct import_machine *m, const char *from, char *text, size_t bytes, char *err,
+		size_t err_bytes)
+{
+	char why[768] = "";
+	int rc = text == NULL ? -ENOMEM : import_text(m, &text, &bytes, why, sizeof(why));
+
+	free(text);
+	*err = '\0';
+	if (rc < 0)
+		set_err(err, err_bytes, rc, "%s: %s", from, why);
+	else
+		rc = import_finish(m);
+	if (rc == 0) {
+		import_fit_here(m);
+		rc = m->failed;
+	}
+	if (rc == -ENOMEM)
+		set_err(err, err_bytes, rc, "%s: out of memory", from);
+	import_tell(&m->refused, from); /* all that has to be changed, at once */
+	return rc;
 }

@@ -23,4 +23,11 @@ int import_read(const char *path, char **text, size_t *bytes, char *err, size_t 
 int import_text(struct import_machine *m, char **text, size_t *bytes, char *err,
 		size_t err_bytes);
 
+/* All steps from a text, which it frees, to a machine that fits this host's QEMU.  The reasons of a
+ * refusal go to standard error, after `from`.  0, or -errno with a line, which may be empty then. */
+int import_here(struct import_machine *m, const char *from, char *text, size_t bytes, char *err,
+		size_t err_bytes);
+/* To standard error. */
+void import_tell(const struct import_lines *l, const char *what);
+
 #endif

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "config_value.h"
+#include "standing.h"
 #include "util.h"
 #include "vm_config.h"
 
@@ -27,43 +28,17 @@ struct asking {
 	atomic_int unknown;
 };
 
-/* The agent has this file from an instance's start to its stop: src/cluster/agent/hook.c. */
-static bool may_have_instance(const char *vm)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "/run/remus/%s.hook", vm);
-	return access(path, F_OK) == 0 || errno != ENOENT;
-}
-
-static bool is_listed(const struct vm_config *cfg, const char *node)
-{
-	for (unsigned int i = 0; i < cfg->nodes; i++)
-		if (strcmp(cfg->listed[i].name, node) == 0)
-			return true;
-	return false;
-}
-
 /* Of a VM whose remusd does not answer: is one to run here, and what does the definition call this
  * node?  vm->node stays NULL for the file of remus-witness(8), which lies beside the others. */
 static void read_definition(const struct ctl *ctl, struct metrics_vm *vm)
 {
-	char path[PATH_MAX], err[1024], name[HOST_NAME_MAX + 1] = "";
-	struct vm_config *cfg = NULL;
-	int rc = -ENAMETOOLONG;
+	char name[HOST_NAME_MAX + 1] = "";
 
-	if (snprintf(path, sizeof(path), "%s/%s.conf", ctl->config_dir, vm->vm) < PATH_MAX)
-		rc = vm_config_load(&cfg, path, err, sizeof(err));
-	if (rc < 0 && strcmp(vm->vm, "witness") == 0)
+	if (standing_is_witness_file(ctl->config_dir, vm->vm))
 		return;
 	gethostname(name, sizeof(name) - 1);
 	vm->node = strdup(name);
-	if (rc == 0 && is_listed(cfg, name)) {
-		bool in_pair = cfg->paired && vm_config_self(cfg, name, err, sizeof(err)) >= 0;
-
-		vm->spare = !in_pair && !may_have_instance(vm->vm);
-	}
-	vm_config_free(cfg);
+	vm->spare = standing_is_spare(ctl->config_dir, vm->vm);
 }
 
 /* Leaves it without a node when nothing is known of it. */

@@ -9,8 +9,9 @@
 #include <unistd.h>
 
 #include "config_value.h"
-#include "remusctl.h"
+#include "node_group.h"
 #include "report.h"
+#include "standing.h"
 #include "util.h"
 
 #define ASK_MS 10000
@@ -137,11 +138,80 @@ static enum ctl_exit write_page(const struct options *o, const struct report *r,
 	return CTL_REFUSED;
 }
 
+/* ---- of all nodes ---- */
+
+static bool take_member(struct node_group *g, struct node_member *m, struct report *r)
+{
+	char why[512] = "a node sent an invalid history", clean[sizeof(why)];
+	json_t *reply = NULL, *part;
+	bool good = node_group_call(g, m, json_pack("{s:s}", "op", "history"), &reply, why,
+				    sizeof(why)) == CTL_DONE;
+	size_t i;
+
+	r->nodes = m->node.name;
+	json_array_foreach(json_object_get(reply, "replies"), i, part)
+		good = good && report_take(r, part) == 0;
+	json_decref(reply);
+	if (!good)
+		fprintf(stderr, "remusctl: the report lacks %s: %s\n", m->node.name,
+			text_clean(why, clean, sizeof(clean)));
+	return good;
+}
+
+static enum ctl_exit report_group(const struct options *o, struct node_group *g, struct report *r,
+				  char *err, size_t err_bytes)
+{
+	json_t *stopped = json_pack("{s:s}", "vm", o->ctl.vm);
+	char names[NODE_GROUP_MAX * (VM_NAME_MAX + 2) + 64] = "";
+	struct report node[NODE_GROUP_MAX];
+	unsigned int lacking = g->absent;
+	size_t at = 0, n;
+	enum ctl_exit x;
+
+	for (n = 0; n < g->members; n++) {
+		node[n] = (struct report){ .now = r->now };
+		node_group_status(g, &g->member[n]);
+		if (take_member(g, &g->member[n], &node[n]))
+			at += (size_t)snprintf(names + at, sizeof(names) - at, "%s%s",
+					       at > 0 ? ", " : "", node[n].nodes);
+		else
+			lacking++;
+	}
+	if (lacking > 0)
+		snprintf(names + at, sizeof(names) - at, " (%u more did not answer)", lacking);
+	r->nodes = names;
+	r->status = node_group_primary(g) != NULL ? node_group_primary(g)->status : stopped;
+	if (report_merge(r, node, n) < 0)
+		x = set_err(err, err_bytes, CTL_CANNOT_ASK, "out of memory");
+	else
+		x = write_page(o, r, err, err_bytes);
+	report_free(r);
+	while (n > 0)
+		report_free(&node[--n]);
+	json_decref(stopped);
+	return x;
+}
+
+/* NULL: no other node answers, and the report is this one's. */
+static struct node_group *open_group(const struct ctl *ctl)
+{
+	struct node_group *g = NULL;
+	char ignored[8];
+
+	if ((ctl_is_served(ctl->config_dir) || standing_is_spare(ctl->config_dir, ctl->vm)) &&
+	    node_group_open(&g, ctl, GROUP_LOOK, NULL, ignored, sizeof(ignored)) == CTL_DONE &&
+	    g->members > 1)
+		return g;
+	node_group_close(g);
+	return NULL;
+}
+
 enum ctl_exit ctl_report(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	struct options o = { .ctl = *ctl };
 	struct report r = { .now = (int64_t)time(NULL) };
 	json_t *status = NULL;
+	struct node_group *g;
 	enum ctl_exit x;
 
 	o.ctl.timeout_ms = ASK_MS;
@@ -150,6 +220,12 @@ enum ctl_exit ctl_report(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (o.help) {
 		usage();
 		return CTL_DONE;
+	}
+	g = open_group(&o.ctl);
+	if (g != NULL) {
+		x = report_group(&o, g, &r, err, err_bytes);
+		node_group_close(g);
+		return x;
 	}
 	x = ask(&o.ctl, json_pack("{s:s}", "cmd", "status"), &status, err, err_bytes);
 	if (x == CTL_DONE)

@@ -13,7 +13,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#define REPORT_SPAN_S (24 * 3600)
+#define REPORT_SPAN_S 86400 /* a day */
 
 struct report_minute {
 	int64_t at;
@@ -27,6 +27,7 @@ struct report_minute {
 struct report_event {
 	int64_t at;
 	const char *role, *state, *reason, *kind, *what;
+	const char *node; /* of a merged report */
 	bool link_up;
 	int64_t generation;
 };
@@ -39,12 +40,17 @@ struct report {
 	struct report_event *event;
 	size_t events;
 	json_t *kept; /* what the text in them belongs to */
+	const char *nodes; /* of a merged report: their names; else NULL */
 };
 
 /* One reply to `history`, in their order.  Columns are found by name, and unknown ones passed
  * over; rows of before the last day, or after now, are dropped.  0, -ENOMEM, or -EBADMSG. */
 int report_take(struct report *r, json_t *reply);
 void report_free(struct report *r);
+
+/* Fills `r` with the VM's history: for each second, the row of the node that knew best.  Each of
+ * `node` has its name in `nodes`, and must outlive `r`.  0 or -ENOMEM. */
+int report_merge(struct report *r, const struct report *node, size_t nodes);
 
 /* All text in it is escaped. */
 void report_write(FILE *f, const struct report *r);

@@ -127,9 +127,15 @@ static void put_now(FILE *f, const struct report *r)
 	};
 	const char *reason = text_of(r->status, "reason");
 	const char *held = text_of(r->status, "output_held");
+	size_t at = 0;
 	char words[300];
 
-	report_words(&now, text_of(r->status, "peer"), words, sizeof(words));
+	if (*now.role == '\0')
+		snprintf(words, sizeof(words), "None of these nodes runs the guest");
+	else if (r->nodes != NULL)
+		at = (size_t)snprintf(words, sizeof(words), "%.64s: ", text_of(r->status, "node"));
+	if (*now.role != '\0')
+		report_words(&now, text_of(r->status, "peer"), words + at, sizeof(words) - at);
 	fprintf(f, "<p class=\"now c%d\"><strong>",
 		(int)(report_counts(now.kind) ? report_care(now.state, now.link_up) : CARE_UNCOUNTED));
 	report_html(f, words);
@@ -189,7 +195,7 @@ static void put_head(FILE *f, const struct report *r)
 	fprintf(f, ": the last day</title><style>%s</style></head>\n<body><header><h1>", style);
 	report_html(f, vm);
 	fputs("</h1><p class=\"soft\">As seen by ", f);
-	report_html(f, text_of(r->status, "node"));
+	report_html(f, r->nodes != NULL ? r->nodes : text_of(r->status, "node"));
 	fputs(", ", f);
 	put_time(f, r->now, DATE);
 	fputs("</p></header><main>\n", f);
@@ -298,7 +304,8 @@ static void put_failovers(FILE *f, const struct report *r)
 		}
 	if (n == 0)
 		return;
-	fprintf(f, "<div><dt>Failovers</dt><dd>%zu<small>to this node, last ", n);
+	fprintf(f, "<div><dt>Failovers</dt><dd>%zu<small>%slast ", n,
+		r->nodes != NULL ? "" : "to this node, ");
 	put_time(f, last, SECOND_OF_DAY);
 	fputs("</small></dd></div>", f);
 }
@@ -310,7 +317,8 @@ static void put_tiles(FILE *f, const struct report *r)
 	fputs("<dl>", f);
 	if (s.seconds > 0) {
 		fprintf(f, "<div><dt>%s</dt><dd>%g %%<small>of ",
-			s.primary > 0 ? "Protected" : "Ready to take over", safe_percent(&s));
+			s.primary > 0 || r->nodes != NULL ? "Protected" : "Ready to take over",
+			safe_percent(&s));
 		put_duration(f, s.seconds);
 		fputs("</small></dd></div>", f);
 	}
@@ -375,6 +383,8 @@ static void put_charts(FILE *f, const struct report *r)
 	      "<rect class=\"none\" width=\"24\" height=\"8\"/></svg>no record</span></p>", f);
 	report_band(f, r);
 	if (sum_up(r->minute, r->minutes).primary == 0) {
+		if (r->nodes != NULL)
+			return;
 		fputs("<p class=\"soft\">This node was the backup. Checkpoint statistics are on "
 		      "the primary: run <code>remusctl report</code> on ", f);
 		report_html(f, text_of(r->status, "peer"));
@@ -389,7 +399,7 @@ static void put_charts(FILE *f, const struct report *r)
 
 static void put_events(FILE *f, const struct report *r)
 {
-	const char *peer = text_of(r->status, "peer");
+	const char *peer = r->nodes != NULL ? "the backup" : text_of(r->status, "peer");
 	char words[300];
 
 	fputs("<h2>Events</h2>", f);
@@ -406,6 +416,10 @@ static void put_events(FILE *f, const struct report *r)
 		fputs("<tr><td>", f);
 		put_time(f, e->at, SECOND_OF_DAY);
 		fputs("</td><td>", f);
+		if (r->nodes != NULL) {
+			report_html(f, e->node);
+			fputs(": ", f);
+		}
 		fputs(*e->what != '\0' ? "<strong>" : "", f);
 		report_html(f, words);
 		fputs(*e->what != '\0' ? "</strong>" : "", f);

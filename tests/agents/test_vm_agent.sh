@@ -164,7 +164,7 @@ is "beta's score" "$(stub_score beta)" 1000
 expect $OK beta monitor
 host_exec alpha sed -i s/^numbers=.*/numbers=-99/ /run/remus/$VM.agent
 expect $PROMOTED alpha monitor
-for a in peer epoch lag_ms ratio pause_p99_us; do
+for a in peer stats epoch lag_ms ratio pause_p99_us; do
 	[ -n "$(stub_attr alpha remus-$VM-$a)" ] || wrong "no attribute $a"
 done
 

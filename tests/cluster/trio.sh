@@ -7,7 +7,7 @@
 #
 #   trio_cluster [NODE...]    alpha, beta and gamma, with corosync's secret
 #   trio_vm VM [LINE...]      its files on all nodes, and its resource
-#   trio_settled              vm1 is protected and the cluster at rest; sets P, B and SPARE
+#   trio_settled              the first VM is protected, the cluster at rest; sets P, B and SPARE
 #   cord_pull NODE            nothing leaves it any more, not even a reset; its BMC is dead too
 #   cord_plug NODE            it is fenced at last, boots and rejoins
 
@@ -31,10 +31,10 @@ trio_vm() {
 
 trio_settled() {
 	local n
-	wait_for 120 "vm1 protected" protected_without none
+	wait_for 120 "${VMS[0]} protected" protected_without none
 	wait_for 60 "rest in the cluster" idle
-	wait_for 60 "vm1 protected" protected_without none
-	wait_for 120 "an answer of vm1" vm_ping vm1
+	wait_for 60 "${VMS[0]} protected" protected_without none
+	wait_for 120 "an answer of ${VMS[0]}" vm_ping "${VMS[0]}"
 	for n in "${NODES[@]}"; do
 		[[ $n == "$P" || $n == "$B" ]] || SPARE=$n
 	done

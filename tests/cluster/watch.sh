@@ -80,11 +80,12 @@ vm_protected() {
 		unpromoted "$1-clone" "$(other "$p")"
 }
 
-# Protected on two nodes, none of which is NODE; into P and B.
+# The first VM is protected on two nodes, none of which is NODE; into P and B.
 protected_without() { # NODE
-	P=$(where_promoted vm1-clone)
-	[[ $P =~ ^[a-z]+$ && $P != "$1" ]] && [ "$(vm_value vm1 "$P" .state)" = protected ] &&
-		B=$(vm_value vm1 "$P" .peer) && [ "$B" != "$1" ] && unpromoted vm1-clone "$B"
+	local vm=${VMS[0]}
+	P=$(where_promoted "$vm-clone")
+	[[ $P =~ ^[a-z]+$ && $P != "$1" ]] && [ "$(vm_value "$vm" "$P" .state)" = protected ] &&
+		B=$(vm_value "$vm" "$P" .peer) && [ "$B" != "$1" ] && unpromoted "$vm-clone" "$B"
 }
 
 # It may run on all nodes: with a disk there, and the same definition.

@@ -32,7 +32,7 @@ outruns() { # HOST
 	get_is "$1" .memory_mismatches 0 || die "the audit has found pages that differ"
 }
 
-prints() { host_exec alpha remusctl "${@:2}" | grep "$1"; }
+prints() { host_exec alpha remusctl "${@:2}" | sed -z 's/\n \{13\}/ /g' | grep "$1"; }
 
 dir=
 make_tmp dir

@@ -9,11 +9,9 @@ export VM=web
 lab_start
 tutorial_begin
 tutorial_fake systemctl <<-'END'
-	case $* in
-	"enable --now remus-node") setsid -f remusctl serve >/run/remus-node.log 2>&1 ;;
-	"enable --now remusd@web") remusd web ;;
-	*) false ;;
-	esac
+	[ "$*" = "enable --now remus-node remusd@web" ]
+	setsid -f remusctl serve >/run/remus-node.log 2>&1
+	remusd web
 END
 export HOST_DIRS=/boot HOST_ROOT=$PRODUCT_ROOT
 host_start alpha 192.0.2.1 -
@@ -22,8 +20,8 @@ HOST_DIRS="" host_start client - 198.51.100.100
 
 tutorial_type host alpha beta
 tutorial_vm
+tutorial_type plain_key alpha
 tutorial_type plain_copy alpha
-tutorial_type check alpha beta
 tutorial_type plain_enable alpha beta
 tutorial_type plain_start alpha
 soon alpha .state protected

@@ -20,7 +20,7 @@
 #include "util.h"
 
 static char dir[] = "/tmp/test_import.XXXXXX", key[64];
-static const struct import_node nodes[2] = {
+static const struct import_node nodes[3] = {
 	{ "alpha", "192.0.2.1:7070", true }, { "beta", "192.0.2.2:7070", false },
 };
 

@@ -49,9 +49,9 @@ has err 'import needs a file'
 import_says 2 a b
 has err 'import takes one file'
 import_says 2 "$data/mail-pve.conf" --nodes alpha=192.0.2.1
-has err '--nodes must be two different nodes'
+has err '--nodes must be 2 to 16 different nodes'
 import_says 2 "$data/mail-pve.conf" --nodes 'alpha=one,beta=two'
-has err '--nodes must be two nodes with numeric addresses'
+has err '--nodes must be 2 to 16 different nodes with numeric addresses'
 import_says 2 "$data/mail-pve.conf" --name 'a b'
 has err "--name must be 1 to 64 ASCII letters, digits or any of '-_.', not 'a b'"
 import_says 2 "$dir/none"

@@ -32,6 +32,8 @@ libvirt_prepare() { # DISK
 		mkdir -p /dev/pts
 		mount -t devpts -o newinstance,ptmxmode=666,mode=620,gid=5 devpts /dev/pts
 		ln -s pts/ptmx /dev/ptmx
+		# As udev leaves it.  Else libvirt probes QEMU again for each device of a domain.
+		[ ! -e /dev/kvm ] || { chgrp kvm /dev/kvm && chmod 660 /dev/kvm; }
 	fi
 }
 
@@ -44,7 +46,8 @@ libvirt_start() {
 	host_exec "$host" mkdir -p "$LIBVIRT_IMAGES"
 	if libvirt_by_systemd "$host"; then
 		for unit in /usr/lib/systemd/system/{libvirtd,virtlogd,virtlockd}*.{service,socket}; do
-			systemd_unit "$host" "${unit##*/}" <"$unit"
+			# Debian 13 has virtlockd in a package of its own.
+			[ ! -e "$unit" ] || systemd_unit "$host" "${unit##*/}" <"$unit"
 		done
 		host_exec "$host" systemctl daemon-reload
 		host_exec "$host" timeout 120 systemctl start libvirtd

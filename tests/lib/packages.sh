@@ -21,6 +21,7 @@ PACKAGES_CLUSTER="corosync pacemaker pacemaker-cli-utils pcs crmsh
 PACKAGES_SYSTEMD="systemd"
 PACKAGES_LIBVIRT="libvirt-daemon-system libvirt-clients libxml2-utils swtpm-tools
 	python3-libvirt dbus systemd-container"
+PACKAGES_ADOPT="virtinst openssh-client dropbear-bin"
 PACKAGES_SECURE_BOOT="cryptsetup-bin mtools tpm2-tools"
 PACKAGES_QNETD="corosync-qnetd corosync-qdevice"
 PACKAGES_BENCH="liblz4-dev pv"
@@ -117,6 +118,7 @@ packages_need() {
 		bmc) list+=" $PACKAGES_BMC" ;;
 		systemd) list+=" $PACKAGES_SYSTEMD" ;;
 		libvirt) list+=" $PACKAGES_LIBVIRT" ;;
+		adopt) list+=" $PACKAGES_ADOPT" ;;
 		secure_boot) list+=" $PACKAGES_SECURE_BOOT" ;;
 		qnetd) list+=" $PACKAGES_QNETD" ;;
 		bench) list+=" $PACKAGES_BENCH" ;;

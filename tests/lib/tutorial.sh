@@ -14,7 +14,7 @@
 #   tutorial_vm               the section THE VM
 #   tutorial_connect          the client's one connection
 #   tutorial_client_is_served
-#   tutorial_key_command PATH prints the block `key` for this path; needs no tutorial_begin
+#   tutorial_key_command PATH prints the block `plain_key` for this path; needs no tutorial_begin
 #   tutorial_end PREFIX       fails if a block was not typed, except those of this prefix
 
 tutorial_fake() {
@@ -84,14 +84,13 @@ tutorial_type() {
 }
 
 tutorial_key_command() {
-	sed -n '/^\.\\" block: key$/,/^\.Ed/{/^\./!p}' "$TOP_DIR/man/remus-tutorial.7" |
-		sed "s|/etc/remus/key|$1|g" | grep . || die "remus-tutorial(7) has no block key"
+	sed -n '/^\.\\" block: plain_key$/,/^\.Ed/{/^\./!p}' "$TOP_DIR/man/remus-tutorial.7" |
+		sed "s|/etc/remus/key|$1|g" | grep . || die "remus-tutorial(7) has no block plain_key"
 }
 
 tutorial_vm() {
 	tutorial_type guest alpha
 	tutorial_block config >"$(host_dir alpha etc)/web.conf"
-	tutorial_type key alpha
 }
 
 tutorial_guest_is_up() { [[ $(host_exec client timeout 2 busybox "$@") == *[0-9]:[0-9]* ]]; }

@@ -302,6 +302,42 @@ static int write_one(const char *path, bool incidents)
 	return fclose(f) != 0;
 }
 
+/* Minutes `from` to `to` of the last ten, which end `early` seconds before the full minute. */
+static void spend(struct report *r, int from, int to, int early, const char *role, int safe_s,
+		  const char *kind)
+{
+	for (int i = from; i <= to; i++)
+		r->minute[r->minutes++] = (struct report_minute){
+			.at = NOW - 600 + 60 * i - early, .role = role, .state = "", .kind = kind,
+			.link_up = safe_s > 0, .seconds = 60, .safe_s = safe_s };
+}
+
+static void the_history_is_the_vms(void **state)
+{
+	struct report_minute rows[3][10];
+	struct report node[] = { { .minute = rows[0] }, { .minute = rows[1] }, { .minute = rows[2] } };
+	struct report all = { .now = NOW };
+	double seconds = 0, safe_s = 0;
+
+	(void)state;
+	spend(&node[0], 1, 4, 0, "primary", 60, "");
+	spend(&node[0], 5, 10, 0, "primary", 0, "no-remusd");
+	spend(&node[1], 2, 4, 20, "backup", 60, "");
+	spend(&node[1], 5, 5, 20, "primary", 50, ""); /* the failover */
+	spend(&node[1], 6, 10, 20, "primary", 60, "");
+	spend(&node[2], 1, 4, 0, "backup", 0, "shut-down");
+	spend(&node[2], 5, 10, 0, "backup", 60, "");
+	assert_int_equal(report_merge(&all, node, 3), 0);
+	for (size_t i = 0; i < all.minutes; i++) {
+		assert_true(report_counts(all.minute[i].kind));
+		seconds += all.minute[i].seconds;
+		safe_s += all.minute[i].safe_s;
+	}
+	assert_int_equal((int)seconds, 600);
+	assert_int_equal((int)safe_s, 590);
+	report_free(&all);
+}
+
 int main(int argc, char **argv)
 {
 	static const struct CMUnitTest tests[] = {
@@ -313,6 +349,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(unknown_columns_are_passed_over),
 		cmocka_unit_test(nonsense_is_refused),
 		cmocka_unit_test(a_backup_has_no_charts),
+		cmocka_unit_test(the_history_is_the_vms),
 	};
 
 	if (argc >= 2)

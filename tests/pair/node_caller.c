@@ -25,7 +25,7 @@ static int call(struct node_link *link, const char *line, char *err, size_t err_
 int main(int argc, char **argv)
 {
 	static char line[65536];
-	struct node_greeting g = { .second_key = false };
+	struct node_greeting g = { .key = NODE_KEY_FIRST };
 	struct node_link *link = NULL;
 	struct apart *apart = NULL;
 	struct node_key key;

@@ -75,6 +75,10 @@ ctl() { # NODE CMD...
 	local host=()
 	[ "$1" = a ] || host=(ip netns exec "$other")
 	shift
+	if [ "$*" = "status vm1" ]; then # each of its rows in one line
+		"${host[@]}" "$build/src/remusctl" "$@" | sed -z 's/\n \{13\}/ /g'
+		return "${PIPESTATUS[0]}"
+	fi
 	"${host[@]}" "$build/src/remusctl" "$@"
 }
 value() { ctl "$1" status vm1 --shell 2>/dev/null | sed -n "s/^remus_$2='\(.*\)'$/\1/p"; }

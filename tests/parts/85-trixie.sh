@@ -39,6 +39,7 @@ t_run "builds with its gcc" build && t_make_check "$PART_DIR/build" check || :
 tutorial() {
 	trixie_cached TRIXIE_ROOT debian-13-cluster apt trixie mount ca-certificates
 	git clone -q "$REMUS_CHECKOUT" "$PART_DIR/sources" &&
-		trixie_exec "$PART_DIR/sources" tests/cluster/run --asked tutorial
+		trixie_exec "$PART_DIR/sources" tests/cluster/run --asked tutorial adopt
 }
-t_run "the tutorial, with its Pacemaker and pcs" tutorial || :
+t_run "the tutorial and adopt, with its Pacemaker, pcs and libvirt" tutorial || :
+t_run "the view, with its libvirt" trixie_exec "$PART_DIR/sources" tests/libvirt/run --long || :

@@ -143,6 +143,8 @@ UNIT_TESTS = \
 	tests/unit/ticket/test_witness_message \
 	tests/unit/guest/test_xen_disks \
 	tests/unit/guest/test_xen_emulator \
+	tests/unit/guest/test_offload \
+	tests/unit/guest/test_qemu_migration \
 	tests/unit/guest/test_xen_old \
 	tests/unit/guest/test_xen_state
 UNIT_LIBS = $(REMUS_LIBS) $(CMOCKA_LIBS)
@@ -168,6 +170,9 @@ tests_unit_guest_test_xen_emulator_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_xen_old_SOURCES = tests/unit/guest/test_xen_old.c
 tests_unit_guest_test_xen_old_LDADD = $(UNIT_LIBS)
 
+tests_unit_guest_test_offload_SOURCES = tests/unit/guest/test_offload.c src/guest/preload/offload.c
+tests_unit_guest_test_offload_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_qemu_migration_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_xen_state_SOURCES = tests/unit/guest/test_xen_state.c \
 	tests/unit/stream_make.h
 tests_unit_guest_test_xen_state_LDADD = $(UNIT_LIBS)

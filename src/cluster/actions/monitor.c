@@ -96,8 +96,10 @@ int ra_on_monitor(struct agent *a)
 		return code;
 	if (ra_is_of_new_name(a))
 		return OCF_NOT_RUNNING;
-	if (a->probe)
+	if (a->probe) {
 		ra_start_witness(a);
+		ra_start_node_service(a);
+	}
 	if (!is_heard(a))
 		return without_answer(a);
 	if (ra_is_guest_preserved(a))

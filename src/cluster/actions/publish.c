@@ -43,9 +43,22 @@ bool ra_untell(struct agent *a, const char *topics)
 	return done;
 }
 
+/* For scripts, which ask attrd_updater.  The first request for a name decides whether it stays out of
+ * the CIB, even a deletion (attrd_create_attribute(), 2.1.5 to 3.0). */
+static void tell_privately(struct agent *a, const char *topic, const char *value)
+{
+	const char *name = ra_attribute_name(a, topic);
+
+	change(a, value != NULL ? WORDS("attrd_updater", "-n", name, "--private", "-U", value) :
+				  WORDS("attrd_updater", "-n", name, "--private", "-D"));
+}
+
 void ra_untell_guest(struct agent *a)
 {
-	ra_untell(a, "unprotected peer epoch lag_ms ratio pause_p99_us recoveries disks_differ_mb");
+	ra_untell(a, "unprotected_since peer stats recoveries");
+	EACH_ITEM(topic, a->pool, "unprotected epoch lag_ms ratio pause_p99_us disks_differ_mb",
+		  " ")
+		tell_privately(a, topic, NULL);
 }
 
 bool ra_advise(struct agent *a, const char *topic, const char *text)
@@ -135,7 +148,7 @@ static void tell_verified(struct agent *a)
 
 static void tell_number(struct agent *a, const char *topic, int64_t number)
 {
-	ra_tell(a, topic, ra_text(a, "%" PRId64, number), NUMBERS_DELAY_S);
+	tell_privately(a, topic, ra_text(a, "%" PRId64, number));
 }
 
 static void tell_numbers(struct agent *a)
@@ -144,12 +157,16 @@ static void tell_numbers(struct agent *a)
 	const char *ratio = ra_text(a, "%.2f", s->ratio);
 
 	ra_tell(a, "peer", s->peer, NUMBERS_DELAY_S);
+	ra_tell(a, "stats",
+		ra_text(a, "lag %" PRId64 " ms, pause %.1f ms, ratio %.0f", s->lag_ms,
+			(double)s->pause_us_p99 / 1000, s->ratio),
+		NUMBERS_DELAY_S);
 	tell_number(a, "epoch", s->epoch_committed);
 	tell_number(a, "lag_ms", s->lag_ms);
-	ra_tell(a, "ratio", pool_part(a->pool, ratio, strlen(ratio) - 1), NUMBERS_DELAY_S);
+	tell_privately(a, "ratio", pool_part(a->pool, ratio, strlen(ratio) - 1));
 	tell_number(a, "pause_p99_us", s->pause_us_p99);
 	if (s->recovery[0] != '\0' && !same(s->recovery, "off"))
-		tell_number(a, "recoveries", s->recoveries);
+		ra_tell(a, "recoveries", ra_text(a, "%" PRId64, s->recoveries), NUMBERS_DELAY_S);
 	if (ra_has_disks(a))
 		tell_number(a, "disks_differ_mb", s->disks_differ_bytes >> 20);
 }
@@ -231,10 +248,16 @@ static void tell_protection(struct agent *a, int64_t now)
 	if (is_protected == (a->told.bare_since == 0))
 		return;
 	a->told.bare_since = is_protected ? 0 : now;
-	if (is_protected)
-		ra_untell(a, "unprotected");
-	else
-		ra_tell(a, "unprotected", ra_text(a, "%" PRId64, a->ops->date_s(a->ctx)), 2);
+	if (is_protected) {
+		ra_untell(a, "unprotected_since");
+		tell_privately(a, "unprotected", NULL);
+	} else {
+		int64_t date_s = a->ops->date_s(a->ctx);
+
+		ra_tell(a, "unprotected_since",
+			ra_text(a, "%.16s:%02dZ", ra_date(a, date_s), (int)(date_s % 60)), 2);
+		tell_number(a, "unprotected", date_s);
+	}
 	ra_notes_write(a);
 }
 

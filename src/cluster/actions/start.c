@@ -95,6 +95,8 @@ static int may_start(struct agent *a)
 		.memory = value_in_effect(a, checked, "memory"),
 		.free_bytes = a->ops->free_bytes(a->ctx, ram_dir),
 	};
+	if (ra_path_exists(a, ra_in_run_dir(a, "incoming"))) /* qemu_arrival.h: it has its memory */
+		f.free_bytes = UINT64_MAX;
 	if (!f.preserved && definition_shares_disks(a->pool, ra_definition(a)))
 		f.unfenced = ra_fencing_objection(a);
 	switch (decide_start(&f)) {

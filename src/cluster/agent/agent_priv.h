@@ -253,6 +253,7 @@ const char *ra_checked(struct agent *a, const char *path);
 bool ra_belongs_here(struct agent *a);
 /* Starts this node's own witness, if a VM may need it. */
 void ra_start_witness(struct agent *a);
+void ra_start_node_service(struct agent *a);
 /* Witnesses decide which copy may be seen. */
 bool ra_judged(struct agent *a);
 /* remusd's definition has more than two nodes. */

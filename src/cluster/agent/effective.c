@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* effective.c - the definition that remusd reads: the administrator's, with the parameters. */
 #include "agent_priv.h"
+#include "cluster_key.h"
 
 const char *ra_definition(struct agent *a)
 {
@@ -127,7 +128,7 @@ bool ra_judged(struct agent *a)
 static bool may_need_witness(struct agent *a)
 {
 	if (!ra_path_exists(a, a->value[P_CONFIG]))
-		return ra_path_exists(a, "/etc/corosync/authkey");
+		return ra_path_exists(a, COROSYNC_KEY);
 	EACH_ENTRY(witness, a->pool, ra_definition(a), "witness")
 		if (same(witness, "nodes"))
 			return true;
@@ -145,6 +146,18 @@ void ra_start_witness(struct agent *a)
 	if (may_need_witness(a) && a->ops->is_installed(a->ctx, witness.argv[0]) &&
 	    ra_run(a, witness, &output) != 0)
 		ra_log(a, LOG_WARNING, "cannot start this node's witness: %s", output);
+}
+
+/* Pacemaker probes every node, also after a reboot, so nobody has to enable remus-node(8). */
+void ra_start_node_service(struct agent *a)
+{
+	const struct agent_program serve = { .argv = WORDS("remusctl", "serve", "--background"),
+					     .errors = true,
+					     .daemon = true };
+	const char *output;
+
+	if (ra_path_exists(a, COROSYNC_KEY) && ra_run(a, serve, &output) != 0)
+		ra_log(a, LOG_INFO, "cannot start remus-node: %s", output);
 }
 
 bool ra_is_of_many(struct agent *a)

@@ -222,11 +222,7 @@ enum ctl_exit disk_change_remove(struct config_change *c, const struct ctl *ctl,
 
 	for (unsigned int i = index + 1; x == CTL_DONE && i < config(&j)->disks; i++)
 		x = pin(&j, i);
-	if (x == CTL_DONE)
-		x = config_change_remove(c, "disk", index, err, err_bytes);
-	if (x == CTL_DONE)
-		x = commit(&j);
-	return x == CTL_DONE ? follow(&j, false) : x;
+	return x == CTL_DONE ? config_change_remove(c, "disk", index, err, err_bytes) : x;
 }
 
 enum ctl_exit disk_change_withdraw(struct config_change *c, const struct ctl *ctl, char *err,

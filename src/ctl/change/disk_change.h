@@ -20,7 +20,7 @@ int disk_change_free_number(const struct vm_config *c);
  * the backup's, or NULL.  Waits for the copy, however long it takes. */
 enum ctl_exit disk_change_add(struct config_change *c, const struct ctl *ctl, const char *value,
 			      const char *source, char *err, size_t err_bytes);
-/* disk[index], which the guest no longer has. */
+/* Only the edits.  After their commit, disk_change_await() has the stores drop disk[index]. */
 enum ctl_exit disk_change_remove(struct config_change *c, const struct ctl *ctl, unsigned int index,
 				 char *err, size_t err_bytes);
 /* Gives up the new_disk. */

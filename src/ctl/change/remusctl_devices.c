@@ -5,7 +5,8 @@
  *	attach, insert:  the configuration on all nodes ─▶ plug ─▶ a checkpoint
  *	detach, eject:   unplug ─▶ a checkpoint ─▶ the configuration on all nodes
  *
- * Each step can be repeated, so the same command completes what an earlier one has begun.
+ * All nodes judge the final configuration before the first step.  Each step can be repeated, so the
+ * same command completes what an earlier one has begun.
  */
 #include <errno.h>
 #include <limits.h>
@@ -17,6 +18,7 @@
 #include <unistd.h>
 
 #include "config_change.h"
+#include "config_quote.h"
 #include "config_value.h"
 #include "disk_change.h"
 #include "driver_hotplug.h"
@@ -63,6 +65,18 @@ static enum ctl_exit commit(struct job *j)
 	return config_change_commit(j->change, j->err, j->err_bytes);
 }
 
+/* `edited`: the result of the edits. */
+static enum ctl_exit try_edits(struct job *j, enum ctl_exit edited, int new_disk)
+{
+	return edited == CTL_DONE ? config_change_try(j->change, new_disk, j->err, j->err_bytes) :
+				    edited;
+}
+
+static enum ctl_exit commit_edits(struct job *j, enum ctl_exit edited)
+{
+	return edited == CTL_DONE ? commit(j) : edited;
+}
+
 /* ---- lines ---- */
 
 /* With quotes if it needs them.  False: no line can hold it. */
@@ -104,13 +118,11 @@ static enum ctl_exit set_medium(struct job *j, struct driver_device drive, const
 {
 	char line[VALUE_BYTES], value[VALUE_BYTES] = "";
 	const char *words = full_line(config(j), drive, line) ? strstr(line, " format=") : NULL;
-	enum ctl_exit x;
 
 	if (words == NULL || !append(value, path) || strlen(value) + strlen(words) >= VALUE_BYTES)
 		return unwritable(j);
 	memcpy(value + strlen(value), words, strlen(words) + 1);
-	x = config_change_replace(j->change, "disk", drive.index, value, j->err, j->err_bytes);
-	return x == CTL_DONE ? commit(j) : x;
+	return config_change_replace(j->change, "disk", drive.index, value, j->err, j->err_bytes);
 }
 
 /* A default MAC address follows from the NIC's position, which is about to change. */
@@ -316,6 +328,7 @@ static enum ctl_exit add_line(struct job *j, struct driver_device *dev)
 {
 	char value[VALUE_BYTES] = "";
 	enum ctl_exit x = new_line(j, value);
+	bool writable;
 
 	/* That of an earlier command has the same number, and perhaps the same path. */
 	if (x == CTL_DONE && !j->nic && !has_word(j, "readonly") &&
@@ -328,13 +341,30 @@ static enum ctl_exit add_line(struct job *j, struct driver_device *dev)
 		x = refuse(j, "%s is not a TAP name or path", j->what);
 	if (x == CTL_DONE)
 		x = check_removable(j, *dev);
-	if (x != CTL_DONE || !is_writable(j, *dev))
-		return x == CTL_DONE ? commit(j) : x;
-	/* The line is valid, and comes back to this place when the disk has been copied. */
-	x = config_change_remove(j->change, "disk", dev->index, j->err, j->err_bytes);
-	return x == CTL_DONE ?
-		       disk_change_add(j->change, j->ctl, value, source(j), j->err, j->err_bytes) :
-		       x;
+	if (x != CTL_DONE || j->nic)
+		return commit_edits(j, x);
+	writable = is_writable(j, *dev);
+	x = try_edits(j, x, (int)dev->index);
+	if (x != CTL_DONE)
+		return x;
+	if (writable)
+		return disk_change_add(j->change, j->ctl, value, source(j), j->err, j->err_bytes);
+	return commit_edits(j, config_change_add(j->change, "disk", value, j->err, j->err_bytes));
+}
+
+/* `word` is an option of the full line, or a node's path. */
+static bool line_has(const struct job *j, struct driver_device dev, const char *line,
+		     const char *word)
+{
+	char copy[VALUE_BYTES], *at = copy;
+	const char *own;
+
+	if (!dev.nic && has_path(config(j), &config(j)->disk[dev.index], word))
+		return true;
+	snprintf(copy, sizeof(copy), "%s", line);
+	while ((own = config_word(&at)) != NULL && strcasecmp(own, word) != 0)
+		continue;
+	return own != NULL;
 }
 
 /* An earlier command has added the line. */
@@ -346,8 +376,7 @@ static enum ctl_exit check_line(struct job *j, struct driver_device dev)
 	if (x == CTL_DONE && !full_line(config(j), dev, line))
 		return refuse(j, "out of memory");
 	for (int i = 1; x == CTL_DONE && i < j->ctl->n_more; i++)
-		if (strchr(j->ctl->more[i], '/') == NULL && !is_source(j, i) &&
-		    strcasestr(line, j->ctl->more[i]) == NULL)
+		if (!is_source(j, i) && !line_has(j, dev, line, j->ctl->more[i]))
 			return refuse(j, "%s is configured without %s: detach it first", j->what,
 				      j->ctl->more[i]);
 	return x;
@@ -366,10 +395,22 @@ static enum ctl_exit attach(struct job *j)
 	return until_done(j, "plug", dev);
 }
 
+static enum ctl_exit remove_line(struct job *j, struct driver_device dev)
+{
+	enum ctl_exit x = dev.nic ? pin_later_nics(j, dev) : CTL_DONE;
+
+	if (is_writable(j, dev))
+		return disk_change_remove(j->change, j->ctl, dev.index, j->err, j->err_bytes);
+	return x != CTL_DONE ? x :
+			       config_change_remove(j->change, dev.nic ? "nic" : "disk", dev.index,
+						    j->err, j->err_bytes);
+}
+
 static enum ctl_exit detach(struct job *j)
 {
 	struct driver_device dev;
 	enum ctl_exit x;
+	bool writable;
 
 	if (!j->nic && vm_config_new_disk(config(j)) != NULL &&
 	    has_path(config(j), &config(j)->new_disk, j->what)) {
@@ -380,17 +421,17 @@ static enum ctl_exit detach(struct job *j)
 		return refuse(j, "%s has no %s %s: see 'remusctl check %s --print'", j->ctl->vm,
 			      j->nic ? "NIC" : "disk", j->what, j->ctl->vm);
 	snprintf(j->done, sizeof(j->done), "the guest has released %s", name_on_primary(j, dev));
+	writable = is_writable(j, dev);
 	x = check_removable(j, dev);
 	if (x == CTL_DONE)
-		x = until_done(j, "unplug", dev);
-	if (x == CTL_DONE && is_writable(j, dev))
-		return disk_change_remove(j->change, j->ctl, dev.index, j->err, j->err_bytes);
-	if (x == CTL_DONE && dev.nic)
-		x = pin_later_nics(j, dev);
+		x = try_edits(j, remove_line(j, dev), -1);
 	if (x == CTL_DONE)
-		x = config_change_remove(j->change, dev.nic ? "nic" : "disk", dev.index, j->err,
-					 j->err_bytes);
-	return x == CTL_DONE ? commit(j) : x;
+		x = until_done(j, "unplug", dev);
+	if (x == CTL_DONE)
+		x = commit_edits(j, remove_line(j, dev));
+	return x == CTL_DONE && writable ?
+		       disk_change_await(j->change, j->ctl, j->err, j->err_bytes) :
+		       x;
 }
 
 /* ---- insert and eject ---- */
@@ -406,13 +447,15 @@ static enum ctl_exit no_drive(struct job *j)
 
 static enum ctl_exit empty_drive(struct job *j, struct driver_device drive)
 {
-	enum ctl_exit x = until_done(j, "unplug", drive);
+	enum ctl_exit x = try_edits(j, set_medium(j, drive, "none"), -1);
 
-	return x == CTL_DONE ? set_medium(j, drive, "none") : x;
+	if (x == CTL_DONE)
+		x = until_done(j, "unplug", drive);
+	return x == CTL_DONE ? commit_edits(j, set_medium(j, drive, "none")) : x;
 }
 
 /* The CD of the only drive is replaced. */
-static enum ctl_exit make_room(struct job *j, struct driver_device *drive)
+static enum ctl_exit choose_drive(struct job *j, struct driver_device *drive)
 {
 	unsigned int loaded;
 
@@ -424,7 +467,7 @@ static enum ctl_exit make_room(struct job *j, struct driver_device *drive)
 	if (loaded > 1)
 		return refuse(j, "all CD drives are loaded: run 'remusctl eject %s ISO' first",
 			      j->ctl->vm);
-	return empty_drive(j, *drive);
+	return CTL_DONE;
 }
 
 static enum ctl_exit insert(struct job *j)
@@ -439,9 +482,13 @@ static enum ctl_exit insert(struct job *j)
 		if (access(j->what, R_OK) < 0)
 			return refuse(j, "%s: %s: all nodes need the image", j->what,
 				      strerror(errno));
-		x = make_room(j, &drive);
+		x = choose_drive(j, &drive);
 		if (x == CTL_DONE)
-			x = set_medium(j, drive, j->what);
+			x = try_edits(j, set_medium(j, drive, j->what), (int)drive.index);
+		if (x == CTL_DONE && !vm_disk_empty(&config(j)->disk[drive.index]))
+			x = empty_drive(j, drive);
+		if (x == CTL_DONE)
+			x = commit_edits(j, set_medium(j, drive, j->what));
 	}
 	snprintf(j->done, sizeof(j->done), "the guest has %s", j->what);
 	return x == CTL_DONE ? until_done(j, "plug", drive) : x;

@@ -4,6 +4,8 @@
 
 #include "remusctl.h"
 
+#define NEXT_ROWS_MAX 6
+
 static const char *value_of(const json_t *change, const char *side)
 {
 	return json_is_string(json_object_get(change, side)) ? show_str(change, side) : "(none)";
@@ -52,6 +54,11 @@ void show_config_rows(FILE *f, const json_t *s)
 			"  %-10s a remusd that starts with this file may not match the running "
 			"guest: undo the edit, and use 'remusctl edit %s'\n",
 			"", show_str(s, "vm"));
+	if (json_array_size(next) > NEXT_ROWS_MAX) {
+		fprintf(f, "  %-10s %zu changes: see 'remusctl apply %s --dry-run'\n", "next boot",
+			json_array_size(next), show_str(s, "vm"));
+		return;
+	}
 	json_array_foreach(next, i, change)
 		fprintf(f, "  %-10s %s: %s -> %s\n", i == 0 ? "next boot" : "",
 			show_str(change, "key"), value_of(change, "before"),

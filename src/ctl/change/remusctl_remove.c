@@ -21,7 +21,7 @@ struct removal {
 	struct node_group *group;
 	json_t *traces;	      /* in the cluster */
 	json_t *left;	      /* [{"node", "path", "what"}] */
-	const char *ran_last; /* NULL: the tickets do not tell */
+	struct ticket newest; /* its holder ran the guest last; "": the tickets do not tell */
 };
 
 int ctl_check_stopped(struct node_group *g, const json_t *traces, char *err, size_t err_bytes)
@@ -84,33 +84,44 @@ static enum ctl_exit step(struct removal *r, struct node_member *m, const char *
 	return x;
 }
 
-/* The journal of the node with the newest ticket may hold writes that clients saw confirmed. */
+/* A node also has tickets that it has only heard of, or has given away.  "none" is of the node that has
+ * ended the guest. */
+static void note_ticket(struct removal *r, struct ticket *t, const char *node, const json_t *reply)
+{
+	*t = (struct ticket){ .generation = (uint64_t)show_num(reply, "generation"),
+			      .state = (enum ticket_state)((unsigned)show_num(reply, "ticket") %
+							   3) };
+	snprintf(t->holder, sizeof(t->holder), "%s",
+		 t->state == TICKET_NONE ? node : show_str(reply, "holder"));
+	if (ticket_cmp(t, &r->newest) > 0)
+		r->newest = *t;
+	else if (ticket_cmp(t, &r->newest) == 0 && strcmp(t->holder, r->newest.holder) != 0)
+		r->newest.holder[0] = '\0';
+}
+
+/* The journal of a node of the newest ticket may hold writes that clients saw confirmed. */
 static enum ctl_exit stop_all(struct removal *r, char *err, size_t err_bytes)
 {
 	const struct node_member *unwritten = NULL;
 	struct node_group *g = r->group;
-	struct ticket newest = { 0 };
+	const unsigned int members = g->members;
+	struct ticket ticket[NODE_GROUP_MAX];
+	bool is_ahead[NODE_GROUP_MAX];
 
-	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
+	for (unsigned int i = 0; i < members; i++) {
 		json_t *reply = NULL;
-		enum ctl_exit x = step(r, m, "stop", &reply, err, err_bytes);
-		struct ticket t = { .generation = (uint64_t)show_num(reply, "generation"),
-				    .state = (enum ticket_state)(
-					    (unsigned)show_num(reply, "ticket") % 3) };
-		int order = ticket_cmp(&t, &newest);
+		enum ctl_exit x = step(r, &g->member[i], "stop", &reply, err, err_bytes);
 
-		if (order > 0)
-			unwritten = NULL;
-		if (order >= 0) {
-			newest = t;
-			r->ran_last = order > 0 ? m->node.name : NULL;
-		}
-		if (order >= 0 && json_is_true(json_object_get(reply, "unwritten")))
-			unwritten = m;
+		note_ticket(r, &ticket[i], g->member[i].node.name, reply);
+		is_ahead[i] = json_is_true(json_object_get(reply, "unwritten"));
 		json_decref(reply);
 		if (x != CTL_DONE)
 			return x;
 	}
+	for (unsigned int i = 0; i < members; i++)
+		if (is_ahead[i] && (ticket_cmp(&ticket[i], &r->newest) == 0 ||
+				    strcmp(g->member[i].node.name, r->newest.holder) == 0))
+			unwritten = &g->member[i];
 	if (unwritten == NULL)
 		return CTL_DONE;
 	set_err(err, err_bytes, -EBUSY,
@@ -158,8 +169,9 @@ static void tell_witnesses(struct removal *r)
 static void print_result(const struct removal *r)
 {
 	const char *resource = show_str(r->traces, "resource");
+	const char *ran_last = r->newest.holder[0] != '\0' ? r->newest.holder : NULL;
 	json_t *j = json_pack("{s:b, s:s, s:s, s:s?, s:O}", "ok", 1, "vm", r->ctl->vm, "resource",
-			      resource, "ran_last", r->ran_last, "left", r->left);
+			      resource, "ran_last", ran_last, "left", r->left);
 	json_t *file;
 	size_t i;
 
@@ -175,9 +187,8 @@ static void print_result(const struct removal *r)
 	json_array_foreach(r->left, i, file)
 		printf("Left on %s: %s (%s)\n", show_str(file, "node"), show_str(file, "path"),
 		       show_str(file, "what"));
-	if (r->ran_last != NULL && json_array_size(r->left) > 0)
-		printf("The guest ran last on %s, so the disks there are the newest.\n",
-		       r->ran_last);
+	if (ran_last != NULL && json_array_size(r->left) > 0)
+		printf("The guest ran last on %s, so the disks there are the newest.\n", ran_last);
 	if (r->group->absent > 0)
 		printf("When %s is back, run 'remusctl remove %s' there, with all other nodes in "
 		       "--without.\n",
@@ -201,7 +212,8 @@ static enum ctl_exit remove_all(struct removal *r, char *err, size_t err_bytes)
 	if (x != CTL_DONE)
 		return x;
 	tell_witnesses(r);
-	print_result(r);
+	if (!r->ctl->quiet)
+		print_result(r);
 	return CTL_DONE;
 }
 

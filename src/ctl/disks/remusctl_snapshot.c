@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "line_buffer.h"
+#include "remote.h"
 #include "remusctl_images.h"
 #include "remusctl_quiesce.h"
 #include "unix_connect.h"
@@ -194,17 +195,22 @@ static void tell(const struct ctl *ctl, struct vm_config *cfg, const struct imag
 		"%s: snapshot: as of %s%s\n", ctl->vm, m->text, m->current ? "" : ", and stale");
 }
 
-static enum ctl_exit take(const struct ctl *ctl, struct vm_config *cfg,
-			  struct images *v, char *err, size_t err_bytes)
+static enum ctl_exit make_files(struct images *v, char *err, size_t err_bytes)
 {
-	enum ctl_exit x = images_choose(ctl, cfg, v, err, err_bytes);
+	for (unsigned int i = 0; i < v->n; i++)
+		if (v->of[i].fd < 0 && make_file(&v->of[i], err, err_bytes) < 0)
+			return CTL_REFUSED;
+	return CTL_DONE;
+}
+
+static enum ctl_exit take_here(const struct ctl *ctl, const struct vm_config *cfg, struct images *v,
+			       struct moment *moment, char *err, size_t err_bytes)
+{
 	char path[PATH_MAX];
 	struct quiesce quiesce = { 0 };
-	struct moment moment;
+	enum ctl_exit x;
 	int fd;
 
-	if (x != CTL_DONE)
-		return x;
 	snprintf(path, sizeof(path), "%s/%s.store", cfg->run_dir, cfg->name);
 	fd = unix_connect(path, SOCK_STREAM);
 	if (fd < 0) {
@@ -213,20 +219,39 @@ static enum ctl_exit take(const struct ctl *ctl, struct vm_config *cfg,
 			"the disk store is not running on this node: 'remusctl status' shows why");
 		return fd == -EACCES ? CTL_REFUSED : CTL_NO_ANSWER;
 	}
-	for (unsigned int i = 0; x == CTL_DONE && i < v->n; i++)
-		if (make_file(&v->of[i], err, err_bytes) < 0)
-			x = CTL_REFUSED;
-	set_moment(&moment, time(NULL), true);
+	x = make_files(v, err, err_bytes);
 	if (x == CTL_DONE && !cfg->shared)
-		x = find_moment(ctl, &moment, err, err_bytes);
+		x = find_moment(ctl, moment, err, err_bytes);
 	if (x == CTL_DONE && ctl->quiesce) {
 		x = quiesce_begin(ctl, &quiesce, fd, err, err_bytes);
-		set_moment(&moment, time(NULL), true);
+		set_moment(moment, time(NULL), true);
 	}
 	if (x == CTL_DONE)
 		x = ask_store(ctl, &quiesce, fd, v, err, err_bytes);
 	x = quiesce_end(ctl, &quiesce, x, err, err_bytes);
 	close(fd);
+	return x;
+}
+
+enum ctl_exit ctl_snapshot_into(const struct ctl *ctl, const struct vm_config *cfg,
+				struct images *v, char *err, size_t err_bytes)
+{
+	struct moment moment;
+
+	return take_here(ctl, cfg, v, &moment, err, err_bytes);
+}
+
+static enum ctl_exit take(const struct ctl *ctl, struct vm_config *cfg,
+			  struct images *v, char *err, size_t err_bytes)
+{
+	enum ctl_exit x = images_choose(ctl, cfg, v, err, err_bytes);
+	struct moment moment;
+
+	set_moment(&moment, time(NULL), true);
+	if (x == CTL_DONE && ctl->remote == NULL)
+		x = take_here(ctl, cfg, v, &moment, err, err_bytes);
+	else if (x == CTL_DONE && (x = make_files(v, err, err_bytes)) == CTL_DONE)
+		x = remote_snapshot(ctl, v, err, err_bytes);
 	for (unsigned int i = 0; x == CTL_DONE && i < v->n; i++)
 		if (set_time(&v->of[i], &moment, err, err_bytes) < 0 ||
 		    name_file(&v->of[i], err, err_bytes) < 0)

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "line_buffer.h"
-#include "remusctl.h"
+#include "remote.h"
 #include "store_control.h"
 #include "unix_connect.h"
 #include "util.h"
@@ -103,10 +103,30 @@ static int read_answer(struct asking *a)
 	return line_buffer_await(&LINE_BUFFER_OF(a->answer), a->fd, deadline_ns, &line);
 }
 
-/* Connects again after an error: remusd restarts a store that has ended. */
-static int ask(struct asking *a, const char *line)
+static int ask_remote(struct asking *a, bool begin)
 {
+	char why[512];
+	json_t *reply;
+	enum ctl_exit x = remote_call(a->ctl->remote,
+				      json_pack("{s:s, s:b}", "op", "verify", "begin", begin),
+				      a->ctl->timeout_ms, &reply, why, sizeof(why));
+
+	if (x == CTL_DONE)
+		snprintf(a->answer, sizeof(a->answer), "%s", show_str(reply, "answer"));
+	else
+		snprintf(a->answer, sizeof(a->answer), "error %s", why);
+	json_decref(reply);
+	return x == CTL_DONE || begin ? 0 : -EIO;
+}
+
+/* Connects again after an error: remusd restarts a store that has ended. */
+static int ask(struct asking *a, bool begin)
+{
+	const char *line = begin ? "verify\n" : "status\n";
 	int rc;
+
+	if (a->ctl->remote != NULL)
+		return ask_remote(a, begin);
 
 	if (a->fd < 0 && (rc = a->fd = unix_connect(a->path, SOCK_STREAM)) < 0)
 		return rc;
@@ -118,10 +138,24 @@ static int ask(struct asking *a, const char *line)
 	return rc;
 }
 
+int node_op_verify(struct node_call *c)
+{
+	struct asking a = { .ctl = &c->ctl, .fd = -1 };
+	int rc;
+
+	snprintf(a.path, sizeof(a.path), "%s/%s.store", c->conf.cfg->run_dir, c->ctl.vm);
+	rc = ask(&a, json_is_true(json_object_get(c->request, "begin")));
+	if (rc != 0)
+		return NODE_FAIL(c, -EIO, "the disk store does not answer");
+	close(a.fd);
+	replace_unprintable(a.answer, strlen(a.answer));
+	return node_put(c, "answer", json_string(a.answer));
+}
+
 static enum ctl_exit request(struct asking *a, char *err, size_t err_bytes)
 {
 	const char *vm = a->ctl->vm;
-	int rc = ask(a, "verify\n");
+	int rc = ask(a, true);
 
 	if (rc == -EACCES)
 		return set_err(err, err_bytes, CTL_REFUSED, "cannot verify: run this as root");
@@ -198,7 +232,7 @@ static enum ctl_exit follow(struct asking *a, struct verify_status *s, char *err
 
 	do {
 		nanosleep(&pause, NULL);
-		answers = ask(a, "status\n") == 0;
+		answers = ask(a, false) == 0;
 		if (answers)
 			verify_status_get(a->answer, s);
 		if (answers && s->phase == VERIFY_PHASE_IDLE)

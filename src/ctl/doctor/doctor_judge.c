@@ -253,6 +253,11 @@ struct doctor_finding doctor_judge_peer(const struct doctor_peer *p)
 			DOCTOR_FAIL, "peer", "use a shorter link, or raise link_timeout",
 			"the round trip to %s takes %.2f ms, and link_timeout is %" PRIu32 " ms",
 			p->name, ms, p->link_timeout_ms);
+	if (p->error == ECONNREFUSED && p->may_be_spare)
+		return doctor_finding(
+			DOCTOR_OK, "peer", "",
+			"%s responds at %s without a remusd, as a spare does; round trip %.2f ms",
+			p->name, p->address, ms);
 	if (p->error == ECONNREFUSED)
 		return doctor_finding(
 			DOCTOR_WARN, "peer",

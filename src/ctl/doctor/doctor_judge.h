@@ -96,8 +96,9 @@ struct doctor_peer {
 	int error; /* errno of connect(); 0: none.  ECONNREFUSED has a round trip too. */
 	uint64_t rtt_us;
 	uint32_t link_timeout_ms; /* the shortest of the VMs that name it */
-	const char *interface;	  /* "": not known */
-	uint32_t speed_mbit;	  /* 0: not known */
+	bool may_be_spare;
+	const char *interface; /* "": not known */
+	uint32_t speed_mbit;   /* 0: not known */
 };
 
 struct doctor_finding doctor_judge_peer(const struct doctor_peer *p);

@@ -135,6 +135,12 @@ static uint32_t link_speed_mbit(const char *name)
 	return slowest;
 }
 
+uint32_t doctor_link_to(const struct vm_node *n, char interface[16])
+{
+	find_interface(n, interface);
+	return link_speed_mbit(interface);
+}
+
 /* ---- all peers ---- */
 
 static bool lists_host(const struct vm_config *c, const struct vm_node *n)
@@ -151,6 +157,7 @@ static void check_peer(const struct doctor *d, const struct vm_node *n, const st
 		       size_t done)
 {
 	char interface[IFNAMSIZ] = "";
+	const struct vm_config *c = v->vm[done];
 	struct doctor_peer p = { .name = n->name,
 				 .address = n->address,
 				 .interface = interface,
@@ -165,11 +172,12 @@ static void check_peer(const struct doctor *d, const struct vm_node *n, const st
 	}
 	doctor_step(d, n->address);
 	measure(n, &p);
+	p.may_be_spare = !c->paired || (strcmp(n->name, c->node[0].name) != 0 &&
+					strcmp(n->name, c->node[1].name) != 0);
 	doctor_report(d, doctor_judge_peer(&p));
 	if (!has_answered(p.error))
 		return;
-	find_interface(n, interface);
-	p.speed_mbit = link_speed_mbit(interface);
+	p.speed_mbit = doctor_link_to(n, interface);
 	doctor_report(d, doctor_judge_link(&p));
 }
 

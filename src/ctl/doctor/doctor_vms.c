@@ -11,6 +11,8 @@
 #include "host_fit.h"
 #include "net_judge.h"
 #include "ovs_links.h"
+#include "remusctl.h"
+#include "standing.h"
 #include "util.h"
 
 #define AS_ROOT "run remusctl doctor as root"
@@ -38,7 +40,9 @@ static int each_definition(const struct doctor *d, visit_fn *visit, void *ctx)
 	for (int i = 0; i < n; i++) {
 		snprintf(path, sizeof(path), "%s/%s", d->config_dir, files[i]->d_name);
 		doctor_step(d, path);
-		visit(d, path, ctx);
+		if (strcmp(files[i]->d_name, "witness.conf") != 0 ||
+		    !standing_is_witness_file(d->config_dir, "witness"))
+			visit(d, path, ctx);
 		free(files[i]);
 	}
 	free(files);
@@ -201,6 +205,22 @@ static void check_loaded(const struct doctor *d, struct vm_config *c, bool whole
 			check_bridge(d, c->name, &c->nic[i]);
 }
 
+static void report_standing(const struct doctor *d, struct standings *cluster, const char *vm)
+{
+	json_t *s = standing_of(cluster, d->config_dir, vm);
+
+	if (s != NULL)
+		doctor_report(d, doctor_finding(strcmp(show_str(s, "here"), "spare") == 0 ?
+							DOCTOR_OK :
+							DOCTOR_NOTE,
+						"vm",
+						strcmp(show_str(s, "here"), "spare") == 0 ?
+							"" :
+							"check that this is intended",
+						"%s: %s", vm, show_str(s, "text")));
+	json_decref(s);
+}
+
 /* The key is for root alone, so others get the checks that do not need it. */
 static void check_one(const struct doctor *d, const char *path, void *ctx)
 {
@@ -209,7 +229,8 @@ static void check_one(const struct doctor *d, const char *path, void *ctx)
 	bool whole = vm_config_load(&c, path, err, sizeof(err)) == 0;
 	int rc = whole ? 0 : vm_config_load_text(&c, path, text_err, sizeof(text_err));
 
-	(void)ctx;
+	if (rc == 0)
+		report_standing(d, ctx, c->name);
 	if (!whole && !d->root && (rc == 0 || rc == -EACCES))
 		doctor_report(d, doctor_finding(DOCTOR_UNKNOWN, "vm", AS_ROOT, "%s", err));
 	else if (!whole)
@@ -222,8 +243,10 @@ static void check_one(const struct doctor *d, const char *path, void *ctx)
 
 void doctor_check_vms(const struct doctor *d)
 {
-	int n = each_definition(d, check_one, NULL);
+	struct standings cluster = { 0 };
+	int n = each_definition(d, check_one, &cluster);
 
+	standings_free(&cluster);
 	if (n == 0 || n == -ENOENT)
 		doctor_report(d, doctor_finding(
 					 DOCTOR_NOTE, "vm",

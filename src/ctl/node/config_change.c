@@ -53,19 +53,20 @@ static int begin_member(struct config_change *c, struct node_member *m, char *er
 	return rc;
 }
 
-static bool takes_part(const struct node_group *g, const char *node)
+static enum ctl_exit discard_edits(struct config_change *c, char *err, size_t err_bytes)
 {
-	for (const struct node_member *m = g->member; m < g->member + g->members; m++)
-		if (strcmp(m->node.name, node) == 0)
-			return true;
-	return false;
+	for (unsigned int i = 0; i < c->group->members; i++)
+		if (begin_member(c, &c->group->member[i], err, err_bytes) < 0)
+			return CTL_REFUSED;
+	return CTL_DONE;
 }
 
 /* It would count as a backup, without the device or the key. */
-static enum ctl_exit refuse_absent_peer(const struct node_group *g, char *err, size_t err_bytes)
+static enum ctl_exit refuse_absent_peer(struct node_group *g, char *err, size_t err_bytes)
 {
 	for (const struct node_member *m = g->member; m < g->member + g->members; m++)
-		if (status_view(m->status).link_up && !takes_part(g, show_str(m->status, "peer")))
+		if (status_view(m->status).link_up &&
+		    node_group_member(g, show_str(m->status, "peer")) == NULL)
 			return set_err(
 				err, err_bytes, CTL_REFUSED,
 				"nothing was changed: %s is connected to %s, so it needs the "
@@ -95,9 +96,8 @@ enum ctl_exit config_change_open(struct config_change **out, const struct ctl *c
 			ctl->vm);
 		x = CTL_USAGE;
 	}
-	for (unsigned int i = 0; x == CTL_DONE && i < c->group->members; i++)
-		if (begin_member(c, &c->group->member[i], err, err_bytes) < 0)
-			x = CTL_REFUSED;
+	if (x == CTL_DONE)
+		x = discard_edits(c, err, err_bytes);
 	if (x == CTL_DONE)
 		*out = c;
 	else
@@ -312,6 +312,46 @@ enum ctl_exit config_change_commit(struct config_change *c, char *err, size_t er
 	return x;
 }
 
+/* No node can tell this by itself.  An older one reports no sizes. */
+static enum ctl_exit compare_images(struct config_change *c, size_t disk, char *err,
+				    size_t err_bytes)
+{
+	const struct node_member *primary = node_group_primary(c->group);
+	const json_t *model = primary == NULL ? NULL : json_array_get(primary->images, disk);
+	const struct vm_disk *d = &config_change_config(c)->disk[disk];
+
+	if (model == NULL)
+		return CTL_DONE;
+	if (json_integer_value(model) < 0)
+		return set_err(
+			err, err_bytes, CTL_REFUSED,
+			"nothing was changed: the image does not exist on %s, where the guest runs: create it there",
+			primary->node.name);
+	for (unsigned int i = 0; i < c->group->members; i++) {
+		const struct node_member *m = &c->group->member[i];
+		json_int_t bytes = json_integer_value(json_array_get(m->images, disk));
+
+		if (d->readonly && bytes > 0 && bytes != json_integer_value(model))
+			return set_err(
+				err, err_bytes, CTL_REFUSED,
+				"nothing was changed: the image has another size on %s than on %s: copy it again",
+				m->node.name, primary->node.name);
+	}
+	return CTL_DONE;
+}
+
+enum ctl_exit config_change_try(struct config_change *c, int disk, char *err, size_t err_bytes)
+{
+	struct node_change change = { .trial = true,
+				      .attaches = disk >= 0 &&
+						  !config_change_config(c)->disk[disk].readonly };
+	enum ctl_exit x = node_group_install(c->group, &change, err, err_bytes);
+
+	if (x == CTL_DONE && disk >= 0)
+		x = compare_images(c, (size_t)disk, err, err_bytes);
+	return discard_edits(c, err, err_bytes) == CTL_DONE ? x : CTL_REFUSED;
+}
+
 /* ---- requests ---- */
 
 static enum ctl_exit find_member(struct config_change *c, const char *node, struct node_member **m,
@@ -320,10 +360,7 @@ static enum ctl_exit find_member(struct config_change *c, const char *node, stru
 	struct node_group *g = c->group;
 	enum ctl_exit x = node == NULL ? node_group_refresh(g, err, err_bytes) : CTL_DONE;
 
-	*m = node == NULL ? node_group_primary(g) : NULL;
-	for (unsigned int i = 0; node != NULL && i < g->members; i++)
-		if (strcmp(g->member[i].node.name, node) == 0)
-			*m = &g->member[i];
+	*m = node == NULL ? node_group_primary(g) : node_group_member(g, node);
 	if (x != CTL_DONE || *m != NULL)
 		return x;
 	if (node == NULL)
@@ -352,6 +389,7 @@ static enum ctl_exit send_to(struct config_change *c, const char *node, bool to_
 enum ctl_exit config_change_ask(struct config_change *c, const char *node, json_t *request,
 				json_t **reply, char *err, size_t err_bytes)
 {
+	c->group->changed |= strcmp(show_str(request, "cmd"), "unplug") == 0;
 	return send_to(c, node, true, request, reply, err, err_bytes);
 }
 

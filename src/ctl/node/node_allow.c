@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "node_allow.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "cluster_key.h"
 #include "config_file.h"
+#include "config_quote.h"
 #include "config_value.h"
+#include "key_file.h"
 #include "util.h"
 #include "vm_config_diff.h"
 
@@ -45,22 +49,68 @@ static void ask_for(struct judge *j, const char *key, const char *line_key, cons
 
 /* ---- the lines that are allowed ---- */
 
+static const char *const judged_as_paths[] = { "disk",	  "kernel",   "initrd", "firmware",
+					       "console", "new_disk", NULL };
+
+static bool is_among(const char *key, const char *const *keys)
+{
+	while (*keys != NULL && strcmp(*keys, key) != 0)
+		keys++;
+	return *keys != NULL;
+}
+
+struct allow_file {
+	FILE *lines;
+	unsigned int line;
+	char path[PATH_MAX], err[PATH_MAX + 256];
+};
+
+/* NULL: none.  It leaves *value without its comment and quotes. */
+static const char *fault_of(const char *key, char **value)
+{
+	bool is_path = strcmp(key, "path") == 0;
+
+	*value = config_uncomment(*value);
+	if (!is_path && !vm_config_is_key(key))
+		return "is an unknown key: write path, or a key of remus.conf(5)";
+	if (is_among(key, judged_as_paths))
+		return "allows nothing: write 'path = ' and the file or its directory";
+	/* The others may end in a quoted word. */
+	if (config_unquote(value) < 0 && is_path)
+		return "has an unmatched quote: remove it";
+	if (**value == '\0')
+		return "has no value: remove the line";
+	if (is_path && (**value != '/' || strchr(*value, '*') != NULL))
+		return "must be absolute, and without '*': a directory includes all below it";
+	return NULL;
+}
+
+/* A value also counts as it is written, since that is how a refusal prints it. */
 static int add_line(void *ctx, char *key, char *value)
 {
-	fprintf(ctx, "%s = %s\n", key, value);
+	struct allow_file *a = ctx;
+	const char *fault;
+
+	for (char *k = key; *k != '\0'; k++)
+		*k = (char)tolower((unsigned char)*k);
+	fprintf(a->lines, "%s = %s\n", key, value);
+	fault = fault_of(key, &value);
+	if (fault != NULL)
+		return set_err(a->err, sizeof(a->err), -EINVAL, "%s:%u: '%s' %s", a->path, a->line,
+			       key, fault);
+	fprintf(a->lines, "%s = %s\n", key, value);
 	return 0;
 }
 
 static void add_file(struct judge *j, FILE *f, const char *vm)
 {
-	char path[PATH_MAX], err[PATH_MAX + 128];
-	unsigned int line;
+	struct allow_file a = { .lines = f };
 	int rc;
 
-	snprintf(path, sizeof(path), "%s/%s%sallow", j->files->dir, vm, *vm == '\0' ? "" : ".");
-	rc = config_file_read(path, &line, add_line, f, err, sizeof(err));
+	snprintf(a.path, sizeof(a.path), "%s/%s%sallow", j->files->dir, vm, *vm == '\0' ? "" : ".");
+	rc = config_file_read(a.path, &a.line, add_line, &a, a.err, sizeof(a.err));
 	if (rc < 0 && rc != -ENOENT)
-		say(j, "%s", err);
+		say(j, "%s", a.err);
 }
 
 static void add_values(struct judge *j, FILE *f, const struct vm_config *c)
@@ -115,19 +165,10 @@ static bool has_line(const struct judge *j, const char *key, const char *value)
 
 /* ---- values ---- */
 
-static bool is_among(const char *key, const char *const *keys)
-{
-	while (*keys != NULL && strcmp(*keys, key) != 0)
-		keys++;
-	return *keys != NULL;
-}
-
 static bool is_guarded(const struct judge *j, const char *key, const char *value)
 {
 	static const char *const always[] = { "qemu_binary", "qemu_arg", "on_change", "group",
 					      "driver",	     "gate",	 NULL };
-	static const char *const judged_as_paths[] = { "disk",	  "kernel",   "initrd", "firmware",
-						       "console", "new_disk", NULL };
 	static const char *const not_of_this_host[] = { "append", "witness", "recover", NULL };
 
 	if (is_among(key, judged_as_paths) || is_among(key, not_of_this_host))
@@ -265,10 +306,27 @@ static bool collides(void *ctx, const struct use *theirs)
 	return (theirs->writes || u->writes) && node_same_file(theirs->path, u->path);
 }
 
+/* Also of a file that is yet to be created. */
+static bool leads_to(const char *path, const char *file)
+{
+	struct place a, b;
+
+	return node_same_file(path, file) ||
+	       (resolve(path, &a) && resolve(file, &b) && strcmp(a.real, b.real) == 0);
+}
+
+static bool is_replication_key_of(const struct vm_config *c, const char *path)
+{
+	char second[PATH_MAX];
+
+	snprintf(second, sizeof(second), "%s" KEY_FILE_OTHER, c->key_file);
+	return leads_to(path, c->key_file) || leads_to(path, second);
+}
+
 static bool is_key_of(const struct vm_config *c, const char *path)
 {
-	return node_same_file(c->key_file, path) ||
-	       (c->witness_key != NULL && node_same_file(c->witness_key, path));
+	return is_replication_key_of(c, path) ||
+	       (c->witness_key != NULL && leads_to(path, c->witness_key));
 }
 
 static bool belongs_to(void *ctx, const struct vm_config *other)
@@ -341,12 +399,44 @@ static bool judge_use(void *ctx, const struct use *u)
 		    "%s %s is not a file or a block device here, and cannot be created: "
 		    "correct the path",
 		    u->key, u->path);
+	else if (leads_to(u->path, COROSYNC_KEY))
+		say(j, "%s %s is the cluster's secret: choose another file", u->key, u->path);
 	else if (node_files_others(j->files, belongs_to, &p))
 		say(j, "%s %s belongs to the VM %s: choose another file", u->key, u->path, p.other);
 	else if (!is_listed(&p) &&
 		 (p.unknown || may_be_the_hosts(&p) || !any_trusted(&p, is_beside)))
 		ask_for(j, u->key, "path", u->path);
 	return false;
+}
+
+/* VMs share their witnesses' key. */
+static bool has_as_key(void *ctx, const struct vm_config *other)
+{
+	struct place *p = ctx;
+
+	if (other == NULL ||
+	    !(p->use->writes ? is_key_of : is_replication_key_of)(other, p->use->path))
+		return false;
+	memcpy(p->other, other->name, sizeof(p->other));
+	return true;
+}
+
+/* A VM keeps a key that it shares already, and a new one may share CONFIG_DIR/key. */
+static void judge_key(struct judge *j, const struct use *u)
+{
+	struct place p = { .judge = j, .use = u };
+	char shared[PATH_MAX];
+
+	snprintf(shared, sizeof(shared), "%s/key", j->files->dir);
+	if (u->path == NULL || (j->trusted[0] == NULL && strcmp(u->path, shared) == 0))
+		return;
+	for (size_t i = 0; i < NODE_TRUSTED; i++)
+		if (j->trusted[i] != NULL && is_key_of(j->trusted[i], u->path))
+			return;
+	if (u->writes && leads_to(u->path, COROSYNC_KEY))
+		say(j, "%s %s is the cluster's secret: choose another file", u->key, u->path);
+	else if (node_files_others(j->files, has_as_key, &p))
+		say(j, "%s %s belongs to the VM %s: choose another file", u->key, u->path, p.other);
 }
 
 unsigned int node_allow(const struct node_files *f,
@@ -359,6 +449,8 @@ unsigned int node_allow(const struct node_files *f,
 
 	if (collect_lines(&j)) {
 		judge_values(&j);
+		judge_key(&j, &(struct use){ "key_file", wanted->key_file, true });
+		judge_key(&j, &(struct use){ "witness_key", wanted->witness_key, false });
 		(void)each_use(wanted, judge_use, &j);
 	} else {
 		say(&j, "out of memory");

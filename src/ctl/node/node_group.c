@@ -6,11 +6,9 @@
 #include <stdlib.h>
 #include <sys/random.h>
 
-#include "key_file.h"
+#include "node_roster.h"
 #include "util.h"
 
-#define CONNECT_MS 10000
-#define LOOK_MS 3000
 #define REPLY_MS 5000 /* after the node's own wait */
 
 /* ---- requests ---- */
@@ -18,7 +16,7 @@
 static enum ctl_exit exchange(struct node_group *g, struct node_member *m, const json_t *request,
 			      json_t **reply, char *err, size_t err_bytes)
 {
-	int ms = g->ctl->timeout_ms + REPLY_MS;
+	int ms = g->ctl->timeout_ms > INT_MAX - REPLY_MS ? -1 : g->ctl->timeout_ms + REPLY_MS;
 	char why[300] = "the connection was lost";
 
 	if (m == g->self) {
@@ -111,6 +109,7 @@ static enum ctl_exit read_all(struct node_group *g, char *err, size_t err_bytes)
 		snprintf(m->id, sizeof(m->id), "%s", show_str(r, "id"));
 		snprintf(m->state, sizeof(m->state), "%s", show_str(r, "state"));
 		m->preserved = json_is_true(json_object_get(r, "preserved"));
+		m->knows_attaches = json_is_true(json_object_get(r, "attaches"));
 		json_decref(r);
 	}
 	return x;
@@ -130,6 +129,24 @@ enum ctl_exit node_group_refresh(struct node_group *g, char *err, size_t err_byt
 	}
 	*err = '\0';
 	return CTL_DONE;
+}
+
+const json_t *node_group_status(struct node_group *g, struct node_member *m)
+{
+	char ignored[8];
+
+	json_decref(m->status);
+	(void)node_group_ask(g, m, json_pack("{s:s}", "cmd", "status"), &m->status, ignored,
+			     sizeof(ignored));
+	return m->status;
+}
+
+struct node_member *node_group_member(struct node_group *g, const char *name)
+{
+	for (struct node_member *m = g->member; m < g->member + g->members; m++)
+		if (strcmp(m->node.name, name) == 0)
+			return m;
+	return NULL;
 }
 
 static bool is_primary(const struct node_member *m)
@@ -234,7 +251,8 @@ static json_t *prepare_request(const struct node_group *g, const struct node_mem
 			       const struct node_change *c, const char *id)
 {
 	return json_pack(
-		"{s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "op", "prepare", "id", id, "old_conf",
+		"{s:s, s:s, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "op", "prepare", "id", id,
+		"adopts", c->adopts, "attaches", c->attaches, "old_conf",
 		config_doc_pack_text(m->conf.text), "old_next", config_doc_pack_text(m->next.text),
 		"conf", config_doc_pack_text(m->new_conf.text), "next",
 		config_doc_pack_text(m->new_next.text), "own",
@@ -253,12 +271,18 @@ static enum ctl_exit prepare_all(struct node_group *g, const struct node_change 
 		json_t *r = NULL, *line;
 		size_t i;
 
+		if (c->trial && (m->lacks_files || (c->attaches && !m->knows_attaches)))
+			continue;
 		if (node_group_call(g, m, prepare_request(g, m, c, id), &r, why, sizeof(why)) !=
 		    CTL_DONE) {
 			if (x == CTL_DONE)
-				set_err(err, err_bytes, -EIO, "nothing was changed: %s", why);
+				set_err(err, err_bytes, -EIO, "%s: %s",
+					g->changed ? "only a part is done" : "nothing was changed",
+					why);
 			x = CTL_REFUSED;
 		}
+		json_decref(m->images);
+		m->images = json_incref(json_object_get(r, "images"));
 		json_array_foreach(json_object_get(r, "problems"), i, line)
 			if (json_is_string(line))
 				fprintf(stderr, "remusctl: %s: on %s: %s\n", g->ctl->vm,
@@ -274,6 +298,7 @@ static enum ctl_exit commit_all(struct node_group *g, const char *id, char *err,
 	enum ctl_exit x = CTL_DONE;
 	char why[1024];
 
+	g->changed = true;
 	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
 		if (order(g, m, "commit", id, why, sizeof(why)) == CTL_DONE || x != CTL_DONE)
 			continue;
@@ -329,172 +354,19 @@ enum ctl_exit node_group_install(struct node_group *g, const struct node_change 
 	return CTL_OUTCOME_UNKNOWN;
 }
 
-/* ---- who takes part ---- */
-
-struct roster {
-	struct vm_node node[NODE_GROUP_MAX];
-	unsigned int nodes;
-	char self[VM_NAME_MAX + 1];
-	struct node_key key[2];
-};
-
-/* The first address of a name counts: that of the configuration in force. */
-static void enlist(struct roster *r, const struct vm_config *c)
-{
-	int self = c == NULL ? -1 : node_self(c);
-
-	if (self >= 0 && r->self[0] == '\0')
-		memcpy(r->self, c->listed[self].name, sizeof(r->self));
-	for (unsigned int i = 0; c != NULL && i < c->nodes && r->nodes < NODE_GROUP_MAX; i++) {
-		unsigned int at = 0;
-
-		while (at < r->nodes && strcmp(r->node[at].name, c->listed[i].name) != 0)
-			at++;
-		if (at == r->nodes)
-			r->node[r->nodes++] = c->listed[i];
-	}
-}
-
-static int by_name(const void *a, const void *b)
-{
-	return strcmp(((const struct vm_node *)a)->name, ((const struct vm_node *)b)->name);
-}
-
-/* `list` is separated by commas, and may be NULL. */
-static bool is_named(const char *list, const char *name)
-{
-	for (size_t n; list != NULL && *list != '\0'; list += n + (list[n] == ',')) {
-		n = strcspn(list, ",");
-		if (n == strlen(name) && strncmp(list, name, n) == 0)
-			return true;
-	}
-	return false;
-}
-
-static int read_keys(struct roster *r, const struct node_files *f, const struct vm_config *first,
-		     char *err, size_t err_bytes)
-{
-	char ignored[8];
-	int rc = first != NULL ? key_file_read(first->key_file, r->key[0].data, &r->key[0].bytes,
-					       err, err_bytes) :
-				 node_files_key(f, false, &r->key[0], err, err_bytes);
-
-	if (first == NULL || rc < 0) /* a node without a configuration has one key */
-		(void)node_files_key(f, true, &r->key[1], ignored, sizeof(ignored));
-	return rc;
-}
-
-static int make_roster(struct roster *r, const struct node_group *g, const struct vm_config *wanted,
-		       char *err, size_t err_bytes)
-{
-	const struct node_files *f = &g->session.files;
-	struct config_doc conf = { 0 }, next = { 0 }, recorded = { 0 };
-	json_t *change = node_files_change(f);
-	int rc = node_files_read(f, &conf, &next, err, err_bytes);
-
-	take_doc(g, json_object_get(change, "conf"), f->change, &recorded);
-	json_decref(change);
-	enlist(r, conf.cfg);
-	enlist(r, next.cfg);
-	enlist(r, recorded.cfg);
-	enlist(r, wanted);
-	qsort(r->node, r->nodes, sizeof(r->node[0]), by_name);
-	if (rc == 0 && r->nodes == 0)
-		rc = set_err(err, err_bytes, -ENOENT, "%s is %s: see 'remusctl %s%s'", f->conf,
-			     conf.text == NULL ? "missing" : "invalid",
-			     conf.text == NULL ? "list" : "check ", conf.text == NULL ? "" : f->vm);
-	else if (rc == 0 && r->self[0] == '\0')
-		rc = set_err(err, err_bytes, -ENOENT,
-			     "this host is not a node of %s: run the command on %s", f->vm,
-			     r->node[0].name);
-	if (rc == 0)
-		rc = read_keys(r, f,
-			       conf.text != NULL ? NULL :
-			       wanted != NULL	 ? wanted :
-						   recorded.cfg,
-			       err, err_bytes);
-	config_doc_free(&conf);
-	config_doc_free(&next);
-	config_doc_free(&recorded);
-	return rc;
-}
-
-/* While the key changes, either side may be ahead. */
-static int connect_member(struct node_group *g, struct node_member *m, const struct roster *r,
-			  int timeout_ms, char *err, size_t err_bytes)
-{
-	struct node_greeting greeting = { .second_key = false };
-	int rc = -EACCES;
-	char why[300];
-
-	snprintf(greeting.vm, sizeof(greeting.vm), "%s", g->ctl->vm);
-	for (unsigned int i = 0; rc == -EACCES && i < 4 && r->key[i / 2].bytes > 0; i++) {
-		greeting.second_key = i % 2 != 0;
-		rc = node_link_connect(&m->link, g->apart, &m->node, &greeting, &r->key[i / 2],
-				       timeout_ms, why, sizeof(why));
-	}
-	if (rc == -EACCES)
-		return set_err(err, err_bytes, rc,
-			       "%s does not accept the key: copy this node's key_file there; for a "
-			       "new VM it must be %s or %s/key",
-			       m->node.name, g->session.files.key, g->ctl->config_dir);
-	if (rc < 0)
-		return set_err(
-			err, err_bytes, rc,
-			"cannot reach remus-node on %s (%s): run 'systemctl enable --now "
-			"remus-node' there, after an upgrade if it has no such unit, and open "
-			"TCP port %d",
-			m->node.name, why, NODE_PORT);
-	return 0;
-}
-
-static int gather(struct node_group *g, const struct roster *r, enum node_group_mode mode,
-		  char *err, size_t err_bytes)
-{
-	int ms = (int)min_u64(mode == GROUP_LOOK ? LOOK_MS : CONNECT_MS,
-			      (uint64_t)g->ctl->timeout_ms);
-	char why[PATH_MAX];
-
-	for (unsigned int i = 0; i < r->nodes; i++) {
-		struct node_member *m = &g->member[g->members];
-
-		m->node = r->node[i];
-		if (strcmp(m->node.name, r->self) == 0) {
-			g->self = m;
-		} else if (is_named(g->ctl->without, m->node.name)) {
-			g->absent++;
-			continue;
-		} else if (connect_member(g, m, r, ms, why, sizeof(why)) < 0) {
-			if (mode == GROUP_CHANGE)
-				return set_err(err, err_bytes, -EHOSTUNREACH,
-					       "nothing was changed: %s; if that node is down, add "
-					       "--without %s",
-					       why, m->node.name);
-			json_array_append_new(g->unreached, json_string(why));
-			g->absent++;
-			continue;
-		}
-		g->members++;
-	}
-	return 0;
-}
+/* ---- opening ---- */
 
 static enum ctl_exit begin(struct node_group *g, enum node_group_mode mode,
 			   const struct vm_config *wanted, char *err, size_t err_bytes)
 {
-	struct roster r = { .nodes = 0 };
-	enum ctl_exit x = CTL_DONE;
+	enum ctl_exit x;
 	char why[256] = "";
 
 	if (apart_new(&g->apart, "remus-node-tls", why, sizeof(why)) < 0) {
 		set_err(err, err_bytes, -EIO, "cannot start the sandbox for TLS: %s", why);
 		return CTL_CANNOT_ASK;
 	}
-	if (make_roster(&r, g, wanted, err, err_bytes) < 0)
-		x = CTL_USAGE;
-	else if (gather(g, &r, mode, err, err_bytes) < 0)
-		x = CTL_REFUSED;
-	explicit_bzero(r.key, sizeof(r.key));
+	x = node_roster_connect(g, mode, wanted, err, err_bytes);
 	if (x != CTL_DONE || mode == GROUP_LOOK)
 		return x == CTL_DONE ? read_all(g, err, err_bytes) : x;
 	for (unsigned int i = 0; x == CTL_DONE && i < g->members; i++)
@@ -542,9 +414,10 @@ void node_group_close(struct node_group *g)
 		config_doc_free(&m->next);
 		config_doc_free(&m->new_conf);
 		config_doc_free(&m->new_next);
+		json_decref(m->images);
 		json_decref(m->status);
 	}
-	node_files_unlock(&g->session.files);
+	node_session_end(&g->session);
 	apart_free(g->apart);
 	json_decref(g->unreached);
 	free(g);

@@ -25,6 +25,9 @@ struct node_member {
 	char id[40], state[16];		      /* of its recorded change; "": none */
 	bool preserved;			      /* a guest or a replica waits for remusd */
 	json_t *status;			      /* of its remusd; NULL: none runs */
+	json_t *images;			      /* of its last reply to prepare */
+	bool lacks_files;		      /* a trial leaves it out */
+	bool knows_attaches;		      /* of struct node_change; 0.3.0 does not */
 };
 
 struct node_group {
@@ -35,6 +38,7 @@ struct node_group {
 	unsigned int members;
 	unsigned int absent; /* nodes that are not among them */
 	json_t *unreached;   /* a line for each that was tried */
+	bool changed;	     /* the command has had an effect */
 };
 
 enum node_group_mode {
@@ -42,6 +46,9 @@ enum node_group_mode {
 	GROUP_SETTLE, /* takes the nodes that answer */
 	GROUP_LOOK,   /* the same, and neither locks nor settles */
 };
+
+/* Is it among those of --without? */
+bool node_is_left_out(const struct ctl *ctl, const char *name);
 
 /* The nodes are those of this node's files and of `wanted`, which may be NULL. */
 enum ctl_exit node_group_open(struct node_group **out, const struct ctl *ctl,
@@ -56,9 +63,12 @@ enum ctl_exit node_group_call(struct node_group *g, struct node_member *m, json_
 enum ctl_exit node_group_ask(struct node_group *g, struct node_member *m, json_t *request,
 			     json_t **reply, char *err, size_t err_bytes);
 
+/* Of one member; NULL if its remusd does not answer. */
+const json_t *node_group_status(struct node_group *g, struct node_member *m);
 /* Asks for each member's status again. */
 enum ctl_exit node_group_refresh(struct node_group *g, char *err, size_t err_bytes);
-struct node_member *node_group_primary(struct node_group *g); /* NULL: none */
+struct node_member *node_group_primary(struct node_group *g);		       /* NULL: none */
+struct node_member *node_group_member(struct node_group *g, const char *name); /* the same */
 /* Refuses if a member's remusd, or one that is connected to it, is too old to reload. */
 enum ctl_exit node_group_check_versions(const struct node_group *g, char *err, size_t err_bytes);
 
@@ -67,6 +77,8 @@ struct node_change {
 	const struct node_key *key; /* NULL: it stays */
 	bool trial;		    /* only check */
 	bool restart;		    /* no guest runs: each remusd restarts with the files */
+	bool adopts;		    /* libvirt has the disks here */
+	bool attaches;		    /* a trial: the last disk is new */
 };
 
 /* Installs each member's new_conf and new_next, and reloads; the results are those of

@@ -17,7 +17,7 @@
 
 struct greeting_bytes {
 	char magic[sizeof(MAGIC)];
-	char second_key; /* 0 or 1 */
+	uint8_t key; /* enum node_key_kind */
 	char vm[VM_NAME_MAX + 1];
 };
 
@@ -122,17 +122,22 @@ int node_link_connect(struct node_link **out, struct apart *apart, const struct 
 		      char *err, size_t err_bytes)
 {
 	int rc, fd = socket(node->addr.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	struct greeting_bytes b = { .magic = MAGIC, .second_key = (char)g->second_key };
+	struct greeting_bytes b = { .magic = MAGIC, .key = (uint8_t)g->key };
 	uint64_t deadline = deadline_in(timeout_ms);
 
 	if (fd < 0)
 		return set_err(err, err_bytes, -EIO, "socket: %s", strerror(errno));
 	snprintf(b.vm, sizeof(b.vm), "%s", g->vm);
 	rc = connect_to(fd, node, deadline, err, err_bytes);
-	if (rc == 0 && send(fd, &b, sizeof(b), MSG_NOSIGNAL) != sizeof(b))
-		rc = set_err(err, err_bytes, -ECONNRESET, "the connection was closed");
-	if (rc == 0)
-		rc = start_tls(out, apart, TLS_CLIENT, fd, g->vm, key, deadline, err, err_bytes);
+	if (rc == 0) {
+		if (send(fd, &b, sizeof(b), MSG_NOSIGNAL) != sizeof(b))
+			rc = set_err(err, err_bytes, -ECONNRESET, "the connection was closed");
+		else
+			rc = start_tls(out, apart, TLS_CLIENT, fd, g->vm, key, deadline, err,
+				       err_bytes);
+		if (rc < 0 && rc != -EACCES && rc != -ETIMEDOUT)
+			rc = -EBUSY;
+	}
 	close(fd);
 	return rc;
 }
@@ -157,7 +162,7 @@ int node_link_greeting(int fd, struct node_greeting *g, int timeout_ms, char *er
 	    !vm_name_ok(b.vm))
 		return set_err(err, err_bytes, -EBADMSG, "the client is not remusctl");
 	memcpy(g->vm, b.vm, sizeof(g->vm));
-	g->second_key = b.second_key != 0;
+	g->key = b.key <= NODE_KEY_CLUSTER ? (enum node_key_kind)b.key : NODE_KEY_SECOND;
 	return 0;
 }
 

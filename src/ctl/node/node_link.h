@@ -23,16 +23,20 @@ struct node_key {
 	size_t bytes; /* 0: none */
 };
 
+/* The VM's are those of node_files_key().  Versions up to 0.3.0 take the third for the second. */
+enum node_key_kind { NODE_KEY_FIRST, NODE_KEY_SECOND, NODE_KEY_CLUSTER };
+
 struct node_greeting {
 	char vm[VM_NAME_MAX + 1];
-	bool second_key; /* the service is to use its second key: node_files_key() */
+	enum node_key_kind key; /* that the service is to use */
 };
 
 struct node_link;
 
 /* All of these: 0, or -errno with a line.  -EACCES: the keys differ. */
 
-/* To NODE_PORT at the address of `node`. */
+/* To NODE_PORT at the address of `node`.  -EBUSY: the service has closed the connection at once, as it
+ * does when it has too many. */
 int node_link_connect(struct node_link **out, struct apart *apart, const struct vm_node *node,
 		      const struct node_greeting *g, const struct node_key *key, int timeout_ms,
 		      char *err, size_t err_bytes);

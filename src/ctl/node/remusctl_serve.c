@@ -5,7 +5,7 @@
  *	listener ─┬─ a process for each connection ── TLS, unprivileged
  *	          '─ a process that settles interrupted changes, while there are any
  *
- * The listener reads neither the network nor a key, so a connection's processes know one VM's key.
+ * The listener reads neither the network nor a key, so a connection's processes know one key.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -19,9 +19,13 @@
 #include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "background.h"
+#include "child_run.h"
+#include "cluster_key.h"
 #include "config_value.h"
 #include "log.h"
 #include "node_group.h"
@@ -62,11 +66,14 @@ bool ctl_is_served(const char *config_dir)
 /* ---- a connection ---- */
 
 static int authenticate(struct node_link **link, struct node_session *s, struct apart *apart,
-			int fd, bool second_key, char *err, size_t err_bytes)
+			int fd, enum node_key_kind kind, char *err, size_t err_bytes)
 {
 	struct node_key key;
 	char why[512];
-	bool has_key = node_files_key(&s->files, second_key, &key, why, sizeof(why)) == 0;
+	bool has_key = (kind == NODE_KEY_CLUSTER ?
+				cluster_key(NULL, key.data, &key.bytes, why, sizeof(why)) :
+				node_files_key(&s->files, kind == NODE_KEY_SECOND, &key, why,
+					       sizeof(why))) == 0;
 	int rc;
 
 	/* With a random key, the caller does not learn which VMs are here. */
@@ -76,6 +83,7 @@ static int authenticate(struct node_link **link, struct node_session *s, struct 
 			return set_err(err, err_bytes, -EIO, "getrandom: %s", strerror(errno));
 	}
 	rc = node_link_accept(link, apart, fd, s->files.vm, &key, HANDSHAKE_MS, err, err_bytes);
+	s->of_cluster = rc == 0 && kind == NODE_KEY_CLUSTER;
 	explicit_bzero(&key, sizeof(key));
 	return rc < 0 && !has_key ? set_err(err, err_bytes, rc, "%s", why) : rc;
 }
@@ -127,12 +135,12 @@ static void serve_connection(const struct ctl *ctl, int fd, const char *host)
 		rc = apart_new(&apart, "remus-node-tls", err, sizeof(err));
 	if (rc == 0) {
 		node_files_init(&s.files, ctl->config_dir, g.vm);
-		rc = authenticate(&link, &s, apart, fd, g.second_key, err, sizeof(err));
+		rc = authenticate(&link, &s, apart, fd, g.key, err, sizeof(err));
 	}
 	close(fd);
 	if (rc == 0) {
 		answer(&s, link, host);
-		node_files_unlock(&s.files);
+		node_session_end(&s);
 	} else {
 		qb_log(LOG_INFO, "refused %s: %s", host, err);
 	}
@@ -295,7 +303,8 @@ static int listen_on(int family)
 	return rc;
 }
 
-enum ctl_exit ctl_serve(const struct ctl *ctl, char *err, size_t err_bytes)
+/* `parent`: of background(); or -1. */
+static enum ctl_exit serve(const struct ctl *ctl, int parent, char *err, size_t err_bytes)
 {
 	struct server s = { .ctl = ctl, .listener = listen_on(AF_INET6) };
 
@@ -312,7 +321,9 @@ enum ctl_exit ctl_serve(const struct ctl *ctl, char *err, size_t err_bytes)
 		return CTL_USAGE;
 	}
 	signals_block_stray();
-	log_init("remus-node", true, 0);
+	log_init("remus-node", parent < 0, 0);
+	if (parent >= 0)
+		background_report(parent, 0);
 	node_witness_start_for(ctl->config_dir);
 	qb_log(LOG_INFO, "listening on TCP port %d", NODE_PORT);
 	for (;;) {
@@ -325,4 +336,36 @@ enum ctl_exit ctl_serve(const struct ctl *ctl, char *err, size_t err_bytes)
 		if (called)
 			accept_one(&s);
 	}
+}
+
+/* For the resource agent.  A unit that the administrator has masked stays off. */
+static enum ctl_exit start_service(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	const char *const argv[] = { "systemctl", "start", "--no-block", "remus-node.service",
+				     NULL };
+	int parent;
+
+	if (ctl_is_served(ctl->config_dir))
+		return CTL_DONE;
+	if (mkdir(ctl->config_dir, 0755) < 0 && errno != EEXIST)
+		return set_err(err, err_bytes, CTL_REFUSED, "%s: %s", ctl->config_dir,
+			       strerror(errno));
+	if (access("/run/systemd/system", F_OK) == 0) /* sd_booted(3) */
+		return child_run(&(struct child_run){ .argv = argv,
+						      .err = CHILD_CAPTURE,
+						      .text = err,
+						      .text_bytes = err_bytes,
+						      .timeout_ms = 5000 }) == 0 ?
+			       CTL_DONE :
+			       CTL_REFUSED;
+	parent = background();
+	if (parent < 0)
+		return set_err(err, err_bytes, CTL_REFUSED, "cannot fork: %s", strerror(-parent));
+	return serve(ctl, parent, err, err_bytes);
+}
+
+enum ctl_exit ctl_serve(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	return ctl->background ? start_service(ctl, err, err_bytes) :
+				 serve(ctl, -1, err, err_bytes);
 }

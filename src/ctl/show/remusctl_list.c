@@ -8,6 +8,7 @@
 
 #include "config_value.h"
 #include "remusctl.h"
+#include "standing.h"
 #include "util.h"
 #include "vm_config.h"
 
@@ -21,7 +22,8 @@ static int is_conf(const struct dirent *d)
 }
 
 /* One VM as JSON: what its remusd says, or why it says nothing. */
-static json_t *one_vm(const struct ctl *ctl, const char *vm, const char *path)
+static json_t *one_vm(const struct ctl *ctl, struct standings *cluster, const char *vm,
+		      const char *path)
 {
 	json_t *j, *reply = NULL, *req = json_pack("{s:s}", "cmd", "status");
 	int ms = ctl->timeout_ms < LIST_TIMEOUT_MS ? ctl->timeout_ms
@@ -41,18 +43,26 @@ static json_t *one_vm(const struct ctl *ctl, const char *vm, const char *path)
 		json_object_set(j, "state", json_object_get(reply, "state"));
 		json_object_set_new(j, "status", json_incref(reply));
 	}
+	if (j != NULL && x == CTL_NO_ANSWER &&
+	    (reply = standing_of(cluster, ctl->config_dir, vm)) != NULL) {
+		json_object_set(j, "standing", reply);
+		json_object_set(j, "error", json_object_get(reply, "text"));
+	}
 	json_decref(reply);
 	return j;
 }
 
-static void list_one(const struct ctl *ctl, json_t *all, const char *file, bool told)
+static void list_one(const struct ctl *ctl, struct standings *cluster, json_t *all,
+		     const char *file, bool told)
 {
 	char path[PATH_MAX], vm[NAME_MAX + 1], clean[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s/%s", ctl->config_dir, file);
 	snprintf(vm, sizeof(vm), "%.*s", (int)(strlen(file) - 5), file);
+	if (standing_is_witness_file(ctl->config_dir, vm))
+		return;
 	if (vm_name_ok(vm))
-		json_array_append_new(all, one_vm(ctl, vm, path));
+		json_array_append_new(all, one_vm(ctl, cluster, vm, path));
 	else if (!told)
 		fprintf(stderr,
 			"remusctl: note: %s is skipped: a VM name may contain only ASCII letters, "
@@ -64,6 +74,7 @@ json_t *list_machines(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	json_t *all = json_array();
 	static bool told; /* top comes here every second */
+	struct standings cluster = { 0 };
 	struct dirent **files;
 	int n = scandir(ctl->config_dir, &files, is_conf, alphasort);
 
@@ -76,10 +87,11 @@ json_t *list_machines(const struct ctl *ctl, char *err, size_t err_bytes)
 		return NULL;
 	}
 	for (int i = 0; i < n; i++) {
-		list_one(ctl, all, files[i]->d_name, told);
+		list_one(ctl, &cluster, all, files[i]->d_name, told);
 		free(files[i]);
 	}
 	free(files);
+	standings_free(&cluster);
 	told = true;
 	return all;
 }

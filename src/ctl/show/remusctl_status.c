@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* remusctl_status.c - all of a machine's status, as a page for people. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "remusctl.h"
@@ -255,7 +256,7 @@ static void rows_absent(FILE *f, const json_t *s)
 								      "attach or detach again");
 }
 
-void show_status(FILE *f, const json_t *s)
+static void put_rows(FILE *f, const json_t *s)
 {
 	const char *conflict = show_str(s, "disks_conflict");
 	const char *recovery = show_str(s, "recovery");
@@ -284,4 +285,19 @@ void show_status(FILE *f, const json_t *s)
 	rows_absent(f, s);
 	show_config_rows(f, s);
 	row_version(f, s);
+}
+
+void show_status(FILE *f, const json_t *s)
+{
+	char *rows = NULL;
+	size_t bytes;
+	FILE *draft = open_memstream(&rows, &bytes);
+
+	if (draft != NULL)
+		put_rows(draft, s);
+	if (draft != NULL && fclose(draft) == 0)
+		screen_put_rows(f, rows);
+	else
+		put_rows(f, s);
+	free(rows);
 }

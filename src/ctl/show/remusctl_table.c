@@ -102,6 +102,24 @@ static void tell_figures(struct row *r, const json_t *s, const json_t *before, d
 	put(r, SENT, PAINT_NONE, rate);
 }
 
+/* standing.h */
+static void tell_standing(struct row *r, const json_t *s)
+{
+	const char *state = show_str(s, "state");
+
+	put(r, HERE, strcmp(show_str(s, "here"), "stopped") == 0 ? PAINT_BAD : PAINT_NONE,
+	    show_str(s, "here"));
+	put(r, OTHER, PAINT_NONE, show_str(s, "primary"));
+	if (strcmp(state, "protected") == 0)
+		put(r, PROTECTION, PAINT_GOOD, state);
+	else if (strcmp(state, "protection-off") == 0)
+		put(r, PROTECTION, PAINT_BUSY, "switched off");
+	else if (strcmp(show_str(s, "copy"), "syncing") == 0)
+		put(r, PROTECTION, PAINT_BUSY, "syncing");
+	else if (*state != '\0')
+		put(r, PROTECTION, PAINT_BAD, "none");
+}
+
 static void tell(struct row *r, const json_t *vm)
 {
 	const json_t *s = json_object_get(vm, "status");
@@ -109,6 +127,10 @@ static void tell(struct row *r, const json_t *vm)
 
 	memset(r, 0, sizeof(*r));
 	put(r, NAME, PAINT_NONE, show_str(vm, "vm"));
+	if (json_object_get(vm, "standing") != NULL) {
+		tell_standing(r, json_object_get(vm, "standing"));
+		return;
+	}
 	if (s == NULL || *show_str(vm, "error") != '\0') {
 		put(r, HERE, PAINT_BAD, "unknown");
 		return;
@@ -132,7 +154,8 @@ static void print_details(FILE *f, const json_t *vm)
 	char text[512];
 
 	if (*show_str(vm, "error") != '\0') {
-		screen_put_long(f, show_str(vm, "error"), DETAIL_INDENT);
+		if (strcmp(show_str(json_object_get(vm, "standing"), "here"), "spare") != 0)
+			screen_put_long(f, show_str(vm, "error"), DETAIL_INDENT);
 	} else if (s != NULL) {
 		show_summary(s, text, sizeof(text));
 		if (status_view(s).output_waits ||

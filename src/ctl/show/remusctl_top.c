@@ -201,7 +201,9 @@ static void print_lines(const json_t *vms)
 		const json_t *s = json_object_get(vm, "status");
 
 		if (s == NULL)
-			snprintf(summary, sizeof(summary), "unknown: %s", show_str(vm, "error"));
+			snprintf(summary, sizeof(summary), "%s%s",
+				 json_object_get(vm, "standing") == NULL ? "unknown: " : "",
+				 show_str(vm, "error"));
 		else
 			show_summary(s, summary, sizeof(summary));
 		printf("%s: %s\n", show_str(vm, "vm"), summary);

@@ -36,6 +36,7 @@
 
 #include "log_preload.h"
 #include "pit_preload.h"
+#include "tap_preload.h"
 #include "ticks_preload.h"
 
 #define PUBLIC __attribute__((visibility("default")))
@@ -154,10 +155,13 @@ int ioctl(int fd, unsigned long request, ...)
 {
 	va_list ap;
 	void *arg;
+	int result;
 
 	va_start(ap, request);
 	arg = va_arg(ap, void *);
 	va_end(ap);
+	if (tap_ioctl(fd, request, arg, &result))
+		return result;
 	if (page == NULL)
 		return log_ioctl(fd, request, arg);
 	switch ((uint32_t)request) { /* QEMU 7.2 passes an int, with its sign extended */

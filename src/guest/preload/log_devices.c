@@ -12,7 +12,8 @@
  * more than 16 colours.  After any change of that map all their pages count as written.  That also
  * covers a page of the flash that has got its old content back.
  *
- * vhost, VFIO, a balloon or an IOMMU would need more, but qemu_args.c lets no guest have them.
+ * vhost, VFIO or an IOMMU would need more, but qemu_args.c lets no guest have them.  A balloon
+ * discards nothing: nobody asks it to inflate, and it may not report free pages.
  */
 #include <stdlib.h>
 #include <string.h>

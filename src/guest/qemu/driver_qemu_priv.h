@@ -25,6 +25,7 @@
 
 #include "driver.h"
 #include "loop.h"
+#include "qemu_arrival.h"
 #include "qemu_blocks.h"
 #include "qemu_clock.h"
 #include "qemu_devices.h"
@@ -120,6 +121,7 @@ struct qemu_standby {
 	size_t firmware_bytes;
 	uint8_t *wanted;   /* activate(): what to load */
 	size_t wanted_bytes;
+	bool arrives;	   /* boot(): `wanted` is of qemu_arrival.h, and no last copy */
 	bool let_go;	   /* `cont` is sent: the memory is an epoch's no more */
 	bool committed;	   /* until then it is */
 	uint32_t delay_ms; /* before the next emulator, while they fail */
@@ -480,6 +482,8 @@ int qemu_activate(struct driver *d, const void *device_state, size_t bytes,
 bool qemu_cancel_activate(struct driver *d);
 const char *qemu_unfit(struct driver *d);
 bool qemu_holds_epoch(const struct driver *d);
+/* BOOTING: the emulator is ready for a guest that arrives. */
+void qemu_arrive(struct driver *d);
 /* RESTARTING: it is ready. */
 void qemu_restarted(struct driver *d);
 /* The process has ended.  True: dealt with, the driver keeps the memory. */

@@ -125,7 +125,7 @@ bool qemu_holds_epoch(const struct driver *d)
 {
 	return d->state == QEMU_RESTARTING || d->state == QEMU_REPLACING || d->state == QEMU_BARE ||
 	       (d->state == QEMU_STANDBY && d->standby.committed) ||
-	       (d->state == QEMU_ACTIVATING && !d->standby.let_go);
+	       (d->state == QEMU_ACTIVATING && !d->standby.let_go && !d->standby.arrives);
 }
 
 bool qemu_standby_ended(struct driver *d, const char *why)
@@ -321,6 +321,17 @@ void qemu_leave_console(struct driver *d)
 	d->qemu.console_fd1 = 0;
 }
 
+static void begin_loading(struct driver *d, struct time_stamp stamp)
+{
+	d->state = QEMU_ACTIVATING;
+	d->standby.let_go = false;
+	advance_clock(d, stamp);
+	attend_console(d);
+	qemu_load_sleep(d);
+	if (load(d) < 0)
+		qemu_give_up(d, "the device state cannot be handed to QEMU");
+}
+
 /* STANDBY.  What fails from here on costs an emulator, not the epoch. */
 static void go_on(struct driver *d)
 {
@@ -345,13 +356,15 @@ static void go_on(struct driver *d)
 	if (d->standby.cpu_lacks[0] != '\0')
 		qb_log(LOG_ERR, "%s: the guest may crash: %s", d->cfg->name, d->standby.cpu_lacks);
 	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
-	d->state = QEMU_ACTIVATING;
-	d->standby.let_go = false;
-	advance_clock(d, t.stamp);
-	attend_console(d);
-	qemu_load_sleep(d);
-	if (load(d) < 0)
-		qemu_give_up(d, "the device state cannot be handed to QEMU");
+	begin_loading(d, t.stamp);
+}
+
+void qemu_arrive(struct driver *d)
+{
+	struct qemu_tail t;
+
+	told(d, d->standby.wanted, d->standby.wanted_bytes, &t);
+	begin_loading(d, t.stamp);
 }
 
 void qemu_restarted(struct driver *d)
@@ -404,6 +417,10 @@ void qemu_on_migration(struct driver *d, const json_t *data)
 
 	if (d->standby.let_go || status == NULL || strcmp(status, "completed") != 0)
 		return;
+	if (d->standby.arrives && qemu_arrival_claim(d->cfg, ARRIVAL_REMUSD) < 0) {
+		qemu_give_up(d, "the guest stays with libvirt");
+		return;
+	}
 	qemu_recover_runs(d->qemu.recover);
 	d->qemu.trouble.asked_ns = now_mono_ns();
 	d->standby.let_go = qemu_command(d, "cont", NULL, on_let_go, COMMAND_MS) == 0;

@@ -63,7 +63,9 @@ static void emulator_ready(struct driver *d)
 		}
 		qb_log(LOG_WARNING, "%s: %s", d->cfg->name, err);
 	}
-	if (boot) {
+	if (d->standby.arrives) {
+		qemu_arrive(d);
+	} else if (boot) {
 		qemu_must_command(d, "cont", NULL, on_booted);
 	} else if (d->state == QEMU_RESTARTING) {
 		qemu_restarted(d);
@@ -97,7 +99,7 @@ static void on_type(void *ctx, int rc, const json_t *value, const char *why)
 			       d->cfg->name, why);
 		strcpy(d->host.own_machine, d->guest.machine);
 	}
-	if (d->state == QEMU_BOOTING)
+	if (d->state == QEMU_BOOTING && !d->standby.arrives)
 		emulator_ready(d);
 	else /* it is to say when a state is loaded */
 		qemu_must_call(d, "migrate-set-capabilities",
@@ -151,7 +153,7 @@ static void ask_for_log(const struct driver *d)
 {
 	const uint64_t pages[LOG_PARTS] = {
 		[LOG_MAIN] = d->cfg->memory_bytes >> REMUS_PAGE_SHIFT,
-		[LOG_SCREEN] = d->cfg->display != NULL ? VM_VRAM_BYTES >> REMUS_PAGE_SHIFT : 0,
+		[LOG_SCREEN] = vm_config_vram_bytes(d->cfg) >> REMUS_PAGE_SHIFT,
 		[LOG_FLASH] = qemu_blocks_flash(&d->guest.blocks) >> REMUS_PAGE_SHIFT,
 	};
 
@@ -356,17 +358,47 @@ static const char *wanted_machine(const struct driver *d)
 	       type;
 }
 
-/* A guest boots in blank memory.  A standby takes what was kept, or what the last guest left. */
-static int get_files(struct driver *d, bool standby, char *err, size_t err_bytes)
+static int cannot_arrive(const struct driver *d, int rc, char *err, size_t err_bytes)
+{
+	return set_err(err, err_bytes, rc, "cannot take the guest over from libvirt: %s: run "
+		       "'remusctl adopt %s' again", strerror(-rc), d->cfg->name);
+}
+
+/* It keeps all CPU features that it has seen. */
+static int expect_arrival(struct driver *d, char *err, size_t err_bytes)
+{
+	char *state = NULL;
+	size_t bytes = 0;
+	int rc = qemu_arrival_state(d->cfg, &state, &bytes);
+
+	if (rc == 0)
+		rc = qemu_stream_make(&d->standby.wanted, &d->standby.wanted_bytes, state, bytes,
+				      NULL, 0);
+	free(state);
+	d->standby.arrives = true;
+	d->guest.cpu.hidden.n = 0;
+	return rc < 0 ? cannot_arrive(d, rc, err, err_bytes) : 0;
+}
+
+/* A guest boots in blank memory.  A standby takes what was kept, or what the last guest left.  The
+ * standby before an arrival has no primary, and the host may lack memory for another copy. */
+static int get_files(struct driver *d, bool standby, bool arrival, char *err, size_t err_bytes)
 {
 	const struct vm_config *cfg = d->cfg;
 	uint64_t bytes = vm_config_image_bytes(cfg);
 	bool left = d->leaves_memory;
+	int rc;
 
 	d->leaves_memory = false;
 	if (left && standby && d->kept == NULL && d->files.ram_bytes == bytes)
 		return 0;
 	qemu_files_free(&d->files);
+	if (arrival) {
+		rc = qemu_files_take(&d->files, qemu_arrival_memory(cfg), bytes);
+		if (rc == 0)
+			rc = d->files.dir_fd = qemu_arrival_directory(cfg);
+		return rc < 0 ? cannot_arrive(d, rc, err, err_bytes) : 0;
+	}
 	return qemu_files_create(&d->files, cfg->ram_dir, cfg->name, bytes,
 				 standby ? d->kept : NULL, err, err_bytes);
 }
@@ -375,6 +407,7 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 		 char *err, size_t err_bytes)
 {
 	const struct vm_config *cfg = d->cfg;
+	bool arrival = d->kept == NULL && qemu_arrival_waits(cfg);
 	int rc;
 
 	if (d->state != QEMU_EMPTY)
@@ -384,7 +417,7 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 	rc = qemu_blocks_of(cfg, &d->guest.blocks, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	rc = get_files(d, state == QEMU_PREPARING, err, err_bytes);
+	rc = get_files(d, state == QEMU_PREPARING, arrival, err, err_bytes);
 	if (rc < 0)
 		return rc;
 	/* A standby begins with it too, for its guest is most likely of that
@@ -397,8 +430,10 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 	if (d->guest.have_net)
 		memcpy(d->guest.net_fd, net_fd, cfg->nics * sizeof(*net_fd));
 	rc = qemu_extras_begin(d, state == QEMU_BOOTING, err, err_bytes);
+	if (rc == 0 && arrival && state == QEMU_BOOTING)
+		rc = expect_arrival(d, err, err_bytes);
 	if (rc == 0)
-		rc = qemu_start_emulator(d, state == QEMU_PREPARING, err, err_bytes);
+		rc = qemu_start_emulator(d, state == QEMU_PREPARING || arrival, err, err_bytes);
 	if (rc < 0) {
 		qemu_teardown(d);
 		return rc;

@@ -26,7 +26,8 @@ void qemu_guest_agent_words(struct qemu_words *w, const struct qemu_start *s)
 	/* Each port adds two queues to every checkpoint, and port 0 is reserved for a console.
 	 * qemu_virtio.c says why there are no ioeventfds. */
 	qemu_word(w, "-device");
-	fputs("virtio-serial-pci,id=qga-bus,max_ports=2,ioeventfd=off", w->f);
+	fprintf(w->f, "virtio-serial-pci,id=qga-bus,max_ports=%u,ioeventfd=off",
+		s->cfg->guest_agent_ports != 0 ? s->cfg->guest_agent_ports : 2);
 	qemu_place(w, s->cfg, &s->cfg->guest_agent_at);
 	qemu_word_end(w);
 	qemu_option(w, "-device",

@@ -106,8 +106,10 @@ static void add_option(struct qemu_plug *p, const char *option, char *value, uns
 	int rc = 0;
 
 	if (netdev) { /* the descriptor has the name that getfd gave it */
-		rc = json_object_set(json_object_get(args, "local"), "str",
-				     json_object_get(args, "id"));
+		json_t *local = json_object_get(args, "local"), *id = json_object_get(args, "id");
+
+		rc = local != NULL ? json_object_set(local, "str", id) :
+				     json_object_set(args, "fd", id);
 		step(p, QEMU_PLUG_PREPARES, "netdev_add", args);
 	} else if (strcmp(option, "-blockdev") == 0) {
 		step(p, QEMU_PLUG_PREPARES, "blockdev-add", args);

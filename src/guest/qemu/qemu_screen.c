@@ -9,7 +9,10 @@ void qemu_screen_words(struct qemu_words *w, const struct vm_config *cfg)
 		return;
 	qemu_option(w, "-vnc", "none");
 	qemu_word(w, "-device");
-	fprintf(w->f, "VGA,id=video0,vgamem_mb=%u", VM_VRAM_BYTES >> 20);
+	if (cfg->display_virtio)
+		fputs("virtio-vga,id=video0", w->f);
+	else
+		fprintf(w->f, "VGA,id=video0,vgamem_mb=%u", VM_VRAM_BYTES >> 20);
 	qemu_place(w, cfg, &cfg->display_at);
 	qemu_word_end(w);
 }

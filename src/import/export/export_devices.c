@@ -23,6 +23,7 @@ struct devices {
 		uint32_t slots; /* in use */
 	} bus[BUSES_MAX];
 	unsigned int buses, nics, usb_controllers;
+	bool has_balloon;
 	unsigned int names[3]; /* of disks so far: vd, sd, hd */
 };
 
@@ -232,8 +233,10 @@ static void nic(struct devices *d)
 	else
 		PUT(d, "<interface type='ethernet'>\n<target dev='%s' managed='%s'/>\n", n->tap,
 		    if_nametoindex(n->tap) == 0 ? "yes" : "no");
-	PUT(d, "<mac address='%s'/>\n<model type='%s'/>\n<rom enabled='no'/>\n", n->mac,
+	PUT(d, "<mac address='%s'/>\n<model type='%s'/>\n", n->mac,
 	    n->model == VM_NIC_VIRTIO ? "virtio" : d->p.type);
+	if (!n->rom)
+		PUT(d, "<rom enabled='no'/>\n");
 	end_with_address(d, "interface");
 }
 
@@ -248,8 +251,18 @@ static void display(struct devices *d)
 	snprintf(host, sizeof(host), "%.*s", (int)(colon - vnc) - 2 * bracket, vnc + bracket);
 	PUT(d, "<graphics type='vnc' port='%u' autoport='no' listen='%s'/>\n",
 	    5900 + (unsigned int)strtoul(colon + 1, NULL, 10), host);
-	PUT(d, "<video>\n<model type='vga' vram='%u'/>\n", VM_VRAM_BYTES >> 10);
+	if (d->x->cfg->display_virtio)
+		PUT(d, "<video>\n<model type='virtio'/>\n");
+	else
+		PUT(d, "<video>\n<model type='vga' vram='%u'/>\n", VM_VRAM_BYTES >> 10);
 	end_with_address(d, "video");
+}
+
+static void balloon(struct devices *d)
+{
+	PUT(d, "<memballoon model='virtio'>\n");
+	end_with_address(d, "memballoon");
+	d->has_balloon = true;
 }
 
 static void agent_bus(struct devices *d)
@@ -367,7 +380,8 @@ static const struct kind {
 	{ "virtio-scsi-pci", scsi, "" },
 	{ "ich9-ahci", sata, "" },
 	{ "qemu-xhci", xhci, "" },
-	{ "VGA", display, "vgamem_mb" },
+	{ "@(VGA|virtio-vga)", display, "vgamem_mb" },
+	{ "virtio-balloon-pci", balloon, "" },
 	{ "virtio-serial-pci", agent_bus, "@(max_ports|ioeventfd)" },
 	{ "virtserialport", agent_channel, "@(bus|nr|chardev)" },
 	{ "virtio-rng*", rng, "" },
@@ -428,5 +442,6 @@ void export_devices(struct exporter *x)
 	/* libvirt would add these two. */
 	if (d.usb_controllers == 0)
 		PUT(&d, "<controller type='usb' model='none'/>\n");
-	PUT(&d, "<memballoon model='none'/>\n");
+	if (!d.has_balloon)
+		PUT(&d, "<memballoon model='none'/>\n");
 }

@@ -423,7 +423,8 @@ static bool fit(struct libvirt *v, xmlNode *domain)
 	if (strcmp(arch, "i686") == 0)
 		import_changed(v->m, "arch i686: the CPU is 64-bit now, which a 32-bit guest does "
 			       "not notice");
-	if (strcmp(type, "qemu") == 0)
+	v->m->emulated = strcmp(type, "qemu") == 0;
+	if (v->m->emulated && !v->m->live)
 		import_changed(v->m, "type 'qemu': it runs on KVM where that works; write accel = "
 			       "tcg to have it emulated");
 	import_machine_type(v->m, machine[0] == '\0' ? "pc" : machine);
@@ -451,6 +452,8 @@ static void read_domain(struct import_machine *m, xmlNode *domain)
 	libvirt_devices(&v);
 	libvirt_buses(&v);
 	libvirt_unread(&v, domain);
+	if (m->live)
+		libvirt_live(&v, domain);
 	if (!v.places && (m->disks > 0 || m->nics > 0))
 		import_changed(m, "the devices have no <address>, so QEMU chooses their PCI "
 				  "addresses: for an installed guest, use the XML that 'virsh "

@@ -65,7 +65,9 @@ static void video(struct libvirt *v, xmlNode *n)
 	}
 	v->has_card = v->m->screen = true;
 	libvirt_place(v, n, &v->m->screen_at);
-	if (type[0] != '\0' && strcmp(type, "vga") != 0 && libvirt_reported(model))
+	v->m->screen_virtio = v->m->live && strcmp(type, "virtio") == 0;
+	if (type[0] != '\0' && strcmp(type, "vga") != 0 && libvirt_reported(model) &&
+	    !v->m->screen_virtio)
 		import_changed(v->m, "video card %s: it is QEMU's standard VGA now, which needs no "
 				     "extra driver", type);
 }
@@ -238,8 +240,15 @@ static void input(struct libvirt *v, xmlNode *n)
 
 static void balloon(struct libvirt *v, xmlNode *n)
 {
+	char place[PLACE_BYTES];
+
 	libvirt_reported(n);
-	if (!libvirt_attr_is(n, "model", "none"))
+	if (libvirt_attr_is(n, "model", "none"))
+		return;
+	if (v->m->live)
+		import_arg(v->m, "-device", "virtio-balloon-pci,id=balloon0%s",
+			   libvirt_place_words(v, n, place, sizeof(place)));
+	else
 		import_left_out(v->m, "the balloon: a guest's memory is fixed under replication");
 }
 
@@ -309,6 +318,8 @@ void libvirt_devices(struct libvirt *v)
 	if (v->has_screen && libvirt_child(v->devices, "video") == NULL)
 		import_changed(v->m, "video card cirrus, libvirt's default: it is QEMU's standard "
 			       "VGA now, which needs no extra driver");
+	if (v->usb.given && !v->usb.off && v->m->live)
+		usb_bus(v);
 	if (v->usb.given && !v->usb.off && !v->usb.used)
 		import_left_out(v->m, "the USB controller: no remaining device uses it");
 }

@@ -167,6 +167,7 @@ void libvirt_nic(struct libvirt *v, xmlNode *i)
 				     "generated one", card, mac);
 	attach(v, i, n, card);
 	model(v, i, n, card);
+	n->no_rom = v->m->live && libvirt_attr_is(libvirt_child(i, "rom"), "enabled", "no");
 	vlan(v, i, n, card);
 	tap(v, i, card);
 	others(v, i, card);

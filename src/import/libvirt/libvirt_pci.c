@@ -267,7 +267,7 @@ void libvirt_buses(struct libvirt *v)
 
 	find_buses(v, 0, 1);
 	for (unsigned int i = 1; i < CONTROLLERS_MAX; i++)
-		if (v->pci[i].wanted && v->pci[i].order > last)
+		if ((v->pci[i].wanted || v->m->live) && v->pci[i].order > last)
 			last = v->pci[i].order;
 	for (unsigned int i = 1; i < CONTROLLERS_MAX; i++) {
 		struct pci_bus *b = &v->pci[i];

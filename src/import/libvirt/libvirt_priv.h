@@ -106,6 +106,11 @@ void libvirt_path(const xmlNode *n, const xmlAttr *a, char path[LIBVIRT_PATH_BYT
 /* May this path go without a note? */
 bool libvirt_is_harmless(const char *path);
 
+/* ---- libvirt_live.c ---- */
+
+/* Fills needs_reboot. */
+void libvirt_live(struct libvirt *v, xmlNode *domain);
+
 /* ---- libvirt_pci.c ---- */
 
 void libvirt_controllers(struct libvirt *v);

@@ -37,6 +37,7 @@ void import_free(struct import_machine *m)
 	lines_free(&m->notes);
 	lines_free(&m->tunings);
 	lines_free(&m->refused);
+	lines_free(&m->needs_reboot);
 	memset(m, 0, sizeof(*m));
 }
 
@@ -86,6 +87,15 @@ void import_left_out(struct import_machine *m, const char *fmt, ...)
 
 	va_start(ap, fmt);
 	add(m, &m->notes, format("not carried over: ", fmt, ap));
+	va_end(ap);
+}
+
+void import_needs_reboot(struct import_machine *m, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	add(m, &m->needs_reboot, format("", fmt, ap));
 	va_end(ap);
 }
 

@@ -42,6 +42,7 @@ struct import_nic {
 	unsigned int vlan;
 	char mac[18]; /* "": computed from the machine's name */
 	enum vm_nic_model model;
+	bool no_rom;
 	struct vm_place at;
 };
 
@@ -66,6 +67,8 @@ struct import_host {
 struct import_machine {
 	const struct import_host *host; /* NULL: the text is all there is */
 	char *tpm_state;		/* with `host`: the file that the caller copies; NULL */
+	bool live;	   /* set by the caller: the guest runs, and its hardware must stay as it is */
+	bool emulated;	   /* by TCG */
 	char name[VM_NAME_MAX + 1];
 	struct import_lines about; /* the owner's own words, for comments */
 	uint64_t memory_bytes;
@@ -87,6 +90,7 @@ struct import_machine {
 	unsigned int nics;
 	bool console;
 	bool screen;
+	bool screen_virtio;
 	unsigned int screen_port; /* 5900 and above; 0: one that follows from the name */
 	struct vm_place screen_at;
 	bool guest_agent;
@@ -99,6 +103,7 @@ struct import_machine {
 	struct import_lines notes;   /* "not carried over: ...", "changed: ..." */
 	struct import_lines tunings; /* of the old host; one note for all */
 	struct import_lines refused; /* why it cannot be imported, each with the next step */
+	struct import_lines needs_reboot; /* with `live`: what cannot stay as it is */
 	int failed;		     /* -ENOMEM */
 };
 
@@ -110,6 +115,8 @@ void import_left_out(struct import_machine *m, const char *fmt, ...)
 void import_changed(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void import_refuse(struct import_machine *m, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
+void import_needs_reboot(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 /* Withdraws the note that begins with "changed: WHAT VALUE:". */
 void import_unchanged(struct import_machine *m, const char *what, const char *value);
@@ -211,10 +218,12 @@ struct import_node {
 /* The TAP interface of card `i`: at most 15 bytes, and no other machine's. */
 void import_tap(const char *name, unsigned int i, char out[16]);
 
-/* The definition.  `node`: two, or NULL: the lines to fill in are comments.  `from`: the file's
- * name, for the first line. */
+/* The definition.  `node`: up to one without a name; or NULL: the lines to fill in are comments.
+ * `from`: the file's name, for the first line. */
 void import_write(const struct import_machine *m, const struct import_node *node,
 		  const char *from, FILE *f);
+/* The same without the nodes, their key and the source of the disks. */
+void import_write_hardware(const struct import_machine *m, const char *from, FILE *f);
 
 /* `text` in the first quotes in which remus.conf(5) reads it as the same: as one of several
  * words, or as all of a value.  False: it cannot be written there. */

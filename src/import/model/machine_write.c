@@ -134,6 +134,9 @@ static void put_nics(FILE *f, const struct import_machine *m)
 		if (n->mac[0] != '\0')
 			fprintf(f, " mac=%s", n->mac);
 		fprintf(f, " model=%s", models[n->model]);
+		if (m->live)
+			fprintf(f, "%s%s", n->model == VM_NIC_VIRTIO ? " offload=on" : "",
+				n->no_rom ? "" : " rom=on");
 		put_place(f, &n->at);
 		fputc('\n', f);
 	}
@@ -154,7 +157,7 @@ static void put_screen(FILE *f, const struct import_machine *m)
 	if (!m->screen)
 		return;
 	key(f, "display");
-	fprintf(f, "vnc:127.0.0.1:%u", screen_number(m));
+	fprintf(f, "vnc:127.0.0.1:%u%s", screen_number(m), m->screen_virtio ? " model=virtio" : "");
 	put_place(f, &m->screen_at);
 	fputc('\n', f);
 }
@@ -165,6 +168,8 @@ static void put_guest_agent(FILE *f, const struct import_machine *m)
 		return;
 	fputs("guest_agent = on", f);
 	put_place(f, &m->guest_agent_at);
+	if (m->live) /* QEMU's default */
+		fprintf(f, " ports=%d", VM_AGENT_PORTS_MAX);
 	fputc('\n', f);
 }
 
@@ -209,7 +214,7 @@ static void put_source(FILE *f, const struct import_machine *m, const struct imp
 		writes |= !m->disk[i].readonly;
 	if (!writes)
 		return;
-	for (int i = 0; node != NULL && i < 2; i++)
+	for (int i = 0; node != NULL && node[i].name[0] != '\0'; i++)
 		if (node[i].here) {
 			value(f, "source", node[i].name);
 			return;
@@ -226,7 +231,7 @@ static void put_nodes(FILE *f, const struct import_machine *m, const struct impo
 		      "#node    = alpha 192.0.2.1:7070\n"
 		      "#node    = beta 192.0.2.2:7070\n", f);
 	} else {
-		for (int i = 0; i < 2; i++) {
+		for (int i = 0; node[i].name[0] != '\0'; i++) {
 			key(f, "node");
 			fprintf(f, "%s %s\n", node[i].name, node[i].address);
 		}
@@ -246,8 +251,7 @@ static void comments(FILE *f, const struct import_lines *l)
 								       sizeof(text)));
 }
 
-void import_write(const struct import_machine *m, const struct import_node *node,
-		  const char *from, FILE *f)
+void import_write_hardware(const struct import_machine *m, const char *from, FILE *f)
 {
 	char text[1024], size[24];
 
@@ -263,6 +267,8 @@ void import_write(const struct import_machine *m, const struct import_node *node
 	number(f, "sockets", m->sockets);
 	number(f, "cores", m->cores);
 	number(f, "threads", m->threads);
+	if (m->live)
+		value(f, "accel", m->emulated ? "tcg" : "kvm");
 	value(f, "qemu_binary", m->emulator);
 	value(f, "machine", m->machine);
 	if (m->onboard_off != 0)
@@ -278,7 +284,13 @@ void import_write(const struct import_machine *m, const struct import_node *node
 		value(f, "console", "on");
 	put_screen(f, m);
 	put_guest_agent(f, m);
-	number(f, "spare_ports", m->no_hotplug ? 0 : VM_SPARE_PORTS_MAX);
+	number(f, "spare_ports", m->no_hotplug || m->live ? 0 : VM_SPARE_PORTS_MAX);
 	put_args(f, m);
+}
+
+void import_write(const struct import_machine *m, const struct import_node *node,
+		  const char *from, FILE *f)
+{
+	import_write_hardware(m, from, f);
 	put_nodes(f, m, node);
 }

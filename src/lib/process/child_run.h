@@ -21,6 +21,8 @@
 #define CHILD_CANNOT_RUN 126
 #define CHILD_NOT_FOUND 127
 
+#define ARGS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+
 struct child_run {
 	const char *const *argv; /* looked up in the caller's PATH; NULL: only prepare() runs */
 	char *const *env;	 /* the whole environment; NULL: the caller's */

@@ -16,6 +16,9 @@ nodes_with_systemd() {
 	systemd_lab
 	node_syslog() {
 		systemd_boot "$1"
+		wt_unit "$1" witness/remus-node-witness.service.in
+		systemd_unit "$1" remus-node-witness.service.d/lab.conf \
+			<<<$'[Service]\nPrivateTmp=no\nPrivateDevices=no' # see wt_witness_host
 		ln -sf "$LAB_DIR/$1-journal.log" "$(host_dir "$1" disk)/var/log/syslog"
 		systemd_unit "$1" iscsid.service <<-END
 		[Service]

@@ -80,7 +80,7 @@ import_types() {
 	local TO_TYPE TYPED
 	mapfile -t TO_TYPE < <(page_commands import "$TESTS_DIR/../man/remus-import.7" |
 		sed 's/192\.0\.2\./10.77.1./g')
-	[ ${#TO_TYPE[@]} -eq 4 ] || die "README promises four commands in remus-import(7)"
+	[ ${#TO_TYPE[@]} -eq 4 ] || die "remus-import(7) has other commands than these four"
 	import_fake_scp "$LAB_DIR/fake"
 	on alpha bash -ec "$(tutorial_key_command /etc/remus/key)"
 	types

@@ -33,14 +33,15 @@ static void each_machine_has_its_two_nodes(void **state)
 {
 	(void)state;
 	view_is(ALL(NODE("alpha", SAYS("web-state", "primary protected")
-				  SAYS("a-b-state", "backup empty") SAYS("web-peer", "gamma"))
+				  SAYS("a-b-state", "backup empty") SAYS("web-peer", "gamma")
+				  SAYS("web-unprotected_since", "1970-01-01T00:16:33Z"))
 		    NODE("beta", SAYS("a-b-state", "primary alone") SAYS("a-b-unprotected", "940")
 				 "<attribute name=\"master-web\" value=\"1000\"/>")
 		    NODE("gamma", SAYS("web-state", "backup standby"))),
 		"[{\"vm\":\"a-b\",\"primary\":\"beta\",\"backup\":\"alpha\",\"state\":\"alone\","
 		"\"copy\":\"empty\",\"unprotected_s\":60},"
 		"{\"vm\":\"web\",\"primary\":\"alpha\",\"backup\":\"gamma\",\"state\":\"protected\","
-		"\"copy\":\"standby\",\"unprotected_s\":0}]");
+		"\"copy\":\"standby\",\"unprotected_s\":7}]");
 }
 
 static void a_wait_is_shown_as_it_was_told(void **state)

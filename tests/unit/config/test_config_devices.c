@@ -72,7 +72,7 @@ static const struct wrong_lines wrong[] = {
 	{ "nic = web0 mode=virtio", 2, "nic: unknown option 'mode=virtio': did you mean model=?" },
 	{ "nic = web0 speed=1G", 2,
 	  "nic: unknown option 'speed=1G': the options are bridge=..., vlan=N, mac=..., "
-	  "model=virtio|e1000e|e1000|rtl8139, at=BUS:SLOT.FN, gateway=ADDRESS" },
+	  "model=virtio|e1000e|e1000|rtl8139, at=BUS:SLOT.FN, gateway=ADDRESS, offload=on, rom=on" },
 	{ "nic = bridge=br0", 2,
 	  "nic must begin with the name of the TAP interface (at most 15 bytes), as in web0 "
 	  "bridge=br0, not 'bridge=br0'" },
@@ -101,7 +101,7 @@ static const struct wrong_lines wrong[] = {
 	  "display must be vnc:ADDRESS:N, as in vnc:127.0.0.1:1 for port 5901, or none, not "
 	  "'vnc:127.0.0.1:1,password=on'" },
 	{ "display = vnc:127.0.0.1:1 spice", 2,
-	  "display: unknown option 'spice': the only one is at=BUS:SLOT.FN" },
+	  "display: unknown option 'spice': the options are at=BUS:SLOT.FN and model=vga|virtio" },
 	{ "gate = plug\ninterval = auto", 3,
 	  "interval = auto cannot be used with gate plug: the kernel does not report waiting "
 	  "output" },

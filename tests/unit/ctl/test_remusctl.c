@@ -385,7 +385,8 @@ static void status_is_text_or_json(void **state)
 	has("pause      p50 900 us, p99 1.5 ms, max 2.5 ms\n");
 	has("ack        p50 1 us, p99 2 us, max 3.0 s\n");
 	has("dirty      p50 100, p99 200, max 300 pages\n");
-	has("1.0 MB sent for 8.2 MB of pages: ratio 8.00, compression auto, now tight, 2 threads\n");
+	has("1.0 MB sent for 8.2 MB of pages: ratio 8.00, compression auto, now\n"
+	    "             tight, 2 threads\n");
 	has("relay, holding: held 5, released 6, dropped 7\n");
 	assert_int_equal(ctl("status VM --json"), 0);
 	j = json_loads(out, 0, NULL);

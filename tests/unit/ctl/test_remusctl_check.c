@@ -78,7 +78,7 @@ static void what_this_node_lacks_is_told(void **state)
 	has_err("remusctl: two: there is no bridge no-such-bridge: create it");
 	has_err("two: an interface lo exists already");
 	has_err("is the address of one too (");
-	assert_null(strstr(errs, "process"));
+	has_err("process"); /* "one" does not run, so the port has a third user */
 	assert_out("%s", "");
 	put_conf_here("two", port, "tap = two0\nmachine = pc-q35-9.1\n"
 				   "qemu_binary = /bin/echo");

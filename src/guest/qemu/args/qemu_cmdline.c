@@ -324,6 +324,10 @@ static void mix_newer(uint64_t *h, const struct vm_config *c)
 			 c->guest_agent_at.bus, c->guest_agent_at.slot, c->guest_agent_at.function);
 		mix(h, line);
 	}
+	if (c->display_virtio || c->guest_agent_ports != 0) {
+		snprintf(line, sizeof(line), "virtio %d %u", c->display_virtio, c->guest_agent_ports);
+		mix(h, line);
+	}
 	if (vm_config_secure_boot(c))
 		mix(h, c->firmware);
 	if (vm_config_onboard_off(c) != 0)

@@ -25,18 +25,17 @@ static int open_kept(const char *path)
 	return fd < 0 ? -errno : fd;
 }
 
-static int create_ram(struct qemu_files *f, const char *dir, const char *name,
-		      const char *kept)
+static void check_ram_dir(int fd, const char *dir)
 {
 	struct statfs fs;
 
-	f->ram_fd = kept != NULL ? open_kept(kept) : ram_file_open(dir, name);
-	if (f->ram_fd < 0)
-		return f->ram_fd;
-	if (fstatfs(f->ram_fd, &fs) == 0 && fs.f_type != TMPFS_MAGIC &&
-	    fs.f_type != HUGETLBFS_MAGIC)
+	if (fstatfs(fd, &fs) == 0 && fs.f_type != TMPFS_MAGIC && fs.f_type != HUGETLBFS_MAGIC)
 		qb_log(LOG_WARNING, "%s is not a tmpfs: guest memory there is written to disk",
 		       dir);
+}
+
+static int map_ram(struct qemu_files *f)
+{
 	if (ftruncate(f->ram_fd, (off_t)f->ram_bytes) < 0)
 		return -errno;
 	f->ram = mmap(NULL, f->ram_bytes, PROT_READ | PROT_WRITE, MAP_SHARED,
@@ -51,24 +50,32 @@ static int create_ram(struct qemu_files *f, const char *dir, const char *name,
 	return 0;
 }
 
+int qemu_files_take(struct qemu_files *f, int ram_fd, uint64_t ram_bytes)
+{
+	int rc;
+
+	*f = (struct qemu_files){ .ram_fd = ram_fd, .state_fd = -1, .ram_bytes = (size_t)ram_bytes };
+	rc = ram_fd < 0 ? ram_fd : map_ram(f);
+	if (rc == 0 && (f->state_fd = memfd_create("remus-state", MFD_CLOEXEC)) < 0)
+		rc = -errno;
+	if (rc < 0)
+		qemu_files_free(f);
+	return rc;
+}
+
 int qemu_files_create(struct qemu_files *f, const char *ram_dir,
 		      const char *name, uint64_t ram_bytes, const char *kept,
 		      char *err, size_t err_bytes)
 {
-	int rc;
+	int rc = qemu_files_take(f, kept != NULL ? open_kept(kept) : ram_file_open(ram_dir, name),
+				 ram_bytes);
 
-	memset(f, 0, sizeof(*f));
-	f->ram_bytes = (size_t)ram_bytes;
-	f->ram_fd = f->state_fd = -1;
-	rc = create_ram(f, ram_dir, name, kept);
+	if (rc == 0)
+		check_ram_dir(f->ram_fd, ram_dir);
 	if (rc == 0 && kept != NULL) {
 		f->stays = true;
 		f->named = strdup(kept);
 		rc = f->named == NULL ? -ENOMEM : 0;
-	}
-	if (rc == 0) {
-		f->state_fd = memfd_create("remus-state", MFD_CLOEXEC);
-		rc = f->state_fd < 0 ? -errno : 0;
 	}
 	if (rc < 0) {
 		qemu_files_free(f);
@@ -80,10 +87,13 @@ int qemu_files_create(struct qemu_files *f, const char *ram_dir,
 
 static int give_name(struct qemu_files *f, const char *ram_dir, const char *name)
 {
-	char path[PATH_MAX];
-	int rc = ram_file_name(f->ram_fd, ram_dir, name, path);
+	char path[PATH_MAX], other[32];
+	int rc;
 
-	if (rc == 0 && (f->named = strdup(path)) == NULL) {
+	snprintf(other, sizeof(other), "/proc/self/fd/%d", f->dir_fd); /* a link stays in its mount */
+	rc = ram_file_name(f->ram_fd, f->dir_fd > 0 ? other : ram_dir, name, path);
+	if (rc == 0 && asprintf(&f->named, "%s%s", ram_dir, strrchr(path, '/')) < 0) {
+		f->named = NULL;
 		unlink(path);
 		rc = -ENOMEM;
 	}
@@ -119,6 +129,8 @@ void qemu_files_free(struct qemu_files *f)
 	if (f->named != NULL && !f->stays)
 		unlink(f->named);
 	free(f->named);
+	if (f->dir_fd > 0)
+		close(f->dir_fd);
 	free(f->state);
 	memset(f, 0, sizeof(*f));
 	f->ram_fd = f->state_fd = -1;

@@ -22,6 +22,7 @@ struct qemu_files {
 	uint8_t *ram;	      /* mapped shared; its pages are reserved by
 				 qemu_process_start(): do not touch before */
 	size_t ram_bytes;
+	int dir_fd; /* above 0: ram_dir in another mount namespace, where the RAM file was made */
 	char *named;	      /* the RAM file, if it has a name */
 	bool stays;	      /* under which it is to outlive us */
 	void *state; /* what qemu_state_read() read last */
@@ -33,6 +34,8 @@ struct qemu_files {
 int qemu_files_create(struct qemu_files *f, const char *ram_dir,
 		      const char *name, uint64_t ram_bytes, const char *kept,
 		      char *err, size_t err_bytes);
+/* The same with a RAM file that has no name.  It takes `ram_fd`, which may be -errno.  0 or -errno. */
+int qemu_files_take(struct qemu_files *f, int ram_fd, uint64_t ram_bytes);
 /* The RAM file has a name in ram_dir, which goes into `path` (PATH_MAX bytes), and
  * stays.  0 or -errno with a line. */
 int qemu_files_keep(struct qemu_files *f, const char *ram_dir,

@@ -44,7 +44,9 @@ static void netdev(struct qemu_words *w, const struct qemu_start *s, unsigned in
 {
 	unsigned int id = qemu_nic_id(s->cfg, i);
 
-	if (s->trial) {
+	if (s->cfg->nic[i].offload && (s->trial ? !s->dry : s->have_net)) { /* tap_preload.c */
+		qemu_option(w, "-netdev", "tap,id=net%u,fd=%d", id, qemu_nic_fd(i));
+	} else if (s->trial) {
 		qemu_option(w, "-netdev", "hubport,id=net%u,hubid=%u", id, i);
 	} else if (s->have_net) {
 		qemu_option(w, "-netdev", "dgram,id=net%u,local.type=fd,local.str=%d", id,
@@ -57,15 +59,15 @@ static void netdev(struct qemu_words *w, const struct qemu_start *s, unsigned in
 	}
 }
 
-/* romfile=: the option ROM would be one more block of memory, of which no checkpoint
- * knows. */
+/* A guest that comes from libvirt has seen the address of an option ROM.  Others need none. */
 static void device(struct qemu_words *w, const struct vm_config *c, unsigned int i)
 {
 	const struct vm_nic *n = &c->nic[i];
 	unsigned int id = qemu_nic_id(c, i);
 
 	qemu_word(w, "-device");
-	fprintf(w->f, "%s,id=nic%u,netdev=net%u,romfile=,mac=%s", models[n->model], id, id, n->mac);
+	fprintf(w->f, "%s,id=nic%u,netdev=net%u,%smac=%s", models[n->model], id, id,
+		n->rom ? "" : "romfile=,", n->mac);
 	qemu_place(w, c, &n->at);
 	qemu_word_end(w);
 }
@@ -87,7 +89,8 @@ void qemu_nic_in_common(const struct vm_config *c, unsigned int card, char *out,
 	const struct vm_nic *n = &c->nic[card];
 
 	out[0] = '\0';
-	if (card > 0 || n->model != VM_NIC_VIRTIO || n->at.given)
-		snprintf(out, bytes, "nic %s %s %d %x:%x.%x", models[n->model], n->mac, n->at.given,
-			 n->at.bus, n->at.slot, n->at.function);
+	if (card > 0 || n->model != VM_NIC_VIRTIO || n->at.given || n->offload || n->rom)
+		snprintf(out, bytes, "nic %s %s %d %x:%x.%x%s%s", models[n->model], n->mac,
+			 n->at.given, n->at.bus, n->at.slot, n->at.function,
+			 n->offload ? " offload" : "", n->rom ? " rom" : "");
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "qemu_load.h"
+#include "qemu_nics.h"
 #include "qemu_process.h"
 #include "qemu_tpm.h"
 #include "qmp.h"
@@ -129,6 +130,25 @@ static int send_one(struct qemu_trial *t, const char *name, json_t *args,
 	return qmp_send(t->qmp, &c, 1);
 }
 
+/* A NIC with offloads needs a socket, which leads nowhere. */
+static int start_with_nics(struct qemu_trial *t, struct qemu_spawn *s, char *err, size_t err_bytes)
+{
+	const struct vm_config *cfg = t->s.start.cfg;
+	int rc, fd = -1;
+
+	for (unsigned int i = 0; i < cfg->nics; i++) {
+		if (!cfg->nic[i].offload)
+			continue;
+		if (fd < 0 && (fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)) < 0)
+			return set_err(err, err_bytes, -errno, "socket: %s", strerror(errno));
+		s->fd[qemu_nic_fd(i)] = fd;
+	}
+	rc = qemu_process_start(&t->process, s, err, err_bytes);
+	if (fd >= 0)
+		close(fd);
+	return rc;
+}
+
 static int spawn(struct qemu_trial *t, int qmp_fd, char *err, size_t err_bytes)
 {
 	const struct vm_config *cfg = t->s.start.cfg;
@@ -156,7 +176,7 @@ static int spawn(struct qemu_trial *t, int qmp_fd, char *err, size_t err_bytes)
 			    qemu_tpm_start(&t->tpm, t->s.loop, &t->s.start, &s.fd[QEMU_FD_TPM], err,
 					   err_bytes);
 	if (rc == 0)
-		rc = qemu_process_start(&t->process, &s, err, err_bytes);
+		rc = start_with_nics(t, &s, err, err_bytes);
 	if (s.fd[QEMU_FD_TPM] >= 0)
 		close(s.fd[QEMU_FD_TPM]);
 	free(argv);

@@ -42,8 +42,8 @@ int qemu_blocks_of(const struct vm_config *cfg, struct qemu_blocks *out, char *e
 	memset(out, 0, sizeof(*out));
 	if (cfg->display != NULL) {
 		out->block[out->n++] = (struct qemu_block){
-			"the video memory", VM_VRAM_BYTES, at };
-		at += VM_VRAM_BYTES;
+			"the video memory", vm_config_vram_bytes(cfg), at };
+		at += vm_config_vram_bytes(cfg);
 	}
 	if (flash == NULL)
 		return 0;

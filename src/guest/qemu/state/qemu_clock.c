@@ -28,6 +28,11 @@ static uint64_t name_own_clock(void)
 	return h | 1;
 }
 
+struct time_stamp qemu_clock_now(void)
+{
+	return (struct time_stamp){ name_own_clock(), clock_page_now_ns() };
+}
+
 /* Sealed: a QEMU that could shorten the file would end remusd with SIGBUS. */
 static int share_page(struct qemu_clock *c, int fd)
 {

@@ -35,6 +35,8 @@ void qemu_clock_close(struct qemu_clock *c);
 
 /* The guest has stopped, and this is its state as QEMU saved it.  Returns the state's stamp. */
 struct time_stamp qemu_clock_saved(struct qemu_clock *c, const void *state, size_t bytes);
+/* For a guest that another QEMU has just stopped. */
+struct time_stamp qemu_clock_now(void);
 /* A state with this stamp is the one to go on from. */
 void qemu_clock_committed(struct qemu_clock *c, struct time_stamp stamp);
 /* That state is about to be loaded.  Returns its age in nanoseconds. */

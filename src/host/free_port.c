@@ -11,6 +11,7 @@
 #include "config_file.h"
 #include "config_quote.h"
 #include "config_value.h"
+#include "witness_list.h"
 
 #define PORTS 1000
 
@@ -31,17 +32,17 @@ static int look(void *ctx, char *key, char *value)
 	if (address == NULL || parse_address(address, &n) < 0)
 		return 0;
 	port = ntohs(n.addr.ss_family == AF_INET6 ?
-		     ((struct sockaddr_in6 *)(void *)&n.addr)->sin6_port :
-		     ((struct sockaddr_in *)(void *)&n.addr)->sin_port);
+			     ((struct sockaddr_in6 *)(void *)&n.addr)->sin6_port :
+			     ((struct sockaddr_in *)(void *)&n.addr)->sin_port);
 	if (port >= VM_PORT_DEFAULT && port < VM_PORT_DEFAULT + PORTS)
 		u->port[port - VM_PORT_DEFAULT] = true;
 	return 0;
 }
 
-unsigned int free_port(const char *dir, const char *name)
+unsigned int free_port(const char *dir, const char *name, unsigned int first)
 {
-	struct used u = { { false } };
-	unsigned int line, i = 0;
+	struct used u = { .port[WITNESS_PORT_DEFAULT - VM_PORT_DEFAULT] = true };
+	unsigned int line, i = first > VM_PORT_DEFAULT ? first - VM_PORT_DEFAULT : 0;
 	DIR *d = opendir(dir);
 	struct dirent *e;
 	char own[300], path[4096], why[256];
@@ -53,11 +54,13 @@ unsigned int free_port(const char *dir, const char *name)
 		if (end == NULL || strcmp(end, ".conf") != 0 || strcmp(e->d_name, own) == 0)
 			continue;
 		snprintf(path, sizeof(path), "%s/%s", dir, e->d_name);
-		config_file_read(path, &line, look, &u, why, sizeof(why));
+		if (config_file_read(path, &line, look, &u, why, sizeof(why)) < 0)
+			fprintf(stderr, "%s:%u: %s; compare its port with that of %s\n", path, line,
+				why, name);
 	}
 	if (d != NULL)
 		closedir(d);
-	while (i < PORTS - 1 && u.port[i])
+	while (i < PORTS && u.port[i])
 		i++;
 	return VM_PORT_DEFAULT + i;
 }

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "remote.h"
+
+#include <stdlib.h>
+
+#include "node_remove.h"
+#include "standing.h"
+#include "util.h"
+
+#define FIND_MS 3000 /* a node that hangs must not hide the others */
+
+struct remote {
+	struct ctl ctl;
+	struct node_group *group;
+	struct node_member *primary; /* NULL: it is to be found again */
+};
+
+static enum ctl_exit find_primary(struct remote *r, char *err, size_t err_bytes)
+{
+	struct node_group *g;
+
+	node_group_close(r->group);
+	r->primary = NULL;
+	r->ctl.timeout_ms = FIND_MS;
+	if (node_group_open(&r->group, &r->ctl, GROUP_LOOK, NULL, err, err_bytes) != CTL_DONE)
+		return CTL_NO_ANSWER;
+	g = r->group;
+	for (struct node_member *m = g->member; m < g->member + g->members; m++)
+		node_group_status(g, m);
+	r->primary = node_group_primary(g);
+	if (r->primary != NULL)
+		return CTL_DONE;
+	return set_err(err, err_bytes, CTL_NO_ANSWER, "%s",
+		       json_array_size(g->unreached) > 0 ?
+			       json_string_value(json_array_get(g->unreached, 0)) :
+			       "no node reports the guest");
+}
+
+enum ctl_exit remote_open(struct remote **out, const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	struct remote *r = calloc(1, sizeof(*r));
+	enum ctl_exit x;
+
+	*out = NULL;
+	if (r == NULL)
+		return set_err(err, err_bytes, CTL_CANNOT_ASK, "out of memory");
+	r->ctl = *ctl;
+	x = find_primary(r, err, err_bytes);
+	if (x == CTL_DONE)
+		*out = r;
+	else
+		remote_close(r);
+	return x;
+}
+
+void remote_close(struct remote *r)
+{
+	if (r != NULL)
+		node_group_close(r->group);
+	free(r);
+}
+
+enum ctl_exit remote_call(struct remote *r, json_t *request, int timeout_ms, json_t **reply,
+			  char *err, size_t err_bytes)
+{
+	enum ctl_exit x = r->primary != NULL ? CTL_DONE : find_primary(r, err, err_bytes);
+
+	*reply = NULL;
+	r->ctl.timeout_ms = timeout_ms;
+	if (x == CTL_DONE)
+		return node_group_call(r->group, r->primary, request, reply, err, err_bytes);
+	json_decref(request);
+	return x;
+}
+
+static enum ctl_exit ask_once(struct remote *r, const json_t *request, int timeout_ms,
+			      json_t **reply, char *err, size_t err_bytes)
+{
+	json_t *outer;
+	enum ctl_exit x = remote_call(
+		r, json_pack("{s:s, s:o}", "op", "remusd", "request", json_deep_copy(request)),
+		timeout_ms, &outer, err, err_bytes);
+
+	*reply = json_incref(json_object_get(outer, "reply"));
+	json_decref(outer);
+	return *reply != NULL ? CTL_DONE : x;
+}
+
+enum ctl_exit remote_ask(struct remote *r, const json_t *request, int timeout_ms, json_t **reply,
+			 char *err, size_t err_bytes)
+{
+	enum ctl_exit x = ask_once(r, request, timeout_ms, reply, err, err_bytes);
+
+	if (strcmp(show_str(request, "cmd"), "status") != 0 || r->primary == NULL ||
+	    status_view(*reply).role == SEEN_PRIMARY)
+		return x;
+	json_decref(*reply);
+	r->primary = NULL;
+	return ask_once(r, request, timeout_ms, reply, err, err_bytes);
+}
+
+/* ---- which node a command is for ---- */
+
+static bool is_connected_backup(const struct ctl *ctl)
+{
+	json_t *s = NULL;
+	char ignored[8]; /* the command itself reports it */
+	bool is = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, ignored,
+			      sizeof(ignored)) == CTL_DONE &&
+		  status_view(s).role == SEEN_BACKUP && (status_view(s).link_up || ctl->on);
+
+	json_decref(s);
+	return is;
+}
+
+static bool is_for_primary(const struct ctl *ctl, unsigned int takes)
+{
+	if ((takes & FROM_SPARE) != 0 && standing_is_spare(ctl->config_dir, ctl->vm) &&
+	    !node_has_remusd(ctl->vm))
+		return true;
+	return (takes & FROM_BACKUP) != 0 && ctl_is_served(ctl->config_dir) &&
+	       is_connected_backup(ctl);
+}
+
+/* In the place of the advice to start a remusd. */
+static void explain(const struct ctl *ctl, const char *unreached, char *err, size_t err_bytes)
+{
+	struct standings all = { 0 };
+	json_t *s = standing_of(&all, ctl->config_dir, ctl->vm);
+
+	if (strcmp(show_str(s, "here"), "spare") == 0 && unreached[0] != '\0')
+		snprintf(err, err_bytes, "%s: %s", show_str(s, "text"), unreached);
+	else if (s != NULL)
+		snprintf(err, err_bytes, "%s", show_str(s, "text"));
+	json_decref(s);
+	standings_free(&all);
+}
+
+enum ctl_exit remote_run(struct ctl *ctl, const struct ctl_command *cmd, char *err,
+			 size_t err_bytes)
+{
+	bool of_node = (cmd->takes & SHOWS_NODE) != 0 && (ctl->json || ctl->shell) && !ctl->cluster;
+	char unreached[512] = "";
+	enum ctl_exit x;
+
+	if (ctl->vm == NULL || of_node)
+		return cmd->run(ctl, err, err_bytes);
+	if ((ctl->cluster || is_for_primary(ctl, cmd->takes)) &&
+	    remote_open(&ctl->remote, ctl, unreached, sizeof(unreached)) != CTL_DONE &&
+	    ctl->cluster)
+		x = set_err(err, err_bytes, CTL_NO_ANSWER, "%s", unreached);
+	else
+		x = cmd->run(ctl, err, err_bytes);
+	if (x == CTL_NO_ANSWER && ctl->remote == NULL)
+		explain(ctl, unreached, err, err_bytes);
+	remote_close(ctl->remote);
+	ctl->remote = NULL;
+	return x;
+}

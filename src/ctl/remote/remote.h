@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * remote.h - a command on one node, for a guest that runs on another.  Each file here has both ends:
+ * what the command calls, and the operation of remus-node(8) that answers it.
+ *
+ * A result other than CTL_DONE, or below 0, comes with a line.
+ */
+#ifndef REMUS_REMOTE_H
+#define REMUS_REMOTE_H
+
+#include "node_group.h"
+
+#define REMOTE_CHUNK_BYTES ((size_t)1 << 20) /* of a file in one message */
+
+/* ---- remote.c ---- */
+
+/* Runs the command, with ctl->remote if it is for another node's remusd. */
+enum ctl_exit remote_run(struct ctl *ctl, const struct ctl_command *cmd, char *err,
+			 size_t err_bytes);
+
+/* Finds the node that runs the guest, which may be this one. */
+enum ctl_exit remote_open(struct remote **out, const struct ctl *ctl, char *err, size_t err_bytes);
+void remote_close(struct remote *r); /* NULL is allowed */
+/* As node_group_call(), to that node. */
+enum ctl_exit remote_call(struct remote *r, json_t *request, int timeout_ms, json_t **reply,
+			  char *err, size_t err_bytes);
+/* As ctl_ask().  "status" follows a guest that has moved. */
+enum ctl_exit remote_ask(struct remote *r, const json_t *request, int timeout_ms, json_t **reply,
+			 char *err, size_t err_bytes);
+
+/* ---- remote_console.c ---- */
+
+struct remote_console;
+
+/* *fd behaves as the console's socket. */
+enum ctl_exit remote_console_open(struct remote_console **out, const struct ctl *ctl, int *fd,
+				  char *err, size_t err_bytes);
+/* After that descriptor is closed.  NULL is allowed. */
+void remote_console_close(struct remote_console *c);
+int node_op_console(struct node_call *c);
+
+/* ---- remote_snapshot.c ---- */
+
+/* As ctl_snapshot_into(), through ctl->remote. */
+enum ctl_exit remote_snapshot(const struct ctl *ctl, struct images *v, char *err, size_t err_bytes);
+int node_op_snapshot(struct node_call *c);
+int node_op_snapshot_read(struct node_call *c);
+
+/* ---- remote_files.c: what a new VM needs on a node ---- */
+
+/* One that is free on all members, or -errno. */
+int remote_free_port(struct node_group *g, char *err, size_t err_bytes);
+/* Gives the member this node's file, which it must not have yet. */
+enum ctl_exit remote_copy(struct node_group *g, struct node_member *m, const char *path, char *err,
+			  size_t err_bytes);
+int node_op_port(struct node_call *c);
+/* "bytes" and "blank" of "path", if it exists.  "directory": creates those above it. */
+int node_op_file(struct node_call *c);
+int node_op_file_write(struct node_call *c);
+
+/* ---- remote_history.c, remusctl_verify.c ---- */
+
+/* "replies": all of history_json(), from remusd or else from its file. */
+int node_op_history(struct node_call *c);
+/* "answer": the store's status; with "begin", its answer to that. */
+int node_op_verify(struct node_call *c);
+
+#endif

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "config_value.h"
+#include "disk_image.h"
+#include "durable_file.h"
+#include "free_port.h"
+#include "port_owner.h"
+#include "read_file.h"
+#include "remote.h"
+#include "util.h"
+
+/* ---- a port ---- */
+
+int remote_free_port(struct node_group *g, char *err, size_t err_bytes)
+{
+	long long port = VM_PORT_DEFAULT;
+
+	for (unsigned int i = 0, agree = 0; agree < g->members; i = (i + 1) % g->members) {
+		json_t *r = NULL;
+		enum ctl_exit x =
+			node_group_call(g, &g->member[i],
+					json_pack("{s:s, s:s, s:I}", "op", "port", "address",
+						  g->member[i].node.address, "first", port),
+					&r, err, err_bytes);
+		long long found = show_num(r, "port");
+
+		json_decref(r);
+		if (x != CTL_DONE)
+			return -EIO;
+		if (found < port || found > UINT16_MAX)
+			return set_err(err, err_bytes, -EADDRINUSE, "no port is free on all nodes");
+		agree = found == port ? agree + 1 : 1;
+		port = found;
+	}
+	return (int)port;
+}
+
+int node_op_port(struct node_call *c)
+{
+	const char *address = show_str(c->request, "address"), *colon = strrchr(address, ':');
+	unsigned int port = (uint16_t)show_num(c->request, "first");
+	char text[160], name[32];
+	struct vm_node n;
+	pid_t pid;
+
+	for (;; port++) {
+		port = free_port(c->files->dir, c->files->vm, port);
+		snprintf(text, sizeof(text), "%.*s:%u", colon == NULL ? 0 : (int)(colon - address),
+			 address, port);
+		if (parse_address(text, &n) < 0)
+			return NODE_FAIL(c, -EINVAL, "%s is no address with a port", text);
+		if (port_owner(&n.addr, &pid, name, sizeof(name)) == 0)
+			return node_put(c, "port", json_integer(port));
+	}
+}
+
+/* ---- files ---- */
+
+enum ctl_exit remote_copy(struct node_group *g, struct node_member *m, const char *path, char *err,
+			  size_t err_bytes)
+{
+	static char data[REMOTE_CHUNK_BYTES];
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct stat st = { 0 };
+	ssize_t n = fd < 0 || fstat(fd, &st) < 0 ? -errno : 1;
+	enum ctl_exit x = CTL_DONE;
+
+	while (x == CTL_DONE && n > 0 && (n = read_fully(fd, data, sizeof(data))) >= 0)
+		x = node_group_call(g, m,
+				    json_pack("{s:s, s:s, s:b, s:o}", "op", "file-write", "path",
+					      path, "public", (st.st_mode & S_IROTH) != 0, "data",
+					      config_doc_pack(data, (size_t)n)),
+				    NULL, err, err_bytes);
+	if (fd >= 0)
+		close(fd);
+	if (n < 0)
+		return set_err(err, err_bytes, CTL_REFUSED, "%s: %s", path, strerror((int)-n));
+	return x;
+}
+
+/* `dir` becomes the directory of `path`.  0 or -errno. */
+static int make_directories(const char *path, char dir[PATH_MAX])
+{
+	snprintf(dir, PATH_MAX, "/");
+	if (path[0] != '/' || strncmp(path, "/dev/", 5) == 0)
+		return -EINVAL;
+	for (const char *slash = path; (slash = strchr(slash + 1, '/')) != NULL;) {
+		snprintf(dir, PATH_MAX, "%.*s", (int)(slash - path), path);
+		if (mkdir(dir, 0755) < 0 && errno != EEXIST)
+			return -errno;
+	}
+	return 0;
+}
+
+static int failed(struct node_call *c, int rc)
+{
+	return NODE_FAIL(c, rc, "%s: %s: provide it there by hand", show_str(c->request, "path"),
+			 strerror(-rc));
+}
+
+int node_op_file(struct node_call *c)
+{
+	const char *path = show_str(c->request, "path");
+	struct disk_image image;
+	char dir[PATH_MAX];
+	int rc = disk_image_peek(path, &image);
+
+	if (rc == -ENOENT)
+		rc = json_is_true(json_object_get(c->request, "directory")) ?
+			     make_directories(path, dir) :
+			     0;
+	else if (rc == 0 && (rc = node_put(c, "bytes", json_integer((json_int_t)image.bytes))) == 0)
+		rc = node_put(c, "blank", json_boolean(image.blank));
+	return rc < 0 ? failed(c, rc) : 0;
+}
+
+static int name_copy(int fd, const char *path, mode_t mode)
+{
+	char from[32];
+
+	snprintf(from, sizeof(from), "/proc/self/fd/%d", fd);
+	if (fchmod(fd, mode) < 0 || fsync(fd) < 0 ||
+	    linkat(AT_FDCWD, from, AT_FDCWD, path, AT_SYMLINK_FOLLOW) < 0)
+		return -errno;
+	return durable_file_sync_dir(path);
+}
+
+/* Appends "data".  The file gets its name with the empty chunk at the end, and replaces nothing. */
+int node_op_file_write(struct node_call *c)
+{
+	const char *path = show_str(c->request, "path");
+	size_t bytes = 0;
+	char dir[PATH_MAX], *data = config_doc_unpack(json_object_get(c->request, "data"), &bytes);
+	int *fd = &c->session->held[0], rc = data == NULL ? -EBADMSG : 0;
+
+	if (rc == 0 && *fd <= 0 && (rc = make_directories(path, dir)) == 0 &&
+	    (*fd = open(dir, O_TMPFILE | O_WRONLY | O_DSYNC | O_CLOEXEC, 0600)) < 0)
+		rc = -errno;
+	if (rc == 0)
+		rc = bytes > 0 ?
+			     write_fully(*fd, data, bytes) :
+			     name_copy(*fd, path,
+				       json_is_true(json_object_get(c->request, "public")) ? 0644 :
+											     0600);
+	if (rc < 0 || bytes == 0)
+		node_session_release(c->session);
+	free(data);
+	return rc < 0 ? failed(c, rc) : 0;
+}

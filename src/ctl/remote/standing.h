@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* standing.h - why a VM has no remusd on this node, and what the cluster knows of it. */
+#ifndef REMUS_STANDING_H
+#define REMUS_STANDING_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* The VM may come here, but neither its configuration nor Pacemaker has put it here. */
+bool standing_is_spare(const char *config_dir, const char *vm);
+/* Is this remus-witness.conf(5), which lies beside the VMs' files? */
+bool standing_is_witness_file(const char *config_dir, const char *vm);
+
+/* Pacemaker is asked once, and only if need be.  Begin with zeroes. */
+struct standings {
+	bool asked;
+	json_t *traces, *view;
+};
+
+/* {"here": "spare", "disabled" or "stopped"; "text": a line; and the members of cluster_view.h, if
+ * the cluster has them}.  NULL: a remusd should run here, or does. */
+json_t *standing_of(struct standings *s, const char *config_dir, const char *vm);
+void standings_free(struct standings *s);
+
+#endif

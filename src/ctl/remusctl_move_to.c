@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * remusctl_move_to.c - move --to NODE.
+ *
+ *	check NODE ─▶ it becomes the backup ─▶ protected ─▶ it is promoted ─▶ protected
+ *
+ * Pacemaker does both steps, for one location constraint each.  A guardian removes them if this command
+ * dies, and they expire if its host does.
+ */
+#include <stdlib.h>
+#include <time.h>
+
+#include "cluster_remove.h"
+#include "cluster_tool.h"
+#include "config_value.h"
+#include "guardian.h"
+#include "remote.h"
+#include "util.h"
+
+#define LIFETIME_S 600
+#define PATIENCE_MS 120000 /* without any progress */
+#define POLL_MS 300
+#define ID "remus-move-%s"
+#define PROMOTED_ON \
+	"//clone[@id='%s']//resource[@role='Promoted' or @role='Master'][not(@pending)]/node[@name='%s']"
+
+struct move {
+	struct ctl ctl;
+	const char *to, *clone;
+	char from[VM_NAME_MAX + 1];
+	bool to_backup, promotes;
+	time_t renew_at;
+	char *err;
+	size_t err_bytes;
+};
+
+#define REFUSE(m, ...) ((enum ctl_exit)set_err((m)->err, (m)->err_bytes, CTL_REFUSED, __VA_ARGS__))
+
+/* ---- the constraints ---- */
+
+/* With `promoted`, the guest belongs on the target.  Else no instance belongs on a third node. */
+static int put_constraint(struct move *m, bool promoted, const char *until)
+{
+	char id[VM_NAME_MAX + 32], other[256] = "", xml[2048];
+
+	snprintf(id, sizeof(id), ID ".%d", m->ctl.vm, promoted);
+	if (!promoted)
+		snprintf(other, sizeof(other),
+			 "<expression id='%s.from' attribute='#uname' operation='ne' value='%s'/>",
+			 id, m->from);
+	snprintf(xml, sizeof(xml),
+		 "<rsc_location id='%s' rsc='%s'><rule id='%s.rule' %s>%s"
+		 "<expression id='%s.to' attribute='#uname' operation='%s' value='%s'/>"
+		 "<date_expression id='%s.end' operation='lt' end='%s'/></rule></rsc_location>",
+		 id, m->clone, id,
+		 promoted ? "role='Promoted' score='INFINITY'" : "score='-INFINITY'", other, id,
+		 promoted ? "eq" : "ne", m->to, id, until);
+	return cluster_do(ARGS("cibadmin", "--modify", "--allow-create", "--scope", "constraints",
+			       "--xml-text", xml),
+			  m->err, m->err_bytes);
+}
+
+static int renew_constraints(struct move *m)
+{
+	time_t now = time(NULL), end = now + LIFETIME_S;
+	char until[32];
+	struct tm tm;
+	int rc = 0;
+
+	if (now < m->renew_at)
+		return 0;
+	m->renew_at = now + LIFETIME_S / 2;
+	(void)strftime(until, sizeof(until), "%Y-%m-%d %H:%M:%S Z",
+		       gmtime_r(&end, &tm)); /* it fits */
+	if (!m->to_backup)
+		rc = put_constraint(m, false, until);
+	return rc < 0 || !m->promotes ? rc : put_constraint(m, true, until);
+}
+
+static int remove_constraints(const struct move *m, char *err, size_t err_bytes)
+{
+	char path[256];
+
+	snprintf(path, sizeof(path), "//rsc_location[@id='" ID ".0' or @id='" ID ".1']", m->ctl.vm,
+		 m->ctl.vm);
+	return cluster_do(ARGS("cibadmin", "--delete-all", "--force", "--xpath", path), err,
+			  err_bytes);
+}
+
+static void clean_up(void *ctx)
+{
+	char err[600];
+
+	if (remove_constraints(ctx, err, sizeof(err)) < 0)
+		fprintf(stderr,
+			"remusctl: the constraints remus-move-* stay until they expire: %s\n", err);
+}
+
+/* ---- before the backup is given up ---- */
+
+static enum ctl_exit check_failures(struct move *m, const char *xml)
+{
+	if (!cluster_shows(xml,
+			   "//node_history/node[@name='%s']/resource_history"
+			   "[@id=//clone[@id='%s']//resource/@id]"
+			   "[@fail-count>=@migration-threshold or @fail-count='INFINITY']",
+			   m->to, m->clone))
+		return CTL_DONE;
+	return REFUSE(m, "it has failed on %s: see 'pcs status', then 'pcs resource cleanup'",
+		      m->to);
+}
+
+static enum ctl_exit check_cluster(struct move *m)
+{
+	char *xml = cluster_status(m->err, m->err_bytes);
+	enum ctl_exit x = CTL_DONE;
+
+	if (xml == NULL || cluster_check_node(xml, m->to, m->err, m->err_bytes) < 0)
+		x = CTL_REFUSED;
+	else if (cluster_shows(xml, "//ban[@resource='%s'][starts-with(@id, 'remus-move-')]",
+			       m->clone))
+		x = REFUSE(
+			m,
+			"another move is under way: wait for it, or see 'pcs constraint --full'");
+	else if (
+		cluster_shows(
+			xml,
+			"//ban[@resource='%s'][@node='%s'][@weight<=-1000000 or @weight='-INFINITY']",
+			m->clone, m->to))
+		x = REFUSE(m, "a constraint keeps it from %s: see 'pcs constraint --full'", m->to);
+	else if (cluster_shows(xml, "//clone[@id='%s']/descendant-or-self::*[@managed='false']",
+			       m->clone))
+		x = REFUSE(m, "Pacemaker does not manage it now: see 'pcs status'");
+	else
+		x = check_failures(m, xml);
+	free(xml);
+	return x;
+}
+
+static enum ctl_exit check_target(struct move *m)
+{
+	struct node_group *g;
+	enum ctl_exit x = node_group_open(&g, &m->ctl, GROUP_LOOK, NULL, m->err, m->err_bytes);
+	struct node_member *to = x == CTL_DONE ? node_group_member(g, m->to) : NULL;
+	json_t *r = NULL, *problem;
+
+	if (to != NULL && !m->to_backup)
+		x = node_group_call(g, to, json_pack("{s:s}", "op", "check"), &r, m->err,
+				    m->err_bytes);
+	else if (x == CTL_DONE && to == NULL)
+		x = REFUSE(
+			m,
+			"%s is not one of its nodes, or does not answer: see 'remusctl check %s'",
+			m->to, m->ctl.vm);
+	problem = json_array_get(json_object_get(r, "problems"), 0);
+	if (json_is_string(problem))
+		x = REFUSE(m, "%s cannot run it: %s", m->to, json_string_value(problem));
+	json_decref(r);
+	node_group_close(g);
+	return x;
+}
+
+/* ---- the steps ---- */
+
+static enum ctl_exit ask(struct move *m, json_t **status)
+{
+	json_decref(*status);
+	*status = NULL;
+	return ctl_request(&m->ctl, json_pack("{s:s}", "cmd", "status"), status, m->err,
+			   m->err_bytes);
+}
+
+static bool step_is_done(struct move *m, const json_t *s)
+{
+	char *xml;
+	bool done;
+
+	if (strcmp(show_str(s, "node"), m->to) != 0)
+		return !m->promotes && status_view(s).state == SEEN_PROTECTED &&
+		       strcmp(show_str(s, "peer"), m->to) == 0;
+	xml = cluster_status(m->err, m->err_bytes);
+	done = cluster_shows(xml, PROMOTED_ON, m->clone, m->to);
+	free(xml);
+	return done;
+}
+
+/* The constraint keeps every other backup away. */
+static bool target_has_failed(struct move *m)
+{
+	char ignored[8], *xml = cluster_status(ignored, sizeof(ignored));
+	enum ctl_exit x = check_failures(m, xml);
+
+	free(xml);
+	return x != CTL_DONE;
+}
+
+/* No node reports the guest in the middle of a switchover. */
+static enum ctl_exit await_step(struct move *m)
+{
+	uint64_t end_ms = 0;
+	struct progress line = { 0 };
+	long long before = -1, left;
+	char summary[256];
+	json_t *s = NULL;
+	bool done = false;
+	int rc;
+
+	m->renew_at = 0;
+	do {
+		rc = renew_constraints(m);
+		done = rc == 0 && ask(m, &s) == CTL_DONE && step_is_done(m, s);
+		if (!done && !status_view(s).link_up && target_has_failed(m))
+			rc = -EIO;
+		progress_show(&line, s);
+		left = show_num(s, "sync_done_pages") + show_num(s, "disks_differ_bytes");
+		if (end_ms == 0 || (left != before && status_view(s).link_up &&
+				    status_view(s).state == SEEN_SYNCING && !status_view(s).unfit))
+			end_ms = now_boot_ms() + (uint64_t)m->ctl.timeout_ms;
+		before = left;
+	} while (rc == 0 && !done && ctl_pause(end_ms, POLL_MS));
+	progress_end(&line);
+	show_summary(s, summary, sizeof(summary));
+	if (rc == 0 && !done && s != NULL)
+		(void)REFUSE(m, "%s has not become its %s; on %s it is %s: see 'pcs status'", m->to,
+			     m->promotes ? "primary" : "backup", show_str(s, "node"), summary);
+	json_decref(s);
+	return done ? CTL_DONE : CTL_REFUSED;
+}
+
+static enum ctl_exit by_pacemaker(struct move *m)
+{
+	enum ctl_exit x = check_target(m);
+	struct guardian guardian;
+
+	if (x == CTL_DONE)
+		x = check_cluster(m);
+	if (x != CTL_DONE || remove_constraints(m, m->err, m->err_bytes) < 0)
+		return CTL_REFUSED;
+	if (!m->to_backup && !m->ctl.json)
+		printf("%s: move: %s becomes the backup; no protection until it is in sync\n",
+		       m->ctl.vm, m->to);
+	if (guardian_start(&guardian, clean_up, m, m->err, m->err_bytes) < 0)
+		return CTL_CANNOT_ASK;
+	x = await_step(m);
+	m->promotes = true;
+	if (x == CTL_DONE)
+		x = await_step(m);
+	if (x != CTL_DONE)
+		clean_up(m);
+	else if (remove_constraints(m, m->err, m->err_bytes) < 0)
+		x = CTL_REFUSED;
+	guardian_dismiss(&guardian);
+	return x;
+}
+
+static enum ctl_exit move_from(struct move *m, const json_t *status)
+{
+	enum ctl_exit x = CTL_DONE;
+
+	snprintf(m->from, sizeof(m->from), "%s", show_str(status, "node"));
+	m->to_backup = strcmp(show_str(status, "peer"), m->to) == 0 && status_view(status).link_up;
+	if (status_view(status).protection_off)
+		return REFUSE(m, "protection is switched off: run 'remusctl protect %s --on' first",
+			      m->ctl.vm);
+	if (!vm_name_ok(m->from) || !status_view(status).runs_guest)
+		return REFUSE(m, "the guest does not run: see 'remusctl status %s'", m->ctl.vm);
+	if (m->clone[0] == '\0' && strcmp(show_str(status, "peer"), m->to) == 0)
+		return ctl_move(&m->ctl, m->err, m->err_bytes);
+	if (strcmp(m->from, m->to) != 0)
+		x = m->clone[0] != '\0' ?
+			    by_pacemaker(m) :
+			    REFUSE(m,
+				   "without Pacemaker it can move only to its backup, %s: see pair in remus.conf(5)",
+				   show_str(status, "peer"));
+	if (x != CTL_DONE)
+		return x;
+	if (!m->ctl.json)
+		printf("%s: move: runs on %s\n", m->ctl.vm, m->to);
+	return ctl_wait_protected(&m->ctl, m->err, m->err_bytes);
+}
+
+enum ctl_exit ctl_move_to(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	struct move m = { .ctl = *ctl, .to = ctl->to, .err = err, .err_bytes = err_bytes };
+	json_t *traces, *status = NULL;
+	enum ctl_exit x = CTL_REFUSED;
+
+	if (!vm_name_ok(m.to))
+		return set_err(err, err_bytes, CTL_USAGE, "--to takes the name of a node, not '%s'",
+			       m.to);
+	m.ctl.to = NULL;
+	m.ctl.wait = true;
+	if (!ctl->timeout_given)
+		m.ctl.timeout_ms = PATIENCE_MS;
+	traces = cluster_traces(ctl->vm, err, err_bytes);
+	m.clone = show_str(traces, "clone");
+	if (traces != NULL)
+		x = remote_open(&m.ctl.remote, ctl, err, err_bytes);
+	if (x == CTL_DONE)
+		x = ask(&m, &status);
+	if (x == CTL_DONE)
+		x = move_from(&m, status);
+	remote_close(m.ctl.remote);
+	json_decref(status);
+	json_decref(traces);
+	return x;
+}

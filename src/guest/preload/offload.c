@@ -1,0 +1,201 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "offload.h"
+
+#include <linux/if_ether.h>
+#include <netinet/in.h>
+#include <string.h>
+
+#define IPV4_BYTES 20
+#define IPV6_BYTES 40
+#define TCP_BYTES 20
+#define UDP_BYTES 8
+#define FRAGMENT_BYTES 8
+#define TCP_FIN_PSH 0x09
+#define TCP_CWR 0x80
+#define IPV4_MORE_FRAGMENTS 0x2000
+#define SEGMENT_BYTES_MIN 8
+
+static size_t get16(const uint8_t *p)
+{
+	return (size_t)p[0] << 8 | p[1];
+}
+
+static void put16(uint8_t *p, size_t value)
+{
+	p[0] = (uint8_t)(value >> 8);
+	p[1] = (uint8_t)value;
+}
+
+static void put32(uint8_t *p, size_t value)
+{
+	put16(p, value >> 16);
+	put16(p + 2, value);
+}
+
+/* RFC 1071: the sum may be taken in the host's byte order, and in wider words. */
+static uint64_t sum(const uint8_t *p, size_t bytes)
+{
+	uint64_t all = 0;
+	uint32_t word;
+
+	for (; bytes >= sizeof(word); p += sizeof(word), bytes -= sizeof(word)) {
+		memcpy(&word, p, sizeof(word));
+		all += word;
+	}
+	word = 0;
+	memcpy(&word, p, bytes);
+	return all + word;
+}
+
+/* In UDP, zero would mean that there is none. */
+static void put_checksum(uint8_t *p, uint64_t all)
+{
+	uint16_t result;
+
+	while (all > UINT16_MAX)
+		all = (all & UINT16_MAX) + (all >> 16);
+	result = all == UINT16_MAX ? UINT16_MAX : (uint16_t)~all;
+	memcpy(p, &result, sizeof(result));
+}
+
+/* The guest has put the sum of the pseudo-header into the field. */
+static bool complete_checksum(const struct offload *o, const struct virtio_net_hdr *h)
+{
+	if ((h->flags & VIRTIO_NET_HDR_F_NEEDS_CSUM) == 0)
+		return true;
+	if ((size_t)h->csum_start + h->csum_offset + 2 > o->bytes)
+		return false;
+	put_checksum(o->packet + h->csum_start + h->csum_offset,
+		     sum(o->packet + h->csum_start, o->bytes - h->csum_start));
+	return true;
+}
+
+static bool find_ip(struct offload *o)
+{
+	size_t type = ETH_P_8021Q;
+
+	if (o->transport_at + UDP_BYTES > o->bytes)
+		return false;
+	for (size_t at = ETH_HLEN; type == ETH_P_8021Q || type == ETH_P_8021AD; at += 4) {
+		if (at + IPV4_BYTES > o->transport_at)
+			return false;
+		type = get16(o->packet + at - 2);
+		o->ip_at = at;
+	}
+	o->ipv6 = type == ETH_P_IPV6;
+	if (o->ipv6)
+		return o->ip_at + IPV6_BYTES <= o->transport_at;
+	return type == ETH_P_IP &&
+	       o->ip_at + (size_t)(o->packet[o->ip_at] & 15) * 4 == o->transport_at;
+}
+
+static bool find_payload(struct offload *o, const struct virtio_net_hdr *h)
+{
+	switch (o->kind) {
+	case VIRTIO_NET_HDR_GSO_TCPV4:
+	case VIRTIO_NET_HDR_GSO_TCPV6:
+		if (o->transport_at + TCP_BYTES > o->bytes)
+			return false;
+		o->payload_at =
+			o->transport_at + (size_t)(o->packet[o->transport_at + 12] >> 4) * 4;
+		return o->payload_at >= o->transport_at + TCP_BYTES;
+	case OFFLOAD_GSO_UDP_L4:
+		o->payload_at = o->transport_at + UDP_BYTES;
+		return true;
+	case VIRTIO_NET_HDR_GSO_UDP: /* one datagram in IP fragments */
+		o->payload_at = o->ipv6 ? o->ip_at + IPV6_BYTES : o->transport_at;
+		o->segment_bytes -= o->segment_bytes % 8;
+		return complete_checksum(o, h);
+	default:
+		return false;
+	}
+}
+
+size_t offload_begin(struct offload *o, const struct virtio_net_hdr *h, uint8_t *packet,
+		     size_t bytes)
+{
+	*o = (struct offload){ .packet = packet,
+			       .bytes = bytes,
+			       .kind = h->gso_type & ~(unsigned int)VIRTIO_NET_HDR_GSO_ECN,
+			       .transport_at = h->csum_start,
+			       .segment_bytes = h->gso_size };
+	if (o->kind == VIRTIO_NET_HDR_GSO_NONE) {
+		o->segment_bytes = bytes;
+		return bytes > 0 && complete_checksum(o, h);
+	}
+	if (!find_ip(o) || !find_payload(o, h) || o->segment_bytes < SEGMENT_BYTES_MIN ||
+	    o->payload_at > OFFLOAD_HEAD_MAX || o->payload_at >= bytes)
+		return 0;
+	return (bytes - o->payload_at + o->segment_bytes - 1) / o->segment_bytes;
+}
+
+static void make_fragment(const struct offload *o, struct offload_frame *f, size_t offset,
+			  bool last, uint32_t id)
+{
+	uint8_t *ip = f->head + o->ip_at, *fragment = f->head + f->head_bytes;
+
+	if (!o->ipv6) {
+		put16(ip + 6, offset / 8 | (last ? 0 : IPV4_MORE_FRAGMENTS));
+		return;
+	}
+	put16(fragment, (size_t)ip[6] << 8);
+	put16(fragment + 2, offset | !last);
+	put32(fragment + 4, id);
+	ip[6] = IPPROTO_FRAGMENT;
+	f->head_bytes += FRAGMENT_BYTES;
+}
+
+static void make_segment(const struct offload *o, struct offload_frame *f, size_t i, bool last)
+{
+	uint8_t *ip = f->head + o->ip_at, *transport = f->head + o->transport_at;
+	size_t head_bytes = o->payload_at - o->transport_at, bytes = head_bytes + f->payload_bytes;
+	bool udp = o->kind == OFFLOAD_GSO_UDP_L4;
+	uint8_t *checksum = transport + (udp ? 6 : 16);
+
+	if (!o->ipv6)
+		put16(ip + 4, get16(ip + 4) + i);
+	if (udp) {
+		put16(transport + 4, bytes);
+	} else {
+		put32(transport + 4,
+		      (get16(transport + 4) << 16 | get16(transport + 6)) + i * o->segment_bytes);
+		transport[13] &= (uint8_t) ~((last ? 0 : TCP_FIN_PSH) | (i == 0 ? 0 : TCP_CWR));
+	}
+	put16(checksum, 0);
+	put_checksum(checksum, (o->ipv6 ? sum(ip + 8, 32) : sum(ip + 12, 8)) +
+				       htons(udp ? IPPROTO_UDP : IPPROTO_TCP) +
+				       htons((uint16_t)bytes) + sum(transport, head_bytes) +
+				       sum(f->payload, f->payload_bytes));
+}
+
+static void finish_ip(const struct offload *o, struct offload_frame *f)
+{
+	size_t bytes = f->head_bytes - o->ip_at + f->payload_bytes;
+	uint8_t *ip = f->head + o->ip_at;
+
+	if (o->ipv6) {
+		put16(ip + 4, bytes - IPV6_BYTES);
+		return;
+	}
+	put16(ip + 2, bytes);
+	put16(ip + 10, 0);
+	put_checksum(ip + 10, sum(ip, o->transport_at - o->ip_at));
+}
+
+void offload_frame(const struct offload *o, size_t i, uint32_t packet_id, struct offload_frame *f)
+{
+	size_t offset = i * o->segment_bytes, rest = o->bytes - o->payload_at - offset;
+	bool last = rest <= o->segment_bytes;
+
+	f->head_bytes = o->payload_at;
+	f->payload = o->packet + o->payload_at + offset;
+	f->payload_bytes = last ? rest : o->segment_bytes;
+	if (o->kind == VIRTIO_NET_HDR_GSO_NONE)
+		return;
+	memcpy(f->head, o->packet, f->head_bytes);
+	if (o->kind == VIRTIO_NET_HDR_GSO_UDP)
+		make_fragment(o, f, offset, last, packet_id);
+	else
+		make_segment(o, f, i, last);
+	finish_ip(o, f);
+}

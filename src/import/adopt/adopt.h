@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * adopt.h - what the parts of `remusctl adopt` share.
+ *
+ *	plan ─▶ files on all nodes ─▶ the guest runs here ─▶ libvirt forgets it ─▶ resource ─▶ protected
+ *	                 '───────── undone ─────────'
+ *
+ * remusd's claim to the guest (qemu_arrival.h) is the one point of no return.  NAME.adopting exists
+ * from the first change until libvirt has forgotten the domain, or all is undone; its holder locks it.
+ * So a guardian, or the next adopt after a power failure, can tell which of the two is due.
+ *
+ * An int is 0, or -errno with a line in a->err.
+ */
+#ifndef REMUS_ADOPT_H
+#define REMUS_ADOPT_H
+
+#include "import_domain.h"
+#include "node_group.h"
+#include "util.h"
+
+enum adopt_way {
+	ADOPT_FILE,   /* a configuration; Pacemaker boots it */
+	ADOPT_COLD,   /* a domain that is shut off */
+	ADOPT_REBOOT, /* one that is to be shut down */
+	ADOPT_LIVE,
+};
+
+struct adopt {
+	struct ctl ctl;
+	struct node_files files;
+	enum adopt_way way;
+	struct import_domain domain;
+	struct import_machine machine; /* as it will boot */
+	struct config_doc conf, next;
+	bool new_nodes, new_key; /* they are the cluster's, and were not in a file */
+	char self[VM_NAME_MAX + 1], resource[VM_NAME_MAX + 4];
+	char err[1400];
+};
+
+#define ADOPT_FAIL(a, ...) set_err((a)->err, sizeof((a)->err), __VA_ARGS__)
+#define ERR(a) (a)->err, sizeof((a)->err)
+
+/* "NAME: TEXT" on standard output; with --json on standard error. */
+void adopt_say(const struct adopt *a, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+/* ---- adopt_plan.c ---- */
+
+/* Finds the domain or the file, and fills in `a`.  It changes nothing. */
+int adopt_plan(struct adopt *a);
+int adopt_set_port(struct adopt *a, int port);
+/* Refuses if libvirt has a domain with the name of the VM in `path`. */
+int adopt_check_no_domain(struct adopt *a, const char *path);
+
+/* ---- adopt_nodes.c ---- */
+
+/* Starts their remus-node, and refuses a name that one of them has. */
+int adopt_reach_nodes(struct adopt *a);
+/* Checks all nodes, and but for a dry run gives them the files. */
+int adopt_install(struct adopt *a);
+
+/* ---- adopt_switch.c ---- */
+
+/* The guest leaves libvirt, and runs under remusd. */
+int adopt_switch(struct adopt *a);
+/* After any outcome of that.  1: remusd has the guest, and libvirt has forgotten it; 0: libvirt has
+ * it, and all is undone. */
+int adopt_settle(struct adopt *a);
+
+#endif

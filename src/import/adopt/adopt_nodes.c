@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* adopt_nodes.c - every node gets what the new VM needs, and nothing that it has is overwritten. */
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "adopt.h"
+#include "cluster_key.h"
+#include "cluster_tool.h"
+#include "disk_image.h"
+#include "node_remove.h"
+#include "remote.h"
+#include "witness_calls.h"
+
+#define PROBE_ID "remus-node-start"
+#define POLL_MS 500
+
+/* ---- remus-node ---- */
+
+/* The number of nodes that do not answer, with a line for the first; or -errno. */
+static int count_silent(struct adopt *a)
+{
+	struct node_group *g;
+	int rc;
+
+	if (node_group_open(&g, &a->ctl, GROUP_LOOK, a->conf.cfg, ERR(a)) != CTL_DONE)
+		return -EIO;
+	rc = (int)json_array_size(g->unreached);
+	if (rc > 0)
+		(void)ADOPT_FAIL(a, 0, "%s", json_string_value(json_array_get(g->unreached, 0)));
+	for (const struct node_member *m = g->member; m < g->member + g->members; m++)
+		if (m->conf.text != NULL && !config_doc_same(m->conf.text, g->self->conf.text))
+			rc = ADOPT_FAIL(
+				a, -EEXIST,
+				"%s has another %s: rename one of the VMs, or remove that file",
+				m->node.name, a->files.conf);
+	node_group_close(g);
+	return rc;
+}
+
+/* Pacemaker probes a new resource on every node, even a stopped one, and the agent's probe starts the
+ * service. */
+static int start_by_probe(struct adopt *a)
+{
+	static const char xml[] =
+		"<primitive id='" PROBE_ID "' class='ocf' provider='remus' type='vm'>"
+		"<instance_attributes id='" PROBE_ID "-p'><nvpair id='" PROBE_ID
+		"-config' name='config' "
+		"value='" REMUS_CONFDIR "/" PROBE_ID ".conf'/></instance_attributes>"
+		"<meta_attributes id='" PROBE_ID "-m'><nvpair id='" PROBE_ID
+		"-role' name='target-role' "
+		"value='Stopped'/><nvpair id='" PROBE_ID
+		"-managed' name='is-managed' value='false'/>"
+		"</meta_attributes></primitive>";
+	uint64_t end_ms = now_boot_ms() + (uint64_t)a->ctl.timeout_ms;
+	char why[600];
+	int rc;
+
+	adopt_say(a, "starting remus-node on all nodes");
+	rc = cluster_do(ARGS("cibadmin", "--modify", "--allow-create", "--scope", "resources",
+			     "--xml-text", xml),
+			ERR(a));
+	if (rc < 0)
+		return rc;
+	do
+		rc = count_silent(a);
+	while (rc > 0 && ctl_pause(end_ms, POLL_MS));
+	if (cluster_do(ARGS("cibadmin", "--delete", "--scope", "resources", "--xml-text",
+			    ("<primitive id='" PROBE_ID "'/>")),
+		       why, sizeof(why)) < 0 ||
+	    cluster_do(ARGS("cibadmin", "--delete-all", "--force", "--xpath",
+			    ("//lrm_resource[@id='" PROBE_ID "']")),
+		       why, sizeof(why)) < 0)
+		fprintf(stderr, "remusctl: cannot delete the resource " PROBE_ID ": %s\n", why);
+	return rc > 0 ? -EHOSTUNREACH : rc;
+}
+
+int adopt_reach_nodes(struct adopt *a)
+{
+	struct node_key key;
+	int rc = a->new_key ? cluster_key(NULL, key.data, &key.bytes, ERR(a)) : 0;
+
+	explicit_bzero(&key, sizeof(key));
+	if (rc == 0)
+		rc = count_silent(a);
+	if (rc > 0 && a->ctl.dry_run)
+		adopt_say(a, "%d nodes are not checked: their remus-node has yet to be started",
+			  rc);
+	else if (rc > 0)
+		return start_by_probe(a);
+	return rc < 0 ? rc : 0;
+}
+
+/* ---- files ---- */
+
+struct provision {
+	struct adopt *a;
+	struct node_group *group;
+	struct node_member *to;
+};
+
+/* NULL with a line. */
+static json_t *look(const struct provision *p, const char *path)
+{
+	json_t *r = NULL;
+
+	if (node_group_call(p->group, p->to,
+			    json_pack("{s:s, s:s, s:b}", "op", "file", "path", path, "directory",
+				      !p->a->ctl.dry_run),
+			    &r, ERR(p->a)) == CTL_DONE)
+		return r;
+	json_decref(r);
+	return NULL;
+}
+
+/* The initial sync would overwrite it. */
+static int check_writable(const struct provision *p, const char *path)
+{
+	json_t *r = look(p, path);
+	int rc = r == NULL ? -EIO : 0;
+
+	if (json_is_false(json_object_get(r, "blank")))
+		rc = ADOPT_FAIL(
+			p->a, -EEXIST,
+			"%s has data in %s already: remove that file; if the nodes share it, adopt a configuration with the option shared, see remus-disks(7)",
+			p->to->node.name, path);
+	json_decref(r);
+	return rc;
+}
+
+/* This node's check reports a file that it lacks itself. */
+static int provide_readable(const struct provision *p, const char *path)
+{
+	struct disk_image own;
+	json_t *r;
+	int rc = 0;
+
+	if (path == NULL || path[0] != '/' || disk_image_peek(path, &own) < 0)
+		return 0;
+	r = look(p, path);
+	if (r == NULL)
+		return -EIO;
+	if (json_object_get(r, "bytes") == NULL) {
+		p->to->lacks_files = p->a->ctl.dry_run;
+		adopt_say(p->a, "%s gets a copy of %s%s", p->to->node.name, path,
+			  p->to->lacks_files ? ", and is checked only then" : "");
+		if (!p->to->lacks_files &&
+		    remote_copy(p->group, p->to, path, ERR(p->a)) != CTL_DONE)
+			rc = -EIO;
+	} else if ((uint64_t)show_num(r, "bytes") != own.bytes) {
+		rc = ADOPT_FAIL(p->a, -EEXIST, "%s has another %s: remove it there",
+				p->to->node.name, path);
+	}
+	json_decref(r);
+	return rc;
+}
+
+static int provide(const struct provision *p, const struct vm_config *c)
+{
+	const char *const files[] = { c->kernel, c->initrd, c->firmware };
+	unsigned int node = 0;
+	int rc = 0;
+
+	while (node + 1 < c->nodes && strcmp(c->listed[node].name, p->to->node.name) != 0)
+		node++;
+	for (const struct vm_disk *d = c->disk; rc == 0 && d < c->disk + c->disks; d++) {
+		if (d->readonly)
+			rc = provide_readable(p, vm_disk_path(d, node));
+		else if (!d->shared &&
+			 (c->source == NULL || strcmp(c->source, p->to->node.name) != 0))
+			rc = check_writable(p, vm_disk_path(d, node));
+	}
+	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(files); i++)
+		rc = provide_readable(p, files[i]);
+	return rc;
+}
+
+/* ---- the configuration ---- */
+
+static int give(struct adopt *a, struct config_doc *to, const char *text)
+{
+	char *copy = text == NULL ? NULL : strdup(text);
+
+	if (text != NULL && copy == NULL)
+		return ADOPT_FAIL(a, -ENOMEM, "out of memory");
+	return config_doc_set(to, a->ctl.vm, a->files.conf, copy, ERR(a));
+}
+
+static int prepare_member(struct adopt *a, struct node_group *g, struct node_member *m)
+{
+	const struct provision p = { a, g, m };
+	int rc = give(a, &m->new_conf, a->conf.text);
+
+	if (rc == 0)
+		rc = give(a, &m->new_next, a->new_key ? a->next.text : m->next.text);
+	if (rc < 0 || m == g->self || !a->new_key)
+		return rc;
+	rc = provide(&p, a->conf.cfg);
+	return rc < 0 || a->next.cfg == NULL || m->lacks_files ? rc : provide(&p, a->next.cfg);
+}
+
+static int install(struct adopt *a, struct node_group *g)
+{
+	struct node_key key;
+	struct node_change change = { .key = a->new_key ? &key : NULL,
+				      .trial = a->ctl.dry_run,
+				      .adopts = a->way != ADOPT_FILE };
+	int rc = a->new_nodes ? remote_free_port(g, ERR(a)) : 0;
+
+	if (rc > 0)
+		rc = adopt_set_port(a, rc);
+	for (unsigned int i = 0; rc == 0 && i < g->members; i++)
+		rc = prepare_member(a, g, &g->member[i]);
+	if (rc == 0 && a->new_key)
+		rc = cluster_key(a->ctl.vm, key.data, &key.bytes, ERR(a));
+	if (rc == 0 && node_group_install(g, &change, ERR(a)) != CTL_DONE)
+		rc = -EIO;
+	explicit_bzero(&key, sizeof(key));
+	return rc;
+}
+
+/* Else the guest would wait for them while it is paused. */
+static int check_witnesses(struct adopt *a)
+{
+	struct witness_errors e;
+	struct witness_list all;
+	int rc = witness_list_read(&all, a->conf.cfg, NULL, ERR(a));
+
+	if (rc == 0)
+		witnesses_greet(a->conf.cfg, &all, &e);
+	for (unsigned int i = 0; rc == 0 && i < all.n; i++)
+		if (e.why[i][0] != '\0' && !node_is_left_out(&a->ctl, all.witness[i].name))
+			rc = ADOPT_FAIL(
+				a, -EHOSTUNREACH,
+				"the witness on %s does not respond (%s): see 'systemctl status remus-node-witness' there, and the ports in remus-security(7)",
+				all.witness[i].name, e.why[i]);
+	return rc;
+}
+
+int adopt_install(struct adopt *a)
+{
+	struct node_group *g;
+	int rc = -EIO;
+
+	if (node_group_open(&g, &a->ctl, a->ctl.dry_run ? GROUP_SETTLE : GROUP_CHANGE, a->conf.cfg,
+			    ERR(a)) == CTL_DONE)
+		rc = install(a, g);
+	node_group_close(g);
+	return rc < 0 || a->ctl.dry_run ? rc : check_witnesses(a);
+}

@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* adopt_plan.c - the configuration of a new VM: its hardware from libvirt, the rest from the cluster. */
+#include <netdb.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "adopt.h"
+#include "config_value.h"
+#include "corosync_nodes.h"
+#include "doctor_gather.h"
+#include "source.h"
+#include "virsh.h"
+
+/* ---- the hardware ---- */
+
+static int write_hardware(struct adopt *a, struct import_machine *m, const char *xml, char **text)
+{
+	char from[VM_NAME_MAX + 8];
+	size_t bytes;
+	FILE *f;
+	int rc;
+
+	snprintf(from, sizeof(from), "domain %s", a->ctl.vm);
+	rc = import_here(m, from, strdup(xml), strlen(xml), ERR(a));
+	if (rc < 0)
+		return a->err[0] != '\0' ? rc : ADOPT_FAIL(a, rc, "the domain cannot be protected");
+	for (unsigned int i = 0; i < m->nics; i++)
+		if (m->nic[i].bridge[0] == '\0')
+			return ADOPT_FAIL(
+				a, -EINVAL,
+				"NIC %u is in no bridge, and would be disconnected: put it into one that all nodes have",
+				i + 1);
+	f = open_memstream(text, &bytes);
+	if (f != NULL)
+		import_write_hardware(m, from, f);
+	return f == NULL || fclose(f) != 0 ? ADOPT_FAIL(a, -ENOMEM, "out of memory") : 0;
+}
+
+/* The running guest keeps all its hardware.  That of an import is faster, and comes at the next boot. */
+static int read_running(struct adopt *a)
+{
+	struct import_machine m = { .host = a->machine.host, .live = true };
+	char *xml = virsh(ARGS("dumpxml", "--security-info", a->domain.uuid), ERR(a));
+	int rc;
+
+	a->next.text = a->conf.text;
+	a->conf.text = NULL;
+	rc = xml == NULL ? -EIO : write_hardware(a, &m, xml, &a->conf.text);
+	import_tell(&m.needs_reboot, "not possible without a reboot");
+	if (rc == 0 && m.needs_reboot.n > 0)
+		rc = ADOPT_FAIL(
+			a, -ENOTSUP,
+			"'remusctl adopt %s --reboot' shuts the guest down, and boots it protected; --dry-run shows what changes",
+			a->ctl.vm);
+	if (rc == 0)
+		import_tell(&m.notes, "note");
+	import_free(&m);
+	free(xml);
+	return rc;
+}
+
+static int choose_way(struct adopt *a)
+{
+	char *state = virsh(ARGS("domstate", a->domain.uuid), ERR(a));
+	int rc = state == NULL ? -EIO : 0;
+
+	if (state != NULL && strstr(state, "running") != NULL)
+		a->way = a->ctl.reboot ? ADOPT_REBOOT : ADOPT_LIVE;
+	else if (state != NULL && strstr(state, "shut off") != NULL)
+		a->way = ADOPT_COLD;
+	else if (state != NULL)
+		rc = ADOPT_FAIL(a, -EBUSY, "the domain is %.*s: resume it, or shut it down",
+				(int)strcspn(state, "\n"), state);
+	free(state);
+	return rc;
+}
+
+static int read_domain(struct adopt *a)
+{
+	int rc = import_domain_fetch(&a->domain, a->ctl.config_dir, &a->machine, ERR(a));
+
+	if (rc == -ENOENT || (rc == 0 && a->domain.uuid[0] == '\0'))
+		return ADOPT_FAIL(
+			a, -ENOENT,
+			"this node has neither a libvirt domain %s nor %s: run the command where 'virsh list --all' shows it",
+			a->ctl.vm, a->files.conf);
+	if (rc == 0)
+		rc = write_hardware(a, &a->machine, a->domain.xml, &a->conf.text);
+	if (rc == 0)
+		rc = import_domain_check(&a->domain, a->ctl.vm, true, ERR(a));
+	if (rc == 0)
+		rc = choose_way(a);
+	if (rc == 0 && a->way == ADOPT_LIVE)
+		rc = read_running(a);
+	if (rc == 0)
+		import_tell(&a->machine.notes,
+			    a->way == ADOPT_LIVE ? "from the next boot on" : "note");
+	return rc;
+}
+
+/* Both may use the same disks.  A host without libvirt has no domain. */
+int adopt_check_no_domain(struct adopt *a, const char *path)
+{
+	char uuid[UUID_LEN + 1];
+
+	if (virsh_find(a->ctl.vm, uuid, ERR(a)) < 0 || uuid[0] == '\0' || virsh_is_view(uuid))
+		return 0;
+	return ADOPT_FAIL(a, -EEXIST,
+			  "there is both %s and a libvirt domain %s: rename or remove one of them",
+			  path, a->ctl.vm);
+}
+
+static int read_file(struct adopt *a)
+{
+	const char *path = a->ctl.n_more > 0 ? a->ctl.more[0] : a->files.conf;
+
+	if (adopt_check_no_domain(a, path) < 0)
+		return -EEXIST;
+	if (!node_same_file(path, a->files.conf) && access(a->files.conf, F_OK) == 0)
+		return ADOPT_FAIL(a, -EEXIST, "%s exists: change it with 'remusctl apply'",
+				  a->files.conf);
+	return config_doc_read(&a->conf.text, path, ERR(a));
+}
+
+/* ---- the nodes ---- */
+
+struct link_choice {
+	struct vm_node node[COROSYNC_NODES_MAX];
+	unsigned int nodes;
+	uint64_t rank;
+};
+
+static int resolve(struct adopt *a, const struct corosync_node *from, int ring, struct vm_node *to)
+{
+	char host[INET6_ADDRSTRLEN + 20], address[sizeof(host) + 16];
+	struct addrinfo *found;
+	int r = getaddrinfo(from->ring[ring], NULL,
+			    &(struct addrinfo){ .ai_socktype = SOCK_STREAM }, &found);
+
+	if (r == 0) {
+		r = getnameinfo(found->ai_addr, found->ai_addrlen, host, sizeof(host), NULL, 0,
+				NI_NUMERICHOST);
+		freeaddrinfo(found);
+	}
+	if (r != 0)
+		return ADOPT_FAIL(a, -ENXIO, COROSYNC_CONF ": cannot resolve '%s' of %s: %s",
+				  from->ring[ring], from->name, gai_strerror(r));
+	snprintf(address, sizeof(address), strchr(host, ':') != NULL ? "[%s]:%d" : "%s:%d", host,
+		 VM_PORT_DEFAULT);
+	if (strncmp(host, "127.", 4) == 0 || parse_address(address, to) < 0)
+		return ADOPT_FAIL(a, -ENXIO,
+				  COROSYNC_CONF
+				  ": the other nodes cannot reach %s at %s: correct /etc/hosts",
+				  from->name, host);
+	memcpy(to->name, from->name, sizeof(to->name));
+	return 0;
+}
+
+/* The fastest link is the best; of equal ones, that which the guest's clients do not use. */
+static int try_ring(struct adopt *a, const struct corosync_nodes *all, int ring,
+		    struct link_choice *c)
+{
+	char interface[16] = "", word[32];
+	unsigned int others = 0;
+
+	for (const struct corosync_node *n = all->node; n < all->node + all->n; n++) {
+		struct vm_node *to = &c->node[c->nodes];
+		int rc = node_is_left_out(&a->ctl, n->name) ? 1 : resolve(a, n, ring, to);
+
+		if (rc < 0)
+			return rc;
+		if (rc == 0 && node_may_be_self(to)) {
+			c->nodes++;
+		} else if (rc == 0 && ++others < VM_NODES_MAX) {
+			c->rank = 2 * (uint64_t)doctor_link_to(to, interface);
+			c->nodes++;
+		}
+	}
+	snprintf(word, sizeof(word), "bridge=%s", interface);
+	c->rank += strstr(a->conf.text, word) == NULL;
+	return 0;
+}
+
+static int choose_link(struct adopt *a, struct link_choice *best)
+{
+	struct link_choice second = { .nodes = 0 };
+	struct corosync_nodes all;
+	int rc = corosync_nodes_read(&all, COROSYNC_CONF, ERR(a));
+
+	if (rc == 0)
+		rc = try_ring(a, &all, 0, best);
+	if (rc < 0)
+		return rc;
+	if (best->nodes < 2)
+		return ADOPT_FAIL(
+			a, -ENOENT,
+			COROSYNC_CONF
+			" has no two nodes for it: build the cluster as in remus-tutorial(7)");
+	if (all.node[0].ring[1][0] != '\0' && try_ring(a, &all, 1, &second) == 0 &&
+	    second.rank >= best->rank)
+		*best = second;
+	return 0;
+}
+
+/* ---- the text; it is NULL once memory has run out ---- */
+
+static bool lacks(const struct config_doc *d, const char *key)
+{
+	return d->text != NULL && config_doc_find(d->text, key, 0) == 0;
+}
+
+/* Replaces the index-th line of `key`, or adds one. */
+static void put(struct config_doc *d, const char *key, unsigned int index, const char *value)
+{
+	char *old = d->text;
+
+	if (old != NULL)
+		d->text = config_doc_put(old, config_doc_find(old, key, index), key, value);
+	free(old);
+}
+
+static void put_nodes(struct config_doc *d, const struct vm_node *n, unsigned int nodes, int port)
+{
+	char value[256];
+
+	for (unsigned int i = 0; i < nodes; i++, n++) {
+		snprintf(value, sizeof(value), "%s %.*s:%d", n->name,
+			 (int)(strrchr(n->address, ':') - n->address), n->address, port);
+		put(d, "node", i, value);
+	}
+}
+
+static int parse(struct adopt *a, struct config_doc *d)
+{
+	char *text = d->text;
+
+	d->text = NULL;
+	if (text == NULL)
+		return ADOPT_FAIL(a, -ENOMEM, "out of memory");
+	return config_doc_set(d, a->ctl.vm, a->ctl.n_more > 0 ? a->ctl.more[0] : a->files.conf,
+			      text, ERR(a));
+}
+
+static void add_defaults(const struct adopt *a, struct config_doc *d)
+{
+	const struct vm_config *c = d->cfg;
+
+	if (c->stored > 0 && !c->shared && lacks(d, "source"))
+		put(d, "source", 0, a->self);
+	if (lacks(d, "interval"))
+		put(d, "interval", 0, "auto");
+	if (c->nodes > 2 && !c->shared && lacks(d, "witness") && lacks(d, "arbiter"))
+		put(d, "witness", 0, "nodes");
+}
+
+/* A file with nodes and a key of its own is taken as it is. */
+static int complete(struct adopt *a, struct config_doc *d, const struct link_choice *link)
+{
+	int rc, self;
+
+	if (lacks(d, "name"))
+		put(d, "name", 0, a->ctl.vm);
+	put_nodes(d, link->node, link->nodes, VM_PORT_DEFAULT);
+	if (a->new_key)
+		put(d, "key_file", 0, a->files.key);
+	rc = parse(a, d);
+	if (rc < 0)
+		return rc;
+	self = node_self(d->cfg);
+	if (self < 0)
+		return ADOPT_FAIL(a, -ENOENT,
+				  "this host is not one of its nodes: run the command on %s",
+				  d->cfg->listed[0].name);
+	memcpy(a->self, d->cfg->listed[self].name, sizeof(a->self));
+	if (access(d->cfg->key_file, F_OK) < 0) {
+		a->new_key = true;
+		put(d, "key_file", 0, a->files.key);
+	}
+	if (a->new_key)
+		add_defaults(a, d);
+	return parse(a, d);
+}
+
+int adopt_plan(struct adopt *a)
+{
+	struct link_choice link = { .nodes = 0 };
+	int rc;
+
+	a->way = ADOPT_FILE;
+	rc = a->ctl.n_more > 0 || access(a->files.conf, F_OK) == 0 ? read_file(a) : read_domain(a);
+	if (rc < 0)
+		return rc;
+	a->new_nodes = lacks(&a->conf, "node");
+	a->new_key = a->new_nodes || lacks(&a->conf, "key_file");
+	if (a->new_nodes)
+		rc = choose_link(a, &link);
+	if (rc == 0)
+		rc = complete(a, &a->conf, &link);
+	return rc < 0 || a->next.text == NULL ? rc : complete(a, &a->next, &link);
+}
+
+int adopt_set_port(struct adopt *a, int port)
+{
+	struct config_doc *docs[] = { &a->conf, &a->next };
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(docs) && docs[i]->cfg != NULL; i++) {
+		put_nodes(docs[i], docs[i]->cfg->listed, docs[i]->cfg->nodes, port);
+		rc = parse(a, docs[i]);
+	}
+	return rc;
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* hand_back.h - export --to libvirt: the VM becomes a domain of this node, and is removed. */
+#ifndef REMUS_HAND_BACK_H
+#define REMUS_HAND_BACK_H
+
+#include "export.h"
+#include "remusctl.h"
+
+enum ctl_exit ctl_hand_back(const struct ctl *ctl, char *err, size_t err_bytes);
+
+/* The checks and the TPM of a plain export, for a VM that is stopped (remusctl_export.c). */
+enum ctl_exit export_prepare(const struct ctl *ctl, const struct vm_config *c,
+			     const struct exported *e, char *err, size_t err_bytes);
+void export_print_notes(const struct ctl *ctl, const struct vm_config *c, char *notes);
+
+#endif

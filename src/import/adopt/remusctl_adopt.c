@@ -1,0 +1,336 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* remusctl_adopt.c - the command adopt; see adopt.h. */
+#include <ctype.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "adopt.h"
+#include "cluster_remove.h"
+#include "cluster_tool.h"
+#include "durable_file.h"
+#include "guardian.h"
+#include "remote.h"
+
+#define PATIENCE_MS 120000 /* for Pacemaker, and for a sync that makes no progress */
+#define POLL_MS 500
+
+void adopt_say(const struct adopt *a, const char *format, ...)
+{
+	char line[PATH_MAX + 256], clean[sizeof(line)];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(line, sizeof(line), format, ap);
+	va_end(ap);
+	fprintf(a->ctl.json ? stderr : stdout, "%s: %s\n", a->ctl.vm,
+		text_clean(line, clean, sizeof(clean)));
+	(void)fflush(stdout); /* main() reports an error */
+}
+
+/* ---- Pacemaker ---- */
+
+/* `file`: a copy of the CIB; NULL: the cluster's. */
+static int run_pcs(struct adopt *a, const char *file)
+{
+	char config[PATH_MAX + 8];
+
+	snprintf(config, sizeof(config), "config=%s", a->files.conf);
+	return cluster_do(ARGS("pcs", "resource", "create", a->resource, "ocf:remus:vm", config,
+			       "promotable", file != NULL ? "-f" : NULL, file),
+			  ERR(a));
+}
+
+static int create_resource(struct adopt *a)
+{
+	adopt_say(a, "pcs resource create %s ocf:remus:vm config=%s promotable", a->resource,
+		  a->files.conf);
+	return a->ctl.dry_run ? 0 : run_pcs(a, NULL);
+}
+
+/* It comes after the point of no return, so it is rehearsed. */
+static int try_resource(struct adopt *a)
+{
+	char path[] = "/run/remus-cib.XXXXXX";
+	int rc, fd = mkostemp(path, O_CLOEXEC);
+
+	if (fd < 0)
+		return ADOPT_FAIL(a, -errno, "%s: %s", path, strerror(errno));
+	if (child_run(&(struct child_run){ .argv = ARGS("cibadmin", "--query"), .out = fd }) != 0)
+		rc = ADOPT_FAIL(a, -EIO,
+				"cannot read the cluster's configuration: see 'pcs status'");
+	else
+		rc = run_pcs(a, path);
+	close(fd);
+	(void)unlink(path); /* it is in /run */
+	return rc;
+}
+
+static int check_cluster(struct adopt *a)
+{
+	const struct vm_config *c = a->conf.cfg;
+	char *xml = cluster_status(ERR(a));
+	int rc = xml == NULL ? -EIO : cluster_check_node(xml, a->self, ERR(a)), backups = 0;
+
+	for (const struct vm_node *n = c->listed; rc == 0 && n < c->listed + c->nodes; n++) {
+		backups += strcmp(n->name, a->self) != 0 &&
+			   cluster_check_node(xml, n->name, ERR(a)) == 0;
+		if (!node_is_left_out(&a->ctl, n->name) &&
+		    !cluster_shows(xml, "/*/nodes/node[@name='%s'][@online='true']", n->name))
+			rc = ADOPT_FAIL(a, -EHOSTDOWN,
+					"%s is offline: start it, or add --without %s", n->name,
+					n->name);
+	}
+	if (rc == 0 && backups == 0)
+		rc = -EHOSTDOWN;
+	else if (rc == 0 && cluster_shows(xml, "//cluster_options[@symmetric-cluster='false']"))
+		rc = ADOPT_FAIL(
+			a, -EINVAL,
+			"with symmetric-cluster=false the resource needs constraints: use 'remusctl import'");
+	else if (rc == 0 && cluster_shows(xml, "//cluster_options[@stonith-enabled='false']"))
+		fprintf(stderr,
+			"remusctl: warning: the cluster has no fencing: see remus-tutorial(7)\n");
+	free(xml);
+	return rc < 0 ? rc : try_resource(a);
+}
+
+/* ---- a domain ---- */
+
+static const char *marker_path(const struct adopt *a, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s/%s.adopting", a->ctl.config_dir, a->ctl.vm);
+	return path;
+}
+
+/* The locked descriptor, or -errno. */
+static int open_marker(struct adopt *a, int flags)
+{
+	char path[PATH_MAX];
+	int rc, fd = open(marker_path(a, path), O_RDWR | O_CLOEXEC | flags, 0600);
+
+	rc = fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0 ? -errno : durable_file_sync_dir(path);
+	if (rc == 0)
+		return fd;
+	if (fd >= 0)
+		close(fd);
+	if (rc == -EWOULDBLOCK || rc == -EEXIST)
+		return ADOPT_FAIL(a, -EBUSY, "another command is adopting it: wait for its end");
+	return ADOPT_FAIL(a, rc, "%s: %s", path, strerror(-rc));
+}
+
+/* As adopt_settle(), and a guest of remusd's gets its resource. */
+static int settle(struct adopt *a)
+{
+	char path[PATH_MAX];
+	int rc = a->conf.cfg == NULL ? 0 : adopt_settle(a);
+
+	if (rc >= 0 && (unlink(marker_path(a, path)) < 0 || durable_file_sync_dir(path) < 0))
+		rc = ADOPT_FAIL(a, -EIO, "cannot remove %s", path);
+	return rc > 0 && create_resource(a) < 0 ? -EIO : rc;
+}
+
+/* Adds to `cause`, which may be "". */
+static int report_outcome(struct adopt *a, int settled, const char *cause)
+{
+	char trouble[sizeof(a->err)];
+
+	memcpy(trouble, a->err, sizeof(trouble));
+	if (settled < 0)
+		return ADOPT_FAIL(
+			a, settled,
+			"%s%sit is half done (%s): 'remusctl adopt %s' completes or undoes it",
+			cause, *cause != '\0' ? "; " : "", trouble, a->ctl.vm);
+	return settled > 0 ? 0 :
+			     ADOPT_FAIL(a, -ECANCELED, "%s; the domain stays with libvirt", cause);
+}
+
+static void settle_interrupted(void *ctx)
+{
+	struct adopt *a = ctx;
+
+	if (report_outcome(a, settle(a), "interrupted") < 0)
+		adopt_say(a, "%s", a->err);
+}
+
+static int take_domain(struct adopt *a)
+{
+	int rc, marker = open_marker(a, O_CREAT | O_EXCL);
+	char cause[sizeof(a->err) + 64] = "";
+	struct guardian guardian;
+	bool installed;
+
+	if (marker < 0)
+		return marker;
+	rc = guardian_start(&guardian, settle_interrupted, a, ERR(a));
+	if (rc == 0) {
+		installed = adopt_install(a) == 0;
+		if (!installed || adopt_switch(a) < 0)
+			snprintf(cause, sizeof(cause), "%s%s", a->err,
+				 installed && a->way == ADOPT_LIVE ?
+					 "; --reboot needs no migration" :
+					 "");
+		rc = report_outcome(a, settle(a), cause);
+		guardian_dismiss(&guardian);
+	}
+	close(marker);
+	return rc;
+}
+
+static void forget_plan(struct adopt *a)
+{
+	config_doc_free(&a->conf);
+	config_doc_free(&a->next);
+	import_free(&a->machine);
+	free(a->domain.xml);
+	a->domain = (struct import_domain){ .name = a->ctl.vm };
+}
+
+/* Of a command that has died with its guardian.  1: it is complete now; 0: nothing is left of it. */
+static int settle_earlier(struct adopt *a)
+{
+	int rc, marker = open_marker(a, 0);
+
+	if (marker < 0)
+		return marker == -ENOENT ? 0 : marker;
+	rc = a->ctl.dry_run ?
+		     ADOPT_FAIL(
+			     a, -EBUSY,
+			     "an earlier adopt was interrupted: run it again without --dry-run") :
+		     node_files_read(&a->files, &a->conf, &a->next, ERR(a));
+	if (rc == 0 && a->conf.cfg != NULL && node_self(a->conf.cfg) >= 0) {
+		memcpy(a->self, a->conf.cfg->listed[node_self(a->conf.cfg)].name, sizeof(a->self));
+		a->way = ADOPT_LIVE;
+		rc = import_domain_fetch(&a->domain, a->ctl.config_dir, &a->machine, ERR(a));
+	}
+	if (rc == 0)
+		rc = settle(a);
+	forget_plan(a);
+	close(marker);
+	return rc;
+}
+
+/* ---- the command ---- */
+
+static void tell_plan(const struct adopt *a)
+{
+	static const char *const ways[] = {
+		[ADOPT_FILE] = "Pacemaker starts it",
+		[ADOPT_COLD] = "the domain leaves libvirt, and boots",
+		[ADOPT_REBOOT] = "the domain is shut down, leaves libvirt, and boots",
+		[ADOPT_LIVE] = "the domain leaves libvirt while it runs",
+	};
+	const struct vm_config *c = a->conf.cfg;
+
+	adopt_say(a, "plan: %s; %u nodes get %s", ways[a->way], c->nodes, a->files.conf);
+	if (c->display != NULL)
+		adopt_say(a, "its VNC display will be %s", c->display);
+	if (!c->node_witnesses && c->witnesses == 0)
+		adopt_say(a, "a failover waits for fencing: see witness in remusctl(8)");
+}
+
+static int adopt_new(struct adopt *a)
+{
+	int rc = settle_earlier(a);
+
+	if (rc != 0)
+		return rc;
+	rc = adopt_plan(a);
+	if (rc == 0)
+		rc = check_cluster(a);
+	if (rc < 0)
+		return rc;
+	tell_plan(a);
+	if (mkdir(a->ctl.config_dir, 0755) < 0 && errno != EEXIST)
+		return ADOPT_FAIL(a, -errno, "%s: %s", a->ctl.config_dir, strerror(errno));
+	rc = adopt_reach_nodes(a);
+	if (rc == 0 && a->way != ADOPT_FILE && !a->ctl.dry_run)
+		return take_domain(a);
+	if (rc == 0)
+		rc = adopt_install(a);
+	return rc < 0 ? rc : create_resource(a);
+}
+
+static enum ctl_exit await_protection(struct adopt *a)
+{
+	struct ctl ctl = a->ctl;
+	uint64_t end_ms;
+	enum ctl_exit x;
+
+	if (!ctl.timeout_given)
+		ctl.timeout_ms = PATIENCE_MS;
+	end_ms = now_boot_ms() + (uint64_t)ctl.timeout_ms;
+	do
+		x = remote_open(&ctl.remote, &a->ctl, ERR(a));
+	while (x == CTL_NO_ANSWER && ctl_pause(end_ms, POLL_MS));
+	if (x == CTL_DONE)
+		x = ctl_wait_protected(&ctl, ERR(a));
+	remote_close(ctl.remote);
+	if (x != CTL_DONE)
+		snprintf(
+			a->err + strlen(a->err), sizeof(a->err) - strlen(a->err),
+			"; Pacemaker has the VM, and keeps trying: see 'pcs status'; 'remusctl export %s --to libvirt' is the way back",
+			ctl.vm);
+	return x;
+}
+
+static void print_dry_run(const struct adopt *a)
+{
+	json_t *j = json_pack("{s:b, s:s, s:b, s:s, s:s?}", "ok", 1, "vm", a->ctl.vm, "live",
+			      a->way == ADOPT_LIVE, "resource", a->resource, "configuration",
+			      a->conf.text);
+
+	if (a->ctl.json)
+		ctl_print_json(j);
+	else
+		printf("\n%s\n%s: dry run: nothing was changed\n",
+		       a->conf.text != NULL ? a->conf.text : "", a->ctl.vm);
+	json_decref(j);
+}
+
+static enum ctl_exit adopt(struct adopt *a)
+{
+	json_t *traces = cluster_traces(a->ctl.vm, ERR(a));
+	const char *resource = show_str(traces, "resource");
+	int rc = traces == NULL ? -EIO : 0;
+
+	if (*resource != '\0' &&
+	    (a->ctl.n_more > 0 || !json_is_true(json_object_get(traces, "enabled"))))
+		rc = ADOPT_FAIL(
+			a, -EEXIST,
+			"it is Pacemaker's resource %s already: use 'pcs resource enable', 'remusctl apply' or 'remusctl remove'",
+			resource);
+	else if (*resource != '\0' && (rc = adopt_check_no_domain(a, a->files.conf)) == 0)
+		adopt_say(a, "it is Pacemaker's resource %s already", resource);
+	else if (rc == 0)
+		rc = adopt_new(a);
+	json_decref(traces);
+	if (rc < 0)
+		return CTL_REFUSED;
+	if (!a->ctl.dry_run)
+		return await_protection(a);
+	print_dry_run(a);
+	return CTL_DONE;
+}
+
+enum ctl_exit ctl_adopt(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	struct adopt a = { .ctl = *ctl, .domain.name = ctl->vm };
+	enum ctl_exit x;
+
+	if (ctl->n_more > 1)
+		return set_err(err, err_bytes, CTL_USAGE,
+			       "adopt takes one file: unexpected argument '%s'", ctl->more[1]);
+	if (geteuid() != 0)
+		return set_err(err, err_bytes, CTL_REFUSED, "run this as root");
+	node_files_init(&a.files, ctl->config_dir, ctl->vm);
+	/* An id in XML cannot begin with a digit. */
+	snprintf(a.resource, sizeof(a.resource), "%s%s",
+		 isalpha((unsigned char)ctl->vm[0]) ? "" : "vm-", ctl->vm);
+	x = adopt(&a);
+	snprintf(err, err_bytes, "%s", a.err);
+	forget_plan(&a);
+	return x;
+}

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * libvirt_live.c - what a running guest has, and remusd cannot give it.
+ *
+ * This list names the cause before anything is changed.  It need not be complete: QEMU refuses to
+ * load the state of other hardware, and the guest then stays where it is.
+ */
+#include <libxml/xpath.h>
+
+#include "libvirt_priv.h"
+#include "util.h"
+
+#define AGENT "channel[target/@name='org.qemu.guest_agent.0']"
+
+static const struct {
+	const char *path, *what;
+} obstacles[] = {
+	{ "devices/graphics[@type='spice'] | devices/*[@type='spicevmc']", "SPICE" },
+	{ "devices/redirdev", "USB redirection" },
+	{ "devices/sound", "the sound card" },
+	{ "devices/tpm", "the TPM" },
+	{ "devices/filesystem", "a shared folder" },
+	{ "devices/smartcard", "the smart card" },
+	{ "devices/hub", "a USB hub" },
+	{ "devices/vsock", "<vsock>" },
+	{ "devices/shmem", "<shmem>" },
+	{ "devices/iommu", "<iommu>" },
+	{ "devices/crypto", "<crypto>" },
+	{ "devices/parallel | devices/serial[2]", "a second serial or a parallel port" },
+	{ "devices/video[2] | devices/video/model[@heads>1 or not(@type='none' or "
+	  "(@type='vga' and @vram=16384) or (@type='virtio' and not(acceleration[@accel3d='yes'])))]",
+	  "a video card other than one plain vga or virtio" },
+	{ "count(devices/channel[@type!='spicevmc']) > count(devices/" AGENT ") or "
+	  "devices/console/target[@type='virtio'] or "
+	  "(devices/controller[@type='virtio-serial'] and not(devices/" AGENT "))",
+	  "a virtio serial port other than the guest agent's" },
+	{ "currentMemory < memory or devices/memballoon[@freePageReporting='on' or @autodeflate='on']",
+	  "a balloon that takes memory from the guest" },
+	{ "maxMemory | cpu/numa | devices/memory", "NUMA cells or memory modules" },
+	{ "memory mod 2048 != 0", "a memory size that is no multiple of 2 MiB" },
+	{ "vcpu[@current < .]", "vCPUs that are not plugged in" },
+	{ "features/hyperv[@mode!='custom'] | features/hyperv/synic[@state='on']",
+	  "Hyper-V's SynIC" },
+	{ "cpu/feature[@name='invtsc'][@policy='require'] | cpu[@migratable='off']",
+	  "a CPU that QEMU cannot migrate" },
+	{ "cpu/maxphysaddr", "<maxphysaddr>" },
+	{ "not(features/acpi)", "a machine without ACPI" },
+	{ "devices/controller[@type='usb'][@index>0 or not(@model='qemu-xhci' or @model='piix3-uhci' or "
+	  "@model='none' or (starts-with(@model,'ich9') and address/@slot='0x1d'))]",
+	  "a USB controller other than qemu-xhci or the chipset's" },
+	{ "devices/controller[@type='scsi'][@index>0 or @model!='virtio-scsi' or "
+	  "not(../disk/target[@bus='scsi'])]",
+	  "a SCSI controller other than one virtio-scsi with disks" },
+	{ "devices/controller[@type='pci']/address[@bus='0x00'][@slot='0x1f']",
+	  "the spare ports of an exported VM" },
+	{ "devices/disk/target[not(@bus='virtio' or @bus='scsi' or @bus='sata' or @bus='ide')]",
+	  "a floppy, USB or NVMe disk" },
+	{ "devices/disk/transient", "a transient disk" },
+	{ "devices/*/driver[@queues>1 or @queue_size or @rx_queue_size or @packed='on' or @iommu='on']",
+	  "a virtio device with its own queue settings" },
+	{ "devices/interface/mtu | devices/interface/link[@state='down']",
+	  "a NIC with <mtu>, or one that is unplugged" },
+	{ "devices/interface/model[not(@type='virtio' or @type='e1000' or @type='e1000e' or "
+	  "@type='rtl8139')]",
+	  "a NIC other than virtio, e1000, e1000e or rtl8139" },
+};
+
+void libvirt_live(struct libvirt *v, xmlNode *domain)
+{
+	xmlXPathContext *x = xmlXPathNewContext(domain->doc);
+
+	for (size_t i = 0; i < ARRAY_LEN(obstacles); i++) {
+		xmlXPathObject *found =
+			xmlXPathNodeEval(domain, (const xmlChar *)obstacles[i].path, x);
+
+		if (found == NULL)
+			v->m->failed = -ENOMEM;
+		else if (xmlXPathCastToBoolean(found))
+			import_needs_reboot(v->m, "%s", obstacles[i].what);
+		xmlXPathFreeObject(found);
+	}
+	xmlXPathFreeContext(x);
+}

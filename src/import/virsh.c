@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "virsh.h"
+
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "distribution.h"
+#include "source.h"
+#include "util.h"
+
+#define VIRSH_MS 120000
+
+static int explain(const char *command, int status, int log, char *err, size_t err_bytes)
+{
+	char why[512] = "";
+
+	if (status == -ENOENT ||
+	    (status > 0 && WIFEXITED(status) && WEXITSTATUS(status) == CHILD_NOT_FOUND))
+		return set_err(err, err_bytes, -ENOENT,
+			       "cannot run virsh: install %s, or import a file",
+			       distribution_package(PACKAGE_VIRSH));
+	if (status < 0 || pread(log, why, sizeof(why) - 1, 0) <= 0)
+		snprintf(why, sizeof(why), "%s", status < 0 ? strerror(-status) : "no message");
+	for (char *c = why; (c = strchr(c, '\n')) != NULL;)
+		*c = c[1] == '\0' ? '\0' : ' ';
+	return set_err(err, err_bytes, -EIO, "'virsh %s' failed: %s", command, why);
+}
+
+/* A restore takes as long as the guest has memory. */
+static char *run_with(const char *const *args, int fd, char *err, size_t err_bytes)
+{
+	const char *argv[16] = { "env",	    "LC_ALL=C",	 "virsh",
+				 "--quiet", "--connect", "qemu:///system" };
+	struct child_run run = { .argv = argv,
+				 .in = CHILD_NULL,
+				 .out = CHILD_CAPTURE,
+				 .err = memfd_create("virsh", MFD_CLOEXEC),
+				 .text_bytes = (size_t)IMPORT_BYTES_MAX,
+				 .fd3 = fd,
+				 .timeout_ms = strcmp(args[0], "restore") == 0 ? 0 : VIRSH_MS };
+	int status;
+
+	for (size_t i = 0; args[i] != NULL; i++)
+		argv[6 + i] = args[i];
+	run.text = run.err < 0 ? NULL : malloc(run.text_bytes);
+	status = run.text == NULL ? -errno : child_run(&run);
+	if (status != 0) {
+		(void)explain(args[0], status, run.err, err, err_bytes);
+		free(run.text);
+		run.text = NULL;
+	}
+	if (run.err >= 0)
+		close(run.err);
+	return run.text;
+}
+
+char *virsh(const char *const *args, char *err, size_t err_bytes)
+{
+	return run_with(args, 0, err, err_bytes);
+}
+
+int virsh_prints(const char *const *args, const char *text, char *err, size_t err_bytes)
+{
+	char *out = virsh(args, err, err_bytes);
+	int rc = -EIO;
+
+	if (out != NULL)
+		rc = text == NULL ? out[strspn(out, " \n")] != '\0' : strstr(out, text) != NULL;
+	free(out);
+	return rc;
+}
+
+/* virsh would take a name like "105" for the id of another domain. */
+int virsh_find(const char *name, char uuid[UUID_LEN + 1], char *err, size_t err_bytes)
+{
+	char *list = virsh(ARGS("list", "--all", "--uuid", "--name"), err, err_bytes), *save = NULL;
+
+	uuid[0] = '\0';
+	if (list == NULL)
+		return -EIO;
+	for (char *l = strtok_r(list, "\n", &save); l != NULL; l = strtok_r(NULL, "\n", &save))
+		if (strlen(l) > UUID_LEN && strcmp(l + UUID_LEN + 1, name) == 0)
+			snprintf(uuid, UUID_LEN + 1, "%.*s", UUID_LEN, l);
+	free(list);
+	return 0;
+}
+
+bool virsh_is_view(const char *uuid)
+{
+	char ignored[8];
+
+	return virsh_prints(ARGS("dumpxml", uuid), "urn:remus-ha:view", ignored, sizeof(ignored)) >
+	       0;
+}
+
+int virsh_do(const char *const *args, char *err, size_t err_bytes)
+{
+	int rc = virsh_prints(args, NULL, err, err_bytes);
+
+	return rc < 0 ? rc : 0;
+}
+
+int virsh_qmp(const char *uuid, const char *command, int fd, const char *expected, char *err,
+	      size_t err_bytes)
+{
+	char *reply =
+		run_with(fd == 0 ? ARGS("qemu-monitor-command", uuid, command) :
+				   ARGS("qemu-monitor-command", uuid, "--pass-fds", "3", command),
+			 fd, err, err_bytes);
+	int rc = reply == NULL ? -EIO : 0;
+
+	if (reply != NULL && strstr(reply, expected) == NULL)
+		rc = set_err(err, err_bytes, -EPROTO, "libvirt's QEMU answers %s with %.*s",
+			     command, (int)strcspn(reply, "\n"), reply);
+	free(reply);
+	return rc;
+}

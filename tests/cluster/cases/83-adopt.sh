@@ -1,0 +1,188 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2034,SC2153 # set here for those who source it, and there
+#
+# remusctl adopt, and the way back, for the domain of domain.sh.
+
+# NODE EXIT REGEX WORD...: of remusctl; SAID has its output.
+ctl_says() {
+	local rc=0
+	say "$1# remusctl ${*:4}"
+	SAID=$(quiet "$1" timeout 600 remusctl "${@:4}" 2>&1) || rc=$?
+	note "$(cut -c 1-300 <<<"$SAID" | tail -n 25)"
+	[[ $rc == "$2" && $SAID =~ $3 ]] || die "exit status $rc; expected $2 and '$3'"
+}
+
+attributes_of() { crm_xml | sed -n "/<node name=\"$1\">/,/<.node>/s/.*attribute name=\"\([^\"]*web[^\"]*\).*/\1/p"; }
+no_attributes() { ! attributes_of "$1" | has -E "${2:-.}"; }
+no_constraints() { ! quiet alpha cibadmin --query | has '<rsc_location'; }
+traces() {
+	quiet alpha cibadmin --query | grep -E '<primitive.*"remus"|name="(remus|master)-web.* value="[^"]' || :
+	find "$LAB_DIR"/{alpha,beta,gamma}/etc -name 'web*'
+}
+no_trace() { [ -z "$(traces)" ]; }
+leaves_no_trace() { wait_until 30 no_trace || die "left: $(traces)"; }
+
+libvirt_has_web() {
+	leaves_no_trace
+	domain_is alpha web running
+	virsh_on alpha list --persistent | has web
+	session_works
+}
+
+spare_answers() {
+	ctl_says "$SPARE" 0 "web on $P: primary, protected.*a spare" status web
+	[ "$(wc -L <<<"$SAID")" -le 80 ]
+	ctl_says "$SPARE" 0 "web +spare +$P +protected" list
+	ctl_says "$SPARE" 0 "primary, protected" top web --count 1
+	ctl_says "$SPARE" 0 "ok +vm +web: this node is a spare" doctor
+	ctl_says "$P" 0 "ok +peer +$SPARE " doctor
+	ctl_says "$SPARE" 0 equal verify web
+	in_session "echo $1 >/disk/mark; sync"
+	ctl_says "$SPARE" 0 "done" snapshot web "/var/lib/remus/$1"
+	qemu-img convert -O raw "$(host_dir "$SPARE" lib)/$1" "$LAB_DIR/snapshot"
+	grep -q "$1" "$LAB_DIR/snapshot"
+	# shellcheck disable=SC2016 # for the guest
+	host_spawn "$SPARE" console sh -c '{ echo "$0"; sleep 600; } | remusctl console web' 'echo $((4711 * 3))'
+	wait_for 30 "the guest's answer" grep -q 14133 "$LAB_DIR/$SPARE-console.log"
+}
+
+# README's command protects a running domain; its ssh session outlasts a cord, a move and export (fresh)
+case_adopt() {
+	local command
+	read -ra command < <(sed -n '/^PROTECT A VM/,/^[A-Z ]\{4,\}$/s/^  *# *\(remusctl.*\)/\1/p' "$TOP_DIR/README")
+	domain_cluster
+	domain_install
+	session_start
+	watch_start web
+	ctl_says alpha 0 "pcs resource create web ocf:remus:vm.*done: protected" "${command[@]:1}"
+	not virsh_on alpha domstate web
+	session_works
+	trio_settled
+	spare_answers "snapshot-$RANDOM"
+
+	local second=$B
+	cord_pull alpha
+	session_works
+	on "$second" pcs stonith confirm alpha --force
+	wait_for 60 "a backup on $SPARE" unpromoted web-clone "$SPARE"
+	cord_plug alpha
+	trio_settled
+	[ "$SPARE" = alpha ]
+	ctl_says "$B" 0 "runs on alpha.*done: protected" move web --to alpha
+	no_constraints
+	session_works
+	trio_settled
+	ctl_says "$SPARE" 0 "^$" report web -o /run/web.html
+	quiet "$SPARE" grep -Pzq "(?s)alpha: <strong>Planned.*$second: <strong>Failover" /run/web.html
+	wait_for 30 "no attribute on the spare" no_attributes "$SPARE"
+	wait_for 30 "none of a guest on the backup" no_attributes "$B" 'peer|stats|unprotected'
+	on alpha crm_mon -1A
+
+	libvirt_start alpha
+	ctl_says alpha 0 "ran last on alpha.*libvirt runs the domain" export web --to libvirt
+	libvirt_has_web
+	watch_goes_on web
+	watch_end web "alpha $second alpha"
+	cluster_stop
+}
+
+# PATTERN COMMAND: the first call of virsh on alpha that matches runs the command instead.
+virsh_does() {
+	quiet alpha install /dev/stdin /usr/local/bin/virsh <<-END
+	#!/bin/bash
+	[[ \$* != $1 ]] || { rm "\$0"; $2; exit; }
+	exec /usr/bin/virsh "\$@"
+	END
+}
+
+forget_copies() { rm -f "$LAB_DIR"/{beta,gamma}/disk"$LIBVIRT_IMAGES"/web.qcow2; }
+
+# adopt and export fail, or are killed, at each step: the guest runs on, in one place (fresh)
+case_adopt_fails() {
+	# shellcheck disable=SC2016 # expands in that script
+	local kill='kill -KILL $PPID'
+	domain_cluster
+	domain_install
+	session_start
+	watch_start web
+	ctl_says alpha 1 "neither a libvirt domain" adopt mail
+	ctl_says alpha 0 "interval = auto.witness = nodes.*nothing was changed" adopt web --dry-run
+	quiet gamma sh -c "mkdir -p $LIBVIRT_IMAGES; echo precious >$LIBVIRT_IMAGES/web.qcow2"
+	ctl_says alpha 1 "gamma has data in.*stays with libvirt" adopt web
+	forget_copies
+	quiet gamma systemctl kill --signal=STOP remus-node-witness
+	ctl_says alpha 1 "witness on gamma does not respond.*stays with libvirt" adopt web
+	quiet gamma systemctl kill --signal=CONT remus-node-witness
+	libvirt_has_web
+	virsh_does '*fd:remus*' false
+	ctl_says alpha 1 "stays with libvirt" adopt web
+	libvirt_has_web
+	say "while the guest is paused"
+	virsh_does '*query-status*' "$kill"
+	ctl_says alpha 137 "interrupted; the domain stays with libvirt" adopt web
+	libvirt_has_web
+	say "after remusd has resumed it"
+	virsh_does '*destroy*' "$kill"
+	ctl_says alpha 137 "pcs resource create" adopt web
+	ctl_says alpha 0 "already.*done: protected" adopt web
+
+	ctl_says gamma 1 "runs on alpha" export web --to libvirt
+	virsh_does '*restore*' false
+	ctl_says alpha 1 "virsh restore.*stays with remusd" export web --to libvirt
+	trio_settled
+	session_works
+	virsh_does '*resume*' "$kill"
+	ctl_says alpha 137 "remove: done" export web --to libvirt
+	libvirt_has_web
+	forget_copies
+	ctl_says alpha 0 "done: protected" adopt web
+	session_works
+	watch_goes_on web
+	watch_end web alpha
+
+	say "the next boot has the hardware of an import"
+	on alpha pcs resource disable web --wait=120
+	ctl_says gamma 0 "web +disabled" list
+	ctl_says alpha 3 "pcs resource enable web" status web
+	ctl_says alpha 0 "it is disabled" doctor
+	on alpha pcs resource enable web
+	trio_settled
+	not grep virtio-balloon "$(host_dir "$P" etc)/web.conf"
+	[ "$(vm_last_shutdown web)" = clean ]
+	ctl_says "$P" 0 "done: protected" move web --to "$SPARE"
+	cluster_stop
+}
+
+# a domain with SPICE is refused while it runs, and comes and goes with one reboot each (fresh)
+case_adopt_reboot() {
+	domain_cluster
+	domain_install --graphics spice
+	ctl_says alpha 1 "SPICE.*adopt web --reboot" adopt web
+	no_trace
+	ctl_says alpha 0 "done: protected" adopt web --reboot
+	trio_settled
+	[ "$(vm_last_shutdown web)" = clean ]
+	on alpha pcs node standby "$SPARE"
+	ctl_says alpha 1 standby move web --to "$SPARE"
+	on alpha pcs node unstandby "$SPARE"
+	ctl_says "$SPARE" 0 "runs on $B" move web --to "$B"
+	ctl_says alpha 0 "runs on $SPARE" move web --to "$SPARE"
+	say "alpha is the source, and a spare"
+	quiet "$SPARE" truncate -s 8M "$LIBVIRT_IMAGES/data.img"
+	ctl_says alpha 0 "done" attach web "disk=$LIBVIRT_IMAGES/data.img"
+	say "a target that cannot start costs no more than the attempt"
+	quiet alpha mount --bind /bin/false /usr/sbin/remusd
+	ctl_says alpha 1 "it has failed on alpha" move web --to alpha
+	trio_settled
+	quiet alpha umount /usr/sbin/remusd
+	on alpha pcs resource cleanup web
+	trio_settled
+	ctl_says "$SPARE" 0 "runs on alpha" move web --to alpha
+	no_constraints
+	ctl_says alpha 0 "libvirt runs the domain" export web --to libvirt --reboot
+	wait_for 180 "an answer of web" vm_ping web
+	[ "$(vm_last_shutdown web)" = clean ]
+	leaves_no_trace
+	cluster_stop
+}

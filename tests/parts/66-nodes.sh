@@ -1,0 +1,8 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# live changes on three nodes, against a model
+# when: all
+# runs: beside
+
+t_run "what a node refuses" "$SRC/tests/nodes/refusals"
+t_run "random requests" "$SRC/tests/nodes/random" ${CHECK_LONG:+2000}
