@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
+#include <qb/qblog.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -26,6 +27,7 @@
 #include "view_guest.h"
 #include "view_socket.h"
 #include "view_standin.h"
+#include "view_stats.h"
 #include "view_virsh.h"
 
 #define PROGRAM "remus-libvirt"
@@ -118,6 +120,10 @@ static int run_service(bool statistics, char *err, size_t err_bytes)
 		return rc;
 	signals_block_stray();
 	log_init(PROGRAM, true, 0);
+	if (statistics && view_stats_mount_proc(err, err_bytes) < 0) {
+		qb_log(LOG_WARNING, "the domains will appear idle: %s", err);
+		statistics = false;
+	}
 	while ((rc = follow_running(followers, statistics)) == 0 &&
 	       (rc = follow_configured(followers, statistics)) == 0) {
 		sleep(1);
@@ -141,6 +147,8 @@ int main(int argc, char **argv)
 		rc = run_service(argc == 1, err, sizeof(err));
 	} else if (strcmp(option, "--undefine") == 0) {
 		rc = view_virsh_undefine_all(err, sizeof(err));
+		if (view_stats_unmount_proc(err, sizeof(err)) < 0)
+			rc = -EIO;
 	} else if (view_standin_is_wanted(argv)) {
 		rc = view_standin_run(argv, err, sizeof(err));
 	} else {

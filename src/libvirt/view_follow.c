@@ -80,7 +80,7 @@ static int show(const struct follower *f, const struct view_guest *g, int qemu_p
 	view_socket_remove(f->name);
 	if (rc == 0) {
 		qb_log(LOG_INFO, "%s: shown as running", f->name);
-		while (!has_exited(server) && (rc = view_guest_runs(f->name, err, err_bytes)) > 0)
+		while (!has_exited(server) && (rc = view_guest_is_current(g, err, err_bytes)) > 0)
 			sleep(POLL_S);
 		qb_log(LOG_INFO, "%s: no longer shown as running", f->name);
 	}

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "config_quote.h"
 #include "config_value.h"
 #include "ipc_name.h"
 #include "process_fd.h"
@@ -60,7 +61,52 @@ static void parse_resource(struct view_guest *g, const char *on_change)
 		g->resource[0] = '\0';
 }
 
-int view_guest_parse(struct view_guest *g, const json_t *values)
+static void parse_disk(struct view_devices *all, const char *value, const char *node)
+{
+	char line[CONFIG_LINE_MAX + 1], *at = line;
+	struct view_disk d = { .cd = true };
+	size_t n = strlen(node);
+
+	snprintf(line, sizeof(line), "%s", value);
+	for (const char *word; (word = config_word(&at)) != NULL;) {
+		if (word[0] == '/' ||
+		    (strncmp(word, node, n) == 0 && strncmp(word + n, ":/", 2) == 0))
+			snprintf(d.path, sizeof(d.path), "%s", strchr(word, '/'));
+		(void)sscanf(word, "bus=%7[a-z]", d.bus); /* most words are others */
+		d.qcow2 |= strcmp(word, "format=qcow2") == 0;
+		d.readonly |= strcmp(word, "readonly") == 0;
+		d.cd &= strcmp(word, "media=disk") != 0 && strcmp(word, "bus=virtio") != 0;
+	}
+	d.cd &= d.readonly;
+	if (all->disks < VM_DISKS_MAX && strcmp(d.bus, "flash") != 0 && strcmp(d.bus, "tpm") != 0)
+		all->disk[all->disks++] = d;
+}
+
+static void parse_nic(struct view_devices *all, const char *mac)
+{
+	struct view_nic n = { .model = "virtio" };
+
+	if (all->nics < VM_NICS_MAX &&
+	    sscanf(mac, "%17[0-9a-fA-F:] model=%15[a-z0-9]", n.mac, n.model) > 0)
+		all->nic[all->nics++] = n;
+}
+
+static void parse_devices(struct view_devices *all, const json_t *values, const char *node)
+{
+	if (*value_of(values, "tap") != '\0')
+		parse_nic(all, value_of(values, "mac"));
+	for (size_t i = 0; i < json_array_size(values); i++) {
+		const char *line = json_string_value(json_array_get(values, i));
+
+		if (line != NULL && strncmp(line, "disk = ", 7) == 0)
+			parse_disk(all, line + 7, node);
+		else if (line != NULL && strncmp(line, "nic = ", 6) == 0 &&
+			 strstr(line, " mac=") != NULL)
+			parse_nic(all, strstr(line, " mac=") + 5);
+	}
+}
+
+int view_guest_parse(struct view_guest *g, const json_t *values, const char *node)
 {
 	const char *name = value_of(values, "name"), *machine = value_of(values, "machine");
 	uint64_t cpus;
@@ -77,6 +123,7 @@ int view_guest_parse(struct view_guest *g, const json_t *values)
 		     name) >= (int)sizeof(g->console))
 		g->console[0] = '\0';
 	parse_resource(g, value_of(values, "on_change"));
+	parse_devices(&g->devices, values, node);
 	return parse_display(g, value_of(values, "display"));
 }
 
@@ -138,9 +185,11 @@ static bool member_is(const json_t *object, const char *key, const char *value)
 	return is != NULL && strcmp(is, value) == 0;
 }
 
-int view_guest_runs(const char *name, char *err, size_t err_bytes)
+/* 1: this node runs the guest, and *g is as by view_guest_parse(); 0 or -errno. */
+static int look(struct view_guest *g, const char *name, char *err, size_t err_bytes)
 {
-	json_auto_t *status = NULL;
+	json_auto_t *status = NULL, *config = NULL;
+	const char *node;
 	int rc = ask(name, "status", &status, err, err_bytes);
 
 	if (rc < 0)
@@ -149,7 +198,23 @@ int view_guest_runs(const char *name, char *err, size_t err_bytes)
 		return 0;
 	if (!member_is(status, "driver", "qemu"))
 		return set_err(err, err_bytes, -ENOTSUP, "only VMs with driver = qemu are shown");
+	rc = ask(name, "config", &config, err, err_bytes);
+	if (rc < 0)
+		return rc;
+	node = json_string_value(json_object_get(status, "node"));
+	if (node == NULL || view_guest_parse(g, json_object_get(config, "values"), node) < 0)
+		return set_err(err, err_bytes, -EPROTO,
+			       "remusd does not report its configuration: upgrade it to version "
+			       "0.2.0, see remus-upgrade(7)");
 	return 1;
+}
+
+int view_guest_is_current(const struct view_guest *g, char *err, size_t err_bytes)
+{
+	struct view_guest now;
+	int rc = look(&now, g->name, err, err_bytes);
+
+	return rc <= 0 ? rc : memcmp(&now.devices, &g->devices, sizeof(now.devices)) == 0;
 }
 
 /* ---- QEMU ---- */
@@ -215,18 +280,10 @@ static bool find_vcpus(struct view_guest *g)
 
 int view_guest_find(struct view_guest *g, const char *name, char *err, size_t err_bytes)
 {
-	json_auto_t *config = NULL;
-	int rc = view_guest_runs(name, err, err_bytes);
+	int rc = look(g, name, err, err_bytes);
 
 	if (rc <= 0)
 		return rc < 0 ? rc : -EAGAIN;
-	rc = ask(name, "config", &config, err, err_bytes);
-	if (rc < 0)
-		return rc;
-	if (view_guest_parse(g, json_object_get(config, "values")) < 0)
-		return set_err(err, err_bytes, -EPROTO,
-			       "remusd does not report its configuration: upgrade it to version "
-			       "0.2.0, see remus-upgrade(7)");
 	g->qemu = find_qemu(view_guest_remusd(name));
 	if (g->qemu == 0 || !find_vcpus(g))
 		return -EAGAIN;

@@ -4,6 +4,7 @@
 #define REMUS_VIEW_GUEST_H
 
 #include <jansson.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,6 +13,23 @@
 #include "vm_config.h"
 
 #define VIEW_CPUS_MAX 255
+
+struct view_disk {
+	char path[PATH_MAX]; /* "": an empty drive */
+	char bus[8];
+	bool qcow2, readonly, cd;
+};
+
+struct view_nic {
+	char mac[18], model[16];
+};
+
+/* Unused bytes are zero. */
+struct view_devices {
+	struct view_disk disk[VM_DISKS_MAX];
+	struct view_nic nic[VM_NICS_MAX];
+	unsigned int disks, nics;
+};
 
 struct view_guest {
 	char name[VM_NAME_MAX + 1];
@@ -22,6 +40,7 @@ struct view_guest {
 	char console[VM_SOCKET_PATH_BYTES]; /* QEMU's socket; "": none */
 	char vnc_host[INET6_ADDRSTRLEN];
 	unsigned int vnc_port; /* 0: no display */
+	struct view_devices devices;
 
 	pid_t qemu;		   /* 0: the guest does not run here */
 	pid_t vcpu[VIEW_CPUS_MAX]; /* threads; 0: the first vCPU's thread runs this one too */
@@ -31,19 +50,18 @@ struct view_guest {
 /* The process of the VM's remusd; -ENOENT if none of root's listens, or another -errno. */
 pid_t view_guest_remusd(const char *name);
 
-/* 1: this node runs the guest; 0: it does not; -errno with a line, and -ENOENT without a remusd.
- * This and the next one block while remusd hangs. */
-int view_guest_runs(const char *name, char *err, size_t err_bytes);
-
-/* Fills *g, and returns a pidfd of its QEMU.  -EAGAIN: no guest runs here now; other -errno as
- * above. */
+/* Fills *g, and returns a pidfd of its QEMU.  -EAGAIN: no guest runs here now; -ENOENT: no remusd;
+ * other -errno with a line.  This and the next one block while remusd hangs. */
 int view_guest_find(struct view_guest *g, const char *name, char *err, size_t err_bytes);
+
+/* 1: this node runs the guest, with these devices; 0: it does not; -errno as above. */
+int view_guest_is_current(const struct view_guest *g, char *err, size_t err_bytes);
 
 /* For a guest that does not run here: name, memory, vCPUs and machine from the configuration file.
  * False if that is missing, invalid or not for QEMU. */
 bool view_guest_configured(struct view_guest *g, const char *name);
 
 /* Fills the members before `qemu` from `values` in remusd's reply to "config".  0 or -EINVAL. */
-int view_guest_parse(struct view_guest *g, const json_t *values);
+int view_guest_parse(struct view_guest *g, const json_t *values, const char *node);
 
 #endif

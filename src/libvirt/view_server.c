@@ -5,6 +5,7 @@
 #include <qb/qblog.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/ptrace.h>
 #include <sys/signalfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -21,6 +22,7 @@
 
 #define TICK_MS 100
 #define REQUEST_MAX 16384
+#define REFUSE_MS 100000 /* for a user who tries again */
 
 struct server {
 	const struct view_guest *guest;
@@ -29,6 +31,7 @@ struct server {
 
 	int standin; /* its connection */
 	pid_t standin_pid, thread[VIEW_CPUS_MAX];
+	uint64_t refuses_until_ms; /* 0: nobody has tried to destroy the domain */
 
 	int monitor; /* listens; a restarted libvirtd connects again */
 	int libvirt; /* -1: not connected */
@@ -144,6 +147,30 @@ static int serve_monitor(struct server *s)
 
 /* ---- the loop ---- */
 
+/* `virsh destroy` asks nobody.  It sends SIGTERM, then SIGKILL, and fails only if the process still
+ * exists after 40 s (virProcessKillPainfullyDelay()).  A traced one does, until its tracer exits. */
+static bool refuse_destroy(struct server *s)
+{
+	char byte;
+
+	if (!s->qmp.started)
+		return false;
+	if (s->refuses_until_ms != 0) {
+		close_fd(&s->standin);
+		return true;
+	}
+	if (read(s->standin, &byte, 1) != 1 ||
+	    ptrace(PTRACE_SEIZE, s->standin_pid, NULL, NULL) < 0) {
+		qb_log(LOG_NOTICE, "%s: the domain was destroyed, which does not stop the guest",
+		       s->guest->name);
+		return false;
+	}
+	qb_log(LOG_NOTICE, "%s: libvirt cannot destroy the guest: see remus-libvirt(7)",
+	       s->guest->name);
+	s->refuses_until_ms = now_boot_ms() + REFUSE_MS;
+	return true;
+}
+
 /* Serves the console for one tick at most.  1: `fd` is readable; 0: not yet; -ECANCELED: the
  * domain is to end; other -errno. */
 static int step(struct server *s, int fd)
@@ -153,16 +180,16 @@ static int step(struct server *s, int fd)
 		[WANTED] = { .fd = fd, .events = POLLIN },
 		[SIGNALS] = { .fd = s->signals, .events = POLLIN },
 		[QEMU] = { .fd = s->qemu_pidfd, .events = POLLIN },
-		[STANDIN] = { .fd = s->standin, .events = POLLRDHUP },
+		[STANDIN] = { .fd = s->standin, .events = s->monitor >= 0 ? POLLIN : POLLRDHUP },
 	};
 
 	view_console_events(&s->console, &p[CONSOLE]);
 	if (TEMP_FAILURE_RETRY(poll(p, ALL, TICK_MS)) < 0)
 		return -errno;
-	if (p[STANDIN].revents != 0 && s->qmp.started)
-		qb_log(LOG_NOTICE, "%s: the domain was destroyed, which does not stop the guest",
-		       s->guest->name);
-	if ((p[SIGNALS].revents | p[QEMU].revents | p[STANDIN].revents) != 0)
+	if ((p[SIGNALS].revents | p[QEMU].revents) != 0 ||
+	    (p[STANDIN].revents != 0 && !refuse_destroy(s)))
+		return -ECANCELED;
+	if (s->refuses_until_ms != 0 && (s->libvirt < 0 || now_boot_ms() > s->refuses_until_ms))
 		return -ECANCELED;
 	view_console_step(&s->console);
 	return p[WANTED].revents != 0;

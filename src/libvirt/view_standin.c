@@ -3,8 +3,10 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -56,9 +58,25 @@ static void *sleep_forever(void *ctx)
 	return ctx;
 }
 
+/* The other threads have all signals blocked. */
+static int await_end(int server)
+{
+	struct pollfd p[] = { { .fd = server, .events = POLLIN }, { .events = POLLIN } };
+	sigset_t term;
+
+	sigemptyset(&term);
+	sigaddset(&term, SIGTERM);
+	sigprocmask(SIG_BLOCK, &term, NULL);
+	p[1].fd = signalfd(-1, &term, SFD_CLOEXEC);
+	if (p[1].fd < 0 || TEMP_FAILURE_RETRY(poll(p, 2, -1)) < 0)
+		return -errno;
+	if (p[0].revents != 0 || send(server, "", 1, MSG_NOSIGNAL) < 0)
+		return 0;
+	return TEMP_FAILURE_RETRY(poll(p, 1, -1)) < 0 ? -errno : 0;
+}
+
 static int stand_in(int server, int monitor, unsigned int cpus, char *err, size_t err_bytes)
 {
-	struct pollfd end = { .fd = server, .events = POLLIN };
 	int rc = jail_drop_rights(err, err_bytes);
 	pthread_t thread;
 
@@ -69,8 +87,8 @@ static int stand_in(int server, int monitor, unsigned int cpus, char *err, size_
 	if (rc == 0)
 		rc = (int)unix_send(server, "", 1, 0, &monitor, 1);
 	close(monitor);
-	if (rc >= 0 && TEMP_FAILURE_RETRY(poll(&end, 1, -1)) < 0)
-		rc = -errno;
+	if (rc >= 0)
+		rc = await_end(server);
 	return rc < 0 ? set_err(err, err_bytes, rc, "cannot stand in for QEMU: %s", strerror(-rc)) :
 			0;
 }

@@ -3,7 +3,8 @@
  * view_standin.h - the process that libvirt starts in place of QEMU.
  *
  * libvirt may kill it, pin it and limit it.  So it does nothing: it has one sleeping thread for
- * each vCPU, passes the monitor's socket to view_server.h, and exits when that server does.
+ * each vCPU, passes the monitor's socket to view_server.h, and exits when that server does.  It
+ * reports SIGTERM to the server, by one byte.
  */
 #ifndef REMUS_VIEW_STANDIN_H
 #define REMUS_VIEW_STANDIN_H

@@ -15,6 +15,25 @@
 #include "util.h"
 #include "view_socket.h"
 
+#define PLAIN_PROC VIEW_RUN_DIR "/proc"
+
+int view_stats_unmount_proc(char *err, size_t err_bytes)
+{
+	if (umount2(PLAIN_PROC, MNT_DETACH) == 0 || errno == EINVAL || errno == ENOENT)
+		return 0;
+	return set_err(err, err_bytes, -errno, "cannot unmount " PLAIN_PROC ": %s",
+		       strerror(errno));
+}
+
+int view_stats_mount_proc(char *err, size_t err_bytes)
+{
+	if (access(PLAIN_PROC "/self", F_OK) == 0 ||
+	    ((mkdir(PLAIN_PROC, 0700) == 0 || errno == EEXIST) &&
+	     mount("proc", PLAIN_PROC, "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL) == 0))
+		return 0;
+	return set_err(err, err_bytes, -errno, "cannot mount " PLAIN_PROC ": %s", strerror(errno));
+}
+
 static int cover(const char *target, const char *source, char *err, size_t err_bytes)
 {
 	if (mount(source, target, "none", MS_BIND, NULL) < 0)

@@ -17,6 +17,12 @@ struct view_stats {
 	int cpu_stat; /* the file that covers the control group's; -1: none */
 };
 
+/* Linux lets a user namespace mount /proc only if some mount of it has nothing on top
+ * (mnt_already_visible() in fs/namespace.c).  These add and remove one, for rootless containers.
+ * 0, or -errno with a line. */
+int view_stats_mount_proc(char *err, size_t err_bytes);
+int view_stats_unmount_proc(char *err, size_t err_bytes);
+
 /* Call it when libvirt has set the domain up.  0, or -errno with a line. */
 int view_stats_begin(struct view_stats *s, const struct view_guest *g, pid_t standin,
 		     const pid_t *thread, char *err, size_t err_bytes);

@@ -2,8 +2,8 @@
 /*
  * view_xml.c - see view_xml.h.
  *
- * The domain names no disk, NIC, firmware or TPM, so libvirt and its clients have nothing of the
- * guest's to relabel, lock or delete.  view_guest_parse() admits nothing that XML would escape.
+ * Only a running domain has disks, so no client deletes them with it, and its labels keep libvirt
+ * from changing their owner.  But for their paths, view_guest_parse() admits nothing to escape.
  */
 #include "view_xml.h"
 
@@ -42,6 +42,45 @@ static void identity(FILE *f, const struct view_guest *g)
 	fprintf(f, "Protection: remusctl status %s</description>\n", g->name);
 }
 
+/* With a <backingStore/>, libvirt does not read the image. */
+static void disk(FILE *f, const struct view_disk *d, const char *target)
+{
+	bool block = strncmp(d->path, "/dev/", 5) == 0;
+
+	fprintf(f, "<disk type='%s' device='%s'><driver type='%s'/>", block ? "block" : "file",
+		d->cd ? "cdrom" : "disk", d->qcow2 ? "qcow2" : "raw");
+	if (d->path[0] != '\0') {
+		fprintf(f, "<source %s='", block ? "dev" : "file");
+		for (const char *c = d->path; *c != '\0'; c++)
+			fprintf(f, strchr("&<'", *c) != NULL ? "&#%d;" : "%c", *c);
+		fputs("'/><backingStore/>", f);
+	}
+	fprintf(f, "<target dev='%s' bus='%s'/>%s</disk>\n", target, d->bus,
+		d->readonly ? "<readonly/>" : "");
+}
+
+/* For any other type of interface, libvirt would create or open a TAP device. */
+static void disks_and_nics(FILE *f, const struct view_devices *all)
+{
+	unsigned int count[3] = { 0 };
+	char target[16];
+
+	for (const struct view_disk *d = all->disk; d < all->disk + all->disks; d++) {
+		int kind = strcmp(d->bus, "virtio") == 0 ? 0 : 1 + (strcmp(d->bus, "ide") == 0);
+		unsigned int i = count[kind]++;
+
+		snprintf(target, sizeof(target), "%cd%s%c", "vsh"[kind], i < 26 ? "" : "a",
+			 'a' + i % 26);
+		disk(f, d, target);
+	}
+	if (count[1] > 0)
+		fputs("<controller type='scsi' model='virtio-scsi'/>\n", f);
+	for (const struct view_nic *n = all->nic; n < all->nic + all->nics; n++)
+		fprintf(f,
+			"<interface type='user'><mac address='%s'/><model type='%s'/></interface>\n",
+			n->mac, n->model);
+}
+
 static void devices(FILE *f, const struct view_guest *g)
 {
 	/* libvirtd's AppArmor profile lets it execute what is in /usr/sbin, but not in /usr/lib. */
@@ -49,6 +88,7 @@ static void devices(FILE *f, const struct view_guest *g)
 	      "<controller type='usb' model='none'/>\n"
 	      "<memballoon model='virtio'><address type='pci' slot='3'/></memballoon>\n",
 	      f);
+	disks_and_nics(f, &g->devices);
 	if (g->console[0] != '\0')
 		fputs("<serial type='pty'/>\n", f);
 	if (g->vnc_port != 0)

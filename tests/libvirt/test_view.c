@@ -27,7 +27,7 @@ static int parse(const char *line)
 					"console = on", "display = none", "run_dir = /run/remus",
 					"on_change");
 
-	return view_guest_parse(&guest, values);
+	return view_guest_parse(&guest, values, "beta");
 }
 
 static bool xml_has(const char *capabilities, const char *text)
@@ -89,7 +89,7 @@ static void invalid_values_are_refused(void **state)
 	(void)state;
 	for (size_t i = 0; i < ARRAY_LEN(lines); i++)
 		assert_int_equal(parse(lines[i]), -EINVAL);
-	assert_int_equal(view_guest_parse(&guest, NULL), -EINVAL); /* remusd 0.1.0 */
+	assert_int_equal(view_guest_parse(&guest, NULL, ""), -EINVAL); /* remusd 0.1.0 */
 }
 
 static void the_domain_fits_the_host(void **state)
@@ -103,6 +103,8 @@ static void the_domain_fits_the_host(void **state)
 	guest.kvm = true;
 	assert_true(xml_has("<domain type='kvm'/>", "<domain type='kvm'>"));
 	assert_true(xml_has("", "<domain type='qemu'>"));
+	assert_int_equal(parse("disk = alpha:/a \"beta:/it's <b>\" format=raw bus=virtio"), 0);
+	assert_true(xml_has("", "<source file='/it&#39;s &#60;b>'/>"));
 }
 
 static void each_vm_has_its_uuid(void **state)
