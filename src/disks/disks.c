@@ -13,6 +13,40 @@
 #include "resting_timer.h"
 #include "util.h"
 
+#define IDLE_MAX_NS (100 * NS_PER_MS)
+
+/* ---- idle epochs ---- */
+
+bool disks_are_idle(const struct disks *d)
+{
+	return d->ready && d->writes == WRITES_HELD && d->sealed_count != 0 &&
+	       store_ask_count(d->ask) == d->sealed_count && !d->status.failing &&
+	       d->status.verify.phase <= VERIFY_PHASE_IDLE && store_ask_waits_ns(d->changes) == 0 &&
+	       now_mono_ns() - d->sealed_ns < IDLE_MAX_NS;
+}
+
+void disks_pass_by(struct disks *d, uint64_t sealed, uint64_t until)
+{
+	if (d == NULL)
+		return;
+	d->idle_after = sealed;
+	d->idle_until = until;
+}
+
+uint64_t disks_epoch(const struct disks *d, uint64_t epoch)
+{
+	return d != NULL && epoch > d->idle_after && epoch <= d->idle_until ? d->idle_after : epoch;
+}
+
+static void on_counting(void *ctx, int rc, const char *why)
+{
+	const struct disks *d = ctx;
+
+	if (rc < 0)
+		qb_log(LOG_WARNING, "%s: checkpoints will wait for idle disks too: %s", d->cfg->name,
+		       why);
+}
+
 /* ---- the process ---- */
 
 static void hang_up(struct disks *d)
@@ -26,7 +60,7 @@ static void hang_up(struct disks *d)
 	path_watch_free(d->paths);
 	d->paths = NULL;
 	d->paths_error = 0;
-	d->sealing_ns = d->disk_ms = 0;
+	d->sealing_ns = d->disk_ms = d->sealed_count = 0;
 	d->lost = NULL;
 	d->valve = (struct disks_valve){ 0 };
 	store_ask_close(d->ask);
@@ -113,6 +147,8 @@ static void on_ready(void *ctx)
 		return;
 	}
 	d->writes = d->cfg->shared ? WRITES_TAKEN : WRITES_THROUGH;
+	rc = store_ask_to_count(d->ask, on_counting, d);
+	on_counting(d, rc, strerror(-rc));
 	disks_watch(d); /* -> on_status(), the first time */
 }
 
@@ -183,7 +219,7 @@ int disks_start(struct disks *d, uint64_t epoch, char *err, size_t err_bytes)
 	const struct store_process_start s = {
 		.loop = d->loop,
 		.cfg = d->cfg,
-		.epoch = epoch,
+		.epoch = disks_epoch(d, epoch),
 		.retained = d->retained[0] != '\0' ? d->retained : NULL,
 		.ready = on_ready,
 		.ended = on_ended,
@@ -235,6 +271,16 @@ static struct wait *ask(struct disks *d, struct store_ask *whom, const char *lin
 	return w;
 }
 
+/* The same about an epoch that may have passed the store by. */
+static void ask_about(struct disks *d, struct store_ask *whom, const char *line, uint64_t epoch,
+		      disks_done done, void *ctx)
+{
+	struct wait *w = ask(d, whom, line, disks_epoch(d, epoch), done, ctx);
+
+	if (w != NULL)
+		w->epoch = epoch;
+}
+
 static void on_valve(void *ctx, int rc, const char *text)
 {
 	struct disks *d = ctx;
@@ -272,11 +318,12 @@ void disks_seal(struct disks *d, uint64_t epoch, disks_done done, void *ctx)
 	struct wait *w;
 
 	d->writes = WRITES_HELD;
+	d->sealed_count = d->ready ? store_ask_count(d->ask) : 0;
 	w = ask(d, d->ask, "seal", epoch, done, ctx);
 	if (w == NULL)
 		return;
 	w->since = &d->sealing_ns;
-	d->sealing_ns = now_mono_ns();
+	d->sealed_ns = d->sealing_ns = now_mono_ns();
 }
 
 static void on_committed(void *ctx, int rc, uint64_t epoch, const char *why)
@@ -292,18 +339,18 @@ void disks_commit(struct disks *d, uint64_t epoch)
 {
 	/* A store that has just come knows none of the epochs before it. */
 	if (d != NULL && !(disks_empty(d) && d->writes == WRITES_THROUGH))
-		ask(d, d->ask, "commit", epoch, on_committed, d);
+		ask_about(d, d->ask, "commit", epoch, on_committed, d);
 }
 
 void disks_await(struct disks *d, uint64_t epoch, disks_done done, void *ctx)
 {
-	ask(d, d->later, "await", epoch, done, ctx);
+	ask_about(d, d->later, "await", epoch, done, ctx);
 }
 
 void disks_takeover(struct disks *d, uint64_t epoch, disks_done done, void *ctx)
 {
 	d->writes = WRITES_HELD;
-	ask(d, d->ask, "takeover", epoch, done, ctx);
+	ask_about(d, d->ask, "takeover", epoch, done, ctx);
 }
 
 static void on_through(void *ctx, int rc, const char *text)
@@ -428,7 +475,7 @@ void disks_settle(struct disks *d, uint64_t epoch, void (*done)(void *ctx), void
 	if (d->cfg->shared) /* disks_leave() */
 		ask(d, d->ask, "rest", 0, on_rested, d);
 	else if (epoch != 0)
-		ask(d, d->ask, "takeover", epoch, on_settled, d);
+		ask_about(d, d->ask, "takeover", epoch, on_settled, d);
 	else
 		ask(d, d->ask, d->has_summary ? "finish" : "through", 0, on_settled, d);
 }
@@ -469,5 +516,5 @@ int disks_link(struct disks *d, struct disk_link **out, unsigned int role, uint6
 		d->writes = WRITES_TAKEN;
 	return !d->ready ? -ENOTCONN :
 			   disk_link_open(out, d->loop, socket_path(d, "link", path),
-					  role, epoch | peer, events, ctx);
+					  role, disks_epoch(d, epoch) | peer, events, ctx);
 }

@@ -119,6 +119,18 @@ void disks_forget(struct disks *d, const void *ctx);
 int disks_link(struct disks *d, struct disk_link **out, unsigned int role, uint64_t peer,
 	       uint64_t epoch, const struct disk_link_events *events, void *ctx);
 
+/* ---- epochs that the store does not hear of ---- */
+
+/* The guest has neither written nor flushed since the last seal, and the store can do without an
+ * epoch: its own work, such as a verification, goes with them. */
+bool disks_are_idle(const struct disks *d);
+/* In the epochs after `sealed`, up to `until`, the disks are as in that one.  Only the last call counts,
+ * also for a later store.  All functions above but disks_seal() and the requests take those numbers.
+ * `d` may be NULL. */
+void disks_pass_by(struct disks *d, uint64_t sealed, uint64_t until);
+/* The number that the store knows. */
+uint64_t disks_epoch(const struct disks *d, uint64_t epoch);
+
 /* ---- the configuration changes while the store runs ---- */
 
 uint32_t disks_configured(const struct vm_config *c); /* a bit for the number of each writable disk */

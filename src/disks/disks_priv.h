@@ -63,8 +63,10 @@ struct disks {
 		bool wanted, sent; /* open */
 		bool asked;
 	} valve;
-	uint64_t sealing_ns; /* since then; 0: no */
-	disks_done through;  /* who waits for that */
+	uint64_t sealing_ns;		  /* since then; 0: no */
+	uint64_t sealed_ns, sealed_count; /* at the last seal; store_ask_count() */
+	uint64_t idle_after, idle_until;  /* disks_pass_by() */
+	disks_done through;		  /* who waits for that */
 	void *through_ctx;
 	void (*settled)(void *ctx);
 	void *settled_ctx;

@@ -2,12 +2,14 @@
 #include "store_ask.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -44,6 +46,7 @@ struct store_ask {
 	size_t out_bytes;
 	struct loop_timer retry;
 	bool answering, closed; /* by that answer */
+	void *writes; /* a count that the store shares; NULL: none */
 };
 
 static void tell_lost(void *data)
@@ -156,6 +159,8 @@ void store_ask_close(struct store_ask *a)
 	if (a->why == NULL)
 		qb_loop_poll_del(a->loop, a->fd);
 	close(a->fd);
+	if (a->writes != NULL)
+		munmap(a->writes, sizeof(uint64_t));
 	a->closed = true;
 	if (!a->answering)
 		free(a);
@@ -238,4 +243,28 @@ void store_ask_number(struct store_ask *a, const char *line, uint64_t n,
 uint64_t store_ask_waits_ns(const struct store_ask *a)
 {
 	return a->count == 0 ? 0 : now_mono_ns() - a->queue[a->first].asked_ns;
+}
+
+/* Sealed, or the store could end remusd with SIGBUS. */
+int store_ask_to_count(struct store_ask *a, store_answer answer, void *ctx)
+{
+	int rc, fd = memfd_create("remus-writes", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+	void *p = MAP_FAILED;
+
+	if (fd < 0)
+		return -errno;
+	if (ftruncate(fd, sizeof(uint64_t)) == 0 && fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK) == 0)
+		p = mmap(NULL, sizeof(uint64_t), PROT_READ, MAP_SHARED, fd, 0);
+	rc = p == MAP_FAILED ? -errno : 0;
+	if (rc == 0) {
+		a->writes = p;
+		store_ask_files(a, "count", &fd, 1, answer, ctx);
+	}
+	close(fd);
+	return rc;
+}
+
+uint64_t store_ask_count(const struct store_ask *a)
+{
+	return a->writes == NULL ? 0 : *(const _Atomic uint64_t *)a->writes;
 }

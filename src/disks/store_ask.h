@@ -40,4 +40,9 @@ void store_ask_number(struct store_ask *a, const char *line, uint64_t n,
 /* For how long the oldest question has not been answered; 0: there is none. */
 uint64_t store_ask_waits_ns(const struct store_ask *a);
 
+/* Has the store count the guest's writes and flushes (store_count_in()).  Once.  0 or -errno. */
+int store_ask_to_count(struct store_ask *a, store_answer answer, void *ctx);
+/* That count; 0: there is none. */
+uint64_t store_ask_count(const struct store_ask *a);
+
 #endif

@@ -112,6 +112,12 @@ int driver_suspend(struct env *env)
 	return changes(env, env->dops->suspend(env->driver));
 }
 
+int driver_suspend_briefly(struct env *env)
+{
+	guest_has_to_be(env, BIT(ENV_RUNNING), "suspend");
+	return changes(env, env->dops->suspend_briefly(env->driver));
+}
+
 void driver_resume_ahead(struct env *env)
 {
 	env->dops->resume_ahead(env->driver);

@@ -30,6 +30,7 @@ void driver_committed(struct env *env, struct page_bitmap *changed,
 		     const void *state, size_t bytes);
 void driver_committed_ago(struct env *env, uint64_t ns);
 int driver_suspend(struct env *env);
+int driver_suspend_briefly(struct env *env);
 void driver_resume_ahead(struct env *env);
 int driver_resume(struct env *env);
 int driver_track_start(struct env *env, char *err, size_t err_bytes);

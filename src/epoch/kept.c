@@ -76,7 +76,7 @@ static void add_frame(void *ctx, const void *frame, size_t len)
 static char *head_of(const struct kept *k, const char *name)
 {
 	json_t *o = json_pack("{s:i, s:s, s:b, s:b, s:I, s:I, s:I, s:s, s:I, "
-			      "s:I, s:I, s:I}", "format",
+			      "s:I, s:I, s:I, s:I}", "format",
 			      k->retained ? FORMAT_RETAINED : FORMAT, "vm", name, "ran",
 			      k->ran, "protect", k->protect, "stream",
 			      (json_int_t)k->stream, "epoch",
@@ -85,7 +85,8 @@ static char *head_of(const struct kept *k, const char *name)
 			      (json_int_t)k->ram_bytes, "state_bytes",
 			      (json_int_t)k->state_bytes, "machine",
 			      (json_int_t)k->machine, "committed_ns",
-			      (json_int_t)k->committed_ns);
+			      (json_int_t)k->committed_ns, "disks_epoch",
+			      (json_int_t)k->disks_epoch);
 	char *text = o == NULL ? NULL : json_dumps(o, JSON_COMPACT);
 
 	json_decref(o);
@@ -175,6 +176,7 @@ static int take_head(struct kept *k, const json_t *o, const char *name)
 	k->protect = json_is_true(json_object_get(o, "protect"));
 	k->stream = number(o, "stream");
 	k->epoch = number(o, "epoch");
+	k->disks_epoch = number(o, "disks_epoch");
 	k->chain = number(o, "chain");
 	k->ram_bytes = number(o, "ram_bytes");
 	k->state_bytes = (size_t)number(o, "state_bytes");

@@ -43,6 +43,7 @@ struct kept {
 	bool retained;	/* NAME.retained belongs to it */
 	uint64_t stream, epoch, chain; /* as in commit.h; of a guest that ran
 					  there is an epoch only */
+	uint64_t disks_epoch; /* of a backup: disks_epoch(); 0: the same */
 	char ram[PATH_MAX];  /* file with the memory */
 	uint64_t ram_bytes;
 	uint64_t machine;    /* machine_id.h; 0: not known */

@@ -202,7 +202,19 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/log_preload.h \
 	src/guest/preload/log_qemu.c \
 	src/guest/preload/log_qemu.h \
-	src/guest/preload/pause_preload.c \
+	src/guest/preload/pause/device_state.c \
+	src/guest/preload/pause/device_state.h \
+	src/guest/preload/pause/kvm_state.c \
+	src/guest/preload/pause/kvm_state.h \
+	src/guest/preload/pause/pause_preload.c \
+	src/guest/preload/pause/qemu_tables.c \
+	src/guest/preload/pause/qemu_tables.h \
+	src/guest/preload/pause/short_pause.c \
+	src/guest/preload/pause/short_pause.h \
+	src/guest/preload/pause/sink.c \
+	src/guest/preload/pause/sink.h \
+	src/guest/preload/pause/virtio_devices.c \
+	src/guest/preload/pause/virtio_devices.h \
 	src/guest/preload/pit_preload.c \
 	src/guest/preload/pit_preload.h \
 	src/guest/preload/rpc_preload.c \

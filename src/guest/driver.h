@@ -161,6 +161,9 @@ struct driver_ops {
 	 * -> suspended(), then, if its rc was 0, -> device_state().  When
 	 * either has rc < 0, the guest runs again or is gone. */
 	int (*suspend)(struct driver *d);
+	/* The same for one checkpoint of many: the guest resumes at once, and its disks need no flush
+	 * that it has not asked for.  Its state may be unknown to 0.3.0. */
+	int (*suspend_briefly)(struct driver *d);
 	/* SUSPENDED, after device_state(): -> resumed(). */
 	int (*resume)(struct driver *d);
 	/* After suspended(): the guest may run as soon as its devices are saved.  The caller
@@ -169,7 +172,7 @@ struct driver_ops {
 	/* Inside resumed(): the guest stood still for at most so long, by the hypervisor's own
 	 * word, without the time that commands and answers took.  UINT64_MAX: not known. */
 	uint64_t (*stood_us)(struct driver *d);
-	/* Any state: how the guest is paused, "library" or "qmp", and in `*reason` why it is the
+	/* Any state: how the guest is paused, "library" or "qmp", and in `*reason` why it is a
 	 * slower way, valid until the next call.  NULL: that is not known. */
 	const char *(*pause_by)(struct driver *d, const char **reason);
 

@@ -26,10 +26,11 @@
 enum rpc_call {
 	RPC_ECHO = 0, /* replies with its value */
 	RPC_SLOW,     /* the vCPUs are to obey run_ppm, until it is whole or has lapsed */
-	RPC_STOP,     /* replies 1 if it has made the event STOP */
-	RPC_SAVE,     /* of a stopped guest; the value is the descriptor of the file; replies 1 if
+	RPC_STOP, /* 1: the pause may be short; replies 1 if it has made the event STOP, or is short
+			 and makes it if it becomes a stop */
+	RPC_SAVE, /* of a stopped guest; the value is the descriptor of the file; replies 1 if
 			 the guest sleeps */
-	RPC_CONT,
+	RPC_CONT, /* of 0; replies the microseconds of a pause that was short to its end */
 	RPC_LOG_SOME, /* log_wire.h */
 	RPC_LOG_ALL,
 	RPC_LOG_END,
@@ -43,6 +44,16 @@ static inline void rpc_synic_name(char *name, size_t bytes, unsigned int number)
 {
 	snprintf(name, bytes, "synic-%u-%s-page", number / 2, number % 2 == 0 ? "msg" : "event");
 }
+
+/* Why no pause is short. */
+enum rpc_obstacle {
+	RPC_NO_OBSTACLE = 0,
+	RPC_UNKNOWN_QEMU,
+	RPC_IOEVENTFDS,
+	RPC_SAVE_FAILS,
+	RPC_SAVE_DIFFERS,
+	RPC_OBSTACLES
+};
 
 struct rpc_packet {
 	uint32_t call;
@@ -58,6 +69,8 @@ struct rpc_page {
 	/* by remusd, at any time: the vCPUs' share of the time, and when it lapses (CLOCK_MONOTONIC) */
 	_Atomic uint64_t slow_until_ns;
 	_Atomic uint32_t run_ppm;
+	/* by the library, in a pause */
+	_Atomic uint32_t obstacle;
 };
 
 #endif

@@ -114,6 +114,9 @@ size_t conn_allowance(struct conn *c);
 /* TCP's estimate of the round trip; 0: not known. */
 uint32_t conn_path_rtt_us(const struct conn *c);
 
+/* Somebody waits for what is queued: write it now, not in the next turn of the loop.  No event. */
+void conn_flush(struct conn *c);
+
 /* Ask for one room() call even though nothing failed (it comes from the loop,
  * as soon as at most half of CONN_QUEUE_MAX is queued). */
 void conn_want_room(struct conn *c);

@@ -97,6 +97,15 @@ void conn_send_some(struct conn *c)
 	conn_offer_room(c);
 }
 
+/* room() comes only from the loop, and only while something is queued. */
+void conn_flush(struct conn *c)
+{
+	if (c->state != UP || c->room_wanted || c->unanswered != 0)
+		return;
+	write_some(c, BURST_BYTES);
+	conn_poll(c);
+}
+
 void conn_close_gently(struct conn *c)
 {
 	if (c->state == UP && c->send_rc == 0) {

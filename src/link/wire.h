@@ -69,6 +69,8 @@ enum wire_type {
 	/* in use when both HELLOs have HANDSHAKE_CAP_NETWORK */
 	WIRE_ADDRESSES = 34,  /* primary: those that the guest has sent from (addresses.h) */
 	WIRE_INPUT = 35,      /* in a move: a NIC's address, and a frame that came for it */
+	/* in use when both HELLOs have HANDSHAKE_CAP_SHORT */
+	WIRE_DISK_IDLE = 36,  /* primary: in place of DISK_END; the disks are as in the last epoch */
 };
 #define WIRE_MODELS_MAX 8192
 #define WIRE_CONFIG_MAX 32768

@@ -6,10 +6,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "disk_zero.h"
 #include "pairing.h"
+
 #include "store_faults.h"
 #include "store_peer.h"
 #include "store_priv.h"
@@ -444,10 +446,32 @@ static void wait_for_room(struct store *s, uint64_t rooms)
 	pthread_mutex_unlock(&s->wake.lock);
 }
 
+int store_count_in(struct store *s, int fd)
+{
+	_Atomic uint64_t *count;
+
+	if (s->count != NULL)
+		return -EEXIST;
+	count = mmap(NULL, sizeof(*count), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (count == MAP_FAILED)
+		return -errno;
+	s->count = count;
+	++*count;
+	return 0;
+}
+
+static int counted(const struct store *s, int rc)
+{
+	if (s->count != NULL)
+		++*s->count;
+	return rc;
+}
+
 static int put(struct store *s, const struct run *whole)
 {
 	struct run rest = *whole, *r = &rest;
 
+	counted(s, 0);
 	for (;;) {
 		enum store_mode mode;
 		uint64_t rooms;
@@ -491,7 +515,7 @@ int store_write(struct store *s, unsigned int disk, uint64_t offset, const void 
 	while (rc == 0 && bytes > 0) {
 		r.bytes = iov.iov_len = bytes < HELD_WRITE_MAX ? bytes :
 								 HELD_WRITE_MAX;
-		rc = put(s, &r);
+		rc = counted(s, put(s, &r));
 		r.offset += r.bytes;
 		iov.iov_base = (char *)iov.iov_base + r.bytes;
 		bytes -= r.bytes;
@@ -505,7 +529,7 @@ int store_zero(struct store *s, unsigned int disk, uint64_t offset, uint64_t byt
 	const struct run r = { .disk = disk, .offset = offset, .bytes = bytes,
 			       .kind = trim ? EXTENT_TRIM : EXTENT_ZERO };
 
-	return bytes == 0 ? 0 : put(s, &r);
+	return bytes == 0 ? 0 : counted(s, put(s, &r));
 }
 
 int store_flush_disk(struct store *s, unsigned int disk)
@@ -535,7 +559,7 @@ int store_flush_disk(struct store *s, unsigned int disk)
 	/* QEMU flushes every disk when it pauses the guest, and `stop` ignores the result
 	 * (do_vm_stop() and qmp_stop()). */
 	lost = store_fault_for_flush(s, disk, mode, use.valve);
-	return rc != 0 ? rc : lost;
+	return counted(s, rc != 0 ? rc : lost);
 }
 
 int store_flush(struct store *s)

@@ -89,6 +89,10 @@ int store_zero(struct store *s, unsigned int disk, uint64_t offset, uint64_t byt
 int store_flush_disk(struct store *s, unsigned int disk);
 int store_flush(struct store *s); /* each disk; the first error */
 
+/* From now on the first 8 bytes of this file are not 0, and grow when a write of the guest's begins,
+ * and when a write or flush ends.  Once for a store.  0 or -errno. */
+int store_count_in(struct store *s, int fd);
+
 /* What remusd asks for, from any thread.  0 or -errno. */
 int store_hold(struct store *s); /* -EBUSY: no guest runs here */
 /* Commits all there is, and lets the guest wait until it is on the disks.  -EUCLEAN: the

@@ -70,6 +70,7 @@ struct store {
 	_Atomic int unread; /* the newest read's that failed, at this time */
 	_Atomic uint64_t unread_ms;
 	_Atomic uint64_t differs; /* as store_status() found it last */
+	_Atomic uint64_t *_Atomic count; /* store_count_in(); NULL: nobody wants it */
 
 	/* One change of the disks or their sizes at a time. */
 	struct {

@@ -248,7 +248,7 @@ static void retain(struct keeping *k)
 		on_retained(k, -EIO, 0, strerror(errno));
 		return;
 	}
-	snprintf(line, sizeof(line), "retain %" PRIu64, k->kept.ran ? 0 : k->kept.epoch);
+	snprintf(line, sizeof(line), "retain %" PRIu64, k->kept.disks_epoch);
 	disks_request_file(k->vm->env.disks, line, k->retained, on_retained, k);
 }
 
@@ -300,6 +300,7 @@ static void keep_epoch(struct vm *vm)
 	int rc = k == NULL ? -ENOMEM : standby_keep(vm->standby, &k->kept);
 
 	if (rc == 0) {
+		k->kept.disks_epoch = disks_epoch(vm->env.disks, k->kept.epoch);
 		secure(k);
 	} else if (k != NULL && rc == -ENODATA) {
 		keeping_free(k);

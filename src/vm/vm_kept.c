@@ -149,6 +149,8 @@ static int use(struct vm *vm, char *err, size_t err_bytes)
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "cannot use %s: %s", vm->kept->ram,
 			       strerror(-rc));
+	if (vm->kept->disks_epoch != 0)
+		disks_pass_by(vm->env.disks, vm->kept->disks_epoch, vm->kept->epoch);
 	if (vm->kept->retained)
 		disks_retained(vm->env.disks, kept_path(path, vm->env.cfg, KEPT_RETAINED));
 	return 0;

@@ -333,3 +333,8 @@ int main(int argc, char **argv)
 	qb_loop_destroy(loop);
 	return 0;
 }
+
+void conn_flush(struct conn *c)
+{
+	(void)c;
+}

@@ -56,6 +56,7 @@ image_over() {
 	{
 		cat "$GUEST_INITRD"
 		(cd "$OVER" && find . | cpio --quiet -o -H newc -R 0:0)
-	} >"$E2E_TMP/initrd"
+	} >"$E2E_TMP/initrd.new"
+	mv "$E2E_TMP/initrd.new" "$E2E_TMP/initrd"
 	GUEST_INITRD=$E2E_TMP/initrd
 }

@@ -263,6 +263,9 @@ case_uefi() { e2e uefi; }
 # (6.1) (6.12): Linux with two vCPUs is taken over
 case_vcpus() { VM_CPUS=2 e2e crash_disk; }
 
+# (6.1) (6.12): short pauses save what QEMU would
+case_saves() { e2e saves; }
+
 # (6.1) (6.12): recovery finds that its breakpoints do not fire here, and says so
 case_recovery() { e2e recovery_unarmed; }
 

@@ -76,6 +76,8 @@ vm_define() {
 	node     = beta  10.77.1.2:7070
 	key_file = /etc/remus/$VM.key
 	END
+	[ -z "${VM_NIC:-}" ] || # options of the NIC
+		sed -i "/^bridge/d; s/^tap .*/nic = $VM_TAP bridge=br0 $VM_NIC/" "$dir/$VM.conf"
 	if [ -n "${VM_DISK:-}" ]; then
 		echo "disk     = /var/lib/remus/$VM.img${VM_DISK_SHARED:+ shared}" \
 			>>"$dir/$VM.conf"

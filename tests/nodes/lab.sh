@@ -56,6 +56,7 @@ has_state() { [ "$(ctl "$1" status "$2" --json | jq -r .state)" = "$3" ]; }
 await() { wait_until 120 has_state "$@" || die "not $3: $(ctl "$1" status "$2" 2>&1)"; }
 
 up() { # HOST VM
+	: >"$LAB_DIR/$1-$2.log"
 	host_spawn "$1" "$2" remusd -f "$2"
 	wait_until 120 grep -qs -- '-> backup' "$LAB_DIR/$1-$2.log" || die "$(<"$LAB_DIR/$1-$2.log")"
 }

@@ -78,7 +78,7 @@ does a attach vm1 nic=t2
 refuses a "configured without model=rtl8139" attach vm1 nic=t2 model=rtl8139
 does a attach vm1 "disk=$top/images/disk.img" readonly
 refuses a "no free port" attach vm1 nic=t3
-eventually "b waits with the devices" waits_with b "virtio-net-pci.*e1000e.*cd.iso.*disk.img"
+eventually "b waits with the devices" waits_with b "virtio-net-pci,.*e1000e.*cd.iso.*disk.img"
 
 refuses a "the guest has not released" detach vm1 nic=t1 --timeout 1
 does a reset vm1
@@ -87,7 +87,7 @@ eventually "the reset releases the NIC" is_half_done
 does a checkpoint vm1
 crash a
 does b activate vm1 --peer-is-dead
-! waits_with b virtio-net-pci || fail "the takeover has brought the NIC back"
+! waits_with b virtio-net-pci, || fail "the takeover has brought the NIC back"
 does b detach vm1 nic=t1 --without a
 does b eject vm1 --without a
 ! grep -w "t1\|cd.iso" "$dir/b/vm1.conf" || fail "the lines are still there"

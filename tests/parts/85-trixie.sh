@@ -22,6 +22,7 @@ for suite in trixie trixie-backports; do
 	export OTHER_QEMU=$TRIXIE_QEMU
 	t_run "driver beside QEMU of $suite" between_qemus || :
 	t_run "guests beside QEMU of $suite" "$SRC/tests/e2e/run" versions || :
+	t_run "short pauses of QEMU of $suite" "$SRC/tests/e2e/run" saves || :
 	t_run "recovery under QEMU of $suite" "$SRC/tests/e2e/run" 'recovery*' || :
 done
 

@@ -34,6 +34,7 @@ SIM_WRAP = \
 	-Wl,--wrap=audit_step_ns \
 	-Wl,--wrap=driver_collect \
 	-Wl,--wrap=commit_step \
+	-Wl,--wrap=disks_are_idle \
 	-Wl,--wrap=disks_await \
 	-Wl,--wrap=disks_seal \
 	-Wl,--wrap=disks_takeover \

@@ -28,6 +28,7 @@ enum rule {
 	NO_DIGEST,	 /* S5, and nobody looks */
 	OUTPUT_AHEAD,	 /* S1, of OUTPUT */
 	DISK_LEFT,	 /* S2: the guest starts from what is on the disks */
+	WRITES_UNCOUNTED, /* S2: an epoch with writes passes the stores by */
 	DISK_AHEAD,	 /* S9: an epoch goes to the disks unacknowledged */
 	FLUSH_UNAWAITED, /* S9: and output leaves before a flush is kept here */
 	AHEAD_UNCOPIED,	 /* S2: the guest runs again before its epoch is out of its reach */
@@ -45,6 +46,7 @@ static const char *const names[] = {
 	[NO_DIGEST] = "no-digest",
 	[OUTPUT_AHEAD] = "output-ahead",
 	[DISK_LEFT] = "disk-left",
+	[WRITES_UNCOUNTED] = "writes-uncounted",
 	[DISK_AHEAD] = "disk-ahead",
 	[FLUSH_UNAWAITED] = "flush-unawaited",
 	[AHEAD_UNCOPIED] = "ahead-uncopied",
@@ -69,6 +71,7 @@ const char *break_names(void)
 {
 	return "release-unacked commit-torn link-activates "
 	       "ack-after-activation stale-old-page no-digest output-ahead "
+	       "writes-uncounted "
 	       "disk-left disk-ahead flush-unawaited ahead-uncopied always-idle nobody-waits "
 	       "lossy-tracker";
 }
@@ -235,6 +238,14 @@ void __real_disks_await(struct disks *d, uint64_t epoch, disks_done done, void *
 void __wrap_disks_await(struct disks *d, uint64_t epoch, disks_done done, void *ctx);
 void __real_disks_takeover(struct disks *d, uint64_t epoch, disks_done done, void *ctx);
 void __wrap_disks_takeover(struct disks *d, uint64_t epoch, disks_done done, void *ctx);
+
+bool __real_disks_are_idle(const struct disks *d);
+bool __wrap_disks_are_idle(const struct disks *d);
+
+bool __wrap_disks_are_idle(const struct disks *d)
+{
+	return broken == WRITES_UNCOUNTED || __real_disks_are_idle(d);
+}
 
 void __wrap_disks_seal(struct disks *d, uint64_t epoch, disks_done done, void *ctx)
 {

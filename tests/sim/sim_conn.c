@@ -231,3 +231,8 @@ void conn_close(struct conn *c)
 		farewell(c, -ESHUTDOWN);
 	c->state = END_CLOSED;
 }
+
+void conn_flush(struct conn *c)
+{
+	(void)c;
+}

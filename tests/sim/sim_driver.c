@@ -413,6 +413,7 @@ const struct driver_ops sim_driver_ops = {
 	.settled = driver_mapped_settled,
 	.tracker_name = sim_tracker_name,
 	.suspend = sim_suspend,
+	.suspend_briefly = sim_suspend,
 	.resume = sim_resume,
 	.resume_ahead = sim_resume_ahead,
 	.committed = driver_mapped_committed,

@@ -361,6 +361,7 @@ bool disk_write(const struct node *n, unsigned int region, uint64_t value)
 
 	if (s == NULL)
 		return false;
+	s->count++;
 	if (s->mode == STORE_THROUGH)
 		s->disk[region] = value;
 	else
@@ -374,6 +375,8 @@ bool disk_flush(const struct node *n)
 {
 	struct store *s = answering(n);
 
+	if (s != NULL)
+		s->count++;
 	if (s != NULL && s->mode == STORE_THROUGH)
 		store_sync(s);
 	else if (s != NULL)

@@ -34,6 +34,7 @@ enum store_mode {
 #define FOR_EVER (1000000 * SEC) /* a store hangs, and somebody else has to act */
 
 struct store {
+	uint64_t count; /* of the guest's writes and flushes */
 	struct node *n;
 
 	/* What outlives its process: the disks, as the kernel has them and as they are

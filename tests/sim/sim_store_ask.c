@@ -316,6 +316,19 @@ void store_ask_files(struct store_ask *a, const char *line, const int *fd, size_
 	store_ask(a, line, answer, ctx);
 }
 
+int store_ask_to_count(struct store_ask *a, store_answer answer, void *ctx)
+{
+	(void)answer;
+	(void)ctx;
+	a->store->count = 1;
+	return 0;
+}
+
+uint64_t store_ask_count(const struct store_ask *a)
+{
+	return a->store->count;
+}
+
 uint64_t store_ask_waits_ns(const struct store_ask *a)
 {
 	return a->told == a->asked ?

@@ -54,6 +54,7 @@ finds stale-old-page S5
 finds no-digest S2
 finds output-ahead S1
 finds disk-left S2
+finds writes-uncounted S2
 finds disk-ahead S9
 finds flush-unawaited S9
 finds ahead-uncopied S2 S5

@@ -159,7 +159,7 @@ const struct driver_ops *__wrap_driver_find(const char *name)
 	ops.create = heavy_create;
 	ops.standby = heavy_standby;
 	ops.collect = heavy_collect;
-	ops.suspend = heavy_suspend;
+	ops.suspend = ops.suspend_briefly = heavy_suspend;
 	ops.activate = heavy_activate;
 	return &ops;
 }

@@ -219,7 +219,9 @@ static void rows_traffic(FILE *f, const json_t *s)
 	if (show_str(s, "tracker_reason")[0] != '\0')
 		fprintf(f, "  %-10s %s\n", "", show_str(s, "tracker_reason"));
 	if (show_str(s, "pause_by_reason")[0] != '\0')
-		fprintf(f, "  %-10s pauses use QMP: %s\n", "", show_str(s, "pause_by_reason"));
+		fprintf(f, "  %-10s pauses %s: %s\n", "",
+			strcmp(show_str(s, "pause_by"), "qmp") == 0 ? "use QMP" : "stop all devices",
+			show_str(s, "pause_by_reason"));
 }
 
 static void row_guest(FILE *f, const json_t *s)

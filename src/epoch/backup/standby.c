@@ -91,6 +91,8 @@ static void send_ack(struct standby *s, uint64_t epoch, uint64_t chain)
 
 	fitness_send(s->env, ROLE_BACKUP, &s->fitness, s->conn);
 	standby_send_frame(s, frame, wire_put_ack(frame, &ack));
+	if (s->conn != NULL)
+		conn_flush(s->conn);
 }
 
 static void on_noted(void *ctx, int rc, const struct permit *permit,
@@ -169,8 +171,7 @@ static void refuse(struct standby *s, unsigned int code, const char *text)
  * wait until a large one is in the image. */
 static void commit(struct standby *s)
 {
-	if ((s->capabilities & HANDSHAKE_CAP_DISKS) != 0)
-		disks_commit(s->env->disks, s->engine.committed);
+	standby_disks_commit(s);
 	s->committed_ns = now_mono_ns();
 	s->ends = true;
 	if (!receiver_apply(s->receiver, STANDBY_APPLY_AT_ONCE))
@@ -255,6 +256,7 @@ static void got_begin(struct standby *s, const uint8_t *payload, size_t len)
 	struct wire_begin b;
 
 	s->end_again = false; /* it was another connection's */
+	s->disks_idle = false;
 	if (wire_get_begin(payload, len, &b) < 0) {
 		standby_feed(s, CEV_DATA, false);
 		return;
@@ -448,6 +450,11 @@ void standby_got_frame(struct standby *s, unsigned int type,
 		standby_feed(s, CEV_DATA,
 		     epoch_is_open(s) &&
 			     standby_disks_got(s, type, payload, len));
+		break;
+	case WIRE_DISK_IDLE:
+		s->disks_idle = s->engine.state == COMMIT_STAGING && s->disks_taken != 0 &&
+				s->disks_taken == disks_epoch(s->env->disks, s->engine.committed);
+		standby_feed(s, CEV_DATA, s->disks_idle);
 		break;
 	case WIRE_TICKET: got_ticket(s, payload, len); break;
 	case WIRE_HANDOVER: got_handover(s, payload, len); break;

@@ -146,10 +146,21 @@ bool standby_disks_got(struct standby *s, unsigned int type, const uint8_t *payl
 
 bool standby_disks_wait(struct standby *s, uint64_t epoch)
 {
-	if (s->disks == NULL || s->disks_taken >= epoch)
+	if (s->disks == NULL || s->disks_idle || s->disks_taken >= epoch)
 		return false;
 	conn_wait(s->conn);
 	return true;
+}
+
+void standby_disks_commit(struct standby *s)
+{
+	if (s->disks_idle) {
+		disks_pass_by(s->env->disks, s->disks_taken, s->engine.committed);
+		return;
+	}
+	disks_pass_by(s->env->disks, 0, 0);
+	if ((s->capabilities & HANDSHAKE_CAP_DISKS) != 0)
+		disks_commit(s->env->disks, s->engine.committed);
 }
 
 /* ---- taking over ---- */

@@ -78,6 +78,7 @@ void standby_last_taken(struct standby *s)
 		disks_request(d, "discard", 0, on_stored, &s->last);
 		return;
 	}
+	disks_pass_by(d, 0, 0);
 	disks_commit(d, s->last.message.epoch);
 	if (disks_through(d, on_written, &s->last))
 		on_written(&s->last, 0, 0, "");

@@ -67,6 +67,7 @@ struct standby {
 	bool resync_unreadable;	   /* and that is logged */
 	struct disk_link *disks; /* as long as conn; NULL: there are none */
 	uint64_t disks_taken;	 /* the newest epoch of which the store has all */
+	bool disks_idle;	 /* in the open epoch */
 	struct standby_last last;
 	struct loop_timer load; /* LOADING: the disks are asked again */
 	struct wire_ticket told;
@@ -113,6 +114,7 @@ void standby_disks_disconnect(struct standby *s);
 /* Refuses the primary, for a fault of the disks. */
 void standby_disks_fail(struct standby *s, const char *why);
 /* s->conn has room again. */
+void standby_disks_commit(struct standby *s);
 void standby_disks_room(struct standby *s);
 /* A DISK_... frame; it may come again.  False: there are no disks. */
 bool standby_disks_got(struct standby *s, unsigned int type, const uint8_t *payload,

@@ -91,12 +91,19 @@ void primary_collect(struct primary *p)
 	primary_collect_into(p, &p->todo);
 }
 
+bool primary_may_be_short(const struct primary *p)
+{
+	return p->engine.link == EPOCH_LINK_STEADY && p->engine.ticket == EPOCH_TICKET_PROTECTED &&
+	       p->engine.handover == HANDOVER_NO && !primary_handing_over(p) &&
+	       (p->backup.capabilities & HANDSHAKE_CAP_SHORT) != 0;
+}
+
 static void act_suspend(struct primary *p)
 {
 	primary_precopy_halt(p);
 	primary_pause_began(p);
 	primary_disks_pause(p);
-	if (driver_suspend(p->env) < 0) {
+	if ((primary_may_be_short(p) ? driver_suspend_briefly : driver_suspend)(p->env) < 0) {
 		primary_feed(p, EV_SUSPEND_FAILED);
 		primary_disks_resumed(p);
 	}
@@ -213,6 +220,7 @@ static void do_action(struct primary *p, const struct epoch_action *a)
 	case ACT_OPEN: act_open(p, &a->permit); break;
 	case ACT_RELEASE:
 		gate_release(p->env, &a->permit);
+		primary_output_released(p);
 		break;
 	case ACT_HOLD: gate_hold(p->env, a->epoch); break;
 	case ACT_BEGIN: primary_begin_epoch(p, a->epoch, a->direct); break;
@@ -264,6 +272,7 @@ static int primary_setup(struct primary *p)
 	};
 	int rc;
 
+	disks_pass_by(p->env->disks, 0, 0); /* the numbers may begin anew */
 	while (p->stream == 0)
 		if (getrandom(&p->stream, sizeof(p->stream), 0) < 0)
 			return -errno;
@@ -333,6 +342,7 @@ void primary_free(struct primary *p)
 {
 	if (p == NULL)
 		return;
+	loop_timer_cancel(&p->disks.valve);
 	primary_checkpoint_ended(p, -ECANCELED);
 	if (p->env->asker == p)
 		p->env->asker = NULL;

@@ -18,6 +18,9 @@
 #include "env_calls.h"
 #include "handshake.h"
 #include "primary_priv.h"
+#include "util.h"
+
+#define VALVE_NS (10 * NS_PER_MS)
 
 /* ---- the link ---- */
 
@@ -160,7 +163,7 @@ void primary_disks_disconnect(struct primary *p)
 	p->disks.link = NULL;
 	p->disks.planned = p->disks.copying = false;
 	/* The next connection tells what the backup has, and sends other epochs. */
-	p->disks.ack = p->disks.safe = 0;
+	p->disks.ack = p->disks.safe = p->disks.sealed = 0;
 }
 
 void primary_disks_got(struct primary *p, const uint8_t *payload, size_t len)
@@ -183,6 +186,28 @@ bool primary_disks_pass(struct primary *p)
 
 /* ---- the pause ---- */
 
+/* Only after the last sealed epoch is safe on both nodes.  So whatever epoch the backup has, one
+ * disks_pass_by() tells both nodes which of the store's that is. */
+static bool are_idle(const struct primary *p)
+{
+	return p->env->disks != NULL && p->disks.sealed != 0 &&
+	       p->disks.told >= p->disks.sealed && primary_may_be_short(p) &&
+	       disks_are_idle(p->env->disks);
+}
+
+static bool has_passed_by(const struct primary *p, uint64_t epoch)
+{
+	return disks_epoch(p->env->disks, epoch) != epoch;
+}
+
+static void open_valve(void *data)
+{
+	struct primary *p = data;
+
+	p->disks.valve_open = true;
+	disks_valve(p->env->disks, true);
+}
+
 /* A suspend waits for all writes, and one that goes through may wait for free space.  Held, it
  * completes.  A held flush promises nothing before its epoch, so the gate closes first. */
 void primary_disks_pause(struct primary *p)
@@ -192,7 +217,10 @@ void primary_disks_pause(struct primary *p)
 		disks_hold_writes(p->env->disks);
 		p->disks.reopen = true;
 	}
-	disks_valve(p->env->disks, true);
+	/* A write may yet come, and find the store full. */
+	if (!are_idle(p) ||
+	    loop_timer_set(&p->disks.valve, p->env->loop, QB_LOOP_HIGH, VALVE_NS, p, open_valve) < 0)
+		open_valve(p);
 }
 
 /* The engine knows whether output may leave. */
@@ -206,7 +234,10 @@ static void offer_to_open(struct primary *p)
 
 void primary_disks_resumed(struct primary *p)
 {
-	disks_valve(p->env->disks, false);
+	loop_timer_cancel(&p->disks.valve);
+	if (p->disks.valve_open)
+		disks_valve(p->env->disks, false);
+	p->disks.valve_open = false;
 	if (!p->disks.reopen)
 		return;
 	p->disks.reopen = false;
@@ -246,8 +277,12 @@ static void on_sealed(void *ctx, int rc, uint64_t epoch, const char *why)
 
 void primary_disks_seal(struct primary *p, uint64_t epoch)
 {
-	if (p->env->disks == NULL)
+	p->capture.disks_idle = are_idle(p);
+	if (p->capture.disks_idle)
+		disks_pass_by(p->env->disks, p->disks.sealed, epoch);
+	if (p->env->disks == NULL || p->capture.disks_idle)
 		return;
+	p->disks.sealed = epoch;
 	p->disks.sealing = true;
 	p->disks.direct = false; /* whatever differs comes with this epoch */
 	disks_seal(p->env->disks, epoch, on_sealed, p);
@@ -347,15 +382,19 @@ static void on_safe(void *ctx, int rc, uint64_t epoch, const char *why)
  * have all others wait behind it. */
 void primary_disks_sent(struct primary *p, uint64_t epoch)
 {
-	if (p->env->disks != NULL && !p->env->cfg->shared)
+	if (has_passed_by(p, epoch))
+		p->disks.safe = epoch;
+	else if (p->env->disks != NULL && !p->env->cfg->shared)
 		disks_await(p->env->disks, epoch, on_safe, p);
 }
 
 void primary_acked(struct primary *p, uint64_t epoch)
 {
-	disks_commit(p->env->disks, epoch);
-	if (p->env->disks != NULL && p->env->cfg->shared)
-		disks_await(p->env->disks, epoch, on_safe, p);
+	if (p->env->disks != NULL && !has_passed_by(p, epoch)) {
+		disks_commit(p->env->disks, epoch);
+		if (p->env->cfg->shared)
+			disks_await(p->env->disks, epoch, on_safe, p);
+	}
 	p->disks.ack = epoch;
 	primary_count_acks(p);
 }

@@ -49,6 +49,9 @@ struct primary_disks {
 	bool reopen;		/* the gate was closed for a pause, or stayed so */
 	uint64_t held_ns;	/* since then, by a pause that was put off; 0: not so */
 	bool sealing;		/* the guest waits for the store */
+	uint64_t sealed;	/* the last epoch of this connection that the store has got */
+	bool valve_open;
+	struct loop_timer valve; /* opens it */
 	struct epoch_event captured; /* and for that the engine */
 	uint64_t safe;		/* the newest epoch that outlives this host's loss
 				   of power */
@@ -152,6 +155,8 @@ struct primary {
 	struct primary_precopy precopy;
 	struct loop_timer idle_look; /* at a guest whose output waits */
 	uint64_t look_ns; /* until the next one */
+	bool had_output; /* an epoch since the last release */
+	bool slept; /* at that release, and no pause has come since */
 	uint64_t acked_capture_ns;
 
 	checkpoint_done checkpoint_done;
@@ -192,12 +197,15 @@ void primary_feed(struct primary *p, enum epoch_event_type type);
 /* What the guest has written since the last collection is added to `dirty`. */
 void primary_collect_into(struct primary *p, struct page_bitmap *dirty);
 /* All that is dirty is in `todo`.  Not while the sender works on that. */
+/* The next checkpoint is neither of a sync nor of a switchover, nor for an older backup. */
+bool primary_may_be_short(const struct primary *p);
 void primary_collect(struct primary *p);
 /* Who waits for a checkpoint hears how it ended. */
 void primary_checkpoint_ended(struct primary *p, int rc);
 
 /* ---- primary_tick.c ---- */
 
+void primary_output_released(struct primary *p);
 void primary_arm_tick(struct primary *p);
 void primary_disarm_tick(struct primary *p);
 void primary_pause_began(struct primary *p);

@@ -101,12 +101,13 @@ void primary_pause_began(struct primary *p)
 	p->paused_plan = plan(p, false);
 	p->when.previous_ns = when_stopped_ns(&p->when);
 	p->when.began_ns = now_mono_ns();
-	p->when.idle = p->when.put_off = false;
+	p->when.idle = p->when.put_off = p->slept = false;
 	primary_disarm_tick(p);
 }
 
 void primary_epoch_closed(struct primary *p, uint64_t pages)
 {
+	p->had_output |= p->when.waits;
 	p->when.waits = false;
 	p->when.pages = pages;
 	cadence_pause_began(&p->cadence, p->paused_plan, p->when.began_ns);
@@ -118,11 +119,25 @@ void primary_pause_ended(struct primary *p)
 	p->when.ended_ns = now_mono_ns();
 }
 
+/* A guest that sleeps now waits for its client's next request. */
+void primary_output_released(struct primary *p)
+{
+	p->slept = p->had_output && p->env->cfg->interval_auto && !p->when.waits &&
+		   loop_timer_armed(&p->tick) && driver_idle(p->env);
+	p->had_output = false;
+}
+
 /* The gate tells it once in an epoch, and may do so before the driver has told that the guest
  * runs again. */
 void primary_output_waits(struct primary *p)
 {
 	p->when.waits = true;
-	if (p->env->cfg->interval_auto && loop_timer_armed(&p->tick))
+	if (!p->env->cfg->interval_auto || !loop_timer_armed(&p->tick))
+		return;
+	if (p->slept) {
+		primary_disarm_tick(p);
+		on_tick(p);
+	} else {
 		arm_and_look(p, 0);
+	}
 }

@@ -22,6 +22,8 @@
  */
 #include "clock_preload.h"
 
+#include "pause/kvm_state.h"
+
 #ifdef __x86_64__
 
 #include <linux/kvm.h>
@@ -49,6 +51,9 @@ PUBLIC int ioctl(int fd, unsigned long request, ...);
 static volatile struct clock_page *page;
 static atomic_bool started; /* the guest has run in this process */
 static bool tell = true;
+static int vm_fd = -1;
+static uint64_t paused_ns; /* when a short pause began; 0: none has */
+static bool is_saved;	   /* in that pause */
 
 __attribute__((constructor)) static void map_page(void)
 {
@@ -83,9 +88,26 @@ static int get_clock(int vm, struct kvm_clock_data *data)
 {
 	int rc = kernel(vm, KVM_GET_CLOCK, data);
 
-	if (rc == 0)
+	vm_fd = vm;
+	if (rc == 0 && !is_saved)
 		page->read_ns = clock_page_now_ns();
 	return rc;
+}
+
+void kvmclock_pause(bool begins)
+{
+	paused_ns = begins ? clock_page_now_ns() : 0;
+	is_saved = false;
+}
+
+bool kvmclock_save(uint8_t value[8])
+{
+	struct kvm_clock_data data = { 0 };
+
+	is_saved = vm_fd >= 0 && get_clock(vm_fd, &data) == 0;
+	for (int i = 0; i < 8; i++)
+		value[i] = (uint8_t)(data.clock >> (56 - 8 * i));
+	return is_saved;
 }
 
 static int set_clock(int vm, const struct kvm_clock_data *data)
@@ -94,7 +116,9 @@ static int set_clock(int vm, const struct kvm_clock_data *data)
 
 	page->resumes++;
 	if (atomic_exchange(&started, true)) {
-		tell = clock_page_now_ns() - page->read_ns > LONG_PAUSE_NS;
+		tell = clock_page_now_ns() - (paused_ns != 0 ? paused_ns : page->read_ns) >
+		       LONG_PAUSE_NS;
+		kvmclock_pause(false);
 		return 0;
 	}
 	if (page->loads != 0)
@@ -176,8 +200,22 @@ int ioctl(int fd, unsigned long request, ...)
 	case KVM_SET_PIT2:
 		return pit_set(fd, arg);
 	default:
-		return log_ioctl(fd, request, arg);
+		result = log_ioctl(fd, request, arg);
+		if (result == 0)
+			kvm_state_observe((uint32_t)request, arg);
+		return result;
 	}
+}
+
+#else
+
+void kvmclock_pause(__attribute__((unused)) bool begins)
+{
+}
+
+bool kvmclock_save(__attribute__((unused)) uint8_t value[8])
+{
+	return false;
 }
 
 #endif

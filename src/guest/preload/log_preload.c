@@ -24,6 +24,7 @@
 #include "clock_preload.h"
 #include "log_kvm.h"
 #include "log_qemu.h"
+#include "pause/short_pause.h"
 #include "rpc_preload.h"
 
 /* Between pauses, QEMU's bitmap is read at most once in a millisecond for each 8 GB. */
@@ -164,7 +165,7 @@ static int collect_all(__attribute__((unused)) uint64_t *value)
 	reset = scan() || resets_due != 0;
 	resets_due++;
 	for (int i = 0; reset && (cpu = qemu_get_cpu(i)) != NULL; i++)
-		if (runstate_is_running())
+		if (runstate_is_running() && !short_pause_lasts())
 			run_on_cpu(cpu, reset_tlb, NULL);
 		else
 			reset_tlb(cpu, NULL);
@@ -187,10 +188,16 @@ void log_guest_stopped(void)
 		atomic_store(&share()->complete, collect_all(NULL) == 0);
 }
 
+void log_guest_runs(void)
+{
+	if (proven)
+		atomic_store(&share()->complete, 0);
+}
+
 static void on_state(__attribute__((unused)) void *opaque, __attribute__((unused)) bool running,
 		     __attribute__((unused)) int state)
 {
-	atomic_store(&share()->complete, 0);
+	log_guest_runs();
 }
 
 /* ---- QEMU's start ---- */

@@ -9,5 +9,6 @@ int log_ioctl(int fd, unsigned long request, void *arg);
 /* The guest is stopped and its devices are drained: complete the log, which saves remusd a call.
  * In QEMU's main loop. */
 void log_guest_stopped(void);
+void log_guest_runs(void);
 
 #endif

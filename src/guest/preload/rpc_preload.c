@@ -9,12 +9,15 @@
 #include "rpc_preload.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#define HOLD_MS 20
 
 IMPORTED void qemu_set_fd_handler(int fd, void (*read)(void *), void (*write)(void *), void *data);
 IMPORTED unsigned int g_timeout_add(unsigned int ms, int (*fn)(void *), void *data); /* GLib's */
@@ -27,6 +30,7 @@ static int echo(__attribute__((unused)) uint64_t *value)
 static rpc_serve_fn server[RPC_CALLS] = { [RPC_ECHO] = echo };
 static struct rpc_page *page;
 static int socket_fd;
+static void (*holder)(void);
 
 void rpc_serve(enum rpc_call call, rpc_serve_fn fn)
 {
@@ -43,23 +47,40 @@ void *rpc_shared_bulk(void)
 	return (uint8_t *)page + RPC_BULK_OFFSET;
 }
 
+void rpc_hold_main_loop(void (*let_go)(void))
+{
+	holder = let_go;
+}
+
+/* A call for the next turn stays in the socket, which so stays readable.  A reply finds room, for each
+ * call has one at most.  False: the channel is broken. */
+static bool serve_one(void)
+{
+	bool peeks = holder == NULL;
+	struct rpc_packet p;
+	ssize_t n = recv(socket_fd, &p, sizeof(p), MSG_DONTWAIT | (peeks ? MSG_PEEK : 0));
+
+	if (n != sizeof(p))
+		return n < 0 && (errno == EAGAIN || errno == EINTR);
+	p.rc = p.call < RPC_CALLS && server[p.call] != NULL ? server[p.call](&p.value) : -ENOSYS;
+	return p.rc == RPC_NEXT_TURN ||
+	       (send(socket_fd, &p, sizeof(p), MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof(p) &&
+		(!peeks || recv(socket_fd, &p, sizeof(p), MSG_DONTWAIT) == sizeof(p)));
+}
+
 /* One call in each turn of the main loop: a reset that the guest has asked for while it was being
- * stopped is carried out before the save (main_loop_should_exit() in system/runstate.c).  A reply
- * finds room, for each call has one at most. */
+ * stopped is carried out before the save (main_loop_should_exit() in system/runstate.c). */
 static void on_readable(__attribute__((unused)) void *data)
 {
-	struct rpc_packet p;
-	ssize_t n = recv(socket_fd, &p, sizeof(p), MSG_DONTWAIT);
+	struct pollfd next = { .fd = socket_fd, .events = POLLIN };
+	bool works = serve_one();
 
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+	while (works && holder != NULL && poll(&next, 1, HOLD_MS) > 0)
+		works = serve_one();
+	if (holder != NULL)
+		holder();
+	if (works)
 		return;
-	if (n == sizeof(p)) {
-		rpc_serve_fn fn = p.call < RPC_CALLS ? server[p.call] : NULL;
-
-		p.rc = fn != NULL ? fn(&p.value) : -ENOSYS;
-		if (send(socket_fd, &p, sizeof(p), MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof(p))
-			return;
-	}
 	qemu_set_fd_handler(socket_fd, NULL, NULL, NULL);
 	shutdown(socket_fd, SHUT_RDWR);
 }

@@ -17,10 +17,15 @@
 #define IMPORTED extern __attribute__((weak))
 
 /* Runs in QEMU's main thread, under its big lock, and not inside a command of QMP.  `*value` is the
- * call's, and then the reply's.  0 or -errno. */
+ * call's, and then the reply's.  0, -errno, or RPC_NEXT_TURN: call it again after a turn of the
+ * main loop. */
+#define RPC_NEXT_TURN 1
 typedef int (*rpc_serve_fn)(uint64_t *value);
 
 void rpc_serve(enum rpc_call call, rpc_serve_fn fn);
+/* From a call: the main loop does nothing but serve calls, until this is called with NULL.  If none
+ * comes soon, `let_go` has to do that. */
+void rpc_hold_main_loop(void (*let_go)(void));
 
 /* Valid from the first call on, in any thread.  The bulk area has the page's bulk_bytes. */
 struct rpc_page *rpc_shared_page(void);

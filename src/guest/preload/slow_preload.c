@@ -227,6 +227,14 @@ void slow_rouse(void)
 	futex_wake(&roused);
 }
 
+bool slow_is_on(void)
+{
+	for (int i = 0; i < nvcpus; i++)
+		if (vcpus[i].slowed)
+			return true;
+	return share_ppm(now_ns()) != SLICES_WHOLE_PPM;
+}
+
 /* `resumed`: the time since the last slice was a pause, which counts for nothing. */
 static void begin_slices(bool resumed)
 {

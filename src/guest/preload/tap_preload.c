@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "offload.h"
+#include "pause/sink.h"
 
 #define TAPS_MAX 16
 #define PACKET_BYTES_MAX (4096 + 65536) /* QEMU's NET_BUFSIZE */
@@ -160,9 +161,10 @@ ssize_t tap_writev(int fd, const struct iovec *parts, int n)
 	static uint8_t packet[PACKET_BYTES_MAX];
 	struct tap *t = find(fd);
 	size_t bytes = 0;
+	ssize_t taken;
 
 	if (t == NULL)
-		return syscall(SYS_writev, fd, parts, n);
+		return sink_takes(fd, parts, n, &taken) ? taken : syscall(SYS_writev, fd, parts, n);
 	for (; n > 0 && parts->iov_len <= sizeof(packet) - bytes; parts++, n--) {
 		memcpy(packet + bytes, parts->iov_base, parts->iov_len);
 		bytes += parts->iov_len;

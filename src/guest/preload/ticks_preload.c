@@ -227,6 +227,12 @@ static void on_state(__attribute__((unused)) void *data, bool running,
 		timer_set = g_timeout_add(STEP_MS, on_timer, NULL) != 0;
 }
 
+void ticks_follow(bool ticking)
+{
+	if (page != NULL)
+		on_state(NULL, ticking, 0);
+}
+
 void ticks_begin(volatile struct clock_page *shared)
 {
 	if (!cpu_disable_ticks || !cpu_enable_ticks || !cpu_get_clock || !cpu_get_ticks ||
@@ -238,6 +244,12 @@ void ticks_begin(volatile struct clock_page *shared)
 	ticks_per_ns();
 	qemu_add_vm_change_state_handler(on_state, NULL);
 	g_timeout_add(0, on_main_loop, NULL);
+}
+
+#else
+
+void ticks_follow(__attribute__((unused)) bool ticking)
+{
 }
 
 #endif

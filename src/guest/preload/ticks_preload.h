@@ -3,9 +3,13 @@
 #ifndef REMUS_TICKS_PRELOAD_H
 #define REMUS_TICKS_PRELOAD_H
 
+#include <stdbool.h>
+
 #include "clock_preload.h"
 
 /* Once, before main().  Does nothing in a program that lacks QEMU's functions. */
 __attribute__((visibility("hidden"))) void ticks_begin(volatile struct clock_page *shared);
+/* The clock has been stopped or started, and QEMU's run state does not tell. */
+void ticks_follow(bool ticking);
 
 #endif

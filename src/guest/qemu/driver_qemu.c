@@ -513,6 +513,7 @@ const struct driver_ops driver_qemu_ops = {
 	.tracker_reason = qemu_tracker_reason,
 	.next_tracker = qemu_next_tracker,
 	.suspend = qemu_suspend,
+	.suspend_briefly = qemu_suspend_briefly,
 	.resume = qemu_resume,
 	.resume_ahead = qemu_resume_ahead,
 	.stood_us = qemu_stood_us,

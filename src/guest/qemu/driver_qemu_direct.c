@@ -44,6 +44,26 @@ static const char *obstacle(const struct driver *d)
 	return d->qemu.stub ? "crash recovery is on" : "";
 }
 
+static const char *const short_pause_obstacles[RPC_OBSTACLES] = {
+	[RPC_NO_OBSTACLE] = "",
+	[RPC_UNKNOWN_QEMU] = "libremus-track.so does not know this QEMU's devices",
+	[RPC_IOEVENTFDS] = "a virtio device has ioeventfds or packed rings",
+	[RPC_SAVE_FAILS] = "libremus-track.so could not save the devices",
+	[RPC_SAVE_DIFFERS] = "libremus-track.so has saved a device state that differs from QEMU's",
+};
+
+static void note_obstacle(struct driver *d)
+{
+	uint32_t o = rpc_page(d->qemu.rpc)->obstacle;
+
+	if (o == RPC_NO_OBSTACLE || o >= RPC_OBSTACLES ||
+	    d->qemu.direct.obstacle != RPC_NO_OBSTACLE)
+		return;
+	d->qemu.direct.obstacle = (enum rpc_obstacle)o;
+	qb_log(LOG_WARNING, "%s: pauses stop all devices from now on: %s", d->cfg->name,
+	       short_pause_obstacles[o]);
+}
+
 const char *qemu_pause_by(struct driver *d, const char **reason)
 {
 	if (!qemu_runs(d))
@@ -51,6 +71,7 @@ const char *qemu_pause_by(struct driver *d, const char **reason)
 	*reason = obstacle(d);
 	if (**reason != '\0')
 		return "qmp";
+	*reason = short_pause_obstacles[d->qemu.direct.obstacle];
 	return d->qemu.direct.proven ? "library" : NULL;
 }
 
@@ -148,15 +169,31 @@ static int cont_by_qmp(struct driver *d, int rc)
 	return qemu_command(d, "cont", NULL, qemu_pause_resumed, COMMAND_MS);
 }
 
-static void on_resumed(void *ctx, int rc, __attribute__((unused)) uint64_t value)
+/* It has made no event.  So a STOP that was taken for its own is QEMU's, such as after a disk error. */
+static void end_short_pause(struct driver *d, uint64_t took_us)
+{
+	bool halted = d->qemu.direct.stop_events == 0;
+
+	d->qemu.direct.stop_events -= !halted;
+	d->qemu.stop_us = 0;
+	d->qemu.resume_us = took_us;
+	qemu_pause_resumed(d, 0, NULL, "");
+	if (halted && d->state == QEMU_RUNNING && !d->qemu.dying)
+		qemu_halted(d);
+}
+
+static void on_resumed(void *ctx, int rc, uint64_t short_us)
 {
 	struct driver *d = ctx;
 
-	if (!d->qemu.dying) /* the times of STOP and RESUME, for qemu_stood_us() */
+	if (!d->qemu.dying && short_us == 0) /* the times of STOP and RESUME, for qemu_stood_us() */
 		qmp_wait(d->qemu.pause[QEMU_SAVE], 0);
 	if (d->qemu.dying)
 		return;
-	if (rc == 0)
+	note_obstacle(d);
+	if (rc == 0 && short_us != 0)
+		end_short_pause(d, short_us);
+	else if (rc == 0)
 		qemu_pause_resumed(d, 0, NULL, "");
 	else if (cont_by_qmp(d, rc) < 0)
 		qemu_pause_resumed(d, rc, NULL, "cannot send 'cont'");
@@ -170,7 +207,9 @@ bool qemu_direct_begin(struct driver *d)
 			     qemu_sleep_needs_library(d);
 	if (!d->qemu.direct.now)
 		return false;
-	rc = post(d, RPC_STOP, 0, on_stopped);
+	rc = post(d, RPC_STOP,
+		  d->qemu.direct.brief && d->qemu.direct.proven && obstacle(d)[0] == '\0',
+		  on_stopped);
 	if (rc == 0) {
 		d->qemu.direct.stop_events++;
 		rc = post(d, RPC_SAVE, QEMU_FD_STATE, on_saved);

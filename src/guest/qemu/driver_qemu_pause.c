@@ -342,7 +342,7 @@ void qemu_take_turn(void *data)
 	}
 }
 
-int qemu_suspend(struct driver *d)
+static int suspend(struct driver *d, bool brief)
 {
 	if (d->state != QEMU_RUNNING || d->qemu.dying)
 		return -EINVAL;
@@ -352,9 +352,20 @@ int qemu_suspend(struct driver *d)
 		return -EBUSY;
 	d->qemu.trouble.asked_ns = now_mono_ns();
 	d->state = QEMU_STOPPING;
+	d->qemu.direct.brief = brief;
 	if (!qemu_resize_defers_pause(d))
 		qemu_pause_again(d);
 	return 0;
+}
+
+int qemu_suspend(struct driver *d)
+{
+	return suspend(d, false);
+}
+
+int qemu_suspend_briefly(struct driver *d)
+{
+	return suspend(d, true);
 }
 
 void qemu_pause_resumed(void *ctx, int rc, __attribute__((unused))

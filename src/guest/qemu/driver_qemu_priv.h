@@ -193,6 +193,8 @@ struct qemu_emulator {
 	struct {
 		bool proven;
 		bool now;		  /* the last pause, or this one, is the library's */
+		bool brief; /* this pause may be short */
+		enum rpc_obstacle obstacle; /* to that, as last logged */
 		unsigned int stop_events; /* that its calls make, and that are not read yet */
 		char why_not[128];	  /* it has failed; "" */
 	} direct;
@@ -319,6 +321,7 @@ bool qemu_is_patient(void *ctx);
 /* ---- driver_qemu_pause.c: driver_ops.suspend, .resume and .reset ---- */
 
 int qemu_suspend(struct driver *d);
+int qemu_suspend_briefly(struct driver *d);
 int qemu_resume(struct driver *d);
 void qemu_resume_ahead(struct driver *d);
 uint64_t qemu_stood_us(struct driver *d);

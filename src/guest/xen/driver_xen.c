@@ -427,6 +427,7 @@ const struct driver_ops driver_xen_ops = {
 	.tracker_name = tracker_name,
 	.copies_ram = true,
 	.suspend = suspend,
+	.suspend_briefly = suspend,
 	.resume = resume,
 	.hears_changes = true,
 	.changes = xen_changes,

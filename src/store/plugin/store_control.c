@@ -403,6 +403,12 @@ static void retain(struct store *s, uint64_t epoch, const struct requests *r, ch
 				      NULL);
 }
 
+static void count(struct store *s, const struct requests *r, char *answer)
+{
+	snprintf(answer, STORE_ANSWER_MAX, "ok");
+	used(r->fds == 1 ? store_count_in(s, r->fd[0]) : -EBADF, answer);
+}
+
 void store_control_run(struct store *s, int fd)
 {
 	char text[LINE_BYTES], answer[STORE_ANSWER_MAX + 1], *line;
@@ -418,6 +424,8 @@ void store_control_run(struct store *s, int fd)
 			snapshot(s, line + 16, &r, true, answer);
 		else if (strncmp(line, "offer ", 6) == 0)
 			offer(s, line + 6, &r, answer);
+		else if (strcmp(line, "count") == 0)
+			count(s, &r, answer);
 		else if (number_after(line, "retain", &n))
 			retain(s, n, &r, answer);
 		else

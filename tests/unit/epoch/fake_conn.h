@@ -86,6 +86,11 @@ void conn_commit(struct conn *c, size_t bytes)
 	c->reserved = NULL;
 }
 
+void conn_flush(struct conn *c)
+{
+	(void)c;
+}
+
 int conn_send(struct conn *c, const void *frame, size_t bytes)
 {
 	assert(c->reserved == NULL);

@@ -69,7 +69,7 @@ static void auto_is_soon_when_output_waits(void **state)
 	w.ended_ns = 1020 * MS;
 	assert_int_equal(when_next(&w), 1060 * MS);
 	w.idle = true;
-	assert_int_equal(when_next(&w), 1021 * MS);
+	assert_int_equal(when_next(&w), 1020 * MS);
 	w.began_ns = 1021 * MS; /* and it fails */
 	assert_int_equal(when_next(&w), 1046 * MS);
 }

@@ -64,7 +64,9 @@ static void test_primary(__attribute__((unused)) void **state)
 		"mem-path=/proc/self/fd/4,share=on|"
 		"-chardev|socket,id=qmp,fd=3|-qmp|chardev:qmp|" PAUSE ""
 		"-chardev|socket,id=stub,server=on,wait=off,path=/run/remus/web,,1.stub|"
-		"-S|-netdev|dgram,id=net0,local.type=fd,local.str=6|"
+		"-S|-global|virtio-net-pci-base.ioeventfd=off|-global|virtio-blk-pci-base.ioeventfd=off|"
+		"-global|virtio-scsi-pci-base.ioeventfd=off|-global|virtio-rng-pci-base.ioeventfd=off|"
+		"-netdev|dgram,id=net0,local.type=fd,local.str=6|"
 		"-device|virtio-net-pci,id=nic0,netdev=net0,romfile=,"
 		"mac=52:54:00:01:02:03|-serial|none|");
 }
@@ -156,8 +158,6 @@ static void test_kvm_payload_console(__attribute__((unused)) void **state)
 			       "-uuid|x y|z|"));
 	assert_null(strstr(line, "|-device|virtio-net")); /* relay, but no descriptor */
 	assert_non_null(strstr(line, "|-global|virtio-blk-pci-base.ioeventfd=off|"));
-	s.kvm = false;
-	assert_null(strstr(joined(&s), "ioeventfd"));
 }
 
 static void test_onboard_devices(__attribute__((unused)) void **state)
@@ -288,7 +288,7 @@ static void test_no_card(__attribute__((unused)) void **state)
 
 	c.nics = 0;
 	c.no_nic = true;
-	assert_null(strstr(joined(&s), "net"));
+	assert_null(strstr(joined(&s), "netdev"));
 }
 
 /* A bus is described before what sits on it; but where nothing has a place, the order
@@ -310,7 +310,7 @@ static void test_buses_come_first_where_places_are_given(__attribute__((unused))
 	c.disk[0] = (struct vm_disk){ .at = AT(1, 0, 0) };
 	c.disks = 1;
 	c.run_dir = (char *)"/run";
-	assert_non_null(strstr(joined(&s), "|-S|-device|pcie-root-port,id=pci.1|--device|"
+	assert_non_null(strstr(joined(&s), "=off|-device|pcie-root-port,id=pci.1|--device|"
 			       "pcie-pci-bridge,id=pci.2|-netdev|"));
 	assert_non_null(strstr(joined(&s), "|-no-hpet|-device|virtio-rng-pci,bus=pci.1|"
 			       "-uuid|-device|"));
@@ -468,7 +468,7 @@ static void test_dangerous_values_are_refused(__attribute__((unused))
 	static const char *const devices[] = {
 		"virtio-blk-pci,drive=d", "scsi-hd", "nvme", "ide-hd",
 		"e1000", "virtio-net-pci", "vfio-pci,host=1", "pc-dimm",
-		"virtio-balloon-pci", "ivshmem-plain", "virtio-mem-pci",
+		"virtio-balloon-pci,free-page-reporting=on", "ivshmem-plain", "virtio-mem-pci",
 		"vhost-vsock-pci", "isa-serial", "", "i6300esbx",
 		"id=a,driver=nvme", "i6300esb,driver=nvme",
 		"{\"driver\":\"nvme\"}", "i6300", "virtio-rn",

@@ -37,6 +37,26 @@ static void the_tables_are_to_be_made_anew(void **state)
 	free(out);
 }
 
+static void holes_are_filled_and_bounded(void **state)
+{
+	static const char whole[] = HEADER "a\0\0\0b\0c";
+	uint8_t in[] = "QEVZ\0\0\0\x09\0\0\0\3\0\0\0\x0a\0\0\0\1\0\0\0\0" HEADER "abc", *out;
+	size_t n;
+
+	(void)state;
+	assert_int_equal(qemu_stream_make(&out, &n, in, BYTES(in), NULL, 0), 0);
+	assert_int_equal(n, BYTES(whole));
+	assert_memory_equal(out, whole, n);
+	free(out);
+	for (size_t cut = 0; cut < BYTES(in) - 1; cut++)
+		assert_int_equal(qemu_stream_make(&out, &n, in, cut, NULL, 0), -EBADMSG);
+	for (size_t at = 4; at < 24; at += 4) {
+		in[at] = 0xff;
+		assert_int_equal(qemu_stream_make(&out, &n, in, BYTES(in), NULL, 0), -EBADMSG);
+		in[at] = 0;
+	}
+}
+
 /* Bytes that only look like the section stay as they are, at every length. */
 static void what_is_cut_is_taken_as_it_is(void **state)
 {
@@ -282,6 +302,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_tables_are_to_be_made_anew),
+		cmocka_unit_test(holes_are_filled_and_bounded),
 		cmocka_unit_test(what_is_cut_is_taken_as_it_is),
 		cmocka_unit_test(the_firmware_comes_first_without_empty_pages),
 		cmocka_unit_test(the_tail_tells_the_machine),

@@ -35,6 +35,7 @@ struct capture {
 	uint64_t copied;      /* of them, the first `copied` have a copy */
 	uint8_t *device;
 	size_t device_bytes, device_cap;
+	bool disks_idle; /* the store has not heard of its epoch */
 };
 
 /* 0 or -ENOMEM.  At least one page fits whatever capture_bytes says. */

@@ -36,6 +36,17 @@ static size_t hand_on(struct sender *s, uint64_t *epoch)
 	return bytes;
 }
 
+static int send_idle(struct sender *s)
+{
+	uint8_t frame[WIRE_HEADER_BYTES];
+
+	if (conn_send(s->conn, frame, wire_put_header(frame, WIRE_DISK_IDLE, 0)) < 0)
+		return -EAGAIN;
+	s->conn_bytes += sizeof(frame);
+	s->disks_done = true;
+	return 0;
+}
+
 int sender_send_disks(struct sender *s)
 {
 	size_t sent = 0, bytes;
@@ -43,6 +54,8 @@ int sender_send_disks(struct sender *s)
 
 	if (s->disks == NULL || (s->job == JOB_CAPTURE && s->disks_done))
 		return 0;
+	if (s->job == JOB_CAPTURE && s->capture->disks_idle)
+		return send_idle(s);
 	while (sent < SLICE_BYTES) {
 		if (disk_link_peek(s->disks) == 0)
 			return -EAGAIN;

@@ -50,7 +50,7 @@ static void write_device(struct sender *s, struct record_frames *f, uint64_t end
 		const uint8_t *block = device_block(s, i);
 
 		page_writer_add(record_frames_writer(f), i, old, block, kinds, NULL);
-		if (keep)
+		if (keep && (old == NULL || memcmp(old, block, REMUS_PAGE_SIZE) != 0))
 			memcpy(kept, block, REMUS_PAGE_SIZE);
 	}
 }
@@ -155,6 +155,7 @@ static int send_end(struct sender *s)
 	if (conn_send(s->conn, frame, bytes) < 0)
 		return -EAGAIN;
 	sender_count(s, bytes);
+	conn_flush(s->conn);
 	pace_ended(&s->pace, s->epoch);
 	s->job = JOB_NONE;
 	s->open = false;

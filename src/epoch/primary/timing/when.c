@@ -16,7 +16,7 @@ static uint64_t least_run_ns(const struct when *w)
 	if (!w->adapts)
 		stopped = min_u64(stopped, max_u64(w->previous_ns, WHEN_STALL_NS));
 	else if (w->idle)
-		stopped = 0;
+		return 0;
 	return max_u64(WHEN_RUN_SHARE_MIN * stopped, WHEN_RUN_MIN_NS);
 }
 

@@ -12,7 +12,8 @@
  *   - a guest that works runs WHEN_RUN_SHARE times as long as it was stopped, and so loses a
  *     tenth of its time, or what an interval of WHEN_BUSY_NS would take from it; but never
  *     less than WHEN_RUN_SHARE_MIN times as long, so never more than a third;
- *   - one that has nothing to do loses nothing by a pause, and gets it at once;
+ *   - one that has nothing to do loses nothing by a pause, and gets it at once; so does the
+ *     reply of one that slept when its last output was released;
  *   - without output it is seldom: after the interval, or WHEN_QUIET_TIMES of them where
  *     the last epoch had so few pages that this makes no long pause.
  *
@@ -33,7 +34,7 @@
 #define WHEN_STALL_NS 500000000u
 #define WHEN_QUIET_PAGES 256
 #define WHEN_QUIET_TIMES 8
-#define WHEN_RUN_MIN_NS 1000000u /* between two pauses, in any case */
+#define WHEN_RUN_MIN_NS 1000000u /* between two pauses of a guest that works */
 
 struct when {
 	bool adapts;		     /* interval = auto */

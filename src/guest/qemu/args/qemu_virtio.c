@@ -6,6 +6,8 @@
  * (virtio_pci_vmstate_change() in hw/virtio/virtio-pci.c).  KVM_IOEVENTFD can wait for an SRCU
  * grace period, and a disk has a queue for each vCPU.  Without ioeventfds the vCPU's thread
  * submits the requests itself, and a pause has nothing to remove.
+ * A short pause would leave them, but a notification or an interrupt may wait in one, where no saved
+ * state has it.
  *
  * The property is a flag of the PCI proxy.  The guest does not see it and no saved state holds it,
  * so it is no part of the fingerprint, and the two nodes may differ in it.  A QEMU with
@@ -22,10 +24,8 @@
  * the property, so a -global for their common parent virtio-pci would be fatal to them. */
 static const char *const kinds[] = { "net", "blk", "scsi", "rng" };
 
-void qemu_virtio_words(struct qemu_words *w, const struct qemu_start *s)
+void qemu_virtio_words(struct qemu_words *w)
 {
-	if (!s->kvm)
-		return;
 	/* The base type includes the transitional and non-transitional variants. */
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		qemu_option(w, "-global", "virtio-%s-pci-base.ioeventfd=off", kinds[i]);

@@ -6,8 +6,8 @@
 #include "qemu_cmdline.h"
 #include "qemu_words.h"
 
-/* Turns ioeventfds off under KVM.  Call it before the arguments of qemu_arg are written: QEMU
+/* Turns ioeventfds off.  Call it before the arguments of qemu_arg are written: QEMU
  * applies each -global in order and a device's own properties last, so the user's choice wins. */
-void qemu_virtio_words(struct qemu_words *w, const struct qemu_start *s);
+void qemu_virtio_words(struct qemu_words *w);
 
 #endif

@@ -16,6 +16,7 @@
 #include "qemu_firmware.h"
 
 #define HEADER_BYTES 8
+#define HOLES_BYTES_MAX ((size_t)64 << 20)
 #define END_MARK 0
 #define SECTION_FULL 4
 #define SECTION_FOOTER 0x7e
@@ -156,9 +157,8 @@ static int make(uint8_t **out, size_t *out_bytes, const void *state,
 	return 0;
 }
 
-int qemu_stream_make(uint8_t **out, size_t *out_bytes, const void *state,
-		     size_t bytes, const uint8_t *firmware,
-		     size_t firmware_bytes)
+static int make_of_whole(uint8_t **out, size_t *out_bytes, const void *state, size_t bytes,
+			 const uint8_t *firmware, size_t firmware_bytes)
 {
 	const uint8_t *packed;
 	uint8_t *guests = NULL;
@@ -179,6 +179,52 @@ int qemu_stream_make(uint8_t **out, size_t *out_bytes, const void *state,
 		rc = make(out, out_bytes, state, bytes, firmware,
 			  firmware_bytes);
 	free(guests);
+	return rc;
+}
+
+static uint32_t get_be32(const uint8_t *p)
+{
+	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
+}
+
+/* `list`: after the "QEVZ". */
+static int fill_holes(uint8_t **out, size_t *out_bytes, const uint8_t *list, const uint8_t *end)
+{
+	const uint8_t *rest = list;
+	size_t zeroes = 0, from = 0;
+	uint8_t *to;
+
+	for (; end - rest >= 8 && get_be32(rest) > from; rest += 8) {
+		from = get_be32(rest);
+		zeroes += get_be32(rest + 4);
+	}
+	if (end - rest < 8 || get_be32(rest) != 0 || from > (size_t)(end - rest) - 4 ||
+	    zeroes > HOLES_BYTES_MAX)
+		return -EBADMSG;
+	rest += 4;
+	*out_bytes = (size_t)(end - rest) + zeroes;
+	to = *out = calloc(1, *out_bytes);
+	if (to == NULL)
+		return -ENOMEM;
+	for (from = 0; list + 4 < rest; from = get_be32(list), list += 8)
+		to = (uint8_t *)mempcpy(to, rest + from, get_be32(list) - from) + get_be32(list + 4);
+	memcpy(to, rest + from, (size_t)(end - rest) - from);
+	return 0;
+}
+
+int qemu_stream_make(uint8_t **out, size_t *out_bytes, const void *state, size_t bytes,
+		     const uint8_t *firmware, size_t firmware_bytes)
+{
+	const uint8_t *at = state;
+	uint8_t *whole = NULL;
+	int rc = 0;
+
+	if (bytes > 4 && memcmp(at, "QEVZ", 4) == 0)
+		rc = fill_holes(&whole, &bytes, at + 4, at + bytes);
+	if (rc == 0)
+		rc = make_of_whole(out, out_bytes, whole != NULL ? whole : at, bytes, firmware,
+				   firmware_bytes);
+	free(whole);
 	return rc;
 }
 
@@ -431,11 +477,6 @@ size_t qemu_cpu_put(uint8_t *state, size_t bytes, const struct qemu_cpu *cpu)
 	p = put_be(p, cpu->n, 1);
 	memcpy(p, CPU_MARK, CPU_END_BYTES - 1);
 	return end;
-}
-
-static uint32_t get_be32(const uint8_t *p)
-{
-	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
 }
 
 /* The bytes up to the end of the CPU features; 0: there are none. */

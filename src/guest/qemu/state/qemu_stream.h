@@ -16,6 +16,9 @@
  * The last five are remusd's own: QEMU reads no further than the end mark, whatever
  * its version.
  *
+ * The state of a short pause lacks long runs of zeroes, and begins with a list of them: "QEVZ"; for
+ * each its offset in what follows the list, and its length; a 0.  Each number has 4 bytes.
+ *
  * Beside the main memory, and those of qemu_blocks.h, a machine of ours has these blocks,
  * and with any other one it is not protected (qemu_ram_list.h):
  *

@@ -2,9 +2,9 @@
 /*
  * pause_preload.c - in libremus-track.so: the steps of a pause, without QMP.
  *
- * These are the functions behind QMP's commands of the same names, so QEMU does all that it would do
- * for those, events included.  Their parameters follow from QMP's schema, and are the same in QEMU
- * 7.2, 10.0 and 11.1 (monitor/qmp-cmds.c, migration/savevm.c).
+ * Unless the pause is short (short_pause.h), they are the functions behind QMP's commands of the same
+ * names, so QEMU does all that it would do for those, events included.  Their parameters follow
+ * from QMP's schema, and are the same in QEMU 7.2, 10.0 and 11.1 (monitor/qmp-cmds.c, migration/savevm.c).
  */
 #include <errno.h>
 #include <stdbool.h>
@@ -12,6 +12,7 @@
 
 #include "log_preload.h"
 #include "rpc_preload.h"
+#include "short_pause.h"
 #include "sleep_preload.h"
 #include "slow_preload.h"
 
@@ -33,9 +34,17 @@ static int outcome(const char *command, void *error)
 
 static int serve_stop(uint64_t *value)
 {
+	enum short_pause brief = *value == 1 ? short_pause_begin() : SHORT_PAUSE_NO;
 	void *error = NULL;
-	bool ran = sleep_before_stop() || runstate_is_running();
+	bool ran;
 
+	if (brief == SHORT_PAUSE_NEXT_TURN)
+		return RPC_NEXT_TURN;
+	if (brief == SHORT_PAUSE_BEGUN) {
+		log_guest_stopped();
+		return 0;
+	}
+	ran = sleep_before_stop() || runstate_is_running();
 	slow_rouse();
 	qmp_stop(&error);
 	if (error == NULL)
@@ -50,6 +59,10 @@ static int serve_save(uint64_t *value)
 	void *error = NULL;
 	char path[32];
 
+	if (short_pause_save((int)*value)) {
+		*value = 0;
+		return 0;
+	}
 	if (runstate_is_running())
 		return -EBUSY;
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", (int)*value);
@@ -58,11 +71,12 @@ static int serve_save(uint64_t *value)
 	return outcome("xen-save-devices-state", error);
 }
 
-static int serve_cont(__attribute__((unused)) uint64_t *value)
+static int serve_cont(uint64_t *value)
 {
 	void *error = NULL;
 
-	qmp_cont(&error);
+	if (!short_pause_end(value))
+		qmp_cont(&error);
 	return outcome("cont", error);
 }
 

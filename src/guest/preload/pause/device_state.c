@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* device_state.c - see device_state.h, and qemu_save_device_state() in migration/savevm.c. */
+#include "device_state.h"
+
+#include <endian.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "clock_preload.h"
+#include "kvm_state.h"
+#include "qemu_tables.h"
+#include "rpc_preload.h"
+#include "virtio_devices.h"
+
+#define MAGIC "QEVM\0\0\0\3"
+#define MAGIC_BYTES 8
+#define SECTIONS_MAX 2048
+#define HOLES_MAX 4 /* of a section */
+#define HOLE_STEP 256
+#define COMPARE_NS UINT64_C(10000000000)
+#define COUNT_EVERY 100
+
+/* Older versions ignore the last parameter of these two. */
+IMPORTED int qemu_save_device_state(void *file, void **error);
+IMPORTED int vmstate_save_state(void *file, const void *table, void *device, void *json,
+				void **error);
+IMPORTED bool vmstate_save_needed(const void *table, void *device);
+IMPORTED bool vmstate_section_needed(const void *table, void *device); /* its later name */
+IMPORTED void global_state_store_running(void);
+IMPORTED void *qemu_add_vm_change_state_handler(void (*fn)(void *, bool, int), void *opaque);
+
+static struct section {
+	const struct qemu_entry *entry;
+	uint32_t id; /* a later entry may have the same address */
+	void *own_table;
+	struct virtio *virtio;
+	struct bytes saved;
+	size_t header_bytes, holes;
+	struct hole {
+		size_t at, bytes;
+	} hole[HOLES_MAX];
+	bool reused;
+} section[SECTIONS_MAX];
+static size_t sections;
+
+static const struct qemu_entry *const *entries;
+static size_t file_bytes; /* 0: not known */
+static uint64_t compare_ns;
+static bool is_new, always_compares;
+
+/* ---- the hardware ---- */
+
+/* QEMU may write the file itself now.  And the guest may do anything before the next short pause. */
+static void on_state(__attribute__((unused)) void *data, __attribute__((unused)) bool running,
+		     __attribute__((unused)) int state)
+{
+	file_bytes = 0;
+}
+
+static bool begin(void)
+{
+	if (!qemu_save_device_state || !vmstate_save_state ||
+	    (!vmstate_save_needed && !vmstate_section_needed) || !global_state_store_running ||
+	    !qemu_add_vm_change_state_handler || !sink_open())
+		return false;
+	qemu_add_vm_change_state_handler(on_state, NULL);
+	always_compares = getenv(COMPARE_ENV) != NULL;
+	entries = qemu_entries_find();
+	return entries != NULL;
+}
+
+static bool sections_are_known(void)
+{
+	const struct qemu_entry *e = *entries;
+
+	for (const struct section *s = section; s < section + sections; s++, e = e->next)
+		if (e == NULL || e != s->entry || e->id != s->id)
+			return false;
+	return e == NULL;
+}
+
+enum rpc_obstacle device_state_follow_hardware(void)
+{
+	const struct qemu_entry *e;
+
+	if (entries == NULL && !begin())
+		return RPC_UNKNOWN_QEMU;
+	if (sections_are_known())
+		return RPC_NO_OBSTACLE;
+	for (e = *entries, sections = 0; e != NULL && sections < SECTIONS_MAX; e = e->next) {
+		struct section *s = &section[sections++];
+
+		free(s->own_table);
+		*s = (struct section){ e, e->id,
+				       e->table == NULL ? NULL : qemu_table_with_buffers(e->table),
+				       .saved = s->saved };
+	}
+	is_new = true;
+	compare_ns = 0;
+	if (e != NULL || !virtio_devices_find())
+		return RPC_UNKNOWN_QEMU;
+	return virtio_devices_need_stop() ? RPC_IOEVENTFDS : RPC_NO_OBSTACLE;
+}
+
+/* ---- a section ---- */
+
+static void add_number(struct bytes *b, uint32_t n)
+{
+	n = htobe32(n);
+	bytes_add(b, &n, sizeof(n));
+}
+
+static void add_header(struct section *s)
+{
+	uint8_t length = (uint8_t)strlen(s->entry->name);
+
+	bytes_add(&s->saved, "\4", 1);
+	add_number(&s->saved, s->id);
+	bytes_add(&s->saved, &length, 1);
+	bytes_add(&s->saved, s->entry->name, length);
+	add_number(&s->saved, s->entry->instance);
+	add_number(&s->saved, s->entry->version);
+	s->header_bytes = s->saved.n;
+}
+
+static void find_holes(struct section *s)
+{
+	static const uint8_t zero[HOLE_STEP];
+	struct hole *h = NULL;
+
+	for (size_t at = VIRTIO_HEAD_BYTES; at + HOLE_STEP < s->saved.n; at += HOLE_STEP) {
+		if (memcmp(s->saved.at + at, zero, HOLE_STEP) != 0) {
+			h = NULL;
+		} else if (h != NULL) {
+			h->bytes += HOLE_STEP;
+		} else if (s->holes < HOLES_MAX) {
+			h = &s->hole[s->holes++];
+			*h = (struct hole){ at, HOLE_STEP };
+		}
+	}
+}
+
+static bool save_section(struct section *s)
+{
+	const struct qemu_entry *e = s->entry;
+	void *error = NULL;
+	int rc;
+
+	s->reused = s->virtio != NULL && virtio_update(s->virtio, &s->saved) && file_bytes != 0;
+	if (s->reused)
+		return true;
+	s->saved.n = s->header_bytes = s->holes = 0;
+	if (e->table == NULL ||
+	    !(vmstate_save_needed ? vmstate_save_needed : vmstate_section_needed)(e->table,
+										  e->device))
+		return true;
+	add_header(s);
+	rc = vmstate_save_state(sink_begin(&s->saved),
+				s->own_table != NULL ? s->own_table : e->table, e->device, NULL,
+				&error);
+	sink_end();
+	bytes_add(&s->saved, "\x7e", 1);
+	add_number(&s->saved, s->id);
+	find_holes(s);
+	if (is_new)
+		s->virtio = virtio_with_signature(e->device, &s->saved);
+	return rc == 0;
+}
+
+static bool save_sections(void)
+{
+	bool good = kvm_state_read_vcpus();
+
+	for (struct section *s = section; good && s < section + sections; s++)
+		good = save_section(s);
+	is_new = false;
+	return good && !sink_has_failed();
+}
+
+/* ---- the comparison ---- */
+
+/* What QEMU has saved twice may differ by its time, such as the RTC and KVM's timers. */
+static const char *first_difference(const struct bytes *whole)
+{
+	/* QEMU 11 writes the magic elsewhere. */
+	size_t at = whole->n > MAGIC_BYTES && memcmp(whole->at, MAGIC, MAGIC_BYTES) == 0 ?
+			    MAGIC_BYTES :
+			    0;
+
+	for (const struct section *s = section; s < section + sections; at += s++->saved.n) {
+		size_t ours = s->reused || s->own_table != NULL ? s->saved.n : s->header_bytes;
+
+		if (at + s->saved.n >= whole->n ||
+		    (ours > 0 && memcmp(whole->at + at, s->saved.at, ours) != 0))
+			return s->entry->name;
+	}
+	return at + 1 == whole->n ? NULL : "the end";
+}
+
+static enum rpc_obstacle save_both_ways(void)
+{
+	static struct bytes whole;
+	static unsigned long count, reused;
+	const char *differs;
+	void *error = NULL;
+	int rc;
+
+	whole.n = 0;
+	rc = qemu_save_device_state(sink_begin(&whole), &error);
+	sink_end();
+	if (rc != 0 || !save_sections())
+		return RPC_SAVE_FAILS;
+	differs = first_difference(&whole);
+	if (differs != NULL) {
+		fprintf(stderr, "libremus-track: QEMU's own save differs at %s\n", differs);
+		return RPC_SAVE_DIFFERS;
+	}
+	for (const struct section *s = section; s < section + sections; s++)
+		reused += s->reused;
+	if (!always_compares)
+		compare_ns = clock_page_now_ns() + COMPARE_NS;
+	else if (++count % COUNT_EVERY == 0)
+		fprintf(stderr, "libremus-track: %lu saves were equal, with %lu reused sections\n",
+			count, reused);
+	return RPC_NO_OBSTACLE;
+}
+
+/* ---- the file ---- */
+
+static void add_without_holes(struct bytes *stream, struct bytes *holes, const struct section *s)
+{
+	size_t at = 0;
+
+	for (const struct hole *h = s->hole; h < s->hole + s->holes; h++) {
+		bytes_add(stream, s->saved.at + at, h->at - at);
+		add_number(holes, (uint32_t)stream->n);
+		add_number(holes, (uint32_t)h->bytes);
+		at = h->at + h->bytes;
+	}
+	bytes_add(stream, s->saved.at + at, s->saved.n - at);
+}
+
+/* After its first `stop`, QEMU reads kvmclock only there (kvmclock_pre_save()). */
+static bool write_file(int fd)
+{
+	static struct bytes stream, holes;
+	size_t before = file_bytes;
+	bool good = true;
+
+	stream.n = holes.n = 0;
+	bytes_add(&holes, "QEVZ", 4);
+	bytes_add(&stream, MAGIC, MAGIC_BYTES);
+	for (struct section *s = section; s < section + sections; s++) {
+		if (s->saved.n == 0)
+			continue;
+		if (strcmp(s->entry->name, "kvmclock") == 0)
+			good = kvmclock_save(s->saved.at + s->header_bytes);
+		add_without_holes(&stream, &holes, s);
+	}
+	bytes_add(&stream, "", 1);
+	add_number(&holes, 0);
+	file_bytes = holes.n + stream.n;
+	return good && !sink_has_failed() &&
+	       pwritev(fd, (struct iovec[]){ { holes.at, holes.n }, { stream.at, stream.n } }, 2,
+		       0) == (ssize_t)file_bytes &&
+	       (file_bytes == before || ftruncate(fd, (off_t)file_bytes) == 0);
+}
+
+enum rpc_obstacle device_state_save(int fd)
+{
+	enum rpc_obstacle o;
+
+	global_state_store_running();
+	if (clock_page_now_ns() >= compare_ns)
+		o = save_both_ways();
+	else
+		o = save_sections() ? RPC_NO_OBSTACLE : RPC_SAVE_FAILS;
+	return o != RPC_NO_OBSTACLE || write_file(fd) ? o : RPC_SAVE_FAILS;
+}

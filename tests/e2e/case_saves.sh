@@ -1,0 +1,65 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# In each short pause of a server, QEMU also saves the devices in its own way, and gets the same:
+# through traffic, disk load, reloaded drivers, hot-plug and a reboot.  SAVES is their least number.
+# seconds: 1500
+# shellcheck source=tests/e2e/hotplug.sh
+. "$TESTS_DIR/e2e/hotplug.sh"
+# shellcheck source=tests/lib/server.sh
+. "$TESTS_DIR/lib/server.sh"
+
+# By a static shell, which the preloaded library cannot take for QEMU.
+prepare() {
+	server_hosts
+	images
+	install /dev/stdin "$E2E_TMP/qemu" <<-END
+	#!/bin/busybox sh
+	REMUS_COMPARE_SAVES=1 exec ${OTHER_QEMU:-qemu-system-x86_64} "\$@"
+	END
+}
+
+last_words() { host_exec alpha grep libremus-track "/run/remus/$VM.qemu.log" | tail -n 1; }
+compared() { [[ $(last_words) =~ ([0-9]+)\ saves\ were\ equal ]] && ((BASH_REMATCH[1] >= $1)); }
+none_differed() {
+	get_is alpha '.pause_by + .pause_by_reason' library ||
+		die "$(vm_get alpha .pause_by_reason): $(last_words)"
+}
+
+exercise() {
+	local boot
+	# shellcheck disable=SC2016 # expands in the guest
+	guest_soon 'for d in a b; do dd if=/dev/urandom of=/dev/vd$d bs=4k count=300 oflag=direct & done
+		head -c 4096 /dev/hwrng >/dev/null; wait; echo write through >/sys/block/vdc/cache_type
+		ip link set eth1 promisc on; ip link set eth1 address 52:54:00:00:00:09; echo done' "done"
+	# shellcheck disable=SC2016 # likewise
+	guest_soon 'for d in $(ls -d /sys/bus/virtio/drivers/*/virtio[1-9]); do
+		echo ${d##*/} >${d%/*}/unbind; echo ${d##*/} >${d%/*}/bind; done; ls /dev/vd? | wc -l' 4
+	must alpha attach "$VM" "disk=$LIB/data.img" readonly
+	label_is vde data.img
+	must alpha detach "$VM" "disk=$LIB/data.img" --timeout 120
+	boot=$(in_guest "cat /proc/sys/kernel/random/boot_id")
+	must alpha reset "$VM"
+	wait_until 600 guest_says "grep -vc $boot /proc/sys/kernel/random/boot_id" 1 || die "no reboot"
+	none_differed
+}
+
+server_image
+PAIR_PREPARE=prepare pair_up "${SERVER_LINES[@]}" "spare_ports = 1" "link_timeout = 20s" \
+	"output_timeout = 0" "qemu_binary = $E2E_TMP/qemu"
+node_service alpha
+node_service beta
+exercise
+until compared "${SAVES:-100}"; do
+	exercise
+done
+[[ $(last_words) != *" 0 reused"* ]] || die "no section was reused"
+fact "$(last_words)"
+
+client_begin
+guest_soon "echo survives | dd of=/dev/vda bs=4k conv=sync oflag=direct; echo done" "done"
+client_goes_on 60
+host_kill alpha
+take_over
+label_is vda survives
+client_end
