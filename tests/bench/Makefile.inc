@@ -77,6 +77,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_agent.sh \
 	tests/bench/table_agent_release.sh \
 	tests/bench/table_audit.sh \
+	tests/bench/table_bulk.sh \
 	tests/bench/table_cache.sh \
 	tests/bench/table_capture.sh \
 	tests/bench/table_cluster.sh \
@@ -101,6 +102,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_plans.sh \
 	tests/bench/table_rehearsal.sh \
 	tests/bench/table_release.sh \
+	tests/bench/table_round.sh \
 	tests/bench/table_scale.sh \
 	tests/bench/table_stream.sh \
 	tests/bench/table_nodes.sh \
@@ -108,6 +110,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_takeover.sh \
 	tests/bench/table_throttle.sh \
 	tests/bench/table_tracker.sh \
+	tests/bench/table_vcpus.sh \
 	tests/bench/table_verify.sh \
 	tests/bench/table_workloads.sh \
 	tests/bench/table_xen.sh \

@@ -17,6 +17,7 @@
 #   pair_up MB LOAD [KEY=VALUE...]   a guest of MB megabytes on alpha, alone,
 #                                with beta ready; LOAD is memload's, or ""
 #   protect                      ... and protected
+#   guest_up KIND [KEY=VALUE...]     pair_up of the "small" guest or the "server", with a shell
 #   pair_down                    everything of it ended
 #   status_of HOST PATH          a value of `remusctl status --json`; must be
 #   capture_files DIR PAGES      captures of a guest of each kind, as
@@ -196,6 +197,23 @@ pair_up() {
 	wait_until 90 vm_answers || give_up "no answer from the guest"
 	BENCH_ACCEL=$(qemu_words alpha | grep -xA1 -e -accel | tail -n 1)
 	sleep 1 # the rest of its boot
+}
+
+guest_up() {
+	lab_once
+	local GUEST_INITRD=$GUEST_INITRD lines=()
+	server_image
+	server_hosts
+	[ "$1" = small ] || lines=("${SERVER_LINES[@]}")
+	pair_up 128 "" "${lines[@]}" "${@:2}"
+}
+
+hosts_with() { # ROOT
+	local h
+	for h in alpha beta; do
+		host_kill "$h"
+		PRODUCT_ROOT=$1 vm_host "$h"
+	done
 }
 
 protect() {

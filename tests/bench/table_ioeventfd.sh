@@ -4,15 +4,14 @@
 # ioeventfd - what virtio devices without ioeventfds save in the pause under KVM, and what they
 # cost in requests.  The guest is tests/qemu/virtio_guest.S.
 
-# ioeventfd_up on|off CPUS DEPTH: the guest runs on alpha, alone.
-ioeventfd_up() {
-	local h etc words=()
-	step "ioeventfd=$1, $2 vCPUs, depth $3"
-	gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -DDEPTH="$3" \
+# bare_up "CFLAGS" LINE...: the guest runs on alpha, alone.
+bare_up() {
+	local h etc
+	# shellcheck disable=SC2086 # several flags
+	gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none $1 \
 		-o "$LAB_DIR/firmware" "$TESTS_DIR/qemu/virtio_guest.S"
-	[ "$1" = off ] || words=(-global\ virtio-{net,blk}-pci.ioeventfd=on)
-	VM_MEMORY=16M vm_define "cpus = $2" "interval = 25" "shutdown_timeout = 0" \
-		"disk = /var/lib/remus/$VM.img" "qemu_arg = -bios $LAB_DIR/firmware ${words[*]}"
+	VM_MEMORY=16M vm_define "shutdown_timeout = 0" "disk = /var/lib/remus/$VM.img" \
+		"qemu_arg = -bios $LAB_DIR/firmware" "${@:2}"
 	for h in alpha beta; do
 		etc=$(host_dir "$h" etc)
 		sed -i '/^\(kernel\|initrd\|append\|accel\) /d' "$etc/$VM.conf"
@@ -23,6 +22,13 @@ ioeventfd_up() {
 	done
 	vm_start alpha || give_up "the guest does not start; this table needs KVM"
 	wait_until 20 ioeventfd_started || give_up "the guest does not start its devices"
+}
+
+ioeventfd_up() { # on|off CPUS DEPTH
+	local lines=()
+	step "ioeventfd=$1, $2 vCPUs, depth $3"
+	[ "$1" = off ] || lines=("qemu_arg = -global virtio-"{net,blk}-pci.ioeventfd=on)
+	bare_up -DDEPTH="$3" "cpus = $2" "interval = 25" "${lines[@]}"
 }
 
 # The guest's count of requests, from its memory, and the time in nanoseconds.

@@ -17,7 +17,7 @@ latency_row() {
 		bound=$(jq -n --argjson s "$s" --argjson i "$1" \
 			'$i + ($s.pause_us.p50 + $s.rtt_us) / 1000')
 	fi
-	row interval="${1/#-/none}" client="$2" \
+	row guest="$guest" interval="${1/#-/none}" client="$2" \
 		p50="$(jq '.p50_us / 1000' <<<"$CLIENT")" \
 		p99="$(jq '.p99_us / 1000' <<<"$CLIENT")" \
 		added="$([ "$1" = - ] || jq --argjson p "${plain50[$3]}" \
@@ -28,18 +28,13 @@ latency_row() {
 		ack="$([ "$1" = - ] || jq '.ack_us.p50 / 1000' <<<"$s")"
 }
 
-table_latency() {
-	local ms seconds=10 plain50=() intervals=(10 25 auto)
+latency_rows() { # GUEST
+	local guest=$1 ms seconds=10 plain50=() intervals=(10 25 auto)
 	if [ "$QUICK" = true ]; then
 		seconds=4
 	fi
-	table latency "A redis round trip seen by the client, milliseconds" \
-		"interval|interval|-" "client|commands|-" "p50|p50|1" \
-		"p99|p99|1" "added|added p50|1" \
-		"bound|aim|1" "pause|pause|1" "rtt|RTT|2" \
-		"ack|ack|1"
 	step "unprotected"
-	pair_up 128 ""
+	guest_up "$guest"
 	latency_row - "one by one" 0 "$seconds"
 	latency_row - "17 a second" 17 "$seconds"
 	protect
@@ -53,6 +48,16 @@ table_latency() {
 		latency_row "$ms" "17 a second" 17 "$seconds"
 	done
 	pair_down
+}
+
+table_latency() {
+	table latency "A redis round trip seen by the client, milliseconds" \
+		"guest|guest|-" "interval|interval|-" "client|commands|-" "p50|p50|1" \
+		"p99|p99|1" "added|added p50|1" \
+		"bound|aim|1" "pause|pause|1" "rtt|RTT|2" \
+		"ack|ack|1"
+	latency_rows small
+	latency_rows server
 	note "One by one: each command follows the previous reply. 17 a second: commands arrive" \
 		"at any point of an interval. pause, RTT and ack (from the end of the pause to" \
 		"the acknowledgement) are medians from remusctl status." \
@@ -60,7 +65,7 @@ table_latency() {
 	load_note
 	plot '{kind: "lines", x: "interval", xlabel: "interval, ms",
 		panels: ["one by one", "17 a second" | {title: "Commands \(.)",
-		ylabel: "round trip, ms", where: {client: .}, upper_label: "p99",
+		ylabel: "round trip, ms", where: {client: ., guest: "server"}, upper_label: "p99",
 		y: [{key: "p50", label: "median", upper: "p99"},
 		{key: "bound", label: "aim"}]}]}'
 	table_end

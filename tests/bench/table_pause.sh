@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# pause - how long the guest stands still, beside the least that QEMU makes
-# possible: the same guest in a plain QEMU, checkpointed by bench_qmp.
+# pause - how long the guest stands still, beside what QEMU's own commands
+# take: the same guest in a plain QEMU, checkpointed by bench_qmp.
 
 PAUSE_INTERVAL_MS=25
 
@@ -78,24 +78,39 @@ pause_cell() {
 			'$a.pause_us.p50 / $b.pause.p50')"
 }
 
+# A plain QEMU lacks its store.
+pause_server() { # COUNT
+	step server
+	guest_up server "interval = $PAUSE_INTERVAL_MS"
+	load_begin 2000
+	protect
+	sleep $(($1 * PAUSE_INTERVAL_MS / 1000))
+	row mb=128 cpus=1 load="redis, server" dirty="$(status_of alpha .dirty_pages.p50)" \
+		track="$(status_of alpha .track_us.p50)" p50="$(status_of alpha .pause_us.p50)" \
+		p99="$(status_of alpha .pause_us.p99)"
+	load_end >/dev/null
+	pair_down
+}
+
 table_pause() {
 	local cell count=320
 	local cells=("128 1 "{idle,redis,redis+disk,memload} {"1024 4","8192 1"}" "{idle,redis})
 	[ "$QUICK" = false ] || cells=("128 1 "{idle,redis+disk}) count=80
-	table pause "Guest pause at $PAUSE_INTERVAL_MS ms, from STOP to RESUME, microseconds" \
+	table pause "Guest pause at $PAUSE_INTERVAL_MS ms, microseconds" \
 		"mb|MB|0" "cpus|CPUs|0" "load|load|-" "dirty|pages|0" "track|tracking|0" \
-		"p50|p50|0" "p99|p99|0" "ref50|floor p50|0" "ref99|p99|0" "save|devices|0" \
-		"ratio|p50/floor|2"
+		"p50|p50|0" "p99|p99|0" "ref50|QMP p50|0" "ref99|p99|0" "save|devices|0" \
+		"ratio|p50/QMP|2"
 	for cell in "${cells[@]}"; do
 		# shellcheck disable=SC2086 # three words
 		pause_cell $cell "$count"
 	done
-	note "floor: a plain QEMU with the same guest and load, which only stops, saves its" \
+	pause_server "$count"
+	note "QMP: a plain QEMU with the same guest and load, which only stops, saves its" \
 		"devices and resumes. About $count checkpoints each."
 	load_note
 	plot '{kind: "bars", x: "load", panels: [{title: "128 MB",
 		ylabel: "pause, us", where: {mb: 128}, upper_label: "p99",
 		y: [{key: "p50", label: "remusd", upper: "p99"},
-		{key: "ref50", label: "the floor", upper: "ref99"}]}]}'
+		{key: "ref50", label: "by QMP", upper: "ref99"}]}]}'
 	table_end
 }

@@ -10,16 +10,13 @@ host_worked_ns() {
 	done | awk '{ ns += $1 } END { printf "%.0f\n", ns }'
 }
 
-hosts_with() { # ROOT
-	local h
-	for h in alpha beta; do
-		host_kill "$h"
-		PRODUCT_ROOT=$1 vm_host "$h"
-	done
-}
-
-# Not of status: the released version counts it otherwise.
+# The released version's status counts it otherwise, and a short pause makes no events.
 release_pause() {
+	if [ "$(vm_get alpha .pause_by)" = library ]; then
+		wait_epochs 100
+		status_of alpha .pause_us.p50
+		return
+	fi
 	host_exec alpha "${QEMU_EVENTS[@]}" pause "$RELEASE_S" || give_up "no pauses were seen"
 }
 

@@ -25,7 +25,6 @@ workloads_measure() {
 # Caches are filled, and the emulator has translated the programs.
 workloads_warm() { WORKLOAD_S=3 workloads_measure warming up "$@" 3>/dev/null; }
 
-# shellcheck disable=SC2120 # large_scenarios.sh has lines
 workloads_up() { # LINE...
 	cp --sparse=always "$WORKLOAD/disk" "$(vm_image alpha)"
 	truncate -r "$WORKLOAD/disk" "$(vm_image beta)"
@@ -34,15 +33,16 @@ workloads_up() { # LINE...
 	wait_until 60 workload_client /pgbin/pg_isready -h "$VM_IP" || give_up "no PostgreSQL"
 }
 
-workloads_qemu() {
+workloads_qemu() { # GUEST INTERVALS LINE...
 	local works=(redis nginx pgbench build) interval
-	workloads_up
+	server_hosts
+	workloads_up "${@:3}"
 	workloads_warm "${works[@]}"
-	workloads_measure QEMU none "${works[@]}"
+	workloads_measure "$1" none "${works[@]}"
 	protect
-	for interval in auto 25ms 100ms; do
+	for interval in $2; do
 		host_exec alpha remusctl set "$VM" "interval=$interval" >/dev/null
-		workloads_measure QEMU "$interval" "${works[@]}"
+		workloads_measure "$1" "$interval" "${works[@]}"
 		vm_state_is alpha protected || give_up "no longer protected"
 	done
 	pair_down
@@ -60,7 +60,8 @@ workloads_begin() { # NAME TITLE
 	lab_once
 	step "the guest's programs"
 	workload_image
-	table "$1" "$2" "work|workload|-" "by|protection|-" "rate|rate|1" "share|share|2" \
+	table "$1" "$2" "on|guest|-" "work|workload|-" "by|protection|-" "rate|rate|1" \
+		"share|share|2" \
 		"p50|p50 ms|1" "p99|p99|1" "mbit|sent Mbit/s|1"
 }
 
@@ -78,6 +79,7 @@ table_workloads() {
 	local WORKLOAD_S=12
 	workloads_begin workloads "Throughput of a guest, by checkpoint interval"
 	CELLS=$OUT/$TABLE.cells
-	workloads_qemu 3>"$CELLS"
+	workloads_qemu small "auto 25ms 100ms" 3>"$CELLS"
+	workloads_qemu server auto "${SERVER_LINES[@]}" 3>>"$CELLS"
 	workloads_end
 }

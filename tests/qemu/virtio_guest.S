@@ -3,23 +3,35 @@
  * virtio_guest.S - a firmware of 64 KiB, linked at ROM, that starts every virtio device of PCI
  * bus 0 by the legacy interface.  Then it reads the first 4 KiB of its virtio-blk disk into
  * `data` for ever, with DEPTH requests under way, and counts them in `requests`.  It polls, and
- * needs no interrupt.  With DEPTH 0 it halts instead.
+ * needs no interrupt.  With DEPTH 0 it halts instead; with ECHO too, it answers each ping on its
+ * NIC, for any address, and halts in between.
  *
  * All requests use the same descriptors, which QEMU tolerates.
  */
 	.set ROM, 0xf0000
 	.set VIRTIO, 0x1af4
 	.set VIRTIO_BLK, 0x1001 << 16 | VIRTIO
+	.set VIRTIO_NET, 0x1000 << 16 | VIRTIO
 	.set QUEUE_PAGE, 8		/* registers in the I/O BAR */
 	.set QUEUE_SIZE, 12
+	.set QUEUE_SELECT, 14
 	.set QUEUE_NOTIFY, 16
 	.set STATUS, 18
+	.set INTERRUPTS, 19
 	.set requests, 0x1000
 	.set header, 0x1010		/* zeroes: read sector 0 */
 	.set data, 0x2000		/* the status byte follows it */
 	.set descriptors, 0x10000	/* 256 of them, or 1024 in Debian's QEMU 10.0 */
 	.set available, 0		/* from %ebp, which points past the descriptors */
 	.set used, 0x1000
+	.set nic, 0x1020		/* its ports */
+	.set frame, data + 10
+	.set idt, 0x4000		/* the stack is below it */
+	.set receive, 0x21000		/* as %ebp, for the NIC's queues of 256 */
+	.set transmit, 0x31000
+	.set APIC, 0xfee00000
+	.set IOAPIC, 0xfec00000
+	.set VECTOR, 0x20
 
 	/* Selects a register of the PCI function in %ebx, and leaves the data port in %dx. */
 	.macro config register
@@ -34,6 +46,12 @@
 	lea \register(%esi), %edx
 	mov $\value, \from
 	out \from, %dx
+	.endm
+
+	.macro swap a, b, by
+	mov frame + \a, \by
+	xchg frame + \b, \by
+	mov \by, frame + \a
 	.endm
 
 	.text
@@ -61,7 +79,15 @@ device:	config 0
 	mov $5, %eax			/* I/O ports and bus master */
 	out %ax, %dx
 	put STATUS, 3, %al		/* ACKNOWLEDGE and DRIVER */
-	cmp $VIRTIO_BLK, %ecx
+	#ifdef ECHO
+	cmp $VIRTIO_NET, %ecx
+	jne 1f
+	mov %esi, nic
+	put QUEUE_PAGE, ((receive >> 12) - 1), %eax
+	put QUEUE_SELECT, 1, %ax
+	put QUEUE_PAGE, ((transmit >> 12) - 1), %eax
+#endif
+1:	cmp $VIRTIO_BLK, %ecx
 	jne 1f
 	put QUEUE_PAGE, (descriptors >> 12), %eax
 	lea QUEUE_SIZE(%esi), %edx
@@ -86,6 +112,9 @@ next:	add $0x100, %esi
 	mov %edi, %edx
 #if DEPTH == 0
 	incl requests
+#ifdef ECHO
+	jmp echo
+#endif
 1:	hlt
 	jmp 1b
 #endif
@@ -101,6 +130,52 @@ wait:	mov available + 2(%ebp), %ax
 	out %ax, %dx
 	jmp wait
 
+	echo:	mov nic, %esi
+	movl $data, receive - 0x1000
+	movl $2048, receive - 0x1000 + 8
+	movl $2, receive - 0x1000 + 12
+	movl $data, transmit - 0x1000
+	movw $1, transmit + available
+	movl $8 << 16 | (woken - _start), idt + 8 * VECTOR
+	movl $ROM | 0x8e00, idt + 8 * VECTOR + 4
+	lidt idt_at
+	movl $0x1ff, APIC + 0xf0
+	.irp pin, 16, 17, 18, 19, 20, 21, 22, 23	/* those of q35's PCI */
+	movl $0x10 + 2 * \pin, IOAPIC
+	movl $VECTOR, IOAPIC + 0x10
+	.endr
+offer:	incw receive + available + 2
+	put QUEUE_NOTIFY, 0, %ax
+sleep:	mov $idt, %esp
+	sti
+	hlt
+	jmp sleep
+woken:	movl $0, APIC + 0xb0
+	lea INTERRUPTS(%esi), %edx
+	in %dx, %al
+	movzwl receive + used + 2, %eax
+	cmp receive + available + 2, %ax
+	jne sleep
+	dec %eax
+	movzbl %al, %eax
+	mov receive + used + 8(, %eax, 8), %eax
+	mov %eax, transmit - 0x1000 + 8
+	cmpw $8, frame + 12			/* IPv4 */
+	jne offer
+	cmpb $1, frame + 23			/* ICMP */
+	jne offer
+	swap 0, 6, %eax
+	swap 4, 10, %ax
+	swap 26, 30, %eax
+	movb $0, frame + 34			/* a reply, and its checksum */
+	addw $8, frame + 36
+	adcw $0, frame + 36
+	incw transmit + available + 2
+	put QUEUE_NOTIFY, 1, %ax
+	jmp offer
+
+idt_at:	.word 8 * VECTOR + 7
+	.long idt
 	.balign 8
 gdt:	.quad 0, 0xcf9b000000ffff, 0xcf93000000ffff
 gdt_at:	.word 23

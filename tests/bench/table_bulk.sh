@@ -1,0 +1,52 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# bulk - one TCP connection in each direction, beside the same guest in a plain QEMU on a TAP device.
+
+# shellcheck source=tests/bench/table_pause.sh
+. "$BENCH_DIR/table_pause.sh"
+
+BULK_S=4
+
+bulk_rate() { # GUEST'S CLIENT'S: the operand of each side's dd; prints MB/s
+	# shellcheck disable=SC2016 # expands at the client
+	host_exec client bash -c 'exec 3<>"/dev/tcp/$0/7000"; echo "echo; exec dd bs=64k $1" >&3
+		read -r <&3; LC_ALL=C timeout --foreground -s INT "$3" dd bs=64k "$2" <&3 >&3; :' \
+		"$VM_IP" "$@" $BULK_S 2>&1 | awk -v s=$BULK_S '/copied/ { print $1 / s / 1e6 }'
+}
+
+bulk_measure() { # NIC PROTECTION
+	step "$*"
+	echo "$1 $2 $(bulk_rate if=/dev/zero of=/dev/null) $(bulk_rate of=/dev/null if=/dev/zero)"
+}
+
+bulk_all() {
+	local offload
+	for offload in off on; do
+		VM_NIC="offload=$offload" guest_up small "interval = auto"
+		qemu_words alpha | sed 's/^tap,id=net0/dgram,id=net0/' >"$LAB_DIR/words"
+		bulk_measure "offload=$offload" none
+		protect
+		bulk_measure "offload=$offload" auto
+		pair_down
+	done
+	plain_begin "$LAB_DIR/words"
+	bulk_measure plain none
+	plain_end
+}
+
+table_bulk() {
+	local nic by out in all_out all_in
+	lab_once
+	table bulk "One TCP connection, MB/s" "nic|NIC|-" "by|protection|-" \
+		"out|from the guest|0" "out_share|share|2" "in|to the guest|0" "in_share|share|2"
+	bulk_all >"$LAB_DIR/rates"
+	read -r _ _ all_out all_in < <(tail -n 1 "$LAB_DIR/rates")
+	while read -r nic by out in; do
+		row nic="$nic" by="$by" out="$out" in="$in" out_share="$(calc "$out / $all_out")" \
+			in_share="$(calc "$in / $all_in")"
+	done <"$LAB_DIR/rates"
+	note "plain: QEMU on a TAP device, with all offloads. One run of $BULK_S s each."
+	load_note
+	table_end
+}
