@@ -32,8 +32,8 @@ static int look(void *ctx, char *key, char *value)
 	if (address == NULL || parse_address(address, &n) < 0)
 		return 0;
 	port = ntohs(n.addr.ss_family == AF_INET6 ?
-			     ((struct sockaddr_in6 *)(void *)&n.addr)->sin6_port :
-			     ((struct sockaddr_in *)(void *)&n.addr)->sin_port);
+		     ((struct sockaddr_in6 *)(void *)&n.addr)->sin6_port :
+		     ((struct sockaddr_in *)(void *)&n.addr)->sin_port);
 	if (port >= VM_PORT_DEFAULT && port < VM_PORT_DEFAULT + PORTS)
 		u->port[port - VM_PORT_DEFAULT] = true;
 	return 0;

@@ -17,7 +17,7 @@ domain_cluster() {
 	packages_need systemd libvirt adopt
 	NODE_DIRS="$NODE_DIRS /var/lib/libvirt"
 	VMS=(web)
-	VM_ADDR[web]=${VM_ADDR[vm1]}
+	VM_ADDR["web"]=${VM_ADDR["vm1"]}
 	for n in alpha beta gamma; do
 		mkdir -p "$(host_dir "$n" disk/var/lib/libvirt)"
 	done
