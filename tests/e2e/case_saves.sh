@@ -49,6 +49,7 @@ PAIR_PREPARE=prepare pair_up "${SERVER_LINES[@]}" "spare_ports = 1" "link_timeou
 	"output_timeout = 0" "qemu_binary = $E2E_TMP/qemu"
 node_service alpha
 node_service beta
+[ -z "${SAVES:-}" ] || must alpha set "$VM" interval=5
 exercise
 until compared "${SAVES:-100}"; do
 	exercise

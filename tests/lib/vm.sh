@@ -34,9 +34,10 @@ vm_accel() {
 	if [ -w /dev/kvm ] && grep -qwE 'vmx|svm' /proc/cpuinfo; then echo kvm; else echo tcg; fi
 }
 
-# vm_accel_on HOST: what its QEMU runs with.
+# vm_accel_on HOST: what its QEMU runs with.  The loader starts that of another Debian.
 vm_accel_on() {
-	host_exec "$1" pgrep -a -x qemu-system-x86 | sed -n '1s/.* -accel \([a-z]*\).*/\1/p'
+	host_exec "$1" pgrep -a '^qemu-system|^ld-linux' |
+		sed -n '1s/.* -accel \([a-z]*\).*/\1/p'
 }
 
 vm_accel_text() { # kvm|tcg

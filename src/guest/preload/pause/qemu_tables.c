@@ -4,7 +4,6 @@
 #include <link.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "rpc_preload.h"
 #include "sink.h"
@@ -41,12 +40,18 @@ static bool is_head(const union word *head)
 	return false;
 }
 
+/* The heap may lie on either side of the program: that depends on the loader and the allocator. */
+static bool may_be_allocated(union word w, uintptr_t program, uintptr_t end)
+{
+	return w.number % sizeof(w) == 0 && w.number > UINT16_MAX &&
+	       (w.number < program || w.number > end);
+}
+
 /* The head is a static variable with an initialiser, and points into the heap twice.  The program is
  * the first object. */
 static int search_program(struct dl_phdr_info *info, __attribute__((unused)) size_t bytes,
 			  void *found)
 {
-	uintptr_t heap_end = (uintptr_t)sbrk(0);
 
 	for (const ElfW(Phdr) *p = info->dlpi_phdr; p < info->dlpi_phdr + info->dlpi_phnum; p++) {
 		union word start = { (info->dlpi_addr + p->p_vaddr + 7) / 8 * 8 };
@@ -56,8 +61,8 @@ static int search_program(struct dl_phdr_info *info, __attribute__((unused)) siz
 		if (p->p_type != PT_LOAD || (p->p_flags & PF_W) == 0)
 			continue;
 		for (size_t i = 0; i + 2 < p->p_filesz / sizeof(*w); i++)
-			if (w[i].number > end && w[i].number < heap_end && w[i + 1].number > end &&
-			    is_head(&w[i]))
+			if (may_be_allocated(w[i], info->dlpi_addr, end) &&
+			    may_be_allocated(w[i + 1], info->dlpi_addr, end) && is_head(&w[i]))
 				*(const void **)found = &w[i];
 	}
 	return 1;
