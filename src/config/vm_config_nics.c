@@ -145,7 +145,8 @@ static int set_nic(struct parse *p, const struct key *k, char *value)
 	int rc = 0;
 
 	tap = config_word(&value);
-	if (tap != NULL && strcasecmp(tap, "none") == 0 && config_word(&value) == NULL) {
+	word = config_word(&value);
+	if (tap != NULL && strcasecmp(tap, "none") == 0 && word == NULL) {
 		p->c->no_nic = true;
 		return 0;
 	}
@@ -156,7 +157,7 @@ static int set_nic(struct parse *p, const struct key *k, char *value)
 				  tap == NULL ? "" : tap);
 	strcpy(n->tap, tap);
 	n->line = p->line;
-	while (rc == 0 && (word = config_word(&value)) != NULL)
+	for (; rc == 0 && word != NULL; word = config_word(&value))
 		rc = read_word(p, n, word, &seen);
 	if (rc == 0 && n->offload && n->model != VM_NIC_VIRTIO)
 		rc = config_bad(p, p->line, "nic: offload=on needs model=virtio: remove it");

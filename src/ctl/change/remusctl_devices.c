@@ -337,7 +337,7 @@ static enum ctl_exit add_line(struct job *j, struct driver_device *dev)
 	if (x == CTL_DONE)
 		x = config_change_add(j->change, j->nic ? "nic" : "disk", value, j->err,
 				      j->err_bytes);
-	if (x == CTL_DONE && !find(j, dev))
+	if (x == CTL_DONE && (!find(j, dev) || (j->nic && strcasecmp(j->what, "none") == 0)))
 		x = refuse(j, "%s is not a TAP name or path", j->what);
 	if (x == CTL_DONE)
 		x = check_removable(j, *dev);

@@ -11,6 +11,7 @@ static const struct right_lines good[] = {
 	{ "NIC = web0 Bridge=br0 vlan=12 Model=E1000E mac=52:54:00:AB:CD:EF at=01:00.0",
 	  "nic = web0 bridge=br0 mac=52:54:00:ab:cd:ef model=e1000e vlan=12 at=01:00.0" },
 	{ "nic = none", "nic = none" },
+	{ "nic = none bridge=br0", "nic = none bridge=br0 mac=52:54:00:d9:bc:91 model=virtio" },
 	{ "console = on", "console = on" },
 	{ "console = /var/log/web", "console = /var/log/web" },
 	{ "console = \"/var/log/my web\" # a comment", "console = /var/log/my web" },
