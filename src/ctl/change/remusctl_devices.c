@@ -146,11 +146,14 @@ static enum ctl_exit pin_later_nics(struct job *j, struct driver_device gone)
 /* By any node's path, also after "NODE:". */
 static bool has_path(const struct vm_config *c, const struct vm_disk *d, const char *path)
 {
-	if (path[0] != '/' && strstr(path, ":/") != NULL)
-		path = strstr(path, ":/") + 1;
-	for (unsigned int n = 0; n < c->nodes; n++)
-		if (strcmp(vm_disk_path(d, n), path) == 0)
+	for (unsigned int n = 0; n < c->nodes; n++) {
+		size_t length = strlen(c->node[n].name);
+		bool names_node = strncmp(path, c->node[n].name, length) == 0 &&
+				  path[length] == ':';
+
+		if (strcmp(vm_disk_path(d, n), names_node ? path + length + 1 : path) == 0)
 			return true;
+	}
 	return false;
 }
 
