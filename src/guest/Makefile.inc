@@ -206,6 +206,7 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/pause/device_state.h \
 	src/guest/preload/pause/kvm_state.c \
 	src/guest/preload/pause/kvm_state.h \
+	src/guest/preload/pause/kvm_stop.c \
 	src/guest/preload/pause/pause_preload.c \
 	src/guest/preload/pause/qemu_tables.c \
 	src/guest/preload/pause/qemu_tables.h \
@@ -213,6 +214,8 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/pause/short_pause.h \
 	src/guest/preload/pause/sink.c \
 	src/guest/preload/pause/sink.h \
+	src/guest/preload/pause/vcpu_reads.c \
+	src/guest/preload/pause/vcpu_reads.h \
 	src/guest/preload/pause/virtio_devices.c \
 	src/guest/preload/pause/virtio_devices.h \
 	src/guest/preload/pit_preload.c \

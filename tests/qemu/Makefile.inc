@@ -20,6 +20,7 @@ QEMU_SH = \
 	tests/qemu/test_guest_log.sh \
 	tests/qemu/test_guest_pit.sh \
 	tests/qemu/test_interval.sh \
+	tests/qemu/test_idle_vcpus.sh \
 	tests/qemu/test_ioeventfd.sh \
 	tests/qemu/test_page_parts.sh \
 	tests/qemu/test_qualify.sh \
@@ -43,4 +44,5 @@ EXTRA_DIST += $(QEMU_SH) \
 	tests/qemu/tiny_qemu.sh \
 	tests/qemu/tpm_guest.S \
 	tests/qemu/trial_overdue.sh \
+	tests/qemu/vcpus_guest.S \
 	tests/qemu/virtio_guest.S

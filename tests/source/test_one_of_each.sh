@@ -18,7 +18,7 @@ only 'SCM_RIGHTS' unix_connect.h src/lib/unix_connect.c
 only '(v?fork\(\);|popen\(|system\(")' signals.h src/lib/process/signals.c
 only 'posix_spawnp?\(&' child_run.h src/lib/process/child_run.c
 # The pools set the size of their stacks, and QEMU's library is not linked with src/lib.
-only 'pthread_create\(' thread.h src/guest/preload/slow_preload.c src/lib/loop/thread.c \
+only 'pthread_create\(' thread.h src/guest/preload/rpc_preload.c src/lib/loop/thread.c \
 	src/lib/loop/thread_pool.c src/metrics/metrics_ask.c
 # Two read their standard input.
 only '(fgets|getline|getdelim)\(' read_file.h fence/agent/fence_options.c \

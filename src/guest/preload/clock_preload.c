@@ -200,9 +200,9 @@ int ioctl(int fd, unsigned long request, ...)
 	case KVM_SET_PIT2:
 		return pit_set(fd, arg);
 	default:
-		result = log_ioctl(fd, request, arg);
-		if (result == 0)
-			kvm_state_observe((uint32_t)request, arg);
+		if (!kvm_state_serve(fd, (uint32_t)request, arg, &result))
+			result = log_ioctl(fd, request, arg);
+		kvm_state_observe((uint32_t)request, arg, result);
 		return result;
 	}
 }

@@ -10,6 +10,8 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <pthread.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +23,43 @@
 
 IMPORTED void qemu_set_fd_handler(int fd, void (*read)(void *), void (*write)(void *), void *data);
 IMPORTED unsigned int g_timeout_add(unsigned int ms, int (*fn)(void *), void *data); /* GLib's */
+/* The big lock has the first names since QEMU 9.0. */
+IMPORTED void bql_lock_impl(const char *file, int line);
+IMPORTED void bql_unlock(void);
+IMPORTED void qemu_mutex_lock_iothread_impl(const char *file, int line);
+IMPORTED void qemu_mutex_unlock_iothread(void);
+
+bool big_lock_is_exported(void)
+{
+	return (bql_lock_impl && bql_unlock) ||
+	       (qemu_mutex_lock_iothread_impl && qemu_mutex_unlock_iothread);
+}
+
+void big_lock(void)
+{
+	(bql_lock_impl ? bql_lock_impl : qemu_mutex_lock_iothread_impl)(__FILE__, __LINE__);
+}
+
+void big_unlock(void)
+{
+	(bql_unlock ? bql_unlock : qemu_mutex_unlock_iothread)();
+}
+
+/* QEMU's signals are for its own threads. */
+int preload_thread(const char *name, void *(*fn)(void *))
+{
+	sigset_t all, old;
+	pthread_t thread;
+	int r;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &old);
+	r = pthread_create(&thread, NULL, fn, NULL);
+	pthread_sigmask(SIG_SETMASK, &old, NULL);
+	if (r == 0)
+		pthread_setname_np(thread, name);
+	return -r;
+}
 
 static int echo(__attribute__((unused)) uint64_t *value)
 {

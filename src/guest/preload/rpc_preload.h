@@ -9,6 +9,7 @@
 #ifndef REMUS_RPC_PRELOAD_H
 #define REMUS_RPC_PRELOAD_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "rpc_wire.h"
@@ -26,6 +27,13 @@ void rpc_serve(enum rpc_call call, rpc_serve_fn fn);
 /* From a call: the main loop does nothing but serve calls, until this is called with NULL.  If none
  * comes soon, `let_go` has to do that. */
 void rpc_hold_main_loop(void (*let_go)(void));
+
+/* QEMU's big lock. */
+bool big_lock_is_exported(void);
+void big_lock(void);
+void big_unlock(void);
+/* Starts a thread for the rest of QEMU's life.  0 or -errno. */
+int preload_thread(const char *name, void *(*fn)(void *));
 
 /* Valid from the first call on, in any thread.  The bulk area has the page's bulk_bytes. */
 struct rpc_page *rpc_shared_page(void);

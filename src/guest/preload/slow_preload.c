@@ -43,11 +43,6 @@ IMPORTED bool cpu_work_list_empty(void *cpu);
 IMPORTED bool cpu_can_run(void *cpu);
 IMPORTED bool runstate_is_running(void);
 IMPORTED void *qemu_add_vm_change_state_handler(void (*fn)(void *, bool, int), void *opaque);
-/* The big lock has the first names since QEMU 9.0. */
-IMPORTED void bql_lock_impl(const char *file, int line);
-IMPORTED void bql_unlock(void);
-IMPORTED void qemu_mutex_lock_iothread_impl(const char *file, int line);
-IMPORTED void qemu_mutex_unlock_iothread(void);
 
 struct vcpu {
 	void *cpu;
@@ -61,7 +56,6 @@ struct vcpu {
 	_Atomic uint32_t queued;  /* a futex: how often it was */
 };
 
-static void (*lock)(const char *file, int line), (*unlock)(void);
 static struct vcpu *vcpus;
 static int nvcpus, sleepers;
 static sem_t some_due;
@@ -159,9 +153,9 @@ static void sleep_unlocked(int64_t ns)
 	uint32_t seen = roused;
 
 	sleepers++;
-	unlock();
+	big_unlock();
 	futex_wait(&roused, seen, ns);
-	lock(__FILE__, __LINE__);
+	big_lock();
 	sleepers--;
 }
 
@@ -255,22 +249,6 @@ static void on_state(__attribute__((unused)) void *data, bool running,
 		begin_slices(true);
 }
 
-/* QEMU's signals are for its own threads. */
-static int start_thread(void)
-{
-	sigset_t all, old;
-	pthread_t thread;
-	int r;
-
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	r = pthread_create(&thread, NULL, queue_naps, NULL);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	if (r == 0)
-		pthread_setname_np(thread, "remus-slow");
-	return -r;
-}
-
 /* remusd neither adds nor removes a vCPU. */
 static int prepare(void)
 {
@@ -291,7 +269,7 @@ static int prepare(void)
 			return vcpus[i].timer_rc;
 	}
 	nvcpus = n;
-	return start_thread();
+	return preload_thread("remus-slow", queue_naps);
 }
 
 static int serve_slow(__attribute__((unused)) uint64_t *value)
@@ -310,9 +288,7 @@ static int serve_slow(__attribute__((unused)) uint64_t *value)
 
 __attribute__((constructor)) static void begin(void)
 {
-	lock = bql_lock_impl ? bql_lock_impl : qemu_mutex_lock_iothread_impl;
-	unlock = bql_unlock ? bql_unlock : qemu_mutex_unlock_iothread;
-	if (lock && unlock && qemu_get_cpu && async_run_on_cpu && run_on_cpu &&
+	if (big_lock_is_exported() && qemu_get_cpu && async_run_on_cpu && run_on_cpu &&
 	    process_queued_cpu_work && cpu_work_list_empty && cpu_can_run && runstate_is_running &&
 	    qemu_add_vm_change_state_handler)
 		rpc_serve(RPC_SLOW, serve_slow);

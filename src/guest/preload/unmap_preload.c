@@ -11,14 +11,6 @@
 #include "rpc_preload.h"
 #include "unmap_slice.h"
 
-/* The big lock has the first names since QEMU 9.0. */
-IMPORTED void bql_lock_impl(const char *file, int line);
-IMPORTED void bql_unlock(void);
-IMPORTED void qemu_mutex_lock_iothread_impl(const char *file, int line);
-IMPORTED void qemu_mutex_unlock_iothread(void);
-
-static void (*lock)(const char *file, int line);
-static void (*unlock)(void);
 static uint8_t *main_memory;
 static size_t main_bytes;
 
@@ -39,16 +31,14 @@ static int unmap(uint64_t *value)
 
 	if (main_memory == NULL)
 		return -ENODEV;
-	unlock();
+	big_unlock();
 	rc = unmap_slice(main_memory, main_bytes, value);
-	lock(__FILE__, __LINE__);
+	big_lock();
 	return rc;
 }
 
 __attribute__((constructor)) static void begin(void)
 {
-	lock = bql_lock_impl ? bql_lock_impl : qemu_mutex_lock_iothread_impl;
-	unlock = bql_unlock ? bql_unlock : qemu_mutex_unlock_iothread;
-	if (lock && unlock)
+	if (big_lock_is_exported())
 		rpc_serve(RPC_UNMAP, unmap);
 }

@@ -35,6 +35,7 @@ static struct section {
 	uint32_t id; /* a later entry may have the same address */
 	void *own_table;
 	struct virtio *virtio;
+	struct vcpu *vcpu;
 	struct bytes saved;
 	size_t header_bytes, holes;
 	struct hole {
@@ -147,7 +148,11 @@ static bool save_section(struct section *s)
 	void *error = NULL;
 	int rc;
 
-	s->reused = s->virtio != NULL && virtio_update(s->virtio, &s->saved) && file_bytes != 0;
+	if (s->vcpu != NULL)
+		s->reused = kvm_state_update(s->vcpu, &s->saved);
+	else
+		s->reused = s->virtio != NULL && virtio_update(s->virtio, &s->saved);
+	s->reused &= file_bytes != 0;
 	if (s->reused)
 		return true;
 	s->saved.n = s->header_bytes = s->holes = 0;
@@ -162,15 +167,20 @@ static bool save_section(struct section *s)
 	sink_end();
 	bytes_add(&s->saved, "\x7e", 1);
 	add_number(&s->saved, s->id);
-	find_holes(s);
-	if (is_new)
+	if (is_new) {
 		s->virtio = virtio_with_signature(e->device, &s->saved);
+		s->vcpu = strcmp(e->name, "cpu") == 0 ? kvm_state_vcpu(e->device) : NULL;
+	}
+	if (s->vcpu != NULL)
+		kvm_state_saved(s->vcpu, &s->saved);
+	else
+		find_holes(s);
 	return rc == 0;
 }
 
 static bool save_sections(void)
 {
-	bool good = kvm_state_read_vcpus();
+	bool good = true;
 
 	for (struct section *s = section; good && s < section + sections; s++)
 		good = save_section(s);
@@ -269,10 +279,13 @@ static bool write_file(int fd)
 
 enum rpc_obstacle device_state_save(int fd)
 {
+	bool compares = clock_page_now_ns() >= compare_ns;
 	enum rpc_obstacle o;
 
 	global_state_store_running();
-	if (clock_page_now_ns() >= compare_ns)
+	if (!kvm_state_read_vcpus(compares))
+		return RPC_SAVE_FAILS;
+	if (compares)
 		o = save_both_ways();
 	else
 		o = save_sections() ? RPC_NO_OBSTACLE : RPC_SAVE_FAILS;

@@ -6,10 +6,24 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* After each ioctl that has succeeded, in any thread. */
-void kvm_state_observe(uint32_t request, const void *arg);
+#include "sink.h"
+
+/* Before and after an ioctl, in any thread.  True: it is answered. */
+bool kvm_state_serve(int fd, uint32_t request, void *arg, int *result);
+void kvm_state_observe(uint32_t request, const void *arg, int result);
+
 /* QEMU gets the registers of its paused vCPUs. */
-bool kvm_state_read_vcpus(void);
+bool kvm_state_read_vcpus(bool as_qemu_does);
+struct vcpu *kvm_state_vcpu(const void *cpu); /* NULL: there is none */
+/* After each read, for each section "cpu".  True: it is up to date.  False: save it, and call
+ * kvm_state_saved(). */
+bool kvm_state_update(const struct vcpu *v, struct bytes *saved);
+void kvm_state_saved(struct vcpu *v, const struct bytes *saved);
+
+/* ---- kvm_stop.c ---- */
+
+/* As pause_all_vcpus(), but each thread is woken only once.  False: call that. */
+bool kvm_state_stop_vcpus(void);
 
 /* ---- clock_preload.c ---- */
 

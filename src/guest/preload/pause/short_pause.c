@@ -104,7 +104,8 @@ static enum short_pause pause_vcpus(void)
 	if (!passes(RPC_NO_OBSTACLE) || !runstate_is_running() || slow_is_on())
 		return SHORT_PAUSE_NO;
 	began_ns = clock_page_now_ns();
-	pause_all_vcpus();
+	if (!kvm_state_stop_vcpus())
+		pause_all_vcpus();
 	return SHORT_PAUSE_NEXT_TURN;
 }
 

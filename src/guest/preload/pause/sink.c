@@ -35,6 +35,15 @@ void bytes_add(struct bytes *b, const void *data, size_t n)
 	b->n += n;
 }
 
+size_t bytes_find_once(const uint8_t *in, size_t bytes, const void *sought, size_t n)
+{
+	const uint8_t *at = memmem(in, bytes, sought, n);
+
+	if (at == NULL || memmem(at + 1, (size_t)(in + bytes - at - 1), sought, n) != NULL)
+		return 0;
+	return (size_t)(at - in);
+}
+
 bool sink_open(void)
 {
 	if (!qio_channel_file_new_fd || !qemu_file_new_output || !qemu_fflush ||

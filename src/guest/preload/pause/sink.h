@@ -15,6 +15,8 @@ struct bytes {
 
 /* Without memory the data is dropped, and sink_has_failed() for good. */
 void bytes_add(struct bytes *b, const void *data, size_t n);
+/* The offset of `sought`.  0: it is not there, or twice. */
+size_t bytes_find_once(const uint8_t *in, size_t bytes, const void *sought, size_t n);
 
 bool sink_open(void);
 bool sink_has_failed(void);

@@ -255,13 +255,11 @@ static uint16_t find_index(const struct virtio *v, int q, const struct bytes *sa
 		uint64_t address;
 	} sought = { htobe32((uint32_t)virtio_queue_get_num(v->device, q)),
 		     htobe64(virtio_queue_get_desc_addr(v->device, q)) };
-	const uint8_t *end = saved->at + VIRTIO_HEAD_BYTES - 2, *at = NULL;
+	size_t at = 0;
 
 	if (saved->n > VIRTIO_HEAD_BYTES)
-		at = memmem(saved->at, (size_t)(end - saved->at), &sought, sizeof(sought));
-	if (at == NULL || memmem(at + 1, (size_t)(end - at - 1), &sought, sizeof(sought)) != NULL)
-		return 0;
-	return (uint16_t)(at + sizeof(sought) - saved->at);
+		at = bytes_find_once(saved->at, VIRTIO_HEAD_BYTES - 2, &sought, sizeof(sought));
+	return at == 0 ? 0 : (uint16_t)(at + sizeof(sought));
 }
 
 bool virtio_update(struct virtio *v, struct bytes *saved)

@@ -1,0 +1,45 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# A vCPU that sleeps through some checkpoints and runs between others survives a failover:
+# remus-checkpoints(7), Short pauses.  SAVES is the least number of pauses to compare.
+# shellcheck source=tests/qemu/tiny_qemu.sh
+. "$(dirname "$0")/tiny_qemu.sh"
+
+needs_kvm
+gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -DCPUS=8 \
+	-o "$dir/firmware" "$(dirname "$0")/vcpus_guest.S" || cannot_run "gcc cannot make a guest for x86"
+
+begin() {
+	sed -i 's/^interval.*/interval = 10ms/' "$dir"/?/vm1.conf
+	pair
+	counts a
+}
+
+pauses_are_short() {
+	[ "$(value a pause_by)$(value a pause_by_reason)" = library ] ||
+		fail "$(value a pause_by_reason): $(cat "$dir"/a/run/*.qemu.log)"
+}
+
+survives() {
+	pauses_are_short
+	crash a
+	eventually "b takes over" ctl b activate vm1 --peer-is-dead >/dev/null
+	counts b
+	[ "$(peek b 0x1004)" = 0 ] || fail "a vCPU has lost its registers"
+	finish
+}
+
+echo "- the vCPUs are read side by side"
+define kvm "cpus = 8"
+begin
+eventually "five rounds" counted_past a $(($(peek a 0x1000) + 5))
+survives
+
+echo "- reused sections are what QEMU saves"
+equal() { pauses_are_short && grep ": $1 saves were equal, with [1-9]" "$dir"/a/run/*.qemu.log; }
+sed -i '1a export REMUS_COMPARE_SAVES=1' "$dir/a/qemu"
+begin
+for ((saves = 100; saves <= ${SAVES:-100}; saves += 100)); do
+	eventually "$saves equal saves" equal $saves
+done
+survives
