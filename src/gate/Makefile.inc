@@ -14,6 +14,7 @@ src_libremus_a_SOURCES += \
 	src/gate/gate_fake.h \
 	src/gate/gate_plug.c \
 	src/gate/gate_relay.c \
+	src/gate/gate_relay_emit.c \
 	src/gate/gate_relay_priv.h \
 	src/gate/gate_relay_reach.c \
 	src/gate/own_frames.c \
@@ -29,6 +30,8 @@ src_libremus_a_SOURCES += \
 	src/gate/segments.h \
 	src/gate/net/bridge_vlan.c \
 	src/gate/net/bridge_vlan.h \
+	src/gate/net/coalesce.c \
+	src/gate/net/coalesce.h \
 	src/gate/net/links.c \
 	src/gate/net/links.h \
 	src/gate/net/net_check.c \
@@ -41,6 +44,7 @@ src_libremus_a_SOURCES += \
 	src/gate/net/ovs.h \
 	src/gate/net/ovs_links.c \
 	src/gate/net/ovs_links.h \
+	src/gate/net/packet_fields.h \
 	src/gate/net/tap.c \
 	src/gate/net/tap.h \
 	src/gate/net/tap_worker.c \

@@ -162,20 +162,20 @@ void frame_queue_pop(struct frame_queue *q)
 	q->frames--;
 }
 
+const struct frame *frame_queue_next(const struct frame_queue *q, const struct frame *f)
+{
+	size_t at = (size_t)((const uint8_t *)f - q->arena) + frame_queue_cost(f->len);
+
+	if (q->wrapped && at == q->wrap)
+		at = 0;
+	return at == q->tail ? NULL : frame_at(q, at);
+}
+
 void frame_queue_walk(const struct frame_queue *q, frame_queue_fn *fn,
 		      void *ctx)
 {
-	size_t at = q->head;
-
-	for (uint64_t i = 0; i < q->frames; i++) {
-		const struct frame *f;
-
-		if (q->wrapped && at == q->wrap)
-			at = 0;
-		f = frame_at(q, at);
+	for (const struct frame *f = frame_queue_peek(q); f != NULL; f = frame_queue_next(q, f))
 		fn(ctx, f);
-		at += frame_queue_cost(f->len);
-	}
 }
 
 static void renumber(void *ctx, const struct frame *f)

@@ -65,6 +65,8 @@ bool frame_queue_push(struct frame_queue *q, const void *frame, size_t len,
 /* The oldest frame, or NULL; valid until pop(), clear() or reserve(). */
 const struct frame *frame_queue_peek(const struct frame_queue *q);
 void frame_queue_pop(struct frame_queue *q); /* no-op when empty */
+/* The one after `f`, which is in the queue; or NULL. */
+const struct frame *frame_queue_next(const struct frame_queue *q, const struct frame *f);
 
 /* All frames, from the oldest on; fn must not call the queue. */
 typedef void frame_queue_fn(void *ctx, const struct frame *f);

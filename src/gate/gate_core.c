@@ -85,18 +85,29 @@ static void lapse(struct gate_core *c)
 	leave_open(c);
 }
 
+const struct frame *gate_core_follower(const struct gate_core *c, const struct frame *f)
+{
+	const struct frame *first = frame_queue_peek(c->queue);
+
+	f = frame_queue_next(c->queue, f == NULL ? first : f);
+	return f != NULL && f->card == first->card && f->epoch == first->epoch ? f : NULL;
+}
+
 /* The only way out.  Takes the oldest frame; who calls has looked at its
- * permit since the last frame. */
-static bool emit_oldest(struct gate_core *c, const struct frame *f)
+ * permit since the last frame.  Returns how many have left. */
+static int emit_oldest(struct gate_core *c, const struct frame *f)
 {
 	int rc = f->card == GATE_NO_CARD ? -ENODEV : c->ops->emit(c->ctx, f->card, f->data, f->len);
 
 	frame_queue_pop(c->queue);
-	if (rc < 0)
+	if (rc < 0) {
 		c->n.dropped++;
-	else
-		c->n.released++;
-	return rc >= 0;
+		return 0;
+	}
+	for (int i = 0; i < rc; i++)
+		frame_queue_pop(c->queue);
+	c->n.released += (uint64_t)rc + 1;
+	return rc + 1;
 }
 
 void gate_core_pass(struct gate_core *c)
@@ -233,7 +244,7 @@ int gate_core_release(struct gate_core *c, const struct permit *p)
 		       c->open_epoch);
 		limit = c->open_epoch - 1;
 	}
-	while (n < INT_MAX && (f = frame_queue_peek(c->queue)) != NULL &&
+	while (n < INT_MAX / 2 && (f = frame_queue_peek(c->queue)) != NULL &&
 	       f->epoch <= limit) {
 		if (!permit_in_time(p, c->ops->now_boot_ns(c->ctx))) {
 			qb_log(LOG_WARNING,

@@ -7,7 +7,7 @@
  * Invariants:
  *   - a frame is emitted only by release() under a PERMIT_ACK, or while OPEN
  *     under a ticket permit, that was in time when the clock was read right
- *     before that very frame: a process can be stopped between any two of them;
+ *     before that very packet: a process can be stopped between any two of them;
  *   - frames leave in the order in which they were taken in, whichever card
  *     sent them;
  *   - release() never lets out the open epoch, whatever the permit says: no
@@ -25,7 +25,8 @@
 
 struct gate_core_ops {
 	/* Put one frame of a card on the outside.  0, or -errno: it was dropped there,
-	 * as a network card drops; it is not tried again. */
+	 * as a network card drops; it is not tried again.  Above 0: so many frames from
+	 * gate_core_follower() have left with it, as one packet. */
 	int (*emit)(void *ctx, unsigned int card, const void *frame, size_t len);
 	/* CLOCK_BOOTTIME, ns. */
 	uint64_t (*now_boot_ns)(void *ctx);
@@ -70,6 +71,9 @@ void gate_core_take_copy(struct gate_core *c, unsigned int card,
 void gate_core_tell(struct gate_core *c);
 /* OPEN: let out what was taken in; on expiry of the ticket -> HOLDING. */
 void gate_core_pass(struct gate_core *c);
+/* For emit(): the frame after `f` (NULL: after the one being emitted) if it has the same card and
+ * epoch, and so the same permit; or NULL. */
+const struct frame *gate_core_follower(const struct gate_core *c, const struct frame *f);
 
 /* The members of struct gate_ops of the same names; barrier() to be called
  * when everything that the guest has sent is taken in. */

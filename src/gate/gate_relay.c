@@ -22,9 +22,9 @@
  * While CLOSED, frames for the guest are dropped, but for the newest segment of
  * each TCP connection: segments.h says why; it gets them when the gate opens.
  *
- * A ticket's clock is read before every single frame.  What remains is a stop
+ * A ticket's clock is read before every single packet.  What remains is a stop
  * of the whole process between that look and the write() after it: at most
- * one frame, already under way when the ticket was good.
+ * one packet, already under way when the ticket was good.
  *
  * Work per call from the loop is bounded by BATCHES_PER_CALL; barrier() and
  * release() are bounded by the sockets' and the queue's size.
@@ -51,29 +51,6 @@
 
 /* ---- guest -> TAP ---- */
 
-static int emit(void *ctx, unsigned int card, const void *frame, size_t len)
-{
-	struct gate *g = ctx;
-	struct port *p = g->port[card];
-	ssize_t n;
-	int rc;
-
-	do
-		n = write(p->tap.fd, frame, len);
-	while (n < 0 && errno == EINTR);
-	if (n >= 0) {
-		p->tap_refuses = false;
-		return 0;
-	}
-	rc = -errno;
-	if (!p->tap_refuses)
-		qb_log(LOG_WARNING, "%s: gate: tap '%s' refuses output: %s; "
-		       "frames are dropped", g->core.vm, p->tap.name,
-		       strerror(-rc));
-	p->tap_refuses = true;
-	return rc;
-}
-
 static uint64_t clock_ns(void *ctx)
 {
 	(void)ctx;
@@ -81,7 +58,7 @@ static uint64_t clock_ns(void *ctx)
 }
 
 static const struct gate_core_ops core_ops = {
-	.emit = emit,
+	.emit = relay_emit,
 	.now_boot_ns = clock_ns,
 };
 
@@ -193,7 +170,7 @@ static int32_t on_tap(int32_t fd, int32_t revents, void *data)
 
 	(void)revents;
 	for (i = 0; i < INBOUND_PER_CALL; i++) {
-		n = read(fd, g->inbound, sizeof(g->inbound));
+		n = tap_receive(&p->tap, g->inbound, sizeof(g->inbound));
 		if (n >= 0) {
 			pass_inbound(p, (size_t)n);
 			continue;

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* gate_relay_priv.h - between gate_relay.c, and gate_relay_reach.c for what is not the guest's. */
+/* gate_relay_priv.h - between the files of the gate in gate_relay.c. */
 #ifndef REMUS_GATE_RELAY_PRIV_H
 #define REMUS_GATE_RELAY_PRIV_H
 
 #include <sys/socket.h>
 
+#include "coalesce.h"
 #include "gate_core.h"
 #include "net_watch.h"
 #include "resting_timer.h"
@@ -36,10 +37,16 @@ struct gate {
 	struct mmsghdr msgs[FRAME_BATCH];
 	struct iovec iovs[FRAME_BATCH];
 	uint8_t inbound[FRAME_BYTES_MAX + 1];
+	uint8_t joined[COALESCE_BYTES_MAX];
 };
 
 /* A segment_fn, with the port. */
 void relay_send_inbound(void *ctx, const void *frame, size_t len);
+
+/* ---- gate_relay_emit.c ---- */
+
+/* The member of struct gate_core_ops. */
+int relay_emit(void *ctx, unsigned int card, const void *frame, size_t len);
 
 /* ---- gate_relay_reach.c ---- */
 

@@ -61,7 +61,7 @@ static void probe(struct port *p)
 		return;
 	p->prober[0] = 0x02;
 	f = own_frame_arp_probe(p->prober, p->gateway);
-	(void)write_fully(p->tap.fd, f.bytes, f.len);
+	(void)tap_send(&p->tap, (struct virtio_net_hdr){ 0 }, f.bytes, f.len);
 }
 
 void relay_probe_gateways(struct gate *g, struct gate_network *out)

@@ -186,6 +186,7 @@ src_remus_tpm_LDADD = $(REMUS_LIBS)
 tracklibdir = $(pkglibdir)
 tracklib_PROGRAMS = src/libremus-track.so
 src_libremus_track_so_SOURCES = \
+	src/gate/net/coalesce.c \
 	src/guest/unmap_slice.h \
 	src/guest/preload/block_preload.c \
 	src/guest/preload/block_preload.h \

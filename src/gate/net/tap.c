@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "bridge_vlan.h"
@@ -56,16 +57,17 @@ static void set_name(struct ifreq *ifr, const char *name)
 	memcpy(ifr->ifr_name, name, strlen(name)); /* checked: shorter */
 }
 
-static int attach(int fd, const char *name, char *err, size_t err_bytes)
+static int attach(const struct tap *t, char *err, size_t err_bytes)
 {
+	const char *name = t->name;
 	struct ifreq ifr;
 	int rc;
 
 	set_name(&ifr, name);
 	/* EXCL: an existing interface would be somebody else's, and might be
 	 * persistent, that is, outlive us. */
-	ifr.ifr_flags = (short)(IFF_TAP | IFF_NO_PI | IFF_TUN_EXCL);
-	if (ioctl(fd, TUNSETIFF, &ifr) == 0)
+	ifr.ifr_flags = (short)(IFF_TAP | IFF_NO_PI | IFF_TUN_EXCL | (t->offload ? IFF_VNET_HDR : 0));
+	if (ioctl(t->fd, TUNSETIFF, &ifr) == 0)
 		return 0;
 	rc = -errno;
 	if (rc == -EBUSY || if_nametoindex(name) != 0)
@@ -264,7 +266,7 @@ int tap_recreate(struct tap *t, char *err, size_t err_bytes)
 		return strcmp(ifr.ifr_name, t->name) == 0 ? 0 :
 		       set_err(err, err_bytes, -ENODEV, "tap '%s' was renamed: ip link set %s name "
 			       "%s", t->name, ifr.ifr_name, t->name);
-	rc = attach(t->fd, t->name, err, err_bytes);
+	rc = attach(t, err, err_bytes);
 	return rc < 0 ? rc : set_err(err, err_bytes, 1, "%s was deleted", t->name);
 }
 
@@ -285,7 +287,7 @@ int tap_open(struct tap *t, const struct vm_nic *nic, char *err,
 {
 	int rc;
 
-	*t = (struct tap){ .fd = -1 };
+	*t = (struct tap){ .fd = -1, .offload = nic->offload };
 	rc = tap_name_check(nic->tap, "tap", err, err_bytes);
 	if (rc == 0 && nic->bridge[0] != '\0')
 		rc = tap_name_check(nic->bridge, "bridge", err, err_bytes);
@@ -297,10 +299,35 @@ int tap_open(struct tap *t, const struct vm_nic *nic, char *err,
 		return set_err(err, err_bytes, -errno,
 			       "tap '%s': /dev/net/tun: %s", t->name,
 			       strerror(errno));
-	rc = attach(t->fd, t->name, err, err_bytes);
+	rc = attach(t, err, err_bytes);
 	if (rc == 0)
 		rc = tap_rejoin(t, nic, err, err_bytes);
 	if (rc < 0)
 		tap_close(t);
 	return rc;
+}
+
+int tap_send(const struct tap *t, struct virtio_net_hdr header, const void *packet, size_t bytes)
+{
+	const struct iovec parts[] = { { &header, sizeof(header) }, { (void *)(uintptr_t)packet, bytes } };
+	ssize_t n;
+
+	do
+		n = t->offload ? writev(t->fd, parts, 2) : write(t->fd, packet, bytes);
+	while (n < 0 && errno == EINTR);
+	return n < 0 ? -errno : 0;
+}
+
+/* Without TUNSETOFFLOAD the kernel has segmented the frame and completed its checksum
+ * (set_offload() in drivers/net/tun.c), so the header has no news. */
+ssize_t tap_receive(const struct tap *t, void *frame, size_t bytes)
+{
+	struct virtio_net_hdr header;
+	const struct iovec parts[] = { { &header, sizeof(header) }, { frame, bytes } };
+	ssize_t n;
+
+	if (!t->offload)
+		return read(t->fd, frame, bytes);
+	n = readv(t->fd, parts, 2);
+	return n <= 0 ? n : n - (ssize_t)sizeof(header);
 }

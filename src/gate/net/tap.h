@@ -3,21 +3,24 @@
 #ifndef REMUS_TAP_H
 #define REMUS_TAP_H
 
+#include <linux/virtio_net.h>
 #include <net/if.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 #include "vm_config.h"
 
 struct tap {
 	char name[IFNAMSIZ];
 	int fd; /* -1: none */
+	bool offload; /* tap_send() takes joined segments */
 	char ovs[IFNAMSIZ]; /* bridge of Open vSwitch that has it; "": none */
 };
 
 /* Make the TAP nic->tap (it must not exist yet), join it to nic->bridge unless that is "",
  * as a port of nic->vlan unless that is 0, and set it up.  The bridge is one of the kernel
  * or of Open vSwitch.  It keeps its MTU and its address, which would follow from its ports'.
- * Frames are raw Ethernet: no packet information, no offloads.  The interface is not
+ * The interface is not
  * persistent: when the descriptor goes, for whatever reason, the kernel removes it (S7).
  *
  * 0, and t->fd is non-blocking and close-on-exec; or -errno with a line in `err` that names
@@ -26,6 +29,11 @@ int tap_open(struct tap *t, const struct vm_nic *nic, char *err,
 	     size_t err_bytes);
 /* One that is not open is allowed. */
 void tap_close(struct tap *t);
+
+/* One Ethernet frame; or with t->offload, a packet of coalesce.h.  0 or -errno. */
+int tap_send(const struct tap *t, struct virtio_net_hdr header, const void *packet, size_t bytes);
+/* As read(): one complete Ethernet frame. */
+ssize_t tap_receive(const struct tap *t, void *frame, size_t bytes);
 
 /* Repairs.  Each may block (links.h, ovs.h), may be called by another thread than the one that uses
  * t->fd, and returns -errno with a line in `err` on failure.  `err` is left alone when it

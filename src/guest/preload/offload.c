@@ -2,61 +2,15 @@
 #include "offload.h"
 
 #include <linux/if_ether.h>
-#include <netinet/in.h>
-#include <string.h>
 
-#define IPV4_BYTES 20
-#define IPV6_BYTES 40
-#define TCP_BYTES 20
+#include "packet_fields.h"
+
 #define UDP_BYTES 8
 #define FRAGMENT_BYTES 8
 #define TCP_FIN_PSH 0x09
 #define TCP_CWR 0x80
 #define IPV4_MORE_FRAGMENTS 0x2000
 #define SEGMENT_BYTES_MIN 8
-
-static size_t get16(const uint8_t *p)
-{
-	return (size_t)p[0] << 8 | p[1];
-}
-
-static void put16(uint8_t *p, size_t value)
-{
-	p[0] = (uint8_t)(value >> 8);
-	p[1] = (uint8_t)value;
-}
-
-static void put32(uint8_t *p, size_t value)
-{
-	put16(p, value >> 16);
-	put16(p + 2, value);
-}
-
-/* RFC 1071: the sum may be taken in the host's byte order, and in wider words. */
-static uint64_t sum(const uint8_t *p, size_t bytes)
-{
-	uint64_t all = 0;
-	uint32_t word;
-
-	for (; bytes >= sizeof(word); p += sizeof(word), bytes -= sizeof(word)) {
-		memcpy(&word, p, sizeof(word));
-		all += word;
-	}
-	word = 0;
-	memcpy(&word, p, bytes);
-	return all + word;
-}
-
-/* In UDP, zero would mean that there is none. */
-static void put_checksum(uint8_t *p, uint64_t all)
-{
-	uint16_t result;
-
-	while (all > UINT16_MAX)
-		all = (all & UINT16_MAX) + (all >> 16);
-	result = all == UINT16_MAX ? UINT16_MAX : (uint16_t)~all;
-	memcpy(p, &result, sizeof(result));
-}
 
 /* The guest has put the sum of the pseudo-header into the field. */
 static bool complete_checksum(const struct offload *o, const struct virtio_net_hdr *h)
@@ -150,36 +104,20 @@ static void make_segment(const struct offload *o, struct offload_frame *f, size_
 	uint8_t *ip = f->head + o->ip_at, *transport = f->head + o->transport_at;
 	size_t head_bytes = o->payload_at - o->transport_at, bytes = head_bytes + f->payload_bytes;
 	bool udp = o->kind == OFFLOAD_GSO_UDP_L4;
-	uint8_t *checksum = transport + (udp ? 6 : 16);
+	uint8_t *checksum = transport + (udp ? 6 : TCP_CHECKSUM_AT);
 
 	if (!o->ipv6)
 		put16(ip + 4, get16(ip + 4) + i);
 	if (udp) {
 		put16(transport + 4, bytes);
 	} else {
-		put32(transport + 4,
-		      (get16(transport + 4) << 16 | get16(transport + 6)) + i * o->segment_bytes);
+		put32(transport + 4, get32(transport + 4) + i * o->segment_bytes);
 		transport[13] &= (uint8_t) ~((last ? 0 : TCP_FIN_PSH) | (i == 0 ? 0 : TCP_CWR));
 	}
 	put16(checksum, 0);
-	put_checksum(checksum, (o->ipv6 ? sum(ip + 8, 32) : sum(ip + 12, 8)) +
-				       htons(udp ? IPPROTO_UDP : IPPROTO_TCP) +
-				       htons((uint16_t)bytes) + sum(transport, head_bytes) +
-				       sum(f->payload, f->payload_bytes));
-}
-
-static void finish_ip(const struct offload *o, struct offload_frame *f)
-{
-	size_t bytes = f->head_bytes - o->ip_at + f->payload_bytes;
-	uint8_t *ip = f->head + o->ip_at;
-
-	if (o->ipv6) {
-		put16(ip + 4, bytes - IPV6_BYTES);
-		return;
-	}
-	put16(ip + 2, bytes);
-	put16(ip + 10, 0);
-	put_checksum(ip + 10, sum(ip, o->transport_at - o->ip_at));
+	put_checksum(checksum,
+		     sum_pseudo_header(ip, o->ipv6, udp ? IPPROTO_UDP : IPPROTO_TCP, bytes) +
+			     sum(transport, head_bytes) + sum(f->payload, f->payload_bytes));
 }
 
 void offload_frame(const struct offload *o, size_t i, uint32_t packet_id, struct offload_frame *f)
@@ -197,5 +135,5 @@ void offload_frame(const struct offload *o, size_t i, uint32_t packet_id, struct
 		make_fragment(o, f, offset, last, packet_id);
 	else
 		make_segment(o, f, i, last);
-	finish_ip(o, f);
+	put_ip_length(f->head + o->ip_at, o->ipv6, f->head_bytes - o->ip_at + f->payload_bytes);
 }

@@ -20,6 +20,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "coalesce.h"
 #include "offload.h"
 #include "pause/sink.h"
 
@@ -38,6 +39,7 @@ int tap_close(int fd) REPLACES("close");
 static struct tap {
 	atomic_int fd1; /* plus 1; 0: free */
 	int header_bytes;
+	unsigned int offloads; /* TUN_F_*: what the guest takes */
 	uint32_t packets;
 	/* Of a packet for which the socket had no room.  QEMU offers it again, or drops it. */
 	size_t frames_sent;
@@ -67,6 +69,7 @@ static struct tap *add_if_socket(int fd)
 	    type != SOCK_DGRAM)
 		return NULL;
 	t->header_bytes = sizeof(struct virtio_net_hdr);
+	t->offloads = 0;
 	t->frames_sent = 0;
 	t->fd1 = fd + 1;
 	return t;
@@ -90,7 +93,10 @@ static bool answer(struct tap *t, uint32_t request, void *arg)
 		t->header_bytes = *number;
 		return true;
 	case TUNSETOFFLOAD:
-		return ((uint32_t)(uintptr_t)arg & ~KNOWN_OFFLOADS) == 0;
+		if (((uint32_t)(uintptr_t)arg & ~KNOWN_OFFLOADS) != 0)
+			return false;
+		t->offloads = (uint32_t)(uintptr_t)arg;
+		return true;
 	default:
 		return request == TUNSETSNDBUF;
 	}
@@ -111,17 +117,40 @@ bool tap_ioctl(int fd, unsigned long request, void *arg, int *result)
 	return true;
 }
 
-/* A header of zeroes leaves the checksums to the guest. */
+/* A frame that is not taken stays in the socket, for QEMU reads only while that is readable. */
+static bool take_segment(int fd, struct coalesce *c)
+{
+	uint8_t head[COALESCE_HEAD_MAX];
+	struct iovec parts[] = { { head, c->head_bytes },
+				 { c->packet + c->bytes, c->segment_bytes } };
+	struct msghdr m = { .msg_iov = parts, .msg_iovlen = 2 };
+	ssize_t n = recvmsg(fd, &m, MSG_DONTWAIT | MSG_PEEK | MSG_TRUNC);
+
+	return n > 0 && coalesce_add(c, head, (size_t)n) && recv(fd, head, 0, MSG_DONTWAIT) == 0;
+}
+
 ssize_t tap_read(int fd, void *data, size_t bytes)
 {
 	const struct tap *t = find(fd);
+	struct virtio_net_hdr header;
+	struct coalesce c;
+	uint8_t *packet;
 	ssize_t n;
 
 	if (t == NULL || bytes < HEADER_BYTES_MAX)
 		return syscall(SYS_read, fd, data, bytes);
+	packet = (uint8_t *)data + t->header_bytes;
+	bytes -= (size_t)t->header_bytes;
+	n = recv(fd, packet, bytes, 0);
+	if (n <= 0)
+		return n;
+	coalesce_begin(&c, packet, (size_t)n, bytes >= COALESCE_BYTES_MAX ? t->offloads : 0);
+	while (coalesce_is_open(&c) && take_segment(fd, &c))
+		continue;
+	header = coalesce_end(&c);
 	memset(data, 0, (size_t)t->header_bytes);
-	n = recv(fd, (char *)data + t->header_bytes, bytes - (size_t)t->header_bytes, 0);
-	return n <= 0 ? n : n + t->header_bytes;
+	memcpy(data, &header, sizeof(header));
+	return (ssize_t)c.bytes + t->header_bytes;
 }
 
 /* False with errno. */

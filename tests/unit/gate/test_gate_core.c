@@ -46,7 +46,7 @@ struct world {
 	bool full; /* the outside refuses */
 };
 
-static int on_output(void *ctx, unsigned int card, const void *frame, size_t len)
+static int one_leaves(void *ctx, unsigned int card, const void *frame, size_t len)
 {
 	struct world *w = ctx;
 	struct sent s;
@@ -61,6 +61,17 @@ static int on_output(void *ctx, unsigned int card, const void *frame, size_t len
 		return -1;
 	w->left++;
 	return 0;
+}
+
+static int on_output(void *ctx, unsigned int card, const void *frame, size_t len)
+{
+	struct world *w = ctx;
+	const struct frame *f = NULL;
+	int n = one_leaves(w, card, frame, len);
+
+	for (; n >= 0 && rand() % 4 > 0 && (f = gate_core_follower(&w->core, f)) != NULL; n++)
+		one_leaves(w, card, f->data, f->len);
+	return n;
 }
 
 static uint64_t now_of(void *ctx)

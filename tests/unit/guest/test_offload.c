@@ -7,9 +7,11 @@
 /* after those four */
 #include <cmocka.h>
 
+#include <linux/if_tun.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "coalesce.h"
 #include "offload.h"
 
 #define PAYLOAD 5001
@@ -128,12 +130,135 @@ static void frames_stay_inside_any_packet(void **state)
 	}
 }
 
+/* ---- towards the guest ---- */
+
+#define ALL_OFFLOADS (TUN_F_CSUM | TUN_F_TSO4 | TUN_F_TSO6)
+#define FRAMES 50
+
+static struct frame {
+	uint8_t at[COALESCE_HEAD_MAX + SEGMENT];
+	size_t bytes;
+} sent[FRAMES];
+static uint8_t stream[FRAMES * SEGMENT], joined[COALESCE_BYTES_MAX];
+
+static struct frame flat(const struct offload *o, size_t i)
+{
+	struct offload_frame f;
+	struct frame out = { 0 };
+
+	offload_frame(o, i, 0, &f);
+	memcpy(out.at, f.head, f.head_bytes);
+	memcpy(out.at + f.head_bytes, f.payload, f.payload_bytes);
+	out.bytes = f.head_bytes + f.payload_bytes;
+	return out;
+}
+
+/* Fills `sent` with the segments of a packet, of which the last has PSH. */
+static struct offload send_stream(bool ipv6, size_t bytes)
+{
+	struct virtio_net_hdr h =
+		make(ipv6 ? VIRTIO_NET_HDR_GSO_TCPV6 : VIRTIO_NET_HDR_GSO_TCPV4, ipv6);
+	struct offload o;
+	size_t frames;
+
+	memcpy(stream, packet + 4, sizeof(packet) - 4); /* without the VLAN tag */
+	h.csum_start -= 4;
+	memcpy(stream + 14 + 6, ipv6 ? "\6\x40\0\0" : "\x40\0\x40\6", 5);
+	stream[h.csum_start + 13] = 0x18;
+	frames = offload_begin(&o, &h, stream, bytes);
+	memset(sent, 0, sizeof(sent));
+	for (size_t i = 0; i < frames; i++)
+		sent[i] = flat(&o, i);
+	return o;
+}
+
+/* The number of frames in the first packet.  Segmentation must give them back. */
+static size_t join(unsigned int offloads)
+{
+	struct virtio_net_hdr h;
+	struct coalesce c;
+	struct offload o;
+	size_t n = 1;
+
+	coalesce_begin(&c, memcpy(joined, sent[0].at, sent[0].bytes), sent[0].bytes, offloads);
+	for (; coalesce_is_open(&c); n++) {
+		memcpy(joined + c.bytes, sent[n].at + c.head_bytes, c.segment_bytes);
+		if (!coalesce_add(&c, sent[n].at, sent[n].bytes))
+			break;
+	}
+	h = coalesce_end(&c);
+	assert_int_equal(offload_begin(&o, &h, joined, c.bytes), n);
+	for (size_t i = 0; i < n; i++) {
+		struct frame back = flat(&o, i);
+
+		assert_int_equal(back.bytes, sent[i].bytes);
+		assert_memory_equal(back.at, sent[i].at, back.bytes);
+	}
+	return n;
+}
+
+static void segments_are_joined(void **state)
+{
+	(void)state;
+	for (int ipv6 = 0; ipv6 < 2; ipv6++) {
+		size_t tcp_at = send_stream(ipv6, PAYLOAD).transport_at, bytes = PAYLOAD - tcp_at;
+		const uint8_t *ip = joined + 14;
+
+		assert_int_equal(join(ALL_OFFLOADS), 4);
+		assert_int_equal(ipv6 ? word(ip + 4) : word(ip + 2) - 20, bytes);
+		assert_int_equal(word(joined + tcp_at + 16) % 0xffff,
+				 ((ipv6 ? sum(ip + 8, 32) : sum(ip + 12, 8)) + 6 + bytes) % 0xffff);
+		assert_int_equal(join(TUN_F_CSUM | (ipv6 ? TUN_F_TSO4 : TUN_F_TSO6)), 1);
+		assert_int_equal(join(TUN_F_TSO4 | TUN_F_TSO6), 1);
+		send_stream(ipv6, sizeof(stream));
+		assert_int_equal(join(ALL_OFFLOADS), COALESCE_BYTES_MAX / SEGMENT);
+	}
+}
+
+static void a_damaged_segment_is_left_to_the_guest(void **state)
+{
+	(void)state;
+	for (size_t n = 0; n < 4; n++) {
+		struct frame *f = &sent[n / 2 * 2];
+
+		send_stream(n % 2, PAYLOAD);
+		for (size_t bit = 0; bit < 1600; bit++) {
+			f->at[bit / 8] ^= 1 << bit % 8;
+			assert_int_equal(join(ALL_OFFLOADS), n / 2 + 1);
+			f->at[bit / 8] ^= 1 << bit % 8;
+		}
+		while (--f->bytes > 0)
+			assert_int_equal(join(ALL_OFFLOADS), n / 2 + 1);
+	}
+}
+
+static void only_the_next_segment_is_joined(void **state)
+{
+	static const size_t fields[] = { 0, 2, 4, 8, 13, 14, 18, 31 }; /* of TCP's header */
+	struct offload o = send_stream(false, PAYLOAD);
+
+	(void)state;
+	for (size_t i = 0; i < 4; i++) {
+		sent[2] = flat(&o, i);
+		assert_int_equal(join(ALL_OFFLOADS), i == 2 ? 4 : 2);
+	}
+	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields); i++) {
+		stream[o.transport_at + fields[i]] ^= 4;
+		sent[2] = flat(&o, 2);
+		assert_int_equal(join(ALL_OFFLOADS), 2);
+		stream[o.transport_at + fields[i]] ^= 4;
+	}
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(segments_are_valid),
 		cmocka_unit_test(fragments_follow_each_other),
 		cmocka_unit_test(frames_stay_inside_any_packet),
+		cmocka_unit_test(segments_are_joined),
+		cmocka_unit_test(a_damaged_segment_is_left_to_the_guest),
+		cmocka_unit_test(only_the_next_segment_is_joined),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
