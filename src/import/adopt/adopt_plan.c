@@ -21,6 +21,7 @@ static int write_hardware(struct adopt *a, struct import_machine *m, const char 
 	int rc;
 
 	snprintf(from, sizeof(from), "domain %s", a->ctl.vm);
+	m->adopted = true;
 	rc = import_here(m, from, strdup(xml), strlen(xml), ERR(a));
 	if (rc < 0)
 		return a->err[0] != '\0' ? rc : ADOPT_FAIL(a, rc, "the domain cannot be protected");

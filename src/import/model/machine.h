@@ -68,6 +68,7 @@ struct import_machine {
 	const struct import_host *host; /* NULL: the text is all there is */
 	char *tpm_state;		/* with `host`: the file that the caller copies; NULL */
 	bool live;	   /* set by the caller: the guest runs, and its hardware must stay as it is */
+	bool adopted;	   /* set by the caller: all nodes know the options of this version */
 	bool emulated;	   /* by TCG */
 	char name[VM_NAME_MAX + 1];
 	struct import_lines about; /* the owner's own words, for comments */

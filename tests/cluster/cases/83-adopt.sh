@@ -149,6 +149,7 @@ case_adopt_fails() {
 	on alpha pcs resource enable web
 	trio_settled
 	not grep virtio-balloon "$(host_dir "$P" etc)/web.conf"
+	grep -q '^nic.* offload=on' "$(host_dir "$P" etc)/web.conf"
 	[ "$(vm_last_shutdown web)" = clean ]
 	ctl_says "$P" 0 "done: protected" move web --to "$SPARE"
 	cluster_stop
