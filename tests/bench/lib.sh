@@ -205,7 +205,7 @@ guest_up() {
 	server_image
 	server_hosts
 	[ "$1" = small ] || lines=("${SERVER_LINES[@]}")
-	pair_up 128 "" "${lines[@]}" "${@:2}"
+	pair_up "${GUEST_MB:-128}" "" "${lines[@]}" "${@:2}"
 }
 
 hosts_with() { # ROOT

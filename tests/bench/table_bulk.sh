@@ -17,11 +17,13 @@ bulk_rate() { # GUEST'S CLIENT'S: the operand of each side's dd; prints MB/s
 
 bulk_measure() { # NIC PROTECTION
 	step "$*"
-	echo "$1 $2 $(bulk_rate if=/dev/zero of=/dev/null) $(bulk_rate of=/dev/null if=/dev/zero)"
+	echo "$(bulk_rate if=/dev/zero of=/dev/null) $(bulk_rate of=/dev/null if=/dev/zero)" \
+		>>"$LAB_DIR/$1-$2.rates"
 }
 
 bulk_all() {
-	local offload
+	# shellcheck disable=SC2034 # for guest_up
+	local offload GUEST_MB=1024 # with less, Linux has smaller TCP windows
 	for offload in off on; do
 		VM_NIC="offload=$offload" guest_up small "interval = auto"
 		qemu_words alpha | sed 's/^tap,id=net0/dgram,id=net0/' >"$LAB_DIR/words"
@@ -36,17 +38,22 @@ bulk_all() {
 }
 
 table_bulk() {
-	local nic by out in all_out all_in
+	local nic by out in i rounds=3
+	[ "$QUICK" = false ] || rounds=1
 	lab_once
 	table bulk "One TCP connection, MB/s" "nic|NIC|-" "by|protection|-" \
 		"out|from the guest|0" "out_share|share|2" "in|to the guest|0" "in_share|share|2"
-	bulk_all >"$LAB_DIR/rates"
-	read -r _ _ all_out all_in < <(tail -n 1 "$LAB_DIR/rates")
-	while read -r nic by out in; do
-		row nic="$nic" by="$by" out="$out" in="$in" out_share="$(calc "$out / $all_out")" \
-			in_share="$(calc "$in / $all_in")"
-	done <"$LAB_DIR/rates"
-	note "plain: QEMU on a TAP device, with all offloads. One run of $BULK_S s each."
+	for ((i = 0; i < rounds; i++)); do
+		bulk_all
+	done
+	while read -r nic by; do
+		out=$(median "$LAB_DIR/$nic-$by.rates" 1) in=$(median "$LAB_DIR/$nic-$by.rates" 2)
+		row nic="$nic" by="$by" out="$out" in="$in" \
+			out_share="$(calc "$out / $(median "$LAB_DIR/plain-none.rates" 1)")" \
+			in_share="$(calc "$in / $(median "$LAB_DIR/plain-none.rates" 2)")"
+	done < <(printf '%s\n' "plain none" offload={off,on}\ {none,auto})
+	note "plain: QEMU on a TAP device, with all offloads and without vhost. The guest has 1 GB." \
+		"The data is zeroes. Medians of $rounds runs of $BULK_S s, in turns."
 	load_note
 	table_end
 }
