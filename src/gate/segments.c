@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "packet_fields.h"
+
 #define ETHER_BYTES 14
 #define ETHERTYPE_IPV4 0x0800
 #define ETHERTYPE_IPV6 0x86dd
@@ -34,11 +36,6 @@ struct segment {
 	const uint8_t *tcp;
 	size_t tcp_bytes; /* header and data */
 };
-
-static unsigned int get16(const uint8_t *p)
-{
-	return (unsigned int)p[0] << 8 | p[1];
-}
 
 static bool parse_ipv4(const uint8_t *ip, size_t len, struct segment *out)
 {

@@ -50,7 +50,7 @@ void coalesce_begin(struct coalesce *c, uint8_t *packet, size_t bytes, unsigned 
 	c->ipv6 = c->tcp_at == ETH_HLEN + IPV6_BYTES;
 	c->head_bytes = c->tcp_at + (size_t)(packet[c->tcp_at + 12] >> 4) * 4;
 	c->segment_bytes = bytes - c->head_bytes;
-	if (c->head_bytes >= c->tcp_at + TCP_BYTES &&
+	if (c->head_bytes >= c->tcp_at + TCP_BYTES && packet[c->tcp_at + TCP_FLAGS_AT] == TCP_ACK &&
 	    is_intact(c, packet, packet + c->head_bytes, c->segment_bytes))
 		c->segments = 1;
 }

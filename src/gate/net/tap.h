@@ -20,8 +20,8 @@ struct tap {
 /* Make the TAP nic->tap (it must not exist yet), join it to nic->bridge unless that is "",
  * as a port of nic->vlan unless that is 0, and set it up.  The bridge is one of the kernel
  * or of Open vSwitch.  It keeps its MTU and its address, which would follow from its ports'.
- * The interface is not
- * persistent: when the descriptor goes, for whatever reason, the kernel removes it (S7).
+ * The interface is not persistent: when the descriptor goes, for whatever reason, the kernel
+ * removes it (S7).
  *
  * 0, and t->fd is non-blocking and close-on-exec; or -errno with a line in `err` that names
  * the interface, and nothing stays behind. */
