@@ -84,7 +84,7 @@ static int fill_for_witnesses(struct parse *p)
 	if (!config_given(p, "link_timeout") && !config_given(p, "heartbeat")) {
 		c->heartbeat_ms = c->node_witnesses ? 20 : 30;
 		c->link_timeout_ms = c->node_witnesses ? 100 : 150;
-		c->link_stall_ms = c->node_witnesses ? 1500 : 0;
+		c->link_stall_ms = 1500;
 	}
 	if (!config_given(p, "output_timeout"))
 		c->output_timeout_ms = 2000;

@@ -64,6 +64,18 @@ until ctl a start vm1 2>"$dir/said"; do
 done
 protected a
 
+step "a node that stalls for longer than link_timeout is not lost, nor are both"
+committed_after() { [ "$(value a epoch_committed)" -gt "$1" ]; }
+for stalled in "${pid[b]}" "${pid[a]}" "${pid[a]} ${pid[b]}"; do
+	read -ra ids <<<"$stalled"
+	kill -STOP "${ids[@]}"
+	sleep 0.3 # the fault itself
+	kill -CONT "${ids[@]}"
+	await committed_after $(($(value a epoch_committed) + 5))
+	! grep "silent for" "$dir"/[ab].log || fail "the link was given up"
+	until_is a state protected
+done
+
 step "remusd is killed: the guest goes on at the other node, and is protected again"
 crash a
 until_is b state active
