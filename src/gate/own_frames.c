@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "packet_fields.h"
+
 #define SHORTEST_FRAME 60
 #define PUT(f, ...) \
 	put(f, (const uint8_t[]){ __VA_ARGS__ }, sizeof((const uint8_t[]){ __VA_ARGS__ }))
@@ -36,24 +38,6 @@ static struct own_frame padded(struct own_frame f)
 	return f;
 }
 
-static uint32_t sum_of(const uint8_t *p, size_t even_bytes)
-{
-	uint32_t sum = 0;
-
-	for (size_t i = 0; i < even_bytes; i += 2)
-		sum += (uint32_t)p[i] << 8 | p[i + 1];
-	return sum;
-}
-
-/* RFC 1071. */
-static void set_checksum(uint8_t *at, uint32_t sum)
-{
-	while (sum > 0xffff)
-		sum = (sum & 0xffff) + (sum >> 16);
-	at[0] = (uint8_t)(~sum >> 8);
-	at[1] = (uint8_t)~sum;
-}
-
 struct own_frame own_frame_announcement(const struct address *from)
 {
 	struct own_frame f = begin(broadcast, from->source, from);
@@ -74,8 +58,8 @@ struct own_frame own_frame_igmp_query(const struct address *in)
 	PUT(&f, 0x46, 0xc0, 0, 36, 0, 0, 0x40, 0, 1, 2, 0, 0); /* TTL 1, IGMP */
 	PUT(&f, 0, 0, 0, 0, 224, 0, 0, 1, 0x94, 4, 0, 0);      /* addresses, router alert */
 	PUT(&f, 0x11, 1, 0, 0, 0, 0, 0, 0, 2, 125, 0, 0);      /* the default QRV and QQIC */
-	set_checksum(ip + 10, sum_of(ip, 24));
-	set_checksum(igmp + 2, sum_of(igmp, 12));
+	put_checksum(ip + 10, sum(ip, 24));
+	put_checksum(igmp + 2, sum(igmp, 12));
 	return padded(f);
 }
 
@@ -92,7 +76,7 @@ struct own_frame own_frame_mld_query(const struct address *in)
 	PUT(&f, 130, 0, 0, 0, 0, 100, 0, 0);
 	f.len += 16; /* all groups */
 	PUT(&f, 2, 125, 0, 0);
-	set_checksum(mld + 2, sum_of(ip + 8, 32) + 28 + 58 + sum_of(mld, 28));
+	put_checksum(mld + 2, sum_pseudo_header(ip, true, IPPROTO_ICMPV6, 28) + sum(mld, 28));
 	return f;
 }
 
