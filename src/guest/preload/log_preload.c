@@ -37,7 +37,6 @@ typedef void (*on_cpu_fn)(void *cpu, void *data);
 IMPORTED bool tcg_allowed;
 IMPORTED bool runstate_is_running(void);
 IMPORTED void *qemu_add_vm_change_state_handler(void (*fn)(void *, bool, int), void *opaque);
-IMPORTED void *qemu_get_cpu(int index);
 IMPORTED void run_on_cpu(void *cpu, on_cpu_fn fn, void *data);
 IMPORTED void async_run_on_cpu(void *cpu, on_cpu_fn fn, void *data);
 IMPORTED void tlb_reset_dirty(void *cpu, uintptr_t host, uintptr_t bytes);

@@ -28,6 +28,18 @@ void rpc_serve(enum rpc_call call, rpc_serve_fn fn);
  * comes soon, `let_go` has to do that. */
 void rpc_hold_main_loop(void (*let_go)(void));
 
+IMPORTED void *qemu_get_cpu(int index);
+
+/* A machine has at least one. */
+static inline int count_vcpus(void)
+{
+	int n = 1;
+
+	while (qemu_get_cpu(n) != NULL)
+		n++;
+	return n;
+}
+
 /* QEMU's big lock. */
 bool big_lock_is_exported(void);
 void big_lock(void);

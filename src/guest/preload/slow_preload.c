@@ -34,7 +34,6 @@
 #define LOOK_NS 500000
 #define SLICE_SIGNAL (SIGRTMIN + 5) /* QEMU uses no real-time signal */
 
-IMPORTED void *qemu_get_cpu(int index);
 /* `data` is a union of a pointer and integers, which is passed as a pointer is. */
 IMPORTED void async_run_on_cpu(void *cpu, void (*fn)(void *cpu, void *data), void *data);
 IMPORTED void run_on_cpu(void *cpu, void (*fn)(void *cpu, void *data), void *data);
@@ -254,10 +253,8 @@ static int prepare(void)
 {
 	const struct sigaction action = { .sa_sigaction = on_signal,
 					  .sa_flags = SA_SIGINFO | SA_RESTART };
-	int n = 1;
+	int n = count_vcpus();
 
-	while (qemu_get_cpu(n) != NULL)
-		n++;
 	vcpus = calloc((size_t)n, sizeof(*vcpus));
 	if (vcpus == NULL || sem_init(&some_due, 0, 0) < 0 ||
 	    sigaction(SLICE_SIGNAL, &action, NULL) < 0)

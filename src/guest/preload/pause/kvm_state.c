@@ -15,6 +15,7 @@
 #include <linux/kvm.h>
 #include <sched.h>
 #include <semaphore.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,7 +26,6 @@
 #define THREADS_MAX 8
 
 IMPORTED bool kvm_allowed;
-IMPORTED void *qemu_get_cpu(int index);
 IMPORTED void cpu_synchronize_state(void *cpu);
 IMPORTED void run_on_cpu(void *cpu, void (*fn)(void *cpu, void *data), void *data);
 IMPORTED int kvm_arch_get_registers(void *cpu, void **error); /* before 9.2 without the second */
@@ -110,8 +110,16 @@ static void start_helpers(void)
 		threads = CPU_COUNT(&set);
 	if (vcpus / VCPUS_PER_THREAD < threads)
 		threads = vcpus / VCPUS_PER_THREAD;
-	while (helpers + 1 < threads && preload_thread("remus-vcpus", help) == 0)
-		helpers++;
+	for (; helpers + 1 < threads; helpers++) {
+		int rc = preload_thread("remus-vcpus", help);
+
+		if (rc < 0) {
+			fprintf(stderr,
+				"libremus-track: only %d of %d threads read the vCPUs: %s\n",
+				helpers + 1, threads, strerror(-rc));
+			return;
+		}
+	}
 }
 
 /* ---- reading ---- */
@@ -119,13 +127,11 @@ static void start_helpers(void)
 /* remusd neither adds nor removes a vCPU. */
 static bool begin(void)
 {
-	int n = 1;
+	int n = count_vcpus();
 
 	if (!cpu_synchronize_state || !run_on_cpu || sem_init(&work, 0, 0) < 0 ||
 	    sem_init(&finished, 0, 0) < 0)
 		return false;
-	while (qemu_get_cpu(n) != NULL)
-		n++;
 	all = calloc((size_t)n, sizeof(*all));
 	if (all == NULL)
 		return false;

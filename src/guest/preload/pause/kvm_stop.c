@@ -18,7 +18,6 @@
 #define STOP_NS 5000000
 
 IMPORTED bool kvm_allowed;
-IMPORTED void *qemu_get_cpu(int index);
 IMPORTED void qemu_clock_enable(int clock, bool enabled);
 IMPORTED void async_run_on_cpu(void *cpu, void (*fn)(void *cpu, void *data), void *data);
 IMPORTED void cpu_stop_current(void);
@@ -56,13 +55,12 @@ static void ask_to_stop(int vcpus)
 
 bool kvm_state_stop_vcpus(void)
 {
-	int vcpus = 0;
+	int vcpus;
 
 	if (!&kvm_allowed || !kvm_allowed || !qemu_clock_enable || !async_run_on_cpu ||
 	    !cpu_stop_current || !big_lock_is_exported() || sem_init(&all_stop, 0, 0) < 0)
 		return false;
-	while (qemu_get_cpu(vcpus) != NULL)
-		vcpus++;
+	vcpus = count_vcpus();
 	ask_to_stop(vcpus);
 	sem_destroy(&all_stop);
 	qemu_clock_enable(QEMU_CLOCK_VIRTUAL, false);

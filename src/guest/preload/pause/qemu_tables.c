@@ -20,7 +20,6 @@ union word {
 
 IMPORTED const union word vmstate_cpu_common[];
 IMPORTED const char vmstate_info_uint8[], vmstate_info_uint32[], vmstate_info_buffer[];
-IMPORTED void *qemu_get_cpu(int index);
 
 /* ---- the list ---- */
 

@@ -19,7 +19,6 @@ IMPORTED void qmp_stop(void **error);
 IMPORTED bool runstate_is_running(void);
 IMPORTED void pause_all_vcpus(void);
 IMPORTED void resume_all_vcpus(void);
-IMPORTED void *qemu_get_cpu(int index);
 IMPORTED bool cpu_is_stopped(void *cpu);
 IMPORTED void cpu_disable_ticks(void);
 IMPORTED void cpu_enable_ticks(void);
