@@ -181,8 +181,8 @@ void disks_watch(void *data)
 		return;
 	if (store_ask_waits_ns(d->pulse) == 0)
 		store_ask(d->pulse, "waits", on_pulse, d);
-	/* One that is busy is asked when it has answered. */
-	if (store_ask_waits_ns(d->ask) == 0)
+	/* One that is busy is asked when it has answered; but a start waits for the first status. */
+	if (store_ask_waits_ns(d->ask) == 0 || (!d->ready && d->looks == 0))
 		ask_status(d);
 	if (d->writes == WRITES_THROUGH_SOON)
 		disks_ask_through(d);
