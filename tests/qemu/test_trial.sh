@@ -8,7 +8,10 @@ define tcg
 sed -i '/^interval/d' "$dir"/?/vm1.conf
 # What the trial's QEMU does is up to another file, so that remusd sees no upgrade.
 sed -i "2i [[ \$* != *share=off* ]] || . $dir/trial" "$dir/b/qemu"
-: >"$dir/trial"
+# A host without room for the guest's memory a second time.
+grep -qx 2 /proc/sys/vm/overcommit_memory ||
+	echo '[[ $* == *,reserve=off* ]] || exit 1' >"$dir/trial"
+touch "$dir/trial"
 pair
 eventually "the first trial" grep -q "trial succeeded" "$dir/b.log"
 wait_for a state protected

@@ -116,8 +116,9 @@ static void machine(struct qemu_words *w, const struct qemu_start *s)
 		qemu_option(w, "-object", "memory-backend-memfd,id=ram0,size=%" PRIu64 "M", mib);
 	else
 		qemu_option(w, "-object", "memory-backend-file,id=ram0,size=%" PRIu64
-			    "M,mem-path=/proc/self/fd/%d,share=%s%s", mib, QEMU_FD_RAM,
-			    s->trial ? "off" : "on", s->populate ? ",prealloc=on" : "");
+			    "M,mem-path=/proc/self/fd/%d,share=%s%s%s", mib, QEMU_FD_RAM,
+			    s->trial ? "off" : "on", s->populate ? ",prealloc=on" : "",
+			    s->unreserved ? ",reserve=off" : "");
 }
 
 static void control(struct qemu_words *w, const struct qemu_start *s)

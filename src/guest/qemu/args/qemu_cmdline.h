@@ -70,6 +70,7 @@ struct qemu_start {
 				 guest that runs already must be able to resume */
 	bool trial;    /* never to run: a private look at the memory, and no
 			  way out (qemu_trial.h) */
+	bool unreserved; /* with `trial`: the kernel sets no memory aside for that look */
 	bool dry;      /* with `trial`: it inherits nothing but its monitor, on standard input
 			  (qemu_dry_run.h) */
 };

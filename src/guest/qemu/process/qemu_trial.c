@@ -14,6 +14,7 @@
 #include "qemu_process.h"
 #include "qemu_tpm.h"
 #include "qmp.h"
+#include "read_file.h"
 #include "resting_timer.h"
 #include "util.h"
 
@@ -197,6 +198,17 @@ static int connect_to(struct qemu_trial *t, int fd)
 	return rc;
 }
 
+/* A trial writes few pages, but Linux would reserve its whole private mapping: on hugetlbfs, the
+ * guest's huge pages once more.  Under strict accounting QEMU refuses to do without
+ * (map_noreserve_effective() in util/mmap-alloc.c of 7.2, 10.0 and 11.1). */
+static bool may_skip_reservation(void)
+{
+	char mode[4];
+
+	return read_file_start(mode, sizeof(mode), "/proc/sys/vm/overcommit_memory") > 0 &&
+	       mode[0] != '2';
+}
+
 int qemu_trial_start(struct qemu_trial **out, const struct qemu_trial_start *s,
 		     char *err, size_t err_bytes)
 {
@@ -208,6 +220,7 @@ int qemu_trial_start(struct qemu_trial **out, const struct qemu_trial_start *s,
 	t->s = *s;
 	t->s.start.incoming = t->s.start.trial = true;
 	t->s.start.populate = false;
+	t->s.start.unreserved = may_skip_reservation();
 	qemu_load_init(&t->load, s->loop);
 	rc = qemu_load_open(&t->load);
 	if (rc == 0 && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0,
