@@ -65,7 +65,7 @@ table_ioeventfd() {
 		for mode in on off; do
 			ioeventfd_up "$mode" "$cpus" 0
 			protect
-			sleep "$seconds"
+			sleep $((3 * seconds)) # the first pauses, which check the library, are less than 1 %
 			for q in p50 p99; do
 				got[$mode-$q]=$(status_of alpha ".pause_us.$q")
 			done

@@ -33,25 +33,32 @@ workloads_up() { # LINE...
 	wait_until 60 workload_client /pgbin/pg_isready -h "$VM_IP" || give_up "no PostgreSQL"
 }
 
-workloads_qemu() { # GUEST INTERVALS LINE...
-	local works=(redis nginx pgbench build) interval
+# The host's speed drifts, so the guest is protected and unprotected in turns.
+workloads_qemu() { # GUEST WORKS INTERVALS LINE...
+	local works interval turn
+	read -ra works <<<"$2"
 	server_hosts
-	workloads_up "${@:3}"
+	workloads_up "${@:4}"
 	workloads_warm "${works[@]}"
-	workloads_measure "$1" none "${works[@]}"
-	protect
-	for interval in $2; do
-		host_exec alpha remusctl set "$VM" "interval=$interval" >/dev/null
-		workloads_measure "$1" "$interval" "${works[@]}"
-		vm_state_is alpha protected || give_up "no longer protected"
+	for ((turn = 0; turn < WORKLOAD_TURNS; turn++)); do
+		workloads_measure "$1" none "${works[@]}"
+		host_exec alpha remusctl protect "$VM" --on >/dev/null
+		protect
+		for interval in $3; do
+			host_exec alpha remusctl set "$VM" "interval=$interval" >/dev/null
+			workloads_measure "$1" "$interval" "${works[@]}"
+			vm_state_is alpha protected || give_up "no longer protected"
+		done
+		host_exec alpha remusctl protect "$VM" --off >/dev/null
 	done
 	pair_down
 }
 
-# The lines of one work together, each beside the first of them.
+# The lines of one work together, each beside the first of them; of turns, the one with the median rate.
 workloads_shares() {
-	jq -cs 'group_by(.on, .work)[] | .[0].rate as $all | .[] | .share = .rate / $all' \
-		"$ROWS" >"$ROWS.new"
+	jq -cs 'group_by(.on, .work)[] | map(.by) as $order |
+		group_by(.by as $by | $order | index($by)) | map(sort_by(.rate) | .[length / 2 | floor]) |
+		.[0].rate as $all | .[] | .share = .rate / $all' "$ROWS" >"$ROWS.new"
 	mv "$ROWS.new" "$ROWS"
 }
 
@@ -69,17 +76,24 @@ workloads_end() {
 	rows_of_cells
 	guest_image # the lab's own again
 	workloads_shares
-	note "One run of $WORKLOAD_S s each. rate: SETs, requests or transactions a second; files" \
-		"built an hour. share: of the unprotected rate."
+	note "Runs of $WORKLOAD_S s${WORKLOAD_TURNS:+, the median of $WORKLOAD_TURNS in turns}." \
+		"rate: SETs, requests or transactions a second; files built an hour." \
+		"share: of the unprotected rate."
 	load_note
 	table_end
 }
 
 table_workloads() {
-	local WORKLOAD_S=12
+	local WORKLOAD_S=4 WORKLOAD_TURNS=5 all="redis nginx pgbench build"
+	[ "$QUICK" = false ] || WORKLOAD_TURNS=1
+	release_build "$LAST_RELEASE"
 	workloads_begin workloads "Throughput of a guest, by checkpoint interval"
 	CELLS=$OUT/$TABLE.cells
-	workloads_qemu small "auto 25ms 100ms" 3>"$CELLS"
-	workloads_qemu server auto "${SERVER_LINES[@]}" 3>>"$CELLS"
+	workloads_qemu small "$all" "auto 25ms 100ms" 3>"$CELLS"
+	workloads_qemu server "$all" auto "${SERVER_LINES[@]}" 3>>"$CELLS"
+	hosts_with "$RELEASE_ROOT"
+	workloads_qemu "small, $LAST_RELEASE" "redis pgbench" auto 3>>"$CELLS"
+	workloads_qemu "server, $LAST_RELEASE" "redis pgbench" auto "${SERVER_LINES[@]}" 3>>"$CELLS"
+	hosts_with "$PRODUCT_ROOT"
 	workloads_end
 }
