@@ -260,14 +260,16 @@ static void on_kick(void *data)
 	let_go(c);
 }
 
-/* With nothing unacknowledged, this side has stalled and the host had nothing to answer. */
+/* With nothing unacknowledged, or no recent heartbeat of ours, this side has stalled: the host had
+ * nothing to answer, or only what we have sent just now. */
 static void look_at_host(struct conn *c)
 {
 	struct conn_flow f = conn_flow(c);
 	uint64_t now = now_mono_ns();
+	bool stalled = f.waiting_bytes == 0 || now - c->probed_ns >= c->timeout_ms * NS_PER_MS;
 
 	if (c->stall_ms > 0 && f.acked_bytes > 0)
-		c->host_alive_ns = now - (f.waiting_bytes == 0 ? 0 : min_u64(f.last_ack_ms * NS_PER_MS, now));
+		c->host_alive_ns = now - (stalled ? 0 : min_u64(f.last_ack_ms * NS_PER_MS, now));
 }
 
 static void check_silence(struct conn *c)
