@@ -28,6 +28,7 @@ IMPORTED int vmstate_save_state(void *file, const void *table, void *device, voi
 IMPORTED bool vmstate_save_needed(const void *table, void *device);
 IMPORTED bool vmstate_section_needed(const void *table, void *device); /* its later name */
 IMPORTED void global_state_store_running(void);
+IMPORTED void *object_resolve_path_type(const char *path, const char *type, bool *several);
 IMPORTED void *qemu_add_vm_change_state_handler(void (*fn)(void *, bool, int), void *opaque);
 
 static struct section {
@@ -63,7 +64,7 @@ static bool begin(void)
 {
 	if (!qemu_save_device_state || !vmstate_save_state ||
 	    (!vmstate_save_needed && !vmstate_section_needed) || !global_state_store_running ||
-	    !qemu_add_vm_change_state_handler || !sink_open())
+	    !qemu_add_vm_change_state_handler || !object_resolve_path_type || !sink_open())
 		return false;
 	qemu_add_vm_change_state_handler(on_state, NULL);
 	always_compares = getenv(COMPARE_ENV) != NULL;
@@ -79,6 +80,15 @@ static bool sections_are_known(void)
 		if (e == NULL || e != s->entry || e->id != s->id)
 			return false;
 	return e == NULL;
+}
+
+/* QEMU aborts if one is saved while the machine runs: scsi_device_for_each_req_sync() in
+ * hw/scsi/scsi-bus.c of 10.0 and 11.1.  Nothing else in hw/ asserts the run state, nor in 7.2. */
+static bool has_scsi_device(void)
+{
+	bool several = false;
+
+	return object_resolve_path_type("", "scsi-device", &several) != NULL || several;
 }
 
 enum rpc_obstacle device_state_follow_hardware(void)
@@ -101,6 +111,8 @@ enum rpc_obstacle device_state_follow_hardware(void)
 	compare_ns = 0;
 	if (e != NULL || !virtio_devices_find())
 		return RPC_UNKNOWN_QEMU;
+	if (has_scsi_device())
+		return RPC_SCSI;
 	return virtio_devices_need_stop() ? RPC_IOEVENTFDS : RPC_NO_OBSTACLE;
 }
 
