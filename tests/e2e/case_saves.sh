@@ -42,6 +42,7 @@ exercise() {
 	must alpha reset "$VM"
 	wait_until 600 guest_says "grep -vc $boot /proc/sys/kernel/random/boot_id" 1 || die "no reboot"
 	none_differed
+	last_words
 }
 
 server_image
