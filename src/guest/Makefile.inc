@@ -223,6 +223,7 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/pit_preload.h \
 	src/guest/preload/rpc_preload.c \
 	src/guest/preload/rpc_preload.h \
+	src/guest/preload/run_state.h \
 	src/guest/preload/sleep_preload.c \
 	src/guest/preload/sleep_preload.h \
 	src/guest/preload/slices.h \

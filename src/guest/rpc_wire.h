@@ -52,7 +52,6 @@ enum rpc_obstacle {
 	RPC_IOEVENTFDS,
 	RPC_SAVE_FAILS,
 	RPC_SAVE_DIFFERS,
-	RPC_SCSI,
 	RPC_OBSTACLES
 };
 

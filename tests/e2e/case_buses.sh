@@ -20,8 +20,7 @@ images() {
 	done
 }
 
-drivers_over crct10dif_common crct10dif_generic crc-t10dif crc64 crc64_rocksoft_generic \
-	crc64-rocksoft t10-pi scsi_common scsi_mod sd_mod libata ata_generic ata_piix libahci ahci virtio_scsi
+drivers_over "${SCSI_DRIVERS[@]}" libata ata_generic ata_piix libahci ahci
 mkdir "$OVER/bin"
 cat >"$OVER/bin/rounds" <<'END'
 #!/bin/busybox sh

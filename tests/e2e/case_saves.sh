@@ -1,8 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# In each short pause of a server, QEMU also saves the devices in its own way, and gets the same:
-# through traffic, disk load, reloaded drivers, hot-plug and a reboot.  SAVES is their least number.
+# In each short pause of a server with a SCSI disk, QEMU also saves the devices in its own way, and
+# gets the same: through traffic, disk load, reloaded drivers, hot-plug and a reboot.  SAVES is their
+# least number.
 # seconds: 1500
 # shellcheck source=tests/e2e/hotplug.sh
 . "$TESTS_DIR/e2e/hotplug.sh"
@@ -13,6 +14,7 @@
 prepare() {
 	server_hosts
 	images
+	truncate -s 16M {"$(host_dir alpha lib)","$(host_dir beta lib)"}/scsi.img
 	install /dev/stdin "$E2E_TMP/qemu" <<-END
 	#!/bin/busybox sh
 	REMUS_COMPARE_SAVES=1 exec ${OTHER_QEMU:-qemu-system-x86_64} "\$@"
@@ -28,8 +30,9 @@ none_differed() {
 
 exercise() {
 	local boot
+	guest_soon "ls /dev/sda" /dev/sda
 	# shellcheck disable=SC2016 # expands in the guest
-	guest_soon 'for d in a b; do dd if=/dev/urandom of=/dev/vd$d bs=4k count=300 oflag=direct & done
+	guest_soon 'for d in vda vdb sda; do dd if=/dev/urandom of=/dev/$d bs=4k count=300 oflag=direct & done
 		head -c 4096 /dev/hwrng >/dev/null; wait; echo write through >/sys/block/vdc/cache_type
 		ip link set eth1 promisc on; ip link set eth1 address 52:54:00:00:00:09; echo done' "done"
 	# shellcheck disable=SC2016 # likewise
@@ -45,9 +48,9 @@ exercise() {
 	last_words
 }
 
-server_image
+server_image "${SCSI_DRIVERS[@]}"
 PAIR_PREPARE=prepare pair_up "${SERVER_LINES[@]}" "spare_ports = 1" "link_timeout = 20s" \
-	"output_timeout = 0" "qemu_binary = $E2E_TMP/qemu"
+	"disk = $LIB/scsi.img bus=scsi" "output_timeout = 0" "qemu_binary = $E2E_TMP/qemu"
 node_service alpha
 node_service beta
 [ -z "${SAVES:-}" ] || must alpha set "$VM" interval=5
@@ -59,9 +62,12 @@ done
 fact "$(last_words)"
 
 client_begin
-guest_soon "echo survives | dd of=/dev/vda bs=4k conv=sync oflag=direct; echo done" "done"
+for d in vda sda; do
+	guest_soon "[ -b /dev/$d ] && echo survives | dd of=/dev/$d bs=4k conv=sync oflag=direct && echo ok" ok
+done
 client_goes_on 60
 host_kill alpha
 take_over
 label_is vda survives
+label_is sda survives
 client_end

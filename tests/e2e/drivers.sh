@@ -9,6 +9,9 @@
 #   image_over               GUEST_INITRD is with them from now on
 
 OVER=$E2E_TMP/over
+# shellcheck disable=SC2034 # for the cases
+SCSI_DRIVERS=(crct10dif_common crct10dif_generic crc-t10dif crc64 crc64_rocksoft_generic
+	crc64-rocksoft t10-pi scsi_common scsi_mod sd_mod virtio_scsi)
 
 drivers_over() {
 	local package dir lock

@@ -56,7 +56,8 @@ configure clean
 pair
 eventually "the first boot" boots a 41
 wait_for a state protected
-eventually "full stops for SCSI" grep -q "SCSI device can be saved only" "$dir/a.log"
+ctl a checkpoint vm1 >/dev/null || fail "replication has stopped"
+pauses_are_short
 ctl a move vm1 --wait --timeout 60 >/dev/null || fail "the guest does not move"
 has_device b 'scsi-hd,.*,logical_block_size=4096,physical_block_size=4096'
 has_device b 'scsi-hd,.*,logical_block_size=512,physical_block_size=4096'

@@ -15,11 +15,6 @@ begin() {
 	counts a
 }
 
-pauses_are_short() {
-	[ "$(value a pause_by)$(value a pause_by_reason)" = library ] ||
-		fail "$(value a pause_by_reason): $(cat "$dir"/a/run/*.qemu.log)"
-}
-
 survives() {
 	pauses_are_short
 	crash a

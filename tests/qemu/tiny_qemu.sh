@@ -99,6 +99,11 @@ on_link() { awk '$1 == "va:" { print $2 + $10 }' /proc/net/dev; }
 mark() { before=$(on_link); }
 has_carried() { (($(on_link) - before >= $1 * MB)); }
 
+pauses_are_short() {
+	[ "$(value a pause_by)$(value a pause_by_reason)" = library ] ||
+		fail "$(value a pause_by_reason): $(cat "$dir"/a/run/*.qemu.log)"
+}
+
 never_protected() {
 	ctl a checkpoint vm1 >/dev/null || fail "replication has stopped"
 	[ "$(value a state)" = syncing ] || fail "a is $(value a state)"

@@ -15,6 +15,7 @@
 #include <stddef.h>
 
 #include "rpc_preload.h"
+#include "run_state.h"
 
 #define CLOCK_OF_HOST 2	     /* QEMU_CLOCK_HOST */
 #define WAKEUP_BY_RTC 1	     /* QEMU_WAKEUP_REASON_RTC */
@@ -25,11 +26,7 @@ struct notifier {
 	void *links[2];
 };
 
-IMPORTED const char RunState_lookup[];
 IMPORTED int rtc_clock;
-IMPORTED int qapi_enum_parse(const void *lookup, const char *name, int fallback, void **error);
-IMPORTED bool runstate_check(int state);
-IMPORTED void runstate_set(int state);
 IMPORTED void vm_set_suspended(bool suspended); /* since 9.0 */
 IMPORTED void qemu_clock_enable(int clock, bool enabled);
 IMPORTED void qemu_system_suspend_request(void);
@@ -120,14 +117,13 @@ static int on_main_loop(__attribute__((unused)) void *data)
 
 __attribute__((constructor)) static void begin(void)
 {
-	if (!RunState_lookup || !&rtc_clock || !qapi_enum_parse || !runstate_check ||
-	    !runstate_set || !qemu_clock_enable || !qemu_system_suspend_request ||
+	if (!&rtc_clock || !qemu_clock_enable || !qemu_system_suspend_request ||
 	    !qemu_register_suspend_notifier || !qemu_add_vm_change_state_handler ||
 	    !qemu_system_wakeup_enable || !g_timeout_add_full)
 		return;
-	running = qapi_enum_parse(RunState_lookup, "running", -1, NULL);
-	paused = qapi_enum_parse(RunState_lookup, "paused", -1, NULL);
-	suspended = qapi_enum_parse(RunState_lookup, "suspended", -1, NULL);
+	running = run_state_named("running");
+	paused = run_state_named("paused");
+	suspended = run_state_named("suspended");
 	usable = running >= 0 && paused >= 0 && suspended >= 0;
 	if (!usable)
 		return;

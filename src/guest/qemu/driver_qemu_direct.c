@@ -48,7 +48,6 @@ static const char *const short_pause_obstacles[RPC_OBSTACLES] = {
 	[RPC_NO_OBSTACLE] = "",
 	[RPC_UNKNOWN_QEMU] = "libremus-track.so does not know this QEMU's devices",
 	[RPC_IOEVENTFDS] = "a virtio device has ioeventfds or packed rings",
-	[RPC_SCSI] = "a SCSI device can be saved only in a full stop",
 	[RPC_SAVE_FAILS] = "libremus-track.so could not save the devices",
 	[RPC_SAVE_DIFFERS] = "libremus-track.so has saved a device state that differs from QEMU's",
 };

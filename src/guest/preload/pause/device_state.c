@@ -11,6 +11,7 @@
 #include "kvm_state.h"
 #include "qemu_tables.h"
 #include "rpc_preload.h"
+#include "run_state.h"
 #include "virtio_devices.h"
 
 #define MAGIC "QEVM\0\0\0\3"
@@ -28,7 +29,6 @@ IMPORTED int vmstate_save_state(void *file, const void *table, void *device, voi
 IMPORTED bool vmstate_save_needed(const void *table, void *device);
 IMPORTED bool vmstate_section_needed(const void *table, void *device); /* its later name */
 IMPORTED void global_state_store_running(void);
-IMPORTED void *object_resolve_path_type(const char *path, const char *type, bool *several);
 IMPORTED void *qemu_add_vm_change_state_handler(void (*fn)(void *, bool, int), void *opaque);
 
 static struct section {
@@ -49,6 +49,7 @@ static size_t sections;
 static const struct qemu_entry *const *entries;
 static size_t file_bytes; /* 0: not known */
 static uint64_t compare_ns;
+static int state_running, state_paused;
 static bool is_new, always_compares;
 
 /* ---- the hardware ---- */
@@ -62,9 +63,11 @@ static void on_state(__attribute__((unused)) void *data, __attribute__((unused))
 
 static bool begin(void)
 {
-	if (!qemu_save_device_state || !vmstate_save_state ||
-	    (!vmstate_save_needed && !vmstate_section_needed) || !global_state_store_running ||
-	    !qemu_add_vm_change_state_handler || !object_resolve_path_type || !sink_open())
+	state_running = run_state_named("running");
+	state_paused = run_state_named("paused");
+	if (state_running < 0 || state_paused < 0 || !qemu_save_device_state ||
+	    !vmstate_save_state || (!vmstate_save_needed && !vmstate_section_needed) ||
+	    !global_state_store_running || !qemu_add_vm_change_state_handler || !sink_open())
 		return false;
 	qemu_add_vm_change_state_handler(on_state, NULL);
 	always_compares = getenv(COMPARE_ENV) != NULL;
@@ -80,15 +83,6 @@ static bool sections_are_known(void)
 		if (e == NULL || e != s->entry || e->id != s->id)
 			return false;
 	return e == NULL;
-}
-
-/* QEMU aborts if one is saved while the machine runs: scsi_device_for_each_req_sync() in
- * hw/scsi/scsi-bus.c of 10.0 and 11.1.  Nothing else in hw/ asserts the run state, nor in 7.2. */
-static bool has_scsi_device(void)
-{
-	bool several = false;
-
-	return object_resolve_path_type("", "scsi-device", &several) != NULL || several;
 }
 
 enum rpc_obstacle device_state_follow_hardware(void)
@@ -111,8 +105,6 @@ enum rpc_obstacle device_state_follow_hardware(void)
 	compare_ns = 0;
 	if (e != NULL || !virtio_devices_find())
 		return RPC_UNKNOWN_QEMU;
-	if (has_scsi_device())
-		return RPC_SCSI;
 	return virtio_devices_need_stop() ? RPC_IOEVENTFDS : RPC_NO_OBSTACLE;
 }
 
@@ -289,6 +281,11 @@ static bool write_file(int fd)
 	       (file_bytes == before || ftruncate(fd, (off_t)file_bytes) == 0);
 }
 
+/*
+ * Devices expect to be saved in a paused machine, and SCSI devices assert that
+ * (scsi_device_for_each_req_sync() in hw/scsi/scsi-bus.c of QEMU 10.0 and 11.1).  The vCPUs are read
+ * before: QEMU keeps a TSC that it reads in a paused machine until the next `cont` (kvm_get_msrs()).
+ */
 enum rpc_obstacle device_state_save(int fd)
 {
 	bool compares = clock_page_now_ns() >= compare_ns;
@@ -297,9 +294,11 @@ enum rpc_obstacle device_state_save(int fd)
 	global_state_store_running();
 	if (!kvm_state_read_vcpus(compares))
 		return RPC_SAVE_FAILS;
+	runstate_set(state_paused);
 	if (compares)
 		o = save_both_ways();
 	else
 		o = save_sections() ? RPC_NO_OBSTACLE : RPC_SAVE_FAILS;
+	runstate_set(state_running);
 	return o != RPC_NO_OBSTACLE || write_file(fd) ? o : RPC_SAVE_FAILS;
 }

@@ -78,6 +78,15 @@ static size_t bytes_of(const char *name)
 	return class != NULL && strcmp((*class)->name, name) == 0 ? (*class)->object_bytes : 0;
 }
 
+/* What a request changes in a SCSI disk is in that disk's own section. */
+static int data_queues_of(void *device)
+{
+	if (object_dynamic_cast(device, "virtio-blk-device") != NULL ||
+	    object_dynamic_cast(device, "virtio-scsi-device") != NULL)
+		return DATA_QUEUES_MAX;
+	return object_dynamic_cast(device, "virtio-net-device") != NULL ? 2 : 0;
+}
+
 static int on_object(void *object, __attribute__((unused)) void *data)
 {
 	struct virtio *v = &all[devices];
@@ -94,10 +103,7 @@ static int on_object(void *object, __attribute__((unused)) void *data)
 		return 1;
 	v->is_serial = object_dynamic_cast(v->device, "virtio-serial-device") != NULL;
 	v->is_balloon = object_dynamic_cast(v->device, "virtio-balloon-device") != NULL;
-	v->data_queues =
-		object_dynamic_cast(v->device, "virtio-blk-device") != NULL ? DATA_QUEUES_MAX : 0;
-	if (object_dynamic_cast(v->device, "virtio-net-device") != NULL)
-		v->data_queues = 2;
+	v->data_queues = data_queues_of(v->device);
 	need_stop |= virtio_device_ioeventfd_enabled(v->device) ||
 		     object_property_get_bool(v->device, "packed", NULL);
 	return ++devices == DEVICES_MAX;
