@@ -29,6 +29,7 @@ UNIT_TESTS = \
 	tests/unit/link/test_conn \
 	tests/unit/link/test_conn_listen \
 	tests/unit/link/test_conn_rest \
+	tests/unit/link/test_conn_stall \
 	tests/unit/link/test_tls_lanes \
 	tests/unit/pages/test_digest \
 	tests/unit/lib/test_discard \
@@ -233,6 +234,9 @@ tests_unit_link_test_conn_LDADD = $(UNIT_LIBS)
 tests_unit_link_test_conn_rest_SOURCES = tests/unit/link/test_conn_rest.c \
 	tests/unit/link/conn_world.h
 tests_unit_link_test_conn_rest_LDADD = $(UNIT_LIBS)
+tests_unit_link_test_conn_stall_SOURCES = tests/unit/link/test_conn_stall.c \
+	tests/unit/link/conn_world.h
+tests_unit_link_test_conn_stall_LDADD = $(UNIT_LIBS)
 
 tests_unit_link_test_conn_listen_SOURCES = tests/unit/link/test_conn_listen.c \
 	tests/unit/link/conn_world.h tests/unit/netns.h

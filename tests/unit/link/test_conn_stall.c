@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* test_conn_stall.c - stall_ms of conn.h: is the peer busy, is its host dead, or were we stopped? */
+#include "conn_world.h"
+
+#include <linux/filter.h>
+
+#define TIMEOUT_MS (getenv("REMUS_VALGRIND") != NULL ? 1000u : 300u)
+
+static struct owner server;
+static struct conn_listener *listener;
+static struct raw peer;
+
+static bool has_counted(void *count)
+{
+	return *(int *)count > 0;
+}
+
+/* The peer says nothing after the handshake. */
+static void start(uint32_t stall_ms)
+{
+	struct conn_params p = params_of(&server);
+	struct sockaddr_in address;
+
+	memset(&server, 0, sizeof(server));
+	p.heartbeat_ms = 50;
+	p.timeout_ms = TIMEOUT_MS;
+	p.stall_ms = stall_ms;
+	listener = listen_at(&p, &address);
+	raw_connect(&peer, &address);
+	raw_tls(&peer, TLS_CLIENT);
+	pumped = &peer;
+	run_until(has_counted, &server.ups);
+}
+
+/* TCP acknowledges no segment that the socket's filter drops. */
+static void kill_host(void)
+{
+	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
+	struct sock_fprog program;
+
+	memset(&program, 0, sizeof(program));
+	program.len = 1;
+	program.filter = &drop;
+	assert_int_equal(
+		setsockopt(peer.fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program)), 0);
+}
+
+static uint64_t ms_until_down(uint64_t since_ns)
+{
+	run_until(has_counted, &server.downs);
+	assert_int_equal(server.down_rc, -ETIMEDOUT);
+	raw_close(&peer);
+	conn_listener_close(listener);
+	return (now_mono_ns() - since_ns) / NS_PER_MS;
+}
+
+static void a_busy_peer_gets_the_stall_time(void **state)
+{
+	uint64_t began_ns = now_mono_ns();
+	uint32_t stall_ms = 8 * TIMEOUT_MS;
+
+	(void)state;
+	start(stall_ms);
+	assert_true(ms_until_down(began_ns) >= stall_ms);
+	assert_non_null(strstr(server.why, "although its host responds"));
+}
+
+static void a_dead_host_does_not(void **state)
+{
+	(void)state;
+	start(60000);
+	kill_host();
+	assert_true(ms_until_down(now_mono_ns()) < 30000);
+	assert_null(strstr(server.why, "although"));
+}
+
+static void our_own_stall_does_not_count_against_the_host(void **state)
+{
+	uint8_t frame[WIRE_SMALL_MAX];
+	struct wire_ack ack = { .epoch = 1 };
+	uint64_t woke_ns;
+
+	(void)state;
+	start(60000);
+	settle();
+	usleep(2 * TIMEOUT_MS * 1000); /* the stall */
+	woke_ns = now_mono_ns();
+	kill_host();
+	assert_int_equal(conn_send(server.c, frame, wire_put_ack(frame, &ack)), 0);
+	assert_true(ms_until_down(woke_ns) >= TIMEOUT_MS);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(a_busy_peer_gets_the_stall_time, set_up, take_down),
+		cmocka_unit_test_setup_teardown(a_dead_host_does_not, set_up, take_down),
+		cmocka_unit_test_setup_teardown(our_own_stall_does_not_count_against_the_host,
+						set_up, take_down),
+	};
+	int failed;
+
+	open_log();
+	failed = run_twice(tests);
+	qb_log_fini();
+	return failed;
+}
