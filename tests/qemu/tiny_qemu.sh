@@ -1,13 +1,14 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # tiny_qemu.sh - two_nodes.sh with the real QEMU.  The guest is a firmware of a few instructions
-# that counts in memory, and writes beside the count what CPUID leaf 1 says in ECX.
+# that counts in memory, and writes beside the count what CPUID leaf 1 says in ECX.  TINY_QEMU may
+# name another QEMU than the machine's.
 #
 #   needs_kvm; define ACCEL [LINE...]; qemu_of NODE [ARG...]; pair; counts NODE; sees NODE BIT; finish
 # shellcheck source=tests/pair/two_nodes.sh
 . "$(dirname "$0")/../pair/two_nodes.sh"
 
-qemu=$(command -v qemu-system-x86_64) || { echo "no qemu-system-x86_64"; exit 77; }
+qemu=$(command -v "${TINY_QEMU:-qemu-system-x86_64}") || { echo "no qemu-system-x86_64"; exit 77; }
 export REMUS_TRACK_LIB=$build/src/libremus-track.so
 chmod 755 "$dir"
 
