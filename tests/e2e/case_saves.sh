@@ -3,7 +3,7 @@
 #
 # In each short pause of a server with a SCSI disk, QEMU also saves the devices in its own way, and
 # gets the same: through traffic, disk load, reloaded drivers, hot-plug and a reboot.  SAVES is their
-# least number.
+# least number.  If SAVES_ROUNDS of all that give too few, the rest have only traffic and disk writes.
 # seconds: 1500
 # shellcheck source=tests/e2e/hotplug.sh
 . "$TESTS_DIR/e2e/hotplug.sh"
@@ -45,7 +45,23 @@ exercise() {
 	must alpha reset "$VM"
 	wait_until 600 guest_says "grep -vc $boot /proc/sys/kernel/random/boot_id" 1 || die "no reboot"
 	none_differed
-	last_words
+}
+
+# Each reply becomes a sector.
+steady_load() {
+	local d n
+	for d in vda sda; do
+		guest_soon "[ -b /dev/$d ] && { ping -i 0.5 $CLIENT_IP |
+			dd of=/dev/$d seek=8 conv=sync oflag=direct >/dev/null & echo ok; }" ok
+	done
+	for ((n = 100; n < SAVES + 100; n += 100)); do
+		wait_until 120 compared $n || { none_differed && die "no $n saves: $(last_words)"; }
+		last_words
+	done
+	none_differed
+	for d in idle0 scsi; do
+		grep -q "bytes from" "$(host_dir beta lib)/$d.img" || die "no load has reached $d.img"
+	done
 }
 
 server_image "${SCSI_DRIVERS[@]}"
@@ -54,9 +70,10 @@ PAIR_PREPARE=prepare pair_up "${SERVER_LINES[@]}" "spare_ports = 1" "link_timeou
 node_service alpha
 node_service beta
 [ -z "${SAVES:-}" ] || must alpha set "$VM" interval=5
+SAVES=${SAVES:-100} rounds=1
 exercise
-until compared "${SAVES:-100}"; do
-	exercise
+until compared "$SAVES"; do
+	if ((rounds++ == ${SAVES_ROUNDS:-0})); then steady_load; else exercise; fi
 done
 [[ $(last_words) != *" 0 reused"* ]] || die "no section was reused"
 fact "$(last_words)"

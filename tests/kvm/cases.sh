@@ -264,7 +264,7 @@ case_uefi() { e2e uefi; }
 case_vcpus() { VM_CPUS=2 e2e crash_disk; }
 
 # (6.1) (6.12): short pauses save what QEMU would
-case_saves() { VM_CPUS=2 e2e saves; }
+case_saves() { VM_CPUS=2 SAVES_ROUNDS=1 e2e saves; } # a round takes minutes, for under 100 pauses
 
 # (6.1) (6.12): recovery finds that its breakpoints do not fire here, and says so
 case_recovery() { e2e recovery_unarmed; }
