@@ -15,7 +15,7 @@ store_holds() { host_exec "$1" sh -c "ls -l /proc/\$(pgrep -x nbdkit)/fd" | has 
 
 attach_up
 
-refused beta 1 'has to be on the node that runs the guest' remusctl attach "$VM" "disk=$LIB/no.img"
+refused beta 1 'does not exist on alpha, where the guest runs' remusctl attach "$VM" "disk=$LIB/no.img"
 [ ! -e "$(lib_file beta no.img)" ] || die "a refused disk was created on the backup"
 new_file alpha one 8
 new_file beta one 2

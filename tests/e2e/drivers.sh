@@ -21,13 +21,13 @@ drivers_over() {
 		skip "the guest's kernel is not the one that can be downloaded"
 	exec {lock}>"$(cache_dir)/guest.lock" # guest_image removes what is fetched without it
 	flock "$lock"
-	[ -e "$dir/${!#}.ko" ] ||
+	[ -d "$dir" ] ||
 		GUEST_MODULES=$* GUEST_DISK_MODULES='' guest_kernel_fetch "$package" "$dir" ||
 		skip "cannot download $package"
 	exec {lock}>&-
 	mkdir -p "$OVER/modules"
 	for m; do
-		cp "$dir/$m.ko" "$OVER/modules/"
+		[ ! -e "$dir/$m.ko" ] || cp "$dir/$m.ko" "$OVER/modules/" # or it is built in
 	done
 	echo "$GUEST_MODULES $*" | tr -s ' \t\n' '\n' >"$OVER/modules/order"
 }
