@@ -44,6 +44,7 @@ exercise() {
 	boot=$(in_guest "cat /proc/sys/kernel/random/boot_id")
 	must alpha reset "$VM"
 	wait_until 600 guest_says "grep -vc $boot /proc/sys/kernel/random/boot_id" 1 || die "no reboot"
+	wait_until 60 vm_answers || die "redis does not start" # it comes after the shell
 	none_differed
 }
 

@@ -61,7 +61,7 @@ chmod 755 "$OVER/serve/shell" "$OVER/bin/vault"
 image_over
 
 make_esp() { # IMAGE LOADER
-	truncate -s 64M "$1"
+	truncate -s 128M "$1"
 	mformat -i "$1" ::
 	mmd -i "$1" ::EFI ::EFI/BOOT ::EFI/debian
 	mcopy -i "$1" "$2" ::EFI/BOOT/BOOTX64.EFI
