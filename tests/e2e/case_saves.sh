@@ -22,7 +22,8 @@ prepare() {
 }
 
 last_words() { host_exec alpha grep libremus-track "/run/remus/$VM.qemu.log" | tail -n 1; }
-compared() { [[ $(last_words) =~ ([0-9]+)\ saves\ were\ equal ]] && ((BASH_REMATCH[1] >= $1)); }
+counts_to() { [[ $2 =~ ([0-9]+)\ saves\ were\ equal ]] && ((BASH_REMATCH[1] >= $1)); } # N LINE
+compared() { counts_to "$1" "$(last_words)"; }
 none_differed() {
 	get_is alpha '.pause_by + .pause_by_reason' library ||
 		die "$(vm_get alpha .pause_by_reason): $(last_words)"
@@ -50,16 +51,18 @@ exercise() {
 
 # Each reply becomes a sector.
 steady_load() {
-	local d n
+	local d line
 	for d in vda sda; do
-		guest_soon "[ -b /dev/$d ] && { ping -i 0.5 $CLIENT_IP |
+		guest_soon "[ -b /dev/$d ] && { ping $CLIENT_IP |
 			dd of=/dev/$d seek=8 conv=sync oflag=direct >/dev/null & echo ok; }" ok
 	done
-	for ((n = 100; n < SAVES + 100; n += 100)); do
-		wait_until 120 compared $n || { none_differed && die "no $n saves: $(last_words)"; }
-		last_words
-	done
+	# On an emulated host, polling would cost as much as the pauses.
+	while read -r -t 120 line; do
+		echo "$line"
+		! counts_to "$SAVES" "$line" || break
+	done < <(host_exec alpha tail -n 1 -f "/run/remus/$VM.qemu.log" 2>&1)
 	none_differed
+	compared "$SAVES" || die "the count has stopped: $(last_words)"
 	for d in idle0 scsi; do
 		grep -q "bytes from" "$(host_dir beta lib)/$d.img" || die "no load has reached $d.img"
 	done
