@@ -87,6 +87,7 @@ static void our_own_stall_does_not_count_against_the_host(void **state)
 	woke_ns = now_mono_ns();
 	kill_host();
 	assert_int_equal(conn_send(server.c, frame, wire_put_ack(frame, &ack)), 0);
+	conn_flush(server.c);
 	assert_true(ms_until_down(woke_ns) >= TIMEOUT_MS);
 }
 
