@@ -327,22 +327,21 @@ static bool has_many_heartbeats(void *arg)
 
 static void heartbeats_keep_an_idle_connection(void **state)
 {
-	struct conn_params ps = params_of(&server), pc = params_of(&client);
+	uint32_t timeout_ms = scaled(1000); /* over before 40 heartbeats */
 	struct conn_stats s;
 
 	(void)state;
-	ps.heartbeat_ms = pc.heartbeat_ms = scaled(20);
-	ps.timeout_ms = pc.timeout_ms = scaled(250); /* over before 40 heartbeats */
-	listener = listen_at(&ps, &address);
-	connect_to(&pc, &address);
+	start_both();
 	run_until(both_up, NULL);
+	conn_set_times(server.c, scaled(80), timeout_ms, 0);
+	conn_set_times(client.c, scaled(80), timeout_ms, 0);
 	run_until(has_many_heartbeats, NULL);
 	assert_int_equal(client.downs + server.downs, 0);
 	assert_int_equal(client.frames + server.frames, 0);
 	conn_stats(client.c, &s);
 	assert_true(s.rtt_us > 0);
 	assert_true(s.silence_us > 0);
-	assert_true(s.silence_us < ps.timeout_ms * 1000u);
+	assert_true(s.silence_us < timeout_ms * 1000u);
 	stop_both();
 }
 
@@ -649,15 +648,8 @@ static void connect_refused_is_told(void **state)
 /* A raw peer, heard by one that gives up after timeout_ms, scaled. */
 static void start_impatient(struct raw *r, unsigned int timeout_ms)
 {
-	struct conn_params p = params_of(&server);
-
-	p.timeout_ms = scaled(timeout_ms);
-	p.heartbeat_ms = scaled(50);
-	listener = listen_at(&p, &address);
-	raw_connect(r, &address);
-	raw_tls(r, TLS_CLIENT);
-	pumped = r;
-	run_until(is_up, &server);
+	start_raw(r); /* on a busy machine the handshake can take longer than that */
+	conn_set_times(server.c, scaled(50), scaled(timeout_ms), 0);
 }
 
 static void a_silent_peer_is_down(void **state)

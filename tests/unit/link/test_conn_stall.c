@@ -22,14 +22,12 @@ static void start(uint32_t stall_ms)
 	struct sockaddr_in address;
 
 	memset(&server, 0, sizeof(server));
-	p.heartbeat_ms = 50;
-	p.timeout_ms = TIMEOUT_MS;
-	p.stall_ms = stall_ms;
 	listener = listen_at(&p, &address);
 	raw_connect(&peer, &address);
 	raw_tls(&peer, TLS_CLIENT);
 	pumped = &peer;
 	run_until(has_counted, &server.ups);
+	conn_set_times(server.c, 50, TIMEOUT_MS, stall_ms);
 }
 
 /* TCP acknowledges no segment that the socket's filter drops. */
