@@ -2,71 +2,72 @@
 # The only Makefile: what each folder adds stands in its Makefile.inc.
 ACLOCAL_AMFLAGS = -I m4
 
+# With -I the compiler would look for each system header in all these folders.
 AM_CPPFLAGS = \
 	-D_GNU_SOURCE \
 	-include $(top_builddir)/config.h \
-	-I$(top_srcdir)/src/lib \
-	-I$(top_srcdir)/src/lib/process \
-	-I$(top_srcdir)/src/lib/loop \
-	-I$(top_srcdir)/src/config \
-	-I$(top_srcdir)/src/config/syntax \
-	-I$(top_srcdir)/src/ipc \
-	-I$(top_srcdir)/src/link \
-	-I$(top_srcdir)/src/pages \
-	-I$(top_srcdir)/src/stream \
-	-I$(top_srcdir)/src/gate \
-	-I$(top_srcdir)/src/gate/net \
-	-I$(top_srcdir)/src/ticket \
-	-I$(top_srcdir)/src/store \
-	-I$(top_srcdir)/src/store/file \
-	-I$(top_srcdir)/src/store/epochs \
-	-I$(top_srcdir)/src/store/guard \
-	-I$(top_srcdir)/src/store/wire \
-	-I$(top_srcdir)/src/store/link \
-	-I$(top_srcdir)/src/store/verify \
-	-I$(top_srcdir)/src/store/change \
-	-I$(top_srcdir)/src/store/plugin \
-	-I$(top_srcdir)/src/disks \
-	-I$(top_srcdir)/src/guest \
-	-I$(top_srcdir)/src/guest/preload \
-	-I$(top_srcdir)/src/guest/dirty \
-	-I$(top_srcdir)/src/guest/qemu \
-	-I$(top_srcdir)/src/guest/qemu/args \
-	-I$(top_srcdir)/src/guest/qemu/state \
-	-I$(top_srcdir)/src/guest/qemu/process \
-	-I$(top_srcdir)/src/guest/xen \
-	-I$(top_srcdir)/src/epoch \
-	-I$(top_srcdir)/src/epoch/primary \
-	-I$(top_srcdir)/src/epoch/primary/sender \
-	-I$(top_srcdir)/src/epoch/primary/timing \
-	-I$(top_srcdir)/src/epoch/backup \
-	-I$(top_srcdir)/src/recovery \
-	-I$(top_srcdir)/src/recovery/inspect \
-	-I$(top_srcdir)/src/vm \
-	-I$(top_srcdir)/src/host \
-	-I$(top_srcdir)/src/history \
-	-I$(top_srcdir)/src/vm/disks \
-	-I$(top_srcdir)/src/vm/change \
-	-I$(top_srcdir)/src/vm/report \
-	-I$(top_srcdir)/src/import \
-	-I$(top_srcdir)/src/import/model \
-	-I$(top_srcdir)/src/import/libvirt \
-	-I$(top_srcdir)/src/import/proxmox \
-	-I$(top_srcdir)/src/import/export \
-	-I$(top_srcdir)/src/import/adopt \
-	-I$(top_srcdir)/src/metrics \
-	-I$(top_srcdir)/src/libvirt \
-	-I$(top_srcdir)/src/ctl \
-	-I$(top_srcdir)/src/cluster \
-	-I$(top_srcdir)/src/ctl/show \
-	-I$(top_srcdir)/src/ctl/node \
-	-I$(top_srcdir)/src/ctl/remote \
-	-I$(top_srcdir)/src/ctl/change \
-	-I$(top_srcdir)/src/ctl/disks \
-	-I$(top_srcdir)/src/ctl/doctor \
-	-I$(top_srcdir)/fence/witness \
-	-I$(top_srcdir)/fence/qdevice \
-	-I$(top_srcdir)/fence/agent \
+	-iquote $(top_srcdir)/src/lib \
+	-iquote $(top_srcdir)/src/lib/process \
+	-iquote $(top_srcdir)/src/lib/loop \
+	-iquote $(top_srcdir)/src/config \
+	-iquote $(top_srcdir)/src/config/syntax \
+	-iquote $(top_srcdir)/src/ipc \
+	-iquote $(top_srcdir)/src/link \
+	-iquote $(top_srcdir)/src/pages \
+	-iquote $(top_srcdir)/src/stream \
+	-iquote $(top_srcdir)/src/gate \
+	-iquote $(top_srcdir)/src/gate/net \
+	-iquote $(top_srcdir)/src/ticket \
+	-iquote $(top_srcdir)/src/store \
+	-iquote $(top_srcdir)/src/store/file \
+	-iquote $(top_srcdir)/src/store/epochs \
+	-iquote $(top_srcdir)/src/store/guard \
+	-iquote $(top_srcdir)/src/store/wire \
+	-iquote $(top_srcdir)/src/store/link \
+	-iquote $(top_srcdir)/src/store/verify \
+	-iquote $(top_srcdir)/src/store/change \
+	-iquote $(top_srcdir)/src/store/plugin \
+	-iquote $(top_srcdir)/src/disks \
+	-iquote $(top_srcdir)/src/guest \
+	-iquote $(top_srcdir)/src/guest/preload \
+	-iquote $(top_srcdir)/src/guest/dirty \
+	-iquote $(top_srcdir)/src/guest/qemu \
+	-iquote $(top_srcdir)/src/guest/qemu/args \
+	-iquote $(top_srcdir)/src/guest/qemu/state \
+	-iquote $(top_srcdir)/src/guest/qemu/process \
+	-iquote $(top_srcdir)/src/guest/xen \
+	-iquote $(top_srcdir)/src/epoch \
+	-iquote $(top_srcdir)/src/epoch/primary \
+	-iquote $(top_srcdir)/src/epoch/primary/sender \
+	-iquote $(top_srcdir)/src/epoch/primary/timing \
+	-iquote $(top_srcdir)/src/epoch/backup \
+	-iquote $(top_srcdir)/src/recovery \
+	-iquote $(top_srcdir)/src/recovery/inspect \
+	-iquote $(top_srcdir)/src/vm \
+	-iquote $(top_srcdir)/src/host \
+	-iquote $(top_srcdir)/src/history \
+	-iquote $(top_srcdir)/src/vm/disks \
+	-iquote $(top_srcdir)/src/vm/change \
+	-iquote $(top_srcdir)/src/vm/report \
+	-iquote $(top_srcdir)/src/import \
+	-iquote $(top_srcdir)/src/import/model \
+	-iquote $(top_srcdir)/src/import/libvirt \
+	-iquote $(top_srcdir)/src/import/proxmox \
+	-iquote $(top_srcdir)/src/import/export \
+	-iquote $(top_srcdir)/src/import/adopt \
+	-iquote $(top_srcdir)/src/metrics \
+	-iquote $(top_srcdir)/src/libvirt \
+	-iquote $(top_srcdir)/src/ctl \
+	-iquote $(top_srcdir)/src/cluster \
+	-iquote $(top_srcdir)/src/ctl/show \
+	-iquote $(top_srcdir)/src/ctl/node \
+	-iquote $(top_srcdir)/src/ctl/remote \
+	-iquote $(top_srcdir)/src/ctl/change \
+	-iquote $(top_srcdir)/src/ctl/disks \
+	-iquote $(top_srcdir)/src/ctl/doctor \
+	-iquote $(top_srcdir)/fence/witness \
+	-iquote $(top_srcdir)/fence/qdevice \
+	-iquote $(top_srcdir)/fence/agent \
 	-DREMUS_CONFDIR='"$(confdir)"' \
 	-DREMUS_SBINDIR='"$(sbindir)"' \
 	-DREMUS_OCFDIR='"$(ocfdir)"' \
