@@ -13,7 +13,8 @@
 #   says REGEX...               each matches a line of $out
 #   says_text TEXT...           each is part of $out
 #
-#   comes_true CMD...           polls CMD every POLL_S (0.05); returns 1 after PATIENCE_S (120)
+#   comes_true CMD...           polls CMD every POLL_S (0.05, and 0.2 after ten tries); returns 1
+#                               after PATIENCE_S (120)
 #   eventually WHAT CMD...      the same, but the test fails
 #   await CMD...                the same, where the command itself says what is awaited
 #
@@ -66,10 +67,11 @@ says_text() {
 }
 
 comes_true() {
-	local _end=$((SECONDS + ${PATIENCE_S:-120}))
+	local _end=$((SECONDS + ${PATIENCE_S:-120})) _tries=0 _pause=0.05
 	until "$@"; do
 		[ "$SECONDS" -lt "$_end" ] || return 1
-		sleep "${POLL_S:-0.05}"
+		((++_tries < 10)) || _pause=0.2
+		sleep "${POLL_S:-$_pause}"
 	done
 }
 

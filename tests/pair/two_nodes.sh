@@ -9,6 +9,7 @@
 #   admin NODE CMD... as ctl, with the node's configuration directory
 #   forbidden=CALL    a system call that fails in each remusd that starts from now on
 #   remusd=PATH       another build of remusd
+#   REMUS_POLL_BUILD  another build, whose remusctl `value` uses
 #   wrapper=(CMD...)  a command that executes each of them
 #   admin_gives NODE STATUS REGEX CMD...   admin ends so, and prints that
 #
@@ -81,14 +82,13 @@ ctl() { # NODE CMD...
 	fi
 	"${host[@]}" "$build/src/remusctl" "$@"
 }
-value() { ctl "$1" status vm1 --shell 2>/dev/null | sed -n "s/^remus_$2='\(.*\)'$/\1/p"; }
+value() {
+	build=${REMUS_POLL_BUILD:-$build} ctl "$1" status vm1 --shell 2>/dev/null |
+		sed -n "s/^remus_$2='\(.*\)'$/\1/p"
+}
+value_equals() { [ "$(value "$1" "$2")" = "$3" ]; }
 until_is() { # NODE KEY VALUE
-	local i
-	for i in $(seq 200); do
-		[ "$(value "$1" "$2")" != "$3" ] || return 0
-		sleep 0.05
-	done
-	fail "$1: $2 is '$(value "$1" "$2")', not '$3' ($i tries)"
+	PATIENCE_S=40 comes_true value_equals "$@" || fail "$1: $2 is '$(value "$1" "$2")', not '$3'"
 }
 up() {
 	local host=()
