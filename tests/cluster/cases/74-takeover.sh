@@ -6,7 +6,10 @@
 # decided anything, and the cluster comes to agree: no failure stays listed, and the guest
 # does not move again.  See 70-witness.sh.
 
+# A frozen host's kernel still answers, so the takeover comes after 1.5 s.  With the lab's token
+# corosync drops the node after 2.2 s, and with its default one after 6.6.
 stage_takeover() {
+	local TOKEN_MS=3000
 	VM_LINES="takeover = clients"
 	stage_witnesses
 }
