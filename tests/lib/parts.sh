@@ -23,6 +23,7 @@
 #   t_clang_build       the same of $CLANG_BUILD, with the fuzz targets
 #   t_cases CMD...      run CMD, which prints "ok CASE ...", "not ok CASE: why" or
 #                       "skipped CASE: why" for each of its cases
+#   t_lab LAB ARG...    t_cases of tests/LAB/run; those in long_cases only with --long
 #   t_make_check DIR TARGET [ARG...]  `make TARGET`; every test in it counts
 #   t_make_words DIR VARIABLE         the words of a variable of the Makefile, a line each
 #   t_helpers DIR       the programs of `make check` that are no tests themselves
@@ -258,6 +259,14 @@ t_cases() {
 	fi
 	[ "$rc" -eq 0 ] || t_show "${1##*/}" "$log.err"
 	return "$rc"
+}
+
+t_lab() {
+	local lab name left_out=()
+	while read -r lab name _; do
+		[[ $lab != "$1" || -n ${CHECK_LONG:-} ]] || left_out+=(--except "$name")
+	done <"$SRC/tests/lib/long_cases"
+	t_cases "$SRC/tests/$1/run" "${@:2}" "${left_out[@]}"
 }
 
 t_make_words() {

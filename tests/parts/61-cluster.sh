@@ -10,8 +10,4 @@ others=(--except 'w_*' --except 't_*' --except 'qdevice_*' --except 'fence_*' --
 for name in "${LAST_COPY_CASES[@]}"; do
 	others+=(--except "$name")
 done
-long=(--except any_node_drained --except lost_ticket --except shutdown_time
-	--except upgrade_and_back --except quorum_fences --except n_third_machine
-	--except 'adopt_*' --except import)
-[ -z "${CHECK_LONG:-}" ] || long=(--all)
-t_cases "$SRC/tests/cluster/run" "${long[@]}" "${others[@]}"
+t_lab cluster ${CHECK_LONG:+--all} "${others[@]}"

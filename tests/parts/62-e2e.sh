@@ -4,8 +4,6 @@
 # when: all
 # runs: beside
 
-# secure_boot has the three boots of uefi.  Only the part kvm-more has a host for recovery_unarmed.
-long=(--except uefi)
-[ -z "${CHECK_LONG:-}" ] || long=(--asked --except recovery_unarmed)
 [ -z "${CHECK_LONG:-}" ] || export SAVES=10000
-t_cases "$SRC/tests/e2e/run" --except 'disk*' "${long[@]}"
+# Only the part kvm-more has a host for recovery_unarmed.
+t_lab e2e ${CHECK_LONG:+--asked} --except 'disk*' --except recovery_unarmed

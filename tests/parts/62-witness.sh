@@ -4,6 +4,4 @@
 # when: all
 # runs: beside
 
-long=(--except t_monitor_first)
-[ -z "${CHECK_LONG:-}" ] || long=(--long)
-t_cases "$SRC/tests/cluster/run" "${long[@]}" 'w_*' 't_*'
+t_lab cluster ${CHECK_LONG:+--long} 'w_*' 't_*'

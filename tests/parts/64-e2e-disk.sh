@@ -4,7 +4,5 @@
 # when: all
 # runs: beside
 
-# The part takeover has the case disk.  disk_random mixes failures that have cases of their own.
-long=(--except disk_random)
-[ -z "${CHECK_LONG:-}" ] || long=(--asked)
-t_cases "$SRC/tests/e2e/run" 'disk?*' "${long[@]}"
+# The part takeover has the case disk.
+t_lab e2e ${CHECK_LONG:+--asked} 'disk?*'

@@ -4,4 +4,4 @@
 # when: all
 # runs: beside
 
-t_cases "$SRC/tests/cluster/run" 'qdevice_*' 'fence_*'
+t_lab cluster 'qdevice_*' 'fence_*'

@@ -4,4 +4,4 @@
 # when: all
 
 # What fits beside all the rest; xen-more has the others.
-t_cases "$SRC/tests/xen/run" host guest disk
+t_cases "$SRC/tests/xen/run" host disk

@@ -3,4 +3,4 @@
 # the other cases on a real Xen: more than an hour
 # when: long
 
-t_cases "$SRC/tests/xen/run" --except host --except guest --except disk
+t_cases "$SRC/tests/xen/run" --except host --except disk
