@@ -13,6 +13,7 @@
 #   release_build [COMMIT]  sets RELEASE_ROOT, the same of a version in git's
 #                           history, $RELEASE; skips where that is not at hand.
 #                           REMUS_CHECKOUT: the checkout, for a copy of it
+#                           RELEASE_OPTIMIZATION: another than -O2
 
 # The releases that this version must work with.  Version 0.1.0:
 RELEASE=6ef3218
@@ -143,7 +144,7 @@ release_git() {
 # Without what no pair of remusd needs, and without debugging information: it is to be quick.
 # It is built once, so ccache would only add its own time.
 release_build() {
-	local cache tmp lock commit witness=without
+	local cache tmp lock commit witness=without level=${RELEASE_OPTIMIZATION:--O2}
 	commit=${1:-$RELEASE}
 	[ "$commit" != "$LAST_RELEASE" ] || witness=with
 	commit=$(release_git rev-parse -q --verify "$commit^{commit}" 2>/dev/null) ||
@@ -151,14 +152,14 @@ release_build() {
 	cache=$(cache_dir)
 	exec {lock}>"$cache/release.lock"
 	flock "$lock"
-	RELEASE_ROOT=$cache/release-$commit-$witness-witness
+	RELEASE_ROOT=$cache/release-$commit-$witness-witness$level
 	if [ ! -d "$RELEASE_ROOT" ]; then
 		rm -rf "$cache"/release-build.*
 		tmp=$(mktemp -d "$cache/release-build.XXXXXX")
 		mkdir "$tmp/src"
 		if ! { release_git archive "$commit" | tar -C "$tmp/src" -xf - &&
 			(cd "$tmp/src" && ./autogen.sh) &&
-			CCACHE_DISABLE=1 product_make "$RELEASE_ROOT" "$tmp" CFLAGS=-O2 --without-xen \
+			CCACHE_DISABLE=1 product_make "$RELEASE_ROOT" "$tmp" "CFLAGS=$level" --without-xen \
 				"--$witness-witness" --without-corosync \
 				--without-cmocka --disable-dependency-tracking; } \
 			</dev/null >"$cache/release.log" 2>&1; then

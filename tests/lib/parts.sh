@@ -154,6 +154,7 @@ t_last_line() {
 t_build_run() (
 	dir=$1
 	shift
+	[ -z "${BUILD_ONCE:-}" ] || set -- --disable-dependency-tracking "$@"
 	mkdir -p "$dir" && cd "$dir" && { [ -e Makefile ] || "$SRC/configure" --quiet "$@"; } &&
 		make -s -j"$(nproc)" &&
 		{ [ -z "${T_BUILD_TESTS:-}" ] || make -s -j"$(nproc)" check TESTS=; }
