@@ -33,7 +33,7 @@ sed -e 's/^name = .*/name = vm3/' -e 's/:7070/:7073/' "$etc/vm1.conf" >"$etc/vm3
 echo 'listen = 127.0.0.1' >"$etc/witness.conf" # a witness may live here too
 "$build/src/remusd" -f --node a -c "$etc/vm2.conf" vm2 2>>"$dir/c.log" &
 pid[c]=$!
-for i in $(seq 200); do
+for _ in $(seq 200); do
 	! ctl a status vm2 >/dev/null 2>&1 || break
 	sleep 0.05
 done
@@ -86,7 +86,7 @@ exports b 'remus_spare 1'
 
 "$build/src/remusctl" metrics --config-dir "$etc" --timeout 300ms --listen 2>"$dir/http.log" &
 pid[http]=$!
-for i in $(seq 200); do
+for _ in $(seq 200); do
 	! { true >/dev/tcp/127.0.0.1/10770; } 2>/dev/null || break
 	kill -0 "${pid[http]}" 2>/dev/null || break
 	sleep 0.05
@@ -152,7 +152,7 @@ wrong_usage "unexpected argument 'vm2'" report vm1 vm2
 
 # ---- the page ----
 
-for i in $(seq 100); do # it looks once a second
+for _ in $(seq 100); do # it looks once a second
 	ctl a report vm1 --output "$dir/page.html"
 	! grep -q 'Runs here alone, not protected</td>' "$dir/page.html" || break
 	sleep 0.1

@@ -106,15 +106,11 @@ crash() {
 admin() { ctl "$1" --config-dir "$dir/$1" "${@:2}"; }
 admin_gives() { gives "$2" "$3" admin "$1" "${@:4}"; }
 serve() {
-	local host=() i
+	local host=()
 	[ "$1" = a ] || host=(ip netns exec "$other")
 	: >"$dir/$1-service.log"
 	"${host[@]}" "${wrapper[@]}" "$build/src/remusctl" --config-dir "${config_dir:-$dir/$1}" serve \
 		2>>"$dir/$1-service.log" &
 	pid[$1-service]=$!
-	for i in $(seq 600); do
-		! grep -q listening "$dir/$1-service.log" || return 0
-		sleep 0.05
-	done
-	fail "$1: remus-node does not start"
+	comes_true grep -q listening "$dir/$1-service.log" || fail "$1: remus-node does not start"
 }
