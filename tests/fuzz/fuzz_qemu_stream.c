@@ -3,8 +3,10 @@
  * fuzz_qemu_stream.c - any bytes as a device state from the peer.
  *
  * The tail is fit for a command line and encodes to the same values; the firmware lies within the
- * state; QEMU gets the state's own sections, with at most one byte cleared.
+ * state; QEMU gets the state's own sections, with at most one byte cleared.  A state with holes
+ * gives the same stream as the whole one.
  */
+#include <byteswap.h>
 #include <errno.h>
 
 #include "fuzz_input.h"
@@ -32,6 +34,49 @@ static bool check_tail(const uint8_t *state, size_t bytes)
 	CHECK(strpbrk(t.machine, " ,=/") == NULL);
 	CHECK(qemu_tail_get(again, qemu_tail_put(again, &t), &back));
 	CHECK(strcmp(t.machine, back.machine) == 0 && strcmp(t.emulator, back.emulator) == 0);
+	return true;
+}
+
+static size_t next_be32(struct input *in)
+{
+	return bswap_32((uint32_t)input_number(in, 4));
+}
+
+/* Of a state that was accepted, and has at most `room` bytes when it is whole. */
+static uint8_t *with_holes_filled(const uint8_t *state, size_t *bytes, size_t room)
+{
+	struct input list = { state + 4, *bytes - 4 }, rest = list;
+	uint8_t *whole = calloc(1, room);
+	size_t n = 0, from = 0, at;
+
+	CHECK(whole != NULL);
+	while (next_be32(&rest) != 0)
+		next_be32(&rest);
+	for (; (at = next_be32(&list)) != 0; from = at) {
+		CHECK(at > from && at - from <= rest.left);
+		input_bytes(&rest, whole + n, at - from);
+		n += at - from + next_be32(&list);
+	}
+	*bytes = n + rest.left;
+	input_bytes(&rest, whole + n, rest.left);
+	return whole;
+}
+
+static bool check_holes(const uint8_t *state, size_t bytes)
+{
+	uint8_t *out, *whole, *wanted;
+	size_t n, wanted_bytes;
+	int rc = qemu_stream_make(&out, &n, state, bytes, NULL, 0);
+
+	if (rc == -EBADMSG)
+		return false;
+	CHECK(rc == 0);
+	whole = with_holes_filled(state, &bytes, n);
+	CHECK(qemu_stream_make(&wanted, &wanted_bytes, whole, bytes, NULL, 0) == 0);
+	CHECK(n == wanted_bytes && memcmp(out, wanted, n) == 0);
+	free(wanted);
+	free(whole);
+	free(out);
 	return true;
 }
 
@@ -64,8 +109,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	CHECK(cpu.n <= QEMU_CPU_WORDS_MAX);
 	if (qemu_firmware_get(data, size, &packed, &n))
 		CHECK(packed >= data && n <= size && (size_t)(packed - data) <= size - n);
-	check_stream(data, size, NULL, 0);
-	accepted = check_stream(data, size, firmware, sizeof(firmware));
+	if (size > 4 && memcmp(data, "QEVZ", 4) == 0) {
+		accepted = check_holes(data, size);
+	} else {
+		check_stream(data, size, NULL, 0);
+		accepted = check_stream(data, size, firmware, sizeof(firmware));
+	}
 	accepted = check_tail(data, size) && accepted;
 	return 0;
 }
@@ -75,11 +124,16 @@ static void make_seeds(void)
 	static const char sections[] = HEADER "\4\0\0\0\x21\x0a"
 					      "acpi_build\0\0\0\0\0\0\0\1"
 					      "\1\x7e\0\0\0\x21";
+	static const char holes[] = "QEVZ\0\0\0\x09\0\0\0\3\0\0\0\x10\0\0\1\0\0\0\0\0";
 	static uint8_t state[sizeof(sections) + sizeof(firmware) + QEMU_FIRMWARE_ROOM];
 	const struct qemu_tail t = { .machine = "pc-q35-7.2", .emulator = "7.2.22" };
 	uint8_t tail[QEMU_TAIL_MAX], *packed;
 	size_t packed_bytes, n;
 
+	seed_bytes(sections, sizeof(sections));
+	seed_bytes(tail, qemu_tail_put(tail, &t));
+	seed_end();
+	seed_bytes(holes, sizeof(holes) - 1);
 	seed_bytes(sections, sizeof(sections));
 	seed_bytes(tail, qemu_tail_put(tail, &t));
 	seed_end();

@@ -15,12 +15,12 @@ fuzz_one() { # PROGRAM NAME SECONDS
 	if [ -d "$SRC/tests/fuzz/corpus/$2" ]; then
 		cp -r "$SRC/tests/fuzz/corpus/$2/." "$out/corpus/"
 	else
-		REMUS_FUZZ_SEEDS=$out/corpus "$bin" -runs=0 || return
+		REMUS_FUZZ_SEEDS=$out/corpus "$bin" -runs=0 || return 1
 		[ -e "$out/corpus/seed-1" ] || { echo "no seeds: see fuzz_input.h"; return 1; }
 	fi
 	"$bin" -seed="${REMUS_FUZZ_SEED:-1}" -max_total_time="$3" -timeout=30 -rss_limit_mb=2048 \
 		-print_final_stats=1 -artifact_prefix="$out/found/" \
-		"$out/corpus" || rc=$?
+		"$out/corpus" || rc=1 # libFuzzer's own status of a finding is 77, our skip
 	for f in "$out/found"/*; do
 		[ ! -e "$f" ] || { echo "${f##*/}:"; base64 "$f"; }
 	done
