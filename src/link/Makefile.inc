@@ -12,6 +12,8 @@ src_libremus_a_SOURCES += \
 	src/link/conn_io.c \
 	src/link/conn_listen.c \
 	src/link/conn_priv.h \
+	src/link/peer_host.c \
+	src/link/peer_host.h \
 	src/link/tls.c \
 	src/link/tls.h \
 	src/link/tls_apart.c \

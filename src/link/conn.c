@@ -126,7 +126,7 @@ static uint64_t longest_ns(const struct conn *c)
 
 static uint64_t silent_at_ns(const struct conn *c)
 {
-	return sooner(max_u64(c->received_ns, c->host_alive_ns) + c->timeout_ms * NS_PER_MS,
+	return sooner(max_u64(c->received_ns, c->host.alive_ns) + c->timeout_ms * NS_PER_MS,
 		      c->received_ns + longest_ns(c));
 }
 
@@ -260,32 +260,29 @@ static void on_kick(void *data)
 	let_go(c);
 }
 
-/* With nothing unacknowledged, or no recent heartbeat of ours, this side has stalled: the host had
- * nothing to answer, or only what we have sent just now. */
 static void look_at_host(struct conn *c)
 {
-	struct conn_flow f = conn_flow(c);
-	uint64_t now = now_mono_ns();
-	bool stalled = f.waiting_bytes == 0 || now - c->probed_ns >= c->timeout_ms * NS_PER_MS;
+	struct conn_flow flow;
 
-	if (c->stall_ms > 0 && f.acked_bytes > 0)
-		c->host_alive_ns = now - (stalled ? 0 : min_u64(f.last_ack_ms * NS_PER_MS, now));
+	if (c->stall_ms == 0 || now_mono_ns() - c->received_ns < c->heartbeat_ms * NS_PER_MS)
+		return;
+	flow = conn_flow(c);
+	peer_host_update(&c->host, &flow, now_mono_ns());
 }
 
 static void check_silence(struct conn *c)
 {
+	uint64_t now = now_mono_ns(); /* before we look: a stall after that is not the peer's */
 	char why[64];
 
-	if (now_mono_ns() < silent_at_ns(c))
+	look_at_host(c);
+	if (now < silent_at_ns(c))
 		return;
 	/* We may have been stopped ourselves; what came meanwhile counts. */
 	conn_receive_some(c);
-	if (c->state != UP)
+	if (c->state != UP || now < silent_at_ns(c))
 		return;
-	look_at_host(c);
-	if (now_mono_ns() < silent_at_ns(c))
-		return;
-	if (c->host_alive_ns + c->timeout_ms * NS_PER_MS > now_mono_ns())
+	if (c->host.alive_ns + c->timeout_ms * NS_PER_MS > now)
 		snprintf(why, sizeof(why), "silent for %" PRIu64 " ms, although its host responds",
 			 longest_ns(c) / NS_PER_MS);
 	else

@@ -7,6 +7,7 @@
 #include "conn.h"
 #include "channel.h"
 #include "loop.h"
+#include "peer_host.h"
 #include "ring.h"
 
 #define CONN_WHY_MAX 384
@@ -34,7 +35,7 @@ struct conn {
 	uint64_t awake_boot_ns; /* the same, on a clock that a suspended host
 				   does not stop */
 	uint32_t stall_ms;
-	uint64_t host_alive_ns; /* when the peer's kernel was last known to be */
+	struct peer_host host;
 	uint64_t woke_ns;	/* from a stall; 0: the peer has answered since */
 	bool slept;	      /* longer than timeout_ms, once */
 	uint64_t unanswered;  /* sent_ns of a heartbeat; 0: none */

@@ -4,6 +4,9 @@
 
 #include <linux/filter.h>
 
+#include "peer_host.h"
+
+#define HEARTBEAT_MS 50u
 #define TIMEOUT_MS (getenv("REMUS_VALGRIND") != NULL ? 1000u : 300u)
 
 static struct owner server;
@@ -27,7 +30,7 @@ static void start(uint32_t stall_ms)
 	raw_tls(&peer, TLS_CLIENT);
 	pumped = &peer;
 	run_until(has_counted, &server.ups);
-	conn_set_times(server.c, 50, TIMEOUT_MS, stall_ms);
+	conn_set_times(server.c, HEARTBEAT_MS, TIMEOUT_MS, stall_ms);
 }
 
 /* TCP acknowledges no segment that the socket's filter drops. */
@@ -72,21 +75,64 @@ static void a_dead_host_does_not(void **state)
 	assert_null(strstr(server.why, "although"));
 }
 
-static void our_own_stall_does_not_count_against_the_host(void **state)
+static void host_is_probed_after_our_stall(uint32_t ms)
 {
 	uint8_t frame[WIRE_SMALL_MAX];
 	struct wire_ack ack = { .epoch = 1 };
 	uint64_t woke_ns;
 
-	(void)state;
 	start(60000);
 	settle();
-	usleep(2 * TIMEOUT_MS * 1000); /* the stall */
+	usleep(ms * 1000); /* the stall */
 	woke_ns = now_mono_ns();
 	kill_host();
 	assert_int_equal(conn_send(server.c, frame, wire_put_ack(frame, &ack)), 0);
 	conn_flush(server.c);
-	assert_true(ms_until_down(woke_ns) >= TIMEOUT_MS);
+	assert_true(ms_until_down(woke_ns) >= (PEER_HOST_PROBES - 1) * HEARTBEAT_MS);
+}
+
+static void our_own_stall_does_not_count_against_the_host(void **state)
+{
+	(void)state;
+	host_is_probed_after_our_stall(2 * TIMEOUT_MS);
+	host_is_probed_after_our_stall(TIMEOUT_MS - 3 * HEARTBEAT_MS / 2);
+}
+
+/* With so many bytes waiting in the socket, a second after the last acknowledgement. */
+static bool is_alive(struct peer_host *h, uint64_t acked_bytes, uint64_t waiting_bytes)
+{
+	const uint64_t now_ns = 5000 * NS_PER_MS;
+	struct conn_flow flow = { .acked_bytes = acked_bytes,
+				  .waiting_bytes = waiting_bytes,
+				  .last_ack_ms = 1000,
+				  .mtu = 1500 };
+
+	peer_host_update(h, &flow, now_ns);
+	return h->alive_ns == now_ns;
+}
+
+static void only_heartbeats_that_reach_the_socket_count(void **state)
+{
+	struct peer_host h = { 0 };
+
+	(void)state;
+	for (int i = 0; i < 10; i++) /* the TLS helper stalls */
+		assert_true(is_alive(&h, 100, 46));
+	assert_true(is_alive(&h, 100, 460));
+	assert_true(is_alive(&h, 100, 506));
+	assert_false(is_alive(&h, 100, 552));
+	assert_int_equal(h.alive_ns, 4000 * NS_PER_MS);
+	assert_true(is_alive(&h, 146, 552));
+}
+
+static void a_full_socket_does_not_hide_a_dead_host(void **state)
+{
+	struct peer_host h = { 0 };
+
+	(void)state;
+	for (int i = 1; i < PEER_HOST_PROBES; i++)
+		assert_true(is_alive(&h, 100, 1 << 20));
+	assert_false(is_alive(&h, 100, 1 << 20));
 }
 
 int main(void)
@@ -96,6 +142,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_dead_host_does_not, set_up, take_down),
 		cmocka_unit_test_setup_teardown(our_own_stall_does_not_count_against_the_host,
 						set_up, take_down),
+		cmocka_unit_test(only_heartbeats_that_reach_the_socket_count),
+		cmocka_unit_test(a_full_socket_does_not_hide_a_dead_host),
 	};
 	int failed;
 
