@@ -63,6 +63,8 @@ src_libremus_a_SOURCES += \
 	src/lib/process/jailed.h \
 	src/lib/process/oom.c \
 	src/lib/process/oom.h \
+	src/lib/process/owner_lock.c \
+	src/lib/process/owner_lock.h \
 	src/lib/process/process_fd.h \
 	src/lib/process/process_state.c \
 	src/lib/process/process_state.h \

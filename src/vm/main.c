@@ -18,7 +18,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -26,6 +25,7 @@
 #include "kept.h"
 #include "log.h"
 #include "loop.h"
+#include "owner_lock.h"
 #include "reexec.h"
 #include "signals.h"
 #include "start_check.h"
@@ -169,10 +169,13 @@ static int lock(const struct vm_config *cfg, char *err, size_t err_bytes)
 			       strerror(-rc));
 	}
 	fd = reexec_lock(fd);
-	if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
-		rc = -errno;
+	rc = owner_lock_take(fd, 0);
+	if (rc < 0) {
 		close(fd);
-		if (rc != -EWOULDBLOCK)
+		if (rc == -EBUSY)
+			return set_err(err, err_bytes, rc,
+				       "%s: another process holds a shared lock: see lslocks", path);
+		if (rc != -EADDRINUSE)
 			return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
 		return set_err(err, err_bytes, -EADDRINUSE,
 			       "%s: a remusd for %s is already running here", path,

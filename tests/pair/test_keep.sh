@@ -23,7 +23,20 @@ until_is a state alone
 [ "$(value a generation)" = "$epoch" ] || fail "it was booted anew"
 nothing_stays a
 
-step "so does a protected one, and is protected again"
+step "a shared lock, as the agent's watcher takes it, is no other remusd"
+gives 1 "already running here" "$build/src/remusd" -f --node a -c "$dir/a/vm1.conf" vm1
+keep a
+exec 8<"$dir/a/run/vm1.lock"
+flock -s 8
+began=$SECONDS
+up a 8<&-
+await grep -q "preserved state waits: .*vm1.lock: another process holds a shared lock" "$dir/a.log"
+[ $((SECONDS - began)) -ge 4 ] || fail "the first attempt did not wait for the lock"
+exec 8<&-
+until_is a state alone
+[ "$(value a generation)" = "$epoch" ] || fail "it was booted anew"
+
+step "a protected guest goes on, and is protected again"
 up b
 ctl a protect vm1
 until_is a state protected

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -20,6 +19,7 @@
 #include "kept.h"
 #include "key_file.h"
 #include "lineage.h"
+#include "owner_lock.h"
 #include "remusctl.h"
 #include "ticket.h"
 #include "util.h"
@@ -94,28 +94,27 @@ const char *node_remove_obstacle(const json_t *status, bool preserved)
 /* ---- stop ---- */
 
 /* remusd's lock, so that none starts meanwhile.  The descriptor, or -errno with a line. */
-static int lock_out_remusd(const struct removal *r, int wait_ms)
+static int lock_out_remusd(const struct removal *r, unsigned int wait_ms)
 {
-	static const struct timespec pause = { .tv_nsec = 20 * NS_PER_MS };
-	uint64_t deadline = now_boot_ms() + (uint64_t)wait_ms;
 	const struct vm_config *c = r->cfg[0];
 	char path[PATH_MAX];
-	int fd;
+	int fd, rc = 0;
 
 	snprintf(path, sizeof(path), "%s/%s.lock", c->run_dir, c->name);
 	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (fd < 0 && errno == ENOENT)
+	if (fd >= 0)
+		rc = owner_lock_take(fd, wait_ms);
+	else if (errno == ENOENT)
 		fd = open("/dev/null", O_RDONLY | O_CLOEXEC); /* none has run since the boot */
-	else
-		while (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) < 0) {
-			if (now_boot_ms() >= deadline) {
-				close(fd);
-				return set_err(r->err, r->err_bytes, -EBUSY,
-					       "remusd still runs: stop it, and try again");
-			}
-			nanosleep(&pause, NULL);
-		}
-	return fd >= 0 ? fd : set_err(r->err, r->err_bytes, -EIO, "%s: %s", path, strerror(errno));
+	if (fd < 0)
+		return set_err(r->err, r->err_bytes, -EIO, "%s: %s", path, strerror(errno));
+	if (rc == 0)
+		return fd;
+	close(fd);
+	if (rc == -EADDRINUSE)
+		return set_err(r->err, r->err_bytes, -EBUSY,
+			       "remusd still runs: stop it, and try again");
+	return set_err(r->err, r->err_bytes, rc, "cannot lock %s: %s", path, strerror(-rc));
 }
 
 static int stop_remusd(const struct removal *r)
