@@ -6,7 +6,7 @@
 
 #include "peer_host.h"
 
-#define HEARTBEAT_MS 50u
+#define HEARTBEAT_MS UINT64_C(50)
 #define TIMEOUT_MS (getenv("REMUS_VALGRIND") != NULL ? 1000u : 300u)
 
 static struct owner server;
