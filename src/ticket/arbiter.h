@@ -62,7 +62,7 @@ const char *arbiter_move_to_str(enum arbiter_move m);
 struct arbiter_request {
 	enum arbiter_move move;
 	bool peer_is_dead;   /* the operator's word, or proof of fencing */
-	bool briefly;	     /* whoever asks will ask again: give up after a second, or
+	bool briefly;	     /* whoever asks will ask again: give up within seconds, or
 			      * when another node seems to have the ticket */
 	struct ticket told;  /* ARBITER_NOTE; COLD_BOOT: its generation */
 };

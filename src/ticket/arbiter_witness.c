@@ -31,6 +31,7 @@
 #define GIVE_UP_MS 10000
 #define END_GIVE_UP_MS 2000 /* nothing runs: nothing depends on it */
 #define BRIEFLY_MS 1000
+#define SLOW_DISKS_MS 3000 /* in its place while witnesses respond: a round has them sync twice */
 
 static void pump(struct arbiter *a);
 
@@ -123,7 +124,9 @@ static uint32_t give_up_ms(const struct arbiter *a, enum ticket_purpose purpose)
 {
 	if (purpose == TICKET_FOR_END)
 		return END_GIVE_UP_MS;
-	return a->request.briefly ? BRIEFLY_MS : GIVE_UP_MS;
+	if (!a->request.briefly)
+		return GIVE_UP_MS;
+	return arbiter_report_silent_ms(a) < BRIEFLY_MS ? SLOW_DISKS_MS : BRIEFLY_MS;
 }
 
 /* Whoever vouches for the peer's end vouches for this node's ticket too, as it would without

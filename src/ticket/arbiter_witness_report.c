@@ -85,6 +85,8 @@ static void on_reported(void *ctx, unsigned int witness, int rc,
 	a->reports[witness].under_way--;
 	a->reports[witness].welcome = false;
 	snprintf(err, TICKET_WHY_MAX, "%s", why);
+	if (rc == 0 && json_is_false(json_object_get(body, "stores")))
+		rc = set_err(err, TICKET_WHY_MAX, -EIO, "it cannot store its state: check its disk");
 	a->reports[witness].answered =
 		rc == 0 && member_ticket(body, "ticket", &a->seen[witness], err, TICKET_WHY_MAX) == 0 &&
 		member_stamp(body, "stamp", &a->reports[witness].stamp, err, TICKET_WHY_MAX) == 0 &&
