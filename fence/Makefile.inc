@@ -66,6 +66,8 @@ fence_libfence_a_SOURCES = \
 	fence/agent/fence_core.c \
 	fence/agent/fence_core.h \
 	fence/agent/fence_core_priv.h \
+	fence/agent/fence_guard.c \
+	fence/agent/fence_guard.h \
 	fence/agent/fence_look.c \
 	fence/agent/fence_metadata.c \
 	fence/agent/fence_options.c \

@@ -146,6 +146,8 @@ static int read_vm(struct sight_vm *v, const json_t *o, char *err,
 		rc = member_ballot(o, "accepted", &v->accepted, err,
 				   err_bytes);
 	if (rc == 0)
+		rc = member_roster(o, "roster", &v->roster, err, err_bytes);
+	if (rc == 0)
 		rc = read_lease(v, o, err, err_bytes);
 	if (rc == 0)
 		rc = read_seen(v, o, err, err_bytes);
@@ -225,8 +227,7 @@ const struct sight_vm *sight_find(const struct sight *s, const char *vm)
 	return NULL;
 }
 
-static const struct sight_report *report_of(const struct sight_vm *v,
-					    const char *node)
+const struct sight_report *sight_report_of(const struct sight_vm *v, const char *node)
 {
 	for (unsigned int i = 0; i < v->reports; i++) {
 		if (strcmp(v->report[i].node, node) == 0 &&
@@ -247,7 +248,7 @@ bool sight_names(const struct sight_vm *v, const char *node)
 		if (strcmp(v->node[i], node) == 0)
 			return true;
 	}
-	return in_ticket(&v->ticket, node) || report_of(v, node) != NULL ||
+	return in_ticket(&v->ticket, node) || sight_report_of(v, node) != NULL ||
 	       strcmp(v->leased_to, node) == 0 ||
 	       strcmp(v->seen_on, node) == 0;
 }
@@ -255,7 +256,7 @@ bool sight_names(const struct sight_vm *v, const char *node)
 bool sight_seen_on(const struct sight_vm *v, const char *node,
 		   char why[TICKET_WHY_MAX])
 {
-	const struct sight_report *r = report_of(v, node);
+	const struct sight_report *r = sight_report_of(v, node);
 
 	if (r != NULL && r->serving && r->age_ms <= SIGHT_SERVED_MS) {
 		snprintf(why, TICKET_WHY_MAX,
@@ -280,7 +281,7 @@ bool sight_has_looked(const struct sight_vm *v)
 bool sight_stands_by(const struct sight_vm *v, const char *node,
 		     uint64_t generation)
 {
-	const struct sight_report *r = report_of(v, node);
+	const struct sight_report *r = sight_report_of(v, node);
 
 	return r != NULL && r->age_ms <= SIGHT_THERE_MS && !r->serving &&
 	       strcmp(r->role, "backup") == 0 &&
@@ -296,7 +297,7 @@ static bool leased_to(const struct sight_vm *v, const char *node)
 bool sight_clear_of(const struct sight_vm *v, const char *node,
 		    char why[TICKET_WHY_MAX])
 {
-	const struct sight_report *r = report_of(v, node);
+	const struct sight_report *r = sight_report_of(v, node);
 	char text[TICKET_STR_MAX];
 
 	if (sight_seen_on(v, node, why))

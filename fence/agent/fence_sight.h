@@ -39,6 +39,7 @@ struct sight_vm {
 	char node[VM_NODES_MAX][VM_NAME_MAX + 1];
 	struct ticket ticket;	/* as accepted there */
 	struct ballot accepted; /* n 0: never anything */
+	struct roster roster;	/* all zero from version 0.3.0 */
 	char leased_to[VM_NAME_MAX + 1]; /* "*": it does not know to whom */
 	uint64_t lease_left_ms;
 	uint64_t looking_ms, window_ms;
@@ -62,6 +63,8 @@ void sight_free(struct sight *s);
 
 /* NULL: this witness does not know it, or `s` is NULL. */
 const struct sight_vm *sight_find(const struct sight *s, const char *vm);
+/* NULL: `node` has never reported. */
+const struct sight_report *sight_report_of(const struct sight_vm *v, const char *node);
 
 /* May `node` have to do with it, by what this witness knows? */
 bool sight_names(const struct sight_vm *v, const char *node);

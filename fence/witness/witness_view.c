@@ -96,7 +96,7 @@ static json_t *one_vm(const struct watched *v, uint64_t now_ms)
 
 	return json_pack(
 		"{s:s, s:o, s:o, s:o, s:o, s:s, s:o, s:o, s:I, s:b, s:s, "
-		"s:s, s:o, s:o}",
+		"s:s, s:o, s:o, s:o}",
 		"vm", v->name, "nodes", witness_view_nodes(&v->evidence),
 		"ticket", ticket_to_json(&a->stored.value),
 		"promised", ballot_to_json(&a->stored.promised), "accepted",
@@ -108,7 +108,7 @@ static json_t *one_vm(const struct watched *v, uint64_t now_ms)
 		"window_ms", (json_int_t)v->evidence.window_ms, "seen", seen,
 		"seen_on", where < 0 ? "" : v->evidence.node[where], "why", why,
 		"probes", probes(&v->evidence, now_ms), "reports",
-		reports(&v->evidence, now_ms));
+		reports(&v->evidence, now_ms), "roster", roster_to_json(&a->stored.roster));
 }
 
 static const char *name_of(const struct witness *w, uint32_t id)

@@ -4,6 +4,7 @@
 
 FENCE_TESTS = \
 	tests/fence/test_fence_core \
+	tests/fence/test_fence_guard \
 	tests/fence/test_fence_options \
 	tests/fence/test_fence_sight
 if HAVE_CMOCKA
@@ -13,6 +14,9 @@ endif
 
 tests_fence_test_fence_core_SOURCES = tests/fence/test_fence_core.c tests/fence/sights.h
 tests_fence_test_fence_core_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)
+
+tests_fence_test_fence_guard_SOURCES = tests/fence/test_fence_guard.c tests/fence/sights.h
+tests_fence_test_fence_guard_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)
 
 tests_fence_test_fence_options_SOURCES = tests/fence/test_fence_options.c
 tests_fence_test_fence_options_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* test_fence_guard.c - which node waits before it fences the other, and for how long. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "fence_guard.h"
+#include "sights.h"
+#include "util.h"
+#include "witness_message.h"
+
+#define REPORT(age, role, state)                                       \
+	"\"age_ms\":" #age ",\"role\":\"" role "\",\"state\":\"" state \
+	"\",\"generation\":3,\"serving\":false"
+#define ALONE REPORT(80, "primary", "alone")
+#define DIED REPORT(3000, "primary", "protected")
+#define RESUMES REPORT(80, "backup", "")
+
+enum { ALPHA = 1, BETA = 2, THIRD = 4, ALL = 7 };
+
+static uint32_t veto_s(int self, int reached, const struct made *vm, const struct roster *roster)
+{
+	struct guard_panel p = { .vms = vm[1].vm != NULL ? 2 : 1,
+				 .vm = { "web", "db" },
+				 .witnesses = 3,
+				 .name = { "alpha", "beta", "w1" } };
+	struct guard_question q = { .self = p.name[self == BETA],
+				    .target = p.name[self != BETA],
+				    .panel = &p,
+				    .panels = 1,
+				    .hold_ms = GUARD_HOLD_MS,
+				    .delay_ms = 5000 };
+	json_t *answer[3];
+	uint32_t ms;
+
+	for (int w = 0; w < 3; w++) {
+		answer[w] = made_json(p.name[w], vm, p.vms);
+		if (roster != NULL)
+			json_object_set_new(json_array_get(json_object_get(answer[w], "vms"), 0),
+					    "roster", roster_to_json(roster));
+		p.answer[w] = reached >> w & 1 ? answer[w] : NULL;
+	}
+	ms = fence_guard_judge(&q).veto_ms;
+	for (int w = 0; w < 3; w++)
+		json_decref(answer[w]);
+	return ms / 1000;
+}
+
+static void both_reach_the_witnesses(void **state)
+{
+	static const struct {
+		uint32_t alpha_s, beta_s;
+		struct made vm[2];
+	} rows[] = {
+		{ 0, 15, { { .alpha = SERVES, .beta = STANDS_BY } } },
+		{ 0, 120, { { .alpha = SERVES } } },
+		{ 120, 0, { { .alpha = DIED, .beta = STANDS_BY } } },
+		{ 0, 120, { { .state = "alone", .alpha = ALONE, .beta = STANDS_BY } } },
+		{ 0, 0, { { .state = "alone", .alpha = DIED, .beta = STANDS_BY } } },
+		{ 120,
+		  0,
+		  { { .state = "alone", .holder = "beta", .alpha = SERVES, .beta = RESUMES } } },
+		{ 25 + 5, 25 + 5 + 20, { { .looking_ms = 10 } } },
+		{ 15,
+		  35,
+		  { { .alpha = SERVES, .beta = STANDS_BY },
+		    { .vm = "db",
+		      .holder = "beta",
+		      .backup = "alpha",
+		      .alpha = STANDS_BY,
+		      .beta = SERVES } } },
+		{ 120,
+		  15,
+		  { { .alpha = SERVES, .beta = STANDS_BY },
+		    { .vm = "db", .state = "alone", .holder = "beta", .beta = ALONE } } },
+		{ 120,
+		  140,
+		  { { .state = "alone", .alpha = ALONE },
+		    { .vm = "db", .state = "alone", .holder = "beta", .beta = ALONE } } },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		assert_int_equal(veto_s(ALPHA, ALPHA | THIRD, rows[i].vm, NULL), rows[i].alpha_s);
+		assert_int_equal(veto_s(BETA, ALL, rows[i].vm, NULL), rows[i].beta_s);
+	}
+}
+
+static void without_a_majority_the_holder_is_first(void **state)
+{
+	const struct made on_alpha[2] = {
+		{ .holder = "beta", .backup = "alpha", .alpha = STANDS_BY }
+	};
+	const struct made on_beta[2] = { { .holder = "beta", .backup = "alpha", .beta = SERVES } };
+
+	(void)state;
+	assert_int_equal(veto_s(BETA, BETA, on_beta, NULL), 30);
+	assert_int_equal(veto_s(ALPHA, ALPHA, on_alpha, NULL), 50);
+	assert_int_equal(veto_s(ALPHA, 0, on_alpha, NULL), 30);
+}
+
+static void the_majority_is_the_rosters(void **state)
+{
+	const struct roster only_alpha = { .now = { 1, { { "alpha", 6 } } } };
+	const struct made vm[2] = { { .state = "alone" } };
+
+	(void)state;
+	assert_int_equal(veto_s(ALPHA, ALPHA, vm, &only_alpha), 0);
+	assert_int_equal(veto_s(BETA, BETA | THIRD, vm, &only_alpha), 50);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(both_reach_the_witnesses),
+		cmocka_unit_test(without_a_majority_the_holder_is_first),
+		cmocka_unit_test(the_majority_is_the_rosters),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
