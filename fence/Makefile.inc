@@ -5,6 +5,10 @@
 
 # All but main(), for its tests and the fuzzer.
 WITNESS_SOURCES = \
+	fence/witness/disk_check.c \
+	fence/witness/disk_check.h \
+	fence/witness/twin_file.c \
+	fence/witness/twin_file.h \
 	fence/witness/vote_lease.c \
 	fence/witness/vote_lease.h \
 	fence/witness/witness.c \
@@ -14,8 +18,10 @@ WITNESS_SOURCES = \
 	fence/witness/witness_config.h \
 	fence/witness/witness_config_keys.c \
 	fence/witness/witness_config_priv.h \
+	fence/witness/witness_disk.c \
 	fence/witness/witness_evidence.c \
 	fence/witness/witness_evidence.h \
+	fence/witness/witness_health.c \
 	fence/witness/witness_http.c \
 	fence/witness/witness_http.h \
 	fence/witness/witness_nonce.c \
@@ -31,7 +37,9 @@ WITNESS_SOURCES = \
 	fence/witness/witness_store.h \
 	fence/witness/witness_view.c \
 	fence/witness/witness_vms.c \
-	fence/witness/witness_vote.c
+	fence/witness/witness_vote.c \
+	fence/witness/witness_writer.c \
+	fence/witness/witness_writer.h
 EXTRA_DIST += fence/witness/remus-witness.service.in fence/witness/remus-node-witness.service.in
 
 WITNESS_LIBS = fence/libwitness.a $(REMUS_LIBS) $(LIBMICROHTTPD_LIBS)

@@ -97,22 +97,6 @@ static const char *names_are_wrong(const struct watched *v,
 	return NULL;
 }
 
-/* The answer leaves when this has returned 0, and not otherwise. */
-static int keep(struct witness_call *call, struct watched *v)
-{
-	struct witness *w = call->w;
-	int rc = w->disk.save(w->disk.ctx, v->name, &v->acceptor,
-			      call->why, sizeof(call->why));
-
-	if (rc < 0 && !w->disk_failed)
-		qb_log(LOG_ERR, "%s; requests are refused until the state can be stored",
-		       call->why);
-	else if (rc == 0 && w->disk_failed)
-		qb_log(LOG_NOTICE, "%s: the state can be stored again", v->name);
-	w->disk_failed = rc < 0;
-	return rc;
-}
-
 static void log_ticket(struct witness_call *call, struct watched *v,
 		       const struct ticket_message *m,
 		       const struct ticket_answer *a)
@@ -132,16 +116,67 @@ static void log_ticket(struct witness_call *call, struct watched *v,
 	}
 }
 
-static json_t *on_ticket(struct witness_call *call, unsigned int *status)
+/* A lease needs no disk, so it does not wait for a write. */
+static json_t *renew(struct witness_call *call, struct watched *v, const struct ticket_message *m)
+{
+	uint32_t max_ms = call->w->c->lease_max_ms;
+	struct ticket_answer a;
+	bool store;
+
+	if (v->write.of == WRITE_REGISTER)
+		ticket_acceptor_on(&v->write.next, m, NULL, call->now_ms, max_ms, &a, &store);
+	ticket_acceptor_on(&v->acceptor, m, NULL, call->now_ms, max_ms, &a, &store);
+	return ticket_answer_to_json(&a);
+}
+
+static bool began_write(const struct witness_call *call, const struct watched *v)
+{
+	return strcmp(v->write.nonce, call->auth->nonce) == 0;
+}
+
+/* 0, or the status of a request that the disk holds up. */
+static unsigned int held_up(const struct watched *v, bool own_write)
+{
+	if (v->write.of != WRITE_NOTHING)
+		return own_write ? WITNESS_WRITING : WITNESS_QUEUED;
+	return v->unnoted || (own_write && v->write.rc < 0) ? 503 : 0;
+}
+
+static json_t *decide(struct witness_call *call, struct watched *v, const struct ticket_message *m,
+		      unsigned int *status)
 {
 	char seen_why[EVIDENCE_WHY_MAX];
 	struct ticket_evidence seen = { .why = seen_why };
-	struct ticket_acceptor before;
-	struct ticket_message m;
+	struct ticket_acceptor next = v->acceptor;
+	bool wrote = call->resumed && began_write(call, v), store;
 	struct ticket_answer a;
+
+	if (held_up(v, wrote) != 0)
+		return witness_refuse(call, status, held_up(v, wrote), v->write.why);
+	seen.seen = evidence_against(&v->evidence, m, watched_ticket(v), call->now_ms, seen_why);
+	if (seen.seen)
+		seen.lasts_ms = evidence_lasts_ms(&v->evidence, m, watched_ticket(v), call->now_ms);
+	ticket_acceptor_on(&next, m, &seen, call->now_ms, call->w->c->lease_max_ms, &a, &store);
+	if (next.stored.id != v->acceptor.stored.id)
+		qb_log(LOG_WARNING, "%s: the register is older than %s has seen it: no vote until the "
+		       "ticket is learnt again", m->vm, m->from);
+	if (store || v->unsure) {
+		witness_save(call, v, &next);
+		if (held_up(v, true) != 0)
+			return witness_refuse(call, status, held_up(v, true), v->write.why);
+	} else {
+		v->acceptor = next;
+	}
+	if (wrote || store || a.reply == TICKET_REFUSED_SEEN)
+		log_ticket(call, v, m, &a);
+	return ticket_answer_to_json(&a);
+}
+
+static json_t *on_ticket(struct witness_call *call, unsigned int *status)
+{
+	struct ticket_message m;
 	struct watched *v;
 	const char *wrong;
-	bool store;
 
 	if (ticket_message_from_json(&m, call->body, call->why,
 				     sizeof(call->why)) < 0)
@@ -154,25 +189,9 @@ static json_t *on_ticket(struct witness_call *call, unsigned int *status)
 	wrong = names_are_wrong(v, &m);
 	if (wrong != NULL)
 		return witness_refuse(call, status, 400, wrong);
-	seen.seen = evidence_against(&v->evidence, &m, watched_ticket(v),
-				     call->now_ms, seen_why);
-	if (seen.seen)
-		seen.lasts_ms = evidence_lasts_ms(&v->evidence, &m,
-						  watched_ticket(v),
-						  call->now_ms);
-	before = v->acceptor;
-	ticket_acceptor_on(&v->acceptor, &m, &seen, call->now_ms,
-			   call->w->c->lease_max_ms, &a, &store);
-	if (store && keep(call, v) < 0) {
-		v->acceptor = before;
-		return witness_refuse(call, status, 503, NULL);
-	}
-	if (v->acceptor.stored.id != before.stored.id)
-		qb_log(LOG_WARNING, "%s: the register is older than %s has seen it: no vote until the "
-		       "ticket is learnt again", m.vm, m.from);
-	if (store || a.reply == TICKET_REFUSED_SEEN)
-		log_ticket(call, v, &m, &a);
-	return ticket_answer_to_json(&a);
+	if (m.question == TICKET_RENEW && witness_may_renew(v))
+		return renew(call, v, &m);
+	return decide(call, v, &m, status);
 }
 
 /* ---- /v1/evidence ---- */
@@ -296,7 +315,7 @@ static json_t *answer(struct witness_call *call, handler on, const char *body,
 {
 	json_t *o, *result;
 
-	*status = take_nonce(call);
+	*status = call->resumed ? 0 : take_nonce(call);
 	if (*status != 0)
 		return NULL;
 	o = witness_json_parse(body, bytes, call->why, sizeof(call->why));
@@ -311,12 +330,11 @@ static json_t *answer(struct witness_call *call, handler on, const char *body,
 	return result;
 }
 
-void witness_request(struct witness *w, const char *path,
-		     const struct witness_auth *a, const char *body,
-		     size_t bytes, struct witness_now now,
-		     struct witness_reply *reply)
+static void serve(struct witness_call *call, const char *path, const char *body, size_t bytes,
+		  struct witness_reply *reply)
 {
-	struct witness_call call = { .w = w, .auth = a, .now_ms = now.boot_ms };
+	const struct witness_auth *a = call->auth;
+	struct witness *w = call->w;
 	handler on = find_path(path);
 	unsigned int status;
 	json_t *o;
@@ -324,7 +342,7 @@ void witness_request(struct witness *w, const char *path,
 
 	/* The first after a time in which we could not run may come before the
 	 * next tick. */
-	witness_tick(w, now.boot_ms);
+	witness_tick(w, call->now_ms);
 	if (on == NULL || !may_call(w, a->node) ||
 	    witness_auth_check(a, &w->c->key, "POST", path, body, bytes) < 0) {
 		witness_refusal(reply, 401, "wrong signature");
@@ -335,10 +353,12 @@ void witness_request(struct witness *w, const char *path,
 		witness_refusal(reply, 503, "too many nodes have called: restart this witness");
 		return;
 	}
-	call.node = (unsigned int)node;
-	o = answer(&call, on, body, bytes, &status);
-	if (o == NULL)
-		witness_refusal(reply, status, call.why);
+	call->node = (unsigned int)node;
+	o = answer(call, on, body, bytes, &status);
+	if (status == WITNESS_WRITING || status == WITNESS_QUEUED)
+		*reply = (struct witness_reply){ .status = status };
+	else if (o == NULL)
+		witness_refusal(reply, status, call->why);
 	else
 		*reply = (struct witness_reply){
 			.status = 200, .body = json_dumps(o, JSON_COMPACT)
@@ -348,6 +368,24 @@ void witness_request(struct witness *w, const char *path,
 	    witness_auth_answer(a, &w->c->key, reply->status, reply->body,
 				strlen(reply->body), reply->auth) < 0)
 		reply->auth[0] = '\0';
+}
+
+void witness_request(struct witness *w, const char *path, const struct witness_auth *a,
+		     const char *body, size_t bytes, struct witness_now now,
+		     struct witness_reply *reply)
+{
+	struct witness_call call = { .w = w, .auth = a, .now_ms = now.boot_ms };
+
+	serve(&call, path, body, bytes, reply);
+}
+
+void witness_resume(struct witness *w, const char *path, const struct witness_auth *a,
+		    const char *body, size_t bytes, struct witness_now now,
+		    struct witness_reply *reply)
+{
+	struct witness_call call = { .w = w, .auth = a, .now_ms = now.boot_ms, .resumed = true };
+
+	serve(&call, path, body, bytes, reply);
 }
 
 /* ---- the witness ---- */

@@ -20,7 +20,8 @@
 
 struct witness; /* opaque */
 
-/* As store_load(), store_save() and store_note(); 0 or -errno with a line. */
+/* As store_load(), store_save() and store_note(); 0 or -errno with a line.  save(), and note()
+ * with nodes, may also return -EINPROGRESS, and report the result by witness_stored(). */
 struct witness_disk {
 	int (*load)(void *ctx, const char *vm, struct ticket_acceptor *a,
 		    char *err, size_t err_bytes);
@@ -48,6 +49,10 @@ int witness_reconfigure(struct witness *w, const struct witness_config *c, uint6
 int witness_recall(struct witness *w, const char *vm, const json_t *nodes, uint64_t now_ms,
 		   char *err, size_t err_bytes);
 
+/* In place of a status, without a body: the request waits for the disk. */
+#define WITNESS_WRITING 1 /* for a write that it has begun */
+#define WITNESS_QUEUED 2  /* for another write of its VM */
+
 struct witness_reply {
 	unsigned int status;
 	char *body;		     /* JSON; free() it; NULL: out of memory */
@@ -67,12 +72,30 @@ void witness_request(struct witness *w, const char *path,
 		     const struct witness_auth *a, const char *body,
 		     size_t bytes, struct witness_now now,
 		     struct witness_reply *reply);
+/* The write of this VM has ended; `why` explains an error.  Then resume the requests that wait,
+ * beginning with those of WITNESS_WRITING. */
+void witness_stored(struct witness *w, const char *vm, int rc, const char *why);
+/* As witness_request(), only for a request that waits.  It may have to wait again. */
+void witness_resume(struct witness *w, const char *path, const struct witness_auth *a,
+		    const char *body, size_t bytes, struct witness_now now,
+		    struct witness_reply *reply);
 /* {"error":"..."}, unsigned. */
 void witness_refusal(struct witness_reply *reply, unsigned int status,
 		     const char *why);
 
 /* Call every 100 ms: notices times in which this process could not run. */
 void witness_tick(struct witness *w, uint64_t boot_ms);
+
+/* The time that a failover allows for one store.  0: no VM reports, so nothing needs a check. */
+uint32_t witness_store_limit_ms(const struct witness *w, uint64_t boot_ms);
+/* The verdict of a check of the disk.  After false, and after a failed save(), replies to reports
+ * carry "stores": false until this is called with true. */
+void witness_disk_checked(struct witness *w, bool stores);
+
+/* From now on, replies to reports carry "leaving": true. */
+void witness_leave(struct witness *w);
+/* This witness has a seat in the roster of a VM whose primary has just reported. */
+bool witness_is_needed(const struct witness *w, uint64_t boot_ms);
 
 /* Of the configuration's vm[i]: for the probes.  NULL: it could not be added. */
 struct evidence *witness_evidence(struct witness *w, unsigned int i);

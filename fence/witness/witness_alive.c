@@ -12,7 +12,7 @@ static bool read_report(struct witness_call *call, char name[VM_NAME_MAX + 1],
 {
 	const json_t *o = call->body;
 	size_t n = sizeof(call->why);
-	uint64_t next_ms = 0;
+	uint64_t next_ms = 0, timeout_ms = 0;
 
 	if (member_name(o, "vm", false, name, call->why, n) < 0 ||
 	    member_text(o, "role", r->role, sizeof(r->role), call->why, n) < 0 ||
@@ -23,10 +23,13 @@ static bool read_report(struct witness_call *call, char name[VM_NAME_MAX + 1],
 	    member_bool(o, "ceased", &r->ceased, call->why, n) < 0 ||
 	    (json_object_get(o, "asking") != NULL &&
 	     member_bool(o, "asking", &r->asking, call->why, n) < 0) ||
+	    (json_object_get(o, "timeout_ms") != NULL &&
+	     member_uint(o, "timeout_ms", 1, 60000, &timeout_ms, call->why, n) < 0) ||
 	    (json_object_get(o, "next_ms") != NULL &&
 	     member_uint(o, "next_ms", 1, 60000, &next_ms, call->why, n) < 0))
 		return false;
 	r->next_ms = (uint32_t)next_ms;
+	r->timeout_ms = (uint32_t)timeout_ms;
 	return true;
 }
 
@@ -49,7 +52,9 @@ static bool repeat(struct witness_call *call, uint64_t receipt)
 			continue;
 		r = v->evidence.report[evidence_node(&v->evidence, call->auth->node)];
 		evidence_reported(&v->evidence, call->auth->node, &r, call->now_ms);
-		return ballot_cmp(&v->receipt[call->node].told, &v->acceptor.stored.accepted) == 0;
+		return v->receipt[call->node].stores == witness_stores(call->w, v) &&
+		       v->receipt[call->node].leaving == call->w->leaving &&
+		       ballot_cmp(&v->receipt[call->node].told, &v->acceptor.stored.accepted) == 0;
 	}
 	return false;
 }
@@ -73,6 +78,16 @@ static json_t *with_receipts(struct witness_call *call, const struct watched *v,
 			 receipts_to_json(good, ngood), "void", receipts_to_json(bad, nbad));
 }
 
+/* Takes `reply`, which may be NULL. */
+static json_t *with_health(json_t *reply, bool stores, bool leaving)
+{
+	if ((stores || json_object_set_new(reply, "stores", json_false()) == 0) &&
+	    (!leaving || json_object_set_new(reply, "leaving", json_true()) == 0))
+		return reply;
+	json_decref(reply);
+	return NULL;
+}
+
 json_t *witness_on_alive(struct witness_call *call, unsigned int *status)
 {
 	uint64_t again[WITNESS_RECEIPTS_MAX];
@@ -80,6 +95,7 @@ json_t *witness_on_alive(struct witness_call *call, unsigned int *status)
 	const json_t *nodes = json_object_get(call->body, "nodes");
 	char name[VM_NAME_MAX + 1];
 	struct watched *v;
+	json_t *reply;
 	int n = member_receipts(call->body, "again", again, call->why, sizeof(call->why)), rc;
 
 	if (n < 0 || !read_report(call, name, &r))
@@ -94,7 +110,11 @@ json_t *witness_on_alive(struct witness_call *call, unsigned int *status)
 		return witness_refuse(call, status, 400, "not a node of this vm");
 	v->receipt[call->node].number = new_receipt(call);
 	v->receipt[call->node].told = v->acceptor.stored.accepted;
+	v->receipt[call->node].stores = witness_stores(call->w, v);
+	v->receipt[call->node].leaving = call->w->leaving;
 	if (json_object_get(call->body, "again") != NULL)
-		return with_receipts(call, v, again, n);
-	return json_pack("{s:o}", "ticket", ticket_to_json(&v->acceptor.stored.value));
+		reply = with_receipts(call, v, again, n);
+	else
+		reply = json_pack("{s:o}", "ticket", ticket_to_json(&v->acceptor.stored.value));
+	return with_health(reply, v->receipt[call->node].stores, call->w->leaving);
 }

@@ -54,14 +54,14 @@ void evidence_probed(struct evidence *e, unsigned int i, bool up,
 	}
 }
 
-static bool is_fresh(const struct evidence_report *r, uint64_t now_ms)
+bool evidence_is_fresh(const struct evidence_report *r, uint64_t now_ms)
 {
 	return r->at_ms != 0 && now_ms - r->at_ms <= EVIDENCE_REPORT_MS;
 }
 
 static bool serves(const struct evidence *e, int i, uint64_t now_ms)
 {
-	return e->report[i].serving && is_fresh(&e->report[i], now_ms);
+	return e->report[i].serving && evidence_is_fresh(&e->report[i], now_ms);
 }
 
 static bool another_serves(const struct evidence *e, int than, uint64_t now_ms)
@@ -198,7 +198,7 @@ static bool primary_line(const struct evidence *e, int i, uint64_t now_ms,
 		return false;
 	if (report_line(e, i, now_ms, why))
 		return true;
-	if (!r->asking || !is_fresh(r, now_ms))
+	if (!r->asking || !evidence_is_fresh(r, now_ms))
 		return false;
 	snprintf(why, EVIDENCE_WHY_MAX,
 		 "%s's remusd asked %llu ms ago to run "

@@ -54,6 +54,7 @@ struct evidence_report {
 	uint64_t generation;
 	bool serving, asking, ceased;
 	uint32_t next_ms; /* another one is to come within so long; 0: not said */
+	uint32_t timeout_ms; /* the node's witness_timeout; 0: not said */
 };
 
 struct evidence {
@@ -87,6 +88,8 @@ void evidence_probed(struct evidence *e, unsigned int i, bool up,
 /* -ENOENT: not a node of this virtual machine. */
 int evidence_reported(struct evidence *e, const char *node,
 		      const struct evidence_report *r, uint64_t now_ms);
+
+bool evidence_is_fresh(const struct evidence_report *r, uint64_t now_ms);
 
 /* Must the round `m` be refused?  `accepted`: the ticket as accepted here,
  * NULL for nothing yet.  True with a line. */

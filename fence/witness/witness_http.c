@@ -53,6 +53,7 @@ struct http {
 	struct listener listener[WITNESS_LISTEN_MAX];
 	unsigned int listeners;
 	struct client *clients;
+	struct request *waiting; /* for the disk; the newest first */
 	char *tls_certificate, *tls_key; /* their text; NULL: no TLS */
 };
 
@@ -62,7 +63,15 @@ struct request {
 	char *body;
 	size_t bytes, announced;
 	bool over; /* answered already */
+	struct witness_reply reply;
+	/* While it waits for the disk.  MHD leaves a suspended connection and its path alone. */
+	struct request *next;
+	struct MHD_Connection *conn;
+	const char *path;
+	uint64_t until_ms;
 };
+
+static void run(struct listener *l);
 
 static struct witness_now now(void)
 {
@@ -74,6 +83,68 @@ static struct witness_now now(void)
 		.wall_ms = (uint64_t)ts.tv_sec * 1000 +
 			   (uint64_t)ts.tv_nsec / 1000000,
 	};
+}
+
+/* ---- requests that wait for the disk ---- */
+
+static bool waits(const struct request *r)
+{
+	return r->reply.status == WITNESS_WRITING || r->reply.status == WITNESS_QUEUED;
+}
+
+static void suspend(struct http *h, struct request *r, struct MHD_Connection *conn,
+		    const char *path)
+{
+	r->conn = conn;
+	r->path = path;
+	r->until_ms = now_boot_ms() + HTTP_REQUEST_MS;
+	r->next = h->waiting;
+	h->waiting = r;
+	MHD_suspend_connection(conn);
+}
+
+/* Resumes the connections of those that have a reply, or are overdue.  False: there are none. */
+static bool release(struct http *h, uint64_t boot_ms)
+{
+	bool any = false;
+
+	for (struct request **at = &h->waiting, *r; (r = *at) != NULL;) {
+		if (waits(r) && boot_ms < r->until_ms) {
+			at = &r->next;
+			continue;
+		}
+		if (waits(r))
+			witness_refusal(&r->reply, 503, "cannot store: the disk does not respond");
+		*at = r->next;
+		MHD_resume_connection(r->conn);
+		any = true;
+	}
+	return any;
+}
+
+static void send_released(struct http *h, uint64_t boot_ms)
+{
+	if (!release(h, boot_ms))
+		return;
+	for (unsigned int i = 0; i < h->listeners; i++)
+		run(&h->listener[i]);
+}
+
+static void resume_all(struct http *h, unsigned int status)
+{
+	for (struct request *r = h->waiting; r != NULL; r = r->next)
+		if (r->reply.status == status)
+			witness_resume(h->w, r->path, &r->auth, r->body, r->bytes, now(),
+				       &r->reply);
+}
+
+/* The newest ballot goes first, and the older ones are then refused without a write.  So a slow
+ * witness does not fall behind the rounds that the others decide. */
+void http_resume(struct http *h)
+{
+	resume_all(h, WITNESS_WRITING);
+	resume_all(h, WITNESS_QUEUED);
+	send_released(h, now_boot_ms());
 }
 
 /* ---- connections ---- */
@@ -110,6 +181,7 @@ static void on_connection(void *cls, struct MHD_Connection *conn,
 
 void http_tick(struct http *h, uint64_t boot_ms)
 {
+	send_released(h, boot_ms);
 	for (struct client *c = h->clients; c != NULL; c = c->next) {
 		if (!c->cut && boot_ms >= c->deadline_ms) {
 			c->cut = true;
@@ -138,8 +210,10 @@ static void on_completed(void *cls __attribute__((unused)),
 
 	if (code == MHD_REQUEST_TERMINATED_COMPLETED_OK)
 		set_deadline(conn, HTTP_IDLE_MS);
-	if (r != NULL)
+	if (r != NULL) {
 		free(r->body);
+		free(r->reply.body);
+	}
 	free(r);
 	*ctx = NULL;
 }
@@ -239,9 +313,15 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *conn,
 	}
 	if (r->over)
 		return MHD_YES;
+	if (r->reply.status == 0)
+		witness_request(h->w, path, &r->auth, r->body, r->bytes, now(), &r->reply);
+	if (waits(r)) {
+		suspend(h, r, conn, path);
+		return MHD_YES;
+	}
 	r->over = true;
-	witness_request(h->w, path, &r->auth, r->body, r->bytes, now(),
-			&reply);
+	reply = r->reply;
+	r->reply.body = NULL;
 	return send_reply(conn, &reply, reply.status == 401);
 }
 
@@ -312,7 +392,7 @@ static struct MHD_Daemon *start_mhd(struct http *h, int fd)
 	bool with_tls = h->tls_certificate != NULL;
 
 	return MHD_start_daemon(
-		MHD_USE_EPOLL |
+		MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME |
 			(with_tls ? MHD_USE_TLS : 0),
 		0, NULL, NULL, on_request, h, MHD_OPTION_ARRAY,
 		with_tls ? tls : none, MHD_OPTION_LISTEN_SOCKET, fd,
@@ -393,6 +473,7 @@ void http_free(struct http *h)
 {
 	if (h == NULL)
 		return;
+	release(h, UINT64_MAX); /* MHD_stop_daemon() aborts on a suspended connection */
 	for (unsigned int i = 0; i < h->listeners; i++) {
 		struct listener *l = &h->listener[i];
 

@@ -26,6 +26,8 @@ struct http; /* opaque */
 int http_new(struct http **out, const struct witness_config *c,
 	     struct witness *w, qb_loop_t *loop, char *err, size_t err_bytes);
 void http_free(struct http *h);
+/* Call after witness_stored().  A request waits for the disk for HTTP_REQUEST_MS at most. */
+void http_resume(struct http *h);
 /* Call every 100 ms: cuts off who is too slow. */
 void http_tick(struct http *h, uint64_t boot_ms);
 

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "background.h"
+#include "disk_check.h"
 #include "log.h"
 #include "resting_timer.h"
 #include "signals.h"
@@ -29,8 +30,10 @@
 #include "witness_probe.h"
 #include "witness_setup.h"
 #include "witness_store.h"
+#include "witness_writer.h"
 
 #define TICK_MS 100
+#define LEAVE_MS 3000
 #define CONFIG_DEFAULT REMUS_CONFDIR "/witness.conf"
 
 enum task { RUN, CHECK_CONFIG, INIT, ADD_VM, NODE, JOIN, PRINT_KEY };
@@ -48,12 +51,15 @@ struct daemon {
 	const struct witness_config *c;
 	struct witness_config *reloaded; /* for the VMs, nodes and probes; NULL: c */
 	struct store store;
+	struct writer *writer;
+	struct disk_check check;
 	struct witness *w;
 	int timer_rc;
 	struct prober *prober;
 	struct http *http;
 	qb_loop_t *loop;
 	struct loop_timer timer;
+	uint64_t leave_by_ms; /* 0: it stays */
 };
 
 static void usage(FILE *to)
@@ -136,22 +142,82 @@ static struct witness_now now(void)
 	};
 }
 
+static void on_stored(void *ctx, const struct writer_result *r)
+{
+	struct daemon *d = ctx;
+
+	witness_stored(d->w, r->vm, r->rc, r->why);
+	http_resume(d->http);
+}
+
+/* A reload can remove a VM in the middle of its write. */
+static int check_idle(const struct daemon *d, const char *vm, char *err, size_t err_bytes)
+{
+	if (writer_is_busy_with(d->writer, vm))
+		return set_err(err, err_bytes, -EBUSY, "%s: its state is being stored: try again", vm);
+	return 0;
+}
+
 static int load_register(void *ctx, const char *vm, struct ticket_acceptor *a,
 			 char *err, size_t err_bytes)
 {
-	return store_load(ctx, vm, a, err, err_bytes);
+	struct daemon *d = ctx;
+	int rc = check_idle(d, vm, err, err_bytes);
+
+	return rc < 0 ? rc : store_load(&d->store, vm, a, err, err_bytes);
 }
 
 static int save_register(void *ctx, const char *vm,
 			 const struct ticket_acceptor *a, char *err,
 			 size_t err_bytes)
 {
-	return store_save(ctx, vm, a, err, err_bytes);
+	struct daemon *d = ctx;
+
+	return writer_save(d->writer, vm, a, on_stored, err, err_bytes);
 }
 
 static int note_nodes(void *ctx, const char *vm, const json_t *nodes, char *err, size_t err_bytes)
 {
-	return store_note(ctx, vm, nodes, err, err_bytes);
+	struct daemon *d = ctx;
+	int rc;
+
+	if (nodes != NULL)
+		return writer_note(d->writer, vm, nodes, on_stored, err, err_bytes);
+	rc = check_idle(d, vm, err, err_bytes);
+	return rc < 0 ? rc : store_note(&d->store, vm, NULL, err, err_bytes);
+}
+
+static void report_disk(struct daemon *d, enum disk_verdict verdict, const char *why)
+{
+	if (verdict == DISK_FAILS)
+		qb_log(LOG_ERR, "%s; nodes do not count on this witness until its disk works", why);
+	else if (verdict == DISK_TOO_SLOW)
+		qb_log(LOG_ERR, "the state directory needs more than %u ms for a write and sync; "
+		       "nodes do not count on this witness until its disk is faster",
+		       d->check.limit_ms);
+	else if (verdict == DISK_RECOVERED)
+		qb_log(LOG_NOTICE, "the state directory passes its check again");
+	if (verdict != DISK_NO_NEWS)
+		witness_disk_checked(d->w, !d->check.bad);
+}
+
+static void on_checked(void *ctx, const struct writer_result *r)
+{
+	struct daemon *d = ctx;
+
+	report_disk(d, disk_check_ended(&d->check, r->rc == 0, r->took_ms, now_boot_ms()), r->why);
+}
+
+static void check_disk(struct daemon *d, uint64_t boot_ms)
+{
+	struct writer_result r = { 0 };
+
+	report_disk(d, disk_check_tick(&d->check, boot_ms), "");
+	if (!disk_check_begin(&d->check, witness_store_limit_ms(d->w, boot_ms), boot_ms))
+		return;
+	r.rc = writer_check(d->writer, on_checked, r.why, sizeof(r.why));
+	if (r.rc != -EINPROGRESS)
+		on_checked(d, &r);
 }
 
 /* One damaged file must not cost the other VMs their witness. */
@@ -202,6 +268,17 @@ static void reload_on_sighup(struct daemon *d)
 		qb_log(LOG_ERR, "cannot handle SIGHUP: a new configuration needs a restart");
 }
 
+static bool may_exit(const struct daemon *d, uint64_t boot_ms)
+{
+	if (!witness_is_needed(d->w, boot_ms))
+		return true;
+	if (boot_ms < d->leave_by_ms)
+		return false;
+	qb_log(LOG_WARNING,
+	       "a VM still counts on this witness: see 'remusctl witness VM' on its primary");
+	return true;
+}
+
 static void on_tick(void *data)
 {
 	uint64_t boot_ms = now_boot_ms();
@@ -209,24 +286,41 @@ static void on_tick(void *data)
 
 	witness_tick(d->w, boot_ms);
 	http_tick(d->http, boot_ms);
+	check_disk(d, boot_ms);
 	/* A witness without ticks is no use: exit, to be restarted. */
 	d->timer_rc = loop_timer_set(&d->timer, d->loop, QB_LOOP_HIGH, TICK_MS * QB_TIME_NS_IN_MSEC,
 				     d, on_tick);
-	if (d->timer_rc < 0)
+	if (d->timer_rc < 0 || (d->leave_by_ms != 0 && may_exit(d, boot_ms)))
 		qb_loop_stop(d->loop);
 }
 
 static int32_t on_signal(int32_t sig, void *data)
 {
+	uint64_t boot_ms = now_boot_ms();
+	struct daemon *d = data;
+
 	qb_log(LOG_NOTICE, "signal %d: stopping", sig);
-	qb_loop_stop(data);
+	witness_leave(d->w);
+	if (d->leave_by_ms == 0)
+		d->leave_by_ms = boot_ms + LEAVE_MS;
+	if (may_exit(d, boot_ms))
+		qb_loop_stop(d->loop);
 	return 0;
+}
+
+/* The first check creates its files, which takes longer than a store, and needs free space. */
+static void prepare_check(const struct store *s)
+{
+	char err[1024];
+
+	if (store_check(s, err, sizeof(err)) < 0)
+		qb_log(LOG_ERR, "%s", err);
 }
 
 /* No network before the state is there and understood. */
 static int start(struct daemon *d, char *err, size_t err_bytes)
 {
-	const struct witness_disk disk = { load_register, save_register, note_nodes, &d->store };
+	const struct witness_disk disk = { load_register, save_register, note_nodes, d };
 	int rc;
 
 	d->loop = qb_loop_create();
@@ -235,6 +329,10 @@ static int start(struct daemon *d, char *err, size_t err_bytes)
 	rc = store_open(&d->store, d->c, err, err_bytes);
 	if (rc == -EADDRINUSE && d->o->task != RUN && !d->o->foreground)
 		return -EALREADY;
+	if (rc == 0)
+		prepare_check(&d->store);
+	if (rc == 0)
+		rc = writer_new(&d->writer, &d->store, d->loop, d, err, err_bytes);
 	if (rc == 0)
 		rc = witness_new(&d->w, d->c, &disk, now(), err, err_bytes);
 	if (rc == 0)
@@ -251,6 +349,7 @@ static void stop(struct daemon *d)
 {
 	http_free(d->http);
 	prober_free(d->prober);
+	writer_free(d->writer);
 	witness_free(d->w);
 	witness_config_free(d->reloaded);
 	store_close(&d->store);
@@ -280,9 +379,9 @@ static int run(const struct options *o, struct witness_config *c,
 		background_report(report, 0);
 	}
 	if (rc == 0) {
-		qb_loop_signal_add(d.loop, QB_LOOP_HIGH, SIGTERM, d.loop,
+		qb_loop_signal_add(d.loop, QB_LOOP_HIGH, SIGTERM, &d,
 				   on_signal, &term);
-		qb_loop_signal_add(d.loop, QB_LOOP_HIGH, SIGINT, d.loop,
+		qb_loop_signal_add(d.loop, QB_LOOP_HIGH, SIGINT, &d,
 				   on_signal, &intr);
 		if (o->task != NODE)
 			reload_on_sighup(&d);

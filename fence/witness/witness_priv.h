@@ -15,8 +15,18 @@ struct watched {
 	struct {
 		uint64_t number; /* 0: none */
 		struct ballot told; /* what was accepted then */
+		bool stores, leaving; /* likewise */
 	} receipt[WITNESS_NODES_MAX]; /* of each node's last report */
 	uint64_t logged_ms; /* the last refusal that was logged */
+	struct {
+		enum { WRITE_NOTHING, WRITE_REGISTER, WRITE_NODES } of;
+		struct ticket_acceptor next;
+		char nonce[WITNESS_NONCE_HEX + 1]; /* of the request that began it */
+		int rc;
+		char why[256];
+	} write;      /* under way, or the last one */
+	bool unsure;  /* a failed write may have left another ticket on the disk */
+	bool unnoted; /* its nodes could not be stored */
 };
 
 struct witness {
@@ -31,7 +41,8 @@ struct witness {
 	struct vote_lease vote;
 	uint64_t started_boot_ms;
 	uint64_t ticked_ms;
-	bool disk_failed;
+	bool disk_failed; /* the last save(), for the log */
+	bool cannot_store, leaving;
 };
 
 #define EACH_VM(v, w) \
@@ -45,6 +56,7 @@ struct witness_call {
 	unsigned int node; /* index of who asks */
 	const json_t *body;
 	uint64_t now_ms;
+	bool resumed;
 	char why[256];
 };
 
@@ -62,6 +74,13 @@ json_t *witness_on_forget(struct witness_call *call, unsigned int *status);
 const struct witness_node *witness_node(const struct witness *w, unsigned int i);
 /* NULL: not among those. */
 const struct witness_node *witness_find_node(const struct witness *w, const char *name);
+
+/* These begin a write while none is under way; v->write has the result. */
+void witness_save(struct witness_call *call, struct watched *v, const struct ticket_acceptor *next);
+void witness_note(struct witness *w, struct watched *v);
+/* A restart would find the same ticket, and so would wait for a lease that is renewed now. */
+bool witness_may_renew(const struct watched *v);
+bool witness_stores(const struct witness *w, const struct watched *v);
 
 /* A report names the VM's nodes.  0, or -errno with a line in call->why. */
 int witness_learn(struct witness_call *call, const char *vm, const json_t *nodes);

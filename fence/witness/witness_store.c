@@ -15,13 +15,14 @@
 #include <unistd.h>
 
 #include "config_value.h"
-#include "durable_file.h"
 #include "json_file.h"
+#include "twin_file.h"
 #include "util.h"
 #include "witness_message.h"
 
 #define FILE_BYTES_MAX 4096
 #define FORMAT 1
+#define CHECK "check"
 
 static int path_of(char path[PATH_MAX], const char *dir, const char *name,
 		   const char *suffix)
@@ -171,11 +172,20 @@ static int register_from_json(const char *id, const char *vm,
 	return rc < 0 ? rc : standing_from_json(id, a, o, err, err_bytes);
 }
 
+static int read_register(const char *path, bool torn, json_t **out, char *err, size_t err_bytes)
+{
+	char name[PATH_MAX + 4];
+
+	snprintf(name, sizeof(name), "%s%s", path, torn ? ".new" : "");
+	return read_json(name, out, err, err_bytes);
+}
+
 int store_load(const struct store *s, const char *vm,
 	       struct ticket_acceptor *a, char *err, size_t err_bytes)
 {
 	char path[PATH_MAX], why[256] = "";
 	json_t *o = NULL;
+	bool torn = false, is_new;
 	int rc = path_of(path, s->dir, vm, ".register");
 
 	if (rc < 0)
@@ -184,18 +194,22 @@ int store_load(const struct store *s, const char *vm,
 	memset(&a->stored, 0, sizeof(a->stored));
 	rc = draw(&a->entropy, sizeof(a->entropy), err, err_bytes);
 	if (rc == 0)
-		rc = read_json(path, &o, err, err_bytes);
+		rc = twin_file_recover(path, &torn, err, err_bytes);
+	if (rc == 0)
+		rc = read_register(path, torn, &o, err, err_bytes);
 	if (rc == 0 && register_from_json(s->id, vm, a, o, why, sizeof(why)) < 0)
 		rc = set_err(err, err_bytes, -EBADMSG, "%s: damaged: %s", path, why);
-	if (rc == -ENOENT || (rc == 0 && is_a_copy(s, o))) {
+	is_new = rc == -ENOENT;
+	if (is_new || (rc == 0 && (torn || is_a_copy(s, o)))) {
 		qb_log(LOG_NOTICE, "%s: the register is %s: no vote until the ticket is learnt", vm,
-		       rc == 0 ? "a copy" : "new");
+		       is_new ? "new" : torn ? "incomplete" : "a copy");
 		rc = new_id(a, TICKET_LEARNER, err, err_bytes);
 	}
 	json_decref(o);
-	if (rc < 0)
+	/* A new register gets its room with its first store, which does not block the loop. */
+	if (rc < 0 || is_new)
 		return rc;
-	rc = durable_file_keep_room(path);
+	rc = twin_file_keep_room(path);
 	if (rc < 0)
 		qb_log(LOG_ERR,
 		       "%s: cannot reserve space: %s; ticket requests are refused until space is "
@@ -212,8 +226,16 @@ int store_save(const struct store *s, const char *vm,
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "%s: the path is too long",
 			       s->dir);
-	return json_file_store(path, register_to_json(s, vm, a), err,
-			       err_bytes);
+	return twin_file_store(path, register_to_json(s, vm, a), err, err_bytes);
+}
+
+int store_check(const struct store *s, char *err, size_t err_bytes)
+{
+	char path[PATH_MAX];
+
+	if (path_of(path, s->dir, CHECK, "") < 0)
+		return set_err(err, err_bytes, -ENAMETOOLONG, "%s: the path is too long", s->dir);
+	return twin_file_store(path, json_pack("{s:i}", "format", FORMAT), err, err_bytes);
 }
 
 /* ---- VMs that were learnt ---- */
@@ -232,7 +254,7 @@ static int remove_vm(const struct store *s, const char *vm, char *err, size_t er
 			rc = -errno;
 	}
 	if (rc == 0)
-		rc = durable_file_sync_dir(path);
+		rc = twin_file_sync_dir(path);
 	return rc < 0 ? set_err(err, err_bytes, rc, "cannot remove %s: %s", path, strerror(-rc)) : 0;
 }
 
@@ -245,7 +267,7 @@ int store_note(const struct store *s, const char *vm, const json_t *nodes, char 
 		return remove_vm(s, vm, err, err_bytes);
 	if (path_of(path, s->dir, vm, NOTE) < 0)
 		return set_err(err, err_bytes, -ENAMETOOLONG, "%s: the path is too long", s->dir);
-	return json_file_store(path, json_pack("{s:O}", "nodes", nodes), err, err_bytes);
+	return twin_file_store_plain(path, json_pack("{s:O}", "nodes", nodes), err, err_bytes);
 }
 
 int store_each_noted(const struct store *s, store_noted_fn *fn, void *ctx, char *err,

@@ -5,6 +5,8 @@
  *
  * An acceptor that forgot is no acceptor.  So a register that is missing or a copy gets a new
  * ID, which has no vote (ticket_roster.h).  What is damaged or another witness's is an error.
+ *
+ * Threads may use an open store at the same time, each for another VM.
  */
 #ifndef REMUS_WITNESS_STORE_H
 #define REMUS_WITNESS_STORE_H
@@ -36,10 +38,12 @@ void store_close(struct store *s);
 /* Sets a->stored and a->entropy.  A missing register is made. */
 int store_load(const struct store *s, const char *vm,
 	       struct ticket_acceptor *a, char *err, size_t err_bytes);
-/* Durable when it returns 0; else what was there before is there still, or, if
- * only the directory could not be synced, the new. */
+/* Durable when it returns 0; after an error, store_load() may find the old or the new. */
 int store_save(const struct store *s, const char *vm,
 	       const struct ticket_acceptor *a, char *err, size_t err_bytes);
+
+/* Stores a file without meaning, in the way of store_save(). */
+int store_check(const struct store *s, char *err, size_t err_bytes);
 
 /* The nodes of a VM that the configuration lacks.  NULL removes them, and the register. */
 int store_note(const struct store *s, const char *vm, const json_t *nodes, char *err,

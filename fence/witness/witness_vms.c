@@ -172,24 +172,18 @@ int witness_recall(struct witness *w, const char *vm, const json_t *nodes, uint6
 int witness_learn(struct witness_call *call, const char *vm, const json_t *nodes)
 {
 	struct witness *w = call->w;
-	int rc = count_new(witness_find_vm(w, vm), nodes, call->why, sizeof(call->why));
-	struct watched *v;
-	json_t *all;
+	const struct watched *v = witness_find_vm(w, vm);
+	int rc = count_new(v, nodes, call->why, sizeof(call->why));
 
-	if (rc <= 0)
+	if (rc < 0)
 		return rc;
+	if (v != NULL && v->write.of != WRITE_NOTHING)
+		return 0; /* the next report names them again */
+	if (v != NULL && rc == 0 && !v->unnoted)
+		return 0;
 	rc = witness_recall(w, vm, nodes, call->now_ms, call->why, sizeof(call->why));
-	if (rc < 0)
-		return rc;
-	v = witness_find_vm(w, vm);
-	all = witness_view_nodes(&v->evidence);
-	rc = all == NULL ? set_err(call->why, sizeof(call->why), -ENOMEM, "out of memory") :
-			   w->disk.note(w->disk.ctx, vm, all, call->why, sizeof(call->why));
-	json_decref(all);
-	if (rc < 0)
-		v->name[0] = '\0'; /* the next report tries again */
-	else
-		qb_log(LOG_NOTICE, "%s: learnt its nodes from %s", vm, call->auth->node);
+	if (rc == 0)
+		witness_note(w, witness_find_vm(w, vm));
 	return rc;
 }
 
@@ -209,6 +203,8 @@ json_t *witness_on_forget(struct witness_call *call, unsigned int *status)
 			"its configuration names the VM: remove that line, and reload it");
 	if (v != NULL && evidence_seen(&v->evidence, watched_ticket(v), call->now_ms, &where, why))
 		return witness_refuse(call, status, 503, why);
+	if (v != NULL && v->write.of != WRITE_NOTHING)
+		return witness_refuse(call, status, WITNESS_QUEUED, NULL);
 	if (w->disk.note(w->disk.ctx, name, NULL, call->why, sizeof(call->why)) < 0)
 		return witness_refuse(call, status, 503, NULL);
 	if (v != NULL)

@@ -616,6 +616,7 @@ WITNESS_TESTS = \
 	tests/unit/witness/test_vote_lease \
 	tests/unit/witness/test_witness \
 	tests/unit/witness/test_witness_config \
+	tests/unit/witness/test_disk_check \
 	tests/unit/witness/test_witness_evidence \
 	tests/unit/witness/test_witness_store
 if HAVE_CMOCKA
@@ -636,6 +637,9 @@ tests_unit_witness_test_witness_config_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_witness_test_witness_evidence_SOURCES = tests/unit/witness/test_witness_evidence.c
 tests_unit_witness_test_witness_evidence_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
+
+tests_unit_witness_test_disk_check_SOURCES = tests/unit/witness/test_disk_check.c
+tests_unit_witness_test_disk_check_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_witness_test_witness_store_SOURCES = tests/unit/witness/test_witness_store.c
 tests_unit_witness_test_witness_store_LDADD = $(WITNESS_LIBS) $(CMOCKA_LIBS)

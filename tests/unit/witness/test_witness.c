@@ -43,7 +43,7 @@ static int note(void *ctx, const char *vm, const json_t *nodes, char *err, size_
 	(void)nodes;
 	(void)err;
 	(void)err_bytes;
-	return 0;
+	return disk_rc;
 }
 
 static int save(void *ctx, const char *vm, const struct ticket_acceptor *a,
@@ -433,6 +433,31 @@ static void a_report_vetoes_and_shows(void **state)
 	assert_non_null(strstr(reply.body, "\"seen_on\":\"alpha\""));
 }
 
+static void add_db(void)
+{
+	witness_free(w);
+	c.vm[c.vms++] = c.vm[0];
+	strcpy(c.vm[1].name, "db");
+	start();
+}
+
+struct sent {
+	struct witness_auth auth;
+	char body[1024];
+};
+
+static unsigned int send_ticket(struct sent *s, const struct ticket_message *m)
+{
+	json_t *j = ticket_message_to_json(m);
+
+	s->body[json_dumpb(j, s->body, sizeof(s->body) - 1, 0)] = '\0';
+	json_decref(j);
+	s->auth = sign(m->from, "/v1/ticket", s->body);
+	free(reply.body);
+	witness_request(w, "/v1/ticket", &s->auth, s->body, strlen(s->body), now, &reply);
+	return reply.status;
+}
+
 static json_int_t receipt; /* of the last of these reports */
 
 /* Returns whether the receipt that goes with it, if any, is good. */
@@ -460,10 +485,7 @@ static void a_receipt_counts_as_its_report_until_something_changes(void **state)
 	json_int_t first, second;
 
 	(void)state;
-	witness_free(w);
-	c.vm[c.vms++] = c.vm[0];
-	strcpy(c.vm[1].name, "db");
-	start();
+	add_db();
 	report("alpha", "web", 0);
 	first = receipt;
 	pass(20000);
@@ -525,6 +547,169 @@ static void the_part_that_serves_has_the_vote(void **state)
 	assert_true(vote("alpha", "1", "1"));
 }
 
+static void a_witness_tells_that_it_cannot_store(void **state)
+{
+	struct ticket_message m = prepare(1, TICKET_FOR_READ, "beta");
+	json_int_t web;
+
+	(void)state;
+	add_db();
+	assert_int_equal(witness_store_limit_ms(w, now.boot_ms), 0);
+	report("alpha", "web", 0);
+	web = receipt;
+	assert_null(strstr(reply.body, "stores"));
+	assert_int_equal(witness_store_limit_ms(w, now.boot_ms), 450);
+	witness_disk_checked(w, false);
+	assert_false(report("alpha", "db", web));
+	assert_non_null(strstr(reply.body, "\"stores\":false"));
+
+	report("alpha", "web", 0);
+	web = receipt;
+	witness_disk_checked(w, true);
+	assert_false(report("alpha", "db", web));
+	assert_null(strstr(reply.body, "stores"));
+
+	disk_rc = -EROFS;
+	assert_int_equal(send_ticket(&(struct sent){ 0 }, &m), 503);
+	report("alpha", "web", 0);
+	assert_non_null(strstr(reply.body, "\"stores\":false"));
+}
+
+static void a_longer_timeout_allows_a_slower_disk(void **state)
+{
+	(void)state;
+	assert_int_equal(ask("alpha", "/v1/alive",
+			     "{\"vm\":\"web\",\"role\":\"primary\",\"state\":\"\",\"generation\":1,"
+			     "\"serving\":true,\"ceased\":false,\"timeout_ms\":1000}"), 200);
+	assert_int_equal(witness_store_limit_ms(w, now.boot_ms), 950);
+	report("beta", "web", 0);
+	assert_int_equal(witness_store_limit_ms(w, now.boot_ms), 450);
+}
+
+static bool is_needed_with(uint64_t ballot, struct roster roster)
+{
+	struct ticket_message m = accept_alone(ballot, TICKET_FOR_ALONE, "alpha");
+
+	m.knows_rosters = true;
+	m.roster = roster;
+	assert_int_equal(ask_ticket("alpha", &m).reply, TICKET_ACCEPTED);
+	return witness_is_needed(w, now.boot_ms);
+}
+
+static void a_leaving_witness_is_needed_while_it_has_a_seat(void **state)
+{
+	const struct seats with = { 2, { { "w1", 2 }, { "w2", 6 } } }, without = { 1, { { "w2", 6 } } };
+
+	(void)state;
+	add_db();
+	report("alpha", "web", 0);
+	assert_null(strstr(reply.body, "leaving"));
+	witness_leave(w);
+	assert_false(report("alpha", "db", receipt));
+	assert_non_null(strstr(reply.body, "\"leaving\":true"));
+	assert_true(is_needed_with(1, (struct roster){ with, without }));
+	assert_false(is_needed_with(2, (struct roster){ .now = without }));
+	assert_true(is_needed_with(3, (struct roster){ without, with }));
+	pass(1100);
+	assert_false(witness_is_needed(w, now.boot_ms));
+}
+
+static unsigned int resume(const struct sent *s)
+{
+	free(reply.body);
+	witness_resume(w, "/v1/ticket", &s->auth, s->body, strlen(s->body), now, &reply);
+	return reply.status;
+}
+
+static void nothing_shows_before_its_write_has_ended(void **state)
+{
+	struct ticket_message m = accept_alone(1, TICKET_FOR_BOOT, "alpha");
+	struct sent first, second;
+
+	(void)state;
+	disk_rc = -EINPROGRESS;
+	assert_int_equal(send_ticket(&first, &m), WITNESS_WRITING);
+	m = prepare(2, TICKET_FOR_READ, "beta");
+	assert_int_equal(send_ticket(&second, &m), WITNESS_QUEUED);
+	assert_int_equal(resume(&first), WITNESS_WRITING);
+	report("alpha", "web", 0);
+	assert_null(strstr(reply.body, "alone"));
+
+	witness_stored(w, "web", 0, "");
+	assert_int_equal(resume(&first), 200);
+	assert_non_null(strstr(reply.body, "\"reply\":\"accepted\""));
+	assert_int_equal(resume(&second), WITNESS_WRITING);
+	witness_stored(w, "web", -EIO, "bad sector");
+	assert_int_equal(resume(&second), 503);
+	assert_non_null(strstr(reply.body, "bad sector"));
+}
+
+static struct ticket_message expired_lease_of_alpha(void)
+{
+	struct ticket_message m = accept_alone(1, TICKET_FOR_BOOT, "alpha");
+
+	assert_int_equal(ask_ticket("alpha", &m).reply, TICKET_ACCEPTED);
+	pass(3000);
+	m.question = TICKET_RENEW;
+	return m;
+}
+
+static void a_lease_that_is_renewed_during_a_write_counts_after_it(void **state)
+{
+	struct ticket_message renew = expired_lease_of_alpha();
+	struct ticket_message m = prepare(2, TICKET_FOR_READ, "beta");
+	struct sent s;
+
+	(void)state;
+	disk_rc = -EINPROGRESS;
+	assert_int_equal(send_ticket(&s, &m), WITNESS_WRITING);
+	assert_int_equal(ask_ticket("alpha", &renew).reply, TICKET_RENEWED);
+	witness_stored(w, "web", 0, "");
+	m = accept_alone(2, TICKET_FOR_BOOT, "beta");
+	assert_int_equal(ask_ticket("beta", &m).reply, TICKET_REFUSED_LEASE);
+}
+
+static void no_lease_is_renewed_while_the_disk_may_have_another_holder(void **state)
+{
+	struct ticket_message renew = expired_lease_of_alpha();
+	struct ticket_message m = accept_alone(2, TICKET_FOR_BOOT, "beta");
+	struct sent s;
+
+	(void)state;
+	disk_rc = -EINPROGRESS;
+	assert_int_equal(send_ticket(&s, &m), WITNESS_WRITING);
+	assert_int_equal(send_ticket(&s, &renew), WITNESS_QUEUED);
+	witness_stored(w, "web", disk_rc = -EIO, "");
+	assert_int_equal(resume(&s), 503);
+	disk_rc = 0;
+	assert_int_equal(ask_ticket("alpha", &renew).reply, TICKET_RENEWED);
+	assert_int_equal(saves, 2);
+}
+
+static void a_vm_whose_nodes_are_not_stored_gets_no_vote(void **state)
+{
+	const char *news = "{\"vm\":\"db\",\"role\":\"backup\",\"state\":\"\",\"generation\":0,"
+			   "\"serving\":false,\"ceased\":false,\"nodes\":[\"alpha\",\"beta\"]}";
+	struct ticket_message m = prepare(1, TICKET_FOR_READ, "beta");
+	struct sent s;
+
+	(void)state;
+	strcpy(c.vm[1].name, "db");
+	strcpy(m.vm, "db");
+	disk_rc = -EINPROGRESS;
+	assert_int_equal(ask("alpha", "/v1/alive", news), 200);
+	assert_int_equal(send_ticket(&s, &m), WITNESS_QUEUED);
+	witness_stored(w, "db", disk_rc = -ENOSPC, "");
+	assert_int_equal(resume(&s), 503);
+	ask("alpha", "/v1/alive", news);
+	assert_non_null(strstr(reply.body, "\"stores\":false"));
+	report("alpha", "web", 0);
+	assert_null(strstr(reply.body, "stores"));
+	disk_rc = 0;
+	ask("alpha", "/v1/alive", news);
+	assert_null(strstr(reply.body, "stores"));
+}
+
 static void who_could_not_look_has_not_seen(void **state)
 {
 	struct ticket_message m = prepare(1, TICKET_FOR_BOOT, "beta");
@@ -555,6 +740,13 @@ int main(void)
 		T(a_receipt_counts_as_its_report_until_something_changes),
 		T(a_witness_that_dozed_believes_the_last_report_again),
 		T(the_part_that_serves_has_the_vote),
+		T(a_witness_tells_that_it_cannot_store),
+		T(a_longer_timeout_allows_a_slower_disk),
+		T(a_leaving_witness_is_needed_while_it_has_a_seat),
+		T(nothing_shows_before_its_write_has_ended),
+		T(a_lease_that_is_renewed_during_a_write_counts_after_it),
+		T(no_lease_is_renewed_while_the_disk_may_have_another_holder),
+		T(a_vm_whose_nodes_are_not_stored_gets_no_vote),
 		T(who_could_not_look_has_not_seen),
 	};
 

@@ -250,6 +250,54 @@ static void a_disk_that_fails_leaves_what_was_there(void **state)
 	store_close(&s);
 }
 
+static void promise(const struct store *s, uint64_t n)
+{
+	struct ticket_acceptor a = some();
+
+	a.stored.promised.n = n;
+	assert_int_equal(store_save(s, "web", &a, err, sizeof(err)), 0);
+}
+
+static void expect_promise(const struct store *s, uint64_t n, enum ticket_standing standing)
+{
+	struct ticket_acceptor a;
+
+	assert_int_equal(store_load(s, "web", &a, err, sizeof(err)), 0);
+	assert_int_equal(a.stored.promised.n, n);
+	assert_int_equal(a.stored.standing, standing);
+}
+
+static void a_power_cut_leaves_the_files_under_either_name(void **state)
+{
+	char older[4097], newer[4097];
+	struct store s;
+
+	(void)state;
+	assert_int_equal(store_open(&s, &c, err, sizeof(err)), 0);
+	promise(&s, 10);
+	get("web.register", older, sizeof(older));
+	memset(older + 1, ' ', (size_t)(strstr(older, "\"format") - older - 1));
+	put("web.register", older); /* without a sum, as version 0.3.0 writes it */
+	for (uint64_t n = 11; n <= 12; n++) {
+		promise(&s, n);
+		get("web.register", newer, sizeof(newer));
+		get("web.register.new", older, sizeof(older));
+		put("web.register", older);
+		put("web.register.new", newer);
+		expect_promise(&s, n, TICKET_VOTER);
+		expect_promise(&s, n, TICKET_VOTER);
+	}
+	/* Half of a write may be valid JSON. */
+	strstr(newer, "\"n\":12")[5] = '3';
+	put("web.register", older);
+	put("web.register.new", newer);
+	expect_promise(&s, 11, TICKET_VOTER);
+	put("web.register", newer);
+	put("web.register.new", older);
+	expect_promise(&s, 11, TICKET_LEARNER);
+	store_close(&s);
+}
+
 int main(void)
 {
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -261,6 +309,7 @@ int main(void)
 		T(a_new_machine_is_added_by_name_only),
 		T(another_witnesses_state_is_refused),
 		T(every_damaged_file_is_refused),
+		T(a_power_cut_leaves_the_files_under_either_name),
 		T(a_disk_that_fails_leaves_what_was_there),
 	};
 
