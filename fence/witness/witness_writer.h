@@ -29,8 +29,8 @@ int writer_new(struct writer **out, const struct store *s, qb_loop_t *loop, void
 /* Waits for the writes that are under way, and does not report them. */
 void writer_free(struct writer *w);
 
-/* As those of witness_store.h; the arguments are copied, and `nodes` is not NULL.  -EINPROGRESS: `done` comes once, from the
- * loop.  -ENOMEM with a line. */
+/* As those of witness_store.h; the arguments are copied, and `nodes` is not NULL.
+ * -EINPROGRESS: `done` comes once, from the loop.  -ENOMEM with a line. */
 int writer_save(struct writer *w, const char *vm, const struct ticket_acceptor *a,
 		writer_done_fn *done, char *err, size_t err_bytes);
 int writer_note(struct writer *w, const char *vm, const json_t *nodes, writer_done_fn *done,

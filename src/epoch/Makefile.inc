@@ -68,6 +68,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/primary/primary_last.c \
 	src/epoch/primary/primary_last.h \
 	src/epoch/primary/primary_link.c \
+	src/epoch/primary/primary_memory.c \
 	src/epoch/primary/primary_off.c \
 	src/epoch/primary/primary_precopy.c \
 	src/epoch/primary/primary_priv.h \

@@ -43,6 +43,7 @@ PAIR_SH = \
 	tests/pair/test_apply_faults.sh \
 	tests/pair/test_hotplug.sh \
 	tests/pair/test_images.sh \
+	tests/pair/test_no_memory.sh \
 	tests/pair/test_no_nic.sh \
 	tests/pair/test_unfit.sh \
 	tests/pair/test_remus_stream.sh \
@@ -52,6 +53,7 @@ PAIR_SH = \
 	tests/pair/test_units.sh \
 	tests/pair/test_version.sh \
 	tests/pair/test_witness_change.sh \
+	tests/pair/test_witness_disk.sh \
 	tests/pair/test_witness_heals.sh \
 	tests/pair/test_xen_verifier.sh
 TESTS += $(PAIR_SH)

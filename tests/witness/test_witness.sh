@@ -242,6 +242,25 @@ for ahead in -86400 86400; do
 done
 stop
 
+# ---- SIGTERM: it serves while a primary counts on it, but not for ever ----
+state_dir=$work/leaving
+write_config
+start
+seated=$(accept alpha read 1 0 alpha)
+expect 'a seat' '"accepted"' "$(ask alpha /v1/ticket "${seated%\}}"',
+"had":{"id":"0000000000000000","standing":"voter","accepted":{"n":0,"proposer":"0000000000000000"}},
+"roster":{"now":{"w1":"0000000000000000"},"next":{}}}')"
+while ask alpha /v1/alive '{"vm":"web","role":"primary","state":"alone","generation":1,
+	"serving":true,"ceased":false}' -15 | tee -a "$work/replies" | has '^0 '; do :; done &
+reporter=$!
+wait_until 10 grep -qs ticket "$work/replies" || complain 'no report is answered'
+kill -TERM "$pid"
+has_left() { ! reachable; }
+wait_until 20 has_left || complain 'it stays after SIGTERM'
+stop
+wait "$reporter"
+has '"leaving":true' <"$work/replies" || complain 'it has left without notice'
+
 # ---- a full disk ----
 if [ "$(id -u)" -eq 0 ] && unshare -m true 2>/dev/null; then
 	mkdir "$work/small"

@@ -8,7 +8,6 @@
 
 #include <errno.h>
 #include <qb/qblog.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 
@@ -55,7 +54,7 @@ void primary_feed_event(struct primary *p, const struct epoch_event *ev)
 void primary_feed_epoch(struct primary *p, enum epoch_event_type type,
 		       uint64_t epoch)
 {
-	const struct conn *c = uplink_conn(p->uplink);
+	const struct conn *c = uplink_conn(&p->uplink);
 	struct epoch_event ev = {
 		.type = type,
 		.epoch = epoch,
@@ -142,7 +141,7 @@ static void act_capture(struct primary *p, uint64_t epoch)
 	s = primary_slot(p, epoch);
 	if (s == NULL)
 		return;
-	env_conn_patient(p->env, uplink_conn(p->uplink), false); /* output waits from here on */
+	env_conn_patient(p->env, uplink_conn(&p->uplink), false); /* output waits from here on */
 	primary_disks_seal(p, epoch);
 	capture_pages(&p->capture, &p->todo);
 	page_bitmap_or(&s->pages, &p->todo);
@@ -257,43 +256,12 @@ static void do_action(struct primary *p, const struct epoch_action *a)
 
 static int primary_setup(struct primary *p)
 {
-	const struct vm_config *cfg = p->env->cfg;
-	uint64_t npages = driver_npages(p->env);
-	const uint8_t *ram = driver_ram(p->env);
-	struct sender_params sp = {
-		.loop = p->env->loop,
-		.ram = ram,
-		.npages = npages,
-		.cache_bytes = cfg->cache_bytes,
-		.compression = cfg->compression,
-		.threads = cfg->encode_threads,
-		.events = &primary_sender_events,
-		.ctx = p,
-	};
-	int rc;
-
+	uplink_init(&p->uplink, p->env, &primary_uplink_events, p);
 	disks_pass_by(p->env->disks, 0, 0); /* the numbers may begin anew */
 	while (p->stream == 0)
 		if (getrandom(&p->stream, sizeof(p->stream), 0) < 0)
 			return -errno;
-	rc = page_bitmap_init(&p->todo, npages);
-	if (rc == 0)
-		rc = page_bitmap_init(&p->precopy.dirty, npages);
-	if (rc == 0)
-		rc = page_bitmap_init(&p->precopy.reported, npages);
-	if (rc == 0)
-		rc = inflight_init(&p->inflight, cfg->max_in_flight, npages);
-	if (rc == 0)
-		rc = capture_init(&p->capture, ram, npages,
-				  cfg->capture_bytes != 0 ? cfg->capture_bytes
-							  : CAPTURE_AUTO_BYTES);
-	if (rc == 0)
-		rc = audit_init(&p->audit.state, npages);
-	if (rc == 0)
-		rc = sender_new(&p->sender, &sp);
-	if (rc == 0)
-		rc = uplink_new(&p->uplink, p->env, &primary_uplink_events, p);
-	return rc;
+	return 0;
 }
 
 int primary_new(struct primary **out, struct env *env, uint64_t first_epoch,
@@ -308,12 +276,11 @@ int primary_new(struct primary **out, struct env *env, uint64_t first_epoch,
 	};
 	struct epoch_event ticket = { .type = EV_TICKET_ALONE,
 				      .permit = *permit };
-	struct primary *p = calloc(1, sizeof(*p));
+	struct primary *p = primary_alloc(env);
 	int rc;
 
 	if (p == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	p->env = env;
 	p->events = events;
 	p->ctx = ctx;
 	epoch_init(&p->engine, &limits);
@@ -324,7 +291,7 @@ int primary_new(struct primary **out, struct env *env, uint64_t first_epoch,
 		return set_err(err, err_bytes, rc, "primary: %s",
 			       strerror(-rc));
 	}
-	primary_precopy_forget(p);
+	primary_ensure_buffers(p);
 	*out = p;
 	if (permit_kind(permit) == PERMIT_NONE) {
 		p->lost_ns = now_mono_ns(); /* with the remusd before */
@@ -355,19 +322,13 @@ void primary_free(struct primary *p)
 	primary_queue_leave(p);
 	primary_disks_disconnect(p);
 	disks_forget(p->env->disks, p);
-	uplink_free(p->uplink);
-	sender_free(p->sender);
-	capture_free(&p->capture);
-	inflight_free(&p->inflight);
-	page_bitmap_free(&p->todo);
-	page_bitmap_free(&p->precopy.dirty);
-	page_bitmap_free(&p->precopy.reported);
-	free(p);
+	uplink_stop(&p->uplink);
+	primary_dealloc(p);
 }
 
 void primary_protect(struct primary *p)
 {
-	uplink_start(p->uplink);
+	uplink_start(&p->uplink);
 }
 
 void primary_checkpoint_ended(struct primary *p, int rc)
@@ -383,7 +344,7 @@ int primary_checkpoint(struct primary *p, checkpoint_done done, void *ctx)
 {
 	if (p->checkpoint_done != NULL)
 		return -EBUSY;
-	if (uplink_conn(p->uplink) == NULL)
+	if (uplink_conn(&p->uplink) == NULL)
 		return -EAGAIN;
 	p->checkpoint_done = done;
 	p->checkpoint_ctx = ctx;
@@ -394,7 +355,8 @@ int primary_checkpoint(struct primary *p, checkpoint_done done, void *ctx)
 
 void primary_reconfigured(struct primary *p)
 {
-	sender_set_compression(p->sender, p->env->cfg->compression);
+	if (p->sender != NULL)
+		sender_set_compression(p->sender, p->env->cfg->compression);
 	cadence_restart(&p->cadence, now_mono_ns());
 	if (loop_timer_armed(&p->tick))
 		primary_arm_tick(p);
@@ -402,7 +364,7 @@ void primary_reconfigured(struct primary *p)
 
 bool primary_link_up(const struct primary *p)
 {
-	return uplink_ready(p->uplink);
+	return uplink_ready(&p->uplink);
 }
 
 void primary_farewell(struct primary *p)
@@ -411,23 +373,23 @@ void primary_farewell(struct primary *p)
 				 .generation = primary_generation(p),
 				 .text = "the guest was stopped on purpose" };
 
-	if (uplink_ready(p->uplink) &&
+	if (uplink_ready(&p->uplink) &&
 	    (p->backup.capabilities & HANDSHAKE_CAP_FAREWELL) != 0)
-		uplink_leave(p->uplink, &r);
+		uplink_leave(&p->uplink, &r);
 }
 
 bool primary_rest(struct primary *p)
 {
 	primary_disarm_tick(p);
 	primary_farewell(p);
-	uplink_stop(p->uplink);
+	uplink_stop(&p->uplink);
 	primary_link_down(p);
 	return p->engine.guest == GUEST_RUNNING;
 }
 
 bool primary_wants_backup(const struct primary *p)
 {
-	return uplink_started(p->uplink);
+	return uplink_started(&p->uplink);
 }
 
 uint64_t primary_epoch(const struct primary *p)
@@ -442,7 +404,7 @@ void primary_guest_gone(struct primary *p)
 	primary_checkpoint_ended(p, -ECANCELED);
 	/* Its memory is gone too: nothing may be read from it to be sent.  And
 	 * the backup is not kept from taking over by a primary of nothing. */
-	uplink_stop(p->uplink);
+	uplink_stop(&p->uplink);
 	primary_feed(p, EV_GUEST_GONE);
 	primary_link_down(p);
 }

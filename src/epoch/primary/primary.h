@@ -35,7 +35,7 @@ struct primary_events {
 /* The driver is RUNNING, the gate HOLDING `first_epoch`; `permit` comes from the
  * arbiter; one that permits nothing: the guest has the ticket since before it was
  * started here, and its output waits until the backup is there or the arbiter
- * grants `alone`.  0 or -errno with a line. */
+ * grants `alone`.  0 or -errno with a line.  A lack of memory delays only the protection. */
 int primary_new(struct primary **out, struct env *env, uint64_t first_epoch,
 		const struct permit *permit,
 		const struct primary_events *events, void *ctx, char *err,
@@ -105,7 +105,8 @@ bool primary_link_up(const struct primary *p);
 uint64_t primary_audit_age_ms(const struct primary *p);
 /* Once a second: updates the backup's knowledge of this node (fitness.h). */
 void primary_send_fitness(struct primary *p);
-/* Likewise.  `may_leave`: somebody would let the VM run alone, so output_timeout applies. */
+/* Likewise.  `may_leave`: somebody would let the VM run alone, so output_timeout applies.
+ * It also retries an allocation that has failed. */
 void primary_watch_backup(struct primary *p, bool may_leave);
 /* The backup has a checkpoint and the ticket, and reports that all its checks for a switchover
  * pass; and it has all these bits of handshake.h. */

@@ -55,7 +55,7 @@ static void note_read(struct primary *p, int rc, gfn_t first)
 /* False: not now. */
 static bool send_slice(struct primary *p)
 {
-	struct conn *c = uplink_conn(p->uplink);
+	struct conn *c = uplink_conn(&p->uplink);
 	struct primary_audit *a = &p->audit;
 	struct wire_audit m;
 	uint8_t *frame;
@@ -128,7 +128,6 @@ void primary_audit_stop(struct primary *p)
 void primary_audit_free(struct primary *p)
 {
 	primary_audit_stop(p);
-	audit_free(&p->audit.state);
 	/* Both were about this guest's tracker. */
 	fitness_set(p->env, FITNESS_TRACKER, "");
 	fitness_set(p->env, FITNESS_MEMORY, "");
@@ -241,7 +240,8 @@ void primary_audit_status(const struct primary *p, struct vm_status *out)
 {
 	const struct primary_audit *a = &p->audit;
 
-	out->memory_audit_passes = a->state.settled / a->state.slices;
+	if (a->state.slices > 0)
+		out->memory_audit_passes = a->state.settled / a->state.slices;
 	if (out->link_up && !backup_audits(p))
 		out->memory_audit = AUDIT_UNSUPPORTED;
 	if (a->view.ram == NULL)

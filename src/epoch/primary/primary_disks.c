@@ -34,14 +34,14 @@ static void fail_link(struct primary *p, const char *why)
 		qb_log(LOG_ERR, "%s: not protected: %s", primary_vm_name(p), text);
 	strcpy(p->disks.why, text);
 	sender_set_conn(p->sender, NULL, 0);
-	uplink_rest(p->uplink);
+	uplink_rest(&p->uplink);
 	primary_link_down(p);
 }
 
 /* Before its plan the store may have questions, one at a time, and the sender has no link yet. */
 static void pass_questions(struct primary *p)
 {
-	struct conn *c = uplink_conn(p->uplink);
+	struct conn *c = uplink_conn(&p->uplink);
 	uint64_t epoch;
 	size_t room;
 
@@ -72,7 +72,7 @@ static void on_room(void *ctx)
 {
 	struct primary *p = ctx;
 
-	conn_go_on(uplink_conn(p->uplink));
+	conn_go_on(uplink_conn(&p->uplink));
 }
 
 static void on_down(void *ctx)
@@ -171,7 +171,7 @@ void primary_disks_got(struct primary *p, const uint8_t *payload, size_t len)
 	if (p->disks.link == NULL)
 		primary_drop_link(p, "DISK_STATE for a VM without disks");
 	else if (disk_link_put(p->disks.link, WIRE_DISK_STATE, payload, len) == -EAGAIN)
-		conn_wait(uplink_conn(p->uplink));
+		conn_wait(uplink_conn(&p->uplink));
 }
 
 bool primary_disks_pass(struct primary *p)
@@ -315,7 +315,7 @@ bool primary_disks_through(struct primary *p)
 		p->disks.reopen = true; /* see primary_disks_pause() */
 		if (!p->when.put_off)
 			return false;
-		env_conn_patient(p->env, uplink_conn(p->uplink), false);
+		env_conn_patient(p->env, uplink_conn(&p->uplink), false);
 		if (p->disks.held_ns == 0)
 			p->disks.held_ns = p->when.began_ns;
 		return false;

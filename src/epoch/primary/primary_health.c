@@ -72,7 +72,7 @@ static void leave(struct primary *p)
 		 p->health.why);
 	primary_give_up_link(p, &r, r.text);
 	if (!primary_is_alone(p))
-		uplink_retry_in(p->uplink,
+		uplink_retry_in(&p->uplink,
 				p->env->aops->judges ? AWAY_MS_WITNESSES : AWAY_MS_CLUSTER);
 	p->events->unprotected(p->ctx);
 }
@@ -98,7 +98,7 @@ static void probe(struct primary *p)
 	static uint8_t frame[WIRE_HEADER_BYTES + WIRE_PROBE_BYTES];
 	size_t padding = p->health.admitted ? 0 : WIRE_PROBE_BYTES;
 
-	if (conn_send(uplink_conn(p->uplink), frame,
+	if (conn_send(uplink_conn(&p->uplink), frame,
 		      wire_put_header(frame, WIRE_PROBE, padding) + padding) == 0)
 		p->health.probed_ns = now_mono_ns();
 }
@@ -127,7 +127,7 @@ static void attend_probe(struct primary *p)
 
 static bool is_on_probation(const struct primary *p)
 {
-	return bound_ms(p) > 0 && primary_is_alone(p) && uplink_ready(p->uplink);
+	return bound_ms(p) > 0 && primary_is_alone(p) && uplink_ready(&p->uplink);
 }
 
 static void wait_for_probe(struct primary *p, uint32_t after_ms, void (*then)(struct primary *p))
@@ -184,7 +184,7 @@ static void on_tick(void *data)
 {
 	struct primary *p = data;
 	struct primary_health *h = &p->health;
-	const struct conn *c = uplink_conn(p->uplink);
+	const struct conn *c = uplink_conn(&p->uplink);
 	struct patience_facts f = { .holds = holds_output(p), .connected = c != NULL };
 
 	/* Else primary_watch_backup() arms it again. */
@@ -218,6 +218,8 @@ static void on_tick(void *data)
 
 void primary_watch_backup(struct primary *p, bool may_leave)
 {
+	if (p->engine.guest == GUEST_RUNNING)
+		primary_ensure_buffers(p);
 	p->health.may_leave = may_leave;
 	if (!loop_timer_armed(&p->health.timer))
 		(void)loop_timer_set(&p->health.timer, p->env->loop, QB_LOOP_MED, 0, p, on_tick);

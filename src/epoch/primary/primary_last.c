@@ -51,7 +51,7 @@ static bool announce(struct primary *p, struct conn *c)
 /* Earlier epochs that the sender had not finished come first: the store sends them in order. */
 void primary_last_send(struct primary *p)
 {
-	struct conn *c = uplink_conn(p->uplink);
+	struct conn *c = uplink_conn(&p->uplink);
 	uint64_t until = p->last.bytes + SLICE_BYTES;
 
 	if (c == NULL || !announce(p, c))
@@ -93,7 +93,7 @@ void primary_last_got(struct primary *p, unsigned int type, const uint8_t *paylo
 
 static const char *obstacle(const struct primary *p)
 {
-	if (!uplink_ready(p->uplink) || p->disks.link == NULL)
+	if (!uplink_ready(&p->uplink) || p->disks.link == NULL)
 		return "it was not connected";
 	if (!p->disks.planned || p->disks.direct)
 		return "its sync was not complete";

@@ -44,13 +44,14 @@ void primary_link_forget(struct primary *p)
 void primary_give_up_link(struct primary *p, const struct wire_refuse *refuse,
 			 const char *text)
 {
-	if (uplink_conn(p->uplink) == NULL)
+	if (uplink_conn(&p->uplink) == NULL)
 		return;
 	qb_log(LOG_ERR, "%s: connection to %s dropped: %s", primary_vm_name(p),
 	       env_peer(p->env)->name, text);
 	/* The connection is gone now, not when the engine hears of it. */
-	sender_set_conn(p->sender, NULL, 0);
-	uplink_drop(p->uplink, refuse);
+	if (p->sender != NULL)
+		sender_set_conn(p->sender, NULL, 0);
+	uplink_drop(&p->uplink, refuse);
 	primary_link_down(p);
 }
 
@@ -78,7 +79,7 @@ void primary_peer_changed(struct primary *p)
 	p->health.patience = (struct patience){ 0 };
 	p->health.why[0] = '\0';
 	p->disks.why[0] = '\0';
-	uplink_anew(p->uplink);
+	uplink_anew(&p->uplink);
 }
 
 static void on_hello(void *ctx, struct wire_hello *out)
@@ -126,13 +127,13 @@ static void on_ready(void *ctx, struct conn *c, const struct wire_hello *peer)
 		return;
 	}
 	env_conn_patient(p->env, c, p->engine.ticket == EPOCH_TICKET_ALONE);
-	rc = start_tracking(p);
+	rc = primary_ensure_buffers(p) ? start_tracking(p) : -ENOMEM;
 	if (rc == -ENOMEM || rc == -EOPNOTSUPP) { /* which last */
-		uplink_rest(p->uplink);
+		uplink_rest(&p->uplink);
 		return;
 	}
 	if (rc < 0) {
-		uplink_drop(p->uplink, NULL);
+		uplink_drop(&p->uplink, NULL);
 		return;
 	}
 	p->backup = *peer;
@@ -148,7 +149,7 @@ static void on_ready(void *ctx, struct conn *c, const struct wire_hello *peer)
 void primary_begin_link(struct primary *p, bool direct)
 {
 	const struct wire_hello *peer = &p->backup;
-	struct conn *c = uplink_conn(p->uplink);
+	struct conn *c = uplink_conn(&p->uplink);
 	uint64_t base = proven_epoch(p, peer);
 	struct epoch_event ev = { .type = EV_LINK_READY, .epoch = base,
 				  .direct = direct,
@@ -203,7 +204,7 @@ static void on_room(void *ctx)
 
 void primary_send_frame(struct primary *p, const uint8_t *frame, size_t bytes)
 {
-	struct conn *c = uplink_conn(p->uplink);
+	struct conn *c = uplink_conn(&p->uplink);
 
 	if (c != NULL && conn_send(c, frame, bytes) < 0)
 		primary_drop_link(p, "cannot queue a control message");
@@ -211,8 +212,8 @@ void primary_send_frame(struct primary *p, const uint8_t *frame, size_t bytes)
 
 void primary_send_fitness(struct primary *p)
 {
-	fitness_send(p->env, ROLE_PRIMARY, &p->fitness, uplink_conn(p->uplink));
-	peer_config_send(&p->env->config, uplink_conn(p->uplink));
+	fitness_send(p->env, ROLE_PRIMARY, &p->fitness, uplink_conn(&p->uplink));
+	peer_config_send(&p->env->config, uplink_conn(&p->uplink));
 }
 
 static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,

@@ -20,9 +20,9 @@ void primary_switch_off(struct primary *p)
 {
 	p->off = true;
 	p->off_connections = 0;
-	uplink_stop(p->uplink);
+	uplink_stop(&p->uplink);
 	primary_link_down(p);
-	uplink_start(p->uplink);
+	uplink_start(&p->uplink);
 	p->events->unprotected(p->ctx);
 }
 
@@ -33,8 +33,8 @@ bool primary_switch_on(struct primary *p)
 	if (arbiter_ticket(p->env)->state == TICKET_ALONE && p->engine.ticket != EPOCH_TICKET_ALONE)
 		return false;
 	p->off = false;
-	uplink_stop(p->uplink);
-	uplink_start(p->uplink);
+	uplink_stop(&p->uplink);
+	uplink_start(&p->uplink);
 	return true;
 }
 
@@ -46,7 +46,7 @@ bool primary_is_off(const struct primary *p)
 void primary_off_continue(struct primary *p)
 {
 	if (p->off && p->off_connections < QUICK_CONNECTIONS)
-		uplink_anew(p->uplink);
+		uplink_anew(&p->uplink);
 }
 
 static void discard_checkpoint(struct primary *p)
@@ -57,7 +57,7 @@ static void discard_checkpoint(struct primary *p)
 	uint8_t frame[WIRE_SMALL_MAX];
 
 	primary_send_frame(p, frame, wire_put_begin(frame, &b));
-	uplink_drop(p->uplink, NULL);
+	uplink_drop(&p->uplink, NULL);
 	primary_off_continue(p);
 }
 
@@ -71,9 +71,9 @@ void primary_off_connected(struct primary *p, const struct wire_hello *peer)
 	if (peer->have_epoch != 0) {
 		discard_checkpoint(p);
 	} else if (knows && !primary_wants_alone(p)) {
-		uplink_stop(p->uplink);
+		uplink_stop(&p->uplink);
 	} else {
-		uplink_drop(p->uplink, NULL);
+		uplink_drop(&p->uplink, NULL);
 		p->events->backup_empty(p->ctx, knows);
 	}
 }

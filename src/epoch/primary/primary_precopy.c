@@ -25,7 +25,7 @@ static bool is_possible(const struct primary *p)
 /* The first pass of a sync says nothing about its end, and while disks are copied no pages are. */
 static bool is_active(const struct primary *p)
 {
-	if (!is_possible(p) || p->engine.guest != GUEST_RUNNING || uplink_conn(p->uplink) == NULL)
+	if (!is_possible(p) || p->engine.guest != GUEST_RUNNING || uplink_conn(&p->uplink) == NULL)
 		return false;
 	if (p->engine.link == EPOCH_LINK_LIVE)
 		return p->engine.live_passes > 0 && !p->disks.copying;

@@ -10,6 +10,7 @@
  *   primary_disks.c     the guest's disks
  *   primary_audit.c     the memory audit
  *   primary_resync.c    what a returning backup has already
+ *   primary_memory.c    its allocations, which may fail
  *   primary_queue.c     when an initial sync has its turn
  *   primary_health.c    a backup that is too slow
  *   primary_ticket.c    the ticket
@@ -138,7 +139,8 @@ struct primary {
 	unsigned int queued;
 	bool stepping;
 
-	struct uplink *uplink;
+	struct uplink uplink;
+	char buffers_why[224]; /* why primary_memory.c has none; or "" */
 	struct sender *sender;
 	struct capture capture;
 	struct inflight inflight;
@@ -315,6 +317,13 @@ bool primary_resync_begins(struct primary *p);
 void primary_resync_ask(struct primary *p);
 void primary_got_resync_ack(struct primary *p, const uint8_t *payload, size_t len);
 void primary_resync_stop(struct primary *p);
+
+/* ---- primary_memory.c ---- */
+
+struct primary *primary_alloc(struct env *env);
+void primary_dealloc(struct primary *p);
+/* Allocates the buffers of replication unless they exist.  False: p->buffers_why has the cause. */
+bool primary_ensure_buffers(struct primary *p);
 
 /* ---- primary_queue.c ---- */
 

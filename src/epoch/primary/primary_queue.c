@@ -135,7 +135,7 @@ static void on_poll(void *data)
 
 void primary_queue_expect(struct primary *p)
 {
-	if (p->turn.queue.own.state <= COPY_EXPECTED && may_wait(p))
+	if (p->sender != NULL && p->turn.queue.own.state <= COPY_EXPECTED && may_wait(p))
 		put(p, COPY_EXPECTED, bytes_to_send(p, p->todo.npages));
 }
 

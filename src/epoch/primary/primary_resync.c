@@ -38,7 +38,7 @@ static bool is_under_way(const struct primary_resync *r)
 
 void primary_resync_ask(struct primary *p)
 {
-	struct conn *c = uplink_conn(p->uplink);
+	struct conn *c = uplink_conn(&p->uplink);
 	struct primary_resync *r = &p->resync;
 
 	while (c != NULL && is_under_way(r) && r->asked < compared_pages(p) &&
@@ -114,7 +114,7 @@ void primary_got_resync_ack(struct primary *p, const uint8_t *payload, size_t le
 	}
 	resync_compare(&r->view, r->seed, &m, &p->todo);
 	r->answered += m.slice.pages;
-	conn_rest(uplink_conn(p->uplink), false);
+	conn_rest(uplink_conn(&p->uplink), false);
 	if (r->answered == compared_pages(p))
 		finish(p);
 	else

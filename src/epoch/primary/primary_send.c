@@ -122,7 +122,7 @@ static void on_live_done(void *ctx)
 static void tell_addresses(struct primary *p)
 {
 	const struct addresses *a = &p->env->addresses;
-	struct conn *c = uplink_conn(p->uplink);
+	struct conn *c = uplink_conn(&p->uplink);
 	uint8_t frame[WIRE_HEADER_BYTES + WIRE_ADDRESSES_MAX];
 	size_t len;
 

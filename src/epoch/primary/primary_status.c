@@ -41,7 +41,7 @@ static void tell_put_off(const struct primary *p, struct vm_status *out)
  * do. */
 static void tell_held(const struct primary *p, struct vm_status *out)
 {
-	const char *peer = env_peer(p->env)->name, *why = uplink_why(p->uplink);
+	const char *peer = env_peer(p->env)->name, *why = uplink_why(&p->uplink);
 	int n;
 
 	if (p->lost_ns == 0 || !primary_wants_alone(p)) {
@@ -51,6 +51,8 @@ static void tell_held(const struct primary *p, struct vm_status *out)
 	out->output_held_ms = max_u64(ms_since(p->lost_ns), primary_health_waited_ms(p));
 	if (p->health.why[0] != '\0')
 		why = p->health.why;
+	if (p->buffers_why[0] != '\0')
+		why = p->buffers_why;
 	n = snprintf(out->output_held, sizeof(out->output_held),
 		     "the backup %s is lost%s%.200s; output is released when it is back, or ",
 		     peer, why[0] != '\0' ? ": " : "", why);
@@ -65,18 +67,20 @@ static void tell_held(const struct primary *p, struct vm_status *out)
 
 void primary_view(const struct primary *p, struct vm_status *out)
 {
-	const struct conn *c = uplink_conn(p->uplink);
+	const struct conn *c = uplink_conn(&p->uplink);
 
 	if (p->engine.ticket == EPOCH_TICKET_PROTECTED)
 		out->state = STATE_PROTECTED;
 	else if (p->engine.ticket != EPOCH_TICKET_ALONE || c != NULL)
 		out->state = STATE_SYNCING;
-	if (c == NULL && uplink_started(p->uplink))
-		out->reason = uplink_why(p->uplink);
+	if (c == NULL && uplink_started(&p->uplink))
+		out->reason = uplink_why(&p->uplink);
 	if (p->health.why[0] != '\0')
 		out->reason = p->health.why;
 	if (p->turn.why[0] != '\0')
 		out->reason = p->turn.why;
+	if (p->buffers_why[0] != '\0')
+		out->reason = p->buffers_why;
 	if (p->disks.why[0] != '\0')
 		out->reason = p->disks.why;
 	out->protection_off = p->off;
@@ -90,7 +94,7 @@ void primary_view(const struct primary *p, struct vm_status *out)
 
 void primary_status(const struct primary *p, struct vm_status *out)
 {
-	struct conn *c = uplink_conn(p->uplink);
+	struct conn *c = uplink_conn(&p->uplink);
 	struct sender_stats ss;
 	struct conn_stats cs;
 

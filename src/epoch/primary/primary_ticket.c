@@ -83,7 +83,7 @@ void primary_alone(struct primary *p, const struct permit *permit)
 	primary_feed_event(p, &ev);
 	primary_queue_expect(p);
 	if (p->health.patience.truce_ms > 0) /* it has stayed away for this */
-		uplink_retry_in(p->uplink, UPLINK_RETRY_MIN_MS);
+		uplink_retry_in(&p->uplink, UPLINK_RETRY_MIN_MS);
 }
 
 void primary_renewed(struct primary *p, const struct permit *permit)
@@ -109,7 +109,7 @@ bool primary_is_free(const struct primary *p)
 {
 	const struct epoch *e = &p->engine;
 
-	return !uplink_ready(p->uplink) && e->link == EPOCH_LINK_DOWN &&
+	return !uplink_ready(&p->uplink) && e->link == EPOCH_LINK_DOWN &&
 	       e->ticket == EPOCH_TICKET_ALONE && permit_live(&e->permit, now_boot_ns()) &&
 	       arbiter_ticket(p->env)->state == TICKET_ALONE;
 }

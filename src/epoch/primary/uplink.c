@@ -1,53 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "uplink.h"
 
-#include <errno.h>
 #include <qb/qblog.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "handshake.h"
 #include "resting_timer.h"
 #include "util.h"
 
-struct uplink {
-	struct env *env;
-	const struct uplink_events *events;
-	void *ctx;
-	struct conn *conn;
-	bool started, ready;
-	bool leaves; /* the peer was told: no more connections */
-	struct wire_hello hello; /* ours, of this attempt */
-	uint32_t retry_ms;
-	struct loop_timer timer;
-	char why[512];
-};
-
 static void attempt(void *data);
 
-int uplink_new(struct uplink **out, struct env *env,
-	       const struct uplink_events *events, void *ctx)
+void uplink_init(struct uplink *u, struct env *env, const struct uplink_events *events, void *ctx)
 {
-	struct uplink *u = calloc(1, sizeof(*u));
-
-	if (u == NULL)
-		return -ENOMEM;
-	u->env = env;
-	u->events = events;
-	u->ctx = ctx;
-	*out = u;
-	return 0;
-}
-
-void uplink_free(struct uplink *u)
-{
-	if (u == NULL)
-		return;
-	loop_timer_cancel(&u->timer);
-	if (u->conn != NULL)
-		conn_close(u->conn);
-	free(u);
+	*u = (struct uplink){ .env = env, .events = events, .ctx = ctx };
 }
 
 static void arm(struct uplink *u)
@@ -291,7 +257,7 @@ void uplink_anew(struct uplink *u)
 	uplink_start(u);
 }
 
-struct conn *uplink_conn(struct uplink *u)
+struct conn *uplink_conn(const struct uplink *u)
 {
 	return u->ready ? u->conn : NULL;
 }

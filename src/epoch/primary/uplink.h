@@ -14,11 +14,10 @@
 
 #include "conn.h"
 #include "env.h"
+#include "resting_timer.h"
 
 #define UPLINK_RETRY_MIN_MS 100
 #define UPLINK_RETRY_MAX_MS 2000
-
-struct uplink;
 
 struct uplink_events {
 	/* Fill in our HELLO for this attempt. */
@@ -37,10 +36,22 @@ struct uplink_events {
 	void (*superseded)(void *ctx, uint64_t generation, const char *why);
 };
 
-/* Does nothing until uplink_start().  0 or -ENOMEM. */
-int uplink_new(struct uplink **out, struct env *env,
-	       const struct uplink_events *events, void *ctx);
-void uplink_free(struct uplink *u);
+/* The members are private. */
+struct uplink {
+	struct env *env;
+	const struct uplink_events *events;
+	void *ctx;
+	struct conn *conn;
+	bool started, ready;
+	bool leaves; /* the peer was told: no more connections */
+	struct wire_hello hello; /* ours, of this attempt */
+	uint32_t retry_ms;
+	struct loop_timer timer;
+	char why[512];
+};
+
+/* Does nothing until uplink_start().  Call uplink_stop() before `u` is freed. */
+void uplink_init(struct uplink *u, struct env *env, const struct uplink_events *events, void *ctx);
 
 void uplink_start(struct uplink *u);
 bool uplink_started(const struct uplink *u);
@@ -60,7 +71,7 @@ void uplink_stop(struct uplink *u);
 /* The peer is another one.  Not while ready. */
 void uplink_anew(struct uplink *u);
 /* NULL while there is no ready connection. */
-struct conn *uplink_conn(struct uplink *u);
+struct conn *uplink_conn(const struct uplink *u);
 /* Why the last attempt failed; "" when none did. */
 const char *uplink_why(const struct uplink *u);
 

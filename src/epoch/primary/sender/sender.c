@@ -366,6 +366,10 @@ static void slice(void *data)
 
 void sender_stats(const struct sender *s, struct sender_stats *out)
 {
+	if (s == NULL) {
+		*out = (struct sender_stats){ 0 };
+		return;
+	}
 	*out = s->stats;
 	if (s->waited_ns == &s->stats.link_wait_ns)
 		out->link_wait_ns += now_mono_ns() - s->waits_since_ns;

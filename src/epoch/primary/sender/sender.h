@@ -132,6 +132,7 @@ struct sender_stats {
 	enum compression compression;
 	unsigned int threads;
 };
+/* All zero if `s` is NULL. */
 void sender_stats(const struct sender *s, struct sender_stats *out);
 
 #endif
