@@ -87,12 +87,19 @@ fence_libfence_a_SOURCES = \
 	fence/agent/fence_sight.c \
 	fence/agent/fence_sight.h \
 	fence/agent/fence_view.c \
-	fence/agent/fence_view.h
+	fence/agent/fence_view.h \
+	fence/agent/guard_veto.c \
+	fence/agent/guard_veto.h \
+	fence/agent/guard_watch.c \
+	fence/agent/guard_watch.h
 FENCE_LIBS = fence/libfence.a $(REMUS_LIBS)
 
 sbin_PROGRAMS += fence/fence_clientprobe
-fence_fence_clientprobe_SOURCES = fence/agent/fence_clientprobe.c
-fence_fence_clientprobe_LDADD = $(FENCE_LIBS)
+fence_fence_clientprobe_SOURCES = fence/agent/fence_clientprobe.c \
+	fence/agent/guard_run.c \
+	fence/agent/guard_run.h
+fence_fence_clientprobe_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
+fence_fence_clientprobe_LDADD = $(FENCE_LIBS) $(CLUSTER_LIBS)
 # ---- end of fence_clientprobe ----
 
 # ---- remus-qdevice ----

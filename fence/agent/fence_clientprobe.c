@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #include "fence_run.h"
+#include "guard_run.h"
 #include "sandbox.h"
 #include "version.h"
 
@@ -144,6 +145,11 @@ int main(int argc, char **argv)
 						   sizeof(err))
 			      : fence_options_stdin(&o, stdin, err,
 						    sizeof(err));
+	/* A mistyped parameter of the guard must not prevent all fencing. */
+	if (rc < 0 && argc == 1 && o.mode != MODE_REVOKE && o.action == ACTION_OFF) {
+		fprintf(stderr, "fence_clientprobe: %s; the default applies\n", err);
+		rc = 0;
+	}
 	if (rc == 0)
 		rc = fence_options_check(&o, err, sizeof(err));
 	if (rc < 0)
@@ -155,7 +161,7 @@ int main(int argc, char **argv)
 	else if (o.action == ACTION_VERSION)
 		printf(PACKAGE_NAME " %s\n", remus_version);
 	else
-		code = act(&o);
+		code = o.mode == MODE_REVOKE ? act(&o) : guard_run(&o);
 	/* A list that was cut off is not one. */
 	if (fflush(stdout) != 0 || ferror(stdout))
 		code = code == EXIT_OFF ? code : EXIT_FAILURE;

@@ -15,7 +15,9 @@ static const char longdesc[] =
 	"The agent does not power the node off; it only blocks the network output of its VMs.  "
 	"That is not enough for shared disks, or for resources other than ocf:remus:vm.  In those "
 	"cases, put it in one fencing level with a power fencing device.  The action reboot is the "
-	"same as off; there is no action on.  See fence_clientprobe(8).";
+	"same as off; there is no action on.\n\n"
+	"With mode=guard it fences nothing, and only delays the next device of its level while "
+	"the node has a guest.  See fence_clientprobe(8).";
 
 static const char *const actions[] = {
 	"off",	       "reboot",   "status",   "monitor", "list",
@@ -43,8 +45,7 @@ static void put_getopt(FILE *out, const struct option_key *k)
 
 static void put_parameter(FILE *out, const struct option_key *k)
 {
-	fprintf(out, "\t<parameter name=\"%s\" unique=\"0\" required=\"%d\"",
-		k->name, k->required);
+	fprintf(out, "\t<parameter name=\"%s\" unique=\"0\" required=\"0\"", k->name);
 	if (k->deprecated)
 		fputs(" deprecated=\"1\"", out);
 	if (k->obsoletes != NULL)

@@ -53,6 +53,22 @@ static int set_action(struct fence_options *o, const struct option_key *k,
 		       value);
 }
 
+static int set_mode(struct fence_options *o, const struct option_key *k,
+		    char *value, char *err, size_t err_bytes)
+{
+	static const char *const modes[] = { "revoke", "guard", "guard-fallback" };
+
+	(void)k;
+	for (size_t i = 0; i < ARRAY_LEN(modes); i++) {
+		if (strcmp(modes[i], value) == 0) {
+			o->mode = (enum fence_mode)i;
+			return 0;
+		}
+	}
+	return set_err(err, err_bytes, -EINVAL,
+		       "mode must be revoke, guard or guard-fallback, not '%.64s'", value);
+}
+
 static int set_node(struct fence_options *o, const struct option_key *k,
 		    char *value, char *err, size_t err_bytes)
 {
@@ -208,11 +224,10 @@ const struct option_key option_keys[] = {
 	{ "nodename", '\0', "[node]", set_node, AT(nodename), .hidden = true,
 	  .help = "Node to fence, as passed by Pacemaker" },
 	{ "witnesses", 'w', "[list]", set_witnesses, .type = "string",
-	  .required = true,
-	  .help = "All witnesses of remus.conf, as NAME=URL with the same names" },
+	  .help = "All witnesses of remus.conf, as NAME=URL with the same names; required "
+		  "for mode revoke" },
 	{ "key_file", 'k', "[file]", set_path, AT(key_file), .type = "string",
-	  .required = true,
-	  .help = "File with the secret that nodes and witnesses share" },
+	  .help = "File with the secret that nodes and witnesses share; required for mode revoke" },
 	{ "ca_file", 'c', "[file]", set_path, AT(ca_file), .type = "string",
 	  .help = "For https: certificates to trust instead of the system's" },
 	{ "vms", 'm', "[list]", set_vms, .type = "string",
@@ -231,6 +246,14 @@ const struct option_key option_keys[] = {
 	  .fallback = "1", .help = "Timeout of one request to a witness" },
 	{ "self", 's', "[node]", set_node, AT(self), .type = "string",
 	  .help = "Name of the local node; default: uname -n" },
+	{ "mode", '\0', "[mode]", set_mode, .type = "string", .fallback = "revoke",
+	  .help = "revoke: fence by revoking tickets; guard: only delay the next device of the "
+		  "level; guard-fallback: the same in a later level" },
+	{ "hold", '\0', "[seconds]", set_time, AT(hold_ms), .min = 0,
+	  .max = FENCE_TIMEOUT_MS_MAX, .type = "second", .fallback = "120",
+	  .help = "How long the guard spares a node that may have the only copy of a guest" },
+	{ "run_dir", '\0', "[directory]", set_path, AT(run_dir), .type = "string",
+	  .fallback = "/run/remus", .help = "Where the guard records when a veto began" },
 	{ "verbose", 'v', NULL, set_verbose, .type = "boolean",
 	  .help = "Verbose output" },
 	{ "version", 'V', NULL, set_help, .type = "boolean",
@@ -352,10 +375,10 @@ static char *trim(char *text)
 int fence_options_stdin(struct fence_options *o, FILE *in, char *err,
 			size_t err_bytes)
 {
-	char line[LINE_BYTES_MAX];
+	char line[LINE_BYTES_MAX], later[8];
 	int rc = 0;
 
-	while (rc == 0 && fgets(line, sizeof(line), in) != NULL) {
+	while (fgets(line, sizeof(line), in) != NULL) {
 		const struct option_key *k;
 		char *key, *value;
 
@@ -369,8 +392,10 @@ int fence_options_stdin(struct fence_options *o, FILE *in, char *err,
 		*value++ = '\0';
 		key = trim(key);
 		k = find_key(key, strlen(key));
-		if (k != NULL)
+		if (k != NULL && rc == 0)
 			rc = set(o, k, trim(value), err, err_bytes);
+		else if (k != NULL) /* the first error is reported */
+			(void)set(o, k, trim(value), later, sizeof(later));
 	}
 	if (rc == 0 && ferror(in))
 		rc = set_err(err, err_bytes, -EIO, "cannot read the input");
@@ -413,6 +438,17 @@ static int check_file(const char *key, const char *path, char *err,
 		       strerror(errno));
 }
 
+static int check_guard(const struct fence_options *o, char *err, size_t err_bytes)
+{
+	if (o->action == ACTION_STATUS || o->action == ACTION_LIST ||
+	    o->action == ACTION_LIST_STATUS)
+		return set_err(err, err_bytes, -ENOTSUP,
+			       "the guard has no status and no list: set pcmk_host_list");
+	if (wants_plug(o->action) && o->plug[0] == '\0')
+		return set_err(err, err_bytes, -EINVAL, "no node is given: set `plug'");
+	return 0;
+}
+
 int fence_options_check(struct fence_options *o, char *err, size_t err_bytes)
 {
 	if (o->plug[0] == '\0')
@@ -423,6 +459,8 @@ int fence_options_check(struct fence_options *o, char *err, size_t err_bytes)
 			       "protected again");
 	if (o->action >= ACTION_METADATA)
 		return 0;
+	if (o->mode != MODE_REVOKE)
+		return check_guard(o, err, err_bytes);
 	if (o->witnesses == 0)
 		return set_err(err, err_bytes, -EINVAL,
 			       "no witnesses are given");

@@ -29,7 +29,10 @@ enum fence_action {
 	ACTION_VERSION,
 };
 
+enum fence_mode { MODE_REVOKE, MODE_GUARD, MODE_GUARD_FALLBACK };
+
 struct fence_options {
+	enum fence_mode mode;
 	enum fence_action action;
 	/* "": not given.  plug goes before port, port before nodename. */
 	char plug[VM_NAME_MAX + 1];
@@ -37,10 +40,10 @@ struct fence_options {
 	char self[VM_NAME_MAX + 1];
 	struct witness_address witness[WITNESSES_MAX];
 	unsigned int witnesses;
-	char key_file[PATH_MAX], ca_file[PATH_MAX];
+	char key_file[PATH_MAX], ca_file[PATH_MAX], run_dir[PATH_MAX];
 	char vm[SIGHT_VMS_MAX][VM_NAME_MAX + 1];
 	unsigned int vms;
-	uint32_t timeout_ms, grace_ms, request_timeout_ms;
+	uint32_t timeout_ms, grace_ms, request_timeout_ms, hold_ms;
 	bool verbose;
 };
 
@@ -49,7 +52,8 @@ int fence_options_init(struct fence_options *o, char *err, size_t err_bytes);
 /* Command line: an option that there is not is refused. */
 int fence_options_argv(struct fence_options *o, int argc, char **argv,
 		       char *err, size_t err_bytes);
-/* Standard input: keys that there are not are passed over, as the API asks. */
+/* Standard input: keys that there are not are passed over, as the API asks.  The lines after an
+ * invalid value are still read. */
 int fence_options_stdin(struct fence_options *o, FILE *in, char *err,
 			size_t err_bytes);
 /* Is all there that the action needs, and does it fit?  Fills in plug. */

@@ -15,7 +15,7 @@ struct option_key {
 	uint32_t min, max; /* of times */
 	const char *type;  /* in the metadata */
 	const char *fallback, *obsoletes, *help;
-	bool required, deprecated, hidden;
+	bool deprecated, hidden;
 };
 
 extern const struct option_key option_keys[];

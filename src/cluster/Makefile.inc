@@ -85,6 +85,12 @@ src_remus_agent_LDADD = $(AGENT_LIBS)
 noinst_LIBRARIES += src/cluster/libcluster.a
 src_cluster_libcluster_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
 src_cluster_libcluster_a_SOURCES = \
+	src/cluster/cluster_cib.c \
+	src/cluster/cluster_cib.h \
+	src/cluster/cluster_fencing.c \
+	src/cluster/cluster_fencing.h \
+	src/cluster/cluster_guard.c \
+	src/cluster/cluster_guard.h \
 	src/cluster/cluster_remove.c \
 	src/cluster/cluster_remove.h \
 	src/cluster/cluster_tool.c \
@@ -93,4 +99,4 @@ src_cluster_libcluster_a_SOURCES = \
 	src/cluster/cluster_view.h \
 	src/cluster/view_marker.h
 
-CLUSTER_LIBS = src/cluster/libcluster.a $(REMUS_LIBS) $(XML_LIBS)
+CLUSTER_LIBS = src/cluster/libcluster.a $(AGENT_LIBS)

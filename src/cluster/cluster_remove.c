@@ -19,8 +19,6 @@
 #include <libxml/xpath.h>
 #endif
 
-#define CIB_FILE "/var/lib/pacemaker/cib/cib.xml"
-
 static bool is_missing(int status)
 {
 	return status == -ENOENT ||

@@ -5,6 +5,7 @@
 
 #include "child_run.h"
 
+#define CIB_FILE "/var/lib/pacemaker/cib/cib.xml"
 #define CLUSTER_XML_MAX ((size_t)64 << 20)
 
 /* As child_run(), with all its output in `text`. */

@@ -44,7 +44,6 @@ src_remusctl_SOURCES = \
 	src/ctl/disks/remusctl_restore.c \
 	src/ctl/disks/remusctl_snapshot.c \
 	src/ctl/disks/remusctl_verify.c \
-	src/ctl/doctor/doctor_cluster.c \
 	src/ctl/doctor/doctor_gather.h \
 	src/ctl/doctor/doctor_host.c \
 	src/ctl/doctor/doctor_judge.c \
@@ -117,7 +116,16 @@ src/ctl/remus-node.service: $(top_srcdir)/src/ctl/remus-node.service.in Makefile
 		'$(top_srcdir)/src/ctl/remus-node.service.in' > $@.new && mv -f $@.new $@
 
 src_remusctl_SOURCES += src/ctl/remusctl_cluster.c
-src_remusctl_LDADD += $(CLUSTER_LIBS)
+
+# The parts that read the CIB, and so need libxml2's headers.
+noinst_LIBRARIES += src/ctl/libcib.a
+src_ctl_libcib_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
+src_ctl_libcib_a_SOURCES = \
+	src/ctl/change/witness_cluster.c \
+	src/ctl/change/witness_cluster.h \
+	src/ctl/doctor/doctor_cluster.c \
+	src/ctl/show/status_cluster.c
+src_remusctl_LDADD += src/ctl/libcib.a $(CLUSTER_LIBS)
 
 src_remusctl_SOURCES += \
 	src/ctl/qualify/qualify.h \

@@ -217,6 +217,8 @@ void show_config_rows(FILE *f, const json_t *status);
 /* ---- remusctl_status.c ---- */
 
 void show_status(FILE *f, const json_t *status);
+/* Further rows, for which it waits up to a second for Pacemaker. */
+void show_cluster_rows(FILE *f, const json_t *status);
 
 /* ---- remusctl_show.c: JSON of a status as text for people ---- */
 

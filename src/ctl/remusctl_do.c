@@ -76,6 +76,8 @@ enum ctl_exit ctl_status(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (x == CTL_DONE && !ctl->json && !ctl->shell && ctl->remote != NULL &&
 	    standing_is_spare(ctl->config_dir, ctl->vm))
 		printf("  %-10s a spare\n", "this node");
+	if (x == CTL_DONE && !ctl->json && !ctl->shell)
+		show_cluster_rows(stdout, reply);
 	json_decref(reply);
 	return x;
 }

@@ -24,6 +24,7 @@ tests_fence_test_fence_options_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)
 tests_fence_test_fence_sight_SOURCES = tests/fence/test_fence_sight.c tests/fence/sights.h
 tests_fence_test_fence_sight_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)
 
-FENCE_SH = tests/fence/test_fence_clientprobe.sh tests/fence/test_fence_sandbox.sh
+FENCE_SH = tests/fence/test_fence_clientprobe.sh tests/fence/test_fence_sandbox.sh \
+	tests/fence/test_guard.sh
 TESTS += $(FENCE_SH)
 EXTRA_DIST += $(FENCE_SH) tests/fence/fake_witness.py

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "fence_guard.h"
+#include "guard_veto.h"
 #include "sights.h"
 #include "util.h"
 #include "witness_message.h"
@@ -112,12 +112,68 @@ static void the_majority_is_the_rosters(void **state)
 	assert_int_equal(veto_s(BETA, BETA | THIRD, vm, &only_alpha), 50);
 }
 
+static const struct guard_verdict only_copy = { .veto_ms = 140000, .reason = GUARD_ONLY_COPY };
+static uint64_t clock_ms = 1;
+
+static enum guard_step attempt(struct guard_veto *v, const struct guard_verdict *verdict,
+			       uint32_t joins, bool joined)
+{
+	const struct guard_attempt a = { .began_ms = clock_ms,
+					 .request_ms = 1000,
+					 .max_attempts = 10 };
+	enum guard_step step;
+
+	do {
+		clock_ms += 250;
+		step = guard_veto_step(v, &a, verdict, (struct guard_membership){ joins, joined },
+				       clock_ms);
+	} while (step == GUARD_WAIT);
+	return step;
+}
+
+static void a_veto_ends_before_pacemaker_gives_up(void **state)
+{
+	struct guard_veto v = { 0 };
+	uint64_t began_ms;
+
+	(void)state;
+	for (int i = 0; i < 4; i++)
+		assert_int_equal(attempt(&v, &only_copy, 1, false), GUARD_REFUSE);
+	assert_int_equal(attempt(&v, &only_copy, 2, true), GUARD_REJOINED);
+	/* The next cut gets a whole veto, but Pacemaker's count goes on. */
+	began_ms = clock_ms;
+	for (int i = 0; i < 2; i++)
+		assert_int_equal(attempt(&v, &only_copy, 2, false), GUARD_REFUSE);
+	assert_int_equal(clock_ms - began_ms, 2 * GUARD_ATTEMPT_MS);
+	assert_int_equal(attempt(&v, &only_copy, 2, false), GUARD_PASS);
+	assert_int_equal(clock_ms - began_ms, only_copy.veto_ms);
+	/* The power device has failed, and Pacemaker rechecks. */
+	clock_ms += 900000;
+	assert_int_equal(attempt(&v, &only_copy, 2, false), GUARD_PASS);
+}
+
+static void a_network_that_returns_gets_time(void **state)
+{
+	const struct guard_verdict blind = { .veto_ms = 25000, .reason = GUARD_BLIND },
+				   none = { 0 };
+	struct guard_veto v = { 0 };
+
+	(void)state;
+	assert_int_equal(attempt(&v, &none, 1, false), GUARD_PASS);
+	assert_int_equal(clock_ms - v.began_ms, 250);
+	assert_int_equal(attempt(&v, &blind, 2, false), GUARD_REFUSE);
+	assert_int_equal(attempt(&v, &none, 2, false), GUARD_PASS);
+	assert_int_equal(clock_ms - v.began_ms, GUARD_ATTEMPT_MS + 5000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_reach_the_witnesses),
 		cmocka_unit_test(without_a_majority_the_holder_is_first),
 		cmocka_unit_test(the_majority_is_the_rosters),
+		cmocka_unit_test(a_veto_ends_before_pacemaker_gives_up),
+		cmocka_unit_test(a_network_that_returns_gets_time),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -123,6 +123,17 @@ if command -v cibadmin >/dev/null; then
 		--xml-text '<primitive id="power" class="stonith" type="fence_ipmilan"/>'
 	doctor
 	reports 0 "ok fencing .* 1 device;"
+	for node in a b c; do
+		cibadmin --create --scope nodes --xml-text "<node id='$node' uname='$node'/>"
+	done
+	cibadmin --create --scope resources --xml-text "<primitive id='vm1' class='ocf'
+		provider='remus' type='vm'><instance_attributes id='i'><nvpair id='p' name='config'
+		value='$dir/a/vm1.conf'/></instance_attributes></primitive>"
+	truncate -s 1M "$dir/a/disk"
+	define vm1 7070 "nic = none" "disk = $dir/a/disk"
+	doctor
+	says "warn +boot +vm1: after a power failure"
+	define vm1 7070 "nic = none"
 	crm_attribute --type crm_config --name stonith-enabled --update false
 	doctor
 	reports 1 "fail fencing fencing is off"

@@ -15,6 +15,7 @@
 #include "ticket.h"
 #include "util.h"
 #include "witness_calls.h"
+#include "witness_cluster.h"
 
 struct removal {
 	const struct ctl *ctl;
@@ -203,7 +204,8 @@ static enum ctl_exit remove_all(struct removal *r, char *err, size_t err_bytes)
 	if (r->traces == NULL || ctl_check_stopped(r->group, r->traces, err, err_bytes) < 0)
 		return CTL_REFUSED;
 	x = stop_all(r, err, err_bytes);
-	if (x == CTL_DONE && cluster_remove(r->traces, err, err_bytes) < 0)
+	if (x == CTL_DONE && (cluster_remove(r->traces, err, err_bytes) < 0 ||
+			      witness_guard_release(r->ctl, err, err_bytes) < 0))
 		x = CTL_REFUSED;
 	if (x == CTL_DONE)
 		x = step_all(r, "state", err, err_bytes);

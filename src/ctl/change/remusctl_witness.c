@@ -5,7 +5,7 @@
  *
  *	on      arbiter = both, with the witnesses -> they vote -> arbiter = witness
  *	change  the new witnesses too -> they vote -> the old ones lose their seats -> and lines
- *	off     arbiter = both -> the nodes agree on the ticket -> no witnesses
+ *	off     arbiter = both -> Pacemaker requires fencing -> the nodes agree on the ticket -> no witnesses
  *
  * A run begins by putting the files in force, which completes the step of an interrupted one.
  */
@@ -17,6 +17,7 @@
 #include "remusctl.h"
 #include "util.h"
 #include "witness_calls.h"
+#include "witness_cluster.h"
 #include "witness_wish.h"
 
 #define POLL_MS 50
@@ -292,6 +293,8 @@ static enum ctl_exit switch_off(struct run *r)
 
 	if (x == CTL_DONE)
 		x = step(r, &r->wish.between, "both");
+	if (x == CTL_DONE && witness_require_fencing(r->ctl, r->err, r->err_bytes) < 0)
+		x = CTL_REFUSED;
 	if (x == CTL_DONE)
 		x = await_all(r, request(false), knows_ticket);
 	return x == CTL_DONE ? step(r, &none, NULL) : x;
@@ -334,6 +337,18 @@ static enum ctl_exit switch_to_wish(struct run *r)
 	if (x == CTL_DONE)
 		x = step(r, &r->wish.after, "witness");
 	return x == CTL_DONE ? await_all(r, request(false), have_come) : x;
+}
+
+static int update_cluster(struct run *r)
+{
+	int rc;
+
+	if (witness_lines_any(&r->wish.after))
+		return witness_guard_set_up(config_change_group(r->change), false, r->err,
+					    r->err_bytes);
+	/* Again: a monitor that began before the change may have put the option back. */
+	rc = witness_require_fencing(r->ctl, r->err, r->err_bytes);
+	return rc < 0 ? rc : witness_guard_release(r->ctl, r->err, r->err_bytes);
 }
 
 /* ---- output ---- */
@@ -413,6 +428,8 @@ enum ctl_exit ctl_witness(const struct ctl *ctl, char *err, size_t err_bytes)
 		x = prepare(&r);
 	if (x == CTL_DONE && witness_lines_any(&r.wish.between))
 		x = witness_lines_any(&r.wish.after) ? switch_to_wish(&r) : switch_off(&r);
+	if (x == CTL_DONE && update_cluster(&r) < 0)
+		x = CTL_REFUSED;
 	if (x == CTL_DONE) {
 		err[0] = '\0';
 		report(&r);

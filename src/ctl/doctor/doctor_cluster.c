@@ -3,13 +3,14 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
 #include "child_run.h"
+#include "cluster_guard.h"
 #include "doctor_gather.h"
 #include "util.h"
+#include "witness_cluster.h"
 
 #define TOKEN_KEY "runtime.config.totem.token"
 #define CONSENSUS_KEY "runtime.config.totem.consensus"
@@ -89,21 +90,14 @@ static int fencing_option(const struct doctor *d, const char *name, char value[V
 	return status;
 }
 
-/* crm_str_to_boolean() */
-static bool is_true(const char *value)
-{
-	static const char *const words[] = { "true", "on", "yes", "y", "1" };
-
-	for (size_t i = 0; i < ARRAY_LEN(words); i++)
-		if (strcasecmp(value, words[i]) == 0)
-			return true;
-	return false;
-}
-
 static int count_devices(const struct doctor *d, unsigned int *n)
 {
 	static const char *const argv[] = {
-		"cibadmin", "--query", "--no-children", "--xpath", "//primitive[@class='stonith']",
+		"cibadmin",
+		"--query",
+		"--no-children",
+		"--xpath",
+		("//primitive[@class='stonith'][not(starts-with(@id,'" GUARD_ID "'))]"),
 		NULL
 	};
 	char out[32768];
@@ -114,7 +108,8 @@ static int count_devices(const struct doctor *d, unsigned int *n)
 	return status == CRM_EX_NOSUCH ? 0 : status;
 }
 
-static void check_fencing(const struct doctor *d)
+/* False: Pacemaker does not answer. */
+static bool check_fencing(const struct doctor *d)
 {
 	char enabled[VALUE_BYTES] = "true", watchdog[VALUE_BYTES] = "0";
 	struct doctor_fencing f = { .root = d->root };
@@ -123,9 +118,85 @@ static void check_fencing(const struct doctor *d)
 	if (f.answer == DOCTOR_ANSWERS && (fencing_option(d, "watchdog-timeout", watchdog) != 0 ||
 					   count_devices(d, &f.devices) != 0))
 		f.answer = DOCTOR_NO_ANSWER;
-	f.enabled = is_true(enabled);
+	f.enabled = xml_is_true(enabled);
 	f.watchdog = strtol(watchdog, NULL, 10) != 0;
 	doctor_report(d, doctor_judge_fencing(&f));
+	return f.answer == DOCTOR_ANSWERS;
+}
+
+/* True: there was something to report. */
+static bool check_guard(const struct doctor *d, struct cib *c, const struct vm_config *cfg)
+{
+	const char *why, *advice = pool_format(&c->pool, "run 'remusctl witness %s on'", cfg->name);
+	enum guard_need need = witness_guard_need(c, cfg, &why);
+
+	if (need == GUARD_IMPOSSIBLE)
+		doctor_report(
+			d,
+			doctor_finding(
+				DOCTOR_WARN, "guard", "see THE GUARD in fence_clientprobe(8)",
+				"%s: fencing may power off the guest's only copy, and can have no guard: %s",
+				cfg->name, why));
+	else if (need != GUARD_FINE)
+		doctor_report(d, doctor_finding(need == GUARD_BLOCKS ? DOCTOR_FAIL : DOCTOR_WARN,
+						"guard", advice, "%s: %s", cfg->name, why));
+	return need != GUARD_FINE;
+}
+
+static void check_cold_boot(const struct doctor *d, struct doctor_cold_boot b,
+			    const struct vm_config *cfg)
+{
+	struct doctor_finding f;
+
+	b.vm = cfg->name;
+	for (unsigned int i = 0; i < cfg->disks; i++) {
+		b.replicated_disks |= !cfg->disk[i].readonly && !cfg->disk[i].shared;
+		b.shared_disks |= cfg->disk[i].shared;
+	}
+	f = doctor_judge_cold_boot(&b);
+	if (f.level != DOCTOR_OK)
+		doctor_report(d, f);
+}
+
+static void check_each_resource(const struct doctor *d, struct cib *c)
+{
+	struct doctor_cold_boot b = { 0 };
+	bool reported = false; /* one guard serves all VMs */
+	struct doctor_vms vms;
+	char out[128];
+
+	b.wait_for_all = run(d, ARGS("corosync-cmapctl", "-g", "quorum.wait_for_all"), out,
+			     sizeof(out)) == 0 &&
+			 strstr(out, "= 1") != NULL;
+	EACH_ITEM(node, &c->pool, cib_nodes(c), BLANKS)
+		b.cluster_nodes += *node != '\0';
+	doctor_vms_load(d, &vms);
+	for (size_t i = 0; i < vms.n; i++) {
+		const struct vm_config *cfg = vms.vm[i];
+		const char *id = cib_resource_of(c, cfg->name);
+
+		if (id == NULL)
+			continue;
+		reported = reported || check_guard(d, c, cfg);
+		b.witnesses = !same(cfg->arbiter, "operator") ||
+			      *cib_parameter(c, id, "witnesses") != '\0';
+		check_cold_boot(d, b, cfg);
+	}
+	doctor_vms_free(&vms);
+}
+
+static void check_resources(const struct doctor *d)
+{
+	struct cib c;
+	char err[256];
+
+	doctor_step(d, "cibadmin");
+	if (cib_read(&c, CIB_QUERY_MS, err, sizeof(err)) == 0)
+		check_each_resource(d, &c);
+	else
+		doctor_report(d, doctor_finding(DOCTOR_UNKNOWN, "guard",
+						"run remusctl doctor again", "%s", err));
+	cib_free(&c);
 }
 
 /* The tools are in sbin, which is not in every PATH. */
@@ -144,5 +215,6 @@ void doctor_check_cluster(const struct doctor *d)
 {
 	search_sbin();
 	check_token(d);
-	check_fencing(d);
+	if (check_fencing(d))
+		check_resources(d);
 }

@@ -343,7 +343,27 @@ struct doctor_finding doctor_judge_fencing(const struct doctor_fencing *f)
 		return doctor_finding(DOCTOR_FAIL, "fencing",
 				      "pcs stonith create; see remus-tutorial(7)",
 				      "fencing is on, but there is no fence device");
+	if (f->watchdog)
+		return doctor_finding(
+			DOCTOR_WARN, "fencing",
+			"use power fencing in the place of diskless sbd, or give corosync a second link",
+			"sbd's watchdog resets a node without quorum together with its guests, even a guest's only copy");
 	return doctor_finding(DOCTOR_OK, "fencing", "",
-			      "fencing is on, with %u device%s%s; not tested", f->devices,
-			      f->devices == 1 ? "" : "s", f->watchdog ? " and a watchdog" : "");
+			      "fencing is on, with %u device%s; not tested", f->devices,
+			      f->devices == 1 ? "" : "s");
+}
+
+struct doctor_finding doctor_judge_cold_boot(const struct doctor_cold_boot *b)
+{
+	char advice[256];
+
+	if (!b->replicated_disks || b->witnesses || b->cluster_nodes <= 2 || b->wait_for_all)
+		return doctor_finding(DOCTOR_OK, "boot", "", "%s", b->vm);
+	snprintf(advice, sizeof(advice),
+		 "run 'remusctl witness %s on', or set wait_for_all: 1 in corosync.conf", b->vm);
+	return doctor_finding(
+		DOCTOR_WARN, "boot",
+		b->shared_disks ? "set wait_for_all: 1 in corosync.conf" : advice,
+		"%s: after a power failure, older disks may boot while the newest are on an absent node",
+		b->vm);
 }

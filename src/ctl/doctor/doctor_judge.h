@@ -124,4 +124,12 @@ struct doctor_fencing {
 
 struct doctor_finding doctor_judge_fencing(const struct doctor_fencing *f);
 
+struct doctor_cold_boot {
+	const char *vm;
+	bool replicated_disks, shared_disks, witnesses, wait_for_all;
+	unsigned int cluster_nodes;
+};
+
+struct doctor_finding doctor_judge_cold_boot(const struct doctor_cold_boot *b);
+
 #endif

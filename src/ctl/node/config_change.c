@@ -119,6 +119,11 @@ const struct vm_config *config_change_config(const struct config_change *c)
 	return c->base->new_conf.cfg;
 }
 
+const struct node_group *config_change_group(const struct config_change *c)
+{
+	return c->group;
+}
+
 unsigned int config_change_nodes(const struct config_change *c)
 {
 	return c->group->members;

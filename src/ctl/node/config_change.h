@@ -19,6 +19,7 @@
 #include "vm_config.h"
 
 struct config_change;
+struct node_group;
 
 /* For ctl->vm, on any of its nodes.  It first completes or discards a change whose caller died.
  * It refuses if a node cannot be reached, unless --without names that node; and if the nodes'
@@ -34,6 +35,7 @@ void config_change_close(struct config_change *c);
 const struct vm_config *config_change_config(const struct config_change *c);
 
 /* The nodes that take part, spare ones too. */
+const struct node_group *config_change_group(const struct config_change *c);
 unsigned int config_change_nodes(const struct config_change *c);
 const char *config_change_node(const struct config_change *c, unsigned int i);
 /* The status of that node's remusd at the open or the last commit; NULL: none runs there. */

@@ -28,6 +28,7 @@ struct node_member {
 	json_t *images;			      /* of its last reply to prepare */
 	bool lacks_files;		      /* a trial leaves it out */
 	bool knows_attaches;		      /* of struct node_change; 0.3.0 does not */
+	bool has_guard;			      /* in its fence_clientprobe; 0.3.0 has none */
 };
 
 struct node_group {

@@ -63,6 +63,8 @@ static int op_read(struct node_call *c)
 		rc = node_put(c, "preserved", json_boolean(node_has_preserved(c->conf.cfg)));
 	if (rc == 0)
 		rc = node_put(c, "attaches", json_true());
+	if (rc == 0)
+		rc = node_put(c, "guard", json_true());
 	json_decref(change);
 	return rc;
 }

@@ -56,7 +56,7 @@ int adopt_check_no_domain(struct adopt *a, const char *path);
 
 /* Starts their remus-node, and refuses a name that one of them has. */
 int adopt_reach_nodes(struct adopt *a);
-/* Checks all nodes, and but for a dry run gives them the files. */
+/* Checks all nodes, and but for a dry run gives them the files, and the cluster its guard. */
 int adopt_install(struct adopt *a);
 
 /* ---- adopt_switch.c ---- */

@@ -10,6 +10,7 @@
 #include "node_remove.h"
 #include "remote.h"
 #include "witness_calls.h"
+#include "witness_cluster.h"
 
 #define PROBE_ID "remus-node-start"
 #define POLL_MS 500
@@ -244,6 +245,10 @@ int adopt_install(struct adopt *a)
 	if (node_group_open(&g, &a->ctl, a->ctl.dry_run ? GROUP_SETTLE : GROUP_CHANGE, a->conf.cfg,
 			    ERR(a)) == CTL_DONE)
 		rc = install(a, g);
+	if (rc == 0 && !a->ctl.dry_run)
+		rc = check_witnesses(a);
+	if (rc == 0 && (a->conf.cfg->node_witnesses || a->conf.cfg->witnesses > 0))
+		rc = witness_guard_set_up(g, true, ERR(a));
 	node_group_close(g);
-	return rc < 0 || a->ctl.dry_run ? rc : check_witnesses(a);
+	return rc;
 }

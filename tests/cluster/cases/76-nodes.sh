@@ -149,8 +149,59 @@ case_n_third_machine() {
 	wait_for 120 "vm1 stopped" stopped vm1-clone
 	change_witnesses on
 	on "$P" remusctl remove vm1
+	not eval "quiet $P cibadmin --query --scope configuration | has remus-guard"
 	not quiet w1 test -e /var/lib/remus-witness/vm1.register
 	not quiet "$B" test -e /var/lib/remus/node-witness/vm1.register
+}
+
+# Two nodes that race to fence each other, with the delay of remus-tutorial(7), and a third machine.
+guarded_pair() {
+	VMS=(vm1) SPARE=
+	trio_cluster alpha beta
+	quiet alpha crm_attribute --name priority-fencing-delay --update 5s
+	quiet alpha crm_attribute --type rsc_defaults --name priority --update 1
+	quiet alpha crm_resource --resource power --meta --set-parameter priority --parameter-value 0
+	trio_vm vm1
+	trio_settled
+	witness_host w1
+	quiet w1 mount -t tmpfs none /var/lib
+	quiet alpha remus-witness --print-key | on w1 remus-witness --join
+	change_witnesses add "w1=$(witness_ip w1)"
+	trio_settled
+}
+
+guard_said() { grep -q "fence_clientprobe: $2" "$(host_dir "$1" disk)/var/log/syslog"; } # NODE TEXT
+
+# the ticket's holder wins a fence race against the delay; a node that rejoins is spared (fresh)
+case_n_fence_race() {
+	local SPARE first second cable
+	guarded_pair
+	first=$P second=$B
+	watch_start
+	say "only the node without the guest could win this race"
+	power_fail "$second" on
+	unplug "$first" repl
+	unplug "$first" ring
+	wait_for 90 "a veto" guard_said "$second" "$first is spared.*only copy of vm1"
+	plug "$first" repl
+	plug "$first" ring
+	wait_for 60 "the veto's end" guard_said "$second" "$first is spared: it has rejoined"
+	wait_for 60 "the end of all fencing" no_fencing_pending
+	trio_settled
+	power_fail "$second" off
+	watch_goes_on
+
+	say "the delay favours the primary's node, which loses all its networks"
+	quiet alpha crm_attribute --name stonith-action --update reboot
+	first=$P second=$B
+	for cable in repl ring svc; do
+		unplug "$first" "$cable"
+	done
+	wait_for 60 "$first fenced" not host_running "$first"
+	wait_for 60 "vm1 promoted on $second" promoted vm1-clone "$second"
+	watch_goes_on
+	watch_end vm1 "$first $second"
+	cluster_stop
 }
 
 # RESOURCE: the microseconds for which some task has waited for it.

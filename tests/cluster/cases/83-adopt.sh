@@ -17,7 +17,7 @@ attributes_of() { crm_xml | sed -n "/<node name=\"$1\">/,/<.node>/s/.*attribute 
 no_attributes() { ! attributes_of "$1" | has -E "${2:-.}"; }
 no_constraints() { ! quiet alpha cibadmin --query | has '<rsc_location'; }
 traces() {
-	quiet alpha cibadmin --query | grep -E '<primitive.*"remus"|name="(remus|master)-web.* value="[^"]' || :
+	quiet alpha cibadmin --query | grep -E '<primitive.*"remus(-guard)?"|<fencing-level|name="(remus|master)-web.* value="[^"]' || :
 	find "$LAB_DIR"/{alpha,beta,gamma}/etc -name 'web*'
 }
 no_trace() { [ -z "$(traces)" ]; }
@@ -55,7 +55,7 @@ case_adopt() {
 	domain_install
 	session_start
 	watch_start web
-	ctl_says alpha 0 "pcs resource create web ocf:remus:vm.*done: protected" "${command[@]:1}"
+	ctl_says alpha 0 "remus-guard,power.*pcs resource create web ocf:remus:vm.*done: protected" "${command[@]:1}"
 	not virsh_on alpha domstate web
 	session_works
 	trio_settled

@@ -144,9 +144,24 @@ static void a_watchdog_fences_without_a_device(void **state)
 	struct doctor_fencing f = { .enabled = true, .watchdog = true };
 
 	(void)state;
-	is(doctor_judge_fencing(&f), DOCTOR_OK, "watchdog");
+	is(doctor_judge_fencing(&f), DOCTOR_WARN, "without quorum");
 	f.enabled = false;
 	is(doctor_judge_fencing(&f), DOCTOR_FAIL, "off");
+}
+
+static void a_cold_boot_needs_witnesses_or_all_nodes(void **state)
+{
+	struct doctor_cold_boot b = { .vm = "web", .replicated_disks = true, .cluster_nodes = 2 };
+
+	(void)state;
+	is(doctor_judge_cold_boot(&b), DOCTOR_OK, "");
+	b.cluster_nodes = 3;
+	is(doctor_judge_cold_boot(&b), DOCTOR_WARN, "older disks");
+	b.witnesses = true;
+	is(doctor_judge_cold_boot(&b), DOCTOR_OK, "");
+	b.witnesses = false;
+	b.wait_for_all = true;
+	is(doctor_judge_cold_boot(&b), DOCTOR_OK, "");
 }
 
 int main(void)
@@ -160,6 +175,7 @@ int main(void)
 		cmocka_unit_test(a_far_or_slow_peer_is_reported),
 		cmocka_unit_test(the_token_is_between_1_and_10_s),
 		cmocka_unit_test(a_watchdog_fences_without_a_device),
+		cmocka_unit_test(a_cold_boot_needs_witnesses_or_all_nodes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

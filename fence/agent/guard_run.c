@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* guard_run.c - see guard_run.h. */
+#include "guard_run.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "child_run.h"
+#include "cluster_guard.h"
+#include "decide.h"
+#include "guard_veto.h"
+#include "guard_watch.h"
+#include "util.h"
+
+#define LOOK_MS 250
+#define TOOL_MS 2000
+#define PAUSE_MS 2000 /* Pacemaker retries at once, and counts its attempts */
+#define EXIT_VETO 3   /* of the child */
+
+#define SAY(format, ...) fprintf(stderr, "fence_clientprobe: " format "\n", __VA_ARGS__)
+
+struct run {
+	const struct fence_options *o;
+	struct cib cib;
+	struct guard_question question;
+};
+
+/* Its output; "" if it fails. */
+static const char *ask(struct run *r, const char *const *argv)
+{
+	char text[2048];
+	int rc = child_run(&(struct child_run){ .argv = argv,
+						.in = CHILD_NULL,
+						.out = CHILD_CAPTURE,
+						.err = CHILD_NULL,
+						.text = text,
+						.text_bytes = sizeof(text),
+						.timeout_ms = TOOL_MS });
+
+	return rc == 0 ? pool_trim(&r->cib.pool, text) : "";
+}
+
+/* cmap_keys(7) of corosync 3.  A node's id in the CIB is corosync's. */
+static struct guard_membership membership(struct run *r)
+{
+	static const char count[] = ".join_count (u32) = ";
+	const char *id = cib_texts(&r->cib, CIB_CONF "/nodes/node[@uname=$word]/@id", r->o->plug);
+	const char *text = ask(r, ARGS("corosync-cmapctl",
+				       pool_format(&r->cib.pool, "runtime.members.%s.", id)));
+	const char *at = strstr(text, count);
+
+	return (struct guard_membership){
+		.joins = at == NULL ? 0 : (uint32_t)strtoul(at + strlen(count), NULL, 10),
+		.joined = strstr(text, ".status (str) = joined") != NULL,
+	};
+}
+
+/* The descriptor; or -1, if a later attempt could not learn when the veto began. */
+static int open_veto(struct run *r, struct guard_veto *v)
+{
+	const char *path = pool_format(&r->cib.pool, "%s/%s.veto", r->o->run_dir, r->o->plug);
+	int fd;
+
+	(void)mkdir(r->o->run_dir, 0755); /* open() reports it */
+	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	if (fd < 0 || pread(fd, v, sizeof(*v), 0) != sizeof(*v) || v->began_ms > now_boot_ms())
+		*v = (struct guard_veto){ 0 };
+	if (fd >= 0 && pwrite(fd, v, sizeof(*v), 0) == sizeof(*v))
+		return fd;
+	SAY("cannot write %s: %s; this attempt waits for the whole veto", path, strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return -1;
+}
+
+static void report(const struct run *r, enum guard_step step, const struct guard_veto *v,
+		   const struct guard_verdict *verdict)
+{
+	unsigned int age_s = (unsigned int)((v->seen_ms - v->began_ms) / 1000);
+
+	if (step == GUARD_REJOINED)
+		SAY("%s is spared: it has rejoined the cluster", r->o->plug);
+	else if (step == GUARD_REFUSE && verdict->reason == GUARD_NONE)
+		SAY("%s is spared: the witnesses have only just come into reach", r->o->plug);
+	else if (step == GUARD_REFUSE)
+		SAY("%s is spared, for %u of %u s so far: %s", r->o->plug, age_s,
+		    verdict->veto_ms / 1000, verdict->why);
+	else if (verdict->reason != GUARD_NONE)
+		SAY("fencing proceeds after %u s, although %s", age_s, verdict->why);
+}
+
+static bool vetoes(struct run *r, struct guard_watch *w)
+{
+	struct guard_veto v;
+	int fd = open_veto(r, &v);
+	const struct guard_attempt a = { .began_ms = now_boot_ms(),
+					 .request_ms = r->o->request_timeout_ms,
+					 .delay_ms = r->question.delay_ms,
+					 .max_attempts = fd < 0 ? 0 : cib_fencing_attempts(&r->cib),
+					 .fallback = fd >= 0 && r->o->mode == MODE_GUARD_FALLBACK };
+	struct guard_verdict verdict = { 0 };
+	enum guard_step step = GUARD_WAIT;
+
+	while (step == GUARD_WAIT && guard_watch_look(w, LOOK_MS) == 0) {
+		struct guard_membership target = membership(r);
+
+		verdict = fence_guard_judge(&r->question);
+		step = guard_veto_step(&v, &a, &verdict, target, now_boot_ms());
+	}
+	if (step == GUARD_WAIT || (fd >= 0 && pwrite(fd, &v, sizeof(v), 0) != sizeof(v))) {
+		SAY("cannot maintain the veto: %s", strerror(errno));
+		step = GUARD_PASS;
+	}
+	if (fd >= 0)
+		close(fd);
+	report(r, step, &v, &verdict);
+	if (step == GUARD_REJOINED)
+		(void)poll(NULL, 0, PAUSE_MS);
+	return step != GUARD_PASS;
+}
+
+static int consult_witnesses(void *ctx)
+{
+	struct run *r = ctx;
+	struct guard_watch *w = guard_watch_new(&r->question, r->o->request_timeout_ms);
+	char err[1024];
+	bool veto;
+
+	if (w == NULL)
+		return EXIT_FAILURE;
+	EACH_ITEM(id, &r->cib.pool, cib_vm_resources(&r->cib), BLANKS)
+		if (guard_watch_add(w, cib_parameter(&r->cib, id, "config"), err, sizeof(err)) < 0)
+			SAY("%s is not guarded: %s", id, err);
+	veto = r->question.panels > 0 && vetoes(r, w);
+	guard_watch_free(w);
+	return veto ? EXIT_VETO : EXIT_SUCCESS;
+}
+
+/* In a child, so that neither a crash nor a hang is a veto. */
+static bool lets_pass(struct run *r)
+{
+	const char *self = r->o->self;
+	char text[8192] = "";
+	int status;
+
+	if (!decide_one_of(self, cib_nodes(&r->cib)))
+		self = ask(r, ARGS("crm_node", "--name"));
+	/* There is no race, and with sbd a timer would declare the node fenced while it waits here
+	 * (check_watchdog_fencing_and_wait()). */
+	if (strcasecmp(self, r->o->plug) == 0)
+		return true;
+	r->question = (struct guard_question){ .self = self,
+					       .target = r->o->plug,
+					       .hold_ms = r->o->hold_ms,
+					       .delay_ms = cib_fencing_delay_ms(&r->cib) };
+	status = child_run(
+		&(struct child_run){ .prepare = consult_witnesses,
+				     .ctx = r,
+				     .in = CHILD_NULL,
+				     .out = CHILD_CAPTURE,
+				     .err = CHILD_CAPTURE,
+				     .text = text,
+				     .text_bytes = sizeof(text),
+				     .timeout_ms = GUARD_LAST_ATTEMPT_MS + GUARD_ATTEMPT_MS });
+	fputs(text, stderr);
+	if (status > 0 && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_VETO)
+		return false;
+	if (status != 0)
+		SAY("the guard has failed (status %d), so fencing proceeds", status);
+	return true;
+}
+
+/* `pcs stonith delete` leaves the guard alone in its levels, which would shut out the next device. */
+static bool precedes_a_device(struct run *r)
+{
+	const char *changes = guard_drop_dead_levels(&r->cib, r->o->plug);
+	char err[1024];
+
+	if (*changes != '\0') {
+		/* The guard for another node may be starting in the same level, and must see it too. */
+		(void)poll(NULL, 0, PAUSE_MS);
+		SAY("%s has lost its fence device; run 'remusctl witness VM on' when it has one: %s",
+		    r->o->plug, cib_push(&r->cib, err, sizeof(err)) < 0 ? err : changes);
+		(void)poll(NULL, 0, PAUSE_MS);
+		return false;
+	}
+	/* In a level of several devices, reboot becomes off and on (advance_topology_level()). */
+	if (r->o->action == ACTION_OFF && guard_may_succeed(&r->cib, r->o->plug))
+		return true;
+	SAY("the guard cannot fence %s by itself: 'remusctl witness VM on' puts it before a real device",
+	    r->o->plug);
+	return false;
+}
+
+int guard_run(const struct fence_options *o)
+{
+	struct run r = { .o = o };
+	bool passes = false;
+	char err[256];
+
+	/* The guard is needed just when witnesses are silent, so its health does not depend on them. */
+	if (o->action == ACTION_MONITOR || o->action == ACTION_VALIDATE_ALL)
+		return EXIT_SUCCESS;
+	if (cib_read(&r.cib, CIB_QUERY_MS, err, sizeof(err)) < 0)
+		SAY("cannot tell whether a real device follows the guard: %s", err);
+	else
+		passes = precedes_a_device(&r) && lets_pass(&r);
+	cib_free(&r.cib);
+	return passes ? EXIT_SUCCESS : EXIT_FAILURE;
+}

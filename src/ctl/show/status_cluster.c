@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* status_cluster.c - the rows of `remusctl status` that come from Pacemaker's configuration. */
+#include "cluster_cib.h"
+#include "remusctl.h"
+#include "util.h"
+#include "witness_cluster.h"
+
+#define PATIENCE_MS 1000
+
+static void row(FILE *f, const char *title, const char *text)
+{
+	fprintf(f, "  %-10s %s\n", title, text);
+}
+
+/* The resource's parameter overrides the file. */
+static bool witnesses_decide(struct cib *c, const char *id, const struct vm_config *cfg)
+{
+	return cfg->takeover_clients && same(cfg->arbiter, "witness") &&
+	       !same(cib_parameter(c, id, "alone"), "freeze");
+}
+
+static const char *failover(bool by_witnesses, const json_t *status)
+{
+	const struct status_view v = status_view(status);
+
+	if (!by_witnesses)
+		return "no: it needs Pacemaker";
+	if (v.witnesses != SEEN_REACHED)
+		return "no: no majority of the witnesses responds";
+	if (v.unfit || !v.link_up || (v.state != SEEN_PROTECTED && v.state != SEEN_STANDBY))
+		return "no: the VM is not protected";
+	return "yes: the witnesses decide it without Pacemaker";
+}
+
+static void rows(FILE *f, struct cib *c, const char *id, const json_t *status)
+{
+	struct vm_config *cfg = NULL;
+	enum guard_need need;
+	const char *why;
+	char err[512];
+
+	if (vm_config_load_text(&cfg, cib_parameter(c, id, "config"), err, sizeof(err)) < 0) {
+		row(f, "cluster", err);
+		return;
+	}
+	if (cib_is_unmanaged(c, id, show_str(status, "node")) ||
+	    cib_is_unmanaged(c, id, show_str(status, "peer"))) {
+		row(f, "cluster", "the VM is in maintenance, or unmanaged");
+		row(f, "failover", failover(witnesses_decide(c, id, cfg), status));
+	}
+	need = witness_guard_need(c, cfg, &why);
+	if (need != GUARD_FINE && need != GUARD_IMPOSSIBLE) {
+		row(f, "guard", why);
+		row(f, "", pool_format(&c->pool, "run 'remusctl witness %s on'", cfg->name));
+	}
+	vm_config_free(cfg);
+}
+
+void show_cluster_rows(FILE *f, const json_t *status)
+{
+	const char *id;
+	struct cib c;
+	char err[128];
+	int rc;
+
+	(void)fflush(f); /* main() reports an error */
+	rc = cib_read(&c, PATIENCE_MS, err, sizeof(err));
+	id = rc == 0 ? cib_resource_of(&c, show_str(status, "vm")) : NULL;
+	if (id != NULL)
+		rows(f, &c, id, status);
+	else if (rc == -ETIMEDOUT) /* a VM can do without Pacemaker, so its absence is no news */
+		row(f, "cluster", "Pacemaker has not responded in 1 s: see 'pcs status'");
+	cib_free(&c);
+}
