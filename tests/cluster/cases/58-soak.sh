@@ -11,33 +11,54 @@ SOAK_ALL_KINDS=(location location location colocation colocation stickiness util
 	maintenance disable stop stop reboot reboot stop_all undo undo undo undo undo undo undo undo
 	crash crash crash cut_ring cut_ring kill kill kill kill cut cut cut slow slow)
 SOAK_WITNESS_KINDS=(standby ban move move clear refresh maintenance reboot undo undo undo undo
-	crash kill kill cut cut slow freeze freeze freeze partition partition partition partition cord
-	cord witness witness)
+	crash kill kill cut cut slow freeze freeze partition partition partition cord witness witness
+	protected protected protected blackout blackout blackout corosync corosync burst burst burst burst)
+SOAK_WITNESSED=
 SOAK_LINK_TIMEOUT_S=8
 SOAK_SLOWEST_BUTTON_S=6
 
 soak_judge() { python3 "$CLUSTER_DIR/soak/judge.py" "$1" "$LAB_DIR"; }
 
+soak_create() { # VM
+	vm_files "$1" "interval = 1s" "link_timeout = ${SOAK_LINK_TIMEOUT_S}s"
+	vm_on_all "$1"
+	on alpha pcs resource create "$1" ocf:remus:vm "config=/etc/remus/$1.conf" \
+		promotable notify=true interleave=true
+}
+
+# This avoids two defects of adopt.  A VM's first boot waits for an instance on beta, wherever
+# Pacemaker puts the second one.  And the resource by which adopt starts remus-node leaves an empty
+# history on a node in standby, on which crm_mon 2.1.5 crashes.
+soak_prepare_adoption() {
+	local n
+	on alpha pcs node standby "${NODES[@]:2}"
+	for n in "${NODES[@]}"; do
+		node_service "$n"
+	done
+}
+
 soak_begin() {
-	local all=(alpha beta gamma delta epsilon) i vm
+	local all=(alpha beta gamma delta epsilon) i vm create=trio_adopt
 	trio_cluster "${all[@]:0:SOAK_NODES}"
 	soak_find_members
-	on alpha pcs property set stonith-max-attempts=1000
-	# Time for a node without quorum to act before it is fenced.
-	on alpha pcs stonith update power pcmk_delay_base=5s
+	if [ -z "$SOAK_WITNESSED" ]; then
+		create=soak_create
+		on alpha pcs property set stonith-max-attempts=1000
+		# Time for a node without quorum to act before it is fenced.
+		on alpha pcs stonith update power pcmk_delay_base=5s
+	else
+		soak_prepare_adoption
+	fi
 	on alpha pcs resource create helper ocf:pacemaker:Dummy op monitor interval=10min
 	VMS=()
 	for ((i = 0; i < SOAK_VMS; i++)); do
 		vm=vm$((i + 1))
 		VMS+=("$vm")
 		VM_ADDR[$vm]=10.77.2.$((10 + i)) VM_PORT[$vm]=$((7070 + i))
-		VM_BUTTON=$((i % 2 * SOAK_SLOWEST_BUTTON_S)) \
-			vm_files "$vm" "interval = 1s" "${SOAK_LINE:-link_timeout = ${SOAK_LINK_TIMEOUT_S}s}"
-		vm_on_all "$vm"
-		on alpha pcs resource create "$vm" ocf:remus:vm "config=/etc/remus/$vm.conf" \
-			promotable notify=true interleave=true
+		VM_BUTTON=$((i % 2 * SOAK_SLOWEST_BUTTON_S)) "$create" "$vm"
 		on alpha pcs resource utilization "$vm" slots=1
 	done
+	[ -z "$SOAK_WITNESSED" ] || on alpha pcs node unstandby --all
 	for vm in "${VMS[@]}"; do
 		watch_ears "$vm"
 		host_spawn client "soak-$vm" python3 "$CLUSTER_DIR/soak/client.py" "${VM_ADDR[$vm]}"
@@ -73,9 +94,10 @@ soak_random_step() {
 	soak_check
 }
 
-# SINCE: by remusd, by Pacemaker and by the clients; what is missing goes into $missing.
+# SINCE: by remusd, by Pacemaker and by the clients; what is missing goes into $missing, and of
+# which VM into $vm.
 soak_all_is_well() {
-	local vm at kind primary backup
+	local primary backup
 	soak_find_copies
 	for vm in "${VMS[@]}"; do
 		missing="$vm is not protected"
@@ -84,24 +106,28 @@ soak_all_is_well() {
 		missing="Pacemaker does not show $vm on $primary and $backup"
 		promoted "$vm-clone" "$primary" && unpromoted "$vm-clone" "$backup" || return 1
 		missing="$vm does not reply"
-		read -r at kind _ < <(tail -n 1 "$LAB_DIR/client-soak-$vm.log") &&
-			[[ $kind == ack && ${at%.*} -gt $1 ]] || return 1
+		soak_has_replied "$vm" "$1" || return 1
 	done
 	missing="the cluster is not at rest, or has a failed or blocked instance"
 	soak_at_rest && ! crm_xml | has -E '<resource .* (blocked|failed)="true"'
 }
 
-# No cleanup and no other repair.
+# No cleanup and no other repair, but with witnesses one command for each VM.
 soak_recover() {
-	local missing copies since end
+	local missing vm copies since end obeyed=() bound=$((SOAK_BOUND * ${REMUS_SLOW:-1}))
 	soak_undo 'cut:*'
 	soak_undo '*'
 	soak_step recovery "everything is undone"
-	since=$EPOCHSECONDS end=$((SECONDS + 300 * ${REMUS_SLOW:-1}))
+	since=$EPOCHSECONDS end=$((SECONDS + bound))
 	until sleep 3 && soak_check && soak_all_is_well "$since"; do
-		[ "$SECONDS" -lt "$end" ] || soak_fail "everything is undone, but $missing"
+		[ "$SECONDS" -ge "$end" ] || continue
+		[[ -n $SOAK_WITNESSED && " ${obeyed[*]} " != *" $vm "* ]] ||
+			soak_fail "everything is undone, but $missing"
+		soak_obey "$vm"
+		obeyed+=("$vm") end=$((SECONDS + bound))
 	done
 	soak_check
+	soak_journal recovered $((EPOCHSECONDS - since))
 	note "all are protected after $((EPOCHSECONDS - since)) s"
 }
 
@@ -117,11 +143,13 @@ soak_report() {
 # A random administrator and random faults; only when it is named (fresh)
 case_soak() {
 	local VM_DISK=32M TOKEN_MS=8000 part kind end round_end
+	[ -z "$SOAK_WITNESSED" ] || TOKEN_MS=3000 # corosync's default
 	: "${SOAK_SEED:=$((SRANDOM % 1000000))}" "${SOAK_NODES:=4}" "${SOAK_VMS:=2}"
-	: "${SOAK_SECONDS:=$((${LONG:-0} ? 3600 : 300))}"
+	: "${SOAK_SECONDS:=$((${LONG:-0} ? 3600 : 300))}" "${SOAK_BOUND:=300}"
 	[[ "$SOAK_SEED $SOAK_SECONDS $SOAK_NODES $SOAK_VMS" =~ ^(0|[1-9][0-9]{0,8})\ [1-9][0-9]*\ [3-5]\ [1-3]$ ]] ||
 		die "SOAK_SEED and SOAK_SECONDS must be numbers, SOAK_NODES 3 to 5, and SOAK_VMS 1 to 3"
-	for part in state admin faults upheavals; do
+	[[ $SOAK_BOUND =~ ^[1-9][0-9]*$ ]] || die "SOAK_BOUND must be a number of seconds"
+	for part in state admin faults oracle upheavals; do
 		# shellcheck source=/dev/null
 		. "$CLUSTER_DIR/soak/$part.sh"
 	done
@@ -132,7 +160,9 @@ case_soak() {
 	say "SOAK_SEED=$SOAK_SEED SOAK_SECONDS=$SOAK_SECONDS SOAK_NODES=$SOAK_NODES SOAK_VMS=$SOAK_VMS"
 	soak_journal begin
 	on_exit soak_report
+	SOAK_FAILURE="the set-up has failed"
 	soak_begin
+	SOAK_FAILURE=
 	soak_recover
 	end=$((SECONDS + SOAK_SECONDS))
 	while [ "$SECONDS" -lt "$end" ]; do
@@ -145,10 +175,10 @@ case_soak() {
 	done
 }
 
-# The same on three nodes that are the witnesses, with freezes, partitions and failed fencing (fresh)
+# The same in the set-up of adopt, with power failures, partitions, bursts and failed fencing (fresh)
 case_soak_witnesses() {
-	local SOAK_LINE="witness = nodes"
-	: "${SOAK_NODES:=3}" "${SOAK_KINDS:=${SOAK_WITNESS_KINDS[*]}}"
+	local SOAK_WITNESSED=1
+	: "${SOAK_NODES:=3}" "${SOAK_KINDS:=${SOAK_WITNESS_KINDS[*]}}" "${SOAK_BOUND:=180}"
 	packages_need check
 	case_soak
 }

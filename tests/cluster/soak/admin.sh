@@ -187,7 +187,7 @@ soak_stop_nodes() { # NODE...
 
 # The captures would poll a port that is down.
 soak_power_off() {
-	! host_running "$1" || host_kill "$1"
+	power_cut "$1"
 	link_heal "$1" svc
 }
 
@@ -241,6 +241,7 @@ soak_leave() {
 	done
 	soak_mark_away "$node"
 	soak_stop_nodes "$node"
+	[[ $1 == stop || -z $SOAK_WITNESSED ]] || witness_signal "$node" TERM
 	[ "$1" = stop ] || soak_power_off "$node"
 	soak_expire "${excuses[@]}"
 }

@@ -8,6 +8,7 @@
 # VM that it hits has a complete copy on another node.  It excuses nothing, whatever the
 # administrator does next.  One in five strikes at once.  That one excuses a VM's next boot if the
 # struck node had an instance of it, and no other node has a complete copy afterwards.
+# With witnesses, oracle.sh decides that instead.
 
 soak_do_cut() {
 	local cable
@@ -15,6 +16,7 @@ soak_do_cut() {
 	soak_step "cut_$cable" "$node"
 	soak_remember "cut:$cable:$node" soak_heal "$node" "$cable"
 	link_cut "$node" "$cable"
+	SOAK_LAST_FAULT=$SECONDS
 }
 
 soak_heal() {
@@ -85,6 +87,10 @@ soak_strike() {
 		! soak_holds "$v" "$node" '.*' || hit+=("$v")
 	done
 	soak_step "$kind" "$node, $manner, with ${hit[*]:-no VM}"
+	if [ -n "$SOAK_WITNESSED" ]; then
+		soak_destroy "$kind" "$@"
+		return
+	fi
 	since=${EPOCHREALTIME/,/.}
 	"soak_strike_$kind"
 	SOAK_LAST_FAULT=$SECONDS

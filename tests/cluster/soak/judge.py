@@ -8,7 +8,8 @@
 
 It reads:
     soak.log                 "TIME step KIND TEXT", "TIME excuse ID VM CAUSE", "TIME expired ID",
-                             "TIME end FAILURE"
+                             "TIME promise VM SINCE", "TIME typed VM COMMAND",
+                             "TIME recovered SECONDS", "TIME end FAILURE"
     client-soak-VM.log       see client.py
     watch/VM.NODE.pcap       the VM's frames that left that node
     NODE/disk/var/log/syslog where a guest was booted or resumed
@@ -24,6 +25,7 @@ import time
 
 # A log line has whole seconds, and may be written after the guest's first frame.
 LOG_SLACK_S = 5
+LOSS_ORDER = "--accept-data-loss"
 ACTIVATION = re.compile(r"remusd\[\d+\]: .*?(\S+): (?:took over|booted) here")
 RELEVANT = re.compile(r"remusd\[|\bvm\(|Actions: |Result of (?!notify)(?!.* (power|helper) )"
                       r"|controld.*(Peer .* terminated|Quorum|state is now)|: error:|: crit:"
@@ -47,8 +49,11 @@ def clock(seconds):
 
 # ---- the rules ----
 
-def judge_client(vm, events, excuses, counts):
-    """Yields the violations in a client's events, which are (time, kind, arguments)."""
+def judge_client(vm, events, excuses, orders, counts):
+    """Yields the violations in a client's events, which are (time, kind, arguments).
+
+    No excuse covers a lost write.  Only the boot after one of the orders (times) may lose some.
+    """
     excuses = sorted((e for e in excuses if e.vm == vm), key=lambda e: e.end)
     boots, counter, heard, broke = [], None, None, None
     for at, kind, args in events:
@@ -74,6 +79,9 @@ def judge_client(vm, events, excuses, counts):
                     counts[f"boots excused by {excuse.cause}, shutdown {args[1]}"] += 1
                 else:
                     problems.append(f"was booted again without an excuse (shutdown {args[1]})")
+                if value < counter and any(heard <= order <= at for order in orders):
+                    counts[f"lost writes excused by {LOSS_ORDER}"] += counter - value
+                    allowed = [value]
             if args[0] not in boots:
                 boots.append(args[0])
         if value not in allowed:
@@ -85,6 +93,15 @@ def judge_client(vm, events, excuses, counts):
             longest = "longest silence of a connection, in seconds"
             counts[longest] = max(counts[longest], round(at - heard))
         counter, heard = value, at
+
+
+def judge_promises(vm, events, promises, counts):
+    """A primary died while it said "protected": its connection gets a reply in (since, due)."""
+    for since, due in promises:
+        if next((kind for at, kind, _ in events if since <= at <= due), None) == "ack":
+            counts["deaths of a protected primary survived without any repair"] += 1
+        else:
+            yield Violation(since, due, vm, "was called protected, and did not survive its primary")
 
 
 def judge_frames(vm, frames, activations, counts):
@@ -129,6 +146,10 @@ def read_excuses(journal):
     return list(excuses.values())
 
 
+def entries(journal, wanted, vm):
+    return [(at, args[1:]) for at, kind, args in journal if kind == wanted and args[0] == vm]
+
+
 def read_frames(lab, vm):
     """A pcap file has a header of 24 bytes, then one of 16 before each frame."""
     for path in lab.glob(f"watch/{vm}.*.pcap"):
@@ -158,7 +179,11 @@ def violations(lab, journal, counts, frames_until):
         activations = [(at, node) for at, node, text in logged
                        if (match := ACTIVATION.search(text)) and match[1] == vm]
         frames = [frame for frame in read_frames(lab, vm) if frame[0] <= frames_until]
-        found += judge_client(vm, read_events(path), read_excuses(journal), counts)
+        events = read_events(path)
+        orders = [at for at, command in entries(journal, "typed", vm) if LOSS_ORDER in command]
+        promises = [(float(args[0]), at) for at, args in entries(journal, "promise", vm)]
+        found += judge_client(vm, events, read_excuses(journal), orders, counts)
+        found += judge_promises(vm, events, promises, counts)
         found += judge_frames(vm, frames, activations, counts)
         counts["frames captured"] += len(frames)
     return sorted(found)
@@ -198,6 +223,10 @@ def main(command, directory):
     if command == "summary":
         counts.update(f"step {args[0]}" for _, kind, args in journal if kind == "step")
         counts.update(f"excuses for {excuse.cause}" for excuse in read_excuses(journal))
+        counts.update(f"late recoveries excused by '{' '.join(args[1:])}'"
+                      for _, kind, args in journal if kind == "typed")
+        counts["longest recovery, in seconds"] = max(
+            (int(args[0]) for _, kind, args in journal if kind == "recovered"), default=0)
         counts["violations"] = len(found)
         for name, number in sorted(counts.items()):
             print(f"{number:7} {name}")

@@ -25,6 +25,19 @@ soak_pick() { # VARIABLE CHOICE...
 	soak_draw $(($# - 1))
 	printf -v "$1" %s "${*:drawn+2:1}"
 }
+soak_shuffle() { # WORD...: into $shuffled
+	local word
+	shuffled=()
+	for word; do
+		soak_draw $((${#shuffled[@]} + 1))
+		shuffled=("${shuffled[@]:0:drawn}" "$word" "${shuffled[@]:drawn}")
+	done
+}
+soak_pause() { # SECONDS...: one of these
+	local pause
+	soak_pick pause "$@"
+	sleep "$pause"
+}
 
 # ---- the journal, which judge.py reads ----
 
@@ -126,21 +139,35 @@ soak_can_spare_node() {
 		awk '/^Total votes:/ { votes = $3 } /^Quorum:/ { quorum = $2 } END { exit votes <= quorum }'
 }
 
-# "VM NODE HOLDS PEER" of each remusd that replies, into $copies.  HOLDS is protected (the guest,
-# with a backup), guest (without one), replica (a current checkpoint) or nothing.  A backup that is cut
-# off may not know that most witnesses have let its primary run alone.
-soak_find_copies() {
+soak_has_replied() { # VM SINCE: in a later second
+	local at kind
+	read -r at kind _ < <(tail -n 1 "$LAB_DIR/client-soak-$1.log") &&
+		[[ $kind == ack && ${at%.*} -gt $2 ]]
+}
+
+# A line for each remusd that replies.
+soak_statuses() {
 	local n
-	copies=$(for n in "${NODES[@]}"; do
+	for n in "${NODES[@]}"; do
 		! host_running "$n" || quiet "$n" timeout 30 remusctl list --json 2>/dev/null || :
-	done | jq -r --slurpfile registers <(cat "$LAB_DIR"/*/lib/node-witness/*.register 2>/dev/null) '
-		def stale: . as $s | [$registers[] | select(.vm == $s.vm).value | .state == "alone" and
+	done | jq -c '.vms[].status | select(.role)'
+}
+
+# "VM NODE HOLDS PEER" of each, into $copies.  HOLDS is protected (the guest, with a backup), guest
+# (without one), replica (a current checkpoint), stale or nothing.  A node that is cut off may not
+# know that its copy is stale: most witnesses know it, or the primary that has gone on without it.
+soak_find_copies() {
+	copies=$(soak_statuses |
+		jq -rs --slurpfile registers <(cat "$LAB_DIR"/*/lib/node-witness/*.register 2>/dev/null) '
+		def outvoted: . as $s | [$registers[] | select(.vm == $s.vm).value | .state == "alone" and
 			.holder == $s.peer and .generation >= $s.generation] |
 			2 * (map(select(.)) | length) > length;
-		.vms[].status | select(.role) | "\(.vm) \(.node) \(
-		if .state == "protected" and .link_up then "protected"
+		def left_by($p): .node as $n | $p.vm == .vm and $p.node != $n and $p.role == "primary" and
+			$p.generation >= .generation and ($p.ticket | contains($n) | not);
+		. as $all | .[] | "\(.vm) \(.node) \(
+		if outvoted or ([left_by($all[])] | any) then "stale"
+		elif .state == "protected" and .link_up then "protected"
 		elif .role == "primary" and .state != "failed" then "guest"
-		elif stale then "nothing"
 		elif .state == "standby" and .ticket == "protected(\(.peer),\(.node))" then "replica"
 		else "nothing" end) \(.peer)"')
 }

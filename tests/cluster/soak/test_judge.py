@@ -10,6 +10,7 @@ import time
 import unittest
 
 import judge
+from advice import advice
 
 START = int(time.mktime((2026, 12, 31, 23, 59, 30, 0, 0, -1)))  # the year changes in each run
 FIRST_BOOT = ["1 hello A none 0", "2 ack 1", "10 ack 2"]
@@ -21,8 +22,8 @@ def timed(lines):
     return "".join(f"{START + int(at)} {text}\n" for at, text in (x.split(" ", 1) for x in lines))
 
 
-def verdict(client=FIRST_BOOT, journal=(), frames=((1, "alpha"),), activations=((0, "alpha"),)):
-    """The judge's last line if it fails, else the empty string."""
+def report(client=FIRST_BOOT, journal=(), frames=((1, "alpha"),), activations=((0, "alpha"),)):
+    """The judge's exit status and output."""
     with tempfile.TemporaryDirectory() as directory:
         lab = pathlib.Path(directory)
         (lab / "soak.log").write_text(timed(["0 begin", *journal]))
@@ -39,7 +40,13 @@ def verdict(client=FIRST_BOOT, journal=(), frames=((1, "alpha"),), activations=(
         with contextlib.redirect_stdout(io.StringIO()) as out:
             judge.main("explain", directory)
             failed = judge.main("summary", directory)
-        return out.getvalue().splitlines()[-1] if failed else ""
+        return failed, out.getvalue()
+
+
+def verdict(*args, **kwargs):
+    """The judge's last line if it fails, else the empty string."""
+    failed, output = report(*args, **kwargs)
+    return output.splitlines()[-1] if failed else ""
 
 
 class Boots(unittest.TestCase):
@@ -75,6 +82,62 @@ class Writes(unittest.TestCase):
         self.assertIn("lost", stored(1))
         self.assertEqual("", stored(3))
         self.assertIn("duplicated", stored(4))
+
+
+class OrderedLoss(unittest.TestCase):
+    OLDER_DISKS = BROKEN + ["40 hello B unclean 1", "41 ack 2"]
+    BLACKOUT = "11 excuse 1 vm1 the loss of all power"
+    ORDER = "typed vm1 remusctl start vm1 --accept-data-loss"
+
+    def test_is_counted(self):
+        failed, output = report(self.OLDER_DISKS, [self.BLACKOUT, f"15 {self.ORDER}"])
+        self.assertFalse(failed)
+        for line in ("1 lost writes excused", "1 late recoveries excused by 'remusctl start",
+                     "1 boots excused by the loss of all power"):
+            self.assertIn(line, output)
+
+    def test_order_does_not_fit(self):
+        for order in (f"9 {self.ORDER}", f"42 {self.ORDER}", "15 typed vm1 remusctl start vm1",
+                      f"15 {self.ORDER}".replace("vm1", "vm2")):
+            self.assertIn("lost", verdict(self.OLDER_DISKS, [self.BLACKOUT, order]))
+
+    def test_excuses_nothing_else(self):
+        self.assertIn("without an excuse", verdict(self.OLDER_DISKS, [f"15 {self.ORDER}"]))
+        self.assertIn("lost", verdict(FIRST_BOOT + ["20 ack 2"], [f"15 {self.ORDER}"]))
+
+
+class Promises(unittest.TestCase):
+    PROMISE = [f"45 promise vm1 {START + 11}"]
+
+    def test_kept(self):
+        self.assertEqual("", verdict(FIRST_BOOT + ["12 ack 3"], self.PROMISE))
+
+    def test_silence(self):
+        self.assertIn("called protected", verdict(FIRST_BOOT, self.PROMISE))
+
+    def test_reply_only_after_a_repair(self):
+        self.assertIn("called protected", verdict(FIRST_BOOT + ["46 ack 3"], self.PROMISE))
+
+    def test_no_excuse_covers_it(self):
+        self.assertIn("called protected", verdict(SECOND_BOOT, ["9 excuse 1 vm1 x", *self.PROMISE]))
+
+
+class Advice(unittest.TestCase):
+    @staticmethod
+    def of(newer, older=""):
+        return advice([dict(node="alpha", peer="beta", role="backup", generation=2, reason=newer),
+                       dict(node="beta", peer="alpha", role="backup", generation=1, reason=older)])
+
+    def test_node(self):
+        for place, node in (("", "alpha"), (" there", "beta"), (" on beta", "beta"),
+                            (" on this node", "alpha")):
+            self.assertEqual(f"{node} pcs x", self.of(f"beta's disks: run 'pcs x'{place}"))
+        self.assertEqual("alpha pcs x", self.of("run 'pcs x'", "run 'pcs x'"))
+
+    def test_not_one_command(self):
+        for reasons in (["it waits"], ["see 'remusctl status'"], ["'pcs x' or 'pcs y'"],
+                        ["'pcs x'", "'pcs y'"]):
+            self.assertRaises(ValueError, self.of, *reasons)
 
 
 class SeenTwice(unittest.TestCase):

@@ -4,8 +4,8 @@
 #
 # upheavals.sh - the soak's faults after which Pacemaker may fence any node, and those of witnesses.
 #
-# An upheaval lasts up to three of corosync's timeouts, and fencing fails during every other one.
-# It excuses a VM's next boot only if a node has died, and no other has a complete copy.
+# Fencing fails during every other upheaval.  Afterwards all hosts are switched on, also those that
+# were away before.  oracle.sh has the excuses.
 
 soak_fencing_fails() { # on|off
 	local n
@@ -14,73 +14,113 @@ soak_fencing_fails() { # on|off
 	done
 }
 
-soak_is_whole() {
-	local n
-	for n in "${NODES[@]}"; do
-		host_running "$n" && online "$n" || return 1
-	done
-	no_fencing_pending && soak_at_rest
-}
-
-# NODE: no order to fence it is still to come, which would strike it after its boot.
-soak_may_return() (
-	for QUERY in "${NODES[@]}"; do
-		! host_running "$QUERY" || ! quorate || { offline "$1" && no_fencing_pending; } || return 1
-	done
-)
-
-# SINCE: Pacemaker exits on a node that hears of its own fencing.
-soak_revive() {
-	local node dead=()
-	for node in "${NODES[@]}"; do
-		! (host_running "$node" && host_alive "$node" pacemakerd) || continue
-		note "$node is down"
-		dead+=("$node")
-		soak_power_off "$node"
-		soak_excuse_if_lost "$1" "${VMS[@]}"
-	done
-	for node in "${dead[@]}"; do
-		soak_wait 180 "the fencing of $node" soak_may_return "$node"
-	done
-	for node in "${dead[@]}"; do
-		node_boot "$node"
-		node_join "$node"
-	done
-}
-
-# KIND TEXT: soak_begin_KIND and soak_end_KIND.
+# KIND TEXT: soak_upset_KIND brings the fault about, and ends it.
 soak_upheaval() {
-	local seconds fails since end calm=0
+	local fails n
 	soak_undo 'maintenance:*'
-	soak_undo 'away:*'
-	soak_pick seconds 1 3 6 15 25
 	soak_pick fails on off
-	[ "$1" != cord ] || fails=on seconds=25
-	soak_step "$1" "$2, for $seconds s; failure of fencing: $fails"
-	since=${EPOCHREALTIME/,/.}
+	[[ $1 != cord && $1 != protected ]] || fails=on
+	soak_step "$1" "$2; failure of fencing: $fails"
 	soak_fencing_fails "$fails"
-	"soak_begin_$1"
-	sleep "$seconds"
-	"soak_end_$1"
+	"soak_upset_$1"
 	soak_fencing_fails off
-	# Corosync reports a loss up to a timeout later.
-	end=$((SECONDS + 400))
-	while [ "$calm" -lt $((seconds < 6 ? 1 : 5)) ]; do
-		[ "$SECONDS" -lt "$end" ] || soak_fail "the cluster does not recover from the $1"
-		sleep 2
-		soak_revive "$since"
-		if (soak_is_whole); then calm=$((calm + 1)); else calm=0; fi
+	for n in "${NODES[@]}"; do
+		unset "SOAK_UNDO[away:$n]"
 	done
+	SOAK_UNFENCED=()
+	soak_find_members
+	trio_reunite || soak_fail "the cluster does not recover from the step $1"
 	SOAK_LAST_FAULT=$SECONDS
 }
 
-soak_do_freeze() { soak_upheaval freeze "$node"; }
-soak_begin_freeze() { node_freeze "$node"; }
-soak_end_freeze() { (node_thaw "$node") || note "$node is being fenced"; }
+# One fault of several in a step.
+soak_event() {
+	soak_journal event "$@"
+	note "$(printf '%(%T)T') $*"
+}
+
+soak_do_freeze() { ! host_running "$node" || soak_upheaval freeze "$node"; }
+soak_upset_freeze() {
+	node_freeze "$node"
+	soak_pause 1 3 6 15 25
+	(node_thaw "$node") || note "$node is being fenced"
+}
+
+# ---- power ----
+
+soak_strike_power() { soak_power_off "$node"; }
 
 soak_do_cord() { soak_upheaval cord "$node"; }
-soak_begin_cord() { cord_pull "$node" && soak_power_off "$node"; }
-soak_end_cord() { :; }
+soak_upset_cord() {
+	soak_destroy power "${VMS[@]}"
+	sleep 25
+}
+
+# The status has had the time to notice the previous fault.  Sets $node to the primary.
+soak_says_protected() {
+	[ "$SECONDS" -gt $((SOAK_LAST_FAULT + SOAK_LINK_TIMEOUT_S)) ] &&
+		soak_has_replied "$vm" $((EPOCHSECONDS - 3)) && soak_find_copies &&
+		read -r _ node _ < <(grep "^$vm [a-z]* protected " <<<"$copies")
+}
+
+# The cord of a primary that says "protected" is pulled, whatever is cut, away or under way.
+soak_do_protected() { ! wait_until 15 soak_says_protected || soak_upheaval protected "$vm on $node"; }
+soak_upset_protected() {
+	soak_destroy power "${VMS[@]}"
+	[[ " ${promised[*]} " != *" $vm "* ]] || soak_hold_to_promise "$vm"
+}
+
+# All hosts lose power seconds apart, and return in any order.  The longest pause lets the first ones
+# boot a guest, and the client see its disk.
+soak_do_blackout() { soak_upheaval blackout "all hosts"; }
+soak_upset_blackout() {
+	local node v excuses=() long=5
+	for v in "${VMS[@]}"; do
+		soak_excuse "$v" "the loss of all power"
+		excuses+=("$excuse")
+	done
+	soak_shuffle "${NODES[@]}"
+	for node in "${shuffled[@]}"; do
+		soak_event "$node loses power"
+		soak_power_off "$node"
+		soak_pause 0 1 2 2 4
+	done
+	soak_expire "${excuses[@]}"
+	soak_shuffle "${NODES[@]}"
+	for node in "${shuffled[@]}"; do
+		[ "$node" != "${shuffled[-1]}" ] || long=50
+		soak_pause 0 3 "$long" "$long"
+		soak_journal event "$node has power"
+		power_on "$node"
+	done
+}
+
+# ---- networks ----
+
+soak_restore_cables() { # NODE:CABLE...: in any order, seconds apart
+	local cable
+	soak_shuffle "$@"
+	for cable in "${shuffled[@]}"; do
+		[ "$cable" = "${shuffled[0]}" ] || soak_pause 0 0 3 15
+		soak_event "$cable is restored"
+		link_heal "${cable%:*}" "${cable#*:}"
+	done
+}
+
+# Only corosync's network fails: on $node, or on all.
+soak_do_corosync() {
+	local struck=("${NODES[@]}")
+	! soak_one_in 3 || struck=("$node")
+	soak_upheaval corosync "${struck[*]}"
+}
+soak_upset_corosync() {
+	local n
+	for n in "${struck[@]}"; do
+		link_cut "$n" ring
+	done
+	soak_pause 6 15 40
+	soak_restore_cables "${struck[@]/%/:ring}"
+}
 
 # Either $node is cut off, or each direction between two nodes is lost by chance, on the
 # replication network (1) and on corosync's (3).
@@ -102,20 +142,54 @@ soak_do_partition() {
 	soak_upheaval partition "${lost[*]}"
 }
 
-soak_begin_partition() {
-	local way
+soak_upset_partition() {
+	local way n
 	for way in "${lost[@]}"; do
 		ip netns exec "$(host_ns "${way#*>}")" nft "add table ip soak
 			add chain ip soak in { type filter hook input priority 0; }
 			add rule ip soak in ip saddr ${way%>*} drop"
 	done
-}
-
-soak_end_partition() {
-	local n
+	soak_pause 1 3 6 15 25
 	for n in "${NODES[@]}"; do
 		ip netns exec "$(host_ns "$n")" nft "add table ip soak; delete table ip soak"
 	done
+}
+
+# ---- bursts ----
+
+soak_all_run() { # NODE...
+	local n
+	for n; do
+		host_running "$n" || return 1
+	done
+}
+
+# Two to four faults, seconds apart.  The burst ends when the cluster has fenced a host: the next
+# fault's excuse would cover for that.
+soak_do_burst() { soak_upheaval burst "around $vm"; }
+soak_upset_burst() {
+	local faults fault node cables=() powered=("${SOAK_MEMBERS[@]}")
+	soak_pick faults 2 3 4
+	while ((faults-- > 0)) && soak_all_run "${powered[@]}"; do
+		soak_pick_node "$vm"
+		soak_pick fault power power kill_remusd kill_qemu repl repl ring ring svc
+		host_running "$node" || continue
+		soak_event "$node: $fault"
+		case $fault in
+		power)
+			soak_destroy power "${VMS[@]}"
+			read -ra powered <<<"${powered[*]/$node/}"
+			;;
+		kill_*) soak_destroy "$fault" "$vm" ;;
+		*)
+			link_cut "$node" "$fault"
+			cables+=("$node:$fault")
+			;;
+		esac
+		soak_pause 1 2 3 5
+	done
+	soak_pause 1 6 15
+	soak_restore_cables "${cables[@]}"
 }
 
 # ---- witnesses ----
@@ -126,19 +200,20 @@ soak_all_vote() {
 	for v in "${VMS[@]}"; do
 		read -r _ primary _ < <(grep -E "^$v [a-z]+ (protected|guest) " <<<"$copies") &&
 			quiet "$primary" remusctl witness "$v" --json |
-			jq -e '.settled and all(.witnesses[]; .votes)' >/dev/null || return 1
+			jq -e --argjson n ${#NODES[@]} '.settled and
+				(.witnesses | length >= $n - 1 + $n % 2 and all(.votes))' >/dev/null || return 1
 	done
 }
 
 # It is killed and restarted, with or without its state.  Then it has to vote again by itself.
 soak_do_witness() {
-	local state dir=/var/lib/remus/node-witness
-	! soak_in_force 'disabled:*' && soak_at_rest && soak_all_vote || return 0
+	local state
+	! soak_in_force 'disabled:*' && ! soak_in_force 'away:*' && soak_at_rest && soak_all_vote ||
+		return 0
 	soak_pick state retained lost
 	soak_step witness "$node: restart, with its state $state"
-	quiet "$node" fuser -s -k "$dir/lock"
-	quiet "$node" flock "$dir/lock" true
-	[ "$state" = retained ] || quiet "$node" rm -r "$dir"
+	witness_signal "$node" KILL
+	[ "$state" = retained ] || quiet "$node" rm -r "$NODE_WITNESS_DIR"
 	quiet "$node" remus-witness --node
 	sleep 1 # until the primaries have heard of it
 	soak_wait 120 "the vote of $node's witness" soak_all_vote
