@@ -6,6 +6,9 @@
 # tests/demo for what it shares with the other modes.
 # shellcheck disable=SC2034,SC2154 # set for tests/demo, and by it
 
+# The failover does not wait for corosync, and the lab's short timeout has a busy node fenced.
+TOKEN_MS=${TOKEN_MS:-5000} TOKEN_ROUNDS=2
+
 # shellcheck source=tests/cluster/lib.sh
 . "$TESTS_DIR/cluster/lib.sh"
 # shellcheck source=tests/cluster/watch.sh
@@ -16,15 +19,12 @@
 . "$TESTS_DIR/cluster/trio.sh"
 tell # those files define say and note too
 
-# Those files report each wait for a test's log.  The demo reports only a timeout.
-wait_for() { # SECONDS WHAT CMD...
-	wait_until "$1" "${@:3}" || { say "Timeout after $1 s, waiting for: $2"; return 1; }
-}
+wait_for() { await "$@"; }
 
 await_protection() {
 	local P B
-	wait_until 120 protected_without none || give_up "the VM is not protected after 120 s"
-	wait_until 60 idle || give_up "Pacemaker is still busy after 60 s"
+	await 120 "the VM's protection" protected_without none
+	await 60 "the end of Pacemaker's actions" idle
 }
 
 demo_packages="build lab cluster"
@@ -34,6 +34,7 @@ demo_logs() { cluster_logs; }
 demo_start() {
 	step "Starting a cluster of three nodes with Corosync and Pacemaker"
 	cluster_lab
+	on_exit explain_failure
 	cluster_hub on
 	trio_cluster
 
@@ -52,10 +53,14 @@ demo_start() {
 	say "$P is the primary, $B is the backup, and $SPARE has the third vote."
 	split_follow "$P"
 	split_follow "$B"
+	split_follow "$SPARE"
 }
 
+# On a busy machine the protection may have lapsed since, or the roles have changed.
+demo_ready() { trio_settled; }
+
 demo_fail() {
-	local pid
+	local pid survivor=$B
 	case $kill in
 	host)
 		step "Power failure: $P dies at once, and its fence device with it"
@@ -64,7 +69,7 @@ demo_fail() {
 		;;
 	remusd)
 		step "$P's remusd is killed"
-		pid=$(quiet "$P" pgrep -x remusd)
+		pid=$(quiet "$P" cat "/run/remus/$VM.lock")
 		say "$P# kill -9 $pid"
 		split_mark
 		quiet "$P" kill -s KILL "$pid"
@@ -73,21 +78,24 @@ demo_fail() {
 		step "The replication link of $P is cut; the heartbeat link stays up"
 		split_mark
 		link_cut "$P" repl
+		survivor=$P
 		;;
 	esac
 	sleep 1 # polling would take a processor from the hosts
-	wait_until 120 split_answered "$answers" ||
-		give_up "the client has had no reply for 120 s"
+	await 40 "the witnesses' decision for $survivor, and a reply to the client" \
+		split_take_witnessed "$survivor" "$answers"
 	say "The client gets replies again."
 }
 
+fencing_has_failed_on() { crm_xml | grep "<fence_event .*target=\"$1\"" | has 'status="failed"'; }
+
+# The promotion and the spare's replica may come before the fencing, or after it.
 demo_after() {
 	case $kill in
 	link) say "The guest keeps running on $P, unprotected: the witnesses have agreed." ;;
 	*) say "The guest runs on $B: the witnesses have agreed, and it waits for no fencing." ;;
 	esac
-	[ "$kill" != host ] || wait_until 60 eval "power_log | has ' off $P: '" ||
-		give_up "Pacemaker has not tried to fence $P after 60 s"
+	[ "$kill" != host ] || await 60 "Pacemaker's attempt to fence $P" fencing_has_failed_on "$P"
 	as_root "$B" crm_mon -1A
 	case $kill in
 	host)
@@ -101,24 +109,27 @@ demo_after() {
 		;;
 	esac
 	await_protection
-	say "The backup has resynchronised automatically.  The VM is protected again."
+	say "The VM has a backup again, automatically, and is protected."
 	as_root "$B" crm_mon -1A
 }
 
-demo_where() { where_promoted "$VM-clone"; }
+# Into $where.  Pacemaker shows no role while it probes.
+demo_locate() {
+	local P B
+	protected_without none && where=$P
+}
+
+has_stopped_on() { stopped "$VM-clone" && ! quiet "$1" pgrep '^(remusd|qemu-system|nbdkit)'; }
 
 demo_end_guest() {
 	as_root "$1" pcs resource disable "$VM-clone"
-	wait_until 120 stopped "$VM-clone" || give_up "the VM has not stopped after 120 s"
+	await 120 "the VM's stop" has_stopped_on "$1"
 }
 
 demo_boot_guest() { as_root "$1" pcs resource enable "$VM-clone"; }
 
 # For the last line.
 demo_split() {
-	local where=$B
-	[ "$kill" != link ] || where=$P
-	split_take_witnessed "$where" "$answers" || give_up "cannot measure the failover"
 	note "$DETECTION_MS ms to detect the failure, $DECISION_MS ms until the witnesses had" \
 		"decided, and $ACTIVATION_MS ms until the client had its next reply"
 	split=" failover_ms=$FAILOVER_MS detection_ms=$DETECTION_MS"

@@ -11,6 +11,7 @@ demo_logs() { vm_logs; }
 demo_start() {
 	step "Starting two hosts, alpha and beta, and a client, in network namespaces"
 	vm_lab
+	on_exit explain_failure
 	show_definition
 	guest_on_alpha
 	note "redis in the guest answers at $VM_IP"
@@ -22,6 +23,8 @@ demo_start() {
 	as_root alpha remusctl status "$VM"
 	P=alpha
 }
+
+demo_ready() { await 60 "the VM's protection" vm_state_is alpha protected; }
 
 demo_fail() {
 	local dead=()
@@ -41,8 +44,7 @@ demo_fail() {
 		link_cut alpha repl
 		;;
 	esac
-	[ "$kill" = host ] || wait_until 10 vm_link_is_down beta ||
-		give_up "beta has not detected the failure after 10 s"
+	[ "$kill" = host ] || await 10 "beta's detection of the failure" vm_link_is_down beta
 	frames_before
 	as_root beta remusctl activate "$VM" "${dead[@]}"
 }
@@ -72,7 +74,7 @@ demo_after() {
 	as_root beta remusctl status "$VM"
 }
 
-demo_where() { echo beta; }
+demo_locate() { where=beta; }
 
 remusd_has_ended() { ! host_alive "$1" remusd; }
 

@@ -22,6 +22,7 @@ demo_start() {
 	(cd "$more" && find . | cpio --quiet -o -H newc -R 0:0) >>"$tmp/initrd"
 	GUEST_INITRD=$tmp/initrd
 	vm_lab "recover = server:aborts:asserts"
+	on_exit explain_failure
 	say "alpha# grep recover /etc/remus/$VM.conf"
 	note "$(grep recover "$(host_dir alpha etc)/$VM.conf")"
 	guest_on_alpha
