@@ -56,8 +56,11 @@ int adopt_check_no_domain(struct adopt *a, const char *path);
 
 /* Starts their remus-node, and refuses a name that one of them has. */
 int adopt_reach_nodes(struct adopt *a);
-/* Checks all nodes, and but for a dry run gives them the files, and the cluster its guard. */
+/* Checks all nodes, and but for a dry run gives them the files.  A domain also gets its guard. */
 int adopt_install(struct adopt *a);
+/* The guard for ADOPT_FILE, once Pacemaker has placed the VM.  Any earlier, the guard would take the
+ * first node, and the guest would boot on the second. */
+int adopt_guard(struct adopt *a);
 
 /* ---- adopt_switch.c ---- */
 

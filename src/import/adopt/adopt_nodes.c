@@ -237,6 +237,24 @@ static int check_witnesses(struct adopt *a)
 	return rc;
 }
 
+static int set_up_guard(struct adopt *a, const struct node_group *g, const struct vm_config *c)
+{
+	if (c == NULL || (!c->node_witnesses && c->witnesses == 0))
+		return 0;
+	return witness_guard_set_up(g, true, ERR(a));
+}
+
+int adopt_guard(struct adopt *a)
+{
+	struct node_group *g;
+	int rc = -EIO;
+
+	if (node_group_open(&g, &a->ctl, GROUP_LOOK, NULL, ERR(a)) == CTL_DONE)
+		rc = set_up_guard(a, g, g->self->conf.cfg);
+	node_group_close(g);
+	return rc;
+}
+
 int adopt_install(struct adopt *a)
 {
 	struct node_group *g;
@@ -247,8 +265,8 @@ int adopt_install(struct adopt *a)
 		rc = install(a, g);
 	if (rc == 0 && !a->ctl.dry_run)
 		rc = check_witnesses(a);
-	if (rc == 0 && (a->conf.cfg->node_witnesses || a->conf.cfg->witnesses > 0))
-		rc = witness_guard_set_up(g, true, ERR(a));
+	if (rc == 0 && (a->way != ADOPT_FILE || a->ctl.dry_run))
+		rc = set_up_guard(a, g, a->conf.cfg);
 	node_group_close(g);
 	return rc;
 }

@@ -265,6 +265,8 @@ static enum ctl_exit await_protection(struct adopt *a)
 	do
 		x = remote_open(&ctl.remote, &a->ctl, ERR(a));
 	while (x == CTL_NO_ANSWER && ctl_pause(end_ms, POLL_MS));
+	if (x == CTL_DONE && a->way == ADOPT_FILE && adopt_guard(a) < 0)
+		x = CTL_REFUSED;
 	if (x == CTL_DONE)
 		x = ctl_wait_protected(&ctl, ERR(a));
 	remote_close(ctl.remote);
