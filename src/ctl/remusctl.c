@@ -152,6 +152,9 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 'Z':
 		ctl->quiesce = true;
 		return 0;
+	case 'X':
+		ctl->accept_data_loss = ctl->peer_is_dead = true;
+		return 0;
 	case 'U':
 		ctl->unattended = true;
 		return 0;

@@ -38,6 +38,7 @@ struct ctl {
 	bool stale;		/* snapshot: also of disks that are not current */
 	bool quiesce;		/* snapshot: freeze the guest's file systems */
 	bool unattended;	/* start: no administrator chooses this node */
+	bool accept_data_loss;
 	uint64_t generation_above; /* start: at least one more than this */
 	const char *disk;	/* snapshot: which one; NULL: the only one */
 	uint32_t interval_ms, duration_ms, link_mbit, pid; /* estimate; 0: not given */

@@ -147,6 +147,8 @@ static const struct ctl_option options[] = {
 	{ "stale", 'O', "", "snapshot", true, "also if the disks here are not current" },
 	{ "quiesce", 'Z', "", "snapshot", true, "freeze the guest's file systems by its agent" },
 	{ "unattended", 'U', "", "start", true, "refuse to boot from disks that may be stale" },
+	{ "accept-data-loss", 'X', "", "start activate alone", true,
+	  "overrule the witnesses; newer writes are lost" },
 	{ "interval", 'I', "TIME", "estimate", true, "between checkpoints (the VM's, or 25ms)" },
 	{ "link", 'L', "MBIT", "estimate", true, "the link's speed in Mbit/s (10000)" },
 	{ "duration", 'T', "S", "estimate", true, "measure for S seconds (10)" },
@@ -168,6 +170,7 @@ static const char *const released_options[] = {
 	"cluster wait print disk",
 	("off on cpu-models among stale quiesce unattended interval link duration pid without "
 	 "dry-run"),
+	"force to reboot background",
 	NULL, /* all */
 };
 

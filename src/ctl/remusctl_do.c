@@ -214,6 +214,10 @@ enum ctl_exit ctl_action(const struct ctl *ctl, char *err, size_t err_bytes)
 
 	if (request != NULL && ctl->peer_is_dead)
 		json_object_set_new(request, "peer_is_dead", json_true());
+	if (request != NULL && ctl->peer_is_dead && !ctl->unattended)
+		json_object_set_new(request, "attended", json_true());
+	if (request != NULL && ctl->accept_data_loss)
+		json_object_set_new(request, "accept_data_loss", json_true());
 	if (request != NULL && ctl->unattended)
 		json_object_set_new(request, "unattended", json_true());
 	if (request != NULL && ctl->on)

@@ -173,6 +173,8 @@ struct gate_ops {
 	/* The newest check of the interfaces, in any state (net_watch.h).  Called about once a
 	 * second; from the first call on, which may block, the gate also repairs them. */
 	void (*network)(struct gate *g, struct gate_network *out);
+	/* Has the next check made at once, and does not wait for it. */
+	void (*recheck)(struct gate *g);
 
 	/* Removes every interface, queue and descriptor that create() made. */
 	void (*destroy)(struct gate *g);

@@ -217,6 +217,11 @@ static void fake_network(struct gate *g, struct gate_network *out)
 	*out = (struct gate_network){ .why = "" };
 }
 
+static void fake_recheck(struct gate *g)
+{
+	(void)g;
+}
+
 const struct gate_ops gate_fake_ops = {
 	.name = "fake",
 	.create = fake_create,
@@ -235,5 +240,6 @@ const struct gate_ops gate_fake_ops = {
 	.state = fake_state,
 	.stats = fake_stats,
 	.network = fake_network,
+	.recheck = fake_recheck,
 	.destroy = fake_destroy,
 };

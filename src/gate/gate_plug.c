@@ -374,6 +374,11 @@ static void plug_network(struct gate *g, struct gate_network *out)
 	net_watch_report(g->watch, out);
 }
 
+static void plug_recheck(struct gate *g)
+{
+	net_watch_hurry(g->watch);
+}
+
 const struct gate_ops gate_plug_ops = {
 	.name = "plug",
 	.create = plug_create,
@@ -392,6 +397,7 @@ const struct gate_ops gate_plug_ops = {
 	.state = plug_state,
 	.stats = plug_stats,
 	.network = plug_network,
+	.recheck = plug_recheck,
 	.destroy = plug_destroy,
 };
 

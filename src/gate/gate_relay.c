@@ -519,6 +519,11 @@ static void relay_stats(const struct gate *g, struct gate_stats *out)
 	gate_core_stats(&g->core, out);
 }
 
+static void relay_recheck(struct gate *g)
+{
+	net_watch_hurry(g->watch);
+}
+
 const struct gate_ops gate_relay_ops = {
 	.name = "relay",
 	.create = relay_create,
@@ -537,5 +542,6 @@ const struct gate_ops gate_relay_ops = {
 	.state = relay_state,
 	.stats = relay_stats,
 	.network = relay_network,
+	.recheck = relay_recheck,
 	.destroy = relay_destroy,
 };

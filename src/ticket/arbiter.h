@@ -59,24 +59,37 @@ enum arbiter_move {
 };
 const char *arbiter_move_to_str(enum arbiter_move m);
 
+/* What stands behind peer_is_dead.  Each does with fewer witnesses than the one before. */
+enum arbiter_word {
+	WORD_NONE = 0,
+	WORD_FENCED,	    /* half of them */
+	WORD_ADMINISTRATOR, /* one */
+	WORD_ACCEPTS_LOSS,  /* none; and any node may boot */
+};
+
 struct arbiter_request {
 	enum arbiter_move move;
 	bool peer_is_dead;   /* the operator's word, or proof of fencing */
 	bool briefly;	     /* whoever asks will ask again: give up within seconds, or
 			      * when another node seems to have the ticket */
 	struct ticket told;  /* ARBITER_NOTE; COLD_BOOT: its generation */
+
+	/* For witnesses. */
+	enum arbiter_word word;
+	bool needs_newest;   /* COLD_BOOT: only from the disks that the ticket names */
+	bool outdoes_peer;   /* or from these, which have everything that the peer's have */
 };
 
 /* What this node does, as an arbiter that is elsewhere wants to know it. */
 struct arbiter_report {
-	const char *role, *state; /* as in status */
+	const char *role, *state; /* as in status; constants */
 	bool serving;		  /* the guest runs here, and is seen */
 	bool asking;		  /* or would be: its backup is lost, and this node asks
 				   * whether it may go on alone */
 	/* A backup: when its connection to the primary ended, by CLOCK_BOOTTIME; it
 	 * has acknowledged nothing since.  0: it may have. */
 	uint64_t parted_at_ms;
-	bool has_guest;
+	bool has_guest, is_protected;
 	uint64_t confirmed_ms; /* as in struct ticket_upkeep */
 };
 
@@ -101,6 +114,14 @@ enum arbiter_reach {
 	REACH_FORGOTTEN,  /* too few have a vote and the ticket; just after a change that may pass */
 };
 
+/* What would become of a request, by the witnesses' last answers.  Only a request decides. */
+enum arbiter_outlook {
+	OUTLOOK_GRANTED = 0,
+	OUTLOOK_IF_FENCED, /* exactly half of them respond */
+	OUTLOOK_UNKNOWN,   /* fewer do */
+	OUTLOOK_REFUSED,
+};
+
 struct arbiter_ops {
 	const char *name;
 	/* It can tell by itself whether a primary that lost its backup may go
@@ -120,6 +141,9 @@ struct arbiter_ops {
 	const char *(*unfit)(struct arbiter *a);
 	/* `names` gets those of the witnesses that are lacking. */
 	enum arbiter_reach (*reach)(const struct arbiter *a, char *names, size_t bytes);
+	/* Of COLD_BOOT, ALONE or ACTIVATE.  *latest gets the ticket by which it judges. */
+	enum arbiter_outlook (*outlook)(const struct arbiter *a, const struct arbiter_request *r,
+					struct ticket *latest);
 	/* {settled, lost, witnesses: [{name, url, responds, seated, votes, why}]}; only the node with
 	 * the guest knows of votes.  NULL: out of memory. */
 	json_t *(*census)(const struct arbiter *a);

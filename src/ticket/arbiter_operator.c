@@ -133,6 +133,16 @@ static enum arbiter_reach operator_reach(const struct arbiter *a, char *names, s
 	return REACH_ENOUGH;
 }
 
+static enum arbiter_outlook operator_outlook(const struct arbiter *a,
+					     const struct arbiter_request *r, struct ticket *latest)
+{
+	struct ticket next;
+
+	*latest = a->ticket;
+	return ticket_move(latest, r, a->self, a->peer, &next, NULL, 0) == 0 ? OUTLOOK_GRANTED :
+									       OUTLOOK_REFUSED;
+}
+
 static json_t *operator_census(const struct arbiter *a)
 {
 	(void)a;
@@ -171,6 +181,7 @@ const struct arbiter_ops arbiter_operator_ops = {
 	.ticket = operator_ticket,
 	.unfit = operator_unfit,
 	.reach = operator_reach,
+	.outlook = operator_outlook,
 	.census = operator_census,
 	.retire = operator_retire,
 	.is_busy = operator_is_busy,

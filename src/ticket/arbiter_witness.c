@@ -11,7 +11,7 @@
  *
  * A cold boot over a ticket that names another takes it from him first
  * (TICKET_FOR_FENCE), if the request vouches for his end, and waits until no
- * lease of his can be used any more.
+ * lease of his can be used any more.  That never makes older disks the newest.
  */
 #include <errno.h>
 #include <limits.h>
@@ -131,36 +131,54 @@ static uint32_t give_up_ms(const struct arbiter *a, enum ticket_purpose purpose)
 
 /* Whoever vouches for the peer's end vouches for this node's ticket too, as it would without
  * witnesses.  But a backup's ticket may be outdated without anybody's knowing. */
-static enum ticket_founding founding(const struct arbiter *a, enum ticket_purpose purpose)
+static enum ticket_founding founding(const struct arbiter *a, const struct arbiter_request *r,
+				     enum ticket_purpose purpose)
 {
-	if (a->with_operator || (a->request.peer_is_dead && purpose != TICKET_FOR_TAKEOVER))
+	if (a->with_operator || (r->peer_is_dead && purpose != TICKET_FOR_TAKEOVER))
 		return FOUNDS_WITH_MAJORITY;
 	return purpose == TICKET_FOR_BOOT ? FOUNDS_WITH_ALL : FOUNDS_NEVER;
 }
 
-static int begin_round(struct arbiter *a, enum ticket_purpose purpose,
-		       const char *target)
+/* Fencing proves that the peer has no copy in memory, and nothing about its disks. */
+static enum ticket_minority minority(const struct arbiter_request *r)
 {
-	struct ticket_request r = {
+	if (r->word >= WORD_ADMINISTRATOR)
+		return MINORITY_ANY;
+	return r->word == WORD_FENCED && r->move != ARBITER_COLD_BOOT ? MINORITY_HALF :
+									MINORITY_NEVER;
+}
+
+struct ticket_request arbiter_round(const struct arbiter *a, const struct arbiter_request *r,
+				    enum ticket_purpose purpose)
+{
+	struct ticket_request round = {
 		.purpose = purpose,
-		.above = a->request.told.generation,
+		.above = max_u64(r->told.generation, a->ticket.generation),
 		.of_many = is_of_many(a),
 		.known = a->ticket,
-		.founds = founding(a, purpose),
-		.ahead = a->with_operator,
-		.give_up_ms = give_up_ms(a, purpose),
+		.founds = founding(a, r, purpose),
+		.minority = minority(r),
+		.any_node = r->word == WORD_ACCEPTS_LOSS,
+		.needs_newest = r->needs_newest,
+		.ahead = a->with_operator || a->overruled,
 	};
 
-	if (purpose == TICKET_FOR_PROTECTED)
-		strcpy(r.peer, a->peer);
+	if (purpose == TICKET_FOR_PROTECTED || (purpose == TICKET_FOR_BOOT && r->outdoes_peer))
+		strcpy(round.peer, a->peer);
+	if (purpose == TICKET_FOR_TAKEOVER)
+		round.generation = a->ticket.generation;
+	return round;
+}
+
+static int begin_round(struct arbiter *a, enum ticket_purpose purpose, const char *target)
+{
+	struct ticket_request r = arbiter_round(a, &a->request, purpose);
+
+	r.give_up_ms = give_up_ms(a, purpose);
 	if (target != NULL)
 		strcpy(r.target, target);
-	if (purpose == TICKET_FOR_TAKEOVER) {
-		r.generation = a->ticket.generation;
+	if (purpose == TICKET_FOR_TAKEOVER)
 		r.parted_at_ms = parted_at_ms(a);
-	}
-	if (purpose == TICKET_FOR_BOOT && a->ticket.generation > r.above)
-		r.above = a->ticket.generation;
 	a->asked = purpose;
 	return ticket_proposer_start(a->proposer, &r, now_boot_ms());
 }
@@ -171,10 +189,9 @@ static bool take_away(struct arbiter *a, const struct ticket *value)
 {
 	const char *whom = strcmp(value->holder, a->self) == 0 ? value->backup
 							       : value->holder;
-	char why[TICKET_WHY_MAX];
+	struct ticket_request boot = arbiter_round(a, &a->request, TICKET_FOR_BOOT);
 
-	if (is_of_many(a) && ticket_may_boot(value, &a->ticket, a->self,
-					     a->request.told.generation, why, sizeof(why)) < 0)
+	if (ticket_request_may_boot(&boot, value, a->self, NULL, 0) < 0)
 		return false;
 	return a->request.move == ARBITER_COLD_BOOT && !a->fenced &&
 	       a->request.peer_is_dead && value->state != TICKET_NONE &&
@@ -192,6 +209,7 @@ static void decided(struct arbiter *a, const struct ticket_outcome *o)
 		a->quiet_at_ms = o->quiet_at_ms;
 		return; /* pump() goes on when it is quiet */
 	}
+	a->overruled = false;
 	rc = know(a, &o->value, why, sizeof(why));
 	if (rc == 0 && arbiter_grants_permit(a->request.move))
 		permit = lease_permit(a);
@@ -209,11 +227,25 @@ static bool is_worth_knowing(const struct arbiter *a, const struct ticket *t)
 		 strcmp(t->backup, a->self) == 0);
 }
 
+/* The witnesses learn the ticket when they are back, unless they have a later one. */
+static void overrule(struct arbiter *a)
+{
+	struct permit permit = permit_from_ticket(PERMIT_FOREVER);
+	struct ticket next;
+	char why[512] = "";
+	int rc = ticket_move(&a->ticket, &a->request, a->self, a->peer, &next, why, sizeof(why));
+
+	if (rc == 0)
+		rc = know(a, &next, why, sizeof(why));
+	a->overruled |= rc == 0;
+	finish(a, rc, rc == 0 ? &permit : NULL, why);
+}
+
 static void refused(struct arbiter *a, const struct ticket_outcome *o)
 {
 	char why[512];
 
-	if (o->rc == -EPERM && a->asked == TICKET_FOR_BOOT &&
+	if ((o->rc == -EPERM || o->by_minority) && a->asked == TICKET_FOR_BOOT &&
 	    take_away(a, &o->value))
 		return;
 	if (o->rc == -EPERM && is_worth_knowing(a, &o->value) &&
@@ -228,6 +260,8 @@ static void round_over(struct arbiter *a, const struct ticket_outcome *o)
 		return;
 	if (o->rc == 0)
 		decided(a, o);
+	else if (a->request.word == WORD_ACCEPTS_LOSS && arbiter_census_responding(a) == 0)
+		overrule(a);
 	else
 		refused(a, o);
 }
@@ -327,8 +361,7 @@ void arbiter_moved_meanwhile(struct arbiter *a, const struct ticket *now)
 
 void arbiter_upkeep(struct arbiter *a)
 {
-	struct ticket_upkeep u = { .known = a->ticket, .ahead = a->with_operator,
-				   .retired = a->retired };
+	struct ticket_upkeep u = { .known = a->ticket, .ahead = a->with_operator || a->overruled };
 	struct arbiter_report r = { 0 };
 
 	if (a->events == NULL || a->done != NULL || strcmp(a->ticket.holder, a->self) != 0)
@@ -337,6 +370,7 @@ void arbiter_upkeep(struct arbiter *a)
 	if (!r.has_guest)
 		return;
 	u.confirmed_ms = r.confirmed_ms;
+	u.retired = a->retired | arbiter_census_dispensable(a, r.is_protected);
 	ticket_proposer_upkeep(a->proposer, &u, now_boot_ms());
 	pump(a);
 }
@@ -399,6 +433,7 @@ static int new_courier(struct arbiter *a, char *err, size_t err_bytes)
 		.witnesses = a->list.n,
 		.lease_ms = a->cfg->lease_ms,
 		.answer_ms = a->cfg->witness_timeout_ms,
+		.shrinks = true,
 	};
 	int rc;
 
@@ -477,6 +512,10 @@ static int witness_request(struct arbiter *a, const struct arbiter_request *r,
 {
 	int rc;
 
+	/* The request under way waits for witnesses that this one may do without. */
+	if (a->done != NULL && !a->local && r->word > a->request.word &&
+	    !arbiter_census_decides(a, arbiter_census_responding(a)) && loop_soon(&a->soon) == 0)
+		ticket_proposer_give_up(a->proposer);
 	if (a->done != NULL)
 		return -EBUSY;
 	a->request = *r;
@@ -523,7 +562,7 @@ static bool witness_is_busy(const struct arbiter *a)
 	.leases = true, .create = witness_create, .request = witness_request, \
 	.ticket = witness_ticket, .unfit = witness_unfit, .reach = arbiter_census_reach, \
 	.census = arbiter_census, .retire = arbiter_census_retire, .is_busy = witness_is_busy, \
-	.watch = witness_watch, .silent_ms = arbiter_report_silent_ms, \
+	.outlook = arbiter_census_outlook, .watch = witness_watch, .silent_ms = arbiter_report_silent_ms, \
 	.ceased = arbiter_report_ceased, .destroy = witness_destroy
 
 const struct arbiter_ops arbiter_witness_ops = { .name = "witness", .judges = true, WITNESS_OPS };

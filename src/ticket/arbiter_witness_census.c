@@ -7,8 +7,9 @@
 
 /* A witness may restart, or change its route, within this time. */
 #define SILENT_MS 2000
+#define GONE_MS 3000 /* then it loses its seat */
 
-static unsigned int responding(const struct arbiter *a)
+unsigned int arbiter_census_responding(const struct arbiter *a)
 {
 	unsigned int set = 0;
 
@@ -30,27 +31,113 @@ static void name_others(const struct arbiter *a, unsigned int set, char *names, 
 					       a->list.witness[i].name);
 }
 
+static unsigned int on_node(const struct arbiter *a, const char *node)
+{
+	int at = witness_list_find(&a->list, node);
+
+	return at < 0 ? 0 : 1u << at;
+}
+
+/* Returns the newest roster that any of them has shown. */
+static const struct roster *read_voters(const struct arbiter *a, struct voters *v)
+{
+	unsigned int newest = 0;
+
+	v->n = a->list.n;
+	for (unsigned int i = 0; i < v->n; i++) {
+		const struct ticket_stamp *s = &a->reports[i].stamp;
+
+		memcpy(v->voter[i].name, a->list.witness[i].name, sizeof(v->voter[i].name));
+		v->voter[i].id = s->id;
+		v->voter[i].established = s->standing == TICKET_VOTER;
+		if (ballot_cmp(&s->accepted, &a->reports[newest].stamp.accepted) > 0)
+			newest = i;
+	}
+	return &a->reports[newest].roster;
+}
+
+/* All of them together can found a register that is lost. */
+bool arbiter_census_decides(const struct arbiter *a, unsigned int set)
+{
+	struct voters v;
+
+	return set == (1u << a->list.n) - 1 || roster_quorum(read_voters(a, &v), &v, 0, set);
+}
+
+unsigned int arbiter_census_dispensable(const struct arbiter *a, bool is_protected)
+{
+	struct attendance at = {
+		.all = ((1u << a->list.n) - 1) & ~a->retired,
+		.own = on_node(a, a->self),
+		.backup = on_node(a, a->ticket.backup),
+		.is_protected = is_protected,
+		.two_nodes = a->cfg->nodes <= 2 && a->list.n - a->cfg->witnesses <= 2,
+	};
+
+	for (unsigned int i = 0; i < a->list.n; i++) {
+		at.silent |= (unsigned int)(a->unanswered[i] >= GONE_MS) << i;
+		at.leaving |= (unsigned int)a->reports[i].leaving << i;
+	}
+	return a->with_operator ? 0 : roster_dispensable(&at);
+}
+
+/* The value of the greatest ballot, or else this node's own. */
+static const struct ticket *latest_seen(const struct arbiter *a)
+{
+	const struct ticket *latest = &a->ticket;
+	struct ballot greatest = { 0 };
+
+	for (unsigned int i = 0; i < a->list.n; i++)
+		if (a->reports[i].answered &&
+		    ballot_cmp(&a->reports[i].stamp.accepted, &greatest) >= 0) {
+			greatest = a->reports[i].stamp.accepted;
+			latest = &a->seen[i];
+		}
+	return ticket_is_later(&a->ticket, latest) && !ticket_is_later(latest, &a->ticket) ?
+		       &a->ticket :
+		       latest;
+}
+
+static bool allows(const struct arbiter *a, const struct arbiter_request *r, const struct ticket *t)
+{
+	struct ticket_request boot;
+
+	if (r->move != ARBITER_COLD_BOOT)
+		return t->state != TICKET_NONE && ticket_had_part(t, a->self) &&
+		       (r->move == ARBITER_ALONE || t->generation == a->ticket.generation);
+	boot = arbiter_round(a, r, TICKET_FOR_BOOT);
+	return ticket_request_may_boot(&boot, t, a->self, NULL, 0) == 0;
+}
+
+enum arbiter_outlook arbiter_census_outlook(const struct arbiter *a,
+					    const struct arbiter_request *r, struct ticket *latest)
+{
+	unsigned int here = arbiter_census_responding(a);
+	struct voters v;
+
+	for (unsigned int i = 0; i < a->list.n; i++)
+		here &= ~((unsigned int)!a->reports[i].ever << i);
+	*latest = *latest_seen(a);
+	if (!allows(a, r, latest))
+		return OUTLOOK_REFUSED;
+	if (arbiter_census_decides(a, here))
+		return OUTLOOK_GRANTED;
+	return r->move != ARBITER_COLD_BOOT && roster_half(read_voters(a, &v), &v, here) ?
+		       OUTLOOK_IF_FENCED :
+		       OUTLOOK_UNKNOWN;
+}
+
 /* It counts as the round of a takeover would. */
 enum arbiter_reach arbiter_census_reach(const struct arbiter *a, char *names, size_t bytes)
 {
-	int peer = witness_list_find(&a->list, a->peer);
-	unsigned int here = responding(a), survivors = peer < 0 ? ~0u : ~(1u << peer);
-	unsigned int newest = 0, current = 0;
-	struct voters v = { .n = a->list.n };
-	const struct roster *roster;
+	unsigned int here = arbiter_census_responding(a), survivors = ~on_node(a, a->peer),
+		     current = 0;
+	struct voters v;
+	const struct roster *roster = read_voters(a, &v);
 
-	for (unsigned int i = 0; i < v.n; i++) {
-		const struct ticket_stamp *s = &a->reports[i].stamp;
-
-		memcpy(v.voter[i].name, a->list.witness[i].name, sizeof(v.voter[i].name));
-		v.voter[i].id = s->id;
-		v.voter[i].established = s->standing == TICKET_VOTER;
-		if (ballot_cmp(&s->accepted, &a->reports[newest].stamp.accepted) > 0)
-			newest = i;
+	for (unsigned int i = 0; i < v.n; i++)
 		if (!a->reports[i].answered || !ticket_is_later(&a->ticket, &a->seen[i]))
 			current |= 1u << i;
-	}
-	roster = &a->reports[newest].roster;
 	name_others(a, here, names, bytes);
 	if (!roster_quorum(roster, &v, 0, here))
 		return here == voters_all(&v) ? REACH_FORGOTTEN : REACH_SILENT;

@@ -21,6 +21,7 @@ struct arbiter {
 	struct ticket ticket;
 	char unfit[PATH_MAX + 128];
 	bool with_operator; /* the arbiter `both` */
+	bool overruled;	    /* an administrator has moved `ticket` without any witness */
 	struct witness_list list;
 	unsigned int retired; /* a bit for each of these */
 	struct witness_client *client;
@@ -43,6 +44,11 @@ struct arbiter {
 	unsigned int report_ms;		/* as promised in the last report */
 	unsigned int unanswered[WITNESSES_MAX]; /* reports in a row, in ms */
 	json_t *said;			/* the last report */
+	struct said_report {
+		struct arbiter_report r;
+		uint64_t generation;
+		bool ceased;
+	} said_from;
 	struct report_board *board;	/* NULL: every report is sent from here */
 	struct {
 		unsigned int under_way;
@@ -51,6 +57,7 @@ struct arbiter {
 		bool answered; /* its last answer came, and is in `seen` */
 		struct ticket_stamp stamp;
 		struct roster roster;
+		bool leaving;	/* it exits once it has no seat */
 		bool ever;	/* an answer has come */
 		char why[TICKET_WHY_MAX]; /* the last one has not */
 	} reports[WITNESSES_MAX];
@@ -59,6 +66,9 @@ struct arbiter {
 
 /* A request is under way, and the ticket seems to be `now`. */
 void arbiter_moved_meanwhile(struct arbiter *a, const struct ticket *now);
+/* The round for `r`, with all that does not depend on the time. */
+struct ticket_request arbiter_round(const struct arbiter *a, const struct arbiter_request *r,
+				    enum ticket_purpose purpose);
 /* From the loop, with each report. */
 void arbiter_upkeep(struct arbiter *a);
 
@@ -78,5 +88,12 @@ void arbiter_report_ceased(struct arbiter *a);
 enum arbiter_reach arbiter_census_reach(const struct arbiter *a, char *names, size_t bytes);
 json_t *arbiter_census(const struct arbiter *a);
 void arbiter_census_retire(struct arbiter *a, const json_t *names);
+enum arbiter_outlook arbiter_census_outlook(const struct arbiter *a, const struct arbiter_request *r,
+					    struct ticket *latest);
+
+/* Sets have a bit for each witness of the list. */
+unsigned int arbiter_census_responding(const struct arbiter *a);
+bool arbiter_census_decides(const struct arbiter *a, unsigned int set);
+unsigned int arbiter_census_dispensable(const struct arbiter *a, bool is_protected);
 
 #endif

@@ -34,7 +34,7 @@ static unsigned int interval_ms(const struct arbiter *a,
 	return a->cfg->takeover_clients ? HASTY_REPORT_MS : REPORT_MS;
 }
 
-/* More than half of them accepted one and the same, newer than ours.  That it
+/* A majority of them accepted one and the same, newer than ours.  That it
  * is decided too, only a round can tell. */
 static const struct ticket *has_moved(const struct arbiter *a)
 {
@@ -44,8 +44,8 @@ static const struct ticket *has_moved(const struct arbiter *a)
 		if (!ticket_is_later(&a->seen[i], &a->ticket))
 			continue;
 		for (unsigned int j = 0; j < a->list.n; j++)
-			same += ticket_equal(&a->seen[i], &a->seen[j]);
-		if (same > a->list.n / 2)
+			same |= (unsigned int)ticket_equal(&a->seen[i], &a->seen[j]) << j;
+		if (arbiter_census_decides(a, same))
 			return &a->seen[i];
 	}
 	return NULL;
@@ -99,6 +99,7 @@ static void on_reported(void *ctx, unsigned int witness, int rc,
 	}
 	a->unanswered[witness] = 0;
 	a->reports[witness].ever = true;
+	a->reports[witness].leaving = json_is_true(json_object_get(body, "leaving"));
 	ticket_proposer_heard(a->proposer, witness, &a->reports[witness].stamp, now_boot_ms());
 	take_receipts(a, witness, body);
 	now = has_moved(a);
@@ -118,22 +119,34 @@ static json_t *node_names(const struct vm_config *cfg)
 	return names;
 }
 
+/* The texts are constants. */
+static bool is_same(const struct said_report *a, const struct said_report *b)
+{
+	return a->r.role == b->r.role && a->r.state == b->r.state && a->r.serving == b->r.serving &&
+	       a->r.asking == b->r.asking && a->generation == b->generation && a->ceased == b->ceased;
+}
+
 /* Into a->said.  True: it is not what was said last. */
 static bool write_report(struct arbiter *a, bool ceased)
 {
 	struct arbiter_report r = { .role = "backup", .state = "" };
 	json_t *body;
 	bool news;
+	struct said_report now;
 
 	if (a->events != NULL)
 		a->events->report(a->events_ctx, &r);
-	body = json_pack("{s:s, s:s, s:s, s:s, s:I, s:b, s:b, s:b, s:i, s:o}", "vm",
+	now = (struct said_report){ r, a->ticket.generation, ceased };
+	if (a->said != NULL && a->report_ms == interval_ms(a, &r) && is_same(&now, &a->said_from))
+		return false;
+	a->said_from = now;
+	body = json_pack("{s:s, s:s, s:s, s:s, s:I, s:b, s:b, s:b, s:i, s:o, s:i}", "vm",
 			 a->cfg->name, "node", a->self, "role", r.role,
 			 "state", r.state, "generation",
 			 (json_int_t)a->ticket.generation, "serving",
 			 r.serving && !ceased, "asking", r.asking && !ceased,
 			 "ceased", ceased, "next_ms", interval_ms(a, &r), "nodes",
-			 node_names(a->cfg));
+			 node_names(a->cfg), "timeout_ms", a->cfg->witness_timeout_ms);
 	a->report_ms = interval_ms(a, &r);
 	news = !json_equal(body, a->said);
 	json_decref(a->said);
@@ -170,8 +183,8 @@ uint64_t arbiter_report_silent_ms(const struct arbiter *a)
 		unsigned int heard = 0;
 
 		for (unsigned int j = 0; j < a->list.n; j++)
-			heard += a->unanswered[j] <= a->unanswered[i];
-		if (heard > a->list.n / 2 && a->unanswered[i] < fewest)
+			heard |= (unsigned int)(a->unanswered[j] <= a->unanswered[i]) << j;
+		if (a->unanswered[i] < fewest && arbiter_census_decides(a, heard))
 			fewest = a->unanswered[i];
 	}
 	return fewest;

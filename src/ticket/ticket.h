@@ -33,6 +33,9 @@ struct ticket {
 	enum ticket_state state;
 	char holder[VM_NAME_MAX + 1]; /* alone: X; protected: A; else "" */
 	char backup[VM_NAME_MAX + 1]; /* protected: B; else "" */
+	/* `none` in a register: the holder and the backup before it, whose disks are the newest.
+	 * Empty where version 0.3.0 has written it.  It is no part of a comparison, or of the file. */
+	char newest[2][VM_NAME_MAX + 1];
 };
 
 /* "none", "alone(a)", "protected(a,b)" */

@@ -25,6 +25,8 @@
 #define AGAIN_MS_MAX 300
 /* After a refused ballot, a dead witness is waited for only so long. */
 #define OUTBID_MS 30
+/* An administrator's order waits so long for a majority. */
+#define MAJORITY_MS 2000
 
 /* splitmix64 (Steele, Lea, Flood, 2014) */
 static uint64_t random_below(struct ticket_proposer *p, uint64_t n)
@@ -123,7 +125,7 @@ static const struct round_witness *newest_promise(const struct ticket_proposer *
 		const struct round_witness *w = &p->w[i];
 		int cmp = ballot_cmp(&w->ballot, &best->ballot);
 
-		if (w->answered && w->agreed && (cmp > 0 || (cmp == 0 && w->roster.now.n > 0)))
+		if (w->answered && w->agreed && (cmp > 0 || (cmp == 0 && w->roster.now.n > 0 && best->value.newest[0][0] == '\0')))
 			best = w;
 	}
 	return best;
@@ -277,10 +279,23 @@ static bool keeps_roster(const struct ticket_proposer *p)
 						 strcmp(p->next.holder, p->c.self) == 0));
 }
 
-static void begin_accept(struct ticket_proposer *p, bool founds)
+int ticket_request_may_boot(const struct ticket_request *r, const struct ticket *now,
+			    const char *self, char *err, size_t err_bytes)
 {
-	const struct round_witness *newest = newest_promise(p);
-	struct ticket now = newest->value;
+	if (r->needs_newest && !ticket_has_newest(now, &r->known, self) &&
+	    (r->peer[0] == '\0' || !ticket_has_newest(now, &r->known, r->peer)))
+		return set_err(err, err_bytes, -EPERM,
+			       "%s has the newest disks: start the VM there; --accept-data-loss boots "
+			       "it here, and loses the latest writes", ticket_last_holder(now));
+	if (!r->of_many || r->any_node)
+		return 0;
+	return ticket_may_boot(now, &r->known, self, r->above, err, err_bytes);
+}
+
+/* Sets p->next and p->rc. */
+static void change(struct ticket_proposer *p, bool founds)
+{
+	struct ticket now = newest_promise(p)->value;
 	struct ticket_message m;
 
 	if ((founds || p->r.ahead) && !ticket_is_later(&now, &p->r.known))
@@ -290,14 +305,21 @@ static void begin_accept(struct ticket_proposer *p, bool founds)
 			      p->r.purpose == TICKET_FOR_BOOT ? p->r.above :
 								p->r.generation,
 			      &p->next, p->err, sizeof(p->err));
-	if (p->r.purpose == TICKET_FOR_BOOT && p->r.of_many &&
-	    ticket_may_boot(&now, &p->r.known, p->c.self, p->r.above, p->err,
+	if (p->r.purpose == TICKET_FOR_BOOT &&
+	    ticket_request_may_boot(&p->r, &now, p->c.self, p->err,
 			    sizeof(p->err)) < 0)
 		p->rc = -EPERM;
 	/* Not allowed, by a value that perhaps only a few have accepted: before
 	 * anybody relies on that, it is decided as it is. */
 	if (p->rc != 0)
 		p->next = now;
+}
+
+static void begin_accept(struct ticket_proposer *p, bool founds)
+{
+	const struct round_witness *newest = newest_promise(p);
+
+	change(p, founds);
 	if (p->holding && !ticket_equal(&p->held, &p->next))
 		lease_drop(p);
 	p->next_roster = newest->roster;
@@ -310,6 +332,59 @@ static void begin_accept(struct ticket_proposer *p, bool founds)
 	ask_all(p, ACCEPT);
 }
 
+static bool is_opposed(const struct ticket_proposer *p)
+{
+	for (unsigned int i = 0; i < p->c.witnesses; i++)
+		if (p->w[i].answered && !p->w[i].failed && !p->w[i].agreed)
+			return true;
+	return false;
+}
+
+static bool minority_suffices(const struct ticket_proposer *p)
+{
+	if (p->r.minority == MINORITY_NEVER || p->phase != PREPARE || is_opposed(p))
+		return false;
+	if (p->r.minority == MINORITY_HALF)
+		return roster_half(attempt_roster(p), &p->voters, agreeing(p));
+	return agreeing(p) != 0 && p->now_ms + p->r.give_up_ms >= p->give_up_at_ms + MAJORITY_MS;
+}
+
+/* A refusal is not written: that would take the register from the others, and gain nothing. */
+static void go_on_as_minority(struct ticket_proposer *p)
+{
+	change(p, true);
+	if (p->rc == 0) {
+		lease_drop(p);
+		roster_restrict(&p->next_roster, &p->voters, agreeing(p));
+		ask_all(p, ACCEPT);
+		return;
+	}
+	round_end(p);
+	p->outcome_due = true;
+	p->outcome.rc = -EBUSY;
+	p->outcome.by_minority = true;
+	p->outcome.value = p->next;
+	snprintf(p->outcome.why, sizeof(p->outcome.why), "%s", p->err);
+}
+
+/* Witnesses that an administrator has overruled while they were off come back with their old roster,
+ * and seem to be a majority. */
+static bool is_overruled(const struct ticket_proposer *p)
+{
+	const struct round_witness *newest = newest_promise(p);
+
+	return newest->roster.now.n > 0 && ballot_cmp(&newest->ballot, &p->decided_ballot) < 0;
+}
+
+static bool may_be_overruled(const struct ticket_proposer *p)
+{
+	for (unsigned int i = 0; i < p->c.witnesses; i++)
+		if (p->w[i].round_id != 0 && p->w[i].responds &&
+		    ballot_cmp(&p->w[i].has, &newest_promise(p)->ballot) > 0)
+			return true;
+	return is_overruled(p);
+}
+
 /* No more answers are to come, and those that came do not decide. */
 static void attempt_over(struct ticket_proposer *p)
 {
@@ -319,8 +394,12 @@ static void attempt_over(struct ticket_proposer *p)
 		    !roster_quorum(r, &p->voters, promised, voters_all(&p->voters) & ~promised);
 
 	p->lost |= lost;
-	if (lost && upkeep_may_found(p, r, promised))
+	if (p->phase == PREPARE && roster_quorum(r, &p->voters, promised, 0) && !is_overruled(p))
+		begin_accept(p, false);
+	else if (lost && upkeep_may_found(p, r, promised))
 		begin_accept(p, true);
+	else if (minority_suffices(p))
+		go_on_as_minority(p);
 	else
 		attempt_failed(p);
 }
@@ -397,6 +476,8 @@ static unsigned int fewest_needed(const struct ticket_proposer *p)
 {
 	unsigned int seats = attempt_roster(p)->now.n, half = (p->c.witnesses + 1) / 2;
 
+	if ((p->c.shrinks || p->r.minority != MINORITY_NEVER) && !is_opposed(p))
+		return 1;
 	return seats == 0 ? half : (unsigned int)sooner(half, ticket_majority(seats));
 }
 
@@ -411,6 +492,8 @@ static void on_round_answer(struct ticket_proposer *p, struct round_witness *w,
 	else
 		read_answer(p, w, a);
 	enough = roster_quorum(attempt_roster(p), &p->voters, agreeing(p), 0);
+	if (enough && p->phase == PREPARE && may_be_overruled(p))
+		enough = false;
 	if (enough && p->phase == PREPARE)
 		begin_accept(p, false);
 	else if (enough)

@@ -23,6 +23,7 @@ struct ticket_outcome {
 	 * known what became of it: it may be decided yet. */
 	int rc;
 	struct ticket value;
+	bool by_minority; /* -EBUSY: a minority has `value`, which does not allow it */
 	/* FENCE: leases of the target may be used until then (our clock). */
 	uint64_t quiet_at_ms;
 	char why[4 * TICKET_WHY_MAX]; /* which witness said what */
@@ -43,6 +44,7 @@ struct ticket_proposer_config {
 	uint64_t seed;		/* of delays */
 	uint32_t lease_ms;
 	uint32_t answer_ms; /* a witness that is silent so long is passed over */
+	bool shrinks;	    /* the roster may be far smaller than `witnesses` */
 	/* Added to now_ms, it gives the wall clock, and no ballot is below that; 0: unknown.  So a
 	 * first ballot is rarely refused.  Safety does not depend on it. */
 	uint64_t wall_offset_ms;
@@ -57,6 +59,13 @@ enum ticket_founding {
 	FOUNDS_WITH_MAJORITY,
 };
 
+/* How few witnesses may make a change while the others are silent.  They are the roster then. */
+enum ticket_minority {
+	MINORITY_NEVER = 0,
+	MINORITY_HALF, /* ALONE, TAKEOVER: the peer is fenced */
+	MINORITY_ANY,  /* an administrator takes the risk that the others know a later ticket */
+};
+
 struct ticket_request {
 	enum ticket_purpose purpose;
 	char peer[VM_NAME_MAX + 1];   /* ticket_change(): peer */
@@ -65,11 +74,18 @@ struct ticket_request {
 	bool of_many;		      /* BOOT: only by ticket_may_boot() */
 	struct ticket known;	      /* this node's own */
 	enum ticket_founding founds;
+	enum ticket_minority minority;
+	bool any_node;		      /* BOOT: an administrator vouches that all others are off */
+	bool needs_newest;	      /* BOOT: only by ticket_has_newest(), of this node or `peer` */
 	bool ahead;		      /* `known` may have been decided without the witnesses */
 	uint64_t generation;	      /* TAKEOVER; ALONE, 0: any */
 	uint64_t parted_at_ms;	      /* TAKEOVER: ticket_message.parted; 0: not */
 	uint32_t give_up_ms;	      /* from the start */
 };
+
+/* What a BOOT needs beyond ticket_change().  0, or -EPERM with a line. */
+int ticket_request_may_boot(const struct ticket_request *r, const struct ticket *now,
+			    const char *self, char *err, size_t err_bytes);
 
 struct ticket_proposer; /* opaque; size bounded, no allocation after new */
 

@@ -154,6 +154,16 @@ static void set_ticket(struct ticket *t, uint64_t generation,
 	*t = new;
 }
 
+static void set_none(struct ticket *t)
+{
+	struct ticket none = { .generation = t->generation, .state = TICKET_NONE };
+
+	memcpy(none.newest[0], t->holder, sizeof(t->holder));
+	memcpy(none.newest[1], t->backup, sizeof(t->backup));
+	if (t->state != TICKET_NONE)
+		*t = none;
+}
+
 static bool boot(const struct ticket *now, const char *self, uint64_t above,
 		 struct ticket *next)
 {
@@ -171,6 +181,24 @@ bool ticket_had_part(const struct ticket *known, const char *self)
 {
 	return known->state == TICKET_NONE || strcmp(known->holder, self) == 0 ||
 	       is_backup(known, self);
+}
+
+bool ticket_has_newest(const struct ticket *now, const struct ticket *known, const char *node)
+{
+	if (known->generation > now->generation) /* the witnesses have forgotten */
+		now = known;
+	if (now->state != TICKET_NONE)
+		return ticket_had_part(now, node);
+	if (now->newest[0][0] != '\0')
+		return strcmp(now->newest[0], node) == 0 || strcmp(now->newest[1], node) == 0;
+	return known->generation == now->generation && ticket_had_part(known, node);
+}
+
+const char *ticket_last_holder(const struct ticket *t)
+{
+	const char *name = t->state != TICKET_NONE ? t->holder : t->newest[0];
+
+	return name[0] != '\0' ? name : "another node";
 }
 
 int ticket_may_boot(const struct ticket *now, const struct ticket *known, const char *self,
@@ -226,7 +254,7 @@ static bool end(const struct ticket *now, const char *self,
 {
 	if (now->state != TICKET_NONE && !is_alone(now, self))
 		return false;
-	set_ticket(next, now->generation, TICKET_NONE, "", "");
+	set_none(next);
 	return true;
 }
 
@@ -244,7 +272,7 @@ static bool fence(const struct ticket *now, const char *target,
 			return false;
 		set_ticket(next, now->generation, TICKET_ALONE, peer, "");
 	} else if (is_primary(now, target) || is_alone(now, target)) {
-		set_ticket(next, now->generation, TICKET_NONE, "", "");
+		set_none(next);
 	}
 	return true;
 }

@@ -50,6 +50,8 @@
  *     have made of the register.  So only A or B, who ends that by it, boots the
  *     next generation; see ticket_may_boot().
  *  7. A majority is one of the roster that came with the newest value (ticket_roster.h).
+ *  8. Half of a roster shares a witness with each majority, so it knows the ticket.  It decides
+ *     only for a copy in memory whose peer is fenced, and so has none that could use the other half.
  */
 #ifndef REMUS_TICKET_REGISTER_H
 #define REMUS_TICKET_REGISTER_H
@@ -181,6 +183,12 @@ bool ticket_had_part(const struct ticket *known, const char *self);
  * `now` vouches that both of its hosts are off.  0, or -EPERM with a line. */
 int ticket_may_boot(const struct ticket *now, const struct ticket *known, const char *self,
 		    uint64_t above, char *err, size_t err_bytes);
+
+/* Do the disks of `node` have every write that was acknowledged up to `now`?  `known` is the asking
+ * node's own ticket. */
+bool ticket_has_newest(const struct ticket *now, const struct ticket *known, const char *node);
+/* The node that ran the guest last; "another node" if the ticket does not tell. */
+const char *ticket_last_holder(const struct ticket *t);
 
 /* Is the value one that a register can hold: names there, and generation? */
 bool ticket_is_sound(const struct ticket *t);

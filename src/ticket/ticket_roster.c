@@ -73,6 +73,12 @@ bool roster_quorum(const struct roster *r, const struct voters *v, unsigned int 
 	       (r->next.n == 0 || is_majority(&r->next, v, sure, maybe));
 }
 
+bool roster_half(const struct roster *r, const struct voters *v, unsigned int sure)
+{
+	return r->now.n > 0 && 2 * count(seated(&r->now, v, sure, 0)) >= r->now.n &&
+	       2 * count(seated(&r->next, v, sure, 0)) >= r->next.n;
+}
+
 static bool has_id(const struct seats *s, uint64_t id)
 {
 	for (unsigned int i = 0; i < s->n; i++)
@@ -102,6 +108,14 @@ void roster_found(struct roster *r, const struct voters *v, unsigned int present
 	for (unsigned int i = 0; i < v->n; i++)
 		add_seat(&r->now, &v->voter[i],
 			 (present >> i & 1) != 0 ? v->voter[i].id : SEAT_VACANT);
+}
+
+void roster_restrict(struct roster *r, const struct voters *v, unsigned int present)
+{
+	memset(r, 0, sizeof(*r));
+	for (unsigned int i = 0; i < v->n; i++)
+		if ((present >> i & 1) != 0)
+			add_seat(&r->now, &v->voter[i], v->voter[i].id);
 }
 
 static bool same_seats(const struct seats *a, const struct seats *b)
@@ -143,4 +157,19 @@ void roster_end_change(struct roster *r)
 {
 	r->now = r->next;
 	memset(&r->next, 0, sizeof(r->next));
+}
+
+/* Two witnesses bear no loss.  Where fencing can break their tie they both stay, and either node
+ * survives the other.  Otherwise only the holder's stays, and at least the running guest does. */
+unsigned int roster_dispensable(const struct attendance *a)
+{
+	unsigned int gone = a->all & (a->silent | a->leaving), left = a->all & ~gone;
+
+	if (a->own == 0 || gone == 0) /* witnesses on clients are there to judge this node */
+		return 0;
+	if (count(left) > 2 || (a->leaving & a->own) != 0)
+		return gone;
+	if ((left & a->own) == 0 || (a->is_protected && a->leaving == 0))
+		return 0;
+	return a->two_nodes && (left & a->backup) != 0 ? gone : a->all & ~a->own;
 }

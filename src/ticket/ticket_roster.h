@@ -69,17 +69,33 @@ unsigned int roster_seated(const struct roster *r, const struct voters *v);
 /* Do `sure` and `maybe` decide together?  Those of `maybe` count whatever their ID is. */
 bool roster_quorum(const struct roster *r, const struct voters *v, unsigned int sure,
 		   unsigned int maybe);
+/* Is `sure` at least half of it? */
+bool roster_half(const struct roster *r, const struct voters *v, unsigned int sure);
 bool roster_has_id(const struct roster *r, uint64_t id);
 /* It has seats, and all of them are for configured witnesses. */
 bool roster_is_configured(const struct roster *r, const struct voters *v);
 
 /* A first roster, in which those of `present` vote. */
 void roster_found(struct roster *r, const struct voters *v, unsigned int present);
+/* The same without seats for the others. */
+void roster_restrict(struct roster *r, const struct voters *v, unsigned int present);
+
 /* Begins the change towards the configured witnesses without `retired`.  One that is not `present`
  * keeps its seat, or waits for one.  False, and *r stays: there is nothing to change, a change is
  * under way, or those present could not decide it. */
 bool roster_begin_change(struct roster *r, const struct voters *v, unsigned int present,
 			 unsigned int retired);
 void roster_end_change(struct roster *r);
+
+/* What the ticket's holder knows of its witnesses, as sets. */
+struct attendance {
+	unsigned int all, silent, leaving;
+	unsigned int own, backup; /* on this node, and on that of the ticket's backup; or 0 */
+	bool is_protected;	  /* the backup still reaches enough of them for a failover */
+	bool two_nodes;		  /* so the survivor has quorum, and can fence */
+};
+
+/* Those that the holder does without, so that the next one's loss does not stop the guest. */
+unsigned int roster_dispensable(const struct attendance *a);
 
 #endif

@@ -217,6 +217,10 @@ int member_ticket(const json_t *o, const char *key, struct ticket *out,
 		return bad(err, err_bytes, key,
 			   "a ticket that is none, protected or alone");
 	out->state = (enum ticket_state)i;
+	t = json_object_get(t, "newest");
+	if (t != NULL && (member_name(t, "holder", false, out->newest[0], NULL, 0) < 0 ||
+			  member_name(t, "backup", true, out->newest[1], NULL, 0) < 0))
+		return bad(err, err_bytes, key, "a ticket whose 'newest' has a holder and a backup");
 	if (!ticket_is_sound(out))
 		return bad(err, err_bytes, key,
 			   "a ticket whose names fit its state");
@@ -301,6 +305,11 @@ json_t *ballot_to_json(const struct ballot *b)
 
 json_t *ticket_to_json(const struct ticket *t)
 {
+	if (t->newest[0][0] != '\0')
+		return json_pack("{s:I, s:s, s:s, s:s, s:{s:s, s:s}}", "generation",
+				 (json_int_t)t->generation, "state", state_names[t->state],
+				 "holder", t->holder, "backup", t->backup, "newest", "holder",
+				 t->newest[0], "backup", t->newest[1]);
 	return json_pack("{s:I, s:s, s:s, s:s}", "generation",
 			 (json_int_t)t->generation, "state",
 			 state_names[t->state], "holder", t->holder, "backup",

@@ -29,6 +29,8 @@ src_libremus_a_SOURCES += \
 	src/vm/vm_network.h \
 	src/vm/vm_older.c \
 	src/vm/vm_older.h \
+	src/vm/vm_outlook.c \
+	src/vm/vm_outlook.h \
 	src/vm/vm_shutdown.c \
 	src/vm/vm_start.c \
 	src/vm/vm_takeover.c \

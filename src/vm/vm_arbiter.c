@@ -15,6 +15,8 @@
 #include "vm_internal.h"
 
 #define ASK_AGAIN_MS 200
+#define RECHECK_MS 10  /* for the gate to check the clients' network */
+#define YIELD_MS 5000  /* a backup that can take over has done so by then */
 #define SILENT_MS 2000 /* of witnesses that would not answer a request either */
 
 static void ask_again(struct vm *vm);
@@ -30,6 +32,22 @@ static bool wants(const struct vm *vm)
 		return false;
 	return vm->ticket_moved ||
 	       (aops->leases && vm->env.cfg->alone_run && primary_wants_alone(vm->primary));
+}
+
+/* How long the request for `alone` waits.  It would void the backup's copy, and the fault that has
+ * taken the link may have taken this node's clients too. */
+static uint64_t hesitation_ms(struct vm *vm)
+{
+	vm->yields = false;
+	if (!vm->env.cfg->takeover_clients || vm->ticket_moved || primary_is_alone(vm->primary))
+		return 0;
+	if (vm->wants_alone_ms == 0) {
+		vm->wants_alone_ms = now_boot_ms();
+		vm_network_recheck(vm);
+		return RECHECK_MS;
+	}
+	vm->yields = now_boot_ms() < vm->wants_alone_ms + YIELD_MS && vm_network_is_cut(vm);
+	return vm->yields ? ASK_AGAIN_MS : 0;
 }
 
 static bool is_ours(const struct vm *vm, const struct ticket *t)
@@ -56,6 +74,8 @@ static void on_granted(void *ctx, int rc, const struct permit *permit,
 	struct vm *vm = ctx;
 
 	vm->asks_alone = false;
+	if (rc == 0 || rc == -EPERM)
+		vm->wants_alone_ms = 0;
 	if (!vm_is_primary(vm) || vm->primary == NULL)
 		return;
 	if (rc == 0 && permit != NULL) {
@@ -81,8 +101,15 @@ static void ask(void *data)
 {
 	struct arbiter_request r = { .move = ARBITER_ALONE };
 	struct vm *vm = data;
+	uint64_t ms;
 
-	if (!wants(vm))
+	if (!wants(vm)) {
+		vm->wants_alone_ms = 0;
+		return;
+	}
+	ms = hesitation_ms(vm);
+	if (ms > 0 &&
+	    loop_timer_set(&vm->ask_timer, vm->env.loop, QB_LOOP_HIGH, ms * NS_PER_MS, vm, ask) == 0)
 		return;
 	/* Busy: something else is being asked. */
 	if (arbiter_ask(&vm->env, &r, on_granted, vm) < 0)
@@ -166,7 +193,8 @@ static void on_report(void *ctx, struct arbiter_report *out)
 	out->role = "primary";
 	out->state = vm_state_to_str(st.state);
 	out->serving = primary_serves(vm->primary);
-	out->asking = wants(vm);
+	out->asking = wants(vm) && !vm->yields;
+	out->is_protected = st.state == STATE_PROTECTED;
 	out->has_guest = !primary_handing_over(vm->primary);
 	out->confirmed_ms = primary_confirmed_ms(vm->primary);
 }

@@ -22,6 +22,7 @@
 #include "vm_resize.h"
 #include "vm_watch.h"
 #include "vm_move.h"
+#include "vm_outlook.h"
 #include "vm_reload.h"
 #include "vm_key.h"
 #include "vm_protect.h"
@@ -146,15 +147,8 @@ static void on_boot_granted(void *ctx, int rc, const struct permit *permit,
 static void cmd_start(struct vm *vm, struct ipc_request *req,
 		      const json_t *args)
 {
-	struct arbiter_request r = { .move = ARBITER_COLD_BOOT,
-				     .peer_is_dead = flag(args,
-							  "peer_is_dead") };
-	json_int_t above = json_integer_value(
-		json_object_get(args, "generation_above"));
+	struct arbiter_request r = vm_ticket_request(vm, ARBITER_COLD_BOOT, args);
 	char err[512];
-
-	if (above > 0)
-		r.told.generation = (uint64_t)above;
 	if (vm_is_primary(vm)) {
 		ipc_reply_ok(req, NULL); /* it runs: nothing to do */
 		return;
@@ -183,6 +177,7 @@ static void cmd_start(struct vm *vm, struct ipc_request *req,
 	}
 	if (!vm_op_begin(vm, req, OP_START))
 		return;
+	vm->op.risk = vm_override_risk(vm, &r);
 	vm->source.attended = !flag(args, "unattended");
 	vm_start(vm, &r, on_boot_granted);
 }
@@ -246,9 +241,7 @@ void vm_epoch_is_here(struct vm *vm)
 static void cmd_activate(struct vm *vm, struct ipc_request *req,
 			 const json_t *args)
 {
-	struct arbiter_request r = { .move = ARBITER_ACTIVATE,
-				     .peer_is_dead = flag(args,
-							  "peer_is_dead") };
+	struct arbiter_request r = vm_ticket_request(vm, ARBITER_ACTIVATE, args);
 	char err[512];
 	int rc;
 
@@ -274,6 +267,7 @@ static void cmd_activate(struct vm *vm, struct ipc_request *req,
 	if (!vm_op_begin(vm, req, OP_ACTIVATE))
 		return;
 	vm->op.asks = r;
+	vm->op.risk = vm_override_risk(vm, &r);
 	if (vm->takeover != TAKEOVER_ASKS) /* else vm_activate_decided() comes */
 		vm_op_ask(vm, on_activate_granted);
 }
@@ -298,9 +292,7 @@ static void on_alone_granted(void *ctx, int rc, const struct permit *permit,
 static void cmd_alone(struct vm *vm, struct ipc_request *req,
 		      const json_t *args)
 {
-	struct arbiter_request r = { .move = ARBITER_ALONE,
-				     .peer_is_dead = flag(args,
-							  "peer_is_dead") };
+	struct arbiter_request r = vm_ticket_request(vm, ARBITER_ALONE, args);
 
 	if (!vm_last_holds(vm) && !wants_primary(vm, req, "alone"))
 		return;
@@ -314,6 +306,7 @@ static void cmd_alone(struct vm *vm, struct ipc_request *req,
 	if (!vm_op_begin(vm, req, OP_ALONE))
 		return;
 	vm->op.asks = r;
+	vm->op.risk = vm_override_risk(vm, &r);
 	vm_op_ask(vm, on_alone_granted);
 }
 

@@ -53,6 +53,7 @@ struct vm_operation {
 	struct ipc_request *req; /* NULL: nobody waits */
 	uint64_t began_ns;
 	bool may_yield;		   /* OP_DEMOTE is of the command shutdown */
+	const char *risk; /* of overruling the witnesses, for the reply; or NULL */
 	bool forced;		   /* keep --force */
 	struct peer_ask *peer_ask; /* OP_START: the peer is being asked */
 	struct arbiter_request asks; /* then the arbiter */
@@ -93,6 +94,8 @@ struct vm {
 	bool end_forced; /* that time has run out */
 	struct loop_timer ask_timer; /* to ask the arbiter again */
 	bool asks_alone; /* the arbiter has that request, which may be abandoned */
+	uint64_t wants_alone_ms; /* since when; 0: it does not */
+	bool yields;		 /* to the backup, which clients may reach */
 	bool ticket_moved;	 /* not by us: to be asked about */
 	bool leaves_backup;	 /* vm_protect.c waits for the arbiter */
 	enum takeover takeover;	 /* BACKUP */

@@ -64,6 +64,24 @@ static void leave_if_stranded(struct vm *vm)
 	vm_move(vm, NULL);
 }
 
+static bool is_cut(const struct gate_network *net)
+{
+	return net->why[0] != '\0' && !net->unsure;
+}
+
+bool vm_network_is_cut(const struct vm *vm)
+{
+	struct gate_network net;
+
+	vm->env.gops->network(vm->env.gate, &net);
+	return is_cut(&net);
+}
+
+void vm_network_recheck(const struct vm *vm)
+{
+	vm->env.gops->recheck(vm->env.gate);
+}
+
 void vm_network_check(struct vm *vm)
 {
 	struct gate_network net;
@@ -75,7 +93,7 @@ void vm_network_check(struct vm *vm)
 		return;
 	}
 	announce_again(vm, &net);
-	vm->network.cut = net.why[0] != '\0' && !net.unsure;
+	vm->network.cut = is_cut(&net);
 	leave_if_stranded(vm);
 }
 

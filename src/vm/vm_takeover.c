@@ -14,6 +14,7 @@
 #include "util.h"
 #include "vm_internal.h"
 #include "vm_move.h"
+#include "vm_outlook.h"
 #include "vm_watch.h"
 
 /* For a primary that is there again to connect. */
@@ -52,6 +53,16 @@ static void on_decided(void *ctx, int rc, const struct permit *permit, const cha
 		vm_move_failed(vm, why);
 }
 
+/* The ticket would end a primary that may only have stalled. */
+static bool holds_back(struct vm *vm)
+{
+	const char *why = vm_takeover_obstacle(vm);
+
+	if (why != NULL)
+		log_refusal(vm, why);
+	return why != NULL;
+}
+
 static void ask(struct vm *vm)
 {
 	struct arbiter_request r = { .move = ARBITER_ACTIVATE, .briefly = true };
@@ -59,6 +70,8 @@ static void ask(struct vm *vm)
 
 	if (standby_may_activate(vm->standby, true, err, sizeof(err)) < 0)
 		happens(vm, TAKEOVER_REFUSED); /* with nothing here to go on from */
+	else if (holds_back(vm))
+		happens(vm, TAKEOVER_UNDECIDED);
 	else if (arbiter_ask(&vm->env, &r, on_decided, vm) < 0)
 		happens(vm, TAKEOVER_UNDECIDED); /* something else is being asked */
 }

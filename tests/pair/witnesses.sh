@@ -61,3 +61,12 @@ votes() {
 	[ "$(ctl "$1" witness vm1 --json | jq -r 'select(.settled) |
 		[.witnesses[] | select(.votes).name] | sort | join(" ")')" = "${*:2}" ]
 }
+
+# As with two nodes and a third machine: w1 and w2 are the witnesses of a and b.
+use_node_witnesses() { # [LINE...]
+	sed -i 's/^name = w1/name = a/; s/^name = w2/name = b/' "$dir"/w[12].conf
+	sed -i '/^link_timeout/d' "$dir"/[ab]/vm1.conf
+	use_witnesses "output_timeout = 10s" "$@"
+	sed -i 's/^witness = w1/witness = a/; s/^witness = w2/witness = b/' "$dir"/[ab]/vm1.conf
+	witness_up w1 w2 w3
+}

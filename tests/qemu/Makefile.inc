@@ -27,6 +27,7 @@ QEMU_SH = \
 	tests/qemu/test_red_hat.sh \
 	tests/qemu/test_link_threads.sh \
 	tests/qemu/test_resync_traffic.sh \
+	tests/qemu/test_unfit_backup.sh \
 	tests/qemu/test_unmap_ahead.sh
 TESTS += $(QEMU_SH)
 

@@ -21,6 +21,7 @@ STORE_SH = \
 	tests/store/test_sick_backup.sh \
 	tests/store/test_restart_unit.sh \
 	tests/store/test_protect_off.sh \
+	tests/store/test_one_authority.sh \
 	tests/store/test_precopy_status.sh \
 	tests/store/test_remove_disks.sh \
 	tests/store/test_store_errors.sh \

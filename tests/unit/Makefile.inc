@@ -123,6 +123,7 @@ UNIT_TESTS = \
 	tests/unit/ticket/test_ticket_acceptor \
 	tests/unit/ticket/test_ticket_move \
 	tests/unit/ticket/test_ticket_proposer \
+	tests/unit/ticket/test_ticket_authority \
 	tests/unit/ticket/test_ticket_register \
 	tests/unit/guest/test_tracker \
 	tests/unit/guest/test_tracker_kvm \
@@ -538,6 +539,9 @@ tests_unit_ticket_test_ticket_acceptor_LDADD = $(UNIT_LIBS)
 
 tests_unit_ticket_test_ticket_proposer_SOURCES = tests/unit/ticket/test_ticket_proposer.c
 tests_unit_ticket_test_ticket_proposer_LDADD = $(UNIT_LIBS)
+
+tests_unit_ticket_test_ticket_authority_SOURCES = tests/unit/ticket/test_ticket_authority.c
+tests_unit_ticket_test_ticket_authority_LDADD = $(UNIT_LIBS)
 
 tests_unit_ticket_test_ticket_register_SOURCES = tests/unit/ticket/test_ticket_register.c
 tests_unit_ticket_test_ticket_register_LDADD = $(UNIT_LIBS)

@@ -101,6 +101,11 @@ bool net_watch_clear(struct net_watch *w)
 	return true;
 }
 
+void net_watch_hurry(struct net_watch *w)
+{
+	worker_wake(&w->worker);
+}
+
 void net_watch_vif(struct net_watch *w, const char *name)
 {
 	pthread_mutex_lock(&w->worker.lock);

@@ -25,6 +25,7 @@ bool net_watch_clear(struct net_watch *w);
 void net_watch_vif(struct net_watch *w, const char *name);
 /* gate_ops.network().  The first call does the first check itself, and starts the thread. */
 void net_watch_report(struct net_watch *w, struct gate_network *out);
+void net_watch_hurry(struct net_watch *w); /* gate_ops.recheck() */
 /* Waits for a check that is under way.  NULL is allowed. */
 void net_watch_free(struct net_watch *w);
 

@@ -13,6 +13,7 @@
 #include "util.h"
 #include "vm_devices.h"
 #include "vm_internal.h"
+#include "vm_outlook.h"
 #include "vm_watch.h"
 
 static uint64_t rss_bytes(void)
@@ -116,13 +117,14 @@ void vm_look(void *ctx, char *line, size_t bytes)
 
 	fill_role(vm, &st, primary_view);
 	snprintf(line, bytes, "%s %s, link %s, generation %llu %s, "
-		 "witnesses %s%s%s%s, %s",
+		 "witnesses %s%s%s%s, %s%s%s",
 		 vm_role_to_str(st.role), vm_state_to_str(st.state),
 		 st.link_up ? "up" : "down", (unsigned long long)t->generation,
 		 ticket_to_str(t, ticket, sizeof(ticket)), witnesses_of(vm),
 		 status_is_unfit(&st) ? ", unfit" : "", st.protection_off ? ", protection off" : "",
 		 vm->network.wants_move ? ", wants a move" : *unreachable(vm) != '\0' ? ", cut off" : "",
-		 st.link_up || st.state == STATE_STANDBY ? "" : vm_source_boot(vm));
+		 st.link_up || st.state == STATE_STANDBY ? "" : vm_source_boot(vm),
+		 vm_ticket_leads(vm) ? ", the ticket leads " : "", vm_ticket_allows(vm));
 }
 
 void vm_status_now(struct vm *vm, struct vm_status *st, char ticket[TICKET_STR_MAX])
@@ -183,6 +185,7 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req)
 	vm_source_add_status(vm, &st, status);
 	vm_last_add_status(vm, status);
 	add_role_changes(vm, status);
+	vm_outlook_add_status(vm, status);
 	json_object_set_new(status, "guest_sleeps", json_boolean(vm->env.dops->sleeps(vm->env.driver)));
 	json_object_set_new(status, "checks", fitness_to_json(&vm->env, st.role));
 	vm_drift_add_status(vm, status);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* vm_operation.c - the one command that is answered later. */
 #include <errno.h>
+#include <qb/qblog.h>
 
 #include "env_calls.h"
 #include "util.h"
@@ -17,15 +18,29 @@ bool vm_op_begin(struct vm *vm, struct ipc_request *req, enum vm_op_kind kind)
 	}
 	loop_timer_cancel(&vm->op.busy_timer);
 	vm->op.may_yield = false;
+	vm->op.risk = NULL;
 	vm->op.req = req;
 	vm->op.kind = kind;
 	vm->op.began_ns = now_mono_ns();
 	return true;
 }
 
+/* Without memory, only the log has it. */
+static json_t *with_risk(const struct vm *vm, json_t *more)
+{
+	json_t *reply = more != NULL ? more : json_object();
+
+	qb_log(LOG_WARNING, "%s: %s", vm->env.cfg->name, vm->op.risk);
+	json_object_set_new(reply, "message", json_string(vm->op.risk));
+	return reply;
+}
+
 void vm_op_ok(struct vm *vm, json_t *more)
 {
 	struct ipc_request *req = vm->op.req;
+
+	if (req != NULL && vm->op.risk != NULL)
+		more = with_risk(vm, more);
 
 	vm->op.req = NULL;
 	vm->op.kind = OP_NONE;

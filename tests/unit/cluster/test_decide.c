@@ -298,8 +298,8 @@ static void malformed_tickets_are_not_read(void **state)
 
 static void a_backup_with_this_nodes_ticket_has_no_newer_one(void **state)
 {
-	const struct ticket own = { 5, TICKET_ALONE, "b", "" },
-			    cluster = { 4, TICKET_NONE, "", "" };
+	const struct ticket own = { 5, TICKET_ALONE, "b", "", { "" } },
+			    cluster = { 4, TICKET_NONE, "", "", { "" } };
 	struct newest_ticket newest;
 
 	(void)state;

@@ -282,9 +282,9 @@ static void requests_carry_what_was_said(void **state)
 	assert_int_equal(ctl("activate VM"), 0);
 	assert_out("%s: activate: done: {\"cmd\":\"activate\"}\n", vm);
 	assert_int_equal(ctl("activate VM --peer-is-dead"), 0);
-	assert_out("%s: activate: done: {\"cmd\":\"activate\",\"peer_is_dead\":true}\n", vm);
+	assert_out("%s: activate: done: {\"attended\":true,\"cmd\":\"activate\",\"peer_is_dead\":true}\n", vm);
 	assert_int_equal(ctl("--peer-is-dead alone VM"), 0);
-	assert_out("%s: alone: done: {\"cmd\":\"alone\",\"peer_is_dead\":true}\n", vm);
+	assert_out("%s: alone: done: {\"attended\":true,\"cmd\":\"alone\",\"peer_is_dead\":true}\n", vm);
 	assert_int_equal(ctl("alone VM"), 0);
 	assert_out("%s: alone: done: {\"cmd\":\"alone\"}\n", vm);
 	assert_int_equal(ctl("set VM interval=2s compression=off"), 0);

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* vm_outlook.c - see vm_outlook.h. */
+#include "vm_outlook.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "boot_choice.h"
+#include "env_calls.h"
+#include "ticket_register.h"
+#include "util.h"
+#include "vm_internal.h"
+
+/* ---- requests ---- */
+
+static bool flag(const json_t *args, const char *key)
+{
+	return json_is_true(json_object_get(args, key));
+}
+
+/* An agent of version 0.3.0 says peer_is_dead and nothing else. */
+static enum arbiter_word word_of(const json_t *args)
+{
+	if (flag(args, "attended") && flag(args, "accept_data_loss"))
+		return WORD_ACCEPTS_LOSS;
+	if (flag(args, "attended") && flag(args, "peer_is_dead"))
+		return WORD_ADMINISTRATOR;
+	return flag(args, "fenced") ? WORD_FENCED : WORD_NONE;
+}
+
+struct arbiter_request vm_ticket_request(const struct vm *vm, enum arbiter_move move,
+					 const json_t *args)
+{
+	json_int_t above = json_integer_value(json_object_get(args, "generation_above"));
+	enum arbiter_word word = word_of(args);
+
+	struct ticket latest;
+	struct arbiter_request r = {
+		.move = move,
+		.peer_is_dead = word != WORD_NONE || flag(args, "peer_is_dead"),
+		.told.generation = above > 0 ? (uint64_t)above : 0,
+		.word = word,
+		.needs_newest = vm->env.disks != NULL && word < WORD_ADMINISTRATOR &&
+				!flag(args, "accept_data_loss"),
+	};
+
+	/* A guest that has lost the ticket goes on in a new generation. */
+	if (move == ARBITER_ALONE && word == WORD_ACCEPTS_LOSS &&
+	    vm->env.aops->outlook(vm->env.arbiter, &r, &latest) == OUTLOOK_REFUSED)
+		r.move = ARBITER_COLD_BOOT;
+	return r;
+}
+
+/* ---- the outlook ---- */
+
+struct outlook {
+	enum arbiter_move move;
+	enum arbiter_outlook verdict;
+	struct ticket latest;
+	bool stale; /* the checkpoint here, so the move is a boot */
+};
+
+static struct outlook outlook_of(const struct vm *vm, enum arbiter_move move)
+{
+	struct arbiter_request r = vm_ticket_request(vm, move, NULL);
+	struct outlook o = { .move = move };
+
+	r.outdoes_peer = move == ARBITER_COLD_BOOT &&
+			 strcmp(vm_source_boot(vm), boot_choice_to_str(BOOT_ONLY_HERE)) == 0;
+	o.verdict = vm->env.aops->outlook(vm->env.arbiter, &r, &o.latest);
+	return o;
+}
+
+/* For the move by which this node could serve.  False: it needs none. */
+static bool look(const struct vm *vm, struct outlook *o)
+{
+	struct vm_status st = { 0 };
+
+	if (!vm->env.aops->judges)
+		return false;
+	if (vm_is_primary(vm) && vm->primary != NULL && !primary_serves(vm->primary)) {
+		*o = outlook_of(vm, ARBITER_ALONE);
+		return o->verdict != OUTLOOK_GRANTED;
+	}
+	if ((!vm_is_backup(vm) && !vm_is_preparing(vm)) || vm->standby == NULL || vm->kept != NULL)
+		return false;
+	standby_status(vm->standby, &st);
+	if (st.link_up)
+		return false;
+	*o = outlook_of(vm, ARBITER_ACTIVATE);
+	if (st.state != STATE_STANDBY || o->verdict == OUTLOOK_REFUSED) {
+		*o = outlook_of(vm, ARBITER_COLD_BOOT);
+		o->stale = st.state == STATE_STANDBY;
+	}
+	return true;
+}
+
+bool vm_ticket_leads(const struct vm *vm)
+{
+	return vm->env.aops->judges && vm->env.cfg->takeover_clients;
+}
+
+const char *vm_ticket_allows(const struct vm *vm)
+{
+	static const char *const names[] = {
+		[OUTLOOK_GRANTED] = "yes",
+		[OUTLOOK_IF_FENCED] = "if-fenced",
+		[OUTLOOK_UNKNOWN] = "unknown",
+		[OUTLOOK_REFUSED] = "no",
+	};
+	struct outlook o;
+
+	return look(vm, &o) ? names[o.verdict] : "";
+}
+
+const char *vm_takeover_obstacle(const struct vm *vm)
+{
+	static const enum fitness_check checks[] = { FITNESS_ACTIVATION, FITNESS_HARDWARE,
+						     FITNESS_DISKS, FITNESS_VERIFY };
+
+	/* Then there is no primary to spare. */
+	if (standby_handed_over(vm->standby) ||
+	    strcmp(outlook_of(vm, ARBITER_ACTIVATE).latest.holder, env_self(&vm->env)->name) == 0)
+		return NULL;
+	for (size_t i = 0; i < ARRAY_LEN(checks); i++)
+		if (vm->env.fitness.line[checks[i]][0] != '\0')
+			return vm->env.fitness.line[checks[i]];
+	return vm_network_is_cut(vm) ? "clients cannot reach this node" : NULL;
+}
+
+const char *vm_override_risk(const struct vm *vm, const struct arbiter_request *r)
+{
+	enum arbiter_outlook verdict = OUTLOOK_GRANTED;
+
+	if (vm->env.aops->judges && r->word >= WORD_ADMINISTRATOR)
+		verdict = outlook_of(vm, r->move).verdict;
+	if (verdict == OUTLOOK_GRANTED)
+		return NULL;
+	if (verdict == OUTLOOK_REFUSED)
+		return "another node ran the VM last: the guest lacks what it wrote there";
+	return "no majority of the witnesses has agreed: if another node has run the guest meanwhile, "
+	       "those writes are lost; if it still runs there, this is a split brain";
+}
+
+/* ---- the status ---- */
+
+/* A new string; NULL: there is nothing to decide. */
+static json_t *advice(const struct vm *vm, const struct outlook *o)
+{
+	static const char *const commands[] = { [ARBITER_COLD_BOOT] = "start",
+						[ARBITER_ALONE] = "alone",
+						[ARBITER_ACTIVATE] = "activate" };
+	const char *name = vm->env.cfg->name, *holder = ticket_last_holder(&o->latest);
+
+	if (o->latest.generation == 0)
+		return NULL;
+	if (o->move == ARBITER_COLD_BOOT &&
+	    strcmp(vm_source_boot(vm), boot_choice_to_str(BOOT_NEVER)) == 0)
+		return NULL; /* disks_boot_why has the next step */
+	if (o->verdict == OUTLOOK_REFUSED)
+		return json_sprintf(
+			"waits for %s, which ran the VM last; only if it is lost for good, "
+			"'remusctl %s %s --accept-data-loss' serves here, and loses the latest writes",
+			holder, commands[o->move], name);
+	if (o->verdict != OUTLOOK_GRANTED)
+		return json_sprintf(
+			"waits for a majority of the witnesses; only if the absent nodes are off, "
+			"'remusctl %s %s --accept-data-loss' serves here, and loses what they may have written",
+			commands[o->move], name);
+	return json_sprintf(
+		"if no other node has the guest, 'remusctl %s %s --peer-is-dead' runs it here",
+		commands[o->move], name);
+}
+
+/* Without memory the members are missing. */
+void vm_outlook_add_status(const struct vm *vm, json_t *status)
+{
+	const char *reason = json_string_value(json_object_get(status, "reason"));
+	struct outlook o = { 0 };
+	json_t *next = look(vm, &o) ? advice(vm, &o) : NULL;
+
+	json_object_set_new(status, "ticket_leads", json_boolean(vm_ticket_leads(vm)));
+	json_object_set_new(status, "ticket_allows", json_string(vm_ticket_allows(vm)));
+	json_object_set_new(status, "checkpoint_stale", json_boolean(o.stale));
+	json_object_set_new(status, "ticket_holder", json_string(o.latest.holder));
+	if (next != NULL && reason != NULL && reason[0] != '\0')
+		json_object_set_new(status, "reason",
+				    json_sprintf("%s; %s", reason, json_string_value(next)));
+	else if (next != NULL)
+		json_object_set(status, "reason", next);
+	json_decref(next);
+}
