@@ -53,8 +53,8 @@ static bool has_majority(const struct views *v)
 			     v->responding);
 }
 
-/* The node's latest report to any witness; NULL: the node is not seen alive. */
-static const struct sight_report *live_report(const struct views *v, const char *node)
+/* The node's latest report to any witness, or NULL. */
+static const struct sight_report *last_report(const struct views *v, const char *node)
 {
 	const struct sight_report *latest = NULL;
 
@@ -62,11 +62,18 @@ static const struct sight_report *live_report(const struct views *v, const char 
 		const struct sight_report *r = v->of[w] != NULL ? sight_report_of(v->of[w], node) :
 								  NULL;
 
-		if (r != NULL && r->age_ms <= GUARD_ALIVE_MS &&
-		    (latest == NULL || r->age_ms < latest->age_ms))
+		if (r != NULL && (latest == NULL || r->age_ms < latest->age_ms))
 			latest = r;
 	}
 	return latest;
+}
+
+/* NULL: the node is not seen alive. */
+static const struct sight_report *live_report(const struct views *v, const char *node)
+{
+	const struct sight_report *r = last_report(v, node);
+
+	return r != NULL && r->age_ms <= GUARD_ALIVE_MS ? r : NULL;
 }
 
 static bool is_primary(const struct sight_report *r)
@@ -79,6 +86,21 @@ static bool is_standby(const struct sight_report *r)
 	return r != NULL && same(r->state, "standby");
 }
 
+static bool has_copy(const struct sight_report *r)
+{
+	return is_primary(r) || is_standby(r);
+}
+
+/* It may be dead, or only cut off or frozen. */
+static bool had_only_copy(const struct views *v, const char *node)
+{
+	const struct ticket *t = &v->newest->ticket;
+	bool holds = same(t->holder, node);
+
+	return (holds || same(t->backup, node)) && has_copy(last_report(v, node)) &&
+	       !has_copy(live_report(v, holds ? t->backup : t->holder));
+}
+
 static enum guard_reason reason_to_spare(const struct views *v, const char *node)
 {
 	const struct sight_report *r = live_report(v, node);
@@ -86,7 +108,7 @@ static enum guard_reason reason_to_spare(const struct views *v, const char *node
 	bool holds = same(t->holder, node);
 
 	if (r == NULL)
-		return GUARD_NONE;
+		return had_only_copy(v, node) ? GUARD_UNSEEN : GUARD_NONE;
 	if (is_primary(r) && !holds && !same(t->backup, node) && r->generation <= t->generation)
 		return GUARD_NONE; /* superseded */
 	if (is_primary(r))
@@ -96,8 +118,9 @@ static enum guard_reason reason_to_spare(const struct views *v, const char *node
 	/* A backup that has won the ticket reports no state while it resumes the guest. */
 	if (holds && t->state == TICKET_ALONE && (is_standby(r) || r->state[0] == '\0'))
 		return GUARD_ONLY_COPY;
-	if (is_standby(r) && same(t->backup, node) && !is_primary(live_report(v, t->holder)))
-		return GUARD_ONLY_COPY;
+	/* A primary that has lost its clients is about to hand over. */
+	if (is_standby(r) && same(t->backup, node))
+		return is_primary(live_report(v, t->holder)) ? GUARD_GUEST : GUARD_ONLY_COPY;
 	return GUARD_NONE;
 }
 
@@ -164,7 +187,13 @@ struct guard_verdict fence_guard_judge(const struct guard_question *q)
 		return v;
 	case GUARD_GUEST:
 		v.veto_ms = GUARD_RACE_MS + q->delay_ms;
-		snprintf(v.why, sizeof(v.why), "%s runs %s", q->target, target.vm);
+		snprintf(v.why, sizeof(v.why), "%s has a copy of %s", q->target, target.vm);
+		break;
+	case GUARD_UNSEEN:
+		v.veto_ms = least_hold_ms + GUARD_RACE_MS;
+		snprintf(v.why, sizeof(v.why),
+			 "%s had the only copy of %s, and may only be cut off", q->target,
+			 target.vm);
 		break;
 	case GUARD_BLIND:
 		v.veto_ms = GUARD_BLIND_MS + q->delay_ms;

@@ -3,10 +3,11 @@
  * fence_guard.h - for how long a node must not be powered off, by what the witnesses see.  Pure.
  *
  * The caller asks again and again, and lets the power device act as soon as the veto is as old as
- * the latest verdict says.  The longest of these applies:
+ * the latest verdict says.  One of these applies:
  *
- *	the target runs a protected guest		GUARD_RACE_MS + delay
+ *	the target has one of two copies		GUARD_RACE_MS + delay
  *	no majority of a VM's witnesses responds	GUARD_BLIND_MS + delay
+ *	the target had the only copy, and is silent	longer than it would wait, if it is cut off
  *	the target may have a guest's only copy		hold
  *
  * The target may have the same reason to spare the caller.  Then the node with fewer tickets, or
@@ -40,7 +41,7 @@ struct guard_question {
 	uint32_t delay_ms; /* priority-fencing-delay plus the longest delay of a power device */
 };
 
-enum guard_reason { GUARD_NONE, GUARD_GUEST, GUARD_BLIND, GUARD_ONLY_COPY };
+enum guard_reason { GUARD_NONE, GUARD_GUEST, GUARD_UNSEEN, GUARD_BLIND, GUARD_ONLY_COPY };
 
 struct guard_verdict {
 	uint32_t veto_ms; /* from the veto's beginning; 0: none */

@@ -94,7 +94,7 @@ void witness_disk_checked(struct witness *w, bool stores);
 
 /* From now on, replies to reports carry "leaving": true. */
 void witness_leave(struct witness *w);
-/* This witness has a seat in the roster of a VM whose primary has just reported. */
+/* This witness has a seat in the roster of a VM whose primary or standby has just reported. */
 bool witness_is_needed(const struct witness *w, uint64_t boot_ms);
 
 /* Of the configuration's vm[i]: for the probes.  NULL: it could not be added. */

@@ -49,12 +49,15 @@ static bool has_seat(const struct seats *s, const char *name)
 	return false;
 }
 
-static bool primary_reports(const struct evidence *e, uint64_t now_ms)
+/* A standby may just have been handed the guest, and is about to ask for the ticket. */
+static bool copy_reports(const struct evidence *e, uint64_t now_ms)
 {
 	for (int i = 0; i < e->nodes; i++) {
 		const struct evidence_report *r = &e->report[i];
 
-		if (evidence_is_fresh(r, now_ms) && !r->ceased && strcmp(r->role, "primary") == 0)
+		if (evidence_is_fresh(r, now_ms) && !r->ceased &&
+		    (strcmp(r->role, "primary") == 0 || strcmp(r->state, "standby") == 0 ||
+		     r->state[0] == '\0'))
 			return true;
 	}
 	return false;
@@ -65,7 +68,7 @@ bool witness_is_needed(const struct witness *w, uint64_t boot_ms)
 	EACH_VM(v, w) {
 		const struct roster *r = &v->acceptor.stored.roster;
 
-		if (primary_reports(&v->evidence, boot_ms) &&
+		if (copy_reports(&v->evidence, boot_ms) &&
 		    (has_seat(&r->now, w->c->name) || has_seat(&r->next, w->c->name)))
 			return true;
 	}

@@ -61,16 +61,18 @@ json_t *witness_view_nodes(const struct evidence *e)
 	return or_nothing(list, failed);
 }
 
-/* Most of many nodes have no instance, and with them all an answer could be too long. */
-static json_t *reports(const struct evidence *e, uint64_t now_ms)
+/* Most of many nodes have no instance, and with them all an answer could be too long.  Those
+ * that the ticket names stay, for the fencing guard. */
+static json_t *reports(const struct evidence *e, const struct ticket *t, uint64_t now_ms)
 {
 	json_t *list = json_array();
 	int failed = 0;
 
 	for (int i = 0; i < e->nodes; i++) {
 		const struct evidence_report *r = &e->report[i];
+		bool named = t->state != TICKET_NONE && ticket_had_part(t, e->node[i]);
 
-		if (e->nodes > 2 && (r->at_ms == 0 || now_ms - r->at_ms > FORMER_MS))
+		if (e->nodes > 2 && (r->at_ms == 0 || (!named && now_ms - r->at_ms > FORMER_MS)))
 			continue;
 		failed |= json_array_append_new(
 			list,
@@ -108,7 +110,7 @@ static json_t *one_vm(const struct watched *v, uint64_t now_ms)
 		"window_ms", (json_int_t)v->evidence.window_ms, "seen", seen,
 		"seen_on", where < 0 ? "" : v->evidence.node[where], "why", why,
 		"probes", probes(&v->evidence, now_ms), "reports",
-		reports(&v->evidence, now_ms), "roster", roster_to_json(&a->stored.roster));
+		reports(&v->evidence, &a->stored.value, now_ms), "roster", roster_to_json(&a->stored.roster));
 }
 
 static const char *name_of(const struct witness *w, uint32_t id)

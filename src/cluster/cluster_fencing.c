@@ -2,10 +2,10 @@
 /* cluster_fencing.c - the rules are those of daemons/fenced in Pacemaker 2.1.5 and 3.0. */
 #include "cluster_fencing.h"
 
-#include <regex.h>
 #include <stdlib.h>
 #include <strings.h>
 
+#include "facts/fencing_verdict.h"
 #include "util.h"
 
 #define DELAY_MS_MAX 600000
@@ -25,30 +25,6 @@ xmlNode *cib_level(struct cib *c, const char *id)
 	return cib_first(c, CIB_LEVELS "[@id=$word]", id);
 }
 
-/* topology_matches() */
-static bool applies_to(struct cib *c, const xmlNode *level, const char *node)
-{
-	const char *pattern = xml_attribute(&c->pool, level, "target-pattern");
-	const struct xml_query by_attribute = {
-		.path = CIB_CONF
-		"/nodes/node[@uname=$node]/instance_attributes/nvpair[@name=$word][@value=$resource]",
-		.resource = xml_word(&c->pool, level, "target-value"),
-		.node = node,
-		.word = xml_word(&c->pool, level, "target-attribute"),
-	};
-	regex_t compiled;
-	bool matches;
-
-	if (pattern == NULL)
-		return strcasecmp(xml_word(&c->pool, level, "target"), node) == 0 ||
-		       xml_first(&c->pool, c->doc, by_attribute) != NULL;
-	if (regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB) != 0)
-		return false;
-	matches = regexec(&compiled, node, 0, NULL, 0) == 0;
-	regfree(&compiled);
-	return matches;
-}
-
 /* find_topology_for_host(): levels with the node's name replace all others. */
 const char *cib_levels_of(struct cib *c, const char *node)
 {
@@ -58,25 +34,16 @@ const char *cib_levels_of(struct cib *c, const char *node)
 	if (*named != '\0')
 		return named;
 	EACH_ITEM(id, &c->pool, cib_texts(c, CIB_LEVELS "/@id", NULL), BLANKS)
-		if (applies_to(c, cib_level(c, id), node))
+		if (fencing_level_matches(&c->pool, cib_level(c, id), node))
 			text_add(&ids, " ", "%s", id);
 	return text_end(&ids);
 }
 
-/* can_fence_host_with_device() */
 bool cib_may_fence(struct cib *c, const char *device, const char *node)
 {
-	const char *check = cib_parameter(c, device, "pcmk_host_check");
-	const char *hosts = pool_format(&c->pool, "%s %s",
-					cib_parameter(c, device, "pcmk_host_list"),
-					cib_parameter(c, device, "pcmk_host_map"));
+	xmlNode *primitive = cib_first(c, CIB_CONF "//primitive[@id=$word]", device);
 
-	if (cib_first(c, CIB_CONF "//primitive[@id=$word]", device) == NULL)
-		return false;
-	EACH_ITEM(host, &c->pool, hosts, BLANKS ",;:=")
-		if (strcasecmp(host, node) == 0)
-			return true;
-	return *check != '\0' ? strcasecmp(check, "static-list") != 0 : is_blank(hosts);
+	return primitive != NULL && fencing_device_covers(&c->pool, primitive, node);
 }
 
 bool cib_is_disabled(struct cib *c, const char *device)

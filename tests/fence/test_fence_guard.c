@@ -55,11 +55,12 @@ static void both_reach_the_witnesses(void **state)
 		uint32_t alpha_s, beta_s;
 		struct made vm[2];
 	} rows[] = {
-		{ 0, 15, { { .alpha = SERVES, .beta = STANDS_BY } } },
+		{ 15, 35, { { .alpha = SERVES, .beta = STANDS_BY } } },
 		{ 0, 120, { { .alpha = SERVES } } },
 		{ 120, 0, { { .alpha = DIED, .beta = STANDS_BY } } },
 		{ 0, 120, { { .state = "alone", .alpha = ALONE, .beta = STANDS_BY } } },
-		{ 0, 0, { { .state = "alone", .alpha = DIED, .beta = STANDS_BY } } },
+		{ 0, 60, { { .state = "alone", .alpha = DIED, .beta = STANDS_BY } } },
+		{ 0, 0, { { .state = "alone", .alpha = REPORT(3000, "backup", "syncing") } } },
 		{ 120,
 		  0,
 		  { { .state = "alone", .holder = "beta", .alpha = SERVES, .beta = RESUMES } } },

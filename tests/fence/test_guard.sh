@@ -69,14 +69,15 @@ await eval "ctl a status vm1 | grep -q 'failover  *yes'"
 
 echo "it spares the primary, and a node that has rejoined"
 property priority-fencing-delay 60s
-await guard a b
-await vetoes b a 'of 70 s so far: a runs vm1'
+await vetoes a b 'of 70 s so far: b has a copy of vm1'
+await vetoes b a 'of 200 s so far: a has a copy of vm1'
 gives 1 'cannot fence b by itself' guard a b action=reboot
 member 2 joined
 gives 1 'rejoined' guard b a
 member 2 left
 
 echo "its own faults do not prevent fencing"
+admin_gives a 0 "" protect vm1 --off # b has no copy to spare
 await guard a b hold=soon
 mv "$dir/wkey" "$dir/hidden"
 gives 0 'vm1 is not guarded' guard b a

@@ -21,7 +21,7 @@ enum weight {
 
 /* A device is limited to pcmk_host_list and pcmk_host_map unless pcmk_host_check says otherwise.
  * Without them only its agent knows (can_fence_host_with_device()). */
-static bool may_fence(struct text_pool *p, xmlNode *device, const char *node)
+bool fencing_device_covers(struct text_pool *p, xmlNode *device, const char *node)
 {
 	const char *check = "";
 	bool has_list = false, listed = false;
@@ -51,7 +51,7 @@ static struct devices find_devices(struct text_pool *p, xmlDoc *cib, const char 
 		xmlNode *device = all->nodeTab[i];
 		bool probe = same(xml_word(p, device, "type"), "fence_clientprobe");
 
-		if (may_fence(p, device, node))
+		if (fencing_device_covers(p, device, node))
 			text_add(probe ? &probes : &powers, " ", "%s", xml_word(p, device, "id"));
 	}
 	xmlXPathFreeNodeSet(all);
@@ -71,7 +71,7 @@ static bool matches_pattern(const char *pattern, const char *node)
 }
 
 /* topology_matches() */
-static bool matches(struct text_pool *p, const xmlNode *level, const char *node)
+bool fencing_level_matches(struct text_pool *p, const xmlNode *level, const char *node)
 {
 	const char *target = xml_attribute(p, level, "target");
 	const char *pattern = xml_attribute(p, level, "target-pattern");
@@ -104,7 +104,7 @@ static const char *find_levels(struct text_pool *p, xmlDoc *cib, const char *nod
 	for (int i = 0; i < all->nodeNr; i++) {
 		const xmlNode *level = all->nodeTab[i];
 
-		if (matches(p, level, node))
+		if (fencing_level_matches(p, level, node))
 			text_add(same(xml_word(p, level, "target"), node) ? &named : &matching, " ",
 				 "%s", xml_word(p, level, "devices"));
 	}

@@ -12,4 +12,8 @@
  * different, with the next step. */
 const char *fencing_objection(struct text_pool *p, xmlDoc *cib, const char *nodes);
 
+/* Of a primitive of the class stonith, and of a fencing-level. */
+bool fencing_device_covers(struct text_pool *p, xmlNode *device, const char *node);
+bool fencing_level_matches(struct text_pool *p, const xmlNode *level, const char *node);
+
 #endif
