@@ -31,6 +31,8 @@ src_cluster_libagent_a_SOURCES = \
 	src/cluster/actions/demote.c \
 	src/cluster/actions/discard_step.c \
 	src/cluster/actions/events.c \
+	src/cluster/actions/failures.c \
+	src/cluster/actions/follow.c \
 	src/cluster/actions/held.c \
 	src/cluster/actions/hold.c \
 	src/cluster/actions/monitor.c \
@@ -44,6 +46,7 @@ src_cluster_libagent_a_SOURCES = \
 	src/cluster/actions/score.c \
 	src/cluster/actions/shared_disks.c \
 	src/cluster/actions/shutdown.c \
+	src/cluster/actions/spare.c \
 	src/cluster/actions/start.c \
 	src/cluster/actions/stop.c \
 	src/cluster/actions/takeover.c \

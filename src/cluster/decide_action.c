@@ -43,6 +43,29 @@ enum monitor_verdict decide_monitor(const struct monitor_facts *f)
 	return MONITOR_DEGRADED;
 }
 
+/* A switch may restart within this time, and a replacement costs a full sync. */
+#define USELESS_S 25
+/* A ban lasts longer while it helps: a preference may draw the instance back. */
+#define BAN_S 60
+#define HELPFUL_BAN_S 600
+
+unsigned int decide_spare(const struct spare_facts *f)
+{
+	unsigned int steps = f->banned_s >= HELPFUL_BAN_S ? SPARE_UNBAN : 0;
+
+	if (f->awaits_administrator)
+		return steps | SPARE_FORGET;
+	/* A sync that fails again and again has a link most of the time. */
+	if (f->link_up && !f->peer_unfit)
+		return f->alone ? steps : steps | SPARE_FORGET;
+	if (f->useless_s < USELESS_S)
+		return f->useless_s < 0 ? SPARE_NOTE : 0;
+	steps = SPARE_RETRY;
+	if (f->guest && (f->alone || f->link_up))
+		steps |= SPARE_REPLACE;
+	return f->banned_s < 0 || f->banned_s >= BAN_S ? steps | SPARE_UNBAN : steps;
+}
+
 enum promotion decide_promotion(const struct node_facts *f, const char *reason, struct answer *a)
 {
 	char ticket[TICKET_STR_MAX];

@@ -79,6 +79,26 @@ enum monitor_verdict {
 
 enum monitor_verdict decide_monitor(const struct monitor_facts *f);
 
+/* ---- monitor, of the VM's other nodes ---- */
+
+struct spare_facts {
+	bool guest, link_up, alone; /* the last: by the ticket */
+	bool peer_unfit;
+	bool awaits_administrator;
+	int64_t useless_s,
+		banned_s; /* since SPARE_NOTE of this peer, and the last ban; -1: never */
+};
+
+enum spare_step {
+	SPARE_FORGET = 1 << 0,	/* the peer does its job */
+	SPARE_NOTE = 1 << 1,	/* it has stopped doing so */
+	SPARE_RETRY = 1 << 2,	/* the nodes that have refused an instance */
+	SPARE_REPLACE = 1 << 3, /* ban the peer, if another node is free */
+	SPARE_UNBAN = 1 << 4,	/* otherwise */
+};
+
+unsigned int decide_spare(const struct spare_facts *f);
+
 /* ---- promote ---- */
 
 /* decide_boot.h has the last word on the two ways to run the guest. */

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agent/text_pool.h"
 #include "decide_ticket.h"
 
 #define NO_EPOCH "no checkpoint to resume from, and "
@@ -29,6 +30,9 @@ const struct fact node_facts_table[] = {
 	FACT(node_facts, disks_boot_why, FACT_TEXT),
 	FACT(node_facts, link_up, FACT_BOOL),
 	FACT(node_facts, wants_move, FACT_BOOL),
+	FACT(node_facts, ticket_allows, FACT_WORD),
+	FACT(node_facts, ticket_leads, FACT_BOOL),
+	FACT(node_facts, to_be_promoted, FACT_BOOL),
 	FACT(node_facts, cluster, FACT_COSTLY_TEXT),
 	FACT(node_facts, tickets, FACT_COSTLY_TEXT),
 	FACT(node_facts, states, FACT_COSTLY_TEXT),
@@ -110,6 +114,18 @@ static bool tickets_allow(const struct node_facts *f, const struct newest_ticket
 {
 	char text[sizeof(a->why)];
 
+	/* The cluster's ticket is only a copy of the witnesses' (S12). */
+	if (same(f->ticket_allows, "unknown"))
+		return answer_because(
+			a, "wait",
+			NO_EPOCH "no majority of the witnesses responds: see remusctl status %s",
+			f->vm);
+	if (same(f->ticket_allows, "no") && !same(f->cold_boot, "always"))
+		return answer_because(
+			a, "refuse",
+			NO_EPOCH
+			"the witnesses know that another node had %s last: see remusctl status %s",
+			f->vm, f->vm);
 	if (strcmp(f->cold_boot, "always") == 0 ||
 	    !decide_is_behind(f->self, &f->ticket, &newest->ticket) ||
 	    disks_overrule(f, &newest->ticket))
@@ -184,7 +200,10 @@ static bool silent_nodes_have_none(const struct node_facts *f, struct answer *a)
 		if (decide_says(f->states, node, ""))
 			continue;
 		/* Its state travels beside the promotion, and is late on a busy node. */
-		if (decide_one_of(node, f->expected))
+		if (f->ticket_leads && f->gone == NULL)
+			return answer_need(a, "gone");
+		if (decide_one_of(node, f->expected) &&
+		    (!f->ticket_leads || decide_one_of(node, f->gone)))
 			return answer_because(
 				a, "wait",
 				"%s has not said yet what it holds of %s: try again by "
@@ -232,7 +251,11 @@ bool decide_could_boot(const struct node_facts *f, struct answer *a)
 {
 	struct newest_ticket newest = { 0 };
 
-	return could_boot(f, &newest, a) && yes(a);
+	if (!could_boot(f, &newest, a))
+		return false;
+	/* Pacemaker would promote it without quorum or fencing, and the promotion fail. */
+	return (!f->ticket_leads || silent_nodes_have_none(f, a) || same(a->code, "wait")) &&
+	       yes(a);
 }
 
 bool decide_boot(const struct node_facts *f, struct answer *a)

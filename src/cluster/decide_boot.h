@@ -26,7 +26,10 @@ struct node_facts {
 	/* From remusd's status. */
 	struct ticket ticket;
 	const char *peer, *witnesses, *unfit, *disks, *disks_boot, *disks_boot_why;
-	bool link_up, wants_move;
+	const char *ticket_allows;
+	bool link_up, wants_move, ticket_leads;
+
+	bool to_be_promoted; /* by the transition under way */
 
 	/* Costly: NULL until it is needed. */
 	const char *cluster;   /* the ticket in the configuration; "": it cannot be read */

@@ -154,6 +154,9 @@ static bool replica_leaves(const struct leave_facts *f, struct answer *a)
 		return answer_need(a, "leaving");
 	if (f->quorum == MAYBE_UNKNOWN)
 		return answer_need(a, "quorum");
+	/* This node has begun to shut down during the handover.  The guest is owed its own shutdown. */
+	if (f->handed_over && is_ordered(f, "") && f->quorum == MAYBE_YES && leave_is_last(f))
+		return answer(a, "take-over");
 	if (is_ordered(f, "stop") || (f->quorum == MAYBE_YES && leave_is_last(f)))
 		return answer(a, f->link_up && peer_stops ? "await-peer" : "end");
 	if (f->quorum == MAYBE_NO)
@@ -164,7 +167,12 @@ static bool replica_leaves(const struct leave_facts *f, struct answer *a)
 	keeps = leave_remains(f, f->peer) ? leave_peer_keeps_guest(f, a) : MAYBE_NO;
 	if (keeps != MAYBE_NO)
 		return keeps == MAYBE_YES && answer(a, "end");
-	return try_take_over(f, a) && suspend(f, a, "it may be the last copy");
+	if (!try_take_over(f, a))
+		return false;
+	/* Only a remusd that runs can take over, or keep the guest protected. */
+	if (f->ticket_leads && !is_ordered(f, "pause") && !decide_one_of(f->self, f->starts))
+		return answer(a, "refuse");
+	return suspend(f, a, "it may be the last copy");
 }
 
 void decide_leave(const struct leave_facts *f, struct answer *a)
@@ -196,7 +204,8 @@ const struct fact leave_table[] = {
 	FACT(leave_facts, peer_replica, FACT_COSTLY), FACT(leave_facts, peer_guest, FACT_COSTLY),
 	FACT(leave_facts, peer_gone, FACT_COSTLY),    FACT(leave_facts, unscored, FACT_BOOL),
 	FACT(leave_facts, silent, FACT_BOOL),	      FACT(leave_facts, preserved, FACT_BOOL),
-	FACT(leave_facts, behind, FACT_COSTLY),	      { 0 },
+	FACT(leave_facts, behind, FACT_COSTLY),	      FACT(leave_facts, ticket_leads, FACT_BOOL),
+	FACT(leave_facts, handed_over, FACT_BOOL),    { 0 },
 };
 
 const struct question question_leave = { "leave", leave_table, sizeof(struct leave_facts), leave };

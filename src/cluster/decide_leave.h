@@ -20,16 +20,18 @@
 
 struct leave_facts {
 	const char *self, *peer;
-	bool stop;	/* the action; else it is a demotion */
-	bool guest;	/* the guest runs here */
-	bool replica;	/* a complete and current replica is here */
-	bool protected; /* the guest's state */
-	bool alone;	/* the ticket: no other node can resume the guest */
-	bool unfit;	/* the peer could not run the guest */
-	bool unscored;	/* a failed check withholds the peer's score while the guest runs here */
-	bool link_up;	/* to the peer */
-	bool witnesses; /* they decide which copy may be seen */
-	bool tried;	/* a handover has failed in this action */
+	bool stop;	   /* the action; else it is a demotion */
+	bool guest;	   /* the guest runs here */
+	bool replica;	   /* a complete and current replica is here */
+	bool protected;	   /* the guest's state */
+	bool alone;	   /* the ticket: no other node can resume the guest */
+	bool unfit;	   /* the peer could not run the guest */
+	bool unscored;	   /* a failed check withholds the peer's score while the guest runs here */
+	bool link_up;	   /* to the peer */
+	bool witnesses;	   /* they decide which copy may be seen */
+	bool ticket_leads; /* and the backup asks them by itself */
+	bool tried;	   /* a handover has failed in this action */
+	bool handed_over;  /* the replica is the guest's last state, and waits to be resumed */
 	/* The nodes of Pacemaker's transition, as its notifications name them. */
 	const char *active, *promoted, *starts, *stops, *promotes, *demotes;
 

@@ -3,6 +3,7 @@
 #include "decide_score.h"
 
 #include <stdio.h>
+#include "agent/text_pool.h"
 #include "unfit_line.h"
 #include <string.h>
 
@@ -79,8 +80,22 @@ static int of_primary(const struct node_facts *f, struct answer *a)
 	return strcmp(f->seen, "primary protected") == 0 ? of_protected(f, a) : SCORE_PRIMARY;
 }
 
-static int of_standby(const struct node_facts *f)
+/* Pacemaker promotes a backup as soon as corosync loses the primary, which may well serve on.  If it
+ * does not, remusd takes over by itself.  A whole pair costs no query until a promotion is planned. */
+static bool may_have_lost_sight(const struct node_facts *f)
 {
+	return f->ticket_leads &&
+	       (f->to_be_promoted || !f->link_up || same(f->told_score, "-INFINITY"));
+}
+
+static int of_standby(const struct node_facts *f, struct answer *a)
+{
+	if (f->ticket_leads && same(f->ticket_allows, "unknown"))
+		return SCORE_NEVER;
+	if (may_have_lost_sight(f) && f->gone == NULL)
+		return need(a, "gone");
+	if (may_have_lost_sight(f) && !decide_one_of(f->peer, f->gone))
+		return SCORE_NEVER;
 	if (has_changed_disks(f, f->peer))
 		return SCORE_STANDBY;
 	/* A check has failed: no choice at all while the primary is there, whatever location
@@ -119,7 +134,7 @@ static void score(const void *facts, struct answer *a)
 	if (decide_begins(f->seen, "primary"))
 		n = of_primary(f, a);
 	else if (strcmp(f->seen, "backup standby") == 0)
-		n = of_standby(f);
+		n = of_standby(f, a);
 	else if (strcmp(f->seen, "backup empty") == 0)
 		n = of_empty(f, a);
 	if (n == SCORE_NEEDS_FACT)

@@ -36,6 +36,14 @@ stubs_make() {
 	fi
 	part() { [ ! -e "$stubs/$1" ] || cat "$stubs/$1"; }
 	pair() { read -r v <"$2" && echo "<nvpair name='$1' value='$v'/>"; }
+	# NODE: what crm_mon lists, as entries of the history from which Pacemaker has recovered.
+	failures_of() {
+		part failures | sed -n "s/.*op_key=.${r}_\([a-z]*\)_\([0-9]*\). node=.$1.*/\1 \2/p" |
+			while read -r op ms; do
+				echo "<lrm_rsc_op id='${r}_last_failure_0' operation_key='${r}_${op}_$ms'"
+				echo "operation='$op' interval='$ms' call-id='1'/><lrm_rsc_op id='${r}_last_0' call-id='2'/>"
+			done
+	}
 	cib() {
 		r=${OCF_RESOURCE_INSTANCE%%:*}
 		echo "<cib><configuration><crm_config><cluster_property_set id='remus'>"
@@ -56,6 +64,7 @@ stubs_make() {
 			[ -e "$stubs/lost" ] || [ ! -e "$f" ] || pair "master-$r" "$f"
 			echo "</transient_attributes><lrm><lrm_resources><lrm_resource id='$r'>"
 			part history
+			failures_of "${f##*@}"
 			echo "</lrm_resource></lrm_resources></lrm></node_state>"
 		done
 		echo "</status></cib>"

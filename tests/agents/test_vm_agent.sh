@@ -583,13 +583,16 @@ wait_until 20 goes_on || wrong "beta waits"
 : >"$STUBS/calls"
 link_heal alpha repl
 wait_told beta "primary protected"
-cleanup="beta crm_resource --cleanup --resource $VM --node"
-wait_call "$cleanup alpha --operation asyncmon --interval 0ms"
+uncount="beta attrd_updater -n fail-count-$VM"
+wait_call "$uncount#asyncmon_0 -N alpha -D"
+called "beta cibadmin --delete --xpath //node_state[@uname='alpha']//lrm_rsc_op[@id='${VM}_last_failure_0'][@call-id='1']" ||
+	wrong "the failure stays listed"
 # On a busy cluster the monitor's is listed later than the agent has exited.
-! called "$cleanup beta --operation monitor --interval 10000ms" ||
+! called "$uncount#monitor_10000 -N beta -D" ||
 	wrong "it forgives what nobody has heard of"
 echo "<failure op_key=\"${VM}_monitor_10000\" node=\"beta\"/>" >>"$STUBS/failures"
-wait_call "$cleanup beta --operation monitor --interval 10000ms"
+wait_call "$uncount#monitor_10000 -N beta -D"
+! grep -- --cleanup "$STUBS/calls" || wrong "it erases the history of an instance that runs"
 forgiven() { ! host_exec beta sh -c "ls /run/remus/$VM.passing*" >/dev/null 2>&1; }
 wait_until 20 forgiven || wrong "it forgives again and again"
 link_is_down() { [ "$(status beta link_up)" = false ]; }

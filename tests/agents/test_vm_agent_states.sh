@@ -90,13 +90,13 @@ canned primary protected true 'protected(alpha,beta)' $PROMOTED 2000 \
 : >"$STUBS/calls"
 printf '<failure op_key="%s" node="%s"/>\n' "${VM}_monitor_9000" beta "${VM}_monitor_x_start_0" alpha \
 	"${VM}_start_0" alpha "${VM}_monitor_7000" alpha >"$STUBS/failures"
-cleanup="alpha crm_resource --cleanup --resource $VM --node alpha"
+uncount="alpha attrd_updater -n fail-count-$VM#monitor_7000 -N alpha -D"
 echo '<nodes><node state="promoted">alpha</node></nodes>' >"$STUBS/located"
 canned backup syncing true 'alone(beta)' $OK $never "backup syncing"
 wait_call "alpha crm_resource --refresh --node alpha --resource $VM"
 rm "$STUBS/located"
 : >"$STUBS/calls"
-wait_call "$cleanup --operation monitor --interval 7000ms"
+wait_call "$uncount"
 ! called "alpha crm_resource --refresh --node alpha --resource $VM" ||
 	wrong "it refreshes what is known"
 # Promoted again at once: the failure of a monitor that was faster is over, too.
@@ -106,8 +106,8 @@ canned primary protected true 'protected(alpha,beta)' $PROMOTED 2000 \
 canned backup syncing true 'alone(beta)' $OK $never "backup syncing"
 canned primary protected true 'protected(alpha,beta)' $PROMOTED 2000 \
 	"primary protected"
-wait_call "$cleanup --operation monitor --interval 7000ms"
-! grep -- --cleanup "$STUBS/calls" | grep -v 7000ms || wrong "it clears the failures of others"
+wait_call "$uncount"
+! grep -e --cleanup -e fail-count "$STUBS/calls" | grep -vxF "$uncount" || wrong "it clears the failures of others"
 rm "$STUBS/failures"
 
 begin "clients that reach the other node alone"

@@ -139,26 +139,41 @@ tests_sim_nodes_sim_SOURCES = \
 tests_sim_nodes_sim_LDADD = $(DECIDE_LIBS)
 
 # The resource agent under Pacemaker's scheduler.
+if HAVE_LIBMICROHTTPD
 check_PROGRAMS += tests/sim/agent_sim
+endif
 tests_sim_agent_sim_SOURCES = \
 	tests/sim/agent/admin.c \
 	tests/sim/agent/agent_sim.c \
 	tests/sim/agent/cib.c \
 	tests/sim/agent/cluster_world.h \
+	tests/sim/agent/commands.c \
 	tests/sim/agent/controller.c \
+	tests/sim/agent/course.c \
+	tests/sim/agent/decisions.c \
+	tests/sim/agent/events.c \
 	tests/sim/agent/executor.c \
+	tests/sim/agent/faults.c \
+	tests/sim/agent/fencer.c \
 	tests/sim/agent/hook.c \
 	tests/sim/agent/host.c \
+	tests/sim/agent/membership.c \
 	tests/sim/agent/oracle.c \
 	tests/sim/agent/plans.c \
 	tests/sim/agent/remusd.c \
 	tests/sim/agent/scheduler.c \
 	tests/sim/agent/tasks.c \
 	tests/sim/agent/tools.c \
+	tests/sim/agent/witnesses.c \
 	tests/sim/schedules.c \
 	tests/sim/schedules.h
 tests_sim_agent_sim_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
-tests_sim_agent_sim_LDADD = $(AGENT_LIBS)
+tests_sim_agent_sim_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=clock_gettime,--wrap=clock_jump_watch,--wrap=durable_file_keep_room \
+	-Wl,--wrap=getrandom,--wrap=loop_timer_cancel,--wrap=loop_timer_set,--wrap=now_boot_ns \
+	-Wl,--wrap=roster_dispensable,--wrap=ticket_has_newest \
+	-Wl,--wrap=qb_log_real_,--wrap=ticket_load,--wrap=ticket_store,--wrap=witness_list_read
+tests_sim_agent_sim_LDADD = $(AGENT_LIBS) $(WITNESS_LIBS) $(FENCE_LIBS)
 
 SIM_SH = \
 	tests/sim/test_admin.sh \

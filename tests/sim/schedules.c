@@ -17,6 +17,7 @@
 struct options {
 	uint64_t schedules, seed, jobs;
 	unsigned int rule; /* that is broken */
+	bool keep_going;   /* after a violation */
 };
 
 static void fail(const struct schedules *s, const struct options *o,
@@ -32,15 +33,17 @@ static void fail(const struct schedules *s, const struct options *o,
 static int run_some(const struct schedules *s, const struct options *o,
 		    uint64_t job, void *counts)
 {
-	for (uint64_t i = job; i < o->schedules; i += o->jobs) {
+	int rc = 0;
+
+	for (uint64_t i = job; i < o->schedules && (rc == 0 || o->keep_going); i += o->jobs) {
 		const char *violation = s->run(o->seed + i, counts);
 
 		if (violation[0] != '\0') {
 			fail(s, o, o->seed + i, violation);
-			return 1;
+			rc = 1;
 		}
 	}
-	return 0;
+	return rc;
 }
 
 static int run_jobs(const struct schedules *s, const struct options *o,
@@ -91,7 +94,7 @@ static int run_all(const struct schedules *s, const struct options *o)
 
 static void usage(const struct schedules *s, FILE *f)
 {
-	fprintf(f, "usage: %s [--schedules N] [--seed S] [--jobs J] "
+	fprintf(f, "usage: %s [--schedules N] [--seed S] [--jobs J] [--keep-going] "
 		   "[--break RULE]\n"
 		   "       %s --replay SEED [--verbose] [--break RULE]\n"
 		   "%s\nRules:", s->name, s->name, s->about);
@@ -106,6 +109,7 @@ static const struct option long_options[] = {
 	{ "jobs", required_argument, NULL, 'j' },
 	{ "replay", required_argument, NULL, 'r' },
 	{ "break", required_argument, NULL, 'b' },
+	{ "keep-going", no_argument, NULL, 'k' },
 	{ "verbose", no_argument, NULL, 'v' },
 	{ "help", no_argument, NULL, 'h' },
 	{ NULL, 0, NULL, 0 },
@@ -137,6 +141,7 @@ static bool option(const struct schedules *s, int c, struct options *o)
 	case 'j': return number(&o->jobs) && o->jobs >= 1 && o->jobs <= JOBS_MAX;
 	case 'r': o->schedules = 1; return number(&o->seed);
 	case 'b': return find_rule(s, &o->rule);
+	case 'k': o->keep_going = true; return true;
 	case 'v': s->tell(); return true;
 	case 'h': usage(s, stdout); exit(0);
 	default: return false;

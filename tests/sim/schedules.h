@@ -3,7 +3,7 @@
  * schedules.h - the program around a simulation: many schedules, each drawn from a
  * seed.
  *
- * NAME [--schedules N] [--seed S] [--jobs J] [--break RULE]
+ * NAME [--schedules N] [--seed S] [--jobs J] [--keep-going] [--break RULE]
  * NAME --replay SEED [--verbose] [--break RULE]
  *
  * Schedule i of a run has the seed S + i.  Exit code 0: nothing was violated;

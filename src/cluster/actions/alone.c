@@ -34,14 +34,18 @@ void ra_seek_protection(struct agent *a)
 		ra_log(a, LOG_DEBUG, "protection does not begin: %s", a->why);
 }
 
-/* First the cluster, then the output: whoever looks for the newest state after this must know. */
+/* First the cluster, then the output: whoever looks for the newest state after this must know.
+ * Witnesses keep that themselves, and may refuse. */
 static bool release_output(struct agent *a)
 {
+	bool breaks_tie = same(a->s.ticket_allows, "if-fenced") && ra_is_fenced(a, a->s.peer);
 	if (!ra_still_leads(a)) {
 		ra_log(a, LOG_WARNING, "the output waits: %s", a->why);
 		return false;
 	}
-	if (!ra_remember_alone(a, a->s.ticket.generation) || !ra_request(a, DO_ALONE)) {
+	if ((!ra_judged(a) && !ra_remember_alone(a, a->s.ticket.generation)) ||
+	    ra_request_within(a, breaks_tie ? DO_ALONE_FENCED : DO_ALONE,
+			      ra_judged(a) ? STATUS_S : 0) != REPLY_DONE) {
 		ra_log(a, LOG_WARNING, "cannot continue without a backup: %s", a->why);
 		return false;
 	}
@@ -55,7 +59,8 @@ static void go_alone(struct agent *a, int64_t seconds)
 {
 	int64_t end = ra_now(a) + seconds;
 
-	while (same(a->value[P_ALONE], "run") && a->s.role == ROLE_IS_PRIMARY && !a->s.runs_alone)
+	while (same(a->value[P_ALONE], "run") && a->s.role == ROLE_IS_PRIMARY && !a->s.runs_alone &&
+	       !decide_one_of(a->s.ticket_allows, "unknown no"))
 		if ((!a->s.link_up && release_output(a)) || !ra_poll(a, end))
 			return;
 }
@@ -65,13 +70,14 @@ void ra_peer_is_gone(struct agent *a)
 	if (a->s.role != ROLE_IS_PRIMARY)
 		return;
 	if (!ra_is_gone_for_sure(a, a->s.peer)) {
-		ra_log(a, LOG_WARNING,
-		       "%s is unreachable, and there is no fencing or no quorum: the output waits",
-		       a->s.peer);
+		if (!a->s.ticket_leads)
+			ra_log(a, LOG_WARNING,
+			       "%s is unreachable, and there is no fencing or no quorum: the output waits",
+			       a->s.peer);
 		return;
 	}
 	ra_mark(a, F_PEER_GONE, "");
-	go_alone(a, NOTICE_S);
+	go_alone(a, a->s.ticket_leads ? 0 : NOTICE_S); /* then remusd asks by itself */
 }
 
 /* The notification is lost when a transition is cut short, by the end of the fencing, say.  Then the

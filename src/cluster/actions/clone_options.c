@@ -99,6 +99,7 @@ static void complete(struct options *o, const char *option, const char *value, c
 }
 
 #define ONE_BACKUP "a VM has one primary and one backup"
+#define NEEDS_NOTIFY "notifications tell the agent that the peer was stopped or fenced"
 
 static void complete_clone(struct options *o)
 {
@@ -107,8 +108,7 @@ static void complete_clone(struct options *o)
 	if (ra_is_of_many(o->a) && of_clone(o, "clone-max") == NULL)
 		complete(o, "clone-max", "2", ONE_BACKUP);
 	if (!xml_is_true(of_clone(o, "notify")))
-		complete(o, "notify", "true",
-			 "notifications tell the agent that the peer was stopped or fenced");
+		complete(o, "notify", "true", NEEDS_NOTIFY);
 	if (of_clone(o, "interleave") == NULL)
 		complete(
 			o, "interleave", "true",
@@ -152,7 +152,7 @@ static void judge_resource(struct options *o)
 
 	if (xml_is_true(migrate))
 		OBJECT(o, "allow-migrate=%s: a VM moves by promotion: remove it", migrate);
-	if (is_none_of(needs, "fencing unfencing"))
+	if (is_none_of(needs, "fencing unfencing") && !ra_has_set_requires(o->a))
 		OBJECT(o,
 		       "requires=%s lets the backup take over before the other node is fenced: remove it",
 		       needs);
@@ -176,6 +176,10 @@ void ra_attend_options(struct agent *a)
 	/* A node that died in a refusal has left these. */
 	ra_unblock(a);
 	ra_drop_preference(a);
+	if (!ra_exists(a, F_AVOIDED))
+		ra_drop_bans(a);
+	if (!a->s.ticket_leads) /* the VM may have lost its witnesses while it was stopped */
+		(void)ra_end_following(a); /* it logs a failure */
 	o = ask_options(a);
 	if (o.of_clone == NULL)
 		return;
@@ -198,8 +202,12 @@ void ra_limit_instances(struct agent *a)
 	if (same(ra_meta(a, "clone_max"), "2") || !definition_has_many(a->pool, ra_definition(a)))
 		return;
 	o = ask_options(a);
-	if (o.of_clone != NULL && of_clone(&o, "clone-max") == NULL)
-		put_right(a, "clone-max", "2", ONE_BACKUP);
+	if (o.of_clone == NULL || of_clone(&o, "clone-max") != NULL)
+		return;
+	/* By notifications the two instances find each other, which the first boot needs. */
+	if (of_clone(&o, "notify") == NULL)
+		put_right(a, "notify", "true", NEEDS_NOTIFY);
+	put_right(a, "clone-max", "2", ONE_BACKUP);
 }
 
 /* ---- two promoted instances ---- */

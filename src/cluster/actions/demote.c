@@ -220,6 +220,9 @@ static int demote_guest(struct agent *a)
 	case GUEST_STAYS:
 		why = a->why;
 		ra_end_hold(a);
+		/* The guest is well after all.  Without the failure, Pacemaker drops the restart. */
+		if (decide_one_of(a->self, a->plan.starts))
+			(void)ra_forgive_monitors(a); /* otherwise the stop preserves it */
 		return keep(a, why);
 	case LEAVING_REFUSED: /* without a refusal, the stop preserves it */
 		return ra_hold(a) ? ra_refusal(a) : keep(a, "it is the last copy");

@@ -59,7 +59,10 @@ static enum agent_reply boot(struct agent *a, int64_t above)
 {
 	const struct agent_program start = {
 		.argv = WORDS("remusctl", "start", a->name, "--peer-is-dead", "--unattended",
-			      "--generation-above", ra_text(a, "%" PRId64, above)),
+			      "--generation-above", ra_text(a, "%" PRId64, above),
+			      ra_judged(a) && same(a->value[P_COLD_BOOT], "always") ?
+				      "--accept-data-loss" :
+				      NULL),
 		.errors = true,
 	};
 	const char *output;

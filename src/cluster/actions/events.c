@@ -15,87 +15,6 @@
 #define TAKEN_S 60
 #define KNOWN_S 8
 
-/* ---- Pacemaker's list of failures ---- */
-
-void ra_tell_failure(struct agent *a, const char *node)
-{
-	if (!ra_do(a, WORDS("crm_resource", "--fail", "--resource", a->resource, "--node", node)))
-		ra_log(a, LOG_WARNING, "cannot report the failure on %s: %s", node, a->why);
-}
-
-/* Without --interval, a recurring operation's failure would stay, and crm_resource succeed
- * (clear_rsc_failures() in tools/crm_resource_runtime.c, 2.1.5 to 3.0). */
-bool ra_cleanup(struct agent *a, const char *node, const char *operation, const char *ms)
-{
-	if (ra_do(a, WORDS("crm_resource", "--cleanup", "--resource", a->resource, "--node", node,
-			   "--operation", operation, "--interval", ra_text(a, "%sms", ms))))
-		return true;
-	ra_log(a, LOG_WARNING, "cannot clean up %s on %s: %s", operation, node, a->why);
-	return false;
-}
-
-/* Apart from the notes, which a probe and a stop forget, and Pacemaker's list does not. */
-void ra_passes(struct agent *a, const char *node, const char *operation, const char *ms)
-{
-	const char *failure = ra_text(a, "%s %s %s", node, operation, ms);
-
-	EACH_ITEM(line, a->pool, ra_read(a, F_PASSING), "\n")
-		if (same(line, failure))
-			return;
-	if (!ra_append(a, F_PASSING, failure))
-		ra_log(a, LOG_WARNING, "%s", a->why);
-}
-
-/* There are two copies. */
-static bool is_covered(const struct agent *a)
-{
-	return a->s.link_up && (same(a->seen, SEEN_PROTECTED) || same(a->seen, SEEN_STANDBY));
-}
-
-/* In the background: the cleanup makes Pacemaker look again, with a monitor. */
-void ra_forgive_later(struct agent *a)
-{
-	if (is_covered(a) && ra_exists(a, F_PASSING))
-		ra_run_hook(a, WORDS("forgive"));
-}
-
-/* A cleanup that comes before the failure succeeds, and the failure stays.  False: it is to be tried
- * again. */
-static bool forgive(struct agent *a, const char *node, const char *operation, const char *ms)
-{
-	const char *key = ra_text(a, "%s_%s_%s", a->resource, operation, ms);
-	int64_t end = ra_now(a) + LISTED_S;
-	enum maybe listed;
-
-	while ((listed = ra_is_shown(a, "//failure[@op_key=$word][@node=$node]", node, key)) ==
-	       MAYBE_NO)
-		if (!ra_wait(a, end, 1000))
-			return true; /* somebody else has removed it */
-	return listed == MAYBE_YES && ra_cleanup(a, node, operation, ms);
-}
-
-/* Of the noted operations alone: a failure of another kind stays until somebody has seen it. */
-int ra_on_forgive(struct agent *a)
-{
-	if (!ra_status(a))
-		return OCF_SUCCESS;
-	ra_look(a);
-	/* What comes meanwhile begins a new file. */
-	if (!is_covered(a) || !ra_rename(a, F_PASSING, F_FORGIVING))
-		return OCF_SUCCESS;
-	EACH_ITEM(line, a->pool, ra_read(a, F_FORGIVING), "\n") {
-		const char *rest = line, *node = pool_next(a->pool, &rest, " ");
-		const char *operation = pool_next(a->pool, &rest, " ");
-		const char *ms = pool_next(a->pool, &rest, " ");
-
-		if (node != NULL && operation != NULL && ms != NULL &&
-		    !forgive(a, node, operation, ms))
-			ra_passes(a, node, operation, ms);
-	}
-	ra_remove(a, F_FORGIVING);
-	return OCF_SUCCESS;
-}
-
 /* ---- remusd has ended, or changed ---- */
 
 int ra_on_died(struct agent *a)
@@ -172,30 +91,6 @@ static void request_probe(struct agent *a)
 		ra_log(a, LOG_WARNING, "cannot refresh the resource on %s: %s", a->self, output);
 }
 
-/* Only the list knows which of the monitors has failed. */
-static bool forgive_monitors(struct agent *a)
-{
-	const char *begin = ra_text(a, "%s_monitor_", a->resource);
-	const char *keys = ra_shown_texts(
-		a, "//failure[@node=$node]/@op_key[starts-with(., $word)]", a->self, begin);
-	bool done = true;
-
-	if (keys == NULL) {
-		ra_log(a, LOG_WARNING,
-		       "cannot read the failures: if crm_mon lists a monitor on %s, "
-		       "run pcs resource cleanup %s",
-		       a->self, a->resource);
-		return false;
-	}
-	EACH_ITEM(key, a->pool, keys, " ") {
-		const char *ms = key + strlen(begin);
-
-		if (ms[strspn(ms, DIGITS)] == '\0') /* else it is another resource's */
-			done &= ra_cleanup(a, a->self, "monitor", ms);
-	}
-	return done;
-}
-
 /* By a new probe Pacemaker learns the truth; a monitor that was faster has a failure in the list, which
  * is over.  Not in the queue: the cluster may be long in coming together. */
 int ra_on_taken(struct agent *a)
@@ -207,10 +102,11 @@ int ra_on_taken(struct agent *a)
 		if (ra_status(a) && a->s.role == ROLE_IS_PRIMARY)
 			break;
 		known = ra_believed_promoted(a, a->self) ? 0 : known + 1;
-		if (known == 0)
+		/* The score alone has it demoted, where that waits for neither quorum nor fencing. */
+		if (known == 0 && !ra_has_set_requires(a))
 			request_probe(a);
 	}
-	return forgive_monitors(a) ? OCF_SUCCESS : OCF_ERR_GENERIC;
+	return ra_forgive_monitors(a) ? OCF_SUCCESS : OCF_ERR_GENERIC;
 }
 
 /* ---- a backup out of reach, whose node is alive ---- */

@@ -172,6 +172,7 @@ static void attend(struct agent *a)
 	}
 	ra_attend_fencing(a);
 	ra_publish(a);
+	ra_attend_spares(a);
 	if (a->s.link_up)
 		ra_stamp(a, F_LINKED, "");
 	if (ra_stamped_within(a, F_TOLD, PROGRESS_EVERY_S) == NULL) {

@@ -129,5 +129,7 @@ int ra_on_monitor(struct agent *a)
 	ra_publish(a);
 	if (!a->probe && a->s.role == ROLE_IS_PRIMARY)
 		ra_attend_options(a);
+	if (!a->probe)
+		ra_attend_spares(a);
 	return report(a);
 }

@@ -46,6 +46,8 @@ static void carry_out(struct agent *a, unsigned int steps)
 	if (steps & NOTIFY_MAKE_WAY) {
 		ra_forbid_second(a);
 		ra_hand_over_kept(a);
+		if (decide_one_of(a->self, a->plan.promotes))
+			ra_reconsider_promotion(a);
 	}
 	if (steps & NOTIFY_AWAIT_PROBE)
 		await_probe(a);

@@ -26,7 +26,8 @@ const char *ra_choose_peer(struct agent *a, const char *nodes)
 	if (has_bond(a) && decide_one_of(peer, nodes))
 		return peer;
 	for (rest = ra_reports(a, "state"); decide_next_line(&rest, &line);) {
-		if (!decide_one_of(line.node, nodes))
+		/* After a cleanup no stop comes that would take "failed" back. */
+		if (!decide_one_of(line.node, nodes) || same(line.value, SEEN_FAILED))
 			continue;
 		text_add(&found, " ", "%s", line.node);
 		if (is_primary(line.value))
@@ -114,6 +115,7 @@ static bool renew(struct agent *a, const char *keys, const char *lines)
 		      ra_text(a, "%s\n%s", definition_without(a->pool, effective, keys), lines)) ||
 	    ra_checked(a, ra_path(a, F_NEXT)) == NULL || !ra_write(a, F_FORMER, effective) ||
 	    !ra_request(a, DO_KEEP)) {
+		ra_remove(a, F_UNFIT); /* that has cost no pause, and its cause may pass */
 		ra_remove(a, F_FORMER);
 		return false;
 	}

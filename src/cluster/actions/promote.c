@@ -59,8 +59,11 @@ static struct answer await_answer(struct agent *a, const struct question *q, str
 
 static enum agent_reply try_to_run(struct agent *a, bool boot, uint64_t generation)
 {
-	return boot ? ra_discard(a, STEP_BOOT, (int64_t)generation - 1).reply :
-		      ra_request_within(a, DO_ACTIVATE, 0);
+	if (boot)
+		return ra_discard(a, STEP_BOOT, (int64_t)generation - 1).reply;
+	if (same(a->s.ticket_allows, "if-fenced") && ra_is_fenced(a, a->s.peer))
+		return ra_request_within(a, DO_ACTIVATE_FENCED, 0);
+	return ra_request_within(a, DO_ACTIVATE, 0);
 }
 
 /* After a loss of power of all nodes the cluster's ticket says who may boot, so it is there before

@@ -45,7 +45,7 @@ bool ra_untell(struct agent *a, const char *topics)
 
 /* For scripts, which ask attrd_updater.  The first request for a name decides whether it stays out of
  * the CIB, even a deletion (attrd_create_attribute(), 2.1.5 to 3.0). */
-static void tell_privately(struct agent *a, const char *topic, const char *value)
+void ra_tell_privately(struct agent *a, const char *topic, const char *value)
 {
 	const char *name = ra_attribute_name(a, topic);
 
@@ -58,7 +58,7 @@ void ra_untell_guest(struct agent *a)
 	ra_untell(a, "unprotected_since peer stats recoveries");
 	EACH_ITEM(topic, a->pool, "unprotected epoch lag_ms ratio pause_p99_us disks_differ_mb",
 		  " ")
-		tell_privately(a, topic, NULL);
+		ra_tell_privately(a, topic, NULL);
 }
 
 bool ra_advise(struct agent *a, const char *topic, const char *text)
@@ -148,7 +148,7 @@ static void tell_verified(struct agent *a)
 
 static void tell_number(struct agent *a, const char *topic, int64_t number)
 {
-	tell_privately(a, topic, ra_text(a, "%" PRId64, number));
+	ra_tell_privately(a, topic, ra_text(a, "%" PRId64, number));
 }
 
 static void tell_numbers(struct agent *a)
@@ -163,7 +163,7 @@ static void tell_numbers(struct agent *a)
 		NUMBERS_DELAY_S);
 	tell_number(a, "epoch", s->epoch_committed);
 	tell_number(a, "lag_ms", s->lag_ms);
-	tell_privately(a, "ratio", pool_part(a->pool, ratio, strlen(ratio) - 1));
+	ra_tell_privately(a, "ratio", pool_part(a->pool, ratio, strlen(ratio) - 1));
 	tell_number(a, "pause_p99_us", s->pause_us_p99);
 	if (s->recovery[0] != '\0' && !same(s->recovery, "off"))
 		ra_tell(a, "recoveries", ra_text(a, "%" PRId64, s->recoveries), NUMBERS_DELAY_S);
@@ -200,7 +200,8 @@ static void follow_role(struct agent *a, const char *before)
 		ra_run_hook(a, WORDS("taken"));
 	/* The same from the other side.  By its score this node is to be promoted. */
 	if (is_backup(before) && is_primary(a->seen) && !a->promoting &&
-	    (same(a->s.resumed_by, "witnesses") || same(ra_conf(a, "takeover"), "clients"))) {
+	    (same(a->s.resumed_by, "witnesses") || (ra_judged(a) && !ra_is_kept(a)) ||
+	     same(ra_conf(a, "takeover"), "clients"))) {
 		ra_log(a, LOG_WARNING,
 		       "%s took over with the witnesses' consent: waiting for its promotion",
 		       a->self);
@@ -250,7 +251,7 @@ static void tell_protection(struct agent *a, int64_t now)
 	a->told.bare_since = is_protected ? 0 : now;
 	if (is_protected) {
 		ra_untell(a, "unprotected_since");
-		tell_privately(a, "unprotected", NULL);
+		ra_tell_privately(a, "unprotected", NULL);
 	} else {
 		int64_t date_s = a->ops->date_s(a->ctx);
 
@@ -305,6 +306,7 @@ void ra_publish(struct agent *a)
 		tell_state(a);
 	if (is_primary(a->seen))
 		tell_of_guest(a);
+	ra_follow_ticket(a);
 }
 
 /* It may have become a complete replica just before it hung, and then no other node may boot the VM. */

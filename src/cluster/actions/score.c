@@ -48,6 +48,7 @@ void ra_rate(struct agent *a)
 	}
 	if (same(a->seen, SEEN_EMPTY))
 		f.others = ra_other_nodes(a);
+	f.to_be_promoted = same(a->action, "notify") && decide_one_of(a->self, a->plan.promotes);
 	answer = ra_decide_here(a, &question_score, &f);
 	ra_set_score(a, answer.value);
 }
@@ -112,6 +113,24 @@ void ra_await_score(struct agent *a)
 	ra_sleep(a, 500);
 }
 
+/* The same the other way round, where Pacemaker waits for neither quorum nor fencing. */
+void ra_reconsider_promotion(struct agent *a)
+{
+	int64_t end = ra_now(a) + HEARD_S;
+	const char *known;
+
+	if (!ra_judged(a) || !ra_answers(a) || !a->s.ticket_leads || a->s.role != ROLE_IS_BACKUP)
+		return;
+	ra_publish(a);
+	if (!same(a->told.score, SCORE_NEVER))
+		return;
+	ra_log(a, LOG_INFO, "%s does not have the ticket, and declines its promotion", a->self);
+	while ((known = known_score(a)) != NULL && !same(known, SCORE_NEVER))
+		if (!ra_wait(a, end, POLL_MS))
+			return;
+	ra_sleep(a, 500);
+}
+
 void ra_assure_score(struct agent *a)
 {
 	const char *known;
@@ -120,6 +139,7 @@ void ra_assure_score(struct agent *a)
 		return;
 	a->told.assured = ra_now(a);
 	ra_notes_write(a);
+	ra_forgive_again(a);
 	known = known_score(a);
 	if (known == NULL || known[0] != '\0')
 		return;

@@ -156,13 +156,9 @@ static int start_remusd(struct agent *a)
 static void await_comparison(struct agent *a)
 {
 	int64_t end = ra_now(a) + COMPARE_S;
-	struct node_line line;
 
-	if (!same(a->s.disks_boot, "wait"))
+	if (!same(a->s.disks_boot, "wait") || ra_has_primary(a))
 		return;
-	for (const char *rest = ra_reports(a, "state"); decide_next_line(&rest, &line);)
-		if (is_primary(line.value))
-			return;
 	while (same(a->s.disks_boot, "wait") && ra_wait(a, end, 100) && ra_status(a))
 		continue;
 }

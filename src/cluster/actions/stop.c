@@ -129,14 +129,16 @@ static enum stopped stop_as_decided(struct agent *a)
 void ra_forget_instance(struct agent *a, bool preserved)
 {
 	static const enum agent_file files[] = {
-		F_PEER_GONE, F_MOVING,	 F_CUT,	      F_HOOK, F_TO_RELOAD, F_FORMER,
-		F_LEAVING,   F_REPLACED, F_START_LOG, F_DEAF, F_AGAIN,	   F_UNFENCED,
+		F_PEER_GONE, F_MOVING,	  F_CUT,  F_HOOK,  F_TO_RELOAD, F_FORMER,  F_LEAVING,
+		F_REPLACED,  F_START_LOG, F_DEAF, F_AGAIN, F_UNFENCED,	F_USELESS, F_FOLLOWS,
 	};
 	struct ticket own;
 
 	for (size_t i = 0; i < ARRAY_LEN(files); i++)
 		ra_remove(a, files[i]);
 	ra_close_unit(a);
+	if (ra_exists(a, F_AVOIDED))
+		ra_drop_bans(a);
 	if (!preserved && !ra_exists(a, F_PRESERVED)) {
 		ra_remove(a, F_KEPT);
 		ra_remove(a, F_IN_FORCE);

@@ -47,7 +47,7 @@ bool ra_peer_is_due(struct agent *a)
 {
 	struct plan plan;
 
-	return ra_has_quorum(a) && ask_plan_for(a, a->s.peer, &plan) &&
+	return (a->s.ticket_leads || ra_has_quorum(a)) && ask_plan_for(a, a->s.peer, &plan) &&
 	       decide_one_of(a->resource, plan.next);
 }
 

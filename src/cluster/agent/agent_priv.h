@@ -80,6 +80,9 @@ enum agent_file {
 	F_TOLD,	      /* when the progress was last reported */
 	F_LINKED,     /* when a peer was last connected */
 	F_PREFERRED,  /* this drain has had its preference */
+	F_USELESS,    /* since when which backup cannot do its job */
+	F_AVOIDED,    /* when such a node was last banned */
+	F_FOLLOWS,    /* with which peer the clone's option requires was last set */
 	F_PRESERVED,  /* the role of what a stop has left, and why */
 	F_DEAF,	      /* shutdown_timeout has passed in the demotion */
 	F_UNIT,	      /* the unit's EnvironmentFile= */
@@ -97,7 +100,8 @@ struct remusd_status {
 	enum remusd_role role;
 	bool failed, syncing, standby, runs_alone; /* by `state` */
 	bool link_up, protection_off, handed_over, wants_move, peer_resumes;
-	const char *unreachable, *resumed_by;
+	bool ticket_leads;
+	const char *unreachable, *resumed_by, *ticket_allows, *ticket_holder;
 	struct ticket ticket;
 	const char *state, *peer, *reason, *witnesses, *unfit, *demote_obstacle, *last_writes;
 	const char *disks, *disks_boot, *disks_boot_why, *disks_conflict;
@@ -311,6 +315,8 @@ enum request {
 	DO_PROTECT_ON,
 	DO_ACTIVATE,
 	DO_ALONE,
+	DO_ACTIVATE_FENCED, /* these two tell the witnesses that the peer's node is off */
+	DO_ALONE_FENCED,
 	DO_DEMOTE, /* a handover, or the end of a guest that has failed */
 	DO_MOVE,   /* a handover after which the peer resumes the guest */
 	DO_SHUTDOWN,
@@ -372,6 +378,7 @@ const char *ra_attribute_name(struct agent *a, const char *topic); /* remus-NAME
 const char *ra_attribute_everywhere(struct agent *a, const char *name);
 const char *ra_reports(struct agent *a, const char *topic);
 const char *ra_nodes_with_state(struct agent *a);
+bool ra_has_primary(struct agent *a); /* some node reports a guest */
 bool ra_says(struct agent *a, const char *node, const char *topic, const char *begin);
 /* The newest ticket that any primary had.  False: it cannot be told. */
 bool ra_cluster_ticket(struct agent *a, struct ticket *t);
@@ -436,6 +443,7 @@ bool ra_tell(struct agent *a, const char *topic, const char *value, int delay_s)
 bool ra_untell(struct agent *a, const char *topics);
 /* What somebody should see to: in the log, and in crm_mon until it is empty. */
 bool ra_advise(struct agent *a, const char *topic, const char *text);
+void ra_tell_privately(struct agent *a, const char *topic, const char *value); /* NULL deletes */
 void ra_untell_guest(struct agent *a);
 /* In the cluster's configuration.  False with why. */
 bool ra_remember_ticket(struct agent *a, const char *ticket);
@@ -452,6 +460,7 @@ void ra_set_score(struct agent *a, const char *score);
 void ra_rate(struct agent *a);
 void ra_remind(struct agent *a);
 void ra_await_score(struct agent *a);
+void ra_reconsider_promotion(struct agent *a);
 void ra_assure_score(struct agent *a);
 /* Of a node without an instance.  True: it has asked for one. */
 bool ra_offer(struct agent *a);
@@ -560,7 +569,26 @@ void ra_lift_hold(struct agent *a);
 void ra_drop_preference(struct agent *a);
 void ra_tell_wait(struct agent *a);
 
-/* ---- actions/events.c ---- */
+/* ---- actions/follow.c ---- */
+
+/* Of each instance that runs. */
+void ra_follow_ticket(struct agent *a);
+bool ra_has_set_requires(struct agent *a);
+bool ra_end_following(struct agent *a); /* true: the option is gone */
+
+/* ---- actions/spare.c ---- */
+
+/* Of a recurring monitor. */
+void ra_attend_spares(struct agent *a);
+void ra_drop_bans(struct agent *a);
+bool ra_has_spare(struct agent *a); /* a node on which Pacemaker could start an instance */
+
+/* ---- actions/failures.c ---- */
+
+/* Removes what a new DC has listed again. */
+void ra_forgive_again(struct agent *a);
+/* Of this node's recurring monitors.  False: one may still be listed. */
+bool ra_forgive_monitors(struct agent *a);
 
 void ra_tell_failure(struct agent *a, const char *node);
 /* Notes a failure that ends when the VM is protected. */

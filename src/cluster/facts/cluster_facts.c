@@ -142,6 +142,16 @@ const char *ra_nodes_with_state(struct agent *a)
 	return text_end(&nodes);
 }
 
+bool ra_has_primary(struct agent *a)
+{
+	struct node_line line;
+
+	for (const char *rest = ra_reports(a, "state"); decide_next_line(&rest, &line);)
+		if (is_primary(line.value))
+			return true;
+	return false;
+}
+
 bool ra_says(struct agent *a, const char *node, const char *topic, const char *begin)
 {
 	return decide_says(ra_reports(a, topic), node, begin);
@@ -270,7 +280,9 @@ static bool fences(struct agent *a)
 
 bool ra_is_gone_for_sure(struct agent *a, const char *node)
 {
-	return ra_is_member(a, node) || fences(a);
+	/* With requires=nothing, Pacemaker tells of a stop before the fencing. */
+	return ra_is_member(a, node) ||
+	       (fences(a) && (!a->s.ticket_leads || ra_is_offline_and_clean(a, node)));
 }
 
 /* A node that has left is unclean until it is fenced. */

@@ -84,6 +84,8 @@ struct node_facts ra_node_facts(struct agent *a)
 		.ticket = a->s.ticket,
 		.peer = a->s.peer,
 		.witnesses = a->s.witnesses,
+		.ticket_allows = a->s.ticket_allows,
+		.ticket_leads = a->s.ticket_leads,
 		.unfit = a->s.unfit,
 		.disks = a->s.disks,
 		.disks_boot = a->s.disks_boot,
@@ -109,7 +111,8 @@ const char *ra_score_of(struct agent *a, const char *seen, struct ticket ticket)
 
 	f.seen = seen;
 	f.ticket = ticket;
-	f.told_score = f.witnesses = f.unfit = f.disks = "";
+	f.ticket_leads = false;
+	f.told_score = f.ticket_allows = f.witnesses = f.unfit = f.disks = "";
 	answer = ra_decide_here(a, &question_score, &f);
 	return pool_copy(a->pool, answer.value);
 }
@@ -156,6 +159,15 @@ bool ra_still_leads(struct agent *a)
 	return true;
 }
 
+/* Witnesses take its place.  Nor does a lone guest need it once all others have left in good order. */
+static bool does_without_quorum(struct agent *a, const struct leave_facts *f)
+{
+	return a->s.ticket_leads ||
+	       (f->guest && f->alone &&
+		ra_is_shown(a, "//nodes[node/@online='false'][not(node/@unclean='true')]", NULL,
+			    NULL) == MAYBE_YES);
+}
+
 static void learn_of_copy(struct agent *a, struct leave_facts *f, const char *fact)
 {
 	if (same(fact, "order")) {
@@ -163,7 +175,7 @@ static void learn_of_copy(struct agent *a, struct leave_facts *f, const char *fa
 	} else if (same(fact, "leaving")) {
 		f->leaving = ra_leaving(a);
 	} else if (same(fact, "quorum")) {
-		f->quorum = known(ra_has_quorum(a));
+		f->quorum = known(ra_has_quorum(a) || does_without_quorum(a, f));
 	} else if (same(fact, "peer_replica")) {
 		f->peer_replica = known(ra_peer_could_resume(a));
 	} else if (same(fact, "peer_guest")) {
@@ -241,6 +253,8 @@ struct answer ra_decide_leave(struct agent *a, enum handover tried)
 {
 	struct leave_facts f = ra_copy_by_status(a);
 
+	f.ticket_leads = a->s.ticket_leads;
+	f.handed_over = a->s.handed_over;
 	f.tried = tried != HANDOVER_NOT_TRIED;
 	f.unfit |= tried == HANDOVER_UNFIT;
 	f.witnesses = f.guest && !f.protected && ra_judged(a);

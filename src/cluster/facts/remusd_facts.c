@@ -54,6 +54,8 @@ enum agent_reply ra_request_within(struct agent *a, enum request request, int64_
 		[DO_PROTECT_ON] = { "protect", "on" },
 		[DO_ACTIVATE] = { "activate", "peer_is_dead" },
 		[DO_ALONE] = { "alone", "peer_is_dead" },
+		[DO_ACTIVATE_FENCED] = { "activate", "fenced" },
+		[DO_ALONE_FENCED] = { "alone", "fenced" },
 		[DO_DEMOTE] = { "demote", NULL },
 		[DO_MOVE] = { "move", "by_agent" },
 		[DO_SHUTDOWN] = { "shutdown", NULL },
@@ -110,6 +112,9 @@ static void take_status(struct agent *a, const json_t *status)
 		TEXT(unfit),
 		TEXT(unreachable),
 		TEXT(resumed_by),
+		TEXT(ticket_allows),
+		TEXT(ticket_holder),
+		FLAG(ticket_leads),
 		TEXT(demote_obstacle),
 		TEXT(last_writes),
 		TEXT(disks),
@@ -141,7 +146,8 @@ static void take_status(struct agent *a, const json_t *status)
 		s.role = same(role, "primary") ? ROLE_IS_PRIMARY : ROLE_IS_BACKUP;
 	s.failed = same(s.state, "failed");
 	s.syncing = same(s.state, "syncing");
-	s.standby = same(s.state, "standby");
+	s.standby = same(s.state, "standby") &&
+		    !json_is_true(json_object_get(status, "checkpoint_stale"));
 	s.runs_alone = decide_one_of(s.state, "alone active");
 	decide_read_ticket(ra_text(a, "%" JSON_INTEGER_FORMAT " %s",
 				   json_integer_value(member(a, status, "generation")),

@@ -26,12 +26,10 @@ soak_create() { # VM
 		promotable notify=true interleave=true
 }
 
-# This avoids two defects of adopt.  A VM's first boot waits for an instance on beta, wherever
-# Pacemaker puts the second one.  And the resource by which adopt starts remus-node leaves an empty
-# history on a node in standby, on which crm_mon 2.1.5 crashes.
+# The resource by which adopt would start remus-node leaves an empty history on a node in standby, on
+# which crm_mon 2.1.5 crashes.
 soak_prepare_adoption() {
 	local n
-	on alpha pcs node standby "${NODES[@]:2}"
 	for n in "${NODES[@]}"; do
 		node_service "$n"
 	done
@@ -58,7 +56,6 @@ soak_begin() {
 		VM_BUTTON=$((i % 2 * SOAK_SLOWEST_BUTTON_S)) "$create" "$vm"
 		on alpha pcs resource utilization "$vm" slots=1
 	done
-	[ -z "$SOAK_WITNESSED" ] || on alpha pcs node unstandby --all
 	for vm in "${VMS[@]}"; do
 		watch_ears "$vm"
 		host_spawn client "soak-$vm" python3 "$CLUSTER_DIR/soak/client.py" "${VM_ADDR[$vm]}"

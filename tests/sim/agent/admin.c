@@ -1,59 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * admin.c - the course of a schedule.
- *
- *	all VMs get protected -> changes and faults -> all is undone -> all VMs get protected
- *	-> one order, which must be obeyed
- *
- * The cluster and its events come from a script, and seeds that are SCRIPTS apart have the same
- * one.  They differ in every delay and in the controller's limits, but share most of the
- * scheduler's plans.
- */
+/* admin.c - the administrator changes the configuration, follows the status, and gives orders. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "../schedules.h"
 #include "cluster_world.h"
-
-#define SCRIPTS 1000
-#define CLEANUP_AFTER_MS (45 * SECOND)
-/* Longer than the agent waits before it has Pacemaker decide again. */
-#define PATIENCE_MS (400 * SECOND)
 
 #define PICK(...) \
 	((const char *[]){ __VA_ARGS__ })[pick(ARRAY_LEN(((const char *[]){ __VA_ARGS__ })))]
 
-static uint64_t script;
-
-static size_t pick(size_t below)
-{
-	return splitmix64(&script) % below;
-}
-
-static struct vm *any_vm(void)
+static struct sim_vm *any_vm(void)
 {
 	return &world.vm[pick(world.vms)];
-}
-
-static struct instance *guest_of(struct vm *v)
-{
-	EACH_INSTANCE(i, v)
-		if (i->d.copy.kind == GUEST)
-			return i;
-	return NULL;
-}
-
-/* Mostly one that has the guest or its backup. */
-static struct instance *any_instance(void)
-{
-	struct vm *v = any_vm();
-	struct instance *guest = guest_of(v), *other = &v->on[pick(world.nodes)];
-	size_t which = pick(5);
-
-	if (guest == NULL || which == 4)
-		return other;
-	return which < 2 ? guest : guest->d.peer;
 }
 
 static void set(const char *owner, const char *which, const char *name, const char *value)
@@ -87,10 +45,9 @@ static void set_standby(struct node *n, bool on)
 	set(n->name, "-set", "standby", on ? "true" : NULL);
 }
 
-static void set_disabled(struct vm *v, bool on)
+static void set_disabled(struct sim_vm *v, bool on)
 {
 	v->disabled = on;
-	v->may_end |= on;
 	set(v->name, "-meta", "target-role", on ? "Stopped" : NULL);
 }
 
@@ -116,7 +73,7 @@ static void move(void)
 
 static void prefer_two(void)
 {
-	struct vm *v = any_vm();
+	struct sim_vm *v = any_vm();
 	size_t first = pick(world.nodes);
 
 	locate(&v->on[first], "INFINITY", "Started");
@@ -125,7 +82,7 @@ static void prefer_two(void)
 
 static void ban_both(void)
 {
-	struct vm *v = any_vm();
+	struct sim_vm *v = any_vm();
 
 	EACH_INSTANCE(i, v)
 		if (i->d.pid != 0)
@@ -184,7 +141,7 @@ static const char *const options[][3] = {
 static void option(void)
 {
 	const char *const *o = options[pick(ARRAY_LEN(options))];
-	struct vm *v = any_vm();
+	struct sim_vm *v = any_vm();
 
 	set(v->name, "-meta", o[0], o[1 + pick(2)]);
 	v->expires |= is(o[0], "failure-timeout");
@@ -192,7 +149,7 @@ static void option(void)
 
 static void disable(void)
 {
-	struct vm *v = any_vm();
+	struct sim_vm *v = any_vm();
 
 	set_disabled(v, !v->disabled);
 }
@@ -202,145 +159,46 @@ static void cleanup(void)
 	tell("admin: cleanup");
 	EACH_VM(v)
 		EACH_INSTANCE(i, v)
-			if (is_heard(i->node))
+			if (i->node->part == here)
 				executor_cleanup(i, NULL, 0);
 }
 
-static bool is_spare(const struct node *n)
+/* As `poweroff`. */
+void admin_shuts_down(struct node *n)
 {
-	EACH_NODE(other)
-		if (other != n && is_heard(other) && !other->leaving)
-			return is_heard(n);
-	return false;
-}
+	struct partition *own = here;
 
-/* As `pcs cluster stop` and a reboot. */
-static void shut_node_down(void)
-{
-	struct node *n = any_instance()->node;
-
-	if (!is_spare(n))
+	if (n->part == NULL)
 		return;
 	tell("admin: shuts %s down", n->name);
 	n->leaving = true;
+	here = n->part;
 	attribute_set(n, "shutdown", "1", false);
+	here = own;
 }
 
-/* ---- faults ---- */
-
-static void bring_back(void)
+static void shut_node_down(void)
 {
-	EACH_NODE(n)
-		if (!n->up && !n->member)
-			node_boot(n);
+	admin_shuts_down(any_instance()->node);
 }
 
-static void lose_host(void)
-{
-	struct node *n = any_instance()->node;
-
-	if (is_spare(n))
-		node_power_off(n, BY_FAULT);
-}
-
-static void isolate(void)
-{
-	struct node *n = any_instance()->node;
-
-	if (!is_spare(n))
-		return;
-	tell("fault: %s is cut off", n->name);
-	n->isolated = true;
-}
-
-static void cut_link(void)
-{
-	struct node *n = any_instance()->node;
-
-	n->cut = !n->cut;
-	tell("fault: the replication link of %s is %s", n->name, n->cut ? "cut" : "back");
-}
-
-static void kill_remusd(void)
-{
-	struct instance *i = any_instance();
-
-	tell("fault: remusd of %s on %s is killed", i->vm->name, i->node->name);
-	remusd_end(i, BY_FAULT);
-}
-
-static void hang_remusd(void)
-{
-	struct instance *i = any_instance();
-
-	tell("fault: remusd of %s on %s hangs", i->vm->name, i->node->name);
-	i->d.hung_until_ms = world.now_ms + draw(2 * SECOND, 60 * SECOND);
-}
-
-static void set_quorum_lost(bool lost)
-{
-	if (lost != world.quorum_lost)
-		tell("fault: the quorum device is %s", lost ? "lost" : "back");
-	world.quorum_lost = lost;
-	controller_abort();
-}
-
-static void lose_quorum(void)
-{
-	set_quorum_lost(!world.quorum_lost);
-}
-
-static void fail_tools(void)
-{
-	struct node *n = any_instance()->node;
-
-	tell("fault: Pacemaker's tools fail on %s", n->name);
-	n->failing_tools = (unsigned int)draw(1, 3);
-}
-
-static void happen(void)
+void admin_changes(void)
 {
 	static void (*const changes[])(void) = {
 		location,  location, move,	     prefer_two, ban_both,
 		clear_one, standby,  standby,	     capacity,	 option,
 		disable,   cleanup,  shut_node_down, colocation, order,
 	};
-	static void (*const faults[])(void) = {
-		lose_host,   lose_host,	  bring_back,  isolate,	   cut_link,
-		kill_remusd, hang_remusd, lose_quorum, fail_tools,
-	};
 
-	if (pick(5) < 2) {
-		counts->faults++;
-		faults[pick(ARRAY_LEN(faults))]();
-	} else {
-		counts->events++;
-		/* The last two need two VMs. */
-		changes[pick(ARRAY_LEN(changes) - (world.vms == 1 ? 2 : 0))]();
-	}
+	if (here == NULL)
+		return;
+	counts->events++;
+	oracle_fault(NULL);
+	/* The last two need two VMs. */
+	changes[pick(ARRAY_LEN(changes) - (world.vms == 1 ? 2 : 0))]();
 }
 
 /* ---- the end ---- */
-
-static bool has_settled(struct vm *v)
-{
-	const struct instance *guest = guest_of(v);
-
-	return guest != NULL && is_protected(guest) && recorded_role(guest) == PROMOTED &&
-	       !is_failure(&guest->history[LAST]) && recorded_role(guest->d.peer) == UNPROMOTED &&
-	       !is_failure(&guest->d.peer->history[LAST]) &&
-	       (guest->d.off_ms == 0 || v->shutdown_ms == FOREVER);
-}
-
-/* A failed start or stop keeps instances off a node until a cleanup. */
-static bool is_barred(const struct node *n)
-{
-	for (size_t k = 0; k < n->attributes; k++)
-		if (begins(n->attribute[k].name, "fail-count-") &&
-		    is(n->attribute[k].value, "INFINITY"))
-			return true;
-	return false;
-}
 
 /* The administrator would not know what to clean up. */
 static void judge_fail_counts(void)
@@ -351,43 +209,33 @@ static void judge_fail_counts(void)
 			char name[32];
 
 			snprintf(name, sizeof(name), "fail-count-%.3s#stop_0", v->name);
-			if (is_heard(i->node) && attribute_get(i->node, name) != NULL &&
+			if (is_member(i->node) && attribute_get(i->node, name) != NULL &&
 			    recorded_role(i) == STOPPED && !is(r->operation, "stop"))
 				violate("disobeyed: a past refusal keeps %s off %s", v->name,
 					i->node->name);
 		}
 }
 
-static bool all_protected(const void *unused)
+void admin_cleans_up(void)
 {
-	(void)unused;
-	if (!controller_is_idle())
-		return false;
-	EACH_NODE(n)
-		if (!is_heard(n) || n->leaving || is_barred(n))
-			return false;
-	EACH_VM(v)
-		if (!has_settled(v))
-			return false;
-	return true;
+	judge_fail_counts();
+	cleanup();
 }
 
-static void undo(void)
+void admin_undoes(void)
 {
 	xmlNode *x;
 
-	tell("admin: all is undone");
+	if (here == NULL)
+		return;
 	while ((x = cib_find("//constraints/*[starts-with(@id,'c-')]")) != NULL)
 		cib_remove(x);
 	while ((x = cib_find("//utilization/nvpair | //node//nvpair | "
 			     "//nvpair[@name='placement-strategy' or @name='target-role']")) !=
 	       NULL)
 		cib_remove(x);
-	set_quorum_lost(false);
-	EACH_NODE(n) {
-		n->standby = n->cut = false;
-		n->failing_tools = 0;
-	}
+	EACH_NODE(n)
+		n->standby = false;
 	EACH_VM(v) {
 		char meta[16];
 
@@ -395,34 +243,63 @@ static void undo(void)
 		for (size_t k = 0; k < ARRAY_LEN(options); k++)
 			cib_set(meta, options[k][0], is(options[k][0], "clone-max") ? "2" : NULL);
 		v->disabled = v->expires = false;
-		EACH_INSTANCE(i, v)
-			i->d.hung_until_ms = 0;
 	}
 }
 
-/* Hosts are switched on again.  Failures that stay are cleaned up, as their messages say. */
-static bool heal(struct task *t)
+/* The request of the command that a text names in quotes; NULL: it names none. */
+static json_t *named_request(const char *text)
 {
-	uint64_t began_ms = world.now_ms, cleanups = 1;
+	const char *at = text != NULL ? strstr(text, "'remusctl ") : NULL;
+	char command[16];
 
-	while (!await(t, all_protected, NULL, 5 * SECOND)) {
-		if (t->killed || world.now_ms - began_ms > PATIENCE_MS)
-			return false;
-		EACH_NODE(n)
-			if (n->isolated && !n->member)
-				node_power_off(n, BY_FAULT);
-		bring_back();
-		if (cleanups <= 2 && world.now_ms - began_ms > cleanups * CLEANUP_AFTER_MS) {
-			cleanups++;
-			judge_fail_counts();
-			cleanup();
-		}
+	if (at == NULL || sscanf(at, "'remusctl %15s", command) != 1)
+		return NULL;
+	return must(json_pack("{s:s, s:b, s:b, s:b}", "cmd", command, "attended", true,
+			      "peer_is_dead", strstr(at, "--peer-is-dead") != NULL,
+			      "accept_data_loss", strstr(at, "--accept-data-loss") != NULL));
+}
+
+static bool obey_status_of(struct task *t, struct instance *i)
+{
+	json_t *status = must(json_pack("{s:s}", "cmd", "status")), *reply = NULL, *request = NULL;
+	const char *reason;
+
+	(void)remusd_ask(t, i, status, SECOND, &reply); /* without a reply there is no reason */
+	reason = json_string_value(json_object_get(reply, "reason"));
+	request = named_request(reason);
+	if (request != NULL) {
+		tell("admin: on %s: %s", i->node->name, reason);
+		counts->commands++;
+		i->vm->may_lose_writes |= strstr(reason, " lose") != NULL;
+		json_decref(reply);
+		reply = NULL;
+		if (remusd_ask(t, i, request, 30 * SECOND, &reply) != REPLY_DONE ||
+		    !json_is_true(json_object_get(reply, "ok")))
+			violate("stuck: the command in the status of %s fails on %s", i->vm->name,
+				i->node->name);
 	}
-	return true;
+	json_decref(status);
+	json_decref(reply);
+	json_decref(request);
+	return request != NULL;
+}
+
+/* First on a node with the guest or a replica, then on the one with the newest disks. */
+bool admin_obeys_status(struct task *t, struct sim_vm *v)
+{
+	struct instance *best = NULL;
+
+	EACH_INSTANCE(i, v)
+		if (i->d.pid != 0 && i->d.copy.kind != NO_COPY && obey_status_of(t, i))
+			return true;
+	EACH_INSTANCE(i, v)
+		if (i->d.pid != 0 && !i->torn && (best == NULL || i->disk > best->disk))
+			best = i;
+	return best != NULL && obey_status_of(t, best);
 }
 
 struct demand {
-	struct vm *vm;
+	struct sim_vm *vm;
 	struct instance *not_guest, *empty[NODES_MAX];
 };
 
@@ -463,7 +340,7 @@ static void give_order(const char *what, struct demand *d)
 	}
 }
 
-static void final_order(struct task *t)
+void admin_orders(struct task *t)
 {
 	const char *what = PICK("move", "standby", "ban", "ban of both", "disable", "disable");
 	struct demand d = { .vm = any_vm() };
@@ -482,72 +359,4 @@ static void final_order(struct task *t)
 	give_order(what, &d);
 	if (!await(t, is_obeyed, &d, PATIENCE_MS))
 		violate("disobeyed: the %s of %s is not carried out", what, d.vm->name);
-}
-
-static void administer(struct task *t)
-{
-	static const uint64_t longest_ms[] = { 1, 300, 3 * SECOND, 15 * SECOND, 40 * SECOND };
-
-	if (!await(t, all_protected, NULL, PATIENCE_MS))
-		violate("disobeyed: a new VM is not protected");
-	for (size_t events = 1 + pick(4); events > 0 && !world.over; events--) {
-		happen();
-		pause_ms(t, draw(0, longest_ms[draw(0, ARRAY_LEN(longest_ms) - 1)]));
-	}
-	pause_ms(t, draw(0, 20 * SECOND));
-	undo();
-	if (heal(t))
-		final_order(t);
-	else
-		violate("disobeyed: a VM is not protected again after all was undone");
-	world.over = true;
-}
-
-/* ---- the beginning ---- */
-
-static void define_vm(struct vm *v)
-{
-	bool deaf = draw(0, 2) == 0;
-	struct text config = { 0 };
-	char path[PATH_BYTES];
-
-	v->shutdown_ms = deaf ? FOREVER : draw(500, draw(0, 4) == 0 ? 80 * SECOND : 8 * SECOND);
-	add(&config, "driver = qemu\nmemory = 64M\n%s", deaf ? "shutdown_timeout = 5s\n" : "");
-	EACH_NODE(n)
-		add(&config, "node = %s 192.0.2.%td:7070\n", n->name, n - world.node + 1);
-	snprintf(path, sizeof(path), "/etc/remus/%.3s.conf", v->name);
-	EACH_NODE(n) {
-		v->on[n - world.node] = (struct instance){ .vm = v, .node = n };
-		file_write(n, path, config.s);
-	}
-	free(config.s);
-	set(v->name, "-meta", "promotable", "true");
-	set(v->name, "-meta", "notify", "true");
-	set(v->name, "-meta", "interleave", "true");
-	set(v->name, "-meta", "clone-max", "2");
-}
-
-void admin_begin(uint64_t seed)
-{
-	static const size_t nodes[] = { 2, 2, 2, 3, 3, 3, 3, 4 };
-
-	script = seed % SCRIPTS;
-	world.nodes = nodes[pick(ARRAY_LEN(nodes))];
-	world.vms = pick(5) == 0 ? 2 : 1;
-	world.batch_limit = (unsigned int)draw(0, 2);
-	world.node_limit = 1u << draw(0, 2);
-	world.sync_ms = draw(0, 3) == 0 ? 30 * SECOND : 3 * SECOND;
-	tell("%zu nodes, %zu VMs, batch-limit %u, node-action-limit %u", world.nodes, world.vms,
-	     world.batch_limit, world.node_limit);
-	EACH_NODE(n)
-		n->name[0] = (char)('a' + (n - world.node));
-	EACH_VM(v)
-		snprintf(v->name, sizeof(v->name), "vm%c", (char)('0' + (v - world.vm)));
-	controller_begin();
-	cib_begin();
-	EACH_VM(v)
-		define_vm(v);
-	EACH_NODE(n)
-		node_boot(n);
-	task_new(administer, NULL, NULL);
 }

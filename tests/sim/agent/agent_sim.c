@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* agent_sim.c - one schedule after another, by schedules.h; see cluster_world.h. */
 #include <inttypes.h>
+#include <malloc.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +14,7 @@ struct world world;
 struct counts *counts;
 enum rule broken;
 
-static bool verbose;
+bool verbose;
 static uint64_t current_seed;
 
 static const char *const rules[RULES] = {
@@ -22,6 +23,16 @@ static const char *const rules[RULES] = {
 	[NO_PROOF] = "no-proof",	     /* a primary goes on alone when its link is lost */
 	[NO_HANDOVER] = "no-handover",	     /* no refusal is ever cleaned up */
 	[ALWAYS_PENDING] = "always-pending", /* a stop that has not begun shows as pending */
+	[TWO_AUTHORITIES] =
+		"two-authorities",	     /* the agent does not learn what the witnesses know */
+	[ANY_DISKS] = "any-disks",	     /* the register lets older disks boot */
+	[NEEDS_QUORUM] = "needs-quorum",     /* the clone does not get requires=nothing */
+	[NO_GUARD] = "no-guard",	     /* fencing does not spare the ticket's holder */
+	[UNFIT_TAKEOVER] = "unfit-takeover", /* a backup ignores its failed check */
+	[STRANDED_ALONE] = "stranded-alone", /* a primary ignores its lost clients */
+	[SICK_WITNESS] = "sick-witness",     /* one that cannot store still counts */
+	[FIXED_ROSTER] = "fixed-roster",     /* a missing witness keeps its seat */
+	[ERASES_HISTORY] = "erases-history", /* a failure is removed by a cleanup */
 };
 
 uint64_t draw(uint64_t low, uint64_t high)
@@ -170,8 +181,11 @@ static const char *run_schedule(uint64_t seed, void *sums)
 	world.random = current_seed = seed;
 	counts = sums;
 	counts->schedules++;
-	admin_begin(seed);
+	course_begin();
 	tasks_run();
+	for (size_t k = 0; k < world.hosts; k++)
+		node_power_off(&world.node[k], BY_FAULT);
+	events_end();
 	EACH_NODE(n)
 		while (n->files > 0)
 			file_remove(n, n->file[0].path);
@@ -198,7 +212,21 @@ static void print_counts(const void *sums)
 	SHOW(shutdowns);
 	SHOW(fenced);
 	SHOW(timeouts);
+	SHOW(partitions);
+	SHOW(vetoes);
+	SHOW(commands);
+	SHOW(promises);
+	printf(" excuses:");
 	SHOW(unlucky);
+	SHOW(voided);
+	SHOW(unguarded);
+	SHOW(veto_over);
+	SHOW(watchdog);
+	SHOW(host_shutdown);
+	SHOW(ordered_loss);
+	SHOW(no_disks);
+	SHOW(one_action);
+	SHOW(unnoticed);
 }
 
 static void break_it(unsigned int rule)
@@ -216,7 +244,7 @@ int main(int argc, char **argv)
 	const struct schedules s = {
 		.name = "agent_sim",
 		.about =
-			"The resource agent under Pacemaker's scheduler, with an administrator and "
+			"Pacemaker, the resource agent and the witnesses, with an administrator and "
 			"faults.\n"
 			"REMUS_SIM_PLANS names a file that keeps the scheduler's plans.",
 		.rules = rules,
@@ -228,5 +256,8 @@ int main(int argc, char **argv)
 		.print = print_counts,
 	};
 
+	/* A witness's large tables stay untouched, unless calloc() has to clear them. */
+	mallopt(M_MMAP_THRESHOLD, 512 << 10);
+	mallopt(M_TRIM_THRESHOLD, 64 << 20);
 	return schedules_main(&s, argc, argv);
 }

@@ -21,8 +21,9 @@
 
 #define X(s) ((const xmlChar *)(s))
 
-static xmlDoc *configuration;
-static struct text printed; /* empty after a change */
+#define CONFIGURATION (here->configuration.xml)
+
+static uint64_t versions;
 
 static xmlDoc *parse(const char *xml)
 {
@@ -35,7 +36,8 @@ static xmlDoc *parse(const char *xml)
 
 static void changed(void)
 {
-	clear(&printed);
+	here->configuration.version = ++versions;
+	here->configuration.epoch++;
 	controller_abort();
 }
 
@@ -43,7 +45,18 @@ static void add_vm(struct text *t, const char *vm)
 {
 	static const char *const timeouts[] = { "start", "stop", "promote", "demote" };
 
-	add(t, "<clone id='%s-clone'><meta_attributes id='%s-meta'/>", vm, vm);
+	static const char *const options[][2] = {
+		{ "clone-max", "2" },
+		{ "interleave", "true" },
+		{ "notify", "true" },
+		{ "promotable", "true" },
+	};
+
+	add(t, "<clone id='%s-clone'><meta_attributes id='%s-meta'>", vm, vm);
+	for (size_t k = 0; k < ARRAY_LEN(options); k++)
+		add(t, "<nvpair id='%s-meta-%s' name='%s' value='%s'/>", vm, options[k][0],
+		    options[k][0], options[k][1]);
+	add(t, "</meta_attributes>");
 	add(t, "<primitive id='%s' class='ocf' provider='remus' type='vm'><operations>", vm);
 	add(t, "<op id='%s-p' name='monitor' interval='10s' timeout='20s' role='Promoted'/>", vm);
 	add(t, "<op id='%s-u' name='monitor' interval='11s' timeout='20s' role='Unpromoted'/>", vm);
@@ -56,7 +69,7 @@ static void add_vm(struct text *t, const char *vm)
 
 void cib_begin(void)
 {
-	struct text *t = &printed;
+	struct text text = { 0 }, *t = &text;
 
 	clear(t);
 	/* With a watchdog the scheduler fences without a device that it would have to place. */
@@ -72,13 +85,30 @@ void cib_begin(void)
 	EACH_VM(v)
 		add_vm(t, v->name);
 	add(t, "</resources><constraints/></configuration>");
-	configuration = parse(t->s);
-	changed();
+	versions++;
+	EACH_NODE(n)
+		n->on_disk = (struct configuration){ .xml = parse(t->s), .version = versions };
+	free(t->s);
 }
 
 void cib_end(void)
 {
-	xmlFreeDoc(configuration);
+	EACH_NODE(n) {
+		xmlFreeDoc(n->on_disk.xml);
+		xmlFreeDoc(n->own.configuration.xml);
+	}
+}
+
+void cib_copy(struct configuration *to, const struct configuration *from)
+{
+	xmlDoc *xml = to->xml;
+
+	if (to->version != from->version) {
+		xmlFreeDoc(xml);
+		xml = must(xmlCopyDoc(from->xml, 1));
+	}
+	*to = *from;
+	to->xml = xml;
 }
 
 /* ---- the configuration ---- */
@@ -96,7 +126,7 @@ xmlNode *cib_find(const char *fmt, ...)
 	va_end(ap);
 	if (context == NULL)
 		context = must(xmlXPathNewContext(NULL));
-	context->doc = configuration;
+	context->doc = CONFIGURATION;
 	context->node = NULL;
 	found = xmlXPathEval(X(xpath), context);
 	if (found == NULL)
@@ -140,7 +170,7 @@ static void merge(xmlNode *parent, xmlNode *from)
 	       !(xmlStrEqual(x->name, from->name) && (id == NULL || is(value_of(x, "id"), id))))
 		x = x->next;
 	if (x == NULL) {
-		insert(parent, must(xmlDocCopyNode(from, configuration, 1)));
+		insert(parent, must(xmlDocCopyNode(from, CONFIGURATION, 1)));
 		return;
 	}
 	for (const xmlAttr *a = from->properties; a != NULL; a = a->next)
@@ -165,7 +195,7 @@ void cib_replace(xmlNode *x, const char *xml)
 	xmlDoc *doc = parse(xml);
 
 	xmlFreeNode(xmlReplaceNode(
-		x, must(xmlDocCopyNode(xmlDocGetRootElement(doc), configuration, 1))));
+		x, must(xmlDocCopyNode(xmlDocGetRootElement(doc), CONFIGURATION, 1))));
 	xmlFreeDoc(doc);
 	changed();
 }
@@ -184,6 +214,11 @@ const char *cib_get(const char *set, const char *name)
 	return value_of(cib_find("//*[@id='%s']/nvpair[@name='%s']", set, name), "value");
 }
 
+bool cib_is_disabled(const struct sim_vm *v)
+{
+	return cib_find("/*/resources/clone/*/nvpair[@id='%s-meta-target-role']", v->name) != NULL;
+}
+
 void cib_set(const char *set, const char *name, const char *value)
 {
 	char xml[256];
@@ -192,6 +227,8 @@ void cib_set(const char *set, const char *name, const char *value)
 		cib_remove(cib_find("//*[@id='%s']/nvpair[@name='%s']", set, name));
 		return;
 	}
+	if (is(cib_get(set, name), value))
+		return;
 	snprintf(xml, sizeof(xml), "<nvpair id='%s-%s' name='%s' value='%s'/>", set, name, name,
 		 value);
 	cib_merge(cib_find("//*[@id='%s']", set), xml);
@@ -240,7 +277,7 @@ void attribute_set(struct node *n, const char *name, const char *value, bool is_
 
 /* ---- as text ---- */
 
-static long long time_for_plan(const struct vm *v, long long date_s)
+static long long time_for_plan(const struct sim_vm *v, long long date_s)
 {
 	long long age_s = DATE_S + (long long)(world.now_ms / SECOND) - date_s;
 
@@ -266,15 +303,18 @@ static void add_attribute(struct text *t, const struct node *n, const struct att
 
 static void add_record(struct text *t, const struct instance *i, enum slot slot, bool for_plan)
 {
-	struct record r = i->history[slot];
+	const struct record *history = history_of(i);
+	struct record r = history[slot];
 	long long date_s = DATE_S + (long long)(r.at_ms / SECOND);
 	const char *vm = i->vm->name;
 	int rank = 1;
 
-	for (const struct record *o = i->history; o < i->history + SLOTS; o++)
+	for (const struct record *o = history; o < history + SLOTS; o++)
 		rank += o->operation[0] != '\0' && o->call < r.call;
 	if (for_plan)
 		date_s = is_failure(&r) ? time_for_plan(i->vm, date_s) : EXPIRED_S;
+	else
+		rank = (int)r.call;
 	if (broken == ALWAYS_PENDING && !for_plan && slot == LAST && is(r.operation, "demote"))
 		r = (struct record){ .operation = "stop", .status = OP_PENDING, .rc = 193 };
 	if (slot == LAST || slot == LAST_FAILURE)
@@ -296,7 +336,7 @@ static void add_history(struct text *t, const struct instance *i, bool for_plan)
 	bool opened = false;
 
 	for (enum slot slot = LAST; slot < SLOTS; slot++) {
-		if (i->history[slot].operation[0] == '\0')
+		if (history_of(i)[slot].operation[0] == '\0')
 			continue;
 		if (!opened)
 			add(t,
@@ -312,12 +352,12 @@ static void add_history(struct text *t, const struct instance *i, bool for_plan)
 static void add_node_state(struct text *t, const struct node *n, bool for_plan)
 {
 	add(t, "<node_state id=\"%s\" uname=\"%s\" %s expected=\"%s\">", n->name, n->name,
-	    n->member ? "in_ccm=\"true\" crmd=\"online\" join=\"member\"" :
-			"in_ccm=\"false\" crmd=\"offline\" join=\"down\"",
-	    n->clean ? "down" : "member");
+	    is_member(n) ? "in_ccm=\"true\" crmd=\"online\" join=\"member\"" :
+			   "in_ccm=\"false\" crmd=\"offline\" join=\"down\"",
+	    (here->clean & node_bit(n)) != 0 ? "down" : "member");
 	add(t, "<transient_attributes id=\"%s\"><instance_attributes id=\"status-%s\">", n->name,
 	    n->name);
-	for (size_t k = 0; k < n->attributes; k++)
+	for (size_t k = 0; k < n->attributes && is_member(n); k++)
 		add_attribute(t, n, &n->attribute[k], for_plan);
 	add(t, "</instance_attributes></transient_attributes><lrm id=\"%s\"><lrm_resources>",
 	    n->name);
@@ -328,13 +368,17 @@ static void add_node_state(struct text *t, const struct node *n, bool for_plan)
 
 static void add_configuration(struct text *t, bool for_plan)
 {
+	static struct text printed;
+	static uint64_t version;
 	size_t from = t->length;
 	const char *rest;
 
-	if (printed.length == 0) {
+	if (version != here->configuration.version) {
 		xmlBuffer *b = must(xmlBufferCreate());
 
-		xmlNodeDump(b, configuration, xmlDocGetRootElement(configuration), 0, 0);
+		version = here->configuration.version;
+		clear(&printed);
+		xmlNodeDump(b, CONFIGURATION, xmlDocGetRootElement(CONFIGURATION), 0, 0);
 		add(&printed, "%s", (const char *)xmlBufferContent(b));
 		xmlBufferFree(b);
 	}
@@ -343,10 +387,10 @@ static void add_configuration(struct text *t, bool for_plan)
 	if (!for_plan) {
 		add(t, "<cluster_property_set id=\"remus\">");
 		EACH_VM(v)
-			if (v->cluster_ticket[0] != '\0')
+			if (here->configuration.ticket[v - world.vm][0] != '\0')
 				add(t,
 				    "<nvpair id=\"%s-t\" name=\"remus-%s-ticket\" value=\"%s\"/>",
-				    v->name, v->name, v->cluster_ticket);
+				    v->name, v->name, here->configuration.ticket[v - world.vm]);
 		add(t, "</cluster_property_set>");
 	}
 	add(t, "%s", rest);

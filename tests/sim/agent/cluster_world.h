@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * cluster_world.h - a cluster in virtual time around the real resource agent (agent.h) and
- * Pacemaker's real scheduler.  Everything else is a model.
+ * cluster_world.h - a whole cluster in virtual time.  Real are the resource agent, Pacemaker's
+ * scheduler, the arbiters, the witnesses, the fencing guard's verdict, and remusd's decisions about
+ * the ticket.  Everything else is a model.
  *
  *   agent_sim.c    options, counts, random numbers
  *   tasks.c        virtual time; each process is a coroutine
- *   admin.c        the administrator, the faults, and the course of a schedule
- *   oracle.c       what must hold; it sees guests and replicas, and nothing of the agent
- *   controller.c   Pacemaker's controller and fencer: membership and transitions
+ *   events.c       remusd's event loop, clock and ticket file
+ *   course.c       the cluster of a schedule, and its course
+ *   admin.c        the administrator
+ *   faults.c       the faults, and their repair
+ *   oracle.c       what must hold; it sees guests, replicas and disks, and nothing of the agent
+ *   membership.c   power, corosync's partitions and quorum, the CIB on disk, sbd
+ *   controller.c   Pacemaker's controller: transitions
+ *   fencer.c       Pacemaker's fencer: delays, the guard, the power device
  *   executor.c     Pacemaker's executor: actions, monitors, time-outs and their history
  *   cib.c          the configuration, the node attributes, and the CIB as text
  *   scheduler.c    Pacemaker's scheduler, from its library
@@ -15,9 +21,12 @@
  *   tools.c        the programs that the agent runs
  *   host.c         struct agent_ops: files, locks and processes
  *   hook.c         the hook's shell script
- *   remusd.c       remusd without disks or witnesses; its ticket moves by the real ticket_move()
+ *   remusd.c       remusd's guest, replica, disks and link
+ *   commands.c     its commands and its status
+ *   decisions.c    what vm_arbiter.c and vm_takeover.c see of that model
+ *   witnesses.c    the witnesses' hosts, and the network to them
  *
- * There is one CIB.  A node that is cut off from the others runs no transition of its own.
+ * Each partition has a CIB and a controller.  `here` is the partition of the task that runs.
  *
  * A seed means one schedule for one version of the scheduler.  At most one argument of a call may
  * draw a random number.
@@ -29,13 +38,15 @@
 #include <ucontext.h>
 
 #include "agent/agent.h"
+#include "arbiter.h"
+#include "guard_veto.h"
 #include "util.h"
 
-#define NODES_MAX 4
-#define VMS_MAX 2
-#define FILES_MAX 96
-#define ATTRIBUTES_MAX 64
-#define TASKS_MAX 128
+#define NODES_MAX 5
+#define VMS_MAX 3
+#define FILES_MAX 128
+#define ATTRIBUTES_MAX 128
+#define TASKS_MAX 256
 #define WORDS_MAX 64
 #define PATH_BYTES 96
 #define SECOND UINT64_C(1000)
@@ -44,12 +55,34 @@
 #define DATE_S 1800000000 /* when a schedule begins */
 
 #define PRINTF(at) __attribute__((format(printf, at, (at) + 1)))
+/* Defines what the linker's --wrap calls in the place of a function. */
+#define WRAP(type, name, ...)                          \
+	__typeof__(name) __wrap_##name, __real_##name; \
+	type __wrap_##name(__VA_ARGS__)
 #define EACH_NODE(n) for (struct node * (n) = world.node; (n) < world.node + world.nodes; (n)++)
-#define EACH_VM(v) for (struct vm * (v) = world.vm; (v) < world.vm + world.vms; (v)++)
+#define EACH_VM(v) for (struct sim_vm * (v) = world.vm; (v) < world.vm + world.vms; (v)++)
 #define EACH_INSTANCE(i, v) \
 	for (struct instance * (i) = (v)->on; (i) < (v)->on + world.nodes; (i)++)
 
-enum rule { NO_RULE, NO_BLOCK, NO_REFUSAL, NO_PROOF, NO_HANDOVER, ALWAYS_PENDING, RULES };
+enum rule {
+	NO_RULE,
+	NO_BLOCK,
+	NO_REFUSAL,
+	NO_PROOF,
+	NO_HANDOVER,
+	ALWAYS_PENDING,
+	/* These need witnesses. */
+	TWO_AUTHORITIES,
+	ANY_DISKS,
+	NEEDS_QUORUM,
+	NO_GUARD,
+	UNFIT_TAKEOVER,
+	STRANDED_ALONE,
+	SICK_WITNESS,
+	FIXED_ROSTER,
+	ERASES_HISTORY,
+	RULES,
+};
 
 /* Each list ends with a NULL. */
 struct words {
@@ -73,12 +106,55 @@ struct attribute {
 	bool is_private;
 };
 
+enum slot { LAST, LAST_FAILURE, MONITOR_PROMOTED, MONITOR_UNPROMOTED, SLOTS };
+enum { OP_PENDING = -1, OP_DONE = 0, OP_TIMEOUT = 2 };
+
+/* An lrm_rsc_op. */
+struct record {
+	char operation[16]; /* "": there is none */
+	unsigned int interval_ms;
+	int rc, expected, status;
+	uint64_t call, at_ms;
+};
+
+/* The CIB's section of that name. */
+struct configuration {
+	xmlDoc *xml;
+	char ticket[VMS_MAX][64];
+	uint64_t epoch;
+	uint64_t version; /* another one after each change of `xml`, in all partitions */
+};
+
+/* A set of nodes has a bit for each. */
+struct partition {
+	unsigned int members;
+	unsigned int clean; /* they were fenced, or have left */
+	struct configuration configuration;
+	struct record history[VMS_MAX][NODES_MAX][SLOTS]; /* of those that are no members */
+
+	pid_t controller;
+	struct plan *plan; /* NULL: no transition is under way */
+	uint64_t transition;
+	bool aborted, progressed;
+	bool given_up; /* on fencing: no transition follows the aborted one */
+	unsigned int failed_fencings;
+};
+
+enum network { RING, REPLICATION, CLIENTS, NETWORKS };
+
+/* A node, or the third machine, which has nothing but a witness. */
 struct node {
 	char name[2];
-	bool up, isolated, cut; /* cut: only its replication link */
-	bool member, clean;	/* as the cluster sees it; clean: it was fenced, or has left */
+	bool up;
+	unsigned int side[NETWORKS];  /* hosts on one side reach each other; the clients are on 0 */
+	struct partition own, *part;  /* the latter is its DC's own; NULL: Pacemaker does not run */
+	struct configuration on_disk; /* which has it late */
+	bool has_seen_all, had_quorum;
 	bool standby, leaving;
-	uint64_t booted_ms, missed_ms;
+	bool no_bmc, unfit, full; /* it cannot be fenced, run a replica, or start an instance */
+	uint64_t booted_ms, saves_ms, resets_ms;
+	struct guard_veto veto[NODES_MAX];
+	uint32_t joins[NODES_MAX];  /* how often its corosync has seen each node join */
 	unsigned int failing_tools; /* so many of the next calls fail */
 	struct file file[FILES_MAX];
 	size_t files;
@@ -96,47 +172,53 @@ struct daemon {
 	pid_t pid; /* 0: there is none */
 	struct instance *peer;
 	struct copy copy;
-	bool preparing, failed, took_over, moved, handed_over, protects, synced, end_wanted;
+	bool preparing, failed, took_over, handed_over, protects, synced, end_wanted;
 	uint64_t link; /* the connection's number; 0: down */
 	uint64_t due_ms, silent_ms, hung_until_ms, off_ms, released_ms;
 	uint64_t look; /* what on_change has last seen */
 	pid_t on_change;
-};
 
-enum slot { LAST, LAST_FAILURE, MONITOR_PROMOTED, MONITOR_UNPROMOTED, SLOTS };
-enum { OP_PENDING = -1, OP_DONE = 0, OP_TIMEOUT = 2 };
+	struct decisions *decisions;
+	struct permit permit;
+	bool alone, moving; /* the epoch engine's ticket: output needs the permit; it is changing */
+	bool activating;
+	const char *resumed_by;
+	uint64_t parted_ms, confirmed_ms, cut_ms;
+	char unfit[96];
 
-/* An lrm_rsc_op. */
-struct record {
-	char operation[16]; /* "": there is none */
-	unsigned int interval_ms;
-	int rc, expected, status;
-	uint64_t call, at_ms;
+	bool asks; /* a command waits for the arbiter */
+	enum arbiter_move asked;
+	char refusal[256];
 };
 
 struct instance {
-	struct vm *vm;
+	struct sim_vm *vm;
 	struct node *node;
 	struct ticket ticket;
+	uint64_t disk; /* the set of the first so many acknowledged writes */
+	bool torn;     /* by a resync */
 	struct daemon d;
 	struct copy kept; /* counts while NAME.kept exists */
 	bool kept_protects;
-	struct record history[SLOTS];
+	struct record history[SLOTS], unlisted;
 	pid_t monitor[SLOTS]; /* the task that repeats it */
 	const char *running;  /* the executor's action; NULL: none */
 	uint64_t idle_ms;     /* for which that has waited for nothing */
-	bool has_old_order;   /* the oracle's */
+	bool slow_monitor;    /* the next one times out */
+	bool is_ordered;      /* the oracle's: the plan that it follows shuts the VM down */
+	unsigned int failed_promotions; /* in a row */
 };
 
-struct vm {
+struct sim_vm {
 	char name[4];
 	struct instance on[NODES_MAX];
-	char cluster_ticket[64];
 	bool disabled, expires; /* target-role and failure-timeout */
 	uint64_t shutdown_ms;	/* that the guest needs; FOREVER: it ignores the button */
 	/* The oracle's. */
-	uint64_t seen, struck_ms;
-	bool lives, may_end;
+	uint64_t seen, written, struck_ms, served_ms;
+	const struct instance *struck;
+	uint64_t promised_ms; /* the primary died then, while its status said "protected" */
+	bool lives, may_lose_writes, was_shut_down;
 };
 
 enum { LOCK_HOOK = LOCK_TAKEOVERS_SHARED + 1, LOCKS };
@@ -168,17 +250,26 @@ struct task {
 struct counts {
 	uint64_t schedules, events, faults, transitions, plans, calls;
 	uint64_t boots, handovers, takeovers, refusals, preserved, shutdowns, fenced, timeouts;
-	uint64_t unlucky; /* a fault took one copy while Pacemaker was removing the other */
+	uint64_t partitions, vetoes, commands, promises;
+
+	/* The oracle's excuses; remus-safety(7) explains them. */
+	uint64_t unlucky, voided, unguarded, veto_over, watchdog, host_shutdown, ordered_loss,
+		no_disks, one_action, unnoticed;
 };
 
 struct world {
 	uint64_t now_ms, random, serial;
 	bool over, calm, quorum_lost;
+	bool gentle;  /* no fault so far is a reason for a guest to stop serving */
+	bool stirred; /* an event may have woken a task */
+	bool witnesses, sbd;
+	uint64_t fencing_ms; /* that a guest may wait for it, even so */
+	uint64_t fault_ms, reforms_ms, fencing_delay_ms;
 	struct node node[NODES_MAX];
-	struct vm vm[VMS_MAX];
+	size_t hosts; /* the nodes, and the third machine */
+	struct sim_vm vm[VMS_MAX];
 	size_t nodes, vms;
 	unsigned int batch_limit, node_limit, sync_ms;
-	uint64_t planned_ms; /* of the transition under way */
 	char violation[512];
 };
 
@@ -187,6 +278,7 @@ struct world {
 extern struct world world;
 extern struct counts *counts;
 extern enum rule broken;
+extern bool verbose;
 
 uint64_t draw(uint64_t low, uint64_t high);
 void tell(const char *fmt, ...) PRINTF(1);
@@ -218,32 +310,93 @@ bool await(struct task *t, bool (*ready)(const void *arg), const void *arg, uint
 bool has_ended(const void *pid);
 void tasks_run(void); /* until world.over; then all are killed */
 
+/* ---- events.c ---- */
+
+/* It waits while the remusd of `i` hangs; `i` may be NULL. */
+void event_in(uint64_t ms, struct instance *i, void (*run)(void *data), void *data);
+bool events_run(uint64_t until_ms); /* true: it has stopped early, for world.stirred */
+void events_end(void);
+
+/* ---- course.c ---- */
+
+void course_begin(void);
+struct instance *guest_of(struct sim_vm *v); /* NULL: none that is current runs */
+struct instance *any_instance(void);	     /* mostly a guest's or its backup's */
+bool all_protected(const void *unused);
+
+/* Longer than the agent waits before it has Pacemaker decide again. */
+#define PATIENCE_MS (400 * SECOND)
+
+static inline size_t pick(size_t below)
+{
+	return draw(0, below - 1);
+}
+
 /* ---- admin.c ---- */
 
-void admin_begin(uint64_t seed);
+void admin_changes(void);
+void admin_shuts_down(struct node *n);
+void admin_undoes(void);
+void admin_cleans_up(void);
+bool admin_obeys_status(struct task *t, struct sim_vm *v); /* false: it names no command */
+void admin_orders(struct task *t);
+
+/* ---- faults.c ---- */
+
+void fault_any(void);
+void fault_gentle(struct task *t);
+void fault_blackout(struct task *t);
+void faults_repair(const struct node *except);
 
 /* ---- oracle.c ---- */
 
+enum cause { BY_CLUSTER, BY_FAULT, BY_FENCING, BY_LATE_FENCING, BY_WATCHDOG, BY_SHUTDOWN };
+
 void oracle_boots(struct instance *i);
-void oracle_sees(struct instance *i); /* the guest's output, without a backup */
-enum cause { BY_CLUSTER, BY_FAULT };
+void oracle_sees(struct instance *i, struct instance *backup); /* a write is acknowledged */
 void oracle_copy_ended(struct instance *i, enum cause cause);
 void oracle_pressed(struct instance *i); /* its power button */
 void oracle_powered_off(struct instance *i);
+void oracle_fault(const struct node *dying); /* before each; NULL: of another kind */
+void oracle_history_erased(const struct instance *i);
+void oracle_promoted(struct instance *i, bool ok);
 void oracle_planned(void);
 void oracle_tick(void);
 
+/* ---- membership.c ---- */
+
+extern struct partition *here;
+
+static inline unsigned int node_bit(const struct node *n)
+{
+	return 1u << (n - world.node);
+}
+
+bool connects(enum network net, const struct node *a, const struct node *b);
+struct partition *largest_partition(void); /* NULL: Pacemaker runs nowhere */
+bool is_member(const struct node *n);
+bool has_quorum(void);
+bool is_heard(const void *node); /* its partition has all its members, so messages pass */
+void node_boot(struct node *n);
+void node_power_off(struct node *n, enum cause cause);
+void node_is_clean(struct node *n);
+void node_leaves(struct node *n); /* Pacemaker ends, then the witness, then the host */
+void membership_tick(void);
+
 /* ---- controller.c ---- */
 
-void controller_begin(void);
-void controller_tick(void);
+void controller_begin(struct node *dc, uint64_t delay_ms);
+void controller_end(struct partition *p);
+void controller_lost(const struct node *n);
 void controller_abort(void);
 void controller_confirm(const struct task *t, bool ok);
 bool controller_is_idle(void);
-bool has_quorum(void);
-bool is_heard(const struct node *n);
-void node_boot(struct node *n);
-void node_power_off(struct node *n, enum cause cause);
+
+/* ---- fencer.c ---- */
+
+#define FENCING_ATTEMPTS 10 /* stonith-max-attempts */
+
+void fencer_run(struct task *t); /* argv: the target */
 
 /* ---- executor.c ---- */
 
@@ -251,15 +404,19 @@ void executor_run(struct task *t); /* argv: the action */
 void executor_fail(struct instance *i);
 /* `operation` NULL: all failures. */
 void executor_cleanup(struct instance *i, const char *operation, unsigned int interval_ms);
+void executor_unlist(struct instance *i); /* its last failure, from the CIB alone */
 void executor_refresh(struct instance *i);
 void executor_forget_failures(struct instance *i, const char *operation, unsigned int interval_ms);
 bool is_failure(const struct record *r);
+const struct record *history_of(const struct instance *i); /* as this partition knows it */
 enum role { STOPPED, UNPROMOTED, PROMOTED } recorded_role(const struct instance *i);
 
 /* ---- cib.c ---- */
 
 void cib_begin(void);
 void cib_end(void);
+void cib_copy(struct configuration *to, const struct configuration *from);
+bool cib_is_disabled(const struct sim_vm *v);
 xmlNode *cib_find(const char *fmt, ...) PRINTF(1); /* by XPath, in the configuration */
 /* The set of name-value pairs with this ID; `value` NULL removes the pair. */
 void cib_set(const char *set, const char *name, const char *value);
@@ -280,7 +437,7 @@ xmlDoc *scheduler_run(const struct text *cib); /* the transition graph */
 
 /* ---- plans.c ---- */
 
-#define SYNAPSES_MAX 256
+#define SYNAPSES_MAX 512
 
 /* Pacemaker's scheduler puts one action into each. */
 struct synapse {
@@ -328,7 +485,50 @@ void remusd_tick(void);
 bool is_hung(const struct instance *i);
 bool is_protected(const struct instance *i);
 bool is_kept(const struct instance *i);
+bool runs(const struct instance *i);
+bool link_works(const struct instance *i);
+const char *remusd_state(const struct instance *i);
+const char *remusd_unfit(const struct instance *i);
+const char *remusd_disks_boot(const struct instance *i);
+bool remusd_may_hand_over(const struct instance *i);
+void remusd_boot(struct instance *i, const struct permit *permit);
+void remusd_activate(struct instance *i, const struct permit *permit, const char *resumed_by);
+void remusd_alone(struct instance *i, const struct permit *permit);
+void remusd_step_down(struct instance *i, const char *why);
+void remusd_leave(struct instance *i); /* it tells the backup that the guest has ended */
+void remusd_power_off(struct instance *i);
+
+/* ---- commands.c ---- */
+
+void remusd_report_change(struct instance *i);
 enum agent_reply remusd_ask(struct task *t, struct instance *i, const json_t *request,
 			    uint64_t timeout_ms, json_t **reply);
+
+/* ---- decisions.c ---- */
+
+void decisions_begin(struct instance *i);
+void decisions_end(struct instance *i);
+void decisions_follow(struct instance *i); /* the model has changed */
+void decisions_parted(struct instance *i, bool left);
+void decisions_ceased(struct instance *i);
+int decisions_ask(struct instance *i, const struct arbiter_request *r, arbiter_done done);
+struct arbiter_request decisions_request(struct instance *i, enum arbiter_move move,
+					 const json_t *args);
+enum arbiter_reach decisions_reach(const struct instance *i);
+uint64_t decisions_look(const struct instance *i); /* it changes with the next one's members */
+void decisions_add_status(const struct instance *i, json_t *status);
+
+/* ---- witnesses.c ---- */
+
+enum witness_disk_state { DISK_WELL, DISK_SLOW, DISK_BROKEN };
+
+void witnesses_begin(void);
+void witnesses_tick(void);
+bool witnesses_grant_alone(const struct instance *i); /* by the latest that any has stored */
+void witness_start(const struct node *host);	      /* unless it runs */
+void witness_kill(const struct node *host);
+void witness_stop(struct task *t, const struct node *host);
+void witness_set_disk(const struct node *host, enum witness_disk_state state);
+json_t *witness_evidence_for(const struct node *asker, const struct node *host); /* or NULL */
 
 #endif

@@ -61,14 +61,22 @@ static enum role role_after(const struct record *r, enum role before)
 	return r->rc == OCF_SUCCESS || before == STOPPED ? UNPROMOTED : before;
 }
 
+const struct record *history_of(const struct instance *i)
+{
+	return is_member(i->node) && i->node->part == here ?
+		       i->history :
+		       here->history[i->vm - world.vm][i->node - world.node];
+}
+
 enum role recorded_role(const struct instance *i)
 {
+	const struct record *history = history_of(i);
 	enum role role = STOPPED;
 
 	for (uint64_t done = 0;;) {
 		const struct record *next = NULL;
 
-		for (const struct record *r = i->history; r < i->history + SLOTS; r++)
+		for (const struct record *r = history; r < history + SLOTS; r++)
 			if (r->operation[0] != '\0' && r->call > done &&
 			    (next == NULL || r->call < next->call))
 				next = r;
@@ -102,8 +110,6 @@ static void count_failure(struct instance *i, const struct record *r)
 
 static void record(struct instance *i, struct record r)
 {
-	if (!is_heard(i->node))
-		return;
 	r.call = ++world.serial;
 	r.at_ms = world.now_ms;
 	if (r.status != OP_PENDING && r.rc != r.expected)
@@ -124,8 +130,7 @@ static void cancel_monitor(struct instance *i, enum slot slot)
 {
 	task_kill(i->monitor[slot]);
 	i->monitor[slot] = 0;
-	if (is_heard(i->node))
-		i->history[slot].operation[0] = '\0';
+	i->history[slot].operation[0] = '\0';
 }
 
 /* ---- actions ---- */
@@ -153,6 +158,10 @@ static bool execute(struct task *t, struct record *r)
 	words_copy(&child->argv, &t->argv);
 	words_copy(&child->env, &t->env);
 	child->wake_ms += draw(1, 20);
+	if (i->slow_monitor && r->interval_ms != 0) {
+		i->slow_monitor = false;
+		child->wake_ms += 60 * SECOND;
+	}
 	child->result = &r->rc;
 	r->status = OP_DONE;
 	i->running = t->argv.word[0];
@@ -167,6 +176,8 @@ static bool execute(struct task *t, struct record *r)
 			violate("slow: the %s of %s on %s times out", r->operation, i->vm->name,
 				t->node->name);
 	}
+	if (!await(t, is_heard, t->node, FOREVER))
+		return false;
 	i->running = NULL;
 	return true;
 }
@@ -191,7 +202,7 @@ static void repeat_monitor(struct task *t, struct record r)
 	for (int before = r.rc; pause_ms(t, r.interval_ms); before = r.rc) {
 		if (!await(t, is_free, t->instance, FOREVER) || !execute(t, &r))
 			return;
-		if (r.rc == before || !is_heard(t->node))
+		if (r.rc == before)
 			continue;
 		tell_result(t, &r);
 		record(t->instance, r);
@@ -230,11 +241,12 @@ static void act(struct task *t, struct record r)
 		return;
 	if (ends)
 		note_refusal(i, &r);
+	if (is(r.operation, "promote"))
+		oracle_promoted(i, r.rc == OCF_SUCCESS);
 	tell_result(t, &r);
 	if (recorded)
 		record(i, r);
-	if (is_heard(t->node))
-		controller_confirm(t, !recorded || is_expected(&r));
+	controller_confirm(t, !recorded || is_expected(&r));
 	if (r.interval_ms != 0)
 		repeat_monitor(t, r);
 }
@@ -288,12 +300,23 @@ static void erase_history(struct task *t)
 {
 	struct instance *i = t->instance;
 
-	if (!await(t, is_free, i, FOREVER) || !is_heard(t->node))
+	if (!await(t, is_free, i, FOREVER))
 		return;
 	tell("%s: %s: the history is erased", t->node->name, i->vm->name);
 	cancel_monitor(i, MONITOR_PROMOTED);
 	cancel_monitor(i, MONITOR_UNPROMOTED);
 	memset(i->history, 0, sizeof(i->history));
+	i->unlisted.operation[0] = '\0';
+	controller_abort();
+}
+
+/* The node's controller remembers the failure, and tells it to the next DC. */
+void executor_unlist(struct instance *i)
+{
+	if (i->node->part != here)
+		return;
+	i->unlisted = i->history[LAST_FAILURE];
+	i->history[LAST_FAILURE].operation[0] = '\0';
 	controller_abort();
 }
 

@@ -131,9 +131,8 @@ static const char *op_find(void *ctx, const char *glob)
 
 static uint64_t op_free_bytes(void *ctx, const char *dir)
 {
-	(void)ctx;
 	(void)dir;
-	return UINT64_MAX;
+	return ((struct task *)ctx)->node->full ? 0 : UINT64_MAX;
 }
 
 static const char *op_scratch(void *ctx)

@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * oracle.c - what must hold at every moment.  admin.c judges the end of a schedule.
+ * oracle.c - what must hold at every moment.  course.c judges the end of a schedule.
  *
  *  - The last current copy of a VM ends only by a fault or by an order, and no guest boots while
  *    such a copy exists.  A copy is current if it has all that clients have seen.
  *  - Clients see only a current guest.  That excludes a second guest and a stale replica alike.
+ *  - A guest that clients see has every acknowledged write on its disks.
+ *  - The death of a primary whose status says "protected" is survived.
+ *  - Under gentle faults the guest keeps serving.
  *  - Without a fault, a stop or demotion waits only while a guest shuts down.
  */
 #include "cluster_world.h"
 
 /* A fault is known to the cluster after this time at the latest. */
-#define NOTICE_MS (5 * SECOND)
+#define NOTICE_MS (8 * SECOND)
+#define SILENCE_MS (15 * SECOND)
 #define IDLE_MS (10 * SECOND)
 
 static bool is_ending(const struct instance *i)
@@ -20,18 +24,18 @@ static bool is_ending(const struct instance *i)
 
 static bool may_end(const struct instance *i)
 {
-	return i->vm->may_end || i->node->leaving || (i->has_old_order && is_ending(i));
+	return i->vm->disabled || i->is_ordered;
 }
 
 static bool is_current(const struct instance *i, const struct copy *c)
 {
-	if (c->kind == REPLICA &&
+	if (c->kind == REPLICA && !i->d.activating &&
 	    (i->ticket.state != TICKET_PROTECTED || !is(i->ticket.backup, i->node->name)))
 		return false;
 	return c->kind != NO_COPY && c->seen == i->vm->seen;
 }
 
-static const struct instance *find_copy(struct vm *v)
+static const struct instance *find_copy(struct sim_vm *v)
 {
 	EACH_INSTANCE(i, v)
 		if (is_current(i, &i->d.copy) || (is_kept(i) && is_current(i, &i->kept)))
@@ -43,44 +47,122 @@ void oracle_boots(struct instance *i)
 {
 	const struct instance *other = find_copy(i->vm);
 
-	if (other != NULL && i->vm->lives && !i->vm->may_end)
+	if (other != NULL && i->vm->lives && !may_end(other))
 		violate("ended: %s boots on %s, although %s has a copy", i->vm->name, i->node->name,
 			other->node->name);
 	i->d.copy.seen = ++i->vm->seen;
 }
 
-void oracle_sees(struct instance *i)
+void oracle_sees(struct instance *i, struct instance *backup)
 {
-	if (i->d.copy.seen != i->vm->seen)
-		violate("twice: clients see %s on %s, although it has gone on elsewhere",
-			i->vm->name, i->node->name);
-	i->d.copy.seen = ++i->vm->seen;
-	i->vm->lives = true;
+	struct sim_vm *v = i->vm;
+
+	if (v->may_lose_writes && i->disk != v->written)
+		counts->ordered_loss++;
+	else if (i->d.copy.seen != v->seen)
+		violate("twice: clients see %s on %s, although it has gone on elsewhere", v->name,
+			i->node->name);
+	else if (i->disk != v->written)
+		violate("lost: %s serves on %s without acknowledged writes", v->name,
+			i->node->name);
+	i->d.copy.seen = ++v->seen;
+	i->disk = ++v->written;
+	if (backup != NULL) {
+		backup->d.copy.seen = v->seen;
+		backup->disk = v->written;
+	}
+	v->lives = true;
+	v->may_lose_writes = false;
+	v->served_ms = world.now_ms;
+	v->promised_ms = 0;
+}
+
+/* The count of what excuses the end of the last copy; NULL: nothing does. */
+static uint64_t *excuse(const struct instance *i, enum cause cause)
+{
+	if (cause == BY_WATCHDOG)
+		return &counts->watchdog;
+	if (world.gentle)
+		return NULL;
+	if (cause == BY_LATE_FENCING)
+		return &counts->veto_over;
+	if (cause == BY_FENCING && !world.witnesses)
+		return &counts->unguarded;
+	if (i->node->leaving)
+		return &counts->host_shutdown;
+	/* The cluster has counted on the copy that a fault took. */
+	if (i->vm->struck_ms != 0 && world.now_ms <= i->vm->struck_ms + NOTICE_MS)
+		return &counts->unlucky;
+	return NULL;
 }
 
 void oracle_copy_ended(struct instance *i, enum cause cause)
 {
-	struct vm *v = i->vm;
+	struct sim_vm *v = i->vm;
+	uint64_t *count;
 
-	if (cause == BY_FAULT)
+	if (cause == BY_FAULT || cause == BY_WATCHDOG || cause == BY_LATE_FENCING) {
 		v->struck_ms = world.now_ms;
+		v->struck = i;
+	}
 	if (!v->lives || find_copy(v) != NULL)
 		return;
 	v->lives = false;
 	tell("%s has no copy any more", v->name);
-	if (cause == BY_FAULT || may_end(i))
+	if (cause == BY_FAULT || may_end(i) || world.over)
 		return;
-	/* Pacemaker has planned with the copy that the fault took. */
-	if (v->struck_ms != 0 && world.planned_ms <= v->struck_ms + NOTICE_MS &&
-	    world.now_ms <= v->struck_ms + 2 * NOTICE_MS)
-		counts->unlucky++;
+	count = excuse(i, cause);
+	if (count != NULL)
+		++*count;
+	else if (cause == BY_FENCING)
+		violate("fenced: the last copy of %s is switched off on %s", v->name,
+			i->node->name);
 	else
 		violate("ended: the last copy of %s is gone from %s", v->name, i->node->name);
 }
 
+/* A later fault releases the promise.  So does one that the status cannot show yet. */
+void oracle_fault(const struct node *dying)
+{
+	EACH_VM(v) {
+		const struct instance *i = dying != NULL ? instance_of(v->name, dying) : NULL;
+
+		v->promised_ms = 0;
+		if (i == NULL || !world.witnesses || !is(remusd_state(i), "protected") ||
+		    is_hung(i) || may_end(i) || i->d.off_ms != 0)
+			continue;
+		if (world.fault_ms != 0 && world.now_ms < world.fault_ms + NOTICE_MS) {
+			counts->unnoticed++;
+		} else {
+			counts->promises++;
+			v->promised_ms = world.now_ms;
+		}
+	}
+	world.fault_ms = world.now_ms;
+}
+
+void oracle_history_erased(const struct instance *i)
+{
+	const char *failed = i->history[LAST_FAILURE].operation;
+
+	if (runs(i) && is_failure(&i->history[LAST_FAILURE]) && world.gentle &&
+	    !is(failed, "demote") && !is(failed, "stop"))
+		violate("erased: the history of %s on %s, where it runs", i->vm->name,
+			i->node->name);
+}
+
+void oracle_promoted(struct instance *i, bool ok)
+{
+	i->failed_promotions = ok ? 0 : i->failed_promotions + 1;
+	if (i->failed_promotions > 5 && world.witnesses)
+		violate("two authorities: Pacemaker keeps promoting %s on %s in vain", i->vm->name,
+			i->node->name);
+}
+
 void oracle_pressed(struct instance *i)
 {
-	if (!may_end(i))
+	i->vm->was_shut_down = true;
+	if (!may_end(i) && !i->node->leaving)
 		violate("ended: %s is shut down on %s without an order", i->vm->name,
 			i->node->name);
 }
@@ -95,15 +177,16 @@ void oracle_powered_off(struct instance *i)
  * while it carries the order out cannot learn of that. */
 void oracle_planned(void)
 {
-	world.planned_ms = world.now_ms;
 	EACH_VM(v) {
+		bool disabled = cib_is_disabled(v);
+
 		EACH_INSTANCE(i, v)
-			i->has_old_order = i->node->isolated && is_ending(i) && may_end(i);
-		v->may_end = v->disabled;
+			if (is_member(i->node))
+				i->is_ordered = disabled || (i->is_ordered && is_ending(i));
 	}
 }
 
-static void watch_stops(struct vm *v)
+static void watch_stops(struct sim_vm *v)
 {
 	bool shuts_down = false;
 
@@ -118,8 +201,29 @@ static void watch_stops(struct vm *v)
 	}
 }
 
+static void watch_service(const struct sim_vm *v)
+{
+	if (v->promised_ms != 0 && world.now_ms > v->promised_ms + SILENCE_MS)
+		violate("unprotected: %s has not survived its primary", v->name);
+	if (world.gentle && v->lives && world.now_ms > v->served_ms + SILENCE_MS + world.fencing_ms)
+		violate("silent: %s could serve, and does not", v->name);
+}
+
+/* The ticket's holder has died before clients saw anything of it, which no other node can know. */
+static void watch_ticket(struct sim_vm *v)
+{
+	if (v->lives && v->struck != NULL && world.now_ms <= v->struck_ms + TICK_MS &&
+	    !is_kept(v->struck) && witnesses_grant_alone(v->struck)) {
+		counts->voided++;
+		v->lives = false;
+	}
+}
+
 void oracle_tick(void)
 {
-	EACH_VM(v)
+	EACH_VM(v) {
 		watch_stops(v);
+		watch_ticket(v);
+		watch_service(v);
+	}
 }

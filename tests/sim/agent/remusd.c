@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * remusd.c - a model of remusd with the arbiter `operator`, without disks.  It follows
- * src/vm/vm_commands.c, src/epoch/handshake.c and the two sides' status.  It has no epochs: a
+ * remusd.c - a model of remusd with replicated disks.  It follows
+ * src/epoch/handshake.c and the two sides' status.  It has no epochs: a
  * replica is complete or not, and has what clients have seen or not.
  *
  *	connected -> the backup has a replica, the primary moves its ticket -> the backup notes it
@@ -11,12 +11,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "arbiter.h"
 #include "cluster_world.h"
+#include "unfit_line.h"
 
-#define LINK_TIMEOUT_MS (2 * SECOND)
-#define SHUTDOWN_TIMEOUT_MS (5 * SECOND) /* of a guest that ignores the button */
-#define BUTTON_AGAIN_MS (20 * SECOND)
+/* With witnesses, a host that does not acknowledge is lost within a tick. */
+#define LINK_TIMEOUT_MS 1600
 
 bool is_hung(const struct instance *i)
 {
@@ -28,7 +27,7 @@ bool is_kept(const struct instance *i)
 	return i->kept.kind != NO_COPY && file_read(i->node, state_path(i, "kept")) != NULL;
 }
 
-static bool runs(const struct instance *i)
+bool runs(const struct instance *i)
 {
 	return i->d.copy.kind == GUEST;
 }
@@ -43,17 +42,22 @@ bool is_protected(const struct instance *i)
 	return runs(i) && i->d.link != 0 && i->d.synced;
 }
 
-static bool move_ticket(struct instance *i, enum arbiter_move move, struct ticket told)
+static void on_noted(void *instance, int rc, const struct permit *permit, const char *why)
 {
-	const struct arbiter_request r = { .move = move, .peer_is_dead = true, .told = told };
-	struct ticket next;
-	char why[256];
+	(void)instance;
+	(void)permit;
+	if (rc < 0)
+		die("a backup cannot note a ticket: %s", why);
+}
 
-	if (ticket_move(&i->ticket, &r, i->node->name, i->d.peer->node->name, &next, why,
-			sizeof(why)) < 0)
-		return false;
-	i->ticket = next;
-	return true;
+static bool note_ticket(struct instance *i, struct ticket told)
+{
+	const struct arbiter_request r = { .move = ARBITER_NOTE, .told = told };
+	struct ticket next;
+
+	return ticket_move(&i->ticket, &r, i->node->name, i->d.peer->node->name, &next, NULL, 0) ==
+		       0 &&
+	       decisions_ask(i, &r, on_noted) == 0;
 }
 
 static void say(const struct instance *i, const char *what)
@@ -69,33 +73,48 @@ static void say(const struct instance *i, const char *what)
 
 static bool reaches(const struct instance *i)
 {
-	const struct node *a = i->node, *b = i->d.peer->node;
+	return connects(REPLICATION, i->node, i->d.peer->node);
+}
 
-	return a->up && b->up && !a->isolated && !b->isolated && !a->cut && !b->cut;
+static void lose_link(struct instance *i, bool left)
+{
+	i->d.link = 0;
+	i->d.parted_ms = now_boot_ms();
+	decisions_follow(i);
+	decisions_parted(i, left);
 }
 
 /* The peer's kernel notices at once, if the network lets it. */
-static void hang_up(struct instance *i)
+static void hang_up(struct instance *i, bool left)
 {
-	if (i->d.link != 0 && i->d.peer->d.link == i->d.link && reaches(i))
-		i->d.peer->d.link = 0;
+	if (link_works(i))
+		lose_link(i->d.peer, left);
 	i->d.link = 0;
+}
+
+void remusd_leave(struct instance *i)
+{
+	if (runs(i) && link_works(i))
+		i->d.peer->d.copy.kind = NO_COPY;
+	hang_up(i, true);
 }
 
 static void lose_copy(struct instance *i, enum cause cause)
 {
-	hang_up(i);
+	hang_up(i, i->d.link != 0 && i->d.peer->d.handed_over);
 	i->d.copy.kind = NO_COPY;
-	i->d.protects = i->d.end_wanted = i->d.handed_over = false;
+	i->d.protects = i->d.end_wanted = i->d.handed_over = i->d.activating = i->d.moving = false;
 	i->d.off_ms = 0;
 	oracle_copy_ended(i, cause);
 }
 
-static void step_down(struct instance *i, const char *why)
+void remusd_step_down(struct instance *i, const char *why)
 {
 	say(i, why);
 	lose_copy(i, BY_CLUSTER);
 	i->d.failed = false;
+	decisions_follow(i);
+	decisions_ceased(i);
 }
 
 static void accept_link(struct instance *p, struct instance *b)
@@ -103,8 +122,9 @@ static void accept_link(struct instance *p, struct instance *b)
 	bool resumes = !is_alone(p) && b->d.copy.kind == REPLICA &&
 		       b->d.copy.seen == p->d.copy.seen;
 
-	if (is_alone(p) && !move_ticket(b, ARBITER_NOTE, p->ticket))
+	if (is_alone(p) && !note_ticket(b, p->ticket))
 		return;
+	b->torn |= b->disk != p->disk;
 	p->d.link = b->d.link = ++world.serial;
 	p->d.silent_ms = b->d.silent_ms = 0;
 	p->d.synced = b->d.handed_over = false;
@@ -121,30 +141,51 @@ static void connect_to_peer(struct instance *p)
 	struct instance *b = p->d.peer;
 	int newer = ticket_cmp(&b->ticket, &p->ticket);
 
-	if (!reaches(p) || b->d.pid == 0 || is_hung(b) || b->d.peer != p)
+	if (!reaches(p) || b->d.pid == 0 || is_hung(b) || b->d.peer != p || p->d.moving)
 		return;
 	if (newer > 0 && (runs(b) || b->ticket.state != TICKET_NONE || !is_alone(p)))
-		step_down(p, "superseded");
+		remusd_step_down(p, "superseded");
 	else if (newer < 0 && runs(b))
-		step_down(b, "superseded");
-	else if (newer <= 0 && !runs(b) && !b->d.preparing && !b->d.failed)
+		remusd_step_down(b, "superseded");
+	else if (newer <= 0 && !runs(b) && !b->d.preparing && !b->d.failed && !b->d.activating)
 		accept_link(p, b);
+}
+
+static void on_protected(void *instance, int rc, const struct permit *permit, const char *why)
+{
+	struct instance *p = instance;
+
+	if (!p->d.moving)
+		return;
+	p->d.moving = false;
+	if (rc == 0)
+		return;
+	say(p, why);
+	remusd_alone(p, permit != NULL ? permit : &(struct permit){ 0 });
 }
 
 static void advance_sync(struct instance *p)
 {
+	const struct arbiter_request r = { .move = ARBITER_PROTECTED };
 	struct instance *b = p->d.peer;
 
 	b->d.copy = (struct copy){ REPLICA, p->d.copy.seen };
-	if (is_alone(p)) {
-		move_ticket(p, ARBITER_PROTECTED, p->ticket);
-	} else if (move_ticket(b, ARBITER_NOTE, p->ticket)) {
+	b->disk = p->disk;
+	b->torn = false;
+	if (p->d.alone) {
+		p->d.moving = decisions_ask(p, &r, on_protected) == 0;
+		p->d.alone = !p->d.moving;
+	} else if (p->d.moving) {
+		return;
+	} else if (!ticket_equal(&b->ticket, &p->ticket)) {
+		(void)note_ticket(b, p->ticket); /* or in the next tick */
+	} else {
 		p->d.synced = true;
 		say(p, "protected");
 	}
 }
 
-static bool link_works(const struct instance *i)
+bool link_works(const struct instance *i)
 {
 	return i->d.link != 0 && i->d.peer->d.link == i->d.link && reaches(i) &&
 	       !is_hung(i->d.peer);
@@ -161,11 +202,11 @@ static void tend_link(struct instance *i)
 		d->silent_ms = 0;
 		if (runs(i) && !d->synced && world.now_ms >= d->due_ms)
 			advance_sync(i);
-	} else if ((d->silent_ms += TICK_MS) >= LINK_TIMEOUT_MS) {
+	} else if ((d->silent_ms += TICK_MS) >= LINK_TIMEOUT_MS ||
+		   (reaches(i) && d->peer->d.link != d->link) ||
+		   (world.witnesses && !is_hung(d->peer))) {
 		say(i, "the link is lost");
-		if (broken == NO_PROOF && runs(i))
-			move_ticket(i, ARBITER_ALONE, i->ticket);
-		hang_up(i);
+		lose_link(i, false);
 	}
 }
 
@@ -190,6 +231,7 @@ int remusd_start(struct instance *i, const char *config, struct text *out)
 	i->d.pid = (pid_t)(1000 + ++world.serial);
 	file_remove(i->node, state_path(i, "again"));
 	say(i, peer);
+	decisions_begin(i);
 	return 0;
 }
 
@@ -198,6 +240,9 @@ void remusd_end(struct instance *i, enum cause cause)
 	if (i->d.pid != 0)
 		say(i, "ends");
 	lose_copy(i, cause);
+	if (i->d.pid != 0)
+		decisions_end(i);
+	i->d.failed = i->d.asks = false;
 	i->d.pid = 0;
 	i->d.hung_until_ms = 0;
 }
@@ -209,71 +254,168 @@ static void finish_preparing(struct instance *i)
 		return;
 	i->d.copy = i->kept;
 	i->d.protects = i->kept_protects;
+	i->d.alone = is_alone(i);
 	i->kept.kind = NO_COPY;
 	file_remove(i->node, state_path(i, "kept"));
 	say(i, "has restored what was preserved");
 }
 
+static void run_guest(struct instance *i, const char *how)
+{
+	hang_up(i, false);
+	i->d.copy.kind = GUEST;
+	i->d.alone = true;
+	i->d.preparing = i->d.failed = i->d.handed_over = i->d.activating = false;
+	say(i, how);
+	decisions_follow(i);
+}
+
+void remusd_boot(struct instance *i, const struct permit *permit)
+{
+	oracle_boots(i);
+	counts->boots++;
+	file_remove(i->node, state_path(i, "kept"));
+	i->d.took_over = false;
+	i->d.resumed_by = NULL;
+	i->d.permit = *permit;
+	run_guest(i, "boots");
+}
+
+/* On an unfit node the guest waits for the repair. */
+void remusd_activate(struct instance *i, const struct permit *permit, const char *resumed_by)
+{
+	*(i->d.handed_over ? &counts->handovers : &counts->takeovers) += 1;
+	hang_up(i, false);
+	i->d.took_over = i->d.activating = true;
+	i->d.protects = world.witnesses;
+	i->d.resumed_by = resumed_by;
+	i->d.permit = *permit;
+	decisions_follow(i);
+	if (!i->node->unfit)
+		run_guest(i, "takes over");
+}
+
+void remusd_alone(struct instance *i, const struct permit *permit)
+{
+	if (!i->d.alone)
+		hang_up(i, false);
+	i->d.alone = true;
+	i->d.permit = *permit;
+	say(i, "goes on alone");
+}
+
 /* Without a request that waits for it, that is the guest's own doing. */
-static void power_off(struct instance *i)
+void remusd_power_off(struct instance *i)
 {
 	bool wanted = i->d.end_wanted;
 
 	counts->shutdowns++;
 	oracle_powered_off(i);
-	if (wanted)
-		move_ticket(i, ARBITER_ENDED, i->ticket);
-	step_down(i, "the guest is off");
+	remusd_leave(i);
+	remusd_step_down(i, "the guest is off");
 	i->d.failed = !wanted;
 }
 
-static const char *state_of(const struct instance *i)
+/* ---- how it is ---- */
+
+const char *remusd_unfit(const struct instance *i)
+{
+	return runs(i) && i->d.link != 0 ? i->d.peer->d.unfit : i->d.unfit;
+}
+
+bool remusd_may_hand_over(const struct instance *i)
+{
+	return is_protected(i) && !unfit_for_switchover(remusd_unfit(i));
+}
+
+const char *remusd_state(const struct instance *i)
 {
 	if (i->d.failed)
 		return "failed";
 	if (!runs(i))
 		return i->d.copy.kind == REPLICA ? "standby" : "syncing";
-	if (is_protected(i))
+	if (is_protected(i) && remusd_unfit(i)[0] == '\0')
 		return "protected";
-	if (!is_alone(i) || i->d.link != 0)
+	if (!i->d.alone || i->d.link != 0)
 		return "syncing";
 	return i->d.took_over ? "active" : "alone";
 }
 
-/* At most one runs (on_change.h). */
-static void report_change(struct instance *i)
+/* As boot_choose(): only a peer that responds can show that these disks are older. */
+const char *remusd_disks_boot(const struct instance *i)
 {
-	const char *state = state_of(i);
-	uint64_t look = i->ticket.generation << 32 | (uint64_t)i->ticket.state << 24 |
-			(uint64_t)state[0] << 16 | (uint64_t)state[1] << 8 | runs(i) << 1 |
-			(i->d.link != 0);
-	struct task *t;
+	const struct instance *peer = i->d.peer;
 
-	if (i->d.look == 0)
-		i->d.look = look;
-	if (look == i->d.look || !has_ended(&i->d.on_change))
+	if (runs(i))
+		return "";
+	if (i->torn || (i->disk == 0 && i->node != world.node && i->ticket.generation == 0))
+		return "no";
+	if (!reaches(i) || peer->d.pid == 0 || peer->d.peer != i || peer->disk == i->disk)
+		return "yes";
+	return peer->disk > i->disk && !peer->torn ? "no" : "only-here";
+}
+
+/* As vm_check_fitness(). */
+static const char *failed_check(const struct instance *i)
+{
+	enum arbiter_reach reach = REACH_ENOUGH;
+
+	if (runs(i))
+		return NULL;
+	if (i->node->unfit)
+		return "a takeover would fail";
+	if (i->d.cut_ms >= SECOND)
+		return "network: no carrier";
+	if (i->d.link != 0 || i->d.copy.kind == NO_COPY)
+		reach = decisions_reach(i);
+	if (reach == REACH_SILENT)
+		return "witnesses: no majority of them responds";
+	return reach == REACH_NEEDS_PEER ? UNFIT_FOR_FAILOVER "too few witnesses" : NULL;
+}
+
+static void check_fitness(struct instance *i)
+{
+	const char *why = failed_check(i);
+
+	i->d.unfit[0] = '\0';
+	if (why != NULL)
+		snprintf(i->d.unfit, sizeof(i->d.unfit), "%.1s: %s", i->node->name, why);
+}
+
+/* ---- time ---- */
+
+static void release_output(struct instance *i)
+{
+	struct daemon *d = &i->d;
+	bool acknowledged = is_protected(i) && link_works(i);
+
+	if (acknowledged)
+		d->confirmed_ms = now_boot_ms();
+	else if (runs(i) && broken != NO_PROOF &&
+		 !(d->alone && permit_live(&d->permit, now_boot_ns())))
 		return;
-	i->d.look = look;
-	t = task_new(hook_run, i->node, i);
-	words_add(&t->argv, "%s", state_path(i, "hook"));
-	words_add(&t->argv, "changed");
-	i->d.on_change = t->pid;
+	d->released_ms = world.now_ms;
+	if (runs(i) && i->node->side[CLIENTS] == 0)
+		oracle_sees(i, acknowledged ? d->peer : NULL);
 }
 
 static void tick(struct instance *i)
 {
 	struct daemon *d = &i->d;
 
+	d->cut_ms = i->node->side[CLIENTS] == 0 ? 0 : d->cut_ms + TICK_MS;
 	if (d->preparing && world.now_ms >= d->due_ms)
 		finish_preparing(i);
+	if (d->activating && !i->node->unfit)
+		run_guest(i, "takes over");
 	if (d->off_ms != 0 && world.now_ms >= d->off_ms)
-		power_off(i);
-	if (runs(i) && is_alone(i))
-		oracle_sees(i);
+		remusd_power_off(i);
+	if (world.now_ms % SECOND == 0)
+		check_fitness(i);
+	release_output(i);
 	tend_link(i);
-	if (!runs(i) || is_alone(i) || is_protected(i))
-		d->released_ms = world.now_ms;
-	report_change(i);
+	decisions_follow(i);
+	remusd_report_change(i);
 }
 
 void remusd_tick(void)
@@ -282,228 +424,4 @@ void remusd_tick(void)
 		EACH_INSTANCE(i, v)
 			if (i->d.pid != 0 && !is_hung(i))
 				tick(i);
-}
-
-/* ---- commands; each returns why it is refused, or NULL ---- */
-
-struct request {
-	struct task *task;
-	struct instance *i;
-	const json_t *json;
-	uint64_t timeout_ms;
-	bool late, forced;
-};
-
-static void run_guest(struct instance *i, const char *how)
-{
-	hang_up(i);
-	i->d.copy.kind = GUEST;
-	i->d.preparing = i->d.failed = i->d.handed_over = i->d.moved = false;
-	say(i, how);
-	oracle_sees(i);
-}
-
-static const char *start(struct request *r)
-{
-	struct ticket above = { 0 };
-	struct instance *i = r->i;
-
-	if (runs(i))
-		return NULL;
-	above.generation =
-		(uint64_t)json_integer_value(json_object_get(r->json, "generation_above"));
-	move_ticket(i, ARBITER_COLD_BOOT, above);
-	oracle_boots(i);
-	counts->boots++;
-	file_remove(i->node, state_path(i, "kept"));
-	i->d.took_over = false;
-	run_guest(i, "boots");
-	return NULL;
-}
-
-static const char *activate(struct request *r)
-{
-	struct instance *i = r->i;
-
-	if (runs(i))
-		return NULL;
-	if (i->d.copy.kind != REPLICA || !move_ticket(i, ARBITER_ACTIVATE, i->ticket))
-		return "there is no current epoch";
-	*(i->d.handed_over ? &counts->handovers : &counts->takeovers) += 1;
-	i->d.took_over = true;
-	run_guest(i, "takes over");
-	return NULL;
-}
-
-static const char *alone(struct request *r)
-{
-	if (!runs(r->i) || r->i->d.link != 0 || !move_ticket(r->i, ARBITER_ALONE, r->i->ticket))
-		return "no guest is here, or its backup is connected";
-	say(r->i, "goes on alone");
-	oracle_sees(r->i);
-	return NULL;
-}
-
-static const char *protect(struct request *r)
-{
-	r->i->d.protects |= runs(r->i);
-	return runs(r->i) ? NULL : "no guest is here";
-}
-
-static const char *set(struct request *r)
-{
-	struct node *n = node_named(json_string_value(json_object_get(r->json, "peer")));
-	struct instance *i = r->i;
-
-	if (n != i->d.peer->node && (!runs(i) || i->d.link != 0 || !is_alone(i)))
-		return "the peer may still take over";
-	i->d.peer = instance_of(i->vm->name, n);
-	return NULL;
-}
-
-static bool is_off(const void *instance)
-{
-	return !runs(instance);
-}
-
-/* Until the guest is off, or the request's time is over, or remusd's. */
-static const char *shut_down(struct request *r)
-{
-	struct instance *i = r->i;
-	uint64_t limit_ms = i->vm->shutdown_ms == FOREVER ? SHUTDOWN_TIMEOUT_MS : BUTTON_AGAIN_MS;
-	pid_t pid = i->d.pid;
-
-	if (!runs(i))
-		return "no guest is here";
-	oracle_pressed(i);
-	if (i->d.off_ms == 0)
-		i->d.off_ms = world.now_ms + i->vm->shutdown_ms;
-	i->d.end_wanted = true;
-	if (await(r->task, is_off, i, min_u64(limit_ms, r->timeout_ms)) || r->task->killed) {
-		r->late = i->d.pid != pid;
-		return NULL;
-	}
-	r->late = r->timeout_ms < limit_ms || is_hung(i);
-	i->d.end_wanted = r->late;
-	return "the guest keeps running";
-}
-
-static const char *hand_over(struct request *r)
-{
-	struct instance *i = r->i;
-
-	if (!is_protected(i))
-		return "not protected: a switchover would lose the guest";
-	if (!link_works(i)) {
-		r->late = !pause_ms(r->task, LINK_TIMEOUT_MS + TICK_MS);
-		return "the backup was lost";
-	}
-	i->d.peer->d.handed_over = true;
-	step_down(i, "has handed over");
-	return NULL;
-}
-
-static const char *move(struct request *r)
-{
-	struct request there = { .i = r->i->d.peer };
-	const char *why = runs(r->i) ? hand_over(r) : "no guest is here";
-
-	if (why == NULL)
-		why = draw(0, 9) == 0 ? "the peer cannot be notified" : activate(&there);
-	there.i->d.moved |= why == NULL;
-	return why;
-}
-
-static const char *demote(struct request *r)
-{
-	if (r->i->d.failed)
-		r->i->d.failed = false;
-	if (!runs(r->i))
-		return NULL;
-	if (!json_is_true(json_object_get(r->json, "end")))
-		return hand_over(r);
-	r->forced = shut_down(r) != NULL && !r->late;
-	r->i->d.end_wanted |= r->forced;
-	if (r->forced)
-		power_off(r->i);
-	return NULL;
-}
-
-static const char *stop(struct request *r)
-{
-	if (runs(r->i))
-		move_ticket(r->i, ARBITER_ENDED, r->i->ticket);
-	remusd_end(r->i, BY_CLUSTER);
-	return NULL;
-}
-
-static const char *keep(struct request *r)
-{
-	struct instance *i = r->i;
-
-	if (i->d.copy.kind != NO_COPY) {
-		i->kept = i->d.copy;
-		i->kept_protects = i->d.protects;
-		counts->preserved++;
-	}
-	file_write(i->node, state_path(i, i->d.copy.kind != NO_COPY ? "kept" : "again"), "");
-	remusd_end(i, BY_CLUSTER);
-	return NULL;
-}
-
-static json_t *status_of(struct instance *i)
-{
-	char ticket[TICKET_STR_MAX];
-
-	/* The one that has asked must learn of the next change, also of a change back. */
-	report_change(i);
-	return must(json_pack(
-		"{s:b, s:s, s:s, s:b, s:I, s:s, s:s, s:s, s:s, s:b, s:I, s:b, s:s}", "ok", 1,
-		"role", runs(i) || i->d.failed ? "primary" : "backup", "state", state_of(i),
-		"link_up", i->d.link != 0, "generation", (json_int_t)i->ticket.generation, "ticket",
-		ticket_to_str(&i->ticket, ticket, sizeof(ticket)), "peer", i->d.peer->node->name,
-		"witnesses", "none", "disks", "none", "handed_over", i->d.handed_over,
-		"output_held_ms", (json_int_t)(runs(i) ? world.now_ms - i->d.released_ms : 0),
-		"peer_resumes", is_protected(i), "resumed_by",
-		runs(i) && i->d.moved ? "move" : ""));
-}
-
-static bool is_awake(const void *instance)
-{
-	return !is_hung(instance);
-}
-
-enum agent_reply remusd_ask(struct task *t, struct instance *i, const json_t *request,
-			    uint64_t timeout_ms, json_t **reply)
-{
-	static const struct {
-		const char *name;
-		const char *(*run)(struct request *r);
-	} commands[] = {
-		{ "start", start }, { "activate", activate },  { "alone", alone },
-		{ "set", set },	    { "protect", protect },    { "demote", demote },
-		{ "stop", stop },   { "shutdown", shut_down }, { "keep", keep },
-		{ "move", move },
-	};
-	const char *cmd = json_string_value(json_object_get(request, "cmd")), *why;
-	struct request r = { t, i, request, timeout_ms, false, false };
-	size_t k = 0;
-
-	if (!pause_ms(t, draw(1, is(cmd, "status") ? 5 : 150)) || i->d.pid == 0)
-		return REPLY_NONE;
-	if (!await(t, is_awake, i, timeout_ms) || i->d.pid == 0)
-		return REPLY_LATE;
-	if (is(cmd, "status")) {
-		*reply = status_of(i);
-		return REPLY_DONE;
-	}
-	while (!is(cmd, commands[k].name))
-		if (++k == ARRAY_LEN(commands))
-			die("the command %s is not played", cmd);
-	why = commands[k].run(&r);
-	if (r.late || t->killed)
-		return REPLY_LATE;
-	*reply = must(
-		json_pack("{s:b, s:s*, s:b}", "ok", why == NULL, "error", why, "forced", r.forced));
-	return REPLY_DONE;
 }

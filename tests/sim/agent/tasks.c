@@ -52,7 +52,7 @@ struct task *task_new(void (*run)(struct task *t), struct node *n, struct instan
 	t->run = run;
 	t->node = n;
 	t->instance = i;
-	t->killed = n != NULL && !n->up;
+	t->killed = n != NULL && n->part == NULL;
 	t->wake_ms = world.now_ms;
 	t->late_ms = t->transition = 0;
 	t->ready = NULL;
@@ -118,6 +118,11 @@ bool pause_ms(struct task *t, uint64_t ms)
 	return await(t, NULL, NULL, ms);
 }
 
+static void enter_partition(const struct task *t)
+{
+	here = t->node != NULL ? t->node->part : largest_partition();
+}
+
 /* A task that can go on now, or else the one that wakes first. */
 static struct task *choose(void)
 {
@@ -127,6 +132,7 @@ static struct task *choose(void)
 		if (t->pid == 0)
 			continue;
 		t->killed |= world.over;
+		enter_partition(t);
 		if (t->killed || (t->ready != NULL && t->ready(t->arg)))
 			t->wake_ms = world.now_ms;
 		if (first == NULL || t->wake_ms < first->wake_ms)
@@ -140,15 +146,19 @@ void tasks_run(void)
 	uint64_t tick_ms = 0;
 
 	while ((current = choose()) != NULL) {
+		if (!world.over && events_run(min_u64(current->wake_ms, tick_ms)))
+			continue;
 		if (current->wake_ms > tick_ms) {
 			world.now_ms = tick_ms;
 			tick_ms += TICK_MS;
+			witnesses_tick();
 			remusd_tick();
-			controller_tick();
+			membership_tick();
 			oracle_tick();
 			continue;
 		}
 		world.now_ms = current->wake_ms;
+		enter_partition(current);
 		if (swapcontext(&loop, &current->context) < 0)
 			die("swapcontext() fails");
 	}

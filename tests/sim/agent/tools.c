@@ -12,7 +12,6 @@
 /* crm_exit_t */
 #define EX_DISCONNECT 102
 #define EX_NOSUCH 105
-#define EX_TIMEOUT 124
 
 /* crm_resource waits so long for a node that does not answer. */
 #define MESSAGE_TIMEOUT_MS (60 * SECOND)
@@ -60,7 +59,7 @@ static int attrd_updater(const struct call *c)
 		return 0;
 	if (has(c, "-Q")) {
 		EACH_NODE(each)
-			if (attribute_get(each, name) != NULL)
+			if (is_member(each) && attribute_get(each, name) != NULL)
 				add(c->out, "name=\"%s\" host=\"%s\" value=\"%s\"\n", name,
 				    each->name, attribute_get(each, name));
 		return c->out->length > 0 ? 0 : EX_NOSUCH;
@@ -69,26 +68,59 @@ static int attrd_updater(const struct call *c)
 		news = value(c, has(c, "-B") ? "-B" : "-U");
 	if (news == NULL && !has(c, "-D"))
 		unknown(c);
-	attribute_set(n, name, news, has(c, "--private"));
+	if (is_member(n))
+		attribute_set(n, name, news, has(c, "--private"));
 	return 0;
 }
 
 static int crm_attribute(const struct call *c)
 {
 	const char *news = value(c, "--update");
-	struct vm *v = c->task->instance->vm;
-	char name[16];
+	struct sim_vm *v = c->task->instance->vm;
+	char name[16], *ticket = here->configuration.ticket[v - world.vm];
 
 	if (has(c, "-p")) {
 		snprintf(name, sizeof(name), "master-%s", v->name);
 		attribute_set(c->task->node, name, news, false);
 	} else if (!is(value(c, "--set-name"), "remus") || news == NULL) {
 		unknown(c);
-	} else if (!is(news, v->cluster_ticket)) {
+	} else if (!is(news, ticket)) {
 		tell("%s: the cluster's ticket of %s is %s", c->task->node->name, v->name, news);
-		snprintf(v->cluster_ticket, sizeof(v->cluster_ticket), "%s", news);
+		snprintf(ticket, sizeof(here->configuration.ticket[0]), "%s", news);
+		here->configuration.epoch++;
 		controller_abort();
 	}
+	return 0;
+}
+
+/* Of one entry of a resource's history. */
+static int delete_record(const struct call *c, const char *xpath)
+{
+	char node[2], vm[4], call[24];
+	struct instance *i;
+
+	if (sscanf(xpath,
+		   "//node_state[@uname='%1s']//lrm_rsc_op[@id='%3s_last_failure_0'][@call-id='%23[0-9]",
+		   node, vm, call) != 3)
+		unknown(c);
+	i = instance_of(vm, node_named(node));
+	if (broken == ERASES_HISTORY) {
+		oracle_history_erased(i);
+		executor_refresh(i);
+	}
+	if (i->history[LAST_FAILURE].call == strtoull(call, NULL, 10))
+		executor_unlist(i);
+	return 0;
+}
+
+/* Of a node that is no member. */
+static int delete_history(const struct call *c, const char *xpath)
+{
+	const char *node = (char *)must(strstr(xpath, "@uname='")) + strlen("@uname='");
+
+	memset(here->history[c->task->instance->vm - world.vm][*node - 'a'], 0,
+	       sizeof(here->history[0][0]));
+	controller_abort();
 	return 0;
 }
 
@@ -115,6 +147,10 @@ static int cibadmin(const struct call *c)
 	}
 	if (xpath == NULL || (!has(c, "--delete") && !has(c, "--replace")))
 		unknown(c);
+	if (strstr(xpath, "lrm_rsc_op") != NULL)
+		return delete_record(c, xpath);
+	if (strstr(xpath, "lrm_resource") != NULL)
+		return delete_history(c, xpath);
 	x = cib_find("%s", xpath);
 	if (x == NULL)
 		return xml == NULL ? 0 : EX_NOSUCH;
@@ -134,7 +170,7 @@ static int crm_node(const struct call *c)
 	if (!has(c, "--partition"))
 		unknown(c);
 	EACH_NODE(n)
-		if (n->member)
+		if (is_member(n))
 			add(c->out, "%s ", n->name);
 	return 0;
 }
@@ -143,18 +179,20 @@ static int crm_mon(const struct call *c)
 {
 	add(c->out, "<pacemaker-result><nodes>");
 	EACH_NODE(n)
-		add(c->out, "<node name=\"%s\" online=\"%s\" unclean=\"%s\"/>", n->name,
-		    n->member ? "true" : "false", n->member || n->clean ? "false" : "true");
+		add(c->out, "<node name=\"%s\" online=\"%s\" unclean=\"%s\" standby=\"%s\"/>",
+		    n->name, is_member(n) ? "true" : "false",
+		    ((here->members | here->clean) & node_bit(n)) != 0 ? "false" : "true",
+		    n->standby ? "true" : "false");
 	add(c->out, "</nodes><resources>");
 	EACH_VM(v)
 		EACH_INSTANCE(i, v)
 			if (recorded_role(i) != STOPPED)
 				add(c->out, "<resource id=\"%s\"%s active=\"true\"/>", v->name,
-				    v->disabled ? " target_role=\"Stopped\"" : "");
+				    cib_is_disabled(v) ? " target_role=\"Stopped\"" : "");
 	add(c->out, "</resources><failures>");
 	EACH_VM(v)
 		EACH_INSTANCE(i, v) {
-			const struct record *r = &i->history[LAST_FAILURE];
+			const struct record *r = &history_of(i)[LAST_FAILURE];
 
 			if (is_failure(r))
 				add(c->out, "<failure op_key=\"%s_%s_%u\" node=\"%s\"/>", v->name,
@@ -173,12 +211,18 @@ static int crm_simulate(const struct call *c)
 	return crm_mon(c);
 }
 
-static int clone_option(const struct call *c, const struct vm *v)
+static int clone_option(const struct call *c, const struct sim_vm *v)
 {
 	const char *found;
 	char set[16];
 
 	snprintf(set, sizeof(set), "%s-meta", v->name);
+	if (broken == NEEDS_QUORUM && has(c, "requires"))
+		return 0;
+	if (has(c, "--delete-parameter")) {
+		cib_set(set, value(c, "--delete-parameter"), NULL);
+		return 0;
+	}
 	if (has(c, "--set-parameter")) {
 		cib_set(set, value(c, "--set-parameter"), value(c, "--parameter-value"));
 		return 0;
@@ -188,7 +232,7 @@ static int clone_option(const struct call *c, const struct vm *v)
 	return 0;
 }
 
-static int locate(const struct call *c, struct vm *v)
+static int locate(const struct call *c, struct sim_vm *v)
 {
 	add(c->out, "<pacemaker-result><nodes resource=\"%s\">", v->name);
 	EACH_INSTANCE(i, v)
@@ -212,10 +256,10 @@ static int crm_resource(const struct call *c)
 		return locate(c, i->vm);
 	tell("%s: crm_resource %s for %s on %s", c->task->node->name, c->argv[1], i->vm->name,
 	     n->name);
-	if (!is_heard(n)) {
-		pause_ms(c->task, n->member ? c->timeout_ms : 0);
-		return n->member ? EX_TIMEOUT : EX_DISCONNECT;
-	}
+	if (!is_member(n))
+		return EX_DISCONNECT;
+	if (!has(c, "--fail"))
+		oracle_history_erased(i);
 	if (has(c, "--fail"))
 		executor_fail(i);
 	else if (has(c, "--refresh"))
@@ -235,6 +279,13 @@ static int remusd(const struct call *c)
 	if (config == NULL)
 		return 1;
 	return has(c, "--check") ? 0 : remusd_start(c->task->instance, config, c->out);
+}
+
+/* The witness starts with its host. */
+static int remus_witness(const struct call *c)
+{
+	(void)c;
+	return 0;
 }
 
 static int print_config(const struct call *c)
@@ -262,23 +313,30 @@ static int remusctl(const struct call *c)
 		return print_config(c);
 	if (!has(c, "start") || !has(c, "--peer-is-dead"))
 		unknown(c);
-	request = must(json_pack("{s:s, s:I}", "cmd", "start", "generation_above",
+	request = must(json_pack("{s:s, s:b, s:b, s:I}", "cmd", "start", "peer_is_dead", true,
+				 "unattended", has(c, "--unattended"), "generation_above",
 				 (json_int_t)strtoll(value(c, "--generation-above"), NULL, 10)));
 	result = remusd_ask(c->task, c->task->instance, request, 30 * SECOND, &reply);
-	if (result == REPLY_DONE && !json_is_true(json_object_get(reply, "ok")))
+	if (result == REPLY_DONE && !json_is_true(json_object_get(reply, "ok"))) {
+		add(c->out, "%s", json_string_value(json_object_get(reply, "error")));
 		result = REPLY_REFUSED;
+	}
 	json_decref(request);
 	json_decref(reply);
 	return (int)result;
 }
 
-static bool reaches_pacemaker(struct task *t, const char *program)
+/* A query is answered by the node's own daemons.  A change waits while corosync does. */
+static bool reaches_pacemaker(const struct call *c)
 {
-	if (!t->node->isolated && t->node->failing_tools == 0)
-		return true;
-	t->node->failing_tools -= t->node->failing_tools > 0;
-	if (!t->node->isolated)
-		tell("%s: %s fails", t->node->name, program);
+	struct node *n = c->task->node;
+	bool queries = has(c, "--query") || has(c, "-Q") || has(c, "--get-parameter") ||
+		       has(c, "--output-as=xml") || has(c, "crm_node");
+
+	if (n->failing_tools == 0)
+		return queries || await(c->task, is_heard, n, c->timeout_ms);
+	n->failing_tools--;
+	tell("%s: %s fails", n->name, c->argv[0]);
 	return false;
 }
 
@@ -288,15 +346,11 @@ int tool_run(struct task *t, const char *const *argv, unsigned int timeout_s)
 		const char *name;
 		int (*run)(const struct call *c);
 	} tools[] = {
-		{ "attrd_updater", attrd_updater },
-		{ "cibadmin", cibadmin },
-		{ "crm_attribute", crm_attribute },
-		{ "crm_mon", crm_mon },
-		{ "crm_node", crm_node },
-		{ "crm_resource", crm_resource },
-		{ "crm_simulate", crm_simulate },
-		{ "remusctl", remusctl },
-		{ "remusd", remusd },
+		{ "attrd_updater", attrd_updater }, { "cibadmin", cibadmin },
+		{ "crm_attribute", crm_attribute }, { "crm_mon", crm_mon },
+		{ "crm_node", crm_node },	    { "crm_resource", crm_resource },
+		{ "crm_simulate", crm_simulate },   { "remus-witness", remus_witness },
+		{ "remusctl", remusctl },	    { "remusd", remusd },
 	};
 	const struct call c = { t, argv, &t->returned,
 				timeout_s != 0 ? timeout_s * SECOND : MESSAGE_TIMEOUT_MS };
@@ -308,7 +362,7 @@ int tool_run(struct task *t, const char *const *argv, unsigned int timeout_s)
 		if (++k == ARRAY_LEN(tools))
 			unknown(&c);
 	if (!pause_ms(t, draw(2, draw(0, 30) == 0 ? 300 : 25)) ||
-	    (!begins(argv[0], "remus") && !reaches_pacemaker(t, argv[0])))
+	    (!begins(argv[0], "remus") && !reaches_pacemaker(&c)))
 		return EX_DISCONNECT;
 	code = tools[k].run(&c);
 	pause_ms(t, draw(1, 10));

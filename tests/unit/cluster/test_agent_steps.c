@@ -110,6 +110,7 @@ static int begin(void **state)
 	agent.action = "stop";
 	agent.resource = agent.name = "no-such-vm";
 	agent.self = "a";
+	agent.value[P_WITNESSES] = agent.value[P_COLD_BOOT] = "";
 	agent.definition = agent.why = agent.found = "";
 	agent.plan = (struct transition){ "", "", "", "", "", "" };
 	ra_no_status(&agent);

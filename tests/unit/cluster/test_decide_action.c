@@ -155,12 +155,35 @@ static void a_notification_goes_by_the_notes(void **state)
 	assert_true(decide_notify(&f) & NOTIFY_CHECK_SILENCE);
 }
 
+static void a_useless_backup_is_replaced_unless_it_may_take_over(void **state)
+{
+	struct spare_facts f = { .guest = true, .link_up = true, .useless_s = -1, .banned_s = 0 };
+
+	(void)state;
+	assert_int_equal(decide_spare(&f), SPARE_FORGET);
+	f.link_up = false;
+	assert_int_equal(decide_spare(&f), SPARE_NOTE);
+	f.useless_s = 24;
+	assert_int_equal(decide_spare(&f), 0);
+	f.useless_s = 25;
+	assert_int_equal(decide_spare(&f), SPARE_RETRY);
+	f.alone = true;
+	assert_int_equal(decide_spare(&f), SPARE_RETRY | SPARE_REPLACE);
+	f.banned_s = 60;
+	assert_int_equal(decide_spare(&f), SPARE_RETRY | SPARE_REPLACE | SPARE_UNBAN);
+	f.link_up = true; /* a sync is under way */
+	assert_int_equal(decide_spare(&f), 0);
+	f.peer_unfit = f.awaits_administrator = true;
+	assert_int_equal(decide_spare(&f), SPARE_FORGET);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_start_needs_room_only_where_another_node_could_have_it),
 		cmocka_unit_test(nothing_keeps_a_preserved_guest_from_its_start),
 		cmocka_unit_test(monitor),
+		cmocka_unit_test(a_useless_backup_is_replaced_unless_it_may_take_over),
 		cmocka_unit_test(promotion),
 		cmocka_unit_test(notification),
 		cmocka_unit_test(a_notification_goes_by_the_notes),

@@ -1,0 +1,312 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * course.c - the cluster of a schedule, and its course.
+ *
+ *	all VMs get protected -> one kind of trouble -> all is repaired and undone
+ *	-> all VMs get protected -> one order, which must be obeyed
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "cluster_world.h"
+
+#define CLEANUP_AFTER_MS (45 * SECOND)
+#define RECOVERY_MS (200 * SECOND)
+
+struct instance *guest_of(struct sim_vm *v)
+{
+	EACH_INSTANCE(i, v)
+		if (runs(i) && i->d.copy.seen == v->seen)
+			return i;
+	return NULL;
+}
+
+struct instance *any_instance(void)
+{
+	struct sim_vm *v = &world.vm[pick(world.vms)];
+	struct instance *guest = guest_of(v), *other = &v->on[pick(world.nodes)];
+	size_t which = pick(5);
+
+	if (guest == NULL || which == 4)
+		return other;
+	return which < 2 ? guest : guest->d.peer;
+}
+
+/* ---- states to wait for ---- */
+
+static bool serves(const void *vm)
+{
+	return ((const struct sim_vm *)vm)->served_ms + SECOND > world.now_ms;
+}
+
+static bool has_settled(struct sim_vm *v)
+{
+	const struct instance *guest = guest_of(v);
+
+	return guest != NULL && is(remusd_state(guest), "protected") && serves(v) &&
+	       recorded_role(guest) == PROMOTED && !is_failure(&guest->history[LAST]) &&
+	       recorded_role(guest->d.peer) == UNPROMOTED &&
+	       !is_failure(&guest->d.peer->history[LAST]) && guest->running == NULL &&
+	       guest->d.peer->running == NULL &&
+	       (guest->d.off_ms == 0 || v->shutdown_ms == FOREVER);
+}
+
+bool all_protected(const void *unused)
+{
+	(void)unused;
+	if (here == NULL || !controller_is_idle())
+		return false;
+	EACH_NODE(n)
+		if (n->part != here || n->leaving)
+			return false;
+	EACH_VM(v)
+		if (!has_settled(v))
+			return false;
+	for (struct task *t = task_next(NULL); t != NULL; t = task_next(t))
+		if (t->run == fencer_run)
+			return false;
+	return true;
+}
+
+static bool could_back_up(const struct node *n, const struct node *primary)
+{
+	return n != primary && n->part == primary->part && !n->leaving && !n->unfit &&
+	       n->side[CLIENTS] == 0 && connects(REPLICATION, n, primary);
+}
+
+/* Pacemaker shows each guest where it runs, and it has a good backup if a node could be one. */
+static bool makes_the_best_of_it(const void *unused)
+{
+	(void)unused;
+	EACH_VM(v) {
+		const struct instance *guest = guest_of(v);
+
+		if (guest == NULL)
+			continue;
+		here = guest->node->part;
+		if (recorded_role(guest) != PROMOTED)
+			return false;
+		EACH_NODE(n)
+			if (could_back_up(n, guest->node) && !remusd_may_hand_over(guest))
+				return false;
+	}
+	return true;
+}
+
+static bool all_off(const void *unused)
+{
+	(void)unused;
+	return largest_partition() == NULL;
+}
+
+/* ---- trouble ---- */
+
+static void pause_briefly(struct task *t)
+{
+	static const uint64_t longest_ms[] = { 1,	   300,		3 * SECOND,
+					       3 * SECOND, 15 * SECOND, 40 * SECOND };
+
+	pause_ms(t, draw(0, longest_ms[pick(ARRAY_LEN(longest_ms))]));
+}
+
+static void changes(struct task *t)
+{
+	for (size_t events = 1 + pick(4); events > 0 && !world.over; events--) {
+		if (pick(5) < 2)
+			fault_any();
+		else
+			admin_changes();
+		pause_briefly(t);
+	}
+	pause_ms(t, draw(0, 20 * SECOND));
+}
+
+static bool has_instance_with_disks(struct sim_vm *v)
+{
+	EACH_INSTANCE(i, v)
+		if (i->d.pid != 0 && i->disk > 0 && !i->torn)
+			return true;
+	return false;
+}
+
+/* All is repaired, but one host stays off. */
+static void do_without_host(struct task *t)
+{
+	const struct node *absent = &world.node[pick(world.hosts)];
+	uint64_t end_ms = world.now_ms + RECOVERY_MS;
+
+	if (absent->up || !world.witnesses)
+		return;
+	tell("admin: repairs all but %s", absent->name);
+	EACH_NODE(n) /* cluster-recheck-interval, after fencing was given up */
+		n->own.aborted = true;
+	EACH_VM(v) {
+		do
+			faults_repair(absent);
+		while (pause_ms(t, 5 * SECOND) && !serves(v) && world.now_ms < end_ms);
+		if (serves(v) || t->killed)
+			continue;
+		if (!has_instance_with_disks(v) && v->on[absent - world.node].disk == v->written)
+			counts->no_disks++;
+		else if (!admin_obeys_status(t, v))
+			violate("stuck: %s does not serve, and its status names no command",
+				v->name);
+		else if (!await(t, serves, v, 10 * SECOND))
+			violate("stuck: %s does not serve after the command in its status",
+				v->name);
+	}
+	pause_ms(t, draw(5 * SECOND, 60 * SECOND));
+}
+
+static void burst(struct task *t)
+{
+	for (size_t faults = 1 + pick(4); faults > 0 && !world.over; faults--) {
+		fault_any();
+		pause_briefly(t);
+	}
+	pause_ms(t, draw(0, pick(8) == 0 ? 200 * SECOND : 40 * SECOND));
+	do_without_host(t);
+}
+
+static void blackout(struct task *t)
+{
+	fault_blackout(t);
+	pause_ms(t, draw(0, 60 * SECOND));
+	do_without_host(t);
+}
+
+static void gentle(struct task *t)
+{
+	world.gentle = !world.sbd;
+	fault_gentle(t);
+	pause_ms(t, 40 * SECOND);
+	if (await(t, makes_the_best_of_it, NULL, RECOVERY_MS) || t->killed)
+		return;
+	if (world.batch_limit == 1 && largest_partition()->failed_fencings > 0)
+		counts->one_action++;
+	else
+		violate("stuck: a guest is not promoted, or lacks a backup that it could have");
+}
+
+static void ups(struct task *t)
+{
+	size_t first = pick(world.nodes);
+
+	for (size_t k = 0; k < world.nodes; k++) {
+		admin_shuts_down(&world.node[(first + k) % world.nodes]);
+		pause_briefly(t);
+	}
+	if (!await(t, all_off, NULL, world.vms * PATIENCE_MS))
+		violate("stuck: a host does not shut down");
+	EACH_VM(v)
+		if (!v->was_shut_down && !world.sbd)
+			violate("ended: %s has had no shutdown", v->name);
+}
+
+/* ---- the course ---- */
+
+/* After changes, failures that stay are cleaned up, as their messages say. */
+static bool heal(struct task *t, bool after_changes)
+{
+	uint64_t began_ms = world.now_ms, cleanups = 1;
+
+	tell("admin: all is repaired and undone");
+	do {
+		if (t->killed || world.now_ms - began_ms > PATIENCE_MS)
+			return false;
+		faults_repair(NULL);
+		here = largest_partition();
+		if (!after_changes || here == NULL)
+			continue;
+		admin_undoes();
+		if (cleanups <= 2 && world.now_ms - began_ms > cleanups * CLEANUP_AFTER_MS) {
+			cleanups++;
+			admin_cleans_up();
+		}
+	} while (!await(t, all_protected, NULL, 5 * SECOND));
+	return true;
+}
+
+typedef void trouble_fn(struct task *t);
+
+/* A broken rule gets only the kind of trouble in which it matters, which saves time. */
+static trouble_fn *choose_trouble(void)
+{
+	/* The last three need witnesses. */
+	static trouble_fn *const troubles[] = { changes, changes,  changes, burst,  burst,
+						burst,	 blackout, gentle,  gentle, ups };
+
+	if (broken == NO_RULE)
+		return troubles[pick(ARRAY_LEN(troubles) - (world.witnesses ? 0 : 3))];
+	if (broken == ANY_DISKS || broken == TWO_AUTHORITIES)
+		return blackout;
+	return world.witnesses ? gentle : changes;
+}
+
+static void run_course(struct task *t)
+{
+	trouble_fn *trouble = choose_trouble();
+
+	if (!await(t, all_protected, NULL, PATIENCE_MS))
+		violate("disobeyed: a new VM is not protected");
+	if (!pause_ms(t, draw(2 * SECOND, 12 * SECOND)))
+		return;
+	trouble(t);
+	if (!heal(t, trouble == changes))
+		violate("stuck: a VM is not protected again after all was repaired");
+	if (trouble == changes && !world.over) {
+		admin_cleans_up();
+		if (pause_ms(t, SECOND) && heal(t, true))
+			admin_orders(t);
+		else
+			violate("stuck: a VM is not protected again after a cleanup");
+	}
+	world.over = true;
+}
+
+static void define_vm(struct sim_vm *v)
+{
+	bool deaf = draw(0, 2) == 0;
+	struct text config = { 0 };
+	char path[PATH_BYTES];
+
+	snprintf(v->name, sizeof(v->name), "vm%c", (char)('0' + (v - world.vm)));
+	v->shutdown_ms = deaf ? FOREVER : draw(500, draw(0, 4) == 0 ? 80 * SECOND : 8 * SECOND);
+	add(&config, "driver = qemu\nmemory = 64M\nsource = a\n%s%s",
+	    deaf ? "shutdown_timeout = 5s\n" : "", world.witnesses ? "witness = nodes\n" : "");
+	EACH_NODE(n)
+		add(&config, "node = %s 192.0.2.%td:7070\n", n->name, n - world.node + 1);
+	snprintf(path, sizeof(path), "/etc/remus/%.3s.conf", v->name);
+	EACH_NODE(n) {
+		v->on[n - world.node] = (struct instance){ .vm = v, .node = n };
+		file_write(n, path, config.s);
+	}
+	free(config.s);
+}
+
+void course_begin(void)
+{
+	static const size_t nodes[] = { 2, 2, 2, 3, 3, 3, 3, 3, 4, 5 };
+	static const size_t vms[] = { 1, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 3 };
+
+	world.nodes = nodes[pick(ARRAY_LEN(nodes))];
+	world.vms = vms[pick(ARRAY_LEN(vms))];
+	world.witnesses = broken == NO_RULE ? pick(4) != 0 : broken >= TWO_AUTHORITIES;
+	world.hosts = world.nodes + (world.witnesses && world.nodes == 2);
+	world.sbd = world.nodes > 2 && pick(10) == 0;
+	world.fencing_delay_ms = world.nodes == 2 && pick(3) != 0 ? 5 * SECOND : 0;
+	world.batch_limit = pick(2) == 0 ? 0 : (unsigned int)draw(1, 2);
+	world.node_limit = 1u << draw(0, 2);
+	world.sync_ms = draw(0, 3) == 0 ? 30 * SECOND : 3 * SECOND;
+	tell("%zu nodes, %zu VMs%s%s, batch-limit %u, node-action-limit %u", world.nodes, world.vms,
+	     world.witnesses ? ", witnesses" : "", world.sbd ? ", sbd" : "", world.batch_limit,
+	     world.node_limit);
+	for (size_t k = 0; k < world.hosts; k++)
+		world.node[k].name[0] = (char)('a' + k);
+	EACH_VM(v)
+		define_vm(v);
+	cib_begin();
+	witnesses_begin();
+	faults_repair(NULL);
+	task_new(run_course, NULL, NULL);
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* fencer.c - one attempt to fence a node: priority-fencing-delay, the guard, the power device. */
+#include "cluster_world.h"
+
+/* A command that has reached the device takes effect, even if its sender dies. */
+#define IN_DEVICE_MS 300
+
+static int priority(const struct node *n)
+{
+	int sum = 0;
+
+	EACH_VM(v)
+		sum += (int)recorded_role(instance_of(v->name, n));
+	return sum;
+}
+
+static struct guard_verdict judge(const struct node *self, const struct node *target)
+{
+	struct guard_panel panel = { .witnesses = (unsigned int)world.hosts };
+	const struct guard_question q = { .self = self->name,
+					  .target = target->name,
+					  .panel = &panel,
+					  .panels = 1,
+					  .hold_ms = GUARD_HOLD_MS,
+					  .delay_ms = (uint32_t)world.fencing_delay_ms };
+	struct guard_verdict verdict;
+
+	EACH_VM(v)
+		panel.vm[panel.vms++] = v->name;
+	for (size_t k = 0; k < world.hosts; k++) {
+		panel.name[k] = world.node[k].name;
+		panel.answer[k] = witness_evidence_for(self, &world.node[k]);
+	}
+	verdict = fence_guard_judge(&q);
+	for (size_t k = 0; k < world.hosts; k++)
+		json_decref((json_t *)panel.answer[k]);
+	return verdict;
+}
+
+/* The guard of fence_clientprobe.  False: this attempt fails. */
+static bool passes_guard(struct task *t, const struct node *n, enum cause *cause)
+{
+	const struct guard_attempt attempt = { .began_ms = now_boot_ms(),
+					       .request_ms = SECOND,
+					       .delay_ms = (uint32_t)world.fencing_delay_ms,
+					       .max_attempts = FENCING_ATTEMPTS };
+	struct guard_verdict v;
+	enum guard_step step;
+
+	do {
+		const struct guard_membership target = { t->node->joins[n - world.node],
+							 is_member(n) };
+
+		v = judge(t->node, n);
+		step = guard_veto_step(&t->node->veto[n - world.node], &attempt, &v, target,
+				       now_boot_ms());
+	} while (step == GUARD_WAIT && pause_ms(t, SECOND));
+	if (step != GUARD_PASS) {
+		tell("%s: the guard refuses: %s", t->node->name, v.why);
+		counts->vetoes++;
+		return false;
+	}
+	if (v.reason > GUARD_GUEST)
+		*cause = BY_LATE_FENCING;
+	return true;
+}
+
+static void cut_power(struct task *t)
+{
+	struct node *n = node_named(t->argv.word[0]);
+
+	if (!pause_ms(t, IN_DEVICE_MS))
+		return;
+	if (n->up)
+		oracle_fault(n);
+	node_power_off(n, (enum cause)(t->argv.word[1][0] - '0'));
+}
+
+static bool fence(struct task *t, struct node *n)
+{
+	/* Only a failed stop has a member fenced. */
+	enum cause cause = is_member(n) ? BY_CLUSTER : BY_FENCING;
+	struct task *device;
+
+	if (!is_member(n) && priority(n) > 0 && priority(n) >= priority(t->node) &&
+	    !pause_ms(t, world.fencing_delay_ms))
+		return false;
+	if (world.witnesses && broken != NO_GUARD && !passes_guard(t, n, &cause))
+		return false;
+	if (!pause_ms(t, draw(200, 4 * SECOND)) || n->no_bmc)
+		return false;
+	device = task_new(cut_power, NULL, NULL);
+	words_add(&device->argv, "%s", n->name);
+	words_add(&device->argv, "%d", cause);
+	return pause_ms(t, IN_DEVICE_MS + 1);
+}
+
+void fencer_run(struct task *t)
+{
+	struct node *n = node_named(t->argv.word[0]);
+	bool done = fence(t, n);
+
+	if (!await(t, is_heard, t->node, FOREVER))
+		return;
+	tell("%s %s %s", t->node->name, done ? "has fenced" : "fails to fence", n->name);
+	counts->fenced += done;
+	if (done && !is_member(n))
+		node_is_clean(n);
+	controller_confirm(t, done);
+}
