@@ -45,10 +45,11 @@ XEN_NOT_MODULES="sound drivers/gpu drivers/media drivers/iio drivers/infiniband
 
 # ---- the hypervisor ----
 
-# Xen's own default has shadow paging; Debian's configuration leaves it out.
+# Debian's configuration leaves shadow paging out, and so does the default of late releases of 4.17.
 xen_hypervisor_make() {
 	local tmp=$1
 	archive_source "$tmp" xen "$XEN_VERSION." &&
+		echo CONFIG_SHADOW_PAGING=y >>"$tmp/src/xen/arch/x86/configs/x86_64_defconfig" &&
 		make -C "$tmp/src/xen" XEN_TARGET_ARCH=x86_64 defconfig &&
 		grep -x CONFIG_SHADOW_PAGING=y "$tmp/src/xen/.config" &&
 		make -C "$tmp/src/xen" XEN_TARGET_ARCH=x86_64 \
