@@ -18,6 +18,7 @@ src_libremus_a_SOURCES += \
 	src/ticket/ticket_courier.c \
 	src/ticket/ticket_courier.h \
 	src/ticket/ticket_lease.c \
+	src/ticket/ticket_minority.c \
 	src/ticket/ticket_move.c \
 	src/ticket/ticket_proposer.c \
 	src/ticket/ticket_proposer.h \

@@ -25,8 +25,6 @@
 #define AGAIN_MS_MAX 300
 /* After a refused ballot, a dead witness is waited for only so long. */
 #define OUTBID_MS 30
-/* An administrator's order waits so long for a majority. */
-#define MAJORITY_MS 2000
 
 /* splitmix64 (Steele, Lea, Flood, 2014) */
 static uint64_t random_below(struct ticket_proposer *p, uint64_t n)
@@ -332,23 +330,6 @@ static void begin_accept(struct ticket_proposer *p, bool founds)
 	ask_all(p, ACCEPT);
 }
 
-static bool is_opposed(const struct ticket_proposer *p)
-{
-	for (unsigned int i = 0; i < p->c.witnesses; i++)
-		if (p->w[i].answered && !p->w[i].failed && !p->w[i].agreed)
-			return true;
-	return false;
-}
-
-static bool minority_suffices(const struct ticket_proposer *p)
-{
-	if (p->r.minority == MINORITY_NEVER || p->phase != PREPARE || is_opposed(p))
-		return false;
-	if (p->r.minority == MINORITY_HALF)
-		return roster_half(attempt_roster(p), &p->voters, agreeing(p));
-	return agreeing(p) != 0 && p->now_ms + p->r.give_up_ms >= p->give_up_at_ms + MAJORITY_MS;
-}
-
 /* A refusal is not written: that would take the register from the others, and gain nothing. */
 static void go_on_as_minority(struct ticket_proposer *p)
 {
@@ -367,24 +348,6 @@ static void go_on_as_minority(struct ticket_proposer *p)
 	snprintf(p->outcome.why, sizeof(p->outcome.why), "%s", p->err);
 }
 
-/* Witnesses that an administrator has overruled while they were off come back with their old roster,
- * and seem to be a majority. */
-static bool is_overruled(const struct ticket_proposer *p)
-{
-	const struct round_witness *newest = newest_promise(p);
-
-	return newest->roster.now.n > 0 && ballot_cmp(&newest->ballot, &p->decided_ballot) < 0;
-}
-
-static bool may_be_overruled(const struct ticket_proposer *p)
-{
-	for (unsigned int i = 0; i < p->c.witnesses; i++)
-		if (p->w[i].round_id != 0 && p->w[i].responds &&
-		    ballot_cmp(&p->w[i].has, &newest_promise(p)->ballot) > 0)
-			return true;
-	return is_overruled(p);
-}
-
 /* No more answers are to come, and those that came do not decide. */
 static void attempt_over(struct ticket_proposer *p)
 {
@@ -394,11 +357,12 @@ static void attempt_over(struct ticket_proposer *p)
 		    !roster_quorum(r, &p->voters, promised, voters_all(&p->voters) & ~promised);
 
 	p->lost |= lost;
-	if (p->phase == PREPARE && roster_quorum(r, &p->voters, promised, 0) && !is_overruled(p))
+	if (p->phase == PREPARE && roster_quorum(r, &p->voters, promised, 0) &&
+	    !minority_has_overruled(p, newest_promise(p)))
 		begin_accept(p, false);
 	else if (lost && upkeep_may_found(p, r, promised))
 		begin_accept(p, true);
-	else if (minority_suffices(p))
+	else if (minority_suffices(p, r, promised))
 		go_on_as_minority(p);
 	else
 		attempt_failed(p);
@@ -476,7 +440,7 @@ static unsigned int fewest_needed(const struct ticket_proposer *p)
 {
 	unsigned int seats = attempt_roster(p)->now.n, half = (p->c.witnesses + 1) / 2;
 
-	if ((p->c.shrinks || p->r.minority != MINORITY_NEVER) && !is_opposed(p))
+	if ((p->c.shrinks || p->r.minority != MINORITY_NEVER) && !minority_is_opposed(p))
 		return 1;
 	return seats == 0 ? half : (unsigned int)sooner(half, ticket_majority(seats));
 }
@@ -492,7 +456,7 @@ static void on_round_answer(struct ticket_proposer *p, struct round_witness *w,
 	else
 		read_answer(p, w, a);
 	enough = roster_quorum(attempt_roster(p), &p->voters, agreeing(p), 0);
-	if (enough && p->phase == PREPARE && may_be_overruled(p))
+	if (enough && p->phase == PREPARE && minority_may_have_overruled(p, newest_promise(p)))
 		enough = false;
 	if (enough && p->phase == PREPARE)
 		begin_accept(p, false);

@@ -120,6 +120,18 @@ bool upkeep_may_found(const struct ticket_proposer *p, const struct roster *lost
 void upkeep_change(struct ticket_proposer *p, const struct ballot *newest);
 void upkeep_decided(struct ticket_proposer *p);
 
+/* ---- ticket_minority.c ---- */
+
+/* A witness has refused this attempt. */
+bool minority_is_opposed(const struct ticket_proposer *p);
+bool minority_suffices(const struct ticket_proposer *p, const struct roster *r,
+		       unsigned int promised);
+/* Witnesses that were overruled come back with their old roster, and seem to be a majority.  `newest`
+ * is the best of their promises.  The second also says whether an answer to come may show that. */
+bool minority_has_overruled(const struct ticket_proposer *p, const struct round_witness *newest);
+bool minority_may_have_overruled(const struct ticket_proposer *p,
+				 const struct round_witness *newest);
+
 /* ---- ticket_lease.c ---- */
 
 /* Nothing is held from here on. */
