@@ -409,6 +409,17 @@ idle() {
 }
 no_failures() { local xml; xml=$(crm_xml) && ! has '<failure ' <<<"$xml"; }
 
+# [PATTERN]: no failure of this case is listed, except those that match.  For up to a minute after an
+# election, the new DC may list one of an earlier case (ocf_remus_vm(7), Exit codes).
+no_new_failure() {
+	local xml line at began=$((EPOCHSECONDS - SECONDS + ${BEGIN_S:-0} - 1))
+	xml=$(crm_xml) || return
+	while read -r line; do
+		at=${line#*last-rc-change=\"}
+		[ "$(date -d "${at%%\"*}" +%s)" -lt "$began" ] || { say "a failure is listed: $line"; return 1; }
+	done < <(grep '<failure ' <<<"$xml" | grep -v -- "${1:-^$}")
+}
+
 wait_for() {
 	local seconds=$1 what=$2
 	shift 2

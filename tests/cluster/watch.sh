@@ -119,7 +119,7 @@ settled() {
 	done
 	wait_for 120 "${VMS[*]} protected" all_protected
 	wait_for 60 "rest in the cluster" idle
-	wait_for 30 "cluster without a failure" no_failures
+	wait_for 90 "cluster without a failure" no_failures
 	for v in "${VMS[@]}"; do
 		wait_for 120 "an answer of $v" vm_ping "$v"
 	done

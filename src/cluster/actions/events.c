@@ -63,6 +63,7 @@ int ra_on_changed(struct agent *a)
 	ra_notes_read(a);
 	before = a->told.state;
 	ra_publish(a);
+	ra_forgive_again(a);
 	if (same(a->seen, before))
 		return OCF_SUCCESS;
 	await_peer_stop(a);

@@ -11,10 +11,14 @@
 
 #include "agent/agent_priv.h"
 
-#define FAILURE \
-	"/cib/status/node_state[@uname=$node]" HISTORY "[@id=concat($resource, '_last_failure_0')]"
+#define LAST_FAILURE HISTORY "[@id=concat($resource, '_last_failure_0')]"
+#define FAILURE "/cib/status/node_state[@uname=$node]" LAST_FAILURE
 /* A one-time action has followed it. */
 #define IS_RECOVERED "@call-id < ../*[@id=concat($resource, '_last_0')]/@call-id"
+/* A failure that nobody has forgiven has a count, except for "degraded". */
+#define WAS_FORGIVEN                                                                    \
+	"[@operation='asyncmon' or @interval!='0'][@rc-code='191' or " IS_RECOVERED "]" \
+	"[not(ancestor::node_state//nvpair[starts-with(@name, concat('fail-count-', $resource, '#'))])]"
 
 void ra_tell_failure(struct agent *a, const char *node)
 {
@@ -127,20 +131,18 @@ bool ra_forgive_monitors(struct agent *a)
 	return entry != NULL ? unlist(a, a->self, entry) : ra_cib(a) != NULL;
 }
 
-/* A failure that nobody has forgiven has a count, except for "degraded". */
 void ra_forgive_again(struct agent *a)
 {
-	const xmlNode *entry;
-
 	ra_look(a);
 	if (!is_covered(a))
 		return;
-	entry = ra_cib_first(
-		a,
-		FAILURE
-		"[@operation='asyncmon' or @interval!='0'][@rc-code='191' or " IS_RECOVERED "]"
-		"[not(ancestor::node_state//nvpair[starts-with(@name, concat('fail-count-', $resource, '#'))])]",
-		a->self, NULL);
-	if (entry != NULL)
-		(void)unlist(a, a->self, entry); /* it logs a failure */
+	EACH_ITEM(node, a->pool,
+		  ra_cib_texts(a, "/cib/status/node_state[." LAST_FAILURE WAS_FORGIVEN "]/@uname",
+			       NULL, NULL),
+		  " ") {
+		const xmlNode *entry = ra_cib_first(a, FAILURE WAS_FORGIVEN, node, NULL);
+
+		if (entry != NULL)
+			(void)unlist(a, node, entry); /* it logs a failure */
+	}
 }

@@ -93,7 +93,7 @@ case_any_node_drained() {
 	watch_goes_on
 	on "$first" pcs node unstandby "$lost"
 	wait_for 60 "rest in the cluster" idle
-	wait_for 30 "cluster without a failure" no_failures
+	wait_for 90 "cluster without a failure" no_failures
 	on "$first" crm_mon -1A
 	watch_end vm1 "$lost $first"
 

@@ -30,7 +30,7 @@ has_no_trace() { ! quiet "$(asked)" cibadmin --query | has 'on-fail\|remus-previ
 at_rest() {
 	wait_for 120 "vm1 protected" protected_without "${1:-none}"
 	wait_for 60 "rest in the cluster" idle
-	wait_for 60 "cluster without a failure" no_failures
+	wait_for 90 "cluster without a failure" no_failures
 	wait_for 60 "a configuration without a refusal" has_no_trace
 	wait_for 60 "vm1 protected" protected_without "${1:-none}"
 }

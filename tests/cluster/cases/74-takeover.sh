@@ -30,21 +30,12 @@ agrees() { # HOST
 	keeps "$1" 10
 }
 
-# A failure that matches the pattern may be listed, and no other.
-no_failure_but() {
-	local xml others
-	xml=$(crm_xml) || return
-	others=$(grep '<failure ' <<<"$xml" | grep -v -- "$1") || return 0
-	say "a failure is listed: $others"
-	return 1
-}
-
 # witnesses: the backup takes over from a dead host by itself, and the cluster agrees (takeover)
 case_t_host_crash() {
 	node_crash "$P"
 	QUERY=$B
 	agrees "$B"
-	no_failures || { say "a failure is listed"; return 1; }
+	no_new_failure
 	watch_goes_on
 	QUERY=
 	node_rejoin "$P"
@@ -60,7 +51,7 @@ case_t_short_freeze() {
 	agrees "$B"
 	# The thawed node's monitor may find a backup where Pacemaker expects the guest.  The agent
 	# clears that after KNOWN_S queries, however long they take; `settled` waits for it.
-	no_failure_but "op_key=\"vm1_monitor_[0-9]*\" node=\"$P\""
+	no_new_failure "op_key=\"vm1_monitor_[0-9]*\" node=\"$P\""
 	settled
 	promoted vm1-clone "$B"
 	watch_goes_on

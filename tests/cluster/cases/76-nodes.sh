@@ -106,7 +106,7 @@ case_n_cord() {
 	wait_for 30 "a failed fencing" eval "power_log | has 'off $first: the switch is broken'"
 	# The agent hides a guest from Pacemaker for a minute at a time.
 	stays_on "$second" $((${LONG:-0} ? 150 : 5))
-	no_failures
+	no_new_failure
 	watch_goes_on
 	power_fail "$first" off
 	on "$second" pcs stonith confirm "$first" --force
