@@ -19,7 +19,7 @@
 
 #define ON_CHANGE_MS 100
 #define ON_CHANGE_MAX_MS 60000
-#define ON_CHANGE_LINE_MAX 256
+#define ON_CHANGE_LINE_MAX 384
 
 struct on_change;
 
