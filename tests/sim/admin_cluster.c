@@ -193,6 +193,7 @@ static bool agent_allows(const struct node *n, const struct node *peer, enum boo
 	char self[2] = { name(n) }, other[2] = { 0 }, cluster[32] = "0 none";
 	char holders[2 * NODES + 1] = "", others[2 * NODES + 1], instances[2 * NODES + 1];
 	struct node_facts f = { .vm = "vm",
+				.ticket_allows = "",
 				.self = self,
 				.peer = other,
 				.others = names_of(~bit(n), others),

@@ -209,6 +209,7 @@ static bool agent(bool (*decide)(const struct node_facts *f, struct answer *a),
 {
 	char cluster[TICKET_STR_MAX + 32], tickets[NODES_MAX * sizeof(cluster)] = "", *at = tickets;
 	struct node_facts f = { .vm = "vm",
+				.ticket_allows = "",
 				.self = n->name,
 				.peer = w.node[n->peer].name,
 				.others = "",

@@ -326,7 +326,8 @@ uint64_t report_board_covered_until(const struct report_board *b, unsigned int w
 			struct evidence_report r =
 				v->evidence.report[evidence_node(&v->evidence, n->name)];
 
-			evidence_reported(&v->evidence, n->name, &r, now_boot_ms());
+			if (evidence_reported(&v->evidence, n->name, &r, now_boot_ms()) < 0)
+				die("a receipt is of an unknown node");
 			return now_boot_ms() + interval_ms;
 		}
 	return 0;
