@@ -129,6 +129,8 @@ static bool try_take_over(const struct leave_facts *f, struct answer *a)
 {
 	if (f->link_up || is_ordered(f, "pause") || decide_one_of(f->self, f->starts))
 		return true;
+	if (f->handed_over && f->ticket_leads) /* in an earlier transition, perhaps */
+		return answer(a, "take-over");
 	if (f->peer_gone == MAYBE_UNKNOWN)
 		return answer_need(a, "peer_gone");
 	if (f->peer_gone == MAYBE_YES)
