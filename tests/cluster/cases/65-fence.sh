@@ -43,7 +43,7 @@ power_untouched() { ! power_log | has " off $1"; }
 # Beside a power device: none is cut off whom clients see serve (clients)
 case_fence_level() {
 	on "$P" pcs stonith describe fence_clientprobe |
-		has '^ *witnesses'
+		has 'All witnesses of remus.conf'
 	on "$P" pcs stonith level add 1 alpha clients power
 	on "$P" pcs stonith level add 1 beta clients power
 	on "$P" pcs stonith level verify
