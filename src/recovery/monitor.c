@@ -37,6 +37,7 @@ struct monitor {
 	uint64_t find_at;	   /* so much of the memory has been looked through ... */
 	char why[256];		   /* ... and this was wrong */
 	int trouble;		   /* -errno: while a copy was made */
+	uint64_t between_ns;	   /* processor time for faults meanwhile */
 	struct program_files *files;
 	struct past *past;
 	struct history history;
@@ -437,8 +438,12 @@ static void between(void *ctx)
 	struct monitor *m = ctx;
 
 	beat(m->c->turn);
-	if (m->trouble == 0 && hears(m, 0))
+	if (m->trouble == 0 && hears(m, 0)) {
+		uint64_t began = now_thread_ns();
+
 		m->trouble = listen_to_stub(m);
+		m->between_ns += now_thread_ns() - began;
+	}
 }
 
 /* True: a fault may be under way in one of them. */
@@ -446,7 +451,7 @@ static bool copy_programs(struct monitor *m)
 {
 	const struct kernel *k = &m->k;
 	uint64_t first = k->symbol[SYM_INIT_TASK] + k->member[TASK_TASKS], at = first;
-	uint64_t began = now_mono_ns(), took;
+	uint64_t began = now_mono_ns(), used = now_thread_ns();
 	bool under_way = false;
 
 	for (int i = 0; i < TASKS_MAX; i++) {
@@ -465,9 +470,11 @@ static bool copy_programs(struct monitor *m)
 		if (program_of(k, task, &p))
 			past_take(m->past, &p, began, between, m);
 	}
-	took = now_mono_ns() - began;
-	m->copy_ns = began + took + (took * COPY_SHARE > COPY_MS * NS_PER_MS ?
-				     took * COPY_SHARE : COPY_MS * NS_PER_MS);
+	/* By its own processor time: a wait for a busy host, or a fault, must not put off the next
+	 * copy twenty times as long. */
+	used = now_thread_ns() - used - m->between_ns;
+	m->between_ns = 0;
+	m->copy_ns = now_mono_ns() + max_u64(used * COPY_SHARE, COPY_MS * NS_PER_MS);
 	return under_way || at != first || m->doze_ns > began; /* a hit meanwhile */
 }
 
