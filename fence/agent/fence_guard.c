@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "decide.h"
+
 /* One VM, as each witness sees it. */
 struct views {
 	const char *vm;
@@ -17,6 +19,7 @@ struct views {
 /* What is lost with a node. */
 struct stake {
 	const char *node;
+	const char *survivors; /* of its fencing; NULL: any other node */
 	enum guard_reason reason;
 	const char *vm;
 	unsigned int tickets;
@@ -101,7 +104,16 @@ static bool had_only_copy(const struct views *v, const char *node)
 	       !has_copy(live_report(v, holds ? t->backup : t->holder));
 }
 
-static enum guard_reason reason_to_spare(const struct views *v, const char *node)
+static bool backup_stays(const struct views *v, const char *survivors)
+{
+	const char *backup = v->newest->ticket.backup;
+
+	return is_standby(live_report(v, backup)) &&
+	       (survivors == NULL || decide_one_of(backup, survivors));
+}
+
+static enum guard_reason reason_to_spare(const struct views *v, const char *node,
+					 const char *survivors)
 {
 	const struct sight_report *r = live_report(v, node);
 	const struct ticket *t = &v->newest->ticket;
@@ -112,9 +124,8 @@ static enum guard_reason reason_to_spare(const struct views *v, const char *node
 	if (is_primary(r) && !holds && !same(t->backup, node) && r->generation <= t->generation)
 		return GUARD_NONE; /* superseded */
 	if (is_primary(r))
-		return same(r->state, "protected") && is_standby(live_report(v, t->backup)) ?
-			       GUARD_GUEST :
-			       GUARD_ONLY_COPY;
+		return same(r->state, "protected") && backup_stays(v, survivors) ? GUARD_GUEST :
+										   GUARD_ONLY_COPY;
 	/* A backup that has won the ticket reports no state while it resumes the guest. */
 	if (holds && t->state == TICKET_ALONE && (is_standby(r) || r->state[0] == '\0'))
 		return GUARD_ONLY_COPY;
@@ -139,7 +150,7 @@ static void add_vm(struct stake *s, const struct views *v)
 		raise_stake(s, GUARD_BLIND, v->vm);
 	if (v->newest == NULL)
 		return;
-	raise_stake(s, reason_to_spare(v, s->node), v->vm);
+	raise_stake(s, reason_to_spare(v, s->node, s->survivors), v->vm);
 	s->tickets += same(v->newest->ticket.holder, s->node);
 }
 
@@ -175,7 +186,8 @@ static bool must_yield(const struct stake *self, const struct stake *target)
 
 struct guard_verdict fence_guard_judge(const struct guard_question *q)
 {
-	struct stake self = { .node = q->self }, target = { .node = q->target };
+	struct stake self = { .node = q->self },
+		     target = { .node = q->target, .survivors = q->members };
 	uint32_t least_hold_ms = GUARD_BLIND_MS + q->delay_ms + guard_lag_ms(q->delay_ms);
 	struct guard_verdict v = { 0 };
 

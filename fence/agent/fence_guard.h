@@ -10,6 +10,8 @@
  *	the target had the only copy, and is silent	longer than it would wait, if it is cut off
  *	the target may have a guest's only copy		hold
  *
+ * A backup outside the caller's partition is being fenced too, so it does not count as a copy.
+ *
  * The target may have the same reason to spare the caller.  Then the node with fewer tickets, or
  * else with the later name, waits guard_lag_ms() longer, so that they do not fence each other.
  */
@@ -35,6 +37,7 @@ struct guard_panel {
 
 struct guard_question {
 	const char *self, *target;
+	const char *members; /* of the caller's partition, between spaces; NULL: unknown */
 	const struct guard_panel *panel;
 	unsigned int panels;
 	uint32_t hold_ms;

@@ -60,6 +60,15 @@ static struct guard_membership membership(struct run *r)
 	};
 }
 
+/* NULL: unknown.  in_ccm is a boolean before Pacemaker 2.1.7, and since then a time or 0. */
+static const char *members(struct run *r)
+{
+	const char *names = cib_texts(
+		&r->cib, "/cib/status/node_state[@in_ccm='true' or @in_ccm > 0]/@uname", NULL);
+
+	return decide_one_of(r->question.self, names) ? names : NULL;
+}
+
 /* The descriptor; or -1, if a later attempt could not learn when the veto began. */
 static int open_veto(struct run *r, struct guard_veto *v)
 {
@@ -158,6 +167,7 @@ static bool lets_pass(struct run *r)
 					       .target = r->o->plug,
 					       .hold_ms = r->o->hold_ms,
 					       .delay_ms = cib_fencing_delay_ms(&r->cib) };
+	r->question.members = members(r);
 	status = child_run(
 		&(struct child_run){ .prepare = consult_witnesses,
 				     .ctx = r,

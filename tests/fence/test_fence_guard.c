@@ -21,6 +21,8 @@
 
 enum { ALPHA = 1, BETA = 2, THIRD = 4, ALL = 7 };
 
+static const char *members;
+
 static uint32_t veto_s(int self, int reached, const struct made *vm, const struct roster *roster)
 {
 	struct guard_panel p = { .vms = vm[1].vm != NULL ? 2 : 1,
@@ -29,6 +31,7 @@ static uint32_t veto_s(int self, int reached, const struct made *vm, const struc
 				 .name = { "alpha", "beta", "w1" } };
 	struct guard_question q = { .self = p.name[self == BETA],
 				    .target = p.name[self != BETA],
+				    .members = members,
 				    .panel = &p,
 				    .panels = 1,
 				    .hold_ms = GUARD_HOLD_MS,
@@ -88,6 +91,18 @@ static void both_reach_the_witnesses(void **state)
 		assert_int_equal(veto_s(ALPHA, ALPHA | THIRD, rows[i].vm, NULL), rows[i].alpha_s);
 		assert_int_equal(veto_s(BETA, ALL, rows[i].vm, NULL), rows[i].beta_s);
 	}
+}
+
+static void a_backup_that_is_fenced_too_is_no_copy(void **state)
+{
+	const struct made vm[2] = { { .alpha = SERVES, .beta = STANDS_BY } };
+
+	(void)state;
+	members = "beta gamma";
+	assert_int_equal(veto_s(BETA, ALL, vm, NULL), 35);
+	members = "gamma delta";
+	assert_int_equal(veto_s(BETA, ALL, vm, NULL), 120);
+	members = NULL;
 }
 
 static void without_a_majority_the_holder_is_first(void **state)
@@ -171,6 +186,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_reach_the_witnesses),
+		cmocka_unit_test(a_backup_that_is_fenced_too_is_no_copy),
 		cmocka_unit_test(without_a_majority_the_holder_is_first),
 		cmocka_unit_test(the_majority_is_the_rosters),
 		cmocka_unit_test(a_veto_ends_before_pacemaker_gives_up),

@@ -14,10 +14,12 @@ static int priority(const struct node *n)
 	return sum;
 }
 
-static struct guard_verdict judge(const struct node *self, const struct node *target)
+static struct guard_verdict judge(const struct node *self, const struct node *target,
+				  const char *members)
 {
 	struct guard_panel panel = { .witnesses = (unsigned int)world.hosts };
 	const struct guard_question q = { .self = self->name,
+					  .members = members,
 					  .target = target->name,
 					  .panel = &panel,
 					  .panels = 1,
@@ -46,12 +48,18 @@ static bool passes_guard(struct task *t, const struct node *n, enum cause *cause
 					       .max_attempts = FENCING_ATTEMPTS };
 	struct guard_verdict v;
 	enum guard_step step;
+	char members[2 * NODES_MAX + 1] = "", *end = members;
 
+	EACH_NODE(each)
+		if (is_member(each)) {
+			*end++ = each->name[0];
+			*end++ = ' ';
+		}
 	do {
 		const struct guard_membership target = { t->node->joins[n - world.node],
 							 is_member(n) };
 
-		v = judge(t->node, n);
+		v = judge(t->node, n, members);
 		step = guard_veto_step(&t->node->veto[n - world.node], &attempt, &v, target,
 				       now_boot_ms());
 	} while (step == GUARD_WAIT && pause_ms(t, SECOND));
