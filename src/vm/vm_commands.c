@@ -28,11 +28,6 @@
 #include "vm_protect.h"
 #include "vm_witnesses.h"
 
-static bool flag(const json_t *args, const char *key)
-{
-	return json_is_true(json_object_get(args, key));
-}
-
 static void cmd_status(struct vm *vm, struct ipc_request *req,
 		       const json_t *args)
 {
@@ -296,7 +291,7 @@ static void cmd_alone(struct vm *vm, struct ipc_request *req,
 
 	if (!vm_last_holds(vm) && !wants_primary(vm, req, "alone"))
 		return;
-	if (primary_link_up(vm->primary)) {
+	if (primary_link_up(vm->primary) && !vm_awaits_witnesses(vm)) {
 		ipc_reply_error(req,
 				"the backup %s is connected: to run without it, first run "
 				"'remusctl stop %s' there",
@@ -387,6 +382,11 @@ static void cmd_stop(struct vm *vm, struct ipc_request *req,
 	if (flag(args, "if_empty") && !is_empty(vm)) {
 		ipc_reply_error(req, "this node has the guest or a checkpoint of it: see 'remusctl "
 				"status %s'", vm->env.cfg->name);
+		return;
+	}
+	if (flag(args, "if_backup") && vm_may_hold_ticket(vm)) {
+		ipc_reply_error(req, "this node is taking the guest over: see 'remusctl status %s'",
+				vm->env.cfg->name);
 		return;
 	}
 	if (vm_last_holds(vm) && !flag(args, "end")) {

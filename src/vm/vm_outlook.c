@@ -13,11 +13,6 @@
 
 /* ---- requests ---- */
 
-static bool flag(const json_t *args, const char *key)
-{
-	return json_is_true(json_object_get(args, key));
-}
-
 /* An agent of version 0.3.0 says peer_is_dead and nothing else. */
 static enum arbiter_word word_of(const json_t *args)
 {
@@ -71,6 +66,13 @@ static struct outlook outlook_of(const struct vm *vm, enum arbiter_move move)
 	return o;
 }
 
+/* Also at the end of a sync, until the witnesses have moved the ticket to `protected`. */
+static bool output_waits(const struct vm *vm)
+{
+	return !primary_serves(vm->primary) ||
+	       (!primary_is_alone(vm->primary) && arbiter_ticket(&vm->env)->state == TICKET_ALONE);
+}
+
 /* For the move by which this node could serve.  False: it needs none. */
 static bool look(const struct vm *vm, struct outlook *o)
 {
@@ -78,7 +80,7 @@ static bool look(const struct vm *vm, struct outlook *o)
 
 	if (!vm->env.aops->judges)
 		return false;
-	if (vm_is_primary(vm) && vm->primary != NULL && !primary_serves(vm->primary)) {
+	if (vm_is_primary(vm) && vm->primary != NULL && output_waits(vm)) {
 		*o = outlook_of(vm, ARBITER_ALONE);
 		return o->verdict != OUTLOOK_GRANTED;
 	}
@@ -100,17 +102,30 @@ bool vm_ticket_leads(const struct vm *vm)
 	return vm->env.aops->judges && vm->env.cfg->takeover_clients;
 }
 
+static const char *const verdict_names[] = {
+	[OUTLOOK_GRANTED] = "yes",
+	[OUTLOOK_IF_FENCED] = "if-fenced",
+	[OUTLOOK_UNKNOWN] = "unknown",
+	[OUTLOOK_REFUSED] = "no",
+};
+
 const char *vm_ticket_allows(const struct vm *vm)
 {
-	static const char *const names[] = {
-		[OUTLOOK_GRANTED] = "yes",
-		[OUTLOOK_IF_FENCED] = "if-fenced",
-		[OUTLOOK_UNKNOWN] = "unknown",
-		[OUTLOOK_REFUSED] = "no",
-	};
 	struct outlook o;
 
-	return look(vm, &o) ? names[o.verdict] : "";
+	return look(vm, &o) ? verdict_names[o.verdict] : "";
+}
+
+bool vm_awaits_witnesses(const struct vm *vm)
+{
+	struct outlook o;
+
+	return vm_is_primary(vm) && look(vm, &o);
+}
+
+bool vm_may_hold_ticket(const struct vm *vm)
+{
+	return vm_is_primary(vm) || vm_is_starting(vm) || vm->takeover == TAKEOVER_ASKS;
 }
 
 const char *vm_takeover_obstacle(const struct vm *vm)
@@ -177,10 +192,12 @@ void vm_outlook_add_status(const struct vm *vm, json_t *status)
 {
 	const char *reason = json_string_value(json_object_get(status, "reason"));
 	struct outlook o = { 0 };
-	json_t *next = look(vm, &o) ? advice(vm, &o) : NULL;
+	bool needs_move = look(vm, &o);
+	json_t *next = needs_move ? advice(vm, &o) : NULL;
 
 	json_object_set_new(status, "ticket_leads", json_boolean(vm_ticket_leads(vm)));
-	json_object_set_new(status, "ticket_allows", json_string(vm_ticket_allows(vm)));
+	json_object_set_new(status, "ticket_allows",
+			    json_string(needs_move ? verdict_names[o.verdict] : ""));
 	json_object_set_new(status, "checkpoint_stale", json_boolean(o.stale));
 	json_object_set_new(status, "ticket_holder", json_string(o.latest.holder));
 	if (next != NULL && reason != NULL && reason[0] != '\0')

@@ -17,8 +17,19 @@ const char *vm_ticket_allows(const struct vm *vm);
 /* Adds both, and appends the command to `reason`. */
 void vm_outlook_add_status(const struct vm *vm, json_t *status);
 
+/* The guest's output waits for witnesses that will not agree.  A connected backup is no help. */
+bool vm_awaits_witnesses(const struct vm *vm);
+/* It has the guest, or has asked for it: the witnesses may agree even after this remusd's end. */
+bool vm_may_hold_ticket(const struct vm *vm);
+
 /* Why this backup must not take the guest from a primary that may live; NULL: it may. */
 const char *vm_takeover_obstacle(const struct vm *vm);
+
+/* An option of a command; `args` may be NULL. */
+static inline bool flag(const json_t *args, const char *key)
+{
+	return json_is_true(json_object_get(args, key));
+}
 
 /* The request for the command start, activate or alone; `args` may be NULL. */
 struct arbiter_request vm_ticket_request(const struct vm *vm, enum arbiter_move move,

@@ -11,8 +11,8 @@
 #include "agent/agent_priv.h"
 #include "decide_discard.h"
 
-/* False with why. */
-static bool is_permitted(struct agent *a, enum discard_step step)
+/* False with why.  *if_backup: only for as long as the guest stays on the peer. */
+static bool is_permitted(struct agent *a, enum discard_step step, bool *if_backup)
 {
 	struct leave_facts f;
 	struct answer answer;
@@ -37,12 +37,17 @@ static bool is_permitted(struct agent *a, enum discard_step step)
 	if (!same(answer.code, "yes"))
 		return ra_because(a, "%s", answer.why);
 	ra_log(a, LOG_DEBUG, "a copy may end: %s", answer.value);
+	/* The order is asked for only after the peer's copy has failed as a proof. */
+	*if_backup = !f.guest && f.replica && f.order == NULL;
 	return true;
 }
 
-static struct discarded ask(struct agent *a, const char *cmd, bool end, int64_t timeout_s)
+static struct discarded ask(struct agent *a, const char *cmd, bool end, bool if_backup,
+			    int64_t timeout_s)
 {
-	json_t *request = json_pack("{s:s, s:b}", "cmd", cmd, "end", end), *reply;
+	json_t *request =
+		json_pack("{s:s, s:b, s:b}", "cmd", cmd, "end", end, "if_backup", if_backup);
+	json_t *reply;
 	struct discarded d = { .reply = ra_send(a, request, timeout_s, &reply) };
 	const json_t *forced = json_object_get(reply, "forced");
 
@@ -125,14 +130,15 @@ static struct discarded result(bool done)
 	return (struct discarded){ .reply = done ? REPLY_DONE : REPLY_REFUSED };
 }
 
-static struct discarded take_step(struct agent *a, enum discard_step step, int64_t number)
+static struct discarded take_step(struct agent *a, enum discard_step step, bool if_backup,
+				  int64_t number)
 {
 	switch (step) {
 	case STEP_STOP:
 	case STEP_OFF:
-		return ask(a, "stop", step == STEP_OFF, number);
+		return ask(a, "stop", step == STEP_OFF, if_backup, number);
 	case STEP_END:
-		return ask(a, "demote", true, number);
+		return ask(a, "demote", true, false, number);
 	case STEP_BOOT:
 		return (struct discarded){ .reply = boot(a, number) };
 	case STEP_TERMINATE:
@@ -147,9 +153,10 @@ static struct discarded take_step(struct agent *a, enum discard_step step, int64
 struct discarded ra_discard(struct agent *a, enum discard_step step, int64_t number)
 {
 	struct discarded d = { .reply = REPLY_NO_PERMIT };
+	bool if_backup = false;
 
-	if (is_permitted(a, step))
-		d = take_step(a, step, number);
+	if (is_permitted(a, step, &if_backup))
+		d = take_step(a, step, if_backup, number);
 	ra_cib_outdated(a);
 	return d;
 }

@@ -506,6 +506,7 @@ enum agent_reply remusd_ask(struct task *t, struct instance *i, const json_t *re
 
 /* ---- decisions.c ---- */
 
+struct vm *vm_of(const struct instance *i);
 void decisions_begin(struct instance *i);
 void decisions_end(struct instance *i);
 void decisions_follow(struct instance *i); /* the model has changed */

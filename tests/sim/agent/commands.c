@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster_world.h"
+#include "vm_outlook.h"
 
 #define SHUTDOWN_TIMEOUT_MS (5 * SECOND) /* of a guest that ignores the button */
 #define BUTTON_AGAIN_MS (20 * SECOND)
@@ -83,7 +84,7 @@ static const char *activate(struct request *r)
 
 static const char *alone(struct request *r)
 {
-	if (!runs(r->i) || r->i->d.link != 0)
+	if (!runs(r->i) || (r->i->d.link != 0 && !vm_awaits_witnesses(vm_of(r->i))))
 		return "no guest is here, or its backup is connected";
 	return move_ticket(r, ARBITER_ALONE, NULL);
 }
@@ -180,6 +181,8 @@ static const char *demote(struct request *r)
 
 static const char *stop(struct request *r)
 {
+	if (flag(r->json, "if_backup") && vm_may_hold_ticket(vm_of(r->i)))
+		return "this node is taking the guest over";
 	if (runs(r->i))
 		remusd_leave(r->i);
 	remusd_end(r->i, BY_CLUSTER);

@@ -26,7 +26,7 @@ struct decisions {
 	struct vm_config cfg;
 };
 
-static struct vm *vm_of(const struct instance *i)
+struct vm *vm_of(const struct instance *i)
 {
 	return &i->d.decisions->vm;
 }
