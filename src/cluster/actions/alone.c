@@ -43,7 +43,8 @@ static bool release_output(struct agent *a)
 		ra_log(a, LOG_WARNING, "the output waits: %s", a->why);
 		return false;
 	}
-	if ((!ra_judged(a) && !ra_remember_alone(a, a->s.ticket.generation)) ||
+	if ((!ra_judged(a) &&
+	     (!ra_remember_alone(a, a->s.ticket.generation) || ra_is_outvoted(a))) ||
 	    ra_request_within(a, breaks_tie ? DO_ALONE_FENCED : DO_ALONE,
 			      ra_judged(a) ? STATUS_S : 0) != REPLY_DONE) {
 		ra_log(a, LOG_WARNING, "cannot continue without a backup: %s", a->why);

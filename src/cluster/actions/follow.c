@@ -81,12 +81,11 @@ static void write_off_lost_nodes(struct agent *a)
 
 /* After stonith-max-attempts, a failed fencing ends the transition, and only a change begins another
  * (abort_for_stonith_failure() in daemons/controld/controld_fencing.c of 2.1.5 to 3.0). */
-static void request_transition(struct agent *a)
+static void outlast_fencing(struct agent *a)
 {
 	if (ra_cib_has(a, LOST, NULL, NULL) == MAYBE_YES && ra_has_quorum(a) &&
-	    (ra_is_kept(a) || (!a->s.link_up && !ra_is_member(a, a->s.peer) && ra_has_spare(a))) &&
-	    ra_tell(a, "retry", "true", 0))
-		ra_untell(a, "retry");
+	    (ra_is_kept(a) || (!a->s.link_up && !ra_is_member(a, a->s.peer) && ra_has_spare(a))))
+		ra_request_transition(a);
 }
 
 /* The guest has been handed over by a node that takes its witness with it, or that Pacemaker does not
@@ -121,7 +120,7 @@ void ra_follow_ticket(struct agent *a)
 	if (runs_guest(a) && ra_is_alone(a) && !a->s.link_up)
 		write_off_lost_nodes(a);
 	if (runs_guest(a) && same(a->action, "monitor") && (!a->s.link_up || ra_is_kept(a)))
-		request_transition(a);
+		outlast_fencing(a);
 	if (a->s.handed_over && same(a->seen, SEEN_STANDBY))
 		resume_orphan(a);
 	/* Pacemaker cannot move the guest to a node that it does not see. */

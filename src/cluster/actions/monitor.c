@@ -28,8 +28,9 @@ static int probe_nothing(struct agent *a)
 	ra_limit_instances(a);
 	if (ra_stored_ticket(a, &own))
 		ra_tell_own_ticket(a, &own);
-	if (!ra_tell_preserved(a))
-		ra_offer(a);
+	/* The score counts only after this probe.  After a cleanup it is no change. */
+	if (ra_tell_preserved(a) || ra_offer(a))
+		ra_request_transition(a);
 	return OCF_NOT_RUNNING;
 }
 

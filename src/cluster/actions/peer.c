@@ -17,6 +17,27 @@ static bool has_bond(const struct agent *a)
 	return a->s.role == ROLE_IS_PRIMARY ? !ra_is_alone(a) : a->s.standby && ra_is_current(a);
 }
 
+/* A guest that corosync has lost is fenced in the end, so it needs a backup on the other side, and
+ * neither side sees the other's instances.  An empty one waits for the ticket's holder, and the holder
+ * tries one node after the other.  NULL: there is no such cut. */
+static const char *peer_across_cut(struct agent *a, const char *nodes, bool sees_instance)
+{
+	const char *holder = a->s.ticket_holder, *rest = nodes, *node;
+
+	if (!a->s.ticket_leads || a->s.link_up)
+		return NULL;
+	if (!runs_guest(a))
+		return decide_one_of(holder, nodes) && !ra_is_member(a, holder) &&
+				       !ra_is_fenced(a, holder) ?
+			       holder :
+			       NULL;
+	if (sees_instance || !same(a->action, "monitor") || ra_has_quorum(a))
+		return NULL;
+	while ((node = pool_next(a->pool, &rest, BLANKS)) != NULL && !same(node, a->s.peer))
+		continue;
+	return pool_next(a->pool, is_blank(rest) ? &nodes : &rest, BLANKS);
+}
+
 const char *ra_choose_peer(struct agent *a, const char *nodes)
 {
 	const char *peer = a->s.peer, *running = NULL, *rest, *there;
@@ -37,6 +58,8 @@ const char *ra_choose_peer(struct agent *a, const char *nodes)
 		if (decide_one_of(node, nodes))
 			text_add(&found, " ", "%s", node);
 	there = text_end(&found);
+	if (running == NULL)
+		running = peer_across_cut(a, nodes, there[0] != '\0');
 	if (running != NULL)
 		return running;
 	if (there[0] == '\0')

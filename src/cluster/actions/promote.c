@@ -75,7 +75,8 @@ static bool become_primary(struct agent *a, bool boot, uint64_t generation, cons
 
 	if (!ra_judged(a))
 		ra_remember_alone(a, generation);
-	reply = try_to_run(a, boot, generation);
+	reply = !ra_judged(a) && ra_is_outvoted(a) ? REPLY_REFUSED :
+						     try_to_run(a, boot, generation);
 	if (reply == REPLY_CANNOT_ASK && ra_until_answers(a, a->timeout_s / 4))
 		reply = try_to_run(a, boot, generation);
 	why = a->why;

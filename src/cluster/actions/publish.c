@@ -69,6 +69,12 @@ bool ra_advise(struct agent *a, const char *topic, const char *text)
 	return ra_tell(a, topic, text, 0);
 }
 
+void ra_request_transition(struct agent *a)
+{
+	if (ra_tell(a, "retry", "true", 0))
+		ra_untell(a, "retry");
+}
+
 /* ---- tickets ---- */
 
 bool ra_remember_ticket(struct agent *a, const char *ticket)

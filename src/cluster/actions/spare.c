@@ -9,6 +9,7 @@
 #include <inttypes.h>
 
 #include "agent/agent_priv.h"
+#include "decide_score.h"
 
 #define REFUSED_S 60 /* until a failed start is tried again */
 
@@ -83,6 +84,25 @@ static void retry_refusals(struct agent *a)
 		}
 }
 
+/* A node offers itself only when it is probed or stopped (ra_offer()), and a superseded primary may
+ * have kept it from that. */
+static void invite_holder(struct agent *a)
+{
+	const char *holder = a->s.ticket_holder;
+
+	if (runs_guest(a) || !same(a->s.ticket_allows, "no") || holder[0] == '\0' ||
+	    ra_has_primary(a) || !ra_has_stopped(a, holder) ||
+	    ra_cib_has(
+		    a,
+		    "/cib/status/node_state[@uname=$node]//nvpair[@name=concat('master-', $resource)][@value > 0]",
+		    holder, NULL) != MAYBE_NO)
+		return;
+	ra_log(a, LOG_INFO, "%s ran the VM last, and is to get an instance", holder);
+	if (!ra_do(a, WORDS("attrd_updater", "-n", ra_text(a, "master-%s", a->resource), "-N",
+			    holder, "-U", ra_text(a, "%d", SCORE_OFFER))))
+		ra_log(a, LOG_WARNING, "cannot change the score of %s: %s", holder, a->why);
+}
+
 /* -1: there is no such stamp. */
 static int64_t age_s(struct agent *a, enum agent_file file, const char *about)
 {
@@ -105,6 +125,7 @@ void ra_attend_spares(struct agent *a)
 	};
 	unsigned int steps = decide_spare(&f);
 
+	invite_holder(a);
 	if (steps & SPARE_FORGET)
 		ra_remove(a, F_USELESS);
 	if (steps & SPARE_NOTE)

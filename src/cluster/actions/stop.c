@@ -72,6 +72,19 @@ static void await_peer(struct agent *a)
 	}
 }
 
+/* With requires=nothing, Pacemaker stops a backup while it fences the primary's node.  The guard may
+ * have let that fencing pass because of this replica. */
+static void await_fencing_of_primary(struct agent *a)
+{
+	int64_t end = a->started_s + a->timeout_s / 2;
+
+	while (a->s.ticket_leads && a->s.link_up && same(ra_look(a), SEEN_STANDBY) &&
+	       ra_is_shown(a, "//node[@name=$node][@unclean='true']", a->s.peer, NULL) ==
+		       MAYBE_YES &&
+	       ra_has_quorum(a) && ra_wait(a, end, 1000) && ra_status(a))
+		continue;
+}
+
 /* Unless the copy is preserved, the stop fails.  Without on-fail=block Pacemaker then fences this node,
  * so the agent tries for that as long as it has time. */
 static enum stopped save_last_copy(struct agent *a, const char *answer, const char *cause)
@@ -107,8 +120,10 @@ static enum stopped stop_as_decided(struct agent *a)
 		return save_last_copy(a, "refuse", "");
 	if (answers && !ra_await_restored(a))
 		return save_last_copy(a, "preserve", "");
-	if (answers)
+	if (answers) {
+		await_fencing_of_primary(a);
 		answer = ra_decide_leave(a, HANDOVER_NOT_TRIED);
+	}
 	if (same(answer.code, "shut-down"))
 		ra_shut_down_for_good(a);
 	else if (same(answer.code, "await-peer"))

@@ -384,6 +384,8 @@ bool ra_says(struct agent *a, const char *node, const char *topic, const char *b
 bool ra_cluster_ticket(struct agent *a, struct ticket *t);
 enum maybe ra_can_fence(struct agent *a);
 bool ra_has_quorum(struct agent *a);
+/* True with why: what this node has just written to the CIB may be lost. */
+bool ra_is_outvoted(struct agent *a);
 bool ra_is_member(struct agent *a, const char *node);
 /* The cluster has made sure that nothing of the VM is left there.  To be asked only where Pacemaker
  * takes that instance for stopped. */
@@ -434,6 +436,8 @@ const char *ra_told_instances(struct agent *a);
 
 /* Tells the cluster what the status has shown, as far as it is news. */
 void ra_publish(struct agent *a);
+/* By an attribute that comes and goes. */
+void ra_request_transition(struct agent *a);
 /* remusd is gone, and not by a stop. */
 void ra_publish_gone(struct agent *a, bool as_failure);
 /* For a remusd that does not answer. */

@@ -264,6 +264,23 @@ bool ra_has_quorum(struct agent *a)
 	return quorum != NULL && same(quorum, "1");
 }
 
+/* A change of the CIB waits while corosync forms a new membership, and then succeeds in the smaller
+ * partition too.  When the partitions merge, the other one's configuration may win. */
+bool ra_is_outvoted(struct agent *a)
+{
+	const char *quorum = ra_query(a, WORDS("crm_node", "--quorum"));
+
+	if (quorum == NULL || !same(quorum, "0") ||
+	    ra_is_shown(a, "//node[@unclean='true']", NULL, NULL) == MAYBE_NO ||
+	    ra_cib_has(
+		    a,
+		    "/cib/configuration/crm_config//nvpair[@name='no-quorum-policy'][@value='ignore']",
+		    NULL, NULL) == MAYBE_YES)
+		return false;
+	return !ra_because(a, "%s has lost quorum, so the other nodes may not have its ticket",
+			   a->self);
+}
+
 bool ra_is_member(struct agent *a, const char *node)
 {
 	const char *members = ra_query(a, WORDS("crm_node", "--partition"));
