@@ -17,8 +17,7 @@ trap 'rm -f "$REMUS_SIM_PLANS"' EXIT
 
 sim agent_sim
 [ -x "$SIM_PATH" ] || { echo "remus-witness is not built"; exit 77; }
-# Some seeds, such as 176, show the open violations of remus-safety(7), LIMITS.
-holds --schedules 200 --seed 201
+holds --schedules 300 --seed 1
 happened events faults boots handovers takeovers refusals shutdowns fenced vetoes commands promises
 holds --replay 77 # the next two find their plans in the file
 replays_alike

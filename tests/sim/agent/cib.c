@@ -216,7 +216,18 @@ const char *cib_get(const char *set, const char *name)
 
 bool cib_is_disabled(const struct sim_vm *v)
 {
-	return cib_find("/*/resources/clone/*/nvpair[@id='%s-meta-target-role']", v->name) != NULL;
+	static struct {
+		uint64_t version;
+		bool disabled;
+	} known[VMS_MAX];
+	size_t k = (size_t)(v - world.vm);
+
+	if (known[k].version != here->configuration.version)
+		known[k].disabled =
+			cib_find("/*/resources/clone/*/nvpair[@id='%s-meta-target-role']",
+				 v->name) != NULL;
+	known[k].version = here->configuration.version;
+	return known[k].disabled;
 }
 
 void cib_set(const char *set, const char *name, const char *value)

@@ -39,15 +39,23 @@ static bool serves(const void *vm)
 	return ((const struct sim_vm *)vm)->served_ms + SECOND > world.now_ms;
 }
 
+/* A later result of its monitor clears a failure (update_resource_state() in lib/pengine/unpack.c). */
+static bool is_recorded_as(const struct instance *i, enum role role)
+{
+	const struct record *monitor =
+		&i->history[role == PROMOTED ? MONITOR_PROMOTED : MONITOR_UNPROMOTED];
+
+	return recorded_role(i) == role && i->running == NULL &&
+	       (!is_failure(&i->history[LAST]) ||
+		(monitor->operation[0] != '\0' && monitor->call > i->history[LAST].call));
+}
+
 static bool has_settled(struct sim_vm *v)
 {
 	const struct instance *guest = guest_of(v);
 
 	return guest != NULL && is(remusd_state(guest), "protected") && serves(v) &&
-	       recorded_role(guest) == PROMOTED && !is_failure(&guest->history[LAST]) &&
-	       recorded_role(guest->d.peer) == UNPROMOTED &&
-	       !is_failure(&guest->d.peer->history[LAST]) && guest->running == NULL &&
-	       guest->d.peer->running == NULL &&
+	       is_recorded_as(guest, PROMOTED) && is_recorded_as(guest->d.peer, UNPROMOTED) &&
 	       (guest->d.off_ms == 0 || v->shutdown_ms == FOREVER);
 }
 

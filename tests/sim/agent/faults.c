@@ -247,6 +247,16 @@ static void lose_third_machine_and_node(struct task *t)
 		lose_host();
 }
 
+/* The others fence both nodes, so the guest needs a backup among them first. */
+static void cut_off_pair(struct task *t)
+{
+	struct instance *guest = must(guest_of(world.vm));
+
+	unplug(guest->node, 1u << RING, 1u << NODES_MAX);
+	unplug(guest->d.peer->node, 1u << RING, 1u << NODES_MAX);
+	pause_ms(t, GUARD_HOLD_MS);
+}
+
 /* With witnesses, every guest serves through it. */
 void fault_gentle(struct task *t)
 {
@@ -262,6 +272,8 @@ void fault_gentle(struct task *t)
 		stall_beside_unfit_backup(t);
 	else if (world.hosts > world.nodes && pick(3) != 0)
 		lose_third_machine_and_node(t);
+	else if (world.nodes == NODES_MAX && pick(2) == 0)
+		cut_off_pair(t);
 	else
 		depart(t);
 }

@@ -231,24 +231,58 @@ static void deliver_answer(void *message)
 	free(m);
 }
 
+/* A message crosses as JSON values, unsigned.  Text and signatures would take a third of the time. */
+static json_t *in_transit;
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+/* NOLINTBEGIN(misc-unused-parameters,readability-non-const-parameter) */
+
+WRAP(int, witness_auth_check, const struct witness_auth *a, const struct witness_key *key,
+     const char *method, const char *path, const void *body, size_t bytes)
+{
+	return 0;
+}
+
+WRAP(struct nonces *, nonces_new, void)
+{
+	return must(malloc(1));
+}
+
+WRAP(int, nonces_add, struct nonces *n, const char *nonce, uint64_t now_ms, uint64_t until_ms)
+{
+	return 0;
+}
+
+WRAP(json_t *, witness_json_parse, const char *text, size_t bytes, char *err, size_t err_bytes)
+{
+	return json_incref(in_transit);
+}
+
+WRAP(char *, json_dumps, const json_t *reply, size_t flags)
+{
+	json_decref(in_transit);
+	in_transit = json_incref((json_t *)reply);
+	return NULL;
+}
+
+/* NOLINTEND(misc-unused-parameters,readability-non-const-parameter) */
+#pragma GCC diagnostic pop
+
 static int serve(struct host *h, struct message *m)
 {
-	char *text = must(json_dumps(m->body, JSON_COMPACT));
 	struct witness_auth auth = { .time_ms = now().wall_ms };
 	struct witness_reply reply;
 
 	snprintf(auth.node, sizeof(auth.node), "%s", m->from.instance->node->name);
 	snprintf(auth.witness, sizeof(auth.witness), "%s", h->config->name);
 	snprintf(auth.nonce, sizeof(auth.nonce), "%016" PRIx64 "%016" PRIx64, draw(0, INT64_MAX),
-		 ++world.serial);
-	if (witness_auth_sign(&auth, &h->config->key, "POST", m->path, text, strlen(text)) < 0)
-		die("cannot sign a request");
+		 ++world.serial);	       /* receipts are made from it */
 	h->witness->ticked_ms = now_boot_ms(); /* it never stalls */
-	witness_request(h->witness, m->path, &auth, text, strlen(text), now(), &reply);
-	json_decref(m->body);
-	m->body = must(json_loads(must(reply.body), 0, NULL));
-	free(reply.body);
-	free(text);
+	in_transit = m->body;
+	witness_request(h->witness, m->path, &auth, "", 0, now(), &reply);
+	m->body = in_transit;
+	in_transit = NULL;
 	return reply.status == 200 ? 0 : -EBUSY;
 }
 
