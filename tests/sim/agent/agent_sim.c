@@ -221,6 +221,7 @@ static void print_counts(const void *sums)
 	SHOW(voided);
 	SHOW(unguarded);
 	SHOW(veto_over);
+	SHOW(overtaken);
 	SHOW(watchdog);
 	SHOW(host_shutdown);
 	SHOW(ordered_loss);

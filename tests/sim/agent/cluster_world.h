@@ -154,6 +154,7 @@ struct node {
 	bool no_bmc, unfit, full; /* it cannot be fenced, run a replica, or start an instance */
 	uint64_t booted_ms, saves_ms, resets_ms;
 	struct guard_veto veto[NODES_MAX];
+	uint64_t faults_at_verdict; /* when a guard last let its fencing pass */
 	uint32_t joins[NODES_MAX];  /* how often its corosync has seen each node join */
 	unsigned int failing_tools; /* so many of the next calls fail */
 	struct file file[FILES_MAX];
@@ -253,8 +254,8 @@ struct counts {
 	uint64_t partitions, vetoes, commands, promises;
 
 	/* The oracle's excuses; remus-safety(7) explains them. */
-	uint64_t unlucky, voided, unguarded, veto_over, watchdog, host_shutdown, ordered_loss,
-		no_disks, one_action, unnoticed;
+	uint64_t unlucky, voided, unguarded, veto_over, overtaken, watchdog, host_shutdown,
+		ordered_loss, no_disks, one_action, unnoticed;
 };
 
 struct world {
@@ -350,7 +351,15 @@ void faults_repair(const struct node *except);
 
 /* ---- oracle.c ---- */
 
-enum cause { BY_CLUSTER, BY_FAULT, BY_FENCING, BY_LATE_FENCING, BY_WATCHDOG, BY_SHUTDOWN };
+enum cause {
+	BY_CLUSTER,
+	BY_FAULT,
+	BY_FENCING,
+	BY_LATE_FENCING,
+	BY_OVERTAKEN_FENCING,
+	BY_WATCHDOG,
+	BY_SHUTDOWN
+};
 
 void oracle_boots(struct instance *i);
 void oracle_sees(struct instance *i, struct instance *backup); /* a write is acknowledged */

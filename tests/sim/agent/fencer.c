@@ -76,12 +76,15 @@ static bool passes_guard(struct task *t, const struct node *n, enum cause *cause
 static void cut_power(struct task *t)
 {
 	struct node *n = node_named(t->argv.word[0]);
+	enum cause cause = (enum cause)(t->argv.word[1][0] - '0');
 
 	if (!pause_ms(t, IN_DEVICE_MS))
 		return;
+	if (cause == BY_FENCING && world.witnesses && counts->faults != n->faults_at_verdict)
+		cause = BY_OVERTAKEN_FENCING;
 	if (n->up)
 		oracle_fault(n);
-	node_power_off(n, (enum cause)(t->argv.word[1][0] - '0'));
+	node_power_off(n, cause);
 }
 
 static bool fence(struct task *t, struct node *n)
@@ -95,6 +98,7 @@ static bool fence(struct task *t, struct node *n)
 		return false;
 	if (world.witnesses && broken != NO_GUARD && !passes_guard(t, n, &cause))
 		return false;
+	n->faults_at_verdict = counts->faults;
 	if (!pause_ms(t, draw(200, 4 * SECOND)) || n->no_bmc)
 		return false;
 	device = task_new(cut_power, NULL, NULL);

@@ -86,6 +86,8 @@ static uint64_t *excuse(const struct instance *i, enum cause cause)
 		return NULL;
 	if (cause == BY_LATE_FENCING)
 		return &counts->veto_over;
+	if (cause == BY_OVERTAKEN_FENCING)
+		return &counts->overtaken;
 	if (cause == BY_FENCING && !world.witnesses)
 		return &counts->unguarded;
 	if (i->node->leaving)
