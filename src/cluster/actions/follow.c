@@ -83,8 +83,11 @@ static void write_off_lost_nodes(struct agent *a)
  * (abort_for_stonith_failure() in daemons/controld/controld_fencing.c of 2.1.5 to 3.0). */
 static void outlast_fencing(struct agent *a)
 {
-	if (ra_cib_has(a, LOST, NULL, NULL) == MAYBE_YES && ra_has_quorum(a) &&
-	    (ra_is_kept(a) || (!a->s.link_up && !ra_is_member(a, a->s.peer) && ra_has_spare(a))))
+	/* The peer has rejoined during the last attempt, and is not even probed. */
+	if (ra_cib_has(a, "/cib/status/node_state[@uname=$node][@join='member'][not(." HISTORY ")]",
+		       a->s.peer, NULL) == MAYBE_YES ||
+	    (ra_cib_has(a, LOST, NULL, NULL) == MAYBE_YES && ra_has_quorum(a) &&
+	     (ra_is_kept(a) || (!a->s.link_up && !ra_is_member(a, a->s.peer) && ra_has_spare(a)))))
 		ra_request_transition(a);
 }
 

@@ -31,7 +31,8 @@ static void await_sync(struct agent *a)
 	if (a->s.role != ROLE_IS_PRIMARY && ra_says(a, a->s.peer, "state", SEEN_OFF))
 		return;
 	while (!same(ra_look(a), SEEN_PROTECTED) && !same(a->seen, SEEN_OFF) &&
-	       !same(a->seen, SEEN_STANDBY) && !a->s.failed && ra_poll(a, end))
+	       !same(a->seen, SEEN_STANDBY) && !a->s.failed && a->s.unfit[0] == '\0' &&
+	       ra_poll(a, end))
 		continue;
 }
 
