@@ -252,6 +252,7 @@ static void cut_off_pair(struct task *t)
 {
 	struct instance *guest = must(guest_of(world.vm));
 
+	world.gentle &= world.batch_limit != 1; /* no instance starts beside a fencing */
 	unplug(guest->node, 1u << RING, 1u << NODES_MAX);
 	unplug(guest->d.peer->node, 1u << RING, 1u << NODES_MAX);
 	pause_ms(t, GUARD_HOLD_MS);
