@@ -13,6 +13,7 @@
 #include "sandbox.h"
 #include "util.h"
 #include "vm_internal.h"
+#include "vm_key.h"
 #include "vm_resize.h"
 #include "vm_move.h"
 #include "xen_vif.h"
@@ -224,6 +225,7 @@ void vm_free(struct vm *vm)
 	vm_guest_agent_free(vm);
 	vm_images_free(vm);
 	vm_shared_free(vm);
+	vm_key_free(vm);
 	reserve_free(&env->reserve);
 	loop_timer_cancel(&vm->reload_timer);
 	vm_move_free(vm);

@@ -120,6 +120,7 @@ struct vm {
 	struct vm_drift drift;
 	struct vm_images *images;	/* NULL: there has been none */
 	struct vm_shared *shared;	/* vm_shared.c; NULL: never needed */
+	struct vm_key_reader *key_reader; /* vm_key.c; NULL: not started yet */
 	unsigned int doubts[FITNESS_CHECKS]; /* vm_fitness.c */
 	bool devices_changed;		/* of the guest that runs here, by this remusd */
 	struct ipc_request *reloading;	/* waits for the gate, with reload_timer */

@@ -30,6 +30,7 @@ PAIR_SH = \
 	tests/pair/test_full_disks.sh \
 	tests/pair/test_sync_turns.sh \
 	tests/pair/test_keep.sh \
+	tests/pair/test_key_file_stalls.sh \
 	tests/pair/test_reload.sh \
 	tests/pair/test_next_boot.sh \
 	tests/pair/test_rekey.sh \

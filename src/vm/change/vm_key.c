@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "key_file.h"
+#include "thread.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -45,26 +46,89 @@ static bool has(struct digests d, uint64_t key)
 	return key != 0 && (d.key == key || d.other == key);
 }
 
-/* Between two steps of `remusctl rekey` the files have one key in common with those in force. */
-static int check_file(const struct env *env, struct digests ours, char *err, size_t err_bytes)
-{
-	const struct vm_config *c = env->cfg;
-	struct digests stored;
-	struct key_pair keys;
-	char why[PATH_MAX];
-	int rc = key_file_read_pair(c->key_file, &keys, why, sizeof(why));
+/* A thread reads the file, for its file system may hang. */
+struct vm_key_reader {
+	struct worker worker;
+	/* under its lock */
+	char path[PATH_MAX];
+	struct key_reading {
+		bool is_new;
+		int rc;
+		struct digests stored;
+		char why[PATH_MAX];
+	} reading;
+	/* the loop's: the last verdict */
+	int rc;
+	char why[WIRE_TEXT_MAX + 1];
+};
 
-	if (rc < 0)
-		return set_err(err, err_bytes, rc, "key: %s", why);
-	stored = (struct digests){ digest_of(keys.key, keys.key_bytes),
-				   digest_of(keys.other, keys.other_bytes) };
-	explicit_bzero(&keys, sizeof(keys));
-	if (has(stored, ours.key) || has(stored, ours.other))
+static void read_when_woken(void *ctx)
+{
+	struct vm_key_reader *r = ctx;
+
+	while (worker_rest(&r->worker, WORKER_FOREVER)) {
+		struct key_reading now = { .is_new = true };
+		struct key_pair keys;
+		char path[PATH_MAX];
+
+		pthread_mutex_lock(&r->worker.lock);
+		memcpy(path, r->path, sizeof(path));
+		pthread_mutex_unlock(&r->worker.lock);
+		now.rc = key_file_read_pair(path, &keys, now.why, sizeof(now.why));
+		if (now.rc == 0)
+			now.stored = (struct digests){ digest_of(keys.key, keys.key_bytes),
+						       digest_of(keys.other, keys.other_bytes) };
+		explicit_bzero(&keys, sizeof(keys));
+		pthread_mutex_lock(&r->worker.lock);
+		r->reading = now;
+		pthread_mutex_unlock(&r->worker.lock);
+	}
+}
+
+/* Between two steps of `remusctl rekey` the files have one key in common with those in force. */
+static int judge_reading(const struct vm_config *c, const struct key_reading *r,
+			 struct digests ours, char *err, size_t err_bytes)
+{
+	if (r->rc < 0)
+		return set_err(err, err_bytes, r->rc, "key: %s", r->why);
+	if (has(r->stored, ours.key) || has(r->stored, ours.other))
 		return 0;
 	return set_err(err, err_bytes, -ESTALE,
 		       "key: %s has changed: restore it, or copy it to all nodes and run 'remusctl "
 		       "reload %s' on each",
 		       c->key_file, c->name);
+}
+
+/* While the file system hangs, the last verdict stands: a takeover uses the key in memory. */
+static int check_file(struct vm *vm, struct digests ours, char *err, size_t err_bytes)
+{
+	struct vm_key_reader *r = vm->key_reader;
+
+	if (r == NULL) {
+		r = calloc(1, sizeof(*r));
+		if (r == NULL || worker_start(&r->worker, read_when_woken, r) < 0) {
+			free(r);
+			return set_err(
+				err, err_bytes, -ENOMEM,
+				"key: no thread can check the file: raise the limits of remusd");
+		}
+		vm->key_reader = r;
+	}
+	pthread_mutex_lock(&r->worker.lock);
+	if (r->reading.is_new)
+		r->rc = judge_reading(vm->env.cfg, &r->reading, ours, r->why, sizeof(r->why));
+	r->reading.is_new = false;
+	snprintf(r->path, sizeof(r->path), "%s", vm->env.cfg->key_file);
+	pthread_mutex_unlock(&r->worker.lock);
+	worker_wake(&r->worker);
+	return r->rc == 0 ? 0 : set_err(err, err_bytes, r->rc, "%s", r->why);
+}
+
+void vm_key_free(struct vm *vm)
+{
+	if (vm->key_reader != NULL)
+		worker_leave(&vm->key_reader->worker, free);
+	vm->key_reader = NULL;
 }
 
 /* A primary tries both of its keys, and a backup takes its first.  The roles may change. */
@@ -91,7 +155,7 @@ int vm_key_check(struct vm *vm, char *err, size_t err_bytes)
 	struct env *env = &vm->env;
 	struct digests ours = in_force(env);
 	char line[PEER_CONFIG_KEYS_BYTES];
-	int rc = check_file(env, ours, err, err_bytes);
+	int rc = check_file(vm, ours, err, err_bytes);
 
 	snprintf(line, sizeof(line), "keys %016" PRIx64 " %016" PRIx64 "\n", ours.key, ours.other);
 	peer_config_set_keys(&env->config, line);

@@ -23,5 +23,6 @@ void vm_rekey(struct vm *vm, struct ipc_request *req, const json_t *args);
 /* Once a second.  Is the key in force that of the file, and on a primary, that of its backup?  0, or
  * -errno with a line.  The peer's word may be a second old. */
 int vm_key_check(struct vm *vm, char *err, size_t err_bytes);
+void vm_key_free(struct vm *vm);
 
 #endif
