@@ -33,6 +33,7 @@ struct adopt {
 	struct import_machine machine; /* as it will boot */
 	struct config_doc conf, next;
 	bool new_nodes, new_key; /* they are the cluster's, and were not in a file */
+	bool guest_lost;	 /* remusd took it from libvirt, and does not run it */
 	char self[VM_NAME_MAX + 1], resource[VM_NAME_MAX + 4];
 	char err[1400];
 };

@@ -14,6 +14,7 @@
 #include "adopt.h"
 #include "cluster_tool.h"
 #include "host_fit.h"
+#include "kept.h"
 #include "node_remove.h"
 #include "private_file.h"
 #include "qemu_arrival.h"
@@ -239,17 +240,13 @@ int adopt_switch(struct adopt *a)
 
 /* ---- either side keeps it ---- */
 
-/* 1, 0 or -errno.  Without run_dir no remusd has started. */
-static int remusd_has_guest(struct adopt *a)
+/* 1, 0 or -errno. */
+static int remusd_runs_guest(struct adopt *a)
 {
-	int rc = qemu_arrival_claim(a->conf.cfg, ARRIVAL_SOURCE);
 	json_t *status = NULL;
+	int rc;
 
-	if (rc == -EEXIST || rc == -ENOENT)
-		return rc == -EEXIST;
-	if (rc < 0 && qemu_arrival_waits(a->conf.cfg))
-		return ADOPT_FAIL(a, rc, "%s: %s", a->conf.cfg->run_dir, strerror(-rc));
-	if (qemu_arrival_waits(a->conf.cfg) || !node_has_remusd(a->ctl.vm))
+	if (!node_has_remusd(a->ctl.vm))
 		return 0;
 	rc = ctl_request(&a->ctl, json_pack("{s:s}", "cmd", "status"), &status, ERR(a)) !=
 			     CTL_DONE ?
@@ -257,6 +254,21 @@ static int remusd_has_guest(struct adopt *a)
 		     status_view(status).runs_guest;
 	json_decref(status);
 	return rc;
+}
+
+/* 1, 0 or -errno.  Without run_dir no remusd has started. */
+static int remusd_has_guest(struct adopt *a)
+{
+	int rc = qemu_arrival_claim(a->conf.cfg, ARRIVAL_SOURCE);
+
+	/* libvirt's copy must not resume even then: the guest may have written to the disks. */
+	if (rc == -EEXIST)
+		a->guest_lost = remusd_runs_guest(a) == 0 && !kept_waits(a->conf.cfg);
+	if (rc == -EEXIST || rc == -ENOENT)
+		return rc == -EEXIST;
+	if (rc < 0 && qemu_arrival_waits(a->conf.cfg))
+		return ADOPT_FAIL(a, rc, "%s: %s", a->conf.cfg->run_dir, strerror(-rc));
+	return qemu_arrival_waits(a->conf.cfg) ? 0 : remusd_runs_guest(a);
 }
 
 static int end_arrival(struct adopt *a)

@@ -143,6 +143,11 @@ static int report_outcome(struct adopt *a, int settled, const char *cause)
 			a, settled,
 			"%s%sit is half done (%s): 'remusctl adopt %s' completes or undoes it",
 			cause, *cause != '\0' ? "; " : "", trouble, a->ctl.vm);
+	if (a->guest_lost)
+		return ADOPT_FAIL(
+			a, -EIO,
+			"the running guest was lost: remusd or its QEMU ended just after it had taken it from libvirt; "
+			"Pacemaker boots the VM again, as after a power failure: see 'journalctl -t remusd'");
 	return settled > 0 ? 0 :
 			     ADOPT_FAIL(a, -ECANCELED, "%s; the domain stays with libvirt", cause);
 }
@@ -207,6 +212,8 @@ static int settle_earlier(struct adopt *a)
 	}
 	if (rc == 0)
 		rc = settle(a);
+	if (rc > 0 && a->guest_lost)
+		rc = report_outcome(a, rc, "");
 	forget_plan(a);
 	close(marker);
 	return rc;

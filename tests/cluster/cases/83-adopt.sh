@@ -187,3 +187,25 @@ case_adopt_reboot() {
 	leaves_no_trace
 	cluster_stop
 }
+
+# remusd dies just after it has taken the guest: adopt says that the VM boots again (fresh)
+case_adopt_loses() {
+	domain_cluster
+	domain_install
+	"${CC:-gcc}" -shared -fPIC -o "$LAB_DIR/die.so" -x c - <<-'END'
+	#include <fcntl.h>
+	#include <signal.h>
+	#include <string.h>
+	#include <unistd.h>
+	int symlink(const char *owner, const char *path)
+	{
+		int rc = symlinkat(owner, AT_FDCWD, path);
+		return strcmp(owner, "remusd") == 0 ? raise(SIGKILL) : rc;
+	}
+	END
+	quiet alpha sh -c "install $LAB_DIR/die.so /usr/lib/die.so; echo /usr/lib/die.so >/etc/ld.so.preload"
+	ctl_says alpha 1 "the running guest was lost" adopt web
+	quiet alpha rm /etc/ld.so.preload
+	ctl_says alpha 0 "already.*done: protected" adopt web
+	cluster_stop
+}
