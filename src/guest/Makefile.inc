@@ -205,9 +205,10 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/log_qemu.h \
 	src/guest/preload/pause/device_state.c \
 	src/guest/preload/pause/device_state.h \
+	src/guest/preload/pause/drain.c \
+	src/guest/preload/pause/drain.h \
 	src/guest/preload/pause/kvm_state.c \
 	src/guest/preload/pause/kvm_state.h \
-	src/guest/preload/pause/kvm_stop.c \
 	src/guest/preload/pause/pause_preload.c \
 	src/guest/preload/pause/qemu_tables.c \
 	src/guest/preload/pause/qemu_tables.h \
@@ -217,6 +218,8 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/pause/sink.h \
 	src/guest/preload/pause/vcpu_reads.c \
 	src/guest/preload/pause/vcpu_reads.h \
+	src/guest/preload/pause/vcpu_stop.c \
+	src/guest/preload/pause/vcpu_stop.h \
 	src/guest/preload/pause/virtio_devices.c \
 	src/guest/preload/pause/virtio_devices.h \
 	src/guest/preload/pit_preload.c \

@@ -22,6 +22,7 @@
 #define RPC_MAGIC UINT64_C(0x72656d7563686e31)
 /* The file has a struct rpc_page, and from here on the bulk area. */
 #define RPC_BULK_OFFSET 4096
+#define RPC_CAUSE_BYTES 64
 
 enum rpc_call {
 	RPC_ECHO = 0, /* replies with its value */
@@ -37,6 +38,7 @@ enum rpc_call {
 	RPC_UNMAP, /* unmap_slice() of the main memory; the value is the offset, before and after */
 	RPC_SLEEP, /* the guest that is about to be loaded sleeps */
 	RPC_SYNIC_PAGE, /* the value is a number of rpc_synic_name(); replies that block's address */
+	RPC_HALT,	/* of the vCPUs alone (vcpu_stop.h); QMP's `stop` must follow the reply */
 	RPC_CALLS,
 };
 
@@ -71,6 +73,8 @@ struct rpc_page {
 	_Atomic uint32_t run_ppm;
 	/* by the library, in a pause */
 	_Atomic uint32_t obstacle;
+	_Atomic uint64_t fallbacks; /* pauses that a busy device has kept from being short */
+	char fallback_cause[RPC_CAUSE_BYTES]; /* the last such device */
 };
 
 #endif

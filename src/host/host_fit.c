@@ -24,6 +24,7 @@
 #include "port_owner.h"
 #include "qemu_arrival.h"
 #include "qemu_cpu.h"
+#include "qemu_disks.h"
 #include "qemu_dry_run.h"
 #include "qemu_process.h"
 #include "read_file.h"
@@ -313,6 +314,14 @@ void host_fit(const struct vm_config *c, int self, const char *dir,
 	look(c, self, dir, fn, ctx);
 }
 
+static bool loses_trim(const struct vm_config *c)
+{
+	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++)
+		if (!d->readonly && qemu_disk_trims_in_steps(d))
+			return qemu_can_drain(qemu_binary_of(c), qemu_preload_path()) == 0;
+	return false;
+}
+
 bool host_fit_and_try(const struct vm_config *c, int self, const char *dir, host_fit_fn *fn,
 		      void *ctx)
 {
@@ -321,6 +330,11 @@ bool host_fit_and_try(const struct vm_config *c, int self, const char *dir, host
 
 	if (rc <= 0)
 		return rc == 0;
+	if (loses_trim(c))
+		fn(ctx, HOST_FIT_NOTE,
+		   "SATA, IDE and SCSI disks will not offer TRIM or UNMAP: libremus-track.so cannot "
+		   "complete them before a checkpoint in this QEMU; use bus=virtio, or the "
+		   "distribution's QEMU");
 	rc = qemu_dry_run(c, err, sizeof(err));
 	if (rc < 0)
 		fn(ctx, rc == -EINVAL ? HOST_FIT_PROBLEM : HOST_FIT_NOTE, err);

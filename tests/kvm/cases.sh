@@ -25,6 +25,21 @@ case_takeover() {
 }
 epochs_above() { [ "$(get alpha epochs)" -gt "$1" ]; }
 
+# (6.1): a write in KVM's buffer for coalesced I/O outlives a failover
+case_coalesced() {
+	local step
+	NO_TINY=16M pair_up "kernel = $KVM_FILES/cmos" "interval = 200ms"
+	guest_goes_on alpha
+	step=$(step_of alpha last)
+	ctl alpha checkpoint
+	ctl alpha checkpoint
+	expect alpha pause_by library
+	expect alpha pause_by_reason ''
+	kill_pid "${REMUSD[alpha]}" KILL
+	ctl beta activate --peer-is-dead
+	guest_resumed beta "$step"
+}
+
 huge_pages() {
 	echo 32 >/proc/sys/vm/nr_hugepages
 	on_exit eval 'echo 0 >/proc/sys/vm/nr_hugepages'

@@ -72,7 +72,7 @@ kvm_initrd() {
 }
 
 kvm_tiny() {
-	"${CC:-gcc}" -m32 -c -o "$1.o" "$TESTS_DIR/kvm/tiny.S"
+	"${CC:-gcc}" -m32 "${@:2}" -c -o "$1.o" "$TESTS_DIR/kvm/tiny.S"
 	ld -m elf_i386 -n -Ttext=0x100000 -o "$1" "$1.o"
 }
 

@@ -6,12 +6,19 @@
  * At each tick of the timer, 18 a second, it takes a step: it writes the step's number into the
  * next page of a ring, and reads 8 MB that it never writes.  Every eighth step it reads the ring
  * back and prints "step N lost M": M pages do not hold what it wrote.  Both are hexadecimal.
+ *
+ * With CMOS, each step also selects a byte of the RTC, which the next step reads.  KVM buffers that
+ * selection.  A wrong byte counts as lost.
  */
 #define STACK 0x1ff000
 #define RING 0x200000
 #define RING_PAGES 1024
 #define READ_ONLY 0x600000
+#ifdef CMOS
+#define READ_PAGES 1
+#else
 #define READ_PAGES 2048
+#endif
 #define SERIAL 0x3f8
 
 .macro put port, value
@@ -40,6 +47,12 @@ _start:
 	put 0x43, 0x34 /* the PIT: periodic, at its lowest rate */
 	put 0x40, 0
 	put 0x40, 0
+#ifdef CMOS
+	put 0x70, 0x61
+	put 0x71, 1
+	put 0x70, 0x60
+	put 0x71, 0
+#endif
 	xor %ebp, %ebp
 idle:
 	mov $STACK, %esp
@@ -49,6 +62,16 @@ idle:
 
 /* It does not return: idle drops the frame. */
 tick:
+#ifdef CMOS
+	in $0x71, %al
+	xor %ebp, %eax
+	and $1, %eax
+	add %eax, wrong_bytes
+	lea 1(%ebp), %eax
+	and $1, %al
+	or $0x60, %al
+	out %al, $0x70
+#endif
 	mov %ebp, %eax
 	call ring_page
 	inc %ebp
@@ -80,7 +103,7 @@ ring_page:
 
 /* In %edi, of the last round of the ring. */
 count_lost:
-	xor %edi, %edi
+	mov wrong_bytes, %edi
 	mov %ebp, %ebx
 	mov $RING_PAGES, %ecx
 1:	lea -1(%ebx), %eax
@@ -106,6 +129,8 @@ print:
 	loop 1b
 	ret
 
+wrong_bytes:
+	.long 0
 step_text:
 	.ascii " step "
 lost_text:

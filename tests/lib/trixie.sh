@@ -119,6 +119,7 @@ trixie_qemu() {
 	TRIXIE_QEMU=$root/qemu
 	cat >"$TRIXIE_QEMU.new" <<-END
 	#!/bin/sh
+	export QEMU_MODULE_DIR=$root/usr/lib/x86_64-linux-gnu/qemu
 	exec $root/usr/lib64/ld-linux-x86-64.so.2 \\
 		--library-path $root/usr/lib/x86_64-linux-gnu \\
 		$root/usr/bin/qemu-system-x86_64 \\

@@ -81,14 +81,12 @@ static bool has_log(const struct doctor *d, const char *binary, const char *libr
 
 static void check_tracker(const struct doctor *d, const struct doctor_vms *v)
 {
-	const char *library = getenv("REMUS_TRACK_LIB");
+	const char *library = qemu_preload_path();
 	struct utsname u = { 0 };
 	struct doctor_kernel k = { .release = u.release };
 	const char *asked = NULL; /* the last QEMU */
 	bool all_log = true;
 
-	if (library == NULL)
-		library = REMUS_PKGLIBDIR "/libremus-track.so";
 	doctor_step(d, library);
 	uname(&u);
 	k.pagemap_scan = tracker_pagemap_in_kernel();

@@ -17,21 +17,13 @@
 #include "qemu_firmware.h"
 #include "util.h"
 
-#ifndef REMUS_PKGLIBDIR
-#define REMUS_PKGLIBDIR "/usr/lib/remus-ha"
-#endif
-
 #define PROBE_AGAIN_NS (2000 * NS_PER_MS)
 
 /* An error that may pass is no reason to do without the library. */
 static int find_preload(struct driver *d, char *err, size_t err_bytes)
 {
-	const char *lib = getenv("REMUS_TRACK_LIB");
-	int error;
-
-	if (lib == NULL)
-		lib = REMUS_PKGLIBDIR "/libremus-track.so";
-	error = access(lib, R_OK) == 0 ? 0 : errno;
+	const char *lib = qemu_preload_path();
+	int error = access(lib, R_OK) == 0 ? 0 : errno;
 	if (error == EIO || error == ENOMEM)
 		return set_err(err, err_bytes, -error, "%s: %s", lib, strerror(error));
 	if (error != 0)

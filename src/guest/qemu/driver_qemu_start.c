@@ -101,10 +101,11 @@ static void on_type(void *ctx, int rc, const json_t *value, const char *why)
 	}
 	if (d->state == QEMU_BOOTING && !d->standby.arrives)
 		emulator_ready(d);
-	else /* it is to say when a state is loaded */
+	else /* it is to say when a state is loaded, and to leave the disks alone until `cont` */
 		qemu_must_call(d, "migrate-set-capabilities",
-			       json_pack("{s:[{s:s, s:b}]}", "capabilities",
-				         "capability", "events", "state", 1),
+			       json_pack("{s:[{s:s, s:b}, {s:s, s:b}]}", "capabilities",
+					 "capability", "events", "state", 1,
+					 "capability", "late-block-activate", "state", 1),
 			       on_events);
 }
 
@@ -291,6 +292,8 @@ void qemu_start_words(struct driver *d, struct qemu_start *out)
 		.kvm = d->host.kvm,
 		.sandbox = d->host.program.sandbox,
 		.leave = d->host.program.leave,
+		.version = d->host.program.version,
+		.no_trim = d->host.program.no_trim,
 		.tpm = qemu_tpm_device(d->cfg, d->host.program.version),
 		.have_net = d->guest.have_net,
 		.uefi = d->guest.uefi.digest != 0 ? d->guest.uefi.path : NULL,

@@ -134,7 +134,8 @@ static void find_holes(struct section *s)
 	static const uint8_t zero[HOLE_STEP];
 	struct hole *h = NULL;
 
-	for (size_t at = VIRTIO_HEAD_BYTES; at + HOLE_STEP < s->saved.n; at += HOLE_STEP) {
+	for (size_t at = virtio_head_bytes(s->virtio); at + HOLE_STEP < s->saved.n;
+	     at += HOLE_STEP) {
 		if (memcmp(s->saved.at + at, zero, HOLE_STEP) != 0) {
 			h = NULL;
 		} else if (h != NULL) {

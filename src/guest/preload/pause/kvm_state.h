@@ -20,11 +20,6 @@ struct vcpu *kvm_state_vcpu(const void *cpu); /* NULL: there is none */
 bool kvm_state_update(const struct vcpu *v, struct bytes *saved);
 void kvm_state_saved(struct vcpu *v, const struct bytes *saved);
 
-/* ---- kvm_stop.c ---- */
-
-/* As pause_all_vcpus(), but each thread is woken only once.  False: call that. */
-bool kvm_state_stop_vcpus(void);
-
 /* ---- clock_preload.c ---- */
 
 /* A short pause begins or ends.  One that has become a `stop` ends by itself. */

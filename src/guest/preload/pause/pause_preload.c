@@ -10,11 +10,13 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#include "clock_preload.h"
 #include "log_preload.h"
 #include "rpc_preload.h"
 #include "short_pause.h"
 #include "sleep_preload.h"
 #include "slow_preload.h"
+#include "vcpu_stop.h"
 
 IMPORTED void qmp_stop(void **error);
 IMPORTED void qmp_cont(void **error);
@@ -32,14 +34,26 @@ static int outcome(const char *command, void *error)
 	return -EIO;
 }
 
+static int serve_halt(__attribute__((unused)) uint64_t *value)
+{
+	return vcpu_stop_all() == VCPU_STOP_NEXT_TURN ? RPC_NEXT_TURN : 0;
+}
+
 static int serve_stop(uint64_t *value)
 {
-	enum short_pause brief = *value == 1 ? short_pause_begin() : SHORT_PAUSE_NO;
+	static uint64_t asked_ns; /* 0: this is the call's first turn */
+	enum short_pause brief;
 	void *error = NULL;
 	bool ran;
 
+	if (asked_ns == 0)
+		asked_ns = clock_page_now_ns();
+	if (serve_halt(value) == RPC_NEXT_TURN)
+		return RPC_NEXT_TURN;
+	brief = *value == 1 ? short_pause_begin(asked_ns) : SHORT_PAUSE_NO;
 	if (brief == SHORT_PAUSE_NEXT_TURN)
 		return RPC_NEXT_TURN;
+	asked_ns = 0;
 	if (brief == SHORT_PAUSE_BEGUN) {
 		log_guest_stopped();
 		return 0;
@@ -85,6 +99,7 @@ __attribute__((constructor)) static void begin(void)
 	if (!qmp_stop || !qmp_cont || !qmp_xen_save_devices_state || !runstate_is_running ||
 	    !error_get_pretty || !error_free)
 		return;
+	rpc_serve(RPC_HALT, serve_halt);
 	rpc_serve(RPC_STOP, serve_stop);
 	rpc_serve(RPC_SAVE, serve_save);
 	rpc_serve(RPC_CONT, serve_cont);

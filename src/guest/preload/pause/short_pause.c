@@ -5,14 +5,14 @@
 #include <string.h>
 
 #include "device_state.h"
+#include "drain.h"
 #include "kvm_state.h"
 #include "log_preload.h"
 #include "rpc_preload.h"
 #include "slow_preload.h"
 #include "ticks_preload.h"
+#include "vcpu_stop.h"
 #include "virtio_devices.h"
-
-#define DRAINS_MAX 4
 #define LONG_NS 500000000u /* `cont` tells the guest's lockup detectors of a longer one */
 
 IMPORTED void qmp_stop(void **error);
@@ -24,9 +24,6 @@ IMPORTED void cpu_disable_ticks(void);
 IMPORTED void cpu_enable_ticks(void);
 IMPORTED int qemu_reset_requested_get(void);
 IMPORTED int qemu_shutdown_requested_get(void);
-IMPORTED void *qemu_get_aio_context(void);
-IMPORTED bool aio_poll(void *context, bool blocks);
-IMPORTED void bdrv_drain_all(void);
 IMPORTED const char *bdrv_get_format_name(void *node);
 IMPORTED void *blk_all_next(void *disk);
 IMPORTED void *blk_bs(void *disk);
@@ -39,8 +36,8 @@ static bool is_exported(void)
 {
 	return pause_all_vcpus && resume_all_vcpus && qemu_get_cpu && cpu_is_stopped &&
 	       cpu_disable_ticks && cpu_enable_ticks && qemu_reset_requested_get &&
-	       qemu_shutdown_requested_get && qemu_get_aio_context && aio_poll && bdrv_drain_all &&
-	       bdrv_get_format_name && blk_all_next && blk_bs && blk_flush;
+	       qemu_shutdown_requested_get && drain_is_exported() && bdrv_get_format_name &&
+	       blk_all_next && blk_bs && blk_flush;
 }
 
 /* An obstacle stays for this QEMU's life. */
@@ -51,15 +48,20 @@ static bool passes(enum rpc_obstacle o)
 	return rpc_shared_page()->obstacle == RPC_NO_OBSTACLE;
 }
 
+/* This pause alone becomes a `stop`. */
+static enum short_pause fall_back(const char *cause)
+{
+	struct rpc_page *page = rpc_shared_page();
+
+	snprintf(page->fallback_cause, sizeof(page->fallback_cause), "%s", cause);
+	page->fallbacks++;
+	return SHORT_PAUSE_NO;
+}
+
 /* A reset resumes them. */
 static bool only_vcpus_stand(void)
 {
-	void *cpu;
-
-	for (int i = 0; (cpu = qemu_get_cpu(i)) != NULL; i++)
-		if (!cpu_is_stopped(cpu))
-			return false;
-	return runstate_is_running() && qemu_reset_requested_get() == 0 &&
+	return vcpu_all_stopped() && runstate_is_running() && qemu_reset_requested_get() == 0 &&
 	       qemu_shutdown_requested_get() == 0;
 }
 
@@ -74,17 +76,6 @@ static bool flush_formats(void)
 			return false;
 	}
 	return true;
-}
-
-/* The end of one request may leave a bottom half that starts the next, as in AHCI. */
-static bool drain(void)
-{
-	for (int i = 0; i < DRAINS_MAX; i++) {
-		bdrv_drain_all();
-		if (!aio_poll(qemu_get_aio_context(), false))
-			return flush_formats();
-	}
-	return false;
 }
 
 static void become_stop(void)
@@ -102,28 +93,33 @@ static enum short_pause pause_vcpus(void)
 	}
 	if (!passes(RPC_NO_OBSTACLE) || !runstate_is_running() || slow_is_on())
 		return SHORT_PAUSE_NO;
-	began_ns = clock_page_now_ns();
-	if (!kvm_state_stop_vcpus())
+	if (!vcpu_all_stopped())
 		pause_all_vcpus();
 	return SHORT_PAUSE_NEXT_TURN;
 }
 
 static enum short_pause settle_devices(void)
 {
+	const char *busy;
 	if (!only_vcpus_stand())
 		return SHORT_PAUSE_NO;
 	cpu_disable_ticks();
 	ticks_follow(false);
 	kvmclock_pause(true);
-	if (!drain() || !only_vcpus_stand() || !passes(device_state_follow_hardware()) ||
-	    !virtio_devices_rest())
+	if (!drain_begin() || !flush_formats())
+		return fall_back("the disks");
+	if (!only_vcpus_stand() || !passes(device_state_follow_hardware()))
 		return SHORT_PAUSE_NO;
+	busy = virtio_devices_busy();
+	if (busy != NULL)
+		return fall_back(busy);
 	rpc_hold_main_loop(become_stop);
 	return SHORT_PAUSE_BEGUN;
 }
 
-enum short_pause short_pause_begin(void)
+enum short_pause short_pause_begin(uint64_t asked_ns)
 {
+	began_ns = asked_ns;
 	if (phase != SHORT_PAUSE_BEGUN)
 		phase = phase == SHORT_PAUSE_NO ? pause_vcpus() : settle_devices();
 	return phase;
@@ -150,6 +146,7 @@ bool short_pause_end(uint64_t *took_us)
 	phase = SHORT_PAUSE_NO;
 	rpc_hold_main_loop(NULL);
 	log_guest_runs();
+	drain_end();
 	kvmclock_pause(false);
 	cpu_enable_ticks();
 	ticks_follow(true);

@@ -16,8 +16,9 @@
 
 enum short_pause { SHORT_PAUSE_NO, SHORT_PAUSE_NEXT_TURN, SHORT_PAUSE_BEGUN };
 
-/* After SHORT_PAUSE_NO, the caller stops the guest. */
-enum short_pause short_pause_begin(void);
+/* After vcpu_stop_all(), which was first called at `asked_ns`.  After SHORT_PAUSE_NO, the caller stops
+ * the guest. */
+enum short_pause short_pause_begin(uint64_t asked_ns);
 bool short_pause_lasts(void);
 /* These two return false if the pause is a `stop`, or has become one now. */
 bool short_pause_save(int fd);

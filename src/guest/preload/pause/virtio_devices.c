@@ -25,6 +25,8 @@
 #define QUEUES_MAX 1024
 #define DATA_QUEUES_MAX 32
 #define CONFIG_MAX 256
+#define HEAD_BYTES 2048
+#define EXPRESS_CONFIG_BYTES 4096
 #define WITH_SIGNATURE "virtio-@(net|blk|scsi|rng|serial|balloon)-device"
 
 IMPORTED char address_space_memory[];
@@ -36,6 +38,7 @@ IMPORTED void *object_dynamic_cast(void *object, const char *type);
 IMPORTED void *object_resolve_path_component(void *object, const char *name);
 IMPORTED void *object_class_by_name(const char *type);
 IMPORTED const char *object_get_typename(const void *object);
+IMPORTED const char *object_get_canonical_path_component(const void *object);
 IMPORTED bool object_property_get_bool(void *object, const char *name, void **error);
 IMPORTED void pci_device_save(void *device, void *file);
 IMPORTED void msix_save(void *device, void *file);
@@ -56,7 +59,7 @@ static struct virtio {
 	void *pci, *device; /* the first contains the second */
 	size_t pci_bytes;
 	const struct block *config; /* in `device`; NULL: it has none */
-	bool is_serial, is_balloon;
+	bool is_serial, is_balloon, is_express;
 	int data_queues;		    /* the first so many */
 	uint16_t index_at[DATA_QUEUES_MAX]; /* in the section; 0: not looked for */
 	struct bytes signature;
@@ -116,9 +119,9 @@ bool virtio_devices_find(void)
 	return address_space_memory && address_space_read_full && object_get_root &&
 	       object_child_foreach_recursive && object_dynamic_cast &&
 	       object_resolve_path_component && object_class_by_name && object_get_typename &&
-	       object_property_get_bool && pci_device_save && msix_save &&
-	       virtio_device_ioeventfd_enabled && virtio_queue_get_num && virtio_queue_vector &&
-	       virtio_queue_get_desc_addr && virtio_queue_get_avail_addr &&
+	       object_get_canonical_path_component && object_property_get_bool && pci_device_save &&
+	       msix_save && virtio_device_ioeventfd_enabled && virtio_queue_get_num &&
+	       virtio_queue_vector && virtio_queue_get_desc_addr && virtio_queue_get_avail_addr &&
 	       virtio_queue_get_used_addr && virtio_queue_get_last_avail_idx &&
 	       object_child_foreach_recursive(object_get_root(), on_object, NULL) == 0;
 }
@@ -183,13 +186,18 @@ static bool queue_rests(void *device, int q)
 }
 
 /* A balloon keeps the buffer for its statistics, also over a `stop`. */
-bool virtio_devices_rest(void)
+const char *virtio_devices_busy(void)
 {
+	static char name[64];
+
 	for (const struct virtio *v = all; v < all + devices; v++)
 		for (int q = 0; !v->is_balloon && has_queue(v, q); q++)
-			if (!queue_rests(v->device, q))
-				return false;
-	return true;
+			if (!queue_rests(v->device, q)) {
+				snprintf(name, sizeof(name), "%s (%s)", object_get_typename(v->pci),
+					 object_get_canonical_path_component(v->pci));
+				return name;
+			}
+	return NULL;
 }
 
 /* ---- signatures ---- */
@@ -242,6 +250,7 @@ static bool has_changed(struct virtio *v)
 	pci_device_save(v->pci, file);
 	msix_save(v->pci, file);
 	sink_end();
+	v->is_express = pci.n > EXPRESS_CONFIG_BYTES;
 	sign(&s, v->pci, v->pci_bytes);
 	sign(&s, pci.at, pci.n);
 	if (v->config != NULL)
@@ -251,6 +260,12 @@ static bool has_changed(struct virtio *v)
 	for (int q = 0; has_queue(v, q); q++)
 		sign_queue(&s, v->device, q, !carries_data(v, q));
 	return s.changed || v->signature.n != s.old_bytes;
+}
+
+/* The queues follow PCI's configuration space, which is larger behind a PCIe port. */
+size_t virtio_head_bytes(const struct virtio *v)
+{
+	return HEAD_BYTES + (v != NULL && v->is_express ? EXPRESS_CONFIG_BYTES : 0);
 }
 
 /* It follows the queue's size and address.  0: that is not there, or twice. */
@@ -263,8 +278,8 @@ static uint16_t find_index(const struct virtio *v, int q, const struct bytes *sa
 		     htobe64(virtio_queue_get_desc_addr(v->device, q)) };
 	size_t at = 0;
 
-	if (saved->n > VIRTIO_HEAD_BYTES)
-		at = bytes_find_once(saved->at, VIRTIO_HEAD_BYTES - 2, &sought, sizeof(sought));
+	if (saved->n > virtio_head_bytes(v))
+		at = bytes_find_once(saved->at, virtio_head_bytes(v) - 2, &sought, sizeof(sought));
 	return at == 0 ? 0 : (uint16_t)(at + sizeof(sought));
 }
 

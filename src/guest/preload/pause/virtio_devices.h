@@ -7,14 +7,15 @@
 
 struct virtio;
 
-#define VIRTIO_HEAD_BYTES 2048 /* of a section; virtio_update() changes no others */
+/* virtio_update() changes only the first so many bytes of a section.  `v` may be NULL. */
+size_t virtio_head_bytes(const struct virtio *v);
 
 /* After each change of the hardware; it voids earlier pointers.  False: they cannot be known. */
 bool virtio_devices_find(void);
 /* One has ioeventfds or packed rings, whose work in progress only QEMU's `stop` completes. */
 bool virtio_devices_need_stop(void);
-/* Every buffer that a device has taken from a queue is back in it. */
-bool virtio_devices_rest(void);
+/* Names a device that has not returned a buffer to its queue, until the next call.  NULL: all rest. */
+const char *virtio_devices_busy(void);
 
 /* `device`: of a section, whose bytes are `saved`.  NULL: it is none whose signature is known. */
 struct virtio *virtio_with_signature(const void *device, const struct bytes *saved);

@@ -247,7 +247,7 @@ static void all_words(struct qemu_words *w, const struct qemu_start *s)
 	qemu_option(w, "-vga", "none");
 	machine(w, s);
 	control(w, s);
-	qemu_virtio_words(w);
+	qemu_virtio_words(w, s->version);
 	qemu_args_buses(w, c);
 	qemu_nics_words(w, s);
 	console(w, s);

@@ -57,6 +57,8 @@ struct qemu_start {
 	bool sandbox;  /* -sandbox is known */
 	enum qemu_leave leave;
 	enum qemu_tpm_device tpm;
+	uint32_t version; /* QEMU's MACHINE_VERSION(); 0: unknown */
+	bool no_trim;	  /* struct qemu_program */
 	bool have_net; /* the cards' descriptors are there */
 	bool populate; /* touch all of RAM first (tracker_wants_populated) */
 	bool incoming; /* standby: wait for a device state */

@@ -150,8 +150,14 @@ static void on_bus(struct qemu_words *w, const struct vm_config *c, unsigned int
 		qemu_place(w, c, &d->at);
 }
 
-static void device(struct qemu_words *w, const struct vm_config *c, unsigned int i)
+bool qemu_disk_trims_in_steps(const struct vm_disk *d)
 {
+	return d->bus == VM_DISK_SCSI || d->bus == VM_DISK_SATA || d->bus == VM_DISK_IDE;
+}
+
+static void device(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
+{
+	const struct vm_config *c = s->cfg;
 	const struct vm_disk *d = &c->disk[i];
 	const struct model *m = &models[d->bus];
 	bool cdrom = d->readonly && m->cdrom != NULL && !d->not_cdrom;
@@ -167,6 +173,8 @@ static void device(struct qemu_words *w, const struct vm_config *c, unsigned int
 	if (d->sector_bytes != 0)
 		fprintf(w->f, ",logical_block_size=%" PRIu32 ",physical_block_size=%" PRIu32,
 			d->sector_bytes, d->physical_sector_bytes);
+	if (s->no_trim && !d->readonly && qemu_disk_trims_in_steps(d))
+		fputs(",discard_granularity=0", w->f);
 	fprintf(w->f, "%s%s", cdrom ? "" : GEOMETRY, ERRORS);
 	qemu_word_end(w);
 }
@@ -217,7 +225,7 @@ static void medium(struct qemu_words *w, const struct qemu_start *s, unsigned in
 void qemu_disk_words(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
 {
 	medium(w, s, i);
-	device(w, s->cfg, i);
+	device(w, s, i);
 }
 
 void qemu_disks_words(struct qemu_words *w, const struct qemu_start *s)
@@ -233,7 +241,7 @@ void qemu_disks_words(struct qemu_words *w, const struct qemu_start *s)
 		if (!vm_disk_empty(d))
 			medium(w, s, i);
 		if (d->bus != VM_DISK_FLASH) /* which -machine names */
-			device(w, c, i);
+			device(w, s, i);
 	}
 }
 

@@ -34,4 +34,7 @@ json_t *qemu_disk_export(const struct vm_config *c, int number, json_t *node);
 /* What both nodes must have in common of a disk, as text: not its path. */
 void qemu_disk_in_common(const struct vm_disk *d, char *out, size_t bytes);
 
+/* Its bus has a TRIM or an UNMAP of many ranges, which a pause must not interrupt (drain.h). */
+bool qemu_disk_trims_in_steps(const struct vm_disk *d);
+
 #endif

@@ -18,15 +18,19 @@
  */
 #include "qemu_virtio.h"
 
+#include "machine_id.h"
 #include "util.h"
 
 /* The kinds that remusd creates or qemu_args.c allows.  Input devices use no ioeventfds and lack
  * the property, so a -global for their common parent virtio-pci would be fatal to them. */
 static const char *const kinds[] = { "net", "blk", "scsi", "rng" };
 
-void qemu_virtio_words(struct qemu_words *w)
+void qemu_virtio_words(struct qemu_words *w, uint32_t version)
 {
 	/* The base type includes the transitional and non-transitional variants. */
 	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
 		qemu_option(w, "-global", "virtio-%s-pci-base.ioeventfd=off", kinds[i]);
+	/* It has got the property with its vectors (hw_compat_9_2 in hw/core/machine.c). */
+	if (version >= MACHINE_VERSION(10, 0, 0))
+		qemu_option(w, "-global", "virtio-balloon-pci-base.ioeventfd=off");
 }

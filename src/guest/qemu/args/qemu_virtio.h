@@ -8,6 +8,6 @@
 
 /* Turns ioeventfds off.  Call it before the arguments of qemu_arg are written: QEMU
  * applies each -global in order and a device's own properties last, so the user's choice wins. */
-void qemu_virtio_words(struct qemu_words *w);
+void qemu_virtio_words(struct qemu_words *w, uint32_t version);
 
 #endif

@@ -17,6 +17,7 @@
 
 #include "child_run.h"
 #include "distribution.h"
+#include "pause/drain.h"
 #include "jail.h"
 #include "leave_preload.h"
 #include "log_wire.h"
@@ -185,6 +186,26 @@ bool qemu_exports_log(const char *binary, const char *preload, bool kvm, char *f
 		snprintf(failure, bytes, "%.*s", (int)strcspn(why, "\n"), why);
 	}
 	return why == NULL;
+}
+
+int qemu_can_drain(const char *binary, const char *preload)
+{
+	static char hello[] = DRAIN_HELLO_ENV "=1", version[] = "--version";
+	char lib[PATH_MAX + 16], out[512];
+	char *env[] = { lib, hello, NULL };
+	char *argv[] = { (char *)binary, version, NULL };
+	int status, rc;
+
+	snprintf(lib, sizeof(lib), "LD_PRELOAD=%s", preload);
+	rc = ask_with(env, argv, out, sizeof(out), &status);
+	return rc < 0 ? rc : strstr(out, DRAIN_HELLO) != NULL;
+}
+
+const char *qemu_preload_path(void)
+{
+	const char *path = getenv("REMUS_TRACK_LIB");
+
+	return path != NULL ? path : REMUS_PKGLIBDIR "/libremus-track.so";
 }
 
 int qemu_data_dirs(const char *binary, char *out, size_t out_bytes)

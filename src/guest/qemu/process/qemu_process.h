@@ -89,4 +89,9 @@ void qemu_host_cpu(char *out, size_t out_bytes);
  * under every kernel. */
 void qemu_host_features(char *out, size_t out_bytes);
 
+/* 1: the library ends the disks' commands before a pause of this QEMU (drain.h); 0; or -errno. */
+int qemu_can_drain(const char *binary, const char *preload);
+/* Where libremus-track.so should be. */
+const char *qemu_preload_path(void);
+
 #endif

@@ -11,6 +11,7 @@
 #include "config_value.h"
 #include "distribution.h"
 #include "machine_id.h"
+#include "qemu_disks.h"
 #include "qemu_process.h"
 #include "thread.h"
 #include "util.h"
@@ -21,6 +22,7 @@
 struct question {
 	char binary[PATH_MAX], preload[PATH_MAX], dir[PATH_MAX];
 	uid_t user;
+	bool needs_drain;
 };
 
 struct qemu_prober {
@@ -51,6 +53,9 @@ static void make_question(struct question *q, const struct vm_config *cfg, const
 	snprintf(q->preload, sizeof(q->preload), "%s", preload != NULL ? preload : "");
 	snprintf(q->dir, sizeof(q->dir), "%s", cfg->stored > 0 ? cfg->run_dir : "");
 	q->user = user_from_name(cfg->name);
+	q->needs_drain = false;
+	for (unsigned int i = 0; i < cfg->disks; i++)
+		q->needs_drain |= qemu_disk_trims_in_steps(&cfg->disk[i]);
 }
 
 static int probe(const struct question *q, struct qemu_program *out, char *err, size_t err_bytes)
@@ -70,6 +75,11 @@ static int probe(const struct question *q, struct qemu_program *out, char *err, 
 		return set_err(err, err_bytes, rc,
 			       "cannot find out whether %s can drop root: %s; start remusd again",
 			       q->binary, strerror(-rc));
+	rc = q->needs_drain ? qemu_can_drain(q->binary, q->preload) : 1;
+	if (rc < 0)
+		return set_err(err, err_bytes, rc, "cannot run %s: %s; start remusd again",
+			       q->binary, strerror(-rc));
+	out->no_trim = rc == 0;
 	/* "QEMU emulator version 7.2.22 (Debian ...)" */
 	/* NOLINTNEXTLINE(cert-err34-c): what is missing stays 0 */
 	(void)sscanf(out->banner, "QEMU emulator version %3u.%3u.%3u", &v[0], &v[1], &v[2]);
