@@ -52,6 +52,7 @@ src_libremus_a_SOURCES += \
 	src/epoch/backup/standby_last.c \
 	src/epoch/backup/standby_link.c \
 	src/epoch/backup/standby_priv.h \
+	src/epoch/backup/standby_proof.c \
 	src/epoch/backup/standby_resync.c \
 	src/epoch/primary/audit.c \
 	src/epoch/primary/audit.h \

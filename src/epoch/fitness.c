@@ -178,6 +178,11 @@ const char *fitness_unfit(const struct env *env, enum vm_role role, const struct
 	return unfit_for_switchover(own) || l->received[0] == '\0' ? own : l->received;
 }
 
+bool fitness_refuses_guest(const struct env *env, const struct fitness_link *l)
+{
+	return unfit_for_switchover(own_line(env, ROLE_BACKUP, l));
+}
+
 const char *fitness_obstacle(const struct env *env, const struct fitness_link *l)
 {
 	const char *theirs = unfit_for_switchover(l->received) ? l->received : "";
@@ -202,8 +207,10 @@ void fitness_view(const struct env *env, enum vm_role role, const struct fitness
 		  struct vm_status *st)
 {
 	st->unfit = fitness_unfit(env, role, l);
-	if (st->unfit[0] != '\0' && st->state == STATE_PROTECTED)
+	if ((st->unfit[0] != '\0' || l->untried) && st->state == STATE_PROTECTED)
 		st->state = STATE_SYNCING;
 	if (st->reason == NULL || st->reason[0] == '\0')
 		st->reason = st->unfit[0] != '\0' ? st->unfit : env->fitness.line[FITNESS_NETWORK];
+	if (st->reason[0] == '\0' && l->untried)
+		st->reason = "the backup has yet to load a checkpoint on trial";
 }

@@ -58,6 +58,7 @@ struct fitness {
 struct fitness_link {
 	bool agreed;	 /* both HELLOs have HANDSHAKE_CAP_FITNESS */
 	bool overridden; /* the switchover under way is forced */
+	bool untried;	 /* the backup's first trial has not passed yet */
 	char sent[WIRE_TEXT_MAX + 1];
 	char received[FITNESS_LINE_BYTES];
 };
@@ -87,6 +88,8 @@ int fitness_receive(const struct env *env, struct fitness_link *l, const uint8_t
 		    size_t len);
 /* The line that withholds "protected", this node's or the peer's; "": there is none. */
 const char *fitness_unfit(const struct env *env, enum vm_role role, const struct fitness_link *l);
+/* On the backup: a check of its own speaks against a switchover. */
+bool fitness_refuses_guest(const struct env *env, const struct fitness_link *l);
 /* On the primary: the line that speaks against a switchover; "": there is none.  A guest may leave
  * this node's bad disks or network, and a switchover needs no fencing. */
 const char *fitness_obstacle(const struct env *env, const struct fitness_link *l);

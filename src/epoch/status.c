@@ -149,8 +149,10 @@ static void put_base(json_t *o, const struct vm_status *s)
 	put(o, "driver", text(s->driver));
 	put(o, "tracker", text(s->tracker));
 	put(o, "tracker_reason", text(s->tracker_reason));
-	put(o, "pause_by", text(s->pause_by == NULL ? "unknown" : s->pause_by));
-	put(o, "pause_by_reason", text(s->pause_by_reason));
+	put(o, "pause_by", text(s->pauses.by == NULL ? "unknown" : s->pauses.by));
+	put(o, "pause_by_reason", text(s->pauses.reason));
+	put(o, "pause_fallbacks", json_integer((json_int_t)s->pauses.fallbacks));
+	put(o, "pause_fallback_cause", text(s->pauses.fallback_cause));
 	put(o, "clock", text(s->clock.state == NULL ? "unknown" : s->clock.state));
 	put(o, "clock_reason", text(s->clock.reason));
 	put(o, "clock_loss_ppm", number(s->clock.loss_ppm));

@@ -137,7 +137,7 @@ struct vm_status {
 	uint64_t recoveries;	 /* faults that programs of the guest outlived */
 	const char *driver, *tracker;
 	const char *tracker_reason; /* NULL or "": it is the best one, and proven */
-	const char *pause_by, *pause_by_reason; /* driver_ops.pause_by; NULL: unknown, none */
+	struct driver_pauses pauses;
 	struct driver_clock clock;
 	enum compression compression, codec; /* asked for, in use */
 	unsigned int encode_threads; /* in use; on a backup: asked for */

@@ -61,9 +61,18 @@ uint64_t driver_no_stood_us(struct driver *d)
 	return UINT64_MAX;
 }
 
-const char *driver_no_pause_by(struct driver *d, const char **reason)
+void driver_no_pause_by(struct driver *d, struct driver_pauses *out)
 {
-	return NULL;
+}
+
+bool driver_no_trial(struct driver *d, const void *device_state, size_t bytes)
+{
+	return true;
+}
+
+enum driver_load driver_no_load_ahead(struct driver *d, const void *device_state, size_t bytes)
+{
+	return DRIVER_LOAD_OVER;
 }
 
 void driver_no_clock(struct driver *d, struct driver_clock *out)

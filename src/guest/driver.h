@@ -90,6 +90,20 @@ struct driver_rehearsal {
 	uint64_t untried_ms;  /* so long epochs have come since a trial last loaded one */
 };
 
+/* How the guest is paused.  The texts are valid until the next call. */
+struct driver_pauses {
+	const char *by;	    /* "library" or "qmp"; NULL: not known */
+	const char *reason; /* why that is a slower way */
+	uint64_t fallbacks; /* pauses that a busy device has kept from being short */
+	const char *fallback_cause; /* the last such device */
+};
+
+enum driver_load {
+	DRIVER_LOAD_WAITS, /* for an emulator */
+	DRIVER_LOAD_RUNS,  /* from here on, the memory may differ from the primary's */
+	DRIVER_LOAD_OVER,  /* loaded; or failed, see unfit(); or left to activate() */
+};
+
 struct driver;
 struct driver_hotplug;
 
@@ -172,9 +186,8 @@ struct driver_ops {
 	/* Inside resumed(): the guest stood still for at most so long, by the hypervisor's own
 	 * word, without the time that commands and answers took.  UINT64_MAX: not known. */
 	uint64_t (*stood_us)(struct driver *d);
-	/* Any state: how the guest is paused, "library" or "qmp", and in `*reason` why it is a
-	 * slower way, valid until the next call.  NULL: that is not known. */
-	const char *(*pause_by)(struct driver *d, const char **reason);
+	/* Any state.  Leaves `out` as it is if nothing is known. */
+	void (*pause_by)(struct driver *d, struct driver_pauses *out);
 
 	/* While there is a guest, also in a pause: each vCPU is to run for `run_ppm` millionths of
 	 * the time, in slices, with at most 3 ms between them; below 1 % with up to 100 ms.  No
@@ -288,6 +301,13 @@ struct driver_ops {
 	const char *(*unfit)(struct driver *d);
 	/* STANDBY, once a second.  Leaves `out` as it is if the driver makes no trials. */
 	void (*rehearse)(struct driver *d, struct driver_rehearsal *out);
+	/* Any state: a trial has loaded a checkpoint of this guest, or the driver makes none.  Until
+	 * then each call advances the trial, with what committed() last told; NULL: not now. */
+	bool (*is_tried)(struct driver *d, const void *device_state, size_t bytes);
+	/* STANDBY, in a handover, again until DRIVER_LOAD_OVER: the emulator loads what committed()
+	 * last told, and stays paused.  It does not touch the disks.  activate() then only resumes the
+	 * guest; another committed() undoes the load. */
+	enum driver_load (*load_ahead)(struct driver *d, const void *device_state, size_t bytes);
 	/* In any state: a part of the guest that no checkpoint carries, or for which that is not
 	 * checked, as a line that is valid until the next call.  "": there is none. */
 	const char *(*unreplicated)(struct driver *d);
@@ -317,7 +337,9 @@ bool driver_never(struct driver *d);
 const char *driver_no_reason(struct driver *d); /* "" */
 uint64_t driver_no_machine(struct driver *d);
 uint64_t driver_no_stood_us(struct driver *d);
-const char *driver_no_pause_by(struct driver *d, const char **reason);
+void driver_no_pause_by(struct driver *d, struct driver_pauses *out);
+bool driver_no_trial(struct driver *d, const void *device_state, size_t bytes);
+enum driver_load driver_no_load_ahead(struct driver *d, const void *device_state, size_t bytes);
 void driver_no_clock(struct driver *d, struct driver_clock *out);
 void driver_no_rehearsal(struct driver *d, struct driver_rehearsal *out);
 int driver_no_wake(struct driver *d);

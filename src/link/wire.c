@@ -61,6 +61,7 @@ static const struct {
 	[WIRE_ADDRESSES] = { "ADDRESSES", 0, WIRE_ADDRESSES_MAX },
 	[WIRE_INPUT] = { "INPUT", 20, WIRE_INPUT_MAX },
 	[WIRE_DISK_IDLE] = { "DISK_IDLE", 0, 0 },
+	[WIRE_TRIAL] = { "TRIAL", 1, 1 },
 };
 
 static bool type_is_known(unsigned int type)

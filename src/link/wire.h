@@ -71,6 +71,8 @@ enum wire_type {
 	WIRE_INPUT = 35,      /* in a move: a NIC's address, and a frame that came for it */
 	/* in use when both HELLOs have HANDSHAKE_CAP_SHORT */
 	WIRE_DISK_IDLE = 36,  /* primary: in place of DISK_END; the disks are as in the last epoch */
+	/* in use when both HELLOs have HANDSHAKE_CAP_TRIAL */
+	WIRE_TRIAL = 37,      /* backup: one byte; 0: its first trial is to come, 1: it has passed */
 };
 #define WIRE_MODELS_MAX 8192
 #define WIRE_CONFIG_MAX 32768

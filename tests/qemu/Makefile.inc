@@ -14,6 +14,10 @@ QEMU_SH = \
 	tests/qemu/test_guest_sleep.sh \
 	tests/qemu/test_disk_options.sh \
 	tests/qemu/test_genid.sh \
+	tests/qemu/test_gpu_reset.sh \
+	tests/qemu/test_handover_undone.sh \
+	tests/qemu/test_many_ranges.sh \
+	tests/qemu/test_usual_guest.sh \
 	tests/qemu/test_hung_qemu.sh \
 	tests/qemu/test_guest_clock.sh \
 	tests/qemu/test_guest_clock_tcg.sh \
@@ -34,6 +38,7 @@ TESTS += $(QEMU_SH)
 EXTRA_DIST += $(QEMU_SH) \
 	tests/qemu/clock_ask.py \
 	tests/qemu/clock_guest.S \
+	tests/qemu/gpu_guest.S \
 	tests/qemu/guest_clock.sh \
 	tests/qemu/guest_poweroff.sh \
 	tests/qemu/guest_tpm.sh \
@@ -41,6 +46,7 @@ EXTRA_DIST += $(QEMU_SH) \
 	tests/qemu/log_guest.S \
 	tests/qemu/order_guest.S \
 	tests/qemu/qualify_faults.c \
+	tests/qemu/ranges_guest.c \
 	tests/qemu/refusing_qemu.py \
 	tests/qemu/tiny_qemu.sh \
 	tests/qemu/tpm_guest.S \

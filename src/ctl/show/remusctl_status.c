@@ -222,6 +222,9 @@ static void rows_traffic(FILE *f, const json_t *s)
 		fprintf(f, "  %-10s pauses %s: %s\n", "",
 			strcmp(show_str(s, "pause_by"), "qmp") == 0 ? "use QMP" : "stop all devices",
 			show_str(s, "pause_by_reason"));
+	if (show_num(s, "pause_fallbacks") > 0)
+		fprintf(f, "  %-10s %lld pauses stopped all devices, the last one for %s\n", "",
+			(long long)show_num(s, "pause_fallbacks"), show_str(s, "pause_fallback_cause"));
 }
 
 static void row_guest(FILE *f, const json_t *s)

@@ -18,6 +18,8 @@
 #include "standby_priv.h"
 #include "util.h"
 
+#define CALLED_OFF "a switchover was called off while the guest was loaded, so a resync follows"
+
 static void do_actions(struct standby *s, const struct commit_actions *out);
 
 /* The primary then sends all that differs. */
@@ -69,17 +71,20 @@ void standby_feed(struct standby *s, enum commit_event_type type, bool good)
 	feed_event(s, &ev);
 }
 
-void standby_send_frame(struct standby *s, const uint8_t *frame, size_t bytes)
+void standby_drop_link(struct standby *s, const char *why)
 {
-	if (s->conn == NULL || conn_send(s->conn, frame, bytes) != -EAGAIN)
-		return;
-	/* The store's frames can fill the queue of a live connection.  The primary would wait for
-	 * this frame for ever; after a reconnection it learns from HELLO what is here. */
-	qb_log(LOG_ERR, "%s: connection from the primary dropped: its send queue is full",
-	       standby_vm_name(s));
+	qb_log(LOG_ERR, "%s: connection from the primary dropped: %s", standby_vm_name(s), why);
 	standby_close_conn(s);
 	standby_feed(s, CEV_LINK_DOWN, true);
 	s->events->parted(s->ctx, STANDBY_CLOSED);
+}
+
+/* The store's frames can fill the queue of a live connection.  The primary would wait for
+ * this frame for ever; after a reconnection it learns from HELLO what is here. */
+void standby_send_frame(struct standby *s, const uint8_t *frame, size_t bytes)
+{
+	if (s->conn != NULL && conn_send(s->conn, frame, bytes) == -EAGAIN)
+		standby_drop_link(s, "its send queue is full");
 }
 
 /* ---- actions ---- */
@@ -140,6 +145,7 @@ static void send_ticket_ack(struct standby *s)
 	uint8_t frame[WIRE_SMALL_MAX];
 
 	standby_check_fitness(s); /* the primary says "protected" on this frame */
+	standby_proof_trial(s);
 	standby_send_frame(s, frame,
 			   wire_put_ticket(frame, WIRE_TICKET_ACK, &t));
 }
@@ -267,6 +273,10 @@ static void got_begin(struct standby *s, const uint8_t *payload, size_t len)
 	ev.direct = (b.flags & WIRE_BEGIN_DIRECT) != 0;
 	ev.permit = permit_to_overwrite(s);
 	feed_event(s, &ev);
+	if (epoch_is_open(s) && s->proof.has_loaded && !ev.direct) {
+		refuse(s, WIRE_REFUSE_DIGEST, CALLED_OFF);
+		standby_drop_link(s, CALLED_OFF);
+	}
 	/* Refused, or open as the engine says: only then is it begun. */
 	if (epoch_is_open(s)) {
 		assert(!s->ends); /* S2: the stage is in the image */
@@ -276,6 +286,7 @@ static void got_begin(struct standby *s, const uint8_t *payload, size_t len)
 		if (s->engine.catches_up)
 			receiver_may_spill(s->receiver, s->env->cfg->state_dir);
 		s->told_progress = 0;
+		s->proof.has_loaded = false;
 	}
 }
 
@@ -385,9 +396,13 @@ static void got_ticket(struct standby *s, const uint8_t *payload, size_t len)
 		standby_feed(s, CEV_TICKET, true);
 }
 
+void standby_take_handover(struct standby *s, uint64_t epoch)
+{
+	feed_event(s, &(struct commit_event){ .type = CEV_HANDOVER, .epoch = epoch });
+}
+
 static void got_handover(struct standby *s, const uint8_t *payload, size_t len)
 {
-	struct commit_event ev = { .type = CEV_HANDOVER };
 	struct wire_handover h;
 
 	if (wire_get_handover(payload, len, &h) < 0 ||
@@ -396,8 +411,8 @@ static void got_handover(struct standby *s, const uint8_t *payload, size_t len)
 		standby_feed(s, CEV_DATA, false);
 		return;
 	}
-	ev.epoch = h.epoch;
-	feed_event(s, &ev);
+	end_now(s);
+	standby_proof_handover(s, h.epoch);
 }
 
 /* ENDED closes nothing yet: what the guest still does until it is gone is
@@ -554,6 +569,7 @@ static void forget_all(struct standby *s)
 	s->receiver = NULL;
 	s->has_memory = false;
 	s->ends = false;
+	s->proof.has_loaded = false;
 	commit_init(&s->engine);
 }
 

@@ -46,6 +46,7 @@ void standby_part(struct standby *s)
 {
 	s->conn = NULL;
 	standby_last_forget(s);
+	standby_proof_parted(s);
 	s->parted_ms = now_boot_ms();
 	page_view_close(&s->resync_view);
 	fitness_link_reset(&s->fitness, 0);

@@ -34,6 +34,12 @@ struct standby_last {
 	struct wire_last message;
 };
 
+struct standby_proof {
+	struct loop_timer trial, load;
+	uint64_t epoch;	 /* of the handover */
+	bool has_loaded; /* an emulator may have written to the memory, so no delta fits (S5) */
+};
+
 struct standby_health {
 	struct wire_health message;
 	uint64_t looked_ns, waited_ns, swapped; /* the counters, a second ago */
@@ -52,6 +58,7 @@ struct standby {
 	uint32_t capabilities; /* of the newest HELLO that was acceptable */
 	struct fitness_link fitness;
 	struct standby_health health;
+	struct standby_proof proof;
 	struct peer_version peer_version;
 	struct conn *noting; /* HELLO held back until the ticket is stored */
 	bool note_under_way;
@@ -87,6 +94,8 @@ static inline const char *standby_vm_name(const struct standby *s)
 void standby_feed(struct standby *s, enum commit_event_type type, bool good);
 /* To the primary, if there is one.  Without room for the frame the connection ends. */
 void standby_send_frame(struct standby *s, const uint8_t *frame, size_t bytes);
+void standby_drop_link(struct standby *s, const char *why);
+void standby_take_handover(struct standby *s, uint64_t epoch);
 /* No epoch is open.  The connection stays. */
 void standby_discard_checkpoint(struct standby *s, const struct discard_permit *permit);
 /* A frame of the connection whose HELLO was agreed to. */
@@ -101,6 +110,14 @@ void standby_start_guest(struct standby *s);
 void standby_got_audit(struct standby *s, const uint8_t *payload, size_t len);
 /* It lies inside the guest's memory. */
 bool standby_has_slice(const struct standby *s, const struct wire_audit_slice *slice);
+
+/* ---- standby_proof.c ---- */
+
+/* Before each TICKET_ACK. */
+void standby_proof_trial(struct standby *s);
+/* -> standby_take_handover(), unless the connection ends first. */
+void standby_proof_handover(struct standby *s, uint64_t epoch);
+void standby_proof_parted(struct standby *s);
 
 /* ---- standby_resync.c ---- */
 

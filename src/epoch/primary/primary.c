@@ -99,6 +99,7 @@ bool primary_may_be_short(const struct primary *p)
 
 static void act_suspend(struct primary *p)
 {
+	p->pause_is_open = true;
 	primary_precopy_halt(p);
 	primary_pause_began(p);
 	primary_disks_pause(p);
@@ -106,6 +107,16 @@ static void act_suspend(struct primary *p)
 		primary_feed(p, EV_SUSPEND_FAILED);
 		primary_disks_resumed(p);
 	}
+}
+
+void primary_watch_pauses(struct primary *p)
+{
+	p->stalled_looks += p->pause_is_open;
+}
+
+bool primary_has_stalled(const struct primary *p)
+{
+	return p->stalled_looks >= STALLED_LOOKS;
 }
 
 void primary_suspended(struct primary *p, int rc, const char *why)
@@ -188,6 +199,8 @@ void primary_resumed(struct primary *p, int rc, const char *why)
 
 	if (rc < 0)
 		qb_log(LOG_ERR, "%s: %s", primary_vm_name(p), why);
+	p->pause_is_open = false;
+	p->stalled_looks = 0;
 	primary_disks_resumed(p);
 	primary_pause_ended(p);
 	pause_us = min_u64(when_stopped_ns(&p->when) / 1000, driver_stood_us(p->env));

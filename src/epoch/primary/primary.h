@@ -63,6 +63,9 @@ bool primary_is_free(const struct primary *p);
 void primary_peer_changed(struct primary *p);
 /* Output leaves, by acknowledgement or by permit. */
 bool primary_serves(const struct primary *p);
+/* Once a second, for the next: the guest has not completed a pause that was due seconds ago. */
+void primary_watch_pauses(struct primary *p);
+bool primary_has_stalled(const struct primary *p);
 /* The gate opens by a ticket's permit. */
 bool primary_is_alone(const struct primary *p);
 /* When the newest epoch was captured that the backup has acknowledged under `protected`, in ms of

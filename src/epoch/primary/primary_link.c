@@ -232,6 +232,7 @@ static void on_frame(void *ctx, unsigned int type, const uint8_t *payload,
 	case WIRE_RESYNC_ACK: primary_got_resync_ack(p, payload, len); break;
 	case WIRE_DISK_STATE: primary_disks_got(p, payload, len); break;
 	case WIRE_TICKET_ACK: primary_got_ticket_ack(p, payload, len); break;
+	case WIRE_TRIAL: primary_got_trial(p, payload, len); break;
 	case WIRE_HANDOVER_ACK: primary_got_handover_ack(p, payload, len); break;
 	case WIRE_HEALTH: primary_got_health(p, payload, len); break;
 	case WIRE_FITNESS:

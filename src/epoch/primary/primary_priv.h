@@ -129,6 +129,8 @@ struct primary_precopy {
 	struct slowdown slowdown;
 };
 
+#define STALLED_LOOKS 5
+
 struct primary {
 	struct env *env;
 	const struct primary_events *events;
@@ -178,6 +180,8 @@ struct primary {
 	struct fitness_link fitness;
 	struct peer_version peer_version;
 	bool synced_before, link_full, handing_over;
+	bool pause_is_open; /* one was asked for, and none has ended since */
+	unsigned int stalled_looks; /* seconds since then, not counting a frozen host's */
 	bool off; /* primary_off.c */
 	unsigned int off_connections;
 	uint64_t sync_total;
@@ -369,6 +373,7 @@ void primary_send_frame(struct primary *p, const uint8_t *frame, size_t bytes);
 uint64_t primary_generation(const struct primary *p);
 void primary_move_ticket(struct primary *p);
 void primary_tell_ticket(struct primary *p);
+void primary_got_trial(struct primary *p, const uint8_t *payload, size_t len);
 void primary_got_ticket_ack(struct primary *p, const uint8_t *payload,
 			    size_t len);
 

@@ -57,6 +57,24 @@ void primary_tell_ticket(struct primary *p)
 	primary_send_frame(p, frame, wire_put_ticket(frame, WIRE_TICKET, &t));
 }
 
+static void log_if_protected(const struct primary *p)
+{
+	if (!p->fitness.untried && fitness_unfit(p->env, ROLE_PRIMARY, &p->fitness)[0] == '\0')
+		qb_log(LOG_NOTICE, "%s: protected by %s in generation %llu", primary_vm_name(p),
+		       env_peer(p->env)->name, (unsigned long long)primary_generation(p));
+}
+
+void primary_got_trial(struct primary *p, const uint8_t *payload, size_t len)
+{
+	if (len != 1 || payload[0] > 1) {
+		primary_drop_link(p, "malformed TRIAL");
+		return;
+	}
+	p->fitness.untried = payload[0] == 0;
+	if (p->engine.ticket == EPOCH_TICKET_PROTECTED)
+		log_if_protected(p);
+}
+
 void primary_got_ticket_ack(struct primary *p, const uint8_t *payload,
 			    size_t len)
 {
@@ -68,11 +86,8 @@ void primary_got_ticket_ack(struct primary *p, const uint8_t *payload,
 		primary_drop_link(p, "TICKET_ACK does not match the ticket that was sent");
 		return;
 	}
-	if (p->engine.ticket != EPOCH_TICKET_PROTECTED &&
-	    fitness_unfit(p->env, ROLE_PRIMARY, &p->fitness)[0] == '\0')
-		qb_log(LOG_NOTICE, "%s: protected by %s in generation %llu",
-		       primary_vm_name(p), env_peer(p->env)->name,
-		       (unsigned long long)t.generation);
+	if (p->engine.ticket != EPOCH_TICKET_PROTECTED)
+		log_if_protected(p);
 	primary_feed(p, EV_TICKET_TOLD);
 }
 

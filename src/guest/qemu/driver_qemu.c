@@ -176,8 +176,7 @@ static void on_event(void *ctx, const char *name, const json_t *data)
 			qemu_recover_again(d->qemu.recover);
 	} else if (strcmp(name, "DEVICE_DELETED") == 0) {
 		qemu_on_device_deleted(d, data);
-	} else if (strcmp(name, "MIGRATION") == 0 &&
-		   d->state == QEMU_ACTIVATING) {
+	} else if (strcmp(name, "MIGRATION") == 0) {
 		qemu_on_migration(d, data);
 	} else if (strcmp(name, "RESUME") == 0 &&
 		   d->state == QEMU_ACTIVATING) {
@@ -544,6 +543,8 @@ const struct driver_ops driver_qemu_ops = {
 	.machine = qemu_machine,
 	.unfit = qemu_unfit,
 	.rehearse = qemu_rehearse,
+	.is_tried = qemu_is_tried,
+	.load_ahead = qemu_load_ahead,
 	.unreplicated = qemu_unreplicated,
 	.hotplug = &qemu_hotplug_ops,
 	.destroy = qemu_destroy,

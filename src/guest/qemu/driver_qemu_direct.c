@@ -64,15 +64,22 @@ static void note_obstacle(struct driver *d)
 	       short_pause_obstacles[o]);
 }
 
-const char *qemu_pause_by(struct driver *d, const char **reason)
+void qemu_pause_by(struct driver *d, struct driver_pauses *out)
 {
+	char *cause = d->qemu.direct.fallback_cause;
+
 	if (!qemu_runs(d))
-		return NULL;
-	*reason = obstacle(d);
-	if (**reason != '\0')
-		return "qmp";
-	*reason = short_pause_obstacles[d->qemu.direct.obstacle];
-	return d->qemu.direct.proven ? "library" : NULL;
+		return;
+	*out = (struct driver_pauses){ .by = "qmp", .reason = obstacle(d) };
+	if (out->reason[0] != '\0')
+		return;
+	out->by = d->qemu.direct.proven ? "library" : NULL;
+	out->reason = short_pause_obstacles[d->qemu.direct.obstacle];
+	out->fallbacks = rpc_page(d->qemu.rpc)->fallbacks & INT64_MAX;
+	/* QEMU may write anything there. */
+	memcpy(cause, rpc_page(d->qemu.rpc)->fallback_cause, RPC_CAUSE_BYTES - 1);
+	replace_unprintable(cause, strlen(cause));
+	out->fallback_cause = cause;
 }
 
 /* ---- the proof ---- */

@@ -294,16 +294,44 @@ void qemu_hurry(void *data)
 	uint64_t now = now_mono_ns(), end = now + HURRY_NS;
 
 	for (; d->state == QEMU_STOPPING && !d->qemu.dying && now < end; now = now_mono_ns()) {
-		if (d->qemu.direct.now)
+		if (d->qemu.direct.now || d->qemu.halts)
 			rpc_wait(d->qemu.rpc, (end - now) / 1000 + 1);
 		else
 			qmp_wait(d->qemu.pause[QEMU_STOP], (end - now) / 1000 + 1);
 	}
 }
 
+static void stop_halted(struct driver *d)
+{
+	if (fire(d, STOP) < 0)
+		qemu_retry(d, stop_halted, "cannot send 'stop'");
+}
+
+/* After an error `stop` does all of it. */
+static void on_halted(void *ctx, __attribute__((unused)) int rc,
+		      __attribute__((unused)) uint64_t value)
+{
+	struct driver *d = ctx;
+
+	d->qemu.halts = false;
+	if (!d->qemu.dying)
+		stop_halted(d);
+}
+
+/* `stop` alone would hang while the guest resets a virtio display (vcpu_stop.c). */
+static int stop_by_qmp(struct driver *d)
+{
+	d->qemu.halts = d->cfg->display_virtio && rpc_serves(d->qemu.rpc, RPC_HALT) &&
+			rpc_post(d->qemu.rpc, RPC_HALT, 0) == 0;
+	if (!d->qemu.halts)
+		return fire(d, STOP);
+	rpc_listen(d->qemu.rpc, RPC_HALT, on_halted, d);
+	return 0;
+}
+
 static int begin_pause(struct driver *d)
 {
-	int rc = qemu_direct_begin(d) ? 0 : fire(d, STOP);
+	int rc = qemu_direct_begin(d) ? 0 : stop_by_qmp(d);
 
 	if (rc < 0) {
 		qemu_recover_resumed(d->qemu.recover);

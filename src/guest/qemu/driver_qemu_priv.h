@@ -130,6 +130,7 @@ struct qemu_standby {
 		uint64_t due_ns;
 		unsigned int failures; /* in a row */
 		bool passed;	       /* the last one */
+		bool ever_passed;
 		bool without_virtio;   /* this one, or the next */
 		uint64_t committed_ns, untried_ns;
 		char no_start[256];
@@ -151,6 +152,7 @@ struct qemu_emulator {
 	struct qmp *qmp;
 	struct rpc *rpc; /* to libremus-track.so; NULL: none */
 	struct qemu_load load;
+	enum { AHEAD_NO, AHEAD_LOADS, AHEAD_LOADED } ahead; /* driver_ops.load_ahead */
 	uint64_t began_ns;	   /* of a standby's second one, or a later one */
 	struct qemu_images images; /* as it was started; by qemu_view() */
 	uint64_t images_ns;	   /* no look at them before */
@@ -188,6 +190,7 @@ struct qemu_emulator {
 	enum { SAVE_DUE, SAVE_ASKED, SAVE_ANSWERED } save; /* of this pause */
 	int save_rc;
 	bool cont_asked;
+	bool halts; /* RPC_HALT is under way */
 	uint64_t stop_us, resume_us; /* qmp_event_us() of the last STOP and RESUME */
 	struct loop_soon hurry;
 	struct {
@@ -197,6 +200,7 @@ struct qemu_emulator {
 		enum rpc_obstacle obstacle; /* to that, as last logged */
 		unsigned int stop_events; /* that its calls make, and that are not read yet */
 		char why_not[128];	  /* it has failed; "" */
+		char fallback_cause[RPC_CAUSE_BYTES];
 	} direct;
 	struct {
 		uint64_t until_ns; /* 0: not slowed */
@@ -341,7 +345,7 @@ void qemu_pause_again(struct driver *d);
 
 /* ---- driver_qemu_direct.c: driver_ops.pause_by ---- */
 
-const char *qemu_pause_by(struct driver *d, const char **reason);
+void qemu_pause_by(struct driver *d, struct driver_pauses *out);
 /* Posts the stop and the save.  False: this pause is QMP's. */
 bool qemu_direct_begin(struct driver *d);
 /* 0, or in SAVING -errno: call it again after the save. */
@@ -470,6 +474,7 @@ bool qemu_sleep_needs_library(const struct driver *d);
 /* ---- driver_qemu_rehearsal.c ---- */
 
 void qemu_rehearse(struct driver *d, struct driver_rehearsal *out);
+bool qemu_is_tried(struct driver *d, const void *device_state, size_t bytes);
 /* STANDBY, with an emulator of the right type. */
 void qemu_rehearsal_committed(struct driver *d, const void *device_state, size_t bytes);
 /* Something has changed: the next trial is not to wait for its turn. */
@@ -483,6 +488,7 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 int qemu_activate(struct driver *d, const void *device_state, size_t bytes,
 		  char *err, size_t err_bytes);
 bool qemu_cancel_activate(struct driver *d);
+enum driver_load qemu_load_ahead(struct driver *d, const void *device_state, size_t bytes);
 const char *qemu_unfit(struct driver *d);
 bool qemu_holds_epoch(const struct driver *d);
 /* BOOTING: the emulator is ready for a guest that arrives. */

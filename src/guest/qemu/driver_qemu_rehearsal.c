@@ -44,6 +44,7 @@ static void note_pass(struct driver *d)
 	if (!r->passed)
 		qb_log(LOG_INFO, "%s: the takeover trial succeeded", d->cfg->name);
 	*r = (struct qemu_rehearsal){ .passed = true,
+				      .ever_passed = true,
 				      .due_ns = now_mono_ns() + EVERY_NS,
 				      .committed_ns = r->committed_ns };
 	d->standby.unfit[0] = '\0';
@@ -124,6 +125,18 @@ static void load(struct driver *d, const void *device_state, size_t bytes)
 	qemu_trial_load(r->trial, data, r->without_virtio ? qemu_stream_drop_virtio(data, n) : n);
 }
 
+static void advance(struct driver *d, const void *device_state, size_t bytes)
+{
+	const struct qemu_rehearsal *r = &d->standby.rehearsal;
+
+	if (r->trial != NULL && qemu_trial_ready(r->trial))
+		load(d, device_state, bytes);
+	/* Without a TPM it would fail, and be repeated late. */
+	else if (r->trial == NULL && now_mono_ns() >= r->due_ns &&
+		 qemu_tpm_problem(d->qemu.tpm)[0] == '\0')
+		begin_trial(d);
+}
+
 void qemu_rehearsal_committed(struct driver *d, const void *device_state, size_t bytes)
 {
 	struct qemu_rehearsal *r = &d->standby.rehearsal;
@@ -132,11 +145,16 @@ void qemu_rehearsal_committed(struct driver *d, const void *device_state, size_t
 	if (r->committed_ns != 0)
 		r->untried_ns += min_u64(now - r->committed_ns, GAP_MAX_NS);
 	r->committed_ns = now;
-	if (r->trial != NULL && qemu_trial_ready(r->trial))
-		load(d, device_state, bytes);
-	/* Without a TPM it would fail, and be repeated late. */
-	else if (r->trial == NULL && now >= r->due_ns && qemu_tpm_problem(d->qemu.tpm)[0] == '\0')
-		begin_trial(d);
+	advance(d, device_state, bytes);
+}
+
+/* The first trial does not wait for further epochs, which may be rare. */
+bool qemu_is_tried(struct driver *d, const void *device_state, size_t bytes)
+{
+	if (!d->standby.rehearsal.ever_passed && device_state != NULL && d->state == QEMU_STANDBY &&
+	    !d->qemu.dying && d->qemu.ahead == AHEAD_NO)
+		advance(d, device_state, bytes);
+	return d->standby.rehearsal.ever_passed;
 }
 
 void qemu_rehearse(struct driver *d, struct driver_rehearsal *out)

@@ -239,7 +239,7 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 	else if (d->state == QEMU_STANDBY &&
 		 (qemu_needs_other_cpu(d) || qemu_needs_other_devices(d) ||
 		  needs_other_images(d) || qemu_tpm_lost(d->qemu.tpm) || qemu_needs_other_extras(d) ||
-		  has_proven_successor(d)))
+		  has_proven_successor(d) || d->qemu.ahead != AHEAD_NO))
 		restart(d);
 	if (d->state != QEMU_STANDBY)
 		return;
@@ -321,10 +321,10 @@ void qemu_leave_console(struct driver *d)
 	d->qemu.console_fd1 = 0;
 }
 
+static void let_go(struct driver *d);
+
 static void begin_loading(struct driver *d, struct time_stamp stamp)
 {
-	d->state = QEMU_ACTIVATING;
-	d->standby.let_go = false;
 	advance_clock(d, stamp);
 	attend_console(d);
 	qemu_load_sleep(d);
@@ -356,7 +356,55 @@ static void go_on(struct driver *d)
 	if (d->standby.cpu_lacks[0] != '\0')
 		qb_log(LOG_ERR, "%s: the guest may crash: %s", d->cfg->name, d->standby.cpu_lacks);
 	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
+	d->state = QEMU_ACTIVATING;
+	d->standby.let_go = false;
+	if (d->qemu.ahead == AHEAD_NO)
+		begin_loading(d, t.stamp);
+	else if (d->qemu.ahead == AHEAD_LOADED)
+		let_go(d);
+}
+
+static void forget_wanted(struct driver *d)
+{
+	free(d->standby.wanted);
+	d->standby.wanted = NULL;
+	d->standby.wanted_bytes = 0;
+}
+
+/* An emulator that was starting has missed the last qemu_committed(). */
+static bool must_be_replaced(struct driver *d, const struct qemu_tail *t)
+{
+	return strcmp(t->machine, d->guest.machine) != 0 || qemu_needs_other_cpu(d) ||
+	       qemu_needs_other_devices(d) || qemu_needs_other_extras(d);
+}
+
+/* A TPM writes to its disk as it loads, which a backup's store does not allow. */
+enum driver_load qemu_load_ahead(struct driver *d, const void *device_state, size_t bytes)
+{
+	struct qemu_tail t;
+
+	if (d->state == QEMU_BARE || d->qemu.tpm != NULL || d->standby.unfit[0] != '\0')
+		return DRIVER_LOAD_OVER;
+	if (d->state != QEMU_STANDBY || d->qemu.dying)
+		return DRIVER_LOAD_WAITS;
+	if (d->qemu.ahead != AHEAD_NO)
+		return d->qemu.ahead == AHEAD_LOADS ? DRIVER_LOAD_RUNS : DRIVER_LOAD_OVER;
+	told(d, device_state, bytes, &t);
+	if (must_be_replaced(d, &t)) {
+		replace(d, &t);
+		return DRIVER_LOAD_WAITS;
+	}
+	if (qemu_stream_make(&d->standby.wanted, &d->standby.wanted_bytes, device_state, bytes,
+			     d->standby.firmware, d->standby.firmware_bytes) < 0) {
+		qemu_give_up(d, "the device state cannot be handed to QEMU");
+		return DRIVER_LOAD_WAITS;
+	}
+	qemu_rehearsal_cancel(d);
+	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
+	d->qemu.ahead = AHEAD_LOADS;
 	begin_loading(d, t.stamp);
+	forget_wanted(d);
+	return DRIVER_LOAD_RUNS;
 }
 
 void qemu_arrive(struct driver *d)
@@ -364,6 +412,7 @@ void qemu_arrive(struct driver *d)
 	struct qemu_tail t;
 
 	told(d, d->standby.wanted, d->standby.wanted_bytes, &t);
+	d->state = QEMU_ACTIVATING;
 	begin_loading(d, t.stamp);
 }
 
@@ -411,12 +460,8 @@ static void on_let_go(void *ctx, int rc, __attribute__((unused)) const json_t *v
 	}
 }
 
-void qemu_on_migration(struct driver *d, const json_t *data)
+static void let_go(struct driver *d)
 {
-	const char *status = json_string_value(json_object_get(data, "status"));
-
-	if (d->standby.let_go || status == NULL || strcmp(status, "completed") != 0)
-		return;
 	if (d->standby.arrives && qemu_arrival_claim(d->cfg, ARRIVAL_REMUSD) < 0) {
 		qemu_give_up(d, "the guest stays with libvirt");
 		return;
@@ -430,13 +475,25 @@ void qemu_on_migration(struct driver *d, const json_t *data)
 		qemu_give_up(d, "cannot send QEMU a command");
 }
 
+void qemu_on_migration(struct driver *d, const json_t *data)
+{
+	const char *status = json_string_value(json_object_get(data, "status"));
+
+	if (d->standby.let_go || status == NULL || strcmp(status, "completed") != 0)
+		return;
+	if (d->state == QEMU_ACTIVATING) {
+		let_go(d);
+	} else if (d->state == QEMU_STANDBY && d->qemu.ahead == AHEAD_LOADS) {
+		d->qemu.ahead = AHEAD_LOADED;
+		loop_timer_cancel(&d->qemu.timer);
+	}
+}
+
 bool qemu_cancel_activate(struct driver *d)
 {
 	if (d->standby.wanted == NULL || (d->state == QEMU_ACTIVATING && d->standby.let_go))
 		return false;
-	free(d->standby.wanted);
-	d->standby.wanted = NULL;
-	d->standby.wanted_bytes = 0;
+	forget_wanted(d);
 	if (d->state == QEMU_ACTIVATING) { /* it cannot load a second state */
 		d->state = QEMU_REPLACING;
 		qemu_give_up(d, "");

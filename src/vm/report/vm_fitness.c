@@ -146,6 +146,7 @@ void vm_check_fitness(struct vm *vm)
 	if (vm->primary != NULL) {
 		fitness_set(&vm->env, FITNESS_ACTIVATION, "");
 		primary_send_fitness(vm->primary);
+		primary_watch_pauses(vm->primary);
 		vm_watch_backup(vm);
 	} else if (vm_is_backup(vm)) {
 		standby_check_fitness(vm->standby);

@@ -78,7 +78,7 @@ static void fill_common(struct vm *vm, struct vm_status *st, char *ticket,
 	st->driver = env->dops->name;
 	st->tracker = env->dops->tracker_name(env->driver);
 	st->tracker_reason = env->dops->tracker_reason(env->driver);
-	st->pause_by = env->dops->pause_by(env->driver, &st->pause_by_reason);
+	env->dops->pause_by(env->driver, &st->pauses);
 	env->dops->clock(env->driver, &st->clock);
 	st->compression = env->cfg->compression;
 	st->codec = st->compression;
@@ -94,6 +94,11 @@ static void fill_role(struct vm *vm, struct vm_status *st,
 	if (vm->primary != NULL) {
 		st->state = vm->took_over ? STATE_ACTIVE : STATE_ALONE;
 		side(vm->primary, st);
+		/* Not a check of fitness.h: the backup's checkpoint is good, and may take over. */
+		if (st->state == STATE_PROTECTED && primary_has_stalled(vm->primary)) {
+			st->state = STATE_SYNCING;
+			st->reason = "checkpoints have stopped: the guest cannot be paused or resumed";
+		}
 	} else if (vm->standby != NULL) {
 		standby_status(vm->standby, st);
 	}

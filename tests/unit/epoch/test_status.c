@@ -95,7 +95,8 @@ static void json_has_every_member(void **state)
 		"vm", "node", "role", "state", "reason", "ticket",
 		"witnesses", "peer", "output_held", "disks", "disks_shared",
 		"peer_address", "driver", "tracker", "recovery", "clock", "clock_reason",
-		"pause_by", "pause_by_reason", "tracker_reason", "interval_limit", "throttle_limit",
+		"pause_by", "pause_by_reason", "pause_fallback_cause",
+		"tracker_reason", "interval_limit", "throttle_limit",
 	};
 	static const char *const numbers[] = {
 		"generation", "epoch_committed", "interval_ms", "bytes_raw",
@@ -103,7 +104,7 @@ static void json_has_every_member(void **state)
 		"resyncs_full", "sync_done_pages", "sync_total_pages", "epochs",
 		"held_pauses", "memory_bytes", "rss_bytes", "output_held_ms",
 		"disks_differ_bytes", "recoveries", "clock_loss_ppm", "interval_actual_us",
-		"throttle_ppm", "throttle_us", "put_off_pauses",
+		"throttle_ppm", "throttle_us", "put_off_pauses", "pause_fallbacks",
 	};
 	struct vm_status s = { .vm = "web", .role = ROLE_PRIMARY,
 			       .state = STATE_PROTECTED, .bytes_raw = 4096,

@@ -741,9 +741,10 @@ static void test_no_onboard_device_is_saved(__attribute__((unused)) void **state
 
 static bool paused_by(struct guest *g, const char *way, const char *reason)
 {
-	const char *why = "", *by = ops->pause_by(g->d, &why);
+	struct driver_pauses p = { .reason = "" };
 
-	return by != NULL && strcmp(by, way) == 0 && strstr(why, reason) != NULL;
+	ops->pause_by(g->d, &p);
+	return p.by != NULL && strcmp(p.by, way) == 0 && strstr(p.reason, reason) != NULL;
 }
 
 /* A busy host may need several checkpoints for the proof. */

@@ -220,6 +220,14 @@ static bool is_slowed(struct usage u)
 	return true;
 }
 
+static const char *paused_by(void)
+{
+	struct driver_pauses p = { 0 };
+
+	ops->pause_by(g.d, &p);
+	return p.by;
+}
+
 /* ---- tests ---- */
 
 static void obeys(enum vm_accel accel)
@@ -231,11 +239,11 @@ static void obeys(enum vm_accel accel)
 		assert_int_equal(ops->slow(g.d, 20000), 0);
 		assert_false(ops->idle(g.d));
 	}
-	for (int i = 0; i < 10 || ops->pause_by(g.d, &(const char *){ "" }) == NULL; i++) {
+	for (int i = 0; i < 10 || paused_by() == NULL; i++) {
 		assert_int_equal(ops->slow(g.d, 2000), 0);
 		checkpoint();
 	}
-	assert_string_equal(ops->pause_by(g.d, &(const char *){ "" }), "library");
+	assert_string_equal(paused_by(), "library");
 	EVENTUALLY(is_slowed(window(20000)));
 	EVENTUALLY(is_free(window(DRIVER_FULL_SPEED)));
 	EVENTUALLY(is_slowed(window(2000)));
