@@ -125,7 +125,8 @@ bool vm_awaits_witnesses(const struct vm *vm)
 
 bool vm_may_hold_ticket(const struct vm *vm)
 {
-	return vm_is_primary(vm) || vm_is_starting(vm) || vm->takeover == TAKEOVER_ASKS;
+	return vm_is_primary(vm) || vm_is_starting(vm) || vm->takeover == TAKEOVER_ASKS ||
+	       (vm_is_backup(vm) && standby_handed_over(vm->standby));
 }
 
 const char *vm_takeover_obstacle(const struct vm *vm)

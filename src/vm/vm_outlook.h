@@ -19,7 +19,7 @@ void vm_outlook_add_status(const struct vm *vm, json_t *status);
 
 /* The guest's output waits for witnesses that will not agree.  A connected backup is no help. */
 bool vm_awaits_witnesses(const struct vm *vm);
-/* It has the guest, or has asked for it: the witnesses may agree even after this remusd's end. */
+/* It has the guest, was handed it, or has asked for it: witnesses may agree after this remusd's end. */
 bool vm_may_hold_ticket(const struct vm *vm);
 
 /* Why this backup must not take the guest from a primary that may live; NULL: it may. */

@@ -163,6 +163,9 @@ bool ra_offer(struct agent *a)
 	answer = ra_decide_here(a, &question_offer, &f);
 	if (!same(answer.code, "yes"))
 		return false;
+	/* The remusd that has just stopped knew better.  Each offer would keep the holder from its turn. */
+	if (same(a->s.ticket_allows, "no") && ra_is_member(a, a->s.ticket_holder))
+		return false;
 	ra_log(a, LOG_INFO, "%s ran the VM last, and requests an instance", a->self);
 	return ra_change_score(a, answer.value);
 }
