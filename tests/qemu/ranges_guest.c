@@ -93,14 +93,15 @@ static void write_same(void)
 /* Rarely, for each look takes QEMU's big lock. */
 static uint8_t await_ide(void)
 {
-	uint8_t status;
+	for (;;) {
+		uint8_t status;
 
-	do {
 		for (volatile int i = 0; i < 9999; i++)
 			continue;
 		IN(IDE_COMMAND, status);
-	} while ((status & 0x88) != 0);
-	return status;
+		if ((status & 0x88) == 0)
+			return status;
+	}
 }
 
 static void trim(void)
