@@ -99,9 +99,11 @@ static bool had_only_copy(const struct views *v, const char *node)
 {
 	const struct ticket *t = &v->newest->ticket;
 	bool holds = same(t->holder, node);
+	const struct sight_report *other = live_report(v, holds ? t->backup : t->holder);
 
+	/* A backup that the primary has not told of this generation cannot take over. */
 	return (holds || same(t->backup, node)) && has_copy(last_report(v, node)) &&
-	       !has_copy(live_report(v, holds ? t->backup : t->holder));
+	       (!has_copy(other) || (is_standby(other) && other->generation < t->generation));
 }
 
 static bool backup_stays(const struct views *v, const char *survivors)

@@ -18,6 +18,8 @@
 #define ALONE REPORT(80, "primary", "alone")
 #define DIED REPORT(3000, "primary", "protected")
 #define RESUMES REPORT(80, "backup", "")
+#define UNTOLD \
+	"\"age_ms\":80,\"role\":\"backup\",\"state\":\"standby\",\"generation\":2,\"serving\":false"
 
 enum { ALPHA = 1, BETA = 2, THIRD = 4, ALL = 7 };
 
@@ -61,6 +63,7 @@ static void both_reach_the_witnesses(void **state)
 		{ 15, 35, { { .alpha = SERVES, .beta = STANDS_BY } } },
 		{ 0, 120, { { .alpha = SERVES } } },
 		{ 120, 0, { { .alpha = DIED, .beta = STANDS_BY } } },
+		{ 120, 60, { { .alpha = DIED, .beta = UNTOLD } } },
 		{ 0, 120, { { .state = "alone", .alpha = ALONE, .beta = STANDS_BY } } },
 		{ 0, 60, { { .state = "alone", .alpha = DIED, .beta = STANDS_BY } } },
 		{ 0, 0, { { .state = "alone", .alpha = REPORT(3000, "backup", "syncing") } } },

@@ -38,7 +38,7 @@ static bool is_permitted(struct agent *a, enum discard_step step, bool *if_backu
 		return ra_because(a, "%s", answer.why);
 	ra_log(a, LOG_DEBUG, "a copy may end: %s", answer.value);
 	/* The order is asked for only after the peer's copy has failed as a proof. */
-	*if_backup = !f.guest && f.replica && !f.handed_over && f.order == NULL;
+	*if_backup = !f.guest && f.replica && !a->s.handed_over && f.order == NULL;
 	return true;
 }
 

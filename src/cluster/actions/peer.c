@@ -17,6 +17,14 @@ static bool has_bond(const struct agent *a)
 	return a->s.role == ROLE_IS_PRIMARY ? !ra_is_alone(a) : a->s.standby && ra_is_current(a);
 }
 
+bool ra_is_holder_cut_off(struct agent *a)
+{
+	const char *holder = a->s.ticket_holder;
+
+	return a->s.ticket_leads && holder[0] != '\0' && !same(holder, a->self) &&
+	       !ra_is_member(a, holder) && !ra_is_fenced(a, holder);
+}
+
 /* A guest that corosync has lost is fenced in the end, so it needs a backup on the other side, and
  * neither side sees the other's instances.  An empty one waits for the ticket's holder, and the holder
  * tries one node after the other.  NULL: there is no such cut. */
@@ -27,10 +35,7 @@ static const char *peer_across_cut(struct agent *a, const char *nodes, bool sees
 	if (!a->s.ticket_leads || a->s.link_up)
 		return NULL;
 	if (!runs_guest(a))
-		return decide_one_of(holder, nodes) && !ra_is_member(a, holder) &&
-				       !ra_is_fenced(a, holder) ?
-			       holder :
-			       NULL;
+		return decide_one_of(holder, nodes) && ra_is_holder_cut_off(a) ? holder : NULL;
 	if (sees_instance || !same(a->action, "monitor") || ra_has_quorum(a))
 		return NULL;
 	while ((node = pool_next(a->pool, &rest, BLANKS)) != NULL && !same(node, a->s.peer))

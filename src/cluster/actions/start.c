@@ -176,6 +176,9 @@ int ra_on_start(struct agent *a)
 	if (!ra_exists(a, F_HOOK))
 		make_hook(a);
 	ra_watch_remusd(a);
+	/* Pacemaker 3.0 begins no monitor before that node is fenced. */
+	if (!same(a->s.ticket_holder, a->s.peer) && ra_is_holder_cut_off(a) && ra_replace_peer(a))
+		ra_status(a);
 	await_comparison(a);
 	ra_forget_preserved(a);
 	ra_notes_forget(a);

@@ -5,6 +5,8 @@
 
 /* How long the peer's stop may take to show in the history, if Pacemaker begins both together. */
 #define PEER_BEGINS_S 3
+/* How long a power device may still act on a node that has rejoined. */
+#define POWER_DEVICE_S 10
 
 enum stopped { STOP_FAILED, STOPPED, STOPPED_PRESERVED };
 
@@ -76,13 +78,16 @@ static void await_peer(struct agent *a)
  * have let that fencing pass because of this replica. */
 static void await_fencing_of_primary(struct agent *a)
 {
-	int64_t end = a->started_s + a->timeout_s / 2;
+	int64_t end = a->started_s + a->timeout_s / 2, safe_from = 0;
 
-	while (a->s.ticket_leads && a->s.link_up && same(ra_look(a), SEEN_STANDBY) &&
-	       ra_is_shown(a, "//node[@name=$node][@unclean='true']", a->s.peer, NULL) ==
-		       MAYBE_YES &&
-	       ra_has_quorum(a) && ra_wait(a, end, 1000) && ra_status(a))
-		continue;
+	while (a->s.ticket_leads && a->s.link_up && same(ra_look(a), SEEN_STANDBY)) {
+		if (ra_is_shown(a, "//node[@name=$node][@unclean='true']", a->s.peer, NULL) ==
+			    MAYBE_YES &&
+		    ra_has_quorum(a))
+			safe_from = ra_now(a) + POWER_DEVICE_S;
+		if (ra_now(a) >= safe_from || !ra_wait(a, end, 1000) || !ra_status(a))
+			return;
+	}
 }
 
 /* Unless the copy is preserved, the stop fails.  Without on-fail=block Pacemaker then fences this node,

@@ -512,6 +512,8 @@ void ra_peer_is_gone(struct agent *a);
 const char *ra_choose_peer(struct agent *a, const char *nodes);
 /* True: that was tried, and what was asked before is out of date. */
 bool ra_replace_peer(struct agent *a);
+/* By the status, another node has the ticket; it has left this partition, and is not fenced. */
+bool ra_is_holder_cut_off(struct agent *a);
 /* With the new values of the parameters.  False with why. */
 bool ra_renew_connection(struct agent *a);
 /* True: `remusctl keep` has ended remusd, and another one runs. */
