@@ -14,7 +14,6 @@
 #include "adopt.h"
 #include "cluster_tool.h"
 #include "host_fit.h"
-#include "kept.h"
 #include "node_remove.h"
 #include "private_file.h"
 #include "qemu_arrival.h"
@@ -256,16 +255,27 @@ static int remusd_runs_guest(struct adopt *a)
 	return rc;
 }
 
+/* remusd has claimed the guest.  Even if it is lost, libvirt's copy must not resume: the guest may have
+ * written to the disks.  A remusd that is dying has a socket, but does not answer.  1 or -errno. */
+static int see_after_guest(struct adopt *a)
+{
+	uint64_t end_ms = now_boot_ms() + (uint64_t)a->ctl.timeout_ms;
+	int rc;
+
+	do
+		rc = remusd_runs_guest(a);
+	while (rc < 0 && ctl_pause(end_ms, POLL_MS));
+	a->guest_lost = rc == 0 && !node_has_preserved(a->conf.cfg);
+	return rc < 0 ? rc : 1;
+}
+
 /* 1, 0 or -errno.  Without run_dir no remusd has started. */
 static int remusd_has_guest(struct adopt *a)
 {
 	int rc = qemu_arrival_claim(a->conf.cfg, ARRIVAL_SOURCE);
 
-	/* libvirt's copy must not resume even then: the guest may have written to the disks. */
-	if (rc == -EEXIST)
-		a->guest_lost = remusd_runs_guest(a) == 0 && !kept_waits(a->conf.cfg);
 	if (rc == -EEXIST || rc == -ENOENT)
-		return rc == -EEXIST;
+		return rc == -EEXIST ? see_after_guest(a) : 0;
 	if (rc < 0 && qemu_arrival_waits(a->conf.cfg))
 		return ADOPT_FAIL(a, rc, "%s: %s", a->conf.cfg->run_dir, strerror(-rc));
 	return qemu_arrival_waits(a->conf.cfg) ? 0 : remusd_runs_guest(a);
