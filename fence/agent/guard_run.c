@@ -103,6 +103,18 @@ static void report(const struct run *r, enum guard_step step, const struct guard
 		SAY("fencing proceeds after %u s, although %s", age_s, verdict->why);
 }
 
+/* The resource agent hands no guest to a node whose power device is acting (actions/follow.c). */
+static void note_pass(struct run *r)
+{
+	const char *path = pool_format(&r->cib.pool, "%s/%s.passed", r->o->run_dir, r->o->plug);
+	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
+
+	if (fd < 0)
+		SAY("cannot write %s: %s", path, strerror(errno));
+	else
+		close(fd);
+}
+
 static bool vetoes(struct run *r, struct guard_watch *w)
 {
 	struct guard_veto v;
@@ -128,6 +140,8 @@ static bool vetoes(struct run *r, struct guard_watch *w)
 	if (fd >= 0)
 		close(fd);
 	report(r, step, &v, &verdict);
+	if (step == GUARD_PASS)
+		note_pass(r);
 	if (step == GUARD_REJOINED)
 		(void)poll(NULL, 0, PAUSE_MS);
 	return step != GUARD_PASS;

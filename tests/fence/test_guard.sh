@@ -79,6 +79,7 @@ member 2 left
 echo "its own faults do not prevent fencing"
 admin_gives a 0 "" protect vm1 --off # b has no copy to spare
 await guard a b hold=soon
+find "$dir" -name b.passed | grep -q . || fail "the resource agent is not told of the pass"
 mv "$dir/wkey" "$dir/hidden"
 gives 0 'vm1 is not guarded' guard b a
 mv "$dir/hidden" "$dir/wkey"

@@ -102,6 +102,14 @@ static void resume_orphan(struct agent *a)
 		ra_log(a, LOG_WARNING, "cannot resume the guest of %s: %s", a->s.peer, a->why);
 }
 
+/* As far as this node's fencing guard knows (fence/agent/guard_run.c). */
+static bool is_being_switched_off(struct agent *a, const char *node)
+{
+	int64_t age_s = a->ops->age_s(a->ctx, ra_text(a, AGENT_STATE_DIR "/%s.passed", node));
+
+	return age_s >= 0 && age_s < POWER_DEVICE_S;
+}
+
 void ra_follow_ticket(struct agent *a)
 {
 	const char *backup = runs_guest(a) && a->s.link_up && !ra_is_alone(a) ? a->s.peer : "";
@@ -128,6 +136,7 @@ void ra_follow_ticket(struct agent *a)
 		resume_orphan(a);
 	/* Pacemaker cannot move the guest to a node that it does not see. */
 	if (a->s.wants_move && !ra_is_member(a, a->s.peer) &&
+	    !is_being_switched_off(a, a->s.peer) &&
 	    ra_request_within(a, DO_MOVE, STATUS_S) != REPLY_DONE)
 		ra_log(a, LOG_WARNING, "cannot hand the guest over to %s: %s", a->s.peer, a->why);
 }

@@ -5,8 +5,6 @@
 
 /* How long the peer's stop may take to show in the history, if Pacemaker begins both together. */
 #define PEER_BEGINS_S 3
-/* How long a power device may still act on a node that has rejoined. */
-#define POWER_DEVICE_S 10
 
 enum stopped { STOP_FAILED, STOPPED, STOPPED_PRESERVED };
 
@@ -75,7 +73,7 @@ static void await_peer(struct agent *a)
 }
 
 /* With requires=nothing, Pacemaker stops a backup while it fences the primary's node.  The guard may
- * have let that fencing pass because of this replica. */
+ * have let that fencing pass because of this replica, and it strikes even a node that has rejoined. */
 static void await_fencing_of_primary(struct agent *a)
 {
 	int64_t end = a->started_s + a->timeout_s / 2, safe_from = 0;

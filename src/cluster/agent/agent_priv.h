@@ -383,6 +383,7 @@ bool ra_says(struct agent *a, const char *node, const char *topic, const char *b
 /* The newest ticket that any primary had.  False: it cannot be told. */
 bool ra_cluster_ticket(struct agent *a, struct ticket *t);
 enum maybe ra_can_fence(struct agent *a);
+#define POWER_DEVICE_S 10 /* to act, once the fencing guard has let it */
 bool ra_has_quorum(struct agent *a);
 /* True with why: what this node has just written to the CIB may be lost. */
 bool ra_is_outvoted(struct agent *a);

@@ -48,6 +48,7 @@ static bool passes_guard(struct task *t, const struct node *n, enum cause *cause
 					       .max_attempts = FENCING_ATTEMPTS };
 	struct guard_verdict v;
 	enum guard_step step;
+	char path[PATH_BYTES];
 	char members[2 * NODES_MAX + 1] = "", *end = members;
 
 	EACH_NODE(each)
@@ -68,6 +69,8 @@ static bool passes_guard(struct task *t, const struct node *n, enum cause *cause
 		counts->vetoes++;
 		return false;
 	}
+	snprintf(path, sizeof(path), AGENT_STATE_DIR "/%s.passed", n->name);
+	file_write(t->node, path, "");
 	if (v.reason > GUARD_GUEST)
 		*cause = BY_LATE_FENCING;
 	return true;
