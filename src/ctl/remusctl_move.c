@@ -27,7 +27,8 @@ static enum ctl_exit wait_standby(const struct ctl *ctl, char *err, size_t err_b
 	do {
 		json_decref(s);
 		x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err, err_bytes);
-		done = status_view(s).link_up && status_view(s).state == SEEN_STANDBY;
+		done = status_view(s).link_up && status_view(s).state == SEEN_STANDBY &&
+		       !json_is_true(json_object_get(s, "untried"));
 		/* An unfit backup gets epochs too, and they bring it no nearer. */
 		if (show_num(s, "epoch_committed") != epoch && !status_view(s).unfit)
 			end = now_mono_ns() + wait_ns;

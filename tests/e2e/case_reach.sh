@@ -50,7 +50,7 @@ snoop_anew beta
 waiting=$(qemu_pid beta)
 host_exec beta kill -s STOP "$waiting"
 host_spawn alpha move remusctl move "$VM"
-soon alpha .role backup
+wait_until 20 grep -q "the guest was stopped" "$LAB_DIR/beta-remusd.log" || die "beta does not load the guest"
 host_spawn client ping ping -n -O -i 0.05 "$VM_IP"
 wait_until 10 grep -qs "no answer yet for icmp_seq=2" "$LAB_DIR/client-ping.log" || die "no gap"
 host_exec beta kill -s CONT "$waiting"

@@ -33,6 +33,7 @@ done
 
 echo "- and leaves if it does"
 ctl a move vm1 --wait
+grep -q "trial succeeded" "$dir/a.log" || fail "move has not waited for the trial"
 counts b
 
 echo "- a guest whose checkpoints have stopped is not protected"

@@ -99,6 +99,8 @@ uint64_t standby_parted_ms(const struct standby *s);
 uint64_t standby_epoch(const struct standby *s);
 /* Is that epoch the last one of a planned switchover? */
 bool standby_handed_over(const struct standby *s);
+/* A primary is connected, and the first trial has yet to pass. */
+bool standby_is_untried(const struct standby *s);
 
 /* It has a checkpoint, and a primary that is to send more. */
 bool standby_is_fed(const struct standby *s);

@@ -69,6 +69,12 @@ void standby_proof_trial(struct standby *s)
 	tell_trial(s, false);
 }
 
+bool standby_is_untried(const struct standby *s)
+{
+	return s->conn != NULL && (loop_timer_armed(&s->proof.trial) ||
+				   !s->env->dops->is_tried(s->env->driver, NULL, 0));
+}
+
 /* ---- a handover ---- */
 
 static enum driver_load load_ahead(struct standby *s)
