@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * drain.c - see drain.h.  All of this was read in QEMU 7.2 and 10.0.
+ * drain.c - see drain.h.  tests/qemu/test_many_ranges.sh tries it on QEMU 7.2 and 10.0.
  *
  * A TRIM, an UNMAP and a WRITE SAME submit their next range when the previous one has ended.  QEMU's
- * own drain parks that request (blk_wait_while_drained() in block/block-backend.c).  It then waits for
+ * own drain parks that request (blk_wait_while_drained() in block/block-backend.c).  7.2 then waits for
  * ever for the TRIM (ide_issue_trim() in hw/ide/core.c), and saves half an UNMAP, which no QEMU
  * resumes.  With the vCPUs stopped no new command can come, so the devices' requests are not parked.
  */
