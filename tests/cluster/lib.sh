@@ -325,7 +325,7 @@ cluster_wipe() {
 	for n in "${!NODE_ID[@]}"; do
 		rm -rf "${LAB_DIR:?}/$n"/{disk,etc,lib}
 	done
-	rm -f "$POWER_DIR"/fail.*
+	rm -f "$POWER_DIR"/{fail,hold}.*
 }
 
 # One device for all nodes.  `off` and not `reboot`: when a node comes back is

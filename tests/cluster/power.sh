@@ -9,6 +9,7 @@
 #                        ended by itself
 #   power_fail HOST on|off   on: `off HOST` fails from now on, as a switch that
 #                        does not answer its administrator
+#   power_hold HOST      `off HOST` waits in the device until power_release HOST
 #   power_log            what was asked and done, a line each, since the last
 #                        power_log_begin
 
@@ -34,6 +35,10 @@ power_fail() {
 	esac
 }
 
+power_hold() { : >"$POWER_DIR/hold.$1"; }
+power_is_holding() { [ -s "$POWER_DIR/hold.$1" ]; }
+power_release() { rm "$POWER_DIR/hold.$1"; }
+
 power_do() {
 	case $1 in
 	ping) echo pong ;;
@@ -45,6 +50,10 @@ power_do() {
 		;;
 	status) if host_running "$2"; then echo on; else echo off; fi ;;
 	off)
+		if [ -e "$POWER_DIR/hold.$2" ]; then
+			echo off >"$POWER_DIR/hold.$2"
+			wait_until 18 test ! -e "$POWER_DIR/hold.$2" || power_release "$2"
+		fi
 		if [ -e "$POWER_DIR/fail.$2" ]; then
 			echo "the switch is broken"
 		elif [ ! -d "$LAB_DIR/$2" ]; then
