@@ -111,7 +111,7 @@ stubs_make() {
 		cat "$stubs/located" 2>/dev/null
 		exit 0
 		;;
-	crm_mon)
+	crm_mon | stonith_admin)
 		echo "<result>$(cat "$stubs/mon" "$stubs/failures" 2>/dev/null)</result>"
 		exit 0
 		;;
@@ -150,7 +150,7 @@ stubs_make() {
 	END
 	chmod 755 "$STUBS/bin/stub"
 	local tool
-	for tool in attrd_updater crm_attribute crm_node crm_resource crm_mon cibadmin; do
+	for tool in attrd_updater crm_attribute crm_node crm_resource crm_mon cibadmin stonith_admin; do
 		ln -sf stub "$STUBS/bin/$tool"
 	done
 }

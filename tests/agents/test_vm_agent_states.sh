@@ -93,12 +93,10 @@ printf '<failure op_key="%s" node="%s"/>\n' "${VM}_monitor_9000" beta "${VM}_mon
 uncount="alpha attrd_updater -n fail-count-$VM#monitor_7000 -N alpha -D"
 echo '<nodes><node state="promoted">alpha</node></nodes>' >"$STUBS/located"
 canned backup syncing true 'alone(beta)' $OK $never "backup syncing"
-wait_call "alpha crm_resource --refresh --node alpha --resource $VM"
+wait_call "alpha crm_resource --locate --resource $VM --output-as=xml"
 rm "$STUBS/located"
-: >"$STUBS/calls"
 wait_call "$uncount"
-! called "alpha crm_resource --refresh --node alpha --resource $VM" ||
-	wrong "it refreshes what is known"
+! grep -e --refresh -e --cleanup "$STUBS/calls" || wrong "it erases the history of an instance that runs"
 # Promoted again at once: the failure of a monitor that was faster is over, too.
 : >"$STUBS/calls"
 canned primary protected true 'protected(alpha,beta)' $PROMOTED 2000 \

@@ -76,23 +76,7 @@ int ra_on_changed(struct agent *a)
 
 /* ---- a guest that was taken away ---- */
 
-static void request_probe(struct agent *a)
-{
-	const struct agent_program refresh = {
-		.argv = WORDS("crm_resource", "--refresh", "--node", a->self, "--resource",
-			      a->resource),
-		.timeout_s = 10,
-		.errors = true,
-	};
-	const char *output;
-
-	ra_log(a, LOG_WARNING, "the cluster still treats %s as promoted: requesting a probe",
-	       a->self);
-	if (ra_run(a, refresh, &output) != 0)
-		ra_log(a, LOG_WARNING, "cannot refresh the resource on %s: %s", a->self, output);
-}
-
-/* By a new probe Pacemaker learns the truth; a monitor that was faster has a failure in the list, which
+/* The score has the instance demoted; a monitor that was faster has a failure in the list, which
  * is over.  Not in the queue: the cluster may be long in coming together. */
 int ra_on_taken(struct agent *a)
 {
@@ -103,9 +87,6 @@ int ra_on_taken(struct agent *a)
 		if (ra_status(a) && a->s.role == ROLE_IS_PRIMARY)
 			break;
 		known = ra_believed_promoted(a, a->self) ? 0 : known + 1;
-		/* The score alone has it demoted, where that waits for neither quorum nor fencing. */
-		if (known == 0 && !ra_has_set_requires(a))
-			request_probe(a);
 	}
 	return ra_forgive_monitors(a) ? OCF_SUCCESS : OCF_ERR_GENERIC;
 }

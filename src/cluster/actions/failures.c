@@ -37,6 +37,55 @@ bool ra_cleanup(struct agent *a, const char *node, const char *operation, const 
 	return false;
 }
 
+/*
+ * No later result clears a refusal, so the controller must forget it: a new DC would fence the node for
+ * a failed stop.  Only the scheduler can order that without a cleanup.  It does so when the last
+ * failure is a probe with other parameters (should_clear_for_param_change() in lib/pengine/unpack.c),
+ * and restarts nothing if that probe precedes the start (process_rsc_history() in
+ * lib/pacemaker/pcmk_sched_actions.c; both 2.1.5 to 3.0).  So the failure's entry becomes such a probe,
+ * and the latest action becomes the one that has given the instance its role.
+ */
+#define WITHDRAWN "remus-withdrawn"
+/* Of no DC, so that the entry begins a new transition. */
+#define FOREIGN_KEY "0:0:%d:00000000-0000-0000-0000-000000000000"
+
+static const char *result(struct agent *a, const char *operation, int code)
+{
+	return ra_text(a,
+		       "operation='%s' operation_key='%s_%s_0' interval='0' op-status='0' "
+		       "rc-code='%d' exit-reason='' transition-key='" FOREIGN_KEY "' "
+		       "transition-magic='0:%d;" FOREIGN_KEY "'",
+		       operation, a->resource, operation, code, code, code, code);
+}
+
+bool ra_withdraw_refusal(struct agent *a, const char *action, bool promoted)
+{
+	const char *place = ra_text(a,
+				    "//node_state[@uname='%s']//lrm_resource[@id='%s']"
+				    "[lrm_rsc_op[@operation='%s'][@rc-code!='0']]"
+				    "[not(lrm_rsc_op[@interval='0'][@op-status='-1'])]",
+				    a->self, a->resource, action);
+	const char *entries = ra_text(
+		a,
+		"<lrm_resource id='%s'><lrm_rsc_op id='%s_last_0' %s/><lrm_rsc_op "
+		"id='%s_last_failure_0' %s call-id='0' op-digest='" WITHDRAWN "'/></lrm_resource>",
+		a->resource, a->resource, result(a, promoted ? "promote" : "start", OCF_SUCCESS),
+		a->resource, result(a, "monitor", OCF_NOT_RUNNING));
+
+	if (ra_do(a, WORDS("cibadmin", "--modify", "--xpath", place, "--xml-text", entries)))
+		return true;
+	ra_log(a, LOG_WARNING, "cannot withdraw the refusal of %s: %s", action, a->why);
+	return false;
+}
+
+bool ra_is_withdrawing(struct agent *a, const char *node)
+{
+	return ra_cib_has(a,
+			  "/cib/status/node_state[$node='' or @uname=$node]" HISTORY
+			  "[@op-digest='" WITHDRAWN "']",
+			  node, NULL) != MAYBE_NO;
+}
+
 /* Apart from the notes, which a probe and a stop forget, and Pacemaker's list does not. */
 void ra_passes(struct agent *a, const char *node, const char *operation, const char *ms)
 {

@@ -61,8 +61,7 @@ static bool let_guest_go(struct agent *a)
 	return true;
 }
 
-/* After a cleanup Pacemaker would shut this node down without waiting for the probe.  So the guest
- * leaves first.  True: it has. */
+/* The guest leaves before the block ends.  True: it has. */
 static bool leave_node(struct agent *a, const char *leaving)
 {
 	imagine_plan(a, leaving);
@@ -148,12 +147,27 @@ static bool is_worth_a_retry(struct agent *a, const char *action, int64_t waited
 	return ra_mark(a, F_TRIED, now);
 }
 
+static void withdraw(struct agent *a, const char *action)
+{
+	bool promoted = same(a->seen, SEEN_SILENT) ? same(action, "demote") : is_primary(a->seen);
+
+	if (!ra_withdraw_refusal(a, action, promoted))
+		ra_remove(a, F_TRIED);
+	else if (promoted)
+		ra_remove(a, F_KEPT);
+}
+
 /* A cleanup makes Pacemaker probe the instance, for which it needs the queue. */
 static void retry(struct agent *a, const char *action, int64_t since)
 {
+	bool has_ended = ra_nothing_here(a);
+
 	ra_log(a, LOG_INFO, "%s on %s: Pacemaker decides again", a->seen, a->self);
+	if (!has_ended)
+		withdraw(a, action);
 	a->ops->unlock(a->ctx, LOCK_QUEUE);
-	ra_cleanup(a, a->self, action, "0");
+	if (has_ended)
+		ra_cleanup(a, a->self, action, "0");
 	/* The next round finds the failure gone, or there again. */
 	if (ra_lock(a, LOCK_QUEUE, 30) &&
 	    same(ra_read(a, F_HELD), ra_text(a, "%" PRId64 " %s", since, action)))
@@ -214,7 +228,7 @@ int ra_on_held(struct agent *a)
 		return ra_nothing_here(a) ? HOOK_OVER : HOOK_AGAIN;
 	/* Not yet, or an administrator has cleaned it up. */
 	if (listed == MAYBE_NO) {
-		if (waited < LISTED_S)
+		if (waited < LISTED_S || ra_is_withdrawing(a, a->self))
 			return HOOK_AGAIN;
 		ra_lift_hold(a);
 		ra_remove(a, F_HELD);

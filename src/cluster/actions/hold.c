@@ -157,7 +157,6 @@ bool ra_hold(struct agent *a)
 	} else {
 		a->seen = SEEN_SILENT;
 		ra_publish_silent(a);
-		ra_passes(a, a->self, "monitor", "0"); /* the probe after a retry fails too */
 	}
 	ra_tell_wait(a);
 	/* A constraint for the promoted role makes Pacemaker plan to promote a node that has no instance
@@ -211,7 +210,7 @@ bool ra_was_held(struct agent *a)
 
 void ra_end_hold(struct agent *a)
 {
-	if (!ra_was_held(a))
+	if (!ra_was_held(a) || ra_is_withdrawing(a, a->self))
 		return;
 	ra_remove(a, F_HELD);
 	ra_remove(a, F_TRIED);

@@ -122,7 +122,7 @@ int ra_on_monitor(struct agent *a)
 			ra_attend_primary(a);
 	}
 	if (!a->probe) {
-		if (is_primary(a->seen) && ra_was_held(a))
+		if (runs_guest(a) && ra_was_held(a))
 			ra_score_spare_nodes(a, "-D"); /* the guest stays after all */
 		ra_end_hold(a);
 		ra_assure_score(a);

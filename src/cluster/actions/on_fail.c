@@ -74,7 +74,7 @@ static bool restore(struct agent *a, const char *action)
 			a->resource, own);
 
 	/* Only once the refusal is out of the history: else a refused stop has the node fenced. */
-	if (pair == NULL || ra_is_listed(a, action, "") != MAYBE_NO)
+	if (pair == NULL || ra_is_listed(a, action, "") != MAYBE_NO || ra_is_withdrawing(a, ""))
 		return true;
 	if (same(former, "absent"))
 		return ra_do(a, WORDS("cibadmin", "--delete", "--xpath", place));

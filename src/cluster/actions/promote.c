@@ -115,6 +115,17 @@ bool ra_activate(struct agent *a)
 	return run_guest(a, false);
 }
 
+/* A former DC's order strikes even a node that has rejoined, and the guard had seen no guest here.  The
+ * wait is bounded, for an order can stay pending after its sender's death. */
+static void await_power_device(struct agent *a)
+{
+	int64_t end =
+		ra_now(a) + (a->timeout_s / 4 < POWER_DEVICE_S ? a->timeout_s / 4 : POWER_DEVICE_S);
+
+	while (ra_has_pending_fencing(a, a->self) && ra_wait(a, end, 500))
+		continue;
+}
+
 static bool promote(struct agent *a)
 {
 	struct answer answer = { 0 };
@@ -129,6 +140,7 @@ static bool promote(struct agent *a)
 		ra_announce_promotion(a);
 		return ra_activate(a);
 	case PROMOTION_BOOTS:
+		await_power_device(a);
 		return run_guest(a, true);
 	default:
 		return refuse(a, answer.why);

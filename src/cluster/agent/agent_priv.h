@@ -393,6 +393,9 @@ bool ra_is_member(struct agent *a, const char *node);
 bool ra_is_gone_for_sure(struct agent *a, const char *node);
 bool ra_is_offline_and_clean(struct agent *a, const char *node);
 bool ra_is_fenced(struct agent *a, const char *node);
+
+/* An order to fence the node has no result yet. */
+bool ra_has_pending_fencing(struct agent *a, const char *node);
 /* By the latest entry in Pacemaker's history. */
 bool ra_has_stopped(struct agent *a, const char *node);
 enum maybe ra_is_stopping(struct agent *a, const char *node);
@@ -601,7 +604,11 @@ void ra_tell_failure(struct agent *a, const char *node);
 /* Notes a failure that ends when the VM is protected. */
 void ra_passes(struct agent *a, const char *node, const char *operation, const char *ms);
 void ra_forgive_later(struct agent *a);
-/* `ms` is the operation's interval, "0" if it does not recur. */
+/* Pacemaker manages this node's blocked instance again, in that role. */
+bool ra_withdraw_refusal(struct agent *a, const char *action, bool promoted);
+/* The node's controller may still remember a withdrawn refusal; `node` "": any node's. */
+bool ra_is_withdrawing(struct agent *a, const char *node);
+/* Only for an instance that is stopped.  `ms` is the operation's interval, "0" if it does not recur. */
 bool ra_cleanup(struct agent *a, const char *node, const char *operation, const char *ms);
 
 /* ---- parts of actions that others use ---- */

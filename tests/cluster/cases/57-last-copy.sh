@@ -66,14 +66,33 @@ case_both_banned() {
 	on "$first" cibadmin --delete-all --force --xpath //rsc_location
 }
 
+PROBE_RESULT='Result of probe operation for vm1 '
+
+was_told_anew() { # NODE: its history in the CIB is the one that its controller remembers
+	quiet "$1" cibadmin --query --xpath "//node_state[@uname='$1']//lrm_rsc_op[@id='vm1_last_0']" |
+		has -v 'queue-time="77777'
+}
+
+# NODE PROBES: no cleanup has ended the refusal, and the election after a replaced CIB does not bring it back.
+refusal_is_forgotten() {
+	not syslog_exceeds "$1" "$PROBE_RESULT" "$2" || die "the history of the instance on $1 was erased"
+	quiet "$1" sh -c 'cibadmin --query | sed "s/queue-time=\"/&77777/
+		1s/admin_epoch=\"/&1/" | cibadmin --replace --xml-pipe'
+	wait_for 60 "the history that $1 remembers" was_told_anew "$1"
+	! crm_xml | has -E "<failure op_key=\"vm1_(demote|stop)_0\" node=\"$1\"" || die "the refusal is listed again"
+	at_rest
+}
+
 # All nodes are drained: the guest runs on, and stays when its node is allowed again (four)
 case_all_drained() {
-	local first=$P
+	local first=$P probes
+	probes=$(syslog_count "$first" "$PROBE_RESULT")
 	on "$first" pcs node standby --all
 	wait_for 60 "word of what is missing" waits_for "for a backup.*pcs resource disable"
 	watch_goes_on
 	on "$first" pcs node unstandby --all
 	at_rest
+	refusal_is_forgotten "$first" "$probes"
 	watch_end vm1 "$(uniq <<<"$first"$'\n'"$P" | paste -sd ' ')"
 }
 
@@ -114,14 +133,14 @@ case_last_replica() {
 
 # The only remusd hangs for longer than every timeout: it is waited for, and not fenced (four)
 case_last_copy_hangs() {
-	local first=$P pid
+	local first=$P pid refusals refused='Result of (demote|stop) operation for vm1 .*: [Ee]rror'
+	refusals=$(syslog_count "$first" "$refused")
 	on "$first" remusctl protect vm1 --off
 	pid=$(quiet "$first" cat /run/remus/vm1.lock)
 	quiet "$first" kill -s STOP "$pid"
 	wait_for 180 "word of the hung remusd" \
 		eval 'quiet "$first" crm_mon -1A | has "remus-vm1-waits.*for it to respond"'
-	wait_for 180 "a refused stop" \
-		eval 'quiet "$first" cibadmin --query | has "operation=.stop.*rc-code=.1"'
+	wait_for 180 "a second refusal" syslog_exceeds "$first" "$refused" $((refusals + 1))
 	quiet "$first" kill -s CONT "$pid"
 	watch_goes_on
 	on "$first" remusctl protect vm1 --on

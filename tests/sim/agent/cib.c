@@ -318,6 +318,7 @@ static void add_record(struct text *t, const struct instance *i, enum slot slot,
 	struct record r = history[slot];
 	long long date_s = DATE_S + (long long)(r.at_ms / SECOND);
 	const char *vm = i->vm->name;
+	const char *digest = r.interval_ms == 0 ? DIGEST_ONCE : DIGEST_RECURRING;
 	int rank = 1;
 
 	for (const struct record *o = history; o < history + SLOTS; o++)
@@ -339,7 +340,7 @@ static void add_record(struct text *t, const struct instance *i, enum slot slot,
 	    " op-digest=\"%s\"/>",
 	    vm, r.operation, r.interval_ms, r.operation, r.expected, r.status, r.rc, r.expected,
 	    i->node->name, r.status == OP_PENDING ? -1 : rank, r.rc, r.status, r.interval_ms,
-	    date_s, r.interval_ms == 0 ? DIGEST_ONCE : DIGEST_RECURRING);
+	    date_s, r.other_digest ? "remus-withdrawn" : digest);
 }
 
 static void add_history(struct text *t, const struct instance *i, bool for_plan)

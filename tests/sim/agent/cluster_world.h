@@ -114,6 +114,8 @@ struct record {
 	char operation[16]; /* "": there is none */
 	unsigned int interval_ms;
 	int rc, expected, status;
+
+	bool other_digest; /* than that of the parameters */
 	uint64_t call, at_ms;
 };
 
@@ -414,6 +416,8 @@ void executor_fail(struct instance *i);
 /* `operation` NULL: all failures. */
 void executor_cleanup(struct instance *i, const char *operation, unsigned int interval_ms);
 void executor_unlist(struct instance *i); /* its last failure, from the CIB alone */
+/* False: the history has no such refusal, or a pending action. */
+bool executor_withdraw(struct instance *i, const char *refused, const char *latest);
 void executor_refresh(struct instance *i);
 void executor_forget_failures(struct instance *i, const char *operation, unsigned int interval_ms);
 bool is_failure(const struct record *r);

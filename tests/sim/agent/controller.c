@@ -103,7 +103,7 @@ static void cluster_event(struct synapse *s)
 		struct instance *i = instance_of(s->resource, n);
 
 		executor_forget_failures(i, NULL, 0);
-		i->history[LAST_FAILURE].operation[0] = '\0';
+		i->history[LAST_FAILURE] = i->unlisted = (struct record){ 0 };
 		controller_abort();
 	} else {
 		die("the plan has the unknown event %s", s->operation);

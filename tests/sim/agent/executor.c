@@ -320,6 +320,31 @@ void executor_unlist(struct instance *i)
 	controller_abort();
 }
 
+static bool is_refusal(const struct record *r, const char *operation)
+{
+	return is(r->operation, operation) && r->rc != OCF_SUCCESS;
+}
+
+bool executor_withdraw(struct instance *i, const char *refused, const char *latest)
+{
+	struct record *last = &i->history[LAST], *failure = &i->history[LAST_FAILURE];
+
+	if (last->status == OP_PENDING ||
+	    (!is_refusal(last, refused) && !is_refusal(failure, refused)))
+		return false;
+	if (broken == NO_HANDOVER && is(refused, "demote"))
+		return true;
+	executor_unlist(i);
+	*failure = (struct record){ .operation = "monitor",
+				    .rc = OCF_NOT_RUNNING,
+				    .expected = OCF_NOT_RUNNING,
+				    .other_digest = true,
+				    .at_ms = last->at_ms };
+	*last = (struct record){ .call = last->call, .at_ms = last->at_ms };
+	snprintf(last->operation, sizeof(last->operation), "%s", latest);
+	return true;
+}
+
 void executor_refresh(struct instance *i)
 {
 	executor_forget_failures(i, NULL, 0);
@@ -332,8 +357,6 @@ void executor_cleanup(struct instance *i, const char *operation, unsigned int in
 {
 	const struct record *r = &i->history[LAST_FAILURE];
 
-	if (broken == NO_HANDOVER && is(operation, "demote"))
-		return;
 	executor_forget_failures(i, operation, interval_ms);
 	if (is_failure(r) &&
 	    (operation == NULL || (is(operation, r->operation) && interval_ms == r->interval_ms)))

@@ -119,7 +119,10 @@ static void tell_history(const struct node *n)
 	EACH_VM(v) {
 		struct instance *i = instance_of(v->name, n);
 
-		if (i->history[LAST_FAILURE].operation[0] == '\0' &&
+		if (i->history[LAST_FAILURE].other_digest)
+			i->history[LAST].call = i->unlisted.call - 1;
+		if ((i->history[LAST_FAILURE].operation[0] == '\0' ||
+		     i->history[LAST_FAILURE].other_digest) &&
 		    i->unlisted.at_ms > n->booted_ms)
 			i->history[LAST_FAILURE] = i->unlisted;
 	}

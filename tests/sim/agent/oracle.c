@@ -145,10 +145,7 @@ void oracle_fault(const struct node *dying)
 
 void oracle_history_erased(const struct instance *i)
 {
-	const char *failed = i->history[LAST_FAILURE].operation;
-
-	if (runs(i) && is_failure(&i->history[LAST_FAILURE]) && world.gentle &&
-	    !is(failed, "demote") && !is(failed, "stop"))
+	if (runs(i))
 		violate("erased: the history of %s on %s, where it runs", i->vm->name,
 			i->node->name);
 }

@@ -124,6 +124,15 @@ static int delete_history(const struct call *c, const char *xpath)
 	return 0;
 }
 
+static int withdraw_refusal(const struct call *c, const char *xpath, const char *xml)
+{
+	return executor_withdraw(c->task->instance,
+				 strstr(xpath, "'stop'") != NULL ? "stop" : "demote",
+				 strstr(xml, "'promote'") != NULL ? "promote" : "start") ?
+		       0 :
+		       EX_NOSUCH;
+}
+
 static int cibadmin(const struct call *c)
 {
 	const char *xpath = value(c, "--xpath"), *xml = value(c, "--xml-text");
@@ -140,6 +149,8 @@ static int cibadmin(const struct call *c)
 		cib_merge(cib_find("//%s", value(c, "--scope")), xml);
 		return 0;
 	}
+	if (has(c, "--modify") && xpath != NULL && xml != NULL)
+		return withdraw_refusal(c, xpath, xml);
 	if (has(c, "--modify")) {
 		cib_merge(cib_find("//clone[primitive/@id='%s']", c->task->instance->vm->name),
 			  xml);
@@ -202,6 +213,17 @@ static int crm_mon(const struct call *c)
 	return 0;
 }
 
+static int stonith_admin(const struct call *c)
+{
+	add(c->out, "<pacemaker-result><fence_history>");
+	for (struct task *t = task_next(NULL); t != NULL; t = task_next(t))
+		if (t->run == fencer_run && !t->killed && is_member(t->node))
+			add(c->out, "<fence_event target=\"%s\" status=\"pending\"/>",
+			    t->argv.word[0]);
+	add(c->out, "</fence_history></pacemaker-result>\n");
+	return 0;
+}
+
 static int crm_simulate(const struct call *c)
 {
 	struct plan *p = plan_new();
@@ -258,12 +280,11 @@ static int crm_resource(const struct call *c)
 	     n->name);
 	if (!is_member(n))
 		return EX_DISCONNECT;
-	if (!has(c, "--fail"))
+	if (has(c, "--cleanup") && is_failure(&i->history[LAST_FAILURE]) &&
+	    is(value(c, "--operation"), i->history[LAST_FAILURE].operation))
 		oracle_history_erased(i);
 	if (has(c, "--fail"))
 		executor_fail(i);
-	else if (has(c, "--refresh"))
-		executor_refresh(i);
 	else if (has(c, "--cleanup"))
 		executor_cleanup(i, value(c, "--operation"),
 				 interval == NULL ? 0 : (unsigned int)strtoul(interval, NULL, 10));
@@ -358,6 +379,8 @@ int tool_run(struct task *t, const char *const *argv, unsigned int timeout_s)
 	int code;
 
 	clear(c.out);
+	if (is(argv[0], "stonith_admin")) /* the one that takes no time */
+		return t->killed ? EX_DISCONNECT : stonith_admin(&c);
 	while (!is(argv[0], tools[k].name))
 		if (++k == ARRAY_LEN(tools))
 			unknown(&c);
