@@ -36,6 +36,13 @@ static void await_sync(struct agent *a)
 		continue;
 }
 
+static void prepare_promotion(struct agent *a)
+{
+	ra_reconsider_promotion(a);
+	if (!is_primary(a->told.state) && !same(a->told.state, SEEN_STANDBY))
+		(void)ra_has_pending_fencing(a, a->self); /* the boot asks again */
+}
+
 static void carry_out(struct agent *a, unsigned int steps)
 {
 	if (steps & NOTIFY_AWAIT_SCORE)
@@ -48,7 +55,7 @@ static void carry_out(struct agent *a, unsigned int steps)
 		ra_forbid_second(a);
 		ra_hand_over_kept(a);
 		if (decide_one_of(a->self, a->plan.promotes))
-			ra_reconsider_promotion(a);
+			prepare_promotion(a);
 	}
 	if (steps & NOTIFY_AWAIT_PROBE)
 		await_probe(a);

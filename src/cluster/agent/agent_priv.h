@@ -394,7 +394,7 @@ bool ra_is_gone_for_sure(struct agent *a, const char *node);
 bool ra_is_offline_and_clean(struct agent *a, const char *node);
 bool ra_is_fenced(struct agent *a, const char *node);
 
-/* An order to fence the node has no result yet. */
+/* An order to fence the node has no result yet.  Another partition's order shows from the second call on. */
 bool ra_has_pending_fencing(struct agent *a, const char *node);
 /* By the latest entry in Pacemaker's history. */
 bool ra_has_stopped(struct agent *a, const char *node);

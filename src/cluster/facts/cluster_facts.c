@@ -314,11 +314,13 @@ bool ra_is_fenced(struct agent *a, const char *node)
 	return !ra_is_member(a, node) && fences(a) && ra_is_offline_and_clean(a, node);
 }
 
-/* The fencers exchange their histories when a node joins (te_trigger_stonith_history_sync() in
- * daemons/controld/controld_fencing.c of 2.1.5 to 3.0). */
+/* A node that rejoins without a restart does not learn of the others' orders by itself.  With
+ * --broadcast it does, though after this query (stonith_fence_history() in
+ * daemons/fenced/fenced_history.c of 2.1.5 to 3.0). */
 bool ra_has_pending_fencing(struct agent *a, const char *node)
 {
-	return prints(a, WORDS("stonith_admin", "--history", node, "--output-as=xml"),
+	return prints(a,
+		      WORDS("stonith_admin", "--history", node, "--broadcast", "--output-as=xml"),
 		      "//fence_event[@target=$node][@status='pending']", node, NULL) == MAYBE_YES;
 }
 

@@ -91,9 +91,8 @@ case_a_boot_in_fencing() {
 	fencing_reaches_device "$FIRST"
 	quiet "$SECOND" crm_resource --resource vm1-clone --meta --delete-parameter target-role
 	plug "$FIRST" ring
-	wait_for 10 "the order in the history of $FIRST" eval \
-		"quiet $FIRST stonith_admin --history $FIRST --output-as=xml | has 'status=\"pending\"'"
-	device_acts_after "$FIRST" 6
+	wait_for 12 "$FIRST online" online "$FIRST"
+	device_acts_after "$FIRST" 7
 	not syslog_exceeds "$FIRST" "$boot" "$boots" || die "the guest has booted on $FIRST"
 	trio_reunite
 	trio_settled

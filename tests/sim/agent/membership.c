@@ -150,6 +150,7 @@ static void take_office(struct node *dc, const struct partition *next)
 		if (n->part != here)
 			tell_history(n);
 		n->part = here;
+		n->heard_fencers &= here->members;
 		n->has_seen_all |= count(here->members) == world.nodes;
 	}
 	if (!stays)

@@ -217,10 +217,13 @@ static int stonith_admin(const struct call *c)
 {
 	add(c->out, "<pacemaker-result><fence_history>");
 	for (struct task *t = task_next(NULL); t != NULL; t = task_next(t))
-		if (t->run == fencer_run && !t->killed && is_member(t->node))
+		if (t->run == fencer_run && !t->killed &&
+		    (c->task->node->heard_fencers & node_bit(t->node)) != 0)
 			add(c->out, "<fence_event target=\"%s\" status=\"pending\"/>",
 			    t->argv.word[0]);
 	add(c->out, "</fence_history></pacemaker-result>\n");
+	if (has(c, "--broadcast"))
+		c->task->node->heard_fencers = here->members;
 	return 0;
 }
 
