@@ -257,6 +257,7 @@ bool ra_is_ordered_to_stop(struct agent *a)
 
 /* ---- nodes ---- */
 
+/* Without quorum crm_node also fails, with CRM_EX_QUORUM (tools/crm_node.c of 2.1.5). */
 bool ra_has_quorum(struct agent *a)
 {
 	const char *quorum = ra_query(a, WORDS("crm_node", "--quorum"));
@@ -264,14 +265,27 @@ bool ra_has_quorum(struct agent *a)
 	return quorum != NULL && same(quorum, "1");
 }
 
+/* Until the partition has a DC, the CIB still shows such a node as online. */
+static bool misses_a_node(struct agent *a)
+{
+	const char *nodes = ra_shown_texts(
+		a, "//node[not(@type='remote')][@online='true' or @unclean='true']/@name", NULL,
+		NULL);
+	const char *members = ra_query(a, WORDS("crm_node", "--partition"));
+
+	if (nodes == NULL || members == NULL)
+		return true;
+	EACH_ITEM(node, a->pool, nodes, BLANKS)
+		if (!decide_one_of(node, members))
+			return true;
+	return false;
+}
+
 /* A change of the CIB waits while corosync forms a new membership, and then succeeds in the smaller
  * partition too.  When the partitions merge, the other one's configuration may win. */
 bool ra_is_outvoted(struct agent *a)
 {
-	const char *quorum = ra_query(a, WORDS("crm_node", "--quorum"));
-
-	if (quorum == NULL || !same(quorum, "0") ||
-	    ra_is_shown(a, "//node[@unclean='true']", NULL, NULL) == MAYBE_NO ||
+	if (ra_has_quorum(a) || !misses_a_node(a) ||
 	    ra_cib_has(
 		    a,
 		    "/cib/configuration/crm_config//nvpair[@name='no-quorum-policy'][@value='ignore']",

@@ -12,6 +12,7 @@
 /* crm_exit_t */
 #define EX_DISCONNECT 102
 #define EX_NOSUCH 105
+#define EX_QUORUM 106
 
 /* crm_resource waits so long for a node that does not answer. */
 #define MESSAGE_TIMEOUT_MS (60 * SECOND)
@@ -176,7 +177,7 @@ static int crm_node(const struct call *c)
 {
 	if (has(c, "--quorum")) {
 		add(c->out, "%d\n", has_quorum());
-		return 0;
+		return has_quorum() ? 0 : EX_QUORUM;
 	}
 	if (!has(c, "--partition"))
 		unknown(c);
