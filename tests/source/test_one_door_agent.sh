@@ -28,7 +28,7 @@ programs=$(grep -ohE 'WORDS\("(remusctl|systemctl)", "[a-z]*"|WORDS\("[^"]*"' "$
 # The lower-case words that are no programs are actions of the hook.
 [ "$programs" = "/bin/sh,attrd_updater,cibadmin,crm_attribute,crm_mon,crm_node,crm_resource,\
 crm_simulate,cut,forgive,held,remus-witness,remusctl check,remusctl serve,remusctl start,remusd,\
-systemctl show,systemctl start,taken,watch" ] || complain "the agent runs: $programs"
+stonith_admin,systemctl show,systemctl start,taken,watch" ] || complain "the agent runs: $programs"
 
 ! sed '/^meta_data()/,/^}/d; /^[[:blank:]]*#/d' agents/vm |
 	grep -wE 'kill|pkill|killall|rm|unlink|truncate|systemctl|remusctl' ||
