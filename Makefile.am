@@ -48,6 +48,7 @@ AM_CPPFLAGS = \
 	-iquote $(top_srcdir)/src/history \
 	-iquote $(top_srcdir)/src/vm/disks \
 	-iquote $(top_srcdir)/src/vm/change \
+	-iquote $(top_srcdir)/src/vm/crash \
 	-iquote $(top_srcdir)/src/vm/report \
 	-iquote $(top_srcdir)/src/import \
 	-iquote $(top_srcdir)/src/import/model \

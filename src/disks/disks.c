@@ -11,6 +11,7 @@
 
 #include "disk_devices.h"
 #include "resting_timer.h"
+#include "keeper.h"
 #include "util.h"
 
 #define IDLE_MAX_NS (100 * NS_PER_MS)
@@ -186,6 +187,7 @@ void disks_stop(struct disks *d, const struct discard_permit *permit)
 {
 	if (!discard_allowed(permit, COPY_CHECKPOINT))
 		return;
+	keeper_share(KEEPER_STORE, -1);
 	hang_up(d);
 	store_process_free(d->process);
 	d->process = NULL;

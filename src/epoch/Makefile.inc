@@ -6,6 +6,8 @@ src_libremus_a_SOURCES += \
 	src/epoch/env.h \
 	src/epoch/env_calls.c \
 	src/epoch/env_calls.h \
+	src/epoch/epoch_note.c \
+	src/epoch/epoch_note.h \
 	src/epoch/fitness.c \
 	src/epoch/fitness.h \
 	src/epoch/handshake.c \

@@ -76,7 +76,7 @@ static void add_frame(void *ctx, const void *frame, size_t len)
 static char *head_of(const struct kept *k, const char *name)
 {
 	json_t *o = json_pack("{s:i, s:s, s:b, s:b, s:I, s:I, s:I, s:s, s:I, "
-			      "s:I, s:I, s:I, s:I}", "format",
+			      "s:I, s:I, s:I, s:I, s:I}", "format",
 			      k->retained ? FORMAT_RETAINED : FORMAT, "vm", name, "ran",
 			      k->ran, "protect", k->protect, "stream",
 			      (json_int_t)k->stream, "epoch",
@@ -86,7 +86,8 @@ static char *head_of(const struct kept *k, const char *name)
 			      (json_int_t)k->state_bytes, "machine",
 			      (json_int_t)k->machine, "committed_ns",
 			      (json_int_t)k->committed_ns, "disks_epoch",
-			      (json_int_t)k->disks_epoch);
+			      (json_int_t)k->disks_epoch,
+			      "crashes", (json_int_t)k->crashes);
 	char *text = o == NULL ? NULL : json_dumps(o, JSON_COMPACT);
 
 	json_decref(o);
@@ -181,6 +182,7 @@ static int take_head(struct kept *k, const json_t *o, const char *name)
 	k->ram_bytes = number(o, "ram_bytes");
 	k->state_bytes = (size_t)number(o, "state_bytes");
 	k->machine = number(o, "machine");
+	k->crashes = (unsigned int)number(o, "crashes");
 	k->committed_ns = number(o, "committed_ns");
 	if (vm == NULL || strcmp(vm, name) != 0 || ram == NULL || strlen(ram) >= sizeof(k->ram) ||
 	    k->epoch == 0 || k->ram_bytes == 0 || k->state_bytes == 0 ||

@@ -41,6 +41,7 @@ struct kept {
 	bool ran;	/* it was the running guest's, not a backup's */
 	bool protect;	/* that guest was replicated, or about to be */
 	bool retained;	/* NAME.retained belongs to it */
+	unsigned int crashes; /* of remusd, in a row; 0: it has exited in good order */
 	uint64_t stream, epoch, chain; /* as in commit.h; of a guest that ran
 					  there is an epoch only */
 	uint64_t disks_epoch; /* of a backup: disks_epoch(); 0: the same */
@@ -78,6 +79,8 @@ bool kept_waits(const struct vm_config *c); /* they prove nothing */
 /* Replaces KEPT_STAGED or KEPT_RETAINED.  `anywhere`: in another directory, if run_dir fails. */
 int kept_put(const struct vm_config *c, const char *ending, const void *data, size_t bytes,
 	     bool anywhere);
+/* The same for what the store has written to `fd`, as KEPT_RETAINED of `k`. */
+int kept_retain(struct kept *k, const struct vm_config *c, int fd, bool anywhere);
 /* The staged state is complete: the next remusd resumes from it. */
 int kept_publish(const struct vm_config *c);
 /* A guest is about to be started from it, and the next remusd must not do so again. */

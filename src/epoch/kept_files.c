@@ -6,6 +6,7 @@
 #include <qb/qblog.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -114,6 +115,25 @@ int kept_put(const struct vm_config *c, const char *ending, const void *data, si
 	    (put_elsewhere(path, c->ram_dir, c->name, data, bytes) == 0 ||
 	     put_elsewhere(path, c->state_dir, c->name, data, bytes) == 0))
 		return 0;
+	return rc;
+}
+
+int kept_retain(struct kept *k, const struct vm_config *c, int fd, bool anywhere)
+{
+	struct stat st;
+	void *data;
+	int rc;
+
+	if (fstat(fd, &st) < 0)
+		return -errno;
+	if (st.st_size == 0) /* the store has lost them before; the memory is still of use */
+		return 0;
+	data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+	if (data == MAP_FAILED)
+		return -errno;
+	rc = kept_put(c, KEPT_RETAINED, data, (size_t)st.st_size, anywhere);
+	munmap(data, (size_t)st.st_size);
+	k->retained = true;
 	return rc;
 }
 

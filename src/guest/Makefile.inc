@@ -49,6 +49,7 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/driver_qemu_hardware.c \
 	src/guest/qemu/driver_qemu_host.c \
 	src/guest/qemu/driver_qemu_hotplug.c \
+	src/guest/qemu/driver_qemu_note.c \
 	src/guest/qemu/driver_qemu_pause.c \
 	src/guest/qemu/driver_qemu_priv.h \
 	src/guest/qemu/driver_qemu_recover.c \
@@ -64,6 +65,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/qemu_guest_agent.h \
 	src/guest/qemu/qemu_idle.c \
 	src/guest/qemu/qemu_idle.h \
+	src/guest/qemu/qemu_orphan.c \
+	src/guest/qemu/qemu_orphan.h \
 	src/guest/qemu/qemu_plug.c \
 	src/guest/qemu/qemu_plug.h \
 	src/guest/qemu/qemu_resize.c \
@@ -133,6 +136,7 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/state/qemu_stream.h \
 	src/guest/qemu/state/qemu_synic.c \
 	src/guest/qemu/state/qemu_synic.h \
+	src/guest/qemu/state/qemu_trailer.h \
 	src/guest/qemu/state/qemu_uefi_copy.c \
 	src/guest/qemu/state/qemu_uefi_copy.h \
 	src/guest/xen/driver_xen.c \

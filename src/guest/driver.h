@@ -117,6 +117,8 @@ struct driver_ops {
 	bool copies_ram;
 	/* These do something: changes(), recover(), resize_disk(), `hotplug`. */
 	bool hears_changes, recovers, resizes, plugs;
+	/* The guest outlives a crash of remusd, by a keeper (keeper.h). */
+	bool outlives;
 
 	const char *name; /* "qemu", "xen", "fake" */
 

@@ -3,11 +3,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* Without a name from the start (but it may get one later: no O_EXCL), or, where
@@ -43,4 +45,22 @@ int ram_file_name(int fd, const char *dir, const char *name, char *path)
 		     (unsigned long long)salt) >= PATH_MAX)
 		return -ENAMETOOLONG;
 	return linkat(AT_FDCWD, from, AT_FDCWD, path, AT_SYMLINK_FOLLOW) < 0 ? -errno : 0;
+}
+
+bool ram_file_find(int fd, const char *dir, const char *name, char *path)
+{
+	struct stat own, st;
+	bool found = false;
+	glob_t all;
+
+	if (fstat(fd, &own) < 0 || own.st_nlink == 0 ||
+	    snprintf(path, PATH_MAX, "%s/remus-%s.kept.*", dir, name) >= PATH_MAX ||
+	    glob(path, 0, NULL, &all) != 0)
+		return false;
+	for (size_t i = 0; i < all.gl_pathc && !found; i++) {
+		snprintf(path, PATH_MAX, "%s", all.gl_pathv[i]);
+		found = lstat(path, &st) == 0 && st.st_dev == own.st_dev && st.st_ino == own.st_ino;
+	}
+	globfree(&all);
+	return found;
 }

@@ -181,6 +181,11 @@ int rpc_post(struct rpc *c, enum rpc_call call, uint64_t value)
 
 /* ---- its life ---- */
 
+int rpc_socket(const struct rpc *c)
+{
+	return c != NULL ? c->fd : -1;
+}
+
 struct rpc_page *rpc_page(const struct rpc *c)
 {
 	return c->page;

@@ -31,6 +31,7 @@ typedef void (*rpc_reply_fn)(void *ctx, int rc, uint64_t value);
  * takes memory only where it is touched.  0, or -errno with `*out` NULL and `theirs` -1. */
 int rpc_open(struct rpc **out, qb_loop_t *loop, size_t bulk_bytes, int theirs[RPC_FDS]);
 void rpc_close(struct rpc *c);
+int rpc_socket(const struct rpc *c); /* -1: there is none */
 
 /* Not of NULL.  The bulk area is aligned to a page. */
 struct rpc_page *rpc_page(const struct rpc *c);

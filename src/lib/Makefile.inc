@@ -61,6 +61,8 @@ src_libremus_a_SOURCES += \
 	src/lib/process/jail_trace.h \
 	src/lib/process/jailed.c \
 	src/lib/process/jailed.h \
+	src/lib/process/keeper.c \
+	src/lib/process/keeper.h \
 	src/lib/process/oom.c \
 	src/lib/process/oom.h \
 	src/lib/process/owner_lock.c \

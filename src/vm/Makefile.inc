@@ -50,6 +50,10 @@ src_libremus_a_SOURCES += \
 	src/vm/change/vm_witnesses.c \
 	src/vm/change/vm_witnesses.h \
 	src/vm/change/vm_set.c \
+	src/vm/crash/crash.h \
+	src/vm/crash/crash_keeper.c \
+	src/vm/crash/crash_preserve.c \
+	src/vm/crash/crash_watch.c \
 	src/vm/disks/image_digest.c \
 	src/vm/disks/image_digest.h \
 	src/vm/disks/vm_disks.c \

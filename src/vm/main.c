@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "background.h"
+#include "crash.h"
 #include "kept.h"
 #include "log.h"
 #include "loop.h"
@@ -38,12 +39,16 @@
 #include "vm_watch.h"
 
 #define RETRY_S 1 /* of a start that has failed while a guest is preserved */
+#define KEEPER_LOOK_US 2000
+#define KEEPER_LOOKS_QUIET 500
+#define KEEPER_EXIT_MS 100
 
 struct options {
-	bool foreground, check;
+	bool foreground, check, no_keeper;
 	bool restarted; /* by an earlier remusd, which has left the foreground if it was to */
 	int verbosity;
 	const char *config, *node, *name;
+	char **argv;
 };
 
 static void usage(FILE *to)
@@ -54,6 +59,7 @@ static void usage(FILE *to)
 	      "  -c, --config F    configuration file, default " REMUS_CONFDIR "/VM.conf\n"
 	      "      --node NAME   this node's name, default `uname -n`\n"
 	      "      --check       report what would prevent a start, and exit\n"
+	      "      --no-keeper   let the guest end if remusd crashes\n"
 	      "  -V, --version     print the version\n"
 	      "See remusd(8).\n",
 	      to);
@@ -68,6 +74,7 @@ static int parse(int argc, char **argv, struct options *o)
 		{ "config", required_argument, NULL, 'c' },
 		{ "node", required_argument, NULL, 'n' },
 		{ "check", no_argument, NULL, 'k' },
+		{ "no-keeper", no_argument, NULL, 'K' },
 		{ "version", no_argument, NULL, 'V' },
 		{ "help", no_argument, NULL, 'h' },
 		{ NULL, 0, NULL, 0 },
@@ -81,6 +88,7 @@ static int parse(int argc, char **argv, struct options *o)
 		case 'c': o->config = optarg; break;
 		case 'n': o->node = optarg; break;
 		case 'k': o->check = true; break;
+		case 'K': o->no_keeper = true; break;
 		case 'V': printf("remusd %s\n", remus_version); return 1;
 		case 'h': usage(stdout); return 1;
 		default: usage(stderr); return 3;
@@ -149,6 +157,18 @@ static int make_dir(const char *path, mode_t mode, char *err, size_t err_bytes)
 	return 0;
 }
 
+/* A process that exits releases its locks one after the other. */
+static int take_lock(int fd, const char *name)
+{
+	for (unsigned int looks = 1; owner_lock_is_orphaned(fd); looks++) {
+		if (looks == KEEPER_LOOKS_QUIET)
+			qb_log(LOG_WARNING, "%s: waiting for " KEEPER_NAME ", which preserves what the "
+			       "crashed remusd had", name);
+		usleep(KEEPER_LOOK_US);
+	}
+	return owner_lock_take(fd, KEEPER_EXIT_MS);
+}
+
 /* One remusd per VM and node.  The lock goes with the process, however it
  * ends.  Returns the descriptor. */
 static int lock(const struct vm_config *cfg, char *err, size_t err_bytes)
@@ -169,7 +189,7 @@ static int lock(const struct vm_config *cfg, char *err, size_t err_bytes)
 			       strerror(-rc));
 	}
 	fd = reexec_lock(fd);
-	rc = owner_lock_take(fd, 0);
+	rc = take_lock(fd, cfg->name);
 	if (rc < 0) {
 		close(fd);
 		if (rc == -EBUSY)
@@ -244,6 +264,12 @@ static int run(const struct options *o, struct vm_config *cfg, int self, qb_loop
 		}
 	}
 	store_pid(lock_fd);
+	rc = o->no_keeper ? 0 : crash_watch_begin(cfg, o->argv, lock_fd, o->foreground);
+	if (rc < 0) {
+		vm_config_free(cfg);
+		return set_err(err, err_bytes, rc, "cannot prepare " KEEPER_NAME ": %s",
+			       strerror(-rc));
+	}
 	rc = begin(&vm, cfg, self, loop, err, err_bytes);
 	if (rc < 0)
 		return rc;
@@ -343,13 +369,15 @@ static int restart(const char *name, int lock_fd, bool patient, char *err, size_
 
 int main(int argc, char **argv)
 {
-	struct options o = { 0 };
+	struct options o = { .argv = argv };
 	struct vm_config *cfg = NULL;
 	char err[1024] = "";
 	int rc, self = 0, fd;
 	qb_loop_t *loop;
 	bool patient;
 
+	if (argc > 0 && strcmp(argv[0], KEEPER_NAME) == 0)
+		return crash_keeper(argv);
 	o.restarted = reexec_init(argv);
 	rc = parse(argc, argv, &o);
 	if (rc != 0)
@@ -376,6 +404,7 @@ int main(int argc, char **argv)
 		return check(cfg);
 	patient = is_unattended(&o) && kept_waits(cfg);
 	fd = lock_patiently(cfg, patient, err, sizeof(err));
+	patient = is_unattended(&o) && kept_waits(cfg); /* the keeper may have finished meanwhile */
 	if (fd < 0) {
 		vm_config_free(cfg);
 		rc = fd;
@@ -384,6 +413,7 @@ int main(int argc, char **argv)
 		return failed(1);
 	} else {
 		rc = run(&o, cfg, self, loop, fd, err, sizeof(err));
+		keeper_end();
 	}
 	/* -EINVAL: the configuration does not fit, which only an administrator can change. */
 	if (rc < 0 && rc != -EINVAL && fd >= 0 && patient) {

@@ -17,7 +17,7 @@
 /* The variables that notify_init() removes. */
 static const char *const names[] = { "NOTIFY_SOCKET", "SYSTEMD_EXEC_PID" };
 static const char *values[2];
-static char program[PATH_MAX], directory[PATH_MAX];
+static struct reexec_origin origin;
 static char **arguments;
 static int inherited = -1;
 
@@ -30,15 +30,20 @@ bool reexec_init(char **argv)
 	for (int i = 0; i < 2; i++)
 		values[i] = getenv(names[i]); /* points into the initial stack */
 	/* Now: after an upgrade the link has " (deleted)".  reexec() reports an empty name. */
-	if (readlink("/proc/self/exe", program, sizeof(program) - 1) < 0)
-		program[0] = '\0';
-	if (getcwd(directory, sizeof(directory)) == NULL)
-		directory[0] = '\0';
+	if (readlink("/proc/self/exe", origin.program, sizeof(origin.program) - 1) < 0)
+		origin.program[0] = '\0';
+	if (getcwd(origin.directory, sizeof(origin.directory)) == NULL)
+		origin.directory[0] = '\0';
 	if (fd != NULL && parse_uint(fd, 0, INT_MAX, &n) == 0 &&
 	    fcntl((int)n, F_SETFD, FD_CLOEXEC) == 0)
 		inherited = (int)n;
 	unsetenv(LOCK_VARIABLE);
 	return inherited >= 0;
+}
+
+struct reexec_origin *reexec_origin(void)
+{
+	return &origin;
 }
 
 int reexec_lock(int fd)
@@ -65,8 +70,8 @@ int reexec(int lock_fd)
 	if (setenv(LOCK_VARIABLE, number, 1) < 0 || fcntl(lock_fd, F_SETFD, 0) < 0)
 		return -errno;
 	/* Only a relative -c needs the directory, and then the next remusd reports the file. */
-	if (chdir(directory) < 0 && chdir("/") < 0)
+	if (chdir(origin.directory) < 0 && chdir("/") < 0)
 		return -errno;
-	execv(program, arguments);
+	execv(origin.program, arguments);
 	return -errno;
 }

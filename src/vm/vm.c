@@ -9,6 +9,7 @@
 
 #include "apart.h"
 #include "env_calls.h"
+#include "epoch_note.h"
 #include "kept.h"
 #include "sandbox.h"
 #include "util.h"
@@ -25,6 +26,8 @@ static void on_suspended(void *ctx, int rc, const char *why)
 	struct vm *vm = ctx;
 
 	driver_is(&vm->env, rc == 0 ? ENV_STOPPED : ENV_RUNNING);
+	if (vm_is_primary(vm)) /* this pause closes an epoch */
+		epoch_note_guest(primary_epoch(vm->primary) + 1, true);
 	if (vm_is_keeping(vm))
 		vm_keep_suspended(vm, rc, why);
 	else if (vm->primary != NULL)

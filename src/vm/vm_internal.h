@@ -107,6 +107,7 @@ struct vm {
 	char gone_why[512];
 	struct loop_timer disks_timer; /* to start the store again */
 	struct kept *kept;	 /* from the last remusd, until it is in use */
+	unsigned int crashes;	 /* of the remusds before this one, in a row (crash.h) */
 	bool keep_protects;	 /* KEEPING: it had, or looked for, a backup */
 	enum vm_keep_step keep_step;
 	struct keeping *keeping; /* vm_keep.c; NULL: nothing is being stored */
@@ -301,6 +302,8 @@ void vm_parted(void *ctx, enum standby_parting how);
 void vm_takeover_moved(struct vm *vm, bool ours);
 /* It is no backup any more. */
 void vm_takeover_forget(struct vm *vm);
+/* BACKUP, with a checkpoint from before the crash: its primary may have died meanwhile. */
+void vm_takeover_after_crash(struct vm *vm);
 
 /* ---- vm_keep.c ---- */
 
@@ -380,6 +383,7 @@ void vm_shutdown_yield(struct vm *vm);
 
 /* Pacemaker's name of the machine's resource; "": it does not manage it. */
 const char *vm_cluster_resource(const struct vm *vm, char *buf, size_t bytes);
+const char *vm_config_resource(const struct vm_config *cfg, char *buf, size_t bytes);
 
 /* ---- vm_commands.c ---- */
 

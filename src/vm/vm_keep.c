@@ -205,25 +205,6 @@ static void finish(void *data)
 
 /* ---- shared disks get nothing ---- */
 
-static int put_retained(struct keeping *k)
-{
-	struct stat st;
-	void *data;
-	int rc;
-
-	if (fstat(k->retained, &st) < 0)
-		return -errno;
-	if (st.st_size == 0) /* the store has lost them before; the memory is still of use */
-		return 0;
-	data = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, k->retained, 0);
-	if (data == MAP_FAILED)
-		return -errno;
-	rc = kept_put(k->vm->env.cfg, KEPT_RETAINED, data, (size_t)st.st_size, k->vm->op.forced);
-	munmap(data, (size_t)st.st_size);
-	k->kept.retained = true;
-	return rc;
-}
-
 static void on_retained(void *ctx, int rc, uint64_t epoch, const char *why)
 {
 	struct keeping *k = ctx;
@@ -231,7 +212,7 @@ static void on_retained(void *ctx, int rc, uint64_t epoch, const char *why)
 	(void)epoch;
 	if (rc < 0)
 		set_err(k->err, sizeof(k->err), rc, "cannot save the held disk writes: %s", why);
-	else if ((rc = put_retained(k)) < 0)
+	else if ((rc = kept_retain(&k->kept, k->vm->env.cfg, k->retained, k->vm->op.forced)) < 0)
 		cannot_store(k, KEPT_RETAINED, rc);
 	if (rc < 0)
 		fail(k->vm, k->err);
@@ -300,7 +281,6 @@ static void keep_epoch(struct vm *vm)
 	int rc = k == NULL ? -ENOMEM : standby_keep(vm->standby, &k->kept);
 
 	if (rc == 0) {
-		k->kept.disks_epoch = disks_epoch(vm->env.disks, k->kept.epoch);
 		secure(k);
 	} else if (k != NULL && rc == -ENODATA) {
 		keeping_free(k);

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "crash.h"
 #include "env_calls.h"
 #include "kept.h"
 #include "machine_id.h"
@@ -47,6 +48,13 @@ static bool is_holder(const struct vm *vm)
 static bool is_superseded(const struct vm *vm)
 {
 	return vm->kept->ran && !is_holder(vm) && arbiter_ticket(&vm->env)->generation != 0;
+}
+
+/* The last remusd had won the ticket for its checkpoint, and has crashed before the guest ran. */
+static bool was_taking_over(const struct vm *vm)
+{
+	return !vm->kept->ran && vm->kept->crashes > 0 && is_holder(vm) &&
+	       arbiter_ticket(&vm->env)->state == TICKET_ALONE;
 }
 
 /* The guest runs here again, or the standby has the checkpoint. */
@@ -149,6 +157,8 @@ static int use(struct vm *vm, char *err, size_t err_bytes)
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "cannot use %s: %s", vm->kept->ram,
 			       strerror(-rc));
+	vm->crashes = vm->kept->crashes;
+	crash_watch_count(vm->crashes);
 	if (vm->kept->disks_epoch != 0)
 		disks_pass_by(vm->env.disks, vm->kept->disks_epoch, vm->kept->epoch);
 	if (vm->kept->retained)
@@ -244,7 +254,8 @@ int vm_kept_ready(struct vm *vm)
 
 	if (rc < 0)
 		return rc;
-	if (vm->kept->ran) {
+	vm->kept->protect |= was_taking_over(vm);
+	if (vm->kept->ran || was_taking_over(vm)) {
 		resume(vm);
 		return 1;
 	}

@@ -124,6 +124,12 @@ void vm_takeover_moved(struct vm *vm, bool ours)
 		happens(vm, ours ? TAKEOVER_OURS : TAKEOVER_REFUSED);
 }
 
+void vm_takeover_after_crash(struct vm *vm)
+{
+	if (is_wanted(vm))
+		happens(vm, TAKEOVER_CLOSED);
+}
+
 void vm_takeover_forget(struct vm *vm)
 {
 	loop_timer_cancel(&vm->takeover_timer);

@@ -35,7 +35,7 @@ fact "alpha: $(get alpha .ticket), generation $(get alpha .generation)"
 both_alone
 wait_until 10 get_says_both beta || die "beta: $(vm_get beta .reason)"
 must alpha protect "$VM"
-host_signal beta remusd KILL
+remusd_dies_whole beta
 wait_until 5 remusd_ended beta || die "beta's remusd does not die"
 wait_until 10 qemu_gone beta || die "its guest does not"
 [ "$(jq -r .state "$(host_dir beta lib)/$VM.ticket")" = alone ]

@@ -73,7 +73,7 @@ must alpha move "$VM" --wait
 thawed_on beta "after a move"
 
 stays_frozen beta
-host_signal beta remusd KILL
+remusd_dies_whole beta
 link_soon alpha false
 must alpha activate "$VM" --peer-is-dead
 thawed_on alpha "after a takeover"

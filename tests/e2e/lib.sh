@@ -79,6 +79,13 @@ remusd_begin() {
 		"$(tail -n 1 "$LAB_DIR/$1-remusd.log")"
 }
 
+# With its keeper, so that nothing is preserved.
+remusd_dies_whole() {
+	host_signal "$1" remusd STOP
+	host_exec "$1" pkill -KILL -P "$(host_exec "$1" cat /run/lab/remusd.pid)" -x remus-keeper
+	host_signal "$1" remusd KILL
+}
+
 # The guest of a host, by its pid in there.
 qemu_pid() { host_exec "$1" pgrep -f '^[^ ]*qemu-system-x86.*share=on'; } # not a trial's
 qemu_gone() { ! qemu_pid "$1" >/dev/null; }

@@ -45,7 +45,7 @@ node_define() { # NODE LINE...
 }
 
 node_up() { # NODE WRAPPER...
-	"${@:2}" nsenter "--net=/run/netns/$1" remusd -f --node "$1" -c "$DIR/$1/vm1.conf" vm1 \
+	"${@:2}" nsenter "--net=/run/netns/$1" remusd -f --no-keeper --node "$1" -c "$DIR/$1/vm1.conf" vm1 \
 		2>>"$DIR/$1.log" &
 	REMUSD[$1]=$!
 	disown # or bash would report its end, after the reason of a failure

@@ -34,10 +34,16 @@ dir=$(mktemp -d)
 other=remus-b-$$
 declare -A pid=()
 wrapper=()
+# As at the death of its host: no keeper preserves anything.
+kill_whole() { # PID
+	kill -STOP "$1" || return
+	pkill -KILL -P "$1" -f '^remus-keeper ' || :
+	kill -KILL "$1"
+}
 end() {
 	local n
 	for n in "${!pid[@]}"; do
-		kill -KILL "${pid[$n]}" 2>/dev/null || :
+		kill_whole "${pid[$n]}" 2>/dev/null || :
 	done
 	{ wait || :; } 2>/dev/null
 	ip netns del "$other" 2>/dev/null || :
@@ -99,7 +105,7 @@ up() {
 	pid[$1]=$!
 }
 crash() {
-	kill -KILL "${pid[$1]}"
+	kill_whole "${pid[$1]}"
 	{ wait "${pid[$1]}" || :; } 2>/dev/null
 	unset "pid[$1]"
 }

@@ -14,6 +14,7 @@ QEMU_SH = \
 	tests/qemu/test_guest_sleep.sh \
 	tests/qemu/test_disk_options.sh \
 	tests/qemu/test_genid.sh \
+	tests/qemu/test_remusd_crash.sh \
 	tests/qemu/test_gpu_reset.sh \
 	tests/qemu/test_handover_undone.sh \
 	tests/qemu/test_many_ranges.sh \

@@ -2,6 +2,7 @@
 # tests/sweep/Makefile.inc - the parts "sweep" and "sweep-all" of tests/check run it.
 
 EXTRA_DIST += \
+	tests/sweep/crashes.py \
 	tests/sweep/fault_preload.c \
 	tests/sweep/faults.py \
 	tests/sweep/guest.S \

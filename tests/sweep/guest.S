@@ -3,11 +3,27 @@
  * guest.S - the sweep's guest for the real QEMU under TCG: 64 KiB of firmware in real mode.
  * The timer wakes it 18 times a second.  It counts in two pages, and compares the counts.
  * It powers off at the power button.
+ *
+ * In each round it reads the number that it has last written to its first virtio disk, and writes the
+ * next one (src/guest/fake_work.h).  The interface is the legacy one of the virtio specification.
  */
 #define COUNT 0x1000
 #define BOOT 0x1004 /* differs from boot to boot */
 #define WRONG 0x1008
 #define TWIN 0x5000
+#define WRITTEN 0x100c
+#define VIRTIO 0x700 /* its ports */
+#define DESCRIPTORS 0x2000 /* 256 of them, and then the two rings */
+#define AVAILABLE 0x3002
+#define USED 0x4002
+#define HEADER 0x5100
+#define STATUS 0x5110
+#define SECTORS 0x6000
+#define OUT_DX(port, value, register) mov $(port), %dx; mov $(value), register; out register, %dx
+#define CONFIGURE(offset) lea offset(%ebx), %eax; mov $0xcf8, %dx; out %eax, %dx
+#define DESCRIPTOR(n, address, bytes, flags_and_next) \
+	movl $address, DESCRIPTORS + 16 * n; movl $bytes, DESCRIPTORS + 16 * n + 8; \
+	movl $flags_and_next, DESCRIPTORS + 16 * n + 12
 #define PM 0x600 /* ICH9's PM1 registers: status, enable, control */
 
 #define OUT(port, value) mov $value, %al; out %al, $port
@@ -16,6 +32,57 @@
 	mov $0xcfc, %dx; mov $value, %eax; out %eax, %dx
 
 	.code16
+	.org 0xfc00
+open_disk:
+	mov $0x80000000, %ebx
+1:	add $0x800, %ebx
+	CONFIGURE(0)
+	mov $0xcfc, %dx
+	in %dx, %eax
+	cmp $0x10011af4, %eax
+	jne 1b
+	CONFIGURE(0x10); OUT_DX(0xcfc, VIRTIO, %eax)
+	CONFIGURE(4); OUT_DX(0xcfc, 0x405, %ax) /* ports and DMA, but no interrupts */
+	movw $0, AVAILABLE
+	movw $0, USED
+	OUT_DX(VIRTIO + 18, 3, %al); OUT_DX(VIRTIO + 8, DESCRIPTORS >> 12, %eax); OUT_DX(VIRTIO + 18, 7, %al)
+	DESCRIPTOR(0, HEADER, 16, 0x10001); DESCRIPTOR(2, STATUS, 1, 2)
+	call read
+	mov %eax, WRITTEN
+	ret
+
+read:	movl $0, HEADER
+	movl $-1, SECTORS
+	DESCRIPTOR(1, SECTORS, 4096, 0x20003)
+request: /* returns the first sector's number */
+	incw AVAILABLE
+	OUT_DX(VIRTIO + 16, 0, %ax)
+1:	sti
+	hlt
+	cli
+	mov AVAILABLE, %ax
+	cmp USED, %ax
+	jne 1b
+	mov SECTORS, %eax
+	ret
+
+use_disk:
+	call read
+	cmp WRITTEN, %eax
+	je 1f
+	orb $1, WRONG
+1:	inc %eax
+	mov $SECTORS, %bx
+2:	mov %eax, (%bx)
+	add $512, %bx
+	cmp $(SECTORS + 4096), %bx
+	jne 2b
+	movl $1, HEADER
+	DESCRIPTOR(1, SECTORS, 4096, 0x20001)
+	call request
+	mov %eax, WRITTEN
+	ret
+
 	.org 0xfe00
 begin:	xor %ax, %ax
 	mov %ax, %ds
@@ -32,6 +99,7 @@ begin:	xor %ax, %ax
 	out %ax, %dx
 	mov COUNT, %eax
 	mov %eax, TWIN
+	call open_disk
 	cmpl $0, BOOT /* a reset keeps the memory, and is the same guest to the judge */
 	jne 1f
 	rdtsc
@@ -43,9 +111,7 @@ begin:	xor %ax, %ax
 	movb $2, WRONG
 2:	incl COUNT
 	incl TWIN
-	sti
-	hlt
-	cli
+	call use_disk
 	mov $PM, %dx
 	in %dx, %ax
 	test $0x100, %ax

@@ -57,5 +57,6 @@ class TinyGuest(FakeGuest):
             with contextlib.suppress(OSError), open(f"/proc/{pid}/cmdline", "rb") as f:
                 if helper == "qemu" and b"share=on" in f.read():
                     with open(f"/proc/{pid}/fd/4", "rb") as ram:
-                        count, boot, wrong = struct.unpack("3I", os.pread(ram.fileno(), 12, 0x1000))
-                    return Output(primary.name, count, boot, 0, wrong)
+                        words = os.pread(ram.fileno(), 16, 0x1000)
+                    count, boot, wrong, written = struct.unpack("4I", words)
+                    return Output(primary.name, count, boot, written, wrong)

@@ -12,7 +12,7 @@ import signal
 
 Operation = collections.namedtuple("Operation", "name steps sole setups")
 OPERATIONS = {}
-FAKE, QEMU = ("replicated", "shared", "witness"), ("qemu", "tpm")
+FAKE, QEMU = ("replicated", "shared", "witness"), ("qemu", "tpm", "qemu-shared", "qemu-witness")
 changes = itertools.count()
 
 
@@ -78,8 +78,9 @@ def keep_alone(p):
     p.protect()
 
 
-@operation(sole=["primary"], setups=("replicated", "witness", *QEMU))  # refused with shared disks
+@operation(sole=["primary"], setups=[s for s in FAKE + QEMU if not s.endswith("shared")])
 def keep(p):
+    """It is refused with shared disks."""
     yield
     restart(p, p.primary)
 

@@ -14,9 +14,10 @@ import faults
 import guests
 from judge import Judge, Violation, WORK_BYTES
 from node import Node, Request, is_busy, mount, namespaces
+from operations import FAKE, QEMU
 
 DISK_BYTES = 1 << 20
-SETUPS = ("replicated", "shared", "witness", "qemu", "tpm")
+SETUPS = FAKE + QEMU
 # A wait lets this much time pass quickly, for the product's pauses between its attempts.
 HURRY_S = 150
 SMALL_TCP_TABLE = "/proc/sys/net/ipv4/tcp_child_ehash_entries"  # of the worker's own namespace
@@ -29,12 +30,13 @@ class GuestKilled(Exception):
 class Pair:
     def __init__(self, build, setup, top, log, patience_s):
         self.build, self.setup, self.patience_s = build, setup, patience_s
-        self.shared = setup == "shared"
+        self.shared = setup.endswith("shared")
+        self.spent = False  # the next point needs a new pair
         self.storage, self.top, self.host = top, f"{top}/memory", f"{top}/memory/host"
         self.log = log
         self.env = {**build.env, "REMUS_FAKE_WORK": "1", "PATH": f"{self.top}/bin:{build.path}"}
         self.judge, self.fault, self.statuses = Judge(), None, {}
-        self.guest = (guests.TinyGuest if setup in ("qemu", "tpm") else guests.FakeGuest)(self)
+        self.guest = (guests.TinyGuest if setup in QEMU else guests.FakeGuest)(self)
         self.content = bytes(WORK_BYTES) + random.Random(1).randbytes(DISK_BYTES // 4)
         os.mkdir(self.top)
         mount("tmpfs", self.top, "tmpfs")
@@ -101,7 +103,7 @@ class Pair:
                  *(f"{sub}_dir = {self.host}/{sub}" for sub in ("run", "state", "ram")),
                  f"disk = {self.disks()[0]} shared" if self.shared else
                  f"disk = {self.host}/images/disk", *self.guest.lines()]
-        if self.setup == "witness":
+        if self.setup.endswith("witness"):
             lines += self.start_witness()
         if self.setup == "tpm":
             lines += [f"disk = {self.host}/images/tpm bus=tpm"]

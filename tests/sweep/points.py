@@ -3,6 +3,9 @@
 import collections
 import subprocess
 
+import crashes
+from operations import QEMU
+
 Point = collections.namedtuple("Point", "name setup operation role site kind")
 # remusd turns to another process, or changes a file: each such site is a step.
 STEPS = {"send", "sendmsg", "fork", "posix_spawnp", "rename", "renameat", "linkat"}
@@ -12,7 +15,8 @@ SPARED = {"driver_fake.c", "fake_work.c", "log.c", "loop_new", "reserve_descript
 USUAL = ("status", "checkpoint")
 BROAD, AGAIN = ("replicated", "shared"), ("checkpoint", "move", "takeover", "shutdown")
 # The other setups are there for these.
-OWN_HELPERS = {"witness": {"http"}, "qemu": {"qemu", "store"}, "tpm": {"tpm", "swtpm"}}
+OWN_HELPERS = {"witness": {"http"}, "qemu": {"qemu", "store"}, "tpm": {"tpm", "swtpm"},
+               "qemu-shared": set(), "qemu-witness": set()}
 
 
 def functions(program, addresses):
@@ -48,6 +52,7 @@ def points(program, recordings):
 
     A site counts in the first operation that has it.  Where the guest changes its place or ends,
     system calls count again.  A step counts once for each helper, role and kind of disk.
+    With the real QEMU, remusd crashes at each system call, and together with its peer at each step.
     """
     names = site_names(program, set().union(*(sites for sites, _ in recordings.values())))
     tried = set()
@@ -66,6 +71,9 @@ def points(program, recordings):
                           for helper in sorted(OWN_HELPERS.get(setup, helpers) & helpers)
                           if new((site[:3], helper, role, setup, again))
                           for kind in ("kill", "pause", "hang")]
+            if setup in QEMU and site[0] != "malloc" and new(
+                    (site, role, site[0] in STEPS and (setup, operation in AGAIN and operation))):
+                kinds += crashes.KINDS[:2 if site[0] in STEPS else 1]
             for kind in kinds:
                 yield Point(f"{setup}/{operation}/{role}/{names[site]}/{kind}", setup, operation,
                             role, site, kind)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What one pair does: record an operation, or try a point."""
+import crashes
 import faults
 from operations import OPERATIONS
 from pair import GuestKilled
@@ -37,7 +38,8 @@ def attempt(pair, point):
     steps = operation.steps(pair)
     next(steps)
     resyncs, backup = pair.status(pair.primary).get("resyncs"), pair.backup
-    fault = pair.fault = faults.Fault(pair, roles(pair)[point.role], point.site, point.kind)
+    make = crashes.Crash if point.kind in crashes.KINDS else faults.Fault
+    fault = pair.fault = make(pair, roles(pair)[point.role], point.site, point.kind)
     try:
         if next(steps, "end") == "end":
             pair.wait("protected again", pair.is_protected)
@@ -45,6 +47,9 @@ def attempt(pair, point):
         fault.end()
         next(steps, None)
         pair.settle()
+    except crashes.Crashed:
+        crashes.recover(pair, point.operation)
+        return True
     except GuestKilled:
         fault.end()
         pair.recover(point.role in operation.sole)

@@ -59,6 +59,8 @@ def work(build, options, top, setup, function, items, results):
             pair.note(f"---- {getattr(item, 'name', item)}")
             result = function(pair, item)
             results.send((item, result, None, options.verbose and os.pread(log, 1 << 24, start)))
+            if pair.spent:
+                break
     except Exception as e:
         for name, status in pair.last_statuses().items():
             pair.note(f"{name}: " + ", ".join(f"{key}={status[key]}" for key in (

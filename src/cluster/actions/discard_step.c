@@ -25,7 +25,7 @@ static bool is_permitted(struct agent *a, enum discard_step step, bool *if_backu
 		return ra_because(a, "state of %s is preserved on %s, and a boot would discard it",
 				  a->name, a->self);
 	} else if (!ra_has_remusd(a)) {
-		f = ra_no_copy(a); /* QEMU cannot continue without the remusd that has started it */
+		f = ra_no_copy(a); /* QEMU cannot continue without remusd or its keeper */
 	} else if (ra_status_within(a,
 				    step == STEP_KILL ? 1 : STATUS_S)) { /* the caller has waited */
 		f = ra_copy_by_status(a);
@@ -80,13 +80,20 @@ static enum agent_reply boot(struct agent *a, int64_t above)
 	return code == 126 || code == 127 ? REPLY_CANNOT_ASK : REPLY_LATE;
 }
 
-static bool signal_all(struct agent *a, bool only_remusd, int signal)
+enum victims { KEEPER, REMUSD, EVERY_PROCESS };
+
+static bool is_victim(const struct agent_process *p, enum victims victims)
+{
+	return victims == EVERY_PROCESS || (victims == KEEPER ? p->is_keeper : p->is_remusd);
+}
+
+static bool signal_all(struct agent *a, enum victims victims, int signal)
 {
 	struct agent_process found[PROCESSES_MAX];
 	int n = ra_processes(a, found), rc = n;
 
 	for (int i = 0; i < n; i++) {
-		int sent = found[i].is_remusd || !only_remusd ?
+		int sent = is_victim(&found[i], victims) ?
 				   a->ops->kill(a->ctx, found[i].pid, signal) :
 				   0;
 
@@ -97,13 +104,14 @@ static bool signal_all(struct agent *a, bool only_remusd, int signal)
 	       ra_because(a, "cannot signal the processes of %s: %s", a->name, strerror(-rc));
 }
 
-/* remusd first: its guest ends with it, and without it no frame passes. */
+/* The keeper first, which would preserve the copy.  Then remusd, without which no frame passes. */
 static bool kill_all(struct agent *a)
 {
 	ra_log(a, LOG_WARNING, "killing the remaining processes: %s", a->found);
-	if (ra_has_remusd(a) && signal_all(a, true, SIGKILL))
+	if (ra_has_remusd(a) && signal_all(a, KEEPER, SIGKILL) && signal_all(a, REMUSD, SIGKILL))
 		ra_sleep(a, POLL_MS);
-	return signal_all(a, false, SIGKILL);
+	ra_remove(a, F_RESTARTING);
+	return signal_all(a, EVERY_PROCESS, SIGKILL);
 }
 
 static bool remove_preserved(struct agent *a)
@@ -142,7 +150,7 @@ static struct discarded take_step(struct agent *a, enum discard_step step, bool 
 	case STEP_BOOT:
 		return (struct discarded){ .reply = boot(a, number) };
 	case STEP_TERMINATE:
-		return result(signal_all(a, true, SIGTERM));
+		return result(signal_all(a, REMUSD, SIGTERM));
 	case STEP_KILL:
 		return result(kill_all(a));
 	default:

@@ -13,9 +13,10 @@ static int as_it_was(struct agent *a)
 
 static bool is_heard(struct agent *a)
 {
-	return ra_status(a) || (!ra_cannot_ask(a) &&
-				(a->probe || ra_may_be_last_copy(a) || ra_exists(a, F_AGAIN)) &&
-				ra_until_answers(a, a->timeout_s / 2));
+	return ra_status(a) || ra_finish_restart(a) ||
+	       (!ra_cannot_ask(a) &&
+		(a->probe || ra_may_be_last_copy(a) || ra_exists(a, F_AGAIN)) &&
+		ra_until_answers(a, a->timeout_s / 2));
 }
 
 static int probe_nothing(struct agent *a)

@@ -176,21 +176,29 @@ bool ra_resume_kept(struct agent *a)
 	if ((!ra_is_left_here(a) && !ra_exists(a, F_AGAIN)) || !ra_exists(a, F_EFFECTIVE) ||
 	    !ra_nothing_here(a))
 		return false;
-	ra_log(a, LOG_INFO, "remusd exited for remusctl keep: starting it again");
+	ra_log(a, LOG_INFO, "remusd exited for remusctl keep, or crashed: starting it again");
+	ra_remove(a, F_RESTARTING);
 	if (!start_again(a))
 		return false;
 	ra_watch_remusd(a);
 	return true;
 }
 
-/* Each action first waits for the remusd that follows `systemctl restart` or `systemctl stop`.
+/* Each action first waits for the remusd that follows `systemctl restart`, `systemctl stop` or a crash.
  * Otherwise it would report the gap between the two as a failure. */
-void ra_finish_restart(struct agent *a)
+bool ra_finish_restart(struct agent *a)
 {
+	bool runs;
+
 	if (!ra_exists(a, F_RESTARTING))
-		return;
-	start_again(a);
+		return false;
+	/* A keeper that finds nothing to preserve removes the file. */
+	if (!ra_until_answers(a, a->timeout_s / 3) &&
+	    (!ra_nothing_here(a) || !ra_exists(a, F_RESTARTING)))
+		return false;
+	runs = start_again(a);
 	ra_remove(a, F_RESTARTING);
+	return runs;
 }
 
 /* ---- another host takes the place of the lost one ---- */

@@ -31,8 +31,19 @@ enum agent_reply ra_end_machine(struct agent *a, int64_t heard)
 	int64_t orderly_until = (ra_stop_deadline(a) + a->started_s + a->timeout_s) / 2;
 	enum agent_reply told = REPLY_NONE;
 
-	for (; !ra_nothing_here(a); ra_sleep(a, POLL_MS / 4)) {
-		bool late = ra_now(a) >= orderly_until, answers = !late && ra_answers(a);
+	for (;; ra_sleep(a, POLL_MS / 4)) {
+		bool late = ra_now(a) >= orderly_until, answers;
+
+		if (ra_nothing_here(a)) {
+			if (!ra_finish_restart(a)) /* a crash has left the copy */
+				break;
+			told = REPLY_NONE;
+			if (!ra_await_restored(a)) {
+				a->why = "remusd has crashed, and has not restored its copy";
+				return REPLY_NO_PERMIT;
+			}
+		}
+		answers = !late && ra_answers(a);
 
 		if (answers || (!late && ra_cannot_ask(a))) {
 			heard = ra_now(a);
@@ -147,8 +158,9 @@ static enum stopped stop_as_decided(struct agent *a)
 void ra_forget_instance(struct agent *a, bool preserved)
 {
 	static const enum agent_file files[] = {
-		F_PEER_GONE, F_MOVING,	  F_CUT,  F_HOOK,  F_TO_RELOAD, F_FORMER,  F_LEAVING,
-		F_REPLACED,  F_START_LOG, F_DEAF, F_AGAIN, F_UNFENCED,	F_USELESS, F_FOLLOWS,
+		F_PEER_GONE, F_MOVING,	 F_CUT,	     F_HOOK,	  F_TO_RELOAD,
+		F_FORMER,    F_LEAVING,	 F_REPLACED, F_START_LOG, F_DEAF,
+		F_AGAIN,     F_UNFENCED, F_USELESS,  F_FOLLOWS,	  F_RESTARTING,
 	};
 	struct ticket own;
 

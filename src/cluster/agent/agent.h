@@ -69,6 +69,7 @@ enum agent_lock {
 
 struct agent_process {
 	pid_t pid;
+	bool is_keeper; /* keeper.h */
 	bool is_remusd;
 	bool runs; /* neither stopped nor a zombie */
 };

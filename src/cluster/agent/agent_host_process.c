@@ -11,6 +11,7 @@
 
 #include "agent_host.h"
 #include "child_run.h"
+#include "keeper.h"
 #include "process_state.h"
 #include "read_file.h"
 #include "util.h"
@@ -75,7 +76,8 @@ static int examine(pid_t pid, const char *vm, bool store, struct agent_process *
 		return is_shortage(rc) ? rc : 0;
 	p->is_remusd = strcmp(stat.name, "remusd") == 0;
 	p->runs = strchr("TtZX", stat.state) == NULL;
-	return p->is_remusd;
+	p->is_keeper = strcmp(c.words, KEEPER_NAME) == 0;
+	return p->is_remusd || p->is_keeper;
 }
 
 int host_processes(void *ctx, const char *vm, bool store, struct agent_process *found, size_t max)

@@ -522,7 +522,7 @@ bool ra_is_holder_cut_off(struct agent *a);
 bool ra_renew_connection(struct agent *a);
 /* True: `remusctl keep` has ended remusd, and another one runs. */
 bool ra_resume_kept(struct agent *a);
-void ra_finish_restart(struct agent *a);
+bool ra_finish_restart(struct agent *a); /* true: it has started a remusd */
 
 /* ---- actions/preserve.c ---- */
 

@@ -152,8 +152,10 @@ static int before_remusd(void *audit)
 static int start_remusd(struct site *s, const json_t *request, const char *conf)
 {
 	char program[PATH_MAX] = "";
-	const char *const argv[] = { program, "-f", "--node", show_str(request, "node"),
-				     "-c",    conf, s->name,  NULL };
+	const char *const argv[] = {
+		program, "-f", "--no-keeper", "--node", show_str(request, "node"),
+		"-c",	 conf, s->name,	      NULL
+	};
 	struct child_run run = { .argv = argv, .in = CHILD_NULL, .prepare = before_remusd };
 	pid_t pid;
 

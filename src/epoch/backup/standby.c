@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "env_calls.h"
+#include "epoch_note.h"
 #include "handshake.h"
 #include "page_range.h"
 #include "standby_priv.h"
@@ -38,6 +39,23 @@ static void discard_torn(struct standby *s, const char *why)
 		s->events->parted(s->ctx, STANDBY_CLOSED);
 }
 
+static void describe_checkpoint(const struct standby *s, struct kept *k)
+{
+	k->stream = s->engine.stream;
+	k->epoch = s->engine.committed;
+	k->chain = s->engine.chain;
+	k->disks_epoch = disks_epoch(s->env->disks, k->epoch);
+	k->committed_ns = s->committed_ns;
+}
+
+static void note_checkpoint(const struct standby *s, const void *state, size_t bytes)
+{
+	struct kept k;
+
+	describe_checkpoint(s, &k);
+	epoch_note_checkpoint(&k, state, bytes);
+}
+
 /* S2: some of the committed epoch may not be in the image yet, so the rest comes first. */
 static void end_now(struct standby *s)
 {
@@ -52,6 +70,7 @@ static void end_now(struct standby *s)
 		return;
 	}
 	state = receiver_device_state(s->receiver, &bytes);
+	note_checkpoint(s, state, bytes);
 	driver_committed(s->env, receiver_changed(s->receiver), state, bytes);
 }
 
@@ -61,6 +80,8 @@ static void feed_event(struct standby *s, const struct commit_event *ev)
 
 	end_now(s);
 	commit_step(&s->engine, ev, &out);
+	if (s->engine.committed == 0 || s->engine.state == COMMIT_ACTIVE)
+		epoch_note_image(IMAGE_NOTHING);
 	do_actions(s, &out);
 }
 
@@ -177,6 +198,7 @@ static void refuse(struct standby *s, unsigned int code, const char *text)
  * wait until a large one is in the image. */
 static void commit(struct standby *s)
 {
+	epoch_note_image(IMAGE_NOTHING);
 	standby_disks_commit(s);
 	s->committed_ns = now_mono_ns();
 	s->ends = true;
@@ -560,6 +582,7 @@ void standby_disconnect(struct standby *s)
 
 static void forget_all(struct standby *s)
 {
+	epoch_note_image(IMAGE_NOTHING);
 	standby_close_conn(s);
 	loop_timer_cancel(&s->load);
 	if (s->noting != NULL)
@@ -621,10 +644,7 @@ int standby_keep(struct standby *s, struct kept *k)
 	/* S4 in small: no acknowledgement of what is not kept. */
 	standby_close_conn(s);
 	standby_feed(s, CEV_LINK_DOWN, true);
-	k->stream = s->engine.stream;
-	k->epoch = s->engine.committed;
-	k->chain = s->engine.chain;
-	k->committed_ns = s->committed_ns;
+	describe_checkpoint(s, k);
 	receiver_drain_output(s->receiver, keep_segment, k);
 	state = receiver_device_state(s->receiver, &bytes);
 	return kept_set_state(k, state, bytes);
@@ -651,6 +671,12 @@ int standby_restore(struct standby *s, struct kept *k)
 		driver_committed_ago(s->env, s->committed_ns - k->committed_ns);
 		s->committed_ns = k->committed_ns;
 	}
+	if (k->crashes > 0)
+		s->parted_ms = now_boot_ms();
+	if (k->ran)
+		epoch_note_image(IMAGE_RESUMED);
+	else
+		note_checkpoint(s, k->state, k->state_bytes);
 	return 0;
 }
 

@@ -12,6 +12,7 @@
 #include <sys/random.h>
 
 #include "env_calls.h"
+#include "epoch_note.h"
 #include "handshake.h"
 #include "primary_priv.h"
 #include "util.h"
@@ -341,6 +342,7 @@ void primary_free(struct primary *p)
 
 void primary_protect(struct primary *p)
 {
+	epoch_note_guest(p->engine.open, true);
 	uplink_start(&p->uplink);
 }
 

@@ -34,7 +34,7 @@ bool primary_switch_on(struct primary *p)
 		return false;
 	p->off = false;
 	uplink_stop(&p->uplink);
-	uplink_start(&p->uplink);
+	primary_protect(p);
 	return true;
 }
 

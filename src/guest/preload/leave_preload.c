@@ -5,7 +5,7 @@
  *
  * remusd has the kernel end its emulator when it ends itself, however that happens (S3).
  * Linux forgets that order when a process changes its user: PR_SET_PDEATHSIG in prctl(2).
- * It is given again here, and before it returns to the emulator.
+ * It is given again here, and before it returns to the emulator.  One on a lifeline (keeper.h) has none.
  */
 #include "leave_preload.h"
 
@@ -35,13 +35,14 @@ __attribute__((constructor)) static void begin(void)
 
 int setuid(uid_t uid)
 {
-	int (*real)(uid_t) = NULL, rc, saved;
+	int (*real)(uid_t) = NULL, rc, saved, order = SIGKILL;
 
 	*(void **)&real = dlsym(RTLD_NEXT, "setuid");
+	prctl(PR_GET_PDEATHSIG, &order);
 	rc = real(uid);
 	saved = errno;
 	/* The parent may have died in between. */
-	if (rc == 0 && (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent))
+	if (rc == 0 && order != 0 && (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent))
 		_exit(1);
 	errno = saved;
 	return rc;

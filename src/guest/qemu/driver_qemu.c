@@ -52,6 +52,7 @@ void qemu_drop_emulator(struct driver *d)
 	qemu_load_close(&d->qemu.load);
 	qemu_clock_close(&d->guest.clock);
 	rpc_close(d->qemu.rpc);
+	qemu_note_channels(d, NULL);
 	qemu_synic_free(d->qemu.synic);
 	qemu_leave_console(d);
 	no_emulator(d);
@@ -59,6 +60,7 @@ void qemu_drop_emulator(struct driver *d)
 
 static void free_all(struct driver *d)
 {
+	qemu_note_end();
 	qemu_drop_emulator(d);
 	qemu_standby_free(d);
 	free(d->guest.firmware);
@@ -67,6 +69,7 @@ static void free_all(struct driver *d)
 	memset(&d->guest, 0, sizeof(d->guest));
 	if (!d->leaves_memory)
 		qemu_files_free(&d->files);
+	qemu_note_files(d);
 	d->state = QEMU_EMPTY;
 }
 
@@ -329,6 +332,9 @@ static void keep_firmware(struct driver *d)
 
 void qemu_make_tail(struct driver *d)
 {
+	free(d->guest.firmware); /* of an attempt that has failed */
+	d->guest.firmware = NULL;
+	d->guest.firmware_bytes = 0;
 	keep_firmware(d);
 	strcpy(d->guest.tail.machine, d->guest.machine);
 	strcpy(d->guest.tail.emulator, d->host.program.emulator);
@@ -444,6 +450,7 @@ static void qemu_kill(struct driver *d, const struct discard_permit *permit)
 {
 	if (!discard_allowed(permit, COPY_GUEST) && !discard_allowed(permit, COPY_CHECKPOINT))
 		return;
+	qemu_note_end();
 	d->guest.by_kill = d->state != QEMU_EMPTY;
 	if (d->state == QEMU_BARE)
 		qemu_teardown(d);
@@ -499,6 +506,7 @@ const struct driver_ops driver_qemu_ops = {
 	.recovers = true,
 	.resizes = true,
 	.plugs = true,
+	.outlives = true,
 	.name = "qemu",
 	.create = qemu_create,
 	.boot = qemu_boot,

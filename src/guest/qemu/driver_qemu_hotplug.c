@@ -158,6 +158,7 @@ static void on_reply(void *ctx, int rc, __attribute__((unused)) const json_t *va
 		qemu_devices_set(&h->has, d->cfg, h->device, kind == QEMU_PLUG_ADDS);
 	else if (kind == QEMU_PLUG_RELEASES && h->next == h->steps.n)
 		qemu_devices_set(&h->open, d->cfg, h->device, false);
+	qemu_note_devices(d);
 	qemu_hotplug_go_on(d);
 }
 
@@ -325,6 +326,7 @@ static int plug(struct driver *d, struct driver_device dev, int net_fd, driver_p
 	qemu_plug_add(&h->steps, &s, dev, BOOTINDEX_FIRST + h->plugs++);
 	qemu_devices_set(&h->open, d->cfg, dev, true);
 	d->guest.tail.self_contained = d->guest.self_contained && qemu_images_qcow2(d->cfg);
+	qemu_note_devices(d);
 	return begin(d, dev, fd, done, ctx, err, err_bytes);
 }
 

@@ -27,6 +27,7 @@
 #include <unistd.h>
 
 #include "driver_qemu_priv.h"
+#include "qemu_trailer.h"
 #include "qemu_firmware.h"
 #include "util.h"
 
@@ -213,14 +214,12 @@ static void go_on(struct driver *d)
 
 static void saved(struct driver *d)
 {
-	int64_t bytes =
-		d->qemu.save_rc < 0 ?
-			d->qemu.save_rc :
-			qemu_state_read(&d->files, QEMU_TAIL_MAX + QEMU_DEVICES_ROOM +
-							   QEMU_CPU_ROOM + QEMU_FIRMWARE_ROOM +
-							   d->guest.firmware_bytes +
-							   qemu_synic_room(d->qemu.synic) +
-							   qemu_extras_room(d));
+	const struct qemu_trailer trailer = { &d->qemu.hotplug.paused, &d->guest.cpu.here,
+					      d->guest.firmware, d->guest.firmware_bytes,
+					      &d->guest.tail };
+	int64_t bytes = d->qemu.save_rc < 0 ? d->qemu.save_rc :
+		qemu_state_read(&d->files, qemu_trailer_room(&trailer) +
+				qemu_synic_room(d->qemu.synic) + qemu_extras_room(d));
 	size_t n, extras_at;
 
 	if (bytes < 0) {
@@ -237,16 +236,7 @@ static void saved(struct driver *d)
 	d->guest.tail.stamp = qemu_clock_saved(&d->guest.clock, d->files.state, n);
 	extras_at = qemu_synic_put(d->qemu.synic, d->files.state, n);
 	n = qemu_put_extras(d, d->files.state, extras_at);
-	if (n == extras_at)
-		extras_at = 0;
-	n = qemu_devices_put(d->files.state, n, &d->qemu.hotplug.paused);
-	n = qemu_cpu_put(d->files.state, n, &d->guest.cpu.here);
-	if (d->guest.firmware != NULL)
-		n = qemu_firmware_put(d->files.state, n, d->guest.firmware,
-				      d->guest.firmware_bytes);
-	d->guest.tail.extras = extras_at == 0 ? 0 : (uint32_t)(n - extras_at);
-	if (d->guest.tail.machine[0] != '\0')
-		n += qemu_tail_put((uint8_t *)d->files.state + n, &d->guest.tail);
+	n = qemu_trailer_put(d->files.state, extras_at, n, &trailer);
 	d->state = QEMU_SUSPENDED;
 	d->ev->device_state(d->ctx, 0, d->files.state, n, "");
 }

@@ -291,7 +291,7 @@ void qemu_on_ended(void *ctx, const char *how);
 /* Takes over `args`. */
 int qemu_command(struct driver *d, const char *name, json_t *args,
 		 qmp_answer_fn fn, uint32_t timeout_ms);
-/* The guest runs: this goes behind each of its states.  Before
+/* The guest is about to run: this goes behind each of its states.  Before
  * qemu_standby_free(). */
 void qemu_make_tail(struct driver *d);
 /* The emulator's memory, as trackers want it described. */
@@ -365,6 +365,16 @@ void qemu_recover_stopped(struct driver *d, bool stopped);
 bool qemu_recover_stands(const struct driver *d);
 /* loop_soon() of d->qemu.turn */
 void qemu_take_turn(void *data);
+
+/* ---- driver_qemu_note.c ---- */
+
+void qemu_note_files(struct driver *d);			       /* they are new, or gone */
+void qemu_note_channels(struct driver *d, const int *monitor); /* NULL: they are gone */
+void qemu_note_standby(void);
+void qemu_note_guest(struct driver *d); /* before its first `cont` */
+void qemu_note_arrived(void);
+void qemu_note_devices(const struct driver *d);
+void qemu_note_end(void);
 
 /* ---- driver_qemu_slow.c ---- */
 

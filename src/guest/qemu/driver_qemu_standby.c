@@ -132,6 +132,7 @@ bool qemu_standby_ended(struct driver *d, const char *why)
 {
 	if (!qemu_holds_epoch(d))
 		return false;
+	qemu_note_standby();
 	qemu_rehearsal_cancel(d);
 	qemu_cpu_emulator_ended(d, why);
 	if (now_mono_ns() - d->qemu.began_ns > LIVED_NS)
@@ -462,10 +463,14 @@ static void on_let_go(void *ctx, int rc, __attribute__((unused)) const json_t *v
 
 static void let_go(struct driver *d)
 {
+	d->guest.self_contained = !qemu_images_any(&d->qemu.images, QEMU_IMAGE_LINKED);
+	qemu_make_tail(d);
+	qemu_note_guest(d);
 	if (d->standby.arrives && qemu_arrival_claim(d->cfg, ARRIVAL_REMUSD) < 0) {
 		qemu_give_up(d, "the guest stays with libvirt");
 		return;
 	}
+	qemu_note_arrived();
 	qemu_recover_runs(d->qemu.recover);
 	d->qemu.trouble.asked_ns = now_mono_ns();
 	d->standby.let_go = qemu_command(d, "cont", NULL, on_let_go, COMMAND_MS) == 0;
@@ -508,8 +513,6 @@ void qemu_activated(struct driver *d)
 	qemu_leave_console(d);
 	d->state = QEMU_RUNNING;
 	qemu_recover_resumed(d->qemu.recover);
-	d->guest.self_contained = !qemu_images_any(&d->qemu.images, QEMU_IMAGE_LINKED);
-	qemu_make_tail(d);
 	qemu_standby_free(d);
 	qemu_show_screen(d);
 	qemu_recover_begin(d);

@@ -31,7 +31,6 @@ static void on_booted(void *ctx, int rc, __attribute__((unused))
 	if (qemu_failed(d, rc, why))
 		return;
 	d->state = QEMU_RUNNING;
-	qemu_make_tail(d);
 	qemu_standby_free(d);
 	qemu_show_screen(d);
 	qemu_recover_begin(d);
@@ -66,6 +65,8 @@ static void emulator_ready(struct driver *d)
 	if (d->standby.arrives) {
 		qemu_arrive(d);
 	} else if (boot) {
+		qemu_make_tail(d);
+		qemu_note_guest(d);
 		qemu_must_command(d, "cont", NULL, on_booted);
 	} else if (d->state == QEMU_RESTARTING) {
 		qemu_restarted(d);
@@ -183,6 +184,7 @@ static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
 		.blocks = blocks,
 		.track = may_use_page_tables(cfg),
 		.revert = boot ? cfg : NULL,
+		.outlives = true,
 		.log_path = log,
 		.ended = qemu_on_ended,
 		.ctx = d,
@@ -276,6 +278,7 @@ static int spawn_and_connect(struct driver *d, char **argv, bool boot, char *err
 	close_all(theirs);
 	qemu_load_given(&d->qemu.load);
 	if (rc == 0) {
+		qemu_note_channels(d, ours);
 		rc = connect_monitors(d, ours);
 		if (rc < 0)
 			set_err(err, err_bytes, rc, "cannot talk to QEMU: %s", strerror(-rc));
@@ -423,6 +426,9 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 	rc = get_files(d, state == QEMU_PREPARING, arrival, err, err_bytes);
 	if (rc < 0)
 		return rc;
+	qemu_note_files(d);
+	if (state == QEMU_PREPARING)
+		qemu_note_standby();
 	/* A standby begins with it too, for its guest is most likely of that
 	 * type; the first state tells. */
 	if (qemu_has_machine(d, wanted_machine(d)))

@@ -195,15 +195,16 @@ static int confine(uid_t user, char *err, size_t err_bytes)
 {
 	const struct rlimit none = { 0, 0 }, file = { FILE_BYTES_MAX, FILE_BYTES_MAX };
 	pid_t parent = getppid();
-	int rc;
+	int rc, death_signal = SIGKILL;
 
+	prctl(PR_GET_PDEATHSIG, &death_signal);
 	swtpm_storage_prepare();
 	rc = user == 0 ? 0 : jail_drop_rights_to(user, err, err_bytes);
 	if (rc < 0)
 		return rc;
 	if (setrlimit(RLIMIT_CORE, &none) < 0 || setrlimit(RLIMIT_FSIZE, &file) < 0 ||
 	    close_range(TPM_FD_QEMU, ~0u, CLOSE_RANGE_CLOEXEC) < 0 ||
-	    prctl(PR_SET_PDEATHSIG, SIGKILL) < 0)
+	    prctl(PR_SET_PDEATHSIG, death_signal) < 0)
 		return set_err(err, err_bytes, -errno, "cannot confine itself: %s",
 			       strerror(errno));
 	return getppid() == parent ? 0 : set_err(err, err_bytes, -ESRCH, "remusd has exited");

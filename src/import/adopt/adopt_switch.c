@@ -16,6 +16,8 @@
 #include "host_fit.h"
 #include "node_remove.h"
 #include "private_file.h"
+#include "kept.h"
+#include "owner_lock.h"
 #include "qemu_arrival.h"
 #include "qemu_clock.h"
 #include "qemu_files.h"
@@ -255,16 +257,31 @@ static int remusd_runs_guest(struct adopt *a)
 	return rc;
 }
 
+/* After a crash of remusd its keeper preserves the guest, and the agent's hook starts the next one. */
+static bool may_resume(const struct vm_config *c)
+{
+	char path[PATH_MAX];
+	int lock = open(kept_path(path, c, ".lock"), O_RDONLY | O_CLOEXEC);
+	bool has_keeper = lock >= 0 && owner_lock_is_orphaned(lock);
+
+	if (lock >= 0)
+		close(lock);
+	return has_keeper || !kept_facts(c).empty;
+}
+
 /* remusd has claimed the guest.  Even if it is lost, libvirt's copy must not resume: the guest may have
  * written to the disks.  A remusd that is dying has a socket, but does not answer.  1 or -errno. */
 static int see_after_guest(struct adopt *a)
 {
 	uint64_t end_ms = now_boot_ms() + (uint64_t)a->ctl.timeout_ms;
+	bool waits;
 	int rc;
 
-	do
+	do {
+		waits = may_resume(a->conf.cfg);
 		rc = remusd_runs_guest(a);
-	while (rc < 0 && ctl_pause(end_ms, POLL_MS));
+	} while ((rc < 0 || (rc == 0 && (waits || may_resume(a->conf.cfg)))) &&
+		 ctl_pause(end_ms, POLL_MS));
 	a->guest_lost = rc == 0 && !node_has_preserved(a->conf.cfg);
 	return rc < 0 ? rc : 1;
 }

@@ -38,6 +38,11 @@ struct child {
 /* Killed, and not yet reaped: child_leave(). */
 static struct child *left;
 
+static bool is_kept(const struct child_start *s)
+{
+	return s->kept_as != 0 && keeper_note(NOTE_REMUSD) != NULL;
+}
+
 /* ---- in the child, until exec ---- */
 
 void child_fail(void)
@@ -46,15 +51,16 @@ void child_fail(void)
 }
 
 /* Two passes, since a descriptor's number here may be another's there. */
-static void place_fds(const struct child_start *s, int log)
+static void place_fds(const struct child_start *s, int log, int lifeline)
 {
-	int want[CHILD_FDS_MAX], aside[CHILD_FDS_MAX];
+	int want[CHILD_FDS_MAX + 1], aside[CHILD_FDS_MAX + 1];
 	int n = s->fds < 3 ? 3 : s->fds;
 
 	want[0] = open("/dev/null", O_RDONLY | O_CLOEXEC);
 	want[1] = want[2] = log;
 	for (int i = 3; i < n; i++)
 		want[i] = s->fd[i];
+	want[n++] = lifeline;
 	for (int i = 0; i < n; i++) {
 		aside[i] = want[i] < 0 ? -1 :
 			fcntl(want[i], F_DUPFD_CLOEXEC, FD_ASIDE);
@@ -80,10 +86,12 @@ static void run_child(const struct child_start *s, char *const *envp, int log,
 static void run_child(const struct child_start *s, char *const *envp, int log,
 		      pid_t parent)
 {
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent)
+	int lifeline = is_kept(s) ? keeper_open_lifeline() : -1;
+
+	if ((is_kept(s) ? lifeline : prctl(PR_SET_PDEATHSIG, SIGKILL)) < 0 || getppid() != parent)
 		child_fail(); /* the parent died before the prctl() */
 	setsid();
-	place_fds(s, log);
+	place_fds(s, log, lifeline);
 	if (s->prepare != NULL)
 		s->prepare(s->ctx);
 	execvpe(s->argv[0], s->argv, envp);
@@ -204,7 +212,7 @@ static int watch(struct child *c)
 
 static int fork_child(struct child *c, const struct child_start *s)
 {
-	char *path = getenv("PATH"), *envp[CHILD_ENV_MAX + 3];
+	char *path = getenv("PATH"), *envp[CHILD_ENV_MAX + 4];
 	size_t n = 0;
 	pid_t self = getpid();
 
@@ -216,6 +224,8 @@ static int fork_child(struct child *c, const struct child_start *s)
 		assert(n < CHILD_ENV_MAX + 2);
 		envp[n++] = *e;
 	}
+	if (is_kept(s))
+		envp[n++] = (char *)LIFELINE_ENV "=1";
 	envp[n] = NULL;
 	c->pid = signals_fork();
 	if (c->pid == 0)
@@ -270,6 +280,8 @@ int child_start(struct child **out, const struct child_start *s, char *err,
 		return set_err(err, err_bytes, rc, "cannot start %s: %s",
 			       s->what, strerror(-rc));
 	}
+	if (is_kept(s))
+		keeper_share(s->kept_as, c->pidfd);
 	*out = c;
 	return 0;
 }

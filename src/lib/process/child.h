@@ -2,7 +2,7 @@
 /*
  * child.h - a program as a child process that belongs to us.
  *
- * It never outlives its parent: the kernel kills it when that dies, however that happens.
+ * The kernel kills it when its parent dies, however that happens; with `kept_as`, when the keeper has too.
  * It inherits the descriptors that it is given and nothing else, stands in a session of its
  * own (a terminal's ^C is for the parent, which then decides) and has the signals' default
  * actions, with the stray ones blocked (signals.h).
@@ -14,6 +14,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
+
+#include "keeper.h"
 
 #define CHILD_LEAVE_MS 1000
 #define CHILD_FDS_MAX 24
@@ -31,6 +33,7 @@ struct child_start {
 			      Not taken over */
 	int fds;	   /* at most CHILD_FDS_MAX; 0: none */
 	const char *log;   /* its stdout and stderr; emptied first, mode 0600 */
+	enum keeper_fd kept_as; /* the keeper's place for it; 0: none */
 	/* In the child before the program; NULL: nothing.  What it writes to stderr before
 	 * child_fail() is the reason. */
 	void (*prepare)(void *ctx);

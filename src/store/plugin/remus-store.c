@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "jail.h"
+#include "keeper.h"
 #include "formers.h"
 #include "store.h"
 #include "store_control.h"
@@ -194,7 +195,9 @@ static int give_up_rights(void)
 	int end_with_it = 0, rc;
 	char err[200];
 
-	prctl(PR_GET_PDEATHSIG, &end_with_it);
+	/* nbdkit 1.32 asks for SIGTERM even without --exit-with-parent, and then fails all requests. */
+	if (getenv(LIFELINE_ENV) == NULL)
+		prctl(PR_GET_PDEATHSIG, &end_with_it);
 	rc = jail_confine(err, sizeof(err));
 	if (rc < 0)
 		nbdkit_error("cannot drop privileges: %s", err);

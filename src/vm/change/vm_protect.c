@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "crash.h"
 #include "env_calls.h"
 #include "vm_internal.h"
 
@@ -37,10 +38,18 @@ void vm_protect_guest_runs(struct vm *vm, bool kept)
 {
 	char path[PATH_MAX];
 
-	if (!kept)
+	if (!kept) {
 		remove_mark(vm);
-	else if (access(mark_path(vm, path), F_OK) == 0)
+	} else if (vm->crashes >= CRASHES_MAX) {
+		snprintf(
+			vm->reason, sizeof(vm->reason),
+			"remusd has crashed %u times in a row, so protection is switched off: see its log, then 'remusctl protect %s --on'",
+			vm->crashes, vm->env.cfg->name);
+		qb_log(LOG_CRIT, "%s: %s", vm->env.cfg->name, vm->reason);
 		primary_switch_off(vm->primary);
+	} else if (access(mark_path(vm, path), F_OK) == 0) {
+		primary_switch_off(vm->primary);
+	}
 }
 
 /* ---- on ---- */
@@ -68,6 +77,9 @@ void vm_protect(struct vm *vm, struct ipc_request *req, bool on)
 				"switches it on",
 				name);
 	} else if (switch_on(vm)) {
+		vm->reason[0] = '\0';
+		vm->crashes = 0;
+		crash_watch_count(0);
 		ipc_reply_ok(req, NULL);
 	} else {
 		ipc_reply_error(req,

@@ -13,7 +13,12 @@
 
 const char *vm_cluster_resource(const struct vm *vm, char *buf, size_t bytes)
 {
-	char **words = vm->env.cfg->on_change;
+	return vm_config_resource(vm->env.cfg, buf, bytes);
+}
+
+const char *vm_config_resource(const struct vm_config *cfg, char *buf, size_t bytes)
+{
+	char **words = cfg->on_change;
 	size_t len;
 
 	buf[0] = '\0';

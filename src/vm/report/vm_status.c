@@ -195,6 +195,7 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req)
 	vm_outlook_add_status(vm, status);
 	json_object_set_new(status, "guest_sleeps", json_boolean(vm->env.dops->sleeps(vm->env.driver)));
 	json_object_set_new(status, "checks", fitness_to_json(&vm->env, st.role));
+	json_object_set_new(status, "crashes", json_integer(vm->crashes));
 	vm_drift_add_status(vm, status);
 	vm_guest_agent_add_status(vm, status);
 	vm_devices_add_status(vm, status);

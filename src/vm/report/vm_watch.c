@@ -18,6 +18,7 @@
 #include <time.h>
 
 #include "history_file.h"
+#include "crash.h"
 #include "util.h"
 #include "vm_history.h"
 #include "vm_internal.h"
@@ -87,6 +88,7 @@ static void look(struct vm *vm, struct vm_watch *w)
 	char ticket[TICKET_STR_MAX];
 	struct vm_status st;
 
+	crash_watch_check(vm->env.cfg);
 	vm_drift_check(vm);
 	vm_check_fitness(vm);
 	vm_status_glance(vm, &st);

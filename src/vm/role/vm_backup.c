@@ -113,6 +113,8 @@ void vm_on_standby(void *ctx, int rc, const char *why)
 		vm_answer_end(vm);
 	vm->end_forced = false;
 	vm_epoch_is_here(vm);
+	if (vm->crashes > 0)
+		vm_takeover_after_crash(vm);
 }
 
 /* ---- the listener ---- */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "env_calls.h"
+#include "epoch_note.h"
 #include "util.h"
 #include "vm_internal.h"
 #include "vm_move.h"
@@ -59,6 +60,7 @@ void vm_boot(struct vm *vm)
 	if (disks_summary(vm->env.disks) != NULL)
 		vm->env.cfg->restored = disks_summary(vm->env.disks)->lineage.named_ms;
 	gate_hold(&vm->env, 1);
+	epoch_note_guest(1, false);
 	if (start_guest(vm, err, sizeof(err)) < 0)
 		vm_fail(vm, err);
 }
@@ -108,6 +110,7 @@ void vm_begin_activate(struct vm *vm, const struct permit *permit, const char *r
 	/* What the guest sends from its first instant on waits for the ticket
 	 * permit to be looked at, instead of being dropped. */
 	gate_hold(&vm->env, standby_epoch(vm->standby) + 1);
+	epoch_note_guest(standby_epoch(vm->standby) + 1, vm->kept == NULL || vm->kept->protect);
 	standby_put_output(vm->standby);
 	standby_load(vm->standby);
 }

@@ -28,20 +28,43 @@ case_backup_crash() {
 	watch_end vm1 "$P"
 }
 
-# remusd of the running guest is killed
+kill_with_keeper() { # NODE
+	local pid
+	pid=$(vm1_remusd "$1")
+	quiet "$1" kill -s STOP "$pid"
+	kill_in "$1" "$(quiet "$1" pgrep -P "$pid" -x remus-keeper)" "$pid"
+}
+
+crashes_are() { [ "$(vm_value vm1 "$1" .crashes)" = "$2" ]; } # NODE COUNT
+
+# remusd crashes on both nodes at once: the guest stays where it is
+case_both_remusd() {
+	local pids
+	watch_start
+	pids=("$(vm1_remusd "$P")" "$(vm1_remusd "$B")")
+	quiet "$P" kill -s STOP "${pids[0]}"
+	kill_in "$B" "${pids[1]}"
+	kill_in "$P" "${pids[0]}"
+	wait_for 60 "the next remusd on $P" crashes_are "$P" 1
+	watch_goes_on
+	recovered "$P"
+	watch_end vm1 "$P"
+}
+
+# remusd of the running guest is killed, with its keeper
 case_remusd_crash() {
 	watch_start
-	kill_in "$P" "$(quiet "$P" pgrep -x remusd)"
+	kill_with_keeper "$P"
 	wait_for 120 "vm1 promoted on $B" promoted vm1-clone "$B"
 	watch_goes_on
 	recovered "$B"
 	watch_end vm1 "$P $B"
 }
 
-# remusd of the backup is killed
+# remusd of the backup is killed, with its keeper
 case_backup_remusd() {
 	watch_start
-	kill_in "$B" "$(quiet "$B" pgrep -x remusd)"
+	kill_with_keeper "$B"
 	wait_for 120 "a new remusd on $B" quiet "$B" remusctl status vm1
 	watch_goes_on
 	recovered "$P"

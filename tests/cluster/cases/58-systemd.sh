@@ -101,7 +101,7 @@ case_systemd() {
 	! power_log | has -w off || die "a node was fenced: $(power_log)"
 }
 
-# Under systemd: a kill of pacemaker.service spares the guest; who may start the unit (fresh)
+# Under systemd: a kill of pacemaker.service or of remusd spares the guest; who may start the unit (fresh)
 case_systemd_kill() {
 	local pid
 	nodes_with_systemd
@@ -121,6 +121,10 @@ case_systemd_kill() {
 	on "$B" pcs property set maintenance-mode=false stonith-enabled=true
 	vm1_undisturbed "$P"
 	[ "$(vm1_remusd "$P")" = "$pid" ] || die "remusd did not survive the kill of Pacemaker"
+	kill_in "$P" "$pid"
+	wait_for 60 "the next remusd on $P" crashes_are "$P" 1
+	vm1_in_unit "$P"
+	vm1_undisturbed "$P"
 	watch_end vm1 "$P"
 
 	on "$P" pcs resource disable vm1-clone --wait=120
@@ -128,4 +132,12 @@ case_systemd_kill() {
 	on "$P" pcs resource delete vm1-clone
 	on "$P" systemctl start $VM1_UNIT
 	wait_for 30 "a remusd without Pacemaker" quiet "$P" remusctl status vm1
+	wait_for 30 "a boot" quiet "$P" remusctl start vm1 --peer-is-dead
+	watch_start
+	kill_in "$P" "$(vm1_remusd "$P")"
+	wait_for 60 "the unit's next remusd" crashes_are "$P" 1
+	watch_goes_on
+	watch_end vm1 "$P"
+	on "$P" systemctl stop $VM1_UNIT
+	wait_for 10 "the end of all its processes" not quiet "$P" pgrep -f '^remus-keeper|^nbdkit|guest=vm1'
 }

@@ -11,7 +11,7 @@ case_at_once() {
 	settled
 	look
 	watch_start
-	kill_in "$P" "$(quiet "$P" pgrep -x remusd)"
+	kill_with_keeper "$P"
 	wait_for 60 "vm1 promoted on $B" promoted vm1-clone "$B"
 	watch_goes_on
 	recovered "$B"
@@ -19,7 +19,7 @@ case_at_once() {
 	wait_for 60 "vm1 promoted on $P" promoted vm1-clone "$P"
 	watch_goes_on
 	recovered "$P"
-	kill_in "$B" "$(quiet "$B" pgrep -x remusd)"
+	kill_with_keeper "$B"
 	wait_for 60 "its failure in the list" not no_failures
 	recovered "$P"
 	watch_end vm1 "$P $B $P"

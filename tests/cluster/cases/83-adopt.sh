@@ -188,11 +188,12 @@ case_adopt_reboot() {
 	cluster_stop
 }
 
-# remusd dies just after it has taken the guest: adopt says that the VM boots again (fresh)
-case_adopt_loses() {
+# NAME: the programs whose names begin so die just after they have taken the guest from libvirt.
+die_at_claim() {
 	domain_cluster
 	domain_install
-	"${CC:-gcc}" -shared -fPIC -o "$LAB_DIR/die.so" -x c - <<-'END'
+	"${CC:-gcc}" -D_GNU_SOURCE "-DNAME=\"$1\"" -shared -fPIC -o "$LAB_DIR/die.so" -x c - <<-'END'
+	#include <errno.h>
 	#include <fcntl.h>
 	#include <signal.h>
 	#include <string.h>
@@ -200,10 +201,25 @@ case_adopt_loses() {
 	int symlink(const char *owner, const char *path)
 	{
 		int rc = symlinkat(owner, AT_FDCWD, path);
-		return strcmp(owner, "remusd") == 0 ? raise(SIGKILL) : rc;
+		return strcmp(owner, "remusd") == 0 &&
+		       strncmp(program_invocation_short_name, NAME, strlen(NAME)) == 0 ? raise(SIGKILL) : rc;
 	}
 	END
 	quiet alpha sh -c "install $LAB_DIR/die.so /usr/lib/die.so; echo /usr/lib/die.so >/etc/ld.so.preload"
+}
+
+# remusd crashes just after it has taken the guest: the same guest is protected (fresh)
+case_adopt_crashes() {
+	die_at_claim remusd
+	ctl_says alpha 0 "done: protected" adopt web
+	[ "$(syslog_count alpha 'web: resumed here') $(syslog_count alpha 'web: booted here')" = "1 0" ]
+	quiet alpha rm /etc/ld.so.preload
+	cluster_stop
+}
+
+# its keeper dies too: adopt says that the VM boots again (fresh)
+case_adopt_loses() {
+	die_at_claim remus
 	ctl_says alpha 1 "the running guest was lost" adopt web
 	quiet alpha rm /etc/ld.so.preload
 	ctl_says alpha 0 "already.*done: protected" adopt web

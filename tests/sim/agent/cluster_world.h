@@ -495,6 +495,7 @@ void hook_run(struct task *t);
 
 int remusd_start(struct instance *i, const char *config, struct text *out);
 void remusd_end(struct instance *i, enum cause cause);
+void remusd_crash(struct instance *i);
 void remusd_tick(void);
 bool is_hung(const struct instance *i);
 bool is_protected(const struct instance *i);
@@ -525,6 +526,7 @@ void decisions_begin(struct instance *i);
 void decisions_end(struct instance *i);
 void decisions_follow(struct instance *i); /* the model has changed */
 void decisions_parted(struct instance *i, bool left);
+void decisions_restored(struct instance *i); /* a checkpoint, after a crash */
 void decisions_ceased(struct instance *i);
 int decisions_ask(struct instance *i, const struct arbiter_request *r, arbiter_done done);
 struct arbiter_request decisions_request(struct instance *i, enum arbiter_move move,

@@ -112,6 +112,12 @@ void decisions_parted(struct instance *i, bool left)
 	vm_parted(vm_of(i), left ? STANDBY_LEFT : STANDBY_LOST);
 }
 
+void decisions_restored(struct instance *i)
+{
+	decisions_follow(i);
+	vm_takeover_after_crash(vm_of(i));
+}
+
 void decisions_ceased(struct instance *i)
 {
 	vm_of(i)->env.aops->ceased(vm_of(i)->env.arbiter);

@@ -116,7 +116,12 @@ static void kill_remusd(void)
 {
 	struct instance *i = any_instance();
 
-	strike(i->node, "has a remusd killed");
+	if (world.now_ms % 2 == 0) {
+		strike(i->node, "has a remusd that crashes");
+		remusd_crash(i);
+		return;
+	}
+	strike(i->node, "has a remusd killed, with its keeper");
 	remusd_end(i, BY_FAULT);
 }
 

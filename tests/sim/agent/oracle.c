@@ -29,7 +29,9 @@ static bool may_end(const struct instance *i)
 
 static bool is_current(const struct instance *i, const struct copy *c)
 {
-	if (c->kind == REPLICA && !i->d.activating &&
+	bool takes_over = i->d.activating || (c == &i->kept && is(i->ticket.holder, i->node->name));
+
+	if (c->kind == REPLICA && !takes_over &&
 	    (i->ticket.state != TICKET_PROTECTED || !is(i->ticket.backup, i->node->name)))
 		return false;
 	return c->kind != NO_COPY && c->seen == i->vm->seen;

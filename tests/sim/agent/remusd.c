@@ -247,17 +247,42 @@ void remusd_end(struct instance *i, enum cause cause)
 	i->d.hung_until_ms = 0;
 }
 
+/* The keeper takes no time. */
+void remusd_crash(struct instance *i)
+{
+	if (i->d.pid == 0)
+		return;
+	if (i->d.copy.kind != NO_COPY) {
+		i->kept = i->d.copy;
+		i->kept_protects = i->d.protects;
+		file_write(i->node, state_path(i, "kept"), "crashes");
+	}
+	if (is_kept(i))
+		file_write(i->node, state_path(i, "restarting"), "");
+	remusd_end(i, BY_CLUSTER);
+}
+
 static void finish_preparing(struct instance *i)
 {
+	bool crashed = is(file_read(i->node, state_path(i, "kept")), "crashes");
+
 	i->d.preparing = false;
 	if (!is_kept(i))
 		return;
 	i->d.copy = i->kept;
 	i->d.protects = i->kept_protects;
 	i->d.alone = is_alone(i);
+	if (crashed && i->d.alone && !runs(i)) {
+		i->d.copy.kind = GUEST;
+		i->d.protects = true;
+	}
 	i->kept.kind = NO_COPY;
 	file_remove(i->node, state_path(i, "kept"));
 	say(i, "has restored what was preserved");
+	if (!crashed || runs(i))
+		return;
+	i->d.parted_ms = now_boot_ms();
+	decisions_restored(i);
 }
 
 static void run_guest(struct instance *i, const char *how)

@@ -29,6 +29,7 @@ struct qemu_spawn {
 	const char *blocks;	 /* REMUS_BLOCKS=..., of qemu_blocks_env(); NULL: none */
 	bool track;		 /* it is to make ready for pagemap and soft-dirty */
 	const struct vm_config *revert; /* cold boot only: qemu_revert.h; else NULL */
+	bool outlives; /* a crash of this process (keeper.h) */
 	const char *log_path;	 /* its stdout and stderr; emptied first */
 	/* The process has ended and has been reaped; `why` says how in one
 	 * line, with the last line of its log.  Call qemu_process_free() some

@@ -186,6 +186,7 @@ static int spawn(struct qemu_tpm *t, char *err, size_t err_bytes)
 		.fd = t->fd,
 		.fds = TPM_FD_END,
 		.log = t->log,
+		.kept_as = t->socket[0] != '\0' ? KEEPER_TPM : 0,
 		.ended = on_ended,
 		.ctx = t,
 	};

@@ -22,37 +22,53 @@ struct qemu_synic {
 	uint8_t content[];
 };
 
+void qemu_synic_add_page(struct qemu_synic *s, uint64_t address)
+{
+	s->there[s->found++] = (struct iovec){ (void *)(uintptr_t)address, REMUS_PAGE_SIZE };
+	if (s->found == s->pages)
+		s->rc = 0;
+	qemu_synic_read(s);
+}
+
 static void on_found(void *ctx, int rc, uint64_t address)
 {
 	struct qemu_synic *s = ctx;
 
 	if (rc == 0)
-		s->there[s->found++] =
-			(struct iovec){ (void *)(uintptr_t)address, REMUS_PAGE_SIZE };
+		qemu_synic_add_page(s, address);
 	if (rc == 0 && s->found < s->pages)
 		rc = rpc_post(s->rpc, RPC_SYNIC_PAGE, s->found);
-	if (rc < 0 || s->found == s->pages)
+	if (rc < 0)
 		s->rc = rc;
-	qemu_synic_read(s);
 }
 
-int qemu_synic_find(struct qemu_synic **out, struct rpc *rpc, pid_t qemu, unsigned int cpus)
+int qemu_synic_new(struct qemu_synic **out, pid_t qemu, unsigned int cpus)
 {
 	unsigned int pages = 2 * cpus;
 	struct qemu_synic *s;
-	int rc;
 
 	if (pages == 0 || pages > PAGES_MAX)
 		return -EINVAL;
 	s = calloc(1, sizeof(*s) + (size_t)pages * REMUS_PAGE_SIZE);
 	if (s == NULL)
 		return -ENOMEM;
-	s->rpc = rpc;
 	s->qemu = qemu;
 	s->pages = pages;
 	s->rc = -EINPROGRESS;
 	for (unsigned int i = 0; i < pages; i++)
 		rpc_synic_name(s->name[i], sizeof(s->name[i]), i);
+	*out = s;
+	return 0;
+}
+
+int qemu_synic_find(struct qemu_synic **out, struct rpc *rpc, pid_t qemu, unsigned int cpus)
+{
+	struct qemu_synic *s;
+	int rc = qemu_synic_new(&s, qemu, cpus);
+
+	if (rc < 0)
+		return rc;
+	s->rpc = rpc;
 	rc = rpc_post(rpc, RPC_SYNIC_PAGE, 0);
 	if (rc < 0) {
 		free(s);
@@ -66,6 +82,11 @@ int qemu_synic_find(struct qemu_synic **out, struct rpc *rpc, pid_t qemu, unsign
 void qemu_synic_free(struct qemu_synic *s)
 {
 	free(s);
+}
+
+unsigned int qemu_synic_cpus(const struct qemu_synic *s)
+{
+	return s != NULL && (s->rc == 0 || s->rc == -EINPROGRESS) ? s->pages / 2 : 0;
 }
 
 int qemu_synic_status(const struct qemu_synic *s)

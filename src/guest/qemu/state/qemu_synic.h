@@ -22,7 +22,12 @@ struct qemu_synic;
  * -errno. */
 int qemu_synic_find(struct qemu_synic **out, struct rpc *rpc, pid_t qemu, unsigned int cpus);
 
+/* The same for a caller that asks by itself, and adds the pages in their order.  The last one reads them. */
+int qemu_synic_new(struct qemu_synic **out, pid_t qemu, unsigned int cpus);
+void qemu_synic_add_page(struct qemu_synic *s, uint64_t address);
+
 /* The others take NULL for a guest without SynIC. */
+unsigned int qemu_synic_cpus(const struct qemu_synic *s); /* 0 after a failure */
 void qemu_synic_free(struct qemu_synic *s);
 /* 0: the pages can be read; -EINPROGRESS; or another -errno. */
 int qemu_synic_status(const struct qemu_synic *s);
