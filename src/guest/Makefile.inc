@@ -181,6 +181,8 @@ src_remus_tpm_SOURCES = \
 	src/guest/tpm/timed_io.h \
 	src/guest/tpm/tpm_chip.c \
 	src/guest/tpm/tpm_chip.h \
+	src/guest/tpm/tpm_memory.c \
+	src/guest/tpm/tpm_memory.h \
 	src/guest/tpm/tpm_disk.c \
 	src/guest/tpm/tpm_disk.h
 src_remus_tpm_LDADD = $(REMUS_LIBS)

@@ -14,14 +14,25 @@
 #define TPM_ENGINE "swtpm" /* looked up in PATH */
 #define TPM_PROBLEM_BYTES 256
 
+/* An upgrade may bring a successor of another build: a new layout needs a new number. */
+#define TPM_LAYOUT 2u
+#define TPM_WRITES_OFFSET 4
+
+/* A backup's store takes no write, so remusd has them withheld while QEMU loads a state there. */
+enum tpm_writes {
+	TPM_WRITES = 0,
+	TPM_WITHHOLDS,
+	TPM_CATCHES_UP, /* and a byte on TPM_FD_PROBLEM; remus-tpm then stores, and sets TPM_WRITES */
+};
+
 enum tpm_fd {
 	TPM_FD_QEMU = 3, /* stream socket: the control channel of QEMU's TPM back end */
 	/* SOCK_SEQPACKET: a text with its NUL whenever it changes, and before the reply to QEMU that
 	 * it explains: why the TPM does not work; "": it works again. */
 	TPM_FD_PROBLEM,
 	/* The rest lets a successor take the place of a killed remus-tpm.  remusd 0.2.0 does not pass
-	 * them.  A memfd, empty at first: the TPM's state.  Its first uint32_t is not 0 while no
-	 * request and no disk write is under way; only then can a successor go on. */
+	 * them.  A memfd, empty at first: the TPM's state.  Its first uint32_t is TPM_LAYOUT while a
+	 * successor could go on, and else 0.  The second is an enum tpm_writes. */
 	TPM_FD_MEMORY,
 	/* A pair of SOCK_SEQPACKET, whose one message holds the data channel that QEMU has sent. */
 	TPM_FD_LOCKER_IN,

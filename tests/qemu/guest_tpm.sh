@@ -40,15 +40,14 @@ refuses() { # PATTERN NODE COMMAND [ARG...]
 
 helper() { pgrep -o -P "${pid[$1]}" -f 'remus-tpm [0-9]+ .*nbd'; }
 engine() { local p; p=$(helper "$1") && pgrep -P "$p" -x swtpm; }
-# Kills remus-tpm if it is in that state now.  The first word of its memory file tells (tpm_wire.h).
-kill_helper() { # NODE rests|works
-	local p state=works
-	p=$(helper "$1")
-	kill -STOP "$p"
-	eventually "remus-tpm stops" grep -q '^State:.T' "/proc/$p/status"
-	[ "$(od -An -tu4 -N 4 "/proc/$p/fd/5")" -eq 0 ] || state=rests
-	[ $state = "$2" ] || { kill -CONT "$p"; return 1; }
-	kill -KILL "$p"
+kill_helper() { # NODE [CALL]: at once, or as it enters that system call
+	local p
+	p=$(helper "$1") || return
+	if [ $# -eq 1 ]; then
+		kill -KILL "$p"
+	else
+		strace -qq -o /dev/null -p "$p" -e "inject=$2:signal=KILL"
+	fi
 	eventually "remus-tpm is reaped" test ! -e "/proc/$p"
 }
 has_ended() { ! grep -qs '^State:.[^Z]' "/proc/$1/status"; }
@@ -168,7 +167,7 @@ eventually "it is logged" grep -q "the TPM works again" "$dir/a.log"
 
 echo "- the backup replaces a remus-tpm that was killed"
 old=$(helper b)
-eventually "it is killed" kill_helper b rests
+eventually "it is killed" kill_helper b
 replaced() { [ "$(helper b)" != "$old" ] && engine b >/dev/null; }
 eventually "b has a new one" replaced
 wait_for a state protected
@@ -179,13 +178,22 @@ eventually "it is logged" grep -q "remus-tpm was stopped" "$dir/a.log"
 intact a
 wait_for a state protected
 
-echo "- the primary replaces a remus-tpm that was killed between two requests"
-for _ in 1 2; do
-	eventually "it is killed" kill_helper a rests
+echo "- the primary replaces a remus-tpm that was killed at any step of a request"
+for call in poll lseek sendto{,:when=4,:when=7} recvfrom:when=2 sendfile{,:when=2,:when=3}; do
+	eventually "it is killed" kill_helper a "$call"
 	intact a
 done
 must a checkpoint
 [ "$(value a sandbox)" = on ] || fail "$(value a sandbox_reason)"
+
+echo "- a move, and back: the TPM is loaded before the old QEMU ends"
+for n in a:b b:a; do
+	: >"$dir/${n#*:}.log"
+	must "${n%:*}" move
+	wait_for "${n#*:}" state protected
+	intact "${n#*:}"
+	[[ $(<"$dir/${n#*:}.log") == *"the guest was stopped "[0-9]*"-> activating"* ]] || fail "it was loaded afterwards"
+done
 
 echo "- keep"
 must a keep
@@ -233,13 +241,6 @@ counts_without_remusd "backend-uri=file://$dir/snapshot"
 if [ -n "${TPM_SLOW:-}" ]; then
 	starts b
 	protects a b
-	echo "- a move, and back"
-	must a move
-	wait_for b state protected
-	intact b
-	must b move
-	wait_for a state protected
-
 	echo "- swtpm hangs"
 	kill -STOP "$(engine a)"
 	intact a
@@ -270,17 +271,6 @@ if [ -n "${TPM_SLOW:-}" ]; then
 	eventually "it is logged" grep -q "cannot write its disk" "$dir/b.log"
 	kill -CONT "$store"
 	intact b
-
-	echo "- the guest outlives a remus-tpm that is killed within a request"
-	swtpm_is a "$WORKING"
-	starts a
-	protects b a
-	eventually "it is killed" kill_helper b works
-	eventually "it is logged" grep -q "remus-tpm was killed by signal 9" "$dir/b.log"
-	failed() { [ "$(peek b $ERROR)" -ne 0 ]; }
-	eventually "the guest gets an error" failed
-	wait_for b unfit "b: the TPM does not work: remus-tpm was killed*"
-	eventually "b runs alone" run b alone --peer-is-dead
 fi
 finish
 

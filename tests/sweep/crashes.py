@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """remusd is killed at a site, alone or together with its peer's.  The same guest must serve again."""
+import contextlib
 import os
 
 import faults
@@ -19,15 +20,23 @@ class Crash(faults.Fault):
     def __init__(self, pair, node, site, kind):
         super().__init__(pair, node, site, "crash")
         self.victims = pair.nodes if kind == "crash-both" else [node]
+        self.orphans = []
 
     def strike(self):
         for node in self.victims:
             if node.remusd:
                 self.pair.note(f"{node.name}: remusd is killed")
+                self.orphans += node.descendants()
                 node.remusd.kill()
                 node.remusd = None
         self.end()
         raise Crashed()
+
+
+def is_reaped(pid):
+    with contextlib.suppress(ChildProcessError):
+        os.waitpid(pid, os.WNOHANG)
+    return not os.path.exists(f"/proc/{pid}")
 
 
 def has_restored(pair, node):
@@ -53,10 +62,12 @@ def find_guest(pair, operation):
 
 
 def recover(pair, operation):
-    pair.fault = None
+    orphans, pair.fault = pair.fault.orphans, None
     pair.spent = operation in CHANGES
     for node in pair.nodes:
         pair.wait("the preserved state is restored", lambda: has_restored(pair, node))
+    for pid in orphans:
+        pair.wait("the crashed remusd's processes end", lambda: is_reaped(pid))
     if operation == "shutdown":
         operations.shut_down(pair)
     if operation == "shutdown" or (operation == "boot" and pair.has(pair.primary, role="backup")):

@@ -27,7 +27,8 @@ static const char *failover(bool by_witnesses, const json_t *status)
 		return "no: it needs Pacemaker";
 	if (v.witnesses != SEEN_REACHED)
 		return "no: no majority of the witnesses responds";
-	if (v.unfit || !v.link_up || (v.state != SEEN_PROTECTED && v.state != SEEN_STANDBY))
+	if (v.unfit || json_is_true(json_object_get(status, "untried")) || !v.link_up ||
+	    (v.state != SEEN_PROTECTED && v.state != SEEN_STANDBY))
 		return "no: the VM is not protected";
 	return "yes: the witnesses decide it without Pacemaker";
 }

@@ -33,6 +33,7 @@
 #include "unix_connect.h"
 #include "util.h"
 
+#define TPM_LOOK_NS (NS_PER_MS / 2)
 #define DELAY_MS_MIN 250
 #define DELAY_MS_MAX 10000
 /* An emulator that lived so long did not fail at once. */
@@ -376,15 +377,15 @@ static void forget_wanted(struct driver *d)
 static bool must_be_replaced(struct driver *d, const struct qemu_tail *t)
 {
 	return strcmp(t->machine, d->guest.machine) != 0 || qemu_needs_other_cpu(d) ||
-	       qemu_needs_other_devices(d) || qemu_needs_other_extras(d);
+	       qemu_needs_other_devices(d) || qemu_needs_other_extras(d) ||
+	       qemu_tpm_lost(d->qemu.tpm);
 }
 
-/* A TPM writes to its disk as it loads, which a backup's store does not allow. */
 enum driver_load qemu_load_ahead(struct driver *d, const void *device_state, size_t bytes)
 {
 	struct qemu_tail t;
 
-	if (d->state == QEMU_BARE || d->qemu.tpm != NULL || d->standby.unfit[0] != '\0')
+	if (d->state == QEMU_BARE || d->standby.unfit[0] != '\0')
 		return DRIVER_LOAD_OVER;
 	if (d->state != QEMU_STANDBY || d->qemu.dying)
 		return DRIVER_LOAD_WAITS;
@@ -395,6 +396,8 @@ enum driver_load qemu_load_ahead(struct driver *d, const void *device_state, siz
 		replace(d, &t);
 		return DRIVER_LOAD_WAITS;
 	}
+	if (!qemu_tpm_withhold(d->qemu.tpm))
+		return DRIVER_LOAD_OVER;
 	if (qemu_stream_make(&d->standby.wanted, &d->standby.wanted_bytes, device_state, bytes,
 			     d->standby.firmware, d->standby.firmware_bytes) < 0) {
 		qemu_give_up(d, "the device state cannot be handed to QEMU");
@@ -461,8 +464,19 @@ static void on_let_go(void *ctx, int rc, __attribute__((unused)) const json_t *v
 	}
 }
 
+static void let_go_again(void *data)
+{
+	let_go(data);
+}
+
 static void let_go(struct driver *d)
 {
+	if (!qemu_tpm_catch_up(d->qemu.tpm)) {
+		if (loop_timer_set(&d->qemu.timer, d->loop, QB_LOOP_HIGH, TPM_LOOK_NS, d,
+				   let_go_again) < 0)
+			qemu_give_up(d, "no timer can be set");
+		return;
+	}
 	d->guest.self_contained = !qemu_images_any(&d->qemu.images, QEMU_IMAGE_LINKED);
 	qemu_make_tail(d);
 	qemu_note_guest(d);

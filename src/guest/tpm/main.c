@@ -12,6 +12,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -39,7 +40,9 @@ struct server {
 
 static int reply(struct server *s, const uint32_t *words, size_t n)
 {
-	return swtpm_write_words(TPM_FD_QEMU, words, n, &s->qemu);
+	for (size_t i = 0; i < n; i++)
+		tpm_reply_add(s->chip.memory, &(uint32_t){ htobe32(words[i]) }, sizeof(*words));
+	return 0;
 }
 
 static int reply_result(struct server *s, bool ok)
@@ -62,7 +65,8 @@ static int get_blob(struct server *s, const uint32_t *args)
 	if (blob == NULL || blob->bytes == 0)
 		return reply(s, (uint32_t[]){ SWTPM_NO_BLOB, 0, 0, 0 }, 4);
 	rc = reply(s, (uint32_t[]){ 0, 0, blob->bytes, blob->bytes }, 4);
-	return rc < 0 ? rc : timed_write(TPM_FD_QEMU, blob->data, blob->bytes, &s->qemu);
+	tpm_reply_add(s->chip.memory, blob->data, blob->bytes);
+	return rc;
 }
 
 static int set_blob(struct server *s, const uint32_t *args)
@@ -139,53 +143,98 @@ static int read_command(struct server *s, uint32_t *command)
 	return s->replaceable ? jailed_send(TPM_FD_LOCKER_IN, "", 1, &fd, 1) : 0;
 }
 
-static int on_request(struct server *s)
+/* It brings a descriptor or a blob, and comes only before the guest runs.  No successor can repeat it. */
+static int on_setup_request(struct server *s)
 {
 	uint32_t command = 0, args[SWTPM_WORDS_MAX] = { 0 };
-	int rc = read_command(s, &command);
+	int rc = tpm_reply_begin(s->chip.memory, TPM_CONTROL, 0);
+
+	s->chip.memory->layout = 0;
+	if (rc == 0)
+		rc = read_command(s, &command);
 
 	if (rc == 0)
 		rc = swtpm_read_words(TPM_FD_QEMU, args, argument_words(command), &s->qemu);
 	return rc < 0 ? rc : answer(s, command, args);
 }
 
+static int on_request(struct server *s)
+{
+	uint32_t words[1 + SWTPM_WORDS_MAX] = { 0 };
+	ssize_t n = recv(TPM_FD_QEMU, words, sizeof(words), MSG_PEEK);
+	size_t bytes;
+	int rc;
+
+	for (size_t i = 0; i < ARRAY_LEN(words); i++)
+		words[i] = be32toh(words[i]);
+	bytes = (1 + argument_words(words[0])) * sizeof(*words);
+	if (n < (ssize_t)bytes || words[0] == SWTPM_SET_BLOB || words[0] == SWTPM_SET_DATA_FD)
+		return on_setup_request(s);
+	rc = tpm_reply_begin(s->chip.memory, TPM_CONTROL, bytes);
+	return rc < 0 ? rc : answer(s, words[0], words + 1);
+}
+
 /* The size in the header is the guest's.  QEMU writes what the guest gave it in one piece. */
 static int on_tpm_command(struct server *s)
 {
 	struct tpm_message command, response;
-	ssize_t n = recv(s->data_fd, command.data, sizeof(command.data), 0);
+	ssize_t n = recv(s->data_fd, command.data, sizeof(command.data), MSG_PEEK);
+	int rc = n <= 0 ? -EPIPE : tpm_reply_begin(s->chip.memory, TPM_DATA, (size_t)n);
 
-	if (n <= 0)
-		return -EPIPE;
+	if (rc < 0)
+		return rc;
 	command.bytes = (uint32_t)n;
 	tpm_chip_execute(&s->chip, &command, &response);
-	return timed_write(s->data_fd, response.data, response.bytes, &s->qemu);
+	tpm_reply_add(s->chip.memory, response.data, response.bytes);
+	return 0;
+}
+
+static int deliver(struct server *s)
+{
+	return tpm_reply_deliver(s->chip.memory,
+				 s->chip.memory->channel == TPM_DATA ? s->data_fd : TPM_FD_QEMU);
+}
+
+static int exchange(struct server *s, int (*execute)(struct server *s))
+{
+	int rc = execute(s);
+
+	if (rc < 0)
+		return rc;
+	tpm_chip_publish(&s->chip, TPM_ANSWERED);
+	return deliver(s);
 }
 
 /* A request that has waited for a check comes before the next one. */
 static int serve(struct server *s)
 {
 	uint64_t checked_ns = now_mono_ns();
-	int rc = 0;
+	int rc = deliver(s), remusd = TPM_FD_PROBLEM;
+	char byte;
 
 	while (rc == 0) {
-		struct pollfd p[] = { { TPM_FD_QEMU, POLLIN, 0 }, { s->data_fd, POLLIN, 0 } };
+		struct pollfd p[] = { { TPM_FD_QEMU, POLLIN, 0 },
+				      { s->data_fd, POLLIN, 0 },
+				      { remusd, POLLIN, 0 } };
 
-		tpm_chip_rest(&s->chip);
+		tpm_chip_publish(&s->chip, TPM_IDLE);
+		tpm_chip_catch_up(&s->chip);
 		if (poll(p, ARRAY_LEN(p), CHECK_EVERY_MS) < 0 && errno != EINTR)
 			return -errno;
-		tpm_chip_wake(&s->chip);
+		if (p[2].revents != 0 && recv(remusd, &byte, 1, MSG_DONTWAIT) <= 0)
+			remusd = -1; /* it has crashed */
 		s->qemu.ms = INT_MAX;
 		if (p[0].revents != 0) {
-			rc = on_request(s);
+			rc = exchange(s, on_request);
 		} else if (p[1].revents != 0) {
-			rc = on_tpm_command(s);
+			rc = exchange(s, on_tpm_command);
 			checked_ns = now_mono_ns();
 		}
 		if (rc == 0 && now_mono_ns() - checked_ns >= CHECK_EVERY_MS * NS_PER_MS) {
 			tpm_chip_check(&s->chip);
 			checked_ns = now_mono_ns();
 		}
+		s->chip.memory->successors = 0;
 	}
 	return rc;
 }
@@ -222,7 +271,9 @@ static int open_chip(struct server *s, const char *socket, const char *export)
 				 1, NULL);
 	if (n < 0 && n != -EAGAIN)
 		return (int)n;
-	return tpm_chip_open(&s->chip, s->replaceable ? TPM_FD_MEMORY : -1, socket, export);
+	if (!s->replaceable && memfd_create("remus-tpm", MFD_CLOEXEC) != TPM_FD_MEMORY)
+		return -EBADF;
+	return tpm_chip_open(&s->chip, socket, export);
 }
 
 int main(int argc, char **argv)

@@ -22,22 +22,11 @@
 #define RC_COMMAND_SIZE 0x142
 #define RC_RETRY 0x922
 
-/* An upgrade may bring a successor of another build: a new layout needs a new number. */
-#define MEMORY_RESTS 1u
-
-struct tpm_memory {
-	_Atomic uint32_t rests;
-	bool second, on, disk_is_current;
-	uint8_t locality;
-	char problem[TPM_PROBLEM_BYTES];
-	struct tpm_state states[2];
-};
-
 static void report(struct tpm_chip *t, const char *problem)
 {
-	if (strcmp(problem, t->problem) != 0 &&
+	if (strcmp(problem, t->memory->problem) != 0 &&
 	    send(TPM_FD_PROBLEM, problem, strlen(problem) + 1, MSG_DONTWAIT | MSG_NOSIGNAL) > 0)
-		snprintf(t->problem, sizeof(t->problem), "%s", problem);
+		snprintf(t->memory->problem, TPM_PROBLEM_BYTES, "%s", problem);
 }
 
 /* Reports an error of swtpm's, and returns `rc`. */
@@ -63,13 +52,14 @@ static int commit(struct tpm_chip *t, struct time_budget *b)
 	struct tpm_state *next = t->next;
 	char why[TPM_PROBLEM_BYTES];
 	int rc = checked(t, swtpm_save(&t->swtpm, next, b));
+	bool withholds = t->memory->writes == TPM_WITHHOLDS;
 
 	if (rc < 0)
 		return rc;
-	if (t->disk.socket != NULL &&
+	if (t->disk.socket != NULL && !withholds &&
 	    (!t->disk_is_current || !same_blob(&next->stored, &t->state->stored)))
 		rc = tpm_disk_store(&t->disk, &next->stored, b, why, sizeof(why));
-	t->disk_is_current = rc == 0;
+	t->disk_is_current = rc == 0 && !withholds;
 	if (rc < 0) {
 		swtpm_stop(&t->swtpm);
 		report(t, why);
@@ -90,6 +80,7 @@ static int revive(struct tpm_chip *t, struct time_budget *b)
 		rc = checked(t, swtpm_power_on(&t->swtpm, t->state, b));
 		if (rc == 0)
 			rc = commit(t, b);
+		tpm_chip_publish(t, TPM_IDLE); /* the next commit overwrites the former state */
 	}
 	if (rc == 0)
 		report(t, "");
@@ -104,58 +95,42 @@ static int revive_twice(struct tpm_chip *t, struct time_budget *b)
 	return rc < 0 && b->ms > 0 ? revive(t, b) : rc;
 }
 
-void tpm_chip_rest(struct tpm_chip *t)
+void tpm_chip_publish(struct tpm_chip *t, enum tpm_phase phase)
 {
 	struct tpm_memory *m = t->memory;
 
-	if (t->disk.reply_due) /* that write could land after a successor's */
+	m->position = (struct tpm_position){ t->state == &m->states[1], t->on, t->locality,
+					     (uint8_t)phase };
+	/* A write that hangs could land after a successor's. */
+	m->layout = t->disk.reply_due ? 0 : TPM_LAYOUT;
+}
+
+void tpm_chip_catch_up(struct tpm_chip *t)
+{
+	struct time_budget b = { COMMAND_MS };
+
+	if (t->memory->writes != TPM_CATCHES_UP)
 		return;
-	m->second = t->state == &m->states[1];
-	m->on = t->on;
-	m->disk_is_current = t->disk_is_current;
-	m->locality = t->locality;
-	memcpy(m->problem, t->problem, sizeof(m->problem));
-	atomic_store(&m->rests, MEMORY_RESTS);
+	if (t->on && (!t->swtpm.powered || commit(t, &b) < 0))
+		(void)revive(t, &b);
+	tpm_chip_publish(t, TPM_IDLE);
+	t->memory->writes = TPM_WRITES;
 }
 
-void tpm_chip_wake(struct tpm_chip *t)
+int tpm_chip_open(struct tpm_chip *t, const char *socket, const char *export)
 {
-	atomic_store(&t->memory->rests, 0);
-}
-
-/* 1: it is a predecessor's; 0: it is new, and zero; -errno. */
-static int map_memory(struct tpm_memory **out, int fd)
-{
-	struct stat st = { .st_size = 0 };
-
-	if (fd >= 0 &&
-	    (fstat(fd, &st) < 0 || (st.st_size == 0 && ftruncate(fd, sizeof(**out)) < 0)))
-		return -errno;
-	if (st.st_size != 0 && st.st_size != sizeof(**out))
-		return -ENOTRECOVERABLE;
-	*out = mmap(NULL, sizeof(**out), PROT_READ | PROT_WRITE,
-		    fd >= 0 ? MAP_SHARED : MAP_PRIVATE | MAP_ANONYMOUS, fd, 0);
-	if (*out == MAP_FAILED)
-		return -errno;
-	if (st.st_size == 0)
-		return 0;
-	return atomic_load(&(*out)->rests) == MEMORY_RESTS ? 1 : -ENOTRECOVERABLE;
-}
-
-int tpm_chip_open(struct tpm_chip *t, int memory, const char *socket, const char *export)
-{
-	struct tpm_memory *m = MAP_FAILED;
-	int rc = map_memory(&m, memory);
+	struct tpm_memory *m;
+	struct tpm_position p;
+	int rc = tpm_memory_map(&m);
 
 	if (rc < 0)
 		return rc;
+	p = m->position;
 	*t = (struct tpm_chip){ .memory = m,
-				.state = &m->states[m->second],
-				.next = &m->states[!m->second],
-				.on = m->on,
-				.disk_is_current = m->disk_is_current,
-				.locality = m->locality };
-	memcpy(t->problem, m->problem, sizeof(t->problem));
+				.state = &m->states[p.second],
+				.next = &m->states[!p.second],
+				.on = p.on,
+				.locality = p.locality };
 	t->disk = (struct tpm_disk){ .socket = socket, .export = export, .fd = -1 };
 	if (rc == 0) /* a successor must not keep QEMU waiting: its next command or check does it */
 		(void)revive(t, &(struct time_budget){ START_MS });

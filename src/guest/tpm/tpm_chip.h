@@ -18,29 +18,29 @@
 
 #include "swtpm.h"
 #include "tpm_disk.h"
+#include "tpm_memory.h"
 #include "tpm_wire.h"
-
-struct tpm_memory;
 
 struct tpm_chip {
 	struct tpm_state *state; /* never NULL */
 	struct tpm_disk disk;	 /* no socket: a trial */
 	uint8_t locality;
 	bool on;
-	/* private */
 	struct tpm_memory *memory;
+
+	/* private */
 	struct tpm_state *next;
 	struct swtpm swtpm;
 	bool disk_is_current;
-	char problem[TPM_PROBLEM_BYTES];
 };
 
-/* Once for each process.  `memory` is TPM_FD_MEMORY, or -1.  The TPM is the predecessor's, if that
+/* Once for each process.  The TPM is the predecessor's, if that
  * has one; else a swtpm is started, and waits.  0; -ENOTRECOVERABLE; another -errno. */
-int tpm_chip_open(struct tpm_chip *t, int memory, const char *socket, const char *export);
-/* Between these two the process takes nothing from QEMU, and a successor can replace it. */
-void tpm_chip_rest(struct tpm_chip *t);
-void tpm_chip_wake(struct tpm_chip *t);
+int tpm_chip_open(struct tpm_chip *t, const char *socket, const char *export);
+/* A successor goes on with the TPM as it is now, in that phase. */
+void tpm_chip_publish(struct tpm_chip *t, enum tpm_phase phase);
+/* Obeys TPM_CATCHES_UP.  After a failure, which is reported, the next check or command stores. */
+void tpm_chip_catch_up(struct tpm_chip *t);
 /* A boot or a reset; with `resume` the caller has filled in t->state.  False: the guest must not
  * begin to run.  One that runs already is never refused (S10). */
 bool tpm_chip_power_on(struct tpm_chip *t, bool resume);

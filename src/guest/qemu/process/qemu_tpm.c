@@ -31,6 +31,7 @@ struct qemu_tpm {
 	int fd[TPM_FD_END]; /* what each remus-tpm gets; -1: none, or it is lost */
 	char user[16], socket[PATH_MAX], export[16]; /* its arguments; a trial has no socket */
 	bool lost;
+	enum tpm_writes writes; /* as last ordered */
 	char log[PATH_MAX];
 	char problem[TPM_PROBLEM_BYTES + 32];
 };
@@ -139,6 +140,38 @@ bool qemu_tpm_lost(const struct qemu_tpm *t)
 	return t != NULL && t->lost;
 }
 
+static bool has_word(const struct qemu_tpm *t, off_t offset, uint32_t value)
+{
+	uint32_t word;
+
+	return pread(t->fd[TPM_FD_MEMORY], &word, sizeof(word), offset) == sizeof(word) &&
+	       word == value;
+}
+
+static bool set_writes(struct qemu_tpm *t, uint32_t writes)
+{
+	if (pwrite(t->fd[TPM_FD_MEMORY], &writes, sizeof(writes), TPM_WRITES_OFFSET) !=
+	    sizeof(writes))
+		return false;
+	t->writes = (enum tpm_writes)writes;
+	return true;
+}
+
+bool qemu_tpm_withhold(struct qemu_tpm *t)
+{
+	return t == NULL || (has_word(t, 0, TPM_LAYOUT) && set_writes(t, TPM_WITHHOLDS));
+}
+
+bool qemu_tpm_catch_up(struct qemu_tpm *t)
+{
+	if (t == NULL || t->lost || t->writes == TPM_WRITES)
+		return true;
+	if (t->writes == TPM_WITHHOLDS && set_writes(t, TPM_CATCHES_UP))
+		(void)send(t->problem_fd, "", 1,
+			   MSG_DONTWAIT | MSG_NOSIGNAL); /* else it looks within a second */
+	return has_word(t, TPM_WRITES_OFFSET, TPM_WRITES);
+}
+
 void qemu_tpm_inspect(const struct qemu_tpm *t)
 {
 	if (t == NULL)
@@ -149,8 +182,7 @@ void qemu_tpm_inspect(const struct qemu_tpm *t)
 
 static void watch(struct qemu_tpm *t);
 
-/* QEMU waits for remus-tpm in each checkpoint and in a takeover.  It cannot be replaced in the
- * middle of a request, so it is continued. */
+/* QEMU waits for remus-tpm in each checkpoint and in a takeover, so a stopped one is continued. */
 static void on_watch(void *data)
 {
 	struct qemu_tpm *t = data;

@@ -23,10 +23,14 @@ void qemu_tpm_words(struct qemu_words *w, const struct qemu_start *s);
  * *out is NULL and *qemu_fd is -1.  0, or -errno with a line. */
 int qemu_tpm_start(struct qemu_tpm **out, qb_loop_t *loop, const struct qemu_start *s, int *qemu_fd,
 		   char *err, size_t err_bytes);
-/* The next four allow NULL.  Why the TPM does not work; "": it does.  Logs each change. */
+/* The rest allows NULL.  Why the TPM does not work; "": it does.  Logs each change. */
 const char *qemu_tpm_problem(struct qemu_tpm *t);
 /* remus-tpm has exited without a successor, and this QEMU will never have a TPM again. */
 bool qemu_tpm_lost(const struct qemu_tpm *t);
+/* QEMU is to load a state while the store is a backup's.  False: this remus-tpm would write to it. */
+bool qemu_tpm_withhold(struct qemu_tpm *t);
+/* The store has taken over.  False: remus-tpm is storing what it has withheld; ask again. */
+bool qemu_tpm_catch_up(struct qemu_tpm *t);
 /* For sandbox.h, once the guest's QEMU has started. */
 void qemu_tpm_inspect(const struct qemu_tpm *t);
 void qemu_tpm_free(struct qemu_tpm *t);
