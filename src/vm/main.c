@@ -163,7 +163,7 @@ static int take_lock(int fd, const char *name)
 	for (unsigned int looks = 1; owner_lock_is_orphaned(fd); looks++) {
 		if (looks == KEEPER_LOOKS_QUIET)
 			qb_log(LOG_WARNING, "%s: waiting for " KEEPER_NAME ", which preserves what the "
-			       "crashed remusd had", name);
+			       "crashed remusd had; a SIGKILL for it would discard that", name);
 		usleep(KEEPER_LOOK_US);
 	}
 	return owner_lock_take(fd, KEEPER_EXIT_MS);

@@ -27,7 +27,7 @@ static void on_suspended(void *ctx, int rc, const char *why)
 
 	driver_is(&vm->env, rc == 0 ? ENV_STOPPED : ENV_RUNNING);
 	if (vm_is_primary(vm)) /* this pause closes an epoch */
-		epoch_note_guest(primary_epoch(vm->primary) + 1, true);
+		epoch_note_guest(primary_epoch(vm->primary) + 1, primary_wants_backup(vm->primary));
 	if (vm_is_keeping(vm))
 		vm_keep_suspended(vm, rc, why);
 	else if (vm->primary != NULL)

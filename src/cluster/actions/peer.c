@@ -177,7 +177,6 @@ bool ra_resume_kept(struct agent *a)
 	    !ra_nothing_here(a))
 		return false;
 	ra_log(a, LOG_INFO, "remusd exited for remusctl keep, or crashed: starting it again");
-	ra_remove(a, F_RESTARTING);
 	if (!start_again(a))
 		return false;
 	ra_watch_remusd(a);

@@ -158,6 +158,7 @@ bool ra_await_remusd(struct agent *a, int64_t end)
 					a->name)); /* the caller returns the code */
 			return false;
 		}
+	ra_remove(a, F_RESTARTING);
 	return true;
 }
 

@@ -14,13 +14,21 @@
 #include "kept.h"
 #include "log.h"
 #include "process_fd.h"
+#include "qemu_orphan.h"
 #include "util.h"
 
 #define LOOP_PAUSE_S 1 /* between the starts of a remusd that keeps crashing */
 
 /* The next remusd needs their locks and sockets. */
-static void end_children(const int fd[KEEPER_FDS])
+static void end_children(const int fd[KEEPER_FDS], bool kept)
 {
+	const struct copy_facts facts = { .other_as_new = kept,
+					  .other_may_run = kept,
+					  .torn = !kept };
+	const struct discard_permit permit = discard_decide(COPY_GUEST, &facts);
+
+	if (!discard_allowed(&permit, COPY_GUEST))
+		return;
 	for (int i = KEEPER_QEMU; i <= KEEPER_STORE; i++)
 		if (fd[i] >= 0)
 			pidfd_send_signal(fd[i], SIGKILL, NULL, 0);
@@ -40,6 +48,15 @@ static void announce_restart(const struct vm_config *cfg, bool follows)
 		qb_log(LOG_WARNING, "%s: %s: %s", cfg->name, path, strerror(errno));
 }
 
+/* Only a guest that has run is worth a quick restart, and only so often. */
+static bool is_looping(uint64_t lived_ms, unsigned int crashes)
+{
+	const struct qemu_note *qemu = keeper_note(NOTE_QEMU);
+
+	return crashes > CRASHES_MAX ||
+	       (lived_ms / 1000 < LOOP_PAUSE_S && qemu->memory != MEMORY_RUNS);
+}
+
 static int become_remusd(struct remusd_note *note, char **argv, int lock_fd)
 {
 	argv[0] = note->origin.program;
@@ -55,6 +72,7 @@ int crash_keeper(char **argv)
 	struct vm_config cfg = { 0 };
 	struct remusd_note *note;
 	unsigned int crashes;
+	uint64_t lived_ms;
 	int fd[KEEPER_FDS];
 	bool kept;
 
@@ -66,19 +84,19 @@ int crash_keeper(char **argv)
 	cfg.ram_dir = note->ram_dir;
 	cfg.state_dir = note->state_dir;
 	cfg.shared = note->shared;
-	crashes = now_boot_ms() - note->began_ms < CRASH_SOON_MS ? note->crashes + 1 : 1;
+	lived_ms = now_boot_ms() - note->began_ms;
+	crashes = lived_ms < CRASH_SOON_MS ? note->crashes + 1 : 1;
 	log_init(KEEPER_NAME, note->foreground, 0);
 	if (note->managed)
 		announce_restart(&cfg, true);
 	kept = crash_preserve(&cfg, fd, crashes);
-	end_children(fd);
+	end_children(fd, kept);
 	qb_log(LOG_CRIT, "%s: remusd has crashed; %s", cfg.name,
 	       kept ? "this node's copy is preserved for the next remusd" :
 		      "this node has no complete copy");
 	if (note->managed && !kept)
 		announce_restart(&cfg, false);
-	if (crashes > CRASHES_MAX ||
-	    now_boot_ms() - note->began_ms < (kept ? 0 : LOOP_PAUSE_S * 1000))
+	if (is_looping(lived_ms, crashes))
 		sleep(LOOP_PAUSE_S);
 	return note->foreground || note->managed ? EXIT_SUCCESS :
 						   become_remusd(note, argv, fd[KEEPER_LOCK]);

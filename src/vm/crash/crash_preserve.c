@@ -266,6 +266,7 @@ bool crash_preserve(const struct vm_config *cfg, const int fd[KEEPER_FDS], unsig
 	r.kept.crashes = crashes;
 	kept = kept && secure(&r, note) && insist(&r, name_memory) && insist(&r, publish);
 	kept_free(&r.kept);
-	qemu_files_free(&r.files);
+	free(r.files.state);
+	free(r.files.named);
 	return kept;
 }
