@@ -10,8 +10,11 @@
 
 #include "agent/agent_priv.h"
 #include "decide_score.h"
+#include "decide_ticket.h"
 
 #define REFUSED_S 60 /* until a failed start is tried again */
+/* A new instance has heard from its primary by then, if there is one. */
+#define UNINVITED_S 20
 
 #define LOCATION "/cib/configuration/constraints/rsc_location"
 #define BANS LOCATION "[starts-with(@id, concat($resource, '-remus-avoid-'))]"
@@ -84,14 +87,27 @@ static void retry_refusals(struct agent *a)
 		}
 }
 
-/* A node offers itself only when it is probed or stopped (ra_offer()), and a superseded primary may
- * have kept it from that. */
+/* The node whose ticket keeps this instance from a boot, or "". */
+static const char *newer_holder(struct agent *a)
+{
+	struct ticket t;
+
+	if (ra_judged(a))
+		return same(a->s.ticket_allows, "no") ? a->s.ticket_holder : "";
+	if (!same(a->seen, SEEN_EMPTY) || !same(a->told.score, SCORE_NEVER) || !ra_is_of_many(a) ||
+	    a->ops->age_s(a->ctx, ra_path(a, F_EFFECTIVE)) < UNINVITED_S ||
+	    !ra_cluster_ticket(a, &t) || !decide_is_behind(a->self, &a->s.ticket, &t))
+		return "";
+	return pool_copy(a->pool, t.holder);
+}
+
+/* A node offers itself only when it is probed or stopped (ra_offer()).  A superseded primary may have
+ * kept it from that, or a peer that was stopped in the same moment. */
 static void invite_holder(struct agent *a)
 {
-	const char *holder = a->s.ticket_holder;
+	const char *holder = runs_guest(a) ? "" : newer_holder(a);
 
-	if (runs_guest(a) || !same(a->s.ticket_allows, "no") || holder[0] == '\0' ||
-	    ra_has_primary(a) || !ra_has_stopped(a, holder) ||
+	if (holder[0] == '\0' || ra_has_primary(a) || !ra_has_stopped(a, holder) ||
 	    ra_cib_has(
 		    a,
 		    "/cib/status/node_state[@uname=$node]//nvpair[@name=concat('master-', $resource)][@value > 0]",
