@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * fault_preload.c - preloaded into remusd by the sweep: it records call sites, makes one of them
- * fail, and sets the clock forward.  faults.py drives it through the file that SWEEP_CONTROL names.
+ * fail or wait, and sets the clock forward.  faults.py drives it through the file that SWEEP_CONTROL
+ * names.
  *
  * A site is a function of the C library with the innermost FRAMES return addresses that lie in
  * remusd, so calls that a library makes for remusd count too.  No call fails in remusd's children.
@@ -14,12 +15,14 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <link.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -29,15 +32,23 @@
 #include <unwind.h>
 
 #define FRAMES 3
+#define FILE_FRAMES 18
 #define SITES 4096
 #define TIMERS 256
 #define NS_PER_S 1000000000
 
-enum mode { OFF, RECORD, FAIL_ONCE, FAIL_ON, HALT };
+enum mode { OFF, RECORD, FAIL_ONCE, FAIL_ON, HALT, DELAY };
 
 struct site {
 	char call[20];
 	uint32_t frame[FRAMES];
+};
+
+/* A call that may wait for a disk or a network. */
+struct file_site {
+	char call[20];
+	uint32_t on_loop;
+	uint32_t frame[FILE_FRAMES];
 };
 
 /* The layout is also in faults.py. */
@@ -49,13 +60,17 @@ struct control {
 	struct site target, crash;
 	_Atomic uint64_t sites;
 	struct site site[SITES];
+	_Atomic uint64_t file_sites;
+	struct file_site file_site[SITES];
 };
 
 static struct control *control;
+static const char *run_dir, *ram_dir;
 static bool in_remusd;
 static uintptr_t image_begin, image_end;
 static uint64_t timer_due_ns[TIMERS]; /* by descriptor, on the advanced clock; 0: none */
 static __thread bool busy __attribute__((tls_model("initial-exec")));
+static __thread bool on_loop __attribute__((tls_model("initial-exec")));
 
 #define NEXT(name)                                                   \
 	({                                                           \
@@ -67,18 +82,25 @@ static __thread bool busy __attribute__((tls_model("initial-exec")));
 
 /* ---- sites ---- */
 
+struct frames {
+	uint32_t *next, *end;
+};
+
 static _Unwind_Reason_Code add_frame(struct _Unwind_Context *context, void *data)
 {
 	uintptr_t at = _Unwind_GetIP(context);
-	uint32_t *frame = data;
-	int n = 0;
+	struct frames *f = data;
 
-	if (at < image_begin || at >= image_end)
-		return _URC_NO_REASON;
-	while (frame[n] != 0)
-		n++;
-	frame[n] = (uint32_t)(at - image_begin);
-	return n + 1 < FRAMES ? _URC_NO_REASON : _URC_END_OF_STACK;
+	if (at >= image_begin && at < image_end)
+		*f->next++ = (uint32_t)(at - image_begin);
+	return f->next < f->end ? _URC_NO_REASON : _URC_END_OF_STACK;
+}
+
+static void unwind(struct frames f)
+{
+	busy = true;
+	_Unwind_Backtrace(add_frame, &f);
+	busy = false;
 }
 
 static struct site site_here(const char *call)
@@ -86,9 +108,7 @@ static struct site site_here(const char *call)
 	struct site s = { 0 };
 
 	strncpy(s.call, call, sizeof(s.call) - 1);
-	busy = true;
-	_Unwind_Backtrace(add_frame, s.frame);
-	busy = false;
+	unwind((struct frames){ s.frame, s.frame + FRAMES });
 	return s;
 }
 
@@ -105,24 +125,109 @@ static void record(const char *call)
 		control->site[i] = s;
 }
 
-static bool fails(const char *call)
+static void record_file(const char *call)
+{
+	struct file_site s = { .on_loop = on_loop };
+	uint64_t i;
+
+	strncpy(s.call, call, sizeof(s.call) - 1);
+	unwind((struct frames){ s.frame, s.frame + FILE_FRAMES });
+	for (i = 0; i < control->file_sites && i < SITES; i++)
+		if (memcmp(&control->file_site[i], &s, sizeof(s)) == 0)
+			return;
+	if (s.frame[0] != 0 && (i = control->file_sites++) < SITES)
+		control->file_site[i] = s;
+}
+
+/* ---- which calls may wait for a file system ---- */
+
+static bool is_slow_path(const char *path)
+{
+	const char *const memory[] = { "/proc", "/sys", "/dev", "/run", "/memfd:", run_dir, ram_dir };
+
+	for (size_t i = 0; i < sizeof(memory) / sizeof(memory[0]); i++)
+		if (strncmp(path, memory[i], strlen(memory[i])) == 0)
+			return false;
+	return true;
+}
+
+/* The log is a file only in the sweep. */
+static bool is_slow_descriptor(int fd)
+{
+	char link[32], path[PATH_MAX] = "";
+
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+	return fd > STDERR_FILENO &&
+	       NEXT(readlink)((long)link, (long)path, sizeof(path) - 1, 0, 0, 0) > 0 &&
+	       path[0] == '/' && is_slow_path(path);
+}
+
+static bool is_among(const char *call, const char *calls)
+{
+	char word[32];
+
+	snprintf(word, sizeof(word), " %s ", call);
+	return strstr(calls, word) != NULL;
+}
+
+/* `a` and `b` are the call's first arguments.  points.py tells which forks are waited for. */
+static bool is_slow(const char *call, long a, long b)
+{
+	const char *second = (const char *)b;
+
+	if (is_among(call, " open fopen opendir mkostemp realpath truncate stat lstat statfs statvfs "
+			   "access readlink mkdir mknod rename unlink chmod chown lchown chdir "))
+		return is_slow_path((const char *)a);
+	if (is_among(call, " symlink inotify_add_watch posix_spawn posix_spawnp "))
+		return is_slow_path(second);
+	if (is_among(call, " openat statx readlinkat linkat renameat renameat2 unlinkat "))
+		return second[0] == '/' || (int)a == AT_FDCWD ? is_slow_path(second) :
+								is_slow_descriptor((int)a);
+	if (is_among(call, " read pread write writev pwrite pwritev lseek fsync fdatasync fallocate "
+			   "sync_file_range posix_fallocate ftruncate fstat fstatfs fgetxattr flock "
+			   "ioctl "))
+		return is_slow_descriptor((int)a);
+	return strcmp(call, "fork") == 0;
+}
+
+void qb_loop_run(void *loop);
+void qb_loop_run(void *loop)
+{
+	on_loop = true;
+	NEXT(qb_loop_run)((long)loop, 0, 0, 0, 0, 0);
+	on_loop = false;
+}
+
+/* ---- faults ---- */
+
+/* Before and after its loop, the first thread may wait. */
+static bool may_be_delayed(const char *call, long a, long b)
+{
+	return is_slow(call, a, b) && (on_loop || gettid() != getpid());
+}
+
+static bool fails(const char *call, long a, long b)
 {
 	uint64_t mode = in_remusd && !busy ? control->mode : OFF;
 	struct site s;
 
 	if (mode == RECORD)
 		record(call);
+	if (mode == RECORD && may_be_delayed(call, a, b))
+		record_file(call);
 	if (mode <= RECORD || strcmp(call, control->target.call) != 0)
 		return false;
 	if (control->reached)
 		return mode == FAIL_ON;
+	if (mode == DELAY && !may_be_delayed(call, a, b))
+		return false;
 	s = site_here(call);
 	if (memcmp(&s, &control->target, sizeof(s)) != 0)
 		return false;
 	control->reached = 1;
-	while (control->mode == HALT)
+	while (control->mode >= HALT)
 		usleep(1000);
-	return mode != HALT;
+	return mode < HALT;
 }
 
 /* ---- calls ---- */
@@ -131,7 +236,7 @@ static bool fails(const char *call)
 	long wrap_##name(long a, long b, long c, long d, long e, long f) __asm__(#name); \
 	long wrap_##name(long a, long b, long c, long d, long e, long f)                 \
 	{                                                                                \
-		if (!(condition) || !fails(call))                                        \
+		if (!(condition) || !fails(call, a, b))                                  \
 			return NEXT(name)(a, b, c, d, e, f);                             \
 		errno = error;                                                           \
 		return result;                                                           \
@@ -291,7 +396,9 @@ __attribute__((constructor)) static void begin(void)
 		return;
 	fd = open(path, O_RDWR | O_CLOEXEC);
 	map = mmap(NULL, sizeof(*control), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-	if (map == MAP_FAILED)
+	run_dir = getenv("SWEEP_RUN_DIR");
+	ram_dir = getenv("SWEEP_RAM_DIR");
+	if (map == MAP_FAILED || run_dir == NULL || ram_dir == NULL)
 		abort();
 	close(fd);
 	control = map;

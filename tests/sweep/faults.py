@@ -6,10 +6,13 @@ import signal
 import struct
 import time
 
-OFF, RECORD, FAIL_ONCE, FAIL_ON, HALT = range(5)
+OFF, RECORD, FAIL_ONCE, FAIL_ON, HALT, DELAY = range(6)
 SITE = struct.Struct("20s3I")
 AHEAD, SEEN, MODE, REACHED, TARGET, CRASH, COUNT, SITES = 0, 8, 16, 24, 32, 64, 96, 104
 SITES_MAX = 4096
+FILE_SITE = struct.Struct("20s19I")
+FILE_COUNT = SITES + SITES_MAX * SITE.size
+FILE_SITES = FILE_COUNT + 8
 
 # Process names, as in /proc/PID/comm.
 HELPERS = {"nbdkit": "store", "remusd-peer": "peer", "remusd-tls": "tls", "remusd-pages": "pages",
@@ -28,7 +31,7 @@ class Control:
 
     def __init__(self, path):
         with open(path, "w+b") as f:
-            f.truncate(SITES + SITES_MAX * SITE.size)
+            f.truncate(FILE_SITES + SITES_MAX * FILE_SITE.size)
             self.map = mmap.mmap(f.fileno(), 0)
         self.words = memoryview(self.map).cast("Q")
 
@@ -41,7 +44,7 @@ class Control:
     def arm(self, mode, site=("", 0, 0, 0)):
         self[MODE] = OFF
         SITE.pack_into(self.map, TARGET, site[0].encode(), *site[1:])
-        self[REACHED] = self[COUNT] = 0
+        self[REACHED] = self[COUNT] = self[FILE_COUNT] = 0
         self[MODE] = mode
 
     def crash(self):
@@ -51,6 +54,13 @@ class Control:
         assert self[COUNT] < SITES_MAX
         sites = SITE.iter_unpack(self.map[SITES:SITES + self[COUNT] * SITE.size])
         return {(call.rstrip(b"\0").decode(), *frames) for call, *frames in sites if frames[0]}
+
+    def recorded_files(self):
+        """(call, whether the loop made it, frame, ...) of the calls that a file system can delay."""
+        assert self[FILE_COUNT] < SITES_MAX
+        data = self.map[FILE_SITES:FILE_SITES + self[FILE_COUNT] * FILE_SITE.size]
+        return {(call.rstrip(b"\0").decode(), *rest)
+                for call, *rest in FILE_SITE.iter_unpack(data) if rest[1]}
 
 
 class Fault:
@@ -67,7 +77,8 @@ class Fault:
         self.stopped = []
         self.jumps = list({"while": LONG, "hang": LONG, "pause": SHORT}.get(self.kind, []))
         self.jumped = 0
-        node.control.arm({"once": FAIL_ONCE, "while": FAIL_ON}.get(kind, HALT), site)
+        modes = {"once": FAIL_ONCE, "while": FAIL_ON, "delay": DELAY}
+        node.control.arm(modes.get(kind, HALT), site)
 
     @property
     def active(self):

@@ -140,7 +140,8 @@ class Node:
         self.remusd = self.spawn(
             self.pair.build.remusd, "-f", "-v", "--node", self.name,
             "-c", f"{self.pair.host}/vm1.conf", "vm1",
-            LD_PRELOAD=self.pair.build.preload, SWEEP_CONTROL=f"{self.dir}/control")
+            LD_PRELOAD=self.pair.build.preload, SWEEP_CONTROL=f"{self.dir}/control",
+            SWEEP_RUN_DIR=f"{self.pair.host}/run", SWEEP_RAM_DIR=f"{self.pair.host}/ram")
 
     def runs(self):
         """A remusd may give up while it starts, as its start can be repeated."""

@@ -40,6 +40,15 @@ def checkpoint(p):
         p.wait("remusd runs", p.has_seen_the_time)
 
 
+@operation(setups=("shared", "qemu"))
+def idle(p):
+    """For the checks that are made only once a minute.  Its only fault is the delay."""
+    yield
+    for _ in range(21):
+        p.jump(3)
+        p.wait("remusd runs", lambda: all(map(p.status, p.nodes)) and p.has_seen_the_time())
+
+
 @operation(sole=["backup"])
 def move(p):
     yield

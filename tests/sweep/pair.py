@@ -100,6 +100,7 @@ class Pair:
         self.lay_cable()
         lines = ["name = vm1", "node = a 192.0.2.1:7070", "node = b 192.0.2.2:7070",
                  f"key_file = {self.host}/key", "link_timeout = 20s", "heartbeat = 1s",
+                 "on_change = /bin/true",
                  *(f"{sub}_dir = {self.host}/{sub}" for sub in ("run", "state", "ram")),
                  f"disk = {self.disks()[0]} shared" if self.shared else
                  f"disk = {self.host}/images/disk", *self.guest.lines()]

@@ -54,13 +54,15 @@ def points(program, recordings):
     system calls count again.  A step counts once for each helper, role and kind of disk.
     With the real QEMU, remusd crashes at each system call, and together with its peer at each step.
     """
-    names = site_names(program, set().union(*(sites for sites, _ in recordings.values())))
+    names = site_names(program, set().union(*(sites for sites, *_ in recordings.values())))
     tried = set()
 
     def new(key):
         return key not in tried and not tried.add(key)
 
-    for (setup, operation, role), (_, helpers) in recordings.items():
+    for (setup, operation, role), (_, helpers, _) in recordings.items():
+        if operation == "idle":
+            continue
         again = setup in BROAD and operation in AGAIN and (setup, operation, role)
         for site in sorted(own_sites(recordings, setup, operation, role) & names.keys()):
             kinds = []
@@ -77,3 +79,16 @@ def points(program, recordings):
             for kind in kinds:
                 yield Point(f"{setup}/{operation}/{role}/{names[site]}/{kind}", setup, operation,
                             role, site, kind)
+
+
+def file_sites(program, recordings):
+    """Yields each recorded file site as a point, whether the loop calls it, and all its callers."""
+    known = functions(program, {a for *_, files in recordings.values() for site in files
+                                for a in site[2:] if a})
+    for key, (*_, files) in recordings.items():
+        for call, on_loop, *frames in sorted(files):
+            callers = [known[a][0] for a in frames if a]
+            if not any(SPARED.intersection(known[a]) for a in frames[:3] if a) and (
+                    call != "fork" or "child_run" in callers):
+                name = "/".join((*key, f"{call}@{','.join(callers[:3])}", "delay"))
+                yield Point(name, *key, (call, *frames[:3]), "delay"), on_loop, callers

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What one pair does: record an operation, or try a point."""
 import crashes
+import delays
 import faults
 from operations import OPERATIONS
 from pair import GuestKilled
@@ -11,8 +12,11 @@ def roles(pair):
 
 
 def record(pair, operation):
-    """Each role's sites and helpers.  A site that only one of two runs has depends on timing."""
-    runs = []
+    """Each role's sites, helpers and file sites.
+
+    A site that only one of two runs has depends on timing.  A file site counts all the same.
+    """
+    runs, files = [], {role: set() for role in roles(pair)}
     for _ in range(2):
         steps = OPERATIONS[operation].steps(pair)
         next(steps)
@@ -25,11 +29,13 @@ def record(pair, operation):
         runs.append({role: (node.control.recorded(),
                             (helpers[role] | {helper for _, helper in node.helpers()}) - {None})
                      for role, node in nodes.items()})
-        for node in pair.nodes:
+        for role, node in nodes.items():
+            files[role] |= node.control.recorded_files()
             node.control.arm(faults.OFF)
         next(steps, None)
         pair.settle()
-    return {role: (sites & runs[1][role][0], helpers) for role, (sites, helpers) in runs[0].items()}
+    return {role: (sites & runs[1][role][0], helpers, files[role])
+            for role, (sites, helpers) in runs[0].items()}
 
 
 def attempt(pair, point):
@@ -38,8 +44,12 @@ def attempt(pair, point):
     steps = operation.steps(pair)
     next(steps)
     resyncs, backup = pair.status(pair.primary).get("resyncs"), pair.backup
-    make = crashes.Crash if point.kind in crashes.KINDS else faults.Fault
-    fault = pair.fault = make(pair, roles(pair)[point.role], point.site, point.kind)
+    node = roles(pair)[point.role]
+    if point.kind == delays.KIND:
+        fault = pair.fault = delays.Delay(pair, node, point.site, point.operation)
+    else:
+        make = crashes.Crash if point.kind in crashes.KINDS else faults.Fault
+        fault = pair.fault = make(pair, node, point.site, point.kind)
     try:
         if next(steps, "end") == "end":
             pair.wait("protected again", pair.is_protected)
