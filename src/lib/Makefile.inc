@@ -40,6 +40,8 @@ src_libremus_a_SOURCES += \
 	src/lib/loop/curl_loop.h \
 	src/lib/loop/curl_names.c \
 	src/lib/loop/curl_names.h \
+	src/lib/loop/job.c \
+	src/lib/loop/job.h \
 	src/lib/loop/loop.c \
 	src/lib/loop/loop.h \
 	src/lib/loop/loop_soon.c \

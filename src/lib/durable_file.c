@@ -17,6 +17,7 @@
 #include <limits.h>
 #include <linux/fs.h>
 #include <linux/magic.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -28,22 +29,26 @@
 #include "util.h"
 
 /* Closed when there is no other descriptor left; one at a time is needed. */
-static int reserve = -1;
+static _Atomic int reserve = -1;
 
 static void keep_descriptor(void)
 {
-	if (reserve < 0)
-		reserve = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	int none = -1, fd = reserve < 0 ? open("/dev/null", O_RDONLY | O_CLOEXEC) : -1;
+
+	if (fd >= 0 && !atomic_compare_exchange_strong(&reserve, &none, fd))
+		close(fd);
 }
 
 static int open_surely(const char *path, int flags)
 {
 	int fd = open(path, flags | O_CLOEXEC, 0600);
 
-	if (fd >= 0 || (errno != EMFILE && errno != ENFILE) || reserve < 0)
+	if (fd >= 0 || (errno != EMFILE && errno != ENFILE))
 		return fd < 0 ? -errno : fd;
-	close(reserve);
-	reserve = -1;
+	fd = atomic_exchange(&reserve, -1);
+	if (fd < 0)
+		return -errno;
+	close(fd);
 	fd = open(path, flags | O_CLOEXEC, 0600);
 	return fd < 0 ? -errno : fd;
 }

@@ -17,6 +17,8 @@ src_libremus_a_SOURCES += \
 	src/ticket/ticket_acceptor.h \
 	src/ticket/ticket_courier.c \
 	src/ticket/ticket_courier.h \
+	src/ticket/ticket_file.c \
+	src/ticket/ticket_file.h \
 	src/ticket/ticket_lease.c \
 	src/ticket/ticket_minority.c \
 	src/ticket/ticket_move.c \

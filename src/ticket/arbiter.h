@@ -171,12 +171,6 @@ extern const struct arbiter_ops arbiter_both_ops;
 /* NULL: no such arbiter in this build. */
 const struct arbiter_ops *arbiter_find(const char *name);
 
-/* For the arbiters: this node's own copy, state_dir/NAME.ticket.  0, or -errno
- * with a line. */
-int arbiter_load(struct ticket *t, char path[PATH_MAX],
-		 const struct vm_config *cfg, char *err, size_t err_bytes);
-/* What unfit() says of the file at `path`; into `line`. */
-const char *arbiter_place_unfit(const char *path, char *line, size_t bytes);
 /* Does `done` of this move, granted, come with a permit? */
 bool arbiter_grants_permit(enum arbiter_move m);
 

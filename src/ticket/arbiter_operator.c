@@ -15,14 +15,14 @@
 #include "arbiter.h"
 #include "loop.h"
 #include "permit_make.h"
+#include "ticket_file.h"
 #include "util.h"
 
 struct arbiter {
 	struct loop_soon soon;
 	const char *self, *peer;
-	char path[PATH_MAX];
+	struct ticket_file *file;
 	struct ticket ticket;
-	char unfit[PATH_MAX + 128];
 	struct arbiter_request request;
 	arbiter_done done; /* NULL: no request under way */
 	void *ctx;
@@ -42,7 +42,7 @@ static int operator_create(struct arbiter **out, const struct vm_config *cfg,
 	loop_soon_init(&a->soon, loop, decide, a);
 	a->self = cfg->node[self].name;
 	a->peer = cfg->node[!self].name;
-	rc = arbiter_load(&a->ticket, a->path, cfg, err, err_bytes);
+	rc = ticket_file_open(&a->file, &a->ticket, cfg, err, err_bytes);
 	if (rc < 0) {
 		free(a);
 		return rc;
@@ -59,29 +59,28 @@ static bool keeps_permit(const struct arbiter *a)
 	       strcmp(a->ticket.holder, a->self) == 0;
 }
 
-static void decide(void *data)
+static void answer(void *data, int rc, const char *why)
 {
 	struct arbiter *a = data;
 	arbiter_done done = a->done;
-	struct permit permit = { 0 };
+	struct permit permit = permit_from_ticket(PERMIT_FOREVER);
+	bool permits = rc == 0 ? arbiter_grants_permit(a->request.move) : keeps_permit(a);
+
+	a->done = NULL;
+	done(a->ctx, rc, permits ? &permit : NULL, why);
+}
+
+static void decide(void *data)
+{
+	struct arbiter *a = data;
 	struct ticket next;
 	char why[512] = "";
-	int rc;
+	int rc = ticket_move(&a->ticket, &a->request, a->self, a->peer, &next, why, sizeof(why));
 
-	rc = ticket_move(&a->ticket, &a->request, a->self, a->peer, &next, why,
-			 sizeof(why));
 	if (rc == 0)
-		rc = ticket_store(&next, a->path, why, sizeof(why));
-	if (rc == 0) {
-		a->ticket = next;
-		if (arbiter_grants_permit(a->request.move))
-			permit = permit_from_ticket(PERMIT_FOREVER);
-	}
-	if (rc < 0 && keeps_permit(a))
-		permit = permit_from_ticket(PERMIT_FOREVER);
-	a->done = NULL;
-	done(a->ctx, rc,
-	     permit_kind(&permit) == PERMIT_NONE ? NULL : &permit, why);
+		ticket_file_store(a->file, &next, answer, a);
+	else
+		answer(a, rc, why);
 }
 
 static int operator_request(struct arbiter *a, const struct arbiter_request *r,
@@ -107,7 +106,7 @@ static const struct ticket *operator_ticket(const struct arbiter *a)
 
 static const char *operator_unfit(struct arbiter *a)
 {
-	return arbiter_place_unfit(a->path, a->unfit, sizeof(a->unfit));
+	return ticket_file_unfit(a->file);
 }
 
 /* Its permits do not run out: nothing to tell. */
@@ -171,6 +170,7 @@ static void operator_destroy(struct arbiter *a)
 	if (a == NULL)
 		return;
 	loop_soon_cancel(&a->soon);
+	ticket_file_close(a->file);
 	free(a);
 }
 

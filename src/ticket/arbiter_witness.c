@@ -52,21 +52,37 @@ static bool is_of_many(const struct arbiter *a)
 	return a->cfg->nodes > 2;
 }
 
-static int know(struct arbiter *a, const struct ticket *t, char *err,
-		size_t err_bytes)
+static bool is_busy(const struct arbiter *a)
+{
+	return a->done != NULL || ticket_file_is_storing(a->file);
+}
+
+static void on_stored(void *ctx, int rc, const char *why)
+{
+	struct arbiter *a = ctx;
+	bool pumps = a->pumps_then;
+
+	a->pumps_then = false;
+	a->then(a, rc, why);
+	if (pumps) /* the lease may have changed meanwhile */
+		pump(a);
+}
+
+/* The lease is renewed while the file is written.  `then` may be called from in here. */
+static void know(struct arbiter *a, const struct ticket *t, ticket_stored_fn *then)
 {
 	const struct ticket own_end = { .generation = a->ticket.generation,
 					.state = TICKET_NONE };
-	int rc;
 
 	if (is_of_many(a) && t->state == TICKET_NONE)
 		t = ticket_had_part(&a->ticket, a->self) ? &own_end : &a->ticket;
-	if (ticket_equal(t, &a->ticket))
-		return 0;
-	rc = ticket_store(t, a->path, err, err_bytes);
-	if (rc == 0)
-		a->ticket = *t;
-	return rc;
+	if (ticket_equal(t, &a->ticket)) {
+		then(a, 0, "");
+		return;
+	}
+	a->then = then;
+	ticket_file_store(a->file, t, on_stored, a);
+	a->pumps_then = a->done != NULL && ticket_file_is_storing(a->file);
 }
 
 static struct permit lease_permit(const struct arbiter *a)
@@ -79,6 +95,11 @@ static struct permit lease_permit(const struct arbiter *a)
 }
 
 /* ---- what is asked for ---- */
+
+static void finish_note(void *ctx, int rc, const char *why)
+{
+	finish(ctx, rc, NULL, why);
+}
 
 static void note(void *data)
 {
@@ -94,8 +115,9 @@ static void note(void *data)
 	rc = ticket_move(&a->ticket, &a->request, a->self, a->peer, &next, why,
 			 sizeof(why));
 	if (rc == 0)
-		rc = know(a, &next, why, sizeof(why));
-	finish(a, rc, NULL, why);
+		know(a, &next, finish_note);
+	else
+		finish(a, rc, NULL, why);
 }
 
 static enum ticket_purpose purpose_of(enum arbiter_move m)
@@ -198,23 +220,23 @@ static bool take_away(struct arbiter *a, const struct ticket *value)
 	       begin_round(a, TICKET_FOR_FENCE, whom) == 0;
 }
 
+static void finish_decided(void *ctx, int rc, const char *why)
+{
+	struct arbiter *a = ctx;
+	struct permit permit = lease_permit(a);
+
+	finish(a, rc, rc == 0 && arbiter_grants_permit(a->request.move) ? &permit : NULL, why);
+}
+
 static void decided(struct arbiter *a, const struct ticket_outcome *o)
 {
-	struct permit permit = { 0 };
-	char why[512] = "";
-	int rc;
-
 	if (a->asked == TICKET_FOR_FENCE) {
 		a->fenced = a->waits_quiet = true;
 		a->quiet_at_ms = o->quiet_at_ms;
 		return; /* pump() goes on when it is quiet */
 	}
 	a->overruled = false;
-	rc = know(a, &o->value, why, sizeof(why));
-	if (rc == 0 && arbiter_grants_permit(a->request.move))
-		permit = lease_permit(a);
-	finish(a, rc, permit_kind(&permit) == PERMIT_NONE ? NULL : &permit,
-	       why);
+	know(a, &o->value, finish_decided);
 }
 
 /* That we are the backup of a generation, only its primary can tell us, when
@@ -227,36 +249,52 @@ static bool is_worth_knowing(const struct arbiter *a, const struct ticket *t)
 		 strcmp(t->backup, a->self) == 0);
 }
 
+static void finish_overruled(void *ctx, int rc, const char *why)
+{
+	struct permit permit = permit_from_ticket(PERMIT_FOREVER);
+	struct arbiter *a = ctx;
+
+	a->overruled |= rc == 0;
+	finish(a, rc, rc == 0 ? &permit : NULL, why);
+}
+
 /* The witnesses learn the ticket when they are back, unless they have a later one. */
 static void overrule(struct arbiter *a)
 {
-	struct permit permit = permit_from_ticket(PERMIT_FOREVER);
 	struct ticket next;
 	char why[512] = "";
 	int rc = ticket_move(&a->ticket, &a->request, a->self, a->peer, &next, why, sizeof(why));
 
 	if (rc == 0)
-		rc = know(a, &next, why, sizeof(why));
-	a->overruled |= rc == 0;
-	finish(a, rc, rc == 0 ? &permit : NULL, why);
+		know(a, &next, finish_overruled);
+	else
+		finish(a, rc, NULL, why);
+}
+
+static void finish_refused(void *ctx, int rc, const char *why)
+{
+	struct arbiter *a = ctx;
+
+	if (rc < 0)
+		qb_log(LOG_ERR, "cannot store the newer ticket of the witnesses: %s", why);
+	finish(a, a->refusal.rc, NULL, a->refusal.why);
 }
 
 static void refused(struct arbiter *a, const struct ticket_outcome *o)
 {
-	char why[512];
-
 	if ((o->rc == -EPERM || o->by_minority) && a->asked == TICKET_FOR_BOOT &&
 	    take_away(a, &o->value))
 		return;
-	if (o->rc == -EPERM && is_worth_knowing(a, &o->value) &&
-	    know(a, &o->value, why, sizeof(why)) < 0)
-		qb_log(LOG_ERR, "cannot store the newer ticket of the witnesses: %s", why);
-	finish(a, o->rc, NULL, o->why);
+	a->refusal = *o;
+	if (o->rc == -EPERM && is_worth_knowing(a, &o->value))
+		know(a, &o->value, finish_refused);
+	else
+		finish(a, o->rc, NULL, o->why);
 }
 
 static void round_over(struct arbiter *a, const struct ticket_outcome *o)
 {
-	if (a->done == NULL)
+	if (a->done == NULL || ticket_file_is_storing(a->file))
 		return;
 	if (o->rc == 0)
 		decided(a, o);
@@ -268,15 +306,23 @@ static void round_over(struct arbiter *a, const struct ticket_outcome *o)
 
 /* ---- time ---- */
 
+static void tell_loss(void *ctx, int rc, const char *why)
+{
+	struct arbiter *a = ctx;
+
+	if (rc < 0)
+		qb_log(LOG_ERR, "%s: %s", a->cfg->name, why);
+	a->events->lost(a->events_ctx, &a->refusal.value);
+}
+
 /* The lease has grown, or the ticket is gone. */
 static void pass_on(struct arbiter *a)
 {
 	uint64_t until = ticket_proposer_lease_ms(a->proposer);
 	struct permit permit;
 	struct ticket t;
-	char why[512];
 
-	if (a->events == NULL || a->done != NULL)
+	if (a->events == NULL || is_busy(a))
 		return;
 	if (until > a->lease_ms) {
 		permit = lease_permit(a);
@@ -288,9 +334,8 @@ static void pass_on(struct arbiter *a)
 	    strcmp(a->ticket.holder, a->self) == 0 &&
 	    ticket_proposer_known(a->proposer, &t) &&
 	    ticket_is_later(&t, &a->ticket)) {
-		if (know(a, &t, why, sizeof(why)) < 0)
-			qb_log(LOG_ERR, "%s: %s", a->cfg->name, why);
-		a->events->lost(a->events_ctx, &t);
+		a->refusal.value = t;
+		know(a, &t, tell_loss);
 	}
 }
 
@@ -349,7 +394,8 @@ void arbiter_moved_meanwhile(struct arbiter *a, const struct ticket *now)
 {
 	struct ticket_outcome o;
 
-	if (!a->request.briefly || now->state != TICKET_ALONE || strcmp(now->holder, a->self) == 0)
+	if (!a->request.briefly || now->state != TICKET_ALONE || strcmp(now->holder, a->self) == 0 ||
+	    ticket_file_is_storing(a->file))
 		return;
 	ticket_proposer_give_up(a->proposer);
 	if (ticket_proposer_outcome(a->proposer, &o)) {
@@ -364,7 +410,7 @@ void arbiter_upkeep(struct arbiter *a)
 	struct ticket_upkeep u = { .known = a->ticket, .ahead = a->with_operator || a->overruled };
 	struct arbiter_report r = { 0 };
 
-	if (a->events == NULL || a->done != NULL || strcmp(a->ticket.holder, a->self) != 0)
+	if (a->events == NULL || is_busy(a) || strcmp(a->ticket.holder, a->self) != 0)
 		return;
 	a->events->report(a->events_ctx, &r);
 	if (!r.has_guest)
@@ -454,6 +500,7 @@ static void witness_destroy(struct arbiter *a)
 	arbiter_report_end(a);
 	clock_jump_free(a->clock);
 	loop_soon_cancel(&a->soon);
+	ticket_file_close(a->file);
 	witness_client_free(a->client);
 	ticket_courier_free(a->courier);
 	free(a);
@@ -474,7 +521,7 @@ static int witness_create(struct arbiter **out, const struct vm_config *cfg,
 	loop_soon_init(&a->soon, loop, note, a);
 	a->self = cfg->node[self].name;
 	a->peer = cfg->node[!self].name;
-	rc = arbiter_load(&a->ticket, a->path, cfg, err, err_bytes);
+	rc = ticket_file_open(&a->file, &a->ticket, cfg, err, err_bytes);
 	if (rc == 0)
 		rc = witness_list_read(&a->list, cfg, a->self, err, err_bytes);
 	if (rc == 0)
@@ -512,6 +559,8 @@ static int witness_request(struct arbiter *a, const struct arbiter_request *r,
 {
 	int rc;
 
+	if (ticket_file_is_storing(a->file))
+		return -EBUSY;
 	/* The request under way waits for witnesses that this one may do without. */
 	if (a->done != NULL && !a->local && r->word > a->request.word &&
 	    !arbiter_census_decides(a, arbiter_census_responding(a)) && loop_soon(&a->soon) == 0)
@@ -543,7 +592,7 @@ static const struct ticket *witness_ticket(const struct arbiter *a)
 
 static const char *witness_unfit(struct arbiter *a)
 {
-	return arbiter_place_unfit(a->path, a->unfit, sizeof(a->unfit));
+	return ticket_file_unfit(a->file);
 }
 
 static void witness_watch(struct arbiter *a,
@@ -553,15 +602,10 @@ static void witness_watch(struct arbiter *a,
 	a->events_ctx = ctx;
 }
 
-static bool witness_is_busy(const struct arbiter *a)
-{
-	return a->done != NULL;
-}
-
 #define WITNESS_OPS \
 	.leases = true, .create = witness_create, .request = witness_request, \
 	.ticket = witness_ticket, .unfit = witness_unfit, .reach = arbiter_census_reach, \
-	.census = arbiter_census, .retire = arbiter_census_retire, .is_busy = witness_is_busy, \
+	.census = arbiter_census, .retire = arbiter_census_retire, .is_busy = is_busy, \
 	.outlook = arbiter_census_outlook, .watch = witness_watch, .silent_ms = arbiter_report_silent_ms, \
 	.ceased = arbiter_report_ceased, .destroy = witness_destroy
 

@@ -11,15 +11,18 @@
 #include "loop.h"
 #include "report_board.h"
 #include "ticket_courier.h"
+#include "ticket_file.h"
 #include "witness_list.h"
 
 struct arbiter {
 	qb_loop_t *loop;
 	const struct vm_config *cfg;
 	const char *self, *peer;
-	char path[PATH_MAX];
+	struct ticket_file *file;
 	struct ticket ticket;
-	char unfit[PATH_MAX + 128];
+	ticket_stored_fn *then;	       /* after the store that is under way */
+	bool pumps_then;
+	struct ticket_outcome refusal; /* or the loss that waits for that store */
 	bool with_operator; /* the arbiter `both` */
 	bool overruled;	    /* an administrator has moved `ticket` without any witness */
 	struct witness_list list;

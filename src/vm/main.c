@@ -23,6 +23,7 @@
 
 #include "background.h"
 #include "crash.h"
+#include "job.h"
 #include "kept.h"
 #include "log.h"
 #include "loop.h"
@@ -283,7 +284,9 @@ static int run(const struct options *o, struct vm_config *cfg, int self, qb_loop
 		qb_log(LOG_WARNING, "%s", cfg->notes);
 	vm_key_begin(vm);
 	vm_watch_begin(vm);
+	jobs_begin(loop);
 	qb_loop_run(loop);
+	jobs_end();
 	vm_watch_end(vm);
 	rc = vm_restarts(vm);
 	vm_free(vm);

@@ -199,7 +199,9 @@ int vm_new(struct vm **out, struct vm_config *cfg, int self, qb_loop_t *loop,
 		}
 	}
 	vm_arbiter_watch(vm);
-	rc = vm_kept_find(vm, err, err_bytes);
+	rc = vm_older_begin(vm, err, err_bytes);
+	if (rc == 0)
+		rc = vm_kept_find(vm, err, err_bytes);
 	if (rc < 0) {
 		vm_free(vm);
 		return rc;
@@ -230,7 +232,7 @@ void vm_free(struct vm *vm)
 	vm_shared_free(vm);
 	vm_key_free(vm);
 	reserve_free(&env->reserve);
-	loop_timer_cancel(&vm->reload_timer);
+	vm_reload_free(vm);
 	vm_move_free(vm);
 	vm_models_free(vm);
 	vm_source_free(vm);
@@ -251,6 +253,7 @@ void vm_free(struct vm *vm)
 		env->aops->destroy(env->arbiter);
 	apart_free(env->apart);
 	vm_kept_free(vm);
+	vm_older_free(vm);
 	vm_drift_free(vm);
 	peer_config_free(&env->config);
 	recoveries_clear(&vm->recoveries);

@@ -124,8 +124,7 @@ struct vm {
 	struct vm_key_reader *key_reader; /* vm_key.c; NULL: not started yet */
 	unsigned int doubts[FITNESS_CHECKS]; /* vm_fitness.c */
 	bool devices_changed;		/* of the guest that runs here, by this remusd */
-	struct ipc_request *reloading;	/* waits for the gate, with reload_timer */
-	struct loop_timer reload_timer;
+	struct reload *reloads;		/* vm_reload.c; the first is under way */
 	struct resize *resize;		/* vm_resize.c; NULL: none is under way */
 	struct guest_agent *guest_agent; /* NULL: none, or no guest runs here */
 	struct move *move;		/* vm_move.c; NULL: none is under way */

@@ -6,20 +6,46 @@
 #include <limits.h>
 #include <qb/qblog.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "durable_file.h"
 #include "env_calls.h"
+#include "job.h"
 #include "read_file.h"
+#include "util.h"
 #include "vm_internal.h"
 
 #define TEXT_BYTES 64
+#define LAST_STORE_MS 2000
 
-static const char *path_of(const struct vm *vm, char path[PATH_MAX])
+struct older_file {
+	struct job job;
+	struct vm *vm;
+	char path[PATH_MAX];
+	char text[TEXT_BYTES]; /* "": there is to be no file */
+	int rc;
+};
+
+static void read_note(void *ctx)
 {
-	snprintf(path, PATH_MAX, "%s/%s.older", vm->env.cfg->state_dir, vm->env.cfg->name);
-	return path;
+	struct older_file *f = ctx;
+	ssize_t n = read_file_start(f->text, sizeof(f->text), "%s", f->path);
+
+	f->rc = n < 0 ? (int)n : 0;
+}
+
+static void write_note(void *ctx)
+{
+	struct older_file *f = ctx;
+
+	if (f->text[0] != '\0')
+		f->rc = durable_file_write(f->path, f->text, strlen(f->text));
+	else if (unlink(f->path) == 0 || errno == ENOENT)
+		f->rc = durable_file_sync_dir(f->path);
+	else
+		f->rc = -errno;
 }
 
 /* The file's content.  Naming the source need not change the id. */
@@ -38,39 +64,80 @@ static bool is_same(const struct lineage *a, const struct lineage *b)
 static void load(struct vm *vm, const struct lineage *ours)
 {
 	struct vm_older *o = &vm->source.older;
-	char path[PATH_MAX], found[TEXT_BYTES], expected[TEXT_BYTES];
-	ssize_t n = read_file_start(found, sizeof(found), "%s", path_of(vm, path));
-	int rc = n < 0 ? (int)n : 0;
+	struct older_file *f = o->file;
+	char expected[TEXT_BYTES];
+	int rc = f->job.runs ? -EINPROGRESS : f->rc;
 
 	o->loaded = rc == 0 || rc == -ENOENT;
 	if (!o->loaded && !o->failing)
 		qb_log(LOG_ERR, "%s: cannot read %s: %s; the disks here count as older meanwhile",
-		       vm->env.cfg->name, path, strerror(-rc));
+		       vm->env.cfg->name, f->path, strerror(-rc));
 	o->failing = !o->loaded;
-	o->noted = !o->loaded || strcmp(found, text_of(ours, expected)) == 0;
+	o->noted = !o->loaded || strcmp(f->text, text_of(ours, expected)) == 0;
 	o->stored = o->noted || rc == -ENOENT;
 	o->lineage = *ours;
+	if (!o->loaded && !f->job.runs)
+		job_run(&f->job, read_note, NULL, f);
+}
+
+static void store(struct vm *vm);
+
+static void on_written(void *ctx)
+{
+	struct older_file *f = ctx;
+	struct vm_older *o = &f->vm->source.older;
+
+	if (f->rc < 0 && !o->failing)
+		qb_log(LOG_ERR, "%s: cannot update %s: %s; retrying each second",
+		       f->vm->env.cfg->name, f->path, strerror(-f->rc));
+	o->failing = f->rc < 0;
+	if (o->failing)
+		o->stored = false;
+	else
+		store(f->vm); /* the note may have changed meanwhile */
 }
 
 static void store(struct vm *vm)
 {
 	struct vm_older *o = &vm->source.older;
-	char path[PATH_MAX], text[TEXT_BYTES];
-	int rc;
+	struct older_file *f = o->file;
 
-	if (o->stored)
+	if (o->stored || f->job.runs)
 		return;
-	path_of(vm, path);
-	text_of(&o->lineage, text);
+	o->stored = true;
+	f->text[0] = '\0';
 	if (o->noted)
-		rc = durable_file_write(path, text, strlen(text));
-	else
-		rc = unlink(path) == 0 || errno == ENOENT ? durable_file_sync_dir(path) : -errno;
-	if (rc < 0 && !o->failing)
-		qb_log(LOG_ERR, "%s: cannot update %s: %s; retrying each second", vm->env.cfg->name,
-		       path, strerror(-rc));
-	o->failing = rc < 0;
-	o->stored = rc == 0;
+		text_of(&o->lineage, f->text);
+	job_run(&f->job, write_note, on_written, f);
+}
+
+int vm_older_begin(struct vm *vm, char *err, size_t err_bytes)
+{
+	struct older_file *f = calloc(1, sizeof(*f));
+
+	if (f == NULL)
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	f->vm = vm;
+	snprintf(f->path, PATH_MAX, "%s/%s.older", vm->env.cfg->state_dir, vm->env.cfg->name);
+	read_note(f);
+	vm->source.older.file = f;
+	return 0;
+}
+
+void vm_older_free(struct vm *vm)
+{
+	struct older_file *f = vm->source.older.file;
+
+	if (f == NULL)
+		return;
+	if (f->job.runs && vm->source.older.loaded) {
+		if (!job_wait(&f->job, LAST_STORE_MS))
+			qb_log(LOG_ERR, "%s: cannot update %s: its file system does not respond",
+			       vm->env.cfg->name, f->path);
+		else
+			on_written(f);
+	}
+	job_leave(&f->job, 0, free, f);
 }
 
 bool vm_older_is(const struct vm *vm)

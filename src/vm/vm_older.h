@@ -14,13 +14,18 @@
 struct vm;
 
 struct vm_older {
+	struct older_file *file;
 	bool loaded;  /* the file has been read */
 	bool noted;   /* `lineage` is older */
-	bool stored;  /* the file says what `noted` says */
+	bool stored;  /* the file says, or is about to say, what `noted` says */
 	bool failing; /* it cannot be changed, and that is logged */
 	struct lineage lineage;
 	uint64_t epoch; /* committed at that time */
 };
+
+/* Before the loop runs.  0, or -errno with a line. */
+int vm_older_begin(struct vm *vm, char *err, size_t err_bytes);
+void vm_older_free(struct vm *vm);
 
 /* The primary has writes that may not reach this node. */
 void vm_older_note(void *vm);

@@ -143,7 +143,9 @@ static void record_file(const char *call)
 
 static bool is_slow_path(const char *path)
 {
-	const char *const memory[] = { "/proc", "/sys", "/dev", "/run", "/memfd:", run_dir, ram_dir };
+	const char *const memory[] = {
+		"/proc", "/sys", "/dev", "/run", "/memfd:", run_dir, ram_dir
+	};
 
 	for (size_t i = 0; i < sizeof(memory) / sizeof(memory[0]); i++)
 		if (strncmp(path, memory[i], strlen(memory[i])) == 0)
@@ -175,17 +177,19 @@ static bool is_slow(const char *call, long a, long b)
 {
 	const char *second = (const char *)b;
 
-	if (is_among(call, " open fopen opendir mkostemp realpath truncate stat lstat statfs statvfs "
-			   "access readlink mkdir mknod rename unlink chmod chown lchown chdir "))
+	if (is_among(call,
+		     " open fopen opendir mkostemp realpath truncate stat lstat statfs statvfs "
+		     "access readlink mkdir mknod rename unlink chmod chown lchown chdir "))
 		return is_slow_path((const char *)a);
 	if (is_among(call, " symlink inotify_add_watch posix_spawn posix_spawnp "))
 		return is_slow_path(second);
 	if (is_among(call, " openat statx readlinkat linkat renameat renameat2 unlinkat "))
 		return second[0] == '/' || (int)a == AT_FDCWD ? is_slow_path(second) :
 								is_slow_descriptor((int)a);
-	if (is_among(call, " read pread write writev pwrite pwritev lseek fsync fdatasync fallocate "
-			   "sync_file_range posix_fallocate ftruncate fstat fstatfs fgetxattr flock "
-			   "ioctl "))
+	if (is_among(call,
+		     " read pread write writev pwrite pwritev lseek fsync fdatasync fallocate "
+		     "sync_file_range posix_fallocate ftruncate fstat fstatfs fgetxattr flock "
+		     "ioctl "))
 		return is_slow_descriptor((int)a);
 	return strcmp(call, "fork") == 0;
 }

@@ -71,9 +71,16 @@ int parse_address(const char *text, struct vm_node *out)
 
 int parse_group(const char *text, gid_t *out)
 {
-	const struct group *gr = getgrnam(text);
+	struct group entry, *gr = NULL;
+	int r = ERANGE;
 	uint64_t v;
 
+	for (size_t bytes = 4096; r == ERANGE; bytes *= 2) { /* remusd parses in several threads */
+		char *members = malloc(bytes);
+
+		r = members == NULL ? ENOMEM : getgrnam_r(text, &entry, members, bytes, &gr);
+		free(members);
+	}
 	if (gr != NULL)
 		*out = gr->gr_gid;
 	else if (parse_uint(text, 0, UINT32_MAX - 1, &v) == 0)

@@ -132,22 +132,25 @@ void qemu_look_again(struct driver *d)
 		find_firmware(d);
 }
 
+static void on_probed(void *ctx, const struct qemu_program *now)
+{
+	struct driver *d = ctx;
+
+	d->host.probe_ns = now_mono_ns() + PROBE_AGAIN_NS;
+	if (d->state < QEMU_STANDBY || d->state > QEMU_BARE) /* a guest keeps its QEMU's version */
+		return;
+	if (now == NULL ? d->standby.rehearsal.passed : take_program(d, now))
+		qemu_rehearsal_hurry(d);
+}
+
 void qemu_look_beside(struct driver *d)
 {
 	struct qemu_host *h = &d->host;
-	struct qemu_program now;
-	int rc;
 
-	if (h->prober == NULL && now_mono_ns() >= h->probe_ns && may_have_changed(d))
-		h->prober = qemu_prober_start(d->cfg, h->preload);
-	rc = h->prober == NULL ? -EINPROGRESS : qemu_prober_result(h->prober, &now);
-	if (rc == -EINPROGRESS)
-		return;
-	qemu_prober_free(h->prober);
-	h->prober = NULL;
-	h->probe_ns = now_mono_ns() + PROBE_AGAIN_NS;
-	if (rc < 0 ? d->standby.rehearsal.passed : take_program(d, &now))
-		qemu_rehearsal_hurry(d);
+	if (h->prober == NULL) /* without memory, the next call tries again */
+		h->prober = qemu_prober_new(on_probed, d);
+	if (h->prober != NULL && now_mono_ns() >= h->probe_ns)
+		qemu_prober_run(h->prober, d->cfg, h->preload, h->doubted ? NULL : &h->program);
 }
 
 void qemu_host_free(struct driver *d)

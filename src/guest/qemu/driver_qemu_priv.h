@@ -80,7 +80,7 @@ struct qemu_host {
 	struct qemu_program program;
 	unsigned int upgrades;	     /* so often `program` has changed */
 	bool doubted;		     /* a start has failed since it was probed */
-	struct qemu_prober *prober;  /* NULL: it is not being probed */
+	struct qemu_prober *prober;  /* NULL: not needed yet */
 	uint64_t probe_ns;	     /* not before */
 	char *firmware_path; /* NULL: not found */
 	char own_machine[VM_MACHINE_BYTES]; /* what "q35" or "pc" means to it; "": not known yet */

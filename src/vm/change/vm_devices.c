@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "driver_hotplug.h"
 #include "qemu_disks.h"
@@ -91,18 +90,6 @@ static bool is_swapped(const struct vm *vm, const struct vm_config *next, struct
 	return false;
 }
 
-/* The waiting QEMU could not start without the image. */
-static int check_comes(const struct vm_config *next, struct driver_device dev, char *err,
-		       size_t err_bytes)
-{
-	const char *path = driver_device_name(next, dev);
-
-	if (dev.nic || is_empty(next, dev) || access(path, R_OK) == 0)
-		return 0;
-	return set_err(err, err_bytes, -errno, "%s: %s: copy the image to this node", path,
-		       strerror(errno));
-}
-
 static int check_possible(const struct vm *vm, const struct vm_config *next, char *err,
 			  size_t err_bytes)
 {
@@ -179,10 +166,19 @@ int vm_devices_check(struct vm *vm, const struct vm_config *next, char *err, siz
 		if (!is_in(next, c, driver_device_nth(c, i)) &&
 		    !is_swapped(vm, next, driver_device_nth(c, i)))
 			rc = check_leaves(vm, driver_device_nth(c, i), err, err_bytes);
-	for (unsigned int i = 0; rc == 0 && i < next->nics + next->disks; i++)
-		if (!is_in(c, next, driver_device_nth(next, i)))
-			rc = check_comes(next, driver_device_nth(next, i), err, err_bytes);
 	return rc;
+}
+
+uint32_t vm_devices_new_images(const struct vm *vm, const struct vm_config *next)
+{
+	uint32_t images = 0;
+
+	if (vm_config_same_disks(vm->env.cfg, next))
+		return 0;
+	for (struct driver_device dev = { 0 }; dev.index < next->disks; dev.index++)
+		if (!is_empty(next, dev) && !is_in(vm->env.cfg, next, dev))
+			images |= UINT32_C(1) << dev.index;
+	return images;
 }
 
 /* ---- taking ---- */

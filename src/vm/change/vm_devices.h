@@ -21,7 +21,9 @@ struct vm_config;
 
 /* May the NICs and disks become those of `next`?  0, or -errno with a line. */
 int vm_devices_check(struct vm *vm, const struct vm_config *next, char *err, size_t err_bytes);
-/* After that, they do.  `next` gets those that go.  0; -EINPROGRESS: nothing has changed yet,
+/* After that: a bit for each disk of `next` whose image is new. */
+uint32_t vm_devices_new_images(const struct vm *vm, const struct vm_config *next);
+/* The devices change.  `next` gets those that go.  0; -EINPROGRESS: nothing has changed yet,
  * check and call again; or -errno with a line. */
 int vm_devices_take(struct vm *vm, struct vm_config *next, char *err, size_t err_bytes);
 /* Does the guest that runs here, or the last checkpoint, have this device? */

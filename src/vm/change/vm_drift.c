@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "job.h"
 #include "util.h"
 #include "vm_config_diff.h"
 #include "vm_internal.h"
@@ -16,8 +17,18 @@
 /* Three such lists leave most of IPC_REPLY_MAX to the rest of the status. */
 #define LISTED_MAX 12
 #define VALUE_BYTES 200
+#define HUNG_MS 10000
 
 enum { FILE_NOW, FILE_NEXT, FILE_AGENTS };
+
+struct drift_reader {
+	struct job job;
+	struct vm *vm;
+	struct vm_origin origin;
+	uint64_t stamp[3][3]; /* of each file, when it was read */
+	bool changed;	      /* and the loop has not taken `found` yet */
+	struct vm_drift found;
+};
 
 /* ---- the files ---- */
 
@@ -39,14 +50,16 @@ static bool has_changed(const char *path, uint64_t stamp[3])
 }
 
 /* Messages name `origin`, which a configuration's `name` must fit. */
-static char *read_values(struct vm *vm, const char *path, const char *origin)
+static char *read_values(struct drift_reader *r, const char *path)
 {
-	struct vm_drift *d = &vm->drift;
+	static const struct config_lines none;
+	const char *origin = r->origin.path;
+	struct vm_drift *d = &r->found;
 	struct config_lines lines = { 0 };
 	struct vm_config *cfg = NULL;
 	char *values = NULL, err[400] = "out of memory";
 
-	if (vm_origin_read(vm, path, &lines, NULL, NULL, err, sizeof(err)) == 0 &&
+	if (vm_origin_read(&r->origin, path, &none, &lines, NULL, NULL, err, sizeof(err)) == 0 &&
 	    vm_config_load_lines(&cfg, origin, &lines, true, err, sizeof(err)) == 0)
 		values = vm_config_values(cfg);
 	if (values == NULL && d->error[0] == '\0')
@@ -57,37 +70,75 @@ static char *read_values(struct vm *vm, const char *path, const char *origin)
 	return values;
 }
 
+static void read_files(void *ctx)
+{
+	struct drift_reader *r = ctx;
+	char next[PATH_MAX + 8];
+
+	snprintf(next, sizeof(next), "%s.next", r->origin.path);
+	r->changed |= has_changed(r->origin.path, r->stamp[FILE_NOW]);
+	r->changed |= has_changed(next, r->stamp[FILE_NEXT]);
+	if (r->origin.copy[0] != '\0')
+		r->changed |= has_changed(r->origin.copy, r->stamp[FILE_AGENTS]);
+	if (!r->changed)
+		return;
+	r->found.values[FILE_NOW] = read_values(r, r->origin.path);
+	if (r->stamp[FILE_NEXT][0] != 0)
+		r->found.values[FILE_NEXT] = read_values(r, next);
+}
+
+static void free_values(struct vm_drift *d)
+{
+	for (size_t i = 0; i < ARRAY_LEN(d->values); i++)
+		free(d->values[i]);
+}
+
+static void on_read(void *ctx)
+{
+	struct drift_reader *r = ctx;
+	struct vm_drift *d = &r->vm->drift;
+	const char *now = r->found.values[FILE_NOW];
+
+	if (!r->changed)
+		return;
+	free_values(d);
+	*d = r->found;
+	d->reader = r;
+	r->found = (struct vm_drift){ 0 };
+	r->changed = peer_config_set(&r->vm->env.config, now != NULL ? now : "") < 0;
+}
+
 void vm_drift_check(struct vm *vm)
 {
-	struct vm_drift *d = &vm->drift;
-	char buf[PATH_MAX], next[PATH_MAX + 8];
-	const char *path = vm_origin_path(vm, buf, sizeof(buf));
-	bool changed = has_changed(path, d->stamp[FILE_NOW]);
+	struct drift_reader *r = vm->drift.reader;
 
-	snprintf(next, sizeof(next), "%s.next", path);
-	changed |= has_changed(next, d->stamp[FILE_NEXT]);
-	if (path != vm->env.cfg->path)
-		changed |= has_changed(vm->env.cfg->path, d->stamp[FILE_AGENTS]);
-	if (!changed && vm->env.config.own != NULL)
-		return;
-	vm_drift_free(vm);
-	d->values[FILE_NOW] = read_values(vm, path, path);
-	if (d->stamp[FILE_NEXT][0] != 0)
-		d->values[FILE_NEXT] = read_values(vm, next, path);
-	if (peer_config_set(&vm->env.config,
-			    d->values[FILE_NOW] != NULL ? d->values[FILE_NOW] : "") < 0)
-		memset(d->stamp, 0, sizeof(d->stamp)); /* the next check tries again */
+	if (r == NULL)
+		r = vm->drift.reader = calloc(1, sizeof(*r));
+	if (r == NULL) {
+		strcpy(vm->drift.error, "out of memory");
+	} else if (!r->job.runs) {
+		r->vm = vm;
+		r->changed |= vm->env.config.own == NULL;
+		vm_origin_find(vm, &r->origin);
+		job_run(&r->job, read_files, on_read, r);
+	}
+}
+
+static void free_reader(void *ctx)
+{
+	struct drift_reader *r = ctx;
+
+	free_values(&r->found);
+	free(r);
 }
 
 void vm_drift_free(struct vm *vm)
 {
-	struct vm_drift *d = &vm->drift;
+	struct drift_reader *r = vm->drift.reader;
 
-	for (size_t i = 0; i < ARRAY_LEN(d->values); i++) {
-		free(d->values[i]);
-		d->values[i] = NULL;
-	}
-	d->error[0] = '\0';
+	if (r != NULL)
+		job_leave(&r->job, JOB_EXIT_MS, free_reader, r);
+	free_values(&vm->drift);
 }
 
 /* ---- the status ---- */
@@ -143,13 +194,20 @@ static json_t *differences(const char *before, const char *after, config_diff_fn
 	return list;
 }
 
+static const char *error_of(const struct vm_drift *d)
+{
+	if (d->reader != NULL && job_age_ms(&d->reader->job) > HUNG_MS)
+		return "the configuration cannot be read: its file system does not respond";
+	return d->error;
+}
+
 void vm_drift_add_status(struct vm *vm, json_t *status)
 {
 	const struct peer_config *link = &vm->env.config;
 	const struct vm_drift *d = &vm->drift;
 	char *running = d->values[FILE_NOW] == NULL ? NULL : vm_config_values(vm->env.cfg);
 
-	json_object_set_new(status, "config_error", short_text(d->error));
+	json_object_set_new(status, "config_error", short_text(error_of(d)));
 	json_object_set_new(status, "config_differs",
 			    differences(link->own, link->peer, add_difference));
 	json_object_set_new(status, "config_unapplied",

@@ -14,12 +14,12 @@ struct vm;
 
 /* All zero: nothing has been read. */
 struct vm_drift {
-	uint64_t stamp[3][3]; /* of the file, NAME.conf.next and the agent's copy, when read */
-	char *values[2];      /* vm_config_values(); NULL: missing or invalid */
+	struct drift_reader *reader;
+	char *values[2]; /* vm_config_values(); NULL: missing or invalid */
 	char error[512];
 };
 
-/* Once a second.  A file is read only when it has changed. */
+/* Once a second.  A file is read beside the loop, and only when it has changed. */
 void vm_drift_check(struct vm *vm);
 /* Adds config_error, config_differs, config_unapplied and config_next_boot. */
 void vm_drift_add_status(struct vm *vm, json_t *status);

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "job.h"
 #include "key_file.h"
-#include "thread.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -46,43 +46,31 @@ static bool has(struct digests d, uint64_t key)
 	return key != 0 && (d.key == key || d.other == key);
 }
 
-/* A thread reads the file, for its file system may hang. */
 struct vm_key_reader {
-	struct worker worker;
-	/* under its lock */
+	struct job job;
 	char path[PATH_MAX];
 	struct key_reading {
-		bool is_new;
 		int rc;
 		struct digests stored;
 		char why[PATH_MAX];
 	} reading;
 	/* the loop's: the last verdict */
+	const struct env *env;
 	int rc;
 	char why[WIRE_TEXT_MAX + 1];
 };
 
-static void read_when_woken(void *ctx)
+static void read_digests(void *ctx)
 {
 	struct vm_key_reader *r = ctx;
+	struct key_reading *now = &r->reading;
+	struct key_pair keys;
 
-	while (worker_rest(&r->worker, WORKER_FOREVER)) {
-		struct key_reading now = { .is_new = true };
-		struct key_pair keys;
-		char path[PATH_MAX];
-
-		pthread_mutex_lock(&r->worker.lock);
-		memcpy(path, r->path, sizeof(path));
-		pthread_mutex_unlock(&r->worker.lock);
-		now.rc = key_file_read_pair(path, &keys, now.why, sizeof(now.why));
-		if (now.rc == 0)
-			now.stored = (struct digests){ digest_of(keys.key, keys.key_bytes),
-						       digest_of(keys.other, keys.other_bytes) };
-		explicit_bzero(&keys, sizeof(keys));
-		pthread_mutex_lock(&r->worker.lock);
-		r->reading = now;
-		pthread_mutex_unlock(&r->worker.lock);
-	}
+	now->rc = key_file_read_pair(r->path, &keys, now->why, sizeof(now->why));
+	if (now->rc == 0)
+		now->stored = (struct digests){ digest_of(keys.key, keys.key_bytes),
+						digest_of(keys.other, keys.other_bytes) };
+	explicit_bzero(&keys, sizeof(keys));
 }
 
 /* Between two steps of `remusctl rekey` the files have one key in common with those in force. */
@@ -99,35 +87,40 @@ static int judge_reading(const struct vm_config *c, const struct key_reading *r,
 		       c->key_file, c->name);
 }
 
+static void on_read(void *ctx)
+{
+	struct vm_key_reader *r = ctx;
+
+	r->rc = judge_reading(r->env->cfg, &r->reading, in_force(r->env), r->why, sizeof(r->why));
+}
+
 /* While the file system hangs, the last verdict stands: a takeover uses the key in memory. */
-static int check_file(struct vm *vm, struct digests ours, char *err, size_t err_bytes)
+static int check_file(struct vm *vm, char *err, size_t err_bytes)
 {
 	struct vm_key_reader *r = vm->key_reader;
 
-	if (r == NULL) {
-		r = calloc(1, sizeof(*r));
-		if (r == NULL || worker_start(&r->worker, read_when_woken, r) < 0) {
-			free(r);
-			return set_err(
-				err, err_bytes, -ENOMEM,
-				"key: no thread can check the file: raise the limits of remusd");
-		}
-		vm->key_reader = r;
+	if (r == NULL)
+		r = vm->key_reader = calloc(1, sizeof(*r));
+	if (r == NULL)
+		return set_err(err, err_bytes, -ENOMEM,
+			       "key: out of memory: raise the limits of remusd");
+	if (!r->job.runs) {
+		r->env = &vm->env;
+		snprintf(r->path, sizeof(r->path), "%s", vm->env.cfg->key_file);
+		job_run(&r->job, read_digests, on_read, r);
 	}
-	pthread_mutex_lock(&r->worker.lock);
-	if (r->reading.is_new)
-		r->rc = judge_reading(vm->env.cfg, &r->reading, ours, r->why, sizeof(r->why));
-	r->reading.is_new = false;
-	snprintf(r->path, sizeof(r->path), "%s", vm->env.cfg->key_file);
-	pthread_mutex_unlock(&r->worker.lock);
-	worker_wake(&r->worker);
 	return r->rc == 0 ? 0 : set_err(err, err_bytes, r->rc, "%s", r->why);
+}
+
+uint64_t vm_key_age_ms(const struct vm *vm)
+{
+	return vm->key_reader == NULL ? 0 : job_age_ms(&vm->key_reader->job);
 }
 
 void vm_key_free(struct vm *vm)
 {
 	if (vm->key_reader != NULL)
-		worker_leave(&vm->key_reader->worker, free);
+		job_leave(&vm->key_reader->job, JOB_EXIT_MS, free, vm->key_reader);
 	vm->key_reader = NULL;
 }
 
@@ -155,54 +148,34 @@ int vm_key_check(struct vm *vm, char *err, size_t err_bytes)
 	struct env *env = &vm->env;
 	struct digests ours = in_force(env);
 	char line[PEER_CONFIG_KEYS_BYTES];
-	int rc = check_file(vm, ours, err, err_bytes);
+	int rc = check_file(vm, err, err_bytes);
 
 	snprintf(line, sizeof(line), "keys %016" PRIx64 " %016" PRIx64 "\n", ours.key, ours.other);
 	peer_config_set_keys(&env->config, line);
 	return rc < 0 || vm->primary == NULL ? rc : check_peer(env, ours, err, err_bytes);
 }
 
-int vm_key_read(struct vm *vm, const char *key_file, char *err, size_t err_bytes)
+int vm_key_take(struct vm *vm, const struct key_pair *keys, char *err, size_t err_bytes)
 {
 	struct env *env = &vm->env;
-	struct key_pair keys;
-	int rc = key_file_read_pair(key_file, &keys, err, err_bytes);
+	int rc = standby_set_key(vm->standby, keys->key, keys->key_bytes, err, err_bytes);
 
-	if (rc == 0)
-		rc = standby_set_key(vm->standby, keys.key, keys.key_bytes, err, err_bytes);
 	if (rc == 0) {
-		memcpy(env->cfg->key, keys.key, sizeof(keys.key));
-		env->cfg->key_bytes = keys.key_bytes;
-		memcpy(env->other_key, keys.other, sizeof(keys.other));
-		env->other_key_bytes = keys.other_bytes;
+		memcpy(env->cfg->key, keys->key, sizeof(keys->key));
+		env->cfg->key_bytes = keys->key_bytes;
+		memcpy(env->other_key, keys->other, sizeof(keys->other));
+		env->other_key_bytes = keys->other_bytes;
 	}
-	explicit_bzero(&keys, sizeof(keys));
 	return rc;
 }
 
 void vm_key_begin(struct vm *vm)
 {
+	struct key_pair keys;
 	char err[PATH_MAX];
 
-	if (vm_key_read(vm, vm->env.cfg->key_file, err, sizeof(err)) < 0)
+	if (key_file_read_pair(vm->env.cfg->key_file, &keys, err, sizeof(err)) < 0 ||
+	    vm_key_take(vm, &keys, err, sizeof(err)) < 0)
 		qb_log(LOG_WARNING, "%s: %s", vm->env.cfg->name, err);
-}
-
-void vm_rekey(struct vm *vm, struct ipc_request *req, const json_t *args)
-{
-	const char *wanted = json_string_value(json_object_get(args, "key_file"));
-	const char *used = vm->env.cfg->key_file;
-	char err[PATH_MAX];
-
-	if (wanted == NULL || strcmp(wanted, used) != 0)
-		ipc_reply_error(req,
-				"remusd uses the key of %s, which the configuration does not "
-				"name: remove the resource's parameter authkey, or run 'remusctl "
-				"reload %s'",
-				used, vm->env.cfg->name);
-	else if (!json_is_true(json_object_get(args, "check")) &&
-		 vm_key_read(vm, used, err, sizeof(err)) < 0)
-		ipc_reply_error(req, "%s", err);
-	else
-		ipc_reply_ok(req, NULL);
+	explicit_bzero(&keys, sizeof(keys));
 }

@@ -23,19 +23,21 @@ static bool is_agents(const struct vm *vm)
 	return *vm_cluster_resource(vm, resource, sizeof(resource)) != '\0';
 }
 
-const char *vm_origin_path(const struct vm *vm, char *buf, size_t bytes)
+void vm_origin_find(const struct vm *vm, struct vm_origin *out)
 {
 	const struct vm_config *cfg = vm->env.cfg;
 	size_t at = 0;
 
+	out->copy[0] = '\0';
+	snprintf(is_agents(vm) ? out->copy : out->path, PATH_MAX, "%s", cfg->path);
 	if (!is_agents(vm))
-		return cfg->path;
-	snprintf(buf, bytes, REMUS_CONFDIR "/%s.conf", cfg->name); /* an older agent names none */
-	if (cfg->on_change[3] == NULL)
-		return buf;
-	for (char **word = cfg->on_change + 4; *word != NULL && at < bytes; word++)
-		at += (size_t)snprintf(buf + at, bytes - at, "%s%s", at == 0 ? "" : " ", *word);
-	return buf;
+		return;
+	snprintf(out->path, PATH_MAX, REMUS_CONFDIR "/%s.conf", cfg->name);
+	if (cfg->on_change[3] == NULL) /* an older agent names none */
+		return;
+	for (char **word = cfg->on_change + 4; *word != NULL && at < PATH_MAX; word++)
+		at += (size_t)snprintf(out->path + at, PATH_MAX - at, "%s%s", at == 0 ? "" : " ",
+				       *word);
 }
 
 static bool is_any(const char *key)
@@ -74,17 +76,16 @@ static int merge(struct config_lines *to, const struct config_lines *file,
 	return rc;
 }
 
-int vm_origin_read(const struct vm *vm, const char *path, struct config_lines *wanted,
-		   bool (*takes)(const char *key), struct config_lines *in_force, char *err,
-		   size_t err_bytes)
+int vm_origin_read(const struct vm_origin *o, const char *path, const struct config_lines *running,
+		   struct config_lines *wanted, bool (*takes)(const char *key),
+		   struct config_lines *in_force, char *err, size_t err_bytes)
 {
-	const struct config_lines *running = &vm->env.cfg->lines;
 	struct config_lines file = { 0 }, copy = { 0 };
 	size_t agents = running->count;
 	int rc = config_lines_read(&file, path, err, err_bytes);
 
-	if (rc == 0 && is_agents(vm)) { /* the agent changes its copy while remusd runs */
-		rc = config_lines_read(&copy, vm->env.cfg->path, err, err_bytes);
+	if (rc == 0 && o->copy[0] != '\0') { /* the agent changes its copy while remusd runs */
+		rc = config_lines_read(&copy, o->copy, err, err_bytes);
 		running = &copy;
 		agents = config_lines_find(&copy, 0, "on_change");
 	}

@@ -1,12 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * vm_reload.c - see vm_reload.h.  A job reads the files, and the loop puts them in force.  Requests
+ * take turns, so that an older reading never replaces a newer one.
+ */
 #include "vm_reload.h"
 
 #include <errno.h>
 #include <limits.h>
 #include <qb/qblog.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "env_calls.h"
+#include "job.h"
+#include "key_file.h"
 #include "util.h"
 #include "vm_config_diff.h"
 #include "vm_devices.h"
@@ -14,15 +23,28 @@
 #include "vm_key.h"
 
 #define REPEAT_NS (25 * NS_PER_MS)
+#define WAITING_MAX 16
+
+enum reload_kind { RELOAD_LIVE, RELOAD_RESTART, RELOAD_KEY };
 
 struct reload {
-	struct vm *vm;
-	const char *path;
+	struct job job;
+	struct vm *vm; /* not for the job */
+	struct ipc_request *req;
+	struct reload *later;
+	struct loop_timer timer;
+	enum reload_kind kind;
+	char name[VM_NAME_MAX + 1], key_file[PATH_MAX];
+	struct vm_origin origin;
+	struct config_lines running;
+	struct key_pair keys;
+	uint32_t new_images; /* as vm_devices_new_images() */
+	int rc;
 	struct vm_config *before; /* the lines in force, without the changes of `remusctl set` */
 	struct vm_config *wanted; /* the whole file */
 	struct vm_config *next;	  /* as `wanted`, but with the running guest's boot keys */
 	json_t *changes;
-	bool incomplete; /* `changes` lacks one: out of memory */
+	bool incomplete; /* `changes` or `running` lacks one: out of memory */
 	char err[1024];
 };
 
@@ -68,7 +90,7 @@ static int reload_key(struct reload *r)
 	bool has_new_content = strcmp(path, cfg->key_file) == 0 &&
 			       (r->next->key_bytes != cfg->key_bytes ||
 				memcmp(r->next->key, cfg->key, cfg->key_bytes) != 0);
-	int rc = vm_key_read(r->vm, path, r->err, sizeof(r->err));
+	int rc = vm_key_take(r->vm, &r->keys, r->err, sizeof(r->err));
 
 	if (rc < 0)
 		return rc;
@@ -82,8 +104,10 @@ static int reload_key(struct reload *r)
 
 static int check_devices(struct reload *r)
 {
-	int rc = vm_devices_check(r->vm, r->next, r->err, sizeof(r->err));
+	int rc;
 
+	vm_config_same_pair(r->next, r->vm->env.cfg);
+	rc = vm_devices_check(r->vm, r->next, r->err, sizeof(r->err));
 	return rc < 0 ? rc : vm_stored_check(r->vm, r->next, r->err, sizeof(r->err));
 }
 
@@ -107,7 +131,7 @@ static int (*const steps[])(struct reload *r) = {
 	reload_key,
 };
 
-/* ---- reading ---- */
+/* ---- reading, in the job ---- */
 
 static void note_change(void *ctx, const char *key, const char *before, const char *after)
 {
@@ -120,27 +144,29 @@ static void note_change(void *ctx, const char *key, const char *before, const ch
 static int load(struct reload *r, struct vm_config **out, const struct config_lines *lines,
 		bool text_only)
 {
-	const struct env *env = &r->vm->env;
-	int rc = vm_config_load_lines(out, r->path, lines, text_only, r->err, sizeof(r->err));
+	int rc =
+		vm_config_load_lines(out, r->origin.path, lines, text_only, r->err, sizeof(r->err));
 
-	if (rc == 0 && strcmp((*out)->name, env->cfg->name) != 0)
+	if (rc == 0 && strcmp((*out)->name, r->name) != 0)
 		return set_err(r->err, sizeof(r->err), -EINVAL, "%s: defines VM %s, not %s",
-			       (*out)->path, (*out)->name, env->cfg->name);
+			       (*out)->path, (*out)->name, r->name);
 	return rc;
 }
 
 static int read_all(struct reload *r, bool whole)
 {
 	struct config_lines wanted = { 0 }, in_force = { 0 };
-	int rc = vm_origin_read(r->vm, r->path, &wanted, vm_origin_is_live, &in_force, r->err,
-				sizeof(r->err));
+	int rc = vm_origin_read(&r->origin, r->origin.path, &r->running, &wanted, vm_origin_is_live,
+				&in_force, r->err, sizeof(r->err));
 
+	if (r->incomplete)
+		rc = set_err(r->err, sizeof(r->err), -ENOMEM, "out of memory");
 	if (rc == 0)
 		rc = load(r, &r->wanted, &wanted, !whole);
 	if (rc == 0 && !whole)
 		rc = load(r, &r->next, &in_force, false);
 	if (rc == 0)
-		rc = load(r, &r->before, &r->vm->env.cfg->lines, true);
+		rc = load(r, &r->before, &r->running, true);
 	if (rc == 0 && (vm_config_diff(r->before, r->wanted, note_change, r) < 0 || r->incomplete))
 		rc = set_err(r->err, sizeof(r->err), -ENOMEM, "out of memory");
 	config_lines_free(&wanted);
@@ -148,17 +174,39 @@ static int read_all(struct reload *r, bool whole)
 	return rc;
 }
 
-/* ---- the two kinds of reload ---- */
+static void read_files(void *ctx)
+{
+	struct reload *r = ctx;
+
+	r->rc = r->kind == RELOAD_KEY ? 0 : read_all(r, r->kind == RELOAD_RESTART);
+	if (r->rc == 0 && r->kind != RELOAD_RESTART)
+		r->rc = key_file_read_pair(r->next != NULL ? r->next->key_file : r->key_file,
+					   &r->keys, r->err, sizeof(r->err));
+}
+
+/* The waiting QEMU could not start without one of them. */
+static void find_images(void *ctx)
+{
+	struct reload *r = ctx;
+
+	for (unsigned int i = 0; r->rc == 0 && i < r->next->disks; i++) {
+		const char *path = r->next->disk[i].path[r->next->self];
+
+		if ((r->new_images >> i & 1) != 0 && access(path, R_OK) < 0)
+			r->rc = set_err(r->err, sizeof(r->err), -errno,
+					"%s: %s: copy the image to this node", path,
+					strerror(errno));
+	}
+}
+
+/* ---- the kinds of reload ---- */
 
 static int reload_live(struct reload *r)
 {
 	struct vm_config *cfg = r->vm->env.cfg;
 	struct config_lines lines;
-	int rc = read_all(r, false);
+	int rc = 0;
 
-	if (rc < 0)
-		return rc;
-	vm_config_same_pair(r->next, cfg);
 	for (size_t i = 0; i < ARRAY_LEN(steps) && rc == 0; i++)
 		rc = steps[i](r);
 	if (rc == 0)
@@ -182,56 +230,155 @@ static int prepare_restart(struct reload *r)
 		return set_err(
 			r->err, sizeof(r->err), -EBUSY,
 			"cannot restart remusd: the guest has not stopped: shut it down first");
-	rc = read_all(r, true);
-	if (rc == 0)
-		rc = vm_config_self(r->wanted, env_self(&vm->env)->name, r->err, sizeof(r->err));
+	rc = vm_config_self(r->wanted, env_self(&vm->env)->name, r->err, sizeof(r->err));
 	return rc < 0 ? rc : vm_origin_store(vm, &r->wanted->lines, r->err, sizeof(r->err));
 }
 
-static void on_repeat(void *ctx)
+static int put_in_force(struct reload *r)
 {
-	struct vm *vm = ctx;
-	struct ipc_request *req = vm->reloading;
-
-	vm->reloading = NULL;
-	vm_reload(vm, req, NULL);
+	if (r->kind == RELOAD_KEY)
+		return vm_key_take(r->vm, &r->keys, r->err, sizeof(r->err));
+	return r->kind == RELOAD_RESTART ? prepare_restart(r) : reload_live(r);
 }
 
-/* The gate is opening a TAP.  The whole reload is repeated, since the role may change meanwhile. */
-static void repeat_soon(struct vm *vm, struct ipc_request *req)
+/* ---- a request ---- */
+
+static void free_reload(void *ctx)
 {
-	if (vm->reloading != NULL)
-		ipc_reply_error(req, VM_BUSY);
-	else if (loop_timer_set(&vm->reload_timer, vm->env.loop, QB_LOOP_LOW, REPEAT_NS, vm,
-				on_repeat) < 0)
-		ipc_reply_error(req, "out of memory");
+	struct reload *r = ctx;
+
+	json_decref(r->changes);
+	vm_config_free(r->before);
+	vm_config_free(r->wanted);
+	vm_config_free(r->next);
+	config_lines_free(&r->running);
+	explicit_bzero(&r->keys, sizeof(r->keys));
+	free(r);
+}
+
+static void drop_first(struct vm *vm)
+{
+	struct reload *r = vm->reloads;
+
+	vm->reloads = r->later;
+	loop_timer_cancel(&r->timer);
+	job_leave(&r->job, JOB_EXIT_MS, free_reload, r);
+}
+
+static void reply(struct reload *r, int rc)
+{
+	if (rc < 0) {
+		qb_log(LOG_ERR, "%s: cannot reload: %s", r->name, r->err);
+		ipc_reply_error(r->req, "%s", r->err);
+	} else if (r->kind == RELOAD_RESTART) {
+		vm_restart(r->vm, r->req);
+	} else if (r->kind == RELOAD_KEY) {
+		ipc_reply_ok(r->req, NULL);
+	} else {
+		qb_log(LOG_NOTICE, "%s: reloaded, %zu changes", r->name,
+		       json_array_size(r->changes));
+		ipc_reply_ok(r->req, json_pack("{s:O}", "changes", r->changes));
+	}
+}
+
+static void begin(struct reload *r);
+
+/* While the gate is opening a TAP, all steps are repeated, since the role may change meanwhile. */
+static void finish(void *ctx)
+{
+	struct reload *r = ctx;
+	struct vm *vm = r->vm;
+	int rc = r->rc < 0 ? r->rc : put_in_force(r);
+
+	if (rc == -EINPROGRESS) {
+		if (loop_timer_set(&r->timer, vm->env.loop, QB_LOOP_LOW, REPEAT_NS, r, finish) == 0)
+			return;
+		rc = set_err(r->err, sizeof(r->err), -ENOMEM, "out of memory");
+	}
+	reply(r, rc);
+	drop_first(vm);
+	if (vm->reloads != NULL)
+		begin(vm->reloads);
+}
+
+static void on_read(void *ctx)
+{
+	struct reload *r = ctx;
+
+	if (r->rc == 0 && r->kind == RELOAD_LIVE) {
+		r->rc = check_devices(r);
+		r->new_images = r->rc < 0 ? 0 : vm_devices_new_images(r->vm, r->next);
+	}
+	if (r->new_images != 0)
+		job_run(&r->job, find_images, finish, r);
 	else
-		vm->reloading = req;
+		finish(r);
+}
+
+static void begin(struct reload *r)
+{
+	const struct vm_config *cfg = r->vm->env.cfg;
+
+	snprintf(r->name, sizeof(r->name), "%s", cfg->name);
+	snprintf(r->key_file, sizeof(r->key_file), "%s", cfg->key_file);
+	vm_origin_find(r->vm, &r->origin);
+	for (size_t i = 0; i < cfg->lines.count; i++) {
+		const struct config_entry *e = &cfg->lines.entry[i];
+
+		r->incomplete |= config_lines_add(&r->running, e->key, e->value, e->line) < 0;
+	}
+	job_run(&r->job, read_files, on_read, r);
+}
+
+static void enqueue(struct vm *vm, struct ipc_request *req, enum reload_kind kind)
+{
+	struct reload **at = &vm->reloads;
+	unsigned int waiting = 0;
+
+	for (; *at != NULL; at = &(*at)->later)
+		waiting++;
+	if (waiting >= WAITING_MAX) {
+		ipc_reply_error(req, "earlier reloads still wait: check the file system of %s",
+				vm->reloads->origin.path);
+		return;
+	}
+	*at = malloc(sizeof(**at));
+	if (*at == NULL) {
+		ipc_reply_error(req, "out of memory");
+		return;
+	}
+	**at = (struct reload){ .vm = vm, .req = req, .kind = kind, .changes = json_array() };
+	if (waiting == 0)
+		begin(*at);
 }
 
 void vm_reload(struct vm *vm, struct ipc_request *req, const json_t *args)
 {
-	bool restart = json_is_true(json_object_get(args, "restart"));
-	char path[PATH_MAX];
-	struct reload r = { .vm = vm,
-			    .path = vm_origin_path(vm, path, sizeof(path)),
-			    .changes = json_array() };
-	int rc = restart ? prepare_restart(&r) : reload_live(&r);
+	enqueue(vm, req,
+		json_is_true(json_object_get(args, "restart")) ? RELOAD_RESTART : RELOAD_LIVE);
+}
 
-	if (rc == -EINPROGRESS) {
-		repeat_soon(vm, req);
-	} else if (rc < 0) {
-		qb_log(LOG_ERR, "%s: cannot reload: %s", vm->env.cfg->name, r.err);
-		ipc_reply_error(req, "%s", r.err);
-	} else if (restart) {
-		vm_restart(vm, req);
-	} else {
-		qb_log(LOG_NOTICE, "%s: reloaded, %zu changes", vm->env.cfg->name,
-		       json_array_size(r.changes));
-		ipc_reply_ok(req, json_pack("{s:O}", "changes", r.changes));
+void vm_rekey(struct vm *vm, struct ipc_request *req, const json_t *args)
+{
+	const char *wanted = json_string_value(json_object_get(args, "key_file"));
+	const char *used = vm->env.cfg->key_file;
+
+	if (wanted == NULL || strcmp(wanted, used) != 0)
+		ipc_reply_error(req,
+				"remusd uses the key of %s, which the configuration does not "
+				"name: remove the resource's parameter authkey, or run 'remusctl "
+				"reload %s'",
+				used, vm->env.cfg->name);
+	else if (json_is_true(json_object_get(args, "check")))
+		ipc_reply_ok(req, NULL);
+	else
+		enqueue(vm, req, RELOAD_KEY);
+}
+
+void vm_reload_free(struct vm *vm)
+{
+	while (vm->reloads != NULL) {
+		ipc_reply_error(vm->reloads->req, "remusd is exiting: try again once it runs");
+		drop_first(vm);
 	}
-	json_decref(r.changes);
-	vm_config_free(r.before);
-	vm_config_free(r.wanted);
-	vm_config_free(r.next);
 }

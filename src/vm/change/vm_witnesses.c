@@ -7,6 +7,7 @@
 
 #include <qb/qblog.h>
 
+#include "ticket_file.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -46,12 +47,14 @@ static void swap(struct vm_config *a, struct vm_config *b)
 static int read_next(const struct vm *vm, struct vm_config **next, char *err, size_t err_bytes)
 {
 	struct config_lines wanted = { 0 }, lines = { 0 };
-	char buf[PATH_MAX];
-	const char *path = vm_origin_path(vm, buf, sizeof(buf));
-	int rc = vm_origin_read(vm, path, &wanted, is_of_witnesses, &lines, err, err_bytes);
+	struct vm_origin o;
+	int rc;
 
+	vm_origin_find(vm, &o);
+	rc = vm_origin_read(&o, o.path, &vm->env.cfg->lines, &wanted, is_of_witnesses, &lines, err,
+			    err_bytes);
 	if (rc == 0)
-		rc = vm_config_load_lines(next, path, &lines, true, err, err_bytes);
+		rc = vm_config_load_lines(next, o.path, &lines, true, err, err_bytes);
 	config_lines_free(&wanted);
 	config_lines_free(&lines);
 	return rc;
@@ -121,6 +124,7 @@ void vm_witnesses(struct vm *vm, struct ipc_request *req, const json_t *args)
 	/* With dead witnesses that request never ends, and `off` is the way out. */
 	bool may_abandon = vm->asks_alone && vm_is_primary(vm) && primary_is_alone(vm->primary);
 	bool busy = vm_is_busy(vm) || (env->aops->is_busy(env->arbiter) && !may_abandon) ||
+		    !ticket_files_rest() || vm->reloads != NULL ||
 		    !(vm_is_primary(vm) || vm_is_idle(vm));
 	json_t *reply, *more;
 	char err[1024];

@@ -17,7 +17,7 @@
 #include "vm_internal.h"
 
 #define POLL_NS (10 * NS_PER_MS)
-#define STUCK_NS (60000 * NS_PER_MS)
+#define STUCK_MS 60000
 #define EXIT_MS 100
 #define LINE_BYTES 56
 
@@ -132,6 +132,11 @@ int vm_images_compare(const struct vm *vm, unsigned int index, char *err, size_t
 	return compare(env, m, err, err_bytes);
 }
 
+static uint64_t reading_ms(const struct vm_images *s)
+{
+	return s == NULL || s->began_ns == 0 ? 0 : (now_mono_ns() - s->began_ns) / NS_PER_MS;
+}
+
 /* Without news from the backup, the verdict stands as long as that may take over. */
 static void judge(void *ctx)
 {
@@ -148,7 +153,7 @@ static void judge(void *ctx)
 	for (unsigned int i = 0; why[0] == '\0' && i < env->cfg->disks; i++)
 		if (guest_has(vm, i))
 			(void)vm_images_compare(vm, i, why, sizeof(why));
-	fitness_set(env, FITNESS_IMAGES, why);
+	fitness_set_aged(env, FITNESS_IMAGES, why, reading_ms(vm->images));
 }
 
 static void on_peer(void *ctx)
@@ -165,7 +170,7 @@ static void on_peer(void *ctx)
 static void publish(struct vm *vm)
 {
 	const struct vm_images *s = vm->images;
-	bool stuck = s->began_ns != 0 && now_mono_ns() - s->began_ns > STUCK_NS;
+	bool stuck = reading_ms(s) > STUCK_MS;
 	char text[VM_DISKS_MAX * LINE_BYTES] = "", *at = text;
 
 	_Static_assert(sizeof(text) <= PEER_CONFIG_IMAGES_BYTES, "the lines fit");

@@ -11,13 +11,16 @@
 #include <sys/wait.h>
 
 #include "child_run.h"
+#include "job.h"
 #include "oom.h"
 #include "resting_timer.h"
 #include "util.h"
 
 struct on_change {
 	qb_loop_t *loop;
-	char *const *argv;
+	struct job job; /* posix_spawn() waits until the program has been read */
+	char **argv;
+	pid_t spawned; /* or -errno */
 	on_change_look look;
 	void *ctx;
 	char seen[ON_CHANGE_LINE_MAX];
@@ -29,22 +32,29 @@ struct on_change {
 
 /* posix_spawn(), not fork(): the guest's memory is mapped here, and a copy of
  * the page tables would be paid for by a pause. */
-static void start(struct on_change *o)
+static void spawn(void *ctx)
 {
+	struct on_change *o = ctx;
 	char **argv = oom_ordinary_argv(o->argv);
-	int rc = -ENOMEM;
 
+	o->spawned = -ENOMEM;
 	if (argv != NULL)
-		rc = o->pid = child_spawn(&(struct child_run){
+		o->spawned = child_spawn(&(struct child_run){
 			.argv = (const char *const *)argv, .program = argv[0], .own_session = true,
 			.in = CHILD_NULL, .out = CHILD_NULL, .err = CHILD_NULL });
 	free(argv);
-	if (rc < 0) {
-		o->pid = 0;
+}
+
+static void on_spawned(void *ctx)
+{
+	struct on_change *o = ctx;
+
+	if (o->spawned < 0) {
 		qb_log(LOG_ERR, "on_change: cannot run %s: %s", o->argv[0],
-		       strerror(-rc));
+		       strerror(-o->spawned));
 		return;
 	}
+	o->pid = o->spawned;
 	o->began_ns = now_mono_ns();
 	qb_log(LOG_DEBUG, "on_change: %s", o->seen);
 }
@@ -86,9 +96,9 @@ static void on_timer(void *data)
 	}
 	if (o->pid != 0)
 		reap(o);
-	if (o->pid == 0 && o->news && now_mono_ns() >= o->deferred_ns) {
+	if (o->pid == 0 && !o->job.runs && o->news && now_mono_ns() >= o->deferred_ns) {
 		o->news = false;
-		start(o);
+		job_run(&o->job, spawn, on_spawned, o);
 	}
 	if (arm(o) < 0)
 		qb_log(LOG_ERR, "on_change: cannot set a timer: changes are not reported");
@@ -100,6 +110,31 @@ static int arm(struct on_change *o)
 			      on_timer);
 }
 
+static void release(void *ctx)
+{
+	struct on_change *o = ctx;
+
+	for (size_t i = 0; o->argv != NULL && o->argv[i] != NULL; i++)
+		free(o->argv[i]);
+	free(o->argv);
+	free(o);
+}
+
+static int copy_argv(struct on_change *o, char *const *argv)
+{
+	size_t n = 0;
+
+	while (argv[n] != NULL)
+		n++;
+	o->argv = calloc(n + 1, sizeof(*o->argv));
+	if (o->argv == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		if ((o->argv[i] = strdup(argv[i])) == NULL)
+			return -ENOMEM;
+	return 0;
+}
+
 int on_change_new(struct on_change **out, qb_loop_t *loop, char *const *argv,
 		  on_change_look look, void *ctx)
 {
@@ -109,13 +144,14 @@ int on_change_new(struct on_change **out, qb_loop_t *loop, char *const *argv,
 	if (o == NULL)
 		return -ENOMEM;
 	o->loop = loop;
-	o->argv = argv;
 	o->look = look;
 	o->ctx = ctx;
 	look(ctx, o->seen, sizeof(o->seen));
-	rc = arm(o);
+	rc = copy_argv(o, argv);
+	if (rc == 0)
+		rc = arm(o);
 	if (rc < 0) {
-		free(o);
+		release(o);
 		return rc;
 	}
 	*out = o;
@@ -142,5 +178,5 @@ void on_change_free(struct on_change *o)
 	if (o == NULL)
 		return;
 	loop_timer_cancel(&o->timer);
-	free(o);
+	job_leave(&o->job, JOB_EXIT_MS, release, o);
 }

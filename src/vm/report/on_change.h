@@ -26,7 +26,7 @@ struct on_change;
 /* Cheap, and never blocks; called several times a second. */
 typedef void (*on_change_look)(void *ctx, char *line, size_t bytes);
 
-/* argv[0] is an absolute path; the array outlives us.  What is seen now counts
+/* argv[0] is an absolute path; the array is copied.  What is seen now counts
  * as known.  0 or -errno. */
 int on_change_new(struct on_change **out, qb_loop_t *loop, char *const *argv,
 		  on_change_look look, void *ctx);

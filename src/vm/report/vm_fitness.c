@@ -16,10 +16,11 @@
  * QEMU's and KVM's. */
 #define RESERVE_BYTES(guest_bytes) ((UINT64_C(2) << 20) + (guest_bytes) / 256)
 
-static void set_if_lasting(struct vm *vm, enum fitness_check check, const char *why)
+static void set_if_lasting(struct vm *vm, enum fitness_check check, const char *why,
+			   uint64_t age_ms)
 {
 	vm->doubts[check] = why[0] == '\0' ? 0 : vm->doubts[check] + 1;
-	fitness_set(&vm->env, check, vm->doubts[check] >= DOUBTS_MAX ? why : "");
+	fitness_set_aged(&vm->env, check, vm->doubts[check] >= DOUBTS_MAX ? why : "", age_ms);
 }
 
 static bool is_fed(const struct vm *vm)
@@ -66,7 +67,8 @@ static void check_witnesses(struct vm *vm)
 	    arbiter_ticket(env)->state == TICKET_PROTECTED) {
 		set_if_lasting(vm, FITNESS_WITNESSES,
 			       "witnesses: no majority of them has the ticket: see "
-			       "remus-troubleshooting(7)");
+			       "remus-troubleshooting(7)",
+			       0);
 		return;
 	}
 	if (reach == REACH_SILENT)
@@ -88,7 +90,8 @@ static void check_key(struct vm *vm)
 {
 	char why[WIRE_TEXT_MAX + 1];
 
-	set_if_lasting(vm, FITNESS_KEY, vm_key_check(vm, why, sizeof(why)) < 0 ? why : "");
+	set_if_lasting(vm, FITNESS_KEY, vm_key_check(vm, why, sizeof(why)) < 0 ? why : "",
+		       vm_key_age_ms(vm));
 }
 
 /* The store's status sets it (vm_source.c).  Shared disks have no such check. */

@@ -10,13 +10,11 @@
 
 #include "config_value.h"
 #include "distribution.h"
+#include "job.h"
 #include "machine_id.h"
 #include "qemu_disks.h"
 #include "qemu_process.h"
-#include "thread.h"
 #include "util.h"
-
-#define EXIT_MS 100
 
 /* Copies: a thread may outlive the configuration. */
 struct question {
@@ -26,7 +24,11 @@ struct question {
 };
 
 struct qemu_prober {
-	struct worker worker;
+	struct job job;
+	qemu_probed_fn *probed;
+	void *ctx;
+	uint64_t known_stamp;
+	bool wanted;
 	struct question question;
 	struct qemu_program program;
 	int rc;
@@ -103,32 +105,43 @@ static void run(void *ctx)
 	struct qemu_prober *p = ctx;
 	char err[256];
 
-	p->rc = probe(&p->question, &p->program, err, sizeof(err));
+	p->wanted = p->wanted || qemu_program_stamp(p->question.binary) != p->known_stamp;
+	if (p->wanted)
+		p->rc = probe(&p->question, &p->program, err, sizeof(err));
 }
 
-struct qemu_prober *qemu_prober_start(const struct vm_config *cfg, const char *preload)
+static void on_run(void *ctx)
+{
+	struct qemu_prober *p = ctx;
+
+	if (p->wanted)
+		p->probed(p->ctx, p->rc < 0 ? NULL : &p->program);
+}
+
+struct qemu_prober *qemu_prober_new(qemu_probed_fn *probed, void *ctx)
 {
 	struct qemu_prober *p = calloc(1, sizeof(*p));
 
-	if (p == NULL)
-		return NULL;
-	make_question(&p->question, cfg, preload);
-	if (worker_start(&p->worker, run, p) == 0)
-		return p;
-	free(p);
-	return NULL;
+	if (p != NULL) {
+		p->probed = probed;
+		p->ctx = ctx;
+	}
+	return p;
 }
 
-int qemu_prober_result(struct qemu_prober *p, struct qemu_program *out)
+void qemu_prober_run(struct qemu_prober *p, const struct vm_config *cfg, const char *preload,
+		     const struct qemu_program *known)
 {
-	if (worker_runs(&p->worker))
-		return -EINPROGRESS;
-	*out = p->program;
-	return p->rc;
+	if (p->job.runs)
+		return;
+	make_question(&p->question, cfg, preload);
+	p->wanted = known == NULL;
+	p->known_stamp = known == NULL ? 0 : known->stamp;
+	job_run(&p->job, run, on_run, p);
 }
 
 void qemu_prober_free(struct qemu_prober *p)
 {
-	if (p != NULL && worker_stop(&p->worker, EXIT_MS)) /* else the thread keeps it */
-		free(p);
+	if (p != NULL)
+		job_leave(&p->job, JOB_EXIT_MS, free, p);
 }

@@ -26,13 +26,17 @@ uint64_t qemu_program_stamp(const char *binary);
 int qemu_program_probe(struct qemu_program *out, const struct vm_config *cfg, const char *preload,
 		       char *err, size_t err_bytes);
 
-/* The same in a thread. */
+/* The same beside the loop. */
 struct qemu_prober;
 
-/* NULL: no memory, or no thread. */
-struct qemu_prober *qemu_prober_start(const struct vm_config *cfg, const char *preload);
-/* -EINPROGRESS, or as qemu_program_probe(). */
-int qemu_prober_result(struct qemu_prober *p, struct qemu_program *out);
+/* `now` is NULL if the probe has failed. */
+typedef void qemu_probed_fn(void *ctx, const struct qemu_program *now);
+
+/* NULL: no memory. */
+struct qemu_prober *qemu_prober_new(qemu_probed_fn *probed, void *ctx);
+/* Probes, unless it is doing so, or the program still has the stamp of `known`, which may be NULL. */
+void qemu_prober_run(struct qemu_prober *p, const struct vm_config *cfg, const char *preload,
+		     const struct qemu_program *known);
 /* Does not wait for a QEMU that hangs.  NULL is allowed. */
 void qemu_prober_free(struct qemu_prober *p);
 

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* ticket_file.c - see ticket_file.h.  Stores and checks share one job, for a check may write. */
+#include "ticket_file.h"
+
+#include <errno.h>
+#include <qb/qblog.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "durable_file.h"
+#include "job.h"
+#include "util.h"
+
+#define CHECK_EVERY_MS 500
+#define HUNG_MS 10000
+#define LAST_STORE_MS 2000
+#define WHY_BYTES 512
+
+struct ticket_file {
+	struct job job;
+	char path[PATH_MAX];
+	struct ticket next;
+	int rc;
+	char why[WHY_BYTES];
+	/* the loop's alone */
+	struct ticket *known;
+	ticket_stored_fn *stored; /* NULL: no store runs, or waits for a check */
+	void *ctx;
+	bool synced; /* the thread has stored *known, and has not failed since */
+	int check_rc;
+	uint64_t check_at_ms; /* 0: at once */
+	char unfit[PATH_MAX + 128];
+};
+
+/* The last check of a replaced arbiter may overlap with its successor's work. */
+static pthread_mutex_t writing = PTHREAD_MUTEX_INITIALIZER;
+static unsigned int stores;
+
+static int load(struct ticket_file *f, const struct vm_config *cfg, char *err, size_t err_bytes)
+{
+	int rc;
+
+	if (snprintf(f->path, PATH_MAX, "%s/%s.ticket", cfg->state_dir, cfg->name) >= PATH_MAX)
+		return set_err(err, err_bytes, -ENAMETOOLONG, "state_dir is too long");
+	pthread_mutex_lock(&writing);
+	rc = ticket_load(f->known, f->path, err, err_bytes);
+	if (rc == 0)
+		f->check_rc = durable_file_keep_room(f->path);
+	pthread_mutex_unlock(&writing);
+	if (f->check_rc < 0)
+		qb_log(LOG_ERR,
+		       "%s: %s: cannot reserve space for the ticket: %s; a takeover will fail "
+		       "until that is fixed",
+		       cfg->name, f->path, strerror(-f->check_rc));
+	return rc;
+}
+
+int ticket_file_open(struct ticket_file **out, struct ticket *known, const struct vm_config *cfg,
+		     char *err, size_t err_bytes)
+{
+	struct ticket_file *f = calloc(1, sizeof(*f));
+	int rc;
+
+	if (f == NULL)
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	f->known = known;
+	rc = load(f, cfg, err, err_bytes);
+	if (rc < 0)
+		free(f);
+	else
+		*out = f;
+	return rc;
+}
+
+void ticket_file_close(struct ticket_file *f)
+{
+	if (f == NULL)
+		return;
+	stores -= f->stored != NULL;
+	job_leave(&f->job, f->stored != NULL ? LAST_STORE_MS : JOB_EXIT_MS, free, f);
+}
+
+/* ---- storing ---- */
+
+static void store(void *ctx)
+{
+	struct ticket_file *f = ctx;
+
+	f->why[0] = '\0';
+	pthread_mutex_lock(&writing);
+	f->rc = ticket_store(&f->next, f->path, f->why, sizeof(f->why));
+	pthread_mutex_unlock(&writing);
+}
+
+static void on_stored(void *ctx)
+{
+	struct ticket_file *f = ctx;
+	ticket_stored_fn *stored = f->stored;
+	char why[WHY_BYTES]; /* stored() may begin the next store */
+
+	memcpy(why, f->why, sizeof(why));
+	if (f->rc == 0)
+		*f->known = f->next;
+	f->synced = f->rc == 0 && f->job.worker.started;
+	f->check_at_ms = 0;
+	f->stored = NULL;
+	stores--;
+	stored(f->ctx, f->rc, why);
+}
+
+void ticket_file_store(struct ticket_file *f, const struct ticket *t, ticket_stored_fn *stored,
+		       void *ctx)
+{
+	/* A primary repeats its TICKET.  A switchover would find the arbiter busy with that. */
+	if (f->synced && ticket_equal(t, f->known)) {
+		stored(ctx, 0, "");
+		return;
+	}
+	f->next = *t;
+	f->stored = stored;
+	f->ctx = ctx;
+	stores++;
+	if (!f->job.runs)
+		job_run(&f->job, store, on_stored, f);
+}
+
+bool ticket_file_is_storing(const struct ticket_file *f)
+{
+	return f->stored != NULL;
+}
+
+bool ticket_files_rest(void)
+{
+	return stores == 0;
+}
+
+/* ---- checking ---- */
+
+static void check(void *ctx)
+{
+	struct ticket_file *f = ctx;
+
+	pthread_mutex_lock(&writing);
+	f->rc = durable_file_check(f->path);
+	pthread_mutex_unlock(&writing);
+}
+
+static void on_checked(void *ctx)
+{
+	struct ticket_file *f = ctx;
+
+	f->check_rc = f->rc;
+	if (f->stored != NULL)
+		job_run(&f->job, store, on_stored, f);
+}
+
+const char *ticket_file_unfit(struct ticket_file *f)
+{
+	bool hangs = job_age_ms(&f->job) > HUNG_MS;
+
+	if (!f->job.runs && (f->check_at_ms == 0 || now_boot_ms() >= f->check_at_ms)) {
+		job_run(&f->job, check, on_checked, f);
+		f->check_at_ms = f->job.runs ? now_boot_ms() + CHECK_EVERY_MS : 0;
+	}
+	if (!hangs && f->check_rc == 0)
+		return "";
+	snprintf(f->unfit, sizeof(f->unfit),
+		 "%s cannot be stored: %s; this node could not take over", f->path,
+		 hangs ? "its file system does not respond" : strerror(-f->check_rc));
+	return f->unfit;
+}
