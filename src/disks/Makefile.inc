@@ -8,6 +8,8 @@ src_libremus_a_SOURCES += \
 	src/disks/disk_devices.h \
 	src/disks/disk_image.c \
 	src/disks/disk_image.h \
+	src/disks/disk_job.c \
+	src/disks/disk_job.h \
 	src/disks/disk_link.c \
 	src/disks/disk_link.h \
 	src/disks/disks.c \

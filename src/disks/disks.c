@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "disk_job.h"
 #include "disks_priv.h"
 
 #include <errno.h>
@@ -53,6 +54,7 @@ static void on_counting(void *ctx, int rc, const char *why)
 static void hang_up(struct disks *d)
 {
 	loop_timer_cancel(&d->look);
+	disk_job_cancel(&d->follow.opening);
 	d->ready = d->asked = d->stuck = false;
 	d->through = NULL;
 	d->looks = d->fresh = 0;

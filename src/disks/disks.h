@@ -139,7 +139,7 @@ uint32_t disks_configured(const struct vm_config *c); /* a bit for the number of
  * and the next call repeats it. */
 int disks_follow(struct disks *d, char *err, size_t err_bytes);
 /* Forgets an error that was not returned yet, and a new disk that its path no longer leads to. */
-void disks_follow_anew(struct disks *d);
+void disks_follow_anew(struct disks *d, uint32_t key); /* path_watch_key() of the new disk now */
 bool disks_differ(const struct disks *d);  /* the store has other disks than the configuration */
 bool disks_empty(const struct disks *d);   /* it has none */
 bool disks_offered(const struct disks *d); /* it has the configuration's new disk */

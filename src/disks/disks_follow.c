@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "disk_job.h"
 #include "disks_priv.h"
 #include "new_disk.h"
 #include "util.h"
@@ -68,26 +69,64 @@ static void change_member(struct disks *d, const char *request, uint32_t numbers
 	store_ask_number(d->changes, request, (uint64_t)number, on_answer, d);
 }
 
+struct offer {
+	struct new_disk disk;
+	char path[PATH_MAX];
+	uint32_t key;
+};
+
+static int open_offer(const struct vm_config *c, void *data, char *err, size_t err_bytes)
+{
+	struct offer *o = data;
+	struct stat st;
+	int rc = new_disk_open(c, &o->disk, err, err_bytes);
+
+	snprintf(o->path, sizeof(o->path), "%s", c->new_disk.path[c->self]);
+	if (rc == 0 && fstat(o->disk.fd[NEW_FD_DISK], &st) == 0)
+		o->key = path_watch_key(&st);
+	return rc;
+}
+
+static void send_offer(void *ctx, void *data, int rc, const char *err)
+{
+	struct disks *d = ctx;
+	struct disks_follow *f = &d->follow;
+	const struct offer *o = data;
+	const struct new_disk *n = &o->disk;
+	char line[NEW_PATH_BYTES + 80];
+	size_t fds = 0;
+
+	if (f->opens_too_early)
+		return;
+	if (rc != 0) {
+		snprintf(f->error, sizeof(f->error), "%s", err);
+		return;
+	}
+	while (fds < NEW_FDS && n->fd[fds] >= 0)
+		fds++;
+	snprintf(line, sizeof(line), "offer %x %" PRIx64 " %d %" PRIx64 " %d %s", n->number,
+		 n->identity.id, n->identity.global, n->directory, n->stable_discard, n->path);
+	memcpy(f->offered, o->path, sizeof(f->offered));
+	f->key = o->key;
+	f->number = (int)n->number;
+	f->asked = true;
+	store_ask_files(d->changes, line, n->fd, fds, on_answer, d);
+}
+
+static void close_offer(void *data)
+{
+	struct offer *o = data;
+
+	new_disk_close(&o->disk);
+}
+
 static void offer(struct disks *d)
 {
-	struct disks_follow *f = &d->follow;
-	char line[NEW_PATH_BYTES + 80];
-	struct new_disk n;
-	size_t fds = 0;
-	struct stat st;
+	static const struct disk_job_kind kind = { open_offer, send_offer, close_offer,
+						   sizeof(struct offer) };
 
-	if (new_disk_open(d->cfg, &n, f->error, sizeof(f->error)) == 0) {
-		while (fds < NEW_FDS && n.fd[fds] >= 0)
-			fds++;
-		snprintf(line, sizeof(line), "offer %x %" PRIx64 " %d %" PRIx64 " %d %s", n.number,
-			 n.identity.id, n.identity.global, n.directory, n.stable_discard, n.path);
-		snprintf(f->offered, sizeof(f->offered), "%s", d->cfg->new_disk.path[d->cfg->self]);
-		f->key = fstat(n.fd[NEW_FD_DISK], &st) == 0 ? path_watch_key(&st) : 0;
-		f->number = (int)n.number;
-		f->asked = true;
-		store_ask_files(d->changes, line, n.fd, fds, on_answer, d);
-	}
-	new_disk_close(&n);
+	d->follow.opens_too_early = false;
+	disk_job_run(&d->follow.opening, &kind, d->cfg, &(struct offer){ 0 }, d);
 }
 
 static void on_cancelled(void *ctx, int rc, const char *text)
@@ -130,7 +169,7 @@ int disks_follow(struct disks *d, char *err, size_t err_bytes)
 {
 	struct disks_follow *f = &d->follow;
 
-	if (!d->ready || f->asked)
+	if (!d->ready || f->asked || f->opening != NULL)
 		return -EAGAIN;
 	if (f->error[0] == '\0')
 		return take_step(d) ? -EAGAIN : 0;
@@ -139,12 +178,12 @@ int disks_follow(struct disks *d, char *err, size_t err_bytes)
 	return -EIO;
 }
 
-void disks_follow_anew(struct disks *d)
+void disks_follow_anew(struct disks *d, uint32_t key)
 {
 	struct disks_follow *f = &d->follow;
-	struct stat st;
 
+	f->opens_too_early = f->opening != NULL;
 	f->error[0] = '\0';
-	if (f->offered[0] != '\0' && (stat(f->offered, &st) != 0 || path_watch_key(&st) != f->key))
+	if (f->offered[0] != '\0' && key != f->key)
 		f->number = -1;
 }

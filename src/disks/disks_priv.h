@@ -19,10 +19,12 @@ enum writes {
 
 /* Of the store that runs. */
 struct disks_follow {
-	uint32_t members;	/* its disks, a bit for each number */
-	char offered[PATH_MAX]; /* its new disk; "": none */
-	int number;		/* of that */
-	uint32_t key;		/* path_watch_key() */
+	uint32_t members;	  /* its disks, a bit for each number */
+	char offered[PATH_MAX];	  /* its new disk; "": none */
+	int number;		  /* of that */
+	uint32_t key;		  /* path_watch_key() */
+	struct disk_job *opening; /* of the disk that is to be offered */
+	bool opens_too_early;	  /* that began before disks_follow_anew(), and is repeated */
 	bool asked;
 	uint32_t changes;	/* the member that the request is about; 0: the new disk */
 	unsigned int old_looks; /* so many replies to status may be from before a change */

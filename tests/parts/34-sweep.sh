@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# a fixed sample of the sweep: remusd's calls fail, and its helpers are stopped or killed
+# a fixed sample of the sweep: remusd's calls fail or wait, and its helpers are stopped or killed
 # when: all
 
 packages_need lab
@@ -16,4 +16,8 @@ t_run "points that have found faults" "$SRC/tests/sweep/run" --build "$GCC_BUILD
 	'qemu/resize/*/malloc@node_name,*/once' 'replicated/keep-alone/*/epoll_ctl@watch_tap*' \
 	'qemu/disk/*/statx@*/once' 'qemu/disk/*/sendmsg@*offer*/*-kill' \
 	'qemu/move/*/malloc@*qemu_activate*/once' 'qemu/move/*/malloc@on_cpus*/once' || :
+t_last_line
+t_run "slow file systems" "$SRC/tests/sweep/run" --build "$GCC_BUILD" --sample 12 \
+	'witness/takeover/*/fdatasync@*/delay' 'witness/move/*/fdatasync@*/delay' \
+	'witness/checkpoint/*/stat@*/delay' 'witness/apply/primary/open@*/delay' || :
 t_last_line

@@ -45,6 +45,7 @@ equal_now() { cmp "$dir/a/disk" "$dir/b/disk" || fail "$step: the disks differ";
 # NODE knows by itself, also after a restart, that it must not boot the guest.
 knows_it_is_older() {
 	local n
+	eventually "$1 has recorded that it is older" test -s "$dir/$1/state/vm1.older"
 	for n in "${!pid[@]}"; do
 		crash "$n"
 	done

@@ -12,7 +12,8 @@ KIND = "delay"
 STEADY = ("status", "checkpoint", "idle", "set", "apply", "rekey", "verify")
 LONG, SHORT = [1] * 3 + [3] * 8, [1] * 3
 # The functions below which the loop still waits.  remus-hacking(7) lists the same.
-REMAINING = set()
+REMAINING = {"qemu_boot", "qemu_standby", "plan_images", "has_images", "qemu_keep", "ask_peer",
+             "disks_moved"}
 
 
 class Delay(faults.Fault):

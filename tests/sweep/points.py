@@ -81,13 +81,23 @@ def points(program, recordings):
                             role, site, kind)
 
 
+def inlined_functions(program, addresses):
+    """Each return address's function, and those into which the compiler has inlined it."""
+    text = "".join(f"{a - 1:x}\n" for a in addresses)
+    out = subprocess.run(["addr2line", "-aifse", program], input=text, text=True, check=True,
+                         capture_output=True).stdout
+    return {int(address, 16) + 1: [name.split(".")[0] for name in lines[::2]]
+            for address, *lines in map(str.splitlines, f"\n{out}".split("\n0x")[1:])}
+
+
 def file_sites(program, recordings):
     """Yields each recorded file site as a point, whether the loop calls it, and all its callers."""
     known = functions(program, {a for *_, files in recordings.values() for site in files
                                 for a in site[2:] if a})
+    inlined = inlined_functions(program, known)
     for key, (*_, files) in recordings.items():
         for call, on_loop, *frames in sorted(files):
-            callers = [known[a][0] for a in frames if a]
+            callers = [name for a in frames if a for name in inlined[a]]
             if not any(SPARED.intersection(known[a]) for a in frames[:3] if a) and (
                     call != "fork" or "child_run" in callers):
                 name = "/".join((*key, f"{call}@{','.join(callers[:3])}", "delay"))

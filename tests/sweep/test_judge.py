@@ -6,6 +6,8 @@ import os
 import signal
 import sys
 
+import delays
+import faults
 import operations
 from workers import lab, report, side_by_side
 
@@ -81,6 +83,29 @@ def wrong_memory(p):
     p.end(p.primary, "keep")
     overwrite(*glob.glob(f"{p.primary.dir}/ram/*"), 3 * 4096 - 8, b"wrong")
     p.start(p.primary)
+
+
+def delay(p):
+    p.fault = delays.Delay(p, p.primary, ("none", 0, 0, 0), "checkpoint")
+    p.primary.control[faults.REACHED] = 1
+    p.tick()
+
+
+@case("the loop stands still")
+def stalled_loop(p):
+    os.kill(p.primary.remusd.pid, signal.SIGSTOP)
+    p.patience_s = 1
+    try:
+        delay(p)
+        p.outlast()
+    finally:
+        os.kill(p.primary.remusd.pid, signal.SIGCONT)
+
+
+@case("the link is lost")
+def no_heartbeats(p):
+    p.run(p.primary, "ip", "link", "set", "wire", "down")
+    delay(p)
 
 
 def attempt(pair, name):

@@ -14,6 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "disk_job.h"
 #include "driver_qemu_priv.h"
 #include "qemu_firmware.h"
 #include "util.h"
@@ -32,6 +33,7 @@ static void no_emulator(struct driver *d)
 void qemu_drop_emulator(struct driver *d)
 {
 	qemu_hotplug_cancel(d); /* first: it calls the owner back */
+	disk_job_cancel(&d->qemu.images_job);
 	loop_timer_cancel(&d->qemu.timer);
 	loop_timer_cancel(&d->qemu.screen_timer);
 	loop_timer_cancel(&d->qemu.unmap.limit);

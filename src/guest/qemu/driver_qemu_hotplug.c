@@ -25,6 +25,7 @@
 #include <unistd.h>
 
 #include "disk_image.h"
+#include "disk_job.h"
 #include "driver_qemu_priv.h"
 #include "util.h"
 
@@ -127,6 +128,7 @@ static void finish(struct driver *d)
 	struct qemu_hotplug *h = &d->qemu.hotplug;
 	driver_plugged_fn *done = h->done;
 
+	disk_job_cancel(&d->qemu.plug_job);
 	loop_soon_cancel(&h->soon);
 	qemu_plug_free(&h->steps);
 	if (h->fd >= 0)
@@ -181,7 +183,8 @@ void qemu_hotplug_go_on(void *data)
 	struct driver *d = data;
 	struct qemu_hotplug *h = &d->qemu.hotplug;
 
-	if (h->done == NULL || h->sent || d->qemu.dying || d->state != QEMU_RUNNING)
+	if (h->done == NULL || h->sent || d->qemu.plug_job != NULL || d->qemu.dying ||
+	    d->state != QEMU_RUNNING)
 		return;
 	for (; h->next < h->steps.n; h->next++) {
 		const struct qemu_plug_step *s = &h->steps.step[h->next];
@@ -267,15 +270,14 @@ static int begin(struct driver *d, struct driver_device dev, int fd, driver_plug
 }
 
 /* As at a boot; a guest that uses files beside its images gets no further one. */
-static int plan_image(const struct driver *d, struct driver_device dev, struct qemu_images *images,
-		      char *err, size_t err_bytes)
+static int plan_image(const struct vm_config *c, struct driver_device dev,
+		      struct qemu_images *images, char *err, size_t err_bytes)
 {
-	struct vm_config one = *d->cfg;
+	struct vm_config one = *c;
 	struct qemu_images plan;
 	int rc;
 
-	explicit_bzero(one.key, sizeof(one.key));
-	one.disk[0] = d->cfg->disk[dev.index];
+	one.disk[0] = c->disk[dev.index];
 	one.disks = 1;
 	rc = disk_images_bootable(&one, err, err_bytes);
 	if (rc < 0)
@@ -287,17 +289,17 @@ static int plan_image(const struct driver *d, struct driver_device dev, struct q
 }
 
 /* blockdev-change-medium cannot tell a device from its descriptor's name. */
-static int open_image(const struct driver *d, struct driver_device dev, struct qemu_image *image,
+static int open_image(const struct vm_config *c, struct driver_device dev, struct qemu_image *image,
 		      char *err, size_t err_bytes)
 {
-	const char *path = driver_device_name(d->cfg, dev);
+	const char *path = driver_device_name(c, dev);
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	struct stat st;
 
 	if (fd < 0)
 		return set_err(err, err_bytes, -errno, "%s: %s", path, strerror(errno));
 	if (fstat(fd, &st) < 0 ||
-	    !(S_ISREG(st.st_mode) || (S_ISBLK(st.st_mode) && !qemu_device_is_cd(d->cfg, dev)))) {
+	    !(S_ISREG(st.st_mode) || (S_ISBLK(st.st_mode) && !qemu_device_is_cd(c, dev)))) {
 		close(fd);
 		return set_err(err, err_bytes, -EINVAL, "%s is not an image file", path);
 	}
@@ -305,29 +307,79 @@ static int open_image(const struct driver *d, struct driver_device dev, struct q
 	return fd;
 }
 
-static int plug(struct driver *d, struct driver_device dev, int net_fd, driver_plugged_fn *done,
-		void *ctx, char *err, size_t err_bytes)
+static void add_steps(struct driver *d, struct driver_device dev, const struct qemu_images *images)
 {
 	struct qemu_hotplug *h = &d->qemu.hotplug;
-	struct qemu_images images = { 0 };
-	struct qemu_start s = { .cfg = d->cfg, .have_net = true, .images = &images };
-	int fd = -1, rc = may_begin(d, dev, err, err_bytes);
+	struct qemu_start s = { .cfg = d->cfg, .have_net = true, .images = images };
 
-	if (rc == 0 && !dev.nic)
-		rc = plan_image(d, dev, &images, err, err_bytes);
-	if (rc == 0 && dev.nic && (fd = fcntl(net_fd, F_DUPFD_CLOEXEC, 0)) < 0)
-		rc = set_err(err, err_bytes, -errno, "the NIC's socket: %s", strerror(errno));
-	if (rc == 0 && !dev.nic && d->cfg->disk[dev.index].readonly)
-		rc = fd = open_image(d, dev, &images.disk[dev.index], err, err_bytes);
-	if (rc < 0)
-		return rc;
 	if (has(d, dev) == DRIVER_LEFT)
 		qemu_plug_release(&h->steps, d->cfg, dev);
 	qemu_plug_add(&h->steps, &s, dev, BOOTINDEX_FIRST + h->plugs++);
 	qemu_devices_set(&h->open, d->cfg, dev, true);
 	d->guest.tail.self_contained = d->guest.self_contained && qemu_images_qcow2(d->cfg);
 	qemu_note_devices(d);
-	return begin(d, dev, fd, done, ctx, err, err_bytes);
+}
+
+struct new_image {
+	struct driver_device dev;
+	struct qemu_images images;
+	int fd;
+};
+
+static int read_image(const struct vm_config *c, void *data, char *err, size_t err_bytes)
+{
+	struct new_image *n = data;
+	int rc = plan_image(c, n->dev, &n->images, err, err_bytes);
+
+	if (rc == 0 && c->disk[n->dev.index].readonly)
+		rc = n->fd = open_image(c, n->dev, &n->images.disk[n->dev.index], err, err_bytes);
+	return rc < 0 ? rc : 0;
+}
+
+static void on_image(void *ctx, void *data, int rc, const char *err)
+{
+	struct driver *d = ctx;
+	struct qemu_hotplug *h = &d->qemu.hotplug;
+	struct new_image *n = data;
+
+	h->fd = n->fd;
+	n->fd = -1;
+	if (rc == 0)
+		add_steps(d, n->dev, &n->images);
+	if (rc < 0 || h->steps.incomplete) {
+		qemu_plug_free(&h->steps);
+		note_failure(d, rc < 0 ? err : "out of memory");
+	}
+	if (loop_soon(&h->soon) < 0)
+		qemu_hotplug_go_on(d);
+}
+
+static void close_image(void *data)
+{
+	const struct new_image *n = data;
+
+	if (n->fd >= 0)
+		close(n->fd);
+}
+
+static int plug(struct driver *d, struct driver_device dev, int net_fd, driver_plugged_fn *done,
+		void *ctx, char *err, size_t err_bytes)
+{
+	static const struct disk_job_kind kind = { read_image, on_image, close_image,
+						   sizeof(struct new_image) };
+	struct new_image n = { .dev = dev, .fd = -1 };
+	int fd = -1, rc = may_begin(d, dev, err, err_bytes);
+
+	if (rc == 0 && dev.nic && (fd = fcntl(net_fd, F_DUPFD_CLOEXEC, 0)) < 0)
+		rc = set_err(err, err_bytes, -errno, "the NIC's socket: %s", strerror(errno));
+	if (rc < 0)
+		return rc;
+	if (dev.nic)
+		add_steps(d, dev, &n.images);
+	rc = begin(d, dev, fd, done, ctx, err, err_bytes);
+	if (rc == 0 && !dev.nic)
+		disk_job_run(&d->qemu.plug_job, &kind, d->cfg, &n, d);
+	return rc;
 }
 
 static int unplug(struct driver *d, struct driver_device dev, driver_plugged_fn *done, void *ctx,

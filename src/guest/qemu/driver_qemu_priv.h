@@ -156,6 +156,7 @@ struct qemu_emulator {
 	uint64_t began_ns;	   /* of a standby's second one, or a later one */
 	struct qemu_images images; /* as it was started; by qemu_view() */
 	uint64_t images_ns;	   /* no look at them before */
+	struct disk_job *images_job, *plug_job;
 	struct qemu_resize resize;
 	struct qemu_genid genid; /* these two as it was started */
 	uint64_t uefi_digest;

@@ -28,6 +28,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "disk_job.h"
 #include "driver_qemu_priv.h"
 #include "qemu_firmware.h"
 #include "unix_connect.h"
@@ -181,25 +182,56 @@ static void replace(struct driver *d, const struct qemu_tail *t)
 	restart(d);
 }
 
-/* STANDBY, with an epoch.  Once for each emulator, since a disk may hang; and again while an
- * image is refused. */
-static bool needs_other_images(struct driver *d)
-{
+struct planning {
+	bool self_contained;
+	uint16_t resizes;
 	struct qemu_images plan;
+};
 
-	if (now_mono_ns() < d->qemu.images_ns && d->qemu.images.resizes == d->guest.tail.resizes)
-		return false;
-	qemu_images_plan(qemu_view(d), QEMU_IMAGES_EPOCH, d->guest.self_contained, &plan);
-	plan.resizes = d->guest.tail.resizes;
+static int read_images(const struct vm_config *c, void *data, char *err, size_t err_bytes)
+{
+	struct planning *p = data;
+
+	(void)err;
+	(void)err_bytes;
+	qemu_images_plan(c, QEMU_IMAGES_EPOCH, p->self_contained, &p->plan);
+	p->plan.resizes = p->resizes;
+	return 0;
+}
+
+/* Without memory, the next epoch tries again. */
+static void on_images(void *ctx, void *data, int rc, __attribute__((unused)) const char *err)
+{
+	const struct qemu_images *plan = &((struct planning *)data)->plan;
+	struct driver *d = ctx;
+
+	if (rc < 0 || d->state != QEMU_STANDBY || d->qemu.dying)
+		return;
 	d->qemu.images_ns = UINT64_MAX;
-	if (plan.refusal[0] != '\0' && qemu_images_any(&d->qemu.images, QEMU_IMAGE_STAND_IN)) {
-		if (strcmp(plan.refusal, d->qemu.images.refusal) != 0)
+	if (plan->refusal[0] != '\0' && qemu_images_any(&d->qemu.images, QEMU_IMAGE_STAND_IN)) {
+		if (strcmp(plan->refusal, d->qemu.images.refusal) != 0)
 			qb_log(LOG_ERR, "%s: a takeover would fail: %s", d->cfg->name,
-			       plan.refusal);
-		strcpy(d->qemu.images.refusal, plan.refusal);
+			       plan->refusal);
+		strcpy(d->qemu.images.refusal, plan->refusal);
 		d->qemu.images_ns = now_mono_ns() + IMAGES_AGAIN_NS;
 	}
-	return qemu_images_outdated(&d->qemu.images, &plan);
+	if (qemu_images_outdated(&d->qemu.images, plan))
+		restart(d);
+}
+
+/* STANDBY, with an epoch.  Once for each emulator and resize; and again while an image is
+ * refused. */
+static void check_images(struct driver *d)
+{
+	static const struct disk_job_kind kind = { read_images, on_images, NULL,
+						   sizeof(struct planning) };
+	uint16_t resizes = d->guest.tail.resizes;
+
+	if (d->qemu.images_job == NULL &&
+	    (now_mono_ns() >= d->qemu.images_ns || d->qemu.images.resizes != resizes))
+		disk_job_run(&d->qemu.images_job, &kind, qemu_view(d),
+			     &(struct planning){ .self_contained = d->guest.self_contained,
+						 .resizes = resizes }, d);
 }
 
 /* STANDBY: the guest may run on the disks as this emulator has them. */
@@ -240,9 +272,11 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 		replace(d, &t);
 	else if (d->state == QEMU_STANDBY &&
 		 (qemu_needs_other_cpu(d) || qemu_needs_other_devices(d) ||
-		  needs_other_images(d) || qemu_tpm_lost(d->qemu.tpm) || qemu_needs_other_extras(d) ||
+		  qemu_tpm_lost(d->qemu.tpm) || qemu_needs_other_extras(d) ||
 		  has_proven_successor(d) || d->qemu.ahead != AHEAD_NO))
 		restart(d);
+	else if (d->state == QEMU_STANDBY)
+		check_images(d);
 	if (d->state != QEMU_STANDBY)
 		return;
 	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
@@ -387,7 +421,7 @@ enum driver_load qemu_load_ahead(struct driver *d, const void *device_state, siz
 
 	if (d->state == QEMU_BARE || d->standby.unfit[0] != '\0')
 		return DRIVER_LOAD_OVER;
-	if (d->state != QEMU_STANDBY || d->qemu.dying)
+	if (d->state != QEMU_STANDBY || d->qemu.dying || d->qemu.images_job != NULL)
 		return DRIVER_LOAD_WAITS;
 	if (d->qemu.ahead != AHEAD_NO)
 		return d->qemu.ahead == AHEAD_LOADS ? DRIVER_LOAD_RUNS : DRIVER_LOAD_OVER;

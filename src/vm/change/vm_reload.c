@@ -13,9 +13,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "disk_job.h"
 #include "env_calls.h"
 #include "job.h"
 #include "key_file.h"
+#include "new_disk.h"
 #include "util.h"
 #include "vm_config_diff.h"
 #include "vm_devices.h"
@@ -39,6 +41,8 @@ struct reload {
 	struct config_lines running;
 	struct key_pair keys;
 	uint32_t new_images; /* as vm_devices_new_images() */
+	struct disk_job *comparing;
+	bool new_is_equal;
 	int rc;
 	struct vm_config *before; /* the lines in force, without the changes of `remusctl set` */
 	struct vm_config *wanted; /* the whole file */
@@ -108,7 +112,8 @@ static int check_devices(struct reload *r)
 
 	vm_config_same_pair(r->next, r->vm->env.cfg);
 	rc = vm_devices_check(r->vm, r->next, r->err, sizeof(r->err));
-	return rc < 0 ? rc : vm_stored_check(r->vm, r->next, r->err, sizeof(r->err));
+	return rc < 0 ? rc :
+			vm_stored_check(r->vm, r->next, r->new_is_equal, r->err, sizeof(r->err));
 }
 
 static int take_devices(struct reload *r)
@@ -262,6 +267,7 @@ static void drop_first(struct vm *vm)
 
 	vm->reloads = r->later;
 	loop_timer_cancel(&r->timer);
+	disk_job_cancel(&r->comparing);
 	job_leave(&r->job, JOB_EXIT_MS, free_reload, r);
 }
 
@@ -301,10 +307,8 @@ static void finish(void *ctx)
 		begin(vm->reloads);
 }
 
-static void on_read(void *ctx)
+static void check_images(struct reload *r)
 {
-	struct reload *r = ctx;
-
 	if (r->rc == 0 && r->kind == RELOAD_LIVE) {
 		r->rc = check_devices(r);
 		r->new_images = r->rc < 0 ? 0 : vm_devices_new_images(r->vm, r->next);
@@ -313,6 +317,35 @@ static void on_read(void *ctx)
 		job_run(&r->job, find_images, finish, r);
 	else
 		finish(r);
+}
+
+static int compare_new_disk(const struct vm_config *c, void *data, char *err, size_t err_bytes)
+{
+	*(bool *)data = new_disk_is_equal(c);
+	return set_err(err, err_bytes, 0, "%s", "");
+}
+
+static void on_compared(void *ctx, void *data, int rc, const char *err)
+{
+	struct reload *r = ctx;
+
+	r->new_is_equal = *(bool *)data;
+	r->rc = set_err(r->err, sizeof(r->err), rc, "%s", err);
+	check_images(r);
+}
+
+static void on_read(void *ctx)
+{
+	static const struct disk_job_kind kind = { compare_new_disk, on_compared, NULL,
+						   sizeof(bool) };
+	struct reload *r = ctx;
+	const struct vm_config *c = r->vm->env.cfg;
+
+	if (r->rc == 0 && r->kind == RELOAD_LIVE && vm_config_new_disk(c) != NULL && !c->shared &&
+	    vm_config_stored(r->next, c->new_disk.number) != NULL)
+		disk_job_run(&r->comparing, &kind, c, &r->new_is_equal, r);
+	else
+		check_images(r);
 }
 
 static void begin(struct reload *r)
@@ -377,8 +410,6 @@ void vm_rekey(struct vm *vm, struct ipc_request *req, const json_t *args)
 
 void vm_reload_free(struct vm *vm)
 {
-	while (vm->reloads != NULL) {
-		ipc_reply_error(vm->reloads->req, "remusd is exiting: try again once it runs");
+	while (vm->reloads != NULL)
 		drop_first(vm);
-	}
 }

@@ -10,6 +10,7 @@
 
 #include "disk_file.h"
 #include "disk_image.h"
+#include "disk_job.h"
 #include "env_calls.h"
 #include "util.h"
 #include "vm_internal.h"
@@ -26,6 +27,9 @@ struct resize {
 	enum step step;
 	bool asked; /* its answer is awaited */
 	struct loop_timer timer;
+	struct disk_job *job;
+	uint64_t file_bytes; /* that a qcow2 image needs; 0: not known yet */
+	int file_rc;
 };
 
 void vm_resize_free(struct vm *vm)
@@ -35,6 +39,7 @@ void vm_resize_free(struct vm *vm)
 	if (r == NULL)
 		return;
 	loop_timer_cancel(&r->timer);
+	disk_job_cancel(&r->job);
 	disks_forget(vm->env.disks, &vm->resize);
 	free(r);
 	vm->resize = NULL;
@@ -143,15 +148,46 @@ static int ask_driver(struct vm *vm, const struct vm_disk *disk, char *err, size
 	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "cannot ask QEMU: %s", strerror(-rc));
 }
 
+struct room {
+	size_t index;
+	uint64_t bytes;
+};
+
+static int find_room(const struct vm_config *c, void *data, char *err, size_t err_bytes)
+{
+	struct room *room = data;
+
+	(void)err;
+	(void)err_bytes;
+	return disk_image_room(c->disk[room->index].path[c->self], room->bytes, &room->bytes);
+}
+
+static void on_room(void *ctx, void *data, int rc, const char *err)
+{
+	const struct room *room = data;
+	struct resize *r = ctx;
+
+	(void)err;
+	r->file_bytes = room->bytes;
+	r->file_rc = rc;
+}
+
 static int enlarge(struct vm *vm, const struct vm_disk *disk, char *err, size_t err_bytes)
 {
-	const char *path = disk->path[vm->env.cfg->self];
-	uint64_t bytes = vm->resize->bytes;
+	static const struct disk_job_kind kind = { find_room, on_room, NULL, sizeof(struct room) };
+	const struct vm_config *c = vm->env.cfg;
+	struct resize *r = vm->resize;
+	uint64_t bytes = disk->format == VM_DISK_QCOW2 ? r->file_bytes : r->bytes;
 	char line[32];
-	int rc = disk->format == VM_DISK_QCOW2 ? disk_image_room(path, bytes, &bytes) : 0;
 
-	if (rc < 0)
-		return set_err(err, err_bytes, rc, "cannot enlarge %s: %s", path, strerror(-rc));
+	if (r->file_rc < 0)
+		return set_err(err, err_bytes, -EIO, "cannot enlarge %s: %s", disk->path[c->self],
+			       strerror(-r->file_rc));
+	if (bytes == 0 && r->job == NULL)
+		disk_job_run(&r->job, &kind, c,
+			     &(struct room){ (size_t)(disk - c->disk), r->bytes }, r);
+	if (bytes == 0)
+		return -EAGAIN;
 	snprintf(line, sizeof(line), "resize %d", disk->number);
 	disks_change(vm->env.disks, line, bytes, on_enlarged, &vm->resize);
 	return 0;

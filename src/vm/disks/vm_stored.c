@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "disk_job.h"
 #include "env_calls.h"
 #include "new_disk.h"
+#include "path_watch.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -178,6 +180,7 @@ void vm_stored_follow(struct vm *vm)
 
 void vm_stored_free(struct vm *vm)
 {
+	disk_job_cancel(&vm->stored.job);
 	loop_timer_cancel(&vm->stored.timer);
 	disks_free(vm->stored.coming);
 }
@@ -190,7 +193,7 @@ static bool is_same(const struct vm_config *c, const struct vm_disk *a, const st
 	       strcmp(a->path[c->self], b->path[c->self]) == 0;
 }
 
-static bool may_join(const struct vm *vm, const struct vm_disk *d)
+static bool may_join(const struct vm *vm, const struct vm_disk *d, bool new_is_equal)
 {
 	const struct vm_config *c = vm->env.cfg;
 
@@ -198,16 +201,17 @@ static bool may_join(const struct vm *vm, const struct vm_disk *d)
 	    vm_config_stored(c, d->number) != NULL)
 		return false;
 	return !holds_guest(vm) ||
-	       (is_same(c, vm_config_new_disk(c), d) && (c->shared || new_disk_is_equal(c)));
+	       (is_same(c, vm_config_new_disk(c), d) && (c->shared || new_is_equal));
 }
 
-int vm_stored_check(struct vm *vm, const struct vm_config *next, char *err, size_t err_bytes)
+int vm_stored_check(struct vm *vm, const struct vm_config *next, bool new_is_equal, char *err,
+		    size_t err_bytes)
 {
 	const struct vm_config *c = vm->env.cfg;
 
 	for (const struct vm_disk *d = next->disk; d < next->disk + next->disks; d++)
 		if (!d->readonly && !is_same(c, vm_config_stored(c, d->number), d) &&
-		    !may_join(vm, d))
+		    !may_join(vm, d, new_is_equal))
 			return set_err(err, err_bytes, -EINVAL,
 				       "disk %s is not known to be equal on both nodes, or has "
 				       "another number now: restore the lines, and use 'remusctl "
@@ -262,20 +266,10 @@ static int step_copy(struct vm *vm, const json_t *args, char *err, size_t err_by
 		       s->copy == STORED_COPY_FAILED ? s->copy_error : "the copy was interrupted");
 }
 
-static int step_follow(struct vm *vm, const json_t *args, char *err, size_t err_bytes)
+static int step_follow(struct vm *vm, char *err, size_t err_bytes)
 {
-	struct vm_stored *s = &vm->stored;
+	const struct vm_stored *s = &vm->stored;
 
-	if (json_is_true(json_object_get(args, "begin"))) {
-		if (json_is_true(json_object_get(args, "create")) &&
-		    vm_config_new_disk(vm->env.cfg) != NULL &&
-		    new_disk_create(vm->env.cfg, err, err_bytes) < 0)
-			return -EIO;
-		if (vm->env.disks != NULL)
-			disks_follow_anew(vm->env.disks);
-		s->may_start = vm->env.disks == NULL && disks_needed(vm->env.cfg);
-		vm_stored_follow(vm);
-	}
 	if (s->error[0] != '\0')
 		return set_err(err, err_bytes, -EIO, "%s", s->error);
 	if (s->follows && vm_has_failed(vm) && vm->env.disks != NULL && !is_at_work(vm))
@@ -283,22 +277,79 @@ static int step_follow(struct vm *vm, const json_t *args, char *err, size_t err_
 	return s->follows ? -EAGAIN : 0;
 }
 
-void vm_stored_command(struct vm *vm, struct ipc_request *req, const json_t *args)
+static void reply(struct ipc_request *req, int rc, const char *err)
 {
-	const char *step = json_string_value(json_object_get(args, "step"));
-	char err[PATH_MAX + 400] = "there is no such step, or no new disk";
-	int rc = -EINVAL;
-
-	if (step == NULL)
-		step = "";
-	if (strcmp(step, "follow") == 0)
-		rc = step_follow(vm, args, err, sizeof(err));
-	else if (strcmp(step, "copy") == 0)
-		rc = step_copy(vm, args, err, sizeof(err));
-	else if (strcmp(step, "check") == 0 && vm_config_new_disk(vm->env.cfg) != NULL)
-		rc = new_disk_check(vm->env.cfg, err, sizeof(err));
 	if (rc == 0 || rc == -EAGAIN)
 		ipc_reply_ok(req, json_pack("{s:b}", "done", rc == 0));
 	else
 		ipc_reply_error(req, "%s", err);
+}
+
+static void begin_following(struct vm *vm, struct ipc_request *req, uint32_t key)
+{
+	char err[PATH_MAX];
+
+	if (vm->env.disks != NULL)
+		disks_follow_anew(vm->env.disks, key);
+	vm->stored.may_start = vm->env.disks == NULL && disks_needed(vm->env.cfg);
+	vm_stored_follow(vm);
+	reply(req, step_follow(vm, err, sizeof(err)), err);
+}
+
+/* What a request needs of the new disk's file. */
+struct probe {
+	struct ipc_request *req;
+	bool follows, creates;
+	uint32_t key;
+};
+
+static int probe_new_disk(const struct vm_config *c, void *data, char *err, size_t err_bytes)
+{
+	struct probe *p = data;
+	struct stat st;
+
+	if (!p->follows)
+		return new_disk_check(c, err, err_bytes);
+	if (p->creates && new_disk_create(c, err, err_bytes) < 0)
+		return -EIO;
+	if (stat(c->new_disk.path[c->self], &st) == 0) /* else the next offer reports it */
+		p->key = path_watch_key(&st);
+	return 0;
+}
+
+static void on_probed(void *ctx, void *data, int rc, const char *err)
+{
+	const struct probe *p = data;
+
+	if (rc == 0 && p->follows)
+		begin_following(ctx, p->req, p->key);
+	else
+		reply(p->req, rc, err);
+}
+
+void vm_stored_command(struct vm *vm, struct ipc_request *req, const json_t *args)
+{
+	static const struct disk_job_kind kind = { probe_new_disk, on_probed, NULL,
+						   sizeof(struct probe) };
+	const char *step = json_string_value(json_object_get(args, "step"));
+	struct probe p = { .req = req, .creates = json_is_true(json_object_get(args, "create")) };
+	bool has_new = vm_config_new_disk(vm->env.cfg) != NULL;
+	char err[PATH_MAX + 400];
+
+	if (step == NULL)
+		step = "";
+	p.follows = strcmp(step, "follow") == 0;
+	if (strcmp(step, "copy") == 0)
+		reply(req, step_copy(vm, args, err, sizeof(err)), err);
+	else if (p.follows && !json_is_true(json_object_get(args, "begin")))
+		reply(req, step_follow(vm, err, sizeof(err)), err);
+	else if (p.follows && !has_new)
+		begin_following(vm, req, 0);
+	else if (!has_new || (!p.follows && strcmp(step, "check") != 0))
+		ipc_reply_error(req, "there is no such step, or no new disk");
+	else if (vm->stored.job != NULL)
+		ipc_reply_error(req,
+				"an earlier request still waits for its disk: check the storage");
+	else
+		disk_job_run(&vm->stored.job, &kind, vm->env.cfg, &p, vm);
 }

@@ -27,10 +27,13 @@ struct vm_stored {
 	enum { STORED_COPY_NONE, STORED_COPY_RUNS, STORED_COPY_DONE, STORED_COPY_FAILED } copy;
 	char copy_error[512];
 	struct loop_timer timer;
+	struct disk_job *job; /* of a request */
 };
 
-/* Before a reload: could the store follow `next`?  0, or -errno with a line. */
-int vm_stored_check(struct vm *vm, const struct vm_config *next, char *err, size_t err_bytes);
+/* Before a reload: could the store follow `next`?  `new_is_equal` is of new_disk_is_equal().  0, or
+ * -errno with a line. */
+int vm_stored_check(struct vm *vm, const struct vm_config *next, bool new_is_equal, char *err,
+		    size_t err_bytes);
 /* After its disks were taken over: takes the new disk too, and has the store follow. */
 void vm_stored_take(struct vm *vm, struct vm_config *next);
 /* A store is ready that may not have what the configuration says. */

@@ -3,8 +3,10 @@
 #include <errno.h>
 #include <limits.h>
 #include <qb/qbloop.h>
+#include <semaphore.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -14,6 +16,7 @@
 #include <cmocka.h>
 
 #include "arbiter.h"
+#include "job.h"
 #include "util.h"
 
 static const struct arbiter_ops *const ops = &arbiter_operator_ops;
@@ -306,6 +309,58 @@ static void destroyed_it_answers_no_more(void **state)
 	assert_int_equal(access(w->file, F_OK), -1);
 }
 
+/* ---- with a thread, as in remusd ---- */
+
+static atomic_bool holds_syncs;
+static sem_t in_sync, may_sync;
+
+int fdatasync(int fd)
+{
+	if (holds_syncs) {
+		sem_post(&in_sync);
+		sem_wait(&may_sync);
+	}
+	return fsync(fd);
+}
+
+static void stop_in_sync(void *data)
+{
+	struct world *w = data;
+
+	if (sem_trywait(&in_sync) == 0)
+		qb_loop_stop(w->loop);
+	else
+		qb_loop_job_add(w->loop, QB_LOOP_LOW, w, stop_in_sync);
+}
+
+static void the_loop_runs_during_the_sync_and_the_permit_follows_it(void **state)
+{
+	struct arbiter_request r = { .move = ARBITER_COLD_BOOT };
+	struct world *w = *state;
+
+	sem_init(&in_sync, 0, 0);
+	sem_init(&may_sync, 0, 0);
+	holds_syncs = true;
+	alarm(120);
+	jobs_begin(w->loop);
+	assert_string_equal(ops->unfit(w->a), ""); /* the store may have to wait for this check */
+	assert_int_equal(ops->request(w->a, &r, on_done, w), 0);
+	stop_in_sync(w);
+	qb_loop_run(w->loop);
+	assert_int_equal(w->done, 0);
+	is(w, 0, "none");
+	assert_int_equal(ops->request(w->a, &r, on_done, w), -EBUSY);
+
+	sem_post(&may_sync);
+	qb_loop_run(w->loop);
+	assert_int_equal(w->kind, PERMIT_TICKET);
+	assert_int_equal(w->in_file.generation, 1);
+	is(w, 1, "alone(a)");
+	assert_int_equal(ask(w, ARBITER_ALONE, false), 0); /* the same ticket needs no sync */
+	holds_syncs = false;
+	jobs_end();
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -323,6 +378,7 @@ int main(void)
 		TEST(one_request_at_a_time),
 		TEST(done_may_ask_again),
 		TEST(destroyed_it_answers_no_more),
+		TEST(the_loop_runs_during_the_sync_and_the_permit_follows_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

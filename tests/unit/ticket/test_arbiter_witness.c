@@ -18,6 +18,7 @@
 
 #include "arbiter.h"
 #include "clock_jump.h"
+#include "job.h"
 #include "ticket_acceptor.h"
 #include "util.h"
 #include "witness_client.h"
@@ -273,6 +274,7 @@ static int setup(void **state)
 	memset(witness, 0, sizeof(witness));
 	reports = ceased = 0;
 	w->loop = qb_loop_create();
+	jobs_begin(w->loop);
 	qb_loop_timer_add(w->loop, QB_LOOP_MED, DEADLINE_MS * NS_PER_MS, w,
 			  on_deadline, &deadline);
 	if (ops->create(&w->a, &w->cfg, 0, w->loop, err, sizeof(err)) < 0)
@@ -299,6 +301,7 @@ static int teardown(void **state)
 	struct world *w = *state;
 
 	ops->destroy(w->a);
+	jobs_end();
 	qb_loop_destroy(w->loop);
 	remove_dir(w);
 	free(w);

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* disk_job.c - see disk_job.h. */
+#include "disk_job.h"
+
+#include <errno.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "job.h"
+
+struct disk_job {
+	struct job job;
+	struct disk_job **slot;
+	const struct disk_job_kind *kind;
+	void *ctx;
+	struct vm_config cfg;
+	char *string[2 * (VM_DISKS_MAX + 1) + 1]; /* those of cfg */
+	unsigned int strings;
+	int rc;
+	char err[PATH_MAX + 400];
+	max_align_t data[];
+};
+
+static char *copy_string(struct disk_job *j, const char *text)
+{
+	char *copy = text == NULL ? NULL : strdup(text);
+
+	if (text != NULL && copy == NULL)
+		j->rc = -ENOMEM;
+	j->string[j->strings++] = copy;
+	return copy;
+}
+
+static void copy_disk(struct disk_job *j, struct vm_disk *to, const struct vm_disk *from)
+{
+	*to = *from;
+	memset(to->path_on, 0, sizeof(to->path_on));
+	for (int i = 0; i < 2; i++)
+		to->path[i] = copy_string(j, from->path[i]);
+}
+
+static int copy_config(struct disk_job *j, const struct vm_config *c)
+{
+	memcpy(j->cfg.name, c->name, sizeof(c->name));
+	j->cfg.self = c->self;
+	j->cfg.shared = c->shared;
+	j->cfg.state_dir = copy_string(j, c->state_dir);
+	j->cfg.disks = c->disks;
+	for (unsigned int i = 0; i < c->disks; i++)
+		copy_disk(j, &j->cfg.disk[i], &c->disk[i]);
+	if (vm_config_new_disk(c) != NULL)
+		copy_disk(j, &j->cfg.new_disk, &c->new_disk);
+	return j->rc;
+}
+
+static void release(void *ctx)
+{
+	struct disk_job *j = ctx;
+
+	if (j->kind != NULL && j->kind->release != NULL)
+		j->kind->release(j->data);
+	while (j->strings > 0)
+		free(j->string[--j->strings]);
+	free(j);
+}
+
+static void work(void *ctx)
+{
+	struct disk_job *j = ctx;
+
+	j->rc = j->kind->work(&j->cfg, j->data, j->err, sizeof(j->err));
+}
+
+static void done(void *ctx)
+{
+	struct disk_job *j = ctx;
+
+	*j->slot = NULL;
+	j->kind->done(j->ctx, j->data, j->rc, j->err);
+	job_leave(&j->job, 0, release, j);
+}
+
+void disk_job_run(struct disk_job **slot, const struct disk_job_kind *kind,
+		  const struct vm_config *c, void *data, void *ctx)
+{
+	struct disk_job *j = calloc(1, sizeof(*j) + kind->data_bytes);
+
+	if (j == NULL || copy_config(j, c) < 0) {
+		if (j != NULL)
+			release(j);
+		kind->done(ctx, data, -ENOMEM, "out of memory");
+		return;
+	}
+	memcpy(j->data, data, kind->data_bytes);
+	j->slot = slot;
+	j->kind = kind;
+	j->ctx = ctx;
+	*slot = j;
+	job_run(&j->job, work, done, j);
+}
+
+void disk_job_cancel(struct disk_job **slot)
+{
+	if (*slot != NULL)
+		job_leave(&(*slot)->job, 0, release, *slot);
+	*slot = NULL;
+}
