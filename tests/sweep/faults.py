@@ -56,7 +56,7 @@ class Control:
         return {(call.rstrip(b"\0").decode(), *frames) for call, *frames in sites if frames[0]}
 
     def recorded_files(self):
-        """(call, whether the loop made it, frame, ...) of the calls that a file system can delay."""
+        """(call, whether the loop made it, frame, ...) of each call to a file system."""
         assert self[FILE_COUNT] < SITES_MAX
         data = self.map[FILE_SITES:FILE_SITES + self[FILE_COUNT] * FILE_SITE.size]
         return {(call.rstrip(b"\0").decode(), *rest)
