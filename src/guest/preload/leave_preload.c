@@ -22,11 +22,13 @@
 PUBLIC int setuid(uid_t uid);
 
 static pid_t parent;
+static int order = SIGKILL;
 
 /* Until setuid() the old order holds: who reads this has the parent that gave it. */
 __attribute__((constructor)) static void begin(void)
 {
 	parent = getppid();
+	prctl(PR_GET_PDEATHSIG, &order); /* QEMU's setgid() clears it before its setuid() */
 	/* Not of a script in front of it, which may hand on no environment. */
 	if (getenv("REMUS_TRACK_HELLO") != NULL &&
 	    strstr(program_invocation_short_name, "qemu") != NULL)
@@ -35,10 +37,9 @@ __attribute__((constructor)) static void begin(void)
 
 int setuid(uid_t uid)
 {
-	int (*real)(uid_t) = NULL, rc, saved, order = SIGKILL;
+	int (*real)(uid_t) = NULL, rc, saved;
 
 	*(void **)&real = dlsym(RTLD_NEXT, "setuid");
-	prctl(PR_GET_PDEATHSIG, &order);
 	rc = real(uid);
 	saved = errno;
 	/* The parent may have died in between. */
