@@ -173,7 +173,7 @@ tests_sim_agent_sim_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=getrandom,--wrap=loop_timer_cancel,--wrap=loop_timer_set,--wrap=now_boot_ns \
 	-Wl,--wrap=roster_dispensable,--wrap=ticket_has_newest \
 	-Wl,--wrap=json_dumps,--wrap=witness_auth_check,--wrap=witness_json_parse \
-	-Wl,--wrap=nonces_add,--wrap=nonces_new \
+	-Wl,--wrap=job_run,--wrap=nonces_add,--wrap=nonces_new \
 	-Wl,--wrap=qb_log_real_,--wrap=ticket_load,--wrap=ticket_store,--wrap=witness_list_read
 tests_sim_agent_sim_LDADD = $(AGENT_LIBS) $(WITNESS_LIBS) $(FENCE_LIBS)
 

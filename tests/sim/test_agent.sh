@@ -19,6 +19,7 @@ sim agent_sim
 [ -x "$SIM_PATH" ] || { echo "remus-witness is not built"; exit 77; }
 holds --schedules 300 --seed 1
 happened events faults boots handovers takeovers refusals shutdowns fenced vetoes commands promises
+REMUS_SIM_SLOW_TICKETS=1 holds --schedules 100 --seed 1
 holds --replay 77 # the next two find their plans in the file
 replays_alike
 REMUS_SIM_SEED=1 finds_broken_rules 1000

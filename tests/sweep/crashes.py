@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""remusd is killed at a site, alone or together with its peer's.  The same guest must serve again."""
+"""remusd is killed at a site, alone or with its peer.  The same guest must serve again."""
 import contextlib
 import os
 

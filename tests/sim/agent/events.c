@@ -7,6 +7,7 @@
 #include <qb/qblog.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 #include <time.h>
@@ -14,6 +15,7 @@
 #include "clock_jump.h"
 #include "cluster_world.h"
 #include "durable_file.h"
+#include "job.h"
 #include "resting_timer.h"
 
 #define EVENTS_MAX 4096
@@ -27,7 +29,7 @@ static struct event {
 	void *data;
 } queue[EVENTS_MAX];
 static size_t queued;
-static const struct instance *running;
+static struct instance *running;
 
 void event_in(uint64_t ms, struct instance *i, void (*run)(void *data), void *data)
 {
@@ -166,4 +168,36 @@ WRAP(int, durable_file_keep_room, const char *path)
 {
 	(void)path;
 	return 0;
+}
+
+struct slow_job {
+	const struct instance *instance;
+	pid_t remusd;
+	job_fn *work, *done;
+	void *ctx;
+};
+
+static void finish_job(void *data)
+{
+	struct slow_job *j = data;
+
+	if (j->instance->d.pid == j->remusd) {
+		j->work(j->ctx);
+		j->done(j->ctx);
+	}
+	free(j);
+}
+
+/* With REMUS_SIM_SLOW_TICKETS, remusd goes on while its thread stores the ticket. */
+WRAP(void, job_run, struct job *job, job_fn *work, job_fn *done, void *ctx)
+{
+	struct slow_job *j;
+
+	if (running == NULL || getenv("REMUS_SIM_SLOW_TICKETS") == NULL) {
+		__real_job_run(job, work, done, ctx);
+		return;
+	}
+	j = must(malloc(sizeof(*j)));
+	*j = (struct slow_job){ running, running->d.pid, work, done, ctx };
+	event_in(draw(1, pick(4) == 0 ? 400 : 10), running, finish_job, j);
 }
