@@ -95,6 +95,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/args/qemu_places.h \
 	src/guest/qemu/args/qemu_uefi.c \
 	src/guest/qemu/args/qemu_uefi.h \
+	src/guest/qemu/args/qemu_series.c \
+	src/guest/qemu/args/qemu_series.h \
 	src/guest/qemu/args/qemu_virtio.c \
 	src/guest/qemu/args/qemu_virtio.h \
 	src/guest/qemu/args/qemu_words.c \
@@ -194,6 +196,7 @@ tracklib_PROGRAMS = src/libremus-track.so
 src_libremus_track_so_SOURCES = \
 	src/gate/net/coalesce.c \
 	src/guest/unmap_slice.h \
+	src/guest/preload/balloon_preload.c \
 	src/guest/preload/block_preload.c \
 	src/guest/preload/block_preload.h \
 	src/guest/preload/catch_up.h \
@@ -213,6 +216,7 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/pause/device_state.h \
 	src/guest/preload/pause/drain.c \
 	src/guest/preload/pause/drain.h \
+	src/guest/preload/pause/ide_resume.c \
 	src/guest/preload/pause/kvm_state.c \
 	src/guest/preload/pause/kvm_state.h \
 	src/guest/preload/pause/pause_preload.c \

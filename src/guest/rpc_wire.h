@@ -75,6 +75,7 @@ struct rpc_page {
 	_Atomic uint32_t obstacle;
 	_Atomic uint64_t fallbacks; /* pauses that a busy device has kept from being short */
 	char fallback_cause[RPC_CAUSE_BYTES]; /* the last such device */
+	_Atomic uint32_t undrained; /* the devices still found work at the last stop (drain.h) */
 };
 
 #endif

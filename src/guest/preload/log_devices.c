@@ -13,7 +13,7 @@
  * covers a page of the flash that has got its old content back.
  *
  * vhost, VFIO or an IOMMU would need more, but qemu_args.c lets no guest have them.  A balloon
- * discards nothing: nobody asks it to inflate, and it may not report free pages.
+ * discards nothing (balloon_preload.c).
  */
 #include <stdlib.h>
 #include <string.h>

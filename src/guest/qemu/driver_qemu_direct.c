@@ -6,8 +6,8 @@
  * The stop and the save are posted together, so QEMU waits for remusd only before `cont`.
  *
  * The first pause of each QEMU is QMP's.  In it the library saves the devices once more, and must
- * write the same state.  If it does not, or if any call fails later, QMP does the rest of that pause
- * and all further ones.
+ * write the same state.  If it fails to three times, or if any call fails later, QMP does the rest of
+ * that pause and all further ones.
  */
 #include <errno.h>
 #include <qb/qblog.h>
@@ -17,11 +17,14 @@
 #include <unistd.h>
 
 #include "driver_qemu_priv.h"
+#include "qemu_series.h"
 #include "util.h"
 
 #define PROOF_US 200000
 /* KVM's timers and interrupt controllers run on in a pause, so two saves may differ a little. */
 #define PROOF_UNEQUAL_MAX 256
+/* A busy device may change between the two, such as the agent's channel when it gets room. */
+#define PROOF_TRIES 3
 
 static void give_up(struct driver *d, const char *what, int rc)
 {
@@ -64,6 +67,27 @@ static void note_obstacle(struct driver *d)
 	       short_pause_obstacles[o]);
 }
 
+void qemu_direct_note_series(struct driver *d)
+{
+	d->qemu.direct.unqualified[0] = '\0';
+	if (!d->host.program.proven)
+		snprintf(
+			d->qemu.direct.unqualified, sizeof(d->qemu.direct.unqualified),
+			"QEMU %s is not qualified for short pauses: run 'remusctl qualify PEER --admit', "
+			"then restart remusd",
+			qemu_series_of(d->host.program.banner).name);
+}
+
+static bool is_qualified(const struct driver *d)
+{
+	return d->qemu.direct.unqualified[0] == '\0';
+}
+
+bool qemu_direct_undrained(const struct driver *d)
+{
+	return rpc_serves(d->qemu.rpc, RPC_ECHO) && rpc_page(d->qemu.rpc)->undrained != 0;
+}
+
 void qemu_pause_by(struct driver *d, struct driver_pauses *out)
 {
 	char *cause = d->qemu.direct.fallback_cause;
@@ -74,7 +98,8 @@ void qemu_pause_by(struct driver *d, struct driver_pauses *out)
 	if (out->reason[0] != '\0')
 		return;
 	out->by = d->qemu.direct.proven ? "library" : NULL;
-	out->reason = short_pause_obstacles[d->qemu.direct.obstacle];
+	out->reason = is_qualified(d) ? short_pause_obstacles[d->qemu.direct.obstacle] :
+					d->qemu.direct.unqualified;
 	out->fallbacks = rpc_page(d->qemu.rpc)->fallbacks & INT64_MAX;
 	/* QEMU may write anything there. */
 	memcpy(cause, rpc_page(d->qemu.rpc)->fallback_cause, RPC_CAUSE_BYTES - 1);
@@ -124,9 +149,9 @@ void qemu_direct_prove(struct driver *d, size_t bytes)
 		rc = rpc_await(d->qemu.rpc, RPC_SAVE, PROOF_US, NULL);
 	if (rc == 0 && file_has(d->files.state_fd, d->files.state, bytes))
 		d->qemu.direct.proven = true;
-	else if (rc == 0)
+	else if (rc == 0 && ++d->qemu.direct.unequal_proofs >= PROOF_TRIES)
 		give_up(d, "saves a device state that differs from QMP's", 0);
-	else if (rc != -ETIMEDOUT)
+	else if (rc < 0 && rc != -ETIMEDOUT)
 		give_up(d, "cannot save the devices", rc);
 }
 
@@ -215,7 +240,8 @@ bool qemu_direct_begin(struct driver *d)
 	if (!d->qemu.direct.now)
 		return false;
 	rc = post(d, RPC_STOP,
-		  d->qemu.direct.brief && d->qemu.direct.proven && obstacle(d)[0] == '\0',
+		  d->qemu.direct.brief && is_qualified(d) && d->qemu.direct.proven &&
+			  obstacle(d)[0] == '\0',
 		  on_stopped);
 	if (rc == 0) {
 		d->qemu.direct.stop_events++;

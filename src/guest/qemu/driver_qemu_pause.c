@@ -268,6 +268,10 @@ void qemu_pause_saved(void *ctx, int rc, __attribute__((unused))
 {
 	struct driver *d = ctx;
 
+	if (rc == 0 && qemu_direct_undrained(d)) {
+		rc = -EBUSY;
+		why = "the guest's devices did not finish their requests; the next pause tries again";
+	}
 	d->qemu.save = SAVE_ANSWERED;
 	d->qemu.save_rc = rc;
 	snprintf(d->qemu.why, sizeof(d->qemu.why), "%s", why);

@@ -196,11 +196,13 @@ struct qemu_emulator {
 	struct loop_soon hurry;
 	struct {
 		bool proven;
+		unsigned int unequal_proofs;
 		bool now;		  /* the last pause, or this one, is the library's */
 		bool brief; /* this pause may be short */
 		enum rpc_obstacle obstacle; /* to that, as last logged */
 		unsigned int stop_events; /* that its calls make, and that are not read yet */
 		char why_not[128];	  /* it has failed; "" */
+		char unqualified[160];	  /* why this series has no short pauses; "" */
 		char fallback_cause[RPC_CAUSE_BYTES];
 	} direct;
 	struct {
@@ -349,6 +351,10 @@ void qemu_pause_again(struct driver *d);
 void qemu_pause_by(struct driver *d, struct driver_pauses *out);
 /* Posts the stop and the save.  False: this pause is QMP's. */
 bool qemu_direct_begin(struct driver *d);
+/* A QEMU is about to start. */
+void qemu_direct_note_series(struct driver *d);
+/* Of any pause: the saved state may hold half a request. */
+bool qemu_direct_undrained(const struct driver *d);
 /* 0, or in SAVING -errno: call it again after the save. */
 int qemu_direct_cont(struct driver *d);
 bool qemu_direct_needs_proof(const struct driver *d);

@@ -336,6 +336,7 @@ int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 	int rc;
 
 	d->qemu.upgrades = d->host.upgrades;
+	qemu_direct_note_series(d);
 	qemu_note_extras(d);
 	qemu_choose_devices(d);
 	rc = plan_images(d, incoming, err, err_bytes);

@@ -193,6 +193,22 @@ static bool save_sections(void)
 	return good && !sink_has_failed();
 }
 
+/* A save between a DMA command and the start of its transfer marks the command for a retry, also in
+ * the running device (ide_bmdma_pre_save() in hw/ide/pci.c).  If the mark stayed, a later takeover
+ * would repeat a command that has long ended. */
+bool device_state_restarts_ide(void)
+{
+	static const char mark[] = "\5\15ide_bus/error";
+
+	for (const struct section *s = section; s < section + sections; s++) {
+		const char *name = strrchr(s->entry->name, '/');
+
+		if (name != NULL && strcmp(name, "/ide") == 0)
+			return memmem(s->saved.at, s->saved.n, mark, sizeof(mark) - 1) != NULL;
+	}
+	return false;
+}
+
 /* ---- the comparison ---- */
 
 /* What QEMU has saved twice may differ by its time, such as the RTC and KVM's timers. */

@@ -11,6 +11,8 @@
 #ifndef REMUS_DEVICE_STATE_H
 #define REMUS_DEVICE_STATE_H
 
+#include <stdbool.h>
+
 #include "rpc_wire.h"
 
 #define COMPARE_ENV "REMUS_COMPARE_SAVES"
@@ -19,5 +21,7 @@
 enum rpc_obstacle device_state_follow_hardware(void);
 /* Right after that, and always into the same file. */
 enum rpc_obstacle device_state_save(int fd);
+/* That save has left the IDE controller work that only `cont` does. */
+bool device_state_restarts_ide(void);
 
 #endif

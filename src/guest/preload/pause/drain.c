@@ -41,7 +41,7 @@ static void let_commands_end(bool stopped)
 			blk_set_disable_request_queuing(disk, stopped);
 }
 
-bool drain_begin(void)
+static bool drain(void)
 {
 	/* KVM buffers writes to some registers, such as the RTC's index, until the next read. */
 	qemu_flush_coalesced_mmio_buffer();
@@ -53,6 +53,15 @@ bool drain_begin(void)
 			return true;
 	}
 	return false;
+}
+
+bool drain_begin(void)
+{
+	bool drained = drain();
+
+	if (rpc_shared_page() != NULL)
+		rpc_shared_page()->undrained = !drained;
+	return drained;
 }
 
 void drain_end(void)
@@ -68,7 +77,7 @@ static void on_state(__attribute__((unused)) void *data, bool running,
 	if (running)
 		drain_end();
 	else
-		(void)drain_begin(); /* QEMU's own drain follows */
+		(void)drain_begin(); /* remusd reads the result */
 }
 
 __attribute__((constructor)) static void begin(void)

@@ -14,7 +14,8 @@
 #define DRAIN_HELLO "libremus-track drains\n"
 
 bool drain_is_exported(void);
-/* The vCPUs have stopped.  False: the devices still find new work. */
+/* The vCPUs have stopped.  False: the devices still find new work.  rpc_page.undrained says so too,
+ * and remusd discards a state that is saved meanwhile. */
 bool drain_begin(void);
 /* Before they run again. */
 void drain_end(void);

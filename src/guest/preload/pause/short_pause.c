@@ -134,6 +134,10 @@ bool short_pause_save(int fd)
 {
 	if (short_pause_lasts() && !passes(device_state_save(fd)))
 		become_stop();
+	if (short_pause_lasts() && device_state_restarts_ide()) {
+		fall_back("the IDE controller");
+		become_stop();
+	}
 	return short_pause_lasts();
 }
 

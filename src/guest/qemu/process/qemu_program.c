@@ -14,11 +14,12 @@
 #include "machine_id.h"
 #include "qemu_disks.h"
 #include "qemu_process.h"
+#include "qemu_series.h"
 #include "util.h"
 
 /* Copies: a thread may outlive the configuration. */
 struct question {
-	char binary[PATH_MAX], preload[PATH_MAX], dir[PATH_MAX];
+	char binary[PATH_MAX], preload[PATH_MAX], dir[PATH_MAX], state_dir[PATH_MAX];
 	uid_t user;
 	bool needs_drain;
 };
@@ -54,6 +55,8 @@ static void make_question(struct question *q, const struct vm_config *cfg, const
 	snprintf(q->binary, sizeof(q->binary), "%s", qemu_binary_of(cfg));
 	snprintf(q->preload, sizeof(q->preload), "%s", preload != NULL ? preload : "");
 	snprintf(q->dir, sizeof(q->dir), "%s", cfg->stored > 0 ? cfg->run_dir : "");
+	snprintf(q->state_dir, sizeof(q->state_dir), "%s",
+		 cfg->state_dir != NULL ? cfg->state_dir : "");
 	q->user = user_from_name(cfg->name);
 	q->needs_drain = false;
 	for (unsigned int i = 0; i < cfg->disks; i++)
@@ -82,6 +85,7 @@ static int probe(const struct question *q, struct qemu_program *out, char *err, 
 		return set_err(err, err_bytes, rc, "cannot run %s: %s; start remusd again",
 			       q->binary, strerror(-rc));
 	out->no_trim = rc == 0;
+	out->proven = qemu_series_is_proven(qemu_series_of(out->banner), q->state_dir);
 	/* "QEMU emulator version 7.2.22 (Debian ...)" */
 	/* NOLINTNEXTLINE(cert-err34-c): what is missing stays 0 */
 	(void)sscanf(out->banner, "QEMU emulator version %3u.%3u.%3u", &v[0], &v[1], &v[2]);

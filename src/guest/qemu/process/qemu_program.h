@@ -15,6 +15,7 @@ struct qemu_program {
 	char emulator[48]; /* "7.2.22" */
 	uint32_t version;  /* MACHINE_VERSION(); 0: the banner has none */
 	bool sandbox;
+	bool proven;  /* qemu_series_is_proven() */
 	bool no_trim; /* the VM's disks need drain.h for it, which does not work in this QEMU */
 	enum qemu_leave leave;
 };
