@@ -66,6 +66,7 @@ AM_CPPFLAGS = \
 	-iquote $(top_srcdir)/src/ctl/change \
 	-iquote $(top_srcdir)/src/ctl/disks \
 	-iquote $(top_srcdir)/src/ctl/doctor \
+	-iquote $(top_srcdir)/src/ctl/exerciser \
 	-iquote $(top_srcdir)/fence/witness \
 	-iquote $(top_srcdir)/fence/qdevice \
 	-iquote $(top_srcdir)/fence/agent \

@@ -130,6 +130,9 @@ src_remusctl_LDADD += src/ctl/libcib.a $(CLUSTER_LIBS)
 src_remusctl_SOURCES += \
 	src/ctl/qualify/qualify.h \
 	src/ctl/qualify/qualify_board.h \
+	src/ctl/qualify/qualify_devices.c \
+	src/ctl/qualify/qualify_devices.h \
+	src/ctl/qualify/qualify_exerciser.S \
 	src/ctl/qualify/qualify_guest.S \
 	src/ctl/qualify/qualify_judge.c \
 	src/ctl/qualify/qualify_judge.h \
@@ -138,3 +141,44 @@ src_remusctl_SOURCES += \
 	src/ctl/qualify/qualify_site.c \
 	src/ctl/qualify/qualify_site.h \
 	src/ctl/qualify/remusctl_qualify.c
+
+# A firmware, so none of the host's flags apply.  It needs no 32-bit library.
+EXERCISER_CODE = \
+	src/ctl/exerciser/ahci.c \
+	src/ctl/exerciser/ata_drive.c \
+	src/ctl/exerciser/bare.c \
+	src/ctl/exerciser/displays.c \
+	src/ctl/exerciser/ide.c \
+	src/ctl/exerciser/medium.c \
+	src/ctl/exerciser/nics.c \
+	src/ctl/exerciser/pci.c \
+	src/ctl/exerciser/platform.c \
+	src/ctl/exerciser/scsi_unit.c \
+	src/ctl/exerciser/start.S \
+	src/ctl/exerciser/tasks.c \
+	src/ctl/exerciser/tpm_tis.c \
+	src/ctl/exerciser/usb.c \
+	src/ctl/exerciser/virtio_blk.c \
+	src/ctl/exerciser/virtio_ring.c \
+	src/ctl/exerciser/virtio_scsi.c \
+	src/ctl/exerciser/virtio_small.c
+EXERCISER_FILES = $(EXERCISER_CODE) \
+	src/ctl/exerciser/ata_drive.h \
+	src/ctl/exerciser/bare.h \
+	src/ctl/exerciser/exerciser.ld \
+	src/ctl/exerciser/exerciser_board.h \
+	src/ctl/exerciser/medium.h \
+	src/ctl/exerciser/scsi_unit.h \
+	src/ctl/exerciser/virtio_ring.h
+EXTRA_DIST += $(EXERCISER_FILES)
+CLEANFILES += src/exerciser.bin
+src/exerciser.bin: $(EXERCISER_FILES)
+	$(AM_V_CCLD)$(MKDIR_P) src && $(CC) -m32 -march=i686 -mgeneral-regs-only -std=c11 -Os \
+		$(WARN_CFLAGS) -ffreestanding -fno-pic -fno-stack-protector -fno-strict-aliasing \
+		-fcf-protection=none -nostdlib -static -o $@ \
+		-Wl,--build-id=none,-T,$(srcdir)/src/ctl/exerciser/exerciser.ld \
+		$$(for f in $(EXERCISER_CODE); do echo $(srcdir)/$$f; done)
+if X86_64
+EXERCISER_USER = src/ctl/qualify/qualify_exerciser.$(OBJEXT)
+$(EXERCISER_USER): src/exerciser.bin
+endif

@@ -186,6 +186,13 @@ case_qualify() {
 	! grep ^skipped "$DIR/qualify.log" | grep -v "TSC deadline" || die "a point was skipped"
 }
 
+# (6.12): busy devices are right after each of 100 takeovers
+case_devices() {
+	link_up
+	nsenter --net=/run/netns/alpha remusctl qualify 192.0.2.2 --pauses 2 -t "$PATIENCE" \
+		--admit --takeovers 100 --rsh "nsenter --net=/run/netns/beta" | sed 's/^/# /'
+}
+
 poke() { # NODE ADDRESS BYTES
 	printf %b "$3" | dd of="$(ram_of "$1")" bs=4 seek=$(($2 / 4)) conv=notrunc status=none
 }

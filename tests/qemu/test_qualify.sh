@@ -7,6 +7,7 @@ set -u
 . "$(dirname "$0")/../lib/assert.sh"
 build=$(realpath "${top_builddir:-.}")
 qemu=$(command -v qemu-system-x86_64) || cannot_run "no qemu-system-x86_64"
+command -v nbdkit >/dev/null || cannot_run "needs the package nbdkit"
 if [ -z "${QUALIFY_INSIDE:-}" ]; then
 	unshare -nm true || cannot_run "it needs root"
 	QUALIFY_INSIDE=1 exec unshare -nmp --fork --kill-child --mount-proc bash "$0"
@@ -15,8 +16,10 @@ dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 chmod 755 "$dir"
 export PATH=$dir:$build/src:$PATH REMUS_TRACK_LIB=$build/src/libremus-track.so
+export REMUS_STORE_PLUGIN=$build/src/remus-store.so
 mount -t tmpfs run /run
 mount -t tmpfs shm /dev/shm
+mount -t tmpfs lib /var/lib
 ip netns add peer
 ip link add va type veth peer name vb netns peer
 ip addr add 192.0.2.1/24 dev va
@@ -38,7 +41,9 @@ gives 2 "--pauses must be a number" "${qualify[@]}" --pauses many
 gives 1 "needs a login as root" "${qualify[@]}" --rsh false
 
 echo "- good hosts"
-exits 0 "${qualify[@]}"
+exits 0 "${qualify[@]}" --admit --takeovers 2
+says "^ok +devices .* 2 takeovers" "^ok +admission "
+rm /var/lib/remus/qemu-[1-9]*.qualified || fail "no QEMU is admitted"
 says "KVM is NOT tested" "^ok +PIT " "^ok +clock " "^ok +move " "^ok +takeover " \
 	"^ok +tracker compare .*missed 0 of [1-9]" "^ok +checkpoints .*pause [0-9]" " 0 failed"
 nothing_is_left || fail "something is left: $(guests; find /dev/shm /run)"
@@ -61,6 +66,7 @@ cat >"$dir/qemu-system-x86_64" <<END
 LD_PRELOAD="\$LD_PRELOAD $dir/faults.so" exec $qemu "\$@" -machine pit=off
 END
 chmod 755 "$dir/qemu-system-x86_64"
-exits 1 "${qualify[@]}"
+exits 1 "${qualify[@]}" --admit
+[ -z "$(ls /var/lib/remus)" ] || fail "this QEMU is admitted"
 says "^FAIL +PIT +interrupts: 0 of" "^ok +APIC timer" "^FAIL +clock .*HPET \+[0-9]{3}" \
 	"^FAIL +tracker log .*missed [1-9]"

@@ -17,6 +17,7 @@
 #include "vm_config.h"
 
 enum { HERE, THERE, SITES };
+enum qualify_guest { QUALIFY_PLAIN, QUALIFY_AUDITED, QUALIFY_DEVICES };
 
 struct qualify_site {
 	pid_t pid; /* 0: none */
@@ -30,7 +31,8 @@ struct qualify_site {
 struct qualify {
 	struct qualify_site site[SITES];
 	const char *accel;
-	unsigned int pauses, timeout_s;
+	unsigned int pauses, takeovers, timeout_s;
+	bool admits;
 	int primary;
 	bool lost; /* a site: nothing more can be tried */
 	unsigned int passed, failed, skipped;
@@ -48,9 +50,11 @@ int qualify_call(struct qualify *q, int site, json_t *request, json_t **reply);
 int qualify_ask(struct qualify *q, int site, json_t *request, json_t **reply);
 int qualify_command(struct qualify *q, int site, const char *cmd, json_t **reply);
 
-/* A new guest, with these further lines, on q->primary.  It is protected, or with `audit` on its
+/* A new guest, with these further lines, on q->primary.  It is protected, or if audited on its
  * way there.  -ENOTSUP: it does not boot. */
-int qualify_boot(struct qualify *q, const char *lines, bool audit);
+int qualify_boot(struct qualify *q, const char *lines, enum qualify_guest guest);
+/* After a takeover: the other site becomes the backup again. */
+int qualify_rejoin(struct qualify *q);
 /* Until the primary says "protected", or why it is not. */
 int qualify_await_protection(struct qualify *q);
 /* Of the guest on q->primary, after it has run for `ms` more. */

@@ -136,26 +136,26 @@ static int random_hex(struct qualify *q, char *text, size_t digits)
 	return 0;
 }
 
-/* It has no NIC, so no other VM and no client can notice it. */
-int qualify_boot(struct qualify *q, const char *lines, bool audit)
+int qualify_boot(struct qualify *q, const char *lines, enum qualify_guest guest)
 {
+	bool audit = guest == QUALIFY_AUDITED, devices = guest == QUALIFY_DEVICES;
 	char name[32] = "qualify-", key[65], config[1024];
 	int rc = random_hex(q, name + strlen(name), 8);
 
 	if (rc == 0)
 		rc = random_hex(q, key, sizeof(key) - 1);
 	snprintf(config, sizeof(config),
-		 "name = %s\nmemory = " QUALIFY_MEMORY "\nnic = none\naccel = %s\n"
+		 "name = %s\n%saccel = %s\n"
 		 "link_timeout = 10s\nshutdown_timeout = 0\nnode = %s %s\nnode = %s %s\n%s",
-		 name, q->accel, nodes[HERE], q->site[HERE].address, nodes[THERE],
-		 q->site[THERE].address, lines);
+		 name, devices ? "" : "memory = " QUALIFY_MEMORY "\nnic = none\n", q->accel,
+		 nodes[HERE], q->site[HERE].address, nodes[THERE], q->site[THERE].address, lines);
 	for (int i = 0; rc == 0 && i < SITES; i++)
 		rc = qualify_call(q, i, json_pack("{s:s}", "op", "kill"), NULL);
 	for (int i = 0; rc == 0 && i < SITES; i++)
 		rc = qualify_call(q, i,
-				  json_pack("{s:s, s:s, s:s, s:s, s:s, s:b}", "op", "up", "name",
-					    name, "node", nodes[i], "key", key, "config", config,
-					    "audit", audit),
+				  json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b}", "op", "up",
+					    "name", name, "node", nodes[i], "key", key, "config",
+					    config, "audit", audit, "devices", devices),
 				  NULL);
 	if (rc < 0)
 		return rc;
@@ -164,6 +164,17 @@ int qualify_boot(struct qualify *q, const char *lines, bool audit)
 	rc = qualify_command(q, q->primary, "protect", NULL);
 	/* A tracker that misses pages may never bring protection: its audit has the cause. */
 	return rc < 0 || audit ? rc : qualify_await_protection(q);
+}
+
+int qualify_rejoin(struct qualify *q)
+{
+	int rc = qualify_call(q, !q->primary,
+			      json_pack("{s:s, s:s}", "op", "again", "node", nodes[!q->primary]),
+			      NULL);
+
+	if (rc == 0)
+		rc = qualify_command(q, q->primary, "protect", NULL);
+	return rc < 0 ? rc : qualify_await_protection(q);
 }
 
 int qualify_await_protection(struct qualify *q)

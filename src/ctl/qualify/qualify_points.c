@@ -231,7 +231,7 @@ static bool try_plain_guest(struct qualify *q)
 	int rc;
 
 	q->primary = HERE;
-	rc = qualify_boot(q, CPU "\n", false);
+	rc = qualify_boot(q, CPU "\n", QUALIFY_PLAIN);
 	if (rc == 0)
 		rc = qualify_read(q, 0, &first);
 	if (!went_well(q, "protection", rc))
@@ -253,7 +253,7 @@ static void try_hyperv_guest(struct qualify *q)
 		report(q, SKIPPED, "Hyper-V", "it needs KVM");
 		return;
 	}
-	rc = qualify_boot(q, CPU HYPERV "\n", false);
+	rc = qualify_boot(q, CPU HYPERV "\n", QUALIFY_PLAIN);
 	if (rc == -ENOTSUP)
 		report(q, SKIPPED, "Hyper-V", "%s", q->err);
 	else if (went_well(q, "Hyper-V", rc) && try_timers(q, true) &&
@@ -294,7 +294,7 @@ static void try_tracker(struct qualify *q, const char *tracker)
 
 	snprintf(point, sizeof(point), "tracker %s", tracker);
 	snprintf(lines, sizeof(lines), CPU "\ninterval = 10ms\ntracker = %s\n", tracker);
-	rc = qualify_boot(q, lines, true);
+	rc = qualify_boot(q, lines, QUALIFY_AUDITED);
 	if (rc == -ENOTSUP) {
 		report(q, SKIPPED, point, "%s", q->err);
 		return;
@@ -310,6 +310,76 @@ static void try_tracker(struct qualify *q, const char *tracker)
 	json_decref(sums);
 }
 
+/* ---- the admission of a QEMU ---- */
+
+static int devices_work(struct qualify *q)
+{
+	return qualify_call(q, q->primary, json_pack("{s:s}", "op", "devices"), NULL);
+}
+
+/* Otherwise a takeover would prove nothing about them. */
+static int pauses_are_short(struct qualify *q)
+{
+	json_t *s;
+	int rc = qualify_command(q, q->primary, "checkpoint", NULL);
+
+	if (rc == 0)
+		rc = qualify_command(q, q->primary, "status", &s);
+	if (rc != 0)
+		return rc;
+	if (show_str(s, "pause_by_reason")[0] != '\0')
+		rc = set_err(q->err, sizeof(q->err), -ENOTSUP, "%s has no short pauses: %s",
+			     qualify_host(q, q->primary), show_str(s, "pause_by_reason"));
+	json_decref(s);
+	return rc;
+}
+
+static int take_devices_over(struct qualify *q)
+{
+	int rc = devices_work(q);
+
+	if (rc == 0)
+		rc = pauses_are_short(q);
+	if (rc == 0)
+		rc = take_over(q, NULL);
+	if (rc == 0)
+		rc = qualify_rejoin(q);
+	return rc < 0 ? rc : devices_work(q);
+}
+
+static void try_devices(struct qualify *q)
+{
+	int rc;
+
+	q->primary = HERE;
+	if (json_object_get(q->site[THERE].hello, "series") == NULL) {
+		report(q, FAILED, "devices", "%s cannot try them: upgrade its remus-ha",
+		       qualify_host(q, THERE));
+		return;
+	}
+	rc = qualify_boot(q, CPU "\n", QUALIFY_DEVICES);
+	for (unsigned int i = 0; rc == 0 && i < q->takeovers; i++)
+		rc = take_devices_over(q);
+	if (went_well(q, "devices", rc))
+		report(q, PASSED, "devices", "all are right after %u takeovers", q->takeovers);
+}
+
+static void admit(struct qualify *q)
+{
+	if (q->failed == 0)
+		try_devices(q);
+	if (q->failed > 0) {
+		report(q, SKIPPED, "admission", "a point has failed");
+		return;
+	}
+	for (int i = 0; i < SITES; i++)
+		if (went_well(q, "admission",
+			      qualify_call(q, i, json_pack("{s:s}", "op", "admit"), NULL)))
+			report(q, PASSED, "admission",
+			       "%s: QEMU %s has short pauses from each remusd's next start",
+			       qualify_host(q, i), show_str(q->site[i].hello, "series"));
+}
+
 void qualify_points(struct qualify *q)
 {
 	static const char *const trackers[] = { "ring", "log", "pagemap", "soft-dirty", "compare" };
@@ -320,4 +390,6 @@ void qualify_points(struct qualify *q)
 	for (size_t i = 0; i < ARRAY_LEN(trackers); i++)
 		for (q->primary = HERE; q->primary < SITES && !q->lost; q->primary++)
 			try_tracker(q, trackers[i]);
+	if (q->admits)
+		admit(q);
 }

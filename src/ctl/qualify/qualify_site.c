@@ -21,23 +21,26 @@
 #include "distribution.h"
 #include "line_buffer.h"
 #include "qemu_process.h"
+#include "qemu_series.h"
 #include "qualify_board.h"
+#include "qualify_devices.h"
 #include "read_file.h"
 #include "tracker_audit.h"
 #include "util.h"
 #include "version.h"
 
-/* Every host has this directory, and libqb wants it. */
-#define PLACE "/dev/shm"
+#define PLACE QUALIFY_PLACE
+#define HOST_STATE_DIR "/var/lib/remus"
 #define RAM_DIR PLACE "/ram"
 #define LOG PLACE "/log"
 #define LOG_TAIL_BYTES 4096
 
-extern const uint8_t qualify_guest[QUALIFY_GUEST_BYTES];
+extern const uint8_t qualify_guest[QUALIFY_GUEST_BYTES], qualify_exerciser[QUALIFY_GUEST_BYTES];
 
 struct site {
 	struct ctl ctl;
-	char name[VM_NAME_MAX + 1];
+	char name[VM_NAME_MAX + 1], conf[PATH_MAX];
+	struct qemu_series series;
 	pid_t remusd; /* 0: none */
 	char err[1024];
 };
@@ -91,12 +94,23 @@ static int op_hello(struct site *s, const json_t *request, json_t *reply)
 	if (rc < 0)
 		return rc;
 	uname(&u);
+	s->series = qemu_series_of(qemu);
 	return json_object_update_new(
-		reply,
-		json_pack("{s:i, s:b, s:s, s:s, s:o, s:s, s:o, s:s}", "protocol", QUALIFY_PROTOCOL,
-			  "kvm", qemu_kvm_usable(), "host", u.nodename, "remus-ha", remus_version,
-			  "system", field("/etc/os-release", "PRETTY_NAME"), "kernel", u.release,
-			  "CPU", field("/proc/cpuinfo", "model name"), "QEMU", qemu));
+		reply, json_pack("{s:i, s:b, s:s, s:s, s:o, s:s, s:o, s:s, s:s}", "protocol",
+				 QUALIFY_PROTOCOL, "kvm", qemu_kvm_usable(), "host", u.nodename,
+				 "remus-ha", remus_version, "system",
+				 field("/etc/os-release", "PRETTY_NAME"), "kernel", u.release,
+				 "CPU", field("/proc/cpuinfo", "model name"), "QEMU", qemu,
+				 "series", s->series.name));
+}
+
+static int op_admit(struct site *s, const json_t *request, json_t *reply)
+{
+	int rc = qemu_series_admit(s->series, HOST_STATE_DIR);
+
+	(void)request;
+	(void)reply;
+	return rc < 0 ? fail(s, rc, "cannot write to " HOST_STATE_DIR) : 0;
 }
 
 /* ---- remusd ---- */
@@ -121,6 +135,21 @@ static int put_file(struct site *s, const char *path, const void *data, size_t b
 	return rc < 0 ? fail(s, rc, path) : 0;
 }
 
+/* Every guest has short pauses, for they are to be tried. */
+static int put_guest(struct site *s, bool devices, const char *conf)
+{
+	const char *lines = devices ? qualify_devices_config : "";
+	int rc = qemu_series_admit(s->series, PLACE "/state");
+
+	if (rc == 0 && devices)
+		rc = qualify_devices_make_disks();
+	if (rc < 0)
+		return fail(s, rc, PLACE);
+	rc = put_file(s, PLACE "/guest", devices ? qualify_exerciser : qualify_guest,
+		      QUALIFY_GUEST_BYTES);
+	return rc < 0 ? rc : put_file(s, conf, lines, strlen(lines));
+}
+
 /* Each guest gets an empty file system.  The last one's is freed with its last process. */
 static int make_files(struct site *s, const json_t *request, const char *conf)
 {
@@ -133,7 +162,7 @@ static int make_files(struct site *s, const json_t *request, const char *conf)
 	if (umount2(PLACE, MNT_DETACH) < 0 || mount("qualify", PLACE, "tmpfs", 0, NULL) < 0 ||
 	    mkdir(RAM_DIR, 0700) < 0)
 		return fail(s, -errno, "cannot mount a tmpfs of its own on " PLACE);
-	rc = put_file(s, PLACE "/guest", qualify_guest, sizeof(qualify_guest));
+	rc = put_guest(s, json_is_true(json_object_get(request, "devices")), conf);
 	if (rc == 0)
 		rc = put_file(s, PLACE "/key", key, strlen(key));
 	if (rc == 0)
@@ -215,25 +244,33 @@ static int op_ask(struct site *s, const json_t *request, json_t *reply)
 	return ask(s, json_object_get(request, "request"), reply);
 }
 
-static int op_up(struct site *s, const json_t *request, json_t *reply)
+static int op_again(struct site *s, const json_t *request, json_t *reply)
 {
 	json_t *status = json_pack("{s:s}", "cmd", "status");
 	uint64_t end = deadline(s);
-	char conf[PATH_MAX];
-	int rc = vm_name_ok(show_str(request, "name")) ? 0 : fail(s, -EINVAL, "the guest's name");
+	int rc;
 
-	(void)op_kill(s, request, reply);
-	snprintf(s->name, sizeof(s->name), "%s", show_str(request, "name"));
-	snprintf(conf, sizeof(conf), PLACE "/%s.conf", s->name);
-	if (rc == 0)
-		rc = make_files(s, request, conf);
-	if (rc == 0)
-		rc = start_remusd(s, request, conf);
+	/* The helpers of the last remusd still hold its disks. */
+	while (waitpid(-1, NULL, WNOHANG) >= 0 && now_mono_ns() < end)
+		rest();
+	rc = start_remusd(s, request, s->conf);
 	if (rc == 0)
 		while ((rc = ask(s, status, reply)) == -EAGAIN && now_mono_ns() < end)
 			rest();
 	json_decref(status);
 	return rc;
+}
+
+static int op_up(struct site *s, const json_t *request, json_t *reply)
+{
+	int rc = vm_name_ok(show_str(request, "name")) ? 0 : fail(s, -EINVAL, "the guest's name");
+
+	(void)op_kill(s, request, reply);
+	snprintf(s->name, sizeof(s->name), "%s", show_str(request, "name"));
+	snprintf(s->conf, sizeof(s->conf), PLACE "/%s.conf", s->name);
+	if (rc == 0)
+		rc = make_files(s, request, s->conf);
+	return rc < 0 ? rc : op_again(s, request, reply);
 }
 
 static int op_audit(struct site *s, const json_t *request, json_t *reply)
@@ -309,6 +346,19 @@ static int op_board(struct site *s, const json_t *request, json_t *reply)
 	return json_object_set_new(reply, "words", words);
 }
 
+static int op_devices(struct site *s, const json_t *request, json_t *reply)
+{
+	int rc, fd = open_memory(s);
+
+	(void)request;
+	(void)reply;
+	if (fd < 0)
+		return fail(s, fd, "cannot find the guest's memory");
+	rc = qualify_devices_watch(fd, deadline(s), s->err, sizeof(s->err));
+	close(fd);
+	return rc;
+}
+
 /* ---- requests ---- */
 
 static int carry_out(struct site *s, const json_t *request, json_t *reply)
@@ -317,8 +367,9 @@ static int carry_out(struct site *s, const json_t *request, json_t *reply)
 		const char *name;
 		int (*run)(struct site *s, const json_t *request, json_t *reply);
 	} ops[] = {
-		{ "hello", op_hello }, { "up", op_up },	      { "ask", op_ask },
-		{ "board", op_board }, { "audit", op_audit }, { "kill", op_kill },
+		{ "hello", op_hello }, { "up", op_up },		  { "ask", op_ask },
+		{ "board", op_board }, { "audit", op_audit },	  { "kill", op_kill },
+		{ "again", op_again }, { "devices", op_devices }, { "admit", op_admit },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(ops); i++)
@@ -355,6 +406,8 @@ enum ctl_exit qualify_serve(const struct ctl *ctl, char *err, size_t err_bytes)
 		return set_err(err, err_bytes, CTL_REFUSED,
 			       "cannot get a mount namespace: %s; run qualify as root",
 			       strerror(errno));
+	if (prctl(PR_SET_CHILD_SUBREAPER, 1) < 0)
+		return set_err(err, err_bytes, CTL_REFUSED, "prctl: %s", strerror(errno));
 	while (fflush(stdout) == 0 && line_buffer_await(&b, STDIN_FILENO, UINT64_MAX, &line) == 0)
 		answer(&s, line);
 	(void)op_kill(&s, NULL, NULL);

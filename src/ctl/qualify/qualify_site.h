@@ -4,16 +4,19 @@
  * guest, on requests.  Requests and replies are lines of JSON on its standard input and output.
  *
  *   "op"     and                         the reply has, beside "ok" or "error"
- *   hello                                "protocol", "kvm", and what is printed of the host
+ *   hello                                "protocol", "kvm", "series", and what is printed of the host
  *   up       name, node, key, config,    nothing; the previous remusd is gone, and its files
- *            audit
+ *            audit, devices
+ *   again    node                        nothing; a new remusd has the same files
+ *   devices                              nothing; all of the exerciser's have gone on
+ *   admit                                nothing; this QEMU's series has short pauses
  *   ask      request                     remusd's reply
  *   board                                "words", of a step that the guest took after the request
  *   audit                                "pauses", "changed", "missed"
  *   kill                                 nothing
  *
  * Its files are on a tmpfs in a mount namespace of its own, and its processes die with it.  So nothing
- * stays behind, however it ends.  It exits at the end of its input.
+ * but an admission stays behind, however it ends.  It exits at the end of its input.
  */
 #ifndef REMUS_QUALIFY_SITE_H
 #define REMUS_QUALIFY_SITE_H
@@ -21,6 +24,8 @@
 #include "remusctl.h"
 
 #define QUALIFY_PROTOCOL 1
+/* Every host has this directory, and libqb wants it. */
+#define QUALIFY_PLACE "/dev/shm"
 #define QUALIFY_LINE_BYTES 70000
 
 /* Of ctl it uses the timeout. */

@@ -15,6 +15,7 @@
 
 #define PORT_DEFAULT "7068"
 #define PAUSES_DEFAULT 1000
+#define TAKEOVERS_DEFAULT 200
 #define TIMEOUT_S_DEFAULT 30
 
 struct options {
@@ -31,6 +32,8 @@ static void usage(void)
 	     "      --port N        a free TCP port on both hosts (" PORT_DEFAULT ")\n"
 	     "      --pauses N      audit so many pauses with each tracker (1000)\n"
 	     "      --accel NAME    kvm or tcg (kvm, if both hosts have it)\n"
+	     "      --admit         also try busy devices, and allow this QEMU short pauses\n"
+	     "      --takeovers N   of the guest with those devices (200)\n"
 	     "  -t, --timeout S     wait at most S seconds for each step (30)\n\n"
 	     "Example:\n  remusctl qualify 10.0.0.2\n\nMore is in remusctl(8).");
 }
@@ -60,6 +63,11 @@ static int take_option(struct qualify *q, struct options *o, int opt, const char
 		return take_number(q, "port", UINT16_MAX, &port);
 	case 'n':
 		return take_number(q, "pauses", 1000000, &q->pauses);
+	case 'A':
+		q->admits = true;
+		return 0;
+	case 'T':
+		return take_number(q, "takeovers", 1000000, &q->takeovers);
 	case 't':
 		return take_number(q, "timeout", 3600, &q->timeout_s);
 	case 'a':
@@ -90,6 +98,8 @@ static int parse(struct qualify *q, struct options *o, int argc, char **argv)
 		{ "pauses", required_argument, NULL, 'n' },
 		{ "accel", required_argument, NULL, 'a' },
 		{ "timeout", required_argument, NULL, 't' },
+		{ "admit", no_argument, NULL, 'A' },
+		{ "takeovers", required_argument, NULL, 'T' },
 		{ "site", no_argument, NULL, 's' },
 		{ "help", no_argument, NULL, 'h' },
 		{ NULL, 0, NULL, 0 },
@@ -230,6 +240,7 @@ enum ctl_exit ctl_qualify(const struct ctl *ctl, char *err, size_t err_bytes)
 	enum ctl_exit x;
 
 	q.pauses = PAUSES_DEFAULT;
+	q.takeovers = TAKEOVERS_DEFAULT;
 	q.timeout_s = TIMEOUT_S_DEFAULT;
 	if (parse(&q, &o, ctl->n_more + 1, ctl->more - 1) < 0)
 		return set_err(err, err_bytes, CTL_USAGE, "%s", q.err);
