@@ -74,6 +74,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/scenario_watch.sh \
 	tests/bench/scenarios \
 	tests/bench/show \
+	tests/bench/table_adopted.sh \
 	tests/bench/table_agent.sh \
 	tests/bench/table_agent_release.sh \
 	tests/bench/table_audit.sh \
