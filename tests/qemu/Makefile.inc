@@ -13,6 +13,7 @@ QEMU_SH = \
 	tests/qemu/test_guest_ram.sh \
 	tests/qemu/test_guest_sleep.sh \
 	tests/qemu/test_disk_options.sh \
+	tests/qemu/test_full_stops.sh \
 	tests/qemu/test_genid.sh \
 	tests/qemu/test_remusd_crash.sh \
 	tests/qemu/test_gpu_reset.sh \
@@ -37,8 +38,11 @@ QEMU_SH = \
 TESTS += $(QEMU_SH)
 
 EXTRA_DIST += $(QEMU_SH) \
+	tests/qemu/all_devices.sh \
 	tests/qemu/clock_ask.py \
 	tests/qemu/clock_guest.S \
+	tests/qemu/conformance.sh \
+	tests/qemu/exerciser.py \
 	tests/qemu/gpu_guest.S \
 	tests/qemu/guest_clock.sh \
 	tests/qemu/guest_poweroff.sh \
@@ -49,6 +53,7 @@ EXTRA_DIST += $(QEMU_SH) \
 	tests/qemu/qualify_faults.c \
 	tests/qemu/ranges_guest.c \
 	tests/qemu/refusing_qemu.py \
+	tests/qemu/restless_preload.c \
 	tests/qemu/tiny_qemu.sh \
 	tests/qemu/tpm_guest.S \
 	tests/qemu/trial_overdue.sh \

@@ -3,6 +3,7 @@
 
 SOURCE_SH = \
 	tests/source/test_one_door_agent.sh \
+	tests/source/test_conformance.sh \
 	tests/source/test_docs.sh \
 	tests/source/test_hacking.sh \
 	tests/source/test_layers.sh \
