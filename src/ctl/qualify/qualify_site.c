@@ -244,20 +244,27 @@ static int op_ask(struct site *s, const json_t *request, json_t *reply)
 	return ask(s, json_object_get(request, "request"), reply);
 }
 
-static int op_again(struct site *s, const json_t *request, json_t *reply)
+static int run_remusd(struct site *s, const json_t *request, json_t *reply)
 {
 	json_t *status = json_pack("{s:s}", "cmd", "status");
 	uint64_t end = deadline(s);
-	int rc;
+	int rc = start_remusd(s, request, s->conf);
 
-	/* The helpers of the last remusd still hold its disks. */
-	while (waitpid(-1, NULL, WNOHANG) >= 0 && now_mono_ns() < end)
-		rest();
-	rc = start_remusd(s, request, s->conf);
 	if (rc == 0)
 		while ((rc = ask(s, status, reply)) == -EAGAIN && now_mono_ns() < end)
 			rest();
 	json_decref(status);
+	return rc;
+}
+
+/* remusd exits while the store of the last one still holds the disks. */
+static int op_again(struct site *s, const json_t *request, json_t *reply)
+{
+	uint64_t end = deadline(s);
+	int rc;
+
+	while ((rc = run_remusd(s, request, reply)) == -ESRCH && now_mono_ns() < end)
+		rest();
 	return rc;
 }
 
@@ -270,7 +277,7 @@ static int op_up(struct site *s, const json_t *request, json_t *reply)
 	snprintf(s->conf, sizeof(s->conf), PLACE "/%s.conf", s->name);
 	if (rc == 0)
 		rc = make_files(s, request, s->conf);
-	return rc < 0 ? rc : op_again(s, request, reply);
+	return rc < 0 ? rc : run_remusd(s, request, reply);
 }
 
 static int op_audit(struct site *s, const json_t *request, json_t *reply)
@@ -406,8 +413,6 @@ enum ctl_exit qualify_serve(const struct ctl *ctl, char *err, size_t err_bytes)
 		return set_err(err, err_bytes, CTL_REFUSED,
 			       "cannot get a mount namespace: %s; run qualify as root",
 			       strerror(errno));
-	if (prctl(PR_SET_CHILD_SUBREAPER, 1) < 0)
-		return set_err(err, err_bytes, CTL_REFUSED, "prctl: %s", strerror(errno));
 	while (fflush(stdout) == 0 && line_buffer_await(&b, STDIN_FILENO, UINT64_MAX, &line) == 0)
 		answer(&s, line);
 	(void)op_kill(&s, NULL, NULL);
