@@ -24,6 +24,7 @@ adopted_cell() { # TITLE VM
 adopted_both() {
 	. "$TESTS_DIR/cluster/cases/58-systemd.sh"
 	. "$TESTS_DIR/cluster/cases/91-witness-tutorial.sh"
+	. "$TESTS_DIR/lib/archive.sh"
 	. "$TESTS_DIR/lib/libvirt.sh"
 	. "$TESTS_DIR/cluster/domain.sh"
 	domain_cluster

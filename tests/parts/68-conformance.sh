@@ -22,3 +22,7 @@ for suite in trixie ${CHECK_LONG:+trixie-backports}; do
 	trixie_qemu "$suite"
 	with_qemu "$suite" "$TRIXIE_QEMU"
 done
+# Elsewhere the case "devices" of the part kvm-more stands in.
+if [[ -n ${CHECK_LONG:-} && -w /dev/kvm ]] && grep -qwE 'vmx|svm' /proc/cpuinfo; then
+	conforms KVM ACCEL=kvm FAILOVERS=300
+fi

@@ -103,8 +103,9 @@ void drive_virtio_input(uint32_t device)
 		AT(8, v.config) = SELECT_NAME;
 		initial = AT(8, v.config + 8 + sizeof("QEMU Virtio"));
 	} while (initial == 0);
-	for (uint32_t i = 0; i < REPEATS; i++)
-		send_buffer(&q[STATUS], (uint32_t[]){ initial == 'K' ? LED : 0, i & 1 }, 8);
+	rest(REPEATS);
+	for (uint32_t i = 0; initial == 'K' && i < REPEATS; i++)
+		send_buffer(&q[STATUS], (uint32_t[]){ LED, i & 1 }, 8);
 	virtio_reset(&v);
 	round_done(initial == 'K' ? "virtio-keyboard-pci" :
 		   initial == 'M' ? "virtio-mouse-pci" :
