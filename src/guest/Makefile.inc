@@ -232,6 +232,7 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/pause/vcpu_stop.h \
 	src/guest/preload/pause/virtio_devices.c \
 	src/guest/preload/pause/virtio_devices.h \
+	src/guest/preload/pause/write_cache.c \
 	src/guest/preload/pit_preload.c \
 	src/guest/preload/pit_preload.h \
 	src/guest/preload/rpc_preload.c \

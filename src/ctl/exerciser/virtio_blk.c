@@ -61,17 +61,19 @@ void drive_virtio_blk(uint32_t device)
 {
 	static const uint8_t types[] = { WRITE,	       DISCARD, WRITE, FLUSH,
 					 WRITE_ZEROES, GET_ID,	WRITE, UNKNOWN };
+	const uint8_t caches = (uint8_t)random_below(2);
 	struct virtio v;
 	struct queue q;
 
 	virtio_begin(&v, device, READ_ONLY | HAS_FLUSH | HAS_CACHE | HAS_QUEUES | HAS_RANGES);
 	virtio_queue(&v, &q, (uint16_t)random_below(AT(16, v.config + CONFIG_QUEUES)));
 	virtio_start(&v);
-	AT(8, v.config + CONFIG_CACHE) = (uint8_t)random_below(2); /* QEMU does not save it */
+	AT(8, v.config + CONFIG_CACHE) = caches;
 	for (size_t i = 0; i < 4 * COUNT(types); i++) {
 		if (!(v.features & READ_ONLY))
 			batch(&q, types[i % COUNT(types)], medium_of(device, 0));
 		batch(&q, READ, medium_of(device, 0));
+		CHECK(AT(8, v.config + CONFIG_CACHE) == caches);
 	}
 	virtio_reset(&v);
 }
