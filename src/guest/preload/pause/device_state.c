@@ -39,6 +39,7 @@ static struct section {
 	struct vcpu *vcpu;
 	struct bytes saved;
 	size_t header_bytes, holes;
+	size_t file_at; /* after the last short pause */
 	struct hole {
 		size_t at, bytes;
 	} hole[HOLES_MAX];
@@ -259,42 +260,78 @@ static enum rpc_obstacle save_both_ways(void)
 
 /* ---- the file ---- */
 
-static void add_without_holes(struct bytes *stream, struct bytes *holes, const struct section *s)
+static size_t bytes_without_holes(const struct section *s)
+{
+	size_t bytes = s->saved.n;
+
+	for (const struct hole *h = s->hole; h < s->hole + s->holes; h++)
+		bytes -= h->bytes;
+	return bytes;
+}
+
+/* qemu_stream.h has the format. */
+static void add_list_of_holes(struct bytes *stream)
+{
+	size_t at = MAGIC_BYTES, left_out = 0;
+
+	bytes_add(stream, "QEVZ", 4);
+	for (const struct section *s = section; s < section + sections; at += s++->saved.n)
+		for (const struct hole *h = s->hole; h < s->hole + s->holes; h++) {
+			add_number(stream, (uint32_t)(at + h->at - left_out));
+			add_number(stream, (uint32_t)h->bytes);
+			left_out += h->bytes;
+		}
+	add_number(stream, 0);
+}
+
+static void add_without_holes(struct bytes *stream, const struct section *s)
 {
 	size_t at = 0;
 
 	for (const struct hole *h = s->hole; h < s->hole + s->holes; h++) {
 		bytes_add(stream, s->saved.at + at, h->at - at);
-		add_number(holes, (uint32_t)stream->n);
-		add_number(holes, (uint32_t)h->bytes);
 		at = h->at + h->bytes;
 	}
 	bytes_add(stream, s->saved.at + at, s->saved.n - at);
 }
 
-/* After its first `stop`, QEMU reads kvmclock only there (kvmclock_pre_save()). */
+static bool flush(int fd, struct bytes *stream)
+{
+	bool good = pwrite(fd, stream->at, stream->n, (off_t)file_bytes) == (ssize_t)stream->n;
+
+	file_bytes += stream->n;
+	stream->n = 0;
+	return good;
+}
+
+/* An unchanged display, of several megabytes, stays in the file from the pause before.  After its first
+ * `stop`, QEMU reads kvmclock only there (kvmclock_pre_save()). */
 static bool write_file(int fd)
 {
-	static struct bytes stream, holes;
+	static struct bytes stream;
 	size_t before = file_bytes;
 	bool good = true;
 
-	stream.n = holes.n = 0;
-	bytes_add(&holes, "QEVZ", 4);
+	file_bytes = 0;
+	add_list_of_holes(&stream);
 	bytes_add(&stream, MAGIC, MAGIC_BYTES);
 	for (struct section *s = section; s < section + sections; s++) {
+		size_t at = file_bytes + stream.n;
+
 		if (s->saved.n == 0)
 			continue;
 		if (strcmp(s->entry->name, "kvmclock") == 0)
-			good = kvmclock_save(s->saved.at + s->header_bytes);
-		add_without_holes(&stream, &holes, s);
+			good &= kvmclock_save(s->saved.at + s->header_bytes);
+		if (s->reused && virtio_is_display(s->virtio) && s->file_at == at) {
+			good &= flush(fd, &stream);
+			file_bytes += bytes_without_holes(s);
+		} else {
+			add_without_holes(&stream, s);
+		}
+		s->file_at = at;
 	}
 	bytes_add(&stream, "", 1);
-	add_number(&holes, 0);
-	file_bytes = holes.n + stream.n;
-	return good && !sink_has_failed() &&
-	       pwritev(fd, (struct iovec[]){ { holes.at, holes.n }, { stream.at, stream.n } }, 2,
-		       0) == (ssize_t)file_bytes &&
+	return flush(fd, &stream) && good && !sink_has_failed() &&
 	       (file_bytes == before || ftruncate(fd, (off_t)file_bytes) == 0);
 }
 

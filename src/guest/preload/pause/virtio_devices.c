@@ -8,8 +8,10 @@
  *	the configuration	a block that the object points to
  *	each queue		by QEMU's getters
  *
- * What a device has elsewhere, such as a NIC's filters, changes by a request in one of its queues.  Of
- * a NIC's frames and a disk's requests, once they are done and no bottom half is due, nothing stays
+ * What a device has elsewhere, such as a NIC's filters or a display's pixels, changes by a request in
+ * one of its queues.
+ *
+ * Of a NIC's frames and a disk's requests, once they are done and no bottom half is due, nothing stays
  * but the queue's index.  That is no part of the signature, and is written into the section.
  */
 #include "virtio_devices.h"
@@ -27,7 +29,7 @@
 #define CONFIG_MAX 256
 #define HEAD_BYTES 2048
 #define EXPRESS_CONFIG_BYTES 4096
-#define WITH_SIGNATURE "virtio-@(net|blk|scsi|rng|serial|balloon)-device"
+#define WITH_SIGNATURE "virtio-@(net|blk|scsi|rng|serial|balloon|gpu)-device"
 
 IMPORTED char address_space_memory[];
 IMPORTED uint32_t address_space_read_full(void *space, uint64_t at, uint64_t attributes, void *to,
@@ -59,7 +61,7 @@ static struct virtio {
 	void *pci, *device; /* the first contains the second */
 	size_t pci_bytes;
 	const struct block *config; /* in `device`; NULL: it has none */
-	bool is_serial, is_balloon, is_express;
+	bool is_serial, is_balloon, is_display, is_express;
 	int data_queues;		    /* the first so many */
 	uint16_t index_at[DATA_QUEUES_MAX]; /* in the section; 0: not looked for */
 	struct bytes signature;
@@ -106,6 +108,7 @@ static int on_object(void *object, __attribute__((unused)) void *data)
 		return 1;
 	v->is_serial = object_dynamic_cast(v->device, "virtio-serial-device") != NULL;
 	v->is_balloon = object_dynamic_cast(v->device, "virtio-balloon-device") != NULL;
+	v->is_display = object_dynamic_cast(v->device, "virtio-gpu-device") != NULL;
 	v->data_queues = data_queues_of(v->device);
 	need_stop |= virtio_device_ioeventfd_enabled(v->device) ||
 		     object_property_get_bool(v->device, "packed", NULL);
@@ -165,6 +168,11 @@ struct virtio *virtio_with_signature(const void *device, const struct bytes *sav
 			return v;
 	}
 	return NULL;
+}
+
+bool virtio_is_display(const struct virtio *v)
+{
+	return v != NULL && v->is_display;
 }
 
 /* ---- requests in flight ---- */

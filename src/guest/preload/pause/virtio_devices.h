@@ -21,5 +21,7 @@ const char *virtio_devices_busy(void);
 struct virtio *virtio_with_signature(const void *device, const struct bytes *saved);
 /* Brings `saved`, the section as it was after the last call, up to date.  False: QEMU has to save it. */
 bool virtio_update(struct virtio *v, struct bytes *saved);
+/* Its section holds every pixel, and virtio_update() changes nothing in it.  `v` may be NULL. */
+bool virtio_is_display(const struct virtio *v);
 
 #endif
