@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* ide.c - a task for each channel of the machine type pc that has a first drive. */
 #include "ata_drive.h"
+#include "exerciser_board.h"
 
 #define PIECE_BYTES 512
 
@@ -64,6 +65,10 @@ static void by_dma(const struct channel *ch, const struct ata_command *c)
 
 	OUT(32, ch->dma + DMA_TABLE, address_of(table));
 	rest(random_below(2));
+	if (c->packet != NULL && AT(8, EXERCISER_REBOOT) != 0) {
+		reboot_blockers--; /* the reboot finds a command that waits for its DMA */
+		AWAIT(false);
+	}
 	OUT(8, ch->dma + DMA_COMMAND, c->writes ? 1 : 9);
 	AWAIT(IN(8, ch->dma + DMA_STATUS) & DMA_INTERRUPT);
 	OUT(8, ch->dma + DMA_COMMAND, 0);
@@ -92,7 +97,9 @@ static void drive_channel(uint32_t which)
 	CHECK(run(&ch.drive, &(struct ata_command){ .opcode = DIAGNOSE }));
 	if (IN(8, ch.at + HIGH) == 0xeb) {
 		CHECK(run(&ch.drive, &(struct ata_command){ .opcode = DEVICE_RESET }));
+		reboot_blockers++;
 		ata_cd_round(&ch.drive);
+		reboot_blockers--;
 	} else {
 		ata_disk_round(&ch.drive, medium_of(which >> 8, which & 1));
 	}
