@@ -139,6 +139,9 @@ struct arbiter_ops {
 	/* "", or one line, valid until the next call: this node's own copy of the
 	 * ticket could not be stored now, so that it could not take over. */
 	const char *(*unfit)(struct arbiter *a);
+	/* unfit() answers by a check that runs beside the loop.  Has that begun at or after `ns`, of
+	 * now_mono_ns()?  If not, one is started.  True within 2 s: a slower one has failed. */
+	bool (*is_checked_since)(struct arbiter *a, uint64_t ns);
 	/* `names` gets those of the witnesses that are lacking. */
 	enum arbiter_reach (*reach)(const struct arbiter *a, char *names, size_t bytes);
 	/* Of COLD_BOOT, ALONE or ACTIVATE.  *latest gets the ticket by which it judges. */

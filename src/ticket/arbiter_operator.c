@@ -109,6 +109,11 @@ static const char *operator_unfit(struct arbiter *a)
 	return ticket_file_unfit(a->file);
 }
 
+static bool operator_is_checked_since(struct arbiter *a, uint64_t ns)
+{
+	return ticket_file_is_checked_since(a->file, ns);
+}
+
 /* Its permits do not run out: nothing to tell. */
 static void operator_watch(struct arbiter *a,
 			   const struct arbiter_events *events, void *ctx)
@@ -180,6 +185,7 @@ const struct arbiter_ops arbiter_operator_ops = {
 	.request = operator_request,
 	.ticket = operator_ticket,
 	.unfit = operator_unfit,
+	.is_checked_since = operator_is_checked_since,
 	.reach = operator_reach,
 	.outlook = operator_outlook,
 	.census = operator_census,

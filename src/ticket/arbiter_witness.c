@@ -595,6 +595,11 @@ static const char *witness_unfit(struct arbiter *a)
 	return ticket_file_unfit(a->file);
 }
 
+static bool is_checked_since(struct arbiter *a, uint64_t ns)
+{
+	return ticket_file_is_checked_since(a->file, ns);
+}
+
 static void witness_watch(struct arbiter *a,
 			  const struct arbiter_events *events, void *ctx)
 {
@@ -607,7 +612,7 @@ static void witness_watch(struct arbiter *a,
 	.ticket = witness_ticket, .unfit = witness_unfit, .reach = arbiter_census_reach, \
 	.census = arbiter_census, .retire = arbiter_census_retire, .is_busy = is_busy, \
 	.outlook = arbiter_census_outlook, .watch = witness_watch, .silent_ms = arbiter_report_silent_ms, \
-	.ceased = arbiter_report_ceased, .destroy = witness_destroy
+	.ceased = arbiter_report_ceased, .is_checked_since = is_checked_since, .destroy = witness_destroy
 
 const struct arbiter_ops arbiter_witness_ops = { .name = "witness", .judges = true, WITNESS_OPS };
 const struct arbiter_ops arbiter_both_ops = { .name = "both", WITNESS_OPS };

@@ -14,6 +14,7 @@
 
 #define CHECK_EVERY_MS 500
 #define HUNG_MS 10000
+#define AWAITED_CHECK_NS (2000 * NS_PER_MS) /* a guest is paused meanwhile */
 #define LAST_STORE_MS 2000
 #define WHY_BYTES 512
 
@@ -30,6 +31,9 @@ struct ticket_file {
 	bool synced; /* the thread has stored *known, and has not failed since */
 	int check_rc;
 	uint64_t check_at_ms; /* 0: at once */
+	uint64_t checking_ns,
+		checked_ns; /* when the last check began, and the last that has ended */
+	bool is_overdue;    /* an awaited check has not ended */
 	char unfit[PATH_MAX + 128];
 };
 
@@ -151,18 +155,35 @@ static void on_checked(void *ctx)
 	struct ticket_file *f = ctx;
 
 	f->check_rc = f->rc;
+	f->checked_ns = f->checking_ns;
+	f->is_overdue = false;
 	if (f->stored != NULL)
 		job_run(&f->job, store, on_stored, f);
 }
 
+static void start_check(struct ticket_file *f)
+{
+	f->checking_ns = now_mono_ns();
+	job_run(&f->job, check, on_checked, f);
+	f->check_at_ms = f->job.runs ? now_boot_ms() + CHECK_EVERY_MS : 0;
+}
+
+bool ticket_file_is_checked_since(struct ticket_file *f, uint64_t ns)
+{
+	if (f->checked_ns < ns && !f->job.runs)
+		start_check(f);
+	if (f->checked_ns >= ns)
+		return true;
+	f->is_overdue |= now_mono_ns() - ns > AWAITED_CHECK_NS;
+	return f->is_overdue;
+}
+
 const char *ticket_file_unfit(struct ticket_file *f)
 {
-	bool hangs = job_age_ms(&f->job) > HUNG_MS;
+	bool hangs = f->is_overdue || job_age_ms(&f->job) > HUNG_MS;
 
-	if (!f->job.runs && (f->check_at_ms == 0 || now_boot_ms() >= f->check_at_ms)) {
-		job_run(&f->job, check, on_checked, f);
-		f->check_at_ms = f->job.runs ? now_boot_ms() + CHECK_EVERY_MS : 0;
-	}
+	if (!f->job.runs && (f->check_at_ms == 0 || now_boot_ms() >= f->check_at_ms))
+		start_check(f);
 	if (!hangs && f->check_rc == 0)
 		return "";
 	snprintf(f->unfit, sizeof(f->unfit),

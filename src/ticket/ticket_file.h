@@ -24,6 +24,8 @@ bool ticket_files_rest(void);
 
 /* As arbiter_ops.unfit, by the last check.  It starts the next one. */
 const char *ticket_file_unfit(struct ticket_file *f);
+/* As arbiter_ops.is_checked_since. */
+bool ticket_file_is_checked_since(struct ticket_file *f, uint64_t ns);
 
 /* stored() will not come.  NULL is allowed. */
 void ticket_file_close(struct ticket_file *f);

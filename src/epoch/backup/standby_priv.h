@@ -36,7 +36,7 @@ struct standby_last {
 
 struct standby_proof {
 	struct loop_timer trial, load;
-	uint64_t epoch;	 /* of the handover */
+	uint64_t epoch, asked_ns; /* of the handover */
 	bool has_loaded; /* an emulator may have written to the memory, so no delta fits (S5) */
 };
 

@@ -101,17 +101,29 @@ static void await_load(void *data)
 		poll_in(s, &s->proof.load, LOAD_POLL_NS, await_load);
 }
 
+static void await_checks(void *data)
+{
+	struct standby *s = data;
+
+	if (!s->env->aops->is_checked_since(s->env->arbiter, s->proof.asked_ns)) {
+		poll_in(s, &s->proof.load, LOAD_POLL_NS, await_checks);
+		return;
+	}
+	standby_check_fitness(s);
+	/* The primary will call it off, or has been told to ignore the checks. */
+	if (fitness_refuses_guest(s->env, &s->fitness))
+		standby_take_handover(s, s->proof.epoch);
+	else
+		await_load(s);
+}
+
 void standby_proof_handover(struct standby *s, uint64_t epoch)
 {
 	if (loop_timer_armed(&s->proof.load))
 		return;
 	s->proof.epoch = epoch;
-	standby_check_fitness(s);
-	/* The primary will call it off, or has been told to ignore the checks. */
-	if (fitness_refuses_guest(s->env, &s->fitness))
-		standby_take_handover(s, epoch);
-	else
-		await_load(s);
+	s->proof.asked_ns = now_mono_ns();
+	await_checks(s);
 }
 
 void standby_proof_parted(struct standby *s)
