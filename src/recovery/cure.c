@@ -78,15 +78,25 @@ static bool restore_at(struct fault *f, const struct cure_sources *s, uint64_t a
 	return false;
 }
 
+/* The distance alone does not tell: a thread's stack may end where a heap begins.  Nor does the
+ * mapping alone: a coroutine's stack may lie within a heap. */
+static bool is_on_stack(const struct fault *f, uint64_t at)
+{
+	uint64_t sp = f->u.r[R_RSP];
+	struct area stack;
+
+	return at + STACK_BYTES > sp && at < sp + STACK_BYTES &&
+	       (!program_area(&f->p, sp, &stack) || (at >= stack.start && at < stack.end));
+}
+
 static bool restore_pointer(struct fault *f, const struct cure_sources *s, struct cure *out)
 {
 	if (f->code_bytes == 0 || f->insn.base < 0 || !is_no_pointer(f, f->u.r[f->insn.base]))
 		return false;
 	for (int r = 0; r < R_GENERAL; r++) {
-		uint64_t at = f->u.r[r], sp = f->u.r[R_RSP];
+		uint64_t at = f->u.r[r];
 
-		if (r == f->insn.base || at < LOWEST || (at & 7) != 0 ||
-		    (at + STACK_BYTES > sp && at < sp + STACK_BYTES))
+		if (r == f->insn.base || at < LOWEST || (at & 7) != 0 || is_on_stack(f, at))
 			continue; /* a stack's words are soon others */
 		for (uint64_t n = 0; n < LOOK_BYTES; n += 8)
 			if (restore_at(f, s, at + n, out))

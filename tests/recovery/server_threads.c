@@ -4,6 +4,7 @@
  * wild pointers, a used-up stack, a smashed heap.  For the guest of a test only.
  */
 #include <pthread.h>
+#include <sys/mman.h>
 
 #include "server.h"
 
@@ -184,9 +185,9 @@ BUG gives_up(void)
 	abort();
 }
 
-BUG lost_pointer(void)
+static void *lose_pointer(void *node)
 {
-	struct node *volatile n = calloc(1, sizeof(*n));
+	struct node *volatile n = node;
 	long r;
 
 	n->text = strdup("guest");
@@ -194,8 +195,26 @@ BUG lost_pointer(void)
 	memset(&n->text, 'B', sizeof(n->text));
 	r = n->text[0];
 	free(n->text);
-	free(n);
-	return r;
+	return (void *)r;
+}
+
+/* The node lies just above the thread's stack, as one of malloc()'s arenas does now and then. */
+BUG lost_pointer(void)
+{
+	const size_t stack = 256 << 10, page = 4096;
+	char *all = mmap(NULL, stack + 2 * page, PROT_READ | PROT_WRITE,
+			 MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	pthread_attr_t attr;
+	void *r = NULL;
+	pthread_t t;
+
+	mprotect(all + stack, page, PROT_NONE);
+	pthread_attr_init(&attr);
+	pthread_attr_setstack(&attr, all, stack);
+	if (pthread_create(&t, &attr, lose_pointer, all + stack + page) == 0)
+		pthread_join(t, &r);
+	munmap(all, stack + 2 * page);
+	return (long)r;
 }
 
 static const struct bug bugs[] = {
