@@ -68,7 +68,7 @@ static int command(int fd, const char *name, const char *arguments, json_t **val
 	snprintf(text, sizeof(text), "\377{\"execute\":\"%s\",\"arguments\":{%s},\"id\":%s}", name,
 		 arguments, id);
 	rc = write_fully(fd, text, strlen(text));
-	if (rc == 0)
+	if (rc >= 0)
 		rc = await_reply(fd, id, &line);
 	if (rc < 0)
 		return rc == -EPIPE || rc == -ECONNRESET ? -ESRCH : rc;

@@ -246,7 +246,9 @@ static int confine(uid_t user, char *err, size_t err_bytes)
 	pid_t parent = getppid();
 	int rc, death_signal = SIGKILL;
 
-	prctl(PR_GET_PDEATHSIG, &death_signal);
+	if (prctl(PR_GET_PDEATHSIG, &death_signal) < 0)
+		return set_err(err, err_bytes, -errno, "cannot read its parent-death signal: %s",
+			       strerror(errno));
 	swtpm_storage_prepare();
 	rc = user == 0 ? 0 : jail_drop_rights_to(user, err, err_bytes);
 	if (rc < 0)

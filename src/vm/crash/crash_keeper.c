@@ -30,8 +30,10 @@ static void end_children(const int fd[KEEPER_FDS], bool kept)
 	if (!discard_allowed(&permit, COPY_GUEST))
 		return;
 	for (int i = KEEPER_QEMU; i <= KEEPER_STORE; i++)
-		if (fd[i] >= 0)
-			pidfd_send_signal(fd[i], SIGKILL, NULL, 0);
+		if (fd[i] >= 0 && pidfd_send_signal(fd[i], SIGKILL, NULL, 0) < 0 && errno != ESRCH)
+			qb_log(LOG_ERR,
+			       "cannot kill a child of the crashed remusd: %s; waiting for it",
+			       strerror(errno));
 	for (int i = KEEPER_QEMU; i <= KEEPER_STORE; i++)
 		if (fd[i] >= 0)
 			(void)TEMP_FAILURE_RETRY(poll(&(struct pollfd){ fd[i], POLLIN, 0 }, 1, -1));
