@@ -42,20 +42,29 @@ class Users:
         self.lock = threading.Lock()
         self.right = self.wrong = self.lost = 0
         self.end = False
-        self.threads = [threading.Thread(target=self.count, args=(i,)) for i in range(USERS)]
+        self.threads = [threading.Thread(target=self.count, args=(i, self.connect(i)))
+                        for i in range(USERS)]
         for t in self.threads:
             t.start()
 
-    def count(self, i):
+    def connect(self, i):
+        """Waits for an answer: QEMU's hostfwd listens with a backlog of 1."""
         try:
             c = Connection(self.at)
-        except OSError:
-            c = None
+        except OSError as e:
+            print('user %d: no connection: %s' % (i, e), flush=True)
+            return None
+        c.ask('get u%d' % i)
+        return c
+
+    def count(self, i, c):
         n = 0
         while c is not None and not self.end:
             n += 1
             answers = c.ask('set u%d %d' % (i, n)), c.ask('get u%d' % i)
             if '' in answers:
+                print('user %d, number %d: %s' % (i, n, 'closed' if c.closed else 'no answer'),
+                      flush=True)
                 c = None
                 break
             with self.lock:
