@@ -27,7 +27,7 @@ refused alpha 2 "'colour=red' cannot be set" remusctl set "$VM" colour=red
 wrong=$(host_dir alpha etc)/wrong.conf
 sed "s/^name .*/name = wrong/; s/^tap .*/tap = wrong0/" "$conf" >"$wrong"
 refused alpha 1 'is the address of vm1 too' remusctl check wrong
-sed -i 's/7070/7071/' "$wrong"
+sed -i 's/:7070/:7071/' "$wrong"
 must alpha check wrong
 echo 'colour = red' >>"$wrong"
 line=$(wc -l <"$wrong")

@@ -27,14 +27,14 @@ both_have vm1.conf "$dir/first"
 rm "$dir/b/vm1.allow"
 
 echo "-- invalid files"
-wanted 's/2M/2MB/'
+wanted '/^memory/s/2M/2MB/'
 refuses a "$dir/wanted:3: memory" apply vm1 "$dir/wanted"
 wanted 's/= vm1/= vm2/'
 refuses a "name 'vm2' does not match" apply vm1 "$dir/wanted"
 
 echo "-- a stopped VM gets everything at once, however the file was saved"
 chmod 640 "$dir/b/vm1.conf"
-wanted 's/2M/4M/; s/small/kl\xe4glich/; s/$/\r/'
+wanted '/^memory/s/2M/4M/; s/small/kl\xe4glich/; s/$/\r/'
 does a apply vm1 "$dir/wanted"
 both_have vm1.conf "$dir/wanted"
 [ "$(stat -c %a "$dir/b/vm1.conf")" = 640 ] || fail "the mode has changed"
@@ -56,7 +56,7 @@ for n in a b; do
 	ln -s ../private/none "$dir/$n/images/dangling"
 	ln -s theirs.img "$dir/$n/images/alias"
 done
-sed "s/vm1/vm2/; s/7070/7072/; \$a disk = $top/images/theirs.img" "$dir/first" >"$dir/b/vm2.conf"
+sed "s/\bvm1\b/vm2/; s/:7070/:7072/; \$a disk = $top/images/theirs.img" "$dir/first" >"$dir/b/vm2.conf"
 one="disk = $top/images/one.img readonly"
 wanted "\$a $one"
 refuses a "add the line 'path = $top/images/one.img'" apply vm1 "$dir/wanted"
@@ -123,11 +123,11 @@ both_have vm1.conf "$dir/live"
 [ "$(value a interval_ms) $(value b interval_ms)" = "50 50" ] || fail "remusd has not reloaded"
 
 echo "-- edit begins with the wanted text"
-VISUAL="sed -i s/50ms/60ms/" TMPDIR=$dir does a edit vm1
+VISUAL="sed -i /^interval/s/50ms/60ms/" TMPDIR=$dir does a edit vm1
 grep -q 4M "$dir/b/vm1.conf.next" && [ "$(value b interval_ms)" = 60 ] || fail "$out"
-VISUAL="sed -i s/60ms/never/" TMPDIR=$dir refuses a "your text is in $dir/vm1" edit vm1
+VISUAL="sed -i /^interval/s/60ms/never/" TMPDIR=$dir refuses a "your text is in $dir/vm1" edit vm1
 VISUAL=false TMPDIR=$dir refuses a 'the editor has failed' edit vm1
-VISUAL="sed -i s/60ms/70ms/ $top/vm1.conf.next" TMPDIR=$dir
+VISUAL="sed -i /^interval/s/60ms/70ms/ $top/vm1.conf.next" TMPDIR=$dir
 export VISUAL
 ! out=$(on a edit vm1 2>&1) || fail "edit has overwritten another change"
 says 'has changed meanwhile'
@@ -211,7 +211,7 @@ echo "path = $top/state" >"$dir/b/vm1.allow"
 truncate -s 1M "$dir"/{a,b}/state/vm1.img "$dir"/{a,b}/state/vm1.detached
 wanted "\$a disk = $top/state/vm1.img readonly"
 does a apply vm1 "$dir/wanted"
-sed 's/vm1/vm1.db/; s/7070/7073/' "$dir/first" >"$dir/b/vm1.db.conf"
+sed 's/\bvm1\b/vm1.db/; s/:7070/:7073/' "$dir/first" >"$dir/b/vm1.db.conf"
 touch "$dir/b/run/vm1.db.lock" "$dir/a/ram/remus-vm1.kept.1"
 enter b
 up b

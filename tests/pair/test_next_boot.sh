@@ -12,7 +12,7 @@ both_run_with() { # MIB
 
 services
 guest_runs
-wanted 's/2M/4M/'
+wanted '/^memory/s/2M/4M/'
 does a apply vm1 "$dir/wanted"
 
 echo "-- not under a running guest"
@@ -35,7 +35,7 @@ both_run_with b 4
 kill -0 "${pid[a]}" "${pid[b]}" || fail "a remusd has exited"
 
 echo "-- without the other node's service the guest boots as it was"
-wanted 's/2M/6M/'
+wanted '/^memory/s/2M/6M/'
 does b apply vm1 "$dir/wanted"
 crash a-service
 does b demote vm1 --end

@@ -112,7 +112,7 @@ up b
 eventually "a is protected" is a state protected
 
 step "a file that another VM uses on one node stays as it is"
-sed 's/vm1/vm2/' "$dir/first" >"$dir/b/vm2.conf"
+sed 's/\bvm1\b/vm2/' "$dir/first" >"$dir/b/vm2.conf"
 rekeys a vm1.key
 says "is shared"
 both_have key "$dir/old"

@@ -25,7 +25,7 @@ protect() { # VM MEMORY [INTERVAL]
 	local n
 	port=$((port + 1))
 	for n in a b; do
-		sed "s/vm1/$1/; s/^memory.*/memory = $2/; s/:7070/:$port/
+		sed "s/\bvm1\b/$1/; s/^memory.*/memory = $2/; s/:7070/:$port/
 			s/^interval.*/interval = ${3:-500ms}\nlink_timeout = 60s\ntap = $1/" \
 			"$dir/$n/vm1.conf" >"$dir/$n/$1.conf"
 	done
