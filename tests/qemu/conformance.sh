@@ -43,7 +43,8 @@ prepare() { # MACHINE
 }
 
 works() { # WHEN [KIND...]
-	/usr/bin/python3 -S "$(dirname "$0")/exerciser.py" "$(memory "$here")" "$boots" "${@:2}" ||
+	VNC_PORT=5901 nsenter -n -t "${pid[$here]}" \
+		/usr/bin/python3 -S "$(dirname "$0")/exerciser.py" "$(memory "$here")" "$boots" "${@:2}" ||
 		fail "$machine, $1"
 }
 
@@ -53,8 +54,12 @@ all_end_a_round() { # WHEN
 	mapfile -t kinds < <(pgrep -a -P "${pid[$here]}" -f share=on | grep -oP -- '-device \K[^, ]+' |
 		sed -E 's/^(virtio-net-pci|e1000e?|rtl8139)$/& input/')
 	((${#kinds[@]} > 15)) || fail "QEMU has only these devices: ${kinds[*]}"
-	[ "$machine" = q35 ] || kinds+=(cfi.pflash01 piix3-ide)
-	works "$1" "${kinds[@]}"
+	if [ "$machine" = q35 ]; then
+		kinds+=({virtio-net-pci,e1000e}" segments")
+	else
+		kinds+=({e1000,rtl8139}" segments" cfi.pflash01 piix3-ide)
+	fi
+	works "$1" keys clicks "${kinds[@]}"
 }
 
 protects() {

@@ -4,9 +4,11 @@
 
 exerciser.py MEMORY BOOTS [KIND...]
 
-It waits until each task has taken some steps, and each KIND has ended a round.
+It waits until each task has taken some steps, and each KIND has ended a round.  With VNC_PORT in
+its environment it types and clicks on that display meanwhile.
 """
 import os
+import socket
 import struct
 import sys
 import time
@@ -33,12 +35,25 @@ def describe(task):
     return f"{name} {verb} in {function}(), line {line}, command {command:#x}"
 
 
+def user(port):
+    """Each step presses or releases the key A and the left button (RFC 6143)."""
+    while (display := socket.socket()).connect_ex(("127.0.0.1", port)) != 0:
+        yield  # it listens a moment after the guest has resumed
+    display.sendall(b"RFB 003.003\n\1")
+    while True:
+        for down in (1, 0):
+            display.sendall(struct.pack(">BBxxIBBHH", 4, down, ord("a"), 5, down, 9, 9))
+            yield
+
+
 def judge(memory, wanted_boots, kinds):
     end = time.monotonic() + int(os.environ.get("PATIENCE_S", 120))
     while read(memory)[0] < wanted_boots and time.monotonic() < end:
         time.sleep(0.02)
     _, first_tasks, first_rounds = read(memory)
+    steps = user(int(os.environ["VNC_PORT"])) if "VNC_PORT" in os.environ else iter(())
     while True:
+        next(steps, None)
         boots, tasks, rounds = read(memory)
         if boots == 0:
             return ["the guest does not run"]

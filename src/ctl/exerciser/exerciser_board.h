@@ -4,7 +4,7 @@
  *
  * The exerciser is a firmware that keeps every device of its VM busy, and checks what it gets.  It
  * overwrites the first EXERCISER_DISK_BYTES of each disk.  In a read-only image of that size, each byte
- * must be the low byte of its offset / 2048.
+ * must be the low byte of its offset / 2048.  The only input that it accepts is the key A and the left button.
  */
 #ifndef REMUS_EXERCISER_BOARD_H
 #define REMUS_EXERCISER_BOARD_H

@@ -2,6 +2,8 @@
 /*
  * nics.c - each NIC broadcasts frames, and checks those of the others.  A frame may be lost, but not
  * changed.  A round in which enough have come counts for the kind "MODEL input" too.
+ *
+ * Some frames are TCP, which their NIC cuts in two.  Such a piece counts for "MODEL segments".
  */
 #include "virtio_ring.h"
 
@@ -11,6 +13,9 @@
 #define SENDS_MAX 1000 /* an e1000 receives nothing in its first second */
 #define BROADCAST "\xff\xff\xff\xff\xff\xff"
 #define TYPE "\x88\xb5" /* for local experiments */
+
+enum { IP_AT = 14, TCP_AT = 34, PAYLOAD_AT = 54, SEGMENT_BYTES = (FRAME_BYTES - PAYLOAD_AT) / 2 };
+enum model { VIRTIO, E1000, E1000E, RTL8139, MODELS };
 
 struct traffic {
 	uint8_t out[FRAME_BYTES], in[SLOTS][2048];
@@ -34,6 +39,40 @@ static bool next_frame(struct traffic *t, uint32_t device, const char *kind)
 	return t->sent < SENDS_MAX;
 }
 
+/* Turns some frames into TCP.  The sequence number is that of the first byte, and the port the model. */
+static bool make_tcp(struct traffic *t, enum model model)
+{
+	static const uint8_t headers[PAYLOAD_AT - IP_AT] = {
+		0x45, 0,   0, FRAME_BYTES - IP_AT, [8] = 1, 6, [12] = 198, 51, 100, 1, 198,
+		51,   100, 2, [32] = 0x50,	   0x10
+	};
+
+	if (random_below(4) != 0)
+		return false;
+	put_big(t->out + 12, 0x800, 2);
+	memcpy(t->out + IP_AT, headers, sizeof(headers));
+	put_big(t->out + TCP_AT, model, 2);
+	put_big(t->out + TCP_AT + 4, t->out[PAYLOAD_AT], 4);
+	return true;
+}
+
+static void check_segment(const uint8_t *frame)
+{
+	static const char *const kinds[] = { "virtio-net-pci segments", "e1000 segments",
+					     "e1000e segments", "rtl8139 segments" };
+	uint32_t model = get_big(frame + TCP_AT, 2), sequence = get_big(frame + TCP_AT + 4, 4);
+	uint32_t bytes = get_big(frame + IP_AT + 2, 2) - (PAYLOAD_AT - IP_AT);
+
+	if ((get_big(frame + IP_AT + 6, 2) & 0x1fff) != 0)
+		return; /* the e1000e of QEMU 7.2 makes IP fragments instead */
+	task_command(bytes << 16 | model);
+	CHECK(model < MODELS && bytes <= SEGMENT_BYTES);
+	for (uint32_t i = 0; i < bytes; i++)
+		CHECK(frame[PAYLOAD_AT + i] == (uint8_t)(sequence + i));
+	if (bytes > 0)
+		round_done(kinds[model]);
+}
+
 /* The hosts send frames of their own. */
 static void take_frame(struct traffic *t, uint8_t *frame)
 {
@@ -42,6 +81,8 @@ static void take_frame(struct traffic *t, uint8_t *frame)
 		for (uint32_t i = 15; i < FRAME_BYTES; i++)
 			CHECK(frame[i] == (uint8_t)(frame[i - 1] + 1));
 		t->good++;
+	} else if (equal(frame, BROADCAST "\2\0\0\0", 10)) {
+		check_segment(frame);
 	}
 	memset(frame, 0, FRAME_BYTES);
 	t->taken++;
@@ -53,6 +94,7 @@ enum {
 	HEAD_BYTES = 12,
 	HAS_CHECKSUMS = 3,
 	HAS_OFFLOADS = 4,
+	HAS_SEGMENTATION = 1 << 11,
 	HAS_MERGING = 1 << 15,
 	HAS_CONTROL = 0x9f << 16
 };
@@ -84,22 +126,27 @@ static void set_filters(struct queue *q, const uint8_t *mac)
 void drive_virtio_net(uint32_t device)
 {
 	const uint8_t head[HEAD_BYTES] = { 0 }, mac[6] = { 2, 1, (uint8_t)random_below(256) };
+	const uint16_t tcp_head[HEAD_BYTES / 2] = { 0x101, PAYLOAD_AT, SEGMENT_BYTES, TCP_AT, 16 };
 	struct queue in, out, commands;
 	struct traffic t = { 0 };
 	struct virtio v;
 
-	virtio_begin(&v, device, HAS_CHECKSUMS | HAS_OFFLOADS | HAS_MERGING | HAS_CONTROL);
+	virtio_begin(&v, device,
+		     HAS_CHECKSUMS | HAS_OFFLOADS | HAS_SEGMENTATION | HAS_MERGING | HAS_CONTROL);
 	virtio_queue(&v, &in, 0);
 	virtio_queue(&v, &out, 1);
 	virtio_queue(&v, &commands, 2);
 	virtio_start(&v);
 	set_filters(&commands, mac);
 	for (; next_frame(&t, device, "virtio-net-pci input"); t.sent++) {
+		bool is_tcp = (v.features & HAS_SEGMENTATION) && make_tcp(&t, VIRTIO);
+
 		while ((uint16_t)t.taken != queue_used(&in))
 			take_frame(&t, t.in[t.taken % SLOTS] + HEAD_BYTES);
 		while (in.added != (uint16_t)(t.taken + SLOTS))
 			QUEUE_ADD(&in, { t.in[in.added % SLOTS], sizeof(t.in[0]), true });
-		QUEUE_ADD(&out, { head, HEAD_BYTES, false }, { t.out, FRAME_BYTES, false });
+		QUEUE_ADD(&out, { is_tcp ? (const void *)tcp_head : head, HEAD_BYTES, false },
+			  { t.out, FRAME_BYTES, false });
 		queue_await(&out);
 	}
 	CHECK(AT(8, v.config + 2) == mac[2]);
@@ -111,6 +158,7 @@ void drive_virtio_net(uint32_t device)
 enum { CTRL = 0, ICR = 0xc0, RCTL = 0x100, TCTL = 0x400, RX = 0x2800, TX = 0x3800 };
 enum { RING_BYTES = 8, RING_HEAD = 0x10, RING_TAIL = 0x18 };
 enum { LAST = 1 << 24, REPORT = 1 << 27, EXTENDED = 1 << 29, IS_DATA = 1 << 20, DONE = 1 };
+enum { IS_TCP = 3 << 24, SEGMENTS = 1 << 26, CHECKSUMS = 3 << 8 };
 
 struct descriptor {
 	uint32_t word[4];
@@ -124,22 +172,37 @@ static void e1000_ring(uint32_t at, const struct descriptor *ring, uint32_t tail
 	AT(32, at + RING_TAIL) = tail;
 }
 
-static void e1000_send(uint32_t at, struct descriptor *ring, const uint8_t *data, uint32_t command)
+static void e1000_submit(uint32_t at, struct descriptor *ring, struct descriptor d)
 {
 	uint32_t tail = AT(32, at + TX + RING_TAIL);
 
-	ring[tail] = (struct descriptor){ { address_of(data), 0, command | REPORT } };
+	d.word[2] |= REPORT;
+	ring[tail] = d;
 	AT(32, at + TX + RING_TAIL) = (tail + 1) % SLOTS;
 	AWAIT((ring[tail].word[3] & DONE) && (AT(32, at + ICR) & 1));
 	AT(32, at + ICR) = ~0u;
 }
+
+static void e1000_send(uint32_t at, struct descriptor *ring, const uint8_t *data, uint32_t command)
+{
+	e1000_submit(at, ring,
+		     (struct descriptor){ { address_of(data), 0, command,
+					    command & SEGMENTS ? CHECKSUMS : 0 } });
+}
+
+static const struct descriptor tcp_context = { {
+	(TCP_AT - 1) << 16 | (IP_AT + 10) << 8 | IP_AT,
+	(TCP_AT + 16) << 8 | TCP_AT,
+	EXTENDED | SEGMENTS | IS_TCP | 2 * SEGMENT_BYTES,
+	SEGMENT_BYTES << 16 | PAYLOAD_AT << 8,
+} };
 
 void drive_e1000(uint32_t device)
 {
 	bool is_e1000 = pci_read(device, 0) >> 16 == 0x100e;
 	uint32_t first = is_e1000 ? FRAME_BYTES / 2 : 0; /* an e1000e waits for no second part */
 	const char *kind = is_e1000 ? "e1000 input" : "e1000e input";
-	uint32_t at = pci_bar(device, 0), format = random_below(2) ? EXTENDED | IS_DATA : 0;
+	uint32_t at = pci_bar(device, 0), usual = random_below(2) ? EXTENDED | IS_DATA : 0;
 	struct descriptor in[SLOTS], out[SLOTS];
 	struct traffic t = { 0 };
 
@@ -152,11 +215,17 @@ void drive_e1000(uint32_t device)
 	AT(32, at + TCTL) = 2;
 	e1000_send(at, out, NULL, EXTENDED); /* a context */
 	for (; next_frame(&t, device, kind); t.sent++) {
+		uint32_t format = make_tcp(&t, is_e1000 ? E1000 : E1000E) ?
+					  EXTENDED | IS_DATA | SEGMENTS :
+					  usual;
+
 		for (uint32_t i; in[i = t.taken % SLOTS].word[3] & DONE;) {
 			take_frame(&t, t.in[i]);
 			in[i] = (struct descriptor){ { address_of(t.in[i]) } };
 			AT(32, at + RX + RING_TAIL) = i;
 		}
+		if (format & SEGMENTS)
+			e1000_submit(at, out, tcp_context);
 		if (first > 0)
 			e1000_send(at, out, t.out, format | first);
 		e1000_send(at, out, t.out + first, format | LAST | (FRAME_BYTES - first));
@@ -178,6 +247,7 @@ enum {
 #define RTL_OWNS (1u << 31)
 #define RTL_WRAPS (1u << 30)
 #define RTL_WHOLE (3u << 28)
+#define RTL_SEGMENTS (1u << 27 | SEGMENT_BYTES << 16)
 
 static void rtl8139_offer(struct descriptor *ring, struct traffic *t, uint32_t i)
 {
@@ -207,6 +277,7 @@ void drive_rtl8139(uint32_t device)
 		}
 		out = (struct descriptor){ { RTL_OWNS | RTL_WRAPS | RTL_WHOLE | FRAME_BYTES, 0,
 					     address_of(t.out) } };
+		out.word[0] |= make_tcp(&t, RTL8139) ? RTL_SEGMENTS : 0;
 		AT(16, at + RTL_INTERRUPTS) = 0xffff;
 		AT(8, at + RTL_POLL) = 0x40;
 		AWAIT((out.word[0] & RTL_OWNS) == 0 && (AT(16, at + RTL_INTERRUPTS) & 4));

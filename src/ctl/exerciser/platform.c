@@ -48,6 +48,18 @@ static void drive_cmos(uint32_t at)
 	CHECK(IN(8, at + 1) == value);
 }
 
+/* The next byte that is not of the key A. */
+static uint8_t i8042_reply(uint32_t at)
+{
+	uint8_t byte;
+
+	do {
+		AWAIT(IN(8, at + 4) & 1);
+		byte = IN(8, at);
+	} while (byte == 0x1c || byte == 0xf0);
+	return byte;
+}
+
 static void drive_i8042(uint32_t at)
 {
 	OUT(8, at + 4, 0x60); /* the mode; a reboot may have left half a command */
@@ -55,13 +67,11 @@ static void drive_i8042(uint32_t at)
 	for (int i = 0; i < 4; i++)
 		(void)IN(8, at);
 	OUT(8, at, 0xee); /* the keyboard's echo */
-	AWAIT(IN(8, at + 4) & 1);
-	CHECK(IN(8, at) == 0xee);
+	CHECK(i8042_reply(at) == 0xee);
 	OUT(8, at + 4, 0xd4); /* the mouse's defaults */
 	rest(1);
 	OUT(8, at, 0xf6);
-	AWAIT(IN(8, at + 4) & 0x20);
-	CHECK(IN(8, at) == 0xfa);
+	CHECK(i8042_reply(at) == 0xfa);
 }
 
 static void drive_hpet(uint32_t at)

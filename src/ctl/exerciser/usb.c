@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* usb.c - the control requests of QEMU's hw/usb/dev-hid.c, through each host controller. */
+/* usb.c - the control requests and reports of QEMU's hw/usb/dev-hid.c, through each host controller. */
 #include "bare.h"
+
+#define REPORTS 4
 
 struct pipe {
 	/* Carries out `setup`, whose reply goes to `data`. */
 	void (*transfer)(struct pipe *p);
+	/* Waits for a report from the interrupt endpoint, into `data`.  REPORTS times in a round. */
+	void (*receive)(struct pipe *p, uint32_t bytes);
 	struct setup {
 		uint8_t type, request;
 		uint16_t value, index, bytes;
@@ -18,6 +22,25 @@ static void request(struct pipe *p, uint8_t type, uint8_t number, uint16_t value
 	p->setup = (struct setup){ type, number, value, 0, bytes };
 	memset(p->data, 0, sizeof(p->data));
 	p->transfer(p);
+}
+
+/* Without input, the idle timer ends the transfer. */
+static void take_reports(struct pipe *p, uint32_t kind)
+{
+	enum { KEYBOARD = 2, KEY_A = 4, LEFT_BUTTON = 1 };
+
+	request(p, 0x21, 10, 8 << 8, 0); /* SET_IDLE: 32 ms */
+	for (int i = 0; i < REPORTS; i++) {
+		uint8_t pressed;
+
+		memset(p->data, 0xff, sizeof(p->data));
+		p->receive(p, 4 + 2 * kind);
+		pressed = p->data[kind == KEYBOARD ? 2 : 0];
+		if (pressed == 0)
+			continue;
+		CHECK(pressed == (kind == KEYBOARD ? KEY_A : LEFT_BUTTON));
+		round_done(kind == KEYBOARD ? "keys" : "clicks");
+	}
 }
 
 static void hid_round(struct pipe *p)
@@ -39,6 +62,7 @@ static void hid_round(struct pipe *p)
 		request(p, 0xa1, 2, 0, 1);			/* GET_IDLE */
 		CHECK(p->data[0] == idle);
 	}
+	take_reports(p, kind);
 	round_done(kinds[kind]);
 }
 
@@ -79,9 +103,22 @@ static void uhci_transfer(struct pipe *p)
 	AWAIT(u->head[1] == END);
 }
 
+static void uhci_receive(struct pipe *p, uint32_t bytes)
+{
+	struct uhci *u = (struct uhci *)p;
+
+	uhci_stage(u->stage[0], 1 << 15 | 0x69, p->data, bytes);
+	u->stage[0][0] = END;
+	BARRIER();
+	u->head[1] = address_of(u->stage);
+	AWAIT(u->head[1] == END);
+}
+
 void drive_uhci(uint32_t device)
 {
-	struct uhci u = { .pipe.transfer = uhci_transfer, .head = { END, END } };
+	struct uhci u = { .pipe.transfer = uhci_transfer,
+			  .pipe.receive = uhci_receive,
+			  .head = { END, END } };
 	uint32_t at = pci_bar(device, 4);
 
 	OUT(16, at, 2); /* the reset */
@@ -106,6 +143,7 @@ void drive_uhci(uint32_t device)
 enum {
 	EHCI_COMMAND = 0x20,
 	EHCI_STATUS = 0x24,
+	EHCI_FRAMES = 0x34,
 	EHCI_LIST = 0x38,
 	EHCI_CLAIM = 0x60,
 	EHCI_PORTS = 0x64,
@@ -115,6 +153,8 @@ enum {
 struct ehci {
 	struct pipe pipe;
 	uint32_t head[24] ALIGNED(32), stage[64][16], stages;
+	uint32_t periodic[24] ALIGNED(32), report[REPORTS + 1][16], reports;
+	uint32_t frame[1024] ALIGNED(4096);
 };
 
 /* The queue ends with a stage that is not active. */
@@ -142,6 +182,19 @@ static void ehci_transfer(struct pipe *p)
 	AWAIT((last[2] & 0xff) == 0);
 }
 
+static void ehci_receive(struct pipe *p, uint32_t bytes)
+{
+	struct ehci *e = (struct ehci *)p;
+	uint32_t *stage = e->report[e->reports++];
+
+	stage[0] = address_of(e->report[e->reports]);
+	stage[1] = END;
+	stage[3] = address_of(p->data);
+	BARRIER();
+	stage[2] = bytes << 16 | 1 << 8 | EHCI_ACTIVE;
+	AWAIT((stage[2] & 0xff) == 0);
+}
+
 void ehci_claim_ports(uint32_t device)
 {
 	AT(32, pci_bar(device, 0) + EHCI_CLAIM) = 1;
@@ -152,6 +205,8 @@ void ehci_claim_ports(uint32_t device)
 void drive_ehci(uint32_t device)
 {
 	struct ehci e = { .pipe.transfer = ehci_transfer,
+			  .pipe.receive = ehci_receive,
+			  .periodic = { END, 0x86100, 1 << 30 | 1, [5] = END },
 			  .head = { 0, 0x40e000, 1 << 30, [5] = END } };
 	uint32_t at = pci_bar(device, 0);
 
@@ -163,7 +218,11 @@ void drive_ehci(uint32_t device)
 	e.head[0] = address_of(e.head) | IS_QUEUE;
 	e.head[4] = address_of(e.stage);
 	AT(32, at + EHCI_LIST) = address_of(e.head);
-	AT(32, at + EHCI_COMMAND) = 0x21;
+	e.periodic[4] = address_of(e.report);
+	for (size_t i = 0; i < COUNT(e.frame); i++)
+		e.frame[i] = address_of(e.periodic) | IS_QUEUE;
+	AT(32, at + EHCI_FRAMES) = address_of(e.frame);
+	AT(32, at + EHCI_COMMAND) = 0x31;
 	hid_round(&e.pipe);
 	AT(32, at + EHCI_COMMAND) = 0;
 	AWAIT(AT(32, at + EHCI_STATUS) & 0x1000);
@@ -182,25 +241,29 @@ enum {
 	XHCI_BELLS = 0x2000
 };
 enum {
-	SETUP = 2,
+	NORMAL = 1,
+	SETUP,
 	DATA,
 	STATUS,
 	ENABLE_SLOT = 9,
 	DISABLE_SLOT,
 	ADDRESS_DEVICE,
-	EVALUATE = 13,
+	CONFIGURE,
+	EVALUATE,
 	STOP_ENDPOINT = 15,
 	RESET_DEVICE = 17,
 	PORT_EVENT = 34
 };
+
+enum { COMMANDS = 0, CONTROL_ENDPOINT = 1, REPORT_ENDPOINT = 3 };
 
 struct xhci {
 	struct pipe pipe;
 	uint32_t at;
 	struct trbs {
 		uint32_t trb[64][4] ALIGNED(64), n;
-	} commands, events, transfers;
-	uint32_t segment[16], contexts[16], input[32], output[256];
+	} commands, events, transfers, reports;
+	uint32_t segment[16], contexts[16], input[48], output[256];
 };
 
 static void add_trb(struct trbs *r, uint32_t type, uint64_t value, uint32_t bytes, uint32_t flags)
@@ -211,11 +274,11 @@ static void add_trb(struct trbs *r, uint32_t type, uint64_t value, uint32_t byte
 	memcpy(r->trb[r->n++], trb, sizeof(trb));
 }
 
-static void ring_bell(struct xhci *x, uint32_t slot)
+static void ring_bell(struct xhci *x, uint32_t endpoint)
 {
 	const uint32_t *event;
 
-	AT(32, x->at + XHCI_BELLS + 4 * slot) = slot;
+	AT(32, x->at + XHCI_BELLS + (endpoint == COMMANDS ? 0 : 4)) = endpoint;
 	do {
 		event = x->events.trb[x->events.n++];
 		AWAIT(event[3] & 1);
@@ -233,14 +296,22 @@ static void xhci_transfer(struct pipe *p)
 	if (p->setup.bytes > 0)
 		add_trb(&x->transfers, DATA, address_of(p->data), p->setup.bytes, 1 << 16);
 	add_trb(&x->transfers, STATUS, 0, 0, 1 << 5);
-	ring_bell(x, 1);
+	ring_bell(x, CONTROL_ENDPOINT);
+}
+
+static void xhci_receive(struct pipe *p, uint32_t bytes)
+{
+	struct xhci *x = (struct xhci *)p;
+
+	add_trb(&x->reports, NORMAL, address_of(p->data), bytes, 1 << 5);
+	ring_bell(x, REPORT_ENDPOINT);
 }
 
 static void xhci_command(struct xhci *x, uint32_t type)
 {
 	task_command(type);
 	add_trb(&x->commands, type, address_of(x->input), 0, 1 << 24 | 1 << 16);
-	ring_bell(x, 0);
+	ring_bell(x, COMMANDS);
 }
 
 static void xhci_point(const struct xhci *x, uint32_t at, uint32_t address)
@@ -252,6 +323,7 @@ static void xhci_point(const struct xhci *x, uint32_t at, uint32_t address)
 static void xhci_round(uint32_t at, uint32_t port)
 {
 	struct xhci x = { .pipe.transfer = xhci_transfer,
+			  .pipe.receive = xhci_receive,
 			  .at = at,
 			  .segment[2] = COUNT(x.events.trb),
 			  .input = { 0, 3, [8] = 1 << 27,
@@ -270,6 +342,11 @@ static void xhci_round(uint32_t at, uint32_t port)
 	xhci_command(&x, ENABLE_SLOT);
 	xhci_command(&x, ADDRESS_DEVICE);
 	xhci_command(&x, EVALUATE);
+	x.input[1] = 1 | 1 << REPORT_ENDPOINT;
+	x.input[32] = 5 << 16; /* every 4 ms */
+	x.input[33] = 8 << 16 | 7 << 3;
+	x.input[34] = address_of(&x.reports) | 1;
+	xhci_command(&x, CONFIGURE);
 	hid_round(&x.pipe);
 	xhci_command(&x, STOP_ENDPOINT);
 	xhci_command(&x, RESET_DEVICE);

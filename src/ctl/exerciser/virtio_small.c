@@ -89,16 +89,36 @@ void drive_virtio_serial(uint32_t device)
 	round_done("virtserialport");
 }
 
+/* Its type and code; an axis has any code. */
+static void check_event(uint32_t event)
+{
+	enum {
+		SYNC,
+		KEY,
+		RELATIVE,
+		ABSOLUTE,
+		KEY_A = 30 << 16 | KEY,
+		LEFT_BUTTON = 0x110 << 16 | KEY
+	};
+
+	if (event == KEY_A || event == LEFT_BUTTON)
+		round_done(event == KEY_A ? "keys" : "clicks");
+	else
+		CHECK(event == SYNC || (uint16_t)event == RELATIVE || (uint16_t)event == ABSOLUTE);
+}
+
 void drive_virtio_input(uint32_t device)
 {
 	enum { EVENTS, STATUS, QUEUES, SELECT_NAME = 1, LED = 0x11 };
 	struct queue q[QUEUES];
-	uint64_t event = 0;
+	uint64_t event[REPEATS];
 	struct virtio v;
 	uint8_t initial;
 
 	begin(&v, device, 0, q, QUEUES);
-	QUEUE_ADD(&q[EVENTS], { &event, sizeof(event), true });
+	memset(event, 0xff, sizeof(event));
+	for (size_t i = 0; i < COUNT(event); i++)
+		QUEUE_ADD(&q[EVENTS], { &event[i], sizeof(event[i]), true });
 	do { /* QEMU does not save the selection */
 		AT(8, v.config) = SELECT_NAME;
 		initial = AT(8, v.config + 8 + sizeof("QEMU Virtio"));
@@ -107,6 +127,8 @@ void drive_virtio_input(uint32_t device)
 	for (uint32_t i = 0; initial == 'K' && i < REPEATS; i++)
 		send_buffer(&q[STATUS], (uint32_t[]){ LED, i & 1 }, 8);
 	virtio_reset(&v);
+	for (uint16_t i = 0; i < queue_used(&q[EVENTS]); i++)
+		check_event((uint32_t)event[i]);
 	round_done(initial == 'K' ? "virtio-keyboard-pci" :
 		   initial == 'M' ? "virtio-mouse-pci" :
 				    "virtio-tablet-pci");
