@@ -39,6 +39,8 @@ struct remusd_note {
 int crash_watch_begin(const struct vm_config *cfg, char *const *argv, int lock_fd, bool foreground);
 /* Periodically, and after the configuration has changed (S11). */
 void crash_watch_check(const struct vm_config *cfg);
+/* What the last check has found, for the status; "". */
+const char *crash_watch_problem(void);
 void crash_watch_count(unsigned int crashes);
 
 /* ---- in the keeper ---- */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* crash_preserve.c - the steps of vm_keep.c, in the keeper, which may block; see crash.h. */
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <qb/qblog.h>
@@ -14,6 +15,7 @@
 #include "crash.h"
 #include "epoch_note.h"
 #include "line_buffer.h"
+#include "owner_lock.h"
 #include "qemu_arrival.h"
 #include "qemu_orphan.h"
 #include "ram_file.h"
@@ -35,13 +37,26 @@ struct rescue {
 /* A step returns 0, -ESRCH if the copy is lost, or another -errno; both with a line. */
 #define FAIL(r, rc, ...) set_err((r)->err, sizeof((r)->err), rc, __VA_ARGS__)
 
-/* Without the lock, another remusd may have the disks by now. */
+/* A lock file that was removed is replaced, unless another remusd has done so: it may have the VM. */
 static int check_lock(struct rescue *r)
 {
+	char path[PATH_MAX];
 	struct stat st;
+	int fd, rc;
 
-	if (fstat(r->fd[KEEPER_LOCK], &st) == 0 && st.st_nlink == 0)
-		return FAIL(r, -ESRCH, "its files in %s have been removed", r->cfg->run_dir);
+	if (fstat(r->fd[KEEPER_LOCK], &st) < 0 || st.st_nlink > 0)
+		return 0;
+	fd = open(kept_path(path, r->cfg, ".lock"), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	rc = fd < 0 ? -errno : owner_lock_take(fd, 0);
+	if (rc == 0)
+		rc = owner_lock_sign(fd);
+	if (rc == 0 && dup3(fd, r->fd[KEEPER_LOCK], O_CLOEXEC) < 0)
+		rc = -errno;
+	if (fd >= 0)
+		close(fd); /* which leaves the lock orphaned, so that the next remusd waits */
+	if (rc < 0)
+		return FAIL(r, rc == -ENOENT || rc == -EADDRINUSE ? -ESRCH : rc,
+			    "%s was removed, and cannot be locked again: %s", path, strerror(-rc));
 	return 0;
 }
 

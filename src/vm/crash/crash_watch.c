@@ -11,6 +11,13 @@
 
 _Static_assert(sizeof(struct remusd_note) <= NOTE_REMUSD_BYTES, "the note is too small");
 
+static char problem[200];
+
+const char *crash_watch_problem(void)
+{
+	return problem;
+}
+
 void crash_watch_check(const struct vm_config *cfg)
 {
 	struct remusd_note *note = keeper_note(NOTE_REMUSD);
@@ -23,11 +30,15 @@ void crash_watch_check(const struct vm_config *cfg)
 	note->shared = cfg->shared;
 	note->managed = *vm_config_resource(cfg, resource, sizeof(resource)) != '\0';
 	rc = keeper_check();
-	if (rc < 0 && rc != logged)
-		qb_log(LOG_ERR,
-		       "%s: cannot start or reach " KEEPER_NAME
-		       ": %s; until that succeeds, a crash of remusd ends the copy on this node",
-		       cfg->name, strerror(-rc));
+	if (rc == 0) {
+		problem[0] = '\0';
+	} else if (rc != logged) {
+		snprintf(problem, sizeof(problem),
+			 "cannot start or reach " KEEPER_NAME
+			 ": %s; until that succeeds, a crash of remusd ends the copy on this node",
+			 strerror(-rc));
+		qb_log(LOG_ERR, "%s: %s", cfg->name, problem);
+	}
 	logged = rc;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "crash.h"
 #include "env_calls.h"
 #include "handshake.h"
 #include "read_file.h"
@@ -196,6 +197,7 @@ void vm_status_reply(struct vm *vm, struct ipc_request *req)
 	json_object_set_new(status, "guest_sleeps", json_boolean(vm->env.dops->sleeps(vm->env.driver)));
 	json_object_set_new(status, "checks", fitness_to_json(&vm->env, st.role));
 	json_object_set_new(status, "crashes", json_integer(vm->crashes));
+	json_object_set_new(status, "keeper_error", json_string(crash_watch_problem()));
 	vm_drift_add_status(vm, status);
 	vm_guest_agent_add_status(vm, status);
 	vm_devices_add_status(vm, status);
