@@ -9,16 +9,19 @@
 
 #include "job.h"
 
+#define OTHER_STRINGS 6 /* in copy_config() */
+#define ERR_BYTES (PATH_MAX + 400)
+
 struct disk_job {
 	struct job job;
 	struct disk_job **slot;
 	const struct disk_job_kind *kind;
 	void *ctx;
 	struct vm_config cfg;
-	char *string[2 * (VM_DISKS_MAX + 1) + 1]; /* those of cfg */
+	char *string[2 * (VM_DISKS_MAX + 1) + OTHER_STRINGS]; /* those of cfg */
 	unsigned int strings;
 	int rc;
-	char err[PATH_MAX + 400];
+	char err[ERR_BYTES];
 	max_align_t data[];
 };
 
@@ -46,6 +49,16 @@ static int copy_config(struct disk_job *j, const struct vm_config *c)
 	j->cfg.self = c->self;
 	j->cfg.shared = c->shared;
 	j->cfg.state_dir = copy_string(j, c->state_dir);
+	j->cfg.run_dir = copy_string(j, c->run_dir);
+	j->cfg.source = copy_string(j, c->source);
+	j->cfg.qemu_binary = copy_string(j, c->qemu_binary);
+	j->cfg.firmware = copy_string(j, c->firmware);
+	j->cfg.display = copy_string(j, c->display);
+	j->cfg.display_virtio = c->display_virtio;
+	j->cfg.memory_bytes = c->memory_bytes;
+	j->cfg.spare_ports = c->spare_ports;
+	memcpy(j->cfg.node, c->node, sizeof(c->node));
+	j->cfg.stored = c->stored;
 	j->cfg.disks = c->disks;
 	for (unsigned int i = 0; i < c->disks; i++)
 		copy_disk(j, &j->cfg.disk[i], &c->disk[i]);
@@ -81,6 +94,16 @@ static void done(void *ctx)
 	job_leave(&j->job, 0, release, j);
 }
 
+static void run_here(const struct disk_job_kind *kind, const struct vm_config *c, void *data,
+		     void *ctx)
+{
+	char err[ERR_BYTES] = "";
+
+	kind->done(ctx, data, kind->work(c, data, err, sizeof(err)), err);
+	if (kind->release != NULL)
+		kind->release(data);
+}
+
 void disk_job_run(struct disk_job **slot, const struct disk_job_kind *kind,
 		  const struct vm_config *c, void *data, void *ctx)
 {
@@ -89,7 +112,7 @@ void disk_job_run(struct disk_job **slot, const struct disk_job_kind *kind,
 	if (j == NULL || copy_config(j, c) < 0) {
 		if (j != NULL)
 			release(j);
-		kind->done(ctx, data, -ENOMEM, "out of memory");
+		run_here(kind, c, data, ctx);
 		return;
 	}
 	memcpy(j->data, data, kind->data_bytes);

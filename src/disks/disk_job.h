@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* disk_job.h - a job (job.h) on the VM's images.  It runs once, with its own copy of their paths. */
+/* disk_job.h - a job (job.h) on the VM's files.  It runs once, with its own copy of their paths. */
 #ifndef REMUS_DISK_JOB_H
 #define REMUS_DISK_JOB_H
 
@@ -8,7 +8,7 @@
 struct disk_job;
 
 struct disk_job_kind {
-	/* In the thread.  `c` has only name, self, state_dir, shared, and the disks without path_on.
+	/* In the thread.  `c` has only what copy_config() in disk_job.c copies.
 	 * 0, or -errno with a line. */
 	int (*work)(const struct vm_config *c, void *data, char *err, size_t err_bytes);
 	void (*done)(void *ctx, void *data, int rc, const char *err);
@@ -18,7 +18,7 @@ struct disk_job_kind {
 };
 
 /* `data` is copied.  *slot holds the job until done() is called, which may happen from in here.
- * Without memory, done() gets -ENOMEM and `data` itself. */
+ * Without memory, all of it happens in here, on `data` itself: a takeover must not fail for that. */
 void disk_job_run(struct disk_job **slot, const struct disk_job_kind *kind,
 		  const struct vm_config *c, void *data, void *ctx);
 /* done() will not come.  Never waits; *slot may be NULL. */

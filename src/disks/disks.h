@@ -164,7 +164,11 @@ uint64_t disks_slow_ms(const struct disks *d);
 /* `done`: what was written so far is durable.  False, and it does not come: no store is ready. */
 bool disks_sync(struct disks *d, disks_done done, void *ctx);
 bool disks_outdated(const struct disks *d); /* guard_outdated() */
-int disks_moved(const struct disks *d, bool now); /* path_watch_moved(), as a disk's number */
+int disks_moved(const struct disks *d); /* path_watch_moved(), as a disk's number */
+/* Whether any path has moved at this moment, by a job in *slot (disk_job.h). */
+struct disk_job;
+void disks_check_paths(const struct disks *d, struct disk_job **slot,
+		       void (*done)(void *ctx, bool moved), void *ctx);
 /* -errno: the paths are not watched, which is tried again each second; else 0. */
 int disks_paths_error(const struct disks *d);
 

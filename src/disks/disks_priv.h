@@ -77,8 +77,12 @@ struct disks {
 	bool has_summary, outdated;
 	struct disk_summary summary;
 	struct path_watch *paths;
-	int watched[VM_DISKS_MAX]; /* their numbers */
-	int paths_error;	   /* why there is none, as -errno; 0 */
+	struct watched_disks {
+		unsigned int n;
+		int number[VM_DISKS_MAX];
+		uint32_t key[VM_DISKS_MAX];
+	} watched;
+	int paths_error; /* why there is none, as -errno; 0 */
 	char why[240];
 	uint64_t disk_ms;   /* since a disk was asked, if it has not answered */
 	uint64_t sync_ms;   /* of its newest sync */

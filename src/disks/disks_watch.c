@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "disk_job.h"
 #include "disks_priv.h"
 #include "resting_timer.h"
 #include "sandbox.h"
@@ -36,7 +37,7 @@ static void watch_paths(struct disks *d, const char *keys)
 {
 	const struct vm_config *c = d->cfg;
 	const char *path[VM_DISKS_MAX];
-	uint32_t key[VM_DISKS_MAX];
+	uint32_t *key = d->watched.key;
 	int numbers = vm_config_default_number(c, c->disks), rc = 0;
 	unsigned int n = 0;
 
@@ -49,11 +50,12 @@ static void watch_paths(struct disks *d, const char *keys)
 			continue;
 		memcpy(digits, keys + (size_t)8 * (size_t)i, 8);
 		key[n] = (uint32_t)strtoul(digits, NULL, 16);
-		d->watched[n] = i;
+		d->watched.number[n] = i;
 		path[n++] = vm_config_stored(c, i)->path[c->self];
 	}
 	if (rc == 0)
 		rc = path_watch_new(&d->paths, path, key, n);
+	d->watched.n = n;
 	d->paths_error = rc;
 }
 
@@ -207,11 +209,49 @@ bool disks_outdated(const struct disks *d)
 	return d->outdated;
 }
 
-int disks_moved(const struct disks *d, bool now)
+int disks_moved(const struct disks *d)
 {
-	int i = disks_differ(d) ? -1 : path_watch_moved(d->paths, now);
+	int i = disks_differ(d) ? -1 : path_watch_moved(d->paths);
 
-	return i < 0 ? -1 : d->watched[i];
+	return i < 0 ? -1 : d->watched.number[i];
+}
+
+struct path_check {
+	struct watched_disks disks;
+	void (*done)(void *ctx, bool moved);
+};
+
+static int check_paths(const struct vm_config *c, void *data, char *err, size_t err_bytes)
+{
+	const struct watched_disks *w = &((struct path_check *)data)->disks;
+	bool missing;
+
+	for (unsigned int i = 0; i < w->n; i++) {
+		const struct vm_disk *disk = vm_config_stored(c, w->number[i]);
+
+		if (disk != NULL && path_has_moved(disk->path[c->self], w->key[i], &missing))
+			return set_err(err, err_bytes, -ESTALE, "%s has moved",
+				       disk->path[c->self]);
+	}
+	return 0;
+}
+
+static void on_paths(void *ctx, void *data, int rc, __attribute__((unused)) const char *err)
+{
+	((struct path_check *)data)->done(ctx, rc < 0);
+}
+
+void disks_check_paths(const struct disks *d, struct disk_job **slot,
+		       void (*done)(void *ctx, bool moved), void *ctx)
+{
+	static const struct disk_job_kind kind = { check_paths, on_paths, NULL,
+						   sizeof(struct path_check) };
+
+	disk_job_cancel(slot);
+	if (d->paths == NULL || disks_differ(d))
+		done(ctx, false);
+	else
+		disk_job_run(slot, &kind, d->cfg, &(struct path_check){ d->watched, done }, ctx);
 }
 
 int disks_paths_error(const struct disks *d)

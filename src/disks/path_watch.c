@@ -21,17 +21,20 @@ struct path_watch {
 };
 
 /* Other errors prove nothing: the store meets them too. */
-static int first_moved(const struct path_watch *w, bool *missing)
+bool path_has_moved(const char *path, uint32_t key, bool *missing)
 {
 	struct stat st;
+	int r = stat(path, &st);
 
-	for (int i = 0; w->path[i] != NULL; i++) {
-		int r = stat(w->path[i], &st);
+	*missing = r != 0 && (errno == ENOENT || errno == ENOTDIR);
+	return *missing || (r == 0 && path_watch_key(&st) != key);
+}
 
-		*missing = r != 0 && (errno == ENOENT || errno == ENOTDIR);
-		if (*missing || (r == 0 && path_watch_key(&st) != w->key[i]))
+static int first_moved(const struct path_watch *w, bool *missing)
+{
+	for (int i = 0; w->path[i] != NULL; i++)
+		if (path_has_moved(w->path[i], w->key[i], missing))
 			return i;
-	}
 	return -1;
 }
 
@@ -87,11 +90,7 @@ void path_watch_free(struct path_watch *w)
 		worker_leave(&w->worker, destroy);
 }
 
-int path_watch_moved(struct path_watch *w, bool now)
+int path_watch_moved(const struct path_watch *w)
 {
-	bool missing;
-
-	if (w == NULL)
-		return -1;
-	return now ? first_moved(w, &missing) : w->moved;
+	return w == NULL ? -1 : w->moved;
 }

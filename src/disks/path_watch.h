@@ -24,7 +24,10 @@ int path_watch_new(struct path_watch **out, const char *const *paths, const uint
 void path_watch_free(struct path_watch *w); /* does not wait; NULL is allowed */
 
 /* The index of a path that leads elsewhere, or has been missing for three seconds; -1: none.
- * As of about a second ago; `now`: of this moment, which may block. */
-int path_watch_moved(struct path_watch *w, bool now);
+ * As of about a second ago. */
+int path_watch_moved(const struct path_watch *w);
+
+/* Blocks.  Whether the path is missing or leads elsewhere at this moment. */
+bool path_has_moved(const char *path, uint32_t key, bool *missing);
 
 #endif

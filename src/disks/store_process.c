@@ -16,6 +16,7 @@
 #include "child.h"
 #include "config_value.h"
 #include "disk_image.h"
+#include "disk_job.h"
 #include "resting_timer.h"
 #include "sandbox.h"
 #include "unix_connect.h"
@@ -32,6 +33,11 @@ static const char *const sockets[] = { "nbd", "store", "link" };
 
 struct store_process {
 	struct store_process_start s;
+	char *argv[WORDS_MAX];
+	struct disk_job *job; /* prepares the files */
+	bool has_returned;    /* store_process_start() */
+	int rc;		      /* of the start */
+	char err[PATH_MAX + 400];
 	struct child *child;
 	struct loop_timer timer; /* the next look */
 };
@@ -155,8 +161,6 @@ static int make_argv(const struct store_process_start *s, char **argv)
 	rc |= add(argv, &n, "memory=%dM", STORE_MEMORY_MIB);
 	rc |= add(argv, &n, "spill=%dM", STORE_SPILL_MIB);
 	rc |= add(argv, &n, "formers=%u", c->former_copies);
-	if (disk_images_are_created(c))
-		rc |= add(argv, &n, "create=yes");
 	rc |= add(argv, &n, "verify=%u", c->verify_every_s);
 	rc |= add(argv, &n, "verify_rate=%" PRIu64, c->verify_rate);
 	if (c->shared)
@@ -233,43 +237,74 @@ static void look(void *data)
 	p->s.ready(p->s.ctx);
 }
 
-int store_process_start(struct store_process **out,
-			const struct store_process_start *s, char *err,
-			size_t err_bytes)
+static int prepare_files(const struct vm_config *c, void *creates, char *err, size_t err_bytes)
 {
-	struct store_process *p = calloc(1, sizeof(*p));
-	char *argv[WORDS_MAX] = { NULL }, log[PATH_MAX], state[PATH_MAX];
+	char state[PATH_MAX];
+	int rc = store_process_look(err, err_bytes);
+
+	if (rc == 0)
+		rc = store_make_state_dir(c, state, err, err_bytes);
+	if (rc == 0)
+		rc = make_room(c, err, err_bytes);
+	*(bool *)creates = disk_images_are_created(c);
+	return rc;
+}
+
+static int spawn(struct store_process *p, bool creates)
+{
+	char log[PATH_MAX];
 	struct child_start c = {
-		.loop = s->loop,
+		.loop = p->s.loop,
 		.what = "the disk store",
-		.argv = argv,
+		.argv = p->argv,
 		.log = log,
 		.kept_as = KEEPER_STORE,
 		.idle_words = idle_words,
 		.ended = on_ended,
 		.ctx = p,
 	};
-	int rc = store_process_look(err, err_bytes);
+	size_t n = 0;
 
-	if (rc == 0)
-		rc = store_make_state_dir(s->cfg, state, err, err_bytes);
-	if (rc == 0)
-		rc = make_room(s->cfg, err, err_bytes);
-	if (rc == 0 && (p == NULL || make_argv(s, argv) < 0))
-		rc = set_err(err, err_bytes, -ENOMEM, "out of memory");
-	if (rc == 0) {
-		p->s = *s;
-		socket_path(s->cfg, "store.log", log);
-		remove_sockets(s->cfg);
-		rc = child_start(&p->child, &c, err, err_bytes);
+	while (p->argv[n] != NULL)
+		n++;
+	if (creates && add(p->argv, &n, "create=yes") < 0)
+		return set_err(p->err, sizeof(p->err), -ENOMEM, "out of memory");
+	socket_path(p->s.cfg, "store.log", log);
+	remove_sockets(p->s.cfg);
+	return child_start(&p->child, &c, p->err, sizeof(p->err));
+}
+
+static void on_prepared(void *ctx, void *creates, int rc, const char *err)
+{
+	struct store_process *p = ctx;
+
+	p->rc = rc < 0 ? set_err(p->err, sizeof(p->err), rc, "%s", err) : spawn(p, *(bool *)creates);
+	if (p->rc == 0)
+		look_again(p);
+	else if (p->has_returned)
+		on_ended(p, p->err);
+}
+
+int store_process_start(struct store_process **out,
+			const struct store_process_start *s, char *err,
+			size_t err_bytes)
+{
+	static const struct disk_job_kind kind = { prepare_files, on_prepared, NULL, sizeof(bool) };
+	struct store_process *p = calloc(1, sizeof(*p));
+	int rc;
+
+	if (p == NULL || make_argv(s, p->argv) < 0) {
+		store_process_free(p);
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	}
-	for (size_t i = 0; argv[i] != NULL; i++)
-		free(argv[i]);
-	if (rc < 0) {
-		free(p);
+	p->s = *s;
+	disk_job_run(&p->job, &kind, s->cfg, &(bool){ false }, p);
+	if (p->rc < 0) {
+		rc = set_err(err, err_bytes, p->rc, "%s", p->err);
+		store_process_free(p);
 		return rc;
 	}
-	look_again(p);
+	p->has_returned = true;
 	*out = p;
 	return 0;
 }
@@ -284,6 +319,9 @@ void store_process_free(struct store_process *p)
 	if (p == NULL)
 		return;
 	loop_timer_cancel(&p->timer);
+	disk_job_cancel(&p->job);
+	for (size_t i = 0; p->argv[i] != NULL; i++)
+		free(p->argv[i]);
 	child_leave(p->child);
 	sandbox_forget(SANDBOX_STORE);
 	free(p);

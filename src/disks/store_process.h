@@ -51,8 +51,8 @@ struct store_process_start {
 	void *ctx;
 };
 
-/* 0, or -errno with a line in `err`, and then no event: nbdkit or the plugin is missing, or
- * a directory cannot be made.  A disk that cannot be used comes as ended(). */
+/* 0, or -errno with a line in `err`, and then no event.  Any failure may come as ended() instead,
+ * for the files are prepared beside the loop. */
 int store_process_start(struct store_process **out,
 			const struct store_process_start *s, char *err,
 			size_t err_bytes);

@@ -59,6 +59,7 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/driver_qemu_slow.c \
 	src/guest/qemu/driver_qemu_standby.c \
 	src/guest/qemu/driver_qemu_start.c \
+	src/guest/qemu/driver_qemu_survey.c \
 	src/guest/qemu/driver_qemu_trouble.c \
 	src/guest/qemu/driver_qemu_unmap.c \
 	src/guest/qemu/qemu_guest_agent.c \
@@ -114,6 +115,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/process/qemu_program.h \
 	src/guest/qemu/process/qemu_recover.c \
 	src/guest/qemu/process/qemu_recover.h \
+	src/guest/qemu/process/qemu_survey.c \
+	src/guest/qemu/process/qemu_survey.h \
 	src/guest/qemu/process/qemu_tpm.c \
 	src/guest/qemu/process/qemu_tpm.h \
 	src/guest/qemu/process/qemu_trial.c \
@@ -233,6 +236,7 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/pause/virtio_devices.c \
 	src/guest/preload/pause/virtio_devices.h \
 	src/guest/preload/pause/write_cache.c \
+	src/guest/preload/pause/write_cache.h \
 	src/guest/preload/pit_preload.c \
 	src/guest/preload/pit_preload.h \
 	src/guest/preload/rpc_preload.c \

@@ -244,7 +244,8 @@ struct driver_ops {
 
 	/* A guest is here, and is soon to be suspended for good and killed: do now, while it runs,
 	 * what would make kill() slow.  `ours`: this process will exit too.  Checkpoints go on, and
-	 * the guest may as well stay.  True: unmapped() comes within seconds, unless gone() does.
+	 * the guest may as well stay.  True: unmapped() comes within seconds of a look at the
+	 * images, unless gone() does.
 	 * False: there is nothing to wait for. */
 	bool (*unmap_ahead)(struct driver *d, bool ours);
 

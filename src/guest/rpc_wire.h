@@ -39,6 +39,7 @@ enum rpc_call {
 	RPC_SLEEP, /* the guest that is about to be loaded sleeps */
 	RPC_SYNIC_PAGE, /* the value is a number of rpc_synic_name(); replies that block's address */
 	RPC_HALT,	/* of the vCPUs alone (vcpu_stop.h); QMP's `stop` must follow the reply */
+	RPC_DRAIN, /* of a stopped guest, again if `undrained`: -EBUSY if it still is; replies `uncached` */
 	RPC_CALLS,
 };
 
@@ -76,6 +77,8 @@ struct rpc_page {
 	_Atomic uint64_t fallbacks; /* pauses that a busy device has kept from being short */
 	char fallback_cause[RPC_CAUSE_BYTES]; /* the last such device */
 	_Atomic uint32_t undrained; /* the devices still found work at the last stop (drain.h) */
+	/* likewise, and by remusd before a load: bit N is set if SCSI disk N has its write cache off */
+	_Atomic uint32_t uncached;
 };
 
 #endif

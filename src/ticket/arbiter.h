@@ -27,6 +27,13 @@
 
 struct arbiter;
 
+/* What create() would read from files. */
+struct arbiter_files {
+	const struct ticket *ticket;
+	const struct witness_list *witnesses; /* these two if its permits are leases */
+	const struct witness_key *key;
+};
+
 /* rc 0: the ticket is now as asked for and stored; `permit` is a ticket permit
  * after COLD_BOOT, ALONE and ACTIVATE, NULL otherwise.  rc < 0: refused, or
  * with -ETIMEDOUT not known, `why`; `permit` is the one that this node goes on
@@ -128,9 +135,9 @@ struct arbiter_ops {
 	 * on: nobody has to vouch for that. */
 	bool judges;
 	bool leases; /* its permits run out */
-	/* `self` indexes cfg->node.  0, or -errno with a line. */
-	int (*create)(struct arbiter **out, const struct vm_config *cfg,
-		      int self, qb_loop_t *loop, char *err, size_t err_bytes);
+	/* `self` indexes cfg->node.  It blocks if `files` is NULL.  0, or -errno with a line. */
+	int (*create)(struct arbiter **out, const struct vm_config *cfg, int self, qb_loop_t *loop,
+		      const struct arbiter_files *files, char *err, size_t err_bytes);
 	/* 0; -EBUSY: one is under way. */
 	int (*request)(struct arbiter *a, const struct arbiter_request *r,
 		       arbiter_done done, void *ctx);

@@ -31,7 +31,7 @@ struct arbiter {
 static void decide(void *data);
 
 static int operator_create(struct arbiter **out, const struct vm_config *cfg,
-			   int self, qb_loop_t *loop, char *err,
+			   int self, qb_loop_t *loop, const struct arbiter_files *files, char *err,
 			   size_t err_bytes)
 {
 	struct arbiter *a = calloc(1, sizeof(*a));
@@ -42,7 +42,8 @@ static int operator_create(struct arbiter **out, const struct vm_config *cfg,
 	loop_soon_init(&a->soon, loop, decide, a);
 	a->self = cfg->node[self].name;
 	a->peer = cfg->node[!self].name;
-	rc = ticket_file_open(&a->file, &a->ticket, cfg, err, err_bytes);
+	rc = ticket_file_open(&a->file, &a->ticket, files != NULL ? files->ticket : NULL, cfg, err,
+			      err_bytes);
 	if (rc < 0) {
 		free(a);
 		return rc;

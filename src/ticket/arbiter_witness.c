@@ -438,11 +438,12 @@ static void on_clock_jump(void *ctx)
 
 /* ---- life ---- */
 
-static int new_client(struct arbiter *a, char *err, size_t err_bytes)
+static int new_client(struct arbiter *a, const struct witness_key *key, char *err, size_t err_bytes)
 {
 	struct witness_client_config c = {
 		.self = a->self,
 		.witnesses = a->list.n,
+		.key = key,
 		.key_file = a->cfg->witness_key,
 		.ca_file = a->cfg->witness_ca,
 		.timeout_ms = a->cfg->witness_timeout_ms,
@@ -507,7 +508,7 @@ static void witness_destroy(struct arbiter *a)
 }
 
 static int witness_create(struct arbiter **out, const struct vm_config *cfg,
-			  int self, qb_loop_t *loop, char *err,
+			  int self, qb_loop_t *loop, const struct arbiter_files *files, char *err,
 			  size_t err_bytes)
 {
 	struct arbiter *a = calloc(1, sizeof(*a));
@@ -521,11 +522,14 @@ static int witness_create(struct arbiter **out, const struct vm_config *cfg,
 	loop_soon_init(&a->soon, loop, note, a);
 	a->self = cfg->node[self].name;
 	a->peer = cfg->node[!self].name;
-	rc = ticket_file_open(&a->file, &a->ticket, cfg, err, err_bytes);
-	if (rc == 0)
+	rc = ticket_file_open(&a->file, &a->ticket, files != NULL ? files->ticket : NULL, cfg, err,
+			      err_bytes);
+	if (files != NULL)
+		a->list = *files->witnesses;
+	else if (rc == 0)
 		rc = witness_list_read(&a->list, cfg, a->self, err, err_bytes);
 	if (rc == 0)
-		rc = new_client(a, err, err_bytes);
+		rc = new_client(a, files != NULL ? files->key : NULL, err, err_bytes);
 	if (rc == 0)
 		rc = new_courier(a, err, err_bytes);
 	if (rc < 0) {

@@ -45,8 +45,6 @@ static int load(struct ticket_file *f, const struct vm_config *cfg, char *err, s
 {
 	int rc;
 
-	if (snprintf(f->path, PATH_MAX, "%s/%s.ticket", cfg->state_dir, cfg->name) >= PATH_MAX)
-		return set_err(err, err_bytes, -ENAMETOOLONG, "state_dir is too long");
 	pthread_mutex_lock(&writing);
 	rc = ticket_load(f->known, f->path, err, err_bytes);
 	if (rc == 0)
@@ -60,16 +58,21 @@ static int load(struct ticket_file *f, const struct vm_config *cfg, char *err, s
 	return rc;
 }
 
-int ticket_file_open(struct ticket_file **out, struct ticket *known, const struct vm_config *cfg,
-		     char *err, size_t err_bytes)
+int ticket_file_open(struct ticket_file **out, struct ticket *known, const struct ticket *stored,
+		     const struct vm_config *cfg, char *err, size_t err_bytes)
 {
 	struct ticket_file *f = calloc(1, sizeof(*f));
-	int rc;
+	int rc = 0;
 
 	if (f == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	f->known = known;
-	rc = load(f, cfg, err, err_bytes);
+	if (snprintf(f->path, PATH_MAX, "%s/%s.ticket", cfg->state_dir, cfg->name) >= PATH_MAX)
+		rc = set_err(err, err_bytes, -ENAMETOOLONG, "state_dir is too long");
+	else if (stored != NULL)
+		*known = *stored;
+	else
+		rc = load(f, cfg, err, err_bytes);
 	if (rc < 0)
 		free(f);
 	else

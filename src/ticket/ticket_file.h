@@ -9,10 +9,10 @@ struct ticket_file;
 
 typedef void ticket_stored_fn(void *ctx, int rc, const char *why);
 
-/* Blocks.  *known is what the file holds, from now until ticket_file_close().  0, or -errno with a
- * line. */
-int ticket_file_open(struct ticket_file **out, struct ticket *known, const struct vm_config *cfg,
-		     char *err, size_t err_bytes);
+/* *known is what the file holds, from now until ticket_file_close().  If `stored` does not tell that,
+ * the file is read, which blocks.  0, or -errno with a line. */
+int ticket_file_open(struct ticket_file **out, struct ticket *known, const struct ticket *stored,
+		     const struct vm_config *cfg, char *err, size_t err_bytes);
 
 /* One at a time.  *known changes after the sync, just before stored() gets 0.  stored() may be
  * called from in here (job.h). */

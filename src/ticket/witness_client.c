@@ -389,7 +389,10 @@ static int set_up(struct witness_client *c,
 {
 	if (cfg->ca_file != NULL && (c->ca_file = strdup(cfg->ca_file)) == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	return witness_key_read(cfg->key_file, c->key.bytes, &c->key.count, err, err_bytes);
+	if (cfg->key == NULL)
+		return witness_key_read(cfg->key_file, c->key.bytes, &c->key.count, err, err_bytes);
+	c->key = *cfg->key;
+	return 0;
 }
 
 static int start_transfers(struct witness_client *c, char *err, size_t err_bytes)

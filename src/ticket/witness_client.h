@@ -28,6 +28,7 @@ struct witness_client_config {
 	const char *self; /* this node's name: the key's owner */
 	struct witness_address witness[WITNESSES_MAX];
 	unsigned int witnesses;
+	const struct witness_key *key; /* NULL: it is read, which blocks */
 	const char *key_file; /* for witness_key_read() */
 	const char *ca_file;  /* https; NULL: system's */
 	uint32_t timeout_ms;  /* of one request, all in all */

@@ -17,6 +17,7 @@
 #include "vm_key.h"
 #include "vm_resize.h"
 #include "vm_move.h"
+#include "vm_witnesses.h"
 #include "xen_vif.h"
 
 /* ---- the driver ---- */
@@ -147,7 +148,7 @@ static int create_parts(struct vm *vm, char *err, size_t err_bytes)
 		xen_vif_bridge(cfg->xl, XEN_XL_CONF, &gc.vif);
 	rc = begin_apart(env, err, err_bytes);
 	if (rc == 0)
-		rc = env->aops->create(&env->arbiter, cfg, env->self, env->loop, err,
+		rc = env->aops->create(&env->arbiter, cfg, env->self, env->loop, NULL, err,
 				       err_bytes);
 	if (rc == 0)
 		rc = ipc_server_start(&vm->ipc, env->loop, cfg->name,
@@ -255,6 +256,7 @@ void vm_free(struct vm *vm)
 	vm_kept_free(vm);
 	vm_older_free(vm);
 	vm_drift_free(vm);
+	vm_witnesses_free(vm);
 	peer_config_free(&env->config);
 	recoveries_clear(&vm->recoveries);
 	vm_config_free(env->cfg);

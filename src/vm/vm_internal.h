@@ -55,6 +55,7 @@ struct vm_operation {
 	bool may_yield;		   /* OP_DEMOTE is of the command shutdown */
 	const char *risk; /* of overruling the witnesses, for the reply; or NULL */
 	bool forced;		   /* keep --force */
+	struct disk_job *images;   /* OP_START: they are being checked */
 	struct peer_ask *peer_ask; /* OP_START: the peer is being asked */
 	struct arbiter_request asks; /* then the arbiter */
 	arbiter_done granted;
@@ -124,6 +125,7 @@ struct vm {
 	struct vm_key_reader *key_reader; /* vm_key.c; NULL: not started yet */
 	unsigned int doubts[FITNESS_CHECKS]; /* vm_fitness.c */
 	bool devices_changed;		/* of the guest that runs here, by this remusd */
+	struct witness_change *witness_change; /* vm_witnesses.c; NULL: none is under way */
 	struct reload *reloads;		/* vm_reload.c; the first is under way */
 	struct resize *resize;		/* vm_resize.c; NULL: none is under way */
 	struct guest_agent *guest_agent; /* NULL: none, or no guest runs here */

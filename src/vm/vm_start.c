@@ -11,6 +11,7 @@
 #include <stdio.h>
 
 #include "disk_image.h"
+#include "disk_job.h"
 #include "util.h"
 #include "vm_internal.h"
 #include "env_calls.h"
@@ -43,14 +44,31 @@ static void on_peer(void *ctx, enum peer_says says)
 	}
 }
 
-static void ask_peer(struct vm *vm)
+static int check_images(const struct vm_config *c, __attribute__((unused)) void *data, char *err,
+			size_t err_bytes)
 {
-	char err[512];
+	return disk_images_bootable(c, err, err_bytes);
+}
 
-	if (disk_images_bootable(vm->env.cfg, err, sizeof(err)) < 0) /* before the ticket moves */
+static void on_images(void *ctx, __attribute__((unused)) void *data, int rc, const char *err)
+{
+	struct vm *vm = ctx;
+
+	if (!vm_op_is(vm, OP_START) || vm->op.peer_ask != NULL)
+		return;
+	if (rc < 0)
 		vm_op_error(vm, err);
 	else if (vm->op.asks.peer_is_dead || peer_ask(&vm->op.peer_ask, &vm->env, on_peer, vm) < 0)
 		vm_op_ask(vm, vm->op.granted);
+}
+
+/* The images are checked before the ticket moves. */
+static void ask_peer(struct vm *vm)
+{
+	static const struct disk_job_kind kind = { check_images, on_images, NULL, 0 };
+
+	disk_job_cancel(&vm->op.images);
+	disk_job_run(&vm->op.images, &kind, vm->env.cfg, vm, vm);
 }
 
 /* Where the data is counts, not who had the ticket last: a peer with a newer one would end the
@@ -94,6 +112,7 @@ static void on_refreshed(struct vm *vm, const char *error)
 void vm_start(struct vm *vm, const struct arbiter_request *r,
 	      arbiter_done done)
 {
+	disk_job_cancel(&vm->op.images); /* of a start that has failed meanwhile */
 	vm->op.asks = *r;
 	vm->op.granted = done;
 	if (vm->env.disks != NULL)

@@ -9,11 +9,8 @@ from node import Request
 
 KIND = "delay"
 # These operations keep the link, so the delay may exceed link_timeout: only heartbeats bridge it.
-STEADY = ("status", "checkpoint", "idle", "set", "apply", "rekey", "verify")
+STEADY = ("status", "checkpoint", "idle", "set", "apply", "rekey", "witnesses", "verify")
 LONG, SHORT = [1] * 3 + [3] * 8, [1] * 3
-# The functions below which the loop still waits.  remus-hacking(7) lists the same.
-REMAINING = {"qemu_boot", "qemu_standby", "plan_images", "has_images", "qemu_keep", "ask_peer",
-             "disks_moved"}
 
 
 class Delay(faults.Fault):
@@ -60,14 +57,11 @@ def find(program, recordings):
 
     A site counts once for each role and arbiter.  A sync counts again in each operation.
     """
-    sites = list(points.file_sites(program, recordings))
-    remaining = {(p.setup, p.operation, p.site) for p, on_loop, callers in sites
-                 if on_loop and REMAINING.intersection(callers)}
     found, waits = {}, {}
-    for p, on_loop, callers in sites:
-        if on_loop and not REMAINING.intersection(callers):
+    for p, on_loop, callers in points.file_sites(program, recordings):
+        if on_loop:
             waits.setdefault(",".join(callers), p.name)
-        if p.operation != "status" and (p.setup, p.operation, p.site) not in remaining:
+        if p.operation != "status":
             again = p.site[0] == "fdatasync" and p.operation
             found.setdefault((p.site, p.role, p.setup.endswith("witness"), again), p)
     return list(found.values()), waits

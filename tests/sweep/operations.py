@@ -213,6 +213,16 @@ def rekey(p):
     p.remusctl(p.primary, "rekey")
 
 
+@operation(setups=("witness",))
+def witnesses(p):
+    def takes(node):
+        reply = p.ask(node, "witnesses", take=True)
+        return reply["ok"] and not reply.get("status", reply)["busy"]
+    yield
+    for node in p.nodes:
+        p.repeat("the witnesses are reloaded", lambda: takes(node))
+
+
 @operation(setups=("replicated",))
 def verify(p):
     yield

@@ -88,6 +88,26 @@ size_t config_lines_find(const struct config_lines *l, size_t from, const char *
 	return from;
 }
 
+int config_lines_copy(struct config_lines *l, const struct config_lines *from)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < from->count; i++)
+		rc = config_lines_add(l, from->entry[i].key, from->entry[i].value,
+				      from->entry[i].line);
+	return rc;
+}
+
+bool config_lines_equal(const struct config_lines *a, const struct config_lines *b)
+{
+	bool equal = a->count == b->count;
+
+	for (size_t i = 0; equal && i < a->count; i++)
+		equal = strcmp(a->entry[i].key, b->entry[i].key) == 0 &&
+			strcmp(a->entry[i].value, b->entry[i].value) == 0;
+	return equal;
+}
+
 void config_lines_free(struct config_lines *l)
 {
 	for (size_t i = 0; i < l->count; i++) {

@@ -4,6 +4,7 @@
 #define REMUS_CONFIG_LINES_H
 
 #include <stdbool.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 struct config_entry {
@@ -20,6 +21,10 @@ struct config_lines {
 
 /* Copies the strings.  0 or -ENOMEM. */
 int config_lines_add(struct config_lines *l, const char *key, const char *value, unsigned int line);
+/* Appends all lines of `from`.  0 or -ENOMEM. */
+int config_lines_copy(struct config_lines *l, const struct config_lines *from);
+/* In their keys and values. */
+bool config_lines_equal(const struct config_lines *a, const struct config_lines *b);
 /* Appends the file's lines.  0, or -errno as config_file_read(). */
 int config_lines_read(struct config_lines *l, const char *path, char *err, size_t err_bytes);
 /* Replaces the file in one step.  It is not synced: this is for files in /run.  0 or -errno. */

@@ -138,7 +138,12 @@ static void unmap(struct scsi_unit *u)
 	CHECK(run(u, CDB(UNMAP, [7] = BYTES >> 8, BYTES & 0xff), BYTES, true));
 }
 
-/* QEMU does not save the setting. */
+static bool has_cache(struct scsi_unit *u)
+{
+	CHECK(run(u, CDB(MODE_SENSE, 8, 8, 0, 24), 24, false));
+	return ((const uint8_t *)&u->data)[6] & 4;
+}
+
 static void set_cache(struct scsi_unit *u, bool on)
 {
 	uint8_t *list = memset(&u->data, 0, 28);
@@ -170,10 +175,12 @@ void scsi_disk_round(struct scsi_unit *u, struct medium *m)
 		read_block(u, reads[i % COUNT(reads)], m, n);
 		write_block(u, writes[i], m, n);
 	}
+	CHECK(!has_cache(u));
 	set_cache(u, true);
 	write_in_steps(u);
 	for (int i = 0; i < 4; i++)
 		unmap(u);
+	CHECK(has_cache(u));
 }
 
 void scsi_cd_round(struct scsi_unit *u)

@@ -33,7 +33,7 @@ static void no_emulator(struct driver *d)
 void qemu_drop_emulator(struct driver *d)
 {
 	qemu_hotplug_cancel(d); /* first: it calls the owner back */
-	disk_job_cancel(&d->qemu.images_job);
+	disk_job_cancel(&d->qemu.survey);
 	loop_timer_cancel(&d->qemu.timer);
 	loop_timer_cancel(&d->qemu.screen_timer);
 	loop_timer_cancel(&d->qemu.unmap.limit);
@@ -360,8 +360,6 @@ static void qemu_committed_ago(struct driver *d, uint64_t ns)
 
 static int qemu_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 {
-	struct qemu_images next;
-
 	if (path == NULL) {
 		d->files.stays = false;
 		return 0;
@@ -370,9 +368,8 @@ static int qemu_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 	    (d->state < QEMU_STANDBY || d->state > QEMU_BARE))
 		return set_err(err, err_bytes, -EINVAL,
 			       "there is no paused guest or replica to preserve");
-	qemu_images_plan(qemu_view(d), QEMU_IMAGES_RUN, d->guest.self_contained, &next);
-	if (d->state == QEMU_SUSPENDED && next.refusal[0] != '\0') /* it could not resume */
-		return set_err(err, err_bytes, -EMEDIUMTYPE, "%s", next.refusal);
+	if (d->state == QEMU_SUSPENDED && d->qemu.keep_refusal[0] != '\0')
+		return set_err(err, err_bytes, -EMEDIUMTYPE, "%s", d->qemu.keep_refusal);
 	return qemu_files_keep(&d->files, d->cfg->ram_dir, d->cfg->name, path,
 			       err, err_bytes);
 }
@@ -454,7 +451,7 @@ static void qemu_kill(struct driver *d, const struct discard_permit *permit)
 		return;
 	qemu_note_end();
 	d->guest.by_kill = d->state != QEMU_EMPTY;
-	if (d->state == QEMU_BARE)
+	if (d->state != QEMU_EMPTY && d->qemu.process == NULL)
 		qemu_teardown(d);
 	if (d->state == QEMU_EMPTY) {
 		loop_soon(&d->soon);

@@ -12,7 +12,6 @@
 #include <sys/random.h>
 
 #include "driver_qemu_priv.h"
-#include "qemu_uefi.h"
 #include "util.h"
 
 static void warn_of_firmware(struct driver *d, const char *what, int rc)
@@ -25,12 +24,12 @@ static void warn_of_firmware(struct driver *d, const char *what, int rc)
 	d->guest.uefi_warned = true;
 }
 
-int qemu_extras_begin(struct driver *d, bool boot, char *err, size_t err_bytes)
+int qemu_extras_begin(struct driver *d, const struct qemu_survey *s, char *err, size_t err_bytes)
 {
 	const struct vm_config *cfg = d->cfg;
 	struct qemu_genid random = { 0 }; /* without one QEMU chooses, and a takeover changes it */
-	const char *path;
-	int rc;
+	bool boot = s->scope == SURVEY_BOOT;
+	int rc = s->firmware_rc;
 
 	if (boot) {
 		if (getrandom(&random, sizeof(random), 0) != sizeof(random))
@@ -38,12 +37,12 @@ int qemu_extras_begin(struct driver *d, bool boot, char *err, size_t err_bytes)
 		d->guest.genid = qemu_genid_choose(cfg->qemu_args, cfg->restored, &random);
 	}
 	if (!vm_config_uefi(cfg) ||
-	    (!boot && d->kept != NULL && uefi_copy_from(&d->guest.uefi, cfg, NULL) == 0))
+	    (!boot && d->kept != NULL && uefi_copy_find(&d->guest.uefi, cfg) == 0))
 		return 0;
-	path = qemu_uefi_path(cfg, err, err_bytes);
-	if (path == NULL)
-		return -ENOENT;
-	rc = uefi_copy_from(&d->guest.uefi, cfg, path);
+	if (s->no_firmware[0] != '\0')
+		return set_err(err, err_bytes, -ENOENT, "%s", s->no_firmware);
+	if (rc == 0)
+		rc = uefi_copy_store(&d->guest.uefi, cfg, s->firmware, s->firmware_bytes);
 	if (rc < 0)
 		warn_of_firmware(d, "store", rc);
 	return 0;
@@ -63,7 +62,7 @@ static uint32_t firmware_to_send(const struct driver *d)
 
 size_t qemu_extras_room(const struct driver *d)
 {
-	return QEMU_EXTRAS_BYTES + firmware_to_send(d);
+	return QEMU_EXTRAS_ROOM + firmware_to_send(d);
 }
 
 size_t qemu_put_extras(struct driver *d, uint8_t *state, size_t bytes)
@@ -80,8 +79,9 @@ size_t qemu_put_extras(struct driver *d, uint8_t *state, size_t bytes)
 		warn_of_firmware(d, "read", rc);
 		x.uefi_bytes = 0;
 	}
-	return qemu_extras_put(state + bytes, &x) ? bytes + QEMU_EXTRAS_BYTES + x.uefi_bytes :
-						    bytes;
+	if (d->qemu.rpc != NULL)
+		x.uncached = rpc_page(d->qemu.rpc)->uncached;
+	return bytes + qemu_extras_put(state + bytes, &x);
 }
 
 /* ---- the standby ---- */
@@ -93,6 +93,7 @@ void qemu_learn_extras(struct driver *d, const void *device_state, size_t bytes)
 
 	qemu_extras_get(device_state, bytes, &x);
 	d->standby.asleep = x.asleep;
+	d->standby.uncached = x.uncached;
 	d->guest.genid = x.genid;
 	if (x.uefi_digest == 0 || x.uefi_digest == d->guest.uefi.digest || !vm_config_uefi(d->cfg))
 		return;

@@ -17,6 +17,7 @@
 #include "qemu_firmware.h"
 #include "util.h"
 
+#define NO_REBOOT "%s: a guest that is taken over here will not survive a reboot: "
 #define PROBE_AGAIN_NS (2000 * NS_PER_MS)
 
 /* An error that may pass is no reason to do without the library. */
@@ -41,15 +42,13 @@ static void find_firmware(struct driver *d)
 
 	if (vm_config_uefi(cfg)) /* which is in flashes of its own: qemu_uefi.h */
 		return;
-	path = qemu_firmware_find(qemu_binary_of(cfg), cfg->qemu_args, err, sizeof(err));
-	if (path == NULL) {
-		qb_log(LOG_WARNING,
-		       "%s: a guest that is taken over here will not survive a reboot: %s",
-		       cfg->name, err);
-		return;
-	}
-	free(d->host.firmware_path);
-	d->host.firmware_path = path;
+	path = qemu_firmware_find(qemu_binary_of(cfg), qemu_firmware_name(cfg->qemu_args), err,
+				  sizeof(err));
+	if (path == NULL)
+		qb_log(LOG_WARNING, NO_REBOOT "%s", cfg->name, err);
+	else
+		snprintf(d->host.firmware_path, sizeof(d->host.firmware_path), "%s", path);
+	free(path);
 }
 
 static void warn_of_program(const struct driver *d)
@@ -82,6 +81,7 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 	if (rc < 0)
 		return rc;
 	warn_of_program(d);
+	d->host.no_recovery = qemu_recover_find_program();
 	d->host.audits = getenv(TRACKER_AUDIT_ENV) != NULL;
 	d->host.kvm = cfg->accel == VM_ACCEL_KVM ||
 		      (cfg->accel == VM_ACCEL_AUTO && qemu_kvm_usable());
@@ -99,12 +99,6 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
  * A new version may refuse the old one's options: QEMU 10.0 has no -runas.  A failed start is
  * a reason to probe too, since qemu_binary may be a script that stays the same. */
 
-static bool may_have_changed(const struct driver *d)
-{
-	return d->host.doubted ||
-	       qemu_program_stamp(qemu_binary_of(d->cfg)) != d->host.program.stamp;
-}
-
 /* True: it is another one. */
 static bool take_program(struct driver *d, const struct qemu_program *now)
 {
@@ -121,15 +115,21 @@ static bool take_program(struct driver *d, const struct qemu_program *now)
 	return true;
 }
 
-void qemu_look_again(struct driver *d)
+void qemu_learn_host(struct driver *d, struct qemu_survey *s)
 {
-	struct qemu_program now;
-	char err[256]; /* the start that follows fails too, and says why */
-
-	if (may_have_changed(d) &&
-	    qemu_program_probe(&now, d->cfg, d->host.preload, err, sizeof(err)) == 0 &&
-	    take_program(d, &now))
-		find_firmware(d);
+	if (s->probed)
+		take_program(d, &s->program);
+	if (vm_config_uefi(d->cfg))
+		return;
+	if (s->no_firmware[0] != '\0')
+		qb_log(LOG_WARNING, NO_REBOOT "%s", d->cfg->name, s->no_firmware);
+	else if (s->firmware_rc < 0)
+		qb_log(LOG_WARNING, NO_REBOOT "%s: %s", d->cfg->name, s->bios_path,
+		       strerror(-s->firmware_rc));
+	strcpy(d->host.firmware_path, s->bios_path);
+	d->standby.firmware = s->firmware;
+	d->standby.firmware_bytes = s->firmware_bytes;
+	s->firmware = NULL;
 }
 
 static void on_probed(void *ctx, const struct qemu_program *now)
@@ -156,7 +156,6 @@ void qemu_look_beside(struct driver *d)
 void qemu_host_free(struct driver *d)
 {
 	qemu_prober_free(d->host.prober);
-	free(d->host.firmware_path);
 }
 
 /* ---- for the peer ---- */

@@ -59,6 +59,7 @@ void qemu_choose_devices(struct driver *d)
 {
 	wanted_devices(d, &d->qemu.hotplug.has);
 	d->qemu.hotplug.open = d->qemu.hotplug.has;
+	d->qemu.hotplug.stale = false;
 }
 
 void qemu_learn_devices(struct driver *d, const void *device_state, size_t bytes)

@@ -13,6 +13,7 @@
  *   driver_qemu_hardware.c what each new QEMU says of the guest's hardware
  *   driver_qemu_hotplug.c  devices that come and go
  *   driver_qemu_start.c    boot and standby: QEMU started, and ready
+ *   driver_qemu_survey.c   the files that are read before that
  *   driver_qemu_recover.c  remus-recovery beside the guest
  *   driver_qemu_extras.c   UEFI firmware and the generation ID go with the guest
  *   driver_qemu_sleep.c    a guest that is suspended to RAM
@@ -41,6 +42,7 @@
 #include "qemu_recover.h"
 #include "qemu_resize.h"
 #include "qemu_stream.h"
+#include "qemu_survey.h"
 #include "qemu_synic.h"
 #include "qemu_tpm.h"
 #include "qemu_trial.h"
@@ -82,7 +84,8 @@ struct qemu_host {
 	bool doubted;		     /* a start has failed since it was probed */
 	struct qemu_prober *prober;  /* NULL: not needed yet */
 	uint64_t probe_ns;	     /* not before */
-	char *firmware_path; /* NULL: not found */
+	char firmware_path[PATH_MAX]; /* "": not found */
+	int no_recovery;	      /* qemu_recover_find_program() */
 	char own_machine[VM_MACHINE_BYTES]; /* what "q35" or "pc" means to it; "": not known yet */
 };
 
@@ -139,13 +142,17 @@ struct qemu_standby {
 	struct qemu_devices devices; /* of the checkpoint, if `devices_told` */
 	bool devices_told;
 	bool asleep; /* in the checkpoint */
+	uint32_t uncached; /* likewise: rpc_page.uncached */
 	char unfit[512];
 	char cpu_lacks[256]; /* another reason to be unfit; "" */
 };
 
+/* `rc` and `err` are those of qemu_survey_make(). */
+typedef void qemu_surveyed_fn(struct driver *d, struct qemu_survey *s, int rc, const char *err);
+
 /* One QEMU process, until qemu_drop_emulator() zeroes it.  A standby may have many in turn. */
 struct qemu_emulator {
-	struct qemu_process *process;
+	struct qemu_process *process; /* NULL also during the survey before its start */
 	unsigned int upgrades; /* qemu_host's at its start */
 	struct qemu_processors processors;
 	struct qemu_tpm *tpm; /* NULL: none */
@@ -156,7 +163,9 @@ struct qemu_emulator {
 	uint64_t began_ns;	   /* of a standby's second one, or a later one */
 	struct qemu_images images; /* as it was started; by qemu_view() */
 	uint64_t images_ns;	   /* no look at them before */
-	struct disk_job *images_job, *plug_job;
+	struct disk_job *survey, *plug_job;
+	qemu_surveyed_fn *surveyed;
+	char keep_refusal[512]; /* why no other QEMU could resume the guest; "" */
 	struct qemu_resize resize;
 	struct qemu_genid genid; /* these two as it was started */
 	uint64_t uefi_digest;
@@ -212,6 +221,7 @@ struct qemu_emulator {
 	} slow;
 	struct qemu_unmap {
 		struct loop_timer limit;  /* armed while it is under way */
+		bool awaits_survey;	  /* before that */
 		bool ours;		  /* remusd's mapping too */
 		uint64_t qemu_at, our_at; /* offsets of this pass */
 		uint64_t pass_bytes;	  /* mapped when it began */
@@ -269,6 +279,7 @@ struct driver {
 	char *kept;		  /* RAM file for the next standby; NULL: a blank one */
 	struct vm_config view;	  /* of qemu_view() */
 	char unknown_device[256]; /* of qemu_unknown_device() */
+	struct qemu_caller *caller; /* while boot() or standby() has not returned */
 	struct loop_soon soon;	  /* gone() of a kill() when EMPTY */
 };
 
@@ -404,9 +415,9 @@ void qemu_show_screen(struct driver *d);
 
 /* Once, from create(): fills in d->host. */
 int qemu_look_around(struct driver *d, char *err, size_t err_bytes);
-/* EMPTY.  If the installed QEMU may be another one by now, it is probed again, which blocks. */
-void qemu_look_again(struct driver *d);
-/* The same for a standby, beside the loop: to be called again and again. */
+/* Takes the program and the BIOS from a survey of more than the images. */
+void qemu_learn_host(struct driver *d, struct qemu_survey *s);
+/* Probes a standby's QEMU again if it may be another one by now: to be called again and again. */
 void qemu_look_beside(struct driver *d);
 void qemu_host_free(struct driver *d);
 void qemu_get_fingerprint(struct driver *d, uint8_t out[16]);
@@ -458,13 +469,19 @@ int qemu_standby(struct driver *d, const int *net_fd, char *err,
 		 size_t err_bytes);
 /* An emulator of machine type d->guest.machine over the memory that is there. */
 void qemu_start_words(struct driver *d, struct qemu_start *out);
-int qemu_start_emulator(struct driver *d, bool incoming, char *err,
-			size_t err_bytes);
+int qemu_start_emulator(struct driver *d, const struct qemu_survey *survey, bool incoming,
+			char *err, size_t err_bytes);
+
+/* ---- driver_qemu_survey.c ---- */
+
+/* Of the disks of qemu_view().  It cancels a survey under way.  `then` may be called from in here. */
+void qemu_survey(struct driver *d, enum qemu_survey_scope scope, enum qemu_images_stage stage,
+		 qemu_surveyed_fn *then);
 
 /* ---- driver_qemu_extras.c ---- */
 
 /* Before the first emulator of a guest or standby.  0, or -errno with a line. */
-int qemu_extras_begin(struct driver *d, bool boot, char *err, size_t err_bytes);
+int qemu_extras_begin(struct driver *d, const struct qemu_survey *s, char *err, size_t err_bytes);
 /* Before each emulator. */
 void qemu_note_extras(struct driver *d);
 void qemu_peer_has_epoch(struct driver *d, bool has);
@@ -516,8 +533,6 @@ void qemu_restarted(struct driver *d);
 bool qemu_standby_ended(struct driver *d, const char *why);
 /* ACTIVATING: how far the emulator is with the state. */
 void qemu_on_migration(struct driver *d, const json_t *data);
-/* The file, now that nothing hurries. */
-void qemu_read_firmware(struct driver *d);
 /* ACTIVATING: the guest runs. */
 void qemu_activated(struct driver *d);
 void qemu_leave_console(struct driver *d);

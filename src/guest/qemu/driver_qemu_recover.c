@@ -24,6 +24,7 @@ static void on_stub(void *ctx, int rc, const json_t *value, const char *why)
 {
 	struct driver *d = ctx;
 	struct qemu_recover_start s = {
+		.no_program = d->host.no_recovery,
 		.loop = d->loop, .cfg = d->cfg, .ram_fd = d->files.ram_fd, .told = on_told,
 		.runs = qemu_runs(d), .ctx = d,
 	};

@@ -129,7 +129,7 @@ static void advance(struct driver *d, const void *device_state, size_t bytes)
 {
 	const struct qemu_rehearsal *r = &d->standby.rehearsal;
 
-	if (d->qemu.images_job != NULL && d->qemu.images_ns == 0) /* QEMU may have to be replaced */
+	if (d->qemu.survey != NULL && d->qemu.images_ns == 0) /* QEMU may have to be replaced */
 		return;
 	if (r->trial != NULL && qemu_trial_ready(r->trial))
 		load(d, device_state, bytes);

@@ -28,9 +28,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "disk_job.h"
 #include "driver_qemu_priv.h"
-#include "qemu_firmware.h"
 #include "unix_connect.h"
 #include "util.h"
 
@@ -40,20 +38,6 @@
 /* An emulator that lived so long did not fail at once. */
 #define LIVED_NS ((uint64_t)30000000000)
 #define IMAGES_AGAIN_NS ((uint64_t)1000000000)
-
-void qemu_read_firmware(struct driver *d)
-{
-	int rc = d->host.firmware_path == NULL ?
-			 0 :
-			 qemu_firmware_read(d->host.firmware_path, &d->standby.firmware,
-					    &d->standby.firmware_bytes);
-
-	if (rc < 0)
-		qb_log(LOG_WARNING,
-		       "%s: a guest that is taken over here will not survive a reboot: %s: %s",
-		       d->cfg->name,
-		       d->host.firmware_path, strerror(-rc));
-}
 
 void qemu_standby_free(struct driver *d)
 {
@@ -103,9 +87,27 @@ static void be_bare(struct driver *d, const char *why)
 		       on_again);
 }
 
-static void start_again(struct driver *d)
+static void start_again(struct driver *d);
+
+static void start_with_images(struct driver *d, struct qemu_survey *s,
+			      __attribute__((unused)) int rc, __attribute__((unused)) const char *why)
 {
 	char err[512];
+
+	if (d->qemu.hotplug.stale)
+		start_again(d);
+	else if (qemu_start_emulator(d, s, true, err, sizeof(err)) < 0)
+		be_bare(d, err);
+}
+
+static void start_again(struct driver *d)
+{
+	enum qemu_images_stage stage = QEMU_IMAGES_NO_EPOCH;
+
+	if (d->standby.wanted != NULL)
+		stage = QEMU_IMAGES_RUN;
+	else if (d->standby.committed || d->kept != NULL)
+		stage = QEMU_IMAGES_EPOCH;
 
 	qemu_recover_restarts(d->qemu.recover);
 	qemu_drop_emulator(d);
@@ -113,8 +115,8 @@ static void start_again(struct driver *d)
 	d->state = QEMU_RESTARTING;
 	d->standby.flash.overwritten = true;
 	d->qemu.began_ns = now_mono_ns();
-	if (qemu_start_emulator(d, true, err, sizeof(err)) < 0)
-		be_bare(d, err);
+	qemu_choose_devices(d);
+	qemu_survey(d, SURVEY_IMAGES, stage, start_with_images);
 }
 
 static void on_again(void *data)
@@ -182,30 +184,12 @@ static void replace(struct driver *d, const struct qemu_tail *t)
 	restart(d);
 }
 
-struct planning {
-	bool self_contained;
-	uint16_t resizes;
-	struct qemu_images plan;
-};
-
-static int read_images(const struct vm_config *c, void *data, char *err, size_t err_bytes)
+static void on_images(struct driver *d, struct qemu_survey *s, __attribute__((unused)) int rc,
+		      __attribute__((unused)) const char *err)
 {
-	struct planning *p = data;
+	const struct qemu_images *plan = &s->images;
 
-	(void)err;
-	(void)err_bytes;
-	qemu_images_plan(c, QEMU_IMAGES_EPOCH, p->self_contained, &p->plan);
-	p->plan.resizes = p->resizes;
-	return 0;
-}
-
-/* Without memory, the next epoch tries again. */
-static void on_images(void *ctx, void *data, int rc, __attribute__((unused)) const char *err)
-{
-	const struct qemu_images *plan = &((struct planning *)data)->plan;
-	struct driver *d = ctx;
-
-	if (rc < 0 || d->state != QEMU_STANDBY || d->qemu.dying)
+	if (d->state != QEMU_STANDBY || d->qemu.dying)
 		return;
 	d->qemu.images_ns = UINT64_MAX;
 	if (plan->refusal[0] != '\0' && qemu_images_any(&d->qemu.images, QEMU_IMAGE_STAND_IN)) {
@@ -223,27 +207,9 @@ static void on_images(void *ctx, void *data, int rc, __attribute__((unused)) con
  * refused. */
 static void check_images(struct driver *d)
 {
-	static const struct disk_job_kind kind = { read_images, on_images, NULL,
-						   sizeof(struct planning) };
-	uint16_t resizes = d->guest.tail.resizes;
-
-	if (d->qemu.images_job == NULL &&
-	    (now_mono_ns() >= d->qemu.images_ns || d->qemu.images.resizes != resizes))
-		disk_job_run(&d->qemu.images_job, &kind, qemu_view(d),
-			     &(struct planning){ .self_contained = d->guest.self_contained,
-						 .resizes = resizes }, d);
-}
-
-/* STANDBY: the guest may run on the disks as this emulator has them. */
-static bool has_images(struct driver *d)
-{
-	struct qemu_images plan;
-
-	if (qemu_images_any(&d->qemu.images, QEMU_IMAGE_STAND_IN))
-		return false;
-	qemu_images_plan(qemu_view(d), QEMU_IMAGES_RUN, d->guest.self_contained, &plan);
-	plan.resizes = d->guest.tail.resizes;
-	return !qemu_images_outdated(&d->qemu.images, &plan);
+	if (d->qemu.survey == NULL &&
+	    (now_mono_ns() >= d->qemu.images_ns || d->qemu.images.resizes != d->guest.tail.resizes))
+		qemu_survey(d, SURVEY_IMAGES, QEMU_IMAGES_EPOCH, on_images);
 }
 
 /* The QEMU that waits stays until the upgraded one has loaded a checkpoint. */
@@ -364,8 +330,37 @@ static void begin_loading(struct driver *d, struct time_stamp stamp)
 	advance_clock(d, stamp);
 	attend_console(d);
 	qemu_load_sleep(d);
+	if (d->qemu.rpc != NULL)
+		rpc_page(d->qemu.rpc)->uncached = d->standby.uncached;
 	if (load(d) < 0)
 		qemu_give_up(d, "the device state cannot be handed to QEMU");
+}
+
+static void go_on_with_images(struct driver *d, struct qemu_survey *s,
+			      __attribute__((unused)) int rc, __attribute__((unused)) const char *why)
+{
+	struct qemu_tail t;
+
+	if (d->state != QEMU_STANDBY || d->qemu.dying || d->standby.wanted == NULL)
+		return; /* the next emulator goes on, unless the takeover is cancelled */
+	if (qemu_needs_other_cpu(d) || qemu_needs_other_devices(d) || qemu_needs_other_extras(d) ||
+	    qemu_images_any(&d->qemu.images, QEMU_IMAGE_STAND_IN) ||
+	    qemu_images_outdated(&d->qemu.images, &s->images) || qemu_tpm_lost(d->qemu.tpm)) {
+		restart(d);
+		return;
+	}
+	/* it may never use them, and has no better place (S10) */
+	if (d->standby.cpu_lacks[0] != '\0')
+		qb_log(LOG_ERR, "%s: the guest may crash: %s", d->cfg->name, d->standby.cpu_lacks);
+	qemu_rehearsal_cancel(d);
+	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
+	told(d, d->standby.wanted, d->standby.wanted_bytes, &t);
+	d->state = QEMU_ACTIVATING;
+	d->standby.let_go = false;
+	if (d->qemu.ahead == AHEAD_NO)
+		begin_loading(d, t.stamp);
+	else if (d->qemu.ahead == AHEAD_LOADED)
+		let_go(d);
 }
 
 /* STANDBY.  What fails from here on costs an emulator, not the epoch. */
@@ -379,25 +374,10 @@ static void go_on(struct driver *d)
 	qemu_learn_cpu(d, d->standby.wanted, d->standby.wanted_bytes);
 	qemu_learn_devices(d, d->standby.wanted, d->standby.wanted_bytes);
 	qemu_learn_extras(d, d->standby.wanted, d->standby.wanted_bytes);
-	if (strcmp(t.machine, d->guest.machine) != 0) {
+	if (strcmp(t.machine, d->guest.machine) != 0)
 		replace(d, &t); /* and from there back here */
-		return;
-	}
-	if (qemu_needs_other_cpu(d) || qemu_needs_other_devices(d) ||
-	    qemu_needs_other_extras(d) || !has_images(d) || qemu_tpm_lost(d->qemu.tpm)) {
-		restart(d);
-		return;
-	}
-	/* it may never use them, and has no better place (S10) */
-	if (d->standby.cpu_lacks[0] != '\0')
-		qb_log(LOG_ERR, "%s: the guest may crash: %s", d->cfg->name, d->standby.cpu_lacks);
-	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
-	d->state = QEMU_ACTIVATING;
-	d->standby.let_go = false;
-	if (d->qemu.ahead == AHEAD_NO)
-		begin_loading(d, t.stamp);
-	else if (d->qemu.ahead == AHEAD_LOADED)
-		let_go(d);
+	else
+		qemu_survey(d, SURVEY_IMAGES, QEMU_IMAGES_RUN, go_on_with_images);
 }
 
 static void forget_wanted(struct driver *d)
@@ -421,7 +401,7 @@ enum driver_load qemu_load_ahead(struct driver *d, const void *device_state, siz
 
 	if (d->state == QEMU_BARE || d->standby.unfit[0] != '\0')
 		return DRIVER_LOAD_OVER;
-	if (d->state != QEMU_STANDBY || d->qemu.dying || d->qemu.images_job != NULL)
+	if (d->state != QEMU_STANDBY || d->qemu.dying || d->qemu.survey != NULL)
 		return DRIVER_LOAD_WAITS;
 	if (d->qemu.ahead != AHEAD_NO)
 		return d->qemu.ahead == AHEAD_LOADS ? DRIVER_LOAD_RUNS : DRIVER_LOAD_OVER;

@@ -11,11 +11,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "disk_image.h"
 #include "driver_qemu_priv.h"
 #include "qemu_nics.h"
-#include "qemu_uefi.h"
-#include "tpm_image.h"
 #include "tracker_log.h"
 #include "sandbox.h"
 #include "util.h"
@@ -308,18 +305,11 @@ void qemu_start_words(struct driver *d, struct qemu_start *out)
 	};
 }
 
-static int plan_images(struct driver *d, bool incoming, char *err, size_t err_bytes)
+static int take_images(struct driver *d, const struct qemu_survey *s, char *err, size_t err_bytes)
 {
-	enum qemu_images_stage stage = QEMU_IMAGES_NO_EPOCH;
-
-	if (!incoming || d->standby.wanted != NULL)
-		stage = QEMU_IMAGES_RUN;
-	else if (d->standby.committed || d->kept != NULL)
-		stage = QEMU_IMAGES_EPOCH;
-	qemu_images_plan(qemu_view(d), stage, d->guest.self_contained, &d->qemu.images);
-	d->qemu.images.resizes = d->guest.tail.resizes;
+	d->qemu.images = s->images;
 	d->qemu.images_ns = 0;
-	if (stage == QEMU_IMAGES_RUN && d->qemu.images.refusal[0] != '\0')
+	if (s->stage == QEMU_IMAGES_RUN && d->qemu.images.refusal[0] != '\0')
 		return set_err(err, err_bytes, -EMEDIUMTYPE, "%s", d->qemu.images.refusal);
 	if (qemu_images_any(&d->qemu.images, QEMU_IMAGE_LINKED))
 		qb_log(LOG_WARNING, "%s: the guest keeps its backing or data files, which are not "
@@ -328,8 +318,8 @@ static int plan_images(struct driver *d, bool incoming, char *err, size_t err_by
 	return 0;
 }
 
-int qemu_start_emulator(struct driver *d, bool incoming, char *err,
-			size_t err_bytes)
+int qemu_start_emulator(struct driver *d, const struct qemu_survey *survey, bool incoming,
+			char *err, size_t err_bytes)
 {
 	struct qemu_start s;
 	char **argv;
@@ -338,8 +328,7 @@ int qemu_start_emulator(struct driver *d, bool incoming, char *err,
 	d->qemu.upgrades = d->host.upgrades;
 	qemu_direct_note_series(d);
 	qemu_note_extras(d);
-	qemu_choose_devices(d);
-	rc = plan_images(d, incoming, err, err_bytes);
+	rc = take_images(d, survey, err, err_bytes);
 	if (rc < 0)
 		return rc;
 	qemu_start_words(d, &s);
@@ -410,20 +399,18 @@ static int get_files(struct driver *d, bool standby, bool arrival, char *err, si
 				 standby ? d->kept : NULL, err, err_bytes);
 }
 
-static int start(struct driver *d, const int *net_fd, enum qemu_state state,
-		 char *err, size_t err_bytes)
+static int start(struct driver *d, const struct qemu_survey *s, char *err, size_t err_bytes)
 {
-	const struct vm_config *cfg = d->cfg;
-	bool arrival = d->kept == NULL && qemu_arrival_waits(cfg);
+	bool arrival = d->kept == NULL && qemu_arrival_waits(d->cfg);
+	enum qemu_state state = d->state;
 	int rc;
 
-	if (d->state != QEMU_EMPTY)
-		return set_err(err, err_bytes, -EBUSY, "a guest already exists here");
-	if (vm_config_uefi(cfg) && d->kept == NULL && qemu_uefi_path(cfg, err, err_bytes) == NULL)
-		return -ENOENT;
-	rc = qemu_blocks_of(cfg, &d->guest.blocks, err, err_bytes);
-	if (rc < 0)
-		return rc;
+	if (state == QEMU_BOOTING && !qemu_has_machine(d, wanted_machine(d)))
+		return set_err(err, err_bytes, -EINVAL, "%s: machine = %s is "
+			       "newer than QEMU %s here: choose one that both "
+			       "nodes have", d->cfg->path, d->cfg->machine,
+			       d->host.program.emulator);
+	d->guest.blocks = s->blocks;
 	rc = get_files(d, state == QEMU_PREPARING, arrival, err, err_bytes);
 	if (rc < 0)
 		return rc;
@@ -435,52 +422,80 @@ static int start(struct driver *d, const int *net_fd, enum qemu_state state,
 	if (qemu_has_machine(d, wanted_machine(d)))
 		strcpy(d->guest.machine, wanted_machine(d));
 	qemu_reset_cpu(d);
-	d->guest.self_contained = true; /* until a device state says otherwise */
-	d->guest.have_net = net_fd != NULL;
-	if (d->guest.have_net)
-		memcpy(d->guest.net_fd, net_fd, cfg->nics * sizeof(*net_fd));
-	rc = qemu_extras_begin(d, state == QEMU_BOOTING, err, err_bytes);
+	rc = qemu_extras_begin(d, s, err, err_bytes);
 	if (rc == 0 && arrival && state == QEMU_BOOTING)
 		rc = expect_arrival(d, err, err_bytes);
 	if (rc == 0)
-		rc = qemu_start_emulator(d, state == QEMU_PREPARING || arrival, err, err_bytes);
-	if (rc < 0) {
-		qemu_teardown(d);
-		return rc;
+		rc = qemu_start_emulator(d, s, state == QEMU_PREPARING || arrival, err, err_bytes);
+	d->standby.committed = rc == 0 && state == QEMU_PREPARING && d->kept != NULL;
+	return rc;
+}
+
+struct qemu_caller {
+	int rc;
+	char *err;
+	size_t err_bytes;
+};
+
+/* No event may come from inside boot() or standby(). */
+static void fail_to_start(struct driver *d, int rc, const char *why)
+{
+	bool boot = d->state == QEMU_BOOTING;
+
+	qemu_teardown(d);
+	if (d->caller != NULL)
+		d->caller->rc = set_err(d->caller->err, d->caller->err_bytes, rc, "%s", why);
+	else if (boot)
+		d->ev->running(d->ctx, rc, why);
+	else
+		d->ev->standby(d->ctx, rc, why);
+}
+
+static void on_survey(struct driver *d, struct qemu_survey *s, int rc, const char *why)
+{
+	char err[512];
+
+	if (d->qemu.hotplug.stale) {
+		qemu_choose_devices(d);
+		qemu_survey(d, s->scope, s->stage, on_survey);
+		return;
 	}
+	qemu_learn_host(d, s);
+	if (rc < 0)
+		fail_to_start(d, rc, why);
+	else if ((rc = start(d, s, err, sizeof(err))) < 0)
+		fail_to_start(d, rc, err);
+}
+
+static int begin(struct driver *d, const int *net_fd, enum qemu_state state, char *err,
+		 size_t err_bytes)
+{
+	struct qemu_caller caller = { 0, err, err_bytes };
+
+	if (d->state != QEMU_EMPTY)
+		return set_err(err, err_bytes, -EBUSY, "a guest already exists here");
 	d->state = state;
-	return 0;
+	d->guest.self_contained = true; /* until a device state says otherwise */
+	d->guest.have_net = net_fd != NULL;
+	if (d->guest.have_net)
+		memcpy(d->guest.net_fd, net_fd, d->cfg->nics * sizeof(*net_fd));
+	qemu_choose_devices(d);
+	d->caller = &caller;
+	if (state == QEMU_BOOTING)
+		qemu_survey(d, SURVEY_BOOT, QEMU_IMAGES_RUN, on_survey);
+	else
+		qemu_survey(d, SURVEY_STANDBY,
+			    d->kept != NULL ? QEMU_IMAGES_EPOCH : QEMU_IMAGES_NO_EPOCH, on_survey);
+	d->caller = NULL;
+	return caller.rc;
 }
 
 int qemu_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 {
-	int rc;
-
-	qemu_look_again(d);
-	if (!qemu_has_machine(d, wanted_machine(d)))
-		return set_err(err, err_bytes, -EINVAL, "%s: machine = %s is "
-			       "newer than QEMU %s here: choose one that both "
-			       "nodes have", d->cfg->path, d->cfg->machine,
-			       d->host.program.emulator);
-	rc = disk_images_bootable(d->cfg, err, err_bytes);
-	if (rc == 0 && vm_config_tpm(d->cfg) != NULL)
-		rc = tpm_image_check(vm_config_tpm(d->cfg)->path[d->cfg->self], err, err_bytes);
-	if (rc == 0)
-		rc = start(d, net_fd, QEMU_BOOTING, err, err_bytes);
-	if (rc == 0)
-		qemu_read_firmware(d);
-	return rc;
+	return begin(d, net_fd, QEMU_BOOTING, err, err_bytes);
 }
 
 int qemu_standby(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 {
-	int rc;
-
-	qemu_look_again(d);
-	rc = start(d, net_fd, QEMU_PREPARING, err, err_bytes);
-	if (rc == 0) {
-		qemu_read_firmware(d);
-		d->standby.committed = d->kept != NULL;
-	}
-	return rc;
+	return begin(d, net_fd, QEMU_PREPARING, err, err_bytes);
 }

@@ -139,7 +139,7 @@ bool qemu_unmap_under_way(const struct driver *d)
 	return loop_timer_armed(&d->qemu.unmap.limit) || rpc_outstanding(d->qemu.rpc, RPC_UNMAP);
 }
 
-bool qemu_unmap_ahead(struct driver *d, bool ours)
+static bool begin(struct driver *d, bool ours)
 {
 	struct qemu_unmap *u = &d->qemu.unmap;
 	int rc;
@@ -158,4 +158,25 @@ bool qemu_unmap_ahead(struct driver *d, bool ours)
 	if (rc < 0)
 		warn(d, "unmap its memory in advance", rc);
 	return rc == 0;
+}
+
+static void on_images(struct driver *d, struct qemu_survey *s, __attribute__((unused)) int rc,
+		      __attribute__((unused)) const char *err)
+{
+	bool is_awaited = d->qemu.unmap.awaits_survey;
+
+	snprintf(d->qemu.keep_refusal, sizeof(d->qemu.keep_refusal), "%s", s->images.refusal);
+	d->qemu.unmap.awaits_survey = false;
+	if (is_awaited && !begin(d, true))
+		d->ev->unmapped(d->ctx);
+}
+
+/* keep() must know whether the next QEMU would accept the images' headers. */
+bool qemu_unmap_ahead(struct driver *d, bool ours)
+{
+	d->qemu.unmap.awaits_survey = false;
+	if (ours)
+		qemu_survey(d, SURVEY_IMAGES, QEMU_IMAGES_RUN, on_images);
+	d->qemu.unmap.awaits_survey = ours && d->qemu.survey != NULL;
+	return d->qemu.unmap.awaits_survey || begin(d, ours);
 }

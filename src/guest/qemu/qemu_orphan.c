@@ -37,7 +37,7 @@ static int call(int fd, enum rpc_call which, uint64_t *value)
 			return -EPIPE;
 	while (p.call != which);
 	*value = p.value;
-	return p.rc == 0 ? 0 : -EIO;
+	return p.rc == 0 || p.rc == -ENOSYS ? p.rc : -EIO;
 }
 
 static int await_reply(int fd, const char *id, char **line)
@@ -112,6 +112,15 @@ static int check_paused(int monitor)
 	return rc;
 }
 
+static int finish_requests(struct qemu_note *note, int rpc)
+{
+	uint64_t uncached = 0;
+	int rc = note->has_library ? call(rpc, RPC_DRAIN, &uncached) : 0;
+
+	note->extras.uncached = (uint32_t)uncached;
+	return rc == -ENOSYS ? 0 : rc; /* then the guest has no commands of several steps */
+}
+
 /* The library also pauses a guest that sleeps, or that is resetting its display. */
 static int pause_and_save(struct qemu_note *note, const int fd[KEEPER_FDS])
 {
@@ -124,6 +133,8 @@ static int pause_and_save(struct qemu_note *note, const int fd[KEEPER_FDS])
 		note->tail.stamp = qemu_clock_now();
 	if (rc == 0)
 		rc = check_paused(fd[KEEPER_MONITOR]);
+	if (rc == 0)
+		rc = finish_requests(note, fd[KEEPER_RPC]);
 	if (rc < 0)
 		return rc;
 	snprintf(arguments, sizeof(arguments), "\"filename\":\"/proc/self/fd/%d\",\"live\":false",
@@ -189,7 +200,7 @@ static int64_t complete_state(struct qemu_note *note, const struct qemu_synic *s
 {
 	const struct qemu_trailer trailer = { &note->devices, &note->cpu, note->firmware,
 					      note->firmware_bytes, &note->tail };
-	int64_t bytes = qemu_state_read(files, qemu_synic_room(synic) + QEMU_EXTRAS_BYTES +
+	int64_t bytes = qemu_state_read(files, qemu_synic_room(synic) + QEMU_EXTRAS_ROOM +
 						       qemu_trailer_room(&trailer));
 	uint8_t *state = files->state;
 	size_t at, extras;
@@ -197,7 +208,7 @@ static int64_t complete_state(struct qemu_note *note, const struct qemu_synic *s
 	if (bytes < 0)
 		return bytes;
 	at = qemu_synic_put(synic, state, (size_t)bytes);
-	extras = qemu_extras_put(state + at, &note->extras) ? QEMU_EXTRAS_BYTES : 0;
+	extras = qemu_extras_put(state + at, &note->extras);
 	return (int64_t)qemu_trailer_put(state, at, at + extras, &trailer);
 }
 

@@ -355,11 +355,7 @@ static void begin(struct reload *r)
 	snprintf(r->name, sizeof(r->name), "%s", cfg->name);
 	snprintf(r->key_file, sizeof(r->key_file), "%s", cfg->key_file);
 	vm_origin_find(r->vm, &r->origin);
-	for (size_t i = 0; i < cfg->lines.count; i++) {
-		const struct config_entry *e = &cfg->lines.entry[i];
-
-		r->incomplete |= config_lines_add(&r->running, e->key, e->value, e->line) < 0;
-	}
+	r->incomplete |= config_lines_copy(&r->running, &cfg->lines) < 0;
 	job_run(&r->job, read_files, on_read, r);
 }
 

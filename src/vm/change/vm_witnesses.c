@@ -3,13 +3,34 @@
 #include "vm_witnesses.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <qb/qblog.h>
 
+#include "env_calls.h"
+#include "job.h"
 #include "ticket_file.h"
 #include "util.h"
 #include "vm_internal.h"
+#include "witness_auth.h"
+#include "witness_list.h"
+
+/* The files are read beside the loop. */
+struct witness_change {
+	struct job job;
+	struct vm *vm;
+	struct ipc_request *req;
+	json_t *retire;
+	struct vm_origin origin;
+	char self[VM_NAME_MAX + 1];
+	struct config_lines running;
+	struct vm_config *next;
+	struct witness_list witnesses;
+	struct witness_key key;
+	int rc;
+	char err[1024];
+};
 
 #define SWAP(member)                                         \
 	do {                                                 \
@@ -44,24 +65,31 @@ static void swap(struct vm_config *a, struct vm_config *b)
 	SWAP(lines);
 }
 
-static int read_next(const struct vm *vm, struct vm_config **next, char *err, size_t err_bytes)
+static void read_files(void *ctx)
 {
+	struct witness_change *c = ctx;
 	struct config_lines wanted = { 0 }, lines = { 0 };
-	struct vm_origin o;
-	int rc;
 
-	vm_origin_find(vm, &o);
-	rc = vm_origin_read(&o, o.path, &vm->env.cfg->lines, &wanted, is_of_witnesses, &lines, err,
-			    err_bytes);
-	if (rc == 0)
-		rc = vm_config_load_lines(next, o.path, &lines, true, err, err_bytes);
+	c->rc = vm_origin_read(&c->origin, c->origin.path, &c->running, &wanted, is_of_witnesses,
+			       &lines, c->err, sizeof(c->err));
+	if (c->rc == 0)
+		c->rc = vm_config_load_lines(&c->next, c->origin.path, &lines, true, c->err,
+					     sizeof(c->err));
 	config_lines_free(&wanted);
 	config_lines_free(&lines);
-	return rc;
+	if (c->rc != 0 || !arbiter_find(c->next->arbiter)->leases)
+		return;
+	c->rc = witness_list_read(&c->witnesses, c->next, c->self, c->err, sizeof(c->err));
+	if (c->rc == 0)
+		c->rc = witness_key_read(c->next->witness_key, c->key.bytes, &c->key.count, c->err,
+					 sizeof(c->err));
 }
 
-static int replace_arbiter(struct vm *vm, struct vm_config *next, char *err, size_t err_bytes)
+static int replace_arbiter(struct vm *vm, const struct witness_change *c, char *err,
+			   size_t err_bytes)
 {
+	const struct arbiter_files files = { arbiter_ticket(&vm->env), &c->witnesses, &c->key };
+	struct vm_config *next = c->next;
 	const struct arbiter_ops *ops = arbiter_find(next->arbiter);
 	struct env *env = &vm->env;
 	struct arbiter *fresh = NULL;
@@ -73,7 +101,7 @@ static int replace_arbiter(struct vm *vm, struct vm_config *next, char *err, siz
 			"the file has arbiter = %s, but %s is in force: undo that edit first",
 			ops->name, env->aops->name);
 	swap(env->cfg, next);
-	rc = ops->create(&fresh, env->cfg, env->self, env->loop, err, err_bytes);
+	rc = ops->create(&fresh, env->cfg, env->self, env->loop, &files, err, err_bytes);
 	if (rc == 0)
 		rc = vm_origin_store(vm, &env->cfg->lines, err, err_bytes);
 	if (rc < 0) {
@@ -88,14 +116,9 @@ static int replace_arbiter(struct vm *vm, struct vm_config *next, char *err, siz
 	return 0;
 }
 
-static int take(struct vm *vm, char *err, size_t err_bytes)
+static int take(struct vm *vm, struct witness_change *c)
 {
-	struct vm_config *next = NULL;
-	int rc = read_next(vm, &next, err, err_bytes);
-
-	if (rc == 0)
-		rc = replace_arbiter(vm, next, err, err_bytes);
-	vm_config_free(next);
+	int rc = replace_arbiter(vm, c, c->err, sizeof(c->err));
 	if (rc != 0)
 		return rc;
 	qb_log(LOG_NOTICE, "%s: witnesses reloaded, with arbiter = %s", vm->env.cfg->name,
@@ -117,23 +140,22 @@ static bool is_apart(const struct vm *vm)
 	return vm_is_backup(vm) && standby_epoch(vm->standby) > 0 && !standby_is_fed(vm->standby);
 }
 
-void vm_witnesses(struct vm *vm, struct ipc_request *req, const json_t *args)
+static bool is_busy(const struct vm *vm)
 {
-	const struct env *env = &vm->env;
-	const json_t *retire = json_object_get(args, "retire");
 	/* With dead witnesses that request never ends, and `off` is the way out. */
 	bool may_abandon = vm->asks_alone && vm_is_primary(vm) && primary_is_alone(vm->primary);
-	bool busy = vm_is_busy(vm) || (env->aops->is_busy(env->arbiter) && !may_abandon) ||
-		    !ticket_files_rest() || vm->reloads != NULL ||
-		    !(vm_is_primary(vm) || vm_is_idle(vm));
-	json_t *reply, *more;
-	char err[1024];
 
-	if (json_is_true(json_object_get(args, "take")) && !busy &&
-	    take(vm, err, sizeof(err)) < 0) {
-		ipc_reply_error(req, "%s", err);
-		return;
-	}
+	return vm_is_busy(vm) || (vm->env.aops->is_busy(vm->env.arbiter) && !may_abandon) ||
+	       !ticket_files_rest() || vm->reloads != NULL || vm->witness_change != NULL ||
+	       !(vm_is_primary(vm) || vm_is_idle(vm));
+}
+
+static void reply_with_census(struct vm *vm, struct ipc_request *req, const json_t *retire,
+			      bool busy)
+{
+	const struct env *env = &vm->env;
+	json_t *reply, *more;
+
 	if (retire != NULL)
 		env->aops->retire(env->arbiter, retire);
 	reply = env->aops->census(env->arbiter);
@@ -146,4 +168,71 @@ void vm_witnesses(struct vm *vm, struct ipc_request *req, const json_t *args)
 		ipc_reply_error(req, "out of memory");
 	json_decref(reply);
 	json_decref(more);
+}
+
+static void free_change(void *ctx)
+{
+	struct witness_change *c = ctx;
+
+	config_lines_free(&c->running);
+	vm_config_free(c->next);
+	explicit_bzero(&c->key, sizeof(c->key));
+	free(c);
+}
+
+static void end_change(struct witness_change *c)
+{
+	json_decref(c->retire);
+	job_leave(&c->job, JOB_EXIT_MS, free_change, c);
+}
+
+/* A reload meanwhile would be undone, so the command has to ask again. */
+static void on_read(void *ctx)
+{
+	struct witness_change *c = ctx;
+	struct vm *vm = c->vm;
+	bool busy;
+
+	vm->witness_change = NULL;
+	busy = is_busy(vm) || !config_lines_equal(&c->running, &vm->env.cfg->lines);
+	if (c->rc < 0 || (!busy && take(vm, c) < 0))
+		ipc_reply_error(c->req, "%s", c->err);
+	else
+		reply_with_census(vm, c->req, c->retire, busy);
+	end_change(c);
+}
+
+static void begin_change(struct vm *vm, struct ipc_request *req, json_t *retire)
+{
+	struct witness_change *c = calloc(1, sizeof(*c));
+
+	if (c == NULL || config_lines_copy(&c->running, &vm->env.cfg->lines) < 0) {
+		if (c != NULL)
+			free_change(c);
+		ipc_reply_error(req, "out of memory");
+		return;
+	}
+	c->vm = vm;
+	c->req = req;
+	c->retire = json_incref(retire);
+	memcpy(c->self, env_self(&vm->env)->name, sizeof(c->self));
+	vm_origin_find(vm, &c->origin);
+	vm->witness_change = c;
+	job_run(&c->job, read_files, on_read, c);
+}
+
+void vm_witnesses(struct vm *vm, struct ipc_request *req, const json_t *args)
+{
+	json_t *retire = json_object_get(args, "retire");
+
+	if (json_is_true(json_object_get(args, "take")) && !is_busy(vm))
+		begin_change(vm, req, retire);
+	else
+		reply_with_census(vm, req, retire, is_busy(vm));
+}
+
+void vm_witnesses_free(struct vm *vm)
+{
+	if (vm->witness_change != NULL)
+		end_change(vm->witness_change);
 }

@@ -12,5 +12,6 @@ struct vm;
  * between `operator` and `witness` that leaves out `both` is refused.  "retire": see arbiter.h.
  * The reply is the census, with "arbiter", "primary", "apart" and "overridden". */
 void vm_witnesses(struct vm *vm, struct ipc_request *req, const json_t *args);
+void vm_witnesses_free(struct vm *vm);
 
 #endif

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "conn.h"
+#include "disk_job.h"
 #include "env_calls.h"
 #include "store_process.h"
 #include "util.h"
@@ -114,6 +115,7 @@ static void refreshed(struct vm *vm, const char *error)
 {
 	vm_source_done *done = vm->source.refreshed;
 
+	disk_job_cancel(&vm->source.path_check);
 	vm->source.refreshed = NULL;
 	vm->source.waits_for_store = vm->source.waits_for_peer = false;
 	if (done != NULL)
@@ -134,7 +136,7 @@ static void on_looked(void *ctx)
 	/* No summary: the disks are shared, or the store is gone, which its users will notice. */
 	if (ours == NULL || !vm_is_idle(vm)) {
 		refreshed(vm, NULL);
-	} else if (disks_outdated(d) || disks_moved(d, true) >= 0 ||
+	} else if (disks_outdated(d) || vm->source.path_moved ||
 		   (ours->condition >= DISKS_LOST && has_epoch(vm))) {
 		bool ordered = vm_op_is(vm, OP_START) && vm->op.asks.peer_is_dead;
 
@@ -148,8 +150,11 @@ static void on_looked(void *ctx)
 	}
 }
 
-static void look(struct vm *vm)
+static void look_at_store(void *ctx, bool path_moved)
 {
+	struct vm *vm = ctx;
+
+	vm->source.path_moved = path_moved;
 	vm->source.waits_for_store = true;
 	if (vm_source_restoring(vm)) {
 		refreshed(vm, "a restore of its disks is under way");
@@ -157,6 +162,12 @@ static void look(struct vm *vm)
 		vm->source.waits_for_store = false;
 		disks_look(vm->env.disks, on_looked, vm);
 	}
+}
+
+static void look(struct vm *vm)
+{
+	vm->source.waits_for_store = false;
+	disks_check_paths(vm->env.disks, &vm->source.path_check, look_at_store, vm);
 }
 
 void vm_source_refresh(struct vm *vm, vm_source_done *done)
@@ -329,7 +340,7 @@ static const char *objection(const struct vm *vm, const struct boot_facts *f)
 
 	if (vm_is_idle(vm) && (heard ? vm->source.peer.runs : has_link(vm)))
 		return "the guest runs on the other node: shut it down first, or name that node";
-	if (!vm_is_idle(vm) && disks_moved(vm->env.disks, true) >= 0)
+	if (!vm_is_idle(vm) && vm->source.path_moved)
 		return "the guest uses a disk that its path no longer leads to: put that back, or "
 		       "move the guest to the other node, or shut it down";
 	if (!vm_source_runs(vm) && blank_would_win(f))
@@ -422,6 +433,7 @@ void vm_source_release(struct vm *vm, struct ipc_request *req, const json_t *arg
 
 void vm_source_free(struct vm *vm)
 {
+	disk_job_cancel(&vm->source.path_check);
 	conn_close(vm->source.asking);
 	conn_close(vm->source.asker);
 	vm->source.asking = vm->source.asker = NULL;

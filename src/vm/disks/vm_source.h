@@ -58,6 +58,8 @@ struct vm_source {
 
 	vm_source_done *refreshed; /* vm_source_refresh() is under way */
 	bool waits_for_store, waits_for_peer;
+	struct disk_job *path_check;
+	bool path_moved; /* by that check */
 	uint64_t refresh_ms;
 	struct ipc_request *naming, *releasing;
 	bool attended;			/* of the start that is under way */

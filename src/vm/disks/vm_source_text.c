@@ -166,7 +166,7 @@ enum boot_choice vm_source_choose(const struct vm *vm, bool attended, char *why,
 const char *vm_source_trouble(const struct vm *vm, char *buf, size_t bytes)
 {
 	const struct disk_summary *ours = disks_summary(vm->env.disks);
-	int moved = ours != NULL ? disks_moved(vm->env.disks, false) : -1;
+	int moved = ours != NULL ? disks_moved(vm->env.disks) : -1;
 
 	buf[0] = '\0';
 	if (moved >= 0)
@@ -248,7 +248,7 @@ void vm_source_tell(struct vm *vm, struct vm_status *st)
 	    (vm_older_is(vm) && !st->link_up && !vm_source_runs(vm) &&
 	     vm_source_choose(vm, false, vm->source.why, sizeof(vm->source.why)) == BOOT_THERE))
 		st->reason = vm->source.why;
-	if (ours->condition >= DISKS_CHANGED || disks_moved(vm->env.disks, false) >= 0)
+	if (ours->condition >= DISKS_CHANGED || disks_moved(vm->env.disks) >= 0)
 		st->disks = "failing";
 }
 

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <qb/qblog.h>
 
+#include "disk_job.h"
 #include "env_calls.h"
 #include "util.h"
 #include "vm_internal.h"
@@ -84,5 +85,6 @@ void vm_op_ask(struct vm *vm, arbiter_done done)
 void vm_op_free(struct vm *vm)
 {
 	loop_timer_cancel(&vm->op.busy_timer);
+	disk_job_cancel(&vm->op.images);
 	peer_ask_cancel(vm->op.peer_ask);
 }

@@ -58,7 +58,7 @@ void decisions_begin(struct instance *i)
 	env->loop = (qb_loop_t *)i;
 	env->disks = (struct disks *)i;
 	env->aops = world.witnesses ? &arbiter_witness_ops : &arbiter_operator_ops;
-	if (env->aops->create(&env->arbiter, env->cfg, 0, env->loop, err, sizeof(err)) < 0)
+	if (env->aops->create(&env->arbiter, env->cfg, 0, env->loop, NULL, err, sizeof(err)) < 0)
 		die("%s", err);
 	decisions_follow(i);
 	vm_arbiter_watch(&d->vm);

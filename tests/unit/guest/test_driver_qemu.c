@@ -1215,7 +1215,7 @@ static void write_other_bios(void)
 	size_t bytes;
 	FILE *f;
 
-	small = qemu_firmware_find("qemu-system-x86_64", args, err, sizeof(err));
+	small = qemu_firmware_find("qemu-system-x86_64", qemu_firmware_name(args), err, sizeof(err));
 	if (small == NULL)
 		fail_msg("%s", err);
 	assert_int_equal(qemu_firmware_read(small, &data, &bytes), 0);

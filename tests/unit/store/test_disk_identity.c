@@ -111,9 +111,9 @@ static void a_partition_is_its_drive_and_its_start(void **state)
 
 static void await_moved(struct path_watch *w, int index)
 {
-	for (unsigned int i = 0; i < 6000 && path_watch_moved(w, false) != index; i++)
+	for (unsigned int i = 0; i < 6000 && path_watch_moved(w) != index; i++)
 		usleep(10000);
-	assert_int_equal(path_watch_moved(w, false), index);
+	assert_int_equal(path_watch_moved(w), index);
 }
 
 static void a_path_that_leads_elsewhere_is_found(void **state)
@@ -131,9 +131,9 @@ static void a_path_that_leads_elsewhere_is_found(void **state)
 	}
 	assert_int_equal(path_watch_new(&w, paths, keys, PATH_WATCH_MAX + 1), -EINVAL);
 	assert_int_equal(path_watch_new(&w, paths, keys, 2), 0);
-	assert_int_equal(path_watch_moved(w, true), -1);
+	assert_false(path_has_moved(paths[1], keys[1], &(bool){ false }));
 	assert_int_equal(rename("second", "aside"), 0);
-	assert_int_equal(path_watch_moved(w, true), 1);
+	assert_true(path_has_moved(paths[1], keys[1], &(bool){ false }));
 	await_moved(w, 1);
 	assert_int_equal(symlink("aside", "second"), 0);
 	await_moved(w, -1);
@@ -141,7 +141,7 @@ static void a_path_that_leads_elsewhere_is_found(void **state)
 	put("first", "data");
 	await_moved(w, 0);
 	path_watch_free(w);
-	assert_int_equal(path_watch_moved(NULL, true), -1);
+	assert_int_equal(path_watch_moved(NULL), -1);
 }
 
 int main(void)

@@ -41,7 +41,7 @@ static struct arbiter *create(struct world *w, int self)
 {
 	struct arbiter *a = NULL;
 
-	assert_int_equal(ops->create(&a, &w->cfg, self, w->loop, NULL, 0), 0);
+	assert_int_equal(ops->create(&a, &w->cfg, self, w->loop, NULL, NULL, 0), 0);
 	return a;
 }
 
@@ -151,7 +151,7 @@ static void a_file_that_is_no_ticket_is_an_error(void **state)
 	assert_non_null(f);
 	fputs("{", f);
 	fclose(f);
-	assert_int_equal(ops->create(&a, &w->cfg, 0, w->loop, err, sizeof(err)),
+	assert_int_equal(ops->create(&a, &w->cfg, 0, w->loop, NULL, err, sizeof(err)),
 			 -EBADMSG);
 	assert_non_null(strstr(err, w->file));
 }
@@ -165,7 +165,7 @@ static void a_path_too_long_is_an_error(void **state)
 	memset(longer, 'a', PATH_MAX);
 	longer[PATH_MAX] = '\0';
 	w->cfg.state_dir = longer;
-	assert_true(ops->create(&a, &w->cfg, 0, w->loop, NULL, 0) < 0);
+	assert_true(ops->create(&a, &w->cfg, 0, w->loop, NULL, NULL, 0) < 0);
 	w->cfg.state_dir = w->dir;
 }
 

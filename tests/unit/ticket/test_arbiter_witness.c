@@ -277,7 +277,7 @@ static int setup(void **state)
 	jobs_begin(w->loop);
 	qb_loop_timer_add(w->loop, QB_LOOP_MED, DEADLINE_MS * NS_PER_MS, w,
 			  on_deadline, &deadline);
-	if (ops->create(&w->a, &w->cfg, 0, w->loop, err, sizeof(err)) < 0)
+	if (ops->create(&w->a, &w->cfg, 0, w->loop, NULL, err, sizeof(err)) < 0)
 		return -1;
 	ops->watch(w->a, &events, w);
 	*state = w;

@@ -9,11 +9,13 @@
  */
 #include "drain.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "rpc_preload.h"
+#include "write_cache.h"
 
 #define ROUNDS_MAX 64 /* AHCI has 32 slots */
 
@@ -59,8 +61,10 @@ bool drain_begin(void)
 {
 	bool drained = drain();
 
-	if (rpc_shared_page() != NULL)
+	if (rpc_shared_page() != NULL) {
 		rpc_shared_page()->undrained = !drained;
+		rpc_shared_page()->uncached = write_caches_off();
+	}
 	return drained;
 }
 
@@ -80,6 +84,14 @@ static void on_state(__attribute__((unused)) void *data, bool running,
 		(void)drain_begin(); /* remusd reads the result */
 }
 
+static int serve_drain(uint64_t *value)
+{
+	bool drained = rpc_shared_page()->undrained == 0 || drain_begin();
+
+	*value = rpc_shared_page()->uncached;
+	return drained ? 0 : -EBUSY;
+}
+
 __attribute__((constructor)) static void begin(void)
 {
 	if (!drain_is_exported())
@@ -87,4 +99,5 @@ __attribute__((constructor)) static void begin(void)
 	if (getenv(DRAIN_HELLO_ENV) != NULL)
 		dprintf(STDOUT_FILENO, DRAIN_HELLO);
 	qemu_add_vm_change_state_handler_prio(on_state, NULL, INT_MAX);
+	rpc_serve(RPC_DRAIN, serve_drain);
 }

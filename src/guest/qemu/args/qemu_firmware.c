@@ -20,7 +20,7 @@
 #define SIZE_UNIT 65536 /* x86_bios_rom_init() takes no other size */
 
 /* The last one counts, as in QEMU. */
-static const char *name_of(char *const *args)
+const char *qemu_firmware_name(char *const *args)
 {
 	const char *name = DEFAULT_NAME;
 
@@ -31,10 +31,8 @@ static const char *name_of(char *const *args)
 	return name;
 }
 
-char *qemu_firmware_find(const char *binary, char *const *qemu_args, char *err,
-			 size_t err_bytes)
+char *qemu_firmware_find(const char *binary, const char *name, char *err, size_t err_bytes)
 {
-	const char *name = name_of(qemu_args);
 	char dirs[4096], path[PATH_MAX], *save = NULL;
 	int rc;
 

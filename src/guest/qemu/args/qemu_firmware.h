@@ -15,11 +15,13 @@
 
 #define QEMU_FIRMWARE_MAX ((size_t)16 << 20)
 
-/* Its file, as QEMU finds it: `-bios` of qemu_args, or QEMU's own, in the
+/* `-bios` of qemu_args, or QEMU's own. */
+const char *qemu_firmware_name(char *const *qemu_args);
+
+/* The file of that name, as QEMU finds it: also in the
  * directories that `BINARY -L help` tells, at most 5 s.  To be given to free();
  * NULL with a line in `err`: not found. */
-char *qemu_firmware_find(const char *binary, char *const *qemu_args, char *err,
-			 size_t err_bytes);
+char *qemu_firmware_find(const char *binary, const char *name, char *err, size_t err_bytes);
 
 /* The file's content, whole pages, to be given to free().  0 or -errno: -EINVAL
  * for a size that QEMU would not take either. */

@@ -258,16 +258,21 @@ static int start(struct qemu_recover *r, char *err, size_t err_bytes)
 	return 0;
 }
 
+int qemu_recover_find_program(void)
+{
+	return access(PROGRAM, X_OK) < 0 && errno == ENOENT ? -ENOENT : 0;
+}
+
 static void begin(struct qemu_recover *r)
 {
 	char err[512];
 
 	if (!is_wanted(r))
 		return;
-	if (access(PROGRAM, X_OK) < 0) {
+	if (r->s.no_program < 0) {
 		qb_log(LOG_WARNING,
 		       "%s: cannot start crash recovery: %s: %s: remus-ha was built without it",
-		       name_of(r), PROGRAM, strerror(errno));
+		       name_of(r), PROGRAM, strerror(-r->s.no_program));
 		r->again_ns = UINT64_MAX;
 		return;
 	}

@@ -25,7 +25,11 @@
 
 struct qemu_recover;
 
+/* Blocks.  0, or -ENOENT: remus-recovery is not installed. */
+int qemu_recover_find_program(void);
+
 struct qemu_recover_start {
+	int no_program; /* that result */
 	qb_loop_t *loop;
 	const struct vm_config *cfg; /* outlives it */
 	int ram_fd;		     /* not taken over */

@@ -56,22 +56,29 @@ int uefi_copy_store(struct uefi_copy *c, const struct vm_config *cfg, const uint
 	return rc;
 }
 
-int uefi_copy_from(struct uefi_copy *c, const struct vm_config *cfg, const char *source)
+int uefi_read(const char *path, uint8_t **data, size_t *bytes)
 {
-	char left[PATH_MAX], *data;
-	size_t bytes;
-	int fd, rc;
+	char *text = NULL;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int rc = fd < 0 ? -errno : read_to_end(fd, QEMU_FIRMWARE_MAX, &text, bytes);
+
+	if (fd >= 0)
+		close(fd);
+	*data = (uint8_t *)text;
+	return rc;
+}
+
+int uefi_copy_find(struct uefi_copy *c, const struct vm_config *cfg)
+{
+	char left[PATH_MAX];
+	uint8_t *data;
+	size_t bytes = 0;
+	int rc;
 
 	name_copy(left, cfg, "");
-	fd = open(source != NULL ? source : left, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return -errno;
-	rc = read_to_end(fd, QEMU_FIRMWARE_MAX, &data, &bytes);
-	close(fd);
-	if (rc == 0 && source != NULL)
-		rc = uefi_copy_store(c, cfg, (const uint8_t *)data, bytes);
-	else if (rc == 0)
-		describe(c, cfg, (const uint8_t *)data, bytes);
+	rc = uefi_read(left, &data, &bytes);
+	if (rc == 0)
+		describe(c, cfg, data, bytes);
 	free(data);
 	return rc;
 }

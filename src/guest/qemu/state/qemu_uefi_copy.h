@@ -22,12 +22,14 @@ struct uefi_copy {
 };
 
 uint64_t uefi_digest(const uint8_t *data, size_t bytes); /* never 0 */
+/* *data is for free().  0 or -errno. */
+int uefi_read(const char *path, uint8_t **data, size_t *bytes);
 
 /* These return 0, or -errno; then `c` and its file are as before. */
 int uefi_copy_store(struct uefi_copy *c, const struct vm_config *cfg, const uint8_t *data,
 		    size_t bytes);
-/* Of the file `source`.  NULL: of the copy that an earlier remusd has left. */
-int uefi_copy_from(struct uefi_copy *c, const struct vm_config *cfg, const char *source);
+/* The copy that an earlier remusd has left. */
+int uefi_copy_find(struct uefi_copy *c, const struct vm_config *cfg);
 /* `out` has c->bytes. */
 int uefi_copy_read(const struct uefi_copy *c, uint8_t *out);
 
