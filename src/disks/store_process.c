@@ -237,6 +237,13 @@ static void look(void *data)
 	p->s.ready(p->s.ctx);
 }
 
+static void release(struct store_process *p)
+{
+	for (size_t i = 0; p != NULL && p->argv[i] != NULL; i++)
+		free(p->argv[i]);
+	free(p);
+}
+
 static int prepare_files(const struct vm_config *c, void *creates, char *err, size_t err_bytes)
 {
 	char state[PATH_MAX];
@@ -294,14 +301,14 @@ int store_process_start(struct store_process **out,
 	int rc;
 
 	if (p == NULL || make_argv(s, p->argv) < 0) {
-		store_process_free(p);
+		release(p);
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	}
 	p->s = *s;
 	disk_job_run(&p->job, &kind, s->cfg, &(bool){ false }, p);
 	if (p->rc < 0) {
 		rc = set_err(err, err_bytes, p->rc, "%s", p->err);
-		store_process_free(p);
+		release(p);
 		return rc;
 	}
 	p->has_returned = true;
@@ -320,9 +327,7 @@ void store_process_free(struct store_process *p)
 		return;
 	loop_timer_cancel(&p->timer);
 	disk_job_cancel(&p->job);
-	for (size_t i = 0; p->argv[i] != NULL; i++)
-		free(p->argv[i]);
 	child_leave(p->child);
 	sandbox_forget(SANDBOX_STORE);
-	free(p);
+	release(p);
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "durable_file.h"
 #include "job.h"
@@ -24,6 +25,7 @@ struct ticket_file {
 	struct ticket next;
 	int rc;
 	char why[WHY_BYTES];
+	bool exists; /* at the last check */
 	/* the loop's alone */
 	struct ticket *known;
 	ticket_stored_fn *stored; /* NULL: no store runs, or waits for a check */
@@ -150,6 +152,7 @@ static void check(void *ctx)
 
 	pthread_mutex_lock(&writing);
 	f->rc = durable_file_check(f->path);
+	f->exists = access(f->path, F_OK) == 0;
 	pthread_mutex_unlock(&writing);
 }
 
@@ -158,6 +161,7 @@ static void on_checked(void *ctx)
 	struct ticket_file *f = ctx;
 
 	f->check_rc = f->rc;
+	f->synced &= f->exists;
 	f->checked_ns = f->checking_ns;
 	f->is_overdue = false;
 	if (f->stored != NULL)

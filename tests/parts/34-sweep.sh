@@ -14,10 +14,11 @@ t_run "points that have found faults" "$SRC/tests/sweep/run" --build "$GCC_BUILD
 	'shared/move/backup/*/store-kill' 'shared/keep-alone/primary/*/store-kill' \
 	'shared/move/*/epoll_ctl@*/once' 'shared/status/*/sendmsg@*' \
 	'qemu/resize/*/malloc@node_name,*/once' 'replicated/keep-alone/*/epoll_ctl@watch_tap*' \
-	'qemu/disk/*/statx@*/once' 'qemu/move/backup/fsync@*/crash' \
+	'qemu/disk/*/statx@*/once' 'qemu/disk/*/sendmsg@*offer*/once' 'qemu/move/backup/fsync@*/crash' \
 	'qemu/move/*/malloc@*qemu_activate*/once' 'qemu/move/*/malloc@on_cpus*/once' || :
 t_last_line
 t_run "slow file systems" "$SRC/tests/sweep/run" --build "$GCC_BUILD" --sample 12 \
 	'witness/takeover/*/fdatasync@*/delay' 'witness/move/*/fdatasync@*/delay' \
-	'witness/checkpoint/*/stat@*/delay' 'witness/apply/primary/open@*/delay' || :
+	'witness/checkpoint/*/stat@*/delay' 'witness/apply/primary/open@*/delay' \
+	'witness/witnesses/*/open@*/delay' 'qemu/boot/*/stat@*/delay' 'qemu/keep/*/stat@*/delay' || :
 t_last_line

@@ -351,6 +351,12 @@ static void the_loop_runs_during_the_sync_and_the_permit_follows_it(void **state
 	is(w, 0, "none");
 	assert_int_equal(ops->request(w->a, &r, on_done, w), -EBUSY);
 
+	/* A handover waits for a check behind that sync, but not for ever. */
+	assert_false(ops->is_checked_since(w->a, now_mono_ns()));
+	for (uint64_t asked_ns = now_mono_ns(); !ops->is_checked_since(w->a, asked_ns);)
+		usleep(10000);
+	assert_non_null(strstr(ops->unfit(w->a), "its file system does not respond"));
+
 	sem_post(&may_sync);
 	qb_loop_run(w->loop);
 	assert_int_equal(w->kind, PERMIT_TICKET);
@@ -358,6 +364,14 @@ static void the_loop_runs_during_the_sync_and_the_permit_follows_it(void **state
 	is(w, 1, "alone(a)");
 	assert_int_equal(ask(w, ARBITER_ALONE, false), 0); /* the same ticket needs no sync */
 	holds_syncs = false;
+
+	assert_int_equal(unlink(w->file), 0); /* but a file that was removed comes back */
+	while (ops->unfit(w->a)[0] != '\0') {
+		qb_loop_job_add(w->loop, QB_LOOP_LOW, w->loop, stop);
+		qb_loop_run(w->loop);
+	}
+	assert_int_equal(ask(w, ARBITER_ALONE, false), 0);
+	assert_int_equal(access(w->file, F_OK), 0);
 	jobs_end();
 }
 
