@@ -116,16 +116,24 @@ static enum ctl_exit read_all(struct node_group *g, char *err, size_t err_bytes)
 	return x;
 }
 
+static enum ctl_exit refresh(struct node_group *g, struct node_member *m, char *err,
+			     size_t err_bytes)
+{
+	enum ctl_exit x;
+	bool absent;
+
+	json_decref(m->status);
+	x = ask_remusd(g, m, json_pack("{s:s}", "cmd", "status"), &m->status, &absent, err,
+		       err_bytes);
+	return absent ? CTL_DONE : x;
+}
+
 enum ctl_exit node_group_refresh(struct node_group *g, char *err, size_t err_bytes)
 {
 	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
-		enum ctl_exit x;
-		bool absent;
+		enum ctl_exit x = refresh(g, m, err, err_bytes);
 
-		json_decref(m->status);
-		x = ask_remusd(g, m, json_pack("{s:s}", "cmd", "status"), &m->status, &absent, err,
-			       err_bytes);
-		if (x != CTL_DONE && !absent)
+		if (x != CTL_DONE)
 			return x;
 	}
 	*err = '\0';
@@ -185,18 +193,28 @@ enum ctl_exit node_group_check_versions(const struct node_group *g, char *err, s
 
 /* ---- the commit ---- */
 
+/* A remusd that has crashed starts with the new files.  The others must take them too, or the pair
+ * would disagree about its disks.  So only a refusal ends the round. */
 static enum ctl_exit reload_all(struct node_group *g, bool restart, char *err, size_t err_bytes)
 {
-	enum ctl_exit x = node_group_refresh(g, err, err_bytes);
+	enum { ASK_ALL, RELOAD_BACKUPS, RELOAD_PRIMARIES, PASSES };
+	enum ctl_exit first = CTL_DONE, x = CTL_DONE;
+	char why[1024];
 
-	for (int primaries = 0; primaries < 2; primaries++)
-		for (struct node_member *m = g->member; m < g->member + g->members; m++)
-			if (x == CTL_DONE && m->status != NULL && is_primary(m) == primaries)
+	for (int pass = ASK_ALL; pass < PASSES; pass++)
+		for (struct node_member *m = g->member;
+		     x != CTL_REFUSED && m < g->member + g->members; m++) {
+			if (pass == ASK_ALL)
+				x = refresh(g, m, why, sizeof(why));
+			else if (m->status != NULL && is_primary(m) == (pass == RELOAD_PRIMARIES))
 				x = node_group_ask(g, m,
 						   json_pack("{s:s, s:b}", "cmd", "reload",
 							     "restart", restart),
-						   NULL, err, err_bytes);
-	return x;
+						   NULL, why, sizeof(why));
+			if (first == CTL_DONE && x != CTL_DONE)
+				first = set_err(err, err_bytes, x, "%s", why);
+		}
+	return first;
 }
 
 /* A record that stays is removed by the next open. */

@@ -66,7 +66,8 @@ static int check_disks(struct sending *x, const struct word *have)
 				 s->config.shared ? "on the other node" : "here");
 	if (have->disk != s->config.disks)
 		return link_fail(x->link, 0, "the guest has %u disks here, %u on the "
-				 "other node", s->config.disks, have->disk);
+				 "other node: repeat the attach or detach that was interrupted",
+				 s->config.disks, have->disk);
 	for (unsigned int i = 0; i < have->disk; i++)
 		if (store_has_disk(s, i) != (have->disk_bytes[i] != 0))
 			return link_fail(x->link, 0, "only one node has disk number %u: repeat the "
