@@ -131,8 +131,6 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/state/qemu_clock.h \
 	src/guest/qemu/state/qemu_extras.c \
 	src/guest/qemu/state/qemu_extras.h \
-	src/guest/qemu/state/qemu_flash.c \
-	src/guest/qemu/state/qemu_flash.h \
 	src/guest/qemu/state/qemu_ram_list.c \
 	src/guest/qemu/state/qemu_ram_list.h \
 	src/guest/qemu/state/qemu_revert.c \

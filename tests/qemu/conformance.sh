@@ -81,7 +81,7 @@ fails_over() {
 	local child
 	: >"$dir/$there.log"
 	: >"$dir/$here.log"
-	for child in $(cat /proc/"${pid[$here]}"/task/*/children); do
+	for child in $(pgrep -P "${pid[$here]}"); do
 		! grep -qs share=on "/proc/$child/cmdline" || kill -KILL "$child"
 	done
 	swap

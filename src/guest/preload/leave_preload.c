@@ -17,6 +17,8 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "block_preload.h"
+
 #define PUBLIC __attribute__((visibility("default")))
 
 PUBLIC int setuid(uid_t uid);
@@ -40,6 +42,7 @@ int setuid(uid_t uid)
 	int (*real)(uid_t) = NULL, rc, saved;
 
 	*(void **)&real = dlsym(RTLD_NEXT, "setuid");
+	block_place_late(); /* while it may lock memory; os_setup_post() comes last in qemu_init() */
 	rc = real(uid);
 	saved = errno;
 	/* The parent may have died in between. */

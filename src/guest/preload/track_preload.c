@@ -155,7 +155,7 @@ void *mmap64(void *addr, size_t len, int prot, int flags, int fd,
 	void *p;
 	int saved;
 
-	block_place(len, prot, &flags, &fd, &offset);
+	block_place(addr, len, prot, &flags, &fd, &offset);
 	p = (void *)syscall(SYS_mmap, addr, len, prot, flags, fd, offset);
 	saved = errno;
 

@@ -32,7 +32,6 @@
 #include "qemu_devices.h"
 #include "qemu_extras.h"
 #include "qemu_files.h"
-#include "qemu_flash.h"
 #include "qemu_idle.h"
 #include "qemu_images.h"
 #include "qemu_load.h"
@@ -138,7 +137,6 @@ struct qemu_standby {
 		uint64_t committed_ns, untried_ns;
 		char no_start[256];
 	} rehearsal;
-	struct qemu_flash flash;
 	struct qemu_devices devices; /* of the checkpoint, if `devices_told` */
 	bool devices_told;
 	bool asleep; /* in the checkpoint */

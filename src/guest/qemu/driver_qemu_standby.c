@@ -44,7 +44,6 @@ void qemu_standby_free(struct driver *d)
 	free(d->standby.firmware);
 	free(d->standby.wanted);
 	qemu_rehearsal_cancel(d);
-	qemu_flash_free(&d->standby.flash);
 	memset(&d->standby, 0, sizeof(d->standby));
 	d->guest.clock.age = (struct state_age){ 0 };
 	d->qemu.images.refusal[0] = '\0';
@@ -113,7 +112,6 @@ static void start_again(struct driver *d)
 	qemu_drop_emulator(d);
 	qemu_rehearsal_hurry(d);
 	d->state = QEMU_RESTARTING;
-	d->standby.flash.overwritten = true;
 	d->qemu.began_ns = now_mono_ns();
 	qemu_choose_devices(d);
 	qemu_survey(d, SURVEY_IMAGES, stage, start_with_images);
@@ -218,7 +216,7 @@ static bool has_proven_successor(const struct driver *d)
 	return d->qemu.upgrades != d->host.upgrades && d->standby.rehearsal.passed;
 }
 
-void qemu_committed(struct driver *d, struct page_bitmap *changed,
+void qemu_committed(struct driver *d, __attribute__((unused)) struct page_bitmap *changed,
 		    const void *device_state, size_t bytes)
 {
 	struct qemu_tail t;
@@ -231,7 +229,6 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 	qemu_learn_cpu(d, device_state, bytes);
 	qemu_learn_devices(d, device_state, bytes);
 	qemu_learn_extras(d, device_state, bytes);
-	qemu_flash_committed(&d->standby.flash, &d->guest.blocks, d->files.ram, changed);
 	if (d->qemu.dying || (d->state != QEMU_STANDBY && d->state != QEMU_BARE))
 		return;
 	if (strcmp(t.machine, d->guest.machine) != 0)
@@ -245,7 +242,6 @@ void qemu_committed(struct driver *d, struct page_bitmap *changed,
 		check_images(d);
 	if (d->state != QEMU_STANDBY)
 		return;
-	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
 	qemu_rehearsal_committed(d, device_state, bytes);
 	qemu_recover_begin(d); /* once for each emulator */
 }
@@ -353,7 +349,6 @@ static void go_on_with_images(struct driver *d, struct qemu_survey *s,
 	if (d->standby.cpu_lacks[0] != '\0')
 		qb_log(LOG_ERR, "%s: the guest may crash: %s", d->cfg->name, d->standby.cpu_lacks);
 	qemu_rehearsal_cancel(d);
-	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
 	told(d, d->standby.wanted, d->standby.wanted_bytes, &t);
 	d->state = QEMU_ACTIVATING;
 	d->standby.let_go = false;
@@ -418,7 +413,6 @@ enum driver_load qemu_load_ahead(struct driver *d, const void *device_state, siz
 		return DRIVER_LOAD_WAITS;
 	}
 	qemu_rehearsal_cancel(d);
-	qemu_flash_restore(&d->standby.flash, &d->guest.blocks, d->files.ram);
 	d->qemu.ahead = AHEAD_LOADS;
 	begin_loading(d, t.stamp);
 	forget_wanted(d);

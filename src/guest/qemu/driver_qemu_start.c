@@ -188,7 +188,8 @@ static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
 	};
 	int rc;
 
-	qemu_blocks_env(&d->guest.blocks, QEMU_FD_RAM, false, blocks, sizeof(blocks));
+	qemu_blocks_env(&d->guest.blocks, QEMU_FD_RAM,
+			d->state == QEMU_BOOTING ? BLOCKS_BOOT : BLOCKS_STANDBY, blocks, sizeof(blocks));
 	memset(s.fd, -1, sizeof(s.fd));
 	s.fd[QEMU_FD_QMP] = qmp_fd;
 	s.fd[QEMU_FD_RAM] = d->files.ram_fd;

@@ -109,7 +109,7 @@ static void memory_beside_the_main_one(void **state)
 	make_vars(540672);
 	assert_int_equal(qemu_blocks_of(c, &b, text, sizeof(text)), 0);
 	assert_int_equal(vm_config_image_bytes(c), (256u + 16 + 2) << 20);
-	qemu_blocks_env(&b, 4, false, text, sizeof(text));
+	qemu_blocks_env(&b, 4, BLOCKS_BOOT, text, sizeof(text));
 	assert_string_equal(text, "REMUS_BLOCKS=4:shared:16777216@268435456,540672@285212672");
 	assert_int_equal(qemu_blocks_flash(&b), 540672);
 	vm_config_free(c);

@@ -12,7 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "qemu_flash.h"
 #include "qemu_images.h"
 #include "util.h"
 
@@ -99,37 +98,11 @@ static void a_qemu_gives_way_only_to_a_better_one(void **state)
 	assert_true(outdated(&has));
 }
 
-static void the_flash_is_put_back_as_committed(void **state)
-{
-	static uint8_t ram[3 * REMUS_PAGE_SIZE];
-	const struct qemu_blocks b = { 1, { { "flash", 2 * REMUS_PAGE_SIZE, REMUS_PAGE_SIZE } } };
-	uint8_t *one = ram + REMUS_PAGE_SIZE, *two = ram + 2 * REMUS_PAGE_SIZE;
-	struct qemu_flash f = { 0 };
-	struct page_bitmap changed;
-
-	(void)state;
-	assert_int_equal(page_bitmap_init(&changed, 3), 0);
-	*one = *two = 1;
-	page_bitmap_set_all(&changed);
-	qemu_flash_committed(&f, &b, ram, &changed);
-	f.overwritten = true;
-	*one = 0; /* by QEMU */
-	*two = 2; /* by the next epoch */
-	page_bitmap_set(&changed, 2);
-	qemu_flash_committed(&f, &b, ram, &changed);
-	qemu_flash_restore(&f, &b, ram);
-	assert_int_equal(*one, 1);
-	assert_int_equal(*two, 2);
-	qemu_flash_free(&f);
-	page_bitmap_free(&changed);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_header_has_its_use),
 		cmocka_unit_test(a_qemu_gives_way_only_to_a_better_one),
-		cmocka_unit_test(the_flash_is_put_back_as_committed),
 	};
 	int rc;
 

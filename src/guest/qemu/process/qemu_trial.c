@@ -167,7 +167,7 @@ static int spawn(struct qemu_trial *t, int qmp_fd, char *err, size_t err_bytes)
 	};
 	int rc;
 
-	qemu_blocks_env(t->s.blocks, QEMU_FD_RAM, true, blocks, sizeof(blocks));
+	qemu_blocks_env(t->s.blocks, QEMU_FD_RAM, BLOCKS_TRIAL, blocks, sizeof(blocks));
 	memset(s.fd, -1, sizeof(s.fd));
 	s.fd[QEMU_FD_QMP] = qmp_fd;
 	s.fd[QEMU_FD_RAM] = t->s.files->ram_fd;

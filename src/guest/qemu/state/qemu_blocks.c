@@ -64,14 +64,17 @@ uint64_t qemu_blocks_flash(const struct qemu_blocks *b)
 	return last == NULL || last->bytes > VM_FLASH_MAX ? 0 : last->bytes;
 }
 
-void qemu_blocks_env(const struct qemu_blocks *b, int fd, bool trial, char *out, size_t bytes)
+void qemu_blocks_env(const struct qemu_blocks *b, int fd, enum qemu_blocks_use use, char *out,
+		     size_t bytes)
 {
 	size_t at = (size_t)snprintf(out, bytes, "REMUS_BLOCKS=%d:%s", fd,
-				     trial ? "private" : "shared");
+				     use == BLOCKS_TRIAL ? "private" : "shared");
 
 	for (unsigned int i = 0; i < b->n && at < bytes; i++)
 		at += (size_t)snprintf(out + at, bytes - at, "%c%" PRIu64 "@%" PRIu64,
 				       i == 0 ? ':' : ',', b->block[i].bytes, b->block[i].offset);
+	if (use == BLOCKS_STANDBY && at < bytes)
+		snprintf(out + at, bytes - at, ";late");
 }
 
 static bool is_mapped(const struct qemu_block *b, const struct ram_maps *m)

@@ -32,9 +32,15 @@ int qemu_blocks_of(const struct vm_config *cfg, struct qemu_blocks *out, char *e
 /* Size of the flash; 0: none. */
 uint64_t qemu_blocks_flash(const struct qemu_blocks *b);
 
-/* "REMUS_BLOCKS=..." for an emulator that has the RAM file as descriptor `fd`.  `trial`: it is
- * not to change anything there. */
-void qemu_blocks_env(const struct qemu_blocks *b, int fd, bool trial, char *out, size_t bytes);
+enum qemu_blocks_use {
+	BLOCKS_BOOT,	/* the emulator fills them */
+	BLOCKS_STANDBY, /* they are a checkpoint's, and it gets them only after its start */
+	BLOCKS_TRIAL,	/* it is not to change anything there */
+};
+
+/* "REMUS_BLOCKS=..." for an emulator that has the RAM file as descriptor `fd`. */
+void qemu_blocks_env(const struct qemu_blocks *b, int fd, enum qemu_blocks_use use, char *out,
+		     size_t bytes);
 
 /* Has the emulator mapped them where they belong?  0, or -ENXIO with a line that names the
  * first one which is not there. */
