@@ -188,7 +188,7 @@ case_adopt_reboot() {
 	cluster_stop
 }
 
-# NAME: the programs whose names begin so die just after they have taken the guest from libvirt.
+# NAME: remusd dies just after it has claimed the guest from libvirt, and this program as it reads that.
 die_at_claim() {
 	domain_cluster
 	domain_install
@@ -201,8 +201,13 @@ die_at_claim() {
 	int symlink(const char *owner, const char *path)
 	{
 		int rc = symlinkat(owner, AT_FDCWD, path);
-		return strcmp(owner, "remusd") == 0 &&
-		       strncmp(program_invocation_short_name, NAME, strlen(NAME)) == 0 ? raise(SIGKILL) : rc;
+		return strcmp(owner, "remusd") == 0 ? raise(SIGKILL) : rc;
+	}
+	ssize_t readlink(const char *path, char *to, size_t bytes)
+	{
+		ssize_t n = readlinkat(AT_FDCWD, path, to, bytes);
+		return n == 6 && memcmp(to, "remusd", 6) == 0 &&
+		       strcmp(program_invocation_short_name, NAME) == 0 ? raise(SIGKILL) : n;
 	}
 	END
 	quiet alpha sh -c "install $LAB_DIR/die.so /usr/lib/die.so; echo /usr/lib/die.so >/etc/ld.so.preload"
@@ -210,7 +215,7 @@ die_at_claim() {
 
 # remusd crashes just after it has taken the guest: the same guest is protected (fresh)
 case_adopt_crashes() {
-	die_at_claim remusd
+	die_at_claim none
 	ctl_says alpha 0 "done: protected" adopt web
 	[ "$(syslog_count alpha 'web: resumed here') $(syslog_count alpha 'web: booted here')" = "1 0" ]
 	quiet alpha rm /etc/ld.so.preload
@@ -219,7 +224,7 @@ case_adopt_crashes() {
 
 # its keeper dies too: adopt says that the VM boots again (fresh)
 case_adopt_loses() {
-	die_at_claim remus
+	die_at_claim remus-keeper
 	ctl_says alpha 1 "the running guest was lost" adopt web
 	quiet alpha rm /etc/ld.so.preload
 	ctl_says alpha 0 "already.*done: protected" adopt web

@@ -125,8 +125,10 @@ int qemu_arrival_claim(const struct vm_config *c, enum arrival_owner who)
 	const char *name = who == ARRIVAL_REMUSD ? "remusd" : "source";
 	char path[PATH_MAX], winner[16] = "";
 
-	if ((symlink(name, path_of(c, OWNER, path)) < 0 && errno != EEXIST) ||
-	    readlink(path, winner, sizeof(winner) - 1) < 0)
+	/* The keeper mostly finds remusd's claim, and need not repeat a step in which that has died. */
+	if (readlink(path_of(c, OWNER, path), winner, sizeof(winner) - 1) < 0 &&
+	    ((symlink(name, path) < 0 && errno != EEXIST) ||
+	     readlink(path, winner, sizeof(winner) - 1) < 0))
 		return -errno;
 	if (strcmp(winner, name) != 0)
 		return -EEXIST;
