@@ -107,8 +107,8 @@ static void uhci_receive(struct pipe *p, uint32_t bytes)
 {
 	struct uhci *u = (struct uhci *)p;
 
-	uhci_stage(u->stage[0], 1 << 15 | 0x69, p->data, bytes);
-	u->stage[0][0] = END;
+	uhci_stage(u->stage[0], 1 << 15 | 0x69, NULL, bytes); /* the last one */
+	u->stage[0][3] = address_of(p->data);
 	BARRIER();
 	u->head[1] = address_of(u->stage);
 	AWAIT(u->head[1] == END);
