@@ -83,6 +83,19 @@ busy $OK alpha start
 busy $OK alpha promote
 is "alpha's remusd" "$(pid_of alpha)" "$pid"
 
+begin "a sync refreshes all attributes only if the CIB has lost the score"
+sync_begins() {
+	canned primary alone false 'alone(alpha)' $DEGRADED 3000 "primary alone"
+	: >"$STUBS/calls"
+	canned primary syncing true 'alone(alpha)' $DEGRADED 3000 "primary syncing"
+}
+sync_begins
+! grep "attrd_updater -R" "$STUBS/calls" || wrong "a refresh may undo another node's change"
+touch "$STUBS/lost"
+sync_begins
+wait_call "alpha attrd_updater -R"
+rm -f "$STUBS/lost"
+
 begin "a guest that was taken away by the witnesses"
 mv "$STUBS/attr/remus-$VM-state@beta" "$LAB_DIR/aside"
 canned primary protected true 'protected(alpha,beta)' $PROMOTED 2000 \

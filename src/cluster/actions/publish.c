@@ -240,7 +240,7 @@ static void tell_state(struct agent *a)
 	note(a, &a->told.state, ra_tell(a, "state", a->seen, 0) ? a->seen : before);
 	/* A node that has just got the instance is no half of the cluster that comes back. */
 	if (same(a->seen, SEEN_SENDING) && ra_stamped_within(a, F_REPLACED, REPLACED_S) == NULL)
-		ra_remind(a);
+		ra_remind_if_lost(a);
 	if (same(a->seen, SEEN_WAITING) && same(a->value[P_ALONE], "run"))
 		ra_run_hook(a, WORDS("cut", reconnect_wait_left(a), CUT_AGAIN_S));
 	/* Else nothing is left of a guest, and a takeover may wait for this. */

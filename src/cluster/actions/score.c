@@ -89,6 +89,15 @@ static bool is_score_known(struct agent *a)
 	return known == NULL || same(known, a->told.score);
 }
 
+/* A refresh is written by this node, beside the elected writer, and can undo a change that another
+ * node makes at that moment (attrd_client_refresh() in daemons/attrd, seen in 2.1.5). */
+void ra_remind_if_lost(struct agent *a)
+{
+	if (!is_score_known(a))
+		ra_remind(a);
+	ra_cib_outdated(a); /* the rest of this action must not go by so early a look */
+}
+
 /* Pacemaker's attribute manager may have it still, or not. */
 static void tell_score_anew(struct agent *a)
 {

@@ -467,6 +467,7 @@ void ra_begin_score(struct agent *a, const char *score);
 void ra_set_score(struct agent *a, const char *score);
 void ra_rate(struct agent *a);
 void ra_remind(struct agent *a);
+void ra_remind_if_lost(struct agent *a);
 void ra_await_score(struct agent *a);
 void ra_reconsider_promotion(struct agent *a);
 void ra_assure_score(struct agent *a);
