@@ -123,6 +123,11 @@ void disk_job_run(struct disk_job **slot, const struct disk_job_kind *kind,
 	job_run(&j->job, work, done, j);
 }
 
+uint64_t disk_job_age_ms(const struct disk_job *j)
+{
+	return j == NULL ? 0 : job_age_ms(&j->job);
+}
+
 void disk_job_cancel(struct disk_job **slot)
 {
 	if (*slot != NULL)

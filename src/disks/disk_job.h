@@ -21,6 +21,8 @@ struct disk_job_kind {
  * Without memory, all of it happens in here, on `data` itself: a takeover must not fail for that. */
 void disk_job_run(struct disk_job **slot, const struct disk_job_kind *kind,
 		  const struct vm_config *c, void *data, void *ctx);
+/* How long it has been running; 0 for NULL. */
+uint64_t disk_job_age_ms(const struct disk_job *j);
 /* done() will not come.  Never waits; *slot may be NULL. */
 void disk_job_cancel(struct disk_job **slot);
 

@@ -26,6 +26,7 @@ QEMU_SH = \
 	tests/qemu/test_guest_clock_tcg.sh \
 	tests/qemu/test_guest_log.sh \
 	tests/qemu/test_guest_pit.sh \
+	tests/qemu/test_image_stalls.sh \
 	tests/qemu/test_interval.sh \
 	tests/qemu/test_idle_vcpus.sh \
 	tests/qemu/test_ioeventfd.sh \

@@ -28,6 +28,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "disk_job.h"
 #include "driver_qemu_priv.h"
 #include "unix_connect.h"
 #include "util.h"
@@ -35,6 +36,7 @@
 #define TPM_LOOK_NS (NS_PER_MS / 2)
 #define DELAY_MS_MIN 250
 #define DELAY_MS_MAX 10000
+#define HUNG_MS 10000
 /* An emulator that lived so long did not fail at once. */
 #define LIVED_NS ((uint64_t)30000000000)
 #define IMAGES_AGAIN_NS ((uint64_t)1000000000)
@@ -49,12 +51,20 @@ void qemu_standby_free(struct driver *d)
 	d->qemu.images.refusal[0] = '\0';
 }
 
+/* The link stays up meanwhile, but a takeover would wait for the same files. */
+static bool survey_hangs(const struct driver *d)
+{
+	return !qemu_runs(d) && disk_job_age_ms(d->qemu.survey) > HUNG_MS;
+}
+
 const char *qemu_unfit(struct driver *d)
 {
 	const char *unknown = qemu_unknown_device(d);
 
 	if (unknown[0] != '\0')
 		return unknown;
+	if (survey_hangs(d))
+		return "the guest's images cannot be read: their file system does not respond";
 	if (d->standby.cpu_lacks[0] != '\0')
 		return d->standby.cpu_lacks;
 	if (qemu_tpm_problem(d->qemu.tpm)[0] != '\0')
@@ -394,7 +404,7 @@ enum driver_load qemu_load_ahead(struct driver *d, const void *device_state, siz
 {
 	struct qemu_tail t;
 
-	if (d->state == QEMU_BARE || d->standby.unfit[0] != '\0')
+	if (d->state == QEMU_BARE || d->standby.unfit[0] != '\0' || survey_hangs(d))
 		return DRIVER_LOAD_OVER;
 	if (d->state != QEMU_STANDBY || d->qemu.dying || d->qemu.survey != NULL)
 		return DRIVER_LOAD_WAITS;
