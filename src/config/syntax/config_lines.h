@@ -4,7 +4,6 @@
 #define REMUS_CONFIG_LINES_H
 
 #include <stdbool.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct config_entry {
