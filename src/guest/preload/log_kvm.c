@@ -10,6 +10,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "log_wire.h"
 
@@ -219,11 +220,12 @@ static void take_slot(struct log_kvm *k, const struct kvm_userspace_memory_regio
 
 /* ---- QEMU's calls ---- */
 
-/* Rings can be had only before the first vCPU. */
+/* Rings can be had only before the first vCPU.  Any pending signal or task work makes KVM_CREATE_VM
+ * fail with EINTR (mm_take_all_locks() in Linux's mm). */
 static int create_vm(struct log_kvm *k, int system_fd, void *type)
 {
 	struct kvm_enable_cap cap = { .cap = KVM_CAP_DIRTY_LOG_RING };
-	int vm = k->kernel(system_fd, KVM_CREATE_VM, type), bytes;
+	int vm = (int)TEMP_FAILURE_RETRY(k->kernel(system_fd, KVM_CREATE_VM, type)), bytes;
 
 	if (vm < 0 || k->vm_fd != 0)
 		return vm;

@@ -37,7 +37,7 @@ static int vcpu;
 static struct {
 	uint8_t *file; /* the vCPU's */
 	struct kvm_dirty_gfn *ring;
-	uint32_t pushed, reset, interruptions;
+	uint32_t pushed, reset, interruptions, creations;
 	uint32_t meanwhile; /* pages that the vCPU writes before the next reset */
 	bool logging, writable[PAGES], real;
 } fake;
@@ -90,8 +90,9 @@ static int kernel(int fd, unsigned long request, void *arg)
 	if (fake.real)
 		return r;
 	switch (request) {
-	case KVM_CREATE_VM:
-		return VM;
+	case KVM_CREATE_VM: /* a signal interrupts the first one */
+		errno = EINTR;
+		return fake.creations++ == 0 ? -1 : VM;
 	case KVM_CREATE_VCPU:
 		return create_vcpu();
 	case KVM_RESET_DIRTY_RINGS:

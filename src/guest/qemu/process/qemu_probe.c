@@ -281,7 +281,7 @@ bool qemu_kvm_usable(void)
 	if (fd < 0)
 		return false;
 	if (ioctl(fd, KVM_GET_API_VERSION, 0) == KVM_API_VERSION)
-		vm = ioctl(fd, KVM_CREATE_VM, 0);
+		vm = (int)TEMP_FAILURE_RETRY(ioctl(fd, KVM_CREATE_VM, 0));
 	if (vm >= 0)
 		close(vm);
 	close(fd);
