@@ -59,7 +59,10 @@ AM_CPPFLAGS = \
 	-iquote $(top_srcdir)/src/metrics \
 	-iquote $(top_srcdir)/src/libvirt \
 	-iquote $(top_srcdir)/src/ctl \
-	-iquote $(top_srcdir)/src/cluster \
+	-iquote $(top_srcdir)/src/cluster/admin \
+	-iquote $(top_srcdir)/src/cluster/agent \
+	-iquote $(top_srcdir)/src/cluster/decide \
+	-iquote $(top_srcdir)/src/cluster/model \
 	-iquote $(top_srcdir)/src/ctl/show \
 	-iquote $(top_srcdir)/src/ctl/node \
 	-iquote $(top_srcdir)/src/ctl/remote \
@@ -76,7 +79,7 @@ AM_CPPFLAGS = \
 	-DREMUS_PKGLIBDIR='"$(pkglibdir)"'
 REMUS_CFLAGS = -std=c11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) \
 	$(LIBQB_CFLAGS) $(GNUTLS_CFLAGS) $(JANSSON_CFLAGS) $(XXHASH_CFLAGS) $(ZSTD_CFLAGS) \
-	$(LIBNL_ROUTE_CFLAGS) $(LIBCURL_CFLAGS)
+	$(LIBNL_ROUTE_CFLAGS) $(LIBCURL_CFLAGS) $(XML_CFLAGS)
 AM_CFLAGS = $(REMUS_CFLAGS) $(PIE_CFLAGS) $(SAN_CFLAGS) $(FUZZ_CFLAGS)
 AM_LDFLAGS = $(HARDEN_LDFLAGS) $(PIE_LDFLAGS)
 

@@ -98,7 +98,6 @@ sbin_PROGRAMS += fence/fence_clientprobe
 fence_fence_clientprobe_SOURCES = fence/agent/fence_clientprobe.c \
 	fence/agent/guard_run.c \
 	fence/agent/guard_run.h
-fence_fence_clientprobe_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
 fence_fence_clientprobe_LDADD = $(FENCE_LIBS) $(CLUSTER_LIBS)
 # ---- end of fence_clientprobe ----
 

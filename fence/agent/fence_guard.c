@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "decide.h"
+#include "text_pool.h"
 
 /* One VM, as each witness sees it. */
 struct views {
@@ -24,11 +24,6 @@ struct stake {
 	const char *vm;
 	unsigned int tickets;
 };
-
-static bool same(const char *a, const char *b)
-{
-	return strcmp(a, b) == 0;
-}
 
 static void gather(struct views *v, const struct guard_panel *p, struct sight *const *sight)
 {
@@ -111,7 +106,7 @@ static bool backup_stays(const struct views *v, const char *survivors)
 	const char *backup = v->newest->ticket.backup;
 
 	return is_standby(live_report(v, backup)) &&
-	       (survivors == NULL || decide_one_of(backup, survivors));
+	       (survivors == NULL || is_one_of(backup, survivors));
 }
 
 static enum guard_reason reason_to_spare(const struct views *v, const char *node,

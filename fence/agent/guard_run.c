@@ -12,7 +12,6 @@
 
 #include "child_run.h"
 #include "cluster_guard.h"
-#include "decide.h"
 #include "guard_veto.h"
 #include "guard_watch.h"
 #include "util.h"
@@ -66,7 +65,7 @@ static const char *members(struct run *r)
 	const char *names = cib_texts(
 		&r->cib, "/cib/status/node_state[@in_ccm='true' or @in_ccm > 0]/@uname", NULL);
 
-	return decide_one_of(r->question.self, names) ? names : NULL;
+	return is_one_of(r->question.self, names) ? names : NULL;
 }
 
 /* The descriptor; or -1, if a later attempt could not learn when the veto began. */
@@ -171,7 +170,7 @@ static bool lets_pass(struct run *r)
 	char text[8192] = "";
 	int status;
 
-	if (!decide_one_of(self, cib_nodes(&r->cib)))
+	if (!is_one_of(self, cib_nodes(&r->cib)))
 		self = ask(r, ARGS("crm_node", "--name"));
 	/* There is no race, and with sbd a timer would declare the node fenced while it waits here
 	 * (check_watchdog_fencing_and_wait()). */

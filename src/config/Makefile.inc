@@ -26,6 +26,7 @@ src_libremus_a_SOURCES += \
 	src/config/vm_config_hotplug.h \
 	src/config/vm_config_keys.c \
 	src/config/vm_config_kinds.c \
+	src/config/vm_config_load.c \
 	src/config/vm_config_names.c \
 	src/config/vm_config_nics.c \
 	src/config/vm_config_nodes.c \

@@ -61,6 +61,8 @@ static int give_lines(struct parse *p, const struct config_lines *lines)
 		p->line = lines->entry[i].line;
 		rc = value == NULL ? -ENOMEM : give(p, lines->entry[i].key, value);
 		free(value);
+		if (p->skims && rc != -ENOMEM)
+			rc = 0;
 	}
 	return rc;
 }
@@ -104,7 +106,7 @@ static int fill_computed(struct parse *p)
 	return c->gate == NULL ? -ENOMEM : fill_for_witnesses(p);
 }
 
-static int load(struct parse *p, const struct config_lines *lines)
+int config_fill(struct parse *p, const struct config_lines *lines)
 {
 	int rc = lines != NULL ? give_lines(p, lines)
 			       : config_file_read(p->path, &p->line, give, p, p->err, p->err_bytes);
@@ -113,46 +115,33 @@ static int load(struct parse *p, const struct config_lines *lines)
 		rc = config_fallbacks(p);
 	if (rc == 0)
 		rc = fill_computed(p);
-	if (rc == 0)
-		rc = config_check(p);
-	if (rc == -ENOMEM)
-		set_err(p->err, p->err_bytes, rc, "%s: out of memory", p->path);
 	return rc;
 }
 
-/* Without `lines`, the file is read. */
-int vm_config_load_lines(struct vm_config **out, const char *path, const struct config_lines *lines,
-			 bool text_only, char *err, size_t err_bytes)
+struct vm_config *vm_config_skim(const struct config_lines *lines)
 {
-	struct parse p = { .path = path, .text_only = text_only, .err = err,
-			   .err_bytes = err_bytes };
-	int rc;
+	char ignored[1];
+	struct parse p = { .path = "", .text_only = true, .skims = true, .err = ignored,
+			   .err_bytes = sizeof(ignored), .c = calloc(1, sizeof(*p.c)) };
 
-	*out = NULL;
-	p.c = calloc(1, sizeof(*p.c));
-	if (p.c != NULL)
-		p.c->path = strdup(path);
-	if (p.c == NULL || p.c->path == NULL)
-		rc = set_err(err, err_bytes, -ENOMEM, "%s: out of memory",
-			     path);
-	else
-		rc = load(&p, lines);
-	if (rc < 0)
-		vm_config_free(p.c);
-	else
-		*out = p.c;
-	return rc;
+	if (p.c != NULL && give_lines(&p, lines) == 0 && config_fallbacks(&p) == 0 &&
+	    fill_for_witnesses(&p) == 0) {
+		for (int i = 0; i < 2; i++)
+			memcpy(p.c->node[i].name, p.pair[i], sizeof(p.pair[i]));
+		return p.c;
+	}
+	vm_config_free(p.c);
+	return NULL;
 }
 
-int vm_config_load(struct vm_config **out, const char *path, char *err,
-		   size_t err_bytes)
+bool vm_config_show(const struct vm_config *c, const char *key, char *value, size_t bytes)
 {
-	return vm_config_load_lines(out, path, NULL, false, err, err_bytes);
-}
+	const struct key *k;
 
-int vm_config_load_text(struct vm_config **out, const char *path, char *err, size_t err_bytes)
-{
-	return vm_config_load_lines(out, path, NULL, true, err, err_bytes);
+	for (size_t i = 0; (k = config_key(i)) != NULL; i++)
+		if ((c->given >> i & 1) != 0 && strcmp(k->name, key) == 0)
+			return k->kind->show(c, k, 0, value, bytes);
+	return false;
 }
 
 void vm_config_free(struct vm_config *c)

@@ -244,6 +244,12 @@ int vm_config_load_text(struct vm_config **out, const char *path, char *err, siz
 /* Either of these, from lines in memory; `path` is for the messages. */
 int vm_config_load_lines(struct vm_config **out, const char *path, const struct config_lines *lines,
 			 bool text_only, char *err, size_t err_bytes);
+/* What can be understood of lines that may be incomplete, wrong, or of another version; for the
+ * resource agent.  Nothing is checked, and node[] has only the names of `pair`.  NULL: out of
+ * memory. */
+struct vm_config *vm_config_skim(const struct config_lines *lines);
+/* The value of a key as vm_config_print() writes it.  False: the lines do not have it. */
+bool vm_config_show(const struct vm_config *c, const char *key, char *value, size_t bytes);
 void vm_config_free(struct vm_config *c);
 bool vm_config_is_key(const char *name);
 

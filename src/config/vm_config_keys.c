@@ -196,7 +196,12 @@ int config_give(struct parse *p, char *name, char *value)
 	p->count[i]++;
 	p->at[i] = p->line;
 	p->c->given |= UINT64_C(1) << i;
-	return k->kind->set(p, k, value);
+	rc = k->kind->set(p, k, value);
+	if (rc < 0 && p->skims && k->times <= 1) { /* it gets its default */
+		p->count[i] = 0;
+		p->c->given &= ~(UINT64_C(1) << i);
+	}
+	return rc;
 }
 
 int config_fallbacks(struct parse *p)
@@ -209,7 +214,7 @@ int config_fallbacks(struct parse *p)
 
 		if (p->count[i] > 0)
 			continue;
-		if (k->required)
+		if (k->required && !p->skims)
 			return config_bad(p, p->line, "key '%s' is missing",
 					  k->name);
 		if (k->fallback == NULL)

@@ -36,6 +36,7 @@ struct parse {
 	char disk_node[VM_DISKS_MAX + 1][VM_NODES_MAX][VM_NAME_MAX + 1]; /* the last: new_disk */
 	bool disk_ide[VM_DISKS_MAX]; /* the line says so */
 	bool text_only; /* the files that it names are not opened */
+	bool skims; /* vm_config_skim() */
 	size_t n_args;
 	char *err;
 	size_t err_bytes;
@@ -89,6 +90,8 @@ int config_meant(struct parse *p, const struct key *k, char **value);
 /* All of these: 0 or -errno, with the line written but for -ENOMEM. */
 int config_give(struct parse *p, char *name, char *value);
 int config_fallbacks(struct parse *p);
+/* All lines, or without them the file, and then the defaults. */
+int config_fill(struct parse *p, const struct config_lines *lines);
 int config_check(struct parse *p);
 /* Parts of config_check(). */
 int config_check_nodes(struct parse *p); /* and chooses two of them */

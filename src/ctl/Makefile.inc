@@ -68,7 +68,7 @@ src_remusctl_SOURCES = \
 	src/ctl/show/remusctl_table.c \
 	src/ctl/show/remusctl_text.c \
 	src/ctl/show/remusctl_top.c
-src_remusctl_LDADD = $(DECIDE_LIBS)
+src_remusctl_LDADD = $(CLUSTER_LIBS)
 
 # One configuration on all nodes.
 src_remusctl_SOURCES += \
@@ -115,17 +115,12 @@ src/ctl/remus-node.service: $(top_srcdir)/src/ctl/remus-node.service.in Makefile
 	$(AM_V_GEN)$(SED) -e 's|[@]sbindir@|$(sbindir)|g' -e 's|[@]confdir@|$(confdir)|g' \
 		'$(top_srcdir)/src/ctl/remus-node.service.in' > $@.new && mv -f $@.new $@
 
-src_remusctl_SOURCES += src/ctl/remusctl_cluster.c
-
-# The parts that read the CIB, and so need libxml2's headers.
-noinst_LIBRARIES += src/ctl/libcib.a
-src_ctl_libcib_a_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
-src_ctl_libcib_a_SOURCES = \
+src_remusctl_SOURCES += \
 	src/ctl/change/witness_cluster.c \
 	src/ctl/change/witness_cluster.h \
 	src/ctl/doctor/doctor_cluster.c \
+	src/ctl/remusctl_cluster.c \
 	src/ctl/show/status_cluster.c
-src_remusctl_LDADD += src/ctl/libcib.a $(CLUSTER_LIBS)
 
 src_remusctl_SOURCES += \
 	src/ctl/qualify/qualify.h \

@@ -116,15 +116,15 @@ static void print_notes(const json_t *vms)
 
 enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_bytes)
 {
-	char *xml = cluster_status(err, err_bytes);
 	json_t *vms = NULL, *top;
+	struct cluster c;
 
-	if (xml == NULL)
-		return CTL_CANNOT_ASK;
-	vms = cluster_view(xml, strlen(xml), (int64_t)time(NULL), err, err_bytes);
-	free(xml);
+	cluster_open(&c);
+	if (cluster_check_answers(&c, err, err_bytes) == 0)
+		vms = cluster_view(&c, (int64_t)time(NULL));
+	cluster_close(&c);
 	if (vms == NULL)
-		return CTL_REFUSED;
+		return CTL_CANNOT_ASK;
 	json_clean(vms);
 	if (!ctl->json) {
 		print(vms);

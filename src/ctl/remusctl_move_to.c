@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "cluster_remove.h"
 #include "cluster_tool.h"
 #include "config_value.h"
 #include "guardian.h"
@@ -21,11 +20,10 @@
 #define PATIENCE_MS 120000 /* without any progress */
 #define POLL_MS 300
 #define ID "remus-move-%s"
-#define PROMOTED_ON \
-	"//clone[@id='%s']//resource[@role='Promoted' or @role='Master'][not(@pending)]/node[@name='%s']"
 
 struct move {
 	struct ctl ctl;
+	struct cluster cluster;
 	const char *to, *clone;
 	char from[VM_NAME_MAX + 1];
 	bool to_backup, promotes;
@@ -98,13 +96,14 @@ static void clean_up(void *ctx)
 
 /* ---- before the backup is given up ---- */
 
-static enum ctl_exit check_failures(struct move *m, const char *xml)
+static bool target_is(struct move *m, enum node_fact fact)
 {
-	if (!cluster_shows(xml,
-			   "//node_history/node[@name='%s']/resource_history"
-			   "[@id=//clone[@id='%s']//resource/@id]"
-			   "[@fail-count>=@migration-threshold or @fail-count='INFINITY']",
-			   m->to, m->clone))
+	return cluster_nodes(&m->cluster, fact) & cluster_named(&m->cluster, m->to);
+}
+
+static enum ctl_exit check_failures(struct move *m)
+{
+	if (!target_is(m, NODES_FAILED_TOO_OFTEN))
 		return CTL_DONE;
 	return REFUSE(m, "it has failed on %s: see 'pcs status', then 'pcs resource cleanup'",
 		      m->to);
@@ -112,29 +111,18 @@ static enum ctl_exit check_failures(struct move *m, const char *xml)
 
 static enum ctl_exit check_cluster(struct move *m)
 {
-	char *xml = cluster_status(m->err, m->err_bytes);
-	enum ctl_exit x = CTL_DONE;
-
-	if (xml == NULL || cluster_check_node(xml, m->to, m->err, m->err_bytes) < 0)
-		x = CTL_REFUSED;
-	else if (cluster_shows(xml, "//ban[@resource='%s'][starts-with(@id, 'remus-move-')]",
-			       m->clone))
-		x = REFUSE(
+	if (cluster_check_node(&m->cluster, m->to, m->err, m->err_bytes) < 0)
+		return CTL_REFUSED;
+	if (cluster_is(&m->cluster, VM_IS_BEING_MOVED))
+		return REFUSE(
 			m,
 			"another move is under way: wait for it, or see 'pcs constraint --full'");
-	else if (
-		cluster_shows(
-			xml,
-			"//ban[@resource='%s'][@node='%s'][@weight<=-1000000 or @weight='-INFINITY']",
-			m->clone, m->to))
-		x = REFUSE(m, "a constraint keeps it from %s: see 'pcs constraint --full'", m->to);
-	else if (cluster_shows(xml, "//clone[@id='%s']/descendant-or-self::*[@managed='false']",
-			       m->clone))
-		x = REFUSE(m, "Pacemaker does not manage it now: see 'pcs status'");
-	else
-		x = check_failures(m, xml);
-	free(xml);
-	return x;
+	if (target_is(m, NODES_BANNED))
+		return REFUSE(m, "a constraint keeps it from %s: see 'pcs constraint --full'",
+			      m->to);
+	if (cluster_is(&m->cluster, VM_IS_SHOWN_UNMANAGED))
+		return REFUSE(m, "Pacemaker does not manage it now: see 'pcs status'");
+	return check_failures(m);
 }
 
 static enum ctl_exit check_target(struct move *m)
@@ -172,26 +160,10 @@ static enum ctl_exit ask(struct move *m, json_t **status)
 
 static bool step_is_done(struct move *m, const json_t *s)
 {
-	char *xml;
-	bool done;
-
 	if (strcmp(show_str(s, "node"), m->to) != 0)
 		return !m->promotes && status_view(s).state == SEEN_PROTECTED &&
 		       strcmp(show_str(s, "peer"), m->to) == 0;
-	xml = cluster_status(m->err, m->err_bytes);
-	done = cluster_shows(xml, PROMOTED_ON, m->clone, m->to);
-	free(xml);
-	return done;
-}
-
-/* The constraint keeps every other backup away. */
-static bool target_has_failed(struct move *m)
-{
-	char ignored[8], *xml = cluster_status(ignored, sizeof(ignored));
-	enum ctl_exit x = check_failures(m, xml);
-
-	free(xml);
-	return x != CTL_DONE;
+	return target_is(m, NODES_PROMOTED);
 }
 
 /* No node reports the guest in the middle of a switchover. */
@@ -207,9 +179,11 @@ static enum ctl_exit await_step(struct move *m)
 
 	m->renew_at = 0;
 	do {
+		cluster_forget(&m->cluster);
 		rc = renew_constraints(m);
 		done = rc == 0 && ask(m, &s) == CTL_DONE && step_is_done(m, s);
-		if (!done && !status_view(s).link_up && target_has_failed(m))
+		/* The constraint keeps every other backup away. */
+		if (!done && !status_view(s).link_up && check_failures(m) != CTL_DONE)
 			rc = -EIO;
 		progress_show(&line, s);
 		left = show_num(s, "sync_done_pages") + show_num(s, "disks_differ_bytes");
@@ -282,7 +256,7 @@ static enum ctl_exit move_from(struct move *m, const json_t *status)
 enum ctl_exit ctl_move_to(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	struct move m = { .ctl = *ctl, .to = ctl->to, .err = err, .err_bytes = err_bytes };
-	json_t *traces, *status = NULL;
+	json_t *status = NULL;
 	enum ctl_exit x = CTL_REFUSED;
 
 	if (!vm_name_ok(m.to))
@@ -292,16 +266,15 @@ enum ctl_exit ctl_move_to(const struct ctl *ctl, char *err, size_t err_bytes)
 	m.ctl.wait = true;
 	if (!ctl->timeout_given)
 		m.ctl.timeout_ms = PATIENCE_MS;
-	traces = cluster_traces(ctl->vm, err, err_bytes);
-	m.clone = show_str(traces, "clone");
-	if (traces != NULL)
+	if (cluster_open_vm(&m.cluster, ctl->vm, err, err_bytes) == 0)
 		x = remote_open(&m.ctl.remote, ctl, err, err_bytes);
+	m.clone = cib_clone_of(&m.cluster.cib, m.cluster.resource);
 	if (x == CTL_DONE)
 		x = ask(&m, &status);
 	if (x == CTL_DONE)
 		x = move_from(&m, status);
 	remote_close(m.ctl.remote);
 	json_decref(status);
-	json_decref(traces);
+	cluster_close(&m.cluster);
 	return x;
 }

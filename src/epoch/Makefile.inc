@@ -25,7 +25,8 @@ src_libremus_a_SOURCES += \
 	src/epoch/status.h \
 	src/epoch/status_view.c \
 	src/epoch/status_view.h \
-	src/epoch/unfit_line.h \
+	src/epoch/unfit_kind.c \
+	src/epoch/unfit_kind.h \
 	src/epoch/verify_json.c \
 	src/epoch/verify_json.h \
 	src/epoch/backup/commit.c \

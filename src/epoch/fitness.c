@@ -9,7 +9,6 @@
 
 #include "env.h"
 #include "handshake.h"
-#include "unfit_line.h"
 #include "util.h"
 
 #define PRIMARY (1u << ROLE_PRIMARY)
@@ -75,6 +74,14 @@ void fitness_set(struct env *env, enum fitness_check check, const char *why)
 	fitness_set_aged(env, check, why, 0);
 }
 
+void fitness_set_as(struct env *env, enum fitness_check check, enum unfit_kind kind,
+		    const char *why)
+{
+	fitness_set(env, check, why);
+	if (why[0] != '\0')
+		env->fitness.kind[check] = kind;
+}
+
 void fitness_set_aged(struct env *env, enum fitness_check check, const char *why, uint64_t age_ms)
 {
 	const struct row *row = &rows[check];
@@ -87,6 +94,7 @@ void fitness_set_aged(struct env *env, enum fitness_check check, const char *why
 		why = overdue;
 	}
 	env->fitness.checked_ms[check] = now - min_u64(age_ms, now);
+	env->fitness.kind[check] = why[0] != '\0' ? UNFIT_FOR_TAKEOVER : UNFIT_NOT;
 	update(env, env->fitness.line[check], env_self(env)->name, why);
 }
 
@@ -121,13 +129,17 @@ json_t *fitness_to_json(const struct env *env, enum vm_role role)
 static bool primary_is_at_fault(const struct env *env, enum vm_role role,
 				const struct fitness_link *l)
 {
-	const char *line = role == ROLE_PRIMARY ? env->fitness.line[FITNESS_DISKS] : l->received;
-	const char *why = strchr(line, ' ');
-
-	return why != NULL && strncmp(why, " disks: ", strlen(" disks: ")) == 0;
+	return (role == ROLE_PRIMARY ? env->fitness.kind[FITNESS_DISKS] : l->received_kind) ==
+	       UNFIT_DISKS_CHANGED;
 }
 
-static const char *own_line(const struct env *env, enum vm_role role, const struct fitness_link *l)
+struct failed_check {
+	enum unfit_kind kind;
+	const char *line, *node;
+};
+
+static struct failed_check own_failure(const struct env *env, enum vm_role role,
+				       const struct fitness_link *l)
 {
 	for (int i = 0; i < FITNESS_CHECKS; i++) {
 		if ((rows[i].roles & 1u << role) == 0)
@@ -135,21 +147,24 @@ static const char *own_line(const struct env *env, enum vm_role role, const stru
 		if (i == FITNESS_VERIFY && primary_is_at_fault(env, role, l))
 			continue;
 		if (env->fitness.line[i][0] != '\0')
-			return env->fitness.line[i];
+			return (struct failed_check){ env->fitness.kind[i], env->fitness.line[i],
+						      env_self(env)->name };
 	}
-	return "";
+	return (struct failed_check){ UNFIT_NOT, "", "" };
 }
 
 void fitness_link_reset(struct fitness_link *l, uint32_t capabilities)
 {
-	*l = (struct fitness_link){ .agreed = (capabilities & HANDSHAKE_CAP_FITNESS) != 0 };
+	*l = (struct fitness_link){ .agreed = (capabilities & HANDSHAKE_CAP_FITNESS) != 0,
+				    .has_kinds = (capabilities & HANDSHAKE_CAP_KINDS) != 0 };
 }
 
 void fitness_send(const struct env *env, enum vm_role role, struct fitness_link *l, struct conn *c)
 {
-	const char *why = own_line(env, role, l);
+	struct failed_check own = own_failure(env, role, l);
+	struct wire_fitness m = { .kind = l->has_kinds ? (uint8_t)own.kind : 0 };
+	const char *why = own.line;
 	uint8_t frame[WIRE_SMALL_MAX];
-	struct wire_fitness m;
 
 	if (why[0] != '\0')
 		why += strlen(env_self(env)->name) + strlen(": ");
@@ -168,29 +183,39 @@ int fitness_receive(const struct env *env, struct fitness_link *l, const uint8_t
 	if (!l->agreed || wire_get_fitness(payload, len, &m) < 0)
 		return -EBADMSG;
 	update(env, l->received, env_peer(env)->name, m.text);
+	if (m.kind == 0)
+		l->received_kind = unfit_kind_of_old_reason(m.text);
+	else
+		l->received_kind = m.kind < UNFIT_KINDS ? m.kind : UNFIT_FOR_TAKEOVER;
 	return 0;
+}
+
+static struct failed_check reported_failure(const struct env *env, enum vm_role role,
+					    const struct fitness_link *l)
+{
+	struct failed_check own = own_failure(env, role, l);
+
+	if (unfit_for_switchover(own.kind) || l->received_kind == UNFIT_NOT)
+		return own;
+	return (struct failed_check){ l->received_kind, l->received, env_peer(env)->name };
 }
 
 const char *fitness_unfit(const struct env *env, enum vm_role role, const struct fitness_link *l)
 {
-	const char *own = own_line(env, role, l);
-
-	return unfit_for_switchover(own) || l->received[0] == '\0' ? own : l->received;
+	return reported_failure(env, role, l).line;
 }
 
 bool fitness_refuses_guest(const struct env *env, const struct fitness_link *l)
 {
-	return unfit_for_switchover(own_line(env, ROLE_BACKUP, l));
+	return unfit_for_switchover(own_failure(env, ROLE_BACKUP, l).kind);
 }
 
 const char *fitness_obstacle(const struct env *env, const struct fitness_link *l)
 {
-	const char *theirs = unfit_for_switchover(l->received) ? l->received : "";
+	const char *theirs = unfit_for_switchover(l->received_kind) ? l->received : "";
 
-	/* The backup may not know of that yet, or be of 0.2.0.  The texts are vm_verify.c's. */
-	if (primary_is_at_fault(env, ROLE_PRIMARY, l) &&
-	    (strstr(theirs, ": the disks differ") != NULL ||
-	     strstr(theirs, ": verification found") != NULL))
+	/* The backup may not know of that yet, or be of 0.2.0. */
+	if (primary_is_at_fault(env, ROLE_PRIMARY, l) && l->received_kind == UNFIT_DISKS_DIFFER)
 		theirs = "";
 	for (enum fitness_check check = 0; theirs[0] == '\0' && check < FITNESS_CHECKS; check++) {
 		if (!rows[check].spoils_replica)
@@ -206,7 +231,11 @@ const char *fitness_obstacle(const struct env *env, const struct fitness_link *l
 void fitness_view(const struct env *env, enum vm_role role, const struct fitness_link *l,
 		  struct vm_status *st)
 {
-	st->unfit = fitness_unfit(env, role, l);
+	struct failed_check failed = reported_failure(env, role, l);
+
+	st->unfit = failed.line;
+	st->unfit_node = failed.node;
+	st->unfit_kind = failed.kind;
 	if ((st->unfit[0] != '\0' || l->untried) && st->state == STATE_PROTECTED)
 		st->state = STATE_SYNCING;
 	if (st->reason == NULL || st->reason[0] == '\0')

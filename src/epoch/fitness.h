@@ -41,7 +41,7 @@ enum fitness_check {
 	FITNESS_SHARED,
 	FITNESS_KEY,
 	FITNESS_AUDIT,
-	FITNESS_WITNESSES, /* last, for it may leave a switchover possible: unfit_line.h */
+	FITNESS_WITNESSES, /* last, for it may leave a switchover possible */
 	FITNESS_CHECKS
 };
 
@@ -51,16 +51,19 @@ enum fitness_check {
 /* Of this node; in struct env.  All zero: fit. */
 struct fitness {
 	char line[FITNESS_CHECKS][FITNESS_LINE_BYTES];
+	enum unfit_kind kind[FITNESS_CHECKS];
 	uint64_t checked_ms[FITNESS_CHECKS]; /* by now_boot_ms(); 0: never */
 };
 
 /* Of one connection.  All zero: there is none. */
 struct fitness_link {
 	bool agreed;	 /* both HELLOs have HANDSHAKE_CAP_FITNESS */
+	bool has_kinds;	 /* and HANDSHAKE_CAP_KINDS */
 	bool overridden; /* the switchover under way is forced */
 	bool untried;	 /* the backup's first trial has not passed yet */
 	char sent[WIRE_TEXT_MAX + 1];
 	char received[FITNESS_LINE_BYTES];
+	enum unfit_kind received_kind;
 };
 
 /* The verdict of a check on this node: one line with the cause and the next step, cut at
@@ -68,6 +71,9 @@ struct fitness_link {
  * check sets another.  Changes are logged.  The other node learns of it with the next
  * acknowledgement, or within a second. */
 void fitness_set(struct env *env, enum fitness_check check, const char *why);
+/* The same, where a failure is not simply UNFIT_FOR_TAKEOVER. */
+void fitness_set_as(struct env *env, enum fitness_check check, enum unfit_kind kind,
+		    const char *why);
 /* The same once a second, for a check that runs beside the loop: its last verdict is `age_ms` old.
  * Past the row's greatest age it is overdue, and fails. */
 void fitness_set_aged(struct env *env, enum fitness_check check, const char *why, uint64_t age_ms);

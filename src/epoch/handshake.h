@@ -50,6 +50,8 @@
 #define HANDSHAKE_CAP_SHORT 0x1000000u
 /* The primary is not "protected" between WIRE_TRIAL 0 and 1. */
 #define HANDSHAKE_CAP_TRIAL 0x2000000u
+/* WIRE_FITNESS has a kind after its text. */
+#define HANDSHAKE_CAP_KINDS 0x4000000u
 /* The sender's arbiter is the operator, or the witnesses, and not both (arbiter.h). */
 #define HANDSHAKE_BY_OPERATOR 0x100000u
 #define HANDSHAKE_BY_WITNESSES 0x200000u

@@ -132,6 +132,8 @@ static void put_base(json_t *o, const struct vm_status *s)
 	put(o, "state", text(vm_state_to_str(s->state)));
 	put(o, "reason", text(s->reason));
 	put(o, "unfit", text(s->unfit));
+	put(o, "unfit_node", text(s->unfit_node));
+	put(o, "unfit_kind", text(unfit_kind_to_str(s->unfit_kind)));
 	put(o, "output_held_ms", number(s->output_held_ms));
 	put(o, "output_held", text(s->output_held));
 	put(o, "unprotected_ms", number(s->unprotected_ms));

@@ -13,6 +13,7 @@
 #include "compression.h"
 #include "driver.h"
 #include "gate.h"
+#include "unfit_kind.h"
 #include "verify_status.h"
 
 enum vm_role { ROLE_BACKUP = 0, ROLE_PRIMARY };
@@ -91,6 +92,8 @@ struct vm_status {
 	enum vm_state state;
 	const char *reason;	 /* "" or one line */
 	const char *unfit;	 /* fitness.h: why "protected" is withheld; "" or NULL */
+	const char *unfit_node;	 /* whose check that is */
+	enum unfit_kind unfit_kind;
 	/* Output is held although the guest runs: for so long (0: it is not),
 	 * and why, and what ends it; "" */
 	uint64_t output_held_ms;

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "cluster_remove.h"
 #include "disk_file.h"
 #include "export.h"
 #include "export_choice.h"
@@ -67,13 +66,14 @@ static int check_unused(const struct vm_config *c, unsigned int node, char *err,
 static enum ctl_exit check_nodes(struct node_group *g, const struct vm_config *c, char *err,
 				 size_t err_bytes)
 {
-	json_t *traces = cluster_traces(c->name, err, err_bytes);
+	struct cluster cluster;
 	struct export_node node[NODE_GROUP_MAX];
 	enum ctl_exit x = CTL_DONE;
 
-	if (traces == NULL || ctl_check_stopped(g, traces, err, err_bytes) < 0)
+	if (cluster_open_vm(&cluster, c->name, err, err_bytes) < 0 ||
+	    ctl_check_stopped(g, &cluster, err, err_bytes) < 0)
 		x = CTL_REFUSED;
-	json_decref(traces);
+	cluster_close(&cluster);
 	for (unsigned int i = 0; x == CTL_DONE && i < g->members; i++)
 		x = ask_node(g, &g->member[i], &node[i], err, err_bytes);
 	if (x == CTL_DONE &&

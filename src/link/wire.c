@@ -50,7 +50,7 @@ static const struct {
 	[WIRE_RESYNC_ACK] = { "RESYNC_ACK", 48, WIRE_RESYNC_ACK_MAX - WIRE_HEADER_BYTES },
 	[WIRE_AUDIT] = { "AUDIT", 20, WIRE_AUDIT_MAX - WIRE_HEADER_BYTES },
 	[WIRE_AUDIT_ACK] = { "AUDIT_ACK", 48, 48 },
-	[WIRE_FITNESS] = { "FITNESS", 2, 2 + WIRE_TEXT_MAX },
+	[WIRE_FITNESS] = { "FITNESS", 2, 3 + WIRE_TEXT_MAX },
 	[WIRE_BUILD] = { "BUILD", 2, 1 + WIRE_NAME_MAX },
 	[WIRE_MODELS] = { "MODELS", 1, WIRE_MODELS_MAX },
 	[WIRE_CONFIG] = { "CONFIG", 1, WIRE_CONFIG_MAX },
@@ -372,7 +372,7 @@ size_t wire_put_fitness(uint8_t *buf, const struct wire_fitness *m)
 
 	for (size_t i = 0; i < len; i++)
 		p = put_u8(p, is_text_byte((uint8_t)m->text[i]) ? (uint8_t)m->text[i] : '?');
-	return finish(buf, WIRE_FITNESS, p);
+	return finish(buf, WIRE_FITNESS, m->kind != 0 ? put_u8(p, m->kind) : p);
 }
 
 size_t wire_put_build(uint8_t *buf, const struct wire_build *m)
@@ -668,9 +668,12 @@ int wire_get_progress(const uint8_t *buf, size_t len, struct wire_progress *out)
 int wire_get_fitness(const uint8_t *buf, size_t len, struct wire_fitness *out)
 {
 	struct cursor c = { buf, len, false };
+	bool has_kind;
 
 	get_string(&c, get_u16(&c), 0, WIRE_TEXT_MAX, is_text_byte, out->text);
-	return done(&c, true);
+	has_kind = c.left > 0;
+	out->kind = has_kind ? (uint8_t)get_u8(&c) : 0;
+	return done(&c, !has_kind || (out->kind != 0 && out->text[0] != '\0'));
 }
 
 int wire_get_build(const uint8_t *buf, size_t len, struct wire_build *out)

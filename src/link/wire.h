@@ -199,6 +199,7 @@ struct wire_progress {
 
 struct wire_fitness {
 	char text[WIRE_TEXT_MAX + 1]; /* printable ASCII; "": the sender is fit */
+	uint8_t kind;		      /* enum unfit_kind; 0 is not sent */
 };
 
 struct wire_build {

@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include "standby_away.h"
-#include "unfit_line.h"
 #include "util.h"
 #include "env_calls.h"
 #include "vm_config_diff.h"
@@ -470,7 +469,7 @@ static bool may_move(const struct vm *vm, struct ipc_request *req, bool by_agent
 		primary_view(vm->primary, &st);
 	else
 		standby_status(vm->standby, &st);
-	if (st.link_up && unfit_for_switchover(st.unfit))
+	if (st.link_up && unfit_for_switchover(st.unfit_kind))
 		ipc_reply_error(req, "not protected, so not moved: %s", st.unfit);
 	else if (vm_is_primary(vm) && primary_confirmed_ms(vm->primary) == 0)
 		ipc_reply_error(req,

@@ -84,6 +84,9 @@ grace_is_over() {
 		sed -i 's/^\(bare_since\)=[1-9].*/\1=-99/' /run/remus/$VM.agent
 }
 
+# record HOST KEY=VALUE...: in the agent's state record, where the last line of a key counts.
+record() { printf '%s\n' "${@:2}" | host_exec "$1" flock /run/remus/records sh -c "cat >>/run/remus/$VM.agent"; }
+
 # expect CODE HOST ACTION [NAME=VALUE...]
 expect() {
 	local want=$1 rc=0

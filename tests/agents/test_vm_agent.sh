@@ -593,7 +593,7 @@ called "beta cibadmin --delete --xpath //node_state[@uname='alpha']//lrm_rsc_op[
 echo "<failure op_key=\"${VM}_monitor_10000\" node=\"beta\"/>" >>"$STUBS/failures"
 wait_call "$uncount#monitor_10000 -N beta -D"
 ! grep -- --cleanup "$STUBS/calls" || wrong "it erases the history of an instance that runs"
-forgiven() { ! host_exec beta sh -c "ls /run/remus/$VM.passing*" >/dev/null 2>&1; }
+forgiven() { ! host_exec beta grep -q ^passing= /run/remus/$VM.agent; }
 wait_until 20 forgiven || wrong "it forgives again and again"
 link_is_down() { [ "$(status beta link_up)" = false ]; }
 # A cut soon after the last one is another one, and who saw that in a long pause.

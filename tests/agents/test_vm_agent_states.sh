@@ -101,8 +101,7 @@ mv "$STUBS/attr/remus-$VM-state@beta" "$LAB_DIR/aside"
 canned primary protected true 'protected(alpha,beta)' $PROMOTED 2000 \
 	"primary protected"
 : >"$STUBS/calls"
-printf '<failure op_key="%s" node="%s"/>\n' "${VM}_monitor_9000" beta "${VM}_monitor_x_start_0" alpha \
-	"${VM}_start_0" alpha "${VM}_monitor_7000" alpha >"$STUBS/failures"
+printf '<failure op_key="%s" node="%s"/>\n' "${VM}_monitor_9000" beta "${VM}_monitor_7000" alpha >"$STUBS/failures"
 uncount="alpha attrd_updater -n fail-count-$VM#monitor_7000 -N alpha -D"
 echo '<nodes><node state="promoted">alpha</node></nodes>' >"$STUBS/located"
 canned backup syncing true 'alone(beta)' $OK $never "backup syncing"
@@ -253,13 +252,13 @@ expect $ERROR alpha demote "$stand_in" "${for_beta[@]}"
 said "beta cannot be reached"
 # A guest that stayed, and a promotion of a peer that has lost its replica.
 echo "backup empty" >"$STUBS/attr/remus-$VM-state@beta"
-host_exec alpha sh -c "cut -d . -f 1 /proc/uptime >/run/remus/$VM.not-demoted"
+record alpha promotion=not-demoted "promotion_at=$(cut -d . -f 1 /proc/uptime)"
 pid=$(pid_of alpha)
 : >"$LAB_DIR/canned/calls"
 expect $OK alpha notify "$stand_in" "${to_beta[@]}"
 asked || wrong "it does not try to hand over"
 host_exec alpha test -e "/proc/$pid/exe" || wrong "it has ended the last copy"
-host_exec alpha rm "/run/remus/$VM.not-demoted"
+record alpha promotion= promotion_at=
 rm "$LAB_DIR/canned/refuse" "$STUBS/primitive"
 mv "$LAB_DIR/aside" "$STUBS/attr/remus-$VM-state@beta"
 

@@ -57,7 +57,7 @@ stays_with() { # WHY SED-SCRIPT [HINDRANCE]
 	stays "$1"
 }
 
-kept_long_ago() { host_exec beta sh -c "echo -999 resumed >/run/remus/$VM.not-demoted"; }
+kept_long_ago() { record beta promotion=resumed promotion_at=-999; }
 
 for VM in vm2 vm1; do
 	define

@@ -16,7 +16,7 @@ tests_fence_test_fence_core_SOURCES = tests/fence/test_fence_core.c tests/fence/
 tests_fence_test_fence_core_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)
 
 tests_fence_test_fence_guard_SOURCES = tests/fence/test_fence_guard.c tests/fence/sights.h
-tests_fence_test_fence_guard_LDADD = fence/libfence.a $(DECIDE_LIBS) $(CMOCKA_LIBS)
+tests_fence_test_fence_guard_LDADD = fence/libfence.a $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
 tests_fence_test_fence_options_SOURCES = tests/fence/test_fence_options.c
 tests_fence_test_fence_options_LDADD = $(FENCE_LIBS) $(CMOCKA_LIBS)

@@ -128,7 +128,7 @@ tests_sim_admin_sim_SOURCES = \
 tests_sim_admin_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_gettime \
 	-Wl,--wrap=disks_may_overwrite -Wl,--wrap=guard_accept -Wl,--wrap=guard_adopt \
 	-Wl,--wrap=guard_advance -Wl,--wrap=held_valve
-tests_sim_admin_sim_LDADD = $(DECIDE_LIBS)
+tests_sim_admin_sim_LDADD = $(CLUSTER_LIBS)
 
 # Any node of a cluster: which of them may have the machine.
 check_PROGRAMS += tests/sim/nodes_sim
@@ -136,7 +136,7 @@ tests_sim_nodes_sim_SOURCES = \
 	tests/sim/nodes_sim.c \
 	tests/sim/schedules.c \
 	tests/sim/schedules.h
-tests_sim_nodes_sim_LDADD = $(DECIDE_LIBS)
+tests_sim_nodes_sim_LDADD = $(CLUSTER_LIBS)
 
 # The resource agent under Pacemaker's scheduler.
 if HAVE_LIBMICROHTTPD
@@ -167,7 +167,6 @@ tests_sim_agent_sim_SOURCES = \
 	tests/sim/agent/witnesses.c \
 	tests/sim/schedules.c \
 	tests/sim/schedules.h
-tests_sim_agent_sim_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
 tests_sim_agent_sim_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=clock_gettime,--wrap=clock_jump_watch,--wrap=durable_file_keep_room \
 	-Wl,--wrap=getrandom,--wrap=loop_timer_cancel,--wrap=loop_timer_set,--wrap=now_boot_ns \

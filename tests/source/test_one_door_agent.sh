@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# S10: the agent destroys a copy only in discard_step.c; test_agent_steps.c shows that this needs a
+# S10: the agent destroys a copy only in destruction.c; test_agent_steps.c shows that this needs a
 # permit.  The agent reaches the node through its ops alone, so the dangerous ones are searched for.
 set -eu
 cd "${top_srcdir:-$(dirname "$0")/../..}"
 # shellcheck source=tests/lib/assert.sh
 . tests/lib/assert.sh
-mapfile -t files < <(find src/cluster/{agent,facts,actions} -name '*.c' ! -name 'agent_host*' | sort)
+mapfile -t files < <(find src/cluster/{agent,decide,model} -name '*.c' ! -name 'agent_host*' | sort)
 
 only_in() { # REGEX FILE...
 	local found
@@ -14,33 +14,46 @@ only_in() { # REGEX FILE...
 	[ "$found" = "${*:2}" ] || complain "'$1' is in: $found"
 }
 
-only_in 'ops->kill' discard_step.c
-only_in 'ops->remove' discard_step.c state_files.c # which takes only an enum agent_file
-only_in 'ops->rename' state_files.c
+only_in 'ops->kill' destruction.c
+only_in 'ops->remove' destruction.c files.c record_file.c # the others remove only their own files
+only_in 'ops->rename' configuration.c
+only_in 'ops->sleep' agent.c
+only_in 'discard_decide' destroy.c
 only_in 'ops->end_hook' hook.c
-only_in 'ops->ask' remusd_facts.c
-only_in '\bra_send\(' discard_step.c remusd_facts.c
-only_in '"end"[,)] (end|1|true)|\{ "(stop|start)", [N"]|"(cmd|remusctl)", "(stop|start)"' discard_step.c
-only_in '\{ "[a-z]*", "end" \}|\{ "demote", "force" \}|ra_write_path\(.*"(kept|retained)"'
+only_in 'ops->ask' remusd_channel.c
+only_in '\bagent_send\(' destruction.c remusd_channel.c
+only_in '"end"[,)] (end|1|true)|\{ "(stop|start)", [N"]|"(cmd|remusctl)", "(stop|start)"' destruction.c
+only_in '\{ "[a-z]*", "end" \}|\{ "demote", "force" \}'
 
-programs=$(grep -ohE 'WORDS\("(remusctl|systemctl)", "[a-z]*"|WORDS\("[^"]*"' "${files[@]}" |
+programs=$(grep -ohE 'ARGS\("(remusctl|systemctl)", "[a-z]*"|ARGS\("[^"]*"' "${files[@]}" |
 	tr -d '",' | cut -d '(' -f 2 | LC_ALL=C sort -u | paste -sd ,)
-# The lower-case words that are no programs are actions of the hook.
 [ "$programs" = "/bin/sh,attrd_updater,cibadmin,crm_attribute,crm_mon,crm_node,crm_resource,\
-crm_simulate,cut,forgive,held,remus-witness,remusctl check,remusctl serve,remusctl start,remusd,\
-stonith_admin,systemctl show,systemctl start,taken,watch" ] || complain "the agent runs: $programs"
+crm_simulate,remus-witness,remusctl check,remusctl serve,remusctl start,remusd,\
+sh,stonith_admin,systemctl show,systemctl start" ] || complain "the agent runs: $programs"
 
 ! sed '/^meta_data()/,/^}/d; /^[[:blank:]]*#/d' agents/vm |
 	grep -wE 'kill|pkill|killall|rm|unlink|truncate|systemctl|remusctl' ||
 	complain "agents/vm destroys something"
 
-# Of the C library it calls only what computes.
-library=${top_builddir:-.}/src/cluster/libagent.a
-[ -e "$library" ] || fail "no $library"
-calls=$(nm -u "$library" | awk '$1 == "U" { print $2 }' | sort -u | sed -E 's/^__(isoc[0-9]*_)?|_chk$//g' |
-	grep -vE '^(ra_|pool_|text_|xml|json_|definition_|decide_|question_|plan_read|fencing_objection)' |
-	grep -vE '^(ticket_to_str|parse_uint|parse_bytes|_GLOBAL_OFFSET_TABLE_|stack_chk_fail|assert_fail)$' |
-	grep -vE '^((a|ub|t|sanitizer_)?san|sanitizer|gcov|llvm|(start|stop)_)' |
-	grep -vxE 'str[a-z]*|mem[a-z]*|bcmp|malloc|realloc|free|abort|(vas|sn)printf|reg(comp|exec|free)|gmtime_r' || :)
+# What a library calls outside itself, but for the compiler's own helpers.
+imports() {
+	local library=${top_builddir:-.}/src/cluster/$1
+	[ -e "$library" ] || fail "no $library"
+	nm -g "$library" | awk '$1 == "U" { used[$2] } NF == 3 { own[$3] } END { for (s in used) if (!(s in own)) print s }' |
+		sed -E 's/^__(isoc[0-9]*_)?|_chk$//g' | LC_ALL=C sort |
+		grep -vE '^((a|ub|t|sanitizer_)?san|sanitizer|gcov|llvm|(start|stop)_)' |
+		grep -vxE '_GLOBAL_OFFSET_TABLE_|stack_chk_fail|assert_fail|mem(cpy|move|set)|popcountdi2'
+}
+
+# The decisions have no I/O, no ops table and no comparison of strings.
+calls=$(imports libdecide.a | paste -sd ' ')
+[ "$calls" = "discard_allowed discard_decide discard_reason pool_format text_checksum" ] ||
+	complain "the decisions call: $calls"
+! grep -nE 'agent_ops|\bsame\(|cmp\(' src/cluster/decide/*.[ch] || complain "a decision is not pure"
+
+# Of the C library, the rest calls only what computes.
+calls=$(imports libagent.a | grep -vE '^(ra_|xml|json_|unfit_kind_|ctype_)' |
+	grep -vxE 'next_step|discard_allowed|ticket_to_str|parse_uint|vm_name_ok|config_lines_(add|free)|vm_config_(skim|show|free)' |
+	grep -vxE 'str[a-z]*|mem[a-z]*|bcmp|(c|re)alloc|free|abort|(vas|sn)printf|sscanf|fnmatch|tolower|reg(comp|exec|free)|gmtime_r' || :)
 [ -z "$calls" ] || complain "the agent calls, past its ops: $calls"
 exit "$failed"

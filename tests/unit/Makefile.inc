@@ -15,7 +15,7 @@ UNIT_TESTS = \
 	tests/unit/epoch/test_commit \
 	tests/unit/lib/test_compression \
 	tests/unit/config/test_config_devices \
-	tests/unit/cluster/test_agent_facts \
+	tests/unit/cluster/test_cluster_fencing \
 	tests/unit/cluster/test_agent_steps \
 	tests/unit/cluster/test_cluster_view \
 	tests/unit/ctl/test_config_doc \
@@ -202,22 +202,20 @@ tests_unit_config_test_config_devices_SOURCES = tests/unit/config/test_config_de
 	tests/unit/config_lines.h
 tests_unit_config_test_config_devices_LDADD = $(UNIT_LIBS)
 
-tests_unit_cluster_test_agent_facts_SOURCES = tests/unit/cluster/test_agent_facts.c
-tests_unit_cluster_test_agent_facts_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
-tests_unit_cluster_test_agent_facts_LDADD = $(AGENT_LIBS) $(CMOCKA_LIBS)
+tests_unit_cluster_test_cluster_fencing_SOURCES = tests/unit/cluster/test_cluster_fencing.c
+tests_unit_cluster_test_cluster_fencing_LDADD = $(AGENT_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_cluster_test_agent_steps_SOURCES = tests/unit/cluster/test_agent_steps.c \
 	src/cluster/agent/agent_host.c src/cluster/agent/agent_host_process.c
-tests_unit_cluster_test_agent_steps_CFLAGS = $(AM_CFLAGS) $(XML_CFLAGS)
 tests_unit_cluster_test_agent_steps_LDADD = $(AGENT_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_cluster_test_cluster_view_SOURCES = tests/unit/cluster/test_cluster_view.c
 tests_unit_cluster_test_cluster_view_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_cluster_test_decide_action_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
+tests_unit_cluster_test_decide_action_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_cluster_test_decide_leave_SOURCES = tests/unit/cluster/test_decide_leave.c
-tests_unit_cluster_test_decide_leave_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
+tests_unit_cluster_test_decide_leave_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_config_test_config_disks_SOURCES = tests/unit/config/test_config_disks.c \
 	tests/unit/config_lines.h
@@ -427,7 +425,7 @@ tests_unit_ctl_test_doctor_judge_SOURCES = tests/unit/ctl/test_doctor_judge.c \
 tests_unit_ctl_test_doctor_judge_LDADD = $(UNIT_LIBS)
 
 tests_unit_cluster_test_decide_SOURCES = tests/unit/cluster/test_decide.c
-tests_unit_cluster_test_decide_LDADD = $(DECIDE_LIBS) $(CMOCKA_LIBS)
+tests_unit_cluster_test_decide_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_ctl_test_estimate_model_SOURCES = tests/unit/ctl/test_estimate_model.c \
 	src/ctl/doctor/estimate_model.c

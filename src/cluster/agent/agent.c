@@ -1,219 +1,157 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* agent.c - one call of the agent: its environment, its action, and the simplest of its effects. */
-#include <time.h>
-
+/* agent.c - the loop of one call: decide, then read a fact or cause an effect. */
 #include "agent_priv.h"
-#include "config_value.h"
-#include "util.h"
 
-/* How long an action waits for another one on this node.  It then goes on: a lock must not be why a
- * VM cannot be stopped. */
-#define QUEUE_S 2
+void agent_log(struct agent *a, int level, const char *text)
+{
+	a->ops->log(a->ctx, level, FORMAT(a, "%s: %s", a->cluster.vm, text));
+}
 
-const char *ra_env(const struct agent *a, const char *name)
+void agent_forget_some(struct agent *a, enum source first, enum source end)
+{
+	memset(&a->facts.known[first], 0, end - first);
+	a->record_is_current = false;
+}
+
+void agent_forget(struct agent *a)
+{
+	a->facts.known[SOURCE_STATUS] = false;
+	agent_forget_some(a, SOURCE_FILES, SOURCES);
+	cluster_forget(&a->cluster);
+}
+
+static const char *query(struct cluster *c, const char *const *argv, bool all_nodes,
+			 unsigned int timeout_s)
+{
+	const struct agent_program tool = { .argv = argv,
+					    .timeout_s = timeout_s,
+					    .all_nodes = all_nodes };
+	struct agent *a = (struct agent *)c;
+	const char *output;
+
+	agent_forget_some(a, SOURCE_FILES, SOURCE_NODES); /* a query takes time */
+	return a->ops->run(a->ctx, &tool, &output) == 0 ? output : NULL;
+}
+
+int agent_exec(struct agent *a, struct agent_program program, const char **output)
+{
+	int code;
+
+	program.errors = true;
+	code = a->ops->run(a->ctx, &program, output);
+	*output = pool_trim(a->pool, *output);
+	if (**output == '\0')
+		*output = FORMAT(a, "%s has exited with %d", program.argv[0], code);
+	agent_forget(a);
+	return code;
+}
+
+const char *agent_unnamed(const char *message, const char *name)
 {
 	size_t bytes = strlen(name);
 
-	for (char *const *e = a->call->env; *e != NULL; e++)
-		if (strncmp(*e, name, bytes) == 0 && (*e)[bytes] == '=')
-			return *e + bytes + 1;
-	return "";
+	return strncmp(message, name, bytes) == 0 && message[bytes] == ':' &&
+			       message[bytes + 1] == ' ' ?
+		       message + bytes + 2 :
+		       message;
 }
 
-const char *ra_meta(struct agent *a, const char *name)
-{
-	return ra_env(a, ra_text(a, "OCF_RESKEY_CRM_meta_%s", name));
-}
-
-#define FORMATTED(a, text, format)                            \
-	do {                                                  \
-		va_list ap;                                   \
-		va_start(ap, format);                         \
-		(text) = pool_vformat((a)->pool, format, ap); \
-		va_end(ap);                                   \
-	} while (0)
-
-const char *ra_text(struct agent *a, const char *format, ...)
-{
-	const char *text;
-
-	FORMATTED(a, text, format);
-	return text;
-}
-
-void ra_log(struct agent *a, int level, const char *format, ...)
-{
-	const char *text;
-
-	FORMATTED(a, text, format);
-	a->ops->log(a->ctx, level, ra_text(a, "%s: %s", a->name, text));
-}
-
-int ra_fail(struct agent *a, int code, const char *format, ...)
-{
-	const char *text;
-
-	FORMATTED(a, text, format);
-	a->ops->exit_reason(a->ctx, text);
-	return code;
-}
-
-int ra_fail_until_cleanup(struct agent *a, int code, const char *why)
-{
-	return ra_fail(a, code, "%s (then pcs resource cleanup %s)", why, a->resource);
-}
-
-bool ra_because(struct agent *a, const char *format, ...)
-{
-	FORMATTED(a, a->why, format);
-	return false;
-}
-
-int64_t ra_now(const struct agent *a)
-{
-	return (int64_t)(a->ops->uptime_ms(a->ctx) / 1000);
-}
-
-void ra_sleep(struct agent *a, unsigned int ms)
-{
-	ra_cib_outdated(a);
-	a->ops->sleep(a->ctx, ms);
-}
-
-bool ra_wait(struct agent *a, int64_t end, unsigned int ms)
-{
-	if (ra_now(a) >= end)
-		return false;
-	ra_sleep(a, ms);
-	return true;
-}
-
-const char *ra_date(struct agent *a, int64_t date_s)
-{
-	time_t seconds = (time_t)date_s;
-	struct tm t;
-
-	if (gmtime_r(&seconds, &t) == NULL)
-		return "";
-	return ra_text(a, "%04d-%02d-%02dT%02d:%02dZ", t.tm_year + 1900, t.tm_mon + 1, t.tm_mday,
-		       t.tm_hour, t.tm_min);
-}
-
-int ra_run(struct agent *a, struct agent_program program, const char **output)
-{
-	int code = a->ops->run(a->ctx, &program, output);
-
-	*output = pool_trim(a->pool, *output);
-	return code;
-}
-
-bool ra_do(struct agent *a, const char *const *argv)
-{
-	const char *output;
-	int code = ra_run(a, (struct agent_program){ .argv = argv, .errors = true }, &output);
-
-	ra_cib_outdated(a);
-	if (code == 0)
-		return true;
-	if (output[0] == '\0')
-		return ra_because(a, "%s has exited with %d", argv[0], code);
-	return ra_because(a, "%s", output);
-}
-
-const char *ra_query(struct agent *a, const char *const *argv)
+struct outcome agent_do(struct agent *a, const char *const *argv)
 {
 	const char *output;
 
-	return ra_run(a, (struct agent_program){ .argv = argv }, &output) == 0 ? output : NULL;
+	return agent_exec(a, (struct agent_program){ .argv = argv }, &output) == 0 ?
+		       DONE :
+		       REFUSED(a, "%s", agent_unnamed(output, "remusctl"));
 }
 
-bool ra_lock(struct agent *a, enum agent_lock which, unsigned int wait_s)
+static struct outcome lock(struct agent *a, enum agent_lock which, int64_t wait_s)
 {
-	if (wait_s > 0)
-		ra_cib_outdated(a);
-	return a->ops->lock(a->ctx, which, ra_path(a, which == LOCK_QUEUE ? F_QUEUE : F_TAKEOVERS),
-			    wait_s);
+	const char *path = agent_path(a, which == LOCK_QUEUE ? FILE_QUEUE : FILE_TAKEOVERS);
+
+	if (wait_s > 0) { /* its holder may change anything */
+		agent_forget(a);
+		agent_forget_some(a, SOURCE_CONFIGS, SOURCE_FILES);
+	}
+	return a->ops->lock(a->ctx, which, path, (unsigned int)wait_s) ?
+		       DONE :
+		       REFUSED(a, "%s is locked", path);
 }
 
-/* ---- the call ---- */
-
-enum turn {
-	TURN_ANY,
-	TURN_OF_HOOK, /* the hook is in the queue */
-	TURN_OWN,
-};
-
-static const struct action {
-	const char *name;
-	int (*run)(struct agent *a);
-	enum turn turn;
-} actions[] = {
-	{ "start", ra_on_start, TURN_OWN },	    { "stop", ra_on_stop, TURN_OWN },
-	{ "monitor", ra_on_monitor, TURN_OWN },	    { "promote", ra_on_promote, TURN_OWN },
-	{ "demote", ra_on_demote, TURN_OWN },	    { "notify", ra_on_notify, TURN_OWN },
-	{ "reload-agent", ra_on_reload, TURN_OWN }, { "validate-all", ra_on_validate, TURN_ANY },
-	{ "died", ra_on_died, TURN_OF_HOOK },	    { "cut", ra_on_cut, TURN_OF_HOOK },
-	{ "held", ra_on_held, TURN_OF_HOOK },	    { "changed", ra_on_changed, TURN_ANY },
-	{ "taken", ra_on_taken, TURN_ANY },	    { "resume", ra_on_resume, TURN_ANY },
-	{ "forgive", ra_on_forgive, TURN_ANY },
-};
-
-static const char *or_else(const char *text, const char *otherwise)
+static struct outcome cause_effect(struct agent *a, const struct step *s)
 {
-	return !is_blank(text) ? text : otherwise;
-}
-
-static void read_call(struct agent *a)
-{
-	const char *instance = or_else(ra_env(a, "OCF_RESOURCE_INSTANCE"), "default");
-	uint64_t timeout_ms;
-
-	a->action = a->call->action;
-	a->resource = pool_part(a->pool, instance, strcspn(instance, ":"));
-	a->self = or_else(ra_meta(a, "on_node"), a->call->host);
-	a->probe = same(a->action, "monitor") && same(or_else(ra_meta(a, "interval"), "0"), "0");
-	a->started_ms = a->ops->uptime_ms(a->ctx);
-	a->started_s = (int64_t)(a->started_ms / 1000);
-	if (parse_uint(ra_meta(a, "timeout"), 0, UINT32_MAX, &timeout_ms) < 0)
-		timeout_ms = 20000;
-	a->timeout_s = (int64_t)(timeout_ms / 1000);
-	a->plan = (struct transition){
-		.active = ra_meta(a, "notify_active_uname"),
-		.promoted = or_else(ra_meta(a, "notify_promoted_uname"),
-				    ra_meta(a, "notify_master_uname")),
-		.starts = ra_meta(a, "notify_start_uname"),
-		.stops = ra_meta(a, "notify_stop_uname"),
-		.promotes = ra_meta(a, "notify_promote_uname"),
-		.demotes = ra_meta(a, "notify_demote_uname"),
+	static const struct {
+		enum step_kind first;
+		agent_effect *effect;
+	} parts[] = {
+		{ STEP_TELL, agent_pacemaker_step },	  { STEP_OPEN_UNIT, agent_service_step },
+		{ STEP_WRITE_HOOK, agent_hook_step },	  { STEP_SET_PARAMETER, agent_config_step },
+		{ STEP_USE_GIVEN, agent_parameter_step }, { STEP_DESTROY, agent_destroy },
+		{ STEP_REQUEST, agent_request },
 	};
+
+	for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++)
+		if (s->kind >= parts[i].first)
+			return parts[i].effect(a, s);
+	if (s->kind == STEP_LOCK)
+		return lock(a, s->what, s->number);
+	if (s->kind == STEP_STORE_RECORD)
+		return agent_store_record(a) ? DONE :
+					       REFUSED(a, "the state record cannot be written");
+	agent_remove(a, s->what);
+	return DONE;
 }
 
-static int act(struct agent *a, const struct action *action)
+void agent_carry_out(struct agent *a, const struct step *s)
 {
-	read_call(a);
-	ra_no_status(a);
-	ra_put_in_force(a);
-	ra_notes_read(a);
-	if (action->run == ra_on_notify)
-		ra_take_over_first(a);
-	if (action->turn == TURN_OWN)
-		ra_lock(a, LOCK_QUEUE, QUEUE_S);
-	if (action->turn != TURN_ANY)
-		ra_finish_restart(a);
-	return action->run(a);
+	if (s->kind == STEP_READ) {
+		agent_read(a, s->what, s->number);
+	} else if (s->kind == STEP_WAIT) {
+		if (s->number > 0)
+			a->ops->sleep(a->ctx, (unsigned int)s->number);
+		agent_forget(a);
+	} else if (s->kind == STEP_LOG) {
+		agent_log(a, s->what, s->text);
+	} else if (s->kind == STEP_EXPLAIN) {
+		a->ops->exit_reason(a->ctx, s->text);
+	} else if (s->kind == STEP_UNLOCK) {
+		a->ops->unlock(a->ctx, s->what);
+	} else if (s->kind != STEP_RETURN) {
+		a->progress.last = cause_effect(a, s);
+		if (a->progress.last.reply != REPLY_DONE && s->complaint != NULL)
+			agent_log(a, LOG_WARNING,
+				  FORMAT(a, "%s: %s", s->complaint, a->progress.last.why));
+	}
+}
+
+void agent_open(struct agent *a, const struct agent_ops *ops, void *ctx,
+		const struct agent_call *call)
+{
+	*a = (struct agent){
+		.cluster = { .query = query, .cib.pool = { .give_up = ops->give_up, .ctx = ctx } },
+		.ops = ops,
+		.ctx = ctx,
+		.call = call,
+		.pool = &a->cluster.cib.pool,
+		.facts = { .names = &a->cluster.names, .pool = &a->cluster.cib.pool },
+	};
+	agent_read_call(a);
 }
 
 int agent_run(const struct agent_ops *ops, void *ctx, const struct agent_call *call)
 {
-	struct text_pool pool = { .give_up = ops->give_up, .ctx = ctx };
-	struct agent a = { .ops = ops, .ctx = ctx, .call = call, .pool = &pool };
-	int code = OCF_ERR_UNIMPLEMENTED;
+	struct step step;
+	struct agent a;
 
-	a.seen = a.why = a.found = "";
-	for (size_t i = 0; i < ARRAY_LEN(actions); i++)
-		if (same(call->action, actions[i].name))
-			code = act(&a, &actions[i]);
-	ra_cib_outdated(&a);
-	pool_free(&pool);
-	return code;
+	agent_open(&a, ops, ctx, call);
+	do {
+		agent_load_record(&a);
+		a.facts.now_s = (int64_t)(ops->uptime_ms(ctx) / 1000);
+		step = next_step(&a.facts, &a.record, &a.progress);
+		agent_store_record(&a);
+		agent_carry_out(&a, &step);
+		agent_store_record(&a);
+	} while (step.kind != STEP_RETURN);
+	cluster_close(&a.cluster);
+	return step.what;
 }

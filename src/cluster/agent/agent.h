@@ -4,8 +4,8 @@
  *
  *	agents/vm -> remus-agent ACTION -> agent_run() -> struct agent_ops -> the node
  *
- * agent_run() makes no system call and keeps nothing between calls.  What it does follows from the
- * call and from what the ops return, so a simulator can play the node and the cluster.
+ * agent_run() is one loop: next_step() decides (decide/step.h), and the loop reads a fact or causes
+ * an effect.  It makes no system call, so a simulator can play the node and the cluster.
  *
  * What the agent must keep:
  *  - "Stopped" is said only when it is proven: nobody answers, nobody holds the lock, and the VM
@@ -13,58 +13,24 @@
  *  - "The peer is dead" rests on the cluster.  Pacemaker promotes after it has stopped, demoted or
  *    fenced the other copy.  It tells of that by a notification, or shows the node as fenced.
  *  - A promotion score is a wish; promote looks again, and refuses.
- *  - Only actions/discard_step.c destroys a copy (S10).
+ *  - Only decide/destroy.c destroys a copy (S10).
  */
 #ifndef REMUS_AGENT_H
 #define REMUS_AGENT_H
 
 #include <jansson.h>
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/types.h>
 
+#include "agent_codes.h"
+#include "config_lines.h"
 #include "ticket.h"
 
 #define AGENT_STATE_DIR "/run/remus" /* the agent's own; remusd's run_dir may be another */
-
-enum ocf_exit {
-	OCF_SUCCESS = 0,
-	OCF_ERR_GENERIC = 1,
-	OCF_ERR_UNIMPLEMENTED = 3,
-	OCF_ERR_INSTALLED = 5,
-	OCF_ERR_CONFIGURED = 6,
-	OCF_NOT_RUNNING = 7,
-	OCF_RUNNING_PROMOTED = 8,
-	OCF_FAILED_PROMOTED = 9,
-	OCF_DEGRADED_PROMOTED = 191,
-};
-
-/* The exit codes of the hook's actions `cut` and `held`; agent/hook.c has the script. */
-enum hook_exit { HOOK_AGAIN = 0, HOOK_OVER = 1, HOOK_AGAIN_SOON = 2 };
-
-/* What became of a request to remusd.  The numbers are remusctl's exit codes. */
-enum agent_reply {
-	REPLY_DONE = 0,
-	REPLY_REFUSED = 1,
-	REPLY_INVALID = 2,
-	REPLY_NONE = 3,	       /* nothing was asked */
-	REPLY_LATE = 4,	       /* it may have been carried out, or not */
-	REPLY_CANNOT_ASK = 5,  /* this node lacks memory or descriptors */
-	REPLY_NO_PERMIT = 100, /* the agent's own: nothing was touched */
-};
+#define AGENT_TIMED_OUT 124
 
 enum agent_write {
 	WRITE_AT_ONCE,	/* through PATH.new */
 	WRITE_IN_PLACE, /* for a file that is a lock too, and to need no second block */
-	WRITE_APPEND,
-};
-
-enum agent_lock {
-	/* One action at a time acts on a VM.  The hook may have taken this lock for the agent. */
-	LOCK_QUEUE,
-	LOCK_TAKEOVERS,
-	LOCK_TAKEOVERS_SHARED,
 };
 
 struct agent_process {
@@ -106,6 +72,9 @@ struct agent_ops {
 
 	/* ---- files ---- */
 	const char *(*read)(void *ctx, const char *path); /* NULL: it cannot be read */
+	/* As config_lines_read(). */
+	int (*read_config)(void *ctx, struct config_lines *lines, const char *path, char *err,
+			   size_t err_bytes);
 	/* Creates the directories too.  0 or -errno, as the next two. */
 	int (*write)(void *ctx, const char *path, const char *text, enum agent_write how);
 	int (*rename)(void *ctx, const char *from, const char *to);

@@ -149,6 +149,13 @@ static const char *read_text(void *ctx, const char *path)
 	return rc < 0 ? NULL : host_keep(ctx, text);
 }
 
+static int read_config(void *ctx, struct config_lines *lines, const char *path, char *err,
+		       size_t err_bytes)
+{
+	(void)ctx;
+	return unless_short(config_lines_read(lines, path, err, err_bytes));
+}
+
 /* The descriptor, or -errno. */
 static int create(const char *path, int flags)
 {
@@ -179,7 +186,7 @@ static int write_text(void *ctx, const char *path, const char *text, enum agent_
 	int fd, rc;
 
 	snprintf(first, sizeof(first), "%s%s", path, how == WRITE_AT_ONCE ? ".new" : "");
-	fd = create(first, how == WRITE_APPEND ? O_APPEND : O_TRUNC);
+	fd = create(first, O_TRUNC);
 	if (fd < 0)
 		return fd;
 	rc = write_fully(fd, text, strlen(text));
@@ -336,6 +343,7 @@ const struct agent_ops agent_host_ops = {
 	.exit_reason = exit_reason,
 	.give_up = host_give_up,
 	.read = read_text,
+	.read_config = read_config,
 	.write = write_text,
 	.rename = rename_file,
 	.remove = remove_file,
@@ -369,7 +377,7 @@ static bool has_hooks_queue(void)
 
 void agent_host_open(struct agent_host *h)
 {
-	*h = (struct agent_host){ .lock_fd = { -1, -1, -1 } };
+	*h = (struct agent_host){ .lock_fd = { -1, -1, -1, -1 } };
 	if (has_hooks_queue())
 		h->lock_fd[LOCK_QUEUE] = HOOK_QUEUE_FD;
 }

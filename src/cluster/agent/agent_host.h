@@ -13,7 +13,7 @@ struct agent_host {
 	char *text;    /* what an op has returned last */
 	char *output;  /* a mapping, for that of programs */
 	char *scratch; /* the directory */
-	int lock_fd[LOCK_TAKEOVERS_SHARED + 1];
+	int lock_fd[AGENT_LOCKS];
 	pid_t *beside;
 	size_t n_beside;
 };

@@ -20,7 +20,6 @@
 #define OUTPUT_MAX_BYTES ((size_t)64 << 20)
 /* The words that are looked for come early. */
 #define COMMAND_LINE_BYTES 65536
-#define TIMED_OUT 124
 
 static bool is_shortage(long rc)
 {
@@ -223,7 +222,7 @@ int host_run(void *ctx, const struct agent_program *program, const char **output
 	if (status >= 0)
 		return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 	if (status == -ETIMEDOUT)
-		return TIMED_OUT;
+		return AGENT_TIMED_OUT;
 	if (asprintf(&why, "cannot run %s: %s", program->argv[0], strerror(-status)) < 0)
 		host_give_up(ctx);
 	*output = host_keep(ctx, why);

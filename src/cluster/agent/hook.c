@@ -6,16 +6,19 @@
  *	NAME.hook watch		waits for the end of remusd, by its lock; stop ends it
  *	NAME.hook cut		runs while a primary waits for a backup out of reach
  *	NAME.hook taken		a guest was taken away from here: Pacemaker is to look
- *	NAME.hook resume	the peer is fenced (actions/takeover.c)
+ *	NAME.hook resume	the peer is fenced (decide/takeover.c)
  *	NAME.hook forgive	takes back, in Pacemaker's list of failures, what is over
  *	NAME.hook held		runs while the agent refuses to let go of the last copy
  *
  * It has the resource's parameters, gets into the queue of the actions, and calls the agent.  It is
  * a script because it outlives upgrades and downgrades: each call gets the agent of that day.
  */
-#include <stdlib.h>
+#include <fnmatch.h>
 
 #include "agent_priv.h"
+
+/* How often a backup that stays out of reach is given up anew. */
+#define CUT_AGAIN_S "30"
 
 static const char body[] =
 	"queue() { exec 9>\"$STATE.queue\" && flock -w 30 9; }\n"
@@ -79,101 +82,117 @@ static const char *quoted(struct agent *a, const char *text)
 	}
 }
 
-/* What belongs to one action is not, and the parameters are written as they are in force. */
+/* Not what belongs to one action.  The parameters are written as they are in force. */
 static bool is_passed_on(struct agent *a, const char *name)
 {
-	if (name[strspn(name, LETTERS DIGITS "_")] != '\0')
-		return false;
-	EACH_ITEM(begin, a->pool, "OCF_RESKEY_CRM_meta_notify_ OCF_TRACE_", " ")
-		if (decide_begins(name, begin))
-			return false;
-	if (decide_one_of(name, "OCF_RESKEY_CRM_meta_timeout OCF_RESKEY_CRM_meta_interval"))
-		return false;
 	for (enum parameter p = 0; p < PARAMETERS; p++)
-		if (same(name, ra_text(a, "OCF_RESKEY_%s", ra_parameter_name[p])))
+		if (same(name, FORMAT(a, "OCF_RESKEY_%s", a->facts.call.parameters.of[p].name)))
 			return false;
-	EACH_ITEM(begin, a->pool, "OCF_ HA_ PCMK_ REMUS_", " ")
-		if (decide_begins(name, begin))
-			return true;
-	return same(name, "PATH");
+	return name[strspn(name, LETTERS DIGITS "_")] == '\0' &&
+	       fnmatch("@(PATH|OCF_*|HA_*|PCMK_*|REMUS_*)", name, FNM_EXTMATCH) == 0 &&
+	       fnmatch("OCF_@(TRACE_*|RESKEY_CRM_meta_@(notify_*|timeout|interval))", name,
+		       FNM_EXTMATCH) != 0;
 }
 
-bool ra_make_hook(struct agent *a)
+static struct outcome write_hook(struct agent *a)
 {
 	struct text script = { .pool = a->pool };
 
 	text_add(&script, "", "# made by ocf:remus:vm; see ocf_remus_vm(7)\nSTATE=%s LOCK=%s",
-		 quoted(a, ra_text(a, AGENT_STATE_DIR "/%s", a->name)),
-		 quoted(a, ra_in_run_dir(a, "lock")));
+		 quoted(a, FORMAT(a, AGENT_STATE_DIR "/%s", a->cluster.vm)),
+		 quoted(a, agent_path(a, FILE_LOCK)));
 	for (char *const *e = a->call->env; *e != NULL; e++) {
 		const char *name = pool_part(a->pool, *e, strcspn(*e, "="));
 
 		if (is_passed_on(a, name))
-			text_add(&script, "\n", "export %s=%s", name, quoted(a, ra_env(a, name)));
+			text_add(&script, "\n", "export %s=%s", name,
+				 quoted(a, agent_env(a, name)));
 	}
 	for (enum parameter p = 0; p < PARAMETERS; p++)
-		text_add(&script, "\n", "export OCF_RESKEY_%s=%s", ra_parameter_name[p],
-			 quoted(a, a->value[p]));
+		text_add(&script, "\n", "export OCF_RESKEY_%s=%s",
+			 a->facts.call.parameters.of[p].name, quoted(a, a->value[p]));
 	text_add(&script, "\n", "agent() { %s \"$@\"; }\n%s", quoted(a, a->call->script), body);
-	return ra_write(a, F_HOOK, text_end(&script));
+	return agent_write(a, FILE_HOOK, text_end(&script));
 }
 
-bool ra_renew_hook(struct agent *a)
+/* Its process; 0 if there is none. */
+static pid_t spawn(struct agent *a, const char *const *argv, enum agent_spawn how)
 {
-	return strstr(ra_read(a, F_HOOK), "agent held") != NULL || ra_make_hook(a);
-}
+	pid_t pid = a->ops->spawn(a->ctx, argv, how);
 
-/* Its process; negative if there is none. */
-static pid_t start_hook(struct agent *a, const char *const *words)
-{
-	const char *argv[10] = { "sh", "-c", in_scope,
-				 ra_text(a, "remus-hook-%s-%s", a->name, words[0]) };
-	size_t n = ra_has_systemd(a) ? 4 : 0;
-	pid_t pid;
-
-	if (!ra_exists(a, F_HOOK))
-		return -1;
-	argv[n++] = "sh";
-	argv[n++] = ra_path(a, F_HOOK);
-	for (size_t i = 0; words[i] != NULL; i++)
-		argv[n++] = words[i];
-	argv[n] = NULL;
-	pid = a->ops->spawn(a->ctx, argv, SPAWN_DETACHED);
 	if (pid < 0)
-		ra_log(a, LOG_WARNING, "cannot start the hook %s: %s", words[0], strerror(-pid));
-	return pid;
+		agent_log(a, LOG_WARNING, FORMAT(a, "cannot start a hook: %s", strerror(-pid)));
+	return pid < 0 ? 0 : pid;
 }
 
-void ra_run_hook(struct agent *a, const char *const *words)
+static pid_t start_hook(struct agent *a, const char *action, int64_t pause_s)
 {
-	(void)start_hook(a, words); /* it logs a failure */
+	const char *const *argv =
+		ARGS("sh", "-c", in_scope, FORMAT(a, "remus-hook-%s-%s", a->cluster.vm, action),
+		     "sh", agent_path(a, FILE_HOOK), action,
+		     pause_s != 0 ? FORMAT(a, "%" PRId64, pause_s) : NULL, CUT_AGAIN_S);
+
+	if (!agent_has(a, FILE_HOOK))
+		return 0;
+	return spawn(a, agent_has(a, FILE_SYSTEMD) ? argv : argv + 4, SPAWN_DETACHED);
 }
 
-/* 0: there is none. */
-static pid_t watcher(struct agent *a)
+static bool has_watcher(struct agent *a)
 {
-	pid_t pid = (pid_t)strtol(ra_read(a, F_WATCHER), NULL, 10);
-
-	return pid > 1 && a->ops->is_hook(a->ctx, pid, ra_path(a, F_HOOK)) ? pid : 0;
+	return a->record.watcher > 1 &&
+	       a->ops->is_hook(a->ctx, (pid_t)a->record.watcher, agent_path(a, FILE_HOOK));
 }
 
-void ra_watch_remusd(struct agent *a)
+/* Nobody could end a watcher that is not in the record, and each monitor would start one more. */
+static void watch(struct agent *a)
 {
-	pid_t pid;
+	pid_t pid = start_hook(a, "watch", 0);
 
-	if (watcher(a) != 0)
-		return;
-	pid = start_hook(a, WORDS("watch"));
-	/* Nobody could end it, and each monitor would start one more. */
-	if (pid > 0 && !ra_mark(a, F_WATCHER, ra_text(a, "%d", pid)))
+	a->record.watcher = pid;
+	if (!agent_store_record(a) && pid != 0)
 		a->ops->end_hook(a->ctx, pid);
 }
 
-void ra_end_watcher(struct agent *a)
+/* Each VM's hook has its own parameters. */
+static void resume(struct agent *a, bool all_vms, const char *resources, const char *lost)
 {
-	pid_t pid = watcher(a);
+	const char *hooks = agent_path(a, FILE_HOOK);
 
-	if (pid != 0)
-		a->ops->end_hook(a->ctx, pid);
-	ra_remove(a, F_WATCHER);
+	if (all_vms) {
+		const char *served = FORMAT(a, "%" PRId64 " %s\n", a->facts.now_s, lost);
+
+		if (a->ops->write(a->ctx, agent_path(a, FILE_TAKEOVERS), served, WRITE_IN_PLACE) <
+		    0)
+			agent_log(a, LOG_WARNING,
+				  "cannot note the takeovers, so each VM plans its own");
+		hooks = pool_copy(a->pool, a->ops->find(a->ctx, AGENT_STATE_DIR "/*.hook"));
+	}
+	EACH_ITEM(hook, a->pool, hooks, "\n")
+		spawn(a, ARGS("/bin/sh", hook, "resume", resources, lost),
+		      all_vms ? SPAWN_BESIDE_CLEAN : SPAWN_BESIDE);
+	a->ops->join(a->ctx);
+	agent_forget(a);
+	if (all_vms && resources[0] != '\0')
+		a->ops->log(a->ctx, LOG_INFO,
+			    FORMAT(a, "%s lost: takeover ahead of promotion for %s", lost,
+				   resources));
+}
+
+struct outcome agent_hook_step(struct agent *a, const struct step *s)
+{
+	if (s->kind == STEP_WRITE_HOOK ||
+	    (s->kind == STEP_RENEW_HOOK && strstr(agent_text(a, FILE_HOOK), "agent held") == NULL))
+		return write_hook(a);
+	if (s->kind == STEP_RUN_HOOK)
+		start_hook(a, s->text, s->number);
+	if (s->kind == STEP_RESUME)
+		resume(a, s->what, s->text, cluster_names(&a->cluster, s->nodes));
+	if (s->kind == STEP_WATCH && !has_watcher(a))
+		watch(a);
+	if (s->kind == STEP_END_WATCHER) {
+		if (has_watcher(a))
+			a->ops->end_hook(a->ctx, (pid_t)a->record.watcher);
+		a->record.watcher = 0;
+	}
+	return DONE;
 }

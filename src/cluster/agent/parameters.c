@@ -1,169 +1,114 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * parameters.c - the resource's parameters: what they may be, and which values are in force.
+ * parameters.c - reads the call: its action, its transition and the resource's parameters.
  *
- * Pacemaker passes a new value with every action, also one that must wait until the VM has stopped
- * (actions/reload.c).  What is in force is therefore in a file, and takes its place.  An instance that
- * starts meanwhile has to fit the one that runs, and gets its values by a node attribute.
+ * A new value may have to wait until the VM has stopped (decide/reload.c), so the values in force are in a
+ * file.  An instance that starts meanwhile gets them from its peer, by a node attribute.
  */
 #include "agent_priv.h"
+#include "config_value.h"
 
-const char *const ra_parameter_name[PARAMETERS] = {
-	"config",      "peers", "port",	    "authkey",	   "gate",	"witnesses",
-	"witness_key", "alone", "interval", "compression", "cold_boot", "reconnect_wait",
+#define ACTIONS \
+	"start stop promote demote monitor notify reload-agent validate-all died cut held changed taken resume forgive"
+
+static const struct {
+	const char *name, *fallback, *choices;
+} known[PARAMETERS] = {
+	{ "config", "", NULL },
+	{ "peers", "", NULL },
+	{ "port", "", NULL },
+	{ "authkey", "", NULL },
+	{ "gate", "", NULL },
+	{ "witnesses", "", NULL },
+	{ "witness_key", "", NULL },
+	{ "alone", "run", "run freeze" },
+	{ "interval", "", NULL },
+	{ "compression", "", "on off fast tight auto" },
+	{ "cold_boot", "when-no-state", "never when-no-state always" },
+	{ "reconnect_wait", "5", NULL },
+	{ "attributes", "all", "all brief" },
 };
 
-static const char *const defaults[PARAMETERS] = {
-	[P_ALONE] = "run",
-	[P_COLD_BOOT] = "when-no-state",
-	[P_RECONNECT_WAIT] = "5",
-};
-
-static const char *const choices[PARAMETERS] = {
-	[P_ALONE] = "run freeze",
-	[P_COMPRESSION] = "on off fast tight auto",
-	[P_COLD_BOOT] = "never when-no-state always",
-};
-
-/* ---- what they may be ---- */
-
-static bool is_made_of(const char *text, const char *characters)
+const char *agent_env(const struct agent *a, const char *name)
 {
-	return text[strspn(text, characters)] == '\0';
+	size_t bytes = strlen(name);
+
+	for (char *const *e = a->call->env; *e != NULL; e++)
+		if (strncmp(*e, name, bytes) == 0 && (*e)[bytes] == '=')
+			return *e + bytes + 1;
+	return "";
 }
 
-bool ra_may_be(struct agent *a, enum parameter p)
+const char *agent_meta(struct agent *a, const char *name)
 {
-	const char *name = ra_parameter_name[p], *value = a->value[p];
-
-	if (choices[p] != NULL && value[0] != '\0' && !decide_one_of(value, choices[p]))
-		return ra_because(a, "%s=%s: write one of: %s", name, value, choices[p]);
-	if (p == P_PORT && !is_made_of(value, DIGITS))
-		return ra_because(a, "%s=%s: write a number, such as 7070", name, value);
-	if (p == P_RECONNECT_WAIT &&
-	    (!is_made_of(value, DIGITS) || value[0] < '1' || strlen(value) > 4))
-		return ra_because(a, "%s=%s: write a number of seconds, 1 to 9999", name, value);
-	return true;
+	return agent_env(a, FORMAT(a, "OCF_RESKEY_CRM_meta_%s", name));
 }
 
-static bool may_be_name(struct agent *a)
+static const char *or_else(const char *text, const char *otherwise)
 {
-	const char *config = a->value[P_CONFIG];
-
-	if (config[0] != '/' || !same(strrchr(config, '/') + 1, ra_text(a, "%s.conf", a->name)))
-		return ra_because(a,
-				  "config=%s: write the absolute path of the configuration file, "
-				  "which ends in NAME.conf",
-				  config);
-	if (strspn(a->name, LETTERS DIGITS) == 0 || !is_made_of(a->name, LETTERS DIGITS "._-"))
-		return ra_because(a,
-				  "config=%s: a VM name may contain only letters, digits, '.', '_' "
-				  "and '-', not '%s'",
-				  config, a->name);
-	return true;
+	return text[0] != '\0' ? text : otherwise;
 }
 
-/* Code 6 is fatal on every node: Pacemaker would stop a guest that runs well on the other one.  5
- * concerns this node alone. */
-static int wrong_parameter(struct agent *a)
+/* ---- parameters ---- */
+
+static const char *error_in(struct agent *a, enum parameter p, const char *value)
 {
-	if (same(a->action, "start"))
-		return ra_fail(a, OCF_ERR_INSTALLED, "%s; then pcs resource cleanup %s", a->why,
-			       a->resource);
-	return ra_fail(a, same(a->action, "validate-all") ? OCF_ERR_CONFIGURED : OCF_ERR_INSTALLED,
-		       "%s", a->why);
+	const char *vm = p == P_CONFIG ? vm_of_config(a->pool, value) : "", *advice = NULL;
+	bool is_number = value[strspn(value, DIGITS)] == '\0';
+
+	if (p == P_CONFIG && (value[0] != '/' || vm[0] == '\0'))
+		advice =
+			"write the absolute path of the configuration file, which ends in NAME.conf";
+	else if (p == P_CONFIG &&
+		 (strspn(vm, LETTERS DIGITS) == 0 || vm[strspn(vm, LETTERS DIGITS "._-")] != '\0'))
+		advice = FORMAT(
+			a, "a VM name may contain only letters, digits, '.', '_' and '-', not '%s'",
+			vm);
+	else if (known[p].choices != NULL && value[0] != '\0' &&
+		 !is_one_of(value, known[p].choices))
+		advice = FORMAT(a, "write one of: %s", known[p].choices);
+	else if (p == P_PORT && !is_number)
+		advice = "write a number, such as 7070";
+	else if (p == P_RECONNECT_WAIT && (!is_number || value[0] < '1' || strlen(value) > 4))
+		advice = "write a number of seconds, 1 to 9999";
+	return advice != NULL ? FORMAT(a, "%s=%s: %s", known[p].name, value, advice) : NULL;
 }
 
-int ra_check_name(struct agent *a)
+static void put_in_force(struct agent *a, unsigned int pending)
 {
-	return may_be_name(a) ? OCF_SUCCESS : wrong_parameter(a);
-}
+	struct parameters *all = &a->facts.call.parameters;
 
-int ra_check_parameters(struct agent *a)
-{
-	if (!may_be_name(a))
-		return wrong_parameter(a);
-	for (enum parameter p = 0; p < PARAMETERS; p++)
-		if (!ra_may_be(a, p))
-			return wrong_parameter(a);
-	return OCF_SUCCESS;
-}
-
-/* ---- which values are in force ---- */
-
-static void name_machine(struct agent *a)
-{
-	const char *slash = strrchr(a->value[P_CONFIG], '/');
-	const char *file = slash != NULL ? slash + 1 : a->value[P_CONFIG];
-	const char *dot = strrchr(file, '.');
-
-	a->name = dot != NULL && same(dot, ".conf") ?
-			  pool_part(a->pool, file, (size_t)(dot - file)) :
-			  file;
-	a->definition = NULL;
-}
-
-static void take_given(struct agent *a)
-{
-	memcpy(a->value, a->given, sizeof(a->value));
-	a->changed = 0;
-	name_machine(a);
-}
-
-/* Items NAME=VALUE. */
-static void take_former(struct agent *a, const char *items, const char *separators)
-{
-	EACH_ITEM(item, a->pool, items, separators)
-		for (enum parameter p = 0; p < PARAMETERS; p++) {
-			const char *begin = ra_text(a, "%s=", ra_parameter_name[p]);
-
-			if (!decide_begins(item, begin) || same(item + strlen(begin), a->given[p]))
-				continue;
-			a->value[p] = item + strlen(begin);
-			a->changed |= 1u << p;
-		}
-	name_machine(a);
-}
-
-static const char *attribute(struct agent *a)
-{
-	return ra_text(a, "remus-%s-in-force", a->resource);
-}
-
-/* With other witnesses than its peer's, or another port, this instance would be no backup. */
-static void follow_peer(struct agent *a)
-{
-	EACH_ITEM(line, a->pool, ra_attribute_everywhere(a, attribute(a)), "\n") {
-		const char *items = line;
-
-		if (!same(pool_next(a->pool, &items, " "), a->self))
-			take_former(a, items + strspn(items, " "), "|");
-	}
-}
-
-void ra_put_in_force(struct agent *a)
-{
-	/* Each value becomes one line of a file, where a second line would be read as another key.
-	 * A line break is therefore a blank: it separates the items of a list, and makes other values
-	 * invalid. */
+	all->pending = pending;
+	all->any_error = NULL;
 	for (enum parameter p = 0; p < PARAMETERS; p++) {
-		const char *given = ra_env(a, ra_text(a, "OCF_RESKEY_%s", ra_parameter_name[p]));
+		a->value[p] = pending & 1u << p ? all->of[p].former : all->of[p].given;
+		if (all->any_error == NULL)
+			all->any_error = error_in(a, p, a->value[p]);
+	}
+	all->config_error = error_in(a, P_CONFIG, a->value[P_CONFIG]);
+	all->cold_boot = word_number(a->value[P_COLD_BOOT], "never always");
+	all->runs_alone = same(a->value[P_ALONE], "run");
+	all->reconnect_wait_s = strtol(a->value[P_RECONNECT_WAIT], NULL, 10);
+	a->facts.call.vm = a->cluster.vm = vm_of_config(a->pool, a->value[P_CONFIG]);
+	agent_forget_some(a, SOURCE_CONFIGS, SOURCE_NODES);
+}
 
-		if (given[0] == '\0' && defaults[p] != NULL)
-			given = defaults[p];
-		a->given[p] = pool_blank(a->pool, given, "\n\r");
+/* Of items NAME=VALUE. */
+static void take_former(struct agent *a, const char *items, const char *separator)
+{
+	struct parameters *all = &a->facts.call.parameters;
+
+	EACH_ITEM(item, a->pool, items, separator) {
+		const char *value = strchr(item, '='),
+			   *name = pool_part(a->pool, item, strcspn(item, "="));
+
+		for (enum parameter p = 0; value != NULL && p < PARAMETERS; p++)
+			if (same(name, known[p].name) && !same(value + 1, all->of[p].given)) {
+				all->of[p].former = value + 1;
+				all->pending |= 1u << p;
+			}
 	}
-	take_given(a);
-	if (same(a->action, "validate-all"))
-		return;
-	take_former(a, ra_read(a, F_IN_FORCE), "\n");
-	/* Of a VM that is not here nothing is in force. */
-	if (a->changed != 0 && ra_nothing_here(a) && !ra_is_left_here(a)) {
-		take_given(a);
-		ra_remove(a, F_IN_FORCE);
-	}
-	if (same(a->action, "start") && a->changed == 0)
-		follow_peer(a);
+	put_in_force(a, all->pending);
 }
 
 static const char *list(struct agent *a, unsigned int parameters, const char *separator)
@@ -171,23 +116,88 @@ static const char *list(struct agent *a, unsigned int parameters, const char *se
 	struct text items = { .pool = a->pool };
 
 	for (enum parameter p = 0; p < PARAMETERS; p++)
-		if ((parameters & 1u << p) != 0)
-			text_add(&items, separator, "%s=%s", ra_parameter_name[p], a->value[p]);
+		if (parameters & 1u << p)
+			text_add(&items, separator, "%s=%s", known[p].name, a->value[p]);
 	return text_end(&items);
 }
 
-void ra_keep_in_force(struct agent *a)
+struct outcome agent_parameter_step(struct agent *a, const struct step *s)
 {
-	if (!ra_write(a, F_IN_FORCE, list(a, ~0u, "\n")))
-		ra_log(a, LOG_WARNING, "%s", a->why);
+	const char *name = FORMAT(a, "remus-%s-in-force", a->cluster.resource),
+		   *of_peer[NODES_MAX] = { NULL };
+	unsigned int pending = a->facts.call.parameters.pending, bits = (unsigned int)s->what;
+	struct outcome o = DONE;
+
+	if (s->kind == STEP_USE_GIVEN || s->kind == STEP_USE_FORMER)
+		put_in_force(a, s->kind == STEP_USE_GIVEN ? pending & ~bits : pending | bits);
+	else if (s->kind == STEP_STORE_PARAMETERS)
+		o = agent_write(a, FILE_PARAMETERS, list(a, ~0u, "\n"));
+	else if (s->kind == STEP_TELL_PARAMETERS)
+		o = agent_do(a, bits != 0 ? ARGS("attrd_updater", "-n", name, "-B",
+						 list(a, bits, "|"), "-d", "0") :
+					    ARGS("attrd_updater", "-n", name, "-D"));
+	else
+		EACH_OF(node,
+			cluster_attribute(&a->cluster, a->cluster.resource, "in-force", of_peer) &
+				~a->facts.call.self)
+			take_former(a, of_peer[__builtin_ctzll(node)], "|");
+	if (o.reply != REPLY_DONE)
+		agent_log(a, LOG_WARNING,
+			  FORMAT(a, "cannot note the parameters in force: %s", o.why));
+	return o;
 }
 
-/* Those that still have another value than was given. */
-void ra_tell_in_force(struct agent *a, unsigned int parameters)
-{
-	const char *name = attribute(a), *items = list(a, parameters, "|");
+/* ---- the call ---- */
 
-	if (!ra_do(a, parameters != 0 ? WORDS("attrd_updater", "-n", name, "-B", items, "-d", "0") :
-					WORDS("attrd_updater", "-n", name, "-D")))
-		ra_log(a, LOG_WARNING, "cannot change the attribute %s: %s", name, a->why);
+static node_set notified(struct agent *a, const char *what)
+{
+	return cluster_named(&a->cluster, agent_meta(a, FORMAT(a, "notify_%s_uname", what)));
+}
+
+static int64_t meta_number(struct agent *a, const char *name, int64_t otherwise)
+{
+	uint64_t n;
+
+	return parse_uint(agent_meta(a, name), 0, UINT32_MAX, &n) == 0 ? (int64_t)n : otherwise;
+}
+
+void agent_read_call(struct agent *a)
+{
+	const char *instance = or_else(agent_env(a, "OCF_RESOURCE_INSTANCE"), "default");
+	struct call *c = &a->facts.call;
+
+	a->cluster.resource = c->resource = pool_part(a->pool, instance, strcspn(instance, ":"));
+	a->cluster.self = or_else(agent_meta(a, "on_node"), a->call->host);
+	c->self = cluster_named(&a->cluster, a->cluster.self);
+	c->lost = cluster_named(&a->cluster, a->call->argument);
+	c->action_name = a->call->action;
+	c->action = word_number(c->action_name, ACTIONS);
+	c->notified = word_number(agent_meta(a, "notify_operation"), ACTIONS);
+	c->is_post = same(agent_meta(a, "notify_type"), "post");
+	c->started_s = (int64_t)(a->ops->uptime_ms(a->ctx) / 1000);
+	c->timeout_s = meta_number(a, "timeout", 20000) / 1000;
+	c->interval_ms = meta_number(a, "interval", 0);
+	c->is_probe = c->action == ACTION_MONITOR && c->interval_ms == 0;
+	c->by_pacemaker = agent_meta(a, "on_node")[0] != '\0';
+	c->is_promotable = agent_meta(a, "promoted_max")[0] != '\0';
+	c->allows_two_guests = c->is_promotable && meta_number(a, "promoted_max", 2) > 1;
+	c->has_two_instances = meta_number(a, "clone_max", 0) == 2;
+	c->is_unique = xml_is_true(agent_meta(a, "globally_unique"));
+	if (c->action != ACTION_HELD) /* that hook has inherited the transition of the refusal */
+		c->plan = (struct transition){
+			notified(a, "active"),	notified(a, "promoted") | notified(a, "master"),
+			notified(a, "start"),	notified(a, "stop"),
+			notified(a, "promote"), notified(a, "demote")
+		};
+	/* Each value becomes one line of a file, so a line break is read as a blank. */
+	for (enum parameter p = 0; p < PARAMETERS; p++) {
+		const char *given = or_else(agent_env(a, FORMAT(a, "OCF_RESKEY_%s", known[p].name)),
+					    known[p].fallback);
+
+		c->parameters.of[p].name = known[p].name;
+		c->parameters.of[p].given = pool_blank(a->pool, given, "\n\r");
+		c->parameters.of[p].error = error_in(a, p, c->parameters.of[p].given);
+	}
+	take_former(a, c->action == ACTION_VALIDATE ? "" : agent_text(a, FILE_PARAMETERS), "\n");
+	a->facts.status = agent_parse_status(&a->cluster, NULL);
 }

@@ -10,7 +10,6 @@
 
 #include <errno.h>
 
-#include "cluster_remove.h"
 #include "node_remove.h"
 #include "ticket.h"
 #include "util.h"
@@ -20,16 +19,16 @@
 struct removal {
 	const struct ctl *ctl;
 	struct node_group *group;
-	json_t *traces;	      /* in the cluster */
+	struct cluster cluster;
 	json_t *left;	      /* [{"node", "path", "what"}] */
 	struct ticket newest; /* its holder ran the guest last; "": the tickets do not tell */
 };
 
-int ctl_check_stopped(struct node_group *g, const json_t *traces, char *err, size_t err_bytes)
+int ctl_check_stopped(struct node_group *g, struct cluster *c, char *err, size_t err_bytes)
 {
-	const char *resource = show_str(traces, "resource"), *vm = g->ctl->vm;
+	const char *resource = c->resource, *vm = g->ctl->vm;
 	const struct node_member *primary = node_group_primary(g);
-	bool busy = json_is_true(json_object_get(traces, "enabled"));
+	bool busy = *resource != '\0' && !cib_is_disabled(cluster_cib(c), resource);
 
 	if (primary != NULL && node_remove_obstacle(primary->status, false) == NULL)
 		primary = NULL; /* its guest has powered itself off, or crashed */
@@ -169,7 +168,7 @@ static void tell_witnesses(struct removal *r)
 
 static void print_result(const struct removal *r)
 {
-	const char *resource = show_str(r->traces, "resource");
+	const char *resource = r->cluster.resource;
 	const char *ran_last = r->newest.holder[0] != '\0' ? r->newest.holder : NULL;
 	json_t *j = json_pack("{s:b, s:s, s:s, s:s?, s:O}", "ok", 1, "vm", r->ctl->vm, "resource",
 			      resource, "ran_last", ran_last, "left", r->left);
@@ -200,11 +199,11 @@ static enum ctl_exit remove_all(struct removal *r, char *err, size_t err_bytes)
 {
 	enum ctl_exit x;
 
-	r->traces = cluster_traces(r->ctl->vm, err, err_bytes);
-	if (r->traces == NULL || ctl_check_stopped(r->group, r->traces, err, err_bytes) < 0)
+	if (cluster_open_vm(&r->cluster, r->ctl->vm, err, err_bytes) < 0 ||
+	    ctl_check_stopped(r->group, &r->cluster, err, err_bytes) < 0)
 		return CTL_REFUSED;
 	x = stop_all(r, err, err_bytes);
-	if (x == CTL_DONE && (cluster_remove(r->traces, err, err_bytes) < 0 ||
+	if (x == CTL_DONE && (cluster_remove(&r->cluster, err, err_bytes) < 0 ||
 			      witness_guard_release(r->ctl, err, err_bytes) < 0))
 		x = CTL_REFUSED;
 	if (x == CTL_DONE)
@@ -227,7 +226,7 @@ enum ctl_exit ctl_remove(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (x == CTL_DONE)
 		x = remove_all(&r, err, err_bytes);
 	node_group_close(r.group);
-	json_decref(r.traces);
+	cluster_close(&r.cluster);
 	json_decref(r.left);
 	return x;
 }

@@ -3,10 +3,11 @@
 #ifndef REMUS_REMUSCTL_REMOVE_H
 #define REMUS_REMUSCTL_REMOVE_H
 
+#include "cluster_tool.h"
 #include "node_group.h"
 
 /* 0 if no node has the guest or a replica, and Pacemaker will not start it; else -EBUSY with a
- * line.  `traces` is from cluster_traces(). */
-int ctl_check_stopped(struct node_group *g, const json_t *traces, char *err, size_t err_bytes);
+ * line. */
+int ctl_check_stopped(struct node_group *g, struct cluster *c, char *err, size_t err_bytes);
 
 #endif

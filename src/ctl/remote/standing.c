@@ -6,7 +6,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cluster_remove.h"
 #include "cluster_tool.h"
 #include "cluster_view.h"
 #include "node_remove.h"
@@ -63,17 +62,13 @@ bool standing_is_witness_file(const char *config_dir, const char *vm)
 /* Without an answer there is no standing but that of the configuration. */
 static void ask_cluster(struct standings *s)
 {
-	char ignored[8], *xml = NULL;
+	char ignored[8];
 
 	s->asked = true;
-	s->traces = cluster_traces("", ignored, sizeof(ignored));
-	if (json_object_size(json_object_get(s->traces, "all")) > 0)
-		xml = cluster_status(ignored, sizeof(ignored));
-	if (xml != NULL)
-		s->view = cluster_view(xml, strlen(xml), (int64_t)time(NULL), ignored,
-				       sizeof(ignored));
+	(void)cluster_open_vm(&s->cluster, "", ignored, sizeof(ignored));
+	if (*cib_vm_resources(&s->cluster.cib) != '\0')
+		s->view = cluster_view(&s->cluster, (int64_t)time(NULL));
 	json_clean(s->view);
-	free(xml);
 }
 
 static json_t *view_of(const struct standings *s, const char *vm)
@@ -97,18 +92,19 @@ static json_t *make(const char *here, json_t *text, json_t *view)
 
 json_t *standing_of(struct standings *s, const char *config_dir, const char *vm)
 {
-	json_t *resource, *view;
+	const char *resource;
+	json_t *view;
 
 	if (may_have_instance(vm) || node_has_remusd(vm))
 		return NULL;
 	if (!s->asked)
 		ask_cluster(s);
-	resource = json_object_get(json_object_get(s->traces, "all"), vm);
+	resource = cib_resource_of(&s->cluster.cib, vm);
 	view = view_of(s, vm);
-	if (json_is_false(json_object_get(resource, "enabled")))
+	if (resource != NULL && cib_is_disabled(&s->cluster.cib, resource))
 		return make("disabled",
 			    json_sprintf("it is disabled: 'pcs resource enable %s' starts it",
-					 show_str(resource, "resource")),
+					 resource),
 			    view);
 	if (*show_str(view, "primary") != '\0' && standing_is_spare(config_dir, vm))
 		return make("spare",
@@ -126,6 +122,6 @@ json_t *standing_of(struct standings *s, const char *config_dir, const char *vm)
 
 void standings_free(struct standings *s)
 {
-	json_decref(s->traces);
+	cluster_close(&s->cluster);
 	json_decref(s->view);
 }

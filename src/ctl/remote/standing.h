@@ -6,6 +6,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "cluster.h"
+
 /* The VM may come here, but neither its configuration nor Pacemaker has put it here. */
 bool standing_is_spare(const char *config_dir, const char *vm);
 /* Is this remus-witness.conf(5), which lies beside the VMs' files? */
@@ -14,7 +16,8 @@ bool standing_is_witness_file(const char *config_dir, const char *vm);
 /* Pacemaker is asked once, and only if need be.  Begin with zeroes. */
 struct standings {
 	bool asked;
-	json_t *traces, *view;
+	struct cluster cluster;
+	json_t *view;
 };
 
 /* {"here": "spare", "disabled" or "stopped"; "text": a line; and the members of cluster_view.h, if

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* status_cluster.c - the rows of `remusctl status` that come from Pacemaker's configuration. */
-#include "cluster_cib.h"
+#include "cluster_tool.h"
 #include "remusctl.h"
 #include "util.h"
 #include "witness_cluster.h"

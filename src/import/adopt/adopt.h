@@ -14,6 +14,7 @@
 #ifndef REMUS_ADOPT_H
 #define REMUS_ADOPT_H
 
+#include "cluster_tool.h"
 #include "import_domain.h"
 #include "node_group.h"
 #include "util.h"
@@ -27,6 +28,7 @@ enum adopt_way {
 
 struct adopt {
 	struct ctl ctl;
+	struct cluster cluster;
 	struct node_files files;
 	enum adopt_way way;
 	struct import_domain domain;

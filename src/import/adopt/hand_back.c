@@ -14,7 +14,6 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "cluster_remove.h"
 #include "cluster_tool.h"
 #include "guardian.h"
 #include "host_fit.h"
@@ -360,19 +359,19 @@ enum ctl_exit ctl_hand_back(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	struct hand_back h = { .ctl = *ctl, .queue = -1 };
 	char path[PATH_MAX];
-	json_t *traces;
+	struct cluster cluster;
 	int rc;
 
 	snprintf(path, sizeof(path), "%s/%s.conf", ctl->config_dir, ctl->vm);
 	if (vm_config_load_text(&h.cfg, path, err, err_bytes) < 0)
 		return CTL_USAGE;
-	traces = cluster_traces(ctl->vm, ERR(&h));
-	h.clone = show_str(traces, "clone");
-	rc = traces == NULL ? -EIO : hand_back(&h);
+	rc = cluster_open_vm(&cluster, ctl->vm, ERR(&h));
+	h.clone = cib_clone_of(&cluster.cib, cluster.resource);
+	rc = rc < 0 ? rc : hand_back(&h);
 	snprintf(err, err_bytes, "%s", h.err);
 	if (h.queue >= 0)
 		close(h.queue);
-	json_decref(traces);
+	cluster_close(&cluster);
 	free(h.domain.xml);
 	free(h.domain.notes);
 	vm_config_free(h.cfg);

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "adopt.h"
-#include "cluster_remove.h"
 #include "cluster_tool.h"
 #include "durable_file.h"
 #include "guardian.h"
@@ -72,28 +71,28 @@ static int try_resource(struct adopt *a)
 static int check_cluster(struct adopt *a)
 {
 	const struct vm_config *c = a->conf.cfg;
-	char *xml = cluster_status(ERR(a));
-	int rc = xml == NULL ? -EIO : cluster_check_node(xml, a->self, ERR(a)), backups = 0;
+	struct cluster *cluster = &a->cluster;
+	int rc = cluster_check_node(cluster, a->self, ERR(a)), backups = 0;
 
 	for (const struct vm_node *n = c->listed; rc == 0 && n < c->listed + c->nodes; n++) {
 		backups += strcmp(n->name, a->self) != 0 &&
-			   cluster_check_node(xml, n->name, ERR(a)) == 0;
+			   cluster_check_node(cluster, n->name, ERR(a)) == 0;
 		if (!node_is_left_out(&a->ctl, n->name) &&
-		    !cluster_shows(xml, "/*/nodes/node[@name='%s'][@online='true']", n->name))
+		    !(cluster_nodes(cluster, NODES_ONLINE) & cluster_named(cluster, n->name)))
 			rc = ADOPT_FAIL(a, -EHOSTDOWN,
 					"%s is offline: start it, or add --without %s", n->name,
 					n->name);
 	}
 	if (rc == 0 && backups == 0)
 		rc = -EHOSTDOWN;
-	else if (rc == 0 && cluster_shows(xml, "//cluster_options[@symmetric-cluster='false']"))
+	else if (rc == 0 && cluster_is(cluster, CLUSTER_IS_OPT_IN))
 		rc = ADOPT_FAIL(
 			a, -EINVAL,
 			"with symmetric-cluster=false the resource needs constraints: use 'remusctl import'");
-	else if (rc == 0 && cluster_shows(xml, "//cluster_options[@stonith-enabled='false']"))
+	else if (rc == 0 && cluster_is(cluster, CLUSTER_NEVER_FENCES))
 		fprintf(stderr,
 			"remusctl: warning: the cluster has no fencing: see remus-tutorial(7)\n");
-	free(xml);
+	cluster_forget(cluster);
 	return rc < 0 ? rc : try_resource(a);
 }
 
@@ -301,12 +300,10 @@ static void print_dry_run(const struct adopt *a)
 
 static enum ctl_exit adopt(struct adopt *a)
 {
-	json_t *traces = cluster_traces(a->ctl.vm, ERR(a));
-	const char *resource = show_str(traces, "resource");
-	int rc = traces == NULL ? -EIO : 0;
+	int rc = cluster_open_vm(&a->cluster, a->ctl.vm, ERR(a));
+	const char *resource = a->cluster.resource;
 
-	if (*resource != '\0' &&
-	    (a->ctl.n_more > 0 || !json_is_true(json_object_get(traces, "enabled"))))
+	if (*resource != '\0' && (a->ctl.n_more > 0 || cib_is_disabled(&a->cluster.cib, resource)))
 		rc = ADOPT_FAIL(
 			a, -EEXIST,
 			"it is Pacemaker's resource %s already: use 'pcs resource enable', 'remusctl apply' or 'remusctl remove'",
@@ -315,7 +312,7 @@ static enum ctl_exit adopt(struct adopt *a)
 		adopt_say(a, "it is Pacemaker's resource %s already", resource);
 	else if (rc == 0)
 		rc = adopt_new(a);
-	json_decref(traces);
+	cluster_close(&a->cluster);
 	if (rc < 0)
 		return CTL_REFUSED;
 	if (!a->ctl.dry_run)

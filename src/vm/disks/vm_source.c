@@ -231,7 +231,8 @@ static void set_fitness(struct vm *vm, const char *trouble)
 			"disks: cannot watch their paths (%s): check remusd's limits on threads and "
 			"memory",
 			strerror(-rc));
-	fitness_set(&vm->env, FITNESS_DISKS, trouble[0] != '\0' ? trouble : unwatched);
+	fitness_set_as(&vm->env, FITNESS_DISKS, UNFIT_DISKS_CHANGED,
+		       trouble[0] != '\0' ? trouble : unwatched);
 }
 
 static bool is_news(const struct disk_summary *a, const struct disk_summary *b)

@@ -21,6 +21,6 @@ struct verify_status vm_check_verify(struct vm *vm)
 
 	if (vm->env.disks != NULL)
 		disks_status(vm->env.disks, &disks);
-	fitness_set(&vm->env, FITNESS_VERIFY, verdict(&disks.verify));
+	fitness_set_as(&vm->env, FITNESS_VERIFY, UNFIT_DISKS_DIFFER, verdict(&disks.verify));
 	return disks.verify;
 }

@@ -6,7 +6,6 @@
 
 #include "env_calls.h"
 #include "read_file.h"
-#include "unfit_line.h"
 #include "vm_internal.h"
 #include "vm_key.h"
 
@@ -77,13 +76,14 @@ static void check_witnesses(struct vm *vm)
 			"witnesses: no majority of them responds (%s): see 'remusctl witness %.32s'",
 			names, env->cfg->name);
 	else if (reach == REACH_NEEDS_PEER)
-		snprintf(why, sizeof(why),
-			 UNFIT_FOR_FAILOVER "too few witnesses would be left without the primary's "
-					    "host: %s%s",
-			 names[0] != '\0' ? "no response from " : "add one on a third machine",
-			 names);
+		snprintf(
+			why, sizeof(why),
+			"failover: too few witnesses would be left without the primary's host: %s%s",
+			names[0] != '\0' ? "no response from " : "add one on a third machine",
+			names);
 	vm->doubts[FITNESS_WITNESSES] = 0;
-	fitness_set(env, FITNESS_WITNESSES, why);
+	fitness_set_as(env, FITNESS_WITNESSES,
+		       reach == REACH_NEEDS_PEER ? UNFIT_FOR_FAILOVER : UNFIT_FOR_TAKEOVER, why);
 }
 
 static void check_key(struct vm *vm)

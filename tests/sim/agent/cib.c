@@ -214,7 +214,7 @@ const char *cib_get(const char *set, const char *name)
 	return value_of(cib_find("//*[@id='%s']/nvpair[@name='%s']", set, name), "value");
 }
 
-bool cib_is_disabled(const struct sim_vm *v)
+bool vm_is_disabled(const struct sim_vm *v)
 {
 	static struct {
 		uint64_t version;

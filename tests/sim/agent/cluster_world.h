@@ -37,7 +37,7 @@
 #include <libxml/tree.h>
 #include <ucontext.h>
 
-#include "agent/agent.h"
+#include "agent.h"
 #include "arbiter.h"
 #include "guard_veto.h"
 #include "util.h"
@@ -225,7 +225,7 @@ struct sim_vm {
 	bool lives, may_lose_writes, was_shut_down;
 };
 
-enum { LOCK_HOOK = LOCK_TAKEOVERS_SHARED + 1, LOCKS };
+enum { LOCK_HOOK = AGENT_LOCKS, LOCKS };
 
 struct task {
 	pid_t pid; /* 0: the slot is free */
@@ -430,7 +430,7 @@ enum role { STOPPED, UNPROMOTED, PROMOTED } recorded_role(const struct instance 
 void cib_begin(void);
 void cib_end(void);
 void cib_copy(struct configuration *to, const struct configuration *from);
-bool cib_is_disabled(const struct sim_vm *v);
+bool vm_is_disabled(const struct sim_vm *v);
 xmlNode *cib_find(const char *fmt, ...) PRINTF(1); /* by XPath, in the configuration */
 /* The set of name-value pairs with this ID; `value` NULL removes the pair. */
 void cib_set(const char *set, const char *name, const char *value);

@@ -266,6 +266,8 @@ void executor_run(struct task *t)
 	words_add(&t->env, "OCF_RESOURCE_INSTANCE=%s", vm);
 	/* It is not in the CIB, so that the history's digests are constants. */
 	words_add(&t->env, "OCF_RESKEY_config=/etc/remus/%s.conf", vm);
+	if (world.witnesses) /* as adopt sets it up */
+		words_add(&t->env, "OCF_RESKEY_attributes=brief");
 	words_add(&t->env, "PATH=/usr/sbin:/usr/bin");
 	if (!pause_ms(t, draw(1, 30)) || !await(t, is_free, t->instance, FOREVER))
 		return;

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "cluster_world.h"
-#include "decide.h"
 
 /* No value here has a quote or a line break. */
 static void read_exports(struct task *t, const char *script)
@@ -73,7 +72,7 @@ static bool gets_turn(struct task *t, const char *what)
 	if (is(what, "taken"))
 		return task_lock(t, LOCK_HOOK, state_path(t->instance, "taken"), 10);
 	if (is(what, "resume"))
-		return decide_one_of(t->instance->vm->name, t->argv.word[2]) && queue(t, 2);
+		return strstr(t->argv.word[2], t->instance->vm->name) != NULL && queue(t, 2);
 	if (is(what, "forgive"))
 		return pause_ms(t, SECOND);
 	die("the hook has no case %s", what);

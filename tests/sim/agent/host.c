@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cluster_world.h"
+#include "config_value.h"
 
 /* ---- files ---- */
 
@@ -69,16 +70,28 @@ static const char *op_read(void *ctx, const char *path)
 	return t->killed ? NULL : file_read(t->node, path);
 }
 
+static int op_read_config(void *ctx, struct config_lines *lines, const char *path, char *err,
+			  size_t err_bytes)
+{
+	char *text = op_read(ctx, path) != NULL ? must(strdup(op_read(ctx, path))) : NULL;
+	char *rest = text, *line, *key, *value;
+	int rc = set_err(err, err_bytes, text == NULL ? -ENOENT : 0, "it is missing");
+
+	for (unsigned int n = 1; rc == 0 && (line = strsep(&rest, "\n")) != NULL; n++)
+		if (config_line(line, strlen(line), &key, &value, err, err_bytes) == 1)
+			rc = config_lines_add(lines, key, value, n);
+	free(text);
+	return rc;
+}
+
 static int op_write(void *ctx, const char *path, const char *text, enum agent_write how)
 {
-	const char *before = how == WRITE_APPEND ? op_read(ctx, path) : NULL;
 	struct task *t = ctx;
 
+	(void)how;
 	if (t->killed)
 		return -EIO;
-	clear(&t->returned);
-	add(&t->returned, "%s%s", before == NULL ? "" : before, text);
-	file_write(t->node, path, t->returned.s);
+	file_write(t->node, path, text);
 	return 0;
 }
 
@@ -348,6 +361,7 @@ int call_agent(struct task *t, const char *action, const char *argument)
 		.exit_reason = op_exit_reason,
 		.give_up = op_give_up,
 		.read = op_read,
+		.read_config = op_read_config,
 		.write = op_write,
 		.rename = op_rename,
 		.remove = op_remove,

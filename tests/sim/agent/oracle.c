@@ -179,7 +179,7 @@ void oracle_powered_off(struct instance *i)
 void oracle_planned(void)
 {
 	EACH_VM(v) {
-		bool disabled = cib_is_disabled(v);
+		bool disabled = vm_is_disabled(v);
 
 		EACH_INSTANCE(i, v)
 			if (is_member(i->node))

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "cluster_world.h"
-#include "unfit_line.h"
+#include "unfit_kind.h"
 
 /* With witnesses, a host that does not acknowledge is lost within a tick. */
 #define LINK_TIMEOUT_MS 1600
@@ -350,7 +350,8 @@ const char *remusd_unfit(const struct instance *i)
 
 bool remusd_may_hand_over(const struct instance *i)
 {
-	return is_protected(i) && !unfit_for_switchover(remusd_unfit(i));
+	return is_protected(i) &&
+	       !unfit_for_switchover(unfit_kind_of_old_line(remusd_unfit(i), NULL));
 }
 
 const char *remusd_state(const struct instance *i)
@@ -395,7 +396,7 @@ static const char *failed_check(const struct instance *i)
 		reach = decisions_reach(i);
 	if (reach == REACH_SILENT)
 		return "witnesses: no majority of them responds";
-	return reach == REACH_NEEDS_PEER ? UNFIT_FOR_FAILOVER "too few witnesses" : NULL;
+	return reach == REACH_NEEDS_PEER ? "failover: too few witnesses" : NULL;
 }
 
 static void check_fitness(struct instance *i)

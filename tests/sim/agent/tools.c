@@ -145,6 +145,10 @@ static int cibadmin(const struct call *c)
 	}
 	if (has(c, "--delete-all")) /* of resources that globally-unique=true has made */
 		return 0;
+	if (has(c, "status")) { /* the statistics */
+		controller_abort();
+		return 0;
+	}
 	tell("%s: cibadmin %s %s", c->task->node->name, c->argv[1], xml != NULL ? xml : xpath);
 	if (has(c, "--create")) {
 		cib_merge(cib_find("//%s", value(c, "--scope")), xml);
@@ -200,7 +204,7 @@ static int crm_mon(const struct call *c)
 		EACH_INSTANCE(i, v)
 			if (recorded_role(i) != STOPPED)
 				add(c->out, "<resource id=\"%s\"%s active=\"true\"/>", v->name,
-				    cib_is_disabled(v) ? " target_role=\"Stopped\"" : "");
+				    vm_is_disabled(v) ? " target_role=\"Stopped\"" : "");
 	add(c->out, "</resources><failures>");
 	EACH_VM(v)
 		EACH_INSTANCE(i, v) {

@@ -11,29 +11,52 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "agent/agent_host.h"
-#include "agent/agent_priv.h"
-#include "decide_ticket.h"
+#include "agent_host.h"
+#include "agent_priv.h"
+#include "phases.h"
 #include "util.h"
 
-static struct text_pool pool;
 static struct agent_host host;
 static struct agent_ops ops;
 static struct agent_call call;
 static struct agent agent;
 static unsigned int destructive;
-static const char *file_text;
 
-static const char *read_one_text(void *ctx, const char *path)
+/* The agent's files are in a scratch directory. */
+static const char *moved(const char *path)
 {
-	(void)ctx, (void)path;
-	return file_text;
+	return FORMAT(&agent, "%s%s", host.scratch, strrchr(path, '/'));
 }
 
-static int64_t nothing_exists(void *ctx, const char *path)
+static const char *read_moved(void *ctx, const char *path)
 {
-	(void)ctx, (void)path;
-	return -1;
+	return agent_host_ops.read(ctx, moved(path));
+}
+
+static int read_moved_config(void *ctx, struct config_lines *l, const char *path, char *err,
+			     size_t err_bytes)
+{
+	return agent_host_ops.read_config(ctx, l, moved(path), err, err_bytes);
+}
+
+static int write_moved(void *ctx, const char *path, const char *text, enum agent_write how)
+{
+	return agent_host_ops.write(ctx, moved(path), text, how);
+}
+
+static int64_t age_of_moved(void *ctx, const char *path)
+{
+	return agent_host_ops.age_s(ctx, moved(path));
+}
+
+static bool lock_moved(void *ctx, enum agent_lock which, const char *path, unsigned int wait_s)
+{
+	return agent_host_ops.lock(ctx, which, moved(path), wait_s);
+}
+
+static void put(const char *path, const char *text)
+{
+	assert_int_equal(write_moved(&host, path, text, WRITE_AT_ONCE), 0);
 }
 
 static bool is_locked(void *ctx, const char *path)
@@ -66,9 +89,8 @@ static int count_kill(void *ctx, pid_t pid, int signal)
 
 static int count_remove(void *ctx, const char *path)
 {
-	(void)ctx, (void)path;
 	destructive++;
-	return 0;
+	return agent_host_ops.remove(ctx, moved(path));
 }
 
 static enum agent_reply count_ask(void *ctx, const char *vm, const json_t *request,
@@ -90,104 +112,181 @@ static int count_run(void *ctx, const struct agent_program *program, const char 
 
 static int begin(void **state)
 {
-	static char on_node[] = "OCF_RESKEY_CRM_meta_on_node=a";
-	static char *const env[] = { on_node, NULL };
+	static char variables[][48] = { "OCF_RESKEY_CRM_meta_on_node=a",
+					"OCF_RESOURCE_INSTANCE=no-such-vm",
+					"OCF_RESKEY_config=/no-such-vm.conf", "OCF_RESKEY_port=9" };
+	static char *const env[] = { variables[0], variables[1], variables[2], variables[3], NULL };
 
 	(void)state;
 	agent_host_open(&host);
 	ops = agent_host_ops;
-	ops.read = read_one_text;
-	ops.age_s = nothing_exists;
+	assert_non_null(ops.scratch(&host));
+	ops.read = read_moved;
+	ops.read_config = read_moved_config;
+	ops.write = write_moved;
+	ops.age_s = age_of_moved;
+	ops.lock = lock_moved;
 	ops.is_locked = is_locked;
 	ops.ticket = alone;
 	ops.processes = one_remusd;
 	ops.kill = count_kill;
 	ops.remove = count_remove;
 	ops.ask = count_ask;
-	call.env = env;
-	file_text = "";
-	agent = (struct agent){ .ops = &ops, .ctx = &host, .call = &call, .pool = &pool };
-	agent.action = "stop";
-	agent.resource = agent.name = "no-such-vm";
-	agent.self = "a";
-	agent.value[P_WITNESSES] = agent.value[P_COLD_BOOT] = "";
-	agent.definition = agent.why = agent.found = "";
-	agent.plan = (struct transition){ "", "", "", "", "", "" };
-	ra_no_status(&agent);
+	call = (struct agent_call){ .action = "stop", .argument = "", .env = env };
+	agent_open(&agent, &ops, &host, &call);
 	return 0;
 }
 
 static int end(void **state)
 {
 	(void)state;
-	ra_cib_outdated(&agent);
+	cluster_close(&agent.cluster);
 	agent_host_close(&host);
-	pool_free(&pool);
 	return 0;
+}
+
+static enum agent_reply run(struct step item)
+{
+	agent.progress.agenda[0] = (struct step){ .kind = STEP_RETURN };
+	agent.progress.agenda[1] = item;
+	for (agent.progress.items = 2; agent.progress.items > 0; agent_carry_out(&agent, &item))
+		item = next_step(&agent.facts, &agent.record, &agent.progress);
+	return agent.progress.last.reply;
+}
+
+#define RUN(...) run((struct step){ __VA_ARGS__ })
+
+static void destroy(struct turn *t)
+{
+	ra_destroy(t, t->arg.what, 1);
 }
 
 static void no_step_is_taken_without_a_permit(void **state)
 {
-	static char *const typed_by_an_administrator[] = { NULL };
-
 	(void)state;
 	ops.run = count_run;
-	for (enum discard_step step = STEP_STOP; step <= STEP_PRESERVED; step++)
-		assert_int_equal(ra_discard(&agent, step, 1).reply, REPLY_NO_PERMIT);
-	assert_int_equal(destructive, 0);
-	call.env = typed_by_an_administrator;
-	for (enum discard_step step = STEP_STOP; step <= STEP_PRESERVED; step++) {
+	for (int how = DESTROY_BY_STOP; how <= DESTROY_PRESERVED; how++) {
 		destructive = 0;
-		assert_int_not_equal(ra_discard(&agent, step, 1).reply, REPLY_NO_PERMIT);
+		agent.facts.call.by_pacemaker = true;
+		assert_int_equal(RUN(.kind = STEP_DESTROY, .what = how), REPLY_NO_PERMIT);
+		assert_int_equal(RUN(.phase = destroy, .what = how), REPLY_NO_PERMIT);
+		assert_int_equal(destructive, 0);
+		agent.facts.call.by_pacemaker = false;
+		assert_int_not_equal(RUN(.phase = destroy, .what = how), REPLY_NO_PERMIT);
 		assert_int_not_equal(destructive, 0);
 	}
 }
 
-static void a_time_of_day_in_an_old_file_is_read_as_it_was_meant(void **state)
+/* ---- the record ---- */
+
+static void the_files_of_earlier_versions_are_read_and_served(void **state)
+{
+	int64_t now_s = (int64_t)(ops.uptime_ms(&host) / 1000);
+	struct record *r = &agent.record;
+
+	(void)state;
+	put("/no-such-vm.agent", "state=primary alone\nscore=3000\nticket=4 alone(a)\n");
+	put("/no-such-vm.held", "77 demote\n");
+	put("/no-such-vm.preserved", "primary the node has no quorum\n");
+	put("/no-such-vm.peer-gone", "");
+	put("/no-such-vm.passing", "b asyncmon 0\na monitor 9000\n");
+	put("/no-such-vm.leaving", FORMAT(&agent, "%" PRId64 " b c\n", ops.date_s(&host) + 1000));
+	agent_load_record(&agent);
+	r->hold.refusal = STOP_REFUSED;
+	assert_true(agent_store_record(&agent));
+	assert_null(ops.read(&host, "/no-such-vm.peer-gone"));
+	assert_string_equal(ops.read(&host, "/no-such-vm.held"), "77 stop\n");
+	assert_string_equal(ops.read(&host, "/no-such-vm.preserved"),
+			    "primary the node has no quorum\n");
+
+	cluster_close(&agent.cluster);
+	agent_open(&agent, &ops, &host, &call);
+	agent_load_record(&agent);
+	assert_true(r->told.state == GUEST_ALONE && r->told.score == 3000 &&
+		    r->told.ticket.generation == 4);
+	assert_true(r->hold.refusal == STOP_REFUSED && r->preserved == GUEST_PRESERVED &&
+		    r->notes.peer_is_gone);
+	assert_int_equal(r->passing, cluster_named(&agent.cluster, "a b"));
+	assert_int_equal(r->passing_ms, 9000);
+	assert_int_equal(r->notes.stopping, cluster_named(&agent.cluster, "b c"));
+	assert_in_range(r->notes.stopping_s - now_s, 900, 1100);
+}
+
+static void a_change_keeps_what_another_call_has_written(void **state)
 {
 	(void)state;
-	file_text = pool_format(&pool, "%" PRId64 " b c\n", ops.date_s(&host) - 1000);
-	assert_null(ra_stamped_within(&agent, F_LEAVING, 900));
-	assert_string_equal(ra_stamped_within(&agent, F_LEAVING, 1100), "b c");
+	put("/no-such-vm.agent", "format=2\nscore=5\npeer_gone=true\n");
+	agent_load_record(&agent);
+	put("/no-such-vm.agent", "format=2\nscore=5\nstate=backup empty\n");
+	agent.record.told.score = SCORE_NEVER;
+	assert_true(agent_store_record(&agent));
+	assert_string_equal(agent_text(&agent, FILE_RECORD),
+			    "format=2\nstate=backup empty\nscore=-INFINITY");
+}
+
+/* ---- the configuration ---- */
+
+static void a_file_is_read_as_remusd_reads_it_despite_its_errors(void **state)
+{
+	const struct config_facts *c;
+
+	(void)state;
+	put("/no-such-vm.conf",
+	    "\xef\xbb\xbfRUN_DIR=/r\r\nnew_key = 1\r\ndriver = none\r\nDisk = /a SHARED\r\n");
+	c = agent_config(&agent, CONFIG_FILE);
+	assert_string_equal(c->run_dir, "/r");
+	assert_true(c->shares_disks);
+	put("/no-such-vm.conf",
+	    "disk = /srv/shared.img\ndisk = /i readonly shared\n# disk = /a shared");
+	assert_false(agent_config(&agent, CONFIG_GIVEN)->shares_disks);
+}
+
+static void parameters_replace_lines_and_the_others_keep_their_numbers(void **state)
+{
+	(void)state;
+	ops.run = count_run;
+	put("/no-such-vm.conf", "node = a 192.0.2.1\nnode = b [2001:db8::1]:7070\n\nmemory=1G");
+	RUN(.kind = STEP_WRITE_CONFIG);
+	assert_string_equal(
+		agent_text(&agent, FILE_EFFECTIVE),
+		"#\n#\n#\nmemory = 1G\n"
+		"on_change = /bin/sh /run/remus/no-such-vm.hook changed no-such-vm /no-such-vm.conf\n"
+		"node = a 192.0.2.1:9\nnode = b [2001:db8::1]:9");
 }
 
 /* ---- on-fail=block ---- */
 
 static void cib_with(const char *op, const char *history)
 {
-	const char *dir = host.scratch != NULL ? host.scratch : ops.scratch(&host);
-	const char *path = pool_format(&pool, "%s/cib.xml", dir);
+	const char *path = moved("/cib.xml");
 
 	if (!ops.is_installed(&host, "cibadmin")) {
 		print_message("needs cibadmin (package pacemaker-cli-utils)\n");
 		skip();
 	}
-	assert_true(ra_write_path(
-		&agent, path,
-		pool_format(
-			&pool,
-			"<cib validate-with='pacemaker-3.0' epoch='1' num_updates='0' admin_epoch='0'>"
-			"<configuration><crm_config/><nodes/><resources><clone id='c'><primitive "
-			"id='no-such-vm' class='ocf' provider='remus' type='vm'>%s%s%s</primitive>"
-			"</clone></resources><constraints/></configuration><status><node_state id='1' "
-			"uname='a'><lrm><lrm_resources><lrm_resource id='no-such-vm'>%s</lrm_resource>"
-			"</lrm_resources></lrm></node_state></status></cib>",
-			op[0] != '\0' ? "<operations>" : "", op,
-			op[0] != '\0' ? "</operations>" : "", history)));
+	put(path,
+	    FORMAT(&agent,
+		   "<cib validate-with='pacemaker-3.0' epoch='1' num_updates='0' admin_epoch='0'>"
+		   "<configuration><crm_config/><nodes/><resources><clone id='c'><primitive "
+		   "id='no-such-vm' class='ocf' provider='remus' type='vm'>%s%s%s</primitive>"
+		   "</clone></resources><constraints/></configuration><status><node_state id='1' "
+		   "uname='a'><lrm><lrm_resources><lrm_resource id='no-such-vm'>%s</lrm_resource>"
+		   "</lrm_resources></lrm></node_state></status></cib>",
+		   op[0] != '\0' ? "<operations>" : "", op, op[0] != '\0' ? "</operations>" : "",
+		   history));
 	assert_int_equal(setenv("CIB_file", path, 1), 0);
-	ra_cib_outdated(&agent);
+	agent_forget(&agent);
 }
 
 static bool blocks(const char *action)
 {
-	return ra_cib_has(&agent, "//op[@name=$word][@on-fail='block']", NULL, action) == MAYBE_YES;
+	return cluster_find(&agent.cluster, DOC_CIB, "//op[@name=$word][@on-fail='block']",
+			    action) != NULL;
 }
 
 static void block(const char *action)
 {
-	agent.action = action;
-	if (!ra_block_on_failure(&agent))
-		fail_msg("%s", agent.why);
+	assert_int_equal(RUN(.kind = STEP_BLOCK, .name = action), REPLY_DONE);
 	assert_true(blocks(action));
 }
 
@@ -206,13 +305,15 @@ static void operations_become_as_they_were_written(void **state)
 		const char *before;
 
 		cib_with(written[i], "");
-		before = ra_cib_texts(&agent, "//op/descendant-or-self::*/@*", NULL, NULL);
+		before = cluster_texts(&agent.cluster, DOC_CIB, "//op/descendant-or-self::*/@*",
+				       NULL);
 		block("demote");
 		block("stop");
 		block("stop");
-		ra_unblock(&agent);
-		assert_string_equal(
-			ra_cib_texts(&agent, "//op/descendant-or-self::*/@*", NULL, NULL), before);
+		RUN(.phase = ra_unblock);
+		assert_string_equal(cluster_texts(&agent.cluster, DOC_CIB,
+						  "//op/descendant-or-self::*/@*", NULL),
+				    before);
 	}
 }
 
@@ -222,33 +323,36 @@ static void a_stop_that_is_listed_as_failed_stays_blocked(void **state)
 	(void)state;
 	cib_with("", "<lrm_rsc_op id='no-such-vm_last_0' operation='stop' rc-code='1'/>");
 	block("stop");
-	ra_unblock(&agent);
+	RUN(.phase = ra_unblock);
 	assert_true(blocks("stop"));
 }
 
 /* ---- the cluster's ticket ---- */
 
+static void leads(struct turn *t)
+{
+	STEP(t, STEP_RESULT, .what = ra_why_not_leading(t) == NULL ? REPLY_DONE : REPLY_REFUSED);
+}
+
 static bool leads_with(const char *ticket)
 {
-	assert_true(
-		ra_do(&agent, WORDS("crm_attribute", "--type", "crm_config", "--set-name", "remus",
-				    "--name", "remus-no-such-vm-ticket", "--update", ticket)));
-	return ra_still_leads(&agent);
+	assert_int_equal(RUN(.kind = STEP_RECORD_TICKET, .text = ticket), REPLY_DONE);
+	return RUN(.phase = leads) == REPLY_DONE;
 }
 
 static void a_guest_goes_on_alone_only_if_its_backup_is_known_not_to_have(void **state)
 {
 	(void)state;
 	cib_with("", "");
-	agent.value[P_WITNESSES] = "";
-	assert_true(decide_read_ticket("4 protected(a,b)", &agent.s.ticket));
+	assert_true(cluster_parse_ticket(&agent.cluster, "4 protected(a,b)",
+					 &agent.facts.status.ticket));
 	assert_true(leads_with("4 protected(a,b)"));
 	assert_true(leads_with("3 alone(b)"));
 	assert_false(leads_with("4 alone(b)"));
 	assert_true(leads_with("a typing error"));
 	ops.run = count_run;
-	ra_cib_outdated(&agent);
-	assert_false(ra_still_leads(&agent));
+	agent_forget(&agent);
+	assert_int_equal(RUN(.phase = leads), REPLY_REFUSED);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -257,7 +361,10 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(no_step_is_taken_without_a_permit),
-		TEST(a_time_of_day_in_an_old_file_is_read_as_it_was_meant),
+		TEST(the_files_of_earlier_versions_are_read_and_served),
+		TEST(a_change_keeps_what_another_call_has_written),
+		TEST(a_file_is_read_as_remusd_reads_it_despite_its_errors),
+		TEST(parameters_replace_lines_and_the_others_keep_their_numbers),
 		TEST(operations_become_as_they_were_written),
 		TEST(a_stop_that_is_listed_as_failed_stays_blocked),
 		TEST(a_guest_goes_on_alone_only_if_its_backup_is_known_not_to_have),

@@ -17,13 +17,24 @@
 	"<node name=\"alpha\" online=\"true\"/></nodes><node_attributes>" nodes \
 	"</node_attributes></pacemaker-result>"
 
+static const char *printed;
+
+static const char *crm_mon(struct cluster *c, const char *const *argv, bool all, unsigned int s)
+{
+	(void)c, (void)argv, (void)all, (void)s;
+	return printed;
+}
+
 static void view_is(const char *xml, const char *want)
 {
-	char err[200] = "";
-	json_t *all = cluster_view(xml, strlen(xml), 1000, err, sizeof(err));
-	char *text = all == NULL ? NULL : json_dumps(all, JSON_COMPACT);
+	struct cluster c = { .query = crm_mon };
+	json_t *all;
+	char *text;
 
-	assert_string_equal(err, "");
+	printed = xml;
+	all = cluster_view(&c, 1000);
+	text = json_dumps(all, JSON_COMPACT);
+	cluster_close(&c);
 	assert_string_equal(text, want);
 	free(text);
 	json_decref(all);
@@ -68,12 +79,13 @@ static void odd_words_are_no_machines(void **state)
 static void what_is_no_xml_is_refused(void **state)
 {
 	static const char *const wrong[] = { "", "crm_mon: Error", "<a><b></a>", "<node_attributes>" };
-	char err[200];
+	struct cluster c = { .query = crm_mon };
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
-		assert_null(cluster_view(wrong[i], strlen(wrong[i]), 0, err, sizeof(err)));
-		assert_string_equal(err, "the output of crm_mon is not valid XML");
+		printed = wrong[i];
+		assert_false(cluster_is(&c, CLUSTER_STATUS_READ));
+		cluster_forget(&c);
 	}
 }
 

@@ -10,9 +10,7 @@
 
 #include <cmocka.h>
 
-#include "decide_protect.h"
-#include "decide_score.h"
-#include "decide_ticket.h"
+#include "question.h"
 #include "util.h"
 
 struct row {
@@ -29,26 +27,21 @@ struct row {
 #define IDLE "states=a backup empty\nb backup empty;"
 #define CHANGED(node) "unfit=" node ": disks: another program has written;"
 
-static int ask(const struct question *q, const char *facts, struct answer *a, char err[512])
+static int ask(const char *q, const char *facts, struct answer *a, char err[512])
 {
 	char *text = strdup(facts), *words[32], *at = NULL;
-	void *f = malloc(q->facts_bytes);
 	int n = 0, rc;
 
 	assert_non_null(text);
-	assert_non_null(f);
 	for (char *w = strtok_r(text, ";", &at); w != NULL; w = strtok_r(NULL, ";", &at))
 		words[n++] = w;
 	*a = (struct answer){ 0 };
-	rc = decide_read_facts(q, words, n, f, err, 512);
-	if (rc == 0)
-		q->decide(f, a);
-	free(f);
+	rc = question_ask(q, words, n, a, err, 512);
 	free(text);
 	return rc;
 }
 
-static void check(const struct question *q, const char *common, const struct row *rows, size_t n)
+static void check(const char *q, const char *common, const struct row *rows, size_t n)
 {
 	for (const struct row *r = rows; r < rows + n; r++) {
 		char facts[1024], err[512], got[512];
@@ -85,7 +78,7 @@ static void which_ticket_is_newer(void **state)
 	};
 
 	(void)state;
-	check(&question_behind, "self=b;", rows, ARRAY_LEN(rows));
+	check("behind", "self=b;", rows, ARRAY_LEN(rows));
 }
 
 static void score_of_a_primary(void **state)
@@ -105,7 +98,7 @@ static void score_of_a_primary(void **state)
 	};
 
 	(void)state;
-	check(&question_score, NODE "seen=primary protected;ticket=4 protected(b,a);", rows,
+	check("score", NODE "seen=primary protected;ticket=4 protected(b,a);", rows,
 	      ARRAY_LEN(rows));
 }
 
@@ -130,7 +123,7 @@ static void score_in_other_states(void **state)
 	};
 
 	(void)state;
-	check(&question_score, NODE, rows, ARRAY_LEN(rows));
+	check("score", NODE, rows, ARRAY_LEN(rows));
 }
 
 static void score_of_an_empty_node(void **state)
@@ -152,7 +145,7 @@ static void score_of_an_empty_node(void **state)
 	};
 
 	(void)state;
-	check(&question_score, "self=b;seen=backup empty;", rows, ARRAY_LEN(rows));
+	check("score", "self=b;seen=backup empty;", rows, ARRAY_LEN(rows));
 }
 
 static void boot_by_the_tickets(void **state)
@@ -175,7 +168,7 @@ static void boot_by_the_tickets(void **state)
 	};
 
 	(void)state;
-	check(&question_boot, NODE IDLE "gone=c;", rows, ARRAY_LEN(rows));
+	check("boot", NODE IDLE "gone=c;", rows, ARRAY_LEN(rows));
 }
 
 static void boot_after_the_cluster_lost_a_ticket(void **state)
@@ -200,7 +193,7 @@ static void boot_after_the_cluster_lost_a_ticket(void **state)
 	};
 
 	(void)state;
-	check(&question_boot, NODE THREE IDLE "gone=c;", rows, ARRAY_LEN(rows));
+	check("boot", NODE THREE IDLE "gone=c;", rows, ARRAY_LEN(rows));
 }
 
 static void boot_by_the_other_nodes_and_the_disks(void **state)
@@ -223,7 +216,7 @@ static void boot_by_the_other_nodes_and_the_disks(void **state)
 	};
 
 	(void)state;
-	check(&question_boot, NODE PAIRED "tickets=;", rows, ARRAY_LEN(rows));
+	check("boot", NODE PAIRED "tickets=;", rows, ARRAY_LEN(rows));
 }
 
 static void activation(void **state)
@@ -244,7 +237,7 @@ static void activation(void **state)
 	};
 
 	(void)state;
-	check(&question_activate, NODE "ticket=4 protected(a,b);", rows, ARRAY_LEN(rows));
+	check("activate", NODE "ticket=4 protected(a,b);", rows, ARRAY_LEN(rows));
 }
 
 static void offer_without_an_instance(void **state)
@@ -262,7 +255,7 @@ static void offer_without_an_instance(void **state)
 	};
 
 	(void)state;
-	check(&question_offer, NODE, rows, ARRAY_LEN(rows));
+	check("offer", NODE, rows, ARRAY_LEN(rows));
 }
 
 static void protection_that_is_switched_off(void **state)
@@ -279,32 +272,16 @@ static void protection_that_is_switched_off(void **state)
 	};
 
 	(void)state;
-	check(&question_protect, "self=b;", rows, ARRAY_LEN(rows));
-}
-
-static void malformed_tickets_are_not_read(void **state)
-{
-	static const char *const texts[] = {
-		"4", "4 protected(a,b)x", "4 protected(a,",
-		"000000000000000000000004 none", /* one digit too many */
-	};
-	struct ticket t;
-
-	(void)state;
-	assert_true(decide_read_ticket(texts[3] + 1, &t));
-	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
-		assert_false(decide_read_ticket(texts[i], &t));
+	check("protect", "self=b;", rows, ARRAY_LEN(rows));
 }
 
 static void a_backup_with_this_nodes_ticket_has_no_newer_one(void **state)
 {
-	const struct ticket own = { 5, TICKET_ALONE, "b", "", { "" } },
-			    cluster = { 4, TICKET_NONE, "", "", { "" } };
-	struct newest_ticket newest;
+	static const struct row row = { "ticket=5 alone(b);cluster=4 none;tickets=a 5 alone(b)",
+					"yes 5", NULL };
 
 	(void)state;
-	decide_newest_ticket("b", &own, &cluster, "a 5 alone(b)", &newest);
-	assert_string_equal(newest.node, "b");
+	check("boot", NODE TWO IDLE, &row, 1);
 }
 
 static void bad_facts_are_named(void **state)
@@ -316,6 +293,9 @@ static void bad_facts_are_named(void **state)
 		{ "self=a b", "self is one word" },
 		{ "link_up=yes", "link_up is true or false" },
 		{ "ticket=4", "a generation and a ticket" },
+		{ "ticket=4 protected(a,b)x", "a generation and a ticket" },
+		{ "ticket=4 protected(a,", "a generation and a ticket" },
+		{ "ticket=000000000000000000000004 none", "a generation and a ticket" },
 		{ "ticket=-1 none", "a generation and a ticket" },
 		{ "ticket=9223372036854775808 none", "a generation and a ticket" },
 		{ "ticket=4 alone()", "a generation and a ticket" },
@@ -328,11 +308,10 @@ static void bad_facts_are_named(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-		if (ask(&question_score, rows[i][0], &a, err) != -EINVAL ||
-		    strstr(err, rows[i][1]) == NULL)
+		if (ask("score", rows[i][0], &a, err) != -EINVAL || strstr(err, rows[i][1]) == NULL)
 			fail_msg("%s: not refused with '%s'", rows[i][0], rows[i][1]);
-	assert_int_equal(ask(&question_ticket, "file=/dev/null", &a, err), -EINVAL);
-	assert_int_equal(ask(&question_ticket, "file=/none/vm1.ticket", &a, err), 0);
+	assert_int_equal(ask("ticket", "file=/dev/null", &a, err), -EINVAL);
+	assert_int_equal(ask("ticket", "file=/none/vm1.ticket", &a, err), 0);
 	assert_string_equal(a.value, "0 none");
 }
 
@@ -349,7 +328,6 @@ int main(void)
 		cmocka_unit_test(activation),
 		cmocka_unit_test(offer_without_an_instance),
 		cmocka_unit_test(protection_that_is_switched_off),
-		cmocka_unit_test(malformed_tickets_are_not_read),
 		cmocka_unit_test(a_backup_with_this_nodes_ticket_has_no_newer_one),
 		cmocka_unit_test(bad_facts_are_named),
 	};

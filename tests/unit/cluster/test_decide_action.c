@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What start, monitor, promote and notify do, as tables.  The node is b, and its peer a. */
+/* Whole actions of node a, whose peer is b, on facts that never change.  Each step succeeds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,186 +7,287 @@
 /* after those four */
 #include <cmocka.h>
 
-#include <string.h>
-
-#include "decide_action.h"
+#include "phases.h"
 #include "util.h"
 
-static void a_start_needs_room_only_where_another_node_could_have_it(void **state)
+enum { A = 1, B = 2, C = 4, NOW = 1000 };
+
+static struct text_pool pool;
+static struct facts f;
+static struct record r;
+static struct step steps[1024];
+static size_t n_steps;
+
+static int begin(void **state)
 {
-	struct start_facts f = { .driver = "qemu", .memory = "2M", .free_bytes = (2 << 20) - 1 };
+	static const struct node_names names = { 3, { "a", "b", "c" } };
+	static const struct claim paired = { 4, TICKET_PROTECTED, A, B };
 
 	(void)state;
-	assert_int_equal(decide_start(&f), START_RUNS);
-	f.spare_nodes = true;
-	assert_int_equal(decide_start(&f), START_NO_ROOM);
-	f.free_bytes++;
-	assert_int_equal(decide_start(&f), START_RUNS);
-	f.free_bytes = 0;
-	f.driver = "xen";
-	assert_int_equal(decide_start(&f), START_RUNS);
+	pool_free(&pool);
+	f = (struct facts){ .names = &names,
+			    .pool = &pool,
+			    .date = "",
+			    .presence.found = "",
+			    .stored_ticket = &paired,
+			    .cluster_ticket = &paired };
+	f.call = (struct call){ .by_pacemaker = true,
+				.is_promotable = true,
+				.vm = "vm1",
+				.resource = "web",
+				.action_name = "it",
+				.self = A,
+				.started_s = NOW,
+				.timeout_s = 20 };
+	f.status = (struct remusd_status){ .peer = B, .ticket = paired };
+	for (int i = 0; i < CONFIG_VERSIONS; i++)
+		f.config[i] =
+			(struct config_facts){ .nodes = A | B, .ram_dir = "/m", .memory = "2M" };
+	memset(f.age_s, -1, sizeof(f.age_s));
+	f.nodes[NODES_MEMBER] = A | B | C;
+	f.is[CLUSTER_CIB_READ] = f.is[CLUSTER_STATUS_READ] = f.is[CLUSTER_HAS_QUORUM] = true;
+	r = (struct record){ 0 };
+	return 0;
 }
 
-static void nothing_keeps_a_preserved_guest_from_its_start(void **state)
+static void be(enum instance_state state)
 {
-	struct start_facts f = {
-		.spare_nodes = true, .unfenced = "it is off", .driver = "qemu", .memory = "2M"
-	};
+	r.told.state = f.status.state = state;
+	f.status.is_primary = is_guest(state);
+	f.status.is_backup = !is_guest(state);
+	f.status.link_up = state == GUEST_PROTECTED || state == BACKUP_STANDBY;
+}
 
+/* The exit code. */
+static int play(enum action action)
+{
+	static struct progress p;
+
+	memset(&p, 0, sizeof(p));
+	memset(f.known, 0, sizeof(f.known));
+	f.call.action = action;
+	f.now_s = NOW;
+	for (n_steps = 0; n_steps < ARRAY_LEN(steps);) {
+		struct step s = steps[n_steps++] = next_step(&f, &r, &p);
+
+		if (s.kind == STEP_RETURN)
+			return s.what;
+		if (s.kind == STEP_READ)
+			f.known[s.what] = true;
+		if (s.kind > STEP_UNLOCK)
+			p.last = (struct outcome){ .why = "" };
+		f.now_s += s.kind == STEP_WAIT;
+	}
+	return -1;
+}
+
+static bool took(enum step_kind kind, int what)
+{
+	for (size_t i = 0; i < n_steps; i++)
+		if (steps[i].kind == kind && steps[i].what == what)
+			return true;
+	return false;
+}
+
+static bool said(const char *text)
+{
+	for (size_t i = 0; i < n_steps; i++)
+		if (steps[i].kind == STEP_EXPLAIN && strstr(steps[i].text, text) != NULL)
+			return true;
+	return false;
+}
+
+static bool asked_cluster(void)
+{
+	for (int source = SOURCE_NODES; source < SOURCES; source++)
+		if (took(STEP_READ, source))
+			return true;
+	return false;
+}
+
+static bool starts(void)
+{
+	f.asked = REPLY_NONE;
+	f.presence.is_empty = true;
+	play(ACTION_START);
+	return took(STEP_RUN_REMUSD, 0);
+}
+
+static void a_start_needs_room_and_fencing_unless_a_guest_is_preserved(void **state)
+{
 	(void)state;
-	assert_int_equal(decide_start(&f), START_UNFENCED);
-	f.preserved = true;
-	assert_int_equal(decide_start(&f), START_RUNS);
+	f.config[CONFIG_FILE].ram_bytes = 1;
+	assert_true(starts());
+	f.config[CONFIG_FILE].has_spare_nodes = true;
+	assert_false(starts());
+	f.free_bytes = 1;
+	assert_true(starts());
+	f.config[CONFIG_FILE].shares_disks = true;
+	f.fencing_objection = "it is off";
+	assert_true(!starts() && said("shared, and it is off"));
+	f.free_bytes = f.age_s[FILE_KEPT] = 0;
+	assert_true(starts());
 }
 
 static void monitor(void **state)
 {
 	static const struct {
-		struct monitor_facts facts;
-		enum monitor_verdict verdict;
+		enum instance_state state;
+		int unprotected_s;
+		bool stayed, probe;
+		enum ocf_exit code;
 	} rows[] = {
-		{ { SEEN_FAILED, .failed = true }, MONITOR_FAILED },
-		{ { SEEN_FAILED, .failed = true, .primary = true }, MONITOR_FAILED_PROMOTED },
-		{ { SEEN_STANDBY, .kept = true }, MONITOR_UNPROMOTED },
-		{ { SEEN_PROTECTED, .kept = true }, MONITOR_AWAITS_PROMOTION },
-		{ { SEEN_PROTECTED, .unprotected_s = GRACE_S }, MONITOR_PROMOTED },
-		{ { SEEN_OFF, .unprotected_s = GRACE_S }, MONITOR_PROMOTED },
-		{ { SEEN_WAITING, .unprotected_s = GRACE_S - 1 }, MONITOR_PROMOTED },
-		{ { SEEN_WAITING, .unprotected_s = GRACE_S }, MONITOR_DEGRADED },
-		{ { SEEN_WAITING, .probe = true, .unprotected_s = GRACE_S }, MONITOR_PROMOTED },
+		{ INSTANCE_FAILED, .code = OCF_ERR_GENERIC },
+		{ BACKUP_STANDBY, .stayed = true, .code = OCF_SUCCESS },
+		{ GUEST_PROTECTED, .stayed = true, .code = OCF_SUCCESS },
+		{ GUEST_PROTECTED, GRACE_S, .code = OCF_RUNNING_PROMOTED },
+		{ GUEST_PROTECTION_OFF, GRACE_S, .code = OCF_RUNNING_PROMOTED },
+		{ GUEST_WAITING, GRACE_S - 1, .code = OCF_RUNNING_PROMOTED },
+		{ GUEST_WAITING, GRACE_S, .code = OCF_DEGRADED_PROMOTED },
+		{ GUEST_WAITING, GRACE_S, .probe = true, .code = OCF_RUNNING_PROMOTED },
 	};
 
-	(void)state;
-	for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-		if (decide_monitor(&rows[i].facts) != rows[i].verdict)
-			fail_msg("row %zu", i);
-}
-
-static void promotion(void **state)
-{
-	static const struct {
-		const char *seen, *why;
-		enum promotion way;
-	} rows[] = {
-		{ SEEN_WAITING, "", PROMOTION_DONE },
-		{ SEEN_STANDBY, "", PROMOTION_RESUMES },
-		{ SEEN_EMPTY, "", PROMOTION_BOOTS },
-		{ SEEN_STALE, "stale: b knows none", PROMOTION_REFUSED },
-		{ SEEN_RECEIVING, "b is still syncing vm1", PROMOTION_REFUSED },
-		{ SEEN_FAILED, "no memory; then pcs resource cleanup web", PROMOTION_REFUSED },
-	};
-
-	(void)state;
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		const struct node_facts f = {
-			.vm = "vm1", .resource = "web", .self = "b", .seen = rows[i].seen
-		};
-		struct answer a = { 0 };
-
-		if (decide_promotion(&f, "no memory", &a) != rows[i].way ||
-		    strstr(a.why, rows[i].why) == NULL)
-			fail_msg("%s: %s", rows[i].seen, a.why);
+		begin(state);
+		be(rows[i].state);
+		r.told.unprotected_s = NOW - rows[i].unprotected_s;
+		r.promotion_s = rows[i].stayed ? NOW : 0;
+		f.call.is_probe = rows[i].probe;
+		assert_int_equal(play(ACTION_MONITOR), rows[i].code);
 	}
 }
 
-/* Active, promoted, starts, stops, promotes, demotes. */
-static const struct transition first_boot = { "", "", "a b", "", "b", "" };
-static const struct transition move_here = { "a b", "a", "", "", "b", "a" };
-static const struct transition move_away = { "a b", "b", "", "", "a", "b" };
-static const struct transition failover = { "a b", "a", "c", "a", "b", "a" };
-static const struct transition joins = { "a", "a", "b", "", "", "" };
-static const struct transition disable = { "a b", "b", "", "a b", "", "b" };
-
-static void notification(void **state)
+static void a_monitor_without_news_asks_the_cluster_nothing(void **state)
 {
-	enum { ASKED = NOTIFY_ASK_REMUSD | NOTIFY_PUBLISH, STARTED = ASKED | NOTIFY_PROTECT };
-	static const struct {
-		const char *what;
-		const struct transition *plan;
-		bool spare_nodes;
-		unsigned int steps;
-	} rows[] = {
-		{ "pre-demote", &move_away, false, NOTIFY_AWAIT_SCORE },
-		{ "pre-demote", &move_here, false, 0 },
-		{ "pre-demote", &disable, false, 0 },
-		{ "post-demote", &move_here, false, 0 },
-		{ "post-demote", &disable, false, ASKED },
-		{ "pre-stop", &disable, false, NOTIFY_NOTE_STOPS },
-		{ "post-stop", &failover, true, ASKED | NOTIFY_PEER_STOPPED },
-		{ "pre-start", &first_boot, false, 0 },
-		{ "post-start", &first_boot, false,
-		  STARTED | NOTIFY_PEER_STARTS | NOTIFY_FIND_PEER },
-		{ "post-start", &joins, false, STARTED | NOTIFY_FIND_PEER | NOTIFY_AWAIT_SYNC },
-		{ "post-start", &joins, true, STARTED },
-		{ "post-start", &failover, true, STARTED | NOTIFY_FIND_PEER },
-		{ "pre-promote", &move_here, false, NOTIFY_MAKE_WAY },
-		{ "pre-promote", &first_boot, false, NOTIFY_MAKE_WAY | NOTIFY_AWAIT_PROBE },
-		{ "post-promote", &move_here, false, ASKED | NOTIFY_END_MOVE | NOTIFY_AWAIT_SYNC },
-		{ "post-promote", &failover, true, ASKED | NOTIFY_END_MOVE | NOTIFY_FIND_PEER },
-	};
-
 	(void)state;
-	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		struct notify_facts f = { rows[i].what,	  "b",
-					  SEEN_STANDBY,	  *rows[i].plan,
-					  .backup = true, .spare_nodes = rows[i].spare_nodes };
-		unsigned int steps = decide_notify(&f);
-
-		f.peer = "a";
-		if (steps == NOTIFY_ASK_REMUSD)
-			steps |= decide_notify(&f);
-		if (steps != rows[i].steps)
-			fail_msg("row %zu, %s: %#x", i, f.what, steps);
-	}
+	be(GUEST_PROTECTED);
+	r.told.score = SCORE_PRIMARY;
+	play(ACTION_MONITOR);
+	assert_true(asked_cluster());
+	play(ACTION_MONITOR);
+	assert_false(asked_cluster());
 }
 
-static void a_notification_goes_by_the_notes(void **state)
+static void promote(void **state)
 {
-	struct notify_facts f = { "pre-start", "b", SEEN_RECEIVING, first_boot,
-				  .peer_was_stopped = true };
-
 	(void)state;
-	assert_int_equal(decide_notify(&f), NOTIFY_ASK_REMUSD);
-	f.peer = "a";
-	assert_int_equal(decide_notify(&f), NOTIFY_PEER_STARTS);
-	f.peer = "c";
-	assert_int_equal(decide_notify(&f), 0);
-	f.what = "pre-promote";
-	assert_true(decide_notify(&f) & NOTIFY_CHECK_SILENCE);
+	be(GUEST_WAITING);
+	assert_true(play(ACTION_PROMOTE) == 0 && !took(STEP_REQUEST, DO_ACTIVATE));
+	be(BACKUP_STANDBY);
+	assert_true(play(ACTION_PROMOTE) == 0 && took(STEP_REQUEST, DO_ACTIVATE));
+	be(BACKUP_EMPTY);
+	assert_true(play(ACTION_PROMOTE) == 0 && took(STEP_DESTROY, DESTROY_BY_BOOT));
+	be(BACKUP_STALE);
+	assert_true(play(ACTION_PROMOTE) == 1 && said("stale: a knows") &&
+		    took(STEP_SCORE, SCORE_NEVER));
+	be(BACKUP_SYNCING);
+	assert_true(play(ACTION_PROMOTE) == 1 && said("a is still syncing vm1"));
+	be(INSTANCE_FAILED);
+	assert_true(play(ACTION_PROMOTE) == 1 && said("pcs resource cleanup web"));
+}
+
+/* The table at the top of demote.c. */
+static void demote(void **state)
+{
+	(void)state;
+	be(BACKUP_STANDBY);
+	assert_true(play(ACTION_DEMOTE) == 0 && !took(STEP_REQUEST, DO_DEMOTE));
+	be(INSTANCE_FAILED);
+	assert_true(play(ACTION_DEMOTE) == 0 && took(STEP_REQUEST, DO_DEMOTE));
+	be(GUEST_PROTECTED);
+	f.call.plan =
+		(struct transition){ .active = A | B, .promoted = A, .demotes = A, .promotes = B };
+	assert_true(play(ACTION_DEMOTE) == 0 && took(STEP_REQUEST, DO_DEMOTE) && !asked_cluster());
+	be(GUEST_WAITING);
+	assert_true(play(ACTION_DEMOTE) == 1 && took(STEP_BLOCK, 0) &&
+		    r.hold.refusal == DEMOTE_REFUSED);
+	f.nodes[NODES_WITH_REPLICA] = B;
+	assert_true(play(ACTION_DEMOTE) == 1 && !took(STEP_BLOCK, 0) &&
+		    said("b cannot be reached"));
+	f.call.plan.stops = A | B;
+	f.is[CLUSTER_HAS_QUORUM] = false;
+	assert_true(play(ACTION_DEMOTE) == 0 && r.promotion == NOT_DEMOTED &&
+		    !took(STEP_REQUEST, DO_SHUTDOWN));
+	f.order = ORDER_STOP;
+	assert_true(play(ACTION_DEMOTE) == 0 && took(STEP_REQUEST, DO_SHUTDOWN));
+
+	f.asked = REPLY_LATE;
+	f.presence.has_remusd = true;
+	play(ACTION_DEMOTE);
+	assert_true(took(STEP_DESTROY, DESTROY_PROCESSES));
+	f.order = ORDER_RUN;
+	assert_true(play(ACTION_DEMOTE) == 1 && said("is not killed") &&
+		    !took(STEP_DESTROY, DESTROY_PROCESSES));
+	f.presence.is_empty = true;
+	assert_int_equal(play(ACTION_DEMOTE), OCF_NOT_RUNNING);
+}
+
+static void notify(bool is_post, enum action of, struct transition plan)
+{
+	f.call.is_post = is_post;
+	f.call.notified = of;
+	f.call.plan = plan;
+	assert_int_equal(play(ACTION_NOTIFY), OCF_SUCCESS);
+}
+
+static void a_stop_of_the_peer_is_a_proof_until_its_next_start(void **state)
+{
+	(void)state;
+	be(GUEST_WAITING);
+	f.call.parameters.runs_alone = true;
+	notify(true, ACTION_STOP, (struct transition){ .stops = C });
+	assert_false(took(STEP_REQUEST, DO_ALONE));
+	notify(true, ACTION_STOP, (struct transition){ .stops = B });
+	assert_true(took(STEP_REQUEST, DO_ALONE));
+	notify(false, ACTION_START, (struct transition){ .starts = C });
+	assert_true(r.notes.peer_is_gone);
+	notify(false, ACTION_START, (struct transition){ .starts = B });
+	assert_false(r.notes.peer_is_gone);
+}
+
+static void nothing_is_asked_in_the_middle_of_a_switchover(void **state)
+{
+	(void)state;
+	be(BACKUP_STANDBY);
+	notify(true, ACTION_DEMOTE, (struct transition){ .demotes = B, .promotes = A });
+	assert_false(took(STEP_READ, SOURCE_STATUS) || asked_cluster());
+}
+
+static bool bans_after(int64_t seconds)
+{
+	r.notes.useless_peer = B;
+	r.notes.useless_s = NOW - seconds;
+	play(ACTION_MONITOR);
+	return took(STEP_CONSTRAIN, 0);
 }
 
 static void a_useless_backup_is_replaced_unless_it_may_take_over(void **state)
 {
-	struct spare_facts f = { .guest = true, .link_up = true, .useless_s = -1, .banned_s = 0 };
-
 	(void)state;
-	assert_int_equal(decide_spare(&f), SPARE_FORGET);
-	f.link_up = false;
-	assert_int_equal(decide_spare(&f), SPARE_NOTE);
-	f.useless_s = 24;
-	assert_int_equal(decide_spare(&f), 0);
-	f.useless_s = 25;
-	assert_int_equal(decide_spare(&f), SPARE_RETRY);
-	f.alone = true;
-	assert_int_equal(decide_spare(&f), SPARE_RETRY | SPARE_REPLACE);
-	f.banned_s = 60;
-	assert_int_equal(decide_spare(&f), SPARE_RETRY | SPARE_REPLACE | SPARE_UNBAN);
-	f.link_up = true; /* a sync is under way */
-	assert_int_equal(decide_spare(&f), 0);
-	f.peer_unfit = f.awaits_administrator = true;
-	assert_int_equal(decide_spare(&f), SPARE_FORGET);
+	be(GUEST_ALONE);
+	f.config[CONFIG_RUNNING].nodes |= f.nodes[NODES_STOPPED] = C;
+	f.nodes[NODES_WITH_BACKUP] = B;
+	assert_false(bans_after(25));
+	f.status.ticket = (struct claim){ 4, TICKET_ALONE, A, 0 };
+	assert_false(bans_after(24));
+	assert_true(bans_after(25));
+	f.status.protection_off = true;
+	assert_false(bans_after(25));
 }
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, begin)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(a_start_needs_room_only_where_another_node_could_have_it),
-		cmocka_unit_test(nothing_keeps_a_preserved_guest_from_its_start),
-		cmocka_unit_test(monitor),
-		cmocka_unit_test(a_useless_backup_is_replaced_unless_it_may_take_over),
-		cmocka_unit_test(promotion),
-		cmocka_unit_test(notification),
-		cmocka_unit_test(a_notification_goes_by_the_notes),
+		TEST(a_start_needs_room_and_fencing_unless_a_guest_is_preserved),
+		TEST(monitor),
+		TEST(a_monitor_without_news_asks_the_cluster_nothing),
+		TEST(promote),
+		TEST(demote),
+		TEST(a_stop_of_the_peer_is_a_proof_until_its_next_start),
+		TEST(nothing_is_asked_in_the_middle_of_a_switchover),
+		TEST(a_useless_backup_is_replaced_unless_it_may_take_over),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

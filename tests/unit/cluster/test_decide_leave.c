@@ -10,7 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "decide_discard.h"
+#include "phases.h"
+#include "question.h"
 #include "util.h"
 
 #define PROTECTED "guest=true,protected=true,link_up=true,active=a b,promoted=a,demotes=a,"
@@ -146,11 +147,10 @@ static const struct row discards[] = {
 	{ "its backup is promoted", KEPT "peer_replica=true,promotes=b", "yes elsewhere" },
 };
 
-static void check_rows(const struct question *q, const struct row *rows, size_t n_rows)
+static void check_rows(const char *q, const struct row *rows, size_t n_rows)
 {
 	for (size_t i = 0; i < n_rows; i++) {
 		char text[512], *words[32], *rest, err[200] = "", got[512];
-		struct leave_facts f;
 		struct answer a = { 0 };
 		int n = 0;
 
@@ -158,9 +158,8 @@ static void check_rows(const struct question *q, const struct row *rows, size_t 
 		for (char *w = strtok_r(text, ",", &rest); w != NULL;
 		     w = strtok_r(NULL, ",", &rest))
 			words[n++] = w;
-		if (decide_read_facts(q, words, n, &f, err, sizeof(err)) < 0)
+		if (question_ask(q, words, n, &a, err, sizeof(err)) < 0)
 			fail_msg("%s: %s", rows[i].title, err);
-		q->decide(&f, &a);
 		snprintf(got, sizeof(got), "%s%s%s", a.code, *a.value != '\0' ? " " : "", a.value);
 		if (strcmp(got, rows[i].answer) != 0)
 			fail_msg("%s: %s, not %s", rows[i].title, got, rows[i].answer);
@@ -170,8 +169,8 @@ static void check_rows(const struct question *q, const struct row *rows, size_t 
 static void situations_have_their_answers(void **state)
 {
 	(void)state;
-	check_rows(&question_leave, leaves, ARRAY_LEN(leaves));
-	check_rows(&question_discard, discards, ARRAY_LEN(discards));
+	check_rows("leave", leaves, ARRAY_LEN(leaves));
+	check_rows("discard", discards, ARRAY_LEN(discards));
 }
 
 static unsigned int draw(uint64_t *seed, unsigned int n)
@@ -180,70 +179,95 @@ static unsigned int draw(uint64_t *seed, unsigned int n)
 	return (unsigned int)(*seed >> 33) % n;
 }
 
-static struct leave_facts any_facts(uint64_t *s)
+enum { A = 1, B = 2 };
+
+static struct text_pool pool;
+static struct facts f;
+static struct copy copy;
+
+static struct turn any_situation(uint64_t *s)
 {
-	static const char *const nodes[] = { " ", "a", "b", "a b", "c", "b c", "a c" };
-	static const char *const orders[] = { "", "dependency", "stop", "pause" };
-	struct leave_facts f = { .self = "a", .peer = "b", .order = orders[draw(s, 4)] };
-	bool *flags[] = { &f.stop,    &f.guest,	    &f.protected, &f.alone,   &f.unfit,
-			  &f.link_up, &f.witnesses, &f.tried,	  &f.unscored };
-	const char **lists[] = { &f.active,   &f.promoted, &f.starts, &f.stops,
-				 &f.promotes, &f.demotes,  &f.leaving };
-	enum maybe *costly[] = { &f.quorum, &f.peer_replica, &f.peer_guest, &f.peer_gone };
+	static const struct node_names names = { 3, { "a", "b", "c" } };
+	struct memo m = { 0 };
+	bool *flags[] = { &copy.is_guest,
+			  &copy.is_protected,
+			  &copy.is_alone,
+			  &copy.peer_is_unfit,
+			  &copy.link_up,
+			  &copy.handover_failed,
+			  &copy.peer_lacks_score,
+			  &f.config[CONFIG_RUNNING].uses_witnesses,
+			  &f.is[CLUSTER_HAS_QUORUM] };
+	node_set *sets[] = { &m.plan.active,
+			     &m.plan.promoted,
+			     &m.plan.starts,
+			     &m.plan.stops,
+			     &m.plan.promotes,
+			     &m.plan.demotes,
+			     &f.nodes[NODES_LEAVING],
+			     &f.nodes[NODES_WITH_REPLICA],
+			     &f.nodes[NODES_WITH_GUEST],
+			     &f.nodes[NODES_STOPPED] };
 
 	for (size_t i = 0; i < ARRAY_LEN(flags); i++)
 		*flags[i] = draw(s, 2);
-	for (size_t i = 0; i < ARRAY_LEN(lists); i++)
-		*lists[i] = nodes[draw(s, ARRAY_LEN(nodes))];
-	for (size_t i = 0; i < ARRAY_LEN(costly); i++)
-		*costly[i] = draw(s, 2) ? MAYBE_YES : MAYBE_NO;
-	f.replica = !f.guest;
-	return f;
+	for (size_t i = 0; i < ARRAY_LEN(sets); i++)
+		*sets[i] = draw(s, 8);
+	copy.peer = B;
+	copy.is_replica = !copy.is_guest;
+	f.call.action = copy.is_replica || draw(s, 2) ? ACTION_STOP : ACTION_DEMOTE;
+	f.call.by_pacemaker = true;
+	f.call.self = A;
+	f.order = draw(s, 4);
+	f.names = &names;
+	f.pool = &pool;
+	return ra_turn(&f, &(struct record){ 0 }, &m);
 }
 
 static void no_plan_ends_the_last_copy(void **state)
 {
 	uint64_t seed = 1;
+	const char *why;
 
 	(void)state;
 	for (int i = 0; i < 100000; i++) {
-		struct leave_facts f = any_facts(&seed);
-		bool ordered = strcmp(f.order, "stop") == 0 || decide_one_of("a", f.leaving);
-		bool peer_stops = decide_one_of("b", f.stops);
-		struct answer a = { 0 };
+		struct turn t = any_situation(&seed);
+		bool ordered = f.order == ORDER_STOP || (f.nodes[NODES_LEAVING] & A);
+		bool peer_stops = t.m.plan.stops & B;
+		enum leave leave = ra_leave(&t, copy, &why);
 
-		decide_leave(&f, &a);
-		assert_string_not_equal(a.code, "need");
-		if (strcmp(a.code, "shut-down") == 0)
+		if (leave == LEAVE_SHUT_DOWN)
 			assert_true(ordered);
-		if (strcmp(a.code, "end") == 0 && f.guest)
-			assert_true(!peer_stops && (f.protected || f.peer_replica == MAYBE_YES));
-		if (strcmp(a.code, "end") == 0 && f.replica && f.stop)
+		if (leave == LEAVE_END && copy.is_guest)
+			assert_true(!peer_stops &&
+				    (copy.is_protected || (f.nodes[NODES_WITH_REPLICA] & B)));
+		if (leave == LEAVE_END && copy.is_replica)
 			assert_true(ordered || !peer_stops);
-		if (strcmp(a.code, "take-over") == 0)
-			assert_true(f.quorum == MAYBE_YES && !f.link_up &&
-				    (f.peer_gone == MAYBE_YES || f.peer_guest == MAYBE_NO));
+		if (leave == LEAVE_TAKE_OVER)
+			assert_true(f.is[CLUSTER_HAS_QUORUM] && !copy.link_up &&
+				    ((f.nodes[NODES_STOPPED] | ~f.nodes[NODES_WITH_GUEST]) & B));
 	}
+	pool_free(&pool);
 }
 
 /* Or the agent would refuse a stop that it has just chosen. */
 static void each_chosen_end_has_a_permit(void **state)
 {
 	uint64_t seed = 2;
+	const char *why;
 
 	(void)state;
 	for (int i = 0; i < 100000; i++) {
-		struct leave_facts f = any_facts(&seed);
-		struct answer plan = { 0 }, permit = { 0 };
+		struct turn t = any_situation(&seed);
+		enum leave leave = ra_leave(&t, copy, &why);
+		struct step step = ra_permit(&t, copy);
 
-		f.stop |= f.replica; /* a demotion leaves a replica alone */
-		decide_leave(&f, &plan);
-		decide_discard(&f, &permit);
-		if (decide_one_of(plan.code, "end shut-down await-peer"))
-			assert_string_equal(permit.code, "yes");
-		if (f.guest && (f.alone || f.unfit))
-			assert_string_not_equal(permit.value, "elsewhere");
+		if (leave == LEAVE_END || leave == LEAVE_SHUT_DOWN || leave == LEAVE_AWAIT_PEER)
+			assert_true(discard_allowed(&step.permit, step.copy));
+		if (copy.is_guest && (copy.is_alone || copy.peer_is_unfit))
+			assert_string_not_equal(discard_reason(&step.permit), "elsewhere");
 	}
+	pool_free(&pool);
 }
 
 int main(void)

@@ -308,7 +308,7 @@ static void header_bounds_the_length_by_type(void **state)
 		{ WIRE_PROGRESS, 8, 8 },	{ WIRE_OUTPUT, 16, 1048576 },
 		{ WIRE_DISK_STATE, 1, 131064 }, { WIRE_DISK_DATA, 1, 131064 },
 		{ WIRE_DISK_END, 8, 131064 },
-		{ WIRE_FITNESS, 2, 258 },	{ WIRE_BUILD, 2, 65 },
+		{ WIRE_FITNESS, 2, 259 },	{ WIRE_BUILD, 2, 65 },
 		{ WIRE_AUDIT, 20, 1040 },	{ WIRE_AUDIT_ACK, 48, 48 },
 		{ WIRE_RESYNC, 24, 24 },	{ WIRE_RESYNC_ACK, 48, 4144 },
 		{ WIRE_MODELS, 1, 8192 },	{ WIRE_CONFIG, 1, 32768 },

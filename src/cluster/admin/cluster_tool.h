@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* cluster_tool.h - Pacemaker's tools, for remusctl.  All of it blocks, and an int is 0, or -errno with
+ * a line.  The program aborts if memory is short. */
+#ifndef REMUS_CLUSTER_TOOL_H
+#define REMUS_CLUSTER_TOOL_H
+
+#include "child_run.h"
+#include "cluster.h"
+
+#define CIB_FILE "/var/lib/pacemaker/cib/cib.xml"
+#define CIB_QUERY_MS 10000
+#define CLUSTER_XML_MAX ((size_t)64 << 20)
+
+/* -ENOENT: the tool is not installed. */
+int cluster_do(const char *const *argv, char *err, size_t err_bytes);
+/* A meta attribute of exactly this resource; NULL deletes it. */
+int cluster_set_meta(const char *resource, const char *name, const char *value, char *err,
+		     size_t err_bytes);
+
+/* After either, cluster_close(). */
+void cluster_open(struct cluster *c);
+/* c->resource is "" if the VM has none.  It fails if a cluster that does not answer knows the VM. */
+int cluster_open_vm(struct cluster *c, const char *vm, char *err, size_t err_bytes);
+int cluster_check_answers(struct cluster *c, char *err, size_t err_bytes);
+/* Refuses unless Pacemaker would start a resource on this node now. */
+int cluster_check_node(struct cluster *c, const char *node, char *err, size_t err_bytes);
+/* Deletes the VM's resource with its constraints, attributes and ticket. */
+int cluster_remove(struct cluster *c, char *err, size_t err_bytes);
+
+/* -ENOENT: Pacemaker has never run here.  cib_free() in any case. */
+int cib_read(struct cib *c, unsigned int timeout_ms, char *err, size_t err_bytes);
+/* The same for the file that a stopped Pacemaker has left. */
+int cib_read_saved(struct cib *c, char *err, size_t err_bytes);
+/* Applies the edits of c->doc in one change, and retains what others have changed meanwhile. */
+int cib_push(struct cib *c, char *err, size_t err_bytes);
+
+#endif

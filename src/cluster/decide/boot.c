@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* boot.c - whether this node may run the guest, by a cold boot or from its checkpoint.  PROMOTION in
+ * ocf_remus_vm(7) is the contract. */
+#include "phases.h"
+
+#define NO_CHECKPOINT "no checkpoint to resume from, and "
+#define YES ((struct verdict){ .answer = VERDICT_YES, .why = "" })
+#define NO(t, ...) ((struct verdict){ .answer = VERDICT_NO, .why = TEXT(t, __VA_ARGS__) })
+#define NOT_YET(t, ...) ((struct verdict){ .answer = VERDICT_WAIT, .why = TEXT(t, __VA_ARGS__) })
+
+/* "the cluster knows alone(alpha) of generation 3, beta none of 2" */
+static const char *both_tickets(struct turn *t, node_set owner, const struct claim *newer)
+{
+	return TEXT(t, "%s knows %s of generation %" PRIu64 ", %s %s of %" PRIu64,
+		    owner != 0 ? NAME(t, owner) : "the cluster", ra_ticket_name(t, newer),
+		    newer->generation, NAME(t, t->self), ra_ticket_name(t, &t->s->ticket),
+		    t->s->ticket.generation);
+}
+
+/* No other node reports a copy, and the cluster's ticket can be read into *ticket. */
+static struct verdict is_down(struct turn *t, struct claim *ticket)
+{
+	node_set guest = ra_nodes(t, NODES_WITH_GUEST) & ~t->self;
+	node_set replica = ra_nodes(t, NODES_WITH_REPLICA) & ~t->self;
+
+	if (guest != 0)
+		return NO(t, "%s runs on %s: pcs resource move brings it here", t->call->vm,
+			  NAME(t, guest));
+	if (replica != 0)
+		return NO(t, "%s holds a checkpoint of %s: promote it there", NAME(t, replica),
+			  t->call->vm);
+	if (ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket == NULL)
+		return NO(
+			t,
+			NO_CHECKPOINT
+			"the cluster's ticket cannot be read: see cibadmin --query; then pcs resource cleanup %s",
+			t->call->resource);
+	*ticket = *t->facts->cluster_ticket;
+	return YES;
+}
+
+/* The node that had the guest last has lost its disks, or an administrator has chosen these.  remusd
+ * has compared them with the peer's only, so the ticket must name no third node. */
+static bool disks_overrule(struct turn *t, const struct claim *newest)
+{
+	node_set third = (newest->holder | newest->backup) & ~(t->self | t->peer);
+
+	return t->s->disks_boot == BOOTS_ONLY_HERE &&
+	       (!ra_has_spare_nodes(t) || (newest->state != TICKET_NONE && third == 0));
+}
+
+/* With witnesses, the cluster's ticket is only a copy of theirs (S12). */
+static struct verdict tickets_allow(struct turn *t, struct claim *newest)
+{
+	node_set owner = ra_newest_ticket(t, &t->s->ticket, newest);
+	const char *vm = t->call->vm;
+
+	if (t->s->ticket_allows == ALLOWS_UNKNOWN)
+		return NOT_YET(t,
+			       NO_CHECKPOINT
+			       "no majority of the witnesses responds: see remusctl status %s",
+			       vm);
+	if (t->call->parameters.cold_boot == COLD_BOOT_ALWAYS)
+		return YES;
+	if (t->s->ticket_allows == ALLOWS_NOT)
+		return NO(
+			t,
+			NO_CHECKPOINT
+			"the witnesses know that another node had %s last: see remusctl status %s",
+			vm, vm);
+	if (!ra_is_behind(t->self, &t->s->ticket, newest) || disks_overrule(t, newest))
+		return YES;
+	return NO(t,
+		  NO_CHECKPOINT
+		  "another node had %s last: %s (cold_boot=always boots it here anyway)",
+		  vm, both_tickets(t, owner, newest));
+}
+
+static struct verdict has_newest_data(struct turn *t, struct claim *newest)
+{
+	struct verdict v;
+
+	if (t->call->parameters.cold_boot == COLD_BOOT_NEVER)
+		return NO(
+			t, NO_CHECKPOINT
+			"cold_boot=never: boot it by hand, as ocf_remus_vm(7) says, or set cold_boot=when-no-state");
+	v = is_down(t, newest);
+	if (v.answer == VERDICT_YES)
+		v = tickets_allow(t, newest);
+	if (v.answer != VERDICT_YES)
+		return v;
+	if (t->s->disks_boot == BOOTS_LATER)
+		return NOT_YET(t, "%s", t->s->disks_boot_why);
+	if (t->s->disks_boot == BOOTS_NOT ||
+	    (t->s->disks_boot == BOOTS_IF_ALONE &&
+	     ((ra_read(t, SOURCE_INSTANCES)->instances | ra_nodes(t, NODES_REPORTING)) & ~t->self)))
+		return NO(t, "%s", t->s->disks_boot_why);
+	return YES;
+}
+
+/* With requires=nothing, Pacemaker starts and promotes while a node is unclean. */
+bool ra_is_gone(struct turn *t, node_set node)
+{
+	return ra_is_surely_stopped(t, node) && !(ra_nodes(t, NODES_UNCLEAN) & node);
+}
+
+/* A node that reports no state may still run the guest.  A report can be late on a busy node. */
+static struct verdict silent_nodes_have_no_guest(struct turn *t)
+{
+	node_set others = ra_other_nodes(t) != 0 ? ra_other_nodes(t) : t->peer;
+
+	EACH_OF(node, others & ~ra_nodes(t, NODES_REPORTING)) {
+		if ((node & (t->m.plan.active | t->m.plan.starts)) &&
+		    (!t->s->ticket_leads || ra_is_gone(t, node)))
+			return NOT_YET(
+				t,
+				"%s has not said yet what it holds of %s: try again by pcs resource cleanup %s",
+				NAME(t, node), t->call->vm, t->call->resource);
+		if (!ra_is_gone(t, node))
+			return NO(
+				t,
+				"%s is unreachable, and there is no fencing or no quorum: %s may run there; start it, or fence it",
+				NAME(t, node), t->call->vm);
+	}
+	return YES;
+}
+
+/* Where the ticket leads, Pacemaker would promote without quorum or fencing, and the promotion fail. */
+struct verdict ra_could_boot(struct turn *t)
+{
+	struct verdict v = has_newest_data(t, &(struct claim){ 0 });
+
+	if (v.answer != VERDICT_YES || !t->s->ticket_leads)
+		return v;
+	v = silent_nodes_have_no_guest(t);
+	return v.answer == VERDICT_NO ? v : YES;
+}
+
+struct verdict ra_may_boot(struct turn *t)
+{
+	struct claim newest = { 0 };
+	struct verdict v = has_newest_data(t, &newest);
+
+	if (v.answer == VERDICT_YES)
+		v = silent_nodes_have_no_guest(t);
+	v.generation = newest.generation;
+	return v;
+}
+
+/* The nodes' own tickets do not matter: the cluster loses a ticket only when all nodes lose power, and
+ * no checkpoint survives that. */
+struct verdict ra_may_activate(struct turn *t, bool waits_for_cib)
+{
+	const struct claim *cluster;
+
+	/* After a cleanup, Pacemaker may promote this node before it has probed the guest's. */
+	if (!ra_uses_witnesses(t) &&
+	    (!ra_is(t, CLUSTER_CIB_READ) || (ra_nodes(t, NODES_MAYBE_PROMOTED) & t->peer))) {
+		if (waits_for_cib && !ra_is(t, CLUSTER_CIB_READ))
+			return NOT_YET(t, "the CIB cannot be read: see cibadmin --query");
+		if (ra_nodes(t, NODES_WITH_GUEST) & t->peer)
+			return NO(t, "%s still runs %s; pcs resource cleanup %s", NAME(t, t->peer),
+				  t->call->vm, t->call->resource);
+	}
+	/* A silent cluster is no reason to discard a checkpoint that this node's ticket allows. */
+	cluster = ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket;
+	if (cluster == NULL || !ra_is_behind(t->self, &t->s->ticket, cluster))
+		return YES;
+	return NO(t, "the checkpoint here is stale: %s; start the node that ran the VM last",
+		  both_tickets(t, 0, cluster));
+}
+
+struct verdict ra_may_offer(struct turn *t, const struct claim *own)
+{
+	struct claim newest = { 0 };
+	struct verdict v = is_down(t, &newest);
+
+	if (v.answer != VERDICT_YES)
+		return v;
+	ra_newest_ticket(t, own, &newest);
+	if (newest.generation == 0 && ra_config(t, CONFIG_FILE)->source != t->self)
+		return NO(t, "%s has never run, and %s is not its source", t->call->vm,
+			  NAME(t, t->self));
+	if (newest.generation > 0 && (own->generation == 0 || ra_is_behind(t->self, own, &newest)))
+		return NO(t, "another node had %s last", t->call->vm);
+	return YES;
+}

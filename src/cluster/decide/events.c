@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* events.c - what reaches the cluster without waiting for a monitor; agent/hook.c runs these. */
+#include "phases.h"
+
+#define HANDOVER_S 15 /* one that takes longer is reported */
+#define STOPPING_S 60 /* a peer that Pacemaker stops may be unreachable without a failure */
+#define PEER_STOP_S 3 /* until a stopped peer appears in the history */
+/* How long `taken` waits for Pacemaker: at most, and once it seems to know. */
+#define TAKEN_S 60
+#define KNOWN_S 8
+
+/* ---- remusd has ended, or changed ---- */
+
+static void report_death(struct turn *t)
+{
+	if (t->r.told.state == INSTANCE_GONE)
+		return; /* a monitor was faster */
+	LOG(t, LOG_ERR, "remusd has exited");
+	THEN(t, ra_publish_end, .what = true);
+}
+
+void ra_died(struct turn *t)
+{
+	t->r.watcher = 0;
+	if (ra_answers(t, STATUS_S)) {
+		STEP(t, STEP_WATCH); /* somebody has started another remusd */
+	} else {
+		THEN(t, ra_resume_kept);
+		OR_ELSE(t, report_death);
+	}
+}
+
+/* A blocked instance gets no notification, and its output waits until the peer's stop is recorded. */
+static void await_peer_stop(struct turn *t)
+{
+	if (ra_nodes(t, NODES_STOPPED) & t->peer) {
+		THEN(t, ra_peer_is_gone);
+		THEN(t, ra_publish);
+	} else {
+		ra_wait(t, PEER_STOP_S, POLL_MS / 2);
+	}
+}
+
+static void report_change(struct turn *t)
+{
+	if (!ra_answers(t, STATUS_S))
+		return; /* the watcher reports an end */
+	THEN(t, ra_publish);
+	THEN(t, ra_forgive_again);
+	if (t->s->state == t->r.told.state)
+		return;
+	if (t->s->state == GUEST_WAITING && t->r.hold.refusal != NO_REFUSAL)
+		THEN(t, await_peer_stop);
+	if (t->s->state == INSTANCE_FAILED)
+		STEP(t, STEP_REPORT_FAILURE, .nodes = t->self);
+	THEN(t, ra_forgive_later);
+}
+
+/* This runs in remusd's unit, which may be stopping.  During a handover it would delay the guest, and
+ * after an early takeover the other guests. */
+void ra_changed(struct turn *t)
+{
+	if (ra_exists(t, FILE_RESTARTING) || is_within(t, t->r.notes.handover_s, HANDOVER_S))
+		return;
+	if (ra_has_resumed_early(t)) {
+		STEP(t, STEP_LOCK, .what = LOCK_TAKEOVERS_SHARED, .number = TAKEOVERS_S);
+		STEP(t, STEP_UNLOCK, .what = LOCK_TAKEOVERS_SHARED);
+	}
+	THEN(t, report_change);
+}
+
+/* The witnesses have given the guest to the peer, and the score has this instance demoted.  A monitor
+ * that was faster has left a failure, which is over then.  number: the rounds since the demotion. */
+void ra_taken(struct turn *t)
+{
+	bool is_back = t->arg.round > 0 && ra_answers(t, STATUS_S) && t->s->is_primary;
+
+	if (t->arg.round > 0 && !is_back)
+		t->arg.number = ra_nodes(t, NODES_BELIEVED_PROMOTED) & t->self ? 0 :
+										 t->arg.number + 1;
+	if (is_back || t->arg.number >= KNOWN_S || !ra_wait(t, TAKEN_S, 1000))
+		THEN(t, ra_forgive_monitor);
+}
+
+/* ---- a backup out of reach, whose node is alive ---- */
+
+/* Its stop is the proof by which the output may go.  If that node is dead and corosync does not know yet,
+ * crm_resource waits a minute, so the queue is left. */
+static void restart_peer(struct turn *t)
+{
+	LOG(t, LOG_WARNING,
+	    "%s is in the cluster, but cannot be reached for replication: restarting its instance",
+	    NAME(t, t->peer));
+	t->r.passing |= t->peer;
+	STEP(t, STEP_UNLOCK, .what = LOCK_QUEUE);
+	STEP(t, STEP_REPORT_FAILURE, .nodes = t->peer);
+	EXIT(t, HOOK_AGAIN);
+}
+
+void ra_cut(struct turn *t)
+{
+	const struct instance_notes *notes = &t->r.notes;
+	bool peer_stops = is_within(t, notes->stopping_s, STOPPING_S) &&
+			  (notes->stopping & t->peer);
+	/* The connection came back meanwhile, and was lost again. */
+	bool is_new_cut = t->s->output_held_ms != 0 &&
+			  t->s->output_held_ms / 1000 < t->call->parameters.reconnect_wait_s;
+
+	if (!ra_answers(t, STATUS_S))
+		EXIT(t, HOOK_AGAIN_SOON);
+	else if (t->s->state != GUEST_WAITING)
+		EXIT(t, HOOK_OVER);
+	else if (notes->peer_is_gone || !ra_is_member(t, t->peer) ||
+		 (ra_nodes(t, NODES_STOPPED) & t->peer))
+		THEN(t, ra_look_for_peer); /* Pacemaker has decided, or fencing does */
+	else if (!peer_stops && !is_new_cut)
+		THEN(t, restart_peer);
+	EXIT(t, HOOK_AGAIN_SOON);
+}

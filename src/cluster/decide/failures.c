@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * failures.c - removes from Pacemaker's list the failures that are over.
+ *
+ * A cleanup erases all of an instance's history, and until the next probe Pacemaker takes a running
+ * guest for stopped.  So the agent deletes just the failure's entry and its count.  The node's
+ * controller still remembers the entry, and lists it again for a new DC (build_active_RAs() in
+ * daemons/controld/controld_execd.c of 2.1.5 to 3.0).  By then a later result has cleared it.
+ */
+#include "phases.h"
+
+static bool has_two_copies(const struct turn *t)
+{
+	return t->s->link_up && (t->s->state == GUEST_PROTECTED || t->s->state == BACKUP_STANDBY);
+}
+
+/* In the background, because it may have to wait until the failure is listed. */
+void ra_forgive_later(struct turn *t)
+{
+	if (has_two_copies(t) && t->r.passing != 0)
+		STEP(t, STEP_RUN_HOOK, .text = "forgive");
+}
+
+static void postpone(struct turn *t)
+{
+	t->r.passing |= t->arg.nodes;
+}
+
+/* A failure that never shows was removed by somebody else. */
+static void forgive_node(struct turn *t)
+{
+	const struct facts *f = ra_read(t, SOURCE_FAILURES);
+
+	if (ra_is(t, CLUSTER_STATUS_READ) && !(f->passing_listed & t->arg.nodes)) {
+		ra_wait(t, LISTED_S, 1000);
+	} else if (f->passing_listed & f->passing_recovered & t->arg.nodes) {
+		STEP(t, STEP_UNLIST_FAILURE, .nodes = t->arg.nodes);
+		OR_ELSE(t, postpone, .nodes = t->arg.nodes);
+	} else {
+		THEN(t, postpone, .nodes = t->arg.nodes);
+	}
+}
+
+/* A failure of another kind stays until somebody has seen it. */
+void ra_forgive(struct turn *t)
+{
+	if (!ra_answers(t, STATUS_S) || !has_two_copies(t))
+		return;
+	EACH_OF(node, t->r.passing)
+		THEN(t, forgive_node, .nodes = node);
+	t->r.passing = 0;
+}
+
+void ra_forgive_monitor(struct turn *t)
+{
+	if (ra_nodes(t, NODES_MONITOR_FAILED) & t->self)
+		STEP(t, STEP_UNLIST_FAILURE, .nodes = t->self);
+}
+
+/* Each deletion makes the CIB be read anew. */
+static void unlist_if_relisted(struct turn *t)
+{
+	if (ra_nodes(t, NODES_RELISTED) & t->arg.nodes)
+		STEP(t, STEP_UNLIST_FAILURE, .nodes = t->arg.nodes);
+}
+
+void ra_forgive_again(struct turn *t)
+{
+	if (has_two_copies(t))
+		EACH_OF(node, ra_nodes(t, NODES_RELISTED))
+			THEN(t, unlist_if_relisted, .nodes = node);
+}

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* situation.c - conclusions from the facts that several actions need. */
+#include "phases.h"
+
+/* A guest that the next remusd has not resumed by then is reported. */
+#define BETWEEN_DAEMONS_S 60
+
+const char *const ra_state_name[INSTANCE_STATES + 1] = { "",
+							 "primary protected",
+							 "primary waiting",
+							 "primary syncing",
+							 "primary protection-off",
+							 "primary alone",
+							 "primary active",
+							 "backup standby",
+							 "backup stale",
+							 "backup syncing",
+							 "backup empty",
+							 "failed",
+							 "gone",
+							 "demoted",
+							 "silent" };
+
+/* ---- this node ---- */
+
+bool ra_uses_witnesses(struct turn *t)
+{
+	return ra_config(t, CONFIG_RUNNING)->uses_witnesses;
+}
+
+bool ra_has_spare_nodes(struct turn *t)
+{
+	return ra_config(t, CONFIG_RUNNING)->has_spare_nodes;
+}
+
+node_set ra_other_nodes(struct turn *t)
+{
+	return ra_config(t, CONFIG_RUNNING)->nodes & ~t->self;
+}
+
+bool ra_is_absent(struct turn *t)
+{
+	return ra_read(t, SOURCE_PRESENCE)->presence.is_empty;
+}
+
+bool ra_cannot_ask(struct turn *t)
+{
+	return t->facts->asked == REPLY_CANNOT_ASK &&
+	       ra_read(t, SOURCE_PRESENCE)->presence.remusd_runs;
+}
+
+bool ra_cannot_ask_about_copy(struct turn *t)
+{
+	return ra_cannot_ask(t) &&
+	       (is_guest(t->r.told.state) || t->r.told.state == BACKUP_STANDBY) &&
+	       ra_order(t) != ORDER_STOP;
+}
+
+bool ra_may_be_last_copy(const struct turn *t)
+{
+	return t->r.told.state == BACKUP_STANDBY ||
+	       (is_guest(t->r.told.state) && t->r.told.state != GUEST_PROTECTED);
+}
+
+/* The remusd that exits for `remusctl keep`, and the next one at first, call themselves an empty
+ * backup.  Pacemaker would move or stop the guest for that. */
+bool ra_is_between_daemons(struct turn *t)
+{
+	return is_backup(t->s->state) && !t->s->link_up && is_guest(t->r.told.state) &&
+	       (ra_is_newer(t, FILE_KEPT, BETWEEN_DAEMONS_S) ||
+		ra_is_newer(t, FILE_RESUMED, BETWEEN_DAEMONS_S));
+}
+
+bool ra_awaits_promotion(const struct turn *t)
+{
+	return !t->call->is_probe && is_within(t, t->r.promotion_s, PROMOTION_S);
+}
+
+bool ra_has_resumed_early(const struct turn *t)
+{
+	return t->r.promotion == RESUMED && ra_awaits_promotion(t);
+}
+
+void ra_set_promotion(struct turn *t, enum promotion promotion)
+{
+	t->r.promotion = promotion;
+	t->r.promotion_s = promotion == AS_BELIEVED ? 0 : t->now_s;
+}
+
+const char *ra_reason(const struct turn *t)
+{
+	return t->s->reason != NULL ? t->s->reason : ra_state_name[t->s->state];
+}
+
+/* ---- the other nodes ---- */
+
+bool ra_is_member(struct turn *t, node_set node)
+{
+	return ra_nodes(t, NODES_MEMBER) & node;
+}
+
+/* With no-quorum-policy=freeze, a partition without quorum also tells of stops that nobody made. */
+static bool can_fence(struct turn *t)
+{
+	return ra_is(t, CLUSTER_FENCES) && ra_is(t, CLUSTER_HAS_QUORUM);
+}
+
+bool ra_is_fenced(struct turn *t, node_set node)
+{
+	return !ra_is_member(t, node) && can_fence(t) && (ra_nodes(t, NODES_OFFLINE_CLEAN) & node);
+}
+
+/* With requires=nothing, Pacemaker tells of a stop before the fencing. */
+bool ra_is_surely_stopped(struct turn *t, node_set node)
+{
+	return ra_is_member(t, node) || (t->s->ticket_leads ? ra_is_fenced(t, node) : can_fence(t));
+}
+
+bool ra_steps_down(const struct turn *t, node_set node)
+{
+	return (t->m.plan.demotes | t->m.plan.stops) & node;
+}
+
+enum vm_order ra_order(struct turn *t)
+{
+	return t->call->by_pacemaker ? ra_read(t, SOURCE_ORDER)->order : ORDER_STOP;
+}
+
+bool ra_peer_is_unfit(const struct turn *t)
+{
+	return t->s->demote_obstacle != NULL ||
+	       (unfit_for_switchover(t->s->unfit_kind) && (t->s->unfit_node & t->peer));
+}
+
+/* Without a link, even a backup that cannot start the guest reports a replica. */
+bool ra_could_resume(struct turn *t, node_set node)
+{
+	return (ra_nodes(t, NODES_WITH_REPLICA) & node) && !(ra_nodes(t, NODES_UNFIT) & node);
+}

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * spare.c - a VM that can be protected becomes so (S13).
+ *
+ * To Pacemaker, a backup whose link, disk or memory fails is an instance that runs.  So the primary
+ * bans that node for a while, if another one could take its place.  A node whose start has failed is
+ * tried again.
+ */
+#include "phases.h"
+
+/* A switch may restart within this time, and a replacement costs a full sync. */
+#define USELESS_S 25
+/* A ban lasts longer while it helps: a preference may draw the instance back. */
+#define BAN_S 60
+#define HELPFUL_BAN_S 600
+/* A new instance has heard from its primary by then, if there is one. */
+#define UNINVITED_S 20
+
+static void note_no_bans(struct turn *t)
+{
+	t->r.banned_s = 0;
+}
+
+void ra_drop_bans(struct turn *t)
+{
+	if (!ra_is(t, CLUSTER_CIB_READ))
+		return;
+	SUCCEED(t);
+	EACH_OF(node, ra_nodes(t, NODES_AVOIDED))
+		AND_STEP(t, STEP_CONSTRAIN, .name = TEXT(t, AVOID_INFIX "%s", NAME(t, node)));
+	AND_THEN(t, note_no_bans);
+}
+
+/* One on which Pacemaker could start an instance. */
+bool ra_has_free_node(struct turn *t)
+{
+	node_set idle = ra_other_nodes(t) & ra_nodes(t, NODES_STOPPED) &
+			~ra_nodes(t, NODES_START_FAILED) & ~ra_nodes(t, NODES_DISCOURAGED);
+
+	return idle != 0 && ra_is(t, CLUSTER_STATUS_READ) &&
+	       (idle & ~ra_nodes(t, NODES_UNAVAILABLE)) && !ra_is(t, VM_IS_UNMANAGED);
+}
+
+/* The node whose ticket keeps this instance from a boot. */
+static node_set newer_holder(struct turn *t)
+{
+	const struct claim *cluster;
+
+	if (ra_uses_witnesses(t))
+		return t->s->ticket_allows == ALLOWS_NOT ? t->s->ticket_holder : 0;
+	if (t->s->state != BACKUP_EMPTY || t->r.told.score != SCORE_NEVER ||
+	    !ra_has_spare_nodes(t) || ra_is_newer(t, FILE_EFFECTIVE, UNINVITED_S))
+		return 0;
+	cluster = ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket;
+	return cluster != NULL && ra_is_behind(t->self, &t->s->ticket, cluster) ? cluster->holder :
+										  0;
+}
+
+/* A node offers itself only when it is probed or stopped (ra_offer()).  A superseded primary may have
+ * kept it from that, or a peer that was stopped in the same moment. */
+static void invite_holder(struct turn *t)
+{
+	node_set holder = is_guest(t->s->state) ? 0 : newer_holder(t);
+
+	if (holder == 0 || ra_nodes(t, NODES_WITH_GUEST) != 0 ||
+	    !(holder & ra_nodes(t, NODES_STOPPED) & ~ra_nodes(t, NODES_WITH_SCORE)))
+		return;
+	LOG(t, LOG_INFO, "%s ran the VM last, and is to get an instance", NAME(t, holder));
+	STEP(t, STEP_SCORE, .what = SCORE_OFFER, .nodes = holder);
+}
+
+/* The instance is stopped there, so the cleanup erases nothing of one that runs. */
+static void retry_refusals(struct turn *t)
+{
+	EACH_OF(node,
+		ra_read(t, SOURCE_OLD_REFUSALS)->refused_long_ago & ra_nodes(t, NODES_STOPPED)) {
+		LOG(t, LOG_INFO, "%s has refused an instance, and is tried again", NAME(t, node));
+		STEP(t, STEP_CLEAN_UP, .nodes = node, .name = "start");
+	}
+}
+
+static void replace_useless_peer(struct turn *t)
+{
+	bool guest = is_guest(t->s->state);
+
+	if (guest && (ra_is_alone(t) || t->s->link_up) &&
+	    (ra_nodes(t, NODES_WITH_BACKUP) & t->peer) && ra_has_free_node(t)) {
+		LOG(t, LOG_WARNING, "%s cannot be the backup (%s): another node takes its place",
+		    NAME(t, t->peer), ra_reason(t));
+		t->r.banned_s = t->now_s;
+		t->r.notes.useless_peer = 0;
+		STEP(t, STEP_STORE_RECORD, .complaint = "nobody would lift a ban");
+		AND_STEP(t, STEP_CONSTRAIN, .name = TEXT(t, AVOID_INFIX "%s", NAME(t, t->peer)),
+			 .nodes = t->peer, .text = "-INFINITY");
+	} else if (!is_within(t, t->r.banned_s, BAN_S) &&
+		   (guest || t->r.banned_s != 0 || ra_nodes(t, NODES_WITH_GUEST) == 0)) {
+		THEN(t, ra_drop_bans);
+	}
+}
+
+void ra_attend_spares(struct turn *t)
+{
+	bool awaits_administrator = t->s->protection_off || t->s->disks_conflict != NULL;
+	struct instance_notes *notes = &t->r.notes;
+
+	THEN(t, invite_holder);
+	if (awaits_administrator || (t->s->link_up && !ra_peer_is_unfit(t))) {
+		/* A sync that fails again and again has a link most of the time. */
+		if (awaits_administrator || !ra_is_alone(t))
+			notes->useless_peer = 0;
+		if (t->r.banned_s != 0 && !is_within(t, t->r.banned_s, HELPFUL_BAN_S))
+			THEN(t, ra_drop_bans);
+	} else if (notes->useless_peer != t->peer) {
+		notes->useless_peer = t->peer;
+		notes->useless_s = t->now_s;
+	} else if (!is_within(t, notes->useless_s, USELESS_S)) {
+		THEN(t, retry_refusals);
+		THEN(t, replace_useless_peer);
+	}
+}

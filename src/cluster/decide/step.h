@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * step.h - the agent's decisions.  Pure: they link no I/O, and compare no strings.
+ *
+ *	next_step(facts, record, progress) -> step -> agent/agent.c carries it out -> progress.last
+ *
+ * Reading a fact is a step, and so is waiting.
+ */
+#ifndef REMUS_STEP_H
+#define REMUS_STEP_H
+
+#include "discard.h"
+#include "facts.h"
+
+/* Requests to remusd that destroy no copy. */
+enum request {
+	DO_PROTECT,
+	DO_PROTECT_ON,
+	DO_ACTIVATE,
+	DO_ALONE,
+	DO_ACTIVATE_FENCED, /* these two tell the witnesses that the peer's node is off */
+	DO_ALONE_FENCED,
+	DO_DEMOTE, /* a handover, or the end of a guest that has failed */
+	DO_MOVE,   /* a handover after which the peer resumes the guest */
+	DO_SHUTDOWN,
+	DO_KEEP,
+	DO_KEEP_BY_FORCE,
+};
+
+enum destruction {
+	DESTROY_BY_STOP,      /* remusd exits */
+	DESTROY_BY_POWER_OFF, /* the same, after a last epoch */
+	DESTROY_BY_BUTTON,    /* the guest, by force after shutdown_timeout */
+	DESTROY_BY_BOOT,
+	DESTROY_BY_SIGTERM,
+	DESTROY_REMUSD, /* these two by SIGKILL */
+	DESTROY_PROCESSES,
+	DESTROY_PRESERVED,
+};
+
+/* The comments name the arguments. */
+enum step_kind {
+	STEP_PHASE, /* these two never leave next_step() */
+	STEP_RESULT,
+	/* These six leave progress.last as it is. */
+	STEP_RETURN,  /* what: the exit code */
+	STEP_READ,    /* what: a source; number: the timeout of a status */
+	STEP_WAIT,    /* number: ms; then all facts are read anew */
+	STEP_LOG,     /* what: the level; text */
+	STEP_EXPLAIN, /* text: the exit reason */
+	STEP_UNLOCK,  /* what */
+
+	STEP_STORE_RECORD, /* it is stored before each step; this one fails if that has */
+	STEP_LOCK,	   /* what; number: seconds */
+	STEP_REMOVE,	   /* what: a file */
+
+	/* agent/remusd_channel.c, agent/destruction.c */
+	STEP_REQUEST, /* what; number: the timeout */
+	STEP_DESTROY, /* what; number: the timeout, or the generation to exceed; permit */
+
+	/* agent/parameters.c */
+	STEP_USE_GIVEN, /* these two: what: bits of parameters */
+	STEP_USE_FORMER,
+	STEP_FOLLOW_PARAMETERS, /* those that are in force on the peer */
+	STEP_STORE_PARAMETERS,
+	STEP_TELL_PARAMETERS, /* what: bits */
+
+	/* agent/configuration.c */
+	STEP_SET_PARAMETER, /* what; in remusd and its configuration */
+	STEP_CHECK_INSTALLATION,
+	STEP_WRITE_CONFIG, /* nodes: the peer */
+	STEP_CHECK_HOST,
+	STEP_WRITE_NEXT,    /* what: the config_version whose connection it gets; nodes: the peer */
+	STEP_SAVE_FORMER,   /* if FILE_NEXT is valid */
+	STEP_SWITCH_CONFIG, /* what: FILE_NEXT or FILE_FORMER becomes FILE_EFFECTIVE */
+	STEP_SET_PEER,	    /* nodes */
+	STEP_NOTE_UNFENCED, /* text */
+
+	/* agent/hook.c */
+	STEP_WRITE_HOOK,
+	STEP_RENEW_HOOK, /* if an older agent has written it */
+	STEP_RUN_HOOK,	 /* text: its action; number: the first pause of `cut` */
+	STEP_WATCH,
+	STEP_END_WATCHER,
+	STEP_RESUME, /* text: the resources; nodes: the lost ones; what: for all VMs */
+
+	/* agent/services.c */
+	STEP_OPEN_UNIT,
+	STEP_START_UNIT,
+	STEP_CLOSE_UNIT,
+	STEP_RUN_REMUSD, /* outside its unit */
+	STEP_START_WITNESS,
+	STEP_START_NODE_SERVICE,
+
+	/* agent/pacemaker.c; each logs its failure */
+	STEP_TELL, /* what: a topic; text, which NULL or "" deletes; warning: if it is news */
+	STEP_SHOW_STATISTICS, /* what was told from TOPIC_UNPROTECTED on, in the CIB */
+	STEP_REFRESH_ATTRIBUTES,
+	STEP_SCORE,	    /* what; nodes: another one than this */
+	STEP_BEGIN_SCORE,   /* what; in the background */
+	STEP_RECORD_TICKET, /* text */
+	STEP_SET_OPTION,    /* name; text, which NULL deletes */
+	STEP_CONSTRAIN, /* name: the end of its id; nodes; text: the score, which NULL deletes */
+	STEP_BLOCK,	/* these four: name: the operation */
+	STEP_UNBLOCK,
+	STEP_WITHDRAW, /* what: as promoted */
+	STEP_CLEAN_UP, /* these four: nodes */
+	STEP_REPORT_FAILURE,
+	STEP_UNLIST_FAILURE,
+	STEP_WRITE_OFF,
+	STEP_FORGET_NEW_NAMES,
+};
+
+struct turn;
+typedef void phase(struct turn *t);
+
+struct step {
+	enum step_kind kind;
+	int what;
+	int64_t number;
+	node_set nodes;
+	const char *name, *text, *warning;
+	const char *complaint; /* logged with the cause, if the step fails */
+	struct claim ticket;
+	struct discard_permit permit;
+	enum copy_kind copy; /* that the permit is for */
+	bool if_backup;	     /* and it holds only while the guest stays on the peer */
+
+	/* Private; see agenda.h. */
+	phase *phase, *otherwise;
+	bool needs_success;
+	int64_t began_s, round;
+};
+
+struct outcome {
+	enum agent_reply reply;
+	const char *why; /* unless that is REPLY_DONE */
+	bool forced;	 /* the guest did not power down by itself */
+	bool older;	 /* the peer's disks lack its last writes */
+};
+
+/* What the phases of one call pass on to each other. */
+struct memo {
+	struct transition plan;
+	int64_t timeout_s;
+	bool is_promoting, stop_was_accepted;
+	int64_t heard_s;
+	const char *refusal_of_next, *advice; /* or NULL */
+};
+
+#define AGENDA_MAX 256
+
+/* It begins zeroed. */
+struct progress {
+	struct outcome last;
+	struct memo memo;
+	unsigned int items;
+	struct step agenda[AGENDA_MAX]; /* the next one is last */
+};
+
+struct step next_step(const struct facts *facts, struct record *record, struct progress *progress);
+
+#endif

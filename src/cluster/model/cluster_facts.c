@@ -1,0 +1,285 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* cluster_facts.c - where each fact of cluster_types.h stands in what Pacemaker's tools print.  The
+ * formats and the functions that are named are those of Pacemaker 2.1.5 to 3.0. */
+#include <inttypes.h>
+
+#include "child_run.h"
+#include "cluster.h"
+#include "unfit_kind.h"
+
+/* A fact is a path in a document, or has a function. */
+struct place {
+	enum cluster_document in;
+	const char *path;
+	uint64_t (*read)(struct cluster *c);
+};
+
+/* "" if the tool fails. */
+static const char *ask(struct cluster *c, const char *const *argv)
+{
+	const char *output = c->query(c, argv, false, 0);
+
+	return output != NULL ? pool_trim(&c->cib.pool, output) : "";
+}
+
+/* ---- nodes ---- */
+
+#define SHOWN(condition)                                                             \
+	{                                                                            \
+		DOC_STATUS, "//node[not(@type='remote')][" condition "]/@name", NULL \
+	}
+#define STATE(condition)                                                                     \
+	{                                                                                    \
+		DOC_CIB, NODE_STATE "[not(@remote_node='true')][" condition "]/@uname", NULL \
+	}
+#define REPORT(in, begin)                                                \
+	{                                                                \
+		in, "/*/*[starts-with(@value, '" begin "')]/@name", NULL \
+	}
+#define SHOWN_CLONE "//clone[.//resource/@id=$resource]"
+#define LOCATION CIB_CONF "/constraints/rsc_location"
+#define LATEST HISTORY "[@id=concat($resource, '_last_0')]"
+#define FAILED(action) HISTORY "[@operation='" action "'][@rc-code!='0']"
+#define FAIL_COUNT(of)                                                                           \
+	"transient_attributes//nvpair[starts-with(@name, concat('fail-count-', $resource, '#" of \
+	"'))]"
+/* A one-time action has followed the failure. */
+#define IS_RECOVERED "@call-id < ../*[@id=concat($resource, '_last_0')]/@call-id"
+
+static node_set members(struct cluster *c)
+{
+	return cluster_named(c, ask(c, ARGS("crm_node", "--partition")));
+}
+
+/* Agents up to 0.3.0 report no kind. */
+static node_set unfit(struct cluster *c)
+{
+	const char *line[NODES_MAX] = { NULL }, *kind[NODES_MAX] = { NULL };
+	node_set reporting = cluster_attribute(c, c->vm, "unfit", line), found = 0;
+	node_set with_kind = reporting != 0 ? cluster_attribute(c, c->vm, "unfit_kind", kind) : 0;
+
+	EACH_OF(node, reporting) {
+		int i = __builtin_ctzll(node);
+
+		if (unfit_for_switchover(node & with_kind ?
+						 unfit_kind_from_str(kind[i]) :
+						 unfit_kind_of_old_line(line[i], c->names.name[i])))
+			found |= node;
+	}
+	return found;
+}
+
+static const struct place node_places[NODE_FACTS] = {
+	[NODES_MEMBER] = { .read = members },
+	[NODES_ONLINE] = SHOWN("@online='true'"),
+	[NODES_UNCLEAN] = SHOWN("@unclean='true'"),
+	[NODES_OFFLINE_CLEAN] = SHOWN("@online='false' and @unclean='false'"),
+	[NODES_UNAVAILABLE] = SHOWN("(@standby | @maintenance | @pending | @shutdown)='true'"),
+	[NODES_PROMOTED] = SHOWN(
+		"parent::resource[@id=$resource][@role='Promoted' or @role='Master'][not(@pending)]"),
+	[NODES_BANNED] = SHOWN("@name=//ban[@resource=" SHOWN_CLONE
+			       "/@id][@weight<=-1000000 or @weight='-INFINITY']/@node"),
+	[NODES_FAILED_TOO_OFTEN] = SHOWN(
+		"resource_history[@id=$resource][@fail-count>=@migration-threshold or @fail-count='INFINITY']"),
+	[NODES_BELIEVED_PROMOTED] = { DOC_LOCATION, "//node[@state='promoted']", NULL },
+	[NODES_BEING_FENCED] = { DOC_FENCINGS, "//fence_event[@status='pending']/@target", NULL },
+	[NODES_CONFIGURED] = { DOC_CIB, CIB_NODES "/@uname", NULL },
+	[NODES_JOINED] = STATE("@join='member'"),
+	[NODES_LOST] = { DOC_CIB, LOST_NODE "/@uname", NULL },
+	/* pe__shutdown_requested() */
+	[NODES_LEAVING] = STATE("transient_attributes//nvpair[@name='shutdown']/@value!='0'"),
+	[NODES_DISCOURAGED] = STATE(
+		"@uname=" LOCATION "[@rsc=$resource or @rsc=" CLONE
+		"/@id][starts-with(@score, '-')][not(@role='Promoted' or @role='Master')]/@node"),
+	[NODES_AVOIDED] = { DOC_CIB,
+			    LOCATION "[@id=concat($resource, '" AVOID_INFIX "', @node)]/@node",
+			    NULL },
+	[NODES_WITH_SCORE] = STATE(SCORE_PAIR "/@value > 0"),
+	[NODES_PROBED] = STATE(HISTORY),
+	[NODES_STOPPED] = STATE("@join='member' and " LATEST
+				"[@operation='stop' and @rc-code='0' or @rc-code='7']"),
+	/* An action is recorded with the status -1 and the code 193 before it runs, unless
+	 * record-pending is false (controld_record_pending_op()). */
+	[NODES_STOPPING] = STATE(LATEST "[@operation='stop'][@op-status='-1']"),
+	[NODES_MAYBE_PROMOTED] =
+		STATE("@join='member' and not(" LATEST
+		      "[@operation!='monitor' or @rc-code!='193' and @rc-code!='8'])"),
+	[NODES_START_FAILED] = STATE(FAILED("start")),
+	[NODES_DEMOTE_FAILED] = STATE(FAILED("demote")),
+	[NODES_STOP_FAILED] = STATE(FAILED("stop")),
+	[NODES_MONITOR_FAILED] = STATE(LAST_FAILURE "[@operation='monitor'][@interval!='0']"),
+	[NODES_STOP_COUNTED_ONLY] =
+		STATE(FAIL_COUNT("stop_0") " and not(" FAILED("stop") "[@rc-code='1'])"),
+	[NODES_WITHDRAWING] = STATE(HISTORY "/@op-digest='" WITHDRAWN_DIGEST "'"),
+	/* A failure that nobody has removed has a count, except for "degraded". */
+	[NODES_RELISTED] =
+		STATE(LAST_FAILURE
+		      "[@operation='asyncmon' or @interval!='0'][@rc-code='191' or " IS_RECOVERED
+		      "] and not(" FAIL_COUNT("") ")"),
+	[NODES_REPORTING] = REPORT(DOC_STATES, ""),
+	[NODES_WITH_GUEST] = REPORT(DOC_STATES, "primary"),
+	[NODES_WITH_BACKUP] = REPORT(DOC_STATES, "backup"),
+	[NODES_WITH_REPLICA] = REPORT(DOC_STATES, "backup standby"),
+	[NODES_PROTECTION_OFF] = REPORT(DOC_STATES, "primary protection-off"),
+	[NODES_REPORTING_FAILURE] = REPORT(DOC_STATES, "failed"),
+	[NODES_UNFIT] = { .read = unfit },
+	[NODES_REACHING_WITNESSES] = REPORT(DOC_WITNESSES, "reached"),
+	[NODES_FOLLOWING_TICKET] = REPORT(DOC_FOLLOWS, "true"),
+};
+
+static node_set nodes_at(struct cluster *c, struct place at, const char *word)
+{
+	return at.read != NULL ? at.read(c) :
+				 cluster_named(c, cluster_texts(c, at.in, at.path, word));
+}
+
+node_set cluster_nodes(struct cluster *c, enum node_fact fact)
+{
+	return nodes_at(c, node_places[fact], NULL);
+}
+
+node_set cluster_start_failed_before(struct cluster *c, int64_t date_s)
+{
+	return nodes_at(c, (struct place)STATE(FAILED("start") "[@last-rc-change < $word]"),
+			pool_format(&c->cib.pool, "%" PRId64, date_s));
+}
+
+node_set cluster_failed(struct cluster *c, const char *operation, int64_t ms, bool recovered)
+{
+	static const struct place shown = { DOC_STATUS, "//failure[@op_key=$word]/@node", NULL };
+	static const struct place over =
+		STATE(LAST_FAILURE "[@operation_key=$word][@interval!='0' or " IS_RECOVERED "]");
+
+	return nodes_at(c, recovered ? over : shown,
+			pool_format(&c->cib.pool, "%s_%s_%" PRId64, c->resource, operation, ms));
+}
+
+/* ---- the cluster, and the VM's resource ---- */
+
+#define PROPERTY CIB_CONF "/crm_config/*/nvpair"
+#define HOLDS(action) \
+	PRIMITIVE "/operations/op/*/nvpair[@id=concat($resource, '" HOLD_INFIX action "-former')]"
+
+enum { SET_FALSE = 1, SET_TRUE = 2 }; /* both: sets disagree, and their rules would decide */
+
+static unsigned int property(struct cluster *c, const char *name, unsigned int otherwise)
+{
+	unsigned int found = 0;
+
+	EACH_ITEM(value, &c->cib.pool,
+		  cluster_texts(c, DOC_CIB, PROPERTY "[@name=$word]/@value", name), " ")
+		found |= xml_is_true(value) ? SET_TRUE : SET_FALSE;
+	return found != 0 || c->document[DOC_CIB] == NULL ? found : otherwise;
+}
+
+/* Pacemaker 3.0.2 reads stonith-enabled only where fencing-enabled is not set (lib/common/options.c). */
+static uint64_t fences(struct cluster *c)
+{
+	return property(c, "fencing-enabled", property(c, "stonith-enabled", SET_TRUE)) == SET_TRUE;
+}
+
+static uint64_t never_fences(struct cluster *c)
+{
+	return property(c, "fencing-enabled", property(c, "stonith-enabled", 0)) == SET_FALSE;
+}
+
+static uint64_t has_quorum(struct cluster *c)
+{
+	return xml_is_true(ask(c, ARGS("crm_node", "--quorum")));
+}
+
+/* crm_resource applies rules and defaults, as the scheduler does. */
+static const char *meta_option(struct cluster *c, const char *name)
+{
+	return ask(c, ARGS("crm_resource", "--resource", c->resource, "--meta", "--get-parameter",
+			   name));
+}
+
+static uint64_t is_unmanaged(struct cluster *c)
+{
+	return property(c, "maintenance-mode", 0) == SET_TRUE ||
+	       cib_in_maintenance(cluster_cib(c), c->self) ||
+	       xml_is_true(meta_option(c, "maintenance")) ||
+	       xml_is_false(meta_option(c, "is-managed"));
+}
+
+static const struct place places[CLUSTER_FACTS] = {
+	[CLUSTER_HAS_QUORUM] = { .read = has_quorum },
+	[CLUSTER_STATUS_READ] = { DOC_STATUS, "/*", NULL },
+	[CLUSTER_DC_HAS_QUORUM] = { DOC_STATUS, "//current_dc[@with_quorum='true']", NULL },
+	[CLUSTER_IS_HALTED] = { DOC_STATUS,
+				"//cluster_options[(@maintenance-mode | @stop-all-resources)='true']",
+				NULL },
+	[CLUSTER_IS_OPT_IN] = { DOC_STATUS, "//cluster_options[@symmetric-cluster='false']", NULL },
+	[VM_IS_BEING_MOVED] = { DOC_STATUS,
+				"//ban[@resource=" SHOWN_CLONE
+				"/@id][starts-with(@id, 'remus-move-')]",
+				NULL },
+	[VM_IS_SHOWN_UNMANAGED] = { DOC_STATUS, SHOWN_CLONE "//@managed[.='false']", NULL },
+	[CLUSTER_CIB_READ] = { DOC_CIB, "/*", NULL },
+	[CLUSTER_FENCES] = { .read = fences },
+	[CLUSTER_NEVER_FENCES] = { .read = never_fences },
+	[CLUSTER_IGNORES_QUORUM] = { DOC_CIB,
+				     PROPERTY "[@name='no-quorum-policy'][@value='ignore']", NULL },
+	[VM_IS_CONFIGURED] = { DOC_CIB, PRIMITIVE, NULL },
+	[VM_IS_CLONED] = { DOC_CIB, CLONE, NULL },
+	[VM_IS_OLD_MASTER] = { DOC_CIB, CLONE "[self::master]", NULL },
+	[VM_IS_UNMANAGED] = { .read = is_unmanaged },
+	[VM_HAS_CLONE_OPTIONS] = { DOC_CIB, CLONE "/meta_attributes/nvpair[@value]", NULL },
+	[VM_HAS_REQUIRES] = { DOC_CIB, CLONE "//nvpair[@name='requires']", NULL },
+	[VM_FOLLOWS_TICKET] = { DOC_CIB, CLONE "/*/nvpair[@name='" FOLLOWS_OPTION "']", NULL },
+	[VM_HAS_PREFERENCE] = { DOC_CIB,
+				LOCATION "[@id=concat($resource, '" PREFERENCE_SUFFIX "')]", NULL },
+	[VM_BLOCKS_DEMOTE] = { DOC_CIB, HOLDS("demote"), NULL },
+	[VM_BLOCKS_STOP] = { DOC_CIB, HOLDS("stop"), NULL },
+};
+
+bool cluster_is(struct cluster *c, enum cluster_fact fact)
+{
+	const struct place *at = &places[fact];
+
+	return at->read != NULL ? at->read(c) != 0 :
+				  cluster_find(c, at->in, at->path, NULL) != NULL;
+}
+
+/* The VM is ordered after something, and a disabled resource has not stopped yet.  That covers
+ * chains and sets of constraints. */
+static bool holds_up_a_disable(struct cluster *c)
+{
+	static const char ordered[] = CIB_CONF
+		"/constraints/rsc_order[@then=$resource or (@then | .//resource_ref/@id)=" CLONE
+		"/@id]";
+	static const char waits[] =
+		"//resource[@target_role='Stopped' or @target_role='stopped'][@active='true']";
+
+	return cluster_find(c, DOC_CIB, ordered, NULL) != NULL &&
+	       cluster_find(c, DOC_STATUS, waits, NULL) != NULL;
+}
+
+enum vm_order cluster_order(struct cluster *c)
+{
+	int role;
+
+	if (cluster_is(c, CLUSTER_CIB_READ) && !cluster_is(c, VM_IS_CONFIGURED))
+		return ORDER_STOP;
+	role = word_number(pool_lower(&c->cib.pool, meta_option(c, "target-role")),
+			   "stopped unpromoted slave");
+	if (role == 1 || same(meta_option(c, "clone-max"), "0") ||
+	    property(c, "stop-all-resources", 0) == SET_TRUE)
+		return ORDER_STOP;
+	if (role > 1)
+		return ORDER_PAUSE;
+	return holds_up_a_disable(c) ? ORDER_DEPENDENCY : ORDER_RUN;
+}
+
+uint64_t cluster_checksum(struct cluster *c)
+{
+	static const char relevant[] =
+		"/descendant::*[starts-with(name(), 'rsc_') or contains(' fencing-level resource_ref rule "
+		"expression nvpair node_state clone primitive ', concat(' ', name(), ' '))]"
+		"[not(@name[starts-with(., 'remus-') or starts-with(., 'master-') or "
+		"starts-with(., 'fail-count-') or starts-with(., 'last-failure-') or .='last-lrm-refresh'])]"
+		"[not(contains(@id, '" PREFERENCE_SUFFIX "'))]/@*[name()!='crm-debug-origin']";
+
+	return text_checksum(cluster_texts(c, DOC_CIB, relevant, NULL));
+}

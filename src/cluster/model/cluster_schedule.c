@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * cluster_schedule.c - reads a transition graph (pcmk_graph_producer.c of Pacemaker 2.1.5 to 3.0).
+ *
+ *	<synapse>
+ *	  <action_set><rsc_op operation="promote" operation_key="vm1_promote_0" on_node="b"/>
+ *	  <inputs><trigger><pseudo_event operation="promote" operation_key="vm1-clone_promote_0"/>
+ *
+ * It has only the actions that can run.  A clone's own action is a pseudo_event without a node.
+ */
+#include "child_run.h"
+#include "cluster.h"
+
+#define SCHEDULER_S 10
+#define ACTION "/*/synapse/action_set/*"
+
+static size_t without_suffix(const char *key, size_t bytes, const char *suffix)
+{
+	size_t n = strlen(suffix);
+
+	return bytes > n && memcmp(key + bytes - n, suffix, n) == 0 ? bytes - n : bytes;
+}
+
+static size_t before_last(const char *key, size_t bytes, char separator)
+{
+	const char *at = memrchr(key, separator, bytes);
+
+	return at != NULL ? (size_t)(at - key) : bytes;
+}
+
+/* RESOURCE of the key "RESOURCE[:N][_[confirmed-]pre_notify]_TASK_INTERVAL". */
+static const char *owner(struct text_pool *p, const xmlNode *action)
+{
+	const char *key = xml_word(p, action, "operation_key");
+	size_t bytes = before_last(key, before_last(key, strlen(key), '_'), '_');
+
+	bytes = without_suffix(key, bytes, "_pre_notify");
+	bytes = without_suffix(key, bytes, "_post_notify");
+	bytes = without_suffix(key, bytes, "_confirmed-pre_notify");
+	bytes = without_suffix(key, bytes, "_confirmed-post_notify");
+	return pool_part(p, key, before_last(key, bytes, ':'));
+}
+
+/* The one thing of another owner that a promotion waits for: "" if there is none, its name if it
+ * is a clone's promotion, and else NULL. */
+static const char *awaited_clone(struct text_pool *p, const xmlNode *promotion)
+{
+	xmlNode *synapse = promotion->parent->parent;
+	const char *own = owner(p, promotion), *clone = "";
+
+	for (xmlNode *input = synapse; (input = xml_next(input, synapse)) != NULL;) {
+		if (!xml_is(input->parent, "trigger") || same(owner(p, input), own))
+			continue;
+		if (clone[0] != '\0' || !same(xml_word(p, input, "operation"), "promote") ||
+		    xml_attribute(p, input, "on_node") != NULL)
+			return NULL;
+		clone = owner(p, input);
+	}
+	return clone;
+}
+
+/* The owners of the actions at `path`; with `hindered`, of those that wait for another resource. */
+static const char *owners(struct text_pool *p, xmlDoc *graph, const char *path, bool hindered)
+{
+	struct text found = { .pool = p };
+
+	EACH_FOUND(action, p, graph, .path = path) {
+		const char *clone = hindered ? awaited_clone(p, action) : NULL;
+
+		if (clone == NULL ||
+		    (clone[0] != '\0' && xml_attribute(p, action, "on_node") == NULL))
+			text_add(&found, " ", "%s", owner(p, action));
+	}
+	return text_end(&found);
+}
+
+static void read_graph(struct cluster *c, xmlDoc *graph, node_set node, struct schedule *s)
+{
+	struct text_pool *p = &c->cib.pool;
+	const char *waiting = owners(p, graph, ACTION "[@operation='promote']", true);
+	const char *leaving =
+		owners(p, graph, ACTION "[@operation='stop' or @operation='demote']", false);
+	struct text unhindered = { .pool = p };
+
+	EACH_FOUND(action, p, graph,
+		   .path = ACTION "[self::rsc_op][@operation='promote'][@on_node=$node]",
+		   .node = node_name_of(&c->names, node)) {
+		const char *resource = owner(p, action), *clone = awaited_clone(p, action);
+		bool is_next = clone != NULL && clone[0] != '\0' && !is_one_of(clone, waiting);
+
+		if (same(resource, c->resource)) {
+			s->promotes = true;
+			s->promotes_next = is_next;
+		}
+		if (is_next && !is_one_of(resource, leaving) && !is_one_of(clone, leaving))
+			text_add(&unhindered, " ", "%s", resource);
+	}
+	s->unhindered = text_end(&unhindered);
+}
+
+/* NULL: there is none with content. */
+static xmlDoc *cut_out(struct text_pool *p, const char *output, const char *element)
+{
+	const char *closing = pool_format(p, "</%s>", element);
+	const char *begin = strstr(output, pool_format(p, "<%s", element));
+	const char *end = begin != NULL ? strstr(begin, closing) : NULL;
+
+	return end != NULL ?
+		       xml_parse(pool_part(p, begin, (size_t)(end - begin) + strlen(closing))) :
+		       NULL;
+}
+
+struct schedule cluster_schedule(struct cluster *c, node_set node)
+{
+	static const struct xml_query lost = {
+		.path = "//nodes/node[not(@type='remote')][@online='false'][@unclean='false']/@name"
+	};
+	const char *output = c->query(c,
+				      ARGS("crm_simulate", "--live-check", "--run",
+					   "--output-as=xml", "--save-graph", "/dev/stdout"),
+				      false, SCHEDULER_S);
+	struct schedule s = { .readable = output != NULL };
+	xmlDoc *graph = s.readable ? cut_out(&c->cib.pool, output, "transition_graph") : NULL;
+	xmlDoc *status = s.readable ? cut_out(&c->cib.pool, output, "pacemaker-result") : NULL;
+
+	read_graph(c, graph, node, &s);
+	s.lost = cluster_named(c, xml_texts(&c->cib.pool, status, lost));
+	xmlFreeDoc(graph);
+	xmlFreeDoc(status);
+	return s;
+}
