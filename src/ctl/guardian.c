@@ -6,26 +6,37 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "signals.h"
+#include "child_run.h"
 #include "util.h"
+
+struct duty {
+	void (*clean_up)(void *ctx);
+	void *ctx;
+	const int *pair;
+};
+
+static int guard(void *ctx)
+{
+	const struct duty *d = ctx;
+	char word;
+
+	close(d->pair[0]);
+	setsid(); /* beyond Ctrl-C, and the end of the terminal */
+	if (TEMP_FAILURE_RETRY(read(d->pair[1], &word, 1)) != 1)
+		d->clean_up(d->ctx);
+	return fflush(stdout) != 0;
+}
 
 int guardian_start(struct guardian *g, void (*clean_up)(void *ctx), void *ctx, char *err,
 		   size_t err_bytes)
 {
 	int pair[2];
-	char word;
 
 	(void)fflush(stdout); /* main() reports an error */
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
 		return set_err(err, err_bytes, -errno, "socketpair: %s", strerror(errno));
-	*g = (struct guardian){ signals_fork(), pair[0] };
-	if (g->pid == 0) {
-		close(pair[0]);
-		setsid(); /* beyond Ctrl-C, and the end of the terminal */
-		if (TEMP_FAILURE_RETRY(read(pair[1], &word, 1)) != 1)
-			clean_up(ctx);
-		_exit(fflush(stdout) != 0);
-	}
+	*g = (struct guardian){ child_call(guard, &(struct duty){ clean_up, ctx, pair }, 0),
+				pair[0] };
 	close(pair[1]);
 	if (g->pid > 0)
 		return 0;

@@ -15,9 +15,11 @@
 #include "util.h"
 #include "vm_config.h"
 
+/* Versions up to 0.3.0 have only the sentence. */
 bool ctl_is_older(const json_t *reply)
 {
-	return strncmp(show_str(reply, "error"), "unknown command", 15) == 0;
+	return json_is_true(json_object_get(reply, "unknown_command")) ||
+	       strncmp(show_str(reply, "error"), "unknown command", 15) == 0;
 }
 
 enum ctl_exit ctl_request(const struct ctl *ctl, json_t *request, json_t **reply, char *err,

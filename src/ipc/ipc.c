@@ -146,6 +146,13 @@ void ipc_reply_ok(struct ipc_request *req, json_t *more)
 	finish(req, reply);
 }
 
+void ipc_reply_unknown(struct ipc_request *req, const char *cmd)
+{
+	finish(req, json_pack("{s:b, s:b, s:s++}", "ok", 0, "unknown_command", 1, "error",
+			      "unknown command \"", strlen(cmd) < 256 ? cmd : "...",
+			      "\": is remusctl newer than this remusd?"));
+}
+
 void ipc_reply_error(struct ipc_request *req, const char *fmt, ...)
 {
 	char text[1024];

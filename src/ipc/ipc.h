@@ -43,6 +43,8 @@ void ipc_server_stop(struct ipc_server *s);
 /* `more` (may be NULL) is merged into the reply; the reference is taken.  Safe
  * when the client is gone by now. */
 void ipc_reply_ok(struct ipc_request *req, json_t *more);
+/* With the member "unknown_command". */
+void ipc_reply_unknown(struct ipc_request *req, const char *cmd);
 void ipc_reply_error(struct ipc_request *req, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 

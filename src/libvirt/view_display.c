@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "jail.h"
-#include "signals.h"
+#include "child_run.h"
 #include "util.h"
 
 /* A descriptor, or -errno. */
@@ -67,15 +67,25 @@ static int in_child(const struct view_guest *g, int client, char *err, size_t er
 	return 0;
 }
 
-int view_display_connect(const struct view_guest *g, int client)
+struct viewer {
+	const struct view_guest *guest;
+	int fd;
+};
+
+static int serve(void *ctx)
 {
-	pid_t pid = signals_fork();
+	const struct viewer *v = ctx;
 	char err[256];
 
-	if (pid != 0)
-		return pid < 0 ? -errno : 0;
-	if (in_child(g, client, err, sizeof(err)) < 0)
+	if (in_child(v->guest, v->fd, err, sizeof(err)) < 0)
 		qb_log(LOG_WARNING, "%s: cannot connect a client to the display at %s, port %u: %s",
-		       g->name, g->vnc_host, g->vnc_port, err);
-	_exit(0);
+		       v->guest->name, v->guest->vnc_host, v->guest->vnc_port, err);
+	return 0;
+}
+
+int view_display_connect(const struct view_guest *g, int client)
+{
+	pid_t pid = child_call(serve, &(struct viewer){ g, client }, 0);
+
+	return pid < 0 ? pid : 0;
 }

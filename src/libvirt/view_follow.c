@@ -5,12 +5,11 @@
 #include <limits.h>
 #include <qb/qblog.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "signals.h"
+#include "child_run.h"
 #include "util.h"
 #include "view_server.h"
 #include "view_socket.h"
@@ -28,30 +27,31 @@ struct follower {
 	char marker[PATH_MAX];
 };
 
-/* As fork(), but returns -errno, and the child gets SIGTERM when its parent exits. */
-static pid_t fork_dependent(void)
-{
-	pid_t parent = getpid(), pid = signals_fork();
+struct server {
+	const struct follower *follower;
+	const struct view_guest *guest;
+	int qemu_pidfd, listener;
+};
 
-	if (pid == 0 && (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 || getppid() != parent))
-		_exit(1);
-	return pid < 0 ? -errno : pid;
+static int serve(void *ctx)
+{
+	const struct server *s = ctx;
+	char err[ERR_BYTES];
+
+	if (view_server_run(s->guest, s->qemu_pidfd, s->listener, s->follower->statistics, err,
+			    sizeof(err)) < 0)
+		qb_log(LOG_ERR, "%s: %s", s->follower->name, err);
+	return 0;
 }
 
 static pid_t start_server(const struct follower *f, const struct view_guest *g, int qemu_pidfd)
 {
 	int listener = view_socket_listen(f->name);
-	char err[ERR_BYTES];
 	pid_t pid;
 
 	if (listener < 0)
 		return listener;
-	pid = fork_dependent();
-	if (pid == 0) {
-		if (view_server_run(g, qemu_pidfd, listener, f->statistics, err, sizeof(err)) < 0)
-			qb_log(LOG_ERR, "%s: %s", f->name, err);
-		_exit(0);
-	}
+	pid = child_call(serve, &(struct server){ f, g, qemu_pidfd, listener }, SIGTERM);
 	close(listener);
 	return pid;
 }
@@ -157,8 +157,9 @@ static int step(struct follower *f, char *err, size_t err_bytes)
 	return rc;
 }
 
-static void follow(struct follower *f)
+static int follow(void *ctx)
 {
+	struct follower *f = ctx;
 	char err[ERR_BYTES], logged[ERR_BYTES] = "";
 	unsigned int pause_s = POLL_S;
 	int rc;
@@ -170,16 +171,13 @@ static void follow(struct follower *f)
 		sleep(rc < 0 ? pause_s : POLL_S);
 		pause_s = rc < 0 ? (unsigned int)min_u64(2ull * pause_s, RETRY_MAX_S) : POLL_S;
 	}
+	return 0;
 }
 
 pid_t view_follow_start(const char *name, bool statistics)
 {
 	struct follower f = { .name = name, .statistics = statistics, .may_be_defined = true };
-	pid_t pid = fork_dependent();
 
-	if (pid != 0)
-		return pid;
 	snprintf(f.marker, sizeof(f.marker), VIEW_MARKER, name);
-	follow(&f);
-	_exit(0);
+	return child_call(follow, &f, SIGTERM);
 }

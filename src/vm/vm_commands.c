@@ -593,6 +593,5 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 			commands[i].run(ctx, req, args);
 			return;
 		}
-	ipc_reply_error(req, "unknown command \"%s\": is remusctl newer than "
-			     "this remusd?", cmd);
+	ipc_reply_unknown(req, cmd);
 }

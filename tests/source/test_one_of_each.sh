@@ -16,6 +16,7 @@ only() { # CALLS HEADER FILE...
 only 'qb_loop_timer_(add|del)\(' resting_timer.h src/lib/loop/resting_timer.c
 only 'SCM_RIGHTS' unix_connect.h src/lib/unix_connect.c
 only '(v?fork\(\);|popen\(|system\(")' signals.h src/lib/process/signals.c
+only 'signals_fork\(\)[; ]' child_run.h src/lib/loop/background.c src/lib/process/{apart,child,child_run}.c
 only 'posix_spawnp?\(&' child_run.h src/lib/process/child_run.c
 # The pools set the size of their stacks, and QEMU's library is not linked with src/lib.
 only 'pthread_create\(' thread.h src/guest/preload/rpc_preload.c src/lib/loop/thread.c \

@@ -170,6 +170,9 @@ void agent_read_call(struct agent *a)
 	a->cluster.self = or_else(agent_meta(a, "on_node"), a->call->host);
 	c->self = cluster_named(&a->cluster, a->cluster.self);
 	c->lost = cluster_named(&a->cluster, a->call->argument);
+	c->cleanup_advice = agent_env(a, "ADOPTING")[0] != '\0' ?
+				    "" :
+				    FORMAT(a, " (then pcs resource cleanup %s)", c->resource);
 	c->action_name = a->call->action;
 	c->action = word_number(c->action_name, ACTIONS);
 	c->notified = word_number(agent_meta(a, "notify_operation"), ACTIONS);

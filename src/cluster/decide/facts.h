@@ -74,7 +74,8 @@ struct call {
 	/* What the action's own options say of the clone. */
 	bool is_promotable, allows_two_guests, has_two_instances, is_unique;
 	const char *action_name, *vm, *resource;
-	node_set self, lost; /* the latter for ACTION_RESUME */
+	const char *cleanup_advice; /* for a failed start; "" while `adopt` has made no resource */
+	node_set self, lost;	    /* the latter for ACTION_RESUME */
 	struct transition plan;
 	int64_t started_s, timeout_s, interval_ms;
 	struct parameters parameters;

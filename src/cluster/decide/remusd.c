@@ -117,8 +117,7 @@ static void launch(struct turn *t)
 
 static void give_up(struct turn *t, const char *why)
 {
-	STEP(t, STEP_EXPLAIN,
-	     .text = TEXT(t, "%s (then pcs resource cleanup %s)", why, t->call->resource));
+	STEP(t, STEP_EXPLAIN, .text = TEXT(t, "%s%s", why, t->call->cleanup_advice));
 	DECLINE(t, why);
 }
 

@@ -7,7 +7,7 @@
 
 static void refuse(struct turn *t, enum ocf_exit code, const char *why)
 {
-	FAIL(t, code, "%s (then pcs resource cleanup %s)", why, t->call->resource);
+	FAIL(t, code, "%s%s", why, t->call->cleanup_advice);
 }
 
 /* REPLY_CANNOT_ASK: a file cannot be written. */

@@ -11,13 +11,12 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "doctor_gather.h"
 #include "remusctl.h"
-#include "signals.h"
+#include "child_run.h"
 #include "util.h"
 
 #define LEVEL_COLUMNS 9
@@ -72,19 +71,23 @@ void doctor_step(const struct doctor *d, const char *what)
 					   doctor_finding(DOCTOR_OK, "", "", "%s", what) });
 }
 
+struct task {
+	const struct part *part;
+	struct doctor doctor;
+};
+
 /* It gives up the standard streams: a stuck child would keep a caller's pipe open. */
-static int work(const struct part *part, const struct doctor *d)
+static int work(void *ctx)
 {
+	const struct task *t = ctx;
 	int null = open("/dev/null", O_RDWR);
 
 	setpgid(0, 0);
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0)
-		return 1;
 	for (int i = 0; i <= STDERR_FILENO; i++)
 		if (null < 0 || dup2(null, i) < 0)
 			return 1;
-	part->check(d);
-	send_message(d, &(struct message){ .kind = MESSAGE_END });
+	t->part->check(&t->doctor);
+	send_message(&t->doctor, &(struct message){ .kind = MESSAGE_END });
 	return 0;
 }
 
@@ -152,15 +155,12 @@ static struct worker start(const struct part *part, const char *config_dir)
 
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return (struct worker){ -errno, -1 };
-	pid = signals_fork();
-	if (pid == 0)
-		_exit(work(part, &(struct doctor){ config_dir, geteuid() == 0, ends[1] }));
-	if (pid < 0) {
-		pid = -errno;
+	pid = child_call(work, &(struct task){ part, { config_dir, geteuid() == 0, ends[1] } },
+			 SIGKILL);
+	if (pid < 0)
 		close(ends[0]);
-	} else {
+	else
 		setpgid(pid, pid); /* the child may not have run yet */
-	}
 	close(ends[1]);
 	return (struct worker){ pid, pid < 0 ? -1 : ends[0] };
 }

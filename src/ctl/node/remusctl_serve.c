@@ -17,7 +17,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/file.h>
-#include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -204,19 +203,33 @@ static unsigned int each_change(const struct ctl *ctl, bool act)
 
 /* ---- the listener ---- */
 
-static pid_t start_child(struct server *s)
+/* A connection, or without a host the interrupted changes. */
+struct work {
+	const struct server *server;
+	int fd;
+	const char *host;
+};
+
+static int work(void *ctx)
 {
-	pid_t parent = getpid(), pid = signals_fork();
+	const struct work *w = ctx;
+
+	close(w->server->listener);
+	close(w->server->dir);
+	if (w->host != NULL)
+		serve_connection(w->server->ctl, w->fd, w->host);
+	else
+		(void)each_change(w->server->ctl, true);
+	return 0;
+}
+
+static pid_t start_child(struct server *s, int fd, const char *host)
+{
+	pid_t pid = child_call(work, &(struct work){ s, fd, host }, SIGKILL);
 
 	if (pid < 0)
-		qb_log(LOG_ERR, "cannot fork: %s", strerror(errno));
-	if (pid != 0)
-		return pid;
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent)
-		_exit(1);
-	close(s->listener);
-	close(s->dir);
-	return 0;
+		qb_log(LOG_ERR, "cannot fork: %s", strerror(-pid));
+	return pid;
 }
 
 static void reap(struct server *s)
@@ -261,11 +274,9 @@ static void accept_one(struct server *s)
 	c = admit(s, new.host);
 	if (c == NULL) {
 		qb_log(LOG_WARNING, "refused %s: too many connections", new.host);
-	} else if ((new.pid = start_child(s)) == 0) {
-		serve_connection(s->ctl, fd,
-				 new.host + (strncmp(new.host, "::ffff:", 7) == 0 ? 7 : 0));
-		_exit(0);
 	} else {
+		new.pid = start_child(s, fd,
+				      new.host + (strncmp(new.host, "::ffff:", 7) == 0 ? 7 : 0));
 		*c = new;
 	}
 	close(fd);
@@ -276,10 +287,8 @@ static void start_settler(struct server *s)
 	if (s->settler > 0 || now_boot_ms() < s->settle_at_ms)
 		return;
 	s->settle_at_ms = now_boot_ms() + SETTLE_EVERY_MS;
-	if (each_change(s->ctl, false) == 0 || (s->settler = start_child(s)) != 0)
-		return;
-	(void)each_change(s->ctl, true);
-	_exit(0);
+	if (each_change(s->ctl, false) > 0)
+		s->settler = start_child(s, -1, NULL);
 }
 
 /* On all addresses: those of the VMs' node lines change, and a new VM has none here yet. */

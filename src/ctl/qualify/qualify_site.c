@@ -9,7 +9,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mount.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/utsname.h>
 #include <sys/wait.h>
@@ -172,8 +171,6 @@ static int make_files(struct site *s, const json_t *request, const char *conf)
 
 static int before_remusd(void *audit)
 {
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0)
-		return CHILD_CANNOT_RUN;
 	return audit != NULL && setenv(TRACKER_AUDIT_ENV, "1", 1) < 0 ? CHILD_CANNOT_RUN : 0;
 }
 
@@ -185,7 +182,9 @@ static int start_remusd(struct site *s, const json_t *request, const char *conf)
 		program, "-f", "--no-keeper", "--node", show_str(request, "node"),
 		"-c",	 conf, s->name,	      NULL
 	};
-	struct child_run run = { .argv = argv, .in = CHILD_NULL, .prepare = before_remusd };
+	struct child_run run = {
+		.argv = argv, .in = CHILD_NULL, .prepare = before_remusd, .death_signal = SIGKILL
+	};
 	pid_t pid;
 
 	if (readlink("/proc/self/exe", program, sizeof(program) - sizeof("remusd")) < 0)

@@ -12,30 +12,37 @@
 
 #include "child_run.h"
 #include "jail.h"
-#include "signals.h"
 #include "tpm_wire.h"
 #include "util.h"
 
 /* ---- the process ---- */
 
 /* swtpm installs its own seccomp filter (seccomp_profile.c), which forbids starting programs. */
-static void run_child(int control, int data, const struct swtpm_storage *storage, pid_t parent)
+struct engine {
+	int control, data;
+	const struct swtpm_storage *storage;
+	pid_t parent;
+};
+
+/* A change of the user clears the death signal, so that is set afterwards. */
+static int run_child(void *ctx)
 {
+	const struct engine *e = ctx;
 	char ctrl[48], server[48], state[SWTPM_STORAGE_OPTION_BYTES], err[128];
 	const char *argv[] = { TPM_ENGINE, "socket", "--tpm2",	   "--ctrl", ctrl,
 			       "--server", server,   "--tpmstate", state,    NULL };
 
-	snprintf(ctrl, sizeof(ctrl), "type=unixio,clientfd=%d", dup(control));
-	snprintf(server, sizeof(server), "type=tcp,fd=%d", dup(data));
-	swtpm_storage_hand_on(storage, state);
+	snprintf(ctrl, sizeof(ctrl), "type=unixio,clientfd=%d", dup(e->control));
+	snprintf(server, sizeof(server), "type=tcp,fd=%d", dup(e->data));
+	swtpm_storage_hand_on(e->storage, state);
 	if (geteuid() == 0 && jail_drop_rights(err, sizeof(err)) < 0) {
 		dprintf(STDERR_FILENO, "%s\n", err);
-		_exit(CHILD_CANNOT_RUN);
+		return CHILD_CANNOT_RUN;
 	}
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent)
-		_exit(CHILD_CANNOT_RUN);
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != e->parent)
+		return CHILD_CANNOT_RUN;
 	execvp(argv[0], (char *const *)(uintptr_t)argv);
-	_exit(CHILD_NOT_FOUND);
+	return CHILD_NOT_FOUND;
 }
 
 static int make_storage(struct swtpm_storage *s, const struct tpm_blob *stored)
@@ -67,7 +74,7 @@ int swtpm_start(struct swtpm *s, const struct tpm_blob *stored, struct time_budg
 {
 	int control[2] = { -1, -1 }, data[2] = { -1, -1 }, rc;
 	struct swtpm_storage storage;
-	pid_t self = getpid(), pid = -1;
+	pid_t pid;
 
 	swtpm_stop(s);
 	rc = make_storage(&storage, stored);
@@ -75,15 +82,15 @@ int swtpm_start(struct swtpm *s, const struct tpm_blob *stored, struct time_budg
 		return rc;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, control) == 0 &&
 	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, data) == 0)
-		pid = signals_fork();
-	if (pid == 0)
-		run_child(control[1], data[1], &storage, self);
-	rc = -errno;
+		pid = child_call(run_child,
+				 &(struct engine){ control[1], data[1], &storage, getpid() }, 0);
+	else
+		pid = -errno;
 	close_pair(control[1], data[1]);
 	if (pid < 0) {
 		close_pair(control[0], data[0]);
 		close(storage.file);
-		return rc;
+		return pid;
 	}
 	*s = (struct swtpm){
 		.pid = pid, .control = control[0], .data = data[0], .storage = storage

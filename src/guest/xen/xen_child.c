@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-
+#include "child_run.h"
 #include "process_fd.h"
 #include "process_state.h"
 #include "signals.h"
@@ -72,6 +72,18 @@ static void run_child(const struct xen_child_params *p, int words, int log)
 	place_fds(p, words, log);
 	_exit(p->run(p->arg, FD_WORDS, p->out < 0 ? -1 : FD_OUT,
 		     p->in < 0 ? -1 : FD_IN));
+}
+
+struct launch {
+	const struct xen_child_params *params;
+	int words, log;
+};
+
+static int launch(void *ctx)
+{
+	const struct launch *l = ctx;
+
+	run_child(l->params, l->words, l->log);
 }
 
 /* ---- in remusd ---- */
@@ -232,10 +244,8 @@ static int start(struct xen_child *c, const struct xen_child_params *p)
 	}
 	setsockopt(pair[1], SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 	c->words = pair[0];
-	c->pid = signals_fork();
-	if (c->pid == 0)
-		run_child(p, pair[1], log);
-	rc = c->pid < 0 ? -errno : watch(c);
+	c->pid = child_call(launch, &(struct launch){ p, pair[1], log }, 0);
+	rc = c->pid < 0 ? c->pid : watch(c);
 	close(pair[1]);
 	close(log);
 	return rc;

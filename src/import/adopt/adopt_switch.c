@@ -56,6 +56,7 @@ static int run_agent(struct adopt *a, const char *action)
 	snprintf(node, sizeof(node), "OCF_RESKEY_CRM_meta_on_node=%s", a->self);
 	rc = child_run(&(struct child_run){
 		.argv = ARGS("env", resource, config, node, ("OCF_ROOT=" REMUS_OCFDIR),
+			     "OCF_RESKEY_attributes=brief", "ADOPTING=true",
 			     "OCF_RESKEY_CRM_meta_clone_max=2",
 			     "OCF_RESKEY_CRM_meta_promoted_max=1", "HA_LOGFACILITY=daemon",
 			     (REMUS_OCFDIR "/resource.d/remus/vm"), action),
@@ -68,8 +69,6 @@ static int run_agent(struct adopt *a, const char *action)
 		return 0;
 	why = strstr(text, EXIT_REASON) != NULL ? strstr(text, EXIT_REASON) + strlen(EXIT_REASON) :
 						  text;
-	if (strstr(why, " (then pcs") != NULL) /* there is no resource yet */
-		*strstr(why, " (then pcs") = '\0';
 	return ADOPT_FAIL(a, -EIO, "cannot %s remusd: %.*s", action, (int)strcspn(why, "\n"),
 			  rc < 0 ? strerror(-rc) : why);
 }

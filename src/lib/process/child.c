@@ -28,6 +28,7 @@ struct child {
 	const char *what;
 	pid_t pid;
 	int pidfd; /* -1: reaped */
+	int status;
 	int log;
 	char *log_path;
 	bool (*idle_words)(const char *line, bool said);
@@ -171,6 +172,7 @@ static int on_pidfd(int32_t fd, int32_t revents, void *data)
 		child_free(c);
 		return 0;
 	}
+	c->status = r == c->pid ? status : W_EXITCODE(EXIT_CHILD, 0);
 	describe_end(c, r == c->pid, status, why, sizeof(why));
 	c->ended(c->ctx, why);
 	return 0;
@@ -284,6 +286,11 @@ int child_start(struct child **out, const struct child_start *s, char *err,
 		keeper_share(s->kept_as, c->pidfd);
 	*out = c;
 	return 0;
+}
+
+int child_status(const struct child *c)
+{
+	return c->status;
 }
 
 pid_t child_pid(const struct child *c)

@@ -54,6 +54,8 @@ int child_start(struct child **out, const struct child_start *s, char *err,
 /* Ends the child from within prepare(). */
 void child_fail(void) __attribute__((noreturn));
 pid_t child_pid(const struct child *c);
+/* That of waitpid(), from ended() on. */
+int child_status(const struct child *c);
 /* ended() comes from the loop. */
 void child_signal(struct child *c, int sig);
 /* By SIGSTOP or the like. */

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <spawn.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -64,7 +65,7 @@ static pid_t start_by_spawn(const struct child_run *run, const int stream[STREAM
 /* Returns the child's exit status, unless the program has replaced it. */
 static int in_child(const struct child_run *run, const int stream[STREAMS])
 {
-	int status = run->prepare(run->ctx);
+	int status = run->prepare != NULL ? run->prepare(run->ctx) : 0;
 
 	if (status != 0 || run->argv == NULL)
 		return status;
@@ -82,8 +83,11 @@ static int in_child(const struct child_run *run, const int stream[STREAMS])
 
 static pid_t start_by_fork(const struct child_run *run, const int stream[STREAMS])
 {
-	pid_t pid = signals_fork();
+	pid_t parent = getpid(), pid = signals_fork();
 
+	if (pid == 0 && run->death_signal != 0 &&
+	    (prctl(PR_SET_PDEATHSIG, run->death_signal) < 0 || getppid() != parent))
+		_exit(CHILD_CANNOT_RUN);
 	if (pid == 0)
 		_exit(in_child(run, stream));
 	return pid < 0 ? -errno : pid;
@@ -98,7 +102,8 @@ static pid_t start(const struct child_run *run, int capture)
 		run->err == CHILD_CAPTURE ? capture : run->err,
 	};
 
-	return run->prepare != NULL ? start_by_fork(run, stream) : start_by_spawn(run, stream);
+	return run->prepare != NULL || run->death_signal != 0 ? start_by_fork(run, stream) :
+								start_by_spawn(run, stream);
 }
 
 pid_t child_spawn(const struct child_run *run)

@@ -37,7 +37,9 @@ struct child_run {
 	 * costs a fork(), which copies the page tables of a large remusd.  NULL: nothing. */
 	int (*prepare)(void *ctx);
 	void *ctx;
-	/* The rest is ignored with prepare(). */
+	/* The child gets it when the calling thread ends; 0: none.  That costs a fork() too. */
+	int death_signal;
+	/* The rest is ignored with a fork(). */
 	const char *program;  /* a path that is executed in the place of argv[0]; or NULL */
 	int fd3;	      /* the child gets it as descriptor 3; 0: none */
 	bool own_session;     /* and with the default action for each signal */
@@ -51,5 +53,12 @@ int child_run(const struct child_run *run);
 
 /* Only starts it, and captures nothing.  The pid, which the caller reaps; or -errno. */
 pid_t child_spawn(const struct child_run *run);
+
+/* The same for a function, whose result is the exit status.  It has all of the caller's descriptors. */
+static inline pid_t child_call(int (*function)(void *ctx), void *ctx, int death_signal)
+{
+	return child_spawn(&(struct child_run){
+		.prepare = function, .ctx = ctx, .death_signal = death_signal });
+}
 
 #endif

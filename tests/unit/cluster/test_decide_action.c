@@ -36,6 +36,7 @@ static int begin(void **state)
 				.vm = "vm1",
 				.resource = "web",
 				.action_name = "it",
+				.cleanup_advice = "",
 				.self = A,
 				.started_s = NOW,
 				.timeout_s = 20 };

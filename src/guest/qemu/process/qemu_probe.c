@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -42,13 +41,6 @@ static int version_result(const char *binary, int rc, int status,
 	return 0;
 }
 
-static int die_with_parent(void *ctx)
-{
-	(void)ctx;
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	return 0;
-}
-
 /* A probe that somebody has killed has given no answer. */
 static bool was_killed(int status)
 {
@@ -61,7 +53,7 @@ static bool was_killed(int status)
 static int ask_with(char **env, char **argv, char *out, size_t out_bytes, int *status)
 {
 	const struct child_run run = { .argv = (const char *const *)argv, .env = env,
-				       .prepare = die_with_parent, .out = CHILD_CAPTURE,
+				       .death_signal = SIGKILL, .out = CHILD_CAPTURE,
 				       .err = env != NULL ? CHILD_NULL : CHILD_INHERIT,
 				       .text = out, .text_bytes = out_bytes,
 				       .timeout_ms = VERSION_WAIT_MS };
@@ -76,7 +68,7 @@ static int ask_with(char **env, char **argv, char *out, size_t out_bytes, int *s
 int qemu_run(const char *const *argv, int in, unsigned int timeout_ms, char *text,
 	     size_t text_bytes)
 {
-	return child_run(&(struct child_run){ .argv = argv, .prepare = die_with_parent, .in = in,
+	return child_run(&(struct child_run){ .argv = argv, .death_signal = SIGKILL, .in = in,
 					      .out = CHILD_CAPTURE, .err = CHILD_CAPTURE,
 					      .text = text, .text_bytes = text_bytes,
 					      .timeout_ms = timeout_ms });

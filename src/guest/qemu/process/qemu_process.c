@@ -159,6 +159,11 @@ int qemu_process_start(struct qemu_process **out, const struct qemu_spawn *s,
 	return rc;
 }
 
+int qemu_process_status(const struct qemu_process *p)
+{
+	return child_status(p->child);
+}
+
 pid_t qemu_process_pid(const struct qemu_process *p)
 {
 	return child_pid(p->child);

@@ -43,6 +43,8 @@ struct qemu_spawn {
 int qemu_process_start(struct qemu_process **out, const struct qemu_spawn *s,
 		       char *err, size_t err_bytes);
 pid_t qemu_process_pid(const struct qemu_process *p);
+/* That of waitpid(), from ended() on. */
+int qemu_process_status(const struct qemu_process *p);
 /* SIGKILL; ended() comes from the loop. */
 void qemu_process_kill(struct qemu_process *p);
 /* Kills it and waits for its end, if it still runs.  No ended() comes. */

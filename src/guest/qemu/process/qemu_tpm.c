@@ -107,7 +107,7 @@ static bool replace(struct qemu_tpm *t, const char *why)
 	uint32_t rests = 0;
 	char err[256];
 
-	if (strstr(why, "killed by signal") == NULL ||
+	if (!WIFSIGNALED(child_status(t->child)) ||
 	    pread(t->fd[TPM_FD_MEMORY], &rests, sizeof(rests), 0) != sizeof(rests) || rests == 0)
 		return false;
 	qb_log(LOG_WARNING, "%s: %s; starting another", t->name, why);
@@ -126,7 +126,7 @@ static void on_ended(void *ctx, const char *why)
 	if (replace(t, why))
 		return;
 	/* With status 0 it has followed QEMU, whose end is reported. */
-	if (qemu_tpm_problem(t)[0] == '\0' && strstr(why, "exited with status 0") == NULL) {
+	if (qemu_tpm_problem(t)[0] == '\0' && child_status(t->child) != 0) {
 		snprintf(text, sizeof(text),
 			 "%.160s; a running guest has to be shut down and started", why);
 		set_problem(t, text);

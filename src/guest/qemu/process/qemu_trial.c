@@ -42,18 +42,11 @@ static bool tells_nothing(const char *why)
 	       strstr(why, "/virtio-") != NULL;
 }
 
-static bool killed_by(const char *why, int signal)
-{
-	char text[32];
-
-	snprintf(text, sizeof(text), "by signal %d ", signal);
-	return strstr(why, text) != NULL;
-}
-
 static void on_ended(void *ctx, const char *why)
 {
 	struct qemu_trial *t = ctx;
-	bool exited = strstr(why, "signal") == NULL;
+	int status = qemu_process_status(t->process);
+	bool exited = WIFEXITED(status);
 	bool refused = t->state == LOADING && exited && !tells_nothing(why);
 	const struct vm_config *cfg = t->s.start.cfg;
 	char line[400];
@@ -62,13 +55,13 @@ static void on_ended(void *ctx, const char *why)
 		why = qemu_tpm_problem(t->tpm);
 	/* QEMU asserts that KVM takes the guest's MSRs (kvm_buf_set_msrs() in target/i386/kvm/kvm.c).
 	 * Other signals come from outside, or from memory that has changed meanwhile. */
-	if (t->state == LOADING && killed_by(why, SIGABRT)) {
+	if (t->state == LOADING && !exited && WTERMSIG(status) == SIGABRT) {
 		snprintf(line, sizeof(line), "QEMU aborted while loading the device state: see "
 			 "%.200s/%s.trial.log", cfg->run_dir, cfg->name);
 		t->s.done(t->s.ctx, TRIAL_BAD, line);
 		return;
 	}
-	if (t->state == STARTING && !killed_by(why, SIGKILL))
+	if (t->state == STARTING && (exited || WTERMSIG(status) != SIGKILL))
 		t->s.done(t->s.ctx, TRIAL_NO_START, why);
 	else if (t->state == LOADING && exited)
 		t->s.done(t->s.ctx, refused ? TRIAL_BAD : TRIAL_QUEUE_MOVED, why);
