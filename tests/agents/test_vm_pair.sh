@@ -153,19 +153,6 @@ for round in "gamma alpha beta" "alpha beta gamma" "beta gamma alpha"; do
 	restart_host "$dead"
 done
 
-begin "a new backup looks for another peer only if its own is not the one that has the guest"
-looks_around() { # NAME=VALUE...
-	host_exec beta rm -rf "/run/remus/$VM.next" # the definition that it compares
-	expect $OK beta notify OCF_RESKEY_CRM_meta_notify_{type=post,operation=start} "$@"
-	host_exec beta test -d "/run/remus/$VM.next"
-}
-expect $OK beta start
-peer_is beta gamma
-! looks_around OCF_RESKEY_CRM_meta_notify_promoted_uname=gamma || wrong "it looks for another"
-wait_until 30 looks_around OCF_RESKEY_CRM_meta_notify_{promoted,stop}_uname=gamma ||
-	wrong "it stays with a node that leaves"
-expect $OK beta stop
-
 begin "all lose power as soon as another node has taken over: what it showed is not forgotten"
 lost gamma
 expect $OK alpha promote

@@ -123,6 +123,8 @@ tests_sim_admin_sim_SOURCES = \
 	tests/sim/admin_sim.c \
 	tests/sim/admin_store.c \
 	tests/sim/admin_world.h \
+	tests/sim/boot_verdict.c \
+	tests/sim/boot_verdict.h \
 	tests/sim/schedules.c \
 	tests/sim/schedules.h
 tests_sim_admin_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_gettime \
@@ -133,6 +135,8 @@ tests_sim_admin_sim_LDADD = $(CLUSTER_LIBS)
 # Any node of a cluster: which of them may have the machine.
 check_PROGRAMS += tests/sim/nodes_sim
 tests_sim_nodes_sim_SOURCES = \
+	tests/sim/boot_verdict.c \
+	tests/sim/boot_verdict.h \
 	tests/sim/nodes_sim.c \
 	tests/sim/schedules.c \
 	tests/sim/schedules.h

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * admin_cluster.c - what remusd and remusctl do with the stores (vm_source.c, remusctl_restore.c),
- * and how hosts fail.  The agent decides by decide_could_boot().  The ticket is always right here.
+ * and how hosts fail.  The agent decides by ra_could_boot().  The ticket is always right here.
  */
 #include <stdio.h>
 #include <string.h>
 
 #include "admin_world.h"
 #include "boot_choice.h"
-#include "decide_boot.h"
-#include "decide_ticket.h"
+#include "boot_verdict.h"
 #include "util.h"
 
 static unsigned int hands_percent, fuse_percent;
@@ -174,50 +173,23 @@ static struct boot_facts facts_of(struct node *n, struct node *peer, bool attend
 	return f;
 }
 
-/* The names of the nodes in `set`, with a blank after each. */
-static const char *names_of(unsigned int set, char names[2 * NODES + 1])
-{
-	char *at = names;
-
-	FOR_NODES(n)
-		if ((set & bit(n)) != 0) {
-			*at++ = name(n);
-			*at++ = ' ';
-		}
-	*at = '\0';
-	return names;
-}
-
 static bool agent_allows(const struct node *n, const struct node *peer, enum boot_choice choice)
 {
-	char self[2] = { name(n) }, other[2] = { 0 }, cluster[32] = "0 none";
-	char holders[2 * NODES + 1] = "", others[2 * NODES + 1], instances[2 * NODES + 1];
-	struct node_facts f = { .vm = "vm",
-				.ticket_allows = "",
-				.self = self,
-				.peer = other,
-				.others = names_of(~bit(n), others),
-				.cold_boot = "",
-				.disks_boot = boot_choice_to_str(choice),
-				.disks_boot_why = "",
-				.cluster = cluster,
-				.tickets = "",
-				.states = "" };
-	struct answer a = { 0 };
-	unsigned int up = 0;
+	struct boot_situation s = { .self = bit(n),
+				    .peer = peer != NULL ? bit(peer) : 0,
+				    .disks = choice };
+	unsigned int backup = world.holders & (world.holders - 1);
 
-	FOR_NODES(each)
-		up |= each->up ? bit(each) : 0;
-	f.instances = names_of(up, instances);
-	if (peer != NULL)
-		other[0] = name(peer);
-	if (strlen(names_of(world.holders, holders)) == 2)
-		snprintf(cluster, sizeof(cluster), "2 alone(%c)", holders[0]);
-	else if (world.holders != 0)
-		snprintf(cluster, sizeof(cluster), "2 protected(%c,%c)", holders[0], holders[2]);
+	FOR_NODES(each) {
+		s.nodes |= bit(each);
+		s.instances |= each->up ? bit(each) : 0;
+	}
+	if (world.holders != 0)
+		s.cluster = (struct claim){ 2, backup != 0 ? TICKET_PROTECTED : TICKET_ALONE,
+					    world.holders & ~backup, backup };
 	if ((world.holders & bit(n)) != 0)
-		decide_read_ticket(cluster, &f.ticket);
-	return decide_could_boot(&f, &a);
+		s.own = s.cluster;
+	return boot_verdict(COULD_BOOT, &s, NULL);
 }
 
 /* The first boot could not ask a node that has other data. */

@@ -4,7 +4,7 @@
  * lose power one by one or all at once, at any moment, and come back.
  *
  * The tickets are moved by the daemon's own ticket_move(), and the agent's decisions are those of
- * decide_boot.h.  Pacemaker is modelled as ocf_remus_vm(7) has it: two instances wherever there is
+ * boot_verdict.h.  Pacemaker is modelled as ocf_remus_vm(7) has it: two instances wherever there is
  * room, a third node in the place of a lost one, and a configuration that reaches the disk late.
  * The rest is one number: each state of the guest knows the one before it.
  *
@@ -24,12 +24,12 @@
 #include <string.h>
 
 #include "arbiter.h"
-#include "decide_boot.h"
+#include "boot_verdict.h"
 #include "schedules.h"
 #include "ticket.h"
 
-#define NODES_MIN 3u
-#define NODES_MAX 6u
+#define HOSTS_MIN 3u
+#define HOSTS_MAX 6u
 #define STEPS 300u
 #define STATES 4096u
 
@@ -63,7 +63,7 @@ struct node {
 };
 
 static struct {
-	struct node node[NODES_MAX];
+	struct node node[HOSTS_MAX];
 	unsigned int nodes;
 	struct ticket cluster; /* the newest, as Pacemaker's configuration has it */
 	struct ticket written; /* and as its file has it */
@@ -192,50 +192,37 @@ static void tell_cluster(uint64_t generation, const struct node *n)
 	w.outdated = false;
 }
 
-/* "NODE GENERATION TICKET" and a line's end; or "GENERATION TICKET". */
-static char *put_ticket(char *at, const struct node *n, const struct ticket *t)
+static node_set named(const char *name)
 {
-	char text[TICKET_STR_MAX];
-
-	if (n != NULL)
-		at = stpcpy(stpcpy(at, n->name), " ");
-	at += sprintf(at, "%" PRIu64 " %s", t->generation, ticket_to_str(t, text, sizeof(text)));
-	return n != NULL ? stpcpy(at, "\n") : at;
+	for (unsigned int i = 0; i < w.nodes; i++)
+		if (strcmp(w.node[i].name, name) == 0)
+			return (node_set)1 << i;
+	return 0;
 }
 
-/* What the agent on `n` decides while no node runs the guest; *a has the answer. */
-static bool agent(bool (*decide)(const struct node_facts *f, struct answer *a),
-		  const struct node *n, struct answer *a)
+static struct claim claim_of(const struct ticket *t)
 {
-	char cluster[TICKET_STR_MAX + 32], tickets[NODES_MAX * sizeof(cluster)] = "", *at = tickets;
-	struct node_facts f = { .vm = "vm",
-				.ticket_allows = "",
-				.self = n->name,
-				.peer = w.node[n->peer].name,
-				.others = "",
-				.cold_boot = broken == ANY_TICKET ? "always" : "",
-				.expected = "",
-				.peer_probe = "",
-				.ticket = n->ticket,
-				.disks_boot = "",
-				.cluster = cluster,
-				.tickets = tickets,
-				.states = "",
-				.gone = w.node[n->peer].name,
-				.source = "" };
+	return (struct claim){ t->generation, t->state, named(t->holder), named(t->backup) };
+}
 
-	put_ticket(cluster, NULL, &w.cluster);
+/* What the agent on `n` decides while no node runs the guest. */
+static bool agent(enum boot_question q, const struct node *n, uint64_t *generation)
+{
+	struct boot_situation s = { .self = named(n->name),
+				    .peer = named(w.node[n->peer].name),
+				    .own = claim_of(&n->ticket),
+				    .cluster = claim_of(&w.cluster),
+				    .boots_always = broken == ANY_TICKET };
+
 	for (unsigned int i = 0; i < w.nodes && broken != ONLY_CLUSTER; i++)
 		if (w.node[i].up)
-			at = put_ticket(at, &w.node[i], &w.node[i].probed);
-	return decide(&f, a);
+			s.probed[i] = claim_of(&w.node[i].probed);
+	return boot_verdict(q, &s, generation);
 }
 
-static bool may(bool (*decide)(const struct node_facts *f, struct answer *a), const struct node *n)
+static bool may(enum boot_question q, const struct node *n)
 {
-	struct answer a;
-
-	return agent(decide, n, &a);
+	return agent(q, n, NULL);
 }
 
 /* ---- the instances ---- */
@@ -286,10 +273,10 @@ static void offer(void)
 	struct node *n = &w.node[draw(w.nodes)], *useless = NULL;
 
 	if (broken == NO_OFFER || primary() != NULL || !n->up || n->instance ||
-	    !may(decide_offer, n))
+	    !may(MAY_OFFER, n))
 		return;
 	for (unsigned int i = 0; i < w.nodes; i++) {
-		if (w.node[i].instance && may(decide_could_boot, &w.node[i]))
+		if (w.node[i].instance && may(COULD_BOOT, &w.node[i]))
 			return;
 		if (w.node[i].instance)
 			useless = &w.node[i];
@@ -385,7 +372,7 @@ static void activate(struct node *n)
 {
 	struct ticket before = w.cluster;
 
-	if (!may(decide_activate, n))
+	if (!may(MAY_ACTIVATE, n))
 		return;
 	if (broken != LATE_CLUSTER)
 		tell_cluster(n->ticket.generation, n);
@@ -407,12 +394,10 @@ static void activate(struct node *n)
 
 static void boot(struct node *n)
 {
-	struct answer a;
 	uint64_t generation;
 
-	if (!agent(decide_boot, n, &a))
+	if (!agent(MAY_BOOT, n, &generation))
 		return;
-	generation = strtoull(a.value, NULL, 10);
 	if (n->disk == 0)
 		violate("is to boot from a disk in the middle of a copy", n);
 	if (broken != LATE_CLUSTER)
@@ -443,7 +428,7 @@ static void promote(void)
 		return;
 	if (may_take_over(n))
 		activate(n);
-	else if (other == NULL || !may_take_over(other) || !may(decide_activate, other))
+	else if (other == NULL || !may_take_over(other) || !may(MAY_ACTIVATE, other))
 		boot(n);
 }
 
@@ -551,7 +536,7 @@ static const char *run_schedule(uint64_t seed, void *counts)
 	w.random = seed;
 	w.n = counts;
 	w.n->schedules++;
-	w.nodes = NODES_MIN + draw(NODES_MAX - NODES_MIN + 1);
+	w.nodes = HOSTS_MIN + draw(HOSTS_MAX - HOSTS_MIN + 1);
 	if (setjmp(violated) == 0)
 		schedule();
 	else

@@ -22,6 +22,7 @@ UNIT_TESTS = \
 	tests/unit/config/test_config_disks \
 	tests/unit/cluster/test_decide_action \
 	tests/unit/cluster/test_decide_leave \
+	tests/unit/cluster/test_verdicts \
 	tests/unit/config/test_config_forms \
 	tests/unit/config/test_config_hotplug \
 	tests/unit/config/test_config_diff \
@@ -213,6 +214,8 @@ tests_unit_cluster_test_cluster_view_SOURCES = tests/unit/cluster/test_cluster_v
 tests_unit_cluster_test_cluster_view_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_cluster_test_decide_action_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
+
+tests_unit_cluster_test_verdicts_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_cluster_test_decide_leave_SOURCES = tests/unit/cluster/test_decide_leave.c
 tests_unit_cluster_test_decide_leave_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)

@@ -3,7 +3,7 @@
  * vm_origin.c - see vm_reload.h.
  *
  * The agent's copy of a configuration ends with the lines that the resource's parameters and the
- * agent put in place of the file's.  The first of these is on_change (agent/effective.c).
+ * agent put in place of the file's.  The first of these is on_change (agent/configuration.c).
  */
 #include <config.h>
 

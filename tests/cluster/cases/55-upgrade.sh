@@ -91,9 +91,14 @@ case_upgrade() {
 	watch_end vm1 "$P $B"
 }
 
-# The agent of the last release is replaced under a running guest, and comes back (fresh)
-case_upgrade_and_back() {
-	released "$LAST_RELEASE"
+# The agent of 0.2.0, a shell script, is replaced under a running guest, and comes back (fresh)
+case_upgrade_and_back() { upgrade_and_back "$LAST_RELEASE"; }
+
+# The same with the agent of 0.3.0, which has marker files (fresh)
+case_upgrade_markers() { upgrade_and_back f7e1e8ad; }
+
+upgrade_and_back() { # COMMIT
+	released "$1"
 	watch_start
 	replace "$P"
 	replace "$B"

@@ -355,6 +355,44 @@ static void a_guest_goes_on_alone_only_if_its_backup_is_known_not_to_have(void *
 	assert_int_equal(RUN(.phase = leads), REPLY_REFUSED);
 }
 
+/* Whether a backup whose peer is promoted, when told of a start, goes on to look for another peer. */
+static bool seeks_peer(bool peer_stops)
+{
+	struct facts *f = &agent.facts;
+	struct step queue[64] = { { .phase = ra_notify } };
+	node_set peer = cluster_named(&agent.cluster, "b");
+	size_t n = 1;
+
+	memset(f->known, true, sizeof(f->known));
+	f->asked = REPLY_DONE;
+	f->status =
+		(struct remusd_status){ .state = BACKUP_EMPTY, .is_backup = true, .peer = peer };
+	f->config[CONFIG_RUNNING].has_spare_nodes = f->call.is_post = true;
+	f->call.notified = ACTION_START;
+	for (size_t i = 0; i < n; i++) {
+		struct turn t =
+			ra_turn(f, &agent.record,
+				&(struct memo){ .plan = { .promoted = peer,
+							  .stops = peer_stops ? peer : 0 } });
+
+		if (queue[i].phase == ra_replace_peer)
+			return true;
+		t.added = queue + n;
+		t.room = (unsigned int)(ARRAY_LEN(queue) - n);
+		if (queue[i].phase != NULL && queue[i].phase != ra_publish)
+			queue[i].phase(&t);
+		n += t.n_added;
+	}
+	return false;
+}
+
+static void a_backup_stays_with_the_guests_node_unless_that_stops(void **state)
+{
+	(void)state;
+	assert_false(seeks_peer(false));
+	assert_true(seeks_peer(true));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -365,6 +403,7 @@ int main(void)
 		TEST(a_change_keeps_what_another_call_has_written),
 		TEST(a_file_is_read_as_remusd_reads_it_despite_its_errors),
 		TEST(parameters_replace_lines_and_the_others_keep_their_numbers),
+		TEST(a_backup_stays_with_the_guests_node_unless_that_stops),
 		TEST(operations_become_as_they_were_written),
 		TEST(a_stop_that_is_listed_as_failed_stays_blocked),
 		TEST(a_guest_goes_on_alone_only_if_its_backup_is_known_not_to_have),

@@ -10,6 +10,7 @@
 
 #include "env.h"
 #include "util.h"
+#include "wire.h"
 
 static struct vm_config cfg = { .name = "vm1", .node = { { .name = "a" }, { .name = "b" } } };
 
@@ -48,7 +49,7 @@ static void an_old_verdict_fails_by_name(__attribute__((unused)) void **state)
 	}
 }
 
-/* The agent takes a line that begins with "disks: " for a foreign write. */
+/* The agent of 0.3.0 takes a line that begins with "disks: " for a foreign write. */
 static void a_check_that_gets_no_answer_expires(__attribute__((unused)) void **state)
 {
 	struct env env = { .cfg = &cfg };
@@ -61,11 +62,40 @@ static void a_check_that_gets_no_answer_expires(__attribute__((unused)) void **s
 	assert_non_null(strstr(unfit(&env, ROLE_PRIMARY), "a: the check 'disks' is more than"));
 }
 
+static void a_peers_sentence_counts_only_without_a_kind(__attribute__((unused)) void **state)
+{
+	static const struct {
+		struct wire_fitness sent;
+		enum unfit_kind means;
+	} rows[] = {
+		{ { "failover: a file of this name", UNFIT_FOR_TAKEOVER }, UNFIT_FOR_TAKEOVER },
+		{ { "any words", UNFIT_FOR_FAILOVER }, UNFIT_FOR_FAILOVER },
+		{ { "of a later version", 200 }, UNFIT_FOR_TAKEOVER },
+		{ { "failover: as 0.3.0 says it", 0 }, UNFIT_FOR_FAILOVER },
+		{ { "disks: as 0.3.0 says it", 0 }, UNFIT_DISKS_CHANGED },
+		{ { "any words", 0 }, UNFIT_FOR_TAKEOVER },
+		{ { "", 0 }, UNFIT_NOT },
+	};
+	struct fitness_link link = { .agreed = true };
+	struct env env = { .cfg = &cfg };
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		uint8_t frame[WIRE_SMALL_MAX];
+		size_t bytes = wire_put_fitness(frame, &rows[i].sent) - WIRE_HEADER_BYTES;
+		struct vm_status st = { .state = STATE_PROTECTED };
+
+		assert_int_equal(fitness_receive(&env, &link, frame + WIRE_HEADER_BYTES, bytes), 0);
+		fitness_view(&env, ROLE_PRIMARY, &link, &st);
+		assert_int_equal(st.unfit_kind, rows[i].means);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_old_verdict_fails_by_name),
 		cmocka_unit_test(a_check_that_gets_no_answer_expires),
+		cmocka_unit_test(a_peers_sentence_counts_only_without_a_kind),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
