@@ -79,7 +79,8 @@ static void write_off_lost_nodes(struct turn *t)
 static void outlast_fencing(struct turn *t)
 {
 	if ((t->peer & ra_nodes(t, NODES_JOINED) & ~ra_nodes(t, NODES_PROBED)) ||
-	    (ra_nodes(t, NODES_LOST) != 0 && ra_is(t, CLUSTER_HAS_QUORUM) &&
+	    (is_guest(t->s->state) && t->call->action == ACTION_MONITOR &&
+	     ra_nodes(t, NODES_LOST) != 0 && ra_is(t, CLUSTER_HAS_QUORUM) &&
 	     (ra_awaits_promotion(t) ||
 	      (!t->s->link_up && !ra_is_member(t, t->peer) && ra_has_free_node(t)))))
 		ra_request_transition(t);
@@ -123,7 +124,10 @@ void ra_follow_ticket(struct turn *t)
 		THEN(t, agree_with_backup);
 	if (guest && !link_up && ra_is_alone(t))
 		THEN(t, write_off_lost_nodes);
-	if (guest && t->call->action == ACTION_MONITOR && (!link_up || ra_awaits_promotion(t)))
+	/* An instance that was started during the fencing has no monitor yet, only notifications. */
+	if (t->call->action == ACTION_MONITOR ?
+		    !link_up || (guest && ra_awaits_promotion(t)) :
+		    !guest && t->call->notified == ACTION_STOP && (t->m.plan.stops & t->peer))
 		THEN(t, outlast_fencing);
 	if (t->s->handed_over && t->s->state == BACKUP_STANDBY)
 		THEN(t, resume_orphan);

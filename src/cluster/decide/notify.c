@@ -19,13 +19,6 @@ static void await_probe(struct turn *t)
 		ra_wait(t, HEARD_S, POLL_MS);
 }
 
-/* Other partitions' fencing orders show from the second query on, which the boot makes. */
-static void prepare_boot(struct turn *t)
-{
-	if (!is_guest(t->r.told.state) && t->r.told.state != BACKUP_STANDBY)
-		(void)ra_nodes(t, NODES_BEING_FENCED);
-}
-
 static void before_promotion(struct turn *t)
 {
 	const struct transition *plan = &t->m.plan;
@@ -42,7 +35,6 @@ static void before_promotion(struct turn *t)
 	if (!(plan->promotes & t->self))
 		return;
 	THEN(t, ra_decline_promotion);
-	THEN(t, prepare_boot);
 	if (plan->promoted == 0 && plan->stops == 0)
 		THEN(t, await_probe);
 }

@@ -126,10 +126,11 @@ void ra_activate(struct turn *t)
 }
 
 /* A former DC's fencing order strikes even a node that has rejoined, and the guard had seen no guest
- * here.  The wait is bounded, because an order can stay pending after its sender's death. */
+ * here.  The first query only makes the other nodes send their orders.  The wait is bounded, because an
+ * order can stay pending after its sender's death. */
 static void boot(struct turn *t)
 {
-	if (!(ra_nodes(t, NODES_BEING_FENCED) & t->self) ||
+	if ((!(ra_nodes(t, NODES_BEING_FENCED) & t->self) && t->arg.round > 0) ||
 	    !ra_wait(t, at_most(t->m.timeout_s / 4, POWER_DEVICE_S), 500))
 		THEN(t, check_shared_disks, .what = true);
 }
