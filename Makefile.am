@@ -65,6 +65,7 @@ AM_CPPFLAGS = \
 	-iquote $(top_srcdir)/src/cluster/model \
 	-iquote $(top_srcdir)/src/ctl/show \
 	-iquote $(top_srcdir)/src/ctl/node \
+	-iquote $(top_srcdir)/src/ctl/reconcile \
 	-iquote $(top_srcdir)/src/ctl/remote \
 	-iquote $(top_srcdir)/src/ctl/change \
 	-iquote $(top_srcdir)/src/ctl/disks \
@@ -79,7 +80,7 @@ AM_CPPFLAGS = \
 	-DREMUS_PKGLIBDIR='"$(pkglibdir)"'
 REMUS_CFLAGS = -std=c11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) \
 	$(LIBQB_CFLAGS) $(GNUTLS_CFLAGS) $(JANSSON_CFLAGS) $(XXHASH_CFLAGS) $(ZSTD_CFLAGS) \
-	$(LIBNL_ROUTE_CFLAGS) $(LIBCURL_CFLAGS) $(XML_CFLAGS)
+	$(LIBNL_ROUTE_CFLAGS) $(LIBCURL_CFLAGS) $(XML_CFLAGS) $(CMAP_CFLAGS)
 AM_CFLAGS = $(REMUS_CFLAGS) $(PIE_CFLAGS) $(SAN_CFLAGS) $(FUZZ_CFLAGS)
 AM_LDFLAGS = $(HARDEN_LDFLAGS) $(PIE_LDFLAGS)
 

@@ -37,6 +37,7 @@ REMUS_NEEDS_PKG([GNUTLS], [gnutls >= 3.6.14], [libgnutls28-dev], [gnutls-devel])
 REMUS_NEEDS_PKG([JANSSON], [jansson >= 2.10], [libjansson-dev], [jansson-devel])
 REMUS_NEEDS_PKG([XXHASH], [libxxhash >= 0.8], [libxxhash-dev], [xxhash-devel])
 REMUS_NEEDS_PKG([ZSTD], [libzstd >= 1.4], [libzstd-dev], [libzstd-devel])
+REMUS_NEEDS_PKG([CMAP], [libcmap], [libcmap-dev], [corosynclib-devel])
 REMUS_NEEDS_PKG([XML], [libxml-2.0 >= 2.9.10], [libxml2-dev], [libxml2-devel])
 
 dnl ---- parts that can be left out ----

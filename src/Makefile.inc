@@ -16,7 +16,7 @@ src_libremus_a_DEPENDENCIES = $(OTHER_OBJECTS)
 
 REMUS_LIBS = src/libremus.a $(LIBQB_LIBS) $(GNUTLS_LIBS) $(JANSSON_LIBS) \
 	$(XXHASH_LIBS) $(ZSTD_LIBS) $(LIBNL_ROUTE_LIBS) $(LIBCURL_LIBS) \
-	$(XENLIGHT_LIBS) -lpthread
+	$(XENLIGHT_LIBS) $(CMAP_LIBS) -lpthread
 
 if HAVE_SYSTEMD
 nodist_systemdsystemunit_DATA = src/remusd@.service

@@ -19,6 +19,7 @@ struct source {
 };
 
 struct guard_watch {
+	struct corosync_nodes corosync;
 	struct guard_question *q;
 	uint32_t request_timeout_ms;
 	qb_loop_t *loop;
@@ -119,8 +120,10 @@ int guard_watch_add(struct guard_watch *w, const char *path, char *err, size_t e
 	if (rc < 0)
 		return rc;
 	w->cfg[w->vms++] = cfg;
-	rc = witness_list_read(&unused->list, cfg, w->q->self, err, err_bytes);
-	if (rc < 0 || unused->list.n == 0 || !may_run_on(cfg, w->q->target))
+	if (w->vms == 1)
+		corosync_nodes_read(&w->corosync);
+	witness_list_make(&unused->list, cfg, &w->corosync, w->q->self);
+	if (unused->list.n == 0 || !may_run_on(cfg, w->q->target))
 		return rc;
 	while (s < unused && !serves(s, cfg, &unused->list))
 		s++;

@@ -7,7 +7,6 @@
 #include <gnutls/gnutls.h>
 #include <libgen.h>
 #include <limits.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -61,43 +60,23 @@ static int create(const char *path, mode_t mode, const void *data, size_t bytes,
 
 /* ---- on a node ---- */
 
-/* The source of a route to an own address is that address.  bind() would not tell, on hosts that
- * set ip_nonlocal_bind. */
-static bool is_own_address(const char *host)
-{
-	const struct addrinfo hints = { .ai_socktype = SOCK_DGRAM };
-	char to[NI_MAXHOST], from[NI_MAXHOST];
-	struct sockaddr_storage own;
-	socklen_t bytes = sizeof(own);
-	struct addrinfo *a;
-	bool same;
-	int fd;
-
-	if (getaddrinfo(host, "9", &hints, &a) != 0)
-		return false;
-	fd = socket(a->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	same = fd >= 0 && connect(fd, a->ai_addr, a->ai_addrlen) == 0 &&
-	       getsockname(fd, (struct sockaddr *)&own, &bytes) == 0 &&
-	       getnameinfo(a->ai_addr, a->ai_addrlen, to, sizeof(to), NULL, 0, NI_NUMERICHOST) ==
-		       0 &&
-	       getnameinfo((struct sockaddr *)&own, bytes, from, sizeof(from), NULL, 0,
-			   NI_NUMERICHOST) == 0 &&
-	       strcmp(to, from) == 0;
-	if (fd >= 0)
-		close(fd);
-	freeaddrinfo(a);
-	return same;
-}
-
 /* A single node is what Debian's package of corosync comes with. */
 static const char *node_name(const struct corosync_nodes *cluster, const char *host)
 {
-	if (cluster->n < 2 || corosync_nodes_find(cluster, host) != NULL)
-		return host;
-	for (unsigned int i = 0; i < cluster->n; i++)
-		if (is_own_address(cluster->node[i].ring[0]))
+	for (unsigned int i = 0; cluster->n > 1 && i < cluster->n; i++)
+		if (cluster->node[i].is_self && cluster->node[i].name[0] != '\0')
 			return cluster->node[i].name;
 	return host;
+}
+
+/* The other nodes keep their key when corosync's secret changes, so a derived one may differ.  If none of
+ * them has a key, or answers, this node derives its own; `remusctl doctor` reports a difference. */
+static void fetch_key(void)
+{
+	(void)child_run(&(struct child_run){ .argv = ARGS("remusctl", "reconcile", "--witness-key"),
+					     .in = CHILD_NULL,
+					     .out = CHILD_NULL,
+					     .err = CHILD_NULL });
 }
 
 int setup_node(struct witness_config **out, char *err, size_t err_bytes)
@@ -105,12 +84,14 @@ int setup_node(struct witness_config **out, char *err, size_t err_bytes)
 	struct corosync_nodes cluster;
 	struct witness_key *key;
 	struct utsname host;
-	int rc = corosync_nodes_read(&cluster, COROSYNC_CONF, err, err_bytes);
+	int rc;
 
 	uname(&host);
-	if (rc == 0)
-		rc = witness_config_of_node(out, node_name(&cluster, host.nodename),
-					    NODE_WITNESS_DIR, err, err_bytes);
+	corosync_nodes_read(&cluster);
+	if (cluster.n > 1 && access(WITNESS_KEY_FILE, F_OK) < 0)
+		fetch_key();
+	rc = witness_config_of_node(out, node_name(&cluster, host.nodename), NODE_WITNESS_DIR, err,
+				    err_bytes);
 	if (rc != 0)
 		return rc;
 	key = &(*out)->key;

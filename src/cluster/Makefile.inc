@@ -87,7 +87,7 @@ src_remus_agent_LDADD = $(AGENT_LIBS)
 src_cluster_libcluster_a_SOURCES = \
 	src/cluster/admin/cluster_guard.c \
 	src/cluster/admin/cluster_guard.h \
-	src/cluster/admin/cluster_remove.c \
+	src/cluster/admin/cluster_resource.c \
 	src/cluster/admin/cluster_tool.c \
 	src/cluster/admin/cluster_tool.h \
 	src/cluster/admin/cluster_view.c \

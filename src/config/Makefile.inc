@@ -2,6 +2,7 @@
 # src/config/Makefile.inc - the reader of remus.conf(5).
 
 src_libremus_a_SOURCES += \
+	src/config/corosync_cmap.c \
 	src/config/corosync_nodes.c \
 	src/config/corosync_nodes.h \
 	src/config/cluster_key.c \

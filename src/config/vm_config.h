@@ -307,6 +307,8 @@ static inline const struct vm_disk *vm_config_new_disk(const struct vm_config *c
 	return c->new_disk.path_on[0] != NULL ? &c->new_disk : NULL;
 }
 
+/* Does a disk have a path for each node? */
+bool vm_config_has_node_paths(const struct vm_config *c);
 /* The disk with this number in the store, or NULL. */
 const struct vm_disk *vm_config_stored(const struct vm_config *c, int number);
 /* The number of disk[i] if its line gave none. */

@@ -217,6 +217,14 @@ int vm_config_set_peer(struct vm_config *c, const char *name, char *err, size_t 
 	return 0;
 }
 
+bool vm_config_has_node_paths(const struct vm_config *c)
+{
+	for (unsigned int i = 0; i < c->disks; i++)
+		if (c->disk[i].path_on[1] != NULL)
+			return true;
+	return false;
+}
+
 void vm_config_same_pair(struct vm_config *c, const struct vm_config *running)
 {
 	memcpy(c->node, running->node, sizeof(c->node));

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cluster_key.h"
+#include "config_value.h"
 #include "key_file.h"
 #include "util.h"
 
@@ -31,14 +32,14 @@ static void add_route(struct witness_address *w, const char *host)
 			 NODE_WITNESS_PORT);
 }
 
-/* The replication link comes last: witnesses are needed just when it has failed. */
+/* Two of corosync's links, and the replication link last: witnesses are needed just when it has failed. */
 static void add_node(struct witness_list *l, const char *name, const struct corosync_node *member,
 		     const struct vm_node *node, const char *self)
 {
 	struct witness_address *w = &l->witness[l->n];
 	char link[NI_MAXHOST] = "";
 
-	if (l->n == WITNESSES_MAX || witness_list_find(l, name) >= 0)
+	if (l->n == WITNESSES_MAX || !vm_name_ok(name) || witness_list_find(l, name) >= 0)
 		return;
 	snprintf(w->name, sizeof(w->name), "%s", name);
 	if (self != NULL && strcmp(name, self) == 0) {
@@ -48,9 +49,10 @@ static void add_node(struct witness_list *l, const char *name, const struct coro
 		    getnameinfo((const struct sockaddr *)&node->addr, node->addr_bytes, link,
 				sizeof(link), NULL, 0, NI_NUMERICHOST) != 0)
 			link[0] = '\0';
-		for (unsigned int i = 0; member != NULL && i < COROSYNC_RINGS; i++)
-			if (strcmp(member->ring[i], link) != 0)
-				add_route(w, member->ring[i]);
+		for (unsigned int i = 0; member != NULL && i < COROSYNC_LINKS && w->spare_urls == 0;
+		     i++)
+			if (strcmp(member->link[i], link) != 0)
+				add_route(w, member->link[i]);
 		add_route(w, link);
 	}
 	l->n += w->url[0] != '\0';
@@ -75,16 +77,13 @@ void witness_list_make(struct witness_list *out, const struct vm_config *cfg,
 		add_node(out, cluster->node[i].name, &cluster->node[i], NULL, self);
 }
 
-int witness_list_read(struct witness_list *out, const struct vm_config *cfg, const char *self,
-		      char *err, size_t err_bytes)
+void witness_list_read(struct witness_list *out, const struct vm_config *cfg, const char *self)
 {
 	struct corosync_nodes cluster = { 0 };
-	int rc = cfg->node_witnesses ?
-			 corosync_nodes_read(&cluster, COROSYNC_CONF, err, err_bytes) :
-			 0;
 
+	if (cfg->node_witnesses)
+		corosync_nodes_read(&cluster);
 	witness_list_make(out, cfg, &cluster, self);
-	return rc;
 }
 
 int witness_key_read(const char *path, uint8_t key[VM_KEY_BYTES_MAX], size_t *key_bytes, char *err,
@@ -96,7 +95,7 @@ int witness_key_read(const char *path, uint8_t key[VM_KEY_BYTES_MAX], size_t *ke
 	if (path != NULL)
 		return rc;
 	if (rc == -ENOENT)
-		rc = key_derive(COROSYNC_KEY, KEY_LABEL, key, key_bytes, err, err_bytes);
+		rc = key_derive_from_cluster(KEY_LABEL, key, key_bytes, err, err_bytes);
 	if (rc == -ENOENT)
 		rc = key_derive(REMUS_CONFDIR "/key", KEY_LABEL, key, key_bytes, err, err_bytes);
 	if (rc == -ENOENT)

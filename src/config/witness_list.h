@@ -21,9 +21,8 @@ struct witness_list {
  * is room.  A cluster that has none of the VM's nodes is ignored.  `self` may be NULL. */
 void witness_list_make(struct witness_list *out, const struct vm_config *cfg,
 		       const struct corosync_nodes *cluster, const char *self);
-/* The same with this host's cluster.  0, or -errno with a line. */
-int witness_list_read(struct witness_list *out, const struct vm_config *cfg, const char *self,
-		      char *err, size_t err_bytes);
+/* The same with this host's cluster. */
+void witness_list_read(struct witness_list *out, const struct vm_config *cfg, const char *self);
 /* The index, or -1. */
 int witness_list_find(const struct witness_list *l, const char *name);
 

@@ -18,11 +18,18 @@ src_remusctl_SOURCES = \
 	src/ctl/guardian.c \
 	src/ctl/guardian.h \
 	src/ctl/remusctl_move_to.c \
+	src/ctl/reconcile/reconcile.h \
+	src/ctl/reconcile/reconcile_call.c \
+	src/ctl/reconcile/reconcile_key.c \
+	src/ctl/reconcile/reconcile_nodes.c \
+	src/ctl/reconcile/reconcile_vm.c \
+	src/ctl/reconcile/remusctl_reconcile.c \
 	src/ctl/remote/remote.c \
 	src/ctl/remote/remote.h \
 	src/ctl/remote/remote_console.c \
 	src/ctl/remote/remote_files.c \
 	src/ctl/remote/remote_history.c \
+	src/ctl/remote/remote_provide.c \
 	src/ctl/remote/remote_snapshot.c \
 	src/ctl/remote/standing.c \
 	src/ctl/remote/standing.h \

@@ -143,6 +143,9 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 'R':
 		ctl->reboot = true;
 		return 0;
+	case 'k':
+		ctl->witness_key = true;
+		return 0;
 	case 'B':
 		ctl->background = true;
 		return 0;

@@ -46,6 +46,8 @@ struct ctl {
 	bool dry_run;		/* apply: only show and check */
 	bool reboot;		/* adopt, export: shut the guest down, and boot it */
 	bool background;	/* serve */
+	bool witness_key;	/* reconcile: only fetch that */
+	bool only_wanted_nodes;	/* see node_group_open() */
 	bool quiet;		/* remove, protect: as a step of another command */
 	const char *to;		/* move: a node; export: "libvirt"; NULL: not given */
 	struct remote *remote;	/* requests go to the node that runs the guest; NULL: to this one */
@@ -156,6 +158,7 @@ enum ctl_exit ctl_console_open(const struct ctl *ctl, int *fd, int *lock, char *
 
 enum ctl_exit ctl_protect(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_rekey(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_reconcile(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_witness(const struct ctl *ctl, char *err, size_t err_bytes);
 
 /* ---- remusctl_apply.c, remusctl_remove.c, remusctl_serve.c ---- */

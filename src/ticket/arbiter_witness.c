@@ -527,7 +527,7 @@ static int witness_create(struct arbiter **out, const struct vm_config *cfg,
 	if (files != NULL)
 		a->list = *files->witnesses;
 	else if (rc == 0)
-		rc = witness_list_read(&a->list, cfg, a->self, err, err_bytes);
+		witness_list_read(&a->list, cfg, a->self);
 	if (rc == 0)
 		rc = new_client(a, files != NULL ? files->key : NULL, err, err_bytes);
 	if (rc == 0)

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `remusctl doctor` on a host that is made of namespaces: node a, with a real remusd on node b.
-# QEMU and corosync are scripts; Pacemaker's tools are the real ones, on a file.
+# QEMU is a script; Pacemaker's tools are the real ones, on a file.
 for tool in jq setpriv; do
 	command -v "$tool" >/dev/null || { echo "SKIP: no $tool" && exit 77; }
 done
@@ -36,10 +36,6 @@ define() { # NAME PORT LINE...
 		"ram_dir = $dir/a/ram" "link_timeout = 10s" "${@:3}" >"$dir/a/$1.conf"
 	chmod 644 "$dir/a/$1.conf"
 }
-token() {
-	program corosync-cmapctl "echo 'runtime.config.totem.token (u32) = $1'" \
-		"echo 'runtime.config.totem.consensus (u32) = $(($1 * 6 / 5))'"
-}
 forwards() { bridge link show dev "$1" | grep -q 'state forwarding'; }
 is_gone() { ! grep -qs '^State:.[^Z]' "/proc/$1/status"; }
 snapshot() { find "$dir/a" -printf '%p %s %T@\n' && ip -o link | cut -d: -f2; }
@@ -52,8 +48,8 @@ ip link set up0 master br0
 for link in lo br0 up0 switch0; do ip link set "$link" up; done
 await forwards up0
 program qemu-system-x86_64 'echo "QEMU emulator version 10.0.2"'
-program crm_attribute 'exit 127'
-token 3000
+program cibadmin 'exit 127'
+program corosync "exit 0"
 
 echo "== no definition"
 rm "$dir/a/vm1.conf"
@@ -72,7 +68,7 @@ reports 0 "ok vm vm1: " "ok bridge vm1: bridge br0 has the uplink up0" "[a-z]+ t
 	"ok ram_dir $dir/a/ram has 10 MiB; its VMs need 6 MiB" "(ok|note) huge_pages " \
 	"(ok|warn) swap " "(ok|warn) locking " "ok memory " \
 	"(ok|warn) peer b listens at 192.0.2.2:7070" "ok link va to b has 10000 Mbit/s" \
-	"ok token corosync's token is 3000 ms: .* 6.6 s" "note fencing Pacemaker is not installed"
+	"unknown token corosync does not answer" "note fencing Pacemaker is not installed"
 [ "$(snapshot)" = "$before" ] || fail "something has changed: $(diff <(echo "$before") <(snapshot))"
 ctl b status vm1 >/dev/null || fail "the peer's remusd is gone"
 
@@ -98,11 +94,10 @@ echo "== an unfit host"
 define vm2 7071 "nic = t1 bridge=br9" "qemu_binary = $dir/bin/none" "tracker = pagemap"
 printf 'colour\033 = red\n' >"$dir/a/bad.conf"
 ip link set up0 down
-token 300
 REMUS_TRACK_LIB=$dir/none doctor
 reports 1 "fail vm $dir/a/bad.conf:1: " "fail vm vm2: there is no bridge br9" \
 	"fail bridge vm1: uplink up0 of bridge br0 is down" "fail qemu $dir/bin/none not found" \
-	"warn ram_dir .* together need 12 MiB" "warn token .* 300 ms" \
+	"warn ram_dir .* together need 12 MiB" \
 	"fail tracker vm2: this host lacks the tracker pagemap"
 [ "$(grep -c '^[a-z]* peer ' <<<"$out")" -eq 1 ] || fail "one line for a peer expected: $out"
 text=$(PATH=$dir/bin:$PATH "$build/src/remusctl" --config-dir "$dir/a" doctor) &&
@@ -114,7 +109,7 @@ define vm1 7070 "nic = none"
 
 if command -v cibadmin >/dev/null; then
 	echo "== fencing"
-	rm "$dir/bin/crm_attribute"
+	rm "$dir/bin/cibadmin"
 	export CIB_file=$dir/cib.xml
 	cibadmin --empty >"$CIB_file"
 	doctor
@@ -140,7 +135,7 @@ if command -v cibadmin >/dev/null; then
 else
 	echo "skipped fencing: no cibadmin"
 fi
-program crm_attribute 'exit 102'
+program cibadmin 'exit 102'
 
 echo "== the definitions of other nodes make no traffic"
 sed -i 's/^node = a /node = c /' "$dir/a/vm1.conf"
@@ -159,7 +154,7 @@ echo "== a program that hangs is named and killed"
 rm "$dir/a/vm1.conf"
 program qemu-system-x86_64 "sleep 600 & echo \$! >$dir/hung; wait"
 doctor --timeout 5
-reports 4 "unknown host timed out at qemu-system-x86_64" "[a-z]+ swap " "warn token "
+reports 4 "unknown host timed out at qemu-system-x86_64" "[a-z]+ swap " "unknown token "
 await is_gone "$(cat "$dir/hung")"
 
 "$build/src/remusctl" doctor vm1 2>/dev/null && status=0 || status=$?

@@ -72,7 +72,7 @@ for command in $commands; do
 done
 
 # shellcheck disable=SC2013 # names
-for task in $(sed -n 's/^\.\\" task: //p' "$man/remus-tasks.7"); do
+for task in $(sed -n 's/^\.\\" task: \([a-z_]*\)$/\1/p' "$man/remus-tasks.7"); do
 	grep -qs "^task_$task()" "$src/tests/cluster/tasks/$task.sh" ||
 		complain "tests/cluster/tasks has no check for the task '$task' of remus-tasks(7)"
 done

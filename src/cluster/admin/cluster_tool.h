@@ -24,6 +24,11 @@ int cluster_open_vm(struct cluster *c, const char *vm, char *err, size_t err_byt
 int cluster_check_answers(struct cluster *c, char *err, size_t err_bytes);
 /* Refuses unless Pacemaker would start a resource on this node now. */
 int cluster_check_node(struct cluster *c, const char *node, char *err, size_t err_bytes);
+/* What `pcs resource create ... attributes=brief promotable` does.  `file`: a copy of the CIB, or NULL. */
+int cluster_create_vm(struct cluster *c, const char *id, const char *config, const char *file,
+		      char *err, size_t err_bytes);
+/* Sets NODES_KNOWN. */
+int cluster_note_known(struct cluster *c, node_set nodes, char *err, size_t err_bytes);
 /* Deletes the VM's resource with its constraints, attributes and ticket. */
 int cluster_remove(struct cluster *c, char *err, size_t err_bytes);
 

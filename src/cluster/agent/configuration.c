@@ -147,6 +147,7 @@ static struct config_facts facts_of(struct agent *a, const struct vm_config *c)
 		.uses_witnesses = same(c->arbiter, "witness") || a->value[P_WITNESSES][0] != '\0',
 		.uses_node_witness = c->node_witnesses,
 		.names_client_takeover = c->takeover_clients && value_of(a, c, "takeover") != NULL,
+		.has_node_paths = vm_config_has_node_paths(c),
 		.keeps_former_copies = c->former_copies > 0,
 		.limits_shutdown = value_of(a, c, "shutdown_timeout") != NULL,
 		.skips_shutdown = c->shutdown_timeout_ms == 0,
@@ -159,8 +160,9 @@ static struct config_facts facts_of(struct agent *a, const struct vm_config *c)
 
 	for (unsigned int i = 0; i < c->nodes; i++) {
 		f.nodes |= f.in_order[i] = cluster_named(&a->cluster, c->listed[i].name);
-		f.nodes_sum ^= text_checksum(
-			FORMAT(a, "%u %s %s", i, c->listed[i].name, c->listed[i].address));
+		f.address_sum[i] =
+			text_checksum(FORMAT(a, "%s %s", c->listed[i].name, c->listed[i].address));
+		f.nodes_sum ^= f.address_sum[i];
 	}
 	f.connection_sum = f.nodes_sum ^ text_checksum(c->key_file != NULL ? c->key_file : "") ^
 			   c->alone_run;
@@ -178,8 +180,7 @@ const struct config_facts *agent_config(struct agent *a, enum config_version ver
 
 	if (a->facts.known[SOURCE_CONFIGS + version])
 		return &a->facts.config[version];
-	if (version == CONFIG_RUNNING &&
-	    (agent_has(a, FILE_PARAMETERS) || agent_has(a, FILE_HOOK)))
+	if (version == CONFIG_RUNNING && (agent_has(a, FILE_PARAMETERS) || agent_has(a, FILE_HOOK)))
 		read_lines(a, FILE_EFFECTIVE, &lines);
 	is_whole = lines.count > 0 || read_wanted(a, version, &lines).reply == REPLY_DONE;
 	c = pool_need(a->pool, vm_config_skim(&lines));
@@ -248,17 +249,23 @@ static struct outcome write_wanted(struct agent *a, enum agent_file file,
 	return o;
 }
 
-/* The running configuration, with the `keys` of `news`, which is freed.  They stand last if they are the
- * agent's, and else first. */
+/* The running configuration, with the `keys` of `news`, which is freed.  Its lines from `own` on are the
+ * agent's. */
 static struct outcome write_changed(struct agent *a, enum agent_file file,
-				    struct config_lines *news, const char *keys, bool are_own)
+				    struct config_lines *news, const char *keys, size_t own)
 {
 	struct config_lines running, lines = { 0 };
 	struct outcome o = read_lines(a, FILE_EFFECTIVE, &running);
 
 	if (o.reply == REPLY_DONE) {
-		copy(a, &lines, are_own ? &running : news, keys, !are_own);
-		copy(a, &lines, are_own ? news : &running, keys, are_own);
+		copy(a, &lines, &(struct config_lines){ .entry = news->entry, .count = own }, keys,
+		     true);
+		copy(a, &lines, &running, keys, false);
+		if (own < news->count)
+			copy(a, &lines,
+			     &(struct config_lines){ .entry = news->entry + own,
+						     .count = news->count - own },
+			     keys, true);
 		o = write_lines(a, file, &lines);
 	}
 	config_lines_free(&running);
@@ -268,18 +275,21 @@ static struct outcome write_changed(struct agent *a, enum agent_file file,
 
 static struct outcome write_next(struct agent *a, enum config_version version, node_set peer)
 {
+	const struct config_facts running = *agent_config(a, CONFIG_RUNNING),
+				  next = *agent_config(a, version);
 	struct outcome o = write_wanted(a, FILE_NEXT, version, peer);
 	struct config_lines wanted;
+	const char *keys;
 
-	if (o.reply == REPLY_DONE && agent_config(a, version)->connection_sum !=
-					     agent_config(a, CONFIG_RUNNING)->connection_sum)
+	if (o.reply == REPLY_DONE && next.connection_sum != running.connection_sum)
 		o = check_file(a, FILE_NEXT);
 	if (o.reply != REPLY_DONE)
 		return o;
 	read_lines(a, FILE_NEXT, &wanted); /* STEP_SAVE_FORMER checks the result */
-	return write_changed(a, FILE_NEXT, &wanted,
-			     version == CONFIG_GIVEN ? "node pair" : "node pair key_file alone",
-			     true);
+	keys = FORMAT(a, "node pair source %s %s", version == CONFIG_FILE ? "key_file alone" : "",
+		      running.has_node_paths && running.nodes != next.nodes ? "disk" : "");
+	return write_changed(a, FILE_NEXT, &wanted, keys,
+			     config_lines_find(&wanted, 0, "on_change"));
 }
 
 static struct outcome switch_to(struct agent *a, enum agent_file file)
@@ -299,7 +309,7 @@ static struct outcome write_key(struct agent *a, enum agent_file file, const cha
 	struct config_lines line = { 0 };
 
 	add(a, &line, key, value);
-	return write_changed(a, file, &line, key, is_own);
+	return write_changed(a, file, &line, key, is_own ? 0 : 1);
 }
 
 static struct outcome write_pair(struct agent *a, enum agent_file file, node_set peer)

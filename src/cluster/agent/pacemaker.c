@@ -160,11 +160,9 @@ static struct outcome unblock(struct agent *a, const char *action)
 	const char *place = FORMAT(a,
 				   "//primitive[@id='%s']/operations/op[meta_attributes/@id='%s']",
 				   a->cluster.resource, id);
-	const char *former = cluster_texts(&a->cluster, DOC_CIB, "//op/*[@id=$word]/nvpair/@value",
-					   id),
-		   *text;
+	const char *former =
+		cluster_texts(&a->cluster, DOC_CIB, "//op/*[@id=$word]/nvpair/@value", id);
 	xmlNode *op = cluster_find(&a->cluster, DOC_CIB, place, NULL);
-	xmlBuffer *buffer;
 
 	if (op == NULL || same(former, "absent"))
 		return op == NULL ? DONE : delete_at(a, place);
@@ -172,12 +170,8 @@ static struct outcome unblock(struct agent *a, const char *action)
 	xmlUnsetProp(op, BAD_CAST "on-fail");
 	if (!same(former, "default"))
 		xml_set(a->pool, op, "on-fail", former);
-	buffer = pool_need(a->pool, xmlBufferCreate());
-	if (xmlNodeDump(buffer, op->doc, op, 0, 0) < 0)
-		a->ops->give_up(a->ctx);
-	text = pool_copy(a->pool, (const char *)xmlBufferContent(buffer));
-	xmlBufferFree(buffer);
-	return agent_do(a, ARGS("cibadmin", "--replace", "--xpath", place, "--xml-text", text));
+	return agent_do(a, ARGS("cibadmin", "--replace", "--xpath", place, "--xml-text",
+				xml_text(a->pool, op)));
 }
 
 /* ---- the resource's history ---- */

@@ -152,8 +152,9 @@ struct config_facts {
 	bool may_name_more_nodes; /* the file has an error, which a start reports */
 	bool has_spare_nodes, uses_witnesses, uses_node_witness, names_client_takeover;
 	bool shares_disks, keeps_former_copies, limits_shutdown, skips_shutdown;
-	uint64_t ram_bytes; /* in ram_dir */
-	uint64_t nodes_sum, connection_sum;
+	uint64_t ram_bytes;  /* in ram_dir */
+	bool has_node_paths; /* of a disk */
+	uint64_t nodes_sum, connection_sum, address_sum[VM_NODES_MAX];
 	const char *run_dir, *state_dir, *ram_dir, *memory;
 };
 

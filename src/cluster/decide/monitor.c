@@ -88,6 +88,7 @@ static void attend_peer(struct turn *t)
 	if (ra_has_resumed_early(t))
 		return;
 	THEN(t, ra_replace_peer);
+	OR_ELSE(t, ra_follow_node_lines);
 	AND_STEP(t, STEP_RETURN,
 		 .what = is_guest(t->s->state) ? OCF_RUNNING_PROMOTED : OCF_SUCCESS);
 	if (is_guest(t->s->state))

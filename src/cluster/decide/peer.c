@@ -121,6 +121,7 @@ static void renew_in_queue(struct turn *t)
 {
 	if (!is_done(t)) {
 		t->r.notes.reload_waits = true;
+		t->r.told.tried_peer = 0;
 		DECLINE(t, "another action is under way");
 	} else if (ra_wanted_peer(t, CONFIG_FILE) != t->peer) {
 		DECLINE(t, TEXT(t, "%s may still take over", NAME(t, t->peer)));
@@ -145,6 +146,47 @@ void ra_renew_connection(struct turn *t)
 {
 	STEP(t, STEP_WRITE_NEXT, .what = CONFIG_FILE, .nodes = ra_wanted_peer(t, CONFIG_FILE));
 	AND_THEN(t, lock_and_renew);
+}
+
+static uint64_t addresses_of(const struct config_facts *c, node_set nodes)
+{
+	uint64_t sum = 0;
+
+	for (int i = 0; i < VM_NODES_MAX; i++)
+		sum ^= c->in_order[i] & nodes ? c->address_sum[i] : 0;
+	return sum;
+}
+
+static void report_renewal(struct turn *t)
+{
+	if (is_done(t))
+		LOG(t, LOG_INFO, "the new node lines are in force");
+	else
+		LOG(t, LOG_WARNING,
+		    "the new node lines are not in force: %s (pcs resource refresh %s tries again)",
+		    t->last.why, t->call->resource);
+}
+
+/* For monitor: `remusctl reconcile` has changed node lines that remusd cannot take while it runs.  A
+ * pair that still has its link keeps its addresses.  Succeeds if a restart was tried. */
+void ra_follow_node_lines(struct turn *t)
+{
+	const struct config_facts *running = ra_config(t, CONFIG_RUNNING);
+	const struct config_facts *file =
+		t->s->link_up && !running->has_node_paths ? running : ra_config(t, CONFIG_FILE);
+	node_set pair = t->self | t->peer;
+	bool is_due = t->s->link_up ? file->nodes != running->nodes :
+				      addresses_of(file, pair) != addresses_of(running, pair);
+
+	if (!is_due || t->call->is_probe || (pair & ~file->nodes) ||
+	    t->r.told.tried_peer == (int64_t)file->nodes_sum) {
+		DECLINE(t, "the node lines stay");
+		return;
+	}
+	t->r.told.tried_peer = (int64_t)file->nodes_sum;
+	THEN(t, ra_renew_connection);
+	THEN(t, report_renewal);
+	SUCCEED(t);
 }
 
 /* ---- another host takes the place of the lost one; `nodes` is that host ---- */

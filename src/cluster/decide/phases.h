@@ -150,7 +150,7 @@ phase ra_leave_in_memory, ra_preserve, ra_tell_preserved, ra_attend_preserved; /
 phase ra_judge_preserved, ra_forget_preserved;
 phase ra_attend_guest, ra_look_for_peer, ra_peer_is_gone, ra_want_protection; /* alone.c */
 bool ra_must_switch_on(struct turn *t);
-phase ra_replace_peer, ra_renew_connection; /* peer.c */
+phase ra_replace_peer, ra_renew_connection, ra_follow_node_lines; /* peer.c */
 node_set ra_wanted_peer(struct turn *t, enum config_version version);
 bool ra_is_holder_cut_off(struct turn *t);
 phase ra_apply_parameters;		       /* reload.c */

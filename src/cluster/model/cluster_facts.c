@@ -37,6 +37,7 @@ static const char *ask(struct cluster *c, const char *const *argv)
 		in, "/*/*[starts-with(@value, '" begin "')]/@name", NULL \
 	}
 #define SHOWN_CLONE "//clone[.//resource/@id=$resource]"
+#define PROPERTY CIB_CONF "/crm_config/*/nvpair"
 #define LOCATION CIB_CONF "/constraints/rsc_location"
 #define LATEST HISTORY "[@id=concat($resource, '_last_0')]"
 #define FAILED(action) HISTORY "[@operation='" action "'][@rc-code!='0']"
@@ -84,6 +85,8 @@ static const struct place node_places[NODE_FACTS] = {
 	[NODES_BELIEVED_PROMOTED] = { DOC_LOCATION, "//node[@state='promoted']", NULL },
 	[NODES_BEING_FENCED] = { DOC_FENCINGS, "//fence_event[@status='pending']/@target", NULL },
 	[NODES_CONFIGURED] = { DOC_CIB, CIB_NODES "/@uname", NULL },
+	[NODES_KNOWN] = { DOC_CIB, PROPERTY "[@name=concat('remus-', $word, '-known')]/@value",
+			  NULL },
 	[NODES_JOINED] = STATE("@join='member'"),
 	[NODES_LOST] = { DOC_CIB, LOST_NODE "/@uname", NULL },
 	/* pe__shutdown_requested() */
@@ -96,6 +99,7 @@ static const struct place node_places[NODE_FACTS] = {
 			    NULL },
 	[NODES_WITH_SCORE] = STATE(SCORE_PAIR "/@value > 0"),
 	[NODES_PROBED] = STATE(HISTORY),
+	[NODES_NOT_INSTALLED] = STATE(HISTORY "/@rc-code='5'"),
 	[NODES_STOPPED] = STATE("@join='member' and " LATEST
 				"[@operation='stop' and @rc-code='0' or @rc-code='7']"),
 	/* An action is recorded with the status -1 and the code 193 before it runs, unless
@@ -135,7 +139,7 @@ static node_set nodes_at(struct cluster *c, struct place at, const char *word)
 
 node_set cluster_nodes(struct cluster *c, enum node_fact fact)
 {
-	return nodes_at(c, node_places[fact], NULL);
+	return nodes_at(c, node_places[fact], c->vm);
 }
 
 node_set cluster_start_failed_before(struct cluster *c, int64_t date_s)
@@ -156,7 +160,6 @@ node_set cluster_failed(struct cluster *c, const char *operation, int64_t ms, bo
 
 /* ---- the cluster, and the VM's resource ---- */
 
-#define PROPERTY CIB_CONF "/crm_config/*/nvpair"
 #define HOLDS(action) \
 	PRIMITIVE "/operations/op/*/nvpair[@id=concat($resource, '" HOLD_INFIX action "-former')]"
 

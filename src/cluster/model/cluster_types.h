@@ -46,6 +46,7 @@ enum node_fact {
 
 	/* From the CIB. */
 	NODES_CONFIGURED,
+	NODES_KNOWN, /* when the VM's nodes were last chosen */
 	NODES_JOINED,
 	NODES_LOST,	   /* they have left without notice */
 	NODES_LEAVING,	   /* their Pacemaker shuts down */
@@ -55,6 +56,7 @@ enum node_fact {
 
 	/* From the history of the VM's resource. */
 	NODES_PROBED,
+	NODES_NOT_INSTALLED,
 	NODES_STOPPED,
 	NODES_STOPPING,
 	NODES_MAYBE_PROMOTED, /* a probe has found that, or has no result yet */

@@ -99,6 +99,18 @@ xmlNode *xml_next(xmlNode *element, const xmlNode *root)
 	return next;
 }
 
+const char *xml_text(struct text_pool *p, xmlNode *element)
+{
+	xmlBuffer *buffer = pool_need(p, xmlBufferCreate());
+	const char *text;
+
+	if (xmlNodeDump(buffer, element->doc, element, 0, 0) < 0)
+		p->give_up(p->ctx);
+	text = pool_copy(p, (const char *)xmlBufferContent(buffer));
+	xmlBufferFree(buffer);
+	return text;
+}
+
 void xml_set(struct text_pool *p, xmlNode *element, const char *name, const char *value)
 {
 	pool_need(p, xmlSetProp(element, BAD_CAST name, BAD_CAST value));

@@ -38,6 +38,7 @@ bool xml_is(const xmlNode *element, const char *name);
 /* The next element below `root` in the document's order; NULL after the last. */
 xmlNode *xml_next(xmlNode *element, const xmlNode *root);
 
+const char *xml_text(struct text_pool *p, xmlNode *element); /* as XML */
 void xml_set(struct text_pool *p, xmlNode *element, const char *name, const char *value);
 /* `id` may be NULL. */
 xmlNode *xml_append(struct text_pool *p, xmlNode *parent, const char *name, const char *id);

@@ -148,12 +148,11 @@ static void tell_witnesses(struct removal *r)
 	const struct vm_config *c = r->group->self->conf.cfg;
 	struct witness_errors e;
 	struct witness_list all;
-	char path[128], err[256];
+	char path[128];
 
 	if (c == NULL)
 		return;
-	if (witness_list_read(&all, c, NULL, err, sizeof(err)) < 0)
-		fprintf(stderr, "remusctl: %s\n", err);
+	witness_list_read(&all, c, NULL);
 	witnesses_forget(c, &all, &e);
 	for (unsigned int i = 0; i < all.n; i++) {
 		snprintf(path, sizeof(path), "%s/%s.register",

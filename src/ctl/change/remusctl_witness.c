@@ -225,14 +225,14 @@ static enum ctl_exit step(struct run *r, const struct witness_lines *l, const ch
 
 /* ---- the plan ---- */
 
-static int spell_out(struct run *r, const struct witness_lines *l, struct witness_list *out)
+static void spell_out(struct run *r, const struct witness_lines *l, struct witness_list *out)
 {
 	struct vm_config cfg = *config(r);
 
 	cfg.node_witnesses = l->nodes;
 	cfg.witnesses = l->named.n;
 	memcpy(cfg.witness, l->named.witness, sizeof(cfg.witness));
-	return witness_list_read(out, &cfg, NULL, r->err, r->err_bytes);
+	witness_list_read(out, &cfg, NULL);
 }
 
 static enum ctl_exit plan(struct run *r)
@@ -241,9 +241,10 @@ static enum ctl_exit plan(struct run *r)
 	struct witness_list before, after;
 
 	if (witness_wish_read(&r->wish, config(r), r->ctl->more, r->ctl->n_more, r->err,
-			      r->err_bytes) < 0 ||
-	    spell_out(r, &r->wish.before, &before) < 0 || spell_out(r, &r->wish.after, &after) < 0)
+			      r->err_bytes) < 0)
 		return CTL_USAGE;
+	spell_out(r, &r->wish.before, &before);
+	spell_out(r, &r->wish.after, &after);
 	if (r->wish.after.nodes && after.n < 3)
 		return FAIL(
 			r, CTL_REFUSED,
@@ -368,7 +369,7 @@ static void report(struct run *r)
 	j = json_pack("{s:b, s:s}", "ok", 1, "arbiter", config(r)->arbiter);
 	if (r->ctl->json)
 		ctl_print_json(j);
-	else
+	else if (!r->ctl->quiet)
 		printf("%s: witness: done: %s\n", vm,
 		       witness_lines_any(&r->wish.after) ? "witnesses decide a failover" :
 							   "Pacemaker or you decide a failover");

@@ -12,7 +12,8 @@
 static void print_changes(const struct ctl *ctl, struct cib *c, const char *changes)
 {
 	EACH_ITEM(line, &c->pool, changes, "\n")
-		fprintf(ctl->json ? stderr : stdout, "%s: cluster: %s\n", ctl->vm, line);
+		fprintf(ctl->json || ctl->quiet ? stderr : stdout, "%s: cluster: %s\n", ctl->vm,
+			line);
 }
 
 static int push(const struct ctl *ctl, struct cib *c, const char *changes, char *err,
@@ -42,10 +43,13 @@ static const char *foreign_node(struct cib *c, const struct vm_config *cfg)
 
 static bool is_up_to_date(struct cib *c)
 {
-	bool unchanged = *guard_add(c) == '\0';
+	xmlDoc *real = c->doc;
+	bool unchanged;
 
+	c->doc = pool_need(&c->pool, xmlCopyDoc(real, 1));
+	unchanged = *guard_add(c) == '\0';
 	xmlFreeDoc(c->doc);
-	c->doc = pool_need(&c->pool, xmlCopyDoc(c->original, 1));
+	c->doc = real;
 	return unchanged;
 }
 

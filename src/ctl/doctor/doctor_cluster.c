@@ -1,127 +1,47 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* doctor_cluster.c - corosync's token and Pacemaker's fencing, from their own tools. */
-#include <errno.h>
-#include <signal.h>
+/* doctor_cluster.c - corosync's token, Pacemaker's fencing, and whether the VMs fit the cluster. */
 #include <stdlib.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
+#include <unistd.h>
 
-#include "child_run.h"
 #include "cluster_guard.h"
+#include "corosync_nodes.h"
 #include "doctor_gather.h"
+#include "reconcile.h"
 #include "util.h"
 #include "witness_cluster.h"
 
-#define TOKEN_KEY "runtime.config.totem.token"
-#define CONSENSUS_KEY "runtime.config.totem.consensus"
-#define CRM_EX_NOSUCH 105 /* crm_error --list --exit, Pacemaker 2.1 and 3.0 */
-#define VALUE_BYTES 64
-
-static int die_with_parent(void *ctx)
+static enum doctor_answer why_silent(const char *const *version)
 {
-	(void)ctx;
-	return prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 ? CHILD_CANNOT_RUN : 0;
+	char ignored[8];
+
+	return cluster_do(version, ignored, sizeof(ignored)) == -ENOENT ? DOCTOR_NOT_INSTALLED :
+									  DOCTOR_NO_ANSWER;
 }
 
-/* Its exit status; -1: it has none. */
-static int run(const struct doctor *d, const char *const *argv, char *out, size_t out_bytes)
+static void check_token(const struct doctor *d, const struct corosync_nodes *corosync)
 {
-	int rc;
+	const struct doctor_corosync c = { d->root,
+					   corosync->answers ? DOCTOR_ANSWERS :
+							       why_silent(ARGS("corosync", "-v")),
+					   corosync->token_ms, corosync->consensus_ms };
 
-	doctor_step(d, argv[0]);
-	rc = child_run(&(struct child_run){ .argv = argv,
-					    .prepare = die_with_parent,
-					    .out = CHILD_CAPTURE,
-					    .text = out,
-					    .text_bytes = out_bytes });
-	return rc >= 0 && WIFEXITED(rc) ? WEXITSTATUS(rc) : -1;
-}
-
-static enum doctor_answer answer_of(int status)
-{
-	if (status == CHILD_NOT_FOUND)
-		return DOCTOR_NOT_INSTALLED;
-	return status == 0 ? DOCTOR_ANSWERS : DOCTOR_NO_ANSWER;
-}
-
-/* From a line "KEY (u32) = 3000"; 0: there is none. */
-static uint32_t cmap_value(const char *text, const char *key)
-{
-	char head[64];
-	int n = snprintf(head, sizeof(head), "%s (u32) = ", key);
-	const char *at = strstr(text, head);
-
-	return at == NULL ? 0 : (uint32_t)strtoul(at + n, NULL, 10);
-}
-
-/* The runtime value, which has token_coefficient in it: cmap_keys(7). */
-static void check_token(const struct doctor *d)
-{
-	static const char *const argv[] = { "corosync-cmapctl", "-g", TOKEN_KEY, CONSENSUS_KEY,
-					    NULL };
-	struct doctor_corosync c = { .root = d->root };
-	char out[512];
-
-	c.answer = answer_of(run(d, argv, out, sizeof(out)));
-	c.token_ms = cmap_value(out, TOKEN_KEY);
-	c.consensus_ms = cmap_value(out, CONSENSUS_KEY);
-	if (c.answer == DOCTOR_ANSWERS && c.token_ms == 0)
-		c.answer = DOCTOR_NO_ANSWER;
 	doctor_report(d, doctor_judge_token(&c));
 }
 
-/* `value` holds the default at first.  Pacemaker 3.0.2 reads fencing-NAME, and stonith-NAME where
- * that is not set; older ones know the latter alone (lib/common/options.c). */
-static int fencing_option(const struct doctor *d, const char *name, char value[VALUE_BYTES])
+static void check_fencing(const struct doctor *d, struct cluster *c)
 {
-	static const char *const prefixes[] = { "stonith", "fencing" };
-	char option[64], fallback[VALUE_BYTES];
-	const char *const argv[] = { "crm_attribute", "-q",   "--type",	 "crm_config",
-				     "--name",	      option, "--query", "--default",
-				     fallback,	      NULL };
-	int status = 0;
-
-	for (size_t i = 0; i < ARRAY_LEN(prefixes) && status == 0; i++) {
-		snprintf(option, sizeof(option), "%s-%s", prefixes[i], name);
-		snprintf(fallback, sizeof(fallback), "%s", value);
-		status = run(d, argv, value, VALUE_BYTES);
-		value[strcspn(value, "\n")] = '\0';
-	}
-	return status;
-}
-
-static int count_devices(const struct doctor *d, unsigned int *n)
-{
-	static const char *const argv[] = {
-		"cibadmin",
-		"--query",
-		"--no-children",
-		"--xpath",
-		("//primitive[@class='stonith'][not(starts-with(@id,'" GUARD_ID "'))]"),
-		NULL
+	struct cib *cib = cluster_cib(c);
+	struct doctor_fencing f = {
+		.root = d->root,
+		.answer = cib->doc != NULL ? DOCTOR_ANSWERS :
+					     why_silent(ARGS("cibadmin", "--version")),
+		.enabled = !cluster_is(c, CLUSTER_NEVER_FENCES),
+		.watchdog = cib_duration_ms(cib_fencing_property(cib, "watchdog-timeout")) != 0,
 	};
-	char out[32768];
-	int status = run(d, argv, out, sizeof(out));
 
-	for (const char *at = out; (at = strstr(at, "<primitive ")) != NULL; at++)
-		++*n;
-	return status == CRM_EX_NOSUCH ? 0 : status;
-}
-
-/* False: Pacemaker does not answer. */
-static bool check_fencing(const struct doctor *d)
-{
-	char enabled[VALUE_BYTES] = "true", watchdog[VALUE_BYTES] = "0";
-	struct doctor_fencing f = { .root = d->root };
-
-	f.answer = answer_of(fencing_option(d, "enabled", enabled));
-	if (f.answer == DOCTOR_ANSWERS && (fencing_option(d, "watchdog-timeout", watchdog) != 0 ||
-					   count_devices(d, &f.devices) != 0))
-		f.answer = DOCTOR_NO_ANSWER;
-	f.enabled = xml_is_true(enabled);
-	f.watchdog = strtol(watchdog, NULL, 10) != 0;
+	EACH_ITEM(id, &cib->pool, cib_fence_devices(cib), BLANKS)
+		f.devices += strncmp(id, GUARD_ID, strlen(GUARD_ID)) != 0;
 	doctor_report(d, doctor_judge_fencing(&f));
-	return f.answer == DOCTOR_ANSWERS;
 }
 
 /* True: there was something to report. */
@@ -158,18 +78,11 @@ static void check_cold_boot(const struct doctor *d, struct doctor_cold_boot b,
 		doctor_report(d, f);
 }
 
-static void check_each_resource(const struct doctor *d, struct cib *c)
+static void check_each_resource(const struct doctor *d, struct cib *c, struct doctor_cold_boot b)
 {
-	struct doctor_cold_boot b = { 0 };
 	bool reported = false; /* one guard serves all VMs */
 	struct doctor_vms vms;
-	char out[128];
 
-	b.wait_for_all = run(d, ARGS("corosync-cmapctl", "-g", "quorum.wait_for_all"), out,
-			     sizeof(out)) == 0 &&
-			 strstr(out, "= 1") != NULL;
-	EACH_ITEM(node, &c->pool, cib_nodes(c), BLANKS)
-		b.cluster_nodes += *node != '\0';
 	doctor_vms_load(d, &vms);
 	for (size_t i = 0; i < vms.n; i++) {
 		const struct vm_config *cfg = vms.vm[i];
@@ -185,18 +98,10 @@ static void check_each_resource(const struct doctor *d, struct cib *c)
 	doctor_vms_free(&vms);
 }
 
-static void check_resources(const struct doctor *d)
+static void report_difference(const void *doctor, bool is_error, const char *line)
 {
-	struct cib c;
-	char err[256];
-
-	doctor_step(d, "cibadmin");
-	if (cib_read(&c, CIB_QUERY_MS, err, sizeof(err)) == 0)
-		check_each_resource(d, &c);
-	else
-		doctor_report(d, doctor_finding(DOCTOR_UNKNOWN, "guard",
-						"run remusctl doctor again", "%s", err));
-	cib_free(&c);
+	doctor_report(doctor, doctor_finding(is_error ? DOCTOR_UNKNOWN : DOCTOR_FAIL, "nodes",
+					     "run 'remusctl reconcile'", "%s", line));
 }
 
 /* The tools are in sbin, which is not in every PATH. */
@@ -213,8 +118,24 @@ static void search_sbin(void)
 
 void doctor_check_cluster(const struct doctor *d)
 {
+	struct corosync_nodes corosync;
+	struct cluster c;
+
 	search_sbin();
-	check_token(d);
-	if (check_fencing(d))
-		check_resources(d);
+	doctor_step(d, "corosync");
+	corosync_nodes_read(&corosync);
+	check_token(d, &corosync);
+	doctor_step(d, "cibadmin");
+	cluster_open(&c);
+	check_fencing(d, &c);
+	if (*cib_vm_resources(cluster_cib(&c)) != '\0') {
+		check_each_resource(d, &c.cib,
+				    (struct doctor_cold_boot){
+					    .wait_for_all = corosync.wait_for_all,
+					    .cluster_nodes = (unsigned int)__builtin_popcountll(
+						    cluster_nodes(&c, NODES_CONFIGURED)) });
+		doctor_step(d, "remus-node");
+		reconcile_survey(d->config_dir, report_difference, d);
+	}
+	cluster_close(&c);
 }

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "cluster_key.h"
+#include "corosync_nodes.h"
 #include "config_file.h"
 #include "config_quote.h"
 #include "config_value.h"
@@ -315,6 +316,17 @@ static bool leads_to(const char *path, const char *file)
 	       (resolve(path, &a) && resolve(file, &b) && strcmp(a.real, b.real) == 0);
 }
 
+/* The stored answer names the secret's file. */
+static bool is_cluster_secret(const char *path)
+{
+	struct corosync_nodes c;
+
+	corosync_nodes_read(&c);
+	return leads_to(path, COROSYNC_KEY) || leads_to(path, COROSYNC_CONF) ||
+	       leads_to(path, COROSYNC_STORED) ||
+	       (c.keyfile[0] != '\0' && leads_to(path, c.keyfile));
+}
+
 static bool is_replication_key_of(const struct vm_config *c, const char *path)
 {
 	char second[PATH_MAX];
@@ -399,7 +411,7 @@ static bool judge_use(void *ctx, const struct use *u)
 		    "%s %s is not a file or a block device here, and cannot be created: "
 		    "correct the path",
 		    u->key, u->path);
-	else if (leads_to(u->path, COROSYNC_KEY))
+	else if (is_cluster_secret(u->path))
 		say(j, "%s %s is the cluster's secret: choose another file", u->key, u->path);
 	else if (node_files_others(j->files, belongs_to, &p))
 		say(j, "%s %s belongs to the VM %s: choose another file", u->key, u->path, p.other);
@@ -433,7 +445,7 @@ static void judge_key(struct judge *j, const struct use *u)
 	for (size_t i = 0; i < NODE_TRUSTED; i++)
 		if (j->trusted[i] != NULL && is_key_of(j->trusted[i], u->path))
 			return;
-	if (u->writes && leads_to(u->path, COROSYNC_KEY))
+	if (u->writes && is_cluster_secret(u->path))
 		say(j, "%s %s is the cluster's secret: choose another file", u->key, u->path);
 	else if (node_files_others(j->files, has_as_key, &p))
 		say(j, "%s %s belongs to the VM %s: choose another file", u->key, u->path, p.other);

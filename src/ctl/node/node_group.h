@@ -51,7 +51,8 @@ enum node_group_mode {
 /* Is it among those of --without? */
 bool node_is_left_out(const struct ctl *ctl, const char *name);
 
-/* The nodes are those of this node's files and of `wanted`, which may be NULL. */
+/* The nodes are those of this node's files and of `wanted`, which may be NULL; with
+ * ctl->only_wanted_nodes those of the latter alone. */
 enum ctl_exit node_group_open(struct node_group **out, const struct ctl *ctl,
 			      enum node_group_mode mode, const struct vm_config *wanted, char *err,
 			      size_t err_bytes);

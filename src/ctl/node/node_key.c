@@ -118,6 +118,11 @@ int node_key_step(const struct node_files *f, const struct vm_config *cfg, const
 	snprintf(s.spare, sizeof(s.spare), "%s.new", s.other);
 	s.key = config_doc_unpack(json_object_get(request, "key"), &s.key_bytes);
 	rc = key_file_read_pair(s.path, &s.has, err, err_bytes);
+	if (rc == 0 && s.key != NULL &&
+	    json_object_set_new(reply, "has_it",
+				json_boolean(is_wanted(&s, s.has.key, s.has.key_bytes) ||
+					     is_wanted(&s, s.has.other, s.has.other_bytes))) < 0)
+		rc = set_err(err, err_bytes, -ENOMEM, "out of memory");
 	if (rc == 0 && strcmp(step, "look") != 0)
 		rc = change(&s, step, err, err_bytes);
 	free(s.key);

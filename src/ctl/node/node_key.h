@@ -14,7 +14,8 @@
 
 /* The operation "key", under the lock.  The request has "step", and for offer and use a "key".
  * Each reply has "key_file", and that of the step "look" also "shared": another VM, or the
- * witnesses, may use that file.  0, or -errno with a line. */
+ * witnesses, may use that file.  "has_it" is about the request's key, before the step.
+ * 0, or -errno with a line. */
 int node_key_step(const struct node_files *f, const struct vm_config *cfg, const json_t *request,
 		  json_t *reply, char *err, size_t err_bytes);
 

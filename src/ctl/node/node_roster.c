@@ -90,9 +90,11 @@ static int make_roster(struct roster *r, const struct node_group *g, const struc
 			     config_doc_unpack(json_object_get(change, "conf"), NULL),
 			     (char[8]){ 0 }, 8); /* an invalid one names no nodes */
 	json_decref(change);
-	enlist(r, conf.cfg);
-	enlist(r, next.cfg);
-	enlist(r, recorded.cfg);
+	if (wanted == NULL || !g->ctl->only_wanted_nodes) {
+		enlist(r, conf.cfg);
+		enlist(r, next.cfg);
+		enlist(r, recorded.cfg);
+	}
 	enlist(r, wanted);
 	qsort(r->node, r->nodes, sizeof(r->node[0]), by_name);
 	if (rc == 0 && r->nodes == 0)

@@ -10,6 +10,7 @@
 #include "node_prepare.h"
 #include "node_remove.h"
 #include "node_witness.h"
+#include "reconcile.h"
 #include "remote.h"
 #include "util.h"
 
@@ -158,6 +159,9 @@ static const struct operation {
 	{ "verify", node_op_verify, CONFIG },
 	{ "snapshot", node_op_snapshot, CONFIG },
 	{ "snapshot-read", node_op_snapshot_read, 0 },
+	{ "address", node_op_address, CLUSTER },
+	{ "witness-key", node_op_witness_key, CLUSTER },
+	{ "reconcile", node_op_reconcile, CLUSTER },
 	{ "port", node_op_port, CLUSTER },
 	{ "file", node_op_file, CLUSTER },
 	{ "file-write", node_op_file_write, CLUSTER | LOCK },

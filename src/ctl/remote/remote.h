@@ -65,4 +65,19 @@ int node_op_history(struct node_call *c);
 /* "answer": the store's status; with "begin", its answer to that. */
 int node_op_verify(struct node_call *c);
 
+/* ---- remote_provide.c; each returns 0, or -errno with a line ---- */
+
+struct provision {
+	struct node_group *group; /* for a dry run nothing is copied, and to->lacks_files is set */
+	struct node_member *to;
+	void (*announce)(const struct provision *p, const char *path); /* a copy */
+	void *ctx;
+	char *err;
+	size_t err_bytes;
+};
+
+int remote_provide_file(const struct provision *p, const char *path);
+/* Kernel, firmware and read-only disks.  A node that `is_new` must have no data in the other disks. */
+int remote_provide(const struct provision *p, const struct vm_config *c, bool is_new);
+
 #endif

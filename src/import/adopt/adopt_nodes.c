@@ -6,7 +6,6 @@
 #include "adopt.h"
 #include "cluster_key.h"
 #include "cluster_tool.h"
-#include "disk_image.h"
 #include "node_remove.h"
 #include "remote.h"
 #include "witness_calls.h"
@@ -91,90 +90,6 @@ int adopt_reach_nodes(struct adopt *a)
 	return rc < 0 ? rc : 0;
 }
 
-/* ---- files ---- */
-
-struct provision {
-	struct adopt *a;
-	struct node_group *group;
-	struct node_member *to;
-};
-
-/* NULL with a line. */
-static json_t *look(const struct provision *p, const char *path)
-{
-	json_t *r = NULL;
-
-	if (node_group_call(p->group, p->to,
-			    json_pack("{s:s, s:s, s:b}", "op", "file", "path", path, "directory",
-				      !p->a->ctl.dry_run),
-			    &r, ERR(p->a)) == CTL_DONE)
-		return r;
-	json_decref(r);
-	return NULL;
-}
-
-/* The initial sync would overwrite it. */
-static int check_writable(const struct provision *p, const char *path)
-{
-	json_t *r = look(p, path);
-	int rc = r == NULL ? -EIO : 0;
-
-	if (json_is_false(json_object_get(r, "blank")))
-		rc = ADOPT_FAIL(
-			p->a, -EEXIST,
-			"%s has data in %s already: remove that file; if the nodes share it, adopt a configuration with the option shared, see remus-disks(7)",
-			p->to->node.name, path);
-	json_decref(r);
-	return rc;
-}
-
-/* This node's check reports a file that it lacks itself. */
-static int provide_readable(const struct provision *p, const char *path)
-{
-	struct disk_image own;
-	json_t *r;
-	int rc = 0;
-
-	if (path == NULL || path[0] != '/' || disk_image_peek(path, &own) < 0)
-		return 0;
-	r = look(p, path);
-	if (r == NULL)
-		return -EIO;
-	if (json_object_get(r, "bytes") == NULL) {
-		p->to->lacks_files = p->a->ctl.dry_run;
-		adopt_say(p->a, "%s gets a copy of %s%s", p->to->node.name, path,
-			  p->to->lacks_files ? ", and is checked only then" : "");
-		if (!p->to->lacks_files &&
-		    remote_copy(p->group, p->to, path, ERR(p->a)) != CTL_DONE)
-			rc = -EIO;
-	} else if ((uint64_t)show_num(r, "bytes") != own.bytes) {
-		rc = ADOPT_FAIL(p->a, -EEXIST, "%s has another %s: remove it there",
-				p->to->node.name, path);
-	}
-	json_decref(r);
-	return rc;
-}
-
-static int provide(const struct provision *p, const struct vm_config *c)
-{
-	const char *const files[] = { c->kernel, c->initrd, c->firmware };
-	unsigned int node = 0;
-	int rc = 0;
-
-	while (node + 1 < c->nodes && strcmp(c->listed[node].name, p->to->node.name) != 0)
-		node++;
-	for (const struct vm_disk *d = c->disk; rc == 0 && d < c->disk + c->disks; d++) {
-		if (d->readonly)
-			rc = provide_readable(p, vm_disk_path(d, node));
-		else if (!d->shared &&
-			 (c->source == NULL || strcmp(c->source, p->to->node.name) != 0))
-			rc = check_writable(p, vm_disk_path(d, node));
-	}
-	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(files); i++)
-		rc = provide_readable(p, files[i]);
-	return rc;
-}
-
 /* ---- the configuration ---- */
 
 static int give(struct adopt *a, struct config_doc *to, const char *text)
@@ -186,17 +101,25 @@ static int give(struct adopt *a, struct config_doc *to, const char *text)
 	return config_doc_set(to, a->ctl.vm, a->files.conf, copy, ERR(a));
 }
 
+static void announce_copy(const struct provision *p, const char *path)
+{
+	adopt_say(p->ctx, "%s gets a copy of %s%s", p->to->node.name, path,
+		  p->to->lacks_files ? ", and is checked only then" : "");
+}
+
 static int prepare_member(struct adopt *a, struct node_group *g, struct node_member *m)
 {
-	const struct provision p = { a, g, m };
+	const struct provision p = { g, m, announce_copy, a, ERR(a) };
 	int rc = give(a, &m->new_conf, a->conf.text);
 
 	if (rc == 0)
 		rc = give(a, &m->new_next, a->new_key ? a->next.text : m->next.text);
 	if (rc < 0 || m == g->self || !a->new_key)
 		return rc;
-	rc = provide(&p, a->conf.cfg);
-	return rc < 0 || a->next.cfg == NULL || m->lacks_files ? rc : provide(&p, a->next.cfg);
+	rc = remote_provide(&p, a->conf.cfg, true);
+	return rc < 0 || a->next.cfg == NULL || m->lacks_files ?
+		       rc :
+		       remote_provide(&p, a->next.cfg, true);
 }
 
 static int install(struct adopt *a, struct node_group *g)
@@ -224,10 +147,10 @@ static int check_witnesses(struct adopt *a)
 {
 	struct witness_errors e;
 	struct witness_list all;
-	int rc = witness_list_read(&all, a->conf.cfg, NULL, ERR(a));
+	int rc = 0;
 
-	if (rc == 0)
-		witnesses_greet(a->conf.cfg, &all, &e);
+	witness_list_read(&all, a->conf.cfg, NULL);
+	witnesses_greet(a->conf.cfg, &all, &e);
 	for (unsigned int i = 0; rc == 0 && i < all.n; i++)
 		if (e.why[i][0] != '\0' && !node_is_left_out(&a->ctl, all.witness[i].name))
 			rc = ADOPT_FAIL(

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* adopt_plan.c - the configuration of a new VM: its hardware from libvirt, the rest from the cluster. */
-#include <netdb.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -131,34 +130,8 @@ struct link_choice {
 	uint64_t rank;
 };
 
-static int resolve(struct adopt *a, const struct corosync_node *from, int ring, struct vm_node *to)
-{
-	char host[INET6_ADDRSTRLEN + 20], address[sizeof(host) + 16];
-	struct addrinfo *found;
-	int r = getaddrinfo(from->ring[ring], NULL,
-			    &(struct addrinfo){ .ai_socktype = SOCK_STREAM }, &found);
-
-	if (r == 0) {
-		r = getnameinfo(found->ai_addr, found->ai_addrlen, host, sizeof(host), NULL, 0,
-				NI_NUMERICHOST);
-		freeaddrinfo(found);
-	}
-	if (r != 0)
-		return ADOPT_FAIL(a, -ENXIO, COROSYNC_CONF ": cannot resolve '%s' of %s: %s",
-				  from->ring[ring], from->name, gai_strerror(r));
-	snprintf(address, sizeof(address), strchr(host, ':') != NULL ? "[%s]:%d" : "%s:%d", host,
-		 VM_PORT_DEFAULT);
-	if (strncmp(host, "127.", 4) == 0 || parse_address(address, to) < 0)
-		return ADOPT_FAIL(a, -ENXIO,
-				  COROSYNC_CONF
-				  ": the other nodes cannot reach %s at %s: correct /etc/hosts",
-				  from->name, host);
-	memcpy(to->name, from->name, sizeof(to->name));
-	return 0;
-}
-
 /* The fastest link is the best; of equal ones, that which the guest's clients do not use. */
-static int try_ring(struct adopt *a, const struct corosync_nodes *all, int ring,
+static int try_link(struct adopt *a, const struct corosync_nodes *all, int link,
 		    struct link_choice *c)
 {
 	char interface[16] = "", word[32];
@@ -166,7 +139,9 @@ static int try_ring(struct adopt *a, const struct corosync_nodes *all, int ring,
 
 	for (const struct corosync_node *n = all->node; n < all->node + all->n; n++) {
 		struct vm_node *to = &c->node[c->nodes];
-		int rc = node_is_left_out(&a->ctl, n->name) ? 1 : resolve(a, n, ring, to);
+		int rc = node_is_left_out(&a->ctl, n->name) ?
+				 1 :
+				 corosync_node_resolve(n, link, VM_PORT_DEFAULT, to, ERR(a));
 
 		if (rc < 0)
 			return rc;
@@ -184,23 +159,23 @@ static int try_ring(struct adopt *a, const struct corosync_nodes *all, int ring,
 
 static int choose_link(struct adopt *a, struct link_choice *best)
 {
-	struct link_choice second = { .nodes = 0 };
 	struct corosync_nodes all;
-	int rc = corosync_nodes_read(&all, COROSYNC_CONF, ERR(a));
+	int rc = 0;
 
-	if (rc == 0)
-		rc = try_ring(a, &all, 0, best);
-	if (rc < 0)
-		return rc;
-	if (best->nodes < 2)
-		return ADOPT_FAIL(
-			a, -ENOENT,
-			COROSYNC_CONF
-			" has no two nodes for it: build the cluster as in remus-tutorial(7)");
-	if (all.node[0].ring[1][0] != '\0' && try_ring(a, &all, 1, &second) == 0 &&
-	    second.rank >= best->rank)
-		*best = second;
-	return 0;
+	corosync_nodes_read(&all);
+	for (int link = 0; link < COROSYNC_LINKS; link++) {
+		struct link_choice c = { .nodes = 0 };
+
+		if (all.node[0].link[link][0] != '\0' && (rc = try_link(a, &all, link, &c)) == 0 &&
+		    c.rank >= best->rank)
+			*best = c;
+	}
+	if (best->nodes >= 2)
+		return 0;
+	return rc < 0 ? rc :
+			ADOPT_FAIL(a, -ENOENT,
+				   "corosync %s: build the cluster as in remus-tutorial(7)",
+				   all.answers ? "has no two nodes for it" : "does not run here");
 }
 
 /* ---- the text; it is NULL once memory has run out ---- */

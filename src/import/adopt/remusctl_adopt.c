@@ -33,21 +33,31 @@ void adopt_say(const struct adopt *a, const char *format, ...)
 /* ---- Pacemaker ---- */
 
 /* `file`: a copy of the CIB; NULL: the cluster's. */
-static int run_pcs(struct adopt *a, const char *file)
+static int add_resource(struct adopt *a, const char *file)
 {
-	char config[PATH_MAX + 8];
+	struct text_pool *p = &a->cluster.cib.pool;
+	const char *config = pool_format(p, "config=%s", a->files.conf);
+	int rc =
+		cluster_do(ARGS("pcs", "resource", "create", a->resource, "ocf:remus:vm", config,
+				"attributes=brief", "promotable", file != NULL ? "-f" : NULL, file),
+			   ERR(a));
 
-	snprintf(config, sizeof(config), "config=%s", a->files.conf);
-	return cluster_do(ARGS("pcs", "resource", "create", a->resource, "ocf:remus:vm", config,
-			       "promotable", file != NULL ? "-f" : NULL, file),
-			  ERR(a));
+	return rc == -ENOENT ?
+		       cluster_create_vm(&a->cluster, a->resource, a->files.conf, file, ERR(a)) :
+		       rc;
 }
 
 static int create_resource(struct adopt *a)
 {
-	adopt_say(a, "pcs resource create %s ocf:remus:vm config=%s promotable", a->resource,
-		  a->files.conf);
-	return a->ctl.dry_run ? 0 : run_pcs(a, NULL);
+	adopt_say(a, "pcs resource create %s ocf:remus:vm config=%s attributes=brief promotable",
+		  a->resource, a->files.conf);
+	if (a->ctl.dry_run)
+		return 0;
+	if (cluster_note_known(&a->cluster, cluster_nodes(&a->cluster, NODES_CONFIGURED), ERR(a)) <
+	    0)
+		fprintf(stderr, "remusctl: warning: doctor will not notice a new node: %s\n",
+			a->err);
+	return add_resource(a, NULL);
 }
 
 /* It comes after the point of no return, so it is rehearsed. */
@@ -62,7 +72,7 @@ static int try_resource(struct adopt *a)
 		rc = ADOPT_FAIL(a, -EIO,
 				"cannot read the cluster's configuration: see 'pcs status'");
 	else
-		rc = run_pcs(a, path);
+		rc = add_resource(a, path);
 	close(fd);
 	(void)unlink(path); /* it is in /run */
 	return rc;

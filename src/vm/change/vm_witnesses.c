@@ -23,7 +23,8 @@ struct witness_change {
 	struct ipc_request *req;
 	json_t *retire;
 	struct vm_origin origin;
-	char self[VM_NAME_MAX + 1];
+	struct vm_node self, peer;
+	bool takes_nodes;
 	struct config_lines running;
 	struct vm_config *next;
 	struct witness_list witnesses;
@@ -65,24 +66,60 @@ static void swap(struct vm_config *a, struct vm_config *b)
 	SWAP(lines);
 }
 
+static bool is_of_nodes_or_witnesses(const char *key)
+{
+	return is_of_witnesses(key) || strcmp(key, "node") == 0 || strcmp(key, "source") == 0;
+}
+
+static int load(struct witness_change *c, bool (*takes)(const char *key))
+{
+	struct config_lines wanted = { 0 }, lines = { 0 };
+	int rc = vm_origin_read(&c->origin, c->origin.path, &c->running, &wanted, takes, &lines,
+				c->err, sizeof(c->err));
+
+	vm_config_free(c->next);
+	c->next = NULL;
+	if (rc == 0)
+		rc = vm_config_load_lines(&c->next, c->origin.path, &lines, true, c->err,
+					  sizeof(c->err));
+	config_lines_free(&wanted);
+	config_lines_free(&lines);
+	return rc;
+}
+
+static bool lists(const struct vm_config *cfg, const struct vm_node *n)
+{
+	for (unsigned int i = 0; i < cfg->nodes; i++)
+		if (strcmp(cfg->listed[i].name, n->name) == 0)
+			return strcmp(cfg->listed[i].address, n->address) == 0;
+	return false;
+}
+
+/* The nodes are witnesses, so the spare ones change here too.  The pair needs another remusd.  With a
+ * third node the agent's copy has to name the pair. */
+static bool load_with_nodes(struct witness_change *c)
+{
+	char pair[2 * sizeof(c->self.name)];
+
+	if (load(c, is_of_nodes_or_witnesses) != 0 || !lists(c->next, &c->self) ||
+	    !lists(c->next, &c->peer))
+		return false;
+	snprintf(pair, sizeof(pair), "%s %s", c->self.name, c->peer.name);
+	return c->next->paired || c->origin.copy[0] == '\0' ||
+	       config_lines_add(&c->next->lines, "pair", pair, 0) == 0;
+}
+
 static void read_files(void *ctx)
 {
 	struct witness_change *c = ctx;
-	struct config_lines wanted = { 0 }, lines = { 0 };
 
-	c->rc = vm_origin_read(&c->origin, c->origin.path, &c->running, &wanted, is_of_witnesses,
-			       &lines, c->err, sizeof(c->err));
-	if (c->rc == 0)
-		c->rc = vm_config_load_lines(&c->next, c->origin.path, &lines, true, c->err,
-					     sizeof(c->err));
-	config_lines_free(&wanted);
-	config_lines_free(&lines);
+	c->takes_nodes = c->takes_nodes && load_with_nodes(c);
+	c->rc = c->takes_nodes ? 0 : load(c, is_of_witnesses);
 	if (c->rc != 0 || !arbiter_find(c->next->arbiter)->leases)
 		return;
-	c->rc = witness_list_read(&c->witnesses, c->next, c->self, c->err, sizeof(c->err));
-	if (c->rc == 0)
-		c->rc = witness_key_read(c->next->witness_key, c->key.bytes, &c->key.count, c->err,
-					 sizeof(c->err));
+	witness_list_read(&c->witnesses, c->next, c->self.name);
+	c->rc = witness_key_read(c->next->witness_key, c->key.bytes, &c->key.count, c->err,
+				 sizeof(c->err));
 }
 
 static int replace_arbiter(struct vm *vm, const struct witness_change *c, char *err,
@@ -108,6 +145,10 @@ static int replace_arbiter(struct vm *vm, const struct witness_change *c, char *
 		ops->destroy(fresh);
 		swap(env->cfg, next);
 		return rc;
+	}
+	if (c->takes_nodes) {
+		memcpy(env->cfg->listed, next->listed, sizeof(next->listed));
+		env->cfg->nodes = next->nodes;
 	}
 	env->aops->destroy(env->arbiter);
 	env->aops = ops;
@@ -150,6 +191,17 @@ static bool is_busy(const struct vm *vm)
 	       !(vm_is_primary(vm) || vm_is_idle(vm));
 }
 
+static json_t *nodes_in_force(const struct vm_config *cfg)
+{
+	json_t *nodes = json_object();
+
+	for (unsigned int i = 0; i < cfg->nodes;
+	     i++) /* one that is missing counts as not in force */
+		json_object_set_new(nodes, cfg->listed[i].name,
+				    json_string(cfg->listed[i].address));
+	return nodes;
+}
+
 static void reply_with_census(struct vm *vm, struct ipc_request *req, const json_t *retire,
 			      bool busy)
 {
@@ -159,9 +211,9 @@ static void reply_with_census(struct vm *vm, struct ipc_request *req, const json
 	if (retire != NULL)
 		env->aops->retire(env->arbiter, retire);
 	reply = env->aops->census(env->arbiter);
-	more = json_pack("{s:s, s:b, s:b, s:b, s:b}", "arbiter", env->aops->name, "busy", busy,
+	more = json_pack("{s:s, s:b, s:b, s:b, s:b, s:o}", "arbiter", env->aops->name, "busy", busy,
 			 "primary", vm_is_primary(vm), "apart", is_apart(vm), "overridden",
-			 vm_origin_overrides(vm, "witness"));
+			 vm_origin_overrides(vm, "witness"), "nodes", nodes_in_force(env->cfg));
 	if (json_object_update(reply, more) == 0)
 		ipc_reply_ok(req, json_incref(reply));
 	else
@@ -194,7 +246,8 @@ static void on_read(void *ctx)
 	bool busy;
 
 	vm->witness_change = NULL;
-	busy = is_busy(vm) || !config_lines_equal(&c->running, &vm->env.cfg->lines);
+	busy = is_busy(vm) || !config_lines_equal(&c->running, &vm->env.cfg->lines) ||
+	       strcmp(c->peer.name, env_peer(&vm->env)->name) != 0;
 	if (c->rc < 0 || (!busy && take(vm, c) < 0))
 		ipc_reply_error(c->req, "%s", c->err);
 	else
@@ -215,7 +268,9 @@ static void begin_change(struct vm *vm, struct ipc_request *req, json_t *retire)
 	c->vm = vm;
 	c->req = req;
 	c->retire = json_incref(retire);
-	memcpy(c->self, env_self(&vm->env)->name, sizeof(c->self));
+	c->self = *env_self(&vm->env);
+	c->peer = *env_peer(&vm->env);
+	c->takes_nodes = !vm_config_has_node_paths(vm->env.cfg);
 	vm_origin_find(vm, &c->origin);
 	vm->witness_change = c;
 	job_run(&c->job, read_files, on_read, c);

@@ -31,7 +31,7 @@ for file in "$CLUSTER_DIR"/tasks/*.sh; do
 	. "$file"
 done
 
-page_tasks() { sed -n 's/^\.\\" task: //p' "$TASKS_PAGE"; }
+page_tasks() { sed -n 's/^\.\\" task: \([a-z_]*\)$/\1/p' "$TASKS_PAGE"; }
 
 page_commands() { # TASK PAGE
 	awk -v task="$1" '

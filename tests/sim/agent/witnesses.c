@@ -179,15 +179,14 @@ json_t *witness_evidence_for(const struct node *asker, const struct node *host)
 	return w != NULL && reaches(asker, host) ? witness_view(w, "", now_boot_ms()) : NULL;
 }
 
-WRAP(int, witness_list_read, struct witness_list *out, const struct vm_config *cfg,
-     const char *self, char *err, size_t err_bytes)
+WRAP(void, witness_list_read, struct witness_list *out, const struct vm_config *cfg,
+     const char *self)
 {
 	(void)cfg;
 	(void)self;
 	for (out->n = 0; out->n < world.hosts; out->n++)
 		memcpy(out->witness[out->n].name, world.node[out->n].name,
 		       sizeof(world.node->name));
-	return set_err(err, err_bytes, 0, "%s", "");
 }
 
 /* ---- witness_client.h ---- */

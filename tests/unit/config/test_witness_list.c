@@ -12,31 +12,25 @@
 
 #include "witness_list.h"
 
-static const char conf[] = "totem {\n node {\n name: no\n }\n}\n"
-			   "nodelist {\r\n"
-			   "\tnode {\r\n\t\tring0_addr: 10.0.0.1\r\n\t\tname: a\r\n\t}\r\n"
-			   "# node {\n#  name: gone\n# }\n"
-			   " node{\n name:b \n ring0_addr: fd00::2\n ring1_addr: 10.1.0.2\n }\n"
-			   " node {\n ring0_addr: c\n }\n"
-			   "}";
+static const struct corosync_nodes cluster = {
+	.n = 4,
+	.node = { { .name = "a", .link = { "10.0.0.1" } },
+		  { .name = "b",
+		    .link = { [1] = "fd00::2", [4] = "10.1.0.2", "10.2.0.2", "10.3.0.2" } },
+		  { .name = "", .link = { "10.0.0.9" } },
+		  { .name = "c", .link = { "c" } } },
+};
 
 static void list_for(struct witness_list *l, const char *first, const char *second)
 {
 	struct vm_config cfg = { .node_witnesses = true, .nodes = 2 };
-	struct corosync_nodes cluster;
-	FILE *f = tmpfile();
-	char path[64];
 
-	assert_true(fputs(conf, f) >= 0 && fflush(f) == 0);
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fileno(f));
-	assert_int_equal(corosync_nodes_read(&cluster, path, NULL, 0), 0);
-	assert_int_equal(fclose(f), 0);
 	snprintf(cfg.listed[0].name, sizeof(cfg.listed[0].name), "%s", first);
 	snprintf(cfg.listed[1].name, sizeof(cfg.listed[1].name), "%s", second);
 	witness_list_make(l, &cfg, &cluster, first);
 }
 
-static void all_nodes_are_witnesses_over_all_rings(void **state)
+static void all_nodes_are_witnesses_over_two_links(void **state)
 {
 	struct witness_list l;
 
@@ -46,6 +40,7 @@ static void all_nodes_are_witnesses_over_all_rings(void **state)
 	assert_string_equal(l.witness[0].url, "http://127.0.0.1:7067");
 	assert_string_equal(l.witness[1].url, "http://[fd00::2]:7067");
 	assert_string_equal(l.witness[1].spare_url[0], "http://10.1.0.2:7067");
+	assert_int_equal(l.witness[1].spare_urls, 1);
 	assert_string_equal(l.witness[2].name, "c");
 }
 
@@ -62,7 +57,7 @@ static void another_cluster_is_ignored(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(all_nodes_are_witnesses_over_all_rings),
+		cmocka_unit_test(all_nodes_are_witnesses_over_two_links),
 		cmocka_unit_test(another_cluster_is_ignored),
 	};
 

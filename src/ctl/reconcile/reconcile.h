@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * reconcile.h - `remusctl reconcile` brings the VMs in line with the cluster's nodes.
+ *
+ *	the witnesses' key ─▶ for each VM, on the node that runs it:
+ *		node lines ─▶ key and files ─▶ configuration ─▶ probes ─▶ remusd ─▶ witnesses ─▶ votes
+ *
+ * Each step compares first, and nothing records the progress.  So a run completes an interrupted one,
+ * and `doctor` is a run that changes nothing.
+ */
+#ifndef REMUS_RECONCILE_H
+#define REMUS_RECONCILE_H
+
+#include "cluster_tool.h"
+#include "corosync_nodes.h"
+#include "node_group.h"
+
+/* A difference, or with `is_error` why something could not be compared or changed. */
+typedef void reconcile_report(const void *ctx, bool is_error, const char *line);
+
+/* For doctor.  It leaves out the nodes that are down, and needs the cluster's secret. */
+void reconcile_survey(const char *config_dir, reconcile_report *report, const void *ctx);
+
+/* Operations of remus-node(8). */
+int node_op_address(struct node_call *c);
+int node_op_witness_key(struct node_call *c);
+int node_op_reconcile(struct node_call *c);
+
+/* ---- between its files; an int is 0, or -errno with a line in r->err ---- */
+
+struct reconcile {
+	struct ctl ctl;
+	bool surveys;
+	struct corosync_nodes corosync;
+	struct cluster cluster;
+	struct node_key key;
+	struct apart *apart;
+	reconcile_report *report;
+	const void *ctx;
+	char err[1024];
+};
+
+#define R_ERR(r) (r)->err, sizeof((r)->err)
+#define R_FAIL(r, ...) set_err(R_ERR(r), -EIO, __VA_ARGS__)
+#define R_TEXT(r, ...) pool_format(&(r)->cluster.cib.pool, __VA_ARGS__)
+#define R_DIFFERS(r, ...) (r)->report((r)->ctx, false, R_TEXT(r, __VA_ARGS__))
+
+/* With r->ctl set.  reconcile_close() in any case. */
+int reconcile_open(struct reconcile *r);
+void reconcile_close(struct reconcile *r);
+/* A request to a node's remus-node, over any of corosync's links.  It takes `request`.  *reply is a new
+ * reference or NULL. */
+int reconcile_call(struct reconcile *r, const struct corosync_node *n, json_t *request,
+		   int timeout_ms, json_t **reply);
+
+/* All nodes get that of `model`. */
+int reconcile_witness_key(struct reconcile *r, const struct corosync_node *model);
+/* This node gets that of any other, if it has none. */
+int reconcile_fetch_witness_key(struct reconcile *r);
+
+/* The VM's nodes as they are to be; `former` is the index of the line that each continues. */
+struct node_plan {
+	unsigned int n, former[VM_NODES_MAX];
+	struct vm_node node[VM_NODES_MAX];
+	const char *self;
+};
+
+int reconcile_plan_nodes(struct reconcile *r, const struct vm_config *cfg, struct node_plan *plan);
+/* `from` with those nodes, or unchanged if it has them or is no valid configuration. */
+int reconcile_rewrite(struct reconcile *r, const struct config_doc *from,
+		      const struct node_plan *plan, struct config_doc *to);
+
+#endif

@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* remusctl_reconcile.c - all VMs of the cluster; see reconcile.h. */
+#include "config_value.h"
+#include "reconcile.h"
+#include "util.h"
+
+#define ANY_VM "cluster"   /* a connection to remus-node names one */
+#define PATIENCE_MS 120000 /* for monitors, and the start of a backup */
+#define SURVEY_MS 5000
+
+struct vm {
+	const char *name, *resource;
+	const struct corosync_node *primary; /* or NULL */
+};
+
+static struct vm vm_of(struct reconcile *r, const char *resource)
+{
+	struct cluster *c = &r->cluster;
+	struct vm vm = { vm_of_config(&c->cib.pool,
+				      cib_parameter(cluster_cib(c), resource, "config")),
+			 resource, NULL };
+	node_set promoted;
+
+	c->resource = resource;
+	promoted = cluster_nodes(c, NODES_PROMOTED);
+	if (promoted != 0)
+		vm.primary = corosync_nodes_find(&r->corosync, node_name_of(&c->names, promoted));
+	return vm;
+}
+
+static bool takes_part(const struct reconcile *r, const struct corosync_node *n)
+{
+	return n != NULL && n->is_member && !node_is_left_out(&r->ctl, n->name);
+}
+
+/* 1: that node has seen to the VM; 0: it cannot. */
+static int delegate(struct reconcile *r, const struct vm *vm, const struct corosync_node *n)
+{
+	json_t *reply, *line;
+	size_t i;
+	int rc = reconcile_call(r, n,
+				json_pack("{s:s, s:s, s:s*, s:b, s:b, s:i}", "op", "reconcile",
+					  "resource", vm->resource, "without", r->ctl.without,
+					  "dry_run", r->ctl.dry_run, "survey", r->surveys,
+					  "wait_ms", r->ctl.timeout_ms),
+				-1, &reply);
+
+	json_array_foreach(json_object_get(reply, "differences"), i, line)
+		if (json_is_string(line))
+			R_DIFFERS(r, "%s: %s", vm->name, json_string_value(line));
+	if (rc == 0)
+		rc = json_object_get(reply, "differences") != NULL;
+	json_decref(reply);
+	return rc;
+}
+
+static int reconcile_resource(struct reconcile *r, const struct vm *vm)
+{
+	struct cib *cib = cluster_cib(&r->cluster);
+	int rc;
+
+	if (!vm_name_ok(vm->name) || !same(cib_parameter(cib, vm->resource, "config"),
+					   R_TEXT(r, "%s/%s.conf", r->ctl.config_dir, vm->name)))
+		return r->surveys ?
+			       0 :
+			       R_FAIL(r,
+				      "its configuration is not in %s: change its nodes by hand, as in remus-tasks(7)",
+				      r->ctl.config_dir);
+	EACH_ITEM(name, &cib->pool, "peers port authkey", " ")
+		if (*cib_parameter(cib, vm->resource, name) != '\0')
+			return r->surveys ?
+				       0 :
+				       R_FAIL(r,
+					      "the parameter %s overrides its configuration: move the value there, and run 'pcs resource update %s %s='",
+					      name, vm->resource, name);
+	r->ctl.vm = vm->name;
+	rc = takes_part(r, vm->primary) ? delegate(r, vm, vm->primary) : 0;
+	for (unsigned int i = 0; rc == 0 && i < r->corosync.n; i++)
+		if (takes_part(r, &r->corosync.node[i]))
+			rc = delegate(r, vm, &r->corosync.node[i]);
+	return rc != 0 ?
+		       rc :
+		       R_FAIL(r,
+			      "no node has a valid configuration that lists it: see 'remusctl check %s'",
+			      vm->name);
+}
+
+/* Does that node's file of the VM have `witness = nodes`, with the usual key? */
+static bool has_node_witnesses(struct reconcile *r, const struct vm *vm,
+			       const struct corosync_node *n)
+{
+	struct config_doc d = { 0 };
+	json_t *reply = NULL;
+	bool has;
+
+	r->ctl.vm = vm->name;
+	has = vm_name_ok(vm->name) && takes_part(r, n) &&
+	      reconcile_call(r, n, json_pack("{s:s}", "op", "read"), r->ctl.timeout_ms, &reply) ==
+		      0 &&
+	      config_doc_set(&d, vm->name, "",
+			     config_doc_unpack(json_object_get(reply, "conf"), NULL),
+			     R_ERR(r)) == 0 &&
+	      d.cfg != NULL && d.cfg->node_witnesses;
+	config_doc_free(&d);
+	json_decref(reply);
+	r->ctl.vm = ANY_VM;
+	return has;
+}
+
+/* A guest that runs has the consent of a majority of the witnesses, so its node has the right key. */
+static const struct corosync_node *model_for_key(struct reconcile *r, const char *resources)
+{
+	const struct corosync_node *other = NULL;
+
+	EACH_ITEM(id, &r->cluster.cib.pool, resources, BLANKS) {
+		struct vm vm = vm_of(r, id);
+
+		if (has_node_witnesses(r, &vm, vm.primary))
+			return vm.primary;
+		for (unsigned int i = 0; vm.primary == NULL && other == NULL && i < r->corosync.n;
+		     i++)
+			if (has_node_witnesses(r, &vm, &r->corosync.node[i]))
+				other = &r->corosync.node[i];
+	}
+	return other;
+}
+
+/* A node without a name may be one of a VM's, which must not be taken for one that has left. */
+static int check_cluster(struct reconcile *r)
+{
+	if (cluster_check_answers(&r->cluster, R_ERR(r)) < 0)
+		return -EIO;
+	if (!cluster_is(&r->cluster, CLUSTER_CIB_READ) ||
+	    !cluster_is(&r->cluster, CLUSTER_DC_HAS_QUORUM))
+		return R_FAIL(r, "the cluster has no quorum: see 'pcs status'");
+	for (const struct corosync_node *n = r->corosync.node; n < r->corosync.node + r->corosync.n;
+	     n++) {
+		if (n->name[0] == '\0')
+			return R_FAIL(
+				r,
+				"Pacemaker has no name for corosync's node %u: start the cluster there",
+				n->id);
+		if ((cluster_nodes(&r->cluster, NODES_ONLINE) &
+		     cluster_named(&r->cluster, n->name)) ||
+		    node_is_left_out(&r->ctl, n->name))
+			continue;
+		if (!r->surveys)
+			return R_FAIL(
+				r,
+				"%s is offline: start it, remove it from the cluster, or add --without %s",
+				n->name, n->name);
+		r->ctl.without =
+			R_TEXT(r, "%s,%s", n->name, r->ctl.without != NULL ? r->ctl.without : "");
+	}
+	return 0;
+}
+
+/* One VM's failure does not hold up the others. */
+static int reconcile_all(struct reconcile *r)
+{
+	const char *resources = cib_vm_resources(cluster_cib(&r->cluster));
+	const struct corosync_node *model;
+	unsigned int failures = 0;
+
+	if (check_cluster(r) < 0)
+		return -EIO;
+	model = model_for_key(r, resources);
+	if (model != NULL && reconcile_witness_key(r, model) < 0)
+		return -EIO;
+	EACH_ITEM(id, &r->cluster.cib.pool, resources, BLANKS) {
+		struct vm vm = vm_of(r, id);
+
+		if (reconcile_resource(r, &vm) < 0) {
+			r->report(r->ctx, true, R_TEXT(r, "%s: %s", id, r->err));
+			failures++;
+		}
+	}
+	return failures == 0 || r->surveys ?
+		       0 :
+		       R_FAIL(r,
+			      "%u of the VMs %s not in line yet; it is safe to run the command again",
+			      failures, failures == 1 ? "is" : "are");
+}
+
+void reconcile_survey(const char *config_dir, reconcile_report *report, const void *ctx)
+{
+	struct reconcile r = { .ctl = { .vm = ANY_VM,
+					.config_dir = config_dir,
+					.timeout_ms = SURVEY_MS,
+					.dry_run = true },
+			       .surveys = true,
+			       .report = report,
+			       .ctx = ctx };
+
+	if (reconcile_open(&r) == 0 && reconcile_all(&r) < 0)
+		report(ctx, true, r.err);
+	reconcile_close(&r);
+}
+
+/* `list` points to the array for --json, or to NULL. */
+static void print(const void *list, bool is_error, const char *line)
+{
+	json_t *differences = *(json_t *const *)list;
+
+	if (is_error)
+		fprintf(stderr, "remusctl: %s\n", line);
+	else if (differences != NULL)
+		json_array_append_new(differences, json_string(line));
+	else
+		printf("%s\n", line);
+	(void)fflush(stdout); /* main() reports an error */
+}
+
+enum ctl_exit ctl_reconcile(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	json_t *result = json_pack("{s:b, s:[]}", "ok", 1, "differences");
+	json_t *list = ctl->json ? json_object_get(result, "differences") : NULL;
+	struct reconcile r = { .ctl = *ctl, .report = print, .ctx = &list };
+	int rc = reconcile_open(&r);
+
+	r.ctl.vm = ANY_VM;
+	if (!ctl->timeout_given)
+		r.ctl.timeout_ms = PATIENCE_MS;
+	if (rc == 0)
+		rc = ctl->witness_key && !ctl->dry_run ? reconcile_fetch_witness_key(&r) :
+							 reconcile_all(&r);
+	if (rc == 0 && ctl->json)
+		ctl_print_json(result);
+	else if (rc == 0)
+		puts(ctl->dry_run ? "reconcile: dry run: nothing was changed" : "reconcile: done");
+	json_decref(result);
+	reconcile_close(&r);
+	return rc == 0 ? CTL_DONE : set_err(err, err_bytes, CTL_REFUSED, "%s", r.err);
+}

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* remote_provide.c - another node gets the files that a VM reads.  Nothing there is overwritten. */
+#include "disk_image.h"
+#include "remote.h"
+#include "util.h"
+
+/* NULL with a line. */
+static json_t *look(const struct provision *p, const char *path)
+{
+	json_t *r = NULL;
+
+	if (node_group_call(p->group, p->to,
+			    json_pack("{s:s, s:s, s:b}", "op", "file", "path", path, "directory",
+				      !p->group->ctl->dry_run),
+			    &r, p->err, p->err_bytes) == CTL_DONE)
+		return r;
+	json_decref(r);
+	return NULL;
+}
+
+/* The initial sync would overwrite it. */
+static int check_writable(const struct provision *p, const char *path)
+{
+	json_t *r = look(p, path);
+	int rc = r == NULL ? -EIO : 0;
+
+	if (json_is_false(json_object_get(r, "blank")))
+		rc = set_err(
+			p->err, p->err_bytes, -EEXIST,
+			"%s has data in %s already: remove that file; if the nodes share it, adopt a configuration with the option shared, see remus-disks(7)",
+			p->to->node.name, path);
+	json_decref(r);
+	return rc;
+}
+
+/* This node's check reports a file that it lacks itself. */
+int remote_provide_file(const struct provision *p, const char *path)
+{
+	struct disk_image own;
+	json_t *r;
+	int rc = 0;
+
+	if (path == NULL || path[0] != '/' || disk_image_peek(path, &own) < 0)
+		return 0;
+	r = look(p, path);
+	if (r == NULL)
+		return -EIO;
+	if (json_object_get(r, "bytes") == NULL) {
+		p->to->lacks_files = p->group->ctl->dry_run;
+		p->announce(p, path);
+		if (!p->to->lacks_files &&
+		    remote_copy(p->group, p->to, path, p->err, p->err_bytes) != CTL_DONE)
+			rc = -EIO;
+	} else if ((uint64_t)show_num(r, "bytes") != own.bytes) {
+		rc = set_err(p->err, p->err_bytes, -EEXIST, "%s has another %s: remove it there",
+			     p->to->node.name, path);
+	}
+	json_decref(r);
+	return rc;
+}
+
+int remote_provide(const struct provision *p, const struct vm_config *c, bool is_new)
+{
+	const char *const files[] = { c->kernel, c->initrd, c->firmware };
+	unsigned int node = 0;
+	int rc = 0;
+
+	while (node + 1 < c->nodes && strcmp(c->listed[node].name, p->to->node.name) != 0)
+		node++;
+	for (const struct vm_disk *d = c->disk; rc == 0 && d < c->disk + c->disks; d++) {
+		if (d->readonly)
+			rc = remote_provide_file(p, vm_disk_path(d, node));
+		else if (is_new && !d->shared &&
+			 (c->source == NULL || strcmp(c->source, p->to->node.name) != 0))
+			rc = check_writable(p, vm_disk_path(d, node));
+	}
+	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(files); i++)
+		rc = remote_provide_file(p, files[i]);
+	return rc;
+}
