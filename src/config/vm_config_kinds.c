@@ -91,12 +91,13 @@ static int set_append(struct parse *p, const struct key *k, char *value)
 	return set_string(p, k, value);
 }
 
-/* A name with " #" in it is taken when there is such a file. */
+/* A name with " #" in it is taken when there is such a file.  A skim does not look, for the file
+ * system may hang. */
 static int as_path(struct parse *p, const struct key *k, char **value)
 {
 	if (**value != '/')
 		return config_meant(p, k, value);
-	if (access(*value, F_OK) < 0)
+	if (p->skims || access(*value, F_OK) < 0)
 		*value = config_uncomment(*value);
 	return 0;
 }

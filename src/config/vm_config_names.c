@@ -66,7 +66,7 @@ static bool show_mac(const struct vm_config *c, const struct key *k,
 
 static int set_group(struct parse *p, const struct key *k, char *value)
 {
-	if (parse_group(value, &p->c->group) < 0)
+	if (!p->skims && parse_group(value, &p->c->group) < 0)
 		return config_bad(p, p->line,
 				  "%s '%s': no such group on this node",
 				  k->name, value);
