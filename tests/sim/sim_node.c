@@ -143,6 +143,11 @@ void ipc_reply_ok(struct ipc_request *req, json_t *more)
 	reply(req, true, "");
 }
 
+void ipc_reply_unknown(struct ipc_request *req, const char *cmd)
+{
+	ipc_reply_error(req, "unknown command %s", cmd);
+}
+
 void ipc_reply_error(struct ipc_request *req, const char *fmt, ...)
 {
 	char text[256];
