@@ -7,7 +7,7 @@
 #
 #   trio_cluster [NODE...]    alpha, beta and gamma, with corosync's secret
 #   trio_vm VM [LINE...]      its files on all nodes, and its resource
-#   trio_adopt VM             the same by `remusctl adopt`, with all that this command chooses
+#   trio_adopt VM [SED]       the same by `remusctl adopt`, with all that this command chooses
 #   trio_settled              the first VM is protected, the cluster at rest; sets P, B and SPARE
 #   cord_pull NODE            nothing leaves it any more, not even a reset; its BMC is dead too
 #   cord_plug NODE            it is fenced at last, boots and rejoins
@@ -43,7 +43,7 @@ trio_adopt() {
 	conf=$(host_dir alpha etc)/$1.conf
 	vm_files "$1"
 	rm -f "${conf%.conf}.key" "$(host_dir beta etc)/$1".* "$(VM=$1 vm_image beta)"
-	sed -i '/^key_file\|^source/d' "$conf"
+	sed -i -e '/^key_file\|^source/d' -e "${2:-}" "$conf"
 	for n in "${NODES[@]:2}"; do
 		echo "node = $n 10.77.1.${NODE_ID[$n]}:${VM_PORT[$1]}"
 	done >>"$conf"

@@ -8,7 +8,7 @@
 hosts_cluster() { # NODE...
 	VMS=(vm1)
 	trio_cluster "$@"
-	VM_DISK=64M trio_adopt vm1
+	VM_DISK=64M trio_adopt vm1 "${HOSTS_EDIT:-}"
 	fake_web_conf
 	on alpha remusctl adopt web -t 200
 	trio_settled
@@ -96,10 +96,11 @@ case_h_replace_of_three() {
 	host_is_replaced "$B" "$SPARE"
 }
 
-# The same on two nodes, without witnesses and systemd (fresh)
+# The same on two nodes, without witnesses and systemd, and with a disk path for each (fresh)
 case_h_replace_of_two() {
-	hosts_cluster alpha beta
+	HOSTS_EDIT='s|^disk *= \(.*\)|disk = alpha:\1 beta:\1.other|' hosts_cluster alpha beta
 	host_is_replaced beta
+	test -s "$(host_dir delta lib)/vm1.img.other"
 }
 
 # corosync gets a new key, and the backup's host is installed anew (fresh)
