@@ -11,24 +11,33 @@
 
 #define TOOL_MS 120000
 
-int cluster_do(const char *const *argv, char *err, size_t err_bytes)
+/* 0, -ENOENT or -EIO; `text` gets the first line that the tool prints, or why it has not run. */
+static int run_tool(const char *const *argv, char *text, size_t text_bytes)
 {
-	char text[512] = "";
 	int status = child_run(&(struct child_run){ .argv = argv,
 						    .in = CHILD_NULL,
 						    .out = CHILD_CAPTURE,
 						    .err = CHILD_CAPTURE,
 						    .text = text,
-						    .text_bytes = sizeof(text),
+						    .text_bytes = text_bytes,
 						    .timeout_ms = TOOL_MS });
-	bool missing = status == -ENOENT || status == W_EXITCODE(CHILD_NOT_FOUND, 0);
 
-	if (status == 0)
-		return 0;
+	if (status == W_EXITCODE(CHILD_NOT_FOUND, 0))
+		status = -ENOENT;
+	if (status < 0)
+		snprintf(text, text_bytes, "%s", strerror(-status));
 	text[strcspn(text, "\n")] = '\0';
-	return set_err(err, err_bytes, missing ? -ENOENT : -EIO,
-		       "%s has failed (%s): correct that, and try again", argv[0],
-		       status < 0 ? strerror(-status) : text);
+	return status == 0 || status == -ENOENT ? status : -EIO;
+}
+
+int cluster_do(const char *const *argv, char *err, size_t err_bytes)
+{
+	char why[512] = "";
+	int rc = run_tool(argv, why, sizeof(why));
+
+	return rc == 0 ? 0 :
+			 set_err(err, err_bytes, rc,
+				 "%s has failed (%s): correct that, and try again", argv[0], why);
 }
 
 int cluster_set_meta(const char *resource, const char *name, const char *value, char *err,
@@ -118,11 +127,15 @@ int cluster_open_vm(struct cluster *c, const char *vm, char *err, size_t err_byt
 
 int cluster_check_answers(struct cluster *c, char *err, size_t err_bytes)
 {
+	char why[256] = "";
+
 	if (cluster_is(c, CLUSTER_STATUS_READ))
 		return 0;
+	if (run_tool(ARGS("crm_mon", "--one-shot"), why, sizeof(why)) == 0)
+		strcpy(why, "no valid XML");
 	return set_err(
 		err, err_bytes, -ENOTCONN,
-		"the cluster does not answer: does pacemaker run on this node? (see crm_mon -1)");
+		"the cluster does not answer: does pacemaker run on this node? (crm_mon: %s)", why);
 }
 
 int cluster_check_node(struct cluster *c, const char *node, char *err, size_t err_bytes)
