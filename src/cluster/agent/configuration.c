@@ -309,7 +309,7 @@ static struct outcome write_key(struct agent *a, enum agent_file file, const cha
 	struct config_lines line = { 0 };
 
 	add(a, &line, key, value);
-	return write_changed(a, file, &line, key, is_own ? 0 : 1);
+	return write_changed(a, file, &line, key, is_own ? 0 : line.count);
 }
 
 static struct outcome write_pair(struct agent *a, enum agent_file file, node_set peer)

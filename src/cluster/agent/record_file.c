@@ -291,7 +291,7 @@ static void write_file(struct agent *a, const struct record *r)
 	for (size_t i = 0; i < ARRAY_LEN(markers); i++)
 		if (is_old(a->record_text) ||
 		    marker_text(a, i, r) != marker_text(a, i, &a->on_disk))
-			put(a, marker_path(a, i), marker_text(a, i, r));
+			(void)put(a, marker_path(a, i), marker_text(a, i, r)); /* it logs */
 	if (text[0] == '\0')
 		a->record_is_lost = !put(a, agent_path(a, FILE_RECORD), NULL);
 	a->record_text = agent_text(a, FILE_RECORD);

@@ -74,14 +74,15 @@ static bool is_of_nodes_or_witnesses(const char *key)
 static int load(struct witness_change *c, bool (*takes)(const char *key))
 {
 	struct config_lines wanted = { 0 }, lines = { 0 };
+	struct vm_config *next = NULL;
 	int rc = vm_origin_read(&c->origin, c->origin.path, &c->running, &wanted, takes, &lines,
 				c->err, sizeof(c->err));
 
 	vm_config_free(c->next);
-	c->next = NULL;
 	if (rc == 0)
-		rc = vm_config_load_lines(&c->next, c->origin.path, &lines, true, c->err,
+		rc = vm_config_load_lines(&next, c->origin.path, &lines, true, c->err,
 					  sizeof(c->err));
+	c->next = next;
 	config_lines_free(&wanted);
 	config_lines_free(&lines);
 	return rc;

@@ -110,7 +110,7 @@ static bool starts(void)
 {
 	f.asked = REPLY_NONE;
 	f.presence.is_empty = true;
-	play(ACTION_START);
+	(void)play(ACTION_START);
 	return took(STEP_RUN_REMUSD, 0);
 }
 
@@ -149,7 +149,7 @@ static void monitor(void **state)
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-		begin(state);
+		(void)begin(state);
 		be(rows[i].state);
 		r.told.unprotected_s = NOW - rows[i].unprotected_s;
 		r.promotion_s = rows[i].stayed ? NOW : 0;
@@ -163,9 +163,9 @@ static void a_monitor_without_news_asks_the_cluster_nothing(void **state)
 	(void)state;
 	be(GUEST_PROTECTED);
 	r.told.score = SCORE_PRIMARY;
-	play(ACTION_MONITOR);
+	(void)play(ACTION_MONITOR);
 	assert_true(asked_cluster());
-	play(ACTION_MONITOR);
+	(void)play(ACTION_MONITOR);
 	assert_false(asked_cluster());
 }
 
@@ -214,7 +214,7 @@ static void demote(void **state)
 
 	f.asked = REPLY_LATE;
 	f.presence.has_remusd = true;
-	play(ACTION_DEMOTE);
+	(void)play(ACTION_DEMOTE);
 	assert_true(took(STEP_DESTROY, DESTROY_PROCESSES));
 	f.order = ORDER_RUN;
 	assert_true(play(ACTION_DEMOTE) == 1 && said("is not killed") &&
@@ -258,7 +258,7 @@ static bool bans_after(int64_t seconds)
 {
 	r.notes.useless_peer = B;
 	r.notes.useless_s = NOW - seconds;
-	play(ACTION_MONITOR);
+	(void)play(ACTION_MONITOR);
 	return took(STEP_CONSTRAIN, 0);
 }
 
