@@ -58,6 +58,7 @@ REMUS_OPTION_PKG([xen], [XENLIGHT],
 	[xenlight >= 4.17 xlutil xenguest xencontrol xenstore xentoollog],
 	[the driver for domains of Xen, by libxenlight and libxenguest],
 	[libxen-dev], [xen-devel])
+AC_CHECK_MEMBERS([libxl_domain_config.num_virtios], [], [], [[#include <libxl.h>]])
 REMUS_OPTION_PKG([store], [NBDKIT], [nbdkit >= 1.32],
 	[remus-store, the guest's disks by epochs: a plugin for nbdkit],
 	[nbdkit-plugin-dev], [nbdkit-devel])

@@ -9,6 +9,7 @@ src_libremus_a_SOURCES += \
 	src/config/cluster_key.h \
 	src/config/witness_list.c \
 	src/config/witness_list.h \
+	src/config/guest_vifs.h \
 	src/config/key_file.c \
 	src/config/key_file.h \
 	src/config/qemu_args.c \

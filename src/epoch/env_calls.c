@@ -271,9 +271,9 @@ int gate_guest_fd(struct env *env, unsigned int card)
 	return env->gops->guest_fd(env->gate, card);
 }
 
-int gate_attach(struct env *env, const char *name, char *err, size_t err_bytes)
+int gate_attach(struct env *env, const struct guest_vifs *vifs, char *err, size_t err_bytes)
 {
-	return env->gops->attach(env->gate, name, err, err_bytes);
+	return env->gops->attach(env->gate, vifs, err, err_bytes);
 }
 
 void gate_hold(struct env *env, uint64_t epoch)

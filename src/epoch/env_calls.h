@@ -63,7 +63,7 @@ const char *driver_unfit(const struct env *env);
 /* ---- the gate ---- */
 
 int gate_guest_fd(struct env *env, unsigned int card);
-int gate_attach(struct env *env, const char *name, char *err, size_t err_bytes);
+int gate_attach(struct env *env, const struct guest_vifs *vifs, char *err, size_t err_bytes);
 void gate_hold(struct env *env, uint64_t epoch);
 int gate_barrier(struct env *env, uint64_t epoch);
 void gate_segments(const struct env *env, uint64_t epoch, struct segments *out);

@@ -30,6 +30,7 @@
 #include <stdint.h>
 
 #include "addresses.h"
+#include "guest_vifs.h"
 #include "permit.h"
 #include "segments.h"
 #include "vm_config.h"
@@ -54,7 +55,7 @@ struct gate_config {
 	const struct vm_nic *nic; /* the guest's cards */
 	unsigned int nics;    /* 0: it has none, or (plug only) attach() will
 				 say what the interface is */
-	struct vm_nic vif;    /* with attach(): its bridge and VLAN, if they are known */
+	struct vm_nic vif[VM_NICS_MAX]; /* with attach(): their bridges and VLANs, if known */
 	size_t queue_bytes;   /* bound of the frames held; the newest are dropped
 				 beyond it, and counted */
 	/* The first frame of the open epoch is held: called from the loop, once an epoch.
@@ -109,12 +110,12 @@ struct gate_ops {
 	int (*set_nics)(struct gate *g, const struct vm_nic *nic, unsigned int nics, char *err,
 			size_t err_bytes);
 
-	/* The guest's interface is this one; it is there, and the guest does
+	/* The guest's interfaces are these; they are there, and the guest does
 	 * not run.  Asked for once per guest whose driver makes the interface
 	 * together with the guest; a gate that makes the interface itself says
 	 * -EOPNOTSUPP.  States stay what they are.  0, or -errno with a line:
 	 * then nothing passes. */
-	int (*attach)(struct gate *g, const char *name, char *err,
+	int (*attach)(struct gate *g, const struct guest_vifs *vifs, char *err,
 		      size_t err_bytes);
 
 	/* CLOSED or OPEN -> HOLDING.  Frames read from now on belong to epoch

@@ -79,12 +79,12 @@ static int fake_create(struct gate **out, const struct gate_config *cfg,
 	return 0;
 }
 
-static int fake_attach(struct gate *g, const char *name, char *err,
+static int fake_attach(struct gate *g, const struct guest_vifs *vifs, char *err,
 		size_t err_bytes)
 {
 	(void)g;
 	return set_err(err, err_bytes, -EOPNOTSUPP, "gate fake cannot hold "
-		       "the output of '%s'", name);
+		       "the output of '%s'", vifs->vif[0].name);
 }
 
 static int fake_guest_fd(struct gate *g, unsigned int card)

@@ -46,7 +46,7 @@ struct gate {
 	void *io_ctx;
 	qb_loop_t *loop;
 	char *vm;
-	struct plug_port port[VM_NICS_MAX];
+	struct plug_port port[2 * VM_NICS_MAX]; /* see struct guest_vif */
 	unsigned int ports; /* 0: attach() will come */
 	bool had_port;	    /* and then may be for a guest that reboots */
 	struct net_watch *watch;
@@ -122,8 +122,8 @@ int gate_plug_create_on(struct gate **out, const struct gate_config *cfg,
 	g->io_ctx = io_ctx;
 	g->loop = loop;
 	g->limit = cfg->queue_bytes;
-	if (cfg->nics == 0)
-		net_watch_add(g->watch, &cfg->vif, NULL);
+	for (unsigned int i = 0; cfg->nics == 0 && i < VM_NICS_MAX; i++)
+		net_watch_add(g->watch, &cfg->vif[i], NULL);
 	for (unsigned int i = 0; i < cfg->nics && rc == 0; i++)
 		rc = open_card(g, &cfg->nic[i], err, err_bytes);
 	if (rc < 0) {
@@ -180,20 +180,24 @@ static int renew(struct gate *g)
 }
 
 /* What the last guest's interface took with it is no loss: that guest is gone. */
-static int plug_attach(struct gate *g, const char *name, char *err,
+static int plug_attach(struct gate *g, const struct guest_vifs *vifs, char *err,
 		       size_t err_bytes)
 {
-	int rc;
+	int rc = 0;
 
 	g->had_port |= g->ports > 0;
 	close_ports(g);
-	rc = open_port(g, name, err, err_bytes);
+	for (const struct guest_vif *v = vifs->vif; v < vifs->vif + vifs->n && rc == 0; v++) {
+		rc = open_port(g, v->name, err, err_bytes);
+		if (rc == 0 && v->emulated[0] != '\0')
+			rc = open_port(g, v->emulated, err, err_bytes);
+	}
 	if (rc == 0 && g->state != GATE_CLOSED)
 		rc = set_up(g);
 	if (rc < 0)
 		close_ports(g);
 	else
-		net_watch_vif(g->watch, name);
+		net_watch_vifs(g->watch, vifs);
 	return rc;
 }
 

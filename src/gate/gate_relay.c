@@ -396,12 +396,12 @@ static void enlarge(int fd)
 		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 }
 
-static int relay_attach(struct gate *g, const char *name, char *err,
+static int relay_attach(struct gate *g, const struct guest_vifs *vifs, char *err,
 		size_t err_bytes)
 {
 	(void)g;
 	return set_err(err, err_bytes, -EOPNOTSUPP, "gate relay cannot hold "
-		       "the output of '%s'", name);
+		       "the output of '%s'", vifs->vif[0].name);
 }
 
 static int relay_guest_fd(struct gate *g, unsigned int card)

@@ -30,6 +30,7 @@
 #include <stdint.h>
 
 #include "discard.h"
+#include "guest_vifs.h"
 #include "page.h"
 
 /* Of slow(). */
@@ -64,7 +65,7 @@ struct driver_events {
 	 * activate() is under way): it is there now, and the guest does not run
 	 * before this returns 0.  Else -errno with a line in `err`: it never
 	 * does. */
-	int (*interface)(void *ctx, const char *name, char *err,
+	int (*interface)(void *ctx, const struct guest_vifs *vifs, char *err,
 			 size_t err_bytes);
 	/* Of a driver that has recovery, with `recover` in the definition: a line of
 	 * remus-recovery's (src/recovery/record.h); valid during the call. */

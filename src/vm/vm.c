@@ -58,12 +58,12 @@ static void on_resumed(void *ctx, int rc, const char *why)
 		primary_resumed(vm->primary, rc, why);
 }
 
-static int on_interface(void *ctx, const char *name, char *err,
+static int on_interface(void *ctx, const struct guest_vifs *vifs, char *err,
 			size_t err_bytes)
 {
 	struct vm *vm = ctx;
 
-	return gate_attach(&vm->env, name, err, err_bytes);
+	return gate_attach(&vm->env, vifs, err, err_bytes);
 }
 
 static void on_recovery(void *ctx, const json_t *record)
@@ -144,8 +144,8 @@ static int create_parts(struct vm *vm, char *err, size_t err_bytes)
 		return set_err(err, err_bytes, -EINVAL,
 			       "%s: this build has no arbiter %s", cfg->path,
 			       cfg->arbiter);
-	if (cfg->xl != NULL)
-		xen_vif_bridge(cfg->xl, XEN_XL_CONF, &gc.vif);
+	for (unsigned int i = 0; cfg->xl != NULL && i < VM_NICS_MAX; i++)
+		xen_vif_bridge(cfg->xl, XEN_XL_CONF, i, &gc.vif[i]);
 	rc = begin_apart(env, err, err_bytes);
 	if (rc == 0)
 		rc = env->aops->create(&env->arbiter, cfg, env->self, env->loop, NULL, err,

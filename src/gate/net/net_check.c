@@ -26,9 +26,9 @@ void net_check_add(struct net_check *c, const struct vm_nic *nic, struct tap *ta
 	snprintf(k->path.bridge, sizeof(k->path.bridge), "%s", nic->bridge);
 }
 
-void net_check_vif(struct net_check *c, const char *name)
+void net_check_vif(struct net_check *c, unsigned int card, const char *name)
 {
-	struct net_path *p = &c->card[0].path;
+	struct net_path *p = &c->card[card].path;
 
 	snprintf(p->port, sizeof(p->port), "%s", name);
 	p->was_joined = false;

@@ -36,7 +36,7 @@ struct net_check {
  * is somebody else's.  An empty nic->tap stands for a vif. */
 void net_check_add(struct net_check *c, const struct vm_nic *nic, struct tap *tap);
 /* A new vif has this name. */
-void net_check_vif(struct net_check *c, const char *name);
+void net_check_vif(struct net_check *c, unsigned int card, const char *name);
 /* The first fault that remains, valid until the next call; "": none. */
 const char *net_check_run(struct net_check *c);
 void net_check_fini(struct net_check *c);

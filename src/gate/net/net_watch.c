@@ -28,7 +28,7 @@ struct net_watch {
 	bool was_good;
 
 	struct worker worker; /* its lock is for the rest */
-	char new_vif[IFNAMSIZ];
+	struct guest_vifs new_vifs;
 	char repaired[NET_LINE_BYTES]; /* to be logged */
 	uint64_t checked_ns;
 	struct gate_network now;
@@ -41,9 +41,9 @@ static void check(struct net_watch *w)
 	const char *why;
 
 	pthread_mutex_lock(&w->worker.lock);
-	if (w->new_vif[0] != '\0')
-		net_check_vif(&w->check, w->new_vif);
-	w->new_vif[0] = '\0';
+	for (unsigned int i = 0; i < w->new_vifs.n; i++)
+		net_check_vif(&w->check, i, w->new_vifs.vif[i].name);
+	w->new_vifs.n = 0;
 	pthread_mutex_unlock(&w->worker.lock);
 
 	why = net_check_run(&w->check);
@@ -106,10 +106,10 @@ void net_watch_hurry(struct net_watch *w)
 	worker_wake(&w->worker);
 }
 
-void net_watch_vif(struct net_watch *w, const char *name)
+void net_watch_vifs(struct net_watch *w, const struct guest_vifs *vifs)
 {
 	pthread_mutex_lock(&w->worker.lock);
-	snprintf(w->new_vif, sizeof(w->new_vif), "%s", name);
+	w->new_vifs = *vifs;
 	pthread_mutex_unlock(&w->worker.lock);
 }
 

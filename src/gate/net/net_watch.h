@@ -21,8 +21,8 @@ void net_watch_add(struct net_watch *w, const struct vm_nic *nic, struct tap *ta
 /* Stops the thread and forgets the interfaces, so that others can be added.  The report stands
  * until the next thread has checked those.  False: a check is under way, and nothing is done. */
 bool net_watch_clear(struct net_watch *w);
-/* A new vif has this name. */
-void net_watch_vif(struct net_watch *w, const char *name);
+/* Of a new guest. */
+void net_watch_vifs(struct net_watch *w, const struct guest_vifs *vifs);
 /* gate_ops.network().  The first call does the first check itself, and starts the thread. */
 void net_watch_report(struct net_watch *w, struct gate_network *out);
 void net_watch_hurry(struct net_watch *w); /* gate_ops.recheck() */

@@ -17,6 +17,7 @@
 #include "digest.h"
 #include "driver_xen_priv.h"
 #include "util.h"
+#include "xen_vif.h"
 
 #define READ_BYTES ((size_t)1 << 20)
 /* After so long without a checkpoint there is a live copy before the next. */
@@ -315,17 +316,24 @@ static uint64_t npages(struct driver *d)
 	return d->npages;
 }
 
-/* A guest's netfront tells the network itself when it is connected anew. */
+/* PV drivers do that by themselves when they resume. */
 static void announce(struct driver *d)
 {
-	(void)d;
+	if (d->ready && d->has_emulated_nic)
+		xen_tell(d, XEN_ANNOUNCE);
 }
 
-/* libxl would make another domain, and end this one. */
-static int no_reset(struct driver *d)
+/* With on_reboot = "destroy" it would end the VM. */
+static int reset(struct driver *d)
 {
-	(void)d;
-	return -EOPNOTSUPP;
+	if (!has_guest(d))
+		return -EINVAL;
+	if (d->no_reboot)
+		return -EOPNOTSUPP;
+	if (!d->ready)
+		return -EBUSY;
+	xen_tell(d, XEN_RESET);
+	return 0;
 }
 
 static int powerdown(struct driver *d)
@@ -355,8 +363,10 @@ static int make_fingerprint(struct driver *d, char *err, size_t err_bytes)
 	g = digest_new();
 	if (g == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	snprintf(text, sizeof(text), "xen %s, device state %d", version,
-		 XEN_STATE_VERSION);
+	/* Up to version 0.3.0, a backup would refuse such a domain only at the takeover. */
+	d->several_interfaces = xen_vif_has_several(d->cfg->xl);
+	snprintf(text, sizeof(text), "xen %s, device state %d%s", version,
+		 XEN_STATE_VERSION, d->several_interfaces ? ", several interfaces" : "");
 	digest_start(g);
 	digest_bytes(g, text, strlen(text));
 	value = digest_value(g);
@@ -437,7 +447,7 @@ const struct driver_ops driver_xen_ops = {
 	.announce = announce,
 	.powerdown = powerdown,
 	.idle = driver_never,
-	.reset = no_reset,
+	.reset = reset,
 	.kill = xen_kill,
 	.waits_for = xen_waits_for,
 	.fingerprint = get_fingerprint,

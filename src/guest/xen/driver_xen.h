@@ -65,9 +65,8 @@
  * next standby().  Its frames have been held by the kernel's plug all the time.
  *
  * Refused, each with its reason: PV under a hypervisor without shadow paging;
- * HVM with an emulated network card, whose output goes past the gate, with its
- * device model elsewhere than in dom0, or nested; a writable disk, since what a
- * domain writes there is not held back; another number of vifs than one;
+ * HVM with its device model elsewhere than in dom0, or nested; a writable disk,
+ * since what a domain writes there is not held back; no vif, or too many;
  * passed-through devices; more memory than the definition says.
  */
 #ifndef REMUS_DRIVER_XEN_H

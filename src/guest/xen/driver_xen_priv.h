@@ -57,6 +57,8 @@ struct driver {
 	uint32_t domid;	   /* with the claims FOREIGN and GUEST */
 	enum xen_life end; /* of the guest's domain, once it is over */
 	bool no_reboot;	   /* on_reboot = "destroy" */
+	bool has_emulated_nic;
+	bool several_interfaces; /* by xl.cfg when remusd started; it is in the fingerprint */
 	bool rebooting;	   /* from the guest's reboot until its next domain runs */
 	bool powerdown_due; /* powerdown() was called: each new helper is told */
 	bool again;	 /* a new stream is to begin when this one has ended */

@@ -69,11 +69,20 @@ static void run_domain(struct driver *d, const struct xen_say *m)
 {
 	char err[300];
 
-	if (d->ev->interface(d->ctx, m->vif, err, sizeof(err)) < 0) {
+	d->has_emulated_nic = false;
+	for (unsigned int i = 0; i < m->vifs.n; i++)
+		d->has_emulated_nic |= m->vifs.vif[i].emulated[0] != '\0';
+	if (m->several_interfaces && !d->several_interfaces && d->state == XEN_BOOTING) {
+		decline(d, "it has several vifs or an emulated NIC, unlike the file of the key 'xl' when "
+			   "remusd started: correct that file, and restart remusd on both nodes");
+		return;
+	}
+	if (d->ev->interface(d->ctx, &m->vifs, err, sizeof(err)) < 0) {
 		decline(d, err);
 		return;
 	}
-	qb_log(LOG_INFO, "%s: domain %u, its interface %s", d->cfg->name, m->domid, m->vif);
+	qb_log(LOG_INFO, "%s: domain %u, its first interface %s", d->cfg->name, m->domid,
+	       m->vifs.vif[0].name);
 	d->claim = XEN_CLAIM_GUEST;
 	d->domid = m->domid;
 	d->no_reboot = m->no_reboot;

@@ -98,7 +98,7 @@ static void hear(struct xen_child *c)
 		if (n < (ssize_t)sizeof(m))
 			return;
 		memcpy(&m, c->said, sizeof(m));
-		m.why[sizeof(m.why) - 1] = m.vif[sizeof(m.vif) - 1] = '\0';
+		m.why[sizeof(m.why) - 1] = '\0';
 		c->events->said(c->ctx, &m, (char *)c->said + sizeof(m),
 				(size_t)n - sizeof(m));
 	}

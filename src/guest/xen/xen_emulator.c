@@ -4,6 +4,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <jansson.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,91 +12,94 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "qmp.h"
 #include "read_file.h"
 #include "unix_connect.h"
 #include "util.h"
 
-#define ANSWER_MS 10000
+#define ANSWER_S 10
 #define EMULATOR_QEMU 2 /* the one of QEMU's own project */
 #define HEAD_BYTES 16	/* of a record, and which emulator, and its index */
 
-/* ---- log-dirty ---- */
+/*
+ * ---- QMP ----
+ *
+ * Without qmp.h, which needs a qb_loop.  libqb has one signal pipe for a process, and closes it with
+ * any loop (qb_loop_signals_destroy(), 2.0).  In the helper those numbers are other descriptors.
+ */
 
-struct asking {
-	bool done;
-	int rc;
-	char why[200];
-};
-
-static void on_event(void *ctx, const char *name, const json_t *data)
+static int read_answer(int fd, json_t **value, char *why, size_t why_bytes)
 {
-	(void)ctx;
-	(void)name;
-	(void)data;
+	for (int returns = 0; returns < 2;) {
+		json_t *m = json_loadfd(fd, JSON_DISABLE_EOF_CHECK, NULL);
+		const char *error = json_string_value(
+			json_object_get(json_object_get(m, "error"), "desc"));
+		int rc = m == NULL     ? set_err(why, why_bytes, -EIO, "no answer") :
+			 error != NULL ? set_err(why, why_bytes, -EREMOTEIO, "%s", error) : 0;
+
+		if (rc == 0 && json_object_get(m, "return") != NULL && ++returns == 2 && value != NULL)
+			*value = json_incref(json_object_get(m, "return"));
+		json_decref(m);
+		if (rc < 0)
+			return rc;
+	}
+	return 0;
 }
 
-static void on_closed(void *ctx, int rc, const char *why)
+/* On a connection of its own: QEMU serves one at a time, and libxl needs it too. */
+static int command(const char *path, const char *name, const char *arguments, json_t **value,
+		   char *err, size_t err_bytes)
 {
-	struct asking *a = ctx;
+	const struct timeval patience = { .tv_sec = ANSWER_S };
+	char text[256], why[160] = "";
+	int fd = unix_connect(path, SOCK_STREAM), rc = fd;
 
-	if (a->done)
-		return;
-	a->done = true;
-	a->rc = rc;
-	snprintf(a->why, sizeof(a->why), "%s", why);
-}
-
-static void on_answer(void *ctx, int rc, const json_t *value, const char *why)
-{
-	(void)value;
-	on_closed(ctx, rc, why);
-}
-
-static int ask(struct qmp *q, struct asking *a, bool on)
-{
-	uint64_t end = now_mono_ns() + ANSWER_MS * NS_PER_MS;
-	struct qmp_command commands[] = {
-		{ .name = "qmp_capabilities", .timeout_ms = ANSWER_MS },
-		{ .name = "xen-set-global-dirty-log",
-		  .args = json_pack("{s:b}", "enable", on), .fn = on_answer,
-		  .timeout_ms = ANSWER_MS },
-	};
-	int rc = qmp_send(q, commands, ARRAY_LEN(commands));
-
-	while (rc == 0 && !a->done && now_mono_ns() < end)
-		qmp_wait(q, 100000);
-	if (rc == 0 && !a->done)
-		on_closed(a, -ETIMEDOUT, "no answer");
-	return rc < 0 ? rc : a->rc;
+	snprintf(text, sizeof(text), "{\"execute\":\"qmp_capabilities\"}\n"
+		 "{\"execute\":\"%s\",\"arguments\":{%s}}\n", name, arguments);
+	if (fd >= 0) {
+		if (fcntl(fd, F_SETFL, 0) < 0 ||
+		    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) < 0 ||
+		    send(fd, text, strlen(text), MSG_NOSIGNAL) < 0)
+			rc = -errno;
+		else
+			rc = read_answer(fd, value, why, sizeof(why));
+		close(fd);
+	}
+	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "the device model fails at %s (%s): %s",
+				     name, path, why[0] != '\0' ? why : strerror(-rc));
 }
 
 int xen_emulator_log_dirty(const char *path, bool on, char *err,
 			   size_t err_bytes)
 {
-	static const struct qmp_ops ops = {
-		.event = on_event,
-		.closed = on_closed,
-	};
-	struct asking a = { .done = false };
-	qb_loop_t *loop = qb_loop_create();
-	struct qmp *q;
-	int fd = unix_connect(path, SOCK_STREAM), rc = fd;
+	return command(path, "xen-set-global-dirty-log", on ? "\"enable\":true" : "\"enable\":false",
+		       NULL, err, err_bytes);
+}
 
-	if (loop == NULL)
-		rc = -ENOMEM;
-	if (rc < 0 && fd >= 0)
-		close(fd);
-	if (rc >= 0)
-		rc = qmp_create(&q, loop, fd, &ops, &a);
-	if (rc == 0) {
-		rc = ask(q, &a, on);
-		qmp_destroy(q);
+/* The numbers are QEMU's defaults after a migration. */
+int xen_emulator_announce(const char *path, char *err, size_t err_bytes)
+{
+	return command(path, "announce-self", "\"initial\":50,\"max\":550,\"rounds\":5,\"step\":100",
+		       NULL, err, err_bytes);
+}
+
+/* libxl's other descriptors are those of CDs, and have "opaque" (libxl_disk.c). */
+int xen_emulator_close_saved(const char *path, char *err, size_t err_bytes)
+{
+	json_t *sets = NULL, *set;
+	int rc = command(path, "query-fdsets", "", &sets, err, err_bytes);
+	char id[48];
+	size_t i;
+
+	json_array_foreach(sets, i, set) {
+		const json_t *first = json_array_get(json_object_get(set, "fds"), 0);
+
+		snprintf(id, sizeof(id), "\"fdset-id\":%" JSON_INTEGER_FORMAT,
+			 json_integer_value(json_object_get(set, "fdset-id")));
+		if (rc == 0 && first != NULL && json_object_get(first, "opaque") == NULL)
+			rc = command(path, "remove-fd", id, NULL, err, err_bytes);
 	}
-	qb_loop_destroy(loop);
-	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "the device model "
-				     "does not switch log-dirty (%s): %s", path,
-				     a.why[0] != '\0' ? a.why : strerror(-rc));
+	json_decref(sets);
+	return rc;
 }
 
 /* ---- records ---- */

@@ -20,6 +20,11 @@
  * in err. */
 int xen_emulator_log_dirty(const char *path, bool on, char *err,
 			   size_t err_bytes);
+/* In the same way: the emulated NICs tell the switches where they are. */
+int xen_emulator_announce(const char *path, char *err, size_t err_bytes);
+/* In the same way: QEMU closes the files of its saved states.  libxl adds one with each suspend, and
+ * removes none (libxl_qmp.c).  QEMU 7.2 closes them by itself, and 10.0 does not (monitor/fds.c). */
+int xen_emulator_close_saved(const char *path, char *err, size_t err_bytes);
 
 /* An EMULATOR_XENSTORE_DATA record of `pairs`, key and value in turn, each with
  * its 0 byte; none when there are none.  0 or -ENOMEM. */

@@ -39,6 +39,7 @@ struct helper {
 	bool finish;	/* the stream is to end */
 	bool settled;
 	bool held;	/* suspended until RESUME */
+	bool powerdown, reset, announce; /* these are due */
 	bool leave;	/* and is to stay so without us */
 };
 
@@ -46,7 +47,8 @@ const char *xen_word_to_str(unsigned int w)
 {
 	static const char *const names[] = {
 		"?", "GO", "SAVE", "SUSPEND", "RESUME", "LEAVE", "FINISH",
-		"POWERDOWN", "CLAIMS", "BUILT", "RUNNING", "SETTLED", "RESUMED", "LEFT",
+		"POWERDOWN", "RESET", "ANNOUNCE",
+		"CLAIMS", "BUILT", "RUNNING", "SETTLED", "RESUMED", "LEFT",
 		"SAVED", "WAITS", "GONE", "FAILED",
 	};
 
@@ -92,6 +94,20 @@ static void say(struct helper *h, enum xen_word word, int rc, const char *why)
 	say_more(h, &m, NULL);
 }
 
+/* A suspended domain would ignore a reset, and libxl would wait 60 s for it to acknowledge a shutdown. */
+static void press_buttons(struct helper *h)
+{
+	if (h->held)
+		return;
+	if (h->announce)
+		h->ops->announce(h->xen, h->domid);
+	if (h->reset && h->ops->reset(h->xen, h->domid) == 0)
+		h->reset = false;
+	if (h->powerdown)
+		h->ops->powerdown(h->xen, h->domid);
+	h->announce = h->powerdown = false;
+}
+
 /* The next word, 0 after `ms` without one; -1: it is over with the domain, or
  * with remusd. */
 static int next_word(struct helper *h, int ms)
@@ -102,6 +118,7 @@ static int next_word(struct helper *h, int ms)
 
 	if (is_done(h))
 		return -1;
+	press_buttons(h);
 	if (poll(&p, 1, ms) <= 0)
 		return 0;
 	n = recv(h->t->words, &m, sizeof(m), 0);
@@ -111,9 +128,12 @@ static int next_word(struct helper *h, int ms)
 	}
 	if (m.word == XEN_FINISH)
 		h->finish = true;
-	if (m.word != XEN_POWERDOWN)
-		return (int)m.word;
-	h->ops->powerdown(h->xen, h->domid);
+	switch (m.word) {
+	case XEN_POWERDOWN: h->powerdown = true; break;
+	case XEN_RESET: h->reset = true; break;
+	case XEN_ANNOUNCE: h->announce = true; break;
+	default: return (int)m.word;
+	}
 	return 0;
 }
 
@@ -371,7 +391,8 @@ static int launch(struct helper *h, struct xen_domain *d)
 	struct xen_say m = { .word = XEN_BUILT, .domid = h->domid, .no_reboot = d->no_reboot };
 	bool fits = strlen(d->config) <= XEN_SAY_MAX - sizeof(m);
 
-	memcpy(m.vif, d->vif, sizeof(m.vif));
+	m.vifs = d->vifs;
+	m.several_interfaces = d->several_interfaces;
 	if (fits)
 		say_more(h, &m, d->config);
 	free(d->config);

@@ -7,7 +7,7 @@
  *     BOOT     find NAME and pause it, or create it
  *                                  <----- CLAIMS: what NAME is to us, before it is touched
  *     RESTORE  make NAME--standby of the stream, and rename it
- *                                  <----- BUILT domid, vif; config
+ *                                  <----- BUILT domid, vifs; config
  *   GO                             -----> only now is a foreign domain marked
  *     TEND     go on where a helper died that had been told GO
  *                                  <----- RUNNING
@@ -22,7 +22,7 @@
  *                                  <----- LEFT.  The helper exits.
  *   FINISH                         -----> end this stream
  *                                  <----- SAVED rc, why: the stream has ended
- *   POWERDOWN                      ----->
+ *   POWERDOWN, RESET, ANNOUNCE     -----> as soon as the guest runs
  *                                  <----- WAITS why: Xen refuses a step, which is tried again
  *                                  <----- GONE life: the guest has ended.  The helper exits.
  *     DESTROY  remove NAME--standby, and NAME as far as claim and permit allow; exit
@@ -61,6 +61,8 @@ enum xen_word {
 	XEN_LEAVE,
 	XEN_FINISH,
 	XEN_POWERDOWN,
+	XEN_RESET,
+	XEN_ANNOUNCE,
 	/* from it */
 	XEN_CLAIMS,
 	XEN_BUILT,
@@ -82,8 +84,8 @@ struct xen_say {
 	enum xen_claim claim; /* CLAIMS */
 	enum xen_life life;   /* GONE */
 	bool never_ran;	      /* GONE: we made the domain, and never unpaused it */
-	bool no_reboot;	      /* BUILT */
-	char vif[XEN_VIF_MAX];
+	bool no_reboot, several_interfaces; /* BUILT */
+	struct guest_vifs vifs; /* BUILT */
 	char why[240];
 	/* BUILT: the configuration follows */
 };

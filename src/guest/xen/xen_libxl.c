@@ -260,11 +260,6 @@ static int check_hvm(const libxl_domain_config *c, char *err, size_t err_bytes)
 	if (is_on(b->nested_hvm) || is_on(b->u.hvm.nested_hvm))
 		return unfit(err, err_bytes, "it has nestedhvm, whose state "
 			     "Xen does not save");
-	for (int i = 0; i < c->num_nics; i++)
-		if (c->nics[i].nictype != LIBXL_NIC_TYPE_VIF)
-			return unfit(err, err_bytes,
-				     "its vif has an emulated NIC too, whose output the gate "
-				     "does not hold; add type=vif to the vif");
 	return 0;
 }
 
@@ -328,9 +323,13 @@ static int check_devices(const libxl_domain_config *c, const struct xen_disks *d
 	    c->num_vdispls > 0 || c->num_vsnds > 0)
 		return unfit(err, err_bytes, "it has a device whose state is "
 			     "not replicated");
-	if (c->num_nics != 1)
-		return unfit(err, err_bytes,
-			     "it must have exactly one vif: the gate holds the output of only one");
+#ifdef HAVE_LIBXL_DOMAIN_CONFIG_NUM_VIRTIOS
+	if (c->num_virtios > 0)
+		return unfit(err, err_bytes, "it has a virtio device, whose state is not replicated");
+#endif
+	if (c->num_nics < 1 || c->num_nics > VM_NICS_MAX)
+		return set_err(err, err_bytes, -EOPNOTSUPP, "it has %d vifs, and must have 1 to %d",
+			       c->num_nics, VM_NICS_MAX);
 	return 0;
 }
 
@@ -349,23 +348,34 @@ static int check(struct xen *x, const libxl_domain_config *c, uint64_t memory_by
 	return rc;
 }
 
-static int find_vif(struct xen *x, uint32_t domid, char vif[XEN_VIF_MAX])
+/* 1, 0 or -errno.  The hotplug script renames an interface after `vifname` (vif-common.sh). */
+static int find_interface(uint32_t domid, const libxl_device_nic *nic, const char *ending,
+			  char out[IFNAMSIZ])
 {
-	int n = 0, rc = -ENODEV;
-	libxl_device_nic *nics = libxl_device_nic_list(x->ctx, domid, &n);
+	char names[2][64];
 
-	if (nics == NULL)
-		return -ENODEV;
-	if (n == 1 && nics[0].ifname != NULL && nics[0].ifname[0] != '\0' &&
-	    strlen(nics[0].ifname) < XEN_VIF_MAX) {
-		strcpy(vif, nics[0].ifname);
-		rc = 0;
-	} else if (n == 1) {
-		snprintf(vif, XEN_VIF_MAX, "vif%u.%d", domid, nics[0].devid);
-		rc = 0;
+	snprintf(names[0], sizeof(names[0]), "vif%u.%d%s", domid, nic->devid, ending);
+	snprintf(names[1], sizeof(names[1]), "%s%s", nic->ifname != NULL ? nic->ifname : "", ending);
+	for (int i = 0; i < (nic->ifname != NULL ? 2 : 1); i++) {
+		if (if_nametoindex(names[i]) != 0) {
+			memcpy(out, names[i], IFNAMSIZ);
+			return 1;
+		}
+		if (errno != ENODEV)
+			return -errno;
 	}
-	libxl_device_nic_list_free(nics, n);
-	return rc;
+	return 0;
+}
+
+/* PV drivers unplug the emulated NICs, whose TAPs are then gone for good. */
+static int find_vifs(uint32_t domid, const libxl_domain_config *c, struct guest_vifs *out)
+{
+	*out = (struct guest_vifs){ .n = (unsigned int)c->num_nics };
+	for (unsigned int i = 0; i < out->n; i++)
+		if (find_interface(domid, &c->nics[i], "", out->vif[i].name) != 1 ||
+		    find_interface(domid, &c->nics[i], "-emu", out->vif[i].emulated) < 0)
+			return -ENODEV;
+	return 0;
 }
 
 static int xen_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
@@ -384,11 +394,12 @@ static int xen_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
 	rc = check(x, &c, memory_bytes, disks, err, err_bytes);
 	if (rc < 0)
 		goto out;
-	rc = find_vif(x, domid, out->vif);
+	rc = find_vifs(domid, &c, &out->vifs);
 	if (rc < 0) {
-		xen_bad(x, err, err_bytes, "its vif cannot be found");
+		xen_bad(x, err, err_bytes, "one of its vifs has no interface in dom0");
 		goto out;
 	}
+	out->several_interfaces = c.num_nics > 1 || c.nics[0].nictype == LIBXL_NIC_TYPE_VIF_IOEMU;
 	out->no_reboot = c.on_reboot == LIBXL_ACTION_ON_SHUTDOWN_DESTROY;
 	out->config = libxl_domain_config_to_json(x->ctx, &c);
 	if (out->config == NULL)
@@ -470,8 +481,18 @@ static int xen_rename(void *xen, uint32_t domid, const char *old,
 static int xen_powerdown(void *xen, uint32_t domid)
 {
 	struct xen *x = xen;
+	int r = libxl_domain_shutdown(x->ctx, domid, NULL);
 
-	return libxl_domain_shutdown(x->ctx, domid, NULL) == 0 ? 0 : -EIO;
+	if (r == ERROR_NOPARAVIRT) /* as xl shutdown -F */
+		r = libxl_send_trigger(x->ctx, domid, LIBXL_TRIGGER_POWER, 0, NULL);
+	return r == 0 ? 0 : -EIO;
+}
+
+static int xen_reset(void *xen, uint32_t domid)
+{
+	struct xen *x = xen;
+
+	return xc_domain_shutdown(x->xc, domid, SHUTDOWN_reboot) == 0 ? 0 : -EIO;
 }
 
 static int xen_destroy(void *xen, uint32_t domid)
@@ -549,6 +570,8 @@ static const struct xen_ops libxl_ops = {
 	.unpause = xen_unpause,
 	.rename = xen_rename,
 	.powerdown = xen_powerdown,
+	.reset = xen_reset,
+	.announce = xen_libxl_announce,
 	.destroy = xen_destroy,
 	.life = xen_libxl_life,
 	.suspend = xen_libxl_suspend,

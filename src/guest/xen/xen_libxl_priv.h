@@ -34,6 +34,7 @@ int xen_bad(struct xen *x, char *err, size_t err_bytes, const char *what);
 
 enum xen_life xen_libxl_life(void *xen, uint32_t domid);
 int xen_libxl_suspend(void *xen, uint32_t domid);
+void xen_libxl_announce(void *xen, uint32_t domid);
 int xen_libxl_resume(void *xen, uint32_t domid);
 int xen_libxl_save(void *xen, uint32_t domid, int fd,
 		   const struct xen_save_calls *calls, void *ctx, char *err,

@@ -26,12 +26,14 @@
 #define QMP_SOCKET "/var/run/xen/qmp-libxl-%u"
 #define SAVED_STATE "/var/lib/xen/qemu-save.%u"
 #define DOMAIN_TYPE "/libxl/%u/type"
+#define SUSPEND_CHANNEL "/local/domain/%u/device/suspend/event-channel"
 #define PHYSMAP "/local/domain/0/device-model/%u/physmap"
 
 /* How often a suspend looks whether its guest has ended. */
 #define LOOK_MS 200
 /* libxl polls its wake-up pipe, xenstore, an event channel and a QMP socket. */
 #define POLLED_MAX 16
+#define CLOSE_EVERY 8 /* checkpoints */
 
 static enum xen_life life_after(libxl_shutdown_reason reason)
 {
@@ -91,6 +93,18 @@ static bool turn(struct xen *x)
 	return ready > 0;
 }
 
+/* libxl_domain_suspend_only() binds a guest's suspend event channel and never releases it, so the second
+ * call fails.  Without the key it asks through control/shutdown (libxl_dom_suspend.c). */
+static bool hide_suspend_channel(struct xen *x, uint32_t domid)
+{
+	unsigned int bytes = 0;
+	char path[80];
+
+	snprintf(path, sizeof(path), SUSPEND_CHANNEL, domid);
+	free(xs_read(x->xs, XBT_NULL, path, &bytes));
+	return bytes == 0 || xs_write(x->xs, XBT_NULL, path, "", 0);
+}
+
 /* libxl waits 60 s for the guest to acknowledge the request, even if the guest has shut down
  * meanwhile (domain_suspend_callback_common() in libxl_dom_suspend.c). */
 int xen_libxl_suspend(void *xen, uint32_t domid)
@@ -100,7 +114,7 @@ int xen_libxl_suspend(void *xen, uint32_t domid)
 	libxl_asyncop_how how = { .callback = on_done, .u.for_callback = &outcome };
 	bool aborted = false;
 
-	if (libxl_domain_suspend_only(x->ctx, domid, &how) != 0)
+	if (!hide_suspend_channel(x, domid) || libxl_domain_suspend_only(x->ctx, domid, &how) != 0)
 		return -EIO;
 	while (!outcome.done)
 		if (!turn(x) && !aborted && xen_life_is_over(xen_libxl_life(x, domid)))
@@ -115,11 +129,22 @@ int xen_libxl_resume(void *xen, uint32_t domid)
 	return libxl_domain_resume(x->ctx, domid, 1, NULL) == 0 ? 0 : -EIO;
 }
 
+void xen_libxl_announce(void *xen, uint32_t domid)
+{
+	char path[64], err[240];
+
+	(void)xen;
+	snprintf(path, sizeof(path), QMP_SOCKET, domid);
+	if (xen_emulator_announce(path, err, sizeof(err)) < 0)
+		fprintf(stderr, "%s\n", err);
+}
+
 struct saving {
 	struct xen *x;
 	uint32_t domid;
 	int fd;
 	bool hvm;
+	unsigned int checkpoints;
 	const struct xen_save_calls *calls;
 	void *ctx;
 	struct xen_bytes records;
@@ -250,7 +275,12 @@ static int on_postcopy(void *data)
 static int on_checkpoint(void *data)
 {
 	struct saving *s = data;
+	char path[64], err[240];
 
+	snprintf(path, sizeof(path), QMP_SOCKET, s->domid);
+	if (s->hvm && s->checkpoints++ % CLOSE_EVERY == 0 &&
+	    xen_emulator_close_saved(path, err, sizeof(err)) < 0)
+		fprintf(stderr, "%s\n", err); /* the next time closes these too */
 	return s->calls->checkpoint(s->ctx);
 }
 

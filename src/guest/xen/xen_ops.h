@@ -13,13 +13,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "guest_vifs.h"
 #include "xen_disks.h"
 
-#define XEN_VIF_MAX 16 /* IFNAMSIZ */
-
 struct xen_domain {
-	char vif[XEN_VIF_MAX];
+	struct guest_vifs vifs;
 	char *config; /* JSON of libxl; who called frees it */
+	bool several_interfaces; /* as xen_vif_has_several() */
 	bool no_reboot; /* on_reboot = "destroy" */
 };
 
@@ -80,7 +80,10 @@ struct xen_ops {
 	int (*unpause)(void *xen, uint32_t domid);
 	int (*rename)(void *xen, uint32_t domid, const char *old,
 		      const char *name);
+	/* These three are for a guest that runs. */
 	int (*powerdown)(void *xen, uint32_t domid);
+	int (*reset)(void *xen, uint32_t domid); /* its life becomes REBOOTED */
+	void (*announce)(void *xen, uint32_t domid); /* its emulated NICs; a failure is logged */
 	int (*destroy)(void *xen, uint32_t domid);
 	enum xen_life (*life)(void *xen, uint32_t domid);
 

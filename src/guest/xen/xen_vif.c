@@ -12,7 +12,7 @@
 #include <libxlutil.h>
 
 struct vif {
-	char bridge[64], script[256], backend[64];
+	char bridge[64], script[256], backend[64], type[16];
 };
 
 /* NULL: it cannot be read; xl reports that when it starts the domain. */
@@ -63,7 +63,7 @@ static void take(const char *spec, const char *key, char *out, size_t bytes)
 	}
 }
 
-static bool read_vif(const char *path, struct vif *v)
+static bool read_vif(const char *path, unsigned int index, struct vif *v)
 {
 	XLU_Config *cfg = read_file(path);
 	XLU_ConfigList *list;
@@ -72,17 +72,40 @@ static bool read_vif(const char *path, struct vif *v)
 	if (cfg == NULL)
 		return false;
 	if (xlu_cfg_get_list(cfg, "vif", &list, NULL, 1) == 0)
-		spec = xlu_cfg_get_listitem(list, 0);
+		spec = xlu_cfg_get_listitem(list, (int)index);
 	if (spec != NULL) {
 		take(spec, "bridge=", v->bridge, sizeof(v->bridge));
 		take(spec, "script=", v->script, sizeof(v->script));
+		take(spec, "type=", v->type, sizeof(v->type));
 		take(spec, "backend=", v->backend, sizeof(v->backend));
 	}
 	xlu_cfg_destroy(cfg);
 	return spec != NULL;
 }
 
-void xen_vif_bridge(const char *xl_cfg, const char *xl_conf, struct vm_nic *out)
+/* As xl reads `type` and the older `builder` (xl_parse.c). */
+static bool is_hvm(const char *path)
+{
+	XLU_Config *cfg = read_file(path);
+	char type[8] = "";
+
+	if (cfg == NULL)
+		return false;
+	take_default(cfg, "builder", type, sizeof(type));
+	take_default(cfg, "type", type, sizeof(type));
+	xlu_cfg_destroy(cfg);
+	return type[0] == 'h';
+}
+
+bool xen_vif_has_several(const char *xl_cfg)
+{
+	struct vif v = { 0 };
+
+	return read_vif(xl_cfg, 1, &v) || (read_vif(xl_cfg, 0, &v) && is_hvm(xl_cfg) &&
+					   (v.type[0] == '\0' || strcmp(v.type, "ioemu") == 0));
+}
+
+void xen_vif_bridge(const char *xl_cfg, const char *xl_conf, unsigned int index, struct vm_nic *out)
 {
 	struct vif v = { .bridge = "xenbr0", .script = "vif-bridge" };
 	const char *script;
@@ -90,7 +113,7 @@ void xen_vif_bridge(const char *xl_cfg, const char *xl_conf, struct vm_nic *out)
 
 	memset(out, 0, sizeof(*out));
 	read_defaults(xl_conf, &v);
-	if (!read_vif(xl_cfg, &v) || v.backend[0] != '\0')
+	if (!read_vif(xl_cfg, index, &v) || v.backend[0] != '\0')
 		return;
 	script = basename(v.script);
 	if (strcmp(script, "vif-openvswitch") == 0)
@@ -108,8 +131,15 @@ void xen_vif_bridge(const char *xl_cfg, const char *xl_conf, struct vm_nic *out)
 
 #else
 
-void xen_vif_bridge(const char *xl_cfg, const char *xl_conf, struct vm_nic *out)
+bool xen_vif_has_several(const char *xl_cfg)
 {
+	(void)xl_cfg;
+	return false;
+}
+
+void xen_vif_bridge(const char *xl_cfg, const char *xl_conf, unsigned int index, struct vm_nic *out)
+{
+	(void)index;
 	(void)xl_cfg;
 	(void)xl_conf;
 	memset(out, 0, sizeof(*out));

@@ -7,10 +7,13 @@
 
 #define XEN_XL_CONF "/etc/xen/xl.conf"
 
-/* Fills in out->bridge and out->vlan from the first vif of `xl_cfg`, with the defaults of
+/* Fills in out->bridge and out->vlan from that vif of `xl_cfg`, with the defaults of
  * `xl_conf` (xl-network-configuration(5), xl.conf(5)).  They stay empty where that does not tell:
- * no such file (`xl_cfg` may be NULL), a script other than vif-bridge and vif-openvswitch, a
+ * no such vif or file (`xl_cfg` may be NULL), a script other than vif-bridge and vif-openvswitch, a
  * backend in another domain, a build without Xen. */
-void xen_vif_bridge(const char *xl_cfg, const char *xl_conf, struct vm_nic *out);
+void xen_vif_bridge(const char *xl_cfg, const char *xl_conf, unsigned int index,
+		    struct vm_nic *out);
+/* The domain gets several interfaces in dom0: for a second vif, or for an emulated NIC. */
+bool xen_vif_has_several(const char *xl_cfg);
 
 #endif

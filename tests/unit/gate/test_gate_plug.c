@@ -42,6 +42,7 @@ int main(void)
 
 static const struct gate_ops *const ops = &gate_plug_ops;
 static const struct vm_nic card = { .tap = "vif5.0" };
+static const struct guest_vifs vifs = { 1, { { .name = "vif5.0" } } };
 static const struct gate_config config = {
 	.vm = "v", .nic = &card, .nics = 1, .queue_bytes = 60 * 1000,
 };
@@ -472,7 +473,7 @@ static void attached_to_an_interface_that_came_later(void **state)
 	assert_int_equal(ops->barrier(w->g, 1), -ENODEV);
 	assert_true(open_for_ms(w, 1000) < 0);
 	assert_int_equal(stats(w).held, 0);
-	assert_int_equal(ops->attach(w->g, card.tap, err, sizeof(err)), 0);
+	assert_int_equal(ops->attach(w->g, &vifs, err, sizeof(err)), 0);
 	assert_true(w->m.up && w->m.plug && w->m.redirect);
 	guest_sends(&w->m, 0);
 	assert_int_equal(ops->barrier(w->g, 1), 0);
@@ -492,14 +493,14 @@ static void attached_again_for_each_guest(void **state)
 	ops->shut(w->g);
 	w->m.ingress = w->m.redirect = false; /* they went with its vif */
 	ops->hold(w->g, 5);
-	assert_int_equal(ops->attach(w->g, card.tap, err, sizeof(err)), 0);
+	assert_int_equal(ops->attach(w->g, &vifs, err, sizeof(err)), 0);
 	assert_true(w->m.up && w->m.plug && w->m.redirect);
 	guest_sends(&w->m, 0);
 	assert_int_equal(ops->barrier(w->g, 5), 0);
 	assert_int_equal(release(w, 5), 1);
 	expect_out(w, 1);
 	ops->shut(w->g);
-	assert_int_equal(ops->attach(w->g, card.tap, err, sizeof(err)), 0);
+	assert_int_equal(ops->attach(w->g, &vifs, err, sizeof(err)), 0);
 	assert_false(w->m.up); /* CLOSED it stays */
 }
 
@@ -514,7 +515,7 @@ static void each_failing_attach_is_undone(void **state)
 		w->m.ingress = w->m.redirect = false;
 		w->m.fail_in = n;
 		err[0] = '\0';
-		rc = ops->attach(w->g, card.tap, err, sizeof(err));
+		rc = ops->attach(w->g, &vifs, err, sizeof(err));
 		w->m.fail_in = 0;
 		if (rc == 0) { /* it was what was left that could not go */
 			assert_true(w->m.up && w->m.plug && w->m.redirect);
@@ -526,14 +527,14 @@ static void each_failing_attach_is_undone(void **state)
 	}
 	assert_true(failed >= 5);
 	w->m.no_vif = true;
-	assert_int_equal(ops->attach(w->g, card.tap, err, sizeof(err)),
+	assert_int_equal(ops->attach(w->g, &vifs, err, sizeof(err)),
 			 -ENODEV);
 	assert_false(w->m.ifb || w->m.redirect);
 
 	/* A ticket that comes while a rebooting guest has no interface is not lost. */
 	assert_int_equal(open_for_ms(w, 600000), 0);
 	w->m.no_vif = false;
-	assert_int_equal(ops->attach(w->g, card.tap, err, sizeof(err)), 0);
+	assert_int_equal(ops->attach(w->g, &vifs, err, sizeof(err)), 0);
 	assert_int_equal(ops->state(w->g), GATE_OPEN);
 }
 
@@ -758,6 +759,34 @@ static void two_cards_share_epochs_and_states(void **state)
 	assert_false(m[0].ifb || m[0].ingress || m[1].ifb || m[1].ingress);
 	assert_true(m[0].closed);
 	free(m);
+}
+
+static void a_second_vif_and_an_emulated_nic_are_gated(void **state)
+{
+	static const struct guest_vifs of[] = { { 2, { { "vif5.0", "" }, { "vif6.0", "" } } },
+						{ 1, { { "vif5.0", "vif6.0" } } } };
+	const struct gate_config c = { .vm = "v", .queue_bytes = 60000 };
+	struct world *w = *state;
+
+	for (size_t i = 0; i < ARRAY_LEN(of); i++) {
+		struct model *m = calloc(2, sizeof(*m));
+		char err[200];
+
+		m[1].nr = 1;
+		assert_int_equal(gate_plug_create_on(&w->g, &c, w->loop, &two_models, m, err,
+						     sizeof(err)), 0);
+		assert_int_equal(ops->attach(w->g, &of[i], err, sizeof(err)), 0);
+		ops->hold(w->g, 1);
+		guest_sends(&m[0], 0);
+		guest_sends(&m[1], 0);
+		assert_int_equal(ops->barrier(w->g, 1), 0);
+		expect_out_of_both(m, 0, 0);
+		assert_int_equal(release(w, 1), 2);
+		expect_out_of_both(m, 1, 1);
+		ops->destroy(w->g);
+		w->g = NULL;
+		free(m);
+	}
 }
 
 /* Its bridge is nobody's business here. */
@@ -1070,6 +1099,7 @@ int main(void)
 		GATE(shut_drops_and_old_counts_are_gone),
 		GATE(shut_that_failed_is_finished_before_hold),
 		MODEL(two_cards_share_epochs_and_states),
+		MODEL(a_second_vif_and_an_emulated_nic_are_gated),
 		MODEL(a_vlan_is_refused),
 		GATE(open_passes_in_bursts_and_stays_plugged),
 		GATE(expired_open_makes_no_burst),

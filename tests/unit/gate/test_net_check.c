@@ -175,7 +175,7 @@ static void a_vif_is_checked_before_it_exists(void **state)
 	is_named("true", "there is no bridge br0", BRIDGE);
 	sh("ip link add vif1.0 address fe:ff:ff:ff:ff:ff type veth peer name guest0 && "
 	   "ip link set guest0 up");
-	net_check_vif(&check, "vif1.0");
+	net_check_vif(&check, 0, "vif1.0");
 	assert_string_equal(net_check_run(&check), "");
 	assert_string_equal(check.repaired, ""); /* the hotplug script's job */
 	sh("ip link set vif1.0 master br0 up");
@@ -345,7 +345,7 @@ static void expect_vif(const char *cfg, const char *conf, const char *bridge, un
 
 	snprintf(line, sizeof(line), "echo '%s' >xl.cfg; echo '%s' >xl.conf", cfg, conf);
 	sh(line);
-	xen_vif_bridge("xl.cfg", "xl.conf", &nic);
+	xen_vif_bridge("xl.cfg", "xl.conf", 0, &nic);
 	assert_string_equal(nic.bridge, bridge);
 	assert_int_equal(nic.vlan, vlan);
 }
@@ -364,6 +364,13 @@ static void xl_cfg_names_the_bridge(void **state)
 	expect_vif("vif = [ \"ip=192.0.2.9\" ]", "vif.default.script=\"vif-route\"", "", 0);
 	expect_vif("vif = [ \"bridge=br0,backend=netdom\" ]", "", "", 0);
 	expect_vif("memory = 128", "", "", 0);
+	assert_false(xen_vif_has_several("xl.cfg"));
+	expect_vif("type = \"hvm\"; vif = [ \"type=vif\" ]", "", "xenbr0", 0);
+	assert_false(xen_vif_has_several("xl.cfg"));
+	expect_vif("builder = \"hvm\"; vif = [ \"\" ]", "", "xenbr0", 0);
+	assert_true(xen_vif_has_several("xl.cfg"));
+	expect_vif("vif = [ \"bridge=a\", \"bridge=b\" ]", "", "a", 0);
+	assert_true(xen_vif_has_several("xl.cfg"));
 }
 
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

@@ -195,7 +195,8 @@ static int fx_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
 	(void)memory_bytes;
 	if (h->unfit)
 		return set_err(err, err_bytes, -EOPNOTSUPP, "it is unfit");
-	snprintf(out->vif, sizeof(out->vif), "vif%u.0", domid);
+	out->vifs.n = 1;
+	snprintf(out->vifs.vif[0].name, IFNAMSIZ, "vif%u.0", domid);
 	out->no_reboot = h->no_reboot;
 	out->config = strdup(CONFIG);
 	return 0;
@@ -252,6 +253,15 @@ static int fx_rename(void *xen, uint32_t domid, const char *old,
 static int fx_powerdown(void *xen, uint32_t domid)
 {
 	((struct host *)xen)->d[domid].end = XEN_LIFE_POWERED_OFF;
+	return 0;
+}
+
+static int fx_reset(void *xen, uint32_t domid)
+{
+	struct host *h = xen;
+
+	if (!h->d[domid].stopped)
+		h->d[domid].end = XEN_LIFE_REBOOTED;
 	return 0;
 }
 
@@ -510,7 +520,7 @@ static const struct xen_ops fake_xen = {
 	.unpause = fx_unpause, .rename = fx_rename,
 	.powerdown = fx_powerdown, .destroy = fx_destroy, .life = fx_life,
 	.create_again = fx_create_again, .suspend = fx_suspend, .resume = fx_resume, .save = fx_save,
-	.restore = fx_restore,
+	.restore = fx_restore, .reset = fx_reset,
 };
 
 /* A driver starts helpers at any time, also while the test looks at the other host. */

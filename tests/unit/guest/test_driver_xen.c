@@ -38,14 +38,14 @@ static char dir[] = "/tmp/remus-test-XXXXXX";
 static char run_dir[2][64]; /* of each host */
 static qb_loop_t *loop;
 
-static int on_interface(void *ctx, const char *name, char *err,
+static int on_interface(void *ctx, const struct guest_vifs *vifs, char *err,
 			size_t err_bytes)
 {
 	struct guest *g = ctx;
 	uint32_t domid;
 
 	g->vifs++;
-	assert_int_equal(sscanf(name, "vif%u.0", &domid), 1);
+	assert_int_equal(sscanf(vifs->vif[0].name, "vif%u.0", &domid), 1);
 	if (!here->d[domid].paused)
 		g->ran_before_the_gate = true;
 	return g->no_gate ? set_err(err, err_bytes, -ENODEV, "no gate") : 0;
@@ -1316,6 +1316,21 @@ static void a_guest_that_reboots_is_taken_over_in_its_new_boot(void **state)
 	unmake_pair(&p);
 }
 
+static void a_reset_during_a_pause_takes_effect_after_it(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	track(&g);
+	begin_epoch(&g);
+	assert_int_equal(ops->reset(g.d), 0);
+	end_epoch(&g);
+	until_it_has_booted_again(&g, 2);
+	unmake(&g);
+}
+
 static void a_reboot_outlives_a_checkpoint_and_errors(void **state)
 {
 	struct guest g;
@@ -1404,6 +1419,7 @@ int main(void)
 		T(what_a_helper_started_is_dead_before_its_successor),
 		T(the_helper_of_a_former_remusd_is_waited_for),
 		T(a_guest_that_reboots_is_taken_over_in_its_new_boot),
+		T(a_reset_during_a_pause_takes_effect_after_it),
 		T(a_reboot_outlives_a_checkpoint_and_errors),
 		T(other_ends_are_no_reboot),
 	};

@@ -201,6 +201,44 @@ static void what_goes_wrong_is_told(void **state)
 			 -ENAMETOOLONG);
 }
 
+/* One connection, which must ask for `wanted`. */
+static void serve_one(int listener, const char *wanted, const char *value)
+{
+	char in[1000] = "";
+	int fd = accept(listener, NULL, NULL);
+
+	if (read(fd, in, sizeof(in) - 1) <= 0 || strstr(in, wanted) == NULL ||
+	    dprintf(fd, "{\"QMP\": {}}\r\n{\"return\": {}}\r\n{\"return\": %s}\r\n", value) < 0)
+		_exit(1);
+}
+
+static void saved_states_are_closed_and_a_cd_is_not(void **state)
+{
+	struct sockaddr_un at = { .sun_family = AF_UNIX };
+	int fd = socket(AF_UNIX, SOCK_STREAM, 0), status;
+	char err[200];
+	pid_t pid;
+
+	(void)state;
+	unlink(path);
+	strcpy(at.sun_path, path);
+	assert_int_equal(bind(fd, (struct sockaddr *)&at, sizeof(at)), 0);
+	assert_int_equal(listen(fd, 1), 0);
+	pid = fork();
+	if (pid == 0) {
+		alarm(60);
+		serve_one(fd, "query-fdsets",
+			  "[{\"fdset-id\": 0, \"fds\": [{\"fd\": 8, \"opaque\": \"cd\"}]},"
+			  " {\"fdset-id\": 1, \"fds\": [{\"fd\": 9}]}]");
+		serve_one(fd, "\"remove-fd\",\"arguments\":{\"fdset-id\":1}", "{}");
+		_exit(0);
+	}
+	close(fd);
+	assert_int_equal(xen_emulator_close_saved(path, err, sizeof(err)), 0);
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -208,6 +246,7 @@ int main(void)
 		cmocka_unit_test(a_context_is_what_the_file_has),
 		cmocka_unit_test(a_context_that_is_none_is_refused),
 		cmocka_unit_test(it_is_switched_on_and_off),
+		cmocka_unit_test(saved_states_are_closed_and_a_cd_is_not),
 		cmocka_unit_test(what_goes_wrong_is_told),
 	};
 
