@@ -25,7 +25,7 @@ PACKAGES_ADOPT="virtinst openssh-client dropbear-bin"
 PACKAGES_SECURE_BOOT="cryptsetup-bin mtools tpm2-tools"
 PACKAGES_QNETD="corosync-qnetd corosync-qdevice"
 PACKAGES_BENCH="liblz4-dev pv"
-PACKAGES_XEN="mmdebstrap dpkg-dev flex bison openssh-client python3"
+PACKAGES_XEN="mmdebstrap dpkg-dev flex bison openssh-client python3 syslinux mtools"
 PACKAGES_SVM="dpkg-dev meson ninja-build libglib2.0-dev libpixman-1-dev libattr1-dev
 	libcap-ng-dev libfdt-dev zlib1g-dev"
 PACKAGES_INTEL="dpkg-dev g++ genisoimage"

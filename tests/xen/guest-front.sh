@@ -8,9 +8,13 @@
 /bin/busybox insmod /modules/xen-blkfront.ko
 /bin/busybox insmod /modules/xen-netfront.ko
 tries=0
-while [ ! -e /sys/class/net/eth0 ] && [ "$tries" -lt 200 ]; do
+while [ -d /sys/module/xen_netfront ] && [ ! -e /sys/class/net/eth0 ] && [ "$tries" -lt 200 ]; do
 	/bin/busybox usleep 50000
 	tries=$((tries + 1))
 done
 /bin/busybox umount /sys
+# An HVM guest's first disk has only the boot loader.  All mounts of devtmpfs show this link.
+/bin/busybox mount -t devtmpfs dev /dev
+/bin/busybox ln -s xvdb /dev/vda
+/bin/busybox umount /dev
 exec /init

@@ -22,7 +22,8 @@
 #   xen_get NAME PATH FILE    copy back
 #   xen_config NAME [LINE...] print an xl.cfg of a PV guest; XEN_VM, XEN_VM_IP,
 #                             XEN_MEMORY, XEN_LOAD, XEN_TYPE (pv, pvh, hvm),
-#                             XEN_GUEST_DISK (a file there, with a file system)
+#                             XEN_GUEST_DISK (a file there, with a file system),
+#                             XEN_VIFS (1), XEN_VCPUS (1), XEN_NO_PV=1 (hvm without PV drivers)
 #   xen_create NAME [LINE...] ... and start it on host NAME; the file stays there
 #                             as /etc/xen/GUEST.cfg
 #   xen_destroy NAME          end the guest
@@ -33,7 +34,8 @@
 # host_running, link_cut and link_heal of hosts.sh, and so what is built on them.
 #
 # XEN_ROOT names a DESTDIR to be laid over each host's own files when it comes
-# up: the product.  XEN_STOCKED=1 boots the hypervisor as Debian ships it.
+# up: the product.  XEN_STOCKED=1 boots the hypervisor as Debian ships it, and so do the
+# types pvh and hvm.
 #
 # Needs packages, common, guest, hosts and image.
 
@@ -52,6 +54,7 @@ XEN_ICOUNT_SHIFT=${XEN_ICOUNT_SHIFT:-2}
 XEN_VM=${XEN_VM:-vm1}
 XEN_VM_IP=${XEN_VM_IP:-10.77.2.10}
 XEN_CLIENT_IP=10.77.2.100
+XEN_BOOT_DISK=/var/lib/remus/boot.img
 declare -A XEN_ID=([alpha]=1 [beta]=2)
 
 # ---- what all hosts share ----
@@ -145,10 +148,7 @@ xen_make_disk() {
 	install -m 755 "$XEN_DIR/dom0-init.sh" "$root/init"
 	install -m 644 "$LAB_DIR/key.pub" "$root/key.pub"
 	cp "$XEN_KERNEL" "$root/guest/vmlinux"
-	xen_guest_initrd >"$root/guest/initrd"
-	# For HVM, where an emulated BIOS takes minutes to read them.
-	cp "$XEN_BZIMAGE" "$root/guest/vmlinuz"
-	gzip -9 <"$root/guest/initrd" >"$root/guest/initrd.gz"
+	xen_guest_initrd | tee "$LAB_DIR/guest-initrd" >"$root/guest/initrd"
 	[ -z "${XEN_ROOT:-}" ] || cp -a "$XEN_ROOT" "$root/root"
 	mb=$(du -sm "$root" | cut -f 1)
 	truncate -s $((mb + mb / 8 + 16))M "$LAB_DIR/disk"
@@ -181,8 +181,13 @@ xen_nic() { # NAME INDEX TAP BRIDGE
 		-device "virtio-net-pci,netdev=n$2,romfile=,mac=52:54:00:77:0${XEN_ID[$1]}:0$2")
 }
 
+# With two emulated processors, guests that use SVM often die of a triple fault.
+xen_host_kind() { if [ "${XEN_TYPE:-pv}" = pv ]; then echo pv; else echo svm; fi; }
+
 xen_power() {
 	local name=$1 id=${XEN_ID[$1]} xen=$XEN_HYPERVISOR
+	xen_host_kind >"$LAB_DIR/$name.kind"
+	[ "$(xen_host_kind)" = pv ] || local XEN_STOCKED=1 XEN_CLOCK=work
 	[ -z "${XEN_STOCKED:-}" ] || xen=$XEN_STOCK
 	# shellcheck disable=SC2054 # QEMU's commas
 	XEN_ARGS=(-nodefaults -no-user-config -display none -no-reboot
@@ -238,6 +243,7 @@ xen_wait() {
 hosts() {
 	local h d
 	for h in "$@"; do
+		grep -qsx "$(xen_host_kind)" "$LAB_DIR/$h.kind" || xen_kill "$h"
 		xen_pid "$h" >/dev/null || xen_power "$h"
 	done
 	for h in "$@"; do
@@ -373,28 +379,55 @@ ctl() { host_exec "$1" remusctl -t 600 "${@:2}" </dev/null; }
 
 # ---- guests ----
 
+xen_append() {
+	echo "console=hvc0 quiet panic=-1 cryptomgr.notests rdinit=/init-xen remus.door=1" \
+		"remus.ip=$XEN_VM_IP/24 remus.gw=$XEN_CLIENT_IP" ${XEN_LOAD:+"remus.load=$XEN_LOAD"} \
+		${XEN_GUEST_DISK:+remus.disk=1} ${XEN_NO_PV:+nopv console=ttyS0 no_timer_check remus.button=0}
+}
+
+# HOST.  With `kernel` in its xl.cfg, an HVM guest's BIOS would read for a quarter of an hour.
+xen_boot_disk() {
+	local disk=$LAB_DIR/boot.img
+	rm -f "$disk"
+	mformat -C -i "$disk" -t 48 -h 16 -s 63 ::
+	mcopy -i "$disk" "$XEN_BZIMAGE" ::vmlinuz
+	zstd -q <"$LAB_DIR/guest-initrd" | mcopy -i "$disk" - ::initrd
+	echo "default vmlinuz initrd=initrd $(xen_append) $GUEST_QUICK" | mcopy -i "$disk" - ::syslinux.cfg
+	syslinux --install "$disk"
+	truncate -s 24M "$disk"
+	xen_on "$1" mkdir -p "${XEN_BOOT_DISK%/*}" </dev/null
+	xen_put "$1" "$disk" "$XEN_BOOT_DISK"
+}
+
 xen_config() {
-	local type=${XEN_TYPE:-pv} kernel=vmlinux initrd=initrd vif=""
-	[ "$type" != hvm ] || kernel=vmlinuz initrd=initrd.gz vif=,type=vif
+	local type=${XEN_TYPE:-pv} vifs='' disks='' data=xvda i
+	for ((i = 0; i < ${XEN_VIFS:-1}; i++)); do
+		vifs+="\"mac=00:16:3e:77:02:1$i,bridge=br0,model=e1000\", "
+	done
+	if [ "$type" = hvm ]; then
+		disks="\"$XEN_BOOT_DISK,raw,xvda,rw\", " data=xvdb
+		printf '%s\n' 'vga = "none"' 'vnc = 0' 'usb = 0' 'hdtype = "ahci"' 'tsc_mode = "native"' 'boot = "c"' \
+			${XEN_NO_PV:+'xen_platform_pci = 0' "serial = \"file:/var/log/xen/console/$XEN_VM.serial\""}
+	else
+		printf '%s\n' 'kernel = "/lab/guest/vmlinux"' 'ramdisk = "/lab/guest/initrd"' "extra = \"$(xen_append)\""
+	fi
+	[ -z "${XEN_GUEST_DISK:-}" ] || disks+="\"$XEN_GUEST_DISK,raw,$data,rw\""
 	cat <<-END
 	name = "$XEN_VM"
 	type = "$type"
-	kernel = "/lab/guest/$kernel"
-	ramdisk = "/lab/guest/$initrd"
-	extra = "console=hvc0 quiet panic=-1 cryptomgr.notests rdinit=/init-xen remus.door=1 remus.ip=$XEN_VM_IP/24 remus.gw=$XEN_CLIENT_IP${XEN_LOAD:+ remus.load=$XEN_LOAD}${XEN_GUEST_DISK:+ remus.disk=1}"
 	memory = ${XEN_MEMORY:-128}
-	vcpus = 1
-	vif = [ "mac=00:16:3e:77:02:10,bridge=br0$vif" ]
+	vcpus = ${XEN_VCPUS:-1}
+	vif = [ $vifs]
+	disk = [ $disks ]
 	on_crash = "preserve"
 	END
-	[ -z "${XEN_GUEST_DISK:-}" ] || echo "disk = [ \"$XEN_GUEST_DISK,raw,xvda,rw\" ]"
-	[ "$type" != hvm ] || printf '%s\n' 'vga = "none"' 'vnc = 0' 'usb = 0'
 	[ $# -eq 0 ] || printf '%s\n' "$@"
 }
 
 xen_create() {
 	local name=$1
 	shift
+	[ "${XEN_TYPE:-}" != hvm ] || xen_boot_disk "$name"
 	xen_config "$@" | xen_on "$name" sh -c 'cat >"$1"' - \
 		"/etc/xen/$XEN_VM.cfg"
 	xen_on "$name" xl create "/etc/xen/$XEN_VM.cfg" </dev/null

@@ -33,6 +33,13 @@ pair_define() {
 	key_file     = /etc/remus/$VM.key
 	END
 	[ $# -eq 0 ] || printf '%s\n' "$@" >>"$dir/$VM.conf"
+	# The clocks of such hosts count their own work, and differ widely.
+	[ "$(xen_host_kind)" = pv ] || echo "output_timeout = 0" >>"$dir/$VM.conf"
+	if [ "${XEN_TYPE:-}" = hvm ]; then
+		echo "disk = $XEN_BOOT_DISK" >>"$dir/$VM.conf"
+		xen_boot_disk alpha
+		xen_on beta sh -c 'mkdir -p "${1%/*}" && truncate -s 24M "$1"' - "$XEN_BOOT_DISK" </dev/null
+	fi
 	[ -z "${XEN_GUEST_DISK:-}" ] || pair_disks "$dir"
 	xen_config >"$dir/$VM.cfg"
 	for h in alpha beta; do
@@ -59,18 +66,25 @@ pair_disks() { # DIR
 pair_start() {
 	local h
 	hosts alpha beta
+	for h in alpha beta; do
+		xen_on "$h" sh -c 'rm -rf /var/lib/remus/*' </dev/null # of the case before
+	done
 	pair_define "$@"
 	on_exit pair_end
 	for h in alpha beta; do
-		# What it knew of the case before is not to matter.
-		host_exec "$h" rm -f "/var/lib/remus/$VM.ticket" \
-			</dev/null
 		remusd_begin "$h"
 	done
 	must alpha start "$VM"
 	wait_until 60 xen_answers || die "the guest does not answer"
+	client_knows "$XEN_VM_IP" 0
 	protect_from alpha
 }
+
+# ADDRESS VIF: a reply to ARP may be held for longer than the client waits for it.
+client_knows() {
+	host_exec client ip neigh replace "$1" lladdr "00:16:3e:77:02:1$2" dev "$(client_device)"
+}
+client_device() { host_exec client ip -o address show to "$XEN_CLIENT_IP" | cut -d ' ' -f 2; }
 
 # The last lines of both, for when something went wrong, and no guest is left.
 pair_end() {

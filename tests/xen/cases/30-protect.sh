@@ -27,10 +27,10 @@ xenstore_has_none() { # HOST OF
 }
 
 # An emulated guest is slow to answer: enough for a verdict.
-client_works() { # [COUNT]
+client_works() {
 	client_begin --stall-limit 600
 	client_goes_on 60
-	wait_until 60 client_is_past "${1:-25}" || die "the client is too slow"
+	wait_until 60 client_is_past 25 || die "the client is too slow"
 }
 
 # A protected guest outlives its host: no acknowledged write is lost
@@ -171,28 +171,4 @@ case_standby_destroyed() {
 	must beta activate "$VM" --peer-is-dead
 	client_goes_on 60
 	client_end
-}
-
-outlives_its_host() { # COUNT
-	pair_start
-	client_works "$1"
-	host_kill alpha
-	must beta activate "$VM" --peer-is-dead
-	client_goes_on 60
-	client_end
-}
-
-# A PVH guest outlives its host
-case_pvh() { nested_case pvh outlives_its_host 25; }
-
-# An HVM guest outlives its host, and its device model goes on with it
-case_hvm() {
-	# So emulated it takes two seconds to suspend: an answer may take ten.
-	XEN_INTERVAL=2s nested_case hvm outlives_its_host 5
-}
-
-# An HVM guest with a disk outlives its host, and its disk is in order
-case_hvm_disk() {
-	local XEN_GUEST_DISK=/var/lib/remus/$VM.img
-	XEN_INTERVAL=2s nested_case hvm disk_outlives_its_host 5
 }
