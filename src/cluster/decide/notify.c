@@ -19,6 +19,12 @@ static void await_probe(struct turn *t)
 		ra_wait(t, HEARD_S, POLL_MS);
 }
 
+/* This query sends the fencing orders that are known here to the node that is about to boot. */
+static void share_fencing_orders(struct turn *t)
+{
+	(void)ra_nodes(t, NODES_BEING_FENCED);
+}
+
 static void before_promotion(struct turn *t)
 {
 	const struct transition *plan = &t->m.plan;
@@ -32,8 +38,11 @@ static void before_promotion(struct turn *t)
 		STEP(t, STEP_WAIT, .number = NEW_PLAN_MS);
 	}
 	THEN(t, ra_hand_over_late);
-	if (!(plan->promotes & t->self))
+	if (!(plan->promotes & t->self)) {
+		if (plan->promoted == 0 && t->r.told.state == BACKUP_EMPTY)
+			THEN(t, share_fencing_orders);
 		return;
+	}
 	THEN(t, ra_decline_promotion);
 	if (plan->promoted == 0 && plan->stops == 0)
 		THEN(t, await_probe);

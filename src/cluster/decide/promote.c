@@ -126,7 +126,7 @@ void ra_activate(struct turn *t)
 }
 
 /* A former DC's fencing order strikes even a node that has rejoined, and the guard had seen no guest
- * here.  The first query only makes the other nodes send their orders.  The wait is bounded, because an
+ * here.  The first round gives the orders time to arrive: see notify.c.  The wait is bounded, because an
  * order can stay pending after its sender's death. */
 static void boot(struct turn *t)
 {

@@ -93,9 +93,9 @@ static xmlDoc *attribute_document(struct cluster *c, const char *topic)
 	return doc;
 }
 
-/* A node that rejoins without a restart does not learn of the others' fencing orders by itself.  With
- * --broadcast it does, though only for the next query (stonith_fence_history() in
- * daemons/fenced/fenced_history.c of 2.1.5 to 3.0). */
+/* A node that rejoins without a restart does not learn of the others' fencing orders by itself.  They
+ * arrive when another node runs --broadcast, which lists nothing; the answers to its own are dropped
+ * (stonith_fence_history()).  Only --verbose lists pending ones (pcmk__fence_history(); 2.1.5 to 3.0). */
 xmlDoc *cluster_document(struct cluster *c, enum cluster_document which)
 {
 	static const char *const topic[] = { "state", "witnesses", "follows" };
@@ -103,9 +103,11 @@ xmlDoc *cluster_document(struct cluster *c, enum cluster_document which)
 		ARGS("cibadmin", "--query"),
 		ARGS("crm_mon", "--one-shot", "--output-as=xml"),
 		ARGS("crm_resource", "--locate", "--resource", c->resource, "--output-as=xml"),
-		ARGS("stonith_admin", "--history", c->self, "--broadcast", "--output-as=xml"),
+		ARGS("stonith_admin", "--history", c->self, "--verbose", "--output-as=xml"),
 	};
 
+	if (!c->asked[which] && which == DOC_FENCINGS)
+		c->query(c, ARGS("stonith_admin", "--history", c->self, "--broadcast"), false, 0);
 	if (!c->asked[which])
 		c->document[which] = which < DOC_STATES ?
 					     xml_parse(c->query(c, tool[which], false, 0)) :

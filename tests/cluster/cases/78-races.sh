@@ -91,7 +91,8 @@ case_a_boot_in_fencing() {
 	fencing_reaches_device "$FIRST"
 	quiet "$SECOND" crm_resource --resource vm1-clone --meta --delete-parameter target-role
 	plug "$FIRST" ring
-	wait_for 12 "$FIRST online" online "$FIRST"
+	# If the DC that has ordered the fencing wins the election, it waits for the result by itself.
+	wait_until 12 online "$FIRST" || note "$FIRST is not online before its fencing"
 	device_acts_after "$FIRST" 7
 	not syslog_exceeds "$FIRST" "$boot" "$boots" || die "the guest has booted on $FIRST"
 	trio_reunite

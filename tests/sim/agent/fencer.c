@@ -113,8 +113,12 @@ static bool fence(struct task *t, struct node *n)
 void fencer_run(struct task *t)
 {
 	struct node *n = node_named(t->argv.word[0]);
-	bool done = fence(t, n);
+	bool done;
 
+	EACH_NODE(hearer)
+		if (is_member(hearer))
+			hearer->heard_fencers |= node_bit(t->node);
+	done = fence(t, n);
 	if (!await(t, is_heard, t->node, FOREVER))
 		return;
 	tell("%s %s %s", t->node->name, done ? "has fenced" : "fails to fence", n->name);

@@ -222,13 +222,15 @@ static int stonith_admin(const struct call *c)
 {
 	add(c->out, "<pacemaker-result><fence_history>");
 	for (struct task *t = task_next(NULL); t != NULL; t = task_next(t))
-		if (t->run == fencer_run && !t->killed &&
+		if (t->run == fencer_run && !t->killed && has(c, "--verbose") &&
+		    !has(c, "--broadcast") &&
 		    (c->task->node->heard_fencers & node_bit(t->node)) != 0)
 			add(c->out, "<fence_event target=\"%s\" status=\"pending\"/>",
 			    t->argv.word[0]);
 	add(c->out, "</fence_history></pacemaker-result>\n");
-	if (has(c, "--broadcast"))
-		c->task->node->heard_fencers = here->members;
+	EACH_NODE(n)
+		if (has(c, "--broadcast") && (here->members & node_bit(n)) != 0)
+			n->heard_fencers |= c->task->node->heard_fencers;
 	return 0;
 }
 
