@@ -57,11 +57,10 @@ const char *agent_text(struct agent *a, enum agent_file file)
 
 static void note_change(struct agent *a, enum agent_file file)
 {
+	bool is_config = file <= FILE_HOOK;
+
 	assert(file < FILE_KEPT);
-	agent_forget_some(a,
-			  file <= FILE_HOOK ? SOURCE_CONFIGS :
-									      SOURCE_FILES,
-			  SOURCE_NODES);
+	agent_forget_some(a, is_config ? SOURCE_CONFIGS : SOURCE_FILES, SOURCE_NODES);
 }
 
 struct outcome agent_write(struct agent *a, enum agent_file file, const char *text)

@@ -108,7 +108,7 @@ case_shutdown_in_sync() {
 	watch_goes_on
 	link_throttle "$first" 0
 	node_leave "$first"
-	not quiet "$first" remusctl status vm1
+	not quiet "$first" pgrep -x remusd
 	node_rejoin "$first"
 	on "$first" pcs node unstandby "$second"
 	at_rest "$first"
@@ -185,7 +185,7 @@ case_cluster_stop() {
 		wait_for 120 "the end of pacemakerd on $n" not host_alive "$n" pacemakerd
 	done
 	for n in "${NODES[@]}"; do
-		not quiet "$n" remusctl status vm1
+		not quiet "$n" pgrep -x remusd
 		host_spawn "$n" pacemakerd pacemakerd -f
 	done
 	at_rest

@@ -32,7 +32,7 @@ web_is_adopted() {
 	ctl_says beta 0 '^reconcile: done' reconcile # it has seen every vote
 }
 
-shows_attribute() { quiet alpha crm_mon -1A | has "remus-web-$1 "; }
+web_shows() { quiet alpha crm_mon -1A | has "remus-web-$1 "; }
 
 # IPv6, no names, keyfile:, no pcs; the attributes that monitors of 0.2.0 read (fresh)
 case_c_nameless() {
@@ -53,15 +53,15 @@ case_c_nameless() {
 	on_each rm /usr/sbin/pcs # from the node's overlay
 	web_is_adopted
 	grep -q '^node = gamma \[fd77::3\]:' "$(host_dir beta etc)/web.conf"
-	not shows_attribute epoch
+	not web_shows epoch
 
 	on alpha crm_resource --resource web --delete-parameter attributes
-	wait_for 90 "the statistics in crm_mon" shows_attribute epoch
+	wait_for 90 "the statistics in crm_mon" web_shows epoch
 	on alpha remusctl protect web --off
-	wait_for 60 "remus-web-unprotected in crm_mon" shows_attribute unprotected
+	wait_for 60 "remus-web-unprotected in crm_mon" web_shows unprotected
 	on alpha crm_resource --resource web --set-parameter attributes --parameter-value brief
 	for n in epoch unprotected; do
-		wait_for 60 "the end of remus-web-$n" not shows_attribute "$n"
+		wait_for 60 "the end of remus-web-$n" not web_shows "$n"
 	done
 }
 
