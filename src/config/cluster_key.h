@@ -12,7 +12,7 @@
 /* HMAC-SHA256 of the label, with the file's content as its key. */
 int key_derive(const char *path, const char *label, uint8_t key[VM_KEY_BYTES_MAX],
 	       size_t *key_bytes, char *err, size_t err_bytes);
-/* The same with corosync's secret: its `keyfile`, its `key`, or COROSYNC_KEY.  -ENOENT: it has none. */
+/* The same with corosync's secret: its `keyfile`, COROSYNC_KEY, or its `key`.  -ENOENT: it has none. */
 int key_derive_from_cluster(const char *label, uint8_t key[VM_KEY_BYTES_MAX], size_t *key_bytes,
 			    char *err, size_t err_bytes);
 /* That of a new VM; with NULL, that by which remus-node(8) knows root on a node of the cluster.  A

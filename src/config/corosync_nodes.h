@@ -3,7 +3,8 @@
  * corosync_nodes.h - the cluster as corosync runs it, from its cmap.  src/cluster/model/cluster.h has
  * Pacemaker's part.
  *
- * Each answer is stored, and serves while corosync is down or hangs.  A call blocks for 4 s at most.
+ * Each answer is stored, and serves while corosync is down or hangs.  A call waits 4 s at most for
+ * the cluster, and without limit for the file system of COROSYNC_STORED.
  */
 #ifndef REMUS_COROSYNC_NODES_H
 #define REMUS_COROSYNC_NODES_H

@@ -5,9 +5,8 @@
 #include <unistd.h>
 
 #include "cluster_guard.h"
+#include "cluster_types.h"
 #include "util.h"
-
-#define MARKER "remus-follows-ticket"
 
 static void print_changes(const struct ctl *ctl, struct cib *c, const char *changes)
 {
@@ -180,12 +179,13 @@ int witness_require_fencing(const struct ctl *ctl, char *err, size_t err_bytes)
 	int rc = read_any(&c, err, err_bytes);
 	const char *id = rc == 0 ? cib_resource_of(&c, ctl->vm) : NULL;
 
-	if (id != NULL && *cib_meta(&c, id, MARKER) != '\0') {
+	if (id != NULL && *cib_meta(&c, id, FOLLOWS_OPTION) != '\0') {
 		cib_drop(&c,
 			 CIB_CONF "//primitive[@id=$word]/ancestor::*/meta_attributes"
-				  "/nvpair[@name='requires' or @name='" MARKER "']",
+				  "/nvpair[@name='requires' or @name='" FOLLOWS_OPTION "']",
 			 id);
-		rc = push(ctl, &c, "remove the clone's requires and " MARKER, err, err_bytes);
+		rc = push(ctl, &c, "remove the clone's requires and " FOLLOWS_OPTION, err,
+			  err_bytes);
 	} else if (rc == -ENOENT) {
 		rc = 0;
 	}

@@ -18,7 +18,7 @@
 /* A difference, or with `is_error` why something could not be compared or changed. */
 typedef void reconcile_report(const void *ctx, bool is_error, const char *line);
 
-/* For doctor.  It leaves out the nodes that are down, and needs the cluster's secret. */
+/* For doctor.  It leaves out the nodes that are down, and needs corosync and its secret. */
 void reconcile_survey(const char *config_dir, reconcile_report *report, const void *ctx);
 
 /* Operations of remus-node(8). */
@@ -48,6 +48,8 @@ struct reconcile {
 /* With r->ctl set.  reconcile_close() in any case. */
 int reconcile_open(struct reconcile *r);
 void reconcile_close(struct reconcile *r);
+/* Is it up, and not named by --without?  `n` may be NULL. */
+bool reconcile_includes(const struct reconcile *r, const struct corosync_node *n);
 /* A request to a node's remus-node, over any of corosync's links.  It takes `request`.  *reply is a new
  * reference or NULL. */
 int reconcile_call(struct reconcile *r, const struct corosync_node *n, json_t *request,

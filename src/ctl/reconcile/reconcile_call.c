@@ -26,6 +26,11 @@ void reconcile_close(struct reconcile *r)
 	explicit_bzero(&r->key, sizeof(r->key));
 }
 
+bool reconcile_includes(const struct reconcile *r, const struct corosync_node *n)
+{
+	return n != NULL && n->is_member && !node_is_left_out(&r->ctl, n->name);
+}
+
 static int connect_to(struct reconcile *r, const struct corosync_node *n, struct node_link **link,
 		      char *why, size_t why_bytes)
 {

@@ -107,8 +107,7 @@ int reconcile_witness_key(struct reconcile *r, const struct corosync_node *model
 	int rc = ask(r, model, NULL, false, &right);
 
 	for (; rc == 0 && json_is_string(right) && n < end; n++) {
-		if (!n->is_member || node_is_left_out(&r->ctl, n->name) ||
-		    (rc = ask(r, n, NULL, false, &its)) < 0)
+		if (!reconcile_includes(r, n) || (rc = ask(r, n, NULL, false, &its)) < 0)
 			continue;
 		if (!json_equal(its, right))
 			R_DIFFERS(r, "%s lacks the witnesses' key", n->name);

@@ -276,7 +276,9 @@ static int seat_witnesses(struct job *j)
 
 static int put_in_force(struct job *j)
 {
-	bool runs = node_group_primary(j->group) != NULL;
+	/* A guest outlives its remusd, and then only Pacemaker knows of it. */
+	bool runs = node_group_primary(j->group) != NULL ||
+		    cluster_nodes(&j->r->cluster, NODES_PROMOTED) != 0;
 
 	EACH_MEMBER(m, j->group)
 		if (correct_key(j, m) < 0)

@@ -28,11 +28,6 @@ static struct vm vm_of(struct reconcile *r, const char *resource)
 	return vm;
 }
 
-static bool takes_part(const struct reconcile *r, const struct corosync_node *n)
-{
-	return n != NULL && n->is_member && !node_is_left_out(&r->ctl, n->name);
-}
-
 /* 1: that node has seen to the VM; 0: it cannot. */
 static int delegate(struct reconcile *r, const struct vm *vm, const struct corosync_node *n)
 {
@@ -74,9 +69,9 @@ static int reconcile_resource(struct reconcile *r, const struct vm *vm)
 					      "the parameter %s overrides its configuration: move the value there, and run 'pcs resource update %s %s='",
 					      name, vm->resource, name);
 	r->ctl.vm = vm->name;
-	rc = takes_part(r, vm->primary) ? delegate(r, vm, vm->primary) : 0;
+	rc = reconcile_includes(r, vm->primary) ? delegate(r, vm, vm->primary) : 0;
 	for (unsigned int i = 0; rc == 0 && i < r->corosync.n; i++)
-		if (takes_part(r, &r->corosync.node[i]))
+		if (reconcile_includes(r, &r->corosync.node[i]))
 			rc = delegate(r, vm, &r->corosync.node[i]);
 	return rc != 0 ?
 		       rc :
@@ -85,7 +80,7 @@ static int reconcile_resource(struct reconcile *r, const struct vm *vm)
 			      vm->name);
 }
 
-/* Does that node's file of the VM have `witness = nodes`, with the usual key? */
+/* Does that node's file of the VM have `witness = nodes`? */
 static bool has_node_witnesses(struct reconcile *r, const struct vm *vm,
 			       const struct corosync_node *n)
 {
@@ -94,7 +89,7 @@ static bool has_node_witnesses(struct reconcile *r, const struct vm *vm,
 	bool has;
 
 	r->ctl.vm = vm->name;
-	has = vm_name_ok(vm->name) && takes_part(r, n) &&
+	has = vm_name_ok(vm->name) && reconcile_includes(r, n) &&
 	      reconcile_call(r, n, json_pack("{s:s}", "op", "read"), r->ctl.timeout_ms, &reply) ==
 		      0 &&
 	      config_doc_set(&d, vm->name, "",
@@ -191,8 +186,11 @@ void reconcile_survey(const char *config_dir, reconcile_report *report, const vo
 			       .surveys = true,
 			       .report = report,
 			       .ctx = ctx };
+	int rc = reconcile_open(&r);
 
-	if (reconcile_open(&r) == 0 && reconcile_all(&r) < 0)
+	if (rc == 0)
+		rc = reconcile_all(&r);
+	if (rc < 0 && rc != -ENOKEY && r.corosync.answers)
 		report(ctx, true, r.err);
 	reconcile_close(&r);
 }

@@ -88,3 +88,12 @@ case_c_no_secret() {
 	cp -p "$(host_dir alpha disk)/etc/corosync/authkey" "$(host_dir beta disk)/etc/corosync/"
 	web_is_adopted
 }
+
+# reconcile is not done while the promoted instance's remusd is dead (fresh)
+case_c_dead_remusd() {
+	trio_cluster alpha beta
+	web_is_adopted
+	property_set maintenance-mode true
+	on_each fuser -s -k /run/remus/web.lock
+	ctl_says alpha 1 'no node reports the guest' reconcile -t 3
+}
