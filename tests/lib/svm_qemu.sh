@@ -10,6 +10,9 @@
 # a Linux guest hangs within a minute.  Debian's QEMU 7.2, 10.0 and 11.1 all have that assignment,
 # so Debian's source package is built without it, and with the labs' few devices only.
 #
+# In QEMU 7.2, VMRUN and #VMEXIT also load DR7 by a plain assignment, so that a guest's hardware
+# breakpoints never fire.  Here they call cpu_x86_update_dr7() of bpt_helper.c, as a MOV to DR7 does.
+#
 # Needs packages and common.
 
 # shellcheck source=tests/lib/archive.sh
@@ -24,7 +27,9 @@ SVM_QEMU_DEVICES="Q35 I440FX VIRTIO_PCI VIRTIO_BLK VIRTIO_NET VIRTIO_9P HPET"
 
 svm_qemu_mend() { # FILE
 	sed -i.orig '/case SVM_EVTINJ_TYPE_INTR:/{n;/cs->exception_index = vector;/d}' "$1"
-	! cmp "$1" "$1.orig"
+	! cmp "$1" "$1.orig" || return 1
+	sed -i -E '/env->dr\[7\] = x86_ldq_phys/{N;s/env->dr\[7\] = (.*);/cpu_x86_update_dr7(env, \1);/}' "$1"
+	[ "$(grep -c cpu_x86_update_dr7 "$1")" = 2 ]
 }
 
 # A compiler that optimises only what emulates the processor, which shortens the build.
