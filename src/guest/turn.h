@@ -43,7 +43,8 @@ static inline bool turn_take(struct turn *t, enum turn_of who)
 		atomic_store(&t->wanted, 1);
 	else if (atomic_load(&t->wanted) != 0)
 		return false;
-	return atomic_compare_exchange_strong(&t->of, &free, (uint32_t)who);
+	return atomic_compare_exchange_strong(&t->of, &free, (uint32_t)who) ||
+	       (who == TURN_CHECKPOINT && free == TURN_CHECKPOINT); /* a repeated `stop` */
 }
 
 static inline void turn_give(struct turn *t, enum turn_of who)

@@ -37,14 +37,14 @@ static void give_up(struct driver *d, const char *what, int rc)
 		       d->cfg->name, d->qemu.direct.why_not, d->cfg->run_dir, d->cfg->name);
 }
 
-/* "": nothing.  Recovery tells its own stops from ours by the order of QMP's events and replies. */
+/* "": nothing. */
 static const char *obstacle(const struct driver *d)
 {
 	if (d->qemu.direct.why_not[0] != '\0')
 		return d->qemu.direct.why_not;
 	if (!rpc_serves(d->qemu.rpc, RPC_STOP))
 		return "libremus-track.so is not in QEMU, or QEMU does not export its commands";
-	return d->qemu.stub ? "crash recovery is on" : "";
+	return "";
 }
 
 static const char *const short_pause_obstacles[RPC_OBSTACLES] = {
@@ -210,7 +210,11 @@ static void end_short_pause(struct driver *d, uint64_t took_us)
 	d->qemu.stop_us = 0;
 	d->qemu.resume_us = took_us;
 	qemu_pause_resumed(d, 0, NULL, "");
-	if (halted && d->state == QEMU_RUNNING && !d->qemu.dying)
+	if (d->qemu.dying)
+		return;
+	if (d->qemu.recover != NULL)
+		qemu_recover_after_short_pause(d);
+	else if (halted && d->state == QEMU_RUNNING)
 		qemu_halted(d);
 }
 

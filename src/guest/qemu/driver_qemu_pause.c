@@ -48,12 +48,12 @@ static void on_stop_event(void *ctx, const char *name, const json_t *data)
 
 	qemu_on_last_event(d, name, data);
 	qemu_note_sleep(d, qemu_sleeps_after(name, d->qemu.sleep.asleep));
-	if (strcmp(name, "STOP") == 0 && d->qemu.direct.stop_events > 0)
+	if (strcmp(name, "STOP") == 0 && d->qemu.recover != NULL)
+		qemu_recover_stopped(d, true);
+	else if (strcmp(name, "STOP") == 0 && d->qemu.direct.stop_events > 0)
 		d->qemu.direct.stop_events--; /* it may be read after the end of its pause */
 	else if (strcmp(name, "RESUME") == 0)
 		qemu_recover_stopped(d, false);
-	else if (strcmp(name, "STOP") == 0 && d->qemu.recover != NULL)
-		qemu_recover_stopped(d, true);
 	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_RUNNING)
 		qemu_halted(d);
 	else if (strcmp(name, "STOP") == 0 && d->state == QEMU_STOPPING)

@@ -207,7 +207,8 @@ struct qemu_emulator {
 		bool now;		  /* the last pause, or this one, is the library's */
 		bool brief; /* this pause may be short */
 		enum rpc_obstacle obstacle; /* to that, as last logged */
-		unsigned int stop_events; /* that its calls make, and that are not read yet */
+		/* that its calls make, and that are not read yet; ignored with recovery */
+		unsigned int stop_events;
 		char why_not[128];	  /* it has failed; "" */
 		char unqualified[160];	  /* why this series has no short pauses; "" */
 		char fallback_cause[RPC_CAUSE_BYTES];
@@ -255,7 +256,7 @@ struct qemu_emulator {
 	struct qemu_recover *recover; /* NULL: it was never wanted */
 	bool stub;		      /* QEMU's debugging stub is on, or will be */
 	struct loop_soon turn;	      /* STOPPING: `stop` is to be sent in our turn */
-	bool stop_asked;	      /* since the last RESUME */
+	bool stop_asked;	      /* since the last RESUME, or end of a short pause */
 	uint64_t stands_ns;	      /* since when, for whatever reason; 0: it runs */
 	uint64_t stopped_ns;	      /* when, by a fault or an error; 0: it runs */
 	struct loop_timer stopped_timer; /* to look which it was */
@@ -377,6 +378,7 @@ void qemu_recover_begin(struct driver *d);
 void qemu_recover_changed(struct driver *d);
 /* The guest has stopped, or it runs again. */
 void qemu_recover_stopped(struct driver *d, bool stopped);
+void qemu_recover_after_short_pause(struct driver *d);
 /* Perhaps at a fault.  Not for ever: nothing is to keep checkpoints away for good. */
 bool qemu_recover_stands(const struct driver *d);
 /* loop_soon() of d->qemu.turn */

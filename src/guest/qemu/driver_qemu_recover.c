@@ -26,7 +26,8 @@ static void on_stub(void *ctx, int rc, const json_t *value, const char *why)
 	struct qemu_recover_start s = {
 		.no_program = d->host.no_recovery,
 		.loop = d->loop, .cfg = d->cfg, .ram_fd = d->files.ram_fd, .told = on_told,
-		.runs = qemu_runs(d), .ctx = d,
+		.runs = qemu_runs(d), .in_pause = qemu_runs(d) && d->state != QEMU_RUNNING,
+		.ctx = d,
 	};
 	const char *said = json_string_value(value);
 
@@ -116,6 +117,16 @@ void qemu_recover_stopped(struct driver *d, bool stopped)
 	d->qemu.stopped_ns = d->qemu.stands_ns;
 	if (stopped)
 		look_later(d);
+}
+
+/* A short pause makes neither STOP nor RESUME.  So a STOP that was read during the pause is a hit
+ * just after its end.  A hit at its beginning makes the pause a long one (short_pause.c), and the
+ * guest meets the breakpoint again after `cont`. */
+void qemu_recover_after_short_pause(struct driver *d)
+{
+	d->qemu.stop_asked = false;
+	if (d->qemu.stands_ns != 0)
+		qemu_recover_stopped(d, true);
 }
 
 bool qemu_recover_stands(const struct driver *d)

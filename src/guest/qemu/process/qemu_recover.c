@@ -436,6 +436,8 @@ int qemu_recover_new(struct qemu_recover **out, const struct qemu_recover_start 
 	}
 	atomic_store(&r->turn->runs, s->runs);
 	atomic_store(&r->turn->minds_sleep, 1);
+	if (s->in_pause)
+		turn_take(r->turn, TURN_CHECKPOINT);
 	begin(r);
 	tick_later(r);
 	*out = r;

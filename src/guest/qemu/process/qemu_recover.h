@@ -34,6 +34,7 @@ struct qemu_recover_start {
 	const struct vm_config *cfg; /* outlives it */
 	int ram_fd;		     /* not taken over */
 	bool runs;		     /* else it is a standby: qemu_recover_runs() */
+	bool in_pause; /* a checkpoint is under way, and keeps the turn until it ends */
 	/* What remus-recovery tells, record.h; valid during the call. */
 	void (*told)(void *ctx, const json_t *record);
 	void *ctx;
