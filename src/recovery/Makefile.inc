@@ -8,6 +8,7 @@ src_librecovery_a_SOURCES = \
 	src/recovery/cure.h \
 	src/recovery/cure_heap.c \
 	src/recovery/cure_leave.c \
+	src/recovery/debug_regs.h \
 	src/recovery/doze.c \
 	src/recovery/doze.h \
 	src/recovery/fault.c \

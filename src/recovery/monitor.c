@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "debug_regs.h"
 #include "doze.h"
 #include "history.h"
 #include "probe.h"
@@ -29,6 +30,7 @@ struct monitor {
 	enum doze doze;
 	uint64_t doze_ns; /* since when, or since the last hit */
 	bool may_doze;
+	bool takes_debug_regs; /* for its breakpoints, as under KVM */
 	struct probe probe;
 	uint64_t stopped_us; /* of struct turn, as last seen */
 	bool sure;	 /* it is the kernel that runs, and not one before a reboot */
@@ -96,6 +98,8 @@ static void become(struct monitor *m, enum doze to)
 	if (breaks != doze_breaks(m->doze)) {
 		gdb_break_at(&m->g, k->on_fault, breaks);
 		gdb_break_at(&m->g, k->on_core, breaks);
+		if (m->takes_debug_regs && k->on_install != 0)
+			gdb_break_at(&m->g, k->on_install, breaks);
 	}
 	if (watches != doze_watches(m->doze)) {
 		gdb_watch_at(&m->g, k->before_fault.va, k->before_fault.bytes, watches);
@@ -151,15 +155,30 @@ static bool is_at_breakpoint(const struct kernel *k, const struct gdb_regs *r)
 }
 
 /* The guest stands. */
-static int find_out_doze(struct monitor *m)
+static int find_out_accel(struct monitor *m)
 {
-	int rc = 0;
+	int rc = gdb_can_watch(&m->g, m->k.symbol[SYM_INIT_TASK]);
 
-	if (m->k.before_fault.bytes > 0 && atomic_load(&m->c->turn->minds_sleep) &&
-	    doze_suits(m->c->program, m->c->programs))
-		rc = gdb_can_watch(&m->g, m->k.before_fault.va);
-	m->may_doze = rc == 1;
+	m->takes_debug_regs = rc == 0;
+	m->may_doze = rc == 1 && m->k.before_fault.bytes > 0 &&
+		      atomic_load(&m->c->turn->minds_sleep) &&
+		      doze_suits(m->c->program, m->c->programs);
 	return rc < 0 ? rc : 0;
+}
+
+/* `rip` is where a vCPU stands, or 0. */
+static bool must_yield(const struct monitor *m, uint64_t rip)
+{
+	return m->takes_debug_regs && debug_regs_are_needed(&m->k, rip);
+}
+
+/* The guest stands.  The words wait for gdb_flush().  arm() tries again later. */
+static void yield_debug_regs(struct monitor *m)
+{
+	become(m, DOZE_UNARMED);
+	probe_to(m, PROBE_UNSET);
+	m->find_ns = now_mono_ns() + FIND_MS * NS_PER_MS;
+	tell(m, "not armed", "the guest uses the debug registers: end its debugger or perf");
 }
 
 static bool runs(const struct turn *t)
@@ -186,9 +205,12 @@ static int arm_here(struct monitor *m)
 		return rc;
 	m->cr3 = ran ? r.cr3 : 0; /* a standby has none yet */
 	if (!ran || kernel_runs(&m->k, r.cr3)) {
-		rc = find_out_doze(m);
-		become(m, DOZE_AWAKE);
-		if (ran)
+		rc = find_out_accel(m);
+		if (must_yield(m, 0))
+			yield_debug_regs(m);
+		else
+			become(m, DOZE_AWAKE);
+		if (ran && is_armed(m))
 			begin_probe(m);
 		rc = rc < 0 ? rc : gdb_flush(&m->g);
 		m->sure = ran;
@@ -223,6 +245,25 @@ static int arm(struct monitor *m)
 	m->find_ns = now_mono_ns() + (took * FIND_SHARE > FIND_MS * NS_PER_MS ?
 				      took * FIND_SHARE : FIND_MS * NS_PER_MS);
 	return 0;
+}
+
+/* For a standby, which meets no breakpoint, and for a debugged task that does not run. */
+static int stop_and_yield(struct monitor *m)
+{
+	int rc = take_turn(m);
+	bool ran = runs(m->c->turn);
+	struct gdb_regs r;
+
+	if (rc == 0)
+		rc = gdb_read_regs(&m->g, &r);
+	if (rc == 0) {
+		yield_debug_regs(m);
+		rc = gdb_flush(&m->g);
+	}
+	if (rc == 0)
+		rc = leave_alone(&m->g, m->c->turn, ran);
+	give_turn(m);
+	return rc;
 }
 
 static void disarm(struct monitor *m)
@@ -315,7 +356,9 @@ static int on_hit(struct monitor *m, uint64_t began, bool by_stub)
 	become(m, doze_woken(m->doze, by_stub));
 	if (r.r[GDB_RIP] == m->k.on_fault || r.r[GDB_RIP] == m->k.on_core)
 		told = deal(m, &r, &f, &cure, &rec.action);
-	if (m->probe.state != PROBE_PROVEN && is_at_breakpoint(&m->k, &r)) {
+	if (must_yield(m, r.r[GDB_RIP])) {
+		yield_debug_regs(m);
+	} else if (is_armed(m) && m->probe.state != PROBE_PROVEN && is_at_breakpoint(&m->k, &r)) {
 		probe_to(m, PROBE_PROVEN);
 		tell_armed(m, "");
 	}
@@ -489,6 +532,8 @@ static int step(struct monitor *m)
 		rc = listen_to_stub(m);
 	if (rc == 0)
 		judge_probe(m);
+	if (rc == 0 && is_armed(m) && must_yield(m, 0))
+		rc = stop_and_yield(m);
 	/* Also then: the stub of QEMU 7.2 tells of each checkpoint, and may never be silent. */
 	if (rc == 0 && !is_armed(m) && now_mono_ns() >= m->find_ns)
 		rc = arm(m);

@@ -7,7 +7,8 @@
  *   do_coredump()		every signal that ends a program with a dump, behind the handlers
  *
  * A third one shows that they fire (probe.h).  Afterwards, while nothing comes, watchpoints may
- * take their place (doze.h).
+ * take their place (doze.h).  Under KVM a fourth one shows that the guest needs the debug
+ * registers itself (debug_regs.h).
  *
  * The emulator is spoken to only in our turn (turn.h), for at most some tenths of a second.  Any
  * trouble with it ends monitor_run(): its caller, or whoever watches the process, lets the guest

@@ -6,7 +6,9 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "debug_regs.h"
 #include "doze.h"
+#include "flat_kernel.h"
 #include "probe.h"
 #include "turn.h"
 
@@ -108,6 +110,40 @@ static void the_page_is_laid_out_as_ever(void **state)
 	assert_int_equal(TURN_BYTES_MIN, 24);
 }
 
+static void a_repeated_stop_keeps_its_turn(void **state)
+{
+	struct turn t = { 0 };
+
+	(void)state;
+	assert_true(turn_take_unless_woken(&t, false));
+	assert_true(turn_take_unless_woken(&t, false));
+	assert_false(turn_take(&t, TURN_RECOVERY));
+	turn_give(&t, TURN_CHECKPOINT);
+	assert_true(turn_take(&t, TURN_RECOVERY));
+}
+
+static void any_breakpoint_of_the_guest_needs_the_debug_registers(void **state)
+{
+	const uint64_t cpus = 0x10000, tasks = 0x11000, install = 0x12000;
+
+	(void)state;
+	flat_kernel();
+	ram[0] = 1; /* a kernel without the symbols is not read at 0 */
+	assert_false(debug_regs_are_needed(&k, 0));
+	k.symbol[SYM_CPU_SLOTS] = cpus;
+	k.debugged_tasks = tasks;
+	k.on_install = install;
+	assert_false(debug_regs_are_needed(&k, install + 1));
+	assert_true(debug_regs_are_needed(&k, install));
+	for (unsigned int slot = 0; slot <= DEBUG_REGS; slot++) {
+		ram[cpus / 8 + slot / 2] = UINT64_C(1) << (slot % 2 * 32);
+		assert_int_equal(debug_regs_are_needed(&k, 0), slot < DEBUG_REGS);
+		ram[cpus / 8 + slot / 2] = 0;
+	}
+	ram[tasks / 8] = 1;
+	assert_true(debug_regs_are_needed(&k, 0));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -119,6 +155,8 @@ int main(void)
 		cmocka_unit_test(a_checkpoint_waits_for_a_sleeper),
 		cmocka_unit_test(recovery_waits_until_a_standby_runs),
 		cmocka_unit_test(the_page_is_laid_out_as_ever),
+		cmocka_unit_test(a_repeated_stop_keeps_its_turn),
+		cmocka_unit_test(any_breakpoint_of_the_guest_needs_the_debug_registers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,6 +36,9 @@ static const char *const symbol_names[SYMBOLS][2] = {
 	[SYM_PRINT_FATAL] = { "print_fatal_signals" },
 	[SYM_TICK] = { "update_wall_time" },
 	[SYM_JIFFIES] = { "jiffies_64" },
+	[SYM_INSTALL] = { "arch_install_hw_breakpoint" },
+	[SYM_CPU_SLOTS] = { "cpu_pinned" },
+	[SYM_TASK_SLOTS] = { "task_bps_ht" },
 };
 
 static const struct {
@@ -361,6 +364,15 @@ static void find_omens(struct kernel *k, const struct btf *b)
 	k->before_core = (struct kernel_omen){ k->symbol[SYM_PRINT_FATAL], 4 };
 }
 
+/* task_bps_ht is a struct rhltable, whose only member is a struct rhashtable. */
+static void find_debugged_tasks(struct kernel *k, const struct btf *b)
+{
+	int64_t at = member_of(b, "rhashtable", "nelems");
+
+	if (at >= 0 && k->symbol[SYM_TASK_SLOTS] != 0)
+		k->debugged_tasks = k->symbol[SYM_TASK_SLOTS] + (uint64_t)at;
+}
+
 static int no_print(enum libbpf_print_level level, const char *text, va_list ap)
 {
 	(void)level;
@@ -385,6 +397,7 @@ static int read_types(struct kernel *k, char *err, size_t err_bytes)
 			       "(CONFIG_DEBUG_INFO_BTF)");
 	rc = find_members(k, b, err, err_bytes);
 	find_omens(k, b);
+	find_debugged_tasks(k, b);
 	btf__free(b);
 	return rc;
 }
@@ -465,6 +478,7 @@ static int understand(struct kernel *k, const struct info *i, char *err, size_t 
 	k->on_fault = hook(k, k->symbol[SYM_FAULT]);
 	k->on_core = hook(k, k->symbol[SYM_CORE]);
 	k->on_tick = k->symbol[SYM_JIFFIES] != 0 ? hook(k, k->symbol[SYM_TICK]) : 0;
+	k->on_install = hook(k, k->symbol[SYM_INSTALL]);
 	if (rc == 0 && (k->on_fault == 0 || k->on_core == 0))
 		rc = set_err(err, err_bytes, -ENOTSUP,
 			     "its functions have no tracing hooks (CONFIG_FUNCTION_TRACER)");

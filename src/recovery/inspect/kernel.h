@@ -34,6 +34,7 @@ enum kernel_symbol {
 	SYMBOLS_NEEDED,
 	SYM_VDSO = SYMBOLS_NEEDED, SYM_VDSO_ON, SYM_PRINT_FATAL, /* for the omens */
 	SYM_TICK, SYM_JIFFIES, /* for probe.h */
+	SYM_INSTALL, SYM_CPU_SLOTS, SYM_TASK_SLOTS, /* for debug_regs.h */
 	SYMBOLS
 };
 
@@ -69,6 +70,8 @@ struct kernel {
 	uint32_t member[MEMBERS], page_bytes;
 	uint64_t on_fault, on_core; /* the breakpoints: a `nop` of HOOK_BYTES */
 	uint64_t on_tick;	    /* that of probe.h; 0: this kernel has none */
+	uint64_t on_install;	    /* that of debug_regs.h; 0: this kernel has none */
+	uint64_t debugged_tasks;    /* where it counts tasks with hardware breakpoints; or 0 */
 	struct kernel_omen before_fault; /* three words, each read once */
 	struct kernel_omen before_core;
 	uint64_t leave;		/* where get_signal() takes its frame down ... */
