@@ -323,6 +323,8 @@ static bool deal(struct monitor *m, const struct gdb_regs *r, struct fault *f, s
 		*a = climb(m, r, f, policy, cure);
 	if (*a == LADDER_LET_THROUGH)
 		surgery_none(&m->g, r);
+	else if (cure->page)
+		past_pin(m->past, &f->p, (unsigned int)cure->age, cure->arg[0]);
 	return policy >= 0;
 }
 

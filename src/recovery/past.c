@@ -26,7 +26,14 @@ struct remembered {
 	struct moment moment[PAST_KEPT]; /* the newest first */
 };
 
+struct pin {
+	uint64_t mm, stack, va;
+	struct copy *copy; /* NULL: free */
+};
+
 struct past {
+	struct pin pin[PAST_PINS_MAX];
+	unsigned int pins; /* ever made */
 	struct remembered program[PAST_PROGRAMS_MAX];
 	uint64_t bytes;
 };
@@ -36,14 +43,19 @@ struct past *past_new(void)
 	return calloc(1, sizeof(struct past));
 }
 
-static void forget_moment(struct past *p, struct moment *m)
+static void release(struct past *p, struct copy **c)
 {
-	for (size_t i = 0; i < m->n; i++) {
-		if (--m->page[i].copy->users > 0)
-			continue;
-		free(m->page[i].copy);
+	if (*c != NULL && --(*c)->users == 0) {
+		free(*c);
 		p->bytes -= sizeof(struct copy);
 	}
+	*c = NULL;
+}
+
+static void forget_moment(struct past *p, struct moment *m)
+{
+	for (size_t i = 0; i < m->n; i++)
+		release(p, &m->page[i].copy);
 	free(m->page);
 	*m = (struct moment){ .n = 0 };
 }
@@ -59,6 +71,8 @@ void past_free(struct past *p)
 {
 	for (int i = 0; p != NULL && i < PAST_PROGRAMS_MAX; i++)
 		forget(p, &p->program[i]);
+	for (int i = 0; p != NULL && i < PAST_PINS_MAX; i++)
+		release(p, &p->pin[i].copy);
 	free(p);
 }
 
@@ -162,7 +176,7 @@ void past_take(struct past *p, const struct program *of, uint64_t now_ns,
 	r->taken_ns = now_ns;
 }
 
-static const struct copy *find_page(const struct moment *m, uint64_t va)
+static struct copy *find_page(const struct moment *m, uint64_t va)
 {
 	size_t low = 0, high = m->n;
 
@@ -196,6 +210,44 @@ bool past_read(const struct past *p, const struct program *of, unsigned int age,
 		bytes -= n;
 	}
 	return r != NULL;
+}
+
+static struct pin *find_pin(struct past *p, const struct program *of, uint64_t page)
+{
+	for (struct pin *n = p->pin; n < p->pin + PAST_PINS_MAX; n++)
+		if (n->copy != NULL && n->mm == of->mm && n->stack == of->stack && n->va == page)
+			return n;
+	return NULL;
+}
+
+void past_pin(struct past *p, const struct program *of, unsigned int age, uint64_t page)
+{
+	const struct remembered *r = find(p, of);
+	struct copy *c = r == NULL ? NULL : find_page(&r->moment[age], page);
+	struct pin *n = find_pin(p, of, page);
+
+	if (c == NULL)
+		return;
+	if (n == NULL)
+		n = &p->pin[p->pins++ % PAST_PINS_MAX];
+	c->users++;
+	release(p, &n->copy);
+	*n = (struct pin){ of->mm, of->stack, page, c };
+}
+
+bool past_unpin(struct past *p, const struct program *of, uint64_t page, void *to)
+{
+	struct pin *n = find_pin(p, of, page);
+
+	if (n != NULL) {
+		memcpy(to, n->copy->page, GUEST_PAGE);
+		release(p, &n->copy);
+		return true;
+	}
+	for (unsigned int age = 0; age < PAST_KEPT; age++)
+		if (past_read(p, of, age, page, to, GUEST_PAGE))
+			return true;
+	return false;
 }
 
 uint64_t past_age_ns(const struct past *p, const struct program *of, unsigned int age,

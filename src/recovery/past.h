@@ -28,6 +28,12 @@ void past_take(struct past *p, const struct program *of, uint64_t now_ns,
 /* `bytes` at `va` as they were `age` copies ago, 0 to PAST_KEPT - 1; false: unknown. */
 bool past_read(const struct past *p, const struct program *of, unsigned int age, uint64_t va,
 	       void *to, size_t bytes);
+/* Ages shift with each past_take().  A page that is to be restored later is therefore pinned, until
+ * past_unpin() or PAST_PINS_MAX further pins. */
+#define PAST_PINS_MAX 64
+void past_pin(struct past *p, const struct program *of, unsigned int age, uint64_t page);
+/* The pinned content.  Without a pin, as after a takeover, the newest copy.  False: there is none. */
+bool past_unpin(struct past *p, const struct program *of, uint64_t page, void *to);
 /* How long ago was that copy made? */
 uint64_t past_age_ns(const struct past *p, const struct program *of, unsigned int age,
 		     uint64_t now_ns);

@@ -14,7 +14,8 @@
 struct parcel {
 	uint64_t back; /* the return address */
 	uint64_t mark;
-	uint64_t page, age; /* to be filled; 0: none */
+	uint64_t page; /* to be filled; 0: none */
+	uint64_t age;  /* of its copy, for a backup of version 0.3.0 */
 	uint64_t ends;
 	struct connections suspects;
 	struct regs u;
@@ -112,7 +113,7 @@ int surgery_apply(struct gdb *g, const struct gdb_regs *r, struct fault *f, cons
 	return 0;
 }
 
-bool surgery_back(struct gdb *g, const struct gdb_regs *r, struct fault *f, const struct past *past,
+bool surgery_back(struct gdb *g, const struct gdb_regs *r, struct fault *f, struct past *past,
 		  struct program_files *files)
 {
 	uint8_t page[GUEST_PAGE];
@@ -130,8 +131,7 @@ bool surgery_back(struct gdb *g, const struct gdb_regs *r, struct fault *f, cons
 		return surgery_apply(g, r, f, &next, files) == 0;
 	}
 	/* Where the kernel made no page, it fails again, and the ladder goes on. */
-	if (p.page != 0 && f->u.r[R_RAX] == p.page && p.age < PAST_KEPT &&
-	    past_read(past, &f->p, (unsigned int)p.age, p.page, page, sizeof(page)) &&
+	if (p.page != 0 && f->u.r[R_RAX] == p.page && past_unpin(past, &f->p, p.page, page) &&
 	    can_write(f, p.page, sizeof(page)))
 		gdb_write(g, p.page, page, sizeof(page));
 	set_regs(g, f, &p.u);

@@ -23,7 +23,7 @@ int surgery_apply(struct gdb *g, const struct gdb_regs *r, struct fault *f, cons
 		  struct program_files *files);
 /* Is it back from such a call?  Then it goes on as its parcel says. */
 bool surgery_back(struct gdb *g, const struct gdb_regs *r, struct fault *f,
-		  const struct past *past, struct program_files *files);
+		  struct past *past, struct program_files *files);
 /* The signal is to take its way. */
 void surgery_none(struct gdb *g, const struct gdb_regs *r);
 

@@ -169,12 +169,44 @@ static void the_oldest_program_gives_way(void **state)
 	free(w.ram);
 }
 
+static void a_pinned_page_survives_later_copies(void **state)
+{
+	struct past *past = past_new();
+	uint8_t page[GUEST_PAGE];
+	struct world w;
+	uint64_t bytes;
+
+	(void)state;
+	make(&w);
+	w.ram[0x10000] = 'h';
+	past_take(past, &w.p, 1, nothing, NULL);
+	bytes = past_bytes(past);
+	entry(&w, 0x4000, VA >> 12 & 511, 0); /* the program unmaps it */
+	past_take(past, &w.p, 2, nothing, NULL);
+	assert_true(past_unpin(past, &w.p, VA, page));
+	assert_int_equal(page[0], 'h');
+
+	past_pin(past, &w.p, 1, VA);
+	past_pin(past, &w.p, 1, VA);		    /* for a second thread */
+	entry(&w, 0x4000, VA >> 12 & 511, 0x12007); /* the fixup maps a zero page */
+	for (int i = 0; i < PAST_KEPT; i++)
+		past_take(past, &w.p, 3, nothing, NULL);
+	assert_false(past_unpin(past, &w.p, VA + GUEST_PAGE, page));
+	page[0] = 0;
+	assert_true(past_unpin(past, &w.p, VA, page));
+	assert_int_equal(page[0], 'h');
+	assert_int_equal(past_bytes(past), bytes);
+	past_free(past);
+	free(w.ram);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(pages_are_found),
 		cmocka_unit_test(memory_above_4g_lies_behind_the_rest),
 		cmocka_unit_test(each_age_has_its_copy),
+		cmocka_unit_test(a_pinned_page_survives_later_copies),
 		cmocka_unit_test(a_guest_without_end_is_cut),
 		cmocka_unit_test(tables_without_end_and_without_pages_are_cut),
 		cmocka_unit_test(the_oldest_program_gives_way),
