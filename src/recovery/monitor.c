@@ -178,7 +178,8 @@ static void yield_debug_regs(struct monitor *m)
 	become(m, DOZE_UNARMED);
 	probe_to(m, PROBE_UNSET);
 	m->find_ns = now_mono_ns() + FIND_MS * NS_PER_MS;
-	tell(m, "not armed", "the guest uses the debug registers: end its debugger or perf");
+	tell(m, "not armed", "the guest uses the debug registers: end the process in it that has a "
+			     "hardware breakpoint or watchpoint");
 }
 
 static bool runs(const struct turn *t)

@@ -9,6 +9,7 @@
  * A program that is to call its kernel first gets a parcel on its stack, with all that it goes on
  * with; it returns to SURGERY_BACK, where nothing is, and so to us.  Nothing of this is kept in
  * this process: whoever stands at the breakpoint then, here or behind a takeover, opens it.
+ * Only the content of a page that is being restored comes from that helper's snapshots (past.h).
  */
 #ifndef REMUS_SURGERY_H
 #define REMUS_SURGERY_H
