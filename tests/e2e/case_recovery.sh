@@ -15,6 +15,7 @@ users null-read heap-overflow lost-pointer lost-callers
 has 'lost-callers .*connection closed' <<<"${users_said:?}" || die "a thread left its user waiting"
 recorded_soon alpha 'pointer restored'
 ctl alpha recoveries "$VM"
+pauses_are_short alpha
 
 pid=$(recoverer alpha)
 host_exec alpha kill -KILL "$pid"

@@ -288,8 +288,14 @@ case_vcpus() { VM_CPUS=2 e2e crash_disk; }
 # (6.1) (6.12): short pauses save what QEMU would
 case_saves() { VM_CPUS=2 SAVES_ROUNDS=1 e2e saves; } # a round takes minutes, for under 100 pauses
 
-# (6.1) (6.12): recovery finds that its breakpoints do not fire here, and says so
-case_recovery() { e2e recovery_unarmed; }
+# (6.1) (6.12): with crash recovery, each bug of tests/recovery ends as it does under TCG
+case_recovery() { e2e recovery_bugs; }
+
+# (6.1) (6.12): a server's users stay through takeovers before, during and after a fault
+case_recoveryusers() { e2e recovery_users; }
+
+# (6.1) (6.12): crash recovery leaves the debug registers to a guest that uses them
+case_recoverydebugger() { e2e recovery_debugger; }
 
 # (6.1) (6.12): Pacemaker fences the host of Linux, and promotes the backup: tests/demo
 case_pacemaker() { "$TESTS_DIR/demo" --seconds 6; }

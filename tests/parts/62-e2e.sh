@@ -5,5 +5,4 @@
 # runs: beside
 
 [ -z "${CHECK_LONG:-}" ] || export SAVES=10000
-# Only the part kvm-more has a host for recovery_unarmed.
-t_lab e2e ${CHECK_LONG:+--asked} --except 'disk*' --except recovery_unarmed
+t_lab e2e ${CHECK_LONG:+--asked} --except 'disk*'

@@ -3,7 +3,7 @@
 
 EXTRA_DIST += tests/recovery/run tests/recovery/users.py tests/recovery/turn.py \
 	tests/recovery/stood.py tests/recovery/turns.py tests/recovery/late.py \
-	tests/recovery/deaf_stub.py \
+	tests/recovery/deaf_stub.py tests/recovery/debugger.c tests/recovery/outcomes \
 	tests/recovery/server.h \
 	tests/recovery/server_poll.c tests/recovery/server_threads.c tests/recovery/flat_kernel.h \
 	tests/recovery/small_elf.h tests/recovery/small_kernel.h tests/recovery/small_program.h
@@ -27,7 +27,8 @@ RECOVERY_TESTS = \
 	tests/recovery/test_kernel \
 	tests/recovery/test_ladder \
 	tests/recovery/test_past \
-	tests/recovery/test_program
+	tests/recovery/test_program \
+	tests/recovery/test_vcpu_cache
 
 if HAVE_CMOCKA
 check_PROGRAMS += $(RECOVERY_TESTS)
@@ -56,4 +57,9 @@ tests_recovery_test_past_SOURCES = tests/recovery/test_past.c
 tests_recovery_test_past_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
 tests_recovery_test_program_SOURCES = tests/recovery/test_program.c
 tests_recovery_test_program_LDADD = $(RECOVERY_ALL) $(CMOCKA_LIBS)
+tests_recovery_test_vcpu_cache_SOURCES = tests/recovery/test_vcpu_cache.c \
+	src/guest/preload/pause/kvm_state.c src/guest/preload/pause/sink.c \
+	src/guest/preload/pause/vcpu_reads.c
+tests_recovery_test_vcpu_cache_LDFLAGS = $(AM_LDFLAGS) -pthread -Wl,--wrap=syscall
+tests_recovery_test_vcpu_cache_LDADD = $(CMOCKA_LIBS)
 endif

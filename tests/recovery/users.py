@@ -1,13 +1,16 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""users.py HOST PORT [--ready | --met BUG | BUG...]
+"""users.py HOST PORT [--ready | --met BUG | --ask LINE | --stay | --storm BUG | BUG...]
 
 Twenty users count in a server, while another one meets its bugs.  A bug is survived when the
 server still has a connection that was there before it, and answers a new one.  Without BUG all are
 tried that the server lists.  The last line is for other programs.
 
 --ready: does the server answer?  --met: one user alone, who meets the bug when a signal comes.
+--ask: prints the answer to one line.  --stay: the twenty users count until a signal comes.
+--storm: four users at once meet the bug 100 times each; prints how often each answer came.
 """
+import collections
 import signal
 import socket
 import sys
@@ -37,8 +40,9 @@ class Connection:
 
 
 class Users:
-    def __init__(self, at):
+    def __init__(self, at, pause_s=0.01):
         self.at = at
+        self.pause_s = pause_s
         self.lock = threading.Lock()
         self.right = self.wrong = self.lost = 0
         self.end = False
@@ -59,7 +63,9 @@ class Users:
 
     def count(self, i, c):
         n = 0
-        while c is not None and not self.end:
+        last = False
+        while c is not None and not last:
+            last = self.end
             n += 1
             answers = c.ask('set u%d %d' % (i, n)), c.ask('get u%d' % i)
             if '' in answers:
@@ -73,7 +79,7 @@ class Users:
                 else:
                     self.wrong += 1
                     print('user %d, number %d: wrong: %s' % (i, n, answers), flush=True)
-            time.sleep(0.01)
+            time.sleep(self.pause_s)
         if c is None:
             with self.lock:
                 self.lost += 1
@@ -123,12 +129,43 @@ def wait_and_meet(at, bug):
     return 0
 
 
+def stay(at):
+    """The users wait out takeovers.  After SIGUSR1 each must be answered once more."""
+    global ANSWER_S
+    ANSWER_S = 120
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
+    users = Users(at, pause_s=0.5)
+    print('ready', flush=True)
+    signal.sigwait([signal.SIGUSR1])
+    users.stop()
+    print('users=%d right=%d wrong=%d lost=%d' % (USERS, users.right, users.wrong, users.lost))
+    return 0 if users.wrong + users.lost == 0 else 1
+
+
+def storm(at, bug):
+    users = [Connection(at) for _ in range(4)]
+    for c in users:
+        c.socket.settimeout(120)
+        c.socket.sendall(('bug %s\n' % bug).encode() * 100)
+    answers = collections.Counter(c.file.readline().strip() for c in users for _ in range(100))
+    for answer, times in answers.items():
+        print('%d times %s' % (times, answer or 'no answer'))
+    return 0
+
+
 def main():
     at = (sys.argv[1], int(sys.argv[2]))
     if sys.argv[3:] == ['--ready']:
         return 0 if answers(at) else 1
     if sys.argv[3:4] == ['--met']:
         return wait_and_meet(at, sys.argv[4])
+    if sys.argv[3:4] == ['--ask']:
+        print(Connection(at).ask(sys.argv[4]))
+        return 0
+    if sys.argv[3:] == ['--stay']:
+        return stay(at)
+    if sys.argv[3:4] == ['--storm']:
+        return storm(at, sys.argv[4])
     bugs = sys.argv[3:] or Connection(at).ask('bugs').replace(',', ' ').split()
     users = Users(at)
     survived = 0
