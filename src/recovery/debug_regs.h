@@ -4,7 +4,7 @@
  *
  * While QEMU has one hardware breakpoint, KVM loads QEMU's values into all debug registers, and the
  * guest's own breakpoints and watchpoints silently never fire (kvm_update_dr0123() and
- * kvm_update_dr7() in arch/x86/kvm/x86.c).  So recovery removes its breakpoints for such a guest.
+ * kvm_update_dr7() in arch/x86/kvm).  So recovery removes its breakpoints for such a guest.
  *
  * Linux reserves a slot for each breakpoint of ptrace, perf or kgdb: a task's in task_bps_ht, and a
  * CPU's in the histogram cpu_pinned (toggle_bp_slot() in kernel/events/hw_breakpoint.c).  Later it

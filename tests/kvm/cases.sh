@@ -297,6 +297,9 @@ case_recoveryusers() { e2e recovery_users; }
 # (6.1) (6.12): crash recovery leaves the debug registers to a guest that uses them
 case_recoverydebugger() { e2e recovery_debugger; }
 
+# (6.1) (6.12): the guest keeps running when remus-recovery is killed or hangs, and is armed after a move
+case_recoveryhelper() { e2e recovery; }
+
 # (6.1) (6.12): Pacemaker fences the host of Linux, and promotes the backup: tests/demo
 case_pacemaker() { "$TESTS_DIR/demo" --seconds 6; }
 
