@@ -115,10 +115,6 @@ static int check_together(struct parse *p)
 	if (!fake && strcmp(c->gate, "fake") == 0)
 		return config_bad(p, config_line_of(p, "gate"),
 				  "gate fake is only for driver fake");
-	if (c->interval_auto && strcmp(c->gate, "plug") == 0)
-		return config_bad(p, config_line_of(p, "interval"),
-				  "interval = auto cannot be used with gate plug: the kernel "
-				  "does not report waiting output");
 	if (xen && check_xen(p) < 0)
 		return -EINVAL;
 	if (!xen && c->xl != NULL)

@@ -59,7 +59,7 @@ struct gate_config {
 	size_t queue_bytes;   /* bound of the frames held; the newest are dropped
 				 beyond it, and counted */
 	/* The first frame of the open epoch is held: called from the loop, once an epoch.
-	 * NULL: nobody wants to know.  `plug` cannot tell. */
+	 * NULL: nobody wants to know. */
 	void (*waits)(void *ctx);
 	void *waits_ctx;
 	struct gate_watchers watchers;

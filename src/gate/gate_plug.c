@@ -7,7 +7,8 @@
  * not the kernel's pass-through mode, which would outlive us too: it is a burst
  * every BURST_NS, each "close what came so far, let it out" under a look at the
  * ticket's clock.  A remusd that is killed, stopped or hung makes no burst.
- * Cost: in OPEN a frame waits up to BURST_NS.
+ * Cost: in OPEN a frame waits up to BURST_NS.  While the guest is silent, its next frame
+ * starts the bursts again.
  *
  *   CLOSED   the IFBs are down: frames are dropped at the redirection
  *   HOLDING  the IFBs are up, plugged
@@ -30,9 +31,12 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <qb/qblog.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "net_watch.h"
 #include "plug_port.h"
@@ -40,6 +44,8 @@
 #include "util.h"
 
 #define BURST_NS 5000000u
+#define SILENT_BURST_NS 200000000u
+#define HEARD_MAX 32 /* more than the socket holds; a flood must not hold up the loop */
 
 struct gate {
 	const struct plug_io *io;
@@ -55,23 +61,89 @@ struct gate {
 	struct permit ticket;
 	struct loop_timer timer;
 	size_t limit;
+	void (*waits)(void *ctx);
+	void *waits_ctx;
+	int heard[2 * VM_NICS_MAX]; /* plug_io.listen() of each port; negative: none */
+	bool listens;		    /* the loop polls them */
 };
+
+/* ---- output that waits ---- */
+
+static void stop_listening(struct gate *g)
+{
+	for (unsigned int i = 0; g->listens && i < g->ports; i++)
+		if (g->heard[i] >= 0)
+			qb_loop_poll_del(g->loop, g->heard[i]);
+	g->listens = false;
+}
+
+static void on_timer(void *data);
+
+static int on_heard(int32_t fd, int32_t revents, void *data)
+{
+	struct gate *g = data;
+
+	(void)fd;
+	(void)revents;
+	stop_listening(g);
+	if (g->state == GATE_OPEN)
+		on_timer(g);
+	else
+		g->waits(g->waits_ctx);
+	return 0;
+}
+
+/* Before sets are closed.  A port that can close none keeps what it has heard: those frames need
+ * another turn.  False: no frame has come since the last call. */
+static bool take_heard(struct gate *g)
+{
+	bool any = false;
+
+	for (unsigned int i = 0; i < g->ports; i++) {
+		if (g->heard[i] < 0 || g->port[i].closed) {
+			any = true;
+			continue;
+		}
+		for (int n = 0; n < HEARD_MAX && (recv(g->heard[i], NULL, 0, 0) == 0 || errno != EAGAIN); n++)
+			any = true;
+	}
+	return any;
+}
+
+/* After a failure, output waits for the next timer. */
+static void start_listening(struct gate *g)
+{
+	for (unsigned int i = 0; !g->listens && i < g->ports; i++)
+		if (g->heard[i] >= 0)
+			(void)qb_loop_poll_add(g->loop, QB_LOOP_HIGH, g->heard[i], POLLIN, g, on_heard);
+	g->listens = true;
+}
 
 /* ---- creation ---- */
 
 static void close_ports(struct gate *g)
 {
-	while (g->ports > 0)
+	stop_listening(g);
+	while (g->ports > 0) {
 		plug_port_close(&g->port[--g->ports]);
+		if (g->heard[g->ports] >= 0)
+			close(g->heard[g->ports]);
+	}
 }
 
 static int open_port(struct gate *g, const char *name, char *err, size_t err_bytes)
 {
+	int rc, *heard = &g->heard[g->ports];
 	struct plug_port *p = &g->port[g->ports++];
 
 	*p = (struct plug_port){ .io = g->io, .io_ctx = g->io_ctx, .vm = g->vm,
 				 .limit = g->limit };
-	return plug_port_open(p, name, err, err_bytes);
+	*heard = -1;
+	rc = plug_port_open(p, name, err, err_bytes);
+	if (rc == 0 && g->waits != NULL && (*heard = g->io->listen(g->io_ctx, p->vif)) < 0)
+		qb_log(LOG_WARNING, "%s: gate: interval = auto cannot see the output of '%s': %s",
+		       g->vm, name, strerror(-*heard));
+	return rc;
 }
 
 /* The interface is somebody else's, also in its bridge. */
@@ -122,6 +194,8 @@ int gate_plug_create_on(struct gate **out, const struct gate_config *cfg,
 	g->io_ctx = io_ctx;
 	g->loop = loop;
 	g->limit = cfg->queue_bytes;
+	g->waits = cfg->waits;
+	g->waits_ctx = cfg->waits_ctx;
 	for (unsigned int i = 0; cfg->nics == 0 && i < VM_NICS_MAX; i++)
 		net_watch_add(g->watch, &cfg->vif[i], NULL);
 	for (unsigned int i = 0; i < cfg->nics && rc == 0; i++)
@@ -271,6 +345,8 @@ static int plug_barrier(struct gate *g, uint64_t epoch)
 	}
 	g->open_epoch = epoch;
 	burst(g);
+	take_heard(g);
+	start_listening(g);
 	for (unsigned int i = 0; i < g->ports && rc == 0; i++)
 		rc = plug_port_close_set(&g->port[i], epoch);
 	if (rc < 0)
@@ -320,21 +396,25 @@ static int plug_release(struct gate *g, const struct permit *permit)
 	return rc < 0 ? rc : n;
 }
 
-static void on_timer(void *data);
-
-static void arm_timer(struct gate *g)
+static void arm_timer(struct gate *g, uint64_t ns)
 {
-	if (!loop_timer_armed(&g->timer) && g->loop != NULL)
-		loop_timer_set(&g->timer, g->loop, QB_LOOP_HIGH, BURST_NS, g, on_timer);
+	if (g->loop != NULL)
+		loop_timer_set(&g->timer, g->loop, QB_LOOP_HIGH, ns, g, on_timer);
 }
 
+/* A frame is heard just before it is queued, so one more burst follows the last one that is heard. */
 static void on_timer(void *data)
 {
 	struct gate *g = data;
+	bool sends;
 
+	if (g->state != GATE_OPEN)
+		return;
+	sends = take_heard(g);
 	burst(g);
-	if (g->state == GATE_OPEN)
-		arm_timer(g);
+	if (!sends)
+		start_listening(g);
+	arm_timer(g, sends ? BURST_NS : SILENT_BURST_NS);
 }
 
 static int plug_open(struct gate *g, const struct permit *p)
@@ -346,7 +426,7 @@ static int plug_open(struct gate *g, const struct permit *p)
 	g->ticket = *p;
 	g->state = GATE_OPEN;
 	burst(g);
-	arm_timer(g);
+	arm_timer(g, BURST_NS);
 	return 0;
 }
 

@@ -5,6 +5,8 @@
 #include "plug_netlink.h"
 
 #include <errno.h>
+#include <linux/if_packet.h>
+#include <unistd.h>
 #include <limits.h>
 #include <linux/if_ether.h>
 #include <linux/pkt_cls.h>
@@ -297,6 +299,26 @@ static unsigned int kernel_ifindex(void *ctx, const char *name)
 	return if_nametoindex(name);
 }
 
+/* A packet socket gets a frame before the ingress qdisc does (__netif_receive_skb_core() in Linux 6.1
+ * and 6.12).  The smallest buffer holds a few, and the kernel skips it for the rest. */
+static int kernel_listen(void *ctx, unsigned int ifindex)
+{
+	const struct sockaddr_ll at = { .sll_family = AF_PACKET, .sll_protocol = htons(ETH_P_ALL),
+					.sll_ifindex = (int)ifindex };
+	int rc, one = 1, fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	(void)ctx;
+	if (fd < 0)
+		return -errno;
+	if (setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &one, sizeof(one)) == 0 &&
+	    setsockopt(fd, SOL_PACKET, PACKET_IGNORE_OUTGOING, &one, sizeof(one)) == 0 &&
+	    bind(fd, (const struct sockaddr *)&at, sizeof(at)) == 0)
+		return fd;
+	rc = -errno;
+	close(fd);
+	return rc;
+}
+
 static int kernel_stats(void *ctx, unsigned int ifindex, struct plug_stats *out)
 {
 	struct kernel *k = ctx;
@@ -323,6 +345,7 @@ const struct plug_io plug_kernel_io = {
 	.talk = kernel_talk,
 	.ifindex = kernel_ifindex,
 	.stats = kernel_stats,
+	.listen = kernel_listen,
 	.close = kernel_close,
 };
 

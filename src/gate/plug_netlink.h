@@ -40,6 +40,8 @@ struct plug_io {
 	unsigned int (*ifindex)(void *ctx, const char *name);
 	/* Of the root qdisc of an interface. */
 	int (*stats)(void *ctx, unsigned int ifindex, struct plug_stats *out);
+	/* A non-blocking socket that is readable once a frame has come in by the interface; or -errno. */
+	int (*listen)(void *ctx, unsigned int ifindex);
 	void (*close)(void *ctx);
 };
 

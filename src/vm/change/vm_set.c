@@ -86,12 +86,6 @@ void vm_set(struct vm *vm, struct ipc_request *req, const json_t *args)
 				VM_INTERVAL_MS_MAX / 1000);
 		return;
 	}
-	if (adapts && strcmp(cfg->gate, "plug") == 0) {
-		ipc_reply_error(req,
-				"interval=auto cannot be used with gate plug: the kernel does "
-				"not report waiting output");
-		return;
-	}
 	if (compression != NULL &&
 	    compression_from_str(compression, &wanted) < 0) {
 		ipc_reply_error(req, "compression=%s: expected one of "

@@ -103,9 +103,6 @@ static const struct wrong_lines wrong[] = {
 	  "'vnc:127.0.0.1:1,password=on'" },
 	{ "display = vnc:127.0.0.1:1 spice", 2,
 	  "display: unknown option 'spice': the options are at=BUS:SLOT.FN and model=vga|virtio" },
-	{ "gate = plug\ninterval = auto", 3,
-	  "interval = auto cannot be used with gate plug: the kernel does not report waiting "
-	  "output" },
 	{ "console = tty", 2,
 	  "console must be on, none, or the absolute path of a log file, not 'tty'" },
 	{ "firmware = uefi-secure", 2, "firmware = uefi-secure needs variables with its keys: add "

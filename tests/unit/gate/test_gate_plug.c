@@ -265,7 +265,7 @@ static void model_close(void *ctx)
 }
 
 static const struct plug_io model_io = { model_talk, model_ifindex, model_stats,
-					 model_close };
+					 NULL, model_close };
 
 struct world {
 	struct model m;
@@ -708,7 +708,7 @@ static int stats_of_either(void *ctx, unsigned int ifindex, struct plug_stats *o
 }
 
 static const struct plug_io two_models = { talk_to_either, ifindex_of_either, stats_of_either,
-					   model_close };
+					   NULL, model_close };
 
 static void expect_out_of_both(const struct model *m, uint32_t first, uint32_t second)
 {
@@ -994,8 +994,8 @@ static void expect_on(int s, uint32_t nr)
  * the IFB passes frames on, so that the redirection can be seen to work. */
 static void redirection_works_in_the_running_kernel(void **state)
 {
-	static const struct plug_io io = { real_talk_but_plug, real_ifindex,
-					   real_stats, real_close };
+	const struct plug_io io = { real_talk_but_plug, real_ifindex, real_stats,
+				    plug_kernel_io.listen, real_close };
 	static const struct vm_nic v0 = { .tap = "v0" };
 	struct gate_config c = config;
 	struct gate *g;
@@ -1038,6 +1038,67 @@ static void redirection_works_in_the_running_kernel(void **state)
 
 /* Either the kernel has sch_plug, then frames wait in it; or create() says so
  * and leaves nothing behind. */
+static void count_wait(void *ctx)
+{
+	++*(int *)ctx;
+}
+
+static void stop_it(void *loop)
+{
+	qb_loop_stop(loop);
+}
+
+static int waits_after_a_turn(qb_loop_t *loop, const int *waits)
+{
+	qb_loop_timer_handle t;
+
+	qb_loop_timer_add(loop, QB_LOOP_LOW, 1000000, loop, stop_it, &t);
+	qb_loop_run(loop);
+	return *waits;
+}
+
+static void waiting_output_is_told_once_an_epoch(void **state)
+{
+	const struct plug_io io = { real_talk_but_plug, real_ifindex, real_stats,
+				    plug_kernel_io.listen, real_close };
+	static const struct vm_nic v0 = { .tap = "v0" };
+	struct world *w = *state;
+	struct gate_config c = config;
+	int waits = 0, out;
+	char err[200] = "";
+	void *kernel;
+
+	if (!have_net())
+		skip();
+	c.nic = &v0;
+	/* IPv6 would send frames of its own. */
+	assert_int_equal(system("sysctl -eq net.ipv6.conf.all.disable_ipv6=1"), 0);
+	c.waits = count_wait;
+	c.waits_ctx = &waits;
+	w->loop = qb_loop_create();
+	assert_int_equal(plug_kernel_open(&kernel), 0);
+	if (gate_plug_create_on(&w->g, &c, w->loop, &io, kernel, err, sizeof(err)) < 0)
+		skip();
+	out = frame_socket("o1");
+	ops->hold(w->g, 1);
+	assert_int_equal(ops->barrier(w->g, 1), 0);
+	send_on("br0", 1); /* to the guest */
+	expect_on(out, 1);
+	assert_int_equal(waits_after_a_turn(w->loop, &waits), 0);
+	for (uint32_t n = 2; n < 4; n++) {
+		send_on("v1", n);
+		expect_on(out, n);
+		assert_int_equal(waits_after_a_turn(w->loop, &waits), 1);
+	}
+	/* Epoch 1 is not acknowledged, so these frames need yet another checkpoint. */
+	assert_int_equal(ops->barrier(w->g, 2), 0);
+	assert_int_equal(waits_after_a_turn(w->loop, &waits), 2);
+	assert_int_equal(release(w, 2), 1);
+	assert_int_equal(ops->barrier(w->g, 3), 0);
+	assert_int_equal(waits_after_a_turn(w->loop, &waits), 2);
+	close(out);
+}
+
 static void running_kernel_holds_or_refuses(void **state)
 {
 	struct permit ack = permit_from_ack(1, UINT64_MAX);
@@ -1109,6 +1170,7 @@ int main(void)
 		GATE(attached_again_for_each_guest),
 		GATE(each_failing_attach_is_undone),
 		cmocka_unit_test(redirection_works_in_the_running_kernel),
+		MODEL(waiting_output_is_told_once_an_epoch),
 		cmocka_unit_test(running_kernel_holds_or_refuses),
 	};
 
