@@ -126,12 +126,15 @@ void primary_suspended(struct primary *p, int rc, const char *why)
 	uint64_t began_ns = now_mono_ns();
 
 	if (rc < 0) {
-		qb_log(LOG_ERR, "%s: cannot suspend: %s",
-		       primary_vm_name(p), why);
+		if (rc != -ETIME || p->health.stuck[0] == '\0')
+			qb_log(LOG_ERR, "%s: cannot suspend: %s", primary_vm_name(p), why);
 		primary_feed(p, EV_SUSPEND_FAILED);
 		primary_disks_resumed(p);
+		if (rc == -ETIME)
+			primary_health_stuck(p, why);
 		return;
 	}
+	p->health.stuck[0] = '\0';
 	if (p->engine.link == EPOCH_LINK_STEADY) {
 		ev.behind = p->when.put_off = !primary_precopy_takes(p);
 		hist_add(&p->track_us, (now_mono_ns() - began_ns) / 1000);

@@ -59,8 +59,12 @@ uint64_t primary_health_waited_ms(const struct primary *p)
 
 static void name_cause(struct primary *p)
 {
-	patience_cause(&p->health.patience, env_peer(p->env)->name, p->health.why,
-		       sizeof(p->health.why));
+	struct primary_health *h = &p->health;
+
+	if (h->stuck[0] != '\0')
+		snprintf(h->why, sizeof(h->why), "%s", h->stuck);
+	else
+		patience_cause(&h->patience, env_peer(p->env)->name, h->why, sizeof(h->why));
 }
 
 static void leave(struct primary *p)
@@ -68,13 +72,30 @@ static void leave(struct primary *p)
 	struct wire_refuse r = { .code = WIRE_REFUSE_BUSY };
 
 	name_cause(p);
-	snprintf(r.text, sizeof(r.text), "output has waited for %u ms: %s", bound_ms(p),
-		 p->health.why);
+	if (p->health.stuck[0] != '\0')
+		snprintf(r.text, sizeof(r.text), "%s", p->health.stuck);
+	else
+		snprintf(r.text, sizeof(r.text), "output has waited for %u ms: %s", bound_ms(p),
+			 p->health.why);
 	primary_give_up_link(p, &r, r.text);
 	if (!primary_is_alone(p))
 		uplink_retry_in(&p->uplink,
 				p->env->aops->judges ? AWAY_MS_WITNESSES : AWAY_MS_CLUSTER);
 	p->events->unprotected(p->ctx);
+}
+
+void primary_health_stuck(struct primary *p, const char *why)
+{
+	if (disks_waits_for(p->env->disks)[0] != '\0')
+		return; /* so does the guest */
+	snprintf(p->health.stuck, sizeof(p->health.stuck), "%s", why);
+	if (uplink_conn(&p->uplink) == NULL)
+		return;
+	if (primary_handing_over(p)) /* which would wait without end */
+		primary_give_up_link(p, NULL, why);
+	if (may_drop(p) && (bound_ms(p) > 0 || primary_is_alone(p)) &&
+	    patience_exhausted(&p->health.patience))
+		leave(p);
 }
 
 /* ---- probes ---- */
@@ -201,6 +222,8 @@ static void on_tick(void *data)
 	} else if (now_mono_ns() - h->connected_ns > GONE_MS * NS_PER_MS) {
 		h->patience.loses_large_packets = false;
 		h->why[0] = '\0';
+		if (now_mono_ns() - h->connected_ns > (AWAY_MS_CLUSTER + GONE_MS) * NS_PER_MS)
+			h->stuck[0] = '\0';
 	}
 	if (patience_tick(&h->patience, &f))
 		leave(p);

@@ -102,6 +102,7 @@ struct primary_turn {
 };
 
 struct primary_health {
+	char stuck[128]; /* why the guest has not suspended, until it does */
 	struct patience patience;
 	struct loop_timer timer;
 	bool may_leave;
@@ -346,6 +347,7 @@ bool primary_health_admits(struct primary *p);
 bool primary_health_drains(struct primary *p, void (*then)(struct primary *p));
 void primary_got_health(struct primary *p, const uint8_t *payload, size_t len);
 /* The link has broken; and it is gone, however that came. */
+void primary_health_stuck(struct primary *p, const char *why);
 void primary_health_lost(struct primary *p);
 void primary_health_forget(struct primary *p);
 /* How long the oldest output has waited beyond its interval, over reconnections too. */

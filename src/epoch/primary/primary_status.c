@@ -69,12 +69,14 @@ void primary_view(const struct primary *p, struct vm_status *out)
 {
 	const struct conn *c = uplink_conn(&p->uplink);
 
-	if (p->engine.ticket == EPOCH_TICKET_PROTECTED)
+	if (p->engine.ticket == EPOCH_TICKET_PROTECTED && p->health.stuck[0] == '\0')
 		out->state = STATE_PROTECTED;
 	else if (p->engine.ticket != EPOCH_TICKET_ALONE || c != NULL)
 		out->state = STATE_SYNCING;
 	if (c == NULL && uplink_started(&p->uplink))
 		out->reason = uplink_why(&p->uplink);
+	if (p->health.stuck[0] != '\0')
+		out->reason = p->health.stuck;
 	if (p->health.why[0] != '\0')
 		out->reason = p->health.why;
 	if (p->turn.why[0] != '\0')

@@ -65,7 +65,12 @@ bool patience_tick(struct patience *p, const struct patience_facts *f)
 		p->calm_ms += PATIENCE_TICK_MS;
 	else
 		p->backoff_ms = 0;
-	if (f->bound_ms == 0 || p->owed_ms < f->bound_ms || p->truce_ms > 0)
+	return f->bound_ms > 0 && p->owed_ms >= f->bound_ms && patience_exhausted(p);
+}
+
+bool patience_exhausted(struct patience *p)
+{
+	if (p->truce_ms > 0)
 		return false;
 	p->truce_ms = TRUCE_MS;
 	back_off(p, BACKOFF_MS_MAX);
