@@ -12,7 +12,7 @@
 
 static const struct ctl_command commands[] = {
 	{ "adopt", ctl_adopt, TAKES_VM | TAKES_MORE, "NAME [FILE]",
-	  "protect a libvirt domain or a configuration in the cluster", "remusctl adopt web" },
+	  "protect a domain of libvirt or xl, or a file, in the cluster", "remusctl adopt web" },
 	{ "list", ctl_list, 0, "", "list the VMs that are configured on this node",
 	  "remusctl list --cluster" },
 	{ "status", ctl_status, TAKES_VM | FROM_SPARE | SHOWS_NODE,

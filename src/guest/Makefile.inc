@@ -2,6 +2,8 @@
 # src/guest/Makefile.inc - the drivers of the hypervisors.
 
 src_libremus_a_SOURCES += \
+	src/guest/arrival.c \
+	src/guest/arrival.h \
 	src/guest/driver.c \
 	src/guest/driver.h \
 	src/guest/driver_fake.c \
@@ -121,8 +123,6 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/process/qemu_tpm.h \
 	src/guest/qemu/process/qemu_trial.c \
 	src/guest/qemu/process/qemu_trial.h \
-	src/guest/qemu/state/qemu_arrival.c \
-	src/guest/qemu/state/qemu_arrival.h \
 	src/guest/qemu/state/qemu_migration.c \
 	src/guest/qemu/state/qemu_migration.h \
 	src/guest/qemu/state/qemu_blocks.c \
@@ -160,6 +160,10 @@ src_libremus_a_SOURCES += \
 	src/guest/xen/xen_helper.h \
 	src/guest/xen/xen_image.c \
 	src/guest/xen/xen_image.h \
+	src/guest/xen/xen_needs.c \
+	src/guest/xen/xen_needs.h \
+	src/guest/xen/xen_orphan.c \
+	src/guest/xen/xen_orphan.h \
 	src/guest/xen/xen_old.c \
 	src/guest/xen/xen_old.h \
 	src/guest/xen/xen_ops.h \
@@ -167,6 +171,8 @@ src_libremus_a_SOURCES += \
 	src/guest/xen/xen_state.h
 
 src_libremus_xen_a_SOURCES = src/guest/xen/xen_libxl.c src/guest/xen/xen_libxl_priv.h \
+	src/guest/xen/xen_libxl_check.c src/guest/xen/xen_libxl_emulator.c \
+	src/guest/xen/xen_libxl_restore.c \
 	src/guest/xen/xen_libxl_save.c src/guest/xen/xen_vif.c src/guest/xen/xen_vif.h
 src_libremus_xen_a_CFLAGS = $(AM_CFLAGS) $(XENLIGHT_CFLAGS) -std=gnu11
 

@@ -22,13 +22,14 @@
 #include "kept.h"
 #include "ovs.h"
 #include "port_owner.h"
-#include "qemu_arrival.h"
+#include "arrival.h"
 #include "qemu_cpu.h"
 #include "qemu_disks.h"
 #include "qemu_dry_run.h"
 #include "qemu_process.h"
 #include "read_file.h"
 #include "util.h"
+#include "xen_needs.h"
 
 struct fit {
 	const struct vm_config *c;
@@ -101,7 +102,7 @@ static bool look_at_emulator(const struct fit *f)
 			"auto");
 	}
 	/* A hugetlbfs or tmpfs that has no limit reports no blocks at all. */
-	if (f->remusd == 0 && !qemu_arrival_waits(c) &&
+	if (f->remusd == 0 && !arrival_waits(c) &&
 	    statvfs(c->ram_dir, &fs) == 0 && fs.f_blocks > 0 &&
 	    (uint64_t)fs.f_bavail * fs.f_frsize < c->memory_bytes)
 		tell(f, HOST_FIT_TRANSIENT,
@@ -322,12 +323,25 @@ static bool loses_trim(const struct vm_config *c)
 	return false;
 }
 
+static void look_at_domain(const struct vm_config *c, int self, host_fit_fn *fn, void *ctx)
+{
+	char why[600], line[PATH_MAX + sizeof(why)];
+	int rc = xen_needs_check(c, self, why, sizeof(why));
+
+	if (rc == 0)
+		return;
+	snprintf(line, sizeof(line), "%s: %s", c->xl, why);
+	fn(ctx, rc == -ENODATA ? HOST_FIT_NOTE : HOST_FIT_NO_BOOT, line);
+}
+
 bool host_fit_and_try(const struct vm_config *c, int self, const char *dir, host_fit_fn *fn,
 		      void *ctx)
 {
 	char err[1024];
 	int rc = look(c, self, dir, fn, ctx);
 
+	if (c->xl != NULL && xen_is_here())
+		look_at_domain(c, self, fn, ctx);
 	if (rc <= 0)
 		return rc == 0;
 	if (loses_trim(c))

@@ -7,7 +7,7 @@
 
 _Static_assert(KEEPER_MONITORS == 1 + QEMU_PAUSE_MONITORS, "the keeper lacks a monitor");
 
-static void note_memory(enum qemu_memory memory)
+static void note_memory(enum kept_memory memory)
 {
 	struct qemu_note *note = keeper_note(NOTE_QEMU);
 

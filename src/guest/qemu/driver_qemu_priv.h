@@ -26,7 +26,7 @@
 
 #include "driver.h"
 #include "loop.h"
-#include "qemu_arrival.h"
+#include "arrival.h"
 #include "qemu_blocks.h"
 #include "qemu_clock.h"
 #include "qemu_devices.h"
@@ -123,7 +123,7 @@ struct qemu_standby {
 	size_t firmware_bytes;
 	uint8_t *wanted;   /* activate(): what to load */
 	size_t wanted_bytes;
-	bool arrives;	   /* boot(): `wanted` is of qemu_arrival.h, and no last copy */
+	bool arrives;	   /* boot(): `wanted` is of arrival.h, and no last copy */
 	bool let_go;	   /* `cont` is sent: the memory is an epoch's no more */
 	bool committed;	   /* until then it is */
 	uint32_t delay_ms; /* before the next emulator, while they fail */

@@ -498,7 +498,7 @@ static void let_go(struct driver *d)
 	d->guest.self_contained = !qemu_images_any(&d->qemu.images, QEMU_IMAGE_LINKED);
 	qemu_make_tail(d);
 	qemu_note_guest(d);
-	if (d->standby.arrives && qemu_arrival_claim(d->cfg, ARRIVAL_REMUSD) < 0) {
+	if (d->standby.arrives && arrival_claim(d->cfg, ARRIVAL_REMUSD) < 0) {
 		qemu_give_up(d, "the guest stays with libvirt");
 		return;
 	}

@@ -366,7 +366,7 @@ static int expect_arrival(struct driver *d, char *err, size_t err_bytes)
 {
 	char *state = NULL;
 	size_t bytes = 0;
-	int rc = qemu_arrival_state(d->cfg, &state, &bytes);
+	int rc = arrival_state(d->cfg, &state, &bytes);
 
 	if (rc == 0)
 		rc = qemu_stream_make(&d->standby.wanted, &d->standby.wanted_bytes, state, bytes,
@@ -391,9 +391,9 @@ static int get_files(struct driver *d, bool standby, bool arrival, char *err, si
 		return 0;
 	qemu_files_free(&d->files);
 	if (arrival) {
-		rc = qemu_files_take(&d->files, qemu_arrival_memory(cfg), bytes);
+		rc = qemu_files_take(&d->files, arrival_memory(cfg), bytes);
 		if (rc == 0)
-			rc = d->files.dir_fd = qemu_arrival_directory(cfg);
+			rc = d->files.dir_fd = arrival_directory(cfg);
 		return rc < 0 ? cannot_arrive(d, rc, err, err_bytes) : 0;
 	}
 	return qemu_files_create(&d->files, cfg->ram_dir, cfg->name, bytes,
@@ -402,7 +402,7 @@ static int get_files(struct driver *d, bool standby, bool arrival, char *err, si
 
 static int start(struct driver *d, const struct qemu_survey *s, char *err, size_t err_bytes)
 {
-	bool arrival = d->kept == NULL && qemu_arrival_waits(d->cfg);
+	bool arrival = d->kept == NULL && arrival_waits(d->cfg);
 	enum qemu_state state = d->state;
 	int rc;
 

@@ -14,19 +14,13 @@
 #include "qemu_files.h"
 #include "qemu_trailer.h"
 
-enum qemu_memory {
-	MEMORY_VOID = 0, /* there is none, or it is being discarded */
-	MEMORY_RESTS,	 /* no guest has run in it since the standby began */
-	MEMORY_RUNS,	 /* QEMU has a whole guest, which may have run */
-};
-
 struct qemu_note {
-	_Atomic(enum qemu_memory) memory;
+	_Atomic(enum kept_memory) memory;
 	uint64_t machine; /* machine_id.h */
 
 	/* with MEMORY_RUNS */
 	pid_t pid;
-	bool arrives;		     /* the guest may still be libvirt's (qemu_arrival.h) */
+	bool arrives;		     /* the guest may still be libvirt's (arrival.h) */
 	bool has_library;	     /* which serves pauses */
 	unsigned int synic_cpus;     /* 0: the guest has no SynIC */
 	struct qemu_devices devices; /* also those that are being plugged or unplugged */

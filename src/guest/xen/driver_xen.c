@@ -58,8 +58,11 @@ static void got_checkpoint(struct driver *d)
 	d->stream = XEN_STREAM_STEADY;
 	d->settled = false; /* of the live copy: steady says as much */
 	d->checkpoint_ns = now_mono_ns();
-	if (d->state != XEN_SUSPENDING)
+	d->overdue = false;
+	if (d->state != XEN_SUSPENDING) { /* too late; its pages stay dirty */
+		xen_tell(d, XEN_RESUME);
 		return;
+	}
 	d->state = XEN_SUSPENDED;
 	rc = xen_state_pack(d->image, d->config, &d->packed);
 	d->ev->suspended(d->ctx, 0, "");
@@ -155,6 +158,16 @@ void xen_settled(struct driver *d)
 	d->settled = d->stream == XEN_STREAM_LIVE;
 }
 
+void xen_overdue(struct driver *d)
+{
+	if (d->state != XEN_SUSPENDING || d->stream == XEN_STREAM_ENDING)
+		return;
+	d->overdue = true;
+	d->state = XEN_GUEST_RUNS;
+	d->ev->suspended(d->ctx, -ETIME, "the guest does not suspend: it may wait for its own "
+			 "network storage, see remus-xen(7)");
+}
+
 void xen_resumed(struct driver *d)
 {
 	if (d->state != XEN_RESUMING_GUEST)
@@ -173,7 +186,7 @@ void xen_saved(struct driver *d, int rc, const char *why)
 	if (d->leaving || !d->ready)
 		return;
 	d->stream = XEN_STREAM_NONE;
-	d->settled = false;
+	d->settled = d->overdue = false;
 	if (rc == 0 && again && !d->broken) {
 		rc = begin_stream(d);
 		why = "cannot start a new stream";
@@ -196,7 +209,7 @@ void xen_saved(struct driver *d, int rc, const char *why)
 void xen_stream_lost(struct driver *d)
 {
 	d->stream = XEN_STREAM_NONE;
-	d->settled = false;
+	d->settled = d->overdue = false;
 	d->again = true;
 	if (d->state == XEN_RESUMING_GUEST && d->rebooting) {
 		xen_resumed(d);
@@ -253,6 +266,8 @@ static int settled(struct driver *d, char *err, size_t err_bytes)
 {
 	if (!has_guest(d))
 		return set_err(err, err_bytes, -ENOTCONN, "no guest runs");
+	if (d->no_emulator || d->overdue)
+		return 0;
 	if (!d->ready || (d->stream == XEN_STREAM_NONE && d->again))
 		return begin_if_due(d, err, err_bytes);
 	if (d->stream == XEN_STREAM_NONE)
@@ -274,14 +289,14 @@ static int suspend(struct driver *d)
 
 	if (d->state != XEN_GUEST_RUNS || d->leaving)
 		return -EINVAL;
-	if (!d->ready)
+	if (!d->ready || d->no_emulator)
 		return -EAGAIN;
 	rc = d->stream == XEN_STREAM_NONE ? begin_stream(d) : 0;
 	if (rc < 0)
 		return rc;
 	if (d->stream == XEN_STREAM_ENDING)
 		d->again = true; /* it is said when the new stream begins */
-	else
+	else if (!d->overdue)
 		xen_tell(d, XEN_SUSPEND);
 	d->state = XEN_SUSPENDING;
 	d->since_ns = now_mono_ns();
@@ -332,6 +347,7 @@ static int reset(struct driver *d)
 		return -EOPNOTSUPP;
 	if (!d->ready)
 		return -EBUSY;
+	d->reset_due = true;
 	xen_tell(d, XEN_RESET);
 	return 0;
 }
@@ -436,6 +452,7 @@ const struct driver_ops driver_xen_ops = {
 	.settled = settled,
 	.tracker_name = tracker_name,
 	.copies_ram = true,
+	.outlives = true,
 	.suspend = suspend,
 	.suspend_briefly = suspend,
 	.resume = resume,
@@ -456,7 +473,7 @@ const struct driver_ops driver_xen_ops = {
 	.machine = driver_no_machine,
 	.unfit = xen_unfit,
 	.rehearse = driver_no_rehearsal,
-	.is_tried = driver_no_trial,
+	.is_tried = xen_is_tried,
 	.load_ahead = driver_no_load_ahead,
 	.sleeps = driver_never,
 	.wake = driver_no_wake,

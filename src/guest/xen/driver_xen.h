@@ -47,8 +47,8 @@
  * then, in records of up to 1024.  activate() feeds the last epoch and closes the
  * stream; with that the call returns.  Then the gate is put on the domain's vif,
  * then the domain gets its name, and then it runs.  Until then it has no devices,
- * and cannot run: nobody unpauses it.  A standby domain that fails, or cannot be
- * made (memory), is no loss but of time: activate() then makes it of the image
+ * and cannot run: nobody unpauses it.  A standby domain that cannot be made takes
+ * "protected" away.  Without one, activate() makes the domain of the image
  * as a whole.  A restore that fails is tried again, without end.
  *
  * A reboot.  Xen ends the domain, and the helper makes the next one from the same
@@ -59,15 +59,12 @@
  * Who lives, and who dies with whom (S7, S10): a helper that dies, or cannot be
  * reached, is replaced, and its domain goes on.  Only xen_discard() ends a guest's
  * domain or the image, for a permit (driver_xen_end.c).  gone() is said when the
- * domain is destroyed; that is tried again until it worked (S6).  A helper whose
- * remusd is gone destroys its domain.  A domain is ours when it has our mark in
- * xenstore: one that was left behind by both, killed at once, is destroyed by the
+ * domain is destroyed; that is tried again until it worked (S6).  After a crash of
+ * remusd the keeper preserves the domain (xen_orphan.h).  A domain is ours when it has our mark
+ * in xenstore: one that was left behind by both, killed at once, is destroyed by the
  * next standby().  Its frames have been held by the kernel's plug all the time.
  *
- * Refused, each with its reason: PV under a hypervisor without shadow paging;
- * HVM with its device model elsewhere than in dom0, or nested; a writable disk,
- * since what a domain writes there is not held back; no vif, or too many;
- * passed-through devices; more memory than the definition says.
+ * xen_libxl_check.c has what is refused.
  */
 #ifndef REMUS_DRIVER_XEN_H
 #define REMUS_DRIVER_XEN_H

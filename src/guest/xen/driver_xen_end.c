@@ -98,6 +98,7 @@ bool xen_discard(struct driver *d, const struct discard_permit *permit)
 	}
 	d->permit = *permit;
 	d->leaving = true;
+	xen_note(d);
 	d->since_ns = now_mono_ns();
 	d->unswept |= d->domain_doomed || (d->state >= XEN_BOOTING && !domain_stays(d));
 	/* A helper that leaves by itself turns Xen's dirty log off. */
@@ -142,7 +143,7 @@ static void reset(struct driver *d)
 	d->end = XEN_LIFE_UNKNOWN;
 	d->permit = (struct discard_permit){ 0 };
 	d->by_kill = d->leaving = d->powered_off = d->rebooting = d->powerdown_due = false;
-	d->domain_doomed = false;
+	d->domain_doomed = d->reset_due = d->overdue = d->no_emulator = d->arrives = false;
 	d->again = d->settled = d->tracking = d->broken = false;
 	d->why[0] = '\0';
 	xen_succeeded(d);

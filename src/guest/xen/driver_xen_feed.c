@@ -24,6 +24,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "driver_xen_priv.h"
@@ -33,6 +34,9 @@
 #define FEED_NS ((uint64_t)1000000000)
 #define RETRY_NS ((uint64_t)30000000000)
 #define REFUSED_MAX 2
+/* libxl frees some of what it allocates for a checkpoint only at the end of the restore
+ * (write_emulator_blob() in libxl_stream_read.c).  A new standby domain also gets a new trial. */
+#define FEEDS_MAX 20000
 
 /* ---- the writer ---- */
 
@@ -179,6 +183,7 @@ static int start_restore(struct driver *d, const struct xen_state *s)
 {
 	char *config = strndup(s->config, s->config_bytes);
 	struct xen_task t = xen_task_for(d, XEN_RESTORE);
+	unsigned int domid;
 	int ends[2], rc;
 
 	t.config = config;
@@ -187,6 +192,10 @@ static int start_restore(struct driver *d, const struct xen_state *s)
 		free(config);
 		return set_err(d->error, sizeof(d->error), -ENOMEM, "cannot create a pipe");
 	}
+	if (sscanf(config, XEN_CONFIG_HEAD, &domid, &t.emulator.major, &t.emulator.minor) != 3)
+		t.emulator.major = 0;
+	d->model.path[0] = '\0';
+	d->feeds = 0;
 	fcntl(ends[0], F_SETPIPE_SZ, PIPE_BYTES);
 	rc = xen_start_helper(d, &t, ends[0]);
 	close(ends[0]);
@@ -241,8 +250,40 @@ static void note_what_was_taken(struct driver *d)
 {
 	int unread;
 
-	if (d->feed >= 0 && ioctl(d->feed, FIONREAD, &unread) == 0 && unread == 0)
-		xen_forgive(d);
+	if (d->writer != NULL || d->feed < 0 || ioctl(d->feed, FIONREAD, &unread) < 0 || unread > 0)
+		return;
+	d->tried = true;
+	xen_forgive(d);
+}
+
+bool xen_is_tried(struct driver *d, const void *state, size_t bytes)
+{
+	(void)state;
+	(void)bytes;
+	if (!d->tried)
+		note_what_was_taken(d);
+	return d->tried;
+}
+
+/* It changes when the file is replaced or removed, or gets another mode. */
+static uint64_t stamp_of(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) < 0 ? 0 : st.st_ino ^ ((uint64_t)st.st_ctim.tv_sec << 32) ^
+						 (uint64_t)st.st_ctim.tv_nsec;
+}
+
+void xen_emulator_tried(struct driver *d, const struct xen_emulator_id *model)
+{
+	d->model = *model;
+	d->model_stamp = stamp_of(model->path);
+}
+
+static bool needs_new_trial(struct driver *d)
+{
+	return d->model.path[0] != '\0' &&
+	       (++d->feeds > FEEDS_MAX || stamp_of(d->model.path) != d->model_stamp);
 }
 
 void xen_committed(struct driver *d, struct page_bitmap *changed,
@@ -256,7 +297,7 @@ void xen_committed(struct driver *d, struct page_bitmap *changed,
 	    now_mono_ns() < d->feed_ns)
 		return;
 	note_what_was_taken(d);
-	if (d->feed >= 0 && !goes_on(d, state, bytes)) {
+	if (d->feed >= 0 && (!goes_on(d, state, bytes) || needs_new_trial(d))) {
 		xen_drop_helper(d); /* a new one is begun after it */
 		return;
 	}
@@ -269,20 +310,10 @@ void xen_committed(struct driver *d, struct page_bitmap *changed,
 
 /* ---- what can go wrong with it ---- */
 
-/* That is no more than a slower takeover: the memory is there once the other
- * domains have given it back.  libxc says what strerror() has for ENOMEM, or that
- * it cannot populate the domain. */
-static bool for_want_of_memory(const char *why)
-{
-	return strcasestr(why, "out of memory") != NULL ||
-	       strcasestr(why, "allocate memory") != NULL ||
-	       strcasestr(why, "populate") != NULL;
-}
-
 /* What Xen refuses twice it would refuse at a takeover. */
 static void note_refusal(struct driver *d)
 {
-	if (d->error[0] == '\0' || for_want_of_memory(d->error))
+	if (d->error[0] == '\0')
 		return;
 	if (++d->refused >= REFUSED_MAX)
 		snprintf(d->unfit, sizeof(d->unfit), "a takeover would fail: "
@@ -371,7 +402,7 @@ bool xen_cancel_activate(struct driver *d)
 void xen_feed_forget(struct driver *d)
 {
 	xen_feed_hang_up(d);
-	d->whole = d->closed = d->takes_up = false;
+	d->whole = d->closed = d->takes_up = d->tried = false;
 	xen_forgive(d);
 	d->feed_ns = 0;
 	if (d->unfed.words != NULL)

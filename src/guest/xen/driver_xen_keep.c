@@ -12,25 +12,26 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "codec_xrle.h"
 #include "driver_xen_priv.h"
-#include "ram_file.h"
 #include "util.h"
+#include "xen_orphan.h"
 
-/* What is not empty; the rest of the file takes no memory. */
-static int write_image(const struct xen_image *i, int fd)
+void xen_note(const struct driver *d)
 {
-	for (uint64_t n = 0; n < i->npages; n++) {
-		const uint8_t *page = i->pages + n * REMUS_PAGE_SIZE;
-		ssize_t got;
+	const bool runs = !d->leaving && d->claim == XEN_CLAIM_GUEST;
+	const bool rests = !d->leaving && (d->state == XEN_STANDBY || d->state == XEN_ACTIVATING);
+	struct xen_note *note = keeper_note(NOTE_XEN);
 
-		if (page_is_zero(page))
-			continue;
-		got = pwrite(fd, page, REMUS_PAGE_SIZE, (off_t)(n * REMUS_PAGE_SIZE));
-		if (got != (ssize_t)REMUS_PAGE_SIZE)
-			return got < 0 ? -errno : -ENOSPC;
-	}
-	return 0;
+	if (note == NULL)
+		return;
+	if (rests)
+		keeper_share(KEEPER_RAM, d->image->fd);
+	note->domid = d->domid;
+	note->arrives = d->arrives;
+	note->image_bytes = d->npages * REMUS_PAGE_SIZE;
+	note->memory = runs ? MEMORY_RUNS : rests ? MEMORY_RESTS : MEMORY_VOID;
+	if (!rests)
+		keeper_share(KEEPER_RAM, -1);
 }
 
 static int read_image(struct xen_image *i, int fd)
@@ -54,22 +55,6 @@ static int read_image(struct xen_image *i, int fd)
 	return at < 0 && errno != ENXIO ? -errno : 0;
 }
 
-static int make_file(struct driver *d, char *path)
-{
-	int fd = ram_file_open(d->cfg->ram_dir, d->cfg->name);
-	int rc = fd < 0 ? fd : 0;
-
-	if (rc == 0 && ftruncate(fd, (off_t)(d->npages * REMUS_PAGE_SIZE)) < 0)
-		rc = -errno;
-	if (rc == 0 && d->state == XEN_STANDBY)
-		rc = write_image(d->image, fd);
-	if (rc == 0)
-		rc = ram_file_name(fd, d->cfg->ram_dir, d->cfg->name, path);
-	if (fd >= 0)
-		close(fd);
-	return rc;
-}
-
 int xen_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 {
 	int rc;
@@ -81,7 +66,8 @@ int xen_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 	if ((d->state != XEN_SUSPENDED && d->state != XEN_STANDBY) || d->leaving)
 		return set_err(err, err_bytes, -EINVAL,
 			       "there is no paused guest or replica to preserve");
-	rc = make_file(d, path);
+	rc = xen_kept_file(d->cfg, d->state == XEN_STANDBY ? d->image->fd : -1,
+			   d->npages * REMUS_PAGE_SIZE, path);
 	if (rc == 0 && (d->kept = strdup(path)) == NULL) {
 		unlink(path);
 		rc = -ENOMEM;

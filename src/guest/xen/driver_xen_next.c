@@ -6,7 +6,6 @@
  * nothing while a predecessor lives, so one process at a time works on the domain.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <qb/qblog.h>
 #include <stdio.h>
@@ -25,17 +24,15 @@
 /* ---- children ---- */
 
 /* The helper of a remusd that has crashed may still be at work.  The lock is on the log, which is
- * this process's output; a child does not inherit it (fcntl(2)). */
+ * this process's output. */
 static int run_helper(const void *arg, int words, int out, int in)
 {
 	struct xen_task t = *(const struct xen_task *)arg;
-	struct flock all = { .l_type = F_WRLCK };
 
-	while (fcntl(STDOUT_FILENO, F_SETLKW, &all) < 0)
-		if (errno != EINTR) {
-			perror("cannot lock this log");
-			return 1;
-		}
+	if (xen_helper_lock(STDOUT_FILENO) < 0) {
+		perror("cannot lock this log");
+		return 1;
+	}
 	t.words = words;
 	t.out = out;
 	t.in = in;
@@ -53,7 +50,7 @@ struct xen_task xen_task_for(const struct driver *d, enum xen_job job)
 		.domid = d->domid,
 	};
 
-	xen_disks_of(&t.disks, d->cfg);
+	xen_disks_of(&t.disks, d->cfg, d->cfg->self);
 	return t;
 }
 
@@ -182,6 +179,8 @@ const char *xen_waits_for(struct driver *d)
 {
 	const char *what = awaited(d);
 
+	if (d->no_emulator && !d->leaving)
+		return XEN_EMULATOR_DIED;
 	if (d->refuses[0] != '\0')
 		return d->refuses;
 	if (what == NULL || now_mono_ns() - d->since_ns < SECOND_NS)

@@ -21,6 +21,10 @@
 #include "xen_old.h"
 #include "xen_state.h"
 
+/* How a checkpoint's configuration begins.  Version 0.3.0 has only the first member. */
+#define XEN_CONFIG_HEAD "{\"remus_domid\": %u, \"remus_qemu\": [%u, %u], "
+#define XEN_EMULATOR_DIED "its device model, which has died: let the backup take over, or reboot the guest"
+
 enum xen_state_of_driver {
 	XEN_EMPTY = 0,
 	XEN_PREPARING,	/* standby(): what was left behind is being destroyed */
@@ -61,6 +65,10 @@ struct driver {
 	bool several_interfaces; /* by xl.cfg when remusd started; it is in the fingerprint */
 	bool rebooting;	   /* from the guest's reboot until its next domain runs */
 	bool powerdown_due; /* powerdown() was called: each new helper is told */
+	bool reset_due;	    /* likewise, until the domain has ended */
+	bool overdue;	    /* suspend() has failed, but the helper still waits for the guest */
+	bool no_emulator;   /* the guest's device model has died */
+	bool arrives;	    /* BOOTING: from a file of `remusctl adopt` (arrival.h) */
 	bool again;	 /* a new stream is to begin when this one has ended */
 	bool settled;
 	bool tracking;
@@ -107,6 +115,10 @@ struct driver {
 	unsigned int refused;	 /* standby domains that Xen would not make, one
 				    after the other */
 	char unfit[512];
+	bool tried;		       /* Xen has taken a whole checkpoint of this guest */
+	unsigned int feeds;	       /* of the present standby domain */
+	struct xen_emulator_id model;  /* that its trial has started */
+	uint64_t model_stamp;	       /* of that file then */
 
 	enum xen_stream stream;
 	uint64_t checkpoint_ns; /* of the last one */
@@ -126,6 +138,7 @@ int xen_read_pipe(struct driver *d, int fd);
 void xen_close_pipe(struct driver *d);
 /* A word about the stream. */
 void xen_settled(struct driver *d);
+void xen_overdue(struct driver *d);
 void xen_resumed(struct driver *d);
 void xen_saved(struct driver *d, int rc, const char *why);
 /* The helper has ended, and the guest has not: answer the call that is outstanding. */
@@ -181,6 +194,8 @@ void xen_destroy(struct driver *d);
 
 /* ---- driver_xen_keep.c ---- */
 
+/* After a change of the claim, of the image or of `leaving`: the keeper learns it. */
+void xen_note(const struct driver *d);
 int xen_keep(struct driver *d, char *path, char *err, size_t err_bytes);
 int xen_use(struct driver *d, const char *path);
 /* What was kept is no more, or is the driver's own now. */
@@ -197,6 +212,8 @@ int xen_activate(struct driver *d, const void *state, size_t bytes, char *err,
 		 size_t err_bytes);
 bool xen_cancel_activate(struct driver *d);
 const char *xen_unfit(struct driver *d);
+bool xen_is_tried(struct driver *d, const void *state, size_t bytes);
+void xen_emulator_tried(struct driver *d, const struct xen_emulator_id *model);
 void xen_forgive(struct driver *d); /* what was refused: it has worked since */
 /* A restore's helper has ended before its domain ran: the image stays, and the domain is made
  * anew. */

@@ -19,9 +19,13 @@
 #include <unistd.h>
 
 #include "driver_xen_priv.h"
+#include "arrival.h"
 #include "util.h"
+#include "xen_orphan.h"
 
 #define PIPE_BYTES (1 << 20)
+/* Well below the time after which vm_check_hang() would end the guest. */
+#define SUSPEND_MS_MAX 5000
 
 /* ---- words to the helper ---- */
 
@@ -36,7 +40,13 @@ void xen_drop_helper(struct driver *d)
 
 void xen_tell(struct driver *d, enum xen_word word)
 {
-	if (xen_child_say(d->helper, word) < 0)
+	const uint32_t ms = d->cfg->output_timeout_ms;
+	const struct xen_say m = {
+		.word = word,
+		.patience_ms = ms > 0 && ms < SUSPEND_MS_MAX ? ms : SUSPEND_MS_MAX,
+	};
+
+	if (xen_child_say(d->helper, &m) < 0)
 		xen_drop_helper(d);
 }
 
@@ -51,13 +61,14 @@ static void decline(struct driver *d, const char *why)
 /* A standby domain that was fed with one boot must not be fed with the next: libxc would retain
  * the records of vCPUs that the next has not started yet.  Every version makes a new one when the
  * configuration differs, and libxl ignores a member that it does not know. */
-static int note_config(struct driver *d, uint32_t domid, const char *config, size_t bytes)
+static int note_config(struct driver *d, const struct xen_say *m, const char *config, size_t bytes)
 {
 	char *named;
 
 	if (bytes == 0 || config[0] != '{')
 		return -EBADMSG;
-	if (asprintf(&named, "{\"remus_domid\": %u, %.*s", domid, (int)bytes - 1, config + 1) < 0)
+	if (asprintf(&named, XEN_CONFIG_HEAD "%.*s", m->domid, m->emulator.major, m->emulator.minor,
+		     (int)bytes - 1, config + 1) < 0)
 		return -ENOMEM;
 	free(d->config);
 	d->config = named;
@@ -86,7 +97,15 @@ static void run_domain(struct driver *d, const struct xen_say *m)
 	d->claim = XEN_CLAIM_GUEST;
 	d->domid = m->domid;
 	d->no_reboot = m->no_reboot;
-	xen_tell(d, XEN_GO);
+	xen_note(d);
+	if (d->arrives && arrival_claim(d->cfg, ARRIVAL_REMUSD) < 0) {
+		d->claim = XEN_CLAIM_MARKED;
+		decline(d, "the guest stays with xl");
+	} else {
+		d->arrives = false;
+		xen_tell(d, XEN_GO);
+	}
+	xen_note(d);
 }
 
 void xen_run_built(struct driver *d)
@@ -104,7 +123,7 @@ void xen_run_built(struct driver *d)
 static void built(struct driver *d, const struct xen_say *m, const char *config,
 		  size_t config_bytes)
 {
-	int rc = note_config(d, m->domid, config, config_bytes);
+	int rc = note_config(d, m, config, config_bytes);
 
 	if (rc < 0) {
 		decline(d, strerror(-rc));
@@ -125,6 +144,8 @@ static void runs(struct driver *d)
 	xen_succeeded(d);
 	if (d->state == XEN_RESUMING_GUEST)
 		xen_tell(d, XEN_RESUME);
+	if (d->reset_due)
+		xen_tell(d, XEN_RESET);
 	if (d->powerdown_due)
 		xen_tell(d, XEN_POWERDOWN);
 	if (d->state != XEN_BOOTING && d->state != XEN_ACTIVATING)
@@ -141,6 +162,8 @@ static void domain_ended(struct driver *d, const struct xen_say *m)
 		d->claim = XEN_CLAIM_MARKED;
 	if (d->claim == XEN_CLAIM_GUEST)
 		d->end = m->life;
+	d->reset_due = d->no_emulator = false;
+	xen_note(d);
 }
 
 static void on_said(void *ctx, const struct xen_say *m, const char *config,
@@ -163,6 +186,12 @@ static void on_said(void *ctx, const struct xen_say *m, const char *config,
 	case XEN_RUNNING: runs(d); break;
 	case XEN_SETTLED: xen_settled(d); break;
 	case XEN_RESUMED: xen_resumed(d); break;
+	case XEN_OVERDUE: xen_overdue(d); break;
+	case XEN_TRIED: xen_emulator_tried(d, &m->emulator); break;
+	case XEN_NO_EMULATOR:
+		qb_log(LOG_ERR, "%s: the guest's device model has died", d->cfg->name);
+		d->no_emulator = true;
+		break;
 	case XEN_SAVED: xen_saved(d, m->rc, m->why); break;
 	case XEN_WAITS: snprintf(d->refuses, sizeof(d->refuses), "%s", m->why); break;
 	case XEN_GONE: domain_ended(d, m); break;
@@ -289,6 +318,7 @@ static void begin(struct driver *d, enum xen_state_of_driver state)
 int xen_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 {
 	struct xen_task t = xen_task_for(d, XEN_BOOT);
+	char saved[PATH_MAX];
 	int rc;
 
 	(void)net_fd;
@@ -298,6 +328,8 @@ int xen_boot(struct driver *d, const int *net_fd, char *err, size_t err_bytes)
 	/* That of a failed call is still blank. */
 	if (d->image == NULL && xen_image_new(&d->image, d->npages) < 0)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	d->arrives = arrival_waits(d->cfg);
+	t.saved = d->arrives ? xen_saved_path(d->cfg, saved) : NULL;
 	rc = xen_start_helper(d, &t, -1);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "%s", d->error);
@@ -327,5 +359,6 @@ void xen_prepared(struct driver *d)
 	}
 	xen_succeeded(d);
 	d->state = XEN_STANDBY;
+	xen_note(d);
 	d->ev->standby(d->ctx, 0, "");
 }

@@ -21,6 +21,8 @@
 
 #define FD_ASIDE 64 /* above every number that the child is to get */
 
+#define LOG_BYTES_MAX (1 << 20) /* a step that is retried for weeks would fill run_dir */
+
 enum { FD_WORDS = 3, FD_OUT, FD_IN, FD_END };
 
 struct xen_child {
@@ -237,6 +239,8 @@ static int start(struct xen_child *c, const struct xen_child_params *p)
 
 	if (log < 0)
 		return -errno;
+	if (lseek(log, 0, SEEK_END) > LOG_BYTES_MAX && ftruncate(log, 0) < 0)
+		dprintf(log, "cannot empty this log: %s\n", strerror(errno));
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) < 0) {
 		rc = -errno;
 		close(log);
@@ -278,12 +282,10 @@ int xen_child_start(struct xen_child **out, const struct xen_child_params *p,
 	return 0;
 }
 
-int xen_child_say(struct xen_child *c, enum xen_word word)
+int xen_child_say(struct xen_child *c, const struct xen_say *m)
 {
-	struct xen_say m = { .word = word };
-
 	if (c == NULL || c->words < 0 ||
-	    send(c->words, &m, sizeof(m), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
+	    send(c->words, m, sizeof(*m), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
 		return -ENOTCONN;
 	return 0;
 }

@@ -34,7 +34,7 @@ struct xen_child_params {
 int xen_child_start(struct xen_child **out, const struct xen_child_params *p,
 		    char *err, size_t err_bytes);
 /* 0 or -errno */
-int xen_child_say(struct xen_child *c, enum xen_word word);
+int xen_child_say(struct xen_child *c, const struct xen_say *m);
 /* SIGKILL, for it and what it started; NULL is allowed.  -> ended() */
 void xen_child_kill(struct xen_child *c);
 /* Waits for its end and its group's, without an event.  The exit code, or -1. */

@@ -11,11 +11,11 @@
 #include "disk_image.h"
 #include "util.h"
 
-void xen_disks_of(struct xen_disks *d, const struct vm_config *cfg)
+void xen_disks_of(struct xen_disks *d, const struct vm_config *cfg, int self)
 {
 	d->n = 0;
 	for (unsigned int i = 0; i < cfg->disks; i++) {
-		d->disk[d->n].path = cfg->disk[i].path[cfg->self];
+		d->disk[d->n].path = cfg->disk[i].path[self];
 		disk_device_path(cfg, cfg->disk[i].number, d->disk[d->n++].device);
 	}
 }
@@ -109,6 +109,14 @@ int xen_disks_check(const char *spec, char *err, size_t err_bytes)
 			       "absolute path", spec, strerror(-rc));
 	return !disk_image_linked(&i, why, sizeof(why)) ? 0 :
 		       set_err(err, err_bytes, -EMEDIUMTYPE, "disk %s %s", target, why);
+}
+
+const char *xen_disks_device(const struct xen_disks *d, const char *path)
+{
+	for (unsigned int i = 0; path != NULL && i < d->n; i++)
+		if (strcmp(d->disk[i].path, path) == 0)
+			return d->disk[i].device;
+	return NULL;
 }
 
 int xen_disks_find(const struct xen_disks *d, const char *device)

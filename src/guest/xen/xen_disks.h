@@ -18,7 +18,9 @@ struct xen_disks {
 	unsigned int n;
 };
 
-void xen_disks_of(struct xen_disks *d, const struct vm_config *cfg);
+void xen_disks_of(struct xen_disks *d, const struct vm_config *cfg, int self);
+/* NULL: that path is not replicated. */
+const char *xen_disks_device(const struct xen_disks *d, const char *path);
 
 /* A disk of xl.cfg, as xl-disk-configuration(5) has them, with the store's device in the
  * place of its target.  Which one it is; -ENOENT: none of these, `out` is `spec`;

@@ -75,6 +75,19 @@ int xen_emulator_log_dirty(const char *path, bool on, char *err,
 		       NULL, err, err_bytes);
 }
 
+int xen_emulator_version(const char *path, unsigned int *major, unsigned int *minor, char *err,
+			 size_t err_bytes)
+{
+	json_t *all = NULL;
+	int rc = command(path, "query-version", "", &all, err, err_bytes);
+	const json_t *qemu = json_object_get(all, "qemu");
+
+	*major = (unsigned int)json_integer_value(json_object_get(qemu, "major"));
+	*minor = (unsigned int)json_integer_value(json_object_get(qemu, "minor"));
+	json_decref(all);
+	return rc;
+}
+
 /* The numbers are QEMU's defaults after a migration. */
 int xen_emulator_announce(const char *path, char *err, size_t err_bytes)
 {

@@ -20,6 +20,9 @@
  * in err. */
 int xen_emulator_log_dirty(const char *path, bool on, char *err,
 			   size_t err_bytes);
+/* In the same way: its version. */
+int xen_emulator_version(const char *path, unsigned int *major, unsigned int *minor, char *err,
+			 size_t err_bytes);
 /* In the same way: the emulated NICs tell the switches where they are. */
 int xen_emulator_announce(const char *path, char *err, size_t err_bytes);
 /* In the same way: QEMU closes the files of its saved states.  libxl adds one with each suspend, and

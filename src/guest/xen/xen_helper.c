@@ -10,6 +10,7 @@
 #include "xen_helper.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,8 +21,6 @@
 
 #include "util.h"
 
-/* So often a domain's end is looked for. */
-#define LOOK_MS 200
 /* The live copy does not go round faster than this. */
 #define ROUND_MS 100
 #define STANDBY_NAME_MAX 160
@@ -38,6 +37,8 @@ struct helper {
 	bool deaf;	/* words fail for another reason: a successor takes over */
 	bool finish;	/* the stream is to end */
 	bool settled;
+	bool no_emulator;
+	uint32_t patience_ms, waited_ms; /* for the guest to suspend */
 	bool held;	/* suspended until RESUME */
 	bool powerdown, reset, announce; /* these are due */
 	bool leave;	/* and is to stay so without us */
@@ -49,7 +50,7 @@ const char *xen_word_to_str(unsigned int w)
 		"?", "GO", "SAVE", "SUSPEND", "RESUME", "LEAVE", "FINISH",
 		"POWERDOWN", "RESET", "ANNOUNCE",
 		"CLAIMS", "BUILT", "RUNNING", "SETTLED", "RESUMED", "LEFT",
-		"SAVED", "WAITS", "GONE", "FAILED",
+		"SAVED", "WAITS", "GONE", "FAILED", "TRIED", "OVERDUE", "NO_EMULATOR",
 	};
 
 	return names[w < ARRAY_LEN(names) ? w : 0];
@@ -126,6 +127,8 @@ static int next_word(struct helper *h, int ms)
 		words_failed(h, n == 0 ? EPIPE : n < 0 ? errno : EPROTO);
 		return -1;
 	}
+	if (m.word == XEN_SUSPEND)
+		h->patience_ms = m.patience_ms;
 	if (m.word == XEN_FINISH)
 		h->finish = true;
 	switch (m.word) {
@@ -160,7 +163,7 @@ static bool insist(struct helper *h, bool (*step)(struct helper *h), const char 
 		if (!told && !is_done(h))
 			say(h, XEN_WAITS, 0, what);
 		told = true;
-		if (!is_done(h) && poll(&p, 1, LOOK_MS) > 0 && (p.revents & POLLHUP) != 0)
+		if (!is_done(h) && poll(&p, 1, XEN_LOOK_MS) > 0 && (p.revents & POLLHUP) != 0)
 			h->orphan = true;
 		if (is_done(h))
 			return false;
@@ -182,18 +185,27 @@ static bool go_on(struct helper *h)
 	return insist(h, try_resume, "Xen to resume the domain");
 }
 
+static void look_at_emulator(struct helper *h)
+{
+	if (!is_done(h) && !h->no_emulator && h->ops->lacks_emulator(h->xen, h->domid)) {
+		h->no_emulator = true;
+		say(h, XEN_NO_EMULATOR, 0, "");
+	}
+}
+
 /* A guest may answer a suspend after it was given up, or after the helper that asked has died. */
 static void tend(struct helper *h)
 {
 	if (!is_done(h) && look(h) == XEN_LIFE_SUSPENDED && !h->held)
 		go_on(h);
+	look_at_emulator(h);
 }
 
 /* Until one of these words comes; -1 as above, or the stream is to end. */
 static int wait_word(struct helper *h, enum xen_word a, enum xen_word b)
 {
 	for (;;) {
-		int w = next_word(h, LOOK_MS);
+		int w = next_word(h, XEN_LOOK_MS);
 
 		if (w < 0 || w == (int)a || w == (int)b)
 			return w;
@@ -222,19 +234,50 @@ static int on_live(void *ctx, unsigned int rounds)
 	return w == XEN_SUSPEND ? 0 : 1;
 }
 
+/* A guest that waits for its device model would not serve alone either, so it is not overdue: its backup
+ * is to take over. */
+static bool emulator_answers(struct helper *h)
+{
+	struct xen_emulator_id id;
+	char err[240];
+
+	return h->ops->emulator(h->xen, h->domid, &id, err, sizeof(err)) == 0;
+}
+
+/* Looks are counted, not time: a stall of this host says nothing of the guest.  One that hangs can
+ * still be reset. */
+static bool on_suspend_waits(void *ctx)
+{
+	struct helper *h = ctx;
+
+	look_at_emulator(h);
+	if (look(h) == XEN_LIFE_THERE)
+		h->waited_ms += XEN_LOOK_MS;
+	if (h->waited_ms > h->patience_ms) {
+		h->waited_ms = 0;
+		if (emulator_answers(h))
+			say(h, XEN_OVERDUE, 0, "");
+		next_word(h, 0);
+		press_buttons(h);
+	}
+	return !is_done(h) && !h->finish && !h->no_emulator;
+}
+
 static int on_suspend(void *ctx)
 {
 	struct helper *h = ctx;
 
 	tend(h);
-	h->held = !is_done(h) && h->ops->suspend(h->xen, h->domid) == 0;
+	h->waited_ms = 0;
+	h->held = !is_done(h) && !h->no_emulator &&
+		  h->ops->suspend(h->xen, h->domid, on_suspend_waits, h) == 0;
 	return h->held;
 }
 
 static int on_postcopy(void *ctx)
 {
 	struct helper *h = ctx;
-	int w = wait_word(h, XEN_RESUME, XEN_LEAVE);
+	int w = h->finish ? XEN_RESUME : wait_word(h, XEN_RESUME, XEN_LEAVE);
 
 	h->leave = w == XEN_LEAVE;
 	if (w != XEN_RESUME || !go_on(h))
@@ -316,11 +359,18 @@ static void standby_name(const struct helper *h, char out[STANDBY_NAME_MAX])
 }
 
 /* The standby domain never runs under that name, and is made of the image: it is no copy. */
-static int clear(struct helper *h, const struct discard_permit *permit)
+static int destroy_standby(struct helper *h)
 {
 	struct discard_permit derived =
 		discard_decide(COPY_GUEST, &(struct copy_facts){ .empty = true });
 	char standby[STANDBY_NAME_MAX];
+
+	standby_name(h, standby);
+	return destroy_named(h, standby, false, &derived);
+}
+
+static int clear(struct helper *h, const struct discard_permit *permit)
+{
 	int rc = 0;
 
 	switch (h->claim) {
@@ -330,8 +380,15 @@ static int clear(struct helper *h, const struct discard_permit *permit)
 	case XEN_CLAIM_KEPT: break;
 	case XEN_CLAIM_GUEST: return destroy(h, h->domid, permit);
 	}
-	standby_name(h, standby);
-	return rc < 0 ? rc : destroy_named(h, standby, false, &derived);
+	return rc < 0 ? rc : destroy_standby(h);
+}
+
+/* The keeper preserves NAME, or the next remusd removes it. */
+static int leave_orphan(struct helper *h)
+{
+	if (h->claim == XEN_CLAIM_GUEST)
+		return h->ops->pause(h->xen, h->domid);
+	return h->claim == XEN_CLAIM_FOREIGN ? give_back(h) : destroy_standby(h);
 }
 
 /* ---- jobs ---- */
@@ -391,6 +448,9 @@ static int launch(struct helper *h, struct xen_domain *d)
 	struct xen_say m = { .word = XEN_BUILT, .domid = h->domid, .no_reboot = d->no_reboot };
 	bool fits = strlen(d->config) <= XEN_SAY_MAX - sizeof(m);
 
+	/* No guest is held up for it; the backup then compares no versions. */
+	if (h->ops->emulator(h->xen, h->domid, &m.emulator, m.why, sizeof(m.why)) < 0)
+		fprintf(stderr, "%s\n", m.why);
 	m.vifs = d->vifs;
 	m.several_interfaces = d->several_interfaces;
 	if (fits)
@@ -452,6 +512,28 @@ static int launch_new(struct helper *h, const char *old)
 	return describe(h, &d) != 0 ? 1 : launch(h, &d);
 }
 
+/* Before xl would take a PCI device, or open a disk that is not replicated. */
+static int check_file(struct helper *h, char *err, size_t err_bytes)
+{
+	struct xen_needs needs;
+	int rc = h->ops->inspect(h->xen, h->t->cfg, h->t->name, &needs, err, err_bytes);
+
+	if (rc == 0)
+		return xen_needs_met(&needs, h->t->memory_bytes, &h->t->disks, err, err_bytes);
+	return rc == -ENODATA ? 0 : rc; /* describe() still comes */
+}
+
+static int restore_saved(struct helper *h)
+{
+	char standby[STANDBY_NAME_MAX], err[240] = "";
+
+	standby_name(h, standby);
+	if (h->ops->restore_saved(h->xen, h->t->saved, standby, &h->t->disks, &h->domid, err,
+				  sizeof(err)) < 0)
+		return fail(h, err);
+	return launch_new(h, standby);
+}
+
 static int boot(struct helper *h)
 {
 	const struct xen_task *t = h->t;
@@ -468,6 +550,8 @@ static int boot(struct helper *h)
 			 t->name);
 		return fail_with(h, -ENOENT, err);
 	}
+	if (t->config == NULL && check_file(h, err, sizeof(err)) < 0)
+		return fail(h, err);
 	if (!claims(h, XEN_CLAIM_MADE))
 		return 1;
 	if (t->config != NULL)
@@ -488,11 +572,36 @@ static bool was_read_to_its_end(int fd)
 	return poll(&p, 1, 0) == 1 && p.revents == POLLHUP;
 }
 
+/* libxl starts the standby domain's device model only at the takeover. */
+static int try_emulator(struct helper *h, const char *standby, char *err, size_t err_bytes)
+{
+	const struct xen_emulator_id *theirs = &h->t->emulator;
+	struct xen_say m = { .word = XEN_TRIED };
+	int rc = h->ops->create_trial(h->xen, h->t->config, standby, &h->domid, err, err_bytes);
+
+	if (rc < 0)
+		return rc == -ENODEV ? 0 : rc;
+	rc = h->ops->emulator(h->xen, h->domid, &m.emulator, err, err_bytes);
+	if (rc < 0)
+		return rc;
+	if (theirs->major != 0 &&
+	    (theirs->major != m.emulator.major || theirs->minor != m.emulator.minor))
+		return set_err(err, err_bytes, -EOPNOTSUPP,
+			       "the device model is QEMU %u.%u here, and the guest's is %u.%u: "
+			       "install that", m.emulator.major, m.emulator.minor, theirs->major,
+			       theirs->minor);
+	say_more(h, &m, NULL);
+	rc = destroy_standby(h);
+	return rc < 0 ? set_err(err, err_bytes, rc, "the domain of a trial cannot be removed") : 0;
+}
+
 static int restore(struct helper *h)
 {
 	char standby[STANDBY_NAME_MAX], err[240] = "";
 
 	standby_name(h, standby);
+	if (h->t->checkpoints && try_emulator(h, standby, err, sizeof(err)) < 0)
+		return fail(h, err);
 	if (h->ops->restore(h->xen, h->t->config, standby, h->t->in, h->t->checkpoints,
 			    &h->domid, err, sizeof(err)) < 0)
 		return fail(h, err);
@@ -504,7 +613,7 @@ static int restore(struct helper *h)
 static int run_job(struct helper *h)
 {
 	switch (h->t->job) {
-	case XEN_BOOT: return boot(h);
+	case XEN_BOOT: return h->t->saved != NULL ? restore_saved(h) : boot(h);
 	case XEN_RESTORE: return restore(h);
 	case XEN_TEND: return serve(h, h->t->unpause);
 	case XEN_DESTROY: break;
@@ -512,6 +621,14 @@ static int run_job(struct helper *h)
 	if (clear(h, &h->t->permit) < 0)
 		return fail(h, "Xen or xenstore refuses; see the output of xl list");
 	return 0;
+}
+
+/* A child does not inherit the lock (fcntl(2)). */
+int xen_helper_lock(int log)
+{
+	struct flock all = { .l_type = F_WRLCK };
+
+	return TEMP_FAILURE_RETRY(fcntl(log, F_SETLKW, &all)) < 0 ? -errno : 0;
 }
 
 int xen_helper_run(const struct xen_task *t)
@@ -524,13 +641,8 @@ int xen_helper_run(const struct xen_task *t)
 	if (h.ops->open(&h.xen, err, sizeof(err)) < 0)
 		return fail(&h, err);
 	code = run_job(&h);
-	if (h.orphan && !h.leave && t->job != XEN_DESTROY) {
-		/* The guest's epochs, its gate's state and its disks have gone with remusd. */
-		struct discard_permit permit =
-			discard_decide(COPY_GUEST, &(struct copy_facts){ .torn = true });
-
-		code = clear(&h, &permit) < 0;
-	}
+	if (h.orphan && !h.leave && t->job != XEN_DESTROY)
+		code = leave_orphan(&h) < 0;
 	h.ops->close(h.xen);
 	return code;
 }

@@ -4,9 +4,10 @@
  *
  *   remusd                                helper
  *   xen_helper_run(job)
- *     BOOT     find NAME and pause it, or create it
+ *     BOOT     find NAME and pause it, create it, or restore what xl has saved
  *                                  <----- CLAIMS: what NAME is to us, before it is touched
  *     RESTORE  make NAME--standby of the stream, and rename it
+ *                                  <----- TRIED emulator: a device model has started, before that
  *                                  <----- BUILT domid, vifs; config
  *   GO                             -----> only now is a foreign domain marked
  *     TEND     go on where a helper died that had been told GO
@@ -14,6 +15,7 @@
  *   SAVE                           -----> xc_domain_save() into the pipe
  *                                  <----- SETTLED: all was copied once
  *   SUSPEND                        ----->
+ *                                  <----- OVERDUE, again and again: the guest still runs
  *                                  <----- (CHECKPOINT, in the pipe)
  *   RESUME                         ----->
  *                                  <----- RESUMED
@@ -24,12 +26,13 @@
  *                                  <----- SAVED rc, why: the stream has ended
  *   POWERDOWN, RESET, ANNOUNCE     -----> as soon as the guest runs
  *                                  <----- WAITS why: Xen refuses a step, which is tried again
+ *                                  <----- NO_EMULATOR: the device model has died
  *                                  <----- GONE life: the guest has ended.  The helper exits.
  *     DESTROY  remove NAME--standby, and NAME as far as claim and permit allow; exit
  *                                  <----- FAILED why, from any job; exit
  *
  * Each is one datagram of a SOCK_SEQPACKET pair.  A helper that fails leaves its domain as it is,
- * and remusd decides.  Only when remusd is gone does the helper do the work of DESTROY by itself.
+ * and remusd decides.  When remusd is gone, the helper pauses the guest and removes NAME--standby.
  */
 #ifndef REMUS_XEN_HELPER_H
 #define REMUS_XEN_HELPER_H
@@ -74,6 +77,9 @@ enum xen_word {
 	XEN_WAITS,
 	XEN_GONE,
 	XEN_FAILED,
+	XEN_TRIED,
+	XEN_OVERDUE,
+	XEN_NO_EMULATOR,
 };
 const char *xen_word_to_str(unsigned int w);
 
@@ -86,6 +92,8 @@ struct xen_say {
 	bool never_ran;	      /* GONE: we made the domain, and never unpaused it */
 	bool no_reboot, several_interfaces; /* BUILT */
 	struct guest_vifs vifs; /* BUILT */
+	struct xen_emulator_id emulator; /* BUILT, TRIED */
+	uint32_t patience_ms;		 /* SUSPEND: until OVERDUE */
 	char why[240];
 	/* BUILT: the configuration follows */
 };
@@ -96,6 +104,8 @@ struct xen_task {
 	enum xen_job job;
 	const char *name;
 	const char *cfg; /* BOOT: xl.cfg; NULL: only if it runs already */
+	const char *saved; /* BOOT: a file of xl save, in the place of cfg */
+	struct xen_emulator_id emulator; /* RESTORE: the primary's, if it is known */
 	struct xen_disks disks; /* that are in the store */
 	const char *config;	/* RESTORE: the domain's configuration; BOOT: in the place of cfg */
 	bool checkpoints;	/* RESTORE: the stream has those, and no END */
@@ -112,6 +122,8 @@ struct xen_task {
 
 #define XEN_STANDBY_SUFFIX "--standby"
 
+/* Waits until no other process works on the domain.  `log` stays open.  0 or -errno. */
+int xen_helper_lock(int log);
 /* In the child.  Returns its exit code. */
 int xen_helper_run(const struct xen_task *t);
 

@@ -2,7 +2,7 @@
 /*
  * xen_libxl.c - Xen as it is: libxenlight, libxenguest, xenstore.
  *
- * What they have to say goes to stderr, the helper's log; the last error of it
+ * What they have to say goes to stderr, the helper's log; the first error of a step
  * into `err`.
  */
 #ifdef HAVE_XENLIGHT
@@ -26,6 +26,15 @@
 
 /* ---- what the libraries say ---- */
 
+/* Without libxl's "FILE:LINE:FUNCTION: Domain ID:", so that each retry has the same text. */
+static const char *cause_in(const char *line)
+{
+	int at = 0;
+
+	(void)sscanf(line, "%*[^:]:%*u:%*[^:]: %nDomain %*u:%n", &at, &at);
+	return line + at;
+}
+
 static void on_message(xentoollog_logger *l, xentoollog_level level,
 		       int errnoval, const char *context, const char *format,
 		       va_list al)
@@ -43,8 +52,8 @@ static void on_message(xentoollog_logger *l, xentoollog_level level,
 	fprintf(stderr, "%s: %s: %s%s%s\n", context != NULL ? context : "xen",
 		xtl_level_to_string(level), line, errnoval > 0 ? ": " : "",
 		errnoval > 0 ? strerror(errnoval) : "");
-	if (level >= XTL_ERROR)
-		snprintf(log->last, sizeof(log->last), "%.150s%s%.40s", line,
+	if (level >= XTL_ERROR && log->first[0] == '\0')
+		snprintf(log->first, sizeof(log->first), "%.150s%s%.40s", cause_in(line),
 			 errnoval > 0 ? ": " : "",
 			 errnoval > 0 ? strerror(errnoval) : "");
 }
@@ -57,7 +66,7 @@ static void on_destroy(xentoollog_logger *l)
 int xen_bad(struct xen *x, char *err, size_t err_bytes, const char *what)
 {
 	return set_err(err, err_bytes, -EIO, "%s%s%s", what,
-		       x->log.last[0] != '\0' ? ": " : "", x->log.last);
+		       x->log.first[0] != '\0' ? ": " : "", x->log.first);
 }
 
 /* ---- life ---- */
@@ -72,6 +81,8 @@ static void xen_close(void *xen)
 		xc_interface_close(x->xc);
 	if (x->ctx != NULL)
 		libxl_ctx_free(x->ctx);
+	if (x->emulator_fd >= 0)
+		close(x->emulator_fd);
 	free(x);
 }
 
@@ -81,6 +92,7 @@ static int xen_open(void **xen, char *err, size_t err_bytes)
 
 	if (x == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	x->emulator_fd = -1;
 	x->log.vtable.vmessage = on_message;
 	x->log.vtable.destroy = on_destroy;
 	if (libxl_ctx_alloc(&x->ctx, LIBXL_VERSION, 0, &x->log.vtable) != 0)
@@ -130,7 +142,7 @@ static int is_called(struct xen *x, uint32_t domid, const char *name)
 	return is;
 }
 
-static int xen_find(void *xen, const char *name, uint32_t *domid)
+int xen_libxl_find(void *xen, const char *name, uint32_t *domid)
 {
 	struct xen *x = xen;
 	int n = 0, rc = 0;
@@ -205,7 +217,7 @@ static int run_xl(const char *cfg, const char *name, const char *disks)
 }
 
 /* Of a device, this host may have read what was there before: its boot loader, and udev. */
-static void forget_content(const struct xen_disks *disks)
+void xen_forget_content(const struct xen_disks *disks)
 {
 	for (unsigned int i = 0; i < disks->n; i++) {
 		int fd = open(disks->disk[i].device, O_RDONLY | O_CLOEXEC);
@@ -226,126 +238,14 @@ static int xen_create(void *xen, const char *cfg, const char *name,
 
 	if (rc < 0)
 		return rc;
-	forget_content(disks);
+	xen_forget_content(disks);
 	if (run_xl(cfg, name, disks->n == 0 ? "" : line) < 0)
 		return set_err(err, err_bytes, -EIO, "xl create %s failed; the "
 			       "log says why", cfg);
-	if (xen_find(xen, name, domid) < 0)
+	if (xen_libxl_find(xen, name, domid) < 0)
 		return set_err(err, err_bytes, -EIO, "xl create %s did not create domain %s",
 			       cfg, name);
 	return 0;
-}
-
-static int unfit(char *err, size_t err_bytes, const char *why)
-{
-	return set_err(err, err_bytes, -EOPNOTSUPP, "%s", why);
-}
-
-static bool is_on(libxl_defbool b)
-{
-	return !libxl_defbool_is_default(b) && libxl_defbool_val(b);
-}
-
-static int check_hvm(const libxl_domain_config *c, char *err, size_t err_bytes)
-{
-	const libxl_domain_build_info *b = &c->b_info;
-
-	/* Where nobody chose one, none is said. */
-	if (b->device_model_version ==
-		    LIBXL_DEVICE_MODEL_VERSION_QEMU_XEN_TRADITIONAL ||
-	    is_on(b->device_model_stubdomain))
-		return unfit(err, err_bytes,
-			     "its device model is not QEMU in dom0, the only one whose state is "
-			     "replicated");
-	if (is_on(b->nested_hvm) || is_on(b->u.hvm.nested_hvm))
-		return unfit(err, err_bytes, "it has nestedhvm, whose state "
-			     "Xen does not save");
-	return 0;
-}
-
-static int check_kind(struct xen *x, const libxl_domain_config *c, char *err,
-		      size_t err_bytes)
-{
-	libxl_physinfo p;
-	bool shadow;
-
-	if (c->c_info.type == LIBXL_DOMAIN_TYPE_PVH)
-		return 0;
-	if (c->c_info.type == LIBXL_DOMAIN_TYPE_HVM)
-		return check_hvm(c, err, err_bytes);
-	if (c->c_info.type != LIBXL_DOMAIN_TYPE_PV)
-		return unfit(err, err_bytes, "a guest of unknown type");
-	libxl_physinfo_init(&p);
-	if (libxl_get_physinfo(x->ctx, &p) != 0)
-		return xen_bad(x, err, err_bytes, "cannot query the hypervisor's capabilities");
-	shadow = p.cap_shadow;
-	libxl_physinfo_dispose(&p);
-	if (!shadow)
-		return unfit(err, err_bytes, "this hypervisor has no shadow "
-			     "paging: PV guests cannot be checkpointed; use "
-			     "type=\"pvh\"");
-	return 0;
-}
-
-static int check_disks(const libxl_domain_config *c, const struct xen_disks *disks,
-		       char *err, size_t err_bytes)
-{
-	unsigned int stored = 0;
-
-	for (int i = 0; i < c->num_disks; i++) {
-		const libxl_device_disk *d = &c->disks[i];
-
-		if (d->pdev_path != NULL && xen_disks_find(disks, d->pdev_path) >= 0)
-			stored++;
-		else if (d->readwrite)
-			return set_err(err, err_bytes, -EOPNOTSUPP, "it can write to its "
-				       "disk %s, which is not replicated: name that with "
-				       "the key 'disk', and let remusctl start the domain",
-				       d->pdev_path != NULL ? d->pdev_path : "");
-	}
-	return stored == disks->n ? 0 :
-		unfit(err, err_bytes,
-		      "its disks differ from the configuration: shut it down, and let remusctl "
-		      "start it");
-}
-
-static int check_devices(const libxl_domain_config *c, const struct xen_disks *disks,
-			 char *err, size_t err_bytes)
-{
-	int rc = check_disks(c, disks, err, err_bytes);
-
-	if (rc < 0)
-		return rc;
-	if (c->num_pcidevs > 0 || c->num_rdms > 0 || c->num_dtdevs > 0 ||
-	    c->num_usbctrls > 0 || c->num_usbdevs > 0)
-		return unfit(err, err_bytes, "it has a passed-through host device");
-	if (c->num_vtpms > 0 || c->num_p9s > 0 || c->num_pvcallsifs > 0 ||
-	    c->num_vdispls > 0 || c->num_vsnds > 0)
-		return unfit(err, err_bytes, "it has a device whose state is "
-			     "not replicated");
-#ifdef HAVE_LIBXL_DOMAIN_CONFIG_NUM_VIRTIOS
-	if (c->num_virtios > 0)
-		return unfit(err, err_bytes, "it has a virtio device, whose state is not replicated");
-#endif
-	if (c->num_nics < 1 || c->num_nics > VM_NICS_MAX)
-		return set_err(err, err_bytes, -EOPNOTSUPP, "it has %d vifs, and must have 1 to %d",
-			       c->num_nics, VM_NICS_MAX);
-	return 0;
-}
-
-static int check(struct xen *x, const libxl_domain_config *c, uint64_t memory_bytes,
-		 const struct xen_disks *disks, char *err, size_t err_bytes)
-{
-	int rc = check_kind(x, c, err, err_bytes);
-
-	if (rc == 0)
-		rc = check_devices(c, disks, err, err_bytes);
-	if (rc == 0 && c->b_info.max_memkb > memory_bytes / 1024)
-		rc = set_err(err, err_bytes, -EOPNOTSUPP,
-			     "it has up to %llu MiB of memory, and the configuration says %llu",
-			     (unsigned long long)c->b_info.max_memkb / 1024,
-			     (unsigned long long)memory_bytes >> 20);
-	return rc;
 }
 
 /* 1, 0 or -errno.  The hotplug script renames an interface after `vifname` (vif-common.sh). */
@@ -367,15 +267,21 @@ static int find_interface(uint32_t domid, const libxl_device_nic *nic, const cha
 	return 0;
 }
 
-/* PV drivers unplug the emulated NICs, whose TAPs are then gone for good. */
-static int find_vifs(uint32_t domid, const libxl_domain_config *c, struct guest_vifs *out)
+/* PV drivers unplug the emulated NICs, whose TAPs are then gone for good.  A TAP that a script has
+ * renamed must not pass for one of those. */
+static int find_vifs(struct xen *x, uint32_t domid, const libxl_domain_config *c,
+		     struct guest_vifs *out)
 {
+	unsigned int taps = 0;
+
 	*out = (struct guest_vifs){ .n = (unsigned int)c->num_nics };
-	for (unsigned int i = 0; i < out->n; i++)
+	for (unsigned int i = 0; i < out->n; i++) {
 		if (find_interface(domid, &c->nics[i], "", out->vif[i].name) != 1 ||
 		    find_interface(domid, &c->nics[i], "-emu", out->vif[i].emulated) < 0)
 			return -ENODEV;
-	return 0;
+		taps += out->vif[i].emulated[0] != '\0';
+	}
+	return xen_libxl_count_taps(x, domid) > taps ? -ENODEV : 0;
 }
 
 static int xen_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
@@ -386,17 +292,19 @@ static int xen_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
 	libxl_domain_config c;
 	int rc;
 
+	x->log.first[0] = '\0';
 	libxl_domain_config_init(&c);
 	if (libxl_retrieve_domain_configuration(x->ctx, domid, &c, NULL) != 0) {
 		rc = xen_bad(x, err, err_bytes, "its configuration cannot be retrieved");
 		goto out;
 	}
-	rc = check(x, &c, memory_bytes, disks, err, err_bytes);
+	rc = xen_libxl_check(x, &c, memory_bytes, disks, err, err_bytes);
 	if (rc < 0)
 		goto out;
-	rc = find_vifs(domid, &c, &out->vifs);
+	rc = find_vifs(x, domid, &c, &out->vifs);
 	if (rc < 0) {
-		xen_bad(x, err, err_bytes, "one of its vifs has no interface in dom0");
+		set_err(err, err_bytes, rc, "one of its NICs cannot be found in dom0, and so not be "
+			"gated: list it in vif, and rename it only by vifname");
 		goto out;
 	}
 	out->several_interfaces = c.num_nics > 1 || c.nics[0].nictype == LIBXL_NIC_TYPE_VIF_IOEMU;
@@ -467,6 +375,8 @@ static int xen_unpause(void *xen, uint32_t domid)
 
 	if (paused != 1)
 		return paused;
+	if (xen_libxl_lacks_emulator(x, domid)) /* libxl would fail to tell it */
+		return xc_domain_unpause(x->xc, domid) == 0 ? 0 : -EIO;
 	return libxl_domain_unpause(x->ctx, domid, NULL) == 0 ? 0 : -EIO;
 }
 
@@ -502,67 +412,15 @@ static int xen_destroy(void *xen, uint32_t domid)
 	return libxl_domain_destroy(x->ctx, domid, NULL) == 0 ? 0 : -EIO;
 }
 
-/* ---- a domain from a stored configuration ---- */
-
-static int read_config(struct xen *x, libxl_domain_config *c, const char *config,
-		       const char *name, char *err, size_t err_bytes)
-{
-	x->log.last[0] = '\0';
-	if (libxl_domain_config_from_json(x->ctx, c, config) != 0)
-		return xen_bad(x, err, err_bytes, "the domain's configuration cannot be read");
-	free(c->c_info.name);
-	c->c_info.name = strdup(name);
-	return c->c_info.name == NULL ? set_err(err, err_bytes, -ENOMEM, "out of memory") : 0;
-}
-
-static int xen_create_again(void *xen, const char *config, const char *name,
-			    const struct xen_disks *disks, uint32_t *domid, char *err,
-			    size_t err_bytes)
-{
-	struct xen *x = xen;
-	libxl_domain_config c;
-	int rc;
-
-	forget_content(disks);
-	libxl_domain_config_init(&c);
-	rc = read_config(x, &c, config, name, err, err_bytes);
-	if (rc == 0 && libxl_domain_create_new(x->ctx, &c, domid, NULL, NULL) != 0)
-		rc = xen_bad(x, err, err_bytes, "the domain cannot be created");
-	libxl_domain_config_dispose(&c);
-	return rc;
-}
-
-static int xen_restore(void *xen, const char *config, const char *name, int fd,
-		       bool checkpoints, uint32_t *domid, char *err,
-		       size_t err_bytes)
-{
-	struct xen *x = xen;
-	libxl_domain_restore_params params;
-	libxl_domain_config c;
-	int rc;
-
-	libxl_domain_restore_params_init(&params);
-	params.checkpointed_stream = checkpoints
-					     ? LIBXL_CHECKPOINTED_STREAM_REMUS
-					     : LIBXL_CHECKPOINTED_STREAM_NONE;
-	params.stream_version = 2;
-	libxl_domain_config_init(&c);
-	rc = read_config(x, &c, config, name, err, err_bytes);
-	if (rc == 0 &&
-	    libxl_domain_create_restore(x->ctx, &c, domid, fd, -1, &params, NULL, NULL) != 0)
-		rc = xen_bad(x, err, err_bytes, "the domain cannot be restored");
-	libxl_domain_config_dispose(&c);
-	libxl_domain_restore_params_dispose(&params);
-	return rc;
-}
-
 static const struct xen_ops libxl_ops = {
 	.version = xen_version,
 	.open = xen_open,
 	.close = xen_close,
-	.find = xen_find,
+	.find = xen_libxl_find,
 	.create = xen_create,
-	.create_again = xen_create_again,
+	.create_again = xen_libxl_create_again,
+	.inspect = xen_libxl_inspect,
+	.lacks_emulator = xen_libxl_lacks_emulator,
 	.describe = xen_describe,
 	.mark = xen_mark,
 	.marked = xen_marked,
@@ -577,7 +435,10 @@ static const struct xen_ops libxl_ops = {
 	.suspend = xen_libxl_suspend,
 	.resume = xen_libxl_resume,
 	.save = xen_libxl_save,
-	.restore = xen_restore,
+	.restore = xen_libxl_restore,
+	.restore_saved = xen_libxl_restore_saved,
+	.create_trial = xen_libxl_create_trial,
+	.emulator = xen_libxl_emulator,
 };
 
 const struct xen_ops *const xen_libxl = &libxl_ops;

@@ -22,15 +22,11 @@
 #include "util.h"
 #include "xen_emulator.h"
 
-/* Where libxl has its device models' sockets, and has their state saved. */
-#define QMP_SOCKET "/var/run/xen/qmp-libxl-%u"
+/* Where libxl has a device model's state saved. */
 #define SAVED_STATE "/var/lib/xen/qemu-save.%u"
-#define DOMAIN_TYPE "/libxl/%u/type"
 #define SUSPEND_CHANNEL "/local/domain/%u/device/suspend/event-channel"
 #define PHYSMAP "/local/domain/0/device-model/%u/physmap"
 
-/* How often a suspend looks whether its guest has ended. */
-#define LOOK_MS 200
 /* libxl polls its wake-up pipe, xenstore, an event channel and a QMP socket. */
 #define POLLED_MAX 16
 #define CLOSE_EVERY 8 /* checkpoints */
@@ -76,11 +72,11 @@ static void on_done(libxl_ctx *ctx, int r, void *data)
 	*(struct outcome *)data = (struct outcome){ .done = true, .r = r };
 }
 
-/* One turn of libxl's events (libxl_event.h).  False: nothing has happened. */
-static bool turn(struct xen *x)
+/* One turn of libxl's events (libxl_event.h). */
+static void turn(struct xen *x)
 {
 	struct pollfd fds[POLLED_MAX];
-	int n = POLLED_MAX, ms = LOOK_MS, ready;
+	int n = POLLED_MAX, ms = XEN_LOOK_MS, ready;
 	struct timeval now;
 
 	gettimeofday(&now, NULL);
@@ -90,7 +86,6 @@ static bool turn(struct xen *x)
 	gettimeofday(&now, NULL);
 	if (ready >= 0)
 		libxl_osevent_afterpoll(x->ctx, n, fds, now);
-	return ready > 0;
 }
 
 /* libxl_domain_suspend_only() binds a guest's suspend event channel and never releases it, so the second
@@ -106,26 +101,34 @@ static bool hide_suspend_channel(struct xen *x, uint32_t domid)
 }
 
 /* libxl waits 60 s for the guest to acknowledge the request, even if the guest has shut down
- * meanwhile (domain_suspend_callback_common() in libxl_dom_suspend.c). */
-int xen_libxl_suspend(void *xen, uint32_t domid)
+ * meanwhile, and then reports success (domain_suspend_common_pvcontrol_suspending() in
+ * libxl_dom_suspend.c). */
+int xen_libxl_suspend(void *xen, uint32_t domid, bool (*waits)(void *ctx), void *ctx)
 {
 	struct xen *x = xen;
 	struct outcome outcome = { .done = false };
 	libxl_asyncop_how how = { .callback = on_done, .u.for_callback = &outcome };
+	uint64_t look_ms = now_boot_ms() + XEN_LOOK_MS;
 	bool aborted = false;
 
 	if (!hide_suspend_channel(x, domid) || libxl_domain_suspend_only(x->ctx, domid, &how) != 0)
 		return -EIO;
-	while (!outcome.done)
-		if (!turn(x) && !aborted && xen_life_is_over(xen_libxl_life(x, domid)))
-			aborted = libxl_ao_abort(x->ctx, &how) == 0;
-	return outcome.r == 0 ? 0 : -EIO;
+	while (!outcome.done) {
+		turn(x); /* the suspends of other domains wake it too */
+		if (outcome.done || aborted || now_boot_ms() < look_ms)
+			continue;
+		aborted = !waits(ctx) && libxl_ao_abort(x->ctx, &how) == 0;
+		look_ms = now_boot_ms() + XEN_LOOK_MS;
+	}
+	return outcome.r == 0 && xen_libxl_life(x, domid) == XEN_LIFE_SUSPENDED ? 0 : -EIO;
 }
 
 int xen_libxl_resume(void *xen, uint32_t domid)
 {
 	struct xen *x = xen;
 
+	if (xen_libxl_lacks_emulator(x, domid)) /* libxl would stop at that */
+		return xc_domain_resume(x->xc, domid, 1) == 0 && xs_resume_domain(x->xs, domid) ? 0 : -EIO;
 	return libxl_domain_resume(x->ctx, domid, 1, NULL) == 0 ? 0 : -EIO;
 }
 
@@ -134,7 +137,7 @@ void xen_libxl_announce(void *xen, uint32_t domid)
 	char path[64], err[240];
 
 	(void)xen;
-	snprintf(path, sizeof(path), QMP_SOCKET, domid);
+	snprintf(path, sizeof(path), XEN_QMP_SOCKET, domid);
 	if (xen_emulator_announce(path, err, sizeof(err)) < 0)
 		fprintf(stderr, "%s\n", err);
 }
@@ -277,7 +280,7 @@ static int on_checkpoint(void *data)
 	struct saving *s = data;
 	char path[64], err[240];
 
-	snprintf(path, sizeof(path), QMP_SOCKET, s->domid);
+	snprintf(path, sizeof(path), XEN_QMP_SOCKET, s->domid);
 	if (s->hvm && s->checkpoints++ % CLOSE_EVERY == 0 &&
 	    xen_emulator_close_saved(path, err, sizeof(err)) < 0)
 		fprintf(stderr, "%s\n", err); /* the next time closes these too */
@@ -292,26 +295,17 @@ static int on_logdirty(uint32_t domid, unsigned int enable, void *data)
 
 	if (!s->hvm)
 		return 0;
-	snprintf(path, sizeof(path), QMP_SOCKET, domid);
+	snprintf(path, sizeof(path), XEN_QMP_SOCKET, domid);
 	return xen_emulator_log_dirty(path, enable, s->why, sizeof(s->why));
 }
 
-/* Not known is an error: without its device model an HVM guest is not whole.
- * libxl_domain_info() calls a PVH guest HVM too; libxl itself goes by this key
- * (libxl__domain_type() in tools/libs/light/libxl_dom.c). */
+/* Not known is an error: without its device model an HVM guest is not whole. */
 static int find_type(struct saving *s)
 {
-	char path[64], *type;
-	unsigned int n;
+	int rc = xen_libxl_is_hvm(s->x, s->domid);
 
-	snprintf(path, sizeof(path), DOMAIN_TYPE, s->domid);
-	type = xs_read(s->x->xs, XBT_NULL, path, &n);
-	if (type == NULL)
-		return set_err(s->why, sizeof(s->why), -EIO,
-			       "cannot read %s in xenstore: %s", path, strerror(errno));
-	s->hvm = strcmp(type, "hvm") == 0;
-	free(type);
-	return 0;
+	s->hvm = rc == 1;
+	return rc >= 0 ? 0 : set_err(s->why, sizeof(s->why), rc, "xenstore lacks the domain's type");
 }
 
 int xen_libxl_save(void *xen, uint32_t domid, int fd,
@@ -330,7 +324,7 @@ int xen_libxl_save(void *xen, uint32_t domid, int fd,
 	};
 	int rc;
 
-	s.x->log.last[0] = '\0';
+	s.x->log.first[0] = '\0';
 	rc = find_type(&s);
 	if (rc == 0)
 		rc = begin(&s);

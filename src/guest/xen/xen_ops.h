@@ -2,8 +2,8 @@
 /*
  * xen_ops.h - what the helper asks of Xen.
  *
- * All of it may block, and is called in the helper's process only (but for
- * version()).  Each returns 0 or -errno, with a line in `err` where there is
+ * All of it may block, so remusd itself calls only
+ * version().  Each returns 0 or -errno, with a line in `err` where there is
  * one.  xen_libxl.c is the real one; tests have their own.
  */
 #ifndef REMUS_XEN_OPS_H
@@ -15,6 +15,16 @@
 
 #include "guest_vifs.h"
 #include "xen_disks.h"
+#include "xen_needs.h"
+
+/* The device model of an HVM guest.  All zero: there is none. */
+struct xen_emulator_id {
+	unsigned int major, minor;
+	char path[256];
+};
+
+/* So often a domain is looked at while it is waited for. */
+#define XEN_LOOK_MS 200
 
 struct xen_domain {
 	struct guest_vifs vifs;
@@ -59,6 +69,10 @@ struct xen_ops {
 
 	/* The domain of that name, or -ENOENT: there is certainly none. */
 	int (*find)(void *xen, const char *name, uint32_t *domid);
+	/* What a domain of that xl.cfg would need; with NULL, the running one.  It changes nothing.
+	 * -EOPNOTSUPP: it cannot be protected; -ENODATA: xl does not tell. */
+	int (*inspect)(void *xen, const char *cfg, const char *name, struct xen_needs *out,
+		       char *err, size_t err_bytes);
 	/* From an xl.cfg, which must have these disks; paused. */
 	int (*create)(void *xen, const char *cfg, const char *name,
 		      const struct xen_disks *disks, uint32_t *domid, char *err,
@@ -67,6 +81,14 @@ struct xen_ops {
 	int (*create_again)(void *xen, const char *config, const char *name,
 			    const struct xen_disks *disks, uint32_t *domid, char *err,
 			    size_t err_bytes);
+	/* A paused domain that starts the same device model, with no writable disk and in no network.
+	 * -ENODEV: that configuration has none. */
+	int (*create_trial)(void *xen, const char *config, const char *name, uint32_t *domid,
+			    char *err, size_t err_bytes);
+	int (*emulator)(void *xen, uint32_t domid, struct xen_emulator_id *out, char *err,
+			size_t err_bytes);
+	/* It has certainly died.  Cheap; for one domain only. */
+	bool (*lacks_emulator)(void *xen, uint32_t domid);
 	/* What it is; -EOPNOTSUPP when it is none that we can protect. */
 	int (*describe)(void *xen, uint32_t domid, uint64_t memory_bytes,
 			const struct xen_disks *disks, struct xen_domain *out,
@@ -87,8 +109,9 @@ struct xen_ops {
 	int (*destroy)(void *xen, uint32_t domid);
 	enum xen_life (*life)(void *xen, uint32_t domid);
 
-	/* Gives up when the guest ends.  After a failure the guest may still suspend, at any time. */
-	int (*suspend)(void *xen, uint32_t domid);
+	/* Calls waits() every XEN_LOOK_MS, and gives up if that returns false.  After a failure the
+	 * guest may still suspend, at any time. */
+	int (*suspend)(void *xen, uint32_t domid, bool (*waits)(void *ctx), void *ctx);
 	int (*resume)(void *xen, uint32_t domid);
 	/* A stream of libxl with checkpoints goes to fd: an epoch is whole in
 	 * there before its postcopy() is called, with what libxl's layer has
@@ -103,6 +126,10 @@ struct xen_ops {
 	int (*restore)(void *xen, const char *config, const char *name, int fd,
 		       bool checkpoints, uint32_t *domid, char *err,
 		       size_t err_bytes);
+	/* The same from a file of `xl save`, with the store's devices in the place of its disks. */
+	int (*restore_saved)(void *xen, const char *path, const char *name,
+			     const struct xen_disks *disks, uint32_t *domid, char *err,
+			     size_t err_bytes);
 };
 
 /* NULL in a build without libxenlight. */

@@ -129,6 +129,20 @@ void xen_vif_bridge(const char *xl_cfg, const char *xl_conf, unsigned int index,
 		out->vlan = (unsigned int)strtoul(v.bridge + len + 1, NULL, 10);
 }
 
+bool xen_balloons(const char *xl_conf, const char *xen_command_line)
+{
+	XLU_Config *cfg = read_file(xl_conf);
+	char value[8] = "auto";
+
+	if (cfg != NULL) {
+		take_default(cfg, "autoballoon", value, sizeof(value));
+		xlu_cfg_destroy(cfg);
+	}
+	if (strcmp(value, "auto") == 0)
+		return strstr(xen_command_line, "dom0_mem=") == NULL;
+	return strcmp(value, "on") == 0 || strcmp(value, "1") == 0;
+}
+
 #else
 
 bool xen_vif_has_several(const char *xl_cfg)

@@ -16,4 +16,7 @@ void xen_vif_bridge(const char *xl_cfg, const char *xl_conf, unsigned int index,
 /* The domain gets several interfaces in dom0: for a second vif, or for an emulated NIC. */
 bool xen_vif_has_several(const char *xl_cfg);
 
+/* autoballoon of xl.conf(5).  In a build with libxenlight only. */
+bool xen_balloons(const char *xl_conf, const char *xen_command_line);
+
 #endif

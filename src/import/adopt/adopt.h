@@ -5,7 +5,7 @@
  *	plan ─▶ files on all nodes ─▶ the guest runs here ─▶ libvirt forgets it ─▶ resource ─▶ protected
  *	                 '───────── undone ─────────'
  *
- * remusd's claim to the guest (qemu_arrival.h) is the one point of no return.  NAME.adopting exists
+ * remusd's claim to the guest (arrival.h) is the one point of no return.  NAME.adopting exists
  * from the first change until libvirt has forgotten the domain, or all is undone; its holder locks it.
  * So a guardian, or the next adopt after a power failure, can tell which of the two is due.
  *
@@ -18,12 +18,14 @@
 #include "import_domain.h"
 #include "node_group.h"
 #include "util.h"
+#include "xen_needs.h"
 
 enum adopt_way {
 	ADOPT_FILE,   /* a configuration; Pacemaker boots it */
 	ADOPT_COLD,   /* a domain that is shut off */
 	ADOPT_REBOOT, /* one that is to be shut down */
 	ADOPT_LIVE,
+	ADOPT_XL, /* a running domain of Xen; xl takes the part of libvirt */
 };
 
 struct adopt {
@@ -33,6 +35,7 @@ struct adopt {
 	enum adopt_way way;
 	struct import_domain domain;
 	struct import_machine machine; /* as it will boot */
+	struct xen_needs xen;
 	struct config_doc conf, next;
 	bool new_nodes, new_key; /* they are the cluster's, and were not in a file */
 	bool guest_lost;	 /* remusd took it from libvirt, and does not run it */
@@ -72,5 +75,18 @@ int adopt_switch(struct adopt *a);
 /* After any outcome of that.  1: remusd has the guest, and libvirt has forgotten it; 0: libvirt has
  * it, and all is undone. */
 int adopt_settle(struct adopt *a);
+
+/* ---- adopt_xen.c ---- */
+
+/* 1: the command is about an xl.cfg, of which a->conf.text is made; 0: it is not. */
+int adopt_xen_read(struct adopt *a);
+/* With a->conf complete: checks a VM with driver xen, and chooses ADOPT_XL if xl runs it. */
+int adopt_xen_plan(struct adopt *a);
+/* The domain becomes a file, which is offered to remusd. */
+int adopt_xen_save(struct adopt *a);
+/* After any outcome of that: the guest runs under xl. */
+int adopt_xen_resume(struct adopt *a);
+/* Removes the file, which is out of date. */
+int adopt_xen_forget(struct adopt *a);
 
 #endif

@@ -117,6 +117,8 @@ static int prepare_member(struct adopt *a, struct node_group *g, struct node_mem
 	if (rc < 0 || m == g->self || !a->new_key)
 		return rc;
 	rc = remote_provide(&p, a->conf.cfg, true);
+	for (unsigned int i = 0; rc == 0 && i < a->xen.files.n; i++)
+		rc = remote_provide_file(&p, a->xen.files.path[i]);
 	return rc < 0 || a->next.cfg == NULL || m->lacks_files ?
 		       rc :
 		       remote_provide(&p, a->next.cfg, true);

@@ -263,15 +263,19 @@ int adopt_plan(struct adopt *a)
 	int rc;
 
 	a->way = ADOPT_FILE;
-	rc = a->ctl.n_more > 0 || access(a->files.conf, F_OK) == 0 ? read_file(a) : read_domain(a);
+	rc = adopt_xen_read(a);
+	if (rc == 0)
+		rc = a->ctl.n_more > 0 || access(a->files.conf, F_OK) == 0 ? read_file(a) :
+									     read_domain(a);
 	if (rc < 0)
 		return rc;
 	a->new_nodes = lacks(&a->conf, "node");
 	a->new_key = a->new_nodes || lacks(&a->conf, "key_file");
-	if (a->new_nodes)
-		rc = choose_link(a, &link);
+	rc = a->new_nodes ? choose_link(a, &link) : 0;
 	if (rc == 0)
 		rc = complete(a, &a->conf, &link);
+	if (rc == 0)
+		rc = adopt_xen_plan(a);
 	return rc < 0 || a->next.text == NULL ? rc : complete(a, &a->next, &link);
 }
 

@@ -18,7 +18,7 @@
 #include "private_file.h"
 #include "kept.h"
 #include "owner_lock.h"
-#include "qemu_arrival.h"
+#include "arrival.h"
 #include "qemu_clock.h"
 #include "qemu_files.h"
 #include "qemu_migration.h"
@@ -89,6 +89,28 @@ static int start_guest(struct adopt *a)
 
 /* ---- a running guest ---- */
 
+static int resume_guest(struct adopt *a, uint64_t paused_ns)
+{
+	int rc = start_guest(a);
+	char took[32];
+
+	if (rc == 0)
+		adopt_say(a, "the guest runs under remusd, after a pause of %s",
+			  show_us((long long)(now_mono_ns() - paused_ns) / 1000, took,
+				  sizeof(took)));
+	return rc;
+}
+
+static int switch_from_xl(struct adopt *a)
+{
+	uint64_t paused_ns = now_mono_ns();
+	int rc = host_check_free_memory(a->conf.cfg->memory_bytes, ERR(a));
+
+	if (rc == 0)
+		rc = adopt_xen_save(a);
+	return rc < 0 ? rc : resume_guest(a, paused_ns);
+}
+
 static void show_progress(void *ctx, uint64_t bytes)
 {
 	const struct adopt *a = ctx;
@@ -152,7 +174,7 @@ static int offer(struct adopt *a, struct qemu_migration *m, int ram_fd)
 	m->state_bytes += qemu_tail_put(m->state + m->state_bytes, &tail);
 	rc = mkdir(c->run_dir, 0755) < 0 && errno != EEXIST ?
 		     -errno :
-		     qemu_arrival_offer(c, ram_fd, m->state, m->state_bytes);
+		     arrival_offer(c, ram_fd, m->state, m->state_bytes);
 	return rc < 0 ? ADOPT_FAIL(a, rc, "%s: %s", c->run_dir, strerror(-rc)) : 0;
 }
 
@@ -165,18 +187,11 @@ static int migrate(struct adopt *a, const struct qemu_files *files)
 				    .ctx = a };
 	int rc = receive(a, &m);
 	uint64_t paused_ns = now_mono_ns();
-	char took[32];
 
 	if (rc == 0)
 		rc = offer(a, &m, files->ram_fd);
 	free(m.state);
-	if (rc == 0)
-		rc = start_guest(a);
-	if (rc == 0)
-		adopt_say(a, "the guest runs under remusd, after a pause of %s",
-			  show_us((long long)(now_mono_ns() - paused_ns) / 1000, took,
-				  sizeof(took)));
-	return rc;
+	return rc < 0 ? rc : resume_guest(a, paused_ns);
 }
 
 static int switch_live(struct adopt *a)
@@ -229,6 +244,8 @@ int adopt_switch(struct adopt *a)
 
 	if (a->way == ADOPT_LIVE)
 		return switch_live(a);
+	if (a->way == ADOPT_XL)
+		return switch_from_xl(a);
 	if (rc == 0)
 		rc = import_domain_save(&a->domain, &a->machine, ERR(a));
 	if (rc == 0)
@@ -288,19 +305,21 @@ static int see_after_guest(struct adopt *a)
 /* 1, 0 or -errno.  Without run_dir no remusd has started. */
 static int remusd_has_guest(struct adopt *a)
 {
-	int rc = qemu_arrival_claim(a->conf.cfg, ARRIVAL_SOURCE);
+	int rc = arrival_claim(a->conf.cfg, ARRIVAL_SOURCE);
 
 	if (rc == -EEXIST || rc == -ENOENT)
 		return rc == -EEXIST ? see_after_guest(a) : 0;
-	if (rc < 0 && qemu_arrival_waits(a->conf.cfg))
+	if (rc < 0 && arrival_waits(a->conf.cfg))
 		return ADOPT_FAIL(a, rc, "%s: %s", a->conf.cfg->run_dir, strerror(-rc));
-	return qemu_arrival_waits(a->conf.cfg) ? 0 : remusd_runs_guest(a);
+	return arrival_waits(a->conf.cfg) ? 0 : remusd_runs_guest(a);
 }
 
 static int end_arrival(struct adopt *a)
 {
-	int rc = qemu_arrival_end(a->conf.cfg);
+	int rc = arrival_end(a->conf.cfg);
 
+	if (rc == 0 && a->way == ADOPT_XL)
+		return adopt_xen_forget(a);
 	return rc < 0 ? ADOPT_FAIL(a, rc, "%s: %s", a->conf.cfg->run_dir, strerror(-rc)) : 0;
 }
 
@@ -350,12 +369,13 @@ static int forget_score(struct adopt *a)
 static int undo(struct adopt *a)
 {
 	const struct vm_disk *tpm = vm_config_tpm(a->conf.cfg);
-	bool has_begun = access(a->domain.saved, F_OK) == 0;
+	bool has_begun = a->way == ADOPT_XL ? arrival_waits(a->conf.cfg) :
+					      access(a->domain.saved, F_OK) == 0;
 	struct ctl remove = a->ctl;
 	int rc = has_begun ? run_agent(a, "stop") : 0;
 
 	if (rc == 0 && (has_begun || a->way == ADOPT_REBOOT))
-		rc = resume_domain(a);
+		rc = a->way == ADOPT_XL ? adopt_xen_resume(a) : resume_domain(a);
 	if (rc == 0)
 		rc = end_arrival(a);
 	if (rc == 0 && has_begun && tpm != NULL && a->way != ADOPT_LIVE)
@@ -369,10 +389,10 @@ static int undo(struct adopt *a)
 
 int adopt_settle(struct adopt *a)
 {
-	int rc = a->domain.uuid[0] == '\0' ? 1 : remusd_has_guest(a);
+	int rc = a->way != ADOPT_XL && a->domain.uuid[0] == '\0' ? 1 : remusd_has_guest(a);
 
 	if (rc <= 0)
 		return rc < 0 ? rc : undo(a);
-	rc = leave_libvirt(a);
+	rc = a->way == ADOPT_XL ? end_arrival(a) : leave_libvirt(a);
 	return rc < 0 ? rc : 1;
 }

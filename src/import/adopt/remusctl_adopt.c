@@ -144,6 +144,7 @@ static int settle(struct adopt *a)
 /* Adds to `cause`, which may be "". */
 static int report_outcome(struct adopt *a, int settled, const char *cause)
 {
+	const char *source = a->way == ADOPT_XL ? "xl" : "libvirt";
 	char trouble[sizeof(a->err)];
 
 	memcpy(trouble, a->err, sizeof(trouble));
@@ -155,10 +156,12 @@ static int report_outcome(struct adopt *a, int settled, const char *cause)
 	if (a->guest_lost)
 		return ADOPT_FAIL(
 			a, -EIO,
-			"the running guest was lost: remusd or its QEMU ended just after it had taken it from libvirt; "
-			"Pacemaker boots the VM again, as after a power failure: see 'journalctl -t remusd'");
-	return settled > 0 ? 0 :
-			     ADOPT_FAIL(a, -ECANCELED, "%s; the domain stays with libvirt", cause);
+			"the running guest was lost: remusd or its QEMU ended just after it had taken it from %s; "
+			"Pacemaker boots the VM again, as after a power failure: see 'journalctl -t remusd'",
+			source);
+	return settled > 0 ?
+		       0 :
+		       ADOPT_FAIL(a, -ECANCELED, "%s; the domain stays with %s", cause, source);
 }
 
 static void settle_interrupted(void *ctx)
@@ -216,8 +219,10 @@ static int settle_earlier(struct adopt *a)
 		     node_files_read(&a->files, &a->conf, &a->next, ERR(a));
 	if (rc == 0 && a->conf.cfg != NULL && node_self(a->conf.cfg) >= 0) {
 		memcpy(a->self, a->conf.cfg->listed[node_self(a->conf.cfg)].name, sizeof(a->self));
-		a->way = ADOPT_LIVE;
-		rc = import_domain_fetch(&a->domain, a->ctl.config_dir, &a->machine, ERR(a));
+		a->way = a->conf.cfg->xl != NULL && xen_is_here() ? ADOPT_XL : ADOPT_LIVE;
+		if (a->way == ADOPT_LIVE)
+			rc = import_domain_fetch(&a->domain, a->ctl.config_dir, &a->machine,
+						 ERR(a));
 	}
 	if (rc == 0)
 		rc = settle(a);
@@ -237,6 +242,7 @@ static void tell_plan(const struct adopt *a)
 		[ADOPT_COLD] = "the domain leaves libvirt, and boots",
 		[ADOPT_REBOOT] = "the domain is shut down, leaves libvirt, and boots",
 		[ADOPT_LIVE] = "the domain leaves libvirt while it runs",
+		[ADOPT_XL] = "xl saves the domain, and remusd restores it",
 	};
 	const struct vm_config *c = a->conf.cfg;
 
@@ -271,6 +277,7 @@ static int adopt_new(struct adopt *a)
 
 static enum ctl_exit await_protection(struct adopt *a)
 {
+	const bool is_xen = a->conf.cfg != NULL && a->conf.cfg->xl != NULL;
 	struct ctl ctl = a->ctl;
 	uint64_t end_ms;
 	enum ctl_exit x;
@@ -289,16 +296,16 @@ static enum ctl_exit await_protection(struct adopt *a)
 	if (x != CTL_DONE)
 		snprintf(
 			a->err + strlen(a->err), sizeof(a->err) - strlen(a->err),
-			"; Pacemaker has the VM, and keeps trying: see 'pcs status'; 'remusctl export %s --to libvirt' is the way back",
-			ctl.vm);
+			"; Pacemaker has the VM, and keeps trying: see 'pcs status'; 'remusctl %s %s%s' is the way back",
+			is_xen ? "remove" : "export", ctl.vm, is_xen ? "" : " --to libvirt");
 	return x;
 }
 
 static void print_dry_run(const struct adopt *a)
 {
 	json_t *j = json_pack("{s:b, s:s, s:b, s:s, s:s?}", "ok", 1, "vm", a->ctl.vm, "live",
-			      a->way == ADOPT_LIVE, "resource", a->resource, "configuration",
-			      a->conf.text);
+			      a->way == ADOPT_LIVE || a->way == ADOPT_XL, "resource", a->resource,
+			      "configuration", a->conf.text);
 
 	if (a->ctl.json)
 		ctl_print_json(j);

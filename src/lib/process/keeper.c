@@ -28,6 +28,7 @@
 
 struct notes {
 	char remusd[NOTE_REMUSD_BYTES], qemu[NOTE_QEMU_BYTES], epoch[NOTE_EPOCH_BYTES];
+	char xen[NOTE_XEN_BYTES];
 	atomic_bool unsent; /* the keeper's descriptors are out of date */
 };
 
@@ -46,6 +47,8 @@ void *keeper_note(enum keeper_note which)
 		return NULL;
 	if (which == NOTE_REMUSD)
 		return notes->remusd;
+	if (which == NOTE_XEN)
+		return notes->xen;
 	return which == NOTE_QEMU ? notes->qemu : notes->epoch;
 }
 

@@ -35,10 +35,18 @@ enum keeper_fd {
 };
 
 /* Each begins as all zero, and takes memory only where it is written. */
-enum keeper_note { NOTE_REMUSD = 0, NOTE_QEMU, NOTE_EPOCH };
+enum keeper_note { NOTE_REMUSD = 0, NOTE_QEMU, NOTE_XEN, NOTE_EPOCH };
+
+/* In a driver's note. */
+enum kept_memory {
+	MEMORY_VOID = 0, /* there is none, or it is being discarded */
+	MEMORY_RESTS,	 /* no guest has run in it since the standby began */
+	MEMORY_RUNS,	 /* there is a whole guest, which may have run */
+};
 
 #define NOTE_REMUSD_BYTES ((size_t)1 << 16)
 #define NOTE_QEMU_BYTES ((size_t)17 << 20)
+#define NOTE_XEN_BYTES ((size_t)1 << 12)
 #define NOTE_EPOCH_BYTES ((size_t)65 << 20)
 
 /* In both processes.  NULL: there is no keeper. */

@@ -2,7 +2,7 @@
 /*
  * crash.h - a crash of remusd costs a pause, and neither the guest nor a checkpoint (S10).
  *
- * The gate dies with remusd (S7).  QEMU, the store and the TPM do not.  The keeper (keeper.h) then does
+ * The gate dies with remusd (S7).  QEMU or the domain, the store and the TPM do not.  The keeper (keeper.h) then does
  * what `remusctl keep` would have done, and holds the VM's lock until it has finished:
  *
  *	a guest         is paused and saved, and the store's writes are secured --.
@@ -47,7 +47,9 @@ void crash_watch_count(unsigned int crashes);
 
 /* crash_keeper.c: its main(). */
 int crash_keeper(char **argv);
-/* crash_preserve.c: it repeats each step that fails.  False: there is no NAME.kept, and nothing for one. */
+/* crash_preserve.c */
+bool crash_guest_has_run(void);
+/* It repeats each step that fails.  False: there is no NAME.kept, and nothing for one. */
 bool crash_preserve(const struct vm_config *cfg, const int fd[KEEPER_FDS], unsigned int crashes);
 
 #endif

@@ -14,7 +14,6 @@
 #include "kept.h"
 #include "log.h"
 #include "process_fd.h"
-#include "qemu_orphan.h"
 #include "util.h"
 
 #define LOOP_PAUSE_S 1 /* between the starts of a remusd that keeps crashing */
@@ -53,10 +52,7 @@ static void announce_restart(const struct vm_config *cfg, bool follows)
 /* Only a guest that has run is worth a quick restart, and only so often. */
 static bool is_looping(uint64_t lived_ms, unsigned int crashes)
 {
-	const struct qemu_note *qemu = keeper_note(NOTE_QEMU);
-
-	return crashes > CRASHES_MAX ||
-	       (lived_ms / 1000 < LOOP_PAUSE_S && qemu->memory != MEMORY_RUNS);
+	return crashes > CRASHES_MAX || (lived_ms / 1000 < LOOP_PAUSE_S && !crash_guest_has_run());
 }
 
 static int become_remusd(struct remusd_note *note, char **argv, int lock_fd)

@@ -16,11 +16,12 @@
 #include "epoch_note.h"
 #include "line_buffer.h"
 #include "owner_lock.h"
-#include "qemu_arrival.h"
+#include "arrival.h"
 #include "qemu_orphan.h"
 #include "ram_file.h"
 #include "unix_connect.h"
 #include "util.h"
+#include "xen_orphan.h"
 
 #define RETRY_MS 200
 #define ANSWER_BYTES 4096
@@ -29,6 +30,7 @@ struct rescue {
 	const struct vm_config *cfg;
 	const int *fd;
 	struct qemu_note *qemu;
+	const struct xen_note *xen; /* at most one of the two is in use */
 	struct qemu_files files;
 	struct kept kept;
 	char err[512];
@@ -143,10 +145,11 @@ static int retain(struct rescue *r)
 
 static int claim_arrival(struct rescue *r)
 {
-	int rc = r->qemu->arrives ? qemu_arrival_claim(r->cfg, ARRIVAL_REMUSD) : 0;
+	int rc = r->qemu->arrives || r->xen->arrives ? arrival_claim(r->cfg, ARRIVAL_REMUSD) : 0;
 
 	if (rc == -EEXIST)
-		return FAIL(r, -ESRCH, "the guest stays with libvirt");
+		return FAIL(r, -ESRCH, "the guest stays with %s",
+			    r->xen->arrives ? "xl" : "libvirt");
 	return rc < 0 ? FAIL(r, rc, "%s: %s", r->cfg->run_dir, strerror(-rc)) : 0;
 }
 
@@ -166,6 +169,14 @@ static int save_guest(struct rescue *r)
 	if (rc == -ESRCH)
 		return FAIL(r, rc, "the guest has ended");
 	return rc < 0 ? FAIL(r, rc, "cannot save the guest's devices: %s", strerror(-rc)) : 0;
+}
+
+/* The domain keeps its devices, but NAME.kept has to have a state. */
+static int pause_domain(struct rescue *r)
+{
+	if (kept_set_state(&r->kept, "", 1) < 0)
+		return FAIL(r, -ENOMEM, "out of memory");
+	return xen_orphan_pause(xen_libxl, r->cfg, r->xen->domid, r->err, sizeof(r->err));
 }
 
 static int secure_guest_writes(struct rescue *r)
@@ -222,6 +233,17 @@ static int name_memory(struct rescue *r)
 			       sizeof(r->err));
 }
 
+static int copy_image(struct rescue *r)
+{
+	int rc = xen_kept_file(r->cfg, r->kept.ran ? -1 : r->fd[KEEPER_RAM], r->xen->image_bytes,
+			       r->kept.ram);
+
+	r->kept.ram_bytes = r->xen->image_bytes;
+	return rc < 0 ? FAIL(r, rc, "cannot preserve the guest in %s: %s", r->cfg->ram_dir,
+			     strerror(-rc)) :
+			0;
+}
+
 static int publish(struct rescue *r)
 {
 	int rc = kept_stage(&r->kept, r->cfg, true, r->err, sizeof(r->err));
@@ -245,15 +267,34 @@ static int begin(struct rescue *r)
 	return kept_init(&r->kept) < 0 ? FAIL(r, -ENOMEM, "out of memory") : 0;
 }
 
+static bool is_xen(const struct rescue *r)
+{
+	return r->xen->memory != MEMORY_VOID;
+}
+
+static bool memory_is(enum kept_memory what)
+{
+	const struct qemu_note *qemu = keeper_note(NOTE_QEMU);
+	const struct xen_note *xen = keeper_note(NOTE_XEN);
+
+	return qemu->memory == what || xen->memory == what;
+}
+
+bool crash_guest_has_run(void)
+{
+	return memory_is(MEMORY_RUNS);
+}
+
 static bool secure(struct rescue *r, const struct epoch_note *note)
 {
-	if (r->qemu->memory == MEMORY_RUNS) {
+	if (memory_is(MEMORY_RUNS)) {
 		r->kept.ran = true;
 		r->kept.epoch = note->guest_epoch;
-		return insist(r, claim_arrival) && insist(r, open_valve) && insist(r, save_guest) &&
+		return insist(r, claim_arrival) && insist(r, open_valve) &&
+		       insist(r, is_xen(r) ? pause_domain : save_guest) &&
 		       insist(r, secure_guest_writes);
 	}
-	return r->qemu->memory == MEMORY_RESTS && note->image == IMAGE_CHECKPOINT &&
+	return memory_is(MEMORY_RESTS) && note->image == IMAGE_CHECKPOINT &&
 	       insist(r, copy_checkpoint) && insist(r, secure_checkpoint_writes);
 }
 
@@ -264,6 +305,7 @@ bool crash_preserve(const struct vm_config *cfg, const int fd[KEEPER_FDS], unsig
 		.cfg = cfg,
 		.fd = fd,
 		.qemu = keeper_note(NOTE_QEMU),
+		.xen = keeper_note(NOTE_XEN),
 		.files = { .ram_fd = fd[KEEPER_RAM],
 			   .state_fd = fd[KEEPER_STATE],
 			   .dir_fd = fd[KEEPER_RAM_DIR] },
@@ -273,13 +315,14 @@ bool crash_preserve(const struct vm_config *cfg, const int fd[KEEPER_FDS], unsig
 
 	if (access(kept_path(path, cfg, KEPT_WHOLE), F_OK) == 0)
 		return true;
-	if (r.qemu->memory == MEMORY_RESTS && note->image == IMAGE_RESUMED)
+	if (memory_is(MEMORY_RESTS) && note->image == IMAGE_RESUMED)
 		return insist(&r, put_back);
 	kept = insist(&r, begin);
 	r.kept.machine = r.qemu->machine;
 	r.kept.protect = note->protect;
 	r.kept.crashes = crashes;
-	kept = kept && secure(&r, note) && insist(&r, name_memory) && insist(&r, publish);
+	kept = kept && secure(&r, note) && insist(&r, is_xen(&r) ? copy_image : name_memory) &&
+	       insist(&r, publish);
 	kept_free(&r.kept);
 	free(r.files.state);
 	free(r.files.named);

@@ -27,6 +27,7 @@
 
 #define PAGES 64
 #define DOMAINS 8
+#define SAVED_COUNT 77 /* of the guest that xl has saved */
 #define CONFIG "{\"c_info\": {\"type\": \"pvh\"}}"
 
 struct domain {
@@ -55,7 +56,8 @@ struct host {
 	bool stops_reading; /* a restore cannot read its next checkpoint, once */
 	bool unfit, no_save, no_suspend, too_big;
 	unsigned int no_restore; /* times; for want of memory, or: */
-	bool no_config;
+	bool no_config, hesitates, emulator_hangs, emulator_died;
+	struct xen_emulator_id emulator;
 	unsigned int no_destroy; /* times */
 };
 
@@ -202,6 +204,51 @@ static int fx_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
 	return 0;
 }
 
+static int fx_inspect(void *xen, const char *cfg, const char *name, struct xen_needs *out,
+		      char *err, size_t err_bytes)
+{
+	(void)cfg;
+	(void)name;
+	memset(out, 0, sizeof(*out));
+	return ((struct host *)xen)->unfit ? set_err(err, err_bytes, -EOPNOTSUPP, "it is unfit") : 0;
+}
+
+static int fx_create_trial(void *xen, const char *config, const char *name, uint32_t *domid,
+			   char *err, size_t err_bytes)
+{
+	if (((struct host *)xen)->emulator.major == 0)
+		return -ENODEV;
+	return fx_create_again(xen, config, name, NULL, domid, err, err_bytes);
+}
+
+static int fx_restore_saved(void *xen, const char *path, const char *name,
+			    const struct xen_disks *disks, uint32_t *domid, char *err,
+			    size_t err_bytes)
+{
+	int rc = fx_create_again(xen, CONFIG, name, disks, domid, err, err_bytes);
+
+	(void)path;
+	if (rc == 0)
+		((struct host *)xen)->d[*domid].count = SAVED_COUNT;
+	return rc;
+}
+
+static int fx_emulator(void *xen, uint32_t domid, struct xen_emulator_id *out, char *err,
+		       size_t err_bytes)
+{
+	(void)domid;
+	(void)err;
+	(void)err_bytes;
+	*out = ((struct host *)xen)->emulator;
+	return ((struct host *)xen)->emulator_hangs ? -EIO : 0;
+}
+
+static bool fx_lacks_emulator(void *xen, uint32_t domid)
+{
+	(void)domid;
+	return ((struct host *)xen)->emulator_died;
+}
+
 static int fx_mark(void *xen, uint32_t domid)
 {
 	struct host *h = xen;
@@ -303,10 +350,13 @@ static void live(struct domain *d)
 	}
 }
 
-static int fx_suspend(void *xen, uint32_t domid)
+static int fx_suspend(void *xen, uint32_t domid, bool (*waits)(void *ctx), void *ctx)
 {
 	struct host *h = xen;
 
+	for (; h->hesitates; usleep(2000))
+		if (!waits(ctx))
+			return -EIO;
 	if (h->no_suspend)
 		return -EIO;
 	live(&h->d[domid]);
@@ -520,7 +570,9 @@ static const struct xen_ops fake_xen = {
 	.unpause = fx_unpause, .rename = fx_rename,
 	.powerdown = fx_powerdown, .destroy = fx_destroy, .life = fx_life,
 	.create_again = fx_create_again, .suspend = fx_suspend, .resume = fx_resume, .save = fx_save,
-	.restore = fx_restore, .reset = fx_reset,
+	.restore = fx_restore, .reset = fx_reset, .inspect = fx_inspect,
+	.create_trial = fx_create_trial, .restore_saved = fx_restore_saved,
+	.emulator = fx_emulator, .lacks_emulator = fx_lacks_emulator,
 };
 
 /* A driver starts helpers at any time, also while the test looks at the other host. */

@@ -25,7 +25,9 @@
 #include "driver_xen.h"
 #include "fake_xen.h"
 #include "heard_guest.h"
+#include "arrival.h"
 #include "util.h"
+#include "xen_orphan.h"
 
 #define WAIT_MS 120000
 #define EPOCHS 12
@@ -767,9 +769,10 @@ static void a_domain_is_destroyed_however_many_tries_it_takes(void **state)
 	unmake(&g);
 }
 
-static void the_end_of_remusd_is_the_end_of_its_domain(void **state)
+static void a_domain_outlives_a_crash_of_remusd(void **state)
 {
-	uint64_t end = now_mono_ns() + (uint64_t)WAIT_MS * 1000000;
+	char path[PATH_MAX], err[256] = "";
+	struct guest next;
 	int status;
 	pid_t pid;
 
@@ -786,9 +789,20 @@ static void the_end_of_remusd_is_the_end_of_its_domain(void **state)
 	}
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	assert_int_equal(status, 0);
-	while (domains(here) > 0 && now_mono_ns() < end)
-		usleep(5000);
-	assert_int_equal(domains(here), 0);
+	make(&next);
+	assert_int_equal(xen_orphan_pause(fake_xen_here(), &next.cfg, 0, err, sizeof(err)), 0);
+	assert_true(named(here, "vm1")->paused);
+	assert_int_equal(xen_kept_file(&next.cfg, -1, 4096, path), 0);
+	assert_int_equal(ops->use(next.d, path), 0);
+	assert_int_equal(ops->standby(next.d, NULL, err, sizeof(err)), 0);
+	await(&next.standby);
+	assert_int_equal(ops->activate(next.d, "", 1, err, sizeof(err)), 0);
+	await(&next.running);
+	assert_false(named(here, "vm1")->paused);
+	assert_int_equal(here->made, 1);
+	ops->use(next.d, NULL);
+	unmake(&next);
+	assert_int_equal(xen_orphan_pause(fake_xen_here(), &next.cfg, 0, err, sizeof(err)), -ESRCH);
 }
 
 static void what_cannot_be_protected_is_left_alone(void **state)
@@ -1331,6 +1345,121 @@ static void a_reset_during_a_pause_takes_effect_after_it(void **state)
 	unmake(&g);
 }
 
+static void a_reset_outlives_the_helper(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	assert_int_equal(kill(here->helper, SIGSTOP), 0);
+	assert_int_equal(ops->reset(g.d), 0);
+	kill_helper();
+	until(&here->made, 2);
+	unmake(&g);
+}
+
+static void suspend_in_vain(struct guest *g)
+{
+	here->hesitates = true;
+	assert_int_equal(ops->suspend(g->d), 0);
+	await(&g->suspended);
+	assert_int_equal(g->rc, -ETIME);
+	assert_string_equal(ops->waits_for(g->d), "");
+}
+
+static void a_guest_that_does_not_suspend_runs_on(void **state)
+{
+	char err[256];
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	track(&g);
+	suspend_in_vain(&g);
+	suspend_in_vain(&g);
+	assert_int_equal(ops->settled(g.d, err, sizeof(err)), 0);
+	here->hesitates = false;
+	until(&here->resumes, 1);
+	epoch_again(&g);
+	suspend_in_vain(&g);
+	assert_int_equal(ops->reset(g.d), 0);
+	until(&here->made, 2);
+	unmake(&g);
+}
+
+static void a_guest_outlives_its_device_model(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	track(&g);
+	here->hesitates = here->emulator_hangs = true;
+	assert_int_equal(ops->suspend(g.d), 0);
+	until_it_waits_for(&g, "the guest to suspend");
+	here->emulator_died = true;
+	await(&g.suspended);
+	assert_int_equal(g.rc, -EIO); /* with -ETIME it would leave its backup */
+	until_it_waits_for(&g, "device model, which has died");
+	assert_int_equal(ops->suspend(g.d), -EAGAIN);
+	assert_false(named(here, "vm1")->stopped);
+	assert_int_equal(g.gone, 0);
+	unmake(&g);
+}
+
+/* The backup's is upgraded while it protects. */
+static void another_device_model_does_not_protect(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	hosts[0].emulator = hosts[1].emulator = (struct xen_emulator_id){ 7, 2, "" };
+	snprintf(hosts[1].emulator.path, sizeof(hosts[1].emulator.path), "%s/qemu", dir);
+	assert_int_equal(mknod(hosts[1].emulator.path, S_IFREG, 0), 0);
+	make_pair(&p);
+	assert_false(ops->is_tried(p.b.d, NULL, 0));
+	one_epoch(&p);
+	for (int i = 0; i < WAIT_MS / 5 && !ops->is_tried(p.b.d, NULL, 0); i++)
+		pass(5);
+	assert_true(ops->is_tried(p.b.d, NULL, 0));
+	assert_int_equal(domains(here), 1);
+	here->emulator.major = 10;
+	assert_int_equal(unlink(here->emulator.path), 0);
+	for (int i = 0; i < WAIT_MS / 20 && ops->unfit(p.b.d)[0] == '\0'; i++) {
+		one_epoch(&p);
+		pass(20);
+	}
+	assert_non_null(strstr(ops->unfit(p.b.d), "QEMU 10.2 here, and the guest's is 7.2"));
+	take_over(&p); /* the last copy is tried all the same */
+	unmake_pair(&p);
+}
+
+static void a_saved_guest_runs_on_one_side_only(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	g.cfg.state_dir = dir;
+	assert_int_equal(arrival_offer(&g.cfg, STDERR_FILENO, "", 0), 0);
+	assert_int_equal(arrival_claim(&g.cfg, ARRIVAL_SOURCE), 0);
+	boot(&g);
+	assert_string_equal(g.why, "the guest stays with xl");
+	assert_int_equal(domains(here), 0);
+	assert_int_equal(arrival_end(&g.cfg), 0);
+
+	assert_int_equal(arrival_offer(&g.cfg, STDERR_FILENO, "", 0), 0);
+	g.vifs = 0;
+	boot_well(&g);
+	assert_int_equal(named(here, "vm1")->count, SAVED_COUNT);
+	assert_int_equal(arrival_claim(&g.cfg, ARRIVAL_SOURCE), -EEXIST);
+	assert_int_equal(arrival_end(&g.cfg), 0);
+	unmake(&g);
+}
+
 static void a_reboot_outlives_a_checkpoint_and_errors(void **state)
 {
 	struct guest g;
@@ -1385,6 +1514,11 @@ int main(void)
 		T(a_standby_domain_that_cannot_be_is_no_loss),
 		T(what_xen_refuses_is_told_before_it_is_needed),
 		T(a_guest_outlives_its_driver),
+		T(a_guest_that_does_not_suspend_runs_on),
+		T(a_guest_outlives_its_device_model),
+		T(another_device_model_does_not_protect),
+		T(a_saved_guest_runs_on_one_side_only),
+		T(a_reset_outlives_the_helper),
 		T(a_kept_guest_that_cannot_go_on_stays),
 		T(a_kept_guest_that_nobody_wants_is_ended),
 		T(an_epoch_outlives_its_driver),
@@ -1396,7 +1530,7 @@ int main(void)
 		T(a_guest_that_powers_off_is_gone),
 		T(a_guest_that_powers_off_between_checkpoints_is_gone),
 		T(a_domain_is_destroyed_however_many_tries_it_takes),
-		T(the_end_of_remusd_is_the_end_of_its_domain),
+		T(a_domain_outlives_a_crash_of_remusd),
 		T(what_cannot_be_protected_is_left_alone),
 		T(a_running_domain_is_attached_to),
 		T(without_a_gate_it_never_runs),

@@ -13,7 +13,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "qemu_arrival.h"
+#include "arrival.h"
 #include "qemu_migration.h"
 
 #define PAGE ((size_t)4096)
@@ -78,14 +78,12 @@ static void only_one_side_resumes_the_guest(void **state)
 
 	(void)state;
 	for (int remusd = 0; remusd < 2; remusd++) {
-		assert_int_equal(qemu_arrival_offer(&c, fd, "", 1), 0);
-		assert_int_equal(qemu_arrival_claim(&c, remusd ? ARRIVAL_REMUSD : ARRIVAL_SOURCE),
-				 0);
-		assert_int_equal(qemu_arrival_claim(&c, remusd ? ARRIVAL_SOURCE : ARRIVAL_REMUSD),
+		assert_int_equal(arrival_offer(&c, fd, "", 1), 0);
+		assert_int_equal(arrival_claim(&c, remusd ? ARRIVAL_REMUSD : ARRIVAL_SOURCE), 0);
+		assert_int_equal(arrival_claim(&c, remusd ? ARRIVAL_SOURCE : ARRIVAL_REMUSD),
 				 -EEXIST);
-		assert_int_equal(qemu_arrival_waits(&c),
-				 !remusd); /* so the loser does not boot it */
-		assert_int_equal(qemu_arrival_end(&c), 0);
+		assert_int_equal(arrival_waits(&c), !remusd); /* so the loser does not boot it */
+		assert_int_equal(arrival_end(&c), 0);
 	}
 	close(fd);
 	assert_int_equal(rmdir(dir), 0);

@@ -50,7 +50,7 @@ static void each_disk_is_told_from_the_others(void **state)
 		c.disk[i].path[1] = paths[i];
 		c.disk[i].number = i;
 	}
-	xen_disks_of(&d, &c);
+	xen_disks_of(&d, &c, c.self);
 	for (size_t i = 0; i < sizeof(specs) / sizeof(specs[0]); i++) {
 		err[0] = '\0';
 		assert_int_equal(xen_disks_put(&d, specs[i].spec, out, sizeof(out), err,

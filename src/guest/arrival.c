@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "qemu_arrival.h"
+#include "arrival.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -7,12 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "qemu_files.h"
 #include "read_file.h"
 #include "util.h"
 
 #define INCOMING "incoming"
 #define OWNER "owner"
+#define STATE_BYTES_MAX ((size_t)80 << 20)
 
 struct head {
 	uint64_t device, inode;
@@ -32,7 +32,7 @@ static int remove_file(const struct vm_config *c, const char *ending)
 	return unlink(path_of(c, ending, path)) < 0 && errno != ENOENT ? -errno : 0;
 }
 
-int qemu_arrival_offer(const struct vm_config *c, int ram_fd, const void *state, size_t bytes)
+int arrival_offer(const struct vm_config *c, int ram_fd, const void *state, size_t bytes)
 {
 	char path[PATH_MAX];
 	struct stat st;
@@ -50,7 +50,7 @@ int qemu_arrival_offer(const struct vm_config *c, int ram_fd, const void *state,
 	return close(fd) < 0 && rc == 0 ? -errno : rc;
 }
 
-bool qemu_arrival_waits(const struct vm_config *c)
+bool arrival_waits(const struct vm_config *c)
 {
 	char path[PATH_MAX];
 
@@ -73,7 +73,7 @@ static int read_head(const struct vm_config *c, struct head *h)
 	return -EBADMSG;
 }
 
-int qemu_arrival_memory(const struct vm_config *c)
+int arrival_memory(const struct vm_config *c)
 {
 	struct head h;
 	struct stat st;
@@ -94,7 +94,7 @@ int qemu_arrival_memory(const struct vm_config *c)
 	return -ESTALE;
 }
 
-int qemu_arrival_directory(const struct vm_config *c)
+int arrival_directory(const struct vm_config *c)
 {
 	char path[PATH_MAX];
 	struct head h;
@@ -108,19 +108,19 @@ int qemu_arrival_directory(const struct vm_config *c)
 	return fd < 0 ? -errno : fd;
 }
 
-int qemu_arrival_state(const struct vm_config *c, char **state, size_t *bytes)
+int arrival_state(const struct vm_config *c, char **state, size_t *bytes)
 {
 	struct head h;
 	int rc, fd = read_head(c, &h);
 
 	if (fd < 0)
 		return fd;
-	rc = read_to_end(fd, 2 * QEMU_STATE_MAX, state, bytes);
+	rc = read_to_end(fd, STATE_BYTES_MAX, state, bytes);
 	close(fd);
 	return rc;
 }
 
-int qemu_arrival_claim(const struct vm_config *c, enum arrival_owner who)
+int arrival_claim(const struct vm_config *c, enum arrival_owner who)
 {
 	const char *name = who == ARRIVAL_REMUSD ? "remusd" : "source";
 	char path[PATH_MAX], winner[16] = "";
@@ -133,12 +133,11 @@ int qemu_arrival_claim(const struct vm_config *c, enum arrival_owner who)
 	if (strcmp(winner, name) != 0)
 		return -EEXIST;
 	if (who == ARRIVAL_REMUSD)
-		(void)remove_file(
-			c, INCOMING); /* else qemu_arrival_end() does it, or reports why not */
+		(void)remove_file(c, INCOMING); /* else arrival_end() does it, or reports why not */
 	return 0;
 }
 
-int qemu_arrival_end(const struct vm_config *c)
+int arrival_end(const struct vm_config *c)
 {
 	int rc = remove_file(c, INCOMING);
 

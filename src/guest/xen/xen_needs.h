@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* xen_needs.h - what a domain needs of its remus.conf and of each host. */
+#ifndef REMUS_XEN_NEEDS_H
+#define REMUS_XEN_NEEDS_H
+
+#include "xen_disks.h"
+
+struct xen_paths {
+	unsigned int n;
+	char path[VM_DISKS_MAX][PATH_MAX];
+};
+
+struct xen_needs {
+	uint64_t memory_bytes;
+	struct xen_paths disks; /* the writable ones */
+	struct xen_paths files; /* its kernel, ramdisk and read-only disks, as many as fit */
+};
+
+/* 0, or -EOPNOTSUPP with a line.  Pure. */
+int xen_needs_met(const struct xen_needs *n, uint64_t memory_bytes, const struct xen_disks *disks,
+		  char *err, size_t err_bytes);
+
+/* This build has the driver, and this process may call Xen. */
+bool xen_is_here(void);
+/* Then: xen_ops.inspect(), which blocks. */
+int xen_needs_read(struct xen_needs *out, const char *xl_cfg, const char *name, char *err,
+		   size_t err_bytes);
+/* Both, for c->xl on c->node[self]. */
+int xen_needs_check(const struct vm_config *c, int self, char *err, size_t err_bytes);
+
+#endif
