@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# xen - a PV guest of Xen, checkpointed by `xl remus` and by remusd: the same two
-# hosts, load and interval, the same counters.  xl remus is given what is best
-# for it: no network buffering, no compression, a plain TCP connection.
+# xen - a PVH guest of Xen, checkpointed by `xl remus` and by remusd: the same two
+# hosts, load and interval, the same counters.  Both buffer the network.  xl remus gets a
+# plain TCP connection in the place of ssh.
 
 XEN_INTERVAL_MS=500
+XEN_CLIENTS=8
 
 # in_xen CMD ARG...: as in_cluster, with the hosts of tests/xen.
 in_xen() {
@@ -23,7 +24,7 @@ in_xen() {
 		. "$TESTS_DIR/xen/capture.sh"
 		. "$TESTS_DIR/xen/pair.sh"
 		# shellcheck disable=SC2034 # for lib.sh
-		XEN_ROOT=$PRODUCT_ROOT
+		XEN_ROOT=$PRODUCT_ROOT XEN_CLOCK=real XEN_INTERVAL=${XEN_INTERVAL_MS}ms
 		xen_lab
 		"$@"
 	) 3>"$CELLS" >"$log" 2>&1
@@ -39,13 +40,15 @@ xen_load_begin() {
 	idle | memory) ;;
 	redis) host_spawn client load "$BENCH_BIN/bench_load" "$XEN_VM_IP" \
 		6379 400 2000 64 ;;
+	clients) host_spawn client load redis-benchmark -h "$XEN_VM_IP" -c "$XEN_CLIENTS" -n 100000000 -q \
+		incr requests ;;
 	text) capture_text ;;
 	esac
 }
 
 xen_load_end() {
 	case $1 in
-	redis | text) host_signal client load KILL ;;
+	redis | text | clients) host_signal client load KILL ;;
 	esac
 }
 
@@ -65,12 +68,16 @@ xen_watch_begin() {
 xen_pauses() { xen_on alpha cat /var/log/lab-pauses.log </dev/null; }
 xen_has_pauses() { [ "$(xen_pauses | wc -l)" -ge "$1" ]; }
 
+# The count, and when its reply came.
+xen_requests() { echo "$(host_exec client redis-cli -h "$XEN_VM_IP" incrby requests 0) $EPOCHREALTIME"; }
+
 # xen_measure WAY LOAD MBIT SECONDS
 xen_measure() {
-	local a n bytes
+	local a n bytes first rate=
 	# The first copy, and what it brought up, are over.
 	n=$(xen_pauses | wc -l)
 	wait_until 60 xen_has_pauses $((n + 4)) || die "$1: no checkpoints"
+	[ "$2" != clients ] || first=$(xen_requests)
 	a=$(alpha_sent)
 	n=$(xen_pauses | wc -l)
 	sleep "$4"
@@ -78,7 +85,8 @@ xen_measure() {
 	xen_pauses | tail -n "+$((n + 1))" >"$LAB_DIR/pauses"
 	n=$(wc -l <"$LAB_DIR/pauses")
 	[ "$n" -gt 4 ] || die "$1: $n checkpoints in $4 s"
-	cell way="$1" load="$2" link="$3" epochs="$n" \
+	[ "$2" != clients ] || rate=$(echo "$first $(xen_requests)" | awk '{ print ($3 - $1) / ($4 - $2) }')
+	cell rate="$rate" way="$1" load="$2" link="$3" epochs="$n" \
 		kb="$(calc "b / n / 1000" b="$bytes" n="$n")" \
 		p50="$(xen_quantile 0.5)" p99="$(xen_quantile 0.99)"
 }
@@ -112,7 +120,7 @@ xl_remus_begin() {
 	cat <&3 &
 	exec cat >&3
 	END
-	host_spawn alpha xlremus xl remus -F -n -d -i "$XEN_INTERVAL_MS" -s "" \
+	host_spawn alpha xlremus xl remus -F -d -i "$XEN_INTERVAL_MS" -s "" \
 		"$XEN_VM" /run/lab/to-beta
 }
 
@@ -122,8 +130,14 @@ xl_remus_end() {
 	host_signal alpha xlremus KILL </dev/null || : # ends by that
 }
 
-xen_way_xl() { # LOAD MBIT SECONDS
+xen_plain_guest() {
+	hosts alpha beta
 	xen_create alpha
+}
+
+xen_way_xl() { # LOAD MBIT SECONDS
+	client_knows "$XEN_VM_IP" 0
+	snapshot_or "xl ${XEN_LOAD:-}" xen_plain_guest
 	xen_watch_begin
 	xen_load_begin "$1"
 	xl_remus_begin
@@ -139,15 +153,12 @@ xen_way_ours() {
 	xen_measure "remusd" "$@"
 	xen_load_end "$1"
 	host_signal alpha pauses TERM </dev/null
-	must beta stop "$VM"
-	must alpha stop "$VM"
 }
 
 # xen_cell WAY LOAD MBIT SECONDS
 xen_cell() (
 	cleanups_begin
 	printf '\n== %s\n' "$*"
-	hosts alpha beta
 	[ "$2" != memory ] || export XEN_LOAD=4000,16
 	xen_throttle "$3"
 	"xen_way_$1" "${@:2}"
@@ -158,6 +169,7 @@ xen_cells() { # SECONDS LOAD MBIT...
 	local seconds=$1
 	shift
 	xen_watch_build
+	hosts alpha beta
 	while [ $# -gt 0 ]; do
 		xen_cell xl "$1" "$2" "$seconds"
 		xen_cell ours "$1" "$2" "$seconds"
@@ -167,19 +179,19 @@ xen_cells() { # SECONDS LOAD MBIT...
 
 table_xen() {
 	local seconds=40
-	local cells=(idle - redis - text - memory -
+	local cells=(clients - idle - redis - text - memory -
 		memory 100)
-	[ "$QUICK" = false ] || seconds=10 cells=(idle -)
-	table xen "Xen (emulated): a PV guest, by xl remus and by remusd" \
+	[ "$QUICK" = false ] || cells=(clients -)
+	table xen "Xen (emulated): a PVH guest, by xl remus and by remusd" \
 		"way|by|-" "load|guest|-" "link|Mbit/s|-" \
 		"epochs|checkpoints|0" "kb|kB each|1" "share|xl's/ours|1" \
-		"p50|pause p50 ms|0" "p99|p99|0"
+		"p50|pause p50 ms|0" "p99|p99|0" "rate|requests/s|1"
 	step "two hosts"
 	in_xen xen_cells "$seconds" "${cells[@]}"
 	xen_shares
 	rows_of_cells
-	note "128 MB PV guest, a checkpoint every $XEN_INTERVAL_MS ms, of" \
-		"$seconds s each; memory: it writes 4,000 pages a second in 16 MB." \
+	note "128 MB PVH guest, a checkpoint every $XEN_INTERVAL_MS ms, of" \
+		"$seconds s each; clients: $XEN_CLIENTS that each wait for a reply; memory: it writes 4,000 pages a second in 16 MB." \
 		"kB: all that left the primary on the" \
 		"replication cable, by the switch. Pause: how long the domain" \
 		"was suspended, seen from dom0 every ms; under emulation the" \

@@ -38,6 +38,6 @@ table_xen_workloads() {
 	local WORKLOAD_S=24
 	workloads_begin xen_workloads "Throughput of a Xen guest"
 	XEN_GUEST_INITRD=$GUEST_INITRD in_xen workloads_xen
-	note "xl remus, at $XEN_INTERVAL_MS ms too, does not buffer the guest's output here."
+	note "xl remus checkpoints every $XEN_INTERVAL_MS ms too, and buffers the guest's output."
 	workloads_end
 }

@@ -17,6 +17,8 @@
 
 # shellcheck source=tests/lib/archive.sh
 . "$TESTS_DIR/lib/archive.sh"
+# shellcheck source=tests/lib/svm_qemu_speed.sh
+. "$TESTS_DIR/lib/svm_qemu_speed.sh"
 
 # Under QEMU's emulation smap kills Xen's dom0, rdtscp its PVH guests, and vector state corrupts
 # the memory of both.  With erms or fsrm a kernel would copy byte by byte.
@@ -37,7 +39,7 @@ svm_qemu_compiler() { # FILE
 	cat >"$1" <<-'END'
 		#!/bin/bash
 		case ${*: -1} in
-		*/tcg/* | */fpu/* | */target/i386/* | */softmmu/* | */util/*) exec gcc "$@" ;;
+		*/tcg/* | */fpu/* | */target/i386/* | */softmmu/* | */util/* | */qom/* | */hw/core/cpu*) exec gcc "$@" ;;
 		esac
 		exec gcc "$@" -O0 -U_FORTIFY_SOURCE
 	END
@@ -48,6 +50,7 @@ svm_qemu_make() {
 	local src=$1/src
 	archive_source "$1" qemu "$SVM_QEMU_VERSION"
 	svm_qemu_mend "$src/target/i386/tcg/sysemu/svm_helper.c"
+	svm_qemu_speed_up "$src"
 	# shellcheck disable=SC2086 # words
 	printf 'CONFIG_%s=y\n' $SVM_QEMU_DEVICES >"$src/configs/devices/x86_64-softmmu/lab.mak"
 	svm_qemu_compiler "$1/cc"
@@ -71,7 +74,7 @@ svm_qemu() {
 	rm -rf --one-file-system "$(cache_dir)"/svm-qemu.tmp.* # of one that was interrupted
 	[ -n "$(archive_sources deb)" ] || packages_apt update || :
 	digest=$({ echo "$SVM_QEMU_VERSION $SVM_QEMU_DEVICES"
-		declare -f svm_qemu_{mend,compiler,make}; } | sha256sum)
+		declare -f svm_qemu_{mend,keep_jumps,filter_pauses,compiler,make}; } | sha256sum)
 	archive_cached dir svm-qemu "${digest:0:16}" svm_qemu_make
 	exec {lock}>&-
 	# shellcheck disable=SC2034 # for the labs

@@ -43,6 +43,15 @@ power_do() {
 	esac
 }
 
+# Without pcs, which is slow on such a host.
+cluster_fencing() {
+	on alpha cibadmin --create --scope resources --xml-text "<primitive id='power' class='stonith' type='fence_lab'>
+		<instance_attributes id='p'><nvpair id='p-h' name='pcmk_host_list' value='${NODES[*]}'/></instance_attributes>
+		</primitive>"
+	on alpha crm_attribute --name stonith-action --update off
+	wait_for 60 "the fence device" started power
+}
+
 # Nothing of a node is outside of it.
 node_prepare() { :; }
 
@@ -58,6 +67,8 @@ node_boot() {
 		mkfifo /run/lab-power/requests
 		rm -f /var/lib/pacemaker/cib/*
 		cat >/etc/corosync/corosync.conf'
+	[ -e "$LAB_DIR/authkey" ] || (umask 077 && head -c 256 /dev/urandom >"$LAB_DIR/authkey")
+	xen_put "$n" "$LAB_DIR/authkey" /etc/corosync/authkey
 	xen_put "$n" "$CLUSTER_DIR/fence_lab" /usr/sbin/fence_lab
 	xen_power_serve "$n" </dev/null >/dev/null 2>&1 &
 	on_exit kill_pid $!

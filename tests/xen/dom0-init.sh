@@ -9,10 +9,6 @@
 export PATH=/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin
 export HOME=/root LC_ALL=C.UTF-8
 cd /
-# What the smallest Debian has no package for, busybox does.
-for tool in mount umount; do
-	command -v "$tool" >/dev/null || ln -s /bin/busybox "/usr/local/sbin/$tool"
-done
 mount -t tmpfs -o mode=755 tmpfs /run
 mkdir -p /dev/pts /dev/shm /run/lock /run/lab /run/xen /var/lock /var/log/xen
 mount -t devpts devpts /dev/pts
@@ -39,7 +35,7 @@ echo "/var/log/core.%e.%p" >/proc/sys/kernel/core_pattern
 
 modprobe -a virtio_net xen-evtchn xen-gntdev xen-gntalloc xen-privcmd \
 	xen-netback xen-blkback bridge sch_plug act_mirred
-modprobe tun
+modprobe -a tun loop
 modprobe ifb numifbs=0
 
 # Which card is which, by the last byte of its address.

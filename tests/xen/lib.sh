@@ -12,30 +12,20 @@
 #
 #   xen_lab                   the switch, a client, the guest's files
 #   xen_join DIR              a lab that another process started, by its LAB_DIR
-#   xen_power NAME            a host is switched on
+#   xen_power NAME [SNAPSHOT] a host is switched on, or resumes (snapshot.sh)
 #   xen_wait NAME             ... and has come up
 #   xen_kill NAME             the power fails
-#   hosts NAME...             these are up, and without a guest
+#   hosts NAME...             these are up, as they were after their boot
 #   xen_on NAME CMD...        run a command in its dom0, with its exit code;
 #                             standard input and output go through
 #   xen_put NAME FILE PATH    copy there (keeps the mode)
 #   xen_get NAME PATH FILE    copy back
-#   xen_config NAME [LINE...] print an xl.cfg of a PV guest; XEN_VM, XEN_VM_IP,
-#                             XEN_MEMORY, XEN_LOAD, XEN_TYPE (pv, pvh, hvm),
-#                             XEN_GUEST_DISK (a file there, with a file system),
-#                             XEN_VIFS (1), XEN_VCPUS (1), XEN_NO_PV=1 (hvm without PV drivers)
-#   xen_create NAME [LINE...] ... and start it on host NAME; the file stays there
-#                             as /etc/xen/GUEST.cfg
-#   xen_destroy NAME          end the guest
-#   xen_guests NAME           the names of all that run there
-#   xen_answers               does its redis answer the client?
 #
 # On these hosts also host_exec, host_spawn, host_signal, host_alive, host_kill,
 # host_running, link_cut and link_heal of hosts.sh, and so what is built on them.
 #
 # XEN_ROOT names a DESTDIR to be laid over each host's own files when it comes
-# up: the product.  XEN_STOCKED=1 boots the hypervisor as Debian ships it, and so do the
-# types pvh and hvm.
+# up: the product.  The hypervisor is Debian's own, except for XEN_TYPE=pv.
 #
 # Needs packages, common, guest, hosts and image.
 
@@ -43,14 +33,21 @@
 . "$TESTS_DIR/lib/svm_qemu.sh"
 
 XEN_DIR=$TESTS_DIR/xen
-XEN_HOST_MB=${XEN_HOST_MB:-2560}
+# shellcheck source=tests/xen/domain.sh
+. "$XEN_DIR/domain.sh"
+# shellcheck source=tests/xen/snapshot.sh
+. "$XEN_DIR/snapshot.sh"
+
+XEN_TYPE=${XEN_TYPE:-pvh}
+XEN_DISK_SIZE=16M
+XEN_HOST_MB=${XEN_HOST_MB:-1600}
 XEN_DOM0_MB=${XEN_DOM0_MB:-1024}
 XEN_PATIENCE=${XEN_PATIENCE:-10}
 # What time is to a host: `real`; or `work`, where a host that gets no processor
 # has no time pass either.  libxl gives a hotplug script 10 s, which on a machine
 # that others keep busy is nothing.
-XEN_CLOCK=${XEN_CLOCK:-real}
-XEN_ICOUNT_SHIFT=${XEN_ICOUNT_SHIFT:-2}
+XEN_CLOCK=${XEN_CLOCK:-work}
+XEN_ICOUNT_SHIFT=${XEN_ICOUNT_SHIFT:-0}
 XEN_VM=${XEN_VM:-vm1}
 XEN_VM_IP=${XEN_VM_IP:-10.77.2.10}
 XEN_CLIENT_IP=10.77.2.100
@@ -91,6 +88,7 @@ xen_keys() {
 	    IdentityFile $LAB_DIR/key
 	    IdentitiesOnly yes
 	    BatchMode yes
+	    KexAlgorithms curve25519-sha256
 	    StrictHostKeyChecking no
 	    UserKnownHostsFile /dev/null
 	    LogLevel ERROR
@@ -147,7 +145,7 @@ xen_make_disk() {
 	mkdir -p "$root/guest"
 	install -m 755 "$XEN_DIR/dom0-init.sh" "$root/init"
 	install -m 644 "$LAB_DIR/key.pub" "$root/key.pub"
-	cp "$XEN_KERNEL" "$root/guest/vmlinux"
+	cp "$XEN_GUEST_DIR/vmlinux" "$root/guest/vmlinux"
 	xen_guest_initrd | tee "$LAB_DIR/guest-initrd" >"$root/guest/initrd"
 	[ -z "${XEN_ROOT:-}" ] || cp -a "$XEN_ROOT" "$root/root"
 	mb=$(du -sm "$root" | cut -f 1)
@@ -161,7 +159,7 @@ xen_make_disk() {
 xen_guest_initrd() {
 	local root=$LAB_DIR/guest.d
 	mkdir -p "$root/modules"
-	cp "$XEN_MODULES"/xen-{net,blk}front.ko "$root/modules/"
+	cp "$XEN_GUEST_DIR"/{xen-netfront,xen-blkfront,e1000,nbd}.ko "$root/modules/"
 	install -m 755 "$XEN_DIR/guest-front.sh" "$root/init-xen"
 	cat "${XEN_GUEST_INITRD:-$GUEST_INITRD}"
 	xen_cpio "$root"
@@ -181,50 +179,49 @@ xen_nic() { # NAME INDEX TAP BRIDGE
 		-device "virtio-net-pci,netdev=n$2,romfile=,mac=52:54:00:77:0${XEN_ID[$1]}:0$2")
 }
 
-# With two emulated processors, guests that use SVM often die of a triple fault.
-xen_host_kind() { if [ "${XEN_TYPE:-pv}" = pv ]; then echo pv; else echo svm; fi; }
-
+# One processor: with two, guests that use SVM often die of a triple fault.  With norandmaps the
+# emulator need not translate each process anew.
 xen_power() {
-	local name=$1 id=${XEN_ID[$1]} xen=$XEN_HYPERVISOR
-	xen_host_kind >"$LAB_DIR/$name.kind"
-	[ "$(xen_host_kind)" = pv ] || local XEN_STOCKED=1 XEN_CLOCK=work
-	[ -z "${XEN_STOCKED:-}" ] || xen=$XEN_STOCK
+	local name=$1 id=${XEN_ID[$1]} xen=$XEN_HYPERVISOR disk=$LAB_DIR/$1.qcow2
+	[ "$XEN_TYPE" != pv ] || xen=$(xen_shadow_hypervisor)
 	# shellcheck disable=SC2054 # QEMU's commas
 	XEN_ARGS=(-nodefaults -no-user-config -display none -no-reboot
 		-cpu "$SVM_CPU" -m "$XEN_HOST_MB"
 		-kernel "$xen"
-		-initrd "$XEN_KERNEL console=hvc0 quiet mitigations=off lab.name=$name lab.id=$id,$LAB_DIR/initrd"
-		-append "console=com1 com1=115200,8n1 dom0_mem=${XEN_DOM0_MB}M,max:${XEN_DOM0_MB}M bootscrub=0 spec-ctrl=no"
+		-initrd "$XEN_KERNEL console=hvc0 quiet ${GUEST_QUICK//,/,,} cryptomgr.notests norandmaps lab.name=$name lab.id=$id,$LAB_DIR/initrd"
+		-append "console=com1 com1=115200,8n1 dom0_mem=${XEN_DOM0_MB}M,max:${XEN_DOM0_MB}M bootscrub=0 sched_ratelimit_us=0 spec-ctrl=no"
 		-serial "file:$LAB_DIR/$name-console.log"
-		-qmp "unix:$LAB_DIR/$name.qmp,server=on,wait=off")
-	if [ "$XEN_CLOCK" = real ]; then
-		XEN_ARGS+=(-accel "tcg,thread=multi" -smp 2)
+		-monitor "pipe:$LAB_DIR/$name.monitor" -accel tcg,thread=single -smp 1)
+	[ "$XEN_CLOCK" = real ] || XEN_ARGS+=(-icount "shift=$XEN_ICOUNT_SHIFT,align=off,sleep=on")
+	rm -f "$disk" "$LAB_DIR/$name.monitor".{in,out}
+	mkfifo "$LAB_DIR/$name.monitor".{in,out}
+	if [ $# -gt 1 ]; then
+		cp "$(snapshot_file "$2" "$name")" "$disk"
+		XEN_ARGS+=(-loadvm lab)
 	else
-		XEN_ARGS+=(-accel "tcg,thread=single" -smp 1
-			-icount "shift=$XEN_ICOUNT_SHIFT,align=off,sleep=on")
+		qemu-img create -q -f qcow2 -F raw -b "$XEN_DISK" "$disk"
 	fi
-	xen_drive vda "$XEN_DISK" snapshot=on,cache=unsafe
-	xen_drive vdb "$LAB_DIR/disk" readonly=on
+	xen_drive vda "$disk" format=qcow2,cache=unsafe
+	xen_drive vdb "$LAB_DIR/disk" format=raw,readonly=on
 	xen_nic "$name" 1 "x-$name" brx
 	xen_nic "$name" 2 "r-$name" brr
 	xen_nic "$name" 3 "s-$name" brs
 	xen_nic "$name" 4 "c-$name" brc
-	# snapshot=on keeps what the host writes in TMPDIR, without a name.
-	TMPDIR=$LAB_DIR ip netns exec "$LAB_SWITCH" "${SVM_QEMU[@]}" \
+	ip netns exec "$LAB_SWITCH" "${SVM_QEMU[@]}" \
 		-name "$LAB_ID-$name" "${XEN_ARGS[@]}" \
 		</dev/null >"$LAB_DIR/$name-qemu.log" 2>&1 &
 	echo $! >"$LAB_DIR/$name.pid"
 }
 
 xen_drive() {
-	XEN_ARGS+=(-drive "file=$2,format=raw,if=none,id=$1,$3"
+	XEN_ARGS+=(-drive "file=$2,if=none,id=$1,$3"
 		-device "virtio-blk-pci,drive=$1")
 }
 
 xen_wait() {
 	local name=$1 begin now
 	up_cs begin
-	until xen_on "$name" test -e /run/lab/up.ok 2>/dev/null; do
+	until xen_on "$name" test -e /run/lab/up.ok </dev/null 2>/dev/null; do
 		up_cs now
 		xen_pid "$name" >/dev/null &&
 			[ "$now" -lt $((begin + 9000 * XEN_PATIENCE)) ] || {
@@ -234,23 +231,22 @@ xen_wait() {
 		}
 		sleep 0.5
 	done
-	xen_on "$name" grep '^xen_caps' /run/lab/xl-info >/dev/null ||
-		die "host $name runs, but not on Xen"
 	up_cs now
 	warn "$name is up, after $(((now - begin) / 100)) s"
 }
 
+xen_boot() { # NAME...
+	local h
+	xen_off
+	for h; do xen_power "$h"; done
+	for h; do xen_wait "$h"; done
+}
+
 hosts() {
-	local h d
-	for h in "$@"; do
-		grep -qsx "$(xen_host_kind)" "$LAB_DIR/$h.kind" || xen_kill "$h"
-		xen_pid "$h" >/dev/null || xen_power "$h"
-	done
-	for h in "$@"; do
-		xen_wait "$h"
-		for d in $(xen_guests "$h"); do
-			xen_on "$h" xl destroy "$d" </dev/null
-		done
+	local h
+	snapshot_or "booted $XEN_CLOCK $([ "$XEN_TYPE" != pv ] || echo shadow)" xen_boot alpha beta
+	for h in alpha beta; do
+		[[ " $* " == *" $h "* ]] || xen_kill "$h"
 	done
 }
 
@@ -278,6 +274,17 @@ xen_get() {
 	wait "$XEN_LISTEN"
 	size=$(xen_on "$1" stat -L -c %s "$2" </dev/null)
 	[ "$size" = "$(stat -c %s "$3")" ] || die "$1: $2 did not come whole"
+}
+
+xen_send() { # NAME FILE PATH
+	local pid
+	ip netns exec "$LAB_SWITCH" timeout 3600 busybox nc -l -p 5001 <"$2" >/dev/null &
+	pid=$!
+	echo "$pid" >"$LAB_DIR/listen.pid"
+	wait_until 10 xen_listens
+	# shellcheck disable=SC2016
+	xen_on "$1" bash -c 'cat </dev/tcp/10.77.9.254/5001 >"$1"' - "$3" </dev/null
+	wait "$pid"
 }
 
 # xen_listen FILE: what one dom0 sends to 10.77.9.254, port 5001, next; ended
@@ -324,8 +331,13 @@ xen_kill() {
 		wait "$pid" 2>/dev/null || : # when it is ours
 		wait_pid_end "$pid" 30 || die "host $1 does not die"
 	fi
+	xen_hang_up "$1"
+	rm -f "$LAB_DIR/$1.pid"
+}
+
+xen_hang_up() {
 	xen_ssh -O exit "$1" 2>/dev/null || :
-	rm -f "$LAB_DIR/$1.pid" "$LAB_DIR/$1.mux"
+	rm -f "$LAB_DIR/10.77.9.${XEN_ID[$1]}.mux"
 }
 
 xen_off() {
@@ -342,8 +354,8 @@ xen_off() {
 name_of_old() { eval "$2()$(declare -f "$1" | tail -n +2)"; }
 name_of_old host_exec namespace_exec
 name_of_old host_running namespace_running
+name_of_old host_kill namespace_kill
 name_of_old host_spawn namespace_spawn
-name_of_old wait_until wait_until_patiently
 
 is_xen() { [ -n "${XEN_ID[$1]:-}" ]; }
 host_exec() { if is_xen "$1"; then xen_on "$@"; else namespace_exec "$@"; fi; }
@@ -353,6 +365,7 @@ host_running() {
 }
 
 host_kill() {
+	is_xen "$1" || { namespace_kill "$1"; return; }
 	xen_kill "$1"
 	link_cut "$1" repl
 	link_cut "$1" svc
@@ -373,84 +386,15 @@ host_spawn() {
 		die "host $name: $tag did not start"
 }
 
-# Deadlines are made for hosts that are not emulated.
-wait_until() { wait_until_patiently $(($1 * XEN_PATIENCE)) "${@:2}"; }
-ctl() { host_exec "$1" remusctl -t 600 "${@:2}" </dev/null; }
-
-# ---- guests ----
-
-xen_append() {
-	echo "console=hvc0 quiet panic=-1 cryptomgr.notests rdinit=/init-xen remus.door=1" \
-		"remus.ip=$XEN_VM_IP/24 remus.gw=$XEN_CLIENT_IP" ${XEN_LOAD:+"remus.load=$XEN_LOAD"} \
-		${XEN_GUEST_DISK:+remus.disk=1} ${XEN_NO_PV:+nopv console=ttyS0 no_timer_check remus.button=0}
-}
-
-# HOST.  With `kernel` in its xl.cfg, an HVM guest's BIOS would read for a quarter of an hour.
-xen_boot_disk() {
-	local disk=$LAB_DIR/boot.img
-	rm -f "$disk"
-	mformat -C -i "$disk" -t 48 -h 16 -s 63 ::
-	mcopy -i "$disk" "$XEN_BZIMAGE" ::vmlinuz
-	zstd -q <"$LAB_DIR/guest-initrd" | mcopy -i "$disk" - ::initrd
-	echo "default vmlinuz initrd=initrd $(xen_append) $GUEST_QUICK" | mcopy -i "$disk" - ::syslinux.cfg
-	syslinux --install "$disk"
-	truncate -s 24M "$disk"
-	xen_on "$1" mkdir -p "${XEN_BOOT_DISK%/*}" </dev/null
-	xen_put "$1" "$disk" "$XEN_BOOT_DISK"
-}
-
-xen_config() {
-	local type=${XEN_TYPE:-pv} vifs='' disks='' data=xvda i
-	for ((i = 0; i < ${XEN_VIFS:-1}; i++)); do
-		vifs+="\"mac=00:16:3e:77:02:1$i,bridge=br0,model=e1000\", "
+# Deadlines are made for hosts that are not emulated.  A look takes the host's only processor.
+wait_until() {
+	local begin now end
+	up_cs end
+	end=$((end + $1 * 100 * XEN_PATIENCE))
+	while up_cs begin; ! "${@:2}" >/dev/null 2>&1; do
+		up_cs now
+		[ "$now" -lt "$end" ] || return 1
+		sleep "$((now - begin > 60 ? 200 : 20 + 3 * (now - begin)))e-2"
 	done
-	if [ "$type" = hvm ]; then
-		disks="\"$XEN_BOOT_DISK,raw,xvda,rw\", " data=xvdb
-		printf '%s\n' 'vga = "none"' 'vnc = 0' 'usb = 0' 'hdtype = "ahci"' 'tsc_mode = "native"' 'boot = "c"' \
-			${XEN_NO_PV:+'xen_platform_pci = 0' "serial = \"file:/var/log/xen/console/$XEN_VM.serial\""}
-	else
-		printf '%s\n' 'kernel = "/lab/guest/vmlinux"' 'ramdisk = "/lab/guest/initrd"' "extra = \"$(xen_append)\""
-	fi
-	[ -z "${XEN_GUEST_DISK:-}" ] || disks+="\"$XEN_GUEST_DISK,raw,$data,rw\""
-	cat <<-END
-	name = "$XEN_VM"
-	type = "$type"
-	memory = ${XEN_MEMORY:-128}
-	vcpus = ${XEN_VCPUS:-1}
-	vif = [ $vifs]
-	disk = [ $disks ]
-	on_crash = "preserve"
-	END
-	[ $# -eq 0 ] || printf '%s\n' "$@"
 }
-
-xen_create() {
-	local name=$1
-	shift
-	[ "${XEN_TYPE:-}" != hvm ] || xen_boot_disk "$name"
-	xen_config "$@" | xen_on "$name" sh -c 'cat >"$1"' - \
-		"/etc/xen/$XEN_VM.cfg"
-	xen_on "$name" xl create "/etc/xen/$XEN_VM.cfg" </dev/null
-	wait_until 60 xen_answers || {
-		xen_guest_log "$name" >&2
-		die "the guest on $name does not answer"
-	}
-}
-
-# The names of all guests there, but a dying one's.
-xen_guests() {
-	xen_on "$1" xl list </dev/null |
-		awk 'NR > 1 && $1 != "Domain-0" && $1 != "(null)" { print $1 }'
-}
-
-xen_destroy() { xen_on "$1" xl destroy "$XEN_VM" </dev/null; }
-
-xen_guest_log() {
-	xen_on "$1" sh -c 'tail -n 40 /var/log/xen/console/*; xl dmesg | tail' \
-		</dev/null
-}
-
-xen_answers() {
-	[ "$(host_exec client timeout 2 redis-cli -h "$XEN_VM_IP" ping 2>&1)" \
-		= PONG ]
-}
+ctl() { host_exec "$1" remusctl -t 600 "${@:2}" </dev/null; }

@@ -6,14 +6,13 @@
 #   pair_define [LINE...]   what an administrator would write, on both hosts;
 #                           more lines for the definition
 #   pair_start [LINE...]    ... remusd on both, the guest on alpha, protected;
-#                           both are ended with the process that asked for it
+#                           from a snapshot, unless the guest, the lines or XEN_BOOT differ
+#   client_works            ... a client counts over one TCP connection
 #
-# XEN_INTERVAL is the interval of checkpoints: 500ms.  With XEN_GUEST_DISK, a file there,
+# XEN_INTERVAL is the interval of checkpoints: 100ms.  With XEN_GUEST_DISK, a file there,
 # the guest has a disk.
 #
 # Needs lib.sh and ../e2e/lib.sh.
-
-XEN_DISK_SIZE=32M
 
 pair_define() {
 	local h dir
@@ -25,59 +24,85 @@ pair_define() {
 	name         = $VM
 	driver       = xen
 	xl           = /etc/xen/$VM.cfg
-	memory       = ${XEN_MEMORY:-128}M
-	interval     = ${XEN_INTERVAL:-500ms}
-	link_timeout = 20s
+	memory       = $(xen_memory)M
+	interval     = ${XEN_INTERVAL:-100ms}
+	link_timeout = $(if [ "$XEN_CLOCK" = real ]; then echo 20s; else echo 60s; fi)
 	node         = alpha 10.77.1.1:7070
 	node         = beta  10.77.1.2:7070
 	key_file     = /etc/remus/$VM.key
 	END
 	[ $# -eq 0 ] || printf '%s\n' "$@" >>"$dir/$VM.conf"
 	# The clocks of such hosts count their own work, and differ widely.
-	[ "$(xen_host_kind)" = pv ] || echo "output_timeout = 0" >>"$dir/$VM.conf"
-	if [ "${XEN_TYPE:-}" = hvm ]; then
+	[[ $* == *output_timeout* ]] || echo "output_timeout = 0" >>"$dir/$VM.conf"
+	if [ "$XEN_TYPE" = hvm ]; then
 		echo "disk = $XEN_BOOT_DISK" >>"$dir/$VM.conf"
 		xen_boot_disk alpha
 		xen_on beta sh -c 'mkdir -p "${1%/*}" && truncate -s 24M "$1"' - "$XEN_BOOT_DISK" </dev/null
 	fi
 	[ -z "${XEN_GUEST_DISK:-}" ] || pair_disks "$dir"
 	xen_config >"$dir/$VM.cfg"
+	[ ! -e "$LAB_DIR/witness.key" ] || cp "$LAB_DIR/witness.key" "$dir/"
 	for h in alpha beta; do
-		host_exec "$h" mkdir -p /etc/remus </dev/null
-		xen_put "$h" "$dir/$VM.key" "/etc/remus/$VM.key"
-		xen_put "$h" "$dir/$VM.conf" "/etc/remus/$VM.conf"
-		xen_put "$h" "$dir/$VM.cfg" "/etc/xen/$VM.cfg"
+		tar -C "$dir" -cf - . | xen_on "$h" sh -c 'mkdir -p /etc/remus && cd /etc/remus && tar -xmf - && mv ./*.cfg /etc/xen'
 	done
 }
 
 # With a file system on alpha, and with nothing on beta.
 pair_disks() { # DIR
-	local h
 	echo "disk = $XEN_GUEST_DISK" >>"$1/$VM.conf"
-	guest_disk "$1/disk" "$XEN_DISK_SIZE"
-	for h in alpha beta; do
-		host_exec "$h" mkdir -p "${XEN_GUEST_DISK%/*}" </dev/null
-		host_exec "$h" truncate -s "$XEN_DISK_SIZE" "$XEN_GUEST_DISK" </dev/null
-	done
-	gzip -c "$1/disk" | xen_on alpha sh -c 'gunzip -c >"$1"' - "$XEN_GUEST_DISK"
+	xen_data_disk alpha
+	xen_on beta sh -c 'mkdir -p "${1%/*}" && truncate -s "$2" "$1"' - "$XEN_GUEST_DISK" "$XEN_DISK_SIZE" </dev/null
+}
+
+pair_boot() {
+	hosts alpha beta
+	pair_define "$@"
+	remusd_begin alpha
+	remusd_begin beta
+	must alpha start "$VM"
+	wait_until 60 xen_answers || die "the guest does not answer: $(xen_guest_log alpha)"
+	echo "the guest answers"
+	protect_from alpha
 }
 
 # shellcheck disable=SC2120 # lines for the definition
 pair_start() {
-	local h
-	hosts alpha beta
-	for h in alpha beta; do
-		xen_on "$h" sh -c 'rm -rf /var/lib/remus/*' </dev/null # of the case before
-	done
-	pair_define "$@"
 	on_exit pair_end
-	for h in alpha beta; do
-		remusd_begin "$h"
-	done
-	must alpha start "$VM"
-	wait_until 60 xen_answers || die "the guest does not answer"
 	client_knows "$XEN_VM_IP" 0
-	protect_from alpha
+	snapshot_or "$(xen_config; xen_append) $* $XEN_CLOCK ${XEN_INTERVAL:-} ${XEN_BOOT:-1}" pair_boot "$@"
+	protected_soon alpha
+}
+
+# By the client's own count: another connection would take several checkpoints.
+client_goes_on() { writer_goes_on e2e 3; }
+
+client_works() {
+	: >"$(answers_of e2e)"
+	host_spawn client ack "$E2E_TMP/ackclient" --host "$VM_IP" --tag e2e --rate 10 --stall-limit 86400 \
+		--answers "$(answers_of e2e)"
+	on_exit client_abandon
+	client_goes_on
+}
+
+client_abandon() { ! host_alive client ack || host_signal client ack KILL; }
+
+client_has_all() {
+	client_goes_on
+	wait_until 60 acked_above e2e 20 || die "the client is too slow"
+	client_end
+}
+
+# HOST.  The client has ended, and a guest that runs alone has flushed all that it acknowledged.
+disk_has_all() {
+	local found writes
+	xen_on "$1" xl pause "$VM" </dev/null
+	xen_get "$1" "$XEN_GUEST_DISK" "$LAB_DIR/found"
+	xen_on "$1" xl unpause "$VM" </dev/null
+	found=$(guest_disk_check "$LAB_DIR/found") || die "the disk is damaged: $found"
+	guest_fs_is_whole "$LAB_DIR/found" >/dev/null 2>&1
+	writes=$(debugfs -R 'cat appendonlydir/appendonly.aof.1.incr.aof' "$LAB_DIR/found" 2>/dev/null |
+		grep -c -e '^SET' -e '^INCR')
+	[ "$writes" -ge "$(acked e2e)" ] || die "the disk has $writes of $(acked e2e) writes"
 }
 
 # ADDRESS VIF: a reply to ARP may be held for longer than the client waits for it.
@@ -86,16 +111,13 @@ client_knows() {
 }
 client_device() { host_exec client ip -o address show to "$XEN_CLIENT_IP" | cut -d ' ' -f 2; }
 
-# The last lines of both, for when something went wrong, and no guest is left.
+# shellcheck disable=SC2154 # run_cleanups' rc
 pair_end() {
 	local h
 	for h in alpha beta; do
-		host_running "$h" || continue
+		[ "$rc" -ne 0 ] && host_running "$h" || continue
 		echo "--- $h"
-		xen_on "$h" sh -c 'tail -n 20 /var/log/lab-remusd.log
-			tail -n 8 /run/remus/*.xen.log; xl list' </dev/null
-		host_alive "$h" remusd </dev/null || continue
-		host_signal "$h" remusd TERM </dev/null || :
-		wait_until 10 remusd_ended "$h" || :
+		xen_on "$h" sh -c 'tail -n 30 /var/log/lab-remusd.log; xl list; xl dmesg | tail -n 5
+			tail -n 12 /run/remus/*.xen.log /var/log/xen/qemu-dm-*.log /var/log/xen/console/*' </dev/null || :
 	done
 }

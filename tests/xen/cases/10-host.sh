@@ -16,7 +16,7 @@ case_host() {
 	xen_on alpha remusd --version </dev/null
 }
 
-# A PV guest serves a client on the other side of the bridge
+# A guest of xl serves a client on the other side of the bridge
 case_guest() {
 	hosts alpha
 	xen_create alpha

@@ -2,7 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 stream_case() {
-	{ [ "$1" = save ] && xen_pid alpha >/dev/null; } || hosts alpha
+	# shellcheck disable=SC2034 # for lib.sh
+	local XEN_GUEST_DISK='' XEN_CLOCK=real
+	hosts alpha
 	# On a busy machine most of that is the first copy.
 	CAPTURE_SECONDS=${CAPTURE_SECONDS:-60} \
 		capture_kind alpha "$1" "$LAB_DIR/$1.stream"

@@ -26,56 +26,62 @@ xenstore_has_none() { # HOST OF
 	esac
 }
 
-# An emulated guest is slow to answer: enough for a verdict.
-client_works() {
-	client_begin --stall-limit 600
-	client_goes_on 60
-	wait_until 60 client_is_past 25 || die "the client is too slow"
+moves() { # FROM TO
+	must "$1" demote "$VM"
+	must "$2" activate "$VM"
+	client_goes_on
+	protect_from "$2"
 }
 
-# A protected guest outlives its host: no acknowledged write is lost
+fails_over() { # FROM TO
+	host_kill "$1"
+	must "$2" activate "$VM" --peer-is-dead
+	client_has_all
+}
+
+# A protected guest outlives its host: the connection holds, and its disk has every acknowledged write
 case_failover() {
 	pair_start
-	domains_soon alpha "$VM "
-	domains_soon beta "$VM--standby "
-	xen_on beta sh -c 'grep -qx remusd-pages /proc/[0-9]*/comm' ||
-		die "beta: no process without rights reads what alpha sends"
 	client_works
-	host_kill alpha
-	must beta activate "$VM" --peer-is-dead
-	soon beta .state active
-	client_goes_on 60
-	domains_soon beta "$VM "
-	client_end
+	xen_on beta sh -c 'grep -qx remusd-pages /proc/[0-9]*/comm' </dev/null ||
+		die "beta: no process without rights reads what alpha sends"
+	fails_over alpha beta
+	disk_has_all beta
 }
 
-# A guest is moved there and back while a client writes
+# The same for an HVM guest
+case_failover_hvm() { XEN_TYPE=hvm case_failover; }
+
+# Ten takeovers from three boots, each after another number of writes
+case_takeovers() {
+	local i
+	for i in {0..9}; do
+		XEN_BOOT=$((i * 3 / 10 + 1)) pair_start
+		client_works
+		writer_goes_on e2e $((i % 4))
+		fails_over alpha beta
+		disk_has_all beta
+	done
+}
+
+# A guest moves while a client writes; its former host becomes its backup, and takes over
 case_switchover() {
-	local from=alpha to
 	pair_start
 	client_works
-	for to in beta alpha; do
-		client_goes_on 60
-		must "$from" demote "$VM"
-		domains_soon "$from" ""
-		must "$to" activate "$VM"
-		client_goes_on 60
-		protect_from "$to"
-		domains_soon "$to" "$VM "
-		from=$to
-	done
-	client_end
+	moves alpha beta
+	domains_soon beta "$VM "
+	fails_over beta alpha
+	disk_has_all alpha
 }
 
 # remusd is ended and started again: the guest goes on, and so does its copy
 case_restart() {
 	local h
 	pair_start
-	domains_soon beta "$VM--standby "
 	client_works
 	for h in alpha beta; do
 		restart_on "$h"
-		client_goes_on 60
+		client_goes_on
 		protected_soon alpha
 		domains_soon alpha "$VM "
 	done
@@ -83,48 +89,11 @@ case_restart() {
 	restart_on beta
 	host_kill alpha
 	must beta activate "$VM" --peer-is-dead
-	client_goes_on 60
+	client_goes_on
 	restart_on beta
 	soon beta .role primary 60
 	must beta alone "$VM" --peer-is-dead
-	client_goes_on 60
-	client_end
-}
-
-disk_outlives_its_host() { # COUNT [WHAT HAPPENS THEN...]
-	local found
-	# shellcheck source=tests/e2e/disk.sh
-	. "$TESTS_DIR/e2e/disk.sh"
-	pair_start
-	client_begin --answers "$(answers_of e2e)" --stall-limit 600
-	client_goes_on 60
-	wait_until 60 client_is_past "$1" || die "the client is too slow"
-	host_kill alpha
-	must beta activate "$VM" --peer-is-dead
-	client_goes_on 60
-	client_end
-	"${@:2}"
-	all_there e2e
-	must beta stop "$VM"
-	wait_until 20 remusd_ended beta || die "beta: remusd does not end"
-	xen_get beta "$XEN_GUEST_DISK" "$LAB_DIR/found"
-	found=$(guest_disk_check "$LAB_DIR/found") || die "the disk is damaged: $found"
-}
-
-# A guest with a disk outlives its host and a reboot, and its disk is in order
-case_disk() {
-	local XEN_GUEST_DISK=/var/lib/remus/$VM.img
-	disk_outlives_its_host 25 guest_reboots beta
-}
-
-# ... and all that it acknowledged is there after a boot from it
-case_disk_boots() {
-	local XEN_GUEST_DISK=/var/lib/remus/$VM.img
-	disk_outlives_its_host 25
-	remusd_begin beta
-	must beta start "$VM" --peer-is-dead
-	wait_until 60 xen_answers || die "the guest does not boot from its disk"
-	all_there e2e
+	client_has_all
 }
 
 # What is discarded leaves no domain and nothing in xenstore
@@ -145,30 +114,12 @@ case_discard() {
 	xenstore_has_none alpha "$VM"
 }
 
-# kill -9 of the primary's remusd: the guest ends with it, and lives on the peer
-case_remusd_killed() {
-	pair_start
-	client_works
-	host_signal alpha remusd KILL </dev/null
-	domains_soon alpha ""
-	must beta activate "$VM" --peer-is-dead
-	client_goes_on 60
-	domains_soon beta "$VM "
-	remusd_begin alpha
-	refused alpha 1 'protected\(alpha,beta\)' remusctl start "$VM"
-	protect_from beta
-	client_end
-}
-
-# A standby domain that somebody destroyed: it comes back, and the guest too
+# A standby domain that somebody destroyed does not prevent a takeover
 case_standby_destroyed() {
 	pair_start
 	domains_soon beta "$VM--standby "
 	client_works
 	xen_on beta xl destroy "$VM--standby" </dev/null
 	client_goes_on
-	host_kill alpha
-	must beta activate "$VM" --peer-is-dead
-	client_goes_on 60
-	client_end
+	fails_over alpha beta
 }

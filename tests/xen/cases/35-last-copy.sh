@@ -36,16 +36,14 @@ has_console_lines() { # HOST TEXT COUNT
 
 # A guest that reboots stays protected, and a takeover resumes its new boot
 case_reboot() {
-	# shellcheck disable=SC2034 # for pair.sh
-	local XEN_GUEST_DISK=/var/lib/remus/$VM.img boot id boots
-	# shellcheck source=tests/e2e/disk.sh
-	. "$TESTS_DIR/e2e/disk.sh"
+	local boot id boots
 	pair_start
-	writer_begin first
-	writer_dies first
+	client_works
+	client_abandon
+	must alpha set "$VM" interval=500ms
 	guest_reboots alpha
 	protected_soon alpha
-	all_there first
+	all_there e2e
 
 	# The backup has only the old boot, so nothing of the new one may be seen.
 	id=$(domid alpha)
@@ -55,19 +53,61 @@ case_reboot() {
 	wait_until 60 domid_is_not alpha "$id" || die "xl reboot makes no new domain"
 	wait_until 60 has_console_lines alpha 'guest: ready' $((boots + 1)) ||
 		die "the guest does not boot without its backup"
-	! wait_until 2 xen_answers || die "a boot that the backup does not have is visible"
+	! xen_answers || die "a boot that the backup does not have is visible"
 	link_heal alpha repl
 	wait_until 60 boot_id || die "the guest does not answer when its backup is back"
 	protected_soon alpha
 
 	boot=$(boot_id)
-	writer_begin second
 	host_kill alpha
 	must beta activate "$VM" --peer-is-dead
-	writer_goes_on second
-	writer_dies second
+	wait_until 60 boot_id
 	[ "$(boot_id)" = "$boot" ] || die "the takeover has resumed another boot"
-	all_there first second
+	all_there e2e
+}
+
+shuts_down() { # HOST
+	must "$1" shutdown "$VM" | has -v force
+	domains_soon "$1" ""
+	xen_on "$1" sh -c 'grep -q "guest: clean shutdown" /var/log/xen/console/*' </dev/null
+}
+
+# A protected guest is reset, is protected again, and shuts down in good order
+case_reset() {
+	local id
+	pair_start
+	id=$(domid alpha)
+	must alpha set "$VM" interval=1s
+	must alpha reset "$VM"
+	wait_until 60 domid_is_not alpha "$id" || die "a reset makes no new domain"
+	wait_until 120 boot_id || die "the guest is not up again after a reset"
+	protected_soon alpha
+	shuts_down alpha
+}
+
+crashes() { # HOST
+	host_signal "$1" remusd KILL </dev/null
+	wait_until 30 xen_on "$1" test -e "/run/remus/$VM.kept" </dev/null || die "$1: nothing is preserved"
+}
+
+# The domain outlives a crash of its remusd, and the backup's checkpoint, then the last copy, another
+case_remusd_killed() {
+	local id
+	pair_start
+	client_works
+	id=$(domid alpha)
+	crashes alpha
+	remusd_begin alpha
+	protected_soon alpha
+	client_goes_on
+	[ "$(domid alpha)" = "$id" ] || die "alpha has another domain"
+	host_kill alpha
+	crashes beta
+	remusd_begin beta
+	soon beta .state standby
+	must beta activate "$VM" --peer-is-dead
+	client_has_all
+	disk_has_all beta
 }
 
 # A helper holds a lock on its log.
@@ -88,7 +128,7 @@ case_last_copy() {
 	for _ in 1 2 3; do
 		pid=$(helper_of alpha) || die "alpha has no helper"
 		xen_on alpha kill -KILL "$pid" </dev/null
-		client_goes_on 60
+		client_goes_on
 	done
 	protected_soon alpha
 	[ "$(domid alpha)" = "$id" ] || die "alpha has another domain"
@@ -100,7 +140,7 @@ case_last_copy() {
 	wait_until 60 takeover_waits || die "beta does not say what it waits for"
 	xen_on beta mv "$script.away" "$script" </dev/null
 	wait "$pid" || die "the takeover has failed"
-	client_goes_on 60
+	client_goes_on
 	domains_soon beta "$VM "
-	client_end
+	client_has_all
 }

@@ -31,7 +31,11 @@ equality_hold() {
 }
 
 equality_of() { # COMPRESSION
+	local h
 	pair_start "compression = $1"
+	for h in alpha beta; do
+		xen_put "$h" "$LAB_DIR/domain-memory" /run/lab/domain-memory
+	done
 	equality_hold
 	domains_soon beta "$VM--standby "
 	# Once for remusd, which unpauses it, and once more.
@@ -49,13 +53,10 @@ equality_of() { # COMPRESSION
 }
 
 equality_case() {
-	local h
+	# shellcheck disable=SC2034 # for lib.sh; same-memory knows PV guests
+	local XEN_TYPE=pv XEN_VCPUS=1 XEN_GUEST_DISK=
 	"${CC:-gcc}" -std=gnu11 -O2 -o "$LAB_DIR/domain-memory" \
 		"$XEN_DIR/domain-memory.c" -lxenctrl -lxenguest -lxenforeignmemory
-	hosts alpha beta
-	for h in alpha beta; do
-		xen_put "$h" "$LAB_DIR/domain-memory" /run/lab/domain-memory
-	done
 	XEN_LOAD=1000,8 equality_of "$1"
 }
 

@@ -10,9 +10,10 @@ xen_protected() {
 
 # Pacemaker moves the guest of a host that it fenced; a client notices nothing
 case_cluster() {
-	local from to
+	# shellcheck disable=SC2034 # for lib.sh
+	local XEN_CLOCK=real
 	hosts alpha beta
-	pair_define
+	pair_define "source = alpha"
 	on_exit cluster_story
 	cluster_start alpha beta
 	on alpha pcs resource create "$VM" ocf:remus:vm \
@@ -24,17 +25,46 @@ case_cluster() {
 		op monitor role=Unpromoted interval=21s timeout=120s \
 		promotable notify=true interleave=true
 	wait_for 120 "$VM protected" xen_protected
-	from=$(where_promoted "$VM-clone")
-	to=$(peer_of "$from")
-	wait_for 60 "an answer of the guest" xen_answers
+	client_knows "$XEN_VM_IP" 0
 	client_works
-	say "$from loses its power"
-	host_kill "$from"
-	wait_for 120 "$VM promoted on $to" promoted "$VM-clone" "$to"
-	on "$to" crm_mon -1
-	client_goes_on 60
-	client_end
-	has " off $from: off" <"$POWER_DIR/log"
+	pacemaker_fails_over
+}
+
+pacemaker_fails_over() {
+	host_kill alpha
+	wait_for 120 "$VM promoted on beta" promoted "$VM-clone" beta
+	client_has_all
+	has " off alpha: off" <"$POWER_DIR/log"
+	disk_has_all beta
+}
+
+# adopt leaves a domain with xl if a step fails, and then takes it with its disk and its connections
+case_adopt() {
+	# shellcheck disable=SC2034 # for lib.sh
+	local XEN_CLOCK=real said
+	hosts alpha beta
+	xen_create alpha
+	on_exit cluster_story
+	cluster_start alpha beta
+	client_knows "$XEN_VM_IP" 0
+	xen_on alpha rm /usr/sbin/pcs </dev/null # each call takes half a minute here; adopt then uses cibadmin
+	# The generated configuration, with the patience that emulated hosts need.
+	{
+		ctl alpha adopt "$VM" --dry-run --json | jq -r .configuration
+		printf '%s\n' "link_timeout = 30s" "output_timeout = 0"
+	} | xen_on alpha tee /root/vm.conf
+	# remusd cannot gate a vif that has an ingress qdisc, and finds that out after its restore.
+	xen_on alpha sed -i.orig '$a [ "$command" != online ] || tc qdisc add dev "$dev" ingress' \
+		/etc/xen/scripts/vif-bridge </dev/null
+	client_works
+	! said=$(ctl alpha adopt "$VM" /root/vm.conf 2>&1) || die "adopt succeeds without a gate"
+	has 'ingress qdisc.*stays with xl' <<<"$said" || die "$said"
+	client_goes_on
+	xen_on alpha mv /etc/xen/scripts/vif-bridge{.orig,} </dev/null
+	must alpha adopt "$VM" /root/vm.conf
+	xen_on alpha test ! -e "/var/lib/remus/$VM.xl-save" </dev/null
+	client_goes_on
+	pacemaker_fails_over
 }
 
 # shellcheck disable=SC2154 # run_cleanups' rc

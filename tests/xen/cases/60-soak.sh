@@ -1,53 +1,49 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 
-SOAK_SECONDS=${SOAK_SECONDS:-1800}
-SOAK_GROWTH_KB=2048
+SOAK_CHECKPOINTS=${SOAK_CHECKPOINTS:-2000}
 
-# Resident kB, and descriptors, of remusd and of all that it started.
-soak_look() { # HOST
-	# shellcheck disable=SC2016 # expands there
-	xen_on "$1" sh -c '
-		p=$(cat /run/lab/remusd.pid)
-		awk "/^VmRSS/ { print \$2 }" "/proc/$p/status"
-		ls "/proc/$p/fd" | wc -l
-		pgrep -c -P "$p"' </dev/null | tr '\n' ' '
+# Lines of NAME COUNT SLACK.  The slack is what one checkpoint has for a moment.
+soak_counts() { # HOST
+	xen_on "$1" sh <<-'END'
+		pids=$(pgrep 'remus|qemu|nbdkit|libxl|xenconsoled')
+		echo processes $(echo "$pids" | wc -l) 1
+		echo descriptors $(ls $(printf '/proc/%s/fd ' $pids) 2>/dev/null | wc -l) 16
+		echo heap_kb $(cat $(printf '/proc/%s/status ' $(pgrep 'qemu|libxl'; pgrep -x remusd -P "$(cat /run/lab/remusd.pid)" -o)) |
+			awk '/^RssAnon/ { n += $2 } END { print n }') 1024
+		echo remusd_kb $(awk '/^RssAnon/ { print $2 }' "/proc/$(cat /run/lab/remusd.pid)/status") 4096
+		echo event_channels $(/usr/lib/xen-*/bin/lsevtchn 0 | wc -l) 0
+		echo xenstore $(xenstore-ls | wc -l) 0
+		echo log_bytes $(cat /var/log/lab-remusd.log /run/remus/*.log $(ls /var/log/xen/qemu-dm-*.log) | wc -c) 500
+		echo state_kb $(du -sk /var/lib/xen | cut -f 1) 64
+	END
 }
 
-# Half an hour of checkpoints under load: nothing of remusd grows
+soak_for() { # CHECKPOINTS
+	local last
+	last=$(($(get beta .epoch_committed) + $1))
+	wait_until $((60 + $1)) get_above beta .epoch_committed "$last" || die "the checkpoints have stopped"
+}
+
+# 2,000 checkpoints of an HVM guest leave all counts flat on both hosts, and a takeover follows
 case_soak() {
-	local h end n kb fds kids
-	declare -A before=()
+	# shellcheck disable=SC2034 # for lib.sh
+	local XEN_TYPE=hvm h what was slack now
 	pair_start
 	client_works
-	host_spawn client load redis-benchmark -h "$XEN_VM_IP" -c 2 -d 64 \
-		-r 5000 -n 100000000 -t set -q
-	n=$(get alpha .epochs)
-	wait_until 60 get_above alpha .epochs $((n + 60))
+	host_signal client ack STOP # its requests would make each checkpoint much longer
+	must alpha set "$VM" interval=10ms
+	soak_for 30
+	for h in alpha beta; do soak_counts "$h" >"$LAB_DIR/$h.counts"; done
+	soak_for "$SOAK_CHECKPOINTS"
 	for h in alpha beta; do
-		before[$h]=$(soak_look "$h")
-		fact "$h: kB, descriptors, processes: ${before[$h]}"
-	done
-	n=$(get alpha .epochs)
-	end=$((SECONDS + SOAK_SECONDS))
-	while [ $SECONDS -lt $end ]; do
-		sleep 30
-		get_is alpha .state protected ||
-			die "alpha is $(vm_get alpha .state)"
-	done
-	n=$(($(get alpha .epochs) - n))
-	fact "$SOAK_SECONDS s, $n checkpoints," \
-		"$(get alpha .resyncs) resyncs"
-	[ "$n" -gt $((SOAK_SECONDS / 4)) ]
-	for h in alpha beta; do
-		read -r kb fds kids <<<"$(soak_look "$h")"
-		fact "$h: kB, descriptors, processes: $kb $fds $kids"
-		read -r -a was <<<"${before[$h]}"
-		[ "$kb" -le $((was[0] + SOAK_GROWTH_KB)) ]
-		# One more or less may be a status connection's, or a writer's.
-		[ "$fds" -le $((was[1] + 3)) ]
-		[ "$kids" -le $((was[2] + 1)) ]
-	done
-	host_signal client load KILL
-	client_end
+		soak_counts "$h" | paste "$LAB_DIR/$h.counts" - | sed "s/^/$h:/"
+	done | tee "$LAB_DIR/counts"
+	while read -r what was slack _ now _; do
+		fact "$what $was, then $now"
+		[[ $was -gt 0 && $now -le $((was + slack)) ]] || die "$what grows"
+	done <"$LAB_DIR/counts"
+	protected_soon alpha
+	host_signal client ack CONT
+	fails_over alpha beta
 }

@@ -1,0 +1,69 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck disable=SC2034 # for lib.sh and pair.sh
+#
+# S11 under Xen: what takes "protected" away.
+
+is_unprotected() { get alpha '.state + " " + .reason + .waits_for' | has -E "^(syncing|alone) .*$1"; }
+
+loses_the_word() { # CAUSE
+	wait_until 60 is_unprotected "$1" || die "$(ctl alpha status "$VM")"
+	fact "$(get alpha '.reason + " " + .waits_for')"
+}
+
+# A backup whose device model cannot start does not protect; nor is a guest protected whose own has died
+case_device_model() {
+	local XEN_TYPE=hvm pid program
+	pair_start
+	client_works
+	pid=$(xen_on alpha xenstore-read "/local/domain/$(domid alpha)/image/device-model-pid" </dev/null)
+	program=$(xen_on alpha readlink "/proc/$pid/exe" </dev/null)
+	xen_on beta chmod -x "$program" </dev/null
+	loses_the_word 'beta: a takeover would fail'
+	xen_on beta chmod +x "$program" </dev/null
+	protected_soon alpha
+	xen_on alpha kill -KILL "$pid" </dev/null
+	loses_the_word 'device model, which has died'
+	! is_unprotected 'network storage' || die "the guest is blamed"
+	domains_soon alpha "$VM "
+	fails_over alpha beta
+}
+
+# A backup without free memory does not protect, until xl.conf lets dom0 give some
+case_memory() {
+	local free
+	pair_start
+	must beta stop "$VM"
+	wait_until 20 remusd_ended beta
+	free=$(xen_on beta xl info free_memory </dev/null)
+	XEN_VM=other XEN_TYPE=pvh XEN_VIFS=0 XEN_GUEST_DISK='' XEN_MEMORY=$((free - 40)) xen_config |
+		xen_on beta sh -c 'cat >/tmp/other && xl create -e -p /tmp/other'
+	remusd_begin beta
+	loses_the_word 'too little free memory'
+	xen_on beta sh -c 'echo autoballoon=1 >>/etc/xen/xl.conf' </dev/null
+	protected_soon alpha
+	client_works
+	fails_over alpha beta
+}
+
+# With witnesses, a guest that waits for its own NBD disk runs on alone, is protected again, and is taken over
+case_witnesses() {
+	local XEN_CLOCK=real HOST_ROOT=$PRODUCT_ROOT lines id
+	witness_begin "$VM" # their probes would keep this slow guest busy
+	on_exit witness_end
+	mapfile -t lines < <(witness_lines)
+	pair_start "${lines[@]}" "takeover = clients" "output_timeout = 20s" "lease = 10s" "witness_timeout = 3s"
+	id=$(domid alpha)
+	client_works
+	host_spawn client nbd nbdkit -f -o -i "$XEN_CLIENT_IP" memory 16M
+	on_exit host_signal client nbd KILL
+	in_guest "(insmod /modules/nbd.ko nbds_max=1 && /nbd-attach $XEN_CLIENT_IP &&
+		dd if=/dev/zero of=/dev/nbd0 bs=4k count=1 conv=fsync && echo yes) >/tmp/written 2>&1 &" || :
+	loses_the_word 'its own network storage'
+	guest_soon 'tail -n 1 /tmp/written' yes
+	[ "$(domid alpha)" = "$id" ] || die "the domain was ended"
+	protected_soon alpha
+	host_kill alpha
+	soon beta .role primary 60
+	client_has_all
+}
