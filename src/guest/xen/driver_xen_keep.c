@@ -73,8 +73,8 @@ int xen_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 		rc = -ENOMEM;
 	}
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "cannot preserve the guest in %s: %s",
-			       d->cfg->ram_dir, strerror(-rc));
+		return set_err(err, err_bytes, rc, "cannot preserve the guest in ram_dir or state_dir: %s",
+			       strerror(-rc));
 	d->stays = true;
 	return 0;
 }

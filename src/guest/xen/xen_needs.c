@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "read_file.h"
 #include "util.h"
 #include "xen_ops.h"
 
@@ -27,8 +28,11 @@ int xen_needs_met(const struct xen_needs *n, uint64_t memory_bytes, const struct
 
 bool xen_is_here(void)
 {
+	char text[64];
+
 	return xen_libxl != NULL && access("/dev/xen/privcmd", W_OK) == 0 &&
-	       access("/run/xenstored", F_OK) == 0;
+	       read_file_start(text, sizeof(text), "/proc/xen/capabilities") > 0 &&
+	       strstr(text, "control_d") != NULL;
 }
 
 int xen_needs_read(struct xen_needs *out, const char *xl_cfg, const char *name, char *err,

@@ -20,7 +20,7 @@ struct xen_needs {
 int xen_needs_met(const struct xen_needs *n, uint64_t memory_bytes, const struct xen_disks *disks,
 		  char *err, size_t err_bytes);
 
-/* This build has the driver, and this process may call Xen. */
+/* This build has the driver, and this process may call Xen in a dom0. */
 bool xen_is_here(void);
 /* Then: xen_ops.inspect(), which blocks. */
 int xen_needs_read(struct xen_needs *out, const char *xl_cfg, const char *name, char *err,

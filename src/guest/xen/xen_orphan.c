@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "codec_xrle.h"
@@ -66,9 +67,19 @@ static int copy_chunk(int from, int to, uint64_t at)
 	return 0;
 }
 
+/* The image is in the same memory as a tmpfs, and dom0 need not have enough for both. */
+static bool has_ample_room(const char *dir, uint64_t bytes)
+{
+	struct statvfs fs;
+
+	return statvfs(dir, &fs) == 0 && (uint64_t)fs.f_bavail * fs.f_frsize >= 2 * bytes;
+}
+
 int xen_kept_file(const struct vm_config *c, int image, uint64_t bytes, char *path)
 {
-	int rc, fd = ram_file_open(c->ram_dir, c->name);
+	const char *dir = image < 0 || has_ample_room(c->ram_dir, bytes) ? c->ram_dir :
+									   c->state_dir;
+	int rc, fd = ram_file_open(dir, c->name);
 
 	if (fd < 0)
 		return fd;
@@ -76,7 +87,7 @@ int xen_kept_file(const struct vm_config *c, int image, uint64_t bytes, char *pa
 	for (uint64_t at = 0; rc == 0 && image >= 0 && at < bytes; at += CHUNK_BYTES)
 		rc = copy_chunk(image, fd, at);
 	if (rc == 0)
-		rc = ram_file_name(fd, c->ram_dir, c->name, path);
+		rc = ram_file_name(fd, dir, c->name, path);
 	close(fd);
 	return rc;
 }

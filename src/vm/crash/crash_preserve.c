@@ -239,7 +239,7 @@ static int copy_image(struct rescue *r)
 			       r->kept.ram);
 
 	r->kept.ram_bytes = r->xen->image_bytes;
-	return rc < 0 ? FAIL(r, rc, "cannot preserve the guest in %s: %s", r->cfg->ram_dir,
+	return rc < 0 ? FAIL(r, rc, "cannot preserve the guest in ram_dir or state_dir: %s",
 			     strerror(-rc)) :
 			0;
 }

@@ -129,7 +129,7 @@ static void make(struct guest *g)
 	strcpy(g->cfg.name, "vm1");
 	g->cfg.memory_bytes = (uint64_t)2 << 20;
 	g->cfg.run_dir = run_dir[here - hosts];
-	g->cfg.ram_dir = dir;
+	g->cfg.ram_dir = g->cfg.state_dir = dir;
 	g->cfg.xl = (char *)"/etc/xen/vm1.cfg";
 	assert_int_equal(driver_xen_create_on(&g->d, fake_xen_here(), &g->cfg, loop,
 					      &events, g, err, sizeof(err)),
@@ -595,6 +595,7 @@ static void a_discarded_standby_leaves_nothing(void **state)
 
 	(void)state;
 	make_pair(&p);
+	p.b.cfg.ram_dir = (char *)"/proc"; /* which has no room */
 	one_epoch(&p);
 	until(&here->checkpoints, 1);
 	assert_int_equal(domains(here), 1);
@@ -1443,7 +1444,6 @@ static void a_saved_guest_runs_on_one_side_only(void **state)
 
 	(void)state;
 	make(&g);
-	g.cfg.state_dir = dir;
 	assert_int_equal(arrival_offer(&g.cfg, STDERR_FILENO, "", 0), 0);
 	assert_int_equal(arrival_claim(&g.cfg, ARRIVAL_SOURCE), 0);
 	boot(&g);
