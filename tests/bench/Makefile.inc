@@ -116,6 +116,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_workloads.sh \
 	tests/bench/table_xen.sh \
 	tests/bench/table_xen_workloads.sh \
+	tests/bench/xen_netbuf.sh \
 	tests/bench/workload_clients.sh \
 	tests/bench/workload_guest.sh \
 	tests/bench/workload_image.sh

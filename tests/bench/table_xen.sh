@@ -5,7 +5,7 @@
 # hosts, load and interval, the same counters.  Both buffer the network.  xl remus gets a
 # plain TCP connection in the place of ssh.
 
-XEN_INTERVAL_MS=500
+XEN_INTERVAL_MS=200 # xl's default
 XEN_CLIENTS=8
 
 # in_xen CMD ARG...: as in_cluster, with the hosts of tests/xen.
@@ -24,7 +24,9 @@ in_xen() {
 		. "$TESTS_DIR/xen/capture.sh"
 		. "$TESTS_DIR/xen/pair.sh"
 		# shellcheck disable=SC2034 # for lib.sh
-		XEN_ROOT=$PRODUCT_ROOT XEN_CLOCK=real XEN_INTERVAL=${XEN_INTERVAL_MS}ms
+		XEN_ROOT=$PRODUCT_ROOT XEN_INTERVAL=${XEN_INTERVAL_MS}ms
+		. "$TESTS_DIR/bench/xen_netbuf.sh"
+		xen_netbuf
 		xen_lab
 		"$@"
 	) 3>"$CELLS" >"$log" 2>&1
@@ -68,8 +70,8 @@ xen_watch_begin() {
 xen_pauses() { xen_on alpha cat /var/log/lab-pauses.log </dev/null; }
 xen_has_pauses() { [ "$(xen_pauses | wc -l)" -ge "$1" ]; }
 
-# The count, and when its reply came.
-xen_requests() { echo "$(host_exec client redis-cli -h "$XEN_VM_IP" incrby requests 0) $EPOCHREALTIME"; }
+# The count, and the host's time when its reply came.
+xen_requests() { echo "$(host_exec client redis-cli -h "$XEN_VM_IP" incrby requests 0) $(xen_on alpha date +%s.%N </dev/null)"; }
 
 # xen_measure WAY LOAD MBIT SECONDS
 xen_measure() {
@@ -120,9 +122,14 @@ xl_remus_begin() {
 	cat <&3 &
 	exec cat >&3
 	END
-	host_spawn alpha xlremus xl remus -F -d -i "$XEN_INTERVAL_MS" -s "" \
+	xen_netbuf_on alpha
+	host_spawn alpha xlremus env LD_LIBRARY_PATH=/opt/netbuf xl remus -F -d -i "$XEN_INTERVAL_MS" -s "" \
 		"$XEN_VM" /run/lab/to-beta
+	wait_until 60 xl_remus_has_begun
+	host_alive alpha xlremus </dev/null || die "$(xen_on alpha cat /var/log/lab-xlremus.log </dev/null)"
 }
+
+xl_remus_has_begun() { xen_has_pauses 1 || ! host_alive alpha xlremus </dev/null; }
 
 xl_remus_end() {
 	# No receiver first: when it hears nothing more it starts a twin.
@@ -194,7 +201,7 @@ table_xen() {
 		"$seconds s each; clients: $XEN_CLIENTS that each wait for a reply; memory: it writes 4,000 pages a second in 16 MB." \
 		"kB: all that left the primary on the" \
 		"replication cable, by the switch. Pause: how long the domain" \
-		"was suspended, seen from dom0 every ms; under emulation the" \
+		"was suspended, seen from dom0 every ms. Times are the emulated host's, 1 ns an instruction; under emulation the" \
 		"guest's own part of it is far longer than on hardware."
 	table_end
 }

@@ -24,7 +24,7 @@ workloads_xl() (
 )
 
 workloads_xen() {
-	export XEN_MEMORY=192
+	export XEN_MEMORY=192 XEN_CLOCK=real
 	xen_watch_build
 	workloads_xl redis nginx
 	pair_start

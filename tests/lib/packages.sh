@@ -26,6 +26,7 @@ PACKAGES_SECURE_BOOT="cryptsetup-bin mtools tpm2-tools"
 PACKAGES_QNETD="corosync-qnetd corosync-qdevice"
 PACKAGES_BENCH="liblz4-dev pv"
 PACKAGES_XEN="mmdebstrap dpkg-dev flex bison openssh-client python3 syslinux mtools"
+PACKAGES_LIBXL="acpica-tools libyajl-dev uuid-dev libncurses-dev python3-dev python3-distutils zlib1g-dev"
 PACKAGES_SVM="dpkg-dev meson ninja-build libglib2.0-dev libpixman-1-dev libattr1-dev
 	libcap-ng-dev libfdt-dev zlib1g-dev"
 PACKAGES_INTEL="dpkg-dev g++ genisoimage"
@@ -124,6 +125,7 @@ packages_need() {
 		bench) list+=" $PACKAGES_BENCH" ;;
 		debian) list+=" $PACKAGES_DEBIAN" ;;
 		xen) list+=" $PACKAGES_XEN" ;;
+		libxl) list+=" $PACKAGES_LIBXL" ;;
 		svm) list+=" $PACKAGES_SVM" ;;
 		intel) list+=" $PACKAGES_INTEL" ;;
 		deb) list+=" $PACKAGES_DEB" ;;

@@ -69,6 +69,7 @@ is_refused() { # LINE CAUSE
 
 # What cannot be protected is refused by name, and no domain is created for it
 case_refusals() {
+	local XEN_TYPE=pvh
 	hosts alpha beta
 	pair_define
 	must alpha check "$VM"

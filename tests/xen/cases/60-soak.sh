@@ -25,7 +25,7 @@ soak_for() { # CHECKPOINTS
 	wait_until $((60 + $1)) get_above beta .epoch_committed "$last" || die "the checkpoints have stopped"
 }
 
-# 2,000 checkpoints of an HVM guest leave all counts flat on both hosts, and a takeover follows
+# SOAK_CHECKPOINTS checkpoints of an HVM guest leave all counts flat on both hosts, and a takeover follows
 case_soak() {
 	# shellcheck disable=SC2034 # for lib.sh
 	local XEN_TYPE=hvm h what was slack now
@@ -36,6 +36,7 @@ case_soak() {
 	soak_for 30
 	for h in alpha beta; do soak_counts "$h" >"$LAB_DIR/$h.counts"; done
 	soak_for "$SOAK_CHECKPOINTS"
+	fact "$SOAK_CHECKPOINTS checkpoints"
 	for h in alpha beta; do
 		soak_counts "$h" | paste "$LAB_DIR/$h.counts" - | sed "s/^/$h:/"
 	done | tee "$LAB_DIR/counts"
