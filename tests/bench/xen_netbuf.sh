@@ -24,6 +24,7 @@ xen_netbuf_make() { # TMP
 	cd "$1"
 	packages_apt download libnl-utils libnl-{cli,genl,nf}-3-200 net-tools
 	for deb in *.deb; do dpkg -x "$deb" root; done
+	ln -s libnl-3 root/usr/lib/x86_64-linux-gnu/libnl # where nl-qdisc-add looks for its modules
 	tar -C root --exclude=share -cf out/files.tar .
 }
 
