@@ -10,7 +10,7 @@
 xen_netbuf_make() { # TMP
 	local deb
 	archive_source "$1" xen "$XEN_VERSION."
-	cd "$1/src"
+	cd "$1/src" || return
 	PATH=/usr/bin:/bin # Debian's python
 	cp /usr/share/misc/config.{guess,sub} .
 	./autogen.sh
@@ -21,7 +21,7 @@ xen_netbuf_make() { # TMP
 	mkdir -p "$1/root/opt/netbuf" "$1/out"
 	cp "tools/libs/light/libxenlight.so.$XEN_VERSION" "$1/root/opt/netbuf/"
 	install -D -t "$1/root/etc/xen/scripts" tools/hotplug/Linux/remus-netbuf-setup
-	cd "$1"
+	cd "$1" || return
 	packages_apt download libnl-utils libnl-{cli,genl,nf}-3-200 net-tools
 	for deb in *.deb; do dpkg -x "$deb" root; done
 	ln -s libnl-3 root/usr/lib/x86_64-linux-gnu/libnl # where nl-qdisc-add looks for its modules
