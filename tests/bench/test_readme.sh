@@ -63,7 +63,7 @@ diff -u "$TMP/expected" "$TMP/RESULTS" || die "see above"
 # What is there keeps its form: every table can be taken again.
 cp "$here/RESULTS" "$TMP/RESULTS"
 name=$(sed -n 's/^== //p' "$here/RESULTS" | tail -n 1)
-[ "$name" = agent_release ] || die "the last part of RESULTS is '$name'"
+[ "$name" = xen ] || die "the last part of RESULTS is '$name'"
 rm "$TMP"/out/*
 made audit 5 false
 "$here/readme" "$TMP/out" "$TMP/RESULTS" >/dev/null
