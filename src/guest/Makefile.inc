@@ -152,6 +152,8 @@ src_libremus_a_SOURCES += \
 	src/guest/xen/driver_xen_start.c \
 	src/guest/xen/xen_child.c \
 	src/guest/xen/xen_child.h \
+	src/guest/xen/xen_copy.c \
+	src/guest/xen/xen_copy.h \
 	src/guest/xen/xen_disks.c \
 	src/guest/xen/xen_disks.h \
 	src/guest/xen/xen_emulator.c \

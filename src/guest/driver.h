@@ -232,7 +232,8 @@ struct driver_ops {
 	 * in `path` of PATH_MAX bytes, under which it outlives this driver and
 	 * this process.  What uses it goes on to do so.  `path` NULL: it is not
 	 * to outlive it after all.  0, or -errno with a line; -EOPNOTSUPP:
-	 * memory of this driver's cannot be kept. */
+	 * memory of this driver's cannot be kept; -EINPROGRESS, in STANDBY only: the memory is
+	 * being copied, so call it again. */
 	int (*keep)(struct driver *d, char *path, char *err, size_t err_bytes);
 	/* EMPTY: ram() of standby() is this file, as keep() left it, from now
 	 * on, and whatever becomes of the driver the file stays.  NULL, in any

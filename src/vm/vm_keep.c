@@ -30,13 +30,15 @@
 #include "vm_internal.h"
 
 #define RETRY_MS 1000
+#define COPY_POLL_MS 20
 
 /* From the instant that is preserved until NAME.kept exists. */
 struct keeping {
 	struct vm *vm;
 	struct kept kept;
 	int retained; /* a memfd for the store; -1: none */
-	bool named;   /* driver_keep() has succeeded */
+	bool named;   /* driver_keep() has succeeded, or is under way */
+	struct loop_timer timer; /* to ask it again */
 	char err[512];
 };
 
@@ -64,6 +66,7 @@ static struct keeping *keeping_new(struct vm *vm)
 static void keeping_free(struct keeping *k)
 {
 	disks_forget(k->vm->env.disks, k);
+	loop_timer_cancel(&k->timer);
 	k->vm->keeping = NULL;
 	if (k->retained >= 0)
 		close(k->retained);
@@ -144,9 +147,9 @@ static int stage(struct keeping *k)
 	struct env *env = &k->vm->env;
 	int rc = driver_keep(env, k->kept.ram, k->err, sizeof(k->err));
 
+	k->named |= rc == 0 || rc == -EINPROGRESS;
 	if (rc < 0)
 		return rc;
-	k->named = true;
 	k->kept.ram_bytes = driver_npages(env) * REMUS_PAGE_SIZE;
 	k->kept.machine = driver_machine(env);
 	return kept_stage(&k->kept, env->cfg, k->vm->op.forced, k->err, sizeof(k->err));
@@ -169,10 +172,18 @@ static int publish(struct keeping *k)
 	return 0;
 }
 
-static void store(struct keeping *k)
+static void store(void *data)
 {
-	if (stage(k) < 0 || publish(k) < 0)
+	struct keeping *k = data;
+	int rc = stage(k);
+
+	if (rc == -EINPROGRESS) {
+		if (loop_timer_set(&k->timer, k->vm->env.loop, QB_LOOP_MED,
+				   COPY_POLL_MS * NS_PER_MS, k, store) < 0)
+			fail(k->vm, "out of memory");
+	} else if (rc < 0 || publish(k) < 0) {
 		fail(k->vm, k->err);
+	}
 }
 
 /* ---- replicated disks get what the guest wrote ---- */

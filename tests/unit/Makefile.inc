@@ -148,6 +148,7 @@ UNIT_TESTS = \
 	tests/unit/guest/test_xen_emulator \
 	tests/unit/guest/test_offload \
 	tests/unit/guest/test_qemu_migration \
+	tests/unit/guest/test_xen_copy \
 	tests/unit/guest/test_xen_old \
 	tests/unit/guest/test_xen_state
 UNIT_LIBS = $(REMUS_LIBS) $(CMOCKA_LIBS)
@@ -169,6 +170,10 @@ tests_unit_guest_test_xen_disks_LDADD = $(UNIT_LIBS)
 
 tests_unit_guest_test_xen_emulator_SOURCES = tests/unit/guest/test_xen_emulator.c
 tests_unit_guest_test_xen_emulator_LDADD = $(UNIT_LIBS)
+
+tests_unit_guest_test_xen_copy_SOURCES = tests/unit/guest/test_xen_copy.c
+tests_unit_guest_test_xen_copy_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_xen_copy_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ram_file_open
 
 tests_unit_guest_test_xen_old_SOURCES = tests/unit/guest/test_xen_old.c
 tests_unit_guest_test_xen_old_LDADD = $(UNIT_LIBS)

@@ -130,6 +130,7 @@ static void reset(struct driver *d)
 {
 	xen_close_pipe(d);
 	xen_feed_forget(d);
+	xen_copy_leave(&d->copy);
 	stream_parser_free(d->parser);
 	d->parser = NULL;
 	xen_old_free(d->old);

@@ -162,6 +162,8 @@ static int start_writer(struct driver *d, const struct writing *w, char *err,
 
 void xen_changes(struct driver *d, gfn_t page)
 {
+	if (d->copy != NULL)
+		xen_copy_leave(&d->copy); /* it would be of two epochs */
 	if (d->writer == NULL)
 		return;
 	if (page < d->npages)

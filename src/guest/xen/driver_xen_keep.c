@@ -6,7 +6,6 @@
  *   a standby's epoch   the image, in such a file
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -15,6 +14,9 @@
 #include "driver_xen_priv.h"
 #include "util.h"
 #include "xen_orphan.h"
+
+/* A backup cannot take over while its checkpoint is being preserved, so that is given up. */
+#define STALLED_MS 10000
 
 void xen_note(const struct driver *d)
 {
@@ -34,25 +36,20 @@ void xen_note(const struct driver *d)
 		keeper_share(KEEPER_RAM, -1);
 }
 
-static int read_image(struct xen_image *i, int fd)
+/* A checkpoint's file: 0, -EINPROGRESS or -errno. */
+static int copy_image(struct driver *d, char *path)
 {
-	off_t end = (off_t)(i->npages * REMUS_PAGE_SIZE), at = 0;
+	int rc = 0;
 
-	while ((at = lseek(fd, at, SEEK_DATA)) >= 0 && at < end) {
-		off_t hole = lseek(fd, at, SEEK_HOLE);
-
-		if (hole < 0)
-			return -errno;
-		while (at < hole && at < end) {
-			ssize_t n = pread(fd, i->pages + at,
-					  (size_t)((hole < end ? hole : end) - at), at);
-
-			if (n <= 0)
-				return n < 0 ? -errno : -EIO;
-			at += n;
-		}
-	}
-	return at < 0 && errno != ENXIO ? -errno : 0;
+	if (d->copy == NULL)
+		rc = xen_copy_out(&d->copy, d->cfg, d->image->fd, d->npages * REMUS_PAGE_SIZE);
+	if (rc == 0)
+		rc = xen_copy_result(d->copy, path);
+	if (rc == -EINPROGRESS && xen_copy_stalled_ms(d->copy) > STALLED_MS)
+		rc = -ETIMEDOUT;
+	if (rc != -EINPROGRESS)
+		xen_copy_leave(&d->copy);
+	return rc;
 }
 
 int xen_keep(struct driver *d, char *path, char *err, size_t err_bytes)
@@ -61,13 +58,16 @@ int xen_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 
 	if (path == NULL) {
 		d->stays = false;
+		xen_copy_leave(&d->copy);
 		return xen_use(d, NULL);
 	}
 	if ((d->state != XEN_SUSPENDED && d->state != XEN_STANDBY) || d->leaving)
 		return set_err(err, err_bytes, -EINVAL,
 			       "there is no paused guest or replica to preserve");
-	rc = xen_kept_file(d->cfg, d->state == XEN_STANDBY ? d->image->fd : -1,
-			   d->npages * REMUS_PAGE_SIZE, path);
+	rc = d->state == XEN_STANDBY ? copy_image(d, path) :
+				       xen_kept_file(d->cfg, -1, d->npages * REMUS_PAGE_SIZE, path);
+	if (rc == -EINPROGRESS)
+		return rc;
 	if (rc == 0 && (d->kept = strdup(path)) == NULL) {
 		unlink(path);
 		rc = -ENOMEM;
@@ -82,8 +82,7 @@ int xen_keep(struct driver *d, char *path, char *err, size_t err_bytes)
 void xen_forget_kept(struct driver *d)
 {
 	if (d->kept != NULL)
-		unlink(d->kept);
-	free(d->kept);
+		xen_copy_remove(d->kept);
 	d->kept = NULL;
 	d->domain_kept = false;
 }
@@ -110,16 +109,23 @@ int xen_use(struct driver *d, const char *path)
 	return 0;
 }
 
+static void on_copied(void *ctx)
+{
+	xen_next_soon(ctx);
+}
+
 int xen_take_kept(struct driver *d)
 {
-	int fd, rc;
+	int rc = 0;
 
 	if (d->kept == NULL || d->domain_kept)
 		return 0;
-	fd = open(d->kept, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	if (fd < 0)
-		return -errno;
-	rc = read_image(d->image, fd);
-	close(fd);
+	if (d->copy == NULL)
+		rc = xen_copy_in(&d->copy, d->kept, d->image->fd, d->npages * REMUS_PAGE_SIZE,
+				 on_copied, d);
+	if (rc == 0)
+		rc = xen_copy_result(d->copy, NULL);
+	if (rc != -EINPROGRESS)
+		xen_copy_leave(&d->copy);
 	return rc;
 }

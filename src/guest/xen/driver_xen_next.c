@@ -162,6 +162,8 @@ void xen_succeeded(struct driver *d)
 
 static const char *awaited(const struct driver *d)
 {
+	if (d->state == XEN_PREPARING && d->copy != NULL)
+		return "the preserved checkpoint to be read";
 	if (d->leaving || d->state == XEN_PREPARING)
 		return "Xen's helper to remove the domain";
 	if (d->rebooting || d->state == XEN_BOOTING)

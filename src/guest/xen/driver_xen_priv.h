@@ -17,6 +17,7 @@
 #include "stream_parse.h"
 #include "vm_config.h"
 #include "xen_child.h"
+#include "xen_copy.h"
 #include "xen_image.h"
 #include "xen_old.h"
 #include "xen_state.h"
@@ -99,6 +100,7 @@ struct driver {
 
 	/* driver_xen_keep.c */
 	char *kept; /* the file that keep() made, or use() was told of */
+	struct xen_copy *copy; /* of the image, to that file or from it; NULL: none is under way */
 	bool stays; /* keep(): and with it the domain, when there is one */
 	bool domain_kept; /* use(): there is one */
 	bool takes_up; /* ACTIVATING: that one, not the image */
@@ -200,7 +202,8 @@ int xen_keep(struct driver *d, char *path, char *err, size_t err_bytes);
 int xen_use(struct driver *d, const char *path);
 /* What was kept is no more, or is the driver's own now. */
 void xen_forget_kept(struct driver *d);
-/* The image is blank, and becomes what was kept, if anything was.  0 or -errno. */
+/* The image is blank, and becomes what was kept, if anything was.  0 or -errno; after -EINPROGRESS
+ * xen_next() comes, and calls it again. */
 int xen_take_kept(struct driver *d);
 
 /* ---- driver_xen_feed.c ---- */

@@ -353,6 +353,8 @@ void xen_prepared(struct driver *d)
 
 	if (rc == 0)
 		rc = xen_take_kept(d);
+	if (rc == -EINPROGRESS)
+		return;
 	if (rc < 0) { /* what was kept is still in its file */
 		xen_discard_void(d, &(struct copy_facts){ .empty = true }, strerror(-rc));
 		return;

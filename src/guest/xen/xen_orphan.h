@@ -24,8 +24,6 @@ struct xen_note {
  * call it again.  Both with a line. */
 int xen_orphan_pause(const struct xen_ops *ops, const struct vm_config *c, uint32_t domid,
 		     char *err, size_t err_bytes);
-/* The file of driver_ops.keep(): a copy of `image`; with -1, one without content.  0 or -errno. */
-int xen_kept_file(const struct vm_config *c, int image, uint64_t bytes, char *path);
 /* The file of `xl save` that `remusctl adopt` offers. */
 const char *xen_saved_path(const struct vm_config *c, char path[PATH_MAX]);
 

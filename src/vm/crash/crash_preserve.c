@@ -21,6 +21,7 @@
 #include "ram_file.h"
 #include "unix_connect.h"
 #include "util.h"
+#include "xen_copy.h"
 #include "xen_orphan.h"
 
 #define RETRY_MS 200

@@ -27,6 +27,7 @@
 #include "heard_guest.h"
 #include "arrival.h"
 #include "util.h"
+#include "xen_copy.h"
 #include "xen_orphan.h"
 
 #define WAIT_MS 120000
@@ -472,8 +473,11 @@ static void what_xen_refuses_is_told_before_it_is_needed(void **state)
 static void change_drivers(struct guest *g, struct guest *next, char path[PATH_MAX])
 {
 	char err[256] = "";
+	int rc;
 
-	assert_int_equal(ops->keep(g->d, path, err, sizeof(err)), 0);
+	while ((rc = ops->keep(g->d, path, err, sizeof(err))) == -EINPROGRESS)
+		pass(5);
+	assert_int_equal(rc, 0);
 	kill_guest(g);
 	await(&g->gone);
 	assert_int_equal(g->expected, 1);
@@ -578,7 +582,9 @@ static void an_epoch_outlives_its_driver(void **state)
 	await(&a.standby);
 	memset(ops->ram(a.d) + 3 * 4096, 5, 4096);
 	memset(ops->ram(a.d) + 300 * 4096, 6, 8192);
+	jobs_begin(loop);
 	change_drivers(&a, &b, path);
+	jobs_end();
 	assert_int_equal(domains(here), 0);
 	for (uint64_t p = 0; p < ops->npages(b.d); p++)
 		assert_int_equal(ops->ram(b.d)[p * 4096 + 9],
