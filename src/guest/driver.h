@@ -59,6 +59,9 @@ struct driver_events {
 			     const char *why);
 	/* resume() is done; rc is 0, for the driver tries until the guest runs or is gone. */
 	void (*resumed)(void *ctx, int rc, const char *why);
+	/* reset() is done, or has failed.  It may come from inside that call, and does not come
+	 * after gone(). */
+	void (*was_reset)(void *ctx, int rc, const char *why);
 	/* unmap_ahead() is done, or was given up. */
 	void (*unmapped)(void *ctx);
 	/* Of a driver whose guest's interface comes with the guest (boot() or
@@ -266,8 +269,8 @@ struct driver_ops {
 	 * False when that is not known. */
 	bool (*idle)(struct driver *d);
 
-	/* RUNNING or SUSPENDED: press the reset button, when it runs; no event.  0, or
-	 * -errno; -EOPNOTSUPP: it has none. */
+	/* RUNNING or SUSPENDED: press the reset button, when it runs.  -> was_reset(); other
+	 * calls may be outstanding.  0, or -errno; -EOPNOTSUPP: a reset would end the guest. */
 	int (*reset)(struct driver *d);
 
 	/* Any state: the guest is suspended to RAM. */

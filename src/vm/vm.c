@@ -83,6 +83,7 @@ static const struct driver_events driver_events = {
 	.suspended = on_suspended,
 	.device_state = on_device_state,
 	.resumed = on_resumed,
+	.was_reset = vm_on_reset,
 	.unmapped = vm_unmap_ends,
 	.gone = vm_on_gone,
 };

@@ -420,6 +420,22 @@ static void cmd_shutdown(struct vm *vm, struct ipc_request *req, const json_t *a
 		vm_shut_down(vm);
 }
 
+void vm_on_reset(void *ctx, int rc, const char *why)
+{
+	struct vm *vm = ctx;
+	struct ipc_request *req = vm->reset;
+
+	if (req == NULL)
+		return;
+	vm->reset = NULL;
+	if (rc == 0) {
+		ipc_reply_ok(req, NULL);
+		return;
+	}
+	qb_log(LOG_WARNING, "%s: cannot reset the guest: %s", vm->env.cfg->name, why);
+	ipc_reply_error(req, "cannot reset the guest: %s", why);
+}
+
 static void cmd_reset(struct vm *vm, struct ipc_request *req, const json_t *args)
 {
 	int rc;
@@ -427,15 +443,18 @@ static void cmd_reset(struct vm *vm, struct ipc_request *req, const json_t *args
 	(void)args;
 	if (!wants_primary(vm, req, "reset"))
 		return;
+	if (vm->reset != NULL) {
+		ipc_reply_error(req, "an earlier reset is still under way: see 'remusctl status'");
+		return;
+	}
+	vm->reset = req;
 	rc = driver_reset(&vm->env);
-	if (rc == 0)
-		ipc_reply_ok(req, NULL);
-	else if (rc == -EOPNOTSUPP)
-		ipc_reply_error(req,
-				"a Xen domain has no reset button: run 'remusctl shutdown %s', "
-				"then 'remusctl start %s'", vm->env.cfg->name, vm->env.cfg->name);
-	else
-		ipc_reply_error(req, "the guest cannot be reached just now: try again");
+	if (rc == -EOPNOTSUPP)
+		vm_on_reset(vm, rc,
+			    "with on_reboot = \"destroy\" in xl.cfg that would end the VM: use "
+			    "'remusctl shutdown', then 'remusctl start'");
+	else if (rc < 0)
+		vm_on_reset(vm, rc, "it cannot be reached just now: try again");
 }
 
 static void cmd_wake(struct vm *vm, struct ipc_request *req, const json_t *args)

@@ -75,6 +75,7 @@ struct vm {
 	enum vm_phase phase; /* read by role/, and elsewhere through the predicates below */
 	struct vm_operation op;
 	struct ipc_server *ipc;
+	struct ipc_request *reset; /* waits for the driver; NULL: none does */
 	struct on_change *on_change; /* NULL: nobody wants to know */
 	struct standby *standby;
 	struct primary *primary; /* only in VM_PRIMARY and while it ends */
@@ -388,6 +389,8 @@ const char *vm_config_resource(const struct vm_config *cfg, char *buf, size_t by
 
 /* ---- vm_commands.c ---- */
 
+/* Of driver_events; it answers the command reset, if one waits. */
+void vm_on_reset(void *ctx, int rc, const char *why);
 /* BACKUP: OP_EPOCH goes on. */
 void vm_epoch_is_here(struct vm *vm);
 /* What vm_takeover.c asked is decided, as by an arbiter's `done`: a command that has

@@ -409,8 +409,8 @@ void qemu_pause_resumed(void *ctx, int rc, __attribute__((unused))
 		qemu_pause_arm(d);
 	if (d->qemu.sleep.wake_wanted)
 		qemu_wake(d);
-	if (d->qemu.reset_wanted)
-		qemu_reset(d);
+	if (d->qemu.reset_wanted && qemu_reset(d) < 0)
+		d->ev->was_reset(d->ctx, -EIO, "QEMU cannot be reached");
 	qemu_hotplug_go_on(d);
 	if (in_vain)
 		d->ev->device_state(d->ctx, -EIO, NULL, 0, d->qemu.why);
@@ -442,10 +442,9 @@ static void on_reset(void *ctx, int rc, __attribute__((unused)) const json_t *va
 {
 	struct driver *d = ctx;
 
-	if (rc == 0)
-		return; /* the event RESET tells when it is done */
-	qb_log(LOG_WARNING, "%s: %s", d->cfg->name, why);
-	d->qemu.resetting = false;
+	if (rc < 0) /* else pauses wait for the event RESET */
+		d->qemu.resetting = false;
+	d->ev->was_reset(d->ctx, rc, rc < 0 ? why : "");
 }
 
 /* Not in a pause, in which the memory is being copied, and QEMU would write to it; and no

@@ -347,7 +347,7 @@ static int reset(struct driver *d)
 		return -EOPNOTSUPP;
 	if (!d->ready)
 		return -EBUSY;
-	d->reset_due = true;
+	d->reset = XEN_RESET_DUE;
 	xen_tell(d, XEN_RESET);
 	return 0;
 }

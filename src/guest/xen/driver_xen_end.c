@@ -144,7 +144,8 @@ static void reset(struct driver *d)
 	d->end = XEN_LIFE_UNKNOWN;
 	d->permit = (struct discard_permit){ 0 };
 	d->by_kill = d->leaving = d->powered_off = d->rebooting = d->powerdown_due = false;
-	d->domain_doomed = d->reset_due = d->overdue = d->no_emulator = d->arrives = false;
+	d->reset = XEN_RESET_NONE;
+	d->domain_doomed = d->overdue = d->no_emulator = d->arrives = false;
 	d->again = d->settled = d->tracking = d->broken = false;
 	d->why[0] = '\0';
 	xen_succeeded(d);

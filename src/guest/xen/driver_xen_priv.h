@@ -46,6 +46,12 @@ enum xen_stream {
 	XEN_STREAM_ENDING,	/* FINISH was said */
 };
 
+enum xen_reset {
+	XEN_RESET_NONE = 0,
+	XEN_RESET_DUE,	 /* each new helper is told, until the domain has ended */
+	XEN_RESET_BOOTS, /* until the next domain runs */
+};
+
 struct driver {
 	const struct xen_ops *xen;
 	const struct vm_config *cfg;
@@ -66,7 +72,7 @@ struct driver {
 	bool several_interfaces; /* by xl.cfg when remusd started; it is in the fingerprint */
 	bool rebooting;	   /* from the guest's reboot until its next domain runs */
 	bool powerdown_due; /* powerdown() was called: each new helper is told */
-	bool reset_due;	    /* likewise, until the domain has ended */
+	enum xen_reset reset;
 	bool overdue;	    /* suspend() has failed, but the helper still waits for the guest */
 	bool no_emulator;   /* the guest's device model has died */
 	bool arrives;	    /* BOOTING: from a file of `remusctl adopt` (arrival.h) */

@@ -135,6 +135,12 @@ static void built(struct driver *d, const struct xen_say *m, const char *config,
 	}
 }
 
+static void end_reset(struct driver *d, int rc, const char *why)
+{
+	d->reset = XEN_RESET_NONE;
+	d->ev->was_reset(d->ctx, rc, why);
+}
+
 static void runs(struct driver *d)
 {
 	if (d->rebooting)
@@ -144,8 +150,10 @@ static void runs(struct driver *d)
 	xen_succeeded(d);
 	if (d->state == XEN_RESUMING_GUEST)
 		xen_tell(d, XEN_RESUME);
-	if (d->reset_due)
+	if (d->reset == XEN_RESET_DUE)
 		xen_tell(d, XEN_RESET);
+	else if (d->reset == XEN_RESET_BOOTS)
+		end_reset(d, 0, "");
 	if (d->powerdown_due)
 		xen_tell(d, XEN_POWERDOWN);
 	if (d->state != XEN_BOOTING && d->state != XEN_ACTIVATING)
@@ -162,7 +170,9 @@ static void domain_ended(struct driver *d, const struct xen_say *m)
 		d->claim = XEN_CLAIM_MARKED;
 	if (d->claim == XEN_CLAIM_GUEST)
 		d->end = m->life;
-	d->reset_due = d->no_emulator = false;
+	if (d->reset == XEN_RESET_DUE)
+		d->reset = XEN_RESET_BOOTS;
+	d->no_emulator = false;
 	xen_note(d);
 }
 
@@ -192,6 +202,8 @@ static void on_said(void *ctx, const struct xen_say *m, const char *config,
 		qb_log(LOG_ERR, "%s: the guest's device model has died", d->cfg->name);
 		d->no_emulator = true;
 		break;
+	case XEN_NO_RESET: end_reset(d, m->rc, m->why); break;
+	case XEN_WARNS: qb_log(LOG_WARNING, "%s: %s", d->cfg->name, m->why); break;
 	case XEN_SAVED: xen_saved(d, m->rc, m->why); break;
 	case XEN_WAITS: snprintf(d->refuses, sizeof(d->refuses), "%s", m->why); break;
 	case XEN_GONE: domain_ended(d, m); break;

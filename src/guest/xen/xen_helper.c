@@ -51,6 +51,7 @@ const char *xen_word_to_str(unsigned int w)
 		"POWERDOWN", "RESET", "ANNOUNCE",
 		"CLAIMS", "BUILT", "RUNNING", "SETTLED", "RESUMED", "LEFT",
 		"SAVED", "WAITS", "GONE", "FAILED", "TRIED", "OVERDUE", "NO_EMULATOR",
+		"NO_RESET", "WARNS",
 	};
 
 	return names[w < ARRAY_LEN(names) ? w : 0];
@@ -95,18 +96,33 @@ static void say(struct helper *h, enum xen_word word, int rc, const char *why)
 	say_more(h, &m, NULL);
 }
 
-/* A suspended domain would ignore a reset, and libxl would wait 60 s for it to acknowledge a shutdown. */
+/* Xen may not report the reboot: it retains the first reason, which may be a suspend, and defers the
+ * end while a vCPU waits for its device model (domain_shutdown() in xen/common/domain.c). */
+static void reset(struct helper *h)
+{
+	char err[240] = "";
+	int rc = h->ops->reset(h->xen, h->domid, err, sizeof(err));
+
+	if (rc < 0)
+		say(h, XEN_NO_RESET, rc, err);
+	else
+		h->end = XEN_LIFE_REBOOTED;
+}
+
+/* Not in a checkpoint: libxl would wait 60 s for the guest to acknowledge a shutdown. */
 static void press_buttons(struct helper *h)
 {
+	char err[240] = "";
+
 	if (h->held)
 		return;
-	if (h->announce)
-		h->ops->announce(h->xen, h->domid);
-	if (h->reset && h->ops->reset(h->xen, h->domid) == 0)
-		h->reset = false;
-	if (h->powerdown)
-		h->ops->powerdown(h->xen, h->domid);
-	h->announce = h->powerdown = false;
+	if (h->announce && h->ops->announce(h->xen, h->domid, err, sizeof(err)) < 0)
+		say(h, XEN_WARNS, 0, err);
+	if (h->reset)
+		reset(h);
+	if (h->powerdown && !is_done(h) && h->ops->powerdown(h->xen, h->domid, err, sizeof(err)) < 0)
+		say(h, XEN_WARNS, 0, err);
+	h->announce = h->reset = h->powerdown = false;
 }
 
 /* The next word, 0 after `ms` without one; -1: it is over with the domain, or
@@ -117,9 +133,10 @@ static int next_word(struct helper *h, int ms)
 	struct xen_say m;
 	ssize_t n;
 
+	if (!is_done(h))
+		press_buttons(h);
 	if (is_done(h))
 		return -1;
-	press_buttons(h);
 	if (poll(&p, 1, ms) <= 0)
 		return 0;
 	n = recv(h->t->words, &m, sizeof(m), 0);
@@ -447,10 +464,13 @@ static int launch(struct helper *h, struct xen_domain *d)
 {
 	struct xen_say m = { .word = XEN_BUILT, .domid = h->domid, .no_reboot = d->no_reboot };
 	bool fits = strlen(d->config) <= XEN_SAY_MAX - sizeof(m);
+	char err[240] = "";
 
-	/* No guest is held up for it; the backup then compares no versions. */
-	if (h->ops->emulator(h->xen, h->domid, &m.emulator, m.why, sizeof(m.why)) < 0)
-		fprintf(stderr, "%s\n", m.why);
+	/* No guest is held up for it. */
+	if (h->ops->emulator(h->xen, h->domid, &m.emulator, err, sizeof(err)) < 0) {
+		snprintf(m.why, sizeof(m.why), "the backup cannot compare its device model: %.180s", err);
+		say(h, XEN_WARNS, 0, m.why);
+	}
 	m.vifs = d->vifs;
 	m.several_interfaces = d->several_interfaces;
 	if (fits)

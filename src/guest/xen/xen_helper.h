@@ -25,6 +25,8 @@
  *   FINISH                         -----> end this stream
  *                                  <----- SAVED rc, why: the stream has ended
  *   POWERDOWN, RESET, ANNOUNCE     -----> as soon as the guest runs
+ *                                  <----- NO_RESET why: Xen has refused that
+ *                                  <----- WARNS why: another step has failed, and the guest runs on
  *                                  <----- WAITS why: Xen refuses a step, which is tried again
  *                                  <----- NO_EMULATOR: the device model has died
  *                                  <----- GONE life: the guest has ended.  The helper exits.
@@ -80,6 +82,8 @@ enum xen_word {
 	XEN_TRIED,
 	XEN_OVERDUE,
 	XEN_NO_EMULATOR,
+	XEN_NO_RESET,
+	XEN_WARNS,
 };
 const char *xen_word_to_str(unsigned int w);
 

@@ -388,21 +388,25 @@ static int xen_rename(void *xen, uint32_t domid, const char *old,
 	return libxl_domain_rename(x->ctx, domid, old, name) == 0 ? 0 : -EIO;
 }
 
-static int xen_powerdown(void *xen, uint32_t domid)
+static int xen_powerdown(void *xen, uint32_t domid, char *err, size_t err_bytes)
 {
 	struct xen *x = xen;
-	int r = libxl_domain_shutdown(x->ctx, domid, NULL);
+	int r;
 
+	x->log.first[0] = '\0';
+	r = libxl_domain_shutdown(x->ctx, domid, NULL);
 	if (r == ERROR_NOPARAVIRT) /* as xl shutdown -F */
 		r = libxl_send_trigger(x->ctx, domid, LIBXL_TRIGGER_POWER, 0, NULL);
-	return r == 0 ? 0 : -EIO;
+	return r == 0 ? 0 : xen_bad(x, err, err_bytes, "cannot ask the guest to shut down");
 }
 
-static int xen_reset(void *xen, uint32_t domid)
+static int xen_reset(void *xen, uint32_t domid, char *err, size_t err_bytes)
 {
 	struct xen *x = xen;
 
-	return xc_domain_shutdown(x->xc, domid, SHUTDOWN_reboot) == 0 ? 0 : -EIO;
+	if (xc_domain_shutdown(x->xc, domid, SHUTDOWN_reboot) == 0)
+		return 0;
+	return set_err(err, err_bytes, -EIO, "Xen refuses: %s", strerror(errno));
 }
 
 static int xen_destroy(void *xen, uint32_t domid)

@@ -66,7 +66,7 @@ int xen_libxl_emulator(void *xen, uint32_t domid, struct xen_emulator_id *out, c
 bool xen_libxl_lacks_emulator(void *xen, uint32_t domid);
 enum xen_life xen_libxl_life(void *xen, uint32_t domid);
 int xen_libxl_suspend(void *xen, uint32_t domid, bool (*waits)(void *ctx), void *ctx);
-void xen_libxl_announce(void *xen, uint32_t domid);
+int xen_libxl_announce(void *xen, uint32_t domid, char *err, size_t err_bytes);
 int xen_libxl_resume(void *xen, uint32_t domid);
 int xen_libxl_save(void *xen, uint32_t domid, int fd,
 		   const struct xen_save_calls *calls, void *ctx, char *err,

@@ -132,14 +132,13 @@ int xen_libxl_resume(void *xen, uint32_t domid)
 	return libxl_domain_resume(x->ctx, domid, 1, NULL) == 0 ? 0 : -EIO;
 }
 
-void xen_libxl_announce(void *xen, uint32_t domid)
+int xen_libxl_announce(void *xen, uint32_t domid, char *err, size_t err_bytes)
 {
-	char path[64], err[240];
+	char path[64];
 
 	(void)xen;
 	snprintf(path, sizeof(path), XEN_QMP_SOCKET, domid);
-	if (xen_emulator_announce(path, err, sizeof(err)) < 0)
-		fprintf(stderr, "%s\n", err);
+	return xen_emulator_announce(path, err, err_bytes);
 }
 
 struct saving {

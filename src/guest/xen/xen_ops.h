@@ -103,9 +103,9 @@ struct xen_ops {
 	int (*rename)(void *xen, uint32_t domid, const char *old,
 		      const char *name);
 	/* These three are for a guest that runs. */
-	int (*powerdown)(void *xen, uint32_t domid);
-	int (*reset)(void *xen, uint32_t domid); /* its life becomes REBOOTED */
-	void (*announce)(void *xen, uint32_t domid); /* its emulated NICs; a failure is logged */
+	int (*powerdown)(void *xen, uint32_t domid, char *err, size_t err_bytes);
+	int (*reset)(void *xen, uint32_t domid, char *err, size_t err_bytes); /* it stops for good */
+	int (*announce)(void *xen, uint32_t domid, char *err, size_t err_bytes); /* its emulated NICs */
 	int (*destroy)(void *xen, uint32_t domid);
 	enum xen_life (*life)(void *xen, uint32_t domid);
 

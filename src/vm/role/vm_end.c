@@ -277,6 +277,7 @@ void vm_on_gone(void *ctx, int expected, const char *why)
 
 	driver_is(&vm->env, ENV_EMPTY);
 	recoveries_clear(&vm->recoveries);
+	vm_on_reset(vm, -ESRCH, "it has ended or left this node first");
 	if (vm->settled != NULL)
 		return; /* it is gone already, and is_gone() will come */
 	if (vm->primary != NULL && was_meant(vm, expected))

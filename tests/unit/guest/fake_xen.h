@@ -50,7 +50,7 @@ struct host {
 	bool forks, no_reboot;
 	/* what is to go wrong */
 	enum step dies_in; /* the helper, once, when Xen has done that */
-	bool no_create, no_resume;
+	bool no_create, no_resume, no_reset;
 	bool no_answer;	    /* neither Xen nor xenstore says what there is */
 	bool lost_unrun;    /* a domain is destroyed just before it is unpaused, once */
 	bool stops_reading; /* a restore cannot read its next checkpoint, once */
@@ -297,17 +297,22 @@ static int fx_rename(void *xen, uint32_t domid, const char *old,
 	return done(xen, IN_RENAME);
 }
 
-static int fx_powerdown(void *xen, uint32_t domid)
+static int fx_powerdown(void *xen, uint32_t domid, char *err, size_t err_bytes)
 {
+	(void)err;
+	(void)err_bytes;
 	((struct host *)xen)->d[domid].end = XEN_LIFE_POWERED_OFF;
 	return 0;
 }
 
-static int fx_reset(void *xen, uint32_t domid)
+/* As Xen, it reports nothing while the guest waits for its device model. */
+static int fx_reset(void *xen, uint32_t domid, char *err, size_t err_bytes)
 {
 	struct host *h = xen;
 
-	if (!h->d[domid].stopped)
+	if (h->no_reset)
+		return set_err(err, err_bytes, -EIO, "Xen refuses");
+	if (!h->d[domid].stopped && !h->emulator_died)
 		h->d[domid].end = XEN_LIFE_REBOOTED;
 	return 0;
 }

@@ -66,7 +66,13 @@ static void on_ended(void *ctx, int expected, const char *why)
 	on_gone(ctx, expected, why);
 }
 
+static void on_was_reset(void *ctx, int rc, const char *why)
+{
+	note(ctx, &((struct guest *)ctx)->resets, rc, why);
+}
+
 static const struct driver_events events = {
+	.was_reset = on_was_reset,
 	.running = on_runs, .standby = on_standby,
 	.suspended = on_suspended, .device_state = on_device_state,
 	.resumed = on_resumed, .interface = on_interface, .gone = on_ended,
@@ -1362,7 +1368,48 @@ static void a_reset_outlives_the_helper(void **state)
 	assert_int_equal(kill(here->helper, SIGSTOP), 0);
 	assert_int_equal(ops->reset(g.d), 0);
 	kill_helper();
-	until(&here->made, 2);
+	await(&g.resets);
+	assert_int_equal(g.rc, 0);
+	assert_int_equal(here->made, 2);
+	assert_false(named(here, "vm1")->paused);
+	unmake(&g);
+}
+
+static void a_reset_that_xen_refuses_is_reported_and_forgotten(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	here->no_reset = true;
+	assert_int_equal(ops->reset(g.d), 0);
+	await(&g.resets);
+	assert_string_equal(g.why, "Xen refuses");
+	here->no_reset = false;
+	kill_helper();
+	until(&here->opened, 2);
+	track(&g);
+	begin_epoch(&g);
+	end_epoch(&g);
+	assert_int_equal(here->made, 1);
+	unmake(&g);
+}
+
+static void a_reset_is_done_when_the_next_domain_runs(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	here->no_create = true;
+	assert_int_equal(ops->reset(g.d), 0);
+	until_it_waits_for(&g, "no memory for it");
+	assert_int_equal(g.resets, 0);
+	here->no_create = false;
+	await(&g.resets);
+	assert_int_equal(g.rc, 0);
 	unmake(&g);
 }
 
@@ -1525,6 +1572,8 @@ int main(void)
 		T(another_device_model_does_not_protect),
 		T(a_saved_guest_runs_on_one_side_only),
 		T(a_reset_outlives_the_helper),
+		T(a_reset_that_xen_refuses_is_reported_and_forgotten),
+		T(a_reset_is_done_when_the_next_domain_runs),
 		T(a_kept_guest_that_cannot_go_on_stays),
 		T(a_kept_guest_that_nobody_wants_is_ended),
 		T(an_epoch_outlives_its_driver),
