@@ -180,7 +180,8 @@ struct driver_ops {
 	/* RUNNING: stop the guest and save its device state.
 	 * -> suspended(), then, if its rc was 0, -> device_state().  When
 	 * either has rc < 0, the guest runs again or is gone.  -ETIME: the guest has to help,
-	 * and does not; it may be waiting for its own held output. */
+	 * and does not; it may be waiting for its own held output.  -ENODEV, also as the result:
+	 * the guest has lost its devices, and has no checkpoint until it is reset. */
 	int (*suspend)(struct driver *d);
 	/* The same for one checkpoint of many: the guest resumes at once, and its disks need no flush
 	 * that it has not asked for.  Its state may be unknown to 0.3.0. */

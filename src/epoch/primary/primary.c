@@ -98,16 +98,25 @@ bool primary_may_be_short(const struct primary *p)
 	       (p->backup.capabilities & HANDSHAKE_CAP_SHORT) != 0;
 }
 
+static void pause_failed(struct primary *p, int rc)
+{
+	if (rc == -ENODEV) /* no need to see whether the next one works */
+		p->stalled_looks = STALLED_LOOKS;
+	primary_feed(p, EV_SUSPEND_FAILED);
+	primary_disks_resumed(p);
+}
+
 static void act_suspend(struct primary *p)
 {
+	int rc;
+
 	p->pause_is_open = true;
 	primary_precopy_halt(p);
 	primary_pause_began(p);
 	primary_disks_pause(p);
-	if ((primary_may_be_short(p) ? driver_suspend_briefly : driver_suspend)(p->env) < 0) {
-		primary_feed(p, EV_SUSPEND_FAILED);
-		primary_disks_resumed(p);
-	}
+	rc = (primary_may_be_short(p) ? driver_suspend_briefly : driver_suspend)(p->env);
+	if (rc < 0)
+		pause_failed(p, rc);
 }
 
 void primary_watch_pauses(struct primary *p)
@@ -128,8 +137,7 @@ void primary_suspended(struct primary *p, int rc, const char *why)
 	if (rc < 0) {
 		if (rc != -ETIME || p->health.stuck[0] == '\0')
 			qb_log(LOG_ERR, "%s: cannot suspend: %s", primary_vm_name(p), why);
-		primary_feed(p, EV_SUSPEND_FAILED);
-		primary_disks_resumed(p);
+		pause_failed(p, rc);
 		if (rc == -ETIME)
 			primary_health_stuck(p, why);
 		return;
@@ -178,8 +186,7 @@ void primary_device_state(struct primary *p, int rc, const void *data,
 	if (rc < 0) {
 		qb_log(LOG_ERR, "%s: cannot save the device state: %s",
 		       primary_vm_name(p), why);
-		primary_feed(p, EV_SUSPEND_FAILED);
-		primary_disks_resumed(p);
+		pause_failed(p, rc);
 		return;
 	}
 	/* The guest is still to be resumed, which the engine does without a link, too. */

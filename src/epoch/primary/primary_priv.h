@@ -346,8 +346,9 @@ bool primary_health_admits(struct primary *p);
  * checkpoint would otherwise hold output for. */
 bool primary_health_drains(struct primary *p, void (*then)(struct primary *p));
 void primary_got_health(struct primary *p, const uint8_t *payload, size_t len);
-/* The link has broken; and it is gone, however that came. */
+/* The guest does not suspend. */
 void primary_health_stuck(struct primary *p, const char *why);
+/* The link has broken; and it is gone, however that came. */
 void primary_health_lost(struct primary *p);
 void primary_health_forget(struct primary *p);
 /* How long the oldest output has waited beyond its interval, over reconnections too. */

@@ -201,7 +201,7 @@ void xen_saved(struct driver *d, int rc, const char *why)
 	d->again = false;
 	if (asked) {
 		d->state = XEN_GUEST_RUNS;
-		d->ev->suspended(d->ctx, -EIO, d->why);
+		d->ev->suspended(d->ctx, d->no_emulator ? -ENODEV : -EIO, d->why);
 	}
 }
 
@@ -290,7 +290,7 @@ static int suspend(struct driver *d)
 	if (d->state != XEN_GUEST_RUNS || d->leaving)
 		return -EINVAL;
 	if (!d->ready || d->no_emulator)
-		return -EAGAIN;
+		return d->no_emulator ? -ENODEV : -EAGAIN;
 	rc = d->stream == XEN_STREAM_NONE ? begin_stream(d) : 0;
 	if (rc < 0)
 		return rc;

@@ -85,7 +85,8 @@ int xen_emulator_version(const char *path, unsigned int *major, unsigned int *mi
 	*major = (unsigned int)json_integer_value(json_object_get(qemu, "major"));
 	*minor = (unsigned int)json_integer_value(json_object_get(qemu, "minor"));
 	json_decref(all);
-	return rc;
+	return rc == 0 && *major == 0 ?
+		       set_err(err, err_bytes, -EBADMSG, "the device model reports no version") : rc;
 }
 
 /* The numbers are QEMU's defaults after a migration. */

@@ -217,16 +217,20 @@ static int run_xl(const char *cfg, const char *name, const char *disks)
 }
 
 /* Of a device, this host may have read what was there before: its boot loader, and udev. */
-void xen_forget_content(const struct xen_disks *disks)
+int xen_forget_content(const struct xen_disks *disks, char *err, size_t err_bytes)
 {
-	for (unsigned int i = 0; i < disks->n; i++) {
+	int rc = 0;
+
+	for (unsigned int i = 0; rc == 0 && i < disks->n; i++) {
 		int fd = open(disks->disk[i].device, O_RDONLY | O_CLOEXEC);
 
-		if (fd >= 0) {
-			ioctl(fd, BLKFLSBUF, 0);
+		if (fd < 0 || ioctl(fd, BLKFLSBUF, 0) < 0)
+			rc = set_err(err, err_bytes, -errno, "cannot drop dom0's cache of %s: %s",
+				     disks->disk[i].device, strerror(errno));
+		if (fd >= 0)
 			close(fd);
-		}
 	}
+	return rc;
 }
 
 static int xen_create(void *xen, const char *cfg, const char *name,
@@ -236,9 +240,10 @@ static int xen_create(void *xen, const char *cfg, const char *name,
 	char line[16384] = "";
 	int rc = disk_line(cfg, disks, line, sizeof(line), err, err_bytes);
 
+	if (rc == 0)
+		rc = xen_forget_content(disks, err, err_bytes);
 	if (rc < 0)
 		return rc;
-	xen_forget_content(disks);
 	if (run_xl(cfg, name, disks->n == 0 ? "" : line) < 0)
 		return set_err(err, err_bytes, -EIO, "xl create %s failed; the "
 			       "log says why", cfg);
@@ -272,7 +277,7 @@ static int find_interface(uint32_t domid, const libxl_device_nic *nic, const cha
 static int find_vifs(struct xen *x, uint32_t domid, const libxl_domain_config *c,
 		     struct guest_vifs *out)
 {
-	unsigned int taps = 0;
+	int taps = 0, open_taps;
 
 	*out = (struct guest_vifs){ .n = (unsigned int)c->num_nics };
 	for (unsigned int i = 0; i < out->n; i++) {
@@ -281,7 +286,8 @@ static int find_vifs(struct xen *x, uint32_t domid, const libxl_domain_config *c
 			return -ENODEV;
 		taps += out->vif[i].emulated[0] != '\0';
 	}
-	return xen_libxl_count_taps(x, domid) > taps ? -ENODEV : 0;
+	open_taps = xen_libxl_count_taps(x, domid);
+	return open_taps < 0 ? open_taps : open_taps > taps ? -ENODEV : 0;
 }
 
 static int xen_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
@@ -302,11 +308,14 @@ static int xen_describe(void *xen, uint32_t domid, uint64_t memory_bytes,
 	if (rc < 0)
 		goto out;
 	rc = find_vifs(x, domid, &c, &out->vifs);
-	if (rc < 0) {
+	if (rc == -ENODEV)
 		set_err(err, err_bytes, rc, "one of its NICs cannot be found in dom0, and so not be "
 			"gated: list it in vif, and rename it only by vifname");
+	else if (rc < 0)
+		set_err(err, err_bytes, rc, "cannot list the NICs of its device model: %s",
+			strerror(-rc));
+	if (rc < 0)
 		goto out;
-	}
 	out->several_interfaces = c.num_nics > 1 || c.nics[0].nictype == LIBXL_NIC_TYPE_VIF_IOEMU;
 	out->no_reboot = c.on_reboot == LIBXL_ACTION_ON_SHUTDOWN_DESTROY;
 	out->config = libxl_domain_config_to_json(x->ctx, &c);

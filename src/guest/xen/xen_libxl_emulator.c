@@ -70,20 +70,28 @@ int xen_libxl_emulator(void *xen, uint32_t domid, struct xen_emulator_id *out, c
 	return xen_emulator_version(qmp, &out->major, &out->minor, err, err_bytes);
 }
 
-/* By tun_chr_show_fdinfo() in Linux's drivers/net/tun.c. */
-unsigned int xen_libxl_count_taps(struct xen *x, uint32_t domid)
+/* By tun_chr_show_fdinfo() in Linux's drivers/net/tun.c.  A descriptor may be closed meanwhile. */
+int xen_libxl_count_taps(struct xen *x, uint32_t domid)
 {
 	pid_t pid = pid_of(x, domid);
-	unsigned int taps = 0;
 	char text[256];
+	int taps = 0;
 	glob_t all;
 
+	if (pid <= 0)
+		return pid;
 	snprintf(text, sizeof(text), "/proc/%d/fdinfo/*", pid);
-	if (pid <= 0 || glob(text, 0, NULL, &all) != 0)
-		return 0;
-	for (size_t i = 0; i < all.gl_pathc; i++)
-		taps += read_file_start(text, sizeof(text), "%s", all.gl_pathv[i]) > 0 &&
-			strstr(text, "\niff:\t") != NULL && strstr(text, "\niff:\t\n") == NULL;
+	if (glob(text, GLOB_ERR, NULL, &all) != 0)
+		return xen_libxl_lacks_emulator(x, domid) ? 0 : -EIO;
+	for (size_t i = 0; i < all.gl_pathc && taps >= 0; i++) {
+		ssize_t n = read_file_start(text, sizeof(text), "%s", all.gl_pathv[i]);
+
+		if (n < 0 && n != -ENOENT)
+			taps = (int)n;
+		else
+			taps += strstr(text, "\niff:\t") != NULL &&
+				strstr(text, "\niff:\t\n") == NULL;
+	}
 	globfree(&all);
 	return taps;
 }

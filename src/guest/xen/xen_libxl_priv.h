@@ -39,12 +39,12 @@ struct xen {
 /* `what`, and the first error that the libraries told; -EIO. */
 int xen_bad(struct xen *x, char *err, size_t err_bytes, const char *what);
 
-void xen_forget_content(const struct xen_disks *disks);
+int xen_forget_content(const struct xen_disks *disks, char *err, size_t err_bytes);
 /* Of a domain that exists.  A takeover depends on it too. */
 int xen_libxl_check(struct xen *x, const libxl_domain_config *c, uint64_t memory_bytes,
 		    const struct xen_disks *disks, char *err, size_t err_bytes);
 int xen_libxl_is_hvm(struct xen *x, uint32_t domid); /* 1, 0 or -errno */
-unsigned int xen_libxl_count_taps(struct xen *x, uint32_t domid);
+int xen_libxl_count_taps(struct xen *x, uint32_t domid); /* or -errno */
 
 /* ---- members of struct xen_ops ---- */
 

@@ -84,7 +84,8 @@ int xen_libxl_create_again(void *xen, const char *config, const char *name,
 	libxl_domain_config c;
 	int rc = read_config(xen, &c, config, name, err, err_bytes);
 
-	xen_forget_content(disks);
+	if (rc == 0)
+		rc = xen_forget_content(disks, err, err_bytes);
 	if (rc == 0)
 		rc = create(xen, &c, -1, false, domid, err, err_bytes);
 	libxl_domain_config_dispose(&c);

@@ -216,6 +216,8 @@ static int add_physmap(struct saving *s)
 
 	snprintf(path, sizeof(path), PHYSMAP, s->domid);
 	entries = xs_directory(s->x->xs, XBT_NULL, path, &n);
+	if (entries == NULL && errno != ENOENT)
+		rc = -errno;
 	for (unsigned int i = 0; entries != NULL && i < n; i++)
 		for (size_t k = 0; k < ARRAY_LEN(keys) && rc == 0; k++)
 			rc = add_pair(s, &pairs, entries[i], keys[k]);

@@ -1456,10 +1456,13 @@ static void a_guest_outlives_its_device_model(void **state)
 	until_it_waits_for(&g, "the guest to suspend");
 	here->emulator_died = true;
 	await(&g.suspended);
-	assert_int_equal(g.rc, -EIO); /* with -ETIME it would leave its backup */
+	assert_int_equal(g.rc, -ENODEV); /* with -ETIME it would leave its backup */
 	until_it_waits_for(&g, "device model, which has died");
-	assert_int_equal(ops->suspend(g.d), -EAGAIN);
+	assert_int_equal(ops->suspend(g.d), -ENODEV);
 	assert_false(named(here, "vm1")->stopped);
+	assert_int_equal(ops->reset(g.d), 0);
+	await(&g.resets);
+	assert_int_equal(here->made, 2);
 	assert_int_equal(g.gone, 0);
 	unmake(&g);
 }
