@@ -170,11 +170,13 @@ src_libremus_a_SOURCES += \
 	src/guest/xen/xen_old.h \
 	src/guest/xen/xen_ops.h \
 	src/guest/xen/xen_state.c \
-	src/guest/xen/xen_state.h
+	src/guest/xen/xen_state.h \
+	src/guest/xen/xen_twin.c \
+	src/guest/xen/xen_twin.h
 
 src_libremus_xen_a_SOURCES = src/guest/xen/xen_libxl.c src/guest/xen/xen_libxl_priv.h \
 	src/guest/xen/xen_libxl_check.c src/guest/xen/xen_libxl_emulator.c \
-	src/guest/xen/xen_libxl_restore.c \
+	src/guest/xen/xen_libxl_list.c src/guest/xen/xen_libxl_restore.c \
 	src/guest/xen/xen_libxl_save.c src/guest/xen/xen_vif.c src/guest/xen/xen_vif.h
 src_libremus_xen_a_CFLAGS = $(AM_CFLAGS) $(XENLIGHT_CFLAGS) -std=gnu11
 

@@ -150,6 +150,7 @@ UNIT_TESTS = \
 	tests/unit/guest/test_qemu_migration \
 	tests/unit/guest/test_xen_copy \
 	tests/unit/guest/test_xen_old \
+	tests/unit/guest/test_xen_twin \
 	tests/unit/guest/test_xen_state
 UNIT_LIBS = $(REMUS_LIBS) $(CMOCKA_LIBS)
 
@@ -174,6 +175,9 @@ tests_unit_guest_test_xen_emulator_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_xen_copy_SOURCES = tests/unit/guest/test_xen_copy.c
 tests_unit_guest_test_xen_copy_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_xen_copy_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ram_file_open
+
+tests_unit_guest_test_xen_twin_SOURCES = tests/unit/guest/test_xen_twin.c
+tests_unit_guest_test_xen_twin_LDADD = $(UNIT_LIBS)
 
 tests_unit_guest_test_xen_old_SOURCES = tests/unit/guest/test_xen_old.c
 tests_unit_guest_test_xen_old_LDADD = $(UNIT_LIBS)

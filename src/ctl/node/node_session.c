@@ -66,6 +66,8 @@ static int op_read(struct node_call *c)
 		rc = node_put(c, "attaches", json_true());
 	if (rc == 0)
 		rc = node_put(c, "guard", json_true());
+	if (rc == 0)
+		rc = node_put(c, "domains", json_true());
 	json_decref(change);
 	return rc;
 }
@@ -163,6 +165,7 @@ static const struct operation {
 	{ "witness-key", node_op_witness_key, CLUSTER },
 	{ "reconcile", node_op_reconcile, CLUSTER },
 	{ "port", node_op_port, CLUSTER },
+	{ "domains", node_op_domains, CLUSTER },
 	{ "file", node_op_file, CLUSTER },
 	{ "file-write", node_op_file_write, CLUSTER | LOCK },
 };

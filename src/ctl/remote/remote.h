@@ -58,6 +58,13 @@ int node_op_port(struct node_call *c);
 int node_op_file(struct node_call *c);
 int node_op_file_write(struct node_call *c);
 
+/* ---- remote_domains.c ---- */
+
+/* *domains: a new list as in xen_twin.h, which is empty without Xen.  -ENOSYS: that node is of 0.3.0. */
+int remote_domains(struct node_group *g, struct node_member *m, json_t **domains, char *err,
+		   size_t err_bytes);
+int node_op_domains(struct node_call *c);
+
 /* ---- remote_history.c, remusctl_verify.c ---- */
 
 /* "replies": all of history_json(), from remusd or else from its file. */

@@ -341,7 +341,7 @@ static int xen_mark(void *xen, uint32_t domid)
 	return xs_write(x->xs, XBT_NULL, path, "1", 1) ? 0 : -EIO;
 }
 
-static int xen_marked(void *xen, uint32_t domid)
+int xen_libxl_marked(void *xen, uint32_t domid)
 {
 	struct xen *x = xen;
 	char path[64], *value;
@@ -430,13 +430,14 @@ static const struct xen_ops libxl_ops = {
 	.open = xen_open,
 	.close = xen_close,
 	.find = xen_libxl_find,
+	.list = xen_libxl_list,
 	.create = xen_create,
 	.create_again = xen_libxl_create_again,
 	.inspect = xen_libxl_inspect,
 	.lacks_emulator = xen_libxl_lacks_emulator,
 	.describe = xen_describe,
 	.mark = xen_mark,
-	.marked = xen_marked,
+	.marked = xen_libxl_marked,
 	.pause = xen_pause,
 	.unpause = xen_unpause,
 	.rename = xen_rename,

@@ -174,6 +174,7 @@ static int list_needs(const libxl_domain_config *c, struct xen_needs *out, char 
 {
 	out->memory_bytes = c->b_info.max_memkb * 1024;
 	out->disks.n = out->files.n = 0;
+	xen_libxl_identify(c, out);
 	add_path(&out->files, c->b_info.kernel);
 	add_path(&out->files, c->b_info.ramdisk);
 	for (int i = 0; i < c->num_disks; i++) {

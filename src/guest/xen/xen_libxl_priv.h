@@ -6,6 +6,7 @@
  *   xen_libxl.c           domains: find, make, look at, destroy
  *   xen_libxl_check.c     can one be protected?
  *   xen_libxl_emulator.c  the process of its device model
+ *   xen_libxl_list.c      what tells one from another
  *   xen_libxl_restore.c   one from a stored configuration
  *   xen_libxl_save.c      checkpoints of one
  */
@@ -43,12 +44,15 @@ int xen_forget_content(const struct xen_disks *disks, char *err, size_t err_byte
 /* Of a domain that exists.  A takeover depends on it too. */
 int xen_libxl_check(struct xen *x, const libxl_domain_config *c, uint64_t memory_bytes,
 		    const struct xen_disks *disks, char *err, size_t err_bytes);
+void xen_libxl_identify(const libxl_domain_config *c, struct xen_needs *out); /* uuid and mac */
 int xen_libxl_is_hvm(struct xen *x, uint32_t domid); /* 1, 0 or -errno */
 int xen_libxl_count_taps(struct xen *x, uint32_t domid); /* or -errno */
 
 /* ---- members of struct xen_ops ---- */
 
 int xen_libxl_find(void *xen, const char *name, uint32_t *domid);
+int xen_libxl_list(void *xen, json_t *all, char *err, size_t err_bytes);
+int xen_libxl_marked(void *xen, uint32_t domid);
 int xen_libxl_inspect(void *xen, const char *cfg, const char *name, struct xen_needs *out,
 		      char *err, size_t err_bytes);
 int xen_libxl_create_again(void *xen, const char *config, const char *name,

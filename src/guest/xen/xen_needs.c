@@ -48,6 +48,18 @@ int xen_needs_read(struct xen_needs *out, const char *xl_cfg, const char *name, 
 	return rc;
 }
 
+int xen_domains_read(json_t *all, char *err, size_t err_bytes)
+{
+	void *xen;
+	int rc = xen_libxl->open(&xen, err, err_bytes);
+
+	if (rc < 0)
+		return rc;
+	rc = xen_libxl->list(xen, all, err, err_bytes);
+	xen_libxl->close(xen);
+	return rc;
+}
+
 int xen_needs_check(const struct vm_config *c, int self, char *err, size_t err_bytes)
 {
 	struct xen_disks disks;

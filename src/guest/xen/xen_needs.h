@@ -3,7 +3,12 @@
 #ifndef REMUS_XEN_NEEDS_H
 #define REMUS_XEN_NEEDS_H
 
+#include <jansson.h>
+
 #include "xen_disks.h"
+
+#define XEN_UUID_BYTES 37
+#define XEN_MAC_BYTES 18
 
 struct xen_paths {
 	unsigned int n;
@@ -12,7 +17,9 @@ struct xen_paths {
 
 struct xen_needs {
 	uint64_t memory_bytes;
-	struct xen_paths disks; /* the writable ones */
+	char uuid[XEN_UUID_BYTES];
+	char mac[VM_NICS_MAX][XEN_MAC_BYTES]; /* "" where xl would choose one */
+	struct xen_paths disks;		      /* the writable ones */
 	struct xen_paths files; /* its kernel, ramdisk and read-only disks, as many as fit */
 };
 
@@ -25,7 +32,9 @@ bool xen_is_here(void);
 /* Then: xen_ops.inspect(), which blocks. */
 int xen_needs_read(struct xen_needs *out, const char *xl_cfg, const char *name, char *err,
 		   size_t err_bytes);
-/* Both, for c->xl on c->node[self]. */
+/* The same for xen_ops.list(). */
+int xen_domains_read(json_t *all, char *err, size_t err_bytes);
+/* xen_needs_read() and xen_needs_met(), for c->xl on c->node[self]. */
 int xen_needs_check(const struct vm_config *c, int self, char *err, size_t err_bytes);
 
 #endif

@@ -69,6 +69,8 @@ struct xen_ops {
 
 	/* The domain of that name, or -ENOENT: there is certainly none. */
 	int (*find)(void *xen, const char *name, uint32_t *domid);
+	/* Appends each domain but dom0 to the array, as xen_twin.h describes it. */
+	int (*list)(void *xen, json_t *all, char *err, size_t err_bytes);
 	/* What a domain of that xl.cfg would need; with NULL, the running one.  It changes nothing.
 	 * -EOPNOTSUPP: it cannot be protected; -ENODATA: xl does not tell. */
 	int (*inspect)(void *xen, const char *cfg, const char *name, struct xen_needs *out,

@@ -97,6 +97,16 @@ static bool is_hvm(const char *path)
 	return type[0] == 'h';
 }
 
+void xen_cfg_name(const char *xl_cfg, char *out, size_t bytes)
+{
+	XLU_Config *cfg = read_file(xl_cfg);
+
+	if (cfg == NULL)
+		return;
+	take_default(cfg, "name", out, bytes);
+	xlu_cfg_destroy(cfg);
+}
+
 bool xen_vif_has_several(const char *xl_cfg)
 {
 	struct vif v = { 0 };
@@ -144,6 +154,13 @@ bool xen_balloons(const char *xl_conf, const char *xen_command_line)
 }
 
 #else
+
+void xen_cfg_name(const char *xl_cfg, char *out, size_t bytes)
+{
+	(void)xl_cfg;
+	(void)out;
+	(void)bytes;
+}
 
 bool xen_vif_has_several(const char *xl_cfg)
 {

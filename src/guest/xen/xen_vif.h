@@ -18,5 +18,7 @@ bool xen_vif_has_several(const char *xl_cfg);
 
 /* autoballoon of xl.conf(5).  In a build with libxenlight only. */
 bool xen_balloons(const char *xl_conf, const char *xen_command_line);
+/* Leaves `out` as it is if the file names no domain. */
+void xen_cfg_name(const char *xl_cfg, char *out, size_t bytes);
 
 #endif

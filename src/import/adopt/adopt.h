@@ -82,9 +82,11 @@ int adopt_settle(struct adopt *a);
 int adopt_xen_read(struct adopt *a);
 /* With a->conf complete: checks a VM with driver xen, and chooses ADOPT_XL if xl runs it. */
 int adopt_xen_plan(struct adopt *a);
+/* Refuses if a member has a domain that may be this guest, other than the one that is adopted. */
+int adopt_xen_check_twins(struct adopt *a, struct node_group *g);
 /* The domain becomes a file, which is offered to remusd. */
 int adopt_xen_save(struct adopt *a);
-/* After any outcome of that: the guest runs under xl. */
+/* After any outcome of that: the guest runs under xl, or a new domain has booted from its disks. */
 int adopt_xen_resume(struct adopt *a);
 /* Removes the file, which is out of date. */
 int adopt_xen_forget(struct adopt *a);

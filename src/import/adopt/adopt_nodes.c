@@ -130,8 +130,10 @@ static int install(struct adopt *a, struct node_group *g)
 	struct node_change change = { .key = a->new_key ? &key : NULL,
 				      .trial = a->ctl.dry_run,
 				      .adopts = a->way != ADOPT_FILE };
-	int rc = a->new_nodes ? remote_free_port(g, ERR(a)) : 0;
+	int rc = adopt_xen_check_twins(a, g);
 
+	if (rc == 0 && a->new_nodes)
+		rc = remote_free_port(g, ERR(a));
 	if (rc > 0)
 		rc = adopt_set_port(a, rc);
 	for (unsigned int i = 0; rc == 0 && i < g->members; i++)

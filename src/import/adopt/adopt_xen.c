@@ -18,7 +18,11 @@
 #include "adopt.h"
 #include "config_quote.h"
 #include "arrival.h"
+#include "remote.h"
+#include "xen_helper.h"
 #include "xen_orphan.h"
+#include "xen_twin.h"
+#include "xen_vif.h"
 
 #define XL_DIR "/etc/xen"
 #define SAVED_BYTES(memory) ((memory) + (memory) / 128 + (UINT64_C(16) << 20))
@@ -159,6 +163,90 @@ int adopt_xen_plan(struct adopt *a)
 		       0;
 }
 
+/* ---- twins ---- */
+
+/* As in xen_twin.h; NULL: out of memory.  xl would give a new domain the name in its file. */
+static json_t *describe_guest(const struct adopt *a)
+{
+	const struct vm_config *c = a->conf.cfg;
+	json_t *macs = json_array(), *disks = json_array();
+	bool failed = false;
+	char name[256];
+
+	snprintf(name, sizeof(name), "%s", c->name);
+	if (a->way != ADOPT_XL)
+		xen_cfg_name(c->xl, name, sizeof(name));
+	replace_unprintable(name, strlen(name));
+	for (unsigned int i = 0; i < VM_NICS_MAX; i++)
+		if (a->xen.mac[i][0] != '\0')
+			failed |= json_array_append_new(macs, json_string(a->xen.mac[i])) < 0;
+	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++)
+		failed |= json_array_append_new(disks, json_string(vm_disk_path(
+							       d, (unsigned int)node_self(c)))) < 0;
+	return json_pack("{s:[s, s], s:s, s:o, s:o}", "name", c->name, name, "uuid",
+			 failed ? NULL : a->xen.uuid, "macs", macs, "disks", disks);
+}
+
+static bool is_called(const json_t *domain, const char *name, const char *suffix)
+{
+	const char *is = show_str(domain, "name");
+
+	return strncmp(is, name, strlen(name)) == 0 && strcmp(is + strlen(name), suffix) == 0;
+}
+
+/* The VM's remusd may run already, outside of Pacemaker. */
+static bool is_of_remusd(const struct adopt *a, const json_t *domain)
+{
+	return is_called(domain, a->ctl.vm, XEN_STANDBY_SUFFIX) ||
+	       (is_called(domain, a->ctl.vm, "") &&
+		json_is_true(json_object_get(domain, "marked")));
+}
+
+static int check_member(struct adopt *a, struct node_group *g, struct node_member *m,
+			const json_t *guest)
+{
+	const bool here = m == g->self;
+	json_t *all;
+	int rc = remote_domains(g, m, &all, ERR(a));
+
+	if (rc == -ENOSYS) {
+		fprintf(stderr, "remusctl: warning: %s\n", a->err);
+		return 0;
+	}
+	for (size_t i = 0; rc == 0 && i < json_array_size(all); i++) {
+		const json_t *d = json_array_get(all, i);
+		const char *what;
+		enum xen_likeness l = xen_likeness(guest, d, here ? node_same_file : NULL, &what);
+
+		if (l == XEN_UNLIKE || is_of_remusd(a, d) ||
+		    (here && a->way == ADOPT_XL && is_called(d, a->ctl.vm, "")))
+			continue;
+		rc = ADOPT_FAIL(
+			a, -EEXIST,
+			"%s has the domain %s with the same %s (%s), and the guest would run twice: adopt that domain there, by its name, or shut it down",
+			m->node.name, show_str(d, "name"), xen_likeness_to_str(l), what);
+		replace_unprintable(a->err, strlen(a->err));
+	}
+	json_decref(all);
+	return rc;
+}
+
+int adopt_xen_check_twins(struct adopt *a, struct node_group *g)
+{
+	json_t *guest;
+	int rc = 0;
+
+	if (a->conf.cfg->xl == NULL || !xen_is_here())
+		return 0;
+	guest = describe_guest(a);
+	if (guest == NULL)
+		return refuse(a, a->conf.cfg->xl, "out of memory, or a disk's path is not UTF-8");
+	for (struct node_member *m = g->member; rc == 0 && m < g->member + g->members; m++)
+		rc = check_member(a, g, m, guest);
+	json_decref(guest);
+	return rc;
+}
+
 /* ---- there and back ---- */
 
 /* xl goes on when this command is interrupted, and holds `lock` meanwhile; 0: none. */
@@ -184,8 +272,21 @@ static int run_xl(struct adopt *a, const char *const *argv, int lock)
 					log >= 0 ? path : "above");
 }
 
-static int prepare_file(const struct vm_config *c, int fd)
+/* The offer says which guest is saved, for a later command that has to undo this one. */
+static int offer(const struct adopt *a, int fd)
 {
+	json_t *guest = describe_guest(a);
+	char *text = json_dumps(guest, JSON_COMPACT);
+	int rc = text == NULL ? -ENOMEM : arrival_offer(a->conf.cfg, fd, text, strlen(text));
+
+	free(text);
+	json_decref(guest);
+	return rc;
+}
+
+static int prepare_file(const struct adopt *a, int fd)
+{
+	const struct vm_config *c = a->conf.cfg;
 	struct statvfs fs;
 
 	if (flock(fd, LOCK_EX) < 0 || fstatvfs(fd, &fs) < 0 ||
@@ -193,7 +294,7 @@ static int prepare_file(const struct vm_config *c, int fd)
 		return -errno;
 	if ((uint64_t)fs.f_bavail * fs.f_frsize < SAVED_BYTES(c->memory_bytes))
 		return -ENOSPC;
-	return arrival_offer(c, fd, "", 0);
+	return offer(a, fd);
 }
 
 int adopt_xen_save(struct adopt *a)
@@ -205,7 +306,7 @@ int adopt_xen_save(struct adopt *a)
 	if (mkdir(c->state_dir, 0700) < 0 && errno != EEXIST)
 		return refuse(a, c->state_dir, strerror(errno));
 	fd = open(xen_saved_path(c, path), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	rc = fd < 0 ? -errno : prepare_file(c, fd);
+	rc = fd < 0 ? -errno : prepare_file(a, fd);
 	if (rc < 0)
 		rc = ADOPT_FAIL(a, rc, "cannot save the guest's memory as %s: %s", path,
 				strerror(-rc));
@@ -216,7 +317,45 @@ int adopt_xen_save(struct adopt *a)
 	return rc;
 }
 
+/* An enum xen_likeness, or -errno: of the domain here that is most like the saved guest. */
+static int find_saved_guest(struct adopt *a)
+{
+	enum xen_likeness most = XEN_UNLIKE;
+	json_t *all = json_array(), *guest = NULL;
+	char *text = NULL;
+	size_t bytes;
+	int rc = arrival_state(a->conf.cfg, &text, &bytes);
+
+	if (rc < 0)
+		rc = refuse(a, a->conf.cfg->run_dir, strerror(-rc));
+	else if ((guest = json_loadb(text, bytes, 0, NULL)) == NULL)
+		rc = refuse(a, a->conf.cfg->run_dir, "the note of the saved guest is damaged");
+	else
+		rc = xen_domains_read(all, ERR(a));
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *d = json_array_get(all, i);
+		const char *what;
+		enum xen_likeness l = xen_likeness(guest, d, node_same_file, &what);
+
+		if (l > most && !is_of_remusd(a, d))
+			most = l;
+	}
+	free(text);
+	json_decref(guest);
+	json_decref(all);
+	return rc < 0 ? rc : (int)most;
+}
+
 /* A domain of remusd's has never run, for that has lost the claim. */
+static int restore(struct adopt *a, const char *path)
+{
+	int rc = find_domain(a, false);
+
+	if (rc == DOMAIN_OF_REMUSD)
+		rc = run_xl(a, ARGS("xl", "destroy", a->ctl.vm), 0);
+	return rc < 0 ? rc : run_xl(a, ARGS("xl", "restore", path), 0);
+}
+
 int adopt_xen_resume(struct adopt *a)
 {
 	char path[PATH_MAX];
@@ -224,12 +363,20 @@ int adopt_xen_resume(struct adopt *a)
 
 	if (fd < 0)
 		return refuse(a, path, strerror(errno));
-	rc = flock(fd, LOCK_EX) < 0 ? refuse(a, path, strerror(errno)) : find_domain(a, true);
+	rc = flock(fd, LOCK_EX) < 0 ? refuse(a, path, strerror(errno)) : find_saved_guest(a);
 	close(fd);
-	if (rc == DOMAIN_OF_REMUSD)
-		rc = run_xl(a, ARGS("xl", "destroy", a->ctl.vm), 0);
-	if (rc == DOMAIN_NONE)
-		rc = run_xl(a, ARGS("xl", "restore", path), 0);
+	if (rc == XEN_UNLIKE)
+		return restore(a, path);
+	if (rc == XEN_SAME_NAME || rc == XEN_SAME_MAC)
+		return ADOPT_FAIL(
+			a, -EEXIST,
+			"the guest waits in %s, for another domain has its %s now: see 'xl list', and shut that one down",
+			path, xen_likeness_to_str(rc));
+	if (rc == XEN_SAME_DISK) /* its memory would corrupt them */
+		adopt_say(a,
+			  "the saved guest is discarded: a new domain has booted from its disks");
+	else if (rc == XEN_SAME_UUID)
+		rc = find_domain(a, true);
 	return rc < 0 ? rc : 0;
 }
 
