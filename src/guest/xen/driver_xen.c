@@ -49,6 +49,16 @@ static void break_stream(struct driver *d)
 	xen_tell(d, XEN_RESUME);
 }
 
+/* Once in a pause.  The image does not change before the next one, so the guest need not wait for
+ * what is made of it. */
+static void tell_resume(struct driver *d)
+{
+	if (d->state != XEN_SUSPENDED || d->leaving || !d->ready || d->resume_told)
+		return;
+	d->resume_told = true;
+	xen_tell(d, XEN_RESUME);
+}
+
 /* All of the epoch is here, and the guest stands still. */
 static void got_checkpoint(struct driver *d)
 {
@@ -64,10 +74,11 @@ static void got_checkpoint(struct driver *d)
 		return;
 	}
 	d->state = XEN_SUSPENDED;
-	rc = xen_state_pack(d->image, d->config, &d->packed);
+	d->resume_told = false;
 	d->ev->suspended(d->ctx, 0, "");
 	if (d->state != XEN_SUSPENDED || d->leaving)
 		return; /* it was killed */
+	rc = xen_state_pack(d->image, d->config, &d->packed);
 	if (rc == 0) {
 		d->ev->device_state(d->ctx, 0, d->packed.data, d->packed.bytes,
 				    "");
@@ -75,8 +86,8 @@ static void got_checkpoint(struct driver *d)
 	}
 	/* resumed() is not for them: the guest runs again by device_state() */
 	snprintf(d->why, sizeof(d->why), "%s", strerror(-rc));
+	tell_resume(d);
 	d->state = XEN_GUEST_RUNS;
-	xen_tell(d, XEN_RESUME);
 	d->ev->device_state(d->ctx, rc, NULL, 0, d->why);
 }
 
@@ -310,8 +321,7 @@ static int resume(struct driver *d)
 		return -EINVAL;
 	if (d->leaving)
 		return 0;
-	if (d->ready)
-		xen_tell(d, XEN_RESUME);
+	tell_resume(d);
 	d->state = XEN_RESUMING_GUEST;
 	d->since_ns = now_mono_ns();
 	return 0;
@@ -480,7 +490,7 @@ const struct driver_ops driver_xen_ops = {
 	.peer_has_epoch = driver_no_peer,
 	.tracker_reason = driver_no_reason,
 	.next_tracker = next_tracker,
-	.resume_ahead = driver_no_action,
+	.resume_ahead = tell_resume,
 	.stood_us = driver_no_stood_us,
 	.pause_by = driver_no_pause_by,
 	.slow = driver_no_slow,

@@ -73,6 +73,7 @@ struct driver {
 	bool rebooting;	   /* from the guest's reboot until its next domain runs */
 	bool powerdown_due; /* powerdown() was called: each new helper is told */
 	enum xen_reset reset;
+	bool resume_told;   /* SUSPENDED: the helper has RESUME */
 	bool overdue;	    /* suspend() has failed, but the helper still waits for the guest */
 	bool no_emulator;   /* the guest's device model has died */
 	bool arrives;	    /* BOOTING: from a file of `remusctl adopt` (arrival.h) */

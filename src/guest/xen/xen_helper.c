@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/types.h>
 #include <unistd.h>
@@ -39,6 +40,7 @@ struct helper {
 	bool settled;
 	bool no_emulator;
 	uint32_t patience_ms, waited_ms; /* for the guest to suspend */
+	int nice;	/* outside of a pause */
 	bool held;	/* suspended until RESUME */
 	bool powerdown, reset, announce; /* these are due */
 	bool leave;	/* and is to stay so without us */
@@ -280,6 +282,13 @@ static bool on_suspend_waits(void *ctx)
 	return !is_done(h) && !h->finish && !h->no_emulator;
 }
 
+/* While the guest stands still for this process, it must not wait for a processor behind remusd, which
+ * encodes the checkpoint meanwhile.  A refusal only makes the pause longer. */
+static void hurry(const struct helper *h, bool guest_waits)
+{
+	(void)setpriority(PRIO_PROCESS, 0, guest_waits ? PRIO_MIN : h->nice);
+}
+
 static int on_suspend(void *ctx)
 {
 	struct helper *h = ctx;
@@ -288,6 +297,7 @@ static int on_suspend(void *ctx)
 	h->waited_ms = 0;
 	h->held = !is_done(h) && !h->no_emulator &&
 		  h->ops->suspend(h->xen, h->domid, on_suspend_waits, h) == 0;
+	hurry(h, h->held);
 	return h->held;
 }
 
@@ -300,6 +310,7 @@ static int on_postcopy(void *ctx)
 	if (w != XEN_RESUME || !go_on(h))
 		return 0;
 	say(h, XEN_RESUMED, 0, "");
+	hurry(h, false);
 	return 1;
 }
 
@@ -328,6 +339,7 @@ static void save(struct helper *h)
 	h->finish = h->settled = false;
 	rc = h->ops->save(h->xen, h->domid, h->t->out, &calls, h, err,
 			  sizeof(err));
+	hurry(h, false);
 	if (is_done(h))
 		return;
 	h->held = false;
@@ -654,7 +666,7 @@ int xen_helper_lock(int log)
 int xen_helper_run(const struct xen_task *t)
 {
 	struct helper h = { .t = t, .ops = t->xen, .claim = t->claim, .domid = t->domid,
-			    .held = t->held };
+			    .held = t->held, .nice = getpriority(PRIO_PROCESS, 0) };
 	char err[240] = "";
 	int code;
 

@@ -123,11 +123,13 @@ int xen_libxl_suspend(void *xen, uint32_t domid, bool (*waits)(void *ctx), void 
 	return outcome.r == 0 && xen_libxl_life(x, domid) == XEN_LIFE_SUSPENDED ? 0 : -EIO;
 }
 
+/* Without a device model these two calls are all that libxl makes (domain_resume_done() in
+ * libxl_dom_suspend.c), after it has asked xenstore for the type.  It would stop at a dead one. */
 int xen_libxl_resume(void *xen, uint32_t domid)
 {
 	struct xen *x = xen;
 
-	if (xen_libxl_lacks_emulator(x, domid)) /* libxl would stop at that */
+	if (xen_libxl_lacks_emulator(x, domid) || (x->emulator_known && x->emulator_fd < 0))
 		return xc_domain_resume(x->xc, domid, 1) == 0 && xs_resume_domain(x->xs, domid) ? 0 : -EIO;
 	return libxl_domain_resume(x->ctx, domid, 1, NULL) == 0 ? 0 : -EIO;
 }

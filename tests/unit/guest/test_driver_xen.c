@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -1343,6 +1344,35 @@ static void a_guest_that_reboots_is_taken_over_in_its_new_boot(void **state)
 	unmake_pair(&p);
 }
 
+static bool may_raise_priority(void)
+{
+	const int usual = getpriority(PRIO_PROCESS, 0);
+
+	return setpriority(PRIO_PROCESS, 0, PRIO_MIN) == 0 && setpriority(PRIO_PROCESS, 0, usual) == 0;
+}
+
+static void a_guest_resumes_ahead_once(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	track(&g);
+	for (unsigned int e = 1; e <= 3; e++) {
+		begin_epoch(&g);
+		if (may_raise_priority())
+			assert_int_equal(getpriority(PRIO_PROCESS, (id_t)here->helper), PRIO_MIN);
+		assert_true(named(here, "vm1")->stopped);
+		ops->resume_ahead(g.d);
+		for (int ms = 0; here->resumes < e && ms < WAIT_MS; ms++)
+			usleep(1000); /* without the loop: resume() follows in the same turn */
+		assert_int_equal(here->resumes, e);
+		end_epoch(&g);
+	}
+	unmake(&g);
+}
+
 static void a_reset_during_a_pause_takes_effect_after_it(void **state)
 {
 	struct guest g;
@@ -1574,6 +1604,7 @@ int main(void)
 		T(a_guest_outlives_its_device_model),
 		T(another_device_model_does_not_protect),
 		T(a_saved_guest_runs_on_one_side_only),
+		T(a_guest_resumes_ahead_once),
 		T(a_reset_outlives_the_helper),
 		T(a_reset_that_xen_refuses_is_reported_and_forgotten),
 		T(a_reset_is_done_when_the_next_domain_runs),
