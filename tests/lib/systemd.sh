@@ -77,16 +77,19 @@ systemd_prepare() {
 	chmod +x /run/lab/init
 }
 
+systemd_product_units() { # HOST SBINDIR PKGDATADIR
+	local unit=$TOP_DIR/src/remusd@.service.in
+	local paths=(-e "s|@sbindir@|$2|g" -e 's|@confdir@|/etc/remus|g' -e "s|@pkgdatadir@|$3|g")
+	sed "${paths[@]}" "$unit" | systemd_unit "$1" remusd@.service
+	sed "${paths[@]}" "$TOP_DIR/src/ctl/remus-node.service.in" | systemd_unit "$1" remus-node.service
+	grep -e '^\[Unit\]' -e '^After=' "$unit" | systemd_unit "$1" pacemaker.service.d/remus-ha.conf
+}
+
 systemd_boot() {
-	local host=$1 first unit=$TOP_DIR/src/remusd@.service.in
+	local host=$1 first
 	first=$(host_first "$host")
 	host_exec "$host" bash -c "$(declare -f systemd_prepare); systemd_prepare"
-	sed -e "s|@sbindir@|${2:-/usr/sbin}|g" -e 's|@confdir@|/etc/remus|g' \
-		-e "s|@pkgdatadir@|$TOP_DIR/src|g" "$unit" | systemd_unit "$host" remusd@.service
-	sed -e "s|@sbindir@|${2:-/usr/sbin}|g" -e 's|@confdir@|/etc/remus|g' \
-		"$TOP_DIR/src/ctl/remus-node.service.in" | systemd_unit "$host" remus-node.service
-	grep -e '^\[Unit\]' -e '^After=' "$unit" |
-		systemd_unit "$host" pacemaker.service.d/remus-ha.conf
+	systemd_product_units "$host" "${2:-/usr/sbin}" "$TOP_DIR/src"
 	# Its directories would stay in the machine's /tmp.
 	systemd_unit "$host" corosync.service.d/lab.conf <<<$'[Service]\nPrivateTmp=no'
 	systemd_unit "$host" lab.target <<<$'[Unit]\nWants=basic.target lab-journal.service'

@@ -72,5 +72,7 @@ node_boot() {
 	xen_put "$n" "$CLUSTER_DIR/fence_lab" /usr/sbin/fence_lab
 	xen_power_serve "$n" </dev/null >/dev/null 2>&1 &
 	on_exit kill_pid $!
-	host_spawn "$n" syslog busybox syslogd -n -O /var/log/syslog -S
+	node_syslog "$n"
 }
+
+node_syslog() { host_spawn "$1" syslog busybox syslogd -n -O /var/log/syslog -S; }

@@ -84,6 +84,8 @@ fi
 dropbear -R -s -p 22
 echo "lab: $name is up after $(cut -d ' ' -f 1 /proc/uptime) s"
 
+trap 'exec /usr/lib/systemd/systemd --unit=lab.target' USR1 # see systemd.sh
+
 # Process 1 must not end; bash reaps what others leave behind.
 while :; do
 	sleep 3600 &

@@ -6,7 +6,8 @@
 #   xen_config [LINE...]      print an xl.cfg; XEN_VM, XEN_VM_IP,
 #                             XEN_MEMORY, XEN_LOAD, XEN_TYPE (pvh, hvm, pv),
 #                             XEN_GUEST_DISK (a file there, with a file system),
-#                             XEN_VIFS (1), XEN_VCPUS (1), XEN_NO_PV=1 (hvm without PV drivers)
+#                             XEN_VIFS (1), XEN_VCPUS (1), XEN_NO_PV=1 (hvm without PV drivers),
+#                             XEN_VIFNAME (what the names of its interfaces in dom0 begin with)
 #   xen_create NAME [LINE...] ... and start it on host NAME; the file stays there
 #                             as /etc/xen/GUEST.cfg
 #   xen_destroy NAME          end the guest
@@ -30,7 +31,7 @@ xen_boot_disk() {
 	zstd -q <"$LAB_DIR/guest-initrd" | mcopy -i "$disk" - ::initrd
 	echo "default vmlinuz initrd=initrd $(xen_append)" | mcopy -i "$disk" - ::syslinux.cfg
 	syslinux --install "$disk"
-	truncate -s 24M "$disk"
+	truncate -s "$XEN_BOOT_DISK_SIZE" "$disk"
 	xen_on "$1" mkdir -p "${XEN_BOOT_DISK%/*}" </dev/null
 	xen_send "$1" "$disk" "$XEN_BOOT_DISK"
 }
@@ -45,7 +46,7 @@ xen_data_disk() { # HOST
 xen_config() {
 	local type=$XEN_TYPE vifs='' disks='' data=xvda i
 	for ((i = 0; i < ${XEN_VIFS:-1}; i++)); do
-		vifs+="\"mac=00:16:3e:77:02:1$i,bridge=br0,model=e1000\", "
+		vifs+="\"mac=00:16:3e:77:02:1$i,bridge=br0,model=e1000${XEN_VIFNAME:+,vifname=$XEN_VIFNAME$i}\", "
 	done
 	if [ "$type" = hvm ]; then
 		disks="\"$XEN_BOOT_DISK,raw,xvda,rw\", " data=xvdb

@@ -33,6 +33,7 @@ XEN_PACKAGES="xen-utils-$XEN_VERSION xenstore-utils qemu-system-xen mount
 	libqb100 libgnutls30 libcurl3-gnutls libjansson4 libmicrohttpd12
 	libvotequorum8 libcmap4 libxxhash0 libzstd1 libnl-3-200 libnl-route-3-200
 	libxenmisc$XEN_VERSION libxengnttab1 libxenstore4"
+[ "$XEN_VERSION" = 4.17 ] || XEN_PACKAGES+=" systemd udev" # for systemd.sh
 # Before there is a root file system: its disk and its kind.
 XEN_INITRD_MODULES="virtio_ring virtio virtio_pci_modern_dev
 	virtio_pci_legacy_dev virtio_pci virtio_blk crc16 mbcache jbd2

@@ -52,6 +52,7 @@ XEN_VM=${XEN_VM:-vm1}
 XEN_VM_IP=${XEN_VM_IP:-10.77.2.10}
 XEN_CLIENT_IP=10.77.2.100
 XEN_BOOT_DISK=/var/lib/remus/boot.img
+XEN_BOOT_DISK_SIZE=24M
 declare -A XEN_ID=([alpha]=1 [beta]=2)
 
 # ---- what all hosts share ----
@@ -394,7 +395,7 @@ wait_until() {
 	while up_cs begin; ! "${@:2}" >/dev/null 2>&1; do
 		up_cs now
 		[ "$now" -lt "$end" ] || return 1
-		sleep "$((now - begin > 60 ? 200 : 20 + 3 * (now - begin)))e-2"
+		sleep "$((now - begin > 300 ? 900 : 20 + 3 * (now - begin)))e-2"
 	done
 }
 ctl() { host_exec "$1" remusctl -t 600 "${@:2}" </dev/null; }

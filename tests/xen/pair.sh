@@ -37,7 +37,7 @@ pair_define() {
 	if [ "$XEN_TYPE" = hvm ]; then
 		echo "disk = $XEN_BOOT_DISK" >>"$dir/$VM.conf"
 		xen_boot_disk alpha
-		xen_on beta sh -c 'mkdir -p "${1%/*}" && truncate -s 24M "$1"' - "$XEN_BOOT_DISK" </dev/null
+		blank_disk beta "$XEN_BOOT_DISK" "$XEN_BOOT_DISK_SIZE"
 	fi
 	[ -z "${XEN_GUEST_DISK:-}" ] || pair_disks "$dir"
 	xen_config >"$dir/$VM.cfg"
@@ -51,7 +51,11 @@ pair_define() {
 pair_disks() { # DIR
 	echo "disk = $XEN_GUEST_DISK" >>"$1/$VM.conf"
 	xen_data_disk alpha
-	xen_on beta sh -c 'mkdir -p "${1%/*}" && truncate -s "$2" "$1"' - "$XEN_GUEST_DISK" "$XEN_DISK_SIZE" </dev/null
+	blank_disk beta "$XEN_GUEST_DISK" "$XEN_DISK_SIZE"
+}
+
+blank_disk() { # HOST PATH SIZE
+	xen_on "$1" sh -c 'mkdir -p "${1%/*}" && truncate -s "$2" "$1"' - "$2" "$3" </dev/null
 }
 
 pair_boot() {
@@ -76,12 +80,14 @@ pair_start() {
 # By the client's own count: another connection would take several checkpoints.
 client_goes_on() { writer_goes_on e2e 3; }
 
-client_works() {
-	: >"$(answers_of e2e)"
-	host_spawn client ack "$E2E_TMP/ackclient" --host "$VM_IP" --tag e2e --rate 10 --stall-limit 86400 \
-		--answers "$(answers_of e2e)"
+# shellcheck disable=SC2120
+client_works() { # [TAG]
+	local tag=${1:-e2e}
+	: >"$(answers_of "$tag")"
+	host_spawn client ack "$E2E_TMP/ackclient" --host "$VM_IP" --tag "$tag" --rate 10 --stall-limit 86400 \
+		--answers "$(answers_of "$tag")"
 	on_exit client_abandon
-	client_goes_on
+	writer_goes_on "$tag" 3
 }
 
 client_abandon() { ! host_alive client ack || host_signal client ack KILL; }

@@ -53,17 +53,19 @@ case_reboot() {
 	wait_until 60 domid_is_not alpha "$id" || die "xl reboot makes no new domain"
 	wait_until 60 has_console_lines alpha 'guest: ready' $((boots + 1)) ||
 		die "the guest does not boot without its backup"
-	! xen_answers || die "a boot that the backup does not have is visible"
+	! xen_answers && ! xen_answers || die "a boot that the backup does not have is visible"
 	link_heal alpha repl
 	wait_until 60 boot_id || die "the guest does not answer when its backup is back"
 	protected_soon alpha
 
 	boot=$(boot_id)
+	client_works second
 	host_kill alpha
 	must beta activate "$VM" --peer-is-dead
-	wait_until 60 boot_id
+	writer_goes_on second 3
+	client_abandon
 	[ "$(boot_id)" = "$boot" ] || die "the takeover has resumed another boot"
-	all_there e2e
+	all_there e2e second
 }
 
 shuts_down() { # HOST
@@ -79,7 +81,7 @@ case_reset() {
 	id=$(domid alpha)
 	must alpha set "$VM" interval=1s
 	must alpha reset "$VM"
-	wait_until 60 domid_is_not alpha "$id" || die "a reset makes no new domain"
+	domid_is_not alpha "$id" || die "the reset is done without a new domain"
 	wait_until 120 boot_id || die "the guest is not up again after a reset"
 	protected_soon alpha
 	shuts_down alpha
@@ -108,6 +110,21 @@ case_remusd_killed() {
 	must beta activate "$VM" --peer-is-dead
 	client_has_all
 	disk_has_all beta
+}
+
+# remusd dies with its keeper: the peer takes over, and the next remusd removes the old domain and is the backup
+case_all_killed() {
+	pair_start
+	client_works
+	remusd_dies_whole alpha </dev/null
+	must beta activate "$VM" --peer-is-dead
+	client_goes_on
+	domains_soon beta "$VM "
+	remusd_begin alpha
+	domains_soon alpha ""
+	refused alpha 1 'protected\(alpha,beta\)' remusctl start "$VM" </dev/null
+	protect_from beta
+	client_has_all
 }
 
 # A helper holds a lock on its log.

@@ -25,9 +25,9 @@ is_gated() {
 	protected_soon alpha
 }
 
-# Both vifs are gated; the guest names a suspend event channel, and outlives its host
+# Both vifs are gated, under other names; the guest names a suspend event channel, and outlives its host
 case_vifs() {
-	local XEN_VIFS=2
+	local XEN_VIFS=2 XEN_VIFNAME=web
 	pair_start
 	host_exec client ip address replace "${SECOND_IP%.*}.100/24" dev "$(client_device)"
 	client_knows "$SECOND_IP" 1
@@ -41,7 +41,7 @@ case_vifs() {
 
 # Without PV drivers the emulated NIC is gated; the guest outlives its host, and obeys the power button
 case_emulated() {
-	local XEN_TYPE=hvm XEN_NO_PV=1 XEN_MEMORY=176 XEN_GUEST_DISK='' XEN_VCPUS=1
+	local XEN_TYPE=hvm XEN_NO_PV=1 XEN_VIFNAME=web XEN_MEMORY=176 XEN_GUEST_DISK='' XEN_VCPUS=1
 	pair_start
 	guest_soon 'basename $(readlink /sys/class/net/eth0/device/driver)' e1000
 	is_gated "$XEN_VM_IP"

@@ -11,22 +11,42 @@ loses_the_word() { # CAUSE
 	fact "$(get alpha '.reason + " " + .waits_for')"
 }
 
+device_model_of() { xen_on "$1" xenstore-read "/local/domain/$(domid "$1")/image/device-model-pid" </dev/null; }
+
+# One second of the host's time is five looks of the helper.
+device_model_dies() { # HOST
+	local state
+	# shellcheck disable=SC2016 # expands in the host
+	state=$(xen_on "$1" sh -c 'kill -KILL "$1"; sleep 1; remusctl status --json "$2"' - \
+		"$(device_model_of "$1")" "$VM" </dev/null | jq -r '.state + " " + .reason + " " + .waits_for')
+	[[ $state == "syncing "*"device model, which has died"* ]] || die "a second later: $state"
+	[[ $state != *"network storage"* ]] || die "the guest is blamed"
+}
+
 # A backup whose device model cannot start does not protect; nor is a guest protected whose own has died
 case_device_model() {
-	local XEN_TYPE=hvm pid program
+	local XEN_TYPE=hvm program
 	pair_start
 	client_works
-	pid=$(xen_on alpha xenstore-read "/local/domain/$(domid alpha)/image/device-model-pid" </dev/null)
-	program=$(xen_on alpha readlink "/proc/$pid/exe" </dev/null)
+	program=$(xen_on alpha readlink "/proc/$(device_model_of alpha)/exe" </dev/null)
 	xen_on beta chmod -x "$program" </dev/null
 	loses_the_word 'beta: a takeover would fail'
 	xen_on beta chmod +x "$program" </dev/null
 	protected_soon alpha
-	xen_on alpha kill -KILL "$pid" </dev/null
-	loses_the_word 'device model, which has died'
-	! is_unprotected 'network storage' || die "the guest is blamed"
+	device_model_dies alpha
 	domains_soon alpha "$VM "
 	fails_over alpha beta
+}
+
+# A reset gives the guest a new device model
+case_device_model_reset() {
+	local XEN_TYPE=hvm
+	pair_start
+	device_model_dies alpha
+	must alpha set "$VM" interval=1s
+	must alpha reset "$VM"
+	protected_soon alpha
+	wait_until 120 boot_id || die "the guest is not up again after a reset"
 }
 
 # A backup without free memory does not protect, until xl.conf lets dom0 give some
@@ -46,19 +66,56 @@ case_memory() {
 	fails_over alpha beta
 }
 
-# With witnesses, a guest that waits for its own NBD disk runs on alone, is protected again, and is taken over
-case_witnesses() {
-	local XEN_CLOCK=real HOST_ROOT=$PRODUCT_ROOT lines id
+pair_with_witnesses() {
+	local lines
 	witness_begin "$VM" # their probes would keep this slow guest busy
 	on_exit witness_end
 	mapfile -t lines < <(witness_lines)
 	pair_start "${lines[@]}" "takeover = clients" "output_timeout = 20s" "lease = 10s" "witness_timeout = 3s"
-	id=$(domid alpha)
-	client_works
+}
+
+guest_writes_to_nbd() {
 	host_spawn client nbd nbdkit -f -o -i "$XEN_CLIENT_IP" memory 16M
 	on_exit host_signal client nbd KILL
 	in_guest "(insmod /modules/nbd.ko nbds_max=1 && /nbd-attach $XEN_CLIENT_IP &&
 		dd if=/dev/zero of=/dev/nbd0 bs=4k count=1 conv=fsync && echo yes) >/tmp/written 2>&1 &" || :
+}
+
+# Without an arbiter, a guest that waits for its own NBD disk loses the word, and goes on after protect --off
+case_network_storage() {
+	local id
+	pair_start
+	id=$(domid alpha)
+	client_works
+	guest_writes_to_nbd
+	loses_the_word 'its own network storage'
+	must alpha protect "$VM" --off
+	guest_soon 'tail -n 1 /tmp/written' yes
+	[ "$(domid alpha)" = "$id" ] || die "the domain was ended"
+	client_has_all
+}
+
+# With witnesses, the backup takes over by itself from a guest whose device model has died
+case_witnesses_hvm() {
+	local XEN_CLOCK=real XEN_TYPE=hvm HOST_ROOT=$PRODUCT_ROOT began
+	pair_with_witnesses
+	client_works
+	began=$SECONDS
+	xen_on alpha kill -KILL "$(device_model_of alpha)" </dev/null
+	soon beta .role primary 60
+	fact "beta is the primary after $((SECONDS - began)) s"
+	client_has_all
+	! domid alpha || die "alpha still has the guest"
+	disk_has_all beta
+}
+
+# With witnesses, a guest that waits for its own NBD disk runs on alone, is protected again, and is taken over
+case_witnesses() {
+	local XEN_CLOCK=real HOST_ROOT=$PRODUCT_ROOT id
+	pair_with_witnesses
+	id=$(domid alpha)
+	client_works
+	guest_writes_to_nbd
 	loses_the_word 'its own network storage'
 	guest_soon 'tail -n 1 /tmp/written' yes
 	[ "$(domid alpha)" = "$id" ] || die "the domain was ended"
