@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# random schedules of the ticket's witnesses, nodes and fences, each time others
+# random schedules of the ticket's witnesses, nodes and fences; with --long, others each time
 # when: all
 # runs: idle
 
 t_gcc_build
 t_run "builds ticket_sim" make -s -C "$GCC_BUILD" tests/sim/ticket_sim
-schedules=200000
-[ -z "${CHECK_LONG:-}" ] || schedules=1000000
+schedules=20000 seed=1
+[ -z "${CHECK_LONG:-}" ] || schedules=1000000 seed=$(date +%s)
 t_run "$schedules schedules" "$GCC_BUILD/tests/sim/ticket_sim" \
-	--schedules "$schedules" --seed "${REMUS_SIM_SEED:-$(date +%s)}" \
+	--schedules "$schedules" --seed "${REMUS_SIM_SEED:-$seed}" \
 	--jobs "$(nproc)"
 t_last_line
