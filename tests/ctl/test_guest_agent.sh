@@ -41,6 +41,7 @@ no_snapshot() { # COMMAND ITS_REPLY TEXT
 	grep -qF -- "$3" "$dir/out" || fail "not '$3': $(cat "$dir/out")"
 	[ ! -e "$dir/image" ] || fail "an image is left"
 	soon test ! -e "$agent/frozen"
+	until_is a guest_agent responding # until then a thaw may be repeated, and take the next reply
 }
 boot() {
 	ctl "$1" start vm1 --peer-is-dead >/dev/null
