@@ -122,7 +122,7 @@ case_all_killed() {
 	domains_soon beta "$VM "
 	remusd_begin alpha
 	domains_soon alpha ""
-	refused alpha 1 'protected\(alpha,beta\)' remusctl start "$VM" </dev/null
+	refused alpha 1 'runs on beta already' remusctl start "$VM" </dev/null
 	protect_from beta
 	client_has_all
 }
