@@ -78,6 +78,17 @@ cases_must_match() { # PATTERN...
 	done
 }
 
+# $CASES_PASSED names those of an earlier run (progress.sh).  A lab that a case starts must not see it.
+cases_leave_passed() {
+	local name left=()
+	for name in "${CASES[@]}"; do
+		[[ " ${CASES_PASSED:-} " == *" $name "* ]] || left+=("$name")
+	done
+	unset CASES_PASSED
+	[ ${#left[@]} -gt 0 ] || exit 0
+	CASES=("${left[@]}")
+}
+
 cases_choose() {
 	local wanted=() unwanted=() list='' all name when title OPTION_WORDS
 	while [ $# -gt 0 ]; do
@@ -103,7 +114,7 @@ cases_choose() {
 	done <<<"$all"
 	cases_must_match "${wanted[@]}" "${unwanted[@]}"
 	[ ${#CASES[@]} -gt 0 ] || cases_refuse "no case is left: name it exactly, or add --asked"
-	[ -n "$list" ] || return 0
+	[ -n "$list" ] || { cases_leave_passed; return; }
 	for name in "${CASES[@]}"; do
 		printf '%-20s %s\n' "$name" "${CASE_TITLE[$name]}"
 	done | sed 's/ *$//'

@@ -36,6 +36,7 @@
 # `# when: long` to --long; `# when: everyday` keeps it out of both.  $CHECK_ALL and $CHECK_LONG
 # tell of those options.  `# runs: beside` and `# runs: idle` are explained in schedule.sh.
 
+. "${BASH_SOURCE[0]%/*}/progress.sh"
 . "${BASH_SOURCE[0]%/*}/skips.sh"
 
 # Of tests/cluster: the part last-copy runs these, and the part cluster does not.
@@ -48,11 +49,15 @@ T_JOBS=() # of t_beside: "PID LOG NAME", the oldest first
 # Of t_make_check: those that take long wait most of the time.
 T_TESTS_AT_ONCE=$((2 * $(nproc)))
 
-# T_TEST is the name that a test has in every part, if it can run in several.
+# T_TEST is the name that a test has in every part, if it can run in several.  t_cases sets T_PROGRESS
+# and T_SETTINGS (progress.sh).
 t_count() { # pass|fail|skip NAME MILLISECONDS [WHY [SECTION]]
-	local name=$2${5:+: $5} why=${4:-}
-	printf '%s\t%s\t%s\t%s\t%s\t%s\n' "$1" "$PART: $name" "${why//$'\t'/ }" "$3" \
-		"${T_TEST:-$PART: $2}" "${5:-}" >>"$RESULTS"
+	local name=$2${5:+: $5} why=${4:-} line
+	printf -v line '%s\t%s\t%s\t%s\t%s\t%s' "$1" "$PART: $name" "${why//$'\t'/ }" "$3" \
+		"${T_TEST:-$PART: $2}" "${5:-}"
+	echo "$line" >>"$RESULTS"
+	[[ $1 != pass || -z ${T_PROGRESS:-} ]] || echo "$line" >>"$T_PROGRESS"
+	[ "$1" != pass ] || progress_passed "$PART: $name${T_SETTINGS:+ ($T_SETTINGS)}"
 	printf '    %-5s %3d.%d s  %s%s\n' "$1" $(($3 / 1000)) \
 		$(($3 % 1000 / 100)) "$name" "${why:+: $why}"
 }
@@ -217,6 +222,13 @@ t_clang_build() {
 # own, has failed too.
 t_cases() {
 	local log rc=0 line before now took verdict rest why counted="" failed="" T_TEST
+	local passed="" T_PROGRESS T_SETTINGS
+	T_PROGRESS=$(progress_cases "$@") T_SETTINGS=$(progress_settings)
+	if [ -s "$T_PROGRESS" ]; then
+		cat "$T_PROGRESS" >>"$RESULTS"
+		passed=$(cut -f 2 "$T_PROGRESS" | cut -d ' ' -f 2 | xargs) counted=1
+		echo "    | passed in an earlier run: $passed"
+	fi
 	t_log_seq=$((t_log_seq + 1))
 	log=$PART_DIR/log.$t_log_seq
 	before=$(now_ms)
@@ -252,7 +264,7 @@ t_cases() {
 			t_count fail "${rest%%:*}" "$took" "${rest#*: }" | t_again
 			;;
 		esac
-	done < <("$@" </dev/null 2>"$log.err")
+	done < <(CASES_PASSED=$passed "$@" </dev/null 2>"$log.err")
 	wait $! || rc=$?
 	T_TEST=
 	if [ -z "$counted" ] || { [ "$rc" -ne 0 ] && [ -z "$failed" ]; }; then

@@ -19,6 +19,8 @@
 # part is a process group of its own: an interruption ends all that run, and what
 # a part leaves behind ends with it.
 
+. "${BASH_SOURCE[0]%/*}/progress.sh"
+
 # A lab waits for a third of its time, if its guest works hard, and up to two thirds.
 LABS_AT_ONCE=$(($(nproc) + 1))
 declare -A PART_PID=() PART_KIND=() PART_BEGAN=() # of those that run, by name
@@ -91,6 +93,7 @@ part_ended() { # NAME
 		printf 'fail\t%s: ended badly\texit %s\t0\n' "$name" "$rc" >>"$RESULTS"
 		echo "    fail  $name: exit $rc"
 	fi
+	progress_part_ended "$name"
 	worked=$(cat "$CHECK_DIR/$name.worked" 2>/dev/null) || worked="?"
 	printf '   %s took %d s, and %s s of a processor\n' "$name" "$took" "$worked"
 	printf '%d\t%s\n' "$took" "$name" >>"$CHECK_DIR/seconds"
@@ -142,7 +145,11 @@ schedule_alone() { # FILE
 }
 
 schedule() {
-	local file kind only_one=
+	local file kind only_one='' left=()
+	for file; do
+		progress_replay "$(part_name "$file")" || left+=("$file")
+	done
+	set -- "${left[@]}"
 	[ $# -gt 1 ] || only_one=1
 	logs_begin
 	on_exit parts_end

@@ -16,6 +16,7 @@ RESULTS=$CHECK_DIR/results
 MARKS=$CHECK_DIR/marks
 REMUS_LOGS=$CHECK_DIR/logs
 export CHECK_DIR SRC RESULTS MARKS REMUS_LOGS
+unset CHECK_PROGRESS
 parts=$CHECK_DIR/parts
 mkdir "$parts"
 
@@ -185,4 +186,45 @@ for n in a b c; do
 	grep -q "^   $n was interrupted" "$CHECK_DIR/shown" ||
 		complain "nothing is said of $n"
 done
+
+# ---- a long run goes on where it was, and remembers the commits ----
+begin
+export CHECK_PROGRESS=$CHECK_DIR/long CHECK_COMMIT=first
+mkdir "$CHECK_PROGRESS"
+cat >"$MARKS/lab" <<'END'
+. "$SRC/tests/lib/common.sh"; . "$SRC/tests/lib/cases.sh"
+runner_cases() { printf '%s\talways\n' one two three; }
+runner_case() {
+	echo "$KIND $1" >>"$MARKS/ran"
+	[[ "$KIND $1" != "b two" || -e $MARKS/mended ]] || { : >"$MARKS/hangs"; sleep 1000; }
+}
+runner_failed() { :; }
+cases_choose "$@"
+cases_run "$PART_DIR"
+END
+part 1-good <<<'echo good >>"$MARKS/ran"; t_run fine true'
+part 2-bad <<<'echo bad >>"$MARKS/ran"; t_run mended test -e "$MARKS/mended"'
+part 3-lab <<<'for kind in a b; do KIND=$kind t_cases bash "$MARKS/lab"; done'
+run_it >"$CHECK_DIR/shown" 2>&1 &
+runner=$!
+wait_until 30 test -e "$MARKS/hangs" || complain "the lab does not reach its last call"
+wait_until 30 grep -q 'one (KIND=b)' "$CHECK_PROGRESS/passed" || complain "a case is not noted at once"
+kill -TERM "$runner"
+! wait "$runner" || complain "an interrupted run passes"
+ran_again() {
+	: >"$MARKS/ran"
+	: >"$RESULTS"
+	run_all || complain "the run fails"
+	[ "$(tail -n 1 "$CHECK_DIR/shown")" = "8 passed, 0 failed" ] || complain "wrong last line"
+	[ "$(paste -sd , "$MARKS/ran")" = "$1" ] || complain "ran again: $(paste -sd , "$MARKS/ran")"
+}
+: >"$MARKS/mended"
+CHECK_COMMIT=second
+ran_again "bad,b two,b three"
+[ "$(progress_list | cut -d ' ' -f 4- | paste -sd ,)" = "$(printf '%s,' 'second  bad: mended' 'first  good: fine' \
+	'first  lab: one (KIND='{a,b}')' 'first  lab: three (KIND=a)' 'second  lab: three (KIND=b)' \
+	'first  lab: two (KIND=a)')second  lab: two (KIND=b)" ] || complain "the list: $(progress_list)"
+ran_again ""
+progress_forget good
+ran_again good
 log "parts beside each other: all as promised"
