@@ -344,7 +344,7 @@ static int sim_powerdown(struct driver *d)
 
 static int sim_reset(struct driver *d)
 {
-	(void)d;
+	d->ev->was_reset(d->ctx, 0, "");
 	return 0;
 }
 
