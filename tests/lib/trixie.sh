@@ -117,7 +117,7 @@ trixie_qemu() {
 	local root
 	trixie_cached root "qemu-$1" extract "$1" qemu-system-x86
 	TRIXIE_QEMU=$root/qemu
-	cat >"$TRIXIE_QEMU.new" <<-END
+	cat >"$TRIXIE_QEMU.$$" <<-END
 	#!/bin/sh
 	export QEMU_MODULE_DIR=$root/usr/lib/x86_64-linux-gnu/qemu
 	exec $root/usr/lib64/ld-linux-x86-64.so.2 \\
@@ -125,8 +125,8 @@ trixie_qemu() {
 		$root/usr/bin/qemu-system-x86_64 \\
 		-L $root/usr/share/qemu -L $root/usr/share/seabios "\$@"
 	END
-	chmod 755 "$TRIXIE_QEMU.new"
-	mv "$TRIXIE_QEMU.new" "$TRIXIE_QEMU"
+	chmod 755 "$TRIXIE_QEMU.$$"
+	mv "$TRIXIE_QEMU.$$" "$TRIXIE_QEMU"
 	export TRIXIE_QEMU
 }
 
@@ -135,14 +135,14 @@ trixie_scheduler() {
 	packages_need xen # has mmdebstrap
 	trixie_cached root scheduler-trixie extract trixie pacemaker-cli-utils
 	TRIXIE_SCHEDULER=$root/with
-	cat >"$TRIXIE_SCHEDULER.new" <<-END
+	cat >"$TRIXIE_SCHEDULER.$$" <<-END
 	#!/bin/sh
 	program=\$(PATH=$root/usr/sbin command -v "\$1") && shift || exit
 	PCMK_schema_directory=$root/usr/share/pacemaker \\
 		exec $root/usr/lib64/ld-linux-x86-64.so.2 \\
 		--library-path $root/usr/lib/x86_64-linux-gnu "\$program" "\$@"
 	END
-	chmod 755 "$TRIXIE_SCHEDULER.new"
-	mv "$TRIXIE_SCHEDULER.new" "$TRIXIE_SCHEDULER"
+	chmod 755 "$TRIXIE_SCHEDULER.$$"
+	mv "$TRIXIE_SCHEDULER.$$" "$TRIXIE_SCHEDULER"
 	export TRIXIE_SCHEDULER
 }
