@@ -44,11 +44,6 @@
 LAST_COPY_CASES=(both_banned all_drained shutdown_in_sync last_replica last_copy_hangs cluster_stop
 	no_quorum previous_replica)
 
-# The part plain runs these, and the part sanitize only with --long: they start so many programs that
-# they would take a third of its time.  The parts takeover and host-loss run QEMU and the agent sanitized.
-# shellcheck disable=SC2034
-PLAIN_SCRIPTS='^tests/(qemu|agents)/.*\.sh$'
-
 t_log_seq=0
 T_JOBS=() # of t_beside: "PID LOG NAME", the oldest first
 # Of t_make_check: those that take long wait most of the time.

@@ -6,4 +6,4 @@
 
 t_gcc_build
 t_make_check "$GCC_BUILD" check check_PROGRAMS= check_LIBRARIES= \
-	TESTS="$(echo tests/pair/test_{backup_reader,guest_size,no_memory}.sh)"
+	TESTS="$(echo tests/pair/test_{backup_reader,guest_size,no_memory}.sh tests/qemu/test_page_parts.sh)"
