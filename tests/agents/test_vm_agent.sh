@@ -66,6 +66,10 @@ expect $OK alpha stop $no_program
 expect $INSTALLED alpha start $no_program OCF_RESKEY_CRM_meta_timeout=1000
 expect $NOT_RUNNING alpha monitor OCF_RESKEY_config=/etc/remus/none.conf
 
+begin "a stop without parameters fails, except for the resource that adopt has had probed"
+expect $INSTALLED alpha stop OCF_RESKEY_config=
+expect $OK alpha stop OCF_RESKEY_config= OCF_RESOURCE_INSTANCE=remus-node-start
+
 begin "a node that is none of the machine's two says so to a probe"
 probe $INSTALLED alpha OCF_RESKEY_config=/etc/remus/none.conf
 probe $INSTALLED alpha OCF_RESKEY_CRM_meta_on_node=gamma

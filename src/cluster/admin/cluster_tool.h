@@ -7,6 +7,10 @@
 #include "child_run.h"
 #include "cluster.h"
 
+/* A resource that is never started: `remusctl adopt` has it probed, and deletes it. */
+#define CLUSTER_PROBE_ID "remus-node-start"
+#define CLUSTER_PROBE_CONFIG REMUS_CONFDIR "/" CLUSTER_PROBE_ID ".conf"
+
 #define CIB_FILE "/var/lib/pacemaker/cib/cib.xml"
 #define CIB_QUERY_MS 10000
 #define CLUSTER_XML_MAX ((size_t)64 << 20)

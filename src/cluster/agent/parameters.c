@@ -6,6 +6,7 @@
  * file.  An instance that starts meanwhile gets them from its peer, by a node attribute.
  */
 #include "agent_priv.h"
+#include "cluster_tool.h"
 #include "config_value.h"
 
 #define ACTIONS \
@@ -161,6 +162,14 @@ static int64_t meta_number(struct agent *a, const char *name, int64_t otherwise)
 	return parse_uint(agent_meta(a, name), 0, UINT32_MAX, &n) == 0 ? (int64_t)n : otherwise;
 }
 
+/* Pacemaker stops a deleted resource whose probe has failed, and then passes no parameters (seen with
+ * 2.1.5).  It fences the node if that stop fails. */
+static const char *fallback_of(const struct agent *a, enum parameter p)
+{
+	return p == P_CONFIG && same(a->cluster.resource, CLUSTER_PROBE_ID) ? CLUSTER_PROBE_CONFIG :
+									      known[p].fallback;
+}
+
 void agent_read_call(struct agent *a)
 {
 	const char *instance = or_else(agent_env(a, "OCF_RESOURCE_INSTANCE"), "default");
@@ -195,7 +204,7 @@ void agent_read_call(struct agent *a)
 	/* Each value becomes one line of a file, so a line break is read as a blank. */
 	for (enum parameter p = 0; p < PARAMETERS; p++) {
 		const char *given = or_else(agent_env(a, FORMAT(a, "OCF_RESKEY_%s", known[p].name)),
-					    known[p].fallback);
+					    fallback_of(a, p));
 
 		c->parameters.of[p].name = known[p].name;
 		c->parameters.of[p].given = pool_blank(a->pool, given, "\n\r");

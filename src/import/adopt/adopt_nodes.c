@@ -11,7 +11,7 @@
 #include "witness_calls.h"
 #include "witness_cluster.h"
 
-#define PROBE_ID "remus-node-start"
+#define PROBE_ID CLUSTER_PROBE_ID
 #define POLL_MS 500
 
 /* ---- remus-node ---- */
@@ -41,16 +41,16 @@ static int count_silent(struct adopt *a)
  * service. */
 static int start_by_probe(struct adopt *a)
 {
-	static const char xml[] =
-		"<primitive id='" PROBE_ID "' class='ocf' provider='remus' type='vm'>"
-		"<instance_attributes id='" PROBE_ID "-p'><nvpair id='" PROBE_ID
-		"-config' name='config' "
-		"value='" REMUS_CONFDIR "/" PROBE_ID ".conf'/></instance_attributes>"
-		"<meta_attributes id='" PROBE_ID "-m'><nvpair id='" PROBE_ID
-		"-role' name='target-role' "
-		"value='Stopped'/><nvpair id='" PROBE_ID
-		"-managed' name='is-managed' value='false'/>"
-		"</meta_attributes></primitive>";
+	static const char xml[] = "<primitive id='" PROBE_ID
+				  "' class='ocf' provider='remus' type='vm'>"
+				  "<instance_attributes id='" PROBE_ID "-p'><nvpair id='" PROBE_ID
+				  "-config' name='config' "
+				  "value='" CLUSTER_PROBE_CONFIG "'/></instance_attributes>"
+				  "<meta_attributes id='" PROBE_ID "-m'><nvpair id='" PROBE_ID
+				  "-role' name='target-role' "
+				  "value='Stopped'/><nvpair id='" PROBE_ID
+				  "-managed' name='is-managed' value='false'/>"
+				  "</meta_attributes></primitive>";
 	uint64_t end_ms = now_boot_ms() + (uint64_t)a->ctl.timeout_ms;
 	char why[600];
 	int rc;
@@ -64,11 +64,9 @@ static int start_by_probe(struct adopt *a)
 	do
 		rc = count_silent(a);
 	while (rc > 0 && ctl_pause(end_ms, POLL_MS));
-	if (cluster_do(ARGS("cibadmin", "--delete", "--scope", "resources", "--xml-text",
-			    ("<primitive id='" PROBE_ID "'/>")),
-		       why, sizeof(why)) < 0 ||
-	    cluster_do(ARGS("cibadmin", "--delete-all", "--force", "--xpath",
-			    ("//lrm_resource[@id='" PROBE_ID "']")),
+	/* In one change: a failed probe that outlasts the resource makes Pacemaker stop it. */
+	if (cluster_do(ARGS("cibadmin", "--delete-all", "--force", "--xpath",
+			    ("//primitive[@id='" PROBE_ID "']|//lrm_resource[@id='" PROBE_ID "']")),
 		       why, sizeof(why)) < 0)
 		fprintf(stderr, "remusctl: cannot delete the resource " PROBE_ID ": %s\n", why);
 	return rc > 0 ? -EHOSTUNREACH : rc;
