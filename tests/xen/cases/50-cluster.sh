@@ -51,6 +51,7 @@ adopt_prepare() {
 	xen_create alpha
 	on_exit cluster_story
 	cluster_start alpha beta
+	on alpha crm_attribute --type op_defaults --name timeout --update 300s # a probe may take over 20 s here
 	client_knows "$XEN_VM_IP" 0
 	for h in alpha beta; do
 		xen_on "$h" rm /usr/sbin/pcs </dev/null # each call takes half a minute here; adopt then uses cibadmin
@@ -60,11 +61,19 @@ adopt_prepare() {
 		printf '%s\n' "link_timeout = 30s" "output_timeout = 0"
 	} | xen_on alpha tee /root/vm.conf
 	client_works
+	host_signal client ack STOP # it would take most of the host's processor
+}
+
+client_is_still_connected() {
+	host_signal client ack CONT
+	client_goes_on
+	host_signal client ack STOP
 }
 
 adopt_succeeds() {
 	must alpha adopt "$VM" /root/vm.conf
 	xen_on alpha test ! -e "/var/lib/remus/$VM.xl-save" </dev/null
+	host_signal client ack CONT
 	client_goes_on
 }
 
@@ -87,7 +96,7 @@ case_adopt() {
 	# remusd cannot gate a vif that has an ingress qdisc, and finds that out after its restore.
 	vif_script_does 'tc qdisc add dev "$dev" ingress'
 	adopt_is_refused alpha 'ingress qdisc.*stays with xl' "$VM" /root/vm.conf
-	client_goes_on
+	client_is_still_connected
 	vif_script_does :
 	adopt_succeeds
 	pacemaker_fails_over
