@@ -41,6 +41,9 @@ UNIT_TESTS = \
 	tests/unit/guest/test_driver_qemu \
 	tests/unit/guest/test_driver_slow \
 	tests/unit/guest/test_driver_xen \
+	tests/unit/guest/test_driver_xen_last_copy \
+	tests/unit/guest/test_driver_xen_reboot \
+	tests/unit/guest/test_driver_xen_standby \
 	tests/unit/lib/test_clock_jump \
 	tests/unit/lib/test_durable_file \
 	tests/unit/epoch/test_epoch \
@@ -162,9 +165,19 @@ endif
 tests_unit_ticket_test_arbiter_operator_SOURCES = tests/unit/ticket/test_arbiter_operator.c
 tests_unit_ticket_test_arbiter_operator_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_driver_xen_SOURCES = tests/unit/guest/test_driver_xen.c \
+	tests/unit/guest/driven_xen.h \
 	tests/unit/guest/heard_guest.h \
 	tests/unit/guest/fake_xen.h
 tests_unit_guest_test_driver_xen_LDADD = $(UNIT_LIBS)
+
+tests_unit_guest_test_driver_xen_last_copy_SOURCES = tests/unit/guest/test_driver_xen_last_copy.c
+tests_unit_guest_test_driver_xen_last_copy_LDADD = $(UNIT_LIBS)
+
+tests_unit_guest_test_driver_xen_reboot_SOURCES = tests/unit/guest/test_driver_xen_reboot.c
+tests_unit_guest_test_driver_xen_reboot_LDADD = $(UNIT_LIBS)
+
+tests_unit_guest_test_driver_xen_standby_SOURCES = tests/unit/guest/test_driver_xen_standby.c
+tests_unit_guest_test_driver_xen_standby_LDADD = $(UNIT_LIBS)
 
 tests_unit_guest_test_xen_disks_SOURCES = tests/unit/guest/test_xen_disks.c
 tests_unit_guest_test_xen_disks_LDADD = $(UNIT_LIBS)
@@ -667,6 +680,9 @@ VALGRIND_SKIP += \
 	tests/unit/guest/test_driver_qemu \
 	tests/unit/guest/test_driver_slow \
 	tests/unit/guest/test_driver_xen \
+	tests/unit/guest/test_driver_xen_last_copy \
+	tests/unit/guest/test_driver_xen_reboot \
+	tests/unit/guest/test_driver_xen_standby \
 	tests/unit/gate/test_gate_cards \
 	tests/unit/gate/test_gate_plug \
 	tests/unit/gate/test_gate_relay \
