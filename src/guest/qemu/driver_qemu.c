@@ -176,9 +176,9 @@ static void on_event(void *ctx, const char *name, const json_t *data)
 
 	qemu_on_last_event(d, name, data);
 	if (strcmp(name, "RESET") == 0) {
-		d->qemu.resetting = false;
 		if (d->qemu.recover != NULL) /* another kernel comes */
 			qemu_recover_again(d->qemu.recover);
+		qemu_reset_is_over(d, 0, "");
 	} else if (strcmp(name, "DEVICE_DELETED") == 0) {
 		qemu_on_device_deleted(d, data);
 	} else if (strcmp(name, "MIGRATION") == 0) {

@@ -437,14 +437,21 @@ int qemu_resume(struct driver *d)
 
 /* ---- the reset button ---- */
 
+void qemu_reset_is_over(struct driver *d, int rc, const char *why)
+{
+	if (!d->qemu.resetting) /* the guest has reset itself */
+		return;
+	d->qemu.resetting = false;
+	d->ev->was_reset(d->ctx, rc, why);
+}
+
 static void on_reset(void *ctx, int rc, __attribute__((unused)) const json_t *value,
 		     const char *why)
 {
 	struct driver *d = ctx;
 
-	if (rc < 0) /* else pauses wait for the event RESET */
-		d->qemu.resetting = false;
-	d->ev->was_reset(d->ctx, rc, rc < 0 ? why : "");
+	if (rc < 0) /* QEMU only notes the request; its main loop resets, and sends RESET */
+		qemu_reset_is_over(d, rc, why);
 }
 
 /* Not in a pause, in which the memory is being copied, and QEMU would write to it; and no

@@ -343,6 +343,7 @@ int qemu_resume(struct driver *d);
 void qemu_resume_ahead(struct driver *d);
 uint64_t qemu_stood_us(struct driver *d);
 int qemu_reset(struct driver *d);
+void qemu_reset_is_over(struct driver *d, int rc, const char *why);
 /* Our ends of the monitors' sockets, which it takes over.  0 or -errno. */
 int qemu_pause_open(struct driver *d, int fd[QEMU_PAUSE_MONITORS], uint32_t ms);
 void qemu_pause_close(struct driver *d);
