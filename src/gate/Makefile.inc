@@ -36,10 +36,16 @@ src_libremus_a_SOURCES += \
 	src/gate/net/links.h \
 	src/gate/net/net_check.c \
 	src/gate/net/net_check.h \
+	src/gate/net/net_filter.c \
+	src/gate/net/net_filter.h \
 	src/gate/net/net_judge.c \
 	src/gate/net/net_judge.h \
 	src/gate/net/net_watch.c \
 	src/gate/net/net_watch.h \
+	src/gate/net/netlink.c \
+	src/gate/net/netlink.h \
+	src/gate/net/nft_rule.c \
+	src/gate/net/nft_rule.h \
 	src/gate/net/ovs.c \
 	src/gate/net/ovs.h \
 	src/gate/net/ovs_links.c \

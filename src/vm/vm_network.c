@@ -32,7 +32,7 @@ static void announce_again(struct vm *vm, const struct gate_network *net)
 {
 	struct vm_network *n = &vm->network;
 
-	if (net->why[0] == '\0' && net->recoveries != n->recoveries &&
+	if ((net->why[0] == '\0' || net->local) && net->recoveries != n->recoveries &&
 	    vm->env.guest == ENV_RUNNING) { /* else in a checkpoint: next time */
 		n->recoveries = net->recoveries;
 		vm_network_announce(vm);
@@ -66,7 +66,7 @@ static void leave_if_stranded(struct vm *vm)
 
 static bool is_cut(const struct gate_network *net)
 {
-	return net->why[0] != '\0' && !net->unsure;
+	return net->why[0] != '\0' && !net->unsure && !net->local;
 }
 
 bool vm_network_is_cut(const struct vm *vm)
@@ -87,7 +87,8 @@ void vm_network_check(struct vm *vm)
 	struct gate_network net;
 
 	vm->env.gops->network(vm->env.gate, &net);
-	fitness_set(&vm->env, FITNESS_NETWORK, net.why);
+	fitness_set_as(&vm->env, FITNESS_NETWORK,
+		       net.local ? UNFIT_FOR_FAILOVER : UNFIT_FOR_TAKEOVER, net.why);
 	if (!vm_is_primary(vm)) {
 		vm->network = (struct vm_network){ .recoveries = net.recoveries };
 		return;

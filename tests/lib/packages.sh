@@ -33,7 +33,7 @@ PACKAGES_INTEL="dpkg-dev g++ genisoimage"
 PACKAGES_DEBIAN="mmdebstrap openssh-client qemu-utils fdisk"
 PACKAGES_DEB="build-essential debhelper lintian mmdebstrap"
 PACKAGES_CHECK="ccache clang llvm libclang-rt-dev valgrind shellcheck mandoc git
-	tcpdump nftables resource-agents libxml2-utils openssl python3
+	tcpdump nftables iptables resource-agents libxml2-utils openssl python3
 	nbdkit qemu-utils openvswitch-switch prometheus flake8 strace"
 # shellcheck disable=SC2034 # for the part sanitize
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then

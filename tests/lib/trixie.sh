@@ -20,7 +20,7 @@
 
 # Some names differ from Debian 12's, and systemd's directories are told by a
 # package of their own.
-TRIXIE_PACKAGES="$PACKAGES_BUILD $PACKAGES_LAB systemd-dev mandoc nftables openssl
+TRIXIE_PACKAGES="$PACKAGES_BUILD $PACKAGES_LAB systemd-dev mandoc nftables iptables openssl
 	libxml2-utils resource-agents qemu-utils file ca-certificates mount
 	build-essential debhelper"
 

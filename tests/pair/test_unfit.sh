@@ -58,9 +58,30 @@ until_is a state syncing
 mount -o remount,rw "$dir/b/state"
 until_is a state protected
 
+# A packet filter that lets no client through.
+if on b "nft 'table bridge t { chain c { type filter hook forward priority 0; policy drop; }; }'"; then
+	both_say "b: the packet filter drops clients on bridge br0: see nft list chain bridge t c"
+	on b 'nft delete table bridge t'
+	until_is a state protected
+else
+	echo "skipped the packet filter: no nf_tables for bridges"
+fi
+
 on b 'ip link del br0'
 both_say "b: there is no bridge br0: create it"
 [ "$(value a resyncs)" = 0 ] || fail "the connection was lost"
 crash a
 ctl b activate vm1 --peer-is-dead >/dev/null || fail "b does not take over"
 until_is b state active
+
+# A network that ends on the host takes the word away, and prevents no switchover.
+on a 'ip link del eth0; ip link set br0 up'
+on b 'ip link add br0 up type bridge'
+on b 'ip link set eth0 master br0'
+up a
+ctl b protect vm1 >/dev/null
+both_say "a: failover: bridge br0 is local to this host, so all connections would break: give the VM a NIC on a bridge with an uplink"
+until_is a state standby
+[ "$(value b state)" = syncing ] || fail "b is $(value b state)"
+ctl b move vm1 >/dev/null || fail "no switchover"
+until_is a role primary

@@ -54,6 +54,7 @@ UNIT_TESTS = \
 	tests/unit/gate/test_gate_plug \
 	tests/unit/gate/test_gate_relay \
 	tests/unit/gate/test_net_check \
+	tests/unit/gate/test_net_filter \
 	tests/unit/epoch/test_fitness \
 	tests/unit/epoch/test_handshake \
 	tests/unit/epoch/test_inflight \
@@ -305,6 +306,9 @@ tests_unit_gate_test_gate_cards_LDADD = $(UNIT_LIBS)
 
 tests_unit_gate_test_net_check_SOURCES = tests/unit/gate/test_net_check.c tests/unit/netns.h
 tests_unit_gate_test_net_check_LDADD = $(UNIT_LIBS)
+
+tests_unit_gate_test_net_filter_SOURCES = tests/unit/gate/test_net_filter.c tests/unit/netns.h
+tests_unit_gate_test_net_filter_LDADD = $(UNIT_LIBS)
 
 tests_unit_gate_test_gate_core_SOURCES = tests/unit/gate/test_gate_core.c
 tests_unit_gate_test_gate_core_LDADD = $(UNIT_LIBS)
@@ -687,6 +691,7 @@ VALGRIND_SKIP += \
 	tests/unit/gate/test_gate_plug \
 	tests/unit/gate/test_gate_relay \
 	tests/unit/gate/test_net_check \
+	tests/unit/gate/test_net_filter \
 	tests/unit/lib/test_jail \
 	tests/unit/guest/test_qemu_disks \
 	tests/unit/disks/test_store_process \

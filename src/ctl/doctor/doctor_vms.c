@@ -9,7 +9,7 @@
 
 #include "doctor_gather.h"
 #include "host_fit.h"
-#include "net_judge.h"
+#include "net_filter.h"
 #include "ovs_links.h"
 #include "remusctl.h"
 #include "standing.h"
@@ -119,13 +119,23 @@ static struct doctor_finding judge_bridge(const char *vm, const struct vm_nic *n
 					  const struct links *l)
 {
 	struct net_path path = { .vlan = n->vlan, .joins = true, .vif = true };
+	struct net_filter filter = { 0 };
 	char why[256];
+	int rc;
 
 	snprintf(path.bridge, sizeof(path.bridge), "%s", n->bridge);
 	if (net_judge(&path, l, why, sizeof(why)) != NET_GOOD)
 		return doctor_finding(DOCTOR_FAIL, "bridge",
 				      "the VM is not protected until this is fixed", "%s: %s", vm,
 				      why);
+	rc = net_filter_check(&filter, &path, l);
+	if (filter.why[0] != '\0')
+		return doctor_finding(DOCTOR_FAIL, "bridge",
+				      "the VM is not protected until this is fixed", "%s: %s", vm,
+				      filter.why);
+	if (rc < 0 && rc != -EPERM) /* only root may read it */
+		return doctor_finding(DOCTOR_WARN, "bridge", "see 'nft list ruleset'",
+				      "%s: cannot read the packet filter: %s", vm, strerror(-rc));
 	if (path.uplink[0] == '\0')
 		return doctor_finding(
 			DOCTOR_WARN, "bridge",

@@ -8,13 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <linux/if.h>
 #include <linux/if_bridge.h>
 #include <linux/rtnetlink.h>
 
-#define REPLY_BYTES 65536 /* the kernel fills at most 32 KiB at a time */
+#include "netlink.h"
+
 #define DUMP_TRIES 5
 
 /* ---- the list ---- */
@@ -69,90 +69,39 @@ bool link_has_vlan(const struct link *k, unsigned int vlan)
 	return vlan < VLAN_IDS && (k->vlans[vlan / 8] >> vlan % 8 & 1) != 0;
 }
 
-/* ---- attributes ---- */
-
-/* The payload of an attribute, or a row of attributes.  Empty: it is absent. */
-struct span {
-	const uint8_t *p;
-	size_t bytes;
-};
-
-/* Takes the first attribute of `row`; false: there is none left. */
-static bool next_attr(struct span *row, unsigned int *type, struct span *payload)
-{
-	struct rtattr a;
-	size_t step;
-
-	if (row->bytes < sizeof(a))
-		return false;
-	memcpy(&a, row->p, sizeof(a));
-	if (a.rta_len < sizeof(a) || a.rta_len > row->bytes)
-		return false;
-	*type = a.rta_type & (unsigned int)NLA_TYPE_MASK;
-	*payload = (struct span){ row->p + sizeof(a), a.rta_len - sizeof(a) };
-	step = RTA_ALIGN(a.rta_len) < row->bytes ? RTA_ALIGN(a.rta_len) : row->bytes;
-	*row = (struct span){ row->p + step, row->bytes - step };
-	return true;
-}
-
-static struct span attr(struct span row, unsigned int wanted)
-{
-	struct span payload;
-	unsigned int type;
-
-	while (next_attr(&row, &type, &payload))
-		if (type == wanted)
-			return payload;
-	return (struct span){ NULL, 0 };
-}
-
-static bool is(struct span s, const char *text)
-{
-	return s.bytes == strlen(text) + 1 && memcmp(s.p, text, s.bytes) == 0;
-}
+/* ---- messages ---- */
 
 static unsigned int u8_of(struct span s)
 {
 	return s.bytes == 1 ? s.p[0] : 0;
 }
 
-/* Copies the fixed header of a message, and leaves its attributes in `s`. */
-static bool take_header(struct span *s, void *header, size_t bytes)
-{
-	if (s->bytes < bytes)
-		return false;
-	memcpy(header, s->p, bytes);
-	*s = (struct span){ s->p + bytes, s->bytes - bytes };
-	return true;
-}
-
-/* ---- messages ---- */
-
 /* Xen's netback has no kind, and gives each vif this address (xenvif_alloc()). */
 static enum link_kind kind_of(struct span kind, struct span mac)
 {
 	static const uint8_t vif[6] = { 0xfe, 0xff, 0xff, 0xff, 0xff, 0xff };
 
-	if (is(kind, "bridge"))
+	if (span_is(kind, "bridge"))
 		return LINK_BRIDGE;
-	if (is(kind, "veth"))
+	if (span_is(kind, "veth"))
 		return LINK_VETH;
-	if (is(kind, "tun") || is(kind, "dummy") ||
+	if (span_is(kind, "tun") || span_is(kind, "dummy") ||
 	    (mac.bytes == sizeof(vif) && memcmp(mac.p, vif, sizeof(vif)) == 0))
 		return LINK_LOCAL;
 	return LINK_UPLINK;
 }
 
-static int got_link(struct links *l, struct span s)
+static int got_link(void *ctx, struct span s)
 {
+	struct links *l = ctx;
 	struct span name, master, info, port;
 	struct ifinfomsg h;
 	struct link *k;
 
-	if (!take_header(&s, &h, sizeof(h)))
+	if (!span_take(&s, &h, sizeof(h)))
 		return -EBADMSG;
-	name = attr(s, IFLA_IFNAME);
-	if (name.bytes == 0 || name.p[name.bytes - 1] != '\0')
+	name = span_attr(s, IFLA_IFNAME);
+	if (span_text(name) == NULL)
 		return -EBADMSG;
 	k = links_add(l, (const char *)name.p);
 	if (k == NULL)
@@ -160,35 +109,40 @@ static int got_link(struct links *l, struct span s)
 	k->index = h.ifi_index;
 	k->up = (h.ifi_flags & IFF_UP) != 0;
 	k->carrier = (h.ifi_flags & IFF_LOWER_UP) != 0 && (h.ifi_flags & IFF_DORMANT) == 0;
-	master = attr(s, IFLA_MASTER);
+	master = span_attr(s, IFLA_MASTER);
 	if (master.bytes == sizeof(k->master))
 		memcpy(&k->master, master.p, sizeof(k->master));
-	info = attr(s, IFLA_LINKINFO);
-	k->kind = kind_of(attr(info, IFLA_INFO_KIND), attr(s, IFLA_ADDRESS));
-	if (k->kind == LINK_BRIDGE)
-		k->filters = u8_of(attr(attr(info, IFLA_INFO_DATA), IFLA_BR_VLAN_FILTERING)) != 0;
-	if (is(attr(info, IFLA_INFO_SLAVE_KIND), "bridge")) {
-		port = attr(info, IFLA_INFO_SLAVE_DATA);
-		k->forwards = u8_of(attr(port, IFLA_BRPORT_STATE)) == BR_STATE_FORWARDING;
-		k->isolated = u8_of(attr(port, IFLA_BRPORT_ISOLATED)) != 0;
+	info = span_attr(s, IFLA_LINKINFO);
+	k->kind = kind_of(span_attr(info, IFLA_INFO_KIND), span_attr(s, IFLA_ADDRESS));
+	if (k->kind == LINK_BRIDGE) {
+		struct span data = span_attr(info, IFLA_INFO_DATA);
+
+		k->filters = u8_of(span_attr(data, IFLA_BR_VLAN_FILTERING)) != 0;
+		k->calls_iptables = u8_of(span_attr(data, IFLA_BR_NF_CALL_IPTABLES)) != 0;
+	}
+	if (span_is(span_attr(info, IFLA_INFO_SLAVE_KIND), "bridge")) {
+		port = span_attr(info, IFLA_INFO_SLAVE_DATA);
+		k->forwards = u8_of(span_attr(port, IFLA_BRPORT_STATE)) == BR_STATE_FORWARDING;
+		k->isolated = u8_of(span_attr(port, IFLA_BRPORT_ISOLATED)) != 0;
 	}
 	return 0;
 }
 
-static int got_vlans(struct links *l, struct span s)
+static int got_vlans(void *ctx, struct span s)
 {
+	struct links *l = ctx;
 	struct bridge_vlan_info v;
 	unsigned int type, first = 0;
 	struct span payload;
 	struct ifinfomsg h;
 	struct link *k;
 
-	if (!take_header(&s, &h, sizeof(h)))
+	if (!span_take(&s, &h, sizeof(h)))
 		return -EBADMSG;
 	k = links_at(l, h.ifi_index);
-	s = attr(s, IFLA_AF_SPEC);
-	while (k != NULL && next_attr(&s, &type, &payload)) {
-		if (type != IFLA_BRIDGE_VLAN_INFO || !take_header(&payload, &v, sizeof(v)))
+	s = span_attr(s, IFLA_AF_SPEC);
+	while (k != NULL && span_next(&s, &type, &payload)) {
+		if (type != IFLA_BRIDGE_VLAN_INFO || !span_take(&payload, &v, sizeof(v)))
 			continue;
 		if ((v.flags & BRIDGE_VLAN_INFO_RANGE_END) == 0)
 			first = v.vid;
@@ -199,12 +153,13 @@ static int got_vlans(struct links *l, struct span s)
 	return 0;
 }
 
-static int got_address(struct links *l, struct span s)
+static int got_address(void *ctx, struct span s)
 {
+	struct links *l = ctx;
 	struct ifaddrmsg h;
 	struct link *k;
 
-	if (!take_header(&s, &h, sizeof(h)))
+	if (!span_take(&s, &h, sizeof(h)))
 		return -EBADMSG;
 	k = links_at(l, (int)h.ifa_index);
 	if (k != NULL && h.ifa_scope < RT_SCOPE_LINK)
@@ -214,31 +169,7 @@ static int got_address(struct links *l, struct span s)
 
 /* ---- dumps ---- */
 
-typedef int got_fn(struct links *l, struct span message);
-
-/* 1: more is to come; 0: done; -EAGAIN: the interfaces changed meanwhile; -errno. */
-static int got_reply(struct links *l, struct span s, got_fn *got)
-{
-	struct nlmsghdr h;
-	int rc = 0;
-
-	while (rc == 0 && take_header(&s, &h, sizeof(h))) {
-		struct span body = { s.p, h.nlmsg_len - sizeof(h) };
-		size_t step = NLMSG_ALIGN(body.bytes) < s.bytes ? NLMSG_ALIGN(body.bytes) : s.bytes;
-
-		if (h.nlmsg_len < sizeof(h) || body.bytes > s.bytes)
-			return -EBADMSG;
-		if ((h.nlmsg_flags & NLM_F_DUMP_INTR) != 0)
-			return -EAGAIN;
-		if (h.nlmsg_type == NLMSG_DONE || h.nlmsg_type == NLMSG_ERROR)
-			return take_header(&body, &rc, sizeof(rc)) && rc < 0 ? rc : 0;
-		rc = got(l, body);
-		s = (struct span){ s.p + step, s.bytes - step };
-	}
-	return rc < 0 ? rc : 1;
-}
-
-static int dump(struct links *l, uint16_t type, unsigned char family, uint32_t mask, got_fn *got)
+static int dump(struct links *l, uint16_t type, unsigned char family, uint32_t mask, netlink_fn *got)
 {
 	struct {
 		struct nlmsghdr h;
@@ -251,23 +182,8 @@ static int dump(struct links *l, uint16_t type, unsigned char family, uint32_t m
 		.mask_attr = { RTA_LENGTH(sizeof(mask)), IFLA_EXT_MASK },
 		.mask = mask,
 	};
-	uint8_t reply[REPLY_BYTES];
-	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), rc = 1;
 
-	if (fd < 0)
-		return -errno;
-	if (send(fd, &request, sizeof(request), 0) < 0)
-		rc = -errno;
-	while (rc > 0) {
-		ssize_t n = recv(fd, reply, sizeof(reply), 0);
-
-		if (n > 0)
-			rc = got_reply(l, (struct span){ reply, (size_t)n }, got);
-		else if (n == 0 || errno != EINTR)
-			rc = n == 0 ? -EIO : -errno;
-	}
-	close(fd);
-	return rc;
+	return netlink_ask(NETLINK_ROUTE, &request, sizeof(request), got, l);
 }
 
 static int read_once(struct links *l)

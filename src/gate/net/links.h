@@ -29,6 +29,7 @@ struct link {
 	bool has_address;	     /* other than link-local */
 	bool forwards, isolated;     /* as a port */
 	bool filters, ovs;	     /* as a bridge: tells VLANs apart; is Open vSwitch's */
+	bool calls_iptables;	     /* as a bridge, whatever the sysctl says */
 	uint16_t pvid;		     /* VLAN of untagged frames; 0: none */
 	uint8_t vlans[VLAN_IDS / 8]; /* member of; for a bridge: the host itself is */
 };

@@ -73,10 +73,24 @@ static int add_ovs(struct net_check *c, struct net_card *k)
 	return 0;
 }
 
+static enum net_verdict judge_filter(struct net_check *c, struct net_card *k)
+{
+	int rc = net_filter_check(&k->filter, &k->path, &c->links);
+
+	c->unsure |= rc < 0;
+	if (rc < 0)
+		set_err(k->why, sizeof(k->why), rc, "cannot read the packet filter: %s",
+			strerror(-rc));
+	else
+		snprintf(k->why, sizeof(k->why), "%s", k->filter.why);
+	return k->why[0] == '\0' ? NET_GOOD : NET_BAD;
+}
+
 /* Sets k->why.  While interfaces come and go too fast to be listed, the last verdict stands. */
 static enum net_verdict judge(struct net_check *c, struct net_card *k)
 {
 	int rc = links_read(&c->links);
+	enum net_verdict v;
 
 	c->unsure |= rc < 0 && rc != -EAGAIN;
 	if (rc < 0 && rc != -EAGAIN)
@@ -86,7 +100,8 @@ static enum net_verdict judge(struct net_check *c, struct net_card *k)
 		return NET_BAD;
 	k->why[0] = '\0';
 	net_follow(&k->path, &c->links);
-	return add_ovs(c, k) < 0 ? NET_BAD : net_judge(&k->path, &c->links, k->why, sizeof(k->why));
+	v = add_ovs(c, k) < 0 ? NET_BAD : net_judge(&k->path, &c->links, k->why, sizeof(k->why));
+	return v == NET_GOOD ? judge_filter(c, k) : v;
 }
 
 static bool is_repairable(enum net_verdict v)
@@ -142,6 +157,7 @@ static void check_card(struct net_check *c, struct net_card *k)
 const char *net_check_run(struct net_check *c)
 {
 	const char *first = "";
+	unsigned int local = 0;
 
 	c->repaired[0] = '\0';
 	c->unsure = false;
@@ -151,6 +167,13 @@ const char *net_check_run(struct net_check *c)
 		check_card(c, k);
 		if (first[0] == '\0')
 			first = k->why;
+		local += k->why[0] == '\0' && net_is_local(&k->path, &c->links);
 	}
-	return first;
+	c->local = local > 0 && local == c->cards;
+	if (c->local) /* its first word is for unfit_kind_of_old_reason() */
+		snprintf(c->card[0].why, sizeof(c->card[0].why),
+			 "failover: bridge %s is local to this host, so all connections would break: "
+			 "give the VM a NIC on a bridge with an uplink",
+			 c->card[0].path.bridge);
+	return c->local ? c->card[0].why : first;
 }

@@ -6,6 +6,7 @@
 #ifndef REMUS_NET_CHECK_H
 #define REMUS_NET_CHECK_H
 
+#include "net_filter.h"
 #include "net_judge.h"
 #include "tap.h"
 
@@ -17,6 +18,7 @@ struct net_card {
 	struct vm_nic nic;
 	struct tap *tap;
 	struct net_path path;
+	struct net_filter filter;
 	bool on_ovs;	      /* its bridge was Open vSwitch's when it was last seen */
 	unsigned int backoff; /* checks until a repair that did not help is tried again */
 	char why[NET_LINE_BYTES];
@@ -27,6 +29,7 @@ struct net_check {
 	struct net_card card[VM_NICS_MAX];
 	unsigned int cards, runs;
 	bool unsure; /* this run could not see everything */
+	bool local;  /* the fault is that every card is in a network that ends on this host */
 	struct links links;
 	struct ovs_db *ovs;	       /* NULL: to be queried */
 	char repaired[NET_LINE_BYTES]; /* the last fault that this run has repaired; "": none */

@@ -189,3 +189,13 @@ enum net_verdict net_judge(struct net_path *p, const struct links *l, char *why,
 		vlan = port->pvid;
 	return judge_uplink(p, l, br, port, br->filters ? vlan : 0, why, why_bytes);
 }
+
+/* A host routes only for a bridge with an address.  libvirt calls the bridges of its own networks
+ * virbrN; those are isolated, behind NAT, or routed by that one host. */
+bool net_is_local(const struct net_path *p, const struct links *l)
+{
+	const struct link *br = links_find(l, p->bridge);
+
+	return br != NULL && !br->ovs && p->uplink[0] == '\0' &&
+	       (!br->has_address ? !br->filters : strncmp(br->name, "virbr", 5) == 0);
+}

@@ -4,7 +4,7 @@
  *
  * The path is: interface -> port of a bridge -> VLAN -> an uplink of that bridge.  The bridge's
  * own carrier says nothing, because any guest's TAP gives it one.  A bridge that has never had an
- * uplink passes: the host may route for it.
+ * uplink passes: the host may route for it, unless net_is_local().
  */
 #ifndef REMUS_NET_JUDGE_H
 #define REMUS_NET_JUDGE_H
@@ -39,5 +39,7 @@ enum net_verdict {
 void net_follow(struct net_path *p, const struct links *l);
 /* `why` gets one line unless the verdict is NET_GOOD. */
 enum net_verdict net_judge(struct net_path *p, const struct links *l, char *why, size_t why_bytes);
+/* Of a good path: it ends on this host, so a guest that moves loses its clients. */
+bool net_is_local(const struct net_path *p, const struct links *l);
 
 #endif

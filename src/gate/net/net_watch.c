@@ -58,6 +58,7 @@ static void check(struct net_watch *w)
 		w->now.recoveries += w->good > 0 && w->now.why[0] != '\0';
 		snprintf(w->now.why, sizeof(w->now.why), "%s", why);
 		w->now.unsure = w->check.unsure;
+		w->now.local = w->check.local;
 	}
 	w->checked_ns = now_mono_ns();
 	pthread_mutex_unlock(&w->worker.lock);
@@ -137,6 +138,7 @@ void net_watch_report(struct net_watch *w, struct gate_network *out)
 	w->repaired[0] = '\0';
 	pthread_mutex_unlock(&w->worker.lock);
 	out->unsure |= stuck;
+	out->local &= !stuck;
 	if (stuck)
 		strcpy(out->why, "the network check hangs: see whether 'ip link' hangs too");
 	if (repaired[0] != '\0')

@@ -166,6 +166,25 @@ static void a_routed_bridge_needs_no_uplink(void **state)
 	assert_string_equal(net_check_run(&check), "");
 }
 
+static void a_network_that_ends_on_the_host_is_named(void **state)
+{
+	struct vm_nic nat = { .bridge = "virbr0" }, bare = { .bridge = "br0" };
+
+	(void)state;
+	sh("ip link add virbr0 up type bridge && ip addr add 192.0.2.1/24 dev virbr0");
+	net_check_add(&check, &nat, NULL);
+	expect("bridge virbr0 is local to this host");
+	assert_true(check.local);
+	net_check_add(&check, &bare, NULL);
+	expect("there is no bridge br0");
+	assert_false(check.local);
+	sh("ip link add br0 up type bridge");
+	expect("is local to this host");
+	sh("ip link set v0 master br0");
+	expect("");
+	assert_false(check.local);
+}
+
 static void a_vif_is_checked_before_it_exists(void **state)
 {
 	struct vm_nic nic = { .bridge = "br0" };
@@ -381,6 +400,7 @@ int main(void)
 		CASE(a_tap_joins_again),
 		CASE(other_faults_are_named),
 		CASE(a_routed_bridge_needs_no_uplink),
+		CASE(a_network_that_ends_on_the_host_is_named),
 		CASE(a_vif_is_checked_before_it_exists),
 		CASE(somebody_elses_interface_is_followed),
 		CASE(vlans_of_the_kernel),
