@@ -46,6 +46,7 @@ AM_CPPFLAGS = \
 	-iquote $(top_srcdir)/src/vm \
 	-iquote $(top_srcdir)/src/host \
 	-iquote $(top_srcdir)/src/history \
+	-iquote $(top_srcdir)/src/alert \
 	-iquote $(top_srcdir)/src/vm/disks \
 	-iquote $(top_srcdir)/src/vm/change \
 	-iquote $(top_srcdir)/src/vm/crash \
@@ -129,6 +130,7 @@ include src/epoch/Makefile.inc
 include src/recovery/Makefile.inc
 include src/host/Makefile.inc
 include src/history/Makefile.inc
+include src/alert/Makefile.inc
 include src/vm/Makefile.inc
 include src/cluster/Makefile.inc
 include src/ctl/Makefile.inc

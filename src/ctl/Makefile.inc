@@ -23,6 +23,7 @@ src_remusctl_SOURCES = \
 	src/ctl/reconcile/reconcile_key.c \
 	src/ctl/reconcile/reconcile_nodes.c \
 	src/ctl/reconcile/reconcile_vm.c \
+	src/ctl/reconcile/remusctl_alert.c \
 	src/ctl/reconcile/remusctl_reconcile.c \
 	src/ctl/remote/remote.c \
 	src/ctl/remote/remote.h \
@@ -52,6 +53,7 @@ src_remusctl_SOURCES = \
 	src/ctl/disks/remusctl_restore.c \
 	src/ctl/disks/remusctl_snapshot.c \
 	src/ctl/disks/remusctl_verify.c \
+	src/ctl/doctor/doctor_alerts.c \
 	src/ctl/doctor/doctor_gather.h \
 	src/ctl/doctor/doctor_host.c \
 	src/ctl/doctor/doctor_judge.c \

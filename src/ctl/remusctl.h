@@ -158,6 +158,7 @@ enum ctl_exit ctl_console_open(const struct ctl *ctl, int *fd, int *lock, char *
 
 enum ctl_exit ctl_protect(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_rekey(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_alert(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_reconcile(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_witness(const struct ctl *ctl, char *err, size_t err_bytes);
 

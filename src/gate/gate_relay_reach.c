@@ -72,7 +72,8 @@ void relay_probe_gateways(struct gate *g, struct gate_network *out)
 
 		if (!has_gateway(p))
 			continue;
-		if (p->unanswered >= UNANSWERED_MAX && (out->why[0] == '\0' || out->unsure || out->local)) {
+		if (p->unanswered >= UNANSWERED_MAX &&
+		    (out->why[0] == '\0' || out->unsure || out->local)) {
 			out->unsure = out->local = false;
 			snprintf(out->why, sizeof(out->why),
 				 "gateway %u.%u.%u.%u does not respond over %s: check the switches",

@@ -42,6 +42,8 @@
 
 struct vm_config;
 
+enum guest_incident { GUEST_PANICS, GUEST_WATCHDOG_FIRES };
+
 struct driver_events {
 	/* boot() or activate() is done: the guest runs (rc 0), or does not,
 	 * and never did (rc < 0). */
@@ -73,6 +75,8 @@ struct driver_events {
 	/* Of a driver that has recovery, with `recover` in the definition: a line of
 	 * remus-recovery's (src/recovery/record.h); valid during the call. */
 	void (*recovery)(void *ctx, const json_t *record);
+	/* Only to be reported; gone() follows if the guest ends by it.  May be NULL. */
+	void (*incident)(void *ctx, enum guest_incident what);
 	/* The guest is gone: after kill() (expected 1), or by itself: it
 	 * powered off, or its process ended (expected 0; -1: certainly not
 	 * because the guest wanted to).  Sent once;

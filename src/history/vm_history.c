@@ -206,6 +206,11 @@ void history_resumed(struct history *h, int64_t at, enum history_what what)
 	newest_event(&h->d)->state = STATE_ACTIVE;
 }
 
+void history_incident(struct history *h, int64_t at, enum history_what what)
+{
+	add_event(&h->d, at, what, h->now.kind);
+}
+
 void history_exit(struct history *h, int64_t at, bool replaceable)
 {
 	history_minute(h, at);
@@ -231,7 +236,7 @@ static const char *const kinds[HISTORY_KINDS] = {
 	"", "no-remusd", "shut-down", "protection-off", "peer-left", "unknown",
 };
 static const char *const whats[HISTORY_WHATS] = {
-	"", "takeover", "switchover", "exit", "crash", "host-down", "stall",
+	"", "takeover", "switchover", "exit", "crash", "host-down", "stall", "panic", "watchdog",
 };
 
 static const char *const minute_columns[] = {

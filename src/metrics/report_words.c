@@ -43,6 +43,10 @@ void report_words(const struct report_event *e, const char *peer, char *text, si
 		snprintf(text, bytes, "Failover: the guest resumed here");
 	else if (is(e->what, "switchover"))
 		snprintf(text, bytes, "Planned switchover: the guest moved here");
+	else if (is(e->what, "panic"))
+		snprintf(text, bytes, "The guest panicked");
+	else if (is(e->what, "watchdog"))
+		snprintf(text, bytes, "The guest's watchdog fired");
 	else if (e->what != NULL && *e->what != '\0')
 		gap_words(e, text, bytes);
 	else if (is(e->state, "failed"))

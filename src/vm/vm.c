@@ -14,6 +14,7 @@
 #include "sandbox.h"
 #include "util.h"
 #include "vm_internal.h"
+#include "vm_watch.h"
 #include "vm_key.h"
 #include "vm_resize.h"
 #include "vm_move.h"
@@ -77,6 +78,7 @@ static void on_recovery(void *ctx, const json_t *record)
 
 static const struct driver_events driver_events = {
 	.recovery = on_recovery,
+	.incident = vm_watch_incident,
 	.interface = on_interface,
 	.running = vm_on_running,
 	.standby = vm_on_standby,

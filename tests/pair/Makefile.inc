@@ -40,6 +40,7 @@ PAIR_SH = \
 	tests/pair/test_harmless.sh \
 	tests/pair/test_set_peer.sh \
 	tests/pair/test_advice.sh \
+	tests/pair/test_alerts.sh \
 	tests/pair/test_apply.sh \
 	tests/pair/test_apply_faults.sh \
 	tests/pair/test_hotplug.sh \
@@ -63,6 +64,7 @@ EXTRA_DIST += $(PAIR_SH) \
 	tests/pair/apply_lab.sh \
 	tests/pair/changes_with_release.sh \
 	tests/pair/forbid_syscall.py \
+	tests/pair/hook.sh \
 	tests/pair/installed.sh \
 	tests/pair/media_lab.sh \
 	tests/pair/two_nodes.sh \

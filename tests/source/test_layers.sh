@@ -12,7 +12,7 @@ layers=(src/lib src/config src/ipc src/link src/pages src/stream src/gate src/ti
 	src/store src/disks
 	src/guest "src/guest/preload,src/guest/dirty,src/guest/tpm" "src/guest/qemu,src/guest/xen"
 	src/epoch "src/epoch/primary,src/epoch/backup"
-	src/recovery "src/host,src/history" src/vm
+	src/recovery "src/host,src/history,src/alert" src/vm
 	src/cluster src/ctl src/import src/metrics src/libvirt
 	fence/witness "fence/qdevice,fence/agent")
 

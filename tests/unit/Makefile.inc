@@ -18,6 +18,7 @@ UNIT_TESTS = \
 	tests/unit/cluster/test_cluster_fencing \
 	tests/unit/cluster/test_agent_steps \
 	tests/unit/cluster/test_cluster_view \
+	tests/unit/alert/test_alert \
 	tests/unit/ctl/test_config_doc \
 	tests/unit/config/test_config_disks \
 	tests/unit/cluster/test_decide_action \
@@ -306,6 +307,9 @@ tests_unit_gate_test_gate_cards_LDADD = $(UNIT_LIBS)
 
 tests_unit_gate_test_net_check_SOURCES = tests/unit/gate/test_net_check.c tests/unit/netns.h
 tests_unit_gate_test_net_check_LDADD = $(UNIT_LIBS)
+
+tests_unit_alert_test_alert_SOURCES = tests/unit/alert/test_alert.c
+tests_unit_alert_test_alert_LDADD = $(UNIT_LIBS)
 
 tests_unit_gate_test_net_filter_SOURCES = tests/unit/gate/test_net_filter.c tests/unit/netns.h
 tests_unit_gate_test_net_filter_LDADD = $(UNIT_LIBS)

@@ -44,6 +44,7 @@ void doctor_check_vms(const struct doctor *d);
 void doctor_check_peers(const struct doctor *d);
 /* Its speed in Mbit/s, or 0.  `interface` stays as it is without a route. */
 uint32_t doctor_link_to(const struct vm_node *n, char interface[16]);
+void doctor_check_alerts(const struct doctor *d);
 void doctor_check_cluster(const struct doctor *d);
 
 #endif

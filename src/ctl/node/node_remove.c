@@ -357,11 +357,13 @@ static int sweep(const struct removal *r, const char *path, const char *prefix,
 static int remove_state(const struct removal *r, const struct vm_config *c,
 			const struct discard_permit *permit)
 {
-	static const char *const state[] = { "ticket", "disks", "history", "older", NULL };
+	static const char *const state[] = {
+		"ticket", "disks", "history", "older", "alerted", NULL
+	};
 	static const char *const ram[] = { "kept", "ram", NULL };
-	static const char *const run[] = { "lock",    "store",	  "link",      "nbd",
-					   "qemu",    "copy",	  "again",     "console",
-					   "resumed", "firmware", "addresses", NULL };
+	static const char *const run[] = { "lock",	"store",  "link",    "nbd",	"qemu",
+					   "copy",	"again",  "console", "resumed", "firmware",
+					   "addresses", "alerts", NULL };
 	bool mixed = node_same_file(c->run_dir, c->state_dir) ||
 		     node_same_file(c->run_dir, r->files->dir);
 	int rc;

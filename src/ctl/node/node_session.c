@@ -162,6 +162,7 @@ static const struct operation {
 	{ "snapshot", node_op_snapshot, CONFIG },
 	{ "snapshot-read", node_op_snapshot_read, 0 },
 	{ "address", node_op_address, CLUSTER },
+	{ "alerts", node_op_alerts, CLUSTER },
 	{ "witness-key", node_op_witness_key, CLUSTER },
 	{ "reconcile", node_op_reconcile, CLUSTER },
 	{ "port", node_op_port, CLUSTER },

@@ -23,6 +23,7 @@ void reconcile_survey(const char *config_dir, reconcile_report *report, const vo
 
 /* Operations of remus-node(8). */
 int node_op_address(struct node_call *c);
+int node_op_alerts(struct node_call *c);
 int node_op_witness_key(struct node_call *c);
 int node_op_reconcile(struct node_call *c);
 
@@ -40,6 +41,8 @@ struct reconcile {
 	char err[1024];
 };
 
+#define RECONCILE_ANY_VM "cluster" /* a connection to remus-node names one */
+
 #define R_ERR(r) (r)->err, sizeof((r)->err)
 #define R_FAIL(r, ...) set_err(R_ERR(r), -EIO, __VA_ARGS__)
 #define R_TEXT(r, ...) pool_format(&(r)->cluster.cib.pool, __VA_ARGS__)
@@ -55,6 +58,8 @@ bool reconcile_includes(const struct reconcile *r, const struct corosync_node *n
 int reconcile_call(struct reconcile *r, const struct corosync_node *n, json_t *request,
 		   int timeout_ms, json_t **reply);
 
+/* Nodes that never had recipients of alerts get this node's.  It reports its failures. */
+void reconcile_alerts(struct reconcile *r);
 /* All nodes get that of `model`. */
 int reconcile_witness_key(struct reconcile *r, const struct corosync_node *model);
 /* This node gets that of any other, if it has none. */

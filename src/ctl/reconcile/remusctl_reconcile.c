@@ -4,7 +4,6 @@
 #include "reconcile.h"
 #include "util.h"
 
-#define ANY_VM "cluster"   /* a connection to remus-node names one */
 #define PATIENCE_MS 120000 /* for monitors, and the start of a backup */
 #define SURVEY_MS 5000
 
@@ -98,7 +97,7 @@ static bool has_node_witnesses(struct reconcile *r, const struct vm *vm,
 	      d.cfg != NULL && d.cfg->node_witnesses;
 	config_doc_free(&d);
 	json_decref(reply);
-	r->ctl.vm = ANY_VM;
+	r->ctl.vm = RECONCILE_ANY_VM;
 	return has;
 }
 
@@ -159,6 +158,7 @@ static int reconcile_all(struct reconcile *r)
 
 	if (check_cluster(r) < 0)
 		return -EIO;
+	reconcile_alerts(r);
 	model = model_for_key(r, resources);
 	if (model != NULL && reconcile_witness_key(r, model) < 0)
 		return -EIO;
@@ -179,7 +179,7 @@ static int reconcile_all(struct reconcile *r)
 
 void reconcile_survey(const char *config_dir, reconcile_report *report, const void *ctx)
 {
-	struct reconcile r = { .ctl = { .vm = ANY_VM,
+	struct reconcile r = { .ctl = { .vm = RECONCILE_ANY_VM,
 					.config_dir = config_dir,
 					.timeout_ms = SURVEY_MS,
 					.dry_run = true },
@@ -216,7 +216,7 @@ enum ctl_exit ctl_reconcile(const struct ctl *ctl, char *err, size_t err_bytes)
 	struct reconcile r = { .ctl = *ctl, .report = print, .ctx = &list };
 	int rc = reconcile_open(&r);
 
-	r.ctl.vm = ANY_VM;
+	r.ctl.vm = RECONCILE_ANY_VM;
 	if (!ctl->timeout_given)
 		r.ctl.timeout_ms = PATIENCE_MS;
 	if (rc == 0)

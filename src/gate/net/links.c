@@ -169,7 +169,8 @@ static int got_address(void *ctx, struct span s)
 
 /* ---- dumps ---- */
 
-static int dump(struct links *l, uint16_t type, unsigned char family, uint32_t mask, netlink_fn *got)
+static int dump(struct links *l, uint16_t type, unsigned char family, uint32_t mask,
+		netlink_fn *got)
 {
 	struct {
 		struct nlmsghdr h;

@@ -171,9 +171,10 @@ const char *net_check_run(struct net_check *c)
 	}
 	c->local = local > 0 && local == c->cards;
 	if (c->local) /* its first word is for unfit_kind_of_old_reason() */
-		snprintf(c->card[0].why, sizeof(c->card[0].why),
-			 "failover: bridge %s is local to this host, so all connections would break: "
-			 "give the VM a NIC on a bridge with an uplink",
-			 c->card[0].path.bridge);
+		snprintf(
+			c->card[0].why, sizeof(c->card[0].why),
+			"failover: bridge %s is local to this host, so all connections would break: "
+			"give the VM a NIC on a bridge with an uplink",
+			c->card[0].path.bridge);
 	return c->local ? c->card[0].why : first;
 }

@@ -158,6 +158,12 @@ static void on_shutdown(struct driver *d, const json_t *data)
 	qemu_give_up(d, why);
 }
 
+static void report(struct driver *d, enum guest_incident what)
+{
+	if (d->ev->incident != NULL)
+		d->ev->incident(d->ctx, what);
+}
+
 void qemu_on_last_event(void *ctx, const char *name, const json_t *data)
 {
 	struct driver *d = ctx;
@@ -165,6 +171,8 @@ void qemu_on_last_event(void *ctx, const char *name, const json_t *data)
 	if (strcmp(name, "SHUTDOWN") == 0) {
 		on_shutdown(d, data);
 	} else if (strcmp(name, "GUEST_PANICKED") == 0) {
+		if (!d->qemu.off)
+			report(d, GUEST_PANICS);
 		d->qemu.off = true; /* the backup's would as well */
 		qemu_give_up(d, "the guest panicked");
 	}
@@ -179,6 +187,10 @@ static void on_event(void *ctx, const char *name, const json_t *data)
 		if (d->qemu.recover != NULL) /* another kernel comes */
 			qemu_recover_again(d->qemu.recover);
 		qemu_reset_is_over(d, 0, "");
+	} else if (strcmp(name, "WATCHDOG") == 0) {
+		report(d, GUEST_WATCHDOG_FIRES);
+	} else if (strcmp(name, "GUEST_CRASHLOADED") == 0) { /* it goes on, as into kdump */
+		report(d, GUEST_PANICS);
 	} else if (strcmp(name, "DEVICE_DELETED") == 0) {
 		qemu_on_device_deleted(d, data);
 	} else if (strcmp(name, "MIGRATION") == 0) {

@@ -20,6 +20,7 @@
 #include "history_file.h"
 #include "crash.h"
 #include "util.h"
+#include "vm_alerts.h"
 #include "vm_history.h"
 #include "vm_internal.h"
 #include "vm_notify.h"
@@ -34,6 +35,7 @@
 #define LAST_WRITE_PAUSED_MS 100 /* a preserved guest is paused until remusd has exited */
 
 struct vm_watch {
+	struct vm_alerts *alerts;
 	struct history *history;
 	struct history_file *file; /* NULL: the history is not stored */
 	int file_rc;		   /* as last logged */
@@ -100,6 +102,7 @@ static void look(struct vm *vm, struct vm_watch *w)
 	if (vm_is_primary(vm) || (st.role == ROLE_BACKUP && st.link_up))
 		history_set_kind(w->history, HISTORY_WATCHED);
 	history_glance(w->history, now_s(), &st);
+	vm_alerts_look(w->alerts, &st);
 	tell_systemd(vm, &st);
 	w->looks++;
 	if (w->looks % LOOKS_A_FIGURE == 0) {
@@ -138,11 +141,12 @@ void vm_watch_begin(struct vm *vm)
 	struct vm_watch *w = calloc(1, sizeof(*w));
 	int rc;
 
-	if (w != NULL)
-		w->history = history_new();
-	if (w == NULL || w->history == NULL) {
+	if (w != NULL && (w->history = history_new()) != NULL)
+		w->alerts = vm_alerts_new(vm);
+	if (w == NULL || w->alerts == NULL) {
+		history_free(w != NULL ? w->history : NULL);
 		free(w);
-		qb_log(LOG_WARNING, "%s: out of memory: the 24-hour history is disabled",
+		qb_log(LOG_WARNING, "%s: out of memory: alerts and the 24-hour history are disabled",
 		       vm->env.cfg->name);
 		return;
 	}
@@ -174,6 +178,7 @@ void vm_watch_end(struct vm *vm)
 	log_file_rc(vm, w, history_file_free(w->file, vm->keep_step == KEEP_SUSPENDS ?
 						       LAST_WRITE_PAUSED_MS : LAST_WRITE_MS));
 	history_free(w->history);
+	vm_alerts_free(w->alerts);
 	free(w);
 }
 
@@ -184,6 +189,28 @@ void vm_watch_resumed(struct vm *vm, bool planned)
 	note_stall(vm->watch);
 	history_resumed(vm->watch->history, now_s(), planned ? HISTORY_SWITCHOVER : HISTORY_TAKEOVER);
 	save(vm, vm->watch, true);
+	if (!planned)
+		(void)vm_alerts_tell(vm->watch->alerts, ALERT_FAILOVER, "");
+}
+
+void vm_watch_failed(struct vm *vm, const char *why)
+{
+	if (vm->watch != NULL)
+		(void)vm_alerts_tell(vm->watch->alerts, ALERT_FAILED, why);
+}
+
+void vm_watch_incident(void *ctx, enum guest_incident what)
+{
+	const struct vm *vm = ctx;
+	const bool is_panic = what == GUEST_PANICS;
+
+	qb_log(LOG_ERR, "%s: %s", vm->env.cfg->name,
+	       is_panic ? "the guest has panicked" : "the guest's watchdog has fired");
+	/* Repeats would push all other events out of the history. */
+	if (vm->watch != NULL &&
+	    vm_alerts_tell(vm->watch->alerts, is_panic ? ALERT_PANIC : ALERT_WATCHDOG, ""))
+		history_incident(vm->watch->history, now_s(),
+				 is_panic ? HISTORY_PANIC : HISTORY_WATCHDOG);
 }
 
 void vm_watch_shut_down(struct vm *vm)
@@ -194,7 +221,10 @@ void vm_watch_shut_down(struct vm *vm)
 
 void vm_watch_peer_left(struct vm *vm)
 {
-	if (vm->watch != NULL && !standby_handed_over(vm->standby))
+	if (vm->watch == NULL)
+		return;
+	vm_alerts_primary_left(vm->watch->alerts);
+	if (!standby_handed_over(vm->standby))
 		history_set_kind(vm->watch->history, HISTORY_PEER_LEFT);
 }
 

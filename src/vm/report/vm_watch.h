@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * vm_watch.h - looks at the machine once a second, for its last day (vm_history.h) and for
- * `systemctl status` (vm_notify.h).  What lasts shorter may go unnoticed.
+ * vm_watch.h - looks at the machine once a second, for its last day (vm_history.h), for alerts
+ * (vm_alerts.h) and for `systemctl status` (vm_notify.h).  What lasts shorter may go unnoticed.
  */
 #ifndef REMUS_VM_WATCH_H
 #define REMUS_VM_WATCH_H
 
+#include "driver.h"
 #include "ipc.h"
 #include "status.h"
 #include "ticket.h"
@@ -22,6 +23,8 @@ void vm_watch_end(struct vm *vm);
 void vm_watch_resumed(struct vm *vm, bool planned);
 void vm_watch_shut_down(struct vm *vm);
 void vm_watch_peer_left(struct vm *vm);
+void vm_watch_failed(struct vm *vm, const char *why); /* the guest has ended against its will */
+void vm_watch_incident(void *vm, enum guest_incident what); /* driver_events.incident */
 
 /* Answers `history`: { "what": "minutes" or "events", "after": N }; see history_json(). */
 void vm_history_reply(struct vm *vm, struct ipc_request *req, const json_t *args);

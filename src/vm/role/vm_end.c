@@ -225,6 +225,8 @@ static void is_gone(struct vm *vm)
 		gate_shut(&vm->env);
 		snprintf(vm->reason, sizeof(vm->reason), "%s", why);
 		qb_log(LOG_ERR, "%s: the guest is gone: %s", vm->env.cfg->name, why);
+		if (strcmp(why, DRIVER_POWERED_OFF) != 0)
+			vm_watch_failed(vm, why);
 		vm_set_phase(vm, VM_FAILED);
 		vm_op_error(vm, vm->reason);
 		return;

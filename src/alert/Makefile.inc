@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# src/alert/Makefile.inc - messages to the administrator, by mail or a webhook.
+
+src_libremus_a_SOURCES += \
+	src/alert/alert.c \
+	src/alert/alert.h \
+	src/alert/alert_queue.c \
+	src/alert/alert_queue.h \
+	src/alert/alert_send.c \
+	src/alert/alert_send.h \
+	src/alert/recipients.c \
+	src/alert/recipients.h

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * alert_queue.h - messages that wait for their recipient, in RUN_DIR/VM.alerts/RECIPIENT/TIME.
+ *
+ * Each recipient has a directory and, while that has messages, a process that outlives remusd.  So its
+ * messages stay in order, and it delays no other recipient.  A message is removed after it was sent, so
+ * a killed process may send it twice.  The queue is not in state_dir, whose failure is to be reported.
+ */
+#ifndef REMUS_ALERT_QUEUE_H
+#define REMUS_ALERT_QUEUE_H
+
+#include <jansson.h>
+#include <limits.h>
+
+/* These block. */
+
+/* Sets `queue` to the recipient's directory.  With `message` NULL nothing is added.  1: messages wait
+ * there; 0; -errno. */
+int alert_queue_add(const char *run_dir, const char *vm, const char *to, const json_t *message,
+		    char queue[PATH_MAX]);
+/* Returns when the queue is empty, or another process is at work on it.  It logs.  0 or -errno. */
+int alert_queue_send(const char *queue);
+/* How many messages have waited for longer than a sending takes. */
+unsigned int alert_queue_overdue(const char *run_dir, const char *vm);
+
+#endif

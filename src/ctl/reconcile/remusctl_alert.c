@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* remusctl_alert.c - the command alert: all nodes get the same recipients, and each tries them. */
+#include <qb/qblog.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "alert_queue.h"
+#include "alert_send.h"
+#include "background.h"
+#include "log.h"
+#include "oom.h"
+#include "recipients.h"
+#include "reconcile.h"
+#include "util.h"
+
+#define CALL_MS (RECIPIENTS_MAX * ALERT_SEND_MS + 5000)
+
+/* ---- on each node ---- */
+
+static json_t *to_json(const struct recipients *r)
+{
+	json_t *all = json_array();
+
+	for (unsigned int i = 0; all != NULL && i < r->n; i++)
+		if (json_array_append_new(all, json_string(r->to[i])) < 0) {
+			json_decref(all);
+			return NULL;
+		}
+	return all;
+}
+
+static int install(struct node_call *c, const json_t *all)
+{
+	struct recipients r = { 0 };
+
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const char *to = json_string_value(json_array_get(all, i));
+
+		if (recipients_add(&r, to != NULL ? to : "", c->err, sizeof(c->err)) < 0)
+			return -EINVAL;
+	}
+	(void)mkdir(c->files->dir, 0755); /* it mostly exists */
+	return recipients_write(&r, c->files->dir, c->err, sizeof(c->err));
+}
+
+/* One recipient's failure does not keep the message from the others. */
+static int try_all(struct node_call *c, const struct recipients *r, const char *node)
+{
+	char text[256], why[512], name[RECIPIENT_BYTES];
+	json_t *message;
+	int rc = 0;
+
+	snprintf(text, sizeof(text), "test of remus-ha: the alerts of %.64s reach you", node);
+	message = alert_message(ALERT_TEST, "", node, text);
+	if (message == NULL)
+		return NODE_FAIL(c, -ENOMEM, "out of memory");
+	for (unsigned int i = 0; i < r->n; i++)
+		if (alert_send(r->to[i], message, why, sizeof(why)) < 0 && rc == 0)
+			rc = NODE_FAIL(c, -EIO, "cannot send to %s: %s",
+				       recipient_name(r->to[i], name), why);
+	json_decref(message);
+	return rc;
+}
+
+/* It installs "recipients", and with "test", this node's name, tries them.  The reply has "is_set". */
+int node_op_alerts(struct node_call *c)
+{
+	const json_t *wanted = json_object_get(c->request, "recipients");
+	const char *node = show_str(c->request, "test");
+	struct recipients r;
+	int rc = wanted != NULL ? install(c, wanted) : 0;
+
+	if (rc < 0)
+		return rc;
+	rc = recipients_read(&r, c->files->dir, c->err, sizeof(c->err));
+	if (rc < 0 && rc != -ENOENT)
+		return rc;
+	if (*node == '\0')
+		return node_put(c, "is_set", json_boolean(rc == 0));
+	return r.n > 0 ?
+		       try_all(c, &r, node) :
+		       NODE_FAIL(c, -ENOENT, "there is no recipient: run 'remusctl alert ADDRESS'");
+}
+
+/* ---- from one node ---- */
+
+/* `to` NULL: they stay.  1: that node has the file; 0; -errno. */
+static int ask(struct reconcile *r, const struct corosync_node *n, const struct recipients *to,
+	       bool test)
+{
+	json_t *all = to != NULL ? to_json(to) : NULL, *reply = NULL;
+	int rc = to != NULL && all == NULL ?
+			 R_FAIL(r, "out of memory") :
+			 reconcile_call(r, n,
+					json_pack("{s:s, s:o*, s:s}", "op", "alerts", "recipients",
+						  all, "test", test ? n->name : ""),
+					test ? CALL_MS : r->ctl.timeout_ms, &reply);
+
+	if (rc == 0)
+		rc = json_is_true(json_object_get(reply, "is_set"));
+	json_decref(reply);
+	return rc;
+}
+
+void reconcile_alerts(struct reconcile *r)
+{
+	struct recipients own;
+
+	/* doctor reports a file that cannot be read. */
+	if (recipients_read(&own, r->ctl.config_dir, R_ERR(r)) < 0 || own.n == 0)
+		return;
+	for (const struct corosync_node *n = r->corosync.node; n < r->corosync.node + r->corosync.n;
+	     n++) {
+		int rc = reconcile_includes(r, n) ? ask(r, n, NULL, false) : 1;
+
+		if (rc == 0)
+			R_DIFFERS(r, "%s lacks the recipients of alerts", n->name);
+		if (rc < 0 || (rc == 0 && !r->ctl.dry_run && ask(r, n, &own, false) < 0))
+			r->report(r->ctx, true, r->err);
+	}
+}
+
+/* A host that is in no cluster is its only node. */
+static int open_nodes(struct reconcile *r)
+{
+	struct corosync_node *self = r->corosync.node;
+	int rc = reconcile_open(r);
+
+	if (rc == 0 || r->corosync.answers || r->corosync.n > 0)
+		return rc;
+	r->corosync.n = 1;
+	self->is_self = self->is_member = true;
+	(void)gethostname(self->name, sizeof(self->name) - 1); /* a long name is cut */
+	fprintf(stderr, "remusctl: this host is in no cluster: run the command on each node\n");
+	return 0;
+}
+
+static int ask_all(struct reconcile *r, const struct recipients *to, json_t *done)
+{
+	const bool test = to == NULL || to->n > 0;
+	unsigned int failures = 0;
+
+	for (const struct corosync_node *n = r->corosync.node; n < r->corosync.node + r->corosync.n;
+	     n++) {
+		if (node_is_left_out(&r->ctl, n->name))
+			continue;
+		if (!n->is_member)
+			(void)R_FAIL(r, "%s is offline: start it, or add --without %s", n->name,
+				     n->name);
+		if (!n->is_member || ask(r, n, to, test) < 0) {
+			fprintf(stderr, "remusctl: %s\n", r->err);
+			failures++;
+		} else if (r->ctl.json) {
+			json_array_append_new(done, json_string(n->name));
+		} else {
+			printf("%s: %s\n", n->name,
+			       test ? "a test message is sent" : "alerts are off");
+		}
+	}
+	return failures == 0 ? 0 :
+			       R_FAIL(r, "alert: %u of %u nodes failed; it is safe to run it again",
+				      failures, r->corosync.n);
+}
+
+static enum ctl_exit on_all_nodes(const struct ctl *ctl, const struct recipients *to, char *err,
+				  size_t err_bytes)
+{
+	json_t *result = json_pack("{s:b, s:[]}", "ok", 1, "nodes");
+	struct reconcile r = { .ctl = *ctl };
+	int rc = open_nodes(&r);
+
+	r.ctl.vm = RECONCILE_ANY_VM;
+	if (rc == 0)
+		rc = ask_all(&r, to, json_object_get(result, "nodes"));
+	if (rc == 0 && ctl->json)
+		ctl_print_json(result);
+	json_decref(result);
+	reconcile_close(&r);
+	return rc == 0 ? CTL_DONE : set_err(err, err_bytes, CTL_REFUSED, "%s", r.err);
+}
+
+static enum ctl_exit show(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	struct recipients r;
+	int rc = recipients_read(&r, ctl->config_dir, err, err_bytes);
+	json_t *j;
+
+	if (rc < 0 && rc != -ENOENT)
+		return rc == -EINVAL ? CTL_USAGE : CTL_REFUSED;
+	if (ctl->json) {
+		j = json_pack("{s:b, s:o}", "ok", 1, "recipients", to_json(&r));
+		ctl_print_json(j);
+		json_decref(j);
+	} else if (r.n == 0) {
+		puts("nobody gets alerts: run 'remusctl alert ADDRESS'");
+	}
+	for (unsigned int i = 0; !ctl->json && i < r.n; i++)
+		puts(r.to[i]);
+	return CTL_DONE;
+}
+
+/* For remusd, which waits only for the start. */
+static enum ctl_exit send_queue(const char *queue, char *err, size_t err_bytes)
+{
+	char *path = realpath(queue, NULL);
+	int rc = path == NULL ? -errno : background();
+
+	if (rc < 0) {
+		free(path);
+		return set_err(err, err_bytes, CTL_REFUSED, "%s: %s", queue, strerror(-rc));
+	}
+	(void)oom_become_ordinary(); /* it works either way */
+	log_init("remus-alert", false, 0);
+	background_report(rc, 0);
+	rc = alert_queue_send(path);
+	if (rc < 0)
+		qb_log(LOG_ERR, "%s: %s", path, strerror(-rc));
+	free(path);
+	return rc < 0 ? CTL_REFUSED : CTL_DONE;
+}
+
+enum ctl_exit ctl_alert(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	const bool off = ctl->n_more == 1 && strcmp(ctl->more[0], "off") == 0;
+	struct recipients to = { 0 };
+
+	if (ctl->n_more == 0)
+		return show(ctl, err, err_bytes);
+	if (ctl->n_more == 2 && strcmp(ctl->more[0], "send") == 0)
+		return send_queue(ctl->more[1], err, err_bytes);
+	if (ctl->n_more == 1 && strcmp(ctl->more[0], "post") == 0)
+		alert_post();
+	if (ctl->n_more == 1 && strcmp(ctl->more[0], "test") == 0)
+		return on_all_nodes(ctl, NULL, err, err_bytes);
+	for (int i = 0; !off && i < ctl->n_more; i++)
+		if (recipients_add(&to, ctl->more[i], err, err_bytes) < 0)
+			return CTL_USAGE;
+	return on_all_nodes(ctl, &to, err, err_bytes);
+}
