@@ -2,6 +2,7 @@
 /* xen_libxl_list.c - what tells one domain from another (xen_twin.h). */
 #ifdef HAVE_XENLIGHT
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include <libxl_utils.h>
@@ -42,14 +43,28 @@ static json_t *text_or_null(const char *text)
 	return j != NULL ? j : json_null();
 }
 
-/* These lists are read from xenstore, and so need no answer from a device model. */
+/* libxl reads its lists of devices from this directory, and so needs no answer from a device model.
+ * It returns an empty list if it cannot read one device (libxl__device_list(), 4.17 to 4.22). */
+static bool lists_all(struct xen *x, uint32_t domid, const char *kind, int listed)
+{
+	char path[64], **entries;
+	unsigned int n = 0;
+
+	snprintf(path, sizeof(path), "/libxl/%u/device/%s", domid, kind);
+	entries = xs_directory(x->xs, XBT_NULL, path, &n);
+	if (entries == NULL)
+		return errno == ENOENT;
+	free(entries);
+	return n <= (unsigned int)listed;
+}
+
 static json_t *macs_of(struct xen *x, uint32_t domid)
 {
 	int n = 0;
 	libxl_device_nic *nics = libxl_device_nic_list(x->ctx, domid, &n);
 	json_t *all = json_array();
 	char mac[XEN_MAC_BYTES];
-	bool failed = false;
+	bool failed = !lists_all(x, domid, "vif", n);
 
 	for (int i = 0; i < n; i++)
 		failed |= json_array_append_new(all, json_string(mac_of(&nics[i], mac))) < 0;
@@ -64,7 +79,7 @@ static json_t *disks_of(struct xen *x, uint32_t domid)
 	int n = 0;
 	libxl_device_disk *disks = libxl_device_disk_list(x->ctx, domid, &n);
 	json_t *all = json_array();
-	bool failed = false;
+	bool failed = !lists_all(x, domid, "vbd", n);
 
 	for (int i = 0; i < n; i++)
 		if (disks[i].readwrite)
@@ -75,7 +90,8 @@ static json_t *disks_of(struct xen *x, uint32_t domid)
 	return failed ? NULL : all;
 }
 
-static int add_domain(struct xen *x, const libxl_dominfo *info, json_t *all)
+static int add_domain(struct xen *x, const libxl_dominfo *info, json_t *all, char *err,
+		      size_t err_bytes)
 {
 	char uuid[XEN_UUID_BYTES], *name = libxl_domid_to_name(x->ctx, info->domid);
 	int marked = xen_libxl_marked(x, info->domid);
@@ -84,7 +100,12 @@ static int add_domain(struct xen *x, const libxl_dominfo *info, json_t *all)
 			      disks_of(x, info->domid), "marked", marked == 1);
 
 	free(name);
-	return json_array_append_new(all, j) < 0 ? -ENOMEM : marked < 0 ? marked : 0;
+	if (json_array_append_new(all, j) == 0 && marked >= 0)
+		return 0;
+	return set_err(
+		err, err_bytes, -EIO,
+		"cannot read the devices of Xen's domain %u: see 'xl network-list %u' and 'xl block-list %u'",
+		info->domid, info->domid, info->domid);
 }
 
 int xen_libxl_list(void *xen, json_t *all, char *err, size_t err_bytes)
@@ -92,13 +113,13 @@ int xen_libxl_list(void *xen, json_t *all, char *err, size_t err_bytes)
 	struct xen *x = xen;
 	int n = 0;
 	libxl_dominfo *domains = libxl_list_domain(x->ctx, &n);
-	int rc = domains == NULL ? -EIO : 0;
+	int rc = domains == NULL ? xen_bad(x, err, err_bytes, "cannot list Xen's domains") : 0;
 
 	for (int i = 0; rc == 0 && i < n; i++)
 		if (domains[i].domid != 0 && !domains[i].dying)
-			rc = add_domain(x, &domains[i], all);
+			rc = add_domain(x, &domains[i], all, err, err_bytes);
 	libxl_dominfo_list_free(domains, n);
-	return rc < 0 ? xen_bad(x, err, err_bytes, "cannot list Xen's domains") : 0;
+	return rc;
 }
 
 #endif
