@@ -80,6 +80,7 @@ corosync_conf() {
 	    cluster_name: lab
 	    transport: knet
 	    token: $TOKEN_MS
+	    ${TOKEN_HOLD_MS:+hold: $TOKEN_HOLD_MS}
 	    ${TOKEN_ROUNDS:+seqno_unchanged_const: $TOKEN_ROUNDS}
 	    crypto_cipher: none
 	    crypto_hash: none

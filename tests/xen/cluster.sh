@@ -10,8 +10,10 @@
 # Then cluster_start with hosts that are up, and on, quiet, wait_for, online,
 # promoted, ... of tests/cluster/lib.sh.  Needs lib.sh, and what that one needs.
 
-# Emulated hosts get no processor for long: a token as on a busy machine.
-TOKEN_MS=${TOKEN_MS:-10000}
+# A busy host's clock runs ten times slower than its idle peer's (XEN_CLOCK in lib.sh).  So it may
+# hold the token only for a small part of the timeout, and the peer waits longer for its actions.
+# shellcheck disable=SC2034 # for corosync_conf
+TOKEN_MS=${TOKEN_MS:-20000} TOKEN_HOLD_MS=500 TOKEN_ROUNDS=2
 # shellcheck source-path=SCRIPTDIR source=../cluster/lib.sh
 . "$TESTS_DIR/cluster/lib.sh"
 
@@ -49,6 +51,7 @@ cluster_fencing() {
 		<instance_attributes id='p'><nvpair id='p-h' name='pcmk_host_list' value='${NODES[*]}'/></instance_attributes>
 		</primitive>"
 	on alpha crm_attribute --name stonith-action --update off
+	on alpha crm_attribute --name cluster-delay --update 600s
 	wait_for 60 "the fence device" started power
 }
 

@@ -10,8 +10,6 @@ xen_protected() {
 
 # Pacemaker moves the guest of a host that it fenced; a client notices nothing
 case_cluster() {
-	# shellcheck disable=SC2034 # for lib.sh
-	local XEN_CLOCK=real
 	hosts alpha beta
 	pair_define "source = alpha"
 	on_exit cluster_story
@@ -51,14 +49,13 @@ adopt_prepare() {
 	xen_create alpha
 	on_exit cluster_story
 	cluster_start alpha beta
-	on alpha crm_attribute --type op_defaults --name timeout --update 300s # a probe may take over 20 s here
 	client_knows "$XEN_VM_IP" 0
 	for h in alpha beta; do
 		xen_on "$h" rm /usr/sbin/pcs </dev/null # each call takes half a minute here; adopt then uses cibadmin
 	done
 	{
 		ctl alpha adopt "$VM" --dry-run --json | jq -r .configuration
-		printf '%s\n' "link_timeout = 30s" "output_timeout = 0"
+		printf '%s\n' "link_timeout = 60s" "output_timeout = 0"
 	} | xen_on alpha tee /root/vm.conf
 	client_works
 	host_signal client ack STOP # it would take most of the host's processor
@@ -84,12 +81,15 @@ vif_script_does() { # COMMAND
 
 # adopt boots no second copy, and leaves a domain with xl if a step fails; then it takes it with its disk and its connections
 case_adopt() {
-	# shellcheck disable=SC2034 # for lib.sh
-	local XEN_CLOCK=real
+	local mtu
 	hosts alpha beta
 	adopt_prepare
 	XEN_GUEST_DISK='' xen_config | xen_on beta sh -c 'cat >"$1"' - "/etc/xen/$VM.cfg"
 	adopt_is_refused beta "alpha has the domain $VM with the same MAC address" "$VM"
+	mtu=/libxl/$(domid alpha)/device/vif/0/mtu
+	xen_on alpha xenstore-write "$mtu" unreadable </dev/null # libxl then lists no vif
+	adopt_is_refused beta "cannot read the devices of Xen's domain" "$VM"
+	xen_on alpha xenstore-write "$mtu" 1500 </dev/null
 	xen_on beta rm "/etc/xen/$VM.cfg" </dev/null
 	adopt_is_refused alpha "alpha has the domain $VM with the same disk" other "/etc/xen/$VM.cfg"
 	domains_are beta ""
@@ -104,8 +104,7 @@ case_adopt() {
 
 # adopt is killed while the guest is saved, and another domain takes the name: the guest waits, and is restored
 case_adopt_interrupted() {
-	# shellcheck disable=SC2034 # for lib.sh
-	local XEN_CLOCK=real saved=/var/lib/remus/$VM.xl-save
+	local saved=/var/lib/remus/$VM.xl-save
 	hosts alpha beta
 	adopt_prepare
 	XEN_TYPE=pvh XEN_VIFS=0 XEN_GUEST_DISK='' XEN_MEMORY=64 xen_config | xen_on alpha sh -c 'cat >/tmp/namesake'
@@ -129,7 +128,7 @@ case_adopt_interrupted() {
 # In a dom0 with systemd and udev, an HVM guest is adopted, outlives a restart of its unit, and is failed over
 case_systemd() {
 	# shellcheck disable=SC2034 # for lib.sh
-	local XEN_CLOCK=real XEN_TYPE=hvm pid
+	local XEN_TYPE=hvm pid
 	hosts_with_systemd
 	adopt_prepare
 	adopt_succeeds
