@@ -5,9 +5,8 @@
 #include <limits.h>
 #include <stdio.h>
 #include <strings.h>
-#include <unistd.h>
 
-#include "durable_file.h"
+#include "private_file.h"
 #include "read_file.h"
 #include "util.h"
 
@@ -110,15 +109,11 @@ int recipients_read(struct recipients *out, const char *config_dir, char *err, s
 int recipients_write(const struct recipients *r, const char *config_dir, char *err,
 		     size_t err_bytes)
 {
-	char text[sizeof(HEAD) + sizeof(r->to)] = HEAD, path[PATH_MAX], spare[PATH_MAX + 4];
+	char text[sizeof(HEAD) + sizeof(r->to)] = HEAD, path[PATH_MAX];
 	size_t bytes = strlen(text);
-	int rc;
 
 	for (unsigned int i = 0; i < r->n; i++)
 		bytes += (size_t)snprintf(text + bytes, sizeof(text) - bytes, "%s\n", r->to[i]);
 	snprintf(path, sizeof(path), "%s/alerts", config_dir);
-	snprintf(spare, sizeof(spare), "%s.new", path);
-	rc = durable_file_write(path, text, bytes);
-	(void)unlink(spare); /* durable_file_write() has left the previous secrets there */
-	return rc < 0 ? set_err(err, err_bytes, rc, "cannot write %s: %s", path, strerror(-rc)) : 0;
+	return private_file_write(path, text, bytes, err, err_bytes);
 }

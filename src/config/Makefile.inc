@@ -7,6 +7,8 @@ src_libremus_a_SOURCES += \
 	src/config/corosync_nodes.h \
 	src/config/cluster_key.c \
 	src/config/cluster_key.h \
+	src/config/vnc_password.c \
+	src/config/vnc_password.h \
 	src/config/witness_list.c \
 	src/config/witness_list.h \
 	src/config/guest_vifs.h \

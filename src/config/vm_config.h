@@ -60,6 +60,11 @@ struct vm_place {
 
 enum vm_nic_model { VM_NIC_VIRTIO = 0, VM_NIC_E1000E, VM_NIC_E1000, VM_NIC_RTL8139 };
 
+#define VM_FILTER_BYTES 256
+#define VM_OFFLOADS 12
+/* Properties of QEMU's virtio-net; vm_nic.without has a bit for each. */
+extern const char *const vm_offloads[VM_OFFLOADS];
+
 struct vm_nic {
 	char tap[16];	 /* interface on the host */
 	char bridge[16]; /* that it joins; "": none */
@@ -68,6 +73,10 @@ struct vm_nic {
 	enum vm_nic_model model;
 	bool offload; /* the guest may leave checksums and segmentation to it */
 	bool rom;     /* it has QEMU's option ROM */
+	unsigned int without; /* offloads that the guest is not offered */
+	bool isolated;	      /* from the other isolated ports of the bridge */
+	bool unplugged;	      /* the guest sees no link, and the TAP joins no bridge */
+	char filter[VM_FILTER_BYTES]; /* libvirt's: "NAME,VARIABLE=VALUE,..."; "": none */
 	uint8_t gateway[4]; /* an IPv4 address that must answer on its network; all zero: none */
 	struct vm_place at;
 	unsigned int line;
@@ -155,6 +164,7 @@ struct vm_config {
 	bool serial;	       /* the guest has a serial port */
 	char *console;	       /* file for its output; NULL: none */
 	char *display;	       /* "127.0.0.1:1", for VNC; NULL: no screen */
+	char *display_password; /* the file that has it; NULL: none */
 	struct vm_place display_at;
 	bool display_virtio;   /* virtio-vga in the place of VGA */
 	bool guest_agent;      /* the guest has a channel for qemu-ga */
@@ -272,6 +282,10 @@ const char *vm_onboard_to_str(unsigned int off, char out[VM_ONBOARD_TEXT_BYTES])
 #define VM_SOCKET_PATH_BYTES 108 /* of sun_path */
 bool vm_config_guest_agent_socket(const struct vm_config *c, char path[VM_SOCKET_PATH_BYTES]);
 bool vm_config_has_tap(const struct vm_config *c, const char *tap);
+bool vm_filter_ok(const char *text); /* for vm_nic.filter */
+/* The NIC's options isolated, link, filter and without, each after a space.  Returns `out`. */
+#define VM_GUARDS_BYTES (VM_FILTER_BYTES + 200)
+const char *vm_nic_guards(const struct vm_nic *n, char out[VM_GUARDS_BYTES]);
 /* 0 without a display. */
 uint64_t vm_config_vram_bytes(const struct vm_config *c);
 

@@ -91,6 +91,18 @@ static bool vnc_ok(const char *text)
 	return inet_pton(AF_INET6, host + 1, addr) == 1;
 }
 
+static int set_password(struct parse *p, const char *path)
+{
+	if (p->c->display_password != NULL)
+		return config_bad(p, p->line, "display: password_file is given twice");
+	if (path[0] != '/' || strpbrk(path, " \t#\"'\\") != NULL)
+		return config_bad(p, p->line,
+				  "display: password_file must be an absolute path without spaces, "
+				  "quotes or '#'");
+	p->c->display_password = strdup(path);
+	return p->c->display_password == NULL ? -ENOMEM : 0;
+}
+
 static int set_display(struct parse *p, const struct key *k, char *value)
 {
 	const char *what = config_word(&value), *word;
@@ -109,10 +121,14 @@ static int set_display(struct parse *p, const struct key *k, char *value)
 			p->c->display_virtio = strcasecmp(word, "model=virtio") == 0;
 			continue;
 		}
+		if (strncasecmp(word, "password_file=", 14) == 0) {
+			rc = set_password(p, word + 14);
+			continue;
+		}
 		if (strncasecmp(word, "at=", 3) != 0)
 			return config_bad(p, p->line,
 					  "%s: unknown option '%s': the options are "
-					  "at=BUS:SLOT.FN and model=vga|virtio", k->name, word);
+					  "at=BUS:SLOT.FN, model=vga|virtio and password_file=PATH", k->name, word);
 		rc = config_place(p, k->name, word + 3, &p->c->display_at);
 	}
 	return p->c->display == NULL ? -ENOMEM : rc;
@@ -127,8 +143,10 @@ static bool show_display(const struct vm_config *c, const struct key *k, unsigne
 	(void)k;
 	if (i > 0)
 		return false;
-	n = snprintf(buf, bytes, "%s%s%s", c->display == NULL ? "none" : "vnc:",
-		     c->display == NULL ? "" : c->display, c->display_virtio ? " model=virtio" : "");
+	n = snprintf(buf, bytes, "%s%s%s%s%s", c->display == NULL ? "none" : "vnc:",
+		     c->display == NULL ? "" : c->display, c->display_virtio ? " model=virtio" : "",
+		     c->display_password == NULL ? "" : " password_file=",
+		     c->display_password == NULL ? "" : c->display_password);
 	if (at->given && n > 0 && (size_t)n < bytes)
 		snprintf(buf + n, bytes - (size_t)n, " at=%02x:%02x.%x", at->bus, at->slot,
 			 at->function);

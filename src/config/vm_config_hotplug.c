@@ -204,6 +204,8 @@ static bool same_nic(const struct vm_nic *a, const struct vm_nic *b)
 {
 	return strcmp(a->tap, b->tap) == 0 && strcmp(a->bridge, b->bridge) == 0 &&
 	       a->vlan == b->vlan && strcmp(a->mac, b->mac) == 0 && a->model == b->model &&
+	       a->isolated == b->isolated && a->unplugged == b->unplugged &&
+	       a->without == b->without && strcmp(a->filter, b->filter) == 0 &&
 	       same_place(&a->at, &b->at);
 }
 

@@ -4,7 +4,8 @@
  * the first card.
  *
  *	nic = TAP [bridge=BRIDGE] [vlan=N] [mac=ADDRESS] [model=MODEL] [at=BUS:SLOT.FN]
- *	      [gateway=ADDRESS] [offload=on] [rom=on]
+ *	      [gateway=ADDRESS] [offload=on] [without=OFFLOAD,...] [rom=on]
+ *	      [isolated=on] [link=down] [filter=NAME[,VARIABLE=VALUE...]]
  *	nic = none
  */
 #include <arpa/inet.h>
@@ -21,9 +22,14 @@
 
 #define WORDS \
 	"bridge=..., vlan=N, mac=..., model=virtio|e1000e|e1000|rtl8139, at=BUS:SLOT.FN, " \
-	"gateway=ADDRESS, offload=on, rom=on"
+	"gateway=ADDRESS, offload=on, without=..., rom=on, isolated=on, link=down, filter=NAME"
 
 static const char *const models[] = { "virtio", "e1000e", "e1000", "rtl8139" };
+
+const char *const vm_offloads[VM_OFFLOADS] = {
+	"csum",	     "gso",	   "host_tso4",	 "host_tso6",  "host_ecn",  "host_ufo",
+	"mrg_rxbuf", "guest_csum", "guest_tso4", "guest_tso6", "guest_ecn", "guest_ufo",
+};
 
 static int read_bridge(struct parse *p, struct vm_nic *n, const char *value)
 {
@@ -93,6 +99,48 @@ static int read_rom(struct parse *p, struct vm_nic *n, const char *value)
 	return read_switch(p, "rom", value, &n->rom);
 }
 
+static int read_isolated(struct parse *p, struct vm_nic *n, const char *value)
+{
+	return read_switch(p, "isolated", value, &n->isolated);
+}
+
+static int read_link(struct parse *p, struct vm_nic *n, const char *value)
+{
+	n->unplugged = strcasecmp(value, "down") == 0;
+	if (!n->unplugged && strcasecmp(value, "up") != 0)
+		return config_bad(p, p->line, "nic: link must be up or down, not '%s'", value);
+	return 0;
+}
+
+static int read_filter(struct parse *p, struct vm_nic *n, const char *value)
+{
+	if (!vm_filter_ok(value))
+		return config_bad(p, p->line,
+				  "nic: filter must be a name with its variables, such as "
+				  "clean-traffic,IP=192.0.2.7, in at most %d bytes, not '%.60s'",
+				  VM_FILTER_BYTES - 1, value);
+	strcpy(n->filter, value);
+	return 0;
+}
+
+static int read_without(struct parse *p, struct vm_nic *n, const char *value)
+{
+	do {
+		size_t i = 0, len = strcspn(value, ",");
+
+		while (i < VM_OFFLOADS &&
+		       (strlen(vm_offloads[i]) != len || strncasecmp(vm_offloads[i], value, len) != 0))
+			i++;
+		if (i == VM_OFFLOADS)
+			return config_bad(p, p->line,
+					  "nic: without must list offloads such as csum,guest_tso4, "
+					  "not '%.*s': see remus.conf(5)", (int)len, value);
+		n->without |= 1u << i;
+		value += len;
+	} while (*value++ != '\0');
+	return 0;
+}
+
 static int read_at(struct parse *p, struct vm_nic *n, const char *value)
 {
 	return config_place(p, "nic", value, &n->at);
@@ -104,7 +152,8 @@ static const struct {
 } words[] = {
 	{ "bridge=", read_bridge }, { "vlan=", read_vlan },   { "mac=", read_mac },
 	{ "gateway=", read_gateway }, { "offload=", read_offload }, { "rom=", read_rom },
-	{ "model=", read_model },   { "at=", read_at },
+	{ "model=", read_model },   { "at=", read_at },       { "isolated=", read_isolated },
+	{ "link=", read_link },     { "filter=", read_filter }, { "without=", read_without },
 };
 
 static int unknown(struct parse *p, const char *word)
@@ -161,14 +210,47 @@ static int set_nic(struct parse *p, const struct key *k, char *value)
 		rc = read_word(p, n, word, &seen);
 	if (rc == 0 && n->offload && n->model != VM_NIC_VIRTIO)
 		rc = config_bad(p, p->line, "nic: offload=on needs model=virtio: remove it");
+	if (rc == 0 && n->without != 0 && n->model != VM_NIC_VIRTIO)
+		rc = config_bad(p, p->line, "nic: without needs model=virtio: remove it");
 	p->c->nics++;
 	return rc;
+}
+
+bool vm_filter_ok(const char *text)
+{
+	static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:-";
+	const char *at = text;
+
+	/* The separators: ',', then '=' and ',' in turn. */
+	for (char next = ','; *text != '-' && strspn(at, letters) > 0; next = next == ',' ? '=' : ',') {
+		at += strspn(at, letters);
+		if (*at == '\0')
+			return next == ',' && at - text < VM_FILTER_BYTES;
+		if (*at++ != next)
+			break;
+	}
+	return false;
+}
+
+const char *vm_nic_guards(const struct vm_nic *n, char out[VM_GUARDS_BYTES])
+{
+	size_t at = (size_t)snprintf(out, VM_GUARDS_BYTES, "%s%s%s%s", n->isolated ? " isolated=on" : "",
+				     n->unplugged ? " link=down" : "",
+				     n->filter[0] != '\0' ? " filter=" : "", n->filter);
+
+	for (unsigned int i = 0; i < VM_OFFLOADS; i++)
+		if ((n->without >> i & 1) != 0)
+			at += (size_t)snprintf(out + at, VM_GUARDS_BYTES - at, "%s%s",
+					       (n->without & ((1u << i) - 1)) == 0 ? " without=" : ",",
+					       vm_offloads[i]);
+	return out;
 }
 
 /* The older keys are printed as such. */
 static bool show_nic(const struct vm_config *c, const struct key *k, unsigned int i, char *buf,
 		     size_t bytes)
 {
+	char guards[VM_GUARDS_BYTES];
 	const struct vm_nic *n;
 	size_t at;
 
@@ -181,10 +263,10 @@ static bool show_nic(const struct vm_config *c, const struct key *k, unsigned in
 	if (i >= c->nics)
 		return false;
 	n = &c->nic[i];
-	at = (size_t)snprintf(buf, bytes, "%s%s%s mac=%s model=%s%s%s", n->tap,
+	at = (size_t)snprintf(buf, bytes, "%s%s%s mac=%s model=%s%s%s%s", n->tap,
 			      n->bridge[0] != '\0' ? " bridge=" : "", n->bridge, n->mac,
 			      models[n->model], n->offload ? " offload=on" : "",
-			      n->rom ? " rom=on" : "");
+			      n->rom ? " rom=on" : "", vm_nic_guards(n, guards));
 	if (n->gateway[0] != 0 && at < bytes)
 		at += (size_t)snprintf(buf + at, bytes - at, " gateway=%u.%u.%u.%u", n->gateway[0],
 				       n->gateway[1], n->gateway[2], n->gateway[3]);
@@ -255,6 +337,11 @@ static int check_one(struct parse *p, unsigned int i)
 		return config_bad(p, n->line, "nic: tap and bridge are both called '%s'", n->tap);
 	if (n->gateway[0] != 0 && strcmp(p->c->gate, "plug") == 0)
 		return config_bad(p, n->line, "nic: gateway needs gate relay");
+	if ((n->isolated || n->unplugged || n->filter[0] != '\0') &&
+	    (n->bridge[0] == '\0' || strcmp(p->c->gate, "plug") == 0))
+		return config_bad(p, n->line, "nic: isolated, link and filter need a bridge, and gate relay");
+	if (n->gateway[0] != 0 && n->unplugged)
+		return config_bad(p, n->line, "nic: no gateway answers with link=down: remove one");
 	if (n->vlan != 0 && n->bridge[0] == '\0')
 		return config_bad(p, n->line,
 				  "nic: vlan=%u applies to a bridge port: name the bridge too",

@@ -143,6 +143,12 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 'R':
 		ctl->reboot = true;
 		return 0;
+	case 'v':
+		ctl->verbose = true;
+		return 0;
+	case 'g':
+		ctl->keep_guards = true;
+		return 0;
 	case 'k':
 		ctl->witness_key = true;
 		return 0;

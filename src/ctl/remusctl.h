@@ -45,6 +45,8 @@ struct ctl {
 	const char *without;	/* nodes that are down, separated by commas; NULL: none */
 	bool dry_run;		/* apply: only show and check */
 	bool reboot;		/* adopt, export: shut the guest down, and boot it */
+	bool keep_guards;	/* adopt: refuse if a guard of the VM would be lost */
+	bool verbose;		/* adopt: all notes */
 	bool background;	/* serve */
 	bool witness_key;	/* reconcile: only fetch that */
 	bool only_wanted_nodes;	/* see node_group_open() */

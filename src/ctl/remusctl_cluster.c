@@ -57,6 +57,11 @@ static void tell(struct line *l, const json_t *vm)
 			 time_text(show_num(vm, "unprotected_s"), how_long, sizeof(how_long)));
 		return;
 	}
+	if (*state == '\0' && json_is_true(json_object_get(vm, "disabled"))) {
+		l->paint = PAINT_NONE;
+		strcpy(to, "disabled");
+		return;
+	}
 	l->paint = strcmp(copy, "syncing") == 0 ? PAINT_BUSY : PAINT_BAD;
 	if (*state == '\0')
 		strcpy(to, strcmp(copy, "standby") == 0 ? "not running, replica ready"
@@ -122,6 +127,8 @@ enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_byte
 	cluster_open(&c);
 	if (cluster_check_answers(&c, err, err_bytes) == 0)
 		vms = cluster_view(&c, (int64_t)time(NULL));
+	if (vms != NULL)
+		cluster_view_add_stopped(&c, vms);
 	cluster_close(&c);
 	if (vms == NULL)
 		return CTL_CANNOT_ASK;

@@ -135,6 +135,8 @@ static const struct ctl_option options[] = {
 	{ "cluster", 'A', "", "list status top", true, "of the whole cluster, not of this node" },
 	{ "to", '7', "WHERE", "move export", true, "a node (move), or libvirt (export)" },
 	{ "reboot", 'R', "", "adopt export", true, "shut a running guest down, and boot it again" },
+	{ "keep-guards", 'g', "", "adopt", true, "refuse if a guard of the VM would be lost" },
+	{ "verbose", 'v', "", "adopt", true, "also the notes on what the guest does not notice" },
 	{ "background", 'B', "", "serve", true, "start the service unless it runs, and return" },
 	{ "witness-key", 'k', "", "reconcile", true, "only fetch the witnesses' key, if it is missing" },
 	{ "end", 'E', "", "demote stop", true, "stop the guest, without a takeover" },

@@ -46,6 +46,8 @@ src_libremus_a_SOURCES += \
 	src/gate/net/netlink.h \
 	src/gate/net/nft_rule.c \
 	src/gate/net/nft_rule.h \
+	src/gate/net/nwfilter.c \
+	src/gate/net/nwfilter.h \
 	src/gate/net/ovs.c \
 	src/gate/net/ovs.h \
 	src/gate/net/ovs_links.c \

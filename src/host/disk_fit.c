@@ -117,6 +117,8 @@ static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 	struct disk_image i;
 	int rc = disk_image_look(path, &i);
 
+	if (rc == 0 && f->c->libvirt_has_disks && !d->readonly)
+		i.backing_file = false; /* adopt merges it */
 	if (rc == -ENOENT && f->c->libvirt_has_disks && d->bus == VM_DISK_TPM)
 		return; /* it is copied when the domain has stopped */
 	if (rc == -ENOENT && !d->readonly && strncmp(path, "/dev/", 5) != 0 &&
@@ -128,14 +130,14 @@ static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 	else if (rc == -ENOENT && !d->readonly)
 		say(f, HOST_FIT_PROBLEM, d,
 		    "does not exist: create one as large as the one on %s (truncate -s BYTES, or "
-		    "lvcreate), or correct line %u",
-		    other_node(f), d->line);
+		    "lvcreate), or correct %s",
+		    other_node(f), HOST_FIT_LINE(d->line));
 	else if (rc == -EINVAL)
 		say(f, HOST_FIT_PROBLEM, d, "is neither a file nor a block device: correct "
-		    "line %u", d->line);
+		    "%s", HOST_FIT_LINE(d->line));
 	else if (rc < 0)
-		say(f, HOST_FIT_PROBLEM, d, "cannot be read: %s: correct line %u",
-		    strerror(-rc), d->line);
+		say(f, HOST_FIT_PROBLEM, d, "cannot be read: %s: correct %s",
+		    strerror(-rc), HOST_FIT_LINE(d->line));
 	else if (i.bytes == 0 || (!i.qcow2 && !d->readonly && i.bytes % 512 != 0))
 		say(f, HOST_FIT_PROBLEM, d,
 		    "has %" PRIu64 " bytes, which is not a valid disk size: truncate -s makes it "

@@ -20,6 +20,7 @@
 #include "firmware_fit.h"
 #include "host_net.h"
 #include "kept.h"
+#include "nwfilter.h"
 #include "ovs.h"
 #include "port_owner.h"
 #include "arrival.h"
@@ -29,6 +30,7 @@
 #include "qemu_process.h"
 #include "read_file.h"
 #include "util.h"
+#include "vnc_password.h"
 #include "xen_needs.h"
 
 struct fit {
@@ -52,6 +54,12 @@ static void tell(const struct fit *f, enum host_fit_kind kind, const char *fmt, 
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
 	f->tell(f->ctx, kind, line);
+}
+
+const char *host_fit_line(unsigned int line, char out[24])
+{
+	snprintf(out, 24, "line %u", line);
+	return line != 0 ? out : "the domain";
 }
 
 /* As remusd wrote it into its lock, if that process is one still. */
@@ -127,8 +135,8 @@ static void look_at_vlan(const struct fit *f, const struct vm_nic *n)
 	else if (rc == 0)
 		tell(f, HOST_FIT_PROBLEM,
 			"%s has vlan=%u, but bridge %s does not filter VLANs: ip link set %s "
-			"type bridge vlan_filtering 1, or correct line %u", n->tap,
-		     n->vlan, n->bridge, n->bridge, n->line);
+			"type bridge vlan_filtering 1, or correct %s", n->tap,
+		     n->vlan, n->bridge, n->bridge, HOST_FIT_LINE(n->line));
 }
 
 static void look_at_bridge(const struct fit *f, const struct vm_nic *n)
@@ -145,13 +153,17 @@ static void look_at_bridge(const struct fit *f, const struct vm_nic *n)
 		return; /* only root may ask it */
 	if (there)
 		tell(f, HOST_FIT_PROBLEM,
-			"%s is an interface, but not a bridge: correct the bridge of %s (line %u)",
-		     n->bridge, n->tap, n->line);
+			"%s is an interface, but not a bridge: correct the bridge of %s (%s)",
+		     n->bridge, n->tap, HOST_FIT_LINE(n->line));
+	else if (strncmp(n->bridge, "virbr", 5) == 0)
+		tell(f, HOST_FIT_TRANSIENT,
+		     "there is no bridge %s, and libvirt's would be local to this host: give %s a bridge "
+		     "into the clients' network (%s)", n->bridge, n->tap, HOST_FIT_LINE(n->line));
 	else
 		tell(f, HOST_FIT_TRANSIENT,
 			"there is no bridge %s: create it (ip link add %s type bridge), or "
-			"correct the bridge of %s (line %u)", n->bridge, n->bridge, n->tap,
-		     n->line);
+			"correct the bridge of %s (%s)", n->bridge, n->bridge, n->tap,
+		     HOST_FIT_LINE(n->line));
 }
 
 /* remusd makes a card's interface, but for gate plug. */
@@ -168,14 +180,28 @@ static void look_at_interface(const struct fit *f, const struct vm_nic *n)
 		if (n->vlan != 0)
 			tell(f, HOST_FIT_PROBLEM,
 				"%s has vlan=%u, but gate plug cannot set a VLAN: write gate = "
-				"relay, or correct line %u", n->tap,
-			     n->vlan, n->line);
+				"relay, or correct %s", n->tap,
+			     n->vlan, HOST_FIT_LINE(n->line));
 	} else if (there && f->remusd == 0) {
 		tell(f, HOST_FIT_TRANSIENT,
 			"an interface %s exists already, and remusd creates its own: remove it "
-			"(ip link del %s), or choose another name in line %u", n->tap,
-		     n->tap, n->line);
+			"(ip link del %s), or choose another name in %s", n->tap,
+		     n->tap, HOST_FIT_LINE(n->line));
 	}
+}
+
+/* Only root may ask libvirt, and read the password. */
+static void look_at_guards(const struct fit *f)
+{
+	const struct vm_config *c = f->c;
+	char why[512], password[VNC_PASSWORD_BYTES];
+
+	for (const struct vm_nic *n = c->nic; n < c->nic + c->nics; n++)
+		if (n->filter[0] != '\0' && !n->unplugged && nwfilter_check(n, why, sizeof(why)) < 0)
+			tell(f, HOST_FIT_TRANSIENT, "%s", why);
+	if (c->display_password != NULL &&
+	    vnc_password_read(c->display_password, password, why, sizeof(why)) < 0)
+		tell(f, HOST_FIT_NOTE, "the display will stay closed: %s", why);
 }
 
 static void look_at_network(const struct fit *f)
@@ -304,6 +330,8 @@ static int look(const struct vm_config *c, int self, const char *dir, host_fit_f
 
 	disk_fit(c, self, f.remusd != 0 || c->libvirt_has_disks, fn, ctx);
 	look_at_network(&f);
+	if (geteuid() == 0)
+		look_at_guards(&f);
 	look_at_others(&f, dir);
 	look_at_port(&f);
 	return firmware ? qemu : -EINVAL;

@@ -35,4 +35,8 @@ bool host_fit_and_try(const struct vm_config *c, int self, const char *dir, host
  * -ENOMEM with a line. */
 int host_check_free_memory(uint64_t bytes, char *err, size_t err_bytes);
 
+/* Where the user corrects a device: "line N", or for 0 the domain from which adopt makes the file. */
+const char *host_fit_line(unsigned int line, char out[24]);
+#define HOST_FIT_LINE(line) host_fit_line(line, (char[24]){ 0 })
+
 #endif

@@ -8,8 +8,6 @@ src_import_libimport_a_SOURCES = \
 	src/import/import_domain.h \
 	src/import/import_tpm.c \
 	src/import/import_tpm.h \
-	src/import/private_file.c \
-	src/import/private_file.h \
 	src/import/shell_word.c \
 	src/import/shell_word.h \
 	src/import/source.c \
@@ -50,6 +48,7 @@ libvirt_sources = \
 	src/import/libvirt/libvirt_devices.c \
 	src/import/libvirt/libvirt_disks.c \
 	src/import/libvirt/libvirt_firmware.c \
+	src/import/libvirt/libvirt_guards.c \
 	src/import/libvirt/libvirt_live.c \
 	src/import/libvirt/libvirt_nics.c \
 	src/import/libvirt/libvirt_pci.c \
@@ -65,12 +64,16 @@ EXTRA_DIST += $(libvirt_sources)
 IMPORT_LIBS = src/import/libimport.a $(REMUS_LIBS) $(LIBXML2_LIBS)
 src_remusctl_SOURCES += \
 	src/import/adopt/adopt.h \
+	src/import/adopt/adopt_disks.c \
 	src/import/adopt/adopt_nodes.c \
 	src/import/adopt/adopt_plan.c \
 	src/import/adopt/adopt_switch.c \
 	src/import/adopt/adopt_xen.c \
 	src/import/adopt/hand_back.c \
 	src/import/adopt/hand_back.h \
+	src/import/adopt/original.c \
+	src/import/adopt/original.h \
+	src/import/adopt/original_merge.c \
 	src/import/adopt/save_image.c \
 	src/import/adopt/save_image.h \
 	src/import/adopt/remusctl_adopt.c \

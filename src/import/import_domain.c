@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "private_file.h"
+#include "remusctl.h"
 #include "shell_word.h"
 #include "source.h"
 #include "tpm_copy.h"
@@ -50,7 +51,12 @@ static bool find_nvram(const char *domain, char *out, size_t bytes)
 	return access(out, F_OK) == 0;
 }
 
-static const struct import_host this_host = { find_bridge, find_volume, find_nvram };
+static bool is_gone(const char *path)
+{
+	return access(path, F_OK) < 0 && errno == ENOENT;
+}
+
+const struct import_host import_this_host = { find_bridge, find_volume, find_nvram, is_gone };
 
 /* ---- the steps ---- */
 
@@ -62,7 +68,7 @@ int import_domain_fetch(struct import_domain *d, const char *config_dir, struct 
 
 	if (rc < 0)
 		return rc;
-	m->host = &this_host;
+	m->host = &import_this_host;
 	if (m->name[0] == '\0')
 		import_name(m, d->name); /* the reader refuses an unusable one */
 	snprintf(d->saved, sizeof(d->saved), "%s/%s" IMPORT_XML_SUFFIX, config_dir, m->name);
@@ -99,9 +105,15 @@ static int check_idle(const struct import_domain *d, bool may_run, char *err, si
 	char word[SHELL_WORD_BYTES];
 	int rc = 0;
 
-	for (size_t i = may_run; rc == 0 && i < ARRAY_LEN(checks); i++) {
-		rc = virsh_prints(checks[i].args, checks[i].text, err, err_bytes);
-		if (rc > 0)
+	for (size_t i = may_run; i < ARRAY_LEN(checks); i++) {
+		char why[512];
+		int r = virsh_prints(checks[i].args, checks[i].text, why, sizeof(why));
+
+		if (r < 0)
+			return set_err(err, err_bytes, r, "%s", why);
+		if (r > 0 && rc < 0) /* all are named at once */
+			fprintf(stderr, "remusctl: %s\n", text_clean(err, why, sizeof(why)));
+		if (r > 0)
 			rc = set_err(err, err_bytes, -EBUSY, "domain %s %s (virsh %s %s)", d->name,
 				     checks[i].problem, checks[i].command,
 				     shell_word(d->name, word));
@@ -151,6 +163,17 @@ int import_domain_check(const struct import_domain *d, const char *vm, bool may_
 	int rc = check_idle(d, may_run, err, err_bytes);
 
 	return rc < 0 ? rc : check_name_is_free(d, vm, err, err_bytes);
+}
+
+int import_domain_password(const struct import_machine *m, char *err, size_t err_bytes)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), IMPORT_PASSWORD, m->name);
+	return m->screen_password == NULL || !m->screen ?
+		       0 :
+		       private_file_write(path, m->screen_password, strlen(m->screen_password), err,
+					  err_bytes);
 }
 
 int import_domain_save(const struct import_domain *d, struct import_machine *m, char *err,

@@ -23,12 +23,16 @@ struct import_domain {
 	char *xml; /* the caller frees it */
 };
 
+extern const struct import_host import_this_host;
+
 /* Lets the reader of `m` ask libvirt, and gives `m` the domain's name unless it has one. */
 int import_domain_fetch(struct import_domain *d, const char *config_dir, struct import_machine *m,
 			char *err, size_t err_bytes);
 /* Refuses a domain that is in use, or that would lose something by being undefined. */
 int import_domain_check(const struct import_domain *d, const char *vm, bool may_run, char *err,
 			size_t err_bytes);
+/* Writes the display's password, if it has one, to its file. */
+int import_domain_password(const struct import_machine *m, char *err, size_t err_bytes);
 /* Checks that again. */
 int import_domain_save(const struct import_domain *d, struct import_machine *m, char *err,
 		       size_t err_bytes);

@@ -14,6 +14,7 @@
 #include "export.h"
 #include "export_choice.h"
 #include "hand_back.h"
+#include "original.h"
 #include "import_domain.h"
 #include "remusctl_remove.h"
 #include "tpm_copy.h"
@@ -82,20 +83,21 @@ static enum ctl_exit check_nodes(struct node_group *g, const struct vm_config *c
 	return x;
 }
 
-void export_print_notes(const struct ctl *ctl, const struct vm_config *c, char *notes)
+void export_print_notes(const struct ctl *ctl, const struct vm_config *c, char *notes,
+			bool is_original)
 {
 	char path[PATH_MAX], clean[2 * PATH_MAX], *save = NULL;
 
 	for (char *l = strtok_r(notes, "\n", &save); l != NULL; l = strtok_r(NULL, "\n", &save))
 		fprintf(stderr, "remusctl: note: %s\n", text_clean(l, clean, sizeof(clean)));
 	snprintf(path, sizeof(path), "%s.next", c->path);
-	if (access(path, F_OK) == 0)
+	if (!is_original && access(path, F_OK) == 0)
 		fprintf(stderr,
 			"remusctl: note: not carried over: the changes in %s, which wait "
 			"for the next boot\n",
 			path);
 	snprintf(path, sizeof(path), "%s/%s" IMPORT_XML_SUFFIX, ctl->config_dir, c->name);
-	if (access(path, F_OK) == 0)
+	if (!is_original && access(path, F_OK) == 0)
 		fprintf(stderr,
 			"remusctl: note: the devices that the import left out are in %s, "
 			"until the VM is removed\n",
@@ -149,17 +151,26 @@ static enum ctl_exit export_vm(const struct ctl *ctl, struct node_group *g,
 {
 	int self = node_self(c);
 	unsigned int node = self < 0 ? 0 : (unsigned int)self; /* a dry run works on any host */
+	char *original = NULL;
 	struct exported e;
+	int rc;
 	enum ctl_exit x = export_domain(&e, c, node, err, err_bytes) < 0 ? CTL_USAGE : CTL_DONE;
 
 	if (x == CTL_DONE && g != NULL)
 		x = prepare(g, c, &e, err, err_bytes);
+	if (x == CTL_DONE && ctl->to != NULL &&
+	    (rc = original_domain(&original, ctl->config_dir, c, node, err, err_bytes)) < 0 &&
+	    rc != -ENOENT)
+		fprintf(stderr,
+			"remusctl: warning: the domain is made from the configuration alone: %s\n",
+			err);
 	if (x == CTL_DONE) {
-		export_print_notes(ctl, c, e.notes);
+		export_print_notes(ctl, c, e.notes, original != NULL);
 		if (g == NULL)
 			puts("<!-- A dry run. Do not start this domain: its disks were not checked. -->");
-		fputs(e.xml, stdout);
+		fputs(original != NULL ? original : e.xml, stdout);
 	}
+	free(original);
 	free(e.xml);
 	free(e.notes);
 	return x;

@@ -23,7 +23,7 @@ struct asked {
 	struct import_node node[VM_NODES_MAX + 1];
 	bool port[VM_NODES_MAX]; /* the address has one */
 	int nodes;
-	bool help;
+	bool help, keep_guards;
 	struct import_domain domain; /* without a name: a file is imported */
 	char from_domain[300];
 };
@@ -35,7 +35,8 @@ static void usage(void)
 	     "(qm config).  FILE may be - for standard input.\n\n"
 	     "      --domain DOMAIN              take it from libvirt, and undefine it there\n"
 	     "      --nodes A=ADDRESS,B=ADDRESS  2 to 16 nodes, as 'uname -n' calls them\n"
-	     "      --name NAME                  rename the VM\n\n"
+	     "      --name NAME                  rename the VM\n"
+	     "      --keep-guards                refuse if a guard of the VM would be lost\n\n"
 	     "Example:\n"
 	     "  remusctl import --domain web --nodes alpha=192.0.2.1,beta=192.0.2.2 \\\n"
 	     "      > /etc/remus/web.conf\n\n"
@@ -106,6 +107,9 @@ static int parse_option(struct asked *a, int opt, char *err, size_t err_bytes)
 	case 'd':
 		a->domain.name = optarg;
 		return 0;
+	case 'g':
+		a->keep_guards = true;
+		return 0;
 	case 'h':
 		a->help = true;
 		return 0;
@@ -120,6 +124,7 @@ static int parse_words(const struct ctl *ctl, struct asked *a, char *err, size_t
 		{ "nodes", required_argument, NULL, 'N' },
 		{ "name", required_argument, NULL, 'n' },
 		{ "domain", required_argument, NULL, 'd' },
+		{ "keep-guards", no_argument, NULL, 'g' },
 		{ "help", no_argument, NULL, 'h' },
 		{ NULL, 0, NULL, 0 },
 	};
@@ -209,9 +214,16 @@ static enum ctl_exit import_and_print(const struct ctl *ctl, struct asked *a,
 		return CTL_REFUSED;
 	if (import(a, m, err, err_bytes) < 0)
 		return CTL_USAGE;
-	if (d != NULL && import_domain_save(d, m, err, err_bytes) < 0)
+	if (a->keep_guards && import_check_guards(m, true, false, err, err_bytes) < 0)
+		return CTL_USAGE;
+	if (d != NULL && (import_domain_save(d, m, err, err_bytes) < 0 ||
+			  import_domain_password(m, err, err_bytes) < 0))
 		return CTL_REFUSED;
+	if (d != NULL && m->screen && m->screen_password != NULL)
+		import_changed(m, "the display's password is in " IMPORT_PASSWORD
+			       " now: copy that file to each node", m->name);
 	import_tell(&m->notes, "note");
+	import_tell(&m->unguarded, "warning");
 	choose_port(ctl, a, m->name);
 	find_this_node(a);
 	import_write(m, a->nodes ? a->node : NULL, a->from, stdout);

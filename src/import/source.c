@@ -128,6 +128,25 @@ void import_tell(const struct import_lines *l, const char *what)
 									sizeof(clean)));
 }
 
+int import_check_guards(const struct import_machine *m, bool refuses, bool may_ask, char *err,
+			size_t err_bytes)
+{
+	char answer[8] = "";
+
+	if (m->unguarded.n == 0)
+		return 0;
+	import_tell(&m->unguarded, "warning");
+	if (refuses)
+		return set_err(err, err_bytes, -EPERM,
+			       "nothing was changed, because of --keep-guards: see the warnings");
+	if (!may_ask || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
+		return 0;
+	fputs("Go on without that? [y/N] ", stderr);
+	if (read(STDIN_FILENO, answer, sizeof(answer) - 1) > 0 && (answer[0] == 'y' || answer[0] == 'Y'))
+		return 0;
+	return set_err(err, err_bytes, -ECANCELED, "nothing was changed");
+}
+
 int import_here(struct import_machine *m, const char *from, char *text, size_t bytes, char *err,
 		size_t err_bytes)
 {

@@ -29,5 +29,9 @@ int import_here(struct import_machine *m, const char *from, char *text, size_t b
 		size_t err_bytes);
 /* To standard error. */
 void import_tell(const struct import_lines *l, const char *what);
+/* Prints the guards that would be lost.  With any, it `refuses`, or else asks if it may and has a
+ * terminal.  0, or -errno with a line. */
+int import_check_guards(const struct import_machine *m, bool refuses, bool may_ask, char *err,
+			size_t err_bytes);
 
 #endif

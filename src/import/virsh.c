@@ -28,7 +28,7 @@ static int explain(const char *command, int status, int log, char *err, size_t e
 	return set_err(err, err_bytes, -EIO, "'virsh %s' failed: %s", command, why);
 }
 
-/* A restore takes as long as the guest has memory. */
+/* A restore takes as long as the guest has memory, and a blockpull as its disk has data. */
 static char *run_with(const char *const *args, int fd, char *err, size_t err_bytes)
 {
 	const char *argv[16] = { "env",	    "LC_ALL=C",	 "virsh",
@@ -39,7 +39,10 @@ static char *run_with(const char *const *args, int fd, char *err, size_t err_byt
 				 .err = memfd_create("virsh", MFD_CLOEXEC),
 				 .text_bytes = (size_t)IMPORT_BYTES_MAX,
 				 .fd3 = fd,
-				 .timeout_ms = strcmp(args[0], "restore") == 0 ? 0 : VIRSH_MS };
+				 .timeout_ms = strcmp(args[0], "restore") == 0 ||
+							       strcmp(args[0], "blockpull") == 0 ?
+						       0 :
+						       VIRSH_MS };
 	int status;
 
 	for (size_t i = 0; args[i] != NULL; i++)

@@ -20,6 +20,8 @@ src_libremus_a_SOURCES += \
 	src/lib/log.h \
 	src/lib/near_name.c \
 	src/lib/near_name.h \
+	src/lib/private_file.c \
+	src/lib/private_file.h \
 	src/lib/read_file.c \
 	src/lib/read_file.h \
 	src/lib/reserve.c \

@@ -7,6 +7,8 @@
 #   domain_cluster            nothing of remus-ha is configured or enabled
 #   domain_install [OPTION...]    by virt-install on alpha; its guest has sshd and the drivers of all
 #                             its virtio devices
+#                             DOMAIN_NIC has further options of --network; with DOMAIN_BASE=1 its
+#                             disk has a backing file
 #   session_start             one ssh session from the client
 #   session_works             bulk data goes through it in both directions, and arrives whole
 
@@ -69,11 +71,15 @@ domain_install() {
 	append=$(guest_append "${VM_ADDR[web]}/24" "$CLIENT_IP" "" remus.disk=1 remus.button=0)
 	guest_disk "$LAB_DIR/web.img"
 	qemu-img convert -O qcow2 "$LAB_DIR/web.img" "$images/web.qcow2"
+	if [ -n "${DOMAIN_BASE:-}" ]; then
+		mv "$images"/{web,base}.qcow2
+		qemu-img create -q -f qcow2 -F qcow2 -b base.qcow2 "$images/web.qcow2"
+	fi
 	cp "$GUEST_KERNEL" "$images/kernel"
 	domain_initrd >"$images/initrd"
 	[ $# -gt 0 ] || set -- --graphics vnc
 	on alpha virt-install -q --virt-type qemu --name web --memory 256 --osinfo debian11 --import \
-		--disk "$LIBVIRT_IMAGES/web.qcow2" --network bridge=br0 --noautoconsole "$@" \
+		--disk "$LIBVIRT_IMAGES/web.qcow2" --network "bridge=br0${DOMAIN_NIC:-}" --noautoconsole "$@" \
 		--boot "kernel=$LIBVIRT_IMAGES/kernel,initrd=$LIBVIRT_IMAGES/initrd,kernel_args='$append'"
 	wait_for 180 "an answer of web" vm_ping web
 }

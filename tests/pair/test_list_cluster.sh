@@ -25,3 +25,14 @@ grep -q '^#define HAVE_LIBXML2' "$build/config.h" ||
 	{ echo "skipped crm_mon's XML: built without libxml2"; exit 0; }
 crm_mon 'printf "<pacemaker-result>%300000s<nodes/></pacemaker-result>" ""'
 expect yes "[]"
+
+# A disabled VM has no attribute.
+cat >"$dir/cibadmin" <<'END'
+#!/bin/sh
+echo '<cib><configuration><resources><clone id="web-clone"><primitive id="web" class="ocf" provider="remus"
+type="vm"><instance_attributes id="i"><nvpair id="c" name="config" value="/etc/remus/web.conf"/>
+</instance_attributes></primitive><meta_attributes id="m"><nvpair id="t" name="target-role" value="Stopped"/>
+</meta_attributes></clone></resources></configuration></cib>'
+END
+chmod +x "$dir/cibadmin"
+expect yes '"disabled": true'

@@ -8,6 +8,7 @@ QEMU_SH = \
 	tests/qemu/test_activate_waits.sh \
 	tests/qemu/test_check_trial.sh \
 	tests/qemu/test_console_blocked.sh \
+	tests/qemu/test_guards.sh \
 	tests/qemu/test_guest_cpu.sh \
 	tests/qemu/test_guest_cpu_kvm.sh \
 	tests/qemu/test_guest_ram.sh \
@@ -50,7 +51,7 @@ EXTRA_DIST += $(QEMU_SH) \
 	tests/qemu/guest_clock.sh \
 	tests/qemu/guest_poweroff.sh \
 	tests/qemu/guest_tpm.sh \
-	tests/qemu/orders.sh \
+	tests/qemu/orders.sh tests/qemu/vnc_login.py \
 	tests/qemu/log_guest.S \
 	tests/qemu/order_guest.S \
 	tests/qemu/qualify_faults.c \

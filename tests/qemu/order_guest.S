@@ -11,7 +11,8 @@
 	.set starts, 0x1008	/* a wake-up is one too: the memory stays */
 	.set printed, 0x100c
 	.set printing, 0x1010
-	.set order, 0x1020	/* 1 wrmsr, 2 outl, 3 print for ever, 4 sleep (seconds to an alarm), 5 outb */
+	/* 1 wrmsr, 2 outl, 3 print for ever, 4 sleep (seconds to an alarm), 5 outb, 6 read into `what` */
+	.set order, 0x1020
 	.set where, order + 4
 	.set what, order + 8
 	.set idt, 0x2000
@@ -81,6 +82,10 @@ tick:	mov $stack, %esp
 	cmp $5, %ebx
 	jne 1f
 	out %al, %dx
+1:	cmp $6, %ebx
+	jne 1f
+	mov (%ecx), %eax
+	mov %eax, what
 1:	dec %ebx
 	jnz 1f
 	xor %edx, %edx

@@ -78,3 +78,16 @@ json_t *cluster_view(struct cluster *c, int64_t now)
 		}
 	return vms;
 }
+
+void cluster_view_add_stopped(struct cluster *c, json_t *vms)
+{
+	struct cib *cib = cluster_cib(c);
+
+	EACH_ITEM(id, &cib->pool, cib_vm_resources(cib), BLANKS) {
+		const char *name = vm_of_config(&cib->pool, cib_parameter(cib, id, "config"));
+
+		if (*name != '\0')
+			json_object_set_new(vm_named(&cib->pool, vms, name), "disabled",
+					    json_boolean(cib_is_disabled(cib, id)));
+	}
+}

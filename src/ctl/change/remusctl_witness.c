@@ -15,6 +15,9 @@
 
 #include "config_change.h"
 #include "remusctl.h"
+#include "node_remove.h"
+#include "remote.h"
+#include "standing.h"
 #include "util.h"
 #include "witness_calls.h"
 #include "witness_cluster.h"
@@ -404,9 +407,15 @@ static void print_census(const char *vm, const json_t *census)
 
 static enum ctl_exit show(const struct ctl *ctl, char *err, size_t err_bytes)
 {
+	struct ctl asking = *ctl;
 	json_t *census = NULL;
-	enum ctl_exit x = ctl_request(ctl, request(false), &census, err, err_bytes);
+	enum ctl_exit x = CTL_DONE;
 
+	if (standing_is_spare(ctl->config_dir, ctl->vm) && !node_has_remusd(ctl->vm))
+		x = remote_open(&asking.remote, ctl, err, err_bytes);
+	if (x == CTL_DONE)
+		x = ctl_request(&asking, request(false), &census, err, err_bytes);
+	remote_close(asking.remote);
 	if (x == CTL_DONE && ctl->json)
 		ctl_print_json(census);
 	else if (x == CTL_DONE)

@@ -9,6 +9,7 @@
 
 #include "doctor_gather.h"
 #include "host_fit.h"
+#include "libvirt_domains.h"
 #include "net_filter.h"
 #include "ovs_links.h"
 #include "remusctl.h"
@@ -190,6 +191,25 @@ static void on_fit(void *ctx, enum host_fit_kind kind, const char *line)
 	doctor_report(f->d, doctor_finding(level, "vm", advice, "%s: %s", f->vm, line));
 }
 
+/* A spare has a replica too, or will get one. */
+static void check_twins(const struct doctor *d, const struct vm_config *c)
+{
+	json_t *all = json_array();
+	char line[PATH_MAX + 256];
+	int self = node_self(c);
+
+	if (d->root && self >= 0 && libvirt_domains_read(all, line, sizeof(line)) < 0)
+		doctor_report(d, doctor_finding(DOCTOR_UNKNOWN, "vm", "see 'virsh list --all'",
+						"%s", line));
+	for (size_t i = 0; i < json_array_size(all); i++)
+		if (libvirt_twin(c, (unsigned int)self, json_array_get(all, i), true, line,
+				 sizeof(line)))
+			doctor_report(d, doctor_finding(DOCTOR_FAIL, "vm",
+							"shut it down if it runs, and undefine it",
+							"%s: %s", c->name, line));
+	json_decref(all);
+}
+
 static void check_loaded(const struct doctor *d, struct vm_config *c, bool whole)
 {
 	struct fit f = { d, c->name, 0 };
@@ -210,6 +230,7 @@ static void check_loaded(const struct doctor *d, struct vm_config *c, bool whole
 	if (self >= 0 && whole && f.problems == 0)
 		doctor_report(d, doctor_finding(DOCTOR_OK, "vm", "",
 						"%s: this node has what it needs", c->name));
+	check_twins(d, c);
 	for (unsigned int i = 0; lists_self(c) && i < c->nics; i++)
 		if (c->nic[i].bridge[0] != '\0')
 			check_bridge(d, c->name, &c->nic[i]);

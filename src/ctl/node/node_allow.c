@@ -174,7 +174,7 @@ static bool is_guarded(const struct judge *j, const char *key, const char *value
 
 	if (is_among(key, judged_as_paths) || is_among(key, not_of_this_host))
 		return false;
-	if (strcmp(key, "display") == 0) /* VNC asks for no password */
+	if (strcmp(key, "display") == 0) /* VNC has at most a weak password */
 		return j->wanted->display != NULL &&
 		       strncmp(j->wanted->display, "127.0.0.1:", 10) != 0 &&
 		       strncmp(j->wanted->display, "[::1]:", 6) != 0;
@@ -233,6 +233,7 @@ static bool each_use(const struct vm_config *c, use_fn *fn, void *ctx)
 		{ "initrd", c->initrd, false },
 		{ "firmware", c->firmware, false },
 		{ "console", c->console, true },
+		{ "display", c->display_password, false },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(files); i++)

@@ -110,6 +110,7 @@ static enum ctl_exit read_all(struct node_group *g, char *err, size_t err_bytes)
 		snprintf(m->state, sizeof(m->state), "%s", show_str(r, "state"));
 		m->preserved = json_is_true(json_object_get(r, "preserved"));
 		m->has_guard = json_is_true(json_object_get(r, "guard"));
+		m->lists_libvirt = json_is_true(json_object_get(r, "libvirt"));
 		m->lists_domains = json_is_true(json_object_get(r, "domains"));
 		m->knows_attaches = json_is_true(json_object_get(r, "attaches"));
 		json_decref(r);

@@ -29,6 +29,7 @@ struct node_member {
 	bool lacks_files;		      /* a trial leaves it out */
 	bool knows_attaches;		      /* of struct node_change; 0.3.0 does not */
 	bool has_guard;			      /* in its fence_clientprobe; 0.3.0 has none */
+	bool lists_libvirt;		      /* its domains; 0.3.0 does not */
 	bool lists_domains;		      /* of Xen; 0.3.0 does not */
 };
 

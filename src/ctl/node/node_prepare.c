@@ -72,6 +72,15 @@ static void on_finding(void *list, enum host_fit_kind kind, const char *line)
 		add_line(list, line);
 }
 
+/* No file has them yet. */
+static void forget_lines(struct vm_config *cfg)
+{
+	for (unsigned int i = 0; i < cfg->disks; i++)
+		cfg->disk[i].line = 0;
+	for (unsigned int i = 0; i < cfg->nics; i++)
+		cfg->nic[i].line = 0;
+}
+
 /* A node outside `pair` has nothing to run. */
 static void find_problems(const struct node_call *c, const char *path, const char *text,
 			  json_t *list)
@@ -91,6 +100,8 @@ static void find_problems(const struct node_call *c, const char *path, const cha
 				 json_is_true(json_object_get(c->request, "adopts"));
 	cfg->attaches_disk = json_is_true(json_object_get(c->request, "attaches")) &&
 			     node_has_remusd(cfg->name);
+	if (json_is_true(json_object_get(c->request, "adopts")))
+		forget_lines(cfg);
 	self = node_self(cfg);
 	if (self >= 0)
 		self = vm_config_self(cfg, cfg->listed[self].name, err, sizeof(err));

@@ -477,7 +477,8 @@ static void await_view(const struct removal *r)
 /* The key goes last: with it, a node that has lost its configuration still answers. */
 static int step_config(const struct removal *r)
 {
-	static const char *const ends[] = { "allow", "conf.next", "conf.new", "libvirt.xml", NULL };
+	static const char *const ends[] = { "allow",	   "conf.next", "conf.new",
+					    "libvirt.xml", "vnc",	NULL };
 	int rc;
 
 	if (node_has_remusd(r->files->vm) || node_has_preserved(r->cfg[0]))

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cluster_key.h"
+#include "libvirt_domains.h"
 #include "node_key.h"
 #include "node_prepare.h"
 #include "node_remove.h"
@@ -68,6 +69,9 @@ static int op_read(struct node_call *c)
 		rc = node_put(c, "guard", json_true());
 	if (rc == 0)
 		rc = node_put(c, "domains", json_true());
+	if (rc == 0) /* only a caller that may ask */
+		rc = node_put(c, "libvirt",
+			      json_boolean(c->session->owner || c->session->of_cluster));
 	json_decref(change);
 	return rc;
 }
@@ -167,6 +171,7 @@ static const struct operation {
 	{ "reconcile", node_op_reconcile, CLUSTER },
 	{ "port", node_op_port, CLUSTER },
 	{ "domains", node_op_domains, CLUSTER },
+	{ "libvirt", node_op_libvirt, CLUSTER },
 	{ "file", node_op_file, CLUSTER },
 	{ "file-write", node_op_file_write, CLUSTER | LOCK },
 };

@@ -4,14 +4,13 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "config_value.h"
-#include "durable_file.h"
 #include "key_file.h"
 #include "node_witness.h"
 #include "port_owner.h"
+#include "private_file.h"
 #include "process_fd.h"
 #include "reconcile.h"
 #include "util.h"
@@ -24,16 +23,12 @@ static int store(const json_t *packed, char *err, size_t err_bytes)
 {
 	size_t bytes = 0;
 	char *key = config_doc_unpack(packed, &bytes);
-	int rc = -EINVAL;
+	int rc = bytes >= VM_KEY_BYTES_MIN && bytes <= VM_KEY_BYTES_MAX ?
+			 private_file_write(WITNESS_KEY_FILE, key, bytes, err, err_bytes) :
+			 set_err(err, err_bytes, -EINVAL, "the witnesses' key has a wrong length");
 
-	(void)mkdir(REMUS_CONFDIR, 0755); /* it mostly exists */
-	if (bytes >= VM_KEY_BYTES_MIN && bytes <= VM_KEY_BYTES_MAX)
-		rc = durable_file_write(WITNESS_KEY_FILE, key, bytes);
-	(void)unlink(WITNESS_KEY_FILE ".new"); /* the spare file of durable_file_write() */
 	free(key);
-	return rc == 0 ? 0 :
-			 set_err(err, err_bytes, rc, "cannot write " WITNESS_KEY_FILE ": %s",
-				 strerror(-rc));
+	return rc;
 }
 
 /* A node's witness has given up the right to read its key again. */

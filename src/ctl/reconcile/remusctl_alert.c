@@ -2,7 +2,6 @@
 /* remusctl_alert.c - the command alert: all nodes get the same recipients, and each tries them. */
 #include <qb/qblog.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "alert_queue.h"
@@ -40,7 +39,6 @@ static int install(struct node_call *c, const json_t *all)
 		if (recipients_add(&r, to != NULL ? to : "", c->err, sizeof(c->err)) < 0)
 			return -EINVAL;
 	}
-	(void)mkdir(c->files->dir, 0755); /* it mostly exists */
 	return recipients_write(&r, c->files->dir, c->err, sizeof(c->err));
 }
 

@@ -61,7 +61,8 @@ int remote_provide_file(const struct provision *p, const char *path)
 
 int remote_provide(const struct provision *p, const struct vm_config *c, bool is_new)
 {
-	const char *const files[] = { c->kernel, c->initrd, c->firmware, c->xl };
+	const char *const files[] = { c->kernel, c->initrd, c->firmware, c->xl,
+				      c->display_password };
 	unsigned int node = 0;
 	int rc = 0;
 

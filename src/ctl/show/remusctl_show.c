@@ -66,6 +66,9 @@ void show_summary(const json_t *s, char *buf, size_t bytes)
 		    show_num(s, "output_held_ms") >= 1000)
 			n += snprintf(buf + n, bytes - (size_t)n, " for %lld s",
 				      show_num(s, "output_held_ms") / 1000);
+	} else if (status_view(s).state == SEEN_STANDBY && !status_view(s).link_up &&
+		   status_view(s).ticket == SEEN_TICKET_ALONE) {
+		n = snprintf(buf, bytes, "backup, stale");
 	} else {
 		n = snprintf(buf, bytes, "%s, %s", show_str(s, "role"),
 			     show_str(s, "state"));

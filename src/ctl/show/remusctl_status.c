@@ -171,7 +171,7 @@ static void rows_epochs(FILE *f, const json_t *s)
 		show_num(s, "interval_ms"), show_num(s, "lag_ms"));
 	rows_interval(f, s);
 	rows_throttle(f, s);
-	if (status_view(s).state == SEEN_SYNCING)
+	if (status_view(s).state == SEEN_SYNCING && total > 0)
 		fprintf(f, "  %-10s %lld of %lld pages\n", "sync",
 			show_num(s, "sync_done_pages"), total);
 	row_us(f, s, "pause", "pause_us");
@@ -207,9 +207,11 @@ static void rows_traffic(FILE *f, const json_t *s)
 		show_str(json_object_get(s, "gate"), "state"),
 		show_num2(s, "gate", "held"), show_num2(s, "gate", "released"),
 		show_num2(s, "gate", "dropped"));
-	fprintf(f, "  %-10s %lld, %lld of them full\n",
-		"resyncs", show_num(s, "resyncs"),
-		show_num(s, "resyncs_full"));
+	if (status_view(s).role == SEEN_BACKUP) /* it counts no others */
+		fprintf(f, "  %-10s %lld full\n", "resyncs", show_num(s, "resyncs_full"));
+	else
+		fprintf(f, "  %-10s %lld, %lld of them full\n", "resyncs", show_num(s, "resyncs"),
+			show_num(s, "resyncs_full"));
 	fprintf(f,
 		"  %-10s driver %s, tracker %s, remusd uses %s of "
 		"memory\n", "how", show_str(s, "driver"),

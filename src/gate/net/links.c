@@ -209,3 +209,21 @@ int links_read(struct links *l)
 		rc = read_once(l);
 	return rc;
 }
+
+int link_isolate(const char *name)
+{
+	const struct {
+		struct nlmsghdr h;
+		struct ifinfomsg about;
+		struct rtattr port, isolated;
+		uint8_t on[4];
+	} request = {
+		.h = { sizeof(request), RTM_SETLINK, NLM_F_REQUEST | NLM_F_ACK, 1, 0 },
+		.about = { .ifi_family = AF_BRIDGE, .ifi_index = (int)if_nametoindex(name) },
+		.port = { RTA_LENGTH(RTA_SPACE(1)), IFLA_PROTINFO | NLA_F_NESTED },
+		.isolated = { RTA_LENGTH(1), IFLA_BRPORT_ISOLATED },
+		.on = { 1 },
+	};
+
+	return netlink_ask(NETLINK_ROUTE, &request, sizeof(request), NULL, NULL);
+}

@@ -51,6 +51,9 @@ struct link *links_add(struct links *l, const char *name);
 struct link *links_find(const struct links *l, const char *name);
 struct link *links_at(const struct links *l, int index);
 
+/* Makes the port of a Linux bridge an isolated one.  0 or -errno. */
+int link_isolate(const char *name);
+
 /* Numbers that are no VLAN are ignored. */
 void link_add_vlans(struct link *k, unsigned int first, unsigned int last);
 bool link_has_vlan(const struct link *k, unsigned int vlan);

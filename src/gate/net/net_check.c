@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "nwfilter.h"
 #include "ovs_links.h"
 #include "util.h"
 
@@ -20,10 +21,11 @@ void net_check_add(struct net_check *c, const struct vm_nic *nic, struct tap *ta
 	k->on_ovs = tap != NULL && tap->ovs[0] != '\0';
 	k->path = (struct net_path){ .vlan = nic->vlan,
 				     .own = tap != NULL,
-				     .joins = tap != NULL && nic->bridge[0] != '\0',
+				     .joins = tap != NULL && nic->bridge[0] != '\0' &&
+					      !nic->unplugged,
 				     .vif = nic->tap[0] == '\0' };
 	snprintf(k->path.port, sizeof(k->path.port), "%s", nic->tap);
-	snprintf(k->path.bridge, sizeof(k->path.bridge), "%s", nic->bridge);
+	snprintf(k->path.bridge, sizeof(k->path.bridge), "%s", nic->unplugged ? "" : nic->bridge);
 }
 
 void net_check_vif(struct net_check *c, unsigned int card, const char *name)
@@ -73,6 +75,21 @@ static int add_ovs(struct net_check *c, struct net_card *k)
 	return 0;
 }
 
+/* Joining the bridge again restores both. */
+static enum net_verdict judge_guards(const struct net_check *c, struct net_card *k)
+{
+	const struct link *port = k->path.joins ? links_find(&c->links, k->path.port) : NULL;
+	const char *lost = port == NULL						 ? NULL :
+			   k->nic.isolated && !port->isolated			 ? "isolation" :
+			   k->tap->recorded && !nwfilter_is_recorded(port->name) ? "filter" :
+										   NULL;
+
+	if (lost == NULL)
+		return NET_GOOD;
+	snprintf(k->why, sizeof(k->why), "%s has lost its %s", port->name, lost);
+	return NET_REJOIN;
+}
+
 static enum net_verdict judge_filter(struct net_check *c, struct net_card *k)
 {
 	int rc = net_filter_check(&k->filter, &k->path, &c->links);
@@ -101,6 +118,10 @@ static enum net_verdict judge(struct net_check *c, struct net_card *k)
 	k->why[0] = '\0';
 	net_follow(&k->path, &c->links);
 	v = add_ovs(c, k) < 0 ? NET_BAD : net_judge(&k->path, &c->links, k->why, sizeof(k->why));
+	if (v == NET_SET_UP && k->path.joins && (k->nic.isolated || k->nic.filter[0] != '\0'))
+		return NET_REJOIN; /* it may be down because a guard has failed */
+	if (v == NET_GOOD)
+		v = judge_guards(c, k);
 	return v == NET_GOOD ? judge_filter(c, k) : v;
 }
 

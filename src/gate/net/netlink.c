@@ -75,7 +75,7 @@ static int got_reply(struct span s, netlink_fn *got, void *ctx)
 			return -EAGAIN;
 		if (h.nlmsg_type == NLMSG_DONE || h.nlmsg_type == NLMSG_ERROR)
 			return span_take(&body, &rc, sizeof(rc)) && rc < 0 ? rc : 0;
-		rc = got(ctx, body);
+		rc = got != NULL ? got(ctx, body) : -EBADMSG;
 		s = (struct span){ s.p + step, s.bytes - step };
 	}
 	return rc < 0 ? rc : rc == 0;

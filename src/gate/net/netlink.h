@@ -24,8 +24,8 @@ const char *span_text(struct span s); /* NULL: it is no terminated text */
 /* 0: go on; 1: no more messages are needed; -errno. */
 typedef int netlink_fn(void *ctx, struct span message);
 
-/* Sends `request`, which begins with its nlmsghdr, and calls `got` for each message of the reply.
- * Blocks.  0; -EAGAIN: the objects changed during a dump; -errno. */
+/* Sends `request`, which begins with its nlmsghdr, and calls `got` for each message of the reply;
+ * NULL if that is only an acknowledgement.  Blocks.  0; -EAGAIN: the objects changed during a dump; -errno. */
 int netlink_ask(int protocol, const void *request, size_t bytes, netlink_fn *got, void *ctx);
 
 #endif

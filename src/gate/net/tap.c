@@ -8,6 +8,7 @@
 #include <linux/if_tun.h>
 #include <linux/sockios.h>
 #include <net/if.h>
+#include <qb/qblog.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -17,6 +18,7 @@
 #include "bridge_vlan.h"
 #include "host_net.h"
 #include "links.h"
+#include "nwfilter.h"
 #include "ovs.h"
 #include "util.h"
 
@@ -179,8 +181,28 @@ static int set_up(int s, const char *name, char *err, size_t err_bytes)
 				     strerror(-rc));
 }
 
-/* The interface is down, and in no Linux bridge.  It comes up only when it is in its VLAN, so that
- * no frame reaches another one. */
+static int guard(struct tap *t, const struct vm_nic *nic, char *err, size_t err_bytes)
+{
+	int rc;
+
+	if (t->ovs[0] != '\0' && (nic->isolated || nic->filter[0] != '\0'))
+		return set_err(err, err_bytes, -EOPNOTSUPP,
+			       "tap '%s': isolated and filter need a Linux bridge, and '%s' is Open "
+			       "vSwitch's", t->name, nic->bridge);
+	rc = nic->isolated ? link_isolate(t->name) : 0;
+	if (rc < 0)
+		return set_err(err, err_bytes, rc, "tap '%s': cannot be isolated: %s", t->name,
+			       strerror(-rc));
+	if (nic->filter[0] == '\0')
+		return 0;
+	rc = nwfilter_bind(nic, err, err_bytes);
+	t->filtered |= rc == 0;
+	t->recorded |= rc == 0 && nwfilter_is_recorded(t->name);
+	return rc;
+}
+
+/* The interface is down, and in no Linux bridge.  It comes up only when it is in its VLAN and has its
+ * guards, so that no frame gets past them. */
 static int configure(int s, struct tap *t, const struct vm_nic *nic, char *err, size_t err_bytes)
 {
 	int rc = set_high_mac(s, t->name);
@@ -188,8 +210,11 @@ static int configure(int s, struct tap *t, const struct vm_nic *nic, char *err, 
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "tap '%s': cannot set its address: %s", t->name,
 			       strerror(-rc));
-	if (nic->bridge[0] != '\0')
+	if (nic->bridge[0] != '\0' && !nic->unplugged) {
 		rc = join(s, t, nic, err, err_bytes);
+		if (rc == 0)
+			rc = guard(t, nic, err, err_bytes);
+	}
 	return rc < 0 ? rc : set_up(s, t->name, err, err_bytes);
 }
 
@@ -280,6 +305,10 @@ void tap_close(struct tap *t)
 	if (t->fd >= 0)
 		close(t->fd); /* takes the interface with it */
 	t->fd = -1;
+	if (t->filtered && nwfilter_unbind(t->name) < 0)
+		qb_log(LOG_WARNING, "tap '%s': its filter stays: virsh nwfilter-binding-delete %s",
+		       t->name, t->name);
+	t->filtered = t->recorded = false;
 }
 
 int tap_open(struct tap *t, const struct vm_nic *nic, char *err,

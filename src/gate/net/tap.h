@@ -14,11 +14,14 @@ struct tap {
 	char name[IFNAMSIZ];
 	int fd; /* -1: none */
 	bool offload; /* tap_send() takes joined segments */
+	bool filtered; /* it has a binding of nwfilter.h */
+	bool recorded; /* and nwfilter_is_recorded() has seen that */
 	char ovs[IFNAMSIZ]; /* bridge of Open vSwitch that has it; "": none */
 };
 
 /* Make the TAP nic->tap (it must not exist yet), join it to nic->bridge unless that is "",
- * as a port of nic->vlan unless that is 0, and set it up.  The bridge is one of the kernel
+ * as a port of nic->vlan unless that is 0, give it its isolation and filter, and set it up.
+ * An unplugged one joins nothing.  The bridge is one of the kernel
  * or of Open vSwitch.  It keeps its MTU and its address, which would follow from its ports'.
  * The interface is not persistent: when the descriptor goes, for whatever reason, the kernel
  * removes it (S7).

@@ -36,6 +36,7 @@ void qemu_drop_emulator(struct driver *d)
 	disk_job_cancel(&d->qemu.survey);
 	loop_timer_cancel(&d->qemu.timer);
 	loop_timer_cancel(&d->qemu.screen_timer);
+	disk_job_cancel(&d->qemu.password_job);
 	loop_timer_cancel(&d->qemu.unmap.limit);
 	loop_timer_cancel(&d->qemu.stopped_timer);
 	loop_timer_cancel(&d->qemu.sleep.button);

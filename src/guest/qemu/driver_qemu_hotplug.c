@@ -27,6 +27,7 @@
 #include "disk_image.h"
 #include "disk_job.h"
 #include "driver_qemu_priv.h"
+#include "qemu_nics.h"
 #include "util.h"
 
 #define STEP_MS 60000
@@ -122,6 +123,31 @@ static void changed(struct driver *d, const int *net_fd)
 		memcpy(d->guest.net_fd, net_fd, d->cfg->nics * sizeof(*net_fd));
 }
 
+/* ---- links ---- */
+
+static void on_unplugged(void *ctx, int rc, __attribute__((unused)) const json_t *value,
+			 const char *why)
+{
+	const struct driver *d = ctx;
+
+	if (rc < 0)
+		qb_log(LOG_WARNING, "%s: the guest sees a link on a NIC with link=down: %s",
+		       d->cfg->name, why);
+}
+
+/* Only for the guest's eyes: the TAP is in no bridge. */
+void qemu_unplug_links(struct driver *d)
+{
+	for (unsigned int i = 0; i < d->cfg->nics; i++)
+		if (d->cfg->nic[i].unplugged &&
+		    has(d, (struct driver_device){ .nic = true, .index = i }) == DRIVER_PRESENT)
+			qemu_command(d, "set_link",
+				     json_pack("{s:o, s:b}", "name",
+					       json_sprintf("nic%u", qemu_nic_id(d->cfg, i)), "up",
+					       false),
+				     on_unplugged, COMMAND_MS);
+}
+
 /* ---- the steps ---- */
 
 static void finish(struct driver *d)
@@ -161,6 +187,8 @@ static void on_reply(void *ctx, int rc, __attribute__((unused)) const json_t *va
 		qemu_devices_set(&h->has, d->cfg, h->device, kind == QEMU_PLUG_ADDS);
 	else if (kind == QEMU_PLUG_RELEASES && h->next == h->steps.n)
 		qemu_devices_set(&h->open, d->cfg, h->device, false);
+	if (rc == 0 && kind == QEMU_PLUG_ADDS && h->device.nic)
+		qemu_unplug_links(d);
 	qemu_note_devices(d);
 	qemu_hotplug_go_on(d);
 }

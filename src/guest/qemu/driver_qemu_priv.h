@@ -253,6 +253,7 @@ struct qemu_emulator {
 
 	struct loop_timer screen_timer; /* until the screen can listen */
 	bool screen_told;
+	struct disk_job *password_job;
 	struct qemu_recover *recover; /* NULL: it was never wanted */
 	bool stub;		      /* QEMU's debugging stub is on, or will be */
 	struct loop_soon turn;	      /* STOPPING: `stop` is to be sent in our turn */
@@ -449,6 +450,7 @@ extern const struct driver_hotplug qemu_hotplug_ops;
 const struct vm_config *qemu_view(struct driver *d);
 /* Before an emulator starts. */
 void qemu_choose_devices(struct driver *d);
+void qemu_unplug_links(struct driver *d); /* of a running guest's NICs with link=down */
 /* A standby learns the guest's devices from a device state. */
 void qemu_learn_devices(struct driver *d, const void *device_state, size_t bytes);
 /* STANDBY.  True: the emulator is to be restarted. */

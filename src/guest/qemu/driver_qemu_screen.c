@@ -11,7 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "disk_job.h"
 #include "driver_qemu_priv.h"
+#include "vnc_password.h"
 
 #define VNC_PORT 5900
 #define AGAIN_NS ((uint64_t)10 * 1000000000)
@@ -39,14 +41,12 @@ static void on_listening(void *ctx, int rc, const json_t *value, const char *why
 }
 
 /* display-update, since QEMU 7.1. */
-void qemu_show_screen(struct driver *d)
+static void open_port(struct driver *d)
 {
 	const char *at = d->cfg->display, *colon;
 	char host[64], port[16];
 	bool six;
 
-	if (at == NULL)
-		return;
 	six = at[0] == '[';
 	colon = strrchr(at, ':');
 	snprintf(host, sizeof(host), "%.*s", (int)(colon - at) - 2 * six, at + six);
@@ -55,4 +55,52 @@ void qemu_show_screen(struct driver *d)
 		     json_pack("{s:s, s:[{s:s, s:s, s:s}]}", "type", "vnc", "addresses", "type",
 			       "inet", "host", host, "port", port),
 		     on_listening, COMMAND_MS);
+}
+
+/* ---- the password ---- */
+
+struct password {
+	char path[PATH_MAX], text[VNC_PASSWORD_BYTES];
+};
+
+static int read_password(__attribute__((unused)) const struct vm_config *c, void *data, char *err,
+			 size_t err_bytes)
+{
+	struct password *p = data;
+
+	return vnc_password_read(p->path, p->text, err, err_bytes);
+}
+
+static void on_password_set(void *ctx, int rc, const json_t *value, const char *why)
+{
+	if (rc == 0)
+		open_port(ctx);
+	else
+		on_listening(ctx, rc, value, why);
+}
+
+static void on_password_read(void *ctx, void *data, int rc, const char *err)
+{
+	const struct password *p = data;
+
+	if (rc == 0)
+		qemu_command(ctx, "change-vnc-password", json_pack("{s:s}", "password", p->text),
+			     on_password_set, COMMAND_MS);
+	else
+		on_listening(ctx, rc, NULL, err);
+}
+
+void qemu_show_screen(struct driver *d)
+{
+	static const struct disk_job_kind kind = { read_password, on_password_read, NULL,
+						   sizeof(struct password) };
+	struct password p = { .text = "" };
+
+	if (d->cfg->display_password != NULL) {
+		snprintf(p.path, sizeof(p.path), "%s", d->cfg->display_password);
+		disk_job_cancel(&d->qemu.password_job);
+		disk_job_run(&d->qemu.password_job, &kind, d->cfg, &p, d);
+	} else if (d->cfg->display != NULL) {
+		open_port(d);
+	}
 }

@@ -547,6 +547,7 @@ void qemu_activated(struct driver *d)
 	qemu_recover_resumed(d->qemu.recover);
 	qemu_standby_free(d);
 	qemu_show_screen(d);
+	qemu_unplug_links(d);
 	qemu_recover_begin(d);
 	qemu_pause_arm(d);
 	d->ev->running(d->ctx, 0, "");

@@ -30,6 +30,7 @@ static void on_booted(void *ctx, int rc, __attribute__((unused))
 	d->state = QEMU_RUNNING;
 	qemu_standby_free(d);
 	qemu_show_screen(d);
+	qemu_unplug_links(d);
 	qemu_recover_begin(d);
 	qemu_pause_arm(d);
 	d->ev->running(d->ctx, 0, "");

@@ -7,7 +7,8 @@ void qemu_screen_words(struct qemu_words *w, const struct vm_config *cfg)
 {
 	if (cfg->display == NULL)
 		return;
-	qemu_option(w, "-vnc", "none");
+	/* Until the password is set, QEMU admits nobody. */
+	qemu_option(w, "-vnc", "none%s", cfg->display_password != NULL ? ",password=on" : "");
 	qemu_word(w, "-device");
 	if (cfg->display_virtio)
 		fputs("virtio-vga,id=video0", w->f);

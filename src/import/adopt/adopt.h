@@ -35,9 +35,11 @@ struct adopt {
 	enum adopt_way way;
 	struct import_domain domain;
 	struct import_machine machine; /* as it will boot */
+	struct import_machine running; /* with ADOPT_LIVE */
 	struct xen_needs xen;
 	struct config_doc conf, next;
 	bool new_nodes, new_key; /* they are the cluster's, and were not in a file */
+	unsigned int obstacles;	 /* that were printed; the rest of the checks is then a trial */
 	bool guest_lost;	 /* remusd took it from libvirt, and does not run it */
 	char self[VM_NAME_MAX + 1], resource[VM_NAME_MAX + 4];
 	char err[1400];
@@ -49,6 +51,17 @@ struct adopt {
 /* "NAME: TEXT" on standard output; with --json on standard error. */
 void adopt_say(const struct adopt *a, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+
+/* Prints the line of a failed check, so that the next check can follow.  Returns 0. */
+int adopt_note_obstacle(struct adopt *a, int rc);
+
+/* ---- adopt_disks.c ---- */
+
+/* Says what adopt_prepare_disks() will do. */
+void adopt_tell_disks(const struct adopt *a);
+/* While libvirt has the domain: merges backing files, and ejects CDs that no longer exist.  Neither is
+ * undone, for neither changes what the guest can read. */
+int adopt_prepare_disks(struct adopt *a);
 
 /* ---- adopt_plan.c ---- */
 
@@ -64,6 +77,8 @@ int adopt_check_no_domain(struct adopt *a, const char *path);
 int adopt_reach_nodes(struct adopt *a);
 /* Checks all nodes, and but for a dry run gives them the files.  A domain also gets its guard. */
 int adopt_install(struct adopt *a);
+/* The other nodes get the domain's XML, for an export there.  It only warns. */
+void adopt_share_original(struct adopt *a);
 /* The guard for ADOPT_FILE, once Pacemaker has placed the VM.  Any earlier, the guard would take the
  * first node, and the guest would boot on the second. */
 int adopt_guard(struct adopt *a);

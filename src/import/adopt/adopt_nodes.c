@@ -6,6 +6,7 @@
 #include "adopt.h"
 #include "cluster_key.h"
 #include "cluster_tool.h"
+#include "libvirt_domains.h"
 #include "node_remove.h"
 #include "remote.h"
 #include "witness_calls.h"
@@ -122,6 +123,66 @@ static int prepare_member(struct adopt *a, struct node_group *g, struct node_mem
 		       remote_provide(&p, a->next.cfg, true);
 }
 
+static void check_twins_on(struct adopt *a, struct node_group *g, struct node_member *m,
+			   const json_t *domains)
+{
+	const struct vm_config *c = a->conf.cfg;
+	char line[sizeof(a->err) - 80];
+	unsigned int node = 0;
+
+	while (node + 1 < c->nodes && strcmp(c->listed[node].name, m->node.name) != 0)
+		node++;
+	for (size_t i = 0; i < json_array_size(domains); i++) {
+		const json_t *d = json_array_get(domains, i);
+
+		if ((m != g->self || strcmp(show_str(d, "uuid"), a->domain.uuid) != 0) &&
+		    libvirt_twin(c, node, d, m == g->self, line, sizeof(line)))
+			(void)adopt_note_obstacle(a, ADOPT_FAIL(a, -EEXIST, "on %s, %s",
+								m->node.name, line));
+	}
+}
+
+/* True: another domain of libvirt, on some member, could run the guest, or that is not known. */
+static bool has_twins(struct adopt *a, struct node_group *g)
+{
+	const unsigned int before = a->obstacles;
+
+	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
+		json_t *r = NULL;
+
+		if (!m->lists_libvirt)
+			fprintf(stderr,
+				"remusctl: warning: %s does not list its domains: see 'virsh list --all' there\n",
+				m->node.name);
+		else if (node_group_call(g, m, json_pack("{s:s}", "op", "libvirt"), &r, ERR(a)) !=
+			 CTL_DONE)
+			(void)adopt_note_obstacle(a, -EIO);
+		check_twins_on(a, g, m, json_object_get(r, "domains"));
+		json_decref(r);
+	}
+	return a->obstacles > before;
+}
+
+void adopt_share_original(struct adopt *a)
+{
+	struct node_group *g;
+	char why[sizeof(a->err)];
+
+	if (a->domain.uuid[0] == '\0')
+		return;
+	if (node_group_open(&g, &a->ctl, GROUP_SETTLE, NULL, why, sizeof(why)) != CTL_DONE) {
+		fprintf(stderr, "remusctl: warning: only this node has %s: %s\n", a->domain.saved,
+			why);
+		return;
+	}
+	for (struct node_member *m = g->member; m < g->member + g->members; m++)
+		if (m != g->self &&
+		    remote_copy(g, m, a->domain.saved, why, sizeof(why)) != CTL_DONE)
+			fprintf(stderr, "remusctl: warning: %s lacks %s: %s\n", m->node.name,
+				a->domain.saved, why);
+	node_group_close(g);
+}
+
 static int install(struct adopt *a, struct node_group *g)
 {
 	struct node_key key;
@@ -129,7 +190,11 @@ static int install(struct adopt *a, struct node_group *g)
 				      .trial = a->ctl.dry_run,
 				      .adopts = a->way != ADOPT_FILE };
 	int rc = adopt_xen_check_twins(a, g);
+	bool twins = false;
 
+	/* A trial goes on, to find the other obstacles. */
+	if (rc == 0 && a->conf.cfg->xl == NULL && has_twins(a, g))
+		change.trial = twins = true;
 	if (rc == 0 && a->new_nodes)
 		rc = remote_free_port(g, ERR(a));
 	if (rc > 0)
@@ -141,7 +206,7 @@ static int install(struct adopt *a, struct node_group *g)
 	if (rc == 0 && node_group_install(g, &change, ERR(a)) != CTL_DONE)
 		rc = -EIO;
 	explicit_bzero(&key, sizeof(key));
-	return rc;
+	return rc == 0 && twins ? ADOPT_FAIL(a, -EEXIST, "the guest could run twice") : rc;
 }
 
 /* Else the guest would wait for them while it is paused. */

@@ -24,39 +24,81 @@ static int write_hardware(struct adopt *a, struct import_machine *m, const char 
 	rc = import_here(m, from, strdup(xml), strlen(xml), ERR(a));
 	if (rc < 0)
 		return a->err[0] != '\0' ? rc : ADOPT_FAIL(a, rc, "the domain cannot be protected");
-	for (unsigned int i = 0; i < m->nics; i++)
+	for (unsigned int i = 0; !m->live && i < m->nics; i++)
 		if (m->nic[i].bridge[0] == '\0')
-			return ADOPT_FAIL(
-				a, -EINVAL,
-				"NIC %u is in no bridge, and would be disconnected: put it into one that all nodes have",
-				i + 1);
+			(void)adopt_note_obstacle(
+				a,
+				ADOPT_FAIL(
+					a, -EINVAL,
+					"NIC %u is in no bridge, and would be disconnected: put it into one that all nodes have (virsh edit %s)",
+					i + 1, a->ctl.vm));
 	f = open_memstream(text, &bytes);
 	if (f != NULL)
 		import_write_hardware(m, from, f);
 	return f == NULL || fclose(f) != 0 ? ADOPT_FAIL(a, -ENOMEM, "out of memory") : 0;
 }
 
-/* The running guest keeps all its hardware.  That of an import is faster, and comes at the next boot. */
+/* The running guest keeps all its hardware.  That of an import is faster, and comes at the next boot.
+ * A guest that needs a reboot is checked further as it would boot. */
 static int read_running(struct adopt *a)
 {
-	struct import_machine m = { .host = a->machine.host, .live = true };
-	char *xml = virsh(ARGS("dumpxml", "--security-info", a->domain.uuid), ERR(a));
+	struct import_machine *m = &a->running;
+	char *xml = virsh(ARGS("dumpxml", "--security-info", a->domain.uuid), ERR(a)), *text = NULL;
 	int rc;
 
-	a->next.text = a->conf.text;
-	a->conf.text = NULL;
-	rc = xml == NULL ? -EIO : write_hardware(a, &m, xml, &a->conf.text);
-	import_tell(&m.needs_reboot, "not possible without a reboot");
-	if (rc == 0 && m.needs_reboot.n > 0)
-		rc = ADOPT_FAIL(
-			a, -ENOTSUP,
-			"'remusctl adopt %s --reboot' shuts the guest down, and boots it protected; --dry-run shows what changes",
-			a->ctl.vm);
-	if (rc == 0)
-		import_tell(&m.notes, "note");
-	import_free(&m);
+	*m = (struct import_machine){ .host = a->machine.host, .live = true };
+	rc = xml == NULL ? -EIO : write_hardware(a, m, xml, &text);
 	free(xml);
-	return rc;
+	for (unsigned int i = 0; rc == 0 && a->obstacles == 0 && i < m->nics; i++)
+		if (m->nic[i].bridge[0] == '\0')
+			import_needs_reboot(m, "NIC %u, which is in no bridge now", i + 1);
+	import_tell(&m->needs_reboot, "not possible without a reboot");
+	if (rc == 0 && m->needs_reboot.n == 0) {
+		a->next.text = a->conf.text;
+		a->conf.text = text;
+		return 0;
+	}
+	free(text);
+	a->way = ADOPT_REBOOT;
+	return rc < 0 ?
+		       rc :
+		       adopt_note_obstacle(
+			       a,
+			       ADOPT_FAIL(
+				       a, -ENOTSUP,
+				       "'remusctl adopt %s --reboot' shuts the guest down, and boots it protected; --dry-run shows what changes",
+				       a->ctl.vm));
+}
+
+/* Each once, and only what the guest would notice.  Returns how many are left out for that. */
+static unsigned int tell_notes(const struct adopt *a, const struct import_machine *m,
+			       const struct import_lines *told, const char *what)
+{
+	unsigned int hidden = 0;
+
+	for (size_t i = 0; i < m->notes.n; i++) {
+		if (import_has_line(told, m->notes.line[i]))
+			continue;
+		if (a->ctl.verbose || !import_has_line(&m->unseen, m->notes.line[i]))
+			import_tell(&(struct import_lines){ m->notes.line + i, 1 }, what);
+		else
+			hidden++;
+	}
+	return hidden;
+}
+
+static void tell_all_notes(const struct adopt *a)
+{
+	const struct import_lines none = { NULL, 0 };
+	const bool live = a->way == ADOPT_LIVE;
+	unsigned int hidden = live ? tell_notes(a, &a->running, &none, "note") : 0;
+
+	hidden += tell_notes(a, &a->machine, live ? &a->running.notes : &none,
+			     live ? "from the next boot on" : "note");
+	if (hidden > 0)
+		fprintf(stderr,
+			"remusctl: --verbose adds %u %s on what the guest does not notice\n",
+			hidden, hidden == 1 ? "note" : "notes");
 }
 
 static int choose_way(struct adopt *a)
@@ -87,14 +129,14 @@ static int read_domain(struct adopt *a)
 	if (rc == 0)
 		rc = write_hardware(a, &a->machine, a->domain.xml, &a->conf.text);
 	if (rc == 0)
-		rc = import_domain_check(&a->domain, a->ctl.vm, true, ERR(a));
+		rc = adopt_note_obstacle(a,
+					 import_domain_check(&a->domain, a->ctl.vm, true, ERR(a)));
 	if (rc == 0)
 		rc = choose_way(a);
 	if (rc == 0 && a->way == ADOPT_LIVE)
 		rc = read_running(a);
-	if (rc == 0)
-		import_tell(&a->machine.notes,
-			    a->way == ADOPT_LIVE ? "from the next boot on" : "note");
+	if (rc == 0 && a->obstacles == 0)
+		tell_all_notes(a);
 	return rc;
 }
 

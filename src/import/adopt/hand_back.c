@@ -20,9 +20,12 @@
 #include "kept.h"
 #include "node_group.h"
 #include "node_remove.h"
+#include "import_domain.h"
+#include "original.h"
 #include "private_file.h"
 #include "qemu_files.h"
 #include "save_image.h"
+#include "source.h"
 #include "util.h"
 #include "virsh.h"
 
@@ -35,6 +38,7 @@ struct hand_back {
 	struct vm_config *cfg;
 	unsigned int node;
 	struct exported domain;
+	char *original;	   /* original.h; NULL: there is none */
 	const char *clone; /* "": Pacemaker does not have it */
 	bool runs, was_off;
 	int queue; /* the agent's lock; its hook would resume a preserved guest at once */
@@ -111,11 +115,41 @@ static int check_libvirt(struct hand_back *h)
 	/* Else libvirt may probe its emulators while the guest is paused. */
 	if (rc == 0)
 		rc = virsh_do(ARGS("capabilities"), ERR(h));
-	return rc < 0 ? rc :
-			private_file_write(h->xml, h->domain.xml, strlen(h->domain.xml), ERR(h));
+	return rc;
+}
+
+/* The VM's removal deletes the saved domain. */
+static int find_original(struct hand_back *h)
+{
+	char path[PATH_MAX], *saved;
+	size_t bytes;
+	int rc;
+
+	snprintf(path, sizeof(path), "%s/%s" IMPORT_XML_SUFFIX, h->ctl.config_dir, h->ctl.vm);
+	rc = import_read(path, &saved, &bytes, ERR(h));
+	if (rc < 0)
+		return rc == -ENOENT ? 0 : rc;
+	snprintf(path, sizeof(path), "%s/%s" IMPORT_XML_SUFFIX, h->cfg->state_dir, h->ctl.vm);
+	rc = private_file_write(path, saved, bytes, ERR(h));
+	free(saved);
+	if (rc < 0)
+		return rc;
+	fprintf(stderr, "remusctl: note: the domain as it was imported stays in %s\n", path);
+	if (original_domain(&h->original, h->ctl.config_dir, h->cfg, h->node, ERR(h)) < 0)
+		fprintf(stderr,
+			"remusctl: warning: the domain is made from the configuration alone: %s\n",
+			h->err);
+	return 0;
 }
 
 /* ---- the domain ---- */
+
+static int define(struct hand_back *h, const char *xml)
+{
+	int rc = private_file_write(h->xml, xml, strlen(xml), ERR(h));
+
+	return rc < 0 ? rc : virsh_do(ARGS("define", h->xml), ERR(h));
+}
 
 /* That of remus-libvirt(7) has the name, until it is shut off and undefined. */
 static int define_domain(struct hand_back *h)
@@ -127,7 +161,13 @@ static int define_domain(struct hand_back *h)
 	while ((rc = virsh_find(h->ctl.vm, uuid, ERR(h))) == 0 && uuid[0] != '\0' &&
 	       virsh_is_view(uuid) && ctl_pause(end_ms, POLL_MS))
 		(void)virsh_do(ARGS("undefine", uuid), ERR(h)); /* the define reports what stays */
-	return rc < 0 ? rc : virsh_do(ARGS("define", h->xml), ERR(h));
+	if (rc < 0 || (h->original != NULL && define(h, h->original) == 0))
+		return rc;
+	if (h->original != NULL)
+		fprintf(stderr,
+			"remusctl: warning: the changes do not fit the original domain, so it is made from the configuration alone: %s\n",
+			h->err);
+	return define(h, h->domain.xml);
 }
 
 /* One that has never run. */
@@ -344,9 +384,11 @@ static int hand_back(struct hand_back *h)
 		rc = export_domain(&h->domain, h->cfg, h->node, ERR(h));
 	if (rc == 0)
 		rc = check_libvirt(h);
+	if (rc == 0)
+		rc = find_original(h);
 	if (rc < 0)
 		return rc;
-	export_print_notes(&h->ctl, h->cfg, h->domain.notes);
+	export_print_notes(&h->ctl, h->cfg, h->domain.notes, h->original != NULL);
 	rc = h->runs && !h->ctl.reboot ? hand_back_live(h) : hand_back_cold(h);
 	(void)unlink(h->xml); /* it is in /run */
 	if (rc == 0)
@@ -372,6 +414,7 @@ enum ctl_exit ctl_hand_back(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (h.queue >= 0)
 		close(h.queue);
 	cluster_close(&cluster);
+	free(h.original);
 	free(h.domain.xml);
 	free(h.domain.notes);
 	vm_config_free(h.cfg);

@@ -11,6 +11,7 @@ enum ctl_exit ctl_hand_back(const struct ctl *ctl, char *err, size_t err_bytes);
 /* The checks and the TPM of a plain export, for a VM that is stopped (remusctl_export.c). */
 enum ctl_exit export_prepare(const struct ctl *ctl, const struct vm_config *c,
 			     const struct exported *e, char *err, size_t err_bytes);
-void export_print_notes(const struct ctl *ctl, const struct vm_config *c, char *notes);
+void export_print_notes(const struct ctl *ctl, const struct vm_config *c, char *notes,
+			bool is_original);
 
 #endif

@@ -12,22 +12,39 @@
 #include "cluster_tool.h"
 #include "durable_file.h"
 #include "guardian.h"
+#include "net_judge.h"
 #include "remote.h"
+#include "source.h"
 
 #define PATIENCE_MS 120000 /* for Pacemaker, and for a sync that makes no progress */
 #define POLL_MS 500
+#define VNC_PORT 5900
 
 void adopt_say(const struct adopt *a, const char *format, ...)
 {
 	char line[PATH_MAX + 256], clean[sizeof(line)];
 	va_list ap;
 
+	if (a->ctl.quiet)
+		return;
 	va_start(ap, format);
 	vsnprintf(line, sizeof(line), format, ap);
 	va_end(ap);
 	fprintf(a->ctl.json ? stderr : stdout, "%s: %s\n", a->ctl.vm,
 		text_clean(line, clean, sizeof(clean)));
 	(void)fflush(stdout); /* main() reports an error */
+}
+
+int adopt_note_obstacle(struct adopt *a, int rc)
+{
+	char clean[2 * sizeof(a->err)];
+
+	if (rc < 0) {
+		fprintf(stderr, "remusctl: %s: %s\n", a->ctl.vm,
+			text_clean(a->err, clean, sizeof(clean)));
+		a->obstacles++;
+	}
+	return 0;
 }
 
 /* ---- Pacemaker ---- */
@@ -183,7 +200,8 @@ static int take_domain(struct adopt *a)
 		return marker;
 	rc = guardian_start(&guardian, settle_interrupted, a, ERR(a));
 	if (rc == 0) {
-		installed = adopt_install(a) == 0;
+		installed = import_domain_password(&a->machine, ERR(a)) == 0 &&
+			    adopt_install(a) == 0 && adopt_prepare_disks(a) == 0;
 		if (!installed || adopt_switch(a) < 0)
 			snprintf(cause, sizeof(cause), "%s%s", a->err,
 				 installed && a->way == ADOPT_LIVE ?
@@ -201,6 +219,7 @@ static void forget_plan(struct adopt *a)
 	config_doc_free(&a->conf);
 	config_doc_free(&a->next);
 	import_free(&a->machine);
+	import_free(&a->running);
 	free(a->domain.xml);
 	a->domain = (struct import_domain){ .name = a->ctl.vm };
 }
@@ -248,9 +267,22 @@ static void tell_plan(const struct adopt *a)
 
 	adopt_say(a, "plan: %s; %u nodes get %s", ways[a->way], c->nodes, a->files.conf);
 	if (c->display != NULL)
-		adopt_say(a, "its VNC display will be %s", c->display);
+		adopt_say(a, "VNC will listen on %.*s, port %ld",
+			  (int)(strrchr(c->display, ':') - c->display), c->display,
+			  VNC_PORT + strtol(strrchr(c->display, ':') + 1, NULL, 10));
+	adopt_tell_disks(a);
 	if (!c->node_witnesses && c->witnesses == 0)
 		adopt_say(a, "a failover waits for fencing: see witness in remusctl(8)");
+}
+
+/* The nodes may have further ones. */
+static int refuse_for_obstacles(struct adopt *a)
+{
+	int rc = adopt_reach_nodes(a);
+
+	a->ctl.dry_run = a->ctl.quiet = true;
+	(void)adopt_note_obstacle(a, rc < 0 ? rc : adopt_install(a));
+	return ADOPT_FAIL(a, -ECANCELED, "nothing was changed");
 }
 
 static int adopt_new(struct adopt *a)
@@ -264,15 +296,37 @@ static int adopt_new(struct adopt *a)
 		rc = check_cluster(a);
 	if (rc < 0)
 		return rc;
-	tell_plan(a);
 	if (mkdir(a->ctl.config_dir, 0755) < 0 && errno != EEXIST)
 		return ADOPT_FAIL(a, -errno, "%s: %s", a->ctl.config_dir, strerror(errno));
-	rc = adopt_reach_nodes(a);
+	if (a->obstacles > 0)
+		return refuse_for_obstacles(a);
+	tell_plan(a);
+	rc = import_check_guards(&a->machine, a->ctl.keep_guards, !a->ctl.dry_run, ERR(a));
+	if (rc == 0)
+		rc = adopt_reach_nodes(a);
 	if (rc == 0 && a->way != ADOPT_FILE && !a->ctl.dry_run)
 		return take_domain(a);
 	if (rc == 0)
 		rc = adopt_install(a);
 	return rc < 0 ? rc : create_resource(a);
+}
+
+/* remusd would say so only after the whole wait. */
+static bool is_local(const struct vm_config *c)
+{
+	struct links l = { 0 };
+	unsigned int local = 0;
+	char why[256];
+
+	for (unsigned int i = 0; c != NULL && i < c->nics && links_read(&l) == 0; i++) {
+		struct net_path p = { .vlan = c->nic[i].vlan, .joins = true, .vif = true };
+
+		memcpy(p.bridge, c->nic[i].bridge, sizeof(p.bridge));
+		local += !c->nic[i].unplugged && net_judge(&p, &l, why, sizeof(why)) == NET_GOOD &&
+			 net_is_local(&p, &l);
+	}
+	links_free(&l);
+	return local > 0 && local == c->nics;
 }
 
 static enum ctl_exit await_protection(struct adopt *a)
@@ -290,6 +344,11 @@ static enum ctl_exit await_protection(struct adopt *a)
 	while (x == CTL_NO_ANSWER && ctl_pause(end_ms, POLL_MS));
 	if (x == CTL_DONE && a->way == ADOPT_FILE && adopt_guard(a) < 0)
 		x = CTL_REFUSED;
+	if (x == CTL_DONE && is_local(a->conf.cfg))
+		x = ADOPT_FAIL(
+			a, CTL_REFUSED,
+			"it is replicated, but not protected: bridge %s is local to this host, so a failover breaks all connections; give it a NIC on a bridge with an uplink",
+			a->conf.cfg->nic[0].bridge);
 	if (x == CTL_DONE)
 		x = ctl_wait_protected(&ctl, ERR(a));
 	remote_close(ctl.remote);
@@ -332,8 +391,10 @@ static enum ctl_exit adopt(struct adopt *a)
 	cluster_close(&a->cluster);
 	if (rc < 0)
 		return CTL_REFUSED;
-	if (!a->ctl.dry_run)
+	if (!a->ctl.dry_run) {
+		adopt_share_original(a);
 		return await_protection(a);
+	}
 	print_dry_run(a);
 	return CTL_DONE;
 }

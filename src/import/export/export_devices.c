@@ -9,6 +9,7 @@
 #include "export_priv.h"
 #include "shell_word.h"
 #include "util.h"
+#include "vnc_password.h"
 
 #define BUSES_MAX 160 /* qemu_arg has room for 128 */
 #define BUS_TYPES "@(pcie-root-port|pcie-pci-bridge|pci-bridge|i82801b11-bridge)"
@@ -224,6 +225,47 @@ static void bridge(struct devices *d, const struct vm_nic *n)
 	export_note(d->x, "changed: libvirt chooses another name for the TAP interface %s", n->tap);
 }
 
+static void offloads(struct devices *d, const struct vm_nic *n, const char *side)
+{
+	PUT(d, "<%s", side);
+	for (unsigned int i = 0; i < VM_OFFLOADS; i++) {
+		const char *name = vm_offloads[i];
+
+		if ((n->without >> i & 1) != 0 &&
+		    export_matches("guest_*", name) == (side[0] == 'g'))
+			PUT(d, " %s='%s'",
+			    export_matches("@(host|guest)_*", name) ? strchr(name, '_') + 1 : name,
+			    props_get(&d->p, name, "off"));
+	}
+	PUT(d, "/>\n");
+}
+
+static void guards(struct devices *d, const struct vm_nic *n)
+{
+	char filter[VM_FILTER_BYTES], *rest = filter;
+
+	if (n->without != 0) {
+		PUT(d, "<driver>\n");
+		offloads(d, n, "host");
+		offloads(d, n, "guest");
+		PUT(d, "</driver>\n");
+	}
+	if (n->isolated)
+		PUT(d, "<port isolated='yes'/>\n");
+	if (n->unplugged)
+		PUT(d, "<link state='down'/>\n");
+	if (n->filter[0] == '\0')
+		return;
+	memcpy(filter, n->filter, sizeof(filter));
+	PUT(d, "<filterref filter='%s'>\n", strsep(&rest, ","));
+	while (rest != NULL) {
+		const char *name = strsep(&rest, "=");
+
+		PUT(d, "<parameter name='%s' value='%s'/>\n", name, strsep(&rest, ","));
+	}
+	PUT(d, "</filterref>\n");
+}
+
 static void nic(struct devices *d)
 {
 	const struct vm_nic *n = &d->x->cfg->nic[d->nics++];
@@ -237,6 +279,7 @@ static void nic(struct devices *d)
 	    n->model == VM_NIC_VIRTIO ? "virtio" : d->p.type);
 	if (!n->rom)
 		PUT(d, "<rom enabled='no'/>\n");
+	guards(d, n);
 	end_with_address(d, "interface");
 }
 
@@ -246,11 +289,20 @@ static void display(struct devices *d)
 {
 	const char *vnc = d->x->cfg->display, *colon = strrchr(vnc, ':');
 	int bracket = vnc[0] == '[';
-	char host[64];
+	const char *file = d->x->cfg->display_password;
+	char host[64], password[VNC_PASSWORD_BYTES] = "", why[PATH_MAX + 64];
 
 	snprintf(host, sizeof(host), "%.*s", (int)(colon - vnc) - 2 * bracket, vnc + bracket);
-	PUT(d, "<graphics type='vnc' port='%u' autoport='no' listen='%s'/>\n",
+	PUT(d, "<graphics type='vnc' port='%u' autoport='no' listen='%s'",
 	    5900 + (unsigned int)strtoul(colon + 1, NULL, 10), host);
+	if (file != NULL && vnc_password_read(file, password, why, sizeof(why)) < 0) {
+		export_note(d->x, "changed: the display admits nobody until you set its passwd: %s",
+			    why);
+		PUT(d, " passwd='none' passwdValidTo='2000-01-01T00:00:00'");
+	} else if (file != NULL) {
+		PUT(d, " passwd='%s'", password);
+	}
+	PUT(d, "/>\n");
 	if (d->x->cfg->display_virtio)
 		PUT(d, "<video>\n<model type='virtio'/>\n");
 	else

@@ -23,6 +23,7 @@ static void graphics(struct libvirt *v, xmlNode *n)
 		return;
 	}
 	v->has_screen = m->screen = true;
+	libvirt_password(v, n);
 	if (strcmp(type, "vnc") != 0) {
 		import_changed(m, "display by %s: it is VNC now, on 127.0.0.1 of the node that "
 				  "runs the guest; connect with ssh -L", type);
@@ -37,12 +38,9 @@ static void graphics(struct libvirt *v, xmlNode *n)
 	if (listen[0] != '\0' && strcmp(listen, "127.0.0.1") != 0) {
 		libvirt_reported(libvirt_child(n, "listen"));
 		import_changed(m, "VNC on %s: it is on 127.0.0.1 of the node that runs the guest "
-				  "now, because it asks for no password; connect with ssh -L",
+				  "now, because VNC is not encrypted; connect with ssh -L",
 				  listen);
 	}
-	if (libvirt_has_attr(n, "passwd"))
-		import_left_out(m, "VNC's password: remusd has none, so the display is on "
-				   "127.0.0.1");
 	if (libvirt_has_attr(n, "keymap"))
 		import_left_out(m, "VNC's keymap: choose the keyboard in the guest");
 }

@@ -192,7 +192,8 @@ static void backing(struct libvirt *v, const struct one *o, const struct import_
 	char path[SHELL_WORD_BYTES];
 
 	libvirt_reported(b); /* the image's header has the same */
-	if (libvirt_child(b, "source") != NULL && !d->throw_away)
+	/* adopt merges those of writable disks. */
+	if (libvirt_child(b, "source") != NULL && !d->throw_away && (!v->m->adopted || d->readonly))
 		import_changed(v->m, "%s has a backing file, and remusd replicates one file for a "
 				     "disk: merge them while the guest is shut down: qemu-img "
 				     "rebase -b '' %s", o->name, shell_word(d->path, path));
@@ -228,6 +229,8 @@ static void tunings(struct libvirt *v, const struct one *o)
 	for (xmlAttr *a = driver == NULL ? NULL : driver->properties; a != NULL; a = a->next)
 		if (strcmp((const char *)a->name, "name") != 0 &&
 		    strcmp((const char *)a->name, "type") != 0 &&
+		    (strcmp((const char *)a->name, "discard") != 0 ||
+		     !libvirt_attr_is(driver, "discard", "unmap")) &&
 		    libvirt_has_attr(driver, (const char *)a->name))
 			import_tuning(v->m, "%s of the disks", (const char *)a->name);
 }
@@ -270,6 +273,14 @@ static void medium(struct libvirt *v, const struct one *o, const char *path, str
 		       libvirt_number(blockio, "physical_block_size", 0));
 }
 
+/* virt-install deletes its CD for cloud-init as soon as the guest runs. */
+static bool is_gone(const struct libvirt *v, const char *path)
+{
+	const struct import_host *host = v->m->host;
+
+	return v->m->adopted && host != NULL && host->is_gone != NULL && host->is_gone(path);
+}
+
 static void take(struct libvirt *v, const struct one *o)
 {
 	char path[PATH_BYTES], text[256];
@@ -279,6 +290,11 @@ static void take(struct libvirt *v, const struct one *o)
 	if (encrypted(v, o) || !find_path(v, o, path)) {
 		libvirt_reported(o->node);
 		return;
+	}
+	if (o->cdrom && path[0] != '\0' && is_gone(v, path)) {
+		import_changed(v->m, "%s is empty now, because %s no longer exists", o->name, path);
+		import_gone_cd(v->m, path);
+		path[0] = '\0';
 	}
 	d = import_disk(v->m);
 	if (d == NULL)

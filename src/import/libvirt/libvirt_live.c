@@ -58,8 +58,7 @@ static const struct {
 	{ "devices/disk/transient", "a transient disk" },
 	{ "devices/*/driver[@queues>1 or @queue_size or @rx_queue_size or @packed='on' or @iommu='on']",
 	  "a virtio device with its own queue settings" },
-	{ "devices/interface/mtu | devices/interface/link[@state='down']",
-	  "a NIC with <mtu>, or one that is unplugged" },
+	{ "devices/interface/mtu", "a NIC with <mtu>" },
 	{ "devices/interface/model[not(@type='virtio' or @type='e1000' or @type='e1000e' or "
 	  "@type='rtl8139')]",
 	  "a NIC other than virtio, e1000, e1000e or rtl8139" },

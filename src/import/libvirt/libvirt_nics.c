@@ -127,9 +127,6 @@ static void others(struct libvirt *v, xmlNode *i, const char *card)
 	static const struct {
 		const char *element, *why;
 	} left[] = {
-		{ "bandwidth", "tc(8) on the host's interface limits a NIC" },
-		{ "filterref", "libvirt's filters no longer apply: write rules for the bridge, for "
-			       "example by nft(8), on both nodes" },
 		{ "mtu", "set it in the guest, and at the bridge" },
 		{ "boot", "a NIC has no boot ROM: the guest boots from its disks" },
 		{ "ip", "the hosts' own configuration gives addresses" },
@@ -141,9 +138,6 @@ static void others(struct libvirt *v, xmlNode *i, const char *card)
 	for (size_t k = 0; k < ARRAY_LEN(left); k++)
 		if (libvirt_reported(libvirt_child(i, left[k].element)))
 			import_left_out(v->m, "<%s> of %s: %s", left[k].element, card, left[k].why);
-	if (libvirt_attr_is(libvirt_child(i, "link"), "state", "down"))
-		import_changed(v->m, "%s was unplugged (<link state='down'>): it is connected now",
-			       card);
 	for (size_t k = 0; k < ARRAY_LEN(tunings); k++)
 		if (libvirt_reported(libvirt_child(i, tunings[k])))
 			import_tuning(v->m, "queues and buffers of %s", card);
@@ -170,6 +164,7 @@ void libvirt_nic(struct libvirt *v, xmlNode *i)
 	n->no_rom = v->m->live && libvirt_attr_is(libvirt_child(i, "rom"), "enabled", "no");
 	vlan(v, i, n, card);
 	tap(v, i, card);
+	libvirt_nic_guards(v, i, n, card);
 	others(v, i, card);
 	libvirt_place(v, i, &n->at);
 }

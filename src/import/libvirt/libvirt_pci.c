@@ -278,8 +278,9 @@ void libvirt_buses(struct libvirt *v)
 			rest += b->given && !is_spare(b);
 	}
 	import_args_first(v->m, args);
-	if (rest > 0)
-		import_left_out(v->m, "PCI ports without a device, after the last one in use (%u): "
-				      "spare_ports has ports for new devices",
-				      rest);
+	if (rest == 0)
+		return;
+	import_left_out(v->m, "PCI ports without a device, after the last one in use (%u): "
+			      "spare_ports has ports for new devices", rest);
+	import_last_is_unseen(v->m);
 }

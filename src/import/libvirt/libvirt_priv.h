@@ -106,6 +106,13 @@ void libvirt_path(const xmlNode *n, const xmlAttr *a, char path[LIBVIRT_PATH_BYT
 /* May this path go without a note? */
 bool libvirt_is_harmless(const char *path);
 
+/* ---- libvirt_guards.c ---- */
+
+/* When the NIC has its bridge and model; `card` names it in notes. */
+void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, const char *card);
+void libvirt_password(struct libvirt *v, xmlNode *graphics);
+void libvirt_lost_guards(struct libvirt *v, xmlNode *domain);
+
 /* ---- libvirt_live.c ---- */
 
 /* Fills needs_reboot. */

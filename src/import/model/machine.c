@@ -21,12 +21,14 @@ void import_free(struct import_machine *m)
 {
 	for (unsigned int i = 0; i < m->disks; i++)
 		free(m->disk[i].path);
+	lines_free(&m->gone_cds);
 	for (size_t i = 0; i < m->args; i++) {
 		free(m->arg[i].option);
 		free(m->arg[i].value);
 	}
 	free(m->arg);
 	free(m->tpm_state);
+	free(m->screen_password);
 	free(m->old_machine);
 	free(m->old_emulator);
 	free(m->firmware);
@@ -35,6 +37,8 @@ void import_free(struct import_machine *m)
 	free(m->append);
 	lines_free(&m->about);
 	lines_free(&m->notes);
+	lines_free(&m->unseen);
+	lines_free(&m->unguarded);
 	lines_free(&m->tunings);
 	lines_free(&m->refused);
 	lines_free(&m->needs_reboot);
@@ -52,11 +56,9 @@ static void add(struct import_machine *m, struct import_lines *l, char *text)
 			return;
 		text = strdup("and more of this kind");
 	}
-	for (size_t i = 0; text != NULL && l != &m->about && i < l->n; i++) {
-		if (strcmp(l->line[i], text) == 0) {
-			free(text);
-			return;
-		}
+	if (text != NULL && l != &m->about && import_has_line(l, text)) {
+		free(text);
+		return;
 	}
 	more = text == NULL ? NULL : realloc(l->line, (l->n + 1) * sizeof(*more));
 	if (more == NULL) {
@@ -88,6 +90,34 @@ void import_left_out(struct import_machine *m, const char *fmt, ...)
 	va_start(ap, fmt);
 	add(m, &m->notes, format("not carried over: ", fmt, ap));
 	va_end(ap);
+}
+
+void import_unguarded(struct import_machine *m, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	add(m, &m->unguarded, format("no longer in force: ", fmt, ap));
+	va_end(ap);
+}
+
+void import_gone_cd(struct import_machine *m, const char *path)
+{
+	add(m, &m->gone_cds, strdup(path));
+}
+
+void import_last_is_unseen(struct import_machine *m)
+{
+	if (m->notes.n > 0)
+		add(m, &m->unseen, strdup(m->notes.line[m->notes.n - 1]));
+}
+
+bool import_has_line(const struct import_lines *l, const char *text)
+{
+	for (size_t i = 0; i < l->n; i++)
+		if (strcmp(l->line[i], text) == 0)
+			return true;
+	return false;
 }
 
 void import_needs_reboot(struct import_machine *m, const char *fmt, ...)

@@ -21,6 +21,7 @@
 #include "vm_config.h"
 
 #define IMPORT_SNAPSHOT "clean"
+#define IMPORT_PASSWORD "/etc/remus/%s.vnc"
 #define IMPORT_VALUE_MAX 3000 /* a line has CONFIG_LINE_MAX bytes for all of its words */
 
 struct import_disk {
@@ -43,6 +44,7 @@ struct import_nic {
 	char mac[18]; /* "": computed from the machine's name */
 	enum vm_nic_model model;
 	bool no_rom;
+	struct vm_nic guards; /* only what vm_nic_guards() prints */
 	struct vm_place at;
 };
 
@@ -62,6 +64,7 @@ struct import_host {
 	bool (*bridge)(const char *network, char *out, size_t bytes);
 	bool (*volume)(const char *pool, const char *volume, char *out, size_t bytes);
 	bool (*nvram)(const char *domain, char *out, size_t bytes);
+	bool (*is_gone)(const char *path); /* may be NULL */
 };
 
 struct import_machine {
@@ -93,6 +96,7 @@ struct import_machine {
 	bool screen;
 	bool screen_virtio;
 	unsigned int screen_port; /* 5900 and above; 0: one that follows from the name */
+	char *screen_password;	  /* NULL: none; the caller writes it to IMPORT_PASSWORD */
 	struct vm_place screen_at;
 	bool guest_agent;
 	struct vm_place guest_agent_at;
@@ -102,9 +106,12 @@ struct import_machine {
 	uint32_t slots; /* of bus 0, a bit for each: where devices in arg[] are */
 
 	struct import_lines notes;   /* "not carried over: ...", "changed: ..." */
+	struct import_lines unseen;    /* those of the notes that the guest would not notice */
+	struct import_lines unguarded; /* what guarded the VM or its neighbours, and is lost */
 	struct import_lines tunings; /* of the old host; one note for all */
 	struct import_lines refused; /* why it cannot be imported, each with the next step */
 	struct import_lines needs_reboot; /* with `live`: what cannot stay as it is */
+	struct import_lines gone_cds;	  /* with `adopted`: images that are deleted; their drives are empty */
 	int failed;		     /* -ENOMEM */
 };
 
@@ -115,10 +122,16 @@ void import_left_out(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void import_changed(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
+void import_unguarded(struct import_machine *m, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
 void import_refuse(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void import_needs_reboot(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
+void import_gone_cd(struct import_machine *m, const char *path);
+/* The guest would not notice what the last note says. */
+void import_last_is_unseen(struct import_machine *m);
+bool import_has_line(const struct import_lines *l, const char *text);
 /* Withdraws the note that begins with "changed: WHAT VALUE:". */
 void import_unchanged(struct import_machine *m, const char *what, const char *value);
 /* Something by which the old host served the guest, and which the guest does not see. */

@@ -242,9 +242,11 @@ static void join_tunings(struct import_machine *m)
 	for (size_t i = 0; i < m->tunings.n && at < sizeof(text); i++)
 		at += (size_t)snprintf(text + at, sizeof(text) - at, "%s%s", i == 0 ? "" : ", ",
 				       m->tunings.line[i]);
-	if (at > 0)
-		import_left_out(m, "%s: these are settings of the old host, which the guest does "
-				"not see", text);
+	if (at == 0)
+		return;
+	import_left_out(m, "%s: these are settings of the old host, which the guest does not see",
+			text);
+	import_last_is_unseen(m);
 }
 
 int import_finish(struct import_machine *m)

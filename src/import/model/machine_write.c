@@ -115,7 +115,7 @@ void import_tap(const char *name, unsigned int i, char out[16])
 static void put_nics(FILE *f, const struct import_machine *m)
 {
 	static const char *const models[] = { "virtio", "e1000e", "e1000", "rtl8139" };
-	char tap[16];
+	char tap[16], guards[VM_GUARDS_BYTES];
 
 	if (m->nics == 0) {
 		key(f, "nic");
@@ -138,6 +138,7 @@ static void put_nics(FILE *f, const struct import_machine *m)
 			fputs(" offload=on", f);
 		if (m->live && !n->no_rom)
 			fputs(" rom=on", f);
+		fputs(vm_nic_guards(&n->guards, guards), f);
 		put_place(f, &n->at);
 		fputc('\n', f);
 	}
@@ -159,6 +160,8 @@ static void put_screen(FILE *f, const struct import_machine *m)
 		return;
 	key(f, "display");
 	fprintf(f, "vnc:127.0.0.1:%u%s", screen_number(m), m->screen_virtio ? " model=virtio" : "");
+	if (m->screen_password != NULL)
+		fprintf(f, " password_file=" IMPORT_PASSWORD, m->name);
 	put_place(f, &m->screen_at);
 	fputc('\n', f);
 }
@@ -259,6 +262,7 @@ void import_write_hardware(const struct import_machine *m, const char *from, FIL
 	fprintf(f, "# /etc/remus/%s.conf, made from %s by remusctl import: remus-import(7)\n",
 		m->name, text_clean(from, text, sizeof(text)));
 	comments(f, &m->about);
+	comments(f, &m->unguarded);
 	comments(f, &m->notes);
 	fputc('\n', f);
 	value(f, "name", m->name);

@@ -37,6 +37,7 @@ spare_answers() {
 	ctl_says "$SPARE" 0 "primary, protected" top web --count 1
 	ctl_says "$SPARE" 0 "ok +vm +web: this node is a spare" doctor
 	ctl_says "$P" 0 "ok +peer +$SPARE " doctor
+	ctl_says "$SPARE" 0 " votes" witness web
 	ctl_says "$SPARE" 0 equal verify web
 	in_session "echo $1 >/disk/mark; sync"
 	ctl_says "$SPARE" 0 "done" snapshot web "/var/lib/remus/$1"
@@ -144,6 +145,7 @@ case_adopt_fails() {
 	say "the next boot has the hardware of an import"
 	on alpha pcs resource disable web --wait=120
 	ctl_says gamma 0 "web +disabled" list
+	ctl_says gamma 0 "web .* disabled" list --cluster
 	ctl_says alpha 3 "pcs resource enable web" status web
 	ctl_says alpha 0 "it is disabled" doctor
 	on alpha pcs resource enable web
@@ -152,6 +154,96 @@ case_adopt_fails() {
 	grep -q '^nic.* offload=on' "$(host_dir "$P" etc)/web.conf"
 	[ "$(vm_last_shutdown web)" = clean ]
 	ctl_says "$P" 0 "done: protected" move web --to "$SPARE"
+	cluster_stop
+}
+
+define_filter() { # NODE
+	virsh_on "$1" nwfilter-define /dev/stdin <<-'END'
+	<filter name='no-redis' chain='ipv4'><rule action='drop' direction='in'>
+	<ip protocol='tcp' dstportstart='6379'/></rule></filter>
+	END
+}
+
+vnc_says() { quiet "$1" python3 "$TESTS_DIR/qemu/vnc_login.py" 5955 "$2"; } # NODE PASSWORD
+
+is_guarded_on() { # NODE
+	session_works
+	! quiet client timeout 3 redis-cli -h "${VM_ADDR[web]}" ping || die "the blocked port is open"
+	in_session 'printf "ping\r\nquit\r\n" | nc 127.0.0.1 6379' | has PONG
+	[ "$(vnc_says "$1" sesame),$(vnc_says "$1" guess)" = admitted,refused ] || die "VNC is not guarded"
+}
+
+goes_back_unchanged() { # NODE
+	ctl_says "$1" 0 "libvirt runs the domain" export web --to libvirt
+	virsh_on "$1" dumpxml --inactive --security-info web | diff "$LAB_DIR/original.xml" -
+	quiet "$1" test -s /var/lib/remus/web.libvirt.xml
+	leaves_no_trace
+	is_guarded_on "$1"
+}
+
+# a cloud image with a filter and a VNC password: one adopt, a cord, an alert, and back unchanged (fresh)
+case_adopt_guards() {
+	local n second began log=$LAB_DIR/hook.log iso=$LIBVIRT_IMAGES/cloud-init.iso
+	domain_cluster
+	for n in beta gamma; do libvirt_start "$n"; done
+	for n in alpha beta; do define_filter "$n"; done
+	quiet alpha truncate -s 1M "$iso"
+	DOMAIN_BASE=1 DOMAIN_NIC=,filterref.filter=no-redis domain_install \
+		--graphics vnc,port=5955,password=sesame --disk "$iso,device=cdrom"
+	virsh_on alpha change-media web "$iso" --eject --config
+	quiet alpha rm "$iso"
+	session_start
+	virsh_on alpha dumpxml --inactive --security-info web |
+		sed '/<backingStore type/,/<\/backingStore>/d' >"$LAB_DIR/original.xml"
+	is_guarded_on alpha
+
+	say "all obstacles are in the first answer"
+	sed 's,<name>web,<name>old,' "$LAB_DIR/original.xml" | virsh_on beta define /dev/stdin
+	virsh_on alpha checkpoint-create-as web nightly
+	ctl_says alpha 1 "has checkpoints.*on beta, libvirt's domain old has the same UUID.*gamma.*no filter no-redis" adopt web
+	virsh_on alpha checkpoint-delete web nightly
+	virsh_on beta undefine old
+	define_filter gamma
+
+	ctl_says alpha 0 "merging the backing file.*done: protected" adopt web --keep-guards
+	trio_settled
+	is_guarded_on alpha
+	sed 's,<name>web,<name>old,' "$LAB_DIR/original.xml" | virsh_on "$SPARE" define /dev/stdin
+	ctl_says "$SPARE" 1 "fail +vm +web: libvirt's domain old has the same UUID" doctor
+	virsh_on "$SPARE" undefine old
+	say "a filter that somebody removes comes back"
+	virsh_on alpha nwfilter-binding-delete web0
+	wait_for 20 "the filter" virsh_on alpha nwfilter-binding-dumpxml web0
+	trio_settled
+
+	host_spawn client hook python3 "$TESTS_DIR/lib/webhook.py" "$CLIENT_IP" 8080 "$log"
+	on_exit host_signal client hook KILL
+	wait_for 20 "the webhook" test -e "$log"
+	ctl_says gamma 0 "alpha: a test.*beta: a test.*gamma: a test" alert "http://$CLIENT_IP:8080/x"
+	rm "$(host_dir "$B" etc)/alerts"
+	ctl_says alpha 0 "$B lacks the recipients" reconcile
+	second=$B began=$SECONDS
+	cord_pull alpha
+	wait_for 30 "word of the failover" grep -q "^/x failover $second " "$log"
+	wait_for 30 "word of the loss" grep -q "^/x lost $second " "$log"
+	((SECONDS - began <= 30)) || die "told after $((SECONDS - began)) s"
+	power_log | has "off alpha: the switch is broken"
+	is_guarded_on "$second"
+	on "$second" pcs stonith confirm alpha --force
+	cord_plug alpha
+	libvirt_start alpha
+	trio_settled
+	wait_for 10 "word of the return" grep -q "^/x regained " "$log"
+	[ "$(cut -d ' ' -f 2 "$log" | xargs)" = "test test test failover lost regained" ] || die "$(<"$log")"
+
+	say "there and back, twice, from a node that never had the domain"
+	goes_back_unchanged "$second"
+	for n in alpha beta gamma; do
+		[ "$n" = "$second" ] || rm -f "$LAB_DIR/$n/disk$LIBVIRT_IMAGES/web.qcow2"
+	done
+	ctl_says "$second" 0 "done: protected" adopt web
+	trio_settled
+	goes_back_unchanged "$second"
 	cluster_stop
 }
 

@@ -48,6 +48,8 @@ static const struct {
 	  "remusctl activate web --peer-is-dead" },
 	{ { B, .state = STATE_STANDBY, .witnesses = "reached" }, "backup, standby",
 	  "to run it here, if the witnesses agree: remusctl activate web" },
+	{ { B, .state = STATE_STANDBY, .ticket = "alone(beta)" }, "backup, stale",
+	  "this checkpoint is outdated: see remusctl status web on beta" },
 	{ { B, .state = STATE_SYNCING }, "backup, syncing", "" },
 	{ { P, .state = STATE_FAILED, .reason = "QEMU ended" },
 	  "primary, failed (QEMU ended)",

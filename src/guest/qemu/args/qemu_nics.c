@@ -68,6 +68,9 @@ static void device(struct qemu_words *w, const struct vm_config *c, unsigned int
 	qemu_word(w, "-device");
 	fprintf(w->f, "%s,id=nic%u,netdev=net%u,%smac=%s", models[n->model], id, id,
 		n->rom ? "" : "romfile=,", n->mac);
+	for (unsigned int k = 0; k < VM_OFFLOADS; k++)
+		if ((n->without >> k & 1) != 0)
+			fprintf(w->f, ",%s=off", vm_offloads[k]);
 	qemu_place(w, c, &n->at);
 	qemu_word_end(w);
 }
@@ -93,4 +96,6 @@ void qemu_nic_in_common(const struct vm_config *c, unsigned int card, char *out,
 		snprintf(out, bytes, "nic %s %s %d %x:%x.%x%s%s", models[n->model], n->mac,
 			 n->at.given, n->at.bus, n->at.slot, n->at.function,
 			 n->offload ? " offload" : "", n->rom ? " rom" : "");
+	if (n->without != 0)
+		snprintf(out + strlen(out), bytes - strlen(out), " without %x", n->without);
 }

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* libvirt_guards.c - what guards a domain or its neighbours: it is kept, or named apart. */
+#include <libxml/xpath.h>
+#include <string.h>
+
+#include "libvirt_priv.h"
+#include "util.h"
+
+static void offloads(xmlNode *driver, struct import_nic *n)
+{
+	for (unsigned int i = 0; i < VM_OFFLOADS; i++) {
+		const char *name = vm_offloads[i], *short_name = strchr(name, '_');
+		const bool of_guest = strncmp(name, "guest_", 6) == 0;
+		xmlNode *side = libvirt_child(driver, of_guest ? "guest" : "host");
+		const char *attribute =
+			of_guest || strncmp(name, "host_", 5) == 0 ? short_name + 1 : name;
+
+		if (libvirt_attr_is(side, attribute, "off"))
+			n->guards.without |= 1u << i;
+	}
+}
+
+/* False: the configuration cannot hold it. */
+static bool filter(xmlNode *ref, char out[VM_FILTER_BYTES])
+{
+	char text[2 * VM_FILTER_BYTES], name[VM_FILTER_BYTES], value[VM_FILTER_BYTES];
+	bool fits = strpbrk(libvirt_attr(ref, "filter", text, VM_FILTER_BYTES + 1), ",=") == NULL;
+
+	for (xmlNode *p = libvirt_child(ref, "parameter"); p != NULL;
+	     p = libvirt_next(p, "parameter")) {
+		const size_t at = strlen(text);
+
+		libvirt_attr(p, "name", name, sizeof(name));
+		libvirt_attr(p, "value", value, sizeof(value));
+		fits = fits && strpbrk(name, ",=") == NULL && strpbrk(value, ",=") == NULL &&
+		       snprintf(text + at, sizeof(text) - at, ",%s=%s", name, value) <
+			       VM_FILTER_BYTES;
+	}
+	if (!fits || !vm_filter_ok(text))
+		return false;
+	memcpy(out, text, strlen(text) + 1);
+	return true;
+}
+
+void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, const char *card)
+{
+	xmlNode *ref = libvirt_child(i, "filterref");
+	const bool isolated = libvirt_attr_is(libvirt_child(i, "port"), "isolated", "yes");
+	const bool unplugged = libvirt_attr_is(libvirt_child(i, "link"), "state", "down");
+
+	if (n->model == VM_NIC_VIRTIO)
+		offloads(libvirt_child(i, "driver"), n);
+	if (libvirt_reported(libvirt_child(i, "bandwidth")))
+		import_unguarded(v->m, "<bandwidth> of %s: limit its TAP with tc(8), on each node",
+				 card);
+	if (n->bridge[0] == '\0') {
+		if (libvirt_reported(ref) || isolated || unplugged)
+			import_unguarded(
+				v->m,
+				"the filter, isolation or unplugged link of %s: with bridge=, add "
+				"filter=, isolated=on or link=down to its nic line",
+				card);
+		return;
+	}
+	n->guards.isolated = isolated;
+	n->guards.unplugged = unplugged;
+	if (ref != NULL && !filter(ref, n->guards.filter) && libvirt_reported(ref))
+		import_unguarded(
+			v->m,
+			"<filterref> of %s, which is too long or has unusual characters: define "
+			"a filter that refers to it, and add filter=NAME to its nic line",
+			card);
+}
+
+void libvirt_password(struct libvirt *v, xmlNode *graphics)
+{
+	char text[256];
+
+	if (!libvirt_has_attr(graphics, "passwd"))
+		return;
+	libvirt_attr(graphics, "passwd", text, sizeof(text));
+	if (text[0] == '\0' || strpbrk(text, "\r\n") != NULL) {
+		import_unguarded(v->m,
+				 "the display's password, which is empty or has several lines: "
+				 "add password_file= to the display line");
+		return;
+	}
+	import_keep(v->m, &v->m->screen_password, text);
+	if (v->m->host == NULL)
+		import_changed(
+			v->m,
+			"the display's password is in a file now: write it to " IMPORT_PASSWORD
+			", with mode 600, on each node",
+			v->m->name);
+}
+
+void libvirt_lost_guards(struct libvirt *v, xmlNode *domain)
+{
+	static const struct {
+		const char *path, *what;
+	} lost[] = {
+		{ "seclabel[not(@type='none' or @model='dac' or @model='none')]",
+		  "the security label: QEMU has a user of its own and a seccomp filter instead; see "
+		  "remus-security(7)" },
+		{ "devices/disk/iotune | devices/disk/throttlefilters | blkiotune",
+		  "the limits of the disks" },
+		{ "cputune/*[contains(name(), 'quota')][. > 0] | memtune/hard_limit",
+		  "the limits of CPU time or memory" },
+		{ "devices/graphics[@passwdValidTo]", "the end of the password's validity" },
+	};
+	xmlXPathContext *x = xmlXPathNewContext(domain->doc);
+
+	for (size_t i = 0; i < ARRAY_LEN(lost); i++) {
+		xmlXPathObject *found = xmlXPathNodeEval(domain, (const xmlChar *)lost[i].path, x);
+
+		if (found == NULL)
+			v->m->failed = -ENOMEM;
+		else if (xmlXPathCastToBoolean(found))
+			import_unguarded(v->m, "%s", lost[i].what);
+		xmlXPathFreeObject(found);
+	}
+	xmlXPathFreeContext(x);
+}

@@ -1,0 +1,80 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# export --to libvirt gives the domain that was imported, with the changes made since.
+set -eu
+# shellcheck source=tests/lib/assert.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
+data=${top_srcdir:-$(dirname "$0")/../..}/tests/import/data
+ctl=${top_builddir:-.}/src/remusctl
+grep -q 'define HAVE_LIBXML2' "${top_builddir:-.}/config.h" || cannot_run "built without the import of XML"
+command -v xmllint >/dev/null || cannot_run "needs the package libxml2-utils"
+dir=$(mktemp -d)
+trap 'rm -rf "$dir"' EXIT
+
+canonical() { xmllint --noblanks --c14n "$1" | xmllint --format - | grep -v '<!-- A dry run'; }
+
+# FILE SED-SCRIPT: $out has the lines that differ after that change of the configuration.
+there_and_back() {
+	local name
+	name=$(xmllint --xpath 'string(/domain/name)' "$1" | tr -cd A-Za-z0-9)
+	"$ctl" import "$1" --name "$name" --nodes a=192.0.2.1,b=192.0.2.2 2>/dev/null |
+		sed -E "s,/etc/remus/$name.vnc,$dir/vnc,; $2" >"$dir/$name.conf"
+	cp "$1" "$dir/$name.libvirt.xml"
+	"$ctl" --config-dir "$dir" export "$name" --to libvirt --dry-run >"$dir/back" 2>"$dir/err" ||
+		fail "$1: $(<"$dir/err")"
+	! grep 'configuration alone' "$dir/err" || fail "$1 is not used"
+	out=$(diff <(canonical "$1") <(canonical "$dir/back") | sed -n 's/^\([<>]\) */\1 /p')
+}
+differs_by() { [ "$out" = "$(printf '%s\n' "$@")" ] || fail "the difference is: $out"; }
+
+install -m 600 /dev/stdin "$dir/vnc" <<<secret
+guarded=$data/guarded.xml
+
+echo "- nothing has changed"
+for file in "$guarded" "$data/shop-q35.xml"; do
+	there_and_back "$file" ''
+	differs_by
+done
+
+echo "- it has the guards"
+grep -q '^nic.* isolated=on filter=clean-traffic,IP=192.0.2.7,IP=192.0.2.8 without=csum,guest_tso4 ' \
+	"$dir/guarded.conf" && grep -q '^nic.* link=down' "$dir/guarded.conf" || fail "$(<"$dir/guarded.conf")"
+exits 0 "$ctl" --config-dir "$dir" export guarded --dry-run
+says "passwd='secret'" "<port isolated='yes'/>" "<link state='down'/>" "<host csum='off'/>" \
+	"<guest tso4='off'/>" "<filterref filter='clean-traffic'>" "<parameter name='IP' value='192.0.2.8'/>"
+gives 2 'no longer in force: the limits of the disks.*nothing was changed' \
+	"$ctl" import --keep-guards "$guarded"
+
+echo "- one thing has changed"
+there_and_back "$guarded" 's/^memory .*/memory = 2G/'
+differs_by '< <memory unit="KiB">1048576</memory>' '< <currentMemory unit="KiB">1048576</currentMemory>' \
+	'> <memory unit="MiB">2048</memory>'
+there_and_back "$guarded" 's/ link=down//'
+says '^< <link state="down"/>'
+! grep -E '^>.*<address|^<.*(<address|iotune|filterref)' <<<"$out" || fail "more has changed: $out"
+there_and_back "$guarded" 's,/srv/a.iso,/srv/b.iso,'
+says '^> <source file="/srv/b.iso"/>' '^< <source file="/srv/a.iso"/>'
+[ "$(grep -c 'device="cdrom"' "$dir/back")" = 1 ] || fail "there are two drives: $out"
+echo other >"$dir/vnc"
+there_and_back "$guarded" ''
+says '^> <graphics .*passwd="other"'
+echo secret >"$dir/vnc"
+
+echo "- disks come and go, and change their order"
+there_and_back "$guarded" '/data.img/d; $a disk = /srv/new.img bus=scsi\ndisk = /srv/more.img'
+! grep data.img "$dir/back" || fail "a detached disk is back"
+says '^> <source file="/srv/new.img"/>' '^> <controller .*virtio-scsi'
+[ -z "$(grep -o 'target dev="[a-z]*"' "$dir/back" | sort | uniq -d)" ] || fail "a target is there twice"
+there_and_back "$guarded" '/root.qcow2/{h;d}; /data.img/G'
+says '^< <boot dev="hd"/>'
+[ "$(xmllint --xpath 'string(//disk[boot/@order=1]/source/@file)' "$dir/back")" = /srv/data.img ] ||
+	fail "another disk boots: $out"
+
+echo "- a disk that the import had converted is not the old one again"
+there_and_back "$data/office-pc.xml" ''
+says '^< .*old disk.*vmdk' '^> .*old disk.*qcow2'
+! grep -E '^<.*(sound|toaster|floppy)' <<<"$out" || fail "what the import left out is lost"
+there_and_back "$data/everything-q35.xml" ''
+says '^< <backingStore'
+there_and_back "$data/everything-pc.xml" ''
+says '^< .*/srv/golden' '^> .*/var/lib/remus/old-3.qcow2'
