@@ -107,7 +107,7 @@ case_adopt_interrupted() {
 	local saved=/var/lib/remus/$VM.xl-save
 	hosts alpha beta
 	adopt_prepare
-	XEN_TYPE=pvh XEN_VIFS=0 XEN_GUEST_DISK='' XEN_MEMORY=64 xen_config | xen_on alpha sh -c 'cat >/tmp/namesake'
+	XEN_TYPE=pvh XEN_VIFS=0 XEN_GUEST_DISK='' xen_config | xen_on alpha sh -c 'cat >/tmp/namesake'
 	xen_on alpha sh -c 'cat >/usr/local/sbin/xl && chmod 755 /usr/local/sbin/xl' <<-'END'
 		#!/bin/sh
 		[ "$1" = save ] || exec /usr/sbin/xl "$@"
