@@ -49,6 +49,11 @@ src_remusctl_SOURCES = \
 	src/ctl/change/witness_wish.c \
 	src/ctl/change/witness_wish.h \
 	src/ctl/change/remusctl_reload.c \
+	src/ctl/disks/archive.h \
+	src/ctl/disks/archive_index.c \
+	src/ctl/disks/archive_restore.c \
+	src/ctl/disks/archive_work.c \
+	src/ctl/disks/archive_write.c \
 	src/ctl/disks/remusctl_quiesce.c \
 	src/ctl/disks/remusctl_quiesce.h \
 	src/ctl/disks/remusctl_resize.c \

@@ -146,6 +146,12 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 'v':
 		ctl->verbose = true;
 		return 0;
+	case 'f':
+		ctl->full = true;
+		return 0;
+	case 's':
+		ctl->since = arg;
+		return 0;
 	case 'g':
 		ctl->keep_guards = true;
 		return 0;

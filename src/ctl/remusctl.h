@@ -37,6 +37,8 @@ struct ctl {
 	const char *among;	/* only those in this file; NULL: all */
 	bool stale;		/* snapshot: also of disks that are not current */
 	bool quiesce;		/* snapshot: freeze the guest's file systems */
+	bool full;		/* snapshot: an archive */
+	const char *since;	/* snapshot: one that continues this archive; NULL: none */
 	bool unattended;	/* start: no administrator chooses this node */
 	bool accept_data_loss;
 	uint64_t generation_above; /* start: at least one more than this */

@@ -34,7 +34,7 @@ PACKAGES_DEBIAN="mmdebstrap openssh-client qemu-utils fdisk"
 PACKAGES_DEB="build-essential debhelper lintian mmdebstrap"
 PACKAGES_CHECK="ccache clang llvm libclang-rt-dev valgrind shellcheck mandoc git
 	tcpdump nftables iptables resource-agents libxml2-utils openssl python3
-	nbdkit qemu-utils openvswitch-switch prometheus flake8 strace"
+	nbdkit qemu-utils openvswitch-switch prometheus flake8 strace restic"
 # shellcheck disable=SC2034 # for the part sanitize
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
 	PACKAGES_CHECK+=" clang-format-14 clang-tidy-14" # the versions of lint_c.sh

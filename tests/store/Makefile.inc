@@ -16,6 +16,7 @@ STORE_SH = \
 	tests/store/test_hung_store.sh \
 	tests/store/test_disk_unwatched.sh \
 	tests/store/test_last_epoch.sh \
+	tests/store/test_archive.sh \
 	tests/store/test_restore.sh \
 	tests/store/test_shared_path.sh \
 	tests/store/test_sick_backup.sh \

@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive.h"
 #include "discard.h"
 #include "disk_file.h"
 #include "disk_image.h"
@@ -389,7 +390,7 @@ static enum ctl_exit take_and_restore(const struct ctl *ctl, const struct vm_con
 	return x;
 }
 
-enum ctl_exit ctl_restore(const struct ctl *ctl, char *err, size_t err_bytes)
+enum ctl_exit restore_images(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	static struct images v;
 	struct vm_config *cfg = NULL;
@@ -397,12 +398,6 @@ enum ctl_exit ctl_restore(const struct ctl *ctl, char *err, size_t err_bytes)
 	enum ctl_exit x;
 	bool has_remusd;
 
-	if (ctl->n_more != 1) {
-		set_err(err, err_bytes, -EINVAL,
-			"restore takes the name of one image, or of a "
-			"snapshot's directory (remusctl help)");
-		return CTL_USAGE;
-	}
 	x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &status, err, err_bytes);
 	has_remusd = x == CTL_DONE;
 	if (has_remusd || x == CTL_NO_ANSWER)
@@ -417,4 +412,17 @@ enum ctl_exit ctl_restore(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (x == CTL_DONE)
 		print_done(ctl);
 	return x;
+}
+
+enum ctl_exit ctl_restore(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	if (ctl->n_more != 1) {
+		set_err(err, err_bytes, -EINVAL,
+			"restore takes the name of one image, or of a "
+			"snapshot's directory (remusctl help)");
+		return CTL_USAGE;
+	}
+	return strcmp(ctl->more[0], "-") == 0 || archive_is(ctl->more[0]) ?
+		       archive_restore(ctl, err, err_bytes) :
+		       restore_images(ctl, err, err_bytes);
 }

@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "archive.h"
 #include "line_buffer.h"
 #include "remote.h"
 #include "remusctl_images.h"
@@ -242,22 +243,34 @@ enum ctl_exit ctl_snapshot_into(const struct ctl *ctl, const struct vm_config *c
 }
 
 static enum ctl_exit take(const struct ctl *ctl, struct vm_config *cfg,
-			  struct images *v, char *err, size_t err_bytes)
+			  struct images *v, struct moment *moment, char *err, size_t err_bytes)
 {
 	enum ctl_exit x = images_choose(ctl, cfg, v, err, err_bytes);
-	struct moment moment;
 
-	set_moment(&moment, time(NULL), true);
+	set_moment(moment, time(NULL), true);
 	if (x == CTL_DONE && ctl->remote == NULL)
-		x = take_here(ctl, cfg, v, &moment, err, err_bytes);
+		x = take_here(ctl, cfg, v, moment, err, err_bytes);
 	else if (x == CTL_DONE && (x = make_files(v, err, err_bytes)) == CTL_DONE)
 		x = remote_snapshot(ctl, v, err, err_bytes);
 	for (unsigned int i = 0; x == CTL_DONE && i < v->n; i++)
-		if (set_time(&v->of[i], &moment, err, err_bytes) < 0 ||
+		if (set_time(&v->of[i], moment, err, err_bytes) < 0 ||
 		    name_file(&v->of[i], err, err_bytes) < 0)
 			x = CTL_REFUSED;
-	if (x == CTL_DONE)
-		tell(ctl, cfg, v, &moment);
+	close_files(v);
+	return x;
+}
+
+enum ctl_exit snapshot_disks(const struct ctl *ctl, struct vm_config *cfg, char *dir, json_t **moment,
+			     char *err, size_t err_bytes)
+{
+	static struct images v;
+	struct ctl into = *ctl;
+	struct moment m;
+	enum ctl_exit x;
+
+	into.more = &dir;
+	x = take(&into, cfg, &v, &m, err, err_bytes);
+	*moment = json_pack("{s:I, s:b}", "time", (json_int_t)m.time, "current", m.current);
 	return x;
 }
 
@@ -266,6 +279,7 @@ enum ctl_exit ctl_snapshot(const struct ctl *ctl, char *err, size_t err_bytes)
 	static struct images v;
 	char path[PATH_MAX];
 	struct vm_config *cfg;
+	struct moment moment;
 	enum ctl_exit x;
 
 	if (ctl->n_more != 1) {
@@ -276,8 +290,10 @@ enum ctl_exit ctl_snapshot(const struct ctl *ctl, char *err, size_t err_bytes)
 	snprintf(path, sizeof(path), "%s/%s.conf", ctl->config_dir, ctl->vm);
 	if (vm_config_load(&cfg, path, err, err_bytes) < 0)
 		return CTL_USAGE;
-	x = take(ctl, cfg, &v, err, err_bytes);
-	close_files(&v);
+	if (ctl->full || ctl->since != NULL || strcmp(ctl->more[0], "-") == 0)
+		x = archive_write(ctl, cfg, err, err_bytes);
+	else if ((x = take(ctl, cfg, &v, &moment, err, err_bytes)) == CTL_DONE)
+		tell(ctl, cfg, &v, &moment);
 	vm_config_free(cfg);
 	return x;
 }

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* archive_index.c - archive.json, and the check of a chain; see archive.h. */
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <xxhash.h>
+
+#include "archive.h"
+#include "read_file.h"
+#include "util.h"
+
+#define SUM_BYTES 33
+#define INDEX_BYTES_MAX 262144
+#define AGAIN "use an earlier archive, or take a new one with --full"
+
+/* As xxhsum -H2 prints it.  0 or -errno. */
+static int sum_file(const char *path, bool syncs, char sum[SUM_BYTES])
+{
+	static uint8_t piece[1 << 20];
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	XXH3_state_t *state = XXH3_createState();
+	struct stat st;
+	ssize_t n = fd < 0 || fstat(fd, &st) < 0 ? -errno : S_ISREG(st.st_mode) ? 1 : -EINVAL;
+
+	if (n > 0 && (state == NULL || XXH3_128bits_reset(state) != XXH_OK))
+		n = -ENOMEM;
+	while (n > 0 && (n = read_fully(fd, piece, sizeof(piece))) > 0)
+		(void)XXH3_128bits_update(state, piece, (size_t)n); /* it fails only for NULL */
+	if (n == 0 && syncs && fsync(fd) < 0)
+		n = -errno;
+	if (n == 0) {
+		const XXH128_hash_t h = XXH3_128bits_digest(state);
+
+		snprintf(sum, SUM_BYTES, "%016" PRIx64 "%016" PRIx64, (uint64_t)h.high64,
+			 (uint64_t)h.low64);
+	}
+	XXH3_freeState(state);
+	if (fd >= 0)
+		close(fd);
+	return (int)n;
+}
+
+int archive_add(json_t *index, const char *dir, const char *name, json_t *more, char *err,
+		size_t err_bytes)
+{
+	char path[PATH_MAX], sum[SUM_BYTES] = "";
+	int rc = sum_file(archive_path(path, dir, name), true, sum);
+	json_t *entry = json_pack("{s:s, s:s}", "name", name, "xxh128", sum);
+
+	if (rc == 0 && ((more != NULL && json_object_update(entry, more) < 0) ||
+			json_array_append(json_object_get(index, "files"), entry) < 0))
+		rc = -ENOMEM;
+	json_decref(entry);
+	json_decref(more);
+	return rc < 0 ? set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc)) : 0;
+}
+
+const json_t *archive_file(const json_t *index, const char *name)
+{
+	const json_t *files = json_object_get(index, "files");
+
+	for (size_t i = 0; i < json_array_size(files); i++)
+		if (strcmp(show_str(json_array_get(files, i), "name"), name) == 0)
+			return json_array_get(files, i);
+	return NULL;
+}
+
+bool archive_is(const char *dir)
+{
+	char path[PATH_MAX];
+
+	return access(archive_path(path, dir, ARCHIVE_INDEX), F_OK) == 0;
+}
+
+static int read_index(json_t **index, const char *dir, const char *vm, char *err, size_t err_bytes)
+{
+	char path[PATH_MAX], conf[VM_NAME_MAX + 8], *text = NULL;
+	int rc, fd = open(archive_path(path, dir, ARCHIVE_INDEX),
+			  O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	size_t bytes = 0;
+
+	rc = fd < 0 ? -errno : read_to_end(fd, INDEX_BYTES_MAX, &text, &bytes);
+	if (fd >= 0)
+		close(fd);
+	*index = rc < 0 ? NULL : json_loadb(text, bytes, 0, NULL);
+	free(text);
+	snprintf(conf, sizeof(conf), "%s.conf", vm);
+	if (rc < 0)
+		return set_err(err, err_bytes, rc, "%s: %s: " AGAIN, path, strerror(-rc));
+	if (show_num(*index, "format") > ARCHIVE_FORMAT)
+		return set_err(err, err_bytes, -ENOTSUP,
+			       "%s is of a newer remus-ha: upgrade this node", path);
+	if (*show_str(*index, "vm") != '\0' && strcmp(show_str(*index, "vm"), vm) != 0)
+		return set_err(err, err_bytes, -EINVAL, "%s is an archive of the VM %s, not of %s",
+			       dir, show_str(*index, "vm"), vm);
+	if (show_num(*index, "format") != ARCHIVE_FORMAT || *show_str(*index, "id") == '\0' ||
+	    archive_file(*index, conf) == NULL)
+		return set_err(err, err_bytes, -EINVAL, "%s is damaged: " AGAIN, path);
+	return 0;
+}
+
+/* qemu-img follows an overlay's header, which is among what the checksum covers. */
+static int check_files(const json_t *index, const char *dir, char *err, size_t err_bytes)
+{
+	const json_t *files = json_object_get(index, "files");
+
+	for (size_t i = 0; i < json_array_size(files); i++) {
+		const json_t *f = json_array_get(files, i);
+		const char *name = show_str(f, "name");
+		char path[PATH_MAX], sum[SUM_BYTES] = "";
+		int rc = sum_file(archive_path(path, dir, name), false, sum);
+
+		if (rc < 0 || strchr(name, '/') != NULL || strcmp(sum, show_str(f, "xxh128")) != 0)
+			return set_err(err, err_bytes, -EIO, "%s: %s: " AGAIN, path,
+				       rc < 0 ? strerror(-rc) :
+						"it has changed since it was written");
+	}
+	return 0;
+}
+
+/* `dir` becomes that of the archive before `newer`, and *older its index. */
+static int step_back(const json_t *newer, json_t **older, char dir[PATH_MAX], const char *vm,
+		     char *err, size_t err_bytes)
+{
+	const json_t *link = json_object_get(newer, "since");
+	char path[PATH_MAX], was[PATH_MAX];
+	int rc;
+
+	memcpy(was, dir, sizeof(was));
+	if (realpath(archive_path(path, was, show_str(link, "path")), dir) == NULL)
+		return set_err(err, err_bytes, -errno, "%s needs the archive %s: %s: " AGAIN, was,
+			       show_str(link, "path"), strerror(errno));
+	rc = read_index(older, dir, vm, err, err_bytes);
+	if (rc == 0 && strcmp(show_str(*older, "id"), show_str(link, "id")) != 0)
+		return set_err(err, err_bytes, -ESTALE,
+			       "%s is not the archive that %s was made from: " AGAIN, dir, was);
+	return rc;
+}
+
+int archive_open(json_t **index, const char *dir, const char *vm, char *err, size_t err_bytes)
+{
+	int links = 1, rc = read_index(index, dir, vm, err, err_bytes);
+	json_t *at = json_incref(*index);
+	char where[PATH_MAX];
+
+	snprintf(where, sizeof(where), "%s", dir);
+	while (rc == 0 && (rc = check_files(at, where, err, err_bytes)) == 0 &&
+	       json_object_get(at, "since") != NULL) {
+		json_t *older = NULL;
+
+		rc = ++links > ARCHIVE_CHAIN_MAX ? set_err(err, err_bytes, -ELOOP,
+							   "%s has more than %d archives before it",
+							   dir, ARCHIVE_CHAIN_MAX - 1) :
+						   step_back(at, &older, where, vm, err, err_bytes);
+		json_decref(at);
+		at = older;
+	}
+	json_decref(at);
+	if (rc == 0 && json_object_set_new(*index, "links", json_integer(links)) < 0)
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	return rc;
+}

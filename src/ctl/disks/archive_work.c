@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* archive_work.c - unfinished files, and the programs that make them; see archive.h. */
+#include <dirent.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "archive.h"
+#include "child_run.h"
+#include "util.h"
+
+const char *archive_path(char out[PATH_MAX], const char *dir, const char *name)
+{
+	if (snprintf(out, PATH_MAX, "%s/%s", dir, name) >= PATH_MAX)
+		out[0] = '\0';
+	return out;
+}
+
+/* A finished archive has left that path. */
+static void clear(void *ctx)
+{
+	const struct workplace *w = ctx;
+	DIR *dir = opendir(w->path);
+	const struct dirent *e;
+
+	if (dir == NULL)
+		return;
+	while ((e = readdir(dir)) != NULL)
+		(void)unlinkat(dirfd(dir), e->d_name, 0); /* rmdir() reports what stays */
+	closedir(dir);
+	if (rmdir(w->path) < 0)
+		fprintf(stderr, "remusctl: cannot remove %s: %s\n", w->path, strerror(errno));
+}
+
+int workplace_open(struct workplace *w, const char *prefix, char *err, size_t err_bytes)
+{
+	const char *tmp = getenv("TMPDIR");
+	int rc, n = prefix != NULL ? snprintf(w->path, sizeof(w->path), "%s.part-XXXXXX", prefix) :
+				     snprintf(w->path, sizeof(w->path), "%s/remus.part-XXXXXX",
+					      tmp != NULL && tmp[0] == '/' ? tmp : "/var/tmp");
+
+	errno = ENAMETOOLONG;
+	if (n >= (int)sizeof(w->path) || mkdtemp(w->path) == NULL)
+		return set_err(err, err_bytes, -errno, "%s: %s", w->path, strerror(errno));
+	rc = guardian_start(&w->guardian, clear, w, err, err_bytes);
+	if (rc < 0)
+		clear(w);
+	return rc;
+}
+
+void workplace_close(struct workplace *w)
+{
+	clear(w);
+	guardian_dismiss(&w->guardian);
+}
+
+static int yield(__attribute__((unused)) void *ctx)
+{
+	(void)setpriority(PRIO_PROCESS, 0, 19); /* it works at any priority */
+	return 0;
+}
+
+int archive_run(const char *const *argv, int in, int out, char *err, size_t err_bytes)
+{
+	char said[400] = "";
+	int status = child_run(&(struct child_run){ .argv = argv,
+						    .in = in,
+						    .out = out,
+						    .err = CHILD_CAPTURE,
+						    .text = said,
+						    .text_bytes = sizeof(said),
+						    .prepare = yield,
+						    .death_signal = SIGKILL });
+
+	said[strcspn(said, "\n")] = '\0';
+	if (status > 0 && WIFEXITED(status) && WEXITSTATUS(status) == CHILD_NOT_FOUND)
+		return set_err(err, err_bytes, -ENOENT, "there is no %s: install it", argv[0]);
+	if (status != 0)
+		return set_err(err, err_bytes, -EIO, "%s has failed: %s", argv[0],
+			       status < 0      ? strerror(-status) :
+			       said[0] != '\0' ? said :
+						 "it was killed");
+	return 0;
+}
