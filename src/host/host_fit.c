@@ -320,6 +320,18 @@ static void look_at_others(struct fit *f, const char *dir)
 		closedir(d);
 }
 
+void host_fit_network(const struct vm_config *c, int self, const char *dir, host_fit_fn *fn,
+		      void *ctx)
+{
+	struct fit f = { .c = c, .self = self, .tell = fn, .ctx = ctx, .remusd = own_remusd(c) };
+
+	look_at_network(&f);
+	if (geteuid() == 0)
+		look_at_guards(&f);
+	look_at_others(&f, dir);
+	look_at_port(&f);
+}
+
 /* 1: QEMU can be tried.  -EINVAL: it would refuse, for a reason that was reported. */
 static int look(const struct vm_config *c, int self, const char *dir, host_fit_fn *fn, void *ctx)
 {
@@ -329,11 +341,7 @@ static int look(const struct vm_config *c, int self, const char *dir, host_fit_f
 	bool firmware = firmware_fit(c, self, fn, ctx);
 
 	disk_fit(c, self, f.remusd != 0 || c->libvirt_has_disks, fn, ctx);
-	look_at_network(&f);
-	if (geteuid() == 0)
-		look_at_guards(&f);
-	look_at_others(&f, dir);
-	look_at_port(&f);
+	host_fit_network(c, self, dir, fn, ctx);
 	return firmware ? qemu : -EINVAL;
 }
 

@@ -31,6 +31,11 @@ void host_fit(const struct vm_config *c, int self, const char *dir,
 bool host_fit_and_try(const struct vm_config *c, int self, const char *dir, host_fit_fn *tell,
 		      void *ctx);
 
+/* The part of host_fit() that needs none of the guest's files: the network, and clashes with other
+ * machines. */
+void host_fit_network(const struct vm_config *c, int self, const char *dir, host_fit_fn *tell,
+		      void *ctx);
+
 /* Is there memory for a second copy of a guest, which the OOM killer would otherwise end?  0, or
  * -ENOMEM with a line. */
 int host_check_free_memory(uint64_t bytes, char *err, size_t err_bytes);

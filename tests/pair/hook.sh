@@ -4,7 +4,7 @@
 #
 #   events PATH        the events that PATH has got, as "EVENT@NODE ..."
 #   hears PATH EVENTS  waits until they are these
-# shellcheck disable=SC2154 # two_nodes.sh sets dir, other and pid
+# shellcheck disable=SC2154,SC2034 # two_nodes.sh sets dir and other, and reads pid
 HOOK=http://198.51.100.1:8080
 unset http_proxy all_proxy ALL_PROXY
 

@@ -112,6 +112,7 @@ static enum ctl_exit read_all(struct node_group *g, char *err, size_t err_bytes)
 		m->has_guard = json_is_true(json_object_get(r, "guard"));
 		m->lists_libvirt = json_is_true(json_object_get(r, "libvirt"));
 		m->lists_domains = json_is_true(json_object_get(r, "domains"));
+		m->knows_lacks_files = json_is_true(json_object_get(r, "lacks_files"));
 		m->knows_attaches = json_is_true(json_object_get(r, "attaches"));
 		json_decref(r);
 	}
@@ -272,8 +273,9 @@ static json_t *prepare_request(const struct node_group *g, const struct node_mem
 			       const struct node_change *c, const char *id)
 {
 	return json_pack(
-		"{s:s, s:s, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "op", "prepare", "id", id,
-		"adopts", c->adopts, "attaches", c->attaches, "old_conf",
+		"{s:s, s:s, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "op", "prepare", "id",
+		id, "lacks_files", c->trial && m->lacks_files, "adopts", c->adopts, "attaches",
+		c->attaches, "old_conf",
 		config_doc_pack_text(m->conf.text), "old_next", config_doc_pack_text(m->next.text),
 		"conf", config_doc_pack_text(m->new_conf.text), "next",
 		config_doc_pack_text(m->new_next.text), "own",
@@ -292,7 +294,8 @@ static enum ctl_exit prepare_all(struct node_group *g, const struct node_change 
 		json_t *r = NULL, *line;
 		size_t i;
 
-		if (c->trial && (m->lacks_files || (c->attaches && !m->knows_attaches)))
+		if (c->trial && ((m->lacks_files && !m->knows_lacks_files) ||
+				 (c->attaches && !m->knows_attaches)))
 			continue;
 		if (node_group_call(g, m, prepare_request(g, m, c, id), &r, why, sizeof(why)) !=
 		    CTL_DONE) {

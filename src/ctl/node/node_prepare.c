@@ -85,7 +85,8 @@ static void forget_lines(struct vm_config *cfg)
 static void find_problems(const struct node_call *c, const char *path, const char *text,
 			  json_t *list)
 {
-	bool with_files = !json_is_string(json_object_get(c->request, "key"));
+	const bool lacks_files = json_is_true(json_object_get(c->request, "lacks_files"));
+	bool with_files = !lacks_files && !json_is_string(json_object_get(c->request, "key"));
 	struct vm_config *cfg;
 	char err[1024];
 	int self;
@@ -105,7 +106,9 @@ static void find_problems(const struct node_call *c, const char *path, const cha
 	self = node_self(cfg);
 	if (self >= 0)
 		self = vm_config_self(cfg, cfg->listed[self].name, err, sizeof(err));
-	if (self >= 0)
+	if (self >= 0 && lacks_files)
+		host_fit_network(cfg, self, c->files->dir, on_finding, list);
+	else if (self >= 0)
 		(void)host_fit_and_try(cfg, self, c->files->dir, on_finding, list);
 	vm_config_free(cfg);
 }

@@ -66,6 +66,8 @@ static int op_read(struct node_call *c)
 	if (rc == 0)
 		rc = node_put(c, "attaches", json_true());
 	if (rc == 0)
+		rc = node_put(c, "lacks_files", json_true());
+	if (rc == 0)
 		rc = node_put(c, "guard", json_true());
 	if (rc == 0)
 		rc = node_put(c, "domains", json_true());

@@ -103,7 +103,7 @@ static int give(struct adopt *a, struct config_doc *to, const char *text)
 static void announce_copy(const struct provision *p, const char *path)
 {
 	adopt_say(p->ctx, "%s gets a copy of %s%s", p->to->node.name, path,
-		  p->to->lacks_files ? ", and is checked only then" : "");
+		  p->to->lacks_files ? ", and is checked in full only then" : "");
 }
 
 static int prepare_member(struct adopt *a, struct node_group *g, struct node_member *m)

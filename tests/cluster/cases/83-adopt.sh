@@ -184,6 +184,8 @@ goes_back_unchanged() { # NODE
 # a cloud image with a filter and a VNC password: one adopt, a cord, an alert, and back unchanged (fresh)
 case_adopt_guards() {
 	local n second began log=$LAB_DIR/hook.log iso=$LIBVIRT_IMAGES/cloud-init.iso
+	# shellcheck disable=SC2317 # for the helpers, which ask redis: its port is the blocked one
+	vm_ping() { quiet client ping -c 1 -W 1 "${VM_ADDR[$1]}"; }
 	domain_cluster
 	for n in beta gamma; do libvirt_start "$n"; done
 	for n in alpha beta; do define_filter "$n"; done
