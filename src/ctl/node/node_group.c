@@ -275,10 +275,9 @@ static json_t *prepare_request(const struct node_group *g, const struct node_mem
 	return json_pack(
 		"{s:s, s:s, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "op", "prepare", "id",
 		id, "lacks_files", c->trial && m->lacks_files, "adopts", c->adopts, "attaches",
-		c->attaches, "old_conf",
-		config_doc_pack_text(m->conf.text), "old_next", config_doc_pack_text(m->next.text),
-		"conf", config_doc_pack_text(m->new_conf.text), "next",
-		config_doc_pack_text(m->new_next.text), "own",
+		c->attaches, "old_conf", config_doc_pack_text(m->conf.text), "old_next",
+		config_doc_pack_text(m->next.text), "conf", config_doc_pack_text(m->new_conf.text),
+		"next", config_doc_pack_text(m->new_next.text), "own",
 		config_doc_pack_text(m == g->self ? c->own : NULL), "key",
 		c->key == NULL ? json_null() : config_doc_pack(c->key->data, c->key->bytes));
 }

@@ -89,7 +89,9 @@ int netlink_ask(int protocol, const void *request, size_t bytes, netlink_fn *got
 	if (fd < 0)
 		return -errno;
 	reply = malloc(REPLY_BYTES);
-	if (reply == NULL || send(fd, request, bytes, 0) < 0)
+	if (reply == NULL)
+		rc = -ENOMEM;
+	else if (send(fd, request, bytes, 0) < 0)
 		rc = -errno;
 	while (rc > 0) {
 		ssize_t n = recv(fd, reply, REPLY_BYTES, 0);

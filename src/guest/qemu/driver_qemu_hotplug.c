@@ -138,14 +138,20 @@ static void on_unplugged(void *ctx, int rc, __attribute__((unused)) const json_t
 /* Only for the guest's eyes: the TAP is in no bridge. */
 void qemu_unplug_links(struct driver *d)
 {
-	for (unsigned int i = 0; i < d->cfg->nics; i++)
-		if (d->cfg->nic[i].unplugged &&
-		    has(d, (struct driver_device){ .nic = true, .index = i }) == DRIVER_PRESENT)
-			qemu_command(d, "set_link",
-				     json_pack("{s:o, s:b}", "name",
-					       json_sprintf("nic%u", qemu_nic_id(d->cfg, i)), "up",
-					       false),
-				     on_unplugged, COMMAND_MS);
+	for (unsigned int i = 0; i < d->cfg->nics; i++) {
+		int rc;
+
+		if (!d->cfg->nic[i].unplugged ||
+		    has(d, (struct driver_device){ .nic = true, .index = i }) != DRIVER_PRESENT)
+			continue;
+		rc = qemu_command(d, "set_link",
+				  json_pack("{s:o, s:b}", "name",
+					    json_sprintf("nic%u", qemu_nic_id(d->cfg, i)), "up",
+					    false),
+				  on_unplugged, COMMAND_MS);
+		if (rc < 0)
+			on_unplugged(d, rc, NULL, strerror(-rc));
+	}
 }
 
 /* ---- the steps ---- */

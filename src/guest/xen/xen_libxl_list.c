@@ -113,8 +113,10 @@ int xen_libxl_list(void *xen, json_t *all, char *err, size_t err_bytes)
 	struct xen *x = xen;
 	int n = 0;
 	libxl_dominfo *domains = libxl_list_domain(x->ctx, &n);
-	int rc = domains == NULL ? xen_bad(x, err, err_bytes, "cannot list Xen's domains") : 0;
+	int rc = 0;
 
+	if (domains == NULL)
+		return xen_bad(x, err, err_bytes, "cannot list Xen's domains");
 	for (int i = 0; rc == 0 && i < n; i++)
 		if (domains[i].domid != 0 && !domains[i].dying)
 			rc = add_domain(x, &domains[i], all, err, err_bytes);

@@ -62,9 +62,10 @@ static void drop_all(xmlNode *parent, const char *names)
 
 static xmlNode *append(struct merge *m, xmlNode *parent, xmlNode *from)
 {
-	return from == NULL ? NULL :
-			      xmlAddChild(parent,
-					  pool_need(m->pool, xmlDocCopyNode(from, parent->doc, 1)));
+	return from == NULL || parent == NULL ?
+		       NULL :
+		       xmlAddChild(parent,
+				   pool_need(m->pool, xmlDocCopyNode(from, parent->doc, 1)));
 }
 
 /* The children that have one of `names`; or without `among`, all others. */

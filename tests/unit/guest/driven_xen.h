@@ -44,10 +44,12 @@ static inline int on_interface(void *ctx, const struct guest_vifs *vifs, char *e
 			       size_t err_bytes)
 {
 	struct guest *g = ctx;
-	uint32_t domid;
+	char *end;
+	unsigned long domid = strtoul(vifs->vif[0].name + strlen("vif"), &end, 10);
 
 	g->vifs++;
-	assert_int_equal(sscanf(vifs->vif[0].name, "vif%u.0", &domid), 1);
+	assert_memory_equal(vifs->vif[0].name, "vif", strlen("vif"));
+	assert_string_equal(end, ".0");
 	if (!here->d[domid].paused)
 		g->ran_before_the_gate = true;
 	return g->no_gate ? set_err(err, err_bytes, -ENODEV, "no gate") : 0;

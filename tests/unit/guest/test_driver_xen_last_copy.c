@@ -157,7 +157,7 @@ static void a_restore_is_tried_until_the_guest_runs(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
-		set_up(NULL);
+		assert_int_equal(set_up(NULL), 0);
 		make_pair(&p);
 		one_epoch(&p);
 		until(&here->checkpoints, 1);

@@ -38,7 +38,7 @@ static void a_guest_that_reboots_is_taken_over_in_its_new_boot(void **state)
 	one_epoch(&p);
 	take_over(&p);
 	assert_true(here->helper != fed_by);
-	assert_memory_equal(named(here, "vm1")->memory, ops->ram(p.a.d), 32 * 4096);
+	assert_memory_equal(named(here, "vm1")->memory, ops->ram(p.a.d), 32 * 4096UL);
 	unmake_pair(&p);
 }
 

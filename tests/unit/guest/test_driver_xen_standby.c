@@ -38,7 +38,7 @@ static void a_standby_domain_that_cannot_be_is_no_loss(void **state)
 	take_over(&p);
 	assert_int_equal(here->whole, 1);
 	unmake_pair(&p);
-	set_up(NULL);
+	assert_int_equal(set_up(NULL), 0);
 	/* And when it cannot be at the very end only. */
 	make_pair(&p);
 	one_epoch(&p);
@@ -151,8 +151,8 @@ static void an_epoch_outlives_its_driver(void **state)
 	make(&a);
 	assert_int_equal(ops->standby(a.d, NULL, err, sizeof(err)), 0);
 	await(&a.standby);
-	memset(ops->ram(a.d) + 3 * 4096, 5, 4096);
-	memset(ops->ram(a.d) + 300 * 4096, 6, 8192);
+	memset(ops->ram(a.d) + 3 * 4096L, 5, 4096);
+	memset(ops->ram(a.d) + 300 * 4096L, 6, 8192);
 	jobs_begin(loop);
 	change_drivers(&a, &b, path);
 	jobs_end();
@@ -182,7 +182,7 @@ static void a_discarded_standby_leaves_nothing(void **state)
 	assert_int_equal(p.b.expected, 1);
 	assert_int_equal(domains(here), 0);
 	unmake_pair(&p);
-	set_up(NULL);
+	assert_int_equal(set_up(NULL), 0);
 	make_pair(&p);
 	one_epoch(&p);
 	until(&here->checkpoints, 1);
