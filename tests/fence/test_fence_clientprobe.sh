@@ -379,10 +379,10 @@ report alpha primary protected true
 report beta backup standby false
 agent status plug=alpha
 is 0 "real: status" "Status: ON"
-# It goes on reporting, and so goes on being seen.
+# It goes on reporting, and so goes on being seen.  The grace outlasts the start of six reporters.
 report alpha primary protected true -100000
 report beta backup standby false -100000
-agent off plug=alpha
+agent off plug=alpha grace=3
 reports_end
 is 1 "real: it serves" "w1: alpha's remusd served"
 # Now it does not.  Its last word is a second old before it is believed.
