@@ -103,7 +103,8 @@ static const struct wrong_lines wrong[] = {
 	  "display must be vnc:ADDRESS:N, as in vnc:127.0.0.1:1 for port 5901, or none, not "
 	  "'vnc:127.0.0.1:1,password=on'" },
 	{ "display = vnc:127.0.0.1:1 spice", 2,
-	  "display: unknown option 'spice': the options are at=BUS:SLOT.FN and model=vga|virtio" },
+	  "display: unknown option 'spice': the options are at=BUS:SLOT.FN, model=vga|virtio and "
+	  "password_file=PATH" },
 	{ "console = tty", 2,
 	  "console must be on, none, or the absolute path of a log file, not 'tty'" },
 	{ "firmware = uefi-secure", 2, "firmware = uefi-secure needs variables with its keys: add "
