@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
+#include <limits.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -114,6 +115,27 @@ int xen_emulator_close_saved(const char *path, char *err, size_t err_bytes)
 	}
 	json_decref(sets);
 	return rc;
+}
+
+/* ---- its log ---- */
+
+/* By name, not through /proc: a device model that its guest has taken over chooses its descriptors. */
+int xen_emulator_trim_log(pid_t pid, const char *prefix, char *err, size_t err_bytes)
+{
+	char link[40], path[PATH_MAX] = "";
+	struct stat st;
+
+	snprintf(link, sizeof(link), "/proc/%d/fd/2", pid);
+	if (readlink(link, path, sizeof(path) - 1) < 0)
+		return set_err(err, err_bytes, -errno, "cannot find the device model's log, %s: %s",
+			       link, strerror(errno));
+	if (strncmp(path, prefix, strlen(prefix)) != 0 || strchr(path + strlen(prefix), '/') != NULL)
+		return 0;
+	if (lstat(path, &st) == 0 ?
+		    st.st_size <= XEN_LOG_BYTES || truncate(path, XEN_LOG_KEPT_BYTES) == 0 :
+		    errno == ENOENT) /* somebody has removed it */
+		return 0;
+	return set_err(err, err_bytes, -errno, "cannot shorten %s: %s", path, strerror(errno));
 }
 
 /* ---- records ---- */

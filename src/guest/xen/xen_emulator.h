@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 #include "xen_image.h"
 
@@ -28,6 +29,14 @@ int xen_emulator_announce(const char *path, char *err, size_t err_bytes);
 /* In the same way: QEMU closes the files of its saved states.  libxl adds one with each suspend, and
  * removes none (libxl_qmp.c).  QEMU 7.2 closes them by itself, and 10.0 does not (monitor/fds.c). */
 int xen_emulator_close_saved(const char *path, char *err, size_t err_bytes);
+
+/* Cuts the log of the process `pid` back to its beginning, if it has grown past XEN_LOG_BYTES and its
+ * path is `prefix` and a file name.  At each resume of a guest with hdtype = "ahci", QEMU 7.2 logs
+ * "Locked DMA mapping while invalidating mapcache" for each port.  libxl opens the log with O_APPEND
+ * (seen with 4.17).  0 or -errno with a line in err. */
+#define XEN_LOG_BYTES (256 << 10)
+#define XEN_LOG_KEPT_BYTES (16 << 10)
+int xen_emulator_trim_log(pid_t pid, const char *prefix, char *err, size_t err_bytes);
 
 /* An EMULATOR_XENSTORE_DATA record of `pairs`, key and value in turn, each with
  * its 0 byte; none when there are none.  0 or -ENOMEM. */

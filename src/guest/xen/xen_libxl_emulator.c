@@ -70,6 +70,15 @@ int xen_libxl_emulator(void *xen, uint32_t domid, struct xen_emulator_id *out, c
 	return xen_emulator_version(qmp, &out->major, &out->minor, err, err_bytes);
 }
 
+int xen_libxl_trim_log(struct xen *x, uint32_t domid, char *err, size_t err_bytes)
+{
+	pid_t pid = pid_of(x, domid);
+
+	if (pid < 0)
+		return set_err(err, err_bytes, pid, "xenstore does not name the device model");
+	return pid == 0 ? 0 : xen_emulator_trim_log(pid, "/var/log/xen/qemu-dm-", err, err_bytes);
+}
+
 /* By tun_chr_show_fdinfo() in Linux's drivers/net/tun.c.  A descriptor may be closed meanwhile. */
 int xen_libxl_count_taps(struct xen *x, uint32_t domid)
 {

@@ -46,6 +46,7 @@ int xen_libxl_check(struct xen *x, const libxl_domain_config *c, uint64_t memory
 		    const struct xen_disks *disks, char *err, size_t err_bytes);
 void xen_libxl_identify(const libxl_domain_config *c, struct xen_needs *out); /* uuid and mac */
 int xen_libxl_is_hvm(struct xen *x, uint32_t domid); /* 1, 0 or -errno */
+int xen_libxl_trim_log(struct xen *x, uint32_t domid, char *err, size_t err_bytes);
 int xen_libxl_count_taps(struct xen *x, uint32_t domid); /* or -errno */
 
 /* ---- members of struct xen_ops ---- */

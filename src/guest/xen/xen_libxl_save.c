@@ -285,8 +285,9 @@ static int on_checkpoint(void *data)
 
 	snprintf(path, sizeof(path), XEN_QMP_SOCKET, s->domid);
 	if (s->hvm && s->checkpoints++ % CLOSE_EVERY == 0 &&
-	    xen_emulator_close_saved(path, err, sizeof(err)) < 0)
-		fprintf(stderr, "%s\n", err); /* the next time closes these too */
+	    (xen_emulator_close_saved(path, err, sizeof(err)) < 0 ||
+	     xen_libxl_trim_log(s->x, s->domid, err, sizeof(err)) < 0))
+		fprintf(stderr, "%s\n", err); /* the next time makes up for it */
 	return s->calls->checkpoint(s->ctx);
 }
 

@@ -4,6 +4,7 @@
  * against a scripted QEMU behind a unix socket.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -239,6 +241,37 @@ static void saved_states_are_closed_and_a_cd_is_not(void **state)
 	assert_int_equal(status, 0);
 }
 
+/* With a stderr of `bytes` in dir: its size afterwards. */
+static off_t trimmed(off_t bytes, const char *prefix_name)
+{
+	char log[128], prefix[128], err[300];
+	int saved = dup(2), fd, rc;
+	struct stat st;
+
+	snprintf(log, sizeof(log), "%s/qemu-dm-vm1.log", dir);
+	snprintf(prefix, sizeof(prefix), "%s%s", dir, prefix_name);
+	fd = open(log, O_WRONLY | O_CREAT | O_APPEND, 0600);
+	assert_int_equal(ftruncate(fd, bytes), 0);
+	assert_int_equal(dup2(fd, 2), 2);
+	rc = xen_emulator_trim_log(getpid(), prefix, err, sizeof(err));
+	assert_int_equal(dup2(saved, 2), 2);
+	assert_int_equal(rc, 0);
+	assert_int_equal(fstat(fd, &st), 0);
+	close(saved);
+	close(fd);
+	assert_int_equal(unlink(log), 0);
+	return st.st_size;
+}
+
+static void only_a_long_log_of_a_device_model_is_cut(void **state)
+{
+	(void)state;
+	assert_int_equal(trimmed(XEN_LOG_BYTES, "/qemu-dm-"), XEN_LOG_BYTES);
+	assert_int_equal(trimmed(XEN_LOG_BYTES + 1, "/qemu-dm-"), XEN_LOG_KEPT_BYTES);
+	assert_int_equal(trimmed(XEN_LOG_BYTES + 1, "/other-"), XEN_LOG_BYTES + 1);
+	assert_int_equal(trimmed(XEN_LOG_BYTES + 1, ""), XEN_LOG_BYTES + 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -247,6 +280,7 @@ int main(void)
 		cmocka_unit_test(a_context_that_is_none_is_refused),
 		cmocka_unit_test(it_is_switched_on_and_off),
 		cmocka_unit_test(saved_states_are_closed_and_a_cd_is_not),
+		cmocka_unit_test(only_a_long_log_of_a_device_model_is_cut),
 		cmocka_unit_test(what_goes_wrong_is_told),
 	};
 

@@ -25,9 +25,11 @@ device_model_dies() { # HOST
 
 # A backup whose device model cannot start does not protect; nor is a guest protected whose own has died
 case_device_model() {
-	local XEN_TYPE=hvm program
+	local XEN_TYPE=hvm program log=/var/log/xen/qemu-dm-$VM.log
 	pair_start
 	client_works
+	xen_on alpha truncate -s 1M "$log" </dev/null
+	wait_for 60 "a shorter $log" xen_on alpha sh -c "test \$(wc -c <$log) -lt 262144" </dev/null
 	program=$(xen_on alpha readlink "/proc/$(device_model_of alpha)/exe" </dev/null)
 	xen_on beta chmod -x "$program" </dev/null
 	loses_the_word 'beta: a takeover would fail'

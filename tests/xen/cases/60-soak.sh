@@ -3,7 +3,7 @@
 
 SOAK_CHECKPOINTS=${SOAK_CHECKPOINTS:-2000}
 
-# Lines of NAME COUNT SLACK.  The slack is what one checkpoint has for a moment.
+# Lines of NAME COUNT SLACK.  The slack is what one checkpoint has for a moment, or a log's limit.
 soak_counts() { # HOST
 	xen_on "$1" sh <<-'END'
 		pids=$(pgrep 'remus|qemu|nbdkit|libxl|xenconsoled')
@@ -16,7 +16,8 @@ soak_counts() { # HOST
 		echo remusd_children $(pgrep -c -P "$(cat /run/lab/remusd.pid)") 1
 		echo event_channels $(/usr/lib/xen-*/bin/lsevtchn 0 | wc -l) 0
 		echo xenstore $(xenstore-ls | wc -l) 0
-		echo log_bytes $(cat /var/log/lab-remusd.log /run/remus/*.log $(ls /var/log/xen/qemu-dm-*.log) | wc -c) 500
+		echo log_bytes $(cat /var/log/lab-remusd.log /run/remus/*.log | wc -c) 500
+		echo device_model_log_kb $(($(cat /var/log/xen/qemu-dm-*.log | wc -c) / 1024 + 1)) 264
 		echo state_kb $(du -sk /var/lib/xen | cut -f 1) 64
 	END
 }
