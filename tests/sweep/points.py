@@ -68,7 +68,8 @@ def points(program, recordings):
             kinds = []
             if new(site) | (site[0] != "malloc" and again and new((site, again))):
                 kinds += ["once", "while"]
-            if site[0] in STEPS and operation != "status":
+            # Netlink goes to the kernel, from a thread with its own timer: it is no step.
+            if site[0] in STEPS and operation != "status" and "@netlink_ask" not in names[site]:
                 kinds += [f"{helper}-{kind}"
                           for helper in sorted(OWN_HELPERS.get(setup, helpers) & helpers)
                           if new((site[:3], helper, role, setup, again))
