@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* libvirt_guards.c - what guards a domain or its neighbours: it is kept, or named apart. */
-#include <libxml/xpath.h>
 #include <string.h>
 
 #include "libvirt_priv.h"
@@ -96,9 +95,7 @@ void libvirt_password(struct libvirt *v, xmlNode *graphics)
 
 void libvirt_lost_guards(struct libvirt *v, xmlNode *domain)
 {
-	static const struct {
-		const char *path, *what;
-	} lost[] = {
+	static const struct libvirt_finding lost[] = {
 		{ "seclabel[not(@type='none' or @model='dac' or @model='none')]",
 		  "the security label: QEMU has a user of its own and a seccomp filter instead; see "
 		  "remus-security(7)" },
@@ -108,16 +105,6 @@ void libvirt_lost_guards(struct libvirt *v, xmlNode *domain)
 		  "the limits of CPU time or memory" },
 		{ "devices/graphics[@passwdValidTo]", "the end of the password's validity" },
 	};
-	xmlXPathContext *x = xmlXPathNewContext(domain->doc);
 
-	for (size_t i = 0; i < ARRAY_LEN(lost); i++) {
-		xmlXPathObject *found = xmlXPathNodeEval(domain, (const xmlChar *)lost[i].path, x);
-
-		if (found == NULL)
-			v->m->failed = -ENOMEM;
-		else if (xmlXPathCastToBoolean(found))
-			import_unguarded(v->m, "%s", lost[i].what);
-		xmlXPathFreeObject(found);
-	}
-	xmlXPathFreeContext(x);
+	libvirt_tell_found(v, domain, lost, ARRAY_LEN(lost), import_unguarded);
 }

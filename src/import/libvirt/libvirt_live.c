@@ -12,9 +12,7 @@
 
 #define AGENT "channel[target/@name='org.qemu.guest_agent.0']"
 
-static const struct {
-	const char *path, *what;
-} obstacles[] = {
+static const struct libvirt_finding obstacles[] = {
 	{ "devices/graphics[@type='spice'] | devices/*[@type='spicevmc']", "SPICE" },
 	{ "devices/redirdev", "USB redirection" },
 	{ "devices/sound", "the sound card" },
@@ -64,19 +62,25 @@ static const struct {
 	  "a NIC other than virtio, e1000, e1000e or rtl8139" },
 };
 
-void libvirt_live(struct libvirt *v, xmlNode *domain)
+void libvirt_tell_found(struct libvirt *v, xmlNode *domain, const struct libvirt_finding *findings,
+			size_t n, void (*tell)(struct import_machine *m, const char *fmt, ...))
 {
 	xmlXPathContext *x = xmlXPathNewContext(domain->doc);
 
-	for (size_t i = 0; i < ARRAY_LEN(obstacles); i++) {
+	for (size_t i = 0; i < n; i++) {
 		xmlXPathObject *found =
-			xmlXPathNodeEval(domain, (const xmlChar *)obstacles[i].path, x);
+			xmlXPathNodeEval(domain, (const xmlChar *)findings[i].path, x);
 
 		if (found == NULL)
 			v->m->failed = -ENOMEM;
 		else if (xmlXPathCastToBoolean(found))
-			import_needs_reboot(v->m, "%s", obstacles[i].what);
+			tell(v->m, "%s", findings[i].what);
 		xmlXPathFreeObject(found);
 	}
 	xmlXPathFreeContext(x);
+}
+
+void libvirt_live(struct libvirt *v, xmlNode *domain)
+{
+	libvirt_tell_found(v, domain, obstacles, ARRAY_LEN(obstacles), import_needs_reboot);
 }

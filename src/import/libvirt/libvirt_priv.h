@@ -113,6 +113,14 @@ void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, con
 void libvirt_password(struct libvirt *v, xmlNode *graphics);
 void libvirt_lost_guards(struct libvirt *v, xmlNode *domain);
 
+struct libvirt_finding {
+	const char *path, *what; /* an XPath from the domain, and its words */
+};
+
+/* Calls `tell` with the words of each finding whose path is true. */
+void libvirt_tell_found(struct libvirt *v, xmlNode *domain, const struct libvirt_finding *findings,
+			size_t n, void (*tell)(struct import_machine *m, const char *fmt, ...));
+
 /* ---- libvirt_live.c ---- */
 
 /* Fills needs_reboot. */
