@@ -83,11 +83,14 @@ static void on_password_read(void *ctx, void *data, int rc, const char *err)
 {
 	const struct password *p = data;
 
-	if (rc == 0)
-		qemu_command(ctx, "change-vnc-password", json_pack("{s:s}", "password", p->text),
-			     on_password_set, COMMAND_MS);
-	else
+	if (rc != 0) {
 		on_listening(ctx, rc, NULL, err);
+		return;
+	}
+	rc = qemu_command(ctx, "change-vnc-password", json_pack("{s:s}", "password", p->text),
+			  on_password_set, COMMAND_MS);
+	if (rc < 0)
+		on_listening(ctx, rc, NULL, strerror(-rc));
 }
 
 void qemu_show_screen(struct driver *d)
