@@ -85,9 +85,9 @@ void cluster_view_add_stopped(struct cluster *c, json_t *vms)
 
 	EACH_ITEM(id, &cib->pool, cib_vm_resources(cib), BLANKS) {
 		const char *name = vm_of_config(&cib->pool, cib_parameter(cib, id, "config"));
+		json_t *vm = *name != '\0' ? vm_named(&cib->pool, vms, name) : NULL;
 
-		if (*name != '\0')
-			json_object_set_new(vm_named(&cib->pool, vms, name), "disabled",
-					    json_boolean(cib_is_disabled(cib, id)));
+		if (vm != NULL && cib_is_disabled(cib, id))
+			json_object_set_new(vm, "disabled", json_true());
 	}
 }

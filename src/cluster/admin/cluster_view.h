@@ -25,7 +25,7 @@
  *	forced_off	when and why the guest was last ended by force; absent if it was not
  */
 json_t *cluster_view(struct cluster *c, int64_t now);
-/* Adds the VMs that have a resource but no attribute, and gives each with a resource `disabled`. */
+/* Adds the VMs that have a resource but no attribute, and `disabled` to those that are. */
 void cluster_view_add_stopped(struct cluster *c, json_t *vms);
 
 #endif
