@@ -16,6 +16,7 @@ src_libremus_a_SOURCES += \
 	src/disks/disks.h \
 	src/disks/disks_follow.c \
 	src/disks/disks_priv.h \
+	src/disks/disks_retain.c \
 	src/disks/disks_watch.c \
 	src/disks/nbd_device.c \
 	src/disks/nbd_device.h \

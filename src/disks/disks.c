@@ -72,6 +72,7 @@ static void hang_up(struct disks *d)
 	store_ask_close(d->changes);
 	d->ask = d->later = d->pulse = d->changes = NULL;
 	memset(d->waits, 0, sizeof(d->waits));
+	disks_retain_hang_up(d);
 }
 
 bool disks_end(struct disks *d, const struct discard_permit *permit, const char *why)
@@ -166,6 +167,7 @@ int disks_new(struct disks **out, const struct vm_config *cfg, qb_loop_t *loop,
 	d = calloc(1, sizeof(*d));
 	if (d == NULL)
 		return -ENOMEM;
+	d->retain.fd = -1;
 	d->cfg = cfg;
 	d->loop = loop;
 	d->events = events;
@@ -179,6 +181,7 @@ void disks_free(struct disks *d)
 	if (d == NULL)
 		return;
 	hang_up(d);
+	disks_retain_drop(d);
 	store_process_free(d->process);
 	if (!d->stay)
 		disk_devices_detach(d->cfg);
@@ -191,6 +194,7 @@ void disks_stop(struct disks *d, const struct discard_permit *permit)
 		return;
 	keeper_share(KEEPER_STORE, -1);
 	hang_up(d);
+	disks_retain_drop(d);
 	store_process_free(d->process);
 	d->process = NULL;
 	disk_devices_detach(d->cfg);
@@ -225,6 +229,7 @@ int disks_start(struct disks *d, uint64_t epoch, char *err, size_t err_bytes)
 		.cfg = d->cfg,
 		.epoch = disks_epoch(d, epoch),
 		.retained = d->retained[0] != '\0' ? d->retained : NULL,
+		.retained_fd = disks_retain_file(d, disks_epoch(d, epoch)),
 		.ready = on_ready,
 		.ended = on_ended,
 		.ctx = d,
@@ -321,6 +326,7 @@ void disks_seal(struct disks *d, uint64_t epoch, disks_done done, void *ctx)
 {
 	struct wait *w;
 
+	disks_retain_drop(d);
 	d->writes = WRITES_HELD;
 	d->sealed_count = d->ready ? store_ask_count(d->ask) : 0;
 	w = ask(d, d->ask, "seal", epoch, done, ctx);
@@ -341,8 +347,11 @@ static void on_committed(void *ctx, int rc, uint64_t epoch, const char *why)
 
 void disks_commit(struct disks *d, uint64_t epoch)
 {
+	if (d == NULL)
+		return;
+	disks_retain_drop(d);
 	/* A store that has just come knows none of the epochs before it. */
-	if (d != NULL && !(disks_empty(d) && d->writes == WRITES_THROUGH))
+	if (!(disks_empty(d) && d->writes == WRITES_THROUGH))
 		ask_about(d, d->ask, "commit", epoch, on_committed, d);
 }
 
@@ -394,6 +403,7 @@ bool disks_through(struct disks *d, disks_done done, void *ctx)
 {
 	if (d == NULL || (d->ready && d->writes == WRITES_THROUGH))
 		return true;
+	disks_retain_drop(d);
 	d->stuck &= ctx == d->through_ctx; /* a new caller is told the error */
 	d->through = done;
 	d->through_ctx = ctx;

@@ -88,6 +88,10 @@ void disks_await(struct disks *d, uint64_t epoch, disks_done done, void *ctx);
 /* This node may go on alone: write through, until the next disks_seal().  True: so it is;
  * false: `done` tells when, and of each error; then it is tried again. */
 bool disks_through(struct disks *d, disks_done done, void *ctx);
+/* A backup has the newest writes to shared disks in its store's memory only.  This copies those
+ * up to the committed `epoch`, for a successor of that store, until the next commit or the guest
+ * runs.  True: it is done, not needed, or has failed, which is logged; false: call again. */
+bool disks_retain(struct disks *d, uint64_t epoch);
 /* The guest is started from this epoch.  `done`: the disks are that epoch. */
 void disks_takeover(struct disks *d, uint64_t epoch, disks_done done, void *ctx);
 /* The guest that ran here has ended, and goes on at the other node: what that never

@@ -31,6 +31,12 @@ struct disks_follow {
 	char error[512];
 };
 
+struct disks_retain {
+	int fd;		/* a memfd (store_retain.h); -1: none */
+	uint64_t epoch; /* as the store counts; 0: none */
+	bool asked, whole;
+};
+
 /* Who waits for an answer.  They take no allocation, as a request must not get lost. */
 struct wait {
 	bool used;
@@ -55,6 +61,7 @@ struct disks {
 	struct store_ask *pulse;   /* answered while everything else hangs */
 	struct store_ask *changes; /* disks_change() */
 	struct disks_follow follow;
+	struct disks_retain retain;
 	struct wait waits[WAITS_MAX];
 	const char *lost; /* why a control connection is closed, while the store lives */
 	enum writes writes;
@@ -97,5 +104,10 @@ struct disks {
 bool disks_end(struct disks *d, const struct discard_permit *permit, const char *why);
 void disks_ask_through(struct disks *d);
 void disks_watch(void *data); /* now, and each second from then on */
+
+/* The disks move on, and no store may be started from the copy of disks_retain() any more. */
+void disks_retain_drop(struct disks *d);
+void disks_retain_hang_up(struct disks *d); /* no answer comes any more */
+const int *disks_retain_file(const struct disks *d, uint64_t epoch); /* NULL: no copy of it */
 
 #endif

@@ -2,6 +2,7 @@
 #include "store_process.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
@@ -31,9 +32,12 @@
 
 static const char *const sockets[] = { "nbd", "store", "link" };
 
+#define RETAINED_FD 3
+
 struct store_process {
 	struct store_process_start s;
 	char *argv[WORDS_MAX];
+	int fd[RETAINED_FD + 1]; /* as the store gets them */
 	struct disk_job *job; /* prepares the files */
 	bool has_returned;    /* store_process_start() */
 	int rc;		      /* of the start */
@@ -169,7 +173,9 @@ static int make_argv(const struct store_process_start *s, char **argv)
 		rc |= add(argv, &n, "durable=memory");
 	if (s->epoch != 0)
 		rc |= add(argv, &n, "epoch=%" PRIu64, s->epoch);
-	if (s->retained != NULL)
+	if (s->retained_fd != NULL)
+		rc |= add(argv, &n, "retained=/proc/self/fd/%d", RETAINED_FD);
+	else if (s->retained != NULL)
 		rc |= add(argv, &n, "retained=%s", s->retained);
 	if (s->stale)
 		rc |= add(argv, &n, "stale=yes");
@@ -241,6 +247,8 @@ static void release(struct store_process *p)
 {
 	for (size_t i = 0; p != NULL && p->argv[i] != NULL; i++)
 		free(p->argv[i]);
+	if (p != NULL && p->s.retained_fd != NULL && p->fd[RETAINED_FD] >= 0)
+		close(p->fd[RETAINED_FD]);
 	free(p);
 }
 
@@ -264,6 +272,8 @@ static int spawn(struct store_process *p, bool creates)
 		.loop = p->s.loop,
 		.what = "the disk store",
 		.argv = p->argv,
+		.fd = p->fd,
+		.fds = p->s.retained_fd != NULL ? RETAINED_FD + 1 : 0,
 		.log = log,
 		.kept_as = KEEPER_STORE,
 		.idle_words = idle_words,
@@ -305,7 +315,12 @@ int store_process_start(struct store_process **out,
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	}
 	p->s = *s;
-	disk_job_run(&p->job, &kind, s->cfg, &(bool){ false }, p);
+	if (s->retained_fd != NULL)
+		p->fd[RETAINED_FD] = fcntl(*s->retained_fd, F_DUPFD_CLOEXEC, 0);
+	if (p->fd[RETAINED_FD] < 0)
+		p->rc = set_err(p->err, sizeof(p->err), -errno, "%s", strerror(errno));
+	else
+		disk_job_run(&p->job, &kind, s->cfg, &(bool){ false }, p);
 	if (p->rc < 0) {
 		rc = set_err(err, err_bytes, p->rc, "%s", p->err);
 		release(p);

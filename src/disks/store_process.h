@@ -41,6 +41,7 @@ struct store_process_start {
 	 * epoch does.  `epoch` in remus-store(8) */
 	uint64_t epoch;
 	const char *retained; /* `retained` in remus-store(8); NULL: none */
+	const int *retained_fd; /* the same as an open file, which stays the caller's; it goes first */
 	bool stale; /* the guest went on elsewhere: see `stale` in remus-store(8) */
 	/* Once: all three sockets accept.  What the journal held is on the disks by then,
 	 * which may have taken long. */

@@ -105,7 +105,9 @@ static void await_checks(void *data)
 {
 	struct standby *s = data;
 
-	if (!s->env->aops->is_checked_since(s->env->arbiter, s->proof.asked_ns)) {
+	/* Once the primary has ended its guest, nobody could send the newest writes again (S10). */
+	if (!disks_retain(s->env->disks, s->engine.committed) ||
+	    !s->env->aops->is_checked_since(s->env->arbiter, s->proof.asked_ns)) {
 		poll_in(s, &s->proof.load, LOAD_POLL_NS, await_checks);
 		return;
 	}
