@@ -28,6 +28,8 @@ src_libremus_a_SOURCES += \
 	src/config/vm_config_guest_agent.c \
 	src/config/vm_config_hotplug.c \
 	src/config/vm_config_hotplug.h \
+	src/config/vm_config_limits.c \
+	src/config/vm_config_limits.h \
 	src/config/vm_config_keys.c \
 	src/config/vm_config_kinds.c \
 	src/config/vm_config_load.c \

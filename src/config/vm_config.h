@@ -18,6 +18,7 @@
 
 #include "compression.h"
 #include "config_lines.h"
+#include "vm_config_limits.h"
 
 #define VM_NAME_MAX 64
 #define VM_KEY_BYTES_MIN 32 /* of random bytes in the key file */
@@ -77,6 +78,7 @@ struct vm_nic {
 	bool isolated;	      /* from the other isolated ports of the bridge */
 	bool unplugged;	      /* the guest sees no link, and the TAP joins no bridge */
 	char filter[VM_FILTER_BYTES]; /* libvirt's: "NAME,VARIABLE=VALUE,..."; "": none */
+	struct rate_limit limit[NIC_LIMITS];
 	uint8_t gateway[4]; /* an IPv4 address that must answer on its network; all zero: none */
 	struct vm_place at;
 	unsigned int line;
@@ -117,6 +119,7 @@ struct vm_disk {
 	char revert[VM_NAME_MAX + 1]; /* qcow2 snapshot that each cold boot returns to; "" */
 	uint32_t sector_bytes, physical_sector_bytes; /* as the guest sees them; both 0: 512 */
 	char serial[VM_SERIAL_MAX + 1]; /* "": none */
+	struct rate_limit limit[DISK_LIMITS];
 	struct vm_place at; /* with scsi: of the controller, at its first disk */
 	unsigned int unit1; /* port or SCSI number on its bus, plus 1; 0: the next */
 	int number; /* N of the store's export "diskN"; there may be gaps; -1: readonly */
@@ -283,8 +286,8 @@ const char *vm_onboard_to_str(unsigned int off, char out[VM_ONBOARD_TEXT_BYTES])
 bool vm_config_guest_agent_socket(const struct vm_config *c, char path[VM_SOCKET_PATH_BYTES]);
 bool vm_config_has_tap(const struct vm_config *c, const char *tap);
 bool vm_filter_ok(const char *text); /* for vm_nic.filter */
-/* The NIC's options isolated, link, filter and without, each after a space.  Returns `out`. */
-#define VM_GUARDS_BYTES (VM_FILTER_BYTES + 200)
+/* The NIC's options isolated, link, filter, without and its limits, each after a space.  Returns `out`. */
+#define VM_GUARDS_BYTES (VM_FILTER_BYTES + 200 + VM_LIMITS_BYTES)
 const char *vm_nic_guards(const struct vm_nic *n, char out[VM_GUARDS_BYTES]);
 /* 0 without a display. */
 uint64_t vm_config_vram_bytes(const struct vm_config *c);

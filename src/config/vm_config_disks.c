@@ -31,7 +31,7 @@
 #define SOCKET_PATH_MAX 107
 #define WORDS "format=raw|qcow2, bus=virtio|scsi|sata|ide|flash|tpm, serial=..., " \
 	"at=BUS:SLOT.FN, unit=N, sector=BYTES, media=disk, revert=SNAPSHOT, number=N, " \
-	"readonly, shared"
+	"rate=..., iops=N, readonly, shared"
 
 static const char *const formats[] = { "raw", "qcow2" };
 static const char *const buses[] = { "virtio", "scsi", "sata", "ide", "flash", "tpm" };
@@ -274,6 +274,8 @@ static int read_word(struct parse *p, struct said *s, const char *word)
 	};
 	int rc = read_path(p, s, word);
 
+	if (rc == 1)
+		rc = config_disk_limit(p, word, s->d->limit);
 	if (rc != 1)
 		return rc;
 	for (size_t i = 0; i < ARRAY_LEN(values); i++) {
@@ -327,7 +329,7 @@ int vm_config_default_number(const struct vm_config *c, unsigned int i)
 static int read_disk(struct parse *p, const struct key *k, char *value, struct said *s)
 {
 	struct vm_disk *d = s->d;
-	char *word;
+	char *word, limits[VM_LIMITS_BYTES];
 	int rc = 0;
 
 	value = config_uncomment(value);
@@ -346,6 +348,10 @@ static int read_disk(struct parse *p, const struct key *k, char *value, struct s
 				"scsi, and only format=raw");
 	if (rc == 0 && d->readonly && s->d->numbered)
 		rc = config_bad(p, p->line, "disk: a readonly disk has no number");
+	if (rc == 0 && (d->readonly || !vm_bus_is_drive(d->bus)) &&
+	    vm_disk_limits(d->limit, limits)[0] != '\0')
+		rc = config_bad(p, p->line, "disk: a readonly disk, flash or TPM has no limits: remove%s",
+				limits);
 	d->line = p->line;
 	return rc;
 }
@@ -412,6 +418,7 @@ static void put_disk(const struct vm_config *c, const struct vm_disk *d, bool nu
 		     size_t bytes)
 {
 	size_t at = put_paths(c, d, buf, bytes);
+	char limits[VM_LIMITS_BYTES];
 
 	at += (size_t)snprintf(buf + at, bytes - at, " format=%s bus=%s%s%s%s%s",
 			       formats[d->format], buses[d->bus],
@@ -429,6 +436,8 @@ static void put_disk(const struct vm_config *c, const struct vm_disk *d, bool nu
 				       d->at.slot, d->at.function);
 	if (d->unit1 != 0 && at < bytes)
 		at += (size_t)snprintf(buf + at, bytes - at, " unit=%u", d->unit1 - 1);
+	if (at < bytes)
+		at += (size_t)snprintf(buf + at, bytes - at, "%s", vm_disk_limits(d->limit, limits));
 	if (numbered && at < bytes)
 		snprintf(buf + at, bytes - at, " number=%d", d->number);
 }

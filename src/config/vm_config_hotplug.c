@@ -206,7 +206,7 @@ static bool same_nic(const struct vm_nic *a, const struct vm_nic *b)
 	       a->vlan == b->vlan && strcmp(a->mac, b->mac) == 0 && a->model == b->model &&
 	       a->isolated == b->isolated && a->unplugged == b->unplugged &&
 	       a->without == b->without && strcmp(a->filter, b->filter) == 0 &&
-	       same_place(&a->at, &b->at);
+	       memcmp(a->limit, b->limit, sizeof(a->limit)) == 0 && same_place(&a->at, &b->at);
 }
 
 static bool same_drive(const struct vm_disk *a, const struct vm_disk *b)
@@ -215,6 +215,7 @@ static bool same_drive(const struct vm_disk *a, const struct vm_disk *b)
 	       a->shared == b->shared && strcmp(a->serial, b->serial) == 0 &&
 	       same_place(&a->at, &b->at) && a->unit1 == b->unit1 && a->number == b->number &&
 	       a->not_cdrom == b->not_cdrom && strcmp(a->revert, b->revert) == 0 &&
+	       memcmp(a->limit, b->limit, sizeof(a->limit)) == 0 &&
 	       a->sector_bytes == b->sector_bytes &&
 	       a->physical_sector_bytes == b->physical_sector_bytes;
 }

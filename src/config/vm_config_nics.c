@@ -6,6 +6,7 @@
  *	nic = TAP [bridge=BRIDGE] [vlan=N] [mac=ADDRESS] [model=MODEL] [at=BUS:SLOT.FN]
  *	      [gateway=ADDRESS] [offload=on] [without=OFFLOAD,...] [rom=on]
  *	      [isolated=on] [link=down] [filter=NAME[,VARIABLE=VALUE...]]
+ *	      [in_rate=RATE[/BURST]] [out_rate=RATE[/BURST]]
  *	nic = none
  */
 #include <arpa/inet.h>
@@ -22,7 +23,8 @@
 
 #define WORDS \
 	"bridge=..., vlan=N, mac=..., model=virtio|e1000e|e1000|rtl8139, at=BUS:SLOT.FN, " \
-	"gateway=ADDRESS, offload=on, without=..., rom=on, isolated=on, link=down, filter=NAME"
+	"gateway=ADDRESS, offload=on, without=..., rom=on, isolated=on, link=down, filter=NAME, " \
+	"in_rate=..., out_rate=..."
 
 static const char *const models[] = { "virtio", "e1000e", "e1000", "rtl8139" };
 
@@ -172,6 +174,10 @@ static int unknown(struct parse *p, const char *word)
 /* `seen`: a bit for each of words[]. */
 static int read_word(struct parse *p, struct vm_nic *n, const char *word, unsigned int *seen)
 {
+	int rc = config_nic_limit(p, word, n->limit);
+
+	if (rc != 1)
+		return rc;
 	for (size_t i = 0; i < ARRAY_LEN(words); i++) {
 		size_t len = strlen(words[i].name);
 
@@ -234,8 +240,9 @@ bool vm_filter_ok(const char *text)
 
 const char *vm_nic_guards(const struct vm_nic *n, char out[VM_GUARDS_BYTES])
 {
-	size_t at = (size_t)snprintf(out, VM_GUARDS_BYTES, "%s%s%s%s", n->isolated ? " isolated=on" : "",
-				     n->unplugged ? " link=down" : "",
+	char limits[VM_LIMITS_BYTES];
+	size_t at = (size_t)snprintf(out, VM_GUARDS_BYTES, "%s%s%s%s%s", vm_nic_limits(n->limit, limits),
+				     n->isolated ? " isolated=on" : "", n->unplugged ? " link=down" : "",
 				     n->filter[0] != '\0' ? " filter=" : "", n->filter);
 
 	for (unsigned int i = 0; i < VM_OFFLOADS; i++)
@@ -337,6 +344,9 @@ static int check_one(struct parse *p, unsigned int i)
 		return config_bad(p, n->line, "nic: tap and bridge are both called '%s'", n->tap);
 	if (n->gateway[0] != 0 && strcmp(p->c->gate, "plug") == 0)
 		return config_bad(p, n->line, "nic: gateway needs gate relay");
+	if ((n->limit[NIC_IN_RATE].per_s | n->limit[NIC_OUT_RATE].per_s) != 0 &&
+	    strcmp(p->c->gate, "plug") == 0)
+		return config_bad(p, n->line, "nic: in_rate and out_rate need gate relay");
 	if ((n->isolated || n->unplugged || n->filter[0] != '\0') &&
 	    (n->bridge[0] == '\0' || strcmp(p->c->gate, "plug") == 0))
 		return config_bad(p, n->line, "nic: isolated, link and filter need a bridge, and gate relay");

@@ -10,8 +10,8 @@
 
 #define DAY_S 86400u
 #define EVERY_MAX_S (366 * DAY_S)
-#define RATE_MIN (UINT64_C(1) << 20)
-#define RATE_MAX (UINT64_C(1) << 40)
+#define VERIFY_RATE_MIN (UINT64_C(1) << 20)
+#define VERIFY_RATE_MAX (UINT64_C(1) << 40)
 
 static const struct {
 	char letter;
@@ -61,11 +61,11 @@ static int set_rate(struct parse *p, const struct key *k, char *value)
 
 	*rate = 0;
 	if (strcasecmp(value, "unlimited") == 0 ||
-	    (parse_bytes(value, rate) == 0 && *rate >= RATE_MIN && *rate <= RATE_MAX))
+	    (parse_bytes(value, rate) == 0 && *rate >= VERIFY_RATE_MIN && *rate <= VERIFY_RATE_MAX))
 		return 0;
 	return config_bad(p, p->line,
 			  "%s must be unlimited, or bytes per second from 1M to 1024G, not '%s'%s",
-			  k->name, value, size_hint(value, RATE_MIN, RATE_MAX, hint));
+			  k->name, value, size_hint(value, VERIFY_RATE_MIN, VERIFY_RATE_MAX, hint));
 }
 
 static bool show_rate(const struct vm_config *c, const struct key *k, unsigned int i, char *buf,

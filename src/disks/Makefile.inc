@@ -15,6 +15,7 @@ src_libremus_a_SOURCES += \
 	src/disks/disks.c \
 	src/disks/disks.h \
 	src/disks/disks_follow.c \
+	src/disks/disks_limits.c \
 	src/disks/disks_priv.h \
 	src/disks/disks_retain.c \
 	src/disks/disks_watch.c \

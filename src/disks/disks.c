@@ -66,6 +66,7 @@ static void hang_up(struct disks *d)
 	d->sealing_ns = d->disk_ms = d->sealed_count = 0;
 	d->lost = NULL;
 	d->valve = (struct disks_valve){ 0 };
+	d->limits = (struct disks_limits){ 0 };
 	store_ask_close(d->ask);
 	store_ask_close(d->later);
 	store_ask_close(d->pulse);

@@ -62,6 +62,10 @@ struct disks {
 	struct store_ask *changes; /* disks_change() */
 	struct disks_follow follow;
 	struct disks_retain retain;
+	struct disks_limits {
+		struct rate_limit told[VM_DISKS_MAX][DISK_LIMITS];
+		bool asked;
+	} limits;
 	struct wait waits[WAITS_MAX];
 	const char *lost; /* why a control connection is closed, while the store lives */
 	enum writes writes;
@@ -103,11 +107,12 @@ struct disks {
 /* Ends the store, and tells the owner.  False, and nothing happens, without a permit. */
 bool disks_end(struct disks *d, const struct discard_permit *permit, const char *why);
 void disks_ask_through(struct disks *d);
-void disks_watch(void *data); /* now, and each second from then on */
+void disks_tell_limits(struct disks *d); /* those that the store does not have yet */
+void disks_watch(void *data);		 /* now, and each second from then on */
 
 /* The disks move on, and no store may be started from the copy of disks_retain() any more. */
 void disks_retain_drop(struct disks *d);
-void disks_retain_hang_up(struct disks *d); /* no answer comes any more */
+void disks_retain_hang_up(struct disks *d);			     /* no answer comes any more */
 const int *disks_retain_file(const struct disks *d, uint64_t epoch); /* NULL: no copy of it */
 
 #endif

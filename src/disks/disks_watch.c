@@ -188,6 +188,7 @@ void disks_watch(void *data)
 		ask_status(d);
 	if (d->writes == WRITES_THROUGH_SOON)
 		disks_ask_through(d);
+	disks_tell_limits(d);
 	(void)loop_timer_set(&d->look, d->loop, QB_LOOP_LOW, LOOK_NS, d,
 			     disks_watch); /* it logs a failure */
 }

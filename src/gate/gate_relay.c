@@ -49,6 +49,20 @@
  * the guest still sends. */
 #define BARRIER_FRAMES_MAX (SOCKET_BYTES / 64)
 
+/* A frame beyond the NIC's limit is dropped, as libvirt does with a guest's output. */
+static bool is_in_limit(struct port *p, unsigned int way, size_t len)
+{
+	uint64_t now;
+
+	if (p->limit[way].per_s == 0)
+		return true;
+	now = now_mono_ns();
+	if (rate_wait_ns(&p->limit[way], p->paid_ns[way], now) != 0)
+		return false;
+	p->paid_ns[way] = rate_charge(&p->limit[way], p->paid_ns[way], len, now);
+	return true;
+}
+
 /* ---- guest -> TAP ---- */
 
 static uint64_t clock_ns(void *ctx)
@@ -89,7 +103,10 @@ static int take_batch(struct port *p)
 		if (g->watchers.addresses != NULL)
 			addresses_sent(g->watchers.addresses, g->core.mac[p->card], g->iovs[i].iov_base,
 				       len);
-		gate_core_take(&g->core, p->card, i, len);
+		if (is_in_limit(p, NIC_OUT_RATE, len))
+			gate_core_take(&g->core, p->card, i, len);
+		else
+			g->core.n.dropped++;
 	}
 	gate_core_pass(&g->core);
 	return got;
@@ -151,6 +168,10 @@ static void pass_inbound(struct port *p, size_t len)
 
 	if (relay_intercepts(p, g->inbound, len))
 		return;
+	if (!is_in_limit(p, NIC_IN_RATE, len)) {
+		g->core.n.inbound_dropped++;
+		return;
+	}
 	if (g->core.state != GATE_CLOSED) {
 		relay_send_inbound(p, g->inbound, len);
 		return;
@@ -340,6 +361,7 @@ static int set_ports(struct gate *g, const struct vm_nic *nic, unsigned int nics
 			to[port[i]->card] = i;
 		port[i]->card = i;
 		memcpy(port[i]->gateway, nic[i].gateway, sizeof(nic[i].gateway));
+		memcpy(port[i]->limit, nic[i].limit, sizeof(nic[i].limit));
 		net_watch_add(g->watch, &nic[i], &port[i]->tap);
 	}
 	for (unsigned int i = 0; i < g->ports; i++)

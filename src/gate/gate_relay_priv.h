@@ -16,9 +16,11 @@ struct port {
 	unsigned int card;
 	struct tap tap;
 	bool tap_watched;
-	bool tap_refuses;	   /* said so already */
-	int ours, guests;	   /* the socket pair; -1: none yet */
-	struct segments *late;	   /* came while CLOSED */
+	bool tap_refuses;      /* said so already */
+	int ours, guests;      /* the socket pair; -1: none yet */
+	struct segments *late; /* came while CLOSED */
+	struct rate_limit limit[NIC_LIMITS];
+	uint64_t paid_ns[NIC_LIMITS];
 	uint8_t gateway[4];	   /* all zero: none */
 	uint8_t prober[MAC_BYTES]; /* all zero: not drawn yet */
 	unsigned int unanswered;   /* probes in a row */

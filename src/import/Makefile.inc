@@ -23,6 +23,7 @@ src_import_libimport_a_SOURCES = \
 	src/import/export/export_choice.h \
 	src/import/export/export_cpu.c \
 	src/import/export/export_devices.c \
+	src/import/export/export_limits.c \
 	src/import/export/export_options.c \
 	src/import/export/export_priv.h \
 	src/import/export/export_xml.c \
@@ -32,6 +33,7 @@ src_import_libimport_a_SOURCES = \
 	src/import/model/machine_disks.c \
 	src/import/model/machine_finish.c \
 	src/import/model/machine_fit.c \
+	src/import/model/machine_limits.c \
 	src/import/model/machine_rules.c \
 	src/import/model/machine_write.c \
 	src/import/proxmox/proxmox.c \
@@ -39,6 +41,7 @@ src_import_libimport_a_SOURCES = \
 	src/import/proxmox/proxmox_devices.c \
 	src/import/proxmox/proxmox_disks.c \
 	src/import/proxmox/proxmox_lines.c \
+	src/import/proxmox/proxmox_limits.c \
 	src/import/proxmox/proxmox_options.c \
 	src/import/proxmox/proxmox_priv.h
 libvirt_sources = \
@@ -50,6 +53,7 @@ libvirt_sources = \
 	src/import/libvirt/libvirt_firmware.c \
 	src/import/libvirt/libvirt_guards.c \
 	src/import/libvirt/libvirt_live.c \
+	src/import/libvirt/libvirt_limits.c \
 	src/import/libvirt/libvirt_nics.c \
 	src/import/libvirt/libvirt_pci.c \
 	src/import/libvirt/libvirt_priv.h \

@@ -22,6 +22,8 @@ src_libremus_a_SOURCES += \
 	src/lib/near_name.h \
 	src/lib/private_file.c \
 	src/lib/private_file.h \
+	src/lib/rate_limit.c \
+	src/lib/rate_limit.h \
 	src/lib/read_file.c \
 	src/lib/read_file.h \
 	src/lib/reserve.c \

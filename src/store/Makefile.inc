@@ -15,6 +15,8 @@ STORE_SOURCES = \
 	src/store/store_guard.h \
 	src/store/store_last.c \
 	src/store/store_last.h \
+	src/store/store_limits.c \
+	src/store/store_limits.h \
 	src/store/store_open.c \
 	src/store/store_priv.h \
 	src/store/store_retain.c \
@@ -132,6 +134,7 @@ storelib_PROGRAMS = src/remus-store.so
 src_remus_store_so_SOURCES = \
 	src/lib/discard.c \
 	src/lib/line_buffer.c \
+	src/lib/rate_limit.c \
 	src/lib/read_file.c \
 	src/lib/unix_connect.c \
 	src/lib/util.c \

@@ -330,8 +330,14 @@ int store_discard(struct store *s)
 	return gone;
 }
 
+struct store_limits *store_limits_of(struct store *s)
+{
+	return &s->limits;
+}
+
 void store_valve(struct store *s, bool open)
 {
+	store_limits_valve(&s->limits, open);
 	pthread_rwlock_wrlock(&s->epochs.lock);
 	if (s->epochs.mode != STORE_BACKUP)
 		held_valve(s->epochs.held, open);

@@ -305,6 +305,7 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	pthread_mutex_init(&s->changing.lock, NULL);
 	pthread_mutex_init(&s->accepting.lock, NULL);
 	store_guard_init(&s->watch);
+	store_limits_init(&s->limits);
 	/* Readers one after another must not keep `seal` waiting. */
 	pthread_rwlockattr_init(&writers);
 	pthread_rwlockattr_setkind_np(&writers,
@@ -351,6 +352,7 @@ void store_close(struct store *s)
 	verify_close(s);
 	worker_stop(&s->writer, WORKER_FOREVER);
 	store_guard_close(s);
+	store_limits_fini(&s->limits);
 	held_free(s->epochs.held);
 	backing_close(s->disks.backing);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++) {

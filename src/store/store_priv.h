@@ -30,6 +30,7 @@
 #include "snapshot.h"
 #include "store.h"
 #include "store_guard.h"
+#include "store_limits.h"
 #include "store_new.h"
 #include "thread.h"
 #include "todo.h"
@@ -58,6 +59,8 @@ struct store {
 	struct store_peer *peer;
 	struct worker writer; /* the thread that writes epochs */
 	int news;	      /* an eventfd for the link */
+
+	struct store_limits limits;
 
 	/* Under no lock: */
 	_Atomic uint64_t peer_changed_ms; /* of the last summary that a link brought */

@@ -93,6 +93,13 @@ static void disks_keep_their_meaning(void **state)
 {
 	static const struct example all[] = {
 		{ VM "virtio0: /a,ro=1\n", "/a format=raw bus=virtio readonly at", NULL },
+		{ VM "virtio0: /a,mbps_wr=0.5,iops=9,iops_max=20,iops_max_length=3\n",
+		  "virtio write_rate=512K iops=9/60 at", NULL },
+		{ VM "virtio0: /a,ro=1,bps=7\n", "the limits of virtio0: only a writable",
+		  "rate=7" },
+		{ VM "virtio0: /a,mbps=1e3\n", "refused: mbps=1e3 of virtio0: write a number",
+		  NULL },
+		{ VM "net0: virtio,bridge=b,rate=12.5\n", " in_rate=12800K out_rate=12800K", NULL },
 		{ VM "scsi0: /a,ro=on\n", "readonly media=disk", NULL },
 		{ VM "scsi0: /a,ro=perhaps\n", "refused: ro=perhaps of scsi0: write 1 or 0", NULL },
 		{ VM "virtio0: /a,snapshot=1\n", "web-1.qcow2 format=qcow2 bus=virtio revert=clean",

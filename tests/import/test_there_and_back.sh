@@ -42,7 +42,11 @@ grep -q '^nic.* isolated=on filter=clean-traffic,IP=192.0.2.7,IP=192.0.2.8 witho
 exits 0 "$ctl" --config-dir "$dir" export guarded --dry-run
 says "passwd='secret'" "<port isolated='yes'/>" "<link state='down'/>" "<host csum='off'/>" \
 	"<guest tso4='off'/>" "<filterref filter='clean-traffic'>" "<parameter name='IP' value='192.0.2.8'/>"
-gives 2 'no longer in force: the limits of the disks.*nothing was changed' \
+grep -q '^disk.* write_rate=50M iops=500/30000 ' "$dir/guarded.conf" &&
+	grep -q '^nic.* in_rate=1000K/4M out_rate=128K ' "$dir/guarded.conf" || fail "$(<"$dir/guarded.conf")"
+says '<write_bytes_sec>52428800<' '<total_iops_sec>500<' '<total_iops_sec_max>30000<' \
+	"<inbound average='1000' burst='4096'/>" "<outbound average='128'/>"
+gives 2 'no longer in force: size_iops_sec.*nothing was changed' \
 	"$ctl" import --keep-guards "$guarded"
 
 echo "- one thing has changed"
@@ -52,6 +56,8 @@ differs_by '< <memory unit="KiB">1048576</memory>' '< <currentMemory unit="KiB">
 there_and_back "$guarded" 's/ link=down//'
 says '^< <link state="down"/>'
 ! grep -E '^>.*<address|^<.*(<address|iotune|filterref)' <<<"$out" || fail "more has changed: $out"
+there_and_back "$guarded" 's/write_rate=50M/write_rate=1M/; s/ in_rate=[^ ]*//'
+says '^> <write_bytes_sec>1048576<' '^< <inbound'
 there_and_back "$guarded" 's,/srv/a.iso,/srv/b.iso,'
 says '^> <source file="/srv/b.iso"/>' '^< <source file="/srv/a.iso"/>'
 [ "$(grep -c 'device="cdrom"' "$dir/back")" = 1 ] || fail "there are two drives: $out"

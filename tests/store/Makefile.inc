@@ -15,6 +15,7 @@ STORE_SH = \
 	tests/store/test_barrier_error.sh \
 	tests/store/test_hung_store.sh \
 	tests/store/test_disk_unwatched.sh \
+	tests/store/test_limits.sh \
 	tests/store/test_last_epoch.sh \
 	tests/store/test_archive.sh \
 	tests/store/test_restore.sh \

@@ -160,6 +160,7 @@ static void disk_options(struct devices *d, const struct vm_disk *k, const char 
 	if (k->sector_bytes != 0)
 		PUT(d, "<blockio logical_block_size='%u' physical_block_size='%u'/>\n",
 		    k->sector_bytes, k->physical_sector_bytes);
+	export_disk_limits(d->x, k);
 	if (k->revert[0] == '\0')
 		return;
 	PUT(d, "<transient/>\n");
@@ -279,6 +280,7 @@ static void nic(struct devices *d)
 	    n->model == VM_NIC_VIRTIO ? "virtio" : d->p.type);
 	if (!n->rom)
 		PUT(d, "<rom enabled='no'/>\n");
+	export_nic_limits(d->x, n);
 	guards(d, n);
 	end_with_address(d, "interface");
 }

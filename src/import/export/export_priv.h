@@ -88,4 +88,8 @@ void export_cpu(struct exporter *x);
 void export_options(struct exporter *x);
 void export_devices(struct exporter *x);
 
+/* export_limits.c: inside <disk> and <interface>. */
+void export_disk_limits(struct exporter *x, const struct vm_disk *k);
+void export_nic_limits(struct exporter *x, const struct vm_nic *n);
+
 #endif

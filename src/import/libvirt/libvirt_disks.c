@@ -307,6 +307,7 @@ static void take(struct libvirt *v, const struct one *o)
 	keep_scsi_name(o, d);
 	backing(v, o, d);
 	tunings(v, o);
+	libvirt_disk_limits(v, o->node, d, o->name);
 	d->boot = o->boot;
 }
 

@@ -49,9 +49,7 @@ void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, con
 
 	if (n->model == VM_NIC_VIRTIO)
 		offloads(libvirt_child(i, "driver"), n);
-	if (libvirt_reported(libvirt_child(i, "bandwidth")))
-		import_unguarded(v->m, "<bandwidth> of %s: limit its TAP with tc(8), on each node",
-				 card);
+	libvirt_nic_limits(v, i, n, card);
 	if (n->bridge[0] == '\0') {
 		if (libvirt_reported(ref) || isolated || unplugged)
 			import_unguarded(
@@ -99,8 +97,12 @@ void libvirt_lost_guards(struct libvirt *v, xmlNode *domain)
 		{ "seclabel[not(@type='none' or @model='dac' or @model='none')]",
 		  "the security label: QEMU has a user of its own and a seccomp filter instead; see "
 		  "remus-security(7)" },
-		{ "devices/disk/iotune | devices/disk/throttlefilters | blkiotune",
-		  "the limits of the disks" },
+		{ "devices/disk/throttlefilters | blkiotune",
+		  "<throttlefilters> and <blkiotune>: add rate= or iops= to the disk lines" },
+		{ "devices/disk[iotune/group_name = following-sibling::disk/iotune/group_name]",
+		  "the common limit of a group of disks: each has that limit by itself" },
+		{ "devices/disk/iotune/size_iops_sec[. > 0]",
+		  "size_iops_sec: a request counts as one, however large" },
 		{ "cputune/*[contains(name(), 'quota')][. > 0] | memtune/hard_limit",
 		  "the limits of CPU time or memory" },
 		{ "devices/graphics[@passwdValidTo]", "the end of the password's validity" },

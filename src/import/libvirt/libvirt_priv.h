@@ -113,6 +113,11 @@ void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, con
 void libvirt_password(struct libvirt *v, xmlNode *graphics);
 void libvirt_lost_guards(struct libvirt *v, xmlNode *domain);
 
+/* ---- libvirt_limits.c ---- */
+
+void libvirt_disk_limits(struct libvirt *v, xmlNode *disk, struct import_disk *d, const char *name);
+void libvirt_nic_limits(struct libvirt *v, xmlNode *nic, struct import_nic *n, const char *name);
+
 struct libvirt_finding {
 	const char *path, *what; /* an XPath from the domain, and its words */
 };

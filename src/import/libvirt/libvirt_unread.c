@@ -80,7 +80,7 @@ static const char *const of_host[] = {
 	"on_lockfailure",
 	"devices/lease",
 	"devices/disk@snapshot=*",
-	"devices/disk/@(iotune|throttlefilters)",
+	"devices/disk/throttlefilters",
 	"devices/disk/driver/*",
 	"devices/disk/source@startupPolicy=*",
 	"devices/controller.*/driver",

@@ -33,6 +33,7 @@ struct import_disk {
 	bool throw_away; /* each cold boot reverts it to IMPORT_SNAPSHOT */
 	unsigned int sector_bytes, physical_sector_bytes; /* 0: 512 */
 	char serial[VM_SERIAL_MAX + 1];
+	struct rate_limit limit[DISK_LIMITS];
 	struct vm_place at; /* of a virtio disk; that of SCSI disks is scsi_at */
 	int unit;	    /* -1: the next */
 	unsigned int boot;  /* lower ones first; equal ones in the order given */
@@ -194,6 +195,12 @@ void import_write_protect(struct import_machine *m, struct import_disk *d, const
 /* 0: not given. */
 void import_sectors(struct import_machine *m, struct import_disk *d, const char *what,
 		    unsigned int logical, unsigned int physical);
+/* libvirt's names of a disk's limits. */
+extern const char *const import_iotune[DISK_LIMITS];
+/* Of a rate, and a higher one that is allowed for some seconds; 0: not given. */
+struct rate_limit import_disk_limit(uint64_t per_s, uint64_t max, uint64_t seconds);
+/* After all else of the disk: tells what becomes of its limits. */
+void import_check_limits(struct import_machine *m, struct import_disk *d, const char *what);
 /* What the guest writes lasts until it is shut down.  Takes the place of import_format(). */
 void import_throw_away(struct import_machine *m, struct import_disk *d, const char *what,
 		       const char *format);

@@ -76,7 +76,7 @@ static void put_place(FILE *f, const struct vm_place *at)
 static void put_disk(FILE *f, const struct import_disk *d)
 {
 	static const char *const buses[] = { "virtio", "scsi", "sata", "ide", "flash", "tpm" };
-	char word[CONFIG_LINE_MAX];
+	char word[CONFIG_LINE_MAX], limits[VM_LIMITS_BYTES];
 
 	import_quote(d->path, false, word, sizeof(word));
 	key(f, "disk");
@@ -92,6 +92,7 @@ static void put_disk(FILE *f, const struct import_disk *d)
 		fputs(" revert=" IMPORT_SNAPSHOT, f);
 	if (d->sector_bytes != 0)
 		fprintf(f, " sector=%u/%u", d->sector_bytes, d->physical_sector_bytes);
+	fputs(vm_disk_limits(d->limit, limits), f);
 	put_place(f, &d->at);
 	if (d->unit >= 0)
 		fprintf(f, " unit=%d", d->unit);

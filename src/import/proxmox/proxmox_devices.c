@@ -244,11 +244,9 @@ static void card(struct pve *p, const char *key, const char *value, unsigned int
 	static const char *const left[][2] = {
 		{ "firewall", "write its rules as a network filter of libvirt, and add filter=NAME "
 			      "to the nic line" },
-		{ "rate", "tc(8) on the host's interface limits a NIC" },
 		{ "trunks", "a NIC can be in only one VLAN; give the guest a NIC for each" },
 		{ "mtu", "set it in the guest, and at the bridge" },
 	};
-	const size_t guards = 2; /* the first of these */
 	struct import_nic *n = import_nic(p->m);
 	char text[64];
 
@@ -267,8 +265,9 @@ static void card(struct pve *p, const char *key, const char *value, unsigned int
 				key);
 	for (size_t k = 0; k < ARRAY_LEN(left); k++)
 		if (strcmp(pve_part(value, left[k][0], text, sizeof(text)), "0") > 0)
-			(k < guards ? import_unguarded : import_left_out)(p->m, "%s of %s: %s",
-									  left[k][0], key, left[k][1]);
+			(k == 0 ? import_unguarded : import_left_out)(p->m, "%s of %s: %s",
+								      left[k][0], key, left[k][1]);
+	pve_nic_limits(p, key, n);
 	n->guards.unplugged = pve_option_on(p, key, "link_down", false) && n->bridge[0] != '\0';
 	n->at = i < 6 ? pve_place(p, 0, 18 + i) : pve_place(p, 1, i - 5);
 }

@@ -273,6 +273,7 @@ static void take(struct pve *p, const char *key, const char *value, size_t kind,
 		medium(p, key, volume, d);
 	d->boot = boot_of(p, key);
 	others(p, key, value, d);
+	pve_disk_limits(p, key, d);
 	/* Proxmox' device_id, by which the guest finds it below /dev/disk/by-id */
 	if (d->bus == VM_DISK_SCSI && d->serial[0] == '\0')
 		snprintf(d->serial, sizeof(d->serial), "drive-%.12s", key);

@@ -17,7 +17,8 @@ static const struct format {
 	const char *host; /* the guest does not see them */
 } formats[] = {
 	{ "@(ide|sata|scsi|virtio)+([0-9])",
-	  "@(file|volume|media|format|size|serial|wwn|ro|snapshot|ssd)",
+	  "@(file|volume|media|format|size|serial|wwn|ro|snapshot|ssd|"
+	  "@(mbps|iops)?(_rd|_wr)?(_max)|bps?(_rd|_wr)|@(bps|iops)?(_rd|_wr)?(_max)_length)",
 	  "@(cache|aio|iothread|discard|detect_zeroes|backup|replicate|shared|queues|[rw]error)" },
 	{ "efidisk0", "@(file|volume|format|size|efitype|pre-enrolled-keys)", "ms-cert" },
 	{ "tpmstate0", "@(file|volume|format|size|version)", "" },
@@ -54,8 +55,6 @@ static void judge(struct pve *p, const struct format *f, const char *key, const 
 	if (strlen(first) == sizeof(first) - 1)
 		import_refuse(p->m, "%s has an option of more than %zu bytes: shorten it", key,
 			      sizeof(first) - 2);
-	else if (named && f == formats && matches("@(?(m)bps*|iops*)", name))
-		import_unguarded(p->m, "the limit %s of %s", name, key);
 	else if (named && matches(f->host, name))
 		import_tuning(p->m, "%s of %s", name, f == formats ? "the disks" : key);
 	else if (named && !matches(f->read, name))

@@ -73,4 +73,9 @@ void pve_devices(struct pve *p);
 /* The bridges that devices are behind, when all devices are read. */
 void pve_bridges(struct pve *p);
 
+/* ---- proxmox_limits.c ---- */
+
+void pve_disk_limits(struct pve *p, const char *key, struct import_disk *d);
+void pve_nic_limits(struct pve *p, const char *key, struct import_nic *n);
+
 #endif

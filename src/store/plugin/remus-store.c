@@ -19,6 +19,7 @@
 #include "formers.h"
 #include "store.h"
 #include "store_control.h"
+#include "store_limits.h"
 #include "store_link.h"
 #include "store_socket.h"
 #include "version.h"
@@ -303,6 +304,7 @@ static int on_pread(void *handle, void *buf, uint32_t count, uint64_t offset,
 		    uint32_t flags)
 {
 	(void)flags;
+	store_limits_await(store_limits_of(store), disk_of(handle), false, count);
 	return result(handle, "read",
 		      store_read(store, disk_of(handle), offset, buf, count));
 }
@@ -350,6 +352,7 @@ static int on_pwrite(void *handle, const void *buf, uint32_t count, uint64_t off
 	unsigned int paused = 0;
 	int rc;
 
+	store_limits_await(store_limits_of(store), disk_of(handle), true, count);
 	do
 		rc = store_write(store, disk_of(handle), offset, buf, count);
 	while (wait_for_space(rc, &paused));

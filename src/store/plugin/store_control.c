@@ -14,6 +14,7 @@
 #include "line_buffer.h"
 #include "store_faults.h"
 #include "store_last.h"
+#include "store_limits.h"
 #include "store_members.h"
 #include "store_new.h"
 #include "store_resize.h"
@@ -264,6 +265,8 @@ void store_control_answer(struct store *s, const char *line,
 		store_valve(s, true);
 	else if (strcmp(line, "valve close") == 0)
 		store_valve(s, false);
+	else if (strncmp(line, "limit ", 6) == 0)
+		rc = store_limits_set(store_limits_of(s), line + 6);
 	else if (!change(s, line, answer))
 		error(answer, 0,
 		      "write seal N, seal-last N, mark-last N, "

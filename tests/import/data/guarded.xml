@@ -14,7 +14,13 @@
       <driver name='qemu' type='qcow2'/>
       <source file='/srv/root.qcow2'/>
       <target dev='vda' bus='virtio'/>
-      <iotune><total_iops_sec>500</total_iops_sec></iotune>
+      <iotune>
+        <write_bytes_sec>52428800</write_bytes_sec>
+        <total_iops_sec>500</total_iops_sec>
+        <total_iops_sec_max>1000</total_iops_sec_max>
+        <total_iops_sec_max_length>30</total_iops_sec_max_length>
+        <size_iops_sec>4096</size_iops_sec>
+      </iotune>
       <address type='pci' domain='0x0000' bus='0x00' slot='0x05' function='0x0'/>
     </disk>
     <disk type='file' device='disk'>
@@ -47,6 +53,7 @@
       <source bridge='br1'/>
       <model type='e1000'/>
       <link state='down'/>
+      <bandwidth><inbound average='1000' burst='4096'/><outbound average='128'/></bandwidth>
       <address type='pci' domain='0x0000' bus='0x00' slot='0x04' function='0x0'/>
     </interface>
     <graphics type='vnc' port='-1' autoport='yes' passwd='secret'/>

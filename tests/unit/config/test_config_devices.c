@@ -74,7 +74,9 @@ static const struct wrong_lines wrong[] = {
 	{ "nic = web0 speed=1G", 2,
 	  "nic: unknown option 'speed=1G': the options are bridge=..., vlan=N, mac=..., "
 	  "model=virtio|e1000e|e1000|rtl8139, at=BUS:SLOT.FN, gateway=ADDRESS, offload=on, "
-	  "without=..., rom=on, isolated=on, link=down, filter=NAME" },
+	  "without=..., rom=on, isolated=on, link=down, filter=NAME, in_rate=..., out_rate=..." },
+	{ "nic = a out_rate=0", 2,
+	  "nic: out_rate must be bytes per second, such as 10M, or with a burst 10M/1G, not '0'" },
 	{ "nic = bridge=br0", 2,
 	  "nic must begin with the name of the TAP interface (at most 15 bytes), as in web0 "
 	  "bridge=br0, not 'bridge=br0'" },

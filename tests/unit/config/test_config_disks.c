@@ -114,13 +114,13 @@ static const struct wrong_lines wrong[] = {
 	{ "disk = /srv/my disk.img", 2,
 	  "disk: unknown option 'disk.img': the options are format=raw|qcow2, "
 	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, "
-	  "sector=BYTES, media=disk, revert=SNAPSHOT, number=N, readonly, shared; put a path "
-	  "with spaces in quotes" },
+	  "sector=BYTES, media=disk, revert=SNAPSHOT, number=N, rate=..., iops=N, "
+	  "readonly, shared; put a path with spaces in quotes" },
 	{ "disk = /a cache=none", 2,
 	  "disk: unknown option 'cache=none': the options are format=raw|qcow2, "
 	  "bus=virtio|scsi|sata|ide|flash|tpm, serial=..., at=BUS:SLOT.FN, unit=N, "
-	  "sector=BYTES, media=disk, revert=SNAPSHOT, number=N, readonly, shared; put a path "
-	  "with spaces in quotes" },
+	  "sector=BYTES, media=disk, revert=SNAPSHOT, number=N, rate=..., iops=N, "
+	  "readonly, shared; put a path with spaces in quotes" },
 	{ "disk = /a number=16", 2, "disk: number must be from 0 to 15, not '16'" },
 	{ "disk = /a\ndisk = /b number=0", 3,
 	  "disk: number 0 is already used in line 2: give it a free one" },
@@ -213,6 +213,14 @@ static const struct wrong_lines wrong[] = {
 	{ "disk = /a revert=clean", 2, "disk: revert needs a writable disk with format=qcow2" },
 	{ "disk = /a bus=sata unit=1\ndisk = /b bus=sata unit=1", 3,
 	  "disk: unit=1 is already used in line 2" },
+	{ "disk = /a rate=fast", 2,
+	  "disk: rate must be bytes per second, such as 10M, or with a burst 10M/1G, not 'fast'" },
+	{ "disk = /a read_iops=5/0", 2,
+	  "disk: read_iops must be requests per second, such as 500, or with a burst 500/30000, "
+	  "not '5/0'" },
+	{ "disk = /a iops=5 IOPS=6", 2, "disk: iops is given twice" },
+	{ "disk = /a readonly rate=1M", 2,
+	  "disk: a readonly disk, flash or TPM has no limits: remove rate=1M" },
 	{ "disk = /a at=5", 2,
 	  "disk: at=5 is not a PCI address such as 00:03.0 (bus, slot and function, as lspci "
 	  "shows them)" },
@@ -232,7 +240,7 @@ static void what_is_printed_reads_the_same(void **state)
 {
 	static const char *const bits[] = {
 		"/a", "/b c", "alpha:/x", "beta:/y", " ", " ", " ", "\"", "\"",
-		"'", "\u201c", "\u201d", "#", ",", "format=qcow2", "readonly",
+		"'", "\u201c", "\u201d", "#", ",", " iops=5/9", " rate=1000", "format=qcow2", "readonly",
 		"serial=s", "bus=scsi", "sector=512/4096", "media=disk", "revert=a", "\ndisk = /z",
 	};
 	char a[4096], b[4096], lines[1024], err[1024];

@@ -605,6 +605,30 @@ static void inbound_passes_a_recreated_interface(void **state)
 	run_until(w, repeated_frame_arrives, 7);
 }
 
+/* A byte a second: the test is over long before one more frame is paid for. */
+static void frames_beyond_a_limit_are_dropped(void **state)
+{
+	struct world *w = *state;
+	struct vm_nic limited = card;
+	uint8_t f[TEST_FRAME_BYTES];
+	char err[200];
+
+	limited.limit[NIC_OUT_RATE] = (struct rate_limit){ 1, 2 * TEST_FRAME_BYTES };
+	limited.limit[NIC_IN_RATE] = (struct rate_limit){ 1, 1 };
+	while (ops->set_nics(w->g, &limited, 1, err, sizeof(err)) == -EINPROGRESS)
+		sched_yield();
+	ops->hold(w->g, 1);
+	for (uint32_t nr = 0; nr < 10; nr++) {
+		guest_send(w, nr);
+		make_frame(f, nr);
+		assert_int_equal(send(w->outside, f, sizeof(f), 0), sizeof(f));
+	}
+	run_until(w, dropped_is, 7);
+	assert_int_equal(stats(w).held, 3);
+	run_until(w, inbound_dropped_is, 9);
+	assert_int_equal(stats(w).inbound, 1);
+}
+
 static void inbound_is_dropped_while_closed(void **state)
 {
 	struct world *w = *state;
@@ -920,6 +944,7 @@ int main(void)
 		GATE(shut_drops_what_the_socket_holds),
 		GATE(inbound_passes_while_output_is_held),
 		GATE(inbound_passes_a_recreated_interface),
+		GATE(frames_beyond_a_limit_are_dropped),
 		GATE(inbound_is_dropped_while_closed),
 		GATE(tcp_that_came_while_closed_comes_late),
 		GATE(a_new_guest_gets_nothing_late),

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * store_limits.h - the guest's requests wait for the limits of their disk.
+ *
+ * A pause must complete all requests, so the open valve lets those pass that wait.  QEMU's own
+ * throttling does the same in a drain, but charges them without a bound (throttle_account() in
+ * util/throttle.c): a guest that had been busy for an hour would then wait for hours.
+ */
+#ifndef REMUS_STORE_LIMITS_H
+#define REMUS_STORE_LIMITS_H
+
+#include <pthread.h>
+#include <stdbool.h>
+
+#include "held.h"
+#include "rate_limit.h"
+
+struct store_limits {
+	pthread_mutex_t lock;
+	pthread_cond_t lifted;
+	_Atomic bool any; /* no request takes the lock before a limit is set */
+	bool valve;
+	struct rate_limit limit[HELD_DISKS_MAX][DISK_LIMITS];
+	uint64_t paid_ns[HELD_DISKS_MAX][DISK_LIMITS];
+};
+
+struct store;
+struct store_limits *store_limits_of(struct store *s);
+
+void store_limits_init(struct store_limits *l);
+void store_limits_fini(struct store_limits *l);
+/* "DISK KIND RATE BURST", of the request `limit`.  0 or -EINVAL. */
+int store_limits_set(struct store_limits *l, const char *words);
+void store_limits_valve(struct store_limits *l, bool open);
+/* Returns when it is the request's turn. */
+void store_limits_await(struct store_limits *l, unsigned int disk, bool writes, uint64_t bytes);
+
+#endif
