@@ -19,6 +19,7 @@ STORE_SH = \
 	tests/store/test_last_epoch.sh \
 	tests/store/test_archive.sh \
 	tests/store/test_restore.sh \
+	tests/store/test_resync_status.sh \
 	tests/store/test_shared_path.sh \
 	tests/store/test_shared_switchover.sh \
 	tests/store/test_sick_backup.sh \

@@ -33,9 +33,11 @@ struct vm_status;
 struct peer_report {
 	enum peer_disks state;
 	struct disk_summary summary;
-	struct lineage ours; /* at that time: a copy that has begun since outdates the summary */
-	bool runs;	     /* the guest */
-	bool is_protected;   /* its ticket, when we last asked */
+	struct lineage ours;   /* at that time: a copy that has begun since outdates the summary */
+	struct lineage target; /* of the disks that a copy would overwrite, */
+	uint64_t target_ms;    /* and since when it is that */
+	bool runs;	       /* the guest */
+	bool is_protected;     /* its ticket, when we last asked */
 	uint64_t generation;
 	char node[VM_NAME_MAX + 1];
 	uint64_t heard_ms, starting_ms; /* now_boot_ms(): when, and since when it is STARTING */

@@ -70,6 +70,7 @@ static void send_summary(struct vm *vm, struct conn *c)
 static void take_summary(struct vm *vm, const uint8_t *payload, size_t len)
 {
 	const struct disk_summary *ours = disks_summary(vm->env.disks);
+	const struct lineage *target;
 	struct disk_summary theirs;
 
 	if (disk_summary_get(payload, len, &theirs) != 0) {
@@ -80,6 +81,12 @@ static void take_summary(struct vm *vm, const uint8_t *payload, size_t len)
 	if (ours != NULL)
 		vm->source.peer.ours = ours->lineage;
 	note(vm, PEER_DISKS_HEARD);
+	target = vm_source_runs(vm) ? &theirs.lineage : &vm->source.peer.ours;
+	if (vm->source.peer.target_ms == 0 ||
+	    memcmp(target, &vm->source.peer.target, sizeof(*target)) != 0) {
+		vm->source.peer.target = *target;
+		vm->source.peer.target_ms = vm->source.peer.heard_ms;
+	}
 }
 
 static void send_hello(const struct vm *vm, struct conn *c, bool asks)

@@ -195,6 +195,13 @@ const char *vm_source_boot(const struct vm *vm)
 	return boot_choice_to_str(boot_choose(&f));
 }
 
+/* A summary is up to a second old (disks_status()).  If the source's is the older one, it lacks the
+ * ID that the last copy has given to both, and the target's disks look newer. */
+static bool is_source_newer(const struct peer_report *r)
+{
+	return r->heard_ms - r->target_ms > 1500;
+}
+
 /* The guest runs, and its disks may not overwrite the backup's.  Both nodes say the same. */
 static bool explain_no_copy(const struct vm *vm, const struct boot_facts *f, char *why,
 			    size_t bytes)
@@ -206,6 +213,7 @@ static bool explain_no_copy(const struct vm *vm, const struct boot_facts *f, cha
 
 	/* Under a running guest, a summary that says "new" predates the boot. */
 	if (f->peer != PEER_DISKS_HEARD || source->condition == DISKS_NEW ||
+	    !is_source_newer(&vm->source.peer) ||
 	    memcmp(&f->here.lineage, &vm->source.peer.ours, sizeof(f->here.lineage)) != 0 ||
 	    disks_may_overwrite(source, here ? &f->there : &f->here) != OVERWRITE_NO)
 		return false;
