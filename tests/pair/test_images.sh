@@ -61,6 +61,14 @@ says "b has a different image"
 replaces b one.iso a/images/one.iso
 does a insert vm1 "$images/one.iso"
 
+echo "- and the drive gets its CD back"
+for n in a b; do
+	yes $n | head -c 1M >"$dir/$n/images/four.iso"
+done
+! out=$(on a insert vm1 "$images/four.iso" 2>&1) || fail "$out"
+says "b has a different image" "the guest has $images/one.iso again"
+grep -q "^disk.*one.iso" "$dir/b/vm1.conf" || fail "the configuration has another CD"
+
 echo "- the backup is lost, and may take over"
 crash b
 until_is a link_up false

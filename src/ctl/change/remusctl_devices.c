@@ -473,28 +473,56 @@ static enum ctl_exit choose_drive(struct job *j, struct driver_device *drive)
 	return CTL_DONE;
 }
 
+static enum ctl_exit load(struct job *j, struct driver_device drive, const char *path)
+{
+	enum ctl_exit x = commit_edits(j, set_medium(j, drive, path));
+
+	return x == CTL_DONE ? until_done(j, "plug", drive) : x;
+}
+
+/* The nodes compare the content of images only once they are configured, after the old one is out. */
+static enum ctl_exit replace(struct job *j, struct driver_device drive)
+{
+	char old[PATH_MAX], why[600];
+	struct job back = {
+		.ctl = j->ctl, .change = j->change, .err = why, .err_bytes = sizeof(why)
+	};
+	enum ctl_exit x;
+	size_t at;
+
+	snprintf(old, sizeof(old), "%s", name_on_primary(j, drive));
+	x = empty_drive(j, drive);
+	if (x != CTL_DONE || (x = load(j, drive, j->what)) != CTL_REFUSED)
+		return x;
+	at = strlen(j->err);
+	if (empty_drive(&back, drive) == CTL_DONE && load(&back, drive, old) == CTL_DONE)
+		snprintf(j->err + at, j->err_bytes - at, "; the guest has %s again", old);
+	else
+		snprintf(j->err + at, j->err_bytes - at, "; %s could not be put back: %s", old,
+			 why);
+	return x;
+}
+
 static enum ctl_exit insert(struct job *j)
 {
 	struct driver_device drive;
-	enum ctl_exit x = CTL_DONE;
+	enum ctl_exit x;
 
 	if (j->what[0] != '/')
 		return refuse(j, "%s: give the absolute path that the image has on all nodes",
 			      j->what);
-	if (drives_with(j, j->what, &drive) == 0) {
-		if (access(j->what, R_OK) < 0)
-			return refuse(j, "%s: %s: all nodes need the image", j->what,
-				      strerror(errno));
-		x = choose_drive(j, &drive);
-		if (x == CTL_DONE)
-			x = try_edits(j, set_medium(j, drive, j->what), (int)drive.index);
-		if (x == CTL_DONE && !vm_disk_empty(&config(j)->disk[drive.index]))
-			x = empty_drive(j, drive);
-		if (x == CTL_DONE)
-			x = commit_edits(j, set_medium(j, drive, j->what));
-	}
 	snprintf(j->done, sizeof(j->done), "the guest has %s", j->what);
-	return x == CTL_DONE ? until_done(j, "plug", drive) : x;
+	if (drives_with(j, j->what, &drive) > 0)
+		return until_done(j, "plug", drive);
+	if (access(j->what, R_OK) < 0)
+		return refuse(j, "%s: %s: all nodes need the image", j->what, strerror(errno));
+	x = choose_drive(j, &drive);
+	if (x == CTL_DONE)
+		x = try_edits(j, set_medium(j, drive, j->what), (int)drive.index);
+	if (x != CTL_DONE)
+		return x;
+	return vm_disk_empty(&config(j)->disk[drive.index]) ? load(j, drive, j->what) :
+							      replace(j, drive);
 }
 
 static enum ctl_exit eject(struct job *j)
