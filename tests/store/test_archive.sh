@@ -39,6 +39,7 @@ qemu-img create -q -f qcow2 "$dir/a/second" 4M
 echo "source = a" | tee -a "$dir"/?/vm1.conf >/dev/null
 pair
 guest_writes a 1
+echo secret >"$dir/b/vm1.vnc"
 as a snapshot "$night/1" --full
 for i in 2 3; do
 	guest_writes a $i
@@ -119,6 +120,7 @@ rm "$dir"/?/{disk,second}
 gives 0 "remusctl adopt vm1" ctl a --config-dir "$dir/new" restore vm1 "$night/2"
 mv "$dir"/b/{disk,second} "$dir/a/" # night 2 was taken on b
 is_as_in 2
+cmp "$dir"/{b,new}/vm1.vnc
 grep -q "^disk = $dir/b/disk" "$dir/new/vm1.conf" && ! grep -E '^(node|key_file|source)' "$dir/new/vm1.conf" ||
 	fail "the configuration is: $(<"$dir/new/vm1.conf")"
 nothing_is_left || fail "unfinished files are left"

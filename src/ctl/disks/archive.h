@@ -22,8 +22,9 @@
 #define ARCHIVE_INDEX "archive.json"
 #define ARCHIVE_FORMAT 1
 #define ARCHIVE_CHAIN_MAX 100
-/* After the VM's name; the first is always there. */
-#define ARCHIVE_BESIDE ".conf", ".conf.next", ".libvirt.xml", ".vnc"
+/* What follows the VM's name in the names of its other files. */
+#define ARCHIVE_DOMAIN ".libvirt.xml"
+#define ARCHIVE_PASSWORD ".vnc" /* the entry's "path" says where it belongs */
 
 /* ---- archive_index.c ---- */
 

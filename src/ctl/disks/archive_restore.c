@@ -167,24 +167,34 @@ static int install_configuration(struct reading *r, const char *conf)
 	return rc;
 }
 
+/* One that exists stays. */
+static int restore_file(struct reading *r, const char *end)
+{
+	char name[VM_NAME_MAX + 16], beside[PATH_MAX];
+	const char *path;
+	const json_t *f;
+
+	snprintf(name, sizeof(name), "%s%s", r->ctl->vm, end);
+	f = archive_file(r->index, name);
+	path = show_str(f, "path")[0] == '/' ? show_str(f, "path") :
+					       archive_path(beside, r->ctl->config_dir, name);
+	return f == NULL || access(path, F_OK) == 0 ? 0 : create(r, f, path);
+}
+
 static enum ctl_exit restore_new(struct reading *r, const char *conf)
 {
-	static const char *const ends[] = { ARCHIVE_BESIDE };
-	char name[VM_NAME_MAX + 16], path[PATH_MAX];
 	const json_t *f;
 	int rc = 0;
 
 	(void)mkdir(r->ctl->config_dir, 0755); /* it mostly exists */
 	EACH_DISK(f, r)
 	rc = rc < 0 ? rc : check_free(r, show_str(f, "path"));
+	if (rc == 0)
+		rc = restore_file(r, ARCHIVE_DOMAIN);
+	if (rc == 0)
+		rc = restore_file(r, ARCHIVE_PASSWORD);
 	EACH_DISK(f, r)
 	rc = rc < 0 ? rc : create(r, f, show_str(f, "path"));
-	for (size_t i = 2; rc == 0 && i < ARRAY_LEN(ends); i++) {
-		snprintf(name, sizeof(name), "%s%s", r->ctl->vm, ends[i]);
-		f = archive_file(r->index, name);
-		if (f != NULL && access(archive_path(path, r->ctl->config_dir, name), F_OK) < 0)
-			rc = create(r, f, path);
-	}
 	if (rc < 0 || install_configuration(r, conf) < 0)
 		return CTL_REFUSED;
 	if (r->ctl->json)

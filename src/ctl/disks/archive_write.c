@@ -148,22 +148,34 @@ static int add_disk(struct writing *w, const struct vm_disk *d)
 				    ERR(w));
 }
 
+/* `from` NULL: the file of that name beside the configuration. */
+static int add_file(struct writing *w, const char *end, const char *from, bool needed)
+{
+	char name[VM_NAME_MAX + 16], beside[PATH_MAX], to[PATH_MAX];
+	int rc;
+
+	snprintf(name, sizeof(name), "%s%s", w->cfg->name, end);
+	archive_path(beside, w->ctl->config_dir, name);
+	if (!needed && access(from != NULL ? from : beside, F_OK) < 0 && errno == ENOENT)
+		return 0;
+	rc = archive_run(ARGS("cp", "--", from != NULL ? from : beside,
+			      archive_path(to, w->work.path, name)),
+			 CHILD_NULL, CHILD_NULL, ERR(w));
+	return rc < 0 ?
+		       rc :
+		       archive_add(w->index, w->work.path, name,
+				   from == NULL ? NULL : json_pack("{s:s*}", "path", from), ERR(w));
+}
+
 static int add_configuration(struct writing *w)
 {
-	static const char *const ends[] = { ARCHIVE_BESIDE };
-	char name[VM_NAME_MAX + 16], from[PATH_MAX], to[PATH_MAX];
-	int rc = 0;
+	int rc = add_file(w, ".conf", NULL, true);
 
-	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(ends); i++) {
-		snprintf(name, sizeof(name), "%s%s", w->cfg->name, ends[i]);
-		if (access(archive_path(from, w->ctl->config_dir, name), F_OK) < 0 && i > 0)
-			continue;
-		rc = archive_run(ARGS("cp", "--", from, archive_path(to, w->work.path, name)),
-				 CHILD_NULL, CHILD_NULL, ERR(w));
-		if (rc == 0)
-			rc = archive_add(w->index, w->work.path, name, NULL, ERR(w));
-	}
-	return rc;
+	if (rc == 0)
+		rc = add_file(w, ".conf.next", NULL, false);
+	if (rc == 0)
+		rc = add_file(w, ARCHIVE_DOMAIN, NULL, false);
+	return rc < 0 ? rc : add_file(w, ARCHIVE_PASSWORD, w->cfg->display_password, false);
 }
 
 static int write_index(struct writing *w)
