@@ -222,13 +222,16 @@ static const char *how_it_ended(enum xen_life life)
 	switch (life) {
 	case XEN_LIFE_POWERED_OFF:
 	case XEN_LIFE_REBOOTED: return DRIVER_POWERED_OFF; /* by on_reboot = "destroy" */
-	case XEN_LIFE_CRASHED: return "the guest crashed";
+	case XEN_LIFE_CRASHED:
+	case XEN_LIFE_WATCHDOG: return "the guest crashed";
 	default: return "the domain was destroyed";
 	}
 }
 
 static void guest_ended(struct driver *d)
 {
+	if ((d->end == XEN_LIFE_CRASHED || d->end == XEN_LIFE_WATCHDOG) && d->ev->incident != NULL)
+		d->ev->incident(d->ctx, d->end == XEN_LIFE_CRASHED ? GUEST_PANICS : GUEST_WATCHDOG_FIRES);
 	if (d->end != XEN_LIFE_REBOOTED || d->no_reboot) {
 		d->powered_off = d->end == XEN_LIFE_POWERED_OFF || d->end == XEN_LIFE_REBOOTED;
 		xen_discard_void(d, &(struct copy_facts){ .ended = true }, how_it_ended(d->end));

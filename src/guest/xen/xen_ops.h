@@ -41,6 +41,7 @@ enum xen_life {
 	XEN_LIFE_POWERED_OFF,
 	XEN_LIFE_REBOOTED,
 	XEN_LIFE_CRASHED,
+	XEN_LIFE_WATCHDOG, /* its own has fired */
 	XEN_LIFE_DESTROYED,
 };
 

@@ -72,7 +72,13 @@ static inline void on_was_reset(void *ctx, int rc, const char *why)
 	note(ctx, &((struct guest *)ctx)->resets, rc, why);
 }
 
+static inline void on_incident(void *ctx, enum guest_incident what)
+{
+	((struct guest *)ctx)->incidents[what]++;
+}
+
 static const struct driver_events events = {
+	.incident = on_incident,
 	.was_reset = on_was_reset,
 	.running = on_runs,
 	.standby = on_standby,

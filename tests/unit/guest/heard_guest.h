@@ -19,6 +19,7 @@ struct guest {
 	struct driver *d;
 	struct vm_config cfg;
 	int running, standby, suspended, saved, resumed, gone, vifs, resets;
+	int incidents[GUEST_WATCHDOG_FIRES + 1];
 	int rc, expected;
 	bool runs; /* for tests that keep track of it */
 	bool no_gate, ran_before_the_gate; /* of those with interface() */

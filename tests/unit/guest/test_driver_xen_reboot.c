@@ -140,7 +140,8 @@ static void a_reboot_outlives_a_checkpoint_and_errors(void **state)
 
 static void other_ends_are_no_reboot(void **state)
 {
-	static const enum xen_life ends[] = { XEN_LIFE_REBOOTED, XEN_LIFE_CRASHED };
+	static const enum xen_life ends[] = { XEN_LIFE_REBOOTED, XEN_LIFE_CRASHED,
+					      XEN_LIFE_WATCHDOG };
 	struct guest g;
 
 	(void)state;
@@ -151,6 +152,8 @@ static void other_ends_are_no_reboot(void **state)
 		named(here, "vm1")->end = ends[i];
 		await(&g.gone);
 		assert_int_equal(g.expected, here->no_reboot ? 0 : -1);
+		assert_int_equal(g.incidents[GUEST_PANICS], ends[i] == XEN_LIFE_CRASHED);
+		assert_int_equal(g.incidents[GUEST_WATCHDOG_FIRES], ends[i] == XEN_LIFE_WATCHDOG);
 		assert_int_equal(domains(here), 0);
 		unmake(&g);
 	}
