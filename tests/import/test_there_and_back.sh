@@ -36,6 +36,14 @@ for file in "$guarded" "$data/shop-q35.xml"; do
 	differs_by
 done
 
+# The import converts some disks, and gives a name, a UUID and MAC addresses where one is needed.
+rest_of() { canonical "$1" | sed -E '/<disk /,/<\/disk>/d; /<interface /,/<\/interface>/d; /^  <(name|uuid)>/d'; }
+for file in "$data"/*.xml; do
+	there_and_back "$file" ''
+	diff <(rest_of "$file") <(rest_of "$dir/back") || fail "$file comes back changed"
+	! grep '^< <mac ' <<<"$out" || fail "a NIC of $file comes back changed"
+done
+
 echo "- it has the guards"
 grep -q '^nic.* isolated=on filter=clean-traffic,IP=192.0.2.7,IP=192.0.2.8 without=csum,guest_tso4 ' \
 	"$dir/guarded.conf" && grep -q '^nic.* link=down' "$dir/guarded.conf" || fail "$(<"$dir/guarded.conf")"
