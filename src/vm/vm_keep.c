@@ -323,8 +323,12 @@ static void proceed(struct vm *vm)
 	if (vm->keep_step != KEEP_WAITS || !primary_rest(vm->primary))
 		return;
 	vm->keep_step = KEEP_SUSPENDS;
-	/* A suspend waits for all writes, and a held one may wait for room. */
-	disks_valve(vm->env.disks, !disks_go_through(vm->env.disks));
+	/* A suspend waits for all writes, and a held one may wait for room.  Any may wait for its
+	 * disk's limit. */
+	if (disks_go_through(vm->env.disks))
+		disks_request(vm->env.disks, "valve limits", 0, NULL, NULL);
+	else
+		disks_valve(vm->env.disks, true);
 	if (driver_suspend(&vm->env) < 0)
 		give_up(vm, "the guest cannot be suspended");
 }

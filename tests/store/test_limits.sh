@@ -6,7 +6,7 @@
 . "$(dirname "$0")/last_epoch_lab.sh"
 
 bench() { # NODE OPTION...
-	qemu-img bench -f raw "${@:2}" "nbd+unix:///disk0?socket=$dir/$1/run/vm1.nbd" >/dev/null ||
+	timeout 60 qemu-img bench -f raw "${@:2}" "nbd+unix:///disk0?socket=$dir/$1/run/vm1.nbd" >/dev/null ||
 		fail "$step: the guest's requests fail"
 }
 takes_at_least() { # MS NODE OPTION...
@@ -48,3 +48,11 @@ bench a -d 8 -s 1M -c 9 -w
 run a protect --off
 timeout 30 qemu-io -f raw -c 'write -q 0 512' "nbd+unix:///disk0?socket=$dir/a/run/vm1.nbd" ||
 	fail "$step: the guest still waits"
+
+begin "the pause for a restart lifts them too, where writes go through"
+python3 -c 'import socket, sys
+s = socket.socket(socket.AF_UNIX)
+s.connect(sys.argv[1])
+s.sendall(b"valve limits\n")
+assert s.recv(100) == b"ok\n"' "$dir/a/run/vm1.store"
+bench a -d 1 -s 1M -c 3 -w

@@ -265,6 +265,8 @@ void store_control_answer(struct store *s, const char *line,
 		store_valve(s, true);
 	else if (strcmp(line, "valve close") == 0)
 		store_valve(s, false);
+	else if (strcmp(line, "valve limits") == 0)
+		store_limits_valve(store_limits_of(s), true);
 	else if (strncmp(line, "limit ", 6) == 0)
 		rc = store_limits_set(store_limits_of(s), line + 6);
 	else if (!change(s, line, answer))

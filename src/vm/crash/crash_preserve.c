@@ -154,12 +154,14 @@ static int claim_arrival(struct rescue *r)
 	return rc < 0 ? FAIL(r, rc, "%s: %s", r->cfg->run_dir, strerror(-rc)) : 0;
 }
 
-/* A pause waits for all writes, and a held one may wait for room. */
+/* A pause waits for all writes, and a held one may wait for room.  Any may wait for its disk's limit. */
 static int open_valve(struct rescue *r)
 {
 	int holds = store_holds(r);
 
-	return holds > 0 ? tell_store(r, "valve open", -1) : holds;
+	if (holds < 0 || r->fd[KEEPER_STORE] < 0)
+		return holds;
+	return tell_store(r, holds > 0 ? "valve open" : "valve limits", -1);
 }
 
 static int save_guest(struct rescue *r)
