@@ -44,24 +44,11 @@ static const char *member(const json_t *message, const char *key)
 	return text != NULL ? text : "";
 }
 
-/* Runs it, and makes a line of how it has failed. */
 static int run(struct child_run r, const char *what, char *err, size_t err_bytes)
 {
-	char said[256] = "";
-	int status;
-
-	r.out = r.err = CHILD_CAPTURE;
-	r.text = said;
-	r.text_bytes = sizeof(said);
+	r.out = CHILD_CAPTURE;
 	r.timeout_ms = ALERT_SEND_MS;
-	status = child_run(&r);
-	said[strcspn(said, "\n")] = '\0';
-	replace_unprintable(said, strlen(said));
-	if (status < 0)
-		return set_err(err, err_bytes, status, "%s: %s", what, strerror(-status));
-	return status == 0 ? 0 :
-			     set_err(err, err_bytes, -EIO, "%s: %s", what,
-				     said[0] != '\0' ? said : "it has failed without a message");
+	return child_check(r, what, err, err_bytes);
 }
 
 /* ---- mail ---- */

@@ -30,7 +30,7 @@ doctor_says '^warn +alerts +nobody is told'
 for wrong in admin '|/bin/sh@x' 'a@b,c@d' ftp://example.com http:// $'a@example.com\nBcc: b@example.com'; do
 	admin_gives a 2 'is no recipient: write one such as' alert "$wrong"
 done
-admin_gives a 1 'cannot send to the webhook at 198.51.100.1:8080: HTTP: .*301' alert "$HOOK/moved"
+admin_gives a 1 'cannot send to the webhook at 198.51.100.1:8080: HTTP has failed: .*301' alert "$HOOK/moved"
 admin_gives a 1 'there is no /usr/sbin/sendmail' alert admin@example.com
 doctor_says '^warn +alerts +there is no /usr/sbin/sendmail'
 printf '#!/bin/sh\ncat >>%s/mail\n' "$dir" >/usr/sbin/sendmail

@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "archive.h"
@@ -64,23 +63,10 @@ static int yield(__attribute__((unused)) void *ctx)
 
 int archive_run(const char *const *argv, int in, int out, char *err, size_t err_bytes)
 {
-	char said[400] = "";
-	int status = child_run(&(struct child_run){ .argv = argv,
-						    .in = in,
-						    .out = out,
-						    .err = CHILD_CAPTURE,
-						    .text = said,
-						    .text_bytes = sizeof(said),
-						    .prepare = yield,
-						    .death_signal = SIGKILL });
-
-	said[strcspn(said, "\n")] = '\0';
-	if (status > 0 && WIFEXITED(status) && WEXITSTATUS(status) == CHILD_NOT_FOUND)
-		return set_err(err, err_bytes, -ENOENT, "there is no %s: install it", argv[0]);
-	if (status != 0)
-		return set_err(err, err_bytes, -EIO, "%s has failed: %s", argv[0],
-			       status < 0      ? strerror(-status) :
-			       said[0] != '\0' ? said :
-						 "it was killed");
-	return 0;
+	return child_check((struct child_run){ .argv = argv,
+					       .in = in,
+					       .out = out,
+					       .prepare = yield,
+					       .death_signal = SIGKILL },
+			   argv[0], err, err_bytes);
 }

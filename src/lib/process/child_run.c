@@ -183,3 +183,27 @@ int child_run(const struct child_run *run)
 	pid = start(run, CHILD_NULL);
 	return pid < 0 ? pid : reap(pid);
 }
+
+int child_check(struct child_run run, const char *what, char *err, size_t err_bytes)
+{
+	char said[400] = "";
+	int status;
+
+	run.err = CHILD_CAPTURE;
+	run.text = said;
+	run.text_bytes = sizeof(said);
+	status = child_run(&run);
+	if (status == 0)
+		return 0;
+	if (status == -ENOENT ||
+	    (status > 0 && WIFEXITED(status) && WEXITSTATUS(status) == CHILD_NOT_FOUND))
+		return set_err(err, err_bytes, -ENOENT, "%s cannot run: install %s", what,
+			       run.argv[0]);
+	said[strcspn(said, "\n")] = '\0';
+	replace_unprintable(said, strlen(said));
+	return set_err(err, err_bytes, status < 0 ? status : -EIO, "%s has failed: %s", what,
+		       status < 0	   ? strerror(-status) :
+		       said[0] != '\0'	   ? said :
+		       WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) :
+					     "it gives no reason");
+}

@@ -51,6 +51,10 @@ struct child_run {
  * with prepare() it is always the latter. */
 int child_run(const struct child_run *run);
 
+/* The same for a program that either succeeds or says why not.  It captures `err`, and uses no `text` of
+ * the caller's.  0, or -errno with a line that begins with `what`. */
+int child_check(struct child_run run, const char *what, char *err, size_t err_bytes);
+
 /* Only starts it, and captures nothing.  The pid, which the caller reaps; or -errno. */
 pid_t child_spawn(const struct child_run *run);
 

@@ -40,19 +40,12 @@ struct vm_alerts {
 
 static void start_sender(struct vm_alerts *a, const char *queue)
 {
-	char said[256] = "";
-	int status =
-		child_run(&(struct child_run){ .argv = ARGS(a->remusctl, "alert", "send", queue),
-					       .in = CHILD_NULL,
-					       .out = CHILD_NULL,
-					       .err = CHILD_CAPTURE,
-					       .text = said,
-					       .text_bytes = sizeof(said),
-					       .timeout_ms = START_MS });
+	const struct child_run run = { .argv = ARGS(a->remusctl, "alert", "send", queue),
+				       .in = CHILD_NULL,
+				       .out = CHILD_NULL,
+				       .timeout_ms = START_MS };
 
-	said[strcspn(said, "\n")] = '\0';
-	if (status != 0)
-		FAIL(a, "%s: %s", a->remusctl, status < 0 ? strerror(-status) : said);
+	(void)child_check(run, a->remusctl, a->err, sizeof(a->err)); /* a->err is the result */
 }
 
 /* Also what an earlier remusd has left. */
