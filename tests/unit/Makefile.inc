@@ -17,6 +17,7 @@ UNIT_TESTS = \
 	tests/unit/config/test_config_devices \
 	tests/unit/cluster/test_cluster_fencing \
 	tests/unit/cluster/test_agent_steps \
+	tests/unit/cluster/test_cluster_schedule \
 	tests/unit/cluster/test_cluster_view \
 	tests/unit/alert/test_alert \
 	tests/unit/ctl/test_config_doc \
@@ -234,6 +235,8 @@ tests_unit_cluster_test_agent_steps_SOURCES = tests/unit/cluster/test_agent_step
 	src/cluster/agent/agent_host.c src/cluster/agent/agent_host_process.c
 tests_unit_cluster_test_agent_steps_LDADD = $(AGENT_LIBS) $(CMOCKA_LIBS)
 
+tests_unit_cluster_test_cluster_schedule_SOURCES = tests/unit/cluster/test_cluster_schedule.c
+tests_unit_cluster_test_cluster_schedule_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 tests_unit_cluster_test_cluster_view_SOURCES = tests/unit/cluster/test_cluster_view.c
 tests_unit_cluster_test_cluster_view_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 

@@ -5,11 +5,13 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "util.h"
 
 #define TOOL_MS 120000
+#define AWAIT_POLL_NS (250 * NS_PER_MS)
 
 /* 0, -ENOENT or -EIO; `text` gets the first line that the tool prints, or why it has not run. */
 static int run_tool(const char *const *argv, char *text, size_t text_bytes)
@@ -123,6 +125,26 @@ int cluster_open_vm(struct cluster *c, const char *vm, char *err, size_t err_byt
 		       0 :
 		       set_err(err, err_bytes, -ENOTCONN,
 			       "it is Pacemaker's, and the cluster does not answer: start the cluster on this node");
+}
+
+int cluster_await_vm(const char *vm, char *err, size_t err_bytes)
+{
+	const uint64_t end_ms = now_boot_ms() + TOOL_MS;
+
+	for (;; nanosleep(&(struct timespec){ .tv_nsec = AWAIT_POLL_NS }, NULL)) {
+		struct cluster c;
+		int rc = cluster_open_vm(&c, vm, err, err_bytes);
+		bool rests = rc == 0 && cluster_rests(&c);
+
+		cluster_close(&c);
+		if (rc < 0 || rests)
+			return rc;
+		if (now_boot_ms() > end_ms)
+			return set_err(
+				err, err_bytes, -ETIMEDOUT,
+				"Pacemaker has not finished with the VM in %d s: see crm_mon",
+				TOOL_MS / 1000);
+	}
 }
 
 int cluster_check_answers(struct cluster *c, char *err, size_t err_bytes)

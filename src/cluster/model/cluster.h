@@ -46,6 +46,8 @@ node_set cluster_nodes(struct cluster *c, enum node_fact fact);
 bool cluster_is(struct cluster *c, enum cluster_fact fact);
 enum vm_order cluster_order(struct cluster *c);
 struct schedule cluster_schedule(struct cluster *c, node_set node);
+/* The scheduler plans nothing for c->resource.  False also if it cannot be asked. */
+bool cluster_rests(struct cluster *c);
 /* The nodes that have refused an instance before that time of day. */
 node_set cluster_start_failed_before(struct cluster *c, int64_t date_s);
 /* The nodes that list a failure of the operation; with `recovered`, one that is over. */

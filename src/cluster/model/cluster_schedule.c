@@ -110,15 +110,53 @@ static xmlDoc *cut_out(struct text_pool *p, const char *output, const char *elem
 		       NULL;
 }
 
+static const char *simulate(struct cluster *c)
+{
+	return c->query(c,
+			ARGS("crm_simulate", "--live-check", "--run", "--output-as=xml",
+			     "--save-graph", "/dev/stdout"),
+			false, SCHEDULER_S);
+}
+
+/* In maintenance, each entry of the history that has an interval gets a cancel, also the record of a
+ * monitor's failure, which no cancel removes (process_node_history() in pcmk_sched_actions.c of
+ * 3.0).  `crm_resource --wait` then never returns. */
+static bool cancels_nothing(struct cluster *c, const xmlNode *action)
+{
+	struct text_pool *p = &c->cib.pool;
+	const char *key = xml_word(p, action, "operation_key");
+	const struct xml_query running = {
+		.path = NODE_STATE "[@uname=$node]/" HISTORY
+				   "[@id=concat($resource, '_monitor', $word)]",
+		.resource = c->resource,
+		.node = xml_word(p, action, "on_node"),
+		.word = key + before_last(key, strlen(key), '_'),
+	};
+
+	return same(xml_word(p, action, "operation"), "cancel") && cluster_cib(c)->doc != NULL &&
+	       xml_first(p, cluster_cib(c)->doc, running) == NULL;
+}
+
+bool cluster_rests(struct cluster *c)
+{
+	struct text_pool *p = &c->cib.pool;
+	const char *output = simulate(c);
+	xmlDoc *graph = output != NULL ? cut_out(p, output, "transition_graph") : NULL;
+	bool rests = output != NULL;
+
+	EACH_FOUND(action, p, graph, .path = ACTION "[self::rsc_op]")
+		rests = rests &&
+			(!same(owner(p, action), c->resource) || cancels_nothing(c, action));
+	xmlFreeDoc(graph);
+	return rests;
+}
+
 struct schedule cluster_schedule(struct cluster *c, node_set node)
 {
 	static const struct xml_query lost = {
 		.path = "//nodes/node[not(@type='remote')][@online='false'][@unclean='false']/@name"
 	};
-	const char *output = c->query(c,
-				      ARGS("crm_simulate", "--live-check", "--run",
-					   "--output-as=xml", "--save-graph", "/dev/stdout"),
-				      false, SCHEDULER_S);
+	const char *output = simulate(c);
 	struct schedule s = { .readable = output != NULL };
 	xmlDoc *graph = s.readable ? cut_out(&c->cib.pool, output, "transition_graph") : NULL;
 	xmlDoc *status = s.readable ? cut_out(&c->cib.pool, output, "pacemaker-result") : NULL;

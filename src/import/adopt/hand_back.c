@@ -62,7 +62,7 @@ static int set_meta(struct hand_back *h, const char *name, const char *value)
 
 static int await_cluster(struct hand_back *h)
 {
-	return h->clone[0] == '\0' ? 0 : cluster_do(ARGS("crm_resource", "--wait"), ERR(h));
+	return h->clone[0] == '\0' ? 0 : cluster_await_vm(h->ctl.vm, ERR(h));
 }
 
 static uint64_t deadline(const struct hand_back *h)
