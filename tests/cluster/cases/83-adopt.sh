@@ -194,6 +194,7 @@ case_adopt_guards() {
 		--graphics vnc,port=5955,password=sesame --disk "$iso,device=cdrom"
 	virsh_on alpha change-media web "$iso" --eject --config
 	quiet alpha rm "$iso"
+	virsh_on alpha blkdeviotune web vda --total-iops-sec 5000 --live --config
 	session_start
 	virsh_on alpha dumpxml --inactive --security-info web |
 		sed '/<backingStore type/,/<\/backingStore>/d' >"$LAB_DIR/original.xml"
@@ -209,6 +210,7 @@ case_adopt_guards() {
 
 	ctl_says alpha 0 "merging the backing file.*done: protected" adopt web --keep-guards
 	trio_settled
+	grep -q "^disk.* iops=5000" "$(host_dir "$B" etc)/web.conf"
 	is_guarded_on alpha
 	sed 's,<name>web,<name>old,' "$LAB_DIR/original.xml" | virsh_on "$SPARE" define /dev/stdin
 	ctl_says "$SPARE" 1 "fail +vm +web: libvirt's domain old has the same UUID" doctor
