@@ -77,6 +77,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_adopted.sh \
 	tests/bench/table_agent.sh \
 	tests/bench/table_agent_release.sh \
+	tests/bench/table_archive.sh \
 	tests/bench/table_audit.sh \
 	tests/bench/table_bulk.sh \
 	tests/bench/table_cache.sh \
