@@ -3,6 +3,9 @@
 #
 # archive - what a nightly archive costs: space, the guest's throughput, and memory.
 
+# shellcheck source=tests/bench/table_verify.sh
+. "$BENCH_DIR/table_verify.sh"
+
 archive_pair() { # MB
 	VM_DISK=$(($1 + $1 / 4))M VM_DISK_FILL=$1 pair_up 128 "" "interval = 25"
 	protect
@@ -57,6 +60,7 @@ archive_guest_row() { # NODE
 
 archive_ratio_row() { row what="$1" with="$2" base="$3" ratio="$(calc "$2 / $3")"; }
 
+# shellcheck disable=SC2034 # VERIFY_COMMANDS, for verify_throughput
 table_archive() {
 	local mb=1000 ARCHIVE_ROUNDS=3 VERIFY_COMMANDS=6000 command_kb store_kb
 	[ "$QUICK" = false ] || mb=400 ARCHIVE_ROUNDS=1 VERIFY_COMMANDS=500
