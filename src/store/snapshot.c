@@ -41,6 +41,7 @@ static void copy_before(struct snapshot *s, uint64_t at, uint64_t bytes)
 {
 	if (!s->taken || bytes == 0)
 		return;
+	s->written = true;
 	pthread_mutex_lock(&s->lock);
 	for (uint64_t r = at / REGION_BYTES;
 	     s->taken && r <= (at + bytes - 1) / REGION_BYTES; r++)

@@ -20,6 +20,7 @@ struct snapshot {
 	uint64_t (*hole)(void *ctx, uint64_t at, uint64_t bytes);
 
 	_Atomic bool taken; /* one is under way */
+	_Atomic bool written; /* meanwhile; whoever copies may clear it */
 	pthread_mutex_t lock;
 	struct store_file out;
 	uint64_t *done; /* a bit for each region */

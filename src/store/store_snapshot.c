@@ -1,11 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* store_snapshot.c - images of disks, of one epoch, while epochs go on. */
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "store_priv.h"
 #include "util.h"
+
+/* Beside a guest that writes, the copy rests so many times as long as it works. */
+#define RESTS_TIMES 9
+#define REST_MAX_NS (500 * NS_PER_MS)
+#define BUSY_NS (200 * NS_PER_MS) /* after its last write */
 
 struct image {
 	unsigned int disk;
@@ -83,14 +90,42 @@ static int begin(struct store *s, struct images *v, char *err, size_t err_bytes)
 	return rc;
 }
 
+static bool was_written(struct store *s)
+{
+	bool written = false;
+
+	for (unsigned int d = 0; d < s->config.disks; d++)
+		written |= atomic_exchange(&s->snapshot[d].written, false);
+	return written;
+}
+
+/* The work includes the way to the disk, where the guest's syncs would wait behind it. */
+static int rest(const struct image *i, uint64_t began_ns)
+{
+	struct timespec pause = { 0 };
+
+	if (sync_file_range(i->out.fd, 0, 0, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) < 0)
+		return -errno;
+	pause.tv_nsec = (long)min_u64(RESTS_TIMES * (now_mono_ns() - began_ns), REST_MAX_NS);
+	nanosleep(&pause, NULL);
+	return 1;
+}
+
 static int copy(struct store *s, struct image *i, bool (*wanted)(void *ctx), void *ctx,
 		char *err, size_t err_bytes)
 {
+	uint64_t busy_until_ns = 0;
 	int rc;
 
-	do
+	do {
+		const uint64_t now = now_mono_ns();
+
+		if (was_written(s))
+			busy_until_ns = now + BUSY_NS;
 		rc = snapshot_step(&s->snapshot[i->disk]);
-	while (rc == 1 && wanted(ctx));
+		if (rc == 1 && now < busy_until_ns)
+			rc = rest(i, now);
+	} while (rc == 1 && wanted(ctx));
 	if (rc == 1)
 		return set_err(err, err_bytes, -ECANCELED, "the requester has disconnected");
 	if (rc == 0 && fsync(i->out.fd) != 0)

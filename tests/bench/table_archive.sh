@@ -42,17 +42,18 @@ archive_change_a_hundredth() { # MB
 	host_exec alpha remusctl checkpoint "$VM" >/dev/null
 }
 
-archive_guest_row() { # NODE
+archive_mean_rate() { awk '{ time += 1 / $1 } END { print NR / time }'; }
+
+archive_guest_row() { # NODE ROLE
 	local taking with base
 	rm -f "$ARCHIVES"/{alone,beside}
 	for _ in $(seq "$ARCHIVE_ROUNDS"); do
-		verify_throughput >>"$ARCHIVES/alone"
-		until [ -e "$ARCHIVES/enough" ]; do ARCHIVE_ON=$1 archive_increment; done &
+		for _ in 1 2 3; do verify_throughput; done | archive_mean_rate >>"$ARCHIVES/alone"
+		ARCHIVE_ON=$1 archive_increment &
 		taking=$!
-		verify_throughput >>"$ARCHIVES/beside"
-		touch "$ARCHIVES/enough"
+		while verify_throughput && [ -e "/proc/$taking" ]; do :; done >"$ARCHIVES/rates"
 		wait "$taking" || give_up "snapshot fails"
-		rm "$ARCHIVES/enough"
+		archive_mean_rate <"$ARCHIVES/rates" >>"$ARCHIVES/beside"
 	done
 	with=$(median "$ARCHIVES/beside" 1) base=$(median "$ARCHIVES/alone" 1)
 	row what="commands/s, taken on the $2" with="$with" base="$base" ratio="$(calc "$with / $base")"
@@ -62,7 +63,7 @@ archive_ratio_row() { row what="$1" with="$2" base="$3" ratio="$(calc "$2 / $3")
 
 # shellcheck disable=SC2034 # VERIFY_COMMANDS, for verify_throughput
 table_archive() {
-	local mb=1000 ARCHIVE_ROUNDS=3 VERIFY_COMMANDS=6000 command_kb store_kb
+	local mb=600 ARCHIVE_ROUNDS=3 VERIFY_COMMANDS=2000 command_kb store_kb
 	[ "$QUICK" = false ] || mb=400 ARCHIVE_ROUNDS=1 VERIFY_COMMANDS=500
 	make_tmp ARCHIVES
 	table archive "Incremental archives" "what|what|-" "with|measured|0" "base|compared with|0" \
@@ -84,8 +85,8 @@ table_archive() {
 	archive_ratio_row "the store's kB; a tenth of the disk" "$(archive_store_kb)" "$store_kb"
 	pair_down
 	note "$mb MB of noise; the 1 % is scattered blocks of 4 KiB. Memory: the peak of the largest" \
-		"process. Commands: fifty clients of redis, which syncs each write, while one increment" \
-		"after another is taken, beside none. Medians of $ARCHIVE_ROUNDS rounds, by turns."
+		"process. Commands: fifty clients of redis, which syncs each write, from the beginning to the" \
+		"end of an increment, beside none. Medians of $ARCHIVE_ROUNDS rounds, by turns."
 	load_note
 	table_end
 }

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <xxhash.h>
@@ -20,12 +21,14 @@ static int sum_file(const char *path, bool syncs, char sum[SUM_BYTES])
 {
 	static uint8_t piece[1 << 20];
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	const int priority = getpriority(PRIO_PROCESS, 0);
 	XXH3_state_t *state = XXH3_createState();
 	struct stat st;
 	ssize_t n = fd < 0 || fstat(fd, &st) < 0 ? -errno : S_ISREG(st.st_mode) ? 1 : -EINVAL;
 
 	if (n > 0 && (state == NULL || XXH3_128bits_reset(state) != XXH_OK))
 		n = -ENOMEM;
+	(void)setpriority(PRIO_PROCESS, 0, 19); /* guests go first; it works at any priority */
 	while (n > 0 && (n = read_fully(fd, piece, sizeof(piece))) > 0)
 		(void)XXH3_128bits_update(state, piece, (size_t)n); /* it fails only for NULL */
 	if (n == 0 && syncs && fsync(fd) < 0)
@@ -36,6 +39,7 @@ static int sum_file(const char *path, bool syncs, char sum[SUM_BYTES])
 		snprintf(sum, SUM_BYTES, "%016" PRIx64 "%016" PRIx64, (uint64_t)h.high64,
 			 (uint64_t)h.low64);
 	}
+	(void)setpriority(PRIO_PROCESS, 0, priority);
 	XXH3_freeState(state);
 	if (fd >= 0)
 		close(fd);
