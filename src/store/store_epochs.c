@@ -121,7 +121,7 @@ static int go_through(struct store *s, bool seen)
 	}
 	if (rc == 0 && s->epochs.mode != STORE_THROUGH) {
 		if (s->epochs.mode == STORE_BACKUP)
-			held_valve(s->epochs.held, false);
+			store_close_valve(s);
 		s->epochs.mode = STORE_THROUGH;
 		store_faults_through(s);
 		store_shared_tidy(s);
@@ -297,7 +297,7 @@ int store_takeover(struct store *s, uint64_t epoch)
 		rc = store_go_back(s, epoch);
 	}
 	if (rc == 0) {
-		held_valve(s->epochs.held, false);
+		store_close_valve(s);
 		s->epochs.mode = STORE_HELD;
 	}
 	pthread_rwlock_unlock(&s->epochs.lock);

@@ -192,6 +192,13 @@ void store_end_link(struct store *s);
 /* Shared disks, a backup: what the primary has on them is not needed for a takeover at
  * `until`.  `epochs` for writing. */
 void store_follow(struct store *s, uint64_t until);
+/* Before a guest runs here: the pause of a handover has left it open.  `epochs` for writing. */
+static inline void store_close_valve(struct store *s)
+{
+	held_valve(s->epochs.held, false);
+	store_limits_valve(&s->limits, false);
+}
+
 /* A node without a guest: the disks become this epoch, newer ones are forgotten, and the
  * journal is empty.  `disks`, and `epochs` for writing.  -ENOENT: they cannot. */
 int store_go_back(struct store *s, uint64_t epoch);

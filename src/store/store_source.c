@@ -84,7 +84,7 @@ static int recover_known(struct store *s, bool claim, uint64_t named_ms)
 	if (rc != 0)
 		return rc;
 	store_is_at(s, backing_epoch(s->disks.backing));
-	held_valve(s->epochs.held, false);
+	store_close_valve(s);
 	s->accepting.foreign = false;
 	s->epochs.exact = true;
 	s->epochs.mode = s->epochs.whole ? STORE_THROUGH : STORE_BACKUP;

@@ -39,6 +39,16 @@ crash a
 eventually "b takes over" ctl b activate vm1 --peer-is-dead >/dev/null 2>&1
 is_limited b
 
+begin "on a node that has handed the guest over, and gets it back"
+ready a
+protects b
+ends b demote
+ends a activate
+protects a
+crash a
+eventually "b takes over" ctl b activate vm1 --peer-is-dead >/dev/null 2>&1
+is_limited b
+
 begin "checkpoints let a day's worth of requests pass, and leave no debt"
 configure
 sed -i 's/^interval.*/interval = 20ms/' "$dir"/?/vm1.conf
