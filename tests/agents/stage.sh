@@ -115,6 +115,9 @@ status() { ctl "$1" status $VM --shell | sed -n "s/^remus_$2='\(.*\)'$/\1/p"; }
 state_is() { [ "$(status "$1" state)" = "$2" ]; }
 wait_state() { wait_until 20 state_is "$1" "$2" ||
 	wrong "$1 is $(status "$1" state), not $2"; }
+link_is_down() { [ "$(status "$1" link_up)" = false ]; }
+# A host that loses its power closes no connection, so its peer may need the whole link_timeout.
+wait_link_down() { wait_until 20 link_is_down "$1" || wrong "$1 does not notice that its peer is gone"; }
 pid_of() { host_exec "$1" cat /run/remus/$VM.lock; }
 has_other_remusd() { [ "$(pid_of "$1")" != "$2" ] && [ -n "$(status "$1" state)" ]; } # HOST PID
 renewed() { # HOST

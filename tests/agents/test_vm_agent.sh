@@ -333,8 +333,7 @@ is "alpha's score" "$(stub_score alpha)" 1000
 begin "a backup is lost: held, until the cluster says that it is gone for sure"
 host_kill alpha
 forget_node alpha
-link_down() { [ "$(status beta link_up)" = false ]; }
-wait_until 10 link_down || wrong "beta does not notice"
+wait_link_down beta
 expect $PROMOTED beta monitor
 grace_is_over beta
 expect $DEGRADED beta monitor
@@ -599,7 +598,6 @@ wait_call "$uncount#monitor_10000 -N beta -D"
 ! grep -- --cleanup "$STUBS/calls" || wrong "it erases the history of an instance that runs"
 forgiven() { ! host_exec beta grep -q ^passing= /run/remus/$VM.agent; }
 wait_until 20 forgiven || wrong "it forgives again and again"
-link_is_down() { [ "$(status beta link_up)" = false ]; }
 # A cut soon after the last one is another one, and who saw that in a long pause.
 : >"$STUBS/calls"
 link_cut alpha repl
@@ -612,7 +610,7 @@ wait_told beta "primary protected"
 host_exec beta flock /run/remus/$VM.queue \
 	sh -c "while [ -e $LAB_DIR/busy ]; do sleep 0.1; done" &
 link_cut alpha repl
-wait_until 20 link_is_down || wrong "beta's link is up"
+wait_link_down beta
 monitored
 attr_is beta "remus-$VM-state" "primary waiting" || wrong "nobody published"
 rm "$LAB_DIR/busy"

@@ -34,10 +34,9 @@ writes() {
 		"nbd+unix:///disk0?socket=/run/remus/$VM.nbd"
 }
 has() { qemu-io -r -U -f raw -c "read -q -P $2 2M 4k" "$LAB_DIR/$1" || wrong "$1 lacks the write"; }
-has_no_link() { [ "$(status alpha link_up)" = false ]; }
 loses_beta() {
 	expect $OK beta stop "$STOPS"
-	wait_until 20 has_no_link || wrong "alpha still has its link"
+	wait_link_down alpha
 }
 disabled() {
 	expect $OK alpha demote "$STOPS"

@@ -22,12 +22,14 @@ exports() { # HOST "NAME VALUE..."
 	is "$1's metrics" "$(ctl "$1" metrics --config-dir /etc/remus |
 		sed -n 's/^\(remus_up\|remus_spare\){.*}/\1/p' | paste -sd ' ')" "$2"
 }
-# As after a power failure, and fencing.
-lost() { # HOST
-	host_kill "$1"
+fenced() { # HOST
 	forget_node "$1"
 	echo "$HOSTS" | sed "s/$1//" >"$STUBS/members"
 	echo "<node name=\"$1\" id=\"1\" online=\"false\" unclean=\"false\"/>" >"$STUBS/mon"
+}
+lost() { # HOST
+	host_kill "$1"
+	fenced "$1"
 }
 
 begin "the probe limits the instances, before any is started"
@@ -55,8 +57,9 @@ exports gamma 'remus_up 1 remus_spare 0'
 
 begin "the copy's host is lost: another node gets a copy"
 daemon=$(pid_of alpha)
-lost gamma
-wait_told alpha "primary waiting"
+host_kill gamma
+wait_told alpha "primary waiting" # before the fencing, which the agent's hook may notice at once
+fenced gamma
 expect $PROMOTED alpha monitor # and it goes on alone
 expect $OK beta start OCF_RESKEY_CRM_meta_notify_active_uname=alpha
 notify alpha post start beta

@@ -40,6 +40,7 @@ host_kill alpha
 echo "$before" >"$STUBS/config/remus-$VM-ticket"
 forget_node alpha
 echo "beta gamma" >"$STUBS/members"
+wait_link_down gamma
 expect $ERROR gamma promote
 said "another node had $VM last"
 log ok
