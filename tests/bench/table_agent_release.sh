@@ -43,7 +43,7 @@ table_agent_release() {
 	table agent_release "ocf:remus:vm beside that of 0.2.0, medians in milliseconds" \
 		"version|version|-" "promoted|monitor's CPU, primary|1" "unpromoted|backup|1" \
 		"decision|failover: decision|0" "heard|first ping|0" "total|client's silence|0"
-	release_build "$LAST_RELEASE"
+	release_build "$RELEASE_0_2"
 	PRODUCT_ROOT=$RELEASE_ROOT agent_release_row "version 0.2.0" $calls $failovers
 	agent_release_row "this one" $calls $failovers
 	note "$(jq -rs 'def ratio($key): .[1][$key] / .[0][$key] * 100 | round / 100;

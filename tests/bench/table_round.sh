@@ -36,9 +36,9 @@ table_round() {
 	local guest i old new rounds=3 guests=(small server)
 	[ ! -w /dev/kvm ] || guests+=(bare)
 	[ "$QUICK" = false ] || rounds=1
-	release_build "$LAST_RELEASE"
+	release_build "$RELEASE_0_2"
 	lab_once
-	table round "One request at a time with interval = auto, beside $LAST_RELEASE" \
+	table round "One request at a time with interval = auto, beside $RELEASE_0_2" \
 		"guest|guest|-" "alone|unprotected/s|0" "old|then/s|0" "new|now/s|0" "gain|now/then|1" \
 		"old_us|pause then, us|0" "new_us|now|0" "cut|then/now|1"
 	for ((i = 0; i < rounds; i++)); do

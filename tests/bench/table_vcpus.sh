@@ -21,12 +21,12 @@ vcpus_pause() { # ROOT CPUS
 
 table_vcpus() {
 	local cpus
-	release_build "$LAST_RELEASE"
+	release_build "$RELEASE_0_2"
 	lab_once
 	# shellcheck disable=SC2034 # for lib.sh
 	BENCH_ACCEL=kvm
 	table vcpus "Guest pause under KVM at 25 ms, microseconds" \
-		"cpus|vCPUs|0" "old|$LAST_RELEASE|0" "new|now|0"
+		"cpus|vCPUs|0" "old|$RELEASE_0_2|0" "new|now|0"
 	for cpus in 1 4 16; do
 		step "$cpus"
 		vcpus_pause "$RELEASE_ROOT" $cpus >"$LAB_DIR/old"

@@ -18,11 +18,13 @@
 # The releases that this version must work with.  Version 0.1.0:
 RELEASE=6ef3218
 # Early 0.1.0, whose guests had no disks:
-# shellcheck disable=SC2034 # for those who source this
 FIRST_RELEASE=5c62cdf
 # Version 0.2.0:
-# shellcheck disable=SC2034
-LAST_RELEASE=3fa9750c
+RELEASE_0_2=3fa9750c
+# Version 0.3.0:
+LAST_RELEASE=f7e1e8ad
+# shellcheck disable=SC2034 # for those who source this
+RELEASES=("$FIRST_RELEASE" "$RELEASE" "$RELEASE_0_2" "$LAST_RELEASE")
 
 # What autogen.sh and configure leave in a checkout, and the by-products of make.  Git need not
 # be there.
@@ -146,7 +148,7 @@ release_git() {
 release_build() {
 	local cache tmp lock commit witness=without level=${RELEASE_OPTIMIZATION:--O2}
 	commit=${1:-$RELEASE}
-	[ "$commit" != "$LAST_RELEASE" ] || witness=with
+	[[ $commit != @($RELEASE_0_2|$LAST_RELEASE) ]] || witness=with
 	commit=$(release_git rev-parse -q --verify "$commit^{commit}" 2>/dev/null) ||
 		skip "git's history here has no version ${1:-$RELEASE}"
 	cache=$(cache_dir)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Live changes while b runs the latest release's remusd, as the backup and as the primary.  Each
+# Live changes while b runs the remusd of 0.1.0, as the backup and as the primary.  Each
 # works or is refused by name, and the VM stays protected.  The release comes from git's history.
 # shellcheck source=tests/pair/installed.sh
 . "$(dirname "$0")/installed.sh" RELEASE

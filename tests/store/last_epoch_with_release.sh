@@ -1,25 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A shutdown while b runs a release that knows no last epoch, as the backup and as the primary.  The
-# release comes from git's history; RELEASE_COMMIT names another than the latest.
-set -eu
-if [ -z "${TEST_TWO_NODES:-}" ]; then
-	for lib in packages common build; do
-		# shellcheck source=/dev/null
-		. "$(dirname "$0")/../lib/$lib.sh"
-	done
-	packages_need build lab
-	release_build "${RELEASE_COMMIT:-$LAST_RELEASE}"
-	product_build
-	top_builddir=$(mktemp -d)
-	trap 'rm -rf "$top_builddir"' EXIT
-	mkdir "$top_builddir/src"
-	find "$PRODUCT_ROOT/usr" \( -path '*/sbin/*' -o -name '*.so' \) \
-		-exec ln -s -t "$top_builddir/src" {} +
-	chmod 755 "$top_builddir"
-	top_builddir=$top_builddir TEST_TWO_NODES=1 unshare -nm "$BASH" "$0"
-	exit
-fi
+# release comes from git's history.
+# shellcheck source=tests/pair/installed.sh
+. "$(dirname "$0")/../pair/installed.sh" RELEASE_0_2
 # shellcheck source=tests/store/last_epoch_lab.sh
 . "$(dirname "$0")/last_epoch_lab.sh"
 

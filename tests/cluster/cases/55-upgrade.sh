@@ -92,10 +92,10 @@ case_upgrade() {
 }
 
 # The agent of 0.2.0, a shell script, is replaced under a running guest, and comes back (fresh)
-case_upgrade_and_back() { upgrade_and_back "$LAST_RELEASE"; }
+case_upgrade_and_back() { upgrade_and_back "$RELEASE_0_2"; }
 
 # The same with the agent of 0.3.0, which has marker files (fresh)
-case_upgrade_markers() { upgrade_and_back f7e1e8ad; }
+case_upgrade_markers() { upgrade_and_back "$LAST_RELEASE"; }
 
 upgrade_and_back() { # COMMIT
 	released "$1"
