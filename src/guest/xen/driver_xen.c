@@ -175,8 +175,8 @@ void xen_overdue(struct driver *d)
 		return;
 	d->overdue = true;
 	d->state = XEN_GUEST_RUNS;
-	d->ev->suspended(d->ctx, -ETIME, "the guest does not suspend: it may wait for its own "
-			 "network storage, see remus-xen(7)");
+	d->ev->suspended(d->ctx, -ETIME, "the guest does not suspend: it may be booting, or "
+			 "wait for its own network storage, see remus-xen(7)");
 }
 
 void xen_resumed(struct driver *d)

@@ -24,6 +24,8 @@
 
 /* The live copy does not go round faster than this. */
 #define ROUND_MS 100
+/* After so long, a new guest without a connected vif is taken to have no driver for it. */
+#define BOOT_MS 60000
 #define STANDBY_NAME_MAX 160
 
 struct helper {
@@ -40,6 +42,7 @@ struct helper {
 	bool settled;
 	bool no_emulator;
 	uint32_t patience_ms, waited_ms; /* for the guest to suspend */
+	uint64_t boots_until_ms; /* 0: this helper has not booted the guest */
 	int nice;	/* outside of a pause */
 	bool held;	/* suspended until RESUME */
 	bool powerdown, reset, announce; /* these are due */
@@ -282,6 +285,18 @@ static bool on_suspend_waits(void *ctx)
 	return !is_done(h) && !h->finish && !h->no_emulator;
 }
 
+/* Linux accepts a request to suspend before it can freeze its first process.  Its boot then hangs for 20 s
+ * (do_suspend() in drivers/xen/manage.c), and libxl waits for 60 s.  False: the checkpoint is given up. */
+static bool await_boot(struct helper *h)
+{
+	while (now_boot_ms() < h->boots_until_ms && h->ops->awaits_drivers(h->xen, h->domid)) {
+		usleep(XEN_LOOK_MS * 1000);
+		if (!on_suspend_waits(h))
+			return false;
+	}
+	return true;
+}
+
 /* While the guest stands still for this process, it must not wait for a processor behind remusd, which
  * encodes the checkpoint meanwhile.  A refusal only makes the pause longer. */
 static void hurry(const struct helper *h, bool guest_waits)
@@ -295,7 +310,7 @@ static int on_suspend(void *ctx)
 
 	tend(h);
 	h->waited_ms = 0;
-	h->held = !is_done(h) && !h->no_emulator &&
+	h->held = !is_done(h) && !h->no_emulator && await_boot(h) &&
 		  h->ops->suspend(h->xen, h->domid, on_suspend_waits, h) == 0;
 	hurry(h, h->held);
 	return h->held;
@@ -592,6 +607,7 @@ static int boot(struct helper *h)
 	else
 		rc = h->ops->create(h->xen, t->cfg, t->name, &t->disks, &h->domid, err,
 				    sizeof(err));
+	h->boots_until_ms = now_boot_ms() + BOOT_MS;
 	return rc < 0 ? fail(h, err) : launch_new(h, NULL);
 }
 

@@ -435,6 +435,7 @@ static const struct xen_ops libxl_ops = {
 	.create_again = xen_libxl_create_again,
 	.inspect = xen_libxl_inspect,
 	.lacks_emulator = xen_libxl_lacks_emulator,
+	.awaits_drivers = xen_libxl_awaits_drivers,
 	.describe = xen_describe,
 	.mark = xen_mark,
 	.marked = xen_libxl_marked,

@@ -70,6 +70,7 @@ int xen_libxl_emulator(void *xen, uint32_t domid, struct xen_emulator_id *out, c
 		       size_t err_bytes);
 bool xen_libxl_lacks_emulator(void *xen, uint32_t domid);
 enum xen_life xen_libxl_life(void *xen, uint32_t domid);
+bool xen_libxl_awaits_drivers(void *xen, uint32_t domid);
 int xen_libxl_suspend(void *xen, uint32_t domid, bool (*waits)(void *ctx), void *ctx);
 int xen_libxl_announce(void *xen, uint32_t domid, char *err, size_t err_bytes);
 int xen_libxl_resume(void *xen, uint32_t domid);

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/time.h>
+#include <xen/io/xenbus.h>
 
 #include "util.h"
 #include "xen_emulator.h"
@@ -25,6 +26,7 @@
 /* Where libxl has a device model's state saved. */
 #define SAVED_STATE "/var/lib/xen/qemu-save.%u"
 #define SUSPEND_CHANNEL "/local/domain/%u/device/suspend/event-channel"
+#define VIFS "/local/domain/%u/device/vif"
 #define PHYSMAP "/local/domain/0/device-model/%u/physmap"
 
 /* libxl polls its wake-up pipe, xenstore, an event channel and a QMP socket. */
@@ -59,6 +61,44 @@ enum xen_life xen_libxl_life(void *xen, uint32_t domid)
 		life = info.shutdown ? life_after(info.shutdown_reason) : XEN_LIFE_THERE;
 	libxl_dominfo_dispose(&info);
 	return life;
+}
+
+/* libxl stops an HVM guest without a callback IRQ from outside, and asks all others
+ * (domain_suspend_callback_common() in libxl_dom_suspend.c). */
+static bool is_asked_to_suspend(struct xen *x, uint32_t domid)
+{
+	uint64_t irq = 0;
+
+	return xen_libxl_is_hvm(x, domid) == 0 ||
+	       (xc_hvm_param_get(x->xc, domid, HVM_PARAM_CALLBACK_IRQ, &irq) == 0 && irq != 0);
+}
+
+static bool vif_is_unconnected(struct xen *x, uint32_t domid, const char *vif)
+{
+	char path[96], *state;
+	bool is;
+
+	snprintf(path, sizeof(path), VIFS "/%.16s/state", domid, vif);
+	state = xs_read(x->xs, XBT_NULL, path, NULL);
+	is = state != NULL && strtol(state, NULL, 10) != XenbusStateConnected;
+	free(state);
+	return is;
+}
+
+bool xen_libxl_awaits_drivers(void *xen, uint32_t domid)
+{
+	struct xen *x = xen;
+	unsigned int n = 0;
+	char path[64], **vifs;
+	bool awaits;
+
+	snprintf(path, sizeof(path), VIFS, domid);
+	vifs = xs_directory(x->xs, XBT_NULL, path, &n);
+	awaits = vifs != NULL;
+	for (unsigned int i = 0; awaits && i < n; i++)
+		awaits = vif_is_unconnected(x, domid, vifs[i]);
+	free(vifs);
+	return awaits && is_asked_to_suspend(x, domid);
 }
 
 struct outcome {

@@ -112,6 +112,9 @@ struct xen_ops {
 	int (*destroy)(void *xen, uint32_t domid);
 	enum xen_life (*life)(void *xen, uint32_t domid);
 
+	/* The guest would have to suspend by itself, and has connected none of its vifs yet.  False if
+	 * Xen does not say. */
+	bool (*awaits_drivers)(void *xen, uint32_t domid);
 	/* Calls waits() every XEN_LOOK_MS, and gives up if that returns false.  After a failure the
 	 * guest may still suspend, at any time. */
 	int (*suspend)(void *xen, uint32_t domid, bool (*waits)(void *ctx), void *ctx);

@@ -56,7 +56,7 @@ struct host {
 	bool stops_reading; /* a restore cannot read its next checkpoint, once */
 	bool unfit, no_save, no_suspend, too_big;
 	unsigned int no_restore; /* times; for want of memory, or: */
-	bool no_config, hesitates, emulator_hangs, emulator_died;
+	bool no_config, awaits_drivers, hesitates, emulator_hangs, emulator_died;
 	struct xen_emulator_id emulator;
 	unsigned int no_destroy; /* times */
 };
@@ -355,6 +355,12 @@ static void live(struct domain *d)
 	}
 }
 
+static bool fx_awaits_drivers(void *xen, uint32_t domid)
+{
+	(void)domid;
+	return ((struct host *)xen)->awaits_drivers;
+}
+
 static int fx_suspend(void *xen, uint32_t domid, bool (*waits)(void *ctx), void *ctx)
 {
 	struct host *h = xen;
@@ -578,6 +584,7 @@ static const struct xen_ops fake_xen = {
 	.restore = fx_restore, .reset = fx_reset, .inspect = fx_inspect,
 	.create_trial = fx_create_trial, .restore_saved = fx_restore_saved,
 	.emulator = fx_emulator, .lacks_emulator = fx_lacks_emulator,
+	.awaits_drivers = fx_awaits_drivers,
 };
 
 /* A driver starts helpers at any time, also while the test looks at the other host. */

@@ -317,6 +317,25 @@ static void a_guest_that_does_not_suspend_runs_on(void **state)
 	unmake(&g);
 }
 
+static void a_booting_guest_is_not_asked_to_suspend(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	here->awaits_drivers = true;
+	boot_well(&g);
+	track(&g);
+	assert_int_equal(ops->suspend(g.d), 0);
+	await(&g.suspended);
+	assert_int_equal(g.rc, -ETIME);
+	assert_false(named(here, "vm1")->stopped);
+	here->awaits_drivers = false;
+	until(&here->resumes, 1);
+	epoch_again(&g);
+	unmake(&g);
+}
+
 static void a_guest_outlives_its_device_model(void **state)
 {
 	struct guest g;
@@ -380,6 +399,7 @@ int main(void)
 		T(what_a_helper_started_is_dead_before_its_successor),
 		T(the_helper_of_a_former_remusd_is_waited_for),
 		T(a_guest_that_does_not_suspend_runs_on),
+		T(a_booting_guest_is_not_asked_to_suspend),
 		T(a_guest_outlives_its_device_model),
 		T(a_saved_guest_runs_on_one_side_only),
 	};

@@ -57,6 +57,7 @@ case_reboot() {
 	link_heal alpha repl
 	wait_until 60 boot_id || die "the guest does not answer when its backup is back"
 	protected_soon alpha
+	! has_console_lines alpha 'Freezing' 1 || die "a checkpoint has held up a boot"
 
 	boot=$(boot_id)
 	client_works second
