@@ -27,6 +27,12 @@ guard() { # SELF TARGET [KEY=VALUE...]
 	printf '%s\n' action=off "self=$1" "port=$2" "${@:3}" mode=guard-fallback "run_dir=$dir/$1/run" |
 		"$build/fence/fence_clientprobe"
 }
+# On a busy machine even cibadmin on a file can take longer than the status waits for it.
+has_heard_pacemaker() { status=$(ctl a status vm1) && [[ $status != *"Pacemaker has not responded"* ]]; }
+status_says() { # REGEX
+	await has_heard_pacemaker
+	gives 0 "$1" echo "$status"
+}
 vetoes() { local said; ! said=$(guard "$1" "$2" 2>&1) && [[ $said =~ $3 ]]; }
 
 cibadmin --empty >"$CIB_file"
@@ -46,7 +52,7 @@ boot_protected
 
 echo "status in maintenance, and while Pacemaker hangs"
 property maintenance-mode true
-gives 0 'failover +no: it needs Pacemaker' ctl a status vm1
+status_says 'failover +no: it needs Pacemaker'
 program cibadmin 'exec sleep 600'
 gives 0 'primary, protected.*Pacemaker has not responded' ctl a status vm1
 rm "$dir/bin/cibadmin"
@@ -84,7 +90,7 @@ mv "$dir/wkey" "$dir/hidden"
 gives 0 'vm1 is not guarded' guard b a
 mv "$dir/hidden" "$dir/wkey"
 meta remus-guard target-role Stopped
-gives 0 "fencing fails.*'remusctl witness vm1 on'" ctl a status vm1
+status_says "fencing fails.*'remusctl witness vm1 on'"
 gives 1 'fail +guard' unshare -u sh -c 'hostname a && "$@"' - "$build/src/remusctl" --config-dir "$dir/a" doctor
 on "remove disabled fence device"
 
@@ -98,7 +104,7 @@ echo "the administrator's levels outlast it"
 device pdu1 b
 device pdu2 b
 create fencing-topology '<fencing-level id="both" target-pattern="^b" index="3" devices="pdu1,pdu2"/>'
-gives 0 "does not match.*'remusctl witness vm1 on'" ctl a status vm1
+status_says "does not match.*'remusctl witness vm1 on'"
 on "remus-guard for all nodes"
 levels_are remus-guard,ipmi remus-guard,pdu1,pdu2
 await guard a b
@@ -110,4 +116,4 @@ levels_are pdu1,pdu2
 
 echo "a cluster of version 0.3.0 is told the command"
 configure "witness = nodes"
-gives 0 "only copy.*'remusctl witness vm1 on'" ctl a status vm1
+status_says "only copy.*'remusctl witness vm1 on'"

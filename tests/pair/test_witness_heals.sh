@@ -115,6 +115,7 @@ exits 0 ctl a alone vm1 --peer-is-dead
 await is a gate_state open
 
 echo "a name that does not resolve delays no other witness"
+truncate -s 0 "$dir"/[ab].log # a stall before this point has another cause
 : >"$dir/hosts"
 up b
 await is a state protected
