@@ -99,7 +99,8 @@ case_network_storage() {
 
 # With witnesses, the backup takes over by itself from a guest whose device model has died
 case_witnesses_hvm() {
-	local XEN_CLOCK=real XEN_TYPE=hvm HOST_ROOT=$PRODUCT_ROOT began
+	# By the real clock, two vCPUs on the one emulated processor take 5 s to suspend.
+	local XEN_CLOCK=real XEN_TYPE=hvm XEN_VCPUS=1 HOST_ROOT=$PRODUCT_ROOT began
 	pair_with_witnesses
 	client_works
 	began=$SECONDS
