@@ -54,6 +54,7 @@ struct vm_place {
 
 #define VM_SPARE_PORTS_MAX 4
 #define VM_NICS_MAX 8
+#define VM_QUEUES_MAX 64 /* of all multiqueue NICs together */
 #define VM_VRAM_BYTES (16u << 20) /* of a screen: up to 2560 x 1600 */
 #define VM_VIRTIO_VRAM_BYTES (8u << 20) /* fixed in QEMU's hw/display/virtio-vga.c */
 #define VM_AGENT_PORTS_MAX 31
@@ -73,6 +74,7 @@ struct vm_nic {
 	char mac[18];
 	enum vm_nic_model model;
 	bool offload; /* the guest may leave checksums and segmentation to it */
+	unsigned int queues; /* pairs of them, at least 2; 0: it is not multiqueue */
 	bool rom;     /* it has QEMU's option ROM */
 	unsigned int without; /* offloads that the guest is not offered */
 	bool isolated;	      /* from the other isolated ports of the bridge */

@@ -205,6 +205,7 @@ static bool same_nic(const struct vm_nic *a, const struct vm_nic *b)
 	return strcmp(a->tap, b->tap) == 0 && strcmp(a->bridge, b->bridge) == 0 &&
 	       a->vlan == b->vlan && strcmp(a->mac, b->mac) == 0 && a->model == b->model &&
 	       a->isolated == b->isolated && a->unplugged == b->unplugged &&
+	       a->offload == b->offload && a->rom == b->rom && a->queues == b->queues &&
 	       a->without == b->without && strcmp(a->filter, b->filter) == 0 &&
 	       memcmp(a->limit, b->limit, sizeof(a->limit)) == 0 && same_place(&a->at, &b->at);
 }

@@ -4,7 +4,7 @@
  * the first card.
  *
  *	nic = TAP [bridge=BRIDGE] [vlan=N] [mac=ADDRESS] [model=MODEL] [at=BUS:SLOT.FN]
- *	      [gateway=ADDRESS] [offload=on] [without=OFFLOAD,...] [rom=on]
+ *	      [gateway=ADDRESS] [offload=on] [queues=N] [without=OFFLOAD,...] [rom=on]
  *	      [isolated=on] [link=down] [filter=NAME[,VARIABLE=VALUE...]]
  *	      [in_rate=RATE[/BURST]] [out_rate=RATE[/BURST]]
  *	nic = none
@@ -12,6 +12,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -24,7 +25,7 @@
 #define WORDS \
 	"bridge=..., vlan=N, mac=..., model=virtio|e1000e|e1000|rtl8139, at=BUS:SLOT.FN, " \
 	"gateway=ADDRESS, offload=on, without=..., rom=on, isolated=on, link=down, filter=NAME, " \
-	"in_rate=..., out_rate=..."
+	"in_rate=..., out_rate=..., queues=N"
 
 static const char *const models[] = { "virtio", "e1000e", "e1000", "rtl8139" };
 
@@ -96,6 +97,20 @@ static int read_offload(struct parse *p, struct vm_nic *n, const char *value)
 	return read_switch(p, "offload", value, &n->offload);
 }
 
+static int read_queues(struct parse *p, struct vm_nic *n, const char *value)
+{
+	unsigned long queues = strtoul(value, NULL, 10), left = VM_QUEUES_MAX;
+
+	for (const struct vm_nic *other = p->c->nic; other < n; other++)
+		left -= other->queues;
+	if (value[strspn(value, "0123456789")] != '\0' || queues == 0 || queues > max_u64(left, 1))
+		return config_bad(p, p->line,
+				  "nic: queues must be 1 to %d for all NICs together, not '%s'",
+				  VM_QUEUES_MAX, value);
+	n->queues = queues == 1 ? 0 : (unsigned int)queues;
+	return 0;
+}
+
 static int read_rom(struct parse *p, struct vm_nic *n, const char *value)
 {
 	return read_switch(p, "rom", value, &n->rom);
@@ -156,6 +171,7 @@ static const struct {
 	{ "gateway=", read_gateway }, { "offload=", read_offload }, { "rom=", read_rom },
 	{ "model=", read_model },   { "at=", read_at },       { "isolated=", read_isolated },
 	{ "link=", read_link },     { "filter=", read_filter }, { "without=", read_without },
+	{ "queues=", read_queues },
 };
 
 static int unknown(struct parse *p, const char *word)
@@ -218,6 +234,8 @@ static int set_nic(struct parse *p, const struct key *k, char *value)
 		rc = config_bad(p, p->line, "nic: offload=on needs model=virtio: remove it");
 	if (rc == 0 && n->without != 0 && n->model != VM_NIC_VIRTIO)
 		rc = config_bad(p, p->line, "nic: without needs model=virtio: remove it");
+	if (rc == 0 && n->queues != 0 && !n->offload)
+		rc = config_bad(p, p->line, "nic: queues needs offload=on: add it");
 	p->c->nics++;
 	return rc;
 }
@@ -245,6 +263,8 @@ const char *vm_nic_guards(const struct vm_nic *n, char out[VM_GUARDS_BYTES])
 				     n->isolated ? " isolated=on" : "", n->unplugged ? " link=down" : "",
 				     n->filter[0] != '\0' ? " filter=" : "", n->filter);
 
+	if (n->queues != 0)
+		at += (size_t)snprintf(out + at, VM_GUARDS_BYTES - at, " queues=%u", n->queues);
 	for (unsigned int i = 0; i < VM_OFFLOADS; i++)
 		if ((n->without >> i & 1) != 0)
 			at += (size_t)snprintf(out + at, VM_GUARDS_BYTES - at, "%s%s",

@@ -15,22 +15,39 @@
 #include "keeper.h"
 #include "util.h"
 
-#define IDLE_MAX_NS (100 * NS_PER_MS)
+/* The stores clear their maps with the epochs that follow a write (TIDY_TIMES in store_writer.c).
+ * After that, a rare epoch shows that both journals still work (S11). */
+#define TIDYING_NS (20000 * NS_PER_MS)
+#define TIDYING_EPOCH_NS (100 * NS_PER_MS)
+#define IDLE_EPOCH_NS (60000 * NS_PER_MS)
 
 /* ---- idle epochs ---- */
 
-bool disks_are_idle(const struct disks *d)
+static bool has_no_work(const struct disks *d)
 {
 	return d->ready && d->writes == WRITES_HELD && d->sealed_count != 0 &&
 	       store_ask_count(d->ask) == d->sealed_count && !d->status.failing &&
-	       d->status.verify.phase <= VERIFY_PHASE_IDLE && store_ask_waits_ns(d->changes) == 0 &&
-	       now_mono_ns() - d->sealed_ns < IDLE_MAX_NS;
+	       d->status.verify.phase <= VERIFY_PHASE_IDLE && store_ask_waits_ns(d->changes) == 0;
+}
+
+bool disks_are_idle(const struct disks *d)
+{
+	const bool tidies = d->sealed_ns < d->worked_ns + TIDYING_NS;
+
+	return has_no_work(d) &&
+	       now_mono_ns() - d->sealed_ns < (tidies ? TIDYING_EPOCH_NS : IDLE_EPOCH_NS);
+}
+
+bool disks_were_written(const struct disks *d)
+{
+	return d != NULL && (d->written || (d->ready && store_ask_count(d->ask) != d->sealed_count));
 }
 
 void disks_pass_by(struct disks *d, uint64_t sealed, uint64_t until)
 {
 	if (d == NULL)
 		return;
+	d->written = false;
 	d->idle_after = sealed;
 	d->idle_until = until;
 }
@@ -328,6 +345,9 @@ void disks_seal(struct disks *d, uint64_t epoch, disks_done done, void *ctx)
 	struct wait *w;
 
 	disks_retain_drop(d);
+	if (!has_no_work(d))
+		d->worked_ns = now_mono_ns();
+	d->written = d->ready && store_ask_count(d->ask) != d->sealed_count;
 	d->writes = WRITES_HELD;
 	d->sealed_count = d->ready ? store_ask_count(d->ask) : 0;
 	w = ask(d, d->ask, "seal", epoch, done, ctx);
@@ -508,6 +528,7 @@ void disks_request_file(struct disks *d, const char *line, int fd, disks_done do
 
 void disks_change(struct disks *d, const char *line, uint64_t number, disks_done done, void *ctx)
 {
+	d->worked_ns = now_mono_ns();
 	ask(d, d->changes, line, number, done, ctx);
 }
 
@@ -527,6 +548,7 @@ int disks_link(struct disks *d, struct disk_link **out, unsigned int role, uint6
 {
 	char path[PATH_MAX];
 
+	d->worked_ns = now_mono_ns();
 	if (role == STORE_FRAME_TAKE)
 		d->writes = WRITES_TAKEN;
 	return !d->ready ? -ENOTCONN :

@@ -128,6 +128,8 @@ int disks_link(struct disks *d, struct disk_link **out, unsigned int role, uint6
 /* The guest has neither written nor flushed since the last seal, and the store can do without an
  * epoch: its own work, such as a verification, goes with them. */
 bool disks_are_idle(const struct disks *d);
+/* The guest wrote or flushed in the last epoch, or since.  `d` may be NULL. */
+bool disks_were_written(const struct disks *d);
 /* In the epochs after `sealed`, up to `until`, the disks are as in that one.  Only the last call counts,
  * also for a later store.  All functions above but disks_seal() and the requests take those numbers.
  * `d` may be NULL. */
@@ -151,6 +153,7 @@ bool disks_offered(const struct disks *d); /* it has the configuration's new dis
 struct disks_status {
 	bool whole;	  /* the disks are not in the middle of a copy */
 	bool shared_proven; /* both nodes have shown that they see the same disks */
+	bool paced;	  /* writes wait for replication: write_pace.h */
 	bool failing;	  /* the journal or a disk cannot be written */
 	const char *why;  /* then, until the loop goes on: a line */
 	uint64_t differs; /* bytes that the other node may lack */

@@ -78,6 +78,8 @@ struct disks {
 	} valve;
 	uint64_t sealing_ns;		  /* since then; 0: no */
 	uint64_t sealed_ns, sealed_count; /* at the last seal; store_ask_count() */
+	uint64_t worked_ns;		  /* the store last had work for an epoch */
+	bool written;			  /* disks_were_written() */
 	uint64_t idle_after, idle_until;  /* disks_pass_by() */
 	disks_done through;		  /* who waits for that */
 	void *through_ctx;

@@ -79,6 +79,7 @@ static void on_status(void *ctx, int rc, const char *text)
 		.whole = strncmp(word(text, "whole"), "no", 2) != 0,
 		.shared_proven = strncmp(word(text, "shared"), "proven", 6) == 0,
 		.failing = strncmp(word(text, "disks"), "failing", 7) == 0,
+		.paced = strncmp(word(text, "paced"), "yes", 3) == 0,
 		.differs = strtoull(word(text, "differs"), NULL, 10),
 	};
 	d->stuck = d->status.failing && strtoull(word(text, "committed"), NULL, 10) >

@@ -44,6 +44,7 @@ struct env {
 	const struct gate_ops *gops;
 	struct gate *gate;
 	struct addresses addresses; /* of the guest, wherever it runs */
+	struct clients clients;
 	struct fitness fitness;
 	struct reserve reserve; /* of a backup, for its takeover */
 	struct peer_config config;

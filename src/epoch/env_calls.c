@@ -109,12 +109,14 @@ void driver_committed_ago(struct env *env, uint64_t ns)
 int driver_suspend(struct env *env)
 {
 	guest_has_to_be(env, BIT(ENV_RUNNING), "suspend");
+	env->gops->pausing(env->gate, true);
 	return changes(env, env->dops->suspend(env->driver));
 }
 
 int driver_suspend_briefly(struct env *env)
 {
 	guest_has_to_be(env, BIT(ENV_RUNNING), "suspend");
+	env->gops->pausing(env->gate, true);
 	return changes(env, env->dops->suspend_briefly(env->driver));
 }
 
@@ -126,6 +128,7 @@ void driver_resume_ahead(struct env *env)
 int driver_resume(struct env *env)
 {
 	guest_has_to_be(env, BIT(ENV_SUSPENDED), "resume");
+	env->gops->pausing(env->gate, false);
 	return changes(env, env->dops->resume(env->driver));
 }
 

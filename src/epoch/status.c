@@ -169,6 +169,7 @@ static void put_base(json_t *o, const struct vm_status *s)
 	put(o, "disks", text(s->disks == NULL ? "none" : s->disks));
 	put(o, "disks_shared", text(s->disks_shared == NULL ? "no" : s->disks_shared));
 	put(o, "disks_differ_bytes", number(s->disks_differ_bytes));
+	put(o, "disks_limit", text(s->disks_limit == NULL ? "none" : s->disks_limit));
 	put(o, "verify", verify_to_json(&s->verify));
 }
 

@@ -135,6 +135,7 @@ struct vm_status {
 	const char *disks;	 /* NULL: "none"; "good", "failing" or "torn" */
 	const char *disks_shared; /* NULL: "no"; "proven" or "unproven" */
 	uint64_t disks_differ_bytes; /* what the other node may lack of them */
+	const char *disks_limit; /* NULL: "none"; "link", "backup" or "disk" */
 	struct verify_status verify;
 	const char *recovery;	 /* NULL: "off" */
 	uint64_t recoveries;	 /* faults that programs of the guest outlived */

@@ -4,6 +4,8 @@
 src_libremus_a_SOURCES += \
 	src/gate/addresses.c \
 	src/gate/addresses.h \
+	src/gate/clients.c \
+	src/gate/clients.h \
 	src/gate/frame_queue.c \
 	src/gate/frame_queue.h \
 	src/gate/gate.c \
@@ -14,7 +16,8 @@ src_libremus_a_SOURCES += \
 	src/gate/gate_fake.h \
 	src/gate/gate_plug.c \
 	src/gate/gate_relay.c \
-	src/gate/gate_relay_emit.c \
+	src/gate/gate_relay_in.c \
+	src/gate/gate_relay_out.c \
 	src/gate/gate_relay_priv.h \
 	src/gate/gate_relay_reach.c \
 	src/gate/own_frames.c \
@@ -30,8 +33,6 @@ src_libremus_a_SOURCES += \
 	src/gate/segments.h \
 	src/gate/net/bridge_vlan.c \
 	src/gate/net/bridge_vlan.h \
-	src/gate/net/coalesce.c \
-	src/gate/net/coalesce.h \
 	src/gate/net/links.c \
 	src/gate/net/links.h \
 	src/gate/net/net_check.c \
@@ -48,11 +49,14 @@ src_libremus_a_SOURCES += \
 	src/gate/net/nft_rule.h \
 	src/gate/net/nwfilter.c \
 	src/gate/net/nwfilter.h \
+	src/gate/net/offload.c \
+	src/gate/net/offload.h \
 	src/gate/net/ovs.c \
 	src/gate/net/ovs.h \
 	src/gate/net/ovs_links.c \
 	src/gate/net/ovs_links.h \
 	src/gate/net/packet_fields.h \
+	src/gate/net/packet_socket.h \
 	src/gate/net/tap.c \
 	src/gate/net/tap.h \
 	src/gate/net/tap_worker.c \

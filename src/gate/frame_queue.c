@@ -18,6 +18,9 @@
 
 _Static_assert(sizeof(struct frame) == FRAME_OVERHEAD, "cost of a frame");
 
+#define SLOT_MAX (FRAME_OVERHEAD + (size_t)PACKET_BYTES_MAX)
+_Static_assert(SLOT_MAX % 8 == 0, "frames are aligned");
+
 struct frame_queue {
 	uint8_t *arena;
 	size_t arena_bytes;
@@ -28,6 +31,7 @@ struct frame_queue {
 	size_t bytes;
 	size_t slots_at;     /* where reserve() began */
 	unsigned int nslots; /* how many it gave */
+	size_t slot_bytes;
 };
 
 size_t frame_queue_cost(size_t len)
@@ -37,7 +41,7 @@ size_t frame_queue_cost(size_t len)
 
 struct frame_queue *frame_queue_new(size_t bound_bytes)
 {
-	const size_t slack = (FRAME_BATCH + 1) * FRAME_SLOT_BYTES;
+	const size_t slack = (FRAME_BATCH + 1) * SLOT_MAX;
 	struct frame_queue *q;
 
 	if (bound_bytes < FRAME_SLOT_BYTES || bound_bytes > SIZE_MAX - slack)
@@ -74,21 +78,29 @@ static size_t room_at_tail(const struct frame_queue *q)
 	return (q->wrapped ? q->head : q->arena_bytes) - q->tail;
 }
 
+size_t frame_queue_room(const struct frame_queue *q, size_t len)
+{
+	size_t left = q->bytes < q->bound_bytes ? q->bound_bytes - q->bytes : 0;
+
+	return left < frame_queue_cost(len) ? q->frames == 0 : left / frame_queue_cost(len);
+}
+
 unsigned int frame_queue_reserve(struct frame_queue *q, struct iovec *iov,
-				 unsigned int max)
+				 unsigned int max, size_t len)
 {
 	size_t n, i;
 
+	q->slot_bytes = frame_queue_cost(len);
 	if (q->frames == 0) {
 		q->head = q->tail = 0;
 		q->wrapped = false;
 	}
-	if (!q->wrapped && room_at_tail(q) < FRAME_SLOT_BYTES) {
+	if (!q->wrapped && room_at_tail(q) < q->slot_bytes) {
 		q->wrap = q->tail;
 		q->tail = 0;
 		q->wrapped = true;
 	}
-	n = room_at_tail(q) / FRAME_SLOT_BYTES;
+	n = room_at_tail(q) / q->slot_bytes;
 	assert(n >= 1 && max >= 1);
 	if (n > FRAME_BATCH)
 		n = FRAME_BATCH;
@@ -96,29 +108,30 @@ unsigned int frame_queue_reserve(struct frame_queue *q, struct iovec *iov,
 		n = max;
 	for (i = 0; i < n; i++) {
 		iov[i].iov_base =
-			frame_at(q, q->tail + i * FRAME_SLOT_BYTES)->data;
-		iov[i].iov_len = FRAME_BYTES_MAX;
+			frame_at(q, q->tail + i * q->slot_bytes)->data;
+		iov[i].iov_len = len;
 	}
 	q->slots_at = q->tail;
 	q->nslots = (unsigned int)n;
 	return (unsigned int)n;
 }
 
-bool frame_queue_put(struct frame_queue *q, unsigned int slot, size_t len,
+bool frame_queue_put(struct frame_queue *q, unsigned int slot, size_t len, bool whole,
 		     unsigned int card, uint64_t epoch)
 {
-	size_t from = q->slots_at + slot * FRAME_SLOT_BYTES;
+	size_t from = q->slots_at + slot * q->slot_bytes;
 	size_t cost = frame_queue_cost(len);
 	struct frame *f;
 
-	assert(slot < q->nslots && len <= FRAME_BYTES_MAX && from >= q->tail);
-	if (q->bytes + cost > q->bound_bytes)
+	assert(slot < q->nslots && cost <= q->slot_bytes && from >= q->tail);
+	if (q->frames > 0 && q->bytes + cost > q->bound_bytes)
 		return false;
 	f = frame_at(q, q->tail);
 	if (from != q->tail)
 		memmove(f->data, frame_at(q, from)->data, len);
 	f->epoch = epoch;
-	f->card = card;
+	f->card = (uint16_t)card;
+	f->whole = whole;
 	f->len = (uint32_t)len;
 	q->tail += cost;
 	q->bytes += cost;
@@ -131,9 +144,9 @@ bool frame_queue_push(struct frame_queue *q, const void *frame, size_t len,
 {
 	struct iovec iov;
 
-	frame_queue_reserve(q, &iov, 1);
+	frame_queue_reserve(q, &iov, 1, len);
 	memcpy(iov.iov_base, frame, len);
-	return frame_queue_put(q, 0, len, card, epoch);
+	return frame_queue_put(q, 0, len, false, card, epoch);
 }
 
 /* Where the oldest frame is: head, but for the skipped rest. */
@@ -162,7 +175,7 @@ void frame_queue_pop(struct frame_queue *q)
 	q->frames--;
 }
 
-const struct frame *frame_queue_next(const struct frame_queue *q, const struct frame *f)
+static const struct frame *frame_queue_next(const struct frame_queue *q, const struct frame *f)
 {
 	size_t at = (size_t)((const uint8_t *)f - q->arena) + frame_queue_cost(f->len);
 
@@ -182,7 +195,7 @@ static void renumber(void *ctx, const struct frame *f)
 {
 	const unsigned int *const *to = ctx;
 
-	((struct frame *)(uintptr_t)f)->card = (*to)[f->card];
+	((struct frame *)(uintptr_t)f)->card = (uint16_t)(*to)[f->card];
 }
 
 void frame_queue_renumber(struct frame_queue *q, const unsigned int *to)

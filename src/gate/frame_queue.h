@@ -3,8 +3,8 @@
  * frame_queue.h - a bounded FIFO of Ethernet frames, each tagged by its epoch and
  * by the guest's card that it came from.
  *
- * One arena, allocated once: bound + (FRAME_BATCH + 1) * FRAME_SLOT_BYTES
- * bytes, and not one byte more whatever the guest sends.  Frames are received
+ * One arena, allocated once: bound + (FRAME_BATCH + 1) slots for a whole
+ * packet, and not one byte more whatever the guest sends.  Frames are received
  * straight into it: reserve() hands out slots that can each hold the longest
  * frame, put() packs what came.
  *
@@ -23,6 +23,8 @@
 #include <stdint.h>
 #include <sys/uio.h>
 
+#include "packet_socket.h"
+
 #define FRAME_BYTES_MIN 14   /* an Ethernet header */
 #define FRAME_BYTES_MAX 9018 /* MTU 9000, Ethernet header, one VLAN tag */
 #define FRAME_OVERHEAD 16    /* what a frame costs beside its own bytes */
@@ -33,10 +35,21 @@ struct frame_queue;
 
 struct frame {
 	uint64_t epoch;
-	uint32_t card;
+	uint16_t card;
+	bool whole; /* a packet with its tail: packet_socket.h */
 	uint32_t len;
 	uint8_t data[];
 };
+
+static inline size_t frame_bytes(const struct frame *f)
+{
+	return f->len - (f->whole ? PACKET_TAIL_BYTES : 0);
+}
+
+static inline struct virtio_net_hdr frame_header(const struct frame *f)
+{
+	return f->whole ? packet_tail(f->data, frame_bytes(f)) : (struct virtio_net_hdr){ 0 };
+}
 
 /* NULL when there is no memory, or when bound_bytes < FRAME_SLOT_BYTES. */
 struct frame_queue *frame_queue_new(size_t bound_bytes);
@@ -45,17 +58,20 @@ void frame_queue_free(struct frame_queue *q); /* NULL is allowed */
 /* Bytes of the bound that a frame of `len` bytes takes. */
 size_t frame_queue_cost(size_t len);
 
-/* Room to receive into: fills iov[0..n-1], each FRAME_BYTES_MAX bytes, and
+/* So many frames of `len` bytes fit.  An empty queue takes one of any length. */
+size_t frame_queue_room(const struct frame_queue *q, size_t len);
+
+/* Room to receive into: fills iov[0..n-1], each of `len` <= PACKET_BYTES_MAX bytes, and
  * returns n, 1 <= n <= min(max, FRAME_BATCH).  It always gives at least one,
  * even when the bound is reached: what is received then is refused by put().
  * Valid until the next call of anything but put(). */
 unsigned int frame_queue_reserve(struct frame_queue *q, struct iovec *iov,
-				 unsigned int max);
+				 unsigned int max, size_t len);
 
-/* Append the `len` bytes (<= FRAME_BYTES_MAX) received in iov[slot].  Slots are
+/* Append the `len` bytes received in iov[slot].  Slots are
  * put in ascending order, each at most once; some may be left out.  False: over
  * the bound, nothing was kept. */
-bool frame_queue_put(struct frame_queue *q, unsigned int slot, size_t len,
+bool frame_queue_put(struct frame_queue *q, unsigned int slot, size_t len, bool whole,
 		     unsigned int card, uint64_t epoch);
 
 /* reserve() + copy + put() of one frame. */
@@ -65,8 +81,6 @@ bool frame_queue_push(struct frame_queue *q, const void *frame, size_t len,
 /* The oldest frame, or NULL; valid until pop(), clear() or reserve(). */
 const struct frame *frame_queue_peek(const struct frame_queue *q);
 void frame_queue_pop(struct frame_queue *q); /* no-op when empty */
-/* The one after `f`, which is in the queue; or NULL. */
-const struct frame *frame_queue_next(const struct frame_queue *q, const struct frame *f);
 
 /* All frames, from the oldest on; fn must not call the queue. */
 typedef void frame_queue_fn(void *ctx, const struct frame *f);

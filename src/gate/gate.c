@@ -60,3 +60,9 @@ void gate_give_nothing(struct gate *g, const uint8_t *nic, const void *frame, si
 	(void)frame;
 	(void)len;
 }
+
+void gate_never_stops(struct gate *g, bool pausing)
+{
+	(void)g;
+	(void)pausing;
+}

@@ -30,6 +30,7 @@
 #include <stdint.h>
 
 #include "addresses.h"
+#include "clients.h"
 #include "guest_vifs.h"
 #include "permit.h"
 #include "segments.h"
@@ -45,8 +46,10 @@ const char *gate_state_to_str(enum gate_state s);
 /* For a gate that sees the frames; `plug` does not.  Each may be NULL. */
 struct gate_watchers {
 	struct addresses *addresses; /* the gate keeps them current */
-	/* A unicast frame has come for the card with the address `nic`.  True: it is taken care of. */
-	bool (*diverts)(void *ctx, const uint8_t *nic, const void *frame, size_t len);
+	struct clients *clients;     /* it gets the packets while output is held */
+	/* While diverts() is true, divert() gets the unicast frames for the card `nic`. */
+	bool (*diverts)(void *ctx);
+	void (*divert)(void *ctx, const uint8_t *nic, const void *frame, size_t len);
 	void *ctx;
 };
 
@@ -56,8 +59,8 @@ struct gate_config {
 	unsigned int nics;    /* 0: it has none, or (plug only) attach() will
 				 say what the interface is */
 	struct vm_nic vif[VM_NICS_MAX]; /* with attach(): their bridges and VLANs, if known */
-	size_t queue_bytes;   /* bound of the frames held; the newest are dropped
-				 beyond it, and counted */
+	size_t queue_bytes;   /* bound of the frames held; beyond it `relay` stops the
+				 NICs, and the others drop and count */
 	/* The first frame of the open epoch is held: called from the loop, once an epoch.
 	 * NULL: nobody wants to know. */
 	void (*waits)(void *ctx);
@@ -95,8 +98,8 @@ struct gate_ops {
 	int (*create)(struct gate **out, const struct gate_config *cfg,
 		      qb_loop_t *loop, char *err, size_t err_bytes);
 
-	/* relay: returns the end of a datagram socket pair that carries one
-	 * Ethernet frame per datagram and is to be handed to the guest's
+	/* relay: returns the end of a datagram socket pair that carries what
+	 * packet_socket.h says, and is to be handed to the guest's
 	 * card `card`, counted as in the config; owned by the gate, valid until
 	 * the next call for that card or destroy().  Each call makes a new pair
 	 * and drops whatever the old one still carried: it is called once per
@@ -124,9 +127,12 @@ struct gate_ops {
 	 * asserts that nothing is renamed. */
 	void (*hold)(struct gate *g, uint64_t epoch);
 
+	/* True before each suspend, false before the resume.  No card is stopped in between. */
+	void (*pausing)(struct gate *g, bool pausing);
+
 	/* Close epoch `epoch`.  Called only while the guest is suspended:
-	 * first takes in everything the guest sent so far by any card (without
-	 * blocking), so that it counts as of this epoch; later frames belong to
+	 * first takes in what the guest sent so far by any card (without blocking; of a
+	 * flood only a part), so that it counts as of this epoch; later frames belong to
 	 * epoch + 1.  Allowed in HOLDING, and in OPEN as the step to HOLDING:
 	 * what was taken in then still passes under the ticket.
 	 * 0 or -errno, also when it failed for one card alone; on failure the
@@ -157,7 +163,8 @@ struct gate_ops {
 	/* Let out, in order, all frames of epochs <= permit_epoch(p), each only
 	 * while permit_in_time(): what is too late waits for the next
 	 * acknowledgement.  A permit that is not PERMIT_ACK lets nothing out and
-	 * returns -EPERM.  Returns the number of frames let out. */
+	 * returns -EPERM.  Returns the number of frames let out at once; the rest of
+	 * a flood follows from the loop. */
 	int (*release)(struct gate *g, const struct permit *p);
 
 	/* HOLDING -> OPEN under a ticket: held frames leave, later ones pass
@@ -197,5 +204,7 @@ int gate_fixed_nics(struct gate *g, const struct vm_nic *nic, unsigned int nics,
 /* announce() and give() of a gate that sees no frames. */
 void gate_announce_nothing(struct gate *g, bool groups);
 void gate_give_nothing(struct gate *g, const uint8_t *nic, const void *frame, size_t len);
+/* pausing() of a gate that stops no card. */
+void gate_never_stops(struct gate *g, bool pausing);
 
 #endif

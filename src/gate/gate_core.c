@@ -10,12 +10,12 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <netinet/ether.h>
 #include <qb/qblog.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "offload.h"
 #include "util.h"
 
 /* An address that the definition's reader let pass, which is always one. */
@@ -74,6 +74,7 @@ static bool ticket_live(const struct gate_core *c)
 static void leave_open(struct gate_core *c)
 {
 	memset(&c->ticket, 0, sizeof(c->ticket));
+	c->behind &= c->state == GATE_HOLDING;
 	c->state = GATE_HOLDING;
 }
 
@@ -85,54 +86,75 @@ static void lapse(struct gate_core *c)
 	leave_open(c);
 }
 
-const struct frame *gate_core_follower(const struct gate_core *c, const struct frame *f)
+static bool ack_covers(const struct gate_core *c, const struct frame *f)
 {
-	const struct frame *first = frame_queue_peek(c->queue);
-
-	f = frame_queue_next(c->queue, f == NULL ? first : f);
-	return f != NULL && f->card == first->card && f->epoch == first->epoch ? f : NULL;
+	if (f->epoch > c->acked)
+		return false;
+	if (permit_in_time(&c->ack, c->ops->now_boot_ns(c->ctx)))
+		return true;
+	qb_log(LOG_WARNING,
+	       "%s: gate: the acknowledgement of epoch %" PRIu64 " has expired; "
+	       "output is held", c->vm, permit_epoch(&c->ack));
+	return false;
 }
 
-/* The only way out.  Takes the oldest frame; who calls has looked at its
- * permit since the last frame.  Returns how many have left. */
-static int emit_oldest(struct gate_core *c, const struct frame *f)
+static bool stays_open(struct gate_core *c)
 {
-	int rc = f->card == GATE_NO_CARD ? -ENODEV : c->ops->emit(c->ctx, f->card, f->data, f->len);
+	if (c->state == GATE_OPEN && !ticket_live(c))
+		lapse(c);
+	return c->state == GATE_OPEN;
+}
 
-	frame_queue_pop(c->queue);
-	if (rc < 0) {
-		c->n.dropped++;
-		return 0;
-	}
-	for (int i = 0; i < rc; i++)
+/* The only way out: under the ticket while OPEN, else under c->ack.  Returns how many have left. */
+static int let_out(struct gate_core *c, size_t slice)
+{
+	const bool open = c->state == GATE_OPEN;
+	const struct frame *f;
+	size_t work = 0;
+	int n = 0;
+
+	c->behind = false;
+	while ((f = frame_queue_peek(c->queue)) != NULL &&
+	       (open ? stays_open(c) : ack_covers(c, f))) {
+		c->behind = slice != 0 && work >= slice;
+		if (c->behind)
+			break;
+		if (f->card != GATE_NO_CARD && c->ops->emit(c->ctx, f) == 0)
+			n++;
+		else
+			c->n.dropped++;
+		work += gate_work(f->len);
 		frame_queue_pop(c->queue);
-	c->n.released += (uint64_t)rc + 1;
-	return rc + 1;
+	}
+	c->n.released += (uint64_t)n;
+	return n;
 }
 
 void gate_core_pass(struct gate_core *c)
 {
-	const struct frame *f;
-
-	if (c->state != GATE_OPEN)
-		return;
-	if (!ticket_live(c)) {
-		lapse(c);
-		return;
-	}
-	while ((f = frame_queue_peek(c->queue)) != NULL) {
-		if (!ticket_live(c)) {
-			lapse(c);
-			return;
-		}
-		emit_oldest(c, f);
-	}
+	if (stays_open(c))
+		let_out(c, c->ops->slice);
 }
 
-static bool may_take(struct gate_core *c, size_t len)
+void gate_core_go_on(struct gate_core *c)
 {
-	if (c->state != GATE_CLOSED && len >= FRAME_BYTES_MIN &&
-	    len <= FRAME_BYTES_MAX) {
+	if (c->behind)
+		let_out(c, c->ops->slice);
+}
+
+/* Epochs may be numbered anew from here on, so no frame is left with its old tag. */
+static void begin_holding(struct gate_core *c, uint64_t epoch)
+{
+	if (stays_open(c))
+		let_out(c, 0);
+	c->open_epoch = epoch;
+	leave_open(c);
+}
+
+static bool may_take(struct gate_core *c, size_t len, bool whole)
+{
+	if (c->state != GATE_CLOSED && len >= FRAME_BYTES_MIN + (whole ? PACKET_TAIL_BYTES : 0) &&
+	    (whole || len <= FRAME_BYTES_MAX)) {
 		c->waiting = c->state == GATE_HOLDING;
 		return true;
 	}
@@ -141,10 +163,10 @@ static bool may_take(struct gate_core *c, size_t len)
 }
 
 void gate_core_take(struct gate_core *c, unsigned int card, unsigned int slot,
-		    size_t len)
+		    size_t len, bool whole)
 {
-	if (may_take(c, len) &&
-	    !frame_queue_put(c->queue, slot, len, card, c->open_epoch))
+	if (may_take(c, len, whole) &&
+	    !frame_queue_put(c->queue, slot, len, whole, card, c->open_epoch))
 		c->n.dropped++;
 }
 
@@ -159,7 +181,7 @@ void gate_core_tell(struct gate_core *c)
 void gate_core_take_copy(struct gate_core *c, unsigned int card,
 			 const void *frame, size_t len)
 {
-	if (may_take(c, len) &&
+	if (may_take(c, len, false) &&
 	    !frame_queue_push(c->queue, frame, len, card, c->open_epoch))
 		c->n.dropped++;
 }
@@ -189,8 +211,7 @@ void gate_core_hold(struct gate_core *c, uint64_t epoch)
 		       c->vm, epoch, c->open_epoch);
 		return;
 	}
-	c->open_epoch = epoch;
-	leave_open(c);
+	begin_holding(c, epoch);
 }
 
 int gate_core_barrier(struct gate_core *c, uint64_t epoch)
@@ -201,11 +222,8 @@ int gate_core_barrier(struct gate_core *c, uint64_t epoch)
 		       gate_state_to_str(c->state), c->open_epoch);
 		return -EINVAL;
 	}
-	c->open_epoch = epoch;
-	gate_core_pass(c);
-	c->open_epoch = epoch + 1;
+	begin_holding(c, epoch + 1);
 	c->waiting = c->told = false;
-	leave_open(c);
 	return 0;
 }
 
@@ -214,12 +232,18 @@ struct up_to {
 	struct segments *out;
 };
 
+static void put_segment(void *out, const void *frame, size_t len)
+{
+	segments_put(out, frame, len, 0);
+}
+
 static void keep_segment(void *ctx, const struct frame *f)
 {
 	const struct up_to *u = ctx;
+	const struct virtio_net_hdr header = frame_header(f);
 
 	if (f->epoch <= u->epoch && f->card != GATE_NO_CARD)
-		segments_put(u->out, f->data, f->len, 0);
+		offload_cut(&header, f->data, frame_bytes(f), OFFLOAD_LAST, put_segment, u->out);
 }
 
 void gate_core_segments(const struct gate_core *c, uint64_t epoch,
@@ -233,8 +257,6 @@ void gate_core_segments(const struct gate_core *c, uint64_t epoch,
 int gate_core_release(struct gate_core *c, const struct permit *p)
 {
 	uint64_t limit = permit_epoch(p);
-	const struct frame *f;
-	int n = 0;
 
 	if (permit_kind(p) != PERMIT_ACK)
 		return -EPERM;
@@ -244,17 +266,9 @@ int gate_core_release(struct gate_core *c, const struct permit *p)
 		       c->open_epoch);
 		limit = c->open_epoch - 1;
 	}
-	while (n < INT_MAX / 2 && (f = frame_queue_peek(c->queue)) != NULL &&
-	       f->epoch <= limit) {
-		if (!permit_in_time(p, c->ops->now_boot_ns(c->ctx))) {
-			qb_log(LOG_WARNING,
-			       "%s: gate: the acknowledgement of epoch %" PRIu64 " has expired; "
-			       "output is held", c->vm, permit_epoch(p));
-			break;
-		}
-		n += emit_oldest(c, f);
-	}
-	return n;
+	c->ack = *p;
+	c->acked = limit;
+	return let_out(c, c->ops->slice);
 }
 
 int gate_core_open(struct gate_core *c, const struct permit *p)
@@ -273,6 +287,7 @@ void gate_core_shut(struct gate_core *c)
 {
 	leave_open(c);
 	c->state = GATE_CLOSED;
+	c->behind = false;
 	c->n.dropped += frame_queue_clear(c->queue);
 }
 

@@ -12,7 +12,8 @@
  *     sent them;
  *   - release() never lets out the open epoch, whatever the permit says: no
  *     acknowledgement can be about an epoch without a barrier;
- *   - nothing is queued while CLOSED, and nothing stays queued while OPEN.
+ *   - nothing is queued while CLOSED, and nothing stays queued while OPEN
+ *     unless the gate is `behind`.
  */
 #ifndef REMUS_GATE_CORE_H
 #define REMUS_GATE_CORE_H
@@ -25,12 +26,18 @@
 
 struct gate_core_ops {
 	/* Put one frame of a card on the outside.  0, or -errno: it was dropped there,
-	 * as a network card drops; it is not tried again.  Above 0: so many frames from
-	 * gate_core_follower() have left with it, as one packet. */
-	int (*emit)(void *ctx, unsigned int card, const void *frame, size_t len);
+	 * as a network card drops; it is not tried again. */
+	int (*emit)(void *ctx, const struct frame *f);
 	/* CLOCK_BOOTTIME, ns. */
 	uint64_t (*now_boot_ns)(void *ctx);
+	size_t slice; /* of gate_work(): one call lets out no more; 0: no limit */
 };
+
+/* The time that a packet takes, in bytes copied. */
+static inline size_t gate_work(size_t len)
+{
+	return 8192 + len;
+}
 
 struct gate_core {
 	const struct gate_core_ops *ops;
@@ -39,6 +46,9 @@ struct gate_core {
 	enum gate_state state;
 	uint64_t open_epoch;
 	struct permit ticket; /* OPEN: why */
+	struct permit ack;    /* the newest; it covers the epochs up to */
+	uint64_t acked;
+	bool behind; /* permitted frames wait for gate_core_go_on() */
 	struct frame_queue *queue;
 	uint8_t mac[VM_NICS_MAX][6];
 	unsigned int cards;
@@ -63,7 +73,7 @@ void gate_core_set_cards(struct gate_core *c, const struct vm_nic *nic, unsigned
 /* After frame_queue_reserve(c->queue): the frame received in iov[slot] is
  * tagged, or dropped and counted (CLOSED, a length that no frame has, bound). */
 void gate_core_take(struct gate_core *c, unsigned int card, unsigned int slot,
-		    size_t len);
+		    size_t len, bool whole);
 /* The same for one frame that is somewhere else. */
 void gate_core_take_copy(struct gate_core *c, unsigned int card,
 			 const void *frame, size_t len);
@@ -71,12 +81,10 @@ void gate_core_take_copy(struct gate_core *c, unsigned int card,
 void gate_core_tell(struct gate_core *c);
 /* OPEN: let out what was taken in; on expiry of the ticket -> HOLDING. */
 void gate_core_pass(struct gate_core *c);
-/* For emit(): the frame after `f` (NULL: after the one being emitted) if it has the same card and
- * epoch, and so the same permit; or NULL. */
-const struct frame *gate_core_follower(const struct gate_core *c, const struct frame *f);
+/* The next slice, if the gate is behind. */
+void gate_core_go_on(struct gate_core *c);
 
-/* The members of struct gate_ops of the same names; barrier() to be called
- * when everything that the guest has sent is taken in. */
+/* The members of struct gate_ops of the same names. */
 void gate_core_hold(struct gate_core *c, uint64_t epoch);
 int gate_core_barrier(struct gate_core *c, uint64_t epoch);
 void gate_core_segments(const struct gate_core *c, uint64_t epoch,

@@ -27,14 +27,13 @@ static void nobody_sees(void *ctx, const void *frame, size_t len)
 	(void)len;
 }
 
-static int emit(void *ctx, unsigned int card, const void *frame, size_t len)
+static int emit(void *ctx, const struct frame *f)
 {
 	struct gate *g = ctx;
 
-	(void)card;
 	if (g->full)
 		return -ENOBUFS;
-	g->output(g->output_ctx, frame, len);
+	g->output(g->output_ctx, f->data, f->len);
 	return 0;
 }
 
@@ -234,6 +233,7 @@ const struct gate_ops gate_fake_ops = {
 	.put = fake_put,
 	.announce = gate_announce_nothing,
 	.give = gate_give_nothing,
+	.pausing = gate_never_stops,
 	.release = fake_release,
 	.open = fake_open,
 	.shut = fake_shut,

@@ -475,6 +475,7 @@ const struct gate_ops gate_plug_ops = {
 	.put = plug_put,
 	.announce = gate_announce_nothing,
 	.give = gate_give_nothing,
+	.pausing = gate_never_stops,
 	.release = plug_release,
 	.open = plug_open,
 	.shut = plug_shut,

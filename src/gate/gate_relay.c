@@ -3,7 +3,7 @@
  * gate_relay.c - the gate for guests whose network device is a datagram socket.
  *
  *   card (QEMU) <--AF_UNIX datagrams--> remusd <--> TAP <--> bridge
- *   card (QEMU) <--   one frame each   --> queue  <--> TAP <--> bridge
+ *   card (QEMU) <--   packet_socket.h  --> queue  <--> TAP <--> bridge
  *
  * Each card has a socket and a TAP of its own (struct port); the queue between them
  * is one (gate_core.h).  Nothing but this process joins the two sides, and a TAP is
@@ -11,23 +11,18 @@
  * frame (S7).
  *
  * How much waits where: each socket takes SOCKET_BYTES, the queue queue_bytes.
- * Beyond that the guest's card (QEMU) sees a full socket, or the queue drops
- * the newest frames.
+ * Beyond that the guest's card (QEMU) sees a full socket, and waits.
  *
  * The TAP when it is full: a frame whose permit has come but which the kernel
  * refuses (ENOBUFS, EAGAIN, interface down) is dropped and counted, as a
  * network card does; it is not kept, so that order needs no second watermark.
  * Losing a frame is safe, a late or doubled one would not be.
  *
- * While CLOSED, frames for the guest are dropped, but for the newest segment of
- * each TCP connection: segments.h says why; it gets them when the gate opens.
- *
  * A ticket's clock is read before every single packet.  What remains is a stop
  * of the whole process between that look and the write() after it: at most
  * one packet, already under way when the ticket was good.
  *
- * Work per call from the loop is bounded by BATCHES_PER_CALL; barrier() and
- * release() are bounded by the sockets' and the queue's size.
+ * Work per call is bounded by RELAY_SLICE, so that a flood delays neither heartbeats nor a pause.
  */
 #include <errno.h>
 #include <net/if.h>
@@ -41,16 +36,12 @@
 #include "gate_relay_priv.h"
 #include "util.h"
 
-#define SOCKET_BYTES (4 << 20)
-#define BATCHES_PER_CALL 4   /* of FRAME_BATCH frames from the guest */
-#define INBOUND_PER_CALL 64  /* frames towards the guest */
 #define CHECK_NS 100000000u  /* how soon an idle gate notices a dead ticket */
-/* barrier(): more frames than any socket of SOCKET_BYTES can hold mean that
- * the guest still sends. */
-#define BARRIER_FRAMES_MAX (SOCKET_BYTES / 64)
+/* More work than a full socket holds. */
+#define SOCKET_WORK (SOCKET_BYTES / 64 * gate_work(0))
 
 /* A frame beyond the NIC's limit is dropped, as libvirt does with a guest's output. */
-static bool is_in_limit(struct port *p, unsigned int way, size_t len)
+bool relay_is_in_limit(struct port *p, unsigned int way, size_t len)
 {
 	uint64_t now;
 
@@ -63,7 +54,12 @@ static bool is_in_limit(struct port *p, unsigned int way, size_t len)
 	return true;
 }
 
-/* ---- guest -> TAP ---- */
+bool relay_is_whole(struct port *p)
+{
+	if (p->tap.offload && !p->whole && p->guests >= 0)
+		p->whole = packet_mode_get(p->guests) == PACKETS_WHOLE;
+	return p->whole;
+}
 
 static uint64_t clock_ns(void *ctx)
 {
@@ -74,140 +70,8 @@ static uint64_t clock_ns(void *ctx)
 static const struct gate_core_ops core_ops = {
 	.emit = relay_emit,
 	.now_boot_ns = clock_ns,
+	.slice = RELAY_SLICE,
 };
-
-/* One batch from a card's socket: number of frames, 0 when there are none now, or
- * -errno. */
-static int take_batch(struct port *p)
-{
-	struct gate *g = p->gate;
-	unsigned int n, i;
-	int got;
-
-	n = frame_queue_reserve(g->core.queue, g->iovs, FRAME_BATCH);
-	for (i = 0; i < n; i++) {
-		memset(&g->msgs[i].msg_hdr, 0, sizeof(g->msgs[i].msg_hdr));
-		g->msgs[i].msg_hdr.msg_iov = &g->iovs[i];
-		g->msgs[i].msg_hdr.msg_iovlen = 1;
-	}
-	do
-		got = recvmmsg(p->ours, g->msgs, n, MSG_DONTWAIT, NULL);
-	while (got < 0 && errno == EINTR);
-	if (got < 0)
-		return errno == EAGAIN || errno == EWOULDBLOCK ? 0 : -errno;
-	for (i = 0; i < (unsigned int)got; i++) {
-		size_t len = g->msgs[i].msg_len;
-
-		if (g->msgs[i].msg_hdr.msg_flags & MSG_TRUNC)
-			len = FRAME_BYTES_MAX + 1;
-		if (g->watchers.addresses != NULL)
-			addresses_sent(g->watchers.addresses, g->core.mac[p->card], g->iovs[i].iov_base,
-				       len);
-		if (is_in_limit(p, NIC_OUT_RATE, len))
-			gate_core_take(&g->core, p->card, i, len);
-		else
-			g->core.n.dropped++;
-	}
-	gate_core_pass(&g->core);
-	return got;
-}
-
-/* Everything that is in a card's socket, or -errno. */
-static int take_all(struct port *p)
-{
-	unsigned int total = 0;
-	int got;
-
-	if (p->ours < 0)
-		return 0;
-	while ((got = take_batch(p)) > 0) {
-		total += (unsigned int)got;
-		if (total > BARRIER_FRAMES_MAX)
-			return -EOVERFLOW;
-	}
-	return got;
-}
-
-static int32_t on_guest(int32_t fd, int32_t revents, void *data)
-{
-	struct port *p = data;
-	int i, got = 1;
-
-	(void)revents;
-	if (fd != p->ours)
-		return -1;
-	for (i = 0; i < BATCHES_PER_CALL && got > 0; i++)
-		got = take_batch(p);
-	if (got < 0 && got != -ENOMEM) { /* the frames are still there, and the poll tells again */
-		qb_log(LOG_ERR, "%s: gate: cannot read the guest's socket for '%s': %s",
-		       p->gate->core.vm, p->tap.name, strerror(-got));
-		qb_loop_poll_del(p->gate->loop, fd); /* as in on_tap() */
-		return 0;
-	}
-	gate_core_tell(&p->gate->core);
-	return 0;
-}
-
-/* ---- TAP -> guest ---- */
-
-void relay_send_inbound(void *ctx, const void *frame, size_t len)
-{
-	const struct port *p = ctx;
-	struct gate_stats *n = &p->gate->core.n;
-
-	if (p->ours >= 0 && len <= FRAME_BYTES_MAX &&
-	    send(p->ours, frame, len, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0)
-		n->inbound++;
-	else
-		n->inbound_dropped++;
-}
-
-static void pass_inbound(struct port *p, size_t len)
-{
-	struct gate *g = p->gate;
-
-	if (relay_intercepts(p, g->inbound, len))
-		return;
-	if (!is_in_limit(p, NIC_IN_RATE, len)) {
-		g->core.n.inbound_dropped++;
-		return;
-	}
-	if (g->core.state != GATE_CLOSED) {
-		relay_send_inbound(p, g->inbound, len);
-		return;
-	}
-	/* Nobody runs that could read, and frames that waited in the socket
-	 * would reach a guest long after they were sent. */
-	g->core.n.inbound_dropped++;
-	segments_put(p->late, g->inbound, len, now_boot_ns());
-}
-
-static int32_t on_tap(int32_t fd, int32_t revents, void *data)
-{
-	struct port *p = data;
-	struct gate *g = p->gate;
-	ssize_t n;
-	int i;
-
-	(void)revents;
-	for (i = 0; i < INBOUND_PER_CALL; i++) {
-		n = tap_receive(&p->tap, g->inbound, sizeof(g->inbound));
-		if (n >= 0) {
-			pass_inbound(p, (size_t)n);
-			continue;
-		}
-		if (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)
-			return 0;
-		qb_log(LOG_ERR, "%s: gate: tap '%s' is lost: %s", g->core.vm,
-		       p->tap.name, strerror(errno));
-		/* After a result of -1, libqb would leave the descriptor in its epoll set, and
-		 * sleep 100 ms for each of its events (lib/loop_poll_epoll.c). */
-		qb_loop_poll_del(g->loop, fd);
-		p->tap_watched = false;
-		break;
-	}
-	return 0;
-}
 
 static int watch_tap(struct port *p)
 {
@@ -215,7 +79,7 @@ static int watch_tap(struct port *p)
 
 	if (p->tap_watched)
 		qb_loop_poll_del(p->gate->loop, p->tap.fd);
-	rc = qb_loop_poll_add(p->gate->loop, QB_LOOP_MED, p->tap.fd, POLLIN, p, on_tap);
+	rc = qb_loop_poll_add(p->gate->loop, QB_LOOP_MED, p->tap.fd, POLLIN, p, relay_on_tap);
 	p->tap_watched = rc == 0;
 	return rc;
 }
@@ -252,6 +116,7 @@ static void drop_pair(struct port *p)
 	close(p->ours);
 	close(p->guests);
 	p->ours = p->guests = -1;
+	p->whole = false;
 }
 
 /* Its TAP stays open. */
@@ -269,6 +134,8 @@ static void relay_destroy(struct gate *g)
 	if (g == NULL)
 		return;
 	loop_timer_cancel(&g->timer);
+	loop_timer_cancel(&g->next_slice);
+	loop_timer_cancel(&g->shed);
 	net_watch_free(g->watch);
 	for (unsigned int i = 0; i < g->ports; i++) {
 		struct tap tap = g->port[i]->tap;
@@ -408,16 +275,6 @@ static int relay_create(struct gate **out, const struct gate_config *cfg,
 	return 0;
 }
 
-/* As root beyond the system's limit, else as far as that goes. */
-static void enlarge(int fd)
-{
-	int bytes = SOCKET_BYTES;
-
-	if (setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &bytes,
-		       sizeof(bytes)) < 0)
-		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
-}
-
 static int relay_attach(struct gate *g, const struct guest_vifs *vifs, char *err,
 		size_t err_bytes)
 {
@@ -438,9 +295,9 @@ static int relay_guest_fd(struct gate *g, unsigned int card)
 	if (socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0,
 		       sv) < 0)
 		return -errno;
-	enlarge(sv[0]);
-	enlarge(sv[1]);
-	rc = qb_loop_poll_add(g->loop, QB_LOOP_MED, sv[0], POLLIN, p, on_guest);
+	relay_set_buffer(sv[0], SOCKET_BYTES);
+	relay_set_buffer(sv[1], SOCKET_BYTES);
+	rc = qb_loop_poll_add(g->loop, QB_LOOP_MED, sv[0], POLLIN, p, relay_on_guest);
 	if (rc < 0) {
 		close(sv[0]);
 		close(sv[1]);
@@ -448,6 +305,9 @@ static int relay_guest_fd(struct gate *g, unsigned int card)
 	}
 	p->ours = sv[0];
 	p->guests = sv[1];
+	p->stopped = false;
+	if (p->tap.offload)
+		packet_mode_set(p->guests, PACKETS_OFFERED);
 	return p->guests;
 }
 
@@ -456,15 +316,15 @@ static int relay_guest_fd(struct gate *g, unsigned int card)
 static void relay_hold(struct gate *g, uint64_t epoch)
 {
 	gate_core_hold(&g->core, epoch);
+	relay_follow_queue(g);
 }
 
 static int relay_barrier(struct gate *g, uint64_t epoch)
 {
-	/* All of them before the one barrier: what any card has sent so far is of
-	 * this epoch. */
-	for (unsigned int i = 0; i < g->ports; i++) {
-		int rc = take_all(g->port[i]);
+	int rc;
 
+	for (unsigned int i = 0; i < g->ports; i++) {
+		rc = relay_take(g->port[i], RELAY_SLICE);
 		if (rc == 0)
 			continue;
 		qb_log(LOG_ERR, "%s: gate: barrier: the guest's output for '%s' "
@@ -472,7 +332,9 @@ static int relay_barrier(struct gate *g, uint64_t epoch)
 		       g->port[i]->tap.name, strerror(-rc));
 		return rc;
 	}
-	return gate_core_barrier(&g->core, epoch);
+	rc = gate_core_barrier(&g->core, epoch);
+	relay_follow_queue(g);
+	return rc;
 }
 
 static void relay_segments(const struct gate *g, uint64_t epoch,
@@ -488,7 +350,10 @@ static void relay_put(struct gate *g, const void *frame, size_t len)
 
 static int relay_release(struct gate *g, const struct permit *p)
 {
-	return gate_core_release(&g->core, p);
+	int n = gate_core_release(&g->core, p);
+
+	relay_follow_queue(g);
+	return n;
 }
 
 static void on_timer(void *data);
@@ -506,6 +371,7 @@ static void on_timer(void *data)
 	struct gate *g = data;
 
 	gate_core_pass(&g->core);
+	relay_follow_queue(g);
 	if (g->core.state == GATE_OPEN)
 		arm_timer(g);
 }
@@ -517,6 +383,7 @@ static int relay_open(struct gate *g, const struct permit *p)
 	if (rc < 0)
 		return rc;
 	arm_timer(g);
+	relay_follow_queue(g);
 	/* It runs; before, its cards would not have taken them in. */
 	for (unsigned int i = 0; i < g->ports; i++)
 		segments_drain(g->port[i]->late, now_boot_ns(), relay_send_inbound,
@@ -527,8 +394,10 @@ static int relay_open(struct gate *g, const struct permit *p)
 static void relay_shut(struct gate *g)
 {
 	gate_core_shut(&g->core);
+	g->pausing = false;
 	for (unsigned int i = 0; i < g->ports; i++)
-		take_all(g->port[i]); /* CLOSED: counted as dropped */
+		relay_take(g->port[i], SOCKET_WORK); /* CLOSED: counted as dropped */
+	relay_follow_queue(g);
 }
 
 static enum gate_state relay_state(const struct gate *g)
@@ -557,6 +426,7 @@ const struct gate_ops gate_relay_ops = {
 	.segments = relay_segments,
 	.put = relay_put,
 	.announce = relay_announce,
+	.pausing = relay_pausing,
 	.give = relay_give,
 	.release = relay_release,
 	.open = relay_open,

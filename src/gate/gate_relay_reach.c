@@ -36,6 +36,7 @@ void relay_announce(struct gate *g, bool groups)
 					    g->port[i]);
 	}
 	gate_core_pass(&g->core);
+	relay_follow_queue(g);
 }
 
 void relay_give(struct gate *g, const uint8_t *nic, const void *frame, size_t len)
@@ -83,17 +84,16 @@ void relay_probe_gateways(struct gate *g, struct gate_network *out)
 	}
 }
 
-bool relay_intercepts(struct port *p, const uint8_t *frame, size_t len)
+void relay_overhear(struct port *p, const uint8_t *frame, size_t len)
 {
 	const struct gate_watchers *w = &p->gate->watchers;
 	const uint8_t *nic = p->gate->core.mac[p->card];
 
-	if (len < FRAME_BYTES_MIN || len > FRAME_BYTES_MAX)
-		return false;
 	if (has_gateway(p) && own_frame_is_arp_reply(frame, len, p->prober, p->gateway))
 		p->unanswered = 0;
 	/* A backup hears its own guest's broadcasts. */
 	if (w->addresses != NULL && p->gate->core.state != GATE_CLOSED)
 		addresses_received(w->addresses, nic, frame, len);
-	return (frame[0] & 1) == 0 && w->diverts != NULL && w->diverts(w->ctx, nic, frame, len);
+	if (w->clients != NULL && p->gate->core.state == GATE_HOLDING)
+		clients_received(w->clients, frame, len, now_mono_ns());
 }

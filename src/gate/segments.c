@@ -88,7 +88,7 @@ static bool wanted(const struct segment *s)
 
 static bool parse(const uint8_t *frame, size_t len, struct segment *out)
 {
-	if (len < ETHER_BYTES || len > SEGMENT_BYTES_MAX)
+	if (len < ETHER_BYTES)
 		return false;
 	switch (get16(frame + 12)) {
 	case ETHERTYPE_IPV4:
@@ -114,6 +114,18 @@ static unsigned int slot_of(const struct segment *s)
 	return (h ^ h >> 16) % SEGMENTS_MAX;
 }
 
+bool segment_has_data(const void *packet, size_t len, uint32_t *connection)
+{
+	struct segment s;
+
+	if (!parse(packet, len, &s) || s.tcp_bytes == (size_t)(s.tcp[12] >> 4) * 4)
+		return false;
+	*connection = 31u * fold(sum(s.addresses, s.addresses_bytes));
+	*connection += (uint32_t)(get16(s.tcp) + get16(s.tcp + 2));
+	*connection = *connection * 2654435761u >> 16;
+	return true;
+}
+
 struct segments *segments_new(void)
 {
 	return calloc(1, sizeof(struct segments));
@@ -130,7 +142,7 @@ void segments_put(struct segments *l, const void *frame, size_t len,
 	struct segment seg;
 	struct slot *s;
 
-	if (!parse(frame, len, &seg))
+	if (len > SEGMENT_BYTES_MAX || !parse(frame, len, &seg))
 		return;
 	s = &l->slots[slot_of(&seg)];
 	s->came_ns = now_ns;

@@ -21,12 +21,16 @@
 #ifndef REMUS_SEGMENTS_H
 #define REMUS_SEGMENTS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #define SEGMENTS_MAX 128
 #define SEGMENT_BYTES_MAX 1518 /* Ethernet, MTU 1500, one more tag */
 #define SEGMENT_AGE_MAX_NS (10 * UINT64_C(1000000000))
+
+/* Whether it is TCP with data.  Then *connection is a hash, the same in both directions. */
+bool segment_has_data(const void *packet, size_t len, uint32_t *connection);
 
 struct segments;
 

@@ -205,7 +205,7 @@ src_remus_tpm_LDADD = $(REMUS_LIBS)
 tracklibdir = $(pkglibdir)
 tracklib_PROGRAMS = src/libremus-track.so
 src_libremus_track_so_SOURCES = \
-	src/gate/net/coalesce.c \
+	src/gate/net/offload.c \
 	src/guest/unmap_slice.h \
 	src/guest/preload/balloon_preload.c \
 	src/guest/preload/block_preload.c \
@@ -256,8 +256,6 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/slow_preload.c \
 	src/guest/preload/slow_preload.h \
 	src/guest/preload/socket_preload.c \
-	src/guest/preload/offload.c \
-	src/guest/preload/offload.h \
 	src/guest/preload/tap_preload.c \
 	src/guest/preload/tap_preload.h \
 	src/guest/preload/ticks_preload.c \

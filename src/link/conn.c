@@ -130,14 +130,18 @@ static uint64_t silent_at_ns(const struct conn *c)
 		      c->received_ns + longest_ns(c));
 }
 
-static void arm_timer(struct conn *c)
+static uint64_t probe_at_ns(const struct conn *c)
+{
+	return c->beat_ns + c->heartbeat_ms * NS_PER_MS + c->grace_ns;
+}
+
+void conn_arm_timer(struct conn *c)
 {
 	uint64_t now = now_mono_ns();
 	uint64_t due = c->began_ns + longest_ns(c);
 
 	if (c->state == UP)
-		due = sooner(silent_at_ns(c),
-			     c->probed_ns + c->heartbeat_ms * NS_PER_MS);
+		due = sooner(silent_at_ns(c), probe_at_ns(c));
 	loop_timer_set(&c->timer, c->loop, PRIORITY, due > now ? due - now : 0, c, on_timer);
 }
 
@@ -182,7 +186,7 @@ static void come_up(struct conn *c)
 	backlog_init(&c->backlog);
 	c->received_ns = now_mono_ns();
 	conn_send_probe(c);
-	arm_timer(c);
+	conn_arm_timer(c);
 	if (channel_pending(&c->channel))
 		conn_kick(c);
 	conn_poll(c);
@@ -302,11 +306,10 @@ static void on_timer(void *data)
 		conn_end(c, -ETIMEDOUT, c->state == CONNECTING ?
 					   "the connection attempt timed out" :
 					   "the TLS handshake timed out");
-	if (c->state == UP &&
-	    now_mono_ns() - c->probed_ns >= c->heartbeat_ms * NS_PER_MS)
+	if (c->state == UP && now_mono_ns() >= probe_at_ns(c))
 		conn_send_probe(c);
 	if (c->state != DEAD)
-		arm_timer(c);
+		conn_arm_timer(c);
 	let_go(c);
 }
 
@@ -385,7 +388,7 @@ static int redial(struct conn *c, char *err, size_t err_bytes)
 	rc = open_channel(c, &c->redial->params, TLS_CLIENT, err, err_bytes);
 	forget_redial(c);
 	if (rc == 0)
-		arm_timer(c);
+		conn_arm_timer(c);
 	return rc;
 }
 
@@ -438,7 +441,7 @@ static int conn_new(struct conn **out, const struct conn_params *p, int fd,
 		conn_free(c);
 		return rc;
 	}
-	arm_timer(c);
+	conn_arm_timer(c);
 	*out = c;
 	return 0;
 }
@@ -612,7 +615,7 @@ void conn_set_times(struct conn *c, uint32_t heartbeat_ms, uint32_t timeout_ms, 
 	c->timeout_ms = timeout_ms;
 	c->stall_ms = stall_ms;
 	if (faster)
-		arm_timer(c);
+		conn_arm_timer(c);
 }
 
 bool conn_overslept(const struct conn *c)

@@ -20,6 +20,7 @@
 #include "util.h"
 
 #define BURST_BYTES ((size_t)512 << 10)
+#define OWN_PROBE_NS (1000 * NS_PER_MS)
 
 /* ---- sending ---- */
 
@@ -50,6 +51,8 @@ static bool queue_small(struct conn *c, const uint8_t *frame, size_t bytes)
 		return false;
 	memcpy(ring_tail(&c->out), frame, bytes);
 	ring_produce(&c->out, bytes);
+	if (c->out.used == bytes && !c->room_wanted) /* saves a turn of the loop */
+		write_some(c, bytes);
 	conn_poll(c);
 	return true;
 }
@@ -65,19 +68,40 @@ static void answer_heartbeat(struct conn *c)
 		c->unanswered = 0;
 }
 
+/* Before each heartbeat.  What waits in the socket is not new for having been read later. */
+static void note_awake(struct conn *c, uint64_t now)
+{
+	if (c->awake_boot_ns != 0 && conn_overslept(c))
+		c->slept = true;
+	if (c->awake_boot_ns != 0 && now_boot_ns() >= c->awake_boot_ns + c->timeout_ms * NS_PER_MS)
+		c->woke_ns = now;
+	c->awake_boot_ns = now_boot_ns();
+}
+
 void conn_send_probe(struct conn *c)
 {
 	struct wire_heartbeat hb = { now_mono_ns(), 0 };
 	uint8_t frame[WIRE_SMALL_MAX];
 
 	c->probed_ns = hb.sent_ns;
-	/* What waits in the socket is not new for having been read later. */
-	if (c->awake_boot_ns != 0 && conn_overslept(c))
-		c->slept = true;
-	if (c->awake_boot_ns != 0 && now_boot_ns() >= c->awake_boot_ns + c->timeout_ms * NS_PER_MS)
-		c->woke_ns = hb.sent_ns;
-	c->awake_boot_ns = now_boot_ns();
+	c->beat_ns = hb.sent_ns - c->grace_ns; /* a dead peer is noticed no later for it */
+	c->grace_ns = 0;
+	note_awake(c, hb.sent_ns);
 	queue_small(c, frame, wire_put_heartbeat(frame, &hb));
+}
+
+/* The answer to a probe serves as this side's heartbeat, which halves the messages of an idle link.
+ * A probe of its own is still needed after a stall, and now and then for the round trip's time. */
+static void follow_peer(struct conn *c, uint64_t now)
+{
+	if (c->unanswered != 0 || now - c->probed_ns >= OWN_PROBE_NS)
+		return;
+	note_awake(c, now);
+	if (c->woke_ns != 0)
+		return;
+	c->beat_ns = now;
+	c->grace_ns = c->heartbeat_ms * NS_PER_MS / 4;
+	conn_arm_timer(c);
 }
 
 void conn_offer_room(struct conn *c)
@@ -147,6 +171,7 @@ static void take_heartbeat(struct conn *c, const uint8_t *payload, size_t len)
 	if (hb.sent_ns != 0) {
 		c->unanswered = hb.sent_ns;
 		answer_heartbeat(c);
+		follow_peer(c, now);
 	} else if (hb.echo_ns <= now &&
 		   now - hb.echo_ns <= c->timeout_ms * NS_PER_MS) {
 		c->stats.rtt_us = (now - hb.echo_ns) / 1000 + 1;

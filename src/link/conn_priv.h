@@ -32,6 +32,7 @@ struct conn {
 	uint64_t began_ns;    /* of connect and handshake */
 	uint64_t received_ns; /* when anything came last */
 	uint64_t probed_ns;   /* when the last heartbeat was sent */
+	uint64_t beat_ns, grace_ns; /* the last heartbeat; the peer has so much longer to probe first */
 	uint64_t awake_boot_ns; /* the same, on a clock that a suspended host
 				   does not stop */
 	uint32_t stall_ms;
@@ -65,6 +66,7 @@ void conn_tear_down(struct conn *c);
 void conn_poll(struct conn *c);
 /* Come back to receiving and to room() from the loop, soon. */
 void conn_kick(struct conn *c);
+void conn_arm_timer(struct conn *c);
 
 /* ---- conn_io.c; all but the last in state UP ---- */
 

@@ -17,6 +17,9 @@ STORE_SOURCES = \
 	src/store/store_last.h \
 	src/store/store_limits.c \
 	src/store/store_limits.h \
+	src/store/store_writer.c \
+	src/store/write_pace.c \
+	src/store/write_pace.h \
 	src/store/store_open.c \
 	src/store/store_priv.h \
 	src/store/store_retain.c \

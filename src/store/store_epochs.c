@@ -17,6 +17,7 @@ void store_end_link(struct store *s)
 	s->epochs.link_state = STORE_LINK_NONE;
 	s->epochs.copying = false;
 	s->epochs.first = 0;
+	store_limits_end_pace(&s->limits);
 }
 
 int store_hold(struct store *s)
@@ -185,6 +186,8 @@ int store_seal(struct store *s, uint64_t epoch, struct held_epoch *out)
 		if (s->epochs.copying)
 			s->epochs.first = epoch;
 		s->epochs.copying = false;
+		if (s->epochs.link != NULL)
+			store_limits_sealed(&s->limits, epoch);
 	}
 	pthread_rwlock_unlock(&s->epochs.lock);
 	if (rc == 0)
@@ -201,6 +204,7 @@ int store_commit(struct store *s, uint64_t epoch)
 		rc = held_commit(s->epochs.held, epoch);
 	if (rc == 0 && epoch > s->epochs.at.committed)
 		s->epochs.at.committed = epoch;
+	store_tell_pace(s);
 	pthread_rwlock_unlock(&s->epochs.lock);
 	if (rc == 0)
 		store_wake(s);

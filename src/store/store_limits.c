@@ -3,8 +3,8 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "thread.h"
 #include "util.h"
 
 #define NS_PER_S (1000 * NS_PER_MS)
@@ -12,13 +12,8 @@
 
 void store_limits_init(struct store_limits *l)
 {
-	pthread_condattr_t monotonic;
-
 	pthread_mutex_init(&l->lock, NULL);
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&l->lifted, &monotonic);
-	pthread_condattr_destroy(&monotonic);
+	pthread_cond_init(&l->lifted, NULL);
 }
 
 void store_limits_fini(struct store_limits *l)
@@ -94,18 +89,61 @@ static uint64_t charge(struct store_limits *l, unsigned int disk, bool writes, u
 	return wait_ns == 0 ? 0 : now + wait_ns;
 }
 
+/* The lock is held. */
+static void await_pace(struct store_limits *l, uint64_t bytes)
+{
+	const uint64_t now = now_mono_ns(), wait_ns = write_pace_charge(&l->pace, bytes, now);
+
+	while (wait_ns != 0 && l->paced && !l->valve &&
+	       thread_wait_until(&l->lifted, &l->lock, now + wait_ns))
+		continue;
+}
+
 void store_limits_await(struct store_limits *l, unsigned int disk, bool writes, uint64_t bytes)
 {
-	struct timespec until;
 	uint64_t turn_ns;
 
-	if (!l->any)
+	if (!l->any && !(writes && l->paced))
 		return;
 	pthread_mutex_lock(&l->lock);
 	turn_ns = charge(l, disk, writes, bytes);
-	until = (struct timespec){ (time_t)(turn_ns / NS_PER_S), (long)(turn_ns % NS_PER_S) };
-	while (turn_ns != 0 && !l->valve)
-		if (pthread_cond_timedwait(&l->lifted, &l->lock, &until) != 0)
-			break;
+	while (turn_ns != 0 && !l->valve && thread_wait_until(&l->lifted, &l->lock, turn_ns))
+		continue;
+	if (writes && l->paced)
+		await_pace(l, bytes);
+	pthread_mutex_unlock(&l->lock);
+}
+
+void store_limits_sealed(struct store_limits *l, uint64_t epoch)
+{
+	pthread_mutex_lock(&l->lock);
+	write_pace_sealed(&l->pace, epoch, now_mono_ns());
+	l->paced = true;
+	pthread_mutex_unlock(&l->lock);
+}
+
+void store_limits_safe(struct store_limits *l, uint64_t epoch)
+{
+	pthread_mutex_lock(&l->lock);
+	write_pace_safe(&l->pace, epoch, now_mono_ns());
+	pthread_mutex_unlock(&l->lock);
+}
+
+bool store_limits_slow(struct store_limits *l)
+{
+	bool slow;
+
+	pthread_mutex_lock(&l->lock);
+	slow = write_pace_slows(&l->pace, now_mono_ns());
+	pthread_mutex_unlock(&l->lock);
+	return slow;
+}
+
+void store_limits_end_pace(struct store_limits *l)
+{
+	pthread_mutex_lock(&l->lock);
+	l->pace = (struct write_pace){ 0 };
+	l->paced = false;
+	pthread_cond_broadcast(&l->lifted);
 	pthread_mutex_unlock(&l->lock);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * store_limits.h - the guest's requests wait for the limits of their disk.
+ * store_limits.h - the guest's requests wait for the limits of their disk, and its writes for
+ * replication (write_pace.h).
  *
  * A pause must complete all requests, so the open valve lets those pass that wait.  QEMU's own
  * throttling does the same in a drain, but charges them without a bound (throttle_account() in
@@ -13,12 +14,14 @@
 #include <stdbool.h>
 
 #include "held.h"
-#include "rate_limit.h"
+#include "write_pace.h"
 
 struct store_limits {
 	pthread_mutex_t lock;
 	pthread_cond_t lifted;
-	_Atomic bool any; /* no request takes the lock before a limit is set */
+	_Atomic bool any;   /* no request takes the lock before a limit is set */
+	_Atomic bool paced; /* nor a write without a backup */
+	struct write_pace pace;
 	bool valve;
 	struct rate_limit limit[HELD_DISKS_MAX][DISK_LIMITS];
 	uint64_t paid_ns[HELD_DISKS_MAX][DISK_LIMITS];
@@ -32,6 +35,12 @@ void store_limits_fini(struct store_limits *l);
 /* "DISK KIND RATE BURST", of the request `limit`.  0 or -EINVAL. */
 int store_limits_set(struct store_limits *l, const char *words);
 void store_limits_valve(struct store_limits *l, bool open);
+/* As write_pace_sealed(), write_pace_safe() and write_pace_slows(). */
+void store_limits_sealed(struct store_limits *l, uint64_t epoch);
+void store_limits_safe(struct store_limits *l, uint64_t epoch);
+bool store_limits_slow(struct store_limits *l);
+/* The backup is gone. */
+void store_limits_end_pace(struct store_limits *l);
 /* Returns when it is the request's turn. */
 void store_limits_await(struct store_limits *l, unsigned int disk, bool writes, uint64_t bytes);
 

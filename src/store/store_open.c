@@ -299,6 +299,7 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		s->disk[i].fd = s->map[i].fd = -1;
 	pthread_mutex_init(&s->disks.lock, NULL);
+	pthread_mutex_init(&s->loan.lock, NULL);
 	pthread_mutex_init(&s->marks.lock, NULL);
 	pthread_mutex_init(&s->wake.lock, NULL);
 	pthread_mutex_init(&s->links.lock, NULL);
@@ -351,6 +352,7 @@ void store_close(struct store *s)
 	(void)store_new_close(s, false);
 	verify_close(s);
 	worker_stop(&s->writer, WORKER_FOREVER);
+	worker_stop(&s->journaller, WORKER_FOREVER);
 	store_guard_close(s);
 	store_limits_fini(&s->limits);
 	held_free(s->epochs.held);

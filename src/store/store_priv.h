@@ -2,7 +2,8 @@
 /*
  * store_priv.h - what the files of a store share.
  *
- *	store.c		the thread that writes epochs; the guest's requests
+ *	store.c		the guest's requests
+ *	store_writer.c	the threads that write epochs
  *	store_epochs.c	what remusd asks for
  *	store_open.c	its files
  *	store_guard.c	whether another program changes them; store_source.c: accepting that
@@ -13,7 +14,7 @@
  *	store_new.c	a disk that is to be attached; store_members.c: it joins, or one leaves
  *
  * Each lock is in a struct with what it guards, and is called by that struct's name.  They are
- * taken in the order of those structs: changing, links, accepting, disks, epochs, marks, wake.
+ * taken in the order of those structs: changing, links, accepting, disks, loan, epochs, marks, wake.
  * An _Atomic member is also used without its lock.
  */
 #ifndef REMUS_STORE_PRIV_H
@@ -58,6 +59,7 @@ struct store {
 	struct verifier *verifier; /* NULL: the disks are shared */
 	struct store_peer *peer;
 	struct worker writer; /* the thread that writes epochs */
+	struct worker journaller;
 	int news;	      /* an eventfd for the link */
 
 	struct store_limits limits;
@@ -109,7 +111,14 @@ struct store {
 		uint64_t paired; /* `first`, once the maps were cleared for it */
 		uint64_t copied; /* a backup's first epoch, while its maps have the copy's marks */
 		uint64_t confirmed, confirmed_ms, tidied_ms;
+		uint64_t ahead_bytes; /* AHEAD_MS at the disks' last speed */
 	} disks;
+
+	/* The journal, while the writer holds `disks` and lends it to the journaller. */
+	struct {
+		pthread_mutex_t lock;
+		_Atomic int64_t bytes; /* that it may still take */
+	} loan;
 
 	/* Held writes, epochs and the mode: for reading by all requests that change none. */
 	struct {
@@ -151,7 +160,8 @@ struct store {
 	} wake;
 };
 
-/* ---- store.c ---- */
+/* ---- store.c, store_writer.c ---- */
+void store_tell_pace(struct store *s); /* after an epoch has advanced; `epochs` */
 void store_wake(struct store *s);
 void store_room_again(struct store *s);
 /* `disks` is held; the epoch is sealed, and the next one for the journal. */

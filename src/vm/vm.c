@@ -128,7 +128,8 @@ static int create_parts(struct vm *vm, char *err, size_t err_bytes)
 		.queue_bytes = cfg->gate_queue_bytes,
 		.waits = on_output_waits,
 		.waits_ctx = vm,
-		.watchers = { &env->addresses, vm_move_diverts, vm },
+		.watchers = { &env->addresses, &env->clients, vm_move_diverts,
+			      vm_move_divert, vm },
 	};
 	int rc;
 

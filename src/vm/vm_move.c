@@ -441,16 +441,20 @@ bool vm_move_heard(void *ctx, struct conn *c, unsigned int type, const uint8_t *
 
 /* ---- what becomes of the guest here ---- */
 
-bool vm_move_diverts(void *ctx, const uint8_t *nic, const void *frame, size_t len)
+bool vm_move_diverts(void *ctx)
 {
 	const struct vm *vm = ctx;
 	const struct move *m = vm->move;
 
-	if (m == NULL || !m->from || !m->forwards || m->conn == NULL || m->greets ||
-	    (vm_is_primary(vm) && !primary_guest_is_leaving(vm->primary)))
-		return false;
-	vm_input_send(m->conn, nic, frame, len);
-	return true;
+	return m != NULL && m->from && m->forwards && m->conn != NULL && !m->greets &&
+	       (!vm_is_primary(vm) || primary_guest_is_leaving(vm->primary));
+}
+
+void vm_move_divert(void *ctx, const uint8_t *nic, const void *frame, size_t len)
+{
+	const struct vm *vm = ctx;
+
+	vm_input_send(vm->move->conn, nic, frame, len);
 }
 
 void vm_move_phase(struct vm *vm)

@@ -41,7 +41,8 @@ void vm_move(struct vm *vm, struct ipc_request *req);
 bool vm_move_heard(void *vm, struct conn *c, unsigned int type, const uint8_t *payload,
 		   size_t len);
 /* Of struct gate_watchers. */
-bool vm_move_diverts(void *vm, const uint8_t *nic, const void *frame, size_t len);
+bool vm_move_diverts(void *ctx);
+void vm_move_divert(void *ctx, const uint8_t *nic, const void *frame, size_t len);
 /* The phase has changed. */
 void vm_move_phase(struct vm *vm);
 /* The backup was lost before it had everything, or does not get the ticket. */

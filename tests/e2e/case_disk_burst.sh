@@ -45,7 +45,8 @@ writer_begin one
 link_throttle alpha 100
 begun() { host_exec client busybox nc -w 1 "$VM_IP" 2301 </dev/null; }
 wait_until 20 begun || die "the guest cannot be told to write"
-wait_until 30 get_above alpha .lag_ms 300 || die "the link keeps pace"
+is_slowed() { [ "$(vm_get alpha '.lag_ms > 300 or .disks_limit != "none"')" = true ]; }
+wait_until 30 is_slowed || die "the link keeps pace"
 must alpha checkpoint "$VM"
 store_is_bounded alpha
 store_is_bounded beta

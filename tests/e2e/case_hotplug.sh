@@ -28,7 +28,7 @@ must alpha insert "$VM" $LIB/one.iso
 label_is sr0 one.iso
 must beta insert "$VM" $LIB/two.iso
 label_is sr0 two.iso
-must beta attach "$VM" "nic=${VM}t1" bridge=br0 mac=$MAC
+must beta attach "$VM" "nic=${VM}t1" bridge=br0 mac=$MAC offload=on queues=3
 second_nic_up
 wait_until 60 second_answers || die "the new NIC does not answer"
 must alpha attach "$VM" "disk=$LIB/read only.img" readonly

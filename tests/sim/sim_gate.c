@@ -310,6 +310,7 @@ const struct gate_ops sim_gate_ops = {
 	.put = sim_put,
 	.announce = gate_announce_nothing,
 	.give = gate_give_nothing,
+	.pausing = gate_never_stops,
 	.release = sim_release,
 	.open = sim_open,
 	.shut = sim_shut,

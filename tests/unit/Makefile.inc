@@ -49,6 +49,8 @@ UNIT_TESTS = \
 	tests/unit/lib/test_clock_jump \
 	tests/unit/lib/test_durable_file \
 	tests/unit/epoch/test_epoch \
+	tests/unit/gate/test_clients \
+	tests/unit/store/test_write_pace \
 	tests/unit/gate/test_frame_queue \
 	tests/unit/gate/test_gate_cards \
 	tests/unit/gate/test_gate_core \
@@ -152,7 +154,7 @@ UNIT_TESTS = \
 	tests/unit/ticket/test_witness_message \
 	tests/unit/guest/test_xen_disks \
 	tests/unit/guest/test_xen_emulator \
-	tests/unit/guest/test_offload \
+	tests/unit/gate/test_offload \
 	tests/unit/guest/test_qemu_migration \
 	tests/unit/guest/test_xen_copy \
 	tests/unit/guest/test_xen_old \
@@ -198,8 +200,8 @@ tests_unit_guest_test_xen_twin_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_xen_old_SOURCES = tests/unit/guest/test_xen_old.c
 tests_unit_guest_test_xen_old_LDADD = $(UNIT_LIBS)
 
-tests_unit_guest_test_offload_SOURCES = tests/unit/guest/test_offload.c src/guest/preload/offload.c
-tests_unit_guest_test_offload_LDADD = $(UNIT_LIBS)
+tests_unit_gate_test_offload_SOURCES = tests/unit/gate/test_offload.c src/guest/preload/tap_preload.c
+tests_unit_gate_test_offload_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_qemu_migration_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_xen_state_SOURCES = tests/unit/guest/test_xen_state.c \
 	tests/unit/stream_make.h
@@ -301,6 +303,12 @@ tests_unit_lib_test_durable_file_SOURCES = tests/unit/lib/test_durable_file.c
 tests_unit_lib_test_durable_file_LDADD = $(UNIT_LIBS)
 tests_unit_epoch_test_epoch_SOURCES = tests/unit/epoch/test_epoch.c
 tests_unit_epoch_test_epoch_LDADD = $(UNIT_LIBS)
+
+tests_unit_gate_test_clients_SOURCES = tests/unit/gate/test_clients.c
+tests_unit_gate_test_clients_LDADD = $(UNIT_LIBS)
+
+tests_unit_store_test_write_pace_SOURCES = tests/unit/store/test_write_pace.c src/store/write_pace.c
+tests_unit_store_test_write_pace_LDADD = $(UNIT_LIBS)
 
 tests_unit_gate_test_frame_queue_SOURCES = tests/unit/gate/test_frame_queue.c
 tests_unit_gate_test_frame_queue_LDADD = $(UNIT_LIBS)

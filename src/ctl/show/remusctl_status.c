@@ -144,7 +144,11 @@ static void rows_throttle(FILE *f, const json_t *s)
 		{ "backup", "the backup can process" },
 	};
 	const char *limit = show_str(s, "throttle_limit");
+	const char *disks = json_string_value(json_object_get(s, "disks_limit"));
 
+	if (disks != NULL && strcmp(disks, "none") != 0)
+		fprintf(f, "  %-10s disk writes wait (limit: %s): see remus-troubleshooting(7)\n",
+			"throttled", disks);
 	if (json_is_true(json_object_get(s, "throttle_refused")))
 		fprintf(f,
 			"  %-10s the guest cannot be throttled, so pauses may be long: see "

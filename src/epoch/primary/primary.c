@@ -170,6 +170,7 @@ static void act_capture(struct primary *p, uint64_t epoch)
 	page_bitmap_or(&s->pages, &p->todo);
 	page_bitmap_clear_all(&p->todo);
 	pages = s->syncs ? p->capture.count : page_bitmap_count(&s->pages);
+	clients_epoch_closed(&p->env->clients, epoch);
 	primary_epoch_closed(p, pages);
 	primary_precopy_captured(p, pages);
 	hist_add(&p->dirty_pages, pages);
@@ -243,6 +244,7 @@ static void do_action(struct primary *p, const struct epoch_action *a)
 	case ACT_OPEN: act_open(p, &a->permit); break;
 	case ACT_RELEASE:
 		gate_release(p->env, &a->permit);
+		clients_released(&p->env->clients, permit_epoch(&a->permit), now_mono_ns());
 		primary_output_released(p);
 		break;
 	case ACT_HOLD: gate_hold(p->env, a->epoch); break;

@@ -398,3 +398,35 @@ void primary_acked(struct primary *p, uint64_t epoch)
 	p->disks.ack = epoch;
 	primary_count_acks(p);
 }
+
+/* ---- what limits the guest's writes ---- */
+
+enum { BLAME_BACKUP, BLAME_LINK, BLAME_DISK };
+
+void primary_disks_sample(struct primary *p, const struct conn_flow *flow)
+{
+	unsigned int *blame = p->disks.blame;
+
+	for (size_t i = 0; i < ARRAY_LEN(p->disks.blame); i++)
+		blame[i] -= blame[i] / 16;
+	if (p->disks.safe < p->disks.ack)
+		blame[BLAME_DISK] += 1000;
+	else if (flow->window_open && flow->waiting_bytes > flow->mtu)
+		blame[BLAME_LINK] += 1000;
+	else if (p->disks.ack < p->disks.sealed)
+		blame[BLAME_BACKUP] += 1000;
+}
+
+const char *primary_disks_limit(const struct primary *p)
+{
+	const unsigned int *blame = p->disks.blame;
+	struct disks_status st = { .paced = false };
+
+	if (p->env->disks != NULL)
+		disks_status(p->env->disks, &st);
+	if (!st.paced)
+		return NULL;
+	if (blame[BLAME_DISK] > max_u64(blame[BLAME_LINK], blame[BLAME_BACKUP]))
+		return "disk";
+	return blame[BLAME_LINK] > blame[BLAME_BACKUP] ? "link" : "backup";
+}

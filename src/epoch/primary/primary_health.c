@@ -217,6 +217,8 @@ static void on_tick(void *data)
 	f.bound_ms = may_drop(p) ? bound_ms(p) : 0;
 	if (c != NULL) {
 		f.flow = conn_flow(c);
+		primary_disks_sample(p, &f.flow);
+		primary_look_at_disks(p);
 		f.owes = backup_owes(p, &f.flow);
 		h->connected_ns = now_mono_ns();
 	} else if (now_mono_ns() - h->connected_ns > GONE_MS * NS_PER_MS) {

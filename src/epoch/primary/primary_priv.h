@@ -52,6 +52,7 @@ struct primary_disks {
 	bool sealing;		/* the guest waits for the store */
 	uint64_t sealed;	/* the last epoch of this connection that the store has got */
 	bool valve_open;
+	unsigned int blame[3]; /* primary_disks_sample() */
 	struct loop_timer valve; /* opens it */
 	struct epoch_event captured; /* and for that the engine */
 	uint64_t safe;		/* the newest epoch that outlives this host's loss
@@ -160,6 +161,7 @@ struct primary {
 	struct primary_precopy precopy;
 	struct loop_timer idle_look; /* at a guest whose output waits */
 	uint64_t look_ns; /* until the next one */
+	unsigned int idle_looks; /* in a row */
 	bool had_output; /* an epoch since the last release */
 	bool slept; /* at that release, and no pause has come since */
 	uint64_t acked_capture_ns;
@@ -214,6 +216,7 @@ void primary_checkpoint_ended(struct primary *p, int rc);
 
 void primary_output_released(struct primary *p);
 void primary_arm_tick(struct primary *p);
+void primary_look_at_disks(struct primary *p); /* a burst ends the long epoch of a quiet guest */
 void primary_disarm_tick(struct primary *p);
 void primary_pause_began(struct primary *p);
 void primary_epoch_closed(struct primary *p, uint64_t pages);
@@ -280,6 +283,10 @@ void primary_copied(struct primary *p);
 bool primary_disks_through(struct primary *p);
 /* END of the epoch is sent */
 void primary_disks_sent(struct primary *p, uint64_t epoch);
+/* Notes what epochs wait for at this moment. */
+void primary_disks_sample(struct primary *p, const struct conn_flow *flow);
+/* For the status: what the guest's writes are slowed for, or NULL. */
+const char *primary_disks_limit(const struct primary *p);
 /* The backup has it -> primary_ack_counts() */
 void primary_acked(struct primary *p, uint64_t epoch);
 /* Again, for the guest is being handed over: it may be its disks that were waited for. */

@@ -134,5 +134,6 @@ void primary_status(const struct primary *p, struct vm_status *out)
 	out->epochs = p->epochs;
 	out->held_pauses = p->held_pauses;
 	out->put_off_pauses = p->put_off_pauses;
+	out->disks_limit = primary_disks_limit(p);
 	out->throttle = primary_precopy_status(p);
 }

@@ -16,6 +16,9 @@
 /* Until the first look at a guest that has sent something.  The longer it goes on working, the
  * less often it is looked at. */
 #define LOOK_NS ((uint64_t)50000)
+#define LOOK_MAX_NS ((uint64_t)2000000)
+/* A vCPU with requests left also sleeps for QEMU's lock or a disk, but seldom at so many looks. */
+#define IDLE_LOOKS 3
 
 static void on_tick(void *data)
 {
@@ -39,6 +42,7 @@ static void arm(struct primary *p, uint64_t soonest)
 
 	p->when.adapts = cfg->interval_auto;
 	p->when.interval_ns = (uint64_t)cfg->interval_ms * 1000000u;
+	p->when.clients = p->env->clients.count;
 	due = when_next(&p->when);
 	if (due < soonest)
 		due = soonest;
@@ -61,11 +65,13 @@ static void on_look(void *data)
 
 	if (!loop_timer_armed(&p->tick))
 		return;
-	p->when.idle = driver_idle(p->env);
-	if (p->when.idle)
+	p->when.clients = p->env->clients.count;
+	p->idle_looks = driver_idle(p->env) ? p->idle_looks + 1 : 0;
+	p->when.idle = p->idle_looks >= (when_gathers(&p->when) ? IDLE_LOOKS : 1);
+	if (!p->when.idle)
+		look_in(p, p->idle_looks > 0 ? 4 * LOOK_NS : min_u64(2 * p->look_ns, LOOK_MAX_NS));
+	if (p->when.idle || p->when.clients.answered > 0)
 		arm(p, 0);
-	else
-		look_in(p, 2 * p->look_ns);
 }
 
 static void arm_and_look(struct primary *p, uint64_t soonest)
@@ -78,6 +84,14 @@ static void arm_and_look(struct primary *p, uint64_t soonest)
 void primary_arm_tick(struct primary *p)
 {
 	arm_and_look(p, now_mono_ns() + WHEN_RUN_MIN_NS);
+}
+
+void primary_look_at_disks(struct primary *p)
+{
+	if (p->when.wrote || !loop_timer_armed(&p->tick) || !disks_were_written(p->env->disks))
+		return;
+	p->when.wrote = true;
+	arm(p, 0);
 }
 
 static struct cadence_plan plan(const struct primary *p, bool paused)
@@ -102,6 +116,7 @@ void primary_pause_began(struct primary *p)
 	p->when.previous_ns = when_stopped_ns(&p->when);
 	p->when.began_ns = now_mono_ns();
 	p->when.idle = p->when.put_off = p->slept = false;
+	p->idle_looks = 0;
 	primary_disarm_tick(p);
 }
 
@@ -110,6 +125,7 @@ void primary_epoch_closed(struct primary *p, uint64_t pages)
 	p->had_output |= p->when.waits;
 	p->when.waits = false;
 	p->when.pages = pages;
+	p->when.wrote = disks_were_written(p->env->disks);
 	cadence_pause_began(&p->cadence, p->paused_plan, p->when.began_ns);
 	cadence_captured(&p->cadence, capture_overflows(&p->capture));
 }
@@ -134,7 +150,8 @@ void primary_output_waits(struct primary *p)
 	p->when.waits = true;
 	if (!p->env->cfg->interval_auto || !loop_timer_armed(&p->tick))
 		return;
-	if (p->slept) {
+	p->when.clients = p->env->clients.count;
+	if (p->slept && !when_gathers(&p->when)) {
 		primary_disarm_tick(p);
 		on_tick(p);
 	} else {

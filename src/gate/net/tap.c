@@ -20,6 +20,7 @@
 #include "links.h"
 #include "nwfilter.h"
 #include "ovs.h"
+#include "packet_socket.h"
 #include "util.h"
 
 #ifndef IFF_TUN_EXCL
@@ -69,8 +70,11 @@ static int attach(const struct tap *t, char *err, size_t err_bytes)
 	/* EXCL: an existing interface would be somebody else's, and might be
 	 * persistent, that is, outlive us. */
 	ifr.ifr_flags = (short)(IFF_TAP | IFF_NO_PI | IFF_TUN_EXCL | (t->offload ? IFF_VNET_HDR : 0));
-	if (ioctl(t->fd, TUNSETIFF, &ifr) == 0)
+	if (ioctl(t->fd, TUNSETIFF, &ifr) == 0) {
+		if (t->offload) /* after a failure the kernel hands out complete frames */
+			(void)ioctl(t->fd, TUNSETOFFLOAD, (unsigned long)PACKET_OFFLOADS);
 		return 0;
+	}
 	rc = -errno;
 	if (rc == -EBUSY || if_nametoindex(name) != 0)
 		return set_err(err, err_bytes, -EEXIST,
@@ -347,16 +351,14 @@ int tap_send(const struct tap *t, struct virtio_net_hdr header, const void *pack
 	return n < 0 ? -errno : 0;
 }
 
-/* Without TUNSETOFFLOAD the kernel has segmented the frame and completed its checksum
- * (set_offload() in drivers/net/tun.c), so the header has no news. */
-ssize_t tap_receive(const struct tap *t, void *frame, size_t bytes)
+ssize_t tap_receive(const struct tap *t, struct virtio_net_hdr *header, void *packet, size_t bytes)
 {
-	struct virtio_net_hdr header;
-	const struct iovec parts[] = { { &header, sizeof(header) }, { frame, bytes } };
+	const struct iovec parts[] = { { header, sizeof(*header) }, { packet, bytes } };
 	ssize_t n;
 
+	*header = (struct virtio_net_hdr){ 0 };
 	if (!t->offload)
-		return read(t->fd, frame, bytes);
+		return read(t->fd, packet, bytes);
 	n = readv(t->fd, parts, 2);
-	return n <= 0 ? n : n - (ssize_t)sizeof(header);
+	return n <= 0 ? n : n - (ssize_t)sizeof(*header);
 }

@@ -13,7 +13,7 @@
 struct tap {
 	char name[IFNAMSIZ];
 	int fd; /* -1: none */
-	bool offload; /* tap_send() takes joined segments */
+	bool offload; /* it passes whole packets, with their headers */
 	bool filtered; /* it has a binding of nwfilter.h */
 	bool recorded; /* and nwfilter_is_recorded() has seen that */
 	char ovs[IFNAMSIZ]; /* bridge of Open vSwitch that has it; "": none */
@@ -33,10 +33,10 @@ int tap_open(struct tap *t, const struct vm_nic *nic, char *err,
 /* One that is not open is allowed. */
 void tap_close(struct tap *t);
 
-/* One Ethernet frame; or with t->offload, a packet of coalesce.h.  0 or -errno. */
+/* One Ethernet frame; or with t->offload, a whole packet.  0 or -errno. */
 int tap_send(const struct tap *t, struct virtio_net_hdr header, const void *packet, size_t bytes);
-/* As read(): one complete Ethernet frame. */
-ssize_t tap_receive(const struct tap *t, void *frame, size_t bytes);
+/* As read(): the same the other way. */
+ssize_t tap_receive(const struct tap *t, struct virtio_net_hdr *header, void *packet, size_t bytes);
 
 /* Repairs.  Each may block (links.h, ovs.h), may be called by another thread than the one that uses
  * t->fd, and returns -errno with a line in `err` on failure.  `err` is left alone when it

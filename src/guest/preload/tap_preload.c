@@ -4,8 +4,9 @@
  *
  * A guest that has negotiated offloads keeps using them, and QEMU loads its NIC only over a TAP
  * device (virtio_net_vnet_post_load() in hw/net/virtio-net.c).  QEMU uses that with ioctl(), read()
- * and writev() (net/tap.c and net/tap-linux.c), under its big lock.  The gate still sees nothing but
- * complete Ethernet frames.
+ * and writev() (net/tap.c and net/tap-linux.c), under its big lock.  packet_socket.h has the gate's side.
+ *
+ * The queues of a multiqueue NIC are descriptors of one socket.
  */
 #include "tap_preload.h"
 
@@ -16,17 +17,18 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "coalesce.h"
 #include "offload.h"
+#include "packet_socket.h"
 #include "pause/sink.h"
 
-#define TAPS_MAX 16
-#define PACKET_BYTES_MAX (4096 + 65536) /* QEMU's NET_BUFSIZE */
-#define KNOWN_OFFLOADS 0x7fu		/* TUN_F_CSUM to TUN_F_USO6; no tunnels */
+#define TAPS_MAX 80
+#define QEMU_PACKET_BYTES (4096 + 65536) /* QEMU's NET_BUFSIZE */
+#define KNOWN_OFFLOADS 0x7fu		 /* TUN_F_CSUM to TUN_F_USO6; no tunnels */
 #define HEADER_BYTES_MAX 32
 #define IDENTITY_BYTES 128
 
@@ -38,6 +40,11 @@ int tap_close(int fd) REPLACES("close");
 
 static struct tap {
 	atomic_int fd1; /* plus 1; 0: free */
+	ino_t socket;
+	struct tap *first;  /* queue of its NIC */
+	unsigned int reads; /* of the first queue; in another: when that last stood back */
+	bool whole;
+	size_t frames_read; /* of the socket's first packet */
 	int header_bytes;
 	unsigned int offloads; /* TUN_F_*: what the guest takes */
 	uint32_t packets;
@@ -45,33 +52,49 @@ static struct tap {
 	size_t frames_sent;
 	uint8_t unfinished[IDENTITY_BYTES];
 } taps[TAPS_MAX];
-
-static struct tap *with_fd1(int fd1)
-{
-	for (struct tap *t = taps; t < taps + TAPS_MAX; t++)
-		if (t->fd1 == fd1)
-			return t;
-	return NULL;
-}
+static atomic_int taps_used; /* no later one ever was */
 
 static struct tap *find(int fd)
 {
-	return fd < 0 ? NULL : with_fd1(fd + 1);
+	for (int i = 0; fd >= 0 && i < taps_used; i++)
+		if (taps[i].fd1 == fd + 1)
+			return &taps[i];
+	return NULL;
+}
+
+static bool accept_whole(int fd)
+{
+	if (packet_mode_get(fd) == PACKETS_OFFERED) {
+		packet_mode_set(fd, PACKETS_WHOLE);
+		while (recv(fd, &(char){ 0 }, 1, MSG_DONTWAIT) > 0) /* these have no tail */
+			continue;
+	}
+	return packet_mode_get(fd) == PACKETS_WHOLE;
 }
 
 static struct tap *add_if_socket(int fd)
 {
 	socklen_t bytes = sizeof(int);
-	struct tap *t = with_fd1(0);
+	struct tap *t = taps;
+	struct stat st;
 	int type;
 
-	if (t == NULL || getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &bytes) < 0 ||
-	    type != SOCK_DGRAM)
+	while (t < taps + taps_used && t->fd1 != 0)
+		t++;
+	if (t == taps + TAPS_MAX || getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &bytes) < 0 ||
+	    type != SOCK_DGRAM || fstat(fd, &st) < 0)
 		return NULL;
+	t->socket = st.st_ino;
+	t->first = t;
+	for (int i = 0; i < taps_used; i++)
+		if (taps[i].fd1 != 0 && taps[i].socket == t->socket)
+			t->first = taps[i].first;
+	t->whole = accept_whole(fd);
 	t->header_bytes = sizeof(struct virtio_net_hdr);
 	t->offloads = 0;
-	t->frames_sent = 0;
+	t->frames_sent = t->frames_read = 0;
 	t->fd1 = fd + 1;
+	taps_used += t == taps + taps_used;
 	return t;
 }
 
@@ -95,10 +118,10 @@ static bool answer(struct tap *t, uint32_t request, void *arg)
 	case TUNSETOFFLOAD:
 		if (((uint32_t)(uintptr_t)arg & ~KNOWN_OFFLOADS) != 0)
 			return false;
-		t->offloads = (uint32_t)(uintptr_t)arg;
+		t->first->offloads = (uint32_t)(uintptr_t)arg;
 		return true;
 	default:
-		return request == TUNSETSNDBUF;
+		return request == TUNSETSNDBUF || request == TUNSETQUEUE;
 	}
 }
 
@@ -117,40 +140,79 @@ bool tap_ioctl(int fd, unsigned long request, void *arg, int *result)
 	return true;
 }
 
-/* A frame that is not taken stays in the socket, for QEMU reads only while that is readable. */
-static bool take_segment(int fd, struct coalesce *c)
+/* Without its tail, which goes to *header. */
+static ssize_t receive(int fd, struct virtio_net_hdr *header, uint8_t *packet, int flags)
 {
-	uint8_t head[COALESCE_HEAD_MAX];
-	struct iovec parts[] = { { head, c->head_bytes },
-				 { c->packet + c->bytes, c->segment_bytes } };
-	struct msghdr m = { .msg_iov = parts, .msg_iovlen = 2 };
-	ssize_t n = recvmsg(fd, &m, MSG_DONTWAIT | MSG_PEEK | MSG_TRUNC);
+	ssize_t n = recv(fd, packet, PACKET_BYTES_MAX, flags);
 
-	return n > 0 && coalesce_add(c, head, (size_t)n) && recv(fd, head, 0, MSG_DONTWAIT) == 0;
+	if (n <= (ssize_t)PACKET_TAIL_BYTES)
+		return n < 0 ? n : 0;
+	*header = packet_tail(packet, (size_t)n - PACKET_TAIL_BYTES);
+	return n - (ssize_t)PACKET_TAIL_BYTES;
+}
+
+/* For a guest that lacks an offload.  The packet stays in the socket until its last frame, because
+ * QEMU reads only while that is readable. */
+static ssize_t receive_frame(struct tap *t, int fd, uint8_t *frame)
+{
+	static uint8_t packet[PACKET_BYTES_MAX];
+	static const struct tap *owner;
+	static struct offload o;
+	static size_t frames;
+	struct offload_frame f = { .payload = packet };
+
+	if (owner != t || t->frames_read == 0) {
+		struct virtio_net_hdr header = { 0 };
+		ssize_t n = receive(fd, &header, packet, MSG_PEEK);
+
+		if (n < 0)
+			return n;
+		owner = t;
+		frames = offload_begin(&o, &header, packet, (size_t)n);
+	}
+	if (t->frames_read < frames)
+		offload_frame(&o, t->frames_read++, 0, &f);
+	memcpy(mempcpy(frame, f.head, f.head_bytes), f.payload, f.payload_bytes);
+	if (t->frames_read >= frames && recv(fd, packet, 0, 0) == 0)
+		t->frames_read = 0;
+	return (ssize_t)(f.head_bytes + f.payload_bytes);
+}
+
+/* Input goes to the first queue, so it stays in order.  Another queue takes it only while the first
+ * has stopped reading: QEMU would otherwise poll without a rest. */
+static bool stands_back(struct tap *t)
+{
+	const bool first_reads = t->reads != t->first->reads;
+
+	t->reads = t->first->reads + (t == t->first);
+	return first_reads;
 }
 
 ssize_t tap_read(int fd, void *data, size_t bytes)
 {
-	const struct tap *t = find(fd);
-	struct virtio_net_hdr header;
-	struct coalesce c;
+	struct virtio_net_hdr header = { 0 };
+	struct tap *t = find(fd);
 	uint8_t *packet;
 	ssize_t n;
 
-	if (t == NULL || bytes < HEADER_BYTES_MAX)
+	if (t == NULL || bytes < QEMU_PACKET_BYTES)
 		return syscall(SYS_read, fd, data, bytes);
+	if (stands_back(t)) {
+		errno = EAGAIN;
+		return -1;
+	}
 	packet = (uint8_t *)data + t->header_bytes;
-	bytes -= (size_t)t->header_bytes;
-	n = recv(fd, packet, bytes, 0);
+	if (!t->whole)
+		n = recv(fd, packet, PACKET_BYTES_MAX, 0);
+	else if ((~t->first->offloads & PACKET_OFFLOADS) != 0 || t->first->frames_read > 0)
+		n = receive_frame(t->first, fd, packet);
+	else
+		n = receive(fd, &header, packet, 0);
 	if (n <= 0)
 		return n;
-	coalesce_begin(&c, packet, (size_t)n, bytes >= COALESCE_BYTES_MAX ? t->offloads : 0);
-	while (coalesce_is_open(&c) && take_segment(fd, &c))
-		continue;
-	header = coalesce_end(&c);
 	memset(data, 0, (size_t)t->header_bytes);
 	memcpy(data, &header, sizeof(header));
-	return (ssize_t)c.bytes + t->header_bytes;
+	return n + t->header_bytes;
 }
 
 /* False with errno. */
@@ -169,12 +231,13 @@ static bool send_frames(struct tap *t, uint8_t *packet, size_t bytes)
 		t->packets++;
 	}
 	for (; t->frames_sent < frames; t->frames_sent++) {
-		struct iovec parts[2];
+		struct iovec parts[3] = { [2] = { &(struct virtio_net_hdr){ 0 },
+						  PACKET_TAIL_BYTES } };
 
 		offload_frame(&o, t->frames_sent, t->packets, &f);
 		parts[0] = (struct iovec){ f.head, f.head_bytes };
 		parts[1] = (struct iovec){ f.payload, f.payload_bytes };
-		if (syscall(SYS_writev, t->fd1 - 1, parts, 2) < 0) {
+		if (syscall(SYS_writev, t->fd1 - 1, parts, t->whole ? 3 : 2) < 0) {
 			memcpy(t->unfinished, packet, IDENTITY_BYTES);
 			return false;
 		}
@@ -185,15 +248,11 @@ static bool send_frames(struct tap *t, uint8_t *packet, size_t bytes)
 }
 
 /* The parts are in the guest's memory, which may change meanwhile and must not be written. */
-ssize_t tap_writev(int fd, const struct iovec *parts, int n)
+static ssize_t write_frames(struct tap *t, const struct iovec *parts, int n)
 {
-	static uint8_t packet[PACKET_BYTES_MAX];
-	struct tap *t = find(fd);
+	static uint8_t packet[QEMU_PACKET_BYTES];
 	size_t bytes = 0;
-	ssize_t taken;
 
-	if (t == NULL)
-		return sink_takes(fd, parts, n, &taken) ? taken : syscall(SYS_writev, fd, parts, n);
 	for (; n > 0 && parts->iov_len <= sizeof(packet) - bytes; parts++, n--) {
 		memcpy(packet + bytes, parts->iov_base, parts->iov_len);
 		bytes += parts->iov_len;
@@ -202,6 +261,45 @@ ssize_t tap_writev(int fd, const struct iovec *parts, int n)
 	return n == 0 && bytes > (size_t)t->header_bytes && send_frames(t, packet, bytes) ?
 		       (ssize_t)bytes :
 		       -1;
+}
+
+/* UDP is segmented here, because a TAP takes such packets only since Linux 6.2, and an adopted guest
+ * may have begun on a newer host. */
+static ssize_t write_whole(struct tap *t, const struct iovec *parts, int n)
+{
+	struct iovec moved[UIO_MAXIOV];
+	union {
+		struct virtio_net_hdr h;
+		uint8_t all[HEADER_BYTES_MAX];
+	} header = { .all = { 0 } };
+	size_t lacks = (size_t)t->header_bytes;
+	ssize_t sent;
+
+	for (int i = 0; i < n; i++) {
+		const size_t part = parts[i].iov_len < lacks ? parts[i].iov_len : lacks;
+
+		if (part > 0)
+			memcpy(header.all + t->header_bytes - lacks, parts[i].iov_base, part);
+		lacks -= part;
+		moved[i] =
+			(struct iovec){ (char *)parts[i].iov_base + part, parts[i].iov_len - part };
+	}
+	if (lacks > 0 ||
+	    (header.h.gso_type != VIRTIO_NET_HDR_GSO_NONE && !offload_is_tcp(&header.h)))
+		return write_frames(t, parts, n);
+	moved[n] = (struct iovec){ &header, PACKET_TAIL_BYTES };
+	sent = syscall(SYS_writev, t->fd1 - 1, moved, n + 1);
+	return sent < 0 ? sent : sent - (ssize_t)PACKET_TAIL_BYTES + t->header_bytes;
+}
+
+ssize_t tap_writev(int fd, const struct iovec *parts, int n)
+{
+	struct tap *t = find(fd);
+	ssize_t taken;
+
+	if (t == NULL)
+		return sink_takes(fd, parts, n, &taken) ? taken : syscall(SYS_writev, fd, parts, n);
+	return t->whole && n < UIO_MAXIOV ? write_whole(t, parts, n) : write_frames(t, parts, n);
 }
 
 int tap_close(int fd)

@@ -172,6 +172,7 @@ static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
 		 const int pause_fd[QEMU_PAUSE_MONITORS], char *err, size_t err_bytes)
 {
 	const struct vm_config *cfg = d->cfg;
+	struct qemu_nic_fds given = { 0 };
 	char log[512], blocks[256];
 	struct qemu_spawn s = {
 		.loop = d->loop,
@@ -198,9 +199,9 @@ static int spawn(struct driver *d, char **argv, bool boot, int qmp_fd,
 	s.fd[QEMU_FD_LOAD] = d->qemu.load.qemu_end;
 	for (int i = 0; i < QEMU_PAUSE_MONITORS; i++)
 		s.fd[QEMU_FD_PAUSE + i] = pause_fd[i];
-	for (unsigned int i = 0, card = 0; d->guest.have_net && i < cfg->nics; i++)
+	for (unsigned int i = 0; d->guest.have_net && i < cfg->nics; i++)
 		if (qemu_devices_has(&d->qemu.hotplug.has, cfg, driver_device_nth(cfg, i)))
-			s.fd[qemu_nic_fd(card++)] = d->guest.net_fd[i];
+			qemu_nic_pass(&given, &cfg->nic[i], d->guest.net_fd[i], s.fd);
 	snprintf(log, sizeof(log), "%s/%s.qemu.log", cfg->run_dir, cfg->name);
 	rc = qemu_clock_open(&d->guest.clock, d->host.kvm, &s.fd[QEMU_FD_CLOCK]);
 	if (rc < 0)

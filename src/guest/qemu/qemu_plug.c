@@ -99,6 +99,21 @@ static json_t *named(const char *key, const char *prefix, unsigned int id)
 	return json_pack("{s:o}", key, json_sprintf("%s%u", prefix, id));
 }
 
+/* `fds` has a number for each queue.  Each gets a descriptor; the first one's is named `id`. */
+static json_t *pass_queues(struct qemu_plug *p, const char *fds, const char *id)
+{
+	json_t *names = json_string(id);
+
+	for (unsigned int q = 1; names != NULL && (fds = strchr(fds + 1, ':')) != NULL; q++) {
+		json_t *before = names;
+
+		step(p, QEMU_PLUG_PASSES_FD, "getfd", named("fdname", "queue", q));
+		names = json_sprintf("%s:queue%u", json_string_value(before), q);
+		json_decref(before);
+	}
+	return names;
+}
+
 static void add_option(struct qemu_plug *p, const char *option, char *value, unsigned int bootindex)
 {
 	bool netdev = strcmp(option, "-netdev") == 0;
@@ -107,9 +122,15 @@ static void add_option(struct qemu_plug *p, const char *option, char *value, uns
 
 	if (netdev) { /* the descriptor has the name that getfd gave it */
 		json_t *local = json_object_get(args, "local"), *id = json_object_get(args, "id");
+		const char *fds = json_string_value(json_object_get(args, "fds"));
 
-		rc = local != NULL ? json_object_set(local, "str", id) :
-				     json_object_set(args, "fd", id);
+		if (fds != NULL)
+			rc = json_object_set_new(args, "fds",
+						 pass_queues(p, fds, json_string_value(id)));
+		else if (local != NULL)
+			rc = json_object_set(local, "str", id);
+		else
+			rc = json_object_set(args, "fd", id);
 		step(p, QEMU_PLUG_PREPARES, "netdev_add", args);
 	} else if (strcmp(option, "-blockdev") == 0) {
 		step(p, QEMU_PLUG_PREPARES, "blockdev-add", args);

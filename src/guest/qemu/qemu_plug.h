@@ -13,7 +13,7 @@
 #include "driver_hotplug.h"
 #include "qemu_cmdline.h"
 
-#define QEMU_PLUG_STEPS_MAX 8
+#define QEMU_PLUG_STEPS_MAX (8 + VM_QUEUES_MAX)
 
 enum qemu_plug_kind {
 	QEMU_PLUG_PREPARES = 0, /* the guest does not see it */

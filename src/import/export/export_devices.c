@@ -245,8 +245,11 @@ static void guards(struct devices *d, const struct vm_nic *n)
 {
 	char filter[VM_FILTER_BYTES], *rest = filter;
 
-	if (n->without != 0) {
-		PUT(d, "<driver>\n");
+	if (n->without != 0 || n->queues != 0) {
+		PUT(d, "<driver");
+		if (n->queues != 0)
+			PUT(d, " queues='%u'", n->queues);
+		PUT(d, ">\n");
 		offloads(d, n, "host");
 		offloads(d, n, "guest");
 		PUT(d, "</driver>\n");
@@ -430,7 +433,7 @@ static const struct kind {
 		implied; /* properties that it takes from the configuration, or that are the host's */
 } kinds[] = {
 	{ "@(virtio-blk-pci|@(scsi|ide)-[hc]d)", disk, "@(drive|serial|*_block_size|[rw]error)" },
-	{ "@(virtio-net-pci|e1000?(e)|rtl8139)", nic, "@(netdev|romfile|mac)" },
+	{ "@(virtio-net-pci|e1000?(e)|rtl8139)", nic, "@(netdev|romfile|mac|mq|vectors)" },
 	{ "virtio-scsi-pci", scsi, "" },
 	{ "ich9-ahci", sata, "" },
 	{ "qemu-xhci", xhci, "" },

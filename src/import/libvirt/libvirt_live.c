@@ -54,8 +54,10 @@ static const struct libvirt_finding obstacles[] = {
 	{ "devices/disk/target[not(@bus='virtio' or @bus='scsi' or @bus='sata' or @bus='ide')]",
 	  "a floppy, USB or NVMe disk" },
 	{ "devices/disk/transient", "a transient disk" },
-	{ "devices/*/driver[@queues>1 or @queue_size or @rx_queue_size or @packed='on' or @iommu='on']",
+	{ "devices/*/driver[(@queues>1 and not(parent::interface)) or "
+	  "@queue_size or @rx_queue_size or @packed='on' or @iommu='on']",
 	  "a virtio device with its own queue settings" },
+	{ "sum(devices/interface/driver/@queues[.>1])>64", "more than 64 queues of NICs" },
 	{ "devices/interface/mtu", "a NIC with <mtu>" },
 	{ "devices/interface/model[not(@type='virtio' or @type='e1000' or @type='e1000e' or "
 	  "@type='rtl8139')]",

@@ -135,7 +135,7 @@ static void put_nics(FILE *f, const struct import_machine *m)
 		if (n->mac[0] != '\0')
 			fprintf(f, " mac=%s", n->mac);
 		fprintf(f, " model=%s", models[n->model]);
-		if (m->adopted && n->model == VM_NIC_VIRTIO)
+		if (n->model == VM_NIC_VIRTIO)
 			fputs(" offload=on", f);
 		if (m->live && !n->no_rom)
 			fputs(" rom=on", f);

@@ -190,8 +190,9 @@ static void wait_for(struct timer *t, uint64_t ns)
 		if (qb_list_entry(at, struct timer, list)->due_ns > t->due_ns)
 			break;
 	move_to_end(t, at);
-	/* For one that was deleted it rings in vain, which is cheaper than to set it each time. */
-	if (t->due_ns < all.rings_ns)
+	/* Also to a later time: a timer that is put off again and again must not wake the process. */
+	t = qb_list_first_entry(&all.timers, struct timer, list);
+	if (t->due_ns != all.rings_ns)
 		ring_at(t->due_ns);
 }
 

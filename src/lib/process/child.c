@@ -18,7 +18,7 @@
 #include "signals.h"
 #include "util.h"
 
-#define FD_ASIDE 64 /* above every number that the child is to get */
+#define FD_ASIDE (CHILD_FDS_MAX + 1) /* above every number that the child is to get */
 #define LOG_TAIL_BYTES 4096
 #define EXIT_CHILD 127
 

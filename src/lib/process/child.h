@@ -18,7 +18,7 @@
 #include "keeper.h"
 
 #define CHILD_LEAVE_MS 1000
-#define CHILD_FDS_MAX 24
+#define CHILD_FDS_MAX 88
 #define CHILD_ENV_MAX 6
 
 struct child;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 /* Kept for the next epochs instead of being given back to the system. */
-#define SPARES 16u
+#define SPARES 48u
 
 struct chunks {
 	struct chunks_config config;

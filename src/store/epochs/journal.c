@@ -11,6 +11,7 @@
 #define MAGIC UINT64_C(0x316c6e6a736d6572) /* "remsjnl1" */
 #define RING_START (2 * (uint64_t)JOURNAL_BLOCK)
 #define FLUSHED UINT64_C(1)
+#define UNBUFFERED_BYTES ((size_t)256 << 10) /* a write of its own is cheaper than a copy */
 
 struct slot {
 	uint64_t magic, count, ring_bytes, position, chain, epoch, sum;
@@ -269,13 +270,20 @@ int journal_begin(struct journal *j, uint64_t epoch, bool flushed)
 	return 0;
 }
 
-static int write_out(struct journal *j)
+static int write_body(struct journal *j, const void *data, size_t bytes)
 {
 	int rc;
 
-	XXH3_64bits_update(j->sum, j->buf, j->buffered);
-	rc = ring_io(j, j->at, j->buf, j->buffered, true);
-	j->at += j->buffered;
+	XXH3_64bits_update(j->sum, data, bytes);
+	rc = ring_io(j, j->at, (void *)(uintptr_t)data, bytes, true);
+	j->at += bytes;
+	return rc;
+}
+
+static int write_out(struct journal *j)
+{
+	int rc = write_body(j, j->buf, j->buffered);
+
 	j->buffered = 0;
 	return rc;
 }
@@ -285,6 +293,10 @@ static int append(struct journal *j, const void *data, size_t bytes)
 	const uint8_t *p = data;
 	int rc = 0;
 
+	if (bytes >= UNBUFFERED_BYTES) {
+		rc = write_out(j);
+		return rc == 0 ? write_body(j, data, bytes) : rc;
+	}
 	while (rc == 0 && bytes > 0) {
 		size_t n = CHUNK_BYTES - j->buffered;
 

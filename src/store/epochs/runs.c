@@ -32,8 +32,12 @@ static bool goes_on(const struct merge *m, const struct extent *e)
 
 static void append(struct merge *m, void *data, uint64_t bytes)
 {
-	m->iov[m->run.iovs++] =
-		(struct iovec){ .iov_base = data, .iov_len = bytes };
+	struct iovec *last = m->run.iovs > 0 ? &m->iov[m->run.iovs - 1] : NULL;
+
+	if (last != NULL && (uint8_t *)last->iov_base + last->iov_len == data)
+		last->iov_len += bytes;
+	else
+		m->iov[m->run.iovs++] = (struct iovec){ .iov_base = data, .iov_len = bytes };
 }
 
 /* A run of its own: only one chunk's worth is read at a time. */

@@ -196,6 +196,7 @@ static void end(struct link *l)
 	if (s->epochs.link == l) {
 		s->epochs.link = NULL;
 		s->epochs.link_state = STORE_LINK_NONE;
+		store_limits_end_pace(&s->limits);
 	}
 	pthread_rwlock_unlock(&s->epochs.lock);
 	close(l->fd);

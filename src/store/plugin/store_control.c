@@ -147,8 +147,8 @@ static void status(struct store *s, char *answer)
 		     st.failed != 0 ? "failing" : "good", st.whole ? "yes" : "no",
 		     st.differs, links[st.link], words);
 	n += put_summary(s, answer + n, STORE_ANSWER_MAX - (size_t)n);
-	n += snprintf(answer + n, STORE_ANSWER_MAX - (size_t)n, " shared=%s",
-		      store_shared_to_str(s));
+	n += snprintf(answer + n, STORE_ANSWER_MAX - (size_t)n, " paced=%s shared=%s",
+		      store_limits_slow(store_limits_of(s)) ? "yes" : "no", store_shared_to_str(s));
 	if (st.failed != 0)
 		snprintf(answer + n, STORE_ANSWER_MAX - (size_t)n, " why=%s",
 			 store_fault_text(s, st.failed, why));

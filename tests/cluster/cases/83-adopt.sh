@@ -53,7 +53,7 @@ case_adopt() {
 	local command
 	read -ra command < <(sed -n '/^PROTECT A VM/,/^[A-Z ]\{4,\}$/s/^  *# *\(remusctl.*\)/\1/p' "$TOP_DIR/README")
 	domain_cluster
-	domain_install
+	DOMAIN_NIC=,driver.queues=2 domain_install
 	session_start
 	watch_start web
 	ctl_says alpha 0 "remus-guard,power.*pcs resource create web ocf:remus:vm.*done: protected" "${command[@]:1}"

@@ -74,7 +74,12 @@ static const struct wrong_lines wrong[] = {
 	{ "nic = web0 speed=1G", 2,
 	  "nic: unknown option 'speed=1G': the options are bridge=..., vlan=N, mac=..., "
 	  "model=virtio|e1000e|e1000|rtl8139, at=BUS:SLOT.FN, gateway=ADDRESS, offload=on, "
-	  "without=..., rom=on, isolated=on, link=down, filter=NAME, in_rate=..., out_rate=..." },
+	  "without=..., rom=on, isolated=on, link=down, filter=NAME, in_rate=..., out_rate=..., "
+	  "queues=N" },
+	{ "nic = a queues=4", 2, "nic: queues needs offload=on: add it" },
+	{ "nic = a queues=4k", 2, "nic: queues must be 1 to 64 for all NICs together, not '4k'" },
+	{ "nic = a offload=on queues=60\nnic = b offload=on queues=5", 3,
+	  "nic: queues must be 1 to 64 for all NICs together, not '5'" },
 	{ "nic = a out_rate=0", 2,
 	  "nic: out_rate must be bytes per second, such as 10M, or with a burst 10M/1G, not '0'" },
 	{ "nic = bridge=br0", 2,

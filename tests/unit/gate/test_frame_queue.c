@@ -163,7 +163,7 @@ static void batch_is_packed_in_order(void **state)
 	unsigned int i, n;
 
 	(void)state;
-	n = frame_queue_reserve(q, iov, 1000);
+	n = frame_queue_reserve(q, iov, 1000, FRAME_BYTES_MAX);
 	assert_int_equal(n, FRAME_BATCH);
 	for (i = 0; i < n; i++) {
 		assert_int_equal(iov[i].iov_len, FRAME_BYTES_MAX);
@@ -172,7 +172,7 @@ static void batch_is_packed_in_order(void **state)
 	}
 	for (i = 0; i < n; i++)
 		if (i % 3 != 1)
-			assert_true(frame_queue_put(q, i, len_of(i), i % 5, i));
+			assert_true(frame_queue_put(q, i, len_of(i), false, i % 5, i));
 	for (i = 0; i < n; i++) {
 		if (i % 3 == 1)
 			continue;
@@ -204,7 +204,8 @@ static void random_use_equals_a_model(void **state)
 		next = 0;
 		for (step = 0; step < 4000; step++) {
 			slots = frame_queue_reserve(q, iov,
-						    1 + (unsigned int)rand() % 40);
+						    1 + (unsigned int)rand() % 40,
+						    rand() % 2 ? FRAME_BYTES_MAX : PACKET_BYTES_MAX);
 			assert_in_range(slots, 1, FRAME_BATCH);
 			fill_to = (unsigned int)rand() % (slots + 1);
 			for (i = 0; i < fill_to; i++)
@@ -215,7 +216,7 @@ static void random_use_equals_a_model(void **state)
 				bool fits = bytes + c <= (bounds[round] & ~7ul);
 
 				assert_int_equal(frame_queue_put(q, i,
-					len_of(next), next % 5, next / 9),
+					len_of(next), false, next % 5, next / 9),
 						 fits);
 				if (!fits)
 					continue;

@@ -63,15 +63,9 @@ static int one_leaves(void *ctx, unsigned int card, const void *frame, size_t le
 	return 0;
 }
 
-static int on_output(void *ctx, unsigned int card, const void *frame, size_t len)
+static int on_output(void *ctx, const struct frame *f)
 {
-	struct world *w = ctx;
-	const struct frame *f = NULL;
-	int n = one_leaves(w, card, frame, len);
-
-	for (; n >= 0 && rand() % 4 > 0 && (f = gate_core_follower(&w->core, f)) != NULL; n++)
-		one_leaves(w, card, f->data, f->len);
-	return n;
+	return one_leaves(ctx, f->card, f->data, f->len);
 }
 
 static uint64_t now_of(void *ctx)
@@ -276,10 +270,10 @@ static void a_frame_that_was_received_in_place_is_checked_too(void **state)
 
 	(void)state;
 	begin(&w);
-	assert_true(frame_queue_reserve(w.core.queue, iov, FRAME_BATCH) >= 2);
-	gate_core_take(&w.core, 0, 0, FRAME_BYTES_MIN - 1);
+	assert_true(frame_queue_reserve(w.core.queue, iov, FRAME_BATCH, FRAME_BYTES_MAX) >= 2);
+	gate_core_take(&w.core, 0, 0, FRAME_BYTES_MIN - 1, false);
 	assert_int_equal(held(&w), 0);
-	gate_core_take(&w.core, 0, 1, FRAME_BYTES_MIN);
+	gate_core_take(&w.core, 0, 1, FRAME_BYTES_MIN, false);
 	assert_int_equal(held(&w), 1);
 	gate_core_fini(&w.core);
 }
@@ -337,9 +331,34 @@ static void a_queue_that_cannot_be_allocated_is_an_error(void **state)
 	assert_int_equal(gate_core_init(&core, &huge, &core_ops, NULL, err, sizeof(err)), -ENOMEM);
 }
 
+/* one_leaves() checks each frame against the permits, also in a later slice. */
+static void slices_keep_to_their_permits(__attribute__((unused)) void **state)
+{
+	const struct gate_core_ops sliced = { on_output, now_of, 3 * gate_work(0) };
+	unsigned int slices = 0;
+	struct world w;
+
+	srand(1);
+	begin(&w);
+	w.core.ops = &sliced;
+	for (int i = 0; i < STEPS; i++) {
+		uint64_t before;
+
+		step(&w);
+		w.now += (uint64_t)rand() % 8;
+		before = w.left;
+		gate_core_go_on(&w.core);
+		assert_in_range(w.left - before, 0, 3);
+		slices += w.left > before;
+	}
+	assert_true(slices > 100);
+	gate_core_fini(&w.core);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(slices_keep_to_their_permits),
 		cmocka_unit_test(no_card_is_ahead_of_another),
 		cmocka_unit_test(what_is_put_leaves_by_the_card_of_its_address),
 		cmocka_unit_test(tells_once_an_epoch_that_output_waits),

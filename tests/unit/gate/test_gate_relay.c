@@ -395,46 +395,74 @@ static void held_until_its_ack(void **state)
 }
 
 /* The loop never ran: everything is still in the socket. */
-static void barrier_drains_the_socket(void **state)
+static void barrier_takes_a_slice_of_the_socket(void **state)
 {
 	struct world *w = *state;
-	uint32_t i;
+	uint32_t i, taken;
 
 	ops->hold(w->g, 1);
 	for (i = 0; i < 1000; i++)
 		guest_send(w, i);
 	assert_int_equal(stats(w).held, 0);
 	assert_int_equal(ops->barrier(w->g, 1), 0);
-	assert_int_equal(stats(w).held, 1000);
-	guest_send(w, 5000);
-	assert_int_equal(release(w, 1), 1000);
-	for (i = 0; i < 1000; i++)
+	taken = (uint32_t)stats(w).held;
+	assert_in_range(taken, 100, 200);
+	release(w, 1);
+	run_until(w, held_is, 1000 - taken);
+	for (i = 0; i < taken; i++)
 		expect_outside(w, i);
 	ops->barrier(w->g, 2);
 	expect_silence(w);
-	assert_int_equal(release(w, 2), 1);
-	expect_outside(w, 5000);
+	assert_in_range(release(w, 2), 100, 200);
+	run_until(w, released_is, 1000);
+	for (; i < 1000; i++)
+		expect_outside(w, i);
 }
 
-static void bound_drops_the_newest(void **state)
+static bool queue_is_full(struct world *w, uint64_t unused)
+{
+	(void)unused;
+	return stats(w).held_bytes + FRAME_SLOT_BYTES > config.queue_bytes;
+}
+
+static void a_full_queue_stops_the_card(void **state)
 {
 	struct world *w = *state;
-	uint64_t fit = (1 << 20) / frame_queue_cost(TEST_FRAME_BYTES);
+	uint8_t f[1500] = { 0 };
 	uint64_t sent = 0;
-	uint8_t f[TEST_FRAME_BYTES];
+
+	make_frame(f, 0);
+	ops->hold(w->g, 1);
+	for (int i = 0; i < 2; i++) {
+		while (send(w->guest, f, sizeof(f), 0) > 0)
+			sent++;
+		run_until(w, queue_is_full, 0);
+	}
+	assert_false(guest_may_send(w, 0));
+	ops->pausing(w->g, true);
+	assert_true(guest_may_send(w, 0));
+	ops->pausing(w->g, false);
+	assert_false(guest_may_send(w, 0));
+	assert_int_equal(ops->barrier(w->g, 1), 0);
+	assert_true(stats(w).held_bytes <= config.queue_bytes);
+	assert_int_equal(open_for_ms(w, 600000), 0);
+	run_until(w, released_is, sent);
+	assert_int_equal(stats(w).dropped, 0);
+}
+
+static void each_pause_has_room_in_the_socket(void **state)
+{
+	struct world *w = *state;
+	static uint8_t f[9000];
 
 	ops->hold(w->g, 1);
-	while (sent < fit + 100) {
-		make_frame(f, (uint32_t)sent);
-		if (send(w->guest, f, sizeof(f), 0) > 0)
-			sent++;
-		else
-			run_until(w, guest_may_send, 0);
+	for (int pause = 0; pause < 40; pause++) {
+		ops->pausing(w->g, true);
+		for (int i = 0; i < 256; i++)
+			assert_int_equal(send(w->guest, f, sizeof(f), 0), sizeof(f));
+		ops->pausing(w->g, false);
 	}
-	assert_int_equal(ops->barrier(w->g, 1), 0);
-	assert_int_equal(stats(w).held, fit);
-	assert_int_equal(stats(w).dropped, 100);
-	assert_true(stats(w).held_bytes <= 1 << 20);
+	assert_true(stats(w).dropped > 0);
 }
 
 static void impossible_frames_are_dropped(void **state)
@@ -705,6 +733,33 @@ static void a_new_guest_gets_nothing_late(void **state)
 	assert_int_equal(guest_tcp_seen(w), 0);
 }
 
+/* QEMU's library may be older than remusd. */
+static void tails_come_only_after_they_are_accepted(void **state)
+{
+	const struct vm_nic nic = { .tap = "tap0", .bridge = "br0", .offload = true };
+	const struct gate_config c = { .vm = "v", .nic = &nic, .nics = 1, .queue_bytes = 64 << 10 };
+	uint8_t f[TEST_FRAME_BYTES + PACKET_TAIL_BYTES] = { 0 };
+	struct world *w = *state;
+	char err[200];
+
+	assert_int_equal(ops->create(&w->g, &c, w->loop, err, sizeof(err)), 0);
+	w->guest = ops->guest_fd(w->g, 0);
+	assert_int_equal(packet_mode_get(w->guest), PACKETS_OFFERED);
+	ops->hold(w->g, 1);
+	run_until(w, repeated_frame_arrives, 7);
+	guest_send(w, 1);
+	run_until(w, held_is, 1);
+	packet_mode_set(w->guest, PACKETS_WHOLE);
+	make_frame(f, 2);
+	assert_int_equal(send(w->guest, f, 20, 0), 20); /* too short for a tail */
+	assert_int_equal(send(w->guest, f, sizeof(f), 0), sizeof(f));
+	assert_int_equal(open_for_ms(w, 600000), 0);
+	run_until(w, released_is, 2);
+	assert_int_equal(stats(w).dropped, 1);
+	expect_outside(w, 1);
+	expect_outside(w, 2);
+}
+
 /* A guest that does not read costs a bounded socket, not our memory. */
 static void slow_guest_loses_frames(void **state)
 {
@@ -934,8 +989,9 @@ int main(void)
 		GATE(destroy_removes_the_interface),
 		GATE(closed_drops),
 		GATE(held_until_its_ack),
-		GATE(barrier_drains_the_socket),
-		GATE(bound_drops_the_newest),
+		GATE(barrier_takes_a_slice_of_the_socket),
+		GATE(a_full_queue_stops_the_card),
+		GATE(each_pause_has_room_in_the_socket),
 		GATE(impossible_frames_are_dropped),
 		GATE(downed_interface_drops_and_counts),
 		GATE(deleted_interface_is_survived),
@@ -948,6 +1004,7 @@ int main(void)
 		GATE(inbound_is_dropped_while_closed),
 		GATE(tcp_that_came_while_closed_comes_late),
 		GATE(a_new_guest_gets_nothing_late),
+		NET(tails_come_only_after_they_are_accepted),
 		GATE(slow_guest_loses_frames),
 		NET(stopped_daemon_passes_nothing),
 		NET(thawed_daemon_passes_nothing_after_expiry),

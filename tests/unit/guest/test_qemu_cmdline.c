@@ -272,13 +272,16 @@ static void test_cards(__attribute__((unused)) void **state)
 /* Each has a number of its own, and none is another descriptor's. */
 static void test_descriptors_of_cards(__attribute__((unused)) void **state)
 {
-	bool taken[QEMU_FD_END] = { [0 ... 5] = true, [QEMU_FD_LOAD] = true };
+	const struct vm_nic nic = { .queues = VM_QUEUES_MAX / VM_NICS_MAX };
+	int fd[QEMU_FD_END] = { 0 }, taken = 0;
+	struct qemu_nic_fds given = { 0 };
 
-	for (unsigned int i = 0; i < VM_NICS_MAX; i++) {
-		assert_in_range(qemu_nic_fd(i), 3, QEMU_FD_END - 1);
-		assert_false(taken[qemu_nic_fd(i)]);
-		taken[qemu_nic_fd(i)] = true;
-	}
+	for (unsigned int i = 0; i < VM_NICS_MAX; i++)
+		qemu_nic_pass(&given, &nic, 1, fd);
+	for (int i = 0; i < QEMU_FD_END; i++)
+		if (i == QEMU_FD_NET || (i >= QEMU_FD_NETS && i < QEMU_FD_PAUSE) || i > QEMU_FD_TPM)
+			taken += fd[i];
+	assert_int_equal(taken, VM_QUEUES_MAX);
 }
 
 static void test_no_card(__attribute__((unused)) void **state)

@@ -23,7 +23,8 @@ static char dir[40], path[80];
 static struct store *store;
 static void (*meanwhile)(unsigned int call);
 static _Atomic unsigned int calls;
-static _Atomic bool sync_fails;
+static _Atomic bool sync_fails, sync_seals;
+static void seal_then_look(unsigned int call);
 static struct store_status seen;
 
 int __real_fallocate64(int fd, int mode, off64_t at, off64_t bytes);
@@ -45,6 +46,10 @@ int __wrap_fallocate(int fd, int mode, off_t at, off_t bytes)
 
 int __wrap_fdatasync(int fd)
 {
+	if (sync_seals && fd == store->disk[0].fd && store->disks.half) {
+		sync_seals = false;
+		seal_then_look(0);
+	}
 	if (!atomic_exchange(&sync_fails, false))
 		return __real_fdatasync(fd);
 	errno = EIO;
@@ -107,8 +112,8 @@ static void seal_then_look(unsigned int call)
 {
 	struct held_epoch e;
 
-	if (call == 0 && store_write(store, 0, 0, "x", 1) == 0)
-		(void)store_seal(store, 2, &e); /* a failure shows in `seen` */
+	if (call == 0 && store_write(store, 0, 0, "x", 1) == 0 && store_seal(store, 2, &e) == 0)
+		(void)store_await(store, 2); /* a failure shows in `seen` */
 	store_status(store, &seen);
 }
 
@@ -117,6 +122,22 @@ static void output_does_not_wait_for_a_trim(void **state)
 	(void)state;
 	meanwhile = seal_then_look;
 	trim_in_epoch_1();
+	assert_int_equal(store_await_settled(store, 0), 0);
+	assert_int_equal(seen.settled, 0);
+	assert_int_equal(seen.journalled, 2);
+}
+
+static void output_does_not_wait_for_a_sync_of_the_disk(void **state)
+{
+	struct held_epoch e;
+
+	(void)state;
+	seen = (struct store_status){ 0 };
+	sync_seals = true;
+	assert_int_equal(store_hold(store), 0);
+	assert_int_equal(store_write(store, 0, 0, "w", 1), 0);
+	assert_int_equal(store_seal(store, 1, &e), 0);
+	assert_int_equal(store_commit(store, 1), 0);
 	assert_int_equal(store_await_settled(store, 0), 0);
 	assert_int_equal(seen.settled, 0);
 	assert_int_equal(seen.journalled, 2);
@@ -183,10 +204,12 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(output_does_not_wait_for_a_trim),
+		TEST(output_does_not_wait_for_a_sync_of_the_disk),
 		TEST(an_epoch_is_written_again_after_any_failed_sync),
 		TEST(a_loss_is_reported_after_the_pause_too),
 		TEST(only_thin_devices_get_discards),
 	};
 
+	alarm(300); /* a writer that waits for itself */
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

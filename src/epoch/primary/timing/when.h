@@ -14,8 +14,12 @@
  *     less than WHEN_RUN_SHARE_MIN times as long, so never more than a third;
  *   - one that has nothing to do loses nothing by a pause, and gets it at once; so does the
  *     reply of one that slept when its last output was released;
+ *   - a checkpoint costs more than its pause: page faults, cold caches, encoding.  So it is put off,
+ *     up to WHEN_GATHER_NS, while replies keep coming and over a quarter of the clients await theirs;
+ *   - clients that ask again at once can do nothing before the checkpoint.  If only they wait, a
+ *     guest that works on something else gets the least share;
  *   - without output it is seldom: after the interval, or WHEN_QUIET_TIMES of them where
- *     the last epoch had so few pages that this makes no long pause.
+ *     the last epoch had so few pages that this makes no long pause, and no disk write.
  *
  * A pause that has put its checkpoint off (precopy.h) is followed by the next as soon as the guest
  * has had its share.
@@ -28,6 +32,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "clients.h"
+
+#define WHEN_GATHER_NS 50000000u
+#define WHEN_REPLY_GAP_NS 10000000u
 #define WHEN_RUN_SHARE 9
 #define WHEN_RUN_SHARE_MIN 2
 #define WHEN_BUSY_NS 25000000u
@@ -45,7 +53,12 @@ struct when {
 	bool put_off;		     /* it has made none */
 	bool waits;		     /* output waits since then, */
 	bool idle;		     /* and the guest has nothing to do */
+	bool wrote;		     /* to its disks, in the last epoch */
+	struct clients_count clients;
 };
+
+/* The guest has enough requests left to put off the checkpoint for their replies. */
+bool when_gathers(const struct when *w);
 
 /* The length of the last pause; 0 while it lasts, or if it has failed. */
 uint64_t when_stopped_ns(const struct when *w);

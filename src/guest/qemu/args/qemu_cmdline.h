@@ -35,13 +35,14 @@ enum qemu_fd {
 	QEMU_FD_STATE = 5, /* the file where it saves its device state */
 	QEMU_FD_NET = 6,   /* datagram socket to the gate, of the first card */
 	QEMU_FD_LOAD = 7,  /* pipe from which a standby loads its state */
-	QEMU_FD_NETS = 8,  /* of the other cards: qemu_nic_fd() */
+	QEMU_FD_NETS = 8,  /* of the other cards: qemu_nic_pass() */
 	QEMU_FD_PAUSE = QEMU_FD_NETS + VM_NICS_MAX - 1, /* stream sockets: more control */
 	QEMU_FD_CLOCK = QEMU_FD_PAUSE + QEMU_PAUSE_MONITORS, /* clock_preload.h */
 	QEMU_FD_RPC, /* rpc.h: its socket, */
 	QEMU_FD_RPC_FILE,
 	QEMU_FD_TPM, /* stream socket to remus-tpm */
-	QEMU_FD_END,
+	QEMU_FD_QUEUES, /* the NICs' sockets again, for their further queues */
+	QEMU_FD_END = QEMU_FD_QUEUES + VM_QUEUES_MAX,
 };
 
 enum qemu_tpm_device { QEMU_TPM_NONE = 0, QEMU_TPM_PLAIN, QEMU_TPM_WITH_PPI }; /* qemu_tpm.h */

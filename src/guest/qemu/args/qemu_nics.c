@@ -14,9 +14,28 @@ static const char *const models[] = {
 	[VM_NIC_RTL8139] = "rtl8139",
 };
 
-int qemu_nic_fd(unsigned int card)
+static unsigned int fd_after(const struct qemu_nic_fds *given, unsigned int queue)
 {
-	return card == 0 ? QEMU_FD_NET : QEMU_FD_NETS + (int)card - 1;
+	if (queue > 0)
+		return QEMU_FD_QUEUES + given->queues + queue;
+	return given->cards == 0 ? QEMU_FD_NET : QEMU_FD_NETS + given->cards - 1;
+}
+
+void qemu_nic_pass(struct qemu_nic_fds *given, const struct vm_nic *n, int socket, int fd[QEMU_FD_END])
+{
+	for (unsigned int q = 0; q == 0 || q < n->queues; q++)
+		fd[fd_after(given, q)] = socket;
+	given->cards++;
+	given->queues += n->queues;
+}
+
+static unsigned int queue_fd(const struct vm_config *c, unsigned int card, unsigned int queue)
+{
+	struct qemu_nic_fds given = { 0 };
+
+	while (given.cards < card)
+		given.queues += c->nic[given.cards++].queues;
+	return fd_after(&given, queue);
 }
 
 unsigned int qemu_nic_id(const struct vm_config *c, unsigned int card)
@@ -42,19 +61,25 @@ bool qemu_nics_there(const struct qemu_start *s)
 
 static void netdev(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
 {
-	unsigned int id = qemu_nic_id(s->cfg, i);
+	unsigned int id = qemu_nic_id(s->cfg, i), queues = s->cfg->nic[i].queues;
 
 	if (s->cfg->nic[i].offload && (s->trial ? !s->dry : s->have_net)) { /* tap_preload.c */
-		qemu_option(w, "-netdev", "tap,id=net%u,fd=%d", id, qemu_nic_fd(i));
+		qemu_word(w, "-netdev");
+		fprintf(w->f, "tap,id=net%u,%s=%u", id, queues == 0 ? "fd" : "fds", queue_fd(s->cfg, i, 0));
+		for (unsigned int q = 1; q < queues; q++)
+			fprintf(w->f, ":%u", queue_fd(s->cfg, i, q));
+		qemu_word_end(w);
 	} else if (s->trial) {
 		qemu_option(w, "-netdev", "hubport,id=net%u,hubid=%u", id, i);
 	} else if (s->have_net) {
-		qemu_option(w, "-netdev", "dgram,id=net%u,local.type=fd,local.str=%d", id,
-			    qemu_nic_fd(i));
+		qemu_option(w, "-netdev", "dgram,id=net%u,local.type=fd,local.str=%u", id,
+			    queue_fd(s->cfg, i, 0));
 	} else {
 		qemu_word(w, "-netdev");
 		fprintf(w->f, "tap,id=net%u,script=no,downscript=no,vhost=off,ifname=", id);
 		qemu_word_value(w, s->cfg->nic[i].tap);
+		if (queues != 0)
+			fprintf(w->f, ",queues=%u", queues);
 		qemu_word_end(w);
 	}
 }
@@ -71,6 +96,8 @@ static void device(struct qemu_words *w, const struct vm_config *c, unsigned int
 	for (unsigned int k = 0; k < VM_OFFLOADS; k++)
 		if ((n->without >> k & 1) != 0)
 			fprintf(w->f, ",%s=off", vm_offloads[k]);
+	if (n->queues != 0) /* as libvirt's qemuBuildNicDevProps() */
+		fprintf(w->f, ",mq=on,vectors=%u", 2 * n->queues + 2);
 	qemu_place(w, c, &n->at);
 	qemu_word_end(w);
 }
@@ -96,6 +123,8 @@ void qemu_nic_in_common(const struct vm_config *c, unsigned int card, char *out,
 		snprintf(out, bytes, "nic %s %s %d %x:%x.%x%s%s", models[n->model], n->mac,
 			 n->at.given, n->at.bus, n->at.slot, n->at.function,
 			 n->offload ? " offload" : "", n->rom ? " rom" : "");
+	if (n->queues != 0)
+		snprintf(out + strlen(out), bytes - strlen(out), " queues %u", n->queues);
 	if (n->without != 0)
 		snprintf(out + strlen(out), bytes - strlen(out), " without %x", n->without);
 }

@@ -15,8 +15,12 @@
 #include "qemu_cmdline.h"
 #include "qemu_words.h"
 
-/* The number at which QEMU inherits the socket of card `card`. */
-int qemu_nic_fd(unsigned int card);
+/* The numbers at which QEMU inherits the NICs' sockets.  `given` begins as zeroes, and each NIC that
+ * QEMU gets is added in its order. */
+struct qemu_nic_fds {
+	unsigned int cards, queues;
+};
+void qemu_nic_pass(struct qemu_nic_fds *given, const struct vm_nic *n, int socket, int fd[QEMU_FD_END]);
 
 /* The number in QEMU's names of a card, "nicN" and "netN", as qemu_disk_id() is for a disk. */
 unsigned int qemu_nic_id(const struct vm_config *c, unsigned int card);

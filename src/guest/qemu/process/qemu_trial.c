@@ -128,14 +128,13 @@ static int send_one(struct qemu_trial *t, const char *name, json_t *args,
 static int start_with_nics(struct qemu_trial *t, struct qemu_spawn *s, char *err, size_t err_bytes)
 {
 	const struct vm_config *cfg = t->s.start.cfg;
+	struct qemu_nic_fds given = { 0 };
 	int rc, fd = -1;
 
 	for (unsigned int i = 0; i < cfg->nics; i++) {
-		if (!cfg->nic[i].offload)
-			continue;
-		if (fd < 0 && (fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)) < 0)
+		if (cfg->nic[i].offload && fd < 0 && (fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)) < 0)
 			return set_err(err, err_bytes, -errno, "socket: %s", strerror(errno));
-		s->fd[qemu_nic_fd(i)] = fd;
+		qemu_nic_pass(&given, &cfg->nic[i], fd, s->fd);
 	}
 	rc = qemu_process_start(&t->process, s, err, err_bytes);
 	if (fd >= 0)

@@ -11,6 +11,7 @@
 #define TCP_CWR 0x80
 #define IPV4_MORE_FRAGMENTS 0x2000
 #define SEGMENT_BYTES_MIN 8
+#define JUMBO_BYTES 9018
 
 /* The guest has put the sum of the pseudo-header into the field. */
 static bool complete_checksum(const struct offload *o, const struct virtio_net_hdr *h)
@@ -24,23 +25,26 @@ static bool complete_checksum(const struct offload *o, const struct virtio_net_h
 	return true;
 }
 
+/* A packet whose checksums a NIC has verified comes without the place of its transport header
+ * (virtio_net_hdr_from_skb() in Linux). */
 static bool find_ip(struct offload *o)
 {
-	size_t type = ETH_P_8021Q;
+	size_t type = ETH_P_8021Q, ip_bytes;
 
-	if (o->transport_at + UDP_BYTES > o->bytes)
-		return false;
 	for (size_t at = ETH_HLEN; type == ETH_P_8021Q || type == ETH_P_8021AD; at += 4) {
-		if (at + IPV4_BYTES > o->transport_at)
+		if (at + IPV4_BYTES > o->bytes)
 			return false;
 		type = get16(o->packet + at - 2);
 		o->ip_at = at;
 	}
 	o->ipv6 = type == ETH_P_IPV6;
-	if (o->ipv6)
-		return o->ip_at + IPV6_BYTES <= o->transport_at;
-	return type == ETH_P_IP &&
-	       o->ip_at + (size_t)(o->packet[o->ip_at] & 15) * 4 == o->transport_at;
+	ip_bytes = o->ipv6 ? IPV6_BYTES : (size_t)(o->packet[o->ip_at] & 15) * 4;
+	if (o->transport_at == 0)
+		o->transport_at = o->ip_at + ip_bytes;
+	if (ip_bytes < IPV4_BYTES || o->transport_at + UDP_BYTES > o->bytes)
+		return false;
+	return o->ipv6 ? o->ip_at + ip_bytes <= o->transport_at :
+			 type == ETH_P_IP && o->ip_at + ip_bytes == o->transport_at;
 }
 
 static bool find_payload(struct offload *o, const struct virtio_net_hdr *h)
@@ -136,4 +140,36 @@ void offload_frame(const struct offload *o, size_t i, uint32_t packet_id, struct
 	else
 		make_segment(o, f, i, last);
 	put_ip_length(f->head + o->ip_at, o->ipv6, f->head_bytes - o->ip_at + f->payload_bytes);
+}
+
+bool offload_cut(const struct virtio_net_hdr *h, const uint8_t *packet, size_t bytes,
+		 enum offload_frames which, void (*fn)(void *ctx, const void *frame, size_t len),
+		 void *ctx)
+{
+	uint8_t frame[JUMBO_BYTES];
+	struct offload_frame f;
+	struct offload o;
+	size_t n;
+
+	if (h->gso_type == VIRTIO_NET_HDR_GSO_NONE) {
+		if (bytes > sizeof(frame))
+			return false;
+		if ((h->flags & VIRTIO_NET_HDR_F_NEEDS_CSUM) != 0) {
+			packet = memcpy(frame, packet, bytes);
+			if (offload_begin(&o, h, frame, bytes) == 0)
+				return false;
+		}
+		fn(ctx, packet, bytes);
+		return true;
+	}
+	/* offload_begin() writes nothing into TCP's segments. */
+	n = offload_is_tcp(h) ? offload_begin(&o, h, (uint8_t *)(uintptr_t)packet, bytes) : 0;
+	if (n == 0 || o.payload_at + o.segment_bytes > sizeof(frame))
+		return false;
+	for (size_t i = which == OFFLOAD_LAST ? n - 1 : 0; i < n; i++) {
+		offload_frame(&o, i, 0, &f);
+		memcpy(mempcpy(frame, f.head, f.head_bytes), f.payload, f.payload_bytes);
+		fn(ctx, frame, f.head_bytes + f.payload_bytes);
+	}
+	return true;
 }

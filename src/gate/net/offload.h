@@ -29,10 +29,24 @@ struct offload_frame {
 	size_t payload_bytes;
 };
 
+static inline bool offload_is_tcp(const struct virtio_net_hdr *h)
+{
+	const int kind = h->gso_type & ~VIRTIO_NET_HDR_GSO_ECN;
+
+	return kind == VIRTIO_NET_HDR_GSO_TCPV4 || kind == VIRTIO_NET_HDR_GSO_TCPV6;
+}
+
 /* The number of frames; 0: the packet is invalid.  It may write a checksum into `packet`. */
 size_t offload_begin(struct offload *o, const struct virtio_net_hdr *h, uint8_t *packet,
 		     size_t bytes);
 /* `packet_id` tells the IPv6 fragments of this packet from those of others. */
 void offload_frame(const struct offload *o, size_t i, uint32_t packet_id, struct offload_frame *f);
+
+/* Calls fn with each complete frame of a TCP packet, or of any that needs no segmentation.  False: it
+ * is another, or invalid, or has a frame beyond an MTU of 9000. */
+enum offload_frames { OFFLOAD_ALL, OFFLOAD_LAST };
+bool offload_cut(const struct virtio_net_hdr *h, const uint8_t *packet, size_t bytes,
+		 enum offload_frames which, void (*fn)(void *ctx, const void *frame, size_t len),
+		 void *ctx);
 
 #endif
