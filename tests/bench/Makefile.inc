@@ -11,7 +11,8 @@ BENCHES = \
 	tests/bench/bench_load \
 	tests/bench/bench_qmp \
 	tests/bench/bench_seal \
-	tests/bench/bench_tracker
+	tests/bench/bench_tracker \
+	tests/bench/remusd_native
 EXTRA_PROGRAMS += $(BENCHES)
 CLEANFILES += $(BENCHES)
 bench: $(BENCHES) $(sbin_PROGRAMS)
@@ -35,6 +36,11 @@ tests_bench_bench_copy_LDADD = $(REMUS_LIBS)
 tests_bench_bench_encode_SOURCES = tests/bench/bench_encode.c tests/bench/capture_file.h
 tests_bench_bench_encode_LDADD = $(REMUS_LIBS)
 tests_bench_bench_encode_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=pace_may_send
+
+tests_bench_remusd_native_SOURCES = $(src_remusd_SOURCES) tests/bench/native_guest.c \
+	src/guest/preload/tap_preload.c
+tests_bench_remusd_native_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=driver_find
+tests_bench_remusd_native_LDADD = $(src_remusd_LDADD)
 
 tests_bench_bench_load_SOURCES = tests/bench/bench_load.c
 tests_bench_bench_qmp_SOURCES = tests/bench/bench_qmp.c
@@ -79,7 +85,13 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_agent_release.sh \
 	tests/bench/table_archive.sh \
 	tests/bench/table_audit.sh \
+	tests/bench/native.sh \
+	tests/bench/table_auto.sh \
 	tests/bench/table_bulk.sh \
+	tests/bench/table_colo.sh \
+	tests/bench/table_gate.sh \
+	tests/bench/table_idle.sh \
+	tests/bench/table_store.sh \
 	tests/bench/table_cache.sh \
 	tests/bench/table_capture.sh \
 	tests/bench/table_cluster.sh \

@@ -148,7 +148,7 @@ bench_make() (
 			tests/bench/bench_encode tests/bench/bench_load \
 			tests/bench/bench_qmp tests/bench/bench_seal \
 			tests/bench/bench_audit \
-			tests/bench/bench_tracker \
+			tests/bench/bench_tracker tests/bench/remusd_native \
 			"$1/bin/" &&
 		"${CC:-gcc}" -std=c11 -D_GNU_SOURCE -O2 -o "$1/bin/ackclient" \
 			../src/tests/lib/ackclient.c &&
@@ -216,6 +216,39 @@ hosts_with() { # ROOT
 	done
 }
 
+# With empty disks.
+hosts_anew() {
+	local h
+	for h in alpha beta; do
+		host_kill $h
+		find "$(host_dir $h lib)" "$(host_dir $h etc)" -mindepth 1 -delete
+		vm_host $h
+	done
+	ip -n "$(host_ns client)" neighbour flush all
+}
+
+hosts_pids() { # PATTERN
+	local h
+	for h in alpha beta; do
+		pgrep --ns "$(host_first $h)" --nslist pid "$1" || :
+	done
+}
+
+# The processor seconds of those processes' threads, and how often they have run.
+hosts_schedstat() { # PATTERN
+	local pid files=()
+	for pid in $(hosts_pids "$1"); do
+		files+=("/proc/$pid/task"/*/schedstat)
+	done
+	{ cat /dev/null "${files[@]}" 2>/dev/null || :; } | awk '{ ns += $1; n += $3 } END { printf "%f %.0f\n", ns / 1e9, n }'
+}
+
+# Also those of threads that have ended.
+hosts_cpu_s() { # PATTERN
+	hosts_pids "$1" | sed 's|.*|/proc/&/stat|' | { xargs cat 2>/dev/null || :; } |
+		awk -v hz="$(getconf CLK_TCK)" '{ s += $14 + $15 } END { print s / hz }'
+}
+
 protect() {
 	host_exec alpha remusctl protect "$VM" >/dev/null ||
 		give_up "protect fails"
@@ -237,7 +270,7 @@ pair_down() {
 
 # The emulator's command line, a word a line.
 qemu_words() {
-	host_exec "$1" bash -c 'tr "\0" "\n" <"/proc/$(pgrep -o qemu-system)/cmdline"'
+	host_exec "$1" bash -c 'tr "\0" "\n" <"/proc/$(pgrep -o "qemu-system|ld-linux")/cmdline"'
 }
 
 # shellcheck disable=SC2034 # for the tables
