@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "clients.h"
 
-#include <string.h>
-
 #include "segments.h"
 
 static struct client *find(struct clients *c, const void *packet, size_t len)
@@ -22,7 +20,7 @@ void clients_received(struct clients *c, const void *packet, size_t len, uint64_
 	one->eager = one->epoch > c->released_before && one->epoch <= c->released &&
 		     now_ns <= c->released_ns + CLIENTS_EAGER_NS;
 	one->asks = true;
-	one->epoch = c->closed + 1;
+	one->period = c->period;
 	c->count.asking++;
 	c->asking_now++;
 }
@@ -34,8 +32,8 @@ void clients_sent(struct clients *c, const void *packet, size_t len, uint64_t no
 	if (one == NULL)
 		return;
 	if (one->asks) {
-		c->count.asking -= one->epoch >= c->closed;
-		c->asking_now -= one->epoch > c->closed;
+		c->count.asking -= one->period + 1 >= c->period;
+		c->asking_now -= one->period == c->period;
 		c->count.answered++;
 		c->count.eager += one->eager;
 		c->count.answered_ns = now_ns;
@@ -44,12 +42,15 @@ void clients_sent(struct clients *c, const void *packet, size_t len, uint64_t no
 	one->epoch = c->closed + 1;
 }
 
-void clients_epoch_closed(struct clients *c, uint64_t epoch)
+void clients_epoch_closed(struct clients *c, uint64_t epoch, uint64_t now_ns)
 {
-	if (epoch != c->closed + 1) /* the numbers begin anew */
-		memset(c, 0, sizeof(*c));
-	c->count = (struct clients_count){ .asking = c->asking_now };
-	c->asking_now = 0;
+	c->count = (struct clients_count){ .asking = c->count.asking };
+	if (now_ns >= c->period_ns + CLIENTS_PERIOD_NS) {
+		c->count.asking = c->asking_now;
+		c->asking_now = 0;
+		c->period++;
+		c->period_ns = now_ns;
+	}
 	c->closed = epoch;
 }
 

@@ -11,7 +11,7 @@
 #include "tap_worker.h"
 
 #define SOCKET_BYTES (4 << 20)
-#define RELAY_SLICE ((size_t)1 << 20) /* of gate_work(): about a millisecond */
+#define RELAY_SLICE ((size_t)1 << 19) /* of gate_work(): about half a millisecond */
 
 struct port {
 	struct gate *gate;

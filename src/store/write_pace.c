@@ -76,7 +76,8 @@ void write_pace_sealed(struct write_pace *p, uint64_t epoch, uint64_t now_ns)
 static void steer(struct write_pace *p, const struct paced_epoch *e, uint64_t now_ns)
 {
 	const uint64_t took_ns = now_ns - e->sealed_ns;
-	const bool few = e->bytes <= FEW_BYTES || p->limit.per_s == WRITE_PACE_MIN;
+	const bool few = (e->bytes <= FEW_BYTES && !e->waited) ||
+			 p->limit.per_s <= 2 * WRITE_PACE_MIN;
 	uint64_t percent;
 
 	/* A long burst has no small epoch, so a base delay that has gone must fade. */

@@ -6,7 +6,7 @@
  * WRITE_PACE_DELAY_NS to that wait; or with long intervals, so that an epoch is safe before the next.
  *
  * Memory, distance and slow syncs delay an epoch too, and a lower rate would not help there.  That
- * base delay is learnt from epochs with few writes, or at the lowest rate.  The writes may add as much
+ * base delay is learnt from epochs with few writes, or near the lowest rate.  The writes may add as much
  * again.
  */
 #ifndef REMUS_WRITE_PACE_H

@@ -6,7 +6,7 @@
 # shellcheck source=tests/bench/table_pause.sh
 . "$BENCH_DIR/table_pause.sh"
 
-BULK_S=4
+BULK_S=2
 
 # The noise comes from files, for /dev/urandom would be the limit.
 bulk_rate() { # GUEST'S-COMMAND CLIENT'S-OPERAND-OF-DD; prints MB/s

@@ -170,7 +170,7 @@ static void act_capture(struct primary *p, uint64_t epoch)
 	page_bitmap_or(&s->pages, &p->todo);
 	page_bitmap_clear_all(&p->todo);
 	pages = s->syncs ? p->capture.count : page_bitmap_count(&s->pages);
-	clients_epoch_closed(&p->env->clients, epoch);
+	clients_epoch_closed(&p->env->clients, epoch, now_mono_ns());
 	primary_epoch_closed(p, pages);
 	primary_precopy_captured(p, pages);
 	hist_add(&p->dirty_pages, pages);

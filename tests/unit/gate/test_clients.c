@@ -37,6 +37,11 @@ static uint64_t due_ms(void)
 	return when_next(&w) / NS_PER_MS;
 }
 
+static void close_epoch(uint64_t after_ns)
+{
+	clients_epoch_closed(&clients, clients.closed + 1, clients.period_ns + after_ns);
+}
+
 static int forget(__attribute__((unused)) void **state)
 {
 	memset(&clients, 0, sizeof(clients));
@@ -62,7 +67,7 @@ static void only_a_client_that_asks_at_once_hurries(__attribute__((unused)) void
 {
 	segment(true, 0, 1, 0);
 	for (uint64_t rest_ms = 1; rest_ms < 8; rest_ms++) {
-		clients_epoch_closed(&clients, clients.closed + 1);
+		close_epoch(CLIENTS_PERIOD_NS);
 		clients_released(&clients, clients.closed, 0);
 		segment(false, 0, 1, rest_ms);
 		segment(true, 0, 1, rest_ms);
@@ -77,14 +82,14 @@ static void unanswered_requests_are_forgotten(__attribute__((unused)) void **sta
 	for (int i = 0; i < 20000; i++) {
 		segment(rand_r(&seed) % 2 == 0, (unsigned int)rand_r(&seed) % 30, 1, 0);
 		if (rand_r(&seed) % 20 == 0)
-			clients_epoch_closed(&clients,
-					     rand_r(&seed) % 50 == 0 ? 1 : clients.closed + 1);
+			close_epoch(CLIENTS_PERIOD_NS);
 		assert_in_range(clients.count.asking, 0, 30);
 	}
 	segment(false, 31, 1, 0);
-	clients_epoch_closed(&clients, clients.closed + 1);
+	close_epoch(CLIENTS_PERIOD_NS);
+	close_epoch(1); /* short epochs do not age a request */
 	assert_true(clients.count.asking > 0);
-	clients_epoch_closed(&clients, clients.closed + 1);
+	close_epoch(CLIENTS_PERIOD_NS);
 	assert_int_equal(clients.count.asking, 0);
 }
 

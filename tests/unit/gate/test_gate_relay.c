@@ -406,14 +406,14 @@ static void barrier_takes_a_slice_of_the_socket(void **state)
 	assert_int_equal(stats(w).held, 0);
 	assert_int_equal(ops->barrier(w->g, 1), 0);
 	taken = (uint32_t)stats(w).held;
-	assert_in_range(taken, 100, 200);
+	assert_in_range(taken, 50, 100);
 	release(w, 1);
 	run_until(w, held_is, 1000 - taken);
 	for (i = 0; i < taken; i++)
 		expect_outside(w, i);
 	ops->barrier(w->g, 2);
 	expect_silence(w);
-	assert_in_range(release(w, 2), 100, 200);
+	assert_in_range(release(w, 2), 50, 100);
 	run_until(w, released_is, 1000);
 	for (; i < 1000; i++)
 		expect_outside(w, i);

@@ -66,7 +66,7 @@ static void the_rate_follows_the_link(__attribute__((unused)) void **state)
 		const struct outcome o = burst((struct path){ speeds[i], 1, 25 });
 
 		assert_in_range(o.mb_s, speeds[i] * 8 / 10, speeds[i] * 11 / 10);
-		assert_in_range(o.longest_ms, 1, speeds[i] < 100 ? 250 : 100);
+		assert_in_range(o.longest_ms, 1, speeds[i] < 100 ? 200 : 100);
 		assert_true(write_pace_slows(&pace, now));
 	}
 	assert_false(write_pace_slows(&pace, now + 1000 * NS_PER_MS));
@@ -82,6 +82,7 @@ static void a_long_interval_fills_the_link_too(__attribute__((unused)) void **st
 	assert_in_range(o.longest_ms, 1, 500);
 }
 
+/* The worst case: the delay begins with the burst.  The lowest rate is a tenth of this. */
 static void another_delay_does_not_starve_the_disks(__attribute__((unused)) void **state)
 {
 	for (uint64_t base_ms = 30; base_ms < 300; base_ms *= 3) {
@@ -89,7 +90,7 @@ static void another_delay_does_not_starve_the_disks(__attribute__((unused)) void
 
 		pace = (struct write_pace){ 0 };
 		o = burst((struct path){ 120, base_ms, 25 });
-		assert_in_range(o.mb_s, 30, 125);
+		assert_in_range(o.mb_s, 20, 125);
 		assert_in_range(o.longest_ms, base_ms, 3 * base_ms + 60);
 	}
 }
