@@ -13,6 +13,7 @@ STORE_SH = \
 	tests/store/test_disk_source.sh \
 	tests/store/test_disk_volumes.sh \
 	tests/store/test_barrier_error.sh \
+	tests/store/test_idle_disk.sh \
 	tests/store/test_hung_store.sh \
 	tests/store/test_disk_unwatched.sh \
 	tests/store/test_limits.sh \

@@ -357,14 +357,18 @@ static void a_probe_is_answered_and_an_answer_is_not(void **state)
 	struct wire_heartbeat probe = { .sent_ns = 0x39 };
 	struct wire_heartbeat answer = { .echo_ns = 1 };
 	uint8_t frame[WIRE_SMALL_MAX];
-	uint64_t bytes;
+	uint64_t bytes, awake_ns, began_ns = now_mono_ns();
 	struct raw r;
 
 	(void)state;
 	start_raw(&r);
 	raw_start_reading(&r);
+	awake_ns = conn_awake_until(server.c);
 	raw_send(&r, frame, wire_put_heartbeat(frame, &probe));
 	run_until(echo_arrived, &r);
+	/* For a second after the server's own probe, its answer counts as a heartbeat. */
+	if (now_mono_ns() - began_ns < 1000 * NS_PER_MS)
+		assert_true(conn_awake_until(server.c) > awake_ns);
 	bytes = r.bytes;
 	raw_send(&r, frame, wire_put_heartbeat(frame, &answer));
 	settle();
