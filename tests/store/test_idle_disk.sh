@@ -25,6 +25,12 @@ until rests; do
 done
 until_matches a disks_differ_bytes '^0$'
 
+begin "a checkpoint on request reaches them, as a quiesced snapshot needs"
+rested=$(journals)
+run a checkpoint
+run a checkpoint # the first may have been under way
+[ "$(journals)" != "$rested" ] || fail "the checkpoint has passed the stores by"
+
 begin "the next write is replicated"
 writes a 2
 eventually "b has the write" has b 2

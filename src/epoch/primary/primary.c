@@ -369,6 +369,7 @@ void primary_checkpoint_ended(struct primary *p, int rc)
 
 int primary_checkpoint(struct primary *p, checkpoint_done done, void *ctx)
 {
+	p->disks.sealed = 0; /* also for idle disks: a quiesced snapshot waits for their epoch */
 	if (p->checkpoint_done != NULL)
 		return -EBUSY;
 	if (uplink_conn(&p->uplink) == NULL)
