@@ -5,7 +5,8 @@
 # keeps its backup, and its client gets replies, with interval = auto and with a fixed one.
 # shellcheck source=tests/e2e/drivers.sh
 . "$TESTS_DIR/e2e/drivers.sh"
-export VM_DISK=64M WITNESSED=1
+export VM_DISK=64M
+[ -n "${VM_DISK_SHARED:-}" ] || export WITNESSED=1
 
 # Any limit, for a busy machine may be slower than the link.
 is_slowed() { [[ $(vm_get alpha .disks_limit) == @(link|backup|disk) ]]; }
