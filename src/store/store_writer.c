@@ -217,7 +217,8 @@ static int check_synced(void *from)
 	if (x->bytes >= AHEAD_MIN / 4)
 		x->store->disks.ahead_bytes =
 			x->bytes * AHEAD_MS / (now_boot_ms() - x->began_ms + 1);
-	reclaim_journal(x->store);
+	if (x->journals)
+		reclaim_journal(x->store);
 	return store_sync_error(x->store, x->sync_failures);
 }
 
@@ -238,7 +239,8 @@ static int write_epochs(struct store *s, uint64_t until, bool journals)
 	}
 	s->disks.half = true;
 	rc = backing_settle_checked(s->disks.backing, until, walk_held, check_synced, &x);
-	reclaim_journal(s);
+	if (journals)
+		reclaim_journal(s);
 	s->disks.half = rc != 0;
 	return rc;
 }
