@@ -16,6 +16,8 @@
 #include <sys/ioctl.h>
 
 #include "gate_relay_priv.h"
+#include "offload.h"
+#include "packet_fields.h"
 #include "util.h"
 
 #define PAUSE_SOCKET_BYTES (8 * SOCKET_BYTES)
@@ -34,10 +36,22 @@ static size_t room(const struct port *p)
 	return c->behind ? 0 : frame_queue_room(c->queue, longest(p));
 }
 
+/* A guest may leave the IPv4 header's length and checksum to the segmentation.  A bridge with
+ * br_netfilter checks them before that (br_validate_ipv4()). */
+static void complete_ip_header(uint8_t *packet, size_t bytes)
+{
+	const struct virtio_net_hdr header = packet_tail(packet, bytes);
+	struct offload o;
+
+	if (offload_is_tcp(&header) && offload_begin(&o, &header, packet, bytes) > 0 && !o.ipv6 &&
+	    bytes - o.ip_at <= UINT16_MAX)
+		put_ip_length(packet + o.ip_at, false, bytes - o.ip_at);
+}
+
 static void take(struct port *p, unsigned int slot)
 {
 	struct gate *g = p->gate;
-	const uint8_t *packet = g->iovs[slot].iov_base;
+	uint8_t *packet = g->iovs[slot].iov_base;
 	const size_t len = g->msgs[slot].msg_len, tail = relay_is_whole(p) ? PACKET_TAIL_BYTES : 0;
 
 	p->sends_large = len > FRAME_BYTES_MAX;
@@ -46,6 +60,8 @@ static void take(struct port *p, unsigned int slot)
 		g->core.n.dropped++;
 		return;
 	}
+	if (tail != 0)
+		complete_ip_header(packet, len - tail);
 	if (g->watchers.addresses != NULL)
 		addresses_sent(g->watchers.addresses, g->core.mac[p->card], packet, len - tail);
 	if (g->watchers.clients != NULL && g->core.state == GATE_HOLDING)
