@@ -162,9 +162,8 @@ static int receive(struct adopt *a, struct qemu_migration *m)
 	return rc;
 }
 
-static int offer(struct adopt *a, struct qemu_migration *m, int ram_fd)
+static int offer(struct adopt *a, struct qemu_migration *m, struct qemu_tail tail, int ram_fd)
 {
-	struct qemu_tail tail = { .emulator = "libvirt", .stamp = qemu_clock_now() };
 	const struct vm_config *c = a->conf.cfg;
 	int rc = virsh_qmp(a->domain.uuid, QMP("query-status", ""), 0, "\"postmigrate\"", ERR(a));
 
@@ -178,6 +177,25 @@ static int offer(struct adopt *a, struct qemu_migration *m, int ram_fd)
 	return rc < 0 ? ADOPT_FAIL(a, rc, "%s: %s", c->run_dir, strerror(-rc)) : 0;
 }
 
+/* Before 9.0, QEMU can miss what an emulated vCPU writes during a migration:
+ * cpu_physical_memory_sync_dirty_bitmap() does not reset its TLB. */
+static bool may_run_while_copied(struct adopt *a)
+{
+	char *text;
+	json_t *reply;
+	int major = 0;
+
+	if (!a->running.emulated)
+		return true;
+	text = virsh(ARGS("qemu-monitor-command", a->domain.uuid, (QMP("query-version", ""))),
+		     ERR(a));
+	reply = json_loads(text, 0, NULL);
+	(void)json_unpack(reply, "{s:{s:{s:i}}}", "return", "qemu", "major", &major);
+	json_decref(reply);
+	free(text);
+	return major >= 9;
+}
+
 static int migrate(struct adopt *a, const struct qemu_files *files)
 {
 	struct qemu_migration m = { .ram = files->ram,
@@ -185,11 +203,15 @@ static int migrate(struct adopt *a, const struct qemu_files *files)
 				    .vram_bytes = vm_config_vram_bytes(a->conf.cfg),
 				    .progress = screen_is(stderr) ? show_progress : NULL,
 				    .ctx = a };
-	int rc = receive(a, &m);
+	const bool runs = may_run_while_copied(a);
+	int rc = runs ? receive(a, &m) : tell_qemu(a, QMP("stop", ""), 0);
+	const struct qemu_tail tail = { .emulator = "libvirt", .stamp = qemu_clock_now() };
 	uint64_t paused_ns = now_mono_ns();
 
+	if (rc == 0 && !runs)
+		rc = receive(a, &m);
 	if (rc == 0)
-		rc = offer(a, &m, files->ram_fd);
+		rc = offer(a, &m, tail, files->ram_fd);
 	free(m.state);
 	return rc < 0 ? rc : resume_guest(a, paused_ns);
 }
