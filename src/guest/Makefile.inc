@@ -231,6 +231,8 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/pause/kvm_state.c \
 	src/guest/preload/pause/kvm_state.h \
 	src/guest/preload/pause/pause_preload.c \
+	src/guest/preload/pause/long_arrays.c \
+	src/guest/preload/pause/long_arrays.h \
 	src/guest/preload/pause/qemu_tables.c \
 	src/guest/preload/pause/qemu_tables.h \
 	src/guest/preload/pause/short_pause.c \

@@ -9,6 +9,7 @@
 
 #include "clock_preload.h"
 #include "kvm_state.h"
+#include "long_arrays.h"
 #include "qemu_tables.h"
 #include "rpc_preload.h"
 #include "run_state.h"
@@ -33,8 +34,8 @@ IMPORTED void *qemu_add_vm_change_state_handler(void (*fn)(void *, bool, int), v
 
 static struct section {
 	const struct qemu_entry *entry;
-	uint32_t id; /* a later entry may have the same address */
-	void *own_table;
+	uint32_t id;	   /* a later entry may have the same address */
+	const void *table; /* the entry's, or a faster copy */
 	struct virtio *virtio;
 	struct vcpu *vcpu;
 	struct bytes saved;
@@ -94,13 +95,11 @@ enum rpc_obstacle device_state_follow_hardware(void)
 		return RPC_UNKNOWN_QEMU;
 	if (sections_are_known())
 		return RPC_NO_OBSTACLE;
+	long_arrays_forget();
 	for (e = *entries, sections = 0; e != NULL && sections < SECTIONS_MAX; e = e->next) {
 		struct section *s = &section[sections++];
 
-		free(s->own_table);
-		*s = (struct section){ e, e->id,
-				       e->table == NULL ? NULL : qemu_table_with_buffers(e->table),
-				       .saved = s->saved };
+		*s = (struct section){ e, e->id, long_arrays_join(e->table), .saved = s->saved };
 	}
 	is_new = true;
 	compare_ns = 0;
@@ -167,9 +166,7 @@ static bool save_section(struct section *s)
 										  e->device))
 		return true;
 	add_header(s);
-	rc = vmstate_save_state(sink_begin(&s->saved),
-				s->own_table != NULL ? s->own_table : e->table, e->device, NULL,
-				&error);
+	rc = vmstate_save_state(sink_begin(&s->saved), s->table, e->device, NULL, &error);
 	sink_end();
 	bytes_add(&s->saved, "\x7e", 1);
 	add_number(&s->saved, s->id);
@@ -221,7 +218,8 @@ static const char *first_difference(const struct bytes *whole)
 			    0;
 
 	for (const struct section *s = section; s < section + sections; at += s++->saved.n) {
-		size_t ours = s->reused || s->own_table != NULL ? s->saved.n : s->header_bytes;
+		size_t ours = s->reused || s->table != s->entry->table ? s->saved.n :
+									 s->header_bytes;
 
 		if (at + s->saved.n >= whole->n ||
 		    (ours > 0 && memcmp(whole->at + at, s->saved.at, ours) != 0))

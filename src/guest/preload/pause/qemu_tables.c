@@ -2,26 +2,11 @@
 #include "qemu_tables.h"
 
 #include <link.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "rpc_preload.h"
 #include "sink.h"
 
 #define ENTRIES_BEFORE_CPU_MAX 64
-#define TABLE_WORDS_MAX 24
-#define LONG_ARRAY 256
-enum { VMS_ARRAY = 0x04, VMS_BUFFER = 0x20 }; /* include/migration/vmstate.h */
-
-union word {
-	uintptr_t number;
-	const void *pointer;
-};
-
-IMPORTED const union word vmstate_cpu_common[];
-IMPORTED const char vmstate_info_uint8[], vmstate_info_uint32[], vmstate_info_buffer[];
-
-/* ---- the list ---- */
 
 static bool is_head(const union word *head)
 {
@@ -74,80 +59,4 @@ const struct qemu_entry *const *qemu_entries_find(void)
 	if (vmstate_cpu_common && qemu_get_cpu)
 		dl_iterate_phdr(search_program, &head);
 	return head;
-}
-
-/* ---- tables ---- */
-
-/* In words: where a table has its fields; how long a field is, and where it has its size and type. */
-static size_t fields_at, field_words, size_at, type_at;
-
-static bool is_text(union word w, const char *text)
-{
-	char copy[32];
-
-	return sink_peek(copy, w.pointer, strlen(text) + 1) &&
-	       memcmp(copy, text, strlen(text) + 1) == 0;
-}
-
-/* It has two fields of 4 bytes. */
-static bool measure(void)
-{
-	const union word *field = NULL;
-	union word name;
-
-	for (size_t i = 1; field_words == 0 && field == NULL && i < TABLE_WORDS_MAX; i++)
-		if (sink_peek(&name, vmstate_cpu_common[i].pointer, sizeof(name)) &&
-		    is_text(name, "halted"))
-			field = vmstate_cpu_common[fields_at = i].pointer;
-	for (size_t i = 1; field_words == 0 && field != NULL && i < TABLE_WORDS_MAX; i++)
-		if (is_text(field[i], "interrupt_request"))
-			field_words = i;
-		else if (field[i].pointer == vmstate_info_uint32)
-			type_at = i;
-		else if (field[i].number == 4 && type_at == 0)
-			size_at = i;
-	return field_words != 0 && size_at != 0 && type_at != 0 && vmstate_info_buffer;
-}
-
-/* The flags follow the type, and the count is the only other number before it. */
-static bool make_buffer(union word *field)
-{
-	size_t count_at = size_at + 1;
-
-	while (count_at < type_at && field[count_at].number == 0)
-		count_at++;
-	if (field[type_at].pointer != vmstate_info_uint8 ||
-	    field[type_at + 1].number != VMS_ARRAY || field[size_at].number != 1 ||
-	    count_at == type_at || field[count_at].number < LONG_ARRAY)
-		return false;
-	field[size_at] = field[count_at];
-	field[count_at].number = 0;
-	field[type_at].pointer = vmstate_info_buffer;
-	field[type_at + 1].number = VMS_BUFFER;
-	return true;
-}
-
-void *qemu_table_with_buffers(const void *table)
-{
-	const union word *fields = measure() ? ((const union word *)table)[fields_at].pointer :
-					       NULL;
-	const size_t head = 2 * (size_t)TABLE_WORDS_MAX;
-	size_t words = 0;
-	union word *copy;
-	bool any = false;
-
-	while (fields != NULL && fields[words].pointer != NULL)
-		words += field_words;
-	copy = words == 0 ? NULL : calloc(head + words + field_words, sizeof(*copy));
-	if (copy == NULL)
-		return NULL;
-	memcpy(copy, table, (fields_at + 2) * sizeof(*copy)); /* only the subsections follow */
-	copy[fields_at].pointer =
-		memcpy(copy + head, fields, (words + field_words) * sizeof(*copy));
-	for (size_t at = 0; at < words; at += field_words)
-		any |= make_buffer(copy + head + at);
-	if (any)
-		return copy;
-	free(copy);
-	return NULL;
 }

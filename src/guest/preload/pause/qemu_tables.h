@@ -10,6 +10,15 @@
 
 #include <stdint.h>
 
+#include "rpc_preload.h"
+
+union word {
+	uintptr_t number;
+	const void *pointer;
+};
+
+IMPORTED const union word vmstate_cpu_common[];
+
 /* The start of a SaveStateEntry: migration/savevm.c of QEMU 7.2, 10.0 and 11.1. */
 struct qemu_entry {
 	const struct qemu_entry *next;
@@ -22,9 +31,5 @@ struct qemu_entry {
 
 /* Where QEMU has its pointer to the first entry; NULL: not found.  After sink_open(). */
 const struct qemu_entry *const *qemu_entries_find(void);
-
-/* QEMU saves the 16 kB of the ICH9's configuration as 16,384 numbers.  This is a copy of a table, from
- * malloc(), in which such arrays are buffers.  NULL: it has none. */
-void *qemu_table_with_buffers(const void *table);
 
 #endif
