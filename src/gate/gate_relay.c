@@ -135,7 +135,6 @@ static void relay_destroy(struct gate *g)
 		return;
 	loop_timer_cancel(&g->timer);
 	loop_timer_cancel(&g->next_slice);
-	loop_timer_cancel(&g->shed);
 	net_watch_free(g->watch);
 	for (unsigned int i = 0; i < g->ports; i++) {
 		struct tap tap = g->port[i]->tap;
@@ -295,8 +294,8 @@ static int relay_guest_fd(struct gate *g, unsigned int card)
 	if (socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0,
 		       sv) < 0)
 		return -errno;
-	relay_set_buffer(sv[0], SOCKET_BYTES);
-	relay_set_buffer(sv[1], SOCKET_BYTES);
+	relay_set_buffer(p, sv[0], SOCKET_BYTES);
+	relay_set_buffer(p, sv[1], SOCKET_BYTES);
 	rc = qb_loop_poll_add(g->loop, QB_LOOP_MED, sv[0], POLLIN, p, relay_on_guest);
 	if (rc < 0) {
 		close(sv[0]);
@@ -394,7 +393,6 @@ static int relay_open(struct gate *g, const struct permit *p)
 static void relay_shut(struct gate *g)
 {
 	gate_core_shut(&g->core);
-	g->pausing = false;
 	for (unsigned int i = 0; i < g->ports; i++)
 		relay_take(g->port[i], SOCKET_WORK); /* CLOSED: counted as dropped */
 	relay_follow_queue(g);

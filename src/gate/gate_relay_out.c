@@ -5,9 +5,8 @@
  * The sockets are not read while the queue is full, or while permitted packets still wait in it.
  * The guest's NIC then stops, as on a busy wire.  A packet that is read late is only held longer.
  *
- * No NIC may stand when the guest is saved.  QEMU does not save a packet that waits for the socket
- * (async_tx in hw/net/virtio-net.c), and the restored queue would never send again.  So the socket
- * grows for each pause, and takes all that the NIC has queued.  If that piles up, the oldest is dropped.
+ * No NIC may stand when the guest is saved (tap_preload.c).  So the socket grows for each pause, and
+ * takes all that the NIC has queued.  If that piles up, the oldest is dropped.
  */
 #include <errno.h>
 #include <linux/sockios.h>
@@ -132,10 +131,17 @@ static void on_behind(void *data)
 	relay_follow_queue(g);
 }
 
-void relay_set_buffer(int fd, int bytes)
+void relay_set_buffer(struct port *p, int fd, int bytes)
 {
-	if (setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof(bytes)) < 0)
-		(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
+	if (setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof(bytes)) == 0)
+		return;
+	if (!p->small_socket)
+		qb_log(LOG_WARNING,
+		       "%s: gate: cannot enlarge the socket of '%s' beyond net.core.wmem_max: %s; "
+		       "bursts may lose packets",
+		       p->gate->core.vm, p->tap.name, strerror(errno));
+	p->small_socket = true;
+	(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 }
 
 /* Down to a quarter of the buffer, at which Linux wakes the sender (unix_writable()). */
@@ -151,24 +157,17 @@ static void shed(struct port *p)
 		p->gate->core.n.dropped += recv(p->ours, &(char){ 0 }, 1, MSG_DONTWAIT) >= 0;
 }
 
-static void on_shed(void *data)
-{
-	struct gate *g = data;
-
-	for (unsigned int i = 0; g->pausing && i < g->ports; i++)
-		if (g->port[i]->ours >= 0)
-			shed(g->port[i]);
-	relay_follow_queue(g);
-}
-
 void relay_pausing(struct gate *g, bool pausing)
 {
-	g->pausing = pausing;
-	for (unsigned int i = 0; i < g->ports; i++)
-		if (g->port[i]->guests >= 0)
-			relay_set_buffer(g->port[i]->guests,
-					 pausing ? PAUSE_SOCKET_BYTES : SOCKET_BYTES);
-	on_shed(g);
+	for (unsigned int i = 0; i < g->ports; i++) {
+		struct port *p = g->port[i];
+
+		if (p->guests < 0)
+			continue;
+		relay_set_buffer(p, p->guests, pausing ? PAUSE_SOCKET_BYTES : SOCKET_BYTES);
+		if (pausing)
+			shed(p);
+	}
 }
 
 void relay_follow_queue(struct gate *g)
@@ -183,8 +182,6 @@ void relay_follow_queue(struct gate *g)
 			qb_loop_poll_mod(g->loop, QB_LOOP_MED, p->ours, stops ? 0 : POLLIN, p,
 					 relay_on_guest);
 		p->stopped = stops;
-		if (stops && g->pausing && !loop_timer_armed(&g->shed))
-			(void)loop_timer_set(&g->shed, g->loop, QB_LOOP_MED, NS_PER_MS, g, on_shed);
 	}
 }
 

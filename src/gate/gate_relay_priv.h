@@ -18,12 +18,12 @@ struct port {
 	unsigned int card;
 	struct tap tap;
 	bool tap_watched;
-	bool tap_refuses;      /* said so already */
-	int ours, guests;      /* the socket pair; -1: none yet */
-	bool whole;	       /* relay_is_whole() */
-	bool stopped;	       /* `ours` is not polled */
-	bool sends_large;      /* the last packet was longer than a frame */
-	struct segments *late; /* came while CLOSED */
+	bool tap_refuses, small_socket; /* said so already */
+	int ours, guests;		/* the socket pair; -1: none yet */
+	bool whole;			/* relay_is_whole() */
+	bool stopped;			/* `ours` is not polled */
+	bool sends_large;		/* the last packet was longer than a frame */
+	struct segments *late;		/* came while CLOSED */
 	struct rate_limit limit[NIC_LIMITS];
 	uint64_t paid_ns[NIC_LIMITS];
 	uint8_t gateway[4];	   /* all zero: none */
@@ -40,8 +40,7 @@ struct gate {
 	struct tap_worker worker;
 	struct gate_watchers watchers;
 	uint64_t recoveries; /* of the last report */
-	struct loop_timer timer, next_slice, shed;
-	bool pausing;
+	struct loop_timer timer, next_slice;
 	struct mmsghdr msgs[FRAME_BATCH];
 	struct iovec iovs[FRAME_BATCH];
 	uint8_t inbound[PACKET_BYTES_MAX];
@@ -66,7 +65,7 @@ int relay_take(struct port *p, size_t work);
 /* After each change of the queue: stops or restarts the NICs, and schedules the next slice. */
 void relay_follow_queue(struct gate *g);
 /* As root beyond the system's limit, else as far as that goes.  Linux doubles it. */
-void relay_set_buffer(int fd, int bytes);
+void relay_set_buffer(struct port *p, int fd, int bytes);
 void relay_pausing(struct gate *g, bool pausing);
 /* The member of struct gate_core_ops. */
 int relay_emit(void *ctx, const struct frame *f);

@@ -14,6 +14,7 @@
 #include <linux/if_tun.h>
 #include <net/if.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -36,7 +37,10 @@
 #define REPLACES(name) __asm__(name) __attribute__((visibility("default")))
 ssize_t tap_read(int fd, void *data, size_t bytes) REPLACES("read");
 ssize_t tap_writev(int fd, const struct iovec *parts, int n) REPLACES("writev");
+ssize_t tap_send_frame(int fd, const void *data, size_t bytes, int flags) REPLACES("send");
 int tap_close(int fd) REPLACES("close");
+
+extern __attribute__((weak)) bool runstate_is_running(void);
 
 static struct tap {
 	atomic_int fd1; /* plus 1; 0: free */
@@ -72,17 +76,22 @@ static bool accept_whole(int fd)
 	return packet_mode_get(fd) == PACKETS_WHOLE;
 }
 
-static struct tap *add_if_socket(int fd)
+static bool has_datagrams(int fd)
 {
 	socklen_t bytes = sizeof(int);
+	int type;
+
+	return getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &bytes) == 0 && type == SOCK_DGRAM;
+}
+
+static struct tap *add_if_socket(int fd)
+{
 	struct tap *t = taps;
 	struct stat st;
-	int type;
 
 	while (t < taps + taps_used && t->fd1 != 0)
 		t++;
-	if (t == taps + TAPS_MAX || getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &bytes) < 0 ||
-	    type != SOCK_DGRAM || fstat(fd, &st) < 0)
+	if (t == taps + TAPS_MAX || !has_datagrams(fd) || fstat(fd, &st) < 0)
 		return NULL;
 	t->socket = st.st_ino;
 	t->first = t;
@@ -292,6 +301,29 @@ static ssize_t write_whole(struct tap *t, const struct iovec *parts, int n)
 	return sent < 0 ? sent : sent - (ssize_t)PACKET_TAIL_BYTES + t->header_bytes;
 }
 
+/* QEMU does not save a packet that waits for the socket (async_tx in hw/net/virtio-net.c), and the
+ * restored queue would never send again.  Such a packet turns a short pause into a `stop`, which offers
+ * it again (net_vm_change_state_handler()).  Any error but EAGAIN then makes QEMU drop it. */
+static ssize_t never_waits_in_a_stop(int fd, ssize_t sent)
+{
+	static bool told;
+
+	if (sent >= 0 || errno != EAGAIN || !runstate_is_running || runstate_is_running() ||
+	    !has_datagrams(fd))
+		return sent;
+	if (!told)
+		fputs("libremus-track: the gate is full in a pause; packets are dropped\n", stderr);
+	told = true;
+	errno = ENOBUFS;
+	return -1;
+}
+
+/* For a NIC without offloads: net_dgram_receive() in net/dgram.c. */
+ssize_t tap_send_frame(int fd, const void *data, size_t bytes, int flags)
+{
+	return never_waits_in_a_stop(fd, sendto(fd, data, bytes, flags, NULL, 0));
+}
+
 ssize_t tap_writev(int fd, const struct iovec *parts, int n)
 {
 	struct tap *t = find(fd);
@@ -299,7 +331,8 @@ ssize_t tap_writev(int fd, const struct iovec *parts, int n)
 
 	if (t == NULL)
 		return sink_takes(fd, parts, n, &taken) ? taken : syscall(SYS_writev, fd, parts, n);
-	return t->whole && n < UIO_MAXIOV ? write_whole(t, parts, n) : write_frames(t, parts, n);
+	taken = t->whole && n < UIO_MAXIOV ? write_whole(t, parts, n) : write_frames(t, parts, n);
+	return never_waits_in_a_stop(fd, taken);
 }
 
 int tap_close(int fd)

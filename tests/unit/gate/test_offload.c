@@ -7,6 +7,7 @@
 /* after those four */
 #include <cmocka.h>
 
+#include <errno.h>
 #include <linux/if_tun.h>
 #include <stdlib.h>
 #include <string.h>
@@ -268,6 +269,30 @@ static void a_second_queue_reads_only_for_a_first_that_does_not(
 	close(second);
 }
 
+static bool is_stopped;
+bool runstate_is_running(void);
+
+bool runstate_is_running(void)
+{
+	return !is_stopped;
+}
+
+static void no_packet_waits_in_a_stopped_machine(__attribute__((unused)) void **state)
+{
+	static uint8_t zeroes[100];
+
+	plug(PACKETS_OFFERED);
+	while (send(qemu, zeroes, sizeof(zeroes), 0) > 0)
+		continue;
+	for (int i = 0; i < 2; i++) {
+		is_stopped = i == 0;
+		assert_int_equal(send(qemu, zeroes, sizeof(zeroes), 0), -1);
+		assert_int_equal(errno, is_stopped ? ENOBUFS : EAGAIN);
+		assert_int_equal(writev(qemu, &(struct iovec){ zeroes, sizeof(zeroes) }, 1), -1);
+		assert_int_equal(errno, is_stopped ? ENOBUFS : EAGAIN);
+	}
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -277,6 +302,7 @@ int main(void)
 		cmocka_unit_test(a_verified_packet_is_cut_too),
 		cmocka_unit_test_teardown(tcp_passes_whole_and_udp_in_frames, unplug),
 		cmocka_unit_test_teardown(a_guest_without_offloads_gets_frames, unplug),
+		cmocka_unit_test_teardown(no_packet_waits_in_a_stopped_machine, unplug),
 		cmocka_unit_test_teardown(an_older_remusd_gets_frames, unplug),
 		cmocka_unit_test_teardown(a_second_queue_reads_only_for_a_first_that_does_not,
 					  unplug),
