@@ -336,6 +336,11 @@ bool tls_flow_wants_input(const struct tls_flow *f)
 	return f->n_unsent == 0 && !has_ended(f);
 }
 
+bool tls_flow_is_empty(const struct tls_flow *f)
+{
+	return tls_flow_wants_input(f) && f->rest_bytes == 0 && !f->closed && f->write_rc == 0;
+}
+
 bool tls_flow_has_output(const struct tls_flow *f)
 {
 	return f->n_unsent > 0;

@@ -38,6 +38,8 @@ void tls_flow_free(struct tls_flow *f); /* NULL is allowed */
 bool tls_flow_step(struct tls_flow *f);
 bool tls_flow_wants_input(const struct tls_flow *f);
 bool tls_flow_has_output(const struct tls_flow *f);
+/* Only new input can move it. */
+bool tls_flow_is_empty(const struct tls_flow *f);
 
 /* -EAGAIN until the input has ended and all valid data before that end has been written.  Then 0
  * for an orderly end, or -errno with a line. */

@@ -26,6 +26,7 @@ struct relay {
 	const int *fd;
 	struct tls *tls;
 	struct half in, out; /* from the peer; to it */
+	bool peer_ready, plain_ready; /* by the last poll(), and not read since */
 	bool in_over;	     /* `said` has why */
 	bool deaf;	     /* remusd has closed: it reads nothing any more */
 	bool out_over;	     /* and has sent its last */
@@ -80,10 +81,12 @@ static void read_peer(struct relay *r)
 {
 	struct half *h = &r->in;
 
-	while (!r->in_over && h->end < HALF_BYTES) {
+	while (!r->in_over && h->end < HALF_BYTES &&
+	       (r->peer_ready || tls_pending(r->tls) || r->out_rc != 0)) {
 		ssize_t n = tls_recv(r->tls, h->data + h->end, HALF_BYTES - h->end,
 				     r->said.why, sizeof(r->said.why));
 
+		r->peer_ready = false;
 		if (n == -EAGAIN && r->out_rc == 0)
 			return;
 		if (n > 0) {
@@ -146,7 +149,8 @@ static bool move_out(struct relay *r)
 	struct half *h = &r->out;
 	ssize_t n;
 
-	if (!has_output(r) && !r->out_over) {
+	if (!has_output(r) && !r->out_over && r->plain_ready) {
+		r->plain_ready = false;
 		n = recv(r->fd[TLS_RELAY_PLAIN], h->data, HALF_BYTES, MSG_DONTWAIT);
 		if (n < 0 && (errno == EAGAIN || errno == EINTR))
 			return false;
@@ -156,7 +160,7 @@ static bool move_out(struct relay *r)
 	return has_output(r) && write_peer(r);
 }
 
-static void wait_for_more(const struct relay *r)
+static void wait_for_more(struct relay *r, int ms)
 {
 	bool to_peer = has_output(r), from_peer = r->in.at < r->in.end;
 	struct pollfd p[] = {
@@ -173,7 +177,9 @@ static void wait_for_more(const struct relay *r)
 	for (size_t i = 0; i < 2; i++)
 		if (p[i].events == 0)
 			p[i].fd = -1;
-	poll(p, 2, -1);
+	poll(p, 2, ms);
+	r->peer_ready = (p[0].revents & ~POLLOUT) != 0;
+	r->plain_ready = (p[1].revents & ~POLLOUT) != 0;
 }
 
 static void relay(struct relay *r)
@@ -189,8 +195,8 @@ static void relay(struct relay *r)
 			say(r);
 			return;
 		}
-		if (!moved)
-			wait_for_more(r);
+		/* No descriptor tells of input that TLS holds, or of a failed write. */
+		wait_for_more(r, moved && (tls_pending(r->tls) || r->out_rc != 0) ? 0 : -1);
 	}
 	if (r->out_rc == 0 && word(r, MSG_DONTWAIT) == TLS_BYE)
 		tls_bye(r->tls);

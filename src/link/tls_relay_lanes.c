@@ -182,7 +182,7 @@ static void relay(struct relay *r)
 			rc = tls_flow_result(r->in, WHY(r));
 			break;
 		}
-		if (moved)
+		if (moved && !(tls_flow_is_empty(r->in) && tls_flow_is_empty(r->out)))
 			continue;
 		if (rc != -EAGAIN && !tls_flow_has_output(r->in))
 			break;

@@ -86,25 +86,33 @@ static void make_due(struct timer *t)
 	poll_queue(t->priority);
 }
 
+static void run_first(struct queue *q)
+{
+	struct timer *t = qb_list_first_entry(&q->timers, struct timer, list), was = *t;
+
+	move_to_end(t, &all.unused);
+	was.fn(was.data);
+}
+
 static int32_t on_turn(__attribute__((unused)) int32_t fd, __attribute__((unused)) int32_t events,
 		       void *data)
 {
 	struct queue *q = data;
 
-	if (!qb_list_empty(&q->timers)) {
-		struct timer *t = qb_list_first_entry(&q->timers, struct timer, list), was = *t;
-
-		move_to_end(t, &all.unused);
-		was.fn(was.data);
-	}
+	if (!qb_list_empty(&q->timers))
+		run_first(q);
 	poll_queue((enum qb_loop_priority)(q - all.due));
 	return 0;
 }
 
+/* A punctual timer of the highest priority runs at once, which saves three system calls.  A late one
+ * takes its turn, so that input which came during a stall is read before a timeout. */
 static int32_t on_ring(__attribute__((unused)) int32_t fd, __attribute__((unused)) int32_t events,
 		       __attribute__((unused)) void *data)
 {
 	uint64_t now = now_mono_ns(), next = NEVER;
+	struct queue *high = &all.due[QB_LOOP_HIGH];
+	bool at_once = false;
 
 	while (!qb_list_empty(&all.timers)) {
 		struct timer *t = qb_list_first_entry(&all.timers, struct timer, list);
@@ -113,9 +121,17 @@ static int32_t on_ring(__attribute__((unused)) int32_t fd, __attribute__((unused
 			next = t->due_ns;
 			break;
 		}
-		make_due(t);
+		if (t->priority == QB_LOOP_HIGH && qb_list_empty(&high->timers) &&
+		    now - t->due_ns < NS_PER_MS) {
+			move_to_end(t, &high->timers);
+			at_once = true;
+		} else {
+			make_due(t);
+		}
 	}
 	ring_at(next);
+	if (at_once)
+		run_first(high);
 	return 0;
 }
 
