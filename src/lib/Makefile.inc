@@ -35,6 +35,7 @@ src_libremus_a_SOURCES += \
 	src/lib/util.c \
 	src/lib/util.h \
 	src/lib/varint.h \
+	src/lib/xxh3_add.h \
 	src/lib/version.h \
 	src/lib/loop/background.c \
 	src/lib/loop/background.h \

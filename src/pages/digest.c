@@ -4,7 +4,8 @@
 #include <endian.h>
 #include <stdbool.h>
 #include <stdlib.h>
-#include <xxhash.h>
+
+#include "xxh3_add.h"
 
 struct digest {
 	XXH3_state_t *state;
@@ -72,7 +73,7 @@ void digest_page(struct digest *d, gfn_t gfn, const uint8_t *page)
 		return;
 	}
 	XXH3_64bits_update(d->state, &le, sizeof(le));
-	XXH3_64bits_update(d->state, page, REMUS_PAGE_SIZE);
+	xxh3_add(d->state, page, REMUS_PAGE_SIZE);
 }
 
 void digest_range(struct digest *d, gfn_t first, uint64_t pages)
@@ -84,7 +85,7 @@ void digest_range(struct digest *d, gfn_t first, uint64_t pages)
 
 void digest_bytes(struct digest *d, const void *data, size_t bytes)
 {
-	XXH3_64bits_update(d->state, data, bytes);
+	xxh3_add(d->state, data, bytes);
 }
 
 uint64_t digest_value(const struct digest *d)

@@ -6,7 +6,8 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <xxhash.h>
+
+#include "xxh3_add.h"
 
 #define MAGIC UINT64_C(0x316c6e6a736d6572) /* "remsjnl1" */
 #define RING_START (2 * (uint64_t)JOURNAL_BLOCK)
@@ -199,7 +200,7 @@ static int check_frame(struct journal *j, const struct mark *m, uint64_t room,
 		rc = ring_io(j, at, j->buf, n, false);
 		if (rc != 0)
 			return rc;
-		XXH3_64bits_update(j->sum, j->buf, n);
+		xxh3_add(j->sum, j->buf, n);
 		at += n;
 		left -= n;
 	}
@@ -274,7 +275,7 @@ static int write_body(struct journal *j, const void *data, size_t bytes)
 {
 	int rc;
 
-	XXH3_64bits_update(j->sum, data, bytes);
+	xxh3_add(j->sum, data, bytes);
 	rc = ring_io(j, j->at, (void *)(uintptr_t)data, bytes, true);
 	j->at += bytes;
 	return rc;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "iov_source.h"
+#include "xxh3_add.h"
 
 #define BLOCK 4096u
 #define LEVEL 1
@@ -94,7 +95,7 @@ int records_flush(struct records_out *o)
 
 	if (o->used == 0)
 		return 0;
-	XXH3_64bits_update(o->sum.state, o->frame + BODY_AT, o->used);
+	xxh3_add(o->sum.state, o->frame + BODY_AT, o->used);
 	packed = pack(o, &bytes);
 	frame = packed ? o->packed : o->frame;
 	h.form = htole32(packed ? RECORDS_PACKED : RECORDS_PLAIN);
@@ -241,6 +242,6 @@ int records_get(struct records_in *i, const uint8_t *payload, size_t bytes, run_
 	}
 	if (n != want)
 		return -EBADMSG;
-	XXH3_64bits_update(i->sum.state, body, n);
+	xxh3_add(i->sum.state, body, n);
 	return each_record(i, body, n, fn, ctx);
 }
