@@ -7,7 +7,7 @@
 # --all runs these too.  Each takes long, and tests something that few changes touch.
 SLOW='_broken_rules|^tests/bench/|/test_(guest_clock|guest_clock_tcg|guest_cpu|guest_log|prometheus'
 SLOW+='|version_build|catch_up|fence_clientprobe|restart_unit|same_schedule|disk_changed|store_thin'
-SLOW+='|interval|ioeventfd|resync_traffic|unmap_ahead|trial|shared_path|qualify|sick_backup)\.sh$'
+SLOW+='|interval|ioeventfd|resync_traffic|unmap_ahead|trial|shared_path|qualify|sick_backup|write_limit)\.sh$'
 
 # shellcheck disable=SC2034 # for t_make_check; they wait most of the time
 T_TESTS_AT_ONCE=$((3 * $(nproc)))

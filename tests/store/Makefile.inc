@@ -24,6 +24,7 @@ STORE_SH = \
 	tests/store/test_shared_path.sh \
 	tests/store/test_shared_switchover.sh \
 	tests/store/test_sick_backup.sh \
+	tests/store/test_write_limit.sh \
 	tests/store/test_restart_unit.sh \
 	tests/store/test_protect_off.sh \
 	tests/store/test_one_authority.sh \

@@ -6,19 +6,6 @@
 # shellcheck source=tests/pair/witnesses.sh
 . "$(dirname "$0")/../pair/witnesses.sh"
 
-mkdir "$dir/bin"
-"${CC:-gcc}" -D_GNU_SOURCE -DSLOW="\"$dir/slow\"" -shared -fPIC -o "$dir/slow.so" -x c - <<'END'
-#include <sys/syscall.h>
-#include <unistd.h>
-int fdatasync(int fd)
-{
-	sleep(access(SLOW, F_OK) == 0 ? 3 : 0);
-	return syscall(SYS_fdatasync, fd);
-}
-END
-printf '%s\n' '#!/bin/sh' \
-	"LD_PRELOAD=\"\$LD_PRELOAD $dir/slow.so\" exec $(command -v nbdkit) \"\$@\"" >"$dir/bin/nbdkit"
-chmod 755 "$dir" "$dir/bin/nbdkit"
 ip link set va mtu 9000 gso_max_segs 1
 ip -n "$other" link set vb mtu 9000 gso_max_segs 1
 
@@ -28,9 +15,15 @@ use_witnesses
 witness_up w1 w2 w3
 image "$dir/a/disk" 7
 truncate -s 32M "$dir/b/disk"
-wrapper=(env "PATH=$dir/bin:$PATH")
-up b
-wrapper=()
+up_with_preload b <<END
+#include <sys/syscall.h>
+#include <unistd.h>
+int fdatasync(int fd)
+{
+	sleep(access("$dir/slow", F_OK) == 0 ? 3 : 0);
+	return syscall(SYS_fdatasync, fd);
+}
+END
 pair
 head -c 1M /dev/urandom >"$dir/random"
 
