@@ -75,7 +75,7 @@ static void usage(FILE *to)
 	      "      --join          set this machine up with the key on stdin, and start\n"
 	      "      --print-key     on a node: print that key\n"
 	      "      --node          start this node's own witness, unless it runs\n"
-	      "      --init          for nodes of version 0.3.0: create the state\n"
+	      "      --init          for nodes of early 0.3.0: create the state\n"
 	      "      --add-vm VM     likewise: create the register of a new VM\n"
 	      "  -V, --version\n"
 	      "See remus-witness(8).\n",
