@@ -82,7 +82,6 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/show \
 	tests/bench/table_adopted.sh \
 	tests/bench/table_agent.sh \
-	tests/bench/table_agent_release.sh \
 	tests/bench/table_archive.sh \
 	tests/bench/table_audit.sh \
 	tests/bench/native.sh \

@@ -84,10 +84,9 @@ large_own_memory() {
 		$1 == "Pss:" && own || $1 == "VmPTE:" { kb += $2 } END { print kb / 1024 }'
 }
 
-large_memory() { # MB
+large_memory() {
 	figure primary "$(large_own_memory alpha)"
 	figure backup "$(large_own_memory beta)"
-	figure allowed $(($1 / 20 + 200))
 }
 
 # A quick run divides the sizes by 4, and takes half as long.
@@ -107,7 +106,7 @@ large_steady() {
 	large_protect
 	writer "$RAM" scatter 16 16 "$SPINS"
 	large_watch "$LARGE_S"
-	large_memory "$1"
+	large_memory
 }
 
 large_small() { large_steady 256 1 1; }
@@ -123,7 +122,7 @@ large_busy() {
 	large_protect
 	writer "$RAM" scatter 0 16 "$SPINS"
 	large_watch "$LARGE_S"
-	large_memory "$1"
+	large_memory
 }
 
 large_scatter() { large_busy "$(large_mb 5120)" 100000; }

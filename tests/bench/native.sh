@@ -37,3 +37,9 @@ beside_ping() {
 	echo "$line" "$(sed -n 's/.*time=\([0-9.]*\).*/\1/p' "$log" | sort -g |
 		awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)], v[NR] }')"
 }
+
+# peak_mb PATTERN: the most that one of these processes has had, without the guest's memory.
+peak_mb() {
+	hosts_pids "$1" | sed 's|.*|/proc/&/status|' | xargs awk '/^VmHWM/ { peak = $2 }
+		/^RssShmem/ && peak - $2 > most { most = peak - $2 } END { printf "%.0f\n", most * 1024 / 1e6 }'
+}

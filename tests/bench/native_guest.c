@@ -34,7 +34,7 @@
 
 static struct {
 	pthread_mutex_t lock; /* the thread has it while it works, remusd in a pause */
-	_Atomic bool yields, floods;
+	_Atomic bool yields, floods, sleeps;
 	bool paused, full;
 	size_t head_bytes;
 	int net, stack;
@@ -102,8 +102,10 @@ static void *run_nic(__attribute__((unused)) void *ctx)
 					POLLIN | (guest.full || guest.floods ? POLLOUT : 0), 0 },
 				      { guest.stack, guest.full ? 0 : POLLIN, 0 } };
 
+		guest.sleeps = true;
 		if (poll(p, 2, 100) < 0)
 			return NULL;
+		guest.sleeps = false;
 		while (guest.yields)
 			sched_yield();
 		pthread_mutex_lock(&guest.lock);
@@ -173,6 +175,11 @@ static int native_resume(struct driver *d)
 	return driver_fake_ops.resume(d);
 }
 
+static bool native_idle(__attribute__((unused)) struct driver *d)
+{
+	return guest.sleeps;
+}
+
 /* For good: a remusd has one such guest. */
 static void native_kill(struct driver *d, const struct discard_permit *permit)
 {
@@ -194,6 +201,7 @@ const struct driver_ops *__wrap_driver_find(__attribute__((unused)) const char *
 	ops.collect = native_collect;
 	ops.suspend = ops.suspend_briefly = native_suspend;
 	ops.resume = native_resume;
+	ops.idle = native_idle;
 	ops.kill = native_kill;
 	return &ops;
 }

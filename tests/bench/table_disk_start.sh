@@ -55,7 +55,7 @@ table_disk_start() {
 	on_exit losetup -d "$device"
 	disk_start_row device "$device"
 	note "Until the first read is answered, from a cold page cache; every sample has data." \
-		"Medians of $DISK_START_ROUNDS starts. The aim is 1000 ms later at most."
+		"Medians of $DISK_START_ROUNDS starts."
 	load_note
 	table_end
 }

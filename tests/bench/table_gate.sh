@@ -41,6 +41,7 @@ gate_round() { # NIC
 	echo "$(beside_ping gate_flood) $(status_of alpha '.pause_us.max / 1000')" \
 		"$(status_of alpha .gate.dropped)" >>"$LAB_DIR/flood-$1"
 	gate_tcp "$1" auto
+	peak_mb remus >>"$LAB_DIR/peaks"
 	vm_state_is alpha protected || give_up "no longer protected"
 }
 
@@ -66,7 +67,8 @@ table_gate() {
 	done < <(printf '%s\n' "plain none" offload={off,on}\ {none,auto})
 	note "The guest is simulated: this kernel's TCP behind a thread in QEMU's place. One connection" \
 		"of random bytes; input is written to the guest's memory. plain: a TAP device without vhost." \
-		"flood: frames of 60 bytes from the guest. Medians of $rounds runs of $GATE_S s, in turns."
+		"flood: frames of 60 bytes from the guest. Medians of $rounds runs of $GATE_S s, in turns." \
+		"remusd had at most $(sort -g "$LAB_DIR/peaks" | tail -n 1) MB of its own."
 	load_note
 	table_end
 }

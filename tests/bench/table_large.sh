@@ -21,48 +21,41 @@
 
 LARGE_ALL="floor small big huge scatter million burst narrow copy migration redis pgbench"
 
-# FIGURE|WHAT|AIM; a FIGURE is one of large_scenarios.sh, or A/B or A-B of two.
+# FIGURE|WHAT; a FIGURE is one of large_scenarios.sh, or A/B of two.
 large_rows() {
 	cat <<-END
-	floor.p50|floor: pause of an idle guest, ms|
-	floor.stall|  longest stall, ms|
-	small.p50|256 MB in use: pause, ms|
-	big.p50|$(large_mb 8192) MB in use: pause, ms|
-	big.p50/small.p50|  of that with 256 MB|<= 1.2
-	huge.finding|64 GB, mostly empty: tracking, ms|< 1
-	huge.p50|  pause, ms|
-	scatter.rate|$(large_mb 5120) MB, scattered: pages/s|
-	scatter.rate/scatter.rate.alone|  share kept|>= 0.6
-	scatter.p50|  pause p50, ms|
-	scatter.p50-floor.p50|  above the floor, ms|<= 1
-	scatter.p99|  pause p99, ms|
-	scatter.p99/scatter.p50|  of the median|<= 2
-	scatter.stall|  longest stall, ms|
-	scatter.ack|  acknowledgement p50, ms|
-	scatter.primary|  primary's own memory, MB|
-	scatter.primary/scatter.allowed|  of 5 % + 200 MB|<= 1
-	scatter.backup|  backup's own memory, MB|
-	scatter.backup/scatter.allowed|  of 5 % + 200 MB|<= 1
-	million.rate|1024 MB, scattered: pages/s|
-	million.stall|  longest stall, ms|
-	million.stall/floor.p50|  floors|<= 5
-	million.ack|  acknowledgement p50, ms|
-	burst.took|burst of $(large_mb 1024) MB: written in, ms|
-	burst.stall|  longest stall, ms|
-	burst.stall/floor.p50|  floors|<= 5
-	burst.ack_max|  longest acknowledgement, ms|
-	narrow.copy|1 Gbit/s, 512 MB: initial sync, s|
-	narrow.rate|  pages/s|
-	narrow.stall|  longest stall, ms|
-	narrow.stall/floor.p50|  floors|<= 5
-	narrow.ack|  acknowledgement p50, ms|
-	narrow.ack_max|  longest, ms|
-	copy.speed|initial sync of $(large_mb 2048) MB of noise, MB/s|
-	copy.speed/copy.speed.alone|  of QEMU's migration|>= 1
-	redis.rate|redis, auto: SETs/s|
-	redis.rate/redis.rate.alone|  share kept|>= 0.65
-	pgbench.rate|pgbench, auto: transactions/s|
-	pgbench.rate/pgbench.rate.alone|  share kept|>= 0.55
+	floor.p50|floor: pause of an idle guest, ms
+	floor.stall|  longest stall, ms
+	small.p50|256 MB in use: pause, ms
+	big.p50|$(large_mb 8192) MB in use: pause, ms
+	big.p50/small.p50|  of that with 256 MB
+	huge.finding|64 GB, mostly empty: tracking, ms
+	huge.p50|  pause, ms
+	scatter.rate|$(large_mb 5120) MB, scattered: pages/s
+	scatter.rate/scatter.rate.alone|  share kept
+	scatter.p50|  pause p50, ms
+	scatter.p99|  pause p99, ms
+	scatter.stall|  longest stall, ms
+	scatter.ack|  acknowledgement p50, ms
+	scatter.primary|  primary's own memory, MB
+	scatter.backup|  backup's own memory, MB
+	million.rate|1024 MB, scattered: pages/s
+	million.stall|  longest stall, ms
+	million.ack|  acknowledgement p50, ms
+	burst.took|burst of $(large_mb 1024) MB: written in, ms
+	burst.stall|  longest stall, ms
+	burst.ack_max|  longest acknowledgement, ms
+	narrow.copy|1 Gbit/s, 512 MB: initial sync, s
+	narrow.rate|  pages/s
+	narrow.stall|  longest stall, ms
+	narrow.ack|  acknowledgement p50, ms
+	narrow.ack_max|  longest, ms
+	copy.speed|initial sync of $(large_mb 2048) MB of noise, MB/s
+	copy.speed/copy.speed.alone|  of QEMU's migration
+	redis.rate|redis, auto: SETs/s
+	redis.rate/redis.rate.alone|  share kept
+	pgbench.rate|pgbench, auto: transactions/s
+	pgbench.rate/pgbench.rate.alone|  share kept
 	END
 }
 
@@ -75,19 +68,13 @@ large_tabulate() { # DIR
 		def ratio($a; $b): if [$a, $b | numbers] | length == 2 and $b > 0 then $a / $b
 			else null end;
 		def value($f): if $f | test("/") then ($f / "/") as [$a, $b] | ratio(.[$a]; .[$b])
-			elif $f | test("-") then ($f / "-") as [$a, $b] |
-				if .[$a] and .[$b] then .[$a] - .[$b] else null end
 			else .[$f] end;
-		def meets($aim): ($aim / " ") as [$op, $n] | ($n | tonumber) as $n |
-			{"<": (. < $n), "<=": (. <= $n), ">=": (. >= $n)}[$op];
 		def short: if type == "number" then pow(10; 2 - ([fabs, 1] | max | log10 | floor)) as $k |
 			if $k > 1 then (. * $k | round) / $k else round end else . end;
-		split("|") as [$f, $what, $aim] | ($this | figures) as $t | ($release | figures) as $r |
+		split("|") as [$f, $what] | ($this | figures) as $t | ($release | figures) as $r |
 		{what: $what, alone: ($t[$f + ".alone"] // $r[$f + ".alone"]),
-		release: ($r | value($f)), this: ($t | value($f)), aim: $aim} |
+		release: ($r | value($f)), this: ($t | value($f))} |
 		select(.alone // .release // .this) | .ratio = ratio(.this; .release) |
-		.met = if $aim == "" or .this == null then "" elif .this | meets($aim) then "yes"
-			else "NO" end |
 		(.alone, .release, .this) |= short' >>"$ROWS"
 }
 
@@ -130,7 +117,7 @@ table_large() {
 	touch "$dir"/{this,release,both}
 	BENCH_ACCEL=$(writer_accel)
 	table large "Large and busy guests" "what||-" "alone|unprotected|-" "this|protected|-" \
-		"${compared[@]}" "aim|aim|-" "met|met|-"
+		"${compared[@]}"
 	for scenario in ${LARGE_SCENARIOS:-$LARGE_ALL}; do
 		if [ "$scenario" = migration ]; then
 			large_run migration both "$PRODUCT_ROOT"

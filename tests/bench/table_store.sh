@@ -64,10 +64,11 @@ table_store() {
 	done
 	link_throttle alpha 0
 	vm_state_is alpha protected || give_up "no longer protected"
-	hosts_anew
 	note "The guest is simulated: fio writes random bytes over NBD for $STORE_S s. sequential: 1 MB, 4 at" \
 		"a time; deep: 64 at a time; scattered: 4 kB, 32 at a time; flushed: 4 kB and a flush." \
-		"Both hosts share one disk. Without protection, writes end in the page cache."
+		"Both hosts share one disk. Without protection, writes end in the page cache." \
+		"A store had at most $(peak_mb nbdkit) MB."
+	hosts_anew
 	load_note
 	table_end
 }

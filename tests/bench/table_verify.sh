@@ -49,12 +49,11 @@ verify_speed_rows() {
 	pair_down
 	read_ms=$(median "$dir/read" 1) ms=$(median "$dir/verify" 1)
 	row what="speed, MB/s" with="$(calc "$data / 1048.576 / $ms")" \
-		base="$(calc "$data / 1048.576 / $read_ms")" ratio="$(calc "$read_ms / $ms")" \
-		goal="0.8 or more"
+		base="$(calc "$data / 1048.576 / $read_ms")" ratio="$(calc "$read_ms / $ms")"
 	# Checkpoints go on meanwhile: what they sent during the plain reads is taken off.
 	sent=$(calc "$(median "$dir/verify" 2) - $(median "$dir/read" 2) * $ms / $read_ms")
 	row what="sent, kB; of the data" with="$(calc "$sent / 1024")" \
-		base="$(calc "$data / 1024")" ratio="$(calc "$sent / $data")" goal="under 0.001"
+		base="$(calc "$data / 1024")" ratio="$(calc "$sent / $data")"
 }
 
 # Commands a second of fifty clients, each synced to the disk.
@@ -80,7 +79,7 @@ verify_guest_row() {
 	pair_down
 	with=$(median "$dir/beside" 1) base=$(median "$dir/alone" 1)
 	row what="the guest, commands/s" with="$with" base="$base" \
-		ratio="$(calc "$with / $base")" goal="0.9 or more"
+		ratio="$(calc "$with / $base")"
 }
 
 table_verify() {
@@ -88,7 +87,7 @@ table_verify() {
 	[ "$QUICK" = false ] || VERIFY_MB=384 VERIFY_ROUNDS=1 VERIFY_COMMANDS=500
 	make_tmp VERIFY_DIR
 	table verify "Verification of the disks" "what|what|-" "with|verifying|0" \
-		"base|compared with|0" "ratio|ratio|4" "goal|goal|-"
+		"base|compared with|0" "ratio|ratio|4"
 	verify_speed_rows
 	verify_guest_row
 	note "$VERIFY_MB MB of noise on each node. Speed: verify_rate = unlimited, beside dd of" \

@@ -86,14 +86,9 @@ workloads_end() {
 table_workloads() {
 	local WORKLOAD_S=4 WORKLOAD_TURNS=5 all="redis nginx pgbench build"
 	[ "$QUICK" = false ] || WORKLOAD_TURNS=1
-	release_build "$RELEASE_0_2"
 	workloads_begin workloads "Throughput of a guest, by checkpoint interval"
 	CELLS=$OUT/$TABLE.cells
 	workloads_qemu small "$all" "auto 25ms 100ms" 3>"$CELLS"
 	workloads_qemu server "$all" auto "${SERVER_LINES[@]}" 3>>"$CELLS"
-	hosts_with "$RELEASE_ROOT"
-	workloads_qemu "small, $RELEASE_0_2" "redis pgbench" auto 3>>"$CELLS"
-	workloads_qemu "server, $RELEASE_0_2" "redis pgbench" auto "${SERVER_LINES[@]}" 3>>"$CELLS"
-	hosts_with "$PRODUCT_ROOT"
 	workloads_end
 }
