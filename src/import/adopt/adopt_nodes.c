@@ -82,7 +82,7 @@ int adopt_reach_nodes(struct adopt *a)
 	if (rc == 0)
 		rc = count_silent(a);
 	if (rc > 0 && a->ctl.dry_run)
-		adopt_say(a, "%d nodes are not checked: their remus-node has yet to be started",
+		adopt_say(a, "not checked, as remus-node has yet to be started: %d of the nodes",
 			  rc);
 	else if (rc > 0)
 		return start_by_probe(a);
