@@ -6,8 +6,16 @@
 
 t_gcc_tests
 export top_builddir=$GCC_BUILD REMUS_STRICT=1
+
+# Most of test_agent.sh's time is that of Pacemaker's scheduler.  Its plans are kept for the next run,
+# by their input.  An interrupted run may have torn one, and keeps none.
+plans=$(cache_dir)/plans-$({ tools_digest && cat "$SRC"/tests/sim/agent/*; } | sha256sum | cut -c 1-16)
+export REMUS_SIM_PLANS=$PART_DIR/plans
+[ ! -e "$plans" ] || mv "$plans" "$REMUS_SIM_PLANS"
+rm -f "${plans%-*}"-*
 for script in tests/sim/test_failovers.sh $(t_make_words "$GCC_BUILD" BROKEN_SH); do
 	t_beside "$script" bash "$SRC/$script"
 done
 t_beside tests/qdevice/test_qdevice_world "$GCC_BUILD/tests/qdevice/test_qdevice_world"
 t_join
+[ -z "$(find "$REMUS_SIM_PLANS" -size -200M)" ] || { mv "$REMUS_SIM_PLANS" "$plans.new" && mv "$plans"{.new,}; }

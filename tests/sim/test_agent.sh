@@ -11,9 +11,11 @@ if ! command -v crm_simulate >/dev/null; then
 	echo "needs crm_simulate (package pacemaker-cli-utils)"
 	exit 77
 fi
-REMUS_SIM_PLANS=$(mktemp)
-export REMUS_SIM_PLANS
-trap 'rm -f "$REMUS_SIM_PLANS"' EXIT
+if [ -z "${REMUS_SIM_PLANS:-}" ]; then
+	REMUS_SIM_PLANS=$(mktemp)
+	export REMUS_SIM_PLANS
+	trap 'rm -f "$REMUS_SIM_PLANS"' EXIT
+fi
 
 sim agent_sim
 [ -x "$SIM_PATH" ] || { echo "remus-witness is not built"; exit 77; }
