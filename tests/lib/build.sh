@@ -146,15 +146,15 @@ release_git() {
 # Without what no pair of remusd needs, and without debugging information: it is to be quick.
 # It is built once, so ccache would only add its own time.
 release_build() {
-	local cache tmp lock commit witness=without level=${RELEASE_OPTIMIZATION:--O2}
+	local cache tmp lock commit extras=without level=${RELEASE_OPTIMIZATION:--O2}
 	commit=${1:-$RELEASE}
-	[[ $commit != @($RELEASE_0_2|$LAST_RELEASE) ]] || witness=with
+	[[ $commit != @($RELEASE_0_2|$LAST_RELEASE) ]] || extras=with
 	commit=$(release_git rev-parse -q --verify "$commit^{commit}" 2>/dev/null) ||
 		skip "git's history here has no version ${1:-$RELEASE}"
 	cache=$(cache_dir)
 	exec {lock}>"$cache/release.lock"
 	flock "$lock"
-	RELEASE_ROOT=$cache/release-$commit-$witness-witness$level
+	RELEASE_ROOT=$cache/release-$commit-$extras-extras$level
 	if [ ! -d "$RELEASE_ROOT" ]; then
 		rm -rf "$cache"/release-build.*
 		tmp=$(mktemp -d "$cache/release-build.XXXXXX")
@@ -162,7 +162,7 @@ release_build() {
 		if ! { release_git archive "$commit" | tar -C "$tmp/src" -xf - &&
 			(cd "$tmp/src" && ./autogen.sh) &&
 			CCACHE_DISABLE=1 product_make "$RELEASE_ROOT" "$tmp" "CFLAGS=$level" --without-xen \
-				"--$witness-witness" --without-corosync \
+				"--$extras-witness" "--$extras-corosync" \
 				--without-cmocka --disable-dependency-tracking; } \
 			</dev/null >"$cache/release.log" 2>&1; then
 			tail -n 40 "$cache/release.log" >&2

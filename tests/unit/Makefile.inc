@@ -141,6 +141,7 @@ UNIT_TESTS = \
 	tests/unit/lib/test_util \
 	tests/unit/config/test_vm_config \
 	tests/unit/epoch/test_when \
+	tests/unit/config/test_cluster_key \
 	tests/unit/config/test_witness_list \
 	tests/unit/gate/test_addresses \
 	tests/unit/vm/test_stranded \
@@ -631,6 +632,10 @@ tests_unit_epoch_test_precopy_LDADD = $(UNIT_LIBS)
 
 tests_unit_epoch_test_when_SOURCES = tests/unit/epoch/test_when.c
 tests_unit_epoch_test_when_LDADD = $(UNIT_LIBS)
+
+tests_unit_config_test_cluster_key_SOURCES = tests/unit/config/test_cluster_key.c
+tests_unit_config_test_cluster_key_LDADD = $(UNIT_LIBS)
+tests_unit_config_test_cluster_key_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=corosync_nodes_read
 
 tests_unit_config_test_witness_list_SOURCES = tests/unit/config/test_witness_list.c
 tests_unit_config_test_witness_list_LDADD = $(UNIT_LIBS)

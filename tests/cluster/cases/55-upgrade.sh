@@ -66,8 +66,13 @@ runs_this_version() { # NODE
 }
 
 # Node by node: one is emptied before, the other's guest runs on under its feet (fresh)
-case_upgrade() {
-	released
+case_upgrade() { upgrade_from "$LAST_RELEASE"; }
+
+# The same from 0.1.0 (fresh)
+case_upgrade_old() { upgrade_from; }
+
+upgrade_from() { # [COMMIT]
+	released "$@"
 	watch_start
 	on "$B" pcs node standby "$B"
 	wait_for 60 rest idle
