@@ -21,6 +21,12 @@ USERS = 20
 ANSWER_S = 10
 
 
+def say(line):
+    """In one write: print() lets another thread's line in before the newline."""
+    sys.stdout.write(line + '\n')
+    sys.stdout.flush()
+
+
 class Connection:
     def __init__(self, at):
         self.socket = socket.create_connection(at, timeout=ANSWER_S)
@@ -56,7 +62,7 @@ class Users:
         try:
             c = Connection(self.at)
         except OSError as e:
-            print('user %d: no connection: %s' % (i, e), flush=True)
+            say('user %d: no connection: %s' % (i, e))
             return None
         c.ask('get u%d' % i)
         return c
@@ -69,8 +75,7 @@ class Users:
             n += 1
             answers = c.ask('set u%d %d' % (i, n)), c.ask('get u%d' % i)
             if '' in answers:
-                print('user %d, number %d: %s' % (i, n, 'closed' if c.closed else 'no answer'),
-                      flush=True)
+                say('user %d, number %d: %s' % (i, n, 'closed' if c.closed else 'no answer'))
                 c = None
                 break
             with self.lock:
@@ -78,7 +83,7 @@ class Users:
                     self.right += 1
                 else:
                     self.wrong += 1
-                    print('user %d, number %d: wrong: %s' % (i, n, answers), flush=True)
+                    say('user %d, number %d: wrong: %s' % (i, n, answers))
             time.sleep(self.pause_s)
         if c is None:
             with self.lock:
@@ -121,11 +126,11 @@ def wait_and_meet(at, bug):
     c.socket.settimeout(60)
     if c.ask('set me 1') != 'ok':
         return 1
-    print('ready', flush=True)
+    say('ready')
     signal.sigwait([signal.SIGUSR1])
     c.socket.sendall(('bug %s\n' % bug).encode())
-    print('sent', flush=True)
-    print('answer: %s' % (c.file.readline().strip() or 'none'), flush=True)
+    say('sent')
+    say('answer: %s' % (c.file.readline().strip() or 'none'))
     return 0
 
 
@@ -135,10 +140,10 @@ def stay(at):
     ANSWER_S = 120
     signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
     users = Users(at, pause_s=0.5)
-    print('ready', flush=True)
+    say('ready')
     signal.sigwait([signal.SIGUSR1])
     users.stop()
-    print('users=%d right=%d wrong=%d lost=%d' % (USERS, users.right, users.wrong, users.lost))
+    say('users=%d right=%d wrong=%d lost=%d' % (USERS, users.right, users.wrong, users.lost))
     return 0 if users.wrong + users.lost == 0 else 1
 
 
@@ -149,7 +154,7 @@ def storm(at, bug):
         c.socket.sendall(('bug %s\n' % bug).encode() * 100)
     answers = collections.Counter(c.file.readline().strip() for c in users for _ in range(100))
     for answer, times in answers.items():
-        print('%d times %s' % (times, answer or 'no answer'))
+        say('%d times %s' % (times, answer or 'no answer'))
     return 0
 
 
@@ -160,7 +165,7 @@ def main():
     if sys.argv[3:4] == ['--met']:
         return wait_and_meet(at, sys.argv[4])
     if sys.argv[3:4] == ['--ask']:
-        print(Connection(at).ask(sys.argv[4]))
+        say(Connection(at).ask(sys.argv[4]))
         return 0
     if sys.argv[3:] == ['--stay']:
         return stay(at)
@@ -172,11 +177,11 @@ def main():
     for bug in bugs:
         ok, told = meet(at, bug)
         survived += ok
-        print('%-22s %-8s %s' % (bug, 'survived' if ok else 'FAILED', told), flush=True)
+        say('%-22s %-8s %s' % (bug, 'survived' if ok else 'FAILED', told))
     time.sleep(0.5)
     users.stop()
-    print('recovery: bugs=%d survived=%d users=%d right=%d wrong=%d lost=%d' %
-          (len(bugs), survived, USERS, users.right, users.wrong, users.lost))
+    say('recovery: bugs=%d survived=%d users=%d right=%d wrong=%d lost=%d' %
+        (len(bugs), survived, USERS, users.right, users.wrong, users.lost))
     return 0 if survived == len(bugs) and users.wrong + users.lost == 0 else 1
 
 
