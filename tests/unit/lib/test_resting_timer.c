@@ -6,7 +6,10 @@
 /* after those four */
 #include <cmocka.h>
 
+#include <poll.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
 #include "loop.h"
 #include "resting_timer.h"
@@ -136,6 +139,27 @@ static void more_than_the_pool_holds(UNUSED void **state)
 		assert_int_equal(a[i].came, 1);
 }
 
+static int32_t on_input(int32_t fd, UNUSED int32_t events, void *data)
+{
+	qb_loop_poll_del(loop, fd);
+	on_alarm(data);
+	return 0;
+}
+
+static void input_during_a_stall_comes_before_its_timeout(UNUSED void **state)
+{
+	struct alarm timeout = { .came = 0 }, input = { .deletes = &timeout };
+	int fd = eventfd(1, 0);
+
+	assert_int_equal(loop_timer_set(&timeout.timer, loop, QB_LOOP_HIGH, 1, &timeout, on_alarm), 0);
+	usleep(5000); /* the stall */
+	assert_int_equal(qb_loop_poll_add(loop, QB_LOOP_HIGH, fd, POLLIN, &input, on_input), 0);
+	await(1);
+	assert_int_equal(input.came, 1);
+	assert_int_equal(timeout.came, 0);
+	close(fd);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -143,6 +167,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(each_comes_once_unless_deleted, begin, end),
 		cmocka_unit_test_setup_teardown(one_that_is_due_can_be_deleted, begin, end),
 		cmocka_unit_test_setup_teardown(an_old_handle_deletes_nothing, begin, end),
+		cmocka_unit_test_setup_teardown(input_during_a_stall_comes_before_its_timeout, begin, end),
 		cmocka_unit_test_setup_teardown(more_than_the_pool_holds, begin, end),
 	};
 
