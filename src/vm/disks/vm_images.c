@@ -217,6 +217,31 @@ static void take_results(struct vm *vm)
 		hotplug->changed(vm->env.driver, NULL);
 }
 
+static void begin_reading(struct vm_images *s)
+{
+	int rc;
+
+	if (s->began_ns != 0 || s->now.n == 0)
+		return;
+	s->reading = s->now;
+	s->outdated = false;
+	rc = worker_start(&s->reader, read_all, &s->reading);
+	if (rc == 0)
+		s->began_ns = now_mono_ns();
+	for (unsigned int i = 0; rc < 0 && i < s->now.n; i++)
+		s->now.of[i].digest.rc = rc;
+}
+
+/* A reload or an insertion came during the last reading.  By the next check, the path might lead to
+ * another file than the guest's. */
+static bool is_behind(const struct image_list *l)
+{
+	for (const struct image *m = l->of; m < l->of + l->n; m++)
+		if (m->pending || (m->in_use && !m->pinned))
+			return true;
+	return false;
+}
+
 static void on_timer(void *ctx);
 
 /* Without a timer, the next check polls. */
@@ -239,23 +264,11 @@ static void on_timer(void *ctx)
 	}
 	s->began_ns = 0;
 	take_results(vm);
+	if (is_behind(&s->now))
+		begin_reading(s);
+	poll_soon(vm);
 	publish(vm);
 	judge(vm);
-}
-
-static void begin_reading(struct vm_images *s)
-{
-	int rc;
-
-	if (s->began_ns != 0 || s->now.n == 0)
-		return;
-	s->reading = s->now;
-	s->outdated = false;
-	rc = worker_start(&s->reader, read_all, &s->reading);
-	if (rc == 0)
-		s->began_ns = now_mono_ns();
-	for (unsigned int i = 0; rc < 0 && i < s->now.n; i++)
-		s->now.of[i].digest.rc = rc;
 }
 
 /* ---- the list ---- */
