@@ -14,6 +14,7 @@
 #                           history, $RELEASE; skips where that is not at hand.
 #                           REMUS_CHECKOUT: the checkout, for a copy of it
 #                           RELEASE_OPTIMIZATION: another than -O2
+#                           RELEASE_EXTRAS=with: the witness also before 0.2.0
 
 # The releases that this version must work with.  Version 0.1.0:
 RELEASE=6ef3218
@@ -146,7 +147,7 @@ release_git() {
 # Without what no pair of remusd needs, and without debugging information: it is to be quick.
 # It is built once, so ccache would only add its own time.
 release_build() {
-	local cache tmp lock commit extras=without level=${RELEASE_OPTIMIZATION:--O2}
+	local cache tmp lock commit extras=${RELEASE_EXTRAS:-without} level=${RELEASE_OPTIMIZATION:--O2}
 	commit=${1:-$RELEASE}
 	[[ $commit != @($RELEASE_0_2|$LAST_RELEASE) ]] || extras=with
 	commit=$(release_git rev-parse -q --verify "$commit^{commit}" 2>/dev/null) ||

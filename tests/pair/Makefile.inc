@@ -69,4 +69,5 @@ EXTRA_DIST += $(PAIR_SH) \
 	tests/pair/media_lab.sh \
 	tests/pair/two_nodes.sh \
 	tests/pair/witnesses.sh \
+	tests/pair/witnesses_stored.sh \
 	tests/pair/witnesses_with_release.sh

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # installed.sh VARIABLE - before two_nodes.sh: the test gets the installed programs, and in
 # RELEASE_ROOT the release that this variable of tests/lib/build.sh names, or RELEASE_COMMIT.
+# With an empty VARIABLE no release is built.
 set -eu
 if [ -z "${TEST_TWO_NODES:-}" ]; then
 	for lib in packages common build; do
@@ -9,7 +10,7 @@ if [ -z "${TEST_TWO_NODES:-}" ]; then
 		. "$(dirname "$0")/../lib/$lib.sh"
 	done
 	packages_need build lab
-	release_build "${RELEASE_COMMIT:-${!1}}"
+	[ -z "$1" ] || release_build "${RELEASE_COMMIT:-${!1}}"
 	product_build
 	top_builddir=$(mktemp -d)
 	trap 'rm -rf "$top_builddir"' EXIT

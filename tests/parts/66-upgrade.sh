@@ -7,6 +7,10 @@
 t_run "what scripts got from each release" "$SRC/tests/nodes/promise"
 t_run "the names that each release has documented" "$SRC/tests/nodes/promise_names"
 t_run "what each release has stored" "$SRC/tests/nodes/promise_stored"
+for commit in "${RELEASES[@]}"; do
+	t_run "what the witnesses of $commit have stored" \
+		env RELEASE_COMMIT="$commit" "$SRC/tests/pair/witnesses_stored.sh"
+done
 t_run "both ways, with the last release" "$SRC/tests/upgrade" --release "$LAST_RELEASE"
 t_run "witnesses and nodes of the last release" "$SRC/tests/pair/witnesses_with_release.sh"
 [ -n "$CHECK_LONG" ] || exit 0
