@@ -177,33 +177,38 @@ static int offer(struct adopt *a, struct qemu_migration *m, struct qemu_tail tai
 	return rc < 0 ? ADOPT_FAIL(a, rc, "%s: %s", c->run_dir, strerror(-rc)) : 0;
 }
 
-/* Before 9.0, QEMU can miss what an emulated vCPU writes during a migration:
+/* 1, 0 or -errno.  Before 9.0, QEMU can miss what an emulated vCPU writes during a migration:
  * cpu_physical_memory_sync_dirty_bitmap() does not reset its TLB. */
-static bool may_run_while_copied(struct adopt *a)
+static int may_run_while_copied(struct adopt *a)
 {
 	char *text;
 	json_t *reply;
-	int major = 0;
+	int major, rc;
 
 	if (!a->running.emulated)
-		return true;
+		return 1;
 	text = virsh(ARGS("qemu-monitor-command", a->domain.uuid, (QMP("query-version", ""))),
 		     ERR(a));
+	if (text == NULL)
+		return -EIO;
 	reply = json_loads(text, 0, NULL);
-	(void)json_unpack(reply, "{s:{s:{s:i}}}", "return", "qemu", "major", &major);
+	if (json_unpack(reply, "{s:{s:{s:i}}}", "return", "qemu", "major", &major) == 0)
+		rc = major >= 9;
+	else
+		rc = ADOPT_FAIL(a, -EPROTO, "QEMU does not tell its version: %.*s",
+				(int)strcspn(text, "\n"), text);
 	json_decref(reply);
 	free(text);
-	return major >= 9;
+	return rc;
 }
 
-static int migrate(struct adopt *a, const struct qemu_files *files)
+static int migrate(struct adopt *a, const struct qemu_files *files, bool runs)
 {
 	struct qemu_migration m = { .ram = files->ram,
 				    .main_bytes = a->conf.cfg->memory_bytes,
 				    .vram_bytes = vm_config_vram_bytes(a->conf.cfg),
 				    .progress = screen_is(stderr) ? show_progress : NULL,
 				    .ctx = a };
-	const bool runs = may_run_while_copied(a);
 	int rc = runs ? receive(a, &m) : tell_qemu(a, QMP("stop", ""), 0);
 	const struct qemu_tail tail = { .emulator = "libvirt", .stamp = qemu_clock_now() };
 	uint64_t paused_ns = now_mono_ns();
@@ -221,7 +226,8 @@ static int switch_live(struct adopt *a)
 	const struct vm_config *c = a->conf.cfg;
 	uint64_t bytes = vm_config_image_bytes(c);
 	struct qemu_files files;
-	int rc = host_check_free_memory(bytes, ERR(a));
+	const int runs = may_run_while_copied(a);
+	int rc = runs < 0 ? runs : host_check_free_memory(bytes, ERR(a));
 
 	if (rc == 0)
 		rc = private_file_write(a->domain.saved, a->domain.xml, strlen(a->domain.xml),
@@ -233,7 +239,7 @@ static int switch_live(struct adopt *a)
 		rc = ADOPT_FAIL(a, -errno, "cannot reserve the guest's memory in %s: %s",
 				c->ram_dir, strerror(errno));
 	else
-		rc = migrate(a, &files);
+		rc = migrate(a, &files, runs > 0);
 	qemu_files_free(&files);
 	return rc;
 }
