@@ -8,6 +8,7 @@
 #   cases_run DIR         runs them, each with its output in DIR/case.NAME; fails if one has failed.
 #                         Do not call it in a condition, where `set -e` would not hold in a case.
 #   cases_in FILE...      NAME <tab> COMMENT for each function case_NAME, with the line above it
+#   cases_name_conditions  in a case's own process: a bare [ ] that ends it says where it is
 #   matches_any NAME PATTERN...
 #
 # A lab defines these after sourcing this file:
@@ -48,6 +49,13 @@ matches_any() {
 		[[ $1 != $pattern ]] || return 0
 	done
 	return 1
+}
+
+cases_name_conditions() {
+	CASE_PID=$BASHPID
+	set -E
+	trap '[[ $BASHPID != "$CASE_PID" || $- != *e* || $BASH_COMMAND != "["* ]] ||
+		echo "${BASH_SOURCE[0]##*/}: ${FUNCNAME[0]}: not true: $BASH_COMMAND" >&2' ERR
 }
 
 cases_usage() {

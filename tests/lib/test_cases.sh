@@ -17,7 +17,9 @@ runner_cases() { printf '%s\t%s\t%s\n' good always "All is well" bad always "" \
 	lacking always "" slow asked ""; }
 runner_case() (
 	set -e
+	cases_name_conditions
 	echo "chatter"
+	[ -z "\${UNTRUE:-}" ]
 	case \$1 in
 	good) echo "# a fact" ;;
 	bad) echo "the cause"; false; echo "beyond the failure" ;;
@@ -35,6 +37,7 @@ says '^# a fact$' '^ok good \(.* s\): All is well$' '^not ok bad: the cause \(' 
 	'^skipped lacking: no tool$' '^1 passed, 1 failed, 1 skipped$'
 [[ $out != *chatter* && $out != *slow* ]] || fail "too much: $out"
 gives 1 'chatter.*not ok bad: the cause' run -v bad
+UNTRUE=1 gives 1 'not ok good: runner_case: not true: . -z' run good
 gives 0 'ok slow.*1 passed, 0 failed$' run slow
 gives 0 'ok good.*ok slow.*2 passed' run --asked --except bad --except 'l*'
 gives 0 '^good +All is well.bad.lacking.slow$' run --list
