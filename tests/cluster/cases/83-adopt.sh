@@ -311,9 +311,12 @@ die_at_claim() {
 
 # remusd crashes just after it has taken the guest: the same guest is protected (fresh)
 case_adopt_crashes() {
+	local resumes boots # the journal outlasts a case
 	die_at_claim none
+	resumes=$(syslog_count alpha 'web: resumed here') boots=$(syslog_count alpha 'web: booted here')
 	ctl_says alpha 0 "done: protected" adopt web
-	[ "$(syslog_count alpha 'web: resumed here') $(syslog_count alpha 'web: booted here')" = "1 0" ]
+	syslog_exceeds alpha 'web: resumed here' "$resumes" || die "the guest was not resumed"
+	! syslog_exceeds alpha 'web: booted here' "$boots" || die "the guest was booted again"
 	quiet alpha rm /etc/ld.so.preload
 	cluster_stop
 }
