@@ -3,9 +3,9 @@
 #
 # beta has a newer QEMU than alpha: a guest that alpha booted is protected, taken
 # over and rebooted there, and comes back.  One that beta booted is refused by
-# alpha, until it is booted as a machine that both have.
+# alpha, until it is booted with a machine type and a CPU model that both have.
 #
-# OTHER_QEMU in the environment names the newer one; tests/check --only trixie
+# OTHER_QEMU in the environment names the newer one; tests/check --only two-qemus
 # has one.
 [ -n "${OTHER_QEMU:-}" ] || skip "OTHER_QEMU names no newer QEMU"
 # shellcheck source=/dev/null
@@ -61,6 +61,7 @@ must beta protect "$VM"
 wait_until 20 refusal || die "alpha does not refuse: $(vm_get beta .reason)"
 fact "$(vm_get beta .reason)"
 
-boots_at_beta "$(refusal)"
+# Under TCG the default CPU has all that a QEMU can emulate, which grows with each version.
+boots_at_beta "$(refusal)"$'\ncpu = Nehalem'
 protect_from beta
 taken_over beta alpha

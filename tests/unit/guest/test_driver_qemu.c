@@ -500,7 +500,7 @@ static void test_takeover_by_a_host_with_other_firmware(__attribute__((unused))
 	to_and_fro(other_bios, NULL, NULL);
 }
 
-/* REMUS_OTHER_QEMU names a newer one, as tests/check --only trixie has it. */
+/* REMUS_OTHER_QEMU names a newer one, as tests/check --only two-qemus has it. */
 static void test_takeover_by_a_real_other_version(__attribute__((unused))
 						  void **state)
 {
