@@ -325,45 +325,6 @@ void page_cache_sent(struct page_cache *c, gfn_t gfn, uint8_t *old,
 	page_cache_settle(c, old, l, new, fate);
 }
 
-void page_cache_drop(struct page_cache *c, gfn_t gfn)
-{
-	uint64_t set;
-	unsigned int way;
-
-	assert(gfn < c->npages);
-	if (c->sets == 0) {
-		if (page_bitmap_test(&c->present, gfn)) {
-			page_bitmap_clear(&c->present, gfn);
-			c->count--;
-		}
-		return;
-	}
-	set = gfn % c->sets;
-	way = find(c, set, gfn);
-	if (way == PAGE_CACHE_WAYS)
-		return;
-	c->tags[set * PAGE_CACHE_WAYS + way] = 0;
-	c->marks[set] &= (uint8_t)~(1u << way);
-	c->count--;
-}
-
-void page_cache_drop_all(struct page_cache *c)
-{
-	if (c->sets == 0) {
-		page_bitmap_clear_all(&c->present);
-	} else {
-		memset(c->tags, 0, c->places * sizeof(*c->tags));
-		memset(c->marks, 0, c->sets);
-		c->random = SEED;
-	}
-	c->count = 0;
-	/* Failing costs memory only: absent pages are never read. */
-	(void)madvise(c->pages, c->places * REMUS_PAGE_SIZE, MADV_DONTNEED);
-	if (c->sums != NULL)
-		(void)madvise(c->sums, c->places * sizeof(*c->sums),
-			      MADV_DONTNEED);
-}
-
 uint64_t page_cache_count(const struct page_cache *c)
 {
 	return c->count;

@@ -26,7 +26,7 @@
  *                pages come in ascending order, again and again: with LRU or
  *                FIFO a cache a little too small would never hit at all.)
  *
- * All calls are O(1) but create, destroy and drop_all, and none but create
+ * All calls are O(1) but create and destroy, and none but create
  * allocates.
  *
  * Memory, where P = guest pages and S = cache_bytes / (PAGE_CACHE_WAYS * 4096):
@@ -73,7 +73,7 @@ void page_cache_use_huge_pages(struct page_cache *c);
 
 /* In all of these gfn must be below npages (assert).  A returned pointer is to
  * REMUS_PAGE_SIZE bytes, aligned to that, which the caller may read and
- * write until the next insert, drop, drop_all or destroy. */
+ * write until the next insert or destroy. */
 
 /* The content kept for gfn, which is marked as used; NULL when absent. */
 uint8_t *page_cache_lookup(struct page_cache *c, gfn_t gfn);
@@ -141,11 +141,6 @@ void page_cache_settle(struct page_cache *c, const uint8_t *place,
 void page_cache_sent(struct page_cache *c, gfn_t gfn, uint8_t *old,
 		     const uint8_t *new, const struct page_look *l,
 		     const struct page_writer *w, enum page_kind kind);
-
-/* Forget gfn, if it is there / forget everything, as if newly created (the
- * pages' memory goes back to the kernel). */
-void page_cache_drop(struct page_cache *c, gfn_t gfn);
-void page_cache_drop_all(struct page_cache *c);
 
 uint64_t page_cache_count(const struct page_cache *c); /* pages held */
 uint64_t page_cache_capacity(const struct page_cache *c); /* at most, pages */

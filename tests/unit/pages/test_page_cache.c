@@ -108,7 +108,7 @@ static void flat_is_not_reserved(void **state)
 	page_cache_destroy(c);
 }
 
-/* What is there is what was put there last; what was dropped is gone; nothing
+/* What is there is what was put there last; nothing
  * vanishes from a flat cache; the bound holds. */
 static void random_calls(uint64_t npages, uint64_t cache_bytes)
 {
@@ -123,15 +123,7 @@ static void random_calls(uint64_t npages, uint64_t cache_bytes)
 		unsigned int what = rnd() % 16;
 		uint8_t *p;
 
-		if (n % 20000 == 0) {
-			page_cache_drop_all(c);
-			memset(value, 0, npages * sizeof(*value));
-			assert_int_equal(page_cache_count(c), 0);
-		} else if (what == 0) {
-			page_cache_drop(c, gfn);
-			assert_null(page_cache_lookup(c, gfn));
-			value[gfn] = 0;
-		} else if (what < 8) {
+		if (what < 8) {
 			put(c, gfn, n);
 			value[gfn] = n;
 		} else if ((p = page_cache_lookup(c, gfn)) != NULL) {
@@ -238,8 +230,6 @@ static void looks(uint64_t npages, uint64_t cache_bytes)
 		bool exact = sums && npages * PAGE <= cache_bytes &&
 			     epoch % 4 != 3 && epoch % 4 != 0;
 
-		if (epoch == 20)
-			page_cache_drop_all(c);
 		for (gfn_t g = 0; g < npages; g++)
 			for (uint64_t n = rnd() % 4; n > 0; n--)
 				guest[g][rnd() % PAGE] ^= (uint8_t)rnd();
@@ -257,8 +247,6 @@ static void looks(uint64_t npages, uint64_t cache_bytes)
 						   guest[looked_at],
 						   &look[looked_at %
 							 PAGE_LOOK_AHEAD]);
-			if (rnd() % 16 == 0)
-				page_cache_drop(c, g);
 			old = page_cache_lookup(c, g);
 			if (old != NULL) {
 				unsigned int groups = page_look_groups(l, old);
@@ -357,7 +345,7 @@ static void a_look_at_another_place_knows_nothing(void **state)
 			 PAGE_GROUPS_ALL);
 }
 
-/* S5: the same calls, the same pages, also after drop_all. */
+/* S5: the same calls, the same pages. */
 static void equal_calls_equal_content(void **state)
 {
 	struct page_cache *a = create(4000, 1000 * PAGE);
@@ -365,12 +353,6 @@ static void equal_calls_equal_content(void **state)
 	unsigned int evicted = 0;
 
 	(void)state;
-	/* b has a past that drop_all must wipe out */
-	for (gfn_t gfn = 0; gfn < 4000; gfn++) {
-		put(b, gfn, 1);
-		(void)page_cache_lookup(b, gfn / 2);
-	}
-	page_cache_drop_all(b);
 	for (uint64_t n = 0; n < 50000; n++) {
 		gfn_t gfn = rnd() % 4000;
 		const uint8_t *peeked = page_cache_peek(b, gfn);
@@ -382,10 +364,7 @@ static void equal_calls_equal_content(void **state)
 		assert_int_equal(p == NULL, q == NULL);
 		if (p != NULL)
 			assert_memory_equal(p, q, 64);
-		if (n % 17 == 0) {
-			page_cache_drop(a, gfn);
-			page_cache_drop(b, gfn);
-		} else if (p == NULL) {
+		if (p == NULL) {
 			put(a, gfn, n);
 			put(b, gfn, n);
 		}
@@ -425,11 +404,7 @@ static void replacement_is_as_specified(void **state)
 		assert_int_equal(page_cache_lookup(c, gfn) != NULL,
 				 i < PAGE_CACHE_WAYS);
 		if (i < PAGE_CACHE_WAYS) {
-			mark[i] = n % 11 != 0;
-			if (!mark[i]) {
-				page_cache_drop(c, gfn);
-				place[i] = none;
-			}
+			mark[i] = true;
 			continue;
 		}
 		put(c, gfn, n);
