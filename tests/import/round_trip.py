@@ -3,7 +3,8 @@
 
 Each *.xml and *.conf is imported; a *.remus is a configuration already.  Its export must be valid,
 must come out the same after another import, and must give QEMU the same devices and CPU under
-libvirt as under remusd.  For the start it gets 128M, TCG, blank disks and the bridge br0.
+libvirt as under remusd.  For the start it gets 128M, TCG, blank disks and the bridge br0, and its
+NICs lose filters and rates, for which libvirt needs more of the host.
 """
 import difflib
 import itertools
@@ -72,6 +73,7 @@ def startable(config):
             (r"^disk += (?!none).* (format=(\w+).*)", disk),
             (r"^firmware = /.*", "firmware = /usr/share/OVMF/OVMF_CODE_4M.fd"),
             (r"^memory .*", "memory = 128M"),
+            (r" (filter|in_rate|out_rate)=\S+", ""),
             (r" bridge=\S+( vlan=\d+)?", " bridge=br0")):
         config = re.sub(pattern, replacement, config, flags=re.M)
     return config
