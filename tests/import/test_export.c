@@ -62,6 +62,8 @@ static void each_line_is_carried_over_or_noted(void **state)
 	gives("qemu_arg", "-rtc base=localtime", "offset='localtime'");
 	gives("qemu_arg", "-rtc clock=vm", "<qemu:arg value='clock=vm'/>");
 	gives("qemu_arg", "-device pvpanic,ioport=5", "not carried over: ioport=5");
+	gives("qemu_arg", "-global ICH9-LPC.disable_s3=1",
+	      "<suspend-to-mem enabled='no'/>\n    <suspend-to-disk enabled='yes'/>\n  </pm>");
 	gives("interval", "50ms", "settings of remusd: key_file node interval\n");
 }
 

@@ -133,6 +133,13 @@ static bool has_elements(struct exporter *x, const char *option, const char *val
 	return false;
 }
 
+/* It is QEMU's default, but another import would turn off what the domain does not ask for. */
+static void offer_sleep(struct exporter *x, const char *element)
+{
+	if (strstr(export_text(x, X_PM), element) == NULL)
+		export_put(x, X_PM, "<%s enabled='yes'/>\n", element);
+}
+
 void export_options(struct exporter *x)
 {
 	unsigned int seen = 0;
@@ -150,4 +157,6 @@ void export_options(struct exporter *x)
 		else if (value == NULL || !has_elements(x, option, value, &seen))
 			export_pass(x, option, value);
 	}
+	offer_sleep(x, "suspend-to-mem");
+	offer_sleep(x, "suspend-to-disk");
 }
