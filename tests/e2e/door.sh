@@ -9,7 +9,7 @@
 export VM_WORDS="${VM_WORDS:-} remus.door=1"
 
 redis() { host_exec client timeout 2 redis-cli -h "$VM_IP" "$@" 2>/dev/null; }
-is_new() { vm_answers && [ -z "$(redis get before)" ]; }
+is_new() { [ "$(redis exists before)" = 0 ]; }
 
 comes_again() {
 	[ "$(redis set before 1)" = OK ] || die "the guest takes no value"
