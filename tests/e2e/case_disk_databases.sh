@@ -22,7 +22,7 @@ SQLITE="sqlite3 -batch $ROWS"
 
 debian() {
 	# shellcheck disable=SC2086 # words
-	host_exec client timeout 90 $SSH -i "$DEBIAN_KEY" "root@$VM_IP" "$@" \
+	host_exec client timeout "${DEBIAN_SECONDS:-90}" $SSH -i "$DEBIAN_KEY" "root@$VM_IP" "$@" \
 		</dev/null 2>/dev/null
 }
 
@@ -118,8 +118,9 @@ PAIR_PREPARE=databases_disks pair_begin "interval = 100ms" \
 	"disk = /var/lib/remus/debian.qcow2 format=qcow2" "disk = /var/lib/remus/data.img"
 must alpha start "$VM"
 wait_until 400 is_up || die "Debian does not answer"
+# An emulated guest on a busy machine takes over a minute for initdb alone.
 # shellcheck disable=SC2016 # expands in the guest
-debian 'set -e
+DEBIAN_SECONDS=400 debian 'set -e
 	mkfs.xfs -q /dev/vdb
 	echo "/dev/vdb /data xfs defaults 0 0" >>/etc/fstab
 	mkdir /data
