@@ -59,11 +59,29 @@ static int send_xml(const char *command, const struct view_guest *g, char *err, 
 	return rc;
 }
 
+/* After a failed destroy, libvirt 11.3 stops a transient domain but does not remove it
+ * (processShutdownCompletedEvent() in qemu_driver.c).  It can then be neither created nor undefined,
+ * until it has been defined. */
+static int remove_leftover(const struct view_guest *g, char *err, size_t err_bytes)
+{
+	char uuid[VIEW_UUID_BYTES];
+	int rc = virsh("list --inactive --transient --uuid", CHILD_NULL, err, err_bytes);
+
+	view_xml_uuid(g->name, uuid);
+	if (rc < 0 || strstr(output, uuid) == NULL)
+		return rc;
+	rc = view_virsh_define(g, err, err_bytes);
+	return rc < 0 ? rc : view_virsh_undefine(g->name, err, err_bytes);
+}
+
 int view_virsh_create(const struct view_guest *g, char *err, size_t err_bytes)
 {
 	struct view_guest headless = *g;
-	int rc = send_xml("create /dev/stdin", g, err, err_bytes);
+	int rc = remove_leftover(g, err, err_bytes);
 
+	if (rc < 0)
+		return rc;
+	rc = send_xml("create /dev/stdin", g, err, err_bytes);
 	/* virPortAllocatorSetUsed(), before the stand-in is started */
 	if (rc == 0 || strstr(output, "Failed to reserve port") == NULL)
 		return rc;
