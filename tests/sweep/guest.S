@@ -13,17 +13,19 @@
 #define TWIN 0x5000
 #define WRITTEN 0x100c
 #define VIRTIO 0x700 /* its ports */
-#define DESCRIPTORS 0x2000 /* 256 of them, and then the two rings */
-#define AVAILABLE 0x3002
-#define USED 0x4002
+/* In segment FS.  The rings begin at SI, after as many descriptors as the device says: 256, or 1024
+ * in QEMU 10.0.13. */
+#define DESCRIPTORS 0x20000
+#define AVAILABLE %fs:2(%si)
+#define USED %fs:0x1002(%si)
 #define HEADER 0x5100
 #define STATUS 0x5110
 #define SECTORS 0x6000
 #define OUT_DX(port, value, register) mov $(port), %dx; mov $(value), register; out register, %dx
 #define CONFIGURE(offset) lea offset(%ebx), %eax; mov $0xcf8, %dx; out %eax, %dx
 #define DESCRIPTOR(n, address, bytes, flags_and_next) \
-	movl $address, DESCRIPTORS + 16 * n; movl $bytes, DESCRIPTORS + 16 * n + 8; \
-	movl $flags_and_next, DESCRIPTORS + 16 * n + 12
+	movl $address, %fs:16 * n; movl $bytes, %fs:16 * n + 8; \
+	movl $flags_and_next, %fs:16 * n + 12
 #define PM 0x600 /* ICH9's PM1 registers: status, enable, control */
 
 #define OUT(port, value) mov $value, %al; out %al, $port
@@ -43,6 +45,11 @@ open_disk:
 	jne 1b
 	CONFIGURE(0x10); OUT_DX(0xcfc, VIRTIO, %eax)
 	CONFIGURE(4); OUT_DX(0xcfc, 0x405, %ax) /* ports and DMA, but no interrupts */
+	push $(DESCRIPTORS >> 4)
+	pop %fs
+	mov $(VIRTIO + 12), %dx
+	in %dx, %ax
+	imul $16, %ax, %si
 	movw $0, AVAILABLE
 	movw $0, USED
 	OUT_DX(VIRTIO + 18, 3, %al); OUT_DX(VIRTIO + 8, DESCRIPTORS >> 12, %eax); OUT_DX(VIRTIO + 18, 7, %al)
