@@ -26,7 +26,6 @@
 #   t_lab LAB ARG...    t_cases of tests/LAB/run; those in long_cases only with --long
 #   t_make_check DIR TARGET [ARG...]  `make TARGET`; every test in it counts
 #   t_make_words DIR VARIABLE         the words of a variable of the Makefile, a line each
-#   t_helpers DIR       the programs of `make check` that are no tests themselves
 #   t_longest_first     sorts the tests that it reads by their times in the last run
 #
 # A section that a test skips is counted too: see skips.sh.
@@ -287,8 +286,6 @@ t_make_words() {
 	make -s --no-print-directory -C "$1" -o Makefile -f Makefile -f - words \
 		<<<'words: ; @printf "%s\n" $('"$2"')'
 }
-
-t_helpers() { t_make_words "$1" check_PROGRAMS | grep -vxFf <(t_make_words "$1" TESTS); }
 
 # A test without a time is a new one, and comes first.
 t_longest_first() {

@@ -3,6 +3,13 @@
 # every shell file by shellcheck, every manual page by mandoc, Python by flake8, C by clang-tidy
 # runs: idle
 
+# CI has checked a fresh clone, and the verdict does not depend on the machine.
+if [ -z "$CHECK_ALL" ] && release_git diff --quiet '@{upstream}' 2>/dev/null &&
+	[ -z "$(release_git ls-files --others --exclude-standard)" ]; then
+	t_skip "all files" "this clone has no change; --all checks them anyway"
+	exit 0
+fi
+
 # What has passed is not checked again until one of its inputs changes: tests/lib/lint_keys.py.
 LINT_CACHE=$(cache_dir)/lint
 LINT_TOOLS=$(tools_digest)
