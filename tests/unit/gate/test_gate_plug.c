@@ -984,7 +984,7 @@ static void send_on(const char *ifname, uint32_t nr)
 
 static void expect_on(int s, uint32_t nr)
 {
-	uint32_t got;
+	uint32_t got = 0;
 
 	assert_true(frame_next(s, &got, DEADLINE_MS));
 	assert_int_equal(got, nr);
