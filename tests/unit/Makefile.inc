@@ -132,6 +132,7 @@ UNIT_TESTS = \
 	tests/unit/ticket/test_ticket_acceptor \
 	tests/unit/ticket/test_ticket_move \
 	tests/unit/ticket/test_ticket_proposer \
+	tests/unit/ticket/test_ticket_roster \
 	tests/unit/ticket/test_ticket_authority \
 	tests/unit/ticket/test_ticket_register \
 	tests/unit/guest/test_tracker \
@@ -582,6 +583,9 @@ tests_unit_ticket_test_ticket_acceptor_LDADD = $(UNIT_LIBS)
 
 tests_unit_ticket_test_ticket_proposer_SOURCES = tests/unit/ticket/test_ticket_proposer.c
 tests_unit_ticket_test_ticket_proposer_LDADD = $(UNIT_LIBS)
+
+tests_unit_ticket_test_ticket_roster_SOURCES = tests/unit/ticket/test_ticket_roster.c
+tests_unit_ticket_test_ticket_roster_LDADD = $(UNIT_LIBS)
 
 tests_unit_ticket_test_ticket_authority_SOURCES = tests/unit/ticket/test_ticket_authority.c
 tests_unit_ticket_test_ticket_authority_LDADD = $(UNIT_LIBS)

@@ -80,6 +80,20 @@ static void a_primary_and_its_backup_agree(void **state)
 	assert_int_equal(judge(&b, &a, &r), HANDSHAKE_OK);
 }
 
+static void both_have_the_same_arbiter(void **state)
+{
+	struct wire_hello a = hello("a", P, 3, ALONE);
+	struct wire_hello b = hello("b", B, 0, NONE);
+	struct wire_refuse r;
+
+	(void)state;
+	a.capabilities = b.capabilities = HANDSHAKE_BY_WITNESSES;
+	assert_int_equal(judge(&a, &b, &r), HANDSHAKE_OK);
+	b.capabilities = HANDSHAKE_BY_OPERATOR;
+	refused(&a, &b, WIRE_REFUSE_GEOMETRY);
+	refused(&b, &a, WIRE_REFUSE_GEOMETRY);
+}
+
 static void versions_must_overlap(void **state)
 {
 	struct wire_hello a = hello("a", P, 3, ALONE);
@@ -412,6 +426,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_primary_and_its_backup_agree),
+		cmocka_unit_test(both_have_the_same_arbiter),
 		cmocka_unit_test(versions_must_overlap),
 		cmocka_unit_test(the_first_code_that_applies_is_told),
 		cmocka_unit_test(geometry_is_pages_size_and_fingerprint),

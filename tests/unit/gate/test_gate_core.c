@@ -355,10 +355,40 @@ static void slices_keep_to_their_permits(__attribute__((unused)) void **state)
 	gate_core_fini(&w.core);
 }
 
+static void opens_on_five_frames(struct world *w)
+{
+	for (int i = 0; i < 5; i++)
+		send_by(w, 0);
+	open_gate(w);
+	assert_int_equal(held(w), 3);
+	assert_true(w->core.behind);
+}
+
+/* The guest's NICs stand still as long as the gate is behind. */
+static void the_gate_is_behind_only_while_frames_may_leave(__attribute__((unused)) void **state)
+{
+	const struct gate_core_ops two = { on_output, now_of, 2 * gate_work(sizeof(struct sent)) };
+	struct world w;
+
+	begin(&w);
+	w.core.ops = &two;
+	opens_on_five_frames(&w);
+	gate_core_hold(&w.core, w.epoch);
+	assert_int_equal(w.left, 5);
+	assert_int_equal(gate_core_barrier(&w.core, w.epoch), 0);
+	acknowledge(&w, w.epoch++);
+	assert_false(w.core.behind);
+	opens_on_five_frames(&w);
+	gate_core_shut(&w.core);
+	assert_false(w.core.behind);
+	gate_core_fini(&w.core);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(slices_keep_to_their_permits),
+		cmocka_unit_test(the_gate_is_behind_only_while_frames_may_leave),
 		cmocka_unit_test(no_card_is_ahead_of_another),
 		cmocka_unit_test(what_is_put_leaves_by_the_card_of_its_address),
 		cmocka_unit_test(tells_once_an_epoch_that_output_waits),
