@@ -37,7 +37,6 @@ typedef void (*on_cpu_fn)(void *cpu, void *data);
 IMPORTED bool tcg_allowed;
 IMPORTED bool runstate_is_running(void);
 IMPORTED void *qemu_add_vm_change_state_handler(void (*fn)(void *, bool, int), void *opaque);
-IMPORTED void run_on_cpu(void *cpu, on_cpu_fn fn, void *data);
 IMPORTED void async_run_on_cpu(void *cpu, on_cpu_fn fn, void *data);
 IMPORTED void tlb_reset_dirty(void *cpu, uintptr_t host, uintptr_t bytes);
 IMPORTED unsigned int g_timeout_add(unsigned int ms, int (*fn)(void *), void *data); /* GLib's */
@@ -135,24 +134,30 @@ static bool scan(void)
 	return any && tcg_allowed;
 }
 
+static void publish_after_resets(void)
+{
+	void *cpu;
+
+	for (int i = 0; (cpu = qemu_get_cpu(i)) != NULL; i++, resets_due++)
+		async_run_on_cpu(cpu, reset_tlb_and_publish, NULL);
+}
+
 static int collect_some(__attribute__((unused)) uint64_t *value)
 {
 	int rc = proven ? collect_kvm() : -EOPNOTSUPP;
-	void *cpu;
 
 	if (rc < 0 || resets_due != 0 ||
 	    (clock_page_now_ns() - scanned_ns) * SCAN_PAGES_A_NS < block[LOG_MAIN].pages)
 		return rc;
 	if (scan())
-		for (; (cpu = qemu_get_cpu((int)resets_due)) != NULL; resets_due++)
-			async_run_on_cpu(cpu, reset_tlb_and_publish, NULL);
+		publish_after_resets();
 	else
 		publish();
 	return 0;
 }
 
-/* run_on_cpu() lets go of the lock, and the end of collect_some() must not publish meanwhile. */
-static int collect_all(__attribute__((unused)) uint64_t *value)
+/* 0 or -errno; -EINPROGRESS: the vCPUs run, and the last of them will publish. */
+static int collect_all(void)
 {
 	int rc = proven ? collect_kvm() : -EOPNOTSUPP;
 	bool reset;
@@ -162,15 +167,25 @@ static int collect_all(__attribute__((unused)) uint64_t *value)
 		return rc;
 	log_devices_mark(block);
 	reset = scan() || resets_due != 0;
-	resets_due++;
+	if (reset && runstate_is_running() && !short_pause_lasts()) {
+		publish_after_resets();
+		return -EINPROGRESS;
+	}
 	for (int i = 0; reset && (cpu = qemu_get_cpu(i)) != NULL; i++)
-		if (runstate_is_running() && !short_pause_lasts())
-			run_on_cpu(cpu, reset_tlb, NULL);
-		else
-			reset_tlb(cpu, NULL);
-	resets_due--;
+		reset_tlb(cpu, NULL);
 	publish();
 	return 0;
+}
+
+static int serve_all(__attribute__((unused)) uint64_t *value)
+{
+	static int rc;
+
+	if (rc != -EINPROGRESS)
+		rc = collect_all();
+	else if (resets_due == 0)
+		rc = 0;
+	return rc == -EINPROGRESS ? rpc_await_vcpus() : rc;
 }
 
 static int end(__attribute__((unused)) uint64_t *value)
@@ -184,7 +199,7 @@ static int end(__attribute__((unused)) uint64_t *value)
 void log_guest_stopped(void)
 {
 	if (begun)
-		atomic_store(&share()->complete, collect_all(NULL) == 0);
+		atomic_store(&share()->complete, collect_all() == 0);
 }
 
 void log_guest_runs(void)
@@ -217,7 +232,7 @@ static const char *prove(const struct log_share *s)
 	if (!log_qemu_exported() || !&tcg_allowed || !runstate_is_running ||
 	    !qemu_add_vm_change_state_handler ||
 	    (tcg_allowed &&
-	     (!qemu_get_cpu || !run_on_cpu || !async_run_on_cpu || !tlb_reset_dirty)))
+	     (!qemu_get_cpu || !big_lock_is_exported() || !async_run_on_cpu || !tlb_reset_dirty)))
 		return "this QEMU does not export the functions of its dirty log";
 	why = log_qemu_find(block, s->pages);
 	if (why != NULL)
@@ -272,7 +287,7 @@ __attribute__((constructor)) static void begin(void)
 	if (!g_timeout_add || getenv(RPC_ENV) == NULL)
 		return;
 	rpc_serve(RPC_LOG_SOME, collect_some);
-	rpc_serve(RPC_LOG_ALL, collect_all);
+	rpc_serve(RPC_LOG_ALL, serve_all);
 	rpc_serve(RPC_LOG_END, end);
 	g_timeout_add(0, on_main_loop, NULL);
 }

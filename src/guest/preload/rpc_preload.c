@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #define HOLD_MS 20
+#define AWAIT_US 50
 
 IMPORTED void qemu_set_fd_handler(int fd, void (*read)(void *), void (*write)(void *), void *data);
 IMPORTED unsigned int g_timeout_add(unsigned int ms, int (*fn)(void *), void *data); /* GLib's */
@@ -43,6 +44,14 @@ void big_lock(void)
 void big_unlock(void)
 {
 	(bql_unlock ? bql_unlock : qemu_mutex_unlock_iothread)();
+}
+
+int rpc_await_vcpus(void)
+{
+	big_unlock();
+	usleep(AWAIT_US);
+	big_lock();
+	return RPC_NEXT_TURN;
 }
 
 /* QEMU's signals are for its own threads. */

@@ -22,6 +22,10 @@
  * main loop. */
 #define RPC_NEXT_TURN 1
 typedef int (*rpc_serve_fn)(uint64_t *value);
+/* Lets the vCPUs have the big lock for a moment, and returns RPC_NEXT_TURN.  Only so may a call wait for
+ * a vCPU that is not stopped: that may be waiting for the main loop, and run_on_cpu() would never return
+ * (virtio_gpu_reset() in hw/display/virtio-gpu.c of QEMU 10.0). */
+int rpc_await_vcpus(void);
 
 void rpc_serve(enum rpc_call call, rpc_serve_fn fn);
 /* From a call: the main loop does nothing but serve calls, until this is called with NULL.  If none

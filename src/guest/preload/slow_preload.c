@@ -28,6 +28,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "pause/short_pause.h"
 #include "rpc_preload.h"
 #include "slices.h"
 
@@ -46,8 +47,8 @@ IMPORTED void *qemu_add_vm_change_state_handler(void (*fn)(void *, bool, int), v
 struct vcpu {
 	void *cpu;
 	timer_t timer;
-	int timer_rc;
-	bool slowed; /* its timer is set, or nap() is queued or runs */
+	int timer_rc; /* -EINPROGRESS until create_timer() has run */
+	bool slowed;  /* its timer is set, or nap() is queued or runs */
 	struct slices slices;
 	int64_t since_ns, ends_ns;
 	_Atomic int64_t ended_ns; /* of the slice */
@@ -248,8 +249,8 @@ static void on_state(__attribute__((unused)) void *data, bool running,
 		begin_slices(true);
 }
 
-/* remusd neither adds nor removes a vCPU. */
-static int prepare(void)
+/* remusd neither adds nor removes a vCPU.  In a short pause the main loop makes no turn. */
+static int ask_for_timers(void)
 {
 	const struct sigaction action = { .sa_sigaction = on_signal,
 					  .sa_flags = SA_SIGINFO | SA_RESTART };
@@ -261,23 +262,35 @@ static int prepare(void)
 		return -errno;
 	for (int i = 0; i < n; i++) {
 		vcpus[i].cpu = qemu_get_cpu(i);
-		run_on_cpu(vcpus[i].cpu, create_timer, &vcpus[i]);
-		if (vcpus[i].timer_rc < 0)
-			return vcpus[i].timer_rc;
+		vcpus[i].timer_rc = -EINPROGRESS;
+		(short_pause_lasts() ? run_on_cpu : async_run_on_cpu)(vcpus[i].cpu, create_timer,
+								      &vcpus[i]);
 	}
 	nvcpus = n;
-	return preload_thread("remus-slow", queue_naps);
+	return 0;
+}
+
+static int prepare(void)
+{
+	int rc = vcpus == NULL ? ask_for_timers() : 0;
+
+	for (int i = 0; rc == 0 && i < nvcpus; i++)
+		rc = vcpus[i].timer_rc;
+	if (rc == 0)
+		rc = preload_thread("remus-slow", queue_naps);
+	if (rc == 0)
+		qemu_add_vm_change_state_handler(on_state, NULL);
+	return rc;
 }
 
 static int serve_slow(__attribute__((unused)) uint64_t *value)
 {
-	static int rc = 1;
+	static int rc = -EINPROGRESS;
 
-	if (rc > 0) {
+	if (rc == -EINPROGRESS)
 		rc = prepare();
-		if (rc == 0)
-			qemu_add_vm_change_state_handler(on_state, NULL);
-	}
+	if (rc == -EINPROGRESS)
+		return rpc_await_vcpus();
 	if (rc == 0)
 		begin_slices(false);
 	return rc;
