@@ -88,14 +88,14 @@ case_room() {
 	nodes_up "tracker = compare" "interval = 500ms"
 	ctl alpha start
 	ctl alpha protect
-	wait_until "$PATIENCE" status_has "compare needs 16 MiB of free memory" ||
+	wait_until "$PATIENCE" reason_has "compare needs 16 MiB of free memory" ||
 		die "status does not say why"
 	guest_goes_on alpha
 	! is alpha state protected || die "it is protected"
 	echo "MemAvailable: 819200 kB" >"$DIR/meminfo"
 	soon alpha state protected
 }
-status_has() { ctl alpha status | has -F "$1"; }
+reason_has() { [[ $(get alpha reason) == *"$1"* ]]; }
 
 in_group() {
 	echo "$BASHPID" >"$GROUP/cgroup.procs"
@@ -217,7 +217,7 @@ trial_is_old() { [ "$(get beta checks_trial_age_s)" -ge 5 ]; }
 # (6.12) (intel): a guest that turns on re-enlightenment, and could not be taken over, is not protected
 case_reenlighten() {
 	reenlightened
-	wait_until "$PATIENCE" status_has "a takeover would fail" || die "it is $(get alpha state)"
+	wait_until "$PATIENCE" reason_has "a takeover would fail" || die "it is $(get alpha state)"
 	expect alpha state syncing
 }
 
