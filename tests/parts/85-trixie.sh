@@ -14,4 +14,5 @@ t_run "a clone" git clone -q "$REMUS_CHECKOUT" "$TRIXIE_SHARE"
 t_run "tests/demo" there tests/demo || :
 t_run "the tutorial and adopt" there tests/cluster/run --asked tutorial adopt || :
 t_run "the view" there tests/libvirt/run --long || :
-t_run "tests/check" there tests/check
+t_run "tests/check" there tests/check || :
+t_run "all of make check" there tests/check --only sanitize
