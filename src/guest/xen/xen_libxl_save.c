@@ -73,13 +73,21 @@ static bool is_asked_to_suspend(struct xen *x, uint32_t domid)
 	       (xc_hvm_param_get(x->xc, domid, HVM_PARAM_CALLBACK_IRQ, &irq) == 0 && irq != 0);
 }
 
+/* For keys that the guest writes, and that may be missing. */
+static void *log_if_unread(void *value, const char *path)
+{
+	if (value == NULL && errno != ENOENT)
+		fprintf(stderr, "xenstore: error: cannot read %s: %s\n", path, strerror(errno));
+	return value;
+}
+
 static bool vif_is_unconnected(struct xen *x, uint32_t domid, const char *vif)
 {
 	char path[96], *state;
 	bool is;
 
 	snprintf(path, sizeof(path), VIFS "/%.16s/state", domid, vif);
-	state = xs_read(x->xs, XBT_NULL, path, NULL);
+	state = log_if_unread(xs_read(x->xs, XBT_NULL, path, NULL), path);
 	is = state != NULL && strtol(state, NULL, 10) != XenbusStateConnected;
 	free(state);
 	return is;
@@ -93,7 +101,7 @@ bool xen_libxl_awaits_drivers(void *xen, uint32_t domid)
 	bool awaits;
 
 	snprintf(path, sizeof(path), VIFS, domid);
-	vifs = xs_directory(x->xs, XBT_NULL, path, &n);
+	vifs = log_if_unread(xs_directory(x->xs, XBT_NULL, path, &n), path);
 	awaits = vifs != NULL;
 	for (unsigned int i = 0; awaits && i < n; i++)
 		awaits = vif_is_unconnected(x, domid, vifs[i]);
@@ -136,7 +144,7 @@ static bool hide_suspend_channel(struct xen *x, uint32_t domid)
 	char path[80];
 
 	snprintf(path, sizeof(path), SUSPEND_CHANNEL, domid);
-	free(xs_read(x->xs, XBT_NULL, path, &bytes));
+	free(log_if_unread(xs_read(x->xs, XBT_NULL, path, &bytes), path));
 	return bytes == 0 || xs_write(x->xs, XBT_NULL, path, "", 0);
 }
 
