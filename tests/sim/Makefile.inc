@@ -58,6 +58,7 @@ SIM_WRAP = \
 SIM_HOST_WRAP = \
 	-Wl,--wrap=ZSTD_compress2 \
 	-Wl,--wrap=apart_new \
+	-Wl,--wrap=clock_gettime \
 	-Wl,--wrap=getrandom \
 	-Wl,--wrap=page_sums_fast \
 	-Wl,--wrap=time \

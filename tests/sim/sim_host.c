@@ -19,10 +19,14 @@
 #include "page_sums.h"
 #include "sim.h"
 #include "util.h"
+#include "version.h"
 
 #define WRAP(type, name, ...)            \
 	type __wrap_##name(__VA_ARGS__); \
 	type __wrap_##name(__VA_ARGS__)
+
+/* The real one names the commit, and goes over the link. */
+const char remus_version[] = "0.4.0";
 
 /* ---- random bytes ---- */
 
@@ -51,6 +55,14 @@ WRAP(time_t, time, time_t *out)
 	if (out != NULL)
 		*out = t;
 	return t;
+}
+
+/* A backup takes a step of the wall clock for a freeze of its host. */
+WRAP(int, clock_gettime, clockid_t clock, struct timespec *out)
+{
+	out->tv_sec = clock == CLOCK_REALTIME ? __wrap_time(NULL) : (time_t)(world.now / SEC);
+	out->tv_nsec = (long)(world.now % SEC);
+	return 0;
 }
 
 /* The sandbox is a real process, which only some hosts allow.  Without one remusd reads the pages

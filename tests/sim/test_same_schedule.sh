@@ -53,6 +53,9 @@ if [ -n "$other_build" ]; then
 	same_anywhere --schedules 30
 	exit
 fi
+# With the host's clock, a schedule would differ only when the host stalls for seconds.
+imports=$(nm -u "$SIM_PATH")
+! grep -wE 'time|clock_gettime' <<<"$imports" || sim_fail "$SIM can read the host's clock"
 same_anywhere --schedules 6
 same "with --verbose" quietly "$SIM_PATH" --schedules 6 --verbose
 cpus=$("$SIM_PATH" --help | sed -n 's/^CPUs: *//p')
