@@ -316,7 +316,6 @@ begin_real() {
 ask() {
 	"$build/tests/witness/ask" "$1" "${URL[$1]}" "$DIR/key" "$2" "$3" "$4"
 }
-has_looked() { ask "$1" beta /v1/evidence '{}' | has "\"seen\":$2"; }
 all() {
 	local w
 	for w in w1 w2 w3; do
@@ -342,16 +341,20 @@ change() {
 		\"from\":\"$2\",\"purpose\":\"$3\",\"target\":\"\",$ballot,
 		\"lease_ms\":0,\"value\":$4}" | has '"accepted"'
 }
-# report NODE ROLE STATE SERVING [TIMES]: to each witness; -TIMES goes on that often
+# report NODE ROLE STATE SERVING [TIMES]: each witness has heard it; -TIMES goes on that often
 REPORTERS=()
 report() {
 	local w
 	for w in w1 w2 w3; do
+		: >"$DIR/$w.$1.replies"
 		REMUS_PAUSE=100 "$build/tests/witness/ask" "$w" "${URL[$w]}" \
 			"$DIR/key" "$1" /v1/alive "{\"vm\":\"web\",\"role\":\"$2\",
 			\"state\":\"$3\",\"generation\":3,\"serving\":$4,
-			\"ceased\":false}" "${5:-1}" >/dev/null &
+			\"ceased\":false}" "${5:-1}" >>"$DIR/$w.$1.replies" &
 		REPORTERS+=($!)
+	done
+	for w in w1 w2 w3; do
+		wait_until 20 grep -q '^0 ' "$DIR/$w.$1.replies" || die "$w does not hear $1"
 	done
 	[ -n "${5:-}" ] || { wait "${REPORTERS[@]}"; REPORTERS=(); }
 }
@@ -379,7 +382,7 @@ report alpha primary protected true
 report beta backup standby false
 agent status plug=alpha
 is 0 "real: status" "Status: ON"
-# It goes on reporting, and so goes on being seen.  The grace outlasts the start of six reporters.
+# It goes on reporting, and so goes on being seen.
 report alpha primary protected true -100000
 report beta backup standby false -100000
 agent off plug=alpha grace=3

@@ -49,6 +49,7 @@ static void on_answer(void *ctx, unsigned int witness, int rc,
 	(void)ctx;
 	(void)witness;
 	printf("%d %s\n", rc, text != NULL ? text : why);
+	fflush(stdout);
 	free(text);
 	if (getenv("REMUS_PAUSE") != NULL)
 		usleep(1000 * (useconds_t)atoi(getenv("REMUS_PAUSE")));
