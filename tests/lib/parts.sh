@@ -32,8 +32,8 @@
 #
 # A part that ends with an error without having counted one, counts as failed.
 # The first comment line after the licence is its title.  A line `# when: all` leaves it to --all,
-# `# when: long` to --long; `# when: everyday` keeps it out of both.  $CHECK_ALL and $CHECK_LONG
-# tell of those options.  `# runs: beside` and `# runs: idle` are explained in schedule.sh.
+# `# when: long` to --long; `# when: everyday` keeps it out of both.  $CHECK_ALL, $CHECK_LONG and
+# $CHECK_ONLY tell of those options.  `# runs: beside` and `# runs: idle` are explained in schedule.sh.
 
 . "${BASH_SOURCE[0]%/*}/progress.sh"
 . "${BASH_SOURCE[0]%/*}/skips.sh"

@@ -4,9 +4,9 @@
 # runs: idle
 
 # CI has checked a fresh clone, and the verdict does not depend on the machine.
-if [ -z "$CHECK_ALL" ] && release_git diff --quiet '@{upstream}' 2>/dev/null &&
+if [ -z "$CHECK_ALL$CHECK_ONLY" ] && release_git diff --quiet '@{upstream}' 2>/dev/null &&
 	[ -z "$(release_git ls-files --others --exclude-standard)" ]; then
-	t_skip "all files" "this clone has no change; --all checks them anyway"
+	t_skip "all files" "this clone has no change; --only lint checks them anyway"
 	exit 0
 fi
 
