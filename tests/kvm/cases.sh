@@ -65,6 +65,7 @@ moves_whole_with() { # TRACKER REASON
 	local status
 	status=$(ctl alpha status)
 	echo "$status"
+	status=$(tr -s ' \n' ' ' <<<"$status") # its lines are wrapped
 	moves_whole
 	[[ $status == *"tracker $1, "* ]] || die "the tracker was not $1"
 	# shellcheck disable=SC2053 # a pattern
