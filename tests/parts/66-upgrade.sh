@@ -11,6 +11,9 @@ for commit in "${RELEASES[@]}"; do
 	t_run "what the witnesses of $commit have stored" \
 		env RELEASE_COMMIT="$commit" "$SRC/tests/pair/witnesses_stored.sh"
 done
+for commit in "$RELEASE_0_2" "$LAST_RELEASE"; do
+	t_run "the TPM that $commit has stored" env RELEASE_COMMIT="$commit" "$SRC/tests/qemu/tpm_stored.sh"
+done
 t_run "both ways, with the last release" "$SRC/tests/upgrade" --release "$LAST_RELEASE"
 t_run "witnesses and nodes of the last release" "$SRC/tests/pair/witnesses_with_release.sh"
 [ -n "$CHECK_LONG" ] || exit 0

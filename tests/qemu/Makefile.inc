@@ -51,6 +51,8 @@ EXTRA_DIST += $(QEMU_SH) \
 	tests/qemu/guest_clock.sh \
 	tests/qemu/guest_poweroff.sh \
 	tests/qemu/guest_tpm.sh \
+	tests/qemu/tpm_guest.sh \
+	tests/qemu/tpm_stored.sh \
 	tests/qemu/orders.sh tests/qemu/vnc_login.py \
 	tests/qemu/log_guest.S \
 	tests/qemu/order_guest.S \

@@ -2,17 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A guest counts in its TPM (tpm_guest.S) while processes and nodes fail.  No command may be lost or
 # duplicated.  TPM_SLOW=1 adds the faults that take seconds of waiting.
-# shellcheck source=tests/qemu/tiny_qemu.sh
-. "$(dirname "$0")/tiny_qemu.sh"
-
-export REMUS_STORE_PLUGIN=${REMUS_STORE_PLUGIN:-$build/src/remus-store.so}
-export REMUS_TPM_PROGRAM=${REMUS_TPM_PROGRAM:-$build/src/remus-tpm}
-swtpm=$(command -v swtpm) || cannot_run "no swtpm"
-command -v nbdkit >/dev/null && [ -e "$REMUS_STORE_PLUGIN" ] || cannot_run "no store"
-gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none \
-	-o "$dir/firmware" "$(dirname "$0")/tpm_guest.S" || cannot_run "gcc cannot make a guest for x86"
-
-ROUNDS=0x1000 COUNT=0x1004 FIRST=0x1008 ERROR=0x100c RETRIES=0x1010
+# shellcheck source=tests/qemu/tpm_guest.sh
+. "$(dirname "$0")/tpm_guest.sh"
 
 # Each node has its own swtpm in PATH.
 swtpm_is() { # NODE SHELL-COMMAND
