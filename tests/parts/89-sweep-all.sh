@@ -5,5 +5,6 @@
 
 packages_need lab
 t_gcc_build || exit 1
-t_run "all points" "$SRC/tests/sweep/run" --build "$GCC_BUILD" --all || :
+points=$(progress_cases points)
+t_run "all points" "$SRC/tests/sweep/run" --build "$GCC_BUILD" --all ${points:+--done "$points"} || :
 t_last_line
