@@ -4,7 +4,8 @@
 # capture.sh - streams that a real Xen writes, and what is asked of each.
 #
 #   capture_remus HOST FILE [SECONDS]   what `xl remus` sends in so long, cut off
-#                                       where it just was
+#                                       where it just was; or until it has sent
+#                                       CAPTURE_EPOCHS, if that is set
 #   capture_save HOST FILE              an `xl save` image; the guest lives on
 #   capture_kind HOST KIND FILE         idle (its guest stays), save, redis (with
 #                                       a client that writes), text (with one
@@ -19,10 +20,12 @@ CAPTURE_INTERVAL_MS=${CAPTURE_INTERVAL_MS:-500}
 # The receiver is one line of greeting and a cable: a real one would only add a
 # domain.  When it goes away, xl resumes the guest and ends, with an error.
 capture_remus() {
+	local sender
 	xen_listen "$2"
 	xen_on "$1" bash -c '
 		printf "%s\n" "#!/bin/bash" \
 			"echo xl migration receiver ready, send binary domain data." \
+			"echo \$\$ >/run/lab/receiver.pid" \
 			"exec timeout $2 cat >/dev/tcp/10.77.9.254/5001" \
 			>/run/lab/receiver
 		chmod 755 /run/lab/receiver
@@ -30,8 +33,18 @@ capture_remus() {
 			>/var/tmp/capture.log 2>&1
 		grep -q "resuming domain at" /var/tmp/capture.log ||
 			{ cat /var/tmp/capture.log >&2; exit 1; }' \
-		- "$XEN_VM" "${3:-20}" "$CAPTURE_INTERVAL_MS" </dev/null
+		- "$XEN_VM" "${3:-20}" "$CAPTURE_INTERVAL_MS" </dev/null &
+	sender=$!
+	if [ -n "${CAPTURE_EPOCHS:-}" ]; then
+		wait_until "${3:-20}" capture_is_enough "$2" "$sender" || die "xl remus sends too little"
+		xen_on "$1" sh -c 'kill "$(cat /run/lab/receiver.pid)"' </dev/null
+	fi
+	wait "$sender"
 	wait "$XEN_LISTEN"
+}
+
+capture_is_enough() { # FILE SENDER
+	pid_ended "$2" || [ "$(capture_fact "$1" '.epochs | length')" -ge "$CAPTURE_EPOCHS" ]
 }
 
 capture_save() {

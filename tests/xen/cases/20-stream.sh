@@ -5,9 +5,7 @@ stream_case() {
 	# shellcheck disable=SC2034 # for lib.sh
 	local XEN_GUEST_DISK='' XEN_CLOCK=real
 	hosts alpha
-	# On a busy machine most of that is the first copy.
-	CAPTURE_SECONDS=${CAPTURE_SECONDS:-60} \
-		capture_kind alpha "$1" "$LAB_DIR/$1.stream"
+	CAPTURE_SECONDS=900 CAPTURE_EPOCHS=8 capture_kind alpha "$1" "$LAB_DIR/$1.stream"
 	capture_check "$LAB_DIR/$1.stream"
 	[ "$1" = save ] ||
 		[ "$(capture_fact "$LAB_DIR/$1.stream" '.epochs | length')" -gt 2 ]
