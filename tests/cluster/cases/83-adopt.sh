@@ -315,7 +315,7 @@ case_adopt_crashes() {
 	die_at_claim none
 	resumes=$(syslog_count alpha 'web: resumed here') boots=$(syslog_count alpha 'web: booted here')
 	ctl_says alpha 0 "done: protected" adopt web
-	syslog_exceeds alpha 'web: resumed here' "$resumes" || die "the guest was not resumed"
+	[ "$(syslog_count alpha 'web: resumed here')" = $((resumes + 1)) ] || die "the guest was not resumed once"
 	! syslog_exceeds alpha 'web: booted here' "$boots" || die "the guest was booted again"
 	quiet alpha rm /etc/ld.so.preload
 	cluster_stop
