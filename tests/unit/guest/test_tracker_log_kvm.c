@@ -31,6 +31,7 @@
 
 static struct log_kvm *k;
 static uint8_t *ram;
+static _Alignas(LOG_PAGE_BYTES) uint8_t code[LOG_PAGE_BYTES]; /* of the real guest */
 static bool reported[PAGES];
 static int vcpu;
 
@@ -44,8 +45,11 @@ static struct {
 
 static void on_written(uint8_t *page)
 {
-	size_t n = (size_t)(page - ram) / LOG_PAGE_BYTES;
+	size_t n = ((uintptr_t)page - (uintptr_t)ram) / LOG_PAGE_BYTES;
 
+	if (page == code) /* KVM also logs a page that it maps writable for a read */
+		return;
+	assert_true(n < PAGES);
 	assert_false(fake.logging && fake.writable[n]);
 	reported[n] = true;
 }
@@ -285,7 +289,6 @@ static const uint8_t sweep[] = {
 
 static void a_real_ring_runs_full(__attribute__((unused)) void **state)
 {
-	static _Alignas(LOG_PAGE_BYTES) uint8_t code[LOG_PAGE_BYTES];
 	const struct kvm_regs regs = { .rip = BYTES, .rflags = 2 };
 	int system_fd = getenv("REMUS_VALGRIND") != NULL ? -1 :
 							   open("/dev/kvm", O_RDWR | O_CLOEXEC);
