@@ -13,8 +13,8 @@ gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -
 	-o "$dir/firmware" "$(dirname "$0")/virtio_guest.S" || cannot_run "gcc cannot make a guest for x86"
 
 ip link add br0 up type bridge && ip -n "$other" link add br0 up type bridge || cannot_run "no bridges"
-ip address add 192.0.2.1/24 dev br0 # as on hosts that route for their guests
-ip -n "$other" address add 192.0.2.1/24 dev br0
+ip address add 198.51.100.1/24 dev br0 # as on hosts that route for their guests
+ip -n "$other" address add 198.51.100.1/24 dev br0
 [ -w /dev/net/tun ] || cannot_run "no /dev/net/tun"
 
 # A guest with one virtio device of each kind.
