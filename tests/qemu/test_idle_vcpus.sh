@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A vCPU that sleeps through some checkpoints and runs between others survives a failover:
 # remus-checkpoints(7), Short pauses.  SAVES is the least number of pauses to compare.
+# VM_CPUS and VM_CPU change the guest; with REUSED=0, none of its sections may be reused.
 # shellcheck source=tests/qemu/tiny_qemu.sh
 . "$(dirname "$0")/tiny_qemu.sh"
 
 needs_kvm
-gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -DCPUS=8 \
+cpus=${VM_CPUS:-8}
+gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -DCPUS="$cpus" \
 	-o "$dir/firmware" "$(dirname "$0")/vcpus_guest.S" || cannot_run "gcc cannot make a guest for x86"
 
 begin() {
@@ -25,13 +27,13 @@ survives() {
 }
 
 echo "- the vCPUs are read side by side"
-define kvm "cpus = 8"
+define kvm "cpus = $cpus" ${VM_CPU:+"cpu = $VM_CPU"}
 begin
 eventually "five rounds" counted_past a $(($(peek a 0x1000) + 5))
 survives
 
 echo "- reused sections are what QEMU saves"
-equal() { pauses_are_short && grep ": $1 saves were equal, with [1-9]" "$dir"/a/run/*.qemu.log; }
+equal() { pauses_are_short && grep ": $1 saves were equal, with ${REUSED:-[1-9]}" "$dir"/a/run/*.qemu.log; }
 sed -i '1a export REMUS_COMPARE_SAVES=1' "$dir/a/qemu"
 begin
 for ((saves = 100; saves <= ${SAVES:-100}; saves += 100)); do

@@ -212,9 +212,12 @@ bool kvm_state_update(const struct vcpu *v, struct bytes *saved)
 	return true;
 }
 
+/* Only with hv-runtime does the section hold the run time, which differs in each pause. */
 void kvm_state_saved(struct vcpu *v, const struct bytes *saved)
 {
-	uint64_t tsc = htobe64(v->reads.tsc);
+	uint64_t tsc = htobe64(v->reads.tsc), runtime = htobe64(v->reads.runtime);
 
 	v->tsc_at = tsc == 0 ? 0 : bytes_find_once(saved->at, saved->n, &tsc, sizeof(tsc));
+	if (v->reads.has_runtime && memmem(saved->at, saved->n, &runtime, sizeof(runtime)) != NULL)
+		v->tsc_at = 0;
 }

@@ -11,6 +11,7 @@
 #if defined(__x86_64__) && defined(KVM_GET_XSAVE2)
 
 #define MSR_TSC 0x10
+#define MSR_HYPERV_RUNTIME 0x40000010
 #define APIC_COUNT_AT 0x390 /* which QEMU ignores: kvm_get_apic_state() in hw/i386/kvm/apic.c */
 
 static size_t xsave_bytes;
@@ -84,9 +85,14 @@ static void pass_time(struct vcpu_reads *v, const struct vcpu_read *r)
 
 	if (r->request == KVM_GET_LAPIC)
 		memcpy((char *)r->before + APIC_COUNT_AT, (char *)r->now + APIC_COUNT_AT, 4);
-	for (uint32_t i = 0; r->request == KVM_GET_MSRS && i < now->nmsrs; i++)
+	for (uint32_t i = 0; r->request == KVM_GET_MSRS && i < now->nmsrs; i++) {
 		if (now->entries[i].index == MSR_TSC)
 			v->tsc = before->entries[i].data = now->entries[i].data;
+		if (now->entries[i].index == MSR_HYPERV_RUNTIME) {
+			v->runtime = before->entries[i].data = now->entries[i].data;
+			v->has_runtime = true;
+		}
+	}
 }
 
 static bool read_next(struct vcpu_reads *v)

@@ -23,6 +23,8 @@ struct vcpu_reads {
 	bool changed;
 	bool holds_event; /* QEMU takes it over from KVM, and so has to write the vCPU back */
 	uint64_t tsc;	  /* 0: not read in this pause */
+	bool has_runtime;
+	uint64_t runtime; /* Hyper-V's; QEMU reads it for any guest, if KVM has it */
 	struct vcpu_read {
 		uint32_t request;
 		int result;
@@ -40,7 +42,8 @@ void vcpu_reads_repeat(struct vcpu_reads *v);
 /* Each ioctl while QEMU reads that vCPU.  False: the caller passes it to the kernel. */
 bool vcpu_reads_serve(struct vcpu_reads *v, int fd, uint32_t request, void *arg, int *result);
 
-/* QEMU has got all in this pause, and only the TSC and the APIC timer's count differ from the last one. */
+/* QEMU has got all in this pause, and only the TSC, the run time and the APIC timer's count differ
+ * from the last one. */
 bool vcpu_reads_are_unchanged(const struct vcpu_reads *v);
 /* QEMU's state of the vCPU does not come from these reads alone. */
 void vcpu_reads_forget(struct vcpu_reads *v);
