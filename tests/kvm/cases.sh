@@ -315,3 +315,26 @@ case_auditcompare() { TRACKER=compare e2e tracker_audit; }
 
 # (6.1) (6.12): Linux keeps time through twenty minutes of checkpoints, and a takeover
 case_clock() { e2e clock_long; }
+
+# ---- the tests of make check that a machine without KVM skips, or runs under TCG ----
+
+# (6.12): make check: the trackers and the throttle
+case_checkunits() { make_check unit/guest/test_{tracker_kvm,tracker_log_kvm,driver_slow}; }
+
+# (6.12): make check: the guest's CPU, and ioeventfds
+case_checkcpu() { make_check qemu/test_{guest_cpu_kvm,ioeventfd}.sh; }
+
+# (6.12): make check: the guest's clocks and timers
+case_checkclocks() { make_check qemu/test_guest_{clock,pit}.sh; }
+
+# (6.12): make check: the dirty log, and a guest that sleeps
+case_checklog() { make_check qemu/test_guest_{log,sleep}.sh; }
+
+# (6.12): make check: idle vCPUs, as few as suit one emulated processor
+case_checkidle() { VM_CPUS=3 make_check qemu/test_idle_vcpus.sh; }
+
+# (6.12): the same for a guest whose state has Hyper-V's run time
+case_checkruntime() { VM_CPU=qemu64,hv-runtime=on REUSED=0 case_checkidle; }
+
+# (6.12): make check: a resync sends only what differs
+case_checkresync() { make_check qemu/test_resync_traffic.sh; }

@@ -20,7 +20,7 @@
 # In the order of loading.  A kernel lacks some of them, or has them built in.
 KVM_MODULES="virtio_ring virtio virtio_pci_modern_dev virtio_pci_legacy_dev virtio_pci
 	virtio_blk netfs fscache 9pnet 9pnet_virtio 9p overlay crc32c_generic crc16 mbcache jbd2 ext4
-	veth tun llc stp bridge irqbypass rng-core kvm ccp kvm-amd kvm-intel"
+	veth tun sch_tbf llc stp bridge irqbypass rng-core kvm ccp kvm-amd kvm-intel"
 
 kvm_kernel_package() {
 	apt-cache pkgnames "linux-image-$1." | grep -E '[0-9]-amd64$' | sort -V | tail -n 1

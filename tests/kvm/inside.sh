@@ -6,6 +6,7 @@
 # dear in emulation.  CASE is NAME_SERIES.
 set -euo pipefail
 . "${0%/*}/../lib/common.sh"
+. "$TESTS_DIR/lib/skips.sh"
 . "$TESTS_DIR/lib/vm.sh"
 . "$TESTS_DIR/kvm/cases.sh"
 
@@ -146,6 +147,21 @@ e2e() { # CASE
 	make_tmp E2E_TMP
 	cp "$KVM_FILES"/bin/* "$E2E_TMP/"
 	REMUS_ROOT=$REMUS_PRODUCT LAB_LOGS=$LOGS "$TESTS_DIR/e2e/run" --one "$1"
+}
+
+# ---- tests of make check ----
+
+make_check() { # TEST...
+	local test command log
+	[ -d "${GCC_BUILD:-}" ] || die "set GCC_BUILD to a build with the tests' programs, as the part kvm-more does"
+	export top_srcdir=$TOP_DIR top_builddir=$GCC_BUILD REMUS_STRICT=1
+	export REMUS_TRACK_LIB=$GCC_BUILD/src/libremus-track.so
+	for test; do
+		command=("$GCC_BUILD/tests/$test") log=$LOGS/${test##*/}.log
+		[[ $test != *.sh ]] || command=(bash "$TESTS_DIR/$test")
+		"${command[@]}" >"$log" 2>&1 || die "$test: exit $?"
+		! skips_in "$log" | grep -i kvm || die "$test: a section is skipped here too"
+	done
 }
 
 [ "$(vm_accel)" = kvm ] || die "this host has no KVM"
