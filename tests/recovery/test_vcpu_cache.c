@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * test_vcpu_cache.c - a short pause keeps the registers that a fixup has set (kvm_state.c).
+ * test_vcpu_cache.c - a short pause keeps the registers that a fixup has set, and Hyper-V's run time
+ * (kvm_state.c).
  *
  * The gdb stub changes only QEMU's copy of a vCPU, and KVM gets that when the vCPU next runs.  A pause
  * can come in between.  The fake QEMU here follows do_kvm_cpu_synchronize_state() and kvm_cpu_exec()
@@ -26,6 +27,7 @@
 
 #define VCPUS 2
 #define MSR_TSC 0x10
+#define MSR_HYPERV_RUNTIME 0x40000010
 
 typedef void (*work_fn)(void *cpu, void *data);
 
@@ -36,13 +38,14 @@ void cpu_synchronize_state(void *cpu);
 void run_on_cpu(void *cpu, work_fn fn, void *data);
 
 bool kvm_allowed = true;
+static bool hv_runtime; /* the CPU's option */
 
 static struct cpu {
 	struct kvm_regs in_kvm, in_qemu;
-	uint64_t tsc;
+	uint64_t tsc, runtime;
 	bool dirty, reused;
 	struct {
-		uint64_t rip, tsc;
+		uint64_t rip, tsc, runtime;
 	} section;
 	sem_t asked, done;
 	work_fn fn;
@@ -51,17 +54,25 @@ static struct cpu {
 
 /* ---- KVM: a descriptor is the vCPU's index ---- */
 
-long __wrap_syscall(__attribute__((unused)) long number, int fd, unsigned long request, void *arg)
+static _Thread_local uint64_t thread_time = UINT64_C(0x7700000000);
+
+static void get_msrs(struct kvm_msrs *msrs)
 {
 	static uint64_t tsc = UINT64_C(0x1122334455667700);
 
+	for (struct kvm_msr_entry *e = msrs->entries; e < msrs->entries + msrs->nmsrs; e++)
+		e->data = e->index == MSR_TSC ? ++tsc : ++thread_time;
+}
+
+long __wrap_syscall(__attribute__((unused)) long number, int fd, unsigned long request, void *arg)
+{
 	if (request == KVM_GET_REGS)
 		*(struct kvm_regs *)arg = cpus[fd].in_kvm;
 	else if (request == KVM_SET_REGS)
 		cpus[fd].in_kvm = *(struct kvm_regs *)arg;
 	else
-		((struct kvm_msrs *)arg)->entries[0].data = ++tsc;
-	return request == KVM_GET_MSRS;
+		get_msrs(arg);
+	return request == KVM_GET_MSRS ? ((struct kvm_msrs *)arg)->nmsrs : 0;
 }
 
 /* ---- QEMU ---- */
@@ -79,15 +90,17 @@ int kvm_arch_get_registers(void *cpu, __attribute__((unused)) void **error)
 {
 	union {
 		struct kvm_msrs msrs;
-		char room[sizeof(struct kvm_msrs) + sizeof(struct kvm_msr_entry)];
+		char room[sizeof(struct kvm_msrs) + 2 * sizeof(struct kvm_msr_entry)];
 	} u = { .room = "" };
 	struct cpu *c = cpu;
 
-	u.msrs.nmsrs = 1;
+	u.msrs.nmsrs = 2;
 	u.msrs.entries[0].index = MSR_TSC;
+	u.msrs.entries[1].index = MSR_HYPERV_RUNTIME;
 	vcpu_ioctl(c, KVM_GET_REGS, &c->in_qemu);
 	vcpu_ioctl(c, KVM_GET_MSRS, &u);
 	c->tsc = u.msrs.entries[0].data;
+	c->runtime = u.msrs.entries[1].data;
 	return 0;
 }
 
@@ -157,6 +170,7 @@ static void short_pause(void)
 			continue;
 		c->section.rip = c->in_qemu.rip;
 		c->section.tsc = htobe64(c->tsc);
+		c->section.runtime = hv_runtime ? htobe64(c->runtime) : 0;
 		kvm_state_saved(kvm_state_vcpu(c), &saved);
 	}
 }
@@ -211,12 +225,35 @@ static void the_same_fault_again_is_saved_without_the_fixup(__attribute__((unuse
 	assert_int_equal(cpus[1].section.rip, breakpoint);
 }
 
+static void get_thread_time(__attribute__((unused)) void *cpu, void *time)
+{
+	*(uint64_t *)time = thread_time;
+}
+
+static void the_run_time_is_that_of_the_vcpus_thread(__attribute__((unused)) void **state)
+{
+	hv_runtime = true;
+	run_all();
+	run_on_cpu(&cpus[1], set_rip, &(uint64_t){ 0x4000 });
+	for (int i = 0; i < 3; i++, run_all()) {
+		short_pause();
+		for (struct cpu *c = cpus; c < cpus + VCPUS; c++) {
+			uint64_t time;
+
+			run_on_cpu(c, get_thread_time, &time);
+			assert_int_equal(be64toh(c->section.runtime), time);
+			assert_int_equal(c->dirty, i == 0);
+		}
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_pause_before_the_vcpu_runs_keeps_the_fixup),
 		cmocka_unit_test(a_later_pause_saves_the_fixup),
 		cmocka_unit_test(the_same_fault_again_is_saved_without_the_fixup),
+		cmocka_unit_test(the_run_time_is_that_of_the_vcpus_thread),
 	};
 	pthread_t thread;
 

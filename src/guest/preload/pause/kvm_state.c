@@ -4,7 +4,9 @@
  *
  * QEMU wakes one vCPU's thread after the other to read its registers, and takes them for changed: each
  * thread writes them all back before it runs (kvm_cpu_synchronize_state() in accel/kvm/kvm-all.c).
- * kvm_arch_get_registers() alone does neither, and any thread may call it for a stopped vCPU.
+ * kvm_arch_get_registers() alone does neither, and any thread may call it for a stopped vCPU.  The
+ * exception is Hyper-V's run time: KVM gives that of the calling thread (current_task_runtime_100ns() in
+ * arch/x86/kvm/hyperv.c).
  *
  * All that varies in the section "cpu" comes from those reads, except the first vCPU's A20 gate
  * (vmstate_x86_cpu in target/i386/machine.c of QEMU 7.2, 10.0 and 11.1).
@@ -34,6 +36,7 @@ static struct vcpu {
 	void *cpu;
 	struct vcpu_reads reads;
 	size_t tsc_at; /* in its section; 0: that cannot be reused */
+	bool saves_runtime;
 } * all;
 static int vcpus;
 
@@ -75,7 +78,8 @@ static void repeat_some(void)
 	for (int n = unclaimed; n > 0; n = unclaimed) {
 		if (!atomic_compare_exchange_weak(&unclaimed, &n, n - 1))
 			continue;
-		vcpu_reads_repeat(&all[n - 1].reads);
+		if (!all[n - 1].saves_runtime)
+			vcpu_reads_repeat(&all[n - 1].reads);
 		if (--unfinished == 0)
 			sem_post(&finished);
 	}
@@ -154,20 +158,20 @@ static void synchronize(void *cpu, void *data)
 
 /* Also if nothing has changed: each exit from KVM overwrites parts of QEMU's copy, such as the low bits
  * of the APIC's task priority (kvm_arch_post_run()). */
-static void read_directly(struct vcpu *v)
+static void read_directly(void *cpu, void *data)
 {
+	struct vcpu *v = being_read = data;
 	void *error = NULL;
 	int rc;
 
-	being_read = v;
 	only_reads = true;
-	rc = kvm_arch_get_registers(v->cpu, &error);
+	rc = kvm_arch_get_registers(cpu, &error);
 	only_reads = false;
 	being_read = NULL;
 	if (rc == 0 && !v->reads.holds_event)
 		return;
 	vcpu_reads_forget(&v->reads);
-	cpu_synchronize_state(v->cpu);
+	cpu_synchronize_state(cpu);
 }
 
 bool kvm_state_read_vcpus(bool as_qemu_does)
@@ -186,8 +190,10 @@ bool kvm_state_read_vcpus(bool as_qemu_does)
 	for (struct vcpu *v = all; v < all + vcpus; v++) {
 		if (as_qemu_does)
 			run_on_cpu(v->cpu, synchronize, v);
+		else if (v->saves_runtime)
+			run_on_cpu(v->cpu, read_directly, v);
 		else
-			read_directly(v);
+			read_directly(v->cpu, v);
 	}
 	return true;
 }
@@ -206,18 +212,20 @@ bool kvm_state_update(const struct vcpu *v, struct bytes *saved)
 {
 	uint64_t tsc = htobe64(v->reads.tsc);
 
-	if (v == all || v->tsc_at == 0 || !vcpu_reads_are_unchanged(&v->reads))
+	if (v == all || v->tsc_at == 0 || v->saves_runtime || !vcpu_reads_are_unchanged(&v->reads))
 		return false;
 	memcpy(saved->at + v->tsc_at, &tsc, sizeof(tsc));
 	return true;
 }
 
-/* Only with hv-runtime does the section hold the run time, which differs in each pause. */
+/* Only with hv-runtime does the section hold the run time, which differs in each pause.  A section that
+ * does not come from this pause's reads may hold it. */
 void kvm_state_saved(struct vcpu *v, const struct bytes *saved)
 {
 	uint64_t tsc = htobe64(v->reads.tsc), runtime = htobe64(v->reads.runtime);
 
 	v->tsc_at = tsc == 0 ? 0 : bytes_find_once(saved->at, saved->n, &tsc, sizeof(tsc));
-	if (v->reads.has_runtime && memmem(saved->at, saved->n, &runtime, sizeof(runtime)) != NULL)
-		v->tsc_at = 0;
+	v->saves_runtime =
+		v->reads.has_runtime &&
+		(tsc == 0 || memmem(saved->at, saved->n, &runtime, sizeof(runtime)) != NULL);
 }
