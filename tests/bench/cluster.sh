@@ -49,7 +49,7 @@ process_ended() {
 cluster_process() {
 	cleanups_begin
 	# shellcheck disable=SC2034 # for hosts.sh
-	LAB_ID="rl$BASHPID" LAB_SWITCH="rl$BASHPID-sw" LAB_DIR='' LAB_NETNS=()
+	LAB_ID="rl$BASHPID" LAB_SWITCH="rl$BASHPID-sw" LAB_DIR=''
 	step() { printf '\n== %s\n' "$*"; }
 }
 

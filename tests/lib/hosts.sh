@@ -22,8 +22,7 @@
 #   lab_start                      the switch; lab_stop comes by itself
 #   host_start NAME REPL_IP SVC_IP [RING_IP]
 #                                  '-' for no such interface or address
-#   host_place, the same           only its place and cables; for a script that
-#                                  starts hosts in subshells
+#   host_place, the same           only its place and cables
 #   HOST_DIRS                      more directories that are a host's own and
 #                                  outlive it; they begin as the machine's are,
 #                                  or as host_dir NAME disk/DIR was prepared
@@ -47,13 +46,13 @@ LAB_ID="rl$$"
 LAB_DIR=
 LAB_SWITCH="$LAB_ID-sw"
 declare -A HOST_PID=() HOST_UNSHARE=()
-declare -a LAB_NETNS=()
 
 lab_start() {
 	[ "$(id -u)" -eq 0 ] || skip "the lab needs root"
 	machine_lock shared # for those who have not taken it
 	make_tmp LAB_DIR
 	: >"$LAB_DIR/refused-calls"
+	: >"$LAB_DIR/netns" # a file, because cases add hosts in subshells
 	logs_begin
 	on_exit lab_judge_refusals
 	on_exit lab_stop
@@ -65,7 +64,7 @@ lab_start() {
 }
 
 lab_add_netns() {
-	LAB_NETNS+=("$1")
+	echo "$1" >>"$LAB_DIR/netns"
 	ip netns add "$1"
 	ip -n "$1" link set lo up
 	# No address, no neighbour discovery: only what the test sends.
@@ -117,10 +116,10 @@ lab_stop() {
 	for file in "$LAB_DIR"/*/pids; do
 		[ ! -e "$file" ] || host_end "$(basename "${file%/pids}")"
 	done
-	for ns in "${LAB_NETNS[@]}"; do
+	while read -r ns; do
 		ip netns del "$ns" 2>/dev/null || :
-	done
-	LAB_NETNS=()
+	done <"$LAB_DIR/netns"
+	: >"$LAB_DIR/netns"
 }
 
 # ---- hosts ----
@@ -175,7 +174,7 @@ host_init() {
 host_place() {
 	local ns
 	ns=$(host_ns "$1")
-	if [[ " ${LAB_NETNS[*]} " != *" $ns "* ]]; then
+	if ! grep -qxF "$ns" "$LAB_DIR/netns"; then
 		lab_add_netns "$ns"
 		host_wire "$1" "$2" "$3"
 		[ "${4:--}" = - ] || host_wire_ring "$1" "$4"

@@ -94,7 +94,7 @@ host_start alpha 10.77.1.1 -
 # ---- a script that fails keeps its logs ----
 fails() (
 	cleanups_begin
-	LAB_ID+=f LAB_SWITCH+=f LAB_NETNS=()
+	LAB_ID+=f LAB_SWITCH+=f
 	export REMUS_LOGS=$dir/logs
 	lab_start
 	host_start gamma - -
@@ -108,12 +108,17 @@ said=$(fails 2>&1) && die "a lab that fails does not"
 	die "a failed lab's logs are not kept"
 [ -z "$(find "$dir/logs" -name '*.key')" ] || die "a key is kept with the logs"
 
-# ---- nothing stays ----
-netns=("${LAB_NETNS[@]}")
-lab_stop
-for ns in "${netns[@]}"; do
-	[ ! -e "/run/netns/$ns" ] || die "$ns is still there"
+# ---- cases in subshells can start the same host ----
+for _ in 1 2; do
+	(
+		host_start delta - -
+		host_kill delta
+	)
 done
+
+# ---- nothing stays ----
+lab_stop
+! compgen -G "/run/netns/$LAB_ID-*" || die "these namespaces are still there"
 [ "$(ip -o link | sort)" = "$links_before" ] ||
 	die "the machine's own interfaces have changed"
 log "lab: all as promised"

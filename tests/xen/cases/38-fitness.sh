@@ -71,7 +71,7 @@ case_memory() {
 pair_with_witnesses() {
 	local lines
 	witness_begin "$VM" # their probes would keep this slow guest busy
-	on_exit witness_end
+	on_exit witness_wipe
 	mapfile -t lines < <(witness_lines)
 	pair_start "${lines[@]}" "takeover = clients" "output_timeout = 20s" "lease = 10s" "witness_timeout = 3s"
 }
