@@ -76,14 +76,12 @@ cases_refuse() {
 }
 
 # A misspelt name must not leave a case out unnoticed.
-cases_must_match() { # PATTERN...
-	local pattern name
-	for pattern; do
-		for name in "${!CASE_TITLE[@]}"; do
-			! matches_any "$name" "$pattern" || continue 2
-		done
-		cases_refuse "no case '$pattern': --list shows them"
+cases_match() { # PATTERN NAME...
+	local name
+	for name in "${@:2}"; do
+		! matches_any "$name" "$1" || return 0
 	done
+	return 1
 }
 
 # $CASES_PASSED names those of an earlier run (progress.sh).  A lab that a case starts must not see it.
@@ -98,7 +96,7 @@ cases_leave_passed() {
 }
 
 cases_choose() {
-	local wanted=() unwanted=() list='' all name when title OPTION_WORDS
+	local wanted=() unwanted=() offered=() list='' all name when title pattern OPTION_WORDS
 	while [ $# -gt 0 ]; do
 		OPTION_WORDS=1
 		case $1 in
@@ -117,10 +115,17 @@ cases_choose() {
 		[ -z "${CASE_TITLE[$name]+set}" ] || cases_refuse "the case $name is defined twice"
 		CASE_TITLE[$name]=$title
 		[[ $when != asked || -n $CASES_ASKED || " ${wanted[*]} " == *" $name "* ]] || continue
+		offered+=("$name")
 		! matches_any "$name" "${wanted[@]:-*}" || matches_any "$name" "${unwanted[@]}" ||
 			CASES+=("$name")
 	done <<<"$all"
-	cases_must_match "${wanted[@]}" "${unwanted[@]}"
+	for pattern in "${wanted[@]}" "${unwanted[@]}"; do
+		cases_match "$pattern" "${!CASE_TITLE[@]}" || cases_refuse "no case '$pattern': --list shows them"
+	done
+	for pattern in "${wanted[@]}"; do
+		cases_match "$pattern" "${offered[@]}" ||
+			cases_refuse "no case is left of '$pattern': name it exactly, or add --asked"
+	done
 	[ ${#CASES[@]} -gt 0 ] || cases_refuse "no case is left: name it exactly, or add --asked"
 	[ -n "$list" ] || { cases_leave_passed; return; }
 	for name in "${CASES[@]}"; do

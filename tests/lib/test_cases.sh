@@ -42,6 +42,7 @@ gives 0 'ok slow.*1 passed, 0 failed$' run slow
 gives 0 'ok good.*ok slow.*2 passed' run --asked --except bad --except 'l*'
 gives 0 '^good +All is well.bad.lacking.slow$' run --list
 gives 2 "no case is left" run 's*'
+gives 2 "no case is left of 's" run good 's*'
 gives 2 "no case 'god'" run good god
 gives 2 "no case 'god'" run --except god
 gives 2 "no option --fast" run --fast
