@@ -7,11 +7,7 @@
 # shellcheck source=media_lab.sh
 . "$(dirname "$0")/media_lab.sh"
 
-starts_release() {
-	REMUS_TRACK_LIB=$(find "$RELEASE_ROOT" -name libremus-track.so) \
-		REMUS_STORE_PLUGIN=$(find "$RELEASE_ROOT" -name remus-store.so) \
-		remusd=$RELEASE_ROOT/usr/sbin/remusd starts b
-}
+starts_release() { with_remusd_of "$RELEASE_ROOT" starts b; }
 all_refused() { # PATTERN [OPTION...]
 	local command
 	for command in "apply vm1 $dir/wanted" "attach vm1 nic=t1" "insert vm1 $images/two.iso" \

@@ -22,3 +22,9 @@ if [ -z "${TEST_TWO_NODES:-}" ]; then
 	top_builddir=$top_builddir TEST_TWO_NODES=1 unshare -nm "$BASH" "$0"
 	exit
 fi
+
+with_remusd_of() { # ROOT COMMAND...
+	REMUS_TRACK_LIB=$(find "$1" -name libremus-track.so) \
+		REMUS_STORE_PLUGIN=$(find "$1" -name remus-store.so) \
+		REMUS_TPM_PROGRAM=$(find "$1" -name remus-tpm) remusd=$1/usr/sbin/remusd "${@:2}"
+}

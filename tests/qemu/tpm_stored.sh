@@ -14,9 +14,7 @@ STORED_COUNT=20 # at least
 counts_past() { (($(peek a $ERROR) != 0 || $(peek a $COUNT) > $1)); }
 
 runs_until() { # ROOT COUNT
-	REMUS_TRACK_LIB=$(find "$1" -name libremus-track.so) \
-		REMUS_STORE_PLUGIN=$(find "$1" -name remus-store.so) \
-		REMUS_TPM_PROGRAM=$(find "$1" -name remus-tpm) remusd=$1/usr/sbin/remusd up a
+	with_remusd_of "$1" up a
 	eventually "a is ready" is_ready a
 	exits 0 ctl a start vm1 --peer-is-dead
 	eventually "the guest counts" counts_past "$2"
