@@ -56,7 +56,9 @@ node_up() { # NODE WRAPPER...
 link_up() {
 	PATH=$REMUS_PRODUCT/usr/sbin:$REMUS_PRODUCT/usr/bin:$PATH
 	REMUS_TRACK_LIB=$(find "$REMUS_PRODUCT" -name libremus-track.so)
-	export REMUS_TRACK_LIB
+	REMUS_STORE_PLUGIN=$(find "$REMUS_PRODUCT" -name remus-store.so)
+	REMUS_TPM_PROGRAM=$(find "$REMUS_PRODUCT" -name remus-tpm)
+	export REMUS_TRACK_LIB REMUS_STORE_PLUGIN REMUS_TPM_PROGRAM
 	ip -b - <<-END
 		netns add alpha
 		netns add beta
