@@ -115,6 +115,7 @@ void cpu_synchronize_state(void *cpu)
 
 static void *vcpu_thread(void *cpu)
 {
+	thread_time += (uint64_t)((struct cpu *)cpu - cpus + 1) << 24;
 	for (struct cpu *c = cpu; sem_wait(&c->asked) == 0; sem_post(&c->done))
 		c->fn(c, c->data);
 	return NULL;
@@ -245,11 +246,14 @@ static void the_run_time_is_that_of_the_vcpus_thread(__attribute__((unused)) voi
 			assert_int_equal(c->dirty, i == 0);
 		}
 	}
+	hv_runtime = false;
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		/* Also before the library has ever read a vCPU. */
+		cmocka_unit_test(the_run_time_is_that_of_the_vcpus_thread),
 		cmocka_unit_test(a_pause_before_the_vcpu_runs_keeps_the_fixup),
 		cmocka_unit_test(a_later_pause_saves_the_fixup),
 		cmocka_unit_test(the_same_fault_again_is_saved_without_the_fixup),

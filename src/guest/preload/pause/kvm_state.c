@@ -176,6 +176,8 @@ static void read_directly(void *cpu, void *data)
 
 bool kvm_state_read_vcpus(bool as_qemu_does)
 {
+	bool repeats = false;
+
 	if (!&kvm_allowed)
 		return false;
 	if (!kvm_allowed)
@@ -183,9 +185,11 @@ bool kvm_state_read_vcpus(bool as_qemu_does)
 	if ((all == NULL && !begin()) || qemu_get_cpu(vcpus) != NULL)
 		return false;
 	as_qemu_does |= !kvm_arch_get_registers || !observed || unwritten != 0;
-	for (struct vcpu *v = all; v < all + vcpus; v++)
+	for (struct vcpu *v = all; v < all + vcpus; v++) {
 		vcpu_reads_begin(&v->reads);
-	if (!as_qemu_does)
+		repeats |= !as_qemu_does && !v->saves_runtime;
+	}
+	if (repeats)
 		repeat_all();
 	for (struct vcpu *v = all; v < all + vcpus; v++) {
 		if (as_qemu_does)
@@ -225,7 +229,7 @@ void kvm_state_saved(struct vcpu *v, const struct bytes *saved)
 	uint64_t tsc = htobe64(v->reads.tsc), runtime = htobe64(v->reads.runtime);
 
 	v->tsc_at = tsc == 0 ? 0 : bytes_find_once(saved->at, saved->n, &tsc, sizeof(tsc));
-	v->saves_runtime =
-		v->reads.has_runtime &&
-		(tsc == 0 || memmem(saved->at, saved->n, &runtime, sizeof(runtime)) != NULL);
+	v->saves_runtime = tsc == 0 ||
+			   (v->reads.has_runtime &&
+			    memmem(saved->at, saved->n, &runtime, sizeof(runtime)) != NULL);
 }

@@ -169,12 +169,13 @@ void vcpu_reads_observe(uint32_t request, const void *arg, int result)
 
 void vcpu_reads_repeat(struct vcpu_reads *v)
 {
-	v->holds_event = true; /* for all that is known */
+	(void)v;
 }
 
 bool vcpu_reads_serve(struct vcpu_reads *v, int fd, uint32_t request, void *arg, int *result)
 {
-	(void)v, (void)fd, (void)request, (void)arg, (void)result;
+	(void)fd, (void)request, (void)arg, (void)result;
+	v->holds_event = true; /* for all that is known */
 	return false;
 }
 
