@@ -20,6 +20,16 @@ static unsigned int place(const json_t *object, const char *key, const char *con
 
 #define PLACE(object, key, ...) place(object, key, (const char *const[]){ __VA_ARGS__, NULL })
 
+/* Of a ticket "alone(NODE)". */
+static bool holds_ticket(const json_t *s)
+{
+	const char *holder = json_string_value(json_object_get(s, "ticket")) + strlen("alone(");
+	const char *node = json_string_value(json_object_get(s, "node"));
+
+	return node != NULL && strncmp(holder, node, strlen(node)) == 0 &&
+	       holder[strlen(node)] == ')';
+}
+
 struct status_view status_view(const json_t *s)
 {
 	struct status_view v = {
@@ -41,5 +51,8 @@ struct status_view status_view(const json_t *s)
 	v.runs_alone = v.state == SEEN_ALONE || v.state == SEEN_ACTIVE;
 	v.output_waits = v.role == SEEN_PRIMARY && v.state == SEEN_SYNCING && !v.link_up &&
 			 PLACE(json_object_get(s, "gate"), "state", "holding") != 0;
+	v.is_stale = v.state == SEEN_STANDBY && !v.link_up &&
+		     (json_is_true(json_object_get(s, "checkpoint_stale")) ||
+		      (v.ticket == SEEN_TICKET_ALONE && !holds_ticket(s)));
 	return v;
 }

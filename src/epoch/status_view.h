@@ -36,6 +36,7 @@ struct status_view {
 	bool runs_guest;   /* a primary that has not failed */
 	bool runs_alone;   /* SEEN_ALONE or SEEN_ACTIVE */
 	bool output_waits; /* for a backup that is not connected */
+	bool is_stale;	   /* a standby that knows that the guest has gone on without it */
 };
 
 /* `status` may be NULL. */

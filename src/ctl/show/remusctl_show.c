@@ -66,8 +66,7 @@ void show_summary(const json_t *s, char *buf, size_t bytes)
 		    show_num(s, "output_held_ms") >= 1000)
 			n += snprintf(buf + n, bytes - (size_t)n, " for %lld s",
 				      show_num(s, "output_held_ms") / 1000);
-	} else if (status_view(s).state == SEEN_STANDBY && !status_view(s).link_up &&
-		   status_view(s).ticket == SEEN_TICKET_ALONE) {
+	} else if (status_view(s).is_stale) {
 		n = snprintf(buf, bytes, "backup, stale");
 	} else {
 		n = snprintf(buf, bytes, "%s, %s", show_str(s, "role"),
@@ -87,7 +86,7 @@ static void advise_standby(const json_t *s, char *buf, size_t bytes)
 	const struct status_view v = status_view(s);
 	const char *vm = show_str(s, "vm"), *peer = show_str(s, "peer");
 
-	if (v.ticket == SEEN_TICKET_ALONE)
+	if (v.is_stale)
 		snprintf(buf, bytes, "this checkpoint is outdated: see remusctl status %s on %s", vm,
 			 peer);
 	else if (v.witnesses == SEEN_REACHED || v.witnesses == SEEN_LOST)

@@ -64,6 +64,9 @@ static void tell_backup(struct row *r, struct status_view v)
 	if (v.link_up && v.unfit) {
 		put(r, HERE, PAINT_NONE, "standby");
 		put(r, PROTECTION, PAINT_BAD, "unfit, see status");
+	} else if (v.is_stale) {
+		put(r, HERE, PAINT_NONE, "standby");
+		put(r, PROTECTION, PAINT_BAD, "stale");
 	} else if (v.state == SEEN_STANDBY) {
 		put(r, HERE, PAINT_NONE, "standby");
 		put(r, PROTECTION, PAINT_GOOD, "can take over");
