@@ -24,6 +24,7 @@
 #   node_leave NODE           cluster software stopped in good order
 #   node_rejoin NODE          switched on again (or only the cluster software)
 #   unplug, plug NODE CABLE   repl, svc or ring
+#   unplug_together NODE CABLE...   as one failure, also on a busy machine
 #   on NODE CMD...            run it there and show it, with what it prints
 #   quiet NODE CMD...         run it there
 #   any                       a node that runs and is not frozen
@@ -240,6 +241,15 @@ node_rejoin() {
 unplug() { say "$1: cable $2 is cut"; link_cut "$1" "$2"; }
 plug() { say "$1: cable $2 is whole again"; link_heal "$1" "$2"; }
 
+# Replication goes last.  A primary that still reaches its witnesses 150 ms after that cut takes the
+# ticket for itself, and its backup rightly does not take over.
+unplug_together() {
+	local cable
+	for cable in svc ring repl; do
+		[[ " ${*:2} " != *" $cable "* ]] || unplug "$1" "$cable"
+	done
+}
+
 # ---- the cluster ----
 
 cluster_prepare() {
@@ -258,9 +268,6 @@ cluster_lab() {
 	local n
 	for n in "${!NODE_ID[@]}"; do
 		node_place "$n"
-	done
-	for n in ${WITNESSES[@]+"${WITNESSES[@]}"}; do
-		host_place "$n" - "$(witness_ip "$n")"
 	done
 	host_start client - "$CLIENT_IP"
 	cluster_hub off

@@ -81,13 +81,6 @@ stays_pending() {
 		--xml-text "<node_state id=\"$id\" expected=\"member\"/>"
 }
 
-cut_from_all() {
-	local c
-	for c in repl svc ring; do
-		unplug "$1" "$c"
-	done
-}
-
 serves_now() { [ "$(vm_value vm1 "$1" .role)" = primary ]; }
 is_backup() { not serves_now "$1"; }
 # A guest that has taken over once is called active when it has no backup.
@@ -128,6 +121,7 @@ case_w_lines_cut() {
 	QUERY=$P
 	wait_for 10 "vm1 going on alone" runs_alone "$P"
 	serves_on 10
+	on "$B" remusctl list | has 'vm1 .* stale$'
 	wait_for 30 "vm1 at $P still" promoted vm1-clone "$P"
 	comes_back "$B"
 	settled
@@ -138,7 +132,7 @@ case_w_lines_cut() {
 
 # witnesses: the primary is cut off from everything, and is never seen again (witnesses)
 case_w_isolated() {
-	cut_from_all "$P"
+	unplug_together "$P" repl svc ring
 	QUERY=$B
 	wait_for 60 "vm1 promoted on $B" promoted vm1-clone "$B"
 	watch_goes_on

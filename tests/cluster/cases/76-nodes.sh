@@ -174,7 +174,7 @@ guard_said() { grep -q "fence_clientprobe: $2" "$(host_dir "$1" disk)/var/log/sy
 
 # the ticket's holder wins a fence race against the delay; a node that rejoins is spared (fresh)
 case_n_fence_race() {
-	local SPARE first second cable
+	local SPARE first second
 	guarded_pair
 	first=$P second=$B
 	watch_start
@@ -194,9 +194,7 @@ case_n_fence_race() {
 	say "the delay favours the primary's node, which loses all its networks"
 	quiet alpha crm_attribute --name stonith-action --update reboot
 	first=$P second=$B
-	for cable in repl ring svc; do
-		unplug "$first" "$cable"
-	done
+	unplug_together "$first" repl svc ring
 	wait_for 60 "$first fenced" not host_running "$first"
 	wait_for 60 "vm1 promoted on $second" promoted vm1-clone "$second"
 	watch_goes_on
