@@ -179,13 +179,19 @@ watch_advances() {
 	: "${watch_from:=$n}"
 	[ "$n" -ge $((watch_from + 6)) ]
 }
+watch_client_runs() {
+	host_alive client "${WATCH_TAG[$1]}" && return
+	say "the client of $1 has ended: $(watch_verdict "$1")"
+	return 1
+}
 watch_goes_on() {
-	local vm=${1:-vm1} seconds=${2:-60} watch_from=
-	host_alive client "${WATCH_TAG[$vm]}" || {
-		say "the client of $vm has ended: $(watch_verdict "$vm")"
-		return 1
-	}
-	wait_for "$seconds" "progress of the client of $vm" watch_advances "$vm"
+	local vm=${1:-vm1} seconds=${2:-60} watch_from='' up
+	watch_client_runs "$vm" || return
+	wait_for "$seconds" "progress of the client of $vm" watch_advances "$vm" && return
+	watch_client_runs "$vm" || :
+	up=$(client_redis "$vm" info server | sed -n 's/^uptime_in_seconds:\([0-9]*\).*/has run for \1 s/p') || :
+	say "in $seconds s the client of $vm made no progress; its server ${up:-does not answer}"
+	return 1
 }
 
 # ---- the ears ----

@@ -46,10 +46,10 @@ results_failures() {
 
 results_show() {
 	local passed failed skipped
-	results_failures
 	results_seconds
 	results_list skip skipped
 	[ -z "${1:-}" ] || skips_judge "$1"
+	results_failures
 	results_list fail failed
 	passed=$(results_count pass)
 	failed=$(results_count fail)
