@@ -6,6 +6,7 @@
 # dear in emulation.  CASE is NAME_SERIES.
 set -euo pipefail
 . "${0%/*}/../lib/common.sh"
+. "$TESTS_DIR/lib/build.sh"
 . "$TESTS_DIR/lib/skips.sh"
 . "$TESTS_DIR/lib/vm.sh"
 . "$TESTS_DIR/kvm/cases.sh"
@@ -55,10 +56,7 @@ node_up() { # NODE WRAPPER...
 
 link_up() {
 	PATH=$REMUS_PRODUCT/usr/sbin:$REMUS_PRODUCT/usr/bin:$PATH
-	REMUS_TRACK_LIB=$(find "$REMUS_PRODUCT" -name libremus-track.so)
-	REMUS_STORE_PLUGIN=$(find "$REMUS_PRODUCT" -name remus-store.so)
-	REMUS_TPM_PROGRAM=$(find "$REMUS_PRODUCT" -name remus-tpm)
-	export REMUS_TRACK_LIB REMUS_STORE_PLUGIN REMUS_TPM_PROGRAM
+	product_helpers_in "$REMUS_PRODUCT"
 	ip -b - <<-END
 		netns add alpha
 		netns add beta

@@ -139,6 +139,14 @@ product_build() {
 	export PRODUCT_ROOT
 }
 
+# For programs that run from ROOT, and not from where they were configured to be.
+product_helpers_in() { # ROOT
+	REMUS_TRACK_LIB=$(find "$1" -name libremus-track.so)
+	REMUS_STORE_PLUGIN=$(find "$1" -name remus-store.so)
+	REMUS_TPM_PROGRAM=$(find "$1" -name remus-tpm)
+	export REMUS_TRACK_LIB REMUS_STORE_PLUGIN REMUS_TPM_PROGRAM
+}
+
 # Root may look into a checkout of somebody else's.
 release_git() {
 	git -c safe.directory='*' -C "${REMUS_CHECKOUT:-$TOP_DIR}" "$@"

@@ -75,7 +75,6 @@ cases_refuse() {
 	exit 2
 }
 
-# A misspelt name must not leave a case out unnoticed.
 cases_match() { # PATTERN NAME...
 	local name
 	for name in "${@:2}"; do
@@ -119,6 +118,7 @@ cases_choose() {
 		! matches_any "$name" "${wanted[@]:-*}" || matches_any "$name" "${unwanted[@]}" ||
 			CASES+=("$name")
 	done <<<"$all"
+	# A misspelt name must not leave a case out unnoticed.
 	for pattern in "${wanted[@]}" "${unwanted[@]}"; do
 		cases_match "$pattern" "${!CASE_TITLE[@]}" || cases_refuse "no case '$pattern': --list shows them"
 	done

@@ -4,8 +4,9 @@
 # RELEASE_ROOT the release that this variable of tests/lib/build.sh names, or RELEASE_COMMIT.
 # With an empty VARIABLE no release is built.
 set -eu
+. "${BASH_SOURCE[0]%/*}/../lib/build.sh"
 if [ -z "${TEST_TWO_NODES:-}" ]; then
-	for lib in packages common build; do
+	for lib in packages common; do
 		# shellcheck source=/dev/null
 		. "$(dirname "$0")/../lib/$lib.sh"
 	done
@@ -24,7 +25,8 @@ if [ -z "${TEST_TWO_NODES:-}" ]; then
 fi
 
 with_remusd_of() { # ROOT COMMAND...
-	REMUS_TRACK_LIB=$(find "$1" -name libremus-track.so) \
-		REMUS_STORE_PLUGIN=$(find "$1" -name remus-store.so) \
-		REMUS_TPM_PROGRAM=$(find "$1" -name remus-tpm) remusd=$1/usr/sbin/remusd "${@:2}"
+	# shellcheck disable=SC2034 # exported for this call alone
+	local REMUS_TRACK_LIB REMUS_STORE_PLUGIN REMUS_TPM_PROGRAM
+	product_helpers_in "$1"
+	remusd=$1/usr/sbin/remusd "${@:2}"
 }
