@@ -67,8 +67,9 @@ xen_lab() {
 	ip -n "$LAB_SWITCH" addr add 10.77.9.254/24 dev brx
 	host_start client - "$XEN_CLIENT_IP"
 	# To the client a takeover lasts ten times as long as to the hosts, and TCP's backoff would add as
-	# much again.  Linux has tcp_rto_max_ms from 6.15 on.
-	host_exec client sysctl -q -e net.ipv4.tcp_rto_max_ms=2000 net.ipv4.tcp_retries2=255
+	# much again.  Linux has tcp_rto_max_ms from 6.15 on.  With the default retries it would end a
+	# connect() after 13 s.
+	host_exec client sysctl -q -e net.ipv4.tcp_{rto_max_ms=2000,retries2=255,syn_retries=127}
 	printf 'LAB_ID=%q\nLAB_SWITCH=%q\n' "$LAB_ID" "$LAB_SWITCH" \
 		>"$LAB_DIR/names"
 	xen_keys

@@ -86,6 +86,7 @@ client_works() { # [TAG]
 	: >"$(answers_of "$tag")"
 	host_spawn client ack "$E2E_TMP/ackclient" --host "$VM_IP" --tag "$tag" --rate 10 --stall-limit 86400 \
 		--answers "$(answers_of "$tag")"
+	ln -sf client-ack.log "$LAB_DIR/client-$tag.log" # for writer_goes_on
 	on_exit client_abandon
 	writer_goes_on "$tag" 3
 }
