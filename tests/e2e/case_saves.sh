@@ -56,6 +56,9 @@ steady_load() {
 		guest_soon "[ -b /dev/$d ] && { ping $CLIENT_IP |
 			dd of=/dev/$d seek=8 conv=sync oflag=direct >/dev/null & echo ok; }" ok
 	done
+	for d in idle0 scsi; do
+		wait_until 60 grep -q "bytes from" "$(host_dir beta lib)/$d.img" || die "no load has reached $d.img"
+	done
 	# On an emulated host, polling would cost as much as the pauses.
 	while read -r -t 120 line; do
 		echo "$line"
@@ -63,9 +66,6 @@ steady_load() {
 	done < <(host_exec alpha tail -n 1 -f "/run/remus/$VM.qemu.log" 2>&1)
 	none_differed
 	compared "$SAVES" || die "the count has stopped: $(last_words)"
-	for d in idle0 scsi; do
-		grep -q "bytes from" "$(host_dir beta lib)/$d.img" || die "no load has reached $d.img"
-	done
 }
 
 server_image "${SCSI_DRIVERS[@]}"
