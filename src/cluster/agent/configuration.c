@@ -168,6 +168,7 @@ static struct config_facts facts_of(struct agent *a, const struct vm_config *c)
 			   c->alone_run;
 	for (unsigned int i = 0; i < c->disks; i++)
 		f.shares_disks |= c->disk[i].shared && !c->disk[i].readonly;
+	f.freezes_alone = f.uses_witnesses && !c->alone_run;
 	return f;
 }
 

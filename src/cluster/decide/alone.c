@@ -73,8 +73,8 @@ static void release_output(struct turn *t)
 
 static void go_alone(struct turn *t)
 {
-	if (t->call->parameters.runs_alone && t->s->is_primary && !t->s->runs_alone &&
-	    t->s->ticket_allows != ALLOWS_UNKNOWN && t->s->ticket_allows != ALLOWS_NOT)
+	if (t->s->is_primary && !t->s->runs_alone && t->s->ticket_allows != ALLOWS_UNKNOWN &&
+	    t->s->ticket_allows != ALLOWS_NOT && ra_may_run_alone(t))
 		THEN(t, t->s->link_up ? try_again : release_output, .number = t->arg.number);
 }
 

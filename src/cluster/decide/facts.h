@@ -154,6 +154,7 @@ struct config_facts {
 	bool shares_disks, keeps_former_copies, limits_shutdown, skips_shutdown;
 	uint64_t ram_bytes;  /* in ram_dir */
 	bool has_node_paths; /* of a disk */
+	bool freezes_alone;  /* `alone = freeze`, with witnesses */
 	uint64_t nodes_sum, connection_sum, address_sum[VM_NODES_MAX];
 	const char *run_dir, *state_dir, *ram_dir, *memory;
 };

@@ -17,6 +17,7 @@ phase ra_changed, ra_died, ra_taken, ra_cut, ra_forgive, ra_resume, ra_held;
 /* ---- situation.c: conclusions from the facts ---- */
 
 bool ra_uses_witnesses(struct turn *t);
+bool ra_may_run_alone(struct turn *t);
 bool ra_has_spare_nodes(struct turn *t);
 node_set ra_other_nodes(struct turn *t);
 /* Nothing of the VM is on this node.  A silent remusd or a missing file does not prove that (S6). */

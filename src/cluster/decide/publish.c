@@ -103,7 +103,7 @@ static void publish_state(struct turn *t)
 	/* A sync with the same peer may follow a merge of two partitions. */
 	if (state == GUEST_SYNCING && !is_within(t, t->r.notes.peer_replaced_s, NEW_PEER_S))
 		THEN(t, ra_refresh_if_lost);
-	if (state == GUEST_WAITING && t->call->parameters.runs_alone)
+	if (state == GUEST_WAITING && ra_may_run_alone(t))
 		STEP(t, STEP_RUN_HOOK, .text = "cut", .number = wait_s > 1 ? wait_s : 1);
 	/* A backup has none of these, and a takeover would wait for their deletion. */
 	if (!is_guest(state) && !is_backup(before) && t->call->action != ACTION_START)

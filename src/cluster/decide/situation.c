@@ -28,6 +28,12 @@ bool ra_uses_witnesses(struct turn *t)
 	return ra_config(t, CONFIG_RUNNING)->uses_witnesses;
 }
 
+/* Either the parameter or the key forbids it.  The running copy keeps a parameter that was taken back. */
+bool ra_may_run_alone(struct turn *t)
+{
+	return t->call->parameters.runs_alone && !ra_config(t, CONFIG_FILE)->freezes_alone;
+}
+
 bool ra_has_spare_nodes(struct turn *t)
 {
 	return ra_config(t, CONFIG_RUNNING)->has_spare_nodes;

@@ -246,6 +246,21 @@ static void a_stop_of_the_peer_is_a_proof_until_its_next_start(void **state)
 	assert_false(r.notes.peer_is_gone);
 }
 
+static void the_key_alone_holds_the_output_as_the_parameter_does(void **state)
+{
+	(void)state;
+	be(GUEST_WAITING);
+	f.call.parameters.runs_alone = true;
+	f.config[CONFIG_FILE].freezes_alone = true;
+	notify(true, ACTION_STOP, (struct transition){ .stops = B });
+	assert_false(took(STEP_REQUEST, DO_ALONE));
+	(void)play(ACTION_MONITOR);
+	assert_false(took(STEP_REQUEST, DO_ALONE));
+	f.config[CONFIG_FILE].freezes_alone = false;
+	(void)play(ACTION_MONITOR);
+	assert_true(took(STEP_REQUEST, DO_ALONE));
+}
+
 static void nothing_is_asked_in_the_middle_of_a_switchover(void **state)
 {
 	(void)state;
@@ -287,6 +302,7 @@ int main(void)
 		TEST(promote),
 		TEST(demote),
 		TEST(a_stop_of_the_peer_is_a_proof_until_its_next_start),
+		TEST(the_key_alone_holds_the_output_as_the_parameter_does),
 		TEST(nothing_is_asked_in_the_middle_of_a_switchover),
 		TEST(a_useless_backup_is_replaced_unless_it_may_take_over),
 	};
