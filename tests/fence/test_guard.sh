@@ -108,6 +108,10 @@ status_says "does not match.*'remusctl witness vm1 on'"
 on "remus-guard for all nodes"
 levels_are remus-guard,ipmi remus-guard,pdu1,pdu2
 await guard a b
+# pcs adds a level beside one with the same index, and Pacemaker uses the later one.
+create fencing-topology '<fencing-level id="again" target-pattern="^b" index="3" devices="pdu2"/>'
+on "add fencing level 3 of regexp%.b: remus-guard,pdu2"
+delete again
 meta vm1-clone requires nothing
 meta vm1-clone remus-follows-ticket true
 admin_gives a 0 "remove the clone's requires.*remove fence device" witness vm1 off

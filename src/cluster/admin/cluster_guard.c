@@ -200,20 +200,20 @@ static void add_own_levels(struct cib *c, const char *node)
 		drop_levels(c, cib_levels_of(c, node));
 }
 
-/* From 1, among the levels of the same target.  Two of them may have the same index. */
+/* From 1, among the levels of the same target.  Of two with the same index Pacemaker uses only the later
+ * (register_fencing_topology(), 2.1.5 to 3.0.2), so they share a rank. */
 static int rank_of(struct cib *c, const char *level)
 {
 	const char *target = target_of(c, level), *index = of_level(c, level, "index");
-	bool earlier = true;
-	int rank = 1;
+	unsigned int lower = 0; /* a bit for each index; they are 1 to LEVELS_MAX */
 
 	EACH_ITEM(id, &c->pool, levels(c), BLANKS) {
-		int order = strcmp(of_level(c, id, "index"), index);
+		const char *other = of_level(c, id, "index");
 
-		earlier &= !same(id, level);
-		rank += (order < 0 || (order == 0 && earlier)) && same(target_of(c, id), target);
+		if (strcmp(other, index) < 0 && same(target_of(c, id), target))
+			lower |= 1U << (*other & 0xf);
 	}
-	return rank;
+	return 1 + __builtin_popcount(lower);
 }
 
 static const char *guard_id(struct cib *c, int rank)

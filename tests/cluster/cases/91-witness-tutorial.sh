@@ -132,6 +132,7 @@ wt_setup() {
 	types
 	wt_step 5
 	types_rest
+	wt_shows 2 'add fencing level 1 of .*: remus-guard,clients,ipmi-'
 	wait_for 60 "the fencing device" started clients
 	settled
 }
