@@ -140,6 +140,8 @@ enum ctl_exit ctl_request(const struct ctl *ctl, json_t *request, json_t **reply
 			  size_t err_bytes);
 /* Does this refusal say that remusd does not know the command? */
 bool ctl_is_older(const json_t *reply);
+/* --timeout, or else an hour: for a boot or a shutdown, which remusd or Pacemaker limits by itself. */
+int ctl_long_timeout_ms(const struct ctl *ctl);
 /* Until the machine, whose guest runs here, is protected, and say so. */
 enum ctl_exit ctl_wait_protected(const struct ctl *ctl, char *err, size_t err_bytes);
 void ctl_print_json(const json_t *j);

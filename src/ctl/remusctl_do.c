@@ -116,7 +116,7 @@ static enum ctl_exit do_request(const struct ctl *ctl, json_t *request,
 
 /* What moves while the first copy is under way. */
 struct seen {
-	long long pages, epochs, sent;
+	long long pages, epochs, sent, disks;
 	bool link_up;
 };
 
@@ -126,10 +126,13 @@ static bool moved(struct seen *last, const json_t *status)
 		.pages = show_num(status, "sync_done_pages"),
 		.epochs = show_num(status, "epochs"),
 		.sent = show_num(status, "sync_bytes_sent"),
+		.disks = show_num(status, "disks_differ_bytes"),
 		.link_up = status_view(status).link_up,
 	};
+	/* The disks go first.  Their figure rises with the guest's writes, also without a backup. */
 	bool same = now.pages == last->pages && now.epochs == last->epochs &&
-		    now.sent == last->sent && now.link_up == last->link_up;
+		    now.sent == last->sent && now.link_up == last->link_up &&
+		    now.disks >= last->disks;
 
 	*last = now;
 	return !same;
@@ -209,6 +212,20 @@ static void print_where_to_activate(const struct ctl *ctl)
 	json_decref(s);
 }
 
+int ctl_long_timeout_ms(const struct ctl *ctl)
+{
+	return ctl->timeout_given ? ctl->timeout_ms : 3600 * 1000;
+}
+
+static enum ctl_exit request_shutdown(const struct ctl *ctl, json_t *request, char *err,
+				      size_t err_bytes)
+{
+	struct ctl patient = *ctl;
+
+	patient.timeout_ms = ctl_long_timeout_ms(ctl);
+	return do_request(&patient, request, err, err_bytes);
+}
+
 enum ctl_exit ctl_action(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	json_t *request = json_pack("{s:s}", "cmd", ctl->cmd);
@@ -234,9 +251,10 @@ enum ctl_exit ctl_action(const struct ctl *ctl, char *err, size_t err_bytes)
 						 ctl->generation_above));
 	if (ctl->wait)
 		return protect_and_wait(ctl, request, err, err_bytes);
+	if (ctl->end)
+		return request_shutdown(ctl, request, err, err_bytes);
 	x = do_request(ctl, request, err, err_bytes);
-	if (x == CTL_DONE && !ctl->json && !ctl->end &&
-	    strcmp(ctl->cmd, "demote") == 0)
+	if (x == CTL_DONE && !ctl->json && strcmp(ctl->cmd, "demote") == 0)
 		print_where_to_activate(ctl);
 	return x;
 }
@@ -246,9 +264,6 @@ enum ctl_exit ctl_start(const struct ctl *ctl, char *err, size_t err_bytes)
 	config_next_take(ctl);
 	return ctl_action(ctl, err, err_bytes);
 }
-
-/* The guest takes its time, and remusd knows how much of it there is. */
-#define SHUTDOWN_MS (3600 * 1000)
 
 /* The other node may still go on from it. */
 static void print_how_to_boot(const struct ctl *ctl)
@@ -269,17 +284,14 @@ static void print_how_to_boot(const struct ctl *ctl)
 
 enum ctl_exit ctl_shutdown(const struct ctl *ctl, char *err, size_t err_bytes)
 {
-	struct ctl patient = *ctl;
 	enum ctl_exit x;
 
-	if (!ctl->timeout_given)
-		patient.timeout_ms = SHUTDOWN_MS;
 	if (screen_is(stderr))
 		fprintf(stderr,
 			"%s: waiting for the guest to power down; Ctrl-C does not cancel the "
 			"shutdown\n",
 			ctl->vm);
-	x = do_request(&patient, json_pack("{s:s}", "cmd", "shutdown"), err, err_bytes);
+	x = request_shutdown(ctl, json_pack("{s:s}", "cmd", "shutdown"), err, err_bytes);
 	if (x == CTL_DONE && !ctl->json)
 		print_how_to_boot(ctl);
 	return x;

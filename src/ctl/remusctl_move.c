@@ -19,7 +19,6 @@ static enum ctl_exit wait_standby(const struct ctl *ctl, char *err, size_t err_b
 {
 	static const struct timespec pause = { .tv_nsec = LOOK_AGAIN_NS };
 	uint64_t wait_ns = (uint64_t)ctl->timeout_ms * 1000000u, end = now_mono_ns() + wait_ns;
-	long long epoch = 0;
 	json_t *s = NULL;
 	enum ctl_exit x;
 	bool done;
@@ -29,10 +28,9 @@ static enum ctl_exit wait_standby(const struct ctl *ctl, char *err, size_t err_b
 		x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err, err_bytes);
 		done = status_view(s).link_up && status_view(s).state == SEEN_STANDBY &&
 		       !json_is_true(json_object_get(s, "untried"));
-		/* An unfit backup gets epochs too, and they bring it no nearer. */
-		if (show_num(s, "epoch_committed") != epoch && !status_view(s).unfit)
+		/* A backup does not know how far its sync is.  An unfit one comes no nearer. */
+		if (status_view(s).link_up && !status_view(s).unfit)
 			end = now_mono_ns() + wait_ns;
-		epoch = show_num(s, "epoch_committed");
 	} while (x == CTL_DONE && !done && now_mono_ns() < end && nanosleep(&pause, NULL) == 0);
 	if (x == CTL_DONE && !done) {
 		set_err(err, err_bytes, -ETIMEDOUT, "it runs on %s, but is not protected yet: see "

@@ -127,9 +127,9 @@ int cluster_open_vm(struct cluster *c, const char *vm, char *err, size_t err_byt
 			       "it is Pacemaker's, and the cluster does not answer: start the cluster on this node");
 }
 
-int cluster_await_vm(const char *vm, char *err, size_t err_bytes)
+int cluster_await_vm(const char *vm, int timeout_ms, char *err, size_t err_bytes)
 {
-	const uint64_t end_ms = now_boot_ms() + TOOL_MS;
+	const uint64_t end_ms = now_boot_ms() + (uint64_t)timeout_ms;
 
 	for (;; nanosleep(&(struct timespec){ .tv_nsec = AWAIT_POLL_NS }, NULL)) {
 		struct cluster c;
@@ -143,7 +143,7 @@ int cluster_await_vm(const char *vm, char *err, size_t err_bytes)
 			return set_err(
 				err, err_bytes, -ETIMEDOUT,
 				"Pacemaker has not finished with the VM in %d s: see crm_mon",
-				TOOL_MS / 1000);
+				timeout_ms / 1000);
 	}
 }
 

@@ -26,7 +26,7 @@ void cluster_open(struct cluster *c);
 /* c->resource is "" if the VM has none.  It fails if a cluster that does not answer knows the VM. */
 int cluster_open_vm(struct cluster *c, const char *vm, char *err, size_t err_bytes);
 /* Until Pacemaker has done all that it plans for this VM, whatever it does with others. */
-int cluster_await_vm(const char *vm, char *err, size_t err_bytes);
+int cluster_await_vm(const char *vm, int timeout_ms, char *err, size_t err_bytes);
 int cluster_check_answers(struct cluster *c, char *err, size_t err_bytes);
 /* Refuses unless Pacemaker would start a resource on this node now. */
 int cluster_check_node(struct cluster *c, const char *node, char *err, size_t err_bytes);

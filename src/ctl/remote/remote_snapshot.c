@@ -53,8 +53,9 @@ enum ctl_exit remote_snapshot(const struct ctl *ctl, struct images *v, char *err
 	for (unsigned int i = 0; i < v->n; i++)
 		json_array_append_new(numbers, json_integer(v->of[i].disk->number));
 	x = remote_call(ctl->remote,
-			json_pack("{s:s, s:o, s:b, s:i}", "op", "snapshot", "disks", numbers,
-				  "quiesce", ctl->quiesce, "timeout_ms", ctl->timeout_ms),
+			json_pack("{s:s, s:o, s:b, s:i, s:b}", "op", "snapshot", "disks", numbers,
+				  "quiesce", ctl->quiesce, "timeout_ms", ctl->timeout_ms,
+				  "timeout_given", ctl->timeout_given),
 			INT_MAX, &reply, err, err_bytes);
 	json_decref(reply);
 	for (unsigned int i = 0; i < v->n; i++)
@@ -115,6 +116,7 @@ int node_op_snapshot(struct node_call *c)
 	int rc = open_images(c, &v);
 
 	c->ctl.quiesce = json_is_true(json_object_get(c->request, "quiesce"));
+	c->ctl.timeout_given = json_is_true(json_object_get(c->request, "timeout_given"));
 	c->ctl.timeout_ms = (int)min_u64((uint64_t)show_num(c->request, "timeout_ms"),
 					 (uint64_t)c->ctl.timeout_ms);
 	return rc < 0 ? rc :

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "adopt.h"
+#include "child_run.h"
 #include "disk_image.h"
 #include "virsh.h"
 
@@ -29,16 +30,22 @@ void adopt_tell_disks(const struct adopt *a)
 				  path_of(a, d));
 }
 
-/* An interrupted merge leaves the image with its backing file, and the guest's data unchanged. */
+/* It has no timeout, because a large backing file takes long.  An interrupted merge leaves the image with
+ * its backing file, and the guest's data unchanged. */
 static int merge(struct adopt *a, const struct vm_disk *d)
 {
 	const char *path = path_of(a, d);
 	int rc;
 
 	adopt_say(a, "merging the backing file of %s", path);
-	rc = a->way == ADOPT_COLD ?
-		     cluster_do(ARGS("qemu-img", "rebase", "-f", "qcow2", "-b", "", path), ERR(a)) :
-		     virsh_do(ARGS("blockpull", a->domain.uuid, "--path", path, "--wait"), ERR(a));
+	if (a->way == ADOPT_COLD)
+		rc = child_check((struct child_run){ .argv = ARGS("qemu-img", "rebase", "-f",
+								  "qcow2", "-b", "", path),
+						     .in = CHILD_NULL,
+						     .out = CHILD_NULL },
+				 "qemu-img rebase", ERR(a));
+	else
+		rc = virsh_do(ARGS("blockpull", a->domain.uuid, "--path", path, "--wait"), ERR(a));
 	if (rc == 0 && has_backing_file(a, d))
 		return ADOPT_FAIL(
 			a, -EIO,

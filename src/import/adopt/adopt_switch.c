@@ -74,14 +74,16 @@ static int run_agent(struct adopt *a, const char *action)
 }
 
 /* No other node has a remusd yet. */
-static int start_guest(struct adopt *a)
+static int start_guest(struct adopt *a, int timeout_ms)
 {
+	struct ctl ctl = a->ctl;
 	json_t *reply = NULL;
 	int rc = run_agent(a, "start");
 
+	ctl.timeout_ms = timeout_ms;
 	if (rc == 0 &&
-	    ctl_request(&a->ctl, json_pack("{s:s, s:b}", "cmd", "start", "peer_is_dead", true),
-			&reply, ERR(a)) != CTL_DONE)
+	    ctl_request(&ctl, json_pack("{s:s, s:b}", "cmd", "start", "peer_is_dead", true), &reply,
+			ERR(a)) != CTL_DONE)
 		rc = -EIO;
 	json_decref(reply);
 	return rc;
@@ -89,9 +91,10 @@ static int start_guest(struct adopt *a)
 
 /* ---- a running guest ---- */
 
+/* The guest is paused, so it is better given back than kept waiting. */
 static int resume_guest(struct adopt *a, uint64_t paused_ns)
 {
-	int rc = start_guest(a);
+	int rc = start_guest(a, a->ctl.timeout_ms);
 	char took[32];
 
 	if (rc == 0)
@@ -277,7 +280,7 @@ int adopt_switch(struct adopt *a)
 	if (rc == 0)
 		rc = import_domain_save(&a->domain, &a->machine, ERR(a));
 	if (rc == 0)
-		rc = start_guest(a);
+		rc = start_guest(a, ctl_long_timeout_ms(&a->ctl));
 	if (rc == 0)
 		adopt_say(a, "the guest boots under remusd");
 	return rc;

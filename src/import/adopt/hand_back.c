@@ -31,6 +31,7 @@
 
 #define SAVE_DIR "/var/lib/libvirt/qemu/save"
 #define POLL_MS 50
+#define CLUSTER_MS 120000 /* for steps of Pacemaker that do not wait for the guest */
 #define ERR(h) (h)->err, sizeof((h)->err)
 
 struct hand_back {
@@ -62,7 +63,7 @@ static int set_meta(struct hand_back *h, const char *name, const char *value)
 
 static int await_cluster(struct hand_back *h)
 {
-	return h->clone[0] == '\0' ? 0 : cluster_await_vm(h->ctl.vm, ERR(h));
+	return h->clone[0] == '\0' ? 0 : cluster_await_vm(h->ctl.vm, CLUSTER_MS, ERR(h));
 }
 
 static uint64_t deadline(const struct hand_back *h)
@@ -353,7 +354,7 @@ static int shut_down(struct hand_back *h)
 	if (h->clone[0] == '\0')
 		return ctl_shutdown(&h->ctl, ERR(h)) == CTL_DONE ? 0 : -EIO;
 	rc = set_meta(h, "target-role", "Stopped");
-	return rc < 0 ? rc : await_cluster(h);
+	return rc < 0 ? rc : cluster_await_vm(h->ctl.vm, ctl_long_timeout_ms(&h->ctl), ERR(h));
 }
 
 /* The VM is removed only when libvirt has accepted it. */

@@ -35,6 +35,10 @@ static pid_t server;
 static bool hands_over;
 /* Statuses since it was asked to protect, which it does twice only. */
 static unsigned int since_protect, protections;
+/* Its disks' sync changes by so much with each status, and ends after DISK_LOOKS; 0: it has none. */
+static int disks_step;
+static unsigned int looks;
+#define DISK_LOOKS 10
 
 static void play_status(struct ipc_request *req)
 {
@@ -57,6 +61,10 @@ static void play_status(struct ipc_request *req)
 
 	if (since_protect > 0 && since_protect++ > 3)
 		s.state = STATE_PROTECTED;
+	if (disks_step != 0) {
+		s.disks_differ_bytes = (uint64_t)(100 + disks_step * (int)looks);
+		s.state = ++looks > DISK_LOOKS ? STATE_PROTECTED : STATE_SYNCING;
+	}
 	if (hands_over) {
 		s.role = ROLE_BACKUP;
 		s.link_up = false;
@@ -306,6 +314,22 @@ static void protect_waits_until_it_is(void **state)
 	has_err("not protected: primary, syncing 25 %: see 'remusctl status ");
 }
 
+static int begin_with_disks(void **state)
+{
+	int rc;
+
+	disks_step = *(int *)*state;
+	rc = begin(state);
+	disks_step = 0;
+	return rc;
+}
+
+/* The looks take longer than the timeout, and nothing else changes. */
+static void only_disks_that_converge_are_progress(void **state)
+{
+	assert_int_equal(ctl("protect VM --wait --timeout 1s"), *(int *)*state < 0 ? 0 : 1);
+}
+
 /* The line goes away when it is done. */
 static void a_copy_is_followed_on_a_terminal(void **state)
 {
@@ -497,6 +521,10 @@ int main(void)
 		WITH_SERVER(a_remusd_that_dies_before_its_answer_is_4),
 		WITH_SERVER(requests_carry_what_was_said),
 		WITH_SERVER(protect_waits_until_it_is),
+		cmocka_unit_test_prestate_setup_teardown(only_disks_that_converge_are_progress,
+							 begin_with_disks, end, &(int){ -1 }),
+		cmocka_unit_test_prestate_setup_teardown(only_disks_that_converge_are_progress,
+							 begin_with_disks, end, &(int){ 1 }),
 		WITH_SERVER(a_copy_is_followed_on_a_terminal),
 		cmocka_unit_test_setup_teardown(demote_tells_where_to_go_on,
 						begin_handing_over, end),
