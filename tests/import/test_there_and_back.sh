@@ -36,9 +36,14 @@ for file in "$guarded" "$data/shop-q35.xml"; do
 	differs_by
 done
 
-# The import converts some disks, and gives a name, a UUID and MAC addresses where one is needed.
-rest_of() { canonical "$1" | sed -E '/<disk /,/<\/disk>/d; /<interface /,/<\/interface>/d; /^  <(name|uuid)>/d'; }
+# The import converts some disks and UEFI variables, and gives a name, a UUID and MAC addresses where one
+# is needed.
+rest_of() {
+	canonical "$1" | sed -E "/<disk /,/<\/disk>/d; /<interface /,/<\/interface>/d; /^  <(name|uuid)>/d; $firmware"
+}
 for file in "$data"/*.xml; do
+	firmware=
+	! grep -q '<nvram.*qcow2' "$file" || firmware='/<(loader|nvram)/d; s/ firmware="efi"//'
 	there_and_back "$file" ''
 	diff <(rest_of "$file") <(rest_of "$dir/back") || fail "$file comes back changed"
 	! grep '^< <mac ' <<<"$out" || fail "a NIC of $file comes back changed"
@@ -56,6 +61,8 @@ says '<write_bytes_sec>52428800<' '<total_iops_sec>500<' '<total_iops_sec_max>30
 	"<inbound average='1000' burst='4096'/>" "<outbound average='128'/>"
 gives 2 'no longer in force: size_iops_sec.*nothing was changed' \
 	"$ctl" import --keep-guards "$guarded"
+printf '%s\n' "name: limited" "memory: 64" "cpulimit: 1" >"$dir/100.conf"
+gives 2 'no longer in force: cpulimit.*nothing was changed' "$ctl" import --keep-guards "$dir/100.conf"
 
 echo "- one thing has changed"
 there_and_back "$guarded" 's/^memory .*/memory = 2G/'
@@ -89,6 +96,6 @@ there_and_back "$data/office-pc.xml" ''
 says '^< .*old disk.*vmdk' '^> .*old disk.*qcow2'
 ! grep -E '^<.*(sound|toaster|floppy)' <<<"$out" || fail "what the import left out is lost"
 there_and_back "$data/everything-q35.xml" ''
-says '^< <backingStore'
+says '^< <backingStore' '^< <nvram .*variables.qcow2' '^> <nvram.*variables.fd'
 there_and_back "$data/everything-pc.xml" ''
 says '^< .*/srv/golden' '^> .*/var/lib/remus/old-3.qcow2'

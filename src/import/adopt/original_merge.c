@@ -291,6 +291,18 @@ static void merge_devices(struct merge *m)
 
 /* ---- the domain ---- */
 
+/* The import has converted qcow2 variables, and the guest has written to the raw copy since.  That copy
+ * fits only the firmware that it ran with, so libvirt must not choose another. */
+static void merge_converted_firmware(struct merge *m, struct trio os)
+{
+	if (child(os.now, "nvram") == NULL || !same(word(m, os.saved, "nvram", "format"), "qcow2"))
+		return;
+	(void)xmlUnsetProp(os.saved, BAD_CAST "firmware"); /* it may have none */
+	drop_all(os.saved, "firmware");
+	replace(m, os, "loader");
+	replace(m, os, "nvram");
+}
+
 static void merge_domain(struct merge *m, struct trio t)
 {
 	const struct trio first = children(m->devices, "disk");
@@ -312,6 +324,7 @@ static void merge_domain(struct merge *m, struct trio t)
 		if (!same(text_of(m, t.saved, name, true), text_of(m, t.now, name, true)))
 			replace(m, t, name);
 	}
+	merge_converted_firmware(m, children(t, "os"));
 	merge_devices(m);
 	merge_by_name(m, t, "devices");
 }

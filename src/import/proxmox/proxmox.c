@@ -220,7 +220,7 @@ int pve_number(const char *key, const char *kind)
 
 static const struct {
 	const char *key; /* a pattern of fnmatch(3); "usb*": with any number */
-	enum { READ, TUNED, LEFT /* unless 0 */, LEFT_IF_0, REFUSED } fate;
+	enum { READ, TUNED, LEFT /* unless 0 */, UNGUARDED /* too */, LEFT_IF_0, REFUSED } fate;
 	const char *why;
 } fates[] = {
 	{ "name", READ, NULL }, { "memory", READ, NULL }, { "sockets", READ, NULL },
@@ -246,7 +246,8 @@ static const struct {
 	{ "tags", TUNED, NULL }, { "lock", TUNED, NULL }, { "protection", TUNED, NULL },
 	{ "migrate_speed", TUNED, NULL }, { "migrate_downtime", TUNED, NULL },
 	{ "numa", TUNED, NULL }, { "numa*", TUNED, NULL }, { "shares", TUNED, NULL },
-	{ "cpulimit", TUNED, NULL }, { "cpuunits", TUNED, NULL }, { "affinity", TUNED, NULL },
+	{ "cpulimit", UNGUARDED, "the guest's CPU time has no limit" },
+	{ "cpuunits", TUNED, NULL }, { "affinity", TUNED, NULL },
 	{ "hugepages", TUNED, NULL }, { "keephugepages", TUNED, NULL },
 	{ "allow-ksm", LEFT_IF_0, "the nodes' own settings decide whether pages are merged" },
 	{ "reboot", LEFT_IF_0, "a guest that reboots keeps running; qemu_arg = -no-reboot makes it "
@@ -338,6 +339,8 @@ static void decide(struct pve *p, const char *key, const char *value)
 		import_tuning(p->m, "%s", key);
 	else if (fates[i].fate == LEFT && strcmp(value, "0") != 0)
 		import_left_out(p->m, "%s: %s", key, fates[i].why);
+	else if (fates[i].fate == UNGUARDED && strcmp(value, "0") != 0)
+		import_unguarded(p->m, "%s: %s", key, fates[i].why);
 	else if (fates[i].fate == LEFT_IF_0 && strcmp(value, "0") == 0)
 		import_left_out(p->m, "%s: 0: %s", key, fates[i].why);
 	else if (fates[i].fate == READ)
