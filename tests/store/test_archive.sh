@@ -67,11 +67,28 @@ else
 	echo "skipped restic: it is not installed"
 fi
 
+# The store is the same under Xen, so only remusctl has to take the VM for a domain.
+mkdir "$dir/xen"
+echo 'name = "vm1"' >"$dir/xen/xl.cfg"
+sed "s,^driver.*,driver = xen\nxl = $dir/xen/xl.cfg,; /^ram_dir/d; /qcow2/d" "$dir/b/vm1.conf" \
+	>"$dir/xen/vm1.conf"
+gives 0 "done" ctl b --config-dir "$dir/xen" snapshot vm1 "$night/xen" --full
+
 begin "wrong words cost nothing"
 refuses "exists: name a new directory" b snapshot "$night/7" --full
 refuses "archive.json: No such file" b snapshot "$night/8" --since "$night"
 refuses "only one of" b snapshot "$night/8" --full --since "$night/7"
 refuses "runs here" b restore "$night/7"
+
+if strace -o /dev/null true 2>/dev/null; then
+	begin "a snapshot is not done until its name is durable"
+	mkdir "$dir/images"
+	ASAN_OPTIONS=detect_leaks=0 gives 1 "cannot sync the directory" \
+		ip netns exec "$other" strace -o /dev/null -P "$dir/images" -e inject=fsync:error=EIO \
+		"$build/src/remusctl" --config-dir "$dir/b" snapshot vm1 "$dir/images"
+else
+	echo "skipped a failing sync: strace is missing, or may not trace"
+fi
 
 begin "a kill in the middle leaves nothing"
 mkdir "$dir/bin"
@@ -123,4 +140,20 @@ is_as_in 2
 cmp "$dir"/{b,new}/vm1.vnc
 grep -q "^disk = $dir/b/disk" "$dir/new/vm1.conf" && ! grep -E '^(node|key_file|source)' "$dir/new/vm1.conf" ||
 	fail "the configuration is: $(<"$dir/new/vm1.conf")"
+
+begin "a restore that was interrupted between two disks is repeated"
+for i in 1 2; do # whole images that a has taken, and overlays that b has
+	node=$([ $i = 1 ] && echo a || echo b)
+	rm -f "$dir"/?/{disk,second} "$dir/new/vm1.conf"
+	gives 0 "done" ctl a --config-dir "$dir/new" restore vm1 "$night/$i"
+	rm "$dir/$node/second" "$dir/new/vm1.conf"
+	gives 0 "done" ctl a --config-dir "$dir/new" restore vm1 "$night/$i"
+	[ "$node" = a ] || mv "$dir"/b/{disk,second} "$dir/a/"
+	is_as_in $i
+done
+
+begin "a Xen VM gets its xl.cfg back"
+rm -f "$dir"/xen/* "$dir"/?/{disk,second}
+gives 0 "done" ctl a --config-dir "$dir/xen" restore vm1 "$night/xen"
+[ "$(<"$dir/xen/xl.cfg")" = 'name = "vm1"' ] || fail "xl.cfg is not restored"
 nothing_is_left || fail "unfinished files are left"

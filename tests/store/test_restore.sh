@@ -40,6 +40,9 @@ ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$dir/nfs.so \
 	run b snapshot "$dir/nfs.img"
 cmp "$dir/nfs.img" "$dir/b/disk"
 [ ! -e "$dir/nfs.img.part" ]
+mv "$dir"/nfs.img{,.part} # as after a kill
+ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$dir/nfs.so \
+	refuses "nfs.img.part is an unfinished snapshot: remove it" b snapshot "$dir/nfs.img"
 
 begin "a backup that was left behind gives one only when asked for it"
 down b

@@ -25,6 +25,7 @@
 /* What follows the VM's name in the names of its other files. */
 #define ARCHIVE_DOMAIN ".libvirt.xml"
 #define ARCHIVE_PASSWORD ".vnc" /* the entry's "path" says where it belongs */
+#define ARCHIVE_XL ".cfg"	/* likewise */
 
 /* ---- archive_index.c ---- */
 

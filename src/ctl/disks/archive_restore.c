@@ -94,12 +94,27 @@ static enum ctl_exit restore_known(struct reading *r, const char *conf)
 
 /* ---- a VM that is new here ---- */
 
-static int check_free(struct reading *r, const char *path)
+/* As an interrupted restore leaves it.  A file that cannot be compared counts as different. */
+static bool is_restored(struct reading *r, const json_t *f, const char *path)
 {
+	char from[PATH_MAX];
+
+	archive_path(from, r->dir, show_str(f, "name"));
+	return archive_run(json_is_true(json_object_get(f, "overlay")) ?
+				   ARGS("qemu-img", "compare", "-q", "-f", "qcow2", "-F",
+					show_str(f, "format"), from, path) :
+				   ARGS("cmp", "--silent", from, path),
+			   CHILD_NULL, CHILD_NULL, ERR(r)) == 0;
+}
+
+static int check_place(struct reading *r, const json_t *f)
+{
+	const char *path = show_str(f, "path");
 	char dir[PATH_MAX];
 
 	snprintf(dir, sizeof(dir), "%s", path);
-	if (path[0] != '/' || strncmp(path, "/dev/", 5) == 0 || access(path, F_OK) == 0)
+	if (path[0] != '/' || strncmp(path, "/dev/", 5) == 0 ||
+	    (access(path, F_OK) == 0 && !is_restored(r, f, path)))
 		return set_err(ERR(r), -EEXIST,
 			       "%s exists, or is a volume: to overwrite it, first install the VM's "
 			       "configuration, from %s/%s.conf",
@@ -110,13 +125,16 @@ static int check_free(struct reading *r, const char *path)
 			       strerror(errno));
 }
 
-/* The file gets its name when it is whole. */
+/* The file gets its name when it is whole.  One that exists stays. */
 static int create(struct reading *r, const json_t *f, const char *path)
 {
 	struct workplace beside;
 	char image[PATH_MAX];
-	int fd = -1, rc = workplace_open(&beside, path, ERR(r));
+	int fd = -1, rc;
 
+	if (access(path, F_OK) == 0)
+		return 0;
+	rc = workplace_open(&beside, path, ERR(r));
 	if (rc < 0)
 		return rc;
 	rc = make_image(r, f, archive_path(image, beside.path, "image"));
@@ -167,7 +185,6 @@ static int install_configuration(struct reading *r, const char *conf)
 	return rc;
 }
 
-/* One that exists stays. */
 static int restore_file(struct reading *r, const char *end)
 {
 	char name[VM_NAME_MAX + 16], beside[PATH_MAX];
@@ -178,7 +195,7 @@ static int restore_file(struct reading *r, const char *end)
 	f = archive_file(r->index, name);
 	path = show_str(f, "path")[0] == '/' ? show_str(f, "path") :
 					       archive_path(beside, r->ctl->config_dir, name);
-	return f == NULL || access(path, F_OK) == 0 ? 0 : create(r, f, path);
+	return f == NULL ? 0 : create(r, f, path);
 }
 
 static enum ctl_exit restore_new(struct reading *r, const char *conf)
@@ -188,11 +205,13 @@ static enum ctl_exit restore_new(struct reading *r, const char *conf)
 
 	(void)mkdir(r->ctl->config_dir, 0755); /* it mostly exists */
 	EACH_DISK(f, r)
-	rc = rc < 0 ? rc : check_free(r, show_str(f, "path"));
+	rc = rc < 0 ? rc : check_place(r, f);
 	if (rc == 0)
 		rc = restore_file(r, ARCHIVE_DOMAIN);
 	if (rc == 0)
 		rc = restore_file(r, ARCHIVE_PASSWORD);
+	if (rc == 0)
+		rc = restore_file(r, ARCHIVE_XL);
 	EACH_DISK(f, r)
 	rc = rc < 0 ? rc : create(r, f, show_str(f, "path"));
 	if (rc < 0 || install_configuration(r, conf) < 0)

@@ -175,6 +175,8 @@ static int add_configuration(struct writing *w)
 		rc = add_file(w, ".conf.next", NULL, false);
 	if (rc == 0)
 		rc = add_file(w, ARCHIVE_DOMAIN, NULL, false);
+	if (rc == 0 && w->cfg->xl != NULL)
+		rc = add_file(w, ARCHIVE_XL, w->cfg->xl, true);
 	return rc < 0 ? rc : add_file(w, ARCHIVE_PASSWORD, w->cfg->display_password, false);
 }
 

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "archive.h"
+#include "durable_file.h"
 #include "line_buffer.h"
 #include "remote.h"
 #include "remusctl_images.h"
@@ -42,6 +43,10 @@ static int make_file(struct image *i, char *err, size_t err_bytes)
 		i->fd = open(part, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 		if (i->fd >= 0)
 			strcpy(i->part, part);
+		else if (errno == EEXIST)
+			return set_err(err, err_bytes, -EEXIST,
+				       "%s is an unfinished snapshot: remove it, unless one is under way",
+				       part);
 	}
 	return i->fd >= 0 ? 0 : set_err(err, err_bytes, -errno, "%s: %s", i->path,
 					strerror(errno));
@@ -70,7 +75,10 @@ static int name_file(struct image *i, char *err, size_t err_bytes)
 		return set_err(err, err_bytes, -errno, "%s: %s", i->path,
 			       strerror(errno));
 	i->part[0] = '\0';
-	return 0;
+	rc = durable_file_sync_dir(i->path);
+	return rc < 0 ? set_err(err, err_bytes, rc, "cannot sync the directory of %s: %s", i->path,
+				strerror(-rc)) :
+			0;
 }
 
 static void close_files(struct images *v)
