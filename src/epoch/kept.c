@@ -52,6 +52,13 @@ int kept_set_state(struct kept *k, const void *state, size_t bytes)
 	return 0;
 }
 
+void kept_set_lost(struct kept *k, const char *answer)
+{
+	const char *at = strstr(answer, "lost=");
+
+	k->lost_disks = at != NULL ? strtoull(at + strlen("lost="), NULL, 10) : 0;
+}
+
 /* ---- to the file ---- */
 
 struct text {
@@ -76,7 +83,7 @@ static void add_frame(void *ctx, const void *frame, size_t len)
 static char *head_of(const struct kept *k, const char *name)
 {
 	json_t *o = json_pack("{s:i, s:s, s:b, s:b, s:I, s:I, s:I, s:s, s:I, "
-			      "s:I, s:I, s:I, s:I, s:I}", "format",
+			      "s:I, s:I, s:I, s:I, s:I, s:I}", "format",
 			      k->retained ? FORMAT_RETAINED : FORMAT, "vm", name, "ran",
 			      k->ran, "protect", k->protect, "stream",
 			      (json_int_t)k->stream, "epoch",
@@ -87,7 +94,8 @@ static char *head_of(const struct kept *k, const char *name)
 			      (json_int_t)k->machine, "committed_ns",
 			      (json_int_t)k->committed_ns, "disks_epoch",
 			      (json_int_t)k->disks_epoch,
-			      "crashes", (json_int_t)k->crashes);
+			      "crashes", (json_int_t)k->crashes,
+			      "lost_disks", (json_int_t)k->lost_disks);
 	char *text = o == NULL ? NULL : json_dumps(o, JSON_COMPACT);
 
 	json_decref(o);
@@ -178,6 +186,7 @@ static int take_head(struct kept *k, const json_t *o, const char *name)
 	k->stream = number(o, "stream");
 	k->epoch = number(o, "epoch");
 	k->disks_epoch = number(o, "disks_epoch");
+	k->lost_disks = number(o, "lost_disks");
 	k->chain = number(o, "chain");
 	k->ram_bytes = number(o, "ram_bytes");
 	k->state_bytes = (size_t)number(o, "state_bytes");

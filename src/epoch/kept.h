@@ -45,6 +45,7 @@ struct kept {
 	uint64_t stream, epoch, chain; /* as in commit.h; of a guest that ran
 					  there is an epoch only */
 	uint64_t disks_epoch; /* of a backup: disks_epoch(); 0: the same */
+	uint64_t lost_disks;  /* of a guest that ran: the store's answer to `lost` */
 	char ram[PATH_MAX];  /* file with the memory */
 	uint64_t ram_bytes;
 	uint64_t machine;    /* machine_id.h; 0: not known */
@@ -59,6 +60,8 @@ int kept_init(struct kept *k);
 void kept_free(struct kept *k);
 /* A copy of `state`.  0, -ENOMEM or -EMSGSIZE. */
 int kept_set_state(struct kept *k, const void *state, size_t bytes);
+/* From the store's answer. */
+void kept_set_lost(struct kept *k, const char *answer);
 
 /* Writes NAME.kept.part, and drains k->output.  `anywhere`: kept_put().  0, or -errno with a line. */
 int kept_stage(struct kept *k, const struct vm_config *c, bool anywhere, char *err,

@@ -195,7 +195,6 @@ int store_zero(struct store *s, unsigned int disk, uint64_t offset, uint64_t byt
 int store_flush_disk(struct store *s, unsigned int disk)
 {
 	const struct store_file f = store_disk(s, disk);
-	struct chunks_use use;
 	enum store_mode mode;
 	int rc = 0, lost;
 
@@ -213,24 +212,8 @@ int store_flush_disk(struct store *s, unsigned int disk)
 	/* Also while writes are held: no epoch has what went through before. */
 	if (rc == 0 && writeback_exposed(&s->disk[disk].writeback))
 		rc = store_file_sync(&f);
-	pthread_rwlock_rdlock(&s->epochs.lock);
-	held_use(s->epochs.held, &use);
-	pthread_rwlock_unlock(&s->epochs.lock);
 	/* QEMU flushes every disk when it pauses the guest, and `stop` ignores the result
 	 * (do_vm_stop() and qmp_stop()). */
-	lost = store_fault_for_flush(s, disk, mode, use.valve);
+	lost = store_fault_for_flush(s, disk, mode, store_limits_valve_is_open(&s->limits));
 	return counted(s, rc != 0 ? rc : lost);
-}
-
-int store_flush(struct store *s)
-{
-	int first = 0;
-
-	for (unsigned int i = 0; i < s->config.disks; i++) {
-		int rc = store_flush_disk(s, i);
-
-		if (first == 0)
-			first = rc;
-	}
-	return first;
 }

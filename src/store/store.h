@@ -87,7 +87,10 @@ int store_zero(struct store *s, unsigned int disk, uint64_t offset, uint64_t byt
 	       bool trim);
 /* Fails if writes to this disk that went through were lost: store_faults.h. */
 int store_flush_disk(struct store *s, unsigned int disk);
-int store_flush(struct store *s); /* each disk; the first error */
+/* A bit for each disk whose loss the guest has yet to learn of.  A preserved guest takes them along to
+ * the next store. */
+uint64_t store_unreported(const struct store *s);
+void store_inherit_unreported(struct store *s, uint64_t disks);
 
 /* From now on the first 8 bytes of this file are not 0, and grow when a write of the guest's begins,
  * and when a write or flush ends.  Once for a store.  0 or -errno. */

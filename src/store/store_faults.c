@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "store_faults.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -140,6 +141,22 @@ int store_fault_for_flush(struct store *s, unsigned int disk, enum store_mode mo
 		return w->error;
 	/* A second flush has nothing to write, and its success would prove nothing. */
 	return mode == STORE_THROUGH && w->broken ? w->error : 0;
+}
+
+uint64_t store_unreported(const struct store *s)
+{
+	uint64_t disks = 0;
+
+	for (unsigned int i = 0; i < s->config.disks; i++)
+		disks |= (uint64_t)s->disk[i].writeback.unreported << i;
+	return disks;
+}
+
+void store_inherit_unreported(struct store *s, uint64_t disks)
+{
+	for (unsigned int i = 0; i < s->config.disks; i++)
+		if ((disks >> i & 1) != 0)
+			writeback_lose(&s->disk[i].writeback, -EIO);
 }
 
 void store_faults_through(struct store *s)

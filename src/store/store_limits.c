@@ -61,6 +61,16 @@ static void forgive(struct store_limits *l)
 			l->paid_ns[d][k] -= rate_wait_ns(&l->limit[d][k], l->paid_ns[d][k], then);
 }
 
+bool store_limits_valve_is_open(struct store_limits *l)
+{
+	bool open;
+
+	pthread_mutex_lock(&l->lock);
+	open = l->valve;
+	pthread_mutex_unlock(&l->lock);
+	return open;
+}
+
 void store_limits_valve(struct store_limits *l, bool open)
 {
 	pthread_mutex_lock(&l->lock);

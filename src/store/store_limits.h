@@ -35,6 +35,7 @@ void store_limits_fini(struct store_limits *l);
 /* "DISK KIND RATE BURST", of the request `limit`.  0 or -EINVAL. */
 int store_limits_set(struct store_limits *l, const char *words);
 void store_limits_valve(struct store_limits *l, bool open);
+bool store_limits_valve_is_open(struct store_limits *l); /* as it is around each pause */
 /* As write_pace_sealed(), write_pace_safe() and write_pace_slows(). */
 void store_limits_sealed(struct store_limits *l, uint64_t epoch);
 void store_limits_safe(struct store_limits *l, uint64_t epoch);

@@ -385,6 +385,20 @@ void vm_keep_suspended(struct vm *vm, int rc, const char *why)
 	} /* else the other answer brings what is to be kept */
 }
 
+/* The flush of the suspend may have lost writes, and QEMU does not tell the guest of that. */
+static void on_lost(void *ctx, int rc, uint64_t epoch, const char *answer)
+{
+	struct keeping *k = ctx;
+
+	(void)epoch;
+	if (rc == 0)
+		kept_set_lost(&k->kept, answer);
+	else
+		qb_log(LOG_WARNING, "%s: cannot learn whether disk writes were lost: %s",
+		       name_of(k->vm), answer);
+	secure(k);
+}
+
 static void keep_guest(struct vm *vm, const void *data, size_t bytes)
 {
 	struct keeping *k = keeping_new(vm);
@@ -400,7 +414,10 @@ static void keep_guest(struct vm *vm, const void *data, size_t bytes)
 	k->kept.protect = vm->keep_protects;
 	k->kept.epoch = primary_epoch(vm->primary);
 	gate_segments(&vm->env, k->kept.epoch, k->kept.output);
-	secure(k);
+	if (vm->env.disks != NULL && disks_ready(vm->env.disks))
+		disks_request(vm->env.disks, "lost", 0, on_lost, k);
+	else
+		secure(k);
 }
 
 void vm_keep_device_state(struct vm *vm, int rc, const void *data, size_t bytes,

@@ -210,6 +210,8 @@ static void go_on(struct vm *vm, const struct permit *permit)
 		resume_later(vm, what);
 		return;
 	}
+	if (vm->kept->lost_disks != 0 && vm->env.disks != NULL)
+		disks_request(vm->env.disks, "lost", vm->kept->lost_disks, NULL, NULL);
 	vm_begin_activate(vm, permit, NULL);
 	vm->took_over = false;
 }

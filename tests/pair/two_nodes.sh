@@ -104,6 +104,15 @@ up() {
 		2>>"$dir/$1.log" &
 	pid[$1]=$!
 }
+tell_store() { # NODE REQUEST
+	python3 -S - "$dir/$1/run/vm1.store" "$2" <<-'END'
+	import socket, sys
+	s = socket.socket(socket.AF_UNIX)
+	s.connect(sys.argv[1])
+	s.sendall(sys.argv[2].encode() + b"\n")
+	assert s.recv(100) == b"ok\n"
+	END
+}
 crash() {
 	kill_whole "${pid[$1]}"
 	{ wait "${pid[$1]}" || :; } 2>/dev/null

@@ -60,9 +60,5 @@ timeout 30 qemu-io -f raw -c 'write -q 0 512' "nbd+unix:///disk0?socket=$dir/a/r
 	fail "$step: the guest still waits"
 
 begin "the pause for a restart lifts them too, where writes go through"
-python3 -c 'import socket, sys
-s = socket.socket(socket.AF_UNIX)
-s.connect(sys.argv[1])
-s.sendall(b"valve limits\n")
-assert s.recv(100) == b"ok\n"' "$dir/a/run/vm1.store"
+tell_store a "valve limits"
 bench a -d 1 -s 1M -c 3 -w

@@ -39,6 +39,21 @@ io a disk1 'read 0 0 64k' || fail "the lost write is still read from the page ca
 io a disk1 'write 4 4M 1M'
 io a disk1 flush || fail "a flush fails although the disk works again"
 
+# The guest learns of a loss also from the store of the next remusd.
+fill a_pool
+io a disk1 'write 6 8M 64k'
+tell_store a "valve limits" # so the flush counts as QEMU's own, in a pause
+! io a disk1 flush || fail "a flush succeeds although its write is lost"
+empty a_pool
+ctl a keep vm1 >/dev/null
+wait "${pid[a]}"
+up a
+becomes a role primary
+io a disk0 flush || fail "the flush of disk0 fails after the restart"
+! io a disk1 flush || fail "a restart hides the loss from the guest"
+io a disk1 flush || fail "the loss is reported for ever"
+ctl a protect vm1 >/dev/null
+
 # The backup's device loses what the initial sync writes.  A write of the guest waits for space.
 fill b_pool
 fill files

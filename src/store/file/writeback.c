@@ -8,6 +8,13 @@
 #include "disk_wait.h"
 #include "util.h"
 
+void writeback_lose(struct writeback *w, int rc)
+{
+	w->error = rc;
+	w->lost_ms = now_boot_ms();
+	w->unreported = true;
+}
+
 /* The cache goes first: a resync that starts after the count must not read lost pages. */
 static void record_failure(struct writeback *w, int fd, int rc)
 {
@@ -15,10 +22,8 @@ static void record_failure(struct writeback *w, int fd, int rc)
 	w->error = rc;
 	w->written = false;
 	w->broken = true;
-	if (writeback_exposed(w)) {
-		w->lost_ms = now_boot_ms();
-		w->unreported = true;
-	}
+	if (writeback_exposed(w))
+		writeback_lose(w, rc);
 	w->failures++;
 }
 

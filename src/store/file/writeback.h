@@ -49,6 +49,8 @@ bool writeback_exposed(const struct writeback *w); /* a sync is due for such a w
 
 uint64_t writeback_failures(const struct writeback *w);
 
+/* Latches a loss with this -errno. */
+void writeback_lose(struct writeback *w, int rc);
 /* The guest that wrote has ended: nothing is exposed, and no loss is to be reported. */
 void writeback_forget_guest(struct writeback *w);
 

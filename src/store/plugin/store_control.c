@@ -247,6 +247,10 @@ void store_control_answer(struct store *s, const char *line,
 			 disk_wait_ms(), writeback_last_sync_ms());
 	else if (strcmp(line, "sync") == 0)
 		rc = store_sync(s);
+	else if (strcmp(line, "lost") == 0)
+		snprintf(answer, STORE_ANSWER_MAX, "ok lost=%" PRIu64, store_unreported(s));
+	else if (number_after(line, "lost", &n))
+		store_inherit_unreported(s, n);
 	else if (strcmp(line, "rest") == 0)
 		rc = store_rest(s);
 	else if (strcmp(line, "hold") == 0)

@@ -182,6 +182,17 @@ static int pause_domain(struct rescue *r)
 	return xen_orphan_pause(xen_libxl, r->cfg, r->xen->domid, r->err, sizeof(r->err));
 }
 
+/* A store of version 0.3.0, as after a downgrade, refuses the request. */
+static int note_lost_writes(struct rescue *r)
+{
+	char *answer;
+	int rc = r->fd[KEEPER_STORE] < 0 ? -EPROTO : ask_store(r, "lost", -1, &answer);
+
+	if (rc == 0)
+		kept_set_lost(&r->kept, answer);
+	return rc == -EPROTO ? 0 : rc;
+}
+
 static int secure_guest_writes(struct rescue *r)
 {
 	int holds = store_holds(r);
@@ -295,7 +306,7 @@ static bool secure(struct rescue *r, const struct epoch_note *note)
 		r->kept.epoch = note->guest_epoch;
 		return insist(r, claim_arrival) && insist(r, open_valve) &&
 		       insist(r, is_xen(r) ? pause_domain : save_guest) &&
-		       insist(r, secure_guest_writes);
+		       insist(r, note_lost_writes) && insist(r, secure_guest_writes);
 	}
 	return memory_is(MEMORY_RESTS) && note->image == IMAGE_CHECKPOINT &&
 	       insist(r, copy_checkpoint) && insist(r, secure_checkpoint_writes);

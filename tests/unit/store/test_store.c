@@ -115,7 +115,7 @@ static void *run_guest(void *ctx)
 			memset(g->model + at, 0, n);
 			rc = store_zero(g->store, 0, g->start + at, n, i % 2 != 0);
 		} else if (i % 50 == 2) {
-			rc = store_flush(g->store);
+			rc = store_flush_disk(g->store, 0);
 		} else {
 			rc = store_read(g->store, 0, g->start + at, buf, n);
 			if (memcmp(buf, g->model + at, n) != 0)

@@ -173,7 +173,8 @@ static void guest_writes(void)
 	}
 	assert_int_equal(rc, 0);
 	if (draw(10) == 0)
-		assert_int_equal(store_flush(owner->store), 0);
+		for (unsigned int i = 0; i < DISKS; i++)
+			assert_int_equal(store_flush_disk(owner->store, i), 0);
 }
 
 static bool same_disks(const struct node *n, const uint8_t *want)
@@ -597,9 +598,9 @@ static void shared_disks_have_the_order_of_the_guest(void **state)
 		for (unsigned int k = 0; k < 4; k++) {
 			n++;
 			assert_int_equal(store_write(owner->store, 0, 1 << 20, &n, 8), 0);
-			assert_int_equal(store_flush(owner->store), 0);
+			assert_int_equal(store_flush_disk(owner->store, 0), 0);
 			assert_int_equal(store_write(owner->store, 0, 4096, &n, 8), 0);
-			assert_int_equal(store_flush(owner->store), 0);
+			assert_int_equal(store_flush_disk(owner->store, 0), 0);
 		}
 		sealed++;
 		assert_int_equal(store_seal(owner->store, sealed, &(struct held_epoch){ 0 }),
