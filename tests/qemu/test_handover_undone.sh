@@ -25,11 +25,26 @@ for command in move demote; do
 	[ $command = move ] || touch "$dir/mended" # for the QEMU after the one that waits
 	gives 1 "keeps running here.*hpet" ctl a $command vm1
 	counts a
-	ctl a -t 1 checkpoint vm1 || : # b refuses it
 	eventually "a resync" grep -q "switchover was called off" "$dir/b.log"
 	wait_for a state protected
 	: >"$dir/b.log"
 done
+
+echo "- memory that a load may have changed gets no deltas, also after a crash of its remusd"
+kill -STOP "$(pgrep -P "${pid[b]}" -f share=on)"
+: >"$dir/a.log"
+gives 1 "" ctl a move vm1 &
+move=$!
+eventually "b loads" grep -q "the guest was stopped" "$dir/b.log"
+has b role backup || fail "b is $(value b role)" # its loop has got past that line
+kill -KILL "${pid[b]}"
+{ wait "${pid[b]}" || :; } 2>/dev/null
+wait "$move"
+up b
+eventually "b has its checkpoint" grep -q "restored the preserved epoch" "$dir/b.log"
+wait_for a state protected
+grep -q "connected to b.*: full sync" "$dir/a.log" && ! grep "partial sync" "$dir/a.log" ||
+	fail "a builds on that memory"
 
 echo "- and leaves if it does"
 ctl a move vm1 --wait

@@ -43,7 +43,8 @@ static void describe_checkpoint(const struct standby *s, struct kept *k)
 {
 	k->stream = s->engine.stream;
 	k->epoch = s->engine.committed;
-	k->chain = s->engine.chain;
+	/* With another chain the primary sends no deltas to the next remusd either (S5). */
+	k->chain = s->engine.chain + s->proof.has_loaded;
 	k->disks_epoch = disks_epoch(s->env->disks, k->epoch);
 	k->committed_ns = s->committed_ns;
 }
@@ -54,6 +55,15 @@ static void note_checkpoint(const struct standby *s, const void *state, size_t b
 
 	describe_checkpoint(s, &k);
 	epoch_note_checkpoint(&k, state, bytes);
+}
+
+void standby_note_load(struct standby *s)
+{
+	size_t bytes;
+	const void *state = receiver_device_state(s->receiver, &bytes);
+
+	s->proof.has_loaded = true;
+	note_checkpoint(s, state, bytes);
 }
 
 /* S2: some of the committed epoch may not be in the image yet, so the rest comes first. */

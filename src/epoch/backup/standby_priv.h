@@ -95,6 +95,8 @@ void standby_feed(struct standby *s, enum commit_event_type type, bool good);
 /* To the primary, if there is one.  Without room for the frame the connection ends. */
 void standby_send_frame(struct standby *s, const uint8_t *frame, size_t bytes);
 void standby_drop_link(struct standby *s, const char *why);
+/* The waiting emulator has begun to load the checkpoint. */
+void standby_note_load(struct standby *s);
 void standby_take_handover(struct standby *s, uint64_t epoch);
 /* No epoch is open.  The connection stays. */
 void standby_discard_checkpoint(struct standby *s, const struct discard_permit *permit);

@@ -94,7 +94,8 @@ static void await_load(void *data)
 	struct standby *s = data;
 	enum driver_load load = load_ahead(s);
 
-	s->proof.has_loaded |= load == DRIVER_LOAD_RUNS;
+	if (load == DRIVER_LOAD_RUNS && !s->proof.has_loaded)
+		standby_note_load(s);
 	if (load == DRIVER_LOAD_OVER)
 		standby_take_handover(s, s->proof.epoch);
 	else

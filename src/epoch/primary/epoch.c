@@ -324,13 +324,15 @@ static void on_handover_done(struct epoch *e, struct epoch_actions *out)
 	act(out, ACT_KILL_GUEST);
 }
 
-/* The next epoch takes back what the backup was told. */
+/* The next epoch takes back what the backup was told.  Until then the backup would take over
+ * whatever its checks say, so that epoch is due at once. */
 static void on_handover_cancel(struct epoch *e, struct epoch_actions *out)
 {
 	if (e->handover != HANDOVER_TOLD)
 		return;
 	e->handover = HANDOVER_NO;
 	resume(e, out);
+	want_checkpoint(e, out);
 }
 
 /* ---- the ticket ---- */

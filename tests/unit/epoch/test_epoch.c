@@ -337,6 +337,8 @@ static void a_cancelled_handover_resumes_the_guest(void **state)
 	FEED(.type = EV_HANDOVER_CANCEL);
 	assert_non_null(find(ACT_RESUME));
 	assert_null(find(ACT_DROP_LINK));
+	FEED(.type = EV_RESUMED);
+	assert_non_null(find(ACT_SUSPEND)); /* without a tick */
 	FEED(.type = EV_HANDOVER_DONE);
 	assert_null(find(ACT_KILL_GUEST));
 }
