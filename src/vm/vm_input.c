@@ -40,7 +40,7 @@ void vm_input_take(struct vm *vm, struct frame_queue **queue, const uint8_t *pay
 	}
 	if (*queue == NULL)
 		*queue = frame_queue_new(QUEUE_BYTES);
-	if (*queue != NULL && len <= FRAME_BYTES_MAX)
+	if (*queue != NULL && len <= MAC_BYTES + FRAME_BYTES_MAX)
 		frame_queue_push(*queue, payload, len, 0, 0);
 }
 

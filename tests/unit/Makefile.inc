@@ -66,6 +66,7 @@ UNIT_TESTS = \
 	tests/unit/lib/test_jail \
 	tests/unit/config/test_key_file \
 	tests/unit/vm/test_on_change \
+	tests/unit/vm/test_vm_input \
 	tests/unit/epoch/test_pace \
 	tests/unit/pages/test_page \
 	tests/unit/pages/test_page_cache \
@@ -406,6 +407,9 @@ tests_unit_pages_test_page_record_LDADD = $(UNIT_LIBS)
 
 tests_unit_pages_test_page_sums_SOURCES = tests/unit/pages/test_page_sums.c
 tests_unit_pages_test_page_sums_LDADD = $(UNIT_LIBS)
+
+tests_unit_vm_test_vm_input_SOURCES = tests/unit/vm/test_vm_input.c
+tests_unit_vm_test_vm_input_LDADD = $(UNIT_LIBS)
 
 tests_unit_vm_test_peer_ask_SOURCES = tests/unit/vm/test_peer_ask.c
 tests_unit_vm_test_peer_ask_LDADD = $(UNIT_LIBS)
