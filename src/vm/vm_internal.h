@@ -114,7 +114,8 @@ struct vm {
 	enum vm_keep_step keep_step;
 	struct keeping *keeping; /* vm_keep.c; NULL: nothing is being stored */
 	struct vm_network network;
-	struct vm_watch *watch;	 /* vm_watch.h; NULL: nobody looks */
+	struct vm_watch *watch;	 /* vm_watch.h; NULL: no alerts and no history yet */
+	struct loop_timer watch_timer;
 	struct recoveries recoveries;
 	struct vm_source source;
 	struct vm_last last;

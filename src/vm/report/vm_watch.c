@@ -40,7 +40,6 @@ struct vm_watch {
 	struct history_file *file; /* NULL: the history is not stored */
 	int file_rc;		   /* as last logged */
 	uint64_t looked_ms;
-	struct loop_timer timer;
 	unsigned int looks;
 };
 
@@ -90,9 +89,6 @@ static void look(struct vm *vm, struct vm_watch *w)
 	char ticket[TICKET_STR_MAX];
 	struct vm_status st;
 
-	crash_watch_check(vm->env.cfg);
-	vm_drift_check(vm);
-	vm_check_fitness(vm);
 	vm_status_glance(vm, &st);
 	if (st.role != ROLE_PRIMARY || st.state == STATE_PROTECTED)
 		vm->unprotected_ns = 0;
@@ -117,26 +113,8 @@ static void look(struct vm *vm, struct vm_watch *w)
 		save(vm, w, false);
 }
 
-static void arm(struct vm *vm);
-
-static void on_timer(void *data)
-{
-	struct vm *vm = data;
-
-	look(vm, vm->watch);
-	arm(vm);
-}
-
-static void arm(struct vm *vm)
-{
-	if (loop_timer_set(&vm->watch->timer, vm->env.loop, QB_LOOP_LOW,
-			   (uint64_t)LOOK_MS * 1000000u, vm, on_timer) < 0)
-		qb_log(LOG_WARNING, "%s: cannot create a timer: the 24-hour history and the "
-		       "periodic checks are disabled",
-		       vm->env.cfg->name);
-}
-
-void vm_watch_begin(struct vm *vm)
+/* Leaves vm->watch NULL if memory is short. */
+static void create(struct vm *vm)
 {
 	struct vm_watch *w = calloc(1, sizeof(*w));
 	int rc;
@@ -146,8 +124,6 @@ void vm_watch_begin(struct vm *vm)
 	if (w == NULL || w->alerts == NULL) {
 		history_free(w != NULL ? w->history : NULL);
 		free(w);
-		qb_log(LOG_WARNING, "%s: out of memory: alerts and the 24-hour history are disabled",
-		       vm->env.cfg->name);
 		return;
 	}
 	rc = history_load(w->history, vm->env.cfg->state_dir, vm->env.cfg->run_dir,
@@ -160,18 +136,43 @@ void vm_watch_begin(struct vm *vm)
 		       vm->env.cfg->name, strerror(-rc));
 	log_file_rc(vm, w, history_file_new(&w->file, vm->env.cfg->state_dir, vm->env.cfg->name));
 	vm->watch = w;
-	look(vm, w);
-	arm(vm);
+}
+
+/* The checks (S11) do not depend on the history. */
+static void on_timer(void *data)
+{
+	struct vm *vm = data;
+
+	if (vm->watch == NULL)
+		create(vm);
+	crash_watch_check(vm->env.cfg);
+	vm_drift_check(vm);
+	vm_check_fitness(vm);
+	if (vm->watch != NULL)
+		look(vm, vm->watch);
+	if (loop_timer_set(&vm->watch_timer, vm->env.loop, QB_LOOP_LOW,
+			   (uint64_t)LOOK_MS * 1000000u, vm, on_timer) < 0)
+		qb_log(LOG_WARNING, "%s: cannot create a timer: the 24-hour history and the "
+		       "periodic checks are disabled",
+		       vm->env.cfg->name);
+}
+
+void vm_watch_begin(struct vm *vm)
+{
+	on_timer(vm);
+	if (vm->watch == NULL)
+		qb_log(LOG_WARNING, "%s: out of memory: alerts and the 24-hour history begin later",
+		       vm->env.cfg->name);
 }
 
 void vm_watch_end(struct vm *vm)
 {
 	struct vm_watch *w = vm->watch;
 
+	loop_timer_cancel(&vm->watch_timer);
 	if (w == NULL)
 		return;
 	vm->watch = NULL;
-	loop_timer_cancel(&w->timer);
 	note_stall(w);
 	history_exit(w->history, now_s(), vm->env.cfg->nodes > 2);
 	save(vm, w, false);
