@@ -200,7 +200,7 @@ static bool same_place(const struct vm_place *a, const struct vm_place *b)
 	       a->function == b->function;
 }
 
-static bool same_nic(const struct vm_nic *a, const struct vm_nic *b)
+bool vm_nic_same(const struct vm_nic *a, const struct vm_nic *b)
 {
 	return strcmp(a->tap, b->tap) == 0 && strcmp(a->bridge, b->bridge) == 0 &&
 	       a->vlan == b->vlan && strcmp(a->mac, b->mac) == 0 && a->model == b->model &&
@@ -233,7 +233,7 @@ static bool same_disk(const struct vm_disk *a, const struct vm_disk *b)
 int vm_config_find_nic(const struct vm_config *c, const struct vm_nic *n)
 {
 	for (unsigned int i = 0; i < c->nics; i++)
-		if (same_nic(&c->nic[i], n))
+		if (vm_nic_same(&c->nic[i], n))
 			return (int)i;
 	return -1;
 }
@@ -249,7 +249,7 @@ int vm_config_find_disk(const struct vm_config *c, const struct vm_disk *d)
 bool vm_config_same_nics(const struct vm_config *a, const struct vm_config *b)
 {
 	for (unsigned int i = 0; i < a->nics && i < b->nics; i++)
-		if (!same_nic(&a->nic[i], &b->nic[i]))
+		if (!vm_nic_same(&a->nic[i], &b->nic[i]))
 			return false;
 	return a->nics == b->nics;
 }
@@ -282,7 +282,7 @@ static bool same_fixed_nics(const struct vm_config *a, const struct vm_config *b
 	for (unsigned int i = 0, k = 0;;) {
 		const struct vm_nic *x = next_fixed_nic(a, &i), *y = next_fixed_nic(b, &k);
 
-		if (x == NULL || y == NULL || !same_nic(x, y))
+		if (x == NULL || y == NULL || !vm_nic_same(x, y))
 			return x == NULL && y == NULL;
 	}
 }

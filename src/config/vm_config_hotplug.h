@@ -26,6 +26,8 @@ int vm_config_free_place(const struct vm_config *c, struct vm_place *out, char *
 
 /* ---- two configurations of one VM ---- */
 
+/* As devices; the gateway is only what remusd probes. */
+bool vm_nic_same(const struct vm_nic *a, const struct vm_nic *b);
 /* The index of the device in `c` that equals this one of another configuration; -1: none. */
 int vm_config_find_nic(const struct vm_config *c, const struct vm_nic *n);
 int vm_config_find_disk(const struct vm_config *c, const struct vm_disk *d);

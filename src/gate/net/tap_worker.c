@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "util.h"
+#include "vm_config_hotplug.h"
 
 static void close_all(struct tap_worker *w)
 {
@@ -33,8 +34,7 @@ static void start(struct tap_worker *w, bool blocks)
 static bool is_last_job(const struct tap_worker *w, const struct vm_nic *nic, unsigned int nics)
 {
 	for (unsigned int i = 0; i < nics && i < w->nics; i++)
-		if (strcmp(nic[i].tap, w->nic[i].tap) != 0 ||
-		    strcmp(nic[i].bridge, w->nic[i].bridge) != 0 || nic[i].vlan != w->nic[i].vlan)
+		if (!vm_nic_same(&nic[i], &w->nic[i]))
 			return false;
 	return nics == w->nics;
 }
