@@ -102,7 +102,7 @@ static void report(const struct run *r, enum guard_step step, const struct guard
 		SAY("fencing proceeds after %u s, although %s", age_s, verdict->why);
 }
 
-/* The resource agent hands no guest to a node whose power device is acting (actions/follow.c). */
+/* The resource agent hands no guest to a node whose power device is acting (decide/follow.c). */
 static void note_pass(struct run *r)
 {
 	const char *path = pool_format(&r->cib.pool, "%s/%s.passed", r->o->run_dir, r->o->plug);

@@ -18,6 +18,7 @@
 #include "config_value.h"
 #include "disk_image.h"
 #include "disk_job.h"
+#include "distribution.h"
 #include "resting_timer.h"
 #include "sandbox.h"
 #include "unix_connect.h"
@@ -55,25 +56,11 @@ static const char *plugin(void)
 	return path != NULL ? path : REMUS_PKGLIBDIR "/remus-store.so";
 }
 
-static bool in_path(const char *program)
-{
-	const char *dirs = getenv("PATH");
-	char path[PATH_MAX];
-	size_t n;
-
-	for (; dirs != NULL; dirs = dirs[n] == ':' ? dirs + n + 1 : NULL) {
-		n = strcspn(dirs, ":");
-		if (snprintf(path, sizeof(path), "%.*s/%s", (int)n, dirs,
-			     program) < (int)sizeof(path) &&
-		    access(path, X_OK) == 0)
-			return true;
-	}
-	return false;
-}
-
 int store_process_look(char *err, size_t err_bytes)
 {
-	if (!in_path("nbdkit"))
+	char nbdkit[PATH_MAX];
+
+	if (!program_path("nbdkit", nbdkit))
 		return set_err(err, err_bytes, -ENOENT,
 			       "a VM with disks needs nbdkit, which is missing: install the "
 			       "package nbdkit");

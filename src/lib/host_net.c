@@ -12,7 +12,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-static bool same_host(const struct sockaddr *a, const struct sockaddr_storage *b)
+bool same_host(const struct sockaddr *a, const struct sockaddr_storage *b)
 {
 	if (a == NULL || a->sa_family != b->ss_family)
 		return false;

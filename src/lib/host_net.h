@@ -6,6 +6,9 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 
+/* Whether both are the same IPv4 or IPv6 address, whatever their ports.  `a` may be NULL. */
+bool same_host(const struct sockaddr *a, const struct sockaddr_storage *b);
+
 /* Is it an address of one of this host's interfaces?  Its port does not count.
  * False as well when the kernel does not say. */
 bool host_has_address(const struct sockaddr_storage *addr);

@@ -4,7 +4,7 @@
  * without rights.
  *
  * Names, TLS, HTTP and the JSON of refusals are read before anybody knows from whom
- * they come.  That process is confined as jail_close() says (jail.h).  It does not
+ * they come.  That process is confined as jail_confine() says (jail.h).  It does not
  * know the witnesses' key: an answer that it made up is no answer, and all it can do
  * is to be silent.  A lost process is reaped, and the next post starts another.
  */

@@ -11,6 +11,7 @@
 
 #include "agent_host.h"
 #include "child_run.h"
+#include "distribution.h"
 #include "keeper.h"
 #include "process_state.h"
 #include "read_file.h"
@@ -125,19 +126,10 @@ void host_end_hook(void *ctx, pid_t pid)
 
 bool host_is_installed(void *ctx, const char *program)
 {
-	const char *dirs = getenv("PATH");
 	char path[PATH_MAX];
 
 	(void)ctx;
-	while (dirs != NULL && *dirs != '\0') {
-		size_t bytes = strcspn(dirs, ":");
-
-		snprintf(path, sizeof(path), "%.*s/%s", (int)bytes, dirs, program);
-		if (access(path, X_OK) == 0)
-			return true;
-		dirs += bytes + (dirs[bytes] == ':');
-	}
-	return false;
+	return program_path(program, path);
 }
 
 /* With these, attrd_updater -A means the node that they name (pcmk__node_attr_target() in

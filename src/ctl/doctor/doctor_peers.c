@@ -15,23 +15,12 @@
 #include <unistd.h>
 
 #include "doctor_gather.h"
+#include "host_net.h"
 #include "links.h"
 #include "util.h"
 
 #define HANDSHAKES 3
 #define HANDSHAKE_MS 2000 /* a lost SYN is sent again after 1 s */
-
-static bool same_host(const struct sockaddr *a, const struct sockaddr_storage *b)
-{
-	const struct sockaddr_in *a4 = (const void *)a, *b4 = (const void *)b;
-	const struct sockaddr_in6 *a6 = (const void *)a, *b6 = (const void *)b;
-
-	if (a == NULL || a->sa_family != b->ss_family)
-		return false;
-	if (a->sa_family == AF_INET)
-		return a4->sin_addr.s_addr == b4->sin_addr.s_addr;
-	return a->sa_family == AF_INET6 && IN6_ARE_ADDR_EQUAL(&a6->sin6_addr, &b6->sin6_addr);
-}
 
 /* ---- the round trip ---- */
 

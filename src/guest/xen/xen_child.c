@@ -13,13 +13,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "child.h"
 #include "child_run.h"
 #include "process_fd.h"
 #include "process_state.h"
 #include "signals.h"
 #include "util.h"
-
-#define FD_ASIDE 64 /* above every number that the child is to get */
 
 #define LOG_BYTES_MAX (1 << 20) /* a step that is retried for weeks would fill run_dir */
 
@@ -42,24 +41,12 @@ struct xen_child {
 
 static void place_fds(const struct xen_child_params *p, int words, int log)
 {
-	int want[FD_END] = { -1, log, log, words, p->out, p->in };
-	int aside[FD_END];
+	const int want[FD_END] = { -1, log, log, words, p->out, p->in };
 
-	for (int i = 1; i < FD_END; i++)
-		aside[i] = want[i] < 0 ? -1
-				       : fcntl(want[i], F_DUPFD, FD_ASIDE);
-	for (int i = 1; i < FD_END; i++) {
-		if (aside[i] < 0)
-			close(i);
-		else if (dup2(aside[i], i) < 0)
-			_exit(127);
-		if (i >= FD_WORDS && aside[i] >= 0)
-			fcntl(i, F_SETFD, FD_CLOEXEC);
-	}
-	close(0);
-	if (open("/dev/null", O_RDONLY) != 0)
-		_exit(127);
-	close_range(FD_END, ~0u, 0);
+	child_place_fds(want, FD_END);
+	for (int i = FD_WORDS; i < FD_END; i++)
+		if (want[i] >= 0 && fcntl(i, F_SETFD, FD_CLOEXEC) < 0)
+			child_fail();
 }
 
 static void run_child(const struct xen_child_params *p, int words, int log)

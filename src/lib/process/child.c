@@ -52,20 +52,15 @@ void child_fail(void)
 }
 
 /* Two passes, since a descriptor's number here may be another's there. */
-static void place_fds(const struct child_start *s, int log, int lifeline)
+void child_place_fds(const int *want, int n)
 {
-	int want[CHILD_FDS_MAX + 1], aside[CHILD_FDS_MAX + 1];
-	int n = s->fds < 3 ? 3 : s->fds;
+	int aside[CHILD_FDS_MAX + 1];
 
-	want[0] = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	want[1] = want[2] = log;
-	for (int i = 3; i < n; i++)
-		want[i] = s->fd[i];
-	want[n++] = lifeline;
 	for (int i = 0; i < n; i++) {
-		aside[i] = want[i] < 0 ? -1 :
-			fcntl(want[i], F_DUPFD_CLOEXEC, FD_ASIDE);
-		if (want[i] >= 0 && aside[i] < 0)
+		int fd = i == STDIN_FILENO ? open("/dev/null", O_RDONLY | O_CLOEXEC) : want[i];
+
+		aside[i] = fd < 0 ? -1 : fcntl(fd, F_DUPFD_CLOEXEC, FD_ASIDE);
+		if (aside[i] < 0 && (fd >= 0 || i == STDIN_FILENO))
 			child_fail();
 	}
 	for (int i = 0; i < n; i++) {
@@ -79,6 +74,17 @@ static void place_fds(const struct child_start *s, int log, int lifeline)
 			strerror(errno));
 		child_fail();
 	}
+}
+
+static void place_fds(const struct child_start *s, int log, int lifeline)
+{
+	int want[CHILD_FDS_MAX + 1] = { -1, log, log };
+	int n = s->fds < 3 ? 3 : s->fds;
+
+	for (int i = 3; i < n; i++)
+		want[i] = s->fd[i];
+	want[n++] = lifeline;
+	child_place_fds(want, n);
 }
 
 static void run_child(const struct child_start *s, char *const *envp, int log,

@@ -53,6 +53,9 @@ int child_start(struct child **out, const struct child_start *s, char *err,
 		size_t err_bytes);
 /* Ends the child from within prepare(). */
 void child_fail(void) __attribute__((noreturn));
+/* In a child: descriptor i becomes want[i], or is closed for -1; 0 becomes /dev/null, and all from `n` on
+ * are closed.  `n` is at most CHILD_FDS_MAX + 1.  An error ends the child. */
+void child_place_fds(const int *want, int n);
 pid_t child_pid(const struct child *c);
 /* That of waitpid(), from ended() on. */
 int child_status(const struct child *c);

@@ -277,11 +277,6 @@ static int close_jail(bool trap, char *err, size_t err_bytes)
 
 #endif
 
-int jail_close(char *err, size_t err_bytes)
-{
-	return close_jail(false, err, err_bytes);
-}
-
 int jail_confine(char *err, size_t err_bytes)
 {
 	bool trap = jail_trace_begin(name_of);

@@ -22,13 +22,11 @@ int jail_drop_rights(char *err, size_t err_bytes);
 /* The same with another number for user and group. */
 int jail_drop_rights_to(uid_t user, char *err, size_t err_bytes);
 
-/* For a library that looks up names and connects: files can be read, as far as nobody
- * may, and sockets made.  No program can be started, no other process touched, nothing
+/* jail_drop_rights(), and then a filter for a library that looks up names and connects: files can be
+ * read, as far as nobody may, and sockets made.
+ * No program can be started, no other process touched, nothing
  * written, made or mounted, and no namespace entered: from now on such a system call
- * fails with EPERM.  0, or -errno with a line. */
-int jail_close(char *err, size_t err_bytes);
-
-/* Both, in this order; with jail_trace.h. */
+ * fails with EPERM; see jail_trace.h too.  0, or -errno with a line. */
 int jail_confine(char *err, size_t err_bytes);
 
 /* Does this error of the functions above mean that the host cannot do it?  Any other may pass, and

@@ -31,8 +31,7 @@ static int try_all(int own)
 	char *const argv[] = { (char *)(uintptr_t)"true", NULL };
 	char err[256];
 
-	if (jail_drop_rights(err, sizeof(err)) < 0 ||
-	    jail_close(err, sizeof(err)) < 0)
+	if (jail_confine(err, sizeof(err)) < 0)
 		return 1;
 	if (open("/etc/passwd", O_RDONLY) < 0)
 		return 2;
@@ -83,8 +82,7 @@ static void who_connects_can_have_threads(void **state)
 		pthread_t t;
 		char err[256];
 
-		_exit(jail_drop_rights(err, sizeof(err)) < 0 ||
-		      jail_close(err, sizeof(err)) < 0 ||
+		_exit(jail_confine(err, sizeof(err)) < 0 ||
 		      pthread_create(&t, NULL, nothing, NULL) != 0 ||
 		      pthread_join(t, NULL) != 0);
 	}
