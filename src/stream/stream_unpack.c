@@ -122,7 +122,7 @@ static bool get_pfn(const uint8_t **at, const uint8_t *end, uint64_t *expected,
 	if (!varint_get(at, end, &v))
 		return false;
 	if (v & 1) {
-		if (end - *at < 2 || (stream_get16(*at) == *top))
+		if (end - *at < 2 || stream_get16(*at) == *top || stream_get16(*at) > 0xfff)
 			return false;
 		*top = stream_get16(*at);
 		*at += 2;
@@ -299,6 +299,8 @@ static int mark(struct stream_unpacker *u)
 {
 	if (u->frame.length != STREAM_MARK_BYTES)
 		return bad(u, "an invalid mark of %" PRIu32 " bytes", u->frame.length);
+	if ((u->held[0] & ~(u->frame.type == FRAME_END ? STREAM_END_CUT : 0)) != 0)
+		return bad(u, "a mark has the unknown flags 0x%02x", u->held[0]);
 	if (stream_get64(u->held + 1) != u->bytes ||
 	    stream_get64(u->held + 9) != digest_value(u->all))
 		return bad(u, "the unpacked data differs from the original");
