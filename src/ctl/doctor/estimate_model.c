@@ -13,7 +13,7 @@ static const struct {
 	double own_bytes, own_share; /* memory: fixed, and of the guest's */
 	double copy_bytes_us;	     /* the first copy, where the link is no limit */
 } model = {
-	.pause_us = 2000,
+	.pause_us = 800,
 	.pause_page_us = 0.4,
 	.ack_us = 1000,
 	.epoch_bytes = 1000,
