@@ -33,7 +33,8 @@
 # A part that ends with an error without having counted one, counts as failed.
 # The first comment line after the licence is its title.  A line `# when: all` leaves it to --all,
 # `# when: long` to --long; `# when: everyday` keeps it out of both.  $CHECK_ALL, $CHECK_LONG and
-# $CHECK_ONLY tell of those options.  `# runs: beside` and `# runs: idle` are explained in schedule.sh.
+# $CHECK_ONLY tell of those options, and $CHECK_AS_CLONED of an everyday run in an unchanged clone.
+# `# runs: beside` and `# runs: idle` are explained in schedule.sh.
 
 . "${BASH_SOURCE[0]%/*}/progress.sh"
 . "${BASH_SOURCE[0]%/*}/skips.sh"
@@ -181,9 +182,12 @@ t_build_once() { # DIR [CONFIGURE-ARG...]
 	exec {lock}>&-
 	return "$rc"
 }
-# -g1 is enough for a report's function, file and line, and saves a quarter of the time.
+# -g1 is enough for a report's function, file and line, and saves a quarter of the time.  -Og saves a
+# third more, but gcc then warns of other things.
 t_gcc_build() {
-	t_build_once "$GCC_BUILD" CC=gcc CFLAGS="-O2 -g1" --enable-werror "${PRODUCT_CONFIGURE[@]}"
+	local how=(CFLAGS="-O2 -g1" --enable-werror)
+	[ -z "${CHECK_AS_CLONED:-}" ] || how=(CFLAGS="-Og -g1")
+	t_build_once "$GCC_BUILD" CC=gcc "${how[@]}" "${PRODUCT_CONFIGURE[@]}"
 }
 t_gcc_tests() {
 	t_gcc_build &&

@@ -3,9 +3,7 @@
 # every shell file by shellcheck, every manual page by mandoc, Python by flake8, C by clang-tidy
 # runs: idle
 
-# CI has checked a fresh clone, and the verdict does not depend on the machine.
-if [ -z "$CHECK_ALL$CHECK_ONLY" ] && release_git diff --quiet '@{upstream}' 2>/dev/null &&
-	[ -z "$(release_git ls-files --others --exclude-standard)" ]; then
+if [ -n "$CHECK_AS_CLONED" ]; then
 	t_skip "all files" "this clone has no change; --only lint checks them anyway"
 	exit 0
 fi
@@ -44,6 +42,9 @@ all_listed() {
 		[[ $f != *.sh || ! -e ${f%.sh}.c ]] ||
 			{ echo "${f%.sh}.c keeps $f from running: rename one"; rc=1; }
 	done
+	while read -r f; do
+		[[ -e $f || -e $f.c ]] || { echo "tests/lib/slow_tests: there is no $f"; rc=1; }
+	done < <(grep ^tests/ tests/lib/slow_tests)
 	return "$rc"
 }
 
