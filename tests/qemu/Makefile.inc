@@ -19,6 +19,7 @@ QEMU_SH = \
 	tests/qemu/test_genid.sh \
 	tests/qemu/test_remusd_crash.sh \
 	tests/qemu/test_gpu_reset.sh \
+	tests/qemu/test_large_memory.sh \
 	tests/qemu/test_handover_undone.sh \
 	tests/qemu/test_many_ranges.sh \
 	tests/qemu/test_usual_guest.sh \

@@ -71,7 +71,7 @@ static void free_all(struct driver *d)
 		uefi_copy_remove(&d->guest.uefi);
 	memset(&d->guest, 0, sizeof(d->guest));
 	if (!d->leaves_memory)
-		qemu_files_free(&d->files);
+		qemu_files_free_beside(&d->files);
 	qemu_note_files(d);
 	d->state = QEMU_EMPTY;
 }

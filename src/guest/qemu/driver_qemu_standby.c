@@ -54,7 +54,8 @@ void qemu_standby_free(struct driver *d)
 /* The link stays up meanwhile, but a takeover would wait for the same files. */
 static bool survey_hangs(const struct driver *d)
 {
-	return !qemu_runs(d) && disk_job_age_ms(d->qemu.survey) > HUNG_MS;
+	return !qemu_runs(d) && !qemu_files_being_freed() &&
+	       disk_job_age_ms(d->qemu.survey) > HUNG_MS;
 }
 
 const char *qemu_unfit(struct driver *d)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "disk_image.h"
+#include "qemu_files.h"
 #include "qemu_firmware.h"
 #include "qemu_process.h"
 #include "qemu_uefi.h"
@@ -60,6 +61,7 @@ int qemu_survey_make(const struct vm_config *c, void *survey, char *err, size_t 
 	s->images.resizes = s->resizes;
 	if (s->scope == SURVEY_IMAGES)
 		return 0;
+	qemu_files_await_freed();
 	probe_again(c, s);
 	if (vm_config_uefi(c))
 		read_uefi(c, s);

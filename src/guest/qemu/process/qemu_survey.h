@@ -39,7 +39,7 @@ struct qemu_survey {
 	char no_firmware[512]; /* why its file was not found; "" */
 };
 
-/* disk_job_kind.work and .release. */
+/* disk_job_kind.work and .release.  Beyond SURVEY_IMAGES it waits until the last memory is freed. */
 int qemu_survey_make(const struct vm_config *c, void *survey, char *err, size_t err_bytes);
 void qemu_survey_free(void *survey);
 
