@@ -217,7 +217,7 @@ int ctl_long_timeout_ms(const struct ctl *ctl)
 	return ctl->timeout_given ? ctl->timeout_ms : 3600 * 1000;
 }
 
-static enum ctl_exit request_shutdown(const struct ctl *ctl, json_t *request, char *err,
+static enum ctl_exit request_patiently(const struct ctl *ctl, json_t *request, char *err,
 				      size_t err_bytes)
 {
 	struct ctl patient = *ctl;
@@ -251,8 +251,9 @@ enum ctl_exit ctl_action(const struct ctl *ctl, char *err, size_t err_bytes)
 						 ctl->generation_above));
 	if (ctl->wait)
 		return protect_and_wait(ctl, request, err, err_bytes);
-	if (ctl->end)
-		return request_shutdown(ctl, request, err, err_bytes);
+	/* The agent has less time, and looks at the status afterwards. */
+	if (ctl->end || (strcmp(ctl->cmd, "start") == 0 && !ctl->unattended))
+		return request_patiently(ctl, request, err, err_bytes);
 	x = do_request(ctl, request, err, err_bytes);
 	if (x == CTL_DONE && !ctl->json && strcmp(ctl->cmd, "demote") == 0)
 		print_where_to_activate(ctl);
@@ -291,7 +292,7 @@ enum ctl_exit ctl_shutdown(const struct ctl *ctl, char *err, size_t err_bytes)
 			"%s: waiting for the guest to power down; Ctrl-C does not cancel the "
 			"shutdown\n",
 			ctl->vm);
-	x = request_shutdown(ctl, json_pack("{s:s}", "cmd", "shutdown"), err, err_bytes);
+	x = request_patiently(ctl, json_pack("{s:s}", "cmd", "shutdown"), err, err_bytes);
 	if (x == CTL_DONE && !ctl->json)
 		print_how_to_boot(ctl);
 	return x;

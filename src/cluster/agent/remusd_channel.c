@@ -86,6 +86,7 @@ struct remusd_status agent_parse_status(struct cluster *c, const json_t *status)
 		FLAG(link_up),
 		FLAG(protection_off),
 		FLAG(handed_over),
+		FLAG(guest_starts),
 		FLAG(wants_move),
 		FLAG(peer_resumes),
 		FLAG(ticket_leads),

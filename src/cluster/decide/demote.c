@@ -138,7 +138,9 @@ static void begin_handover(struct turn *t, bool at_once)
 		THEN(t, ra_set_score, .what = SCORE_NEVER);
 	}
 	if (at_once)
-		REQUEST(t, DO_MOVE, .number = (t->m.timeout_s + 3) / 4);
+		REQUEST(t, DO_MOVE,
+			.number = (t->m.timeout_s + 3) / 4 +
+				  at_most(t->m.timeout_s / 4, ra_freeing_s(t)));
 	THEN(t, at_once ? after_move : ra_hand_over, .ticket = ra_alone(t, t->peer));
 }
 
@@ -225,8 +227,17 @@ static void let_guest_go(struct turn *t)
 
 static void after_failed_handover(struct turn *t)
 {
+	bool answers = ra_answers(t, STATUS_S);
+
+	/* remusd replies only when it has prepared the next replica, which takes long for a large guest.
+	 * One that has crashed calls itself a backup until it has restored the guest. */
+	if (answers && t->s->is_backup && t->s->state != INSTANCE_FAILED &&
+	    !ra_exists(t, FILE_KEPT) && !ra_is_between_daemons(t)) {
+		THEN(t, succeed);
+		return;
+	}
 	t->r.notes.handover_s = 0;
-	THEN(t, ra_answers(t, STATUS_S) ? let_guest_go : fail, .text = t->last.why);
+	THEN(t, answers ? let_guest_go : fail, .text = t->last.why);
 }
 
 static void await_sync(struct turn *t)

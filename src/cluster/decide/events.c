@@ -113,7 +113,8 @@ void ra_cut(struct turn *t)
 	else if (notes->peer_is_gone || !ra_is_member(t, t->peer) ||
 		 (ra_nodes(t, NODES_STOPPED) & t->peer))
 		THEN(t, ra_look_for_peer); /* Pacemaker has decided, or fencing does */
-	else if (!peer_stops && !is_new_cut)
+	else if (!peer_stops && !is_new_cut &&
+		 !t->s->guest_starts) /* it has not asked the peer yet */
 		THEN(t, restart_peer);
 	EXIT(t, HOOK_AGAIN_SOON);
 }

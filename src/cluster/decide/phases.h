@@ -18,6 +18,8 @@ phase ra_changed, ra_died, ra_taken, ra_cut, ra_forgive, ra_resume, ra_held;
 
 bool ra_uses_witnesses(struct turn *t);
 bool ra_may_run_alone(struct turn *t);
+int64_t ra_ram_gib(struct turn *t);
+int64_t ra_freeing_s(struct turn *t); /* for the exit of the processes that map the memory */
 bool ra_has_spare_nodes(struct turn *t);
 node_set ra_other_nodes(struct turn *t);
 /* Nothing of the VM is on this node.  A silent remusd or a missing file does not prove that (S6). */
@@ -139,10 +141,10 @@ phase ra_offer; /* succeeds if this node has asked for an instance */
 
 /* ---- the other files, a line for each ---- */
 
-phase ra_activate;				/* promote.c; succeeds */
-phase ra_hand_over, ra_hand_over_late;		/* demote.c; the first succeeds */
-phase ra_end_instance, ra_forget_instance;	/* stop.c */
-int64_t ra_stop_deadline(const struct turn *t); /* shutdown.c */
+phase ra_activate;			   /* promote.c; succeeds */
+phase ra_hand_over, ra_hand_over_late;	   /* demote.c; the first succeeds */
+phase ra_end_instance, ra_forget_instance; /* stop.c */
+int64_t ra_stop_deadline(struct turn *t);  /* shutdown.c */
 phase ra_shut_down, ra_press_and_end, ra_shut_down_for_good, ra_record_last_writes;
 phase ra_refuse, ra_end_refusal, ra_lift_refusal, ra_unblock, ra_drop_preference; /* refusal.c */
 bool ra_has_refused(const struct turn *t);

@@ -3,6 +3,8 @@
  * this node resumes it, unless the VM has run elsewhere or was disabled meanwhile. */
 #include "phases.h"
 
+#define KEEP_S 30 /* at least */
+
 static void note_role(struct turn *t)
 {
 	ra_set_promotion(t, t->s->is_primary ? NOT_DEMOTED : AS_BELIEVED);
@@ -11,11 +13,13 @@ static void note_role(struct turn *t)
 /* Succeeds.  The status stays that of the remusd that has exited. */
 void ra_leave_in_memory(struct turn *t)
 {
-	if (ra_answers(t, HANGS_S))
-		REQUEST(t, DO_KEEP_BY_FORCE);
+	const int64_t left_s = ra_stop_deadline(t) - t->now_s;
+
+	if (ra_answers(t, HANGS_S)) /* under Xen it copies all memory */
+		REQUEST(t, DO_KEEP_BY_FORCE, .number = left_s > KEEP_S ? left_s : KEEP_S);
 	else
 		DECLINE(t, "remusd does not answer");
-	AND_THEN(t, ra_await_absence, .number = 5);
+	AND_THEN(t, ra_await_absence, .number = 5 + ra_freeing_s(t));
 	AND_THEN(t, note_role);
 }
 

@@ -7,9 +7,10 @@
 #define FORCE_S 20
 #define STILL_RUNS "the guest has not powered down"
 
-int64_t ra_stop_deadline(const struct turn *t)
+int64_t ra_stop_deadline(struct turn *t)
 {
-	return t->call->started_s + t->m.timeout_s - at_most(t->m.timeout_s / 2, FORCE_S);
+	return t->call->started_s + t->m.timeout_s -
+	       at_most(t->m.timeout_s / 2, FORCE_S + ra_freeing_s(t));
 }
 
 static bool is_off(struct turn *t)

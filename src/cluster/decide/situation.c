@@ -34,6 +34,17 @@ bool ra_may_run_alone(struct turn *t)
 	return t->call->parameters.runs_alone && !ra_config(t, CONFIG_FILE)->freezes_alone;
 }
 
+int64_t ra_ram_gib(struct turn *t)
+{
+	return (int64_t)(ra_config(t, CONFIG_RUNNING)->ram_bytes >> 30);
+}
+
+/* QEMU and remusd each take about 0.1 s for a gigabyte. */
+int64_t ra_freeing_s(struct turn *t)
+{
+	return ra_ram_gib(t) * 3 / 10;
+}
+
 bool ra_has_spare_nodes(struct turn *t)
 {
 	return ra_config(t, CONFIG_RUNNING)->has_spare_nodes;

@@ -98,6 +98,12 @@ static void replace_useless_peer(struct turn *t)
 	}
 }
 
+/* A new backup refuses the link while it reserves the memory, for up to a second for each gigabyte. */
+static int64_t patience_s(struct turn *t)
+{
+	return USELESS_S + (t->s->link_up ? 0 : ra_ram_gib(t));
+}
+
 void ra_attend_spares(struct turn *t)
 {
 	bool awaits_administrator = t->s->protection_off || t->s->disks_conflict != NULL;
@@ -113,7 +119,7 @@ void ra_attend_spares(struct turn *t)
 	} else if (notes->useless_peer != t->peer) {
 		notes->useless_peer = t->peer;
 		notes->useless_s = t->now_s;
-	} else if (!is_within(t, notes->useless_s, USELESS_S)) {
+	} else if (!is_within(t, notes->useless_s, patience_s(t))) {
 		THEN(t, retry_refusals);
 		THEN(t, replace_useless_peer);
 	}

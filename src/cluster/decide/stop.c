@@ -10,6 +10,7 @@
 
 /* How long the peer's stop may take to show in the history, if Pacemaker begins both together. */
 #define PEER_BEGINS_S 3
+#define RETURN_S 3 /* of the timeout, for what follows the proof */
 
 /* ---- the processes end; time decides only how ---- */
 
@@ -19,7 +20,8 @@ static void prove_end(struct turn *t)
 {
 	if (t->last.reply != REPLY_NO_PERMIT)
 		THEN(t, ra_await_absence,
-		     .number = t->call->started_s + t->m.timeout_s * 19 / 20 - t->now_s);
+		     .number = t->call->started_s + t->m.timeout_s - t->now_s -
+			       at_most((t->m.timeout_s + 19) / 20, RETURN_S));
 }
 
 static void look_again(struct turn *t)

@@ -162,6 +162,7 @@ static void add_role_changes(struct vm *vm, json_t *status)
 	json_object_set_new(status, "away", json_string(backup ? standby_away(vm->standby) : ""));
 	json_object_set_new(status, "handed_over",
 			    json_boolean(backup && standby_handed_over(vm->standby)));
+	json_object_set_new(status, "guest_starts", json_boolean(vm_is_starting(vm)));
 	json_object_set_new(status, "untried",
 			    json_boolean(backup && standby_is_untried(vm->standby)));
 	json_object_set_new(status, "demote_obstacle", json_string(obstacle));

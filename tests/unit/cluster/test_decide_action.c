@@ -59,6 +59,9 @@ static void be(enum instance_state state)
 	f.status.link_up = state == GUEST_PROTECTED || state == BACKUP_STANDBY;
 }
 
+/* A request takes the guest away, and its reply comes too late. */
+static bool leaves_late;
+
 /* The exit code. */
 static int play(enum action action)
 {
@@ -77,6 +80,10 @@ static int play(enum action action)
 			f.known[s.what] = true;
 		if (s.kind > STEP_UNLOCK)
 			p.last = (struct outcome){ .why = "" };
+		if (s.kind == STEP_REQUEST && leaves_late) {
+			p.last.reply = REPLY_LATE;
+			be(BACKUP_EMPTY);
+		}
 		f.now_s += s.kind == STEP_WAIT;
 	}
 	return -1;
@@ -223,6 +230,57 @@ static void demote(void **state)
 	assert_int_equal(play(ACTION_DEMOTE), OCF_NOT_RUNNING);
 }
 
+static void a_demotion_whose_reply_is_late_has_succeeded_if_the_guest_has_left(void **state)
+{
+	int left, preserved;
+
+	(void)state;
+	f.call.plan =
+		(struct transition){ .active = A | B, .promoted = A, .demotes = A, .promotes = B };
+	leaves_late = true;
+	be(GUEST_PROTECTED);
+	left = play(ACTION_DEMOTE);
+	be(GUEST_PROTECTED);
+	f.age_s[FILE_KEPT] = 0;
+	preserved = play(ACTION_DEMOTE);
+	leaves_late = false;
+	assert_int_equal(left, OCF_SUCCESS);
+	assert_int_equal(preserved, OCF_ERR_GENERIC);
+}
+
+static int64_t seconds_for_shutdown(uint64_t gib)
+{
+	f.config[CONFIG_RUNNING].ram_bytes = gib << 30;
+	be(GUEST_ALONE);
+	(void)play(ACTION_STOP);
+	for (size_t i = 0; i < n_steps; i++)
+		if (steps[i].kind == STEP_REQUEST && steps[i].what == DO_SHUTDOWN)
+			return steps[i].number;
+	return -1;
+}
+
+/* A stop that cannot prove the end in time has the node fenced. */
+static void a_stop_keeps_the_time_to_free_a_large_memory(void **state)
+{
+	(void)state;
+	f.order = ORDER_STOP;
+	f.call.timeout_s = 600;
+	assert_int_equal(seconds_for_shutdown(1), 580);
+	assert_int_equal(seconds_for_shutdown(200), 520);
+}
+
+static void the_peer_is_not_restarted_while_the_guest_boots(void **state)
+{
+	(void)state;
+	be(GUEST_WAITING);
+	f.status.guest_starts = true;
+	(void)play(ACTION_CUT);
+	assert_false(took(STEP_REPORT_FAILURE, 0));
+	f.status.guest_starts = false;
+	(void)play(ACTION_CUT);
+	assert_true(took(STEP_REPORT_FAILURE, 0));
+}
+
 static void notify(bool is_post, enum action of, struct transition plan)
 {
 	f.call.is_post = is_post;
@@ -287,8 +345,11 @@ static void a_useless_backup_is_replaced_unless_it_may_take_over(void **state)
 	f.status.ticket = (struct claim){ 4, TICKET_ALONE, A, 0 };
 	assert_false(bans_after(24));
 	assert_true(bans_after(25));
+	f.config[CONFIG_RUNNING].ram_bytes = UINT64_C(100) << 30;
+	assert_false(bans_after(124));
+	assert_true(bans_after(125));
 	f.status.protection_off = true;
-	assert_false(bans_after(25));
+	assert_false(bans_after(125));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, begin)
@@ -301,6 +362,9 @@ int main(void)
 		TEST(a_monitor_without_news_asks_the_cluster_nothing),
 		TEST(promote),
 		TEST(demote),
+		TEST(a_demotion_whose_reply_is_late_has_succeeded_if_the_guest_has_left),
+		TEST(a_stop_keeps_the_time_to_free_a_large_memory),
+		TEST(the_peer_is_not_restarted_while_the_guest_boots),
 		TEST(a_stop_of_the_peer_is_a_proof_until_its_next_start),
 		TEST(the_key_alone_holds_the_output_as_the_parameter_does),
 		TEST(nothing_is_asked_in_the_middle_of_a_switchover),
