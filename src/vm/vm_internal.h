@@ -314,6 +314,8 @@ void vm_takeover_after_crash(struct vm *vm);
 void vm_keep(struct vm *vm);
 /* The phase has changed, or the store is gone. */
 void vm_keep_interrupted(struct vm *vm);
+/* The same; and a guest that has lost no writes with the store resumes. */
+void vm_keep_store_gone(struct vm *vm, bool lost);
 /* No guest is here: end this remusd, answer `req`, and execute the next one. */
 void vm_restart(struct vm *vm, struct ipc_request *req);
 /* The driver's answers in KEEPING. */

@@ -122,6 +122,14 @@ static void fail(struct vm *vm, const char *why)
 		vm_op_error(vm, reason);
 }
 
+void vm_keep_store_gone(struct vm *vm, bool lost)
+{
+	if (vm->keeping != NULL && vm_is_keeping(vm) && !lost)
+		fail(vm, "the disk store has exited meanwhile: try again");
+	else
+		vm_keep_interrupted(vm);
+}
+
 static void leave(struct vm *vm, struct copy_facts known)
 {
 	if (vm_exit(vm, known))

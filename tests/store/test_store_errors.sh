@@ -39,6 +39,17 @@ io a disk1 'read 0 0 64k' || fail "the lost write is still read from the page ca
 io a disk1 'write 4 4M 1M'
 io a disk1 flush || fail "a flush fails although the disk works again"
 
+# A store that dies before it has told of its losses leaves no guest paused.
+store=$(pgrep -P "${pid[a]}" -x nbdkit)
+kill -STOP "$store"
+gives 1 "store has exited meanwhile" ctl a keep vm1 &
+keep=$!
+comes_true grep -q -- '-> keeping' "$dir/a.log" || fail "keep does not begin"
+is a role primary || fail "a does not answer" # by now the fake guest is suspended
+kill -KILL "$store"
+wait "$keep"
+comes_true io a disk0 flush || fail "no store comes back"
+
 # The guest learns of a loss also from the store of the next remusd.
 fill a_pool
 io a disk1 'write 6 8M 64k'

@@ -84,7 +84,7 @@ static void on_gone(void *ctx, bool lost, const char *why)
 	qb_log(LOG_ERR, "%s: the disk store is gone: %s", vm->env.cfg->name,
 	       why);
 	vm_source_store_gone(vm);
-	vm_keep_interrupted(vm);
+	vm_keep_store_gone(vm, lost);
 	if (vm->settled != NULL) {
 		on_settled(vm);
 		return;
