@@ -18,7 +18,10 @@
 static enum ctl_exit wait_standby(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	static const struct timespec pause = { .tv_nsec = LOOK_AGAIN_NS };
-	uint64_t wait_ns = (uint64_t)ctl->timeout_ms * 1000000u, end = now_mono_ns() + wait_ns;
+	const uint64_t wait_ns = (uint64_t)ctl->timeout_ms * NS_PER_MS;
+	const uint64_t sync_end = now_mono_ns() + (uint64_t)ctl_long_timeout_ms(ctl) * NS_PER_MS;
+	uint64_t end = now_mono_ns() + wait_ns;
+	long long epoch = 0;
 	json_t *s = NULL;
 	enum ctl_exit x;
 	bool done;
@@ -28,9 +31,13 @@ static enum ctl_exit wait_standby(const struct ctl *ctl, char *err, size_t err_b
 		x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err, err_bytes);
 		done = status_view(s).link_up && status_view(s).state == SEEN_STANDBY &&
 		       !json_is_true(json_object_get(s, "untried"));
-		/* A backup does not know how far its sync is.  An unfit one comes no nearer. */
-		if (status_view(s).link_up && !status_view(s).unfit)
+		/* An unfit backup gets epochs too, and they bring it no nearer. */
+		if (show_num(s, "epoch_committed") != epoch && !status_view(s).unfit)
 			end = now_mono_ns() + wait_ns;
+		epoch = show_num(s, "epoch_committed");
+		/* A backup does not know how far its sync is. */
+		if (status_view(s).link_up && !status_view(s).unfit && !status_view(s).runs_guest)
+			end = max_u64(end, min_u64(now_mono_ns() + wait_ns, sync_end));
 	} while (x == CTL_DONE && !done && now_mono_ns() < end && nanosleep(&pause, NULL) == 0);
 	if (x == CTL_DONE && !done) {
 		set_err(err, err_bytes, -ETIMEDOUT, "it runs on %s, but is not protected yet: see "

@@ -138,9 +138,7 @@ static void begin_handover(struct turn *t, bool at_once)
 		THEN(t, ra_set_score, .what = SCORE_NEVER);
 	}
 	if (at_once)
-		REQUEST(t, DO_MOVE,
-			.number = (t->m.timeout_s + 3) / 4 +
-				  at_most(t->m.timeout_s / 4, ra_freeing_s(t)));
+		REQUEST(t, DO_MOVE, .number = (t->m.timeout_s + 3) / 4);
 	THEN(t, at_once ? after_move : ra_hand_over, .ticket = ra_alone(t, t->peer));
 }
 

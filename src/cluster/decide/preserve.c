@@ -13,7 +13,8 @@ static void note_role(struct turn *t)
 /* Succeeds.  The status stays that of the remusd that has exited. */
 void ra_leave_in_memory(struct turn *t)
 {
-	const int64_t left_s = ra_stop_deadline(t) - t->now_s;
+	/* If it fails, the refusal needs the other half. */
+	const int64_t left_s = t->call->started_s + t->m.timeout_s / 2 - t->now_s;
 
 	if (ra_answers(t, HANGS_S)) /* under Xen it copies all memory */
 		REQUEST(t, DO_KEEP_BY_FORCE, .number = left_s > KEEP_S ? left_s : KEEP_S);
