@@ -132,7 +132,6 @@ wt_setup() {
 	types
 	wt_step 5
 	types_rest
-	wt_shows 2 'add fencing level 1 of .*: remus-guard,clients,ipmi-'
 	wait_for 60 "the fencing device" started clients
 	settled
 }
@@ -153,6 +152,7 @@ case_witness_tutorial() {
 	wt_step 6
 	TO_TYPE[0]=${TO_TYPE[0]/\# /# ! } # must fail
 	types_rest
+	wt_shows 2 'add fencing level 1 of .*: remus-guard,clients,ipmi-'
 	grep -q 'alpha is not fenced: .* still .* web' "$(fencer_log beta)" ||
 		die "fencing failed, but not because of the witnesses"
 	power_untouched alpha
