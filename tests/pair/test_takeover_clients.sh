@@ -58,6 +58,7 @@ signal() { kill -s "$2" "${pid[$1]}"; }
 
 up a
 up b
+until_is a state syncing
 until_is b state syncing
 until ctl a start vm1 2>"$dir/said"; do
 	grep -q "just started, observing" "$dir/said" || fail "start: $(cat "$dir/said")"
