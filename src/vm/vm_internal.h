@@ -94,6 +94,7 @@ struct vm {
 	bool end_wanted;	 /* PRIMARY, ENDING: the guest is to end here */
 	struct loop_timer end_timer; /* it was asked, and has so long */
 	bool end_forced; /* that time has run out */
+	bool keeps_failed;	 /* STOPPING: `keep` has found the guest failed */
 	struct loop_timer ask_timer; /* to ask the arbiter again */
 	bool asks_alone; /* the arbiter has that request, which may be abandoned */
 	uint64_t wants_alone_ms; /* since when; 0: it does not */

@@ -31,6 +31,7 @@
 
 #define RETRY_MS 1000
 #define COPY_POLL_MS 20
+#define STORE_ANSWERS_MS 3000 /* from its memory, while the guest is paused */
 
 /* From the instant that is preserved until NAME.kept exists. */
 struct keeping {
@@ -38,7 +39,7 @@ struct keeping {
 	struct kept kept;
 	int retained; /* a memfd for the store; -1: none */
 	bool named;   /* driver_keep() has succeeded, or is under way */
-	struct loop_timer timer; /* to ask it again */
+	struct loop_timer timer; /* to ask it again; before that, for the store's answer */
 	char err[512];
 };
 
@@ -134,7 +135,7 @@ static void leave(struct vm *vm, struct copy_facts known)
 {
 	if (vm_exit(vm, known))
 		return;
-	vm->restarts = false;
+	vm->restarts = vm->keeps_failed = false;
 	kept_nothing(vm->env.cfg, false);
 	vm_op_error(vm, "this node may have the last copy of the guest: activate it first if "
 			"the other node does not run it, or discard it with stop");
@@ -375,6 +376,7 @@ void vm_keep(struct vm *vm)
 	} else if (vm_is_preparing(vm)) {
 		keep_nothing(vm, NOTHING_KNOWN); /* what was kept still is */
 	} else if (vm_has_failed(vm)) {
+		vm->keeps_failed = true;
 		leave(vm, NOTHING_KNOWN);
 	} else if (vm_kept_put_back(vm)) {
 		keep_nothing(vm, PRESERVED);
@@ -399,12 +401,20 @@ static void on_lost(void *ctx, int rc, uint64_t epoch, const char *answer)
 	struct keeping *k = ctx;
 
 	(void)epoch;
+	loop_timer_cancel(&k->timer);
 	if (rc == 0)
 		kept_set_lost(&k->kept, answer);
 	else
 		qb_log(LOG_WARNING, "%s: cannot learn whether disk writes were lost: %s",
 		       name_of(k->vm), answer);
 	secure(k);
+}
+
+static void on_store_silent(void *data)
+{
+	struct keeping *k = data;
+
+	fail(k->vm, "the disk store does not respond: see 'remusctl status', and try again");
 }
 
 static void keep_guest(struct vm *vm, const void *data, size_t bytes)
@@ -422,10 +432,13 @@ static void keep_guest(struct vm *vm, const void *data, size_t bytes)
 	k->kept.protect = vm->keep_protects;
 	k->kept.epoch = primary_epoch(vm->primary);
 	gate_segments(&vm->env, k->kept.epoch, k->kept.output);
-	if (vm->env.disks != NULL && disks_ready(vm->env.disks))
-		disks_request(vm->env.disks, "lost", 0, on_lost, k);
-	else
+	if (vm->env.disks == NULL || !disks_ready(vm->env.disks))
 		secure(k);
+	else if (loop_timer_set(&k->timer, vm->env.loop, QB_LOOP_MED, STORE_ANSWERS_MS * NS_PER_MS,
+				k, on_store_silent) < 0)
+		fail(vm, "out of memory");
+	else
+		disks_request(vm->env.disks, "lost", 0, on_lost, k);
 }
 
 void vm_keep_device_state(struct vm *vm, int rc, const void *data, size_t bytes,

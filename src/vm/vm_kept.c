@@ -199,6 +199,14 @@ static void resume_later(struct vm *vm, const char *what)
 	vm_retry_in(vm, RETRY_MS, resume);
 }
 
+static void on_lost_told(void *ctx, int rc, uint64_t disks, const char *why)
+{
+	(void)disks;
+	if (rc < 0)
+		qb_log(LOG_ERR, "%s: the guest will not learn that disk writes were lost: %s",
+		       name_of(ctx), why);
+}
+
 static void go_on(struct vm *vm, const struct permit *permit)
 {
 	int rc = kept_take(vm->env.cfg);
@@ -211,7 +219,7 @@ static void go_on(struct vm *vm, const struct permit *permit)
 		return;
 	}
 	if (vm->kept->lost_disks != 0 && vm->env.disks != NULL)
-		disks_request(vm->env.disks, "lost", vm->kept->lost_disks, NULL, NULL);
+		disks_request(vm->env.disks, "lost", vm->kept->lost_disks, on_lost_told, vm);
 	vm_begin_activate(vm, permit, NULL);
 	vm->took_over = false;
 }

@@ -38,3 +38,21 @@ kill -CONT "$store"
 wait $activate || fail "$step: no takeover"
 qemu-io -r -U -f raw -c "read -q -P 1 20040k 4k" "$dir/shared" || fail "$step: a write is lost"
 until_matches b waits_for '^$'
+
+begin "keep does not leave a guest paused for a store that holds nothing"
+fresh
+image "$dir/a/disk" 7
+idle a
+boots a
+store=$(store_at a)
+kill -STOP "$store"
+gives 1 "the disk store does not respond" ctl a -t 60 keep vm1
+kill -CONT "$store"
+writes a 2
+run a keep
+
+begin "keep tells if a dead store has taken the guest with it"
+pair_of_files
+kill -KILL "$(store_at a)"
+until_matches a state '^failed$'
+gives 0 "done: the guest had ended or failed here, and is not preserved" ctl a keep vm1

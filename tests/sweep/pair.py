@@ -243,8 +243,15 @@ class Pair:
 
     def end(self, node, cmd):
         node.may_exit = True
-        self.command(node, cmd, lambda: not node.runs())
+        replies = []
+
+        def accepted():
+            replies.append(self.ask(node, cmd))
+            return replies[-1]["ok"]
+        self.repeat(f"{cmd} succeeds", accepted, lambda: not node.runs())
         self.wait(f"remusd exits after {cmd}", lambda: not node.runs())
+        if replies[-1].get("failed") and self.fault and self.fault.deadly:
+            raise GuestKilled()
 
     def other(self, node):
         return self.nodes[node is self.nodes[0]]

@@ -186,10 +186,16 @@ static int pause_domain(struct rescue *r)
 static int note_lost_writes(struct rescue *r)
 {
 	char *answer;
-	int rc = r->fd[KEEPER_STORE] < 0 ? -EPROTO : ask_store(r, "lost", -1, &answer);
+	int rc;
 
+	if (r->fd[KEEPER_STORE] < 0)
+		return 0;
+	rc = ask_store(r, "lost", -1, &answer);
 	if (rc == 0)
 		kept_set_lost(&r->kept, answer);
+	else if (rc == -EPROTO)
+		qb_log(LOG_WARNING, "%s: cannot learn whether disk writes were lost: %s",
+		       r->cfg->name, answer);
 	return rc == -EPROTO ? 0 : rc;
 }
 

@@ -11,6 +11,7 @@
 #include "vm_watch.h"
 
 #define FORCED "the guest did not power down in time, and was powered off by force"
+#define NOT_KEPT "the guest had ended or failed here, and is not preserved"
 
 /* Did whoever may say so want the guest to end?  Else the backup may take over. */
 static bool was_meant(const struct vm *vm, int expected)
@@ -183,12 +184,14 @@ static void ended(struct vm *vm)
 void vm_answer_end(struct vm *vm)
 {
 	char buf[400], message[512];
+	const char *first = vm->keeps_failed ? NOT_KEPT : vm->end_forced ? FORCED : "";
 	const char *last = vm_last_message(vm, buf, sizeof(buf));
 
-	snprintf(message, sizeof(message), "%s%s%s", vm->end_forced ? FORCED : "",
-		 vm->end_forced && last[0] != '\0' ? "; " : "", last);
-	vm_op_ok(vm, json_pack("{s:s*, s:b, s:b}", "message", message[0] != '\0' ? message : NULL,
-			       "forced", vm->end_forced, "older", vm_last_peer_is_older(vm)));
+	snprintf(message, sizeof(message), "%s%s%s", first,
+		 first[0] != '\0' && last[0] != '\0' ? "; " : "", last);
+	vm_op_ok(vm, json_pack("{s:s*, s:b, s:b, s:b}", "message",
+			       message[0] != '\0' ? message : NULL, "forced", vm->end_forced,
+			       "older", vm_last_peer_is_older(vm), "failed", vm->keeps_failed));
 }
 
 /* The exit would take a guest or a checkpoint with it. */
