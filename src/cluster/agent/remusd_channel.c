@@ -3,7 +3,6 @@
 #include "agent_priv.h"
 #include "util.h"
 
-#define REQUEST_S 30
 #define REQUEST_MAX_S 3600
 
 /* ---- the status ---- */

@@ -3,8 +3,6 @@
  * this node resumes it, unless the VM has run elsewhere or was disabled meanwhile. */
 #include "phases.h"
 
-#define KEEP_S 30 /* at least */
-
 static void note_role(struct turn *t)
 {
 	ra_set_promotion(t, t->s->is_primary ? NOT_DEMOTED : AS_BELIEVED);
@@ -17,7 +15,7 @@ void ra_leave_in_memory(struct turn *t)
 	const int64_t left_s = t->call->started_s + t->m.timeout_s / 2 - t->now_s;
 
 	if (ra_answers(t, HANGS_S)) /* under Xen it copies all memory */
-		REQUEST(t, DO_KEEP_BY_FORCE, .number = left_s > KEEP_S ? left_s : KEEP_S);
+		REQUEST(t, DO_KEEP_BY_FORCE, .number = left_s > REQUEST_S ? left_s : REQUEST_S);
 	else
 		DECLINE(t, "remusd does not answer");
 	AND_THEN(t, ra_await_absence, .number = 5 + ra_freeing_s(t));

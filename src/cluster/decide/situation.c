@@ -28,10 +28,12 @@ bool ra_uses_witnesses(struct turn *t)
 	return ra_config(t, CONFIG_RUNNING)->uses_witnesses;
 }
 
-/* Either the parameter or the key forbids it.  The running copy keeps a parameter that was taken back. */
+/* Either the parameter or the key forbids it.  The running copy keeps a parameter that was taken back,
+ * so the file has to agree.  That is read only then, since /etc may hang while output is held. */
 bool ra_may_run_alone(struct turn *t)
 {
-	return t->call->parameters.runs_alone && !ra_config(t, CONFIG_FILE)->freezes_alone;
+	return t->call->parameters.runs_alone && !(ra_config(t, CONFIG_RUNNING)->freezes_alone &&
+						   ra_config(t, CONFIG_FILE)->freezes_alone);
 }
 
 int64_t ra_ram_gib(struct turn *t)

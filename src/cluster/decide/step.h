@@ -148,6 +148,7 @@ struct memo {
 	const char *refusal_of_next, *advice; /* or NULL */
 };
 
+#define REQUEST_S 30 /* the timeout of a STEP_REQUEST without a number */
 #define AGENDA_MAX 256
 
 /* It begins zeroed. */

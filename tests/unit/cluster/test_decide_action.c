@@ -309,12 +309,17 @@ static void the_key_alone_holds_the_output_as_the_parameter_does(void **state)
 	(void)state;
 	be(GUEST_WAITING);
 	f.call.parameters.runs_alone = true;
-	f.config[CONFIG_FILE].freezes_alone = true;
+	f.config[CONFIG_FILE].freezes_alone = f.config[CONFIG_RUNNING].freezes_alone = true;
 	notify(true, ACTION_STOP, (struct transition){ .stops = B });
 	assert_false(took(STEP_REQUEST, DO_ALONE));
 	(void)play(ACTION_MONITOR);
 	assert_false(took(STEP_REQUEST, DO_ALONE));
 	f.config[CONFIG_FILE].freezes_alone = false;
+	(void)play(ACTION_MONITOR);
+	assert_true(took(STEP_REQUEST, DO_ALONE));
+	/* The file, which may hang, has no say unless the running copy freezes. */
+	f.config[CONFIG_FILE].freezes_alone = true;
+	f.config[CONFIG_RUNNING].freezes_alone = false;
 	(void)play(ACTION_MONITOR);
 	assert_true(took(STEP_REQUEST, DO_ALONE));
 }
