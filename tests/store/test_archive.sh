@@ -134,6 +134,16 @@ down a b
 mkdir "$dir/new"
 gives 1 "a/disk exists" ctl a --config-dir "$dir/new" restore vm1 "$night/1"
 rm "$dir"/?/{disk,second}
+mkdir "$dir/a/disk"
+gives 1 "a/disk exists, and cannot be compared with the archive: .*directory" \
+	ctl a --config-dir "$dir/new" restore vm1 "$night/1"
+rmdir "$dir/a/disk"
+# Another program makes the second disk while the first is copied.
+printf '#!/bin/sh\necho other >"%s"\nexec %s "$@"\n' "$dir/a/second" "$(command -v cp)" |
+	install -D /dev/stdin "$dir/late/cp"
+PATH=$dir/late:$PATH gives 1 "a/second: File exists" ctl a --config-dir "$dir/new" restore vm1 "$night/1"
+[ "$(<"$dir/a/second")" = other ] || fail "$step: the other file is overwritten"
+rm "$dir"/a/{disk,second}
 gives 0 "remusctl adopt vm1" ctl a --config-dir "$dir/new" restore vm1 "$night/2"
 mv "$dir"/b/{disk,second} "$dir/a/" # night 2 was taken on b
 is_as_in 2

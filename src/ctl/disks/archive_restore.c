@@ -3,8 +3,10 @@
  * is checked, and each disk is one image again. */
 #include <fcntl.h>
 #include <libgen.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "archive.h"
@@ -18,6 +20,7 @@ struct reading {
 	const struct ctl *ctl;
 	char dir[PATH_MAX]; /* absolute, so that qemu-img takes no path for a protocol or an option */
 	json_t *index;
+	json_t *restored; /* its members are the paths that an interrupted restore has filled */
 	struct workplace work;
 	char *err;
 	size_t err_bytes;
@@ -94,47 +97,62 @@ static enum ctl_exit restore_known(struct reading *r, const char *conf)
 
 /* ---- a VM that is new here ---- */
 
-/* As an interrupted restore leaves it.  A file that cannot be compared counts as different. */
-static bool is_restored(struct reading *r, const json_t *f, const char *path)
+/* 0: the file is as an interrupted restore leaves it; 1: it differs, as cmp(1) and qemu-img(1) exit. */
+static int compare(struct reading *r, const json_t *f, const char *path)
 {
-	char from[PATH_MAX];
+	char from[PATH_MAX], said[400] = "";
+	int status;
 
 	archive_path(from, r->dir, show_str(f, "name"));
-	return archive_run(json_is_true(json_object_get(f, "overlay")) ?
-				   ARGS("qemu-img", "compare", "-q", "-f", "qcow2", "-F",
-					show_str(f, "format"), from, path) :
-				   ARGS("cmp", "--silent", from, path),
-			   CHILD_NULL, CHILD_NULL, ERR(r)) == 0;
+	status = child_run(&(struct child_run){
+		.argv = json_is_true(json_object_get(f, "overlay")) ?
+				ARGS("qemu-img", "compare", "-q", "-f", "qcow2", "-F",
+				     show_str(f, "format"), from, path) :
+				ARGS("cmp", "--", from, path),
+		.out = CHILD_NULL,
+		.err = CHILD_CAPTURE,
+		.text = said,
+		.text_bytes = sizeof(said),
+		.death_signal = SIGKILL });
+	if (status >= 0 && WIFEXITED(status) && WEXITSTATUS(status) <= 1)
+		return WEXITSTATUS(status);
+	said[strcspn(said, "\n")] = '\0';
+	replace_unprintable(said, strlen(said));
+	return set_err(ERR(r), -EIO, "%s exists, and cannot be compared with the archive: %s", path,
+		       status < 0 ? strerror(-status) : said);
 }
 
 static int check_place(struct reading *r, const json_t *f)
 {
 	const char *path = show_str(f, "path");
 	char dir[PATH_MAX];
+	int differs = path[0] != '/' || strncmp(path, "/dev/", 5) == 0;
 
-	snprintf(dir, sizeof(dir), "%s", path);
-	if (path[0] != '/' || strncmp(path, "/dev/", 5) == 0 ||
-	    (access(path, F_OK) == 0 && !is_restored(r, f, path)))
+	if (!differs && access(path, F_OK) == 0 && (differs = compare(r, f, path)) == 0)
+		return json_object_set_new(r->restored, path, json_true()) == 0 ?
+			       0 :
+			       set_err(ERR(r), -ENOMEM, "out of memory");
+	if (differs < 0)
+		return differs;
+	if (differs)
 		return set_err(ERR(r), -EEXIST,
 			       "%s exists, or is a volume: to overwrite it, first install the VM's "
 			       "configuration, from %s/%s.conf",
 			       path, r->dir, r->ctl->vm);
+	snprintf(dir, sizeof(dir), "%s", path);
 	return access(dirname(dir), W_OK) == 0 ?
 		       0 :
 		       set_err(ERR(r), -errno, "%s: %s: create its directory", path,
 			       strerror(errno));
 }
 
-/* The file gets its name when it is whole.  One that exists stays. */
+/* The file gets its name when it is whole, and replaces none. */
 static int create(struct reading *r, const json_t *f, const char *path)
 {
 	struct workplace beside;
 	char image[PATH_MAX];
-	int fd = -1, rc;
+	int fd = -1, rc = workplace_open(&beside, path, ERR(r));
 
-	if (access(path, F_OK) == 0)
-		return 0;
-	rc = workplace_open(&beside, path, ERR(r));
 	if (rc < 0)
 		return rc;
 	rc = make_image(r, f, archive_path(image, beside.path, "image"));
@@ -195,7 +213,7 @@ static int restore_file(struct reading *r, const char *end)
 	f = archive_file(r->index, name);
 	path = show_str(f, "path")[0] == '/' ? show_str(f, "path") :
 					       archive_path(beside, r->ctl->config_dir, name);
-	return f == NULL ? 0 : create(r, f, path);
+	return f == NULL || access(path, F_OK) == 0 ? 0 : create(r, f, path);
 }
 
 static enum ctl_exit restore_new(struct reading *r, const char *conf)
@@ -213,7 +231,8 @@ static enum ctl_exit restore_new(struct reading *r, const char *conf)
 	if (rc == 0)
 		rc = restore_file(r, ARCHIVE_XL);
 	EACH_DISK(f, r)
-	rc = rc < 0 ? rc : create(r, f, show_str(f, "path"));
+	if (rc == 0 && json_object_get(r->restored, show_str(f, "path")) == NULL)
+		rc = create(r, f, show_str(f, "path"));
 	if (rc < 0 || install_configuration(r, conf) < 0)
 		return CTL_REFUSED;
 	if (r->ctl->json)
@@ -262,7 +281,9 @@ static enum ctl_exit restore_stream(struct reading *r)
 
 enum ctl_exit archive_restore(const struct ctl *ctl, char *err, size_t err_bytes)
 {
-	struct reading r = { .ctl = ctl, .err = err, .err_bytes = err_bytes };
+	struct reading r = {
+		.ctl = ctl, .restored = json_object(), .err = err, .err_bytes = err_bytes
+	};
 	json_t *status = NULL;
 	enum ctl_exit x =
 		ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &status, err, err_bytes);
@@ -280,5 +301,6 @@ enum ctl_exit archive_restore(const struct ctl *ctl, char *err, size_t err_bytes
 						     restore_from(&r, ctl->more[0]);
 	json_decref(status);
 	json_decref(r.index);
+	json_decref(r.restored);
 	return x;
 }
