@@ -349,12 +349,16 @@ static int hand_back_live(struct hand_back *h)
 
 static int shut_down(struct hand_back *h)
 {
+	const int wait_ms = ctl_long_timeout_ms(&h->ctl);
 	int rc;
 
 	if (h->clone[0] == '\0')
 		return ctl_shutdown(&h->ctl, ERR(h)) == CTL_DONE ? 0 : -EIO;
 	rc = set_meta(h, "target-role", "Stopped");
-	return rc < 0 ? rc : cluster_await_vm(h->ctl.vm, ctl_long_timeout_ms(&h->ctl), ERR(h));
+	/* Whoever gives up here leaves the guest off, so --timeout can only lengthen the wait. */
+	return rc < 0 ? rc :
+			cluster_await_vm(h->ctl.vm, wait_ms > CLUSTER_MS ? wait_ms : CLUSTER_MS,
+					 ERR(h));
 }
 
 /* The VM is removed only when libvirt has accepted it. */
