@@ -52,10 +52,9 @@ static uint64_t sum_of(const struct sector *s)
 	return htole64(XXH3_64bits(s, offsetof(struct sector, sum)));
 }
 
-static bool is_good(const struct changes *c, const struct sector *s, uint32_t n)
+static bool is_whole(const struct sector *s, uint32_t n)
 {
-	return s->magic == htole32(MAGIC) && s->number == htole32(n) &&
-	       s->region_log2 == htole32(c->region_log2) && s->sum == sum_of(s);
+	return s->magic == htole32(MAGIC) && s->number == htole32(n) && s->sum == sum_of(s);
 }
 
 static int write_sector(struct changes *c, uint32_t n, const uint64_t *bits)
@@ -72,8 +71,25 @@ static int write_sector(struct changes *c, uint32_t n, const uint64_t *bits)
 	return store_file_write(&c->file, (uint64_t)n * sizeof(s), &s, sizeof(s));
 }
 
+/* A map of another region size is not kept up, and must not count when that size returns.  It may
+ * be longer than ours, so a sector of ours condemns all of it; the first is the last to change. */
+static int replace_foreign(struct changes *c)
+{
+	int rc = 0;
+
+	memset(c->recent, 0xff, (size_t)c->sectors * WORDS * sizeof(uint64_t));
+	for (uint32_t n = 1; rc == 0 && n < c->sectors; n++)
+		rc = write_sector(c, n, c->recent);
+	if (rc == 0)
+		rc = store_file_sync(&c->file);
+	if (rc == 0)
+		rc = write_sector(c, 0, c->recent);
+	return rc == 0 ? store_file_sync(&c->file) : rc;
+}
+
 static int load(struct changes *c)
 {
+	bool foreign = false;
 	struct sector s;
 
 	for (uint32_t n = 0; n < c->sectors; n++) {
@@ -83,13 +99,14 @@ static int load(struct changes *c)
 
 		if (rc != 0)
 			return rc;
-		if (!is_good(c, &s, n))
+		if (!is_whole(&s, n))
 			memset(s.bits, 0xff, sizeof(s.bits));
+		else if (s.region_log2 != htole32(c->region_log2))
+			foreign = true;
 		for (unsigned int i = 0; i < WORDS; i++)
 			to[i] = le64toh(s.bits[i]);
 	}
-	memcpy(c->stored, c->recent, (size_t)c->sectors * WORDS * sizeof(uint64_t));
-	return 0;
+	return foreign ? replace_foreign(c) : 0;
 }
 
 int changes_open(struct changes **out, const struct store_file *f,
@@ -124,6 +141,7 @@ int changes_open(struct changes **out, const struct store_file *f,
 		changes_close(c);
 		return rc;
 	}
+	memcpy(c->stored, c->recent, (size_t)c->sectors * WORDS * sizeof(uint64_t));
 	*out = c;
 	return 0;
 }
