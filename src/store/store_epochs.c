@@ -44,7 +44,7 @@ static int write_until(struct store *s, uint64_t epoch)
 		rc = store_journal(s, &e);
 		if (rc == 0)
 			s->epochs.at.journalled = e.epoch;
-		if (rc == -ENOSPC && s->epochs.at.settled < s->epochs.at.journalled) {
+		if (rc == JOURNAL_FULL && s->epochs.at.settled < s->epochs.at.journalled) {
 			rc = store_settle(s, epoch);
 			if (rc == 0)
 				s->epochs.at.settled = s->epochs.at.journalled;
@@ -387,7 +387,7 @@ static int await(struct store *s, uint64_t epoch, look_fn *look, bool patient)
 		pthread_rwlock_unlock(&s->epochs.lock);
 		if (rc != -EAGAIN)
 			return rc;
-		if (failed != 0 && failed != STORE_JOURNAL_FULL && !patient)
+		if (failed != 0 && failed != JOURNAL_FULL && !patient)
 			return failed;
 		pthread_mutex_lock(&s->wake.lock);
 		while (s->wake.events == seen)
@@ -460,7 +460,7 @@ void store_status(struct store *s, struct store_status *out)
 	out->differs = bytes;
 	pthread_mutex_lock(&s->wake.lock);
 	out->waiting = s->wake.waiting;
-	out->failed = s->wake.failed == STORE_JOURNAL_FULL ? 0 : s->wake.failed;
+	out->failed = s->wake.failed == JOURNAL_FULL ? 0 : s->wake.failed;
 	pthread_mutex_unlock(&s->wake.lock);
 	if (out->failed == 0)
 		out->failed = store_fault(s, out->mode);

@@ -70,7 +70,9 @@ const char *store_fault_text(const struct store *s, int rc, char text[STORE_FAUL
 		next = ": writes were lost; repair the storage, then check the guest's data";
 	else if (rc == -ENOSPC || rc == -EDQUOT)
 		next = ": free some space, and writing resumes";
-	if (c.what == NULL)
+	if (rc == JOURNAL_FULL)
+		snprintf(text, STORE_FAULT_TEXT_BYTES, "the journal is full until a commit");
+	else if (c.what == NULL)
 		snprintf(text, STORE_FAULT_TEXT_BYTES, "%s%s", strerror(-rc), next);
 	else
 		snprintf(text, STORE_FAULT_TEXT_BYTES, "%s (%s%s, %s)%s", strerror(-rc), c.what,

@@ -36,8 +36,6 @@
 #include "thread.h"
 #include "todo.h"
 
-/* As `failed`: only until the next commit, unlike a disk that is. */
-#define STORE_JOURNAL_FULL (-EFBIG)
 /* Regions keep their size while the store runs: 32 MiB of a dirty bitmap, 16 TiB at least. */
 #define STORE_REGIONS_MAX (UINT64_C(1) << 28)
 #define STORE_NEWEST UINT64_MAX /* the open epoch's writes too */

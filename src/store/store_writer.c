@@ -66,6 +66,27 @@ static int add(void *ctx, const struct run *r)
 	return backing_add(ctx, r);
 }
 
+static int journal_once(struct store *s, const struct held_epoch *e)
+{
+	int rc = backing_begin(s->disks.backing, e->epoch, e->flushed);
+
+	/* Without a lock: a sealed epoch changes no more, and only we drop it. */
+	if (rc == 0)
+		rc = held_walk(s->epochs.held, e->epoch, add, s->disks.backing);
+	return rc == 0 ? backing_end(s->disks.backing) : rc;
+}
+
+/* An open valve admits all that the guest has queued, so no size fits every epoch. */
+static int enlarge_journal(struct store *s)
+{
+	int rc = disk_file_grow(&s->journal, s->journal.bytes + s->journal.bytes / 2);
+
+	if (rc != 0)
+		return rc;
+	s->config.say("an epoch is larger than the journal, which grows by half");
+	return backing_grow_journal(s->disks.backing, s->journal.bytes);
+}
+
 int store_journal(struct store *s, const struct held_epoch *e)
 {
 	int rc = 0;
@@ -79,11 +100,10 @@ int store_journal(struct store *s, const struct held_epoch *e)
 	}
 	if (s->config.shared)
 		return 0; /* held alone: see store_settle() */
-	rc = backing_begin(s->disks.backing, e->epoch, e->flushed);
-	/* Without a lock: a sealed epoch changes no more, and only we drop it. */
-	if (rc == 0)
-		rc = held_walk(s->epochs.held, e->epoch, add, s->disks.backing);
-	return rc == 0 ? backing_end(s->disks.backing) : rc;
+	while ((rc = journal_once(s, e)) == JOURNAL_FULL && backing_settled(s->disks.backing))
+		if ((rc = enlarge_journal(s)) != 0)
+			break;
+	return rc;
 }
 
 void store_drop_settled(struct store *s)
@@ -361,16 +381,14 @@ static int work(struct store *s)
 	pthread_mutex_lock(&s->disks.lock);
 	rc = journal_sealed(s);
 	/* A full journal is what settling is for; the next commit goes on. */
-	if (rc == 0 || rc == -ENOSPC) {
+	if (rc == 0 || rc == JOURNAL_FULL) {
 		uint64_t before = settled_epoch(s);
 		int settled = settle(s);
 
-		if (rc == -ENOSPC && settled_epoch(s) != before)
+		if (rc == JOURNAL_FULL && settled_epoch(s) != before)
 			store_wake(s);
 		if (settled != 0 || rc == 0)
 			rc = settled;
-		else
-			rc = STORE_JOURNAL_FULL;
 	}
 	pthread_mutex_unlock(&s->disks.lock);
 	tell_news(s);

@@ -225,7 +225,7 @@ static int journal_once(struct node *n, uint64_t epoch, bool flushed)
 		rc = held_walk(now.held, epoch, add, &c);
 	/* The stream broke off in the middle; it comes again. */
 	if (rc == 0 && chance(5))
-		rc = -ENOSPC;
+		rc = JOURNAL_FULL;
 	return rc == 0 ? backing_end(n->b) : rc;
 }
 
@@ -257,7 +257,7 @@ bool journal(struct node *n, uint64_t epoch, uint64_t settle_until)
 	if (world.broken == FORGET_FLUSH)
 		e.flushed = false;
 	rc = journal_once(n, epoch, e.flushed);
-	if (rc == -ENOSPC) {
+	if (rc == JOURNAL_FULL) {
 		if (n == now.owner)
 			settle_owner(settle_until);
 		else

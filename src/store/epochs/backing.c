@@ -57,6 +57,11 @@ int backing_grow(struct backing *b, unsigned int disk, uint64_t bytes)
 	return changes_store(b->changes[disk]);
 }
 
+int backing_grow_journal(struct backing *b, uint64_t bytes)
+{
+	return journal_grow(b->journal, bytes);
+}
+
 int backing_set_disk(struct backing *b, unsigned int disk, const struct backing_disk *d)
 {
 	struct changes *map;
@@ -99,8 +104,6 @@ static int check_range(const struct backing *b, const struct run *r)
 
 int backing_begin(struct backing *b, uint64_t epoch, bool flushed)
 {
-	if (epoch <= journal_epoch(b->journal))
-		return -EINVAL;
 	b->flushed = flushed;
 	return journal_begin(b->journal, epoch, flushed);
 }

@@ -61,10 +61,12 @@ int backing_set_disk(struct backing *b, unsigned int disk, const struct backing_
 bool backing_skipped(const struct backing *b);
 /* The disk, and the file of its map, have grown.  The new part may differ. */
 int backing_grow(struct backing *b, unsigned int disk, uint64_t bytes);
+/* As journal_grow(). */
+int backing_grow_journal(struct backing *b, uint64_t bytes);
 
 /* One whole epoch, numbered above all before it (else -EINVAL).  Once end() has
  * returned 0 it may be acknowledged: the journal has it, and durably where the guest
- * flushed in it.  After an error the epoch is not there.  -ENOSPC: settle, then try
+ * flushed in it.  After an error the epoch is not there.  JOURNAL_FULL: settle, then try
  * again; the second time it is larger than the journal.  -ERANGE: not our disks. */
 int backing_begin(struct backing *b, uint64_t epoch, bool flushed);
 int backing_add(struct backing *b, const struct run *r);

@@ -125,8 +125,15 @@ static int format(struct journal *j, uint64_t seed)
 	return rc == 0 ? write_slot(j, &start) : rc;
 }
 
+static uint64_t ring_of(uint64_t file_bytes)
+{
+	return (file_bytes - RING_START) / JOURNAL_BLOCK * JOURNAL_BLOCK;
+}
+
+/* The ring is shorter than the file where journal_grow() was not reached. */
 static int read_slots(struct journal *j, uint64_t seed)
 {
+	const uint64_t longest = j->ring_bytes;
 	bool found = false;
 
 	for (unsigned int i = 0; i < 2; i++) {
@@ -140,10 +147,13 @@ static int read_slots(struct journal *j, uint64_t seed)
 			return format(j, seed);
 		if (s.magic != htole64(MAGIC) ||
 		    s.sum != htole64(XXH3_64bits(&s, offsetof(struct slot, sum))) ||
-		    s.ring_bytes != htole64(j->ring_bytes) ||
+		    le64toh(s.ring_bytes) > longest ||
+		    le64toh(s.ring_bytes) < ring_of(JOURNAL_BYTES_MIN) ||
+		    le64toh(s.ring_bytes) % JOURNAL_BLOCK != 0 ||
 		    (found && le64toh(s.count) < j->slot_count))
 			continue;
 		found = true;
+		j->ring_bytes = le64toh(s.ring_bytes);
 		j->slot_count = le64toh(s.count);
 		j->tail = (struct mark){ le64toh(s.position), le64toh(s.chain),
 					 le64toh(s.epoch), 0 };
@@ -232,7 +242,7 @@ int journal_open(struct journal **out, const struct store_file *f, uint64_t byte
 	if (j == NULL)
 		return rc;
 	j->file = *f;
-	j->ring_bytes = (bytes - RING_START) / JOURNAL_BLOCK * JOURNAL_BLOCK;
+	j->ring_bytes = ring_of(bytes);
 	j->sum = XXH3_createState();
 	j->buf = malloc(CHUNK_BYTES);
 	if (j->sum != NULL && j->buf != NULL)
@@ -257,10 +267,27 @@ void journal_close(struct journal *j)
 	free(j);
 }
 
+int journal_grow(struct journal *j, uint64_t bytes)
+{
+	if (j->failed != 0)
+		return j->failed;
+	if (!journal_empty(j))
+		return -EBUSY;
+	j->ring_bytes = ring_of(bytes);
+	/* Both slots, since either may be torn later.  After an error nobody knows which ring a
+	 * restart would find. */
+	for (int i = 0; i < 2 && j->failed == 0; i++)
+		j->failed = write_slot(j, &j->head);
+	return j->failed;
+}
+
 /* ---- writing an epoch ---- */
 int journal_begin(struct journal *j, uint64_t epoch, bool flushed)
 {
-	assert(epoch > j->head.epoch);
+	if (j->failed != 0)
+		return j->failed;
+	if (epoch <= j->head.epoch)
+		return -EINVAL;
 	j->frame = (struct frame){
 		.epoch = htole64(epoch),
 		.flags = htole64(flushed ? FLUSHED : 0),
@@ -328,7 +355,7 @@ int journal_add(struct journal *j, const struct run *r)
 	assert(r->kind != EXTENT_SPILLED);
 	if (used + sizeof(head) > j->ring_bytes ||
 	    data > j->ring_bytes - used - sizeof(head))
-		return -ENOSPC;
+		return JOURNAL_FULL;
 	rc = append(j, &head, sizeof(head));
 	for (int i = 0; rc == 0 && data > 0 && i < r->iovs; i++)
 		rc = append(j, r->iov[i].iov_base, r->iov[i].iov_len);
@@ -341,7 +368,7 @@ int journal_end(struct journal *j)
 	int rc = 0;
 
 	if (j->at + j->buffered - j->tail.position > j->ring_bytes)
-		return -ENOSPC; /* not even for the frame of an empty epoch */
+		return JOURNAL_FULL; /* not even for the frame of an empty epoch */
 	if (j->buffered > 0)
 		rc = write_out(j);
 	if (rc != 0)

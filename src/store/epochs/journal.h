@@ -30,6 +30,7 @@
 #ifndef REMUS_JOURNAL_H
 #define REMUS_JOURNAL_H
 
+#include <errno.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -39,6 +40,8 @@
 /* What a disk may write as one, and so may spoil as one when it loses power. */
 #define JOURNAL_BLOCK 4096u
 #define JOURNAL_BYTES_MIN (UINT64_C(64) << 10)
+/* No file returns it, unlike -ENOSPC. */
+#define JOURNAL_FULL (-ENOBUFS)
 
 struct journal;
 
@@ -49,8 +52,11 @@ int journal_open(struct journal **out, const struct store_file *f, uint64_t byte
 		 uint64_t seed);
 void journal_close(struct journal *j); /* writes nothing; NULL is allowed */
 
-/* One epoch, above all before it.  Between begin and end nothing else is called.
- * -ENOSPC: the ring has no room for it: release first, or the epoch is larger than
+/* The file has grown to `bytes`.  The journal is empty (else -EBUSY).  Other errors are final. */
+int journal_grow(struct journal *j, uint64_t bytes);
+
+/* One epoch, above all before it (else -EINVAL).  Between begin and end nothing else is called.
+ * JOURNAL_FULL: the ring has no room for it: release first, or the epoch is larger than
  * the ring; -errno of the file.  After an error the epoch is gone and begin() starts
  * another. */
 int journal_begin(struct journal *j, uint64_t epoch, bool flushed);

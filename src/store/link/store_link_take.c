@@ -538,7 +538,7 @@ static int tell_news(struct taking *t)
 		rc = link_put_number(t->link, STORE_FRAME_TAKEN, t->ends[n++]);
 	t->nends -= n;
 	memmove(t->ends, t->ends + n, t->nends * sizeof(t->ends[0]));
-	if (rc == 0 && failed != 0 && failed != STORE_JOURNAL_FULL)
+	if (rc == 0 && failed != 0 && failed != JOURNAL_FULL)
 		rc = link_fail(t->link, failed, "epochs cannot be written to the journal "
 			       "or the disks: %s", store_fault_text(s, failed, why));
 	if (rc != 0 || !t->whole || settled == t->told || now - t->told_ms < s->config.tell_ms)

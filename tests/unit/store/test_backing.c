@@ -123,6 +123,23 @@ static void a_disk_that_failed_gets_all_of_it_again(void **state)
 	backing_close(b);
 }
 
+static void the_journal_tells_its_own_errors(void **state)
+{
+	struct backing *b = begin(false);
+
+	(void)state;
+	journal.fail_writes = -ENOSPC;
+	assert_int_equal(backing_begin(b, 1, true), 0);
+	assert_int_equal(backing_end(b), -ENOSPC);
+	assert_int_not_equal(-ENOSPC, JOURNAL_FULL);
+	journal.fail_writes = 0;
+	journal.fail_syncs = -EIO;
+	assert_int_equal(backing_begin(b, 1, true), 0);
+	assert_int_equal(backing_end(b), -EIO);
+	assert_int_equal(backing_begin(b, 1, true), -EIO);
+	backing_close(b);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -132,6 +149,7 @@ int main(void)
 		TEST(without_a_flush_nothing_waits),
 		TEST(a_lazy_one_waits_for_no_flush),
 		TEST(a_disk_that_failed_gets_all_of_it_again),
+		TEST(the_journal_tells_its_own_errors),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -239,6 +239,30 @@ static void a_guest_that_ran_alone_goes_on(void **state)
 	}
 }
 
+/* The valve of a pause admits whatever the guest has queued. */
+static void an_epoch_may_be_larger_than_the_journal(void **state)
+{
+	static uint8_t data[AREA], got[AREA];
+	const unsigned int areas = 20;
+	struct held_epoch e;
+	struct store *s;
+
+	(void)state;
+	assert_int_equal(truncate(disk, areas * AREA), 0);
+	s = start();
+	assert_int_equal(store_hold(s), 0);
+	store_valve(s, true);
+	for (unsigned int i = 0; i < areas; i++)
+		assert_int_equal(store_write(s, 0, i * AREA, memset(data, (int)i + 1, AREA), AREA), 0);
+	assert_int_equal(store_seal(s, 1, &e), 0);
+	assert_int_equal(store_through(s), 0);
+	store_close(s);
+	s = start();
+	assert_int_equal(store_read(s, 0, (areas - 1) * AREA, got, AREA), 0);
+	assert_memory_equal(got, data, AREA);
+	store_close(s);
+}
+
 static void write_behind_its_back(const char *text)
 {
 	int fd = open(disk, O_WRONLY | O_CLOEXEC);
@@ -429,6 +453,7 @@ int main(void)
 		TEST(every_request_has_an_answer),
 		TEST(a_file_stays_for_its_line),
 		TEST(a_guest_that_ran_alone_goes_on),
+		TEST(an_epoch_may_be_larger_than_the_journal),
 		TEST(another_disk_file_is_not_written_to),
 		TEST(images_of_all_disks_are_of_one_moment),
 		TEST(only_a_dead_socket_is_replaced),

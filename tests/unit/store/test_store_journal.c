@@ -116,7 +116,7 @@ static void epochs_come_back_whole_through_many_laps(void **state)
 	while (n < 3000) {
 		size_t bytes = 1 + (size_t)rand() % 20000;
 
-		if (epoch(j, n + 1, bytes) == -ENOSPC) {
+		if (epoch(j, n + 1, bytes) == JOURNAL_FULL) {
 			assert_int_equal(journal_sync(j), 0);
 			assert_int_equal(walk(j, first), n + 1 - first);
 			assert_int_equal(journal_release(j), 0);
@@ -220,11 +220,41 @@ static void an_epoch_larger_than_the_ring_is_refused(void **state)
 	struct journal *j = reopen(NULL);
 
 	(void)state;
-	assert_int_equal(epoch(j, 1, RING), -ENOSPC);
+	assert_int_equal(epoch(j, 1, RING), JOURNAL_FULL);
 	assert_int_equal(epoch(j, 1, 100), 0);
 	j = reopen(j);
 	assert_int_equal(journal_epoch(j), 1);
 	journal_close(j);
+}
+
+/* The file grows first, and the store may die before the ring follows. */
+static void an_empty_ring_grows_with_its_file(void **state)
+{
+	const uint64_t bytes = 3 * JOURNAL_BYTES_MIN;
+	struct seen seen = { .next = 1 };
+	struct journal *j;
+
+	(void)state;
+	ram_file_fini(&file);
+	ram_file_init(&file, bytes);
+	j = reopen(NULL);
+	assert_int_equal(epoch(j, 1, RING / 2), 0);
+	journal_close(j);
+	assert_int_equal(journal_open(&j, &as_file, bytes, 77), 0);
+	assert_int_equal(journal_grow(j, bytes), -EBUSY);
+	assert_int_equal(journal_sync(j), 0);
+	assert_int_equal(journal_walk(j, 1, see, &seen), 0);
+	assert_int_equal(journal_release(j), 0);
+	assert_int_equal(epoch(j, 2, 2 * RING), JOURNAL_FULL);
+	assert_int_equal(journal_grow(j, bytes), 0);
+	assert_int_equal(epoch(j, 2, 2 * RING), 0);
+	journal_close(j);
+	assert_int_equal(journal_open(&j, &as_file, bytes, 77), 0);
+	assert_int_equal(journal_sync(j), 0);
+	assert_int_equal(journal_walk(j, 2, see, &seen), 0);
+	assert_int_equal(seen.next, 3);
+	journal_close(j);
+	assert_int_equal(journal_open(&j, &as_file, JOURNAL_BYTES_MIN, 77), -EUCLEAN);
 }
 
 static int take_any(void *ctx, const struct run *r)
@@ -392,6 +422,29 @@ static void a_torn_sector_means_all_its_regions(void **state)
 	changes_close(c);
 }
 
+/* Regions grow with a VM's largest disk, and shrink again when that is detached. */
+static void a_map_is_void_after_regions_of_another_size(void **state)
+{
+	struct changes *c = NULL;
+
+	(void)state;
+	for (int tidied = 0; tidied < 2; tidied++) {
+		changes_close(c);
+		memset(file.bytes, 0, file.size);
+		changes_close(equal_disks());
+		assert_int_equal(changes_open(&c, &as_file, DISK, 2 * REGION), 0);
+		if (tidied) {
+			changes_clear(c);
+			assert_int_equal(changes_tidy(c), 0);
+		}
+		changes_mark(c, DISK - 1, 1);
+		assert_int_equal(changes_store(c), 0);
+		c = map_open(map_open(c));
+		assert_int_equal(changes_regions(c), 10001);
+	}
+	changes_close(c);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -403,6 +456,7 @@ int main(void)
 		TEST(any_changed_byte_ends_the_row),
 		TEST(what_followed_a_lost_epoch_is_never_taken),
 		TEST(an_epoch_larger_than_the_ring_is_refused),
+		TEST(an_empty_ring_grows_with_its_file),
 		TEST(a_record_of_an_unknown_kind_is_refused),
 		TEST(a_slot_may_be_torn_but_not_both),
 		TEST(a_journal_that_was_never_finished_is_new),
@@ -411,6 +465,7 @@ int main(void)
 		TEST(nothing_is_believed_that_cannot_be_synced),
 		TEST(only_marks_before_the_cut_are_confirmed),
 		TEST(a_torn_sector_means_all_its_regions),
+		TEST(a_map_is_void_after_regions_of_another_size),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
