@@ -27,7 +27,7 @@ static void copy_region(struct snapshot *s, uint64_t region)
 	size_t bytes = left < REGION_BYTES ? (size_t)left : (size_t)REGION_BYTES;
 	uint64_t *word = &s->done[region / 64], bit = UINT64_C(1) << region % 64;
 
-	if (s->rc != 0 || (*word & bit) != 0)
+	if (s->rc != 0 || at < s->at || (*word & bit) != 0)
 		return;
 	*word |= bit;
 	if (s->hole(s->disk.ctx, at, bytes) >= bytes)
@@ -118,11 +118,20 @@ int snapshot_begin(struct snapshot *s, const struct store_file *out)
 	return rc;
 }
 
+/* Finding a hole's end may cost as much as its length, so all of it is passed at once.  A region
+ * in it is zeroes as at the beginning, or was copied before it changed. */
+static void pass_hole(struct snapshot *s)
+{
+	if (s->at < s->bytes)
+		s->at += s->hole(s->disk.ctx, s->at, s->bytes - s->at) / REGION_BYTES * REGION_BYTES;
+}
+
 int snapshot_step(struct snapshot *s)
 {
 	int rc;
 
 	pthread_mutex_lock(&s->lock);
+	pass_hole(s);
 	for (unsigned int n = 0; n < STEP_REGIONS && s->at < s->bytes; n++) {
 		copy_region(s, s->at / REGION_BYTES);
 		s->at += REGION_BYTES;

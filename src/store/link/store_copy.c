@@ -243,15 +243,17 @@ static int copy_pass(struct sending *x, uint64_t epoch)
 
 	for (unsigned int d = 0; rc == 0 && d < s->config.disks; d++) {
 		struct piece p = { .disk = d, .epoch = epoch };
-		uint64_t at = 0;
+		uint64_t left = 0; /* of a row, whose end is too dear to seek for each piece */
 
-		while (rc == 0 && todo_next(s->epochs.todo[d], at, &p.at, &p.bytes)) {
+		while (rc == 0 && (left > 0 || todo_next(s->epochs.todo[d], p.at, &p.at, &left))) {
+			p.bytes = left;
 			rc = source_unchanged(x->link);
 			if (rc == 0)
 				rc = copy_piece(x, &p);
 			if (rc == 0 && epoch == STORE_NEWEST)
 				rc = say_done(x, &p);
-			at = p.at + p.bytes;
+			p.at += p.bytes;
+			left -= p.bytes;
 			if (rc == 0 && x->based_heard == x->id && !x->based)
 				rc = copy_based(x);
 		}

@@ -25,12 +25,17 @@ static unsigned int draw(unsigned int below)
 	return (unsigned int)rand_r(&seed) % below;
 }
 
-static uint64_t no_hole(void *ctx, uint64_t at, uint64_t bytes)
+static unsigned int holes_asked;
+
+static uint64_t hole(void *ctx, uint64_t at, uint64_t bytes)
 {
-	(void)ctx;
-	(void)at;
-	(void)bytes;
-	return 0;
+	const struct ram_file *f = ctx;
+	uint64_t n = 0;
+
+	holes_asked++;
+	while (n < bytes && f->bytes[at + n] == 0)
+		n++;
+	return n;
 }
 
 static int setup(void **state)
@@ -40,7 +45,7 @@ static int setup(void **state)
 	ram_file_init(&out, BYTES);
 	for (size_t i = 0; i < BYTES; i++)
 		disk.bytes[i] = i >> 16 & 1 ? (uint8_t)draw(256) : 0;
-	snapshot_init(&snapshot, &disk_file, BYTES, no_hole);
+	snapshot_init(&snapshot, &disk_file, BYTES, hole);
 	return 0;
 }
 
@@ -91,6 +96,22 @@ static void a_copy_is_the_disk_as_it_was(void **state)
 	}
 }
 
+static void a_long_hole_is_passed_at_once(void **state)
+{
+	(void)state;
+	memset(disk.bytes, 0, BYTES - 1);
+	disk.bytes[BYTES - 1] = 1;
+	holes_asked = 0;
+	assert_int_equal(snapshot_begin(&snapshot, &out_file), 0);
+	assert_int_equal(snapshot_step(&snapshot), 0);
+	assert_in_range(holes_asked, 1, 2);
+	assert_int_equal(store_file_write(&front, 0, "a", 1), 0);
+	assert_int_equal(store_file_write(&front, 0, "b", 1), 0);
+	snapshot_end(&snapshot);
+	assert_int_equal(out.bytes[0], 0);
+	assert_int_equal(out.bytes[BYTES - 1], 1);
+}
+
 static void its_errors_reach_no_writer(void **state)
 {
 	(void)state;
@@ -111,6 +132,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_copy_is_the_disk_as_it_was),
+		TEST(a_long_hole_is_passed_at_once),
 		TEST(its_errors_reach_no_writer),
 	};
 
