@@ -34,9 +34,6 @@
 #define ANSWER_S 10
 /* From the end of a store to the next one: a guest that was kept may wait long. */
 #define DEAD_S UINT64_C(86400)
-/* The kernel takes a moment to see that a store has gone. */
-#define AGAIN_MS 10
-#define AGAIN_TIMES 300
 
 /* ---- the kernel ---- */
 
@@ -194,15 +191,7 @@ static int index_of(const char *link)
 
 static int reconnect(struct talk *t, int index, const struct nbd_export *e, const char *name)
 {
-	int rc = -ENODEV;
-
-	for (int i = 0; index >= 0 && i < AGAIN_TIMES; i++) {
-		rc = set_up(t, NBD_CMD_RECONFIGURE, index, e, name);
-		if (rc != -ENOSPC) /* the former connection is not dead yet */
-			break;
-		usleep(AGAIN_MS * 1000);
-	}
-	return rc;
+	return index < 0 ? -ENODEV : set_up(t, NBD_CMD_RECONFIGURE, index, e, name);
 }
 
 static int connect_new(struct talk *t, const struct nbd_export *e, const char *link)
