@@ -23,6 +23,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qmp.h \
 	src/guest/ram_file.c \
 	src/guest/ram_file.h \
+	src/guest/ram_free.c \
+	src/guest/ram_free.h \
 	src/guest/rpc.c \
 	src/guest/rpc.h \
 	src/guest/rpc_wire.h \

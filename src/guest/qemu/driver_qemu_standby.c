@@ -30,6 +30,7 @@
 
 #include "disk_job.h"
 #include "driver_qemu_priv.h"
+#include "ram_free.h"
 #include "unix_connect.h"
 #include "util.h"
 
@@ -54,7 +55,7 @@ void qemu_standby_free(struct driver *d)
 /* The link stays up meanwhile, but a takeover would wait for the same files. */
 static bool survey_hangs(const struct driver *d)
 {
-	return !qemu_runs(d) && !qemu_files_being_freed() &&
+	return !qemu_runs(d) && !ram_is_being_freed() &&
 	       disk_job_age_ms(d->qemu.survey) > HUNG_MS;
 }
 

@@ -95,6 +95,9 @@ static void take(struct driver *d, size_t bytes)
 {
 	if (d->broken || d->parser == NULL || !d->ready || d->leaving)
 		return;
+	/* A suspend waits for a round of the live copy, which may be of all memory. */
+	if (d->state == XEN_SUSPENDING && !d->rebooting)
+		d->since_ns = now_mono_ns();
 	if (stream_parser_feed(d->parser, d->buffer, bytes) < 0)
 		break_stream(d);
 	else if (d->checkpoint)

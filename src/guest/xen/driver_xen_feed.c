@@ -36,6 +36,7 @@
 #define REFUSED_MAX 2
 /* libxl frees some of what it allocates for a checkpoint only at the end of the restore
  * (write_emulator_blob() in libxl_stream_read.c).  A new standby domain also gets a new trial. */
+#define BUFFERED_PAGES 256 /* and a quarter of the memory */
 #define FEEDS_MAX 20000
 
 /* ---- the writer ---- */
@@ -234,12 +235,16 @@ static bool give(struct driver *d, const void *state, size_t bytes)
 	return true;
 }
 
+/* Each checkpoint but a stream's first is buffered whole in dom0 (buffer_all_records in
+ * xg_sr_restore.c), so a large one begins a new stream. */
 static bool goes_on(const struct driver *d, const void *state, size_t bytes)
 {
 	struct xen_state a, b;
 	char err[128];
 
-	return xen_state_parse(&a, d->fed.data, d->fed.bytes, d->npages, err,
+	return page_bitmap_count(&d->unfed) <= (d->cfg->memory_bytes / REMUS_PAGE_SIZE) / 4 +
+						       BUFFERED_PAGES &&
+	       xen_state_parse(&a, d->fed.data, d->fed.bytes, d->npages, err,
 			       sizeof(err)) == 0 &&
 	       xen_state_parse(&b, state, bytes, d->npages, err,
 			       sizeof(err)) == 0 &&

@@ -177,6 +177,14 @@ static const char *awaited(const struct driver *d)
 	return d->state == XEN_RESUMING_GUEST ? "Xen to resume the domain" : NULL;
 }
 
+/* Xen frees and allocates a domain's memory page by page, and tells no progress. */
+static uint64_t usual_ns(const struct driver *d)
+{
+	bool by_size = (d->powered_off || d->rebooting) && d->trouble[0] == '\0';
+
+	return SECOND_NS + (by_size ? (d->cfg->memory_bytes >> 30) * (SECOND_NS / 2) : 0);
+}
+
 const char *xen_waits_for(struct driver *d)
 {
 	const char *what = awaited(d);
@@ -185,7 +193,7 @@ const char *xen_waits_for(struct driver *d)
 		return XEN_EMULATOR_DIED;
 	if (d->refuses[0] != '\0')
 		return d->refuses;
-	if (what == NULL || now_mono_ns() - d->since_ns < SECOND_NS)
+	if (what == NULL || now_mono_ns() - d->since_ns < usual_ns(d))
 		return "";
 	if (d->trouble[0] == '\0')
 		return what;

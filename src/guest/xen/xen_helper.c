@@ -24,6 +24,10 @@
 
 /* The live copy does not go round faster than this. */
 #define ROUND_MS 100
+/* The first pause takes what was written during the last round.  So the live copy goes on until
+ * a round is short; a guest that writes faster than it is read has to be slowed by the pauses. */
+#define SHORT_ROUND_MS 1000
+#define ROUNDS_MAX 8
 /* After so long, a new guest without a connected vif is taken to have no driver for it. */
 #define BOOT_MS 60000
 #define STANDBY_NAME_MAX 160
@@ -40,6 +44,7 @@ struct helper {
 	bool deaf;	/* words fail for another reason: a successor takes over */
 	bool finish;	/* the stream is to end */
 	bool settled;
+	uint64_t round_began_ms;
 	bool no_emulator;
 	uint32_t patience_ms, waited_ms; /* for the guest to suspend */
 	uint64_t boots_until_ms; /* 0: this helper has not booted the guest */
@@ -245,12 +250,14 @@ static int on_live(void *ctx, unsigned int rounds)
 
 	if (rounds == 0)
 		return 1;
-	if (!h->settled) {
+	if (!h->settled &&
+	    (now_boot_ms() - h->round_began_ms <= SHORT_ROUND_MS || rounds >= ROUNDS_MAX)) {
 		h->settled = true;
 		say(h, XEN_SETTLED, 0, "");
 	}
 	w = next_word(h, ROUND_MS);
 	tend(h);
+	h->round_began_ms = now_boot_ms();
 	if (is_done(h) || h->finish)
 		return -1;
 	return w == XEN_SUSPEND ? 0 : 1;
@@ -352,6 +359,7 @@ static void save(struct helper *h)
 	int rc;
 
 	h->finish = h->settled = false;
+	h->round_began_ms = now_boot_ms();
 	rc = h->ops->save(h->xen, h->domid, h->t->out, &calls, h, err,
 			  sizeof(err));
 	hurry(h, false);

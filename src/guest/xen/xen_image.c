@@ -8,6 +8,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "ram_free.h"
 #include "util.h"
 
 int xen_bytes_add(struct xen_bytes *b, const void *data, size_t bytes)
@@ -67,10 +68,7 @@ void xen_image_free(struct xen_image *i)
 {
 	if (i == NULL)
 		return;
-	if (i->pages != NULL)
-		munmap(i->pages, i->npages * REMUS_PAGE_SIZE);
-	if (i->fd >= 0)
-		close(i->fd);
+	ram_free_beside(i->pages, i->npages * REMUS_PAGE_SIZE, i->fd);
 	page_bitmap_free(&i->dirty);
 	free(i->runs);
 	free(i->sorted);

@@ -26,6 +26,7 @@
 #include "xen_ops.h"
 
 #define PAGES 64
+#define SLOW_ROUND_MS 1300
 #define DOMAINS 8
 #define SAVED_COUNT 77 /* of the guest that xl has saved */
 #define CONFIG "{\"c_info\": {\"type\": \"pvh\"}}"
@@ -59,6 +60,7 @@ struct host {
 	bool no_config, awaits_drivers, hesitates, emulator_hangs, emulator_died;
 	struct xen_emulator_id emulator;
 	unsigned int no_destroy; /* times */
+	unsigned int slow_rounds, rounds; /* of a live copy: so many take SLOW_ROUND_MS; were begun */
 };
 
 static struct host *hosts; /* two, shared */
@@ -471,8 +473,15 @@ static int fx_save(void *xen, uint32_t domid, int fd,
 
 	h->saves++;
 	for (unsigned int round = 0; rc == 0 && more > 0; round++) {
+		h->rounds = round + 1;
+		for (int ms = 0; round < h->slow_rounds && rc == 0 && ms < SLOW_ROUND_MS; ms += 50) {
+			usleep(50 * 1000); /* as reading a large memory takes */
+			live(d);
+			rc = put_pages(h, d, fd);
+		}
 		live(d);
-		rc = put_pages(h, d, fd);
+		if (rc == 0)
+			rc = put_pages(h, d, fd);
 		if (h->no_save)
 			return set_err(err, err_bytes, -EIO, "no log-dirty");
 		if (rc == 0)

@@ -159,6 +159,39 @@ static void other_ends_are_no_reboot(void **state)
 	}
 }
 
+/* remusd gives up a guest that keeps waiting for something. */
+static void a_long_round_is_no_hang(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	track(&g);
+	here->slow_rounds = 1;
+	reboot_inside();
+	until((const unsigned int *)&g.vifs, 2);
+	while (ops->suspend(g.d) != 0)
+		pass(5);
+	for (; g.suspended == 0; pass(20))
+		assert_string_equal(ops->waits_for(g.d), "");
+	assert_int_equal(g.rc, 0);
+	unmake(&g);
+}
+
+static void the_live_copy_goes_on_until_a_round_is_short(void **state)
+{
+	struct guest g;
+
+	(void)state;
+	make(&g);
+	boot_well(&g);
+	here->slow_rounds = 2;
+	track(&g);
+	assert_true(here->rounds > here->slow_rounds);
+	unmake(&g);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -168,6 +201,8 @@ int main(void)
 		T(a_reset_that_xen_refuses_is_reported_and_forgotten),
 		T(a_reset_is_done_when_the_next_domain_runs),
 		T(a_reboot_outlives_a_checkpoint_and_errors),
+		T(a_long_round_is_no_hang),
+		T(the_live_copy_goes_on_until_a_round_is_short),
 		T(other_ends_are_no_reboot),
 	};
 

@@ -238,6 +238,23 @@ static void a_direct_epoch_spoils_no_domain(void **state)
 	unmake_pair(&p);
 }
 
+static void a_resync_is_not_buffered_in_dom0(void **state)
+{
+	struct pair p;
+	pid_t fed_by;
+
+	(void)state;
+	make_pair(&p);
+	one_epoch(&p);
+	until(&here->checkpoints, 1);
+	fed_by = here->helper;
+	page_bitmap_set_all(&p.changed);
+	one_epoch(&p);
+	take_over(&p);
+	assert_true(here->helper != fed_by);
+	unmake_pair(&p);
+}
+
 static void torn_state_is_not_activated(void **state)
 {
 	struct guest a, b;
@@ -331,6 +348,7 @@ int main(void)
 		T(a_discarded_standby_leaves_nothing),
 		T(the_end_of_a_standby_domain_is_no_end),
 		T(a_direct_epoch_spoils_no_domain),
+		T(a_resync_is_not_buffered_in_dom0),
 		T(torn_state_is_not_activated),
 		T(leftovers_are_ended_before_a_standby),
 		T(another_device_model_does_not_protect),

@@ -16,8 +16,7 @@
 #include <unistd.h>
 
 #include "ram_file.h"
-#include "thread.h"
-#include "unmap_slice.h"
+#include "ram_free.h"
 #include "util.h"
 
 static int open_kept(const char *path)
@@ -138,64 +137,12 @@ void qemu_files_free(struct qemu_files *f)
 	f->ram_fd = f->state_fd = -1;
 }
 
-/* ---- a large memory is freed beside the loop ---- */
-
-/* Linux takes about 0.2 s for each gigabyte, and the loop sends the heartbeats. */
-#define LARGE_BYTES ((size_t)512 << 20)
-
-static struct {
-	pthread_mutex_t lock;
-	pthread_cond_t freed;
-	struct qemu_files files; /* the thread's, while it runs */
-	_Atomic bool runs;
-} freeing = { .lock = PTHREAD_MUTEX_INITIALIZER, .freed = PTHREAD_COND_INITIALIZER };
-
-/* munmap() alone would keep every other thread's mmap() waiting.  It does what the slices fail to. */
-static void *free_memory(__attribute__((unused)) void *ctx)
-{
-	struct qemu_files *f = &freeing.files;
-
-	for (uint64_t at = 0; at < f->ram_bytes && unmap_slice(f->ram, f->ram_bytes, &at) == 0;)
-		continue;
-	qemu_files_free(f);
-	pthread_mutex_lock(&freeing.lock);
-	freeing.runs = false;
-	pthread_cond_broadcast(&freeing.freed);
-	pthread_mutex_unlock(&freeing.lock);
-	return NULL;
-}
-
 void qemu_files_free_beside(struct qemu_files *f)
 {
-	pthread_t thread;
-
-	pthread_mutex_lock(&freeing.lock);
-	if (f->ram != NULL && f->ram_bytes >= LARGE_BYTES && !freeing.runs) {
-		freeing.files = (struct qemu_files){
-			.ram = f->ram, .ram_bytes = f->ram_bytes, .ram_fd = f->ram_fd, .state_fd = -1
-		};
-		if (thread_start(&thread, free_memory, NULL) == 0) {
-			freeing.runs = true;
-			pthread_detach(thread);
-			f->ram = NULL;
-			f->ram_fd = -1;
-		}
-	}
-	pthread_mutex_unlock(&freeing.lock);
+	ram_free_beside(f->ram, f->ram_bytes, f->ram_fd);
+	f->ram = NULL;
+	f->ram_fd = -1;
 	qemu_files_free(f);
-}
-
-bool qemu_files_being_freed(void)
-{
-	return freeing.runs;
-}
-
-void qemu_files_await_freed(void)
-{
-	pthread_mutex_lock(&freeing.lock);
-	while (freeing.runs)
-		pthread_cond_wait(&freeing.freed, &freeing.lock);
-	pthread_mutex_unlock(&freeing.lock);
 }
 
 /* ---- the state ---- */

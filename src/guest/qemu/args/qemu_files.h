@@ -43,11 +43,8 @@ int qemu_files_keep(struct qemu_files *f, const char *ram_dir,
 /* Drops this process's page tables of the memory.  Its content stays, and so does `ram`. */
 void qemu_files_unmap_pages(struct qemu_files *f);
 void qemu_files_free(struct qemu_files *f);
-/* The same for the loop: a thread frees a large memory, or the caller if none can be started. */
+/* The same for the loop, by ram_free_beside(). */
 void qemu_files_free_beside(struct qemu_files *f);
-bool qemu_files_being_freed(void);
-/* Blocks until that thread has finished, for the host may have no room for a second memory. */
-void qemu_files_await_freed(void);
 
 /* The state file's content into f->state, with room for so many bytes behind it.
  * Bytes, or -errno: -EMSGSIZE beyond QEMU_STATE_MAX, -ENODATA when it is empty. */

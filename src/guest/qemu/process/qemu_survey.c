@@ -10,6 +10,7 @@
 #include "qemu_process.h"
 #include "qemu_uefi.h"
 #include "qemu_uefi_copy.h"
+#include "ram_free.h"
 #include "tpm_image.h"
 
 static void probe_again(const struct vm_config *c, struct qemu_survey *s)
@@ -61,7 +62,7 @@ int qemu_survey_make(const struct vm_config *c, void *survey, char *err, size_t 
 	s->images.resizes = s->resizes;
 	if (s->scope == SURVEY_IMAGES)
 		return 0;
-	qemu_files_await_freed();
+	ram_await_freed();
 	probe_again(c, s);
 	if (vm_config_uefi(c))
 		read_uefi(c, s);
