@@ -70,6 +70,7 @@ unsigned int arbiter_census_dispensable(const struct arbiter *a, bool is_protect
 		.all = ((1u << a->list.n) - 1) & ~a->retired,
 		.own = on_node(a, a->self),
 		.backup = on_node(a, a->ticket.backup),
+		.on_nodes = a->cfg->node_witnesses,
 		.is_protected = is_protected,
 		.two_nodes = a->cfg->nodes <= 2 && a->list.n - a->cfg->witnesses <= 2,
 	};

@@ -165,7 +165,8 @@ unsigned int roster_dispensable(const struct attendance *a)
 {
 	unsigned int gone = a->all & (a->silent | a->leaving), left = a->all & ~gone;
 
-	if (a->own == 0 || gone == 0) /* witnesses on clients are there to judge this node */
+	/* Witnesses on clients are there to judge this node. */
+	if ((a->own == 0 && !a->on_nodes) || gone == 0)
 		return 0;
 	if (count(left) > 2 || (a->leaving & a->own) != 0)
 		return gone;

@@ -91,6 +91,7 @@ void roster_end_change(struct roster *r);
 struct attendance {
 	unsigned int all, silent, leaving;
 	unsigned int own, backup; /* on this node, and on that of the ticket's backup; or 0 */
+	bool on_nodes;		  /* `witness = nodes`; not every node of a large cluster has one */
 	bool is_protected;	  /* the backup still reaches enough of them for a failover */
 	bool two_nodes;		  /* so the survivor has quorum, and can fence */
 };

@@ -87,6 +87,18 @@ static void the_holder_does_without_those_that_are_gone(void **state)
 	assert_int_equal(roster_dispensable(&a), 0);
 }
 
+static void a_holder_without_a_seat_does_so_too_down_to_three(void **state)
+{
+	struct attendance a = { .all = OWN | BACKUP | THIRD | FOURTH, .leaving = FOURTH };
+
+	(void)state;
+	assert_int_equal(roster_dispensable(&a), 0);
+	a.on_nodes = true;
+	assert_int_equal(roster_dispensable(&a), FOURTH);
+	a.leaving |= THIRD;
+	assert_int_equal(roster_dispensable(&a), 0);
+}
+
 static void a_half_is_one_of_both_rosters_of_a_change(void **state)
 {
 	const struct voters v = { 3, { { "a", 10, true }, { "b", 11, true }, { "c", 12, true } } };
@@ -110,6 +122,7 @@ int main(void)
 		cmocka_unit_test(neither_fencing_nor_an_end_makes_disks_older),
 		cmocka_unit_test(a_register_that_does_not_tell_goes_by_the_own_ticket),
 		cmocka_unit_test(the_holder_does_without_those_that_are_gone),
+		cmocka_unit_test(a_holder_without_a_seat_does_so_too_down_to_three),
 		cmocka_unit_test(a_half_is_one_of_both_rosters_of_a_change),
 	};
 
