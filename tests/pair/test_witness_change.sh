@@ -21,6 +21,13 @@ configure "witness_key = $dir/wkey" "link_timeout = 5s" "heartbeat = 200ms" "out
 serve a
 serve b
 witness_up w1 w2 w3 w4
+
+echo "a lease that is too long for the nodes' witnesses hinders no change"
+configure "arbiter = witness" "witness = w1 http://198.51.100.11:7071" "lease = 8s"
+change a off
+grep -qx 'lease = 8s' "$dir/b/vm1.conf" || fail "the lease has changed"
+sed -i '/^lease/d' "$dir"/[ab]/vm1.conf
+
 boot_protected
 generation=$(value a generation)
 cp "$dir/a/vm1.conf" "$dir/first"

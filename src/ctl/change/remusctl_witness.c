@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #include "config_change.h"
+#include "config_quote.h"
 #include "remusctl.h"
 #include "node_remove.h"
 #include "remote.h"
@@ -186,7 +187,7 @@ static enum ctl_exit leave_lines(struct run *r, const char *key, unsigned int le
 }
 
 /* The file must be valid after each edit; with `witness = nodes` it is so without an arbiter. */
-static enum ctl_exit edit(struct run *r, const struct witness_lines *l, const char *arbiter)
+static enum ctl_exit edit_lines(struct run *r, const struct witness_lines *l, const char *arbiter)
 {
 	bool clients = config(r)->takeover_clients || !witness_lines_any(&r->wish.before);
 	enum ctl_exit x = leave_lines(r, "witness", 1);
@@ -213,6 +214,25 @@ static enum ctl_exit edit(struct run *r, const struct witness_lines *l, const ch
 			x = leave_lines(r, "witness", i + 1 + l->nodes);
 	}
 	return x == CTL_DONE ? leave_lines(r, "witness", l->named.n + l->nodes) : x;
+}
+
+/* `witness = nodes` allows no long lease, not even for the time of the edits. */
+static enum ctl_exit edit(struct run *r, const struct witness_lines *l, const char *arbiter)
+{
+	const struct config_lines *lines = &config(r)->lines;
+	enum ctl_exit x;
+	char lease[64];
+
+	if (config(r)->lease_ms <= NODE_WITNESS_LEASE_MAX_MS)
+		return edit_lines(r, l, arbiter);
+	snprintf(lease, sizeof(lease), "%s",
+		 lines->entry[config_lines_find(lines, 0, "lease")].value);
+	x = config_change_replace(r->change, "lease", 0, "1s", r->err, r->err_bytes);
+	if (x == CTL_DONE)
+		x = edit_lines(r, l, arbiter);
+	return x == CTL_DONE ? config_change_replace(r->change, "lease", 0, config_uncomment(lease),
+						     r->err, r->err_bytes) :
+			       x;
 }
 
 static enum ctl_exit step(struct run *r, const struct witness_lines *l, const char *arbiter)
