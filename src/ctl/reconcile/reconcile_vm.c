@@ -111,6 +111,11 @@ static int correct_key(struct job *j, struct node_member *m)
 
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
+	/* Only a running guest shows that this node's key is not the one that a rekey has retired. */
+	if (node_group_primary(j->group) != j->group->self)
+		return R_FAIL(j->r,
+			      "%s has another key: start the VM, or copy the right %s to all nodes",
+			      m->node.name, j->conf.cfg->key_file);
 	R_DIFFERS(j->r, "%s has another key", m->node.name);
 	if (key_step(j, m, "offer") < 0 || key_step(j, m, "use") < 0 ||
 	    key_step(j, m, "forget") < 0)
