@@ -226,6 +226,8 @@ static int set_ports(struct gate *g, const struct vm_nic *nic, unsigned int nics
 		if (port[i]->card != GATE_NO_CARD)
 			to[port[i]->card] = i;
 		port[i]->card = i;
+		if (memcmp(port[i]->gateway, nic[i].gateway, sizeof(nic[i].gateway)) != 0)
+			port[i]->unanswered = 0;
 		memcpy(port[i]->gateway, nic[i].gateway, sizeof(nic[i].gateway));
 		memcpy(port[i]->limit, nic[i].limit, sizeof(nic[i].limit));
 		net_watch_add(g->watch, &nic[i], &port[i]->tap);

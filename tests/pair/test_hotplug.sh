@@ -80,6 +80,11 @@ does a attach vm1 "disk=$top/images/disk.img" readonly
 refuses a "no free port" attach vm1 nic=t3
 eventually "b waits with the devices" waits_with b "virtio-net-pci,.*e1000e.*cd.iso.*disk.img"
 
+for n in a b; do
+	sed '/^nic = t2/s/$/ isolated=on bridge=br1/' "$dir/$n/vm1.conf" >"$dir/$n/vm1.conf.next"
+done
+refuses a "would undo 'nic = t2.*isolated=on" detach vm1 nic=t1
+rm "$dir"/?/vm1.conf.next
 refuses a "the guest has not released" detach vm1 nic=t1 --timeout 1
 does a reset vm1
 is_half_done() { on a status vm1 | grep -q "half done *nic"; }
@@ -91,3 +96,10 @@ does b activate vm1 --peer-is-dead
 does b detach vm1 nic=t1 --without a
 does b eject vm1 --without a
 ! grep -w "t1\|cd.iso" "$dir/b/vm1.conf" || fail "the lines are still there"
+
+misses_gateway() { on b status vm1 | grep -q "gateway 192.0.2.9 does not respond"; }
+ip -n "$other" link add br1 up type bridge
+does b attach vm1 nic=t3 bridge=br1 --without a
+sed -i '/^nic = t3/s/$/ gateway=192.0.2.9/' "$dir/b/vm1.conf"
+does b reload vm1
+eventually "a reload applies a gateway" misses_gateway

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "config_plan.h"
+#include "config_quote.h"
 #include "util.h"
 
 struct config_change {
@@ -252,6 +253,42 @@ static int name_new_device(const struct config_change *c, struct edit *e, char *
 	return rc;
 }
 
+/* The value of that device's line, without a comment; NULL if there is no such line. */
+static const char *device_line(const struct vm_config *c, const struct edit *e,
+			       char value[PATH_MAX])
+{
+	int i = find_device(c, e);
+	size_t at = config_lines_find(&c->lines, 0, e->key);
+
+	if (i < 0)
+		return NULL;
+	while (i-- > 0 && at < c->lines.count)
+		at = config_lines_find(&c->lines, at + 1, e->key);
+	if (at >= c->lines.count)
+		return NULL;
+	snprintf(value, PATH_MAX, "%s", c->lines.entry[at].value);
+	return config_uncomment(value);
+}
+
+/* A device's new line is made from the running one, and would undo what waits for the next boot. */
+static int check_pending(const struct config_change *c, const struct edit *e, char *err,
+			 size_t err_bytes)
+{
+	char a[PATH_MAX], b[PATH_MAX];
+	const char *now, *next;
+
+	if (e->value == NULL || e->device[0] == '\0' || c->base->new_next.cfg == NULL)
+		return 0;
+	now = device_line(c->base->new_conf.cfg, e, a);
+	next = device_line(c->base->new_next.cfg, e, b);
+	if (now == NULL || next == NULL || strcmp(now, next) == 0)
+		return 0;
+	return set_err(err, err_bytes, -EBUSY,
+		       "this would undo '%s = %s', which waits for the next boot: first take that "
+		       "back with 'remusctl edit %s'",
+		       e->key, next, c->group->ctl->vm);
+}
+
 static enum ctl_exit edit_all(struct config_change *c, struct edit *e, char *err, size_t err_bytes)
 {
 	struct config_doc conf[NODE_GROUP_MAX] = { 0 }, next[NODE_GROUP_MAX] = { 0 };
@@ -263,6 +300,8 @@ static enum ctl_exit edit_all(struct config_change *c, struct edit *e, char *err
 		rc = set_err(err, err_bytes, -EINVAL, "the value of %s has a line break", e->key);
 	if (!e->adds)
 		name_device(config_change_config(c), e->key, e->index, e->device);
+	if (rc == 0)
+		rc = check_pending(c, e, err, err_bytes);
 	of_next = *e;
 	if (rc == 0 && e->adds)
 		rc = name_new_device(c, &of_next, err, err_bytes);

@@ -208,6 +208,15 @@ static void take_disks(struct vm_config *c, struct vm_config *next)
 	next->disks = disks;
 }
 
+/* Of NICs that are the same to the guest. */
+static bool same_gateways(const struct vm_config *c, const struct vm_config *next)
+{
+	for (unsigned int i = 0; i < c->nics; i++)
+		if (memcmp(c->nic[i].gateway, next->nic[i].gateway, sizeof(c->nic[i].gateway)) != 0)
+			return false;
+	return true;
+}
+
 int vm_devices_take(struct vm *vm, struct vm_config *next, char *err, size_t err_bytes)
 {
 	struct env *env = &vm->env;
@@ -216,13 +225,13 @@ int vm_devices_take(struct vm *vm, struct vm_config *next, char *err, size_t err
 	const int *net = NULL;
 	int fd[VM_NICS_MAX], rc = 0;
 
-	if (same_nics && vm_config_same_disks(c, next))
-		return 0;
-	if (!same_nics)
+	if (!same_nics || !same_gateways(c, next))
 		rc = env->gops->set_nics(env->gate, next->nic, next->nics, err, err_bytes);
 	if (rc < 0)
 		return rc;
 	memcpy(c->nic, next->nic, sizeof(c->nic));
+	if (same_nics && vm_config_same_disks(c, next))
+		return 0;
 	c->nics = next->nics;
 	c->no_nic = next->no_nic;
 	take_disks(c, next);
