@@ -143,22 +143,6 @@ static void others(struct libvirt *v, xmlNode *i, const char *card)
 			import_tuning(v->m, "backend and buffers of %s", card);
 }
 
-static void queues(struct libvirt *v, xmlNode *i, struct import_nic *n, const char *card)
-{
-	unsigned int wanted = libvirt_number(libvirt_child(i, "driver"), "queues", 1);
-	unsigned int left = VM_QUEUES_MAX;
-
-	for (const struct import_nic *other = v->m->nic; other < n; other++)
-		left -= other->guards.queues;
-	if (n->model != VM_NIC_VIRTIO || wanted < 2)
-		return;
-	if (wanted <= left)
-		n->guards.queues = wanted;
-	else
-		import_changed(v->m, "%s has one queue instead of %u: a VM's NICs can have %d together",
-			       card, wanted, VM_QUEUES_MAX);
-}
-
 void libvirt_nic(struct libvirt *v, xmlNode *i)
 {
 	struct import_nic *n = import_nic(v->m);
@@ -177,7 +161,7 @@ void libvirt_nic(struct libvirt *v, xmlNode *i)
 				     "generated one", card, mac);
 	attach(v, i, n, card);
 	model(v, i, n, card);
-	queues(v, i, n, card);
+	import_nic_queues(v->m, n, libvirt_number(libvirt_child(i, "driver"), "queues", 1), card);
 	n->no_rom = v->m->live && libvirt_attr_is(libvirt_child(i, "rom"), "enabled", "no");
 	vlan(v, i, n, card);
 	tap(v, i, card);

@@ -302,3 +302,19 @@ struct import_nic *import_nic(struct import_machine *m)
 	*n = (struct import_nic){ 0 };
 	return n;
 }
+
+void import_nic_queues(struct import_machine *m, struct import_nic *n, unsigned int wanted,
+		       const char *card)
+{
+	unsigned int left = VM_QUEUES_MAX;
+
+	for (const struct import_nic *other = m->nic; other < n; other++)
+		left -= other->guards.queues;
+	if (n->model != VM_NIC_VIRTIO || wanted < 2)
+		return;
+	if (wanted <= left)
+		n->guards.queues = wanted;
+	else
+		import_changed(m, "%s has one queue instead of %u: a VM's NICs can have %d together",
+			       card, wanted, VM_QUEUES_MAX);
+}

@@ -159,6 +159,9 @@ void import_keep(struct import_machine *m, char **slot, const char *text);
  * drive gives way, which moves the disks after it. */
 struct import_disk *import_disk(struct import_machine *m);
 struct import_nic *import_nic(struct import_machine *m);
+/* After its model.  With a note, by the name `card`, if the VM cannot have so many. */
+void import_nic_queues(struct import_machine *m, struct import_nic *n, unsigned int wanted,
+		       const char *card);
 
 /* `name` as remus.conf(5) has names, with a note where it had to be changed; false: there is
  * nothing in it that a name can have. */

@@ -268,6 +268,7 @@ static void card(struct pve *p, const char *key, const char *value, unsigned int
 			(k == 0 ? import_unguarded : import_left_out)(p->m, "%s of %s: %s",
 								      left[k][0], key, left[k][1]);
 	pve_nic_limits(p, key, n);
+	import_nic_queues(p->m, n, pve_option_number(p, key, "queues", 64, 1), key);
 	n->guards.unplugged = pve_option_on(p, key, "link_down", false) && n->bridge[0] != '\0';
 	n->at = i < 6 ? pve_place(p, 0, 18 + i) : pve_place(p, 1, i - 5);
 }

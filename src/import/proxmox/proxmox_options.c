@@ -23,9 +23,9 @@ static const struct format {
 	{ "efidisk0", "@(file|volume|format|size|efitype|pre-enrolled-keys)", "ms-cert" },
 	{ "tpmstate0", "@(file|volume|format|size|version)", "" },
 	{ "net+([0-9])",
-	  "@(model|macaddr|bridge|tag|firewall|rate|trunks|mtu|link_down|virtio|e1000*|rtl8139|"
+	  "@(model|macaddr|bridge|tag|firewall|rate|trunks|mtu|link_down|queues|virtio|e1000*|rtl8139|"
 	  "vmxnet3|i825*|ne2k_*|pcnet)",
-	  "@(queues|host-tunnel)" },
+	  "host-tunnel" },
 	{ "cpu", "@(cputype|flags|hidden|hv-vendor-id|phys-bits|guest-phys-bits|level)", "" },
 	{ "machine", "@(type|enable-s[34])", "" },
 	{ "memory", "current", "" },
