@@ -270,11 +270,12 @@ cryptomgr.notests mitigations=off rdinit=/bin/busybox -- sh -c \"$counting\"" "k
 }
 
 # ---- Linux as the guest ----
+# On 6.1 only what asks something of the kernel that no other case does.
 
-# (6.1) 6.12: Linux with a disk is taken over, and its client loses nothing
+# 6.12: Linux with a disk is taken over, and its client loses nothing
 case_linux() { e2e crash_disk; }
 
-# (6.1) (6.12): Linux with a disk moves there and back, and is kept over a restart of remusd
+# (6.12): Linux with a disk moves there and back, and is kept over a restart of remusd
 case_move() { e2e move; }
 
 # (6.1) (6.12): Linux reboots after a move, a panic and a takeover
@@ -298,10 +299,10 @@ case_recoveryusers() { e2e recovery_users; }
 # (6.1) (6.12): crash recovery leaves the debug registers to a guest that uses them
 case_recoverydebugger() { e2e recovery_debugger; }
 
-# (6.1) (6.12): the guest keeps running when remus-recovery is killed or hangs, and is armed after a move
+# (6.12): the guest keeps running when remus-recovery is killed or hangs, and is armed after a move
 case_recoveryhelper() { e2e recovery; }
 
-# (6.1) (6.12): Pacemaker fences the host of Linux, and promotes the backup: tests/demo
+# (6.12): Pacemaker fences the host of Linux, and promotes the backup: tests/demo
 case_pacemaker() { "$TESTS_DIR/demo" --seconds 6; }
 
 # (6.1) (6.12): the tracker ring reports every changed page of Linux in 1,000 pauses
@@ -324,7 +325,7 @@ case_checkunits() { make_check unit/guest/test_{tracker_kvm,tracker_log_kvm,driv
 # (6.12): make check: the guest's CPU, and ioeventfds
 case_checkcpu() { make_check qemu/test_{guest_cpu_kvm,ioeventfd}.sh; }
 
-# (6.12): make check: the guest's clocks and timers
+# (6.1) (6.12): make check: the guest's clocks and timers
 case_checkclocks() { make_check qemu/test_guest_{clock,pit}.sh; }
 
 # (6.12): make check: the dirty log, and a guest that sleeps
