@@ -168,6 +168,8 @@ const struct disk_summary *disks_summary(const struct disks *d);
 void disks_refresh(struct disks *d, disks_done done, void *ctx);
 /* How long a disk keeps the store waiting, or has done so in its last sync; 0 without disks. */
 uint64_t disks_slow_ms(const struct disks *d);
+/* A count of the guest's finished reads, as of the last second.  NULL is allowed. */
+uint64_t disks_reads(const struct disks *d);
 /* `done`: what was written so far is durable.  False, and it does not come: no store is ready. */
 bool disks_sync(struct disks *d, disks_done done, void *ctx);
 bool disks_outdated(const struct disks *d); /* guard_outdated() */

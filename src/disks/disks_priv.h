@@ -97,6 +97,7 @@ struct disks {
 	} watched;
 	int paths_error; /* why there is none, as -errno; 0 */
 	char why[240];
+	uint64_t reads;	    /* disks_reads() */
 	uint64_t disk_ms;   /* since a disk was asked, if it has not answered */
 	uint64_t sync_ms;   /* of its newest sync */
 	bool disk_hangs;    /* then `status` may have no answer */

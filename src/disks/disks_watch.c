@@ -133,6 +133,13 @@ static void on_pulse(void *ctx, int rc, const char *text)
 	d->disk_ms = rc == 0 ? strtoull(word(text, "disk_ms"), NULL, 10) : 0;
 	d->sync_ms = rc == 0 ? strtoull(word(text, "sync_ms"), NULL, 10) : 0;
 	d->disk_hangs = d->disk_ms > DISK_HANGS_MS;
+	if (rc == 0)
+		d->reads = strtoull(word(text, "reads"), NULL, 10);
+}
+
+uint64_t disks_reads(const struct disks *d)
+{
+	return d == NULL ? 0 : d->reads;
 }
 
 uint64_t disks_slow_ms(const struct disks *d)

@@ -49,7 +49,16 @@ int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t o
 int store_read(struct store *s, unsigned int disk, uint64_t offset, void *buf,
 	       uint64_t bytes)
 {
-	return store_read_at(s, STORE_NEWEST, disk, offset, buf, bytes);
+	int rc = store_read_at(s, STORE_NEWEST, disk, offset, buf, bytes);
+
+	if (rc == 0)
+		s->reads++;
+	return rc;
+}
+
+uint64_t store_reads(const struct store *s)
+{
+	return s->reads;
 }
 
 /* Past the journal; `epochs` is held for reading.  Of zeroes only a slice is written, so that

@@ -81,6 +81,7 @@ const struct store_disk *store_disk_named(const struct store *s, unsigned int di
  * held write waits while there is no room (chunks.h). */
 int store_read(struct store *s, unsigned int disk, uint64_t offset, void *buf,
 	       uint64_t bytes);
+uint64_t store_reads(const struct store *s); /* how many have succeeded; takes no lock */
 int store_write(struct store *s, unsigned int disk, uint64_t offset, const void *buf,
 		uint64_t bytes);
 int store_zero(struct store *s, unsigned int disk, uint64_t offset, uint64_t bytes,

@@ -72,6 +72,7 @@ struct store {
 	_Atomic int refused[HELD_DISKS_MAX];
 	_Atomic int unread; /* the newest read's that failed, at this time */
 	_Atomic uint64_t unread_ms;
+	_Atomic uint64_t reads;	  /* store_reads() */
 	_Atomic uint64_t differs; /* as store_status() found it last */
 	_Atomic uint64_t *_Atomic count; /* store_count_in(); NULL: nobody wants it */
 

@@ -97,7 +97,10 @@ void vm_check_hang(struct vm *vm)
 		     vm->env.dops->waits_for(vm->env.driver)[0] != '\0';
 	char why[512];
 
-	vm->hung_looks = waits ? vm->hung_looks + 1 : 0;
+	/* A pause completes every queued request, which is slow and no hang while reads finish. */
+	vm->hung_looks =
+		waits && vm->hung_reads == disks_reads(vm->env.disks) ? vm->hung_looks + 1 : 0;
+	vm->hung_reads = disks_reads(vm->env.disks);
 	if (vm->hung_looks < HUNG_LOOKS)
 		return;
 	snprintf(why, sizeof(why), "the guest has waited %d s for %.400s", HUNG_LOOKS,

@@ -87,6 +87,7 @@ struct vm {
 	char reason[512];
 	char waits_for[400];	 /* in this phase, to follow "waits for"; "" */
 	unsigned int hung_looks; /* so often in a row the driver has waited */
+	uint64_t hung_reads;	 /* disks_reads() at the last of those looks */
 	bool ordered;		 /* STOPPING: by an administrator */
 	struct loop_timer retry;
 	unsigned int retries;

@@ -188,6 +188,12 @@ static const char *step(const struct driver *d)
 	}
 }
 
+/* QEMU is reaped only when Linux has freed its page tables, at about 80 ms for each gigabyte. */
+static uint64_t usual_ns(const struct driver *d)
+{
+	return WAITS_NS + (d->qemu.dying ? (d->files.ram_bytes >> 30) * 250 * NS_PER_MS : 0);
+}
+
 const char *qemu_waits_for(struct driver *d)
 {
 	struct qemu_trouble *t = &d->qemu.trouble;
@@ -201,7 +207,7 @@ const char *qemu_waits_for(struct driver *d)
 	else if (d->standby.wanted != NULL && !d->standby.let_go && d->standby.unfit[0] != '\0')
 		snprintf(t->text, sizeof(t->text), "a QEMU that loads the checkpoint: %.270s",
 			 d->standby.unfit);
-	else if (step(d) != NULL && now_mono_ns() - t->asked_ns >= WAITS_NS)
+	else if (step(d) != NULL && now_mono_ns() - t->asked_ns >= usual_ns(d))
 		snprintf(t->text, sizeof(t->text), "QEMU to %s%s%s", step(d),
 			 t->error[0] != '\0' ? ": " : "", t->error);
 	return t->text;

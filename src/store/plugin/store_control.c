@@ -243,8 +243,8 @@ void store_control_answer(struct store *s, const char *line,
 	else if (strcmp(line, "verify") == 0)
 		verify(s, answer);
 	else if (strcmp(line, "waits") == 0)
-		snprintf(answer, STORE_ANSWER_MAX, "ok disk_ms=%" PRIu64 " sync_ms=%" PRIu64,
-			 disk_wait_ms(), writeback_last_sync_ms());
+		snprintf(answer, STORE_ANSWER_MAX, "ok disk_ms=%" PRIu64 " sync_ms=%" PRIu64 " reads=%" PRIu64,
+			 disk_wait_ms(), writeback_last_sync_ms(), store_reads(s));
 	else if (strcmp(line, "sync") == 0)
 		rc = store_sync(s);
 	else if (strcmp(line, "lost") == 0)
