@@ -223,9 +223,15 @@ static void saved(struct driver *d)
 	size_t n, extras_at;
 
 	if (bytes < 0) {
-		if (d->qemu.save_rc == 0)
+		if (d->qemu.save_rc == 0 && bytes == -EMSGSIZE)
 			snprintf(d->qemu.why, sizeof(d->qemu.why),
-				 "cannot read the device state that QEMU saved");
+				 "the device state is above %zu MiB: with a virtio display, lower "
+				 "the guest's resolution",
+				 QEMU_STATE_MAX >> 20);
+		else if (d->qemu.save_rc == 0)
+			snprintf(d->qemu.why, sizeof(d->qemu.why),
+				 "cannot read the device state that QEMU saved: %s",
+				 strerror((int)-bytes));
 		d->state = QEMU_NOT_SAVED;
 		go_on(d);
 		return;
