@@ -141,7 +141,7 @@ static enum ctl_exit pin(const struct job *j, unsigned int index)
 	snprintf(written, sizeof(written), "%s", c->lines.entry[at].value);
 	snprintf(value, sizeof(value), "%s number=%d", config_uncomment(written),
 		 c->disk[index].number);
-	return config_change_replace(j->change, "disk", index, value, j->err, j->err_bytes);
+	return config_change_rewrite(j->change, "disk", index, value, j->err, j->err_bytes);
 }
 
 /* ---- the changes ---- */

@@ -122,7 +122,7 @@ static enum ctl_exit set_medium(struct job *j, struct driver_device drive, const
 	if (words == NULL || !append(value, path) || strlen(value) + strlen(words) >= VALUE_BYTES)
 		return unwritable(j);
 	memcpy(value + strlen(value), words, strlen(words) + 1);
-	return config_change_replace(j->change, "disk", drive.index, value, j->err, j->err_bytes);
+	return config_change_rewrite(j->change, "disk", drive.index, value, j->err, j->err_bytes);
 }
 
 /* A default MAC address follows from the NIC's position, which is about to change. */
@@ -136,7 +136,7 @@ static enum ctl_exit pin_later_nics(struct job *j, struct driver_device gone)
 
 		x = !full_line(config(j), dev, line) ?
 			    refuse(j, "out of memory") :
-			    config_change_replace(j->change, "nic", i, line, j->err, j->err_bytes);
+			    config_change_rewrite(j->change, "nic", i, line, j->err, j->err_bytes);
 	}
 	return x;
 }

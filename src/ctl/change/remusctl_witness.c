@@ -227,7 +227,7 @@ static enum ctl_exit edit(struct run *r, const struct witness_lines *l, const ch
 		return edit_lines(r, l, arbiter);
 	snprintf(lease, sizeof(lease), "%s",
 		 lines->entry[config_lines_find(lines, 0, "lease")].value);
-	x = config_change_replace(r->change, "lease", 0, "1s", r->err, r->err_bytes);
+	x = config_change_rewrite(r->change, "lease", 0, "1s", r->err, r->err_bytes);
 	if (x == CTL_DONE)
 		x = edit_lines(r, l, arbiter);
 	return x == CTL_DONE ? config_change_replace(r->change, "lease", 0, config_uncomment(lease),

@@ -152,6 +152,7 @@ const char *config_change_primary(const struct config_change *c)
 struct edit {
 	const char *key, *value; /* no value: remove */
 	bool adds;
+	bool rewrites; /* the value is made from the running one */
 	unsigned int index;
 	char device[PATH_MAX]; /* the path or TAP of that line; "": it is no device */
 };
@@ -253,14 +254,15 @@ static int name_new_device(const struct config_change *c, struct edit *e, char *
 	return rc;
 }
 
-/* The value of that device's line, without a comment; NULL if there is no such line. */
-static const char *device_line(const struct vm_config *c, const struct edit *e,
+/* The value of the edit's line, without a comment; NULL if there is no such line. */
+static const char *edited_line(const struct vm_config *c, const struct edit *e,
 			       char value[PATH_MAX])
 {
 	int i = find_device(c, e);
 	size_t at = config_lines_find(&c->lines, 0, e->key);
 
-	if (i < 0)
+	/* With the older key `tap`, the first NIC has no such line. */
+	if (i < 0 || (strcmp(e->key, "nic") == 0 && c->tap != NULL && i-- == 0))
 		return NULL;
 	while (i-- > 0 && at < c->lines.count)
 		at = config_lines_find(&c->lines, at + 1, e->key);
@@ -270,17 +272,17 @@ static const char *device_line(const struct vm_config *c, const struct edit *e,
 	return config_uncomment(value);
 }
 
-/* A device's new line is made from the running one, and would undo what waits for the next boot. */
+/* A line that is made from the running one would undo what waits for the next boot. */
 static int check_pending(const struct config_change *c, const struct edit *e, char *err,
 			 size_t err_bytes)
 {
 	char a[PATH_MAX], b[PATH_MAX];
 	const char *now, *next;
 
-	if (e->value == NULL || e->device[0] == '\0' || c->base->new_next.cfg == NULL)
+	if (!e->rewrites || c->base->new_next.cfg == NULL)
 		return 0;
-	now = device_line(c->base->new_conf.cfg, e, a);
-	next = device_line(c->base->new_next.cfg, e, b);
+	now = edited_line(c->base->new_conf.cfg, e, a);
+	next = edited_line(c->base->new_next.cfg, e, b);
 	if (now == NULL || next == NULL || strcmp(now, next) == 0)
 		return 0;
 	return set_err(err, err_bytes, -EBUSY,
@@ -300,8 +302,8 @@ static enum ctl_exit edit_all(struct config_change *c, struct edit *e, char *err
 		rc = set_err(err, err_bytes, -EINVAL, "the value of %s has a line break", e->key);
 	if (!e->adds)
 		name_device(config_change_config(c), e->key, e->index, e->device);
-	if (rc == 0)
-		rc = check_pending(c, e, err, err_bytes);
+	if (rc == 0 && check_pending(c, e, err, err_bytes) < 0)
+		return CTL_REFUSED;
 	of_next = *e;
 	if (rc == 0 && e->adds)
 		rc = name_new_device(c, &of_next, err, err_bytes);
@@ -332,6 +334,13 @@ enum ctl_exit config_change_replace(struct config_change *c, const char *key, un
 				    const char *value, char *err, size_t err_bytes)
 {
 	return edit_all(c, &(struct edit){ key, value, .index = index }, err, err_bytes);
+}
+
+enum ctl_exit config_change_rewrite(struct config_change *c, const char *key, unsigned int index,
+				    const char *value, char *err, size_t err_bytes)
+{
+	return edit_all(c, &(struct edit){ key, value, .rewrites = true, .index = index }, err,
+			err_bytes);
 }
 
 enum ctl_exit config_change_remove(struct config_change *c, const char *key, unsigned int index,

@@ -58,6 +58,10 @@ enum ctl_exit config_change_add(struct config_change *c, const char *key, const 
 /* Adds the line if `key` has none. */
 enum ctl_exit config_change_replace(struct config_change *c, const char *key, unsigned int index,
 				    const char *value, char *err, size_t err_bytes);
+/* The same for a value that is made from the running one.  Refused if a change of that line waits for
+ * the next boot. */
+enum ctl_exit config_change_rewrite(struct config_change *c, const char *key, unsigned int index,
+				    const char *value, char *err, size_t err_bytes);
 /* The last NIC leaves `nic = none`. */
 enum ctl_exit config_change_remove(struct config_change *c, const char *key, unsigned int index,
 				   char *err, size_t err_bytes);
