@@ -81,8 +81,9 @@ static int enlarge_journal(struct store *s)
 {
 	int rc = disk_file_grow(&s->journal, s->journal.bytes + s->journal.bytes / 2);
 
+	/* A part may have been allocated, and 0.3.0 takes a ring shorter than its file for damaged. */
 	if (rc != 0)
-		return rc;
+		return ftruncate(s->journal.fd, (off_t)s->journal.bytes) == 0 ? rc : -errno;
 	s->config.say("an epoch is larger than the journal, which grows by half");
 	return backing_grow_journal(s->disks.backing, s->journal.bytes);
 }
