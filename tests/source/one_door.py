@@ -14,7 +14,8 @@ import sys
 # What ends a process or its loop, removes or replaces a file, or frees a guest's memory.
 PRIMITIVES = """kill killpg pidfd_send_signal exit _exit abort qb_loop_stop
     unlink unlinkat remove rename renameat renameat2 truncate
-    dops->kill dops->destroy qemu_files_free xen_image_free receiver_free commit_init""".split()
+    dops->kill dops->destroy qemu_files_free xen_image_free ram_free_beside receiver_free
+    commit_init""".split()
 # These run in the guest's QEMU or beside it, and see no copy.
 OUTSIDE = ("src/guest/preload/", "src/recovery/", "src/stream/", "src/metrics/", "src/libvirt/")
 

@@ -34,9 +34,9 @@
 #define FEED_NS ((uint64_t)1000000000)
 #define RETRY_NS ((uint64_t)30000000000)
 #define REFUSED_MAX 2
+#define BUFFERED_PAGES 8192 /* and a quarter of the memory */
 /* libxl frees some of what it allocates for a checkpoint only at the end of the restore
  * (write_emulator_blob() in libxl_stream_read.c).  A new standby domain also gets a new trial. */
-#define BUFFERED_PAGES 256 /* and a quarter of the memory */
 #define FEEDS_MAX 20000
 
 /* ---- the writer ---- */
