@@ -154,9 +154,9 @@ chmod 644 "$DIR/key"
 agent validate-all
 is 1 "a key for all to read" "key_file"
 chmod 600 "$DIR/key"
-agent monitor
+agent monitor request_timeout=3s
 is 0 "monitor"
-agent list
+agent list request_timeout=3s
 is 0 "list" -x "alpha,"
 said -x "beta," || fail "list: no beta"
 agent off plug=beta
@@ -252,23 +252,23 @@ is 1 "they are gone" "w1: .*onnect"
 stage "$PROTECTED" "$UNSEEN" "$NO_ALPHA,$STANDBY"
 head -c 48 /dev/urandom >"$DIR/other"
 chmod 600 "$DIR/other"
-agent monitor key_file="$DIR/other"
+agent monitor key_file="$DIR/other" request_timeout=3s
 is 1 "another key" "w1: HTTP status 401"
 agent off plug=alpha key_file="$DIR/other" timeout=1500ms
 is 1 "another key" "no majority"
 
 # ---- status ----
 
-agent status plug=alpha
+agent status plug=alpha request_timeout=3s
 is 0 "status: its ticket" "Status: ON"
 agent off plug=alpha
-agent status plug=alpha
+agent status plug=alpha request_timeout=3s
 is 2 "status: fenced" "Status: OFF"
-agent list-status
+agent list-status request_timeout=3s
 is 0 "list-status" -x "alpha,,OFF"
 said -x "beta,,ON" || fail "beta, who stands by, is on"
 stage "$ALONE" "$SEEN" "$SERVES,$STANDBY"
-agent status plug=alpha
+agent status plug=alpha request_timeout=3s
 is 0 "status: it serves" "Status: ON"
 agent status plug=gamma
 is 1 "status: nobody knows it"
@@ -374,13 +374,13 @@ begin_real w3 "$p3" "$service"
 all agrees alpha boot "$BOOTED"
 all agrees alpha protected \
 	'{"generation":3,"state":"protected","holder":"alpha","backup":"beta"}'
-agent monitor
+agent monitor request_timeout=3s
 is 0 "real: monitor"
-agent list
+agent list request_timeout=3s
 is 0 "real: list" -x "alpha,"
 report alpha primary protected true
 report beta backup standby false
-agent status plug=alpha
+agent status plug=alpha request_timeout=3s
 is 0 "real: status" "Status: ON"
 # It goes on reporting, and so goes on being seen.
 report alpha primary protected true -100000

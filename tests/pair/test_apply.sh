@@ -203,10 +203,10 @@ call <"$dir/requests"
 echo "-- remove"
 refuses b 'the guest runs on a' remove vm1
 does a stop vm1
+eventually "the end of remusd" flock -n "$dir/a/run/vm1.lock" true
 refuses a 'a replica of the guest could take over on b' remove vm1
 does b stop vm1
 eventually "the end of remusd" flock -n "$dir/b/run/vm1.lock" true
-eventually "the end of remusd" flock -n "$dir/a/run/vm1.lock" true
 echo "path = $top/state" >"$dir/b/vm1.allow"
 truncate -s 1M "$dir"/{a,b}/state/vm1.img "$dir"/{a,b}/state/vm1.detached
 wanted "\$a disk = $top/state/vm1.img readonly"

@@ -50,7 +50,9 @@ change a remove w2 w3
 votes a w4 || fail "not removed"
 [ ! -e "$dir/w2/vm1.register" ] || fail "w2 has retained the register"
 refused 2 'would leave no witness' remove w4
+: >"$dir/w1.log"
 witness_up w1
+await grep -q 'remus-witness .*: w1$' "$dir/w1.log"
 change a replace w4 "$(at w1)"
 change a add "$(at w2)" "$(at w3)"
 votes a w1 w2 w3 || fail "not added"

@@ -23,9 +23,11 @@ wait_for a state protected
 echo "- the guest stays if it does not load"
 for command in move demote; do
 	[ $command = move ] || touch "$dir/mended" # for the QEMU after the one that waits
+	resyncs=$(value a resyncs)
 	gives 1 "keeps running here.*hpet" ctl a $command vm1
 	counts a
 	eventually "a resync" grep -q "switchover was called off" "$dir/b.log"
+	wait_for a resyncs $((resyncs + 1))
 	wait_for a state protected
 	: >"$dir/b.log"
 done

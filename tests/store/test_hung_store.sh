@@ -50,6 +50,8 @@ gives 1 "the disk store does not respond" ctl a -t 60 keep vm1
 kill -CONT "$store"
 writes a 2
 run a keep
+wait "${pid[a]}"
+unset 'pid[a]'
 
 begin "keep tells if a dead store has taken the guest with it"
 pair_of_files

@@ -42,7 +42,8 @@ io a disk1 flush || fail "a flush fails although the disk works again"
 # A store that dies before it has told of its losses leaves no guest paused.
 store=$(pgrep -P "${pid[a]}" -x nbdkit)
 kill -STOP "$store"
-gives 1 "store has exited meanwhile" ctl a keep vm1 &
+# On a busy machine, keep's own limit may come first.
+gives 1 "store (has exited meanwhile|does not respond)" ctl a keep vm1 &
 keep=$!
 comes_true grep -q -- '-> keeping' "$dir/a.log" || fail "keep does not begin"
 is a role primary || fail "a does not answer" # by now the fake guest is suspended
@@ -59,7 +60,7 @@ empty a_pool
 ctl a keep vm1 >/dev/null
 wait "${pid[a]}"
 up a
-becomes a role primary
+await grep -q "resumed here" "$dir/a.log" # it is called primary before its store is
 io a disk0 flush || fail "the flush of disk0 fails after the restart"
 ! io a disk1 flush || fail "a restart hides the loss from the guest"
 io a disk1 flush || fail "the loss is reported for ever"
