@@ -60,3 +60,16 @@ becomes b link_up false
 ! out=$(ctl b keep vm1 2>&1) || fail "keep has discarded the last copy"
 [[ $out == *"last copy"* ]] || fail "keep: $out"
 is b state standby || fail "b is $(value b state)"
+
+# The order of flushes is replicated also when disk 0 has been detached.
+crash b
+rm -rf "$dir"/[ab]/{state,run,ram}/*
+sed -i '/^disk/d' "$dir"/[ab]/vm1.conf
+disk "$dir/1.img" "$dir/1.img" "shared number=1"
+runs_alone
+up b
+ctl a protect vm1 >/dev/null
+becomes a state protected
+io a disk1 'write 5 0 4k' flush 'write 6 4k 4k'
+ctl a checkpoint vm1 >/dev/null || fail "an epoch with a flush is refused: $(value a reason)"
+is a resyncs 0 || fail "a flush has broken the link"

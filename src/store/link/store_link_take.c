@@ -385,6 +385,9 @@ static int take_run(void *ctx, const struct run *r)
 	struct taking *t = ctx;
 	const struct store *s = t->store;
 
+	/* A barrier names disk 0, which may have been detached. */
+	if (t->whole && (unsigned int)r->kind == RUN_BARRIER)
+		return hold_run(t, r);
 	if (r->disk >= s->config.disks || r->offset + r->bytes > s->disk[r->disk].bytes)
 		return -EBADMSG;
 	return t->whole ? hold_run(t, r) : copy_run(t, r);
