@@ -8,6 +8,8 @@
 #define GIGABIT_NS_PER_BYTE 8
 #define BURST_MS 10
 #define ADDED_MAX_NS (400 * NS_PER_MS)
+#define LATE_NS (1000 * NS_PER_MS)
+#define LATE_WRITE_BYTES (UINT64_C(64) << 10)
 
 static void set_rate(struct write_pace *p, uint64_t per_s)
 {
@@ -42,12 +44,21 @@ static uint64_t rate_now(const struct write_pace *p, uint64_t now_ns)
 				max_u64(p->limit.per_s / 10000 * percent * percent, WRITE_PACE_MIN);
 }
 
+/* Shared disks take one write and flush at a time, so even the lowest rate may be too many small ones. */
+static uint64_t price(const struct write_pace *p, uint64_t bytes, uint64_t now_ns)
+{
+	const bool late = p->safe != p->closed &&
+			  now_ns - p->sealed[p->safe % WRITE_PACE_EPOCHS].sealed_ns > LATE_NS;
+
+	return late ? max_u64(bytes, LATE_WRITE_BYTES) : bytes;
+}
+
 uint64_t write_pace_charge(struct write_pace *p, uint64_t bytes, uint64_t now_ns)
 {
 	const uint64_t wait_ns = rate_wait_ns(&p->limit, p->paid_ns, now_ns);
 
 	p->paid_ns = rate_charge(&(struct rate_limit){ .per_s = rate_now(p, now_ns) }, p->paid_ns,
-				 bytes, now_ns);
+				 price(p, bytes, now_ns), now_ns);
 	if (p->open.bytes == 0)
 		p->open.began_ns = now_ns;
 	p->open.bytes += bytes;

@@ -27,6 +27,7 @@ struct held {
 	unsigned int ndisks;
 	struct layers layers; /* oldest first; the last one is open, and its parts */
 	bool in_order;
+	unsigned int nlayers;
 	uint64_t last_epoch;
 	struct chunks *room;
 	uint64_t extents[HELD_DISKS_MAX]; /* of all layers */
@@ -35,6 +36,17 @@ struct held {
 static struct layer *open_layer(const struct held *h)
 {
 	return TAILQ_LAST(&h->layers, layers);
+}
+
+/* In order, each flush makes one.  They cannot be spilled, and every read walks them. */
+static bool has_too_many_layers(const struct held *h)
+{
+	struct chunks_use use;
+
+	if (h->nlayers <= HELD_LAYERS_MAX)
+		return false;
+	held_use(h, &use);
+	return !use.valve;
 }
 
 static void layer_free(struct held *h, struct layer *l)
@@ -51,6 +63,7 @@ static void layer_free(struct held *h, struct layer *l)
 			h->extents[i] -= extents_count(l->disks[i]);
 		extents_free(l->disks[i]);
 	}
+	h->nlayers--;
 	free(l);
 }
 
@@ -60,6 +73,7 @@ static struct layer *layer_new(struct held *h)
 
 	if (l == NULL)
 		return NULL;
+	h->nlayers++;
 	for (unsigned int i = 0; i < h->ndisks; i++) {
 		l->disks[i] = extents_new();
 		if (l->disks[i] == NULL) {
@@ -182,6 +196,8 @@ int held_write(struct held *h, unsigned int disk, uint64_t offset,
 	assert(disk < h->ndisks && bytes > 0 && bytes <= HELD_WRITE_MAX);
 	if (overwrite(open_layer(h), disk, offset, buf, bytes))
 		return 0;
+	if (has_too_many_layers(h))
+		return -EAGAIN;
 	while (bytes > 0) {
 		struct chunk *c = filling(h);
 		struct extent e = { .offset = offset };
@@ -582,7 +598,7 @@ void held_valve(struct held *h, bool open)
 
 enum chunks_state held_state(const struct held *h)
 {
-	return chunks_state(h->room);
+	return has_too_many_layers(h) ? CHUNKS_WAIT : chunks_state(h->room);
 }
 
 void held_use(const struct held *h, struct chunks_use *out)

@@ -32,6 +32,7 @@
 #include "runs.h"
 
 #define HELD_DISKS_MAX 32u
+#define HELD_LAYERS_MAX 8192u /* epochs, and flushes in order, of 7 KiB each; then writes wait */
 #define HELD_WRITE_MAX CHUNK_BYTES /* longer ones are cut by the caller */
 
 struct held;

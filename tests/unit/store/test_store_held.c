@@ -346,6 +346,27 @@ static void a_broken_spill_file_slows_the_guest_and_loses_nothing(void **state)
 	held_free(h);
 }
 
+static void flushes_in_order_cannot_fill_the_memory(void **state)
+{
+	struct held *h = new_held(8, 8);
+	unsigned int n = 0;
+
+	(void)state;
+	held_in_order(h);
+	while (n <= HELD_LAYERS_MAX && held_write(h, 0, 0, &n, sizeof(n)) == 0 && held_flush(h) == 0)
+		n++;
+	assert_int_equal(n, HELD_LAYERS_MAX);
+	assert_int_equal(held_state(h), CHUNKS_WAIT);
+	held_valve(h, true);
+	assert_int_equal(held_write(h, 0, 0, &n, sizeof(n)), 0);
+	held_valve(h, false);
+	assert_int_equal(held_seal(h, 1, &(struct held_epoch){ 0 }), 0);
+	assert_int_equal(held_commit(h, 1), 0);
+	assert_int_equal(held_drop(h, 1), 0);
+	assert_int_equal(held_write(h, 0, 0, &n, sizeof(n)), 0);
+	held_free(h);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -355,6 +376,7 @@ int main(void)
 		cmocka_unit_test(a_flush_belongs_to_its_epoch),
 		cmocka_unit_test(a_discard_keeps_what_was_acknowledged),
 		cmocka_unit_test(memory_then_spill_then_waiting_then_the_valve),
+		cmocka_unit_test(flushes_in_order_cannot_fill_the_memory),
 		cmocka_unit_test(a_broken_spill_file_slows_the_guest_and_loses_nothing),
 	};
 

@@ -95,6 +95,27 @@ static void another_delay_does_not_starve_the_disks(__attribute__((unused)) void
 	}
 }
 
+/* The guest could write 10,000 blocks a second, and the storage takes 5 ms for each. */
+static void small_writes_to_slow_storage_do_not_pile_up(__attribute__((unused)) void **state)
+{
+	uint64_t safe[EPOCHS + 1] = { 0 }, told = 0;
+
+	pace = (struct write_pace){ 0 };
+	for (uint64_t e = 1; e <= EPOCHS; e++) {
+		const uint64_t end = max_u64(now + 25 * NS_PER_MS, e > 2 ? safe[e - 2] : 0);
+		uint64_t writes = 0;
+
+		for (; now < end; writes++) {
+			for (; told + 1 < e && safe[told + 1] <= now; told++)
+				write_pace_safe(&pace, told + 1, safe[told + 1]);
+			now = min_u64(now + write_pace_charge(&pace, 4096, now) + 100000, end);
+		}
+		write_pace_sealed(&pace, e, now);
+		safe[e] = max_u64(safe[e - 1], now) + writes * 5 * NS_PER_MS;
+		assert_in_range((safe[e] - now) / NS_PER_MS, 0, 10000);
+	}
+}
+
 static void a_pause_leaves_no_debt(__attribute__((unused)) void **state)
 {
 	pace = (struct write_pace){ 0 };
@@ -113,6 +134,7 @@ int main(void)
 		cmocka_unit_test(the_rate_follows_the_link),
 		cmocka_unit_test(a_long_interval_fills_the_link_too),
 		cmocka_unit_test(another_delay_does_not_starve_the_disks),
+		cmocka_unit_test(small_writes_to_slow_storage_do_not_pile_up),
 		cmocka_unit_test(a_pause_leaves_no_debt),
 	};
 
