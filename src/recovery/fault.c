@@ -83,6 +83,7 @@ bool fault_read(const struct kernel *k, const struct gdb_regs *r, struct fault *
 	    !is_ours(info.signal, out->core))
 		return false;
 	out->signal = info.signal;
+	out->raised = info.code == SI_TKILL;
 	out->task = kernel_word(k, r->gs_base + k->symbol[SYM_CURRENT]);
 	/* For another task, or with no handler allowed: the kernel itself is in trouble with it. */
 	if (!out->core && (r->r[GDB_RSI] != out->task || (uint32_t)r->r[GDB_RDX] != 0))
@@ -204,7 +205,8 @@ bool fault_judge(struct fault *f, struct program_files *files)
 		f->kind = kind_of(f);
 		return true;
 	}
-	if (!leave_library(f, files))
+	/* A signal from outside has only interrupted the library. */
+	if (!leave_library(f, files) || (!f->raised && strcmp(f->entry, "kill") != 0))
 		return false;
 	f->kind = gives_up(f->entry) ? LADDER_ASSERT : LADDER_ABORT;
 	return true;

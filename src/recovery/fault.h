@@ -25,6 +25,7 @@ struct fault {
 	uint64_t saved;	  /* where the kernel keeps `u` */
 	uint64_t marks;	  /* another number when the thread has done something since */
 	bool core;	  /* the signal is past its handlers, and ends the program */
+	bool raised;	  /* by tgkill(2), as in abort(3); kill(1) and systemd use others */
 	bool privileged;  /* not to be touched: process 1, or it has changed its user */
 	bool own_handler, other_threads;
 	bool runtime;	  /* that handler is a language's, to which such signals are part of its work */

@@ -240,6 +240,7 @@ static int arm(struct monitor *m)
 			tell_armed(m, m->k.on_tick != 0 ? "; untested until the guest runs here" :
 							  "; untested: it lacks update_wall_time()");
 	} else {
+		m->cr3 = 0; /* it may be of a firmware, or of a process that has exited */
 		tell(m, "waits", m->why);
 	}
 	took = now_mono_ns() - began;
@@ -516,6 +517,8 @@ static bool copy_programs(struct monitor *m)
 		if (program_of(k, task, &p))
 			past_take(m->past, &p, began, between, m);
 	}
+	if (at == first)
+		past_forget_before(m->past, began);
 	/* By its own processor time: a wait for a busy host, or a fault, must not put off the next
 	 * copy twenty times as long. */
 	used = now_thread_ns() - used - m->between_ns;

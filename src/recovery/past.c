@@ -76,6 +76,13 @@ void past_free(struct past *p)
 	free(p);
 }
 
+void past_forget_before(struct past *p, uint64_t ns)
+{
+	for (int i = 0; i < PAST_PROGRAMS_MAX; i++)
+		if (p->program[i].taken_ns < ns)
+			forget(p, &p->program[i]);
+}
+
 uint64_t past_bytes(const struct past *p)
 {
 	return p->bytes;

@@ -25,6 +25,8 @@ void past_free(struct past *p);
 #define PAST_AT_ONCE 64
 void past_take(struct past *p, const struct program *of, uint64_t now_ns,
 	       void (*between)(void *ctx), void *ctx);
+/* Programs that were last copied before then have exited, and give their room back. */
+void past_forget_before(struct past *p, uint64_t ns);
 /* `bytes` at `va` as they were `age` copies ago, 0 to PAST_KEPT - 1; false: unknown. */
 bool past_read(const struct past *p, const struct program *of, unsigned int age, uint64_t va,
 	       void *to, size_t bytes);

@@ -171,6 +171,7 @@ static void make_seeds(void)
 	seed_program(LADDER_RETURN);
 
 	*word_at(AT_INFO) = SIGABRT;
+	*word_at(AT_INFO + 8) = (uint32_t)SI_TKILL;
 	saved_regs()->r[R_RSI] = STACK_TOP + 32;
 	memcpy(word_at(top + 32), "free(): invalid size", sizeof("free(): invalid size"));
 	seed_program(LADDER_LEAVE_ABORT);

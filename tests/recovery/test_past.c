@@ -152,6 +152,7 @@ static void the_oldest_program_gives_way(void **state)
 {
 	struct past *past = past_new();
 	struct world w;
+	uint64_t all;
 	char c;
 
 	(void)state;
@@ -164,6 +165,11 @@ static void the_oldest_program_gives_way(void **state)
 	w.p.mm = 1;
 	assert_false(past_read(past, &w.p, 0, VA, &c, 1));
 	w.p.mm = 2;
+	assert_true(past_read(past, &w.p, 0, VA, &c, 1));
+	all = past_bytes(past);
+	past_forget_before(past, PAST_PROGRAMS_MAX + 1);
+	assert_int_equal(past_bytes(past), all / PAST_PROGRAMS_MAX);
+	w.p.mm = PAST_PROGRAMS_MAX + 1;
 	assert_true(past_read(past, &w.p, 0, VA, &c, 1));
 	past_free(past);
 	free(w.ram);

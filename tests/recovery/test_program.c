@@ -55,7 +55,17 @@ static void find_cure(enum ladder_action a)
 static void aborts(void)
 {
 	*word_at(AT_INFO) = SIGABRT;
+	*word_at(AT_INFO + 8) = (uint32_t)SI_TKILL;
 	regs.r[GDB_RIP] = k.on_core;
+}
+
+static void an_abort_from_outside_is_let_through(void **state)
+{
+	(void)state;
+	aborts();
+	*word_at(AT_INFO + 8) = SI_USER;
+	assert_true(fault_read(&k, &regs, &f));
+	assert_false(fault_judge(&f, sources.files));
 }
 
 static void a_function_is_left(void **state)
@@ -185,6 +195,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_function_is_left),
+		TEST(an_abort_from_outside_is_let_through),
 		TEST(a_forged_parcel_gives_no_access_to_ports),
 		TEST(nothing_is_written_at_the_end_of_the_address_space),
 		TEST(a_fault_is_logged_whatever_its_names_are),
