@@ -77,6 +77,8 @@ void show_summary(const json_t *s, char *buf, size_t bytes)
 	if (show_percent(s) >= 0 && *show_str(s, "waits_for") != '\0')
 		snprintf(buf + n, bytes - (size_t)n, " %d %% (waits for %s)", show_percent(s),
 			 show_str(s, "waits_for"));
+	else if (show_percent(s) >= 0 && *reason != '\0')
+		snprintf(buf + n, bytes - (size_t)n, " %d %% (%s)", show_percent(s), reason);
 	else if (show_percent(s) >= 0)
 		snprintf(buf + n, bytes - (size_t)n, " %d %%", show_percent(s));
 	else if (*reason != '\0')

@@ -161,8 +161,7 @@ static void print_details(FILE *f, const json_t *vm)
 			screen_put_long(f, show_str(vm, "error"), DETAIL_INDENT);
 	} else if (s != NULL) {
 		show_summary(s, text, sizeof(text));
-		if (status_view(s).output_waits ||
-		    (*show_str(s, "reason") != '\0' && show_percent(s) < 0))
+		if (status_view(s).output_waits || *show_str(s, "reason") != '\0')
 			screen_put_long(f, text, DETAIL_INDENT);
 		if (*show_advice(s, text, sizeof(text)) != '\0')
 			screen_put_long(f, text, DETAIL_INDENT);

@@ -27,6 +27,8 @@
 #include "run_remusctl.h"
 #include "status.h"
 
+#define REASON "it's \"so\" $(exit 9) `exit 9` \\"
+
 static pid_t server;
 
 /* ---- the server ---- */
@@ -45,7 +47,7 @@ static void play_status(struct ipc_request *req)
 	struct vm_status s = {
 		.vm = vm, .node = "alpha", .role = ROLE_PRIMARY,
 		.state = STATE_SYNCING, .generation = 3,
-		.reason = "it's \"so\" $(exit 9) `exit 9` \\",
+		.reason = REASON,
 		.ticket = "protected(alpha,beta)", .epoch_committed = 41,
 		.interval_ms = 25, .pause_us = { 900, 1500, 2500 },
 		.dirty_pages = { 100, 200, 300 }, .ack_us = { 1, 2, 3000000 },
@@ -311,7 +313,7 @@ static void protect_waits_until_it_is(void **state)
 	assert_int_equal(ctl("protect VM --wait --json"), 0);
 	has("\"state\": \"protected\"");
 	assert_int_equal(ctl("protect VM --wait --timeout 1s"), 1);
-	has_err("not protected: primary, syncing 25 %: see 'remusctl status ");
+	has_err("not protected: primary, syncing 25 % (" REASON "): see 'remusctl status ");
 }
 
 static int begin_with_disks(void **state)
@@ -402,7 +404,7 @@ static void status_is_text_or_json(void **state)
 
 	(void)state;
 	assert_int_equal(ctl("status VM"), 0);
-	has(" on alpha: primary, syncing 25 %\n");
+	has(" on alpha: primary, syncing 25 % (" REASON ")\n");
 	has("beta 192.0.2.2:7070, connected, round trip 120 us\n");
 	has("protected(alpha,beta), generation 3\n");
 	has("41 committed; 0 checkpoints, one every 25 ms; lag 0 ms\n");
@@ -485,7 +487,7 @@ static void top_in_a_pipe_is_lines(void **state)
 
 	(void)state;
 	assert_int_equal(ctl("--count 2 top VM"), 0);
-	has(": primary, syncing 25 %; epoch 41; pause_us p50 900 p99 1500; "
+	has(": primary, syncing 25 % (" REASON "); epoch 41; pause_us p50 900 p99 1500; "
 	    "dirty_pages p50 100 p99 200; ratio 8.00; lag_ms 0; held 5;");
 	assert_null(strchr(out, '\033'));
 	nl = strchr(out, '\n');

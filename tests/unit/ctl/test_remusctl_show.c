@@ -23,6 +23,9 @@ static const struct {
 	{ { P, .state = STATE_SYNCING, .link_up = true, .sync_done_pages = 1,
 	    .sync_total_pages = 4, .gate_state = GATE_OPEN },
 	  "primary, syncing 25 %", "" },
+	{ { P, .state = STATE_SYNCING, .link_up = true, .sync_total_pages = 4,
+	    .gate_state = GATE_OPEN, .reason = "beta swaps" },
+	  "primary, syncing 0 % (beta swaps)", "" },
 	/* The backup died: nobody sees the guest any more. */
 	{ { P, .state = STATE_SYNCING, .gate_state = GATE_HOLDING,
 	    .gate.held = 12, .reason = "Connection refused" },
