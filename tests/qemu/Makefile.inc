@@ -20,6 +20,7 @@ QEMU_SH = \
 	tests/qemu/test_remusd_crash.sh \
 	tests/qemu/test_gpu_reset.sh \
 	tests/qemu/test_large_memory.sh \
+	tests/qemu/test_large_screen.sh \
 	tests/qemu/test_handover_undone.sh \
 	tests/qemu/test_many_ranges.sh \
 	tests/qemu/test_usual_guest.sh \
@@ -61,6 +62,7 @@ EXTRA_DIST += $(QEMU_SH) \
 	tests/qemu/ranges_guest.c \
 	tests/qemu/refusing_qemu.py \
 	tests/qemu/restless_preload.c \
+	tests/qemu/screen_guest.c \
 	tests/qemu/tiny_qemu.sh \
 	tests/qemu/tpm_guest.S \
 	tests/qemu/trial_overdue.sh \

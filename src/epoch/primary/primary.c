@@ -142,7 +142,6 @@ void primary_suspended(struct primary *p, int rc, const char *why)
 			primary_health_stuck(p, why);
 		return;
 	}
-	p->health.stuck[0] = '\0';
 	if (p->engine.link == EPOCH_LINK_STEADY) {
 		ev.behind = p->when.put_off = !primary_precopy_takes(p);
 		hist_add(&p->track_us, (now_mono_ns() - began_ns) / 1000);
@@ -179,6 +178,15 @@ static void act_capture(struct primary *p, uint64_t epoch)
 	primary_copied(p);
 }
 
+/* After one failure the link is renewed at once.  Doing so again and again would hold the output, and
+ * pause the guest, for as long as the cause lasts. */
+static void count_failed_save(struct primary *p, const char *why)
+{
+	if (p->health.save_has_failed)
+		primary_health_stuck(p, why);
+	p->health.save_has_failed = true;
+}
+
 void primary_device_state(struct primary *p, int rc, const void *data,
 			  size_t bytes, const char *why)
 {
@@ -187,12 +195,19 @@ void primary_device_state(struct primary *p, int rc, const void *data,
 	if (rc < 0) {
 		qb_log(LOG_ERR, "%s: cannot save the device state: %s",
 		       primary_vm_name(p), why);
+		count_failed_save(p, why);
 		pause_failed(p, rc);
 		return;
 	}
 	/* The guest is still to be resumed, which the engine does without a link, too. */
-	if (capture_device(&p->capture, data, bytes) < 0 && p->engine.capture_valid)
-		primary_give_up_link(p, NULL, "cannot buffer the guest's device state");
+	if (capture_device(&p->capture, data, bytes) < 0 && p->engine.capture_valid) {
+		why = "cannot buffer the guest's device state";
+		count_failed_save(p, why);
+		primary_give_up_link(p, NULL, why);
+	} else {
+		p->health.save_has_failed = false;
+		p->health.stuck[0] = '\0';
+	}
 	s = inflight_find(&p->inflight, p->engine.captured);
 	if (s != NULL && p->engine.capture_valid)
 		s->captured_ns = now_mono_ns();

@@ -103,7 +103,8 @@ struct primary_turn {
 };
 
 struct primary_health {
-	char stuck[128]; /* why the guest has not suspended, until it does */
+	char stuck[128];      /* why no checkpoint can be made, until one is */
+	bool save_has_failed; /* in the last pause */
 	struct patience patience;
 	struct loop_timer timer;
 	bool may_leave;
@@ -353,7 +354,7 @@ bool primary_health_admits(struct primary *p);
  * checkpoint would otherwise hold output for. */
 bool primary_health_drains(struct primary *p, void (*then)(struct primary *p));
 void primary_got_health(struct primary *p, const uint8_t *payload, size_t len);
-/* The guest does not suspend. */
+/* The guest does not suspend, or its device state cannot be saved. */
 void primary_health_stuck(struct primary *p, const char *why);
 /* The link has broken; and it is gone, however that came. */
 void primary_health_lost(struct primary *p);

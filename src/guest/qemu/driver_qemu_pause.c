@@ -222,6 +222,9 @@ static void saved(struct driver *d)
 				qemu_synic_room(d->qemu.synic) + qemu_extras_room(d));
 	size_t n, extras_at;
 
+	/* A black screen makes a short file, but a takeover has to load all of it. */
+	if (bytes > 0 && qemu_stream_whole_bytes(d->files.state, (size_t)bytes) > QEMU_STATE_MAX)
+		bytes = -EMSGSIZE;
 	if (bytes < 0) {
 		if (d->qemu.save_rc == 0 && bytes == -EMSGSIZE)
 			snprintf(d->qemu.why, sizeof(d->qemu.why),

@@ -46,6 +46,7 @@ static void holes_are_filled_and_bounded(void **state)
 	(void)state;
 	assert_int_equal(qemu_stream_make(&out, &n, in, BYTES(in), NULL, 0), 0);
 	assert_int_equal(n, BYTES(whole));
+	assert_int_equal(qemu_stream_whole_bytes(in, BYTES(in)), n);
 	assert_memory_equal(out, whole, n);
 	free(out);
 	for (size_t cut = 0; cut < BYTES(in) - 1; cut++)

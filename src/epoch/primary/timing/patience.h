@@ -47,7 +47,7 @@ struct patience_facts {
 
 /* True: drop the link. */
 bool patience_tick(struct patience *p, const struct patience_facts *f);
-/* The same at once, for output has waited long enough for a guest that does not suspend. */
+/* The same at once, for a guest of which no checkpoint can be made. */
 bool patience_exhausted(struct patience *p);
 /* The link has broken while output waited for it.  True: it flaps. */
 bool patience_lost(struct patience *p);

@@ -187,21 +187,42 @@ static uint32_t get_be32(const uint8_t *p)
 	return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
 }
 
-/* `list`: after the "QEVZ". */
+static bool has_holes(const void *state, size_t bytes)
+{
+	return bytes > 4 && memcmp(state, "QEVZ", 4) == 0;
+}
+
+/* `list`: after the "QEVZ".  Returns what follows the list; NULL if that is malformed. */
+static const uint8_t *count_zeroes(const uint8_t *list, const uint8_t *end, size_t *zeroes)
+{
+	size_t from = 0;
+
+	for (*zeroes = 0; end - list >= 8 && get_be32(list) > from; list += 8) {
+		from = get_be32(list);
+		*zeroes += get_be32(list + 4);
+	}
+	return end - list < 8 || get_be32(list) != 0 || from > (size_t)(end - list) - 4 ? NULL :
+											  list + 4;
+}
+
+size_t qemu_stream_whole_bytes(const uint8_t *state, size_t bytes)
+{
+	const uint8_t *end = state + bytes, *rest;
+	size_t zeroes;
+
+	if (!has_holes(state, bytes) || (rest = count_zeroes(state + 4, end, &zeroes)) == NULL)
+		return bytes;
+	return (size_t)(end - rest) + zeroes;
+}
+
 static int fill_holes(uint8_t **out, size_t *out_bytes, const uint8_t *list, const uint8_t *end)
 {
-	const uint8_t *rest = list;
-	size_t zeroes = 0, from = 0;
+	size_t zeroes, from;
+	const uint8_t *rest = count_zeroes(list, end, &zeroes);
 	uint8_t *to;
 
-	for (; end - rest >= 8 && get_be32(rest) > from; rest += 8) {
-		from = get_be32(rest);
-		zeroes += get_be32(rest + 4);
-	}
-	if (end - rest < 8 || get_be32(rest) != 0 || from > (size_t)(end - rest) - 4 ||
-	    zeroes > HOLES_BYTES_MAX)
+	if (rest == NULL || zeroes > HOLES_BYTES_MAX)
 		return -EBADMSG;
-	rest += 4;
 	*out_bytes = (size_t)(end - rest) + zeroes;
 	to = *out = calloc(1, *out_bytes);
 	if (to == NULL)
@@ -219,7 +240,7 @@ int qemu_stream_make(uint8_t **out, size_t *out_bytes, const void *state, size_t
 	uint8_t *whole = NULL;
 	int rc = 0;
 
-	if (bytes > 4 && memcmp(at, "QEVZ", 4) == 0)
+	if (has_holes(state, bytes))
 		rc = fill_holes(&whole, &bytes, at + 4, at + bytes);
 	if (rc == 0)
 		rc = make_of_whole(out, out_bytes, whole != NULL ? whole : at, bytes, firmware,

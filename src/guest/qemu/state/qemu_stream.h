@@ -104,6 +104,9 @@ size_t qemu_firmware_put(uint8_t *state, size_t bytes, const uint8_t *packed,
 bool qemu_firmware_get(const void *state, size_t bytes, const uint8_t **packed,
 		       size_t *packed_bytes);
 
+/* The size of a state with the zeroes that a short pause has left out. */
+size_t qemu_stream_whole_bytes(const uint8_t *state, size_t bytes);
+
 /* What QEMU is to load, to be given to free(): the state with a firmware in it.
  * That is the state's own; where it has none, or one that does not fit QEMU's
  * block, it is `firmware`, whole pages, which this host's QEMU begins with.  0,
