@@ -5,7 +5,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <qb/qblog.h>
 #include <signal.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,11 +17,14 @@
 #include <unistd.h>
 
 #include "process_fd.h"
+#include "resting_timer.h"
 #include "signals.h"
 #include "util.h"
 
 #define FD_ASIDE (CHILD_FDS_MAX + 1) /* above every number that the child is to get */
+#define LOG_HEAD_BYTES (64 << 10)
 #define LOG_TAIL_BYTES 4096
+#define LOG_LOOK_MS 2000
 #define EXIT_CHILD 127
 
 struct child {
@@ -31,6 +36,7 @@ struct child {
 	int status;
 	int log;
 	char *log_path;
+	struct loop_timer log_timer;
 	bool (*idle_words)(const char *line, bool said);
 	void (*ended)(void *ctx, const char *why); /* NULL: child_leave() */
 	void *ctx;
@@ -155,8 +161,37 @@ static void describe_end(const struct child *c, int known, int status,
 			 line[0] != '\0' ? ": " : "", line);
 }
 
+/* The beginning has the first error, and the end has the last words.  The log is opened for appending, so
+ * the child goes on at the new end. */
+static int shorten_log(const struct child *c, off_t bytes)
+{
+	char tail[LOG_TAIL_BYTES];
+	ssize_t n = pread(c->log, tail, sizeof(tail), bytes - LOG_TAIL_BYTES);
+
+	if (n < 0 || ftruncate(c->log, LOG_HEAD_BYTES) < 0 ||
+	    dprintf(c->log, "\n[%jd bytes were left out here]\n%.*s",
+		    (intmax_t)(bytes - LOG_HEAD_BYTES - n), (int)n, tail) < 0)
+		return -errno;
+	return 0;
+}
+
+/* A failing disk, or the guest, can make a child log without end, and the host needs its /run. */
+static void look_at_log(void *data)
+{
+	struct child *c = data;
+	struct stat st;
+	int rc;
+
+	if (fstat(c->log, &st) == 0 && st.st_size > CHILD_LOG_BYTES &&
+	    (rc = shorten_log(c, st.st_size)) < 0)
+		qb_log(LOG_WARNING, "cannot shorten %s: %s", c->log_path, strerror(-rc));
+	(void)loop_timer_set(&c->log_timer, c->loop, QB_LOOP_LOW, LOG_LOOK_MS * NS_PER_MS, c,
+			     look_at_log); /* it logs its failure */
+}
+
 static void forget_pidfd(struct child *c)
 {
+	loop_timer_cancel(&c->log_timer);
 	qb_loop_poll_del(c->loop, c->pidfd);
 	close(c->pidfd);
 	c->pidfd = -1;
@@ -290,6 +325,7 @@ int child_start(struct child **out, const struct child_start *s, char *err,
 	}
 	if (is_kept(s))
 		keeper_share(s->kept_as, c->pidfd);
+	look_at_log(c);
 	*out = c;
 	return 0;
 }

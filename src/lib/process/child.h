@@ -20,6 +20,7 @@
 #define CHILD_LEAVE_MS 1000
 #define CHILD_FDS_MAX 88
 #define CHILD_ENV_MAX 6
+#define CHILD_LOG_BYTES (1 << 20) /* a longer log loses its middle, within seconds */
 
 struct child;
 
