@@ -281,7 +281,7 @@ int disk_file_grow(struct disk_file *f, uint64_t bytes)
 
 	if (rc == 0 && f->bytes < bytes)
 		f->bytes = bytes;
-	return rc;
+	return disk_file_did_read(f, rc); /* so that the message names this file */
 }
 
 int disk_file_spill(struct disk_file *f, int dir, const char *name)

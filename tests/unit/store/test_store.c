@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stddef.h>
@@ -14,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -21,6 +23,7 @@
 
 #include "store.h"
 #include "store_control.h"
+#include "store_faults.h"
 #include "store_socket.h"
 
 #define THREADS 4
@@ -239,13 +242,16 @@ static void a_guest_that_ran_alone_goes_on(void **state)
 	}
 }
 
-/* The valve of a pause admits whatever the guest has queued. */
+/* The valve of a pause admits whatever the guest has queued.  The journal first finds no room to grow. */
 static void an_epoch_may_be_larger_than_the_journal(void **state)
 {
 	static uint8_t data[AREA], got[AREA];
 	const unsigned int areas = 20;
+	char journal[100], text[STORE_FAULT_TEXT_BYTES];
+	struct rlimit before, tight;
 	struct held_epoch e;
 	struct store *s;
+	struct stat st;
 
 	(void)state;
 	assert_int_equal(truncate(disk, areas * AREA), 0);
@@ -254,7 +260,18 @@ static void an_epoch_may_be_larger_than_the_journal(void **state)
 	store_valve(s, true);
 	for (unsigned int i = 0; i < areas; i++)
 		assert_int_equal(store_write(s, 0, i * AREA, memset(data, (int)i + 1, AREA), AREA), 0);
+
+	snprintf(journal, sizeof(journal), "%s/journal", state_dir);
+	assert_int_equal(stat(journal, &st), 0);
+	assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
+	tight = (struct rlimit){ (rlim_t)st.st_size, before.rlim_max };
+	signal(SIGXFSZ, SIG_IGN);
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &tight), 0);
 	assert_int_equal(store_seal(s, 1, &e), 0);
+	assert_int_equal(store_through(s), -EFBIG);
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
+	assert_non_null(strstr(store_fault_text(s, -EFBIG, text), "(the journal, "));
+
 	assert_int_equal(store_through(s), 0);
 	store_close(s);
 	s = start();
