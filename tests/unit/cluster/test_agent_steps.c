@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "agent_host.h"
@@ -393,6 +394,44 @@ static void a_backup_stays_with_the_guests_node_unless_that_stops(void **state)
 	assert_true(seeks_peer(true));
 }
 
+/* ---- node attributes ---- */
+
+static const char *written;
+
+static int note_name(void *ctx, const struct agent_program *program, const char **output)
+{
+	(void)ctx;
+	for (const char *const *word = program->argv; *word != NULL; word++)
+		if (same(*word, "-n") || same(*word, "--name"))
+			written = FORMAT(&agent, "%s %s ", written, word[1]);
+	*output = "";
+	return 0;
+}
+
+/* Most appear only after some failure, so a cluster would show few of them. */
+static void each_attribute_of_a_release_is_still_written(void **state)
+{
+	const char *top = getenv("top_srcdir");
+	FILE *released =
+		fopen(FORMAT(&agent, "%s/tests/nodes/released/attributes", top ? top : "."), "re");
+	unsigned int names = 0;
+	char name[64];
+
+	(void)state;
+	assert_non_null(released);
+	ops.run = note_name;
+	written = "";
+	for (int topic = 0; topic < TOPICS; topic++)
+		RUN(.kind = STEP_TELL, .what = topic, .text = "1");
+	RUN(.kind = STEP_TELL_PARAMETERS);
+	RUN(.kind = STEP_RECORD_TICKET, .text = "1 alone(a)");
+	for (; fscanf(released, "%63s", name) == 1; names++)
+		if (strstr(written, FORMAT(&agent, " remus-no-such-vm-%s ", name)) == NULL)
+			fail_msg("%s is not among%s", name, written);
+	assert_int_not_equal(names, 0);
+	fclose(released);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -407,6 +446,7 @@ int main(void)
 		TEST(operations_become_as_they_were_written),
 		TEST(a_stop_that_is_listed_as_failed_stays_blocked),
 		TEST(a_guest_goes_on_alone_only_if_its_backup_is_known_not_to_have),
+		TEST(each_attribute_of_a_release_is_still_written),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
