@@ -135,7 +135,7 @@ mkdir "$dir/new"
 gives 1 "a/disk exists" ctl a --config-dir "$dir/new" restore vm1 "$night/1"
 rm "$dir"/?/{disk,second}
 mkdir "$dir/a/disk"
-gives 1 "a/disk exists, and cannot be compared with the archive: .*directory" \
+gives 1 "a/disk exists, and its comparison with the archive has failed: .*directory" \
 	ctl a --config-dir "$dir/new" restore vm1 "$night/1"
 rmdir "$dir/a/disk"
 # Another program makes the second disk while the first is copied.

@@ -52,6 +52,8 @@ int workplace_open(struct workplace *w, const char *prefix, char *err, size_t er
 void workplace_close(struct workplace *w);
 /* Runs a program with the lowest priority; `in` and `out` as in child_run.h. */
 int archive_run(const char *const *argv, int in, int out, char *err, size_t err_bytes);
+/* The same for a comparison, which `what` names in errors.  0: equal; 1: different; or -errno. */
+int archive_compare(const char *const *argv, const char *what, char *err, size_t err_bytes);
 /* DIR/NAME in `out`, which it returns; "" if that is too long. */
 const char *archive_path(char out[PATH_MAX], const char *dir, const char *name);
 

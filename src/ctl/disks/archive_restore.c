@@ -3,10 +3,8 @@
  * is checked, and each disk is one image again. */
 #include <fcntl.h>
 #include <libgen.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "archive.h"
@@ -100,26 +98,15 @@ static enum ctl_exit restore_known(struct reading *r, const char *conf)
 /* 0: the file is as an interrupted restore leaves it; 1: it differs, as cmp(1) and qemu-img(1) exit. */
 static int compare(struct reading *r, const json_t *f, const char *path)
 {
-	char from[PATH_MAX], said[400] = "";
-	int status;
+	char from[PATH_MAX], what[PATH_MAX + 64];
 
 	archive_path(from, r->dir, show_str(f, "name"));
-	status = child_run(&(struct child_run){
-		.argv = json_is_true(json_object_get(f, "overlay")) ?
-				ARGS("qemu-img", "compare", "-q", "-f", "qcow2", "-F",
-				     show_str(f, "format"), from, path) :
-				ARGS("cmp", "--", from, path),
-		.out = CHILD_NULL,
-		.err = CHILD_CAPTURE,
-		.text = said,
-		.text_bytes = sizeof(said),
-		.death_signal = SIGKILL });
-	if (status >= 0 && WIFEXITED(status) && WEXITSTATUS(status) <= 1)
-		return WEXITSTATUS(status);
-	said[strcspn(said, "\n")] = '\0';
-	replace_unprintable(said, strlen(said));
-	return set_err(ERR(r), -EIO, "%s exists, and cannot be compared with the archive: %s", path,
-		       status < 0 ? strerror(-status) : said);
+	snprintf(what, sizeof(what), "%s exists, and its comparison with the archive", path);
+	return archive_compare(json_is_true(json_object_get(f, "overlay")) ?
+				       ARGS("qemu-img", "compare", "-q", "-f", "qcow2", "-F",
+					    show_str(f, "format"), from, path) :
+				       ARGS("cmp", "--", from, path),
+			       what, ERR(r));
 }
 
 static int check_place(struct reading *r, const json_t *f)

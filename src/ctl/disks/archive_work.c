@@ -70,3 +70,13 @@ int archive_run(const char *const *argv, int in, int out, char *err, size_t err_
 					       .death_signal = SIGKILL },
 			   argv[0], err, err_bytes);
 }
+
+int archive_compare(const char *const *argv, const char *what, char *err, size_t err_bytes)
+{
+	return child_check((struct child_run){ .argv = argv,
+					       .out = CHILD_NULL,
+					       .prepare = yield,
+					       .death_signal = SIGKILL,
+					       .compares = true },
+			   what, err, err_bytes);
+}

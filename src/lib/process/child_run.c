@@ -193,8 +193,8 @@ int child_check(struct child_run run, const char *what, char *err, size_t err_by
 	run.text = said;
 	run.text_bytes = sizeof(said);
 	status = child_run(&run);
-	if (status == 0)
-		return 0;
+	if (status == 0 || (run.compares && status == W_EXITCODE(1, 0)))
+		return status != 0;
 	if (status == -ENOENT ||
 	    (status > 0 && WIFEXITED(status) && WEXITSTATUS(status) == CHILD_NOT_FOUND))
 		return set_err(err, err_bytes, -ENOENT, "%s cannot run: install %s", what,

@@ -39,6 +39,7 @@ struct child_run {
 	void *ctx;
 	/* The child gets it when the calling thread ends; 0: none.  That costs a fork() too. */
 	int death_signal;
+	bool compares; /* child_check() returns the exit status 1, with which cmp(1) reports a difference */
 	/* The rest is ignored with a fork(). */
 	const char *program;  /* a path that is executed in the place of argv[0]; or NULL */
 	int fd3;	      /* the child gets it as descriptor 3; 0: none */
