@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "config_file.h"
+#include "config_quote.h"
 #include "util.h"
 
 int config_lines_add(struct config_lines *l, const char *key, const char *value, unsigned int line)
@@ -106,6 +107,19 @@ bool config_lines_equal(const struct config_lines *a, const struct config_lines 
 		equal = strcmp(a->entry[i].key, b->entry[i].key) == 0 &&
 			strcmp(a->entry[i].value, b->entry[i].value) == 0;
 	return equal;
+}
+
+const char *config_lines_value(const struct config_lines *l, const char *key, unsigned int index,
+			       char *buf, size_t bytes)
+{
+	size_t at = config_lines_find(l, 0, key);
+
+	while (index-- > 0 && at < l->count)
+		at = config_lines_find(l, at + 1, key);
+	if (at >= l->count)
+		return NULL;
+	snprintf(buf, bytes, "%s", l->entry[at].value);
+	return config_uncomment(buf);
 }
 
 void config_lines_free(struct config_lines *l)

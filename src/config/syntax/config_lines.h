@@ -30,6 +30,9 @@ int config_lines_read(struct config_lines *l, const char *path, char *err, size_
 int config_lines_write(const struct config_lines *l, const char *path);
 /* The index of the first line with this key at or after `from`; l->count: there is none. */
 size_t config_lines_find(const struct config_lines *l, size_t from, const char *key);
+/* The value of line `index` among those with this key, without its comment, in `buf`; NULL: there is none. */
+const char *config_lines_value(const struct config_lines *l, const char *key, unsigned int index,
+			       char *buf, size_t bytes);
 void config_lines_free(struct config_lines *l);
 
 #endif

@@ -6,7 +6,6 @@
 #include <time.h>
 
 #include "config_value.h"
-#include "config_quote.h"
 #include "store_new.h"
 #include "util.h"
 
@@ -132,14 +131,11 @@ static enum ctl_exit pin(const struct job *j, unsigned int index)
 {
 	const struct vm_config *c = config(j);
 	char written[VALUE_BYTES], value[VALUE_BYTES + 32];
-	size_t at = config_lines_find(&c->lines, 0, "disk");
 
 	if (c->disk[index].readonly || c->disk[index].numbered)
 		return CTL_DONE;
-	for (unsigned int i = 0; i < index; i++)
-		at = config_lines_find(&c->lines, at + 1, "disk");
-	snprintf(written, sizeof(written), "%s", c->lines.entry[at].value);
-	snprintf(value, sizeof(value), "%s number=%d", config_uncomment(written),
+	snprintf(value, sizeof(value), "%s number=%d",
+		 config_lines_value(&c->lines, "disk", index, written, sizeof(written)),
 		 c->disk[index].number);
 	return config_change_rewrite(j->change, "disk", index, value, j->err, j->err_bytes);
 }

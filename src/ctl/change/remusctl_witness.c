@@ -14,7 +14,6 @@
 #include <stdlib.h>
 
 #include "config_change.h"
-#include "config_quote.h"
 #include "remusctl.h"
 #include "node_remove.h"
 #include "remote.h"
@@ -219,20 +218,19 @@ static enum ctl_exit edit_lines(struct run *r, const struct witness_lines *l, co
 /* `witness = nodes` allows no long lease, not even for the time of the edits. */
 static enum ctl_exit edit(struct run *r, const struct witness_lines *l, const char *arbiter)
 {
-	const struct config_lines *lines = &config(r)->lines;
+	char written[64];
+	const char *lease =
+		config_lines_value(&config(r)->lines, "lease", 0, written, sizeof(written));
 	enum ctl_exit x;
-	char lease[64];
 
 	if (config(r)->lease_ms <= NODE_WITNESS_LEASE_MAX_MS)
 		return edit_lines(r, l, arbiter);
-	snprintf(lease, sizeof(lease), "%s",
-		 lines->entry[config_lines_find(lines, 0, "lease")].value);
 	x = config_change_rewrite(r->change, "lease", 0, "1s", r->err, r->err_bytes);
 	if (x == CTL_DONE)
 		x = edit_lines(r, l, arbiter);
-	return x == CTL_DONE ? config_change_replace(r->change, "lease", 0, config_uncomment(lease),
-						     r->err, r->err_bytes) :
-			       x;
+	if (x == CTL_DONE)
+		x = config_change_replace(r->change, "lease", 0, lease, r->err, r->err_bytes);
+	return x;
 }
 
 static enum ctl_exit step(struct run *r, const struct witness_lines *l, const char *arbiter)

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "config_plan.h"
-#include "config_quote.h"
 #include "util.h"
 
 struct config_change {
@@ -259,17 +258,11 @@ static const char *edited_line(const struct vm_config *c, const struct edit *e,
 			       char value[PATH_MAX])
 {
 	int i = find_device(c, e);
-	size_t at = config_lines_find(&c->lines, 0, e->key);
 
 	/* With the older key `tap`, the first NIC has no such line. */
 	if (i < 0 || (strcmp(e->key, "nic") == 0 && c->tap != NULL && i-- == 0))
 		return NULL;
-	while (i-- > 0 && at < c->lines.count)
-		at = config_lines_find(&c->lines, at + 1, e->key);
-	if (at >= c->lines.count)
-		return NULL;
-	snprintf(value, PATH_MAX, "%s", c->lines.entry[at].value);
-	return config_uncomment(value);
+	return config_lines_value(&c->lines, e->key, (unsigned int)i, value, PATH_MAX);
 }
 
 /* A line that is made from the running one would undo what waits for the next boot. */
