@@ -5,8 +5,9 @@
 #include <string.h>
 
 #include "keeper.h"
+#include "wire.h"
 
-_Static_assert(sizeof(struct epoch_note) + KEPT_STATE_MAX <= NOTE_EPOCH_BYTES,
+_Static_assert(sizeof(struct epoch_note) + WIRE_DEVICE_STATE_MAX <= NOTE_EPOCH_BYTES,
 	       "the note is too small");
 
 void epoch_note_image(enum epoch_image image)
@@ -22,7 +23,7 @@ void epoch_note_checkpoint(const struct kept *k, const void *state, size_t bytes
 	struct epoch_note *note = keeper_note(NOTE_EPOCH);
 
 	epoch_note_image(IMAGE_NOTHING);
-	if (note == NULL || bytes == 0 || bytes > KEPT_STATE_MAX)
+	if (note == NULL || bytes == 0 || bytes > WIRE_DEVICE_STATE_MAX)
 		return;
 	note->stream = k->stream;
 	note->epoch = k->epoch;

@@ -35,7 +35,8 @@
 #define KEPT_TAKEN ".resumed"
 #define KEPT_RETAINED ".retained"
 
-#define KEPT_STATE_MAX ((size_t)64 << 20) /* of device state */
+/* Of device state.  A virtio display has up to 256 MiB (max_hostmem in QEMU's hw/display/virtio-gpu.c). */
+#define KEPT_STATE_MAX ((size_t)320 << 20)
 
 struct kept {
 	bool ran;	/* it was the running guest's, not a backup's */

@@ -25,6 +25,14 @@ await failed 3
 counts a
 is b role backup || fail "b has taken over"
 
+# It outlives a crash of remusd too.
+kill -KILL "${pid[a]}"
+{ wait "${pid[a]}" || :; } 2>/dev/null
+up a
+wait_for a role primary
+counts a
+await names_cause
+
 echo S | put a $((0x300))
 wait_for a state protected
 ctl a move vm1 --wait

@@ -218,7 +218,7 @@ static void saved(struct driver *d)
 					      d->guest.firmware, d->guest.firmware_bytes,
 					      &d->guest.tail };
 	int64_t bytes = d->qemu.save_rc < 0 ? d->qemu.save_rc :
-		qemu_state_read(&d->files, qemu_trailer_room(&trailer) +
+		qemu_state_read(&d->files, QEMU_STATE_MAX, qemu_trailer_room(&trailer) +
 				qemu_synic_room(d->qemu.synic) + qemu_extras_room(d));
 	size_t n, extras_at;
 

@@ -200,8 +200,10 @@ static int64_t complete_state(struct qemu_note *note, const struct qemu_synic *s
 {
 	const struct qemu_trailer trailer = { &note->devices, &note->cpu, note->firmware,
 					      note->firmware_bytes, &note->tail };
-	int64_t bytes = qemu_state_read(files, qemu_synic_room(synic) + QEMU_EXTRAS_ROOM +
-						       qemu_trailer_room(&trailer));
+	/* The guest may have run alone, with a state that is too large for the link. */
+	int64_t bytes = qemu_state_read(files, SIZE_MAX,
+					qemu_synic_room(synic) + QEMU_EXTRAS_ROOM +
+						qemu_trailer_room(&trailer));
 	uint8_t *state = files->state;
 	size_t at, extras;
 

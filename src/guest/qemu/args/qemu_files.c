@@ -161,7 +161,7 @@ static int state_room(struct qemu_files *f, size_t bytes)
 	return 0;
 }
 
-int64_t qemu_state_read(struct qemu_files *f, size_t room)
+int64_t qemu_state_read(struct qemu_files *f, size_t most, size_t room)
 {
 	struct stat st;
 	size_t bytes, at = 0;
@@ -169,7 +169,7 @@ int64_t qemu_state_read(struct qemu_files *f, size_t room)
 
 	if (fstat(f->state_fd, &st) < 0)
 		return -errno;
-	if ((uint64_t)st.st_size > QEMU_STATE_MAX)
+	if ((uint64_t)st.st_size > most)
 		return -EMSGSIZE;
 	bytes = (size_t)st.st_size;
 	if (bytes == 0)

@@ -47,7 +47,7 @@ void qemu_files_free(struct qemu_files *f);
 void qemu_files_free_beside(struct qemu_files *f);
 
 /* The state file's content into f->state, with room for so many bytes behind it.
- * Bytes, or -errno: -EMSGSIZE beyond QEMU_STATE_MAX, -ENODATA when it is empty. */
-int64_t qemu_state_read(struct qemu_files *f, size_t room);
+ * Bytes, or -errno: -EMSGSIZE beyond `most`, -ENODATA when it is empty. */
+int64_t qemu_state_read(struct qemu_files *f, size_t most, size_t room);
 
 #endif
