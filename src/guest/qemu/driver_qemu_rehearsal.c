@@ -118,11 +118,14 @@ static void load(struct driver *d, const void *device_state, size_t bytes)
 	const struct qemu_rehearsal *r = &d->standby.rehearsal;
 	uint8_t *data;
 	size_t n;
+	int rc = qemu_stream_make(&data, &n, device_state, bytes, d->standby.firmware,
+				  d->standby.firmware_bytes);
 
-	if (qemu_stream_make(&data, &n, device_state, bytes, d->standby.firmware,
-			     d->standby.firmware_bytes) < 0)
-		return;
-	qemu_trial_load(r->trial, data, r->without_virtio ? qemu_stream_drop_virtio(data, n) : n);
+	if (rc == 0)
+		qemu_trial_load(r->trial, data,
+				r->without_virtio ? qemu_stream_drop_virtio(data, n) : n);
+	else if (rc != -ENOMEM)
+		on_tried(d, TRIAL_BAD, "the device state is malformed, or too large");
 }
 
 static void advance(struct driver *d, const void *device_state, size_t bytes)

@@ -643,6 +643,24 @@ static int hear_log(void)
 	return t;
 }
 
+/* A new standby gets the state of `a` until its trial has failed. */
+static void expect_failed_trial(struct guest *a, struct guest *b, const char *cause)
+{
+	uint64_t deadline = now_mono_ns() + WAIT_MS * (uint64_t)1000000;
+
+	b->gone = b->standby = 0;
+	order_end(ops, b->d);
+	wait_for(&b->gone, 1);
+	make_standby(b, NULL);
+	while (strstr(ops->unfit(b->d), cause) == NULL && now_mono_ns() < deadline) {
+		ops->committed(b->d, &a->dirty, a->state, a->state_bytes);
+		turn(20);
+	}
+	print_message("why: %s\n", ops->unfit(b->d));
+	assert_non_null(strstr(ops->unfit(b->d), "a takeover would fail"));
+	assert_non_null(strstr(ops->unfit(b->d), cause));
+}
+
 /* What would fail is known before it is needed; what works is not doubted. */
 static void test_takeover_is_tried_out(__attribute__((unused)) void **state)
 {
@@ -668,21 +686,14 @@ static void test_takeover_is_tried_out(__attribute__((unused)) void **state)
 	assert_true(would_work);
 	assert_string_equal(ops->unfit(b.d), "");
 	qb_log_custom_close(heard);
-	order_end(ops, b.d);
-	wait_for(&b.gone, 1);
-	b.standby = 0;
-	make_standby(&b, NULL);
 	/* the state of a device that no machine has */
 	cpu = memmem(a.state, a.state_bytes, "\3cpu\0", 5);
 	assert_non_null(cpu);
 	cpu[1] = 'z';
-	while (ops->unfit(b.d)[0] == '\0' && now_mono_ns() < deadline) {
-		ops->committed(b.d, &a.dirty, a.state, a.state_bytes);
-		turn(20);
-	}
-	print_message("why: %s\n", ops->unfit(b.d));
-	assert_non_null(strstr(ops->unfit(b.d), "a takeover would fail"));
-	assert_non_null(strstr(ops->unfit(b.d), "zpu"));
+	expect_failed_trial(&a, &b, "zpu");
+	/* one that does not even reach QEMU */
+	memset(a.state, 0, 8);
+	expect_failed_trial(&a, &b, "malformed");
 	destroy(&a);
 	destroy(&b);
 }
