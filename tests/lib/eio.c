@@ -3,7 +3,7 @@
  * eio.c - preloaded into nbdkit: a disk that fails.
  *
  * As long as there is a file $EIO_WHILE, writes to files whose name ends in .img fail with
- * EIO, and so does syncing them.
+ * EIO, and so does syncing them.  With $EIO_JOURNAL, only syncs of the journal fail.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -18,17 +18,18 @@ ssize_t pwritev(int fd, const struct iovec *iov, int n, off_t at);
 ssize_t pwritev64(int fd, const struct iovec *iov, int n, off64_t at);
 int fdatasync(int fd);
 
-static bool fails(int fd)
+static bool fails(int fd, bool syncs)
 {
 	const char *when = getenv("EIO_WHILE");
+	const char *end = getenv("EIO_JOURNAL") == NULL ? ".img" : syncs ? "rnal" : NULL;
 	char link[64], path[4096];
 	ssize_t n;
 
-	if (when == NULL || access(when, F_OK) < 0)
+	if (when == NULL || end == NULL || access(when, F_OK) < 0)
 		return false;
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	n = readlink(link, path, sizeof(path));
-	if (n < 4 || memcmp(path + n - 4, ".img", 4) != 0)
+	if (n < 4 || memcmp(path + n - 4, end, 4) != 0)
 		return false;
 	errno = EIO;
 	return true;
@@ -44,7 +45,7 @@ ssize_t pwritev64(int fd, const struct iovec *iov, int n, off64_t at)
 	ssize_t (*real)(int, const struct iovec *, int, off64_t);
 
 	*(void **)&real = next("pwritev64");
-	return fails(fd) ? -1 : real(fd, iov, n, at);
+	return fails(fd, false) ? -1 : real(fd, iov, n, at);
 }
 
 ssize_t pwritev(int fd, const struct iovec *iov, int n, off_t at)
@@ -57,5 +58,5 @@ int fdatasync(int fd)
 	int (*real)(int);
 
 	*(void **)&real = next("fdatasync");
-	return fails(fd) ? -1 : real(fd);
+	return fails(fd, true) ? -1 : real(fd);
 }

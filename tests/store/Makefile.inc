@@ -30,6 +30,7 @@ STORE_SH = \
 	tests/store/test_one_authority.sh \
 	tests/store/test_precopy_status.sh \
 	tests/store/test_remove_disks.sh \
+	tests/store/test_lasting_failures.sh \
 	tests/store/test_store_errors.sh \
 	tests/store/test_store_plugin.sh \
 	tests/store/test_store_shared.sh \

@@ -52,6 +52,7 @@ void primary_give_up_link(struct primary *p, const struct wire_refuse *refuse,
 	if (p->sender != NULL)
 		sender_set_conn(p->sender, NULL, 0);
 	uplink_drop(&p->uplink, refuse);
+	uplink_explain(&p->uplink, text);
 	primary_link_down(p);
 }
 

@@ -200,6 +200,8 @@ void primary_got_ack(struct primary *p, const uint8_t *payload, size_t len)
 
 void primary_ack_counts(struct primary *p, uint64_t epoch)
 {
+	if (p->engine.ticket == EPOCH_TICKET_PROTECTED && uplink_ready(&p->uplink))
+		uplink_proved(&p->uplink);
 	primary_feed_epoch(p, EV_ACK, epoch);
 	if (p->checkpoint_done != NULL && epoch >= p->checkpoint_epoch)
 		primary_checkpoint_ended(p, 0);

@@ -32,6 +32,8 @@ static void on_arbiter(void *ctx, int rc, const struct permit *permit,
 	if (permit != NULL)
 		ev.permit = *permit;
 	primary_feed_event(p, &ev);
+	if (rc < 0 && !uplink_ready(&p->uplink))
+		uplink_explain(&p->uplink, why);
 }
 
 void primary_move_ticket(struct primary *p)
@@ -88,6 +90,7 @@ void primary_got_ticket_ack(struct primary *p, const uint8_t *payload,
 	}
 	if (p->engine.ticket != EPOCH_TICKET_PROTECTED)
 		log_if_protected(p);
+	uplink_proved(&p->uplink);
 	primary_feed(p, EV_TICKET_TOLD);
 }
 

@@ -104,7 +104,8 @@ static void got_hello(struct uplink *u, struct conn *c,
 				    env_peer(u->env)->name, &r);
 	if (v == HANDSHAKE_OK) {
 		u->ready = true;
-		u->retry_ms = UPLINK_RETRY_MIN_MS;
+		u->retry_ms = u->first_retry_ms;
+		u->first_retry_ms = (uint32_t)min_u64(UINT64_C(2) * u->retry_ms, UPLINK_RETRY_MAX_MS);
 		u->why[0] = '\0';
 		u->events->ready(u->ctx, c, &peer);
 		return;
@@ -196,7 +197,7 @@ void uplink_start(struct uplink *u)
 		return;
 	u->started = true;
 	u->leaves = false;
-	u->retry_ms = UPLINK_RETRY_MIN_MS;
+	u->retry_ms = u->first_retry_ms = UPLINK_RETRY_MIN_MS;
 	attempt(u);
 }
 
@@ -208,6 +209,16 @@ bool uplink_started(const struct uplink *u)
 bool uplink_ready(const struct uplink *u)
 {
 	return u->ready;
+}
+
+void uplink_proved(struct uplink *u)
+{
+	u->retry_ms = u->first_retry_ms = UPLINK_RETRY_MIN_MS;
+}
+
+void uplink_explain(struct uplink *u, const char *why)
+{
+	snprintf(u->why, sizeof(u->why), "%s", why);
 }
 
 void uplink_drop(struct uplink *u, const struct wire_refuse *refuse)

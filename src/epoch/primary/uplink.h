@@ -4,7 +4,8 @@
  * so again by itself whenever the connection is lost.
  *
  * Retries start at UPLINK_RETRY_MIN_MS and grow by a quarter up to UPLINK_RETRY_MAX_MS: a backup
- * that is getting ready is found soon after.
+ * that is getting ready is found soon after.  Each connection that ends without uplink_proved() doubles
+ * the first delay, for it has cost a resync and a pause of the guest.
  */
 #ifndef REMUS_UPLINK_H
 #define REMUS_UPLINK_H
@@ -46,6 +47,7 @@ struct uplink {
 	bool leaves; /* the peer was told: no more connections */
 	struct wire_hello hello; /* ours, of this attempt */
 	uint32_t retry_ms;
+	uint32_t first_retry_ms; /* after the next connection */
 	struct loop_timer timer;
 	char why[512];
 };
@@ -56,6 +58,10 @@ void uplink_init(struct uplink *u, struct env *env, const struct uplink_events *
 void uplink_start(struct uplink *u);
 bool uplink_started(const struct uplink *u);
 bool uplink_ready(const struct uplink *u);
+/* This connection has protected the guest. */
+void uplink_proved(struct uplink *u);
+/* For uplink_why(), after a connection that this side has dropped. */
+void uplink_explain(struct uplink *u, const char *why);
 /* Drop the connection, if there is one, and connect anew after a while.  No
  * down() comes.  `refuse` (may be NULL) is told to the peer. */
 void uplink_drop(struct uplink *u, const struct wire_refuse *refuse);

@@ -57,6 +57,11 @@ int backing_grow(struct backing *b, unsigned int disk, uint64_t bytes)
 	return changes_store(b->changes[disk]);
 }
 
+bool backing_journal_has_failed(const struct backing *b)
+{
+	return journal_has_failed(b->journal);
+}
+
 int backing_grow_journal(struct backing *b, uint64_t bytes)
 {
 	return journal_grow(b->journal, bytes);

@@ -267,6 +267,11 @@ void journal_close(struct journal *j)
 	free(j);
 }
 
+bool journal_has_failed(const struct journal *j)
+{
+	return j->failed != 0;
+}
+
 int journal_grow(struct journal *j, uint64_t bytes)
 {
 	if (j->failed != 0)

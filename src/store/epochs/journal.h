@@ -67,6 +67,9 @@ int journal_end(struct journal *j);
  * system did with the pages is not known (fsync(2)), and no later call succeeds. */
 int journal_sync(struct journal *j);
 
+/* Such an error has happened. */
+bool journal_has_failed(const struct journal *j);
+
 /* The durable epochs up to this one that were not released, in their order.  Bytes that
  * changed since they were written: -EBADMSG, before any run of their epoch is handed
  * out.  fn NULL: the caller has the writes elsewhere, and they are not read. */
