@@ -160,9 +160,11 @@ void oracle_promoted(struct instance *i, bool ok)
 			i->node->name);
 }
 
+/* An order that the action has begun to carry out holds like a planned one: it may press again. */
 void oracle_pressed(struct instance *i)
 {
 	i->vm->was_shut_down = true;
+	i->is_ordered |= i->vm->disabled && is_ending(i);
 	if (!may_end(i) && !i->node->leaving)
 		violate("ended: %s is shut down on %s without an order", i->vm->name,
 			i->node->name);
