@@ -21,7 +21,7 @@ int fdatasync(int fd);
 static bool fails(int fd, bool syncs)
 {
 	const char *when = getenv("EIO_WHILE");
-	const char *end = getenv("EIO_JOURNAL") == NULL ? ".img" : syncs ? "rnal" : NULL;
+	const char *end = getenv("EIO_JOURNAL") == NULL ? ".img" : syncs ? "/journal" : NULL;
 	char link[64], path[4096];
 	ssize_t n;
 
@@ -29,7 +29,7 @@ static bool fails(int fd, bool syncs)
 		return false;
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	n = readlink(link, path, sizeof(path));
-	if (n < 4 || memcmp(path + n - 4, end, 4) != 0)
+	if (n < (ssize_t)strlen(end) || memcmp(path + n - strlen(end), end, strlen(end)) != 0)
 		return false;
 	errno = EIO;
 	return true;

@@ -22,6 +22,7 @@ names_cause() { [[ $(ctl a status vm1) == *"above 40 MiB"*"lower the guest's res
 await names_cause
 await failed 3
 ! PATIENCE_S=2 comes_true failed 6 || fail "a keeps pausing the guest in vain"
+gives 1 "above 40 MiB" ctl a keep vm1
 counts a
 is b role backup || fail "b has taken over"
 

@@ -27,10 +27,10 @@ STORE_SH = \
 	tests/store/test_write_limit.sh \
 	tests/store/test_restart_unit.sh \
 	tests/store/test_protect_off.sh \
+	tests/store/test_lasting_failures.sh \
 	tests/store/test_one_authority.sh \
 	tests/store/test_precopy_status.sh \
 	tests/store/test_remove_disks.sh \
-	tests/store/test_lasting_failures.sh \
 	tests/store/test_store_errors.sh \
 	tests/store/test_store_plugin.sh \
 	tests/store/test_store_shared.sh \

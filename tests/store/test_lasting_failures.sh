@@ -24,12 +24,13 @@ runs_alone
 PATH=$dir/bin:$PATH up b
 
 echo "- a primary that cannot store its ticket says so, and resyncs less and less often"
-has_tried() { [ "$(grep -c "connected to b at" "$dir/a.log")" -ge "$1" ]; } # TIMES
+tries() { grep -c "connected to b at" "$dir/a.log"; }
+has_tried() { [ "$(tries)" -ge "$1" ]; }
 mount -o remount,bind,ro "$dir/a/state"
 ctl a protect vm1 >/dev/null
 until_says a "*Read-only file system*"
 await has_tried 5
-! PATIENCE_S=3 comes_true has_tried 10 || fail "a resyncs without a pause"
+! PATIENCE_S=3 comes_true has_tried $(($(tries) + 6)) || fail "a resyncs without a pause"
 mount -o remount,bind,rw "$dir/a/state"
 becomes a state protected
 
