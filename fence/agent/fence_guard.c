@@ -89,15 +89,23 @@ static bool has_copy(const struct sight_report *r)
 	return is_primary(r) || is_standby(r);
 }
 
+/* A backup that has won the ticket reports no state while it resumes the guest. */
+static bool takes_over(const struct ticket *t, const char *node, const struct sight_report *r)
+{
+	return same(t->holder, node) && t->state == TICKET_ALONE && r != NULL &&
+	       (is_standby(r) || r->state[0] == '\0');
+}
+
 /* It may be dead, or only cut off or frozen. */
 static bool had_only_copy(const struct views *v, const char *node)
 {
 	const struct ticket *t = &v->newest->ticket;
 	bool holds = same(t->holder, node);
-	const struct sight_report *other = live_report(v, holds ? t->backup : t->holder);
+	const struct sight_report *other = live_report(v, holds ? t->backup : t->holder),
+				  *last = last_report(v, node);
 
 	/* A backup that the primary has not told of this generation cannot take over. */
-	return (holds || same(t->backup, node)) && has_copy(last_report(v, node)) &&
+	return (holds || same(t->backup, node)) && (has_copy(last) || takes_over(t, node, last)) &&
 	       (!has_copy(other) || (is_standby(other) && other->generation < t->generation));
 }
 
@@ -123,8 +131,7 @@ static enum guard_reason reason_to_spare(const struct views *v, const char *node
 	if (is_primary(r))
 		return same(r->state, "protected") && backup_stays(v, survivors) ? GUARD_GUEST :
 										   GUARD_ONLY_COPY;
-	/* A backup that has won the ticket reports no state while it resumes the guest. */
-	if (holds && t->state == TICKET_ALONE && (is_standby(r) || r->state[0] == '\0'))
+	if (takes_over(t, node, r))
 		return GUARD_ONLY_COPY;
 	/* A primary that has lost its clients is about to hand over. */
 	if (is_standby(r) && same(t->backup, node))
