@@ -167,10 +167,12 @@ static void look_at_sizes(const struct store *s)
 }
 
 /* A journal whose sync has failed takes no epoch, not even for a takeover, until another store has
- * read it.  So a backup loses nothing by the restart.  `disks` and `epochs` are held. */
+ * read it.  So a backup loses nothing by the restart, unless the disks are shared: their epochs are
+ * in memory only.  `disks` and `epochs` are held. */
 static void look_at_journal(const struct store *s)
 {
-	if (s->epochs.mode != STORE_BACKUP || !backing_journal_has_failed(s->disks.backing))
+	if (s->epochs.mode != STORE_BACKUP || s->config.shared ||
+	    !backing_journal_has_failed(s->disks.backing))
 		return;
 	s->config.say("a write-back of the journal has failed: the store restarts");
 	_exit(EXIT_FAILURE);
