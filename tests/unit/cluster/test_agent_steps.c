@@ -429,7 +429,7 @@ static void each_attribute_of_a_release_is_still_written(void **state)
 		if (strstr(written, FORMAT(&agent, " remus-no-such-vm-%s ", name)) == NULL)
 			fail_msg("%s is not among%s", name, written);
 	assert_int_not_equal(names, 0);
-	fclose(released);
+	assert_int_equal(fclose(released), 0);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
