@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sim_guest.h"
 #include "sim_store.h"
 #include "store_ask.h"
 #include "store_process.h"
@@ -304,6 +305,11 @@ void store_ask_number(struct store_ask *a, const char *line, uint64_t n,
 
 void store_ask(struct store_ask *a, const char *line, store_answer answer, void *ctx)
 {
+	const struct node *n = a->store->n;
+
+	/* Writing through again would end the link to the backup. */
+	if (strcmp(line, "hold") == 0 && !n->crashed && n->driver->phase != G_SUSPENDING)
+		violate("store: %s holds the writes for a pause that has not begun", n->name);
 	store_ask_number(a, line, 0, answer, ctx);
 }
 

@@ -113,10 +113,11 @@ static void act_suspend(struct primary *p)
 	p->pause_is_open = true;
 	primary_precopy_halt(p);
 	primary_pause_began(p);
-	primary_disks_pause(p);
 	rc = (primary_may_be_short(p) ? driver_suspend_briefly : driver_suspend)(p->env);
 	if (rc < 0)
 		pause_failed(p, rc);
+	else /* not before: writes that are held in vain cost the link, see primary_disks_through() */
+		primary_disks_pause(p);
 }
 
 void primary_watch_pauses(struct primary *p)
