@@ -161,6 +161,16 @@ static int connect_qb(struct ipc_client *c, const char *vm, int timeout_ms)
 
 /* ---- both ---- */
 
+/* A remusd that exits resets the connections that it has not accepted yet (unix_release_sock() in
+ * Linux), and so does one that is out of descriptors.  A second attempt tells which it is. */
+static int connect_by(int (*way)(struct ipc_client *c, const char *vm, int timeout_ms),
+		      struct ipc_client *c, const char *vm, int timeout_ms)
+{
+	int rc = way(c, vm, timeout_ms);
+
+	return rc == -ECONNRESET || rc == -ENOTCONN || rc == -EPIPE ? way(c, vm, timeout_ms) : rc;
+}
+
 int ipc_connect(struct ipc_client **out, const char *vm, int timeout_ms,
 		char *err, size_t err_bytes)
 {
@@ -171,9 +181,9 @@ int ipc_connect(struct ipc_client **out, const char *vm, int timeout_ms,
 	if (c == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	c->fd = -1;
-	rc = connect_socket(c, vm, timeout_ms);
+	rc = connect_by(connect_socket, c, vm, timeout_ms);
 	if (rc == -ENOENT) {
-		rc = connect_qb(c, vm, timeout_ms);
+		rc = connect_by(connect_qb, c, vm, timeout_ms);
 		if (rc == 0)
 			rc = check_server(c, vm, err, err_bytes);
 		else

@@ -414,6 +414,40 @@ static void a_hanging_server_times_out(void **state)
 	ipc_disconnect(c);
 }
 
+static bool sleeps(pid_t pid)
+{
+	char path[64], state = 0;
+	FILE *f;
+
+	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
+	f = fopen(path, "re");
+	if (f == NULL || fscanf(f, "%*d %*s %c", &state) != 1 || fclose(f) != 0)
+		_exit(1);
+	return state == 'S';
+}
+
+static void a_server_that_exits_before_it_accepts_is_absent(void **state)
+{
+	struct ipc_client *c;
+	char err[256];
+	pid_t killer;
+	int status;
+
+	(void)state;
+	assert_int_equal(kill(server, SIGSTOP), 0);
+	assert_int_equal(waitpid(server, NULL, WUNTRACED), server);
+	fflush(NULL);
+	killer = fork();
+	if (killer == 0) {
+		while (!sleeps(getppid()))
+			sched_yield();
+		_exit(kill(server, SIGKILL) == 0 ? 0 : 1);
+	}
+	assert_int_equal(ipc_connect(&c, vm, WAIT_MS, err, sizeof(err)), -ENOENT);
+	assert_int_equal(waitpid(killer, &status, 0), killer);
+	assert_int_equal(status, 0);
+}
+
 static void nobody_there(void **state)
 {
 	struct ipc_client *c = (struct ipc_client *)1;
@@ -617,6 +651,7 @@ int main(void)
 		WITH_SERVER(a_stopping_server_answers_what_waits),
 		WITH_SERVER(a_dying_server_is_no_success),
 		WITH_SERVER(a_hanging_server_times_out),
+		WITH_SERVER(a_server_that_exits_before_it_accepts_is_absent),
 		WITH_SERVER(a_second_server_of_one_name_is_refused),
 		WITH_SERVER(without_a_group_only_root_may_connect),
 		cmocka_unit_test_setup_teardown(
