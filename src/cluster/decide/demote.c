@@ -240,9 +240,11 @@ static void after_failed_handover(struct turn *t)
 
 static void await_sync(struct turn *t)
 {
-	if (!(t->peer & t->m.plan.active & ~t->m.plan.stops) || !ra_still_answers(t) ||
-	    !t->s->syncing || !t->s->link_up || !ra_wait(t, SYNC_GRACE_S, POLL_MS))
-		THEN(t, let_guest_go);
+	if ((t->peer & t->m.plan.active & ~t->m.plan.stops) && ra_still_answers(t) &&
+	    t->s->syncing && t->s->link_up && ra_wait(t, SYNC_GRACE_S, POLL_MS))
+		return;
+	THEN(t, ra_await_late_fencing);
+	THEN(t, let_guest_go);
 }
 
 static void stay_if_ticket_is_here(struct turn *t)

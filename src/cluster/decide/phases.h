@@ -39,6 +39,7 @@ const char *ra_reason(const struct turn *t); /* why there is no protection */
 
 bool ra_is_member(struct turn *t, node_set node);
 bool ra_is_fenced(struct turn *t, node_set node);
+phase ra_await_late_fencing; /* before this node leaves the VM to its peer */
 /* For an instance that Pacemaker takes for stopped: has it made sure of that? */
 bool ra_is_surely_stopped(struct turn *t, node_set node);
 bool ra_steps_down(const struct turn *t, node_set node); /* in this transition */

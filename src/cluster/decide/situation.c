@@ -118,6 +118,16 @@ bool ra_is_member(struct turn *t, node_set node)
 	return ra_nodes(t, NODES_MEMBER) & node;
 }
 
+/* The guard has let the peer be fenced because of the copy here, and the order strikes even a node
+ * that has rejoined.  The wait is bounded, because an order can stay pending after its sender's death. */
+void ra_await_late_fencing(struct turn *t)
+{
+	if (ra_still_answers(t) && t->s->ticket_leads && t->s->link_up &&
+	    (ra_is_newer(t, FILE_PEER_PASSED, POWER_DEVICE_S) ||
+	     (ra_is_member(t, t->peer) && (ra_nodes(t, NODES_BEING_FENCED) & t->peer))))
+		ra_wait(t, at_most(t->m.timeout_s / 4, POWER_DEVICE_S), 500);
+}
+
 /* With no-quorum-policy=freeze, a partition without quorum also tells of stops that nobody made. */
 static bool can_fence(struct turn *t)
 {

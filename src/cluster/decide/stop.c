@@ -225,6 +225,7 @@ static void stop_answering(struct turn *t)
 {
 	THEN(t, ra_await_restored);
 	AND_THEN(t, await_fencing_of_primary);
+	AND_THEN(t, ra_await_late_fencing);
 	EITHER(t, stop_copy, preserve);
 }
 

@@ -103,11 +103,11 @@ xmlDoc *cluster_document(struct cluster *c, enum cluster_document which)
 		ARGS("cibadmin", "--query"),
 		ARGS("crm_mon", "--one-shot", "--output-as=xml"),
 		ARGS("crm_resource", "--locate", "--resource", c->resource, "--output-as=xml"),
-		ARGS("stonith_admin", "--history", c->self, "--verbose", "--output-as=xml"),
+		ARGS("stonith_admin", "--history", "*", "--verbose", "--output-as=xml"),
 	};
 
 	if (!c->asked[which] && which == DOC_FENCINGS)
-		c->query(c, ARGS("stonith_admin", "--history", c->self, "--broadcast"), false, 0);
+		c->query(c, ARGS("stonith_admin", "--history", "*", "--broadcast"), false, 0);
 	if (!c->asked[which])
 		c->document[which] = which < DOC_STATES ?
 					     xml_parse(c->query(c, tool[which], false, 0)) :

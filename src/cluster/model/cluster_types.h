@@ -42,7 +42,7 @@ enum node_fact {
 	NODES_BANNED,
 	NODES_FAILED_TOO_OFTEN,
 	NODES_BELIEVED_PROMOTED,
-	NODES_BEING_FENCED, /* only this node is asked about */
+	NODES_BEING_FENCED,
 
 	/* From the CIB. */
 	NODES_CONFIGURED,

@@ -157,6 +157,7 @@ struct node {
 	uint64_t booted_ms, saves_ms, resets_ms;
 	struct guard_veto veto[NODES_MAX];
 	uint64_t faults_at_verdict; /* when a guard last let its fencing pass */
+	bool won_ticket;	    /* since then, against a peer with a copy */
 	unsigned int heard_fencers; /* the nodes whose orders to fence it knows of */
 	uint32_t joins[NODES_MAX];  /* how often its corosync has seen each node join */
 	unsigned int failing_tools; /* so many of the next calls fail */

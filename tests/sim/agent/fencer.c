@@ -83,7 +83,8 @@ static void cut_power(struct task *t)
 
 	if (!pause_ms(t, IN_DEVICE_MS))
 		return;
-	if (cause == BY_FENCING && world.witnesses && counts->faults != n->faults_at_verdict)
+	if (cause == BY_FENCING && world.witnesses &&
+	    (counts->faults != n->faults_at_verdict || n->won_ticket))
 		cause = BY_OVERTAKEN_FENCING;
 	if (n->up)
 		oracle_fault(n);
@@ -102,6 +103,10 @@ static bool fence(struct task *t, struct node *n)
 	if (world.witnesses && broken != NO_GUARD && !passes_guard(t, n, &cause))
 		return false;
 	n->faults_at_verdict = counts->faults;
+	n->won_ticket = false;
+	/* The worst moment for a repair: the node comes back, and is switched off all the same. */
+	if (world.witnesses && n->up && !is_member(n) && pick(4) == 0)
+		faults_repair(NULL);
 	if (!pause_ms(t, draw(200, 4 * SECOND)) || n->no_bmc)
 		return false;
 	device = task_new(cut_power, NULL, NULL);

@@ -306,10 +306,20 @@ void remusd_boot(struct instance *i, const struct permit *permit)
 	run_guest(i, "boots");
 }
 
+/* The peer has a copy and has given up nothing, so no agent had a say. */
+static void note_win(const struct instance *i)
+{
+	const struct instance *peer = i->d.peer;
+
+	if (!i->d.handed_over && peer != NULL && (runs(peer) || peer->d.copy.kind == REPLICA))
+		i->node->won_ticket = true;
+}
+
 /* On an unfit node the guest waits for the repair. */
 void remusd_activate(struct instance *i, const struct permit *permit, const char *resumed_by)
 {
 	*(i->d.handed_over ? &counts->handovers : &counts->takeovers) += 1;
+	note_win(i);
 	hang_up(i, false);
 	i->d.took_over = i->d.activating = true;
 	i->d.protects = world.witnesses;
@@ -322,8 +332,10 @@ void remusd_activate(struct instance *i, const struct permit *permit, const char
 
 void remusd_alone(struct instance *i, const struct permit *permit)
 {
-	if (!i->d.alone)
+	if (!i->d.alone) {
+		note_win(i);
 		hang_up(i, false);
+	}
 	i->d.alone = true;
 	i->d.permit = *permit;
 	say(i, "goes on alone");

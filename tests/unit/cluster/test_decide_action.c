@@ -248,6 +248,49 @@ static void a_demotion_whose_reply_is_late_has_succeeded_if_the_guest_has_left(v
 	assert_int_equal(preserved, OCF_ERR_GENERIC);
 }
 
+/* Until the action asks remusd to give up its copy. */
+static int seconds_held(enum action action, enum instance_state state)
+{
+	int seconds = 0;
+
+	be(state);
+	(void)play(action);
+	for (size_t i = 0; i < n_steps; i++) {
+		if (steps[i].kind == STEP_DESTROY || steps[i].kind == STEP_REQUEST)
+			return seconds;
+		seconds += steps[i].kind == STEP_WAIT;
+	}
+	return -1;
+}
+
+static void no_copy_is_left_to_a_peer_that_is_about_to_be_fenced(void **state)
+{
+	static const struct {
+		enum action action;
+		enum instance_state state;
+		struct transition plan;
+	} rows[] = {
+		{ ACTION_DEMOTE, GUEST_PROTECTED, { .promoted = A, .demotes = A, .promotes = B } },
+		{ ACTION_STOP, GUEST_PROTECTED, { .stops = A, .promotes = B } },
+		{ ACTION_STOP, BACKUP_STANDBY, { .stops = A, .promoted = B } },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		(void)begin(state);
+		f.call.timeout_s = 120;
+		f.call.plan = rows[i].plan;
+		f.call.plan.active = A | B;
+		f.status.ticket_leads = true;
+		f.nodes[NODES_BEING_FENCED] = C;
+		assert_in_range(seconds_held(rows[i].action, rows[i].state), 0, 1);
+		f.nodes[NODES_BEING_FENCED] = B;
+		assert_in_range(seconds_held(rows[i].action, rows[i].state), 10, 11);
+		f.nodes[NODES_BEING_FENCED] = 0;
+		f.age_s[FILE_PEER_PASSED] = 1;
+		assert_in_range(seconds_held(rows[i].action, rows[i].state), 10, 11);
+	}
+}
+
 static int64_t seconds_for_shutdown(uint64_t gib)
 {
 	f.config[CONFIG_RUNNING].ram_bytes = gib << 30;
@@ -368,6 +411,7 @@ int main(void)
 		TEST(promote),
 		TEST(demote),
 		TEST(a_demotion_whose_reply_is_late_has_succeeded_if_the_guest_has_left),
+		TEST(no_copy_is_left_to_a_peer_that_is_about_to_be_fenced),
 		TEST(a_stop_keeps_the_time_to_free_a_large_memory),
 		TEST(the_peer_is_not_restarted_while_the_guest_boots),
 		TEST(a_stop_of_the_peer_is_a_proof_until_its_next_start),
