@@ -33,6 +33,7 @@ static void become_empty(struct driver *d)
 	d->phase = G_EMPTY;
 	d->call++;
 	d->runs = d->tracking = d->dying = false;
+	d->failed_suspends = 0;
 	guest_memory_shut(d);
 }
 
@@ -56,8 +57,10 @@ static void answer_suspend(struct driver *d)
 	if (fails()) {
 		d->phase = G_RUNNING;
 		d->ev->suspended(d->ctx, -EIO, "the model did not suspend");
+		check_failed_suspend(d);
 		return;
 	}
+	d->failed_suspends = 0;
 	d->phase = G_SAVING;
 	d->runs = d->ahead = false;
 	answer_later(d);

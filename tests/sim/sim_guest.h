@@ -39,6 +39,7 @@ struct driver {
 		bool idle;	       /* the guest was found so after it */
 	} pause;		       /* the last one */
 	bool ahead; /* resume_ahead() in this pause */
+	unsigned int failed_suspends; /* in a row */
 	uint8_t *ram;
 	struct head head;
 	struct page_bitmap dirty;
@@ -62,5 +63,7 @@ bool guest_whole(const struct driver *d, const void *device, size_t bytes,
 		 struct head *h);
 /* And is the disk here of that state too? */
 bool guest_has_disk(const struct driver *d, const struct head *h);
+/* After the daemon has heard of it (sim_when.c). */
+void check_failed_suspend(struct driver *d);
 
 #endif

@@ -42,6 +42,18 @@ static void check_fixed(const struct driver *d)
 		violate("share: %s's guest has not run twice as long as it stood", d->n->name);
 }
 
+/* Output would otherwise wait for as long as the cause lasts. */
+void check_failed_suspend(struct driver *d)
+{
+	const struct vm *vm = d->n->vm;
+
+	if (d->n->crashed || vm->primary == NULL || vm_is_keeping(vm))
+		return;
+	if (++d->failed_suspends >= 2 && vm->primary->health.stuck[0] == '\0' &&
+	    disks_waits_for(vm->env.disks)[0] == '\0')
+		violate("wait: %s does not notice that it can make no checkpoint", d->n->name);
+}
+
 void __wrap_primary_feed(struct primary *p, enum epoch_event_type type)
 {
 	const struct driver *d = p->env->driver;

@@ -130,6 +130,15 @@ bool primary_has_stalled(const struct primary *p)
 	return p->stalled_looks >= STALLED_LOOKS;
 }
 
+/* After one failure the next attempt follows at once.  Doing so again and again would hold the
+ * output, and pause the guest, for as long as the cause lasts. */
+static void count_failed_save(struct primary *p, const char *why)
+{
+	if (p->health.save_has_failed)
+		primary_health_stuck(p, why);
+	p->health.save_has_failed = true;
+}
+
 void primary_suspended(struct primary *p, int rc, const char *why)
 {
 	struct epoch_event ev = { .type = EV_SUSPENDED };
@@ -141,6 +150,8 @@ void primary_suspended(struct primary *p, int rc, const char *why)
 		pause_failed(p, rc);
 		if (rc == -ETIME)
 			primary_health_stuck(p, why);
+		else if (rc == -EIO)
+			count_failed_save(p, why);
 		return;
 	}
 	if (p->engine.link == EPOCH_LINK_STEADY) {
@@ -177,15 +188,6 @@ static void act_capture(struct primary *p, uint64_t epoch)
 	if (capture_overflows(&p->capture))
 		p->held_pauses++;
 	primary_copied(p);
-}
-
-/* After one failure the link is renewed at once.  Doing so again and again would hold the output, and
- * pause the guest, for as long as the cause lasts. */
-static void count_failed_save(struct primary *p, const char *why)
-{
-	if (p->health.save_has_failed)
-		primary_health_stuck(p, why);
-	p->health.save_has_failed = true;
 }
 
 void primary_device_state(struct primary *p, int rc, const void *data,
