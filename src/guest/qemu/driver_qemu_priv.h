@@ -127,6 +127,7 @@ struct qemu_standby {
 	bool let_go;	   /* `cont` is sent: the memory is an epoch's no more */
 	bool committed;	   /* until then it is */
 	uint32_t delay_ms; /* before the next emulator, while they fail */
+	unsigned int late_loads;
 	struct qemu_rehearsal {
 		struct qemu_trial *trial; /* NULL: none is under way */
 		uint64_t due_ns;

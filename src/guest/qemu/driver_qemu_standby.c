@@ -260,9 +260,19 @@ void qemu_committed(struct driver *d, __attribute__((unused)) struct page_bitmap
 
 /* ---- taking over ---- */
 
+/* Another emulator helps if this one hangs, but not if the host is slow.  So each gets twice the time
+ * of the last, until that is more than a trial has (qemu_trial.c). */
+static uint64_t load_limit_ns(const struct driver *d)
+{
+	return (COMMAND_MS * NS_PER_MS) << min_u64(d->standby.late_loads, 3);
+}
+
 static void on_late(void *data)
 {
-	qemu_give_up(data, "QEMU did not load the device state in time");
+	struct driver *d = data;
+
+	d->standby.late_loads++;
+	qemu_give_up(d, "QEMU did not load the device state in time");
 }
 
 static void on_loading(void *ctx, int rc, __attribute__((unused))
@@ -283,7 +293,7 @@ static int load(struct driver *d)
 	memcpy(data, d->standby.wanted, d->standby.wanted_bytes);
 	rc = qemu_load_write(&d->qemu.load, data, d->standby.wanted_bytes);
 	if (rc == 0)
-		rc = loop_timer_set(&d->qemu.timer, d->loop, QB_LOOP_MED, COMMAND_MS * NS_PER_MS, d,
+		rc = loop_timer_set(&d->qemu.timer, d->loop, QB_LOOP_MED, load_limit_ns(d), d,
 				    on_late);
 	snprintf(uri, sizeof(uri), "fd:%d", QEMU_FD_LOAD);
 	if (rc == 0)

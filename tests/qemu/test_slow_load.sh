@@ -1,0 +1,26 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# A takeover succeeds on a host where every QEMU needs longer than the first one is given.
+# shellcheck source=tests/qemu/tiny_qemu.sh
+. "$(dirname "$0")/tiny_qemu.sh"
+
+define tcg
+# The device state comes by descriptor 7 (qemu_cmdline.h).  The delay is the fault.
+cat >"$dir/b/qemu" <<END
+#!/bin/bash
+[[ \$* != *-incoming* ]] ||
+	exec 7< <(dd bs=1 count=1 status=none <&7; [ ! -e $dir/slow ] || sleep 11; exec cat <&7)
+exec $qemu "\$@"
+END
+pair
+wait_for a state protected
+count=$(peek a 0x1000)
+ctl a checkpoint vm1 >/dev/null || fail "no checkpoint"
+
+: >"$dir/slow"
+kill_whole "${pid[a]}"
+unset 'pid[a]'
+ctl b -t 60 activate vm1 --peer-is-dead >/dev/null || fail "no takeover"
+grep -q "did not load the device state in time" "$dir/b.log" || fail "the first QEMU was not late"
+counted_past b $((count - 1)) || fail "the guest has booted again"
+counts b
