@@ -37,7 +37,7 @@ int store_hold(struct store *s)
 static int write_until(struct store *s, uint64_t epoch)
 {
 	struct held_epoch e;
-	int rc = 0;
+	int rc = store_mend_journal(s, true);
 
 	while (rc == 0 && held_next(s->epochs.held, s->epochs.at.journalled, &e) &&
 	       e.epoch <= epoch) {

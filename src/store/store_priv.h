@@ -165,6 +165,8 @@ void store_wake(struct store *s);
 void store_room_again(struct store *s);
 /* `disks` is held; the epoch is sealed, and the next one for the journal. */
 int store_journal(struct store *s, const struct held_epoch *e);
+/* After a failed sync of the journal.  `disks` is held; `locked`: so is `epochs`. */
+int store_mend_journal(struct store *s, bool locked);
 void store_drop_settled(struct store *s); /* `epochs` for writing */
 int store_settle(struct store *s, uint64_t until); /* backing_settle(); `disks` */
 /* Until more than this epoch is on the disks; as store_await(). */

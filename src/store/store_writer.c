@@ -76,6 +76,55 @@ static int journal_once(struct store *s, const struct held_epoch *e)
 	return rc == 0 ? backing_end(s->disks.backing) : rc;
 }
 
+struct mending {
+	struct store *store;
+	bool locked;   /* `epochs` */
+	uint64_t last; /* the newest epoch that was written again */
+};
+
+static bool next_held(const struct mending *m, uint64_t after, struct held_epoch *e)
+{
+	struct store *s = m->store;
+	bool more;
+
+	if (!m->locked)
+		pthread_rwlock_rdlock(&s->epochs.lock);
+	more = held_next(s->epochs.held, after, e);
+	if (!m->locked)
+		pthread_rwlock_unlock(&s->epochs.lock);
+	return more;
+}
+
+/* An epoch is held until it is on the disks, and none gets there before it is durable in the journal. */
+static int journal_again(void *ctx, uint64_t after, uint64_t until)
+{
+	struct mending *m = ctx;
+	struct held_epoch e = { .epoch = after };
+	int rc = 0;
+
+	m->last = until;
+	while (rc == 0 && next_held(m, e.epoch, &e) && e.epoch <= until)
+		rc = journal_once(m->store, &e);
+	return rc;
+}
+
+int store_mend_journal(struct store *s, bool locked)
+{
+	struct mending m = { .store = s, .locked = locked };
+	int rc = backing_mend_journal(s->disks.backing, journal_again, &m);
+
+	if (rc != 0 || m.last == 0)
+		return rc;
+	/* An epoch whose own sync had failed did not count yet. */
+	if (!locked)
+		pthread_rwlock_wrlock(&s->epochs.lock);
+	s->epochs.at.journalled = m.last;
+	store_tell_pace(s);
+	if (!locked)
+		pthread_rwlock_unlock(&s->epochs.lock);
+	return 0;
+}
+
 /* An open valve admits all that the guest has queued, so no size fits every epoch. */
 static int enlarge_journal(struct store *s)
 {
@@ -380,7 +429,9 @@ static int work(struct store *s)
 	int rc;
 
 	pthread_mutex_lock(&s->disks.lock);
-	rc = journal_sealed(s);
+	rc = store_mend_journal(s, false);
+	if (rc == 0)
+		rc = journal_sealed(s);
 	/* A full journal is what settling is for; the next commit goes on. */
 	if (rc == 0 || rc == JOURNAL_FULL) {
 		uint64_t before = settled_epoch(s);

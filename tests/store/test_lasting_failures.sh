@@ -6,13 +6,16 @@
 
 mkdir "$dir/bin"
 "${CC:-gcc}" -D_GNU_SOURCE -shared -fPIC -o "$dir/bin/eio.so" "$(dirname "$0")/../lib/eio.c" -ldl
-cat >"$dir/bin/nbdkit" <<END
-#!/bin/sh
-export EIO_WHILE=$dir/failing EIO_JOURNAL=1 LD_PRELOAD="\${LD_PRELOAD:-} $dir/bin/eio.so"
-export ASAN_OPTIONS=verify_asan_link_order=0
-exec $(command -v nbdkit) "\$@"
-END
-chmod 755 "$dir" "$dir/bin/nbdkit"
+for n in a b; do
+	mkdir "$dir/bin/$n"
+	cat >"$dir/bin/$n/nbdkit" <<-END
+	#!/bin/sh
+	export EIO_WHILE=$dir/$n.fails EIO_JOURNAL=1 LD_PRELOAD="\${LD_PRELOAD:-} $dir/bin/eio.so"
+	export ASAN_OPTIONS=verify_asan_link_order=0
+	exec $(command -v nbdkit) "\$@"
+	END
+done
+chmod 755 "$dir" "$dir"/bin/?/nbdkit
 truncate -s 16M "$dir"/{a,b}.img
 disk "$dir/a.img" "$dir/b.img"
 # The store's files stay writable, in a mount of their own.
@@ -20,8 +23,8 @@ mkdir "$dir/a/state/vm1.disks"
 mount --bind "$dir/a/state" "$dir/a/state"
 mount --bind "$dir/a/state/vm1.disks" "$dir/a/state/vm1.disks"
 mounts+=("$dir/a/state")
-runs_alone
-PATH=$dir/bin:$PATH up b
+PATH=$dir/bin/a:$PATH runs_alone
+PATH=$dir/bin/b:$PATH up b
 
 echo "- a primary that cannot store its ticket says so, and resyncs less and less often"
 tries() { grep -c "connected to b at" "$dir/a.log"; }
@@ -34,14 +37,44 @@ await has_tried 5
 mount -o remount,bind,rw "$dir/a/state"
 becomes a state protected
 
-echo "- a backup whose journal has failed a sync protects again, and has the write"
-touch "$dir/failing"
-io a disk0 'write 7 1M 64k'
-io a disk0 flush
-await grep -q "epochs cannot be written" "$dir/a.log" "$dir/b.log"
-rm "$dir/failing"
+fail_a_flush() { # NODE PATTERN OFFSET
+	touch "$dir/$1.fails"
+	io a disk0 "write $2 $3 64k"
+	io a disk0 flush
+	await journal_fails "$1"
+}
+journal_fails() { [[ $(ctl "$1" status vm1) == *"Input/output error (the journal, $dir/$1/"* ]]; }
+
+echo "- a primary whose journal has failed a sync releases its output again"
+fail_a_flush a 5 2M
+rm "$dir/a.fails"
+ctl a checkpoint vm1 >/dev/null || fail "no checkpoint is committed"
+becomes a disks good
+
+echo "- also when its backup has gone meanwhile"
+fail_a_flush a 6 3M
+ctl a protect vm1 --off >/dev/null
+rm "$dir/a.fails"
+becomes a gate_state open
+ctl a protect vm1 --on >/dev/null
+becomes a state protected
+
+echo "- a backup whose journal has failed a sync protects again"
+fail_a_flush b 7 1M
+rm "$dir/b.fails"
+becomes b disks good
 becomes a state protected
 ctl a checkpoint vm1 >/dev/null
+
+echo "- a takeover waits for the journal, and has all writes"
+fail_a_flush b 8 4M
 crash a
-ctl b activate vm1 --peer-is-dead >/dev/null
-io b disk0 'read 7 1M 64k' || fail "the write is missing after a takeover"
+ctl b -t 120 activate vm1 --peer-is-dead >/dev/null &
+pid[activate]=$!
+await grep -q "the takeover waits for the disks" "$dir/b.log"
+rm "$dir/b.fails"
+wait "${pid[activate]}" || fail "no takeover"
+unset 'pid[activate]'
+for write in "5 2M" "6 3M" "7 1M"; do
+	io b disk0 "read $write 64k" || fail "the write '$write' is missing after a takeover"
+done

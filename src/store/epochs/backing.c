@@ -57,9 +57,9 @@ int backing_grow(struct backing *b, unsigned int disk, uint64_t bytes)
 	return changes_store(b->changes[disk]);
 }
 
-bool backing_journal_has_failed(const struct backing *b)
+int backing_mend_journal(struct backing *b, journal_write_fn *write, void *ctx)
 {
-	return journal_has_failed(b->journal);
+	return journal_mend(b->journal, write, ctx);
 }
 
 int backing_grow_journal(struct backing *b, uint64_t bytes)

@@ -63,8 +63,7 @@ bool backing_skipped(const struct backing *b);
 int backing_grow(struct backing *b, unsigned int disk, uint64_t bytes);
 /* As journal_grow(). */
 int backing_grow_journal(struct backing *b, uint64_t bytes);
-/* As journal_has_failed(). */
-bool backing_journal_has_failed(const struct backing *b);
+int backing_mend_journal(struct backing *b, journal_write_fn *write, void *ctx); /* journal_mend() */
 
 /* One whole epoch, numbered above all before it (else -EINVAL).  Once end() has
  * returned 0 it may be acknowledged: the journal has it, and durably where the guest

@@ -40,7 +40,7 @@ struct journal {
 	struct mark walked;  /* handed out until here */
 	struct mark durable;
 	struct mark head;
-	int failed; /* journal_sync() */
+	int failed; /* until journal_mend() */
 	/* The epoch being written: */
 	struct frame frame;
 	uint64_t at; /* the end of its body so far */
@@ -267,9 +267,12 @@ void journal_close(struct journal *j)
 	free(j);
 }
 
-bool journal_has_failed(const struct journal *j)
+/* Both, since either may be torn later.  After an error nobody knows which ring a restart would find. */
+static int write_both_slots(struct journal *j)
 {
-	return j->failed != 0;
+	for (int i = 0; i < 2 && j->failed == 0; i++)
+		j->failed = write_slot(j, &j->head);
+	return j->failed;
 }
 
 int journal_grow(struct journal *j, uint64_t bytes)
@@ -279,11 +282,7 @@ int journal_grow(struct journal *j, uint64_t bytes)
 	if (!journal_empty(j))
 		return -EBUSY;
 	j->ring_bytes = ring_of(bytes);
-	/* Both slots, since either may be torn later.  After an error nobody knows which ring a
-	 * restart would find. */
-	for (int i = 0; i < 2 && j->failed == 0; i++)
-		j->failed = write_slot(j, &j->head);
-	return j->failed;
+	return write_both_slots(j);
 }
 
 /* ---- writing an epoch ---- */
@@ -395,6 +394,27 @@ int journal_sync(struct journal *j)
 	if (j->failed == 0)
 		j->durable = j->head;
 	return j->failed;
+}
+
+int journal_mend(struct journal *j, journal_write_fn *write, void *ctx)
+{
+	const struct mark end = j->head;
+	int rc;
+
+	if (j->failed == 0)
+		return 0;
+	j->failed = 0;
+	if (journal_empty(j))
+		return write_both_slots(j);
+	j->head = j->durable;
+	rc = write(ctx, j->durable.epoch, end.epoch);
+	if (rc == 0)
+		rc = j->head.epoch == end.epoch ? journal_sync(j) : -ENODATA;
+	/* Its frames may be in the file, so the journal must never count as shorter than it was. */
+	if (rc != 0)
+		j->head = end;
+	j->failed = rc;
+	return rc;
 }
 
 /* ---- to the disks ---- */

@@ -52,7 +52,8 @@ int journal_open(struct journal **out, const struct store_file *f, uint64_t byte
 		 uint64_t seed);
 void journal_close(struct journal *j); /* writes nothing; NULL is allowed */
 
-/* The file has grown to `bytes`.  The journal is empty (else -EBUSY).  Other errors are final. */
+/* The file has grown to `bytes`.  The journal is empty (else -EBUSY).  Other errors last, as those
+ * of journal_sync() do. */
 int journal_grow(struct journal *j, uint64_t bytes);
 
 /* One epoch, above all before it (else -EINVAL).  Between begin and end nothing else is called.
@@ -63,12 +64,14 @@ int journal_begin(struct journal *j, uint64_t epoch, bool flushed);
 int journal_add(struct journal *j, const struct run *r);
 int journal_end(struct journal *j);
 
-/* 0: all epochs until here outlive a loss of power.  An error is final: what the
- * system did with the pages is not known (fsync(2)), and no later call succeeds. */
+/* 0: all epochs until here outlive a loss of power.  An error lasts until journal_mend() has
+ * succeeded: the system may have dropped the pages, and does not say so again (fsync(2)). */
 int journal_sync(struct journal *j);
 
-/* Such an error has happened. */
-bool journal_has_failed(const struct journal *j);
+/* After such an error, `write` adds the epochs above `after` and up to `until` once more, and they are
+ * synced.  0, also where there was no error; else -errno, and the error lasts. */
+typedef int journal_write_fn(void *ctx, uint64_t after, uint64_t until);
+int journal_mend(struct journal *j, journal_write_fn *write, void *ctx);
 
 /* The durable epochs up to this one that were not released, in their order.  Bytes that
  * changed since they were written: -EBADMSG, before any run of their epoch is handed

@@ -166,18 +166,6 @@ static void look_at_sizes(const struct store *s)
 	}
 }
 
-/* A journal whose sync has failed takes no epoch, not even for a takeover, until another store has
- * read it.  So a backup loses nothing by the restart, unless the disks are shared: their epochs are
- * in memory only.  `disks` and `epochs` are held. */
-static void look_at_journal(const struct store *s)
-{
-	if (s->epochs.mode != STORE_BACKUP || s->config.shared ||
-	    !backing_journal_has_failed(s->disks.backing))
-		return;
-	s->config.say("a write-back of the journal has failed: the store restarts");
-	_exit(EXIT_FAILURE);
-}
-
 static int begin(struct taking *t, uint64_t memory)
 {
 	struct store *s = t->store;
@@ -187,7 +175,6 @@ static int begin(struct taking *t, uint64_t memory)
 
 	pthread_mutex_lock(&s->disks.lock);
 	pthread_rwlock_wrlock(&s->epochs.lock);
-	look_at_journal(s);
 	if (rc == 0)
 		rc = s->epochs.link == t->link ? become_backup(t, memory) : -ECONNRESET;
 	if (rc == 0)

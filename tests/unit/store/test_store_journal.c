@@ -151,7 +151,7 @@ static void only_what_is_durable_is_handed_out(void **state)
 	journal_close(j);
 }
 
-static void a_failed_sync_is_final(void **state)
+static void a_failed_sync_lasts(void **state)
 {
 	struct journal *j = reopen(NULL);
 
@@ -162,6 +162,52 @@ static void a_failed_sync_is_final(void **state)
 	file.fail_syncs = 0;
 	assert_int_equal(journal_sync(j), -EIO);
 	assert_int_equal(walk(j, 1), 0);
+	journal_close(j);
+}
+
+static int write_again(void *ctx, uint64_t after, uint64_t until)
+{
+	int rc = 0;
+
+	for (uint64_t n = after + 1; rc == 0 && n <= until; n++)
+		rc = epoch(ctx, n, 10);
+	return rc;
+}
+
+static int write_nothing(void *ctx, uint64_t after, uint64_t until)
+{
+	(void)ctx;
+	assert_int_equal(after, 1);
+	assert_int_equal(until, 3);
+	return 0;
+}
+
+static void what_a_failed_sync_has_dropped_is_written_again(void **state)
+{
+	struct journal *j = reopen(NULL);
+
+	(void)state;
+	assert_int_equal(epoch(j, 1, 10), 0);
+	assert_int_equal(journal_sync(j), 0);
+	assert_int_equal(journal_mend(j, write_nothing, NULL), 0);
+	assert_int_equal(epoch(j, 2, 10), 0);
+	assert_int_equal(epoch(j, 3, 10), 0);
+	file.fail_syncs = -EIO;
+	assert_int_equal(journal_sync(j), -EIO);
+	assert_int_equal(journal_mend(j, write_again, j), -EIO);
+	file.fail_syncs = 0;
+	memset(file.bytes + (size_t)3 * JOURNAL_BLOCK, 0, (size_t)2 * JOURNAL_BLOCK);
+
+	assert_int_equal(journal_mend(j, write_nothing, NULL), -ENODATA);
+	assert_int_equal(journal_epoch(j), 3);
+	assert_int_equal(epoch(j, 4, 10), -ENODATA);
+
+	assert_int_equal(journal_mend(j, write_again, j), 0);
+	assert_int_equal(journal_durable(j), 3);
+	assert_int_equal(epoch(j, 4, 10), 0);
+	j = reopen(j);
+	assert_int_equal(journal_sync(j), 0);
+	assert_int_equal(walk(j, 1), 4);
 	journal_close(j);
 }
 
@@ -452,7 +498,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(epochs_come_back_whole_through_many_laps),
 		TEST(only_what_is_durable_is_handed_out),
-		TEST(a_failed_sync_is_final),
+		TEST(a_failed_sync_lasts),
+		TEST(what_a_failed_sync_has_dropped_is_written_again),
 		TEST(any_changed_byte_ends_the_row),
 		TEST(what_followed_a_lost_epoch_is_never_taken),
 		TEST(an_epoch_larger_than_the_ring_is_refused),
