@@ -47,6 +47,7 @@ static void report_change(struct turn *t)
 		return; /* the watcher reports an end */
 	THEN(t, ra_publish);
 	THEN(t, ra_forgive_again);
+	THEN(t, ra_revive_monitor);
 	if (t->s->state == t->r.told.state)
 		return;
 	if (t->s->state == GUEST_WAITING && t->r.hold.refusal != NO_REFUSAL)

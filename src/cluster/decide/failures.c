@@ -57,6 +57,16 @@ void ra_forgive_monitor(struct turn *t)
 		STEP(t, STEP_UNLIST_FAILURE, .nodes = t->self);
 }
 
+/* Pacemaker cancels a monitor for maintenance, or for a demotion that it may drop again.  That leaves the
+ * monitor's failure listed (controld_delete_action_history()), which the scheduler then takes for a
+ * monitor that runs (process_recurring() in unpack.c; seen with 2.1.5).  Without the entry it starts one. */
+void ra_revive_monitor(struct turn *t)
+{
+	if (t->s->is_primary && (t->r.passing & t->self) &&
+	    (ra_nodes(t, NODES_UNMONITORED) & t->self))
+		STEP(t, STEP_UNLIST_FAILURE, .nodes = t->self);
+}
+
 /* Each deletion makes the CIB be read anew. */
 static void unlist_if_relisted(struct turn *t)
 {

@@ -167,6 +167,6 @@ phase ra_attend_options, ra_limit_instances, ra_undo_retyping; /* clone_options.
 void ra_correct_option(struct turn *t, enum clone_option option);
 phase ra_attend_fencing; /* shared_disks.c */
 bool ra_peer_may_write(struct turn *t);
-phase ra_forgive_later, ra_forgive_again, ra_forgive_monitor; /* failures.c */
+phase ra_forgive_later, ra_forgive_again, ra_forgive_monitor, ra_revive_monitor; /* failures.c */
 
 #endif

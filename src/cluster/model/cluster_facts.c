@@ -120,6 +120,9 @@ static const struct place node_places[NODE_FACTS] = {
 		STATE(LAST_FAILURE
 		      "[@operation='asyncmon' or @interval!='0'][@rc-code='191' or " IS_RECOVERED
 		      "] and not(" FAIL_COUNT("") ")"),
+	[NODES_UNMONITORED] = STATE(LAST_FAILURE
+				    "[@interval!='0'][@rc-code='191'] and not(" HISTORY
+				    "[starts-with(@id, concat($resource, '_monitor_'))])"),
 	[NODES_REPORTING] = REPORT(DOC_STATES, ""),
 	[NODES_WITH_GUEST] = REPORT(DOC_STATES, "primary"),
 	[NODES_WITH_BACKUP] = REPORT(DOC_STATES, "backup"),

@@ -67,6 +67,7 @@ enum node_fact {
 	NODES_STOP_COUNTED_ONLY, /* a fail count has outlived its failure */
 	NODES_WITHDRAWING,	 /* their controller may remember a withdrawn refusal */
 	NODES_RELISTED,		 /* a new DC lists a failure that the agent had removed */
+	NODES_UNMONITORED,	 /* "degraded" is listed, but not the monitor that said so */
 
 	/* From the attributes that the agents report. */
 	NODES_REPORTING,

@@ -69,6 +69,25 @@ case_a_degraded() {
 	[ -z "$lapsed" ] || die "Pacemaker did not always show the primary as Promoted"
 }
 
+is_monitored() { quiet "$FIRST" cibadmin --query --xpath \
+	"//node_state[@uname='$FIRST']//lrm_rsc_op[starts-with(@id, 'vm1_monitor_')]" &>/dev/null; }
+
+# a degraded VM gets its monitor back after maintenance mode (adopted)
+case_a_degraded_maintenance() {
+	on "$FIRST" pcs node standby "$SECOND" "$SPARE"
+	wait_for 90 "a degraded monitor" degraded
+	on "$FIRST" pcs property set maintenance-mode=true
+	wait_for 60 "the monitor's end" not is_monitored
+	on "$FIRST" pcs property set maintenance-mode=false
+	wait_for 60 "rest in the cluster" idle
+	is_monitored || say "Pacemaker has not restarted the monitor"
+	on "$FIRST" remusctl protect vm1 --off
+	wait_for 60 "a monitor" is_monitored
+	on "$FIRST" remusctl protect vm1 --on
+	on "$FIRST" pcs node unstandby --all
+	trio_settled
+}
+
 # one monitor of the primary times out: the guest is not suspended (adopted)
 case_a_slow_monitor() {
 	local late='Result of monitor operation for vm1 .*Timed Out' before pid

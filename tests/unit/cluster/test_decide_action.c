@@ -176,6 +176,18 @@ static void a_monitor_without_news_asks_the_cluster_nothing(void **state)
 	assert_false(asked_cluster());
 }
 
+static void a_change_removes_the_failure_of_a_cancelled_monitor(void **state)
+{
+	(void)state;
+	be(GUEST_ALONE);
+	r.passing = A;
+	(void)play(ACTION_CHANGED);
+	assert_false(took(STEP_UNLIST_FAILURE, 0));
+	f.nodes[NODES_UNMONITORED] = A;
+	(void)play(ACTION_CHANGED);
+	assert_true(took(STEP_UNLIST_FAILURE, 0));
+}
+
 static void promote(void **state)
 {
 	(void)state;
@@ -408,6 +420,7 @@ int main(void)
 		TEST(a_start_needs_room_and_fencing_unless_a_guest_is_preserved),
 		TEST(monitor),
 		TEST(a_monitor_without_news_asks_the_cluster_nothing),
+		TEST(a_change_removes_the_failure_of_a_cancelled_monitor),
 		TEST(promote),
 		TEST(demote),
 		TEST(a_demotion_whose_reply_is_late_has_succeeded_if_the_guest_has_left),
