@@ -266,10 +266,12 @@ static int go_on_empty(struct store *s, uint64_t epoch)
 	int rc;
 
 	store_end_link(s);
-	rc = forget_all(s);
-	if (rc >= 0)
-		rc = backing_abandon(s->disks.backing);
+	rc = store_mend_journal(s, true);
 	if (rc == 0)
+		rc = backing_abandon(s->disks.backing);
+	if (rc == 0) /* only now: the journal is mended from what is held */
+		rc = forget_all(s);
+	if (rc >= 0)
 		rc = pair_note(&s->disks.pair, 0, 0, true);
 	if (rc == 0)
 		rc = go_on(s, epoch);

@@ -222,13 +222,14 @@ static int scan(struct journal *j)
 	struct mark next = j->tail;
 	int rc;
 
-	j->walked = j->durable = j->tail;
+	j->walked = j->tail;
 	do {
 		j->head = next;
 		rc = check_frame(j, &j->head,
 				 j->ring_bytes - (next.position - j->tail.position),
 				 &next);
 	} while (rc == 1);
+	j->durable = j->head;
 	return rc;
 }
 

@@ -10,8 +10,7 @@
  * After a failure journal_open() finds the longest row of whole epochs; writing them
  * again, from the first one to any of them, makes the disks that epoch, whatever they had
  * of it before.
- * They are durable only after journal_sync(), also those that were read back: a store
- * that died without the host left them in the page cache.
+ * It syncs them first: a store that died without the host left them in the page cache.
  *
  * The file, little-endian: two slots, written by turns, then a ring of frames, each at
  * the start of a block of JOURNAL_BLOCK bytes.  The slot with the higher count says where

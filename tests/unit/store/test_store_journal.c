@@ -128,7 +128,7 @@ static void epochs_come_back_whole_through_many_laps(void **state)
 		if (rand() % 8 == 0) {
 			j = reopen(j);
 			assert_int_equal(journal_epoch(j), n);
-			assert_int_equal(journal_durable(j), first - 1);
+			assert_int_equal(journal_durable(j), n);
 		}
 	}
 	journal_close(j);
@@ -144,10 +144,15 @@ static void only_what_is_durable_is_handed_out(void **state)
 	assert_int_equal(journal_sync(j), 0);
 	assert_int_equal(epoch(j, 2, 10), 0);
 	assert_int_equal(walk(j, 1), 1);
-	/* Read back is not durable either. */
-	j = reopen(j);
-	assert_int_equal(journal_epoch(j), 2);
-	assert_int_equal(walk(j, 1), 0);
+	/* What is read back has been synced.  Nobody could write it again after a later failure. */
+	journal_close(j);
+	file.fail_syncs = -EIO;
+	assert_int_equal(journal_open(&j, &as_file, JOURNAL_BYTES_MIN, 77), -EIO);
+	file.fail_syncs = 0;
+	j = reopen(NULL);
+	file.fail_syncs = -EIO;
+	assert_int_equal(journal_sync(j), 0);
+	assert_int_equal(walk(j, 1), 2);
 	journal_close(j);
 }
 
