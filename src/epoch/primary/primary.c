@@ -113,11 +113,12 @@ static void act_suspend(struct primary *p)
 	p->pause_is_open = true;
 	primary_precopy_halt(p);
 	primary_pause_began(p);
+	primary_disks_pause(p);
 	rc = (primary_may_be_short(p) ? driver_suspend_briefly : driver_suspend)(p->env);
 	if (rc < 0)
 		pause_failed(p, rc);
-	else /* not before: writes that are held in vain cost the link, see primary_disks_through() */
-		primary_disks_pause(p);
+	else
+		primary_disks_suspending(p);
 }
 
 void primary_watch_pauses(struct primary *p)
@@ -147,11 +148,11 @@ void primary_suspended(struct primary *p, int rc, const char *why)
 	if (rc < 0) {
 		if (rc != -ETIME || p->health.stuck[0] == '\0')
 			qb_log(LOG_ERR, "%s: cannot suspend: %s", primary_vm_name(p), why);
+		if (rc == -EIO)
+			count_failed_save(p, why);
 		pause_failed(p, rc);
 		if (rc == -ETIME)
 			primary_health_stuck(p, why);
-		else if (rc == -EIO)
-			count_failed_save(p, why);
 		return;
 	}
 	if (p->engine.link == EPOCH_LINK_STEADY) {

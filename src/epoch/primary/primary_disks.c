@@ -208,19 +208,26 @@ static void open_valve(void *data)
 	disks_valve(p->env->disks, true);
 }
 
-/* A suspend waits for all writes, and one that goes through may wait for free space.  Held, it
- * completes.  A held flush promises nothing before its epoch, so the gate closes first. */
+/* A write may yet come, and find the store full.  The store also tells the hypervisor's own flush by
+ * the open valve, so this comes before the driver is asked. */
 void primary_disks_pause(struct primary *p)
 {
-	if (disks_go_through(p->env->disks)) {
-		gate_hold(p->env, p->engine.open);
-		disks_hold_writes(p->env->disks);
-		p->disks.reopen = true;
-	}
-	/* A write may yet come, and find the store full. */
 	if (!are_idle(p) ||
 	    loop_timer_set(&p->disks.valve, p->env->loop, QB_LOOP_HIGH, VALVE_NS, p, open_valve) < 0)
 		open_valve(p);
+}
+
+/* A suspend waits for all writes, and one that goes through may wait for free space.  Held, it
+ * completes.  A held flush promises nothing before its epoch, so the gate closes first.
+ *
+ * Not for a suspend that the driver refuses: going through again would end the link. */
+void primary_disks_suspending(struct primary *p)
+{
+	if (!disks_go_through(p->env->disks))
+		return;
+	gate_hold(p->env, p->engine.open);
+	disks_hold_writes(p->env->disks);
+	p->disks.reopen = true;
 }
 
 /* The engine knows whether output may leave. */
@@ -312,7 +319,7 @@ static void on_through(void *ctx, int rc, uint64_t epoch, const char *why)
 bool primary_disks_through(struct primary *p)
 {
 	if (p->env->disks != NULL && (p->engine.guest == GUEST_SUSPENDING || p->when.put_off)) {
-		p->disks.reopen = true; /* see primary_disks_pause() */
+		p->disks.reopen = true; /* see primary_disks_suspending() */
 		if (!p->when.put_off)
 			return false;
 		env_conn_patient(p->env, uplink_conn(&p->uplink), false);

@@ -273,6 +273,7 @@ bool primary_disks_pass(struct primary *p);
 /* The guest is suspended, and does not resume before the store has sealed. */
 /* Before a suspend; and when the guest runs again, or the suspend has failed. */
 void primary_disks_pause(struct primary *p);
+void primary_disks_suspending(struct primary *p); /* the driver has agreed */
 void primary_disks_resumed(struct primary *p);
 void primary_disks_seal(struct primary *p, uint64_t epoch);
 /* -> EV_CAPTURED, when that is so */
