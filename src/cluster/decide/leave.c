@@ -96,7 +96,7 @@ static enum leave guest_leaves(struct turn *t, const struct copy *c, const char 
 	bool is_stop = t->call->action == ACTION_STOP, stops = is_stop || (plan->stops & t->self);
 	bool can_hand_over = !is_stop && !c->handover_failed;
 
-	/* A planned switchover costs no query. */
+	/* For a planned switchover the plan suffices. */
 	if (can_hand_over && c->is_protected && ra_remains(t, c->peer & plan->promotes))
 		return LEAVE_HAND_OVER;
 	/* Output is committed, so the peer's last checkpoint has all that clients have seen. */

@@ -118,13 +118,20 @@ bool ra_is_member(struct turn *t, node_set node)
 	return ra_nodes(t, NODES_MEMBER) & node;
 }
 
+static bool is_peer_doomed(struct turn *t)
+{
+	return t->s->ticket_leads && t->s->link_up &&
+	       (ra_is_newer(t, FILE_PEER_PASSED, POWER_DEVICE_S) ||
+		(ra_is_member(t, t->peer) && (ra_nodes(t, NODES_BEING_FENCED) & t->peer)));
+}
+
 /* The guard has let the peer be fenced because of the copy here, and the order strikes even a node
- * that has rejoined.  The wait is bounded, because an order can stay pending after its sender's death. */
+ * that has rejoined.  The link and the attributes outlast the peer, so only the ticket ends the wait
+ * early.  It is bounded, because an order may fail, or stay pending after its sender's death. */
 void ra_await_late_fencing(struct turn *t)
 {
-	if (ra_still_answers(t) && t->s->ticket_leads && t->s->link_up &&
-	    (ra_is_newer(t, FILE_PEER_PASSED, POWER_DEVICE_S) ||
-	     (ra_is_member(t, t->peer) && (ra_nodes(t, NODES_BEING_FENCED) & t->peer))))
+	if (ra_still_answers(t) && t->now_s < t->call->started_s + t->m.timeout_s / 2 &&
+	    (t->arg.round == 0 ? is_peer_doomed(t) : !ra_is_alone(t)))
 		ra_wait(t, at_most(t->m.timeout_s / 4, POWER_DEVICE_S), 500);
 }
 
