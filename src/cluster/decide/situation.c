@@ -118,21 +118,30 @@ bool ra_is_member(struct turn *t, node_set node)
 	return ra_nodes(t, NODES_MEMBER) & node;
 }
 
-static bool is_peer_doomed(struct turn *t)
+/* For how many seconds may a power device still switch the peer off? */
+static int64_t peer_danger_s(struct turn *t)
 {
-	return t->s->ticket_leads && t->s->link_up &&
-	       (ra_is_newer(t, FILE_PEER_PASSED, POWER_DEVICE_S) ||
-		(ra_is_member(t, t->peer) && (ra_nodes(t, NODES_BEING_FENCED) & t->peer)));
+	if (!t->s->ticket_leads || !t->s->link_up)
+		return 0;
+	if (ra_is_member(t, t->peer) && (ra_nodes(t, NODES_BEING_FENCED) & t->peer))
+		return POWER_DEVICE_S;
+	if (ra_is_newer(t, FILE_PEER_PASSED, POWER_DEVICE_S))
+		return POWER_DEVICE_S - t->facts->age_s[FILE_PEER_PASSED];
+	return 0;
 }
 
 /* The guard has let the peer be fenced because of the copy here, and the order strikes even a node
  * that has rejoined.  The link and the attributes outlast the peer, so only the ticket ends the wait
- * early.  It is bounded, because an order may fail, or stay pending after its sender's death. */
+ * early.  It is bounded, because an order may fail, or stay pending after its sender's death.
+ * number: when the danger is over. */
 void ra_await_late_fencing(struct turn *t)
 {
-	if (ra_still_answers(t) && t->now_s < t->call->started_s + t->m.timeout_s / 2 &&
-	    (t->arg.round == 0 ? is_peer_doomed(t) : !ra_is_alone(t)))
-		ra_wait(t, at_most(t->m.timeout_s / 4, POWER_DEVICE_S), 500);
+	if (!ra_still_answers(t) || ra_is_alone(t))
+		return;
+	if (t->arg.round == 0)
+		t->arg.number = t->now_s + at_most(peer_danger_s(t), t->m.timeout_s / 4);
+	if (t->now_s < at_most(t->arg.number, t->call->started_s + t->m.timeout_s / 2))
+		ra_repeat(t, 500);
 }
 
 /* With no-quorum-policy=freeze, a partition without quorum also tells of stops that nobody made. */
