@@ -180,10 +180,11 @@ static void look_at_log(void *data)
 {
 	struct child *c = data;
 	struct stat st;
-	int rc;
+	int rc = fstat(c->log, &st) < 0 ? -errno : 0;
 
-	if (fstat(c->log, &st) == 0 && st.st_size > CHILD_LOG_BYTES &&
-	    (rc = shorten_log(c, st.st_size)) < 0)
+	if (rc == 0 && st.st_size > CHILD_LOG_BYTES)
+		rc = shorten_log(c, st.st_size);
+	if (rc < 0)
 		qb_log(LOG_WARNING, "cannot shorten %s: %s", c->log_path, strerror(-rc));
 	(void)loop_timer_set(&c->log_timer, c->loop, QB_LOOP_LOW, LOG_LOOK_MS * NS_PER_MS, c,
 			     look_at_log); /* it logs its failure */
