@@ -169,7 +169,7 @@ static void on_ready(void *ctx)
 		return;
 	}
 	d->writes = d->cfg->shared ? WRITES_TAKEN : WRITES_THROUGH;
-	rc = store_ask_to_count(d->ask, on_counting, d);
+	rc = store_ask_to_share(d->ask, on_counting, d);
 	on_counting(d, rc, strerror(-rc));
 	disks_watch(d); /* -> on_status(), the first time */
 }
@@ -308,6 +308,8 @@ static void ask_about(struct disks *d, struct store_ask *whom, const char *line,
 		w->epoch = epoch;
 }
 
+static void send_valve(struct disks *d);
+
 static void on_valve(void *ctx, int rc, const char *text)
 {
 	struct disks *d = ctx;
@@ -315,8 +317,15 @@ static void on_valve(void *ctx, int rc, const char *text)
 	if (rc < 0)
 		qb_log(LOG_ERR, "%s: the disk store cannot set its valve: %s", d->cfg->name, text);
 	d->valve.asked = false;
-	if (d->valve.wanted != d->valve.sent)
-		disks_valve(d, d->valve.wanted);
+	if (d->ready && d->valve.wanted != d->valve.sent)
+		send_valve(d);
+}
+
+static void send_valve(struct disks *d)
+{
+	d->valve.asked = true;
+	d->valve.sent = d->valve.wanted;
+	store_ask(d->ask, d->valve.sent ? "valve open" : "valve close", on_valve, d);
 }
 
 /* One request at a time: pauses that make no epoch do not wait for the store, and would fill its
@@ -325,12 +334,18 @@ void disks_valve(struct disks *d, bool open)
 {
 	if (d == NULL || !d->ready)
 		return;
+	store_ask_note_pause(d->ask, open);
 	d->valve.wanted = open;
-	if (d->valve.asked)
+	if (!d->valve.asked)
+		send_valve(d);
+}
+
+void disks_lift_limits(struct disks *d)
+{
+	if (d == NULL || !d->ready)
 		return;
-	d->valve.asked = true;
-	d->valve.sent = open;
-	store_ask(d->ask, open ? "valve open" : "valve close", on_valve, d);
+	store_ask_note_pause(d->ask, true);
+	store_ask(d->ask, "valve limits", NULL, NULL); /* cannot fail */
 }
 
 void disks_hold_writes(struct disks *d)

@@ -16,6 +16,7 @@
 #include "line_buffer.h"
 #include "loop.h"
 #include "resting_timer.h"
+#include "store_page.h"
 #include "unix_connect.h"
 #include "util.h"
 
@@ -46,7 +47,7 @@ struct store_ask {
 	size_t out_bytes;
 	struct loop_timer retry;
 	bool answering, closed; /* by that answer */
-	void *writes; /* a count that the store shares; NULL: none */
+	struct store_page *page; /* NULL: none is shared */
 };
 
 static void tell_lost(void *data)
@@ -159,8 +160,8 @@ void store_ask_close(struct store_ask *a)
 	if (a->why == NULL)
 		qb_loop_poll_del(a->loop, a->fd);
 	close(a->fd);
-	if (a->writes != NULL)
-		munmap(a->writes, sizeof(uint64_t));
+	if (a->page != NULL)
+		munmap(a->page, sizeof(*a->page));
 	a->closed = true;
 	if (!a->answering)
 		free(a);
@@ -246,18 +247,18 @@ uint64_t store_ask_waits_ns(const struct store_ask *a)
 }
 
 /* Sealed, or the store could end remusd with SIGBUS. */
-int store_ask_to_count(struct store_ask *a, store_answer answer, void *ctx)
+int store_ask_to_share(struct store_ask *a, store_answer answer, void *ctx)
 {
 	int rc, fd = memfd_create("remus-writes", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 	void *p = MAP_FAILED;
 
 	if (fd < 0)
 		return -errno;
-	if (ftruncate(fd, sizeof(uint64_t)) == 0 && fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK) == 0)
-		p = mmap(NULL, sizeof(uint64_t), PROT_READ, MAP_SHARED, fd, 0);
+	if (ftruncate(fd, sizeof(*a->page)) == 0 && fcntl(fd, F_ADD_SEALS, F_SEAL_SHRINK) == 0)
+		p = mmap(NULL, sizeof(*a->page), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	rc = p == MAP_FAILED ? -errno : 0;
 	if (rc == 0) {
-		a->writes = p;
+		a->page = p;
 		store_ask_files(a, "count", &fd, 1, answer, ctx);
 	}
 	close(fd);
@@ -266,5 +267,11 @@ int store_ask_to_count(struct store_ask *a, store_answer answer, void *ctx)
 
 uint64_t store_ask_count(const struct store_ask *a)
 {
-	return a->writes == NULL ? 0 : *(const _Atomic uint64_t *)a->writes;
+	return a->page == NULL ? 0 : a->page->count;
+}
+
+void store_ask_note_pause(struct store_ask *a, bool paused)
+{
+	if (a->page != NULL)
+		a->page->paused = paused;
 }

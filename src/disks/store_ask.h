@@ -10,6 +10,7 @@
 
 #include <qb/qbloop.h>
 #include <stddef.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #define STORE_ASK_QUESTIONS_MAX 256u /* under way */
@@ -40,9 +41,10 @@ void store_ask_number(struct store_ask *a, const char *line, uint64_t n,
 /* For how long the oldest question has not been answered; 0: there is none. */
 uint64_t store_ask_waits_ns(const struct store_ask *a);
 
-/* Has the store count the guest's writes and flushes (store_count_in()).  Once.  0 or -errno. */
-int store_ask_to_count(struct store_ask *a, store_answer answer, void *ctx);
-/* That count; 0: there is none. */
+/* Shares a struct store_page with the store.  Once.  0 or -errno. */
+int store_ask_to_share(struct store_ask *a, store_answer answer, void *ctx);
+/* Its members.  Without a page the count is 0, and nothing is noted. */
 uint64_t store_ask_count(const struct store_ask *a);
+void store_ask_note_pause(struct store_ask *a, bool paused);
 
 #endif

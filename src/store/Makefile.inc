@@ -6,6 +6,7 @@ STORE_SOURCES = \
 	src/store/snapshot.h \
 	src/store/store.c \
 	src/store/store.h \
+	src/store/store_page.h \
 	src/store/store_epochs.c \
 	src/store/store_faults.c \
 	src/store/store_faults.h \

@@ -115,25 +115,31 @@ static void wait_for_room(struct store *s, uint64_t rooms)
 	pthread_mutex_unlock(&s->wake.lock);
 }
 
-int store_count_in(struct store *s, int fd)
+int store_share_page(struct store *s, int fd)
 {
-	_Atomic uint64_t *count;
+	struct store_page *page;
 
-	if (s->count != NULL)
+	if (s->page != NULL)
 		return -EEXIST;
-	count = mmap(NULL, sizeof(*count), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-	if (count == MAP_FAILED)
+	page = mmap(NULL, sizeof(*page), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (page == MAP_FAILED)
 		return -errno;
-	s->count = count;
-	++*count;
+	s->page = page;
+	page->count++;
 	return 0;
 }
 
 static int counted(const struct store *s, int rc)
 {
-	if (s->count != NULL)
-		++*s->count;
+	if (s->page != NULL)
+		s->page->count++;
 	return rc;
+}
+
+/* After a crash of remusd its keeper pauses the guest, and has only the valve. */
+static bool may_be_paused(struct store *s)
+{
+	return (s->page != NULL && s->page->paused != 0) || store_limits_valve_is_open(&s->limits);
 }
 
 static int put(struct store *s, const struct run *whole)
@@ -223,6 +229,6 @@ int store_flush_disk(struct store *s, unsigned int disk)
 		rc = store_file_sync(&f);
 	/* QEMU flushes every disk when it pauses the guest, and `stop` ignores the result
 	 * (do_vm_stop() and qmp_stop()). */
-	lost = store_fault_for_flush(s, disk, mode, store_limits_valve_is_open(&s->limits));
+	lost = store_fault_for_flush(s, disk, mode, may_be_paused(s));
 	return counted(s, rc != 0 ? rc : lost);
 }

@@ -93,9 +93,8 @@ int store_flush_disk(struct store *s, unsigned int disk);
 uint64_t store_unreported(const struct store *s);
 void store_inherit_unreported(struct store *s, uint64_t disks);
 
-/* From now on the first 8 bytes of this file are not 0, and grow when a write of the guest's begins,
- * and when a write or flush ends.  Once for a store.  0 or -errno. */
-int store_count_in(struct store *s, int fd);
+/* From now on this file is the struct store_page.  Once for a store.  0 or -errno. */
+int store_share_page(struct store *s, int fd);
 
 /* What remusd asks for, from any thread.  0 or -errno. */
 int store_hold(struct store *s); /* -EBUSY: no guest runs here */

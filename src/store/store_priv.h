@@ -33,6 +33,7 @@
 #include "store_guard.h"
 #include "store_limits.h"
 #include "store_new.h"
+#include "store_page.h"
 #include "thread.h"
 #include "todo.h"
 
@@ -74,7 +75,7 @@ struct store {
 	_Atomic uint64_t unread_ms;
 	_Atomic uint64_t reads;	  /* store_reads() */
 	_Atomic uint64_t differs; /* as store_status() found it last */
-	_Atomic uint64_t *_Atomic count; /* store_count_in(); NULL: nobody wants it */
+	struct store_page *_Atomic page; /* NULL: nobody shares one */
 
 	/* One change of the disks or their sizes at a time. */
 	struct {

@@ -335,7 +335,7 @@ static void proceed(struct vm *vm)
 	/* A suspend waits for all writes, and a held one may wait for room.  Any may wait for its
 	 * disk's limit. */
 	if (disks_go_through(vm->env.disks))
-		disks_request(vm->env.disks, "valve limits", 0, NULL, NULL);
+		disks_lift_limits(vm->env.disks);
 	else
 		disks_valve(vm->env.disks, true);
 	if (driver_suspend(&vm->env) < 0)

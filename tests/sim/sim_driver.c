@@ -259,6 +259,12 @@ static int sim_suspend(struct driver *d)
 	return 0;
 }
 
+static int sim_suspend_fully(struct driver *d)
+{
+	check_full_suspend(d);
+	return sim_suspend(d);
+}
+
 static bool sim_idle(struct driver *d)
 {
 	d->pause.idle |= one_in(20);
@@ -415,7 +421,7 @@ const struct driver_ops sim_driver_ops = {
 	.collect = sim_collect,
 	.settled = driver_mapped_settled,
 	.tracker_name = sim_tracker_name,
-	.suspend = sim_suspend,
+	.suspend = sim_suspend_fully,
 	.suspend_briefly = sim_suspend,
 	.resume = sim_resume,
 	.resume_ahead = sim_resume_ahead,

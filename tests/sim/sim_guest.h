@@ -63,7 +63,8 @@ bool guest_whole(const struct driver *d, const void *device, size_t bytes,
 		 struct head *h);
 /* And is the disk here of that state too? */
 bool guest_has_disk(const struct driver *d, const struct head *h);
-/* After the daemon has heard of it (sim_when.c). */
+/* sim_when.c: when the daemon asks for it; and after it has heard of a failure. */
+void check_full_suspend(const struct driver *d);
 void check_failed_suspend(struct driver *d);
 
 #endif

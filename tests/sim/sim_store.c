@@ -275,7 +275,7 @@ void store_dies(struct store *s)
 {
 	if (!s->up)
 		return;
-	s->up = false;
+	s->up = s->is_told_of_pause = false;
 	s->layers = s->journalled;
 	end_link(s);
 	store_asks_lost(s);

@@ -48,6 +48,7 @@ struct store {
 
 	/* The process. */
 	bool up;
+	bool is_told_of_pause; /* store_ask_note_pause() */
 	unsigned int life;
 	uint64_t hung_since, hung_until, failing_until;
 	bool disk_hangs; /* and the process would answer */

@@ -322,7 +322,7 @@ void store_ask_files(struct store_ask *a, const char *line, const int *fd, size_
 	store_ask(a, line, answer, ctx);
 }
 
-int store_ask_to_count(struct store_ask *a, store_answer answer, void *ctx)
+int store_ask_to_share(struct store_ask *a, store_answer answer, void *ctx)
 {
 	(void)answer;
 	(void)ctx;
@@ -333,6 +333,11 @@ int store_ask_to_count(struct store_ask *a, store_answer answer, void *ctx)
 uint64_t store_ask_count(const struct store_ask *a)
 {
 	return a->store->count;
+}
+
+void store_ask_note_pause(struct store_ask *a, bool paused)
+{
+	a->store->is_told_of_pause = paused;
 }
 
 uint64_t store_ask_waits_ns(const struct store_ask *a)

@@ -5,6 +5,7 @@
  */
 #include "primary_priv.h"
 #include "sim_guest.h"
+#include "sim_store.h"
 #include "util.h"
 
 #define WAIT_NS (25 * MS) /* from the start of a pause, for a guest that works */
@@ -52,6 +53,16 @@ void check_failed_suspend(struct driver *d)
 	if (++d->failed_suspends >= 2 && vm->primary->health.stuck[0] == '\0' &&
 	    disks_waits_for(vm->env.disks)[0] == '\0')
 		violate("wait: %s does not notice that it can make no checkpoint", d->n->name);
+}
+
+/* QEMU flushes the disks at once, and the store must know that the guest will not see the result. */
+void check_full_suspend(const struct driver *d)
+{
+	const struct disks *disks = d->n->vm->env.disks;
+
+	if (!d->n->crashed && disks != NULL && disks_ready(disks) &&
+	    !stores[d->n->id].is_told_of_pause)
+		violate("driver: the store of %s is not told of the suspend", d->n->name);
 }
 
 void __wrap_primary_feed(struct primary *p, enum epoch_event_type type)

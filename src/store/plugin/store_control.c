@@ -415,7 +415,7 @@ static void retain(struct store *s, uint64_t epoch, const struct requests *r, ch
 static void count(struct store *s, const struct requests *r, char *answer)
 {
 	snprintf(answer, STORE_ANSWER_MAX, "ok");
-	used(r->fds == 1 ? store_count_in(s, r->fd[0]) : -EBADF, answer);
+	used(r->fds == 1 ? store_share_page(s, r->fd[0]) : -EBADF, answer);
 }
 
 void store_control_run(struct store *s, int fd)

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -24,6 +25,7 @@
 #include "store.h"
 #include "store_control.h"
 #include "store_faults.h"
+#include "store_page.h"
 #include "store_socket.h"
 
 #define THREADS 4
@@ -461,6 +463,33 @@ static void a_file_stays_for_its_line(void **state)
 	store_close(s);
 }
 
+/* QEMU ignores the result of the flush that it makes for a pause. */
+static void a_pause_hides_no_loss_before_the_valve_opens(void **state)
+{
+	int fd = memfd_create("page", MFD_CLOEXEC);
+	struct store *s = start();
+	struct store_page *page;
+
+	(void)state;
+	assert_int_equal(ftruncate(fd, sizeof(*page)), 0);
+	page = mmap(NULL, sizeof(*page), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	assert_true(page != MAP_FAILED);
+	assert_int_equal(store_share_page(s, fd), 0);
+	assert_int_equal(store_hold(s), 0);
+	store_inherit_unreported(s, 1);
+
+	page->paused = true;
+	assert_int_equal(store_flush_disk(s, 0), -EIO);
+	assert_int_equal(store_unreported(s), 1);
+	page->paused = false;
+	assert_int_equal(store_flush_disk(s, 0), -EIO);
+	assert_int_equal(store_unreported(s), 0);
+
+	store_close(s);
+	munmap(page, sizeof(*page));
+	close(fd);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -471,6 +500,7 @@ int main(void)
 		TEST(a_file_stays_for_its_line),
 		TEST(a_guest_that_ran_alone_goes_on),
 		TEST(an_epoch_may_be_larger_than_the_journal),
+		TEST(a_pause_hides_no_loss_before_the_valve_opens),
 		TEST(another_disk_file_is_not_written_to),
 		TEST(images_of_all_disks_are_of_one_moment),
 		TEST(only_a_dead_socket_is_replaced),
