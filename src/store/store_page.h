@@ -11,8 +11,9 @@ struct store_page {
 	/* By the store.  Not 0; grows when a write of the guest's begins, and when a write or flush
 	 * ends. */
 	_Atomic uint64_t count;
-	/* By remusd.  Not 0 from before it asks for a pause until the guest runs again.  QEMU's own
-	 * flush may reach the store before a request that was sent earlier. */
+	/* By remusd.  Not 0 from before it asks for a pause until the guest runs again: QEMU's own
+	 * flush may reach the store before a request that was sent earlier.  After a handover the store
+	 * clears it, when a guest is to run here. */
 	_Atomic uint64_t paused;
 };
 

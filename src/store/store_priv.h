@@ -209,6 +209,8 @@ static inline void store_close_valve(struct store *s)
 {
 	held_valve(s->epochs.held, false);
 	store_limits_valve(&s->limits, false);
+	if (s->page != NULL)
+		s->page->paused = false;
 }
 
 /* A node without a guest: the disks become this epoch, newer ones are forgotten, and the

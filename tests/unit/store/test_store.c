@@ -475,7 +475,9 @@ static void a_pause_hides_no_loss_before_the_valve_opens(void **state)
 	page = mmap(NULL, sizeof(*page), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	assert_true(page != MAP_FAILED);
 	assert_int_equal(store_share_page(s, fd), 0);
-	assert_int_equal(store_hold(s), 0);
+	page->paused = true; /* as a handover has left it */
+	assert_int_equal(store_takeover(s, 1), 0);
+	assert_false(page->paused);
 	store_inherit_unreported(s, 1);
 
 	page->paused = true;
