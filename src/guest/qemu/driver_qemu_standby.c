@@ -261,17 +261,21 @@ void qemu_committed(struct driver *d, __attribute__((unused)) struct page_bitmap
 /* ---- taking over ---- */
 
 /* Another emulator helps if this one hangs, but not if the host is slow.  So each gets twice the time
- * of the last, until that is more than a trial has (qemu_trial.c). */
+ * of the last, until that is more than a trial has (qemu_trial.c).  Not for a handover: its guest is
+ * paused meanwhile, and can go on where it is. */
 static uint64_t load_limit_ns(const struct driver *d)
 {
-	return (COMMAND_MS * NS_PER_MS) << min_u64(d->standby.late_loads, 3);
+	uint64_t doublings = d->state == QEMU_ACTIVATING ? min_u64(d->standby.late_loads, 3) : 0;
+
+	return (COMMAND_MS * NS_PER_MS) << doublings;
 }
 
 static void on_late(void *data)
 {
 	struct driver *d = data;
 
-	d->standby.late_loads++;
+	if (d->state == QEMU_ACTIVATING)
+		d->standby.late_loads++;
 	qemu_give_up(d, "QEMU did not load the device state in time");
 }
 
