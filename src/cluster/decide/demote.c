@@ -100,10 +100,19 @@ static void retry_handover(struct turn *t)
 	AND_THEN(t, request_handover, .number = t->arg.number);
 }
 
+/* Half of the action's time; less if a hung remusd would leave none for reporting the failure. */
+static int64_t handover_limit_s(const struct turn *t)
+{
+	int64_t left_s = t->call->started_s + t->m.timeout_s - 2 * STATUS_S - t->now_s;
+	int64_t quarter_s = (t->m.timeout_s + 3) / 4;
+
+	return left_s < quarter_s ? quarter_s : at_most(left_s, (t->m.timeout_s + 1) / 2);
+}
+
 /* number: the deadline. */
 static void request_handover(struct turn *t)
 {
-	REQUEST(t, DO_DEMOTE, .number = (t->m.timeout_s + 1) / 2);
+	REQUEST(t, DO_DEMOTE, .number = handover_limit_s(t));
 	OR_ELSE(t, retry_handover, .what = t->s->link_up, .number = t->arg.number);
 }
 

@@ -298,9 +298,36 @@ static void no_copy_is_left_to_a_peer_that_is_about_to_be_fenced(void **state)
 		f.nodes[NODES_BEING_FENCED] = B;
 		assert_in_range(seconds_held(rows[i].action, rows[i].state), 10, 11);
 		f.nodes[NODES_BEING_FENCED] = 0;
-		f.age_s[FILE_PEER_PASSED] = 1;
-		assert_in_range(seconds_held(rows[i].action, rows[i].state), 10, 11);
+		f.age_s[FILE_PEER_PASSED] = 7;
+		assert_in_range(seconds_held(rows[i].action, rows[i].state), 3, 4);
 	}
+}
+
+static int64_t limit_of(enum request request)
+{
+	for (size_t i = 0; i < n_steps; i++)
+		if (steps[i].kind == STEP_REQUEST && steps[i].what == (int)request)
+			return steps[i].number;
+	return -1;
+}
+
+static int64_t seconds_for_handover(int64_t spent_s)
+{
+	f.call.timeout_s = 60;
+	f.call.started_s = NOW - spent_s;
+	f.call.plan =
+		(struct transition){ .active = A | B, .promoted = A, .demotes = A, .promotes = B };
+	be(GUEST_PROTECTED);
+	(void)play(ACTION_DEMOTE);
+	return limit_of(DO_DEMOTE);
+}
+
+static void a_late_handover_leaves_time_to_report_its_failure(void **state)
+{
+	(void)state;
+	assert_int_equal(seconds_for_handover(0), 30);
+	assert_int_equal(seconds_for_handover(30), 20);
+	assert_int_equal(seconds_for_handover(50), 15);
 }
 
 static int64_t seconds_for_shutdown(uint64_t gib)
@@ -308,10 +335,7 @@ static int64_t seconds_for_shutdown(uint64_t gib)
 	f.config[CONFIG_RUNNING].ram_bytes = gib << 30;
 	be(GUEST_ALONE);
 	(void)play(ACTION_STOP);
-	for (size_t i = 0; i < n_steps; i++)
-		if (steps[i].kind == STEP_REQUEST && steps[i].what == DO_SHUTDOWN)
-			return steps[i].number;
-	return -1;
+	return limit_of(DO_SHUTDOWN);
 }
 
 /* A stop that cannot prove the end in time has the node fenced. */
@@ -425,6 +449,7 @@ int main(void)
 		TEST(demote),
 		TEST(a_demotion_whose_reply_is_late_has_succeeded_if_the_guest_has_left),
 		TEST(no_copy_is_left_to_a_peer_that_is_about_to_be_fenced),
+		TEST(a_late_handover_leaves_time_to_report_its_failure),
 		TEST(a_stop_keeps_the_time_to_free_a_large_memory),
 		TEST(the_peer_is_not_restarted_while_the_guest_boots),
 		TEST(a_stop_of_the_peer_is_a_proof_until_its_next_start),
