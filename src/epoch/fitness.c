@@ -34,7 +34,7 @@ static const struct row {
 	[FITNESS_NETWORK] = { "network", BACKUP, 1, NULL, false },
 	[FITNESS_FENCING] = { "fencing", PRIMARY, 1, NULL, false },
 	[FITNESS_RESERVE] = { "reserve", BACKUP, 1, NULL, false },
-	[FITNESS_QEMU] = { "qemu", BACKUP, 40, NULL, false },
+	[FITNESS_QEMU] = { "qemu", BACKUP, 180, NULL, false }, /* each trial starts one */
 	[FITNESS_TRIAL] = { "trial", BACKUP, 180, "no trial ends in time: see the log of remusd",
 			    false },
 	[FITNESS_SHARED] = { "shared", BACKUP, 30, "a shared disk does not respond on this node",
