@@ -76,10 +76,10 @@ bool alert_happens(struct alert_state *s, enum alert what, uint64_t now_ms)
 		s->was_protected = true;
 		return true;
 	}
-	if (what == ALERT_PANIC) /* the guest mostly ends by it */
-		s->quiet_until_ms[ALERT_FAILED] = now_ms + ALERT_GRACE_MS;
 	if (now_ms < s->quiet_until_ms[what])
 		return false;
+	if (what == ALERT_PANIC) /* the guest mostly ends by it */
+		s->quiet_until_ms[ALERT_FAILED] = now_ms + ALERT_GRACE_MS;
 	if (what != ALERT_FAILED)
 		s->quiet_until_ms[what] = now_ms + ALERT_REPEAT_MS;
 	return true;

@@ -83,6 +83,9 @@ static void repeats_of_an_incident_are_held_back(void **state)
 	assert_true(alert_happens(&s, ALERT_PANIC, ALERT_REPEAT_MS));
 	assert_false(alert_happens(&s, ALERT_FAILED, ALERT_REPEAT_MS + 1));
 	assert_true(alert_happens(&s, ALERT_FAILED, ALERT_REPEAT_MS + ALERT_GRACE_MS));
+	/* A panic that is not sent does not stand for the guest's end. */
+	assert_false(alert_happens(&s, ALERT_PANIC, 2 * ALERT_REPEAT_MS - 2));
+	assert_true(alert_happens(&s, ALERT_FAILED, 2 * ALERT_REPEAT_MS - 1));
 }
 
 static int read_text(struct recipients *r, const char *text, size_t bytes, char err[512])
