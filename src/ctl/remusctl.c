@@ -317,8 +317,7 @@ static void print_failure(const struct ctl *ctl, enum ctl_exit x,
 		fprintf(stderr, "remusctl: %s\n", err);
 	if (!ctl->json)
 		return;
-	j = json_pack("{s:b, s:s, s:i}", "ok", 0, "error", err, "exit",
-		      (int)x);
+	j = ctl_error_json(x, why);
 	if (j == NULL)
 		return;
 	json_dumpf(j, stdout, JSON_INDENT(2));

@@ -58,6 +58,24 @@ shows 'Press q to quit' 80x24 top vm1 --count 1
 [[ $(ctl a --config-dir "$dir/a" top --count 1) == "vm1: primary, protected" ]] ||
 	fail "top in a pipe is no line"
 
+# ---- with --json, an error is an object too ----
+is_error() { python3 -c 'import json, sys
+j = json.load(sys.stdin)
+sys.exit(not (j["ok"] is False and j["error"] and str(j["exit"]) in sys.argv[1:]))' "$@"; }
+sed "s/^name.*/name = twin/; s/^node = a/node = $(uname -n)/" \
+	"$dir/a/vm1.conf" >"$dir/twin.conf" # vm1 has its port
+said=$(ctl a --config-dir "$dir" check twin --json) || :
+is_error 1 <<<"$said" || fail "a failed check is no error object: $said"
+"$build/src/remusctl" -t 1 top vm1 --json >"$dir/top" &
+top=$!
+await test -s "$dir/top"
+kill -STOP "${pid[a]}"
+await grep -qv '^{"ok":true' "$dir/top"
+kill -CONT "${pid[a]}"
+kill "$top"
+wait "$top" || :
+grep -m 1 -v '^{"ok":true' "$dir/top" | is_error 3 4 || fail "top: $(tail -n 1 "$dir/top")"
+
 # ---- help ----
 shows 'usage: remusctl protect NAME .*--wait .*Example:' 80x24 protect --help
 shows 'usage: remusctl move NAME' 80x24 help move

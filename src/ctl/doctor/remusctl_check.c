@@ -91,7 +91,10 @@ static void print_json(const struct ctl *ctl, const struct vm_config *cfg,
 			      cfg->name, "node",
 			      self < 0 ? "" : cfg->node[self].name, "notes",
 			      f->notes, "problems", f->problems);
+	const char *first = json_string_value(json_array_get(f->problems, 0));
 
+	if (!ok)
+		json_object_update_new(j, ctl_error_json(CTL_REFUSED, first != NULL ? first : "see problems"));
 	if (ctl->print)
 		json_object_set_new(j, "definition", definition_of(cfg));
 	json_dumpf(j, stdout, JSON_INDENT(2));

@@ -61,6 +61,14 @@ char *text_clean(const char *text, char *buf, size_t bytes)
 	return buf;
 }
 
+json_t *ctl_error_json(enum ctl_exit x, const char *why)
+{
+	char clean[8192];
+
+	return json_pack("{s:b, s:s, s:i}", "ok", 0, "error", text_clean(why, clean, sizeof(clean)),
+			 "exit", (int)x);
+}
+
 void json_clean(json_t *j)
 {
 	char buf[8192];

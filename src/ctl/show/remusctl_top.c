@@ -158,8 +158,15 @@ static void print_line(struct top *t, const json_t *s)
 	putchar('\n');
 }
 
-static void show_silence(const struct top *t, const char *err)
+static void show_silence(const struct top *t, enum ctl_exit x, const char *err)
 {
+	if (t->ctl->json) {
+		json_t *j = ctl_error_json(x, err);
+
+		json_dumpf(j, stdout, JSON_COMPACT), putchar('\n');
+		json_decref(j);
+		return;
+	}
 	if (t->screen)
 		fputs("\033[H\033[2J", stdout);
 	printf("%s: unknown: %s\n", t->ctl->vm, err);
@@ -178,7 +185,7 @@ static enum ctl_exit one(struct top *t, char *err, size_t err_bytes)
 		x = CTL_REFUSED;
 	}
 	if (x != CTL_DONE)
-		show_silence(t, err);
+		show_silence(t, x, err);
 	else if (t->ctl->json)
 		json_dumpf(reply, stdout, JSON_COMPACT), putchar('\n');
 	else if (t->screen)
