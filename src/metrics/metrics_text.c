@@ -127,7 +127,7 @@ static const struct family families[] = {
 	  "Progress of the initial sync or resync; absent while none runs.",
 	  .key = "", .only = COPYING },
 	{ "remus_resyncs", COUNTER, "",
-	  "Resyncs after a lost connection.",
+	  "Syncs after the first one.",
 	  .key = "resyncs", .only = PRIMARY },
 	{ "remus_resyncs_full", COUNTER, "",
 	  "Resyncs that had to compare or send all memory.",
