@@ -44,7 +44,8 @@ struct console {
 	bool keys;	  /* stdin is a terminal, and raw */
 	bool input_over;  /* the pipe has ended */
 	struct termios saved;
-	char typed[1024]; /* what the guest has not taken yet */
+	/* What the guest has not taken yet.  Large, so that Ctrl-] is read while the guest hangs. */
+	char typed[65536];
 	size_t n;
 };
 
@@ -88,26 +89,6 @@ static void leave(const struct console *c)
 
 /* ---- bytes to and fro ---- */
 
-/* False: the user wants to go. */
-static bool take_input(struct console *c)
-{
-	ssize_t r = read(STDIN_FILENO, c->typed, sizeof(c->typed));
-	const char *escape;
-
-	if (r < 0 && (errno == EINTR || errno == EAGAIN))
-		return true;
-	if (r <= 0) {
-		c->input_over = true;
-		return !c->keys; /* a terminal that is gone */
-	}
-	c->n = (size_t)r;
-	escape = c->keys ? memchr(c->typed, ESCAPE, c->n) : NULL;
-	if (escape == NULL)
-		return true;
-	(void)!write(c->fd, c->typed, (size_t)(escape - c->typed));
-	return false;
-}
-
 static int give_input(struct console *c)
 {
 	ssize_t r = send(c->fd, c->typed, c->n, MSG_DONTWAIT);
@@ -117,6 +98,25 @@ static int give_input(struct console *c)
 	c->n -= (size_t)r;
 	memmove(c->typed, c->typed + r, c->n);
 	return 0;
+}
+
+/* False: the user wants to go. */
+static bool take_input(struct console *c)
+{
+	ssize_t r = read(STDIN_FILENO, c->typed + c->n, sizeof(c->typed) - c->n);
+	const char *escape;
+
+	if (r < 0 && (errno == EINTR || errno == EAGAIN))
+		return true;
+	if (r <= 0) {
+		c->input_over = true;
+		return !c->keys; /* a terminal that is gone */
+	}
+	escape = c->keys ? memchr(c->typed + c->n, ESCAPE, (size_t)r) : NULL;
+	c->n = escape == NULL ? c->n + (size_t)r : (size_t)(escape - c->typed);
+	if (escape != NULL)
+		(void)give_input(c); /* the user does not wait for what the guest cannot take */
+	return escape == NULL;
 }
 
 static bool put_output(const char *bytes, size_t n)
@@ -139,8 +139,9 @@ static enum ended serve(struct console *c)
 	char buf[4096];
 
 	while (caught == 0) {
+		const bool reads = c->n < sizeof(c->typed) && !c->input_over;
 		struct pollfd p[2] = {
-			{ .fd = c->n > 0 || c->input_over ? -1 : STDIN_FILENO, .events = POLLIN },
+			{ .fd = reads ? STDIN_FILENO : -1, .events = POLLIN },
 			{ .fd = c->fd, .events = (short)(POLLIN | (c->n > 0 ? POLLOUT : 0)) },
 		};
 		int r = poll(p, 2, c->input_over && c->n == 0 ? QUIET_MS : -1);

@@ -41,6 +41,12 @@ typed 0 '' see 'Ctrl-] disconnects' run "$second" type '\x1d'
 [[ $(printf 'one\ntwo\n' | ctl a console vm1) == *"heard one"*"heard two"* ]] ||
 	fail "nothing came through a pipe"
 
+# ---- Ctrl-] works while the guest hangs; some hundred single keys fill its socket ----
+keys=()
+for _ in {1..500}; do keys+=(type x run true); done
+typed 0 '' see 'Ctrl-] disconnects' run "kill -STOP ${pid[port]}" "${keys[@]}" type '\x1d'
+kill -CONT "${pid[port]}"
+
 # ---- the guest gets another emulator here, as when remusd is renewed ----
 renew="kill ${pid[port]}
 	python3 '$here/serial_port.py' '$dir/a/run/vm1.console' >/dev/null 2>&1 &
