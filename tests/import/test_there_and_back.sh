@@ -90,6 +90,11 @@ there_and_back "$guarded" '/root.qcow2/{h;d}; /data.img/G'
 says '^< <boot dev="hd"/>'
 [ "$(xmllint --xpath 'string(//disk[boot/@order=1]/source/@file)' "$dir/back")" = /srv/data.img ] ||
 	fail "another disk boots: $out"
+sed 's|<boot dev=.hd./>||; s|</devices>|<disk type="file" device="disk"><driver name="qemu" type="raw"/>\
+<source file="/srv/third.img"/><target dev="vdz" bus="virtio"/></disk>&|' "$guarded" >"$dir/three.xml"
+there_and_back "$dir/three.xml" '/data.img/{h;d}; /third.img/G'
+[ "$(xmllint --xpath 'string(//disk[boot/@order=2]/source/@file)' "$dir/back")" = /srv/third.img ] ||
+	fail "another disk is the second: $out"
 
 echo "- a disk that the import had converted is not the old one again"
 there_and_back "$data/office-pc.xml" ''

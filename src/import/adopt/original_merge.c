@@ -303,14 +303,29 @@ static void merge_converted_firmware(struct merge *m, struct trio os)
 	replace(m, os, "nvram");
 }
 
-static void merge_domain(struct merge *m, struct trio t)
+/* The guest boots from its disks in their order.  A further disk behind the first changes nothing. */
+static bool has_other_order(const struct merge *m)
 {
 	const struct trio first = children(m->devices, "disk");
+	const xmlNode *at = first.now;
 
+	if (first.then != NULL && first.then->_private != first.now)
+		return true;
+	EACH_CHILD(then, m->devices.then)
+	if (xml_is(then, "disk") && then->_private != NULL) {
+		while (at != NULL && at != then->_private)
+			at = at->next;
+		if (at == NULL)
+			return true;
+	}
+	return false;
+}
+
+static void merge_domain(struct merge *m, struct trio t)
+{
 	pair_up(m, m->devices.saved);
 	pair_up(m, m->devices.then);
-	m->reorders = has_changed(m, t, "os") ||
-		      (first.then != NULL && first.then->_private != first.now);
+	m->reorders = has_changed(m, t, "os") || has_other_order(m);
 	if (m->reorders)
 		drop_all(child(t.saved, "os"), "boot");
 	if (has_changed(m, t, "memory"))
