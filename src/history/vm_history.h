@@ -26,7 +26,7 @@
 enum history_kind {
 	HISTORY_WATCHED = 0,
 	HISTORY_NO_REMUSD,	/* unprotected */
-	HISTORY_SHUT_DOWN,	/* this node was told to end the guest */
+	HISTORY_SHUT_DOWN,	/* the guest has powered off here, or was told to end */
 	HISTORY_PROTECTION_OFF,
 	HISTORY_PEER_LEFT,	/* the primary has ended the connection on purpose */
 	HISTORY_UNKNOWN,	/* no remusd, and other nodes may have protected the guest */

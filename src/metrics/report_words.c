@@ -50,7 +50,7 @@ void report_words(const struct report_event *e, const char *peer, char *text, si
 	else if (e->what != NULL && *e->what != '\0')
 		gap_words(e, text, bytes);
 	else if (is(e->state, "failed"))
-		snprintf(text, bytes, "Failed");
+		snprintf(text, bytes, "Failed%s", is(e->kind, "shut-down") ? "; the VM is shut down" : "");
 	else if (is(e->kind, "shut-down"))
 		snprintf(text, bytes, "Shut down");
 	else if (is(e->kind, "peer-left"))

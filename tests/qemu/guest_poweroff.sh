@@ -39,6 +39,8 @@ seen=$(peek a $COUNT)
 printf '\x2a' | put a $ORDER_PAGE
 wait_for a state failed
 [[ $(value a reason) == *"powered off"* ]] || fail "the reason is: $(value a reason)"
+is_excused() { [[ $(ctl a report vm1) == *"Failed; the VM is shut down"* ]]; }
+await is_excused
 for n in a b; do
 	has_byte raw "$dir/$n/vars" 0 || fail "$n lacks the variable"
 	has_byte qcow2 "$dir/$n/disk" 512 || fail "$n lacks the sector"

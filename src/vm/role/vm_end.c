@@ -230,6 +230,8 @@ static void is_gone(struct vm *vm)
 		qb_log(LOG_ERR, "%s: the guest is gone: %s", vm->env.cfg->name, why);
 		if (strcmp(why, DRIVER_POWERED_OFF) != 0)
 			vm_watch_failed(vm, why);
+		else
+			vm_watch_shut_down(vm);
 		vm_set_phase(vm, VM_FAILED);
 		vm_op_error(vm, vm->reason);
 		return;
