@@ -72,7 +72,7 @@ mkdir "$dir/xen"
 echo 'name = "vm1"' >"$dir/xen/xl.cfg"
 sed "s,^driver.*,driver = xen\nxl = $dir/xen/xl.cfg,; /^ram_dir/d; /qcow2/d" "$dir/b/vm1.conf" \
 	>"$dir/xen/vm1.conf"
-gives 0 "done" ctl b --config-dir "$dir/xen" snapshot vm1 "$night/xen" --full
+gives 0 "done.*as of 2" ctl b --config-dir "$dir/xen" snapshot vm1 "$night/xen" --full
 
 begin "wrong words cost nothing"
 refuses "exists: name a new directory" b snapshot "$night/7" --full

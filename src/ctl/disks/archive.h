@@ -14,6 +14,7 @@
 #define REMUS_ARCHIVE_H
 
 #include <limits.h>
+#include <time.h>
 
 #include "guardian.h"
 #include "remusctl.h"
@@ -68,6 +69,7 @@ enum ctl_exit archive_restore(const struct ctl *ctl, char *err, size_t err_bytes
 /* All writable disks, into a directory.  *moment is a new object with "time" and "current". */
 enum ctl_exit snapshot_disks(const struct ctl *ctl, struct vm_config *cfg, char *dir,
 			     json_t **moment, char *err, size_t err_bytes);
+void snapshot_tell_time(const char *vm, time_t when, bool current); /* on standard error */
 enum ctl_exit restore_images(const struct ctl *ctl, char *err, size_t err_bytes);
 
 #endif

@@ -245,17 +245,21 @@ static int check_words(const struct writing *w, bool streams)
 
 static void tell(const struct writing *w)
 {
-	json_t *j = json_pack("{s:b, s:O, s:O}", "ok", 1, "time", json_object_get(w->index, "time"),
-			      "current", json_object_get(w->index, "current"));
+	const json_int_t when = json_integer_value(json_object_get(w->index, "time"));
+	const bool current = json_is_true(json_object_get(w->index, "current"));
 
-	if (w->ctl->json)
+	if (w->ctl->json) {
+		json_t *j = json_pack("{s:b, s:I, s:b, s:o*}", "ok", 1, "time", when, "current",
+				      current, "quiesced", w->ctl->quiesce ? json_true() : NULL);
+
 		ctl_print_json(j);
-	else
-		fprintf(w->to[0] != '\0' ? stdout : stderr, "%s: snapshot: done: %s%s\n",
-			w->ctl->vm, w->to[0] != '\0' ? w->ctl->more[0] : "the stream is complete",
-			json_is_true(json_object_get(w->index, "current")) ? "" :
-									     ", which is stale");
-	json_decref(j);
+		json_decref(j);
+		return;
+	}
+	fprintf(w->to[0] != '\0' ? stdout : stderr, "%s: snapshot: done: %s%s\n", w->ctl->vm,
+		w->to[0] != '\0' ? w->ctl->more[0] : "the stream is complete",
+		current ? "" : ", which is stale");
+	snapshot_tell_time(w->ctl->vm, (time_t)when, current);
 }
 
 enum ctl_exit archive_write(const struct ctl *ctl, struct vm_config *cfg, char *err,

@@ -142,6 +142,15 @@ static void set_moment(struct moment *m, time_t when, bool current)
 		strcpy(m->text, "an unknown time");
 }
 
+void snapshot_tell_time(const char *vm, time_t when, bool current)
+{
+	struct moment m;
+
+	set_moment(&m, when, current);
+	fflush(stdout); /* whose lines are a script's */
+	fprintf(stderr, "%s: snapshot: as of %s%s\n", vm, m.text, current ? "" : ", and stale");
+}
+
 /* Version 0.1.0 tells only its role. */
 static bool is_current(const json_t *status)
 {
@@ -199,9 +208,7 @@ static void tell(const struct ctl *ctl, struct vm_config *cfg, const struct imag
 		else
 			printf("%s: snapshot: done: %s is %s\n", ctl->vm,
 			       v->of[i].path, v->of[i].disk->path[self]);
-	fflush(stdout); /* whose lines are a script's */
-	fprintf(stderr,
-		"%s: snapshot: as of %s%s\n", ctl->vm, m->text, m->current ? "" : ", and stale");
+	snapshot_tell_time(ctl->vm, m->time, m->current);
 }
 
 static enum ctl_exit make_files(struct images *v, char *err, size_t err_bytes)
