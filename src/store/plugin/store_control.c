@@ -354,13 +354,13 @@ static void snapshot(struct store *s, char *words, struct requests *r, bool noti
 	struct listener l = { r->from, notify };
 	struct store_image image[HELD_DISKS_MAX];
 	char why[STORE_ANSWER_MAX - 10], *save = NULL;
+	char *w = strtok_r(words, " ", &save);
 	unsigned int n = 0;
 	int rc;
 
-	for (char *w = strtok_r(words, " ", &save); w != NULL && n < r->fds;
-	     w = strtok_r(NULL, " ", &save), n++)
+	for (; w != NULL && n < r->fds; w = strtok_r(NULL, " ", &save), n++)
 		image[n] = (struct store_image){ w, r->fd[n] };
-	if (n == 0 || n != r->fds) {
+	if (n == 0 || n != r->fds || w != NULL) {
 		error(answer, 0, "snapshot takes names of disks, and a file with each");
 		return;
 	}
