@@ -59,7 +59,7 @@ int reconcile_call(struct reconcile *r, const struct corosync_node *n, json_t *r
 		   int timeout_ms, json_t **reply);
 
 /* Nodes that never had recipients of alerts get this node's.  It reports its failures. */
-void reconcile_alerts(struct reconcile *r);
+bool reconcile_alerts(struct reconcile *r); /* false: a failure was reported */
 /* All nodes get that of `model`. */
 int reconcile_witness_key(struct reconcile *r, const struct corosync_node *model);
 /* This node gets that of any other, if it has none. */

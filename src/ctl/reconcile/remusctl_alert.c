@@ -101,22 +101,26 @@ static int ask(struct reconcile *r, const struct corosync_node *n, const struct 
 	return rc;
 }
 
-void reconcile_alerts(struct reconcile *r)
+bool reconcile_alerts(struct reconcile *r)
 {
 	struct recipients own;
+	bool ok = true;
 
 	/* doctor reports a file that cannot be read. */
 	if (recipients_read(&own, r->ctl.config_dir, R_ERR(r)) < 0 || own.n == 0)
-		return;
+		return true;
 	for (const struct corosync_node *n = r->corosync.node; n < r->corosync.node + r->corosync.n;
 	     n++) {
 		int rc = reconcile_includes(r, n) ? ask(r, n, NULL, false) : 1;
 
 		if (rc == 0)
 			R_DIFFERS(r, "%s lacks the recipients of alerts", n->name);
-		if (rc < 0 || (rc == 0 && !r->ctl.dry_run && ask(r, n, &own, false) < 0))
+		if (rc < 0 || (rc == 0 && !r->ctl.dry_run && ask(r, n, &own, false) < 0)) {
 			r->report(r->ctx, true, r->err);
+			ok = false;
+		}
 	}
+	return ok;
 }
 
 /* A host that is in no cluster is its only node. */

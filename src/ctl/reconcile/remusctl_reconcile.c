@@ -155,10 +155,11 @@ static int reconcile_all(struct reconcile *r)
 	const char *resources = cib_vm_resources(cluster_cib(&r->cluster));
 	const struct corosync_node *model;
 	unsigned int failures = 0;
+	bool has_alerts;
 
 	if (check_cluster(r) < 0)
 		return -EIO;
-	reconcile_alerts(r);
+	has_alerts = reconcile_alerts(r);
 	model = model_for_key(r, resources);
 	if (model != NULL && reconcile_witness_key(r, model) < 0)
 		return -EIO;
@@ -170,11 +171,13 @@ static int reconcile_all(struct reconcile *r)
 			failures++;
 		}
 	}
-	return failures == 0 || r->surveys ?
-		       0 :
-		       R_FAIL(r,
-			      "%u of the VMs %s not in line yet; it is safe to run the command again",
-			      failures, failures == 1 ? "is" : "are");
+	if (r->surveys || (failures == 0 && has_alerts))
+		return 0;
+	if (failures == 0)
+		return R_FAIL(r, "a node may lack the recipients of alerts; it is safe to run the "
+				 "command again");
+	return R_FAIL(r, "%u of the VMs %s not in line yet; it is safe to run the command again",
+		      failures, failures == 1 ? "is" : "are");
 }
 
 void reconcile_survey(const char *config_dir, reconcile_report *report, const void *ctx)

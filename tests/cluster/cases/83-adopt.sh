@@ -225,6 +225,9 @@ case_adopt_guards() {
 	wait_for 20 "the webhook" test -e "$log"
 	ctl_says gamma 0 "alpha: a test.*beta: a test.*gamma: a test" alert "http://$CLIENT_IP:8080/x"
 	rm "$(host_dir "$B" etc)/alerts"
+	mkdir "$(host_dir "$B" etc)/alerts"
+	ctl_says alpha 1 "may lack the recipients" reconcile
+	rmdir "$(host_dir "$B" etc)/alerts"
 	ctl_says alpha 0 "$B lacks the recipients" reconcile
 	second=$B began=$SECONDS
 	cord_pull alpha
