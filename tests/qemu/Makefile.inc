@@ -35,6 +35,7 @@ QEMU_SH = \
 	tests/qemu/test_interval.sh \
 	tests/qemu/test_idle_vcpus.sh \
 	tests/qemu/test_ioeventfd.sh \
+	tests/qemu/test_ioeventfd_drain.sh \
 	tests/qemu/test_page_parts.sh \
 	tests/qemu/test_qualify.sh \
 	tests/qemu/test_red_hat.sh \

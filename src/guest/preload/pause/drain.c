@@ -22,6 +22,8 @@
 IMPORTED void *qemu_get_aio_context(void);
 IMPORTED bool aio_poll(void *context, bool blocks);
 IMPORTED void bdrv_drain_all(void);
+IMPORTED void bdrv_drain_all_begin(void);
+IMPORTED void bdrv_drain_all_end(void);
 IMPORTED void *blk_all_next(void *disk);
 IMPORTED void *blk_get_attached_dev(void *disk);
 IMPORTED void blk_set_disable_request_queuing(void *disk, bool disabled);
@@ -31,9 +33,10 @@ IMPORTED void *qemu_add_vm_change_state_handler_prio(void (*fn)(void *, bool, in
 
 bool drain_is_exported(void)
 {
-	return qemu_get_aio_context && aio_poll && bdrv_drain_all && blk_all_next &&
-	       blk_get_attached_dev && blk_set_disable_request_queuing &&
-	       qemu_flush_coalesced_mmio_buffer && qemu_add_vm_change_state_handler_prio;
+	return qemu_get_aio_context && aio_poll && bdrv_drain_all && bdrv_drain_all_begin &&
+	       bdrv_drain_all_end && blk_all_next && blk_get_attached_dev &&
+	       blk_set_disable_request_queuing && qemu_flush_coalesced_mmio_buffer &&
+	       qemu_add_vm_change_state_handler_prio;
 }
 
 static void let_commands_end(bool stopped)
@@ -43,18 +46,30 @@ static void let_commands_end(bool stopped)
 			blk_set_disable_request_queuing(disk, stopped);
 }
 
+/* The end of one request may leave a bottom half that starts the next, as in AHCI. */
+static bool finds_no_work(void)
+{
+	bdrv_drain_all();
+	return !aio_poll(qemu_get_aio_context(), false);
+}
+
+/* In QEMU 10.0 the end of each drain signals the ioeventfds of virtio disks
+ * (virtio_queue_aio_attach_host_notifier() in hw/virtio/virtio.c), and for virtio-scsi that looks like
+ * work.  So the first round takes what is in the queues, and the others run inside one drain. */
 static bool drain(void)
 {
+	bool drained = false;
+
 	/* KVM buffers writes to some registers, such as the RTC's index, until the next read. */
 	qemu_flush_coalesced_mmio_buffer();
 	let_commands_end(true);
-	/* The end of one request may leave a bottom half that starts the next, as in AHCI. */
-	for (int i = 0; i < ROUNDS_MAX; i++) {
-		bdrv_drain_all();
-		if (!aio_poll(qemu_get_aio_context(), false))
-			return true;
-	}
-	return false;
+	if (finds_no_work())
+		return true;
+	bdrv_drain_all_begin();
+	for (int i = 0; i < ROUNDS_MAX && !drained; i++)
+		drained = finds_no_work();
+	bdrv_drain_all_end();
+	return drained;
 }
 
 bool drain_begin(void)
