@@ -1059,8 +1059,7 @@ static int waits_after_a_turn(qb_loop_t *loop, const int *waits)
 
 static void waiting_output_is_told_once_an_epoch(void **state)
 {
-	const struct plug_io io = { real_talk_but_plug, real_ifindex, real_stats,
-				    plug_kernel_io.listen, real_close };
+	static struct plug_io io; /* teardown() still uses it */
 	static const struct vm_nic v0 = { .tap = "v0" };
 	struct world *w = *state;
 	struct gate_config c = config;
@@ -1070,6 +1069,8 @@ static void waiting_output_is_told_once_an_epoch(void **state)
 
 	if (!have_net())
 		skip();
+	io = (struct plug_io){ real_talk_but_plug, real_ifindex, real_stats, plug_kernel_io.listen,
+			       real_close };
 	c.nic = &v0;
 	/* IPv6 would send frames of its own. */
 	assert_int_equal(system("sysctl -eq net.ipv6.conf.all.disable_ipv6=1"), 0);
