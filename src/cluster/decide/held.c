@@ -95,7 +95,6 @@ static void leave_node(struct turn *t)
 	enum leave leave;
 	const char *why;
 
-	t->m.timeout_s = ra_read(t, SOURCE_CIRCUMSTANCES)->stop_timeout_s;
 	t->m.plan.stops = ra_nodes(t, NODES_LEAVING);
 	t->m.plan.active = ra_nodes(t, NODES_REPORTING);
 	t->m.plan.starts = ra_nodes(t, is_patient ? NODES_JOINED : NODES_REPORTING) &
@@ -114,6 +113,23 @@ static void leave_node(struct turn *t)
 	}
 }
 
+/* Otherwise the next round decides. */
+static void leave_if_unchanged(struct turn *t)
+{
+	if ((int)t->s->state == t->arg.what)
+		THEN(t, leave_node, .what = t->arg.what);
+}
+
+static void prepare_to_leave(struct turn *t)
+{
+	bool answers = is_guest(t->arg.what) || is_backup(t->arg.what);
+
+	t->m.timeout_s = ra_read(t, SOURCE_CIRCUMSTANCES)->stop_timeout_s;
+	if (answers)
+		THEN(t, ra_await_late_fencing);
+	THEN(t, answers ? leave_if_unchanged : leave_node, .what = t->arg.what);
+}
+
 /* ---- one round ---- */
 
 static void go_on(struct turn *t)
@@ -121,7 +137,7 @@ static void go_on(struct turn *t)
 	bool leaves = (ra_nodes(t, NODES_LEAVING) & t->self) && !ra_is(t, VM_IS_UNMANAGED);
 
 	if (t->r.hold.refusal != NO_REFUSAL)
-		THEN(t, leaves ? leave_node : retry_if_changed, .what = t->arg.what);
+		THEN(t, leaves ? prepare_to_leave : retry_if_changed, .what = t->arg.what);
 }
 
 static void tell_progress(struct turn *t)

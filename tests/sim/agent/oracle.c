@@ -105,7 +105,8 @@ void oracle_copy_ended(struct instance *i, enum cause cause)
 	struct sim_vm *v = i->vm;
 	uint64_t *count;
 
-	if (cause == BY_FAULT || cause == BY_WATCHDOG || cause == BY_LATE_FENCING) {
+	if (cause == BY_FAULT || cause == BY_WATCHDOG || cause == BY_LATE_FENCING ||
+	    cause == BY_OVERTAKEN_FENCING) {
 		v->struck_ms = world.now_ms;
 		v->struck = i;
 	}
