@@ -169,7 +169,7 @@ static void after_late_handover(struct turn *t)
 
 static void hand_over_late(struct turn *t)
 {
-	if (!t->s->is_primary || !peer_follows(t))
+	if (!t->s->is_primary)
 		return;
 	begin_handover(t, false);
 	THEN(t, after_late_handover);
@@ -178,7 +178,8 @@ static void hand_over_late(struct turn *t)
 /* For notify: the guest has stayed at its demotion, and Pacemaker now promotes the peer. */
 void ra_hand_over_late(struct turn *t)
 {
-	if (!ra_awaits_promotion(t) || !ra_answers(t, HANGS_S) || !t->s->is_primary)
+	if (!ra_awaits_promotion(t) || !ra_answers(t, HANGS_S) || !t->s->is_primary ||
+	    !peer_follows(t))
 		return;
 	THEN(t, ra_await_late_fencing);
 	THEN(t, hand_over_late);

@@ -116,7 +116,7 @@ static void leave_node(struct turn *t)
 /* Otherwise the next round decides. */
 static void leave_if_unchanged(struct turn *t)
 {
-	if ((int)t->s->state == t->arg.what)
+	if (ra_answers(t, STATUS_S) && (int)t->s->state == t->arg.what)
 		THEN(t, leave_node, .what = t->arg.what);
 }
 

@@ -136,10 +136,10 @@ static int64_t peer_danger_s(struct turn *t)
  * number: when the danger is over. */
 void ra_await_late_fencing(struct turn *t)
 {
-	if (!ra_still_answers(t) || ra_is_alone(t))
+	if (ra_still_answers(t) && ra_is_alone(t))
 		return;
 	if (t->arg.round == 0)
-		t->arg.number = t->now_s + at_most(peer_danger_s(t), t->m.timeout_s / 4);
+		t->arg.number = t->now_s + at_most(peer_danger_s(t), t->m.timeout_s / 3);
 	if (t->now_s < at_most(t->arg.number, t->call->started_s + t->m.timeout_s / 2))
 		ra_repeat(t, 500);
 }
