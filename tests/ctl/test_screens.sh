@@ -66,7 +66,7 @@ sed "s/^name.*/name = twin/; s/^node = a/node = $(uname -n)/" \
 	"$dir/a/vm1.conf" >"$dir/twin.conf" # vm1 has its port
 said=$(ctl a --config-dir "$dir" check twin --json) || :
 is_error 1 <<<"$said" || fail "a failed check is no error object: $said"
-"$build/src/remusctl" -t 1 top vm1 --json >"$dir/top" &
+"$build/src/remusctl" top vm1 --json >"$dir/top" &
 top=$!
 await test -s "$dir/top"
 kill -STOP "${pid[a]}"

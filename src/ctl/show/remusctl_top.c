@@ -279,5 +279,7 @@ enum ctl_exit ctl_top(const struct ctl *ctl, char *err, size_t err_bytes)
 	}
 	leave(&t);
 	json_decref(t.before);
+	if (ctl->json && ctl->vm != NULL)
+		*err = '\0'; /* show_silence() has printed it */
 	return ended ? CTL_DONE : x;
 }
