@@ -33,7 +33,9 @@ static void finish(struct synapse *s, bool ok)
 		controller_abort();
 	if (is(s->operation, "stonith")) { /* abort_for_stonith_failure() */
 		here->failed_fencings = ok ? 0 : here->failed_fencings + 1;
-		here->given_up = here->failed_fencings >= FENCING_ATTEMPTS;
+		/* Without the guard the failures are none of ours, and so is the wait for
+		 * cluster-recheck-interval, which is longer than a schedule. */
+		here->given_up = world.witnesses && here->failed_fencings >= FENCING_ATTEMPTS;
 	}
 }
 

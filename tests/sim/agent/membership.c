@@ -27,15 +27,18 @@ static size_t count(unsigned int set)
 	return (size_t)__builtin_popcount(set);
 }
 
+/* Of lone nodes not the one that has just booted.  Its CIB may lack the last ticket, and would win the
+ * merge after some changes: a limit in remus-safety(7). */
 struct partition *largest_partition(void)
 {
-	struct partition *largest = NULL;
+	const struct node *best = NULL;
 
 	EACH_NODE(n)
 		if (n->part != NULL &&
-		    (largest == NULL || count(n->part->members) > count(largest->members)))
-			largest = n->part;
-	return largest;
+		    (best == NULL || count(n->part->members) > count(best->part->members) ||
+		     (count(best->part->members) == 1 && n->booted_ms < best->booted_ms)))
+			best = n;
+	return best != NULL ? best->part : NULL;
 }
 
 bool is_member(const struct node *n)
