@@ -103,7 +103,7 @@ static void retry_handover(struct turn *t)
 /* Half of the action's time; less if a hung remusd would leave none for reporting the failure. */
 static int64_t handover_limit_s(const struct turn *t)
 {
-	int64_t left_s = t->call->started_s + t->m.timeout_s - 2 * STATUS_S - t->now_s;
+	int64_t left_s = t->call->started_s + t->m.timeout_s - INT64_C(2) * STATUS_S - t->now_s;
 	int64_t quarter_s = (t->m.timeout_s + 3) / 4;
 
 	return left_s < quarter_s ? quarter_s : at_most(left_s, (t->m.timeout_s + 1) / 2);
