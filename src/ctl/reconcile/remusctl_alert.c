@@ -104,15 +104,19 @@ static int ask(struct reconcile *r, const struct corosync_node *n, const struct 
 bool reconcile_alerts(struct reconcile *r)
 {
 	struct recipients own;
+	int rc = recipients_read(&own, r->ctl.config_dir, R_ERR(r));
 	bool ok = true;
 
-	/* doctor reports a file that cannot be read. */
-	if (recipients_read(&own, r->ctl.config_dir, R_ERR(r)) < 0 || own.n == 0)
+	/* doctor, for which a survey is made, has its own check of this file. */
+	if (rc < 0 && rc != -ENOENT && !r->surveys) {
+		r->report(r->ctx, true, r->err);
+		return false;
+	}
+	if (rc < 0 || own.n == 0)
 		return true;
 	for (const struct corosync_node *n = r->corosync.node; n < r->corosync.node + r->corosync.n;
 	     n++) {
-		int rc = reconcile_includes(r, n) ? ask(r, n, NULL, false) : 1;
-
+		rc = reconcile_includes(r, n) ? ask(r, n, NULL, false) : 1;
 		if (rc == 0)
 			R_DIFFERS(r, "%s lacks the recipients of alerts", n->name);
 		if (rc < 0 || (rc == 0 && !r->ctl.dry_run && ask(r, n, &own, false) < 0)) {

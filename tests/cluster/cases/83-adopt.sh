@@ -227,6 +227,7 @@ case_adopt_guards() {
 	rm "$(host_dir "$B" etc)/alerts"
 	mkdir "$(host_dir "$B" etc)/alerts"
 	ctl_says alpha 1 "may lack the recipients" reconcile
+	ctl_says "$B" 1 "alerts: Is a directory.*may lack the recipients" reconcile
 	rmdir "$(host_dir "$B" etc)/alerts"
 	ctl_says alpha 0 "$B lacks the recipients" reconcile
 	second=$B began=$SECONDS
