@@ -305,16 +305,11 @@ static int parse_words(struct ctl *ctl, const struct ctl_command **cmd, int n, c
 static void print_failure(const struct ctl *ctl, enum ctl_exit x,
 			  const char *why)
 {
-	char err[2 * ERR_BYTES];
 	json_t *j;
 
 	if (*why == '\0')
 		return;
-	text_clean(why, err, sizeof(err));
-	if (ctl->vm != NULL && x != CTL_USAGE)
-		fprintf(stderr, "remusctl: %s: %s\n", ctl->vm, err);
-	else
-		fprintf(stderr, "remusctl: %s\n", err);
+	ctl_print_error(x != CTL_USAGE ? ctl->vm : NULL, why);
 	if (!ctl->json)
 		return;
 	j = ctl_error_json(x, why);

@@ -66,15 +66,15 @@ sed "s/^name.*/name = twin/; s/^node = a/node = $(uname -n)/" \
 	"$dir/a/vm1.conf" >"$dir/twin.conf" # vm1 has its port
 said=$(ctl a --config-dir "$dir" check twin --json) || :
 is_error 1 <<<"$said" || fail "a failed check is no error object: $said"
-"$build/src/remusctl" top vm1 --json >"$dir/top" &
-top=$!
-await test -s "$dir/top"
-kill -STOP "${pid[a]}"
-await grep -qv '^{"ok":true' "$dir/top"
+# top ends when its reader has.
+(trap '' PIPE && ctl a top vm1 --json 2>"$dir/top.err") | {
+	read -r _
+	kill -STOP "${pid[a]}"
+	grep -m 1 -v '^{"ok":true' >"$dir/top"
+} || :
 kill -CONT "${pid[a]}"
-kill "$top"
-wait "$top" || :
-grep -m 1 -v '^{"ok":true' "$dir/top" | is_error 3 4 || fail "top: $(tail -n 1 "$dir/top")"
+is_error 3 4 <"$dir/top" || fail "top: $(<"$dir/top")"
+[[ $(<"$dir/top.err") == "remusctl: vm1: "?* ]] || fail "top's standard error: $(<"$dir/top.err")"
 
 # ---- help ----
 shows 'usage: remusctl protect NAME .*--wait .*Example:' 80x24 protect --help

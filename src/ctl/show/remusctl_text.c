@@ -61,6 +61,14 @@ char *text_clean(const char *text, char *buf, size_t bytes)
 	return buf;
 }
 
+void ctl_print_error(const char *vm, const char *why)
+{
+	char clean[8192];
+
+	fprintf(stderr, "remusctl: %s%s%s\n", vm != NULL ? vm : "", vm != NULL ? ": " : "",
+		text_clean(why, clean, sizeof(clean)));
+}
+
 json_t *ctl_error_json(enum ctl_exit x, const char *why)
 {
 	char clean[8192];

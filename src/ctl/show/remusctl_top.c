@@ -279,7 +279,11 @@ enum ctl_exit ctl_top(const struct ctl *ctl, char *err, size_t err_bytes)
 	}
 	leave(&t);
 	json_decref(t.before);
-	if (ctl->json && ctl->vm != NULL)
-		*err = '\0'; /* show_silence() has printed it */
-	return ended ? CTL_DONE : x;
+	if (ended)
+		return CTL_DONE;
+	if (x != CTL_DONE && ctl->json && ctl->vm != NULL) {
+		ctl_print_error(ctl->vm, err);
+		*err = '\0'; /* show_silence() has printed its object */
+	}
+	return x;
 }
