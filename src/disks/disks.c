@@ -57,13 +57,15 @@ uint64_t disks_epoch(const struct disks *d, uint64_t epoch)
 	return d != NULL && epoch > d->idle_after && epoch <= d->idle_until ? d->idle_after : epoch;
 }
 
-static void on_counting(void *ctx, int rc, const char *why)
+static void on_shared(void *ctx, int rc, const char *why)
 {
 	const struct disks *d = ctx;
 
 	if (rc < 0)
-		qb_log(LOG_WARNING, "%s: checkpoints will wait for idle disks too: %s", d->cfg->name,
-		       why);
+		qb_log(LOG_WARNING,
+		       "%s: no memory is shared with the disk store: %s; checkpoints will wait for "
+		       "idle disks too, and the guest may miss an error of its disks during a pause",
+		       d->cfg->name, why);
 }
 
 /* ---- the process ---- */
@@ -169,8 +171,8 @@ static void on_ready(void *ctx)
 		return;
 	}
 	d->writes = d->cfg->shared ? WRITES_TAKEN : WRITES_THROUGH;
-	rc = store_ask_to_share(d->ask, on_counting, d);
-	on_counting(d, rc, strerror(-rc));
+	rc = store_ask_to_share(d->ask, on_shared, d);
+	on_shared(d, rc, strerror(-rc));
 	disks_watch(d); /* -> on_status(), the first time */
 }
 
@@ -326,6 +328,12 @@ static void send_valve(struct disks *d)
 	d->valve.asked = true;
 	d->valve.sent = d->valve.wanted;
 	store_ask(d->ask, d->valve.sent ? "valve open" : "valve close", on_valve, d);
+}
+
+void disks_note_pause(struct disks *d, bool paused)
+{
+	if (d != NULL && d->ready)
+		store_ask_note_pause(d->ask, paused);
 }
 
 /* One request at a time: pauses that make no epoch do not wait for the store, and would fill its

@@ -75,7 +75,9 @@ const char *disks_waits_for(const struct disks *d);
 
 /* Before the guest is suspended, and after it has resumed. */
 void disks_valve(struct disks *d, bool open);
-/* In place of opening it, if writes are to go through during the suspend. */
+/* Its part that needs no request: for a pause whose valve opens late, or never. */
+void disks_note_pause(struct disks *d, bool paused);
+/* In place of opening the valve, if writes are to go through during the suspend. */
 void disks_lift_limits(struct disks *d);
 /* Before a suspend, while writes go through and the gate is closed: writes are held from now
  * on, as after disks_seal().  A write that waits for free space then completes. */

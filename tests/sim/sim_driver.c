@@ -246,6 +246,7 @@ static const char *sim_tracker_name(struct driver *d)
 
 static int sim_suspend(struct driver *d)
 {
+	check_suspend(d);
 	if (!effect(d->n))
 		return 0;
 	expect(d, d->phase == G_RUNNING, "suspend");
@@ -257,12 +258,6 @@ static int sim_suspend(struct driver *d)
 	d->call++;
 	answer_later(d);
 	return 0;
-}
-
-static int sim_suspend_fully(struct driver *d)
-{
-	check_full_suspend(d);
-	return sim_suspend(d);
 }
 
 static bool sim_idle(struct driver *d)
@@ -421,7 +416,7 @@ const struct driver_ops sim_driver_ops = {
 	.collect = sim_collect,
 	.settled = driver_mapped_settled,
 	.tracker_name = sim_tracker_name,
-	.suspend = sim_suspend_fully,
+	.suspend = sim_suspend,
 	.suspend_briefly = sim_suspend,
 	.resume = sim_resume,
 	.resume_ahead = sim_resume_ahead,

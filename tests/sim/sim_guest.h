@@ -64,7 +64,7 @@ bool guest_whole(const struct driver *d, const void *device, size_t bytes,
 /* And is the disk here of that state too? */
 bool guest_has_disk(const struct driver *d, const struct head *h);
 /* sim_when.c: when the daemon asks for it; and after it has heard of a failure. */
-void check_full_suspend(const struct driver *d);
+void check_suspend(const struct driver *d);
 void check_failed_suspend(struct driver *d);
 
 #endif

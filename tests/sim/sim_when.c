@@ -55,8 +55,8 @@ void check_failed_suspend(struct driver *d)
 		violate("wait: %s does not notice that it can make no checkpoint", d->n->name);
 }
 
-/* QEMU flushes the disks at once, and the store must know that the guest will not see the result. */
-void check_full_suspend(const struct driver *d)
+/* QEMU may flush the disks at once, and the store must know that the guest will not see the result. */
+void check_suspend(const struct driver *d)
 {
 	const struct disks *disks = d->n->vm->env.disks;
 

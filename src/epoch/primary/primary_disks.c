@@ -208,10 +208,11 @@ static void open_valve(void *data)
 	disks_valve(p->env->disks, true);
 }
 
-/* A write may yet come, and find the store full.  The store also tells the hypervisor's own flush by
- * the open valve, so this comes before the driver is asked. */
+/* A write may yet come, and find the store full.  The store has to tell the hypervisor's own flush
+ * from the guest's, so this comes before the driver is asked. */
 void primary_disks_pause(struct primary *p)
 {
+	disks_note_pause(p->env->disks, true);
 	if (!are_idle(p) ||
 	    loop_timer_set(&p->disks.valve, p->env->loop, QB_LOOP_HIGH, VALVE_NS, p, open_valve) < 0)
 		open_valve(p);
@@ -242,6 +243,7 @@ static void offer_to_open(struct primary *p)
 void primary_disks_resumed(struct primary *p)
 {
 	loop_timer_cancel(&p->disks.valve);
+	disks_note_pause(p->env->disks, false);
 	if (p->disks.valve_open)
 		disks_valve(p->env->disks, false);
 	p->disks.valve_open = false;
