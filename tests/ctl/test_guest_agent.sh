@@ -67,6 +67,9 @@ ctl a protect vm1 --wait >/dev/null
 snapshot || fail "protected: $(cat "$dir/out")"
 cmp "$dir/a/disk" "$dir/image" || fail "the image differs"
 [ ! -e "$agent/frozen" ] || fail "frozen after a snapshot"
+: >"$agent/log"
+said=$(ctl a snapshot vm1 "$dir/archive" --full --quiesce --json --config-dir "$dir/a") || fail "$said"
+asked fsfreeze-freeze && [[ $said == *'"quiesced": true'* ]] || fail "an archive: $said"
 
 echo "- replies that are lost or invalid"
 no_snapshot freeze '{"retu' "reply is invalid"

@@ -256,9 +256,8 @@ static void tell(const struct writing *w)
 		json_decref(j);
 		return;
 	}
-	fprintf(w->to[0] != '\0' ? stdout : stderr, "%s: snapshot: done: %s%s\n", w->ctl->vm,
-		w->to[0] != '\0' ? w->ctl->more[0] : "the stream is complete",
-		current ? "" : ", which is stale");
+	fprintf(w->to[0] != '\0' ? stdout : stderr, "%s: snapshot: done: %s\n", w->ctl->vm,
+		w->to[0] != '\0' ? w->ctl->more[0] : "the stream is complete");
 	snapshot_tell_time(w->ctl->vm, (time_t)when, current);
 }
 
