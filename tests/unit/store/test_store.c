@@ -431,11 +431,11 @@ static void images_of_all_disks_are_of_one_moment(void **state)
 	store_close(counter.store);
 }
 
-/* One read brings both lines, and the file. */
-static void a_file_stays_for_its_line(void **state)
+/* One read brings another line, this one, and one file. */
+static void expect_with_file(char *line, const char *expected)
 {
-	char lines[] = "snapshot vda\n", answers[512] = "";
-	struct iovec iov = { lines, strlen(lines) };
+	char answers[512] = "";
+	struct iovec iov = { line, strlen(line) };
 	union {
 		struct cmsghdr head;
 		char room[CMSG_SPACE(sizeof(int))];
@@ -449,7 +449,6 @@ static void a_file_stays_for_its_line(void **state)
 	struct store *s = start();
 	int pair[2], image = open(dir, O_TMPFILE | O_RDWR, 0600);
 
-	(void)state;
 	memcpy(with.room + CMSG_LEN(0), &image, sizeof(image));
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
 	assert_int_equal(write(pair[0], "valve close\n", 12), 12);
@@ -457,10 +456,23 @@ static void a_file_stays_for_its_line(void **state)
 	assert_int_equal(shutdown(pair[0], SHUT_WR), 0);
 	store_control_run(s, pair[1]);
 	assert_true(read(pair[0], answers, sizeof(answers) - 1) > 0);
-	assert_string_equal(answers, "ok\nok\n");
+	assert_string_equal(answers, expected);
 	close(pair[0]);
 	close(image);
 	store_close(s);
+}
+
+static void a_file_stays_for_its_line(void **state)
+{
+	(void)state;
+	expect_with_file((char[]){ "snapshot vda\n" }, "ok\nok\n");
+}
+
+static void a_snapshot_needs_a_file_for_each_disk(void **state)
+{
+	(void)state;
+	expect_with_file((char[]){ "snapshot vda vdb\n" },
+			 "ok\nerror snapshot takes names of disks, and a file with each\n");
 }
 
 /* QEMU ignores the result of the flush that it makes for a pause. */
@@ -503,6 +515,7 @@ int main(void)
 		TEST(a_guest_that_ran_alone_goes_on),
 		TEST(an_epoch_may_be_larger_than_the_journal),
 		TEST(a_pause_hides_no_loss_before_the_valve_opens),
+		TEST(a_snapshot_needs_a_file_for_each_disk),
 		TEST(another_disk_file_is_not_written_to),
 		TEST(images_of_all_disks_are_of_one_moment),
 		TEST(only_a_dead_socket_is_replaced),
