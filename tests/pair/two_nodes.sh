@@ -113,6 +113,10 @@ tell_store() { # NODE REQUEST
 	assert s.recv(100) == b"ok\n"
 	END
 }
+assemble_guest() { # FIRMWARE SOURCE [GCC_OPTION...]
+	gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none "${@:3}" \
+		-o "$1" "$2" || cannot_run "gcc cannot make a guest for x86"
+}
 crash() {
 	kill_whole "${pid[$1]}"
 	{ wait "${pid[$1]}" || :; } 2>/dev/null

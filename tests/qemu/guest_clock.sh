@@ -67,8 +67,7 @@ command -v python3 >/dev/null || cannot_run "no python3"
 command -v qemu-system-x86_64 >/dev/null || cannot_run "no QEMU"
 [ "$(uname -m)" = x86_64 ] || cannot_run "the guest's clock is kept on x86-64 only"
 unshare -T true 2>/dev/null || cannot_run "no time namespaces"
-gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none \
-	-o "$dir/guest" "$here/clock_guest.S" 2>"$dir/gcc.log" || cannot_run "gcc cannot make a guest for x86"
+assemble_guest "$dir/guest" "$here/clock_guest.S"
 export REMUS_TRACK_LIB=$build/src/libremus-track.so
 ram=$(mktemp -d /dev/shm/remus-clock.XXXXXX)
 trap 'end; umount -l "$ram/time" || :; rm -rf "$ram"' EXIT

@@ -11,8 +11,7 @@ export REMUS_TPM_PROGRAM=${REMUS_TPM_PROGRAM:-$build/src/remus-tpm}
 command -v swtpm >/dev/null || cannot_run "no swtpm"
 command -v nbdkit >/dev/null || cannot_run "no store"
 [ -e "$REMUS_STORE_PLUGIN" ] || cannot_run "no store"
-gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none \
-	-o "$dir/firmware" "$(dirname "$0")/tpm_guest.S" || cannot_run "gcc cannot make a guest for x86"
+assemble_guest "$dir/firmware" "$(dirname "$0")/tpm_guest.S"
 
 COUNT=0x1004 FIRST=0x1008 ORDER_PAGE=3
 

@@ -6,9 +6,7 @@
 # shellcheck source=tests/qemu/tiny_qemu.sh
 . "$(dirname "$0")/../qemu/tiny_qemu.sh"
 
-gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none \
-	-o "$dir/firmware" "$(dirname "$0")/../qemu/order_guest.S" 2>"$dir/gcc.log" ||
-	cannot_run "gcc cannot make a guest for x86"
+assemble_guest "$dir/firmware" "$(dirname "$0")/../qemu/order_guest.S"
 
 protected_guest() {
 	define "$@"

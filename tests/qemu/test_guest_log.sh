@@ -68,8 +68,7 @@ misses_nothing() { # NODE TRACKER
 command -v python3 >/dev/null || cannot_run "no python3"
 command -v qemu-system-x86_64 >/dev/null || cannot_run "no QEMU"
 [ "$(uname -m)" = x86_64 ] || cannot_run "the log is read on x86-64 only"
-gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -o "$dir/guest" \
-	"$(dirname "$0")/log_guest.S" 2>"$dir/gcc.log" || cannot_run "gcc cannot make a guest for x86"
+assemble_guest "$dir/guest" "$(dirname "$0")/log_guest.S"
 export REMUS_TRACK_LIB=$build/src/libremus-track.so
 ram=$(mktemp -d /dev/shm/remus-log.XXXXXX)
 trap 'end; rm -rf "$ram"' EXIT

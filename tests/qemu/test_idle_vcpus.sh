@@ -8,8 +8,7 @@
 
 needs_kvm
 cpus=${VM_CPUS:-8}
-gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -DCPUS="$cpus" \
-	-o "$dir/firmware" "$(dirname "$0")/vcpus_guest.S" || cannot_run "gcc cannot make a guest for x86"
+assemble_guest "$dir/firmware" "$(dirname "$0")/vcpus_guest.S" -DCPUS="$cpus"
 
 begin() {
 	sed -i 's/^interval.*/interval = 10ms/' "$dir"/?/vm1.conf

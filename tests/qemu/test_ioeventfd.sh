@@ -9,8 +9,7 @@ export REMUS_STORE_PLUGIN=${REMUS_STORE_PLUGIN:-$build/src/remus-store.so}
 command -v nbdkit >/dev/null || cannot_run "no nbdkit"
 strace -o /dev/null true 2>/dev/null || cannot_run "strace is missing or cannot trace"
 needs_kvm
-gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -DDEPTH=1 \
-	-o "$dir/firmware" "$(dirname "$0")/virtio_guest.S" || cannot_run "gcc cannot make a guest for x86"
+assemble_guest "$dir/firmware" "$(dirname "$0")/virtio_guest.S" -DDEPTH=1
 
 ip link add br0 up type bridge && ip -n "$other" link add br0 up type bridge || cannot_run "no bridges"
 ip address add 198.51.100.1/24 dev br0 # as on hosts that route for their guests

@@ -6,8 +6,7 @@
 
 export REMUS_STORE_PLUGIN=$build/src/remus-store.so
 command -v nbdkit >/dev/null || cannot_run "needs the package nbdkit"
-gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none -DDEPTH=4 \
-	-o "$dir/firmware" "$(dirname "$0")/virtio_guest.S" || cannot_run "gcc cannot make a guest for x86"
+assemble_guest "$dir/firmware" "$(dirname "$0")/virtio_guest.S" -DDEPTH=4
 
 truncate -s 1M "$dir"/{a,b}/{blk,scsi}
 define tcg "disk = a:$dir/a/blk b:$dir/b/blk" "disk = a:$dir/a/scsi b:$dir/b/scsi bus=scsi"

@@ -18,8 +18,7 @@ count=$(peek a 0x1000)
 ctl a checkpoint vm1 >/dev/null || fail "no checkpoint"
 
 : >"$dir/slow"
-kill_whole "${pid[a]}"
-unset 'pid[a]'
+crash a
 ctl b -t 60 activate vm1 --peer-is-dead >/dev/null || fail "no takeover"
 grep -q "did not load the device state in time" "$dir/b.log" || fail "the first QEMU was not late"
 counted_past b $((count - 1)) || fail "the guest has booted again"

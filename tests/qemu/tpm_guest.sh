@@ -8,7 +8,6 @@ export REMUS_STORE_PLUGIN=${REMUS_STORE_PLUGIN:-$build/src/remus-store.so}
 export REMUS_TPM_PROGRAM=${REMUS_TPM_PROGRAM:-$build/src/remus-tpm}
 swtpm=$(command -v swtpm) || cannot_run "no swtpm"
 command -v nbdkit >/dev/null && [ -e "$REMUS_STORE_PLUGIN" ] || cannot_run "no store"
-gcc -m32 -nostdlib -static -Wl,-Ttext=0xf0000,--oformat=binary,--build-id=none \
-	-o "$dir/firmware" "$(dirname "$0")/tpm_guest.S" || cannot_run "gcc cannot make a guest for x86"
+assemble_guest "$dir/firmware" "$(dirname "$0")/tpm_guest.S"
 
 ROUNDS=0x1000 COUNT=0x1004 FIRST=0x1008 ERROR=0x100c RETRIES=0x1010
