@@ -253,7 +253,7 @@ struct qemu_emulator {
 	bool tracking;
 
 	struct loop_timer screen_timer; /* until the screen can listen */
-	bool screen_told;
+	uint64_t screen_wait_ns; /* before the next try; 0: none has failed */
 	struct disk_job *password_job;
 	struct qemu_recover *recover; /* NULL: it was never wanted */
 	bool stub;		      /* QEMU's debugging stub is on, or will be */

@@ -13,10 +13,14 @@
 
 #include "disk_job.h"
 #include "driver_qemu_priv.h"
+#include "util.h"
 #include "vnc_password.h"
 
 #define VNC_PORT 5900
-#define AGAIN_NS ((uint64_t)10 * 1000000000)
+/* The wait between two tries doubles.  It begins short, because after an adoption libvirt's QEMU
+ * keeps the port until it has ended. */
+#define FIRST_WAIT_NS (250 * NS_PER_MS)
+#define LONGEST_WAIT_NS (10000 * NS_PER_MS)
 
 static void on_again(void *data)
 {
@@ -27,17 +31,18 @@ static void on_listening(void *ctx, int rc, const json_t *value, const char *why
 {
 	struct driver *d = ctx;
 	const char *at = d->cfg->display;
+	uint64_t *wait_ns = &d->qemu.screen_wait_ns;
 
 	(void)value;
 	if (rc == 0) {
 		qb_log(LOG_INFO, "%s: the display is at vnc:%s", d->cfg->name, at);
 		return;
 	}
-	if (!d->qemu.screen_told)
+	if (*wait_ns == 0)
 		qb_log(LOG_WARNING, "%s: cannot open the display at vnc:%s: %s; retrying",
 		       d->cfg->name, at, why);
-	d->qemu.screen_told = true;
-	loop_timer_set(&d->qemu.screen_timer, d->loop, QB_LOOP_LOW, AGAIN_NS, d, on_again);
+	*wait_ns = *wait_ns == 0 ? FIRST_WAIT_NS : min_u64(2 * *wait_ns, LONGEST_WAIT_NS);
+	loop_timer_set(&d->qemu.screen_timer, d->loop, QB_LOOP_LOW, *wait_ns, d, on_again);
 }
 
 /* display-update, since QEMU 7.1. */

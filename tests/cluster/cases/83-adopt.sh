@@ -170,6 +170,8 @@ is_guarded_on() { # NODE
 	session_works
 	! quiet client timeout 3 redis-cli -h "${VM_ADDR[web]}" ping || die "the blocked port is open"
 	in_session 'printf "ping\r\nquit\r\n" | nc 127.0.0.1 6379' | has PONG
+	# It opens after the guest has resumed, and after its last QEMU has left the port.
+	wait_for 20 "the display" quiet "$1" bash -c ": >/dev/tcp/127.0.0.1/5955"
 	[ "$(vnc_says "$1" sesame),$(vnc_says "$1" guess)" = admitted,refused ] || die "VNC is not guarded"
 }
 
