@@ -266,6 +266,11 @@ static int seconds_held(enum action action, enum instance_state state)
 	int seconds = 0;
 
 	be(state);
+	if (action == ACTION_NOTIFY) { /* of the peer's promotion, after the guest has stayed */
+		f.call.notified = ACTION_PROMOTE;
+		r.promotion = NOT_DEMOTED;
+		r.promotion_s = NOW;
+	}
 	(void)play(action);
 	for (size_t i = 0; i < n_steps; i++) {
 		if (steps[i].kind == STEP_DESTROY || steps[i].kind == STEP_REQUEST)
@@ -285,6 +290,7 @@ static void no_copy_is_left_to_a_peer_that_is_about_to_be_fenced(void **state)
 		{ ACTION_DEMOTE, GUEST_PROTECTED, { .promoted = A, .demotes = A, .promotes = B } },
 		{ ACTION_STOP, GUEST_PROTECTED, { .stops = A, .promotes = B } },
 		{ ACTION_STOP, BACKUP_STANDBY, { .stops = A, .promoted = B } },
+		{ ACTION_NOTIFY, GUEST_PROTECTED, { .promotes = B } },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
