@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A takeover succeeds on a host where every QEMU needs longer than the first one is given.
+# A switchover gets no more time, because the guest can go on where it is.
 # shellcheck source=tests/qemu/tiny_qemu.sh
 . "$(dirname "$0")/tiny_qemu.sh"
 
@@ -14,12 +15,20 @@ exec $qemu "\$@"
 END
 pair
 wait_for a state protected
+late="did not load the device state in time"
+: >"$dir/slow"
+
+for _ in 1 2; do
+	gives 1 "$late" ctl a -t 60 move vm1
+	counts a
+	wait_for a state protected
+done
+
 count=$(peek a 0x1000)
 ctl a checkpoint vm1 >/dev/null || fail "no checkpoint"
-
-: >"$dir/slow"
 crash a
+: >"$dir/b.log"
 ctl b -t 60 activate vm1 --peer-is-dead >/dev/null || fail "no takeover"
-grep -q "did not load the device state in time" "$dir/b.log" || fail "the first QEMU was not late"
+grep -q "$late" "$dir/b.log" || fail "the first QEMU was not late"
 counted_past b $((count - 1)) || fail "the guest has booted again"
 counts b
