@@ -53,8 +53,12 @@ echo "- the isolation is restored"
 bridge link set dev one isolated off
 eventually "the port is isolated again" is_isolated a
 
-echo "- after a failover"
+echo "- after a failover; a display that just misses its first try does not stay closed for 10 s"
 exits 0 ctl a checkpoint vm1
 crash a
+chmod 644 "$dir/vnc"
 exits 0 ctl b activate vm1 --peer-is-dead
+eventually "the log says so" grep -q "cannot open the display" "$dir/b.log"
+chmod 600 "$dir/vnc"
+PATIENCE_S=8 eventually "the display opens soon" grep -q "the display is at" "$dir/b.log"
 is_guarded b
