@@ -356,7 +356,7 @@ int main(int argc, char **argv)
 		print_failure(&ctl, x, err);
 	/* A full disk or a closed pipe must not look like a result. */
 	if ((fflush(stdout) != 0 || ferror(stdout)) && x == CTL_DONE) {
-		fprintf(stderr, "remusctl: cannot write: %s\n", strerror(errno));
+		ctl_warn("cannot write: %s", strerror(errno));
 		x = CTL_OUTCOME_UNKNOWN;
 	}
 	return x;

@@ -252,7 +252,9 @@ const char *show_str(const json_t *j, const char *key);
 /* `text` in `buf`, cut to fit, fit for a terminal and for JSON: control characters
  * and what is no UTF-8 stand there as \xNN. */
 char *text_clean(const char *text, char *buf, size_t bytes);
-/* An error on standard error.  `vm` may be NULL. */
+/* One line on standard error, after the program's name, and cleaned in the same way. */
+void ctl_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* That for an error.  `vm` may be NULL. */
 void ctl_print_error(const char *vm, const char *why);
 /* An error as --json prints it; NULL without memory. */
 json_t *ctl_error_json(enum ctl_exit x, const char *why);

@@ -90,8 +90,7 @@ static void clean_up(void *ctx)
 	char err[600];
 
 	if (remove_constraints(ctx, err, sizeof(err)) < 0)
-		fprintf(stderr,
-			"remusctl: the constraints remus-move-* stay until they expire: %s\n", err);
+		ctl_warn("the constraints remus-move-* stay until they expire: %s", err);
 }
 
 /* ---- before the backup is given up ---- */

@@ -112,7 +112,7 @@ static int check_idle(const struct import_domain *d, bool may_run, char *err, si
 		if (r < 0)
 			return set_err(err, err_bytes, r, "%s", why);
 		if (r > 0 && rc < 0) /* all are named at once */
-			fprintf(stderr, "remusctl: %s\n", text_clean(err, why, sizeof(why)));
+			ctl_warn("%s", err);
 		if (r > 0)
 			rc = set_err(err, err_bytes, -EBUSY, "domain %s %s (virsh %s %s)", d->name,
 				     checks[i].problem, checks[i].command,

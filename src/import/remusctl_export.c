@@ -86,37 +86,30 @@ static enum ctl_exit check_nodes(struct node_group *g, const struct vm_config *c
 void export_print_notes(const struct ctl *ctl, const struct vm_config *c, char *notes,
 			bool is_original)
 {
-	char path[PATH_MAX], clean[2 * PATH_MAX], *save = NULL;
+	char path[PATH_MAX], *save = NULL;
 
 	for (char *l = strtok_r(notes, "\n", &save); l != NULL; l = strtok_r(NULL, "\n", &save))
-		fprintf(stderr, "remusctl: note: %s\n", text_clean(l, clean, sizeof(clean)));
+		ctl_warn("note: %s", l);
 	snprintf(path, sizeof(path), "%s.next", c->path);
 	if (!is_original && access(path, F_OK) == 0)
-		fprintf(stderr,
-			"remusctl: note: not carried over: the changes in %s, which wait "
-			"for the next boot\n",
-			path);
+		ctl_warn("note: not carried over: the changes in %s, which wait for the next boot",
+			 path);
 	snprintf(path, sizeof(path), "%s/%s" IMPORT_XML_SUFFIX, ctl->config_dir, c->name);
 	if (!is_original && access(path, F_OK) == 0)
-		fprintf(stderr,
-			"remusctl: note: the devices that the import left out are in %s, "
-			"until the VM is removed\n",
-			path);
+		ctl_warn("note: the devices that the import left out are in %s, "
+			 "until the VM is removed",
+			 path);
 	if (vm_config_tpm(c) != NULL)
-		fputs("remusctl: note: the TPM's PCRs may differ under libvirt: have the recovery "
-		      "key of BitLocker or LUKS ready\n",
-		      stderr);
+		ctl_warn("note: the TPM's PCRs may differ under libvirt: have the recovery "
+			 "key of BitLocker or LUKS ready");
 	if (ctl->to != NULL)
 		return;
 	if (ctl->dry_run)
-		fputs("remusctl: dry run: do not start this domain: the disks here may be stale or "
-		      "in use\n",
-		      stderr);
+		ctl_warn("dry run: do not start this domain: the disks here may be stale or in use");
 	else
-		fprintf(stderr,
-			"remusctl: run 'remusctl remove %s' before you start the domain, "
-			"and start it on this node\n",
-			c->name);
+		ctl_warn("run 'remusctl remove %s' before you start the domain, "
+			 "and start it on this node",
+			 c->name);
 }
 
 static enum ctl_exit prepare(struct node_group *g, const struct vm_config *c,
@@ -161,9 +154,7 @@ static enum ctl_exit export_vm(const struct ctl *ctl, struct node_group *g,
 	if (x == CTL_DONE && ctl->to != NULL &&
 	    (rc = original_domain(&original, ctl->config_dir, c, node, err, err_bytes)) < 0 &&
 	    rc != -ENOENT)
-		fprintf(stderr,
-			"remusctl: warning: the domain is made from the configuration alone: %s\n",
-			err);
+		ctl_warn("warning: the domain is made from the configuration alone: %s", err);
 	if (x == CTL_DONE) {
 		export_print_notes(ctl, c, e.notes, original != NULL);
 		if (g == NULL)

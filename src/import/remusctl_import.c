@@ -192,14 +192,14 @@ static int leave_libvirt(const struct import_domain *d, char *err, size_t err_by
 		return set_err(err, err_bytes, -EIO, "cannot write the configuration: %s; nothing "
 			       "was changed in libvirt", strerror(errno));
 	if (d->uuid[0] == '\0') {
-		fprintf(stderr, "remusctl: libvirt no longer has the domain: this configuration is "
-			"made from %s, and lacks all changes since the import\n", d->saved);
+		ctl_warn("libvirt no longer has the domain: this configuration is "
+			 "made from %s, and lacks all changes since the import",
+			 d->saved);
 		return 0;
 	}
 	rc = import_domain_undefine(d, err, err_bytes);
 	if (rc == 0)
-		fprintf(stderr, "remusctl: the domain is undefined in libvirt; its XML is saved as "
-			"%s\n", d->saved);
+		ctl_warn("the domain is undefined in libvirt; its XML is saved as %s", d->saved);
 	return rc;
 }
 

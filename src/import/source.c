@@ -121,11 +121,8 @@ int import_text(struct import_machine *m, char **text, size_t *bytes, char *err,
 
 void import_tell(const struct import_lines *l, const char *what)
 {
-	char clean[4096];
-
 	for (size_t i = 0; i < l->n; i++)
-		fprintf(stderr, "remusctl: %s: %s\n", what, text_clean(l->line[i], clean,
-									sizeof(clean)));
+		ctl_warn("%s: %s", what, l->line[i]);
 }
 
 int import_check_guards(const struct import_machine *m, bool refuses, bool may_ask, char *err,

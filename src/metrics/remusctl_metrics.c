@@ -147,7 +147,7 @@ static char *render(void *ctx, enum metrics_format format)
 
 	if ((m->asked_ns == 0 || now_mono_ns() - m->asked_ns >= (uint64_t)FRESH_MS * 1000000u) &&
 	    ask(m, err, sizeof(err)) < 0) {
-		fprintf(stderr, "remusctl: %s\n", err);
+		ctl_warn("%s", err);
 		return NULL;
 	}
 	f = open_memstream(&text, &bytes);

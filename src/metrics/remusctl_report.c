@@ -142,7 +142,7 @@ static enum ctl_exit write_page(const struct options *o, const struct report *r,
 
 static bool take_member(struct node_group *g, struct node_member *m, struct report *r)
 {
-	char why[512] = "a node sent an invalid history", clean[sizeof(why)];
+	char why[512] = "a node sent an invalid history";
 	json_t *reply = NULL, *part;
 	bool good = node_group_call(g, m, json_pack("{s:s}", "op", "history"), &reply, why,
 				    sizeof(why)) == CTL_DONE;
@@ -153,8 +153,7 @@ static bool take_member(struct node_group *g, struct node_member *m, struct repo
 		good = good && report_take(r, part) == 0;
 	json_decref(reply);
 	if (!good)
-		fprintf(stderr, "remusctl: the report lacks %s: %s\n", m->node.name,
-			text_clean(why, clean, sizeof(clean)));
+		ctl_warn("the report lacks %s: %s", m->node.name, why);
 	return good;
 }
 

@@ -30,6 +30,13 @@ refuses 'the guest runs on a' b export
 exports a --dry-run
 [[ $out == *"<!-- A dry run"* ]] || fail "no warning: $out"
 
+begin "a note cannot clear the screen"
+ln -s a "$dir/"$'\e[2J'
+: >"$dir/a/vm1.conf.next"
+exports a --dry-run --config-dir "$dir/"$'\e[2J'
+says_text "the changes in $dir/\\x1b[2J/vm1.conf.next"
+rm "$dir/a/vm1.conf.next"
+
 begin "a replica that has missed writes"
 down b
 goes_alone a

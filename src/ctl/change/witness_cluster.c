@@ -101,10 +101,9 @@ static int set_up(const struct node_group *g, struct cib *c, char *err, size_t e
 	if (why == NULL && is_new && (why = unready_node(c, g)) != NULL)
 		changes = "";
 	if (why != NULL)
-		fprintf(stderr,
-			"remusctl: warning: fencing gets no guard, and may power off the guest's only "
-			"copy: %s; when that has changed, run 'remusctl witness %s on'\n",
-			why, g->ctl->vm);
+		ctl_warn("warning: fencing gets no guard, and may power off the guest's only "
+			 "copy: %s; when that has changed, run 'remusctl witness %s on'",
+			 why, g->ctl->vm);
 	return push(g->ctl, c, changes, err, err_bytes);
 }
 
@@ -118,7 +117,7 @@ int witness_guard_set_up(const struct node_group *g, bool adopts, char *err, siz
 
 		rc = cib_read(&c, CIB_QUERY_MS, err, err_bytes);
 		if (rc < 0 && rc != -ENOENT)
-			fprintf(stderr, "remusctl: warning: fencing gets no guard: %s\n", err);
+			ctl_warn("warning: fencing gets no guard: %s", err);
 		rc = rc == 0 && (adopts || cib_resource_of(&c, g->ctl->vm) != NULL) ?
 			     set_up(g, &c, err, err_bytes) :
 			     0;

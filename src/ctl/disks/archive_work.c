@@ -30,7 +30,7 @@ static void clear(void *ctx)
 		(void)unlinkat(dirfd(dir), e->d_name, 0); /* rmdir() reports what stays */
 	closedir(dir);
 	if (rmdir(w->path) < 0)
-		fprintf(stderr, "remusctl: cannot remove %s: %s\n", w->path, strerror(errno));
+		ctl_warn("cannot remove %s: %s", w->path, strerror(errno));
 }
 
 int workplace_open(struct workplace *w, const char *prefix, char *err, size_t err_bytes)

@@ -60,8 +60,7 @@ static void print_lines(const json_t *list, const char *what,
 	size_t i;
 
 	json_array_foreach(list, i, line)
-		fprintf(stderr, "remusctl: %s%s%s\n", what, after,
-			json_string_value(line));
+		ctl_warn("%s%s%s", what, after, json_string_value(line));
 }
 
 /* `definition`: an array of its lines. */

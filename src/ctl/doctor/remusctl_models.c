@@ -107,8 +107,7 @@ static int keep_those_of(const struct ctl *ctl, const char *node, json_t *models
 	if (ask_node(ctl, node, theirs, why, sizeof(why)))
 		keep_common(models, theirs);
 	else
-		fprintf(stderr, "remusctl: note: %s may lack some of these models: %s\n", node,
-			why);
+		ctl_warn("note: %s may lack some of these models: %s", node, why);
 	json_decref(theirs);
 	if (json_array_size(models) > 0)
 		return 0;
@@ -129,10 +128,9 @@ static int keep_those_of_all(const struct ctl *ctl, const struct vm_config *cfg,
 	by_name.vm = cfg->name;
 	if (ctl_request(&by_name, json_pack("{s:s}", "cmd", "status"), &status, why, sizeof(why)) !=
 	    CTL_DONE)
-		fprintf(stderr,
-			"remusctl: note: these are the models of this node alone; the others are "
-			"asked through remusd: %s\n",
-			why);
+		ctl_warn("note: these are the models of this node alone; the others are "
+			 "asked through remusd: %s",
+			 why);
 	else
 		for (unsigned int i = 0; rc == 0 && i < cfg->nodes; i++)
 			if (strcmp(cfg->listed[i].name, show_str(status, "node")) != 0)

@@ -105,7 +105,7 @@ static enum ctl_exit take(struct node_group *g, char *err, size_t err_bytes)
 void config_next_take(const struct ctl *ctl)
 {
 	struct node_group *g = NULL;
-	char err[1024], clean[1024];
+	char err[1024];
 	enum ctl_exit x;
 
 	if (!change_waits(ctl))
@@ -117,8 +117,8 @@ void config_next_take(const struct ctl *ctl)
 	if (x == CTL_DONE && !ctl->json)
 		printf("%s: the changes that waited for this boot are in effect\n", ctl->vm);
 	else if (x != CTL_DONE)
-		fprintf(stderr, "remusctl: %s: the changed configuration %s: %s\n", ctl->vm,
-			x == CTL_OUTCOME_UNKNOWN ? "may not be in effect on all nodes" :
-						   "waits for a later boot",
-			text_clean(err, clean, sizeof(clean)));
+		ctl_warn("%s: the changed configuration %s: %s", ctl->vm,
+			 x == CTL_OUTCOME_UNKNOWN ? "may not be in effect on all nodes" :
+						    "waits for a later boot",
+			 err);
 }

@@ -261,9 +261,8 @@ static enum ctl_exit settle(struct node_group *g, enum node_group_mode mode, cha
 	if (x != CTL_DONE || !recorded || (g->absent > 0 && mode == GROUP_SETTLE))
 		return x;
 	if (decided && reload_all(g, false, why, sizeof(why)) != CTL_DONE)
-		fprintf(stderr,
-			"remusctl: %s: an interrupted change is installed, but not in force: %s\n",
-			g->ctl->vm, text_clean(why, (char[512]){ 0 }, 512));
+		ctl_warn("%s: an interrupted change is installed, but not in force: %s", g->ctl->vm,
+			 why);
 	if (g->absent == 0 || !decided)
 		forget_all(g);
 	return read_all(g, err, err_bytes);
@@ -287,7 +286,7 @@ static enum ctl_exit prepare_all(struct node_group *g, const struct node_change 
 				 char *err, size_t err_bytes)
 {
 	enum ctl_exit x = CTL_DONE;
-	char why[1024], clean[1024];
+	char why[1024];
 
 	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
 		json_t *r = NULL, *line;
@@ -308,9 +307,8 @@ static enum ctl_exit prepare_all(struct node_group *g, const struct node_change 
 		m->images = json_incref(json_object_get(r, "images"));
 		json_array_foreach(json_object_get(r, "problems"), i, line)
 			if (json_is_string(line))
-				fprintf(stderr, "remusctl: %s: on %s: %s\n", g->ctl->vm,
-					m->node.name,
-					text_clean(json_string_value(line), clean, sizeof(clean)));
+				ctl_warn("%s: on %s: %s", g->ctl->vm, m->node.name,
+					 json_string_value(line));
 		json_decref(r);
 	}
 	return x;

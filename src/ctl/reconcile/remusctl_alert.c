@@ -138,7 +138,7 @@ static int open_nodes(struct reconcile *r)
 	r->corosync.n = 1;
 	self->is_self = self->is_member = true;
 	(void)gethostname(self->name, sizeof(self->name) - 1); /* a long name is cut */
-	fprintf(stderr, "remusctl: this host is in no cluster: run the command on each node\n");
+	ctl_warn("this host is in no cluster: run the command on each node");
 	return 0;
 }
 
@@ -155,7 +155,7 @@ static int ask_all(struct reconcile *r, const struct recipients *to, json_t *don
 			(void)R_FAIL(r, "%s is offline: start it, or add --without %s", n->name,
 				     n->name);
 		if (!n->is_member || ask(r, n, to, test) < 0) {
-			fprintf(stderr, "remusctl: %s\n", r->err);
+			ctl_warn("%s", r->err);
 			failures++;
 		} else if (r->ctl.json) {
 			json_array_append_new(done, json_string(n->name));

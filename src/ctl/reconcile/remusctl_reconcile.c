@@ -204,7 +204,7 @@ static void print(const void *list, bool is_error, const char *line)
 	json_t *differences = *(json_t *const *)list;
 
 	if (is_error)
-		fprintf(stderr, "remusctl: %s\n", line);
+		ctl_warn("%s", line);
 	else if (differences != NULL)
 		json_array_append_new(differences, json_string(line));
 	else

@@ -55,7 +55,7 @@ static json_t *one_vm(const struct ctl *ctl, struct standings *cluster, const ch
 static void list_one(const struct ctl *ctl, struct standings *cluster, json_t *all,
 		     const char *file, bool told)
 {
-	char path[PATH_MAX], vm[NAME_MAX + 1], clean[PATH_MAX];
+	char path[PATH_MAX], vm[NAME_MAX + 1];
 
 	snprintf(path, sizeof(path), "%s/%s", ctl->config_dir, file);
 	snprintf(vm, sizeof(vm), "%.*s", (int)(strlen(file) - 5), file);
@@ -64,10 +64,9 @@ static void list_one(const struct ctl *ctl, struct standings *cluster, json_t *a
 	if (vm_name_ok(vm))
 		json_array_append_new(all, one_vm(ctl, cluster, vm, path));
 	else if (!told)
-		fprintf(stderr,
-			"remusctl: note: %s is skipped: a VM name may contain only ASCII letters, "
-			"digits and '-_.'\n",
-			text_clean(path, clean, sizeof(clean)));
+		ctl_warn("note: %s is skipped: a VM name may contain only ASCII letters, "
+			 "digits and '-_.'",
+			 path);
 }
 
 json_t *list_machines(const struct ctl *ctl, char *err, size_t err_bytes)

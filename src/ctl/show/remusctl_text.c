@@ -5,6 +5,7 @@
  * none.
  */
 #include <locale.h>
+#include <stdarg.h>
 #include <string.h>
 #include <wchar.h>
 
@@ -61,12 +62,20 @@ char *text_clean(const char *text, char *buf, size_t bytes)
 	return buf;
 }
 
+void ctl_warn(const char *format, ...)
+{
+	char line[8192], clean[sizeof(line)];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(line, sizeof(line), format, ap);
+	va_end(ap);
+	fprintf(stderr, "remusctl: %s\n", text_clean(line, clean, sizeof(clean)));
+}
+
 void ctl_print_error(const char *vm, const char *why)
 {
-	char clean[8192];
-
-	fprintf(stderr, "remusctl: %s%s%s\n", vm != NULL ? vm : "", vm != NULL ? ": " : "",
-		text_clean(why, clean, sizeof(clean)));
+	ctl_warn("%s%s%s", vm != NULL ? vm : "", vm != NULL ? ": " : "", why);
 }
 
 json_t *ctl_error_json(enum ctl_exit x, const char *why)

@@ -69,7 +69,7 @@ static int start_by_probe(struct adopt *a)
 	if (cluster_do(ARGS("cibadmin", "--delete-all", "--force", "--xpath",
 			    ("//primitive[@id='" PROBE_ID "']|//lrm_resource[@id='" PROBE_ID "']")),
 		       why, sizeof(why)) < 0)
-		fprintf(stderr, "remusctl: cannot delete the resource " PROBE_ID ": %s\n", why);
+		ctl_warn("cannot delete the resource " PROBE_ID ": %s", why);
 	return rc > 0 ? -EHOSTUNREACH : rc;
 }
 
@@ -151,8 +151,8 @@ static bool has_twins(struct adopt *a, struct node_group *g)
 		json_t *r = NULL;
 
 		if (!m->lists_libvirt)
-			fprintf(stderr,
-				"remusctl: warning: %s does not list its domains: see 'virsh list --all' there\n",
+			ctl_warn(
+				"warning: %s does not list its domains: see 'virsh list --all' there",
 				m->node.name);
 		else if (node_group_call(g, m, json_pack("{s:s}", "op", "libvirt"), &r, ERR(a)) !=
 			 CTL_DONE)
@@ -171,15 +171,13 @@ void adopt_share_original(struct adopt *a)
 	if (a->domain.uuid[0] == '\0')
 		return;
 	if (node_group_open(&g, &a->ctl, GROUP_SETTLE, NULL, why, sizeof(why)) != CTL_DONE) {
-		fprintf(stderr, "remusctl: warning: only this node has %s: %s\n", a->domain.saved,
-			why);
+		ctl_warn("warning: only this node has %s: %s", a->domain.saved, why);
 		return;
 	}
 	for (struct node_member *m = g->member; m < g->member + g->members; m++)
 		if (m != g->self &&
 		    remote_copy(g, m, a->domain.saved, why, sizeof(why)) != CTL_DONE)
-			fprintf(stderr, "remusctl: warning: %s lacks %s: %s\n", m->node.name,
-				a->domain.saved, why);
+			ctl_warn("warning: %s lacks %s: %s", m->node.name, a->domain.saved, why);
 	node_group_close(g);
 }
 

@@ -96,9 +96,8 @@ static void tell_all_notes(const struct adopt *a)
 	hidden += tell_notes(a, &a->machine, live ? &a->running.notes : &none,
 			     live ? "from the next boot on" : "note");
 	if (hidden > 0)
-		fprintf(stderr,
-			"remusctl: --verbose adds %u %s on what the guest does not notice\n",
-			hidden, hidden == 1 ? "note" : "notes");
+		ctl_warn("--verbose adds %u %s on what the guest does not notice", hidden,
+			 hidden == 1 ? "note" : "notes");
 }
 
 static int choose_way(struct adopt *a)

@@ -210,7 +210,7 @@ static int check_member(struct adopt *a, struct node_group *g, struct node_membe
 	int rc = remote_domains(g, m, &all, ERR(a));
 
 	if (rc == -ENOSYS) {
-		fprintf(stderr, "remusctl: warning: %s\n", a->err);
+		ctl_warn("warning: %s", a->err);
 		return 0;
 	}
 	for (size_t i = 0; rc == 0 && i < json_array_size(all); i++) {

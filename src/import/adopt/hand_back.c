@@ -135,11 +135,9 @@ static int find_original(struct hand_back *h)
 	free(saved);
 	if (rc < 0)
 		return rc;
-	fprintf(stderr, "remusctl: note: the domain as it was imported stays in %s\n", path);
+	ctl_warn("note: the domain as it was imported stays in %s", path);
 	if (original_domain(&h->original, h->ctl.config_dir, h->cfg, h->node, ERR(h)) < 0)
-		fprintf(stderr,
-			"remusctl: warning: the domain is made from the configuration alone: %s\n",
-			h->err);
+		ctl_warn("warning: the domain is made from the configuration alone: %s", h->err);
 	return 0;
 }
 
@@ -165,8 +163,8 @@ static int define_domain(struct hand_back *h)
 	if (rc < 0 || (h->original != NULL && define(h, h->original) == 0))
 		return rc;
 	if (h->original != NULL)
-		fprintf(stderr,
-			"remusctl: warning: the changes do not fit the original domain, so it is made from the configuration alone: %s\n",
+		ctl_warn(
+			"warning: the changes do not fit the original domain, so it is made from the configuration alone: %s",
 			h->err);
 	return define(h, h->domain.xml);
 }
@@ -283,9 +281,8 @@ static int undo(struct hand_back *h)
 	int rc;
 
 	if (drop_domain(h) < 0)
-		fprintf(stderr,
-			"remusctl: %s: destroy and undefine libvirt's domain, if there is one: %s\n",
-			h->ctl.vm, h->err);
+		ctl_warn("%s: destroy and undefine libvirt's domain, if there is one: %s",
+			 h->ctl.vm, h->err);
 	(void)unlink(h->image); /* it may not exist */
 	release_agent(h);
 	rc = h->clone[0] == '\0' && !node_has_remusd(h->ctl.vm) ? start_remusd(h) :
@@ -323,7 +320,7 @@ static void settle_interrupted(void *ctx)
 	struct hand_back *h = ctx;
 
 	if (settle(h, "interrupted") < 0)
-		fprintf(stderr, "remusctl: %s: %s\n", h->ctl.vm, h->err);
+		ctl_warn("%s: %s", h->ctl.vm, h->err);
 }
 
 static int hand_back_live(struct hand_back *h)

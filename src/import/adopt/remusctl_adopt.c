@@ -37,11 +37,8 @@ void adopt_say(const struct adopt *a, const char *format, ...)
 
 int adopt_note_obstacle(struct adopt *a, int rc)
 {
-	char clean[2 * sizeof(a->err)];
-
 	if (rc < 0) {
-		fprintf(stderr, "remusctl: %s: %s\n", a->ctl.vm,
-			text_clean(a->err, clean, sizeof(clean)));
+		ctl_warn("%s: %s", a->ctl.vm, a->err);
 		a->obstacles++;
 	}
 	return 0;
@@ -72,8 +69,7 @@ static int create_resource(struct adopt *a)
 		return 0;
 	if (cluster_note_known(&a->cluster, cluster_nodes(&a->cluster, NODES_CONFIGURED), ERR(a)) <
 	    0)
-		fprintf(stderr, "remusctl: warning: doctor will not notice a new node: %s\n",
-			a->err);
+		ctl_warn("warning: doctor will not notice a new node: %s", a->err);
 	return add_resource(a, NULL);
 }
 
@@ -117,8 +113,7 @@ static int check_cluster(struct adopt *a)
 			a, -EINVAL,
 			"with symmetric-cluster=false the resource needs constraints: use 'remusctl import'");
 	else if (rc == 0 && cluster_is(cluster, CLUSTER_NEVER_FENCES))
-		fprintf(stderr,
-			"remusctl: warning: the cluster has no fencing: see remus-tutorial(7)\n");
+		ctl_warn("warning: the cluster has no fencing: see remus-tutorial(7)");
 	cluster_forget(cluster);
 	return rc < 0 ? rc : try_resource(a);
 }
