@@ -56,9 +56,16 @@ static bool find_mapping(uintptr_t at, struct mapped *out, int *error)
 	return found;
 }
 
+/* Only files of a tmpfs or hugetlbfs have seals, and no file system is asked for them
+ * (memfd_get_seals() in Linux's mm/memfd.c). */
+static bool is_in_memory(int fd)
+{
+	return fcntl(fd, F_GET_SEALS) >= 0;
+}
+
 /* A descriptor of our own for that file; -1: we have none to copy.  (On btrfs maps
  * shows another device than fstat(): then there is none, either.) */
-static int find_fd(const struct mapped *m, int *error)
+static int find_fd(const struct mapped *m, bool in_memory, int *error)
 {
 	DIR *d = opendir("/proc/self/fd");
 	const struct dirent *e;
@@ -69,8 +76,10 @@ static int find_fd(const struct mapped *m, int *error)
 		int have = atoi(e->d_name);
 		struct stat st;
 
-		if (e->d_name[0] != '.' && fstat(have, &st) == 0 && S_ISREG(st.st_mode) &&
-		    st.st_dev == m->dev && st.st_ino == m->ino)
+		if (e->d_name[0] == '.' || (in_memory && !is_in_memory(have)))
+			continue;
+		if (fstat(have, &st) == 0 && S_ISREG(st.st_mode) && st.st_dev == m->dev &&
+		    st.st_ino == m->ino)
 			fd = fcntl(have, F_DUPFD_CLOEXEC, 3);
 		if (errno != 0 && errno != EBADF) /* another thread may have closed it */
 			*error = -errno;
@@ -92,7 +101,11 @@ void page_view_open(struct page_view *v, const uint8_t *ram)
 	v->error = v->buf == NULL ? -ENOMEM : 0;
 	if (v->buf == NULL || !find_mapping((uintptr_t)ram, &m, &v->error))
 		return;
-	v->fd = find_fd(&m, &v->error);
+	/* fstat() of another file would wait while that one's file system hangs.  So the others are
+	 * asked only where ram_dir is on a disk. */
+	v->fd = find_fd(&m, true, &v->error);
+	if (v->fd < 0 && v->error == 0)
+		v->fd = find_fd(&m, false, &v->error);
 	v->offset = m.offset;
 }
 

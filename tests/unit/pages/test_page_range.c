@@ -127,6 +127,48 @@ static void looking_gives_no_memory(void **state)
 	munmap(ram, NPAGES * REMUS_PAGE_SIZE);
 }
 
+static int watched_fd = -1;
+static unsigned int watched_stats;
+
+int __wrap_fstat(int fd, struct stat *st);
+int __wrap_fstat64(int fd, struct stat *st);
+
+int __wrap_fstat(int fd, struct stat *st)
+{
+	watched_stats += fd == watched_fd;
+	return fstatat(fd, "", st, AT_EMPTY_PATH);
+}
+
+int __wrap_fstat64(int fd, struct stat *st)
+{
+	return __wrap_fstat(fd, st);
+}
+
+/* The other file is on no tmpfs, and has the lower descriptor. */
+static void other_file_systems_are_not_asked(void **state)
+{
+	struct page_view v;
+	uint8_t *ram;
+	int fd;
+
+	(void)state;
+	watched_fd = open("/proc/version", O_RDONLY | O_CLOEXEC);
+	ram = map_file(&fd);
+	assert_in_range(watched_fd, 0, fd - 1);
+	page_view_open(&v, ram);
+	assert_true(v.fd >= 0);
+	assert_int_equal(watched_stats, 0);
+	page_view_close(&v);
+	/* As for a ram_dir on a disk: no file in memory is the mapped one. */
+	close(fd);
+	page_view_open(&v, ram);
+	assert_int_equal(watched_stats, 1);
+	page_view_close(&v);
+	munmap(ram, NPAGES * REMUS_PAGE_SIZE);
+	close(watched_fd);
+	watched_fd = -1;
+}
+
 /* A hole stays one; what was there is gone. */
 static void a_backup_writes_only_what_is_not_empty(void **state)
 {
@@ -169,6 +211,7 @@ int main(void)
 		cmocka_unit_test(a_range_is_read_as_written),
 		cmocka_unit_test(what_cannot_be_is_refused),
 		cmocka_unit_test(looking_gives_no_memory),
+		cmocka_unit_test(other_file_systems_are_not_asked),
 		cmocka_unit_test(a_backup_writes_only_what_is_not_empty),
 	};
 
