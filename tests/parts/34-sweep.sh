@@ -16,6 +16,7 @@ t_run "points that have found faults" "$SRC/tests/sweep/run" --build "$GCC_BUILD
 	'qemu/resize/*/malloc@node_name,*/once' 'replicated/keep-alone/*/epoll_ctl@watch_tap*' \
 	'qemu/disk/*/statx@*/once' 'qemu/disk/*/sendmsg@*offer*/once' 'qemu/move/backup/fsync@*/crash' \
 	'qemu/disk/backup/pread@*new_disk_is_equal*/crash' \
+	'qemu/keep-last/backup/malloc@*qemu_files_keep*/while' \
 	'qemu/move/*/malloc@*qemu_activate*/once' 'qemu/move/*/malloc@on_cpus*/once' || :
 t_last_line
 t_run "slow file systems" "$SRC/tests/sweep/run" --build "$GCC_BUILD" --sample 12 \

@@ -86,19 +86,24 @@ int qemu_files_create(struct qemu_files *f, const char *ram_dir,
 	return 0;
 }
 
+/* Nothing may fail after the link: a file of O_TMPFILE that has lost its name never gets another
+ * (vfs_link() in Linux's fs/namei.c clears I_LINKABLE). */
 static int give_name(struct qemu_files *f, const char *ram_dir, const char *name)
 {
-	char path[PATH_MAX], other[32];
+	char path[PATH_MAX], other[32], *named = malloc(PATH_MAX);
 	int rc;
 
+	if (named == NULL)
+		return -ENOMEM;
 	snprintf(other, sizeof(other), "/proc/self/fd/%d", f->dir_fd); /* a link stays in its mount */
 	rc = ram_file_name(f->ram_fd, f->dir_fd > 0 ? other : ram_dir, name, path);
-	if (rc == 0 && asprintf(&f->named, "%s%s", ram_dir, strrchr(path, '/')) < 0) {
-		f->named = NULL;
-		unlink(path);
-		rc = -ENOMEM;
+	if (rc < 0) {
+		free(named);
+		return rc;
 	}
-	return rc;
+	snprintf(named, PATH_MAX, "%s%s", ram_dir, strrchr(path, '/'));
+	f->named = named;
+	return 0;
 }
 
 int qemu_files_keep(struct qemu_files *f, const char *ram_dir,
