@@ -149,6 +149,7 @@ static void check_card(struct net_check *c, struct net_card *k)
 	int made = k->tap == NULL ? 0 : tap_recreate(k->tap, k->why, sizeof(k->why));
 	enum net_verdict v;
 
+	c->unsure |= made == -EAGAIN;
 	if (made < 0)
 		return;
 	snprintf(before, sizeof(before), "%s", k->why);

@@ -284,7 +284,7 @@ int tap_set_up(const char *name, char *err, size_t err_bytes)
 	return rc;
 }
 
-/* Deleting the interface detaches the descriptor, which TUNSETIFF then takes again
+/* Deleting the interface detaches the descriptor: it gives EBADFD, and TUNSETIFF takes it again
  * (tun_detach_all() and __tun_chr_ioctl() in drivers/net/tun.c). */
 int tap_recreate(struct tap *t, char *err, size_t err_bytes)
 {
@@ -295,6 +295,9 @@ int tap_recreate(struct tap *t, char *err, size_t err_bytes)
 		return strcmp(ifr.ifr_name, t->name) == 0 ? 0 :
 		       set_err(err, err_bytes, -ENODEV, "tap '%s' was renamed: ip link set %s name "
 			       "%s", t->name, ifr.ifr_name, t->name);
+	if (errno != EBADFD)
+		return set_err(err, err_bytes, -EAGAIN, "tap '%s': cannot be queried: %s", t->name,
+			       strerror(errno));
 	rc = attach(t, err, err_bytes);
 	return rc < 0 ? rc : set_err(err, err_bytes, 1, "%s was deleted", t->name);
 }

@@ -43,7 +43,7 @@ ssize_t tap_receive(const struct tap *t, struct virtio_net_hdr *header, void *pa
  * returns 0. */
 
 /* Makes the interface again if it was deleted, down and in no bridge; t->fd stays the same.
- * 0: it is there; 1, with a line: it was made again. */
+ * 0: it is there; 1, with a line: it was made again; -EAGAIN: it is not known. */
 int tap_recreate(struct tap *t, char *err, size_t err_bytes);
 /* Takes it out of the Linux bridge that it is in, and configures it as tap_open() does. */
 int tap_rejoin(struct tap *t, const struct vm_nic *nic, char *err, size_t err_bytes);

@@ -133,6 +133,23 @@ static void a_tap_joins_again(void **state)
 	sh("ip link show br0 | grep -q 'mtu 9000'");
 }
 
+/* An error that says nothing of the network must not move the guest. */
+static void a_failed_query_is_no_verdict(void **state)
+{
+	int fd;
+
+	(void)state;
+	sh(BRIDGE);
+	begin("br0", 0);
+	fd = tap.fd;
+	tap.fd = -1;
+	expect("tap 'tap0': cannot be queried: Bad file descriptor");
+	assert_true(check.unsure);
+	tap.fd = fd;
+	expect("");
+	assert_false(check.unsure);
+}
+
 static void other_faults_are_named(void **state)
 {
 	(void)state;
@@ -398,6 +415,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		CASE(a_tap_joins_again),
+		CASE(a_failed_query_is_no_verdict),
 		CASE(other_faults_are_named),
 		CASE(a_routed_bridge_needs_no_uplink),
 		CASE(a_network_that_ends_on_the_host_is_named),
