@@ -35,7 +35,7 @@ class Judge:
             # A resumed guest announces itself with its last count.
             self.repeats = self.repeats + (out.node != last.node) if out.count == last.count else 0
             if out.count < last.count or self.repeats > 1:
-                raise Violation("the guest has gone back in time, or runs twice")
+                raise Violation(f"the guest has gone back in time, or runs twice: {out}")
         elif out.boot in self.boots:
             raise Violation("two guests are visible")
         elif not self.may_boot:

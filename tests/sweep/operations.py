@@ -10,6 +10,8 @@ import itertools
 import os
 import signal
 
+from judge import Violation
+
 Operation = collections.namedtuple("Operation", "name steps sole setups")
 OPERATIONS = {}
 FAKE, QEMU = ("replicated", "shared", "witness"), ("qemu", "tpm", "qemu-shared", "qemu-witness")
@@ -73,8 +75,21 @@ def restart(p, node):
 
 
 def unprotect(p):
-    p.command(p.primary, "protect-off")
-    p.wait("it runs alone", lambda: p.status(p.primary).get("state") in ("alone", "active"))
+    """If the witness is silent after the request, remusd switches protection on again, and
+    remusctl fails.  The operator then asks once more."""
+    def is_settled():
+        status = p.status(p.primary)
+        return status.get("state") in ("alone", "active") or is_refused(status)
+
+    def is_refused(status):
+        return p.fault and status and not status.get("protection_off")
+
+    for _ in range(2):
+        p.command(p.primary, "protect-off")
+        p.wait("it runs alone", is_settled)
+        if not is_refused(p.statuses[p.primary.name]):
+            return
+    raise Violation("protection cannot be switched off")
 
 
 @operation(sole=["primary"])

@@ -319,6 +319,7 @@ class Pair:
         for node in self.nodes:
             self.start(node)
         self.command(dead, "demote")
+        self.judge.repeats = 0  # it may have died before its first step after a move
         if not sole:
             self.activate(other)
         elif self.has(other, state="standby") and self.ask(other, "activate")["ok"]:
