@@ -25,11 +25,18 @@ soak_counts() { # HOST
 # EPOCH.  It also succeeds when the word is lost, to end the wait.
 soak_is_over() { ! get_is alpha .state protected || get_above beta .epoch_committed "$1"; }
 
+# The limit is for a few at a time: how long all take depends on the machine that emulates the hosts.
 soak_for() { # CHECKPOINTS
-	local last
-	last=$(($(get beta .epoch_committed) + $1))
-	wait_until $((60 + $1)) soak_is_over "$last" || die "the checkpoints have stopped"
-	get_above beta .epoch_committed "$last" || die "it was not protected: $(ctl alpha status "$VM")"
+	local at last
+	at=$(get beta .epoch_committed)
+	last=$((at + $1))
+	while [ "$at" -lt "$last" ]; do
+		at=$((at + 50 < last ? at + 50 : last))
+		wait_until 300 soak_is_over "$at" || die "the checkpoints have stopped before $at"
+		get_above beta .epoch_committed "$at" ||
+			die "it was not protected: $(ctl alpha status "$VM")"
+		echo "checkpoint $at of $last"
+	done
 }
 
 soak_leaves_counts_flat() {
