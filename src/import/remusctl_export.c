@@ -105,7 +105,8 @@ void export_print_notes(const struct ctl *ctl, const struct vm_config *c, char *
 	if (ctl->to != NULL)
 		return;
 	if (ctl->dry_run)
-		ctl_warn("dry run: do not start this domain: the disks here may be stale or in use");
+		ctl_warn(
+			"dry run: do not start this domain: the disks here may be stale or in use");
 	else
 		ctl_warn("run 'remusctl remove %s' before you start the domain, "
 			 "and start it on this node",
