@@ -55,7 +55,7 @@ static void ask_one(struct asking *a, struct metrics_vm *vm)
 	json_decref(reply);
 	json_decref(req);
 	if (x == CTL_REFUSED || x == CTL_CANNOT_ASK) {
-		ctl_warn("%s: %s", vm->vm, err);
+		ctl_print_error(vm->vm, err);
 		atomic_fetch_add(&a->unknown, 1);
 		return;
 	}

@@ -320,7 +320,7 @@ static void settle_interrupted(void *ctx)
 	struct hand_back *h = ctx;
 
 	if (settle(h, "interrupted") < 0)
-		ctl_warn("%s: %s", h->ctl.vm, h->err);
+		ctl_print_error(h->ctl.vm, h->err);
 }
 
 static int hand_back_live(struct hand_back *h)

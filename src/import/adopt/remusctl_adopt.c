@@ -38,7 +38,7 @@ void adopt_say(const struct adopt *a, const char *format, ...)
 int adopt_note_obstacle(struct adopt *a, int rc)
 {
 	if (rc < 0) {
-		ctl_warn("%s: %s", a->ctl.vm, a->err);
+		ctl_print_error(a->ctl.vm, a->err);
 		a->obstacles++;
 	}
 	return 0;
