@@ -53,6 +53,10 @@ idle b
 refuses "may be stale.*--stale" b snapshot "$dir/old.img"
 [ ! -e "$dir/old.img" ]
 ctl b --config-dir "$dir/b" snapshot vm1 "$dir/old.img" --stale --json | grep -q '"current": false'
+for form in "" --full; do
+	out=$(ctl b --config-dir "$dir/b" snapshot vm1 "$dir/behind$form" --stale $form 2>&1)
+	[[ $out == *" UTC, and stale" && $out != *stale*stale* ]] || fail "snapshot $form: $out"
+done
 idle a
 refuses "may be stale" b snapshot "$dir/older.img"
 run a snapshot "$dir/idle.img"
