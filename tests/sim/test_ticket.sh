@@ -11,4 +11,5 @@ sim ticket_sim
 holds --schedules 8000 --seed "${REMUS_SIM_SEED:-1}"
 happened boots takeovers alone protected fences crashes freezes late_frames stays deaths
 happened wipes restores rosters refoundings
+holds --replay 1799442395 # a late first boot reaches a witness that has lost its state
 replays_alike

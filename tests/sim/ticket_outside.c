@@ -225,7 +225,7 @@ static bool vote(unsigned int *votes, const struct seats *s, unsigned int w,
 {
 	bool votes_anyway = a->stored.standing == TICKET_VOTER;
 
-	if (s->n == 0 && w < world.k.witnesses)
+	if (s->n == 0 && w < world.k.witnesses && votes_anyway)
 		*votes |= 1u << w;
 	for (unsigned int i = 0; i < s->n; i++)
 		if (strcmp(s->seat[i].name, party_name(WITNESS0 + w)) == 0 &&
