@@ -15,6 +15,7 @@ QEMU_SH = \
 	tests/qemu/test_guest_sleep.sh \
 	tests/qemu/test_disk_options.sh \
 	tests/qemu/test_flash_kept.sh \
+	tests/qemu/test_exerciser_channel.sh \
 	tests/qemu/test_full_stops.sh \
 	tests/qemu/test_genid.sh \
 	tests/qemu/test_remusd_crash.sh \

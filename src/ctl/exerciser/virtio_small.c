@@ -65,12 +65,18 @@ void drive_virtio_serial(uint32_t device)
 	uint32_t event[8][16] = { 0 }, data[256] = { 0 };
 	struct queue q[QUEUES];
 	struct virtio v;
+	size_t n = 0;
 
 	begin(&v, device, 2, q, QUEUES);
 	for (size_t i = 0; i < COUNT(event); i++)
 		QUEUE_ADD(&q[EVENTS], { event[i], sizeof(event[i]), true });
+	rest(REPEATS);
 	send_buffer(&q[CONTROL], (uint32_t[]){ 0, DEVICE_READY | YES }, 8);
-	CHECK(event[0][0] == 1 && event[0][1] == (PORT_ADD | YES));
+	/* QEMU tells of each change of the host's connection, even before it has announced the port,
+	 * and drops an event for which it has no buffer (hw/char/virtio-serial-bus.c). */
+	while (n < COUNT(event) && (uint16_t)event[n][1] == PORT_OPEN)
+		n++;
+	CHECK(n == COUNT(event) || (event[n][0] == 1 && event[n][1] == (PORT_ADD | YES)));
 	send_buffer(&q[CONTROL], (uint32_t[]){ 1, PORT_READY | YES }, 8);
 	send_buffer(&q[CONTROL], (uint32_t[]){ 1, PORT_OPEN | YES }, 8);
 	QUEUE_ADD(&q[INPUT], { data, sizeof(data), true });
