@@ -44,17 +44,13 @@ kvm_kernel_make() {
 }
 
 kvm_kernel() {
-	local package digest lock
-	exec {lock}>"$(cache_dir)/kvm.lock"
-	flock "$lock"
-	rm -rf --one-file-system "$(cache_dir)"/kvm-*.tmp.* # of one that was interrupted
+	local package digest
 	package=$(kvm_kernel_package "$1") || {
 		packages_apt update || :
 		package=$(kvm_kernel_package "$1") || :
 	}
 	digest=$({ echo "$package $KVM_MODULES"; declare -f kvm_kernel_make; } | sha256sum)
 	archive_cached KVM_KERNEL "kvm-linux$1" "${digest:0:16}" kvm_kernel_make "$package"
-	exec {lock}>&-
 }
 
 kvm_initrd() {

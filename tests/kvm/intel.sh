@@ -35,14 +35,10 @@ bochs_make() {
 }
 
 bochs() {
-	local digest dir lock
+	local digest dir
 	packages_need intel
-	exec {lock}>"$(cache_dir)/bochs.lock"
-	flock "$lock"
-	rm -rf --one-file-system "$(cache_dir)"/bochs.tmp.* # of one that was interrupted
 	digest=$({ echo "$BOCHS_VERSION" && declare -f bochs_make; } | sha256sum)
 	archive_cached dir bochs "${digest:0:16}" bochs_make
-	exec {lock}>&-
 	BOCHS=$dir/bochs
 }
 

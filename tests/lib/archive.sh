@@ -14,7 +14,8 @@
 #   archive_cached VAR PREFIX DIGEST MAKE ARG...
 #                              VAR is a directory of the cache, which `MAKE TMP
 #                              ARG...` filled as TMP/out, now or some time before;
-#                              the newest other one where that fails
+#                              the newest other one where that fails.  Of two
+#                              runs at once, one waits for the other
 #   archive_unpacked PACKAGE   prints a directory with the files of PACKAGE, which is not
 #                              installed
 #
@@ -68,11 +69,21 @@ archive_source() {
 }
 
 archive_cached() {
+	local cache lock
+	cache=$(cache_dir)
+	printf -v "$1" '%s' "$cache/$2-$3"
+	[ ! -d "$cache/$2-$3" ] || return 0
+	exec {lock}>"$cache/$2.lock"
+	flock "$lock"
+	[ -d "$cache/$2-$3" ] || archive_make "$@"
+	exec {lock}>&-
+}
+
+archive_make() { # as archive_cached, under its lock
 	local var=$1 prefix=$2 entry=$2-$3 cache tmp begin=$SECONDS
 	shift 3
 	cache=$(cache_dir)
-	printf -v "$var" '%s' "$cache/$entry"
-	[ ! -d "$cache/$entry" ] || return 0
+	rm -rf --one-file-system "$cache/$prefix".tmp.* # of one that was interrupted
 	tmp=$(mktemp -d "$cache/$prefix.tmp.XXXXXX")
 	chmod 755 "$tmp"
 	# Not as a condition: the first error in there ends it.
@@ -91,8 +102,6 @@ archive_cached() {
 archive_unpack() { (cd "$1" && packages_apt download "$2" && dpkg -x ./*.deb out); }
 
 archive_unpacked() (
-	exec {lock}>"$(cache_dir)/$1.lock"
-	flock "$lock"
 	dir=
 	archive_cached dir "$1" unpacked archive_unpack "$1"
 	echo "$dir"

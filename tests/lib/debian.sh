@@ -84,11 +84,7 @@ debian_make() { # TMP
 }
 
 debian_image() {
-	local lock cache digest
-	cache=$(cache_dir)
-	exec {lock}>"$cache/debian.lock"
-	flock "$lock"
-	rm -rf --one-file-system "$cache"/debian.tmp.* # of one that was interrupted
+	local digest
 	# shellcheck disable=SC2086 # words
 	digest=$({ declare -f archive_root debian_make debian_settings debian_grub
 		echo "$DEBIAN_MIB $VM_IP"
@@ -98,7 +94,6 @@ debian_image() {
 	# shellcheck disable=SC2034 # for those who source it
 	DEBIAN_KEY=$DEBIAN_DISK/key
 	DEBIAN_DISK=$DEBIAN_DISK/disk.qcow2
-	exec {lock}>&-
 }
 
 debian_disk_check() { guest_disk_check "$1" debian_disk_look; }

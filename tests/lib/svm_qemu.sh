@@ -67,16 +67,12 @@ svm_qemu_make() {
 }
 
 svm_qemu() {
-	local digest dir lock
+	local digest dir
 	packages_need build lab svm
-	exec {lock}>"$(cache_dir)/svm-qemu.lock"
-	flock "$lock"
-	rm -rf --one-file-system "$(cache_dir)"/svm-qemu.tmp.* # of one that was interrupted
 	[ -n "$(archive_sources deb)" ] || packages_apt update || :
 	digest=$({ echo "$SVM_QEMU_VERSION $SVM_QEMU_DEVICES"
 		declare -f svm_qemu_{mend,keep_jumps,filter_pauses,compiler,make}; } | sha256sum)
 	archive_cached dir svm-qemu "${digest:0:16}" svm_qemu_make
-	exec {lock}>&-
 	# shellcheck disable=SC2034 # for the labs
 	SVM_QEMU=("$dir/qemu-system-x86_64" -L /usr/share/qemu -L /usr/share/seabios)
 }

@@ -1,11 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# test_caches.sh - the kept build and the lint's cache save work, and hide no change of an input.
+# test_caches.sh - the kept build, images and the lint's cache save work, and hide no change of an input.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/common.sh"
 . "$here/assert.sh"
+. "$here/archive.sh"
 . "$here/build.sh"
 . "$here/build_tree.sh"
 tmp=
@@ -64,6 +65,31 @@ for change in ': >src/lib/outer.h' 'rm src/lib/outer.h' 'echo "X = 1" >>src/Make
 	refreshed
 	[[ ! -e $copy/build && ! -e $BUILD_TREE/sanitized-build ]] || fail "the builds survive $change"
 done
+
+log "two runs that want an image at once make it once"
+images=$tmp/images
+cache_dir() { echo "$images"; }
+mkdir -p "$images/image.tmp.interrupted"
+both_want_it() {
+	[ "$(wc -l <"$images/made")" = 2 ] ||
+		grep -q -- "-> FLOCK .*:$(stat -c %i "$images/image.lock") " /proc/locks
+}
+make_image() {
+	echo >>"$images/made"
+	wait_until 60 both_want_it
+	install -D /dev/null "$1/out/disk"
+}
+gets_image() {
+	local image
+	archive_cached image image 1 make_image
+	[ -e "$image/disk" ]
+}
+gets_image &
+first=$!
+gets_image &
+wait $! && wait "$first" || fail "a run has no image"
+[ "$(wc -l <"$images/made")" = 1 ] || fail "it is made twice"
+[ ! -e "$images/image.tmp.interrupted" ] || fail "an interrupted run's files stay"
 
 log "a script's key follows what it sources"
 key() { python3 "$here/lint_keys.py" sh "$TOP_DIR" first.sh <<<"$1"; }

@@ -130,8 +130,6 @@ xen_digest_hypervisor() {
 
 xen_shadow_hypervisor() (
 	[ "$XEN_VERSION" = 4.17 ] || skip "PV guests are tested on Xen 4.17 only"
-	exec {lock}>"$(cache_dir)/xen.lock"
-	flock "$lock"
 	dir=
 	archive_cached dir xen-hypervisor "$(xen_digest_hypervisor)" xen_hypervisor_make
 	echo "$dir/xen"
@@ -161,12 +159,8 @@ xen_product() {
 }
 
 xen_image() {
-	local cache kernel lock
+	local kernel
 	[[ $XEN_VERSION == 4.17 || $XEN_VERSION == 4.20 ]] || die "XEN_VERSION is 4.17 or 4.20"
-	cache=$(cache_dir)
-	exec {lock}>"$cache/xen.lock"
-	flock "$lock"
-	rm -rf --one-file-system "$cache"/xen-*.tmp.* # of one that was interrupted
 	kernel=$(guest_kernel_package)
 	if [ -z "$kernel" ] || [ -z "$(archive_sources deb)" ]; then
 		packages_apt update || :
@@ -184,5 +178,4 @@ xen_image() {
 	# shellcheck disable=SC2034
 	XEN_PYTHON=$XEN_DISK/python
 	XEN_DISK=$XEN_DISK/disk
-	exec {lock}>&-
 }
