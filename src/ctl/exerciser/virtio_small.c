@@ -70,7 +70,7 @@ void drive_virtio_serial(uint32_t device)
 	begin(&v, device, 2, q, QUEUES);
 	for (size_t i = 0; i < COUNT(event); i++)
 		QUEUE_ADD(&q[EVENTS], { event[i], sizeof(event[i]), true });
-	rest(REPEATS);
+	rest(REPEATS); /* so that takeovers and connections often fall in between */
 	send_buffer(&q[CONTROL], (uint32_t[]){ 0, DEVICE_READY | YES }, 8);
 	/* QEMU tells of each change of the host's connection, even before it has announced the port,
 	 * and drops an event for which it has no buffer (hw/char/virtio-serial-bus.c). */
