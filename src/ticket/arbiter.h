@@ -66,11 +66,11 @@ enum arbiter_move {
 };
 const char *arbiter_move_to_str(enum arbiter_move m);
 
-/* What stands behind peer_is_dead.  Each does with fewer witnesses than the one before. */
+/* What stands behind peer_is_dead, and how many witnesses it needs. */
 enum arbiter_word {
 	WORD_NONE = 0,
 	WORD_FENCED,	    /* half of them */
-	WORD_ADMINISTRATOR, /* one */
+	WORD_ADMINISTRATOR, /* a majority, for the assertion may be false; older disks may boot */
 	WORD_ACCEPTS_LOSS,  /* none; and any node may boot */
 };
 

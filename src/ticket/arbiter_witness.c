@@ -164,7 +164,7 @@ static enum ticket_founding founding(const struct arbiter *a, const struct arbit
 /* Fencing proves that the peer has no copy in memory, and nothing about its disks. */
 static enum ticket_minority minority(const struct arbiter_request *r)
 {
-	if (r->word >= WORD_ADMINISTRATOR)
+	if (r->word == WORD_ACCEPTS_LOSS)
 		return MINORITY_ANY;
 	return r->word == WORD_FENCED && r->move != ARBITER_COLD_BOOT ? MINORITY_HALF :
 									MINORITY_NEVER;

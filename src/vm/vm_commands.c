@@ -95,7 +95,11 @@ static void refused(struct vm *vm, int rc, const char *why,
 	const char *name = vm->env.cfg->name, *peer = env_peer(&vm->env)->name;
 	char line[1024];
 
-	if (rc != -EPERM || vm->env.aops->judges)
+	if (rc == -ETIMEDOUT && vm->env.aops->judges && vm->op.asks.word == WORD_ADMINISTRATOR)
+		snprintf(line, sizeof(line),
+			 "%s; --peer-is-dead needs a majority of the witnesses: start the missing "
+			 "hosts, or, only if they are certainly off, use --accept-data-loss", why);
+	else if (rc != -EPERM || vm->env.aops->judges)
 		snprintf(line, sizeof(line), "%s", why);
 	else if (move == ARBITER_ALONE)
 		snprintf(line, sizeof(line),

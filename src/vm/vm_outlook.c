@@ -144,6 +144,9 @@ const char *vm_takeover_obstacle(const struct vm *vm)
 	return vm_network_is_cut(vm) ? "clients cannot reach this node" : NULL;
 }
 
+#define RAN_ELSEWHERE "another node ran the VM last: the guest lacks what it wrote there"
+#define MAY_RUN_TWICE "; if it still runs there, two guests may run now (split brain)"
+
 const char *vm_override_risk(const struct vm *vm, const struct arbiter_request *r)
 {
 	enum arbiter_outlook verdict = OUTLOOK_GRANTED;
@@ -152,10 +155,13 @@ const char *vm_override_risk(const struct vm *vm, const struct arbiter_request *
 		verdict = outlook_of(vm, r->move).verdict;
 	if (verdict == OUTLOOK_GRANTED)
 		return NULL;
+	/* Only a majority grants this request, and it ends the other node's lease first. */
+	if (r->word == WORD_ADMINISTRATOR)
+		return verdict == OUTLOOK_REFUSED ? RAN_ELSEWHERE : NULL;
 	if (verdict == OUTLOOK_REFUSED)
-		return "another node ran the VM last: the guest lacks what it wrote there";
+		return RAN_ELSEWHERE MAY_RUN_TWICE;
 	return "no majority of the witnesses has agreed: if another node has run the guest meanwhile, "
-	       "those writes are lost; if it still runs there, this is a split brain";
+	       "those writes are lost" MAY_RUN_TWICE;
 }
 
 /* ---- the status ---- */

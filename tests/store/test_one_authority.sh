@@ -18,8 +18,15 @@ leaves() {
 }
 obeys_status() { # NODE COMMAND RISK
 	until_matches "$1" reason "remusctl $2 vm1 --accept-data-loss"
-	gives 0 "$3" ctl "$1" "$2" vm1 --accept-data-loss
+	gives 0 "$3.*two guests may run" ctl "$1" "$2" vm1 --accept-data-loss
 	is "$1" ticket "alone.$1." || fail "$1 has not got the ticket"
+}
+needs_majority() { # NODE COMMAND
+	local before
+	until_matches "$1" reason "waits for a majority"
+	before=$(value "$1" ticket)
+	gives 1 "needs a majority.*--accept-data-loss" ctl "$1" "$2" vm1 --peer-is-dead
+	[ "$(value "$1" ticket)" = "$before" ] || fail "the refused $2 has moved $1's ticket"
 }
 has_byte() { qemu-io -r -U -f raw -c "read -q -P $2 20040k 4k" "$dir/$1/disk" >/dev/null; }
 
@@ -61,6 +68,7 @@ echo "a takeover with one witness of three"
 crash w1
 crash w3
 crash a
+needs_majority b activate
 obeys_status b activate "no majority of the witnesses has agreed"
 witness_up w1 w3
 await votes b a b w3
@@ -75,6 +83,6 @@ obeys_status a start "another node ran the VM last"
 echo "a guest without any witness"
 crash w1
 crash w3
-obeys_status a alone "split brain"
+obeys_status a alone "no majority of the witnesses has agreed"
 writes a 3
 await has_byte a 3

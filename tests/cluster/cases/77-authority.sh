@@ -213,7 +213,7 @@ pair_loses_witness() {
 serves_after_fencing() {
 	power_cut "$1"
 	wait_for 180 "$1 fenced" offline "$1"
-	guest_answers 30 || on "$2" remusctl "$3" vm1 --peer-is-dead
+	guest_answers 30 || on "$2" remusctl "$3" vm1 --accept-data-loss
 	watch_goes_on vm1 150 # TCP has backed off
 }
 

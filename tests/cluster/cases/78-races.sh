@@ -134,7 +134,7 @@ case_a_alone_in_sync() {
 	link_throttle "$FIRST" 0
 	if wait_until 20 not vm_ping vm1; then
 		wait_for 30 "a reply, or the command" serves_or_names_alone
-		vm_ping vm1 || on "$FIRST" remusctl alone vm1 --peer-is-dead
+		vm_ping vm1 || on "$FIRST" remusctl alone vm1 --accept-data-loss
 	fi
 	watch_goes_on
 	for n in "$SECOND" "$SPARE"; do
