@@ -52,8 +52,10 @@ libvirt_sources = \
 	src/import/libvirt/libvirt_disks.c \
 	src/import/libvirt/libvirt_firmware.c \
 	src/import/libvirt/libvirt_guards.c \
+	src/import/libvirt/libvirt_host.c \
 	src/import/libvirt/libvirt_live.c \
 	src/import/libvirt/libvirt_limits.c \
+	src/import/libvirt/libvirt_network.c \
 	src/import/libvirt/libvirt_nics.c \
 	src/import/libvirt/libvirt_pci.c \
 	src/import/libvirt/libvirt_priv.h \

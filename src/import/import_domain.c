@@ -2,10 +2,12 @@
 #include "import_domain.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "disk_image.h"
 #include "private_file.h"
 #include "remusctl.h"
 #include "shell_word.h"
@@ -15,33 +17,61 @@
 #include "virsh.h"
 
 #define STATE_DIR "/var/lib/remus" /* an imported VM has the default */
-
-/* The rest of the line after `label`.  The reader reports what is not found. */
-static bool virsh_value(const char *const *args, const char *label, char *out, size_t bytes)
-{
-	char ignored[8], *text = virsh(args, ignored, sizeof(ignored));
-	const char *at = text == NULL ? NULL : strstr(text, label);
-	bool found = at != NULL;
-
-	if (found) {
-		at += strlen(label);
-		at += strspn(at, " ");
-		snprintf(out, bytes, "%.*s", (int)strcspn(at, "\n"), at);
-	}
-	free(text);
-	return found;
-}
+#define LIBVIRT_CONFIG "/etc/libvirt"
 
 /* ---- what the XML does not say ---- */
 
-static bool find_bridge(const char *network, char *out, size_t bytes)
+static char *read_network(const char *name, char *err, size_t err_bytes)
 {
-	return virsh_value(ARGS("net-info", "--network", network), "\nBridge:", out, bytes);
+	return virsh(ARGS("net-dumpxml", "--network", name), err, err_bytes);
+}
+
+static char *read_qemu_conf(char *err, size_t err_bytes)
+{
+	char *text;
+	size_t bytes;
+	int rc = import_read(LIBVIRT_CONFIG "/qemu.conf", &text, &bytes, err, err_bytes);
+
+	if (rc == -ENOENT && (text = strdup("")) == NULL)
+		set_err(err, err_bytes, -ENOMEM, "out of memory");
+	return text;
+}
+
+/* hooks/DRIVER, and each program in hooks/DRIVER.d: libvirt's "Hooks for specific system management". */
+static bool find_hook(const char *driver, char *out, size_t bytes)
+{
+	bool found = false;
+	glob_t all;
+
+	snprintf(out, bytes, LIBVIRT_CONFIG "/hooks/%s{,.d/*}", driver);
+	if (glob(out, GLOB_BRACE, NULL, &all) != 0)
+		return false;
+	for (size_t i = 0; !found && i < all.gl_pathc; i++) {
+		found = access(all.gl_pathv[i], X_OK) == 0;
+		snprintf(out, bytes, "%s", all.gl_pathv[i]);
+	}
+	globfree(&all);
+	return found;
+}
+
+static bool has_backing_file(const char *qcow2)
+{
+	struct disk_image i;
+
+	return disk_image_peek(qcow2, &i) == 0 && i.backing_file;
 }
 
 static bool find_volume(const char *pool, const char *volume, char *out, size_t bytes)
 {
-	return virsh_value(ARGS("vol-path", "--pool", pool, "--vol", volume), "", out, bytes);
+	char ignored[8]; /* the reader reports a volume that is not found */
+	char *path =
+		virsh(ARGS("vol-path", "--pool", pool, "--vol", volume), ignored, sizeof(ignored));
+
+	if (path == NULL)
+		return false;
+	snprintf(out, bytes, "%.*s", (int)strcspn(path, "\n"), path);
+	free(path);
+	return true;
 }
 
 /* With firmware='efi', libvirt 9.0 chooses the file only at the boot. */
@@ -56,7 +86,15 @@ static bool is_gone(const char *path)
 	return access(path, F_OK) < 0 && errno == ENOENT;
 }
 
-const struct import_host import_this_host = { find_bridge, find_volume, find_nvram, is_gone };
+const struct import_host import_this_host = {
+	.network = read_network,
+	.qemu_conf = read_qemu_conf,
+	.hook = find_hook,
+	.has_backing_file = has_backing_file,
+	.volume = find_volume,
+	.nvram = find_nvram,
+	.is_gone = is_gone,
+};
 
 /* ---- the steps ---- */
 

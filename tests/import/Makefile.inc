@@ -4,7 +4,8 @@
 IMPORT_TESTS = tests/import/test_import tests/import/test_import_meaning \
 	tests/import/test_import_nothing_lost tests/import/test_export
 IMPORT_SH = tests/import/test_import_command.sh tests/import/test_import_tpm.sh \
-	tests/import/test_export_disks.sh tests/import/test_there_and_back.sh
+	tests/import/test_export_disks.sh tests/import/test_there_and_back.sh \
+	tests/import/test_import_host.sh
 if HAVE_CMOCKA
 check_PROGRAMS += $(IMPORT_TESTS)
 TESTS += $(IMPORT_TESTS)

@@ -114,9 +114,9 @@ static void the_debugger_is_removed_in_any_spelling(void **state)
 	struct import_machine m = { 0 };
 
 	(void)state;
-	import_arg(&m, "-cpu", "host,hv_syndbg,hv-synic,+hv-syndbg,hv-syndbg=on,,hv-passthrough");
+	import_arg(&m, "-cpu", "kvm64,hv_syndbg,hv-synic,+hv-syndbg,hv-syndbg=on,,hv-passthrough");
 	import_finish_cpu(&m);
-	assert_string_equal(m.arg[0].value, "host,hv-synic,");
+	assert_string_equal(m.arg[0].value, "kvm64,hv-synic,");
 	assert_int_equal(m.notes.n, 1);
 	import_free(&m);
 }

@@ -54,6 +54,7 @@ static int read_running(struct adopt *a)
 			import_needs_reboot(m, "NIC %u, which is in no bridge now", i + 1);
 	import_tell(&m->needs_reboot, "not possible without a reboot");
 	if (rc == 0 && m->needs_reboot.n == 0) {
+		import_add_unguarded(&a->machine, m);
 		a->next.text = a->conf.text;
 		a->conf.text = text;
 		return 0;

@@ -34,7 +34,8 @@ static int import_again(char **text, const char *saved, const struct vm_config *
 	int rc;
 
 	snprintf(nodes[0].address, sizeof(nodes[0].address), "%s", c->listed[0].address);
-	host.is_gone = NULL; /* an emptied drive is a change */
+	host.is_gone = NULL;	      /* an emptied drive is a change */
+	host.has_backing_file = NULL; /* the disks are the VM's by now */
 	import_name(&m, c->name);
 	rc = import_here(&m, "the saved domain", strdup(saved), strlen(saved), err, err_bytes);
 	f = rc < 0 ? NULL : open_memstream(text, &bytes);

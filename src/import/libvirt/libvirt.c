@@ -451,6 +451,7 @@ static void read_domain(struct import_machine *m, xmlNode *domain)
 	libvirt_disks(&v);
 	libvirt_devices(&v);
 	libvirt_buses(&v);
+	libvirt_host(&v);
 	libvirt_lost_guards(&v, domain);
 	libvirt_unread(&v, domain);
 	if (m->live)

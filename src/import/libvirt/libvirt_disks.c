@@ -186,14 +186,29 @@ static void set_bus(struct libvirt *v, const struct one *o, struct import_disk *
 
 /* ---- what is said beside it ---- */
 
+static bool header_has_backing_file(const struct libvirt *v, const struct import_disk *d)
+{
+	const struct import_host *host = v->m->host;
+
+	return d->format == VM_DISK_QCOW2 && d->path != NULL && host != NULL &&
+	       host->has_backing_file != NULL && host->has_backing_file(d->path);
+}
+
+/* Without <backingStore>, libvirt follows the image's header.  An empty one ends the chain. */
 static void backing(struct libvirt *v, const struct one *o, const struct import_disk *d)
 {
 	xmlNode *b = libvirt_child(o->node, "backingStore");
+	const bool in_xml = libvirt_child(b, "source") != NULL;
 	char path[SHELL_WORD_BYTES];
 
-	libvirt_reported(b); /* the image's header has the same */
-	/* adopt merges those of writable disks. */
-	if (libvirt_child(b, "source") != NULL && !d->throw_away && (!v->m->adopted || d->readonly))
+	libvirt_reported(b);
+	if (d->throw_away || (!in_xml && !header_has_backing_file(v, d)))
+		return;
+	if (b != NULL && !in_xml)
+		import_refuse(v->m, "%s names a backing file, which <backingStore/> hides from the "
+			      "guest: remove that element, or the name (qemu-img rebase -u -b '' "
+			      "%s)", o->name, shell_word(d->path, path));
+	else if (!v->m->adopted || d->readonly) /* adopt merges those of writable disks */
 		import_changed(v->m, "%s has a backing file, and remusd replicates one file for a "
 				     "disk: merge them while the guest is shut down: qemu-img "
 				     "rebase -b '' %s", o->name, shell_word(d->path, path));
@@ -266,7 +281,10 @@ static void medium(struct libvirt *v, const struct one *o, const char *path, str
 		import_throw_away(v->m, d, o->name, format);
 	else
 		import_format(v->m, d, o->name, format);
-	if (format == NULL && strstr(path, ".qcow2") != NULL)
+	if (format == NULL && !o->cdrom && libvirt_attr_is(o->node, "type", "volume"))
+		import_changed(v->m, "%s has no <driver type>, and is taken for raw: write "
+			       "format=qcow2 if 'virsh vol-dumpxml' says so", o->name);
+	else if (format == NULL && strstr(path, ".qcow2") != NULL)
 		import_changed(v->m, "%s has no <driver type>, so it is raw, as under libvirt: "
 			       "write format=qcow2 if 'qemu-img info' says so", o->name);
 	import_sectors(v->m, d, o->name, libvirt_number(blockio, "logical_block_size", 0),

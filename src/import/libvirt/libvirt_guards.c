@@ -41,6 +41,15 @@ static bool filter(xmlNode *ref, char out[VM_FILTER_BYTES])
 	return true;
 }
 
+static bool is_on_open_vswitch(xmlNode *i)
+{
+	xmlNode *p = libvirt_child(i, "virtualport");
+
+	while (p != NULL && !libvirt_attr_is(p, "type", "openvswitch"))
+		p = libvirt_next(p, "virtualport");
+	return p != NULL;
+}
+
 void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, const char *card)
 {
 	xmlNode *ref = libvirt_child(i, "filterref");
@@ -59,7 +68,19 @@ void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, con
 				card);
 		return;
 	}
-	n->guards.isolated = isolated;
+	/* libvirt isolates only the ports of a Linux bridge: virNetDevTapAttachBridge(). */
+	n->guards.isolated = isolated && !is_on_open_vswitch(i);
+	if (isolated && !n->guards.isolated)
+		import_left_out(v->m,
+				"the isolation of %s: on Open vSwitch it has no effect under "
+				"libvirt either",
+				card);
+	if (libvirt_attr_is(libvirt_child(i, "source"), "macTableManager", "libvirt"))
+		import_unguarded(
+			v->m,
+			"macTableManager of %s: the bridge learns any address from it, and "
+			"floods to it; add filter=no-mac-spoofing to its nic line",
+			card);
 	n->guards.unplugged = unplugged;
 	if (ref != NULL && !filter(ref, n->guards.filter) && libvirt_reported(ref))
 		import_unguarded(
@@ -69,13 +90,8 @@ void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, con
 			card);
 }
 
-void libvirt_password(struct libvirt *v, xmlNode *graphics)
+void libvirt_keep_password(struct libvirt *v, const char *text)
 {
-	char text[256];
-
-	if (!libvirt_has_attr(graphics, "passwd"))
-		return;
-	libvirt_attr(graphics, "passwd", text, sizeof(text));
 	if (text[0] == '\0' || strpbrk(text, "\r\n") != NULL) {
 		import_unguarded(v->m,
 				 "the display's password, which is empty or has several lines: "
@@ -91,12 +107,22 @@ void libvirt_password(struct libvirt *v, xmlNode *graphics)
 			v->m->name);
 }
 
+void libvirt_password(struct libvirt *v, xmlNode *graphics)
+{
+	char text[256];
+
+	if (libvirt_has_attr(graphics, "passwd"))
+		libvirt_keep_password(v, libvirt_attr(graphics, "passwd", text, sizeof(text)));
+}
+
 void libvirt_lost_guards(struct libvirt *v, xmlNode *domain)
 {
-	static const struct libvirt_finding lost[] = {
+	static const struct libvirt_finding label[] = {
 		{ "seclabel[not(@type='none' or @model='dac' or @model='none')]",
 		  "the security label: QEMU has a user of its own and a seccomp filter instead; see "
 		  "remus-security(7)" },
+	};
+	static const struct libvirt_finding lost[] = {
 		{ "devices/disk/throttlefilters | blkiotune",
 		  "<throttlefilters> and <blkiotune>: add rate= or iops= to the disk lines" },
 		{ "devices/disk[iotune/group_name = following-sibling::disk/iotune/group_name]",
@@ -108,5 +134,7 @@ void libvirt_lost_guards(struct libvirt *v, xmlNode *domain)
 		{ "devices/graphics[@passwdValidTo]", "the end of the password's validity" },
 	};
 
+	if (!v->m->live) /* each running domain has libvirt's default label */
+		libvirt_tell_found(v, domain, label, ARRAY_LEN(label), import_unguarded);
 	libvirt_tell_found(v, domain, lost, ARRAY_LEN(lost), import_unguarded);
 }

@@ -15,28 +15,19 @@ static void set_bridge(struct libvirt *v, struct import_nic *n, const char *card
 				"nic line", name, card);
 }
 
-/* A domain that runs tells the bridge too. */
-static void network(struct libvirt *v, xmlNode *source, struct import_nic *n, const char *card)
+static void network(struct libvirt *v, xmlNode *i, struct import_nic *n, const char *card)
 {
-	char net[128], bridge[32];
+	struct libvirt_network net;
 
-	libvirt_attr(source, "network", net, sizeof(net));
-	libvirt_attr(source, "bridge", bridge, sizeof(bridge));
-	if (bridge[0] == '\0' && v->m->host != NULL)
-		v->m->host->bridge(net, bridge, sizeof(bridge));
-	if (bridge[0] == '\0' && strcmp(net, "default") == 0)
-		strcpy(bridge, "virbr0"); /* of libvirt's own default.xml */
-	if (bridge[0] == '\0') {
-		import_changed(v->m, "%s is in libvirt's network '%s', whose bridge is not in the "
-			       "XML: 'virsh net-info %s' prints it; add bridge= to its nic line",
-			       card, net, net);
+	v->has_network = true;
+	libvirt_network(v, i, card, &net);
+	if (net.bridge[0] == '\0')
 		return;
-	}
-	set_bridge(v, n, card, bridge);
-	if (strncmp(bridge, "virbr", 5) == 0)
+	set_bridge(v, n, card, net.bridge);
+	if (net.local || strncmp(net.bridge, "virbr", 5) == 0)
 		import_changed(v->m, "%s is in %s, a host-local network, whose connections break "
 			       "at a failover: write the bridge of a network that both hosts are "
-			       "in", card, bridge);
+			       "in", card, net.bridge);
 }
 
 static void attach(struct libvirt *v, xmlNode *i, struct import_nic *n, const char *card)
@@ -47,10 +38,12 @@ static void attach(struct libvirt *v, xmlNode *i, struct import_nic *n, const ch
 	libvirt_attr(i, "type", type, sizeof(type));
 	if (strcmp(type, "bridge") != 0 && strcmp(type, "network") != 0)
 		libvirt_reported(source);
-	if (strcmp(type, "bridge") == 0)
+	/* While the domain runs, a NIC in a network of the mode bridge has that type. */
+	if (strcmp(type, "network") == 0 ||
+	    (strcmp(type, "bridge") == 0 && libvirt_has_attr(source, "network")))
+		network(v, i, n, card);
+	else if (strcmp(type, "bridge") == 0)
 		set_bridge(v, n, card, libvirt_attr(source, "bridge", name, sizeof(name)));
-	else if (strcmp(type, "network") == 0)
-		network(v, source, n, card);
 	else if (strcmp(type, "hostdev") == 0)
 		import_refuse(v->m, "%s is a device of the host, which cannot fail over: make it "
 				    "<interface type='bridge'>", card);
@@ -90,21 +83,40 @@ static void model(struct libvirt *v, xmlNode *i, struct import_nic *n, const cha
 		       "driver for", card, name);
 }
 
+/* The NIC stays in the VLAN of its untagged frames, if it has one. */
+static void trunk(struct libvirt *v, xmlNode *tag, struct import_nic *n, const char *card)
+{
+	char ids[128] = "";
+
+	for (; tag != NULL; tag = libvirt_next(tag, "tag")) {
+		const unsigned int id = libvirt_number(tag, "id", 0);
+		const size_t at = strlen(ids);
+
+		snprintf(ids + at, sizeof(ids) - at, "%s%u", at == 0 ? "" : ", ", id);
+		if (libvirt_attr_is(tag, "nativeMode", "untagged") && id < 4095)
+			n->vlan = id;
+	}
+	import_unguarded(v->m, "the VLAN trunk of %s (%s): the NIC is %s; give the guest a NIC for "
+			 "each, with vlan=N", card, ids,
+			 n->vlan != 0 ? "only in the untagged one" :
+					"in the bridge's default, which on Open vSwitch is all VLANs");
+}
+
 static void vlan(struct libvirt *v, xmlNode *i, struct import_nic *n, const char *card)
 {
 	xmlNode *all = libvirt_child(i, "vlan"), *tag = libvirt_child(all, "tag");
+	const unsigned int id = libvirt_number(tag, "id", 0);
 
 	if (tag == NULL)
 		return;
-	if ((libvirt_next(tag, "tag") != NULL || libvirt_attr_is(all, "trunk", "yes")) &&
-	    libvirt_reported(all))
-		import_left_out(v->m, "the VLANs of %s: a NIC can be in only one; give the guest a "
-				      "NIC for each, with vlan=N", card);
-	else if (n->bridge[0] != '\0' && libvirt_number(tag, "id", 0) < 4095)
-		n->vlan = libvirt_number(tag, "id", 0);
+	if ((libvirt_next(tag, "tag") != NULL || libvirt_attr_is(all, "trunk", "yes") ||
+	     libvirt_has_attr(tag, "nativeMode")) && libvirt_reported(all))
+		trunk(v, tag, n, card);
+	else if (n->bridge[0] != '\0' && id > 0 && id < 4095)
+		n->vlan = id;
 	else if (libvirt_reported(all))
-		import_left_out(v->m, "VLAN %u of %s: write vlan= from 1 to 4094, together with "
-				"bridge=", libvirt_number(tag, "id", 0), card);
+		import_unguarded(v->m, "VLAN %u of %s: write vlan= from 1 to 4094, together with "
+				 "bridge=", id, card);
 }
 
 /* One that somebody chose: libvirt's own are left out of the XML, or begin so. */

@@ -45,6 +45,7 @@ struct libvirt {
 	char scsi_model[32];
 	bool has_screen; /* <graphics> */
 	bool has_card;	 /* <video> */
+	bool has_network; /* a NIC is in one of libvirt's networks */
 	bool places;	 /* some <address> says one */
 	unsigned int serials;
 	unsigned int ids; /* of small devices, for QEMU */
@@ -111,7 +112,23 @@ bool libvirt_is_harmless(const char *path);
 /* When the NIC has its bridge and model; `card` names it in notes. */
 void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, const char *card);
 void libvirt_password(struct libvirt *v, xmlNode *graphics);
+void libvirt_keep_password(struct libvirt *v, const char *text);
 void libvirt_lost_guards(struct libvirt *v, xmlNode *domain);
+
+/* ---- libvirt_host.c ---- */
+
+/* When all devices are read. */
+void libvirt_host(struct libvirt *v);
+
+/* ---- libvirt_network.c ---- */
+
+struct libvirt_network {
+	char bridge[64]; /* "": none is known, and a note or refusal says why */
+	bool local;	 /* it is known to end at this host */
+};
+
+/* For an <interface> whose source is a network.  Adds to it what the network gives its ports. */
+void libvirt_network(struct libvirt *v, xmlNode *nic, const char *card, struct libvirt_network *out);
 
 /* ---- libvirt_limits.c ---- */
 

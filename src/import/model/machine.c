@@ -101,6 +101,12 @@ void import_unguarded(struct import_machine *m, const char *fmt, ...)
 	va_end(ap);
 }
 
+void import_add_unguarded(struct import_machine *m, const struct import_machine *from)
+{
+	for (size_t i = 0; i < from->unguarded.n; i++)
+		add(m, &m->unguarded, strdup(from->unguarded.line[i]));
+}
+
 void import_gone_cd(struct import_machine *m, const char *path)
 {
 	add(m, &m->gone_cds, strdup(path));

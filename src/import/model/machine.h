@@ -60,9 +60,14 @@ struct import_lines {
 	size_t n;
 };
 
-/* Finds what a domain's XML only refers to.  Each may block.  False: it is not known. */
+/* Finds what a domain's XML leaves to the host.  Each may block.  False: it is not known. */
 struct import_host {
-	bool (*bridge)(const char *network, char *out, size_t bytes);
+	/* These two return a text from malloc(), or NULL with a line. */
+	char *(*network)(const char *name, char *err, size_t err_bytes); /* its XML */
+	char *(*qemu_conf)(char *err, size_t err_bytes);		 /* "": there is none */
+	/* The path of a program that libvirt runs at the events of `driver`. */
+	bool (*hook)(const char *driver, char *out, size_t bytes);
+	bool (*has_backing_file)(const char *qcow2); /* by its header; may be NULL */
 	bool (*volume)(const char *pool, const char *volume, char *out, size_t bytes);
 	bool (*nvram)(const char *domain, char *out, size_t bytes);
 	bool (*is_gone)(const char *path); /* may be NULL */
@@ -132,6 +137,8 @@ void import_needs_reboot(struct import_machine *m, const char *fmt, ...)
 void import_gone_cd(struct import_machine *m, const char *path);
 /* The guest would not notice what the last note says. */
 void import_last_is_unseen(struct import_machine *m);
+/* Adds the lost guards of `from`, another reading of the same VM. */
+void import_add_unguarded(struct import_machine *m, const struct import_machine *from);
 bool import_has_line(const struct import_lines *l, const char *text);
 /* Withdraws the note that begins with "changed: WHAT VALUE:". */
 void import_unchanged(struct import_machine *m, const char *what, const char *value);
@@ -230,7 +237,8 @@ void import_fit_here(struct import_machine *m);
 int import_finish(struct import_machine *m);
 /* Is it -cpu? */
 bool import_names_cpu(const struct import_arg *a);
-/* A part of import_finish(): removes the CPU features that cannot be replicated, with a note. */
+/* A part of import_finish(): removes the CPU features that cannot be replicated, and tells
+ * of those that remusd hides. */
 void import_finish_cpu(struct import_machine *m);
 
 struct import_node {

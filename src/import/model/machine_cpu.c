@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* machine_cpu.c - CPU features with which remusd would not protect the guest. */
+#include <fnmatch.h>
 #include <string.h>
 
 #include "machine.h"
@@ -50,6 +51,19 @@ bool import_names_cpu(const struct import_arg *a)
 	       (strcmp(a->option, "-cpu") == 0 || strcmp(a->option, "--cpu") == 0);
 }
 
+/* Does the guest have the host's vmx or svm only because it has the host's CPU?  Without -cpu it
+ * has that CPU, and QEMU takes the last -cpu. */
+static bool inherits_nesting(const struct import_machine *m)
+{
+	const char *cpu = "max";
+
+	for (size_t i = 0; i < m->args; i++)
+		if (import_names_cpu(&m->arg[i]))
+			cpu = m->arg[i].value;
+	return fnmatch("@(max|host)?(,*)", cpu, FNM_EXTMATCH) == 0 &&
+	       fnmatch("*,?([+-])@(vmx|svm)?([=,]*)", cpu, FNM_EXTMATCH) != 0;
+}
+
 void import_finish_cpu(struct import_machine *m)
 {
 	bool removed = false;
@@ -63,4 +77,8 @@ void import_finish_cpu(struct import_machine *m)
 	if (removed)
 		import_left_out(m, "hv-syndbg and hv-passthrough: Hyper-V's debugger would bypass "
 				   "the gate; name the other features one by one in cpu");
+	/* qemu_reset_cpu() hides both at a boot; a running guest keeps them until then. */
+	if (!m->live && inherits_nesting(m))
+		import_left_out(m, "nested virtualisation (vmx, svm), which KVM, Hyper-V, VBS and "
+				   "WSL 2 need in the guest: see cpu in remus.conf(5) to keep it");
 }

@@ -239,14 +239,28 @@ static void model_and_mac(struct pve *p, const char *key, const char *value, str
 			     "driver for", key, model);
 }
 
+static void lost_settings(struct pve *p, const char *key, const char *value,
+			  const struct import_nic *n)
+{
+	char text[64];
+
+	if (pve_option_on(p, key, "firewall", false))
+		import_unguarded(p->m, "firewall of %s: write its rules as a network filter of "
+				 "libvirt, and add filter=NAME to the nic line", key);
+	if (pve_part(value, "trunks", text, sizeof(text))[0] != '\0')
+		import_unguarded(p->m, "trunks of %s: a NIC can be in only one VLAN; give the guest "
+				 "a NIC for each", key);
+	if (strcmp(pve_part(value, "mtu", text, sizeof(text)), "0") > 0)
+		import_left_out(p->m, "mtu of %s: set it in the guest, and at the bridge", key);
+	/* Proxmox calls its plain bridges vmbrN, unless the owner chose a name. */
+	if (n->bridge[0] != '\0' && strncmp(n->bridge, "vmbr", 4) != 0)
+		import_left_out(p->m, "the VLAN and isolation of %s, if that is a VNet: see "
+				"/etc/pve/sdn/vnets.cfg, and add vlan= or isolated=on to the nic "
+				"line of %s", n->bridge, key);
+}
+
 static void card(struct pve *p, const char *key, const char *value, unsigned int i)
 {
-	static const char *const left[][2] = {
-		{ "firewall", "write its rules as a network filter of libvirt, and add filter=NAME "
-			      "to the nic line" },
-		{ "trunks", "a NIC can be in only one VLAN; give the guest a NIC for each" },
-		{ "mtu", "set it in the guest, and at the bridge" },
-	};
 	struct import_nic *n = import_nic(p->m);
 	char text[64];
 
@@ -261,12 +275,9 @@ static void card(struct pve *p, const char *key, const char *value, unsigned int
 			       "until you add bridge= to its nic line", key);
 	n->vlan = pve_option_number(p, key, "tag", 4094, 0);
 	if (n->vlan != 0 && n->bridge[0] == '\0')
-		import_left_out(p->m, "tag=%u of %s: write vlan= together with bridge=", n->vlan,
-				key);
-	for (size_t k = 0; k < ARRAY_LEN(left); k++)
-		if (strcmp(pve_part(value, left[k][0], text, sizeof(text)), "0") > 0)
-			(k == 0 ? import_unguarded : import_left_out)(p->m, "%s of %s: %s",
-								      left[k][0], key, left[k][1]);
+		import_unguarded(p->m, "tag=%u of %s: write vlan= together with bridge=", n->vlan,
+				 key);
+	lost_settings(p, key, value, n);
 	pve_nic_limits(p, key, n);
 	import_nic_queues(p->m, n, pve_option_number(p, key, "queues", 64, 1), key);
 	n->guards.unplugged = pve_option_on(p, key, "link_down", false) && n->bridge[0] != '\0';
