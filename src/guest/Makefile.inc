@@ -15,6 +15,7 @@ src_libremus_a_SOURCES += \
 	src/guest/log_wire.h \
 	src/guest/machine_id.c \
 	src/guest/machine_id.h \
+	src/guest/named_list.h \
 	src/guest/qga.c \
 	src/guest/qga.h \
 	src/guest/qga_wire.c \
@@ -58,6 +59,7 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/driver_qemu_priv.h \
 	src/guest/qemu/driver_qemu_recover.c \
 	src/guest/qemu/driver_qemu_rehearsal.c \
+	src/guest/qemu/driver_qemu_restore.c \
 	src/guest/qemu/driver_qemu_screen.c \
 	src/guest/qemu/driver_qemu_sleep.c \
 	src/guest/qemu/driver_qemu_slow.c \
@@ -137,6 +139,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/state/qemu_ram_list.h \
 	src/guest/qemu/state/qemu_revert.c \
 	src/guest/qemu/state/qemu_revert.h \
+	src/guest/qemu/state/qemu_roms.c \
+	src/guest/qemu/state/qemu_roms.h \
 	src/guest/qemu/state/qemu_stream.c \
 	src/guest/qemu/state/qemu_stream.h \
 	src/guest/qemu/state/qemu_synic.c \
@@ -144,6 +148,8 @@ src_libremus_a_SOURCES += \
 	src/guest/qemu/state/qemu_trailer.h \
 	src/guest/qemu/state/qemu_uefi_copy.c \
 	src/guest/qemu/state/qemu_uefi_copy.h \
+	src/guest/qemu/state/qemu_vlans.c \
+	src/guest/qemu/state/qemu_vlans.h \
 	src/guest/xen/driver_xen.c \
 	src/guest/xen/driver_xen.h \
 	src/guest/xen/driver_xen_end.c \
@@ -251,6 +257,7 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/pause/write_cache.h \
 	src/guest/preload/pit_preload.c \
 	src/guest/preload/pit_preload.h \
+	src/guest/preload/resume_preload.c \
 	src/guest/preload/rpc_preload.c \
 	src/guest/preload/rpc_preload.h \
 	src/guest/preload/run_state.h \

@@ -196,12 +196,17 @@ void *rpc_bulk(const struct rpc *c)
 	return (uint8_t *)c->page + RPC_BULK_OFFSET;
 }
 
+struct named_list rpc_annex(const struct rpc *c)
+{
+	return rpc_annex_of(c->page, c->file_bytes - RPC_ANNEX_BYTES - RPC_BULK_OFFSET);
+}
+
 /* Sealed: a QEMU that could shorten the file would end remusd with SIGBUS. */
 static int share_file(struct rpc *c, size_t bulk_bytes, int *fd)
 {
 	void *p;
 
-	c->file_bytes = RPC_BULK_OFFSET + bulk_bytes;
+	c->file_bytes = RPC_BULK_OFFSET + bulk_bytes + RPC_ANNEX_BYTES;
 	*fd = memfd_create("remus-rpc", MFD_CLOEXEC | MFD_ALLOW_SEALING);
 	if (*fd < 0 || ftruncate(*fd, (off_t)c->file_bytes) < 0 ||
 	    fcntl(*fd, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) < 0)
@@ -212,6 +217,7 @@ static int share_file(struct rpc *c, size_t bulk_bytes, int *fd)
 	c->page = p;
 	c->page->magic = RPC_MAGIC;
 	c->page->bulk_bytes = bulk_bytes;
+	c->page->has_annex = true;
 	return 0;
 }
 

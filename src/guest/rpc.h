@@ -36,6 +36,7 @@ int rpc_socket(const struct rpc *c); /* -1: there is none */
 /* Not of NULL.  The bulk area is aligned to a page. */
 struct rpc_page *rpc_page(const struct rpc *c);
 void *rpc_bulk(const struct rpc *c);
+struct named_list rpc_annex(const struct rpc *c); /* as an empty list */
 
 /* The library is there, and QEMU exports what the call needs.  Known once QEMU has answered a
  * command of QMP. */

@@ -17,12 +17,18 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "named_list.h"
+
 /* In QEMU's environment: the descriptors, as "SOCKET,FILE" in decimal. */
 #define RPC_ENV "REMUS_RPC"
 #define RPC_MAGIC UINT64_C(0x72656d7563686e31)
-/* The file has a struct rpc_page, and from here on the bulk area. */
+/* The file has a struct rpc_page, and from here on the bulk area.  The annex follows. */
 #define RPC_BULK_OFFSET 4096
+#define RPC_ANNEX_BYTES ((size_t)8 << 20)
 #define RPC_CAUSE_BYTES 64
+/* Names in the annex: the RAM block of a PCI card's ROM, and the section of a virtio NIC. */
+#define RPC_ROM_PATTERN "[!/]*/*.rom"
+#define RPC_VLANS_SUFFIX "/virtio-net"
 
 enum rpc_call {
 	RPC_ECHO = 0, /* replies with its value */
@@ -40,6 +46,7 @@ enum rpc_call {
 	RPC_SYNIC_PAGE, /* the value is a number of rpc_synic_name(); replies that block's address */
 	RPC_HALT,	/* of the vCPUs alone (vcpu_stop.h); QMP's `stop` must follow the reply */
 	RPC_DRAIN, /* of a stopped guest, again if `undrained`: -EBUSY if it still is; replies `uncached` */
+	RPC_ROMS, /* lists the PCI cards' ROMs in the annex; replies the list's bytes */
 	RPC_CALLS,
 };
 
@@ -79,6 +86,17 @@ struct rpc_page {
 	_Atomic uint32_t undrained; /* the devices still found work at the last stop (drain.h) */
 	/* likewise, and by remusd before a load: bit N is set if SCSI disk N has its write cache off */
 	_Atomic uint32_t uncached;
+	uint32_t has_annex;		 /* by remusd, before QEMU starts */
+	_Atomic uint32_t restores_vlans; /* by the library, when QEMU's main loop begins */
+	/* by remusd, before a load: the annex lists so many bytes of ROMs and VLAN filters */
+	_Atomic uint32_t restore_bytes;
 };
+
+/* As an empty list. */
+static inline struct named_list rpc_annex_of(struct rpc_page *page, size_t bulk_bytes)
+{
+	return (struct named_list){ (uint8_t *)page + RPC_BULK_OFFSET + bulk_bytes, 0,
+				    page->has_annex ? RPC_ANNEX_BYTES : 0 };
+}
 
 #endif

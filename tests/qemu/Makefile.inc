@@ -40,6 +40,7 @@ QEMU_SH = \
 	tests/qemu/test_page_parts.sh \
 	tests/qemu/test_qualify.sh \
 	tests/qemu/test_red_hat.sh \
+	tests/qemu/test_roms.sh \
 	tests/qemu/test_link_threads.sh \
 	tests/qemu/test_resync_traffic.sh \
 	tests/qemu/test_unfit_backup.sh \

@@ -158,8 +158,8 @@ __attribute__((constructor)) static void begin(void)
 	file_fd = *comma == ',' ? (int)strtol(comma + 1, NULL, 10) : -1;
 	if (pread(file_fd, &head, sizeof(head), 0) != sizeof(head) || head.magic != RPC_MAGIC)
 		return;
-	p = mmap(NULL, RPC_BULK_OFFSET + head.bulk_bytes, PROT_READ | PROT_WRITE, MAP_SHARED,
-		 file_fd, 0);
+	p = mmap(NULL, RPC_BULK_OFFSET + head.bulk_bytes + (head.has_annex ? RPC_ANNEX_BYTES : 0),
+		 PROT_READ | PROT_WRITE, MAP_SHARED, file_fd, 0);
 	if (p == MAP_FAILED) {
 		perror("libremus-track: cannot map the channel to remusd");
 		return;

@@ -109,6 +109,7 @@ static unsigned int find_synic(struct driver *d, const char *list)
 static bool take_ram_list(struct driver *d, const json_t *text)
 {
 	d->guest.unreplicated[0] = '\0';
+	d->qemu.has_roms = json_is_string(text) && qemu_ram_list_has_roms(json_string_value(text));
 	return json_is_string(text) &&
 	       qemu_ram_list_check(json_string_value(text), d->cfg->display != NULL,
 				   qemu_blocks_flash(&d->guest.blocks) != 0,

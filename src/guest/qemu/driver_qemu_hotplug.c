@@ -193,8 +193,10 @@ static void on_reply(void *ctx, int rc, __attribute__((unused)) const json_t *va
 		qemu_devices_set(&h->has, d->cfg, h->device, kind == QEMU_PLUG_ADDS);
 	else if (kind == QEMU_PLUG_RELEASES && h->next == h->steps.n)
 		qemu_devices_set(&h->open, d->cfg, h->device, false);
-	if (rc == 0 && kind == QEMU_PLUG_ADDS && h->device.nic)
+	if (rc == 0 && kind == QEMU_PLUG_ADDS && h->device.nic) {
 		qemu_unplug_links(d);
+		qemu_fetch_roms(d);
+	}
 	qemu_note_devices(d);
 	qemu_hotplug_go_on(d);
 }
@@ -265,6 +267,8 @@ void qemu_on_device_deleted(struct driver *d, const json_t *data)
 		qb_log(LOG_NOTICE, "%s: the guest has released %s %s", c->name,
 		       dev.nic ? "NIC" : "disk", driver_device_name(c, dev));
 		qemu_devices_set(&d->qemu.hotplug.has, c, dev, false);
+		if (dev.nic)
+			qemu_fetch_roms(d);
 	}
 }
 

@@ -55,6 +55,23 @@ void qemu_note_devices(const struct driver *d)
 	note->tail.self_contained = d->guest.tail.self_contained;
 }
 
+/* The keeper takes over at any instruction, and must find no half of a firmware. */
+void qemu_note_firmware(const struct driver *d)
+{
+	struct qemu_note *note = keeper_note(NOTE_QEMU);
+	size_t bytes = d->guest.firmware_bytes;
+
+	if (note == NULL)
+		return;
+	note->firmware_bytes = 0;
+	if (d->guest.firmware == NULL || bytes > NOTE_QEMU_BYTES - sizeof(*note))
+		return;
+	atomic_signal_fence(memory_order_seq_cst);
+	memcpy(note->firmware, d->guest.firmware, bytes);
+	atomic_signal_fence(memory_order_seq_cst);
+	note->firmware_bytes = bytes;
+}
+
 void qemu_note_guest(struct driver *d)
 {
 	struct qemu_note *note = keeper_note(NOTE_QEMU);
@@ -70,12 +87,7 @@ void qemu_note_guest(struct driver *d)
 	note->cpu = d->guest.cpu.here;
 	note->tail = d->guest.tail;
 	note->tail.stamp = (struct time_stamp){ 0 };
-	note->firmware_bytes = 0;
-	if (d->guest.firmware != NULL &&
-	    d->guest.firmware_bytes <= NOTE_QEMU_BYTES - sizeof(*note)) {
-		note->firmware_bytes = d->guest.firmware_bytes;
-		memcpy(note->firmware, d->guest.firmware, note->firmware_bytes);
-	}
+	qemu_note_firmware(d);
 	qemu_note_devices(d);
 	note->memory = MEMORY_RUNS;
 }

@@ -16,6 +16,7 @@
  *   driver_qemu_survey.c   the files that are read before that
  *   driver_qemu_recover.c  remus-recovery beside the guest
  *   driver_qemu_extras.c   UEFI firmware and the generation ID go with the guest
+ *   driver_qemu_restore.c  so do the ROMs of its cards, and its VLAN filters
  *   driver_qemu_sleep.c    a guest that is suspended to RAM
  *   driver_qemu_screen.c   the guest's screen
  *   driver_qemu_standby.c  the emulator that waits is the guest's; taking over
@@ -101,7 +102,7 @@ struct qemu_guest {
 	char machine[VM_MACHINE_BYTES];
 	struct qemu_tail tail; /* without a machine: none is sent */
 	struct qemu_clock clock;
-	/* What it was booted with, packed: goes with it, too.  NULL: unknown. */
+	/* What it was booted with, packed, and its ROMs: goes with it, too.  NULL: unknown. */
 	uint8_t *firmware;
 	size_t firmware_bytes;
 	struct uefi_copy uefi;
@@ -169,6 +170,8 @@ struct qemu_emulator {
 	struct qemu_genid genid; /* these two as it was started */
 	uint64_t uefi_digest;
 	struct qemu_synic *synic; /* NULL: the guest has none */
+	bool has_roms;		  /* of PCI cards, when it started */
+	bool roms_changed;	  /* since RPC_ROMS was posted */
 	int console_fd1;	  /* a client of its console while it loads, plus 1; 0: none */
 	struct qemu_sleep {
 		bool asleep;	  /* by the last event */
@@ -393,6 +396,7 @@ void qemu_note_files(struct driver *d);			       /* they are new, or gone */
 void qemu_note_channels(struct driver *d, const int *monitor); /* NULL: they are gone */
 void qemu_note_standby(void);
 void qemu_note_guest(struct driver *d); /* before its first `cont` */
+void qemu_note_firmware(const struct driver *d);
 void qemu_note_arrived(void);
 void qemu_note_devices(const struct driver *d);
 void qemu_note_end(void);
@@ -495,6 +499,15 @@ size_t qemu_put_extras(struct driver *d, uint8_t *state, size_t bytes);
 void qemu_learn_extras(struct driver *d, const void *device_state, size_t bytes);
 /* STANDBY.  True: the emulator is to be restarted. */
 bool qemu_needs_other_extras(const struct driver *d);
+
+/* ---- driver_qemu_restore.c ---- */
+
+/* The guest has begun to run, or a card has come or gone. */
+void qemu_fetch_roms(struct driver *d);
+/* Why a standby's QEMU would leave the ROMs empty; "". */
+const char *qemu_lacks_roms(const struct driver *d);
+/* d->standby.wanted is about to be loaded. */
+void qemu_hand_over_rest(struct driver *d);
 
 /* ---- driver_qemu_sleep.c: driver_ops.sleeps, .wake and .powerdown ---- */
 

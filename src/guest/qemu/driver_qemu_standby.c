@@ -69,6 +69,8 @@ const char *qemu_unfit(struct driver *d)
 		return "the guest's images cannot be read: their file system does not respond";
 	if (d->standby.cpu_lacks[0] != '\0')
 		return d->standby.cpu_lacks;
+	if (qemu_lacks_roms(d)[0] != '\0')
+		return qemu_lacks_roms(d);
 	if (qemu_tpm_problem(d->qemu.tpm)[0] != '\0')
 		return qemu_tpm_problem(d->qemu.tpm);
 	return d->standby.unfit[0] != '\0' ? d->standby.unfit : d->qemu.images.refusal;
@@ -352,6 +354,7 @@ static void begin_loading(struct driver *d, struct time_stamp stamp)
 	advance_clock(d, stamp);
 	attend_console(d);
 	qemu_load_sleep(d);
+	qemu_hand_over_rest(d);
 	if (d->qemu.rpc != NULL)
 		rpc_page(d->qemu.rpc)->uncached = d->standby.uncached;
 	if (load(d) < 0)
@@ -562,6 +565,7 @@ void qemu_activated(struct driver *d)
 	d->state = QEMU_RUNNING;
 	qemu_recover_resumed(d->qemu.recover);
 	qemu_standby_free(d);
+	qemu_fetch_roms(d);
 	qemu_show_screen(d);
 	qemu_unplug_links(d);
 	qemu_recover_begin(d);

@@ -29,6 +29,7 @@ static void on_booted(void *ctx, int rc, __attribute__((unused))
 		return;
 	d->state = QEMU_RUNNING;
 	qemu_standby_free(d);
+	qemu_fetch_roms(d);
 	qemu_show_screen(d);
 	qemu_unplug_links(d);
 	qemu_recover_begin(d);

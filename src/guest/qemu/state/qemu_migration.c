@@ -12,9 +12,13 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "machine_id.h"
 #include "page.h"
 #include "qemu_files.h"
 #include "qemu_firmware.h"
+#include "qemu_roms.h"
+#include "qemu_vlans.h"
+#include "rpc_wire.h"
 #include "util.h"
 
 #define MAGIC "QEVM\0\0\0\3"
@@ -38,6 +42,7 @@ struct reader {
 	struct qemu_migration *m;
 	FILE *f;
 	struct block block, firmware;
+	struct named_list roms;
 	uint64_t page_bytes;
 	bool has_main;
 	int rc; /* of the first error; after it all numbers read as 0 */
@@ -76,9 +81,13 @@ static void get_name(struct reader *r, size_t length_bytes, char name[NAME_BYTES
 		get(r, name, n);
 }
 
-/* qemu_stream.h says why a new QEMU has the ROMs.  The UEFI variables are in their file. */
+/* qemu_stream.h says why a new QEMU has the other ROMs.  The UEFI variables are in their file. */
 static struct block find_block(struct reader *r, const char *name)
 {
+	struct named rom;
+
+	if (named_find(&r->roms, name, &rom))
+		return (struct block){ rom.data, rom.bytes };
 	if (strcmp(name, MAIN_BLOCK) == 0)
 		return (struct block){ r->m->ram, r->m->main_bytes };
 	if (fnmatch("*vga.vram", name, 0) == 0)
@@ -88,6 +97,19 @@ static struct block find_block(struct reader *r, const char *name)
 	if (fnmatch("@(*.rom|/rom@*|isa-bios|system.flash[01])", name, FNM_EXTMATCH) != 0)
 		FAIL(r, -ENOTSUP, "remusd has no place for the guest's RAM block %s", name);
 	return (struct block){ NULL, UINT64_MAX };
+}
+
+/* A ROM that has no room stays behind, and the guest gets that of remusd's QEMU. */
+static void expect_rom(struct reader *r, const char *name, uint64_t bytes)
+{
+	if (bytes == 0 || bytes % REMUS_PAGE_SIZE != 0)
+		return;
+	if (r->roms.data == NULL)
+		r->roms = (struct named_list){ calloc(1, QEMU_ROMS_MAX), 0, QEMU_ROMS_MAX };
+	if (r->roms.data == NULL)
+		FAIL(r, -ENOMEM, "out of memory");
+	else
+		named_add(&r->roms, name, bytes);
 }
 
 static void read_sizes(struct reader *r, uint64_t total)
@@ -105,6 +127,8 @@ static void read_sizes(struct reader *r, uint64_t total)
 			if (r->firmware.data == NULL)
 				FAIL(r, -ENOMEM, "out of memory");
 		}
+		if (fnmatch(RPC_ROM_PATTERN, name, 0) == 0)
+			expect_rom(r, name, bytes);
 		b = find_block(r, name);
 		if (b.bytes != UINT64_MAX && b.bytes != bytes)
 			FAIL(r, -ENOTSUP,
@@ -182,14 +206,34 @@ static void read_section(struct reader *r, uint64_t kind)
 		read_ram(r);
 }
 
+/* A QEMU that has itself lost a ROM sends it empty. */
+static int pack_firmware(struct reader *r, uint8_t **packed, size_t *bytes)
+{
+	struct named_list filled = { malloc(r->roms.bytes + 1), 0, r->roms.bytes };
+	int rc = filled.data == NULL ? -ENOMEM : 0;
+
+	for (struct named e = { 0 }; rc == 0 && named_next(&r->roms, &e);) {
+		uint8_t *to = is_all_zero(e.data, e.bytes) ? NULL :
+							     named_add(&filled, e.name, e.bytes);
+
+		if (to != NULL)
+			memcpy(to, e.data, e.bytes);
+	}
+	if (rc == 0 && r->firmware.data != NULL)
+		rc = qemu_firmware_pack(r->firmware.data, r->firmware.bytes, packed, bytes);
+	if (rc == 0)
+		rc = qemu_roms_put(packed, bytes, &filled);
+	free(filled.data);
+	return rc;
+}
+
 static void read_devices(struct reader *r)
 {
 	struct qemu_migration *m = r->m;
 	uint8_t *packed = NULL;
 	size_t packed_bytes = 0, n = MAGIC_BYTES + 1;
 
-	if (r->firmware.data == NULL ||
-	    qemu_firmware_pack(r->firmware.data, r->firmware.bytes, &packed, &packed_bytes) == 0)
+	if (pack_firmware(r, &packed, &packed_bytes) == 0)
 		m->state =
 			malloc(QEMU_STATE_MAX + packed_bytes + QEMU_FIRMWARE_ROOM + QEMU_TAIL_MAX);
 	if (m->state == NULL) {
@@ -225,6 +269,7 @@ int qemu_migration_read(struct qemu_migration *m, FILE *f, char *err, size_t err
 	if (r.rc == 0)
 		read_devices(&r);
 	free(r.firmware.data);
+	free(r.roms.data);
 	return r.rc;
 }
 
@@ -242,16 +287,44 @@ static void put_name(FILE *f, size_t length_bytes, const char *name)
 	fputs(name, f);
 }
 
+static void put_page(FILE *f, const char *name, const uint8_t *block, uint64_t at)
+{
+	put_number(f, at | RAM_PAGE, 8);
+	put_name(f, 1, name);
+	(void)fwrite(block + at, 1, REMUS_PAGE_SIZE, f); /* see ferror() */
+}
+
 /* A new QEMU's memory is blank. */
 static void put_block(FILE *f, const char *name, const uint8_t *data, uint64_t bytes)
 {
-	for (uint64_t at = 0; at < bytes && !ferror(f); at += REMUS_PAGE_SIZE) {
-		if (is_all_zero(data + at, REMUS_PAGE_SIZE))
-			continue;
-		put_number(f, at | RAM_PAGE, 8);
-		put_name(f, 1, name);
-		(void)fwrite(data + at, 1, REMUS_PAGE_SIZE, f); /* see ferror() */
-	}
+	for (uint64_t at = 0; at < bytes && !ferror(f); at += REMUS_PAGE_SIZE)
+		if (!is_all_zero(data + at, REMUS_PAGE_SIZE))
+			put_page(f, name, data, at);
+}
+
+/* With their zero pages: an older QEMU has filled its ROMs from files. */
+static int put_roms(FILE *f, const struct qemu_migration *m)
+{
+	struct named_list roms = { malloc(QEMU_ROMS_MAX), 0, QEMU_ROMS_MAX };
+	int rc = roms.data == NULL ? -ENOMEM : qemu_roms_get(m->state, m->state_bytes, &roms);
+
+	for (struct named e = { 0 }; rc == 0 && named_next(&roms, &e);)
+		for (size_t at = 0; at + REMUS_PAGE_SIZE <= e.bytes; at += REMUS_PAGE_SIZE)
+			put_page(f, e.name, e.data, at);
+	free(roms.data);
+	return rc;
+}
+
+/* libvirt starts the QEMU that has saved the state, or a newer one.  0: unknown. */
+static uint32_t saved_by(const struct qemu_migration *m)
+{
+	unsigned int v[3] = { 0 };
+	struct qemu_tail t;
+
+	if (qemu_tail_get(m->state, m->state_bytes, &t))
+		/* NOLINTNEXTLINE(cert-err34-c): what is missing stays 0 */
+		(void)sscanf(t.emulator, "%3u.%3u.%3u", &v[0], &v[1], &v[2]);
+	return MACHINE_VERSION(v[0], v[1], v[2]);
 }
 
 /* The block is named after the card's PCI address, as the card's section is. */
@@ -277,6 +350,7 @@ int qemu_migration_write(const struct qemu_migration *m, const char *machine, FI
 
 	if (rc < 0)
 		return rc;
+	qemu_vlans_open(devices, bytes, saved_by(m));
 	(void)fwrite(MAGIC, 1, MAGIC_BYTES, f); /* the caller checks */
 	putc(CONFIGURATION, f);
 	put_name(f, 4, machine);
@@ -290,10 +364,11 @@ int qemu_migration_write(const struct qemu_migration *m, const char *machine, FI
 	put_block(f, MAIN_BLOCK, m->ram, m->main_bytes);
 	name_vram(m, vram_block);
 	put_block(f, vram_block, m->ram + m->main_bytes, m->vram_bytes);
+	rc = put_roms(f, m);
 	put_number(f, RAM_END, 8);
 	putc(FOOTER, f);
 	put_number(f, RAM_SECTION_ID, 4);
 	(void)fwrite(devices + MAGIC_BYTES, 1, bytes - MAGIC_BYTES, f); /* the caller checks */
 	free(devices);
-	return 0;
+	return rc;
 }

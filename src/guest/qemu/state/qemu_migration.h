@@ -23,7 +23,7 @@ struct qemu_migration {
 };
 
 /* Reads to the end of the file, which may have any bytes (S8).  m->state is from malloc(), has the
- * firmware, and room for a tail.  0, or -errno with a line. */
+ * firmware and the ROMs, and room for a tail.  0, or -errno with a line. */
 int qemu_migration_read(struct qemu_migration *m, FILE *f, char *err, size_t err_bytes);
 
 /* For a QEMU of libvirt's with this machine type.  0 or -errno; the caller checks `f`. */

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "rpc_wire.h"
 #include "util.h"
 
 #define LINE_BYTES 512
@@ -56,6 +57,27 @@ static bool block_name(const char *line, char name[LINE_BYTES])
 	return strstr(line, " 0x") != NULL && name[strspn(name, "0123456789")] != '\0';
 }
 
+/* Returns the rest of the list. */
+static const char *take_line(const char *list, char line[LINE_BYTES])
+{
+	size_t n = strcspn(list, "\r\n");
+
+	snprintf(line, LINE_BYTES, "%.*s", (int)n, list);
+	return list + n + strspn(list + n, "\r\n");
+}
+
+bool qemu_ram_list_has_roms(const char *list)
+{
+	char line[LINE_BYTES], name[LINE_BYTES];
+
+	while (*list != '\0') {
+		list = take_line(list, line);
+		if (block_name(line, name) && matches(RPC_ROM_PATTERN, name))
+			return true;
+	}
+	return false;
+}
+
 int qemu_ram_list_check(const char *list, bool screen, bool flash, unsigned int synic_pages,
 			char *err, size_t err_bytes)
 {
@@ -63,10 +85,7 @@ int qemu_ram_list_check(const char *list, bool screen, bool flash, unsigned int 
 	bool have_main = false;
 
 	while (*list != '\0') {
-		size_t n = strcspn(list, "\r\n");
-
-		snprintf(line, sizeof(line), "%.*s", (int)n, list);
-		list += n + strspn(list + n, "\r\n");
+		list = take_line(list, line);
 		if (!block_name(line, name) || is_rom(name, line) ||
 		    claim(&screen, "*vga.vram", name) || claim(&flash, "system.flash1", name))
 			continue;

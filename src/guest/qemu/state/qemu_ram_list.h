@@ -24,4 +24,7 @@
 int qemu_ram_list_check(const char *list, bool screen, bool flash, unsigned int synic_pages,
 			char *err, size_t err_bytes);
 
+/* One of the blocks is a PCI card's ROM. */
+bool qemu_ram_list_has_roms(const char *list);
+
 #endif

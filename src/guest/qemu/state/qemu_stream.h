@@ -9,8 +9,8 @@
  *   the devices   the removable ones and the empty CD drives (qemu_devices.h), if
  *                 there are any
  *   the CPU       the guest's features (qemu_cpu.h); not every remusd sends them
- *   the firmware  packed, with its length and a mark behind it; not every
- *                 remusd sends one
+ *   the firmware  packed, and the ROMs of qemu_roms.h, with their length and a mark
+ *                 behind them; not every remusd sends one
  *   the tail      what machine that is, and when it was stopped
  *
  * The last five are remusd's own: QEMU reads no further than the end mark, whatever
@@ -25,7 +25,8 @@
  *   pc.bios                the firmware.  A QEMU that was started with -incoming
  *                          leaves it empty (rom_reset() in hw/core/loader.c), so
  *                          that the first reset would be the guest's last
- *   pc.rom, vga.rom, system.flash0, isa-bios
+ *   a PCI card's ROM       likewise: see qemu_roms.h
+ *   pc.rom, system.flash0, isa-bios
  *                          never written to, and there from the start
  *   /rom@etc/acpi/tables, /rom@etc/acpi/rsdp, /rom@etc/table-loader
  *                          made anew when the firmware asks for them first after
