@@ -34,6 +34,7 @@
 static const char *const sockets[] = { "nbd", "store", "link" };
 
 #define RETAINED_FD 3
+#define PAUSED_WRITER "paused-writer" /* in run_dir: a symbolic link whose text is a process id */
 
 struct store_process {
 	struct store_process_start s;
@@ -103,6 +104,29 @@ int store_make_state_dir(const struct vm_config *c, char path[PATH_MAX], char *e
 	return 0;
 }
 
+int store_set_paused_writer(const struct vm_config *c, pid_t pid)
+{
+	char path[PATH_MAX], text[24];
+
+	socket_path(c, PAUSED_WRITER, path);
+	if (unlink(path) < 0 && errno != ENOENT)
+		return -errno;
+	snprintf(text, sizeof(text), "%ld", (long)pid);
+	return pid != 0 && symlink(text, path) < 0 ? -errno : 0;
+}
+
+static bool has_paused_writer(const struct vm_config *c)
+{
+	char path[PATH_MAX], text[24] = "";
+	long pid;
+
+	socket_path(c, PAUSED_WRITER, path);
+	if (readlink(path, text, sizeof(text) - 1) < 0)
+		return false;
+	pid = strtol(text, NULL, 10);
+	return pid > 0 && (kill((pid_t)pid, 0) == 0 || errno == EPERM);
+}
+
 static int make_room(const struct vm_config *c, char *err, size_t err_bytes)
 {
 	int rc = 0;
@@ -166,6 +190,8 @@ static int make_argv(const struct store_process_start *s, char **argv)
 		rc |= add(argv, &n, "retained=%s", s->retained);
 	if (s->stale)
 		rc |= add(argv, &n, "stale=yes");
+	if (has_paused_writer(c))
+		rc |= add(argv, &n, "paused_writer=yes");
 	return rc == 0 ? 0 : -ENOMEM;
 }
 

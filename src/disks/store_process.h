@@ -71,6 +71,11 @@ static inline void store_restore_lock_path(const struct vm_config *c, char path[
 	snprintf(path, PATH_MAX, "%s/%s.restore", c->run_dir, c->name);
 }
 
+/* `pid` is a QEMU that has migrated the guest away, and the only program that has the disks open for
+ * writing.  While it lives, a store gets `paused_writer` of remus-store(8).  0: there is none any more.
+ * Returns 0 or -errno. */
+int store_set_paused_writer(const struct vm_config *c, pid_t pid);
+
 /* Could it be started here?  0, or -ENOENT with what is missing and how to get it. */
 int store_process_look(char *err, size_t err_bytes);
 

@@ -74,6 +74,7 @@ src_remusctl_SOURCES += \
 	src/import/adopt/adopt_nodes.c \
 	src/import/adopt/adopt_plan.c \
 	src/import/adopt/adopt_switch.c \
+	src/import/adopt/adopt_writers.c \
 	src/import/adopt/adopt_xen.c \
 	src/import/adopt/hand_back.c \
 	src/import/adopt/hand_back.h \

@@ -49,6 +49,9 @@ struct store_config {
 	bool shared;
 	const char *retained; /* a file that store_retain() has written; NULL: none */
 	bool create; /* a disk's file that is missing is created, blank */
+	/* The caller has seen that only a paused QEMU has the files open for writing.  The image
+	 * locks still keep that from resuming. */
+	bool paused_writer;
 	/* How long the nodes may wait before they tell each other what is on their disks,
 	 * so that the maps shrink.  0: it is told with each epoch. */
 	unsigned int tell_ms;

@@ -159,7 +159,7 @@ int store_guard_prepare(const struct store *s, unsigned int disk, char *err, siz
 		return 0;
 	if (lstat(path, &st) != 0)
 		return errno == ENOENT && s->config.create ? create(s, disk, err, err_bytes) : 0;
-	rc = disk_fs_writers(path);
+	rc = s->config.paused_writer ? 0 : disk_fs_writers(path);
 	if (rc == -EBUSY)
 		return set_err(err, err_bytes, rc, "%s: " DISK_FS_IN_USE, path);
 	if (rc != 0)

@@ -26,7 +26,8 @@ struct store_watch {
 
 void store_guard_init(struct store_watch *w);
 /* Before the disk is opened.  A missing file is created, if the configuration allows it, and a
- * file that another program has open for writing is refused.  0, or -errno with a line. */
+ * file that another program has open for writing is refused, but for `paused_writer`.  0, or -errno
+ * with a line. */
 int store_guard_prepare(const struct store *s, unsigned int disk, char *err, size_t err_bytes);
 /* The disks, their snapshots and the pair's file are open; `dir` is the state directory.
  * `files`: what version 0.1.0 knows the disks by. */

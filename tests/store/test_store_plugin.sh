@@ -122,6 +122,20 @@ nbdkit -f -U "$dir/nbd2" "$plugin" disk=x:"$dir/a.img" state="$dir/state" \
 	control="$dir/control2" --run true 2>&1 | grep -q 'in use' ||
 	complain "a second store could open the disk"
 
+# paused_writer excuses a descriptor, and no lock.
+second_store() { # IMAGE PARAMETER...
+	rm -f "$dir/nbd2" "$dir/control2"
+	mkdir -p "$dir/state2"
+	nbdkit -f -U "$dir/nbd2" "$plugin" disk=x:"$1" state="$dir/state2" memory=4M spill=0 \
+		control="$dir/control2" "${@:2}" --run 'echo opened' 2>&1
+}
+truncate -s 1M "$dir/open.img"
+exec {writer}>>"$dir/open.img"
+[[ $(second_store "$dir/open.img") == *"open for writing"* ]] || complain "a writer was overlooked"
+[[ $(second_store "$dir/open.img" paused_writer=yes) == *opened* ]] || complain "a paused writer is refused"
+exec {writer}>&-
+[[ $(second_store "$dir/a.img" paused_writer=yes) == *"in use"* ]] || complain "locks are ignored"
+
 # Held: the guest sees it, the disks only after the commit, both of them.
 expect "$(ask hold)" ok
 io vda 'write -P 2 4k 64k' 'write -z 512k 4k' 'read -P 1 0 4k' 'read -P 2 4k 64k' \

@@ -63,6 +63,13 @@ void adopt_tell_disks(const struct adopt *a);
  * undone, for neither changes what the guest can read. */
 int adopt_prepare_disks(struct adopt *a);
 
+/* ---- adopt_writers.c ---- */
+
+/* An obstacle for each disk that the store would refuse, once the domain has let go of it. */
+void adopt_check_writers(struct adopt *a);
+/* After the migration: checks that again, and lets the store open what the paused QEMU still has open. */
+int adopt_note_paused_writer(struct adopt *a);
+
 /* ---- adopt_plan.c ---- */
 
 /* Finds the domain or the file, and fills in `a`.  It changes nothing. */

@@ -2,7 +2,7 @@
 /*
  * adopt_switch.c - the guest goes from libvirt's QEMU to remusd's.
  *
- * QEMU migrates the running guest into a pipe.  Afterwards it is paused, has released its disks, and
+ * QEMU migrates the running guest into a pipe.  Afterwards it is paused, has unlocked its disks, and
  * can still resume (runstate "postmigrate"; qmp_cont() in monitor/qmp-cmds.c).  libvirt's own commands
  * for that would end it.  The resource agent starts remusd, so that Pacemaker finds it as its own.
  */
@@ -22,6 +22,7 @@
 #include "qemu_clock.h"
 #include "qemu_files.h"
 #include "qemu_migration.h"
+#include "store_process.h"
 #include "virsh.h"
 
 #define POLL_MS 200
@@ -220,6 +221,8 @@ static int migrate(struct adopt *a, const struct qemu_files *files, bool runs)
 		rc = receive(a, &m);
 	if (rc == 0)
 		rc = offer(a, &m, tail, files->ram_fd);
+	if (rc == 0)
+		rc = adopt_note_paused_writer(a);
 	free(m.state);
 	return rc < 0 ? rc : resume_guest(a, paused_ns);
 }
@@ -347,8 +350,10 @@ static int remusd_has_guest(struct adopt *a)
 
 static int end_arrival(struct adopt *a)
 {
-	int rc = arrival_end(a->conf.cfg);
+	int rc = store_set_paused_writer(a->conf.cfg, 0);
 
+	if (rc == 0)
+		rc = arrival_end(a->conf.cfg);
 	if (rc == 0 && a->way == ADOPT_XL)
 		return adopt_xen_forget(a);
 	return rc < 0 ? ADOPT_FAIL(a, rc, "%s: %s", a->conf.cfg->run_dir, strerror(-rc)) : 0;

@@ -293,6 +293,8 @@ static int adopt_new(struct adopt *a)
 		return rc;
 	if (mkdir(a->ctl.config_dir, 0755) < 0 && errno != EEXIST)
 		return ADOPT_FAIL(a, -errno, "%s: %s", a->ctl.config_dir, strerror(errno));
+	if (a->domain.uuid[0] != '\0')
+		adopt_check_writers(a);
 	if (a->obstacles > 0)
 		return refuse_for_obstacles(a);
 	tell_plan(a);

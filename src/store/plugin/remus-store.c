@@ -149,6 +149,8 @@ static int on_config(const char *key, const char *value)
 		return config_bool(value, &config.stale);
 	if (strcmp(key, "create") == 0)
 		return config_bool(value, &config.create);
+	if (strcmp(key, "paused_writer") == 0)
+		return config_bool(value, &config.paused_writer);
 	if (strcmp(key, "shared") == 0)
 		return config_bool(value, &config.shared);
 	nbdkit_error("remus-store has no parameter '%s'", key);
@@ -403,6 +405,7 @@ static struct nbdkit_plugin plugin = {
 		       "durable=memory    the guest's flushes do not wait for a disk\n"
 		       "formers=N         keep dirty bitmaps for N previous replicas\n"
 		       "create=yes        create missing files, for the initial sync\n"
+		       "paused_writer=yes a QEMU that has migrated away may have the files open\n"
 		       "verify=SECONDS    between two verifications (default: 0, none)\n"
 		       "verify_rate=SIZE  bytes verified per second (default: 0, no limit)\n"
 		       "epoch=N           the memory here is at epoch N: write no later epoch\n"
