@@ -17,9 +17,12 @@ src_libremus_a_SOURCES += \
 	src/gate/gate_plug.c \
 	src/gate/gate_relay.c \
 	src/gate/gate_relay_in.c \
+	src/gate/gate_relay_ips.c \
 	src/gate/gate_relay_out.c \
 	src/gate/gate_relay_priv.h \
 	src/gate/gate_relay_reach.c \
+	src/gate/guest_ips.c \
+	src/gate/guest_ips.h \
 	src/gate/own_frames.c \
 	src/gate/own_frames.h \
 	src/gate/permit.c \
@@ -45,10 +48,16 @@ src_libremus_a_SOURCES += \
 	src/gate/net/net_watch.h \
 	src/gate/net/netlink.c \
 	src/gate/net/netlink.h \
+	src/gate/net/nft_ask.c \
+	src/gate/net/nft_ask.h \
 	src/gate/net/nft_rule.c \
 	src/gate/net/nft_rule.h \
 	src/gate/net/nwfilter.c \
 	src/gate/net/nwfilter.h \
+	src/gate/net/nwfilter_rules.c \
+	src/gate/net/nwfilter_rules.h \
+	src/gate/net/nwfilter_xml.c \
+	src/gate/net/nwfilter_xml.h \
 	src/gate/net/offload.c \
 	src/gate/net/offload.h \
 	src/gate/net/ovs.c \

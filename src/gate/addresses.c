@@ -92,12 +92,39 @@ void addresses_received(struct addresses *a, const uint8_t *nic, const uint8_t *
 	a->changes++;
 }
 
+/* An IP address goes as an entry whose `nic` has the group bit.  No NIC has that, so version 0.4.0
+ * stores the entry and never uses it. */
+static void pack_ip(const struct guest_ip *ip, uint8_t *out)
+{
+	struct address entry = { 0 };
+
+	memcpy(entry.nic, ip->nic, MAC_BYTES);
+	entry.nic[0] |= 1;
+	memcpy(entry.tags, ip->ip, sizeof(ip->ip));
+	memcpy(entry.tags + sizeof(ip->ip), ip->until, sizeof(ip->until));
+	memcpy(out, &entry, sizeof(entry));
+}
+
+static void unpack_ip(struct guest_ips *ips, const struct address *entry)
+{
+	struct guest_ip ip;
+
+	memcpy(ip.nic, entry->nic, MAC_BYTES);
+	ip.nic[0] &= 0xfe;
+	memcpy(ip.ip, entry->tags, sizeof(ip.ip));
+	memcpy(ip.until, entry->tags + sizeof(ip.ip), sizeof(ip.until));
+	guest_ips_put(ips, &ip);
+}
+
 size_t addresses_pack(const struct addresses *a, uint8_t *out)
 {
 	size_t at = 0;
 
+	for (unsigned int i = 0; i < a->ips.n; i++, at += sizeof(struct address))
+		pack_ip(&a->ips.of[i], out + at);
 	for (const struct address_set *s = a->set; s < a->set + ADDRESSES_SETS; s++)
-		for (unsigned int i = s->n; i > 0; i--, at += sizeof(s->way[0]))
+		for (unsigned int i = s->n; i > 0 && at < ADDRESSES_BYTES_MAX;
+		     i--, at += sizeof(s->way[0]))
 			memcpy(out + at, &s->way[i - 1], sizeof(s->way[0]));
 	return at;
 }
@@ -110,10 +137,14 @@ int addresses_unpack(struct addresses *a, const uint8_t *in, size_t bytes)
 		return -EBADMSG;
 	for (unsigned int i = 0; i < ADDRESSES_SETS; i++)
 		a->set[i].n = 0;
+	a->ips = (struct guest_ips){ 0 };
 	a->changes++;
 	for (size_t at = 0; at < bytes; at += sizeof(address)) {
 		memcpy(&address, in + at, sizeof(address));
-		put(a, &address);
+		if ((address.nic[0] & 1) != 0)
+			unpack_ip(&a->ips, &address);
+		else
+			put(a, &address);
 	}
 	return 0;
 }

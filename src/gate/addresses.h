@@ -12,7 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define MAC_BYTES 6
+#include "guest_ips.h"
+
 #define ADDRESSES_SETS 64
 #define ADDRESSES_WAYS 16
 
@@ -26,7 +27,8 @@ struct address {
 
 /* All zero at first. */
 struct addresses {
-	uint64_t changes;
+	uint64_t changes; /* of `ips` too */
+	struct guest_ips ips;
 	struct address_set {
 		uint8_t n;
 		struct address way[ADDRESSES_WAYS]; /* the most recent first */
@@ -38,7 +40,7 @@ void addresses_sent(struct addresses *a, const uint8_t *nic, const uint8_t *fram
 /* A frame for it.  Its source is elsewhere now, as VRRP's address may be. */
 void addresses_received(struct addresses *a, const uint8_t *nic, const uint8_t *frame, size_t len);
 
-/* `out` has room for ADDRESSES_BYTES_MAX.  Returns the bytes. */
+/* With `ips`.  `out` has room for ADDRESSES_BYTES_MAX.  Returns the bytes. */
 size_t addresses_pack(const struct addresses *a, uint8_t *out);
 /* They replace all.  0, or -EBADMSG and nothing has changed. */
 int addresses_unpack(struct addresses *a, const uint8_t *in, size_t bytes);

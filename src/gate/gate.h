@@ -82,7 +82,7 @@ struct gate_stats {
 
 struct gate_network {
 	char why[256];	     /* clients could not reach a guest here; "": no fault is known */
-	bool unsure;	     /* `why` says only that the check itself has failed */
+	bool unsure;	     /* `why` says only that the check has failed, or a filter is loose */
 	bool local;	     /* `why` says that clients would not follow a guest to this host */
 	uint64_t recoveries; /* grows when the path was repaired, or has come back */
 };

@@ -91,6 +91,7 @@ static void relay_network(struct gate *g, struct gate_network *out)
 {
 	bool repaired, usable;
 
+	relay_follow_ips(g);
 	net_watch_report(g->watch, out);
 	repaired = out->recoveries != g->recoveries;
 	usable = repaired || out->why[0] == '\0';
@@ -230,11 +231,13 @@ static int set_ports(struct gate *g, const struct vm_nic *nic, unsigned int nics
 			port[i]->unanswered = 0;
 		memcpy(port[i]->gateway, nic[i].gateway, sizeof(nic[i].gateway));
 		memcpy(port[i]->limit, nic[i].limit, sizeof(nic[i].limit));
+		port[i]->learning = nwfilter_learning(&nic[i]);
 		net_watch_add(g->watch, &nic[i], &port[i]->tap);
 	}
 	for (unsigned int i = 0; i < g->ports; i++)
 		if (to[i] == GATE_NO_CARD) {
 			gone[n++] = g->port[i]->tap;
+			relay_forget_ips(g->port[i]);
 			free_port(g->port[i]);
 		}
 	tap_worker_exchange(&g->worker, gone, n);
@@ -265,8 +268,11 @@ static int relay_create(struct gate **out, const struct gate_config *cfg,
 	rc = gate_core_init(&g->core, cfg, &core_ops, g, err, err_bytes);
 	if (rc == 0 && (g->watch = net_watch_new(g->core.vm)) == NULL)
 		rc = set_err(err, err_bytes, -ENOMEM, "gate of %s: out of memory", cfg->vm);
+	if (g->watchers.addresses != NULL) /* of a preserved guest */
+		g->worker.ips = g->watchers.addresses->ips;
 	if (rc == 0)
 		rc = set_ports(g, cfg->nic, cfg->nics, true, err, err_bytes);
+	g->worker.ips = (struct guest_ips){ 0 };
 	if (rc < 0) {
 		relay_destroy(g);
 		return rc;
@@ -412,6 +418,7 @@ static void relay_stats(const struct gate *g, struct gate_stats *out)
 
 static void relay_recheck(struct gate *g)
 {
+	relay_follow_ips(g);
 	net_watch_hurry(g->watch);
 }
 

@@ -47,6 +47,13 @@ static void complete_ip_header(uint8_t *packet, size_t bytes)
 		put_ip_length(packet + o.ip_at, false, bytes - o.ip_at);
 }
 
+/* A network filter lets that address pass (nwfilter_xml.c), and the guest sees the replies to it. */
+static bool is_from_prober(const struct port *p, const uint8_t *packet, size_t len)
+{
+	return len >= (size_t)2 * MAC_BYTES &&
+	       memcmp(packet + MAC_BYTES, p->tap.prober, MAC_BYTES) == 0;
+}
+
 static void take(struct port *p, unsigned int slot)
 {
 	struct gate *g = p->gate;
@@ -55,7 +62,7 @@ static void take(struct port *p, unsigned int slot)
 
 	p->sends_large = len > FRAME_BYTES_MAX;
 	if ((g->msgs[slot].msg_hdr.msg_flags & MSG_TRUNC) != 0 || len < tail ||
-	    !relay_is_in_limit(p, NIC_OUT_RATE, len - tail)) {
+	    is_from_prober(p, packet, len) || !relay_is_in_limit(p, NIC_OUT_RATE, len - tail)) {
 		g->core.n.dropped++;
 		return;
 	}
@@ -63,6 +70,7 @@ static void take(struct port *p, unsigned int slot)
 		complete_ip_header(packet, len - tail);
 	if (g->watchers.addresses != NULL)
 		addresses_sent(g->watchers.addresses, g->core.mac[p->card], packet, len - tail);
+	relay_learn_sent(p, packet, len - tail);
 	if (g->watchers.clients != NULL && g->core.state == GATE_HOLDING)
 		clients_sent(g->watchers.clients, packet, len - tail, now_mono_ns());
 	gate_core_take(&g->core, p->card, slot, len, tail != 0);

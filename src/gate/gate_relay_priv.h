@@ -26,9 +26,9 @@ struct port {
 	struct segments *late;		/* came while CLOSED */
 	struct rate_limit limit[NIC_LIMITS];
 	uint64_t paid_ns[NIC_LIMITS];
-	uint8_t gateway[4];	   /* all zero: none */
-	uint8_t prober[MAC_BYTES]; /* all zero: not drawn yet */
-	unsigned int unanswered;   /* probes in a row */
+	uint8_t gateway[4]; /* all zero: none */
+	enum ip_learning learning;
+	unsigned int unanswered; /* probes in a row */
 };
 
 struct gate {
@@ -79,5 +79,15 @@ void relay_give(struct gate *g, const uint8_t *nic, const void *frame, size_t le
 void relay_probe_gateways(struct gate *g, struct gate_network *out);
 /* Each packet from the TAP, of at least FRAME_BYTES_MIN. */
 void relay_overhear(struct port *p, const uint8_t *frame, size_t len);
+
+/* ---- gate_relay_ips.c ---- */
+
+/* Each packet from the guest; and each for it. */
+void relay_learn_sent(struct port *p, const uint8_t *frame, size_t len);
+void relay_learn_received(struct port *p, const uint8_t *frame, size_t len);
+/* The NIC is being unplugged. */
+void relay_forget_ips(struct port *p);
+/* Ends old leases, and has the filters follow the addresses, which may have come from the peer. */
+void relay_follow_ips(struct gate *g);
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* gate_relay_reach.c - sees to it that clients reach the guest, and notices if they cannot. */
 #include <stdio.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "gate_relay_priv.h"
@@ -42,8 +41,10 @@ void relay_announce(struct gate *g, bool groups)
 void relay_give(struct gate *g, const uint8_t *nic, const void *frame, size_t len)
 {
 	for (unsigned int i = 0; i < g->ports; i++)
-		if (memcmp(g->core.mac[i], nic, MAC_BYTES) == 0)
+		if (memcmp(g->core.mac[i], nic, MAC_BYTES) == 0) {
+			relay_learn_received(g->port[i], frame, len);
 			relay_send_inbound(g->port[i], frame, len);
+		}
 }
 
 static bool has_gateway(const struct port *p)
@@ -55,13 +56,9 @@ static bool has_gateway(const struct port *p)
  * cannot be sent stays unanswered. */
 static void probe(struct port *p)
 {
-	struct own_frame f;
+	struct own_frame f = own_frame_arp_probe(p->tap.prober, p->gateway);
 
 	p->unanswered++;
-	if (p->prober[0] == 0 && getrandom(p->prober + 1, MAC_BYTES - 1, 0) < 0)
-		return;
-	p->prober[0] = 0x02;
-	f = own_frame_arp_probe(p->prober, p->gateway);
 	(void)tap_send(&p->tap, (struct virtio_net_hdr){ 0 }, f.bytes, f.len);
 }
 
@@ -89,11 +86,12 @@ void relay_overhear(struct port *p, const uint8_t *frame, size_t len)
 	const struct gate_watchers *w = &p->gate->watchers;
 	const uint8_t *nic = p->gate->core.mac[p->card];
 
-	if (has_gateway(p) && own_frame_is_arp_reply(frame, len, p->prober, p->gateway))
+	if (has_gateway(p) && own_frame_is_arp_reply(frame, len, p->tap.prober, p->gateway))
 		p->unanswered = 0;
 	/* A backup hears its own guest's broadcasts. */
 	if (w->addresses != NULL && p->gate->core.state != GATE_CLOSED)
 		addresses_received(w->addresses, nic, frame, len);
+	relay_learn_received(p, frame, len);
 	if (w->clients != NULL && p->gate->core.state == GATE_HOLDING)
 		clients_received(w->clients, frame, len, now_mono_ns());
 }

@@ -149,6 +149,10 @@ static void look_at_bridge(const struct fit *f, const struct vm_nic *n)
 		return;
 	}
 	ovs = ovs_has_bridge(n->bridge);
+	if (ovs == 1 && !n->unplugged && (n->isolated || n->filter[0] != '\0'))
+		tell(f, HOST_FIT_PROBLEM,
+		     "isolated and filter need a Linux bridge, and %s is Open vSwitch's: give %s "
+		     "another bridge, or remove them (%s)", n->bridge, n->tap, HOST_FIT_LINE(n->line));
 	if (ovs == 1 || (ovs < 0 && ovs != -ENOENT && geteuid() != 0))
 		return; /* only root may ask it */
 	if (there)
@@ -190,6 +194,22 @@ static void look_at_interface(const struct fit *f, const struct vm_nic *n)
 	}
 }
 
+static void look_at_filter(const struct fit *f, const struct vm_nic *n)
+{
+	struct nwfilter_needs needs;
+	char why[512];
+	int rc = nwfilter_check(n, &needs, why, sizeof(why));
+
+	if (rc < 0)
+		tell(f, rc == -EINVAL ? HOST_FIT_PROBLEM : HOST_FIT_TRANSIENT, "%s", why);
+	else if (needs.learns_ip && nwfilter_learning(n) == IP_LEARNING_DHCP && arrival_waits(f->c))
+		tell(f, HOST_FIT_PROBLEM,
+		     "the filter of %s admits only DHCP leases, and that of a running guest is unknown: "
+		     "remusctl adopt %s --reboot", n->tap, f->c->name);
+	else if (nwfilter_check_bridge(n, &needs, why, sizeof(why)) < 0)
+		tell(f, HOST_FIT_CLASH, "%s", why);
+}
+
 /* Only root may ask libvirt, and read the password. */
 static void look_at_guards(const struct fit *f)
 {
@@ -197,8 +217,8 @@ static void look_at_guards(const struct fit *f)
 	char why[512], password[VNC_PASSWORD_BYTES];
 
 	for (const struct vm_nic *n = c->nic; n < c->nic + c->nics; n++)
-		if (n->filter[0] != '\0' && !n->unplugged && nwfilter_check(n, why, sizeof(why)) < 0)
-			tell(f, HOST_FIT_TRANSIENT, "%s", why);
+		if (n->filter[0] != '\0' && !n->unplugged)
+			look_at_filter(f, n);
 	if (c->display_password != NULL &&
 	    vnc_password_read(c->display_password, password, why, sizeof(why)) < 0)
 		tell(f, HOST_FIT_NOTE, "the display will stay closed: %s", why);

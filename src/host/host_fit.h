@@ -13,7 +13,7 @@ enum host_fit_kind {
 	HOST_FIT_PROBLEM,   /* fatal until an administrator acts */
 	HOST_FIT_TRANSIENT, /* fatal now, but may pass: in use, or not up yet */
 	HOST_FIT_NO_BOOT,   /* fatal for a boot here: what is in a disk, which a sync replaces */
-	HOST_FIT_CLASH,	    /* an error, but no reason not to start: another VM's file has the same */
+	HOST_FIT_CLASH,	    /* an error, but no reason not to start, such as another VM's port */
 	HOST_FIT_NOTE,	    /* good here, but worth a look */
 };
 

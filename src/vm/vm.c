@@ -189,6 +189,7 @@ int vm_new(struct vm **out, struct vm_config *cfg, int self, qb_loop_t *loop,
 	vm->env.loop = loop;
 	vm->env.cfg = cfg;
 	vm->env.self = self;
+	vm_network_recall(vm);
 	rc = create_parts(vm, err, err_bytes);
 	if (rc < 0) {
 		vm_free(vm);
@@ -224,7 +225,7 @@ void vm_free(struct vm *vm)
 	if (vm == NULL)
 		return;
 	env = &vm->env;
-	vm_network_preserve(vm);
+	vm_network_preserve(env->cfg, &env->addresses);
 	loop_timer_cancel(&vm->disks_timer);
 	on_change_free(vm->on_change);
 	loop_timer_cancel(&vm->retry);

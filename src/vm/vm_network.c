@@ -9,6 +9,7 @@
 
 #include <qb/qblog.h>
 
+#include "crash.h"
 #include "env_calls.h"
 #include "kept.h"
 #include "read_file.h"
@@ -87,6 +88,7 @@ void vm_network_check(struct vm *vm)
 	struct gate_network net;
 
 	vm->env.gops->network(vm->env.gate, &net);
+	crash_watch_addresses(&vm->env.addresses);
 	fitness_set_as(&vm->env, FITNESS_NETWORK,
 		       net.local ? UNFIT_FOR_FAILOVER : UNFIT_FOR_TAKEOVER, net.why);
 	if (!vm_is_primary(vm)) {
@@ -98,46 +100,55 @@ void vm_network_check(struct vm *vm)
 	leave_if_stranded(vm);
 }
 
-static const char *path_of(const struct vm *vm, char path[PATH_MAX])
+static const char *path_of(const struct vm_config *cfg, char path[PATH_MAX])
 {
-	snprintf(path, PATH_MAX, "%s/%s.addresses", vm->env.cfg->run_dir, vm->env.cfg->name);
+	snprintf(path, PATH_MAX, "%s/%s.addresses", cfg->run_dir, cfg->name);
 	return path;
 }
 
-static void complain(const struct vm *vm, const char *path, int rc)
+static void complain(const struct vm_config *cfg, const char *path, int rc)
 {
 	qb_log(LOG_WARNING,
 	       "%s: %s: %s; the guest's further addresses are learnt again when it "
 	       "uses them",
-	       vm->env.cfg->name, path, strerror(-rc));
+	       cfg->name, path, strerror(-rc));
 }
 
-void vm_network_preserve(const struct vm *vm)
+void vm_network_preserve(const struct vm_config *cfg, const struct addresses *addresses)
 {
 	uint8_t packed[ADDRESSES_BYTES_MAX];
-	size_t bytes = addresses_pack(&vm->env.addresses, packed);
+	size_t bytes = addresses_pack(addresses, packed);
 	char path[PATH_MAX];
 	int fd, rc;
 
-	if (bytes == 0 || !kept_waits(vm->env.cfg))
+	if (bytes == 0 || !kept_waits(cfg))
 		return;
-	fd = open(path_of(vm, path), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+	fd = open(path_of(cfg, path), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 	rc = fd < 0 ? -errno : write_fully(fd, packed, bytes);
 	if (fd >= 0)
 		close(fd);
 	if (rc < 0)
-		complain(vm, path, rc);
+		complain(cfg, path, rc);
+}
+
+void vm_network_recall(struct vm *vm)
+{
+	char packed[ADDRESSES_BYTES_MAX + 1], path[PATH_MAX];
+	int rc = (int)read_file_start(packed, sizeof(packed), "%s", path_of(vm->env.cfg, path));
+
+	if (rc >= 0)
+		rc = addresses_unpack(&vm->env.addresses, (const uint8_t *)packed, (size_t)rc);
+	if (rc < 0 && rc != -ENOENT)
+		complain(vm->env.cfg, path, rc);
 }
 
 void vm_network_restore(struct vm *vm)
 {
-	char packed[ADDRESSES_BYTES_MAX + 1], path[PATH_MAX];
-	int rc = (int)read_file_start(packed, sizeof(packed), "%s", path_of(vm, path));
+	char path[PATH_MAX];
 
-	if (rc >= 0 && vm->kept != NULL)
-		rc = addresses_unpack(&vm->env.addresses, (const uint8_t *)packed, (size_t)rc);
-	if (rc >= 0 && unlink(path) < 0)
-		rc = -errno;
-	if (rc < 0 && rc != -ENOENT)
-		complain(vm, path, rc);
+	if (vm->kept == NULL)
+		memset(&vm->env.addresses, 0, sizeof(vm->env.addresses));
+	crash_watch_addresses(&vm->env.addresses);
+	if (unlink(path_of(vm->env.cfg, path)) < 0 && errno != ENOENT)
+		complain(vm->env.cfg, path, -errno);
 }

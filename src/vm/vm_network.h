@@ -7,7 +7,9 @@
 
 #include "stranded.h"
 
+struct addresses;
 struct vm;
+struct vm_config;
 
 struct vm_network {
 	uint64_t recoveries;	    /* gate.h; the guest was announced after these */
@@ -23,8 +25,11 @@ void vm_network_check(struct vm *vm);
 /* Clients cannot reach a guest on this node, by the latest that the gate knows. */
 bool vm_network_is_cut(const struct vm *vm);
 void vm_network_recheck(const struct vm *vm); /* that takes a moment */
-/* The guest's addresses outlast a restart of remusd that preserves it. */
-void vm_network_preserve(const struct vm *vm);
+/* The guest's addresses outlast a restart or crash of remusd that preserves it. */
+void vm_network_preserve(const struct vm_config *cfg, const struct addresses *addresses);
+/* Before the gate is made, so that its filters admit the guest from the first frame on. */
+void vm_network_recall(struct vm *vm);
+/* Once it is known whether a guest was preserved. */
 void vm_network_restore(struct vm *vm);
 
 #endif

@@ -146,6 +146,8 @@ UNIT_TESTS = \
 	tests/unit/config/test_cluster_key \
 	tests/unit/config/test_witness_list \
 	tests/unit/gate/test_addresses \
+	tests/unit/gate/test_guest_ips \
+	tests/unit/gate/test_nwfilter_xml \
 	tests/unit/vm/test_stranded \
 	tests/unit/epoch/test_patience \
 	tests/unit/epoch/test_cadence \
@@ -651,6 +653,12 @@ tests_unit_config_test_witness_list_LDADD = $(UNIT_LIBS)
 
 tests_unit_gate_test_addresses_SOURCES = tests/unit/gate/test_addresses.c
 tests_unit_gate_test_addresses_LDADD = $(UNIT_LIBS)
+
+tests_unit_gate_test_guest_ips_SOURCES = tests/unit/gate/test_guest_ips.c
+tests_unit_gate_test_guest_ips_LDADD = $(UNIT_LIBS)
+
+tests_unit_gate_test_nwfilter_xml_SOURCES = tests/unit/gate/test_nwfilter_xml.c
+tests_unit_gate_test_nwfilter_xml_LDADD = $(UNIT_LIBS)
 
 tests_unit_vm_test_stranded_SOURCES = tests/unit/vm/test_stranded.c
 tests_unit_vm_test_stranded_LDADD = $(UNIT_LIBS)

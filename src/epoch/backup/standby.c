@@ -510,6 +510,8 @@ void standby_got_frame(struct standby *s, unsigned int type,
 	case WIRE_ADDRESSES:
 		if (addresses_unpack(&s->env->addresses, payload, len) < 0)
 			standby_feed(s, CEV_DATA, false);
+		else if (s->env->addresses.ips.n > 0) /* the NICs' filters need them */
+			s->env->gops->recheck(s->env->gate);
 		break;
 	case WIRE_FITNESS:
 		if (fitness_receive(s->env, &s->fitness, payload, len) < 0)

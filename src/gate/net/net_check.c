@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "nwfilter.h"
 #include "ovs_links.h"
 #include "util.h"
 
@@ -75,18 +74,13 @@ static int add_ovs(struct net_check *c, struct net_card *k)
 	return 0;
 }
 
-/* Joining the bridge again restores both. */
-static enum net_verdict judge_guards(const struct net_check *c, struct net_card *k)
+static enum net_verdict judge_isolation(const struct net_check *c, struct net_card *k)
 {
 	const struct link *port = k->path.joins ? links_find(&c->links, k->path.port) : NULL;
-	const char *lost = port == NULL						 ? NULL :
-			   k->nic.isolated && !port->isolated			 ? "isolation" :
-			   k->tap->recorded && !nwfilter_is_recorded(port->name) ? "filter" :
-										   NULL;
 
-	if (lost == NULL)
+	if (port == NULL || !k->nic.isolated || port->isolated)
 		return NET_GOOD;
-	snprintf(k->why, sizeof(k->why), "%s has lost its %s", port->name, lost);
+	snprintf(k->why, sizeof(k->why), "%s has lost its isolation", port->name);
 	return NET_REJOIN;
 }
 
@@ -121,7 +115,7 @@ static enum net_verdict judge(struct net_check *c, struct net_card *k)
 	if (v == NET_SET_UP && k->path.joins && (k->nic.isolated || k->nic.filter[0] != '\0'))
 		return NET_REJOIN; /* it may be down because a guard has failed */
 	if (v == NET_GOOD)
-		v = judge_guards(c, k);
+		v = judge_isolation(c, k);
 	return v == NET_GOOD ? judge_filter(c, k) : v;
 }
 
@@ -176,9 +170,33 @@ static void check_card(struct net_check *c, struct net_card *k)
 		snprintf(c->repaired, sizeof(c->repaired), "%s", fault);
 }
 
+/* The TAP stays up whatever becomes of its filter, as a domain's does under libvirt. */
+static void check_nwfilter(struct net_check *c, struct net_card *k)
+{
+	char why[NET_LINE_BYTES] = "";
+	enum nwfilter_verdict v;
+
+	k->is_loose = false;
+	if (k->tap == NULL || !k->tap->filter.bound)
+		return;
+	v = nwfilter_maintain(&k->tap->filter, &k->nic, k->tap->prober, why, sizeof(why));
+	if (v == NWFILTER_REPAIRED) {
+		snprintf(c->repaired, sizeof(c->repaired), "%s", why);
+	} else if (v != NWFILTER_GOOD && k->why[0] == '\0') {
+		snprintf(k->why, sizeof(k->why), "%s", why);
+		k->is_loose = v == NWFILTER_LOOSE;
+	}
+}
+
+void net_check_ips(struct net_check *c, unsigned int card, const struct nic_ips *ips)
+{
+	if (c->card[card].tap != NULL)
+		c->card[card].tap->filter.wanted = *ips;
+}
+
 const char *net_check_run(struct net_check *c)
 {
-	const char *first = "";
+	const char *first = "", *loose = "";
 	unsigned int local = 0;
 
 	c->repaired[0] = '\0';
@@ -187,9 +205,16 @@ const char *net_check_run(struct net_check *c)
 		forget_ovs(c);
 	for (struct net_card *k = c->card; k < c->card + c->cards; k++) {
 		check_card(c, k);
-		if (first[0] == '\0')
+		check_nwfilter(c, k);
+		if (k->is_loose)
+			loose = k->why;
+		else if (first[0] == '\0')
 			first = k->why;
 		local += k->why[0] == '\0' && net_is_local(&k->path, &c->links);
+	}
+	if (first[0] == '\0' && loose[0] != '\0') {
+		first = loose;
+		c->unsure = true;
 	}
 	c->local = local > 0 && local == c->cards;
 	if (c->local) /* its first word is for unfit_kind_of_old_reason() */

@@ -20,6 +20,7 @@ struct net_card {
 	struct net_path path;
 	struct net_filter filter;
 	bool on_ovs;	      /* its bridge was Open vSwitch's when it was last seen */
+	bool is_loose;	      /* `why` is about its filter, and clients reach the guest */
 	unsigned int backoff; /* checks until a repair that did not help is tried again */
 	char why[NET_LINE_BYTES];
 };
@@ -28,7 +29,7 @@ struct net_card {
 struct net_check {
 	struct net_card card[VM_NICS_MAX];
 	unsigned int cards, runs;
-	bool unsure; /* this run could not see everything */
+	bool unsure; /* this run could not see everything, or the fault cuts no client off */
 	bool local;  /* the fault is that every card is in a network that ends on this host */
 	struct links links;
 	struct ovs_db *ovs;	       /* NULL: to be queried */
@@ -40,6 +41,8 @@ struct net_check {
 void net_check_add(struct net_check *c, const struct vm_nic *nic, struct tap *tap);
 /* A new vif has this name. */
 void net_check_vif(struct net_check *c, unsigned int card, const char *name);
+/* The addresses that the card's filter is to admit, if it learns them. */
+void net_check_ips(struct net_check *c, unsigned int card, const struct nic_ips *ips);
 /* The first fault that remains, valid until the next call; "": none. */
 const char *net_check_run(struct net_check *c);
 void net_check_fini(struct net_check *c);

@@ -10,62 +10,14 @@
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
-#include <linux/netlink.h>
 
+#include "nft_ask.h"
 #include "nft_rule.h"
 #include "read_file.h"
 #include "util.h"
 
 /* Larger rule sets pass: chains that share other chains would take exponential time. */
 #define CHAINS_MAX 500
-
-/* ---- requests ---- */
-
-struct request {
-	struct nlmsghdr h;
-	struct nfgenmsg about;
-	uint8_t names[2 * (NLA_HDRLEN + NFT_NAME_MAXLEN)];
-};
-
-static struct request request_of(uint16_t type, uint16_t flags, uint8_t family)
-{
-	return (struct request){ .h = { .nlmsg_len = offsetof(struct request, names),
-					.nlmsg_type = (uint16_t)(NFNL_SUBSYS_NFTABLES << 8 | type),
-					.nlmsg_flags = NLM_F_REQUEST | flags },
-				 .about.nfgen_family = family };
-}
-
-static void add_name(struct request *r, uint16_t type, const char *name)
-{
-	const size_t bytes = strnlen(name, NFT_NAME_MAXLEN - 1);
-	const struct nlattr a = { (uint16_t)(sizeof(a) + bytes + 1), type };
-	uint8_t *at = (uint8_t *)r + r->h.nlmsg_len;
-
-	memcpy(at, &a, sizeof(a));
-	memcpy(at + sizeof(a), name, bytes);
-	r->h.nlmsg_len += NLMSG_ALIGN(a.nla_len);
-}
-
-static int ask(const struct request *r, netlink_fn *got, void *ctx)
-{
-	return netlink_ask(NETLINK_NETFILTER, r, r->h.nlmsg_len, got, ctx);
-}
-
-struct number {
-	unsigned int attribute;
-	uint32_t value;
-};
-
-static int got_number(void *ctx, struct span s)
-{
-	struct number *n = ctx;
-	struct nfgenmsg about;
-
-	if (!span_take(&s, &about, sizeof(about)))
-		return -EBADMSG;
-	n->value = nft_u32(span_attr(s, n->attribute));
-	return 1;
-}
 
 /* ---- a packet's ways through the chains of one table ---- */
 
@@ -107,14 +59,11 @@ static int got_rule(void *ctx, struct span s)
 /* 1: the packet may return from the chain; 0; -errno. */
 static int walk_chain(struct walk *w, const char *name)
 {
-	struct request r = request_of(NFT_MSG_GETRULE, NLM_F_DUMP, w->family);
 	struct chain c = { .walk = w };
 	int rc;
 
 	w->may_pass |= ++w->chains > CHAINS_MAX;
-	add_name(&r, NFTA_RULE_TABLE, w->table);
-	add_name(&r, NFTA_RULE_CHAIN, name);
-	rc = w->may_pass ? 0 : ask(&r, got_rule, &c);
+	rc = w->may_pass ? 0 : nft_ask_rules(w->family, w->table, name, got_rule, &c);
 	return rc < 0 ? rc : c.may_return || !c.is_left;
 }
 
@@ -122,13 +71,10 @@ static int walk_chain(struct walk *w, const char *name)
 static int may_pass(struct walk *w, const char *chain, bool policy_accepts)
 {
 	static const uint8_t protocols[] = { IPPROTO_TCP, IPPROTO_UDP };
-	struct request r = request_of(NFT_MSG_GETTABLE, 0, w->family);
-	struct number flags = { NFTA_TABLE_FLAGS, 0 };
-	int rc;
+	uint32_t flags;
+	int rc = nft_ask_table_flags(w->family, w->table, &flags);
 
-	add_name(&r, NFTA_TABLE_NAME, w->table);
-	rc = ask(&r, got_number, &flags);
-	w->may_pass = (flags.value & NFT_TABLE_F_DORMANT) != 0;
+	w->may_pass = (flags & NFT_TABLE_F_DORMANT) != 0;
 	for (size_t i = 0; i < ARRAY_LEN(protocols) && rc >= 0 && !w->may_pass; i++) {
 		w->packet.protocol = protocols[i];
 		rc = walk_chain(w, chain);
@@ -209,28 +155,23 @@ static bool sees_ip(const struct net_path *p, const struct links *l, const struc
 int net_filter_check(struct net_filter *f, const struct net_path *p, const struct links *l)
 {
 	const struct link *br = links_find(l, p->bridge), *uplink = links_find(l, p->uplink);
-	struct request r = request_of(NFT_MSG_GETGEN, 0, NFPROTO_UNSPEC);
-	struct number generation = { NFTA_GEN_ID, 0 };
 	struct net_filter now = { 0 };
 	int rc = br == NULL || br->ovs || uplink == NULL ? -ENOENT :
-							   ask(&r, got_number, &generation);
+							   nft_ask_generation(&now.generation);
 
-	/* The last two: the kernel has no nfnetlink, or no nf_tables. */
-	if (rc == -ENOENT || rc == -EPROTONOSUPPORT || rc == -EINVAL) {
+	if (rc == -ENOENT) {
 		*f = now;
 		return 0;
 	}
 	if (rc < 0)
 		return rc;
-	now.generation = generation.value;
 	now.index = br->index;
 	now.sees_ip = sees_ip(p, l, br, uplink);
 	memcpy(now.bridge, br->name, sizeof(now.bridge));
 	if (now.generation == f->generation && now.index == f->index && now.sees_ip == f->sees_ip &&
 	    strcmp(now.bridge, f->bridge) == 0)
 		return 0;
-	r = request_of(NFT_MSG_GETCHAIN, NLM_F_DUMP, NFPROTO_UNSPEC);
-	rc = ask(&r, got_chain, &(struct search){ &now, br });
+	rc = nft_ask_chains(got_chain, &(struct search){ &now, br });
 	if (rc == 0)
 		*f = now;
 	/* While the rules are being changed, the last verdict stands. */

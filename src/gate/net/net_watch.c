@@ -29,6 +29,7 @@ struct net_watch {
 
 	struct worker worker; /* its lock is for the rest */
 	struct guest_vifs new_vifs;
+	struct nic_ips ips[VM_NICS_MAX];
 	char repaired[NET_LINE_BYTES]; /* to be logged */
 	uint64_t checked_ns;
 	struct gate_network now;
@@ -44,6 +45,8 @@ static void check(struct net_watch *w)
 	for (unsigned int i = 0; i < w->new_vifs.n; i++)
 		net_check_vif(&w->check, i, w->new_vifs.vif[i].name);
 	w->new_vifs.n = 0;
+	for (unsigned int i = 0; i < w->check.cards; i++)
+		net_check_ips(&w->check, i, &w->ips[i]);
 	pthread_mutex_unlock(&w->worker.lock);
 
 	why = net_check_run(&w->check);
@@ -112,6 +115,16 @@ void net_watch_vifs(struct net_watch *w, const struct guest_vifs *vifs)
 	pthread_mutex_lock(&w->worker.lock);
 	w->new_vifs = *vifs;
 	pthread_mutex_unlock(&w->worker.lock);
+}
+
+void net_watch_ips(struct net_watch *w, unsigned int card, const struct nic_ips *ips)
+{
+	if (memcmp(&w->ips[card], ips, sizeof(*ips)) == 0) /* only this thread writes them */
+		return;
+	pthread_mutex_lock(&w->worker.lock);
+	w->ips[card] = *ips;
+	pthread_mutex_unlock(&w->worker.lock);
+	net_watch_hurry(w);
 }
 
 /* Without a thread, the next report checks and tries again. */

@@ -23,6 +23,8 @@ void net_watch_add(struct net_watch *w, const struct vm_nic *nic, struct tap *ta
 bool net_watch_clear(struct net_watch *w);
 /* Of a new guest. */
 void net_watch_vifs(struct net_watch *w, const struct guest_vifs *vifs);
+/* net_check_ips().  A change is checked at once. */
+void net_watch_ips(struct net_watch *w, unsigned int card, const struct nic_ips *ips);
 /* gate_ops.network().  The first call does the first check itself, and starts the thread. */
 void net_watch_report(struct net_watch *w, struct gate_network *out);
 void net_watch_hurry(struct net_watch *w); /* gate_ops.recheck() */

@@ -8,9 +8,11 @@
 #include <linux/if_tun.h>
 #include <linux/sockios.h>
 #include <net/if.h>
+#include <netinet/ether.h>
 #include <qb/qblog.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -18,7 +20,6 @@
 #include "bridge_vlan.h"
 #include "host_net.h"
 #include "links.h"
-#include "nwfilter.h"
 #include "ovs.h"
 #include "packet_socket.h"
 #include "util.h"
@@ -199,10 +200,7 @@ static int guard(struct tap *t, const struct vm_nic *nic, char *err, size_t err_
 			       strerror(-rc));
 	if (nic->filter[0] == '\0')
 		return 0;
-	rc = nwfilter_bind(nic, err, err_bytes);
-	t->filtered |= rc == 0;
-	t->recorded |= rc == 0 && nwfilter_is_recorded(t->name);
-	return rc;
+	return nwfilter_bind(&t->filter, nic, t->prober, err, err_bytes);
 }
 
 /* The interface is down, and in no Linux bridge.  It comes up only when it is in its VLAN and has its
@@ -312,24 +310,29 @@ void tap_close(struct tap *t)
 	if (t->fd >= 0)
 		close(t->fd); /* takes the interface with it */
 	t->fd = -1;
-	if (t->filtered && nwfilter_unbind(t->name) < 0)
+	if (nwfilter_unbind(&t->filter, t->name) < 0)
 		qb_log(LOG_WARNING, "tap '%s': its filter stays: virsh nwfilter-binding-delete %s",
 		       t->name, t->name);
-	t->filtered = t->recorded = false;
 }
 
-int tap_open(struct tap *t, const struct vm_nic *nic, char *err,
+int tap_open(struct tap *t, const struct vm_nic *nic, const struct guest_ips *ips, char *err,
 	     size_t err_bytes)
 {
+	struct ether_addr mac;
 	int rc;
 
-	*t = (struct tap){ .fd = -1, .offload = nic->offload };
+	*t = (struct tap){ .fd = -1, .offload = nic->offload, .prober = { 0x02 } };
 	rc = tap_name_check(nic->tap, "tap", err, err_bytes);
 	if (rc == 0 && nic->bridge[0] != '\0')
 		rc = tap_name_check(nic->bridge, "bridge", err, err_bytes);
 	if (rc < 0)
 		return rc;
 	memcpy(t->name, nic->tap, sizeof(t->name));
+	if (ips != NULL && ether_aton_r(nic->mac, &mac) != NULL)
+		t->filter.wanted = guest_ips_of(ips, mac.ether_addr_octet);
+	if (getrandom(t->prober + 1, MAC_BYTES - 1, 0) < 0)
+		return set_err(err, err_bytes, -errno, "tap '%s': cannot draw an address: %s",
+			       t->name, strerror(errno));
 	t->fd = open("/dev/net/tun", O_RDWR | O_NONBLOCK | O_CLOEXEC);
 	if (t->fd < 0)
 		return set_err(err, err_bytes, -errno,

@@ -8,19 +8,21 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "nwfilter.h"
 #include "vm_config.h"
 
 struct tap {
 	char name[IFNAMSIZ];
 	int fd; /* -1: none */
 	bool offload; /* it passes whole packets, with their headers */
-	bool filtered; /* it has a binding of nwfilter.h */
-	bool recorded; /* and nwfilter_is_recorded() has seen that */
+	uint8_t prober[MAC_BYTES]; /* the source of remusd's own probes, drawn by tap_open() */
+	struct nwfilter filter;
 	char ovs[IFNAMSIZ]; /* bridge of Open vSwitch that has it; "": none */
 };
 
 /* Make the TAP nic->tap (it must not exist yet), join it to nic->bridge unless that is "",
  * as a port of nic->vlan unless that is 0, give it its isolation and filter, and set it up.
+ * The filter begins with those of `ips` that are the NIC's; NULL: none are known.
  * An unplugged one joins nothing.  The bridge is one of the kernel
  * or of Open vSwitch.  It keeps its MTU and its address, which would follow from its ports'.
  * The interface is not persistent: when the descriptor goes, for whatever reason, the kernel
@@ -28,7 +30,7 @@ struct tap {
  *
  * 0, and t->fd is non-blocking and close-on-exec; or -errno with a line in `err` that names
  * the interface, and nothing stays behind. */
-int tap_open(struct tap *t, const struct vm_nic *nic, char *err,
+int tap_open(struct tap *t, const struct vm_nic *nic, const struct guest_ips *ips, char *err,
 	     size_t err_bytes);
 /* One that is not open is allowed. */
 void tap_close(struct tap *t);

@@ -20,7 +20,8 @@ static void work(void *ctx)
 
 	close_all(w);
 	for (w->rc = 0; w->rc == 0 && w->taps < w->nics; w->taps++)
-		w->rc = tap_open(&w->tap[w->taps], &w->nic[w->taps], w->err, sizeof(w->err));
+		w->rc = tap_open(&w->tap[w->taps], &w->nic[w->taps], &w->ips, w->err,
+				 sizeof(w->err));
 	if (w->rc < 0)
 		close_all(w);
 }

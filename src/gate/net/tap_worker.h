@@ -15,7 +15,8 @@
 
 /* All zero at first. */
 struct tap_worker {
-	struct worker job; /* while it runs, the rest is its own */
+	struct guest_ips ips; /* for tap_open(); the owner sets them while no job runs */
+	struct worker job;    /* while it runs, the rest is its own */
 	struct vm_nic nic[VM_NICS_MAX];
 	struct tap tap[VM_NICS_MAX];
 	unsigned int nics, taps;

@@ -15,6 +15,7 @@
 #ifndef REMUS_CRASH_H
 #define REMUS_CRASH_H
 
+#include "addresses.h"
 #include "keeper.h"
 #include "reexec.h"
 #include "vm_config.h"
@@ -30,7 +31,8 @@ struct remusd_note {
 	bool managed;	 /* by Pacemaker */
 	struct reexec_origin origin;
 	uint64_t began_ms;
-	unsigned int crashes; /* in a row, before this remusd */
+	unsigned int crashes;	    /* in a row, before this remusd */
+	struct addresses addresses; /* of the guest, at most a second old */
 };
 
 /* ---- crash_watch.c: in remusd ---- */
@@ -42,6 +44,7 @@ void crash_watch_check(const struct vm_config *cfg);
 /* What the last check has found, for the status; "". */
 const char *crash_watch_problem(void);
 void crash_watch_count(unsigned int crashes);
+void crash_watch_addresses(const struct addresses *addresses);
 
 /* ---- in the keeper ---- */
 

@@ -15,6 +15,7 @@
 #include "log.h"
 #include "process_fd.h"
 #include "util.h"
+#include "vm_network.h"
 
 #define LOOP_PAUSE_S 1 /* between the starts of a remusd that keeps crashing */
 
@@ -88,6 +89,7 @@ int crash_keeper(char **argv)
 	if (note->managed)
 		announce_restart(&cfg, true);
 	kept = crash_preserve(&cfg, fd, crashes);
+	vm_network_preserve(&cfg, &note->addresses);
 	end_children(fd, kept);
 	qb_log(LOG_CRIT, "%s: remusd has crashed; %s", cfg.name,
 	       kept ? "this node's copy is preserved for the next remusd" :

@@ -50,6 +50,14 @@ void crash_watch_count(unsigned int crashes)
 		note->crashes = crashes;
 }
 
+void crash_watch_addresses(const struct addresses *addresses)
+{
+	struct remusd_note *note = keeper_note(NOTE_REMUSD);
+
+	if (note != NULL)
+		note->addresses = *addresses;
+}
+
 int crash_watch_begin(const struct vm_config *cfg, char *const *argv, int lock_fd, bool foreground)
 {
 	const struct driver_ops *driver = driver_find(cfg->driver);

@@ -94,7 +94,7 @@ static void begin(const char *bridge, unsigned int vlan)
 	char err[300];
 
 	snprintf(nic.bridge, sizeof(nic.bridge), "%s", bridge);
-	if (tap_open(&tap, &nic, err, sizeof(err)) < 0)
+	if (tap_open(&tap, &nic, NULL, err, sizeof(err)) < 0)
 		fail_msg("%s", err);
 	net_check_add(&check, &nic, &tap);
 	expect("");

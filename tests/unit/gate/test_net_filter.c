@@ -117,7 +117,7 @@ static void begin(void)
 	sh("echo 1 >" SYSCTL "; ip link add br0 up type bridge; "
 	   "ip link add v0 up master br0 type veth peer name o0; ip link set o0 up");
 	check = (struct net_check){ .cards = 0 };
-	assert_int_equal(tap_open(&tap, &nic, err, sizeof(err)), 0);
+	assert_int_equal(tap_open(&tap, &nic, NULL, err, sizeof(err)), 0);
 	net_check_add(&check, &nic, &tap);
 	while (*net_check_run(&check) != '\0' || !packet_passes()) {
 		assert_true(test_ms() < end);
