@@ -54,12 +54,20 @@ src_remusctl_SOURCES = \
 	src/ctl/disks/archive_restore.c \
 	src/ctl/disks/archive_work.c \
 	src/ctl/disks/archive_write.c \
+	src/ctl/disks/disk_match.c \
+	src/ctl/disks/disk_match.h \
+	src/ctl/disks/disk_traits.c \
+	src/ctl/disks/disk_traits.h \
 	src/ctl/disks/remusctl_quiesce.c \
 	src/ctl/disks/remusctl_quiesce.h \
 	src/ctl/disks/remusctl_resize.c \
 	src/ctl/disks/remusctl_restore.c \
 	src/ctl/disks/remusctl_snapshot.c \
 	src/ctl/disks/remusctl_verify.c \
+	src/ctl/disks/restore.h \
+	src/ctl/disks/restore_input.c \
+	src/ctl/disks/restore_node.c \
+	src/ctl/disks/restore_plan.c \
 	src/ctl/doctor/doctor_alerts.c \
 	src/ctl/doctor/doctor_gather.h \
 	src/ctl/doctor/doctor_host.c \

@@ -183,6 +183,12 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	case 'K':
 		ctl->disk = arg;
 		return 0;
+	case '6':
+		if (ctl->maps == CTL_MAPS_MAX)
+			return set_err(err, err_bytes, -EINVAL, "--map is given more than %d times",
+				       CTL_MAPS_MAX);
+		ctl->map[ctl->maps++] = arg;
+		return 0;
 	case 'I':
 	case 'L':
 	case 'T':

@@ -23,6 +23,8 @@ enum ctl_exit {
 	CTL_REPAIRED = 6, /* verify: the disks differed, and are equal now */
 };
 
+#define CTL_MAPS_MAX 16
+
 struct ctl {
 	bool json;
 	bool shell;		/* status: as lines for a shell */
@@ -43,9 +45,11 @@ struct ctl {
 	bool accept_data_loss;
 	uint64_t generation_above; /* start: at least one more than this */
 	const char *disk;	/* snapshot: which one; NULL: the only one */
+	const char *map[CTL_MAPS_MAX]; /* restore: "diskN=PATH" */
+	unsigned int maps;
 	uint32_t interval_ms, duration_ms, link_mbit, pid; /* estimate; 0: not given */
 	const char *without;	/* nodes that are down, separated by commas; NULL: none */
-	bool dry_run;		/* apply: only show and check */
+	bool dry_run;		/* apply, restore: only show and check */
 	bool reboot;		/* adopt, export: shut the guest down, and boot it */
 	bool keep_guards;	/* adopt: refuse if a guard of the VM would be lost */
 	bool verbose;		/* adopt: all notes */

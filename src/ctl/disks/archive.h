@@ -8,6 +8,8 @@
  * archive.  qemu-img makes it by comparing the two, so nothing tracks writes, and the chain knows nothing
  * of nodes, failovers or reboots.
  *
+ * Since version 0.5.0 the index may have "node", and "disk_id" for each disk there: disk_traits.h.
+ *
  * An int is 0, or -errno with a line.
  */
 #ifndef REMUS_ARCHIVE_H
@@ -31,9 +33,14 @@
 /* ---- archive_index.c ---- */
 
 bool archive_is(const char *dir);
-/* Reads the index of this VM's archive, and checks every file of it and of those before it.  *index is a
- * new reference, and has the further member "links", their number. */
-int archive_open(json_t **index, const char *dir, const char *vm, char *err, size_t err_bytes);
+/* Reads the index of this VM's archive, and checks every file of it and of those before it; of the
+ * disks just `only`, unless that is "".  *index is a new reference, and has the further member "links",
+ * their number. */
+int archive_open(json_t **index, const char *dir, const char *vm, const char *only, char *err,
+		 size_t err_bytes);
+/* The archive's VM.conf. */
+int archive_config(struct vm_config **out, const char *dir, const char *vm, char *err,
+		   size_t err_bytes);
 /* The entry of index's "files"; NULL: there is none. */
 const json_t *archive_file(const json_t *index, const char *name);
 /* Syncs the file, and appends its entry.  It takes `more`, further members, which may be NULL. */
@@ -58,18 +65,16 @@ int archive_compare(const char *const *argv, const char *what, char *err, size_t
 /* DIR/NAME in `out`, which it returns; "" if that is too long. */
 const char *archive_path(char out[PATH_MAX], const char *dir, const char *name);
 
-/* ---- archive_write.c, archive_restore.c: for ctl->more[0], where "-" is a tar stream ---- */
+/* ---- archive_write.c: for ctl->more[0], where "-" is a tar stream ---- */
 
 enum ctl_exit archive_write(const struct ctl *ctl, struct vm_config *cfg, char *err,
 			    size_t err_bytes);
-enum ctl_exit archive_restore(const struct ctl *ctl, char *err, size_t err_bytes);
 
-/* ---- remusctl_snapshot.c, remusctl_restore.c ---- */
+/* ---- remusctl_snapshot.c ---- */
 
 /* All writable disks, into a directory.  *moment is a new object with "time" and "current". */
 enum ctl_exit snapshot_disks(const struct ctl *ctl, struct vm_config *cfg, char *dir,
 			     json_t **moment, char *err, size_t err_bytes);
 void snapshot_tell_time(const char *vm, time_t when, bool current); /* on standard error */
-enum ctl_exit restore_images(const struct ctl *ctl, char *err, size_t err_bytes);
 
 #endif

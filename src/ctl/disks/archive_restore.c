@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* archive_restore.c - restore from an archive; see archive.h.  Nothing is written before all of the chain
+/* archive_restore.c - restore from an archive; see archive.h and restore.h.  Nothing is written before all of the chain
  * is checked, and each disk is one image again. */
 #include <fcntl.h>
 #include <libgen.h>
@@ -12,23 +12,29 @@
 #include "config_doc.h"
 #include "durable_file.h"
 #include "private_file.h"
+#include "restore.h"
 #include "util.h"
 
 struct reading {
+	struct restore *restore;
 	const struct ctl *ctl;
+	const char *only;   /* as in struct restore_input */
 	char dir[PATH_MAX]; /* absolute, so that qemu-img takes no path for a protocol or an option */
 	json_t *index;
 	json_t *restored; /* its members are the paths that an interrupted restore has filled */
-	struct workplace work;
+	struct vm_config *then;
+	struct saved_disks *saved;
 	char *err;
 	size_t err_bytes;
 };
 
 #define ERR(r) (r)->err, (r)->err_bytes
-#define EACH_DISK(f, r)                                                                            \
-	for (size_t f##_i = 0;                                                                     \
-	     ((f) = json_array_get(json_object_get((r)->index, "files"), f##_i)) != NULL; f##_i++) \
-		if (json_object_get(f, "format") != NULL)
+#define EACH_DISK(d, r) for ((d) = (r)->saved->of; (d) < (r)->saved->of + (r)->saved->n; (d)++)
+
+static const json_t *entry(const struct reading *r, const struct saved_disk *d)
+{
+	return archive_file(r->index, d->name);
+}
 
 static int make_image(struct reading *r, const json_t *f, const char *to)
 {
@@ -42,55 +48,84 @@ static int make_image(struct reading *r, const json_t *f, const char *to)
 			   CHILD_NULL, CHILD_NULL, ERR(r));
 }
 
+/* The index has whole seconds.  The configuration was copied just before, and may still have its time. */
+static uint64_t time_taken_ms(const struct reading *r)
+{
+	const long long s = show_num(r->index, "time");
+	struct stat st;
+
+	if (s <= 0)
+		return 0;
+	if (stat(r->then->path, &st) == 0 && st.st_mtime == s && st.st_mtim.tv_nsec != 0)
+		return (uint64_t)s * 1000 + (uint64_t)st.st_mtim.tv_nsec / NS_PER_MS;
+	return (uint64_t)s * 1000 + 999;
+}
+
+static int list_disks(struct reading *r)
+{
+	struct saved_disks *s = r->saved;
+	int rc = archive_config(&r->then, r->dir, r->ctl->vm, ERR(r));
+
+	if (rc < 0)
+		return rc;
+	s->cfg = r->then;
+	s->node = show_str(r->index, "node");
+	s->taken_ms = time_taken_ms(r);
+	s->partial = r->only[0] != '\0';
+	for (const struct vm_disk *line = s->cfg->disk; line < s->cfg->disk + s->cfg->disks;
+	     line++) {
+		struct saved_disk *d = &s->of[s->n];
+
+		snprintf(d->name, sizeof(d->name), "%s.disk%d", r->ctl->vm, line->number);
+		if (line->readonly || (s->partial && strcmp(d->name, r->only) != 0))
+			continue;
+		d->number = line->number;
+		d->qcow2 = line->format == VM_DISK_QCOW2;
+		d->line = line;
+		d->id = strtoull(show_str(entry(r, d), "disk_id"), NULL, 16);
+		d->mapped = r->ctl->disk != NULL;
+		d->target = r->ctl->disk;
+		s->n++;
+	}
+	if (s->partial && s->n == 0)
+		return set_err(ERR(r), -ENOENT,
+			       "%s is no part of the archive %s: move it elsewhere", r->only,
+			       r->dir);
+	return restore_apply_maps(r->restore, s);
+}
+
 /* ---- a VM that this node has ---- */
 
-static int gather(struct reading *r, const json_t *f)
+static int gather(struct reading *r, struct saved_disk *d, const char *work)
 {
-	char from[PATH_MAX], to[PATH_MAX];
+	const bool overlay = json_is_true(json_object_get(entry(r, d), "overlay"));
 
-	archive_path(from, r->dir, show_str(f, "name"));
-	archive_path(to, r->work.path, show_str(f, "name"));
-	if (json_is_true(json_object_get(f, "overlay")))
-		return make_image(r, f, to);
-	return symlink(from, to) == 0 ? 0 : set_err(ERR(r), -errno, "%s: %s", to, strerror(errno));
+	if (d->mapped && d->target == NULL)
+		return 0;
+	archive_path(d->image, overlay ? work : r->dir, d->name);
+	return overlay ? make_image(r, entry(r, d), d->image) : 0;
 }
 
-/* Disks are known by their numbers, which a later disk may have taken over. */
-static int check_disks(struct reading *r, const struct vm_config *c)
+static enum ctl_exit restore_known(struct reading *r)
 {
-	unsigned int disks = 0;
-	char name[VM_NAME_MAX + 16];
-	const json_t *f;
+	static struct images v;
+	struct saved_disk *d;
+	struct workplace work;
+	enum ctl_exit x;
+	int rc = workplace_open(&work, NULL, ERR(r));
 
-	EACH_DISK(f, r)
-	disks++;
-	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++) {
-		snprintf(name, sizeof(name), "%s.disk%d", c->name, d->number);
-		if (!d->readonly && archive_file(r->index, name) == NULL)
-			disks = UINT_MAX;
-	}
-	return disks == c->stored ?
-		       0 :
-		       set_err(ERR(r), -EINVAL,
-			       "the VM had other disks then: compare %s with %s/%s.conf, and apply those",
-			       c->path, r->dir, c->name);
-}
-
-static enum ctl_exit restore_known(struct reading *r, const char *conf)
-{
-	struct ctl images = *r->ctl;
-	struct vm_config *c = NULL;
-	char *dir = r->work.path;
-	const json_t *f;
-	int rc = vm_config_load_text(&c, conf, ERR(r));
-
+	if (rc < 0)
+		return CTL_REFUSED;
+	EACH_DISK(d, r)
+	rc = rc < 0 ? rc : gather(r, d, work.path);
 	if (rc == 0)
-		rc = check_disks(r, c);
-	vm_config_free(c);
-	EACH_DISK(f, r)
-	rc = rc < 0 ? rc : gather(r, f);
-	images.more = &dir;
-	return rc < 0 ? CTL_REFUSED : restore_images(&images, ERR(r));
+		rc = restore_plan(r->restore, r->saved, &v);
+	/* Reading the archive may have taken hours. */
+	if (rc == 0 && !r->ctl->dry_run)
+		rc = restore_check_node(r->restore);
+	x = rc < 0 ? CTL_REFUSED : restore_images(r->restore, &v);
+	workplace_close(&work);
+	return x;
 }
 
 /* ---- a VM that is new here ---- */
@@ -109,10 +144,26 @@ static int compare(struct reading *r, const json_t *f, const char *path)
 			       what, ERR(r));
 }
 
-static int check_place(struct reading *r, const json_t *f)
+static int check_directory(struct reading *r, const char *path)
 {
-	const char *path = show_str(f, "path");
 	char dir[PATH_MAX];
+
+	snprintf(dir, sizeof(dir), "%s", path);
+	if (access(dirname(dir), W_OK) < 0)
+		return set_err(ERR(r), -errno, "%s: %s: create its directory", path,
+			       strerror(errno));
+	return 0;
+}
+
+static const char *former_path(const struct reading *r, const struct saved_disk *d)
+{
+	const char *path = show_str(entry(r, d), "path");
+
+	return path[0] != '\0' ? path : d->line->path_on[0];
+}
+
+static int check_place(struct reading *r, const json_t *f, const char *path)
+{
 	int differs = path[0] != '/' || strncmp(path, "/dev/", 5) == 0;
 
 	if (!differs && access(path, F_OK) == 0 && (differs = compare(r, f, path)) == 0)
@@ -126,11 +177,7 @@ static int check_place(struct reading *r, const json_t *f)
 			       "%s exists, or is a volume: to overwrite it, first install the VM's "
 			       "configuration, from %s/%s.conf",
 			       path, r->dir, r->ctl->vm);
-	snprintf(dir, sizeof(dir), "%s", path);
-	return access(dirname(dir), W_OK) == 0 ?
-		       0 :
-		       set_err(ERR(r), -errno, "%s: %s: create its directory", path,
-			       strerror(errno));
+	return check_directory(r, path);
 }
 
 /* The file gets its name when it is whole, and replaces none. */
@@ -203,90 +250,147 @@ static int restore_file(struct reading *r, const char *end)
 	return f == NULL || access(path, F_OK) == 0 ? 0 : create(r, f, path);
 }
 
-static enum ctl_exit restore_new(struct reading *r, const char *conf)
+static int create_vm(struct reading *r)
 {
-	const json_t *f;
-	int rc = 0;
+	const struct saved_disk *d;
+	char conf[PATH_MAX];
+	int rc;
 
 	(void)mkdir(r->ctl->config_dir, 0755); /* it mostly exists */
-	EACH_DISK(f, r)
-	rc = rc < 0 ? rc : check_place(r, f);
-	if (rc == 0)
-		rc = restore_file(r, ARCHIVE_DOMAIN);
+	rc = restore_file(r, ARCHIVE_DOMAIN);
 	if (rc == 0)
 		rc = restore_file(r, ARCHIVE_PASSWORD);
 	if (rc == 0)
 		rc = restore_file(r, ARCHIVE_XL);
-	EACH_DISK(f, r)
-	if (rc == 0 && json_object_get(r->restored, show_str(f, "path")) == NULL)
-		rc = create(r, f, show_str(f, "path"));
-	if (rc < 0 || install_configuration(r, conf) < 0)
-		return CTL_REFUSED;
-	if (r->ctl->json)
-		puts("{\"ok\": true}");
-	else
-		printf("%s: restore: done: the VM is new here: check %s, then run 'remusctl adopt %s'\n",
-		       r->ctl->vm, conf, r->ctl->vm);
-	return CTL_DONE;
+	EACH_DISK(d, r)
+	if (rc == 0 && json_object_get(r->restored, former_path(r, d)) == NULL)
+		rc = create(r, entry(r, d), former_path(r, d));
+	snprintf(conf, sizeof(conf), "%s/%s.conf", r->ctl->config_dir, r->ctl->vm);
+	return rc < 0 ? rc : install_configuration(r, conf);
+}
+
+static int restore_new(struct reading *r)
+{
+	const struct saved_disk *d;
+	int rc = 0;
+
+	if (r->saved->partial)
+		return set_err(
+			ERR(r), -EINVAL,
+			"the VM is new here, and needs all its disks: name the whole archive, "
+			"or new files with --map");
+	EACH_DISK(d, r)
+	if (rc == 0 && (rc = check_place(r, entry(r, d), former_path(r, d))) == 0)
+		rc = restore_note(r->restore, d->name, former_path(r, d));
+	return rc < 0 || r->ctl->dry_run ? rc : create_vm(r);
+}
+
+/* ---- new files beside the VM ---- */
+
+static int check_new_file(struct reading *r, const struct saved_disk *d)
+{
+	for (const struct saved_disk *other = r->saved->of; other < d; other++)
+		if (other->target != NULL && strcmp(other->target, d->target) == 0)
+			return set_err(ERR(r), -EINVAL, "%s and %s would both become %s",
+				       other->name, d->name, d->target);
+	if (strncmp(d->target, "/dev/", 5) == 0)
+		return set_err(ERR(r), -ENOENT, "%s is no disk of the VM: name one, or a new file",
+			       d->target);
+	return check_directory(r, d->target);
+}
+
+/* qemu-img takes a relative path with a colon for a protocol. */
+static int create_beside(struct reading *r, const struct saved_disk *d)
+{
+	char path[PATH_MAX];
+
+	return create(r, entry(r, d),
+		      d->target[0] == '/' ? d->target : archive_path(path, ".", d->target));
+}
+
+static int restore_beside(struct reading *r)
+{
+	const struct saved_disk *d;
+	int rc = 0;
+
+	EACH_DISK(d, r)
+	if (rc == 0 && d->target != NULL && (rc = check_new_file(r, d)) == 0)
+		rc = restore_note(r->restore, d->name, d->target);
+	EACH_DISK(d, r)
+	if (rc == 0 && d->target != NULL && !r->ctl->dry_run)
+		rc = create_beside(r, d);
+	return rc;
 }
 
 /* ---- the command ---- */
 
 static enum ctl_exit restore_from(struct reading *r, const char *dir)
 {
-	char conf[PATH_MAX];
-	enum ctl_exit x;
-
 	if (realpath(dir, r->dir) == NULL)
 		return set_err(ERR(r), CTL_REFUSED, "%s: %s", dir, strerror(errno));
-	if (archive_open(&r->index, r->dir, r->ctl->vm, ERR(r)) < 0 ||
-	    workplace_open(&r->work, NULL, ERR(r)) < 0)
+	if (archive_open(&r->index, r->dir, r->ctl->vm, r->only, ERR(r)) < 0 || list_disks(r) < 0)
 		return CTL_REFUSED;
-	snprintf(conf, sizeof(conf), "%s/%s.conf", r->ctl->config_dir, r->ctl->vm);
-	x = access(conf, F_OK) == 0 ? restore_known(r, conf) : restore_new(r, conf);
-	workplace_close(&r->work);
-	return x;
+	if (r->restore->cfg != NULL)
+		return restore_known(r);
+	if (r->restore->beside)
+		return restore_beside(r) < 0 ? CTL_REFUSED : CTL_DONE;
+	return restore_new(r) < 0 ? CTL_REFUSED : CTL_DONE;
 }
 
-static enum ctl_exit restore_stream(struct reading *r)
+static int unpack(struct reading *r, const char *file, const char *dir)
+{
+	char why[512];
+	int rc = archive_run(ARGS("tar", "--extract", "--no-same-owner", "--no-overwrite-dir",
+				  "--force-local", "--file", file, "-C", dir),
+			     CHILD_INHERIT, CHILD_NULL, why, sizeof(why));
+
+	if (rc < 0)
+		return set_err(
+			ERR(r), rc,
+			"%s; it needs a whole, uncompressed stream of 'remusctl snapshot %s -', "
+			"and space for it in %s (TMPDIR)",
+			why, r->ctl->vm, dir);
+	if (!archive_is(dir))
+		return set_err(
+			ERR(r), -EMEDIUMTYPE,
+			"the input has no " ARCHIVE_INDEX
+			", so it is no stream of 'remusctl snapshot %s -': give an image or an "
+			"unpacked archive by its name",
+			r->ctl->vm);
+	return 0;
+}
+
+static enum ctl_exit restore_stream(struct reading *r, const char *file)
 {
 	struct workplace unpacked;
 	enum ctl_exit x = CTL_REFUSED;
 
-	if (isatty(STDIN_FILENO))
-		return set_err(ERR(r), CTL_USAGE,
-			       "pipe the output of 'remusctl snapshot %s -' into it", r->ctl->vm);
 	if (workplace_open(&unpacked, NULL, ERR(r)) < 0)
 		return x;
-	if (archive_run(ARGS("tar", "--extract", "--no-same-owner", "--no-overwrite-dir",
-			     "--file=-", "-C", unpacked.path),
-			CHILD_INHERIT, CHILD_NULL, ERR(r)) == 0)
+	if (unpack(r, file, unpacked.path) == 0)
 		x = restore_from(r, unpacked.path);
 	workplace_close(&unpacked);
 	return x;
 }
 
-enum ctl_exit archive_restore(const struct ctl *ctl, char *err, size_t err_bytes)
+enum ctl_exit archive_restore(struct restore *restore, const struct restore_input *in)
 {
-	struct reading r = {
-		.ctl = ctl, .restored = json_object(), .err = err, .err_bytes = err_bytes
-	};
-	json_t *status = NULL;
-	enum ctl_exit x =
-		ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &status, err, err_bytes);
+	static struct saved_disks saved;
+	struct reading r = { .restore = restore,
+			     .ctl = restore->ctl,
+			     .only = in->only,
+			     .restored = json_object(),
+			     .saved = &saved,
+			     .err = restore->err,
+			     .err_bytes = restore->err_bytes };
+	enum ctl_exit x;
 
 	umask(077);
-	/* The restore would refuse that too, but only after all has been read. */
-	if (x == CTL_DONE && status_view(status).runs_guest)
-		x = set_err(err, err_bytes, CTL_REFUSED, "the guest runs here: shut it down first");
-	else if (ctl->disk != NULL)
-		x = set_err(
-			err, err_bytes, CTL_USAGE,
-			"an archive is restored as a whole: for one disk, make an image with 'qemu-img convert'");
+	if (in->kind == INPUT_ARCHIVE)
+		x = restore_from(&r, in->dir);
 	else
-		x = strcmp(ctl->more[0], "-") == 0 ? restore_stream(&r) :
-						     restore_from(&r, ctl->more[0]);
-	json_decref(status);
+		x = restore_stream(&r, r.ctl->more[0]);
+	vm_config_free(r.then);
 	json_decref(r.index);
 	json_decref(r.restored);
 	return x;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* archive_work.c - unfinished files, and the programs that make them; see archive.h. */
-#include <dirent.h>
+#include <ftw.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -17,19 +17,21 @@ const char *archive_path(char out[PATH_MAX], const char *dir, const char *name)
 	return out;
 }
 
-/* A finished archive has left that path. */
+static int remove_entry(const char *path, __attribute__((unused)) const struct stat *st,
+			__attribute__((unused)) int type, struct FTW *at)
+{
+	/* The directory itself comes last, and reports what stays. */
+	if (remove(path) < 0 && at->level == 0)
+		ctl_warn("cannot remove %s: %s", path, strerror(errno));
+	return 0;
+}
+
+/* A finished archive has left that path.  A foreign tar file may have brought directories and links. */
 static void clear(void *ctx)
 {
 	const struct workplace *w = ctx;
-	DIR *dir = opendir(w->path);
-	const struct dirent *e;
 
-	if (dir == NULL)
-		return;
-	while ((e = readdir(dir)) != NULL)
-		(void)unlinkat(dirfd(dir), e->d_name, 0); /* rmdir() reports what stays */
-	closedir(dir);
-	if (rmdir(w->path) < 0)
+	if (nftw(w->path, remove_entry, 16, FTW_DEPTH | FTW_PHYS) < 0 && errno != ENOENT)
 		ctl_warn("cannot remove %s: %s", w->path, strerror(errno));
 }
 

@@ -10,6 +10,7 @@
 #include "archive.h"
 #include "child_run.h"
 #include "disk_image.h"
+#include "disk_traits.h"
 #include "durable_file.h"
 #include "node_files.h"
 #include "private_file.h"
@@ -68,7 +69,7 @@ static int find_way(struct writing *w, const char *previous)
 
 static int open_previous(struct writing *w)
 {
-	int rc = archive_open(&w->previous, w->ctl->since, w->ctl->vm, ERR(w));
+	int rc = archive_open(&w->previous, w->ctl->since, w->ctl->vm, "", ERR(w));
 
 	if (rc == 0 && show_num(w->previous, "links") == ARCHIVE_CHAIN_MAX)
 		return set_err(ERR(w), -ELOOP,
@@ -117,12 +118,28 @@ static int keep_changes(struct writing *w, const struct vm_disk *d, const char *
 		       rc;
 }
 
+/* The index of this node in cfg->listed; -1: the disks are read on another one. */
+static int reading_node(const struct writing *w)
+{
+	return w->ctl->remote == NULL ? node_self(w->cfg) : -1;
+}
+
+static json_t *disk_entry(const struct writing *w, const struct vm_disk *d, bool overlay)
+{
+	const int self = node_self(w->cfg);
+	const char *path = vm_disk_path(d, self < 0 ? 0 : (unsigned int)self);
+	const uint64_t id = reading_node(w) < 0 ? 0 : disk_id(path);
+
+	return json_pack("{s:s, s:b, s:o?, s:o*}", "format", format_of(d), "overlay", overlay,
+			 "path", json_string(path), "disk_id",
+			 id != 0 ? json_sprintf("%016" PRIx64, id) : NULL);
+}
+
 /* An overlay would lack an image's internal snapshots.  The TPM and the UEFI variables are small.  QEMU's
  * user writes a qcow2 header, and must not make qemu-img read another file. */
 static int add_disk(struct writing *w, const struct vm_disk *d)
 {
 	char name[VM_NAME_MAX + 16], path[PATH_MAX], why[300];
-	const int self = node_self(w->cfg);
 	const json_t *before;
 	struct disk_image i;
 	bool overlay;
@@ -140,12 +157,9 @@ static int add_disk(struct writing *w, const struct vm_disk *d)
 	if (overlay)
 		rc = keep_changes(w, d, name, before,
 				  d->format == VM_DISK_RAW ? i.bytes : i.guest_bytes);
-	return rc < 0 ? rc :
-			archive_add(w->index, w->work.path, name,
-				    json_pack("{s:s, s:b, s:s*}", "format", format_of(d), "overlay",
-					      overlay, "path",
-					      vm_disk_path(d, self < 0 ? 0 : (unsigned int)self)),
-				    ERR(w));
+	return rc < 0 ?
+		       rc :
+		       archive_add(w->index, w->work.path, name, disk_entry(w, d, overlay), ERR(w));
 }
 
 /* `from` NULL: the file of that name beside the configuration. */
@@ -266,6 +280,7 @@ enum ctl_exit archive_write(const struct ctl *ctl, struct vm_config *cfg, char *
 {
 	struct writing w = { .ctl = ctl, .cfg = cfg, .err = err, .err_bytes = err_bytes };
 	const bool streams = strcmp(ctl->more[0], "-") == 0;
+	const int node = reading_node(&w);
 	enum ctl_exit x = CTL_REFUSED;
 	uint64_t id;
 
@@ -274,8 +289,9 @@ enum ctl_exit archive_write(const struct ctl *ctl, struct vm_config *cfg, char *
 	if (getrandom(&id, sizeof(id), 0) != sizeof(id))
 		return set_err(err, err_bytes, CTL_REFUSED, "getrandom: %s", strerror(errno));
 	umask(077);
-	w.index = json_pack("{s:i, s:s, s:o, s:b, s:[]}", "format", ARCHIVE_FORMAT, "vm", cfg->name,
-			    "id", json_sprintf("%016" PRIx64, id), "quiesced", ctl->quiesce,
+	w.index = json_pack("{s:i, s:s, s:o, s:s*, s:b, s:[]}", "format", ARCHIVE_FORMAT, "vm",
+			    cfg->name, "id", json_sprintf("%016" PRIx64, id), "node",
+			    node < 0 ? NULL : cfg->listed[node].name, "quiesced", ctl->quiesce,
 			    "files");
 	if ((streams || find_target(&w, ctl->more[0]) == 0) &&
 	    (ctl->since == NULL || open_previous(&w) == 0) &&

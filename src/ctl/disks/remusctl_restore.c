@@ -15,18 +15,20 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "archive.h"
+#include "config_doc.h"
 #include "discard.h"
 #include "disk_file.h"
 #include "disk_image.h"
+#include "disk_traits.h"
 #include "node_remove.h"
 #include "remusctl.h"
-#include "remusctl_images.h"
+#include "restore.h"
 #include "store.h"
 #include "store_process.h"
 #include "util.h"
 
 #define PIECE_BYTES ((size_t)64 << 10)
+#define ERR(r) (r)->err, (r)->err_bytes
 #define PRESERVED_HERE "a preserved guest waits here for the next remusd: start remusd first"
 
 /* ---- the store, in this process ---- */
@@ -205,6 +207,9 @@ static int check_format(const struct image *i, const struct disk_image *found, c
 			       "%s has data in another file: make one image of "
 			       "both with 'qemu-img convert -O qcow2'",
 			       i->path);
+	if (found->qcow2 && found->guest_bytes == 0)
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s has a damaged qcow2 header: see 'qemu-img check'", i->path);
 	if (found->bytes == 0 || (!found->qcow2 && found->bytes % DISK_SECTOR != 0))
 		return set_err(err, err_bytes, -EINVAL,
 			       "%s is empty, or not a multiple of %u bytes: it is compressed or "
@@ -360,69 +365,230 @@ static int restore(const struct vm_config *cfg, const struct images *v,
 	return rc == 0 ? close_store(&o, store_restore_end(o.s), err, err_bytes) : rc;
 }
 
-static enum ctl_exit take_and_restore(const struct ctl *ctl, const struct vm_config *cfg,
-				      bool has_remusd, struct images *v, char *err,
-				      size_t err_bytes)
+/* A change that waits for the next boot may take a restored disk away. */
+static int check_next_boot(struct restore *r, const struct images *v)
 {
-	enum ctl_exit x = images_choose(ctl, cfg, v, err, err_bytes);
+	char path[PATH_MAX], ignored[8]; /* a boot leaves an invalid file aside too */
+	struct config_doc next = { 0 };
+	char *text = NULL;
+	int rc = 0;
+
+	snprintf(path, sizeof(path), "%s.next", r->cfg->path);
+	if (config_doc_read(&text, path, ignored, sizeof(ignored)) == 0)
+		(void)config_doc_set(&next, r->ctl->vm, path, text, ignored, sizeof(ignored));
+	for (unsigned int i = 0; next.cfg != NULL && rc == 0 && i < v->n; i++)
+		if (restore_disk_at(next.cfg, v->of[i].disk->path[r->cfg->self]) == NULL)
+			rc = set_err(
+				ERR(r), -ESTALE,
+				"the next boot uses %s, which lacks the disk %s: stop remusd on "
+				"all nodes, and run 'remusctl apply %s' first",
+				path, v->of[i].disk->path[r->cfg->self], r->ctl->vm);
+	config_doc_free(&next);
+	return rc;
+}
+
+static void print_plan(FILE *f, const struct restore *r)
+{
+	const json_t *line;
+	size_t i;
+
+	json_array_foreach(r->plan, i, line) {
+		const char *from = show_str(line, "from"), *to = show_str(line, "to");
+
+		if (from[0] == '\0')
+			fprintf(f, "%s: restore: %s stays as it is\n", r->ctl->vm, to);
+		else if (to[0] == '\0')
+			fprintf(f, "%s: restore: %s is left out\n", r->ctl->vm, from);
+		else
+			fprintf(f, "%s: restore: %s goes onto %s\n", r->ctl->vm, from, to);
+	}
+}
+
+static enum ctl_exit take_and_restore(struct restore *r, const struct images *v)
+{
+	enum ctl_exit x = CTL_DONE;
 	struct discard_permit permit;
 	json_t *reply = NULL;
-	int lock;
+	int lock = lock_disks(r->cfg, ERR(r));
 
-	for (unsigned int i = 0; x == CTL_DONE && i < v->n; i++)
-		if (open_image(cfg, &v->of[i], err, err_bytes) < 0)
-			x = CTL_REFUSED;
-	if (x != CTL_DONE)
-		return x;
-	lock = lock_disks(cfg, err, err_bytes);
 	if (lock < 0)
 		return CTL_REFUSED;
-	if (has_remusd)
-		x = ctl_request(ctl,
+	if (r->has_remusd)
+		x = ctl_request(r->ctl,
 				json_pack("{s:s, s:b}", "cmd", "release", "partial",
-					  v->n < cfg->stored),
-				&reply, err, err_bytes);
+					  v->n < r->cfg->stored),
+				&reply, ERR(r));
 	json_decref(reply);
-	permit = decide_restore(cfg);
-	if (x == CTL_DONE && restore(cfg, v, &permit, err, err_bytes) < 0)
+	if (x == CTL_DONE && !r->ctl->json)
+		print_plan(stderr, r);
+	permit = decide_restore(r->cfg);
+	if (x == CTL_DONE && restore(r->cfg, v, &permit, ERR(r)) < 0)
 		x = CTL_REFUSED;
 	close(lock);
 	return x;
 }
 
-enum ctl_exit restore_images(const struct ctl *ctl, char *err, size_t err_bytes)
+enum ctl_exit restore_images(struct restore *r, struct images *v)
+{
+	enum ctl_exit x = check_next_boot(r, v) < 0 ? CTL_REFUSED : CTL_DONE;
+
+	for (unsigned int i = 0; x == CTL_DONE && i < v->n; i++)
+		if (open_image(r->cfg, &v->of[i], ERR(r)) < 0)
+			x = CTL_REFUSED;
+	if (x == CTL_DONE && !r->ctl->dry_run)
+		x = take_and_restore(r, v);
+	for (unsigned int i = 0; i < v->n; i++)
+		if (v->of[i].fd >= 0)
+			close(v->of[i].fd);
+	return x;
+}
+
+/* ---- restore: the command ---- */
+
+static enum ctl_exit restore_image(struct restore *r)
 {
 	static struct images v;
-	struct vm_config *cfg = NULL;
-	json_t *status = NULL;
-	enum ctl_exit x;
-	bool has_remusd;
+	enum ctl_exit x = images_choose(r->ctl, r->cfg, &v, ERR(r));
 
-	x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &status, err, err_bytes);
-	has_remusd = x == CTL_DONE;
-	if (has_remusd || x == CTL_NO_ANSWER)
-		x = load(ctl, has_remusd ? show_str(status, "node") : NULL, &cfg, err, err_bytes);
-	if (x == CTL_DONE)
-		x = take_and_restore(ctl, cfg, has_remusd, &v, err, err_bytes);
-	for (unsigned int i = 0; i < v.n; i++)
-		if (v.of[i].fd >= 0)
-			close(v.of[i].fd);
+	if (x != CTL_DONE)
+		return x;
+	if (restore_note(r, v.of[0].path, v.of[0].disk->path[r->cfg->self]) < 0)
+		return CTL_REFUSED;
+	return restore_images(r, &v);
+}
+
+static enum ctl_exit restore_directory(struct restore *r, const char *dir)
+{
+	static struct saved_disks saved;
+	static struct images v;
+
+	if (restore_input_list(r, dir, &saved) < 0 || restore_apply_maps(r, &saved) < 0 ||
+	    restore_plan(r, &saved, &v) < 0)
+		return CTL_REFUSED;
+	return restore_images(r, &v);
+}
+
+static bool is_archived(const struct restore_input *in)
+{
+	return in->kind != INPUT_IMAGE && in->kind != INPUT_DIRECTORY;
+}
+
+static int check_words(struct restore *r, const struct restore_input *in, const char *conf)
+{
+	const struct ctl *ctl = r->ctl;
+	struct vm_config *cfg = NULL;
+	int rc = 0;
+
+	if (in->kind == INPUT_STREAM && isatty(STDIN_FILENO))
+		return set_err(ERR(r), -EINVAL,
+			       "pipe the output of 'remusctl snapshot %s -' into it", ctl->vm);
+	if (ctl->disk != NULL && in->kind != INPUT_IMAGE && in->only[0] == '\0')
+		return set_err(ERR(r), -EINVAL,
+			       "--disk is for one image: name a file %s.diskN, or use --map",
+			       ctl->vm);
+	if (ctl->maps == 0)
+		return 0;
+	if (in->kind == INPUT_IMAGE || ctl->disk != NULL)
+		return set_err(ERR(r), -EINVAL,
+			       "--map is for an archive or a directory, and --disk for one image");
+	if (access(conf, F_OK) == 0)
+		rc = vm_config_load_text(&cfg, conf, ERR(r));
+	if (rc == 0)
+		rc = restore_read_maps(r, cfg);
 	vm_config_free(cfg);
+	if (rc == 0 && r->beside && !is_archived(in))
+		return set_err(ERR(r), -EINVAL,
+			       "--map names no disk of the VM; for a new file, copy the image");
+	return rc;
+}
+
+/* remusd would refuse a running guest too, but only after all has been read. */
+static enum ctl_exit prepare_node(struct restore *r)
+{
+	json_t *status = NULL;
+	enum ctl_exit x = ctl_request(r->ctl, json_pack("{s:s}", "cmd", "status"), &status, ERR(r));
+
+	r->has_remusd = x == CTL_DONE;
+	if (r->has_remusd || x == CTL_NO_ANSWER)
+		x = load(r->ctl, r->has_remusd ? show_str(status, "node") : NULL, &r->cfg, ERR(r));
+	if (x == CTL_DONE && status_view(status).runs_guest)
+		x = set_err(ERR(r), CTL_REFUSED, "the guest runs here: shut it down first");
+	if (x == CTL_DONE && status_view(status).state == SEEN_STANDBY &&
+	    status_view(status).link_up)
+		x = set_err(ERR(r), CTL_REFUSED, "the guest runs on %s: shut it down first",
+			    show_str(status, "peer"));
 	json_decref(status);
-	if (x == CTL_DONE)
-		print_done(ctl);
+	if (x == CTL_DONE && r->has_remusd && disks_check_applied(r->ctl, r->cfg, ERR(r)) < 0)
+		return CTL_REFUSED;
+	if (x == CTL_DONE && restore_check_node(r) < 0)
+		return CTL_REFUSED;
 	return x;
+}
+
+static enum ctl_exit restore_input(struct restore *r, const char *conf)
+{
+	static struct restore_input in;
+	enum ctl_exit x = CTL_DONE;
+
+	if (restore_input_find(r, &in) < 0)
+		return CTL_REFUSED;
+	if (check_words(r, &in, conf) < 0)
+		return CTL_USAGE;
+	if (r->beside)
+		return archive_restore(r, &in);
+	if (!is_archived(&in) || access(conf, F_OK) == 0)
+		x = prepare_node(r);
+	else if (restore_check_new(r) < 0)
+		x = CTL_REFUSED;
+	if (x != CTL_DONE)
+		return x;
+	if (in.kind == INPUT_IMAGE)
+		return restore_image(r);
+	return in.kind == INPUT_DIRECTORY ? restore_directory(r, in.dir) : archive_restore(r, &in);
+}
+
+static void print_result(const struct restore *r, const char *conf)
+{
+	const struct ctl *ctl = r->ctl;
+
+	if (ctl->json) {
+		fputs("{\"ok\": true, \"disks\": ", stdout);
+		(void)json_dumpf(r->plan, stdout, 0); /* main() reports an error */
+		puts(ctl->dry_run ? ", \"dry_run\": true}" : "}");
+		return;
+	}
+	if (ctl->dry_run || r->cfg == NULL)
+		print_plan(ctl->dry_run ? stdout : stderr, r);
+	if (ctl->dry_run)
+		printf("%s: restore: dry run: nothing was changed\n", ctl->vm);
+	else if (r->beside)
+		printf("%s: restore: done: these are new files, and the VM is unchanged\n",
+		       ctl->vm);
+	else if (r->cfg == NULL)
+		printf("%s: restore: done: the VM is new here: check %s, then run 'remusctl adopt %s'\n",
+		       ctl->vm, conf, ctl->vm);
+	else
+		print_done(ctl);
 }
 
 enum ctl_exit ctl_restore(const struct ctl *ctl, char *err, size_t err_bytes)
 {
+	struct restore r = { .ctl = ctl, .err = err, .err_bytes = err_bytes };
+	char conf[PATH_MAX];
+	enum ctl_exit x;
+
 	if (ctl->n_more != 1) {
 		set_err(err, err_bytes, -EINVAL,
 			"restore takes the name of one image, or of a "
 			"snapshot's directory (remusctl help)");
 		return CTL_USAGE;
 	}
-	return strcmp(ctl->more[0], "-") == 0 || archive_is(ctl->more[0]) ?
-		       archive_restore(ctl, err, err_bytes) :
-		       restore_images(ctl, err, err_bytes);
+	snprintf(conf, sizeof(conf), "%s/%s.conf", ctl->config_dir, ctl->vm);
+	r.plan = json_array();
+	x = restore_input(&r, conf);
+	if (x == CTL_DONE)
+		print_result(&r, conf);
+	vm_config_free(r.cfg);
+	json_decref(r.plan);
+	return x;
 }

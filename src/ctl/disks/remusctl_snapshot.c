@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "archive.h"
+#include "disk_traits.h"
 #include "durable_file.h"
 #include "line_buffer.h"
 #include "remote.h"
@@ -263,6 +264,8 @@ static enum ctl_exit take(const struct ctl *ctl, struct vm_config *cfg,
 	enum ctl_exit x = images_choose(ctl, cfg, v, err, err_bytes);
 
 	set_moment(moment, time(NULL), true);
+	if (x == CTL_DONE && ctl->remote == NULL && disks_check_applied(ctl, cfg, err, err_bytes) < 0)
+		x = CTL_REFUSED;
 	if (x == CTL_DONE && ctl->remote == NULL)
 		x = take_here(ctl, cfg, v, moment, err, err_bytes);
 	else if (x == CTL_DONE && (x = make_files(v, err, err_bytes)) == CTL_DONE)

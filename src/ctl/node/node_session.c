@@ -13,6 +13,7 @@
 #include "node_witness.h"
 #include "reconcile.h"
 #include "remote.h"
+#include "restore.h"
 #include "util.h"
 
 #define WAIT_MS_MAX 604800000 /* a week */
@@ -164,6 +165,7 @@ static const struct operation {
 	{ "witness", op_witness, LOCK },
 	{ "console", node_op_console, 0 },
 	{ "history", node_op_history, CONFIG },
+	{ "ticket", node_op_ticket, CONFIG },
 	{ "verify", node_op_verify, CONFIG },
 	{ "snapshot", node_op_snapshot, CONFIG },
 	{ "snapshot-read", node_op_snapshot_read, 0 },

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "disk_traits.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "archive.h"
+#include "child_run.h"
+#include "disk_identity.h"
+#include "disk_image.h"
+#include "read_file.h"
+#include "util.h"
+
+#define PIECE_BYTES ((size_t)64 << 10)
+
+static bool open_disk(struct disk_file *f, const char *path)
+{
+	f->fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	return f->fd >= 0 && disk_file_measure(f) == 0;
+}
+
+uint64_t disk_id(const char *path)
+{
+	struct disk_identity identity;
+	struct disk_file f = { 0 };
+	bool known = open_disk(&f, path) && disk_identity_of(&f, &identity) == 0;
+
+	if (f.fd >= 0)
+		close(f.fd);
+	return known ? identity.id : 0;
+}
+
+uint64_t disk_birth_ms(const char *path)
+{
+	struct statx st;
+
+	if (statx(AT_FDCWD, path, 0, STATX_TYPE | STATX_BTIME, &st) < 0 || !S_ISREG(st.stx_mode) ||
+	    (st.stx_mask & STATX_BTIME) == 0)
+		return 0;
+	return (uint64_t)st.stx_btime.tv_sec * 1000 + st.stx_btime.tv_nsec / NS_PER_MS;
+}
+
+/* QEMU's user writes a qcow2 header, and must not make qemu-img read another file. */
+static bool is_plain_qcow2(const char *path)
+{
+	struct disk_image i;
+
+	return disk_image_peek(path, &i) == 0 && i.qcow2 && !i.backing_file && !i.data_file;
+}
+
+static void read_start(const char *path, uint8_t *head)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	if (read_fully(fd, head, DISK_HEAD_BYTES) < 0)
+		memset(head, 0, DISK_HEAD_BYTES);
+	close(fd);
+}
+
+void disk_read_head(const char *path, bool qcow2, const char *scratch, uint8_t *head)
+{
+	char raw[PATH_MAX], from[PATH_MAX + 8], to[PATH_MAX + 8], size[32], ignored[8];
+
+	memset(head, 0, DISK_HEAD_BYTES);
+	if (!qcow2) {
+		read_start(path, head);
+		return;
+	}
+	snprintf(from, sizeof(from), "if=%s", path);
+	snprintf(to, sizeof(to), "of=%s", archive_path(raw, scratch, "head"));
+	snprintf(size, sizeof(size), "bs=%zu", DISK_HEAD_BYTES);
+	if (is_plain_qcow2(path) &&
+	    archive_run(ARGS("qemu-img", "dd", "-U", "-f", "qcow2", "-O", "raw", size, "count=1",
+			     from, to),
+			CHILD_NULL, CHILD_NULL, ignored, sizeof(ignored)) == 0)
+		read_start(raw, head);
+}
+
+static bool has_only_zeroes(const char *path)
+{
+	static uint8_t piece[PIECE_BYTES];
+	struct disk_file f = { 0 };
+	bool blank = open_disk(&f, path);
+
+	for (uint64_t at = 0, n; blank && at < f.bytes; at += n) {
+		n = disk_file_hole(&f, at, f.bytes - at);
+		if (n > 0)
+			continue;
+		n = min_u64(PIECE_BYTES, f.bytes - at);
+		blank = pread(f.fd, piece, n, (off_t)at) == (ssize_t)n && is_all_zero(piece, n);
+	}
+	if (f.fd >= 0)
+		close(f.fd);
+	return blank;
+}
+
+bool disk_has_no_data(const char *path, bool qcow2, const char *scratch)
+{
+	char empty[PATH_MAX], ignored[8];
+	struct stat st;
+	int fd;
+
+	if (stat(path, &st) < 0)
+		return errno == ENOENT;
+	if (S_ISREG(st.st_mode) && st.st_size == 0)
+		return true;
+	if (!qcow2 || !is_plain_qcow2(path))
+		return has_only_zeroes(path);
+	fd = open(archive_path(empty, scratch, "empty"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return false;
+	close(fd);
+	/* Images of different sizes are equal if the rest of the larger one is zero: qemu-img(1). */
+	return archive_compare(ARGS("qemu-img", "compare", "-q", "-U", "-f", "qcow2", "-F", "raw",
+				    path, empty),
+			       path, ignored, sizeof(ignored)) == 0;
+}
+
+/* ---- the disks that remusd has ---- */
+
+/* Only the disks.  NULL: no remusd answers, or it is of version 0.1.0. */
+static struct vm_config *running_disks(const struct ctl *ctl)
+{
+	static const char key[] = "disk = ";
+	struct config_lines lines = { 0 };
+	struct vm_config *running = NULL;
+	json_t *reply = NULL, *line;
+	char ignored[8];
+	bool known = ctl_request(ctl, json_pack("{s:s}", "cmd", "config"), &reply, ignored,
+				 sizeof(ignored)) == CTL_DONE;
+	size_t i;
+
+	json_array_foreach(json_object_get(reply, "values"), i, line) {
+		const char *text = json_string_value(line);
+
+		if (known && text != NULL && strncmp(text, key, strlen(key)) == 0)
+			known = config_lines_add(&lines, "disk", text + strlen(key), 1) == 0;
+	}
+	if (known)
+		running = vm_config_skim(&lines);
+	config_lines_free(&lines);
+	json_decref(reply);
+	return running;
+}
+
+/* remusd leaves out the lines that are not UTF-8. */
+static bool can_be_reported(const struct vm_config *c)
+{
+	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++)
+		for (unsigned int i = 0; i < VM_NODES_MAX && d->path_on[i] != NULL; i++) {
+			json_t *path = json_string(d->path_on[i]);
+
+			if (path == NULL)
+				return false;
+			json_decref(path);
+		}
+	return true;
+}
+
+static bool share_a_path(const struct vm_disk *a, const struct vm_disk *b)
+{
+	for (unsigned int i = 0; i < VM_NODES_MAX; i++)
+		for (unsigned int j = 0; j < VM_NODES_MAX; j++)
+			if (a->path_on[i] != NULL && b->path_on[j] != NULL &&
+			    strcmp(a->path_on[i], b->path_on[j]) == 0)
+				return true;
+	return false;
+}
+
+int disks_check_applied(const struct ctl *ctl, const struct vm_config *cfg, char *err,
+			size_t err_bytes)
+{
+	struct vm_config *running = can_be_reported(cfg) ? running_disks(ctl) : NULL;
+	int rc = 0;
+
+	for (unsigned int i = 0; running != NULL && rc == 0 && i < cfg->disks; i++) {
+		const struct vm_disk *d = &cfg->disk[i];
+		const struct vm_disk *has = d->readonly ? d : vm_config_stored(running, d->number);
+
+		if (!d->readonly && (has == NULL || !share_a_path(d, has)))
+			rc = set_err(err, err_bytes, -ESTALE,
+				     "%s:%u: disk %d is %s here, but remusd has %s: undo the edit, "
+				     "or run 'remusctl apply %s'",
+				     cfg->path, d->line, d->number, d->path_on[0],
+				     has != NULL ? has->path_on[0] : "none", ctl->vm);
+	}
+	vm_config_free(running);
+	return rc;
+}

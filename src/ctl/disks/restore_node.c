@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * restore_node.c - would the guest boot from this node's disks?  See restore.h.
+ *
+ * Two nodes compare their disks before a boot, and the restored ones win.  With more nodes, Pacemaker
+ * chooses by the tickets which two start a remusd (ra_may_offer()), and the others' disks are never
+ * looked at.  So the restore must be on a node that had the guest last.
+ */
+#include <time.h>
+
+#include "cluster_tool.h"
+#include "cluster_view.h"
+#include "node_group.h"
+#include "node_remove.h"
+#include "restore.h"
+#include "ticket.h"
+#include "util.h"
+
+#define ERR(r) (r)->err, (r)->err_bytes
+
+struct survey {
+	struct restore *r;
+	const char *self;
+	struct node_group *group; /* NULL: no node could be asked */
+	struct cluster cluster;
+	bool of_pacemaker; /* it answers, and has the VM */
+};
+
+static struct node_member *member(const struct survey *s, const char *name)
+{
+	return s->group != NULL ? node_group_member(s->group, name) : NULL;
+}
+
+static bool is_other(const struct survey *s, const char *name)
+{
+	return strcmp(name, s->self) != 0 && !node_is_left_out(s->r->ctl, name);
+}
+
+/* ---- a guest, or a replica that can become one ---- */
+
+static int check_member(struct survey *s, struct node_member *m)
+{
+	const char *obstacle = node_remove_obstacle(m->status, m->preserved);
+
+	if (obstacle != NULL)
+		return set_err(ERR(s->r), -EBUSY,
+			       "on %s, %s, with the disks as they are there: see 'remusctl status "
+			       "%s' there, and shut the guest down first",
+			       m->node.name, obstacle, s->r->ctl->vm);
+	return 0;
+}
+
+/* The cluster's attribute follows a monitor, so a node's own answer comes first. */
+static int check_reported(struct survey *s)
+{
+	json_t *all = cluster_view(&s->cluster, (int64_t)time(NULL)), *vm;
+	int rc = 0;
+	size_t i;
+
+	json_array_foreach(all, i, vm) {
+		const char *node = show_str(vm, "primary");
+
+		if (strcmp(show_str(vm, "vm"), s->r->ctl->vm) == 0 && node[0] != '\0' &&
+		    is_other(s, node) && member(s, node) == NULL)
+			rc = set_err(ERR(s->r), -EBUSY, "the guest runs on %s: shut it down first",
+				     node);
+	}
+	json_decref(all);
+	return rc;
+}
+
+/* The guest's node is the more useful one to name, so it is looked for first. */
+static int check_down(struct survey *s)
+{
+	int rc = s->of_pacemaker ? check_reported(s) : 0;
+
+	for (unsigned int i = 0; rc == 0 && s->group != NULL && i < s->group->members; i++) {
+		struct node_member *m = &s->group->member[i];
+
+		if (m != s->group->self && status_view(node_group_status(s->group, m)).runs_guest)
+			rc = set_err(ERR(s->r), -EBUSY, "the guest runs on %s: shut it down first",
+				     m->node.name);
+	}
+	for (unsigned int i = 0; rc == 0 && s->group != NULL && i < s->group->members; i++)
+		if (&s->group->member[i] != s->group->self)
+			rc = check_member(s, &s->group->member[i]);
+	return rc;
+}
+
+/* ---- which node had the guest last ---- */
+
+static int load_ticket(const struct vm_config *c, struct ticket *t, char *err, size_t err_bytes)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s.ticket", c->state_dir, c->name);
+	return ticket_load(t, path, err, err_bytes);
+}
+
+int node_op_ticket(struct node_call *c)
+{
+	struct ticket t;
+	int rc = load_ticket(c->conf.cfg, &t, c->err, sizeof(c->err));
+
+	if (rc == 0)
+		rc = node_put(c, "generation", json_integer((json_int_t)t.generation));
+	if (rc == 0)
+		rc = node_put(c, "ticket", json_integer(t.state));
+	return rc < 0 ? rc : node_put(c, "holder", json_string(t.holder));
+}
+
+/* False: the node does not answer, or is of version 0.4.0. */
+static bool ask_ticket(struct survey *s, const char *node, struct ticket *t)
+{
+	struct node_member *m = member(s, node);
+	json_t *reply = NULL;
+	char ignored[8];
+	bool known = m != NULL && node_group_call(s->group, m, json_pack("{s:s}", "op", "ticket"),
+						  &reply, ignored, sizeof(ignored)) == CTL_DONE;
+	const long long state = show_num(reply, "ticket");
+
+	known = known && state >= TICKET_NONE && state <= TICKET_ALONE;
+	if (known) {
+		*t = (struct ticket){ .generation = (uint64_t)show_num(reply, "generation"),
+				      .state = (enum ticket_state)state };
+		snprintf(t->holder, sizeof(t->holder), "%s", show_str(reply, "holder"));
+	}
+	json_decref(reply);
+	return known;
+}
+
+static bool ask_cluster_ticket(struct survey *s, struct ticket *t)
+{
+	struct claim c;
+
+	if (!s->of_pacemaker || !cluster_ticket(&s->cluster, &c))
+		return false;
+	*t = (struct ticket){ .generation = c.generation, .state = c.state };
+	snprintf(t->holder, sizeof(t->holder), "%s", cluster_names(&s->cluster, c.holder));
+	return true;
+}
+
+/* The ticket `none` names nobody.  The node that has it has ended the guest. */
+static void keep_newer(struct ticket *newest, const struct ticket *t, const char *of)
+{
+	int order = ticket_cmp(t, newest);
+
+	if (order < 0 || (order == 0 && newest->holder[0] != '\0') || t->generation == 0)
+		return;
+	*newest = *t;
+	if (t->state == TICKET_NONE)
+		snprintf(newest->holder, sizeof(newest->holder), "%s", of);
+}
+
+static int check_first_boot(struct survey *s)
+{
+	const struct vm_config *c = s->r->cfg;
+
+	if (c->source != NULL && is_other(s, c->source))
+		return set_err(
+			ERR(s->r), -EREMOTE,
+			"the guest has never run, and will boot from the disks of its source: "
+			"restore it on %s",
+			c->source);
+	if (c->source == NULL && s->of_pacemaker)
+		return set_err(ERR(s->r), -EREMOTE,
+			       "the guest has never run, and may boot on any node: first add "
+			       "'source = %s' with 'remusctl edit %s'",
+			       s->self, c->name);
+	return 0;
+}
+
+static int check_last(struct survey *s)
+{
+	const struct vm_config *c = s->r->cfg;
+	struct ticket own, other, newest = { 0 };
+	const char *silent = NULL;
+	int rc = load_ticket(c, &own, ERR(s->r));
+	bool recorded;
+
+	if (rc < 0)
+		return rc;
+	keep_newer(&newest, &own, s->self);
+	for (const struct vm_node *n = c->listed; n < c->listed + c->nodes; n++) {
+		if (!is_other(s, n->name))
+			continue;
+		if (ask_ticket(s, n->name, &other))
+			keep_newer(&newest, &other, n->name);
+		else
+			silent = n->name;
+	}
+	recorded = ask_cluster_ticket(s, &other);
+	if (recorded)
+		keep_newer(&newest, &other, "");
+	if (newest.holder[0] != '\0' && is_other(s, newest.holder))
+		return set_err(ERR(s->r), -EREMOTE,
+			       "%s ran the guest last, and it would not boot from the disks here: "
+			       "restore it on %s",
+			       newest.holder, newest.holder);
+	if (silent != NULL && (!recorded || (newest.generation > 0 && newest.holder[0] == '\0')))
+		return set_err(ERR(s->r), -EHOSTUNREACH,
+			       "%s may have run the guest last, and its remus-node does not say: "
+			       "restore it on the node that did; if %s is lost, add --without %s",
+			       silent, silent, silent);
+	if (newest.generation == 0)
+		return check_first_boot(s);
+	if (strcmp(newest.holder, s->self) != 0)
+		ctl_warn("%s: another node ran the guest last, so it boots here only by force: see "
+			 "cold_boot in ocf_remus_vm(7)",
+			 c->name);
+	return 0;
+}
+
+/* ---- where Pacemaker would start it ---- */
+
+static int check_placement(struct survey *s)
+{
+	struct cluster *cl = &s->cluster;
+	const struct vm_config *c = s->r->cfg;
+	const node_set usable = cluster_nodes(cl, NODES_ONLINE) &
+				~cluster_nodes(cl, NODES_UNAVAILABLE) &
+				~cluster_nodes(cl, NODES_BANNED);
+
+	if ((usable & cluster_named(cl, s->self)) != 0)
+		return 0;
+	for (const struct vm_node *n = c->listed; n < c->listed + c->nodes; n++)
+		if (is_other(s, n->name) && (usable & cluster_named(cl, n->name)) != 0)
+			return set_err(
+				ERR(s->r), -EREMOTE,
+				"this node is in standby or maintenance, or banned, so the "
+				"guest would boot from other disks: put it back in service, or "
+				"restore it on %s",
+				n->name);
+	return 0;
+}
+
+static bool open_cluster(struct cluster *c, const char *vm)
+{
+	char ignored[8]; /* a restore must work while the cluster is stopped */
+
+	return cluster_open_vm(c, vm, ignored, sizeof(ignored)) == 0 && c->resource[0] != '\0';
+}
+
+int restore_check_node(struct restore *r)
+{
+	struct survey s = { .r = r, .self = r->cfg->node[r->cfg->self].name };
+	char ignored[8]; /* remus-node need not run */
+	int rc;
+
+	s.of_pacemaker = open_cluster(&s.cluster, r->ctl->vm);
+	(void)node_group_open(&s.group, r->ctl, GROUP_LOOK, NULL, ignored, sizeof(ignored));
+	rc = check_down(&s);
+	if (rc == 0 && !r->cfg->paired)
+		rc = check_last(&s);
+	if (rc == 0 && s.of_pacemaker)
+		rc = check_placement(&s);
+	node_group_close(s.group);
+	cluster_close(&s.cluster);
+	return rc;
+}
+
+int restore_check_new(struct restore *r)
+{
+	struct cluster cluster;
+	int rc = 0;
+
+	if (open_cluster(&cluster, r->ctl->vm))
+		rc = set_err(
+			ERR(r), -EREMOTE,
+			"the cluster has this VM, but this node lacks %s/%s.conf: restore it on "
+			"the node that ran the guest last, or install that file first",
+			r->ctl->config_dir, r->ctl->vm);
+	cluster_close(&cluster);
+	return rc;
+}
