@@ -20,6 +20,7 @@ STORE_SH = \
 	tests/store/test_last_epoch.sh \
 	tests/store/test_archive.sh \
 	tests/store/test_restore.sh \
+	tests/store/test_restore_identity.sh \
 	tests/store/test_resync_status.sh \
 	tests/store/test_shared_path.sh \
 	tests/store/test_shared_switchover.sh \

@@ -96,6 +96,7 @@ UNIT_TESTS = \
 	tests/unit/epoch/test_receiver_threads \
 	tests/unit/guest/test_rpc \
 	tests/unit/cluster/test_decide \
+	tests/unit/ctl/test_disk_match \
 	tests/unit/ctl/test_doctor_judge \
 	tests/unit/ctl/test_estimate_model \
 	tests/unit/ctl/test_remusctl \
@@ -472,6 +473,9 @@ tests_unit_ctl_test_remusctl_LDADD = $(UNIT_LIBS)
 tests_unit_ctl_test_remusctl_check_SOURCES = tests/unit/ctl/test_remusctl_check.c \
 	tests/unit/ctl/run_remusctl.h
 tests_unit_ctl_test_remusctl_check_LDADD = $(UNIT_LIBS)
+
+tests_unit_ctl_test_disk_match_SOURCES = tests/unit/ctl/test_disk_match.c src/ctl/disks/disk_match.c
+tests_unit_ctl_test_disk_match_LDADD = $(UNIT_LIBS)
 
 tests_unit_ctl_test_doctor_judge_SOURCES = tests/unit/ctl/test_doctor_judge.c \
 	src/ctl/doctor/doctor_judge.c

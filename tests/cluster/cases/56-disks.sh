@@ -73,3 +73,40 @@ case_disks() {
 	[ "$P" = "$good" ]
 	guest_has day friday
 }
+
+restore_says() { # NODE REGEX
+	local said
+	if said=$(quiet "$1" remusctl restore vm1 /var/lib/remus/night.img 2>&1); then
+		die "$1 has restored it: $said"
+	fi
+	[[ $said =~ $2 ]] || die "$1 does not say '$2': $said"
+}
+
+# Of three nodes, a restore is done where the guest will boot, and the others name that one (fresh)
+case_disks_restored() {
+	local VM_DISK=64M n last
+	VMS=(vm1)
+	cluster_start alpha beta gamma
+	vm_files vm1 "interval = 200ms"
+	vm_on_all vm1
+	create_vm1
+	trio_settled
+	last=$P
+	wait_for 90 "a value in the guest" guest_stores day monday
+	for n in "${NODES[@]}"; do
+		on "$n" remusctl snapshot vm1 /var/lib/remus/night.img
+	done
+	guest_stores day tuesday
+	restore_says "$SPARE" "the guest runs on $P"
+
+	disabled
+	restore_says "$SPARE" "restore it on $P"
+	restore_says "$B" "restore it on $P"
+	on "$P" pcs node standby "$P"
+	restore_says "$P" "in standby"
+	on "$P" pcs node unstandby "$P"
+	on "$P" remusctl restore vm1 /var/lib/remus/night.img
+	enabled
+	[ "$P" = "$last" ]
+	guest_has day monday
+}
