@@ -56,7 +56,8 @@ refuses a "b is connected to a" insert vm1 "$images/two.iso" --without b
 echo other | dd of="$dir/b/images/one.iso" bs=1k seek=700 conv=notrunc status=none
 does a eject vm1
 ! out=$(on a insert vm1 "$images/one.iso" 2>&1) || fail "$out"
-says "b has a different image"
+says "b has a different image" "the guest has an empty drive again"
+! grep one.iso "$dir"/?/vm1.conf || fail "the next boot would have the CD"
 [ "$(value a state)" = protected ] || fail "the refusal has cost the protection"
 replaces b one.iso a/images/one.iso
 does a insert vm1 "$images/one.iso"
@@ -68,6 +69,20 @@ done
 ! out=$(on a insert vm1 "$images/four.iso" 2>&1) || fail "$out"
 says "b has a different image" "the guest has $images/one.iso again"
 grep -q "^disk.*one.iso" "$dir/b/vm1.conf" || fail "the configuration has another CD"
+
+echo "- also if only the new image has permission; one beside the old needs none"
+for n in a b; do
+	mkdir "$dir/$n/cds" "$dir/$n/other"
+	yes | head -c 1M | tee "$dir/$n/cds/five.iso" >"$dir/$n/cds/six.iso"
+	cp "$dir/$n/images/four.iso" "$dir/$n/other"
+	printf 'path = %s\n' "$top/cds/five.iso" "$top/other" >>"$dir/$n/allow"
+done
+does a insert vm1 "$top/cds/five.iso"
+does a insert vm1 "$top/cds/six.iso"
+! out=$(on a insert vm1 "$top/other/four.iso" 2>&1) || fail "$out"
+says "b has a different image" "the guest has $top/cds/six.iso again"
+does a insert vm1 "$images/one.iso"
+refuses a "add the line 'path = $top/cds/six.iso'" insert vm1 "$top/cds/six.iso"
 
 echo "- the backup is lost, and may take over"
 crash b

@@ -473,32 +473,49 @@ static enum ctl_exit choose_drive(struct job *j, struct driver_device *drive)
 	return CTL_DONE;
 }
 
-static enum ctl_exit load(struct job *j, struct driver_device drive, const char *path)
+/* `line` is the drive's former one.  `committed`: the nodes have the new one. */
+static enum ctl_exit put_back(struct job *j, struct driver_device drive, const char *line,
+			      bool committed)
 {
-	enum ctl_exit x = commit_edits(j, set_medium(j, drive, path));
+	enum ctl_exit x = committed ? until_done(j, "unplug", drive) :
+				      config_change_discard(j->change, j->err, j->err_bytes);
 
-	return x == CTL_DONE ? until_done(j, "plug", drive) : x;
+	if (x == CTL_DONE && committed)
+		x = commit_edits(j, config_change_rewrite(j->change, "disk", drive.index, line,
+							  j->err, j->err_bytes));
+	if (x != CTL_DONE || vm_disk_empty(&config(j)->disk[drive.index]))
+		return x;
+	return until_done(j, "plug", drive);
 }
 
-/* The nodes compare the content of images only once they are configured, after the old one is out. */
+/* The new line follows the old one directly, since a node may allow the image only beside the old CD.
+ * The nodes compare the content of images only once they are configured, after the old one is out. */
 static enum ctl_exit replace(struct job *j, struct driver_device drive)
 {
-	char old[PATH_MAX], why[600];
+	const bool was_empty = vm_disk_empty(&config(j)->disk[drive.index]);
+	char old[PATH_MAX], line[VALUE_BYTES], why[600];
 	struct job back = {
 		.ctl = j->ctl, .change = j->change, .err = why, .err_bytes = sizeof(why)
 	};
-	enum ctl_exit x;
+	enum ctl_exit x, committed;
 	size_t at;
 
-	snprintf(old, sizeof(old), "%s", name_on_primary(j, drive));
-	x = empty_drive(j, drive);
-	if (x != CTL_DONE || (x = load(j, drive, j->what)) != CTL_REFUSED)
+	snprintf(old, sizeof(old), "%s", was_empty ? "an empty drive" : name_on_primary(j, drive));
+	if (!full_line(config(j), drive, line))
+		return refuse(j, "out of memory");
+	/* With an empty drive this only waits for the backup, before anything changes. */
+	x = until_done(j, "unplug", drive);
+	if (x != CTL_DONE)
+		return x;
+	committed = commit_edits(j, set_medium(j, drive, j->what));
+	x = committed == CTL_DONE ? until_done(j, "plug", drive) : committed;
+	if (x != CTL_REFUSED)
 		return x;
 	at = strlen(j->err);
-	if (empty_drive(&back, drive) == CTL_DONE && load(&back, drive, old) == CTL_DONE)
+	if (put_back(&back, drive, line, committed == CTL_DONE) == CTL_DONE)
 		snprintf(j->err + at, j->err_bytes - at, "; the guest has %s again", old);
 	else
-		snprintf(j->err + at, j->err_bytes - at, "; %s could not be put back: %s", old,
+		snprintf(j->err + at, j->err_bytes - at, "; the guest did not get %s back: %s", old,
 			 why);
 	return x;
 }
@@ -519,10 +536,7 @@ static enum ctl_exit insert(struct job *j)
 	x = choose_drive(j, &drive);
 	if (x == CTL_DONE)
 		x = try_edits(j, set_medium(j, drive, j->what), (int)drive.index);
-	if (x != CTL_DONE)
-		return x;
-	return vm_disk_empty(&config(j)->disk[drive.index]) ? load(j, drive, j->what) :
-							      replace(j, drive);
+	return x == CTL_DONE ? replace(j, drive) : x;
 }
 
 static enum ctl_exit eject(struct job *j)

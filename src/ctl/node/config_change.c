@@ -53,7 +53,7 @@ static int begin_member(struct config_change *c, struct node_member *m, char *er
 	return rc;
 }
 
-static enum ctl_exit discard_edits(struct config_change *c, char *err, size_t err_bytes)
+enum ctl_exit config_change_discard(struct config_change *c, char *err, size_t err_bytes)
 {
 	for (unsigned int i = 0; i < c->group->members; i++)
 		if (begin_member(c, &c->group->member[i], err, err_bytes) < 0)
@@ -97,7 +97,7 @@ enum ctl_exit config_change_open(struct config_change **out, const struct ctl *c
 		x = CTL_USAGE;
 	}
 	if (x == CTL_DONE)
-		x = discard_edits(c, err, err_bytes);
+		x = config_change_discard(c, err, err_bytes);
 	if (x == CTL_DONE)
 		*out = c;
 	else
@@ -395,7 +395,7 @@ enum ctl_exit config_change_try(struct config_change *c, int disk, char *err, si
 
 	if (x == CTL_DONE && disk >= 0)
 		x = compare_images(c, (size_t)disk, err, err_bytes);
-	return discard_edits(c, err, err_bytes) == CTL_DONE ? x : CTL_REFUSED;
+	return config_change_discard(c, err, err_bytes) == CTL_DONE ? x : CTL_REFUSED;
 }
 
 /* ---- requests ---- */

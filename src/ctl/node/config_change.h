@@ -77,6 +77,9 @@ void config_change_set_key(struct config_change *c, const uint8_t *key, size_t b
  * and a remusd has not reloaded.  After a backup's failure the primary is not reloaded. */
 enum ctl_exit config_change_commit(struct config_change *c, char *err, size_t err_bytes);
 
+/* Forgets the edits since the last commit that succeeded. */
+enum ctl_exit config_change_discard(struct config_change *c, char *err, size_t err_bytes);
+
 /* Checks the edited files as the commit does, and then discards the edits.  A command with several
  * steps tries its result before the first.  `disk`: the index of one that is new, or -1. */
 enum ctl_exit config_change_try(struct config_change *c, int disk, char *err, size_t err_bytes);

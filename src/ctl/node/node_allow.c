@@ -15,11 +15,12 @@
 #include "key_file.h"
 #include "util.h"
 #include "vm_config_diff.h"
+#include "vm_config_hotplug.h"
 
 struct judge {
 	const struct node_files *files;
 	const struct vm_config *const *trusted;
-	const struct vm_config *wanted;
+	const struct vm_config *first, *wanted;
 	char *lines; /* "\nkey = value\n"...: the trusted values, and those of the allow files */
 	size_t lines_bytes;
 	node_refusal_fn *refuse;
@@ -361,6 +362,17 @@ static bool any_trusted(struct place *p, use_fn *fn)
 	return false;
 }
 
+/* A refused insert puts the old CD back. */
+static bool was_cd(struct place *p)
+{
+	const struct vm_config *c = p->judge->first;
+
+	for (unsigned int i = 0; c != NULL && i < c->disks; i++)
+		if (vm_disk_is_cd(&c->disk[i]) && each_disk_use(c, &c->disk[i], is_present, p))
+			return true;
+	return false;
+}
+
 /* By a line `path = ` with the file or with a directory above it. */
 static bool is_listed(const struct place *p)
 {
@@ -403,7 +415,7 @@ static bool judge_use(void *ctx, const struct use *u)
 	struct judge *j = ctx;
 	struct place p = { .judge = j, .use = u };
 
-	if (any_trusted(&p, is_present))
+	if (any_trusted(&p, is_present) || was_cd(&p))
 		return false;
 	if (strstr(u->path, "/../") != NULL)
 		say(j, "%s %s: write the path without '..'", u->key, u->path);
@@ -454,11 +466,15 @@ static void judge_key(struct judge *j, const struct use *u)
 
 unsigned int node_allow(const struct node_files *f,
 			const struct vm_config *const trusted[NODE_TRUSTED],
-			const struct vm_config *wanted, node_refusal_fn *refuse, void *ctx)
+			const struct vm_config *first, const struct vm_config *wanted,
+			node_refusal_fn *refuse, void *ctx)
 {
-	struct judge j = {
-		.files = f, .trusted = trusted, .wanted = wanted, .refuse = refuse, .ctx = ctx
-	};
+	struct judge j = { .files = f,
+			   .trusted = trusted,
+			   .first = first,
+			   .wanted = wanted,
+			   .refuse = refuse,
+			   .ctx = ctx };
 
 	if (collect_lines(&j)) {
 		judge_values(&j);

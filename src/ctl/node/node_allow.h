@@ -14,10 +14,12 @@
 /* Gets a line for each refusal, which says how to allow it. */
 typedef void node_refusal_fn(void *ctx, const char *line);
 
-/* Judges `wanted` by what this node has already; each of `trusted` may be NULL.  Returns the number
- * of refusals.  A failure is one of them. */
+/* Judges `wanted` by what this node has already; each of `trusted` may be NULL.  The CDs of
+ * `first`, the configuration that this command has found, may come back; it may be NULL too.  Returns the
+ * number of refusals.  A failure is one of them. */
 unsigned int node_allow(const struct node_files *f,
 			const struct vm_config *const trusted[NODE_TRUSTED],
-			const struct vm_config *wanted, node_refusal_fn *refuse, void *ctx);
+			const struct vm_config *first, const struct vm_config *wanted,
+			node_refusal_fn *refuse, void *ctx);
 
 #endif

@@ -209,9 +209,11 @@ static int judge(struct node_call *c, const struct config_doc *conf, const struc
 		rc = take_doc(c, "own", c->files->conf, &own);
 	trusted[2] = own.cfg;
 	if (rc == 0 && !c->session->of_cluster && (!c->session->owner || own.cfg != NULL)) {
-		refusals = node_allow(c->files, trusted, conf->cfg, add_line, problems);
+		refusals = node_allow(c->files, trusted, c->session->first.cfg, conf->cfg, add_line,
+				      problems);
 		if (next->cfg != NULL)
-			refusals += node_allow(c->files, trusted, next->cfg, add_line, problems);
+			refusals += node_allow(c->files, trusted, c->session->first.cfg, next->cfg,
+					       add_line, problems);
 	}
 	config_doc_free(&own);
 	if (rc == 0 && refusals == 0)

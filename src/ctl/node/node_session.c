@@ -217,13 +217,17 @@ json_t *node_session_do(struct node_session *s, const json_t *request)
 			       .request = request,
 			       .reply = json_object(),
 			       .exit = CTL_REFUSED };
+	const bool locked = s->files.lock_fd >= 0;
 	char clean[sizeof(c.err)];
 	int rc;
 
 	if (c.reply == NULL)
 		return NULL;
 	rc = dispatch(&c);
-	config_doc_free(&c.conf);
+	if (locked && s->first.text == NULL)
+		s->first = c.conf;
+	else
+		config_doc_free(&c.conf);
 	config_doc_free(&c.next);
 	if (rc < 0) {
 		text_clean(c.err, clean, sizeof(clean));
@@ -245,5 +249,6 @@ void node_session_release(struct node_session *s)
 void node_session_end(struct node_session *s)
 {
 	node_session_release(s);
+	config_doc_free(&s->first);
 	node_files_unlock(&s->files);
 }

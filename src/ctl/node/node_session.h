@@ -14,9 +14,10 @@
 
 struct node_session {
 	struct node_files files;
-	bool owner;		/* the caller is this node's administrator, and not another node */
-	bool of_cluster;	/* it is root on a node of the cluster, and so may do the same */
-	int held[VM_DISKS_MAX]; /* descriptors from one request to the next; 0: none */
+	bool owner;		 /* the caller is this node's administrator, and not another node */
+	bool of_cluster;	 /* it is root on a node of the cluster, and so may do the same */
+	struct config_doc first; /* NAME.conf as the first request under the lock found it */
+	int held[VM_DISKS_MAX];	 /* descriptors from one request to the next; 0: none */
 };
 
 /* One request.  An operation returns 0, or -errno with a line in `err`. */
