@@ -36,3 +36,14 @@ int vnc_password_read(const char *path, char out[VNC_PASSWORD_BYTES], char *err,
 		       set_err(err, err_bytes, -EINVAL,
 			       "%s has no password: write it in the first line, in UTF-8", path);
 }
+
+bool vnc_password_cut(char password[VNC_PASSWORD_BYTES])
+{
+	const size_t used = strnlen(password, 8);
+	size_t n = used;
+
+	while (n > 0 && ((unsigned char)password[n] & 0xc0) == 0x80)
+		n--;
+	password[n] = '\0';
+	return n == used;
+}

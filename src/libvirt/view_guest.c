@@ -4,6 +4,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <qb/qblog.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -38,6 +39,8 @@ static const char *value_of(const json_t *values, const char *key)
 
 static int parse_display(struct view_guest *g, const char *value)
 {
+	static const char option[] = " password_file=";
+	const char *file = strstr(value, option);
 	char number[8];
 	uint64_t n;
 
@@ -49,6 +52,11 @@ static int parse_display(struct view_guest *g, const char *value)
 	if (parse_uint(number, 0, UINT16_MAX - VNC_PORT, &n) < 0)
 		return -EINVAL;
 	g->vnc_port = VNC_PORT + (unsigned int)n;
+	if (file != NULL) {
+		file += strlen(option);
+		snprintf(g->vnc_password_file, sizeof(g->vnc_password_file), "%.*s",
+			 (int)strcspn(file, " "), file);
+	}
 	return 0;
 }
 
@@ -143,6 +151,29 @@ bool view_guest_configured(struct view_guest *g, const char *name)
 	is_qemu = strcmp(c->driver, "qemu") == 0;
 	vm_config_free(c);
 	return is_qemu;
+}
+
+/* XML cannot hold a control character. */
+static bool fits_into_xml(const char *text)
+{
+	while ((unsigned char)*text >= ' ')
+		text++;
+	return *text == '\0';
+}
+
+/* Cockpit takes the password from the domain, and waits for ever without one: `credentials` in
+ * cockpit-machines' src/components/vm/consoles/vnc.jsx. */
+void view_guest_read_password(struct view_guest *g)
+{
+	char err[PATH_MAX + 128] = "libvirt cannot hold it: use ASCII letters and digits";
+
+	if (g->vnc_password_file[0] == '\0' ||
+	    (vnc_password_read(g->vnc_password_file, g->vnc_password, err, sizeof(err)) == 0 &&
+	     vnc_password_cut(g->vnc_password) && fits_into_xml(g->vnc_password)))
+		return;
+	g->vnc_password[0] = '\0';
+	qb_log(LOG_WARNING, "%s: Cockpit cannot open the display without its password: %s", g->name,
+	       err);
 }
 
 /* ---- remusd ---- */
@@ -287,6 +318,7 @@ int view_guest_find(struct view_guest *g, const char *name, char *err, size_t er
 	g->qemu = find_qemu(view_guest_remusd(name));
 	if (g->qemu == 0 || !find_vcpus(g))
 		return -EAGAIN;
+	view_guest_read_password(g);
 	rc = pidfd_open(g->qemu, 0);
 	if (rc < 0)
 		return set_err(err, err_bytes, errno == ESRCH ? -EAGAIN : -errno,

@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "vm_config.h"
+#include "vnc_password.h"
 
 #define VIEW_CPUS_MAX 255
 
@@ -39,12 +40,14 @@ struct view_guest {
 	bool pc;			    /* i440FX, not Q35 */
 	char console[VM_SOCKET_PATH_BYTES]; /* QEMU's socket; "": none */
 	char vnc_host[INET6_ADDRSTRLEN];
-	unsigned int vnc_port; /* 0: no display */
+	unsigned int vnc_port;		  /* 0: no display */
+	char vnc_password_file[PATH_MAX]; /* "": none */
 	struct view_devices devices;
 
 	pid_t qemu;		   /* 0: the guest does not run here */
 	pid_t vcpu[VIEW_CPUS_MAX]; /* threads; 0: the first vCPU's thread runs this one too */
 	bool kvm;
+	char vnc_password[VNC_PASSWORD_BYTES]; /* "": none, or it cannot be read */
 };
 
 /* The process of the VM's remusd; -ENOENT if none of root's listens, or another -errno. */
@@ -60,6 +63,9 @@ int view_guest_is_current(const struct view_guest *g, char *err, size_t err_byte
 /* For a guest that does not run here: name, memory, vCPUs and machine from the configuration file.
  * False if that is missing, invalid or not for QEMU. */
 bool view_guest_configured(struct view_guest *g, const char *name);
+
+/* A part of view_guest_find().  A failure is logged, and leaves the password empty. */
+void view_guest_read_password(struct view_guest *g);
 
 /* Fills the members before `qemu` from `values` in remusd's reply to "config".  0 or -EINVAL. */
 int view_guest_parse(struct view_guest *g, const json_t *values, const char *node);

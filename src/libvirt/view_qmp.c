@@ -43,7 +43,7 @@ static const struct {
 	{ "qom-get", "[]", true }, /* the CPU's unavailable-features */
 	{ "balloon", "{}", true },
 	{ "set-action", "{}", true },
-	{ "set_password", "{}", true }, /* vnc_password in qemu.conf */
+	{ "set_password", "{}", true }, /* the domain's, or vnc_password in qemu.conf */
 	{ "expire_password", "{}", true },
 };
 

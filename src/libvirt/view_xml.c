@@ -3,7 +3,7 @@
  * view_xml.c - see view_xml.h.
  *
  * Only a running domain has disks, so no client deletes them with it, and its labels keep libvirt
- * from changing their owner.  But for their paths, view_guest_parse() admits nothing to escape.
+ * from changing their owner.  Only their paths and the display's password need escaping.
  */
 #include "view_xml.h"
 
@@ -42,6 +42,13 @@ static void identity(FILE *f, const struct view_guest *g)
 	fprintf(f, "Protection: remusctl status %s</description>\n", g->name);
 }
 
+/* For an attribute in single quotes. */
+static void escaped(FILE *f, const char *text)
+{
+	for (const char *c = text; *c != '\0'; c++)
+		fprintf(f, strchr("&<'", *c) != NULL ? "&#%d;" : "%c", *c);
+}
+
 /* With a <backingStore/>, libvirt does not read the image. */
 static void disk(FILE *f, const struct view_disk *d, const char *target)
 {
@@ -51,8 +58,7 @@ static void disk(FILE *f, const struct view_disk *d, const char *target)
 		d->cd ? "cdrom" : "disk", d->qcow2 ? "qcow2" : "raw");
 	if (d->path[0] != '\0') {
 		fprintf(f, "<source %s='", block ? "dev" : "file");
-		for (const char *c = d->path; *c != '\0'; c++)
-			fprintf(f, strchr("&<'", *c) != NULL ? "&#%d;" : "%c", *c);
+		escaped(f, d->path);
 		fputs("'/><backingStore/>", f);
 	}
 	fprintf(f, "<target dev='%s' bus='%s'/>%s</disk>\n", target, d->bus,
@@ -81,6 +87,19 @@ static void disks_and_nics(FILE *f, const struct view_devices *all)
 			n->mac, n->model);
 }
 
+/* libvirt shows the password only to a client with full access that asks for it. */
+static void display(FILE *f, const struct view_guest *g)
+{
+	fprintf(f, "<graphics type='vnc' autoport='no' port='%u' listen='%s'", g->vnc_port,
+		g->vnc_host);
+	if (g->vnc_password[0] != '\0') {
+		fputs(" passwd='", f);
+		escaped(f, g->vnc_password);
+		fputc('\'', f);
+	}
+	fputs("/>\n<video><model type='none'/></video>\n", f);
+}
+
 static void devices(FILE *f, const struct view_guest *g)
 {
 	/* libvirtd's AppArmor profile lets it execute what is in /usr/sbin, but not in /usr/lib. */
@@ -92,10 +111,7 @@ static void devices(FILE *f, const struct view_guest *g)
 	if (g->console[0] != '\0')
 		fputs("<serial type='pty'/>\n", f);
 	if (g->vnc_port != 0)
-		fprintf(f,
-			"<graphics type='vnc' autoport='no' port='%u' listen='%s'/>\n"
-			"<video><model type='none'/></video>\n",
-			g->vnc_port, g->vnc_host);
+		display(f, g);
 	fputs("</devices>\n", f);
 }
 

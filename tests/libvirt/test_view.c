@@ -54,6 +54,32 @@ static bool reply_has(struct view_qmp *q, const char *command, const char *text,
 	return strstr(dump, text) != NULL;
 }
 
+static void the_domain_has_the_password_as_vnc_uses_it(void **state)
+{
+	static const char *const rows[][2] = {
+		{ "a'<&b\n", " passwd='a&#39;&#60;&#38;b'/>" },
+		{ "123456789", " passwd='12345678'/>" },
+		{ "1234567\xc3\xa4", "listen='::1'/>" },
+		{ "a\1", "listen='::1'/>" },
+		{ "", "listen='::1'/>" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+		char path[] = "/tmp/remus-vnc-XXXXXX", line[128];
+		int fd = mkstemp(path);
+
+		assert_int_equal(write(fd, rows[i][0], strlen(rows[i][0])), strlen(rows[i][0]));
+		close(fd);
+		snprintf(line, sizeof(line), "display = vnc:[::1]:3 password_file=%s at=00:02.0",
+			 path);
+		assert_int_equal(parse(line), 0);
+		view_guest_read_password(&guest);
+		unlink(path);
+		assert_true(xml_has("", rows[i][1]));
+	}
+}
+
 static void the_domain_follows_the_configuration(void **state)
 {
 	static const char *const rows[][2] = {
@@ -156,6 +182,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_domain_follows_the_configuration),
+		cmocka_unit_test(the_domain_has_the_password_as_vnc_uses_it),
 		cmocka_unit_test(invalid_values_are_refused),
 		cmocka_unit_test(the_domain_fits_the_host),
 		cmocka_unit_test(each_vm_has_its_uuid),

@@ -305,6 +305,11 @@ static void display(struct devices *d)
 			    why);
 		PUT(d, " passwd='none' passwdValidTo='2000-01-01T00:00:00'");
 	} else if (file != NULL) {
+		if (!vnc_password_cut(password))
+			export_note(d->x,
+				    "changed: the display's password is only its first %zu "
+				    "bytes, because libvirt takes no more",
+				    strlen(password));
 		PUT(d, " passwd='%s'", password);
 	}
 	PUT(d, "/>\n");
