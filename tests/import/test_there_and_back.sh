@@ -49,6 +49,12 @@ for file in "$data"/*.xml; do
 	! grep '^< <mac ' <<<"$out" || fail "a NIC of $file comes back changed"
 done
 
+echo "- a NIC without a MAC address keeps its network"
+there_and_back "$data/office-pc.xml" ''
+[ "$(xmllint --xpath 'count(//interface[mac][source/@network="default"])' "$dir/back")" = 1 ] ||
+	fail "the difference is: $out"
+there_and_back "$guarded" ''
+
 echo "- it has the guards"
 grep -q '^nic.* isolated=on filter=clean-traffic,IP=192.0.2.7,IP=192.0.2.8 without=csum,guest_tso4 ' \
 	"$dir/guarded.conf" && grep -q '^nic.* link=down' "$dir/guarded.conf" || fail "$(<"$dir/guarded.conf")"
@@ -79,6 +85,9 @@ says '^> <source file="/srv/b.iso"/>' '^< <source file="/srv/a.iso"/>'
 echo other >"$dir/vnc"
 there_and_back "$guarded" ''
 says '^> <graphics .*passwd="other"'
+echo 'more than eight' >"$dir/vnc"
+there_and_back "$guarded" ''
+says '^> <graphics .*passwd="more tha"'
 echo secret >"$dir/vnc"
 
 echo "- disks come and go, and change their order"

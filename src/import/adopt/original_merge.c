@@ -162,6 +162,30 @@ static xmlNode *partner(xmlNode *devices, const xmlNode *now)
 	return NULL;
 }
 
+static xmlNode *next_nic(xmlNode *n)
+{
+	while (n != NULL && !xml_is(n, "interface"))
+		n = xmlNextElementSibling(n);
+	return n;
+}
+
+/* NICs are matched by their addresses, and the import gives one where it is missing, invalid or taken.
+ * It keeps the order of the NICs. */
+static void give_macs(struct merge *m)
+{
+	xmlNode *saved = next_nic(xmlFirstElementChild(m->devices.saved));
+	xmlNode *then = next_nic(xmlFirstElementChild(m->devices.then));
+
+	while (saved != NULL && then != NULL) {
+		if (!same(key_of(m, saved), key_of(m, then))) {
+			drop_all(saved, "mac");
+			append(m, saved, child(then, "mac"));
+		}
+		saved = next_nic(xmlNextElementSibling(saved));
+		then = next_nic(xmlNextElementSibling(then));
+	}
+}
+
 static void pair_up(struct merge *m, xmlNode *devices)
 {
 	for (int any_cd = 0; any_cd < 2; any_cd++)
@@ -323,6 +347,7 @@ static bool has_other_order(const struct merge *m)
 
 static void merge_domain(struct merge *m, struct trio t)
 {
+	give_macs(m);
 	pair_up(m, m->devices.saved);
 	pair_up(m, m->devices.then);
 	m->reorders = has_changed(m, t, "os") || has_other_order(m);
