@@ -54,11 +54,12 @@ static bool find_hook(const char *driver, char *out, size_t bytes)
 	return found;
 }
 
-static bool has_backing_file(const char *qcow2)
+static int has_backing_file(const char *qcow2)
 {
 	struct disk_image i;
+	int rc = disk_image_peek(qcow2, &i);
 
-	return disk_image_peek(qcow2, &i) == 0 && i.backing_file;
+	return rc < 0 ? rc : i.backing_file;
 }
 
 static bool find_volume(const char *pool, const char *volume, char *out, size_t bytes)

@@ -127,3 +127,6 @@ qemu-img create -q -f qcow2 -u -b base -F raw "$dir/top" 1M
 disk() { domain "<disk type='file'><driver type='qcow2'/><source file='$dir/top'/>$1<target dev='vda'/></disk>"; }
 disk ""; keeps 'disk vda has a backing file'
 disk "<backingStore/>"; gives 2 '<backingStore/> hides' "$ctl" import --domain web
+qemu-img create -q -f qcow2 "$dir/top" 1M
+disk "<backingStore type='file'><source file='/srv/base'/></backingStore>"
+keeps 'a backing file only in the XML'

@@ -5,6 +5,7 @@
  * libvirt keeps the disks of a bus by the names of their targets (virDomainDiskInsert()), and
  * gives `hd` and `cdrom` of <boot dev> to the first of each.
  */
+#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -186,32 +187,43 @@ static void set_bus(struct libvirt *v, const struct one *o, struct import_disk *
 
 /* ---- what is said beside it ---- */
 
-static bool header_has_backing_file(const struct libvirt *v, const struct import_disk *d)
+/* 1, 0, or -errno if it is not known. */
+static int header_has_backing_file(const struct libvirt *v, const struct import_disk *d)
 {
 	const struct import_host *host = v->m->host;
 
-	return d->format == VM_DISK_QCOW2 && d->path != NULL && host != NULL &&
-	       host->has_backing_file != NULL && host->has_backing_file(d->path);
+	if (d->format != VM_DISK_QCOW2 || d->path == NULL || host == NULL ||
+	    host->has_backing_file == NULL)
+		return -ENODATA;
+	return host->has_backing_file(d->path);
 }
 
-/* Without <backingStore>, libvirt follows the image's header.  An empty one ends the chain. */
+/* libvirt follows the image's header only without <backingStore>; an empty one ends the chain.
+ * A merge with qemu-img always follows the header. */
 static void backing(struct libvirt *v, const struct one *o, const struct import_disk *d)
 {
 	xmlNode *b = libvirt_child(o->node, "backingStore");
 	const bool in_xml = libvirt_child(b, "source") != NULL;
+	const int in_header = header_has_backing_file(v, d);
 	char path[SHELL_WORD_BYTES];
 
 	libvirt_reported(b);
-	if (d->throw_away || (!in_xml && !header_has_backing_file(v, d)))
+	if (d->throw_away || d->path == NULL || (!in_xml && in_header <= 0))
 		return;
+	shell_word(d->path, path);
 	if (b != NULL && !in_xml)
 		import_refuse(v->m, "%s names a backing file, which <backingStore/> hides from the "
 			      "guest: remove that element, or the name (qemu-img rebase -u -b '' "
-			      "%s)", o->name, shell_word(d->path, path));
+			      "%s)", o->name, path);
+	else if (in_header == 0) /* import is repeated with the saved XML, also after the merge */
+		(v->m->adopted ? import_refuse : import_changed)(
+			v->m, "%s has a backing file only in the XML: if the image is merged, remove "
+			"<backingStore>; else name the file in the image, and merge that (qemu-img "
+			"rebase -u -b FILE -F FORMAT %s)", o->name, path);
 	else if (!v->m->adopted || d->readonly) /* adopt merges those of writable disks */
 		import_changed(v->m, "%s has a backing file, and remusd replicates one file for a "
 				     "disk: merge them while the guest is shut down: qemu-img "
-				     "rebase -b '' %s", o->name, shell_word(d->path, path));
+				     "rebase -b '' %s", o->name, path);
 }
 
 static void others(struct libvirt *v, const struct one *o)

@@ -67,7 +67,7 @@ struct import_host {
 	char *(*qemu_conf)(char *err, size_t err_bytes);		 /* "": there is none */
 	/* The path of a program that libvirt runs at the events of `driver`. */
 	bool (*hook)(const char *driver, char *out, size_t bytes);
-	bool (*has_backing_file)(const char *qcow2); /* by its header; may be NULL */
+	int (*has_backing_file)(const char *qcow2); /* by its header: 1, 0 or -errno; may be NULL */
 	bool (*volume)(const char *pool, const char *volume, char *out, size_t bytes);
 	bool (*nvram)(const char *domain, char *out, size_t bytes);
 	bool (*is_gone)(const char *path); /* may be NULL */
