@@ -47,6 +47,9 @@ ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$dir/nfs.so \
 begin "a backup that was left behind gives one only when asked for it"
 down b
 goes_alone a
+hostname b
+refuses "remusd on a may run the guest.*restore it on a" b restore "$dir/night.img"
+hostname a
 writes a 2
 down a
 idle b

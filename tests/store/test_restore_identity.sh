@@ -51,7 +51,7 @@ run a snapshot mon --full
 run a snapshot tue --since mon
 run a snapshot plain
 admin a snapshot vm1 - >vm1.tar
-edited mon 0.4.0 "del i['node']; [f.pop('disk_id', 0) for f in i['files']]"
+edited mon 0.4.0 "i.pop('node', 0); [f.pop('disk_id', 0) for f in i['files']]"
 
 begin "an edit of the file alone does not put a disk under another's name"
 disks elder.img

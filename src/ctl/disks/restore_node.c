@@ -6,7 +6,9 @@
  * chooses by the tickets which two start a remusd (ra_may_offer()), and the others' disks are never
  * looked at.  So the restore must be on a node that had the guest last.
  */
+#include <sys/socket.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "cluster_tool.h"
 #include "cluster_view.h"
@@ -17,6 +19,7 @@
 #include "util.h"
 
 #define ERR(r) (r)->err, (r)->err_bytes
+#define CONNECT_S 3
 
 struct survey {
 	struct restore *r;
@@ -211,6 +214,45 @@ static int check_last(struct survey *s)
 	return 0;
 }
 
+/* ---- a peer that cannot be asked ---- */
+
+/* SO_SNDTIMEO limits connect() too: socket(7). */
+static bool listens(const struct vm_node *n)
+{
+	const struct timeval limit = { .tv_sec = CONNECT_S };
+	int fd = socket(n->addr.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	bool accepts;
+
+	if (fd < 0)
+		return false;
+	accepts = setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) == 0 &&
+		  connect(fd, (const struct sockaddr *)&n->addr, n->addr_bytes) == 0;
+	close(fd);
+	return accepts;
+}
+
+/* The ticket here leaves open that the peer runs the guest, and there is a remusd that could. */
+static int check_unasked_peer(struct survey *s)
+{
+	const struct vm_node *peer = &s->r->cfg->node[!s->r->cfg->self];
+	struct ticket own;
+	char ignored[8];
+
+	if (!is_other(s, peer->name) || member(s, peer->name) != NULL)
+		return 0;
+	if (load_ticket(s->r->cfg, &own, ignored, sizeof(ignored)) == 0 &&
+	    (own.state == TICKET_NONE ||
+	     (own.state == TICKET_ALONE && strcmp(own.holder, s->self) == 0)))
+		return 0;
+	if (!listens(peer))
+		return 0;
+	return set_err(
+		ERR(s->r), -EBUSY,
+		"remusd on %s may run the guest, and cannot be asked from here: restore it on "
+		"%s, or start remusd here first",
+		peer->name, peer->name);
+}
+
 /* ---- where Pacemaker would start it ---- */
 
 static int check_placement(struct survey *s)
@@ -252,6 +294,8 @@ int restore_check_node(struct restore *r)
 	rc = check_down(&s);
 	if (rc == 0 && !r->cfg->paired)
 		rc = check_last(&s);
+	if (rc == 0 && r->cfg->paired && !r->has_remusd && !s.of_pacemaker)
+		rc = check_unasked_peer(&s);
 	if (rc == 0 && s.of_pacemaker)
 		rc = check_placement(&s);
 	node_group_close(s.group);
