@@ -22,6 +22,7 @@ sim agent_sim
 holds --schedules 300 --seed 1
 happened events faults boots handovers takeovers refusals shutdowns fenced vetoes commands promises
 REMUS_SIM_SLOW_TICKETS=1 holds --schedules 100 --seed 1
+REMUS_SIM_REJOINS=1 holds --schedules 150 --seed 1
 holds --replay 655 # a stop soon after the peer was fenced
 holds --replay 29402 # a host shuts down while its peer is being fenced
 holds --replay 77 # the next two find their plans in the file

@@ -214,11 +214,34 @@ static struct outcome withdraw(struct agent *a, const char *action, bool promote
 	return agent_do(a, ARGS("cibadmin", "--modify", "--xpath", place, "--xml-text", entries));
 }
 
+static const xmlNode *last_failure(struct agent *a, const char *node)
+{
+	return cluster_find(&a->cluster, DOC_CIB, NODE_STATE "[@uname=$word]/" LAST_FAILURE, node);
+}
+
+/* It erases the instance's whole history, but only if that failure is listed (clear_rsc_failures() in
+ * tools/crm_resource_runtime.c). */
+static struct outcome clean_up(struct agent *a, const char *node, const char *operation)
+{
+	const char *interval = "0";
+
+	if (operation == NULL) {
+		const xmlNode *entry = last_failure(a, node);
+
+		if (entry == NULL)
+			return DONE;
+		operation = xml_word(a->pool, entry, "operation");
+		interval = xml_word(a->pool, entry, "interval");
+	}
+	return agent_do(a, ARGS("crm_resource", "--cleanup", "--resource", a->cluster.resource,
+				"--node", node, "--operation", operation, "--interval",
+				FORMAT(a, "%sms", interval)));
+}
+
 /* By its call in the CIB that the decision has read, so that a newer failure in its place stays. */
 static struct outcome unlist(struct agent *a, const char *node)
 {
-	const xmlNode *entry =
-		cluster_find(&a->cluster, DOC_CIB, NODE_STATE "[@uname=$word]/" LAST_FAILURE, node);
+	const xmlNode *entry = last_failure(a, node);
 	const char *of = FORMAT(a, "%s#%s_%s", a->cluster.resource,
 				xml_word(a->pool, entry, "operation"),
 				xml_word(a->pool, entry, "interval"));
@@ -277,8 +300,7 @@ static struct outcome change(struct agent *a, const struct step *s)
 	case STEP_WITHDRAW:
 		return withdraw(a, s->name, s->what);
 	case STEP_CLEAN_UP:
-		return agent_do(a, ARGS("crm_resource", "--cleanup", "--resource", id, "--node",
-					node, "--operation", s->name, "--interval", "0ms"));
+		return clean_up(a, node, s->name);
 	case STEP_REPORT_FAILURE:
 		return agent_do(a,
 				ARGS("crm_resource", "--fail", "--resource", id, "--node", node));

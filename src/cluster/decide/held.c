@@ -33,15 +33,17 @@ static void retry(struct turn *t)
 {
 	bool is_stop = t->r.hold.refusal == STOP_REFUSED;
 	bool promoted = t->arg.what == INSTANCE_SILENT ? !is_stop : is_guest(t->arg.what);
+	/* A cleanup makes Pacemaker probe the instance, and until then it takes it for stopped. */
+	bool cleans_up = ra_is_absent(t) || ra_is(t, CLUSTER_UNDOES_EDITS);
 
 	LOG(t, LOG_INFO, "%s on %s: Pacemaker decides again", ra_state_name[t->arg.what],
 	    NAME(t, t->self));
-	if (!ra_is_absent(t)) {
+	if (!cleans_up) {
 		STEP(t, STEP_WITHDRAW, .name = is_stop ? "stop" : "demote", .what = promoted);
 		THEN(t, after_withdrawal, .what = promoted);
 	}
 	STEP(t, STEP_UNLOCK, .what = LOCK_QUEUE); /* the probe after a cleanup needs it */
-	if (ra_is_absent(t))
+	if (cleans_up)
 		STEP(t, STEP_CLEAN_UP, .nodes = t->self, .name = is_stop ? "stop" : "demote");
 	STEP(t, STEP_LOCK, .what = LOCK_QUEUE, .number = 30);
 	AND_THEN(t, expect_outcome, .number = t->r.hold.refused_s);

@@ -104,7 +104,7 @@ enum step_kind {
 	STEP_BLOCK,	/* these four: name: the operation */
 	STEP_UNBLOCK,
 	STEP_WITHDRAW, /* what: as promoted */
-	STEP_CLEAN_UP, /* these four: nodes */
+	STEP_CLEAN_UP, /* these four: nodes; this one: name, or NULL for the last failure */
 	STEP_REPORT_FAILURE,
 	STEP_UNLIST_FAILURE,
 	STEP_WRITE_OFF,

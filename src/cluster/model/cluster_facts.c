@@ -2,6 +2,7 @@
 /* cluster_facts.c - where each fact of cluster_types.h stands in what Pacemaker's tools print.  The
  * formats and the functions that are named are those of Pacemaker 2.1.5 to 3.0. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "child_run.h"
 #include "cluster.h"
@@ -191,6 +192,13 @@ static uint64_t never_fences(struct cluster *c)
 	return property(c, "fencing-enabled", property(c, "stonith-enabled", 0)) == SET_FALSE;
 }
 
+/* From Pacemaker 2.1.7, the DC answers an edit of the status section with an election, in which each node
+ * reports its history again (do_cib_updated() in daemons/controld/controld_cib.c). */
+static uint64_t undoes_edits(struct cluster *c)
+{
+	return strverscmp(cluster_texts(c, DOC_CIB, "/cib/@crm_feature_set", NULL), "3.19") >= 0;
+}
+
 static uint64_t has_quorum(struct cluster *c)
 {
 	return xml_is_true(ask(c, ARGS("crm_node", "--quorum")));
@@ -229,6 +237,7 @@ static const struct place places[CLUSTER_FACTS] = {
 	[CLUSTER_NEVER_FENCES] = { .read = never_fences },
 	[CLUSTER_IGNORES_QUORUM] = { DOC_CIB,
 				     PROPERTY "[@name='no-quorum-policy'][@value='ignore']", NULL },
+	[CLUSTER_UNDOES_EDITS] = { .read = undoes_edits },
 	[VM_IS_CONFIGURED] = { DOC_CIB, PRIMITIVE, NULL },
 	[VM_IS_CLONED] = { DOC_CIB, CLONE, NULL },
 	[VM_IS_OLD_MASTER] = { DOC_CIB, CLONE "[self::master]", NULL },

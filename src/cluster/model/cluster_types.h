@@ -97,6 +97,7 @@ enum cluster_fact {
 	CLUSTER_FENCES, /* neither this nor the next is true where rules decide */
 	CLUSTER_NEVER_FENCES,
 	CLUSTER_IGNORES_QUORUM,
+	CLUSTER_UNDOES_EDITS, /* of the history of a node that is a member */
 	VM_IS_CONFIGURED,
 	VM_IS_CLONED,
 	VM_IS_OLD_MASTER, /* in the syntax of Pacemaker 1 */

@@ -35,6 +35,11 @@ static const char *const rules[RULES] = {
 	[ERASES_HISTORY] = "erases-history", /* a failure is removed by a cleanup */
 };
 
+bool undoes_edits(void)
+{
+	return getenv("REMUS_SIM_REJOINS") != NULL;
+}
+
 uint64_t draw(uint64_t low, uint64_t high)
 {
 	return low + splitmix64(&world.random) % (high - low + 1);

@@ -414,8 +414,10 @@ static void add_configuration(struct text *t, bool for_plan)
 void cib_text(struct text *out, bool for_plan)
 {
 	add(out,
-	    "<cib validate-with=\"none\" crm_feature_set=\"3.16.1\" admin_epoch=\"0\" epoch=\"1\" "
+	    "<cib validate-with=\"none\" crm_feature_set=\"%s\" admin_epoch=\"0\" epoch=\"1\" "
 	    "num_updates=\"0\" have-quorum=\"%d\">",
+	    undoes_edits() && !for_plan ? "3.20.0" :
+					  "3.16.1", /* 2.1.5 refuses to plan for a newer one */
 	    has_quorum());
 	add_configuration(out, for_plan);
 	add(out, "<status>");

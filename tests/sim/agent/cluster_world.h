@@ -283,6 +283,10 @@ struct world {
 extern struct world world;
 extern struct counts *counts;
 extern enum rule broken;
+
+/* With REMUS_SIM_REJOINS, an edit of a member's history is undone at once, as by Pacemaker 2.1.7 and
+ * later, and the agent may clean up a running instance instead. */
+bool undoes_edits(void);
 extern bool verbose;
 
 uint64_t draw(uint64_t low, uint64_t high);

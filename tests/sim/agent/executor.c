@@ -317,8 +317,10 @@ void executor_unlist(struct instance *i)
 {
 	if (i->node->part != here)
 		return;
-	i->unlisted = i->history[LAST_FAILURE];
-	i->history[LAST_FAILURE].operation[0] = '\0';
+	if (!undoes_edits()) {
+		i->unlisted = i->history[LAST_FAILURE];
+		i->history[LAST_FAILURE].operation[0] = '\0';
+	}
 	controller_abort();
 }
 
@@ -337,6 +339,8 @@ bool executor_withdraw(struct instance *i, const char *refused, const char *late
 	if (broken == NO_HANDOVER && is(refused, "demote"))
 		return true;
 	executor_unlist(i);
+	if (undoes_edits())
+		return true;
 	*failure = (struct record){ .operation = "monitor",
 				    .rc = OCF_NOT_RUNNING,
 				    .expected = OCF_NOT_RUNNING,

@@ -148,7 +148,7 @@ void oracle_fault(const struct node *dying)
 
 void oracle_history_erased(const struct instance *i)
 {
-	if (runs(i))
+	if (runs(i) && !undoes_edits())
 		violate("erased: the history of %s on %s, where it runs", i->vm->name,
 			i->node->name);
 }
