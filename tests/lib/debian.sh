@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # debian.sh - an ordinary server, as its administrator has it: Debian with GRUB,
-# systemd, PostgreSQL and sshd on one disk with a partition.  Nothing in it knows of
-# the product.  Made once, and cached.
+# systemd, PostgreSQL and sshd on one disk, which boots by BIOS or UEFI, also with
+# Secure Boot.  Nothing in it knows of the product.  Made once, and cached.
 #
 #   debian_image             sets DEBIAN_DISK, a qcow2 image of $DEBIAN_SIZE, and
 #                            DEBIAN_KEY, with which root is let in by ssh
@@ -17,9 +17,11 @@
 DEBIAN_MIB=3072
 DEBIAN_SIZE=${DEBIAN_MIB}M
 DEBIAN_PACKAGES="systemd-sysv udev dbus iproute2 linux-image-cloud-amd64
-	grub-pc-bin grub2-common openssh-server postgresql sqlite3 xfsprogs"
-DEBIAN_FIRST=2048 # sector of the partition
-DEBIAN_SECTORS=$((DEBIAN_MIB * 2048 - DEBIAN_FIRST))
+	grub-pc-bin grub-efi-amd64-signed shim-signed grub2-common
+	openssh-server postgresql sqlite3 xfsprogs"
+DEBIAN_FIRST=2048 # sector of the root partition; the EFI system partition follows it
+DEBIAN_ESP_SECTORS=16384
+DEBIAN_SECTORS=$((DEBIAN_MIB * 2048 - DEBIAN_FIRST - DEBIAN_ESP_SECTORS))
 
 debian_settings() { # ROOT UUID
 	echo debian >"$1/etc/hostname"
@@ -39,7 +41,7 @@ debian_settings() { # ROOT UUID
 
 # What grub-install(8) does on a disk that it can see.
 debian_grub() { # ROOT UUID DISK
-	local root=$1 uuid=$2 disk=$3 kernel version
+	local root=$1 uuid=$2 disk=$3 kernel version esp
 	for kernel in "$root"/boot/vmlinuz-*; do
 		version=${kernel##*/vmlinuz-}
 	done
@@ -48,9 +50,10 @@ debian_grub() { # ROOT UUID DISK
 	set timeout=0
 	serial --unit=0 --speed=115200
 	terminal_output serial
+	if [ "\$grub_platform" = efi ]; then insmod efi_gop; fi
 	menuentry Debian {
 		search --no-floppy --fs-uuid --set=root $uuid
-		linux /boot/vmlinuz-$version root=UUID=$uuid ro console=ttyS0
+		linux /boot/vmlinuz-$version root=UUID=$uuid ro console=tty0 console=ttyS0
 		initrd /boot/initrd.img-$version
 	}
 	END
@@ -65,6 +68,15 @@ debian_grub() { # ROOT UUID DISK
 	dd if="$root/usr/lib/grub/i386-pc/boot.img" of="$disk" bs=440 count=1 \
 		conv=notrunc status=none
 	dd if="$root/tmp/core.img" of="$disk" seek=1 conv=notrunc status=none
+	# UEFI tries BOOTX64.EFI on a disk for which it has no boot entry.  Debian's signed GRUB
+	# reads EFI/debian/grub.cfg.
+	echo "configfile \$prefix/grub.cfg" >>"$root/tmp/early.cfg"
+	esp=$disk@@$(((DEBIAN_FIRST + DEBIAN_SECTORS) * 512))
+	mformat -i "$esp" -T "$DEBIAN_ESP_SECTORS" ::
+	mmd -i "$esp" ::EFI ::EFI/BOOT ::EFI/debian
+	mcopy -i "$esp" "$root/usr/lib/shim/shimx64.efi.signed" ::EFI/BOOT/BOOTX64.EFI
+	mcopy -i "$esp" "$root/usr/lib/grub/x86_64-efi-signed/grubx64.efi.signed" ::EFI/BOOT/grubx64.efi
+	mcopy -i "$esp" "$root/tmp/early.cfg" ::EFI/debian/grub.cfg
 	rm "$root/tmp"/{core.img,early.cfg}
 }
 
@@ -76,7 +88,8 @@ debian_make() { # TMP
 	archive_root "$tmp" minbase "$DEBIAN_PACKAGES"
 	debian_settings "$tmp/root" "$uuid"
 	truncate -s "$DEBIAN_SIZE" "$tmp/disk"
-	echo "$DEBIAN_FIRST,$DEBIAN_SECTORS,L,*" | sfdisk --quiet --label dos "$tmp/disk"
+	printf '%s\n' "$DEBIAN_FIRST,$DEBIAN_SECTORS,L,*" ",$DEBIAN_ESP_SECTORS,U" |
+		sfdisk --quiet --label dos "$tmp/disk"
 	debian_grub "$tmp/root" "$uuid" "$tmp/disk"
 	mke2fs -q -t ext4 -U "$uuid" -E "offset=$((DEBIAN_FIRST * 512))" \
 		-d "$tmp/root" "$tmp/disk" "$((DEBIAN_SECTORS / 2))k"
@@ -90,7 +103,7 @@ debian_image() {
 		echo "$DEBIAN_MIB $VM_IP"
 		apt-cache policy $DEBIAN_PACKAGES | grep -E '^[^ ]|Candidate'; } |
 		sha256sum | cut -c 1-16)
-	archive_cached DEBIAN_DISK debian "$digest" debian_make
+	archive_cached DEBIAN_DISK server "$digest" debian_make
 	# shellcheck disable=SC2034 # for those who source it
 	DEBIAN_KEY=$DEBIAN_DISK/key
 	DEBIAN_DISK=$DEBIAN_DISK/disk.qcow2

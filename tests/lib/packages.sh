@@ -30,7 +30,7 @@ PACKAGES_LIBXL="acpica-tools libyajl-dev uuid-dev libncurses-dev python3-dev pyt
 PACKAGES_SVM="dpkg-dev meson ninja-build libglib2.0-dev libpixman-1-dev libattr1-dev
 	libcap-ng-dev libfdt-dev zlib1g-dev"
 PACKAGES_INTEL="dpkg-dev g++ genisoimage"
-PACKAGES_DEBIAN="mmdebstrap openssh-client qemu-utils fdisk"
+PACKAGES_DEBIAN="mmdebstrap openssh-client qemu-utils fdisk mtools"
 PACKAGES_DEB="build-essential debhelper lintian mmdebstrap"
 PACKAGES_CHECK="ccache clang llvm libclang-rt-dev valgrind shellcheck mandoc git
 	tcpdump nftables iptables resource-agents libxml2-utils openssl python3

@@ -3,7 +3,7 @@
 # shellcheck disable=SC2034,SC2153 # set here for those who source it
 #
 # The machine that people have: Debian as it was installed, boot loader, file system
-# and database on one qcow2 image.  One pcs line protects it.
+# and database on one qcow2 image.  One pcs line protects it, or adopt takes it from libvirt.
 
 DEBIAN_SSH="-q -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null
 	-o ConnectTimeout=20"
@@ -71,6 +71,7 @@ case_debian() {
 	local boot acked n
 	packages_need debian
 	debian_image
+	rm -f "$LAB_DIR/acked"
 	VMS=(vm1)
 	cluster_start alpha beta
 	debian_files
@@ -95,10 +96,7 @@ case_debian() {
 	boot=$(debian_boots)
 	debian_sh systemctl reboot || :
 	wait_for 400 "Debian rebooted" debian_booted_since "$boot"
-	wait_for 60 "its database" debian_sql "select 1"
-	n=$(debian_sql "select count(*) from rows where n <= $acked")
-	say "$acked rows were committed, $n are there"
-	[ "$n" = "$acked" ]
+	debian_has_rows "$acked"
 	wait_for 120 "vm1 protected" all_protected
 
 	on alpha pcs resource disable vm1-clone
@@ -107,4 +105,81 @@ case_debian() {
 		debian_disk_check "$(host_dir "$n" lib)/debian.qcow2" ||
 			{ say "the file system of $n is damaged"; return 1; }
 	done
+}
+
+# NODE PORT COLOUR: most of what VNC shows there is of that primary colour.
+screen_is() {
+	quiet "$1" timeout 30 python3 "$TESTS_DIR/lib/vncshot.py" 127.0.0.1 "$2" "$LAB_DIR/screen.ppm" &&
+		python3 - "$LAB_DIR/screen.ppm" "$3" <<-'END'
+	import sys
+	rgb = open(sys.argv[1], "rb").read().split(b"\n", 3)[3]
+	sums = dict(zip(("red", "green", "blue"), (sum(rgb[c::3]) for c in range(3))))
+	wanted = sums.pop(sys.argv[2])
+	sys.exit(not (wanted > 100 * len(rgb) / 3 and wanted > 4 * sum(sums.values())))
+	END
+}
+
+# NODE COLOUR: the guest paints its console, and a viewer on that node sees it.
+debian_paints() {
+	local -A code=([red]=41 [green]=42 [blue]=44)
+	debian_sh "printf '\\033[${code[$2]}m\\033[2J' >/dev/tty1"
+	wait_for 60 "a $2 screen on $1" screen_is "$1" 5955 "$2"
+}
+
+debian_has_rows() { # ACKNOWLEDGED
+	local n
+	wait_for 120 "its database" debian_sql "select 1"
+	n=$(debian_sql "select count(*) from rows where n <= $1")
+	say "$1 rows were committed, $n are there"
+	[ "$n" = "$1" ]
+}
+
+# virt-install's Debian with UEFI: adopted running, a cord under a session, a reboot, its screen, export (fresh)
+case_debian_adopted() {
+	local boot acked second
+	# shellcheck disable=SC2317 # for trio_settled, which would ask redis
+	vm_ping() { quiet client ping -c 1 -W 1 "${VM_ADDR[$1]}"; }
+	packages_need debian
+	debian_image
+	rm -f "$LAB_DIR/acked"
+	domain_cluster
+	cp --sparse=always "$DEBIAN_DISK" "$(host_dir alpha "disk$LIBVIRT_IMAGES")/web.qcow2"
+	on alpha virt-install -q --virt-type qemu --name web --memory 512 --osinfo debian11 --import \
+		--disk "$LIBVIRT_IMAGES/web.qcow2" --network bridge=br0 --noautoconsole \
+		--boot uefi --tpm none --graphics vnc,port=5955
+	wait_for 600 "Debian's answer" debian_sh test -d /sys/firmware/efi
+	wait_for 120 "a table" debian_sql "create table rows (n int primary key)"
+	boot=$(debian_boots)
+	debian_writer
+	debian_goes_on
+
+	ctl_says alpha 0 "done: protected" adopt web
+	debian_goes_on
+	trio_settled
+	second=$B
+	cord_pull alpha
+	debian_goes_on
+	debian_paints "$second" green
+	cord_plug alpha
+	trio_settled
+	debian_goes_on
+	debian_writer_end
+	[ "$(debian_boots)" = "$boot" ]
+
+	acked=$(debian_acked)
+	debian_sh systemctl reboot || : # the connection may end first
+	wait_for 600 "Debian rebooted" debian_booted_since "$boot"
+	debian_has_rows "$acked"
+	trio_settled
+	debian_paints "$P" blue
+
+	boot=$(debian_boots)
+	libvirt_start "$P"
+	ctl_says "$P" 0 "libvirt runs the domain" export web --to libvirt
+	domain_is "$P" web running
+	wait_for 60 "Debian's answer" debian_sh true
+	[ "$(debian_boots)" = "$boot" ]
+	debian_has_rows "$acked"
+	debian_paints "$P" red
+	cluster_stop
 }
