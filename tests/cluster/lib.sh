@@ -360,6 +360,7 @@ any() {
 # ---- conditions ----
 
 not() { ! "$@"; }
+is_pacemaker_3() { pacemakerd --version | has '^Pacemaker [3-9]'; }
 
 # QUERY: which node is asked; a case that cuts the ring sets it to the side
 # that it means.

@@ -24,6 +24,7 @@
 #   t_cases CMD...      run CMD, which prints "ok CASE ...", "not ok CASE: why" or
 #                       "skipped CASE: why" for each of its cases
 #   t_lab LAB ARG...    t_cases of tests/LAB/run; those in long_cases only with --long
+#   t_reference CMD...  t_run, t_cases or t_lab on Debian 13; see reference.sh
 #   t_make_check DIR TARGET [ARG...]  `make TARGET`; every test in it counts
 #   t_make_words DIR VARIABLE         the words of a variable of the Makefile, a line each
 #   t_longest_first     sorts the tests that it reads by their times in the last run
@@ -38,6 +39,7 @@
 
 . "${BASH_SOURCE[0]%/*}/progress.sh"
 . "${BASH_SOURCE[0]%/*}/skips.sh"
+. "${BASH_SOURCE[0]%/*}/reference.sh"
 
 # Of tests/cluster: the part last-copy runs these, and the part cluster does not.
 # shellcheck disable=SC2034
@@ -50,9 +52,9 @@ T_JOBS=() # of t_beside: "PID LOG NAME", the oldest first
 T_TESTS_AT_ONCE=$((2 * $(nproc)))
 
 # T_TEST is the name that a test has in every part, if it can run in several.  t_cases sets T_PROGRESS
-# and T_SETTINGS (progress.sh).
+# and T_SETTINGS (progress.sh).  T_THERE runs a command on Debian 13 (reference.sh).
 t_count() { # pass|fail|skip NAME MILLISECONDS [WHY [SECTION]]
-	local name=$2${5:+: $5} why=${4:-} line
+	local name=$2${T_THERE:+ on Debian 13}${5:+: $5} why=${4:-} line
 	printf -v line '%s\t%s\t%s\t%s\t%s\t%s' "$1" "$PART: $name" "${why//$'\t'/ }" "$3" \
 		"${T_TEST:-$PART: $2}" "${5:-}"
 	echo "$line" >>"$RESULTS"
@@ -114,7 +116,7 @@ t_run() {
 	t_log_seq=$((t_log_seq + 1))
 	log=$PART_DIR/log.$t_log_seq
 	begin=$(now_ms)
-	"$@" </dev/null >"$log" 2>&1 || rc=$?
+	${T_THERE:-} "$@" </dev/null >"$log" 2>&1 || rc=$?
 	t_verdict "$name" "$rc" $(($(now_ms) - begin)) "$log"
 }
 
@@ -267,7 +269,7 @@ t_cases() {
 			t_count fail "${rest%%:*}" "$took" "${rest#*: }" | t_again
 			;;
 		esac
-	done < <(CASES_PASSED=$passed "$@" </dev/null 2>"$log.err")
+	done < <(CASES_PASSED=$passed ${T_THERE:-} "$@" </dev/null 2>"$log.err")
 	wait $! || rc=$?
 	T_TEST=
 	if [ -z "$counted" ] || { [ "$rc" -ne 0 ] && [ -z "$failed" ]; }; then

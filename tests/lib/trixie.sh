@@ -6,8 +6,9 @@
 #
 #   trixie_root           sets TRIXIE_ROOT, a root of Debian 13 with all that the
 #                         build and the unit tests need
-#   trixie_exec DIR CMD...   CMD in there, in DIR; all of $TRIXIE_SHARE is seen at
-#                         the same path
+#   trixie_labs_root      the same, with all that the labs need: Pacemaker, pcs, libvirt
+#   trixie_exec DIR CMD...   CMD in there, in DIR; the directories of $TRIXIE_SHARE, one
+#                         a line, are seen at the same paths
 #   trixie_qemu SUITE     sets TRIXIE_QEMU, a program that runs the QEMU of SUITE
 #                         (trixie, trixie-backports) as this machine's own
 #   trixie_scheduler      sets TRIXIE_SCHEDULER, a program that runs its arguments with
@@ -23,6 +24,10 @@
 TRIXIE_PACKAGES="$PACKAGES_BUILD $PACKAGES_LAB systemd-dev mandoc nftables iptables openssl
 	libxml2-utils resource-agents qemu-utils file ca-certificates mount
 	build-essential debhelper"
+
+TRIXIE_LAB_PACKAGES="$PACKAGES_BUILD $PACKAGES_LAB $PACKAGES_CLUSTER $PACKAGES_SYSTEMD
+	$PACKAGES_LIBVIRT $PACKAGES_ADOPT $PACKAGES_DEBIAN systemd-dev nftables iptables openssl
+	openvswitch-switch ca-certificates mount"
 
 # The machine's own mirrors, as lines for sources.list.
 trixie_sources() {
@@ -91,6 +96,11 @@ trixie_root() {
 	export TRIXIE_ROOT
 }
 
+trixie_labs_root() {
+	trixie_cached TRIXIE_ROOT trixie-labs apt trixie "$TRIXIE_LAB_PACKAGES"
+	export TRIXIE_ROOT
+}
+
 # What a program leaves in /run and /tmp is gone with it.  Not by chroot: what goes
 # into a namespace of mounts (nsenter) finds itself in that one's root.
 trixie_exec() {
@@ -102,8 +112,10 @@ trixie_exec() {
 		mount -t tmpfs none "$root/run"
 		mkdir -p "$root/run/lock"
 		mount -t tmpfs none "$root/tmp"
-		mkdir -p "$root$share"
-		mount --bind "$share" "$root$share"
+		printf "%s\n" "$share" | while IFS= read -r d; do
+			mkdir -p "$root$d"
+			mount --bind "$d" "$root$d"
+		done
 		cd "$root"
 		pivot_root . mnt
 		umount -l mnt

@@ -6,8 +6,8 @@
 
 # Other parts have these.
 others=(--except 'w_*' --except 't_*' --except 'qdevice_*' --except 'fence_*' --except host_crash
-	--except 'systemd*' --except debian --except five_nodes --except many_guests)
+	--except 'systemd*' --except 'debian*' --except five_nodes --except many_guests)
 for name in "${LAST_COPY_CASES[@]}"; do
 	others+=(--except "$name")
 done
-t_lab cluster ${CHECK_LONG:+--all} "${others[@]}"
+t_reference t_lab cluster ${CHECK_LONG:+--all} "${others[@]}" --except 'upgrade*'

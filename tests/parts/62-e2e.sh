@@ -5,4 +5,4 @@
 # runs: beside
 
 [ -z "${CHECK_LONG:-}" ] || export SAVES=10000
-t_lab e2e ${CHECK_LONG:+--asked} --except 'disk*'
+t_reference t_lab e2e ${CHECK_LONG:+--asked} --except 'disk*'

@@ -4,4 +4,4 @@
 # when: all
 # runs: beside
 
-t_lab cluster ${CHECK_LONG:+--long} 'w_*' 't_*'
+t_reference t_lab cluster ${CHECK_LONG:+--long} 'w_*' 't_*'

@@ -5,4 +5,4 @@
 # runs: beside
 
 # The part takeover has the case disk.
-t_lab e2e ${CHECK_LONG:+--asked} 'disk?*'
+t_reference t_lab e2e ${CHECK_LONG:+--asked} 'disk?*'

@@ -4,4 +4,4 @@
 # when: all
 # runs: beside
 
-t_lab cluster 'qdevice_*' 'fence_*'
+t_reference t_lab cluster 'qdevice_*' 'fence_*'

@@ -4,4 +4,4 @@
 # when: long
 # runs: beside
 
-t_cases "$SRC/tests/cluster/run" debian
+t_reference t_cases "$SRC/tests/cluster/run" debian

@@ -3,4 +3,4 @@
 # libvirt's view beside other domains, killed, and after a failover
 # when: long
 
-t_run "remus-libvirt" "$SRC/tests/libvirt/run" --long
+t_reference t_run "remus-libvirt" "$SRC/tests/libvirt/run" --long

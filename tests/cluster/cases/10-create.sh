@@ -17,7 +17,8 @@ case_create() {
 # The tools for people show parameters, defaults and actions
 case_describe() {
 	local out name
-	out=$(quiet "$P" pcs resource describe ocf:remus:vm)
+	# pcs 0.12 has a line of its own for the description.
+	out=$(quiet "$P" pcs resource describe ocf:remus:vm | sed -z 's/\n    Description:/:/g')
 	# shellcheck disable=SC2013 # names
 	for name in $(agent_parameters); do
 		has -E "^  $name( \(.*\))?: " <<<"$out"

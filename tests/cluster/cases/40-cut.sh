@@ -119,4 +119,4 @@ refused_twice() { [ "$(power_log | grep -c " off $1: the switch is broken")" -ge
 mon_says() { # NODE STATES
 	quiet "$1" crm_mon -1A | has -E "remus-vm1-state.*: primary $2"
 }
-degraded() { crm_xml | has '<failure .*degraded'; }
+degraded() { crm_xml | has '<failure .*exitcode="191"'; }

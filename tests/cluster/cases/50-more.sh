@@ -43,7 +43,8 @@ case_scores_lost() {
 		settled
 		stays_at "$P" 3
 	done
-	[ "$(scores_lost "$P")" -eq $((before + 2)) ]
+	# Pacemaker 3.0 writes all attributes again by itself, usually before the agent misses one.
+	is_pacemaker_3 || [ "$(scores_lost "$P")" -eq $((before + 2)) ]
 	[ "$(vm_value vm1 "$P" .generation)" = "$generation" ]
 	# Who is moved on purpose does not stay.
 	on "$P" pcs resource move vm1-clone "$B" --promoted

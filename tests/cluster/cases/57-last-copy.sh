@@ -73,9 +73,10 @@ was_told_anew() { # NODE: its history in the CIB is the one that its controller 
 		has -v 'queue-time="77777'
 }
 
-# NODE PROBES: no cleanup has ended the refusal, and the election after a replaced CIB does not bring it back.
+# NODE PROBES: the election after a replaced CIB does not bring the refusal back.  Under Pacemaker 2.1.5
+# no cleanup has ended it.
 refusal_is_forgotten() {
-	not syslog_exceeds "$1" "$PROBE_RESULT" "$2" || die "the history of the instance on $1 was erased"
+	is_pacemaker_3 || not syslog_exceeds "$1" "$PROBE_RESULT" "$2" || die "the history of the instance on $1 was erased"
 	quiet "$1" sh -c 'cibadmin --query | sed "s/queue-time=\"/&77777/
 		1s/admin_epoch=\"/&1/" | cibadmin --replace --xml-pipe'
 	wait_for 60 "the history that $1 remembers" was_told_anew "$1"

@@ -1,0 +1,10 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Debian 13's gcc builds it with -Werror, in a root of its own; most labs run there
+# when: all
+
+if is_reference; then
+	t_skip "builds on Debian 13" "this machine has Debian 13, and its labs get the build of the part gcc"
+else
+	t_reference_build
+fi
