@@ -131,12 +131,20 @@ void handshake_tell_machine(struct wire_hello *out, uint64_t id)
 		out->stream = id;
 }
 
+static bool guest_sees_the_same(const struct wire_hello *a, const struct wire_hello *b)
+{
+	return (a->capabilities & b->capabilities & HANDSHAKE_CAP_SEEN) != 0 &&
+	       memcmp(a->fingerprint + MACHINE_SEEN_AT, b->fingerprint + MACHINE_SEEN_AT,
+		      sizeof(a->fingerprint) - MACHINE_SEEN_AT) == 0;
+}
+
 /* 0, or < 0 with the line to refuse with. */
 static int judge_machines(const struct wire_hello *local,
 			  const struct wire_hello *remote, char *why,
 			  size_t why_bytes)
 {
 	const struct wire_hello *p = local, *b = remote;
+	uint64_t backup;
 
 	if ((local->capabilities & remote->capabilities &
 	     HANDSHAKE_CAP_MACHINE) == 0)
@@ -151,8 +159,10 @@ static int judge_machines(const struct wire_hello *local,
 		p = remote;
 		b = local;
 	}
-	return machine_id_judge(p->have_chain, p->node, b->stream, b->node,
-				why, why_bytes);
+	backup = b->stream;
+	if (guest_sees_the_same(p, b))
+		backup = machine_id_with_digest(backup, p->have_chain);
+	return machine_id_judge(p->have_chain, p->node, backup, b->node, why, why_bytes);
 }
 
 static int judge_disks(const struct wire_hello *local,

@@ -23,6 +23,11 @@ static uint32_t digest_of(uint64_t id)
 	return (uint32_t)id & ((1u << DIGEST_BITS) - 1);
 }
 
+uint64_t machine_id_with_digest(uint64_t id, uint64_t other)
+{
+	return (id ^ digest_of(id)) | digest_of(other);
+}
+
 static uint32_t type_of(uint64_t id)
 {
 	return (uint32_t)(id >> DIGEST_BITS) & 0x7fff;

@@ -3,6 +3,7 @@
  * driver_qemu_host.c - what QEMU and processor of this host are, and what the
  * peer is told of that.
  */
+#include <endian.h>
 #include <errno.h>
 #include <qb/qbdefs.h>
 #include <qb/qblog.h>
@@ -71,6 +72,7 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 	/* No removable device yet: those are compared with each checkpoint's instead. */
 	struct qemu_start s = { .cfg = qemu_view(d), .have_net = true };
 	char cpu[8192] = "", features[256] = "";
+	uint64_t seen;
 	int rc;
 
 	rc = qemu_args_check(cfg->qemu_args, err, err_bytes);
@@ -91,6 +93,9 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 	find_firmware(d);
 	qemu_host_features(features, sizeof(features));
 	d->host.digest = qemu_digest(&s, features);
+	qemu_host_model(features);
+	seen = htole64(qemu_digest(&s, features));
+	memcpy(d->host.fingerprint + MACHINE_SEEN_AT, &seen, sizeof(seen));
 	return 0;
 }
 

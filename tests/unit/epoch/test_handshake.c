@@ -196,6 +196,30 @@ static void machines_are_compared_where_both_tell_them(void **state)
 	refused(&b, &a, WIRE_REFUSE_GEOMETRY);
 }
 
+/* The digest of the machine differs with a BIOS setting; the one in the fingerprint does not. */
+static void only_what_a_guest_sees_counts_where_both_tell_it(void **state)
+{
+	uint32_t q7 = MACHINE_VERSION(7, 2, 22), q10 = MACHINE_VERSION(10, 0, 3);
+	struct wire_hello a = hello("a", P, 3, ALONE);
+	struct wire_hello b = hello("b", B, 3, ALONE);
+
+	(void)state;
+	handshake_tell_machine(&a, machine_id_make(q7, q7, 5));
+	handshake_tell_machine(&b, machine_id_make(q7, 0, 6));
+	a.capabilities |= HANDSHAKE_CAP_SEEN;
+	refused(&a, &b, WIRE_REFUSE_GEOMETRY);
+	refused(&b, &a, WIRE_REFUSE_GEOMETRY);
+	b.capabilities |= HANDSHAKE_CAP_SEEN;
+	b.fingerprint[0] ^= 1;
+	assert_int_equal(judge(&a, &b, &(struct wire_refuse){ 0 }), HANDSHAKE_OK);
+	assert_int_equal(judge(&b, &a, &(struct wire_refuse){ 0 }), HANDSHAKE_OK);
+	b.fingerprint[MACHINE_SEEN_AT] ^= 1;
+	refused(&a, &b, WIRE_REFUSE_GEOMETRY);
+	b.fingerprint[MACHINE_SEEN_AT] ^= 1;
+	handshake_tell_machine(&a, machine_id_make(q10, q10, 5)); /* a type that b lacks */
+	refused(&a, &b, WIRE_REFUSE_GEOMETRY);
+}
+
 static void both_have_disks_or_neither(void **state)
 {
 	struct wire_hello a = hello("a", P, 3, ALONE);
@@ -431,6 +455,7 @@ int main(void)
 		cmocka_unit_test(the_first_code_that_applies_is_told),
 		cmocka_unit_test(geometry_is_pages_size_and_fingerprint),
 		cmocka_unit_test(machines_are_compared_where_both_tell_them),
+		cmocka_unit_test(only_what_a_guest_sees_counts_where_both_tell_it),
 		cmocka_unit_test(both_have_disks_or_neither),
 		cmocka_unit_test(only_the_peer_is_the_peer),
 		cmocka_unit_test(roles_and_tickets_are_judged_as_in_the_table),

@@ -295,6 +295,16 @@ void qemu_host_cpu(char *out, size_t out_bytes)
 	}
 }
 
+void qemu_host_model(char out[QEMU_HOST_MODEL_BYTES])
+{
+	unsigned int id = 0, other, vendor[3] = { 0 };
+
+	__get_cpuid(0, &other, &vendor[0], &vendor[2], &vendor[1]);
+	__get_cpuid(1, &id, &other, &other, &other);
+	snprintf(out, QEMU_HOST_MODEL_BYTES, "%.12s family %u model %u", (const char *)vendor,
+		 (id >> 8 & 0xf) + (id >> 20 & 0xff), (id >> 4 & 0xf) | (id >> 12 & 0xf0));
+}
+
 void qemu_host_features(char *out, size_t out_bytes)
 {
 	/* Left out: what changes while a host runs (OSXSAVE, OSPKE), and leaf

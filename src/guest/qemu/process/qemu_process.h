@@ -91,6 +91,9 @@ void qemu_host_cpu(char *out, size_t out_bytes);
 /* Its model, and what programs may use of it, as the processor says it: the same
  * under every kernel. */
 void qemu_host_features(char *out, size_t out_bytes);
+/* "GenuineIntel family 6 model 85": what `cpu = host` shows a guest, apart from the features. */
+#define QEMU_HOST_MODEL_BYTES 48
+void qemu_host_model(char out[QEMU_HOST_MODEL_BYTES]);
 
 /* 1: the library ends the disks' commands before a pause of this QEMU (drain.h); 0; or -errno. */
 int qemu_can_drain(const char *binary, const char *preload);
