@@ -49,8 +49,6 @@ static const struct libvirt_finding obstacles[] = {
 	{ "devices/controller[@type='scsi'][@index>0 or @model!='virtio-scsi' or "
 	  "not(../disk/target[@bus='scsi'])]",
 	  "a SCSI controller other than one virtio-scsi with disks" },
-	{ "devices/controller[@type='pci']/address[@bus='0x00'][@slot='0x1f']",
-	  "the spare ports of an exported VM" },
 	{ "devices/disk/target[not(@bus='virtio' or @bus='scsi' or @bus='sata' or @bus='ide')]",
 	  "a floppy, USB or NVMe disk" },
 	{ "devices/disk/transient", "a transient disk" },

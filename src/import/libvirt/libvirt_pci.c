@@ -156,15 +156,17 @@ static bool reachable(struct libvirt *v, unsigned int bus)
 	return true;
 }
 
-/* A port where spare_ports puts one, as in an exported domain. */
-static bool is_spare(const struct pci_bus *b)
+/* A port where spare_ports puts one, as in an exported domain.  A running guest has no spare_ports,
+ * and keeps it as an ordinary port. */
+static bool is_spare(const struct libvirt *v, const struct pci_bus *b)
 {
-	return b->kind == PCI_PORT && b->at.bus == 0 && b->at.slot == 0x1f && b->at.function >= 4;
+	return !v->m->live && b->kind == PCI_PORT && b->at.bus == 0 && b->at.slot == 0x1f &&
+	       b->at.function >= 4;
 }
 
 static unsigned int bus_number(const struct libvirt *v, unsigned int bus)
 {
-	return bus < CONTROLLERS_MAX && is_spare(&v->pci[bus]) ?
+	return bus < CONTROLLERS_MAX && is_spare(v, &v->pci[bus]) ?
 		       VM_SPARE_BUS + v->pci[bus].at.function - 4 : bus;
 }
 
@@ -242,7 +244,7 @@ static void write_bus(struct libvirt *v, unsigned int i)
 	struct pci_bus *b = &v->pci[i];
 	char place[48];
 
-	if (b->written || is_spare(b))
+	if (b->written || is_spare(v, b))
 		return;
 	b->written = true;
 	if (b->at.bus != 0)
@@ -275,7 +277,7 @@ void libvirt_buses(struct libvirt *v)
 		if (b->given && b->order != 0 && b->order <= last && b->kind != PCI_OTHER)
 			write_bus(v, i);
 		else
-			rest += b->given && !is_spare(b);
+			rest += b->given && !is_spare(v, b);
 	}
 	import_args_first(v->m, args);
 	if (rest == 0)
