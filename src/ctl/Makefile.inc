@@ -34,6 +34,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remote/remote_history.c \
 	src/ctl/remote/remote_provide.c \
 	src/ctl/remote/remote_domains.c \
+	src/ctl/remote/remote_host.c \
 	src/ctl/remote/remote_snapshot.c \
 	src/ctl/remote/standing.c \
 	src/ctl/remote/standing.h \

@@ -411,6 +411,24 @@ bool host_fit_and_try(const struct vm_config *c, int self, const char *dir, host
 	return rc != -EINVAL;
 }
 
+static bool is_missing(const char *path)
+{
+	return path != NULL && path[0] == '/' && access(path, F_OK) < 0 && errno == ENOENT;
+}
+
+bool host_fit_omit_missing(struct vm_config *copy, int self)
+{
+	unsigned int disks = 0;
+
+	if (is_missing(copy->kernel) || is_missing(copy->initrd))
+		copy->kernel = copy->initrd = copy->append = NULL;
+	for (unsigned int i = 0; i < copy->disks; i++)
+		if (!copy->disk[i].readonly || !is_missing(copy->disk[i].path[self]))
+			copy->disk[disks++] = copy->disk[i];
+	copy->disks = disks;
+	return !is_missing(copy->firmware) && !is_missing(copy->xl);
+}
+
 int host_check_free_memory(uint64_t bytes, char *err, size_t err_bytes)
 {
 	unsigned long long needed_kib = (bytes + bytes / 8) >> 10;

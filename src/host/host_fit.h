@@ -44,4 +44,8 @@ int host_check_free_memory(uint64_t bytes, char *err, size_t err_bytes);
 const char *host_fit_line(unsigned int line, char out[24]);
 #define HOST_FIT_LINE(line) host_fit_line(line, (char[24]){ 0 })
 
+/* Takes the kernel and the read-only disks that this host has yet to get out of `copy`, a shallow
+ * copy that is not to be freed.  False: it also lacks a file without which nothing can be tried. */
+bool host_fit_omit_missing(struct vm_config *copy, int self);
+
 #endif

@@ -72,7 +72,9 @@ src_remusctl_SOURCES += \
 	src/import/adopt/adopt.h \
 	src/import/adopt/adopt_disks.c \
 	src/import/adopt/adopt_nodes.c \
+	src/import/adopt/adopt_peers.c \
 	src/import/adopt/adopt_plan.c \
+	src/import/adopt/adopt_source.c \
 	src/import/adopt/adopt_switch.c \
 	src/import/adopt/adopt_writers.c \
 	src/import/adopt/adopt_xen.c \

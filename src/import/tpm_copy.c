@@ -69,15 +69,27 @@ static int copy(const char *from, const char *to, copy_fn *fn, char *err, size_t
 	return rc;
 }
 
-static int to_disk(const struct image *from, const struct image *to, char *err, size_t err_bytes)
+static int keep_other(const struct image *from, const struct image *to, char *err, size_t err_bytes)
 {
-	int rc;
-
+	(void)from;
 	if (to->exists)
 		return set_err(err, err_bytes, -EEXIST,
 			       "%s exists, and has another TPM state than the domain: move it away",
 			       to->path);
-	rc = private_file_write(to->path, from->data, sizeof(from->data), err, err_bytes);
+	return 0;
+}
+
+int tpm_check_in(const char *state, const char *disk, char *err, size_t err_bytes)
+{
+	return copy(state, disk, keep_other, err, err_bytes);
+}
+
+static int to_disk(const struct image *from, const struct image *to, char *err, size_t err_bytes)
+{
+	int rc = keep_other(from, to, err, err_bytes);
+
+	if (rc == 0)
+		rc = private_file_write(to->path, from->data, sizeof(from->data), err, err_bytes);
 	return rc < 0 ? rc : !from->exists;
 }
 

@@ -15,6 +15,8 @@
 
 /* A missing `state` gives a blank disk, and 1: libvirt creates it at the first boot. */
 int tpm_copy_in(const char *state, const char *disk, char *err, size_t err_bytes);
+/* Its refusals, without the copy. */
+int tpm_check_in(const char *state, const char *disk, char *err, size_t err_bytes);
 int tpm_copy_out(const char *disk, const char *uuid, char *err, size_t err_bytes);
 
 #endif

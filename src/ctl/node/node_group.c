@@ -112,6 +112,7 @@ static enum ctl_exit read_all(struct node_group *g, char *err, size_t err_bytes)
 		m->has_guard = json_is_true(json_object_get(r, "guard"));
 		m->lists_libvirt = json_is_true(json_object_get(r, "libvirt"));
 		m->lists_domains = json_is_true(json_object_get(r, "domains"));
+		m->describes_host = json_is_true(json_object_get(r, "host"));
 		m->knows_lacks_files = json_is_true(json_object_get(r, "lacks_files"));
 		m->knows_attaches = json_is_true(json_object_get(r, "attaches"));
 		json_decref(r);

@@ -26,12 +26,13 @@ struct node_member {
 	bool preserved;			      /* a guest or a replica waits for remusd */
 	json_t *status;			      /* of its remusd; NULL: none runs */
 	json_t *images;			      /* of its last reply to prepare */
-	bool lacks_files;		      /* a trial checks only its network */
+	bool lacks_files;		      /* a trial checks it without them */
 	bool knows_lacks_files;		      /* 0.3.0 does not, and is left out */
 	bool knows_attaches;		      /* of struct node_change; 0.3.0 does not */
 	bool has_guard;			      /* in its fence_clientprobe; 0.3.0 has none */
 	bool lists_libvirt;		      /* its domains; 0.3.0 does not */
 	bool lists_domains;		      /* of Xen; 0.3.0 does not */
+	bool describes_host;		      /* node_op_host(); 0.4.0 does not */
 };
 
 struct node_group {

@@ -81,6 +81,20 @@ static void forget_lines(struct vm_config *cfg)
 		cfg->nic[i].line = 0;
 }
 
+static void fit_without_files(const struct node_call *c, const struct vm_config *cfg, json_t *list)
+{
+	struct vm_config *copy = malloc(sizeof(*copy));
+
+	if (copy != NULL)
+		*copy = *cfg;
+	if (copy != NULL && json_is_true(json_object_get(c->request, "adopts")) &&
+	    host_fit_omit_missing(copy, cfg->self))
+		(void)host_fit_and_try(copy, cfg->self, c->files->dir, on_finding, list);
+	else
+		host_fit_network(cfg, cfg->self, c->files->dir, on_finding, list);
+	free(copy);
+}
+
 /* A node outside `pair` has nothing to run. */
 static void find_problems(const struct node_call *c, const char *path, const char *text,
 			  json_t *list)
@@ -107,7 +121,7 @@ static void find_problems(const struct node_call *c, const char *path, const cha
 	if (self >= 0)
 		self = vm_config_self(cfg, cfg->listed[self].name, err, sizeof(err));
 	if (self >= 0 && lacks_files)
-		host_fit_network(cfg, self, c->files->dir, on_finding, list);
+		fit_without_files(c, cfg, list);
 	else if (self >= 0)
 		(void)host_fit_and_try(cfg, self, c->files->dir, on_finding, list);
 	vm_config_free(cfg);

@@ -72,6 +72,8 @@ static int op_read(struct node_call *c)
 		rc = node_put(c, "guard", json_true());
 	if (rc == 0)
 		rc = node_put(c, "domains", json_true());
+	if (rc == 0)
+		rc = node_put(c, "host", json_true());
 	if (rc == 0) /* only a caller that may ask */
 		rc = node_put(c, "libvirt",
 			      json_boolean(c->session->owner || c->session->of_cluster));
@@ -176,6 +178,7 @@ static const struct operation {
 	{ "port", node_op_port, CLUSTER },
 	{ "domains", node_op_domains, CLUSTER },
 	{ "libvirt", node_op_libvirt, CLUSTER },
+	{ "host", node_op_host, CLUSTER },
 	{ "file", node_op_file, CLUSTER },
 	{ "file-write", node_op_file_write, CLUSTER | LOCK },
 };

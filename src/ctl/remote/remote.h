@@ -57,6 +57,8 @@ int node_op_port(struct node_call *c);
 /* "bytes" and "blank" of "path", if it exists.  "directory": creates those above it. */
 int node_op_file(struct node_call *c);
 int node_op_file_write(struct node_call *c);
+/* For the request's "conf": "cpu", "has_memory", and in "room" the bytes for each disk. */
+int node_op_host(struct node_call *c);
 
 /* ---- remote_domains.c ---- */
 

@@ -59,9 +59,21 @@ int adopt_note_obstacle(struct adopt *a, int rc);
 
 /* Says what adopt_prepare_disks() will do. */
 void adopt_tell_disks(const struct adopt *a);
+/* Refuses if a merge would fill a file system. */
+int adopt_check_merges(struct adopt *a);
 /* While libvirt has the domain: merges backing files, and ejects CDs that no longer exist.  Neither is
  * undone, for neither changes what the guest can read. */
 int adopt_prepare_disks(struct adopt *a);
+
+/* ---- adopt_source.c ---- */
+
+/* An obstacle for all that would stop the switch on this node.  It changes nothing. */
+void adopt_check_source(struct adopt *a);
+
+/* ---- adopt_peers.c ---- */
+
+/* An obstacle for each member whose CPU or volumes could not take the guest. */
+void adopt_check_peers(struct adopt *a, struct node_group *g);
 
 /* ---- adopt_writers.c ---- */
 
@@ -80,7 +92,7 @@ int adopt_check_no_domain(struct adopt *a, const char *path);
 
 /* ---- adopt_nodes.c ---- */
 
-/* Starts their remus-node, and refuses a name that one of them has. */
+/* Starts their remus-node, also for a dry run, and refuses a name that one of them has. */
 int adopt_reach_nodes(struct adopt *a);
 /* Checks all nodes, and but for a dry run gives them the files.  A domain also gets its guard. */
 int adopt_install(struct adopt *a);

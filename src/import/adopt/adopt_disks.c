@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* adopt_disks.c - what a cloud image's disks need before remusd can have them. */
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include "adopt.h"
 #include "child_run.h"
@@ -28,6 +30,61 @@ void adopt_tell_disks(const struct adopt *a)
 		if (has_backing_file(a, d))
 			adopt_say(a, "%s gets the data of its backing file, which stays as it is",
 				  path_of(a, d));
+}
+
+/* The bytes that the image will take with the data of its backing files, or -errno. */
+static long long merged_bytes(struct adopt *a, const char *path)
+{
+	char text[512] = "";
+	json_t *j;
+	long long rc = child_run(&(struct child_run){
+		.argv = ARGS("qemu-img", "measure", "--force-share", "--output=json", "-f", "qcow2",
+			     "-O", "qcow2", path),
+		.in = CHILD_NULL,
+		.out = CHILD_CAPTURE,
+		.err = CHILD_CAPTURE,
+		.text = text,
+		.text_bytes = sizeof(text) });
+
+	j = rc == 0 ? json_loads(text, 0, NULL) : NULL;
+	if (json_is_integer(json_object_get(j, "required")))
+		rc = show_num(j, "required");
+	else
+		rc = ADOPT_FAIL(a, -EIO, "qemu-img cannot measure %s with its backing file: %.*s",
+				path, (int)strcspn(text, "\n"), text);
+	json_decref(j);
+	return rc;
+}
+
+/* A full file system would pause the guest. */
+int adopt_check_merges(struct adopt *a)
+{
+	const struct vm_config *c = a->conf.cfg;
+	long long growth[VM_DISKS_MAX] = { 0 };
+	struct stat st[VM_DISKS_MAX];
+
+	for (unsigned int i = 0; i < c->disks; i++) {
+		const char *path = path_of(a, &c->disk[i]);
+		long long bytes, needs = 0;
+		struct statvfs fs;
+
+		if (!has_backing_file(a, &c->disk[i]) || stat(path, &st[i]) < 0 ||
+		    !S_ISREG(st[i].st_mode) || statvfs(path, &fs) < 0 || fs.f_blocks == 0)
+			continue;
+		bytes = merged_bytes(a, path);
+		if (bytes < 0)
+			return (int)bytes;
+		growth[i] = bytes - (long long)st[i].st_blocks * 512;
+		for (unsigned int k = 0; k <= i; k++)
+			if (growth[k] > 0 && st[k].st_dev == st[i].st_dev)
+				needs += growth[k];
+		if ((uint64_t)needs > (uint64_t)fs.f_bfree * fs.f_frsize)
+			return ADOPT_FAIL(
+				a, -ENOSPC,
+				"%s needs %lld MiB more for the data of its backing file: free that much in its file system",
+				path, (needs >> 20) + 1);
+	}
+	return 0;
 }
 
 /* It has no timeout, because a large backing file takes long.  An interrupted merge leaves the image with

@@ -81,12 +81,7 @@ int adopt_reach_nodes(struct adopt *a)
 	explicit_bzero(&key, sizeof(key));
 	if (rc == 0)
 		rc = count_silent(a);
-	if (rc > 0 && a->ctl.dry_run)
-		adopt_say(a, "not checked, as remus-node has yet to be started: %d of the nodes",
-			  rc);
-	else if (rc > 0)
-		return start_by_probe(a);
-	return rc < 0 ? rc : 0;
+	return rc > 0 ? start_by_probe(a) : rc;
 }
 
 /* ---- the configuration ---- */
@@ -102,8 +97,13 @@ static int give(struct adopt *a, struct config_doc *to, const char *text)
 
 static void announce_copy(const struct provision *p, const char *path)
 {
-	adopt_say(p->ctx, "%s gets a copy of %s%s", p->to->node.name, path,
-		  p->to->lacks_files ? ", and is checked in full only then" : "");
+	const struct adopt *a = p->ctx;
+	const bool in_part =
+		a->way == ADOPT_FILE || a->way == ADOPT_XL ||
+		strcmp(path, a->conf.cfg->firmware != NULL ? a->conf.cfg->firmware : "") == 0;
+
+	adopt_say(a, "%s gets a copy of %s%s", p->to->node.name, path,
+		  p->to->lacks_files && in_part ? ", and is checked in full only then" : "");
 }
 
 static int prepare_member(struct adopt *a, struct node_group *g, struct node_member *m)
@@ -188,11 +188,13 @@ static int install(struct adopt *a, struct node_group *g)
 				      .trial = a->ctl.dry_run,
 				      .adopts = a->way != ADOPT_FILE };
 	int rc = adopt_xen_check_twins(a, g);
-	bool twins = false;
+	const unsigned int known = a->obstacles;
+	const bool twins = rc == 0 && a->conf.cfg->xl == NULL && has_twins(a, g);
 
+	if (rc == 0 && a->new_key)
+		adopt_check_peers(a, g);
 	/* A trial goes on, to find the other obstacles. */
-	if (rc == 0 && a->conf.cfg->xl == NULL && has_twins(a, g))
-		change.trial = twins = true;
+	change.trial |= a->obstacles > known;
 	if (rc == 0 && a->new_nodes)
 		rc = remote_free_port(g, ERR(a));
 	if (rc > 0)
@@ -204,7 +206,20 @@ static int install(struct adopt *a, struct node_group *g)
 	if (rc == 0 && node_group_install(g, &change, ERR(a)) != CTL_DONE)
 		rc = -EIO;
 	explicit_bzero(&key, sizeof(key));
-	return rc == 0 && twins ? ADOPT_FAIL(a, -EEXIST, "the guest could run twice") : rc;
+	if (rc < 0 || a->obstacles == known)
+		return rc;
+	return twins ? ADOPT_FAIL(a, -EEXIST, "the guest could run twice") :
+		       ADOPT_FAIL(a, -EXDEV, "not every node can take the guest");
+}
+
+/* The installation of the files starts them otherwise. */
+static int start_witnesses(struct adopt *a, struct node_group *g)
+{
+	for (struct node_member *m = g->member; m < g->member + g->members; m++)
+		if (node_group_call(g, m, json_pack("{s:s, s:b}", "op", "witness", "start", true),
+				    NULL, ERR(a)) != CTL_DONE)
+			return -EIO;
+	return 0;
 }
 
 /* Else the guest would wait for them while it is paused. */
@@ -251,9 +266,11 @@ int adopt_install(struct adopt *a)
 	if (node_group_open(&g, &a->ctl, a->ctl.dry_run ? GROUP_SETTLE : GROUP_CHANGE, a->conf.cfg,
 			    ERR(a)) == CTL_DONE)
 		rc = install(a, g);
-	if (rc == 0 && !a->ctl.dry_run)
+	if (rc == 0 && a->ctl.dry_run && a->conf.cfg->node_witnesses)
+		rc = start_witnesses(a, g);
+	if (rc == 0)
 		rc = check_witnesses(a);
-	if (rc == 0 && (a->way != ADOPT_FILE || a->ctl.dry_run))
+	if (rc == 0 && a->obstacles == 0 && (a->way != ADOPT_FILE || a->ctl.dry_run))
 		rc = set_up_guard(a, g, a->conf.cfg);
 	node_group_close(g);
 	return rc;

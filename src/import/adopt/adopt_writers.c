@@ -61,14 +61,13 @@ static bool has_open(const struct search *s, long pid)
 static bool has_mapped(const struct search *s, long pid)
 {
 	struct file_lines l = file_lines_open("/proc/%ld/maps", pid);
-	char range[40], mode[5], path[100];
-	unsigned long long inode;
+	char range[40], inode[24], path[100];
 	struct stat link;
 	bool found = false;
 
 	while (!found && file_lines_next(&l)) {
-		if (sscanf(l.line, "%39s %4s %*s %*s %llu", range, mode, &inode) != 3 ||
-		    inode != s->disk.stx_ino)
+		if (sscanf(l.line, "%39s %*s %*s %*s %23s", range, inode) != 2 ||
+		    strtoull(inode, NULL, 10) != s->disk.stx_ino)
 			continue;
 		snprintf(path, sizeof(path), "/proc/%ld/map_files/%s", pid, range);
 		found = lstat(path, &link) == 0 && (link.st_mode & S_IWUSR) != 0 &&
@@ -103,7 +102,8 @@ static void search_process(struct search *s, const char *entry)
 		s->qemu = pid;
 		return;
 	}
-	read_file_start(name, sizeof(name), "/proc/%ld/comm", pid);
+	if (read_file_start(name, sizeof(name), "/proc/%ld/comm", pid) < 0) /* it has exited */
+		return;
 	snprintf(s->other, sizeof(s->other), "%.*s (process %ld)", (int)strcspn(name, "\n"), name,
 		 pid);
 }
@@ -116,7 +116,8 @@ static void search_loop_device(struct search *s, const char *entry)
 	if (n <= 0)
 		return;
 	file[n - 1] = '\0';
-	read_file_start(read_only, sizeof(read_only), "/sys/block/%s/ro", entry);
+	/* If that cannot be read, it counts as writable. */
+	(void)read_file_start(read_only, sizeof(read_only), "/sys/block/%s/ro", entry);
 	if (read_only[0] != '1' && is_disk(s, AT_FDCWD, file))
 		snprintf(s->other, sizeof(s->other), "/dev/%.60s", entry);
 }

@@ -42,6 +42,7 @@ struct hand_back {
 	char *original;	   /* original.h; NULL: there is none */
 	const char *clone; /* "": Pacemaker does not have it */
 	bool runs, was_off;
+	enum { AUTOSTART_UNKNOWN, AUTOSTART_OFF, AUTOSTART_ON } autostart;
 	int queue; /* the agent's lock; its hook would resume a preserved guest at once */
 	char xml[PATH_MAX], image[PATH_MAX];
 	char err[1024];
@@ -132,6 +133,10 @@ static int find_original(struct hand_back *h)
 		return rc == -ENOENT ? 0 : rc;
 	snprintf(path, sizeof(path), "%s/%s" IMPORT_XML_SUFFIX, h->cfg->state_dir, h->ctl.vm);
 	rc = private_file_write(path, saved, bytes, ERR(h));
+	if (strstr(saved, ORIGINAL_AUTOSTART_ON) != NULL)
+		h->autostart = AUTOSTART_ON;
+	else if (strstr(saved, ORIGINAL_AUTOSTART_OFF) != NULL)
+		h->autostart = AUTOSTART_OFF;
 	free(saved);
 	if (rc < 0)
 		return rc;
@@ -182,9 +187,26 @@ static int drop_domain(struct hand_back *h)
 	return rc <= 0 ? rc : virsh_do(ARGS("undefine", uuid, "--keep-nvram"), ERR(h));
 }
 
+static void restore_autostart(const struct hand_back *h)
+{
+	char why[600] = "remus-ha has no record of whether it did before";
+
+	if (h->autostart == AUTOSTART_OFF ||
+	    (h->autostart == AUTOSTART_ON &&
+	     virsh_do(ARGS("autostart", h->domain.uuid), why, sizeof(why)) == 0))
+		return;
+	ctl_warn(
+		"%s: the domain does not start with the host (%s): 'virsh autostart %s' changes that",
+		h->autostart == AUTOSTART_ON ? "warning" : "note", why, h->ctl.vm);
+}
+
+/* Autostart comes last: while the VM exists, a host that boots could start the guest twice. */
 static int remove_vm(struct hand_back *h)
 {
-	return ctl_remove(&h->ctl, ERR(h)) == CTL_DONE ? 0 : -EIO;
+	if (ctl_remove(&h->ctl, ERR(h)) != CTL_DONE)
+		return -EIO;
+	restore_autostart(h);
+	return 0;
 }
 
 /* ---- a guest that keeps running ---- */
@@ -311,7 +333,7 @@ static int settle(struct hand_back *h, const char *cause)
 			cause, *cause != '\0' ? "; " : "", trouble);
 	return taken ? 0 :
 		       set_err(ERR(h), -ECANCELED,
-			       "%s; the guest stays with remusd; --reboot needs no migration",
+			       "%s; the guest stays with remusd; with --reboot it is shut down, not migrated",
 			       cause);
 }
 

@@ -15,6 +15,10 @@
 int original_domain(char **xml, const char *config_dir, const struct vm_config *c,
 		    unsigned int node, char *err, size_t err_bytes);
 
+/* libvirt keeps autostart outside a domain's XML.  adopt appends one of these to the saved domain. */
+#define ORIGINAL_AUTOSTART_ON "<?remus-ha autostart=\"yes\"?>\n"
+#define ORIGINAL_AUTOSTART_OFF "<?remus-ha autostart=\"no\"?>\n"
+
 /* ---- original_merge.c ---- */
 
 /* From malloc(); NULL: one of them is no domain. */

@@ -12,9 +12,10 @@
 #include "cluster_tool.h"
 #include "durable_file.h"
 #include "guardian.h"
-#include "net_judge.h"
+#include "original.h"
 #include "remote.h"
 #include "source.h"
+#include "virsh.h"
 
 #define PATIENCE_MS 120000 /* for Pacemaker, and for a sync that makes no progress */
 #define POLL_MS 500
@@ -184,6 +185,22 @@ static void settle_interrupted(void *ctx)
 		adopt_say(a, "%s", a->err);
 }
 
+static int note_autostart(struct adopt *a)
+{
+	int on = virsh_prints(ARGS("list", "--all", "--autostart", "--uuid"), a->domain.uuid,
+			      ERR(a));
+	char *xml;
+
+	if (on < 0)
+		return on;
+	if (asprintf(&xml, "%s%s", a->domain.xml,
+		     on > 0 ? ORIGINAL_AUTOSTART_ON : ORIGINAL_AUTOSTART_OFF) < 0)
+		return ADOPT_FAIL(a, -ENOMEM, "out of memory");
+	free(a->domain.xml);
+	a->domain.xml = xml;
+	return 0;
+}
+
 static int take_domain(struct adopt *a)
 {
 	int rc, marker = open_marker(a, O_CREAT | O_EXCL);
@@ -200,7 +217,7 @@ static int take_domain(struct adopt *a)
 		if (!installed || adopt_switch(a) < 0)
 			snprintf(cause, sizeof(cause), "%s%s", a->err,
 				 installed && a->way == ADOPT_LIVE ?
-					 "; --reboot needs no migration" :
+					 "; with --reboot the guest is shut down, not migrated" :
 					 "");
 		rc = report_outcome(a, settle(a), cause);
 		guardian_dismiss(&guardian);
@@ -293,12 +310,13 @@ static int adopt_new(struct adopt *a)
 		return rc;
 	if (mkdir(a->ctl.config_dir, 0755) < 0 && errno != EEXIST)
 		return ADOPT_FAIL(a, -errno, "%s: %s", a->ctl.config_dir, strerror(errno));
-	if (a->domain.uuid[0] != '\0')
-		adopt_check_writers(a);
+	adopt_check_source(a);
 	if (a->obstacles > 0)
 		return refuse_for_obstacles(a);
 	tell_plan(a);
 	rc = import_check_guards(&a->machine, a->ctl.keep_guards, !a->ctl.dry_run, ERR(a));
+	if (rc == 0 && a->domain.uuid[0] != '\0')
+		rc = note_autostart(a);
 	if (rc == 0)
 		rc = adopt_reach_nodes(a);
 	if (rc == 0 && a->way != ADOPT_FILE && !a->ctl.dry_run)
@@ -306,24 +324,6 @@ static int adopt_new(struct adopt *a)
 	if (rc == 0)
 		rc = adopt_install(a);
 	return rc < 0 ? rc : create_resource(a);
-}
-
-/* remusd would say so only after the whole wait. */
-static bool is_local(const struct vm_config *c)
-{
-	struct links l = { 0 };
-	unsigned int local = 0;
-	char why[256];
-
-	for (unsigned int i = 0; c != NULL && i < c->nics && links_read(&l) == 0; i++) {
-		struct net_path p = { .vlan = c->nic[i].vlan, .joins = true, .vif = true };
-
-		memcpy(p.bridge, c->nic[i].bridge, sizeof(p.bridge));
-		local += !c->nic[i].unplugged && net_judge(&p, &l, why, sizeof(why)) == NET_GOOD &&
-			 net_is_local(&p, &l);
-	}
-	links_free(&l);
-	return local > 0 && local == c->nics;
 }
 
 static enum ctl_exit await_protection(struct adopt *a)
@@ -341,11 +341,6 @@ static enum ctl_exit await_protection(struct adopt *a)
 	while (x == CTL_NO_ANSWER && ctl_pause(end_ms, POLL_MS));
 	if (x == CTL_DONE && a->way == ADOPT_FILE && adopt_guard(a) < 0)
 		x = CTL_REFUSED;
-	if (x == CTL_DONE && is_local(a->conf.cfg))
-		x = ADOPT_FAIL(
-			a, CTL_REFUSED,
-			"it is replicated, but not protected: bridge %s is local to this host, so a failover breaks all connections; give it a NIC on a bridge with an uplink",
-			a->conf.cfg->nic[0].bridge);
 	if (x == CTL_DONE)
 		x = ctl_wait_protected(&ctl, ERR(a));
 	remote_close(ctl.remote);

@@ -14,7 +14,8 @@
 #include "util.h"
 
 #define NAME_BYTES 40
-#define NAMES_SHOWN 4
+#define NAMES_SHOWN 4 /* at least */
+#define ROOM_PER_NAME 30
 /* The type of every vCPU.  QEMU applies -global in its order, and the options of -cpu last. */
 #define CPU_TYPE "x86_64-cpu."
 
@@ -176,6 +177,8 @@ static void append_name(char *names, size_t bytes, const struct qemu_cpu_word *w
 bool qemu_cpu_lacks(const struct qemu_cpu *guest, const struct qemu_cpu *here, char *names,
 		    size_t names_bytes)
 {
+	const unsigned int fit = (unsigned int)(names_bytes / ROOM_PER_NAME),
+			   shown = fit > NAMES_SHOWN ? fit : NAMES_SHOWN;
 	unsigned int count = 0;
 
 	names[0] = '\0';
@@ -184,12 +187,12 @@ bool qemu_cpu_lacks(const struct qemu_cpu *guest, const struct qemu_cpu *here, c
 		uint32_t missing = w->bits & ~bits_of(here, w) & ~bits_of(&ignored, w);
 
 		for (unsigned int bit = 0; missing != 0; bit++, missing >>= 1)
-			if ((missing & 1) != 0 && count++ < NAMES_SHOWN)
+			if ((missing & 1) != 0 && count++ < shown)
 				append_name(names, names_bytes, w, bit);
 	}
-	if (count > NAMES_SHOWN)
+	if (count > shown)
 		snprintf(names + strlen(names), names_bytes - strlen(names), " and %u more",
-			 count - NAMES_SHOWN);
+			 count - shown);
 	return count > 0;
 }
 

@@ -20,6 +20,7 @@
 #include "qemu_words.h"
 
 #define QEMU_CPU_WORDS_MAX 64 /* QEMU 11.1 has 36 */
+#define QEMU_CPU_VENDOR_BYTES 12
 
 enum cpuid_register { CPUID_EAX = 0, CPUID_EBX, CPUID_ECX, CPUID_EDX, CPUID_REGISTERS };
 
@@ -37,8 +38,8 @@ struct qemu_cpu {
 /* From a vCPU's property "feature-words".  0; -EBADMSG, and `out` is empty. */
 int qemu_cpu_parse(const json_t *words, struct qemu_cpu *out);
 
-/* True: `here` lacks features of `guest`, and `names` lists the first few.  False also if either
- * is not known. */
+/* True: `here` lacks features of `guest`, and `names` lists the first few, or more if it has
+ * the room.  False also if either is not known. */
 bool qemu_cpu_lacks(const struct qemu_cpu *guest, const struct qemu_cpu *here, char *names,
 		    size_t names_bytes);
 

@@ -13,6 +13,7 @@
 #include "child_run.h"
 #include "qemu_blocks.h"
 #include "qemu_cmdline.h"
+#include "qemu_cpu.h"
 #include "qemu_process.h"
 #include "qemu_uefi.h"
 #include "util.h"
@@ -22,7 +23,11 @@
 #define USUAL_FLASH_BYTES 540672 /* OVMF_VARS_4M.fd */
 
 /* QEMU executes commands in its main loop, which it enters once the VM is built. */
-static const char session[] = "{\"execute\":\"qmp_capabilities\"}{\"execute\":\"quit\"}";
+#define SESSION(commands) "{\"execute\":\"qmp_capabilities\"}" commands "{\"execute\":\"quit\"}"
+/* The vCPUs are the first devices that a PC gets (x86_cpus_init() in hw/i386/x86.c). */
+#define GET_FEATURES                                                              \
+	"{\"execute\":\"qom-get\",\"arguments\":{\"property\":\"feature-words\"," \
+	"\"path\":\"/machine/unattached/device[0]\"}}"
 
 /* The last error has the form "PROGRAM: CAUSE"; hints without that prefix may follow. */
 static const char *cause(char *output)
@@ -40,17 +45,39 @@ static const char *cause(char *output)
 	return found;
 }
 
-/* The status of waitpid(), or -errno. */
-static int run(char **argv, char *output)
+/* The one reply that is a list, or NULL.  QEMU has exited, so all replies are in the socket. */
+static json_t *read_list(int monitor)
 {
+	char *text = calloc(1, OUTPUT_BYTES), *save = NULL;
+	json_t *list = NULL;
+
+	if (text != NULL && recv(monitor, text, OUTPUT_BYTES - 1, MSG_DONTWAIT) > 0)
+		for (char *l = strtok_r(text, "\n", &save); l != NULL && list == NULL;
+		     l = strtok_r(NULL, "\n", &save)) {
+			json_t *reply = json_loads(l, 0, NULL);
+
+			if (json_is_array(json_object_get(reply, "return")))
+				list = json_incref(json_object_get(reply, "return"));
+			json_decref(reply);
+		}
+	free(text);
+	return list;
+}
+
+/* The status of waitpid(), or -errno.  `features` may be NULL. */
+static int run(char **argv, char *output, json_t **features)
+{
+	const char *session = features != NULL ? SESSION(GET_FEATURES) : SESSION("");
 	int pair[2], rc;
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) < 0)
 		return -errno;
-	if (write(pair[0], session, sizeof(session) - 1) < 0)
+	if (write(pair[0], session, strlen(session)) < 0)
 		rc = -errno;
 	else
 		rc = qemu_run((const char *const *)argv, pair[1], DRY_RUN_MS, output, OUTPUT_BYTES);
+	if (rc == 0 && features != NULL)
+		*features = read_list(pair[0]);
 	close(pair[0]);
 	close(pair[1]);
 	return rc;
@@ -83,12 +110,19 @@ static int flash_bytes(const struct vm_config *c, uint64_t *bytes, char *err, si
 	return rc == -EINVAL ? rc : 0;
 }
 
-int qemu_dry_run(const struct vm_config *c, char *err, size_t err_bytes)
+bool qemu_uses_kvm(const struct vm_config *c)
+{
+	return c->accel == VM_ACCEL_KVM || (c->accel == VM_ACCEL_AUTO && qemu_kvm_usable());
+}
+
+static int dry_run(const struct vm_config *c, const struct qemu_cpu *hidden, json_t **features,
+		   char *err, size_t err_bytes)
 {
 	struct qemu_start s = {
 		.cfg = c,
 		.machine = c->machine,
-		.kvm = c->accel == VM_ACCEL_KVM || (c->accel == VM_ACCEL_AUTO && qemu_kvm_usable()),
+		.kvm = qemu_uses_kvm(c),
+		.hidden = hidden,
 		.have_net = true,
 		.only_migratable = true,
 		.trial = true,
@@ -104,9 +138,26 @@ int qemu_dry_run(const struct vm_config *c, char *err, size_t err_bytes)
 		return rc;
 	argv = qemu_cmdline_build(&s);
 	output = calloc(1, OUTPUT_BYTES);
-	rc = judge(argv == NULL || output == NULL ? -ENOMEM : run(argv, output), output, err,
-		   err_bytes);
+	rc = judge(argv == NULL || output == NULL ? -ENOMEM : run(argv, output, features), output,
+		   err, err_bytes);
 	free(output);
 	free(argv);
 	return rc;
+}
+
+int qemu_dry_run(const struct vm_config *c, char *err, size_t err_bytes)
+{
+	return dry_run(c, NULL, NULL, err, err_bytes);
+}
+
+json_t *qemu_dry_run_features(const struct vm_config *c, bool nests, char *err, size_t err_bytes)
+{
+	struct qemu_cpu hidden = { 0 };
+	json_t *features = NULL;
+
+	if (!nests && qemu_uses_kvm(c))
+		qemu_cpu_nesting(&hidden);
+	if (dry_run(c, &hidden, &features, err, err_bytes) == 0 && features == NULL)
+		set_err(err, err_bytes, -EPROTO, "QEMU does not list them");
+	return features;
 }

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* remote_host.c - what a node can offer to a VM that it does not have yet. */
+#include <libgen.h>
+#include <stdlib.h>
+#include <sys/statvfs.h>
+
+#include "disk_image.h"
+#include "host_fit.h"
+#include "qemu_dry_run.h"
+#include "qemu_process.h"
+#include "remote.h"
+#include "util.h"
+
+static int put_cpu(struct node_call *c, struct vm_config *cfg, bool nests)
+{
+	char model[QEMU_HOST_MODEL_BYTES], why[512] = "a file of the VM is missing", clean[512];
+	json_t *features = NULL;
+
+	qemu_host_model(model);
+	if (host_fit_omit_missing(cfg, cfg->self))
+		features = qemu_dry_run_features(cfg, nests, why, sizeof(why));
+	return node_put(c, "cpu",
+			json_pack("{s:b, s:s, s:o?, s:s}", "kvm", qemu_uses_kvm(cfg), "model",
+				  model, "features", features, "why",
+				  features != NULL ? "" : text_clean(why, clean, sizeof(clean))));
+}
+
+/* Of the nearest directory that exists; -1: not known. */
+static json_int_t free_bytes(const char *path)
+{
+	char copy[PATH_MAX], *dir = copy;
+	struct statvfs fs;
+
+	snprintf(copy, sizeof(copy), "%s", path);
+	while (statvfs(dir, &fs) < 0) {
+		if (errno != ENOENT || strlen(dir) <= 1)
+			return -1;
+		dir = dirname(dir);
+	}
+	return fs.f_blocks == 0 ? -1 : (json_int_t)(fs.f_bfree * fs.f_frsize);
+}
+
+static json_t *room_of(const char *path)
+{
+	struct disk_image i;
+
+	if (disk_image_peek(path, &i) == 0 && i.device)
+		return json_pack("{s:b, s:I}", "device", true, "bytes", (json_int_t)i.bytes);
+	return json_pack("{s:b, s:I}", "device", false, "bytes", free_bytes(path));
+}
+
+static int put_room(struct node_call *c, const struct vm_config *cfg)
+{
+	json_t *room = json_array();
+	char ignored[8];
+	int rc = node_put(c, "room", room);
+
+	for (const struct vm_disk *d = cfg->disk; rc == 0 && d < cfg->disk + cfg->disks; d++)
+		json_array_append_new(room, d->readonly || d->shared ? json_null() :
+								       room_of(d->path[cfg->self]));
+	if (rc < 0)
+		return rc;
+	return node_put(c, "has_memory",
+			json_boolean(host_check_free_memory(cfg->memory_bytes, ignored,
+							    sizeof(ignored)) == 0));
+}
+
+static int describe(struct node_call *c, struct vm_config *cfg)
+{
+	struct vm_config *copy;
+	int rc = node_self(cfg);
+
+	if (rc < 0)
+		return NODE_FAIL(c, -ENOENT, "this host is not one of the VM's nodes");
+	rc = vm_config_self(cfg, cfg->listed[rc].name, c->err, sizeof(c->err));
+	if (rc >= 0)
+		rc = put_room(c, cfg);
+	if (rc < 0 || strcmp(cfg->driver, "qemu") != 0)
+		return rc;
+	copy = malloc(sizeof(*copy));
+	if (copy == NULL)
+		return NODE_FAIL(c, -ENOMEM, "out of memory");
+	*copy = *cfg;
+	rc = put_cpu(c, copy, json_is_true(json_object_get(c->request, "nests")));
+	free(copy);
+	return rc;
+}
+
+int node_op_host(struct node_call *c)
+{
+	char *text = config_doc_unpack(json_object_get(c->request, "conf"), NULL);
+	struct config_doc d = { 0 };
+	int rc = config_doc_set(&d, c->files->vm, c->files->conf, text, c->err, sizeof(c->err));
+
+	if (rc == 0 && d.cfg == NULL)
+		rc = NODE_FAIL(c, -EBADMSG, "the request has no configuration");
+	else if (rc == 0)
+		rc = describe(c, d.cfg);
+	config_doc_free(&d);
+	return rc;
+}
