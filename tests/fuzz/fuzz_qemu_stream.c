@@ -13,7 +13,9 @@
 #include "page.h"
 #include "qemu_extras.h"
 #include "qemu_firmware.h"
+#include "qemu_roms.h"
 #include "qemu_stream.h"
+#include "qemu_vlans.h"
 
 #define HEADER "QEVM\0\0\0\3"
 #define HEADER_BYTES 8
@@ -99,12 +101,27 @@ static bool check_stream(const uint8_t *state, size_t bytes, const uint8_t *ours
 	return true;
 }
 
+static void check_lists(const uint8_t *state, size_t bytes)
+{
+	static uint8_t room[4 * REMUS_PAGE_SIZE];
+	struct named_list list = { room, 0, sizeof(room) };
+	uint8_t *copy = malloc(bytes + 1);
+
+	CHECK(copy != NULL);
+	CHECK(qemu_vlans_get(state, bytes, &list) <= 0 && qemu_roms_get(state, bytes, &list) <= 0);
+	for (struct named e = { 0 }; named_next(&list, &e);)
+		CHECK(e.data + e.bytes <= room + list.bytes && list.bytes <= sizeof(room));
+	qemu_vlans_open(memcpy(copy, state, bytes), bytes, 0);
+	free(copy);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const uint8_t *packed;
 	struct qemu_cpu cpu;
 	size_t n;
 
+	check_lists(data, size);
 	qemu_cpu_get(data, size, &cpu);
 	CHECK(cpu.n <= QEMU_CPU_WORDS_MAX);
 	if (qemu_firmware_get(data, size, &packed, &n))

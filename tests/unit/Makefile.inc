@@ -88,6 +88,7 @@ UNIT_TESTS = \
 	tests/unit/guest/test_qemu_idle \
 	tests/unit/guest/test_qemu_images \
 	tests/unit/guest/test_qemu_ram_list \
+	tests/unit/guest/test_qemu_restore \
 	tests/unit/guest/test_qemu_stream \
 	tests/unit/guest/test_guest_time \
 	tests/unit/guest/test_qga_wire \
@@ -443,6 +444,9 @@ tests_unit_guest_test_qemu_cpu_LDADD = $(UNIT_LIBS)
 
 tests_unit_guest_test_qemu_ram_list_SOURCES = tests/unit/guest/test_qemu_ram_list.c
 tests_unit_guest_test_qemu_ram_list_LDADD = $(UNIT_LIBS)
+
+tests_unit_guest_test_qemu_restore_SOURCES = tests/unit/guest/test_qemu_restore.c
+tests_unit_guest_test_qemu_restore_LDADD = $(UNIT_LIBS)
 
 tests_unit_guest_test_qemu_stream_SOURCES = tests/unit/guest/test_qemu_stream.c
 tests_unit_guest_test_qemu_stream_LDADD = $(UNIT_LIBS)
