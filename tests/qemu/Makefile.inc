@@ -61,11 +61,13 @@ EXTRA_DIST += $(QEMU_SH) \
 	tests/qemu/tpm_stored.sh \
 	tests/qemu/orders.sh tests/qemu/vnc_login.py \
 	tests/qemu/log_guest.S \
+	tests/qemu/look_preload.c \
 	tests/qemu/order_guest.S \
 	tests/qemu/qualify_faults.c \
 	tests/qemu/ranges_guest.c \
 	tests/qemu/refusing_qemu.py \
 	tests/qemu/restless_preload.c \
+	tests/qemu/same_guest.py \
 	tests/qemu/screen_guest.c \
 	tests/qemu/tiny_qemu.sh \
 	tests/qemu/tpm_guest.S \

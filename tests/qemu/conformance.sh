@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The conformance run: the exerciser (src/ctl/exerciser) keeps all devices busy, and finds nothing
 # wrong after any of FAILOVERS (3) failovers.  Every 50th is followed by a switchover and a reboot.
+# Each resumed QEMU must equal the original (same_guest.py).
 # MACHINES ("q35 pc"), ACCEL (tcg) and TINY_QEMU may be given; PLAIN_STOPS=1 does without short pauses.
 export TMPDIR=/dev/shm # the disks are flushed all the time
 # shellcheck source=tests/qemu/tiny_qemu.sh
@@ -17,6 +18,9 @@ on_failure() { tail -n 5 "$dir"/?.log "$dir"/?/run/*.qemu.log; }
 
 cp "$build/src/exerciser.bin" "$dir/firmware"
 python3 -c 'import os; os.write(1, b"".join(bytes([i % 256]) * 2048 for i in range(512)))' >"$dir/image"
+gcc -D_GNU_SOURCE -I "$(dirname "$0")/../../src/guest" -shared -fPIC -o "$dir/look.so" \
+	"$(dirname "$0")/look_preload.c" -ldl || fail "gcc"
+mkdir -m 777 "$dir/look"
 bridge() {
 	printf 'link %s\n' "set lo up" "add br0 up type bridge" "add end0 type veth peer name end1" \
 		"set end0 master br0 up" "set end1 up" | ip "$@" -batch -
@@ -39,6 +43,8 @@ prepare() { # MACHINE
 			touch "qemu-$series.qualified" # this run is the proof
 		)
 		[ -z "${PLAIN_STOPS:-}" ] || qemu_of $n -global virtio-blk-pci.ioeventfd=on
+		sed -i "2i [[ \$* != *share=on* ]] || export LOOK_DIR=$dir/look LD_PRELOAD=\"\$LD_PRELOAD $dir/look.so\"" \
+			"$dir/$n/qemu"
 	done
 }
 
@@ -72,6 +78,11 @@ protects() {
 	[ -n "${PLAIN_STOPS:-}" ] || out=$status says "^remus_pause_by_reason=''"
 }
 
+is_the_same() { # WHEN
+	/usr/bin/python3 -S "$(dirname "$0")/same_guest.py" "$dir/look" || fail "$machine, $1"
+	rm "$dir"/look/*
+}
+
 swap() { read -r here there <<<"$there $here"; }
 
 link_is_down() { grep -q "connection from the primary lost" "$dir/$here.log"; }
@@ -90,13 +101,20 @@ fails_over() {
 	ctl "$there" demote vm1 >/dev/null || fail "$machine: no new backup"
 	await is_ready "$there"
 	protects
+	is_the_same "failover $i"
 	works "failover $i"
 }
 
-moves_and_reboots() {
+moves() { # WHEN
 	wait_for "$here" state protected
+	touch "$dir/look/original"
 	ctl "$here" move vm1 --wait >/dev/null || fail "$machine: no switchover"
+	is_the_same "$1"
 	swap
+}
+
+moves_and_reboots() {
+	moves "the switchover after failover $i"
 	all_end_a_round "the switchover after failover $i"
 	echo | put "$here" 3
 	boots=$((boots + 1))
@@ -111,6 +129,7 @@ for machine in ${MACHINES:-q35 pc}; do
 	ctl a start vm1 >/dev/null || fail "$machine: the guest does not start"
 	all_end_a_round "before any checkpoint"
 	protects
+	moves "the first switchover" # only the QEMU that has booted the guest has surely lost nothing
 	for ((i = 1; i <= ${FAILOVERS:=3}; i++)); do
 		fails_over
 		((i % 50 != 1)) || moves_and_reboots

@@ -12,6 +12,8 @@
 #define ENOUGH 32
 #define SENDS_MAX 1000 /* an e1000 receives nothing in its first second */
 #define BROADCAST "\xff\xff\xff\xff\xff\xff"
+#define FURTHER_MAC "\2\2\0\0\0\1"
+#define GROUP "\1\0\x5e\0\0\1"
 #define TYPE "\x88\xb5" /* for local experiments */
 
 enum { IP_AT = 14, TCP_AT = 34, PAYLOAD_AT = 54, SEGMENT_BYTES = (FRAME_BYTES - PAYLOAD_AT) / 2 };
@@ -115,10 +117,11 @@ static void set_filters(struct queue *q, const uint8_t *mac)
 {
 	for (uint8_t mode = 0; mode < 6; mode++) /* the last one would refuse broadcasts */
 		control(q, 0, mode, &(uint8_t){ mode < 5 && random_below(2) }, 1);
-	control(q, 1, 0, "\0\0\0\0\1\0\0\0" BROADCAST, 14);
+	control(q, 1, 0, "\1\0\0\0" FURTHER_MAC "\2\0\0\0" GROUP BROADCAST, 26);
 	control(q, 1, 1, mac, 6);
 	control(q, 2, 0, "\7", 2); /* a VLAN comes, and goes */
 	control(q, 2, 1, "\7", 2);
+	control(q, 2, 0, &(uint16_t){ (uint16_t)random_below(4096) }, 2); /* another one stays */
 	if ((q->v->features & HAS_OFFLOADS) && (q->v->features & HAS_CHECKSUMS))
 		control(q, 5, 0, &(uint64_t){ 0 }, 8);
 }

@@ -206,17 +206,18 @@ static void drive_vmcoreinfo(uint32_t file)
 
 static uint32_t genid_file;
 
-/* QEMU writes the ID to the address after each load. */
+/* The firmware puts the ID in place, and QEMU writes it to that address again after each load. */
 static void drive_vmgenid(uint32_t file)
 {
-	static uint64_t id[2], first[6];
+	static uint64_t id[2], first[7];
 
 	if (first[5] == 0) {
-		file_access(file | FILE_WRITE, &(uint64_t){ address_of(id) }, 8);
 		file_access(genid_file | FILE_READ, first, sizeof(first));
+		memcpy(id, first + 5, sizeof(id));
+		file_access(file | FILE_WRITE, &(uint64_t){ address_of(id) }, 8);
 	}
 	rest(TURNS);
-	CHECK(first[5] != 0 && (id[0] == 0 || id[0] == first[5]));
+	CHECK(first[5] != 0 && equal(id, first + 5, sizeof(id)));
 }
 
 static void add_file_tasks(void)
