@@ -35,7 +35,7 @@ define_own beta ""
 remusd_begin alpha
 remusd_begin beta
 define_own beta "$CLEAN"
-wait_until 60 rules_have beta "^-s ! " || die "beta does not wait for an address"
+wait_until 60 rules_have beta "^\(-s !\|! -s\) " || die "beta does not wait for an address"
 libvirt_stop beta
 host_spawn beta libvirtd libvirtd --timeout 15
 soon alpha .state syncing
@@ -65,8 +65,12 @@ is_reached_and_cannot_spoof "after a restart of libvirtd"
 
 echo "a redefinition adds a rule for iptables, and a reload of the firewall removes it"
 enters_iptables() { host_exec beta iptables -S | has -e "-A libvirt-out .* -g FO-$VM_TAP"; }
+outer() { nwfilter beta dumpxml "remus-$VM_TAP"; }
+has_followed() { [ "$(outer)" != "$before" ] && is_confirmed beta; }
+wait_until 90 is_confirmed beta || die "the rules keep changing"
+before=$(outer)
 define_own beta "$CLEAN<rule action='drop' direction='in'><tcp dstportstart='23'/></rule>"
-wait_until 60 enters_iptables || die "the redefinition has no effect"
+wait_until 90 has_followed && enters_iptables || die "the redefinition has no effect"
 host_exec beta iptables -F
 wait_until 60 enters_iptables || die "the rules of iptables are not restored"
 wait_until 90 is_confirmed beta || die "the rules of iptables keep changing"
