@@ -145,6 +145,15 @@ static void xml_is_read_as_libvirt_does(void **state)
 	static const struct example all[] = {
 		{ DOMAIN("<memory unit='g'>2</memory>"), "memory   = 2G", NULL },
 		{ DOMAIN("<memory unit='GB'>2</memory>"), "memory   = 1908M", NULL },
+		{ WITH("<devices><interface type='user'/></devices>"), "the NICs' boot ROMs",
+		  NULL },
+		{ WITH("<devices><interface type='user'><rom enabled='no'/></interface></devices>"),
+		  "nic", "boot ROM" },
+		{ WITH("<os><type machine='q35'>hvm</type></os><devices>"
+		       "<controller type='pci' index='1' model='pcie-root-port'>"
+		       "<address type='pci' bus='0' slot='2'/></controller>"
+		       "<interface type='user'><address type='pci' bus='1'/></interface></devices>"),
+		  "PCI ports: spare_ports adds", NULL },
 		{ DOMAIN("<memory unit='gigs'>2</memory>"), "refused: <memory> is '2'", NULL },
 		{ WITH("<memory>8192</memory>"),
 		  "<memory>: remusd has no equivalent, or it is there twice", "= 8M" },

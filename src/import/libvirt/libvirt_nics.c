@@ -134,6 +134,14 @@ static void tap(struct libvirt *v, xmlNode *i, const char *card)
 				     "now; correct firewalls that name it", card, name);
 }
 
+/* A running guest keeps it until its next cold boot. */
+static void rom(struct libvirt *v, xmlNode *i, struct import_nic *n)
+{
+	n->no_rom = libvirt_attr_is(libvirt_child(i, "rom"), "enabled", "no");
+	if (!n->no_rom && !v->m->live)
+		import_left_out(v->m, "the NICs' boot ROMs: the guest boots from its disks");
+}
+
 static void others(struct libvirt *v, xmlNode *i, const char *card)
 {
 	static const struct {
@@ -174,7 +182,7 @@ void libvirt_nic(struct libvirt *v, xmlNode *i)
 	attach(v, i, n, card);
 	model(v, i, n, card);
 	import_nic_queues(v->m, n, libvirt_number(libvirt_child(i, "driver"), "queues", 1), card);
-	n->no_rom = v->m->live && libvirt_attr_is(libvirt_child(i, "rom"), "enabled", "no");
+	rom(v, i, n);
 	vlan(v, i, n, card);
 	tap(v, i, card);
 	libvirt_nic_guards(v, i, n, card);

@@ -264,8 +264,9 @@ static void write_bus(struct libvirt *v, unsigned int i)
 
 void libvirt_buses(struct libvirt *v)
 {
-	unsigned int last = 0, rest = 0;
+	unsigned int last = 0, rest = 0, ports = 0;
 	size_t args = v->m->args;
+	bool has_spares = false;
 
 	find_buses(v, 0, 1);
 	for (unsigned int i = 1; i < CONTROLLERS_MAX; i++)
@@ -278,11 +279,13 @@ void libvirt_buses(struct libvirt *v)
 			write_bus(v, i);
 		else
 			rest += b->given && !is_spare(v, b);
+		ports += b->given && b->kind == PCI_PORT;
+		has_spares |= b->given && is_spare(v, b);
 	}
 	import_args_first(v->m, args);
-	if (rest == 0)
-		return;
-	import_left_out(v->m, "PCI ports without a device, after the last one in use (%u): "
-			      "spare_ports has ports for new devices", rest);
-	import_last_is_unseen(v->m);
+	if (rest > 0)
+		import_left_out(v->m, "PCI ports without a device, after the last one in use (%u): "
+				      "spare_ports has ports for new devices", rest);
+	else if (ports > 0 && !has_spares && !v->m->live)
+		import_changed(v->m, "PCI ports: spare_ports adds empty ones, for new devices");
 }
