@@ -149,6 +149,7 @@ include tests/recovery/Makefile.inc
 include tests/import/Makefile.inc
 include tests/metrics/Makefile.inc
 include tests/libvirt/Makefile.inc
+include tests/domains/Makefile.inc
 include tests/ctl/Makefile.inc
 include tests/manual/Makefile.inc
 include tests/agents/Makefile.inc

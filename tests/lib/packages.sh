@@ -23,6 +23,7 @@ PACKAGES_LIBVIRT="libvirt-daemon-system libvirt-clients libxml2-utils swtpm-tool
 	python3-libvirt dbus systemd-container"
 PACKAGES_ADOPT="virtinst openssh-client dropbear-bin"
 PACKAGES_SECURE_BOOT="cryptsetup-bin mtools tpm2-tools"
+PACKAGES_DOMAINS="mtools sbsigntool openssl openvswitch-switch iptables"
 PACKAGES_QNETD="corosync-qnetd corosync-qdevice"
 PACKAGES_BENCH="liblz4-dev pv fio iperf3"
 PACKAGES_XEN="mmdebstrap dpkg-dev flex bison openssh-client python3 syslinux mtools"
@@ -41,6 +42,7 @@ if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
 	PACKAGE_FENCE_SCHEMA=fence-agents
 else # Debian 13 has split prometheus and fence-agents
 	PACKAGES_CHECK+=" promtool"
+	PACKAGES_DOMAINS+=" qemu-system-modules-spice" # has the QXL card
 	PACKAGE_FENCE_SCHEMA=fence-agents-common
 fi
 
@@ -121,6 +123,7 @@ packages_need() {
 		libvirt) list+=" $PACKAGES_LIBVIRT" ;;
 		adopt) list+=" $PACKAGES_ADOPT" ;;
 		secure_boot) list+=" $PACKAGES_SECURE_BOOT" ;;
+		domains) list+=" $PACKAGES_DOMAINS" ;;
 		qnetd) list+=" $PACKAGES_QNETD" ;;
 		bench) list+=" $PACKAGES_BENCH" ;;
 		debian) list+=" $PACKAGES_DEBIAN" ;;
