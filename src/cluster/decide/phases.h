@@ -160,8 +160,8 @@ bool ra_is_holder_cut_off(struct turn *t);
 phase ra_apply_parameters;		       /* reload.c */
 phase ra_take_over_first, ra_attend_promotion; /* takeover.c */
 void ra_notice_move(struct turn *t);
-phase ra_follow_ticket, ra_end_following; /* follow.c */
-phase ra_attend_spares, ra_drop_bans;	  /* spare.c */
+phase ra_follow_ticket, ra_end_following;	   /* follow.c */
+phase ra_attend_spares, ra_ban_peer, ra_drop_bans; /* spare.c */
 bool ra_has_free_node(struct turn *t);
 phase ra_attend_options, ra_limit_instances, ra_undo_retyping; /* clone_options.c */
 void ra_correct_option(struct turn *t, enum clone_option option);

@@ -37,6 +37,8 @@ static void prefer_previous_replica(struct turn *t)
 			    NAME(t, node), NAME(t, t->peer));
 			STEP(t, STEP_CONSTRAIN, .name = PREFERENCE_SUFFIX, .nodes = node,
 			     .text = "INFINITY");
+			if (ra_is(t, CLUSTER_PINS_INSTANCES))
+				AND_THEN(t, ra_ban_peer);
 		}
 }
 

@@ -31,6 +31,15 @@ void ra_drop_bans(struct turn *t)
 	AND_THEN(t, note_no_bans);
 }
 
+void ra_ban_peer(struct turn *t)
+{
+	t->r.banned_s = t->now_s;
+	t->r.notes.useless_peer = 0;
+	STEP(t, STEP_STORE_RECORD, .complaint = "nobody would lift a ban");
+	AND_STEP(t, STEP_CONSTRAIN, .name = TEXT(t, AVOID_INFIX "%s", NAME(t, t->peer)),
+		 .nodes = t->peer, .text = "-INFINITY");
+}
+
 /* One on which Pacemaker could start an instance. */
 bool ra_has_free_node(struct turn *t)
 {
@@ -87,11 +96,7 @@ static void replace_useless_peer(struct turn *t)
 	    (ra_nodes(t, NODES_WITH_BACKUP) & t->peer) && ra_has_free_node(t)) {
 		LOG(t, LOG_WARNING, "%s cannot be the backup (%s): another node takes its place",
 		    NAME(t, t->peer), ra_reason(t));
-		t->r.banned_s = t->now_s;
-		t->r.notes.useless_peer = 0;
-		STEP(t, STEP_STORE_RECORD, .complaint = "nobody would lift a ban");
-		AND_STEP(t, STEP_CONSTRAIN, .name = TEXT(t, AVOID_INFIX "%s", NAME(t, t->peer)),
-			 .nodes = t->peer, .text = "-INFINITY");
+		ra_ban_peer(t);
 	} else if (!is_within(t, t->r.banned_s, BAN_S) &&
 		   (guest || t->r.banned_s != 0 || ra_nodes(t, NODES_WITH_GUEST) == 0)) {
 		THEN(t, ra_drop_bans);

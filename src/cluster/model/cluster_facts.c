@@ -193,8 +193,9 @@ static uint64_t never_fences(struct cluster *c)
 }
 
 /* From Pacemaker 2.1.7, the DC answers an edit of the status section with an election, in which each node
- * reports its history again (do_cib_updated() in daemons/controld/controld_cib.c). */
-static uint64_t undoes_edits(struct cluster *c)
+ * reports its history again (do_cib_updated() in daemons/controld/controld_cib.c).  And the scheduler
+ * reserves a preferred node for another instance (assign_instance_early() in pcmk_sched_instances.c). */
+static uint64_t is_2_1_7(struct cluster *c)
 {
 	return strverscmp(cluster_texts(c, DOC_CIB, "/cib/@crm_feature_set", NULL), "3.19") >= 0;
 }
@@ -237,7 +238,8 @@ static const struct place places[CLUSTER_FACTS] = {
 	[CLUSTER_NEVER_FENCES] = { .read = never_fences },
 	[CLUSTER_IGNORES_QUORUM] = { DOC_CIB,
 				     PROPERTY "[@name='no-quorum-policy'][@value='ignore']", NULL },
-	[CLUSTER_UNDOES_EDITS] = { .read = undoes_edits },
+	[CLUSTER_UNDOES_EDITS] = { .read = is_2_1_7 },
+	[CLUSTER_PINS_INSTANCES] = { .read = is_2_1_7 },
 	[VM_IS_CONFIGURED] = { DOC_CIB, PRIMITIVE, NULL },
 	[VM_IS_CLONED] = { DOC_CIB, CLONE, NULL },
 	[VM_IS_OLD_MASTER] = { DOC_CIB, CLONE "[self::master]", NULL },

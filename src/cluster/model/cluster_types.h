@@ -97,7 +97,8 @@ enum cluster_fact {
 	CLUSTER_FENCES, /* neither this nor the next is true where rules decide */
 	CLUSTER_NEVER_FENCES,
 	CLUSTER_IGNORES_QUORUM,
-	CLUSTER_UNDOES_EDITS, /* of the history of a node that is a member */
+	CLUSTER_UNDOES_EDITS,	/* of the history of a node that is a member */
+	CLUSTER_PINS_INSTANCES, /* no preference moves a clone's instance while another is unplaced */
 	VM_IS_CONFIGURED,
 	VM_IS_CLONED,
 	VM_IS_OLD_MASTER, /* in the syntax of Pacemaker 1 */
