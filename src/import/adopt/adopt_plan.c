@@ -7,6 +7,7 @@
 #include "config_value.h"
 #include "corosync_nodes.h"
 #include "doctor_gather.h"
+#include "nwfilter_xml.h"
 #include "source.h"
 #include "virsh.h"
 
@@ -52,6 +53,11 @@ static int read_running(struct adopt *a)
 	for (unsigned int i = 0; rc == 0 && a->obstacles == 0 && i < m->nics; i++)
 		if (m->nic[i].bridge[0] == '\0')
 			import_needs_reboot(m, "NIC %u, which is in no bridge now", i + 1);
+	for (unsigned int i = 0; rc == 0 && i < m->nics; i++)
+		if (nwfilter_learning(&m->nic[i].guards) == IP_LEARNING_DHCP)
+			import_needs_reboot(
+				m, "the filter of NIC %u, whose DHCP lease remusd cannot know",
+				i + 1);
 	import_tell(&m->needs_reboot, "not possible without a reboot");
 	if (rc == 0 && m->needs_reboot.n == 0) {
 		import_add_unguarded(&a->machine, m);

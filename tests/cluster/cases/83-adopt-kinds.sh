@@ -186,3 +186,22 @@ case_adopt_kvm() {
 	kvm_is_whole beta "after a move"
 	cluster_stop
 }
+
+# a filter that admits only DHCP leases: the dry run asks for a reboot (fresh)
+case_adopt_dhcp_filter() {
+	local nic=/run/nic.xml
+	domain_cluster
+	virsh_on alpha nwfilter-define /dev/stdin <<-'END'
+	<filter name='own-address' chain='ipv4'><rule action='drop' direction='out'>
+	<ip match='no' srcipaddr='$IP'/></rule></filter>
+	END
+	image_on alpha web.raw 16M
+	bare_install --disk "$LIBVIRT_IMAGES/web.raw"
+	quiet alpha tee "$nic" <<-END
+	<interface type='bridge'><source bridge='br0'/><model type='virtio'/>
+	<filterref filter='own-address'><parameter name='CTRL_IP_LEARNING' value='dhcp'/></filterref></interface>
+	END
+	virsh_on alpha attach-device web "$nic" --live --config
+	is_foreseen "NIC 2, whose DHCP lease.*adopt web --reboot"
+	cluster_stop
+}
