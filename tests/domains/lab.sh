@@ -10,7 +10,7 @@
 
 BLOCKS= # a directory: NODE.NAME has the number of a loop device
 
-guest_make() { # DIR: gets boot.img and data.img
+guest_make() { # DIR: gets the disks 1.img and 2.img
 	local from=$TESTS_DIR/domains/guest key=/usr/share/ovmf/PkKek-1-snakeoil
 	local cc=("${CC:-gcc}" -nostdlib -static '-Wl,--oformat=binary,--build-id=none')
 	"${cc[@]}" -Wl,-Ttext=0x7c00,-e0 -o "$1/boot.bin" "$from/boot.S"

@@ -25,8 +25,11 @@ must() {
 }
 
 await() { wait_for "$@" || fault "in $1 s there was no: $2"; }
-primary() { where_promoted "$VM-clone"; }
-is_protected() { quiet "$(primary)" remusctl status "$VM" --json | jq -e '.state == "protected"'; }
+is_protected() { # on the node that Pacemaker has promoted, which is then in PRIMARY
+	PRIMARY=$(where_promoted "$VM-clone")
+	[ -n "$PRIMARY" ] && quiet "$PRIMARY" remusctl status "$VM" --json | jq -e '.state == "protected"'
+}
+await_protection() { await 180 "protection" is_protected; }
 
 look() { # HOST BOOT
 	LAB_ID=$LAB_ID RATES_ARE_STATED=$RATES_ARE_STATED ip netns exec "$LAB_SWITCH" \
@@ -73,7 +76,11 @@ try_adopt() {
 	plan=$(quiet alpha timeout 400 remusctl adopt "$VM" --dry-run "$@" 2>&1) || foreseen=$?
 	note "$plan"
 	say "alpha# remusctl adopt $VM $*"
-	REFUSAL=$(adopt_in_turn "$@" 2>&1) || rc=$?
+	if [ "$foreseen" = 0 ]; then
+		REFUSAL=$(adopt_in_turn "$@" 2>&1) || rc=$?
+	else
+		REFUSAL=$(quiet alpha timeout 600 remusctl adopt "$VM" "$@" 2>&1) || rc=$?
+	fi
 	note "$REFUSAL"
 	if [ "$rc" = 0 ]; then
 		grep -xF -f <(echo "$plan") <<<"$REFUSAL" >"$HOME_DIR/told" || :
@@ -103,16 +110,17 @@ step_adopt() {
 		return
 	fi
 	[ "$boot" = same ] || touch "$HOME_DIR/booted"
-	look "$(primary)" "$boot"
+	await_protection
+	look "$PRIMARY" "$boot"
 }
 
 step_move() {
-	await 120 "protection" is_protected
+	await_protection
 	must alpha remusctl move "$VM" --to beta
 	look beta same
 }
 
-step_protection() { await 180 "protection" is_protected; }
+step_protection() { await_protection; }
 
 step_failover() {
 	await 180 "guest on alpha" promoted "$VM-clone" alpha
@@ -120,8 +128,8 @@ step_failover() {
 }
 
 step_reboot() {
-	await 180 "protection" is_protected
-	look "$(primary)" reboot
+	await_protection
+	look "$PRIMARY" reboot
 }
 
 set_role() { must alpha crm_resource --resource "$VM-clone" --meta --set-parameter target-role -v "$1"; }
@@ -130,19 +138,17 @@ step_cold_boot() {
 	set_role Stopped
 	await 180 "stop" stopped "$VM-clone"
 	set_role Started
-	await 180 "protection" is_protected
+	await_protection
 	touch "$HOME_DIR/booted"
-	look "$(primary)" cold
+	look "$PRIMARY" cold
 }
 
 step_export() {
-	local host
-	await 120 "protection" is_protected
-	host=$(primary)
-	must "$host" remusctl export "$VM" --to libvirt
-	look_under_libvirt "$host" same
-	must "$host" virsh -q destroy "$VM"
-	must "$host" virsh -q undefine --nvram "$VM"
+	await_protection
+	must "$PRIMARY" remusctl export "$VM" --to libvirt
+	look_under_libvirt "$PRIMARY" same
+	must "$PRIMARY" virsh -q destroy "$VM"
+	must "$PRIMARY" virsh -q undefine --nvram "$VM"
 	touch "$HOME_DIR/done"
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * boot.S - the boot sector.  It loads the program from sector 2 on to 0x10000, asks the BIOS about
- * the disks, and enters long mode with the first 4 GiB mapped.  guest.h has struct bios_disk.
+ * boot.S - the boot sector.  It loads the program from sector 2 on to 0x10000, draws the picture,
+ * fills each struct bios_disk, and enters long mode with the first 4 GiB mapped.
  */
 	.code16
 	cli
@@ -22,6 +22,10 @@
 	int $0x10
 	mov $0x01, %ah		/* no cursor, which would blink */
 	mov $0x2000, %cx
+	int $0x10
+	mov $0x0900 + 'R', %ax	/* yellow on blue; bochs-display has text only through its BIOS */
+	mov $0x001e, %bx
+	mov $400, %cx
 	int $0x10
 
 	mov $0x80, %dl

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* firmware.c - asks the firmware about the disks and SMBIOS, and draws the screen's picture. */
+/* firmware.c - asks the firmware about the disks and SMBIOS, and draws UEFI's picture. */
 #include "guest.h"
 
 /* A disk's second sector has its name. */
@@ -19,9 +19,6 @@ void bios_main(void)
 	for (const uint8_t *at = (void *)0xf0000; at < (uint8_t *)0x100000; at += 16)
 		if (memcmp(at, "_SM_", 4) == 0 || memcmp(at, "_SM3_", 5) == 0)
 			report_smbios(at);
-	for (unsigned int i = 0; i < 80 * 25; i++)
-		AT(uint16_t, 0xb8000 + 2 * i) =
-			(uint16_t)((i < 960 ? 0x1e00 : 0x2f00) + 'A' + i % 26);
 	serve();
 }
 
