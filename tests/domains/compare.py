@@ -49,6 +49,9 @@ def note_for(key: str, told: list[str]) -> str:
     return ""
 
 
-def differences(libvirt: dict[str, str], now: dict[str, str], told: list[str]) -> list[Difference]:
-    return [Difference(key, libvirt.get(key, "absent"), now.get(key, "absent"), note_for(key, told))
+def differences(libvirt: dict[str, str], now: dict[str, str], told: list[str],
+                changed: dict[str, str]) -> list[Difference]:
+    """changed: the facts when the notes took effect.  A note excuses no later change."""
+    return [Difference(key, libvirt.get(key, "absent"), now.get(key, "absent"),
+                       note_for(key, told) if now.get(key) == changed.get(key) else "")
             for key in sorted(libvirt | now) if libvirt.get(key) != now.get(key)]

@@ -40,8 +40,9 @@ remusctl: from the next boot on: changed: video card qxl: it is QEMU's standard 
 """
 
 
-def is_excused(key, has_booted):
-    return compare.differences({key: "a"}, {}, compare.subjects(SAID, has_booted))[0].note != ""
+def is_excused(key, has_booted, now="b"):
+    told = compare.subjects(SAID, has_booted)
+    return compare.differences({key: "a"}, {key: now}, told, {key: "b"})[0].note != ""
 
 
 assert is_excused("nic1 frames out to the uplink: IP", False)
@@ -49,5 +50,6 @@ assert not is_excused("nic2 frames out to the uplink: IP", True)
 assert is_excused("device 00:02.0 class 0300", True)
 assert not is_excused("device 00:02.0 class 0300", False)
 assert not is_excused("device 00:03.0 class 0200", True)
+assert not is_excused("device 00:02.0 class 0300", True, "changed again")
 assert not is_excused("screen colours", True)
 END

@@ -106,6 +106,12 @@ class Look:
             has[start] = any(k.startswith(start) and v != "dropped" for k, v in facts.items())
         return [f"it lacks {what}" for what, is_there in has.items() if not is_there]
 
+    def changed(self) -> probe.Facts:
+        """Notes take effect at these steps.  Empty during one of them."""
+        if self.step in ("adopt", "cold boot"):
+            return {}
+        return json.loads(self.read("cold boot.log") or self.read("adopt.log") or "{}")
+
     def judge(self) -> None:
         """A port or a display may take a moment, so a new difference must last."""
         libvirt = json.loads(self.read("libvirt.log"))
@@ -114,7 +120,7 @@ class Look:
         while True:
             is_last = time.monotonic() > end
             facts = self.facts()
-            found = compare.differences(libvirt, facts, told)
+            found = compare.differences(libvirt, facts, told, self.changed() or facts)
             lines = [f"{d.key}: {d.now}; under libvirt: {d.libvirt}" for d in found if not d.note]
             lines = [line for line in lines if line not in self.read("faults")]
             if is_last or not any(x.startswith(("screen", "nic1 ", "nic2 ")) for x in lines):

@@ -134,6 +134,7 @@ void machine_sleep(void)
 
 void machine_reboot(void)
 {
+	memset((void *)0xb8000, 0, 4000); /* or a dead screen would still show the picture */
 	port_out(0xcf9, 1, 6);
 	for (;;)
 		machine_sleep();
