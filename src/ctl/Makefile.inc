@@ -25,6 +25,8 @@ src_remusctl_SOURCES = \
 	src/ctl/reconcile/reconcile_vm.c \
 	src/ctl/reconcile/remusctl_alert.c \
 	src/ctl/reconcile/remusctl_reconcile.c \
+	src/ctl/remote/confirm.c \
+	src/ctl/remote/confirm.h \
 	src/ctl/remote/libvirt_domains.c \
 	src/ctl/remote/libvirt_domains.h \
 	src/ctl/remote/remote.c \

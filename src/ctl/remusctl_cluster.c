@@ -8,6 +8,7 @@
 
 #include "cluster_tool.h"
 #include "cluster_view.h"
+#include "confirm.h"
 #include "remusctl.h"
 #include "util.h"
 
@@ -55,6 +56,11 @@ static void tell(struct line *l, const json_t *vm)
 		l->paint = PAINT_BUSY;
 		snprintf(to, sizeof(l->cell[PROTECTION]), "switched off for %s",
 			 time_text(show_num(vm, "unprotected_s"), how_long, sizeof(how_long)));
+		return;
+	}
+	if (strcmp(state, "unknown") == 0) {
+		l->paint = PAINT_BAD;
+		strcpy(to, "unknown: the primary does not respond");
 		return;
 	}
 	if (*state == '\0' && json_is_true(json_object_get(vm, "disabled"))) {
@@ -121,8 +127,10 @@ static void print_notes(const json_t *vms)
 
 enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_bytes)
 {
-	json_t *vms = NULL, *top;
+	struct confirmation confirmation = { 0 };
+	json_t *vms = NULL, *top, *vm;
 	struct cluster c;
+	size_t i;
 
 	cluster_open(&c);
 	if (cluster_check_answers(&c, err, err_bytes) == 0)
@@ -132,6 +140,8 @@ enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_byte
 	cluster_close(&c);
 	if (vms == NULL)
 		return CTL_CANNOT_ASK;
+	json_array_foreach(vms, i, vm)
+		confirm_protected(&confirmation, ctl, vm);
 	json_clean(vms);
 	if (!ctl->json) {
 		print(vms);

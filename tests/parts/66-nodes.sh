@@ -8,3 +8,4 @@ t_run "what a node refuses" "$SRC/tests/nodes/refusals"
 t_run "random requests" "$SRC/tests/nodes/random" ${CHECK_LONG:+2000}
 t_run "idle disks" "$SRC/tests/nodes/idle_disks"
 t_run "a restore on each node" "$SRC/tests/nodes/restore"
+t_run "a lost node that Pacemaker has not noticed" "$SRC/tests/nodes/stale_view"

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 
 #include "cluster.h"
+#include "confirm.h"
 
 /* The VM may come here, but neither its configuration nor Pacemaker has put it here. */
 bool standing_is_spare(const char *config_dir, const char *vm);
@@ -18,6 +19,7 @@ struct standings {
 	bool asked;
 	struct cluster cluster;
 	json_t *view;
+	struct confirmation confirmation; /* for the caller that shows a standing's state */
 };
 
 /* {"here": "spare", "disabled" or "stopped"; "text": a line; and the members of cluster_view.h, if

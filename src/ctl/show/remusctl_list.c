@@ -45,6 +45,7 @@ static json_t *one_vm(const struct ctl *ctl, struct standings *cluster, const ch
 	}
 	if (j != NULL && x == CTL_NO_ANSWER &&
 	    (reply = standing_of(cluster, ctl->config_dir, vm)) != NULL) {
+		confirm_protected(&cluster->confirmation, ctl, reply);
 		json_object_set(j, "standing", reply);
 		json_object_set(j, "error", json_object_get(reply, "text"));
 	}

@@ -117,6 +117,8 @@ static void tell_standing(struct row *r, const json_t *s)
 		put(r, PROTECTION, PAINT_GOOD, state);
 	else if (strcmp(state, "protection-off") == 0)
 		put(r, PROTECTION, PAINT_BUSY, "switched off");
+	else if (strcmp(state, "unknown") == 0)
+		put(r, PROTECTION, PAINT_BAD, state);
 	else if (strcmp(show_str(s, "copy"), "syncing") == 0)
 		put(r, PROTECTION, PAINT_BUSY, "syncing");
 	else if (*state != '\0')

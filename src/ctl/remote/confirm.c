@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "confirm.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "config_value.h"
+#include "util.h"
+
+#define ASK_MS 3000
+
+static void set_unknown(json_t *vm)
+{
+	json_object_set_new(vm, "state", json_string("unknown"));
+}
+
+static void take_primary(json_t *vm, const json_t *status)
+{
+	struct status_view v = status_view(status);
+	const char *copy = v.state == SEEN_SYNCING ? "syncing" : "standby";
+
+	json_object_set_new(vm, "primary", json_string(show_str(status, "node")));
+	json_object_set_new(vm, "state", json_string(show_str(status, "state")));
+	json_object_set_new(vm, "backup", json_string(v.link_up ? show_str(status, "peer") : ""));
+	json_object_set_new(vm, "copy", json_string(v.link_up ? copy : ""));
+	json_object_set_new(vm, "unprotected_s",
+			    json_integer(show_num(status, "unprotected_ms") / 1000));
+	if (v.output_waits) /* as the agent calls it */
+		json_object_set_new(vm, "state", json_string("waiting"));
+}
+
+/* False: that remusd is neither the primary nor connected to it. */
+static bool take_status(json_t *vm, const json_t *status)
+{
+	struct status_view v = status_view(status);
+
+	if (v.role == SEEN_PRIMARY) {
+		take_primary(vm, status);
+		return true;
+	}
+	return v.role == SEEN_BACKUP && v.state == SEEN_STANDBY && v.link_up && !v.unfit;
+}
+
+static void note_silent(struct confirmation *c, struct node_group *g)
+{
+	const struct vm_config *cfg = g->self != NULL ? g->self->conf.cfg : NULL;
+
+	for (unsigned int i = 0; cfg != NULL && i < cfg->nodes; i++) {
+		const char *name = cfg->listed[i].name;
+		size_t used = strlen(c->silent);
+
+		if (node_group_member(g, name) == NULL && !node_is_left_out(g->ctl, name))
+			snprintf(c->silent + used, sizeof(c->silent) - used, "%s,", name);
+	}
+}
+
+/* Without the VM's files or its key, as for a user other than root, nobody can be asked, and the
+ * cluster's word stands. */
+static void ask_nodes(struct confirmation *c, const struct ctl *ctl, json_t *vm)
+{
+	struct node_group *g = NULL;
+	struct node_member *primary;
+	bool is_confirmed = false;
+	char ignored[8];
+
+	if (node_group_open(&g, ctl, GROUP_LOOK, NULL, ignored, sizeof(ignored)) != CTL_DONE) {
+		node_group_close(g);
+		return;
+	}
+	for (struct node_member *m = g->member; m < g->member + g->members; m++)
+		node_group_status(g, m);
+	primary = node_group_primary(g);
+	if (primary != NULL)
+		is_confirmed = take_status(vm, primary->status);
+	for (struct node_member *m = g->member; !is_confirmed && m < g->member + g->members; m++)
+		is_confirmed = take_status(vm, m->status);
+	if (!is_confirmed)
+		set_unknown(vm);
+	note_silent(c, g);
+	node_group_close(g);
+}
+
+void confirm_protected(struct confirmation *c, const struct ctl *ctl, json_t *vm)
+{
+	json_t *request, *status = NULL;
+	struct ctl one = *ctl;
+	char ignored[8]; /* the other nodes are asked then */
+
+	one.vm = show_str(vm, "vm");
+	if (strcmp(show_str(vm, "state"), "protected") != 0 || !vm_name_ok(one.vm))
+		return;
+	one.timeout_ms = ASK_MS;
+	one.without = c->silent;
+	request = json_pack("{s:s}", "cmd", "status");
+	if (ctl_ask(&one, one.vm, request, ASK_MS, &status, ignored, sizeof(ignored)) != CTL_DONE ||
+	    !take_status(vm, status))
+		ask_nodes(c, &one, vm);
+	json_decref(request);
+	json_decref(status);
+}
