@@ -15,7 +15,7 @@
 
 #pragma GCC visibility push(hidden)
 
-#define AT(type, address) (*(volatile type *)(uintptr_t)(address))
+#define AT(type, address) (*(volatile __typeof__(type) *)(uintptr_t)(address))
 #define BARRIER() __asm__ volatile("" ::: "memory")
 #define FRAME_BYTES 2048
 #define RING 256
