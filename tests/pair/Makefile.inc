@@ -27,6 +27,7 @@ PAIR_SH = \
 	tests/pair/test_ctl_pair.sh \
 	tests/pair/test_doctor.sh \
 	tests/pair/test_estimate.sh \
+	tests/pair/test_file_copy.sh \
 	tests/pair/test_full_disks.sh \
 	tests/pair/test_sync_turns.sh \
 	tests/pair/test_keep.sh \

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* node_caller ADDRESS VM KEY_FILE - sends each line of stdin to remus-node, and prints the reply. */
+/* node_caller ADDRESS VM [KEY_FILE] - sends each line of stdin to remus-node, and prints the reply.
+ * Without KEY_FILE it uses the cluster's key. */
 #include <stdio.h>
 
+#include "cluster_key.h"
 #include "config_value.h"
 #include "key_file.h"
 #include "node_link.h"
@@ -33,12 +35,16 @@ int main(int argc, char **argv)
 	char err[512] = "";
 	int rc;
 
-	if (argc != 4 || parse_address(argv[1], &node) < 0)
+	if (argc < 3 || argc > 4 || parse_address(argv[1], &node) < 0)
 		return 2;
 	snprintf(g.vm, sizeof(g.vm), "%s", argv[2]);
 	rc = apart_new(&apart, "tls", err, sizeof(err));
-	if (rc == 0)
+	if (rc == 0 && argc == 4) {
 		rc = key_file_read(argv[3], key.data, &key.bytes, err, sizeof(err));
+	} else if (rc == 0) {
+		g.key = NODE_KEY_CLUSTER;
+		rc = cluster_key(NULL, key.data, &key.bytes, err, sizeof(err));
+	}
 	if (rc == 0)
 		rc = node_link_connect(&link, apart, &node, &g, &key, WAIT_MS, err, sizeof(err));
 	while (rc == 0 && fgets(line, sizeof(line), stdin) != NULL)

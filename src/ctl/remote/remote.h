@@ -50,7 +50,7 @@ int node_op_snapshot_read(struct node_call *c);
 
 /* One that is free on all members, or -errno. */
 int remote_free_port(struct node_group *g, char *err, size_t err_bytes);
-/* Gives the member this node's file, which it must not have yet. */
+/* Gives the member this node's file, unless it has the same already.  Another one there is an error. */
 enum ctl_exit remote_copy(struct node_group *g, struct node_member *m, const char *path, char *err,
 			  size_t err_bytes);
 int node_op_port(struct node_call *c);

@@ -118,15 +118,56 @@ int node_op_file(struct node_call *c)
 	return rc < 0 ? failed(c, rc) : 0;
 }
 
+/* 0, -EEXIST if they differ, or another -errno. */
+static int compare_content(int ours, int theirs)
+{
+	static char a[REMOTE_CHUNK_BYTES], b[REMOTE_CHUNK_BYTES];
+	ssize_t n, k;
+
+	if (lseek(ours, 0, SEEK_SET) < 0)
+		return -errno;
+	do {
+		n = read_fully(ours, a, sizeof(a));
+		k = read_fully(theirs, b, sizeof(b));
+		if (n < 0 || k < 0)
+			return (int)(n < 0 ? n : k);
+		if (n != k || memcmp(a, b, (size_t)n) != 0)
+			return -EEXIST;
+	} while (n > 0);
+	return 0;
+}
+
+/* Another command may have brought the same file meanwhile.  -EEXIST: it is a different one. */
+static int accept_existing(int fd, const char *path)
+{
+	struct stat st;
+	int there, rc;
+
+	if (stat(path, &st) < 0 || !S_ISREG(st.st_mode))
+		return -EEXIST;
+	there = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (there < 0)
+		return -errno;
+	rc = compare_content(fd, there);
+	if (rc == 0 && fsync(there) < 0)
+		rc = -errno;
+	close(there);
+	return rc;
+}
+
 static int name_copy(int fd, const char *path, mode_t mode)
 {
 	char from[32];
+	int rc = 0;
 
 	snprintf(from, sizeof(from), "/proc/self/fd/%d", fd);
-	if (fchmod(fd, mode) < 0 || fsync(fd) < 0 ||
-	    linkat(AT_FDCWD, from, AT_FDCWD, path, AT_SYMLINK_FOLLOW) < 0)
+	if (fchmod(fd, mode) < 0 || fsync(fd) < 0)
 		return -errno;
-	return durable_file_sync_dir(path);
+	if (linkat(AT_FDCWD, from, AT_FDCWD, path, AT_SYMLINK_FOLLOW) < 0)
+		rc = -errno;
+	if (rc == -EEXIST)
+		rc = accept_existing(fd, path);
+	return rc < 0 ? rc : durable_file_sync_dir(path);
 }
 
 /* Appends "data".  The file gets its name with the empty chunk at the end, and replaces nothing. */
@@ -138,7 +179,7 @@ int node_op_file_write(struct node_call *c)
 	int *fd = &c->session->held[0], rc = data == NULL ? -EBADMSG : 0;
 
 	if (rc == 0 && *fd <= 0 && (rc = make_directories(path, dir)) == 0 &&
-	    (*fd = open(dir, O_TMPFILE | O_WRONLY | O_DSYNC | O_CLOEXEC, 0600)) < 0)
+	    (*fd = open(dir, O_TMPFILE | O_RDWR | O_DSYNC | O_CLOEXEC, 0600)) < 0)
 		rc = -errno;
 	if (rc == 0)
 		rc = bytes > 0 ?
@@ -149,5 +190,7 @@ int node_op_file_write(struct node_call *c)
 	if (rc < 0 || bytes == 0)
 		node_session_release(c->session);
 	free(data);
+	if (rc == -EEXIST)
+		return NODE_FAIL(c, rc, "%s exists with other content: remove it there", path);
 	return rc < 0 ? failed(c, rc) : 0;
 }
