@@ -85,6 +85,7 @@ struct vm {
 	bool memory_left;	 /* by the last guest, for the next standby */
 	uint64_t unprotected_ns; /* PRIMARY: since when without a backup; 0: it has one */
 	char reason[512];
+	char not_ready[544];	 /* for the refusal of a primary: includes `reason` */
 	char waits_for[400];	 /* in this phase, to follow "waits for"; "" */
 	unsigned int hung_looks; /* so often in a row the driver has waited */
 	uint64_t hung_reads;	 /* disks_reads() at the last of those looks */

@@ -6,6 +6,7 @@ QEMU_SH = \
 	tests/qemu/test_trial.sh \
 	tests/qemu/test_upgraded.sh \
 	tests/qemu/test_activate_waits.sh \
+	tests/qemu/test_backup_cannot_start.sh \
 	tests/qemu/test_check_trial.sh \
 	tests/qemu/test_console_blocked.sh \
 	tests/qemu/test_guards.sh \

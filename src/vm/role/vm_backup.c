@@ -121,7 +121,7 @@ void vm_on_standby(void *ctx, int rc, const char *why)
 
 static enum vm_role on_role(void *ctx, const char **not_ready)
 {
-	const struct vm *vm = ctx;
+	struct vm *vm = ctx;
 
 	*not_ready = NULL;
 	if (vm_op_is(vm, OP_START)) /* see vm_start.c */
@@ -141,7 +141,9 @@ static enum vm_role on_role(void *ctx, const char **not_ready)
 	case VM_ACTIVATING:
 		return ROLE_PRIMARY;
 	default:
-		*not_ready = "not ready to be a backup";
+		snprintf(vm->not_ready, sizeof(vm->not_ready), "not ready to be a backup%s%s",
+			 vm->reason[0] == '\0' ? "" : ": ", vm->reason);
+		*not_ready = vm->not_ready;
 		return ROLE_BACKUP;
 	}
 }
