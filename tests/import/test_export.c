@@ -64,6 +64,13 @@ static void each_line_is_carried_over_or_noted(void **state)
 	gives("qemu_arg", "-device pvpanic,ioport=5", "not carried over: ioport=5");
 	gives("qemu_arg", "-global ICH9-LPC.disable_s3=1",
 	      "<suspend-to-mem enabled='no'/>\n    <suspend-to-disk enabled='yes'/>\n  </pm>");
+	gives("qemu_arg", "-smbios type=2,manufacturer=,serial=1",
+	      "<baseBoard>\n      <entry name='serial'>1</entry>\n    </baseBoard>");
+	gives("qemu_arg", "-smbios type=3,serial=1", "<qemu:arg value='type=3,serial=1'/>");
+	gives("qemu_arg",
+	      "-smbios type=3,manufacturer=", "<qemu:arg value='type=3,manufacturer='/>");
+	gives("qemu_arg", "-smbios type=1,product=,sku=1",
+	      "<qemu:arg value='type=1,product=,sku=1'/>");
 	gives("interval", "50ms", "settings of remusd: key_file node interval\n");
 }
 

@@ -96,6 +96,8 @@ static void pasted_text_is_read_or_refused(void **state)
 #define DISK(bus, more)                                                                   \
 	WITH("<devices><disk><source file='/a b'/><target dev='sda' bus='" bus "'/>" more \
 	     "</disk></devices>")
+#define TWENTY "01234567890123456789"
+#define TWINS(second) VM "scsi0: /a,serial=" TWENTY "a\n" second ": /b,serial=" TWENTY "b\n"
 
 static void disks_keep_their_meaning(void **state)
 {
@@ -112,6 +114,11 @@ static void disks_keep_their_meaning(void **state)
 		{ VM "scsi0: /a,ro=perhaps\n", "refused: ro=perhaps of scsi0: write 1 or 0", NULL },
 		{ VM "virtio0: /a,snapshot=1\n", "web-1.qcow2 format=qcow2 bus=virtio revert=clean",
 		  "= /a" },
+		{ TWINS("scsi1"), "'" TWENTY "a' of scsi0: it is cut", "b' of scsi1: it is cut" },
+		{ TWINS("scsi1"), "over: serial number '" TWENTY "b' of scsi1: only 20", NULL },
+		{ TWINS("virtio1"), "/b format=raw bus=virtio serial=" TWENTY " ", "it is cut" },
+		{ TWINS("virtio1") "boot: order=scsi0\n", "'" TWENTY "a' of scsi0: only 20",
+		  "b' of" },
 #ifdef HAVE_LIBXML2
 		{ DISK("scsi", "<readonly/>"), "readonly media=disk", NULL },
 		{ DISK("usb", "<readonly/>"), "bus=scsi", NULL },
@@ -139,6 +146,10 @@ static void disks_keep_their_meaning(void **state)
 #define ON_THE_TSC                                      \
 	"<cpu><feature name='invtsc'/></cpu><features>" \
 	"<hyperv><reenlightenment state='on'/></hyperv></features>"
+#define SYSINFO(block, entries)                                                            \
+	WITH("<os><smbios mode='sysinfo'/></os><sysinfo type='smbios'><" block ">" entries \
+	     "</" block "></sysinfo>")
+#define NOREBOOT(value) "<arg value='-global'/><arg value='ICH9-LPC.noreboot=" value "'/>"
 
 static void xml_is_read_as_libvirt_does(void **state)
 {
@@ -185,6 +196,24 @@ static void xml_is_read_as_libvirt_does(void **state)
 		  "name=opt/a,,file=/b,string=c,,d", NULL },
 		{ WITH("<devices><graphics type='vnc' passwd='secret'/></devices>"), "password",
 		  "secret" },
+		{ SYSINFO("baseBoard", "<entry name='serial'>1</entry>"),
+		  "-smbios type=2,manufacturer=,serial=1\n", NULL },
+		{ SYSINFO("chassis", "<entry name='sku'>1</entry><entry name='manufacturer'/>"),
+		  "-smbios type=3,manufacturer=,sku=1\n", NULL },
+		{ SYSINFO("chassis", "<entry name='manufacturer'>A</entry>"),
+		  "-smbios type=3,manufacturer=A\n", NULL },
+		{ SYSINFO("system", "<entry name='product'/><entry name='serial'>1</entry>"),
+		  "-smbios type=1,serial=1\n", NULL },
+		{ SYSINFO("baseBoard", "<entry name='serial'/>"), "name", "-smbios" },
+		{ WITH("<devices><serial type='file'/></devices>"), "write console = PATH", NULL },
+		{ WITH("<devices><serial type='tcp'/></devices>"), "port by tcp",
+		  "console = PATH" },
+		{ WITH("<devices><watchdog model='itco'/></devices><commandline>" NOREBOOT(
+			  "off") "</commandline>"),
+		  "noreboot=off", "noreboot=off\nqemu_arg = -global ICH9-LPC.noreboot" },
+		{ WITH("<commandline>" NOREBOOT("off") NOREBOOT("on")
+			       NOREBOOT("off") "</commandline>"),
+		  "noreboot=on\nqemu_arg = -global ICH9-LPC.noreboot=off", NULL },
 	};
 
 	(void)state;

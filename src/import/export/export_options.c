@@ -60,7 +60,8 @@ static bool slic(struct exporter *x, struct qemu_props *p)
 	return true;
 }
 
-/* The BIOS date is missing because libvirt accepts only one format of it. */
+/* The BIOS date is missing because libvirt accepts only one format of it.  libvirt ignores an empty
+ * entry, but gives a board or chassis an empty manufacturer if it has other entries only. */
 static bool smbios(struct exporter *x, struct qemu_props *p)
 {
 	static const struct {
@@ -71,16 +72,27 @@ static bool smbios(struct exporter *x, struct qemu_props *p)
 		{ "baseBoard", "@(manufacturer|product|version|serial|asset|location)" },
 		{ "chassis", "@(manufacturer|version|serial|asset|sku)" },
 	};
-	unsigned int type = props_number(p, "type", 0) % ARRAY_LEN(blocks);
+	unsigned int type = props_number(p, "type", 0) % ARRAY_LEN(blocks), entries = 0;
+	bool has_manufacturer = false;
 
 	if (props_all_read(p)) /* it has only the UUID */
 		return true;
-	for (struct qemu_prop *o = p->of; o < p->of + p->count; o++)
-		if (!o->read && !export_matches(blocks[type].entries, o->key))
+	for (struct qemu_prop *o = p->of; o < p->of + p->count; o++) {
+		const bool is_manufacturer = strcmp(o->key, "manufacturer") == 0;
+
+		if (o->read)
+			continue;
+		if (!export_matches(blocks[type].entries, o->key) ||
+		    (o->value[0] == '\0' && !(type >= 2 && is_manufacturer)))
 			return false;
+		has_manufacturer = has_manufacturer || is_manufacturer;
+		entries += o->value[0] != '\0';
+	}
+	if (entries == 0 || (type >= 2 && !has_manufacturer))
+		return false;
 	export_put(x, X_SYSINFO, "<%s>\n", blocks[type].element);
 	for (struct qemu_prop *o = p->of; o < p->of + p->count; o++)
-		if (!o->read)
+		if (!o->read && props_get(p, o->key, "")[0] != '\0')
 			export_put(x, X_SYSINFO, "<entry name='%s'>%s</entry>\n", o->key,
 				   props_get(p, o->key, ""));
 	export_put(x, X_SYSINFO, "</%s>\n", blocks[type].element);

@@ -78,8 +78,9 @@ static void set_console(struct libvirt *v, xmlNode *n)
 
 	libvirt_attr(n, "type", type, sizeof(type));
 	if (!v->m->console && strcmp(type, "pty") != 0 && libvirt_reported(n))
-		import_changed(v->m, "serial port by %s: it is at 'remusctl console %s' now", type,
-			       v->m->name);
+		import_changed(v->m, "serial port by %s: it is at 'remusctl console %s' now%s", type,
+			       v->m->name, strcmp(type, "file") == 0 ?
+			       "; write console = PATH to log it to a file too" : "");
 	v->m->console = true;
 }
 

@@ -203,6 +203,7 @@ static const struct {
 static void block(struct libvirt *v, xmlNode *n)
 {
 	char *all = NULL;
+	bool has_manufacturer = false;
 	int type = -1;
 
 	for (xmlNode *e = libvirt_child(n, "entry"); e != NULL; e = libvirt_next(e, "entry")) {
@@ -224,16 +225,22 @@ static void block(struct libvirt *v, xmlNode *n)
 					(const char *)n->name, name);
 			continue;
 		}
+		if (libvirt_text(e, text, sizeof(text))[0] == '\0')
+			continue; /* libvirt ignores it, so QEMU's default applies */
 		type = (int)entries[i].type;
-		value = import_escape(v->m, libvirt_text(e, text, sizeof(text)));
+		has_manufacturer = has_manufacturer || strcmp(name, "manufacturer") == 0;
+		value = import_escape(v->m, text);
 		if (asprintf(&more, "%s,%s=%s", all == NULL ? "" : all, entries[i].qemu, value) < 0)
 			more = NULL;
 		free(value);
 		free(all);
 		all = more;
 	}
+	/* libvirt always passes the manufacturer of a board or chassis.  An empty one overrides
+	 * QEMU's default. */
 	if (all != NULL)
-		import_arg(v->m, "-smbios", "type=%d%s", type, all);
+		import_arg(v->m, "-smbios", "type=%d%s%s", type,
+			   type >= 2 && !has_manufacturer ? ",manufacturer=" : "", all);
 	free(all);
 }
 

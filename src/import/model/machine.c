@@ -207,6 +207,18 @@ static void add_arg(struct import_machine *m, const char *option, char *value)
 	m->arg[m->args++] = (struct import_arg){ copy, value };
 }
 
+/* Of several -global for one property, the last applies. */
+static bool is_global_set(const struct import_machine *m, const char *value)
+{
+	const size_t property_bytes = strcspn(value, "=") + 1;
+
+	for (size_t i = m->args; i-- > 0;)
+		if (strcmp(m->arg[i].option, "-global") == 0 && m->arg[i].value != NULL &&
+		    strncmp(m->arg[i].value, value, property_bytes) == 0)
+			return strcmp(m->arg[i].value, value) == 0;
+	return false;
+}
+
 void import_arg(struct import_machine *m, const char *option, const char *fmt, ...)
 {
 	char *value;
@@ -217,6 +229,8 @@ void import_arg(struct import_machine *m, const char *option, const char *fmt, .
 	va_end(ap);
 	if (value == NULL)
 		m->failed = -ENOMEM;
+	else if (strcmp(option, "-global") == 0 && is_global_set(m, value))
+		free(value);
 	else
 		add_arg(m, option, value);
 }

@@ -33,6 +33,8 @@ struct import_disk {
 	bool throw_away; /* each cold boot reverts it to IMPORT_SNAPSHOT */
 	unsigned int sector_bytes, physical_sector_bytes; /* 0: 512 */
 	char serial[VM_SERIAL_MAX + 1];
+	char serial_words[384]; /* for notes: "'WHOLE SERIAL' of disk sda"; "": none was given */
+	bool serial_cut;	/* the guest saw more of it */
 	struct rate_limit limit[DISK_LIMITS];
 	struct vm_place at; /* of a virtio disk; that of SCSI disks is scsi_at */
 	int unit;	    /* -1: the next */

@@ -55,17 +55,36 @@ static void check_paths(struct import_machine *m)
 	}
 }
 
+/* Of the disks with the serial number of `d`, the first one keeps it; one that is cut comes last. */
+static const struct import_disk *serial_owner(const struct import_machine *m,
+					      const struct import_disk *d)
+{
+	const struct import_disk *owner = NULL;
+
+	for (const struct import_disk *o = m->disk; o < m->disk + m->disks; o++)
+		if (strcmp(o->serial, d->serial) == 0 &&
+		    (owner == NULL || (owner->serial_cut && !o->serial_cut)))
+			owner = o;
+	return owner;
+}
+
 static void check_serials(struct import_machine *m)
 {
-	for (unsigned int i = 0; i < m->disks; i++) {
-		struct import_disk *d = &m->disk[i];
+	static const char advice[] = "look for its name below /dev/disk/by-id in the guest's fstab";
 
-		for (unsigned int k = 0; k < i && d->serial[0] != '\0'; k++) {
-			if (strcmp(m->disk[k].serial, d->serial) != 0)
-				continue;
-			import_left_out(m, "serial number %s of disk %s: another disk has it too",
-					d->serial, d->path);
+	for (struct import_disk *d = m->disk; d < m->disk + m->disks; d++) {
+		if (d->serial[0] == '\0')
+			continue;
+		if (d->serial_words[0] == '\0')
+			snprintf(d->serial_words, sizeof(d->serial_words), "'%s' of disk %s",
+				 d->serial, d->path);
+		if (serial_owner(m, d) != d) {
+			import_left_out(m, "serial number %s: only %d characters count, and another "
+					"disk has the same; %s", d->serial_words, VM_SERIAL_MAX, advice);
 			d->serial[0] = '\0';
+		} else if (d->serial_cut) {
+			import_changed(m, "serial number %s: it is cut to %d characters; %s",
+				       d->serial_words, VM_SERIAL_MAX, advice);
 		}
 	}
 }

@@ -200,10 +200,8 @@ void import_serial(struct import_machine *m, struct import_disk *d, const char *
 		}
 	}
 	snprintf(d->serial, sizeof(d->serial), "%s", serial);
-	if (n > VM_SERIAL_MAX && d->bus == VM_DISK_SCSI)
-		import_changed(m, "serial number '%s' of %s: it is cut to %d characters; look for "
-			       "its name below /dev/disk/by-id in the guest's fstab", serial, what,
-			       VM_SERIAL_MAX);
+	snprintf(d->serial_words, sizeof(d->serial_words), "'%s' of %s", serial, what);
+	d->serial_cut = n > VM_SERIAL_MAX && d->bus == VM_DISK_SCSI;
 }
 
 static struct import_disk *flash(struct import_machine *m)
