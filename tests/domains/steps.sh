@@ -68,18 +68,21 @@ adopt_in_turn() { # [OPTION]
 	wait $!
 }
 
+# [OPTION...]: one that takes no port.  It would be refused if another took its choice meanwhile.
+adopt_between() { quiet alpha flock -so "$DOMAINS/adopt.lock" timeout 600 remusctl adopt "$VM" "$@"; }
+
 # [OPTION]: 0 if it is adopted, or rightly refused; REFUSAL is then what adopt said.  Only what the
 # dry run says counts as announced, since only that is sure to come before any change.
 try_adopt() {
 	local before plan foreseen=0 rc=0
 	before=$(libvirt_view)
-	plan=$(quiet alpha timeout 400 remusctl adopt "$VM" --dry-run "$@" 2>&1) || foreseen=$?
+	plan=$(adopt_between --dry-run "$@" 2>&1) || foreseen=$?
 	note "$plan"
 	say "alpha# remusctl adopt $VM $*"
 	if [ "$foreseen" = 0 ]; then
 		REFUSAL=$(adopt_in_turn "$@" 2>&1) || rc=$?
 	else
-		REFUSAL=$(quiet alpha timeout 600 remusctl adopt "$VM" "$@" 2>&1) || rc=$?
+		REFUSAL=$(adopt_between "$@" 2>&1) || rc=$?
 	fi
 	note "$REFUSAL"
 	if [ "$rc" = 0 ]; then
