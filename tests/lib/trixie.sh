@@ -26,8 +26,8 @@ TRIXIE_PACKAGES="$PACKAGES_BUILD $PACKAGES_LAB systemd-dev mandoc nftables iptab
 	build-essential debhelper"
 
 TRIXIE_LAB_PACKAGES="$PACKAGES_BUILD $PACKAGES_LAB $PACKAGES_CLUSTER $PACKAGES_SYSTEMD
-	$PACKAGES_LIBVIRT $PACKAGES_ADOPT $PACKAGES_DEBIAN systemd-dev nftables iptables openssl
-	openvswitch-switch ca-certificates mount"
+	$PACKAGES_LIBVIRT $PACKAGES_ADOPT $PACKAGES_DEBIAN $PACKAGES_DOMAINS
+	qemu-system-modules-spice systemd-dev nftables ca-certificates mount"
 
 # The machine's own mirrors, as lines for sources.list.
 trixie_sources() {
