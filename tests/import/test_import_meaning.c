@@ -55,7 +55,7 @@ static void proxmox_lines_are_read_as_proxmox_does(void **state)
 		{ VM "agent: enabled=1\n", "guest_agent = on at=00:08.0", NULL },
 		{ VM "agent: 0,type=virtio\n", "spare_ports = 4", "guest_agent" },
 		{ VM "hotplug: 0\n", "name", "spare_ports" },
-		{ VM "machine: pc-q35-9.2\n", "ACPI S3 and S4", NULL },
+		{ VM "machine: pc-q35-9.2\n", "(ACPI S3)", NULL },
 		{ VM "machine: pc-q35-9.2+pve1\n", "disable_s3=1", "ACPI S3" },
 		{ VM "ostype: win10\n", "machine  = pc-i440fx-5.1", NULL },
 		{ VM "ostype: win11\nmachine: q35\nmeta: creation-qemu=9.0.2\n", "pc-q35-5.1",
@@ -156,6 +156,10 @@ static void xml_is_read_as_libvirt_does(void **state)
 	static const struct example all[] = {
 		{ DOMAIN("<memory unit='g'>2</memory>"), "memory   = 2G", NULL },
 		{ DOMAIN("<memory unit='GB'>2</memory>"), "memory   = 1908M", NULL },
+		{ WITH("<pm><suspend-to-mem enabled='yes'/></pm>"), "hibernation (ACPI S4)", "S3" },
+		{ WITH("<devices><disk><driver type='raw' discard='ignore'/><source file='/a'/>"
+		       "<target dev='vda'/></disk></devices>"),
+		  "changed: discard='ignore' of disk vda", "does not see" },
 		{ WITH("<devices><interface type='user'/></devices>"), "the NICs' boot ROMs",
 		  NULL },
 		{ WITH("<devices><interface type='user'><rom enabled='no'/></interface></devices>"),

@@ -253,11 +253,13 @@ static void tunings(struct libvirt *v, const struct one *o)
 {
 	xmlNode *driver = libvirt_child(o->node, "driver");
 
+	if (libvirt_attr_is(driver, "discard", "ignore") && !o->cdrom)
+		import_changed(v->m, "discard='ignore' of %s: the guest's trims erase data and free "
+			       "space now, so a preallocated image becomes sparse", o->name);
 	for (xmlAttr *a = driver == NULL ? NULL : driver->properties; a != NULL; a = a->next)
 		if (strcmp((const char *)a->name, "name") != 0 &&
 		    strcmp((const char *)a->name, "type") != 0 &&
-		    (strcmp((const char *)a->name, "discard") != 0 ||
-		     !libvirt_attr_is(driver, "discard", "unmap")) &&
+		    strcmp((const char *)a->name, "discard") != 0 &&
 		    libvirt_has_attr(driver, (const char *)a->name))
 			import_tuning(v->m, "%s of the disks", (const char *)a->name);
 }

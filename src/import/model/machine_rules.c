@@ -85,8 +85,9 @@ void import_no_sleep(struct import_machine *m, unsigned int state, bool had_it)
 	import_arg(m, "-global", "%s.disable_s%u=1", import_is_pc(m) ? "PIIX4_PM" : "ICH9-LPC",
 		   state);
 	if (had_it)
-		import_left_out(m, "suspend and hibernation (ACPI S3 and S4): a sleeping guest "
-				"serves no clients; remove disable_s3 and disable_s4 to have them");
+		import_left_out(m, "%s (ACPI S%u): a sleeping guest serves no clients; remove "
+				"disable_s%u to have it",
+				state == 3 ? "suspend to RAM" : "hibernation", state, state);
 }
 
 bool import_is_pc(const struct import_machine *m)
