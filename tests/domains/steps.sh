@@ -147,8 +147,13 @@ step_cold_boot() {
 }
 
 step_export() {
+	local lock
 	await_protection
-	must "$PRIMARY" remusctl export "$VM" --to libvirt
+	# One at a time, as INTERRUPTED EXPORT in remus-import(7) asks.
+	exec {lock}>"$DOMAINS/export.lock"
+	flock "$lock"
+	must "$PRIMARY" remusctl export "$VM" --to libvirt {lock}>&-
+	flock -u "$lock"
 	look_under_libvirt "$PRIMARY" same
 	must "$PRIMARY" virsh -q destroy "$VM"
 	must "$PRIMARY" virsh -q undefine --nvram "$VM"
