@@ -55,3 +55,12 @@ def differences(libvirt: dict[str, str], now: dict[str, str], told: list[str],
     return [Difference(key, libvirt.get(key, "absent"), now.get(key, "absent"),
                        note_for(key, told) if now.get(key) == changed.get(key) else "")
             for key in sorted(libvirt | now) if libvirt.get(key) != now.get(key)]
+
+
+def exported(d: Difference, told: list[str]) -> Difference:
+    """After export, one note excuses further VLANs that arrive, but none that is lost."""
+    subject = "VLANs in the guest after a live export"
+    arrives = re.match(r"nic\d frames in .* in VLAN", d.key) and d.libvirt == "dropped"
+    if arrives and subject in told:
+        return d._replace(note=subject)
+    return d

@@ -121,6 +121,8 @@ class Look:
             is_last = time.monotonic() > end
             facts = self.facts()
             found = compare.differences(libvirt, facts, told, self.changed() or facts)
+            if self.step == "export":
+                found = [compare.exported(d, told) for d in found]
             lines = [f"{d.key}: {d.now}; under libvirt: {d.libvirt}" for d in found if not d.note]
             lines = [line for line in lines if line not in self.read("faults")]
             if is_last or not any(x.startswith(("screen", "nic1 ", "nic2 ")) for x in lines):

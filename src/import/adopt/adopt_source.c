@@ -6,6 +6,8 @@
 #include "adopt.h"
 #include "host_fit.h"
 #include "net_judge.h"
+#include "qemu_program.h"
+#include "qemu_vlans.h"
 #include "tpm_copy.h"
 #include "virsh.h"
 
@@ -125,6 +127,23 @@ static int check_bridges(struct adopt *a)
 		c->nic[0].bridge);
 }
 
+/* libvirt's QEMU does not have the library that fills a VLAN filter again. */
+static void tell_of_vlan_filters(const struct vm_config *c)
+{
+	struct qemu_program qemu;
+	bool has_virtio = false;
+	char ignored[8]; /* the check of the nodes reports a QEMU that does not run */
+
+	for (unsigned int i = 0; i < c->nics; i++)
+		has_virtio |= c->nic[i].model == VM_NIC_VIRTIO;
+	if (has_virtio && qemu_program_probe(&qemu, c, NULL, ignored, sizeof(ignored)) == 0 &&
+	    !qemu_vlans_are_kept(qemu.version))
+		ctl_warn(
+			"note: changed: VLANs in the guest after a live export: QEMU %s would lose "
+			"them, so a virtio NIC then receives all VLANs until the guest reboots",
+			qemu.emulator);
+}
+
 void adopt_check_source(struct adopt *a)
 {
 	const struct vm_config *c = a->conf.cfg;
@@ -134,6 +153,7 @@ void adopt_check_source(struct adopt *a)
 		(void)adopt_note_obstacle(a, host_check_free_memory(c->memory_bytes, ERR(a)));
 	if (a->domain.uuid[0] == '\0')
 		return;
+	tell_of_vlan_filters(c);
 	adopt_check_writers(a);
 	(void)adopt_note_obstacle(a, adopt_check_merges(a));
 	(void)adopt_note_obstacle(a, check_tpm(a));

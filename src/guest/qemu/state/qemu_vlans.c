@@ -177,12 +177,17 @@ static void open_filter(uint8_t *stream, size_t bytes, const struct nic *n)
 	memset(stream + n->table, 0xff, QEMU_VLANS_BYTES);
 }
 
+bool qemu_vlans_are_kept(uint32_t version)
+{
+	return version >= KEEPS_VLANS;
+}
+
 void qemu_vlans_open(uint8_t *stream, size_t bytes, uint32_t version)
 {
 	struct reader r = { .stream = stream, .bytes = bytes };
 	struct nic n;
 
-	while (version < KEEPS_VLANS && next_nic(&r, &n))
+	while (!qemu_vlans_are_kept(version) && next_nic(&r, &n))
 		if (!r.broken && uses_vlans(stream, &n))
 			open_filter(stream, bytes, &n);
 }

@@ -21,8 +21,10 @@
  * section has an unknown form; -EMSGSIZE.  The other NICs' filters are appended all the same. */
 int qemu_vlans_get(const uint8_t *stream, size_t bytes, struct named_list *out);
 
-/* Switches these filters off until their drivers start again, unless a QEMU of this
- * MACHINE_VERSION() is known to keep them. */
+/* Is a QEMU of this MACHINE_VERSION() known to keep these filters when it loads a guest? */
+bool qemu_vlans_are_kept(uint32_t version);
+
+/* Unless it is, switches them off until their drivers start again. */
 void qemu_vlans_open(uint8_t *stream, size_t bytes, uint32_t version);
 
 #endif
