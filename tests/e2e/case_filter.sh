@@ -8,9 +8,12 @@
 
 VM_NIC="filter=clean-traffic gateway=$CLIENT_IP" pair_up "link_timeout = 10s"
 admits_soon alpha "$VM_IP"
-admits_soon beta "$VM_IP"
+rules_rest beta
+host_exec beta touch /run/flushed
 host_exec beta ebtables -t nat -F
-wait_until 60 rules_have beta "ip-src $VM_IP " || die "the rules are not restored"
+wait_until 60 host_exec beta test "/etc/libvirt/nwfilter/remus-$VM_TAP.xml" -nt /run/flushed ||
+	die "the filter is not applied again"
+admits_soon beta "$VM_IP"
 libvirt_rests beta
 protected_soon alpha
 

@@ -30,14 +30,18 @@ rules_lack() { ! rules_have "$@"; }
 admits() { rules_have "$1" "ip-src $2 " && rules_lack "$1" "libvirt-[JP]-"; } # HOST ADDRESS
 admits_soon() { wait_until 60 admits "$@" || die "the rules on $1 do not admit $2"; }
 
-# remusd applies new rules twice.  A libvirtd that is stopped in between may leave half of them.
+# remusd applies new rules twice, and again after a failure.  A flush or a stop of libvirtd in between
+# may leave half of them.  libvirt saves the filter after it has changed the rules, so the file's age
+# does not show a virsh that still runs.
 is_confirmed() { # HOST
 	local outer=/etc/libvirt/nwfilter/remus-$VM_TAP.xml
-	[ -z "$(host_exec "$1" find "$outer" -newermt '8 seconds ago')" ] && admits "$1" "$VM_IP"
+	[ -z "$(host_exec "$1" find "$outer" -newermt '8 seconds ago')" ] && admits "$1" "$VM_IP" &&
+		[[ $(vm_get "$1" .unfit) != *"$VM_TAP"* ]] && ! host_exec "$1" pgrep -x virsh
 }
+rules_rest() { wait_until 90 is_confirmed "$1" || die "$1: the rules keep changing"; } # HOST
 
 libvirt_rests() { # HOST
-	wait_until 90 is_confirmed "$1" || die "$1: the rules keep changing"
+	rules_rest "$1"
 	libvirt_stop "$1"
 }
 
