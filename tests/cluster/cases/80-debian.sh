@@ -167,6 +167,7 @@ case_debian_adopted() {
 	[ "$(debian_boots)" = "$boot" ]
 
 	acked=$(debian_acked)
+	host_spawn "$P" console sh -c 'sleep 900 | remusctl console web' # for the logs of a failure
 	debian_sh systemctl reboot || : # the connection may end first
 	wait_for 600 "Debian rebooted" debian_booted_since "$boot"
 	debian_has_rows "$acked"
