@@ -25,8 +25,8 @@
 
 #define LOAD_FD 7 /* QEMU_FD_LOAD */
 
-void *qemu_add_vm_change_state_handler_prio(void (*fn)(void *, bool, int), void *data,
-					    int priority);
+void *qemu_add_vm_change_state_handler_prio(void (*fn)(void *, bool, int), void *data, int priority)
+	__attribute__((weak));
 unsigned int g_timeout_add(unsigned int ms, int (*fn)(void *), void *data);
 int qemu_ram_foreach_block(int (*fn)(void *, void *), void *data);
 const char *qemu_ram_get_idstr(void *block);
@@ -162,6 +162,8 @@ __attribute__((constructor)) static void begin(void)
 {
 	const char *path = getenv("LOOK_DIR");
 
+	if (qemu_add_vm_change_state_handler_prio == NULL)
+		return; /* a shell script that starts QEMU */
 	dir = path == NULL ? -1 : open(path, O_PATH | O_CLOEXEC);
 	must(dir >= 0, "LOOK_DIR");
 	qemu_add_vm_change_state_handler_prio(on_state, NULL, INT_MIN + 1);
