@@ -31,10 +31,15 @@ for n in a b; do
 	}
 	END
 done
-serve a
-serve b
 pair
 run a set interval=10s
+
+begin "the backup cannot ask for a checkpoint, and its store's thread for remusd is late"
+writes a 1
+run a checkpoint
+snapshot_has b 1
+serve a
+serve b
 
 begin "the store's thread for remusd is late"
 writes a 2
@@ -47,3 +52,11 @@ writes a 4
 kill -STOP "${pid[b]}"
 { sleep 3 && kill -CONT "${pid[b]}"; } &
 snapshot_has a 4
+
+begin "the checkpoint is refused"
+comes_true value_equals a state protected || fail "$step: a is not protected"
+kill -STOP "${pid[b]}"
+admin_gives a 4 . checkpoint vm1 --timeout 100ms
+admin_gives a 0 'of the last checkpoint.*another checkpoint is under way' snapshot vm1 "$dir/refused"
+kill -CONT "${pid[b]}"
+qemu-io -r -f raw -c "read -q -P 4 20040k 4k" "$dir/refused" || fail "$step: it lacks a committed write"

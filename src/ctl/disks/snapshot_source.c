@@ -69,24 +69,35 @@ bool source_is_current(const struct ctl *ctl, struct vm_config *cfg, const json_
 	return cfg->shared ? status_view(status).runs_guest : is_current(status);
 }
 
-/* An idle guest's last checkpoint may be a second old.  Returns the epoch of a newer one, or 0 if none
- * has come.  The old one is right too then: it has all that clients have seen. */
+/* Returns the epoch that the snapshot must have, or 0.  The last committed one has all that clients have
+ * seen, but an idle guest's may be a second old: so a newer one is asked for, where that is possible. */
 static uint64_t ask_for_checkpoint(const struct source *s, const json_t *status)
 {
-	json_t *request = json_pack("{s:s}", "cmd", "checkpoint"), *reply = NULL;
+	const bool on_backup =
+		status_view(status).state == SEEN_STANDBY && status_view(status).link_up;
+	uint64_t epoch = (uint64_t)show_num(status, "epoch_committed");
+	enum ctl_exit x = CTL_DONE;
 	struct ctl ctl = *s->ctl;
-	char ignored[8];
-	uint64_t epoch;
+	json_t *reply = NULL;
+	char why[512] = "";
 
+	if (!on_backup && status_view(status).state != SEEN_PROTECTED)
+		return 0;
+	if (on_backup && !ctl_is_served(ctl.config_dir))
+		return epoch;
 	ctl.timeout_ms = CHECKPOINT_MS;
-	if (status_view(status).state == SEEN_PROTECTED ||
-	    (status_view(status).state == SEEN_STANDBY && status_view(status).link_up &&
-	     ctl_is_served(ctl.config_dir) &&
-	     remote_open(&ctl.remote, s->ctl, ignored, sizeof(ignored)) == CTL_DONE))
-		(void)ctl_request(&ctl, json_incref(request), &reply, ignored, sizeof(ignored));
-	epoch = (uint64_t)show_num(reply, "epoch");
+	if (on_backup)
+		x = remote_open(&ctl.remote, s->ctl, why, sizeof(why));
+	if (x == CTL_DONE)
+		x = ctl_request(&ctl, json_pack("{s:s}", "cmd", "checkpoint"), &reply, why,
+				sizeof(why));
+	if (x == CTL_DONE)
+		epoch = (uint64_t)show_num(reply, "epoch");
+	else
+		ctl_warn("%s: the snapshot is of the last checkpoint, and may lack writes that no "
+			 "client knows of yet: %s",
+			 ctl.vm, why);
 	remote_close(ctl.remote);
-	json_decref(request);
 	json_decref(reply);
 	return epoch;
 }
