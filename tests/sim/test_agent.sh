@@ -26,6 +26,7 @@ happened resyncs partial_resyncs rescues reinstalls rollbacks
 REMUS_SIM_SLOW_TICKETS=1 holds --schedules 60 --seed 1
 holds --neighbours --schedules 250 --seed 1 # each cluster once
 happened outages comparisons refusals named last_copy
+holds --neighbours --replay 22749 # migration-threshold=1, and a backup that is restarted as it connects
 holds --replay 77 # the next two find their plans in the file
 replays_alike
 # A search skips most seeds, and ends at the first find.

@@ -93,6 +93,11 @@ static bool is_harmless(struct turn *t, enum clone_option option)
 	       (option == OPTION_THRESHOLD && options(t)[OPTION_FAILURE_TIMEOUT].text != NULL);
 }
 
+bool ra_one_failure_excludes(struct turn *t)
+{
+	return options(t)[OPTION_THRESHOLD].number == 1 && !is_harmless(t, OPTION_THRESHOLD);
+}
+
 static void tell_objections(struct turn *t)
 {
 	ra_advise(t, TOPIC_OPTIONS, t->m.advice);

@@ -96,10 +96,11 @@ void ra_taken(struct turn *t)
 /* ---- a backup out of reach, whose node is alive ---- */
 
 /* Its stop is the proof by which the output may go.  If that node is dead and corosync does not know yet,
- * crm_resource waits a minute, so the queue is left.  A ban stops it whatever on-fail says. */
+ * crm_resource waits a minute, so the queue is left.  A ban stops it whatever on-fail says, and does not
+ * count towards migration-threshold. */
 static void restart_peer(struct turn *t)
 {
-	const bool bans = ra_is(t, CLUSTER_OVERRIDES_RECOVERY);
+	const bool bans = ra_is(t, CLUSTER_OVERRIDES_RECOVERY) || ra_one_failure_excludes(t);
 
 	if (bans && (ra_nodes(t, NODES_AVOIDED) & t->peer))
 		return;

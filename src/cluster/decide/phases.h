@@ -182,6 +182,7 @@ bool ra_has_free_node(struct turn *t);
 phase ra_attend_options, ra_limit_instances, ra_undo_retyping; /* clone_options.c */
 phase ra_correct_interleaving; /* succeeds if it has changed an option */
 void ra_correct_option(struct turn *t, enum clone_option option);
+bool ra_one_failure_excludes(struct turn *t); /* a node, until an administrator's cleanup */
 phase ra_end_evictions, ra_claim_room, ra_end_claim, ra_begin_awaiting_room,
 	ra_await_room;	 /* room.c */
 phase ra_attend_fencing; /* shared_disks.c */
