@@ -38,6 +38,7 @@ struct fit {
 	int self;
 	pid_t remusd; /* the machine's own, which has what it needs; 0 */
 	bool address_told; /* whose it is */
+	bool has_address;  /* that remusd, by the installed configuration */
 	host_fit_fn *tell;
 	void *ctx;
 };
@@ -245,9 +246,10 @@ static void look_at_port(const struct fit *f)
 		tell(f, HOST_FIT_NOTE,
 		     "%s is not an address of this host, and remusd will wait for it: bring the "
 		     "interface up, or correct the node's line", n->address);
-	if (f->address_told ||
-	    port_owner(&n->addr, &pid, name, sizeof(name)) == 0 ||
-	    (pid != 0 && pid == f->remusd))
+	if (f->address_told || port_owner(&n->addr, &pid, name, sizeof(name)) == 0)
+		return;
+	/* Without CAP_SYS_PTRACE, as in remus-node.service, remusd's sockets are hidden (proc(5)). */
+	if (pid != 0 ? pid == f->remusd : f->has_address)
 		return;
 	if (pid == 0)
 		tell(f, HOST_FIT_TRANSIENT,
@@ -316,6 +318,14 @@ static void compare(struct fit *f, struct vm_config *other)
 			     other->name, other->path);
 }
 
+static bool has_address(const struct fit *f, const struct vm_config *installed)
+{
+	for (unsigned int i = 0; i < installed->nodes; i++)
+		if (strcmp(installed->listed[i].address, f->c->node[f->self].address) == 0)
+			return true;
+	return false;
+}
+
 static void look_at_others(struct fit *f, const char *dir)
 {
 	struct vm_config *other;
@@ -334,6 +344,8 @@ static void look_at_others(struct fit *f, const char *dir)
 			continue;
 		if (strcmp(other->name, f->c->name) != 0)
 			compare(f, other);
+		else
+			f->has_address = f->remusd != 0 && has_address(f, other);
 		vm_config_free(other);
 	}
 	if (d != NULL)

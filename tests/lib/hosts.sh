@@ -45,6 +45,7 @@
 
 # shellcheck source-path=SCRIPTDIR source=drives.sh
 . "$TESTS_DIR/lib/drives.sh"
+. "$TESTS_DIR/lib/node_service.sh"
 
 LAB_ID="rl$$"
 LAB_DIR=
@@ -280,7 +281,7 @@ host_spawn() {
 
 # remus-node(8), on a host without systemd.
 node_service() {
-	host_spawn "$1" remus-node remusctl serve
+	host_spawn "$1" remus-node "${AS_NODE_SERVICE[@]}" remusctl serve
 	wait_until 60 host_exec "$1" sh -c '! flock -n /etc/remus true' ||
 		die "host $1: remus-node did not start"
 }

@@ -72,7 +72,7 @@ runs() {
 
 serve() {
 	: >"$LAB_DIR/$1-node.log"
-	host_spawn "$1" node remusctl serve
+	host_spawn "$1" node "${AS_NODE_SERVICE[@]}" remusctl serve
 	wait_until 60 grep -qs listening "$LAB_DIR/$1-node.log"
 }
 has_ended() { ! host_alive "$1" web; }

@@ -15,6 +15,17 @@ guest_runs
 wanted '/^memory/s/2M/4M/'
 does a apply vm1 "$dir/wanted"
 
+echo "-- remus-node cannot see whose a port is: remusd's own is no obstacle, and another's is"
+gives 0 '"problems": ?\[\]' "$build/tests/pair/node_caller" 192.0.2.2 vm1 "$dir/key" \
+	<<<'{"op": "check", "next_boot": true}' # as remusctl restart asks
+python3 -c 'import signal, socket; s = socket.create_server(("192.0.2.1", 7171)); signal.pause()' &
+pid[listener]=$!
+is_taken() { [ -n "$(ss -Hltn sport = 7171)" ]; }
+await is_taken
+sed '/^node *= a/s/7070/7171/' "$dir/wanted" >"$dir/taken"
+refuses b 'on a: another process listens at 192.0.2.1:7171' apply vm1 "$dir/taken"
+crash listener
+
 echo "-- not under a running guest"
 does a start vm1
 refuses b 'waits for a later boot: a runs the guest' start vm1

@@ -17,6 +17,8 @@
 set -eu
 # shellcheck source=tests/lib/assert.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/assert.sh"
+# shellcheck source=tests/lib/node_service.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../lib/node_service.sh"
 build=$(cd "${top_builddir:-.}" && pwd)
 if [ -z "${TEST_TWO_NODES:-}" ]; then
 	unshare -nm true 2>/dev/null || {
@@ -137,8 +139,8 @@ serve() {
 	local host=()
 	[ "$1" = a ] || host=(ip netns exec "$other")
 	: >"$dir/$1-service.log"
-	"${host[@]}" "${wrapper[@]}" "$build/src/remusctl" --config-dir "${config_dir:-$dir/$1}" serve \
-		2>>"$dir/$1-service.log" &
+	"${host[@]}" "${wrapper[@]}" "${AS_NODE_SERVICE[@]}" "$build/src/remusctl" \
+		--config-dir "${config_dir:-$dir/$1}" serve 2>>"$dir/$1-service.log" &
 	pid[$1-service]=$!
 	comes_true grep -q listening "$dir/$1-service.log" || fail "$1: remus-node does not start"
 }

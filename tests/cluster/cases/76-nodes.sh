@@ -22,7 +22,7 @@ stage_trio() {
 change_witnesses() {
 	local n
 	for n in "${NODES[@]}"; do
-		host_alive "$n" node || host_spawn "$n" node remusctl serve
+		host_alive "$n" node || host_spawn "$n" node "${AS_NODE_SERVICE[@]}" remusctl serve
 		wait_for 20 "remus-node on $n" quiet "$n" bash -c ": >/dev/tcp/127.0.0.1/7069"
 	done
 	on "${SPARE:-$P}" remusctl witness vm1 "$@"
