@@ -138,6 +138,7 @@ packages_need() {
 		intel) list+=" $PACKAGES_INTEL" ;;
 		deb) list+=" $PACKAGES_DEB" ;;
 		rpm) list+=" rpm rpmlint" ;;
+		ccache) list+=" ccache" ;;
 		check) list+=" $PACKAGES_CHECK" ;;
 		*) echo "packages_need: no group '$group'" >&2; return 1 ;;
 		esac

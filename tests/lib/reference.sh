@@ -31,10 +31,7 @@ reference_exec() {
 reference_make() (
 	packages_need xen && trixie_labs_root && # the group xen has mmdebstrap
 		mkdir -p "$CHECK_DIR/reference-build" || exit
-	# shellcheck disable=SC2016 # expands in the root
-	reference_exec sh -ec 'cd "$0"; "$@"; make -s -j"$(nproc)"; make -s install DESTDIR="$REMUS_PRODUCT"' \
-		"$CHECK_DIR/reference-build" "$SRC/configure" --quiet --disable-dependency-tracking \
-		CFLAGS="-O2 -g1" --enable-werror "${PRODUCT_CONFIGURE[@]}"
+	reference_exec "BUILD_ONCE=${BUILD_ONCE:-}" "$SRC/tests/lib/reference-build" "$CHECK_DIR/reference-build"
 )
 
 t_reference_build() {
