@@ -270,9 +270,9 @@ async function doctor(user) {
 /** @type {Step} */
 async function hiddenPageAsksNothing(user, lab) {
   const pid = await lab.run("pgrep", "--oldest", "--full", FOLLOWER);
-  await user.page.getByRole("link", { name: "Accounts" }).click();
+  await user.page.getByText("Accounts", { exact: true }).click();
   await lab.run("tail", `--pid=${pid}`, "--follow", "/dev/null");
-  await user.page.getByRole("link", { name: "Protected VMs" }).click();
+  await user.page.getByText("Protected VMs", { exact: true }).click();
   await user.seesVerdict(ALL_WELL);
 }
 
