@@ -152,7 +152,9 @@ case_witness_tutorial() {
 	wt_step 6
 	TO_TYPE[0]=${TO_TYPE[0]/\# /# ! } # must fail
 	types_rest
-	wt_shows 2 'add fencing level 1 of .*: remus-guard,clients,ipmi-'
+	# The guard's monitor may have been faster than the command, which then prints nothing.
+	TYPED=$(quiet alpha cibadmin --query --scope fencing-topology)
+	wt_shows 2 'devices="remus-guard,clients,ipmi-'
 	grep -q 'alpha is not fenced: .* still .* web' "$(fencer_log beta)" ||
 		die "fencing failed, but not because of the witnesses"
 	power_untouched alpha
