@@ -179,6 +179,12 @@ AS_IF([test "x$enable_hardening" != xno], [
 				[HARDEN_CFLAGS])])])
 ])
 
+dnl Most programs are linked with all libraries.  Debian's gcc drops those that are not used,
+dnl but one that is built from GCC's sources does not.
+NEEDED_LDFLAGS=
+REMUS_TRY_LDFLAG([-Wl,--as-needed], [NEEDED_LDFLAGS])
+AC_SUBST([NEEDED_LDFLAGS])
+
 SAN_CFLAGS=
 AS_IF([test "x$enable_sanitizers" = xyes], [
 	AX_SAN="-fsanitize=address,undefined"

@@ -22,6 +22,9 @@ expect() {
 	has -e "$2" <<<"$3" || complain "$1: expected '$2', got: $3"
 }
 
+# It runs on the service's clients, which have no hypervisor.
+! readelf --dynamic "$witness" | has 'NEEDED.*libxen' || complain "remus-witness needs Xen's libraries"
+
 write_config() {
 	cat >"$work/witness.conf" <<-END
 	name = w1
