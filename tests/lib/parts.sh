@@ -25,6 +25,7 @@
 #                       "skipped CASE: why" for each of its cases
 #   t_lab LAB ARG...    t_cases of tests/LAB/run; those in long_cases only with --long
 #   t_long_cases LAB    those, a line each; none with --long
+#   t_slow_scripts      the scripts in slow_tests, a line each; none with --long
 #   t_reference CMD...  t_run, t_cases or t_lab on Debian 13; see reference.sh
 #   t_make_check DIR TARGET [ARG...]  `make TARGET`; every test in it counts
 #   t_make_words DIR VARIABLE         the words of a variable of the Makefile, a line each
@@ -282,6 +283,10 @@ t_cases() {
 
 t_long_cases() {
 	[ -n "${CHECK_LONG:-}" ] || awk -v lab="$1" '$1 == lab { print $2 }' "$SRC/tests/lib/long_cases"
+}
+
+t_slow_scripts() {
+	[ -n "${CHECK_LONG:-}" ] || grep '^tests/.*\.sh$' "$SRC/tests/lib/slow_tests"
 }
 
 t_lab() {

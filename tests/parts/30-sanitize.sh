@@ -8,8 +8,9 @@ t_sanitized_build
 # A sanitized remusctl takes four times as long to start.  The agent's tests still poll with it.
 t_gcc_build
 export REMUS_POLL_BUILD=$GCC_BUILD
-# The part simulations runs the simulations at full length, and BROKEN_SH.
+# The part simulations runs the simulations at full length, and BROKEN_SH.  The part unsanitized has
+# the slow scripts.
 export REMUS_SIM_SHORT=1
-left_out=$(t_make_words "$SANITIZED_BUILD" BROKEN_SH && t_long_cases check)
+left_out=$(t_make_words "$SANITIZED_BUILD" BROKEN_SH && t_long_cases check && t_slow_scripts)
 tests=$(t_make_words "$SANITIZED_BUILD" TESTS | grep -vxF "$left_out" | xargs)
 t_make_check "$SANITIZED_BUILD" check TESTS="$tests"
