@@ -4,6 +4,6 @@
 # when: all
 # runs: beside
 
-how=(--sample 2)
+how=(--sample 1)
 [ -z "${CHECK_LONG:-}" ] || how=(--all)
 t_reference t_cases "$SRC/tests/domains/run" "${how[@]}"

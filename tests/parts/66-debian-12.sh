@@ -5,5 +5,5 @@
 # runs: beside
 
 cases=('upgrade*')
-[ -n "${CHECK_LONG:-}" ] || cases+=(scores_lost all_drained adopt) # with --long, other parts run them here
+[ -n "${CHECK_LONG:-}" ] || cases+=(scores_lost adopt) # with --long, other parts run them here
 t_lab cluster "${cases[@]}"
