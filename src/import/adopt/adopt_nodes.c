@@ -38,6 +38,25 @@ static int count_silent(struct adopt *a)
 	return rc;
 }
 
+#define PROBE_HISTORY "//lrm_resource[@id='" PROBE_ID "']"
+
+/* Pacemaker 3 may have cleaned up after the deleted resource already, and then does not know it. */
+static int forget_probe(char *err, size_t err_bytes)
+{
+	int rc = cluster_do(ARGS("crm_resource", "--refresh", "--resource", PROBE_ID), err,
+			    err_bytes);
+	char ignored[8]; /* the first error says more */
+	struct cib c;
+
+	if (rc == 0)
+		return 0;
+	if (cib_read(&c, CIB_QUERY_MS, ignored, sizeof(ignored)) == 0 &&
+	    cib_first(&c, PROBE_HISTORY, NULL) == NULL)
+		rc = 0;
+	cib_free(&c);
+	return rc;
+}
+
 /* After a failed probe, Pacemaker would stop the deleted resource, and fence the node if that fails too.
  * It takes "not installed" (5) for "not running" (7), and 193 is pending (pcmk_xe_mask_probe_failure()).
  * Without the refresh, the history would spare the next such resource its probes. */
@@ -58,9 +77,8 @@ static int delete_probe(char *err, size_t err_bytes)
 		rc = cluster_do(ARGS("cibadmin", "--delete", "--xpath",
 				     ("//primitive[@id='" PROBE_ID "']")),
 				err, err_bytes);
-	if (rc == 0 && cib_first(&c, "//lrm_resource[@id='" PROBE_ID "']", NULL) != NULL)
-		rc = cluster_do(ARGS("crm_resource", "--refresh", "--resource", PROBE_ID), err,
-				err_bytes);
+	if (rc == 0 && cib_first(&c, PROBE_HISTORY, NULL) != NULL)
+		rc = forget_probe(err, err_bytes);
 	cib_free(&c);
 	return rc;
 }

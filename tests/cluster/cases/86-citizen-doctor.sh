@@ -32,7 +32,8 @@ case_citizen_doctor() {
 	for vm in web db; do
 		printf '%s\n' "name = $vm" "driver = fake" "memory = 16M" "interval = 500ms" \
 			"link_timeout = 10s" >"$(host_dir alpha etc)/$vm.conf"
-		on alpha remusctl adopt "$vm" -t 300
+		ctl_says alpha 0 "done: protected" adopt "$vm" -t 300
+		[[ $SAID != *"remusctl: cannot"* ]] || die "adopt complains"
 	done
 	doctor_finds beta "$fine" "$room"
 
@@ -51,7 +52,8 @@ case_citizen_doctor() {
 	for vm in web db; do on alpha pcs resource utilization "$vm" cpu=2; done
 	doctor_finds gamma "$fine" "$room"
 	on alpha pcs property set placement-strategy=balanced
-	doctor_finds gamma "$fine" '^warn capacity without alpha, .* too small: utilization cpu on' \
+	doctor_finds gamma '^warn constraint placement-strategy: .* a backup may take the cpu' \
+		'^warn capacity without alpha, .* too small: utilization cpu on' \
 		'^warn capacity without beta' '^warn capacity without gamma'
 	on alpha pcs property set placement-strategy=default
 
