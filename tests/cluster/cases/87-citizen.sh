@@ -74,7 +74,7 @@ case_citizen_order() {
 	pair_is app "${pair[@]}"
 	no_new_failure
 	wait_for 90 "the constraint's name in the status" advises app 'in-turn: .* pcs constraint'
-	ctl_says "$P" 0 "" move app -t 200
+	ctl_says "$P" 0 "" move app --to "$B" -t 200
 	on alpha pcs constraint delete in-turn
 	wait_for 90 "interleave=true" has_option app interleave true
 	wait_for 30 "no advice" not advises app 'value="[^"]'
