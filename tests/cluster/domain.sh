@@ -22,6 +22,8 @@ domain_cluster() {
 	VM_ADDR["web"]=${VM_ADDR["vm1"]}
 	for n in alpha beta gamma; do
 		mkdir -p "$(host_dir "$n" disk/var/lib/libvirt)"
+		# A host's network outlasts a case, and with it the rules of libvirt's filters for vnetN.
+		ip netns exec "$(host_ns "$n")" ebtables -t nat --init-table
 	done
 	nodes_with_systemd
 	trio_cluster
