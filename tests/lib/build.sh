@@ -67,10 +67,12 @@ build_sources() {
 
 build_copy() { build_sources "$1" && (cd "$1" && ./autogen.sh); }
 
-# What a build or a linter depends on outside the sources.
+# What a build, a linter or Pacemaker's scheduler depends on outside the sources.  The labs install other
+# packages, also in the middle of a run.
+TOOLS_PACKAGES='-dev\b|gcc|^cpp|binutils|clang|llvm|^autoconf|^automake|libtool|^make\b|pkg-?conf|shellcheck|pacemaker'
 tools_digest() {
 	{
-		dpkg-query -W
+		dpkg-query -W | grep -E -- "$TOOLS_PACKAGES"
 		find /usr/local/include -type f -printf '%p %s %T@\n' | LC_ALL=C sort
 		env | grep -E '^(CC|CPP|(C|CPP|LD)FLAGS|LIBS|CPATH|C_INCLUDE_PATH|PKG_CONFIG[A-Z_]*)=' | sort
 		gcc --version
