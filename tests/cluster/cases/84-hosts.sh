@@ -120,6 +120,33 @@ case_h_reinstall() {
 	guest_survives_on "$lost"
 }
 
+# "Changing the witness key" of remus-security(7); the witnesses then decide a failover (fresh)
+case_h_new_witness_key() {
+	local n
+	VMS=(vm1)
+	nodes_with_systemd
+	trio_cluster
+	VM_DISK=64M trio_adopt vm1
+	trio_settled
+	watch_start
+	on alpha remusctl witness vm1 off
+	(umask 077 && head -c 32 /dev/urandom >"$LAB_DIR/new.key")
+	for n in "${NODES[@]}"; do
+		cp -p "$LAB_DIR/new.key" "$(host_dir "$n" etc)/witness.key"
+	done
+	for n in "${NODES[@]}"; do
+		on "$n" systemctl restart remus-node-witness
+	done
+	on alpha remusctl witness vm1 on
+	trio_settled
+	cmp "$LAB_DIR/new.key" "$(host_dir "$B" etc)/witness.key"
+	cord_pull "$P" # nobody can fence it
+	watch_goes_on vm1 60
+	watch_end vm1 "$P $B"
+	cluster_stop
+	power_fail "$P" off
+}
+
 # the VM's source is installed anew, and keeps its image: reconcile asks at once what to do (fresh)
 case_h_reinstall_with_image() {
 	local began
