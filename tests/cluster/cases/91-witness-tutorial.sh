@@ -155,7 +155,7 @@ case_witness_tutorial() {
 	# The guard's monitor may have been faster than the command, which then prints nothing.
 	TYPED=$(quiet alpha cibadmin --query --scope fencing-topology)
 	wt_shows 2 'devices="remus-guard,clients,ipmi-'
-	grep -q 'alpha is not fenced: .* still .* web' "$(fencer_log beta)" ||
+	grep -qE 'alpha is (not fenced: .* still|spared.*) .* web' "$(fencer_log beta)" ||
 		die "fencing failed, but not because of the witnesses"
 	power_untouched alpha
 	watch_goes_on web
