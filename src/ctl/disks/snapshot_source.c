@@ -73,8 +73,8 @@ bool source_is_current(const struct ctl *ctl, struct vm_config *cfg, const json_
  * seen, but an idle guest's may be a second old: so a newer one is asked for, where that is possible. */
 static uint64_t ask_for_checkpoint(const struct source *s, const json_t *status)
 {
-	const bool on_backup =
-		status_view(status).state == SEEN_STANDBY && status_view(status).link_up;
+	const bool on_backup = status_view(status).state == SEEN_STANDBY &&
+			       status_view(status).link_up;
 	uint64_t epoch = (uint64_t)show_num(status, "epoch_committed");
 	enum ctl_exit x = CTL_DONE;
 	struct ctl ctl = *s->ctl;
