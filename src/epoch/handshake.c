@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "handshake.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -131,11 +132,27 @@ void handshake_tell_machine(struct wire_hello *out, uint64_t id)
 		out->stream = id;
 }
 
-static bool guest_sees_the_same(const struct wire_hello *a, const struct wire_hello *b)
+#define SEEN_AT 8 /* in a backup's fingerprint */
+
+void handshake_tell_seen(struct wire_hello *out, uint64_t seen)
 {
-	return (a->capabilities & b->capabilities & HANDSHAKE_CAP_SEEN) != 0 &&
-	       memcmp(a->fingerprint + MACHINE_SEEN_AT, b->fingerprint + MACHINE_SEEN_AT,
-		      sizeof(a->fingerprint) - MACHINE_SEEN_AT) == 0;
+	const uint64_t bytes = htole64(seen);
+
+	if ((out->capabilities & HANDSHAKE_CAP_MACHINE) == 0)
+		return;
+	out->capabilities |= HANDSHAKE_CAP_SEEN;
+	if (out->role == WIRE_ROLE_PRIMARY)
+		out->have_stream = seen;
+	else
+		memcpy(out->fingerprint + SEEN_AT, &bytes, sizeof(bytes));
+}
+
+static bool guest_sees_the_same(const struct wire_hello *primary, const struct wire_hello *backup)
+{
+	const uint64_t bytes = htole64(primary->have_stream);
+
+	return (primary->capabilities & backup->capabilities & HANDSHAKE_CAP_SEEN) != 0 &&
+	       memcmp(backup->fingerprint + SEEN_AT, &bytes, sizeof(bytes)) == 0;
 }
 
 /* 0, or < 0 with the line to refuse with. */

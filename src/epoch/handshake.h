@@ -60,7 +60,7 @@
 #define HANDSHAKE_CAP_KINDS 0x4000000u
 /* The kind UNFIT_FOR_SEATS is known. */
 #define HANDSHAKE_CAP_SEATS 0x20000000u
-/* The fingerprint ends in a digest of what the guest sees (MACHINE_SEEN_AT in machine_id.h). */
+/* The HELLO has a digest of what the guest sees: handshake_tell_seen(). */
 #define HANDSHAKE_CAP_SEEN 0x40000000u
 /* The sender's arbiter is the operator, or the witnesses, and not both (arbiter.h). */
 #define HANDSHAKE_BY_OPERATOR 0x100000u
@@ -72,6 +72,9 @@
 uint64_t handshake_store_peer(uint32_t capabilities);
 /* `id`: driver_ops.machine().  0 tells nothing. */
 void handshake_tell_machine(struct wire_hello *out, uint64_t id);
+/* After that; `seen`: driver_ops.seen().  A backup's takes the end of its fingerprint, which only
+ * early 0.1.0 compares.  A primary speaks first, and may meet that version. */
+void handshake_tell_seen(struct wire_hello *out, uint64_t seen);
 
 enum handshake_verdict {
 	HANDSHAKE_OK = 0,

@@ -28,11 +28,6 @@
  * with MACHINE_I440FX, or 0.  Never 0. */
 uint64_t machine_id_make(uint32_t emulator, uint32_t type, uint64_t digest);
 
-/* The digest covers the host's CPUID bits, also those that no guest sees and that a BIOS setting changes.
- * Version 0.4.0 compares it, so it stays.  From this byte on, the fingerprint has a second digest without
- * any feature: those that the guest sees are compared by name (qemu_cpu.h). */
-#define MACHINE_SEEN_AT 8
-
 /* `id` with the digest of `other`. */
 uint64_t machine_id_with_digest(uint64_t id, uint64_t other);
 

@@ -92,9 +92,13 @@ static void our_hello(struct standby *s, enum vm_role role,
 	}
 }
 
-/* The primary gets its first store after the backup, and gives up its last one before. */
-static void match_disks(const struct standby *s, uint32_t theirs, struct wire_hello *ours)
+static void match_primary(const struct standby *s, uint32_t theirs, struct wire_hello *ours)
 {
+	if ((theirs & HANDSHAKE_CAP_MACHINE) == 0) { /* it compares the whole fingerprint */
+		ours->capabilities &= ~HANDSHAKE_CAP_SEEN;
+		s->env->dops->fingerprint(s->env->driver, ours->fingerprint);
+	}
+	/* The primary gets its first store after the backup, and gives up its last one before. */
 	if (s->env->cfg->stored == 0 && (theirs & HANDSHAKE_CAP_DISKS) == 0)
 		ours->capabilities &= ~HANDSHAKE_CAP_DISKS;
 }
@@ -117,7 +121,7 @@ static void adopt(struct standby *s, struct conn *c)
 	fitness_link_reset(&s->fitness, s->capabilities);
 	peer_config_reset(&s->env->config, s->capabilities);
 	our_hello(s, ROLE_BACKUP, &hello);
-	match_disks(s, s->capabilities, &hello);
+	match_primary(s, s->capabilities, &hello);
 	standby_feed(s, CEV_LINK_UP, true);
 	if (s->conn == NULL)
 		return; /* activated meanwhile: refused */
@@ -187,7 +191,7 @@ static void got_hello(struct standby *s, struct conn *c,
 	if (parsed && peer.role == WIRE_ROLE_PRIMARY && peer.generation >= local.generation)
 		standby_away_note(s, AWAY_HUNG_UP);
 	if (parsed)
-		match_disks(s, peer.capabilities, &local);
+		match_primary(s, peer.capabilities, &local);
 	if (parsed)
 		v = handshake_judge(&local, &peer, env_peer(s->env)->name, &r);
 	if (v == HANDSHAKE_OK)

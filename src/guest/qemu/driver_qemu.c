@@ -557,6 +557,7 @@ const struct driver_ops driver_qemu_ops = {
 	.kill = qemu_kill,
 	.waits_for = qemu_waits_for,
 	.fingerprint = qemu_get_fingerprint,
+	.seen = qemu_seen,
 	.keep = qemu_keep,
 	.use = qemu_use,
 	.leave_memory = qemu_leave_memory,

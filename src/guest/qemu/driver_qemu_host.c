@@ -3,7 +3,6 @@
  * driver_qemu_host.c - what QEMU and processor of this host are, and what the
  * peer is told of that.
  */
-#include <endian.h>
 #include <errno.h>
 #include <qb/qbdefs.h>
 #include <qb/qblog.h>
@@ -72,7 +71,6 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 	/* No removable device yet: those are compared with each checkpoint's instead. */
 	struct qemu_start s = { .cfg = qemu_view(d), .have_net = true };
 	char cpu[8192] = "", features[256] = "";
-	uint64_t seen;
 	int rc;
 
 	rc = qemu_args_check(cfg->qemu_args, err, err_bytes);
@@ -94,8 +92,7 @@ int qemu_look_around(struct driver *d, char *err, size_t err_bytes)
 	qemu_host_features(features, sizeof(features));
 	d->host.digest = qemu_digest(&s, features);
 	qemu_host_model(features);
-	seen = htole64(qemu_digest(&s, features));
-	memcpy(d->host.fingerprint + MACHINE_SEEN_AT, &seen, sizeof(seen));
+	d->host.seen = qemu_digest(&s, features);
 	return 0;
 }
 
@@ -172,6 +169,11 @@ void qemu_get_fingerprint(struct driver *d, uint8_t out[16])
 	memcpy(out, d->host.fingerprint, sizeof(d->host.fingerprint));
 	if (qemu_runs(d) && strcmp(d->guest.machine, d->host.own_machine) != 0)
 		out[0] ^= 0xff;
+}
+
+uint64_t qemu_seen(struct driver *d)
+{
+	return d->host.seen;
 }
 
 /* 0: it tells none. */

@@ -78,7 +78,7 @@ struct qemu_host {
 	bool audits; /* each pause */
 	const char *preload; /* libremus-track.so; NULL: it is not there */
 	uint8_t fingerprint[16];
-	uint64_t digest;
+	uint64_t digest, seen;
 	struct qemu_program program;
 	unsigned int upgrades;	     /* so often `program` has changed */
 	bool doubted;		     /* a start has failed since it was probed */
@@ -432,6 +432,7 @@ void qemu_look_beside(struct driver *d);
 void qemu_host_free(struct driver *d);
 void qemu_get_fingerprint(struct driver *d, uint8_t out[16]);
 uint64_t qemu_machine(struct driver *d);
+uint64_t qemu_seen(struct driver *d);
 /* False: machine type `type` is newer than the emulator here.  One that is so old
  * that it was taken out of QEMU is refused by QEMU. */
 bool qemu_has_machine(const struct driver *d, const char *type);

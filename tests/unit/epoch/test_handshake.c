@@ -196,7 +196,7 @@ static void machines_are_compared_where_both_tell_them(void **state)
 	refused(&b, &a, WIRE_REFUSE_GEOMETRY);
 }
 
-/* The digest of the machine differs with a BIOS setting; the one in the fingerprint does not. */
+/* The digest of the machine differs with a BIOS setting; the second one does not. */
 static void only_what_a_guest_sees_counts_where_both_tell_it(void **state)
 {
 	uint32_t q7 = MACHINE_VERSION(7, 2, 22), q10 = MACHINE_VERSION(10, 0, 3);
@@ -206,16 +206,17 @@ static void only_what_a_guest_sees_counts_where_both_tell_it(void **state)
 	(void)state;
 	handshake_tell_machine(&a, machine_id_make(q7, q7, 5));
 	handshake_tell_machine(&b, machine_id_make(q7, 0, 6));
-	a.capabilities |= HANDSHAKE_CAP_SEEN;
+	handshake_tell_seen(&a, 0x1234);
+	assert_memory_equal(a.fingerprint, b.fingerprint, sizeof(a.fingerprint)); /* for early 0.1.0 */
 	refused(&a, &b, WIRE_REFUSE_GEOMETRY);
 	refused(&b, &a, WIRE_REFUSE_GEOMETRY);
-	b.capabilities |= HANDSHAKE_CAP_SEEN;
+	handshake_tell_seen(&b, 0x1234);
 	b.fingerprint[0] ^= 1;
 	assert_int_equal(judge(&a, &b, &(struct wire_refuse){ 0 }), HANDSHAKE_OK);
 	assert_int_equal(judge(&b, &a, &(struct wire_refuse){ 0 }), HANDSHAKE_OK);
-	b.fingerprint[MACHINE_SEEN_AT] ^= 1;
+	handshake_tell_seen(&b, 0x1235);
 	refused(&a, &b, WIRE_REFUSE_GEOMETRY);
-	b.fingerprint[MACHINE_SEEN_AT] ^= 1;
+	handshake_tell_seen(&b, 0x1234);
 	handshake_tell_machine(&a, machine_id_make(q10, q10, 5)); /* a type that b lacks */
 	refused(&a, &b, WIRE_REFUSE_GEOMETRY);
 }
