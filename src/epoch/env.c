@@ -69,6 +69,6 @@ void env_hello(const struct env *env, enum wire_role role,
 	out->npages = vm_config_image_bytes(env->cfg) / REMUS_PAGE_SIZE;
 	env->dops->fingerprint(env->driver, out->fingerprint);
 	handshake_tell_machine(out, driver_machine(env));
-	if (env->dops->seen != NULL)
+	if ((out->capabilities & HANDSHAKE_CAP_MACHINE) != 0)
 		handshake_tell_seen(out, env->dops->seen(env->driver));
 }

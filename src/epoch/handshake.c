@@ -138,8 +138,6 @@ void handshake_tell_seen(struct wire_hello *out, uint64_t seen)
 {
 	const uint64_t bytes = htole64(seen);
 
-	if ((out->capabilities & HANDSHAKE_CAP_MACHINE) == 0)
-		return;
 	out->capabilities |= HANDSHAKE_CAP_SEEN;
 	if (out->role == WIRE_ROLE_PRIMARY)
 		out->have_stream = seen;

@@ -307,9 +307,9 @@ struct driver_ops {
 	void (*fingerprint)(struct driver *d, uint8_t out[16]);
 	/* machine_id.h; 0: the fingerprint is all there is. */
 	uint64_t (*machine)(struct driver *d);
-	/* Optional.  The digest of machine() covers the host's CPUID bits, also those that no guest
-	 * sees and that a BIOS setting changes; version 0.4.0 compares it, so it stays.  This one has
-	 * no feature: those that the guest sees are compared by name (qemu_cpu.h). */
+	/* The digest of machine(), if there is one, covers the host's CPUID bits, also those that no
+	 * guest sees and that a BIOS setting changes; version 0.4.0 compares it, so it stays.  This
+	 * one has no feature: those that the guest sees are compared by name (qemu_cpu.h). */
 	uint64_t (*seen)(struct driver *d);
 
 	/* STANDBY: why activate() would fail, as far as it was tried out with

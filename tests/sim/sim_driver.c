@@ -433,6 +433,7 @@ const struct driver_ops sim_driver_ops = {
 	.cancel_activate = driver_never,
 	.fingerprint = sim_fingerprint,
 	.machine = driver_no_machine,
+	.seen = driver_no_machine,
 	.unfit = driver_no_reason,
 	.rehearse = driver_no_rehearsal,
 	.is_tried = driver_no_trial,

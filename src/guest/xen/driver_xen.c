@@ -484,6 +484,7 @@ const struct driver_ops driver_xen_ops = {
 	.keep = xen_keep,
 	.use = xen_use,
 	.machine = driver_no_machine,
+	.seen = driver_no_machine,
 	.unfit = xen_unfit,
 	.rehearse = driver_no_rehearsal,
 	.is_tried = xen_is_tried,
