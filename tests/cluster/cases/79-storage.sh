@@ -70,6 +70,7 @@ third_host_is_off() {
 	power_cut "$SPARE"
 	wait_for 120 "$SPARE fenced" fenced "$SPARE"
 	wait_for 60 "no third vote" eval '[ "$(vm_value vm1 "$FIRST" .state)" = syncing ]'
+	ip -n "$LAB_SWITCH" link set "s-$SPARE" up # tcpdump refuses a port that is down
 	watch_start
 }
 
