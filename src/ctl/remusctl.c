@@ -168,7 +168,9 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 		ctl->due = true;
 		return 0;
 	case 'g':
-		ctl->keep_guards = true;
+		return 0; /* it is the default */
+	case 'l':
+		ctl->lose = arg;
 		return 0;
 	case 'k':
 		ctl->witness_key = true;

@@ -55,7 +55,7 @@ struct ctl {
 	const char *without;	/* nodes that are down, separated by commas; NULL: none */
 	bool dry_run;		/* apply, restore: only show and check */
 	bool reboot;		/* adopt, export: shut the guest down, and boot it */
-	bool keep_guards;	/* adopt: refuse if a security setting would be lost */
+	const char *lose;	/* adopt: kinds of security settings that may be lost; NULL */
 	bool verbose;		/* adopt: all notes */
 	bool background;	/* serve */
 	bool witness_key;	/* reconcile: only fetch that */

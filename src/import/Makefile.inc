@@ -27,6 +27,8 @@ src_import_libimport_a_SOURCES = \
 	src/import/export/export_options.c \
 	src/import/export/export_priv.h \
 	src/import/export/export_xml.c \
+	src/import/model/guard_kinds.c \
+	src/import/model/guard_kinds.h \
 	src/import/model/machine.c \
 	src/import/model/machine.h \
 	src/import/model/machine_cpu.c \
@@ -50,6 +52,7 @@ libvirt_sources = \
 	src/import/libvirt/libvirt_cpu.c \
 	src/import/libvirt/libvirt_devices.c \
 	src/import/libvirt/libvirt_disks.c \
+	src/import/libvirt/libvirt_display.c \
 	src/import/libvirt/libvirt_firmware.c \
 	src/import/libvirt/libvirt_guards.c \
 	src/import/libvirt/libvirt_host.c \

@@ -5,6 +5,7 @@
 #include <glob.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "disk_image.h"
@@ -15,6 +16,7 @@
 #include "tpm_copy.h"
 #include "util.h"
 #include "virsh.h"
+#include "vnc_password.h"
 
 #define STATE_DIR "/var/lib/remus" /* an imported VM has the default */
 #define LIBVIRT_CONFIG "/etc/libvirt"
@@ -87,6 +89,14 @@ static bool is_gone(const char *path)
 	return access(path, F_OK) < 0 && errno == ENOENT;
 }
 
+static bool is_drbd(const char *path)
+{
+	constexpr unsigned int drbd_major = 147; /* Linux's admin-guide/devices.txt */
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISBLK(st.st_mode) && major(st.st_rdev) == drbd_major;
+}
+
 const struct import_host import_this_host = {
 	.network = read_network,
 	.qemu_conf = read_qemu_conf,
@@ -95,6 +105,7 @@ const struct import_host import_this_host = {
 	.volume = find_volume,
 	.nvram = find_nvram,
 	.is_gone = is_gone,
+	.is_drbd = is_drbd,
 };
 
 /* ---- the steps ---- */
@@ -208,15 +219,33 @@ int import_domain_check(const struct import_domain *d, const char *vm, bool may_
 	return rc < 0 ? rc : check_name_is_free(d, vm, err, err_bytes);
 }
 
+/* VNC uses eight bytes.  Each is one of 64 characters that any keyboard has. */
+static int write_random_password(const char *path, char *err, size_t err_bytes)
+{
+	static const char letters[] =
+		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+.";
+	char text[] = "........\n";
+
+	for (size_t i = 0; text[i] != '\n'; i++)
+		text[i] = letters[arc4random_uniform(sizeof(letters) - 1)];
+	return private_file_write(path, text, strlen(text), err, err_bytes);
+}
+
 int import_domain_password(const struct import_machine *m, char *err, size_t err_bytes)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], earlier[VNC_PASSWORD_BYTES];
 
+	if (!import_has_password(m))
+		return 0;
 	snprintf(path, sizeof(path), IMPORT_PASSWORD, m->name);
-	return m->screen_password == NULL || !m->screen ?
-		       0 :
-		       private_file_write(path, m->screen_password, strlen(m->screen_password), err,
+	if (!m->screen_locked)
+		return private_file_write(path, m->screen_password, strlen(m->screen_password), err,
 					  err_bytes);
+	/* Other nodes may have this one from an interrupted command. */
+	if (vnc_password_read(path, earlier, err, err_bytes) == 0)
+		return 0;
+	*err = '\0';
+	return write_random_password(path, err, err_bytes);
 }
 
 int import_domain_save(const struct import_domain *d, struct import_machine *m, char *err,

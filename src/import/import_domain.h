@@ -32,7 +32,8 @@ int import_domain_fetch(struct import_domain *d, const char *config_dir, struct 
 /* Refuses a domain that is in use, or that would lose something by being undefined. */
 int import_domain_check(const struct import_domain *d, const char *vm, bool may_run, char *err,
 			size_t err_bytes);
-/* Writes the display's password, if it has one, to its file. */
+/* Writes the display's password, if it has one, to its file.  A locked display gets a random one,
+ * unless the file has one already. */
 int import_domain_password(const struct import_machine *m, char *err, size_t err_bytes);
 /* Checks that again. */
 int import_domain_save(const struct import_domain *d, struct import_machine *m, char *err,

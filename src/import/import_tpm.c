@@ -13,10 +13,11 @@ void import_secure_boot(struct import_machine *m)
 {
 	import_keep(m, &m->firmware, import_is_pc(m) ? "uefi" : "uefi-secure");
 	if (import_is_pc(m))
-		import_changed(
-			m, "Secure Boot: firmware = uefi-secure needs a q35 machine; with uefi, "
-			   "the host's build decides whether signatures are checked, and the "
-			   "guest's kernel can overwrite the keys");
+		import_unguarded(
+			m, GUARD_SECURE_BOOT,
+			"Secure Boot: firmware = uefi-secure needs a q35 machine; with uefi, "
+			"the host's build decides whether signatures are checked, and the "
+			"guest's kernel can overwrite the keys");
 }
 
 /* NULL: the VM is refused, or there is no memory. */

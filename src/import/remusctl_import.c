@@ -23,7 +23,8 @@ struct asked {
 	struct import_node node[VM_NODES_MAX + 1];
 	bool port[VM_NODES_MAX]; /* the address has one */
 	int nodes;
-	bool help, keep_guards;
+	bool help;
+	unsigned int lose; /* guard_kinds.h */
 	struct import_domain domain; /* without a name: a file is imported */
 	char from_domain[300];
 };
@@ -36,7 +37,8 @@ static void usage(void)
 	     "      --domain DOMAIN              take it from libvirt, and undefine it there\n"
 	     "      --nodes A=ADDRESS,B=ADDRESS  2 to 16 nodes, as 'uname -n' calls them\n"
 	     "      --name NAME                  rename the VM\n"
-	     "      --keep-guards                refuse if a security setting would be lost\n\n"
+	     "      --lose KINDS                 accept the loss of these security settings\n"
+	     "      --keep-guards                refuse such a loss, as is the default\n\n"
 	     "Example:\n"
 	     "  remusctl import --domain web --nodes alpha=192.0.2.1,beta=192.0.2.2 \\\n"
 	     "      > /etc/remus/web.conf\n\n"
@@ -108,8 +110,9 @@ static int parse_option(struct asked *a, int opt, char *err, size_t err_bytes)
 		a->domain.name = optarg;
 		return 0;
 	case 'g':
-		a->keep_guards = true;
 		return 0;
+	case 'l':
+		return guard_kinds_parse(optarg, &a->lose, err, err_bytes);
 	case 'h':
 		a->help = true;
 		return 0;
@@ -125,6 +128,7 @@ static int parse_words(const struct ctl *ctl, struct asked *a, char *err, size_t
 		{ "name", required_argument, NULL, 'n' },
 		{ "domain", required_argument, NULL, 'd' },
 		{ "keep-guards", no_argument, NULL, 'g' },
+		{ "lose", required_argument, NULL, 'l' },
 		{ "help", no_argument, NULL, 'h' },
 		{ NULL, 0, NULL, 0 },
 	};
@@ -214,16 +218,15 @@ static enum ctl_exit import_and_print(const struct ctl *ctl, struct asked *a,
 		return CTL_REFUSED;
 	if (import(a, m, err, err_bytes) < 0)
 		return CTL_USAGE;
-	if (a->keep_guards && import_check_guards(m, true, false, err, err_bytes) < 0)
+	if (import_check_guards(m, a->lose, err, err_bytes) < 0)
 		return CTL_USAGE;
 	if (d != NULL && (import_domain_save(d, m, err, err_bytes) < 0 ||
 			  import_domain_password(m, err, err_bytes) < 0))
 		return CTL_REFUSED;
-	if (d != NULL && m->screen && m->screen_password != NULL)
+	if (d != NULL && import_has_password(m))
 		import_changed(m, "the display's password is in " IMPORT_PASSWORD
 			       " now: copy that file to each node", m->name);
 	import_tell(&m->notes, "note");
-	import_tell(&m->unguarded, "warning");
 	choose_port(ctl, a, m->name);
 	find_this_node(a);
 	import_write(m, a->nodes ? a->node : NULL, a->from, stdout);

@@ -125,23 +125,11 @@ void import_tell(const struct import_lines *l, const char *what)
 		ctl_warn("%s: %s", what, l->line[i]);
 }
 
-int import_check_guards(const struct import_machine *m, bool refuses, bool may_ask, char *err,
+int import_check_guards(const struct import_machine *m, unsigned int ordered, char *err,
 			size_t err_bytes)
 {
-	char answer[8] = "";
-
-	if (m->unguarded.n == 0)
-		return 0;
 	import_tell(&m->unguarded, "warning");
-	if (refuses)
-		return set_err(err, err_bytes, -EPERM,
-			       "nothing was changed, because of --keep-guards: see the warnings");
-	if (!may_ask || !isatty(STDIN_FILENO) || !isatty(STDERR_FILENO))
-		return 0;
-	fputs("Go on without that? [y/N] ", stderr);
-	if (read(STDIN_FILENO, answer, sizeof(answer) - 1) > 0 && (answer[0] == 'y' || answer[0] == 'Y'))
-		return 0;
-	return set_err(err, err_bytes, -ECANCELED, "nothing was changed");
+	return guard_kinds_check(m->lost_guards, ordered, err, err_bytes);
 }
 
 int import_here(struct import_machine *m, const char *from, char *text, size_t bytes, char *err,

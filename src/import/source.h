@@ -29,9 +29,8 @@ int import_here(struct import_machine *m, const char *from, char *text, size_t b
 		size_t err_bytes);
 /* To standard error. */
 void import_tell(const struct import_lines *l, const char *what);
-/* Prints the guards that would be lost.  With any, it `refuses`, or else asks if it may and has a
- * terminal.  0, or -errno with a line. */
-int import_check_guards(const struct import_machine *m, bool refuses, bool may_ask, char *err,
+/* Prints the guards that would be lost.  0 if their kinds are all `ordered`, or -EPERM with a line. */
+int import_check_guards(const struct import_machine *m, unsigned int ordered, char *err,
 			size_t err_bytes);
 
 #endif

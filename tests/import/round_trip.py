@@ -19,6 +19,7 @@ from pathlib import Path
 WORK = Path("/var/lib/libvirt/images/round-trip")
 QEMU = "qemu-system-x86_64"
 NODES = "node = alpha 10.77.1.1\nnode = beta 10.77.1.2\n"
+LOSSES = "vlan,filter,isolation,network,limit,label,lock,hook,read-only,secure-boot,encryption,drbd"
 QUERIES = [json.dumps(q) for q in (
     {"execute": "human-monitor-command", "arguments": {"command-line": "info qtree"}},
     {"execute": "qom-get",
@@ -44,7 +45,7 @@ def same(what, before, after):
 
 
 def imported(file):
-    return run("remusctl", "import", file, "--name", "trip")
+    return run("remusctl", "import", file, "--name", "trip", "--lose", LOSSES)
 
 
 def exported(config, accel):

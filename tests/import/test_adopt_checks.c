@@ -269,15 +269,17 @@ static void the_peers_cpu_must_fit_the_model(void **state)
 	expect("the CPU of beta lacks features that the guest sees: pclmulqdq");
 }
 
-static void another_definition_of_a_filter_is_told(void **state)
+static void another_definition_of_a_filter_is_refused(void **state)
 {
 	strcpy(a.conf.cfg->nic[1].filter, "clean-traffic,IP=192.0.2.9");
 	alpha = beta = "{\"has_memory\": true, \"filters\": [null, \"1\"]}";
 	expect(NULL);
 	assert_string_equal(warning, "");
 	beta = "{\"has_memory\": true, \"filters\": [null, \"2\"]}";
-	expect(NULL);
+	expect("--lose filter");
 	assert_non_null(strstr(warning, "beta defines filter clean-traffic differently"));
+	a.lose = GUARD_FILTER;
+	expect(NULL);
 }
 
 static void a_kernel_or_initrd_of_the_same_size_is_compared(void **state)
@@ -314,7 +316,7 @@ int main(void)
 		TEST(qemu_must_be_free_to_migrate),
 		TEST(the_peer_must_have_kvm_too),
 		TEST(the_peers_cpu_must_fit_the_model),
-		TEST(another_definition_of_a_filter_is_told),
+		TEST(another_definition_of_a_filter_is_refused),
 		TEST(a_kernel_or_initrd_of_the_same_size_is_compared),
 	};
 

@@ -25,7 +25,9 @@ has() {
 }
 
 nodes='alpha=192.0.2.1,beta=[2001:db8::2]:7099'
-import_says 0 "$data/mail-pve.conf" --nodes "$nodes"
+import_says 2 "$data/mail-pve.conf" --nodes "$nodes"
+has err 'accept the loss with --lose filter'
+import_says 0 "$data/mail-pve.conf" --nodes "$nodes" --lose filter
 has out 'node     = alpha 192.0.2.1:70'
 has out 'node     = beta [2001:db8::2]:7099'
 has err 'remusctl: note: not carried over: onboot: '
@@ -37,7 +39,7 @@ sed "s|/etc/remus/key|$dir/key|" "$dir/out" >"$dir/mail.example.conf"
 head -c 32 /dev/urandom >"$dir/key"
 "$ctl" check "$dir/mail.example.conf" >"$dir/out" 2>&1 || complain "check: $(cat "$dir/out")"
 
-import_says 0 --name post - <"$data/mail-pve.conf"
+import_says 0 --name post --lose filter - <"$data/mail-pve.conf"
 has out 'name     = post'
 has out '#node    = alpha 192.0.2.1:7070'
 import_says 0 --help
@@ -64,7 +66,7 @@ has err 'is larger than 10 MB'
 saved() {
 	local name=$1 file=$2
 
-	"$ctl" import - <"$file" 2>/dev/null | tail -n +2 >"$dir/want"
+	"$ctl" import - "${@:3}" <"$file" 2>/dev/null | tail -n +2 >"$dir/want"
 	for code in UTF-16 UTF-16LE UTF-16BE; do
 		iconv -f UTF-8 -t "$code" "$file" >"$dir/$name.$code"
 	done
@@ -72,16 +74,16 @@ saved() {
 	{ printf '\xef\xbb\xbf'; cat "$file"; } >"$dir/$name.bom"
 	{ echo 'root@host:~# print it'; cat "$file"; echo 'root@host:~#'; } >"$dir/$name.terminal"
 	for variant in "$dir/$name".*; do
-		import_says 0 "$variant"
+		import_says 0 "$variant" "${@:3}"
 		tail -n +2 "$dir/out" | cmp -s - "$dir/want" ||
 			complain "${variant##*/}: $(tail -n +2 "$dir/out" | diff - "$dir/want" | head)"
 	done
 }
 saved desk "$data/desk-pve-q35.conf"
 if grep -q 'define HAVE_LIBXML2' "${top_builddir:-.}/config.h"; then
-	saved shop "$data/shop-q35.xml"
+	saved shop "$data/shop-q35.xml" --lose label
 	{ echo "<domstatus state='running'>"; cat "$data/shop-q35.xml"; echo '</domstatus>'; } >"$dir/run"
-	import_says 0 "$dir/run"
+	import_says 0 "$dir/run" --lose label
 	has out 'name     = shop'
 
 	# <emulator> is run, and kept, only if it is a QEMU of root's.

@@ -7,7 +7,7 @@ failed=0
 
 gives() { # INPUT TEXT...; a TEXT with a leading ! must not be there
 	local out text
-	out=$("$ctl" import - <<<"$1" 2>&1) || :
+	out=$("$ctl" import - --lose secure-boot <<<"$1" 2>&1) || :
 	for text in "${@:2}"; do
 		if [[ $text == !* ]]; then [[ $out != *"${text#!}"* ]]; else [[ $out == *"$text"* ]]; fi ||
 			{ printf '%s\n' "$1" "has to give '$text':" "$out"; failed=1; }

@@ -13,11 +13,15 @@ trap 'rm -rf "$dir"' EXIT
 
 canonical() { xmllint --noblanks --c14n "$1" | xmllint --format - | grep -v '<!-- A dry run'; }
 
+LOSSES=vlan,filter,isolation,network,limit,label,lock,read-only,encryption
+# The import of a file cannot know that a display had no password.
+AS_ADOPTED='s/ password_file=[^ ]*//'
+
 # FILE SED-SCRIPT: $out has the lines that differ after that change of the configuration.
 there_and_back() {
 	local name
 	name=$(xmllint --xpath 'string(/domain/name)' "$1" | tr -cd A-Za-z0-9)
-	"$ctl" import "$1" --name "$name" --nodes a=192.0.2.1,b=192.0.2.2 2>/dev/null |
+	"$ctl" import "$1" --name "$name" --nodes a=192.0.2.1,b=192.0.2.2 --lose "$LOSSES" 2>/dev/null |
 		sed -E "s,/etc/remus/$name.vnc,$dir/vnc,; $2" >"$dir/$name.conf"
 	cp "$1" "$dir/$name.libvirt.xml"
 	"$ctl" --config-dir "$dir" export "$name" --to libvirt --dry-run >"$dir/back" 2>"$dir/err" ||
@@ -31,9 +35,21 @@ install -m 600 /dev/stdin "$dir/vnc" <<<secret
 guarded=$data/guarded.xml
 
 echo "- nothing has changed"
-for file in "$guarded" "$data/shop-q35.xml"; do
-	there_and_back "$file" ''
-	differs_by
+there_and_back "$guarded" ''
+differs_by
+there_and_back "$data/shop-q35.xml" "$AS_ADOPTED"
+differs_by
+
+echo "- a display that was closed comes back so, also if 0.5.0 had left it open"
+for graphics in "" "<graphics type='vnc'><listen type='socket'/></graphics>" \
+	"<graphics type='vnc' passwd='own' passwdValidTo='2016-01-01T00:00:00'/>"; do
+	sed "s|<graphics.*|$graphics|" "$guarded" >"$dir/closed.xml"
+	for change in '' "$AS_ADOPTED"; do
+		there_and_back "$dir/closed.xml" "$change"
+		differs_by
+	done
+	there_and_back "$dir/closed.xml" 's/vnc:127.0.0.1:[0-9]+/vnc:127.0.0.1:9/'
+	says '^> <graphics .*passwd="secret".*port="5909"'
 done
 
 # The import converts some disks and UEFI variables, and gives a name, a UUID and MAC addresses where one
@@ -44,7 +60,9 @@ rest_of() {
 for file in "$data"/*.xml; do
 	firmware=
 	! grep -q '<nvram.*qcow2' "$file" || firmware='/<(loader|nvram)/d; s/ firmware="efi"//'
-	there_and_back "$file" ''
+	change=$AS_ADOPTED
+	! grep -q '<graphics.*passwd=' "$file" || change=
+	there_and_back "$file" "$change"
 	diff <(rest_of "$file") <(rest_of "$dir/back") || fail "$file comes back changed"
 	! grep '^< <mac ' <<<"$out" || fail "a NIC of $file comes back changed"
 done
@@ -66,9 +84,9 @@ grep -q '^disk.* write_rate=50M iops=500/30000 ' "$dir/guarded.conf" &&
 says '<write_bytes_sec>52428800<' '<total_iops_sec>500<' '<total_iops_sec_max>30000<' \
 	"<inbound average='1000' burst='4096'/>" "<outbound average='128'/>"
 gives 2 'no longer in force: size_iops_sec.*nothing was changed' \
-	"$ctl" import --keep-guards "$guarded"
+	"$ctl" import "$guarded"
 printf '%s\n' "name: limited" "memory: 64" "cpulimit: 1" >"$dir/100.conf"
-gives 2 'no longer in force: cpulimit.*nothing was changed' "$ctl" import --keep-guards "$dir/100.conf"
+gives 2 'no longer in force: cpulimit.*nothing was changed' "$ctl" import "$dir/100.conf"
 
 echo "- one thing has changed"
 there_and_back "$guarded" 's/^memory .*/memory = 2G/'

@@ -40,6 +40,7 @@ struct adopt {
 	struct config_doc conf, next;
 	bool new_nodes, new_key; /* they are the cluster's, and were not in a file */
 	unsigned int obstacles;	 /* that were printed; the rest of the checks is then a trial */
+	unsigned int lose;	 /* guard_kinds.h: what --lose names */
 	bool guest_lost;	 /* remusd took it from libvirt, and does not run it */
 	char self[VM_NAME_MAX + 1], resource[VM_NAME_MAX + 16];
 	char former[256]; /* the resource that has run the guest so far (former.h); "": none */

@@ -98,19 +98,16 @@ static int compare_room(struct adopt *a, const char *node, const struct vm_disk 
 			  path, node, has, (unsigned long long)needs);
 }
 
-/* Only a warning: versions of libvirt may print or ship the same filter differently. */
-static void compare_filters(const struct vm_config *c, const char *node, const json_t *here,
-			    const json_t *there)
+/* Other frames may pass there after a failover. */
+static int compare_filter(struct adopt *a, const char *node, const char *filter, const json_t *ours,
+			  const json_t *theirs)
 {
-	for (unsigned int i = 0; i < c->nics; i++) {
-		const json_t *ours = json_array_get(here, i), *theirs = json_array_get(there, i);
-		const char *filter = c->nic[i].filter;
-
-		if (json_is_string(ours) && json_is_string(theirs) && !json_equal(ours, theirs))
-			ctl_warn(
-				"warning: %s defines filter %.*s differently, or one that it refers to, so other frames may pass there: compare 'virsh nwfilter-dumpxml'",
-				node, (int)strcspn(filter, ","), filter);
-	}
+	if (!json_is_string(ours) || !json_is_string(theirs) || json_equal(ours, theirs))
+		return 0;
+	ctl_warn(
+		"warning: %s defines filter %.*s differently, or one that it refers to, so other frames may pass there: compare 'virsh nwfilter-dumpxml'",
+		node, (int)strcspn(filter, ","), filter);
+	return guard_kinds_check(a->machine.lost_guards | GUARD_FILTER, a->lose, ERR(a));
 }
 
 static void compare(struct adopt *a, const char *node, const json_t *here, const json_t *there)
@@ -121,8 +118,11 @@ static void compare(struct adopt *a, const char *node, const json_t *here, const
 	if (json_object_get(here, "cpu") != NULL)
 		(void)adopt_note_obstacle(a, compare_cpus(a, node, json_object_get(here, "cpu"),
 							  json_object_get(there, "cpu")));
-	compare_filters(c, node, json_object_get(here, "filters"),
-			json_object_get(there, "filters"));
+	for (unsigned int i = 0; i < c->nics; i++)
+		(void)adopt_note_obstacle(
+			a, compare_filter(a, node, c->nic[i].filter,
+					  json_array_get(json_object_get(here, "filters"), i),
+					  json_array_get(json_object_get(there, "filters"), i)));
 	/* Under Xen, that is the memory of dom0. */
 	if (c->xl == NULL && !json_is_true(json_object_get(there, "has_memory")))
 		ctl_warn("warning: %s has too little free memory for a replica now", node);

@@ -22,9 +22,19 @@ static int export_of(char **xml, const struct vm_config *c, unsigned int node, c
 	return rc;
 }
 
+/* This node's may differ from that of the import, so only the XML says whether the display is closed. */
+static char *no_qemu_conf(char *err, size_t err_bytes)
+{
+	char *text = strdup("");
+
+	if (text == nullptr)
+		set_err(err, err_bytes, -ENOMEM, "out of memory");
+	return text;
+}
+
 /* With the VM's name and nodes, from which an export derives a missing UUID. */
-static int import_again(char **text, const char *saved, const struct vm_config *c, char *err,
-			size_t err_bytes)
+static int import_again(char **text, bool *locked, const char *saved, const struct vm_config *c,
+			char *err, size_t err_bytes)
 {
 	struct import_host host = import_this_host;
 	struct import_machine m = { .host = &host, .adopted = true };
@@ -36,23 +46,25 @@ static int import_again(char **text, const char *saved, const struct vm_config *
 	snprintf(nodes[0].address, sizeof(nodes[0].address), "%s", c->listed[0].address);
 	host.is_gone = NULL;	      /* an emptied drive is a change */
 	host.has_backing_file = NULL; /* the disks are the VM's by now */
+	host.qemu_conf = no_qemu_conf;
 	import_name(&m, c->name);
 	rc = import_here(&m, "the saved domain", strdup(saved), strlen(saved), err, err_bytes);
 	f = rc < 0 ? NULL : open_memstream(text, &bytes);
 	if (f != NULL)
 		import_write(&m, nodes, "the saved domain", f);
+	*locked = m.screen_locked;
 	import_free(&m);
 	if (rc < 0)
 		return *err != '\0' ? rc : set_err(err, err_bytes, rc, "it cannot be imported");
 	return f == NULL || fclose(f) != 0 ? set_err(err, err_bytes, -ENOMEM, "out of memory") : 0;
 }
 
-static int export_then(char **xml, const char *saved, const struct vm_config *c, char *err,
-		       size_t err_bytes)
+static int export_then(char **xml, bool *locked, const char *saved, const struct vm_config *c,
+		       char *err, size_t err_bytes)
 {
 	struct vm_config *then = NULL;
 	char *text = NULL;
-	int rc = import_again(&text, saved, c, err, err_bytes);
+	int rc = import_again(&text, locked, saved, c, err, err_bytes);
 
 	if (rc == 0)
 		rc = config_doc_load(&then, c->name, "the saved domain", text, false, err,
@@ -85,15 +97,16 @@ int original_domain(char **xml, const char *config_dir, const struct vm_config *
 		    unsigned int node, char *err, size_t err_bytes)
 {
 	char path[PATH_MAX], *saved = NULL, *then = NULL, *now = NULL;
+	bool locked = false;
 	size_t bytes;
 	int rc;
 
 	snprintf(path, sizeof(path), "%s/%s" IMPORT_XML_SUFFIX, config_dir, c->name);
 	rc = import_read(path, &saved, &bytes, err, err_bytes);
-	if (rc == 0 && (export_then(&then, saved, c, err, err_bytes) < 0 ||
+	if (rc == 0 && (export_then(&then, &locked, saved, c, err, err_bytes) < 0 ||
 			export_now(&now, c, node, err, err_bytes) < 0))
 		rc = -EINVAL;
-	*xml = rc == 0 ? original_merge(saved, then, now) : NULL;
+	*xml = rc == 0 ? original_merge(saved, then, now, locked) : NULL;
 	if (rc == 0 && *xml == NULL)
 		rc = set_err(err, err_bytes, -EINVAL, "%s is not the output of 'virsh dumpxml'",
 			     path);

@@ -21,7 +21,8 @@ int original_domain(char **xml, const char *config_dir, const struct vm_config *
 
 /* ---- original_merge.c ---- */
 
-/* From malloc(); NULL: one of them is no domain. */
-char *original_merge(const char *saved, const char *then, const char *now);
+/* From malloc(); NULL: one of them is no domain.  `locked`: the saved display is closed by its own
+ * means, for which the VM's password only stood in. */
+char *original_merge(const char *saved, const char *then, const char *now, bool locked);
 
 #endif

@@ -20,6 +20,7 @@ struct trio {
 struct merge {
 	struct text_pool *pool;
 	struct trio devices;
+	bool locked;   /* see original.h */
 	bool reorders; /* the VM's order of boot replaces the saved one */
 };
 
@@ -290,9 +291,9 @@ static void merge_password(struct merge *m, struct trio screen)
 	const char *password = xml_attribute(m->pool, screen.now, "passwd");
 	const bool is_known = xml_attribute(m->pool, screen.now, "passwdValidTo") == NULL;
 
-	if (forget_password(screen.then) && password == NULL)
+	if (forget_password(screen.then) && password == NULL && !m->locked)
 		(void)forget_password(screen.saved);
-	if (screen.saved != NULL && password != NULL && is_known)
+	if (screen.saved != NULL && password != NULL && is_known && !m->locked)
 		xml_set(m->pool, screen.saved, "passwd", password);
 	/* If the rest has changed, `now` replaces the saved display, and needs it. */
 	for (xmlAttr *a = screen.then != NULL && password != NULL ? screen.now->properties : NULL;
@@ -376,12 +377,14 @@ static xmlNode *domain_of(xmlDoc *doc)
 	return root != NULL && xml_is(root, "domain") ? root : NULL;
 }
 
-char *original_merge(const char *saved, const char *then, const char *now)
+char *original_merge(const char *saved, const char *then, const char *now, bool locked)
 {
 	xmlDoc *docs[] = { xml_parse(saved), xml_parse(then), xml_parse(now) };
 	const struct trio t = { domain_of(docs[0]), domain_of(docs[1]), domain_of(docs[2]) };
 	struct cluster c; /* for its pool */
-	struct merge m = { .pool = &c.cib.pool, .devices = children(t, "devices") };
+	struct merge m = { .pool = &c.cib.pool,
+			   .devices = children(t, "devices"),
+			   .locked = locked };
 	xmlChar *text = NULL;
 	char *out;
 	int bytes;

@@ -255,6 +255,14 @@ static int note_autostart(struct adopt *a)
 	return 0;
 }
 
+/* Both configurations name one file.  libvirt may have closed the display only for this run. */
+static const struct import_machine *with_password(const struct adopt *a)
+{
+	if (a->way == ADOPT_LIVE && (a->running.screen_locked || !import_has_password(&a->machine)))
+		return &a->running;
+	return &a->machine;
+}
+
 static int take_domain(struct adopt *a)
 {
 	int rc, marker = open_marker(a, O_CREAT | O_EXCL);
@@ -266,7 +274,7 @@ static int take_domain(struct adopt *a)
 		return marker;
 	rc = guardian_start(&guardian, settle_interrupted, a, ERR(a));
 	if (rc == 0) {
-		installed = import_domain_password(&a->machine, ERR(a)) == 0 &&
+		installed = import_domain_password(with_password(a), ERR(a)) == 0 &&
 			    adopt_install(a) == 0 && adopt_former_hold(a) == 0 &&
 			    adopt_prepare_disks(a) == 0;
 		if (!installed || adopt_switch(a) < 0)
@@ -368,12 +376,11 @@ static int adopt_new(struct adopt *a)
 		return ADOPT_FAIL(a, -errno, "%s: %s", a->ctl.config_dir, strerror(errno));
 	adopt_check_source(a);
 	adopt_former_check(a);
+	(void)adopt_note_obstacle(a, import_check_guards(&a->machine, a->lose, ERR(a)));
 	if (a->obstacles > 0)
 		return refuse_for_obstacles(a);
 	tell_plan(a);
 	rc = a->former[0] != '\0' ? adopt_former_rehearse(a) : 0;
-	if (rc == 0)
-		rc = import_check_guards(&a->machine, a->ctl.keep_guards, !a->ctl.dry_run, ERR(a));
 	if (rc == 0 && a->domain.uuid[0] != '\0')
 		rc = note_autostart(a);
 	if (rc == 0)
@@ -474,6 +481,8 @@ enum ctl_exit ctl_adopt(const struct ctl *ctl, char *err, size_t err_bytes)
 	if (ctl->n_more > 1)
 		return set_err(err, err_bytes, CTL_USAGE,
 			       "adopt takes one file: unexpected argument '%s'", ctl->more[1]);
+	if (ctl->lose != nullptr && guard_kinds_parse(ctl->lose, &a.lose, err, err_bytes) < 0)
+		return CTL_USAGE;
 	if (geteuid() != 0)
 		return set_err(err, err_bytes, CTL_REFUSED, "run this as root");
 	node_files_init(&a.files, ctl->config_dir, ctl->vm);

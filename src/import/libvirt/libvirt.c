@@ -377,8 +377,6 @@ static const struct rule of_domain[] = {
 	TUNING("keywrap"), TUNING("idmap"), TUNING("capabilities"),
 	LEFT_OUT("maxMemory", "<maxMemory>: remusd cannot hot-plug memory; increase memory = if "
 		 "the guest needs more"),
-	LEFT_OUT("launchSecurity", "<launchSecurity>: remusd has to read the guest's memory, so it "
-		 "cannot be encrypted; a guest that insists on it does not boot"),
 	LEFT_OUT("override", "<qemu:override>: remusd sets the properties of devices itself"),
 };
 
@@ -451,6 +449,7 @@ static void read_domain(struct import_machine *m, xmlNode *domain)
 	libvirt_disks(&v);
 	libvirt_devices(&v);
 	libvirt_buses(&v);
+	libvirt_display_access(&v, domain);
 	libvirt_host(&v);
 	libvirt_lost_guards(&v, domain);
 	libvirt_unread(&v, domain);

@@ -23,7 +23,6 @@ static void graphics(struct libvirt *v, xmlNode *n)
 		return;
 	}
 	v->has_screen = m->screen = true;
-	libvirt_password(v, n);
 	if (strcmp(type, "vnc") != 0) {
 		import_changed(m, "display by %s: it is VNC now, on 127.0.0.1 of the node that "
 				  "runs the guest; connect with ssh -L", type);

@@ -50,6 +50,22 @@ static bool is_on_open_vswitch(xmlNode *i)
 	return p != NULL;
 }
 
+/* A controller finds the port's rules by its <parameters>.  libvirt makes up an interfaceid for each
+ * port of Open vSwitch, so that counts only on br-int, the bridge of OVN and OpenStack. */
+static bool has_controller(xmlNode *i, const struct import_nic *n)
+{
+	for (xmlNode *p = libvirt_child(i, "virtualport"); p != nullptr;
+	     p = libvirt_next(p, "virtualport")) {
+		if (libvirt_attr_is(p, "type", "midonet"))
+			return true;
+		for (xmlNode *c = xmlFirstElementChild(p); c != nullptr;
+		     c = xmlNextElementSibling(c))
+			if (xmlHasProp(c, BAD_CAST "profileid") != nullptr)
+				return true;
+	}
+	return strcmp(n->bridge, "br-int") == 0 && is_on_open_vswitch(i);
+}
+
 void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, const char *card)
 {
 	xmlNode *ref = libvirt_child(i, "filterref");
@@ -62,7 +78,7 @@ void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, con
 	if (n->bridge[0] == '\0') {
 		if (libvirt_reported(ref) || isolated || unplugged)
 			import_unguarded(
-				v->m,
+				v->m, GUARD_FILTER,
 				"the filter, isolation or unplugged link of %s: with bridge=, add "
 				"filter=, isolated=on or link=down to its nic line",
 				card);
@@ -77,52 +93,67 @@ void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, con
 				card);
 	if (libvirt_attr_is(libvirt_child(i, "source"), "macTableManager", "libvirt"))
 		import_unguarded(
-			v->m,
+			v->m, GUARD_FILTER,
 			"macTableManager of %s: the bridge learns any address from it, and "
 			"floods to it; add filter=no-mac-spoofing to its nic line",
+			card);
+	if (has_controller(i, n))
+		import_unguarded(
+			v->m, GUARD_FILTER,
+			"the VLAN and rules that a network controller gives %s by its "
+			"<virtualport>: put the NIC on a plain bridge, with vlan= or filter=",
 			card);
 	n->guards.unplugged = unplugged;
 	if (ref != NULL && !filter(ref, n->guards.filter) && libvirt_reported(ref))
 		import_unguarded(
-			v->m,
+			v->m, GUARD_FILTER,
 			"<filterref> of %s, which is too long or has unusual characters: define "
 			"a filter that refers to it, and add filter=NAME to its nic line",
 			card);
 }
 
-void libvirt_keep_password(struct libvirt *v, const char *text)
+static void lose_label(struct import_machine *m, const char *what)
 {
-	if (text[0] == '\0' || strpbrk(text, "\r\n") != NULL) {
-		import_unguarded(v->m,
-				 "the display's password, which is empty or has several lines: "
-				 "add password_file= to the display line");
-		return;
-	}
-	import_keep(v->m, &v->m->screen_password, text);
-	if (v->m->host == NULL)
-		import_changed(
-			v->m,
-			"the display's password is in a file now: write it to " IMPORT_PASSWORD
-			", with mode 600, on each node",
-			v->m->name);
+	import_unguarded(m, GUARD_LABEL, "%s", what);
 }
 
-void libvirt_password(struct libvirt *v, xmlNode *graphics)
+static void lose_limit(struct import_machine *m, const char *what)
 {
-	char text[256];
+	import_unguarded(m, GUARD_LIMIT, "%s", what);
+}
 
-	if (libvirt_has_attr(graphics, "passwd"))
-		libvirt_keep_password(v, libvirt_attr(graphics, "passwd", text, sizeof(text)));
+static void lose_lock(struct import_machine *m, const char *what)
+{
+	import_unguarded(m, GUARD_LOCK, "%s", what);
+}
+
+static void lose_read_only(struct import_machine *m, const char *what)
+{
+	import_unguarded(m, GUARD_READ_ONLY, "%s", what);
+}
+
+#define LABEL "seclabel[not(@type='none' or @model='dac' or @model='none')]"
+#define LABEL_WORDS                                                                         \
+	"the security label: QEMU has a user of its own and a seccomp filter instead; see " \
+	"remus-security(7)"
+
+/* libvirt gives each running domain a dynamic <label>, which a transient one also shows with
+ * --inactive.  In a file, that says nothing of what its owner has asked for. */
+static void label(struct libvirt *v, xmlNode *domain)
+{
+	static const struct libvirt_finding any = { LABEL, LABEL_WORDS };
+	static const struct libvirt_finding chosen = {
+		LABEL "[not(@type='dynamic' and label) or baselabel]", LABEL_WORDS
+	};
+
+	if (!v->m->live)
+		libvirt_tell_found(v, domain, v->m->host == nullptr ? &any : &chosen, 1,
+				   lose_label);
 }
 
 void libvirt_lost_guards(struct libvirt *v, xmlNode *domain)
 {
-	static const struct libvirt_finding label[] = {
-		{ "seclabel[not(@type='none' or @model='dac' or @model='none')]",
-		  "the security label: QEMU has a user of its own and a seccomp filter instead; see "
-		  "remus-security(7)" },
-	};
-	static const struct libvirt_finding lost[] = {
+	static const struct libvirt_finding limits[] = {
 		{ "devices/disk/throttlefilters | blkiotune",
 		  "<throttlefilters> and <blkiotune>: add rate= or iops= to the disk lines" },
 		{ "devices/disk[iotune/group_name = following-sibling::disk/iotune/group_name]",
@@ -131,10 +162,22 @@ void libvirt_lost_guards(struct libvirt *v, xmlNode *domain)
 		  "size_iops_sec: a request counts as one, however large" },
 		{ "cputune/*[contains(name(), 'quota')][. > 0] | memtune/hard_limit",
 		  "the limits of CPU time or memory" },
-		{ "devices/graphics[@passwdValidTo]", "the end of the password's validity" },
+	};
+	static const struct libvirt_finding lease = {
+		"devices/lease",
+		"<lease>: it no longer keeps other domains away from the VM's disks"
+	};
+	static const struct libvirt_finding override = {
+		"*[local-name()='override']//@name[.='readonly' or .='read-only']",
+		"the write protection in <qemu:override>: add readonly to the disk's line"
 	};
 
-	if (!v->m->live) /* each running domain has libvirt's default label */
-		libvirt_tell_found(v, domain, label, ARRAY_LEN(label), import_unguarded);
-	libvirt_tell_found(v, domain, lost, ARRAY_LEN(lost), import_unguarded);
+	label(v, domain);
+	libvirt_tell_found(v, domain, limits, ARRAY_LEN(limits), lose_limit);
+	libvirt_tell_found(v, domain, &lease, 1, lose_lock);
+	libvirt_tell_found(v, domain, &override, 1, lose_read_only);
+	if (libvirt_reported(libvirt_child(domain, "launchSecurity")))
+		import_unguarded(v->m, GUARD_ENCRYPTION,
+				 "<launchSecurity>: remusd has to read the guest's memory, so it "
+				 "cannot be encrypted; a guest that insists on it does not boot");
 }

@@ -48,17 +48,12 @@ static bool is_on(const char *conf, const char *prefix, const char *name)
 /* `type` is "vnc" or "spice", with which the names of its settings begin. */
 static void display(struct libvirt *v, xmlNode *graphics, const char *type, const char *conf)
 {
-	static const char *const guards[] = { "tls", "sasl" };
 	char value[VALUE_BYTES];
 
 	if (!libvirt_has_attr(graphics, "passwd") && setting(conf, type, "password", value))
 		libvirt_keep_password(v, value);
-	for (size_t i = 0; i < ARRAY_LEN(guards); i++)
-		if (is_on(conf, type, guards[i]))
-			import_unguarded(v->m,
-					 "%s_%s of qemu.conf: each user of the node can reach the "
-					 "display, which has at most a password",
-					 type, guards[i]);
+	if (is_on(conf, type, "tls") || is_on(conf, type, "sasl"))
+		import_lock_screen(v->m, "had TLS or SASL by qemu.conf");
 	if (!libvirt_has_attr(graphics, "listen") && setting(conf, type, "listen", value) &&
 	    strcmp(value, "127.0.0.1") != 0)
 		import_changed(v->m,
@@ -66,11 +61,7 @@ static void display(struct libvirt *v, xmlNode *graphics, const char *type, cons
 			       "that runs the guest now; connect with ssh -L",
 			       type, value);
 	if (!libvirt_has_attr(graphics, "listen") && is_on(conf, type, "auto_unix_socket"))
-		import_unguarded(
-			v->m,
-			"%s_auto_unix_socket of qemu.conf: each user of the node can reach "
-			"the display, on 127.0.0.1",
-			type);
+		import_lock_screen(v->m, "had a socket by qemu.conf, and no network port");
 }
 
 static void qemu_conf(struct libvirt *v)
@@ -80,16 +71,20 @@ static void qemu_conf(struct libvirt *v)
 	char *conf = v->m->host->qemu_conf(why, sizeof(why));
 
 	if (conf == NULL) {
-		import_unguarded(v->m, "any password or filter in libvirt's qemu.conf: %s", why);
+		import_unguarded(v->m, GUARD_FILTER,
+				 "any filter or lock in libvirt's qemu.conf: %s", why);
+		if (v->m->screen)
+			import_lock_screen(v->m, "may have had one in qemu.conf");
 		return;
 	}
 	if (v->m->screen && graphics != NULL)
 		display(v, graphics, libvirt_attr(graphics, "type", type, sizeof(type)), conf);
 	if (v->m->nics > 0 && is_on(conf, "mac", "filter"))
-		import_unguarded(v->m, "mac_filter of qemu.conf: add filter=no-mac-spoofing to the "
-				       "nic lines");
+		import_unguarded(v->m, GUARD_FILTER,
+				 "mac_filter of qemu.conf: add filter=no-mac-spoofing to the "
+				 "nic lines");
 	if (setting(conf, "lock", "manager", value) && strcmp(value, "nop") != 0)
-		import_unguarded(v->m,
+		import_unguarded(v->m, GUARD_LOCK,
 				 "lock_manager %s of qemu.conf: it no longer keeps libvirt's "
 				 "domains away from the VM's disks",
 				 value);
@@ -101,9 +96,9 @@ static void hook(struct libvirt *v, const char *driver)
 	char path[512];
 
 	if (v->m->host->hook(driver, path, sizeof(path)))
-		import_left_out(
-			v->m,
-			"libvirt's hook %s: it does not run for this VM; on_change = starts "
+		import_unguarded(
+			v->m, GUARD_HOOK,
+			"libvirt's hook %s, with any firewall rules that it sets: on_change = starts "
 			"a program when the VM's state changes",
 			path);
 }

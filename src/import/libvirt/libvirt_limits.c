@@ -32,7 +32,8 @@ void libvirt_disk_limits(struct libvirt *v, xmlNode *disk, struct import_disk *d
 			per_s, max, amount(iotune, import_iotune[i], "_max_length", &good));
 	}
 	if (libvirt_reported(iotune) && !good)
-		import_unguarded(v->m, "a limit of %s, which is no number: add it to its disk line",
+		import_unguarded(v->m, GUARD_LIMIT,
+				 "a limit of %s, which is no number: add it to its disk line",
 				 name);
 	import_check_limits(v->m, d, name);
 }
@@ -50,7 +51,8 @@ void libvirt_nic_limits(struct libvirt *v, xmlNode *nic, struct import_nic *n, c
 		l->burst = l->per_s == 0 ? 0 : (uint64_t)libvirt_number(way, "burst", 0) << 10;
 		if (libvirt_has_attr(way, "floor") ||
 		    (l->per_s == 0 && !libvirt_attr_is(way, "average", "0") && way != NULL))
-			import_unguarded(v->m, "the %s floor of %s, or a limit that is no number",
+			import_unguarded(v->m, GUARD_LIMIT,
+					 "the %s floor of %s, or a limit that is no number",
 					 directions[i], name);
 		/* libvirt ignores an outbound peak. */
 		if (libvirt_has_attr(way, "peak") && i == NIC_IN_RATE)

@@ -63,7 +63,7 @@ static const struct libvirt_finding obstacles[] = {
 };
 
 void libvirt_tell_found(struct libvirt *v, xmlNode *domain, const struct libvirt_finding *findings,
-			size_t n, void (*tell)(struct import_machine *m, const char *fmt, ...))
+			size_t n, void (*tell)(struct import_machine *m, const char *what))
 {
 	xmlXPathContext *x = xmlXPathNewContext(domain->doc);
 
@@ -74,13 +74,18 @@ void libvirt_tell_found(struct libvirt *v, xmlNode *domain, const struct libvirt
 		if (found == NULL)
 			v->m->failed = -ENOMEM;
 		else if (xmlXPathCastToBoolean(found))
-			tell(v->m, "%s", findings[i].what);
+			tell(v->m, findings[i].what);
 		xmlXPathFreeObject(found);
 	}
 	xmlXPathFreeContext(x);
 }
 
+static void needs_reboot(struct import_machine *m, const char *what)
+{
+	import_needs_reboot(m, "%s", what);
+}
+
 void libvirt_live(struct libvirt *v, xmlNode *domain)
 {
-	libvirt_tell_found(v, domain, obstacles, ARRAY_LEN(obstacles), import_needs_reboot);
+	libvirt_tell_found(v, domain, obstacles, ARRAY_LEN(obstacles), needs_reboot);
 }

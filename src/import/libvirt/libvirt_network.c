@@ -92,7 +92,7 @@ static void tell_bridge_settings(const struct port *p)
 	const unsigned int mtu = libvirt_number(libvirt_child(p->network, "mtu"), "size", 0);
 
 	if (libvirt_child(p->network, "bandwidth") != NULL)
-		import_unguarded(p->v->m,
+		import_unguarded(p->v->m, GUARD_LIMIT,
 				 "the common rate limit of libvirt's network '%s', on a node that "
 				 "does not run it: add in_rate= and out_rate= to the line of %s",
 				 p->name, p->card);
@@ -101,6 +101,16 @@ static void tell_bridge_settings(const struct port *p)
 				"MTU %u of libvirt's network '%s': give its bridge that MTU on "
 				"each node",
 				mtu, p->name);
+}
+
+/* macvtap keeps a guest away from its host, and in most modes from its neighbours: "Direct attachment
+ * to physical interface" in libvirt's formatdomain.rst. */
+void libvirt_macvtap(struct libvirt *v, const char *card, const char *where)
+{
+	import_unguarded(v->m, GUARD_ISOLATION,
+			 "the isolation of %s from its host, by macvtap on %s: make a bridge with "
+			 "that interface on both hosts, and add bridge= to its nic line",
+			 card, where);
 }
 
 /* Without <forward>, and with these modes, libvirt makes a bridge that has no uplink. */
@@ -129,10 +139,7 @@ static void join(struct port *p, struct libvirt_network *out)
 			      "fail over: make it <interface type='bridge'>",
 			      p->card, p->name);
 	else if (out->bridge[0] == '\0')
-		import_changed(p->v->m,
-			       "%s is in libvirt's network '%s', which uses macvtap: make a bridge "
-			       "with its interface on both hosts, and add bridge= to its nic line",
-			       p->card, p->name);
+		libvirt_macvtap(p->v, p->card, p->name);
 }
 
 /* ---- a network whose XML we do not have ---- */
@@ -160,7 +167,7 @@ static void guess(const struct port *p, struct libvirt_network *out, const char 
 			       "libvirt ships it: %s",
 			       p->card, why);
 	else
-		import_unguarded(m,
+		import_unguarded(m, GUARD_NETWORK,
 				 "any VLAN, isolation or rate that %s gets from libvirt's network "
 				 "'%s'%s%s: %s",
 				 p->card, p->name, group[0] != '\0' ? " and its portgroup " : "",

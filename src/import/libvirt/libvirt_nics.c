@@ -48,9 +48,7 @@ static void attach(struct libvirt *v, xmlNode *i, struct import_nic *n, const ch
 		import_refuse(v->m, "%s is a device of the host, which cannot fail over: make it "
 				    "<interface type='bridge'>", card);
 	else if (strcmp(type, "direct") == 0)
-		import_changed(v->m, "%s is on %s of the host by macvtap: make a bridge with that "
-			       "interface on both hosts, and add bridge= to its nic line", card,
-			       libvirt_attr(source, "dev", name, sizeof(name)));
+		libvirt_macvtap(v, card, libvirt_attr(source, "dev", name, sizeof(name)));
 	else
 		import_changed(v->m, "%s is of type '%s', which has no bridge: it is disconnected "
 			       "until you add bridge= to its nic line", card, type);
@@ -65,6 +63,7 @@ static void model(struct libvirt *v, xmlNode *i, struct import_nic *n, const cha
 	} models[] = {
 		{ "virtio", VM_NIC_VIRTIO }, { "virtio-transitional", VM_NIC_VIRTIO },
 		{ "virtio-non-transitional", VM_NIC_VIRTIO }, { "virtio-net-pci", VM_NIC_VIRTIO },
+		{ "virtio-net", VM_NIC_VIRTIO }, /* QEMU's alias of that */
 		{ "e1000e", VM_NIC_E1000E }, { "e1000", VM_NIC_E1000 },
 		{ "e1000-82540em", VM_NIC_E1000 }, { "rtl8139", VM_NIC_RTL8139 },
 		{ "", VM_NIC_RTL8139 },
@@ -73,7 +72,7 @@ static void model(struct libvirt *v, xmlNode *i, struct import_nic *n, const cha
 
 	libvirt_attr(libvirt_child(i, "model"), "type", name, sizeof(name));
 	for (size_t k = 0; k < ARRAY_LEN(models); k++) {
-		if (strcmp(models[k].name, name) == 0) {
+		if (strcasecmp(models[k].name, name) == 0) {
 			n->model = models[k].model;
 			return;
 		}
@@ -96,8 +95,8 @@ static void trunk(struct libvirt *v, xmlNode *tag, struct import_nic *n, const c
 		if (libvirt_attr_is(tag, "nativeMode", "untagged") && id < 4095)
 			n->vlan = id;
 	}
-	import_unguarded(v->m, "the VLAN trunk of %s (%s): the NIC is %s; give the guest a NIC for "
-			 "each, with vlan=N", card, ids,
+	import_unguarded(v->m, GUARD_VLAN, "the VLAN trunk of %s (%s): the NIC is %s; give the "
+			 "guest a NIC for each, with vlan=N", card, ids,
 			 n->vlan != 0 ? "only in the untagged one" :
 					"in the bridge's default, which on Open vSwitch is all VLANs");
 }
@@ -115,8 +114,8 @@ static void vlan(struct libvirt *v, xmlNode *i, struct import_nic *n, const char
 	else if (n->bridge[0] != '\0' && id > 0 && id < 4095)
 		n->vlan = id;
 	else if (libvirt_reported(all))
-		import_unguarded(v->m, "VLAN %u of %s: write vlan= from 1 to 4094, together with "
-				 "bridge=", id, card);
+		import_unguarded(v->m, GUARD_VLAN, "VLAN %u of %s: write vlan= from 1 to 4094, "
+				 "together with bridge=", id, card);
 }
 
 /* One that somebody chose: libvirt's own are left out of the XML, or begin so. */

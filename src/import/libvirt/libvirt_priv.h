@@ -111,9 +111,13 @@ bool libvirt_is_harmless(const char *path);
 
 /* When the NIC has its bridge and model; `card` names it in notes. */
 void libvirt_nic_guards(struct libvirt *v, xmlNode *i, struct import_nic *n, const char *card);
-void libvirt_password(struct libvirt *v, xmlNode *graphics);
-void libvirt_keep_password(struct libvirt *v, const char *text);
 void libvirt_lost_guards(struct libvirt *v, xmlNode *domain);
+
+/* ---- libvirt_display.c ---- */
+
+/* When all devices are read. */
+void libvirt_display_access(struct libvirt *v, xmlNode *domain);
+void libvirt_keep_password(struct libvirt *v, const char *text);
 
 /* ---- libvirt_host.c ---- */
 
@@ -130,6 +134,9 @@ struct libvirt_network {
 /* For an <interface> whose source is a network.  Adds to it what the network gives its ports. */
 void libvirt_network(struct libvirt *v, xmlNode *nic, const char *card, struct libvirt_network *out);
 
+/* For a NIC that is on macvtap; `where` follows "on". */
+void libvirt_macvtap(struct libvirt *v, const char *card, const char *where);
+
 /* ---- libvirt_limits.c ---- */
 
 void libvirt_disk_limits(struct libvirt *v, xmlNode *disk, struct import_disk *d, const char *name);
@@ -141,7 +148,7 @@ struct libvirt_finding {
 
 /* Calls `tell` with the words of each finding whose path is true. */
 void libvirt_tell_found(struct libvirt *v, xmlNode *domain, const struct libvirt_finding *findings,
-			size_t n, void (*tell)(struct import_machine *m, const char *fmt, ...));
+			size_t n, void (*tell)(struct import_machine *m, const char *what));
 
 /* ---- libvirt_live.c ---- */
 

@@ -92,10 +92,11 @@ void import_left_out(struct import_machine *m, const char *fmt, ...)
 	va_end(ap);
 }
 
-void import_unguarded(struct import_machine *m, const char *fmt, ...)
+void import_unguarded(struct import_machine *m, enum guard_kind kind, const char *fmt, ...)
 {
 	va_list ap;
 
+	m->lost_guards |= kind;
 	va_start(ap, fmt);
 	add(m, &m->unguarded, format("no longer in force: ", fmt, ap));
 	va_end(ap);
@@ -103,8 +104,22 @@ void import_unguarded(struct import_machine *m, const char *fmt, ...)
 
 void import_add_unguarded(struct import_machine *m, const struct import_machine *from)
 {
+	m->lost_guards |= from->lost_guards;
 	for (size_t i = 0; i < from->unguarded.n; i++)
 		add(m, &m->unguarded, strdup(from->unguarded.line[i]));
+}
+
+void import_lock_screen(struct import_machine *m, const char *why)
+{
+	if (!m->screen_locked)
+		import_changed(m, "the display takes a new password from " IMPORT_PASSWORD
+			       ", because it %s", m->name, why);
+	m->screen_locked = true;
+}
+
+bool import_has_password(const struct import_machine *m)
+{
+	return m->screen && (m->screen_locked || m->screen_password != NULL);
 }
 
 void import_gone_cd(struct import_machine *m, const char *path)

@@ -18,6 +18,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "guard_kinds.h"
 #include "vm_config.h"
 
 #define IMPORT_SNAPSHOT "clean"
@@ -73,6 +74,7 @@ struct import_host {
 	bool (*volume)(const char *pool, const char *volume, char *out, size_t bytes);
 	bool (*nvram)(const char *domain, char *out, size_t bytes);
 	bool (*is_gone)(const char *path); /* may be NULL */
+	bool (*is_drbd)(const char *path); /* under any name; may be NULL */
 };
 
 struct import_machine {
@@ -105,6 +107,7 @@ struct import_machine {
 	bool screen_virtio;
 	unsigned int screen_port; /* 5900 and above; 0: one that follows from the name */
 	char *screen_password;	  /* NULL: none; the caller writes it to IMPORT_PASSWORD */
+	bool screen_locked;	  /* the caller writes a random password there instead */
 	struct vm_place screen_at;
 	bool guest_agent;
 	struct vm_place guest_agent_at;
@@ -116,6 +119,7 @@ struct import_machine {
 	struct import_lines notes;   /* "not carried over: ...", "changed: ..." */
 	struct import_lines unseen;    /* those of the notes that the guest would not notice */
 	struct import_lines unguarded; /* what guarded the VM or its neighbours, and is lost */
+	unsigned int lost_guards;      /* the kinds of those */
 	struct import_lines tunings; /* of the old host; one note for all */
 	struct import_lines refused; /* why it cannot be imported, each with the next step */
 	struct import_lines needs_reboot; /* with `live`: what cannot stay as it is */
@@ -130,8 +134,12 @@ void import_left_out(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void import_changed(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
-void import_unguarded(struct import_machine *m, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
+/* The commands refuse the VM unless they are ordered to lose this kind: import_check_guards(). */
+void import_unguarded(struct import_machine *m, enum guard_kind kind, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
+/* The display was closed in a way that remusd lacks.  `why` follows "because it"; the first is told. */
+void import_lock_screen(struct import_machine *m, const char *why);
+bool import_has_password(const struct import_machine *m);
 void import_refuse(struct import_machine *m, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void import_needs_reboot(struct import_machine *m, const char *fmt, ...)
@@ -207,6 +215,8 @@ void import_write_protect(struct import_machine *m, struct import_disk *d, const
 /* 0: not given. */
 void import_sectors(struct import_machine *m, struct import_disk *d, const char *what,
 		    unsigned int logical, unsigned int physical);
+/* A part of import_finish(): DRBD and remusd cannot both replicate a disk. */
+void import_check_drbd(struct import_machine *m);
 /* libvirt's names of a disk's limits. */
 extern const char *const import_iotune[DISK_LIMITS];
 /* Of a rate, and a higher one that is allowed for some seconds; 0: not given. */

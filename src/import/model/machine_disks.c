@@ -80,6 +80,25 @@ void import_sectors(struct import_machine *m, struct import_disk *d, const char 
 	d->physical_sector_bytes = physical;
 }
 
+static bool is_on_drbd(const struct import_machine *m, const char *path)
+{
+	if (strncmp(path, "/dev/drbd", strlen("/dev/drbd")) == 0)
+		return true;
+	return m->host != nullptr && m->host->is_drbd != nullptr && m->host->is_drbd(path);
+}
+
+/* A secondary refuses writes (drbd_open() in Linux), and two primaries are one disk. */
+void import_check_drbd(struct import_machine *m)
+{
+	for (const struct import_disk *d = m->disk; d < m->disk + m->disks; d++)
+		if (d->path != nullptr && is_on_drbd(m, d->path))
+			import_unguarded(
+				m, GUARD_DRBD,
+				"DRBD's mirror of %s, because remusd writes to each node's copy "
+				"itself: take the resource down, and name its backing device",
+				d->path);
+}
+
 /* The original is never written to: other VMs may start from it too. */
 void import_throw_away(struct import_machine *m, struct import_disk *d, const char *what,
 		       const char *format)

@@ -141,6 +141,7 @@ static void finish_disks(struct import_machine *m)
 
 	sort_disks(m);
 	check_paths(m);
+	import_check_drbd(m);
 	check_serials(m);
 	spread(m, VM_DISK_IDE, IDE_DRIVES);
 	spread(m, VM_DISK_SATA, SATA_PORTS);
@@ -268,6 +269,15 @@ static void join_tunings(struct import_machine *m)
 	import_last_is_unseen(m);
 }
 
+/* Only the import of a domain writes that file itself. */
+static void ask_for_password(struct import_machine *m)
+{
+	if (m->host == NULL && import_has_password(m))
+		import_changed(m, "the display stays closed until its password is in "
+			       IMPORT_PASSWORD ": write that file, with mode 600, on each node",
+			       m->name);
+}
+
 int import_finish(struct import_machine *m)
 {
 	finish_disks(m);
@@ -275,6 +285,7 @@ int import_finish(struct import_machine *m)
 	fill_places(m);
 	import_finish_cpu(m);
 	check_lengths(m);
+	ask_for_password(m);
 	join_tunings(m);
 	if (m->failed != 0)
 		return m->failed;

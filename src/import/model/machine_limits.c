@@ -28,7 +28,8 @@ void import_check_limits(struct import_machine *m, struct import_disk *d, const 
 	if (vm_disk_limits(d->limit, words)[0] == '\0')
 		return;
 	if (d->readonly) {
-		import_unguarded(m, "the limits of %s: only a writable disk has any", what);
+		import_unguarded(m, GUARD_LIMIT, "the limits of %s: only a writable disk has any",
+				 what);
 		memset(d->limit, 0, sizeof(d->limit));
 		return;
 	}

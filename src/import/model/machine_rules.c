@@ -257,11 +257,25 @@ static void forget(struct import_machine *m, const char *option)
 	}
 }
 
+/* Does it keep the guest's writes away from a disk? */
+static bool protects_disk(const char *name, const char *value)
+{
+	if (strcmp(name + strspn(name, "-"), "snapshot") == 0)
+		return true;
+	return value != NULL && (strcmp(name, "-set") == 0 || strcmp(name, "-global") == 0) &&
+	       (strstr(value, "readonly") != NULL || strstr(value, "read-only") != NULL ||
+		strstr(value, "snapshot") != NULL);
+}
+
 void import_option(struct import_machine *m, const char *where, char *name, char *value)
 {
 	char *words[] = { name, value, NULL }, why[512];
 
-	if (qemu_args_check(words, why, sizeof(why)) < 0)
+	if (protects_disk(name, value))
+		import_unguarded(m, GUARD_READ_ONLY, "%s %s%s%s: add readonly or revert= to the disk "
+				 "lines", where, name, value == NULL ? "" : " ",
+				 value == NULL ? "" : value);
+	else if (qemu_args_check(words, why, sizeof(why)) < 0)
 		import_left_out(m, "%s %s%s%s: %s", where, name, value == NULL ? "" : " ",
 				value == NULL ? "" : value, why);
 	else if (value == NULL)

@@ -161,7 +161,7 @@ static void put_screen(FILE *f, const struct import_machine *m)
 		return;
 	key(f, "display");
 	fprintf(f, "vnc:127.0.0.1:%u%s", screen_number(m), m->screen_virtio ? " model=virtio" : "");
-	if (m->screen_password != NULL)
+	if (import_has_password(m))
 		fprintf(f, " password_file=" IMPORT_PASSWORD, m->name);
 	put_place(f, &m->screen_at);
 	fputc('\n', f);

@@ -220,7 +220,10 @@ int pve_number(const char *key, const char *kind)
 
 static const struct {
 	const char *key; /* a pattern of fnmatch(3); "usb*": with any number */
-	enum { READ, TUNED, LEFT /* unless 0 */, UNGUARDED /* too */, LEFT_IF_0, REFUSED } fate;
+	enum {
+		READ, TUNED, LEFT_IF_0, REFUSED,
+		LEFT, NO_LIMIT, NO_HOOK, NO_ENCRYPTION, /* unless 0 */
+	} fate;
 	const char *why;
 } fates[] = {
 	{ "name", READ, NULL }, { "memory", READ, NULL }, { "sockets", READ, NULL },
@@ -246,7 +249,7 @@ static const struct {
 	{ "tags", TUNED, NULL }, { "lock", TUNED, NULL }, { "protection", TUNED, NULL },
 	{ "migrate_speed", TUNED, NULL }, { "migrate_downtime", TUNED, NULL },
 	{ "numa", TUNED, NULL }, { "numa*", TUNED, NULL }, { "shares", TUNED, NULL },
-	{ "cpulimit", UNGUARDED, "the guest's CPU time has no limit" },
+	{ "cpulimit", NO_LIMIT, "the guest's CPU time has no limit" },
 	{ "cpuunits", TUNED, NULL }, { "affinity", TUNED, NULL },
 	{ "hugepages", TUNED, NULL }, { "keephugepages", TUNED, NULL },
 	{ "allow-ksm", LEFT_IF_0, "the nodes' own settings decide whether pages are merged" },
@@ -258,7 +261,8 @@ static const struct {
 			   "it and shut it down first" },
 	{ "onboot", LEFT, "Pacemaker, or 'systemctl enable remusd@NAME', starts a VM" },
 	{ "startup", LEFT, "Pacemaker's constraints set the start order" },
-	{ "hookscript", LEFT, "on_change = starts a program when the VM's state changes" },
+	{ "hookscript", NO_HOOK, "any firewall rules that it sets are lost; on_change = starts a "
+				 "program when the VM's state changes" },
 	{ "tpmstate0", READ, NULL },
 	{ "audio0", LEFT, "its output would bypass the gate" },
 	{ "keyboard", LEFT, "choose the keyboard in the guest" },
@@ -269,8 +273,8 @@ static const struct {
 	{ "parallel*", LEFT, "print over the network" },
 	{ "unused*", LEFT, "the guest does not have this disk" },
 	{ "acpi", LEFT_IF_0, "the guest has ACPI, which remusd needs for a clean shutdown" },
-	{ "amd-sev", LEFT, "remusd has to read the guest's memory, so it cannot be encrypted" },
-	{ "intel-tdx", LEFT, "remusd has to read the guest's memory, so it cannot be encrypted" },
+	{ "@(amd-sev|intel-tdx)", NO_ENCRYPTION,
+	  "remusd has to read the guest's memory, so it cannot be encrypted" },
 	{ "ci@(custom|password|type|upgrade|user)", LEFT,
 	  "the guest has had its settings from cloud-init" },
 	{ "nameserver", LEFT, "the guest has had its settings from cloud-init" },
@@ -339,8 +343,12 @@ static void decide(struct pve *p, const char *key, const char *value)
 		import_tuning(p->m, "%s", key);
 	else if (fates[i].fate == LEFT && strcmp(value, "0") != 0)
 		import_left_out(p->m, "%s: %s", key, fates[i].why);
-	else if (fates[i].fate == UNGUARDED && strcmp(value, "0") != 0)
-		import_unguarded(p->m, "%s: %s", key, fates[i].why);
+	else if (fates[i].fate == NO_LIMIT && strcmp(value, "0") != 0)
+		import_unguarded(p->m, GUARD_LIMIT, "%s: %s", key, fates[i].why);
+	else if (fates[i].fate == NO_HOOK && strcmp(value, "0") != 0)
+		import_unguarded(p->m, GUARD_HOOK, "%s: %s", key, fates[i].why);
+	else if (fates[i].fate == NO_ENCRYPTION && strcmp(value, "0") != 0)
+		import_unguarded(p->m, GUARD_ENCRYPTION, "%s: %s", key, fates[i].why);
 	else if (fates[i].fate == LEFT_IF_0 && strcmp(value, "0") == 0)
 		import_left_out(p->m, "%s: 0: %s", key, fates[i].why);
 	else if (fates[i].fate == READ)

@@ -245,18 +245,21 @@ static void lost_settings(struct pve *p, const char *key, const char *value,
 	char text[64];
 
 	if (pve_option_on(p, key, "firewall", false))
-		import_unguarded(p->m, "firewall of %s: write its rules as a network filter of "
-				 "libvirt, and add filter=NAME to the nic line", key);
+		import_unguarded(p->m, GUARD_FILTER, "firewall of %s: write its rules as a network "
+				 "filter of libvirt, and add filter=NAME to the nic line", key);
 	if (pve_part(value, "trunks", text, sizeof(text))[0] != '\0')
-		import_unguarded(p->m, "trunks of %s: a NIC can be in only one VLAN; give the guest "
-				 "a NIC for each", key);
+		import_unguarded(p->m, GUARD_VLAN, "trunks of %s: a NIC can be in only one VLAN; "
+				 "give the guest a NIC for each", key);
+	if (pve_option_on(p, key, "link_down", false) && n->bridge[0] == '\0')
+		import_unguarded(p->m, GUARD_FILTER, "link_down of %s: write link=down together "
+				 "with bridge=", key);
 	if (strcmp(pve_part(value, "mtu", text, sizeof(text)), "0") > 0)
 		import_left_out(p->m, "mtu of %s: set it in the guest, and at the bridge", key);
 	/* Proxmox calls its plain bridges vmbrN, unless the owner chose a name. */
 	if (n->bridge[0] != '\0' && strncmp(n->bridge, "vmbr", 4) != 0)
-		import_left_out(p->m, "the VLAN and isolation of %s, if that is a VNet: see "
-				"/etc/pve/sdn/vnets.cfg, and add vlan= or isolated=on to the nic "
-				"line of %s", n->bridge, key);
+		import_unguarded(p->m, GUARD_NETWORK, "the VLAN and isolation of %s, if that is a "
+				 "VNet: see /etc/pve/sdn/vnets.cfg, and add vlan= or isolated=on to "
+				 "the nic line of %s", n->bridge, key);
 }
 
 static void card(struct pve *p, const char *key, const char *value, unsigned int i)
@@ -275,8 +278,8 @@ static void card(struct pve *p, const char *key, const char *value, unsigned int
 			       "until you add bridge= to its nic line", key);
 	n->vlan = pve_option_number(p, key, "tag", 4094, 0);
 	if (n->vlan != 0 && n->bridge[0] == '\0')
-		import_unguarded(p->m, "tag=%u of %s: write vlan= together with bridge=", n->vlan,
-				 key);
+		import_unguarded(p->m, GUARD_VLAN, "tag=%u of %s: write vlan= together with bridge=",
+				 n->vlan, key);
 	lost_settings(p, key, value, n);
 	pve_nic_limits(p, key, n);
 	import_nic_queues(p->m, n, pve_option_number(p, key, "queues", 64, 1), key);
@@ -297,6 +300,7 @@ static void screen(struct pve *p)
 	if (strcmp(type, "none") == 0 || strncmp(type, "serial", 6) == 0)
 		return;
 	p->m->screen = true;
+	import_lock_screen(p->m, "needed a login to Proxmox");
 	p->m->screen_at = (struct vm_place){ .given = true, .slot = p->q35 ? 1 : 2 };
 	if (type[0] != '\0' && strcmp(type, "std") != 0)
 		import_changed(p->m, "vga %s: it is QEMU's standard VGA now, by VNC, which needs "

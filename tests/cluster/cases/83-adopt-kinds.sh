@@ -81,6 +81,32 @@ case_adopt_raw() {
 	cluster_stop
 }
 
+# a display on a private socket stays closed, there and back; a hook is lost only by order (fresh)
+case_adopt_closed() {
+	local port password
+	domain_cluster
+	image_on alpha web.qcow2 16M
+	bare_install --disk "$LIBVIRT_IMAGES/web.qcow2" --xml ./devices/graphics/@type=vnc \
+		--xml ./devices/graphics/listen/@type=socket --video vga
+	virsh_on alpha dumpxml --inactive --security-info web >"$LAB_DIR/original.xml"
+	quiet alpha install -D /bin/true /etc/libvirt/hooks/qemu
+	is_foreseen "hook /etc/libvirt/hooks/qemu.*--lose hook"
+	ctl_says alpha 2 "lose takes some of" adopt web --lose all
+	ctl_says alpha 0 "new password.*runs under remusd.*done: protected" adopt web --lose hook
+
+	password=$(<"$(host_dir beta etc)/web.vnc")
+	port=$(sed -n 's/^display.*127.0.0.1:\([0-9]*\).*/\1/p' "$(host_dir alpha etc)/web.conf")
+	port=$((5900 + port))
+	wait_for 20 "the display" quiet alpha bash -c ": >/dev/tcp/127.0.0.1/$port"
+	quiet alpha python3 "$TESTS_DIR/qemu/vnc_login.py" $port "$password" | has admitted
+	quiet alpha python3 "$TESTS_DIR/qemu/vnc_login.py" $port guess | has refused
+
+	ctl_says alpha 0 "libvirt runs the domain" export web --to libvirt
+	virsh_on alpha dumpxml --inactive --security-info web | diff "$LAB_DIR/original.xml" -
+	quiet alpha python3 "$TESTS_DIR/qemu/vnc_login.py" $port guess | has refused
+	cluster_stop
+}
+
 # remusd crashes while libvirt's QEMU has a raw file open: the same guest is protected (fresh)
 case_adopt_raw_crashes() {
 	local boots

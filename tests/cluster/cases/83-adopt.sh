@@ -209,7 +209,8 @@ case_adopt_guards() {
 	virsh_on alpha checkpoint-delete web nightly
 	virsh_on beta undefine old
 	virsh_on gamma nwfilter-define /dev/stdin <<<"<filter name='no-redis' chain='ipv4'/>"
-	ctl_says alpha 0 "gamma defines filter no-redis differently" adopt web --keep-guards --dry-run
+	ctl_says alpha 1 "gamma defines filter no-redis differently.*--lose filter" adopt web --dry-run
+	ctl_says alpha 0 "gamma defines filter no-redis differently" adopt web --lose filter --dry-run
 	[[ $SAID != *"beta defines filter"* ]] || die "an equal filter is said to differ"
 	virsh_on gamma nwfilter-undefine no-redis
 	define_filter gamma
