@@ -189,7 +189,7 @@ tidy: config.h
 	@$(LINT_C) tidy $(FILES) -- $(DEFS) $(DEFAULT_INCLUDES) $(AM_CPPFLAGS) $(CPPFLAGS) \
 		$(REMUS_CFLAGS) $(COROSYNC_CFLAGS) $(LIBMICROHTTPD_CFLAGS) $(LIBXML2_CFLAGS) \
 		$(NBDKIT_CFLAGS) $(RECOVERY_CFLAGS) $(XENLIGHT_CFLAGS) $(CMOCKA_CFLAGS) \
-		-std=gnu2x -U_FORTIFY_SOURCE -Wno-error -Wno-unknown-warning-option
+		-std=gnu23 -U_FORTIFY_SOURCE -Wno-error -Wno-unknown-warning-option
 format:
 	@$(LINT_C) format $(FILES)
 .PHONY: tidy format

@@ -139,7 +139,7 @@ static int mail(const char *to, const json_t *message, struct alert_failure *f)
 {
 	const bool confined = prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1 &&
 			      access("/run/systemd/system", F_OK) == 0; /* sd_booted(3) */
-	char text[MAIL_BYTES], said[SAID_BYTES];
+	char text[MAIL_BYTES], said[SAID_BYTES] = "";
 	int rc;
 
 	if (access(ALERT_SENDMAIL, X_OK) < 0)

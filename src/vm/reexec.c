@@ -53,8 +53,8 @@ int reexec_lock(int fd)
 
 	if (inherited < 0)
 		return fd;
-	same = fstat(inherited, &old) == 0 && fstat(fd, &new) == 0 &&
-	       old.st_dev == new.st_dev &&old.st_ino == new.st_ino;
+	same = fstat(inherited, &old) == 0 && fstat(fd, &new) == 0 && old.st_dev == new.st_dev &&
+	       old.st_ino == new.st_ino;
 	close(same ? fd : inherited);
 	return same ? inherited : fd;
 }

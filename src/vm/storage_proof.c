@@ -47,10 +47,11 @@ static bool hangs(const struct storage_proof *p, uint64_t now_ms)
 enum proof_verdict storage_proof_verdict(const struct storage_proof *p, uint64_t now_ms)
 {
 	uint64_t grace_ends_ms = p->needed_ms + p->grace_ms;
+	const enum proof_result result = hangs(p, now_ms) ? PROOF_NONE : p->result;
 
 	if (p->needed_ms == 0)
 		return VERDICT_UNNEEDED;
-	switch (hangs(p, now_ms) ? PROOF_NONE : p->result) {
+	switch (result) {
 	case PROOF_GOOD:
 		return VERDICT_PROVEN;
 	case PROOF_AILING:

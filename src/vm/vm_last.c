@@ -324,7 +324,7 @@ static enum last_writes outcome(const struct vm_last *l)
 
 static void finish(struct vm *vm)
 {
-	void (*done)(struct vm * vm) = vm->last.done;
+	void (*done)(struct vm *vm) = vm->last.done;
 
 	vm->last.generation = arbiter_ticket(&vm->env)->generation;
 	report(vm, outcome(&vm->last));

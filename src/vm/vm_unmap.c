@@ -27,7 +27,7 @@ void vm_unmap_before_handover(struct vm *vm, void (*then)(struct vm *vm))
 void vm_unmap_ends(void *ctx)
 {
 	struct vm *vm = ctx;
-	void (*then)(struct vm * vm) = vm->op.unmapped;
+	void (*then)(struct vm *vm) = vm->op.unmapped;
 
 	vm->op.unmapped = NULL;
 	if (then != NULL)

@@ -123,7 +123,7 @@ static int take_run(void *ctx, const struct run *r)
 	return 0;
 }
 
-static const struct iovec some_data = { (void *)(uintptr_t) "some data", 9 };
+static const struct iovec some_data = { (void *)(uintptr_t)"some data", 9 };
 static const struct run some_run = { 0, EXTENT_DATA, 4096, 9, &some_data, 1 };
 
 static void add_epoch(struct journal *j, uint64_t epoch, const struct run *r)

@@ -9,14 +9,14 @@
 #
 # A FILE is named from the top of the sources; without one, all are checked.  The flags are
 # valid in the current directory.  A header is checked as a file of its own, so it has to
-# include what it uses.  CLANG_FORMAT and CLANG_TIDY name the programs: both are version 14 by
+# include what it uses.  CLANG_FORMAT and CLANG_TIDY name the programs: both are version 22 by
 # default, because other versions format differently and have other checks.  LINT_CACHE
 # names a directory in which tidy notes what has passed, to skip it until an input changes.
 set -euo pipefail
 export LC_ALL=C
 
 top=$(cd "$(dirname "$0")/../.." && pwd)
-: "${CLANG_FORMAT:=clang-format-14}" "${CLANG_TIDY:=clang-tidy-14}"
+: "${CLANG_FORMAT:=clang-format-22}" "${CLANG_TIDY:=clang-tidy-22}"
 # The steps after which the analyzer leaves a function.  Its own limit, 225000, takes three
 # times as long: `make tidy TIDY_NODES=225000`.
 : "${TIDY_NODES:=30000}"
@@ -55,8 +55,8 @@ functions_in() { # FILE...
 # What clang-tidy checks by default, and would forget when it is given a list.
 default_functions() { # CHECK
 	"$CLANG_TIDY" --config="{Checks: '-*,$1'}" --dump-config |
-		sed -n "/$1.CheckedFunctions/{n;s/.*'\(.*\)'/\1/p}" | tr ';' '\n' |
-		sed -n 's/^::\([a-z_0-9]*\)$/\1/p'
+		sed -n "s/^ *$1.CheckedFunctions: '\(.*\)'/\1/p" | tr ';' '\n' |
+		sed -n 's/^^::\([a-z_0-9]*\)\$$/\1/p'
 }
 
 checked_functions() {
@@ -87,10 +87,14 @@ without_older() {
 
 tidy_file() { # FLAG... FILE
 	local file=$top/${*: -1} names said rc=0
-	names=$({ echo "$CHECKED"; functions_in "$file"; } | paste -sd ';')
-	said=$("$CLANG_TIDY" --quiet --config="{InheritParentConfig: true, CheckOptions: [
-		{key: bugprone-unused-return-value.CheckedFunctions, value: '$names'}]}" \
+	# The check takes regular expressions.  The analyzer does not know C23's form of va_start(), and
+	# would take each va_list for uninitialized.
+	names=$({ echo "$CHECKED"; functions_in "$file"; } | sed 's/.*/^&$/' | paste -sd ';')
+	said=$("$CLANG_TIDY" --quiet --config="{InheritParentConfig: true, CheckOptions: {
+		bugprone-unused-return-value.AllowCastToVoid: true,
+		bugprone-unused-return-value.CheckedFunctions: '$names'}}" \
 		"$file" -- -xc -Xclang -analyzer-config -Xclang "max-nodes=$TIDY_NODES" \
+		-D__builtin_c23_va_start=__builtin_va_start \
 		"${@:1:$#-1}" 2>&1) || rc=$?
 	[ "$rc" -ne 0 ] || return 0
 	if [ "$rc" -eq 1 ] && [[ $said == *': error: '* ]]; then # and not a crash
@@ -153,7 +157,7 @@ case $action in
 format) cd "$top" && "$CLANG_FORMAT" -i "${files[@]}" ;;
 check-format) cd "$top" && "$CLANG_FORMAT" --dry-run --Werror "${files[@]}" ;;
 tidy)
-	command -v "$CLANG_TIDY" >/dev/null || die "cannot find $CLANG_TIDY: install clang-tidy-14"
+	command -v "$CLANG_TIDY" >/dev/null || die "cannot find $CLANG_TIDY: install clang-tidy-22"
 	CHECKED=$(checked_functions)
 	export top CLANG_TIDY TIDY_NODES CHECKED
 	export -f tidy_one tidy_file functions_in without_older

@@ -35,12 +35,13 @@ PACKAGES_SVM="dpkg-dev meson ninja-build libglib2.0-dev libpixman-1-dev libattr1
 PACKAGES_INTEL="dpkg-dev g++ genisoimage"
 PACKAGES_DEBIAN="mmdebstrap openssh-client qemu-utils fdisk mtools"
 PACKAGES_DEB="build-essential debhelper lintian mmdebstrap"
-PACKAGES_CHECK="ccache clang llvm libclang-rt-dev valgrind shellcheck mandoc git
+PACKAGES_LINT="clang-format-22 clang-tidy-22"
+PACKAGES_FUZZ="clang-22 llvm-22 libclang-rt-22-dev"
+PACKAGES_CHECK="ccache valgrind shellcheck mandoc git
 	tcpdump nftables iptables resource-agents libxml2-utils openssl python3
 	nbdkit qemu-utils openvswitch-switch prometheus flake8 strace restic borgbackup"
 # shellcheck disable=SC2034 # for the part sanitize
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
-	PACKAGES_CHECK+=" clang-format-14 clang-tidy-14" # the versions of lint_c.sh
 	PACKAGE_FENCE_SCHEMA=fence-agents
 else # Debian 13 has split prometheus and fence-agents
 	PACKAGES_CHECK+=" promtool"
@@ -139,6 +140,8 @@ packages_need() {
 		deb) list+=" $PACKAGES_DEB" ;;
 		rpm) list+=" rpm rpmlint" ;;
 		ccache) list+=" ccache" ;;
+		lint) list+=" $PACKAGES_LINT" ;;
+		fuzz) list+=" $PACKAGES_FUZZ" ;;
 		check) list+=" $PACKAGES_CHECK" ;;
 		*) echo "packages_need: no group '$group'" >&2; return 1 ;;
 		esac

@@ -101,11 +101,11 @@ echo 'x=1' >third.sh
 [ "$(key v1)" != "$before" ] || fail "the key ignores a file that is sourced indirectly"
 
 log "clang-tidy sees a file again when an input has changed, and until it passes"
-command -v clang-tidy-14 >/dev/null || { echo "skipped clang-tidy: no clang-tidy-14"; exit 0; }
+command -v clang-tidy-22 >/dev/null || { echo "skipped clang-tidy: no clang-tidy-22"; exit 0; }
 install /dev/stdin "$tmp/tidy" <<END
 #!/bin/sh
 [ "\$1" != --quiet ] || echo "\${3##*/}" >>"$tmp/seen"
-exec clang-tidy-14 "\$@"
+exec clang-tidy-22 "\$@"
 END
 echo "{Checks: '-*,bugprone-unused-return-value', WarningsAsErrors: '*'}" >.clang-tidy
 tidy_sees() { # STATUS FILES [FLAG...]

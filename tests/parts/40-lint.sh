@@ -8,6 +8,8 @@ if [ -n "$CHECK_AS_CLONED" ]; then
 	exit 0
 fi
 
+packages_need lint
+
 # What has passed is not checked again until one of its inputs changes: tests/lib/lint_keys.py.
 LINT_CACHE=$(cache_dir)/lint
 LINT_TOOLS=$(tools_digest)
@@ -24,13 +26,6 @@ tidy() (
 
 SHELLCHECK=(shellcheck --norc -x -P SCRIPTDIR:tests/lib -S warning)
 shell_file() { "${SHELLCHECK[@]}" "$2" && : >"$LINT_CACHE/$1"; } # KEY FILE
-
-# Debian 13 lacks version 14 of clang's tools.
-with() { # PROGRAM CMD...
-	command -v "$1" >/dev/null ||
-		{ echo "needs $1, as in Debian 12: other versions judge differently"; return 77; }
-	"${@:2}"
-}
 
 # A test that neither a Makefile.inc nor a part names would not even be skipped.  Nor would
 # test_x.sh beside test_x.c: automake has one rule for test_x.log, which runs the program.
@@ -73,7 +68,7 @@ done
 # Older than this check:
 OLDER="tests/fence/fake_witness.py,tests/unit/xrle_reference.py"
 t_beside flake8 flake8 --max-line-length 100 --extend-exclude "$OLDER" tests src agents fence
-t_beside clang-format with "${CLANG_FORMAT:-clang-format-14}" tests/lib/lint_c.sh check-format
-t_beside clang-tidy with "${CLANG_TIDY:-clang-tidy-14}" tidy
+t_beside clang-format tests/lib/lint_c.sh check-format
+t_beside clang-tidy tidy
 t_beside "every test is listed" all_listed
 t_join

@@ -4,6 +4,7 @@
 # when: all
 # runs: beside
 
+packages_need lint
 t_run schedule bash "$SRC/tests/lib/test_schedule.sh"
 t_run "the case runner" bash "$SRC/tests/lib/test_cases.sh"
 t_run "the caches" bash "$SRC/tests/lib/test_caches.sh"

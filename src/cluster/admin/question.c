@@ -200,9 +200,9 @@ static void say(struct answer *a, const char *code, const char *value, const cha
 
 static void say_verdict(struct answer *a, struct verdict v, const char *value)
 {
-	static const char *const codes[] = {
-		[VERDICT_YES] = "yes", [VERDICT_WAIT] = "wait", [VERDICT_NO] = "refuse"
-	};
+	static const char *const codes[] = { [VERDICT_YES] = "yes",
+					     [VERDICT_WAIT] = "wait",
+					     [VERDICT_NO] = "refuse" };
 
 	say(a, codes[v.answer], v.answer == VERDICT_YES ? value : "", v.why);
 }

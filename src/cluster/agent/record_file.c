@@ -16,20 +16,15 @@ enum type { FLAG, NUMBER, TIME, WORD, NODES, STRING, SCORE, STATE, TICKET };
 
 #define WORDS_MAX 4
 
-static const char *const promotions[WORDS_MAX] = {
-	[NOT_DEMOTED] = "not-demoted", [RESUMED] = "resumed", [TOOK_OVER] = "took-over"
-};
-static const char *const refusals[WORDS_MAX] = {
-	[DEMOTE_REFUSED] = "demote", [STOP_REFUSED] = "stop"
-};
-static const char *const copies[WORDS_MAX] = {
-	[GUEST_PRESERVED] = "primary", [REPLICA_PRESERVED] = "backup"
-};
+static const char *const promotions[WORDS_MAX] = { [NOT_DEMOTED] = "not-demoted",
+						   [RESUMED] = "resumed",
+						   [TOOK_OVER] = "took-over" };
+static const char *const refusals[WORDS_MAX] = { [DEMOTE_REFUSED] = "demote",
+						 [STOP_REFUSED] = "stop" };
+static const char *const copies[WORDS_MAX] = { [GUEST_PRESERVED] = "primary",
+					       [REPLICA_PRESERVED] = "backup" };
 
-#define FIELD(key, type, member, words)                           \
-	{                                                         \
-		key, type, offsetof(struct record, member), words \
-	}
+#define FIELD(key, type, member, words) { key, type, offsetof(struct record, member), words }
 
 static const struct field {
 	const char *key;

@@ -27,18 +27,10 @@ static const char *ask(struct cluster *c, const char *const *argv)
 
 /* ---- nodes ---- */
 
-#define SHOWN(condition)                                                             \
-	{                                                                            \
-		DOC_STATUS, "//node[not(@type='remote')][" condition "]/@name", NULL \
-	}
-#define STATE(condition)                                                                     \
-	{                                                                                    \
-		DOC_CIB, NODE_STATE "[not(@remote_node='true')][" condition "]/@uname", NULL \
-	}
-#define REPORT(in, begin)                                                \
-	{                                                                \
-		in, "/*/*[starts-with(@value, '" begin "')]/@name", NULL \
-	}
+#define SHOWN(condition) { DOC_STATUS, "//node[not(@type='remote')][" condition "]/@name", NULL }
+#define STATE(condition) \
+	{ DOC_CIB, NODE_STATE "[not(@remote_node='true')][" condition "]/@uname", NULL }
+#define REPORT(in, begin) { in, "/*/*[starts-with(@value, '" begin "')]/@name", NULL }
 #define SHOWN_CLONE "//clone[.//resource/@id=$resource]"
 #define PROPERTY CIB_CONF "/crm_config/*/nvpair"
 #define LOCATION CIB_CONF "/constraints/rsc_location"

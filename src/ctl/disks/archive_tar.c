@@ -95,7 +95,7 @@ int archive_tar_end(struct archive_tar *t, char *err, size_t err_bytes)
 struct pieces {
 	struct piece {
 		uint64_t begin, end;
-	} * of;
+	} *of;
 	size_t n;
 	uint64_t bytes;
 };

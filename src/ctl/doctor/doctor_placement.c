@@ -194,7 +194,7 @@ static int add_resource(const struct doctor *d, struct survey *s, const char *id
 	for (unsigned int h = 0; rc == 0 && h < s->capacity.hosts; h++) {
 		const json_t *vm = json_object_get(json_object_get(s->memory[h], "vms"), new->name);
 
-		if (!is_one_of(s->capacity.host[h].name, allowed) || (new->is_vm &&vm == NULL))
+		if (!is_one_of(s->capacity.host[h].name, allowed) || (new->is_vm && vm == NULL))
 			continue;
 		new->hosts |= UINT32_C(1) << h;
 		rc = add_utilization(s, h, id);

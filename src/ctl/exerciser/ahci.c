@@ -44,8 +44,8 @@ static void prepare(struct port *p, uint32_t slot, const struct ata_command *c)
 
 	*t = (struct table){
 		.fis = { 0x27, 0x80, c->opcode, c->feature, (uint8_t)c->sector,
-			 (uint8_t)(c->sector >> 8), (uint8_t)(c->sector >> 16),
-			 0x40, [12] = c->count },
+			 (uint8_t)(c->sector >> 8), (uint8_t)(c->sector >> 16), 0x40,
+			 [12] = c->count },
 		.region = { address_of(c->data), 0, 0, c->bytes - 1 },
 	};
 	if (c->packet != NULL)

@@ -107,7 +107,7 @@ static void control(struct queue *q, uint8_t class, uint8_t command, const void 
 	const uint8_t head[] = { class, command };
 	uint8_t status = 0xff;
 
-	task_command((uint32_t) class << 8 | command);
+	task_command((uint32_t)class << 8 | command);
 	QUEUE_ADD(q, { head, 2, false }, { data, bytes, false }, { &status, 1, true });
 	queue_await(q);
 	CHECK(status == 0);

@@ -326,8 +326,8 @@ static void xhci_round(uint32_t at, uint32_t port)
 			  .pipe.receive = xhci_receive,
 			  .at = at,
 			  .segment[2] = COUNT(x.events.trb),
-			  .input = { 0, 3, [8] = 1 << 27,
-				     (port + 1) << 16, [17] = 64 << 16 | 4 << 3 } };
+			  .input = { 0, 3, [8] = 1 << 27, (port + 1) << 16,
+				     [17] = 64 << 16 | 4 << 3 } };
 
 	x.segment[0] = address_of(&x.events);
 	x.contexts[2] = address_of(x.output);

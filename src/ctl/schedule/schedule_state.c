@@ -92,9 +92,9 @@ const char *schedule_text(const struct vm_config *cfg, const struct schedule_sta
 
 json_t *schedule_json(const char *config_dir, const char *vm)
 {
-	static const char *const words[] = {
-		[SCHEDULE_FINE] = "ok", [SCHEDULE_FAILED] = "failed", [SCHEDULE_OVERDUE] = "overdue"
-	};
+	static const char *const words[] = { [SCHEDULE_FINE] = "ok",
+					     [SCHEDULE_FAILED] = "failed",
+					     [SCHEDULE_OVERDUE] = "overdue" };
 	char path[PATH_MAX], text[1536], plan_text[ARCHIVE_PLAN_BYTES];
 	struct vm_config *cfg = NULL;
 	struct archive_plan plan;

@@ -114,7 +114,7 @@ void primary_stay_away(struct primary *p)
 
 static void go_on(struct primary *p)
 {
-	void (*then)(struct primary * p) = p->health.then;
+	void (*then)(struct primary *p) = p->health.then;
 
 	p->health.then = NULL;
 	then(p);

@@ -116,7 +116,7 @@ static void make_segment(const struct offload *o, struct offload_frame *f, size_
 		put16(transport + 4, bytes);
 	} else {
 		put32(transport + 4, get32(transport + 4) + i * o->segment_bytes);
-		transport[13] &= (uint8_t) ~((last ? 0 : TCP_FIN_PSH) | (i == 0 ? 0 : TCP_CWR));
+		transport[13] &= (uint8_t)~((last ? 0 : TCP_FIN_PSH) | (i == 0 ? 0 : TCP_CWR));
 	}
 	put16(checksum, 0);
 	put_checksum(checksum,

@@ -200,7 +200,7 @@ static const char *choose_emulator(struct import_machine *m)
 
 void import_fit_here(struct import_machine *m)
 {
-	char(*text)[LIST_BYTES] = calloc(3, LIST_BYTES);
+	char (*text)[LIST_BYTES] = calloc(3, LIST_BYTES);
 	const char *qemu = choose_emulator(m);
 	struct import_qemu q;
 

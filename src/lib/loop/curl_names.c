@@ -28,7 +28,7 @@ static struct name {
 	uint64_t due_ms;
 	struct worker worker;
 	char found[ADDRESSES_BYTES]; /* the thread's */
-} * names;
+} *names;
 
 static void look_up(void *ctx)
 {

@@ -89,12 +89,14 @@ static void serve(const char *name, const struct order *o)
 __attribute__((constructor)) static void take_over(int argc, char **argv)
 {
 	struct order o;
+	ssize_t got;
 
 	if (argc != 2 || strcmp(argv[1], MARK) != 0)
 		return;
-	if (TEMP_FAILURE_RETRY(recv(JAIL_FD, &o, sizeof(o), 0)) == sizeof(o))
+	got = TEMP_FAILURE_RETRY(recv(JAIL_FD, &o, sizeof(o), 0));
+	if (got == sizeof(o))
 		serve(argv[0], &o);
-	else if (errno != EBADF && errno != ENOTSOCK) /* else a user has typed it */
+	else if (got >= 0 || (errno != EBADF && errno != ENOTSOCK)) /* else a user has typed it */
 		_exit(1);
 }
 

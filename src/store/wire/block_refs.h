@@ -43,7 +43,7 @@ struct block_ref {
 	uint64_t hash; /* XXH3-64 of the content */
 };
 
-#define BLOCK_REFS_BYTES(n) (sizeof(uint64_t) + (size_t)(n)*3 * sizeof(uint64_t))
+#define BLOCK_REFS_BYTES(n) (sizeof(uint64_t) + (size_t)(n) * 3 * sizeof(uint64_t))
 
 void block_refs_put_epoch(uint8_t *payload, uint64_t epoch);
 void block_refs_put(uint8_t *payload, size_t i, const struct block_ref *ref);

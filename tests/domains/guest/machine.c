@@ -38,6 +38,7 @@ int memcmp(const void *a, const void *b, size_t bytes)
 	return 0;
 }
 
+/* NOLINTBEGIN(bugprone-branch-clone): it does not compare the instructions */
 uint32_t port_in(uint16_t port, int bytes)
 {
 	uint32_t value = 0;
@@ -60,6 +61,7 @@ void port_out(uint16_t port, int bytes, uint32_t value)
 	else
 		__asm__ volatile("outl %0, %1" : : "a"(value), "d"(port) : "memory");
 }
+/* NOLINTEND(bugprone-branch-clone) */
 
 uint32_t pci_read(unsigned int device, unsigned int offset)
 {

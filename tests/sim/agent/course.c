@@ -409,7 +409,7 @@ static void lose_host_for_good(struct task *t)
 
 static void run_course(struct task *t)
 {
-	void (*trouble)(struct task * t) = world.trouble;
+	void (*trouble)(struct task *t) = world.trouble;
 
 	if (!await(t, all_protected, NULL, PATIENCE_MS))
 		violate("disobeyed: a new VM is not protected");

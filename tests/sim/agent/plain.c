@@ -64,9 +64,9 @@ void plain_run(struct task *t)
 
 void plain_add_history(struct text *t, const char *id, const struct node *n, enum plain_state s)
 {
-	static const char *const operations[] = {
-		[PLAIN_STOPPED] = "stop", [PLAIN_STARTED] = "start", [PLAIN_PROMOTED] = "promote"
-	};
+	static const char *const operations[] = { [PLAIN_STOPPED] = "stop",
+						  [PLAIN_STARTED] = "start",
+						  [PLAIN_PROMOTED] = "promote" };
 
 	if (s == PLAIN_UNPROBED)
 		return;

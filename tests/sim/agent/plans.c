@@ -34,7 +34,7 @@ static struct {
 	uint64_t version, indexed_bytes, entries, slots;
 	struct place {
 		uint64_t key, offset;
-	} * index;
+	} *index;
 	ZSTD_DCtx *zstd;
 	char packed[GRAPH_BYTES_MAX], graph[GRAPH_BYTES_MAX];
 } cache;

@@ -73,6 +73,7 @@ static void map_ram(void)
 	snprintf(file, sizeof(file), "%llu:%llu", (unsigned long long)st.st_dev,
 		 (unsigned long long)st.st_ino);
 	setenv("REMUS_TRACK_FILE", file, 1);
+	/* NOLINTNEXTLINE(clang-analyzer-optin.taint.*,*.InvalidPtr): make check's, and not set here */
 	lib = dlopen(path != NULL ? path : "src/libremus-track.so", RTLD_NOW);
 	if (lib == NULL)
 		unusable(dlerror());

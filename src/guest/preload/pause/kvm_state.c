@@ -37,7 +37,7 @@ static struct vcpu {
 	struct vcpu_reads reads;
 	size_t tsc_at; /* in its section; 0: that cannot be reused */
 	bool saves_runtime;
-} * all;
+} *all;
 static int vcpus;
 
 /* ---- QEMU's ioctls ---- */

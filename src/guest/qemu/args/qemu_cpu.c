@@ -142,6 +142,7 @@ static int parse_word(const json_t *j, struct qemu_cpu_word *out)
 	out->leaf = (uint32_t)json_integer_value(leaf);
 	out->subleaf = (uint8_t)json_integer_value(json_object_get(j, "cpuid-input-ecx"));
 	out->bits = (uint32_t)json_integer_value(bits);
+	/* NOLINTNEXTLINE(bugprone-too-small-loop-variable): there are four */
 	for (out->reg = 0; out->reg < CPUID_REGISTERS; out->reg++)
 		if (strcmp(registers[out->reg], reg) == 0)
 			return 0;
