@@ -92,6 +92,7 @@ src_remusctl_SOURCES = \
 	src/ctl/disks/remusctl_snapshot.c \
 	src/ctl/disks/remusctl_verify.c \
 	src/ctl/disks/restore.h \
+	src/ctl/disks/archive_trust.c \
 	src/ctl/disks/restore_input.c \
 	src/ctl/disks/restore_node.c \
 	src/ctl/disks/restore_peer.c \

@@ -12,6 +12,9 @@
  * disk has "bytes" and a "blocksum" instead (block_sums.h), and perhaps "hashes".  The index may have
  * "node", and "disk_id" for each disk there: disk_traits.h; and "schedule": schedule.h.
  *
+ * An archive's files may belong to anybody, as on a NAS.  So its content is checked before root acts on it:
+ * no file is a link, no image names another file, and archive_trust.c limits what a new VM may bring.
+ *
  * An int is 0, or -errno with a line.
  */
 #ifndef REMUS_ARCHIVE_H
@@ -61,11 +64,25 @@ int archive_step_back(const json_t *newer, json_t **older, char dir[PATH_MAX], c
 		      char *err, size_t err_bytes);
 /* The text of the index, with its checksum, to be freed.  NULL: out of memory. */
 char *archive_index_text(json_t *index);
-/* The archive's VM.conf. */
+/* The archive's VM.conf, whoever owns it. */
 int archive_config(struct vm_config **out, const char *dir, const char *vm, char *err,
 		   size_t err_bytes);
+/* Opens a file of an archive for reading.  A descriptor; or -errno with a line, also for a link or a
+ * special file. */
+[[nodiscard]] int archive_open_file(const char *path, char *err, size_t err_bytes);
+/* Refuses a qcow2 image that would make QEMU read another file.  An overlay's backing file is never used. */
+[[nodiscard]] int archive_check_qcow2(int fd, const char *path, bool is_overlay, char *err,
+				      size_t err_bytes);
 /* The entry of index's "files"; NULL: there is none. */
 const json_t *archive_file(const json_t *index, const char *name);
+
+/* ---- archive_trust.c: for a VM that is new here, whose paths and programs the archive chooses ---- */
+
+/* May a restore create this disk, or with `end` that other file of the VM?  If not, `why` has a clause. */
+[[nodiscard]] bool archive_may_create(const char *path, const char *end, const char *config_dir,
+				      char *why, size_t why_bytes);
+/* The first key of `c` that gives the VM's author control of this host, or its files; or NULL. */
+[[nodiscard]] const char *archive_powerful_key(const struct vm_config *c, const char *config_dir);
 
 /* ---- archive_chain.c ---- */
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* archive_chain.c - one disk of a chain, for QEMU's tools; see archive.h.  They would join the relative
  * names of all backing files into one path, which a long chain makes too long.  So each is named. */
-#include <fcntl.h>
 #include <unistd.h>
 
 #include "archive.h"
@@ -23,17 +22,22 @@ enum {
 static int add_layer(struct archive_chain *c, const json_t *index, const char *dir,
 		     const char *name, char *err, size_t err_bytes)
 {
+	const json_t *f = archive_file(index, name);
+	const bool is_overlay = json_is_true(json_object_get(f, "overlay"));
 	char path[PATH_MAX];
+	int fd;
 
 	archive_path(path, dir, name);
-	if (archive_file(index, name) == NULL || c->n == ARCHIVE_CHAIN_MAX)
+	if (f == NULL || c->n == ARCHIVE_CHAIN_MAX)
 		return set_err(err, err_bytes, -EINVAL, "%s is not in its archive: " ARCHIVE_AGAIN,
 			       path);
-	c->fd[c->n] = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	if (c->fd[c->n] < 0)
-		return set_err(err, err_bytes, -errno, "%s: %s", path, strerror(errno));
-	c->n++;
-	return 0;
+	fd = archive_open_file(path, err, err_bytes);
+	if (fd < 0)
+		return fd;
+	c->fd[c->n++] = fd;
+	if (!is_overlay && strcmp(show_str(f, "format"), "qcow2") != 0)
+		return 0;
+	return archive_check_qcow2(fd, path, is_overlay, err, err_bytes);
 }
 
 /* qemu-img refuses what a damaged header gives. */

@@ -8,6 +8,7 @@
 
 #include "archive.h"
 #include "block_sums.h"
+#include "config_doc.h"
 #include "disk_image.h"
 #include "file_sum.h"
 #include "read_file.h"
@@ -15,6 +16,7 @@
 
 #define INDEX_BYTES_MAX 262144
 #define AGAIN ARCHIVE_AGAIN
+#define NO_FILE "%s is a link or a special file, which no snapshot makes: " AGAIN
 #define CHANGED "%s: it has changed since it was written: " AGAIN
 
 /* Of all other members, in a form that no reader or editor of JSON changes. */
@@ -68,16 +70,50 @@ bool archive_is(const char *dir)
 	return access(archive_path(path, dir, ARCHIVE_INDEX), F_OK) == 0;
 }
 
+int archive_open_file(const char *path, char *err, size_t err_bytes)
+{
+	struct stat st;
+	int fd;
+
+	/* To open a device may have an effect, so the kind is looked at before, too. */
+	if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))
+		return set_err(err, err_bytes, -EINVAL, NO_FILE, path);
+	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return set_err(err, err_bytes, -errno, "%s: %s: " AGAIN, path, strerror(errno));
+	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
+		return fd;
+	close(fd);
+	return set_err(err, err_bytes, -EINVAL, NO_FILE, path);
+}
+
+int archive_check_qcow2(int fd, const char *path, bool is_overlay, char *err, size_t err_bytes)
+{
+	static uint8_t header[IMAGE_ALIGN];
+	const ssize_t n = pread(fd, header, sizeof(header), 0);
+	struct disk_image image = {};
+
+	if (n < 0)
+		return set_err(err, err_bytes, -errno, "%s: %s: " AGAIN, path, strerror(errno));
+	if (disk_image_parse(header, (size_t)n, &image) &&
+	    (image.data_file || (image.backing_file && !is_overlay)))
+		return set_err(err, err_bytes, -EINVAL,
+			       "%s has data in another file, which no snapshot makes: " AGAIN,
+			       path);
+	return 0;
+}
+
 int archive_read_index(json_t **index, const char *dir, const char *vm, char *err, size_t err_bytes)
 {
 	char path[PATH_MAX], conf[VM_NAME_MAX + 8], *text = NULL;
-	int rc, fd = open(archive_path(path, dir, ARCHIVE_INDEX),
-			  O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	int rc, fd = archive_open_file(archive_path(path, dir, ARCHIVE_INDEX), err, err_bytes);
 	size_t bytes = 0;
 
-	rc = fd < 0 ? -errno : read_to_end(fd, INDEX_BYTES_MAX, &text, &bytes);
-	if (fd >= 0)
-		close(fd);
+	*index = nullptr;
+	if (fd < 0)
+		return fd;
+	rc = read_to_end(fd, INDEX_BYTES_MAX, &text, &bytes);
+	close(fd);
 	*index = rc < 0 ? NULL : json_loadb(text, bytes, 0, NULL);
 	free(text);
 	snprintf(conf, sizeof(conf), "%s.conf", vm);
@@ -104,15 +140,18 @@ static int check_file(const json_t *f, const char *path, bool reads, char *err, 
 {
 	const json_t *bytes = json_object_get(f, "bytes");
 	const bool by_blocks = json_object_get(f, "blocksum") != NULL;
-	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	const bool is_overlay = json_is_true(json_object_get(f, "overlay"));
 	char sum[FILE_SUM_BYTES] = "";
 	struct stat st;
-	int rc = 0;
+	int fd, rc = 0;
 
 	job_waits_for(JOB_TARGET);
-	if (fd < 0 || fstat(fd, &st) < 0)
+	fd = archive_open_file(path, err, err_bytes);
+	if (fd < 0)
+		return fd;
+	if (fstat(fd, &st) < 0)
 		rc = set_err(err, err_bytes, -errno, "%s: %s: " AGAIN, path, strerror(errno));
-	else if (!S_ISREG(st.st_mode) || (bytes != NULL && json_integer_value(bytes) != st.st_size))
+	else if (bytes != NULL && json_integer_value(bytes) != st.st_size)
 		rc = 1;
 	else if (reads && by_blocks)
 		rc = block_sum_of(fd, path, sum, err, err_bytes);
@@ -123,10 +162,12 @@ static int check_file(const json_t *f, const char *path, bool reads, char *err, 
 		if (rc < 0)
 			set_err(err, err_bytes, rc, "%s: %s: " AGAIN, path, strerror(-rc));
 	}
-	if (fd >= 0)
-		close(fd);
-	return rc == 0 && reads ? strcmp(sum, show_str(f, by_blocks ? "blocksum" : "xxh128")) != 0 :
-				  rc;
+	if (rc == 0 && reads)
+		rc = strcmp(sum, show_str(f, by_blocks ? "blocksum" : "xxh128")) != 0;
+	if (rc == 0 && (is_overlay || strcmp(show_str(f, "format"), "qcow2") == 0))
+		rc = archive_check_qcow2(fd, path, is_overlay, err, err_bytes);
+	close(fd);
+	return rc;
 }
 
 static int check_files(const json_t *index, const char *dir, const char *only, char *err,
@@ -162,10 +203,16 @@ static int check_files(const json_t *index, const char *dir, const char *only, c
 int archive_config(struct vm_config **out, const char *dir, const char *vm, char *err,
 		   size_t err_bytes)
 {
-	char path[PATH_MAX], name[VM_NAME_MAX + 8];
+	char path[PATH_MAX], name[VM_NAME_MAX + 8], *text = nullptr;
+	int rc;
 
+	*out = nullptr;
 	snprintf(name, sizeof(name), "%s.conf", vm);
-	return vm_config_load_text(out, archive_path(path, dir, name), err, err_bytes);
+	rc = config_doc_read(&text, archive_path(path, dir, name), err, err_bytes);
+	if (rc == 0)
+		rc = config_doc_load(out, vm, path, text, false, err, err_bytes);
+	free(text);
+	return rc;
 }
 
 /* null stands for a path that is not UTF-8. */

@@ -25,6 +25,7 @@ struct reading {
 	json_t *index;
 	json_t *restored; /* its members are the paths that an interrupted restore has filled */
 	struct vm_config *then;
+	struct config_doc installed; /* for a VM that is new here; its text is without the nodes */
 	struct saved_disks *saved;
 	char *err;
 	size_t err_bytes;
@@ -75,7 +76,7 @@ static int make_image(struct reading *r, const json_t *f, const char *to)
 
 	if (json_is_true(json_object_get(f, "overlay")))
 		return join_overlays(r, f, to);
-	return archive_run(ARGS("cp", "--sparse=always",
+	return archive_run(ARGS("cp", "--sparse=always", "--no-dereference", "--no-preserve=mode",
 				archive_path(from, r->dir, show_str(f, "name")), to),
 			   CHILD_NULL, CHILD_NULL, ERR(r));
 }
@@ -267,9 +268,28 @@ static const char *former_path(const struct reading *r, const struct saved_disk 
 	return path[0] != '\0' ? path : d->line->path_on[0];
 }
 
+/* The administrator's own copy of the configuration is the consent to what the archive may not do. */
+static int refuse_new(struct reading *r, const char *why)
+{
+	return set_err(
+		ERR(r), -EPERM,
+		"%s: read %s/%s.conf; if it is what you want, install it and the files beside "
+		"it by hand, and repeat the restore",
+		why, r->dir, r->ctl->vm);
+}
+
+static int check_may_create(struct reading *r, const char *path, const char *end)
+{
+	char why[PATH_MAX + 128];
+
+	if (!archive_may_create(path, end, r->ctl->config_dir, why, sizeof(why)))
+		return refuse_new(r, why);
+	return 0;
+}
+
 static int check_place(struct reading *r, const json_t *f, const char *path)
 {
-	int differs = path[0] != '/' || strncmp(path, "/dev/", 5) == 0;
+	int differs = path[0] != '/' || strncmp(path, "/dev/", 5) == 0, rc;
 
 	if (!differs && access(path, F_OK) == 0 && (differs = compare(r, f, path)) == 0)
 		return json_object_set_new(r->restored, path, json_true()) == 0 ?
@@ -282,7 +302,8 @@ static int check_place(struct reading *r, const json_t *f, const char *path)
 			       "%s exists, or is a volume: to overwrite it, first install the VM's "
 			       "configuration, from %s/%s.conf",
 			       path, r->dir, r->ctl->vm);
-	return check_directory(r, path);
+	rc = check_directory(r, path);
+	return rc < 0 ? rc : check_may_create(r, path, nullptr);
 }
 
 /* The file gets its name when it is whole, and replaces none. */
@@ -295,8 +316,9 @@ static int create(struct reading *r, const json_t *f, const char *path)
 	if (rc < 0)
 		return rc;
 	rc = make_image(r, f, archive_path(image, beside.path, "image"));
-	if (rc == 0 && ((fd = open(image, O_RDONLY | O_CLOEXEC)) < 0 || fsync(fd) < 0 ||
-			link(image, path) < 0 || (errno = -durable_file_sync_dir(path)) != 0))
+	if (rc == 0 &&
+	    ((fd = open(image, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)) < 0 || fsync(fd) < 0 ||
+	     rename_new(image, path) < 0 || (errno = -durable_file_sync_dir(path)) != 0))
 		rc = set_err(ERR(r), -errno, "%s: %s", path, strerror(errno));
 	if (fd >= 0)
 		close(fd);
@@ -324,8 +346,50 @@ static char *without_nodes(char *text)
 	return text;
 }
 
-/* The guest will boot, so the configuration for its next boot applies. */
-static int install_configuration(struct reading *r, const char *conf)
+/* Was this file of the archive, if there is one, out of reach for all but root and this user? */
+static bool is_private(const struct reading *r, const char *end)
+{
+	char name[VM_NAME_MAX + 16], path[PATH_MAX];
+	struct stat st;
+
+	snprintf(name, sizeof(name), "%s%s", r->ctl->vm, end);
+	return archive_file(r->index, name) == nullptr ||
+	       (lstat(archive_path(path, r->dir, name), &st) == 0 &&
+		(st.st_uid == 0 || st.st_uid == geteuid()) && (st.st_mode & S_IWOTH) == 0);
+}
+
+/* No check of the content tells a hook or a Xen configuration from an attack on the host, so they need a
+ * known author. */
+static int check_powers(struct reading *r)
+{
+	const char *key = archive_powerful_key(r->installed.cfg, r->ctl->config_dir);
+	char why[200];
+
+	if (key == nullptr ||
+	    (is_private(r, ".conf") && is_private(r, ".conf.next") && is_private(r, ARCHIVE_XL)))
+		return 0;
+	snprintf(
+		why, sizeof(why),
+		"the saved '%s' gives access to this host, and others than root can change the archive",
+		key);
+	return refuse_new(r, why);
+}
+
+/* remusd would create a disk that only the next boot has, or give the guest a file of this host. */
+static int check_next_disks(struct reading *r)
+{
+	const struct vm_config *c = r->installed.cfg;
+	int rc = 0;
+
+	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++)
+		for (unsigned int i = 0; rc == 0 && !d->readonly && i < VM_NODES_MAX; i++)
+			if (d->path_on[i] != nullptr && strncmp(d->path_on[i], "/dev/", 5) != 0)
+				rc = check_may_create(r, d->path_on[i], nullptr);
+	return rc;
+}
+
+/* The guest will boot, so the configuration for its next boot applies.  What is checked is installed. */
+static int read_configuration(struct reading *r)
 {
 	char name[VM_NAME_MAX + 16], path[PATH_MAX], *text = NULL;
 	int rc;
@@ -334,45 +398,69 @@ static int install_configuration(struct reading *r, const char *conf)
 	if (archive_file(r->index, name) == NULL)
 		snprintf(name, sizeof(name), "%s.conf", r->ctl->vm);
 	rc = config_doc_read(&text, archive_path(path, r->dir, name), ERR(r));
+	if (rc == 0)
+		rc = config_doc_set(&r->installed, r->ctl->vm, path, text, ERR(r));
 	if (rc < 0)
 		return rc;
-	text = without_nodes(text);
-	rc = text == NULL ? set_err(ERR(r), -ENOMEM, "out of memory") :
-			    private_file_write(conf, text, strlen(text), ERR(r));
-	free(text);
-	return rc;
+	r->installed.text = without_nodes(r->installed.text);
+	if (r->installed.text == nullptr)
+		return set_err(ERR(r), -ENOMEM, "out of memory");
+	rc = check_next_disks(r);
+	return rc < 0 ? rc : check_powers(r);
 }
 
-static int restore_file(struct reading *r, const char *end)
+static const char *const side_files[] = { ARCHIVE_DOMAIN, ARCHIVE_PASSWORD, ARCHIVE_XL };
+
+/* The saved configuration says where a file belongs.  NULL: the archive lacks it, or this node has it. */
+static const json_t *missing_file(const struct reading *r, const char *end, char path[PATH_MAX])
 {
-	char name[VM_NAME_MAX + 16], beside[PATH_MAX];
-	const char *path;
-	const json_t *f;
+	const char *named = nullptr;
+	char name[VM_NAME_MAX + 16];
 
 	snprintf(name, sizeof(name), "%s%s", r->ctl->vm, end);
-	f = archive_file(r->index, name);
-	path = show_str(f, "path")[0] == '/' ? show_str(f, "path") :
-					       archive_path(beside, r->ctl->config_dir, name);
-	return f == NULL || access(path, F_OK) == 0 ? 0 : create(r, f, path);
+	if (strcmp(end, ARCHIVE_PASSWORD) == 0)
+		named = r->then->display_password;
+	else if (strcmp(end, ARCHIVE_XL) == 0)
+		named = r->then->xl;
+	if (named != nullptr && named[0] == '/')
+		snprintf(path, PATH_MAX, "%s", named);
+	else
+		archive_path(path, r->ctl->config_dir, name);
+	return access(path, F_OK) == 0 ? nullptr : archive_file(r->index, name);
+}
+
+static int check_side_files(struct reading *r)
+{
+	char path[PATH_MAX];
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(side_files); i++)
+		/* Only a relative --config-dir gives a relative path. */
+		if (missing_file(r, side_files[i], path) != nullptr && path[0] == '/')
+			rc = check_may_create(r, path, side_files[i]);
+	return rc;
 }
 
 static int create_vm(struct reading *r)
 {
 	const struct saved_disk *d;
-	char conf[PATH_MAX];
-	int rc;
+	char path[PATH_MAX];
+	int rc = 0;
 
 	(void)mkdir(r->ctl->config_dir, 0755); /* it mostly exists */
-	rc = restore_file(r, ARCHIVE_DOMAIN);
-	if (rc == 0)
-		rc = restore_file(r, ARCHIVE_PASSWORD);
-	if (rc == 0)
-		rc = restore_file(r, ARCHIVE_XL);
+	for (size_t i = 0; rc == 0 && i < ARRAY_LEN(side_files); i++) {
+		const json_t *f = missing_file(r, side_files[i], path);
+
+		if (f != nullptr)
+			rc = create(r, f, path);
+	}
 	EACH_DISK(d, r)
 	if (rc == 0 && json_object_get(r->restored, former_path(r, d)) == NULL)
 		rc = create(r, entry(r, d), former_path(r, d));
-	snprintf(conf, sizeof(conf), "%s/%s.conf", r->ctl->config_dir, r->ctl->vm);
-	return rc < 0 ? rc : install_configuration(r, conf);
+	if (rc < 0)
+		return rc;
+	snprintf(path, sizeof(path), "%s/%s.conf", r->ctl->config_dir, r->ctl->vm);
+	return private_file_write(path, r->installed.text, strlen(r->installed.text), ERR(r));
 }
 
 static int restore_new(struct reading *r)
@@ -388,6 +476,10 @@ static int restore_new(struct reading *r)
 	EACH_DISK(d, r)
 	if (rc == 0 && (rc = check_place(r, entry(r, d), former_path(r, d))) == 0)
 		rc = restore_note(r->restore, d->name, former_path(r, d));
+	if (rc == 0)
+		rc = check_side_files(r);
+	if (rc == 0)
+		rc = read_configuration(r);
 	return rc < 0 || r->ctl->dry_run ? rc : create_vm(r);
 }
 
@@ -449,8 +541,8 @@ static enum ctl_exit restore_from(struct reading *r, const char *dir)
 static int unpack(struct reading *r, const char *file, const char *dir)
 {
 	char why[512];
-	int rc = archive_run(ARGS("tar", "--extract", "--no-same-owner", "--no-overwrite-dir",
-				  "--force-local", "--file", file, "-C", dir),
+	int rc = archive_run(ARGS("tar", "--extract", "--no-same-owner", "--no-same-permissions",
+				  "--no-overwrite-dir", "--force-local", "--file", file, "-C", dir),
 			     CHILD_INHERIT, CHILD_NULL, why, sizeof(why));
 
 	if (rc < 0)
@@ -500,6 +592,7 @@ enum ctl_exit archive_restore(struct restore *restore, const struct restore_inpu
 	else
 		x = restore_stream(&r, r.ctl->more[0]);
 	vm_config_free(r.then);
+	config_doc_free(&r.installed);
 	json_decref(r.index);
 	json_decref(r.restored);
 	return x;

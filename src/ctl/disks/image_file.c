@@ -39,7 +39,7 @@ static int make_file(struct image *i, char *err, size_t err_bytes)
 }
 
 /* NFS rejects every flag of renameat2() with EINVAL.  link() does not replace a file either. */
-static int rename_new(const char *from, const char *to)
+int rename_new(const char *from, const char *to)
 {
 	if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0)
 		return 0;

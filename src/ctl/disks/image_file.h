@@ -33,4 +33,7 @@ int target_file_grew(struct target_file *t, uint64_t bytes, char *err, size_t er
 /* Sets its size, and syncs it. */
 int target_file_end(struct target_file *t, uint64_t bytes, char *err, size_t err_bytes);
 
+/* As rename(2), but it replaces no file.  It works without hard links, and on NFS. */
+[[nodiscard]] int rename_new(const char *from, const char *to);
+
 #endif
