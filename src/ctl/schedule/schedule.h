@@ -84,6 +84,8 @@ struct schedule_dir {
 	time_t began;
 	struct schedule_archive *archive; /* of the VM, whoever has made them */
 	size_t n;
+	/* The last directory with the name of a day whose index is missing or unreadable, and why; or "". */
+	char damaged[NAME_MAX + 1], damage[1024];
 };
 
 /* Reads the marker, and makes it first if `creates`.  schedule_dir_close() follows in any case. */

@@ -118,6 +118,10 @@ static int add_archive(struct schedule_dir *d, const char *name, char *err, size
 		d->n++;
 	}
 	json_decref(index);
+	if (rc < 0 && rc != -ENOTDIR && is_named(d, name, DAY_PATTERN)) {
+		snprintf(d->damaged, sizeof(d->damaged), "%s", name);
+		snprintf(d->damage, sizeof(d->damage), "%s", err);
+	}
 	if (rc == -EACCES && !is_named(d, name, "*")) /* such as lost+found */
 		return 0;
 	return rc == -ENOENT || rc == -ENOTDIR || rc == -EINVAL || rc == -ENOTSUP ? 0 : rc;
@@ -148,6 +152,7 @@ static int each_name(struct schedule_dir *d, bool lists,
 	if (lists) {
 		free(d->archive);
 		d->n = 0;
+		d->damaged[0] = '\0';
 		d->archive = calloc((size_t)n + 1, sizeof(*d->archive));
 		rc = d->archive == NULL ? set_err(err, err_bytes, -ENOMEM, "out of memory") : 0;
 	}

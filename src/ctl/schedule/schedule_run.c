@@ -21,7 +21,8 @@ struct look {
 	time_t now;
 	struct schedule_slot slot;
 	struct schedule_state state;
-	bool has_listed; /* the directory, and found all of the newest archive */
+	bool has_listed;       /* the directory, and found all of the newest archive */
+	char unreadable[1024]; /* why the archive before the new one is; or "" */
 };
 
 /* ---- in the job ---- */
@@ -61,17 +62,26 @@ static bool is_my_turn(const struct ctl *ctl, struct look *l)
 	return is;
 }
 
-static bool can_continue(const struct look *l, const char *previous)
+static bool can_continue(struct look *l, const char *previous)
 {
 	json_t *index = NULL;
-	char why[1024];
+	char why[sizeof(l->unreadable)];
 	const int rc = archive_open(&index, previous, l->cfg->name, NULL, why, sizeof(why));
 	const bool can = rc == 0 && show_num(index, "links") < l->plan.chain;
 
 	if (rc < 0)
-		ctl_warn("%s: a new chain begins: %s", l->cfg->name, why);
+		memcpy(l->unreadable, why, sizeof(why));
 	json_decref(index);
 	return can;
+}
+
+/* An archive without a readable index is not listed, so the one before it passes for the newest. */
+static bool has_lost_newest(const struct look *l, const struct schedule_dir *d,
+			    const struct schedule_archive *newest)
+{
+	return d->damaged[0] != '\0' &&
+	       (newest == nullptr || strcmp(d->damaged, newest->name) > 0) &&
+	       strcmp(d->damaged + strlen(l->cfg->name) + 1, l->slot.day) < 0;
 }
 
 static enum ctl_exit take(const struct ctl *ctl, struct look *l, const struct schedule_dir *d,
@@ -87,8 +97,10 @@ static enum ctl_exit take(const struct ctl *ctl, struct look *l, const struct sc
 	snapshot.n_more = 1;
 	snapshot.json = false;
 	snapshot.schedule = d->id;
-	if (before != NULL &&
-	    can_continue(l, archive_path(previous, l->cfg->archive_dir, before->name)))
+	if (has_lost_newest(l, d, before))
+		snprintf(l->unreadable, sizeof(l->unreadable), "%s", d->damage);
+	else if (before != NULL &&
+		 can_continue(l, archive_path(previous, l->cfg->archive_dir, before->name)))
 		snapshot.since = previous;
 	if (l->plan.quiesce) /* a guest that is off has nothing to freeze */
 		snapshot.quiesce = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &status,
@@ -98,8 +110,20 @@ static enum ctl_exit take(const struct ctl *ctl, struct look *l, const struct sc
 	return archive_write(&snapshot, l->cfg, err, err_bytes);
 }
 
+/* An older one is checked when the next is taken. */
+static int check_todays(struct look *l, const struct schedule_dir *d, char *err, size_t err_bytes)
+{
+	const struct schedule_archive *a = schedule_dir_newest(d, l->slot.day);
+	char path[PATH_MAX];
+
+	if (a == NULL || strcmp(l->state.newest, l->slot.day) != 0)
+		return 0;
+	return archive_check_present(archive_path(path, l->cfg->archive_dir, a->name), l->cfg->name,
+				     err, err_bytes);
+}
+
 /* Another node may have finished between the list and the lock.  Nothing is removed before there is a
- * newer archive. */
+ * newer archive that can be read, nor in a night in which the one before it cannot. */
 static int take_if_due(const struct ctl *ctl, struct look *l, struct schedule_dir *d, char *err,
 		       size_t err_bytes)
 {
@@ -120,19 +144,16 @@ static int take_if_due(const struct ctl *ctl, struct look *l, struct schedule_di
 	if (rc < 0)
 		return rc;
 	note_newest(l, d);
+	rc = check_todays(l, d, err, err_bytes);
+	if (rc < 0)
+		return rc;
+	if (l->unreadable[0] != '\0')
+		return set_err(
+			err, err_bytes, -EIO,
+			"today's archive begins a new chain, because an earlier one cannot be "
+			"read: check the storage: %s",
+			l->unreadable);
 	return schedule_dir_prune(d, l->slot.day, l->plan.keep, err, err_bytes);
-}
-
-/* An older one is replaced soon, by a new chain. */
-static int check_todays(struct look *l, const struct schedule_dir *d, char *err, size_t err_bytes)
-{
-	const struct schedule_archive *a = schedule_dir_newest(d, l->slot.day);
-	char path[PATH_MAX];
-
-	if (a == NULL || strcmp(l->state.newest, l->slot.day) != 0)
-		return 0;
-	return archive_check_present(archive_path(path, l->cfg->archive_dir, a->name), l->cfg->name,
-				     err, err_bytes);
 }
 
 /* A failure ends with a newer archive, whoever takes it, or when the missing files are back. */
